@@ -44,6 +44,7 @@ static void gsk_fault_print(struct gsk_net *gn, const struct gsk_fault *e)
 	const struct gpe_fault *f = &e->f;
 	bool no_quorum = f->node_reason == GPE_NODE_REASON_NO_QUORUM ||
 			 f->node_reason == GPE_NODE_REASON_NO_PROMISES;
+	bool no_lease = f->node_reason == GPE_NODE_REASON_NO_LEASE;
 	struct gpe_addr self;
 
 	spin_lock_bh(&gn->lock);
@@ -54,8 +55,12 @@ static void gsk_fault_print(struct gsk_net *gn, const struct gsk_fault *e)
 				    self.node, f->node, *f->host ? f->host : "?",
 				    gsk_lost_reasons[f->reason]);
 	else if (f->type == GPE_FAULT_TYPE_SUSPENDED)
-		pr_info_ratelimited("gsock: node %u: suspended: %s (reason %u, paused for %u ms)\n",
-				    f->node, no_quorum ? "no quorum" : "rejoining",
+		pr_info_ratelimited("gsock: node %u: suspended: %s (reason %u, "
+				    "paused for %u ms)\n",
+				    f->node,
+				    no_quorum ? "no quorum" :
+				    no_lease  ? "no lease" :
+						"rejoining",
 				    f->node_reason, f->pause_ms);
 	else if (f->type == GPE_FAULT_TYPE_EVICTED)
 		pr_info_ratelimited("gsock: node %u: evicted: member %u of group %s is a slow consumer\n",

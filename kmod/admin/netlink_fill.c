@@ -54,7 +54,8 @@ int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_string(skb, GSOCK_A_NODE_HOST,
 			   gsk_host_of(gn, i->cfg.id, i->inc)) ||
 	    nla_put_string(skb, GSOCK_A_NODE_CLUSTER, gn->cluster) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_STATE, i->state) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_STATE,
+			i->no_lease ? GPE_ST_SUSPENDED : i->state) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_REASON, i->reason) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH, i->epoch) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_PREV_EPOCH, i->prev_epoch) ||

@@ -13,6 +13,7 @@
  * @prev_epoch: the predecessor of @epoch; 0 if @epoch began a new cluster
  * @left_cluster: the node has voted to found a new cluster and no longer takes
  *	part in @epoch
+ * @no_lease: members are suspended, although @state is normal or wedged
  * @total_votes: votes of the node view; without quorum, the votes of this node
  *	and of all nodes with a two-way link to it
  * @quorum_base: votes of which @total_votes must be a majority, 0: none
@@ -28,6 +29,7 @@ struct gpe_node_info {
 	u64 prev_epoch;
 	enum gpe_state state;
 	bool left_cluster;
+	bool no_lease;
 	bool quorate;
 	bool awaits_donors;
 	u32 expected_votes;	/* cluster size in votes, as agreed; 0: none */

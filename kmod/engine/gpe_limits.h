@@ -139,7 +139,7 @@ enum {
 	GPE_EARLY_MAX = 64,
 
 	/* Header part of a datagram: packet header and item headers, bytes. */
-	GPE_HDR_MAX = 1024,
+	GPE_HDR_MAX = 1184,
 	/* Whole datagram, bytes. */
 	GPE_DGRAM_MAX = 61440,
 	/* Items in one datagram. */

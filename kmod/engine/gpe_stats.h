@@ -29,7 +29,7 @@
 	X(SUSPICIONS, "suspicions", "nodes suspected")                         \
 	X(PMTU_CLAMPED, "pmtu_clamped", "path MTU reductions")                 \
 	X(BLACKHOLES, "blackholes", "paths that lost only stream data")        \
-	X(REVALIDATIONS, "revalidations", "epoch checks after a pause")        \
+	X(LEASES_LOST, "leases_lost", "suspensions for lack of a lease")       \
 	X(HB_64US, "hb_late_64us", "heartbeats in bucket")                     \
 	X(HB_128US, "hb_late_128us", "heartbeats in bucket")                   \
 	X(HB_256US, "hb_late_256us", "heartbeats in bucket")                   \

@@ -69,6 +69,11 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->view_changes = node->view_changes;
 	info->reason = !node->reason && far ? GPE_NODE_REASON_HIGH_RTT :
 					      node->reason;
+	info->no_lease =
+		node->ctx.suspended && node->detect->suspension &&
+		(info->state == GPE_ST_NORMAL || info->state == GPE_ST_WEDGED);
+	if (info->no_lease)
+		info->reason = GPE_NODE_REASON_NO_LEASE;
 	info->max_rtt_node = far ? far->id : 0;
 	info->max_rtt_ns = far ? far->rtt.smoothed_ns : 0;
 }

@@ -16,7 +16,6 @@
 #include "detect/heartbeat.h"
 #include "detect/discovery.h"
 #include "detect/fault.h"
-#include "detect/lease.h"
 #include "detect/pmtu.h"
 #include "detect/path.h"
 #include "detect/failover.h"
@@ -283,16 +282,20 @@ static bool gpe_paths_due(const struct gpe_node *node)
 static void gpe_output(struct gpe_node *node, struct gpe_out *out,
 		       bool pool_full)
 {
-	if (node->cluster->due)
+	/* Suspend the members before any packet lets other nodes continue. */
+	gpe_cluster_check_lease(node);
+	if (node->cluster->due && gpe_quorum_recs_output(&node->ctx))
 		gpe_paxos_msg_output(node);
-	if (node->ctx.opening.active && !gpe_epoch_output(node))
-		gpe_cluster_nomem(node);
+	if (node->ctx.opening.active) {
+		if (!gpe_epoch_output(node))
+			gpe_cluster_nomem(node);
+		gpe_cluster_check_lease(node);
+	}
 	out->more |= node->ctx.opening.active &&
 		     node->ctx.state != GPE_ST_STOPPED;
 	if (gpe_dir_pending(node))
 		gpe_dir_output(node);
 	gpe_group_output(&node->ctx);
-	gpe_lease_poll(node);
 	if (gpe_paths_due(node)) {
 		gpe_detect_output(node);
 		gpe_discovery_output(node);
@@ -319,8 +322,8 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	node->ctx.work = 0;
 	if (now_ns > node->ctx.now)
 		node->ctx.now = now_ns;
-	if (!gpe_detect_on_time(node))
-		gpe_detect_paused(node, gpe_cluster_has_accepted(node));
+	gpe_detect_check_lag(node);
+	gpe_cluster_check_lease(node);
 	gpe_timers_run(node);
 	gpe_event(node, ev);
 	gpe_cluster_poll(node);

@@ -14,39 +14,52 @@ struct reason {
 static const struct reason node_reasons[] = {
 	[GSOCK_NODE_REASON_NONE] = { "none", "" },
 	[GSOCK_NODE_REASON_SEARCHING] = { "searching",
-		"searching for a cluster" },
-	[GSOCK_NODE_REASON_VIEW_CHANGE] = { "view-change",
-		"a node view change is in progress" },
-	[GSOCK_NODE_REASON_REVALIDATING] = { "revalidating",
-		"checking after a pause that the node view is still current" },
+					  "searching for a cluster" },
+	[GSOCK_NODE_REASON_VIEW_CHANGE] = { "view-change", "a node view change "
+							   "is in progress" },
+	[GSOCK_NODE_REASON_NO_LEASE] = { "no-lease",
+					 "no lease: no quorum has confirmed "
+					 "lately that this node is still in "
+					 "the view" },
 	[GSOCK_NODE_REASON_NO_QUORUM] = { "no-quorum",
-		"no quorum is reachable" },
+					  "no quorum is reachable" },
 	[GSOCK_NODE_REASON_NO_PROMISES] = { "no-promises",
-		"no quorum responded to the proposed view change" },
-	[GSOCK_NODE_REASON_DUP_ID] = { "dup-id",
-		"the node id is in use by another node" },
-	[GSOCK_NODE_REASON_FORM_NOMEM] = { "form-nomem",
-		"out of memory while forming a cluster" },
-	[GSOCK_NODE_REASON_NOMEM] = { "nomem",
-		"rejoining: out of memory during a view change" },
+					    "no quorum responded to the "
+					    "proposed view change" },
+	[GSOCK_NODE_REASON_DUP_ID] = { "dup-id", "the node id is in use by "
+						 "another node" },
+	[GSOCK_NODE_REASON_FORM_NOMEM] = { "form-nomem", "out of memory while "
+							 "forming a cluster" },
+	[GSOCK_NODE_REASON_NOMEM] = { "nomem", "rejoining: out of memory "
+					       "during a view change" },
 	[GSOCK_NODE_REASON_LEFT_PRIMARY] = { "left-primary",
-		"rejoining: voted to form a new cluster, but the previous one continued" },
-	[GSOCK_NODE_REASON_EXCLUDED] = { "excluded",
-		"rejoining: excluded from the node view" },
+					     "rejoining: voted to form a new "
+					     "cluster, but the previous one "
+					     "continued" },
+	[GSOCK_NODE_REASON_EXCLUDED] = { "excluded", "rejoining: excluded from "
+						     "the node view" },
 	[GSOCK_NODE_REASON_CUT_INCOMPLETE] = { "cut-incomplete",
-		"rejoining: lacks messages that the next node view requires" },
+					       "rejoining: lacks messages that "
+					       "the next node view requires" },
 	[GSOCK_NODE_REASON_INSTALL_FAILED] = { "install-failed",
-		"rejoining: the next node view could not be installed" },
+					       "rejoining: the next node view "
+					       "could not be installed" },
 	[GSOCK_NODE_REASON_OTHER_FORMATION] = { "other-formation",
-		"rejoining: voted for a competing cluster formation" },
+						"rejoining: voted for a "
+						"competing cluster formation" },
 	[GSOCK_NODE_REASON_STALE_EPOCH] = { "stale-epoch",
-		"rejoining: the cluster continued without this node" },
+					    "rejoining: the cluster continued "
+					    "without this node" },
 	[GSOCK_NODE_REASON_YIELDED] = { "yielded",
-		"rejoining: yielded to another component after a split brain" },
+					"rejoining: yielded to another "
+					"component after a split brain" },
 	[GSOCK_NODE_REASON_UNRECOVERABLE] = { "unrecoverable",
-		"rejoining: no node can retransmit the messages that the view change needs" },
+					      "rejoining: no node can "
+					      "retransmit the messages that "
+					      "the view change needs" },
 	[GSOCK_NODE_REASON_HIGH_RTT] = { "high-rtt",
-		"the round-trip time exceeds the detection time" },
+					 "the round-trip time exceeds the "
+					 "detection time" },
 };
 
 static const struct reason peer_reasons[] = {

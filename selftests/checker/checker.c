@@ -145,6 +145,14 @@ void checker_resumed(struct checker *ck, struct checker_member *m)
 	m->suspended = false;
 }
 
+void checker_continued(struct checker_member *m)
+{
+	if (!m->suspended)
+		return;
+	m->interrupted = false;
+	m->n_breaks--;
+}
+
 void checker_exit(struct checker *ck, struct checker_member *m,
 		  enum checker_exit reason)
 {

@@ -206,6 +206,11 @@ void checker_early(struct checker *ck, struct checker_member *m, u32 id);
  * guarantees until its next view.
  */
 void checker_suspended(struct checker *ck, struct checker_member *m);
+/*
+ * Before checker_resumed(): the member is told that it has missed nothing, so
+ * its suspension exempts it from no guarantee.
+ */
+void checker_continued(struct checker_member *m);
 void checker_resumed(struct checker *ck, struct checker_member *m);
 /* Report the end of a member. No line of the member may follow. */
 void checker_exit(struct checker *ck, struct checker_member *m,

@@ -34,6 +34,8 @@ static void forge_heartbeat(struct forger *f)
 	hb.nonce =
 		draw(f, 2) * ((world.now - draw(f, 2) * GPE_MS) ^ path->salt);
 	hb.seq = about(f, path->hb.seq + 1);
+	hb.lease_until = about(f, world.now >> 20);
+	hb.lease_ms = draw(f, 2) * about(f, 800) % (U16_MAX + 1);
 	hb.votes = about(f, 1) % (GPE_VOTES_MAX + 1);
 	hb.expected = about(f, f->ctx->ep.expected) % GPE_EXPECTED_MAX;
 	hb.view_votes = about(f, world.n) % GPE_EXPECTED_MAX;
@@ -44,6 +46,8 @@ static void forge_heartbeat(struct forger *f)
 	for (i = 0; i < world.n; i++) {
 		hb.heard[hb.n].id = world.host[i].engine->ctx.cfg.id;
 		hb.heard[hb.n].inc = world.host[i].engine->ctx.inc;
+		hb.heard[hb.n].echo =
+			about(f, f->node->detect->lease.requested_ns >> 20);
 		hb.n += !one_in(f, 8);
 	}
 	f->len += gpe_control_hb(f->hdr + f->len, &hb);
@@ -68,8 +72,7 @@ void forge_detect(struct forger *f)
 	if (type == GPE_PK_HB)
 		forge_heartbeat(f);
 	else if (type == GPE_PK_PROBE)
-		f->len += gpe_control_probe(f->hdr + f->len, 1,
-					    draw(f, 2) * GPE_PROBE_LEASE_REQ);
+		f->len += gpe_control_probe(f->hdr + f->len, 1, 0);
 	else if (type == GPE_PK_REFUSE)
 		f->len += gpe_control_refuse(f->hdr + f->len, GPE_REFUSE_DUP_ID);
 	forge_send(f, 0, false);

@@ -94,7 +94,7 @@ check "64 spinning processes, $((nodes * senders)) senders for $seconds s" \
 save_counters after
 cat "$dir/watch"
 histogram
-echo "# suspicions $(counter_delta suspicions), revalidations $(counter_delta revalidations)"
+echo "# suspicions $(counter_delta suspicions), leases_lost $(counter_delta leases_lost)"
 if [ "$paused" = 1 ] && ! no_suspicion; then
 	ok 'no node was suspected # SKIP the host paused the guest' 0
 else

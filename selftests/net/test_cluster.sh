@@ -57,7 +57,7 @@ explain() {
 	for i in 1 2 3; do
 		[ -e "/run/netns/n$i" ] && in_node "$i" grep -H -v '^0$' -r \
 			"/sys/class/group/%node/counters" |
-			sed 's,.*/,,' | grep -E 'sus|revalidations|ballots|nomem|limit' |
+			sed 's,.*/,,' | grep -E 'sus|leases_lost|ballots|nomem|limit' |
 			tr '\n' ' ' | sed "s/^/node $i: /;s/\$/\n/"
 	done
 	for f in "$dir"/*; do
@@ -218,7 +218,7 @@ suspended_send() {
 	touch "$dir/mark"
 	wait_for 5 log_has f.time 'cannot send (EAGAIN)' || return
 	# Without a quorum, e cannot join and no message is delivered.
-	in_node 3 gsockctl node show | grep -q 'quorum *no' &&
+	wait_for 10 eval 'in_node 3 gsockctl node show | grep -q "quorum *no"' &&
 		! received e 1 && ! received c 1 && ! received f 1 &&
 		in_node 3 gsockctl node show | grep -q 'suspended'
 }

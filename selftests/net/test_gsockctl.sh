@@ -162,7 +162,7 @@ partition_test() {
 	file_has "$tmp/mon" ' node 1 on n1: normal, quorum yes, nodes 1 on n1, 2 on n2$' ||
 		file_has "$tmp/mon" ' nodes 2 on n2, 1 on n1$'
 	report 'monitor: shows the new node view' $?
-	node_field_is 3 state suspended && node_field_is 3 quorate false
+	node_field_is 3 state suspended && within 10 node_field_is 3 quorate false
 	report 'node show: reports the suspension' $?
 
 	ip link set cutv3 up

@@ -518,12 +518,16 @@ check 'all four nodes can be removed' nodes_down
 # ---- three nodes that are all suspended, and two that resume ----
 
 group=three
+# gave_up NODE: succeed if NODE has given up its epoch, and not merely lost its lease.
+gave_up() { in_node "$1" gsockctl node show | grep -q '^state *suspended: no quorum'; }
 # resume KIND: disconnect all nodes, reconnect nodes 1 and 2, and expect a resume event
 # of this KIND. Only one link is restored, so there is no race between links.
 resume() {
 	local i
 	link_cut 1 2 3
-	for i in 1 2; do wait_for 10 any_suspended "$i" || return; done
+	for i in 1 2; do
+		wait_for 10 any_suspended "$i" && wait_for 10 gave_up "$i" || return
+	done
 	link_heal 1 2
 	for i in 1 2; do wait_for 20 log_has "$i" "^resumed ($1)" || return; done
 	wait_for 10 in_view 2 1 2 && message_arrives 1 1 2 && wait_for 10 in_view 2 1 2
@@ -543,7 +547,7 @@ split_1_1() {
 	nodes_up 2 && members two 1 2 || return
 	link_cut 2
 	wait_for 6 in_view 1 1 && wait_for 10 state 2 suspended &&
-		quorum 1 yes && quorum 2 no && message_arrives 1 1 || return
+		quorum 1 yes && wait_for 10 quorum 2 no && message_arrives 1 1 || return
 	link_heal 2 && wait_for 20 in_view 2 1 2 && log_has 2 '^resumed'
 }
 check 'split-1-1: of two nodes the senior continues, and the junior is suspended' split_1_1

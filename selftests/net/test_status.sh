@@ -130,11 +130,13 @@ check 'status reports the lack of a quorum, and the votes needed' \
 	await_status 3 2 '^no quorum: 1 of 3 votes present, 2 needed$'
 check 'a suspended node labels its view as the last view' prints '^last view ' 3 status
 check 'why reports the loss of a node' prints '^node 3 on n3, .* ago: lost: ' 1 why n3
+logged() { dmesg | grep -q "gsock: $1"; }
+check 'the kernel log reports the end of the lease' logged 'node 3: suspended: no lease'
+check 'the kernel log reports the lack of a quorum' \
+	wait_for 10 logged 'node 3: suspended: no quorum'
 tc -n n3 qdisc del dev eth0 clsact
 check 'healthy after the port is unblocked' await_status 3 0 '^healthy: 3 of 3'
-logged() { dmesg | grep -q "gsock: $1"; }
 check 'the kernel log reports the lost node' logged 'node 1: lost node 3 on host n3: '
-check 'the kernel log reports the suspension' logged 'node 3: suspended: no quorum'
 check 'the kernel log reports the resumption' logged 'node 3: resumed'
 
 link_cut 3

@@ -55,11 +55,13 @@ void sim_clock_start(struct sim_node *n)
 
 void sim_clock_jump(struct sim_node *n, u64 ns)
 {
+	S.clock_fault = true;
 	set(n, sim_clock(n) + ns, max(S.now, n->clock.at));
 }
 
 void sim_clock_stop(struct sim_node *n, u64 until)
 {
+	S.clock_fault = true;
 	set(n, sim_clock(n), max(until, n->clock.at));
 }
 

@@ -46,17 +46,6 @@ static u64 payload(const struct gpe_rec *rec, u32 len)
 	return at == len ? id : U64_MAX;
 }
 
-static bool has_remote_members(const struct sim_node *n,
-			       const struct gpe_view *view)
-{
-	u32 i;
-
-	for (i = 0; i < view->n; i++)
-		if (!gpe_is_self(n->host.engine, &view->m[i].addr))
-			return true;
-	return false;
-}
-
 /* Choose the destinations of the socket's unicasts from @view. */
 static void pick_peer(struct sim_sock *s, const struct gpe_view *view)
 {
@@ -78,7 +67,7 @@ static void receive_record(struct sim_sock *s, const struct gpe_rec *rec)
 	u64 id = msg.id;
 
 	if (rec->type == GPE_REC_MSG || rec->type == GPE_REC_VIEW)
-		pause_check(s->node, "delivers");
+		lease_check(s->node, "delivers");
 	switch (rec->type) {
 	case GPE_REC_MSG:
 		s->n_read++;
@@ -121,7 +110,7 @@ static void receive_record(struct sim_sock *s, const struct gpe_rec *rec)
 		check_resume_view(s->member,
 				  container_of(rec, struct gpe_quorum_rec,
 					       rec));
-		check_resumed(s->member);
+		check_continued(s->member);
 		break;
 	}
 }
@@ -156,15 +145,12 @@ static void receive(struct host_sock *base, const struct gpe_rec *rec)
  * the unread messages. Messages without credit are for clients, which the module
  * would evict instead.
  */
-static void check_record(struct sim_node *n, const struct gpe_act *a)
+static void check_record(const struct gpe_act *a)
 {
 	struct sim_group *g =
 		container_of(a->deliver.host, struct sim_group, base);
 	const struct gpe_rec *rec = a->deliver.rec;
 
-	if (rec->type == GPE_REC_VIEW)
-		g->has_remote = has_remote_members(
-			n, container_of(rec, struct gpe_view_rec, rec)->view);
 	if (rec->type != GPE_REC_MSG)
 		return;
 	gpe_msg_info(rec, &msg.info);
@@ -174,9 +160,6 @@ static void check_record(struct sim_node *n, const struct gpe_act *a)
 	if (g->unread > 2 * SIM_LIMIT)
 		sim_violation("V13", "%llu bytes unread at a limit of %u",
 			      g->unread, SIM_LIMIT);
-	if (a->type == GPE_ACT_DELIVER && msg.info.level == GPE_TOTAL &&
-	    g->has_remote)
-		lease_check(n, msg.id);
 }
 
 void sim_sock_free(struct sim_sock *s)
@@ -229,7 +212,7 @@ static void act(struct host *h, const struct gpe_act *a)
 	switch (a->type) {
 	case GPE_ACT_DELIVER:
 	case GPE_ACT_DELIVER_ONE:
-		check_record(n, a);
+		check_record(a);
 		break;
 	case GPE_ACT_GONE:
 		gone(container_of(a->gone.cookie, struct sim_sock, base));
@@ -260,30 +243,25 @@ static const struct host_ops ops = { act, transmit, receive };
 
 /* ---- steps ---- */
 
-static void observe(struct sim_node *n)
+static void observe(struct sim_node *n, const struct gpe_node_info *info)
 {
-	struct gpe_node_info info;
-
-	gpe_node_info(n->host.engine, &info);
-	sim_bound_observe(n, &info);
-	primary_observe(n, &info);
+	sim_bound_observe(n, info);
+	primary_observe(n, info);
 	/* Flush before vote: every node of a decided view holds the whole cut. */
-	if (info.state == GPE_ST_JOINING &&
-	    info.reason == GPE_NODE_REASON_CUT_INCOMPLETE)
+	if (info->state == GPE_ST_JOINING &&
+	    info->reason == GPE_NODE_REASON_CUT_INCOMPLETE)
 		sim_violation("V11",
 			      "node %u lacks messages that its next node view "
 			      "requires",
 			      n->index);
-	if (!info.epoch || info.epoch == n->last_epoch)
+	if (!info->epoch || info->epoch == n->last_epoch)
 		return;
 	sim_trace("node %u (inc %llx) epoch %llu of %u nodes, %u votes "
 		  "expected, was %llu",
-		  n->index, info.inc & 0xffff, info.epoch, info.n_nodes,
-		  info.expected_votes, n->last_epoch);
-	check_epoch(&info);
-	n->last_epoch = info.epoch;
-	lease_epoch(&info);
-	pause_epoch(info.epoch);
+		  n->index, info->inc & 0xffff, info->epoch, info->n_nodes,
+		  info->expected_votes, n->last_epoch);
+	check_epoch(info);
+	n->last_epoch = info->epoch;
 }
 
 static bool no_memory(void)
@@ -294,9 +272,9 @@ static bool no_memory(void)
 static void one_step(struct sim_node *n, struct gpe_event *ev)
 {
 	long bytes = gpe_shim_bytes, payload = gpe_shim_held;
+	struct gpe_node_info info;
 
 	sim_corpus(n, ev);
-	pause_step(n);
 	stepping = n;
 	gpe_shim_fail = no_memory;
 	gpe_shim_holder = n->index + 1;
@@ -311,8 +289,10 @@ static void one_step(struct sim_node *n, struct gpe_event *ev)
 		sim_hash(n, ev, &out);
 	n->backlog = out.work >= GPE_STEP_WORK && out.n &&
 		     out.act[0].type == GPE_ACT_DELIVER;
+	gpe_node_info(n->host.engine, &info);
+	lease_observe(n, &info);
 	host_execute(&n->host);
-	observe(n);
+	observe(n, &info);
 }
 
 /* Arm the node's only timer. As in the module, it may expire early but never late. */
@@ -432,7 +412,6 @@ void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
 	struct gpe_event ev = host_packet_event(path, buf);
 
 	if (n->host.engine && n->bearer) {
-		pause_heard(n, path, buf->sent_ns);
 		if (S.discovery && !(n->paths & BIT_ULL(path)))
 			ev.packet.path = GPE_PATHS_MAX;
 		/* Pretend that a quarter of the datagrams are non-final GRO segments. */
@@ -519,8 +498,6 @@ static bool engine_new(struct sim_node *n)
 	snprintf(cfg.host, sizeof(cfg.host), "host%u", n->index);
 	n->inc = (u64)sim_rand(U32_MAX) << 32 | (sim_rand(U32_MAX) + 1);
 	sim_clock_start(n);
-	n->ran_at = 0;
-	n->woke_at = 0;
 	stepping = n;
 	gpe_shim_fail = no_memory;
 	n->host.engine = gpe_node_create(&cfg, n->inc, sim_rand(U32_MAX),

@@ -364,7 +364,7 @@ static void teardown(void)
 	sim_net_clear();
 	check_free();
 	xfer_reset();
-	free(S.epoch_start);
+	free(S.epochs);
 	if (!S.failed && (gpe_shim_allocs || gpe_shim_bufs))
 		sim_violation("memory", "%ld objects, %ld buffers leaked",
 			      gpe_shim_allocs, gpe_shim_bufs);

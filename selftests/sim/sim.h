@@ -85,8 +85,7 @@ struct sim_sock {
 /* A group on one node, with the records that are not read yet. */
 struct sim_group {
 	struct host_group base;
-	u64 unread;		/* flow control cost of the unread messages */
-	bool has_remote;	/* the view has members on other nodes */
+	u64 unread; /* flow control cost of the unread messages */
 };
 
 /*
@@ -151,13 +150,9 @@ struct sim_node {
 	/* For check/primary.c: the epoch in which the node can vote, or 0. */
 	u64 primary_epoch;
 	u64 primary_inc;
-	/* For check/lease.c: the epoch that others ended without this node, and when. */
-	u64 excluded_epoch;
-	u64 excluded_at;
-	/* For check/pause.c: when the node last ran. */
-	u64 ran_at;
-	u64 woke_at;		/* end of the last pause; 0 once revalidated */
-	u64 heard;
+	/* For check/lease.c: index of its last epoch, and its incarnation. */
+	u32 lease_epoch;
+	u64 lease_inc;
 };
 
 /* One direction of the link between two nodes. */
@@ -291,11 +286,10 @@ struct sim {
 	u64 late_at;		/* when packets held by a paused node arrive */
 	u64 holdoff_until; /* when flap damping last stops delaying a join */
 	struct sim_check *check;
-	struct sim_epoch_start { /* first installation of each epoch */
-		u64 epoch;
-		u64 at;
-	} *epoch_start;
-	u32 n_epoch_starts;
+	struct lease_epoch *epochs; /* for check/lease.c */
+	u32 n_epochs;
+	bool clock_fault; /* a monotonic clock has stopped or jumped */
+	u64 suspended; /* nodes that have suspended a member */
 };
 
 extern struct sim S;
@@ -450,16 +444,9 @@ int sim_pauses(void);
 /* replay.c */
 int sim_replay(const char *path);
 
-/* check/pause.c */
-void pause_epoch(u64 epoch);
-void pause_step(struct sim_node *n);
-void pause_heard(struct sim_node *n, u32 path, u64 sent);
-void pause_check(struct sim_node *n, const char *what);
-
 /* check/lease.c */
-void lease_sent(u64 id);
-void lease_epoch(const struct gpe_node_info *info);
-void lease_check(const struct sim_node *n, u64 id);
+void lease_observe(struct sim_node *n, const struct gpe_node_info *info);
+void lease_check(const struct sim_node *n, const char *what);
 
 /*
  * check/lossy.c: called before and after a best-effort message is submitted,
@@ -506,8 +493,6 @@ void state_work(struct sim_sock *s);
 /* check/primary.c */
 void primary_reset(void);
 void primary_observe(struct sim_node *n, const struct gpe_node_info *info);
-bool primary_quorum(const struct gpe_node_entry *node, u32 n, u32 expected,
-		    u64 mask);
 
 /* check/observe.c */
 void check_init(void);
@@ -525,9 +510,13 @@ void check_resume_view(const struct sim_member *m,
 		       const struct gpe_quorum_rec *note);
 void check_nodes(struct sim_member *m, const struct gpe_nodes *nodes);
 void check_resumed(struct sim_member *m);
+/* Like check_resumed(), for a member that has missed nothing. */
+void check_continued(struct sim_member *m);
 void check_state(struct sim_member *m, const struct gpe_vid *vid, u64 sum);
 void check_donor(struct sim_member *m, const struct gpe_vid *vid);
 bool check_is_suspended(const struct sim_member *m);
+/* Return true if @n has a member that is in a view and not suspended. */
+bool check_is_running(const struct sim_node *n);
 /* Return the last view that the member has read. Not valid for clients. */
 const struct gpe_vid *check_vid(const struct sim_member *m);
 void check_left(struct sim_member *m);

@@ -263,7 +263,6 @@ void sim_retry(struct sim_sock *s)
 	lossy_send(s, id);
 	if (!lossy)
 		report_send(m, id, &s->submit, false);
-	lease_sent(id);
 	s->pending = false;
 	s->woken = false;
 	s->submit.buf = NULL;
@@ -276,7 +275,7 @@ void sim_retry(struct sim_sock *s)
 	S.at_group = 0;
 	trace_sent(&was, id, &ev.submit);
 	if (!ev.submit.ret)
-		pause_check(n, "sends");
+		lease_check(n, "sends");
 	if (ev.submit.ret == -EAGAIN && s->base.bound && !s->closing) {
 		s->submit.buf = buf;
 		s->submit.block = ev.submit.block;

@@ -132,7 +132,7 @@ resume_suspend() { resume && reply b; }
 pause_node() {
 	local epoch before after
 	both together || return
-	revalidations=$(at b counter 3 revalidations)
+	leases_lost=$(at b counter 3 leases_lost)
 	epoch=$(at b epoch 3)
 	before=$(at b clock)
 	"stop_$1" || return
@@ -143,12 +143,12 @@ pause_node() {
 # resume_node HOW: resume node 3, which must detect the pause and rejoin.
 resume_node() {
 	local now before more
-	"resume_$1" && now=$(at b clock) && more=$(at b counter 3 revalidations) || return
+	"resume_$1" && now=$(at b clock) && more=$(at b counter 3 leases_lost) || return
 	read -r _ _ before < <(tail -n 1 "$tmp/pauses")
 	echo "its clock advanced by $((now - before)) ms"
 	[ $((now - before)) -ge 10000 ] || return
-	echo "revalidations: $revalidations before, $more now"
-	[ "$more" -gt "$revalidations" ] && both together
+	echo "leases lost: $leases_lost before, $more now"
+	[ "$more" -gt "$leases_lost" ] && both together
 }
 
 rest() {

@@ -16,7 +16,7 @@
  * @GSOCK_NODE_STATE_JOINING: in no node view, searching for a cluster
  * @GSOCK_NODE_STATE_NORMAL: in a node view, delivering messages
  * @GSOCK_NODE_STATE_CHANGING: a node view change is in progress
- * @GSOCK_NODE_STATE_SUSPENDED: no quorum, so nothing is delivered
+ * @GSOCK_NODE_STATE_SUSPENDED: no quorum or no lease, so nothing is delivered
  * @GSOCK_NODE_STATE_STOPPED: shut down
  */
 enum gsock_node_state {
@@ -33,8 +33,8 @@ enum gsock_node_state {
  * @GSOCK_NODE_REASON_SEARCHING: searching for a cluster, after a change of its
  *   configuration
  * @GSOCK_NODE_REASON_VIEW_CHANGE: a node view change is in progress
- * @GSOCK_NODE_REASON_REVALIDATING: the node was paused, and is checking that
- *   its epoch is current
+ * @GSOCK_NODE_REASON_NO_LEASE: no quorum has confirmed lately that the node is
+ *   still in the view
  * @GSOCK_NODE_REASON_NO_QUORUM: the reachable nodes do not form a quorum
  * @GSOCK_NODE_REASON_NO_PROMISES: a Paxos ballot was not promised by a quorum
  * @GSOCK_NODE_REASON_DUP_ID: another node of the cluster has the same node id
@@ -65,7 +65,7 @@ enum gsock_node_reason {
 	GSOCK_NODE_REASON_NONE,
 	GSOCK_NODE_REASON_SEARCHING,
 	GSOCK_NODE_REASON_VIEW_CHANGE,
-	GSOCK_NODE_REASON_REVALIDATING,
+	GSOCK_NODE_REASON_NO_LEASE,
 	GSOCK_NODE_REASON_NO_QUORUM,
 	GSOCK_NODE_REASON_NO_PROMISES,
 	GSOCK_NODE_REASON_DUP_ID,

@@ -43,7 +43,7 @@ definitions:
       - name: changing
         doc: a node view change is in progress
       - name: suspended
-        doc: no quorum, so nothing is delivered
+        doc: no quorum or no lease, so nothing is delivered
       - name: stopped
         doc: shut down
   -
@@ -57,8 +57,8 @@ definitions:
         doc: searching for a cluster, after a change of its configuration
       - name: view-change
         doc: a node view change is in progress
-      - name: revalidating
-        doc: the node was paused, and is checking that its epoch is current
+      - name: no-lease
+        doc: no quorum has confirmed lately that the node is still in the view
       - name: no-quorum
         doc: the reachable nodes do not form a quorum
       - name: no-promises

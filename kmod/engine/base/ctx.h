@@ -48,8 +48,6 @@ struct gpe_lag {
 /**
  * enum gpe_node_pending - events that lower layers raise for
  *	gpe_cluster_poll(), which runs in the same step
- * @GPE_PENDING_WAKE: a quorum has confirmed the epoch after a pause, or the
- *	sequencer's lease is valid again: wake blocked senders
  * @GPE_PENDING_REFUSED: another node uses this node's id
  * @GPE_PENDING_LATER_EPOCH: the current packet is from a later epoch
  * @GPE_PENDING_HB: the current packet is a heartbeat
@@ -58,12 +56,11 @@ struct gpe_lag {
  *	agreed last item (the cut)
  */
 enum gpe_node_pending {
-	GPE_PENDING_WAKE = 1,
-	GPE_PENDING_REFUSED = 2,
-	GPE_PENDING_LATER_EPOCH = 4,
-	GPE_PENDING_HB = 8,
-	GPE_PENDING_CHANGE = 0x10,
-	GPE_PENDING_CUT = 0x20,
+	GPE_PENDING_REFUSED = 1,
+	GPE_PENDING_LATER_EPOCH = 2,
+	GPE_PENDING_HB = 4,
+	GPE_PENDING_CHANGE = 8,
+	GPE_PENDING_CUT = 0x10,
 };
 
 /* The regions of the current epoch; owned by stream/region.c. */
@@ -185,9 +182,8 @@ struct gpe_ctx {
 	struct gpe_cfg cfg;
 	u64 inc;
 	enum gpe_state state;
-	bool revalidating; /* was paused; no quorum has confirmed @ep yet */
-	bool sequencing;	/* this node orders messages for other nodes */
-	u64 lease_ns; /* sequencer lease expiry; U64_MAX: not needed */
+	bool suspended; /* members were told so; implied by a lack of lease */
+	u64 lease_ns; /* end of the lease; U64_MAX: this node is a quorum */
 	struct gpe_epoch ep;	/* current node view; ep.epoch 0: none */
 	struct gpe_nodes *nodes; /* @ep in the form that members see */
 	struct gpe_epoch closed; /* the previous epoch, for leave reasons */
@@ -253,14 +249,18 @@ static inline bool gpe_work_exhausted(struct gpe_ctx *ctx)
 	return true;
 }
 
+static inline bool gpe_has_lease(const struct gpe_ctx *ctx)
+{
+	return ctx->now < ctx->lease_ns;
+}
+
 /*
- * Return true if stream data may be sent and accepted: the node has a quorum,
- * is neither in a view change nor confirming its epoch after a pause, and all
- * groups have been moved to the current epoch.
+ * Return true if messages may be accepted and delivered: the node has a lease,
+ * is not in a view change, and all groups have been moved to the current epoch.
  */
 static inline bool gpe_data_enabled(const struct gpe_ctx *ctx)
 {
-	return ctx->state == GPE_ST_NORMAL && !ctx->revalidating &&
+	return ctx->state == GPE_ST_NORMAL && !ctx->suspended &&
 	       !ctx->opening.active;
 }
 

@@ -57,7 +57,6 @@ struct gpe_epoch {
  * struct gpe_opening - progress of the incremental switch to a new epoch
  * @active: groups or local members remain to be moved; all streams are paused
  * @groups_done: all groups have been moved; the local members are next
- * @resume: local members have seen GPE_REC_SUSPENDED and need GPE_REC_RESUMED
  * @bye: ranks of the closing epoch that sent GOODBYE
  * @grp_id: cursor: groups up to this id have been moved
  * @port: cursor: local members up to this port have been moved
@@ -68,7 +67,6 @@ struct gpe_epoch {
 struct gpe_opening {
 	bool active;
 	bool groups_done;
-	bool resume;
 	struct gpe_set bye;
 	u64 grp_id;
 	u32 port;

@@ -307,8 +307,7 @@ bool gpe_acceptor_rx_proposal(struct gpe_node *node, u8 path, u64 closing,
 		prop->blob = gpe_blob_get(blob);
 		prop->snapshot = snapshot;
 		prop->path = path;
-		prop->lease_until =
-			gpe_lease_granted_until(node, &cl->val.next);
+		gpe_lease_proposed(node, &cl->val.next, !closing);
 		cl->contact_ns = node->ctx.now;
 		gpe_paxos_arm_timer(node);
 	} else {
@@ -397,9 +396,9 @@ bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 	struct gpe_acceptor *acc = gpe_acceptor(node, closing);
 
 	if (!gpe_instance_open(node, closing) ||
-	    gpe_acceptor_preempted(acc, ballot) ||
-	    node->ctx.now < cl->prop.lease_until)
+	    gpe_acceptor_preempted(acc, ballot) || gpe_lease_binds(node))
 		return false;
+	gpe_lease_voted(node);
 	acc->closing = closing;
 	acc->promised = *ballot;
 	acc->accepted = *ballot;

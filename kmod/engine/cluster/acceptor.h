@@ -27,8 +27,7 @@ struct gpe_proposal {
 	bool newcomer;			/* this node is being admitted */
 	bool included;			/* this node is in the proposed view */
 	bool cut_set;			/* fetching items up to the cut */
-	bool ready;			/* the flush is complete at this node */
-	u64 lease_until;		/* lease grant: no vote before this */
+	bool ready; /* the flush is complete at this node */
 };
 
 /*

@@ -254,16 +254,16 @@ static bool gpe_component_reformed(const struct gpe_node *node,
 
 /*
  * Return true if this node's side of a partition may have to yield to a rival
- * side. That is so if the node is quorate and, after a scheduling pause, a
- * quorum has confirmed its epoch; or if it is suspended in a cluster without
- * expected votes, since the nodes that could confirm the epoch may be dead.
+ * side. That is so if the node is quorate and has a lease; or if it is
+ * suspended in a cluster without expected votes, since the nodes that could
+ * grant the lease may be dead.
  */
 static bool gpe_in_component(const struct gpe_node *node)
 {
 	if (node->ctx.state == GPE_ST_SUSPENDED)
 		return !node->ctx.ep.expected;
 	return node->ctx.state == GPE_ST_NORMAL && node->quorate &&
-	       !node->ctx.revalidating;
+	       gpe_has_lease(&node->ctx);
 }
 
 bool gpe_component_is_foreign(const struct gpe_node *node,

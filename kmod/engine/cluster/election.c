@@ -177,8 +177,6 @@ static bool gpe_ballot_needed(struct gpe_node *node)
 	    node->ctx.state == GPE_ST_SUSPENDED)
 		return !gpe_led_by_other(node, node->ctx.ep.epoch) &&
 		       !gpe_decision_pending(node);
-	if (node->ctx.revalidating)
-		return false;
 	if (gpe_set_intersects(gpe_detect_suspects(node),
 			       gpe_all(&node->ctx.ep)) ||
 	    gpe_asymmetry_settled(node))

@@ -17,6 +17,8 @@
  * A formation is the Paxos decision that creates a new cluster. GPE_EV_GOODBYE
  * leads from any state to GPE_ST_STOPPED, which is final. A node without a
  * local UDP address (bearer) is a one-node cluster, in GPE_ST_NORMAL at once.
+ *
+ * Members are suspended in any state in which the node has no lease.
  */
 #include "cluster/fsm.h"
 #include "base/epoch.h"
@@ -29,12 +31,12 @@
 #include "stream/cut.h"
 #include "detect/fault.h"
 #include "detect/heartbeat.h"
+#include "detect/lease.h"
 #include "detect/multihome.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
 #include "detect/failover.h"
 #include "group/install.h"
-#include "group/table.h"
 #include "directory/epoch_change.h"
 #include "directory/snapshot.h"
 #include "cluster/acceptor.h"
@@ -66,7 +68,6 @@ static void gpe_cluster_reset(struct gpe_node *node)
 	memset(&cl->acc[1].promised, 0, sizeof(cl->acc[1].promised));
 	cl->acc[1].closing = node->ctx.ep.epoch;
 	node->left_cluster = false;
-	cl->suspend_reported = false;
 	cl->elect.backoff_until = 0;
 	cl->elect.defer_until = 0;
 	cl->contact_ns = 0;
@@ -81,10 +82,9 @@ static void gpe_cluster_reset(struct gpe_node *node)
 
 /*
  * Enter the view in ctx.ep and start opening its groups. @bye: ranks of the
- * closing epoch that sent GOODBYE. @resume: local members were suspended.
+ * closing epoch that sent GOODBYE.
  */
-static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye,
-			     bool resume)
+static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye)
 {
 	node->max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
 	node->primary_votes = node->ctx.ep.minority_of;
@@ -98,11 +98,9 @@ static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye,
 	gpe_count(&node->ctx, GPE_CNT_VIEW_CHANGES);
 	gpe_cluster_reset(node);
 	gpe_detect_new_epoch(node);
-	node->reason = node->ctx.revalidating ? GPE_NODE_REASON_REVALIDATING :
-						GPE_NODE_REASON_NONE;
-	gpe_fault_resumed(node);
+	node->reason = GPE_NODE_REASON_NONE;
 	gpe_paxos_arm_timer(node);
-	return gpe_epoch_open(node, bye, resume);
+	return gpe_epoch_open(node, bye);
 }
 
 static int gpe_form_singleton(struct gpe_node *node)
@@ -117,7 +115,7 @@ static int gpe_form_singleton(struct gpe_node *node)
 	node->ctx.ep.nodes[0].inc = node->ctx.inc;
 	node->ctx.ep.nodes[0].votes = node->ctx.cfg.votes;
 	node->ctx.ep.nodes[0].path = GPE_NO_PATH;
-	ret = gpe_cluster_enter(node, GPE_SET_NONE, false);
+	ret = gpe_cluster_enter(node, GPE_SET_NONE);
 	if (!ret)
 		return 0;
 	gpe_epoch_drop(node);
@@ -131,8 +129,7 @@ void gpe_cluster_rejoin(struct gpe_node *node, enum gpe_node_reason reason)
 {
 	struct gpe_cluster *cl = node->cluster;
 
-	if (!cl->suspend_reported)
-		gpe_groups_suspend(&node->ctx);
+	gpe_groups_suspend(&node->ctx);
 	if (node->n_bearers && node->ctx.ep.n > 1)
 		gpe_fault_suspended(node, reason);
 	gpe_epoch_drop(node);
@@ -140,7 +137,6 @@ void gpe_cluster_rejoin(struct gpe_node *node, enum gpe_node_reason reason)
 	node->ctx.state = GPE_ST_JOINING;
 	node->reason = reason;
 	node->quorate = false;
-	node->ctx.revalidating = false;
 	node->act_node = true;
 	gpe_cluster_reset(node);
 	memset(&cl->acc[0].promised, 0, sizeof(cl->acc[0].promised));
@@ -172,10 +168,29 @@ void gpe_cluster_suspend(struct gpe_node *node, enum gpe_node_reason reason)
 	node->quorate = false;
 	node->act_node = true;
 	gpe_groups_suspend(&node->ctx);
-	cl->suspend_reported = true;
+	gpe_lease_drop(node);
 	gpe_fault_suspended(node, reason);
 	gpe_detect_restart(node);
 	gpe_paxos_arm_timer(node);
+}
+
+void gpe_cluster_lease_changed(struct gpe_node *node)
+{
+	struct gpe_ctx *ctx = &node->ctx;
+
+	if (!ctx->suspended) {
+		gpe_groups_suspend(ctx);
+		gpe_count(ctx, GPE_CNT_LEASES_LOST);
+		gpe_fault_suspended(node, GPE_NODE_REASON_NO_LEASE);
+		node->act_node = true;
+	} else if (ctx->state == GPE_ST_NORMAL && !ctx->opening.active) {
+		if (!gpe_groups_resume(ctx)) {
+			gpe_paxos_arm_timer(node);
+			return;
+		}
+		gpe_fault_resumed(node);
+		node->act_node = true;
+	}
 }
 
 /* ---- view installation ---- */
@@ -207,7 +222,6 @@ static void gpe_epoch_assign(struct gpe_node *node, const struct gpe_value *val,
 static int gpe_install_survivor(struct gpe_node *node, struct gpe_value *val,
 				u32 rank)
 {
-	bool resume = node->cluster->suspend_reported;
 	int ret;
 
 	if (!gpe_set_has(val->survivors, rank) ||
@@ -222,7 +236,7 @@ static int gpe_install_survivor(struct gpe_node *node, struct gpe_value *val,
 	if (ret)
 		return ret;
 	gpe_epoch_assign(node, val, rank);
-	return gpe_cluster_enter(node, val->bye, resume);
+	return gpe_cluster_enter(node, val->bye);
 }
 
 static int gpe_install_newcomer(struct gpe_node *node,
@@ -244,17 +258,15 @@ static int gpe_install_newcomer(struct gpe_node *node,
 	if (ret)
 		return ret;
 	gpe_epoch_assign(node, val, rank);
-	return gpe_cluster_enter(node, val->bye, false);
+	return gpe_cluster_enter(node, val->bye);
 }
 
 static int gpe_install_formed(struct gpe_node *node,
 			      const struct gpe_value *val, u32 rank)
 {
-	if (!node->cluster->suspend_reported)
-		gpe_groups_suspend(&node->ctx);
 	gpe_epoch_drop(node);
 	gpe_epoch_assign(node, val, rank);
-	return gpe_cluster_enter(node, GPE_SET_NONE, false);
+	return gpe_cluster_enter(node, GPE_SET_NONE);
 }
 
 static void gpe_install(struct gpe_node *node, struct gpe_value *val,
@@ -369,7 +381,7 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u8 path, u64 closing)
 		return;
 	/* Both sides have a quorum: gpe_resolve_split_brain() decides. */
 	if ((node->ctx.state == GPE_ST_NORMAL || !node->ctx.ep.expected) &&
-	    node->quorate && !node->ctx.revalidating)
+	    node->quorate && gpe_has_lease(&node->ctx))
 		return;
 	gpe_cluster_rejoin(node, GPE_NODE_REASON_STALE_EPOCH);
 }
@@ -460,11 +472,6 @@ u64 gpe_cluster_prev_epoch(const struct gpe_node *node)
 	return dec ? dec->closing : 0;
 }
 
-bool gpe_cluster_has_accepted(const struct gpe_node *node)
-{
-	return node->cluster->acc[0].value || node->cluster->acc[1].value;
-}
-
 /* ---- events and timers ---- */
 
 void gpe_cluster_check_election(struct gpe_node *node)
@@ -507,8 +514,6 @@ void gpe_cluster_handle_pending(struct gpe_node *node)
 	}
 	pending = node->ctx.pending;
 	node->ctx.pending = 0;
-	if (pending & GPE_PENDING_WAKE)
-		gpe_group_wake_all(&node->ctx);
 	if (pending & GPE_PENDING_REFUSED)
 		gpe_cluster_id_refused(node);
 	if (pending & GPE_PENDING_LATER_EPOCH)

@@ -53,6 +53,16 @@ static inline void gpe_cluster_poll(struct gpe_node *node)
 		gpe_cluster_handle_pending(node);
 }
 
+/* The slow path of gpe_cluster_check_lease(). */
+void gpe_cluster_lease_changed(struct gpe_node *node);
+
+/* Suspend the members if the lease has ended; resume them if it is back. */
+static inline void gpe_cluster_check_lease(struct gpe_node *node)
+{
+	if (node->ctx.suspended == gpe_has_lease(&node->ctx))
+		gpe_cluster_lease_changed(node);
+}
+
 /* Apply settings; rejoin on a new id or cluster name. Return 0 or -EINVAL. */
 int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev);
 /* Start joining once the node has a UDP address; without any, run alone. */
@@ -79,9 +89,5 @@ void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt);
 void gpe_cluster_id_refused(struct gpe_node *node);
 /* Return the previous epoch, or 0 in the first epoch of a new cluster. */
 u64 gpe_cluster_prev_epoch(const struct gpe_node *node);
-/*
- * Return true if this node has accepted a value, which may have been decided.
- */
-bool gpe_cluster_has_accepted(const struct gpe_node *node);
 
 #endif /* GPE_CLUSTER_FSM_H */

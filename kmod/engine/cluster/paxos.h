@@ -47,7 +47,6 @@ struct gpe_decision {
  * @elect: timers that decide when this node starts a ballot
  * @decision: ring of recently decided node views
  * @next_decision: number of insertions into @decision
- * @suspend_reported: local members were notified of the suspension
  * @contact_ns: last sign of progress from the proposer that this node follows
  * @conflict_ns: when this node learned of a new cluster that includes it but
  *	conflicts with its vote, or 0; see gpe_formation_refuse()
@@ -69,7 +68,6 @@ struct gpe_cluster {
 	struct gpe_election elect;
 	struct gpe_decision decision[GPE_DECISIONS];
 	u32 next_decision;
-	bool suspend_reported;
 	u64 contact_ns;
 	u64 conflict_ns;
 	struct gpe_set flush_failed;

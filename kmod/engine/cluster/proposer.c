@@ -34,6 +34,7 @@
 #include "wire/packet.h"
 #include "wire/value.h"
 #include "detect/flap.h"
+#include "detect/lease.h"
 #include "detect/multihome.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
@@ -248,42 +249,48 @@ static void gpe_vote_check(struct gpe_node *node)
 	}
 }
 
-static void gpe_vote_begin(struct gpe_node *node)
+/* Cast this node's own vote, unless a lease grant still forbids it. */
+static void gpe_vote_own(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_ballot ballot = proposer->ballot;
-	u32 i;
+	struct gpe_voter *voter = proposer->voter;
 
+	while (!voter->self)
+		voter++;
+	if (voter->accepted)
+		return;
+	/* A formation may time out: with more nodes, it may not have to wait. */
+	if (proposer->closing)
+		proposer->progress_ns = node->ctx.now;
 	if (!gpe_acceptor_rx_proposal(node, GPE_NO_PATH, proposer->closing,
 				      &ballot, proposer->value)) {
 		gpe_proposer_back_off(node);
 		return;
 	}
-	/*
-	 * This node has granted a lease to a sequencer that the proposed view
-	 * excludes, and must not vote until the lease expires. Retry then.
-	 */
-	if (node->ctx.now < node->cluster->prop.lease_until) {
-		gpe_timer_reduce(&node->ctx, &node->cluster->timer,
-				 node->cluster->prop.lease_until);
+	if (gpe_lease_binds(node))
 		return;
-	}
-	if (!gpe_acceptor_accept(node, proposer->closing, &ballot,
-				 proposer->value)) {
+	voter->accepted = gpe_acceptor_accept(node, proposer->closing, &ballot,
+					      proposer->value);
+	if (voter->accepted)
+		gpe_vote_check(node);
+	else
 		gpe_proposer_back_off(node);
-		return;
-	}
+}
+
+/* ACCEPT also tells the nodes that the view omits to release their grantors. */
+static void gpe_vote_begin(struct gpe_node *node)
+{
+	struct gpe_proposer *proposer = &node->cluster->proposer;
+	u32 i;
+
 	proposer->phase = GPE_PH_ACCEPT;
 	proposer->progress_ns = node->ctx.now;
-	for (i = 0; i < proposer->n; i++) {
-		struct gpe_voter *voter = &proposer->voter[i];
-
-		if (voter->self)
-			voter->accepted = true;
-		else if (voter->incumbent || !proposer->closing)
-			gpe_paxos_queue(node, voter->path, GPE_DUE_ACCEPT);
-	}
-	gpe_vote_check(node);
+	for (i = 0; i < proposer->n; i++)
+		if (proposer->voter[i].incumbent || !proposer->closing)
+			gpe_paxos_queue(node, proposer->voter[i].path,
+					GPE_DUE_ACCEPT);
+	gpe_vote_own(node);
 }
 
 void gpe_proposer_rx_accepted(struct gpe_node *node, u8 path,
@@ -699,5 +706,7 @@ void gpe_proposer_tick(struct gpe_node *node)
 			gpe_flush_check_newcomers(node);
 	} else if (idle > gpe_ballot_timeout(node)) {
 		gpe_proposer_back_off(node);
+	} else {
+		gpe_vote_own(node);
 	}
 }

@@ -126,9 +126,11 @@ void gpe_fault_suspended(struct gpe_node *node, enum gpe_node_reason reason)
 			       .inc = node->ctx.inc,
 			       .node_reason = reason };
 
-	if (node->detect->suspension_reported)
+	/* An expired lease is only the first symptom: report the cause too. */
+	if (node->detect->suspension &&
+	    node->detect->suspension != GPE_NODE_REASON_NO_LEASE)
 		return;
-	node->detect->suspension_reported = true;
+	node->detect->suspension = reason;
 	/* A pause this long may be why the other nodes excluded this one. */
 	if (2 * gpe_lag_max(node) > node->ctx.cfg.detect_ns)
 		f.pause_ms = div_u64(gpe_lag_max(node), GPE_MS);
@@ -141,9 +143,9 @@ void gpe_fault_resumed(struct gpe_node *node)
 			       .node = node->ctx.cfg.id,
 			       .inc = node->ctx.inc };
 
-	if (node->detect->suspension_reported)
+	if (node->detect->suspension)
 		gpe_fault_queue(node, &f, node->ctx.cfg.host);
-	node->detect->suspension_reported = false;
+	node->detect->suspension = GPE_NODE_REASON_NONE;
 }
 
 void gpe_fault_forgotten(struct gpe_node *node)

@@ -7,7 +7,7 @@
 
 /* Report the nodes of the current view that are not in @next. */
 void gpe_fault_lost(struct gpe_node *node, const struct gpe_epoch *next);
-/* Report that this node is suspended, once until gpe_fault_resumed(). */
+/* Report that this node is suspended, unless the cause is already known. */
 void gpe_fault_suspended(struct gpe_node *node, enum gpe_node_reason reason);
 void gpe_fault_resumed(struct gpe_node *node);
 /* Report that bootstraps no longer wait for the nodes that are absent now. */

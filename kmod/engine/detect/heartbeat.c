@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Failure detector: heartbeats, probes, suspicion and revalidation.
+ * Failure detector: heartbeats, probes and suspicion.
  *
  * States of a path:
  *
@@ -22,12 +22,6 @@
  * failure detectors for reliable distributed systems, JACM 1996), so safety
  * never depends on it. Each heartbeat lists the nodes that its sender receives
  * from, which distinguishes an asymmetric link from a dead node.
- *
- * Revalidation: a paused virtual machine may resume in an epoch that has ended.
- * The node then delivers nothing until a quorum has replied to probes sent
- * after the pause; elapsed time alone proves nothing (Gray and Cheriton,
- * Leases, SOSP 1989). Revalidation carries over into the next epoch, and also
- * applies to a joining node, whose pending view may already be obsolete.
  *
  * The nonce of a probe is its send time XOR a per-path salt, so that probes in
  * flight need no state.
@@ -65,7 +59,6 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 	det->silent = GPE_SET_NONE;
 	det->restarted = GPE_SET_NONE;
 	det->departed = GPE_SET_NONE;
-	det->revalidate_acks = GPE_SET_NONE;
 	det->silence_floor_ns = node->ctx.now;
 	gpe_path_update_ranks(node);
 	/* These sets hold ranks of the previous epoch. */
@@ -79,13 +72,7 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 		if (p->used && p->departed && p->view_rank != GPE_NO_PATH)
 			gpe_set_add(&det->departed, p->view_rank);
 	}
-	gpe_lease_reset(node);
-	node->ctx.revalidating |= det->revalidate_again;
-	det->revalidate_again = false;
-	/* No need to confirm an epoch that cannot end without our vote. */
-	if (node->ctx.ep.n <= 1 ||
-	    gpe_epoch_pinned_by(&node->ctx.ep, gpe_set_of(node->ctx.ep.self)))
-		node->ctx.revalidating = false;
+	gpe_lease_new_epoch(node);
 	gpe_detect_restart(node);
 }
 
@@ -169,11 +156,14 @@ bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt)
 	return true;
 }
 
-/* Record which nodes, including this one, the heartbeat lists as reachable. */
-static void gpe_hb_update_reach(struct gpe_node *node, struct gpe_path *p,
-				const struct gpe_pkt_hb *hb)
+/*
+ * Record which nodes, including this one, the heartbeat lists as reachable.
+ * Return its lease grant to this node, or 0.
+ */
+static u32 gpe_hb_update_reach(struct gpe_node *node, struct gpe_path *p,
+			       const struct gpe_pkt_hb *hb)
 {
-	u32 i;
+	u32 i, echo = 0;
 
 	p->reaches = 0;
 	p->two_way = false;
@@ -181,42 +171,13 @@ static void gpe_hb_update_reach(struct gpe_node *node, struct gpe_path *p,
 		u32 id = hb->heard[i].id;
 		u64 inc = hb->heard[i].inc;
 
-		if (id == node->ctx.cfg.id && inc == node->ctx.inc)
+		if (id == node->ctx.cfg.id && inc == node->ctx.inc) {
 			p->two_way = !p->fo.blackhole;
+			echo = hb->heard[i].echo;
+		}
 		p->reaches |= gpe_paths_to(node, id, inc);
 	}
-}
-
-/*
- * Count a probe reply towards revalidation, the check after a pause that the
- * epoch is still current. A peer that has promised a Paxos ballot cannot vouch
- * that the epoch is open, so its reply counts only if this node is in the view
- * change too and delivers nothing anyway. In that case revalidation is repeated
- * in the next epoch.
- */
-static void gpe_revalidate_ack(struct gpe_node *node, struct gpe_pkt *pkt,
-			       u64 sent)
-{
-	struct gpe_detect *det = node->detect;
-	const struct gpe_path *p = &node->path[pkt->path];
-	struct gpe_set acks;
-
-	if (!node->ctx.revalidating || sent < det->revalidate_ns ||
-	    p->view_rank >= node->ctx.ep.n || pkt->epoch != node->ctx.ep.epoch)
-		return;
-	if (pkt->hb.state != GPE_ST_NORMAL && node->ctx.state == GPE_ST_NORMAL)
-		return;
-	gpe_set_add(&det->revalidate_acks, p->view_rank);
-	acks = det->revalidate_acks;
-	gpe_set_add(&acks, node->ctx.ep.self);
-	if (!gpe_epoch_pinned_by(&node->ctx.ep, acks))
-		return;
-	node->ctx.revalidating = false;
-	det->revalidate_again = node->ctx.state != GPE_ST_NORMAL;
-	if (node->ctx.state == GPE_ST_NORMAL)
-		node->reason = GPE_NODE_REASON_NONE;
-	node->act_node = true;
-	node->ctx.pending |= GPE_PENDING_WAKE;
+	return echo;
 }
 
 static void gpe_probe_reply_rx(struct gpe_node *node, struct gpe_pkt *pkt)
@@ -227,12 +188,7 @@ static void gpe_probe_reply_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	if (sent > node->ctx.now || node->ctx.now - sent > 60000 * GPE_MS)
 		return;
 	gpe_pmtu_probe_acked(node, p, sent);
-	sent &= ~1ULL;
-	gpe_rtt_probe_acked(node, p, sent);
-	if ((pkt->hb.flags & GPE_HBF_LEASE_GRANT) &&
-	    pkt->epoch == node->ctx.ep.epoch)
-		gpe_lease_rx_grant(node, p, sent);
-	gpe_revalidate_ack(node, pkt, sent);
+	gpe_rtt_probe_acked(node, p, sent & ~1ULL);
 }
 
 /*
@@ -302,28 +258,22 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	p->hb.view_votes = hb->view_votes;
 	p->hb.lag_ns = hb->lag_ms * GPE_MS;
 	p->hb.response_ns = hb->response_ms * GPE_MS;
+	p->hb.lease_ns = hb->lease_ms * GPE_MS;
 	memcpy(p->hb.host, hb->host, sizeof(p->hb.host));
 	p->hb.epoch = pkt->epoch;
 	p->hb.max_epoch = max(hb->max_epoch, pkt->epoch);
 	gpe_note_max_epoch(node, p->hb.max_epoch);
 	gpe_path_set_up(node, pkt->path, true);
 	gpe_path_update_ranks(node);
-	gpe_hb_update_reach(node, p, hb);
+	gpe_lease_rx(node, pkt, gpe_hb_update_reach(node, p, hb));
 	if (p->hb.state != GPE_ST_JOINING || !p->two_way)
 		p->hb.joining_ns = 0;
 	else if (!p->hb.joining_ns)
 		p->hb.joining_ns = node->ctx.now;
 	if (hb->nonce)
 		gpe_probe_reply_rx(node, pkt);
-	else
+	else if (hb->flags & GPE_HBF_PERIODIC)
 		gpe_hb_count_delay(node, p);
-	/*
-	 * Our sequencer lease has expired. The peer may have entered the epoch
-	 * after our last probe, and so could not grant the lease: probe again.
-	 */
-	if (!hb->nonce && node->ctx.now >= node->ctx.lease_ns &&
-	    gpe_lease_should_request(node, p))
-		node->detect->probe_due |= BIT_ULL(pkt->path);
 	if (p->view_rank < node->ctx.ep.n)
 		gpe_set_del(&node->detect->silent, p->view_rank);
 	node->ctx.pending |= GPE_PENDING_HB | GPE_PENDING_CHANGE;
@@ -334,6 +284,7 @@ static void gpe_goodbye_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	struct gpe_path *p = &node->path[pkt->path];
 
 	p->departed = true;
+	gpe_lease_release(node, p);
 	gpe_path_set_up(node, pkt->path, false);
 	if (p->view_rank < node->ctx.ep.n)
 		gpe_set_add(&node->detect->departed, p->view_rank);
@@ -359,7 +310,6 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		break;
 	case GPE_PK_PROBE:
 		p->hb.echo_nonce = pkt->hb.nonce;
-		p->lease.requested = pkt->hb.lease_req;
 		node->detect->echo_due |= BIT_ULL(pkt->path);
 		break;
 	case GPE_PK_GOODBYE:
@@ -408,7 +358,8 @@ static void gpe_update_suspects(struct gpe_node *node)
 static void gpe_detect_check(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
-	bool busy = node->ctx.revalidating;
+	bool busy = gpe_lease_renew(node);
+	u64 next;
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++) {
@@ -419,24 +370,22 @@ static void gpe_detect_check(struct gpe_node *node)
 			continue;
 		if (silence > gpe_suspect_timeout(node, p))
 			gpe_path_set_up(node, i, false);
-		if (node->ctx.revalidating && p->view_rank < node->ctx.ep.n)
-			det->probe_due |= BIT_ULL(i);
 		if (2 * silence < 3 * node->ctx.cfg.heartbeat_ns ||
 		    silence > GPE_PROBE_ROUNDS * node->ctx.cfg.detect_ns)
 			continue;
 		det->probe_due |= BIT_ULL(i);
 		busy = true;
 	}
-	det->probe_due |= gpe_lease_renew(node, &busy);
 	gpe_update_suspects(node);
 	gpe_rtt_update_response_max(node);
 	gpe_discovery_expire(node);
 	node->ctx.pending |= GPE_PENDING_CHANGE;
-	gpe_timer_reduce(
-		&node->ctx, &det->check_timer,
-		node->ctx.now +
-			(busy ? gpe_probe_interval(node) :
-				div_u64(node->ctx.cfg.heartbeat_ns, 2)));
+	next = node->ctx.now + (busy ? gpe_probe_interval(node) :
+				       div_u64(node->ctx.cfg.heartbeat_ns, 2));
+	/* Any step notices the end of the lease; make sure that there is one. */
+	if (gpe_has_lease(&node->ctx))
+		next = min(next, node->ctx.lease_ns);
+	gpe_timer_reduce(&node->ctx, &det->check_timer, next);
 }
 
 void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
@@ -473,48 +422,24 @@ void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
 
 /* ---- pauses of this node ---- */
 
-bool gpe_detect_on_time(struct gpe_node *node)
+void gpe_detect_check_lag(struct gpe_node *node)
 {
+	u64 half = div_u64(node->ctx.cfg.detect_ns, 2);
 	u64 gap = node->ctx.now - node->last_run;
 	/* The check timer fires at least this often; any excess is lag. */
 	u64 idle = div_u64(node->ctx.cfg.heartbeat_ns, 2);
 
 	node->last_run = node->ctx.now;
 	if (gap <= idle || !node->n_bearers)
-		return true;
-	gpe_lag_record(node, gap - idle);
-	return gap <= div_u64(node->ctx.cfg.detect_ns, 2);
-}
-
-void gpe_detect_paused(struct gpe_node *node, bool voted)
-{
-	struct gpe_detect *det = node->detect;
-	u64 half = div_u64(node->ctx.cfg.detect_ns, 2), now = node->ctx.now;
-
-	/*
-	 * If no view can be decided without this node, its epoch is still open.
-	 * A node that has voted in a Paxos ballot, or is in no epoch, may
-	 * however find a queued decision for a view that has ended since.
-	 */
-	if (node->ctx.ep.n &&
-	    gpe_epoch_pinned_by(&node->ctx.ep, gpe_set_of(node->ctx.ep.self)) &&
-	    !voted)
 		return;
-	gpe_count(&node->ctx, GPE_CNT_REVALIDATIONS);
+	gpe_lag_record(node, gap - idle);
 	/*
-	 * Packets from the pause are still queued, so every peer seems silent.
+	 * Packets from a pause are still queued, so every peer seems silent.
 	 * Allow half a detection time to process them.
 	 */
-	det->silence_floor_ns = max(det->silence_floor_ns, now - half);
-	node->ctx.revalidating = true;
-	if (node->ctx.state == GPE_ST_NORMAL)
-		node->reason = GPE_NODE_REASON_REVALIDATING;
-	node->act_node = true;
-	/* Clear bit 0, which is set only in the timestamps of PMTU probes. */
-	det->revalidate_ns = now & ~1ULL;
-	det->revalidate_acks = GPE_SET_NONE;
-	gpe_timer_set(&node->ctx, &det->check_timer, now);
-	gpe_timer_set(&node->ctx, &det->hb_timer, now);
+	if (gap > half)
+		node->detect->silence_floor_ns = max(
+			node->detect->silence_floor_ns, node->ctx.now - half);
 }
 
 /* ---- transmit ---- */
@@ -534,9 +459,13 @@ static void gpe_hb_fill(struct gpe_node *node)
 	hb->flags = (node->quorate ? GPE_HBF_QUORATE : 0) |
 		    (node->left_cluster ? GPE_HBF_LEFT_CLUSTER : 0) |
 		    (gpe_data_enabled(&node->ctx) ? 0 : GPE_HBF_DATA_PAUSED);
+	if (node->detect->hb_timer.at ==
+	    node->ctx.now + node->ctx.cfg.heartbeat_ns)
+		hb->flags |= GPE_HBF_PERIODIC;
 	hb->lag_ms = min_t(u64, div_u64(gpe_lag_max(node), GPE_MS), U16_MAX);
 	hb->response_ms = div_u64(node->response_own_ns, GPE_MS);
 	memcpy(hb->host, node->ctx.cfg.host, sizeof(hb->host));
+	gpe_lease_request(node, hb);
 	hb->n = 0;
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
@@ -545,6 +474,7 @@ static void gpe_hb_fill(struct gpe_node *node)
 		    gpe_path_silence(node, p) > gpe_suspect_timeout(node, p))
 			continue;
 		hb->heard[hb->n].id = p->id;
+		hb->heard[hb->n].echo = gpe_lease_echo(node, p);
 		hb->heard[hb->n++].inc = p->inc;
 	}
 }
@@ -559,9 +489,6 @@ static bool gpe_hb_send(struct gpe_node *node, u64 paths, u64 nonce)
 		return false;
 	hb->seq++;
 	hb->nonce = nonce;
-	hb->flags &= ~GPE_HBF_LEASE_GRANT;
-	if (nonce && gpe_lease_grant(node, &node->path[__ffs64(paths)]))
-		hb->flags |= GPE_HBF_LEASE_GRANT;
 	len = gpe_wire_open(&node->ctx, p, GPE_PK_HB, 0);
 	len += gpe_control_hb(p + len, hb);
 	gpe_wire_close(p, len);
@@ -582,10 +509,7 @@ static bool gpe_unicast_send(struct gpe_node *node, u32 path,
 	len = gpe_wire_open(&node->ctx, p, type, dst_inc);
 	if (type == GPE_PK_PROBE)
 		len += gpe_control_probe(p + len,
-					 (node->ctx.now & ~1ULL) ^ to->salt,
-					 gpe_lease_should_request(node, to) ?
-						 GPE_PROBE_LEASE_REQ :
-						 0);
+					 (node->ctx.now & ~1ULL) ^ to->salt, 0);
 	else
 		len += gpe_control_refuse(p + len, to->refuse_reason);
 	gpe_wire_close(p, len);
@@ -670,8 +594,6 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 
 		/* Removing an address does not make its node a suspect. */
 		gpe_multihome_unlink(node, ev->path);
-		det->orphan_grant_ns =
-			max(det->orphan_grant_ns, p->lease.granted_ns);
 		memset(p, 0, sizeof(*p));
 		det->hb_due &= keep;
 		det->probe_due &= keep;
@@ -724,6 +646,7 @@ int gpe_detect_init(struct gpe_node *node)
 	}
 	gpe_timer_init(&det->hb_timer, GPE_TM_HB);
 	gpe_timer_init(&det->check_timer, GPE_TM_CHECK);
+	det->lease.started_ns = node->ctx.now;
 	node->detect = det;
 	return 0;
 }

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Failure detector: heartbeats, probes, suspicion of silent nodes, and
- * revalidation of the epoch after this node was paused.
- */
+/* Failure detector: heartbeats, probes and suspicion of silent nodes. */
 #ifndef GPE_DETECT_HEARTBEAT_H
 #define GPE_DETECT_HEARTBEAT_H
 
@@ -25,6 +22,7 @@ struct gpe_path_hb {
 	u64 max_epoch;		/* highest epoch known to the sender */
 	u64 lag_ns;		/* the sender's recent scheduling lag */
 	u64 response_ns;	/* largest RTO of the sender's paths */
+	u64 lease_ns; /* length of the lease that it requests */
 	u64 rx_ns; /* arrival of the last periodic heartbeat, or 0 */
 	u64 joining_ns; /* since when the sender is ready to join, or 0 */
 	u64 echo_nonce;		/* nonce of its last probe, for our reply */
@@ -45,17 +43,8 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt);
 void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm);
 /* Send the heartbeats, probes, probe replies and refusals that are due. */
 void gpe_detect_output(struct gpe_node *node);
-/*
- * Record this node's scheduling lag at the start of a step. Return false after
- * a pause of over half the detection time: call gpe_detect_paused() then.
- */
-bool gpe_detect_on_time(struct gpe_node *node);
-/*
- * After a pause in which other nodes may have ended the epoch, stop delivery
- * until a quorum confirms the epoch (revalidation). @voted is true if this node
- * has accepted a Paxos value, which may have been decided.
- */
-void gpe_detect_paused(struct gpe_node *node, bool voted);
+/* Record this node's scheduling lag at the start of a step. */
+void gpe_detect_check_lag(struct gpe_node *node);
 /* Add or update (@add) a configured or discovered path, or remove the path. */
 void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 			    bool add);

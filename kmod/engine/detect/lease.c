@@ -1,26 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Sequencer lease (Gray and Cheriton, Leases, SOSP 1989): bounds how long a
- * partitioned sequencer can keep extending the total order.
+ * The lease (Gray and Cheriton, Leases, SOSP 1989): a node that is cut off
+ * suspends its members before the other nodes continue without it.
  *
- *	sequencer		another node of the view
- *	  PROBE, request ----->	  is in the same epoch, has promised no ballot
- *	  may order for	 <-----	  heartbeat with a grant: accepts no view
- *	  L since PROBE		  without the sequencer for G from now on
+ *	holder					grantor, in the same epoch
+ *	  heartbeat: a lease of L, ---------->	  votes for no view without the
+ *	  until time T of my clock		  holder for 21/16 L from now
+ *	  holds its grant until T  <----------	  its heartbeats echo T
  *
- * L is the length of the lease, G that of a grant. A view without the sequencer
- * needs a quorum, any two quorums intersect, and L is less than G. With bounded
- * clock drift a partitioned sequencer therefore stops before the others install
- * that view. L starts when the probe is sent, since the time of the grant is
- * unknown. Other packets do not extend the lease: they do not prove that the
- * sequencer's own packets arrive.
- *
- * G is below the detection time, so grants never delay the exclusion of a
- * silent node. A sequencer requests no grant from a silent peer: it would not
- * receive the reply, and the grant would only delay the other nodes.
- *
- * The guarantee does not hold on paths whose RTT exceeds L / 2. Such a peer
- * counts as granting for as long as the link is two-way.
+ * The lease lasts while the grants of a quorum do, the holder's own included.
+ * Any quorum that decides a view without the holder contains a grantor, whose
+ * grant outlasts the lease. Each node interprets only times of its own clock.
+ * See "Rules of the lease" in kmod/docs/protocol.rst.
  */
 #include "detect/lease.h"
 #include "base/epoch.h"
@@ -28,167 +19,256 @@
 #include "detect/heartbeat.h"
 #include "detect/path.h"
 
-/* Return how long the sequencer may order messages after a granted probe. */
+/* Unit of the 32-bit times in heartbeats: about 1 ms; they wrap in 52 days. */
+#define GPE_LEASE_SHIFT 20
+
+/* Return the length of the lease to request: at most 40 s. */
 static u64 gpe_lease_len(const struct gpe_node *node)
 {
-	return div_u64(node->ctx.cfg.detect_ns, 2);
+	const struct gpe_epoch *ep = &node->ctx.ep;
+
+	return max(div_u64(2 * node->ctx.cfg.detect_ns, 3),
+		   4 * gpe_ranks_rtt(ep, gpe_all(ep)));
 }
 
-/* Return how long a grant binds: the lease plus 1/8 for clock drift. */
-static u64 gpe_lease_grant_len(const struct gpe_node *node)
+/* Return the length of the grant for a lease of @len. */
+static u64 gpe_grant_len(u64 len)
 {
-	return div_u64(9 * node->ctx.cfg.detect_ns, 16);
+	return 21 * len >> 4;
 }
 
-bool gpe_epoch_pinned_by(const struct gpe_epoch *ep, struct gpe_set mask)
+/* Return true if @ep cannot be closed without the vote of a node in @mask. */
+static bool gpe_epoch_pinned_by(const struct gpe_epoch *ep, struct gpe_set mask)
 {
-	return gpe_quorum(ep, mask) && (gpe_survivors_quorate(ep, mask) ||
-					gpe_set_equal(mask, gpe_all(ep)));
+	return gpe_set_equal(mask, gpe_all(ep)) ||
+	       (gpe_quorum(ep, mask) && gpe_survivors_quorate(ep, mask));
 }
 
-static bool gpe_missed_heartbeat(const struct gpe_node *node,
-				 const struct gpe_path *p)
+/* ---- the holder ---- */
+
+/* Return true if the node has no use for a lease, and releases its grantors. */
+static bool gpe_lease_resigned(const struct gpe_node *node)
 {
-	return 2 * (node->ctx.now - p->heard_ns) >=
-	       3 * node->ctx.cfg.heartbeat_ns;
+	const struct gpe_ctx *ctx = &node->ctx;
+
+	return (ctx->state != GPE_ST_NORMAL && ctx->state != GPE_ST_WEDGED) ||
+	       gpe_set_has(node->detect->lease.omitted, ctx->ep.self) ||
+	       (!node->quorate && !gpe_has_lease(ctx));
 }
 
-/* Return when we sent the last probe that won @p's lease grant, or 0. */
-static u64 gpe_lease_grant_time(const struct gpe_node *node,
-				const struct gpe_path *p)
+void gpe_lease_drop(struct gpe_node *node)
 {
-	if (!p->used || !p->up || p->view_rank >= node->ctx.ep.n)
-		return 0;
-	if (p->rtt.smoothed_ns > gpe_lease_len(node) / 2 && p->two_way)
-		return node->ctx.now;
-	return p->lease.acked_ns;
-}
-
-/* Return the latest time since which a quorum has granted the lease, or 0. */
-static u64 gpe_lease_quorum_time(const struct gpe_node *node)
-{
-	u64 at[GPE_PATHS_MAX], best = 0;
-	struct gpe_set mask;
-	u32 i, k;
-
-	for (i = 0; i < node->paths_end; i++)
-		at[i] = gpe_lease_grant_time(node, &node->path[i]);
-	for (i = 0; i < node->paths_end; i++) {
-		if (at[i] <= best)
-			continue;
-		mask = gpe_set_of(node->ctx.ep.self);
-		for (k = 0; k < node->paths_end; k++)
-			if (at[k] >= at[i])
-				gpe_set_add(&mask, node->path[k].view_rank);
-		if (gpe_epoch_pinned_by(&node->ctx.ep, mask))
-			best = at[i];
-	}
-	return best;
-}
-
-static void gpe_lease_update(struct gpe_node *node)
-{
-	u64 was = node->ctx.lease_ns, since;
-
-	if (node->ctx.ep.n <= 1 ||
-	    gpe_epoch_pinned_by(&node->ctx.ep, gpe_set_of(node->ctx.ep.self))) {
-		node->ctx.lease_ns = U64_MAX;
-	} else {
-		since = node->ctx.sequencing ? gpe_lease_quorum_time(node) : 0;
-		node->ctx.lease_ns = since ? since + gpe_lease_len(node) : 0;
-	}
-	/* The lease is regained: wake the senders that were blocked on it. */
-	if (node->ctx.now >= was && node->ctx.now < node->ctx.lease_ns)
-		node->ctx.pending |= GPE_PENDING_WAKE;
-}
-
-void gpe_lease_poll(struct gpe_node *node)
-{
-	if (node->detect->was_sequencer == node->ctx.sequencing)
-		return;
-	node->detect->was_sequencer = node->ctx.sequencing;
-	if (node->ctx.sequencing && node->ctx.now >= node->ctx.lease_ns)
-		gpe_detect_restart(node);
-}
-
-void gpe_lease_reset(struct gpe_node *node)
-{
-	u32 i;
-
-	for (i = 0; i < node->paths_end; i++)
-		node->path[i].lease.acked_ns = 0;
-	node->ctx.sequencing = false;
-	node->detect->was_sequencer = false;
 	node->ctx.lease_ns = 0;
-	gpe_lease_update(node);
+	node->detect->lease.void_ns = node->detect->lease.requested_ns;
 }
 
-void gpe_lease_rx_grant(struct gpe_node *node, struct gpe_path *p, u64 sent)
+/* Extend the lease as far as the grants of a quorum reach. */
+static void gpe_lease_extend(struct gpe_node *node)
 {
-	p->lease.acked_ns = max(p->lease.acked_ns, sent);
-	gpe_lease_update(node);
+	const struct gpe_lease *lease = &node->detect->lease;
+	struct gpe_ctx *ctx = &node->ctx;
+
+	while (ctx->lease_ns != U64_MAX) {
+		u64 beyond = max(ctx->lease_ns, lease->void_ns), end = U64_MAX;
+		struct gpe_set mask = gpe_set_of(ctx->ep.self);
+		u32 rank;
+
+		for (rank = 0; rank < ctx->ep.n; rank++) {
+			if (lease->peer[rank].held_ns <= beyond)
+				continue;
+			gpe_set_add(&mask, rank);
+			end = min(end, lease->peer[rank].held_ns);
+		}
+		if (!gpe_epoch_pinned_by(&ctx->ep, mask))
+			return;
+		ctx->lease_ns = end;
+	}
 }
 
-u64 gpe_lease_renew(struct gpe_node *node, bool *soon)
+void gpe_lease_request(struct gpe_node *node, struct gpe_pkt_hb *hb)
 {
-	u64 len = gpe_lease_len(node), remaining = 0, paths = 0;
+	struct gpe_lease *lease = &node->detect->lease;
+	u64 end;
+
+	if (lease->urgent)
+		hb->flags |= GPE_HBF_URGENT;
+	lease->urgent = false;
+	hb->lease_until = 0;
+	hb->lease_ms = 0;
+	if (gpe_lease_resigned(node)) {
+		gpe_lease_drop(node);
+		return;
+	}
+	end = max(node->ctx.now + gpe_lease_len(node),
+		  lease->void_ns + BIT_ULL(GPE_LEASE_SHIFT));
+	end = max(lease->requested_ns, end & -BIT_ULL(GPE_LEASE_SHIFT));
+	lease->requested_ns = end;
+	hb->lease_until = end >> GPE_LEASE_SHIFT;
+	hb->lease_ms = div_u64(end - node->ctx.now, GPE_MS) + 1;
+}
+
+/* Take the grant @echo of @peer. No value exceeds what this node requested. */
+static void gpe_lease_rx_grant(struct gpe_node *node,
+			       struct gpe_lease_peer *peer, u32 echo)
+{
+	u64 requested = node->detect->lease.requested_ns;
+	u32 behind = (requested >> GPE_LEASE_SHIFT) - echo;
+	u64 age = (u64)behind << GPE_LEASE_SHIFT;
+
+	if (!echo || age > requested || requested - age <= peer->held_ns)
+		return;
+	peer->held_ns = requested - age;
+	gpe_lease_extend(node);
+}
+
+bool gpe_lease_renew(struct gpe_node *node)
+{
+	struct gpe_lease *lease = &node->detect->lease;
+	u64 low = node->ctx.now + div_u64(2 * gpe_lease_len(node), 3);
 	u32 i;
 
-	if (!node->ctx.sequencing || node->ctx.state != GPE_ST_NORMAL)
-		return 0;
-	gpe_lease_update(node);
-	if (node->ctx.lease_ns > node->ctx.now)
-		remaining = node->ctx.lease_ns - node->ctx.now;
-	if (3 * remaining > 2 * len)
-		return 0;
-	*soon = true;
-	for (i = 0; i < node->paths_end; i++)
-		if (gpe_lease_should_request(node, &node->path[i]))
-			paths |= BIT_ULL(i);
-	return paths;
-}
-
-bool gpe_lease_should_request(const struct gpe_node *node,
-			      const struct gpe_path *p)
-{
-	return node->ctx.sequencing && node->ctx.state == GPE_ST_NORMAL &&
-	       p->used && p->up && p->view_rank < node->ctx.ep.n &&
-	       !gpe_missed_heartbeat(node, p);
-}
-
-bool gpe_lease_grant(struct gpe_node *node, struct gpe_path *p)
-{
-	if (!p->lease.requested || node->ctx.state != GPE_ST_NORMAL ||
-	    p->view_rank >= node->ctx.ep.n)
+	if (node->ctx.lease_ns > low || lease->voted ||
+	    gpe_lease_resigned(node))
 		return false;
-	p->lease.granted_ns = node->ctx.now;
-	return true;
-}
-
-u64 gpe_lease_granted_until(const struct gpe_node *node,
-			    const struct gpe_epoch *next)
-{
-	u64 until = 0;
-	u32 i, k;
-
-	/* This lease grant's path is gone and its holder unknown: honour it. */
-	if (node->detect->orphan_grant_ns)
-		until = node->detect->orphan_grant_ns +
-			gpe_lease_grant_len(node);
+	lease->urgent = true;
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
-		if (!p->used || !p->lease.granted_ns || p->departed ||
-		    (p->hb.state != GPE_ST_NORMAL &&
-		     p->hb.epoch == node->ctx.ep.epoch))
-			continue;
-		for (k = 0; k < next->n; k++)
-			if (next->nodes[k].id == p->id &&
-			    next->nodes[k].inc == p->inc)
-				break;
-		if (k == next->n)
-			until = max(until, p->lease.granted_ns +
-						   gpe_lease_grant_len(node));
+		if (p->used && p->view_rank < node->ctx.ep.n &&
+		    lease->peer[p->view_rank].held_ns <= low)
+			node->detect->hb_due |= BIT_ULL(i);
 	}
-	return until;
+	return true;
+}
+
+/* ---- the grantor ---- */
+
+u32 gpe_lease_echo(const struct gpe_node *node, const struct gpe_path *p)
+{
+	return p->view_rank < node->ctx.ep.n ?
+		       node->detect->lease.peer[p->view_rank].echo :
+		       0;
+}
+
+void gpe_lease_release(struct gpe_node *node, const struct gpe_path *p)
+{
+	if (p->view_rank < node->ctx.ep.n)
+		node->detect->lease.peer[p->view_rank].granted_ns = 0;
+}
+
+void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
+{
+	const struct gpe_path *p = &node->path[pkt->path];
+	struct gpe_lease *lease = &node->detect->lease;
+	const struct gpe_pkt_hb *hb = &pkt->hb;
+	struct gpe_lease_peer *peer;
+	u64 now = node->ctx.now;
+	bool newer;
+
+	if (p->view_rank >= node->ctx.ep.n || pkt->epoch != node->ctx.ep.epoch)
+		return;
+	peer = &lease->peer[p->view_rank];
+	/* A heartbeat on another path may have overtaken this one. */
+	newer = !peer->echo_ns || (s32)(hb->seq - peer->seq) > 0;
+	if (!hb->lease_ms && newer)
+		gpe_lease_release(node, p);
+	if (lease->voted)
+		return;
+	if (!gpe_set_has(lease->omitted, node->ctx.ep.self))
+		gpe_lease_rx_grant(node, peer, echo);
+	if (!hb->lease_ms || gpe_set_has(lease->omitted, p->view_rank))
+		return;
+	/* If the node has entered the epoch later, it has missed our request. */
+	if (!peer->echo_ns && !gpe_has_lease(&node->ctx))
+		lease->urgent = true;
+	if (lease->urgent || (hb->flags & GPE_HBF_URGENT))
+		node->detect->hb_due |= BIT_ULL(pkt->path);
+	peer->granted_ns = max(peer->granted_ns,
+			       now + gpe_grant_len(hb->lease_ms * GPE_MS));
+	if (newer)
+		peer->seq = hb->seq;
+	/* Do not let a corrupt number stop the renewals. */
+	if (newer || now - peer->echo_ns > node->ctx.cfg.heartbeat_ns) {
+		peer->echo = hb->lease_until;
+		peer->echo_ns = now;
+	}
+}
+
+/* ---- view changes ---- */
+
+void gpe_lease_proposed(struct gpe_node *node, const struct gpe_epoch *next,
+			bool formation)
+{
+	struct gpe_lease *lease = &node->detect->lease;
+	bool included = false;
+	u32 i;
+
+	/* A formation continues without all members, even of its own nodes. */
+	lease->omitted = gpe_all(&node->ctx.ep);
+	for (i = 0; i < next->n; i++) {
+		const struct gpe_epoch_node *enode = &next->nodes[i];
+		int rank = gpe_rank_of(&node->ctx, enode->id, enode->inc);
+
+		included |= enode->id == node->ctx.cfg.id &&
+			    enode->inc == node->ctx.inc;
+		if (rank >= 0 && !formation)
+			gpe_set_del(&lease->omitted, rank);
+	}
+	/* If all nodes have promised this incarnation, none has a lease left. */
+	lease->forming = formation && next->expected &&
+			 !(included && next->n > node->n_configured &&
+			   gpe_votes(next, gpe_all(next)) >= next->expected);
+	if (gpe_set_has(lease->omitted, node->ctx.ep.self)) {
+		gpe_lease_drop(node);
+		gpe_detect_announce(node);
+	}
+}
+
+bool gpe_lease_binds(const struct gpe_node *node)
+{
+	const struct gpe_lease *lease = &node->detect->lease;
+	u64 now = node->ctx.now;
+	u32 rank;
+
+	gpe_set_for_each(rank, lease->omitted)
+		if (now < lease->peer[rank].granted_ns)
+			return true;
+	return lease->forming &&
+	       (now < lease->past_ns ||
+		now - lease->started_ns < gpe_grant_len(gpe_lease_len(node)));
+}
+
+void gpe_lease_voted(struct gpe_node *node)
+{
+	node->detect->lease.voted = true;
+	node->ctx.lease_ns =
+		min(node->ctx.lease_ns, node->ctx.now + gpe_lease_len(node));
+}
+
+void gpe_lease_new_epoch(struct gpe_node *node)
+{
+	struct gpe_lease *lease = &node->detect->lease;
+	u64 len = gpe_lease_len(node);
+	u32 i;
+
+	for (i = 0; i < GPE_NODES_MAX; i++)
+		lease->past_ns = max(lease->past_ns, lease->peer[i].granted_ns);
+	memset(lease->peer, 0, sizeof(lease->peer));
+	lease->omitted = GPE_SET_NONE;
+	lease->voted = false;
+	if (!node->ctx.ep.n || node->ctx.lease_ns == U64_MAX)
+		gpe_lease_drop(node);
+	/* Any node may bring a lease from the last epoch, with other grantors. */
+	for (i = 0; i < node->ctx.ep.n; i++) {
+		u8 path = node->ctx.ep.nodes[i].path;
+		u64 its = path < GPE_PATHS_MAX ? node->path[path].hb.lease_ns :
+						 0;
+
+		if (i != node->ctx.ep.self &&
+		    !gpe_set_has(node->detect->departed, i))
+			lease->peer[i].granted_ns =
+				node->ctx.now + gpe_grant_len(max(len, its));
+	}
+	if (node->ctx.ep.n)
+		gpe_lease_extend(node);
 }

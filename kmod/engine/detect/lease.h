@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Sequencer lease: a node extends the total order only while it holds grants
- * from a quorum. A node that grants the lease accepts no view that excludes the
- * sequencer until the grant expires.
+ * The lease: a node serves its members only while it holds grants from a
+ * quorum. A grantor votes for no view without that node until its grant ends.
  */
 #ifndef GPE_DETECT_LEASE_H
 #define GPE_DETECT_LEASE_H
@@ -12,41 +11,69 @@
 
 struct gpe_epoch;
 struct gpe_path;
+struct gpe_pkt;
+struct gpe_pkt_hb;
 
-/* Lease grants exchanged on a path. */
-struct gpe_path_lease {
-	bool requested;	/* the peer's last probe requested a lease grant */
-	u64 granted_ns;	/* when this node last granted the peer's lease */
-	u64 acked_ns;	/* send time of our last probe that won a lease grant */
+/**
+ * struct gpe_lease_peer - the grants exchanged with one node of the epoch
+ * @held_ns: end of the lease that the node has granted to this one
+ * @granted_ns: end of this node's grant to it
+ * @echo_ns: when @echo was set
+ * @echo: its last granted request, which our heartbeats repeat; 0: none
+ * @seq: number of its latest heartbeat with a granted request
+ */
+struct gpe_lease_peer {
+	u64 held_ns;
+	u64 granted_ns;
+	u64 echo_ns;
+	u32 echo;
+	u32 seq;
 };
 
-/* Return true if @ep cannot be closed without the vote of a node in @mask. */
-bool gpe_epoch_pinned_by(const struct gpe_epoch *ep, struct gpe_set mask);
-/* Request a lease at once if this node has become a sequencer in this step. */
-void gpe_lease_poll(struct gpe_node *node);
-/* Discard the lease grants received in the previous epoch. */
-void gpe_lease_reset(struct gpe_node *node);
-/* Record a lease grant from @p, in reply to the probe sent at time @sent. */
-void gpe_lease_rx_grant(struct gpe_node *node, struct gpe_path *p, u64 sent);
-/*
- * Return the paths to probe for new lease grants once a third of the sequencer
- * lease has run out. Set *@soon if the caller should check again at the probe
- * interval.
+/**
+ * struct gpe_lease - lease state of a node; its end is gpe_ctx.lease_ns
+ * @started_ns: when the node started, and so forgot its earlier grants
+ * @past_ns: end of the grants given in earlier epochs and incarnations
+ * @requested_ns: end of the lease last requested; never decreases
+ * @void_ns: grants of leases that end by this time were released
+ * @omitted: ranks that the last proposal omits; they get no further grants
+ * @forming: that proposal is a formation, which earlier grants bind too
+ * @voted: the node has voted, and grants nothing more in this epoch
+ * @urgent: the next heartbeat asks for an immediate reply
+ * @peer: by rank
  */
-u64 gpe_lease_renew(struct gpe_node *node, bool *soon);
-/* Return true if a probe on @p should carry a lease request. */
-bool gpe_lease_should_request(const struct gpe_node *node,
-			      const struct gpe_path *p);
-/*
- * Grant the lease if the last probe from @p requested it and this node is in
- * normal operation. Return true if the probe reply must carry the grant.
- */
-bool gpe_lease_grant(struct gpe_node *node, struct gpe_path *p);
-/*
- * Return the time until which lease grants to nodes outside @next forbid this
- * node to vote for the node view @next, or 0 if there is no such grant.
- */
-u64 gpe_lease_granted_until(const struct gpe_node *node,
-			    const struct gpe_epoch *next);
+struct gpe_lease {
+	u64 started_ns;
+	u64 past_ns;
+	u64 requested_ns;
+	u64 void_ns;
+	struct gpe_set omitted;
+	bool forming;
+	bool voted;
+	bool urgent;
+	struct gpe_lease_peer peer[GPE_NODES_MAX];
+};
+
+/* Give up the lease, and all grants that may still arrive. */
+void gpe_lease_drop(struct gpe_node *node);
+/* Start over after the epoch has changed. An unexpired lease remains valid. */
+void gpe_lease_new_epoch(struct gpe_node *node);
+/* Write the request, or the release, into the outgoing heartbeat @hb. */
+void gpe_lease_request(struct gpe_node *node, struct gpe_pkt_hb *hb);
+/* Return the grant for the node at @p in outgoing heartbeats, or 0. */
+u32 gpe_lease_echo(const struct gpe_node *node, const struct gpe_path *p);
+/* Handle the request or release in the heartbeat @pkt, and its grant @echo. */
+void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo);
+/* End the grant to the incarnation at @p, which no longer exists. */
+void gpe_lease_release(struct gpe_node *node, const struct gpe_path *p);
+/* If the lease runs low, queue urgent heartbeats and return true. */
+bool gpe_lease_renew(struct gpe_node *node);
+/* Grant nothing more to the nodes that the proposed view @next omits. */
+void gpe_lease_proposed(struct gpe_node *node, const struct gpe_epoch *next,
+			bool formation);
+/* Return true if a grant forbids a vote for the last proposed view. */
+bool gpe_lease_binds(const struct gpe_node *node);
+/* Record a vote: grant nothing more, not even to this node itself. */
+void gpe_lease_voted(struct gpe_node *node);
 
 #endif /* GPE_DETECT_LEASE_H */

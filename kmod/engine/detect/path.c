@@ -156,8 +156,6 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 	p->rtt.paused_ns = 0;
 	p->hb.lag_ns = 0;
 	p->hb.response_ns = 0;
-	p->lease.granted_ns = 0;
-	p->lease.acked_ns = 0;
 	p->salt = gpe_random64(&node->ctx);
 }
 
@@ -223,10 +221,9 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	}
 	if (!gpe_path_claim(node, p, pkt))
 		return false;
-	/* The previous node at this address may still hold our lease grant. */
-	if (p->id != pkt->src)
-		node->detect->orphan_grant_ns =
-			max(node->detect->orphan_grant_ns, p->lease.granted_ns);
+	/* The node has restarted. One with another id may still be running. */
+	if (p->id == pkt->src)
+		gpe_lease_release(node, p);
 	if (p->up && p->id != pkt->src) {
 		struct gpe_fault *f = &node->detect->replaced;
 

@@ -47,7 +47,6 @@ struct gpe_path {
 	struct gpe_path_multihome mh;
 	struct gpe_path_failover fo;
 	struct gpe_path_pmtu pmtu;
-	struct gpe_path_lease lease;
 	struct gpe_path_flap flap;
 };
 
@@ -57,17 +56,10 @@ struct gpe_path {
  *	probe, probe reply or REFUSE
  * @challenge_due: paths with a pending probe for a new incarnation
  * @silence_floor_ns: silence before this time (new epoch, pause) is ignored
- * @revalidate_ns: start of the epoch check after a pause (revalidation); only
- *	replies to later probes count
- * @orphan_grant_ns: latest lease grant on a path since removed or reassigned
  * @silent: ranks that have exceeded the suspicion timeout
  * @restarted: ranks that another incarnation has replaced
  * @departed: ranks that have sent GOODBYE
- * @revalidate_acks: ranks that have replied since @revalidate_ns
- * @was_sequencer: gpe_ctx.sequencing in the previous step
- * @revalidate_again: revalidation completed in a closing epoch, and must be
- *	repeated in the next one
- * @suspension_reported: a fault has reported that this node is suspended
+ * @suspension: the last reported reason for the ongoing suspension, or 0
  * @fault_due: paths that went down in this step, and are not classified yet
  * @replaced: pending report of a node whose address now belongs to another node
  *	id; @replaced.node is 0 if there is none
@@ -84,21 +76,17 @@ struct gpe_detect {
 	u64 refuse_due;
 	u64 challenge_due;
 	u64 silence_floor_ns;
-	u64 revalidate_ns;
-	u64 orphan_grant_ns;
 	struct gpe_set silent;
 	struct gpe_set restarted;
 	struct gpe_set departed;
-	struct gpe_set revalidate_acks;
 	u64 hb_count;
-	bool was_sequencer;
-	bool revalidate_again;
-	bool suspension_reported;
+	enum gpe_node_reason suspension;
 	u64 fault_due;
 	struct gpe_fault replaced;
 	u32 n_faults;
 	struct gpe_fault faults[GPE_FAULTS_MAX];
 	u64 by_id[GPE_PATHS_MAX];
+	struct gpe_lease lease;
 	struct gpe_pkt_hb hb;
 };
 

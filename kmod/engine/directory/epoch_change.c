@@ -288,18 +288,6 @@ static struct gpe_view *gpe_view_purged(const struct gpe_node *node,
 	return out.view;
 }
 
-/* Return true if a new view is pending for the local members of @grp. */
-static bool gpe_view_pending(const struct gpe_group *grp)
-{
-	const struct gpe_stage *st;
-
-	list_for_each_entry(st, &grp->stages, list)
-		if (!st->installed && st->view_rec &&
-		    !st->view_rec->clients_only)
-			return true;
-	return false;
-}
-
 /*
  * Move @grp into the new epoch, removing the members of departed nodes. This
  * may free @grp. Return 0 or -ENOMEM.
@@ -310,8 +298,6 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 	struct gpe_set mask;
 	int ret;
 
-	if (grp->host && !gpe_group_alloc_quorum_recs(grp))
-		return -ENOMEM;
 	gpe_view_close_epoch(&node->ctx, grp);
 	view = gpe_view_purged(node, grp, node->ctx.opening.bye, &ret);
 	if (ret)
@@ -330,9 +316,6 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 		gpe_donor_drop_requests(node, grp);
 		gpe_xfer_update(&node->ctx, grp);
 	}
-	if (node->ctx.opening.resume && grp->host && grp->suspended)
-		gpe_group_notify_quorum(&node->ctx, grp, false,
-					gpe_view_pending(grp));
 	if (!grp->latest->n) {
 		gpe_local_reset_clients(grp);
 		gpe_group_set_dead(&node->ctx, grp);
@@ -416,7 +399,7 @@ static int gpe_open_slice(struct gpe_node *node)
 	return 0;
 }
 
-int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye, bool resume)
+int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye)
 {
 	if (!node->ctx.groups.sets)
 		node->ctx.groups.sets = gpe_alloc(
@@ -430,7 +413,6 @@ int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye, bool resume)
 	gpe_epoch_clear(node);
 	node->ctx.opening.active = true;
 	node->ctx.opening.bye = bye;
-	node->ctx.opening.resume = resume;
 	return 0;
 }
 

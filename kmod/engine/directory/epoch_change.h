@@ -26,10 +26,9 @@ void gpe_epoch_drop(struct gpe_node *node);
 /*
  * Start opening the epoch node->ctx.ep; gpe_epoch_output() continues. Members of
  * departed nodes leave with GPE_REASON_NODE_LEFT if their rank in the closed
- * epoch is in @bye, otherwise with GPE_REASON_NODE_DOWN. With @resume,
- * suspended members are notified that they resume. Return 0 or -ENOMEM.
+ * epoch is in @bye, otherwise with GPE_REASON_NODE_DOWN. Return 0 or -ENOMEM.
  */
-int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye, bool resume);
+int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye);
 /*
  * Move some more groups into the new epoch, if one is being opened. Return
  * false if out of memory.

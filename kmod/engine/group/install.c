@@ -275,8 +275,7 @@ static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 	}
 }
 
-/* Deliver the "suspended" and "resumed" records; this runs in every node state. */
-static bool gpe_quorum_recs_output(struct gpe_ctx *ctx)
+bool gpe_quorum_recs_output(struct gpe_ctx *ctx)
 {
 	while (!list_empty(&ctx->quorum_recs)) {
 		struct gpe_quorum_rec *qrec = list_first_entry(
@@ -374,11 +373,41 @@ void gpe_groups_suspend(struct gpe_ctx *ctx)
 {
 	struct gpe_group *grp = gpe_group_after(ctx, 0);
 
-	/* Groups not yet moved into this epoch must stay suspended. */
-	ctx->opening.resume = false;
+	if (ctx->suspended)
+		return;
+	ctx->suspended = true;
 	for (; grp; grp = gpe_group_next_by_id(grp))
-		if (grp->host && !grp->suspended &&
-		    (gpe_any_has_view(&grp->locals) ||
-		     gpe_any_has_view(&grp->clients)))
+		if (grp->host && (gpe_any_has_view(&grp->locals) ||
+				  gpe_any_has_view(&grp->clients)))
 			gpe_group_notify_quorum(ctx, grp, true, false);
+}
+
+/* Return true if a new view is pending for the local members of @grp. */
+static bool gpe_view_pending(const struct gpe_group *grp)
+{
+	const struct gpe_stage *st;
+
+	list_for_each_entry(st, &grp->stages, list)
+		if (!st->installed && st->view_rec &&
+		    !st->view_rec->clients_only)
+			return true;
+	return false;
+}
+
+bool gpe_groups_resume(struct gpe_ctx *ctx)
+{
+	struct gpe_group *first = gpe_group_after(ctx, 0), *grp;
+
+	for (grp = first; grp; grp = gpe_group_next_by_id(grp))
+		if (grp->host && !gpe_group_alloc_quorum_recs(grp))
+			return false;
+	for (grp = first; grp; grp = gpe_group_next_by_id(grp)) {
+		if (grp->host && grp->suspended)
+			gpe_group_notify_quorum(ctx, grp, false,
+						gpe_view_pending(grp));
+		grp->suspended = false;
+	}
+	ctx->suspended = false;
+	gpe_group_wake_all(ctx);
+	return true;
 }

@@ -24,7 +24,7 @@
 static enum gpe_block gpe_submit_state(const struct gpe_ctx *ctx,
 				       const struct gpe_local *loc)
 {
-	if (ctx->state == GPE_ST_SUSPENDED || ctx->state == GPE_ST_JOINING)
+	if (ctx->suspended)
 		return loc->grp && !loc->awaits_view ? GPE_BLOCK_SUSPENDED :
 						       GPE_BLOCK_JOINING;
 	if (loc->state == GPE_LS_JOIN_DUE || loc->state == GPE_LS_JOIN_SENT ||
@@ -270,12 +270,6 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	rgn = gpe_region_get(ctx, region, false);
 	if (!rgn)
 		return -ENOMEM;
-	/*
-	 * Sending a total message on the sequencer orders it: needs the lease.
-	 */
-	if (ev->level == GPE_TOTAL && !ev->unicast &&
-	    gpe_sequencer(region) == ctx->ep.self && !gpe_may_order(ctx, rgn))
-		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_VIEW);
 	if (!ev->unicast && ev->level >= GPE_CAUSAL) {
 		st = gpe_stage_last(grp);
 		vec_len = gpe_vclock_len(ctx, st);

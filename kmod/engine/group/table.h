@@ -126,8 +126,8 @@ void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp);
 void gpe_group_reap(struct gpe_ctx *ctx, struct gpe_group *grp);
 /*
  * Preallocate the "suspended" and "resumed" records; return false if out of
- * memory. Call before a local member joins and before the group enters an
- * epoch. A suspension must never go unreported for lack of memory: the member
+ * memory. Call before a local member joins and before the group
+ * resumes. A suspension must never go unreported for lack of memory: the member
  * would continue in another primary component without knowing it.
  */
 bool gpe_group_alloc_quorum_recs(struct gpe_group *grp);

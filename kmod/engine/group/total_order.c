@@ -159,12 +159,9 @@ void gpe_sequencer_output(struct gpe_ctx *ctx)
 
 	if (!gpe_data_enabled(ctx))
 		return;
-	list_for_each_entry_safe(rgn, next, &ctx->seq_regions, seq_work) {
-		if (!gpe_may_order(ctx, rgn))
-			continue;
+	list_for_each_entry_safe(rgn, next, &ctx->seq_regions, seq_work)
 		if (gpe_order_record_write(ctx, rgn))
 			list_del_init(&rgn->seq_work);
-	}
 }
 
 void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,

@@ -7,17 +7,6 @@
 #include "base/ctx.h"
 #include "stream/region.h"
 
-/*
- * Return true if this node, as sequencer of @rgn, may assign the total order
- * now. That needs the lease (detect/lease.c) unless the region has only one
- * node.
- */
-static inline bool gpe_may_order(const struct gpe_ctx *ctx,
-				 const struct gpe_region *rgn)
-{
-	return ctx->now < ctx->lease_ns || rgn->n == 1;
-}
-
 /* Append the received @msg to the total order, or queue it until its order record. */
 void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		   struct gpe_msg *msg);

@@ -90,8 +90,6 @@ static void gpe_view_commit(struct gpe_ctx *ctx, struct gpe_group *grp,
 	grp->mask = mask;
 	grp->member_nodes = gpe_view_member_mask(ctx, grp->latest);
 	grp->region = region;
-	if (gpe_set_count(region) > 1 && gpe_sequencer(region) == ctx->ep.self)
-		ctx->sequencing = true;
 	gpe_credit_sync(ctx, grp, new_epoch);
 	gpe_group_schedule(ctx, grp);
 }

@@ -183,13 +183,10 @@ bool gpe_rx_allowed(struct gpe_ctx *ctx, const struct gpe_pkt *pkt, bool repair)
 		return false;
 	}
 	/*
-	 * A node that is confirming its epoch after a pause still accepts
-	 * repair packets: it is in a view change and delivers none of them yet.
 	 * Packets that arrive before all groups have been moved to the epoch
 	 * are dropped, and recovered by retransmission.
 	 */
-	if ((ctx->revalidating && !repair) || ctx->opening.active ||
-	    (ctx->state == GPE_ST_NORMAL) == repair) {
+	if (ctx->opening.active || (ctx->state == GPE_ST_NORMAL) == repair) {
 		gpe_count(ctx, GPE_CNT_DROP_WEDGED);
 		return false;
 	}

@@ -326,8 +326,8 @@ static bool gpe_region_tx(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 void gpe_region_output(struct gpe_ctx *ctx)
 {
-	/* Send nothing while the epoch is unconfirmed or still being opened. */
-	if (ctx->state == GPE_ST_NORMAL && !gpe_data_enabled(ctx))
+	/* Send nothing while the epoch is still being opened. */
+	if (ctx->state == GPE_ST_NORMAL && ctx->opening.active)
 		return;
 	while (!list_empty(&ctx->regions.work)) {
 		struct gpe_region *rgn = list_first_entry(

@@ -44,10 +44,13 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 	w->lag_ms = cpu_to_be16(hb->lag_ms);
 	w->response_ms = cpu_to_be16(hb->response_ms);
 	w->seq = cpu_to_be32(hb->seq);
+	w->lease_until = cpu_to_be32(hb->lease_until);
+	w->lease_ms = cpu_to_be16(hb->lease_ms);
 	w->host_len = host;
 	for (i = 0; i < hb->n; i++) {
-		w->heard[i].id = cpu_to_be32(hb->heard[i].id);
-		w->heard[i].inc = cpu_to_be64(hb->heard[i].inc);
+		w->heard[i].node.id = cpu_to_be32(hb->heard[i].id);
+		w->heard[i].node.inc = cpu_to_be64(hb->heard[i].inc);
+		w->heard[i].echo = cpu_to_be32(hb->heard[i].echo);
 	}
 	memcpy(w->heard + hb->n, hb->host, host);
 	return GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + host;
@@ -87,6 +90,8 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	hb->lag_ms = be16_to_cpu(w->lag_ms);
 	hb->response_ms = be16_to_cpu(w->response_ms);
 	hb->seq = be32_to_cpu(w->seq);
+	hb->lease_until = be32_to_cpu(w->lease_until);
+	hb->lease_ms = be16_to_cpu(w->lease_ms);
 	host = w->host_len;
 	hb->reason = 0;
 	if (hb->max_epoch >= GPE_EPOCH_LIMIT || hb->votes > GPE_VOTES_MAX ||
@@ -102,8 +107,9 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 			       GPE_SHORT :
 			       GPE_MALFORMED;
 	for (i = 0; i < hb->n; i++) {
-		hb->heard[i].id = be32_to_cpu(w->heard[i].id);
-		hb->heard[i].inc = be64_to_cpu(w->heard[i].inc);
+		hb->heard[i].id = be32_to_cpu(w->heard[i].node.id);
+		hb->heard[i].inc = be64_to_cpu(w->heard[i].node.inc);
+		hb->heard[i].echo = be32_to_cpu(w->heard[i].echo);
 		if (!hb->heard[i].id || !hb->heard[i].inc)
 			return GPE_MALFORMED;
 	}
@@ -228,8 +234,6 @@ int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 			return len < GPE_PROBE_LEN ? GPE_SHORT : GPE_MALFORMED;
 		pkt->hb.nonce = be64_to_cpu(probe->nonce);
 		pkt->hb.pad = be32_to_cpu(probe->pad);
-		pkt->hb.lease_req = pkt->hb.pad & GPE_PROBE_LEASE_REQ;
-		pkt->hb.pad &= ~GPE_PROBE_LEASE_REQ;
 		return pkt->hb.nonce ? 0 : GPE_MALFORMED;
 	case GPE_PK_GOODBYE:
 	case GPE_PK_HELLO:

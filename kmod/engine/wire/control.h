@@ -12,7 +12,7 @@ struct gpe_pkt_ballot;
 
 /* Sizes of a heartbeat, of each node that it lists, and of a Paxos message. */
 #define GPE_HB_LEN GPE_LEN(hb)
-#define GPE_HB_NODE_LEN GPE_LEN(node)
+#define GPE_HB_NODE_LEN GPE_LEN(heard)
 #define GPE_BALLOT_LEN	GPE_LEN(ballot)
 /* Return true if @host is a valid gpe_cfg.host. */
 bool gpe_host_ok(const char *host);
@@ -21,8 +21,6 @@ bool gpe_host_ok(const char *host);
 #define GPE_VOTES_MAX		16
 #define GPE_EXPECTED_MAX	1024
 #define GPE_PROBE_LEN GPE_LEN(probe)
-/* Flag in gpe_w_probe.pad: the sequencer requests a lease grant. */
-#define GPE_PROBE_LEASE_REQ 0x1000000
 
 /*
  * Decode and validate the @len bytes that follow the common header of a control
@@ -31,7 +29,7 @@ bool gpe_host_ok(const char *host);
 int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt);
 /* The encoders write a body at @p and return its length. */
 u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb);
-/* Encode a probe with a nonzero @nonce; @pad may have GPE_PROBE_LEASE_REQ. */
+/* Encode a probe with a nonzero @nonce, which @pad bytes will follow. */
 u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad);
 u32 gpe_control_refuse(u8 *p, u8 reason);
 /* Encode a Paxos message into up to GPE_HDR_MAX - GPE_WIRE_HDR bytes. */

@@ -47,6 +47,11 @@ struct gpe_w_head {
 	__be64 epoch;
 } __packed;
 
+struct gpe_w_heard {
+	struct gpe_w_node node;
+	__be32 echo;
+} __packed;
+
 /* Heartbeat; followed by the host name. */
 struct gpe_w_hb {
 	__be64 max_epoch;
@@ -61,13 +66,15 @@ struct gpe_w_hb {
 	__be16 lag_ms;
 	__be16 response_ms;
 	__be32 seq;
+	__be32 lease_until;
+	__be16 lease_ms;
 	u8 host_len;
-	struct gpe_w_node heard[];
+	struct gpe_w_heard heard[];
 } __packed;
 
 struct gpe_w_probe {
 	__be64 nonce;
-	__be32 pad;		/* padding bytes | GPE_PROBE_LEASE_REQ */
+	__be32 pad; /* bytes of padding */
 } __packed;
 
 /* Body of the Paxos messages, GPE_PK_PREPARE to GPE_PK_PART. */

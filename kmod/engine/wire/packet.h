@@ -161,13 +161,12 @@ struct gpe_lossy {
 #define GPE_REPORT_LEN (GPE_WIRE_HDR + GPE_LEN(report))
 
 enum gpe_hb_flags {
-	GPE_HBF_QUORATE = 1,	/* the sender reaches a quorum of its epoch */
+	GPE_HBF_QUORATE = 1, /* the sender reaches a quorum of its epoch */
 	GPE_HBF_LEFT_CLUSTER = 2, /* the sender voted to found a new cluster */
-	GPE_HBF_LEASE_GRANT =
-		4,		/* grants the requested sequencer lease */
-	GPE_HBF_DATA_PAUSED =
-		8,		/* the sender accepts no stream data now */
-	GPE_HBF_ALL = 15,
+	GPE_HBF_URGENT = 4, /* its lease runs low: reply at once */
+	GPE_HBF_DATA_PAUSED = 8, /* the sender accepts no stream data now */
+	GPE_HBF_PERIODIC = 16, /* sent by the heartbeat timer */
+	GPE_HBF_ALL = 31,
 };
 
 enum gpe_refuse {
@@ -188,11 +187,13 @@ struct gpe_pkt_hb {
 	u8 rank;		/* sender's rank in its epoch */
 	u8 flags;
 	u8 reason;		/* REFUSE: enum gpe_refuse */
-	bool lease_req;		/* PROBE: requests a lease grant */
+	u32 lease_until; /* end of the requested lease; see detect/lease.c */
+	u32 lease_ms; /* its length; 0: the sender releases its grantors */
 	u32 pad;		/* PROBE: bytes of padding */
 	u8 n;
 	struct {
 		u32 id;
+		u32 echo; /* the node's last granted @lease_until, or 0 */
 		u64 inc;
 	} heard[GPE_NODES_MAX];
 	char host[GPE_HOST_MAX + 1]; /* sender's host name, or "" */

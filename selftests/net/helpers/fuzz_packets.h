@@ -220,7 +220,7 @@ static inline bool hostile_range(struct hostile_corpus *c,
 		if (hostile_rand(c, 2))
 			body[22] = 5 + hostile_rand(c, 251); /* state */
 		else
-			body[24] |= 1 << (4 + hostile_rand(c, 4)); /* flags */
+			body[24] |= 1 << (6 + hostile_rand(c, 2)); /* flags */
 		return true;
 	case HOSTILE_DATA:
 		if (hostile_rand(c, 2))

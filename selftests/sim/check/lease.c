@@ -1,64 +1,113 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Checks the rule *Lease* of kmod/docs/protocol.rst. Once any node has
- * installed a view that excludes a node, the excluded node delivers no total
- * message sent after that time. It may still deliver earlier messages.
+ * Checks V15 of kmod/docs/protocol.rst. An epoch is "in use" once a node has
+ * delivered or accepted something in it. From then on, each node that it leaves
+ * behind must have suspended its members, and must deliver and accept nothing
+ * until it is in a later epoch. The check knows nothing of leases.
  */
 #include "sim.h"
 
-static u64 sent_at[SIM_MSGS];
+/**
+ * struct lease_epoch - an epoch, in the order of first installation
+ * @lineage: index of the formation from which it descends
+ * @primary: it expects several votes, so no other lineage may run beside it
+ * @in_use: a node has delivered or accepted something in it
+ * @inc: by node index: the incarnation that it includes, or 0
+ */
+struct lease_epoch {
+	u64 number;
+	u32 lineage;
+	bool primary;
+	bool in_use;
+	u64 inc[SIM_NODES];
+};
+
+/* Return the index of the epoch @number, or S.n_epochs if it is unknown. */
+static u32 find(u64 number)
+{
+	u32 i = S.n_epochs;
+
+	while (i--)
+		if (S.epochs[i].number == number)
+			return i;
+	return S.n_epochs;
+}
+
+static void learn(const struct gpe_node_info *info)
+{
+	u32 i, before = find(info->prev_epoch);
+	struct lease_epoch *e;
+
+	S.epochs = realloc(S.epochs, (S.n_epochs + 1) * sizeof(*S.epochs));
+	if (!S.epochs)
+		abort();
+	e = &S.epochs[S.n_epochs];
+	*e = (struct lease_epoch){ .number = info->epoch,
+				   .lineage = S.n_epochs,
+				   .primary = info->expected_votes > 1 };
+	if (before < S.n_epochs)
+		e->lineage = S.epochs[before].lineage;
+	for (i = 0; i < info->n_nodes; i++)
+		e->inc[sim_index(info->nodes[i].id)] = info->nodes[i].inc;
+	S.n_epochs++;
+}
+
+/* Record the epoch of @n after a step, before its actions are executed. */
+void lease_observe(struct sim_node *n, const struct gpe_node_info *info)
+{
+	n->lease_inc = info->inc;
+	if (!info->epoch || info->epoch == n->last_epoch)
+		return;
+	n->lease_epoch = find(info->epoch);
+	if (n->lease_epoch == S.n_epochs)
+		learn(info);
+}
+
+/* Return true if the epoch of index @i continues without @n. */
+static bool leaves_behind(u32 i, const struct sim_node *n)
+{
+	const struct lease_epoch *e = &S.epochs[i];
+	const struct lease_epoch *own = &S.epochs[n->lease_epoch];
+
+	if (i <= n->lease_epoch)
+		return false;
+	if (e->lineage != own->lineage)
+		return e->primary && own->primary;
+	return e->inc[n->id ? sim_index(n->id) : n->index] != n->lease_inc;
+}
 
 /*
- * Return true if the lease's assumptions hold: clocks neither stop nor jump,
- * and round trips are short.
+ * Return true if @n has a member that it should have suspended by now. A node
+ * that is paused, or whose next step is deferred, cannot.
  */
-static bool assumptions_hold(void)
+static bool has_running_member(const struct sim_node *n)
 {
-	u32 a, b;
-
-	if (S.mix.freeze || S.mix.jump || S.mix.stale || S.rate)
-		return false;
-	for (a = 0; a < S.n_nodes; a++)
-		for (b = 0; b < S.n_nodes; b++)
-			if (S.link[a][b].delay > S.detect_ns / 50)
-				return false;
-	return true;
+	return n->host.engine && !n->host.more &&
+	       n->paused_until + SIM_MS <= S.now && check_is_running(n);
 }
 
-void lease_sent(u64 id)
+/* Check that @n may deliver a record or accept a message; @what says which. */
+void lease_check(const struct sim_node *n, const char *what)
 {
-	sent_at[id] = S.now;
-}
+	struct lease_epoch *e = &S.epochs[n->lease_epoch];
+	u32 i;
 
-/* Record which nodes of the previous epoch the new epoch in @info excludes. */
-void lease_epoch(const struct gpe_node_info *info)
-{
-	u32 i, k;
-
-	for (i = 0; i < S.n_nodes; i++) {
-		struct sim_node *n = &S.node[i];
-
-		if (!info->prev_epoch || n->last_epoch != info->prev_epoch ||
-		    n->excluded_epoch == info->prev_epoch)
-			continue;
-		for (k = 0; k < info->n_nodes; k++)
-			if (sim_index(info->nodes[k].id) == n->index)
-				break;
-		if (k < info->n_nodes)
-			continue;
-		n->excluded_epoch = info->prev_epoch;
-		n->excluded_at = S.now;
-	}
-}
-
-void lease_check(const struct sim_node *n, u64 id)
-{
-	if (id < SIM_MSGS && n->excluded_epoch &&
-	    n->excluded_epoch == n->last_epoch &&
-	    sent_at[id] > n->excluded_at && assumptions_hold())
-		sim_violation("lease",
-			      "node %u delivers total message %llu, sent %llu "
-			      "us after its exclusion",
-			      n->index, id,
-			      (sent_at[id] - n->excluded_at) / 1000);
+	/* V15 assumes that clocks neither stop nor jump. */
+	if (S.clock_fault)
+		return;
+	for (i = n->lease_epoch + 1; i < S.n_epochs; i++)
+		if (S.epochs[i].in_use && leaves_behind(i, n))
+			sim_violation("V15",
+				      "node %u %s in epoch %llu, although "
+				      "epoch %llu continues without it",
+				      n->index, what, e->number,
+				      S.epochs[i].number);
+	for (i = 0; i < S.n_nodes && !e->in_use; i++)
+		if (has_running_member(&S.node[i]) &&
+		    leaves_behind(n->lease_epoch, &S.node[i]))
+			sim_violation("V15",
+				      "node %u %s in epoch %llu, before node "
+				      "%u has suspended its members",
+				      n->index, what, e->number, i);
+	e->in_use = true;
 }

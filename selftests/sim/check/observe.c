@@ -280,6 +280,13 @@ void check_resumed(struct sim_member *m)
 	checker_resumed(S.check->checker, m->m);
 }
 
+void check_continued(struct sim_member *m)
+{
+	sim_trace_group(m->group, "%s resumes", m->name);
+	checker_continued(m->m);
+	check_resumed(m);
+}
+
 /*
  * Check the process identity of each member of @v. The uid, which is the node's
  * index, can be verified only while that incarnation is running.
@@ -480,6 +487,17 @@ bool check_is_suspended(const struct sim_member *m)
 	return m->suspended;
 }
 
+bool check_is_running(const struct sim_node *n)
+{
+	u32 i;
+
+	for (i = 0; i < S.n_socks; i++)
+		if (n->sock[i].base.bound && n->sock[i].base.attached &&
+		    !n->sock[i].base.closed && !n->sock[i].member->suspended)
+			return true;
+	return false;
+}
+
 const struct gpe_vid *check_vid(const struct sim_member *m)
 {
 	return &m->each.last->id;
@@ -489,6 +507,7 @@ void check_suspended(struct sim_member *m)
 {
 	sim_trace_group(m->group, "%s suspended", m->name);
 	m->suspended = true;
+	S.suspended |= BIT_ULL(m->node->index);
 	note(m, "suspended", "%s", "");
 	checker_suspended(S.check->checker, m->m);
 }

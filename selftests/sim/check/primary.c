@@ -82,8 +82,8 @@ static bool is_in(const struct lineage_epoch *e, u32 rank)
  * Return true if the ranks in @mask can decide the next view and be its
  * survivors. This implements the rules of quorum independently of the engine.
  */
-bool primary_quorum(const struct gpe_node_entry *node, u32 n, u32 expected,
-		    u64 mask)
+static bool primary_quorum(const struct gpe_node_entry *node, u32 n,
+			   u32 expected, u64 mask)
 {
 	u32 i, votes = 0, here = 0;
 	int senior = -1;

@@ -6,7 +6,7 @@
  *	X(name, rule, property, defect)
  *
  * @rule is the name of the rule in kmod/docs/protocol.rst. @property is what the
- * simulator must then report as violated: V1 to V14 of that document, or one of
+ * simulator must then report as violated: V1 to V15 of that document, or one of
  * the further properties in kmod/docs/testing.rst.
  */
 #ifndef SIM_MUTANTS_H
@@ -114,8 +114,6 @@
 	  "a node does not pass on a decision")                                \
 	X(NO_SUSPICION, "Suspicion timeout", "V11",                            \
 	  "a silent node is never suspected")                                  \
-	X(NO_REVALIDATION, "Revalidation", "revalidation",                     \
-	  "a node continues after a pause without probing a quorum")           \
 	X(NO_CLIQUE, "Asymmetric links", "V11",                                \
 	  "a view includes nodes without two-way links")                       \
 	X(NO_EPOCH_OFFSET, "Policy none", "V10",                               \
@@ -277,16 +275,8 @@
 	  "futile retransmissions do not back off")                            \
 	X(PATH_NEVER_EXPIRES, "Expiry", "limits",                              \
 	  "a discovered path is never removed")                                \
-	X(VOTER_NOT_REVALIDATED, "Revalidation", "revalidation",               \
-	  "a node that pauses after its vote does not revalidate")             \
-	X(ORDER_WITHOUT_LEASE, "Lease", "lease",                               \
-	  "a partitioned sequencer keeps ordering")                            \
-	X(LEASE_GRANT_IGNORED, "Lease", "lease",                               \
-	  "a node excludes the sequencer before its grant expires")            \
-	X(LEASE_GRANT_REMOVED, "Lease", "lease",                               \
-	  "a grant ends when the sequencer's address is removed")              \
-	X(NO_YIELD_REVALIDATING, "Policy none", "V11",                         \
-	  "a suspended node does not yield during revalidation")               \
+	X(YIELD_NEEDS_LEASE, "Policy none", "V11",                             \
+	  "a suspended node does not yield without a lease")                   \
 	X(FORMATION_KEEPS_QUORUM, "Formation", "V11",                          \
 	  "a node that accepts a formation keeps its old quorum")              \
 	X(FORMATION_UNDECIDABLE, "Formation", "V11",                           \

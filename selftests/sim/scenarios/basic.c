@@ -615,17 +615,12 @@ static void partition_merge(void)
 static void long_pause(void)
 {
 	u32 i = sim_rand(S.n_nodes), rest = all() & ~bit(i);
-	u64 revalidations;
 
 	form_cluster();
-	revalidations = counter_sum(bit(i), GPE_CNT_REVALIDATIONS);
 	pause_nodes(bit(i), 10000);
 	expect_view(rest, BOUND_MS, "the others should continue");
 	expect_progress(rest, 5000, "the others should keep the view");
 	run_ms(10000 - BOUND_MS);
-	if (counter_sum(bit(i), GPE_CNT_REVALIDATIONS) == revalidations)
-		fail("revalidation",
-		     "a paused node does not revalidate its epoch");
 	heal(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
@@ -892,15 +887,11 @@ static const struct {
 	{ "FORMATION_NO_SUSPENDED", "senior-restart" },
 	{ "READY_WITHOUT_SNAPSHOT", "crash-in-join" },
 	{ "SURVIVORS_MINORITY", "two-primaries" },
-	{ "VOTER_NOT_REVALIDATED", "pause-after-vote" },
 	{ "FORMATION_KEEPS_QUORUM", "formation-crash" },
 	{ "FORMATION_UNDECIDABLE", "formation-oversized" },
 	{ "FORMATION_NOT_REFUSED", "two-formations" },
 	{ "FETCH_RESTARTS", "large-repair" },
-	{ "ORDER_WITHOUT_LEASE", "sequencer-isolated" },
-	{ "LEASE_GRANT_IGNORED", "sequencer-excluded" },
-	{ "LEASE_GRANT_REMOVED", "sequencer-removed" },
-	{ "NO_YIELD_REVALIDATING", "yield-revalidating" },
+	{ "YIELD_NEEDS_LEASE", "yield-without-lease" },
 	{ "VOTE_PER_ADDRESS", "multihome-votes" },
 	{ "NO_STALL_DETECTION", "data-lost" },
 	{ "ABSENT_NOT_RECORDED", "donor-absent" },

@@ -1,128 +1,340 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Scenarios of the sequencer's lease. */
+/* Scenarios of the lease. V15 itself is checked in every run, by check/lease.c. */
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
-static void total_order_cluster(void)
+/* The module's default detection time, and the lease that follows from it. */
+enum { DETECT_MS = GPE_DETECT_NS / SIM_MS, LEASE_MS = 2 * DETECT_MS / 3 };
+
+/* Give each node two members that stay, and that send often. */
+static void set_workload(u32 detect_ms)
 {
+	S.detect_ns = detect_ms * SIM_MS;
 	S.n_groups = 1;
 	S.n_socks = 2;
-	S.mix.send = 300;
+	S.mix.send = 200;
 	S.mix.leave = 0;
 	S.mix.mass_change = 0;
-	S.mix.unicast = 0;
+	S.mix.slow_consumer = 0;
 	S.mix.defer = 0;
-	set_levels(0, 0, 0, 100, 0);
-	form_cluster();
 }
 
-/* The sequencer is partitioned. It stops ordering when its lease expires. */
-static void sequencer_isolated(void)
+static void busy_cluster(u32 detect_ms)
 {
-	u64 began, last, end, got;
-	u32 sequencer, rest;
+	set_workload(detect_ms);
+	form_cluster();
+	S.suspended = 0;
+}
 
-	total_order_cluster();
-	sequencer = at_rank(0, 0);
-	rest = all() & ~bit(sequencer);
-	got = counter_sum(bit(sequencer), GPE_CNT_MSG_DELIVERED);
-	split(bit(sequencer), true);
+static u32 ms_since(u64 then)
+{
+	return (S.now - then) / SIM_MS;
+}
+
+static void expect_not_suspended(u32 mask, const char *what)
+{
+	if (!S.failed && (S.suspended & mask))
+		fail("disruption", what);
+}
+
+static void expect_within(u64 since, u32 ms, const char *what)
+{
+	sim_trace("-- %s: %u ms", what, ms_since(since));
+	if (!S.failed && ms_since(since) > ms)
+		fail("disruption", what);
+}
+
+static void break_link(u32 a, u32 b)
+{
+	cut(bit(a), bit(b), true);
+	cut(bit(b), bit(a), true);
+}
+
+static void heal_and_wait(void)
+{
+	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS + 3 * S.detect_ns / SIM_MS);
+}
+
+/* ---- a node is left behind ---- */
+
+static void lease_cut_off(void)
+{
+	u32 i = sim_rand(S.n_nodes), rest = all() & ~bit(i);
+	u64 began;
+
+	busy_cluster(DETECT_MS);
+	split(bit(i), true);
 	began = S.now;
-	last = S.now;
-	for (end = S.now + SIM_S; !S.failed && S.now < end; run_ms(1)) {
-		u64 now = counter_sum(bit(sequencer), GPE_CNT_MSG_DELIVERED);
-
-		if (now != got)
-			last = S.now;
-		got = now;
-	}
-	sim_trace("-- the sequencer continued for %llu ms",
-		  (last - began) / SIM_MS);
-	if (!S.failed && last - began > S.detect_ns / 2 + 5 * SIM_MS)
-		fail("lease", "a partitioned sequencer outlasts its lease");
-	expect_view(rest, 1, "the others should have continued");
-	heal(GPE_FLAP_MIN_NS / SIM_MS);
+	while (!S.failed && !S.suspended && !one_view(rest))
+		run_ms(1);
+	sim_trace("-- time to the suspension: %u ms", ms_since(began));
+	expect_view(rest, BOUND_MS, "the others should continue");
+	expect_within(began, DETECT_MS + 150, "time to the next view");
+	expect_not_suspended(rest, "the others should keep their lease");
+	run_ms(200);
+	heal_and_wait();
 }
 
 /*
- * The links between the sequencer and two nodes fail, so it is excluded
- * although the other nodes have granted it the lease. When the ballot starts,
- * its remaining links fail too.
+ * Two links of a node fail, so it is excluded although the other nodes grant
+ * its lease. It has promised, but the proposal does not reach it.
  */
-static void sequencer_excluded(void)
+static void lease_not_told(void)
 {
-	u32 sequencer, others = 0, i;
+	u32 i;
 
-	total_order_cluster();
-	sequencer = at_rank(0, 0);
-	for (i = 0; hweight64(others) < 2; i++)
-		if (i != sequencer)
-			others |= bit(i);
-	cut(bit(sequencer), others, true);
-	cut(others, bit(sequencer), true);
-	for (i = 0; i < S.n_nodes; i++)
-		if (i != sequencer)
-			tap(i, sequencer, GPE_PK_PREPARE, SIM_DROP);
-	await_proposer();
-	S.mix.send = 1000;
-	split(bit(sequencer), true);
-	expect_view(all() & ~bit(sequencer), BOUND_MS,
-		    "the sequencer should be excluded");
-	run_ms(100);
-	S.mix.send = 50;
-	heal(GPE_FLAP_MIN_NS / SIM_MS);
+	busy_cluster(DETECT_MS);
+	break_link(0, 1);
+	break_link(0, 2);
+	for (i = 1; i < S.n_nodes; i++) {
+		tap(i, 0, GPE_PK_ACCEPT, SIM_DROP);
+		tap(i, 0, GPE_PK_INSTALL, SIM_DROP);
+	}
+	expect_view(all() & ~bit(0), 4 * DETECT_MS,
+		    "the node should be excluded");
+	run_ms(200);
+	heal_and_wait();
 }
 
-/* A node that is a quorum by itself removes the sequencer from its peers. */
-static void sequencer_removed(void)
+/* A node that is a quorum by itself removes the other from its peers. */
+static void lease_peer_removed(void)
 {
 	S.node[1].votes = 2;
 	S.n_votes = 3;
-	total_order_cluster();
-	S.mix.send = 1000;
+	busy_cluster(DETECT_MS);
 	sim_node_peer(&S.node[1], 0, false);
 	expect_view(bit(1), BOUND_MS, "the node should continue alone");
 	run_ms(200);
-	S.mix.send = 50;
 	sim_node_peer(&S.node[1], 0, true);
-	heal(GPE_FLAP_MIN_NS / SIM_MS);
+	heal_and_wait();
 }
 
-/* Packet loss alone must not let the lease expire. */
-static void sequencer_lossy(void)
+/*
+ * Node 0 is cut off, and its grantors take new incarnations (@restart: lose all
+ * memory too). They could form a cluster long before its lease ends.
+ */
+static void grantors_return(bool restart)
 {
-	u64 end, quiet = S.now, longest = 0, got = 0;
-	u32 sequencer;
+	u32 i, rest = all() & ~bit(0);
 
-	total_order_cluster();
-	sequencer = at_rank(0, 0);
-	S.faults = true;
-	S.mix.loss = 100;
-	quiet = S.now;
-	for (end = S.now + 3 * SIM_S; !S.failed && S.now < end; run_ms(1)) {
-		u64 now = counter_sum(bit(sequencer), GPE_CNT_MSG_DELIVERED);
-
-		if (now != got)
-			quiet = S.now;
-		got = now;
-		longest = max(longest, S.now - quiet);
+	busy_cluster(4 * DETECT_MS);
+	run_ms(4 * DETECT_MS);
+	split(bit(0), true);
+	if (restart) {
+		crash(rest);
+		start(rest);
 	}
-	sim_trace("-- longest delivery gap: %llu ms", longest / SIM_MS);
-	if (!S.failed && longest > S.detect_ns / 2)
-		fail("lease", "packet loss stalls the total order");
+	for (i = 1; i < S.n_nodes && !restart; i++) {
+		sim_node_bearer(&S.node[i], false);
+		sim_node_bearer(&S.node[i], true);
+		run_ms(1);
+	}
+	expect_view(rest, 4 * DETECT_MS + BOUND_MS, "a cluster should form");
+	run_ms(500);
+	heal_and_wait();
+}
+
+static void lease_restart(void)
+{
+	grantors_return(true);
+}
+
+static void lease_rejoin(void)
+{
+	grantors_return(false);
+}
+
+static void set_votes(u32 i, u32 votes)
+{
+	struct gpe_cfg cfg = info_of(i).cfg;
+
+	cfg.votes = votes;
+	cfg_set(i, &cfg);
+}
+
+/* Let the proposer, node 0, become a quorum by itself in the next epoch. */
+static void promote_proposer(void)
+{
+	u64 epoch = info_of(0).epoch;
+
+	set_votes(0, 5);
+	await_epoch(0, epoch, BOUND_MS);
+}
+
+/*
+ * Nodes 1 and 2 vote for the next epoch and never learn of it. They are a
+ * quorum of the old epoch, but node 0 no longer needs them.
+ */
+static void lease_voters(void)
+{
+	busy_cluster(DETECT_MS);
+	tap(0, 1, GPE_PK_INSTALL, SIM_DROP);
+	tap(0, 2, GPE_PK_INSTALL, SIM_DROP);
+	tap(1, 2, GPE_PK_PREPARE, SIM_DROP);
+	tap(2, 1, GPE_PK_PREPARE, SIM_DROP);
+	promote_proposer();
+	split(bit(0), true);
+	expect_view(bit(0), BOUND_MS, "the proposer should continue alone");
+	run_ms(200);
+	heal_and_wait();
+	set_votes(0, 1);
+}
+
+/*
+ * Node 1 takes a lease from node 2 into an epoch in which node 0, which has
+ * not granted it, can exclude it alone. Node 2 leaves, so node 0 tries at once.
+ */
+static void lease_next_epoch(void)
+{
+	struct gpe_event bye = { .type = GPE_EV_GOODBYE };
+
+	busy_cluster(DETECT_MS);
+	tap(1, 0, GPE_PK_HB, SIM_DROP);
+	run_ms(DETECT_MS);
+	promote_proposer();
+	split(bit(1), true);
+	sim_node_step(&S.node[2], &bye);
+	crash(bit(2));
+	expect_view(bit(0), BOUND_MS, "the proposer should continue alone");
+	run_ms(200);
+	start(bit(2));
+	heal_and_wait();
+	set_votes(0, 1);
+}
+
+/* ---- the lease does not disturb or delay ---- */
+
+/* An outage outlasts the lease, but not the detection time. */
+static void lease_returns(void)
+{
+	u32 i = sim_rand(S.n_nodes);
+	struct baseline b;
+
+	busy_cluster(DETECT_MS);
+	b = take_baseline(all());
+	split(bit(i), true);
+	run_ms(LEASE_MS + 10);
+	if (!S.failed && S.suspended != bit(i))
+		fail("V15",
+		     "only the node that is cut off should be suspended");
+	split(bit(i), false);
+	run_ms(200);
+	if (!S.failed && !check_is_running(&S.node[i]))
+		fail("V11", "the members should resume");
+	expect_progress(all(), 1000, "all should keep the view");
+	expect_at_most(&b, 0, 0, "a short outage");
+}
+
+/* One link fails. The excluded node releases its grants when it is told. */
+static void lease_bad_link(void)
+{
+	u32 last = S.n_nodes - 1, rest = all() & ~bit(last);
+	u64 began;
+
+	busy_cluster(DETECT_MS);
+	break_link(at_rank(0, 0), last);
+	await_proposer();
+	began = S.now;
+	expect_view(rest, BOUND_MS, "the junior should be excluded");
+	expect_within(began, 200, "duration of the view change");
+	expect_not_suspended(rest, "the others should keep their lease");
+	heal_and_wait();
+}
+
+/* A node receives nothing, while its requests for the lease still arrive. */
+static void lease_no_receive(void)
+{
+	u32 i = sim_rand(S.n_nodes), rest = all() & ~bit(i);
+	u64 began;
+
+	busy_cluster(DETECT_MS);
+	cut(rest, bit(i), true);
+	began = S.now;
+	expect_view(rest, BOUND_MS, "the others should continue");
+	expect_within(began, DETECT_MS + 300, "time to the next view");
+	expect_not_suspended(rest, "the others should keep their lease");
+	heal_and_wait();
+}
+
+/* The flush takes several times as long as the lease lasts. */
+static void lease_slow_flush(void)
+{
+	u32 last = S.n_nodes - 1, rest = all() & ~bit(last);
+
+	busy_cluster(SIM_DETECT_NS / SIM_MS);
+	tap(1, 0, GPE_PK_READY, SIM_DROP);
+	crash(bit(last));
+	await_proposer();
+	run_ms(800);
+	tap_end();
+	expect_view(rest, BOUND_MS, "the others should continue");
+	expect_not_suspended(rest, "a slow view change should suspend nobody");
+	start(bit(last));
+	heal_and_wait();
+}
+
+/* A fifth of all packets is lost, also while a node fails and returns. */
+static void lease_lossy(void)
+{
+	u32 last = S.n_nodes - 1, rest = all() & ~bit(last);
+
+	busy_cluster(DETECT_MS);
+	S.mix.send = 10;
+	S.faults = true;
+	S.mix.loss = 200;
+	run_ms(10000);
+	crash(bit(last));
+	expect_view(rest, 2 * BOUND_MS, "the others should continue");
+	run_ms(10000);
+	start(bit(last));
+	expect_view(all(), 2 * BOUND_MS, "the node should return");
+	expect_not_suspended(rest, "packet loss should suspend nobody");
 	S.faults = false;
 	heal(0);
 }
 
+/* The round trip is longer than the lease would be on a fast network. */
+static void lease_far(void)
+{
+	u32 rest = all() & ~bit(0);
+
+	set_workload(SIM_DETECT_NS / SIM_MS);
+	S.mix.send = 10;
+	sim_delays(150 * SIM_MS);
+	start(all());
+	expect_view(all(), 4 * BOUND_MS, "a cluster should form");
+	run_ms(4000);
+	S.suspended = 0;
+	expect_progress(all(), 3000, "all should keep the view");
+	expect_not_suspended(all(), "latency should suspend nobody");
+	split(bit(0), true);
+	expect_view(rest, 2 * BOUND_MS, "the others should continue");
+	run_ms(1000);
+	memset(S.cut, 0, sizeof(S.cut));
+}
+
 const struct sim_scenario sim_scenarios_lease[] = {
-	{ "sequencer-isolated", "the sequencer is partitioned", 3, 7,
-	  sequencer_isolated },
-	{ "sequencer-excluded",
-	  "the sequencer is excluded while it has a lease", 5, 7,
-	  sequencer_excluded },
-	{ "sequencer-removed", "a node removes the sequencer from its peers", 2,
-	  2, sequencer_removed },
-	{ "sequencer-lossy", "total order on a lossy network", 3, 5,
-	  sequencer_lossy },
+	{ "lease-cut-off", "a node is partitioned", 3, 7, lease_cut_off },
+	{ "lease-not-told", "a node is excluded while it has a lease", 5, 7,
+	  lease_not_told },
+	{ "lease-peer-removed", "a grantor removes the holder from its peers",
+	  2, 2, lease_peer_removed },
+	{ "lease-restart", "all grantors restart quickly", 3, 3,
+	  lease_restart },
+	{ "lease-rejoin", "all grantors take new incarnations", 3, 3,
+	  lease_rejoin },
+	{ "lease-voters", "a quorum of the closed epoch is left behind", 3, 3,
+	  lease_voters },
+	{ "lease-next-epoch", "a lease lasts into an epoch with other quorums",
+	  3, 3, lease_next_epoch },
+	{ "lease-returns", "an outage ends before the detection time", 3, 5,
+	  lease_returns },
+	{ "lease-bad-link", "one link fails", 3, 5, lease_bad_link },
+	{ "lease-no-receive", "a node receives nothing", 3, 5, lease_no_receive },
+	{ "lease-slow-flush", "a view change outlasts the lease", 3, 3,
+	  lease_slow_flush },
+	{ "lease-lossy", "a fifth of all packets is lost", 3, 5, lease_lossy },
+	{ "lease-far", "the round trip exceeds the detection time", 3, 3,
+	  lease_far },
 	{ 0 }
 };

@@ -300,6 +300,9 @@ static void late_heartbeats(void)
 		if (k != i)
 			tap(i, k, GPE_PK_HB, SIM_HOLD);
 	run_ms(between(500, 700));
+	tap_end();
+	cut(all(), all(), false);
+	run_ms(BOUND_MS);
 	heal(FORM_MS);
 	sim_release();
 	expect_progress(all(), 2000, "late heartbeats should change nothing");

@@ -133,9 +133,9 @@ static void two_formations(void)
 
 /*
  * Policy none. The junior of two nodes pauses and the senior crashes, so the
- * junior can never revalidate its epoch. Then it meets an older cluster.
+ * junior can never renew its lease. Then it meets an older cluster.
  */
-static void yield_revalidating(void)
+static void yield_without_lease(void)
 {
 	const u32 older = bit(0), senior = bit(1), junior = bit(2);
 
@@ -283,8 +283,8 @@ const struct sim_scenario sim_scenarios_regressions[] = {
 	  formation_oversized },
 	{ "two-formations", "a node is in one formation, and accepts another",
 	  5, 5, two_formations },
-	{ "yield-revalidating", "policy none: revalidation cannot complete", 3,
-	  3, yield_revalidating },
+	{ "yield-without-lease", "policy none: the lease cannot return", 3, 3,
+	  yield_without_lease },
 	{ "large-repair", "a survivor lacks many items of the cut", 10, 10,
 	  large_repair },
 	{ "clock-ahead", "a newcomer's wall clock is decades ahead", 3, 5,

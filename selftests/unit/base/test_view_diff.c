@@ -161,7 +161,7 @@ static struct u_net *partition_and_heal(u32 n, struct u_sock **s)
 	for (i = 0; i < n; i++)
 		u_isolate(net, i, true);
 	for (i = 0; i < 3; i++)
-		u_wait(net, u_recs(s[i], GPE_REC_SUSPENDED), 5000);
+		u_wait(net, u_state_is(net, i, GPE_ST_SUSPENDED), 5000);
 	for (i = 0; i < 3; i++)
 		u_link(net, i, (i + 1) % 3, true);
 	u_wait(net, resumed(s[0]) && resumed(s[1]), 5000);

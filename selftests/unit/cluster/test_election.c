@@ -551,7 +551,7 @@ static void gpe_cluster_suspend__minority_suspends_and_rejoins(void **state)
 	(void)state;
 	u_isolate(net, lone, true);
 	u_wait(net, u_recs(s[lone], GPE_REC_SUSPENDED) == 1, 1500);
-	assert_true(u_state_is(net, lone, GPE_ST_SUSPENDED));
+	u_wait(net, u_state_is(net, lone, GPE_ST_SUSPENDED), 1500);
 	assert_int_equal(u_reason(net, lone), GPE_NODE_REASON_NO_QUORUM);
 	assert_int_equal(u_send(net, s[lone], GPE_FIFO, 10, 1), -EAGAIN);
 	assert_int_equal(s[lone]->block, GPE_BLOCK_SUSPENDED);

@@ -84,7 +84,8 @@ static void gpe_failover_check_silent__networks_fail_in_turn(void **state)
 	(void)state;
 	for (i = 0; i < 4; i++) {
 		net->networks_down = 2 - i % 2;
-		exchange(net, s, 100 + 10 * i, 250);
+		/* 1.5 intervals, the next heartbeat, and the next check. */
+		exchange(net, s, 100 + 10 * i, 310);
 		u_run(net, 1000 * U_MS);
 		net->networks_down = 0;
 		u_run(net, 150 * U_MS);

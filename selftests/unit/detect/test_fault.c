@@ -132,7 +132,7 @@ static void gpe_fault_suspected__not_while_another_path_is_up(void **state)
 	u_free(net);
 }
 
-static void gpe_fault_suspended__once_until_resumed(void **state)
+static void gpe_fault_suspended__lease_then_one_cause(void **state)
 {
 	struct u_net *net = cluster();
 	const struct gpe_fault *f;
@@ -140,11 +140,12 @@ static void gpe_fault_suspended__once_until_resumed(void **state)
 	(void)state;
 	u_isolate(net, 2, true);
 	f = fault(net, 2, SUSPENDED, 2);
-	assert_int_equal(f->node_reason, GPE_NODE_REASON_NO_QUORUM);
+	assert_int_equal(f->node_reason, GPE_NODE_REASON_NO_LEASE);
 	assert_int_equal(f->pause_ms, 0);
+	u_wait(net, f->node_reason == GPE_NODE_REASON_NO_QUORUM, 2000);
 	u_isolate(net, 2, false);
 	fault(net, 2, GPE_FAULT_RESUMED, 2);
-	assert_int_equal(net->node[2].n_faults[SUSPENDED], 1);
+	assert_int_equal(net->node[2].n_faults[SUSPENDED], 2);
 	assert_int_equal(net->node[0].n_faults[GPE_FAULT_RESUMED], 0);
 	u_free(net);
 }
@@ -170,7 +171,7 @@ int main(void)
 		cmocka_unit_test(gpe_fault_lost__asymmetric_link),
 		cmocka_unit_test(
 			gpe_fault_suspected__not_while_another_path_is_up),
-		cmocka_unit_test(gpe_fault_suspended__once_until_resumed),
+		cmocka_unit_test(gpe_fault_suspended__lease_then_one_cause),
 		cmocka_unit_test(gpe_fault_suspended__reports_a_pause),
 	};
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Failure detector: node identification, suspicion and revalidation. */
+/* Failure detector: node identification, suspicion and pauses. */
 #include "lib/cluster.h"
 #include "detect/path.h"
 
@@ -189,33 +189,34 @@ static void gpe_detect_check__packet_loss_is_tolerated(void **state)
 	u_free(net);
 }
 
-/* ---- revalidation ---- */
+/* ---- pauses ---- */
 
-static void gpe_detect_on_time__clock_jumps_and_the_epoch_is_open(void **state)
+static void
+gpe_cluster_check_lease__clock_jumps_and_the_epoch_is_open(void **state)
 {
 	struct u_net *net = members(3);
 	u64 epoch = net->node[1].host.engine->ctx.ep.epoch, was;
 	u32 wakes;
 
 	(void)state;
-	was = u_count(net, 1, GPE_CNT_REVALIDATIONS);
+	was = u_count(net, 1, GPE_CNT_LEASES_LOST);
 	net->node[1].skew += 10000 * U_MS;
 	/* A send that is the first event after the pause must block too. */
 	net->cut[1][0] = true;
 	net->cut[1][2] = true;
 	assert_int_equal(u_send(net, s[1], GPE_FIFO, 10, 1), -EAGAIN);
-	assert_int_equal(s[1]->block, GPE_BLOCK_VIEW);
-	assert_int_equal(u_count(net, 1, GPE_CNT_REVALIDATIONS) - was, 1);
-	assert_true(net->node[1].host.engine->ctx.revalidating);
-	assert_int_equal(u_reason(net, 1), GPE_NODE_REASON_REVALIDATING);
+	assert_int_equal(s[1]->block, GPE_BLOCK_SUSPENDED);
+	assert_int_equal(u_count(net, 1, GPE_CNT_LEASES_LOST) - was, 1);
+	assert_true(net->node[1].host.engine->ctx.suspended);
+	assert_int_equal(u_reason(net, 1), GPE_NODE_REASON_NO_LEASE);
 	u_push(net, s[0], GPE_FIFO, 10, 2);
 	u_run(net, 20 * U_MS);
 	assert_false(u_got(s[1], 2));
-	/* No peer has received a revalidation probe so far. */
+	/* No peer has received a request for the lease so far. */
 	wakes = s[1]->base.group->wakes;
 	net->cut[1][0] = false;
 	net->cut[1][2] = false;
-	u_wait(net, !net->node[1].host.engine->ctx.revalidating, 100);
+	u_wait(net, !net->node[1].host.engine->ctx.suspended, 100);
 	assert_int_equal(net->node[1].host.engine->ctx.ep.epoch, epoch);
 	u_wait(net, s[1]->base.group->wakes > wakes && u_got(s[1], 2), 500);
 	assert_int_equal(u_send(net, s[1], GPE_FIFO, 10, 1), 0);
@@ -224,7 +225,7 @@ static void gpe_detect_on_time__clock_jumps_and_the_epoch_is_open(void **state)
 	u_free(net);
 }
 
-static void gpe_detect_on_time__excluded_during_pause(void **state)
+static void gpe_cluster_check_lease__excluded_during_pause(void **state)
 {
 	struct u_net *net = members(3);
 	u64 inc = net->node[1].host.engine->ctx.inc;
@@ -237,7 +238,7 @@ static void gpe_detect_on_time__excluded_during_pause(void **state)
 	u_push(net, s[2], GPE_TOTAL, 10, 1);
 	msgs = u_msgs(s[1]);
 	u_run(net, 9500 * U_MS);
-	u_wait(net, u_count(net, 1, GPE_CNT_REVALIDATIONS), 1000);
+	u_wait(net, u_count(net, 1, GPE_CNT_LEASES_LOST), 1000);
 	u_wait(net, u_one_view(net, 7), 5000);
 	assert_true(net->node[1].host.engine->ctx.inc != inc);
 	assert_int_equal(u_recs(s[1], GPE_REC_SUSPENDED), 1);
@@ -249,9 +250,9 @@ static void gpe_detect_on_time__excluded_during_pause(void **state)
 
 /*
  * The votes for the first view arrive while the proposer is paused. On resuming
- * it must revalidate, because the others may have left that view.
+ * it has no lease, because the others may have left that view.
  */
-static void gpe_detect_on_time__decision_queued_during_pause(void **state)
+static void gpe_cluster_check_lease__decision_queued_during_pause(void **state)
 {
 	struct u_net *net = u_new(3);
 	struct gpe_node *proposer;
@@ -267,16 +268,16 @@ static void gpe_detect_on_time__decision_queued_during_pause(void **state)
 	u_run(net, 1900 * U_MS);
 	assert_int_equal(proposer->ctx.ep.n, 0);
 	u_wait(net, proposer->ctx.ep.n == 3, 200);
-	assert_true(proposer->ctx.revalidating);
+	assert_true(proposer->ctx.suspended);
 	assert_int_equal(u_recs(s[0], GPE_REC_VIEW), 0);
 	u_wait(net, u_one_view(net, 7), 5000);
 	u_wait(net, u_members(s[0]) == 1, 1000);
-	assert_false(net->node[0].host.engine->ctx.revalidating);
+	assert_false(net->node[0].host.engine->ctx.suspended);
 	u_free(net);
 }
 
 /* All nodes pause together, so nothing is decided meanwhile. */
-static void gpe_detect_on_time__all_paused(void **state)
+static void gpe_cluster_check_lease__all_paused(void **state)
 {
 	struct u_net *net = members(3);
 	u32 i;
@@ -294,7 +295,7 @@ static void gpe_detect_on_time__all_paused(void **state)
 	u_free(net);
 }
 
-static void gpe_detect_on_time__singleton_skips_revalidation(void **state)
+static void gpe_cluster_check_lease__singleton_needs_no_lease(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct u_sock *one;
@@ -305,7 +306,7 @@ static void gpe_detect_on_time__singleton_skips_revalidation(void **state)
 	net->node[0].skew += 100000 * U_MS;
 	assert_int_equal(u_send(net, one, GPE_TOTAL, 10, 1), 0);
 	assert_true(u_got(one, 1));
-	assert_int_equal(u_count(net, 0, GPE_CNT_REVALIDATIONS), 0);
+	assert_int_equal(u_count(net, 0, GPE_CNT_LEASES_LOST), 0);
 	u_free(net);
 }
 
@@ -545,13 +546,14 @@ int main(void)
 		cmocka_unit_test(gpe_update_suspects__silence_is_suspected),
 		cmocka_unit_test(gpe_detect_check__packet_loss_is_tolerated),
 		cmocka_unit_test(
-			gpe_detect_on_time__clock_jumps_and_the_epoch_is_open),
-		cmocka_unit_test(gpe_detect_on_time__excluded_during_pause),
+			gpe_cluster_check_lease__clock_jumps_and_the_epoch_is_open),
 		cmocka_unit_test(
-			gpe_detect_on_time__decision_queued_during_pause),
-		cmocka_unit_test(gpe_detect_on_time__all_paused),
+			gpe_cluster_check_lease__excluded_during_pause),
 		cmocka_unit_test(
-			gpe_detect_on_time__singleton_skips_revalidation),
+			gpe_cluster_check_lease__decision_queued_during_pause),
+		cmocka_unit_test(gpe_cluster_check_lease__all_paused),
+		cmocka_unit_test(
+			gpe_cluster_check_lease__singleton_needs_no_lease),
 		cmocka_unit_test(gpe_detect_update_peer__removed_and_added),
 		cmocka_unit_test(
 			gpe_pmtu_update_frag_len__minimum_of_all_paths),

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Sequencer lease: how long a partitioned node extends the total order. */
+/* The lease: how long a partitioned node serves its members. */
 #include "lib/cluster.h"
 
-/* Join a group on every node. Return the member on the sequencer. */
+/* Join a group on every node. Return the member on the senior node. */
 static struct u_sock *group_on_all(struct u_net *net)
 {
 	struct u_sock *s[U_NODES], *first = NULL;
@@ -18,17 +18,16 @@ static struct u_sock *group_on_all(struct u_net *net)
 	return first;
 }
 
-/*
- * Try to send. Return false if blocked on the view, which includes the lease.
- */
+/* Try to send. Return false if the member is suspended. */
 static bool may_send(struct u_net *net, struct u_sock *s, u8 level)
 {
 	static u64 tag = 1;
 
-	return !u_send(net, s, level, 8, tag++) || s->block != GPE_BLOCK_VIEW;
+	return !u_send(net, s, level, 8, tag++) ||
+	       s->block != GPE_BLOCK_SUSPENDED;
 }
 
-static void gpe_lease_update__expires_before_the_next_view(void **state)
+static void gpe_lease_extend__expires_before_the_next_view(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s = group_on_all(net);
@@ -40,13 +39,11 @@ static void gpe_lease_update__expires_before_the_next_view(void **state)
 	assert_true(may_send(net, s, GPE_TOTAL));
 	u_isolate(net, i, true);
 	cut = net->now;
-	u_wait(net, !may_send(net, s, GPE_TOTAL), 1000);
-	/* The node notices the expiry only at its next event. */
-	assert_in_range(net->now - cut, U_DETECT_NS / 4,
-			U_DETECT_NS / 2 + 20 * U_MS);
+	u_wait(net, u_recs(s, GPE_REC_SUSPENDED), 1000);
+	assert_in_range(net->now - cut, U_DETECT_NS / 4, 2 * U_DETECT_NS / 3);
 	assert_false(u_one_view(net, others));
-	/* Messages outside the total order need no lease. */
-	assert_true(may_send(net, s, GPE_FIFO));
+	assert_false(may_send(net, s, GPE_FIFO));
+	assert_int_equal(u_reason(net, i), GPE_NODE_REASON_NO_LEASE);
 	u_wait(net, u_one_view(net, others), 1000);
 	assert_in_range(net->now - cut, U_DETECT_NS / 2, 2 * U_DETECT_NS);
 	u_isolate(net, i, false);
@@ -62,7 +59,7 @@ static bool woken_to_send(struct u_net *net, struct u_sock *s, u32 *wakes)
 	return may_send(net, s, GPE_TOTAL);
 }
 
-static void gpe_lease_update__regained_after_short_partition(void **state)
+static void gpe_lease_extend__regained_after_short_partition(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s = group_on_all(net);
@@ -78,11 +75,12 @@ static void gpe_lease_update__regained_after_short_partition(void **state)
 	/* u_wait() evaluates its condition once more when it is true. */
 	u_wait(net, sent || (sent = woken_to_send(net, s, &wakes)), 200);
 	assert_true(u_one_view(net, 7));
+	assert_int_equal(u_recs(s, GPE_REC_RESUMED), 1);
 	u_free(net);
 }
 
-/* Grants stay valid when the sequencer is removed from the peer lists. */
-static void gpe_lease_granted_until__peer_removed(void **state)
+/* Grants stay valid when the holder is removed from the peer lists. */
+static void gpe_lease_binds__peer_removed(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s = group_on_all(net);
@@ -99,8 +97,8 @@ static void gpe_lease_granted_until__peer_removed(void **state)
 	u_free(net);
 }
 
-/* Grants stay valid when another node takes the sequencer's address. */
-static void gpe_lease_granted_until__address_taken(void **state)
+/* Grants stay valid when another node takes the holder's address. */
+static void gpe_lease_binds__address_taken(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 i = group_on_all(net)->node->index;
@@ -120,7 +118,7 @@ static void gpe_lease_granted_until__address_taken(void **state)
 }
 
 /* The senior of two nodes is a quorum by itself, and needs no grant. */
-static void gpe_lease_update__senior_of_two(void **state)
+static void gpe_lease_extend__senior_of_two(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *s = group_on_all(net);
@@ -142,11 +140,11 @@ static void add_latency(struct u_net *net, u32 from, u32 to,
 	(void)from;
 	(void)to;
 	(void)buf;
-	fate->delay_ns = 60 * U_MS;
+	fate->delay_ns = 110 * U_MS;
 }
 
-/* Ordering continues on paths that are too slow for any grant to be in time. */
-static void gpe_lease_grant_time__rtt_exceeds_lease(void **state)
+/* The lease grows with the round-trip time, or no grant would be in time. */
+static void gpe_lease_len__long_round_trip(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s = group_on_all(net);
@@ -164,17 +162,39 @@ static void gpe_lease_grant_time__rtt_exceeds_lease(void **state)
 	u_free(net);
 }
 
+/* The times in heartbeats have 32 bits, and wrap after 52 days of uptime. */
+static void gpe_lease_rx_grant__time_wraps(void **state)
+{
+	struct u_net *net = u_new(3);
+	struct u_sock *s;
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++) {
+		net->node[i].skew = BIT_ULL(52) - net->now - 4000 * U_MS;
+		u_start(net, i);
+	}
+	u_wait(net, u_one_view(net, 7), 2000);
+	s = group_on_all(net);
+	u_run(net, 5000 * U_MS);
+	assert_int_equal(u_recs(s, GPE_REC_SUSPENDED), 0);
+	u_isolate(net, s->node->index, true);
+	u_wait(net, u_recs(s, GPE_REC_SUSPENDED), 201);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(
-			gpe_lease_update__expires_before_the_next_view),
+			gpe_lease_extend__expires_before_the_next_view),
 		cmocka_unit_test(
-			gpe_lease_update__regained_after_short_partition),
-		cmocka_unit_test(gpe_lease_granted_until__peer_removed),
-		cmocka_unit_test(gpe_lease_granted_until__address_taken),
-		cmocka_unit_test(gpe_lease_update__senior_of_two),
-		cmocka_unit_test(gpe_lease_grant_time__rtt_exceeds_lease),
+			gpe_lease_extend__regained_after_short_partition),
+		cmocka_unit_test(gpe_lease_binds__peer_removed),
+		cmocka_unit_test(gpe_lease_binds__address_taken),
+		cmocka_unit_test(gpe_lease_extend__senior_of_two),
+		cmocka_unit_test(gpe_lease_len__long_round_trip),
+		cmocka_unit_test(gpe_lease_rx_grant__time_wraps),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

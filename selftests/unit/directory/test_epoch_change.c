@@ -75,7 +75,7 @@ static void gpe_epoch_open__sends_wait_for_last_slice(void **state)
 	u32 steps = 0, waits;
 
 	(void)state;
-	assert_int_equal(gpe_epoch_open(e, GPE_SET_NONE, false), 0);
+	assert_int_equal(gpe_epoch_open(e, GPE_SET_NONE), 0);
 	while (e->ctx.opening.active) {
 		/* Sends are refused even though the first slice opens this group. */
 		assert_int_equal(send_now(net, s[0]), -EAGAIN);
@@ -111,7 +111,7 @@ static void gpe_epoch_open__no_promise_before_last_slice(void **state)
 	u64 closing = e->ctx.ep.epoch;
 
 	(void)state;
-	assert_int_equal(gpe_epoch_open(e, GPE_SET_NONE, false), 0);
+	assert_int_equal(gpe_epoch_open(e, GPE_SET_NONE), 0);
 	one_tick(net);
 	assert_true(e->ctx.opening.active);
 	assert_false(gpe_acceptor_promise(e, closing, &ballot));
@@ -135,7 +135,7 @@ static void gpe_epoch_open__without_memory_half_way(void **state)
 	u64 inc = e->ctx.inc;
 
 	(void)state;
-	assert_int_equal(gpe_epoch_open(e, GPE_SET_NONE, false), 0);
+	assert_int_equal(gpe_epoch_open(e, GPE_SET_NONE), 0);
 	one_tick(net);
 	assert_true(e->ctx.opening.active && e->ctx.opening.grp_id);
 	/* Corrupt a member, so that the last group needs a new view. */

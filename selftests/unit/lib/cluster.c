@@ -507,7 +507,7 @@ bool u_one_view(const struct u_net *net, u32 mask)
 		if (!(mask >> i & 1))
 			continue;
 		if (!e || e->ctx.state != GPE_ST_NORMAL ||
-		    e->ctx.revalidating || e->ctx.ep.n != hweight64(mask) ||
+		    !gpe_has_lease(&e->ctx) || e->ctx.ep.n != hweight64(mask) ||
 		    (epoch && e->ctx.ep.epoch != epoch))
 			return false;
 		epoch = e->ctx.ep.epoch;

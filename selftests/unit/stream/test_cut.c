@@ -236,7 +236,9 @@ static void gpe_cut_set__fetched_for_another_proposal(void **state)
 	for (i = 0; i < 2; i++)
 		u_wait(net, u_members(s[r[i]]) == 2, 5000);
 	for (i = 0; i < 2; i++) {
-		assert_int_equal(u_recs(s[r[i]], GPE_REC_SUSPENDED), 0);
+		/* A rejoin would have no RESUMED record. */
+		assert_int_equal(u_recs(s[r[i]], GPE_REC_SUSPENDED),
+				 u_recs(s[r[i]], GPE_REC_RESUMED));
 		assert_int_equal(u_msgs(s[r[i]]), 0);
 	}
 	u_check(net);

@@ -292,9 +292,10 @@ static void gpe_region_timer__idle_streams_cost_nothing(void **state)
 	u_run(net, 1000 * U_MS);
 	/*
 	 * Each of three nodes sends ten heartbeats and two probes to two peers.
-	 * The sequencer also renews its lease every 75 ms (detect/lease.c).
+	 * The short detection time also needs urgent heartbeats for the lease,
+	 * at most one per heartbeat interval, and their replies.
 	 */
-	assert_true(net->sent - sent <= 3 * 2 * (11 + 4) + 2 * 2 * 14);
+	assert_true(net->sent - sent <= 3 * 2 * (11 + 4 + 2 * 11));
 	u_free(net);
 }
 

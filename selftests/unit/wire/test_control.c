@@ -6,7 +6,7 @@
 #include "lib/packets.h"
 
 #define BODY GPE_WIRE_HDR
-#define HEARD (BODY + 35)
+#define HEARD (BODY + 41)
 #define NODES 44 /* offset of the nodes in a value */
 
 static void hb_fill(struct w_pkt *w, u32 n)
@@ -14,6 +14,8 @@ static void hb_fill(struct w_pkt *w, u32 n)
 	struct gpe_pkt_hb hb = { .max_epoch = 1000,
 				 .nonce = 5,
 				 .seq = 6,
+				 .lease_until = 7,
+				 .lease_ms = 8,
 				 .votes = 1,
 				 .expected = 3,
 				 .view_votes = 2,
@@ -27,6 +29,7 @@ static void hb_fill(struct w_pkt *w, u32 n)
 	for (i = 0; i < n; i++) {
 		hb.heard[i].id = i + 1;
 		hb.heard[i].inc = 100 + i;
+		hb.heard[i].echo = 200 + i;
 	}
 	w_open(w, GPE_PK_HB, 0);
 	w_close(w, gpe_control_hb(w->p + BODY, &hb), 0);
@@ -90,6 +93,8 @@ static void gpe_control_hb__round_trip(void **state)
 		assert_int_equal(b->max_epoch, 1000);
 		assert_int_equal(b->nonce, 5);
 		assert_int_equal(b->seq, 6);
+		assert_int_equal(b->lease_until, 7);
+		assert_int_equal(b->lease_ms, 8);
 		assert_int_equal(b->votes, 1);
 		assert_int_equal(b->expected, 3);
 		assert_int_equal(b->view_votes, 2);
@@ -102,6 +107,8 @@ static void gpe_control_hb__round_trip(void **state)
 			assert_int_equal(b->heard[n - 1].id, n);
 		if (n)
 			assert_int_equal(b->heard[n - 1].inc, 99 + n);
+		if (n)
+			assert_int_equal(b->heard[n - 1].echo, 199 + n);
 	}
 }
 
@@ -135,19 +142,22 @@ static void gpe_control_decode__heartbeat_ranges(void **state)
 		{ BODY + 26, 2, 65535, 1 }, /* lag_ms */
 		{ BODY + 28, 2, 65535, 1 }, /* response_ms */
 		{ BODY + 30, 4, U32_MAX, 1 }, /* seq */
+		{ BODY + 34, 4, U32_MAX, 1 }, /* lease_until */
+		{ BODY + 38, 2, 65535, 1 }, /* lease_ms */
 		{ HEARD - 1, 1, 10, 0 }, /* bytes of host */
 		{ HEARD - 1, 1, 12, 0 },
 		{ HEARD - 1, 1, 255, 0 },
 		{ HEARD, 4, 0, 0 }, /* id */
 		{ HEARD + 4, 8, 0, 0 }, /* incarnation */
-		{ HEARD + 12, 4, 0, 0 },
-		{ HEARD + 24, 1, '!', 1 }, /* host */
-		{ HEARD + 24, 1, '~', 1 },
-		{ HEARD + 24, 1, ' ', 0 },
-		{ HEARD + 24, 1, 0x7f, 0 },
-		{ HEARD + 24, 1, 0xc3, 0 },
-		{ HEARD + 24, 1, 0, 0 },
-		{ HEARD + 34, 1, 0, 0 },
+		{ HEARD + 12, 4, 0, 1 }, /* echo */
+		{ HEARD + 16, 4, 0, 0 },
+		{ HEARD + 32, 1, '!', 1 }, /* host */
+		{ HEARD + 32, 1, '~', 1 },
+		{ HEARD + 32, 1, ' ', 0 },
+		{ HEARD + 32, 1, 0x7f, 0 },
+		{ HEARD + 32, 1, 0xc3, 0 },
+		{ HEARD + 32, 1, 0, 0 },
+		{ HEARD + 42, 1, 0, 0 },
 	};
 	struct w_pkt w;
 

@@ -126,20 +126,20 @@ static void gpe_wire_decode__header_of_the_largest_size(void **state)
 
 	(void)state;
 	w_open(&w, GPE_PK_DATA, 0);
-	n = gpe_wire_body(w.p + BODY, U_SET(1), 1, 0, 0, false, false, 5);
-	for (i = 0; i < 5; i++) {
-		rec.inl_len = i < 4 ? 192 : 141;
+	n = gpe_wire_body(w.p + BODY, U_SET(1), 1, 0, 0, false, false, 6);
+	for (i = 0; i < 6; i++) {
+		rec.inl_len = i < 5 ? 192 : 105;
 		n += gpe_wire_item(w.p + BODY + n, &rec, 0);
 	}
 	w_close(&w, n, 0);
-	assert_int_equal(w.hdr_len, 1005);
+	assert_int_equal(w.hdr_len, GPE_HDR_MAX - 19);
 	assert_int_equal(w_decode(&w), 0);
 	/* One more item violates only the size limit of the header part. */
-	w.p[BODY + 26] = 6;
+	w.p[BODY + 26] = 7;
 	rec.inl_len = 18;
 	gpe_wire_item(w.p + w.hdr_len, &rec, 0);
 	gpe_wire_close(w.p, w.hdr_len + 22);
-	assert_int_equal(w_decode_at(w.p, 1027, 1027, 0), BAD(SHORT));
+	assert_int_equal(w_decode_at(w.p, GPE_HDR_MAX + 3, GPE_HDR_MAX + 3, 0), BAD(SHORT));
 }
 
 static void gpe_wire_item__message_round_trip(void **state)

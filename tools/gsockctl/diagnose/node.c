@@ -67,6 +67,14 @@ void check_node(struct report *r)
 	else if (!quorate)
 		add_msg(r->problems,
 			"groups are suspended until more nodes are reachable; if those have failed permanently, see gsockctl(8)");
+	else if (gsock_rec_num(node, GSOCK_A_NODE_REASON) ==
+		 GSOCK_NODE_REASON_NO_LEASE)
+		add_msg(r->problems,
+			"groups are suspended: %s; they resume when its "
+			"heartbeats are acknowledged. If this recurs, check "
+			"the network for outages and the hosts for pauses, or "
+			"raise detect",
+			reason);
 	else if (*reason)
 		add_msg(r->problems, "%s", reason);
 }
