@@ -29,6 +29,7 @@ ccflags-y += $(call gsock-has,register_net_sysctl_sz,net/net_namespace.h,GSK_HAV
 ccflags-y += $(call gsock-has,SOCK_CUSTOM_SOCKOPT,linux/net.h,GSK_HAVE_CUSTOM_SOCKOPT)
 ccflags-y += $(call gsock-has,struct proto_accept_arg;,linux/net.h,GSK_HAVE_ACCEPT_ARG)
 ccflags-y += $(call gsock-has,sk_net_refcnt_upgrade,net/sock.h,GSK_HAVE_REFCNT_UPGRADE)
+ccflags-y += $(call gsock-has,file_f_owner_allocate,linux/fs.h,GSK_HAVE_FILE_F_OWNER)
 ccflags-y += $(call gsock-has,kernel_sendpage,linux/net.h,GSK_HAVE_SENDPAGE)
 ccflags-y += $(call gsock-has,define timer_container_of,linux/timer.h,GSK_HAVE_TIMER_CONTAINER_OF)
 ccflags-y += $(call gsock-has,void hrtimer_setup.struct,linux/hrtimer.h,GSK_HAVE_HRTIMER_SETUP)

@@ -26,6 +26,11 @@
 #define sk_drops_inc(sk) atomic_inc(&(sk)->sk_drops)
 #endif
 
+#ifndef GSK_HAVE_FILE_F_OWNER
+#define file_f_owner(file) (&(file)->f_owner)
+#define file_f_owner_allocate(file) 0
+#endif
+
 #ifndef GSK_HAVE_SOCKADDR_UNSIZED
 #define sockaddr_unsized sockaddr
 #endif

@@ -251,8 +251,10 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 	list_for_each_entry(gsk, &grp->members, group_node) {
 		if (!gsk->rxq.attached)
 			continue;
-		if (rec->type == GPE_REC_SUSPENDED)
+		if (rec->type == GPE_REC_SUSPENDED) {
 			gsk->suspended = true;
+			gsk_wake_sock(gsk, GSK_WAKE_SIGNAL);
+		}
 		if (rec->type == GPE_REC_RESUMED) {
 			gsk->suspended = false;
 			gsk_wake_sock(gsk, GSK_WAKE_WRITE);

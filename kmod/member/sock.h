@@ -26,6 +26,7 @@
 /**
  * struct gsk_sock_opt - socket options, written by socket/sockopt.c
  * @order: default GROUP_ORDER_* of messages
+ * @suspend_signal: GROUP_SUSPEND_SIGNAL; under the socket lock
  * @events: mask of the GROUP_EV_* to be read; under gn->lock
  * @loopback: the socket reads its own messages; under gn->lock
  * @info: add GROUP_CMSG_INFO to received messages
@@ -38,6 +39,7 @@
  */
 struct gsk_sock_opt {
 	int order;
+	int suspend_signal;
 	u32 events;
 	bool loopback;
 	bool info;

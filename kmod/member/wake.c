@@ -60,6 +60,8 @@ void gsk_wake_flush(struct gsk_net *gn)
 		}
 		/* From here on, a new wake-up queues the socket again. */
 		what = atomic_xchg(&gsk->wake.flags, 0);
+		if (what & GSK_WAKE_SIGNAL)
+			kill_fasync(&gsk->wake.signal, SIGIO, POLL_MSG);
 		if (what & GSK_WAKE_READ)
 			sk->sk_data_ready(sk);
 		if (what & GSK_WAKE_WRITE)

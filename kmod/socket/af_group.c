@@ -21,6 +21,7 @@
 #include "socket/join.h"
 #include "socket/recvmsg.h"
 #include "socket/sendmsg.h"
+#include "socket/signal.h"
 #include "socket/sockopt.h"
 #include "xfer/accept.h"
 #include "xfer/listen.h"
@@ -308,6 +309,7 @@ static int gsk_release(struct socket *sock)
 	gsk_acct_set_sock(gsk_sk(sk)->acct, NULL);
 	sock_orphan(sk);
 	sock->sk = NULL;
+	gsk_signal_set(gsk_sk(sk), 0);
 	gsk_xfers_drop(gsk_sk(sk));
 	gsk_query_purge(gsk_sk(sk));
 	if (gsk_sk(sk)->bound) {

@@ -11,6 +11,7 @@
 #include "member/wake.h"
 #include "node/run.h"
 #include "socket/chown.h"
+#include "socket/signal.h"
 #include "socket/sockopt.h"
 #include "socket/sol_socket.h"
 
@@ -256,12 +257,15 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 	else if (opt == GROUP_LABEL)
 		err = gsk_set_label(gsk, val, len);
 	else if ((opt < GROUP_EVENTS || opt > GROUP_INFO) &&
-		 opt != GROUP_PASSCRED && opt != GROUP_CANCEL)
+		 opt != GROUP_PASSCRED && opt != GROUP_SUSPEND_SIGNAL &&
+		 opt != GROUP_CANCEL)
 		err = -ENOPROTOOPT;
 	else if (len != sizeof(num))
 		err = -EINVAL;
 	else if (copy_from_sockptr(&num, val, sizeof(num)))
 		err = -EFAULT;
+	else if (opt == GROUP_SUSPEND_SIGNAL)
+		err = gsk_signal_set(gsk, num);
 	else
 		err = gsk_set_int(gsk, opt, num);
 	release_sock(sock->sk);
@@ -582,6 +586,9 @@ static int gsk_get_int(struct gsk_sock *gsk, int opt, char __user *val,
 		break;
 	case GROUP_PASSCRED:
 		num = gsk->opt.passcred;
+		break;
+	case GROUP_SUSPEND_SIGNAL:
+		num = gsk->opt.suspend_signal;
 		break;
 	default:
 		return -ENOPROTOOPT;

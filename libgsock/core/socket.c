@@ -189,6 +189,17 @@ int gsock_set_events(int fd, unsigned int mask)
 }
 
 /*
+ * gsock_set_suspend_signal() - set the option GROUP_SUSPEND_SIGNAL
+ */
+int gsock_set_suspend_signal(int fd, int sig)
+{
+	/* A failure here makes the option fail too. */
+	if (sig && !fcntl(fd, F_GETOWN))
+		fcntl(fd, F_SETOWN, getpid());
+	return set_opt(fd, GROUP_SUSPEND_SIGNAL, &sig, sizeof(sig));
+}
+
+/*
  * gsock_set_order() - set the option GROUP_ORDER
  */
 int gsock_set_order(int fd, int order)

@@ -100,6 +100,13 @@ int gsock_member_addr(int fd, const struct group_member *member,
  */
 int gsock_set_events(int fd, unsigned int mask);
 /*
+ * Request the signal sig when the socket is suspended, which is before other nodes
+ * continue without it; 0 requests none. The signal goes to the socket's owner
+ * (F_SETOWN). If there is none, the calling process becomes the owner. -EINVAL:
+ * no such signal.
+ */
+int gsock_set_suspend_signal(int fd, int sig);
+/*
  * Set the order, GROUP_ORDER_*, of the messages that the socket sends. By default
  * the group's order applies. -EINVAL: unknown order.
  */

@@ -6,9 +6,12 @@
  *	./leader GROUP NAME DISK
  *
  * The first member of a view is the leader; all members agree on that without
- * exchanging messages. But a leader can be paused just before a write, and resume
- * after it has been replaced. The view id therefore serves as a fencing token: the
- * disk stores the view of the latest write, and rejects writes from earlier views.
+ * exchanging messages. If its node is cut off, the leader reads GROUP_EV_SUSPENDED
+ * before the others get a view without it, so there are never two leaders.
+ *
+ * But a leader can be paused just before a write, and resume after it has been
+ * replaced. The view id therefore serves as a fencing token: the disk stores the view
+ * of the latest write, and rejects writes from earlier views.
  * In this example the disk is a file.
  */
 #include <fcntl.h>
@@ -50,7 +53,7 @@ static int disk_write(const char *path, const struct block *new)
 
 int main(int argc, char **argv)
 {
-	int fd = gsock_open(0), first = 0, leads = 0;
+	int fd = gsock_open(0), first = 0, may_lead = 0, leads = 0;
 	struct pollfd p = { .fd = fd, .events = POLLIN };
 	struct block block = {};
 	struct gsock_rx *rx;
@@ -67,12 +70,16 @@ int main(int argc, char **argv)
 	for (;;) {
 		const struct group_event *ev;
 
-		/* The leader writes whenever no event is pending. */
-		if (!poll(&p, 1, leads ? 200 : -1)) {
-			if (disk_write(argv[3], &block))
-				continue;
-			printf("refused: there is a later leader\n");
-			leads = 0;
+		/* Lead only while no event is pending: one may end the term. */
+		if (!poll(&p, 1, leads ? 200 : may_lead ? 0 : -1)) {
+			if (!leads)
+				printf("leads\n");
+			leads = disk_write(argv[3], &block);
+			if (!leads) {
+				printf("refused: there is a later leader\n");
+				first = 0;
+				may_lead = 0;
+			}
 			continue;
 		}
 		if (gsock_recv(fd, rx, 0) <= 0)
@@ -88,7 +95,10 @@ int main(int argc, char **argv)
 		if (ev->type == GROUP_EV_RESUMED &&
 		    ev->resumed == GROUP_RESUMED_REJOINED)
 			first = 0;
-		leads = first && ev->type != GROUP_EV_SUSPENDED;
-		printf(leads ? "leads\n" : "follows\n");
+		may_lead = first && ev->type != GROUP_EV_SUSPENDED;
+		if (!may_lead) {
+			leads = 0;
+			printf("follows\n");
+		}
 	}
 }

@@ -72,6 +72,7 @@ struct sockaddr_group {
 #define GROUP_FLUSH	12	/* set: wait for stability; int: timeout in ms, or -1 */
 #define GROUP_OWNER	13	/* struct group_owner */
 #define GROUP_PASSCRED	14	/* int: receive SCM_CREDENTIALS */
+#define GROUP_SUSPEND_SIGNAL 15	/* int: signal to send on suspension, or 0 */
 #define GROUP_CANCEL	16	/* set: end a query now; __u32: its id */
 
 /* Control messages, level SOL_GROUP */
@@ -194,7 +195,7 @@ struct group_nodes {
 
 /* group_event.type */
 #define GROUP_EV_VIEW		0	/* new view */
-#define GROUP_EV_SUSPENDED	1	/* the node lost its quorum */
+#define GROUP_EV_SUSPENDED	1	/* the node may be cut off from the quorum */
 #define GROUP_EV_RESUMED	2	/* the node has a quorum again */
 #define GROUP_EV_EVICTED	3	/* this member was evicted; last event */
 #define GROUP_EV_NODES		4	/* new node view */

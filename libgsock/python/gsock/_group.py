@@ -226,6 +226,15 @@ class Group:
         ids = tuple(entry.node for entry in entries[:n])
         return Nodes(view.epoch, ids, view.partition == c.MAJORITY)
 
+    def set_suspend_signal(self, signum: int) -> None:
+        """Have this process signalled whenever the socket is suspended; 0: never.
+
+        The signal is sent before other nodes continue without this one, and does not
+        wait behind unread messages. With signal.SIGKILL, a lock holder stops even if
+        it is busy. If the socket has an owner (F_SETOWN), that gets the signal.
+        """
+        self._call(c.set_suspend_signal, signum)
+
     def identity(self, member: Member) -> Identity:
         """Return the identity of a member of the last view, even if it has left."""
         ident = c.Identity()

@@ -215,7 +215,7 @@ class View(NamedTuple):
 
 
 class Suspended(NamedTuple):
-    """The node has lost its quorum: nothing is sent or delivered."""
+    """The node may be cut off from the quorum: nothing is sent or delivered."""
 
     view: ViewId
 

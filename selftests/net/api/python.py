@@ -2,6 +2,7 @@
 """Test the Python binding through its public interface. Prints TAP."""
 import asyncio
 import errno
+import fcntl
 import functools
 import inspect
 import io
@@ -89,6 +90,14 @@ def test_view_reports_the_fatal_signal():
         os.waitpid(child, 0)
         (left,) = view_of(group, 1).left
         assert (left.reason, left.signal) == (gsock.Reason.KILLED, signal.SIGKILL)
+
+
+def test_suspend_signal_makes_the_process_the_owner():
+    with gsock.join("py-signal", timeout=10) as group:
+        group.set_suspend_signal(signal.SIGUSR1)
+        assert fcntl.fcntl(group, fcntl.F_GETOWN) == os.getpid()
+        refused(errno.EINVAL, group.set_suspend_signal, 1000)
+        group.set_suspend_signal(0)
 
 
 def test_member_has_an_identity():

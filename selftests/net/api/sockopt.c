@@ -102,6 +102,35 @@ TEST(only_group_passcred_adds_credentials)
 	close(fd);
 }
 
+static int get_suspend_signal(int fd)
+{
+	socklen_t len = sizeof(int);
+	int sig;
+
+	return getsockopt(fd, SOL_GROUP, GROUP_SUSPEND_SIGNAL, &sig, &len) ?:
+									     sig;
+}
+
+/* test_lease.sh checks that the signal is sent. */
+TEST(suspend_signal_needs_an_owner)
+{
+	int fd = join("signal");
+
+	EXPECT_EQ(-ESRCH, set_int(fd, GROUP_SUSPEND_SIGNAL, SIGTERM));
+	EXPECT_EQ(0, get_suspend_signal(fd));
+	ASSERT_EQ(0, fcntl(fd, F_SETOWN, getpid()));
+	EXPECT_EQ(0, set_int(fd, GROUP_SUSPEND_SIGNAL, SIGTERM));
+	EXPECT_EQ(-EINVAL, set_int(fd, GROUP_SUSPEND_SIGNAL, -1));
+	EXPECT_EQ(-EINVAL, set_int(fd, GROUP_SUSPEND_SIGNAL, SIGRTMAX + 1));
+	EXPECT_EQ(SIGTERM, get_suspend_signal(fd));
+	EXPECT_EQ(0, fcntl(fd, F_GETSIG));
+	EXPECT_EQ(0, set_int(fd, GROUP_SUSPEND_SIGNAL, 0));
+	EXPECT_EQ(0, get_suspend_signal(fd));
+	EXPECT_EQ(0, set_int(fd, GROUP_SUSPEND_SIGNAL, SIGUSR1));
+	EXPECT_EQ(0, set_int(fd, GROUP_SUSPEND_SIGNAL, SIGUSR2));
+	close(fd);
+}
+
 TEST(so_error_reports_a_refused_join)
 {
 	struct group_props p = { .msg_max = 7 };

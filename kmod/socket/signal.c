@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * GROUP_SUSPEND_SIGNAL. kill_fasync() sends it, so that the permission check
+ * and the LSM hook are those of SIGIO. The signal number is a property of a
+ * file's owner, and F_SETSIG has that of the socket's file. So the option
+ * creates a file of its own, which has no descriptor.
+ */
+#include <linux/anon_inodes.h>
+#include <linux/file.h>
+#include <linux/fs.h>
+#include <linux/module.h>
+#include <linux/signal.h>
+#include "member/sock.h"
+#include "socket/signal.h"
+
+static const struct file_operations gsk_signal_fops = { .owner = THIS_MODULE };
+
+/* Give @file the owner of @from, with the caller's credentials. */
+static int gsk_signal_copy_owner(struct file *file, struct file *from)
+{
+	struct fown_struct *owner = from ? file_f_owner(from) : NULL;
+	enum pid_type type;
+	struct pid *pid;
+	int err;
+
+	if (!owner)
+		return -ESRCH;
+	read_lock_irq(&owner->lock);
+	pid = get_pid(owner->pid);
+	type = owner->pid_type;
+	read_unlock_irq(&owner->lock);
+	err = pid ? file_f_owner_allocate(file) : -ESRCH;
+	if (!err)
+		__f_setown(file, pid, type, 1);
+	put_pid(pid);
+	return err;
+}
+
+/*
+ * Set the signal to @sig, or to none if that is 0, which cannot fail. The socket
+ * is locked, or being released. Return 0 or an error listed in group(7).
+ */
+int gsk_signal_set(struct gsk_sock *gsk, int sig)
+{
+	struct file *old = gsk->wake.signal_file, *file = NULL;
+	int err;
+
+	if (!valid_signal(sig))
+		return -EINVAL;
+	if (sig) {
+		file = anon_inode_getfile("[gsock]", &gsk_signal_fops, NULL, 0);
+		if (IS_ERR(file))
+			return PTR_ERR(file);
+		err = gsk_signal_copy_owner(file, gsk->sk.sk_socket->file);
+		if (!err) {
+			file_f_owner(file)->signum = sig;
+			err = fasync_helper(-1, file, 1, &gsk->wake.signal);
+		}
+		if (err < 0) {
+			fput(file);
+			return err;
+		}
+	}
+	gsk->wake.signal_file = file;
+	gsk->opt.suspend_signal = sig;
+	if (old) {
+		fasync_helper(-1, old, 0, &gsk->wake.signal);
+		fput(old);
+	}
+	return 0;
+}
