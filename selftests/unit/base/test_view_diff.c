@@ -147,7 +147,7 @@ static const struct u_rec *resumed(const struct u_sock *s)
 
 /*
  * Create @n nodes with one member each on nodes 0 to 2. Isolate all nodes, then
- * restore the links among those three.
+ * restore the links among the first nodes that are a majority.
  */
 static struct u_net *partition_and_heal(u32 n, struct u_sock **s)
 {
@@ -162,8 +162,8 @@ static struct u_net *partition_and_heal(u32 n, struct u_sock **s)
 		u_isolate(net, i, true);
 	for (i = 0; i < 3; i++)
 		u_wait(net, u_state_is(net, i, GPE_ST_SUSPENDED), 5000);
-	for (i = 0; i < 3; i++)
-		u_link(net, i, (i + 1) % 3, true);
+	for (i = 0; i <= n / 2; i++)
+		u_link(net, i, (i + 1) % (n / 2 + 1), true);
 	u_wait(net, resumed(s[0]) && resumed(s[1]), 5000);
 	u_run(net, 100 * U_MS);
 	return net;

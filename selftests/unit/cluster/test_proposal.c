@@ -40,6 +40,7 @@ static void gpe_cut_make__what_one_survivor_holds_counts(void **state)
 				u_free(net);
 				continue;
 			}
+			u_open_windows(net);
 			net->filter = to_one;
 			net->filter_arg = from << 8 | holder;
 			for (n = 0; n < 20; n++)
