@@ -233,6 +233,9 @@ static u8 *gpe_put_fields(u8 *p, const struct gpe_event *ev)
 	case GPE_EV_LIMIT:
 		p = gpe_put32(p, gpe_port_at(ev->limit.handle));
 		return gpe_put32(p, ev->limit.limit);
+	case GPE_EV_IDLE:
+		p = gpe_put32(p, gpe_port_at(ev->idle.handle));
+		return gpe_put32(p, ev->idle.balance);
 	case GPE_EV_CONFIG:
 		return gpe_put_config(p, &ev->config);
 	case GPE_EV_BEARERS:

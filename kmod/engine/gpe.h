@@ -270,6 +270,7 @@ enum gpe_ev_type {
 	GPE_EV_XFER,		/* outcome of a state transfer */
 	GPE_EV_PERM,		/* change a group's owner or mode */
 	GPE_EV_FORGET,		/* stop waiting for the donors of absent nodes */
+	GPE_EV_IDLE,		/* how many local members keep up with a group */
 };
 
 /* In place of a node id: every node that is missing from the expected votes. */
@@ -438,6 +439,17 @@ struct gpe_ev_limit {
 	u32 limit;
 };
 
+/**
+ * struct gpe_ev_idle - announce to the group how its local members keep up
+ * @handle: any member of the group
+ * @balance: members that mostly wait for messages, less those that mostly do not.
+ *	The announcement may be lost, so the caller repeats it
+ */
+struct gpe_ev_idle {
+	struct gpe_local *const *handle;
+	s16 balance;
+};
+
 enum gpe_xfer_result {
 	GPE_XFER_RETRY,		/* failed: request another transfer */
 	GPE_XFER_COMPLETE,	/* the member has read the whole state */
@@ -567,6 +579,7 @@ struct gpe_event {
 		struct gpe_ev_join join;
 		struct gpe_ev_leave leave;
 		struct gpe_ev_limit limit;
+		struct gpe_ev_idle idle;
 		struct gpe_ev_config config;
 		struct gpe_ev_bearers bearers;
 		struct gpe_ev_peer peer;

@@ -115,6 +115,25 @@ bool gpe_may_send(const struct gpe_node *node, u32 port)
 	return loc && loc->access & GPE_MAY_WRITE;
 }
 
+bool gpe_idle_counts(const struct gpe_local *loc)
+{
+	return loc->grp && (loc->xfer_flags || !loc->grp->xfer ||
+			    list_empty(&loc->grp->xfer->replicas));
+}
+
+int gpe_idle_elsewhere(const struct gpe_local *loc)
+{
+	const struct gpe_credit *cr;
+	int idle = 0;
+
+	if (!loc->grp)
+		return 0;
+	list_for_each_entry(cr, &loc->grp->credit.entries, list)
+		if (gpe_set_has(loc->grp->member_nodes, cr->rank))
+			idle += cr->idle;
+	return idle;
+}
+
 int gpe_peer_info(const struct gpe_node *node, u32 path,
 		  struct gpe_peer_info *info)
 {

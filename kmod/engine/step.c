@@ -194,6 +194,9 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 	case GPE_EV_LIMIT:
 		gpe_grant_set_limit(&node->ctx, &ev->limit);
 		break;
+	case GPE_EV_IDLE:
+		gpe_grant_set_idle(&node->ctx, &ev->idle);
+		break;
 	case GPE_EV_CONFIG:
 		ev->config.ret = gpe_cluster_config(node, &ev->config);
 		break;

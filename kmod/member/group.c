@@ -372,6 +372,7 @@ void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error,
 	gsk_queue_set_error(gsk);
 	gsk_orphan_del(gsk);
 	if (gsk->grp) {
+		gsk->grp->idle -= gsk->slow.idle;
 		gsk_queue_detach(gsk, gsk->grp->next_pos);
 		gsk_view_charge_schedule(gn, gsk->grp);
 	}

@@ -22,6 +22,8 @@
  * @last_superseded: log position of the last view that was marked superseded
  * @view_gen: number of views delivered, see gsk_group_view()
  * @slow_timeout: jiffies for which a member may block senders; 0: no limit
+ * @idle: sum of slow.idle over the local members
+ * @idle_sent: jiffies when @idle was last announced to the other nodes
  * @resync: a slow consumer is resynchronised by state transfer, not evicted
  * @state_bytes: queue limit requested for state transfers, see struct
  *	group_props
@@ -51,6 +53,8 @@ struct gsk_group {
 	u64 last_superseded;
 	u64 view_gen;
 	unsigned long slow_timeout;
+	int idle;
+	unsigned long idle_sent;
 	bool resync;
 	u32 state_bytes;
 	u32 xfer_limit;
@@ -75,6 +79,15 @@ struct gsk_group_stats {
 	u32 reader_pid;
 	u64 idle_ms;
 };
+
+/*
+ * Return the interval of the slow-consumer check in jiffies. It is at least
+ * 100 ms, so that a user's many members cannot keep a CPU busy.
+ */
+static inline unsigned long gsk_slow_period(const struct gsk_group *grp)
+{
+	return max(grp->slow_timeout / 4, HZ / 10UL);
+}
 
 void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec);
 void gsk_group_deliver_unicast(struct gsk_net *gn, void *host, void *cookie,

@@ -433,6 +433,11 @@ void gsk_queue_progress(struct gsk_sock *gsk)
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk->rxq.last_read = get_jiffies_64();
 	gsk->snd.deadlocked = false;
+	if (unlikely(gsk->slow.waiting_since)) {
+		gsk->slow.waited +=
+			ktime_get_boottime_ns() - gsk->slow.waiting_since;
+		gsk->slow.waiting_since = 0;
+	}
 	gsk_queue_space_freed(gsk);
 }
 
@@ -501,15 +506,11 @@ void gsk_queue_overrun(struct gsk_sock *gsk)
 	gsk_queue_schedule_evict(gsk);
 }
 
-/*
- * Arm the slow-consumer check. It runs four times per slow_timeout, but at most
- * every 100 ms, so that a user's many members cannot keep a CPU busy.
- */
+/* Arm the slow-consumer check, gsk_slow_check(). */
 void gsk_queue_arm_slow_timer(struct gsk_sock *gsk)
 {
-	unsigned long delay = max(gsk->grp->slow_timeout / 4, HZ / 10UL);
-
-	sk_reset_timer(&gsk->sk, &gsk->slow.timer, jiffies + delay + 1);
+	sk_reset_timer(&gsk->sk, &gsk->slow.timer,
+		       jiffies + gsk_slow_period(gsk->grp) + 1);
 }
 
 /*
@@ -727,8 +728,11 @@ static void gsk_queue_defer(struct gsk_sock *gsk)
 static void gsk_queue_add(struct gsk_sock *gsk, struct gpe_rec *rec,
 			  bool unfiltered)
 {
+	bool holds_credit = gsk_rec_holds_credit(gsk, rec);
+
 	gsk_rec_cb(rec)->refs++;
-	gsk_rec_cb(rec)->credit_refs += gsk_rec_holds_credit(gsk, rec);
+	gsk_rec_cb(rec)->credit_refs += holds_credit;
+	gsk->slow.consumer |= holds_credit;
 	gsk_queue_account_add(gsk, rec);
 	if (unlikely(unfiltered) && !gsk->filter.unfiltered) {
 		gsk_mark_set(gsk, &gsk->filter.unfiltered, rec);

@@ -6,6 +6,10 @@
  * the application state from another member, the donor. A transfer that is not
  * accepted or makes no progress is aborted, to free its donor for others.
  *
+ * The same applies to a member that reads, but falls behind while most others
+ * wait for messages. Being behind is no proof alone: in a saturated group of
+ * equal members, all are behind, and evicting the slowest would gain nothing.
+ *
  * A member whose queue was discarded requests the transfer only once its
  * application reads again. Otherwise donors would keep waiting for a stopped
  * process.
@@ -101,31 +105,102 @@ static void gsk_slow_apply_policy(struct gsk_sock *gsk)
 	}
 }
 
-/* Check whether the member has blocked senders, without reading, for too long. */
-void gsk_slow_consumer_timer(struct timer_list *t)
+/* Record that the application has found nothing to read. Under gn->lock. */
+void gsk_slow_wait_begin(struct gsk_sock *gsk)
 {
-	struct gsk_sock *gsk = timer_container_of(gsk, t, slow.timer);
-	struct gsk_net *gn = gsk->gn;
-	unsigned long timeout;
-	bool was_blocking;
+	if (gsk->grp->slow_timeout && !gsk->slow.waiting_since)
+		gsk->slow.waiting_since = ktime_get_boottime_ns();
+}
 
-	spin_lock_bh(&gn->lock);
-	timeout = gsk->rxq.attached && gsk->local && !gsk->closed ?
-			  gsk->grp->slow_timeout :
-			  0;
-	was_blocking = gsk->slow.blocking;
-	gsk->slow.blocking = timeout && gsk_slow_blocks_senders(gsk) &&
-			     !gsk_slow_in_xfer(gsk);
-	if (gsk->slow.blocking && !was_blocking)
-		gsk->slow.since = jiffies;
-	if (gsk->slow.blocking &&
-	    time_after_eq(jiffies, gsk->slow.since + timeout) &&
-	    time_after_eq64(get_jiffies_64(), gsk->rxq.last_read + timeout))
+/* Record whether the application has mostly been waiting since the last check. */
+static void gsk_slow_measure(struct gsk_sock *gsk, u64 now)
+{
+	struct gsk_sock_slow *slow = &gsk->slow;
+
+	/* A process that was stopped in recv() is not waiting for messages. */
+	if (slow->waiting_since && !gsk->rxq.n_credited)
+		slow->waited += now - slow->waiting_since;
+	if (slow->waiting_since)
+		slow->waiting_since = now;
+	gsk->grp->idle -= slow->idle;
+	slow->idle = 2 * slow->waited > now - slow->checked ? 1 : -1;
+	if (!slow->consumer || !gpe_idle_counts(gsk->local))
+		slow->idle = 0;
+	gsk->grp->idle += slow->idle;
+	slow->waited = 0;
+	slow->checked = now;
+}
+
+/*
+ * Return true if the member's next record is older than slow_timeout, while most
+ * other members wait. Unicasts do not count, as the others do not get them; nor
+ * does the backlog of a state transfer.
+ */
+static bool gsk_slow_lags(const struct gsk_sock *gsk, u64 now)
+{
+	const struct gpe_rec *rec = gsk->rxq.cursor;
+	u64 delivered = rec ? gsk_rec_cb(rec)->tstamp : 0;
+
+	return delivered > gsk->slow.excused && rec == gsk_queue_peek(gsk) &&
+	       now >= delivered + jiffies64_to_nsecs(gsk->grp->slow_timeout) &&
+	       gsk->grp->idle + gpe_idle_elsewhere(gsk->local) > gsk->slow.idle;
+}
+
+/* Set *@state to @value. Return true if it has been true for @timeout. */
+static bool gsk_slow_lasts(bool *state, unsigned long *since, bool value,
+			   unsigned long timeout)
+{
+	if (!*state)
+		*since = jiffies;
+	*state = value;
+	return value && time_after_eq(jiffies, *since + timeout);
+}
+
+/*
+ * Apply the policy if the member has blocked senders for too long. Called by
+ * slow.timer under gn->lock. Return true if gsk_group.idle is to be announced.
+ */
+bool gsk_slow_check(struct gsk_sock *gsk)
+{
+	struct gsk_sock_slow *slow = &gsk->slow;
+	bool active = gsk->rxq.attached && gsk->local && !gsk->closed;
+	unsigned long timeout = active ? gsk->grp->slow_timeout : 0;
+	u64 now = ktime_get_boottime_ns(), unread;
+	bool stalled, lags;
+
+	if (!timeout) {
+		slow->blocking = false;
+		slow->lagging = false;
+		return false;
+	}
+	unread = get_jiffies_64() - gsk->rxq.last_read;
+	gsk_slow_measure(gsk, now);
+	if (gsk_slow_in_xfer(gsk))
+		slow->excused = now;
+	stalled = gsk_slow_lasts(&slow->blocking, &slow->since,
+				 slow->excused != now &&
+					 gsk_slow_blocks_senders(gsk),
+				 timeout) &&
+		  unread >= timeout;
+	lags = gsk_slow_lasts(&slow->lagging, &slow->lagging_since,
+			      gsk_slow_lags(gsk, now), timeout) &&
+	       slow->blocking;
+	/* The last donor is never given up while it still reads. */
+	if (lags && gsk->opt.xfer_flags & GPE_XFER_DONATE)
+		lags = gpe_xfer_status(gsk->gn->node, gsk->local,
+				       GPE_XFER_HAS_OTHER_DONOR);
+	if (stalled || lags)
 		gsk_slow_apply_policy(gsk);
-	if (timeout && gsk->rxq.n_credited && !gsk->overrun)
+	/* Go on after the last read, to measure the wait and to repeat it. */
+	if (!gsk->overrun &&
+	    (gsk->rxq.n_credited || unread < 4 * gsk_slow_period(gsk->grp)))
 		gsk_queue_arm_slow_timer(gsk);
-	spin_unlock_bh(&gn->lock);
-	sock_put(&gsk->sk);
+	if (!slow->idle ||
+	    time_in_range_open(jiffies, gsk->grp->idle_sent,
+			       gsk->grp->idle_sent + gsk_slow_period(gsk->grp)))
+		return false;
+	gsk->grp->idle_sent = jiffies;
+	return true;
 }
 
 /* Abort the state transfer of which the member is the recipient. */

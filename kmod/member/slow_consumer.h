@@ -6,19 +6,37 @@
 
 /**
  * struct gsk_sock_slow - slow-consumer detection, under gn->lock
- * @timer: runs while messages are unread, if the group has a slow_timeout;
- *	holds the socket
+ * @timer: if the group has a slow_timeout, runs while messages are unread and
+ *	for a while afterwards; holds the socket
  * @blocking: the member was blocking senders when @timer last expired
+ * @lagging: it was behind members that mostly wait, see gsk_slow_lags()
+ * @consumer: it has been delivered a multicast of another socket
+ * @idle: its part of gsk_group.idle: 1 if it mostly waits, -1 if not, or 0
  * @since: jiffies when @blocking became true
+ * @lagging_since: jiffies when @lagging became true
+ * @checked: when @timer last expired. This field and the following ones are in
+ *	ns of CLOCK_BOOTTIME
+ * @excused: when @timer last found the member in a state transfer
+ * @waiting_since: when the application found nothing to read; 0 after a read
+ * @waited: total of the waits that have ended since @checked
  */
 struct gsk_sock_slow {
 	struct timer_list timer;
 	bool blocking;
+	bool lagging;
+	bool consumer;
+	s8 idle;
 	unsigned long since;
+	unsigned long lagging_since;
+	u64 checked;
+	u64 excused;
+	u64 waiting_since;
+	u64 waited;
 };
 
 void gsk_slow_discard_agreed(struct gsk_net *gn, void *host);
-void gsk_slow_consumer_timer(struct timer_list *t);
+void gsk_slow_wait_begin(struct gsk_sock *gsk);
+bool gsk_slow_check(struct gsk_sock *gsk);
 void gsk_slow_accept_timer(struct timer_list *t);
 void gsk_slow_abort_xfer(struct gsk_sock *gsk);
 

@@ -18,6 +18,7 @@
 #include "member/task.h"
 #include "member/wake.h"
 #include "socket/af_group.h"
+#include "socket/consume.h"
 #include "socket/join.h"
 #include "socket/recvmsg.h"
 #include "socket/sendmsg.h"
@@ -224,6 +225,8 @@ static __poll_t gsk_poll(struct file *file, struct socket *sock,
 	spin_lock_bh(&gsk->gn->lock);
 	if (gsk_recv_ready(gsk))
 		mask |= EPOLLIN | EPOLLRDNORM;
+	else if (poll_requested_events(wait) & EPOLLIN)
+		gsk_slow_wait_begin(gsk);
 	if (gsk_xfer_ready(gsk))
 		mask |= EPOLLPRI;
 	if (gsk->gone) {
@@ -404,7 +407,7 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	INIT_LIST_HEAD(&gsk->query.declines);
 	INIT_LIST_HEAD(&gsk->query.declines_node);
 	timer_setup(&gsk->query.timer, gsk_query_timeout, 0);
-	timer_setup(&gsk->slow.timer, gsk_slow_consumer_timer, 0);
+	timer_setup(&gsk->slow.timer, gsk_consume_timer, 0);
 	timer_setup(&gsk->xfer.accept_timer, gsk_slow_accept_timer, 0);
 	gsk_obj_created(GSK_OBJ_SOCK);
 	return 0;

@@ -5,6 +5,7 @@
  * the worker does the rest.
  */
 #include "member/consumed.h"
+#include "member/sock.h"
 #include "node/run.h"
 #include "socket/consume.h"
 
@@ -54,4 +55,19 @@ void gsk_consume_work(struct gsk_net *gn)
 		cond_resched();
 	}
 	gsk_net_schedule(gn);
+}
+
+/* Check for a slow consumer, and tell the other nodes how this node keeps up. */
+void gsk_consume_timer(struct timer_list *t)
+{
+	struct gsk_sock *gsk = timer_container_of(gsk, t, slow.timer);
+	struct gpe_event ev = { .type = GPE_EV_IDLE };
+
+	spin_lock_bh(&gsk->gn->lock);
+	if (gsk_slow_check(gsk))
+		ev.idle = (struct gpe_ev_idle){ &gsk->local, gsk->grp->idle };
+	spin_unlock_bh(&gsk->gn->lock);
+	if (ev.idle.handle)
+		gsk_run(gsk->gn, &ev);
+	sock_put(&gsk->sk);
 }

@@ -88,6 +88,8 @@ static enum gsk_recv_kind gsk_recv_peek(struct gsk_sock *gsk,
 	kind = gsk_recv_classify(gsk, *rec);
 	if (pin && (kind == GSK_RECV_RECORD || kind == GSK_RECV_RESUMED))
 		gsk_queue_read_begin(gsk, *rec);
+	else if (kind == GSK_RECV_NONE)
+		gsk_slow_wait_begin(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
 	return kind;
 }

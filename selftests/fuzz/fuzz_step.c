@@ -156,6 +156,9 @@ static void op_limit(struct fuzz_host *h, struct sock *s, const u8 *arg)
 	ev.limit.limit = SOCK_LIMIT << arg[1] % 2;
 	fuzz_limit(h, s, ev.limit.limit);
 	fuzz_event(h, &ev);
+	ev = (struct gpe_event){ .type = GPE_EV_IDLE,
+				 .idle = { &s->local, (s8)arg[2] } };
+	fuzz_event(h, &ev);
 }
 
 /* ---- configuration, faults and attacks ---- */

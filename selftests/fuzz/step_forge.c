@@ -421,6 +421,7 @@ static void forge_credit(struct forger *f)
 	entry->serial = cpu_to_be32(about(f, cr ? cr->tx_serial : 0));
 	entry->need = cpu_to_be32(BIT(draw(f, 21)) - 1);
 	entry->kind = draw(f, GPE_CREDIT_HELD + 1);
+	entry->idle = cpu_to_be16(be32_to_cpu(entry->need));
 	f->len += sizeof(*body) + sizeof(*entry);
 	forge_send(f, 0, false);
 }

@@ -32,6 +32,7 @@ succeeds_within() {
 }
 
 check 'two nodes form a cluster' nodes_up 2
+check 'slow_ms applies to a member that reads too slowly, and not to equals' api_slow_reader
 
 left_member_ignored() {
 	start_member 1 left leave left

@@ -297,6 +297,10 @@ static void get_event(struct gpe_event *ev, struct list_head *list,
 		ev->limit.handle = &sock_of(get32())->local;
 		ev->limit.limit = get32();
 		break;
+	case GPE_EV_IDLE:
+		ev->idle.handle = &sock_of(get32())->local;
+		ev->idle.balance = get32();
+		break;
 	case GPE_EV_CONFIG:
 		get_config(ev);
 		break;

@@ -564,6 +564,7 @@ void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 			cr = gpe_credit_find(grp, pkt->src, pkt->src_inc);
 		if (!cr || cr->since_index != pkt->credit.c[i].since_index)
 			continue;
+		cr->idle = pkt->credit.c[i].idle;
 		if (pkt->credit.c[i].kind != GPE_CREDIT_REQUEST)
 			cr->slow_ns = pkt->credit.c[i].need ? ctx->now : 0;
 		if (pkt->credit.c[i].kind == GPE_CREDIT_REQUEST)
@@ -599,7 +600,7 @@ static void gpe_credit_put(const struct gpe_ctx *ctx,
 		w->kind = list_empty(&cr->grant_link) ? GPE_CREDIT_UPDATE :
 							GPE_CREDIT_HELD;
 	w->zero = 0;
-	w->zero2 = 0;
+	w->idle = cpu_to_be16(cr->grp->credit.idle);
 }
 
 /* Start a CREDIT packet to the node of @cr. Return NULL if the output is full. */

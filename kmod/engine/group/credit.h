@@ -21,6 +21,7 @@ struct gpe_group_credit {
 	struct rb_root limits; /* local members, sorted by receive limit */
 	u32 limit; /* smallest receive limit of a local member */
 	u32 window; /* credit window of each sending node, bytes */
+	s16 idle; /* gpe_ev_idle.balance of this node */
 	u8 grant_rank; /* rank of the node with the credit grant, or 0xff */
 	/*
 	 * No credit grant (extra credit for one large message) is given until
@@ -64,6 +65,7 @@ struct gpe_credit {
 	u64 rx_blocked_ns; /* time when the peer became blocked */
 	u64 return_at; /* peer's tx_bytes when it gave back its credit grant */
 	u64 grant; /* credit beyond the window, for one large message */
+	s16 idle; /* gpe_ev_idle.balance of the peer */
 	bool granted; /* the peer holds the group's only credit grant */
 	bool grant_used; /* the granted message has been delivered */
 	bool returning; /* credit grant ends when rx_bytes reaches return_at */

@@ -313,3 +313,16 @@ void gpe_grant_set_limit(struct gpe_ctx *ctx, struct gpe_ev_limit *ev)
 	gpe_local_limit_add(loc);
 	gpe_grant_update_all(ctx, loc->grp);
 }
+
+void gpe_grant_set_idle(struct gpe_ctx *ctx, const struct gpe_ev_idle *ev)
+{
+	struct gpe_group *grp = *ev->handle ? (*ev->handle)->grp : NULL;
+	struct gpe_credit *cr;
+
+	if (!grp)
+		return;
+	grp->credit.idle = ev->balance;
+	list_for_each_entry(cr, &grp->credit.entries, list)
+		if (gpe_set_has(grp->member_nodes, cr->rank))
+			gpe_credit_queue_update(ctx, cr);
+}

@@ -21,6 +21,8 @@ void gpe_grant_consumed(struct gpe_ctx *ctx, struct list_head *recs);
 void gpe_grant_read(struct gpe_ctx *ctx, const struct gpe_ev_read *ev);
 /* Handle GPE_EV_LIMIT: change the receive limit of a local member. */
 void gpe_grant_set_limit(struct gpe_ctx *ctx, struct gpe_ev_limit *ev);
+/* Handle GPE_EV_IDLE: send a credit update to each node that has members. */
+void gpe_grant_set_idle(struct gpe_ctx *ctx, const struct gpe_ev_idle *ev);
 /* Call gpe_grant_update() for all nodes, after local members or their limits changed. */
 void gpe_grant_update_all(struct gpe_ctx *ctx, struct gpe_group *grp);
 /* Recompute the credit window from the smallest receive limit and the node count. */

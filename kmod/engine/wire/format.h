@@ -120,7 +120,7 @@ struct gpe_w_credit {
 	__be32 need;
 	u8 kind;
 	u8 zero;
-	__be16 zero2;
+	__be16 idle;
 } __packed;
 
 struct gpe_w_credits {

@@ -39,7 +39,8 @@ int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		body->c[i].serial = be32_to_cpu(w->serial);
 		body->c[i].need = be32_to_cpu(w->need);
 		body->c[i].kind = w->kind;
-		if (w->kind > GPE_CREDIT_HELD || w->zero || w->zero2 ||
+		body->c[i].idle = (s16)be16_to_cpu(w->idle);
+		if (w->kind > GPE_CREDIT_HELD || w->zero ||
 		    body->c[i].need > GPE_MSG_MAX + GPE_RECORD_COST)
 			return GPE_CNT_DROP_MALFORMED + 1;
 	}

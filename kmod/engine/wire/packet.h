@@ -128,6 +128,7 @@ struct gpe_pkt_credit {
 		 * flag.
 		 */
 		u32 need;
+		s16 idle;	/* see gpe_ev_idle */
 		u8 kind;	/* GPE_CREDIT_UPDATE, _REQUEST or _HELD */
 	} c[GPE_CREDITS_MAX];
 };

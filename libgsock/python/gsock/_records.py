@@ -252,9 +252,10 @@ class Props(NamedTuple):
     orders: the mask of permitted orders, 1 << Order for each. msg_max: the maximum
     message size in bytes. mode: permission bits; read allows joining, and write
     allows sending. The mode applies only if the join creates the group, so check
-    Group.owner after joining. slow_ms: a member that blocks senders and reads
-    nothing for this long is evicted; with resync it receives StateKind.LOST and a
-    new snapshot instead. state_bytes: the receive buffer size during a state
+    Group.owner after joining. slow_ms: a member that blocks senders, and for this
+    long reads nothing or far more slowly than the others, is evicted; with resync it
+    receives StateKind.LOST and a new snapshot instead.
+    state_bytes: the receive buffer size during a state
     transfer. max_recipients: the number of concurrent transfers from one donor.
     """
 

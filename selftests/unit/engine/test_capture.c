@@ -251,6 +251,11 @@ static void gpe_capture_event__members(void **state)
 	assert_int_equal(written(buf, &ev, &p), 8);
 	assert_int_equal(get_unaligned_be32(p), 9);
 	assert_int_equal(get_unaligned_be32(p + 4), 2000);
+
+	ev = (struct gpe_event){ .type = GPE_EV_IDLE, .idle = { &at, -3 } };
+	assert_int_equal(written(buf, &ev, &p), 8);
+	assert_int_equal(get_unaligned_be32(p), 9);
+	assert_int_equal(get_unaligned_be32(p + 4), (u32)-3);
 }
 
 static void gpe_capture_event__node(void **state)

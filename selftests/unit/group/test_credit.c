@@ -24,6 +24,7 @@ static void credit_fill(struct w_pkt *w, u32 n)
 		put_unaligned_be32(30 + i, p + 24);
 		put_unaligned_be32(40 + i, p + 28);
 		p[32] = i & 1;
+		put_unaligned_be16(-i, p + 34);
 	}
 	w_close(w, 4 + n * LEN, 0);
 }
@@ -46,6 +47,7 @@ static void gpe_credit_decode__round_trip(void **state)
 			assert_int_equal(w_out.credit.c[i].serial, 30 + i);
 			assert_int_equal(w_out.credit.c[i].need, 40 + i);
 			assert_int_equal(w_out.credit.c[i].kind, i & 1);
+			assert_true(w_out.credit.c[i].idle == -(int)i);
 		}
 	}
 	w_teardown(state);
@@ -69,8 +71,8 @@ static void gpe_credit_decode__malformed(void **state)
 		{ BODY + 4 + 32, 1, 2, 1 },
 		{ BODY + 4 + 32, 1, 3, 0 },
 		{ BODY + 4 + 33, 1, 1, 0 },
-		{ BODY + 4 + 35, 1, 1, 0 },
-		{ BODY + 4 + LEN + 35, 1, 1, 0 },
+		{ BODY + 4 + 35, 1, 1, 1 },
+		{ BODY + 4 + LEN + 33, 1, 1, 0 },
 	};
 	struct w_pkt w;
 
@@ -632,9 +634,63 @@ static void gpe_credit_report_slow__many_groups(void **state)
 	u_free(net);
 }
 
+/* Hosts queue no empty decline, so it passes where a payload has no credit. */
+static void gpe_submit__empty_decline_needs_no_credit(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+	struct gpe_addr addr = u_addr(b);
+	u32 i, n = 0;
+
+	(void)state;
+	net->node[1].hold = true;
+	for (i = 0; i < 200; i++) {
+		while (!u_send_to(net, a, &addr, i < 100 ? 10000 : 0, 1))
+			n++;
+		u_run(net, 10 * U_MS);
+	}
+	assert_int_equal(u_decline(net, a, &addr, 1), -EAGAIN);
+	assert_int_equal(u_decline(net, a, &addr, 0), 0);
+	u_wait(net, u_msgs(b) == n + 1, 1000);
+	net->node[1].hold = false;
+	u_free(net);
+}
+
+static int idle_elsewhere(const struct u_sock *sock)
+{
+	return gpe_idle_elsewhere(sock->base.local);
+}
+
+/* The idle balance of a node reaches the others, and counts only while it has a member. */
+static void gpe_grant_set_idle__is_announced(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_event ev = { .type = GPE_EV_IDLE };
+	struct u_sock *client;
+	u32 i;
+
+	(void)state;
+	open_three(net, 2 * GPE_MSG_MAX);
+	client = u_connect(net, 2, "g");
+	u_wait(net, client->base.attached, 1000);
+	for (i = 1; i < 3; i++) {
+		ev.idle = (struct gpe_ev_idle){ &s[i]->base.local,
+						i == 1 ? 5 : -2 };
+		u_event(net, i, &ev);
+	}
+	u_wait(net, idle_elsewhere(s[0]) == 3, 100);
+	u_wait(net, idle_elsewhere(s[1]) == -2 && idle_elsewhere(s[2]) == 5,
+	       100);
+	u_leave(net, s[2]);
+	u_wait(net, idle_elsewhere(s[0]) == 5, 1000);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_grant_set_idle__is_announced),
+		cmocka_unit_test(gpe_submit__empty_decline_needs_no_credit),
 		cmocka_unit_test(gpe_credit_decode__round_trip),
 		cmocka_unit_test(gpe_credit_decode__malformed),
 		cmocka_unit_test(
