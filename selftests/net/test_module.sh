@@ -184,7 +184,8 @@ ok 'a program can be in 8,192 groups' many_groups 8192
 count_dirs() { find "$class" -mindepth 1 -maxdepth 1 ! -name %node | wc -l; }
 no_dirs() { [ "$(count_dirs)" = 0 ]; }
 ok 'their sysfs directories are removed' wait_for 10 no_dirs
-ok 'one more group is refused' no many_groups 8193
+last_refused() { [ "$(many_groups 8193)" = '# group 8192: No space left on device' ]; }
+ok 'one more group is refused' last_refused
 ok 'groups can be created again afterwards' many_groups $((8192 / volume_div))
 many_groups 3000 hold >/tmp/member.out &
 member_pid=$!

@@ -10,14 +10,19 @@
 #include <sys/resource.h>
 #include "sockets.h"
 
-/* Wait until every socket reports the poll @events. Return 0, or -1 on timeout. */
-static int wait_all(const int *fd, int n, short events)
+/* Wait until every socket has joined. Return 0, or print the error and return -1. */
+static int wait_joined(const int *fd, int n)
 {
+	struct group_status st = {};
 	int i;
 
-	for (i = 0; i < n; i++)
-		if (!(wait_for(fd[i], events) & events))
-			return -1;
+	for (i = 0; i < n; i++) {
+		if (wait_for(fd[i], POLLOUT) & POLLOUT)
+			continue;
+		status_of(fd[i], &st);
+		printf("# group %d: %s\n", i, strerror(st.error ?: ETIMEDOUT));
+		return -1;
+	}
 	return 0;
 }
 
@@ -43,10 +48,8 @@ int main(int argc, char **argv)
 			return 1;
 		}
 	}
-	if (wait_all(fd, n, POLLOUT)) {
-		printf("# a join timed out\n");
+	if (wait_joined(fd, n))
 		return 1;
-	}
 	t1 = now_ms();
 	for (i = 0; i < n; i++) {
 		if (send(fd[i], "m", 1, 0) != 1 ||
