@@ -137,6 +137,7 @@ put_python() {
 	cp -r "$lib"/*.py "$lib"/{collections,encodings,json,re,importlib,ctypes} \
 		"$lib"/{asyncio,concurrent,logging} \
 		"$top/libgsock/python/gsock" "$root$lib/"
+	cp "$top"/tools/examples/*.py "$root/usr/bin/"
 	mkdir -p "$root$lib/lib-dynload"
 	for f in "$lib"/lib-dynload/{_ctypes,_contextvars,_json,_struct,_socket,select,array,math}*; do
 		if [ -e "$f" ]; then put "$f" "$root" "${lib#/}/lib-dynload"; fi

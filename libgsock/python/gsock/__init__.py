@@ -46,6 +46,7 @@ Much of this page lists inherited methods. The main entry points are:
     pydoc3 gsock.Query    replying
     pydoc3 gsock.State    acting as the donor or recipient of a state transfer
 
+tools/examples/bank.py in the source tree is a complete service for asyncio.
 group(7) describes the guarantees, the events and the errors. Errors are raised
 as OSError, with the name of the group in the attribute filename.
 """
