@@ -275,6 +275,40 @@
 	  "futile retransmissions do not back off")                            \
 	X(PATH_NEVER_EXPIRES, "Expiry", "limits",                              \
 	  "a discovered path is never removed")                                \
+	X(LATE_HEARTBEAT_COUNTS, "Late heartbeats", "disruption",              \
+	  "a heartbeat counts although a later one has arrived")               \
+	X(LEASE_WITHOUT_QUORUM, "Lease", "V15",                                \
+	  "a node has a lease without the grants of a quorum")                 \
+	X(LEASE_IGNORES_RTT, "Lease", "V11",                                   \
+	  "the lease is shorter than a round trip")                            \
+	X(NO_URGENT_RENEWAL, "Renewal", "disruption",                          \
+	  "only periodic heartbeats renew the lease")                          \
+	X(SUSPENSION_UNREPORTED, "Suspension", "V15",                          \
+	  "members are not told that the lease has ended")                     \
+	X(DELIVERY_WITHOUT_LEASE, "Suspension", "V4",                          \
+	  "a node delivers after its lease has ended")                         \
+	X(LEASE_GRANT_IGNORED, "Binding grants", "V15",                        \
+	  "a node votes to exclude a holder before its grant ends")            \
+	X(LEASE_GRANT_REMOVED, "Binding grants", "V15",                        \
+	  "a grant ends when the holder's address is removed")                 \
+	X(WEDGED_GRANTS_NOTHING, "Granting while wedged", "disruption",        \
+	  "a wedged node grants no lease")                                     \
+	X(OMITTED_STILL_GRANTED, "Granting while wedged", "V11",               \
+	  "a node that the proposal omits still gets grants")                  \
+	X(VOTER_GRANTS, "No grants after a vote", "V15",                       \
+	  "a node that has voted continues to grant")                          \
+	X(NO_GRANT_ON_ENTRY, "Grants outlast epochs", "V15",                   \
+	  "a node enters an epoch without any grants")                         \
+	X(RESTART_FREES_VOTE, "Grants bind formations", "V15",                 \
+	  "a node that has just started votes for a formation")                \
+	X(REJOIN_FREES_VOTE, "Grants bind formations", "V15",                  \
+	  "a new incarnation forgets the grants of the last")                  \
+	X(WEDGED_IS_RELEASE, "Release", "V15",                                 \
+	  "a grant ends when its holder is wedged")                            \
+	X(RELEASE_IGNORED, "Release", "disruption",                            \
+	  "a release does not end a grant")                                    \
+	X(NO_QUORUM_NO_RELEASE, "Release", "disruption",                       \
+	  "a node that receives nothing keeps requesting a lease")             \
 	X(YIELD_NEEDS_LEASE, "Policy none", "V11",                             \
 	  "a suspended node does not yield without a lease")                   \
 	X(FORMATION_KEEPS_QUORUM, "Formation", "V11",                          \

@@ -110,8 +110,8 @@ static void lease_peer_removed(void)
 }
 
 /*
- * Node 0 is cut off, and its grantors take new incarnations (@restart: lose all
- * memory too). They could form a cluster long before its lease ends.
+ * Node 0 receives nothing, and its grantors take new incarnations (@restart:
+ * lose all memory too). They could form a cluster long before its lease ends.
  */
 static void grantors_return(bool restart)
 {
@@ -119,7 +119,7 @@ static void grantors_return(bool restart)
 
 	busy_cluster(4 * DETECT_MS);
 	run_ms(4 * DETECT_MS);
-	split(bit(0), true);
+	cut(rest, bit(0), true);
 	if (restart) {
 		crash(rest);
 		start(rest);
