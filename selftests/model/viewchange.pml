@@ -27,7 +27,8 @@
  *			predecessor is outside the cut
  * STABLE_IS_ALL	a message is stable when every node of the region has
  *			it, not just a quorum
- * SAFE_WHEN_STABLE	a safe message is delivered only when it is stable
+ * SAFE_WHEN_STABLE	a safe message is delivered only when it is held
+ * HELD_BY_MEMBERS	by every node with members, not just by most of them
  * PROMISE_HIGHER	a node that has promised a ballot ignores lower ones
  * TAKE_HIGHEST_ACCEPTED a proposer adopts a value that a promise reports as
  *			accepted,
@@ -51,7 +52,8 @@
  * that install have delivered the same messages), NOT_BEYOND (none of them has
  * delivered a message outside the cut), MAY_COMPLETE (a live node of a decided
  * value holds the whole cut), V6 (causal order) and V8 (safe messages are in
- * every cut). With -DLIVE: all live nodes terminate once faults stop.
+ * every cut that a member installs). With -DLIVE: all live nodes terminate once
+ * faults stop.
  */
 #ifndef N
 #define N 3			/* nodes of the epoch; rank is number */
@@ -70,6 +72,9 @@
 #endif
 #ifndef VOTES_2
 #define VOTES_2 1		/* votes of node 2; all others have one */
+#endif
+#ifndef MEMBERS
+#define MEMBERS 7		/* nodes with members; the others have clients */
 #endif
 #ifdef NONE
 #define SINGLES 2		/* the second message is of order none */
@@ -187,6 +192,8 @@ hidden byte SEEN;
 #endif
 #ifdef SEE_SAFE			/* a safe message was delivered in time */
 #define SAW_INSTALL SAW(safe_seen && chose == B)
+#elif defined(SEE_HELD)		/* although a node with only clients lacked it */
+#define SAW_INSTALL SAW(safe_seen && !(held[AT(2, 0)] & 1))
 #elif defined(SEE_ADOPTED)	/* an adopted value is decided */
 #define SAW_INSTALL SAW(adopted)
 #elif defined(SEE_LAST)		/* the last ballot decides */
@@ -664,7 +671,8 @@ inline install(n)
 		assert(V6 || !VOID_1(del[AT(n, 0)], del[AT(n, 1)]));
 #endif
 #ifdef SAFE
-		assert(V8 || !safe_seen || (del[AT(n, 0)] & 1));
+		assert(V8 || !safe_seen || !(MEMBERS & BIT(n)) ||
+		       (del[AT(n, 0)] & 1));
 #endif
 		SAW_INSTALL
 	fi;
@@ -788,10 +796,14 @@ inline crash(n)
 #define STREAM_STABLE(s)
 #endif
 
+#define HOLDERS ((held[AT(0, 0)] & 1) | (held[AT(1, 0)] & 1) << 1 | \
+		 (held[AT(2, 0)] & 1) << 2)
 #ifdef NO_SAFE_WHEN_STABLE
-#define HELD_BY_ALL true
+#define HELD true
+#elif defined(NO_HELD_BY_MEMBERS)
+#define HELD (2 * COUNT(HOLDERS & MEMBERS) >= COUNT(MEMBERS))
 #else
-#define HELD_BY_ALL (held[AT(0, 0)] & held[AT(1, 0)] & held[AT(2, 0)] & 1)
+#define HELD ((HOLDERS & MEMBERS) == MEMBERS)
 #endif
 
 #if K == 1
@@ -827,7 +839,7 @@ end:	do
 #endif
 #ifdef SAFE
 	STEP(st[_pid] == NORMAL && (held[AT(_pid, 0)] & 1) && !safe_seen &&
-	     HELD_BY_ALL, safe_seen = 1)
+	     HELD, safe_seen = 1)
 #endif
 	STEP(IN_EPOCH(_pid) && chose && (LEARNABLE || LED_ANY(_pid)), install(_pid))
 	STEP(ALIVE(_pid) && crashes < CRASHES && FAULTS, crash(_pid))
