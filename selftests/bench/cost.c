@@ -148,6 +148,8 @@ static void measure(const char *order, u8 level, u32 len)
 		s[i] = u_member(net, i, "g");
 	for (i = 0; i < NODES; i++)
 		net->node[i].hold = true;
+	/* Slow start would decide how the messages fall into batches later. */
+	u_open_windows(net);
 	send_batches(s[0], level, len, WARM_UP);
 	CALLGRIND_ZERO_STATS;
 	send_batches(s[0], level, len, BATCHES);
