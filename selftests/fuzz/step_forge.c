@@ -303,10 +303,9 @@ static void forge_message(struct forger *f, const struct gpe_group *grp,
 }
 
 /* Return the sequence number that the receiver expects next from @origin. */
-static u64 next_seq(struct forger *f, struct gpe_set region, bool dir,
-		    u32 origin)
+static u64 next_seq(struct forger *f, struct gpe_set region, u8 tag, u32 origin)
 {
-	struct gpe_region *rgn = gpe_region_find(f->ctx, region, dir);
+	struct gpe_region *rgn = gpe_region_find(f->ctx, region, tag);
 
 	if (!rgn || !gpe_set_has(region, origin))
 		return 1;
@@ -359,20 +358,22 @@ static void forge_data(struct forger *f, u8 what)
 	const struct gpe_group *grp = some_group(f);
 	bool dir = (what == FUZZ_FORGE_LOG) != one_in(f, 16);
 	bool repair = f->ctx->state != GPE_ST_NORMAL;
-	struct gpe_set region = one_in(f, 4) ? forge_region(f) : grp->region;
+	struct gpe_set region = one_in(f, 4) ? forge_region(f) :
+					       grp->region.mask;
+	u8 tag = dir ? GPE_TAG_DIR : grp->region.tag;
 	u32 origin = repair ? some_rank(f) : f->rank, payload = 0, n;
 	u64 seq, stable;
 
 	if (dir)
 		region = gpe_all(&f->ctx->ep);
-	seq = next_seq(f, region, dir, origin);
+	seq = next_seq(f, region, tag, origin);
 	seq += one_in(f, 4) ? draw(f, 4) : 0;
 	stable = draw(f, 2) * U64_MAX;
 	n = one_in(f, 4) ? GPE_ITEMS_MAX : 1 + draw(f, 3);
 	forge_begin(f, GPE_PK_DATA);
 	f->len += GPE_LEN(stream);
 	n = forge_items(f, what, grp, seq, n, &payload);
-	gpe_wire_body(f->hdr + GPE_WIRE_HDR, region, seq, stable, origin, dir,
+	gpe_wire_body(f->hdr + GPE_WIRE_HDR, region, seq, stable, origin, tag,
 		      repair, n);
 	forge_send(f, payload, one_in(f, 4));
 }
@@ -399,6 +400,9 @@ static void forge_stream(struct forger *f)
 		last = n ? from : last;
 		f->len += gpe_wire_body(f->hdr + f->len, region, last,
 					draw(f, 2) * last, n, dir, false, 0);
+		if (type == GPE_PK_STATUS && !n && one_in(f, 2))
+			f->len += gpe_wire_held(f->hdr + f->len, about(f, last),
+						forge_region(f));
 		while (n--)
 			f->len += gpe_wire_range(f->hdr + f->len, from + n + 1,
 						 about(f, from + n + 1));

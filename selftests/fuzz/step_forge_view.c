@@ -93,7 +93,7 @@ static u32 forge_cuts(struct forger *f, struct gpe_set holders,
 
 	n = min_t(u32, n, CUTS_MAX / 2);
 	for (; n < CUTS_MAX && one_in(f, 2); n++) {
-		cut[n] = (struct gpe_cut){ .region = forge_region(f),
+		cut[n] = (struct gpe_cut){ .region.mask = forge_region(f),
 					   .rank = f->rank };
 		cut[n].early = one_in(f, 2);
 		cut[n].first = 1 + draw(f, 8);
@@ -105,7 +105,7 @@ static u32 forge_cuts(struct forger *f, struct gpe_set holders,
 		cut[kept].holder = one_in(f, 2) ? f->rank : f->ctx->ep.self;
 		if (!cut[i].early)
 			cut[kept].seq = about(f, cut[i].seq);
-		if (gpe_set_has(gpe_set_and(holders, cut[kept].region),
+		if (gpe_set_has(gpe_set_and(holders, cut[kept].region.mask),
 				cut[kept].holder) &&
 		    (!kept || gpe_cut_cmp(&cut[kept - 1], &cut[kept]) < 0))
 			kept++;

@@ -43,7 +43,7 @@ static void check_group(const struct gpe_ctx *ctx, struct gpe_group *grp)
 	if (!gpe_set_has(grp->mask, ctx->ep.self))
 		return;
 	CHECK(last && last->view && gpe_set_equal(last->mask, grp->mask));
-	CHECK(gpe_set_subset(grp->mask, last->region));
+	CHECK(gpe_set_subset(grp->mask, last->region.mask));
 	list_for_each_entry(cr, &grp->credit.entries, list)
 		gpe_set_add(&credits, cr->rank);
 	CHECK(gpe_set_subset(grp->mask, credits));

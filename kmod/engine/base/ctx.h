@@ -20,6 +20,7 @@ enum gpe_timer_kind {
 };
 
 struct gpe_cut;
+struct gpe_region;
 
 /* A free cell of the pool, see gpe_cell_get(). */
 struct gpe_cell {
@@ -66,6 +67,7 @@ enum gpe_node_pending {
 /* The regions of the current epoch; owned by stream/region.c. */
 struct gpe_region_table {
 	struct rb_root tree;
+	struct gpe_region *last; /* result of the last lookup, or NULL */
 	struct list_head list;
 	u32 n;
 	struct list_head work;	/* regions that have packets to send */
@@ -83,8 +85,8 @@ struct gpe_group_table {
 	struct list_head blocked; /* groups with a blocked sender */
 	bool wake_due;		/* a blocked group needs a wake-up */
 	u32 n_sets;
-	/* Sorted node sets for which groups may use a region. */
-	struct gpe_set *sets;
+	/* The regions that groups may use, sorted. */
+	struct gpe_region_id *sets;
 };
 
 /* The members and clients on this node; owned by group/local.c. */
@@ -194,6 +196,7 @@ struct gpe_ctx {
 
 	/* regions and their streams */
 	struct gpe_region_table regions;
+	struct gpe_set measured; /* nodes for which stream data is counted */
 	struct gpe_set paced; /* nodes with a rate limit */
 	struct gpe_pace *pace; /* array of GPE_NODES_MAX, by rank */
 	/* Regions for which this sequencer must send an order record. */

@@ -53,6 +53,31 @@ struct gpe_epoch {
 	struct gpe_epoch_node nodes[GPE_NODES_MAX];
 };
 
+/* Values of gpe_region_id.tag, other than 1 + the rank of the sequencer. */
+enum {
+	GPE_TAG_DEFAULT, /* the sequencer is the lowest rank */
+	GPE_TAG_DIR, /* the region of the directory log; has all nodes */
+};
+
+/* The name of a region: its nodes, and a tag that distinguishes regions on them. */
+struct gpe_region_id {
+	struct gpe_set mask;
+	u8 tag;
+};
+
+static inline int gpe_region_id_cmp(struct gpe_region_id a,
+				    struct gpe_region_id b)
+{
+	return gpe_set_equal(a.mask, b.mask) ? a.tag - b.tag :
+					       gpe_set_cmp(a.mask, b.mask);
+}
+
+/* Return the rank that assigns the total order in region @id. */
+static inline u32 gpe_sequencer(struct gpe_region_id id)
+{
+	return id.tag > GPE_TAG_DIR ? id.tag - 1u : gpe_set_first(id.mask);
+}
+
 /**
  * struct gpe_opening - progress of the incremental switch to a new epoch
  * @active: groups or local members remain to be moved; all streams are paused
@@ -75,7 +100,7 @@ struct gpe_opening {
 	struct gpe_cut *cut;
 	u32 n_recs;
 	struct {
-		struct gpe_set region;
+		struct gpe_region_id region;
 		u64 seq;
 	} *recs;
 };

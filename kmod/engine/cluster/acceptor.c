@@ -242,7 +242,7 @@ static bool gpe_value_matches_epoch(const struct gpe_node *node,
 			return false;
 	}
 	for (i = 0; i < val->n_cut; i++)
-		if (!gpe_set_subset(val->cut[i].region, all))
+		if (!gpe_set_subset(val->cut[i].region.mask, all))
 			return false;
 	return gpe_set_subset(val->bye, all);
 }

@@ -197,8 +197,8 @@ static u32 gpe_cuts_collect(const struct gpe_node *node,
 
 		gpe_cut_get(pr.cuts + i * GPE_CUT_LEN, c);
 		c->holder = voter->rank;
-		if (gpe_set_subset(c->region, gpe_all(&node->ctx.ep)) &&
-		    gpe_set_has(c->region, voter->rank))
+		if (gpe_set_subset(c->region.mask, gpe_all(&node->ctx.ep)) &&
+		    gpe_set_has(c->region.mask, voter->rank))
 			n++;
 	}
 	return n;
@@ -206,8 +206,7 @@ static u32 gpe_cuts_collect(const struct gpe_node *node,
 
 static bool gpe_same_stream(const struct gpe_cut *a, const struct gpe_cut *b)
 {
-	return a->dir == b->dir && gpe_set_equal(a->region, b->region) &&
-	       a->rank == b->rank;
+	return !gpe_region_id_cmp(a->region, b->region) && a->rank == b->rank;
 }
 
 /* Compute the cut, where each stream ends, from the survivors' promises. */

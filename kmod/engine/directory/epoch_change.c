@@ -78,7 +78,7 @@ static void gpe_order_end_save(struct gpe_node *node)
 
 		if (rgn->dir || !rgn->rec_done)
 			continue;
-		op->recs[op->n_recs].region = rgn->mask;
+		op->recs[op->n_recs].region = gpe_region_id(rgn);
 		op->recs[op->n_recs++].seq = rgn->rec_done;
 	}
 }

@@ -9,12 +9,12 @@
  *	total	as fifo, and it is next in the total order, and the messages in
  *		its vector clock are delivered
  *	safe	as total, and the message, its order record and all earlier
- *		deliveries are stable, and all nodes of the view have sent OPEN
+ *		deliveries are held by all nodes with members, which have sent OPEN
  *
- * Stable means acknowledged by all nodes; OPEN announces that a node has
- * installed the view. So whichever nodes survive a failure have a delivered
- * safe message and all its dependencies (uniform delivery). Without the OPENs,
- * they could have the message but lack the directory log entry of its view.
+ * OPEN announces that a node has installed the view. So whichever members
+ * survive a failure have a delivered safe message and all its dependencies
+ * (uniform delivery). Without the OPENs, they could have the message but lack
+ * the directory log entry of its view.
  *
  * When the epoch has ended, nothing more arrives. All survivors then empty the
  * stage by the same deterministic procedure:
@@ -208,7 +208,7 @@ static bool gpe_order_met(struct gpe_ctx *ctx, struct gpe_stage *st, u64 rec)
 		return false;
 	if (st->epoch_ended)
 		return st->order_end >= rec;
-	rgn = gpe_region_find(ctx, st->region, false);
+	rgn = gpe_region_find(ctx, st->region.mask, st->region.tag);
 	if (!rgn || rgn->rec_done >= rec)
 		return rgn;
 	gpe_stage_wait_order(st, rgn, rec);
@@ -224,12 +224,13 @@ static bool gpe_deps_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 }
 
 /*
- * Return true if all nodes have @rank's stream up to @seq; else make @st wait.
+ * Return true if the nodes with members have @rank's stream up to @seq; else
+ * make @st wait.
  */
 static bool gpe_stable_wait(struct gpe_region *rgn, struct gpe_stage *st,
 			    u32 rank, u64 seq)
 {
-	if (gpe_stream(rgn, rank)->stable >= seq)
+	if (!seq || gpe_stream_held(gpe_stream(rgn, rank), seq, st->members))
 		return true;
 	st->wait_rank = rank;
 	st->wait_seq = seq;
@@ -261,15 +262,15 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 
 	if (st->epoch_ended)
 		return true;
-	rgn = gpe_region_find(ctx, st->region, false);
+	rgn = gpe_region_find(ctx, st->region.mask, st->region.tag);
 	if (!rgn)
 		return false;
-	if (st->index && !gpe_set_subset(st->mask, st->opens))
+	if (st->index && !gpe_set_subset(st->members, st->opens))
 		return false;
 	gpe_safe_set_next(st, msg);
 	if (!gpe_stable_wait(rgn, st, msg->rank, gpe_msg_last_seq(msg)))
 		return false;
-	if (!gpe_stable_wait(rgn, st, gpe_sequencer(rgn->mask), msg->rec_seq))
+	if (!gpe_stable_wait(rgn, st, rgn->sequencer, msg->rec_seq))
 		return false;
 	gpe_set_for_each(rank, st->mask)
 		if (!gpe_stable_wait(rgn, st, rank,

@@ -30,6 +30,10 @@ static void gpe_dispatch_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
 {
 	msg->urgent = true;
 	st->has_safe = true;
+	if (!st->closing_index) {
+		rgn->members = gpe_set_or(rgn->members, st->members);
+		rgn->optional = gpe_set_minus(rgn->mask, rgn->members);
+	}
 	gpe_stage_queue_open(ctx, st);
 	gpe_region_quickack(ctx, rgn, gpe_stream(rgn, msg->rank));
 }
@@ -42,7 +46,7 @@ static struct gpe_stage *gpe_dispatch_stage(struct gpe_ctx *ctx,
 	struct gpe_group *grp = gpe_group_by_id(ctx, msg->grp_id);
 	struct gpe_stage *st = grp ? gpe_stage_find(ctx, grp, &msg->vid) : NULL;
 
-	if (st && (!gpe_set_equal(st->region, rgn->mask) ||
+	if (st && (!gpe_region_is(rgn, st->region) ||
 		   !gpe_set_has(st->mask, msg->rank))) {
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return NULL;
@@ -102,7 +106,7 @@ static void gpe_dispatch_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		return;
 	st = gpe_stage_current(ctx, grp);
 	if (!st || gpe_vid_cmp(&st->vid, &msg->vid) ||
-	    !gpe_set_equal(st->region, rgn->mask) ||
+	    !gpe_region_is(rgn, st->region) ||
 	    !gpe_set_has(st->mask, msg->rank))
 		return;
 	msg->dispatched = true;
@@ -176,7 +180,7 @@ static enum gpe_verdict gpe_dispatch_order_record(struct gpe_ctx *ctx,
 						  struct gpe_region *rgn,
 						  struct gpe_msg *msg)
 {
-	if (msg->rank != gpe_sequencer(rgn->mask)) {
+	if (msg->rank != rgn->sequencer) {
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return GPE_DISPATCHED;
 	}

@@ -50,14 +50,13 @@ static bool gpe_stage_done(struct gpe_ctx *ctx, struct gpe_stage *st)
 		return false;
 	if (st->epoch_ended)
 		return true;
-	rgn = gpe_region_find(ctx, st->region, false);
+	rgn = gpe_region_find(ctx, st->region.mask, st->region.tag);
 	if (!rgn)
 		return false;
 	gpe_set_for_each(rank, gpe_marker_senders(st->mask, st->region))
 		if (gpe_stream(rgn, rank)->stable_index < st->closing_index)
 			return false;
-	return gpe_stream(rgn, gpe_sequencer(rgn->mask))->stable >=
-	       st->order_last;
+	return gpe_stream(rgn, rgn->sequencer)->stable >= st->order_last;
 }
 
 static bool gpe_may_install(const struct gpe_stage *st)

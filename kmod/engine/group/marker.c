@@ -20,7 +20,8 @@
 #include "group/stage.h"
 #include "group/table.h"
 
-struct gpe_set gpe_marker_senders(struct gpe_set mask, struct gpe_set region)
+struct gpe_set gpe_marker_senders(struct gpe_set mask,
+				  struct gpe_region_id region)
 {
 	if (!gpe_set_empty(mask))
 		gpe_set_add(&mask, gpe_sequencer(region));
@@ -39,13 +40,15 @@ static bool gpe_marker_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	put_unaligned_be64(rgn->mark_index, msg->inl);
 	msg->inl_len = sizeof(__be64);
 	list_del_init(&rgn->mark_work);
+	rgn->members = GPE_SET_NONE;
 	gpe_region_append(ctx, rgn, msg);
 	return true;
 }
 
 static bool gpe_open_write(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
-	struct gpe_region *rgn = gpe_region_get(ctx, st->region, false);
+	struct gpe_region *rgn =
+		gpe_region_get(ctx, st->region.mask, st->region.tag);
 	struct gpe_msg *msg;
 
 	if (!rgn || !gpe_region_has_window(rgn, 1, true))
@@ -97,7 +100,8 @@ u64 gpe_marker_deps_add(struct gpe_marker_deps *deps,
 
 	for (i = 0; i < deps->n; i++)
 		if (gpe_set_equal(deps->dep[i].prev_mask, dep->prev_mask) &&
-		    gpe_set_equal(deps->dep[i].prev_region, dep->prev_region))
+		    !gpe_region_id_cmp(deps->dep[i].prev_region,
+				       dep->prev_region))
 			break;
 	if (i == GPE_MARKER_DEPS) {
 		i = 0;
@@ -117,8 +121,8 @@ u64 gpe_marker_deps_add(struct gpe_marker_deps *deps,
  * directory log entry @index. A stream is absent from the cut (@op->cut) if no
  * survivor has received any marker from it in this epoch.
  */
-static bool gpe_marker_lost(const struct gpe_opening *op, struct gpe_set region,
-			    u32 rank, u64 index)
+static bool gpe_marker_lost(const struct gpe_opening *op,
+			    struct gpe_region_id region, u32 rank, u64 index)
 {
 	const struct gpe_cut key = { .region = region, .rank = rank };
 	u32 lo = 0, hi = op->n_cut;

@@ -12,7 +12,7 @@ struct gpe_stage;
 /* A view change: its log index, and the region and nodes of the view that it ended. */
 struct gpe_marker_dep {
 	u64 index;
-	struct gpe_set prev_region;
+	struct gpe_region_id prev_region;
 	struct gpe_set prev_mask;
 };
 
@@ -40,7 +40,8 @@ bool gpe_markers_send(struct gpe_ctx *ctx);
  * sequencer may have no member in the group, but it still orders the group's
  * messages.
  */
-struct gpe_set gpe_marker_senders(struct gpe_set mask, struct gpe_set region);
+struct gpe_set gpe_marker_senders(struct gpe_set mask,
+				  struct gpe_region_id region);
 /* Return the failed nodes whose messages in @st a lost flush marker voids. */
 struct gpe_set gpe_marker_void_senders(const struct gpe_stage *st,
 				       const struct gpe_opening *op);

@@ -28,7 +28,8 @@ void gpe_stages_wake(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	list_for_each_entry_safe(st, next, &rgn->waits, wait) {
 		if (rgn->rec_done < st->wait_order &&
 		    (st->wait_rank == GPE_NO_PATH ||
-		     gpe_stream(rgn, st->wait_rank)->stable < st->wait_seq))
+		     !gpe_stream_held(gpe_stream(rgn, st->wait_rank),
+				      st->wait_seq, st->members)))
 			continue;
 		gpe_stage_wait_cancel(st);
 		gpe_group_schedule(ctx, st->grp);
@@ -37,7 +38,7 @@ void gpe_stages_wake(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 				struct gpe_view *view, struct gpe_set mask,
-				struct gpe_set region, bool event)
+				struct gpe_region_id region, bool event)
 {
 	u32 i, n = gpe_set_count(mask);
 	u32 size = sizeof(struct gpe_stage) + n * sizeof(struct gpe_sender);
@@ -68,8 +69,8 @@ struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 		st->view = view;
 	}
 	st->epoch = ctx->ep.epoch;
-	st->has_members =
-		gpe_set_has(gpe_view_member_mask(ctx, view), ctx->ep.self);
+	st->members = gpe_view_member_mask(ctx, view);
+	st->has_members = gpe_set_has(st->members, ctx->ep.self);
 	st->mask = mask;
 	st->region = region;
 	INIT_LIST_HEAD(&st->list);

@@ -48,7 +48,8 @@ struct gpe_stage {
 	u64 epoch;
 	u64 index; /* directory log index; 0: view began with the epoch */
 	struct gpe_set mask; /* nodes with members or clients in the view */
-	struct gpe_set region; /* nodes of the region that carries its messages */
+	struct gpe_set members; /* nodes with members in the view */
+	struct gpe_region_id region; /* the region that carries its messages */
 	struct gpe_set prev_mask; /* nodes of the previous view in this epoch */
 	bool silent; /* same members as the previous stage: new epoch, or clients changed */
 	bool has_members; /* this node has members in the view, not just clients */
@@ -59,7 +60,7 @@ struct gpe_stage {
 	/* A safe-delivery message arrived: all nodes must announce the view. */
 	bool has_safe;
 	/*
-	 * Rank whose stream all nodes must have up to @wait_seq, or
+	 * Rank whose stream all @members must have up to @wait_seq, or
 	 * GPE_NO_PATH.
 	 */
 	u8 wait_rank;
@@ -116,7 +117,7 @@ void gpe_stage_wait_cancel(struct gpe_stage *st);
  */
 struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 				struct gpe_view *view, struct gpe_set mask,
-				struct gpe_set region, bool event);
+				struct gpe_region_id region, bool event);
 /* Make @st begin by delivering the current node view. Return false if out of memory. */
 bool gpe_stage_add_nodes_rec(struct gpe_ctx *ctx, struct gpe_stage *st);
 void gpe_stage_free(struct gpe_ctx *ctx, struct gpe_stage *st);

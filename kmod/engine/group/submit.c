@@ -255,7 +255,8 @@ static void gpe_submit_append(struct gpe_ctx *ctx, struct gpe_group *grp,
 static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     struct gpe_ev_submit *ev, int dst, bool no_credit)
 {
-	struct gpe_set mask = grp->member_nodes, region = grp->region;
+	struct gpe_region_id region = grp->region;
+	struct gpe_set mask = grp->member_nodes;
 	struct gpe_stage *st = NULL;
 	struct gpe_region *rgn;
 	u32 n_frags, vec_len = 0;
@@ -263,11 +264,11 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_msg *msg;
 
 	if (ev->unicast) {
-		region = gpe_set_of(dst);
-		mask = no_credit ? GPE_SET_NONE : region;
-		gpe_set_add(&region, ctx->ep.self);
+		region = (struct gpe_region_id){ .mask = gpe_set_of(dst) };
+		mask = no_credit ? GPE_SET_NONE : region.mask;
+		gpe_set_add(&region.mask, ctx->ep.self);
 	}
-	rgn = gpe_region_get(ctx, region, false);
+	rgn = gpe_region_get(ctx, region.mask, region.tag);
 	if (!rgn)
 		return -ENOMEM;
 	if (!ev->unicast && ev->level >= GPE_CAUSAL) {

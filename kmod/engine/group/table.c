@@ -206,7 +206,7 @@ void gpe_group_wake_region(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	/* Unicasts use two-node regions, so any group may be blocked on such a region. */
 	ctx->groups.wake_due = true;
 	list_for_each_entry(grp, &ctx->groups.blocked, blocked_link)
-		if (gpe_set_equal(grp->region, rgn->mask) || rgn->n <= 2)
+		if (gpe_set_equal(grp->region.mask, rgn->mask) || rgn->n <= 2)
 			grp->wake_due = true;
 }
 

@@ -29,7 +29,7 @@ struct gpe_group {
 	struct gpe_view *latest; /* view as of the applied directory log */
 	struct gpe_set mask; /* nodes with members or clients in latest */
 	struct gpe_set member_nodes; /* nodes with members in latest */
-	struct gpe_set region; /* nodes of the region that carries its messages */
+	struct gpe_region_id region; /* the region that carries its messages */
 	u32 dst_hint; /* view index of the last unicast destination */
 	u32 anycast_last; /* view index of the last anycast destination */
 	void *host;
@@ -66,12 +66,6 @@ struct gpe_group {
 	u64 sent;
 	char name[GPE_NAME_MAX + 1];
 };
-
-/* Return the sequencer of @region: its lowest rank, so that no election is needed. */
-static inline u32 gpe_sequencer(struct gpe_set region)
-{
-	return gpe_set_first(region);
-}
 
 /* Return true if @grp has exactly one local member. */
 static inline bool gpe_group_one_local(const struct gpe_group *grp)

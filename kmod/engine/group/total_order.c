@@ -32,8 +32,7 @@ static void gpe_order_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	}
 	/* Safe delivery waits for all ACKs of the order record: ACK now. */
 	if (msg->level == GPE_SAFE && !ctx->draining)
-		gpe_region_quickack(ctx, rgn,
-				    gpe_stream(rgn, gpe_sequencer(rgn->mask)));
+		gpe_region_quickack(ctx, rgn, gpe_stream(rgn, rgn->sequencer));
 }
 
 /* Dequeue @msg from its region or stream, append it, and drop the queue's reference. */
@@ -167,7 +166,7 @@ void gpe_sequencer_output(struct gpe_ctx *ctx)
 void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		   struct gpe_msg *msg)
 {
-	u32 sequencer = gpe_sequencer(rgn->mask);
+	u32 sequencer = rgn->sequencer;
 	struct gpe_stream *s;
 
 	/* The sequencer's own messages need no order record. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/* Total order multicast with a fixed sequencer, the lowest rank of each region. */
+/* Total order multicast with a fixed sequencer, which is part of each region's name. */
 #ifndef GPE_GROUP_TOTAL_ORDER_H
 #define GPE_GROUP_TOTAL_ORDER_H
 

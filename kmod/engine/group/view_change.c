@@ -13,33 +13,39 @@
 #include "group/table.h"
 
 /*
- * Return the set of nodes that multicast the messages of a group on the nodes
- * @mask (its region): @mask itself, or all nodes if @mask is new and the epoch
- * already has GPE_SETS_MAX node sets. The choice depends only on the directory
- * log, so all nodes agree on it.
+ * Return the region of a group with @view on the nodes @mask: these nodes, with
+ * the first that has a member as sequencer. If that region is new and the epoch
+ * already has GPE_SETS_MAX, return that of all nodes. The choice depends only
+ * on the directory log, so all nodes agree on it.
  */
-static struct gpe_set gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask)
+static struct gpe_region_id gpe_region_for(struct gpe_ctx *ctx,
+					   const struct gpe_view *view,
+					   struct gpe_set mask)
 {
+	struct gpe_set members = gpe_view_member_mask(ctx, view);
+	struct gpe_region_id id = { .mask = mask };
 	u32 lo = 0, hi = ctx->groups.n_sets;
 
+	if (!gpe_set_empty(members) && !gpe_set_has(members, gpe_sequencer(id)))
+		id.tag = 1 + gpe_set_first(members);
 	while (lo < hi) {
 		u32 mid = (lo + hi) / 2;
-		int c = gpe_set_cmp(ctx->groups.sets[mid], mask);
+		int c = gpe_region_id_cmp(ctx->groups.sets[mid], id);
 
 		if (!c)
-			return mask;
+			return id;
 		if (c < 0)
 			lo = mid + 1;
 		else
 			hi = mid;
 	}
 	if (ctx->groups.n_sets >= GPE_SETS_MAX)
-		return gpe_all(&ctx->ep);
+		return (struct gpe_region_id){ .mask = gpe_all(&ctx->ep) };
 	memmove(&ctx->groups.sets[lo + 1], &ctx->groups.sets[lo],
 		(ctx->groups.n_sets - lo) * sizeof(ctx->groups.sets[0]));
-	ctx->groups.sets[lo] = mask;
+	ctx->groups.sets[lo] = id;
 	ctx->groups.n_sets++;
-	return mask;
+	return id;
 }
 
 /*
@@ -79,7 +85,7 @@ static void gpe_stage_close(struct gpe_ctx *ctx, struct gpe_stage *st,
 /* Commit a view change whose stage is allocated. @view is NULL if it is unchanged. */
 static void gpe_view_commit(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    struct gpe_view *view, struct gpe_set mask,
-			    struct gpe_set region, bool new_epoch)
+			    struct gpe_region_id region, bool new_epoch)
 {
 	if (view) {
 		gpe_replicas_remove(grp, view->m + view->n, view->n_left);
@@ -120,11 +126,11 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_stage *last = was_in ? gpe_stage_last(grp) : NULL;
 	struct gpe_stage *st = NULL;
 	struct gpe_region *old = NULL;
-	struct gpe_set region = gpe_region_for(ctx, mask);
+	struct gpe_region_id region = gpe_region_for(ctx, view, mask);
 
 	if (gpe_set_has(gpe_marker_senders(grp->mask, grp->region),
 			ctx->ep.self)) {
-		old = gpe_region_get(ctx, grp->region, false);
+		old = gpe_region_get(ctx, grp->region.mask, grp->region.tag);
 		if (!old || (was_in && GPE_ASSERT(last)))
 			return -ENOMEM;
 	}
@@ -157,7 +163,7 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 /* Reuse the empty queues @st in the new epoch. Return false if impossible. */
 static bool gpe_stage_retag(struct gpe_ctx *ctx, struct gpe_stage *st,
-			    struct gpe_set mask, struct gpe_set region)
+			    struct gpe_set mask, struct gpe_region_id region)
 {
 	u32 i;
 
@@ -168,6 +174,7 @@ static bool gpe_stage_retag(struct gpe_ctx *ctx, struct gpe_stage *st,
 	st->epoch = ctx->ep.epoch;
 	st->index = 0;
 	st->mask = mask;
+	st->members = gpe_view_member_mask(ctx, st->view);
 	st->region = region;
 	st->prev_mask = GPE_SET_NONE;
 	st->epoch_ended = false;
@@ -193,11 +200,11 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 {
 	struct gpe_stage *last = gpe_stage_last(grp), *st;
 	bool event = view && !gpe_view_clients_only(view);
-	struct gpe_set region = GPE_SET_NONE;
+	struct gpe_region_id region = { .mask = GPE_SET_NONE };
 	bool in = gpe_set_has(mask, ctx->ep.self);
 
 	if (!gpe_set_empty(mask))
-		region = gpe_region_for(ctx, mask);
+		region = gpe_region_for(ctx, view ?: grp->latest, mask);
 	if (gpe_credit_prepare(ctx, grp, mask, 0))
 		return -ENOMEM;
 	grp->marker_deps.n = 0;
@@ -224,13 +231,13 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 /* Return the last order record of @region in the closed epoch, or 0 if it has none. */
 static u64 gpe_order_end_find(const struct gpe_opening *op,
-			      struct gpe_set region)
+			      struct gpe_region_id region)
 {
 	u32 lo = 0, hi = op->n_recs;
 
 	while (lo < hi) {
 		u32 mid = (lo + hi) / 2;
-		int c = gpe_set_cmp(op->recs[mid].region, region);
+		int c = gpe_region_id_cmp(op->recs[mid].region, region);
 
 		if (!c)
 			return op->recs[mid].seq;

@@ -54,6 +54,45 @@ static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		gpe_tx_uncork(ctx, rgn);
 }
 
+static bool gpe_held_applies(const struct gpe_region *rgn)
+{
+	return !gpe_set_empty(
+		gpe_set_or(rgn->optional, rgn->own->held_without));
+}
+
+/*
+ * Find the optional receivers that have not replied for a timeout, and advance
+ * the held mark to the lowest cumulative ACK of all others. See the rule "Held"
+ * in kmod/docs/protocol.rst.
+ */
+static void gpe_held_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	struct gpe_stream *own = gpe_own_stream(rgn);
+	u64 held = rgn->tx_next - 1, base = gpe_window_base(rgn);
+	struct gpe_set silent = GPE_SET_NONE;
+	u32 rank;
+
+	gpe_set_for_each(rank, gpe_others(rgn)) {
+		const struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
+		u64 wait = max(ctx->ep.nodes[rank].wait_ns, gpe_rto_base(rgn));
+
+		if (gpe_set_has(rgn->optional, rank) &&
+		    pa->cum < rgn->tx_next - 1 &&
+		    ctx->now >= max(pa->heard_ns, rgn->rtx.busy_ns) + wait)
+			gpe_set_add(&silent, rank);
+		else
+			held = min(held, pa->cum);
+	}
+	own->held_without = silent;
+	own->held = gpe_set_empty(silent) ? 0 : held;
+	if (own->held <= base)
+		return;
+	gpe_cc_acked(ctx, rgn, base, held);
+	rgn->status_to = gpe_others(rgn);
+	gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
+	gpe_tx_uncork(ctx, rgn);
+}
+
 /*
  * Report to the failure detector that the ACKs of node @rank have made no
  * progress since @since. The detector then tests whether the path carries data.
@@ -101,7 +140,7 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 
 	if (!gpe_rx_allowed(ctx, pkt, false))
 		return;
-	rgn = gpe_rx_region(ctx, pkt, ack->region, ack->dir, &rank);
+	rgn = gpe_rx_region(ctx, pkt, ack->region, &rank);
 	if (!rgn)
 		return;
 	if (ack->cum >= rgn->tx_next) {
@@ -109,6 +148,7 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 		return;
 	}
 	pa = gpe_ack_of(rgn, rank);
+	pa->heard_ns = ctx->now;
 	progress = ack->stable > pa->stable || ack->cum > pa->cum;
 	if (progress)
 		pa->progress_ns = ctx->now;
@@ -119,6 +159,8 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 		gpe_stable_update(ctx, rgn);
 		rgn->rtx.rto_ns = gpe_rto_base(rgn);
 	}
+	if (gpe_held_applies(rgn))
+		gpe_held_update(ctx, rgn);
 	gpe_rx_nacks(ctx, rgn, pa, ack);
 	lag = gpe_lagging(rgn);
 	/*
@@ -174,14 +216,19 @@ void gpe_region_path_changed(struct gpe_ctx *ctx, struct gpe_set ranks)
 
 void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
+	if (gpe_held_applies(rgn) && ctx->state == GPE_ST_NORMAL)
+		gpe_held_update(ctx, rgn);
 	if (ctx->now >= rgn->ack_at)
 		gpe_ack_timer(ctx, rgn);
 	if (ctx->now >= rgn->rtx.rto_at) {
 		struct gpe_set lag = gpe_lagging(rgn);
 
 		rgn->rtx.rto_at = U64_MAX;
-		if (gpe_own_stream(rgn)->stable < rgn->tx_next - 1)
+		if (gpe_window_base(rgn) < rgn->tx_next - 1)
 			gpe_cc_timeout(rgn);
+		/* The held mark is not acknowledged, so repeat it. */
+		if (rgn->own->held)
+			rgn->status_to = gpe_others(rgn);
 		if (!gpe_set_empty(lag)) {
 			rgn->status_to = gpe_set_or(rgn->status_to, lag);
 			/*

@@ -43,8 +43,7 @@ static bool gpe_must_report(struct gpe_stream *s)
 static struct gpe_cut gpe_report_entry(const struct gpe_ctx *ctx,
 				       const struct gpe_region *rgn, u32 rank)
 {
-	struct gpe_cut cut = { .region = rgn->mask,
-			       .dir = rgn->dir,
+	struct gpe_cut cut = { .region = gpe_region_id(rgn),
 			       .rank = rank,
 			       .holder = ctx->ep.self };
 
@@ -122,7 +121,8 @@ static int gpe_early_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 	if (!ctx->early)
 		return -ENOMEM;
 	for (i = 0; i < n; i++)
-		if (cut[i].early && gpe_set_has(cut[i].region, ctx->ep.self))
+		if (cut[i].early &&
+		    gpe_set_has(cut[i].region.mask, ctx->ep.self))
 			ctx->early[ctx->n_early++] = cut[i];
 	return 0;
 }
@@ -130,7 +130,7 @@ static int gpe_early_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 static int gpe_early_cmp(const struct gpe_cut *entry,
 			 const struct gpe_region *rgn, u32 rank, u64 seq)
 {
-	int c = gpe_set_cmp(entry->region, rgn->mask);
+	int c = gpe_region_id_cmp(entry->region, gpe_region_id(rgn));
 
 	if (c)
 		return c;
@@ -181,7 +181,8 @@ static bool gpe_early_complete(struct gpe_ctx *ctx)
 	for (i = 0; i < ctx->n_early; i++) {
 		const struct gpe_cut *entry = &ctx->early[i];
 
-		rgn = gpe_region_find(ctx, entry->region, false);
+		rgn = gpe_region_find(ctx, entry->region.mask,
+				      entry->region.tag);
 		if (!rgn ||
 		    !gpe_early_received(gpe_stream(rgn, entry->rank), entry))
 			return false;
@@ -226,17 +227,19 @@ int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 		struct gpe_stream *s;
 		bool complete;
 
-		if (!gpe_set_has(cut[i].region, ctx->ep.self) ||
-		    !gpe_set_has(cut[i].region, cut[i].rank))
+		if (!gpe_set_has(cut[i].region.mask, ctx->ep.self) ||
+		    !gpe_set_has(cut[i].region.mask, cut[i].rank))
 			continue;
-		rgn = gpe_region_find(ctx, cut[i].region, cut[i].dir);
+		rgn = gpe_region_find(ctx, cut[i].region.mask,
+				      cut[i].region.tag);
 		if (!rgn) {
 			/*
 			 * Nothing was received in this region. Create it with
 			 * all streams empty; the entries of the cut then set
 			 * where each one ends.
 			 */
-			rgn = gpe_region_get(ctx, cut[i].region, cut[i].dir);
+			rgn = gpe_region_get(ctx, cut[i].region.mask,
+					     cut[i].region.tag);
 			if (!rgn)
 				return -ENOMEM;
 			gpe_cut_at_stable(rgn);
@@ -301,7 +304,7 @@ static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		body = gpe_wire_open(ctx, p, GPE_PK_REPAIR,
 				     ctx->ep.nodes[holder].inc);
 		len = body + gpe_wire_body(p + body, rgn->mask, r[i].from,
-					   r[i].to, rank, rgn->dir, false, 0);
+					   r[i].to, rank, rgn->tag, false, 0);
 		gpe_wire_close(p, len);
 		gpe_send_end(ctx, paths ? len : 0);
 	}
@@ -322,7 +325,7 @@ static bool gpe_fetch_early(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	     rgn->fetch.n_early++) {
 		const struct gpe_cut *entry = &ctx->early[rgn->fetch.n_early];
 
-		if (!gpe_set_equal(entry->region, rgn->mask) ||
+		if (!gpe_region_is(rgn, entry->region) ||
 		    entry->holder >= ctx->ep.n ||
 		    gpe_early_received(gpe_stream(rgn, entry->rank), entry))
 			continue;

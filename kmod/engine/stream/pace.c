@@ -5,7 +5,7 @@
  *
  * Both ends count the bytes of DATA and LOSSY packets. A REPORT request travels
  * among that data, and its reply gives the loss and the delay on the path
- * (compare RFC 6374). Streams that lose nothing request no reports.
+ * (compare RFC 6374). Streams that lose nothing count and request nothing.
  */
 #include "stream/pace.h"
 #include "base/epoch.h"
@@ -85,6 +85,7 @@ void gpe_pace_poll(struct gpe_ctx *ctx, struct gpe_set ranks)
 {
 	u32 rank;
 
+	ctx->measured = gpe_set_or(ctx->measured, ranks);
 	gpe_set_for_each(rank, ranks) {
 		const struct gpe_pace *p = &ctx->pace[rank];
 

@@ -194,13 +194,13 @@ bool gpe_rx_allowed(struct gpe_ctx *ctx, const struct gpe_pkt *pkt, bool repair)
 }
 
 struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
-				 struct gpe_set mask, bool dir, u32 *rank)
+				 struct gpe_region_id id, u32 *rank)
 {
 	int r = gpe_rank_of(ctx, pkt->src, pkt->src_inc);
 	struct gpe_region *rgn = NULL;
 
-	if (r >= 0 && gpe_set_has(mask, r) && (u32)r != ctx->ep.self)
-		rgn = gpe_region_get(ctx, mask, dir);
+	if (r >= 0 && gpe_set_has(id.mask, r) && (u32)r != ctx->ep.self)
+		rgn = gpe_region_get(ctx, id.mask, id.tag);
 	if (!rgn) {
 		gpe_count(ctx, GPE_CNT_DROP_REGION);
 		return NULL;
@@ -272,7 +272,7 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 
 	if (!gpe_rx_allowed(ctx, pkt, d->repair))
 		return;
-	rgn = gpe_rx_region(ctx, pkt, d->region, d->dir, &rank);
+	rgn = gpe_rx_region(ctx, pkt, d->region, &rank);
 	if (!rgn)
 		return;
 	if (d->origin == ctx->ep.self || !gpe_set_has(rgn->mask, d->origin) ||
@@ -322,7 +322,7 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 
 	if (!gpe_rx_allowed(ctx, pkt, false))
 		return;
-	rgn = gpe_rx_region(ctx, pkt, pkt->ack.region, pkt->ack.dir, &rank);
+	rgn = gpe_rx_region(ctx, pkt, pkt->ack.region, &rank);
 	if (!rgn)
 		return;
 	s = gpe_stream(rgn, rank);
@@ -333,6 +333,11 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	if (pkt->ack.cum > s->top)
 		s->top = pkt->ack.cum;
 	gpe_rx_stable(ctx, rgn, s, pkt->ack.stable);
+	if (pkt->ack.held && pkt->ack.held >= s->held) {
+		s->held = pkt->ack.held;
+		s->held_without = pkt->ack.held_without;
+		gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
+	}
 	s->ack_due = true;
 	gpe_region_schedule(ctx, rgn);
 }
@@ -346,7 +351,7 @@ void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 
 	if (!gpe_rx_allowed(ctx, pkt, true))
 		return;
-	rgn = gpe_rx_region(ctx, pkt, r->region, r->dir, &rank);
+	rgn = gpe_rx_region(ctx, pkt, r->region, &rank);
 	if (!rgn || !gpe_set_has(rgn->mask, r->origin)) {
 		gpe_count(ctx, GPE_CNT_DROP_REGION);
 		return;

@@ -4,7 +4,7 @@
 #define GPE_STREAM_RECEIVE_H
 
 #include "gpe.h"
-#include "base/set.h"
+#include "base/epoch.h"
 
 struct gpe_pkt;
 struct gpe_region;
@@ -25,6 +25,6 @@ bool gpe_rx_allowed(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
  * Return NULL on failure, or if the sender or this node is not in the region.
  */
 struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
-				 struct gpe_set mask, bool dir, u32 *rank);
+				 struct gpe_region_id id, u32 *rank);
 
 #endif /* GPE_STREAM_RECEIVE_H */

@@ -24,36 +24,34 @@
 static_assert(GPE_FRAG_MIN * GPE_WINDOW_DATA >= GPE_MSG_MAX);
 static_assert(GPE_WINDOW_RX >= GPE_WINDOW_DATA + GPE_WINDOW_CTL);
 
-struct gpe_region_key {
-	struct gpe_set mask;
-	bool dir;
-};
-
-static int gpe_region_cmp(const void *by, const struct rb_node *at)
+static int gpe_region_cmp(const void *id, const struct rb_node *at)
 {
-	const struct gpe_region *rgn = rb_entry(at, struct gpe_region, rb);
-	const struct gpe_region_key *key = by;
-
-	if (!gpe_set_equal(key->mask, rgn->mask))
-		return gpe_set_cmp(key->mask, rgn->mask);
-	return (int)key->dir - (int)rgn->dir;
+	return gpe_region_id_cmp(
+		*(const struct gpe_region_id *)id,
+		gpe_region_id(rb_entry(at, struct gpe_region, rb)));
 }
 
 static bool gpe_region_less(struct rb_node *a, const struct rb_node *b)
 {
 	const struct gpe_region *rgn = rb_entry(a, struct gpe_region, rb);
-	const struct gpe_region_key key = { rgn->mask, rgn->dir };
+	const struct gpe_region_id key = gpe_region_id(rgn);
 
 	return gpe_region_cmp(&key, b) < 0;
 }
 
 struct gpe_region *gpe_region_find(struct gpe_ctx *ctx, struct gpe_set mask,
-				   bool dir)
+				   u8 tag)
 {
-	const struct gpe_region_key key = { mask, dir };
+	const struct gpe_region_id key = { mask, tag };
+	struct gpe_region *rgn = ctx->regions.last;
 
-	return rb_entry_safe(rb_find(&key, &ctx->regions.tree, gpe_region_cmp),
-			     struct gpe_region, rb);
+	if (!rgn || !gpe_region_is(rgn, key)) {
+		rgn = rb_entry_safe(rb_find(&key, &ctx->regions.tree,
+					    gpe_region_cmp),
+				    struct gpe_region, rb);
+		ctx->regions.last = rgn;
+	}
+	return rgn;
 }
 
 static void gpe_region_link(struct gpe_ctx *ctx, struct gpe_region *rgn)
@@ -63,13 +61,14 @@ static void gpe_region_link(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	ctx->regions.n++;
 }
 
-static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
-			    bool dir)
+static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask, u8 tag)
 {
 	u32 i;
 
 	rgn->mask = mask;
-	rgn->dir = dir;
+	rgn->tag = tag;
+	rgn->sequencer = gpe_sequencer(gpe_region_id(rgn));
+	rgn->dir = tag == GPE_TAG_DIR;
 	rgn->n = gpe_set_count(mask);
 	rgn->tx_next = 1;
 	rgn->cc.cwnd = GPE_CWND_INIT;
@@ -99,16 +98,16 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 }
 
 struct gpe_region *gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask,
-				  bool dir)
+				  u8 tag)
 {
-	struct gpe_region *rgn = gpe_region_find(ctx, mask, dir);
+	struct gpe_region *rgn = gpe_region_find(ctx, mask, tag);
 	u32 n;
 
 	if (rgn)
 		return rgn;
 	if (!ctx->ep.n || !gpe_set_subset(mask, gpe_all(&ctx->ep)) ||
 	    !gpe_set_has(mask, ctx->ep.self) ||
-	    (dir && !gpe_set_equal(mask, gpe_all(&ctx->ep))))
+	    (tag == GPE_TAG_DIR && !gpe_set_equal(mask, gpe_all(&ctx->ep))))
 		return NULL;
 	if (ctx->regions.n >= GPE_REGIONS_MAX) {
 		gpe_count(ctx, GPE_CNT_DROP_LIMIT);
@@ -126,7 +125,7 @@ struct gpe_region *gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask,
 		gpe_free(rgn);
 		return NULL;
 	}
-	gpe_region_init(rgn, mask, dir);
+	gpe_region_init(rgn, mask, tag);
 	rgn->self = ctx->ep.self;
 	rgn->own = gpe_stream(rgn, rgn->self);
 	rgn->rtx.srtt_ns = gpe_ranks_rtt(&ctx->ep, mask);
@@ -240,6 +239,8 @@ static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
 void gpe_region_free_all(struct gpe_ctx *ctx)
 {
 	gpe_cut_clear(ctx);
+	ctx->regions.last = NULL;
+	ctx->measured = GPE_SET_NONE;
 	ctx->paced = GPE_SET_NONE;
 	memset(ctx->pace, 0, GPE_NODES_MAX * sizeof(ctx->pace[0]));
 	while (!list_empty(&ctx->regions.list))

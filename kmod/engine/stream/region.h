@@ -18,6 +18,8 @@
  * @next: first item not yet dispatched to its group or to the directory
  * @stable: stable mark: every node of the region has all items up to this one.
  *	The sender derives it from ACKs and announces it to the receivers
+ * @held, @held_without: held mark: every node but the silent ones in
+ *	@held_without has all items up to this one; 0: none
  * @top: highest sequence number known to exist
  * @marked_index: highest directory log index in a dispatched flush marker
  * @stable_index: highest directory log index in a stable flush marker
@@ -40,6 +42,8 @@ struct gpe_stream {
 	u64 cum;
 	u64 next;
 	u64 stable;
+	u64 held;
+	struct gpe_set held_without;
 	u64 top;
 	u64 marked_index;
 	u64 stable_index;
@@ -63,6 +67,7 @@ struct gpe_stream {
  * @cum: the receiver's cumulative ACK
  * @stable: the stable mark that the receiver has acknowledged
  * @progress_ns: when @cum or @stable last advanced, or nothing was outstanding
+ * @heard_ns: when its last ACK arrived
  * @nack_high: highest item that the receiver has NACKed
  * @rtx_cum, @rtx_missing: @cum and the count of missing items at the last
  *	retransmission
@@ -76,6 +81,7 @@ struct gpe_peerack {
 	u64 cum;
 	u64 stable;
 	u64 progress_ns;
+	u64 heard_ns;
 	u64 nack_high;
 	u64 rtx_cum;
 	u64 rtx_missing;
@@ -92,7 +98,7 @@ struct gpe_peerack {
 /**
  * enum gpe_region_pending - events that a region raises for the group layer
  * @GPE_PENDING_ITEMS: the streams in gpe_region.ready have items to dispatch
- * @GPE_PENDING_STABLE: the stable mark of a stream has advanced
+ * @GPE_PENDING_STABLE: the stable or held mark of a stream has advanced
  * @GPE_PENDING_WINDOW: the send window has opened
  *
  * Streams do not call up into group/; gpe_dispatch_poll() collects these flags
@@ -143,10 +149,11 @@ struct gpe_rtx_timer {
 
 /**
  * struct gpe_region - a set of nodes of the current epoch, with their streams
- * @rb: node in the region tree, keyed by @mask and @dir
- * @mask: the ranks. With @dir this is also the region's id on the wire, so no
+ * @rb: node in the region tree, keyed by @mask and @tag
+ * @mask: the ranks. With @tag this is also the region's id on the wire, so no
  *	id has to be negotiated
- * @dir: the region of the directory log; @mask is all nodes
+ * @tag: see struct gpe_region_id
+ * @dir: @tag is GPE_TAG_DIR
  * @stream: one per node in @mask, indexed by gpe_set_index()
  * @ack: per node in @mask, its acknowledgement state for this node's stream
  * @pending: enum gpe_region_pending
@@ -164,6 +171,9 @@ struct gpe_rtx_timer {
  *	stream
  * @closing: stages of ending views that wait for flush markers in this region,
  *	sorted by log index
+ * @members: nodes with members in the groups that have had safe messages since
+ *	this node's last flush marker
+ * @optional: the other nodes; set by group/. The held mark may omit these
  */
 struct gpe_region {
 	struct rb_node rb;
@@ -176,6 +186,8 @@ struct gpe_region {
 	struct gpe_set mask;
 	struct gpe_set ready;
 	u8 self;		/* rank of this node */
+	u8 tag;
+	u8 sequencer; /* rank; see gpe_sequencer() */
 	bool dir;
 	u32 n;
 	struct gpe_stream *stream;
@@ -192,6 +204,8 @@ struct gpe_region {
 	u64 mark_index;
 	struct list_head mark_work; /* in ctx->mark_regions */
 	struct list_head closing;
+	struct gpe_set members;
+	struct gpe_set optional;
 
 	/* transmit state of this node's stream */
 	u64 tx_next;		/* first item not yet sent */
@@ -206,6 +220,31 @@ struct gpe_region {
 	u64 ack_at;		/* delayed ACK timeout, U64_MAX: none */
 	struct gpe_fetch fetch;
 };
+
+static inline struct gpe_region_id gpe_region_id(const struct gpe_region *rgn)
+{
+	return (struct gpe_region_id){ rgn->mask, rgn->tag };
+}
+
+static inline bool gpe_region_is(const struct gpe_region *rgn,
+				 struct gpe_region_id id)
+{
+	return gpe_set_equal(rgn->mask, id.mask) && rgn->tag == id.tag;
+}
+
+/* Return true if all of @nodes are known to have the items of @s up to @seq. */
+static inline bool gpe_stream_held(const struct gpe_stream *s, u64 seq,
+				   struct gpe_set nodes)
+{
+	return s->stable >= seq ||
+	       (s->held >= seq && !gpe_set_intersects(s->held_without, nodes));
+}
+
+/* Return the item of this node's stream from which the congestion window counts. */
+static inline u64 gpe_window_base(const struct gpe_region *rgn)
+{
+	return max(rgn->own->stable, rgn->own->held);
+}
 
 static inline struct gpe_stream *gpe_stream(struct gpe_region *rgn, u32 rank)
 {
@@ -234,9 +273,9 @@ static inline struct gpe_set gpe_others(const struct gpe_region *rgn)
  * or if this node is not in @mask.
  */
 struct gpe_region *gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask,
-				  bool dir);
+				  u8 tag);
 struct gpe_region *gpe_region_find(struct gpe_ctx *ctx, struct gpe_set mask,
-				   bool dir);
+				   u8 tag);
 /* Return true if the send window admits @n more data items, or control items. */
 bool gpe_region_has_window(const struct gpe_region *rgn, u32 n, bool ctl);
 /* ACK @s at once: a view change or a GPE_SAFE message depends on the ACK. */

@@ -113,7 +113,7 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 	if (!p)
 		return -ENOSPC;
 	body = gpe_wire_open(ctx, p, GPE_PK_DATA, dst_inc);
-	len = body + gpe_wire_body(p + body, GPE_SET_NONE, 0, 0, 0, 0, 0, 0);
+	len = body + GPE_LEN(stream);
 	while (*from <= to && n < GPE_ITEMS_MAX) {
 		struct gpe_seg seg = { NULL, 0, 0 };
 		u32 idx, item;
@@ -148,7 +148,7 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 	}
 	if (pad)
 		gpe_send_pad(ctx, pad);
-	gpe_wire_body(p + body, rgn->mask, base, s->stable, origin, rgn->dir,
+	gpe_wire_body(p + body, rgn->mask, base, s->stable, origin, rgn->tag,
 		      repair, n);
 	/* A small window never reaches the receiver's threshold for an ACK. */
 	if (rgn->cc.cwnd < GPE_ACK_EVERY && !repair &&
@@ -185,7 +185,7 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		else if (len > 0)
 			bytes += len;
 	}
-	if (bytes)
+	if (bytes && gpe_set_intersects(ranks, ctx->measured))
 		gpe_pace_sent(ctx, ranks, bytes);
 	return len >= 0;
 }
@@ -194,14 +194,20 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stream *own = gpe_own_stream(rgn);
-	u64 first = rgn->tx_next,
-	    to = min(own->top, own->stable + rgn->cc.cwnd);
+	u64 first = rgn->tx_next, base = gpe_window_base(rgn);
+	struct gpe_set ranks;
 	bool done;
 
-	if (gpe_tx_cork(ctx, rgn) || first > to)
+	if (gpe_tx_cork(ctx, rgn) || first > own->top ||
+	    first > base + rgn->cc.cwnd)
 		return true;
-	done = gpe_tx_range(ctx, rgn, ctx->ep.self, &rgn->tx_next, to,
-			    gpe_others(rgn), false);
+	/* The window does not protect a silent node. It will NACK these items. */
+	ranks = gpe_set_minus(gpe_others(rgn), own->held_without);
+	done = gpe_tx_range(ctx, rgn, ctx->ep.self, &rgn->tx_next,
+			    min(own->top, base + rgn->cc.cwnd), ranks, false);
+	/* No ACK will come, so let the timer advance the held mark. */
+	if (gpe_set_empty(ranks))
+		rgn->resume_at = ctx->now;
 	if (rgn->tx_next == first)
 		return done;
 	/* Time an item until its slowest receiver has ACKed it. */
@@ -213,7 +219,7 @@ static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	if (rgn->rtx.rto_at == U64_MAX)
 		rgn->rtx.busy_ns = ctx->now;
 	/* DATA carries the stable mark, so a timer for STATUS is obsolete. */
-	if (rgn->rtx.rto_at == U64_MAX || own->stable == first - 1) {
+	if (rgn->rtx.rto_at == U64_MAX || base == first - 1) {
 		rgn->rtx.rto_at = ctx->now + rgn->rtx.rto_ns;
 		gpe_region_rearm(ctx, rgn);
 	}
@@ -271,7 +277,7 @@ static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank)
 	gpe_region_rearm(ctx, rgn);
 	body = gpe_wire_open(ctx, p, GPE_PK_ACK, ctx->ep.nodes[rank].inc);
 	len = body + gpe_wire_body(p + body, rgn->mask, s->cum, s->stable, n,
-				   rgn->dir, false, 0);
+				   rgn->tag, false, 0);
 	for (i = 0; i < n; i++)
 		len += gpe_wire_range(p + len, r[i].from, r[i].to);
 	gpe_wire_close(p, len);
@@ -295,7 +301,9 @@ static bool gpe_tx_status(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		return false;
 	body = gpe_wire_open(ctx, p, GPE_PK_STATUS, 0);
 	len = body + gpe_wire_body(p + body, rgn->mask, rgn->tx_next - 1,
-				   own->stable, 0, rgn->dir, false, 0);
+				   own->stable, 0, rgn->tag, false, 0);
+	if (own->held)
+		len += gpe_wire_held(p + len, own->held, own->held_without);
 	gpe_wire_close(p, len);
 	gpe_send_end(ctx, paths ? len : 0);
 	rgn->status_to = GPE_SET_NONE;

@@ -7,6 +7,7 @@
 #define GPE_WIRE_FORMAT_H
 
 #include "gpe.h"
+#include "base/epoch.h"
 #include "wire/set.h"
 
 /* Size of struct gpe_w_@name, as an int so that sums are not widened to size_t. */
@@ -25,6 +26,21 @@ static inline struct gpe_w_vid gpe_vid_to_wire(struct gpe_vid vid)
 static inline struct gpe_vid gpe_vid_from_wire(struct gpe_w_vid w)
 {
 	return (struct gpe_vid){ be64_to_cpu(w.epoch), be64_to_cpu(w.seq) };
+}
+
+static inline u8 gpe_tag_to_wire(u8 tag)
+{
+	return tag > GPE_TAG_DIR ? tag - 1 : 0;
+}
+
+/* Set @id->tag; return false if @sequencer is not valid for @id->mask. */
+static inline bool gpe_tag_from_wire(struct gpe_region_id *id, bool dir,
+				     u8 sequencer)
+{
+	id->tag = sequencer ? sequencer + 1 : dir;
+	return !sequencer || (!dir && sequencer < GPE_NODES_MAX &&
+			      gpe_set_has(id->mask, sequencer) &&
+			      sequencer != gpe_set_first(id->mask));
 }
 
 struct gpe_w_node {
@@ -109,7 +125,13 @@ struct gpe_w_stream {
 	u8 nr;
 	u8 flags;
 	u8 items;		/* DATA only, else 0 */
-	u8 zero;
+	u8 sequencer; /* of the region; 0: its lowest rank */
+} __packed;
+
+/* Optional end of STATUS: all nodes but @without have the items up to @seq. */
+struct gpe_w_held {
+	__be64 seq;
+	struct gpe_w_set without;
 } __packed;
 
 struct gpe_w_credit {
@@ -303,7 +325,7 @@ struct gpe_w_cut {
 	u8 rank;
 	u8 holder;
 	u8 flags;
-	u8 zero;
+	u8 sequencer;
 } __packed;
 
 struct gpe_w_epoch_node {

@@ -50,7 +50,7 @@ void gpe_wire_close(u8 *p, u32 hdr_len)
 }
 
 u32 gpe_wire_body(u8 *p, struct gpe_set region, u64 seq, u64 upto, u8 nr,
-		  bool dir, bool repair, u8 n)
+		  u8 tag, bool repair, u8 n)
 {
 	struct gpe_w_stream *w = (void *)p;
 
@@ -58,9 +58,10 @@ u32 gpe_wire_body(u8 *p, struct gpe_set region, u64 seq, u64 upto, u8 nr,
 	w->seq = cpu_to_be64(seq);
 	w->upto = cpu_to_be64(upto);
 	w->nr = nr;
-	w->flags = (dir ? GPE_FLAG_DIR : 0) | (repair ? GPE_FLAG_REPAIR : 0);
+	w->flags = (tag == GPE_TAG_DIR ? GPE_FLAG_DIR : 0) |
+		   (repair ? GPE_FLAG_REPAIR : 0);
 	w->items = n;
-	w->zero = 0;
+	w->sequencer = gpe_tag_to_wire(tag);
 	return GPE_LEN(stream);
 }
 
@@ -76,6 +77,15 @@ u32 gpe_wire_range(u8 *p, u64 from, u64 to)
 	w->from = cpu_to_be64(from);
 	w->to = cpu_to_be64(to);
 	return GPE_LEN(range);
+}
+
+u32 gpe_wire_held(u8 *p, u64 seq, struct gpe_set without)
+{
+	struct gpe_w_held *w = (void *)p;
+
+	w->seq = cpu_to_be64(seq);
+	w->without = gpe_set_to_wire(without);
+	return sizeof(*w);
 }
 
 static bool gpe_ordered_level(u8 type, u8 level)
@@ -326,9 +336,18 @@ static int gpe_decode_data_probe(const u8 *p, u32 len)
 	const struct gpe_w_stream *w = (const void *)p;
 
 	if (!w->seq || w->upto || w->nr != GPE_DATA_PROBE || w->flags ||
-	    w->items || w->zero)
+	    w->items || w->sequencer)
 		return GPE_BAD(MALFORMED);
 	return len == GPE_LEN(stream) ? 0 : GPE_BAD(SHORT);
+}
+
+/* Return false if the region of @w is invalid or empty. */
+static inline bool gpe_decode_region(const struct gpe_w_stream *w,
+				     struct gpe_region_id *id)
+{
+	id->mask = gpe_set_from_wire(w->region);
+	return gpe_tag_from_wire(id, w->flags & GPE_FLAG_DIR, w->sequencer) &&
+	       !gpe_set_empty(id->mask);
 }
 
 static int gpe_decode_data(const u8 *p, u32 len, u32 payload, u32 off,
@@ -337,20 +356,17 @@ static int gpe_decode_data(const u8 *p, u32 len, u32 payload, u32 off,
 	const struct gpe_w_stream *w = (const void *)p;
 	u32 i, used = GPE_LEN(stream), sum = 0;
 
-	data->region = gpe_set_from_wire(w->region);
 	data->base = be64_to_cpu(w->seq);
 	data->stable = be64_to_cpu(w->upto);
 	data->origin = w->nr;
-	data->dir = w->flags & GPE_FLAG_DIR;
 	data->repair = w->flags & GPE_FLAG_REPAIR;
 	data->ack_now = w->flags & GPE_FLAG_ACK_NOW;
 	data->n = w->items;
-	if (gpe_set_empty(data->region))
+	if (!gpe_decode_region(w, &data->region))
 		return gpe_decode_data_probe(p, len);
-	if (w->flags > (GPE_FLAG_DIR | GPE_FLAG_ACK_NOW) || w->zero ||
-	    !data->n || data->n > GPE_ITEMS_MAX ||
-	    data->origin >= GPE_NODES_MAX || !data->base ||
-	    data->base > U64_MAX - 2 * GPE_WINDOW_RX)
+	if (w->flags > (GPE_FLAG_DIR | GPE_FLAG_ACK_NOW) || !data->n ||
+	    data->n > GPE_ITEMS_MAX || data->origin >= GPE_NODES_MAX ||
+	    !data->base || data->base > U64_MAX - 2 * GPE_WINDOW_RX)
 		return GPE_BAD(MALFORMED);
 	for (i = 0; i < data->n; i++) {
 		struct gpe_item *it = &data->item[i];
@@ -377,13 +393,11 @@ static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack)
 	const struct gpe_w_range *range = (const void *)(w + 1);
 	u32 i;
 
-	ack->region = gpe_set_from_wire(w->region);
 	ack->cum = be64_to_cpu(w->seq);
 	ack->stable = be64_to_cpu(w->upto);
 	ack->n = w->nr;
-	ack->dir = w->flags & GPE_FLAG_DIR;
-	if (w->flags > GPE_FLAG_DIR || w->items || w->zero ||
-	    gpe_set_empty(ack->region) || ack->n > GPE_NACKS_MAX ||
+	if (w->flags > GPE_FLAG_DIR || w->items ||
+	    !gpe_decode_region(w, &ack->region) || ack->n > GPE_NACKS_MAX ||
 	    ack->stable > ack->cum)
 		return GPE_BAD(MALFORMED);
 	if (len != GPE_LEN(stream) + (u32)ack->n * GPE_LEN(range))
@@ -397,19 +411,31 @@ static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack)
 	return 0;
 }
 
+static int gpe_decode_status(const u8 *p, u32 len, struct gpe_pkt_ack *ack)
+{
+	const struct gpe_w_held *w = (const void *)(p + GPE_LEN(stream));
+
+	ack->held = 0;
+	if (len == GPE_LEN(stream) + GPE_LEN(held) &&
+	    !((const struct gpe_w_stream *)p)->nr) {
+		ack->held = be64_to_cpu(w->seq);
+		ack->held_without = gpe_set_from_wire(w->without);
+		len -= sizeof(*w);
+	}
+	return gpe_decode_ack(p, len, ack);
+}
+
 static int gpe_decode_repair(const u8 *p, u32 len, struct gpe_pkt_repair *r)
 {
 	const struct gpe_w_stream *w = (const void *)p;
 
-	r->region = gpe_set_from_wire(w->region);
 	r->from = be64_to_cpu(w->seq);
 	r->to = be64_to_cpu(w->upto);
 	r->origin = w->nr;
-	r->dir = w->flags & GPE_FLAG_DIR;
 	if (len != GPE_LEN(stream))
 		return GPE_BAD(SHORT);
-	if (w->flags > GPE_FLAG_DIR || w->items || w->zero ||
-	    gpe_set_empty(r->region) || !r->from || r->to < r->from ||
+	if (w->flags > GPE_FLAG_DIR || w->items ||
+	    !gpe_decode_region(w, &r->region) || !r->from || r->to < r->from ||
 	    r->origin >= GPE_NODES_MAX)
 		return GPE_BAD(MALFORMED);
 	return 0;
@@ -513,9 +539,9 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 			pkt->ack.cum = be64_to_cpu(w->seq);
 			return gpe_decode_data_probe(p, len);
 		}
-		fallthrough;
-	case GPE_PK_STATUS:
 		return gpe_decode_ack(p, len, &pkt->ack);
+	case GPE_PK_STATUS:
+		return gpe_decode_status(p, len, &pkt->ack);
 	case GPE_PK_REPAIR:
 		return gpe_decode_repair(p, len, &pkt->repair);
 	case GPE_PK_REPORT:

@@ -75,10 +75,9 @@ struct gpe_item {
 };
 
 struct gpe_pkt_data {
-	struct gpe_set region;
+	struct gpe_region_id region;
 	u64 base;		/* sequence number of the first item */
 	u64 stable;
-	bool dir;
 	bool repair;		/* sent in reply to GPE_PK_REPAIR */
 	bool ack_now; /* the sender's window is full */
 	u8 origin;		/* rank of the stream's sender */
@@ -93,17 +92,17 @@ struct gpe_range {
 
 /* Body of ACK (sent by a stream's receiver) or STATUS (by its sender). */
 struct gpe_pkt_ack {
-	struct gpe_set region;
-	bool dir;
+	struct gpe_region_id region;
 	u64 cum;		/* cumulative ACK; STATUS: last item sent */
 	u64 stable;
+	u64 held; /* STATUS: see struct gpe_stream; 0: none */
+	struct gpe_set held_without;
 	u8 n;
 	struct gpe_range nack[GPE_NACKS_MAX];
 };
 
 struct gpe_pkt_repair {
-	struct gpe_set region;
-	bool dir;
+	struct gpe_region_id region;
 	u8 origin;
 	u64 from;
 	u64 to;
@@ -279,8 +278,9 @@ static inline int gpe_ballot_cmp(const struct gpe_ballot *a,
 /* Return true for a data probe or its ACK, see GPE_DATA_PROBE. */
 static inline bool gpe_pkt_is_data_probe(const struct gpe_pkt *pkt)
 {
-	return (pkt->type == GPE_PK_DATA && gpe_set_empty(pkt->data.region)) ||
-	       (pkt->type == GPE_PK_ACK && gpe_set_empty(pkt->ack.region));
+	return (pkt->type == GPE_PK_DATA &&
+		gpe_set_empty(pkt->data.region.mask)) ||
+	       (pkt->type == GPE_PK_ACK && gpe_set_empty(pkt->ack.region.mask));
 }
 
 /*
@@ -314,8 +314,9 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
  * gpe_wire_body() writes struct gpe_w_stream. @idx selects a fragment of @msg.
  */
 u32 gpe_wire_body(u8 *p, struct gpe_set region, u64 seq, u64 upto, u8 nr,
-		  bool dir, bool repair, u8 n);
+		  u8 tag, bool repair, u8 n);
 u32 gpe_wire_range(u8 *p, u64 from, u64 to);
+u32 gpe_wire_held(u8 *p, u64 seq, struct gpe_set without);
 u32 gpe_wire_item_len(const struct gpe_msg *msg);
 u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx);
 u32 gpe_wire_lossy(u8 *p, const struct gpe_lossy *l);

@@ -17,44 +17,46 @@ void gpe_cut_put(u8 *p, const struct gpe_cut *cut)
 {
 	struct gpe_w_cut *w = (void *)p;
 
-	w->region = gpe_set_to_wire(cut->region);
+	w->region = gpe_set_to_wire(cut->region.mask);
 	w->seq = cpu_to_be64(cut->seq);
 	w->marked_index = cpu_to_be64(cut->marked_index);
 	w->rank = cut->rank;
 	w->holder = cut->holder;
-	w->flags = (cut->dir ? GPE_CUT_DIR : 0) |
+	w->flags = (cut->region.tag == GPE_TAG_DIR ? GPE_CUT_DIR : 0) |
 		   (cut->early ? GPE_CUT_EARLY : 0);
-	w->zero = 0;
+	w->sequencer = gpe_tag_to_wire(cut->region.tag);
 }
 
 bool gpe_cut_get(const u8 *p, struct gpe_cut *cut)
 {
 	const struct gpe_w_cut *w = (const void *)p;
 
-	cut->region = gpe_set_from_wire(w->region);
+	cut->region.mask = gpe_set_from_wire(w->region);
 	cut->seq = be64_to_cpu(w->seq);
 	cut->marked_index = be64_to_cpu(w->marked_index);
 	cut->rank = w->rank;
 	cut->holder = w->holder;
-	cut->dir = w->flags & GPE_CUT_DIR;
 	cut->early = w->flags & GPE_CUT_EARLY;
 	if (cut->early &&
 	    (!cut->first || cut->first > cut->seq))
 		return false;
 	return cut->rank < GPE_NODES_MAX && cut->holder < GPE_NODES_MAX &&
-	       w->flags <= GPE_CUT_EARLY && !w->zero &&
+	       w->flags <= GPE_CUT_EARLY &&
+	       gpe_tag_from_wire(&cut->region, w->flags & GPE_CUT_DIR,
+				 w->sequencer) &&
 	       cut->seq < GPE_EPOCH_LIMIT &&
 	       cut->marked_index < GPE_EPOCH_LIMIT &&
-	       gpe_set_has(cut->region, cut->rank) &&
-	       gpe_set_has(cut->region, cut->holder);
+	       gpe_set_has(cut->region.mask, cut->rank) &&
+	       gpe_set_has(cut->region.mask, cut->holder);
 }
 
 int gpe_cut_cmp(const struct gpe_cut *a, const struct gpe_cut *b)
 {
-	int c = gpe_set_cmp(a->region, b->region);
+	bool dir = a->region.tag == GPE_TAG_DIR;
+	int c = gpe_region_id_cmp(a->region, b->region);
 
-	if (a->dir != b->dir)
-		return a->dir ? -1 : 1;
+	if (dir != (b->region.tag == GPE_TAG_DIR))
+		return dir ? -1 : 1;
 	if (c)
 		return c;
 	if (a->rank != b->rank)

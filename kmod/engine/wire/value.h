@@ -13,7 +13,7 @@
 
 /**
  * struct gpe_cut - cut entry: the part of a stream that belongs to its epoch
- * @region: the nodes of the region; with @dir it is the directory's region
+ * @region: the stream's region
  * @rank: the stream's sender, as a rank of the closing epoch
  * @holder: rank of a surviving node that has all the items
  * @seq: last item
@@ -26,7 +26,7 @@
  * have acknowledged: every surviving node has exactly that much.
  */
 struct gpe_cut {
-	struct gpe_set region;
+	struct gpe_region_id region;
 	u64 seq;
 	union {
 		u64 marked_index;
@@ -34,7 +34,6 @@ struct gpe_cut {
 	};
 	u8 rank;
 	u8 holder;
-	bool dir;
 	bool early;
 };
 

@@ -21,7 +21,7 @@ static void gpe_acceptor_rx_proposal__inconsistent_value(void **state)
 	struct gpe_node *e = net->node[0].host.engine;
 	struct gpe_value val = { .closing = e->ctx.ep.epoch,
 				 .survivors = U_SET(1) };
-	struct gpe_cut cut = { .region = U_SET(1ULL << 40 | 1), .seq = 5 };
+	struct gpe_cut cut = { .region.mask = U_SET(1ULL << 40 | 1), .seq = 5 };
 	struct gpe_pkt_ballot v = { .closing = e->ctx.ep.epoch,
 				    .kind = GPE_BK_VALUE };
 	u8 p[256];

@@ -201,7 +201,9 @@ static void gpe_epoch_close__empties_the_early_list(void **state)
 
 static void gpe_stream_drain__cut_names_half_a_message(void **state)
 {
-	struct gpe_cut cut = { .region = U_SET(7), .rank = 2, .early = true };
+	struct gpe_cut cut = { .region.mask = U_SET(7),
+			       .rank = 2,
+			       .early = true };
 	struct gpe_value val;
 	struct gpe_msg msg;
 
@@ -325,7 +327,7 @@ static void gpe_marker_void_senders__many_stages_and_a_long_cut(void **state)
 	(void)state;
 	op.cut = calloc(op.n_cut, sizeof(*op.cut));
 	for (i = 0; i < op.n_cut; i++)
-		op.cut[i] = (struct gpe_cut){ .region = U_SET(4 * i + 3),
+		op.cut[i] = (struct gpe_cut){ .region.mask = U_SET(4 * i + 3),
 					      .rank = 1,
 					      .marked_index = i % 2 };
 	for (i = 0; i < op.n_cut; i++) {

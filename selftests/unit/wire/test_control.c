@@ -448,23 +448,23 @@ static int value_try(const u8 *p, u32 len, struct gpe_value *val)
 }
 
 static struct gpe_cut cuts[] = {
-	{ .region = U_SET(0x7),
+	{ .region.mask = U_SET(0x7),
 	  .seq = 9,
 	  .marked_index = 3,
 	  .rank = 0,
 	  .holder = 2,
-	  .dir = true },
-	{ .region = U_SET(0x3),
+	  .region.tag = GPE_TAG_DIR },
+	{ .region.mask = U_SET(0x3),
 	  .seq = 8,
 	  .marked_index = 2,
 	  .rank = 0,
 	  .holder = 0 },
-	{ .region = U_SET(0x3),
+	{ .region.mask = U_SET(0x3),
 	  .seq = 7,
 	  .marked_index = 1,
 	  .rank = 1,
 	  .holder = 0 },
-	{ .region = U_SET(0x7),
+	{ .region.mask = U_SET(0x7),
 	  .seq = 6,
 	  .marked_index = 0,
 	  .rank = 1,
@@ -518,12 +518,12 @@ static void gpe_value_get__round_trip(void **state)
 	assert_int_equal(val.next.nodes[1].votes, 16);
 	assert_int_equal(val.n_cut, 4);
 	for (i = 0; i < 4; i++) {
-		assert_true(gpe_set_equal(val.cut[i].region, cuts[i].region));
+		assert_false(
+			gpe_region_id_cmp(val.cut[i].region, cuts[i].region));
 		assert_int_equal(val.cut[i].seq, cuts[i].seq);
 		assert_int_equal(val.cut[i].marked_index, cuts[i].marked_index);
 		assert_int_equal(val.cut[i].rank, cuts[i].rank);
 		assert_int_equal(val.cut[i].holder, cuts[i].holder);
-		assert_int_equal(val.cut[i].dir, cuts[i].dir);
 	}
 	gpe_value_free(&val);
 	assert_null(val.cut);

@@ -153,11 +153,11 @@ static void gpe_wire_item__message_round_trip(void **state)
 	assert_int_equal(w_decode_at(w.p, w.hdr_len, w.len, 17), 0);
 	assert_int_equal(w_out.type, GPE_PK_DATA);
 	assert_int_equal(w_out.dst_inc, 77);
-	assert_true(gpe_set_equal(d->region, U_SET(0xf0)));
+	assert_true(gpe_set_equal(d->region.mask, U_SET(0xf0)));
 	assert_int_equal(d->base, 100);
 	assert_int_equal(d->stable, 50);
 	assert_int_equal(d->origin, 6);
-	assert_true(d->dir && d->repair);
+	assert_true(d->region.tag == GPE_TAG_DIR && d->repair);
 	assert_int_equal(d->n, 3);
 	for (i = 0; i < 2; i++) {
 		const struct gpe_item *it = &d->item[i];
@@ -202,7 +202,7 @@ static void gpe_wire_item__unicast_round_trip(void **state)
 	n += gpe_wire_item(w.p + BODY + n, &msg, 0);
 	w_close(&w, n, GPE_FRAG_MAX);
 	assert_int_equal(w_decode(&w), 0);
-	assert_false(w_out.data.dir || w_out.data.repair);
+	assert_false(w_out.data.region.tag || w_out.data.repair);
 	assert_int_equal(w_out.data.item[0].type, GPE_IT_UNICAST);
 	assert_int_equal(w_out.data.item[0].dst_port, 0x41424344);
 	assert_int_equal(w_out.data.item[0].len, GPE_FRAG_MAX);
@@ -534,10 +534,10 @@ static void gpe_wire_range__ack_round_trip(void **state)
 		ack_fill(&w, type);
 		assert_int_equal(w_decode(&w), 0);
 		assert_int_equal(w_out.type, type);
-		assert_true(gpe_set_equal(w_out.ack.region, U_SET(7)));
+		assert_true(gpe_set_equal(w_out.ack.region.mask, U_SET(7)));
 		assert_int_equal(w_out.ack.cum, 40);
 		assert_int_equal(w_out.ack.stable, 30);
-		assert_true(w_out.ack.dir);
+		assert_true(w_out.ack.region.tag == GPE_TAG_DIR);
 		assert_int_equal(w_out.ack.n, 2);
 		assert_int_equal(w_out.ack.nack[0].from, 41);
 		assert_int_equal(w_out.ack.nack[0].to, 41);
@@ -602,11 +602,11 @@ static void gpe_wire_body__repair_round_trip(void **state)
 	(void)state;
 	repair_fill(&w);
 	assert_int_equal(w_decode(&w), 0);
-	assert_true(gpe_set_equal(w_out.repair.region, U_SET(7)));
+	assert_true(gpe_set_equal(w_out.repair.region.mask, U_SET(7)));
 	assert_int_equal(w_out.repair.from, 4);
 	assert_int_equal(w_out.repair.to, 9);
 	assert_int_equal(w_out.repair.origin, 2);
-	assert_false(w_out.repair.dir);
+	assert_false(w_out.repair.region.tag);
 }
 
 static void gpe_wire_decode__repair_ranges(void **state)
@@ -624,7 +624,9 @@ static void gpe_wire_decode__repair_ranges(void **state)
 		{ BODY + 25, 1, 1, 1 },
 		{ BODY + 25, 1, 2, 0 },
 		{ BODY + 26, 1, 1, 0 },
-		{ BODY + 27, 1, 1, 0 },
+		{ BODY + 27, 1, 1, 1 }, /* sequencer */
+		{ BODY + 27, 1, 3, 0 },
+		{ BODY + 27, 1, 65, 0 },
 	};
 	struct w_pkt w;
 
