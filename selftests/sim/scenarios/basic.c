@@ -268,6 +268,8 @@ static void pmtu_black_hole(void)
 		fail("V11", "large messages never arrive");
 		check_unsettled();
 	}
+	if (S.link[a][b].mtu < GPE_PMTU_BASE)
+		sim_violation("disruption", "the path MTU is clamped too far");
 	check_retransmits(total - retransmits,
 			  counter_sum(all(), GPE_CNT_TX_ITEMS) - items);
 	expect_at_most(&base, 0, 0, "a link that loses large datagrams");
@@ -801,6 +803,7 @@ static const struct sim_scenario scenarios[] = {
 static const struct sim_scenario *const tables[] = { scenarios,
 						     sim_scenarios_paxos,
 						     sim_scenarios_crash,
+						     sim_scenarios_client,
 						     sim_scenarios_congestion,
 						     sim_scenarios_high_latency,
 						     sim_scenarios_regressions,
@@ -867,6 +870,15 @@ static const struct {
 	{ "FIXED_TIMEOUTS", "latency-crash" },
 	{ "PAUSE_COUNTS_AS_RTT", "pause-in-probe" },
 	{ "NO_PMTU_PROBES", "pmtu-black-hole" },
+	{ "CWND_IGNORES_DELAY", "deep-queue" },
+	{ "CWND_GROWS_UNUSED", "idle-then-burst" },
+	{ "CWND_NO_LOSS_FLOOR", "random-loss" },
+	{ "NO_PACING", "slow-policer" },
+	{ "LOSSY_NOT_PACED", "lossy-policer" },
+	{ "NO_LOSSY_WINDOW", "lossy-flood" },
+	{ "NO_HELD_MARK", "client-crash" },
+	{ "HELD_OMITS_MEMBERS", "member-silent" },
+	{ "CLIENT_IS_SEQUENCER", "client-crash" },
 	{ "NO_REORDER_WINDOW", "pmtu-black-hole" },
 	{ "MARKER_NEEDS_CREDIT", "stopped-consumer" },
 	{ "UNATTRIBUTED_IGNORED", "unread-rejoin" },

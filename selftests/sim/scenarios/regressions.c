@@ -187,6 +187,11 @@ static void large_repair(void)
 	S.mix.unicast = 0;
 	S.mix.defer = 0;
 	form_cluster();
+	/* Open the congestion windows, and fill them before they time out. */
+	S.mix.big = 300;
+	run_ms(200);
+	S.mix.big = 0;
+	S.mix.send = 1000;
 	lagging_node = sim_rand(S.n_nodes);
 	dies = (lagging_node + 1 + sim_rand(S.n_nodes - 1)) % S.n_nodes;
 	sim_trace("-- node %u gets every other packet", lagging_node);
