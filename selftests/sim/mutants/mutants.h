@@ -253,7 +253,7 @@
 	  "a local pause is taken as an RTT sample")                           \
 	X(LAG_IGNORED, "Suspicion timeout", "disruption",                      \
 	  "lag does not extend the timeout")                                   \
-	X(NO_PMTU_PROBES, "Path MTU", "retransmits",                           \
+	X(NO_PMTU_PROBES, "Path MTU", "disruption",                            \
 	  "the path MTU is not probed")                                        \
 	X(NO_STALL_DETECTION, "Black holes", "V11",                            \
 	  "a path that drops data but not heartbeats is not detected")         \
@@ -269,6 +269,24 @@
 	  "a lagging receiver is polled continuously")                         \
 	X(DUP_ACK_RESTARTS_RTO, "Stability", "V11",                            \
 	  "an ACK without progress restarts the timer")                        \
+	X(CWND_IGNORES_DELAY, "Congestion window", "congestion",               \
+	  "queueing delay does not reduce the window")                         \
+	X(CWND_GROWS_UNUSED, "Congestion window", "congestion",                \
+	  "a window that is not used keeps growing")                           \
+	X(CWND_NO_LOSS_FLOOR, "Congestion window", "congestion",               \
+	  "random loss reduces the window to its minimum")                     \
+	X(NO_PACING, "Pacing", "congestion",                                   \
+	  "heavy loss does not limit the rate")                                \
+	X(LOSSY_NOT_PACED, "Pacing", "congestion",                             \
+	  "best-effort messages ignore the rate limit")                        \
+	X(NO_LOSSY_WINDOW, "Best-effort window", "congestion",                 \
+	  "best-effort messages ignore their window")                          \
+	X(NO_HELD_MARK, "Held", "latency",                                     \
+	  "safe messages wait for a silent node without members")              \
+	X(HELD_OMITS_MEMBERS, "Held", "V8",                                    \
+	  "safe messages do not wait for a silent node with members")          \
+	X(CLIENT_IS_SEQUENCER, "Sequencer with members", "latency",            \
+	  "a node with only clients is the sequencer")                         \
 	X(NO_REORDER_WINDOW, "Retransmission", "retransmits",                  \
 	  "a gap is NACKed immediately")                                       \
 	X(NO_RETRANSMIT_BACKOFF, "Retransmission", "retransmits",              \
