@@ -325,9 +325,20 @@ static void gpe_quorate_set(struct gpe_node *node, bool quorate)
 	}
 }
 
+/* Return true if the nodes that have left or restarted have taken the quorum. */
+static bool gpe_quorum_gone(const struct gpe_node *node)
+{
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	struct gpe_set rest =
+		gpe_set_minus(gpe_all(ep), gpe_set_or(node->detect->departed,
+						      node->detect->restarted));
+
+	return !gpe_quorum(ep, rest) || !gpe_survivors_quorate(ep, rest);
+}
+
 /*
- * Suspend the node if the loss of quorum persists. Without expected votes the
- * wait is short, because the remaining nodes form a component of their own.
+ * Suspend the node if the loss of quorum is final or persists. Without expected
+ * votes the wait is short, because the remaining nodes form a new component.
  */
 static void gpe_quorum_lost(struct gpe_node *node)
 {
@@ -340,7 +351,8 @@ static void gpe_quorum_lost(struct gpe_node *node)
 	if (!cl->elect.quorum_lost_ns)
 		cl->elect.quorum_lost_ns = node->ctx.now;
 	if (node->ctx.state == GPE_ST_SUSPENDED ||
-	    node->ctx.now - cl->elect.quorum_lost_ns < wait)
+	    (node->ctx.now - cl->elect.quorum_lost_ns < wait &&
+	     !gpe_quorum_gone(node)))
 		return;
 	gpe_cluster_suspend(node, GPE_NODE_REASON_NO_QUORUM);
 	/* Let the rest of this partition notice the lost quorum too. */
@@ -441,16 +453,45 @@ static bool gpe_formation_quorate(const struct gpe_node *node)
 	return gpe_majority(votes, expected, false);
 }
 
+/*
+ * Return true while a formation should wait for a node that is heard and is in
+ * a view, but cannot take part yet. Its members may have the only state.
+ */
+static bool gpe_formation_waits(struct gpe_node *node)
+{
+	struct gpe_election *elect = &node->cluster->elect;
+	u32 i;
+
+	if (!elect->formable_ns)
+		elect->formable_ns = node->ctx.now;
+	if (node->ctx.now - elect->formable_ns >= 3 * node->ctx.cfg.detect_ns)
+		return false;
+	for (i = 0; i < node->paths_end; i++) {
+		const struct gpe_path *p = &node->path[i];
+
+		if (p->used && p->up && p->hb.epoch &&
+		    !gpe_formation_candidate(node, gpe_path_lookup(node, p->id,
+								   p->inc)))
+			return true;
+	}
+	return false;
+}
+
 void gpe_election_check_formation(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
+	bool ready = false;
 
 	if (node->ctx.now < cl->elect.form_after ||
 	    node->ctx.now < cl->elect.refused_until ||
 	    cl->proposer.phase != GPE_PH_IDLE)
 		return;
 	if (gpe_primary_reachable(node) || gpe_join_pending(node) ||
-	    !gpe_formation_quorate(node) || gpe_led_by_other(node, 0)) {
+	    !gpe_formation_quorate(node))
+		cl->elect.formable_ns = 0;
+	else if (!gpe_formation_waits(node) && !gpe_led_by_other(node, 0))
+		ready = true;
+	if (!ready) {
 		cl->elect.defer_until = 0;
 		return;
 	}

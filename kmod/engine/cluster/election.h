@@ -11,6 +11,7 @@ struct gpe_election {
 	u64 backoff_ns;		/* base of the next backoff */
 	u64 defer_until;	/* no ballot before this: not our turn */
 	u64 form_after;		/* form no new cluster before this */
+	u64 formable_ns; /* since when a formation has had enough votes */
 	u64 refused_until;	/* duplicate id: form no cluster until then */
 	u64 quorum_lost_ns;	/* since when this node has had no quorum */
 	u64 asymmetric_ns;	/* since when the view has not been a clique */

@@ -70,6 +70,7 @@ static void gpe_cluster_reset(struct gpe_node *node)
 	node->left_cluster = false;
 	cl->elect.backoff_until = 0;
 	cl->elect.defer_until = 0;
+	cl->elect.formable_ns = 0;
 	cl->contact_ns = 0;
 	cl->conflict_ns = 0;
 	cl->elect.quorum_lost_ns = 0;

@@ -17,7 +17,7 @@ void gpe_flap_hold_off(struct gpe_node *node, struct gpe_path *p)
 
 void gpe_flap_account(struct gpe_node *node, struct gpe_path *p)
 {
-	bool in = p->view_rank != GPE_NO_PATH;
+	bool in = p->view_rank != GPE_NO_PATH && !p->departed;
 
 	if (in && !p->flap.in_view)
 		p->flap.joined_ns = node->ctx.now;

@@ -285,6 +285,8 @@ static void gpe_goodbye_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 
 	p->departed = true;
 	gpe_lease_release(node, p);
+	/* An orderly departure is not a flap. */
+	p->flap.in_view = false;
 	gpe_path_set_up(node, pkt->path, false);
 	if (p->view_rank < node->ctx.ep.n)
 		gpe_set_add(&node->detect->departed, p->view_rank);
