@@ -14,6 +14,7 @@
 #include "detect/multihome.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
+#include "cluster/admission.h"
 #include "cluster/proposer.h"
 #include "cluster/clique.h"
 #include "cluster/fsm.h"
@@ -71,45 +72,29 @@ static bool gpe_asymmetry_settled(struct gpe_node *node)
 	       node->ctx.cfg.detect_ns + 2 * node->response_max_ns;
 }
 
-static bool gpe_newcomer_pending(const struct gpe_node *node)
+/* Return true if a newcomer, or a change of votes, requires a new view. */
+static bool gpe_admission_due(const struct gpe_node *node)
 {
-	u64 paths = gpe_ranks_paths(node, gpe_ranks_reachable(node));
+	struct gpe_set reachable = gpe_ranks_reachable(node);
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	struct gpe_admission plan;
+	bool changed = false;
 	u32 i;
 
-	if (node->ctx.ep.n >= GPE_NODES_MAX || gpe_component_must_yield(node))
-		return false;
-	for (i = 0; i < node->paths_end; i++)
-		if (gpe_newcomer_admissible(node, i) &&
-		    gpe_path_linked_to_all(node, i, paths))
-			return true;
-	return false;
-}
-
-/* Return true if changed votes or expected votes require a new view. */
-static bool gpe_settings_differ(const struct gpe_node *node)
-{
-	u32 expected = gpe_expected_votes(node), i;
-
-	for (i = 0; i < node->ctx.ep.n; i++) {
-		const struct gpe_epoch_node *enode = &node->ctx.ep.nodes[i];
-		const struct gpe_path *p;
-
-		if (i == node->ctx.ep.self) {
-			if (enode->votes != node->ctx.cfg.votes)
-				return true;
-			continue;
-		}
-		if (enode->path >= GPE_PATHS_MAX)
-			return false;
-		p = &node->path[enode->path];
-		if (!p->up || p->hb.epoch != node->ctx.ep.epoch)
-			return false;
-		if (enode->votes != p->hb.votes)
-			return true;
-		expected = max(expected, p->hb.expected);
+	gpe_admission_plan(node, reachable, &plan);
+	if (plan.newcomers)
+		return true;
+	for (i = 0; i < ep->n; i++) {
+		/* Wait until all nodes have advertised their settings. */
+		if (!gpe_set_has(reachable, i) ||
+		    (i != ep->self &&
+		     node->path[ep->nodes[i].path].hb.epoch != ep->epoch))
+			break;
+		changed |= ep->nodes[i].votes != gpe_admission_votes(node, i);
 	}
-	return gpe_expected_min(&node->ctx.ep, expected) !=
-	       node->ctx.ep.expected;
+	return (changed && plan.new_votes) ||
+	       (i == ep->n &&
+		gpe_expected_min(ep, plan.expected) != ep->expected);
 }
 
 /* Return true if the proposer of the promised ballot has stalled. */
@@ -181,8 +166,7 @@ static bool gpe_ballot_needed(struct gpe_node *node)
 			       gpe_all(&node->ctx.ep)) ||
 	    gpe_asymmetry_settled(node))
 		return true;
-	return may_admit &&
-	       (gpe_newcomer_pending(node) || gpe_settings_differ(node));
+	return may_admit && gpe_admission_due(node);
 }
 
 /* ---- choice of the proposer ---- */
@@ -429,26 +413,23 @@ static bool gpe_formation_precedes(const struct gpe_node *node,
 	return p->id < node->ctx.cfg.id;
 }
 
-static bool gpe_formation_preferred(const struct gpe_node *node)
+static bool gpe_formation_preferred(const struct gpe_node *node, u64 paths)
 {
-	u32 i;
-
-	for (i = 0; i < node->paths_end; i++)
-		if (gpe_formation_candidate(node, i) &&
-		    gpe_formation_precedes(node, &node->path[i]))
+	for (; paths; paths &= paths - 1)
+		if (gpe_formation_precedes(node, &node->path[__ffs64(paths)]))
 			return false;
 	return true;
 }
 
-static bool gpe_formation_quorate(const struct gpe_node *node)
+static bool gpe_formation_quorate(const struct gpe_node *node, u64 paths)
 {
-	u32 votes = node->ctx.cfg.votes, expected = gpe_expected_votes(node), i;
+	u32 votes = node->ctx.cfg.votes, expected = gpe_expected_votes(node);
 
-	for (i = 0; i < node->paths_end; i++) {
-		if (!gpe_formation_candidate(node, i))
-			continue;
-		votes += node->path[i].hb.votes;
-		expected = max(expected, node->path[i].hb.expected);
+	for (; paths; paths &= paths - 1) {
+		const struct gpe_path *p = &node->path[__ffs64(paths)];
+
+		votes += p->hb.votes;
+		expected = max(expected, p->hb.expected);
 	}
 	return gpe_majority(votes, expected, false);
 }
@@ -481,13 +462,15 @@ void gpe_election_check_formation(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 	bool ready = false;
+	u64 paths;
 
 	if (node->ctx.now < cl->elect.form_after ||
 	    node->ctx.now < cl->elect.refused_until ||
 	    cl->proposer.phase != GPE_PH_IDLE)
 		return;
+	paths = gpe_admission_formation(node);
 	if (gpe_primary_reachable(node) || gpe_join_pending(node) ||
-	    !gpe_formation_quorate(node))
+	    !gpe_formation_quorate(node, paths))
 		cl->elect.formable_ns = 0;
 	else if (!gpe_formation_waits(node) && !gpe_led_by_other(node, 0))
 		ready = true;
@@ -495,6 +478,6 @@ void gpe_election_check_formation(struct gpe_node *node)
 		cl->elect.defer_until = 0;
 		return;
 	}
-	if (gpe_may_lead_now(node, gpe_formation_preferred(node)))
+	if (gpe_may_lead_now(node, gpe_formation_preferred(node, paths)))
 		gpe_proposer_start(node, 0);
 }

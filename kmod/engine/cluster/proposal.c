@@ -13,8 +13,8 @@
 #include "base/node.h"
 #include "base/ctx.h"
 #include "wire/value.h"
-#include "detect/multihome.h"
 #include "detect/path.h"
+#include "cluster/admission.h"
 #include "cluster/clique.h"
 #include "cluster/paxos.h"
 
@@ -39,34 +39,20 @@ static struct gpe_set gpe_survivors(struct gpe_node *node)
 	return gpe_set_empty(set) ? gpe_clique_select(node, cand) : set;
 }
 
-static void gpe_propose_survivor(struct gpe_node *node, u32 rank)
+static void gpe_propose_survivor(struct gpe_node *node, u32 rank,
+				 bool new_votes)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_voter *voter = &cl->proposer.voter[rank];
 	struct gpe_value *val = &cl->val;
 	struct gpe_epoch_node *enode = &val->next.nodes[val->next.n];
-	u32 expected = gpe_expected_votes(node);
 
 	*enode = node->ctx.ep.nodes[rank];
-	enode->votes = node->ctx.cfg.votes;
-	if (!voter->self) {
-		enode->votes = node->path[voter->path].hb.votes;
-		expected = node->path[voter->path].hb.expected;
-	}
-	val->next.expected = max(val->next.expected, expected);
+	if (new_votes)
+		enode->votes = gpe_admission_votes(node, rank);
 	gpe_set_add(&val->survivors, val->next.n);
 	val->old_rank[val->next.n++] = rank;
 	voter->included = true;
-}
-
-static bool gpe_proposed(const struct gpe_value *val, u32 id)
-{
-	u32 i;
-
-	for (i = 0; i < val->next.n; i++)
-		if (val->next.nodes[i].id == id)
-			return true;
-	return false;
 }
 
 /*
@@ -85,33 +71,23 @@ static void gpe_propose_newcomers(struct gpe_node *node, u64 paths)
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_proposer *proposer = &cl->proposer;
 	struct gpe_value *val = &cl->val;
-	u32 i;
 
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
+	for (; paths; paths &= paths - 1) {
+		const struct gpe_path *p = &node->path[__ffs64(paths)];
 		struct gpe_epoch_node *enode = &val->next.nodes[val->next.n];
 		struct gpe_voter *voter = &proposer->voter[proposer->n];
 
-		if (val->next.n >= GPE_NODES_MAX ||
-		    proposer->n >= GPE_VOTERS_MAX)
-			return;
-		if (!gpe_newcomer_admissible(node, i) ||
-		    gpe_proposed(val, p->id) ||
-		    !gpe_clique_can_add(node, i, paths))
-			continue;
 		enode->id = p->id;
 		enode->inc = p->inc;
 		enode->votes = p->hb.votes;
 		val->next.n++;
-		val->next.expected = max(val->next.expected, p->hb.expected);
 		gpe_newcomer_epoch(node, p);
 		memset(voter, 0, sizeof(*voter));
 		voter->id = p->id;
 		voter->inc = p->inc;
-		voter->path = i;
+		voter->path = __ffs64(paths);
 		voter->included = true;
 		proposer->n++;
-		paths |= BIT_ULL(i);
 	}
 }
 
@@ -337,20 +313,19 @@ static int gpe_propose_formation(struct gpe_node *node)
 static int gpe_propose_regular(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
+	struct gpe_admission plan;
 	struct gpe_set set;
-	u64 paths = 0;
 	u32 rank;
 
 	gpe_newcomers_forget(&cl->proposer);
 	set = gpe_survivors(node);
 	if (gpe_set_empty(set))
 		return -EAGAIN;
-	gpe_set_for_each(rank, set) {
-		if (rank != node->ctx.ep.self)
-			paths |= BIT_ULL(cl->proposer.voter[rank].path);
-		gpe_propose_survivor(node, rank);
-	}
-	gpe_propose_newcomers(node, paths);
+	gpe_admission_plan(node, set, &plan);
+	gpe_set_for_each(rank, set)
+		gpe_propose_survivor(node, rank, plan.new_votes);
+	gpe_propose_newcomers(node, plan.newcomers);
+	cl->val.next.expected = plan.expected;
 	cl->val.closing = node->ctx.ep.epoch;
 	gpe_next_epoch_number(node,
 			      max(node->max_epoch, node->ctx.ep.epoch) + 1);

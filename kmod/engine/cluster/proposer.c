@@ -40,6 +40,7 @@
 #include "detect/timeout.h"
 #include "directory/snapshot.h"
 #include "cluster/acceptor.h"
+#include "cluster/admission.h"
 #include "cluster/clique.h"
 #include "cluster/fsm.h"
 #include "cluster/proposal.h"
@@ -117,20 +118,18 @@ static void gpe_voters_formation(struct gpe_node *node)
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_voter *voter =
 		gpe_voter_add(proposer, node->ctx.cfg.id, node->ctx.inc);
-	u32 i;
+	u64 paths = gpe_admission_formation(node);
 
 	voter->self = true;
 	voter->votes = node->ctx.cfg.votes;
 	voter->expected = gpe_expected_votes(node);
 	voter->epoch = node->ctx.ep.epoch;
 	voter->rank = node->ctx.ep.self;
-	for (i = 0; i < GPE_PATHS_MAX && proposer->n < GPE_NODES_MAX; i++) {
-		const struct gpe_path *p = &node->path[i];
+	for (; paths && proposer->n < GPE_NODES_MAX; paths &= paths - 1) {
+		const struct gpe_path *p = &node->path[__ffs64(paths)];
 
-		if (!gpe_formation_candidate(node, i))
-			continue;
 		voter = gpe_voter_add(proposer, p->id, p->inc);
-		voter->path = i;
+		voter->path = __ffs64(paths);
 		voter->votes = p->hb.votes;
 		voter->expected = p->hb.expected;
 		voter->epoch = p->hb.epoch;

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * Admission. A view expects the highest number of votes that any of its nodes
+ * expects, so one mistyped setting could cost all nodes their quorum. A view
+ * therefore takes in only the nodes and settings that leave it a majority. The
+ * election and the proposal use the same plan, so that no ballot is started for
+ * a change that its proposal would omit.
+ */
+#include "cluster/admission.h"
+#include "base/node.h"
+#include "detect/multihome.h"
+#include "detect/path.h"
+#include "cluster/clique.h"
+
+/*
+ * Remove from *@paths the nodes that expect too many votes: more than @floor,
+ * and so many that the rest, with @votes more, are no majority. The nodes are
+ * considered together, since several may make up a number that none would alone.
+ * Return the votes that remain, including @votes.
+ */
+static u32 gpe_admission_fit(const struct gpe_node *node, u64 *paths, u32 votes,
+			     u32 floor)
+{
+	u64 was, rest;
+	u32 sum;
+
+	do {
+		was = *paths;
+		for (sum = votes, rest = was; rest; rest &= rest - 1)
+			sum += node->path[__ffs64(rest)].hb.votes;
+		for (rest = was; rest; rest &= rest - 1) {
+			u32 expected = node->path[__ffs64(rest)].hb.expected;
+
+			if (expected > floor &&
+			    !gpe_majority(sum, expected, false))
+				*paths &= ~BIT_ULL(__ffs64(rest));
+		}
+	} while (*paths != was);
+	return sum;
+}
+
+u64 gpe_admission_formation(const struct gpe_node *node)
+{
+	u64 paths = 0;
+	u32 i;
+
+	for (i = 0; i < node->paths_end; i++)
+		if (gpe_formation_candidate(node, i))
+			paths |= BIT_ULL(i);
+	gpe_admission_fit(node, &paths, node->ctx.cfg.votes, 0);
+	return paths;
+}
+
+u32 gpe_admission_votes(const struct gpe_node *node, u32 rank)
+{
+	if (rank == node->ctx.ep.self)
+		return node->ctx.cfg.votes;
+	return node->path[node->ctx.ep.nodes[rank].path].hb.votes;
+}
+
+/* Return the joining nodes that extend the clique of @paths, one path per id. */
+static u64 gpe_newcomers(const struct gpe_node *node, u64 paths)
+{
+	u64 all = paths, rest;
+	u32 i;
+
+	for (i = 0; i < node->paths_end && hweight64(all) + 1 < GPE_NODES_MAX;
+	     i++) {
+		if (!gpe_newcomer_admissible(node, i) ||
+		    !gpe_clique_can_add(node, i, all))
+			continue;
+		for (rest = all; rest; rest &= rest - 1)
+			if (node->path[__ffs64(rest)].id == node->path[i].id)
+				break;
+		if (!rest)
+			all |= BIT_ULL(i);
+	}
+	return all == paths || gpe_component_must_yield(node) ? 0 :
+								all & ~paths;
+}
+
+/*
+ * Complete @plan for survivors at @paths that have @votes together with this
+ * node. Return true if the view has a majority of its expected votes.
+ */
+static bool gpe_admission_try(const struct gpe_node *node, u64 paths, u32 votes,
+			      struct gpe_admission *plan)
+{
+	u32 agreed = node->ctx.ep.expected;
+	u32 expected = gpe_expected_votes(node);
+
+	plan->newcomers = gpe_newcomers(node, paths);
+	votes = gpe_admission_fit(node, &plan->newcomers, votes, agreed);
+	plan->expected = 0;
+	for (paths |= plan->newcomers;; paths &= paths - 1) {
+		/* A survivor's higher number waits until the view can afford it. */
+		if (agreed && !gpe_majority(votes, expected, false))
+			expected = min(expected, agreed);
+		plan->expected = max(plan->expected, expected);
+		if (!paths)
+			break;
+		expected = node->path[__ffs64(paths)].hb.expected;
+	}
+	return gpe_majority(votes, plan->expected, plan->expected == 2);
+}
+
+void gpe_admission_plan(const struct gpe_node *node, struct gpe_set survivors,
+			struct gpe_admission *plan)
+{
+	u32 rank, votes = 0, old_votes = gpe_votes(&node->ctx.ep, survivors);
+	u64 paths = gpe_ranks_paths(node, survivors);
+
+	gpe_set_for_each(rank, survivors)
+		votes += gpe_admission_votes(node, rank);
+	plan->new_votes = gpe_admission_try(node, paths, votes, plan) ||
+			  votes >= old_votes;
+	if (!plan->new_votes)
+		gpe_admission_try(node, paths, old_votes, plan);
+}
