@@ -29,7 +29,7 @@ install-tools: tools
 	install -D -m 644 -t $(dest)/share/man/man8 tools/gsockctl/gsockctl.8
 	install -D -m 644 tools/gsockctl/completion.bash \
 		$(dest)/share/bash-completion/completions/gsockctl
-	install -D -m 644 -t $(dest)/lib/systemd/system tools/packaging/gsock.service
+	install -D -m 644 -t $(dest)/lib/systemd/system tools/packaging/*.service
 	[ -e $(DESTDIR)/etc/modprobe.d/gsock.conf ] || \
 		install -D -m 644 tools/packaging/modprobe.conf $(DESTDIR)/etc/modprobe.d/gsock.conf
 	[ -e $(DESTDIR)/etc/gsock.conf ] || \

@@ -39,12 +39,31 @@ static const char *const gsk_lost_reasons[] = {
 	[GPE_FAULT_REASON_REMOTE] = "suspected by another node",
 };
 
+static const char *gsk_suspend_reason(enum gpe_node_reason reason)
+{
+	static const char *const texts[] = {
+		[GPE_NODE_REASON_SEARCHING] = "new node id or cluster name",
+		[GPE_NODE_REASON_NO_LEASE] = "no lease",
+		[GPE_NODE_REASON_NOMEM] = "out of memory in a view change",
+		[GPE_NODE_REASON_LEFT_PRIMARY] = "voted for a new cluster",
+		[GPE_NODE_REASON_EXCLUDED] = "excluded from the node view",
+		[GPE_NODE_REASON_CUT_INCOMPLETE] = "missing messages",
+		[GPE_NODE_REASON_INSTALL_FAILED] =
+			"cannot install the node view",
+		[GPE_NODE_REASON_OTHER_FORMATION] = "voted for a new cluster",
+		[GPE_NODE_REASON_STALE_EPOCH] = "excluded from the node view",
+		[GPE_NODE_REASON_YIELDED] = "yielded after a split brain",
+		[GPE_NODE_REASON_UNRECOVERABLE] = "missing messages",
+		[GPE_NODE_REASON_NO_BEARER] = "no bearer",
+	};
+
+	return reason < ARRAY_SIZE(texts) && texts[reason] ? texts[reason] :
+							     "no quorum";
+}
+
 static void gsk_fault_print(struct gsk_net *gn, const struct gsk_fault *e)
 {
 	const struct gpe_fault *f = &e->f;
-	bool no_quorum = f->node_reason == GPE_NODE_REASON_NO_QUORUM ||
-			 f->node_reason == GPE_NODE_REASON_NO_PROMISES;
-	bool no_lease = f->node_reason == GPE_NODE_REASON_NO_LEASE;
 	struct gpe_addr self;
 
 	spin_lock_bh(&gn->lock);
@@ -54,14 +73,14 @@ static void gsk_fault_print(struct gsk_net *gn, const struct gsk_fault *e)
 		pr_info_ratelimited("gsock: node %u: lost node %u on host %s: %s\n",
 				    self.node, f->node, *f->host ? f->host : "?",
 				    gsk_lost_reasons[f->reason]);
+	else if (f->type == GPE_FAULT_TYPE_SUSPENDED && f->pause_ms)
+		pr_info_ratelimited("gsock: node %u: suspended: %s, after a "
+				    "pause of %u ms\n",
+				    f->node, gsk_suspend_reason(f->node_reason),
+				    f->pause_ms);
 	else if (f->type == GPE_FAULT_TYPE_SUSPENDED)
-		pr_info_ratelimited("gsock: node %u: suspended: %s (reason %u, "
-				    "paused for %u ms)\n",
-				    f->node,
-				    no_quorum ? "no quorum" :
-				    no_lease  ? "no lease" :
-						"rejoining",
-				    f->node_reason, f->pause_ms);
+		pr_info_ratelimited("gsock: node %u: suspended: %s\n", f->node,
+				    gsk_suspend_reason(f->node_reason));
 	else if (f->type == GPE_FAULT_TYPE_EVICTED)
 		pr_info_ratelimited("gsock: node %u: evicted: member %u of group %s is a slow consumer\n",
 				    f->node, e->member_port,

@@ -36,10 +36,13 @@ static const struct nla_policy gsk_node_policy[] = {
 				   .len = GROUP_NAME_MAX },
 	[GSOCK_A_NODE_VOTES] = NLA_POLICY_MAX(NLA_U32, 16),
 	[GSOCK_A_NODE_EXPECTED_VOTES] = NLA_POLICY_MAX(NLA_U32, 1024),
-	[GSOCK_A_NODE_PARTITION] = NLA_POLICY_MAX(NLA_U32,
-						  GSOCK_PARTITION_NONE),
+	[GSOCK_A_NODE_PARTITION] =
+		NLA_POLICY_MAX(NLA_U32, GSOCK_PARTITION_NONE),
 	[GSOCK_A_NODE_HEARTBEAT_MS] = NLA_POLICY_RANGE(NLA_U32, 10, 10000),
 	[GSOCK_A_NODE_DETECT_MS] = { .type = NLA_U32 },
+	[GSOCK_A_NODE_STANDALONE] = NLA_POLICY_MAX(NLA_U32, 1),
+	[GSOCK_A_NODE_FORCE] = NLA_POLICY_MAX(NLA_U32, 1),
+	[GSOCK_A_NODE_EPOCH_FLOOR] = { .type = NLA_U64 },
 };
 
 /* Bearers and peers share this policy, and the code that parses addresses. */
@@ -137,6 +140,12 @@ static u64 gsk_ms(const struct nlattr *attr)
 	return (u64)nla_get_u32(attr) * NSEC_PER_MSEC;
 }
 
+/* Return the value of a boolean attribute, which is false if it is absent. */
+static bool gsk_flag(const struct nlattr *attr)
+{
+	return attr && nla_get_u32(attr);
+}
+
 static int gsk_node_parse(struct genl_info *info, struct gpe_cfg *cfg)
 {
 	struct nlattr **a = info->attrs;
@@ -145,15 +154,27 @@ static int gsk_node_parse(struct genl_info *info, struct gpe_cfg *cfg)
 		cfg->id = nla_get_u32(a[GSOCK_A_NODE_ID]);
 	if (a[GSOCK_A_NODE_VOTES])
 		cfg->votes = nla_get_u32(a[GSOCK_A_NODE_VOTES]);
-	if (a[GSOCK_A_NODE_EXPECTED_VOTES])
+	if (a[GSOCK_A_NODE_EXPECTED_VOTES]) {
 		cfg->expected_votes =
 			nla_get_u32(a[GSOCK_A_NODE_EXPECTED_VOTES]);
+		cfg->forced = cfg->expected_votes &&
+			      gsk_flag(a[GSOCK_A_NODE_FORCE]);
+	}
+	if (a[GSOCK_A_NODE_STANDALONE])
+		cfg->clustered = !gsk_flag(a[GSOCK_A_NODE_STANDALONE]);
+	if (a[GSOCK_A_NODE_EPOCH_FLOOR])
+		cfg->epoch_floor = nla_get_u64(a[GSOCK_A_NODE_EPOCH_FLOOR]);
 	if (a[GSOCK_A_NODE_PARTITION])
 		cfg->partition = nla_get_u32(a[GSOCK_A_NODE_PARTITION]);
 	if (a[GSOCK_A_NODE_HEARTBEAT_MS])
 		cfg->heartbeat_ns = gsk_ms(a[GSOCK_A_NODE_HEARTBEAT_MS]);
 	if (a[GSOCK_A_NODE_DETECT_MS])
 		cfg->detect_ns = gsk_ms(a[GSOCK_A_NODE_DETECT_MS]);
+	if (cfg->epoch_floor > GPE_EPOCH_FLOOR_MAX) {
+		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_EPOCH_FLOOR],
+				    "epoch floor must be at most 7 * 2^59");
+		return -ERANGE;
+	}
 	if (cfg->id > S32_MAX || !cfg->id) {
 		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_ID],
 				    "node id must be 1 to 2147483647");
@@ -169,6 +190,37 @@ static int gsk_node_parse(struct genl_info *info, struct gpe_cfg *cfg)
 		return -ERANGE;
 	}
 	return 0;
+}
+
+/* Refuse settings that contradict the bearers, the peers or the node view. */
+static int gsk_node_check(struct gsk_net *gn, struct genl_info *info,
+			  const struct gpe_cfg *cfg)
+{
+	struct nlattr **a = info->attrs;
+	int err;
+
+	spin_lock_bh(&gn->lock);
+	err = gpe_settings_check(gn->node, cfg);
+	spin_unlock_bh(&gn->lock);
+	if (err == -EBUSY ||
+	    (gsk_flag(a[GSOCK_A_NODE_STANDALONE]) && cfg->expected_votes)) {
+		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_STANDALONE],
+				    "the node has bearers, peers or expected "
+				    "votes; remove them first");
+		return -EBUSY;
+	}
+	if (!err || gsk_flag(a[GSOCK_A_NODE_FORCE]))
+		return 0;
+	if (err == -ERANGE)
+		NL_SET_ERR_MSG_ATTR(info->extack,
+				    a[GSOCK_A_NODE_EXPECTED_VOTES],
+				    "fewer votes than configured nodes permit "
+				    "a split brain; delete peers, or force it");
+	else
+		NL_SET_ERR_MSG(info->extack,
+			       "the view would have no majority of the "
+			       "expected votes; add nodes, or force it");
+	return err;
 }
 
 static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
@@ -188,6 +240,9 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 		return err;
 	if (cluster)
 		cfg.cluster = gsk_cluster_hash(nla_data(cluster));
+	err = gsk_node_check(gn, info, &cfg);
+	if (err)
+		return err;
 	err = gsk_node_set_cfg(gn, &cfg);
 	if (err) {
 		NL_SET_ERR_MSG(info->extack, "invalid node settings");

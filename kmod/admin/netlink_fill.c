@@ -73,6 +73,9 @@ int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn,
 			div_u64(i->cfg.heartbeat_ns, NSEC_PER_MSEC)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_DETECT_MS,
 			div_u64(i->cfg.detect_ns, NSEC_PER_MSEC)) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE, !i->cfg.clustered) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_FORCE, i->cfg.forced) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_FLOOR, i->cfg.epoch_floor) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_ADDR_FAMILY, gsk_family) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_AWAITS_DONORS, i->awaits_donors) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_GROUPS, i->groups) ||

@@ -16,6 +16,9 @@ struct gpe_capture_cfg {
 	__be32 partition;
 	__be64 heartbeat_ns;
 	__be64 detect_ns;
+	__be64 epoch_floor;
+	u8 forced;
+	u8 clustered;
 } __packed;
 
 struct gpe_capture_head {
@@ -56,6 +59,9 @@ static void gpe_put_cfg(struct gpe_capture_cfg *to, const struct gpe_cfg *cfg)
 	to->partition = cpu_to_be32(cfg->partition);
 	to->heartbeat_ns = cpu_to_be64(cfg->heartbeat_ns);
 	to->detect_ns = cpu_to_be64(cfg->detect_ns);
+	to->epoch_floor = cpu_to_be64(cfg->epoch_floor);
+	to->forced = cfg->forced;
+	to->clustered = cfg->clustered;
 }
 
 void gpe_capture_head(u8 *p, const struct gpe_capture_args *args)
@@ -94,6 +100,9 @@ int gpe_capture_head_get(const u8 *p, u32 len, struct gpe_capture_args *args,
 	args->cfg.partition = be32_to_cpu(head->cfg.partition);
 	args->cfg.heartbeat_ns = be64_to_cpu(head->cfg.heartbeat_ns);
 	args->cfg.detect_ns = be64_to_cpu(head->cfg.detect_ns);
+	args->cfg.epoch_floor = be64_to_cpu(head->cfg.epoch_floor);
+	args->cfg.forced = head->cfg.forced;
+	args->cfg.clustered = head->cfg.clustered;
 	args->inc = be64_to_cpu(head->inc);
 	args->seed = be64_to_cpu(head->seed);
 	args->now = be64_to_cpu(head->now);

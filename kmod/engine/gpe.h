@@ -517,7 +517,12 @@ enum gpe_partition {
  * @votes: votes of this node, 0 to 16
  * @expected_votes: votes of the whole cluster. 0: one for this node and one for
  *	each configured peer node; none if there are no configured peers and a
- *	bearer uses discovery
+ *	bearer uses discovery. A number below that count is raised to it
+ * @forced: @expected_votes applies even if it is below that count
+ * @clustered: without a bearer the node is in no view. If false, the node is
+ *	standalone: a cluster of its own. The engine sets this whenever the node
+ *	has a bearer, a peer or @expected_votes; only the caller clears it
+ * @epoch_floor: later epochs exceed this number; at most GPE_EPOCH_FLOOR_MAX
  * @partition: enum gpe_partition; with GPE_PARTITION_NONE no votes are expected
  * @heartbeat_ns: heartbeat interval, 10 ms to 10 s
  * @detect_ns: silence after which a node is suspected, at least 3 heartbeats
@@ -528,6 +533,9 @@ struct gpe_cfg {
 	u64 cluster;
 	u32 votes;
 	u32 expected_votes;
+	bool forced;
+	bool clustered;
+	u64 epoch_floor;
 	u32 partition;
 	u64 heartbeat_ns;
 	u64 detect_ns;

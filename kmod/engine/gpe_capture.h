@@ -10,8 +10,9 @@
  *
  *	header:	"GPER" | capture version 2 | wire version 2 |
  *		id 4 | cluster 8 | votes 4 | expected votes 4 | partition 4 |
- *		heartbeat 8 | detection time 8 | incarnation 8 | seed 8 |
- *		time 8 | wall clock 8 | host name 64
+ *		heartbeat 8 | detection time 8 | epoch floor 8 | forced 1 |
+ *		clustered 1 | incarnation 8 | seed 8 | time 8 | wall clock 8 |
+ *		host name 64
  *	step:	length, up to the last field of the event 4 | type 1 | time 8 |
  *		cells missing from the pool 2 | fields of the event |
  *		number of actions 2 | more 1 | hash 8
@@ -21,8 +22,8 @@
 
 #include "gpe.h"
 
-#define GPE_CAPTURE_VERSION 14
-#define GPE_CAPTURE_HEAD (80 + GPE_HOST_MAX + 1)
+#define GPE_CAPTURE_VERSION 15
+#define GPE_CAPTURE_HEAD (90 + GPE_HOST_MAX + 1)
 /* Bytes of a step before and after the event's fields. */
 #define GPE_CAPTURE_EVENT 15
 #define GPE_CAPTURE_RESULT 11

@@ -29,6 +29,7 @@ enum gpe_node_reason {
 	GPE_NODE_REASON_YIELDED,
 	GPE_NODE_REASON_UNRECOVERABLE,
 	GPE_NODE_REASON_HIGH_RTT,
+	GPE_NODE_REASON_NO_BEARER,
 };
 
 enum gpe_peer_reason {

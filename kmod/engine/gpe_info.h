@@ -51,6 +51,13 @@ struct gpe_node_info {
 void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info);
 /* Return the node's configuration. */
 const struct gpe_cfg *gpe_settings(const struct gpe_node *node);
+/*
+ * Check a change of the configuration to @cfg. Return 0; -EBUSY if the node
+ * cannot become standalone; -ERANGE if fewer votes would be expected than nodes
+ * are configured; or -EDEADLK if the node view would lose its quorum. The engine
+ * tolerates all three, see struct gpe_cfg and cluster/admission.c.
+ */
+int gpe_settings_check(const struct gpe_node *node, const struct gpe_cfg *cfg);
 /* Return the array of counters, indexed by enum gpe_counter. */
 const u64 *gpe_counters(const struct gpe_node *node);
 /* Return the host name that a node has advertised, or "" if unknown. */

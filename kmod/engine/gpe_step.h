@@ -6,7 +6,7 @@
 #include "gpe.h"
 
 /**
- * gpe_node_create() - create a single-node cluster without bearers or peers
+ * gpe_node_create() - create a node without bearers or peers
  * @cfg: configuration
  * @inc: incarnation: random, never used before, not 0
  * @seed: seed of the engine's pseudo-random generator

@@ -27,7 +27,7 @@ static u32 gpe_total_votes(const struct gpe_node *node)
 
 	if (node->quorate)
 		return gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
-	for (i = 0; i < node->paths_end; i++) {
+	for (i = 0; i < node->paths_end && node->n_bearers; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		/* Count a multihomed node once, at its best path. */
@@ -48,6 +48,10 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->epoch = node->ctx.ep.epoch;
 	info->prev_epoch = gpe_cluster_prev_epoch(node);
 	info->state = node->ctx.state;
+	/* Without a bearer the node cannot look for a cluster. */
+	if (info->state == GPE_ST_JOINING && !node->n_bearers &&
+	    node->ctx.cfg.clustered)
+		info->state = GPE_ST_SUSPENDED;
 	info->left_cluster = node->left_cluster;
 	info->quorate = node->quorate;
 	info->awaits_donors = gpe_any_absent(node);
@@ -93,6 +97,29 @@ bool gpe_is_self(const struct gpe_node *node, const struct gpe_addr *addr)
 const struct gpe_cfg *gpe_settings(const struct gpe_node *node)
 {
 	return &node->ctx.cfg;
+}
+
+int gpe_settings_check(const struct gpe_node *node, const struct gpe_cfg *cfg)
+{
+	const struct gpe_cfg *old = &node->ctx.cfg;
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	u32 expected = gpe_expected_by(node, cfg), votes;
+
+	if (!cfg->clustered && old->clustered &&
+	    gpe_cluster_configured(node, cfg))
+		return -EBUSY;
+	if (cfg->expected_votes && cfg->expected_votes <= node->n_configured &&
+	    (cfg->expected_votes != old->expected_votes ||
+	     (old->forced && !cfg->forced)))
+		return -ERANGE;
+	if (ep->n < 2 || !node->quorate || cfg->id != old->id ||
+	    cfg->cluster != old->cluster ||
+	    (cfg->votes >= old->votes &&
+	     expected <= gpe_expected_by(node, old)))
+		return 0;
+	votes = gpe_votes(ep, gpe_all(ep)) - ep->nodes[ep->self].votes +
+		cfg->votes;
+	return gpe_majority(votes, expected, expected == 2) ? 0 : -EDEADLK;
 }
 
 const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc)
@@ -146,8 +173,9 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->path = path;
 	info->node = p->id;
 	info->inc = p->inc;
-	info->up = p->up;
-	info->two_way = p->two_way;
+	/* The failure detector does not run without a bearer. */
+	info->up = p->up && node->n_bearers;
+	info->two_way = p->two_way && node->n_bearers;
 	info->heard_ns = p->heard_ns;
 	info->rtt_ns = p->rtt.smoothed_ns;
 	info->mtu = p->pmtu.route;

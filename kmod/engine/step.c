@@ -403,7 +403,6 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 	if (!node)
 		return NULL;
 	gpe_node_lists(node);
-	node->ctx.cfg = *cfg;
 	node->ctx.inc = inc;
 	node->ctx.rng = seed ? seed : 1;
 	node->ctx.now = now_ns;
@@ -414,7 +413,7 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 	node->ctx.pace = gpe_alloc(GPE_NODES_MAX * sizeof(node->ctx.pace[0]));
 	if (!node->pkt || !node->ctx.pace || gpe_detect_init(node))
 		goto err_free;
-	if (gpe_cluster_init(node))
+	if (gpe_cluster_init(node, cfg))
 		goto err_detect;
 	return node;
 

@@ -6,6 +6,7 @@
  */
 #include <linux/ctype.h>
 #include <linux/mm.h>
+#include <linux/module.h>
 #include <linux/random.h>
 #include <linux/siphash.h>
 #include <linux/slab.h>
@@ -27,6 +28,11 @@
  * dst_cache of 40 bytes per CPU for each of up to 64 peers and 4 bearers.
  */
 #define GSK_NODE_KBYTES (320 + 3 * (long)num_possible_cpus())
+
+static bool gsk_standalone = true;
+module_param_named(standalone, gsk_standalone, bool, 0444);
+MODULE_PARM_DESC(standalone, "0: the node of the initial namespace is "
+			     "suspended until it is configured");
 
 /* Store all GPE_CNT_N counters of the node in @val; zeros without a node. */
 void gsk_node_counters(struct gsk_net *gn, u64 *val)
@@ -111,6 +117,7 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 			.id = gsk_random_id(),
 			.cluster = gsk_cluster_hash(gn->cluster),
 			.votes = 1,
+			.clustered = !gsk_standalone && net_eq(gn->net, &init_net),
 			.heartbeat_ns = GPE_HEARTBEAT_NS,
 			.detect_ns = GPE_DETECT_NS,
 		},

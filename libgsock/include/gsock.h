@@ -478,15 +478,17 @@ int gsock_set_new(struct gsock_set **set);
 void gsock_set_free(struct gsock_set *set);
 /*
  * Add the integer attribute attr, one of GSOCK_A_NODE_*, to the set, or replace
- * its value. -ENOSPC: the set already has 16 settings.
+ * its value. -ENOSPC: the set already has 16 settings. -ERANGE: the value is too
+ * large for the type of the attribute.
  */
-int gsock_set_num(struct gsock_set *set, int attr, uint32_t value);
+int gsock_set_num(struct gsock_set *set, int attr, uint64_t value);
 /* Like gsock_set_num(), for a string attribute. The string is copied. */
 int gsock_set_str(struct gsock_set *set, int attr, const char *value);
 /*
  * Apply all settings in the set, or none. The caller still owns the set.
- * -ERANGE, -EINVAL: gsock_error_attr() returns the offending setting. -EPERM,
- * also from the following functions: the caller lacks CAP_NET_ADMIN.
+ * -ERANGE, -EINVAL, -EBUSY: gsock_error_attr() returns the offending setting.
+ * -EDEADLK: the node view would lose its quorum. -EPERM, also from the following
+ * functions: the caller lacks CAP_NET_ADMIN.
  */
 int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set);
 /*

@@ -19,7 +19,7 @@ struct gsock_set {
 	int n;
 	struct {
 		int attr;
-		uint32_t num;
+		uint64_t num;
 		char *str;
 	} item[SET_MAX];
 };
@@ -47,7 +47,7 @@ void gsock_set_free(struct gsock_set *set)
 	free(set);
 }
 
-static int set_add(struct gsock_set *set, int attr, uint32_t num, char *str)
+static int set_add(struct gsock_set *set, int attr, uint64_t num, char *str)
 {
 	int i;
 
@@ -70,8 +70,10 @@ static int set_add(struct gsock_set *set, int attr, uint32_t num, char *str)
 /*
  * gsock_set_num() - add or replace an integer setting
  */
-int gsock_set_num(struct gsock_set *set, int attr, uint32_t value)
+int gsock_set_num(struct gsock_set *set, int attr, uint64_t value)
 {
+	if (value > UINT32_MAX && attr != GSOCK_A_NODE_EPOCH_FLOOR)
+		return -ERANGE;
 	return set_add(set, attr, value, NULL);
 }
 
@@ -114,6 +116,9 @@ int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set)
 		if (set->item[i].str)
 			ret = nla_put_string(msg, set->item[i].attr,
 					     set->item[i].str);
+		else if (set->item[i].attr == GSOCK_A_NODE_EPOCH_FLOOR)
+			ret = nla_put_u64(msg, set->item[i].attr,
+					  set->item[i].num);
 		else
 			ret = nla_put_u32(msg, set->item[i].attr,
 					  set->item[i].num);

@@ -60,6 +60,9 @@ static const struct reason node_reasons[] = {
 	[GSOCK_NODE_REASON_HIGH_RTT] = { "high-rtt",
 					 "the round-trip time exceeds the "
 					 "detection time" },
+	[GSOCK_NODE_REASON_NO_BEARER] = { "no-bearer",
+					  "the node has no bearer, and is not "
+					  "standalone" },
 };
 
 static const struct reason peer_reasons[] = {

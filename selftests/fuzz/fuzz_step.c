@@ -176,6 +176,8 @@ static void op_config(struct fuzz_host *h, const u8 *arg)
 		break;
 	case 1:
 		cfg->expected_votes = arg[1] % 6;
+		cfg->forced = arg[2] % 2;
+		cfg->clustered = arg[2] % 4 < 2;
 		break;
 	case 2:
 		cfg->id = arg[1] % (FUZZ_NODES + 2);

@@ -339,8 +339,7 @@ bearer_restored() {
 }
 check 'the node rejoins when a bearer is added' bearer_restored
 # Node 3 leaves and rejoins twice while member c is stopped. Afterwards c must still
-# receive the messages that were queued before. The flap hold-off may delay each rejoin
-# by up to 30 s.
+# receive the messages that were queued before.
 unread_survives_rejoins() {
 	local i
 	kill -STOP "${pid[c]}"
@@ -354,8 +353,8 @@ unread_survives_rejoins() {
 	done
 	kill -CONT "${pid[c]}"
 	wait_for 10 received c 5 && wait_for 10 in_view 4 c || return
-	[ "$(grep -c '^suspended' "$dir/c")" = 6 ] &&
-		[ "$(grep -c '^resumed' "$dir/c")" = 6 ]
+	[ "$(grep -c '^suspended' "$dir/c")" = 3 ] &&
+		[ "$(grep -c '^resumed' "$dir/c")" = 3 ]
 }
 check 'unread messages survive two rejoins of their node' unread_survives_rejoins
 kill_bg s

@@ -202,7 +202,7 @@ fi
 
 # ---- command-line parsing ----
 
-expect 0 'gsockctl peer add ADDRESS[.][.][.]' help
+expect 0 'gsockctl peer add ADDRESS .*alias' help
 expect 0 'gsockctl node set' node help
 expect 0 'Example' node set help
 expect 0 'Example' bearer add --help
@@ -267,7 +267,11 @@ expect 0 '' node set partition none
 expect 0 '^partition +none' node show
 json partition none node show
 expect 0 '' node set partition primary
-expect 0 '' node set expected-votes 0 votes 1
+expect 1 'standalone: .*expected votes; remove them first$' node set standalone on
+expect 2 "standalone: 'yes' is not on or off" node set standalone yes
+expect 2 'epoch-floor: .* out of range' node set epoch-floor 99999999999999999999
+json standalone false node show
+expect 0 '' node set expected-votes 0 votes 1 standalone on
 within 10 sh -c 'gsockctl node show | grep -q "^state  *normal"'
 report 'node show: the state is normal if the local vote is a quorum' $?
 
@@ -280,8 +284,8 @@ expect 0 '127.0.0.1 +7020 +off +ready' bearer show
 json 0.state ready bearer show
 json 2.address ::1 bearer show
 json 2.port 7021 bearer show
-expect 1 'already exists \(File exists\)' bearer add 127.0.0.1
-expect 1 'Cannot assign requested address' bearer add 192.0.2.1
+expect 1 '^gsockctl: bearer add: 127.0.0.1: bearer already exists$' bearer add 127.0.0.1
+expect 1 '192.0.2.1: not an address of this node' bearer add 192.0.2.1
 expect 1 'address: the unspecified address' bearer add 0.0.0.0
 expect 0 '' bearer add 127.0.0.1 port 7022
 expect 1 'at most 4 bearers' bearer add 127.0.0.1 port 7023
@@ -311,17 +315,19 @@ expect 0 '' peer add 127.0.0.1
 expect 0 '^127.0.0.1 +7018 +7 +[^ ]+ +self +- ' peer show
 expect 1 'peer already exists' peer add 127.0.0.1
 expect 0 '' peer del 127.0.0.1
-expect 0 '' peer add 192.0.2.7 port 7100 192.0.2.8 2001:db8::7
+expect 0 '' peer add 192.0.2.7 port 7100 alias 192.0.2.8 alias 2001:db8::7
 expect 0 '^ +with 192.0.2.7: unreachable' peer show
-expect 1 'peer already exists' peer add 2001:db8::7 192.0.2.8
+expect 1 'peer already exists' peer add 2001:db8::7 alias 192.0.2.8
 expect 1 'no such peer' peer del 192.0.2.7
 expect 0 '' peer del 192.0.2.7 port 7100
 expect 0 '^ +with 192.0.2.8: unreachable' peer show
 expect 0 '' peer del 192.0.2.8
 expect 0 '' peer del 2001:db8::7
 expect 2 "'1.1.1.9' is one address too many: 8 at once" \
-	peer add 1.1.1.1 1.1.1.2 1.1.1.3 1.1.1.4 1.1.1.5 1.1.1.6 1.1.1.7 \
-	1.1.1.8 1.1.1.9
+	peer add 1.1.1.1 alias 1.1.1.2 alias 1.1.1.3 alias 1.1.1.4 alias 1.1.1.5 \
+	alias 1.1.1.6 alias 1.1.1.7 alias 1.1.1.8 alias 1.1.1.9
+expect 2 "'192.0.2.2' is a second address: use one peer add for each node" \
+	peer add 192.0.2.1 192.0.2.2 192.0.2.3
 expect 0 '::1 +7100 +- +- +down +never' peer show
 json 0.address 127.0.0.1 peer show
 json 0.up false peer show
@@ -332,6 +338,7 @@ out=$(gsockctl peer show) && [ -z "$out" ]
 report 'peer show: prints nothing without peers' $?
 out=$(gsockctl -j peer show | json_check 2>&1)
 report '-j peer show: prints JSON without peers, too' $?
+expect 0 '' node set expected-votes 1
 
 # ---- unprivileged users may query, but not configure ----
 
@@ -346,7 +353,7 @@ if command -v setpriv >/dev/null; then
 		out=$(unprivileged gsockctl $args 2>&1)
 		rc=$?
 		verb=$(cut -d ' ' -f 1-2 <<<"$args")
-		[ $rc = 1 ] && [ "$out" = "gsockctl: $verb: needs CAP_NET_ADMIN (Operation not permitted)" ]
+		[ $rc = 1 ] && [ "$out" = "gsockctl: $verb: needs CAP_NET_ADMIN" ]
 		report "not permitted: $verb" $?
 	done
 	for args in 'node show' 'bearer show' 'peer show' 'group show' \

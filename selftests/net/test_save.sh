@@ -54,8 +54,8 @@ start() {
 		link_up $i || return
 		write_conf '# a comment' '' "node set id $i" 'node set detect 600' \
 			"  node set  cluster office	votes 2" \
-			"bearer add 10.0.0.$i" 'peer add 10.0.0.1 fd00::1' \
-			'peer add 10.0.0.2 port 7018 fd00::2'
+			"bearer add 10.0.0.$i" 'peer add 10.0.0.1 alias fd00::1' \
+			'peer add 10.0.0.2 port 7018 alias fd00::2'
 		ctl $i restore $conf || return
 	done
 	wait_for 20 all_in_view 2 1 2
@@ -76,7 +76,7 @@ save_output() {
 	for line in 'node set id 1' 'node set cluster office' \
 		'node set votes 2 expected-votes 0 partition primary' \
 		'node set heartbeat 100 detect 600' 'bearer add 10.0.0.1' \
-		'peer add 10.0.0.1 fd00::1' 'peer add 10.0.0.2 fd00::2'; do
+		'peer add 10.0.0.1 alias fd00::1' 'peer add 10.0.0.2 alias fd00::2'; do
 		grep -qxF "$line" /tmp/before || { echo "no line: $line"; return 1; }
 	done
 	[ "$(grep -vc '^#' /tmp/before)" = 7 ]
@@ -101,16 +101,16 @@ check 'a value out of range is rejected' \
 	rejects_lines "2: node set: votes: '17' is out of range" 'peer add 10.0.0.9' \
 	'node set votes 17'
 check 'a duplicate bearer is rejected' \
-	rejects_lines '2: bearer add: bearer already exists' 'node set votes 3' \
+	rejects_lines '2: bearer add: 10.0.0.1: bearer already exists' 'node set votes 3' \
 	'bearer add 10.0.0.1'
 check 'a duplicate peer is rejected' \
-	rejects_lines '2: peer add: peer already exists' 'node set votes 3' \
-	'peer add fd00::2 10.0.0.2'
+	rejects_lines '2: peer add: fd00::2: peer already exists' 'node set votes 3' \
+	'peer add fd00::2 alias 10.0.0.2'
 check 'a bearer that does not exist cannot be deleted' \
-	rejects_lines '2: bearer del: no such bearer' 'bearer del 10.0.0.1' \
+	rejects_lines '2: bearer del: 10.0.0.1: no such bearer' 'bearer del 10.0.0.1' \
 	'bearer del 10.0.0.1'
 check 'a peer that does not exist cannot be deleted' \
-	rejects_lines '1: peer del: no such peer' 'peer del 10.0.0.2 port 9'
+	rejects_lines '1: peer del: 10.0.0.2: no such peer' 'peer del 10.0.0.2 port 9'
 check 'a fifth bearer is rejected' \
 	rejects_lines '4: bearer add: a node has at most 4 bearers' \
 	'bearer add 10.0.0.1 port 1' 'bearer add 10.0.0.1 port 2' \
@@ -127,10 +127,10 @@ check '-b accepts no further arguments' \
 write_conf 'peer add 10.0.0.9' 'node set cluster other id 9' \
 	'bearer add 10.0.0.1 port 7020' 'bearer add 10.0.0.99'
 check '-b: earlier lines are rolled back when the kernel rejects a line' \
-	refuses 1 "gsockctl: $conf:4: bearer add: not an address of this node" \
+	refuses 1 "gsockctl: $conf:4: bearer add: 10.0.0.99: not an address of this node" \
 	gsockctl -b $conf
 check 'restore: earlier lines are rolled back, too' \
-	refuses 1 "gsockctl: $conf:4: bearer add: not an address of this node" \
+	refuses 1 "gsockctl: $conf:4: bearer add: 10.0.0.99: not an address of this node" \
 	gsockctl restore $conf
 write_conf 'bearer add 10.0.0.1 port 7020' 'node set heartbeat 500' 'node set votes 1'
 check 'inconsistent settings are rejected' \
@@ -152,13 +152,13 @@ batch() {
 	local epoch_before
 	epoch_before=$(epoch 1)
 	printf '%s\n' 'bearer add fd00::1 port 7020 discover on' \
-		'peer del 10.0.0.1' 'peer add 10.0.0.7 port 9 10.0.0.8' \
+		'peer del 10.0.0.1' 'peer add 10.0.0.7 port 9 alias 10.0.0.8' \
 		'peer add 10.0.0.3' 'peer del 10.0.0.3' |
 		ctl 1 -b - && [ "$(epoch 1)" = "$epoch_before" ] &&
 		has_lines 1 'bearer add 10.0.0.1' \
 			'bearer add fd00::1 port 7020 discover on' \
-			'peer add 10.0.0.7 port 9 10.0.0.8 port 7018' \
-			'peer add fd00::1' 'peer add 10.0.0.2 fd00::2'
+			'peer add 10.0.0.7 port 9 alias 10.0.0.8' \
+			'peer add fd00::1' 'peer add 10.0.0.2 alias fd00::2'
 }
 check '-b: applies its lines, and keeps the remaining configuration' batch
 
@@ -166,9 +166,10 @@ check '-b: applies its lines, and keeps the remaining configuration' batch
 restore_regroups() {
 	write_conf 'bearer add 10.0.0.1' 'bearer add fd00::1 port 7020' \
 		'peer add 10.0.0.8' 'peer add 10.0.0.7 port 9' \
-		'peer add 10.0.0.4 10.0.0.2 fd00::2'
-	ctl 1 restore $conf || return
+		'peer add 10.0.0.4 alias 10.0.0.2 alias fd00::2'
 	mapfile -t expected <$conf
+	ctl 1 save | grep '^node' >>$conf
+	ctl 1 restore $conf || return
 	has_lines 1 "${expected[@]}"
 }
 check 'restore: deletes, splits and merges peers to match the file' restore_regroups
@@ -181,13 +182,13 @@ replace_bearer() {
 	ctl 2 -b <(printf '%s\n' 'bearer del 10.0.0.2' 'bearer del fd00::2' \
 		'bearer add 10.0.0.2 port 7021') && [ "$(epoch 2)" = "$epoch_before" ] &&
 		has_lines 2 'bearer add 10.0.0.2 port 7021' \
-			'peer add 10.0.0.1 fd00::1' 'peer add 10.0.0.2 fd00::2'
+			'peer add 10.0.0.1 alias fd00::1' 'peer add 10.0.0.2 alias fd00::2'
 }
 check '-b: a new bearer is added before the old one is deleted' replace_bearer
 
 restore_empty() {
 	ctl 1 restore /dev/null && ! ctl 1 save | grep -E '^(bearer|peer)' &&
-		wait_for 5 view_is 1 1
+		ctl 1 node show | grep '^state *suspended: .* no bearer'
 }
 check 'restore: an empty file makes the node leave its cluster' restore_empty
 finish

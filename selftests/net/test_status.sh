@@ -257,24 +257,18 @@ check 'healthy after the output is unblocked' wait_for 60 status_is 3 0 '^health
 
 start_map 3
 wait_for 20 map_exists
-check 'deleting the last bearer warns that local members continue alone' \
-	prints 'warning: .* local members continue alone' 3 bearer del 10.0.0.3
-in_node 3 gsockctl bearer add 10.0.0.3
-echo 'bearer add 10.0.0.3 discover on' >"$dir/conf"
-check 'a restore that deletes the last bearer temporarily also warns' \
-	prints 'warning: .* local members continue alone' 3 restore "$dir/conf"
+check 'deleting the last bearer says that the node is suspended' \
+	prints 'note: this node is suspended' 3 bearer del 10.0.0.3
 kill_bg map3
-printf 'bearer del 10.0.0.3\npeer add 10.0.0.1\npeer add 10.0.0.2\n' |
-	in_node 3 gsockctl -b -
 check 'a node with peers but no bearer reports the missing bearer' \
-	await_status 3 1 '^  no bearer: '
+	await_status 3 2 '^  no bearer: '
 in_node 3 gsockctl bearer add 10.0.0.3 port 7019
 in_node 3 gsockctl peer add 10.0.0.3
 check 'a node reports that its peer list has it at another port' \
 	await_status 3 2 'peer 10.0.0.3 is this host at another port .* add a bearer at port 7018'
 in_node 3 gsockctl peer del 10.0.0.3
 check 'status suggests replacing the old port of a node that has moved' \
-	await_status 1 1 'peer add 10.0.0.3 port 7018 10.0.0.3 port 7019, and peer del the other'
+	await_status 1 1 'peer add 10.0.0.3 alias 10.0.0.3 port 7019, and peer del the other'
 in_node 1 gsockctl peer add 10.0.0.3 port 7019
 check 'status suggests deleting the old port if only the new one was added' \
 	await_status 1 1 'check this network. If the node has moved, gsockctl peer del 10.0.0.3$'
@@ -305,7 +299,7 @@ reset_nodes
 start_node 1 discover on
 start_node 2
 check 'a node without peers or discovery reports that it is alone' \
-	await_status 2 1 'alone: no other node is a peer and discovery is off'
+	await_status 2 2 'alone: no other node is a peer and discovery is off'
 check 'the discovering node suggests checking discovery and the port' \
 	await_status 1 1 'alone: no other node of cluster find .* UDP port 7018'
 in_node 2 gsockctl bearer del 10.0.0.2
@@ -490,17 +484,13 @@ prepare_peer_lists 1 2 3
 in_node 3 gsockctl node set expected-votes 30
 add_bearers 1 2 3
 too_many='^  node 3 on n3 expects 30 votes, this one 3: '
-check 'a node that expects too many votes is reported before the first view' \
-	await_status 1 2 "$too_many"
-check 'the other nodes report no quorum, rather than a join in progress' \
-	status_is 1 2 '^no quorum: 3 of 30 votes present, 16 needed$'
-check 'the other nodes are not reported as flapping' omits 1 '[fF]lap'
-in_node 3 gsockctl node set expected-votes 0
-wait_for 20 all_in_view 3 1 2 3
-in_node 3 gsockctl node set expected-votes 30
-check 'that node is also reported on the nodes whose quorum it has broken' \
-	await_status 1 2 "$too_many"
-check 'those nodes do not suggest waiting for more nodes' omits 1 'more nodes are reachable'
+check 'a node that expects too many votes is reported on the other nodes' \
+	await_status 1 1 "$too_many"
+check 'the other nodes report that it is not admitted' \
+	status_is 1 1 'node 3 on n3 at 10.0.0.3 is not admitted: '
+check 'that node reports no quorum, rather than a join in progress' \
+	status_is 3 2 '^no quorum: 3 of 30 votes present, 16 needed$'
+check 'that node is not reported as flapping' omits 3 '[fF]lap'
 nodes_down
 
 # ---- a node changes its address ----
@@ -532,7 +522,7 @@ ip -n n3 addr add 10.0.0.13/24 dev eth0
 on_host 3 gsockctl bearer add 10.0.0.13
 wait_for 20 all_in_view 2 1 2
 check 'the advice for a node at a new address adds no expected vote' \
-	readmit_moved_node 'peer add [0-9. ]*[0-9]'
+	readmit_moved_node 'peer add [0-9.]* alias [0-9.]*[0-9]'
 
 prepare_peer_lists 1 2 3
 add_bearers 1 2 3
@@ -540,7 +530,7 @@ wait_for 20 all_in_view 3 1 2 3
 in_node 3 gsockctl bearer del 10.0.0.3
 on_host 3 gsockctl bearer add 10.0.0.3 port 7019
 check 'the advice for a node at a new port adds no expected vote' \
-	readmit_moved_node 'peer add[0-9. port]*[0-9]'
+	readmit_moved_node 'peer add [0-9.]* alias [0-9. port]*[0-9]'
 
 # Node 3 is down, and an unconfigured fourth node tries to join.
 prepare_peer_lists 1 2 4
@@ -548,9 +538,7 @@ add_bearers 1 2
 wait_for 20 all_in_view 2 1 2
 add_bearers 4
 check 'status suggests that an unknown sender may be a peer that was never seen' \
-	await_status 1 1 'if it is the node meant by 10.0.0.3, gsockctl peer add 10.0.0.3 10.0.0.4'
-check 'status warns if one more node would suspend the groups' \
-	status_is 1 1 'one more vote would suspend the groups'
+	await_status 1 1 'if it is the node meant by 10.0.0.3, gsockctl peer add 10.0.0.3 alias 10.0.0.4'
 in_node 4 gsockctl node set id 2
 check 'an unknown sender with the ID of a live node is reported as a duplicate' \
 	await_status 1 1 '10.0.0.4 has the id of node 2 on n2'
@@ -561,7 +549,7 @@ nodes_down
 prepare_peer_lists 1 2 3
 add_bearers 1 2 3
 wait_for 20 all_in_view 3 1 2 3
-for i in 1 2; do in_node $i gsockctl peer add 10.0.0.3 10.0.0.13; done
+for i in 1 2; do in_node $i gsockctl peer add 10.0.0.3 alias 10.0.0.13; done
 ip -n n3 addr del 10.0.0.3/24 dev eth0
 ip -n n3 addr add 10.0.0.13/24 dev eth0
 on_host 3 gsockctl bearer add 10.0.0.13
@@ -572,14 +560,14 @@ check 'that node is not advised to add a bearer' omits 3 'add a bearer'
 
 prepare_peer_lists 1
 for i in 2 3; do in_node 1 gsockctl peer del 10.0.0.$i; done
-check 'a node that is its own only peer is a single-node cluster' \
-	await_status 1 0 'note: single-node cluster'
+check 'a node whose other peers are deleted stays suspended' \
+	await_status 1 2 '^no quorum: no bearer$'
 add_bearers 1
 check 'with a bearer, that node reports being alone, like a node without peers' \
-	await_status 1 1 'alone: no other node is a peer and discovery is off'
-in_node 1 gsockctl peer add 10.0.0.1 10.0.0.2
+	await_status 1 2 'alone: no other node is a peer and discovery is off'
+in_node 1 gsockctl peer add 10.0.0.1 alias 10.0.0.2
 check 'a peer address that was added as an alias of the local node is reported' \
-	await_status 1 1 'alone: 10.0.0.2 counts as an address of this node'
+	await_status 1 2 'alone: 10.0.0.2 counts as an address of this node'
 nodes_down
 rm -r "$dir"
 finish

@@ -56,7 +56,7 @@ check 'two nodes continue when the third dies' wait_for 20 all_in_view 2 1 2
 # Renumber node 2. The old address is removed from the interface while its bearer still
 # exists.
 renumber() {
-	in_node 1 gsockctl peer add 10.0.0.2 10.0.0.22 &&
+	in_node 1 gsockctl peer add 10.0.0.2 alias 10.0.0.22 &&
 		ip -n n2 addr add 10.0.0.22/16 dev eth0 &&
 		in_node 2 gsockctl bearer add 10.0.0.22 &&
 		in_node 2 gsockctl bearer del fd00::2 &&
@@ -81,7 +81,7 @@ second_network_down() {
 		link_up $i && set_detect_time $i &&
 			in_node $i gsockctl node set id $i cluster multihomed || return
 		for j in 1 2 3; do
-			in_node $i gsockctl peer add 10.0.0.$j 10.9.0.$j || return
+			in_node $i gsockctl peer add 10.0.0.$j alias 10.9.0.$j || return
 		done
 		in_node $i gsockctl bearer add 10.0.0.$i || return
 	done

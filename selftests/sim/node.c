@@ -475,12 +475,12 @@ static void node_init(struct sim_node *n)
 /*
  * Create the node's engine. The expected votes are configured only if the node
  * cannot derive them from its peers: with discovery, if peer addresses are
- * removed temporarily, or if votes are not one per node.
+ * removed temporarily, if votes are not one per node, or if it has no peers.
  */
 static bool engine_new(struct sim_node *n)
 {
 	bool configured = S.discovery || S.mix.peer ||
-			  S.n_votes != sim_present();
+			  S.n_votes != sim_present() || sim_present() == 1;
 	struct gpe_cfg cfg = { .id = n->id ? n->id : n->index + 1,
 			       .cluster = 7,
 			       .votes = n->votes,

@@ -227,6 +227,9 @@ static void get_config(struct gpe_event *ev)
 	ev->config.cfg.partition = get32();
 	ev->config.cfg.heartbeat_ns = get64();
 	ev->config.cfg.detect_ns = get64();
+	ev->config.cfg.epoch_floor = get64();
+	ev->config.cfg.forced = *get(1);
+	ev->config.cfg.clustered = *get(1);
 	ev->config.wall_ns = get64();
 	memcpy(ev->config.cfg.host, get(GPE_HOST_MAX + 1), GPE_HOST_MAX + 1);
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Address arguments, shared by gsockctl bearer and gsockctl peer. */
+#include <arpa/inet.h>
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include "addr.h"
 #include "args.h"
@@ -23,11 +25,24 @@ int addr_parse_args(const struct cmd *cmd, struct inaddr *addr, bool *discover)
 	addr->port = port;
 	if (ret || !words[1].given)
 		return ret;
-	*discover = !strcmp(words[1].value, "on");
-	if (*discover || !strcmp(words[1].value, "off"))
-		return 0;
-	return usage_error(cmd, "discover: '%s' is not on or off",
-			   words[1].value);
+	return args_bool(cmd, "discover", words[1].value, discover);
+}
+
+int addr_error(const struct cmd *cmd, const struct gsock_ctx *ctx,
+	       const struct inaddr *addr, int err)
+{
+	char text[INET6_ADDRSTRLEN];
+	struct cmd named = *cmd;
+	size_t len = strlen(named.name);
+
+	/* Neither of these errors depends on the address. */
+	if (err == -EPERM || err == -EAFNOSUPPORT)
+		return kernel_error(cmd, ctx, err);
+	inet_ntop(addr->family, addr->bytes, text, sizeof(text));
+	snprintf(named.name + len, sizeof(named.name) - len,
+		 addr->port == GSOCK_PORT_DEFAULT ? ": %s" : ": %s port %u",
+		 text, addr->port);
+	return kernel_error(&named, ctx, err);
 }
 
 /*
@@ -68,7 +83,7 @@ int addr_del(struct cmd *cmd, addr_fn fn, list_fn list,
 		return ret;
 	err = fn(ctx, addr.family, addr.bytes, addr.port);
 	if (err) {
-		ret = kernel_error(cmd, ctx, err);
+		ret = addr_error(cmd, ctx, &addr, err);
 		port = err == -ENOENT ? other_port(ctx, list, &addr) : 0;
 		if (port)
 			usage_error(cmd, "%s exists with port %u", cmd->argv[0],

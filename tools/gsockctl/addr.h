@@ -14,6 +14,9 @@ typedef int (*list_fn)(struct gsock_ctx *ctx, struct gsock_rec **recs);
  * Return 0 or the exit status.
  */
 int addr_parse_args(const struct cmd *cmd, struct inaddr *addr, bool *discover);
+/* Like kernel_error(), for a request about @addr, which the message names. */
+int addr_error(const struct cmd *cmd, const struct gsock_ctx *ctx,
+	       const struct inaddr *addr, int err);
 /*
  * Delete the address in @cmd with @fn, then call @done unless it is NULL. If
  * @list has the address only with a different port, name that port in the error.

@@ -93,10 +93,7 @@ int kernel_error(const struct cmd *cmd, const struct gsock_ctx *ctx, int err)
 	error_prefix(cmd);
 	if (*attr)
 		fprintf(stderr, "%s: ", attr);
-	if (*text)
-		fprintf(stderr, "%s (%s)\n", text, strerror(-err));
-	else
-		fprintf(stderr, "%s\n", strerror(-err));
+	fprintf(stderr, "%s\n", *text ? text : strerror(-err));
 	return cmd->status ? STATUS_UNKNOWN : EXIT_REFUSED;
 }
 
@@ -135,6 +132,15 @@ int args_num(const struct cmd *cmd, const char *word, const char *text,
 	const char *bad = parse_num(text, min, max, num, errbuf);
 
 	return bad ? usage_error(cmd, "%s: '%s' %s", word, text, bad) : 0;
+}
+
+int args_bool(const struct cmd *cmd, const char *word, const char *text,
+	      bool *on)
+{
+	*on = !strcmp(text, "on");
+	if (*on || !strcmp(text, "off"))
+		return 0;
+	return usage_error(cmd, "%s: '%s' is not on or off", word, text);
 }
 
 int args_count(const struct cmd *cmd, int min, int max, const char *what)

@@ -31,7 +31,7 @@ typedef void print_fn(const struct cmd *cmd, const struct gsock_rec *recs);
 /* Run a "show" verb. Return the exit status. */
 int show_records(const struct cmd *cmd, get_fn *get, print_fn *print);
 
-/* The next four return 0, or print an error and return the exit status. */
+/* The next five return 0, or print an error and return the exit status. */
 
 /* Parse the arguments from index @from on as pairs of keyword and value. */
 int args_keywords(const struct cmd *cmd, int from, struct keyword *words,
@@ -39,6 +39,9 @@ int args_keywords(const struct cmd *cmd, int from, struct keyword *words,
 /* Parse @text, the value of keyword @word, as a number from @min to @max. */
 int args_num(const struct cmd *cmd, const char *word, const char *text,
 	     uint32_t min, uint32_t max, uint32_t *num);
+/* The same for "on" or "off". */
+int args_bool(const struct cmd *cmd, const char *word, const char *text,
+	      bool *on);
 /* Check that there are @min to @max arguments. @what names a missing one. */
 int args_count(const struct cmd *cmd, int min, int max, const char *what);
 int open_ctx(const struct cmd *cmd, struct gsock_ctx **ctx);

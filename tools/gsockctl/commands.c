@@ -5,6 +5,7 @@
 #include "cmd/batch.h"
 #include "cmd/bearer.h"
 #include "cmd/cat.h"
+#include "cmd/epoch.h"
 #include "cmd/group.h"
 #include "cmd/monitor.h"
 #include "cmd/node.h"
@@ -35,9 +36,10 @@ static const struct verb node_verbs[] = {
 	  "Show the settings and state of this node, the reason if it is not\n"
 	  "operating normally, and the nodes of its view in rank order.",
 	  "gsockctl node show" },
-	{ "set", node_set, "",
+	{ "set", node_set, "f",
 	  "[id N] [cluster NAME] [votes N] [expected-votes N]\n"
-	  "                         [partition primary|none] [heartbeat MS] [detect MS]",
+	  "                         [partition primary|none] [heartbeat MS] [detect MS]\n"
+	  "                         [standalone on|off] [epoch-floor N] [-f]",
 	  "Change settings of this node. If one is rejected, none changes.\n"
 	  "  id              1 to 2147483647, unique in the cluster\n"
 	  "  cluster         1 to 63 bytes. Nodes of other clusters are\n"
@@ -55,6 +57,12 @@ static const struct verb node_verbs[] = {
 	  "                  at least 3 heartbeats. The default of 1200\n"
 	  "                  tolerates virtual machines that pause for a\n"
 	  "                  second\n"
+	  "  standalone      on: be a cluster of one; needs no bearer, peer or\n"
+	  "                  expected-votes. Any of those turns it off. off:\n"
+	  "                  the node is suspended while it has no bearer\n"
+	  "  epoch-floor     later epochs, and so view ids, exceed this number\n"
+	  "  -f, --force     accept fewer expected votes than configured nodes,\n"
+	  "                  or votes of which the view has no majority\n"
 	  "After a change of the id or the cluster name, the node leaves its\n"
 	  "cluster and joins as a new node.",
 	  "gsockctl node set id 1 cluster demo votes 1 expected-votes 3 heartbeat 100 detect 1200" },
@@ -65,6 +73,11 @@ static const struct verb node_verbs[] = {
 	  "with a newer state, its member reports a conflict. Run this once, on\n"
 	  "any node with a quorum.",
 	  "gsockctl node forget" },
+	{ "track", epoch_track, "", "",
+	  "Store each epoch of this node in /var/lib/gsock/epoch, until SIGINT\n"
+	  "or SIGTERM. restore sets epoch-floor from that file, so that view ids\n"
+	  "grow across reboots. gsock-epoch.service runs this command.",
+	  "gsockctl node track" },
 };
 
 static const struct verb bearer_verbs[] = {
@@ -78,7 +91,7 @@ static const struct verb bearer_verbs[] = {
 	  "gsockctl bearer add 10.0.0.1" },
 	{ "del", bearer_del, "", "ADDRESS [port N]",
 	  "Close a bearer. Without any bearer the node leaves its cluster, and\n"
-	  "its members continue alone, without a quorum: stop them first.",
+	  "its members are suspended.",
 	  "gsockctl bearer del 10.0.0.1" },
 	{ "show", bearer_show, "", "",
 	  "Show all bearers, and the state of their addresses:\n"
@@ -91,12 +104,12 @@ static const struct verb bearer_verbs[] = {
 };
 
 static const struct verb peer_verbs[] = {
-	{ "add", peer_add, "", "ADDRESS... [port N]",
-	  "Add up to 8 addresses of another node. Together they count as one\n"
-	  "node with one vote, even before that node is up. A port applies to\n"
-	  "the addresses before it. Addresses of this node are accepted and\n"
-	  "ignored, so all nodes can be given the same list.",
-	  "gsockctl peer add 10.0.0.2 fd00::2" },
+	{ "add", peer_add, "", "ADDRESS [port N] [alias ADDRESS [port N]]...",
+	  "Add one other node. Addresses of this node are accepted and ignored,\n"
+	  "so all nodes can be given the same list.\n"
+	  "  alias  a further address of the same node, up to 7. Together they\n"
+	  "         have one vote, even before that node is up",
+	  "gsockctl peer add 10.0.0.2 alias fd00::2" },
 	{ "del", peer_del, "", "ADDRESS [port N]", "Delete a peer.",
 	  "gsockctl peer del fd00::2 port 7018" },
 	{ "show", peer_show, "", "",
@@ -192,9 +205,10 @@ static const struct verb restore_verbs[] = {
 	{ NULL, restore_run, "", "[FILE]",
 	  "Apply the configuration in FILE, by default /etc/gsock.conf: run its\n"
 	  "commands, and delete the bearers and peers that it does not list.\n"
-	  "Existing ones that it lists are not disturbed, and settings that it\n"
-	  "omits keep their values. If a line is invalid or rejected, nothing\n"
-	  "changes.",
+	  "Existing ones that it lists are not disturbed. Settings that it omits\n"
+	  "get their defaults, except the id, standalone and epoch-floor. If a\n"
+	  "line is invalid or rejected, a node with a bearer is unchanged. Any\n"
+	  "other node keeps what was applied, and is no longer standalone.",
 	  "gsockctl restore" },
 };
 

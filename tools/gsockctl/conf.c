@@ -43,13 +43,20 @@ void endpoint_remove(struct endpoints *endpoints, struct endpoint *endpoint)
 		(end - endpoint - 1) * sizeof(*endpoint));
 }
 
-static int endpoint_add(const struct cmd *cmd, struct endpoints *endpoints,
-			const struct endpoint *endpoint)
+int endpoint_count(const struct endpoints *endpoints, enum endpoint_state state)
 {
 	int i, n = 0;
 
 	for (i = 0; i < endpoints->n; i++)
-		n += endpoints->at[i].state != ENDPOINT_DELETED;
+		n += endpoints->at[i].state == state;
+	return n;
+}
+
+static int endpoint_add(const struct cmd *cmd, struct endpoints *endpoints,
+			const struct endpoint *endpoint)
+{
+	int n = endpoints->n - endpoint_count(endpoints, ENDPOINT_DELETED);
+
 	if (n == endpoints->max)
 		return usage_error(cmd, "a node has at most %d %ss", n,
 				   n == BEARERS_MAX ? "bearer" : "peer");
@@ -119,42 +126,35 @@ void conf_free(struct conf *conf)
 
 /* ---- printing ---- */
 
-static void print_endpoint(const struct endpoint *p, bool port, FILE *f)
+static void print_endpoint(const struct endpoint *p, FILE *f)
 {
 	char buf[INET6_ADDRSTRLEN];
 
 	fprintf(f, " %s",
 		inet_ntop(p->addr.family, p->addr.bytes, buf, sizeof(buf)));
-	if (port)
+	if (p->addr.port != GSOCK_PORT_DEFAULT)
 		fprintf(f, " port %u", p->addr.port);
 }
 
-/*
- * Print all addresses of the node whose first address is @first. "port N"
- * applies to all preceding addresses that have none, so print every address
- * with its port unless all use the default.
- */
+/* Print all addresses of the node whose first address is @first. */
 static void print_peer(const struct conf *conf, const struct endpoint *first,
 		       FILE *f)
 {
 	const struct endpoint *p, *end = conf->peers.at + conf->peers.n;
-	bool port = false;
 	int n = 0;
 
-	for (p = first; p < end; p++)
-		port |= p->node == first->node &&
-			p->addr.port != GSOCK_PORT_DEFAULT;
 	fputs("peer add", f);
 	for (p = first; p < end; p++) {
 		if (p->node != first->node)
 			continue;
 		if (n == ADDRS_MAX) {
 			fputs("\npeer add", f);
-			print_endpoint(first, port, f);
+			print_endpoint(first, f);
 			n = 1;
 		}
-		print_endpoint(p, port, f);
-		n++;
+		if (n++)
+			fputs(" alias", f);
+		print_endpoint(p, f);
 	}
 	fputc('\n', f);
 }
@@ -169,19 +169,26 @@ void conf_print(const struct conf *conf, const struct gsock_rec *node, FILE *f)
 		"node set id %" PRIu64 "\n"
 		"node set cluster %s\n"
 		"node set votes %" PRIu64 " expected-votes %" PRIu64
-		" partition %s\n"
+		" partition %s%s\n"
 		"node set heartbeat %" PRIu64 " detect %" PRIu64 "\n",
 		gsock_rec_num(node, GSOCK_A_NODE_ID),
 		gsock_rec_str(node, GSOCK_A_NODE_CLUSTER),
 		gsock_rec_num(node, GSOCK_A_NODE_VOTES),
 		gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES),
 		partition_name(gsock_rec_num(node, GSOCK_A_NODE_PARTITION)),
+		gsock_rec_num(node, GSOCK_A_NODE_FORCE) ? " --force" : "",
 		gsock_rec_num(node, GSOCK_A_NODE_HEARTBEAT_MS),
 		gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS));
+	if (!conf->bearers.n)
+		fprintf(f, "node set standalone %s\n",
+			gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) &&
+					!conf->peers.n ?
+				"on" :
+				"off");
 	for (p = conf->bearers.at; p < conf->bearers.at + conf->bearers.n;
 	     p++) {
 		fputs("bearer add", f);
-		print_endpoint(p, p->addr.port != GSOCK_PORT_DEFAULT, f);
+		print_endpoint(p, f);
 		fputs(p->discover ? " discover on\n" : "\n", f);
 	}
 	for (p = conf->peers.at; p < conf->peers.at + conf->peers.n; p++) {
@@ -212,7 +219,8 @@ static int plan_bearer_add(struct cmd *cmd)
 	if (ret)
 		return ret;
 	if (endpoint_find(bearers, &new.addr, false))
-		return usage_error(cmd, "bearer already exists");
+		return usage_error(cmd, "%s: bearer already exists",
+				   cmd->argv[0]);
 	old = endpoint_find(bearers, &new.addr, true);
 	if (!old || !cmd->conf->restore || old->discover != new.discover)
 		return endpoint_add(cmd, bearers, &new);
@@ -232,7 +240,7 @@ static int plan_del(struct cmd *cmd, struct endpoints *endpoints,
 		return ret;
 	p = endpoint_find(endpoints, &addr, false);
 	if (!p)
-		return usage_error(cmd, "no such %s", what);
+		return usage_error(cmd, "%s: no such %s", cmd->argv[0], what);
 	p->line = cmd->line;
 	if (p->state == ENDPOINT_NEW)
 		endpoint_remove(endpoints, p);
@@ -308,7 +316,8 @@ static int plan_peer_add(struct cmd *cmd)
 	if (ret)
 		return ret;
 	if (same_node(peers, addr, n))
-		return usage_error(cmd, "peer already exists");
+		return usage_error(cmd, "%s: peer already exists",
+				   cmd->argv[0]);
 	if (conf->restore)
 		keep_peers(peers, addr, n, cmd->line);
 	new.node = ++conf->node;

@@ -55,7 +55,9 @@ struct endpoints {
  * @node: the highest value of endpoint.node assigned so far
  * @set: the node settings to change
  * @set_line: the last line with a node setting, or 0
- * @restore: delete all bearers and peers that no line names
+ * @standalone_line: the line that sets "standalone on", or 0
+ * @restore: delete all bearers and peers that no line names, and reset the
+ *	settings that no line names
  */
 struct conf {
 	struct endpoints bearers;
@@ -63,6 +65,7 @@ struct conf {
 	uint32_t node;
 	struct gsock_set *set;
 	int set_line;
+	int standalone_line;
 	bool restore;
 };
 
@@ -75,6 +78,9 @@ void conf_print(const struct conf *conf, const struct gsock_rec *node, FILE *f);
 /* Find @addr among the endpoints that are marked @deleted, or among the others. */
 struct endpoint *endpoint_find(struct endpoints *endpoints, const struct inaddr *addr,
 			 bool gone);
+/* Count the endpoints in @state. */
+int endpoint_count(const struct endpoints *endpoints,
+		   enum endpoint_state state);
 void endpoint_remove(struct endpoints *endpoints, struct endpoint *endpoint);
 /* Apply to @cmd->conf the change that the verb @run would make. */
 int conf_plan(struct cmd *cmd, int (*run)(struct cmd *cmd));

@@ -34,13 +34,14 @@ struct conf;
  * @watch: -w was given
  * @all: -a was given
  * @keep: -k was given
+ * @force: -f was given
  * @order: argument of -o, or GSOCK_ORDER_DEFAULT
  * @file: batch file that contains the command, or NULL
  * @line: line number in @file, or 0
  * @conf: if not NULL, apply the change to this model instead of the kernel
  */
 struct cmd {
-	char name[64];
+	char name[96];
 	int argc;
 	char **argv;
 	bool status;
@@ -49,6 +50,7 @@ struct cmd {
 	bool watch;
 	bool all;
 	bool keep;
+	bool force;
 	int order;
 	const char *file;
 	int line;

@@ -39,6 +39,7 @@ static const struct option_word {
 	{ "--all", 'a' },   { "--batch", 'b' }, { "--details", 'd' },
 	{ "--help", 'h' },  { "--json", 'j' },	{ "--keep", 'k' },
 	{ "--order", 'o' }, { "--watch", 'w' }, { "--version", 'V' },
+	{ "--force", 'f' },
 };
 
 static const char *option_at(const void *table, size_t i)
@@ -107,6 +108,9 @@ static int parse_letter(struct cmd *cmd, struct cmdline *line, char letter)
 		break;
 	case 'k':
 		cmd->keep = true;
+		break;
+	case 'f':
+		cmd->force = true;
 		break;
 	case 'o':
 		break;
@@ -342,6 +346,12 @@ int run_words(struct cmd *cmd, char **words, int n)
 {
 	struct cmdline line = { .words = words, .n = n };
 
+	/* Of the options, a file has only this one, as the last word. */
+	cmd->force = !strcmp(words[n - 1], "--force");
+	if (cmd->force) {
+		line.used[0] = 'f';
+		line.n--;
+	}
 	return run_line(cmd, &line);
 }
 
@@ -356,6 +366,10 @@ int main(int argc, char **argv)
 	ret = parse_cmdline(&cmd, &line, argv);
 	if (!ret && line.version)
 		puts("gsockctl " VERSION);
+	else if (!ret && line.batch && cmd.force)
+		ret = usage_error(
+			&cmd,
+			"-b: put --force at the end of the line that needs it");
 	else if (!ret && line.batch && line.n)
 		ret = usage_error(&cmd,
 				  "-b takes a file and nothing else: '%s'",

@@ -4,6 +4,7 @@
  * other file of gsockctl, so that the unit test can include it.
  */
 #include <arpa/inet.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include "parse.h"
@@ -83,8 +84,8 @@ int closest_word(const struct words *words, const char *word)
 
 /* ---- numbers ---- */
 
-const char *parse_num(const char *text, uint32_t min, uint32_t max,
-		      uint32_t *num, char *errbuf)
+const char *parse_num64(const char *text, uint64_t min, uint64_t max,
+			uint64_t *num, char *errbuf)
 {
 	uint64_t val = 0;
 	const char *p = text;
@@ -97,8 +98,8 @@ const char *parse_num(const char *text, uint32_t min, uint32_t max,
 		if (*p < '0' || *p > '9')
 			goto not_num;
 	for (p = text; *p; p++) {
-		val = val * 10 + (*p - '0');
-		if (val > max)
+		if (__builtin_mul_overflow(val, 10, &val) ||
+		    __builtin_add_overflow(val, *p - '0', &val) || val > max)
 			goto range;
 	}
 	if (val < min)
@@ -107,12 +108,25 @@ const char *parse_num(const char *text, uint32_t min, uint32_t max,
 	return NULL;
 
 range:
-	snprintf(errbuf, PARSE_ERR_MAX, "is out of range: %u to %u", min, max);
+	snprintf(errbuf, PARSE_ERR_MAX,
+		 "is out of range: %" PRIu64 " to %" PRIu64, min, max);
 	return errbuf;
 not_num:
-	snprintf(errbuf, PARSE_ERR_MAX, "is not a whole number from %u to %u",
-		 min, max);
+	snprintf(errbuf, PARSE_ERR_MAX,
+		 "is not a whole number from %" PRIu64 " to %" PRIu64, min,
+		 max);
 	return errbuf;
+}
+
+const char *parse_num(const char *text, uint32_t min, uint32_t max,
+		      uint32_t *num, char *errbuf)
+{
+	uint64_t val = 0;
+	const char *bad = parse_num64(text, min, max, &val, errbuf);
+
+	if (!bad)
+		*num = val;
+	return bad;
 }
 
 /* ---- addresses and names ---- */
@@ -134,54 +148,56 @@ const char *parse_addr(const char *text, struct inaddr *addr)
 	return NULL;
 }
 
-/* Return true if @word is a prefix of "port". No address is. */
-static int is_port(const char *word)
+/* Return true if @word is a prefix of @keyword. No address is. */
+static int is_keyword(const char *word, const char *keyword)
 {
 	size_t len = strlen(word);
 
-	return len && !strncmp("port", word, len);
+	return len && !strncmp(keyword, word, len);
 }
 
-static const char *parse_port(const char *word, struct inaddr *addr, int n,
+static const char *parse_port(const char *word, struct inaddr *addr,
 			      char *errbuf)
 {
-	uint32_t port;
+	uint32_t port = 0;
 	const char *bad = parse_num(word, 1, 65535, &port, errbuf);
 
-	while (!bad && n-- && !addr[n].port)
-		addr[n].port = port;
+	addr->port = port;
 	return bad;
 }
 
 const char *parse_addrs(int argc, char **argv, struct inaddr *addr, int *n,
 			int *at, char *errbuf)
 {
+	const char *bad = parse_addr(argv[0], addr);
 	int capacity = *n;
-	const char *bad;
 
-	*n = 0;
-	for (*at = 0; *at < argc; ++*at) {
-		if (*n && is_port(argv[*at])) {
-			if (addr[*n - 1].port)
-				return "is given twice";
-			if (*at + 1 == argc)
-				return "needs a value";
-			bad = parse_port(argv[++*at], addr, *n, errbuf);
-		} else if (*n == capacity) {
+	for (*n = 1, *at = 0; !bad && *at + 1 < argc;) {
+		const char *word = argv[++*at];
+		int port = is_keyword(word, "port");
+
+		if (!port && !is_keyword(word, "alias"))
+			return strpbrk(word, ".:") ?
+				       "is a second address: use one peer add "
+				       "for each node, or 'alias' before a "
+				       "further address of the same node" :
+				       "is not a keyword; did you mean 'port' "
+				       "or 'alias'?";
+		if (port && addr[*n - 1].port)
+			return "is given twice";
+		if (*at + 1 == argc)
+			return "needs a value";
+		word = argv[++*at];
+		if (!port && *n == capacity) {
 			snprintf(errbuf, PARSE_ERR_MAX,
 				 "is one address too many: %d at once",
 				 capacity);
-			bad = errbuf;
-		} else {
-			bad = parse_addr(argv[*at], &addr[*n]);
-			if (bad && *n && !strpbrk(argv[*at], ".:"))
-				bad = "is not an address; did you mean 'port'?";
-			++*n;
+			return errbuf;
 		}
-		if (bad)
-			return bad;
+		bad = port ? parse_port(word, &addr[*n - 1], errbuf) :
+			     parse_addr(word, &addr[(*n)++]);
 	}
-	return NULL;
+	return bad;
 }
 
 static const char *bad_name(const char *text, char not_this)

@@ -55,11 +55,13 @@ unsigned int edit_distance(const char *a, const char *b);
 #define PARSE_ERR_MAX 128
 const char *parse_num(const char *text, uint32_t min, uint32_t max,
 		      uint32_t *num, char *why);
+const char *parse_num64(const char *text, uint64_t min, uint64_t max,
+			uint64_t *num, char *why);
 const char *parse_addr(const char *text, struct inaddr *addr);
 /*
- * Parse a list of addresses. "port N" applies to all addresses since the
- * previous port. *@n is the capacity of @addr on entry and the number of
- * addresses on return. On error, *@at is the index of the offending argument.
+ * Parse "ADDRESS [port N] [alias ADDRESS [port N]]..."; @argc is at least 1. *@n
+ * is the capacity of @addr on entry and the number of addresses on return. On
+ * error, *@at is the index of the offending argument.
  */
 const char *parse_addrs(int argc, char **argv, struct inaddr *addr, int *n,
 			int *at, char *why);

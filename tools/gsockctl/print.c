@@ -103,7 +103,13 @@ const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf)
 	/* In a tie the senior node breaks it, so half of the votes can be a quorum. */
 	if (gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && here < needed)
 		needed = here;
-	if (of)
+	if (gsock_rec_num(node, GSOCK_A_NODE_REASON) ==
+	    GSOCK_NODE_REASON_NO_BEARER)
+		strcpy(buf, "no bearer");
+	else if (of == 1 && !gsock_rec_num(node, GSOCK_A_NODE_EPOCH) &&
+		 !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES))
+		strcpy(buf, "no other node is configured");
+	else if (of)
 		snprintf(buf, VOTES_TEXT_MAX,
 			 "%u of %u votes present, %u needed", here, of, needed);
 	else

@@ -91,7 +91,11 @@ struct sockaddr_group {
 #define GROUP_ORDER_SAFE	4	/* total order, and only once stable */
 #define GROUP_ORDER_LOSSY	5	/* best effort: never retransmitted */
 
-/* A later view has a higher id: compare epoch first, then seq. */
+/*
+ * Compare epoch first, then seq. Ids increase at each socket, and in a cluster
+ * while it keeps its quorum. After a majority has rebooted, they increase only if
+ * a node remembers the last epoch or the wall clocks are past it; see group(7).
+ */
 struct group_view_id {
 	__aligned_u64 epoch;	/* of the node view in which it was agreed; never 0 */
 	__aligned_u64 seq;	/* index in the directory log of that epoch */

@@ -60,6 +60,7 @@ enum gsock_node_state {
  *   the messages that the view change needs
  * @GSOCK_NODE_REASON_HIGH_RTT: the round-trip time to a node of the view
  *   exceeds the detection time
+ * @GSOCK_NODE_REASON_NO_BEARER: the node is not standalone, and has no bearer
  */
 enum gsock_node_reason {
 	GSOCK_NODE_REASON_NONE,
@@ -80,6 +81,7 @@ enum gsock_node_reason {
 	GSOCK_NODE_REASON_YIELDED,
 	GSOCK_NODE_REASON_UNRECOVERABLE,
 	GSOCK_NODE_REASON_HIGH_RTT,
+	GSOCK_NODE_REASON_NO_BEARER,
 };
 
 /**
@@ -243,6 +245,9 @@ enum {
 	GSOCK_A_NODE_VIEW_CHANGES,
 	GSOCK_A_NODE_VIEW,
 	GSOCK_A_NODE_AWAITS_DONORS,
+	GSOCK_A_NODE_STANDALONE,
+	GSOCK_A_NODE_FORCE,
+	GSOCK_A_NODE_EPOCH_FLOOR,
 
 	__GSOCK_A_NODE_MAX,
 	GSOCK_A_NODE_MAX = (__GSOCK_A_NODE_MAX - 1)

@@ -94,6 +94,8 @@ definitions:
       - name: high-rtt
         doc: the round-trip time to a node of the view exceeds the detection
           time
+      - name: no-bearer
+        doc: the node is not standalone, and has no bearer
   -
     name: partition
     type: enum
@@ -241,7 +243,8 @@ attribute-sets:
           Configured votes of the whole cluster. If 0, the node expects one
           vote for itself and one for each other node that is a configured
           peer. If there is no such peer and a bearer has discovery enabled,
-          it expects no votes.
+          it expects no votes. Unless it is forced, a number below that count
+          is raised to it.
         checks: { max: 1024 }
       - name: partition
         type: u32
@@ -321,6 +324,23 @@ attribute-sets:
         doc: |
           1 if nodes outside the view may have donors, so that a group without
           a synced donor may have to wait for them; else 0.
+      - name: standalone
+        type: u32
+        doc: |
+          1 if the node is a cluster of its own, else 0. The first bearer, peer
+          or number of expected votes resets it to 0, and only node-set sets it
+          again. A node that is not standalone is suspended while it has no
+          bearer.
+        checks: { max: 1 }
+      - name: force
+        type: u32
+        doc: |
+          In a request, 1 to accept votes that would otherwise be refused. In a
+          reply, 1 if expected-votes was set in this way.
+        checks: { max: 1 }
+      - name: epoch-floor
+        type: u64
+        doc: Later epochs exceed this number, which is at most 7 * 2^59.
   -
     name: view-node
     subset-of: node
@@ -711,18 +731,24 @@ operations:
                         max-rtt-node, max-rtt-us, epoch, prev-epoch, quorate,
                         total-votes, quorum-base, expected-local,
                         expected-decided, addr-family, groups, ballots,
-                        view-changes, view, awaits-donors ]
+                        view-changes, view, awaits-donors, standalone, force,
+                        epoch-floor ]
     -
       name: node-set
       doc: |
         Change settings of the node atomically. After a change of the id or the
         cluster name, the node leaves its cluster and joins as a new node.
+        Fails with EBUSY if a node with bearers, peers or expected votes is made
+        standalone. Without force, fails with ERANGE if fewer votes are expected
+        than nodes are configured, and with EDEADLK if a view of several nodes
+        would lose its quorum.
       attribute-set: node
       flags: [ uns-admin-perm ]
       do:
         request:
           attributes: [ id, cluster, votes, expected-votes, partition,
-                        heartbeat-ms, detect-ms ]
+                        heartbeat-ms, detect-ms, standalone, force,
+                        epoch-floor ]
     -
       name: bearer-add
       doc: |
@@ -740,7 +766,7 @@ operations:
       name: bearer-del
       doc: |
         Delete a bearer, or fail with ENOENT. A node that loses its last bearer
-        leaves its cluster and forms a cluster of its own.
+        leaves its cluster, and its members are suspended.
       attribute-set: bearer
       flags: [ uns-admin-perm ]
       do:

@@ -425,6 +425,9 @@ static bool gpe_formation_quorate(const struct gpe_node *node, u64 paths)
 {
 	u32 votes = node->ctx.cfg.votes, expected = gpe_expected_votes(node);
 
+	/* Without peers, only a setting shows that one vote is the whole cluster. */
+	if (expected == 1 && !node->ctx.cfg.expected_votes)
+		return false;
 	for (; paths; paths &= paths - 1) {
 		const struct gpe_path *p = &node->path[__ffs64(paths)];
 

@@ -15,8 +15,9 @@
  *     '-------' excluded from the view: rejoin as a new incarnation
  *
  * A formation is the Paxos decision that creates a new cluster. GPE_EV_GOODBYE
- * leads from any state to GPE_ST_STOPPED, which is final. A node without a
- * local UDP address (bearer) is a one-node cluster, in GPE_ST_NORMAL at once.
+ * leads from any state to GPE_ST_STOPPED, which is final. A standalone node
+ * (gpe_cfg.clustered) is a one-node cluster, in GPE_ST_NORMAL at once. Any other
+ * node stays in GPE_ST_JOINING while it has no local UDP address (bearer).
  *
  * Members are suspended in any state in which the node has no lease.
  */
@@ -131,7 +132,9 @@ void gpe_cluster_rejoin(struct gpe_node *node, enum gpe_node_reason reason)
 	struct gpe_cluster *cl = node->cluster;
 
 	gpe_groups_suspend(&node->ctx);
-	if (node->n_bearers && node->ctx.ep.n > 1)
+	if (!node->n_bearers && node->ctx.cfg.clustered)
+		reason = GPE_NODE_REASON_NO_BEARER;
+	if (node->ctx.ep.n > 1)
 		gpe_fault_suspended(node, reason);
 	gpe_epoch_drop(node);
 	node->ctx.inc = gpe_new_inc(node);
@@ -146,7 +149,7 @@ void gpe_cluster_rejoin(struct gpe_node *node, enum gpe_node_reason reason)
 		node->ctx.now + GPE_REJOIN_NS + 2 * node->response_max_ns;
 	gpe_detect_new_epoch(node);
 	gpe_paxos_arm_timer(node);
-	if (!node->n_bearers)
+	if (!node->ctx.cfg.clustered)
 		gpe_form_singleton(node);
 }
 
@@ -554,7 +557,7 @@ static bool gpe_cluster_busy(const struct gpe_node *node)
 	    !gpe_set_empty(cl->install_pending) ||
 	    node->ctx.state == GPE_ST_WEDGED)
 		return true;
-	if (node->ctx.state == GPE_ST_JOINING && !node->n_bearers)
+	if (node->ctx.state == GPE_ST_JOINING && !node->ctx.cfg.clustered)
 		return true;
 	for (i = 0; i < node->paths_end; i++)
 		if (cl->peer[i].reasm.kind)
@@ -569,7 +572,7 @@ void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm)
 	(void)tm;
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
-	if (node->ctx.state == GPE_ST_JOINING && !node->n_bearers) {
+	if (node->ctx.state == GPE_ST_JOINING && !node->ctx.cfg.clustered) {
 		gpe_form_singleton(node);
 		return;
 	}
@@ -619,6 +622,22 @@ static void gpe_cluster_start_joining(struct gpe_node *node)
 	node->cluster->elect.form_after = node->ctx.now + GPE_FORMATION_NS;
 }
 
+bool gpe_cluster_configured(const struct gpe_node *node,
+			    const struct gpe_cfg *cfg)
+{
+	return node->n_bearers || node->n_configured || cfg->expected_votes;
+}
+
+/* Return true if a one-node view has no quorum of what is expected now. */
+static bool gpe_singleton_outgrown(const struct gpe_node *node)
+{
+	u32 expected = gpe_expected_votes(node);
+
+	return node->n_bearers && node->ctx.ep.n == 1 &&
+	       expected > max(node->ctx.ep.expected, 1U) &&
+	       !gpe_majority(node->ctx.cfg.votes, expected, false);
+}
+
 void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 {
 	u32 was = node->n_bearers;
@@ -628,26 +647,36 @@ void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 		gpe_goodbye_send(node);
 	node->n_bearers = ev->count;
 	node->n_discovering = ev->discovering;
+	node->ctx.cfg.clustered |= ev->count > 0;
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
 	if (!was && ev->count)
 		gpe_cluster_start_joining(node);
 	else if (was && !ev->count)
-		gpe_cluster_rejoin(node, GPE_NODE_REASON_NONE);
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_NO_BEARER);
 }
 
 void gpe_cluster_peers_changed(struct gpe_node *node, u32 before)
 {
-	if (before || !node->n_configured || !node->n_bearers ||
-	    !gpe_expected_votes(node) || node->ctx.cfg.expected_votes ||
-	    node->ctx.ep.n != 1)
+	struct gpe_election *elect = &node->cluster->elect;
+	bool was_clustered = node->ctx.cfg.clustered;
+
+	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
-	gpe_cluster_start_joining(node);
+	node->ctx.cfg.clustered |= node->n_configured > 0;
+	if (was_clustered != node->ctx.cfg.clustered ||
+	    gpe_singleton_outgrown(node))
+		gpe_cluster_start_joining(node);
+	/* The peer may be deleted only to be added again, with other aliases. */
+	if (node->n_configured < before)
+		elect->form_after = max(elect->form_after,
+					node->ctx.now + GPE_FORMATION_NS);
 }
 
 static bool gpe_cfg_ok(const struct gpe_cfg *cfg)
 {
 	return cfg->id && cfg->votes <= 16 && cfg->expected_votes <= 1024 &&
+	       cfg->epoch_floor <= GPE_EPOCH_FLOOR_MAX &&
 	       cfg->partition < GPE_PARTITION_N &&
 	       cfg->heartbeat_ns >= 10 * GPE_MS &&
 	       cfg->heartbeat_ns <= 10000 * GPE_MS &&
@@ -655,21 +684,32 @@ static bool gpe_cfg_ok(const struct gpe_cfg *cfg)
 	       cfg->detect_ns <= 60000 * GPE_MS && gpe_host_ok(cfg->host);
 }
 
+static void gpe_cfg_apply(struct gpe_node *node, const struct gpe_cfg *cfg)
+{
+	node->ctx.cfg = *cfg;
+	node->ctx.cfg.clustered |= gpe_cluster_configured(node, cfg);
+	node->max_epoch = max(node->max_epoch, cfg->epoch_floor);
+}
+
 int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev)
 {
 	const struct gpe_cfg *cfg = &ev->cfg;
 	bool new_identity = cfg->id != node->ctx.cfg.id ||
 			    cfg->cluster != node->ctx.cfg.cluster;
+	bool was_clustered = node->ctx.cfg.clustered;
 
 	if (!gpe_cfg_ok(cfg))
 		return -EINVAL;
 	if (new_identity)
 		gpe_goodbye_send(node);
-	node->ctx.cfg = *cfg;
+	gpe_cfg_apply(node, cfg);
 	node->wall_off = ev->wall_ns - node->ctx.now;
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return 0;
-	if (new_identity)
+	/* A standalone node has no view changes that would apply the floor. */
+	if (new_identity || was_clustered != node->ctx.cfg.clustered ||
+	    gpe_singleton_outgrown(node) ||
+	    (!was_clustered && node->ctx.ep.epoch <= cfg->epoch_floor))
 		gpe_cluster_start_joining(node);
 	else if (!node->n_bearers && node->ctx.ep.n == 1)
 		node->ctx.ep.nodes[0].votes = cfg->votes;
@@ -686,16 +726,20 @@ void gpe_cluster_goodbye(struct gpe_node *node)
 	gpe_proposer_abort(node);
 }
 
-int gpe_cluster_init(struct gpe_node *node)
+int gpe_cluster_init(struct gpe_node *node, const struct gpe_cfg *cfg)
 {
-	int ret;
+	int ret = 0;
 
 	node->cluster = gpe_alloc(sizeof(*node->cluster));
 	if (!node->cluster)
 		return -ENOMEM;
 	gpe_timer_init(&node->cluster->timer, GPE_TM_VIEW);
 	node->cluster->prop.path = GPE_NO_PATH;
-	ret = gpe_form_singleton(node);
+	gpe_cfg_apply(node, cfg);
+	if (node->ctx.cfg.clustered)
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_NO_BEARER);
+	else
+		ret = gpe_form_singleton(node);
 	if (ret)
 		gpe_cluster_destroy(node);
 	return ret;

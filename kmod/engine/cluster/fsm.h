@@ -30,10 +30,8 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u8 path, u64 closing);
 void gpe_cluster_suspend(struct gpe_node *node, enum gpe_node_reason reason);
 /* On the proposer: send the decided view to the nodes that still lack it. */
 void gpe_cluster_send_install(struct gpe_node *node);
-/*
- * Allocate the Paxos state and form a singleton cluster. Return 0 or -ENOMEM.
- */
-int gpe_cluster_init(struct gpe_node *node);
+/* Allocate the Paxos state and apply @cfg. Return 0 or -ENOMEM. */
+int gpe_cluster_init(struct gpe_node *node, const struct gpe_cfg *cfg);
 void gpe_cluster_destroy(struct gpe_node *node);
 /* Run the retransmissions and timeouts of the membership protocol. */
 void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm);
@@ -65,7 +63,10 @@ static inline void gpe_cluster_check_lease(struct gpe_node *node)
 
 /* Apply settings; rejoin on a new id or cluster name. Return 0 or -EINVAL. */
 int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev);
-/* Start joining once the node has a UDP address; without any, run alone. */
+/* Return true if bearers, peers or @cfg rule out that the node is standalone. */
+bool gpe_cluster_configured(const struct gpe_node *node,
+			    const struct gpe_cfg *cfg);
+/* Start joining once the node has a UDP address; without any, leave the view. */
 void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev);
 /* Send GOODBYE to all peers and stop the node permanently. */
 void gpe_cluster_goodbye(struct gpe_node *node);
@@ -76,8 +77,8 @@ void gpe_cluster_cut_reached(struct gpe_node *node);
 /* Rejoin after an allocation failure that the view cannot survive. */
 void gpe_cluster_nomem(struct gpe_node *node);
 /*
- * Leave a singleton cluster when the first peer is configured. @before is the
- * previous value of node->n_configured.
+ * Leave a singleton cluster that a new peer leaves without a quorum. @before is
+ * the previous value of node->n_configured.
  */
 void gpe_cluster_peers_changed(struct gpe_node *node, u32 before);
 /*

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Multihoming. Unless expected votes are configured, a node expects one vote
+ * Multihoming. Unless a lower number is forced, a node expects at least one vote
  * per node. A peer with several addresses must therefore count once, and a
  * local address in the peer list not at all.
  *
@@ -179,14 +179,22 @@ enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 	return status;
 }
 
+u32 gpe_expected_by(const struct gpe_node *node, const struct gpe_cfg *cfg)
+{
+	if (cfg->partition == GPE_PARTITION_NONE)
+		return 0;
+	if ((cfg->expected_votes && cfg->forced) ||
+	    (node->n_discovering && !node->n_configured))
+		return cfg->expected_votes;
+	return max(cfg->expected_votes, 1 + node->n_configured);
+}
+
 u32 gpe_expected_votes(const struct gpe_node *node)
 {
-	u32 own = node->ctx.cfg.expected_votes;
+	u32 own = gpe_expected_by(node, &node->ctx.cfg);
 
 	if (node->ctx.cfg.partition == GPE_PARTITION_NONE)
 		return 0;
-	if (!own && (node->n_configured || !node->n_discovering))
-		own = 1 + node->n_configured;
 	if (node->ctx.state == GPE_ST_SUSPENDED && node->ctx.ep.expected)
 		own = max(own,
 			  gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep)));

@@ -48,7 +48,9 @@ bool gpe_multihome_check_own(struct gpe_node *node, const struct gpe_pkt *pkt);
 enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 					  const struct gpe_pkt *pkt);
 
-/* Return the expected votes by this node's settings; 0 disables quorum. */
+/* Return the votes that @cfg and the peers make up; 0 disables quorum. */
+u32 gpe_expected_by(const struct gpe_node *node, const struct gpe_cfg *cfg);
+/* The same for the node's settings; if suspended, at least its view's votes. */
 u32 gpe_expected_votes(const struct gpe_node *node);
 
 #endif /* GPE_DETECT_MULTIHOME_H */

@@ -29,22 +29,16 @@ struct reader {
 	const char *error;
 };
 
-static struct gsock_ctx *ctx;
-
 /* Enter a new network namespace, so that the node of other tests is not disturbed. */
 static int new_node(void)
 {
-	if (unshare(CLONE_NEWNET) || system("ip link set lo up"))
-		return -1;
-	return gsock_ctx_new(&ctx);
+	return unshare(CLONE_NEWNET);
 }
 
 static int force_rejoin(void)
 {
-	struct in_addr lo = { htonl(INADDR_LOOPBACK) };
-	int err = gsock_bearer_add(ctx, AF_INET, &lo, 7018);
-
-	return err ? err : gsock_bearer_del(ctx, AF_INET, &lo, 7018);
+	return system("gsockctl node set standalone off && gsockctl node set "
+		      "standalone on");
 }
 
 static void apply_view(struct reader *r, const struct group_member *m)

@@ -110,7 +110,11 @@ static void put_any_setting(struct request *r)
 	case 3:
 		return put_u32(r, GSOCK_A_NODE_DETECT_MS, 30 + below(500));
 	case 4 ... 5:
-		return put_u32(r, GSOCK_A_NODE_PARTITION, below(2));
+		return put_u32(r,
+			       ONE_OF(GSOCK_A_NODE_PARTITION,
+				      GSOCK_A_NODE_STANDALONE,
+				      GSOCK_A_NODE_FORCE),
+			       below(2));
 	default:
 		return put_u32(r, ONE_OF(GSOCK_A_NODE_VOTES, GSOCK_A_NODE_EXPECTED_VOTES),
 			       below(4));

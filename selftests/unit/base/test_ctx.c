@@ -226,6 +226,10 @@ static void gpe_cluster_config__ranges(void **state)
 	cfg = good;
 	cfg.votes = 16;
 	cfg.expected_votes = 1024;
+	cfg.clustered = true;
+	cfg.epoch_floor = GPE_EPOCH_FLOOR_MAX + 1;
+	assert_int_equal(config(net, &cfg), -EINVAL);
+	cfg.epoch_floor = GPE_EPOCH_FLOOR_MAX;
 	cfg.heartbeat_ns = 10 * U_MS;
 	cfg.detect_ns = 30 * U_MS;
 	assert_int_equal(config(net, &cfg), 0);

@@ -710,6 +710,7 @@ static void gpe_resolve_split_brain__fewer_votes_yield(void **state)
 	u_isolate(net, 2, true);
 	for (i = 0; i < 3; i++) {
 		net->node[i].cfg.expected_votes = 1;
+		net->node[i].cfg.forced = true;
 		u_start(net, i);
 	}
 	u_wait(net, u_one_view(net, 3) && u_one_view(net, 4), 10000);
@@ -760,7 +761,7 @@ static void gpe_component_reformed__wall_clock_is_slow(void **state)
 	u_free(net);
 }
 
-static void gpe_settings_differ__votes_change_with_a_view(void **state)
+static void gpe_admission_due__votes_change_with_a_view(void **state)
 {
 	struct u_net *net = members(3);
 	struct gpe_event ev = { .type = GPE_EV_CONFIG };
@@ -927,7 +928,7 @@ int main(void)
 		cmocka_unit_test(gpe_clique_select__bounded),
 		cmocka_unit_test(gpe_has_quorum__needs_a_clique),
 		cmocka_unit_test(gpe_newcomer_pending__arrivals_are_gathered),
-		cmocka_unit_test(gpe_settings_differ__votes_change_with_a_view),
+		cmocka_unit_test(gpe_admission_due__votes_change_with_a_view),
 		cmocka_unit_test(gpe_paxos_backoff__doubles_up_to_a_bound),
 		cmocka_unit_test(gpe_is_preferred_leader__best_connected_leads),
 		cmocka_unit_test(gpe_is_preferred_leader__lowest_rank_leads),

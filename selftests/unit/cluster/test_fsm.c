@@ -54,7 +54,6 @@ static void gpe_cluster_bearers__first_and_last_one(void **state)
 	u64 inc;
 
 	(void)state;
-	net->node[0].cfg.expected_votes = 2;
 	u_start_alone(net, 0);
 	a = u_member(net, 0, "g");
 	inc = net->node[0].host.engine->ctx.inc;
@@ -67,6 +66,10 @@ static void gpe_cluster_bearers__first_and_last_one(void **state)
 	u_run(net, 3000 * U_MS);
 	assert_true(u_state_is(net, 0, GPE_ST_JOINING));
 	bearers(net, 0, 0);
+	u_run(net, 3000 * U_MS);
+	assert_int_equal(u_reason(net, 0), GPE_NODE_REASON_NO_BEARER);
+	assert_int_equal(u_send(net, a, GPE_SAFE, 10, 1), -EAGAIN);
+	u_standalone(net, 0);
 	assert_true(u_state_is(net, 0, GPE_ST_NORMAL));
 	u_wait(net, u_recs(a, GPE_REC_VIEW) == 2, 1000);
 	assert_int_equal(u_send(net, a, GPE_TOTAL, 10, 1), 0);
@@ -75,7 +78,48 @@ static void gpe_cluster_bearers__first_and_last_one(void **state)
 	u_free(net);
 }
 
-/* A node without peers forms a singleton cluster, until it gets a peer. */
+static void gpe_cluster_peers_changed__first_peer_ends_standalone(void **state)
+{
+	struct gpe_event ev = { .type = GPE_EV_PEER_ADD, .peer = { 1, 1472 } };
+	struct u_net *net = u_new(1);
+	struct u_sock *a;
+
+	(void)state;
+	u_start_alone(net, 0);
+	a = u_member(net, 0, "g");
+	u_event(net, 0, &ev);
+	assert_int_equal(u_recs(a, GPE_REC_SUSPENDED), 1);
+	assert_int_equal(gpe_settings_check(net->node[0].host.engine,
+					    &net->node[0].cfg),
+			 -EBUSY);
+	ev.type = GPE_EV_PEER_DEL;
+	u_event(net, 0, &ev);
+	u_run(net, 3000 * U_MS);
+	assert_int_equal(u_reason(net, 0), GPE_NODE_REASON_NO_BEARER);
+	u_free(net);
+}
+
+static void gpe_settings_check__votes(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	const struct gpe_node *e = net->node[0].host.engine;
+	struct gpe_cfg cfg = e->ctx.cfg;
+	static const int ret[] = { 0, -ERANGE, -ERANGE, 0, 0, 0, -EDEADLK };
+
+	(void)state;
+	for (cfg.expected_votes = 0; cfg.expected_votes < ARRAY_SIZE(ret);
+	     cfg.expected_votes++)
+		assert_int_equal(gpe_settings_check(e, &cfg),
+				 ret[cfg.expected_votes]);
+	cfg.votes = 0;
+	cfg.expected_votes = 3;
+	assert_int_equal(gpe_settings_check(e, &cfg), 0);
+	cfg.expected_votes = 4;
+	assert_int_equal(gpe_settings_check(e, &cfg), -EDEADLK);
+	u_free(net);
+}
+
+/* A node that expects one vote is a singleton cluster, until it gets a peer. */
 static void
 gpe_cluster_peers_changed__first_peer_ends_the_cluster_of_one(void **state)
 {
@@ -83,6 +127,7 @@ gpe_cluster_peers_changed__first_peer_ends_the_cluster_of_one(void **state)
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
 
 	(void)state;
+	net->node[0].cfg.expected_votes = 1;
 	u_start_alone(net, 0);
 	bearers(net, 0, 1);
 	u_wait(net, u_state_is(net, 0, GPE_ST_NORMAL), 3000);
@@ -199,6 +244,9 @@ int main(void)
 			gpe_cluster_peers_changed__first_peer_ends_the_cluster_of_one),
 		cmocka_unit_test(
 			gpe_cluster_config__another_id_is_another_node),
+		cmocka_unit_test(
+			gpe_cluster_peers_changed__first_peer_ends_standalone),
+		cmocka_unit_test(gpe_settings_check__votes),
 		cmocka_unit_test(gpe_cluster_goodbye__stop_is_final),
 		cmocka_unit_test(gpe_cluster_catch_up__requests_the_decision),
 		cmocka_unit_test(gpe_install_survivor__after_suspension),

@@ -62,6 +62,7 @@ static void gpe_path_identify__two_newcomers_of_one_id(void **state)
 	net->node[3].cfg.id = 3;	/* same id as node 2 */
 	for (i = 0; i < 4; i++) {
 		net->node[i].cfg.expected_votes = 3;
+		net->node[i].cfg.forced = true;
 		u_start(net, i);
 	}
 	u_run(net, 10000 * U_MS);
@@ -500,6 +501,7 @@ static void gpe_wall__far_in_the_future(void **state)
 	u_event(net, 0, &ev);
 	ev.bearers.count = 0;
 	u_event(net, 0, &ev);
+	u_standalone(net, 0);
 	assert_true(u_state_is(net, 0, GPE_ST_NORMAL));
 	assert_true(net->node[0].host.engine->ctx.ep.epoch <
 		    GPE_EPOCH_LIMIT - GPE_EPOCH_AHEAD);

@@ -260,6 +260,7 @@ static struct u_net *slow_cluster(u32 ms)
 	net->filter_arg = ms * U_MS / 2;
 	for (i = 0; i < 3; i++) {
 		net->node[i].cfg.expected_votes = 3;
+		net->node[i].cfg.forced = true;
 		u_start(net, i);
 	}
 	u_wait(net, u_one_view(net, 7), 5000 + 20 * ms);

@@ -8,6 +8,7 @@ static const struct gpe_capture_args args = {
 	.cfg = {
 		.id = 0x01020304, .cluster = 0x1112131415161718ULL,
 		.votes = 3, .expected_votes = 7,
+		.forced = true, .clustered = true, .epoch_floor = 1ULL << 40,
 		.partition = GPE_PARTITION_NONE,
 		.heartbeat_ns = 100 * U_MS, .detect_ns = 300 * U_MS,
 		.host = "db3",
@@ -35,6 +36,8 @@ static void gpe_capture_head_get__round_trip(void **state)
 	assert_int_equal(got.cfg.partition, args.cfg.partition);
 	assert_int_equal(got.cfg.heartbeat_ns, args.cfg.heartbeat_ns);
 	assert_int_equal(got.cfg.detect_ns, args.cfg.detect_ns);
+	assert_int_equal(got.cfg.epoch_floor, args.cfg.epoch_floor);
+	assert_true(got.cfg.forced && got.cfg.clustered);
 	assert_int_equal(got.inc, args.inc);
 	assert_int_equal(got.seed, args.seed);
 	assert_int_equal(got.now, args.now);
@@ -268,7 +271,7 @@ static void gpe_capture_event__node(void **state)
 	const u8 *p;
 
 	(void)state;
-	assert_int_equal(written(buf, &ev, &p), 48 + GPE_HOST_MAX + 1);
+	assert_int_equal(written(buf, &ev, &p), 58 + GPE_HOST_MAX + 1);
 	assert_int_equal(get_unaligned_be32(p), args.cfg.id);
 	assert_int_equal(get_unaligned_be64(p + 4), args.cfg.cluster);
 	assert_int_equal(get_unaligned_be32(p + 12), args.cfg.votes);
@@ -276,8 +279,10 @@ static void gpe_capture_event__node(void **state)
 	assert_int_equal(get_unaligned_be32(p + 20), args.cfg.partition);
 	assert_int_equal(get_unaligned_be64(p + 24), args.cfg.heartbeat_ns);
 	assert_int_equal(get_unaligned_be64(p + 32), args.cfg.detect_ns);
-	assert_int_equal(get_unaligned_be64(p + 40), 21);
-	assert_string_equal((const char *)p + 48, "db3");
+	assert_int_equal(get_unaligned_be64(p + 40), args.cfg.epoch_floor);
+	assert_true(p[48] && p[49]);
+	assert_int_equal(get_unaligned_be64(p + 50), 21);
+	assert_string_equal((const char *)p + 58, "db3");
 
 	ev = (struct gpe_event){
 		.type = GPE_EV_BEARERS, .bearers = { 2, 1, 22 },

@@ -69,6 +69,7 @@ static void gpe_unread_attach__node_rejoins(void **state)
 		for (k = 0; k < 6; k++) {
 			bearers(net, 1);
 			bearers(net, 0);
+			u_standalone(net, 0);
 			fill(net, s, sizes[i]);
 		}
 		assert_true(unread(s) <= max(once, (u64)LIMIT / 2));

@@ -185,16 +185,20 @@ static void test_parse_addrs(void **state)
 	assert_null(ADDRS("10.0.0.1"));
 	assert_int_equal(n, 1);
 	assert_int_equal(addr[0].port, 0);
-	/* A port applies to all preceding addresses that have none. */
-	assert_null(ADDRS("10.0.0.1", "fd00::1", "port", "9", "10.0.0.2"));
+	/* A port applies to the address before it. */
+	assert_null(ADDRS("10.0.0.1", "alias", "fd00::1", "port", "9", "alias",
+			  "10.0.0.2"));
 	assert_int_equal(n, 3);
-	assert_int_equal(addr[0].port, 9);
+	assert_int_equal(addr[0].port, 0);
 	assert_int_equal(addr[1].port, 9);
 	assert_int_equal(addr[1].family, AF_INET6);
 	assert_int_equal(addr[2].port, 0);
-	assert_null(ADDRS("10.0.0.1", "port", "9", "10.0.0.2", "po", "65535"));
+	assert_null(ADDRS("10.0.0.1", "port", "9", "al", "10.0.0.2", "po",
+			  "65535"));
 	assert_int_equal(addr[0].port, 9);
 	assert_int_equal(addr[1].port, 65535);
+	assert_non_null(strstr(ADDRS("10.0.0.1", "10.0.0.2"), "for each node"));
+	assert_non_null(strstr(ADDRS("10.0.0.1", "alias"), "needs a value"));
 	assert_non_null(strstr(ADDRS("10.0.0.1", "port", "0"), "out of range"));
 	assert_int_equal(at, 2);
 	assert_non_null(strstr(ADDRS("10.0.0.1", "port"), "needs a value"));
@@ -204,9 +208,12 @@ static void test_parse_addrs(void **state)
 			       "did you mean 'port'"));
 	assert_int_equal(at, 1);
 	assert_non_null(strstr(ADDRS("port", "9"), "is not an IPv4 or IPv6"));
-	assert_non_null(strstr(ADDRS("10.0.0.1", "10.0.0"), "is not an IPv4"));
-	assert_non_null(strstr(ADDRS("::1", "::2", "::3", "::4"), "3 at once"));
-	assert_int_equal(at, 3);
+	assert_non_null(
+		strstr(ADDRS("10.0.0.1", "alias", "10.0.0"), "is not an IPv4"));
+	assert_non_null(strstr(ADDRS("::1", "alias", "::2", "alias", "::3",
+				     "alias", "::4"),
+			       "3 at once"));
+	assert_int_equal(at, 6);
 }
 
 static void test_parse_names(void **state)

@@ -360,6 +360,19 @@ void u_start_alone(struct u_net *net, u32 i)
 	assert_non_null(n->host.out);
 }
 
+void u_standalone(struct u_net *net, u32 i)
+{
+	struct gpe_event ev = { .type = GPE_EV_CONFIG };
+	const struct gpe_node *e = net->node[i].host.engine;
+
+	ev.config.cfg = e->ctx.cfg;
+	ev.config.cfg.clustered = false;
+	ev.config.cfg.expected_votes = 0;
+	ev.config.wall_ns = e->ctx.now + e->wall_off;
+	assert_int_equal(gpe_settings_check(e, &ev.config.cfg), 0);
+	u_event(net, i, &ev);
+}
+
 void u_start(struct u_net *net, u32 i)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
@@ -451,6 +464,9 @@ struct u_net *u_cluster(u32 n)
 	struct u_net *net = u_new(n);
 	u32 i;
 
+	/* A node without peers forms a cluster only if it is told to. */
+	if (n == 1)
+		net->node[0].cfg.expected_votes = 1;
 	for (i = 0; i < n; i++)
 		u_start(net, i);
 	u_wait(net, u_one_view(net, (1 << n) - 1), 5000);

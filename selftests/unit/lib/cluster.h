@@ -195,6 +195,8 @@ struct u_net *u_cluster(u32 n);
 void u_start(struct u_net *net, u32 i);
 /* Start a node without bearer or peers, as a singleton cluster. */
 void u_start_alone(struct u_net *net, u32 i);
+/* Make a node without bearer or peers standalone again. */
+void u_standalone(struct u_net *net, u32 i);
 void u_kill(struct u_net *net, u32 i);
 void u_goodbye(struct u_net *net, u32 i);
 /* Cut or restore both directions of a link. */

@@ -3,18 +3,23 @@
  * gsockctl save, restore and -b. The whole file is parsed before anything
  * changes. If the kernel then rejects a change, the earlier changes are rolled
  * back by restoring the previous configuration from the text that "save"
- * prints.
+ * prints. The exception is restore on a node without a bearer, as at boot: a
+ * rollback could make that node a cluster of its own.
  */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "cmd/batch.h"
+#include "addr.h"
 #include "args.h"
 #include "conf.h"
 #include "main.h"
 #include "cmd/bearer.h"
+#include "cmd/epoch.h"
+#include "cmd/node.h"
 #include "cmd/peer.h"
 
 #define CONF_FILE "/etc/gsock.conf"
@@ -24,7 +29,7 @@
  * @cmd: file name and line number for error messages
  * @ctx: netlink connection
  * @conf: the target configuration
- * @applied: number of requests that the kernel has accepted
+ * @applied: number of accepted requests that a failure has to undo
  */
 struct batch {
 	struct cmd cmd;
@@ -36,10 +41,11 @@ struct batch {
 /* ---- applying the changes ---- */
 
 /*
- * Record the result @err of the request for command @name on @line. Return the
- * exit status.
+ * Record the result @err of the request for command @name on @line, which is
+ * about @addr unless that is NULL. Return the exit status.
  */
-static int record_result(struct batch *b, const char *name, int line, int err)
+static int record_result(struct batch *b, const char *name, int line,
+			 const struct inaddr *addr, int err)
 {
 	if (!err) {
 		b->applied++;
@@ -47,29 +53,32 @@ static int record_result(struct batch *b, const char *name, int line, int err)
 	}
 	snprintf(b->cmd.name, sizeof(b->cmd.name), "%s", name);
 	b->cmd.line = line;
-	return kernel_error(&b->cmd, b->ctx, err);
+	return addr ? addr_error(&b->cmd, b->ctx, addr, err) :
+		      kernel_error(&b->cmd, b->ctx, err);
 }
 
 static int set_node(struct batch *b)
 {
-	if (!b->conf.set_line)
+	if (!b->conf.set_line && !b->conf.restore)
 		return 0;
-	return record_result(b, "node set", b->conf.set_line,
+	return record_result(b, "node set", b->conf.set_line, NULL,
 			     gsock_node_set(b->ctx, b->conf.set));
 }
 
+/* Try all new bearers: one network may be up while another is not. */
 static int add_bearers(struct batch *b)
 {
 	const struct endpoints *all = &b->conf.bearers;
 	const struct endpoint *p;
 	int ret = 0, err;
 
-	for (p = all->at; !ret && p < all->at + all->n; p++) {
+	for (p = all->at; p < all->at + all->n; p++) {
 		if (p->state != ENDPOINT_NEW)
 			continue;
 		err = (p->discover ? gsock_bearer_discover : gsock_bearer_add)(
 			b->ctx, p->addr.family, p->addr.bytes, p->addr.port);
-		ret = record_result(b, "bearer add", p->line, err);
+		ret = record_result(b, "bearer add", p->line, &p->addr, err) ?:
+			      ret;
 	}
 	return ret;
 }
@@ -79,7 +88,8 @@ static int add_node(struct batch *b, const struct inaddr *addr, int n, int line)
 {
 	int err = peer_add_addrs(b->ctx, addr, n);
 
-	return err == -EEXIST ? 0 : record_result(b, "peer add", line, err);
+	return err == -EEXIST ? 0 :
+				record_result(b, "peer add", line, addr, err);
 }
 
 static int add_peers(struct batch *b)
@@ -132,46 +142,79 @@ static int del_endpoints(struct batch *b, struct endpoints *endpoints, bool all)
 		err = (bearers ? gsock_bearer_del : gsock_peer_del)(
 			b->ctx, p->addr.family, p->addr.bytes, p->addr.port);
 		ret = record_result(b, bearers ? "bearer del" : "peer del",
-				    p->line, err);
+				    p->line, &p->addr, err);
 		if (ret)
 			return ret;
-		/*
-		 * Warn even if the bearer is added again: the node is isolated
-		 * until then.
-		 */
-		if (bearers)
-			bearer_warn_if_none(b->ctx);
 		endpoint_remove(endpoints, p);
 	}
 	return 0;
 }
 
 /*
- * Apply the changes in an order that disturbs the cluster least. A node without
- * a bearer gets its settings first, because its first bearer starts the search
- * for a cluster of that name. A node that is in a cluster gets its settings
- * after its bearers, which may be rejected, because a new name or id makes it
- * leave the cluster. Obsolete bearers are deleted last, because a node without
- * any bearer also leaves its cluster.
+ * Configure a node that has no bearer. The bearers come last, because the first
+ * one starts the search for a cluster.
  */
-static int apply(struct batch *b)
+static int apply_offline(struct batch *b)
+{
+	int ret = del_endpoints(b, &b->conf.peers, true);
+
+	ret = ret ? ret : set_node(b);
+	ret = ret ? ret : add_peers(b);
+	ret = ret ? ret : add_bearers(b);
+	if (b->conf.restore)
+		b->applied = 0;
+	return ret;
+}
+
+/*
+ * Reconfigure a node in the order that disturbs its cluster least. Additions,
+ * which may be rejected, come first. Obsolete bearers are deleted after them,
+ * because a node without any bearer leaves its cluster, and before the peers,
+ * because a node that is to leave must not count fewer votes first. The settings
+ * precede the deletions, unless the kernel has to check them against the result.
+ */
+static int apply_online(struct batch *b)
 {
 	struct endpoints *bearers = &b->conf.bearers, *peers = &b->conf.peers;
-	bool no_bearer = true;
-	int i, ret = 0;
+	bool leaves = endpoint_count(bearers, ENDPOINT_DELETED) == bearers->n;
+	bool late = leaves || endpoint_count(peers, ENDPOINT_DELETED);
+	int ret = del_endpoints(b, peers, false);
 
-	for (i = 0; i < bearers->n; i++)
-		no_bearer &= bearers->at[i].state == ENDPOINT_NEW;
-	if (no_bearer)
-		ret = set_node(b);
-	ret = ret ? ret : del_endpoints(b, peers, false);
 	ret = ret ? ret : add_peers(b);
 	ret = ret ? ret : del_endpoints(b, bearers, false);
 	ret = ret ? ret : add_bearers(b);
-	if (!no_bearer)
-		ret = ret ? ret : set_node(b);
+	ret = ret || late ? ret : set_node(b);
 	ret = ret ? ret : del_endpoints(b, bearers, true);
-	return ret ? ret : del_endpoints(b, peers, true);
+	ret = ret ? ret : del_endpoints(b, peers, true);
+	ret = ret || !late ? ret : set_node(b);
+	if (!ret && leaves && !b->conf.standalone_line)
+		bearer_warn_if_none(b->ctx);
+	return ret;
+}
+
+static int apply(struct batch *b)
+{
+	const struct endpoints *bearers = &b->conf.bearers,
+			       *peers = &b->conf.peers;
+	bool has_bearer = endpoint_count(bearers, ENDPOINT_DELETED) <
+			  bearers->n;
+	bool has_peer = endpoint_count(peers, ENDPOINT_DELETED) < peers->n;
+	int ret = 0;
+
+	b->cmd.name[0] = 0;
+	b->cmd.line = b->conf.standalone_line;
+	if (b->conf.standalone_line && (has_bearer || has_peer))
+		return usage_error(&b->cmd, "a standalone node has no bearers "
+					    "or peers; delete this line");
+	if (b->conf.restore && (has_bearer || b->conf.standalone_line))
+		ret = epoch_restore(&b->cmd, b->ctx);
+	if (!ret)
+		ret = endpoint_count(bearers, ENDPOINT_NEW) == bearers->n ?
+			      apply_offline(b) :
+			      apply_online(b);
+	if (!ret)
+		node_warn_votes(b->ctx);
+	return ret;
 }
 
 /* ---- parsing the file ---- */
@@ -212,6 +255,8 @@ static int run_text(const char *file, struct gsock_ctx *ctx, char *text,
 	ret = conf_read(&b->conf, ctx, restore);
 	if (ret)
 		ret = kernel_error(&b->cmd, ctx, ret);
+	if (!ret && restore)
+		ret = node_default_settings(&b->cmd, b->conf.set);
 	while (!ret && (next = strsep(&text, "\n")))
 		ret = parse_line(b, next, ++line);
 	if (!ret)
@@ -299,13 +344,44 @@ int batch_run_file(struct cmd *cmd, const char *file, bool whole)
 	return ret;
 }
 
+/*
+ * Suspend a standalone node whose configuration has failed. It may be meant for
+ * a cluster, and must not confirm messages on its own.
+ */
+static void end_standalone(void)
+{
+	struct gsock_rec *node = NULL;
+	struct gsock_set *set;
+	struct gsock_ctx *ctx;
+
+	check_alloc(gsock_set_new(&set) ? NULL : set);
+	if (!gsock_ctx_new(&ctx) && !gsock_node_get(ctx, &node) &&
+	    gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) &&
+	    !gsock_set_num(set, GSOCK_A_NODE_STANDALONE, 0) &&
+	    !gsock_node_set(ctx, set))
+		fputs("gsockctl: this node is suspended until it is "
+		      "configured; to run it alone: gsockctl node set "
+		      "standalone on\n",
+		      stderr);
+	gsock_rec_free(node);
+	gsock_ctx_free(ctx);
+	gsock_set_free(set);
+}
+
 int restore_run(struct cmd *cmd)
 {
+	const char *file = cmd->argc ? cmd->argv[0] : CONF_FILE;
 	int ret = args_count(cmd, 0, 1, "");
 
-	return ret ? ret :
-		     batch_run_file(cmd, cmd->argc ? cmd->argv[0] : CONF_FILE,
-				    true);
+	if (ret)
+		return ret;
+	/* A wrong name on the command line is no fault of the configuration. */
+	if (cmd->argc && strcmp(file, "-") && access(file, F_OK))
+		return usage_error(cmd, "%s: %s", file, strerror(errno));
+	ret = batch_run_file(cmd, file, true);
+	if (ret)
+		end_standalone();
+	return ret;
 }
 
 int save_run(struct cmd *cmd)

@@ -8,18 +8,12 @@
 
 void bearer_warn_if_none(struct gsock_ctx *ctx)
 {
-	struct gsock_rec *bearers = NULL, *groups = NULL, *g = NULL;
+	struct gsock_rec *bearers = NULL;
 
-	if (!gsock_bearer_list(ctx, &bearers) && !bearers &&
-	    !gsock_group_list(ctx, &groups))
-		g = groups;
-	while (g && !gsock_rec_num(g, GSOCK_A_GROUP_LOCAL_SOCKETS))
-		g = gsock_rec_next(g);
-	if (g)
-		fputs("gsockctl: warning: with no bearer, the local members continue alone, without a quorum;\n"
-		      "changes to their state are lost when this node joins its cluster again\n",
+	if (!gsock_bearer_list(ctx, &bearers) && !bearers)
+		fputs("gsockctl: note: this node is suspended until it has a "
+		      "bearer again\n",
 		      stderr);
-	gsock_rec_free(groups);
 	gsock_rec_free(bearers);
 }
 
@@ -37,7 +31,7 @@ int bearer_add(struct cmd *cmd)
 	ret = (discover ? gsock_bearer_discover : gsock_bearer_add)(
 		ctx, addr.family, addr.bytes, addr.port);
 	if (ret)
-		ret = kernel_error(cmd, ctx, ret);
+		ret = addr_error(cmd, ctx, &addr, ret);
 	gsock_ctx_free(ctx);
 	return ret;
 }

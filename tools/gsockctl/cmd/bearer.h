@@ -9,7 +9,7 @@ int bearer_add(struct cmd *cmd);
 int bearer_del(struct cmd *cmd);
 int bearer_show(struct cmd *cmd);
 
-/* Print a warning if the node has members but no bearer. */
+/* Print a note if the node has no bearer. */
 void bearer_warn_if_none(struct gsock_ctx *ctx);
 
 #endif /* GSOCKCTL_CMD_BEARER_H */

@@ -5,8 +5,10 @@
 #include <string.h>
 #include "cmd/node.h"
 #include "args.h"
+#include "conf.h"
 #include "print.h"
 #include "wait.h"
+#include "cmd/epoch.h"
 
 static const struct field node_fields[] = {
 	{ "id", GSOCK_A_NODE_ID, FIELD_NUM },
@@ -26,6 +28,9 @@ static const struct field node_fields[] = {
 	{ "quorum_base", GSOCK_A_NODE_QUORUM_BASE, FIELD_NUM },
 	{ "expected_local", GSOCK_A_NODE_EXPECTED_LOCAL, FIELD_NUM },
 	{ "partition", GSOCK_A_NODE_PARTITION, FIELD_PARTITION },
+	{ "standalone", GSOCK_A_NODE_STANDALONE, FIELD_BOOL },
+	{ "forced", GSOCK_A_NODE_FORCE, FIELD_BOOL },
+	{ "epoch_floor", GSOCK_A_NODE_EPOCH_FLOOR, FIELD_ID },
 	{ "heartbeat_ms", GSOCK_A_NODE_HEARTBEAT_MS, FIELD_NUM },
 	{ "detect_ms", GSOCK_A_NODE_DETECT_MS, FIELD_NUM },
 	{ "addr_family", GSOCK_A_NODE_ADDR_FAMILY, FIELD_NUM },
@@ -75,7 +80,11 @@ static void show_quorum(const struct gsock_rec *node)
 	printf("settings      votes %" PRIu64 ", expected-votes %" PRIu64
 	       "%s\n",
 	       gsock_rec_num(node, GSOCK_A_NODE_VOTES), set,
-	       set ? "" : " (one for each node configured)");
+	       !set ? " (one for each node configured)" :
+	       gsock_rec_num(node, GSOCK_A_NODE_FORCE) ? " (forced)" :
+							 "");
+	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
+		puts("standalone    on");
 }
 
 /* Print the nodes of the view in rank order, and mark the local node with a star. */
@@ -228,20 +237,26 @@ int node_forget(struct cmd *cmd)
 
 /* ---- set ---- */
 
-/* The settings and their ranges. A maximum of 0 means that the value is a string. */
+/*
+ * The settings and their ranges. A maximum of 0 means that the value is a word.
+ * @initial is the value of a new node, or NULL if restore keeps the current one.
+ */
 static const struct {
 	const char *word;
 	int attr;
-	uint32_t min;
-	uint32_t max;
+	uint64_t min;
+	uint64_t max;
+	const char *initial;
 } settings[] = {
-	{ "id", GSOCK_A_NODE_ID, 1, 2147483647 },
-	{ "cluster", GSOCK_A_NODE_CLUSTER, 0, 0 },
-	{ "votes", GSOCK_A_NODE_VOTES, 0, 16 },
-	{ "expected-votes", GSOCK_A_NODE_EXPECTED_VOTES, 0, 1024 },
-	{ "partition", GSOCK_A_NODE_PARTITION, 0, 0 },
-	{ "heartbeat", GSOCK_A_NODE_HEARTBEAT_MS, 10, 10000 },
-	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, 60000 },
+	{ "id", GSOCK_A_NODE_ID, 1, 2147483647, NULL },
+	{ "cluster", GSOCK_A_NODE_CLUSTER, 0, 0, "default" },
+	{ "votes", GSOCK_A_NODE_VOTES, 0, 16, "1" },
+	{ "expected-votes", GSOCK_A_NODE_EXPECTED_VOTES, 0, 1024, "0" },
+	{ "partition", GSOCK_A_NODE_PARTITION, 0, 0, "primary" },
+	{ "heartbeat", GSOCK_A_NODE_HEARTBEAT_MS, 10, 10000, "100" },
+	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, 60000, "1200" },
+	{ "standalone", GSOCK_A_NODE_STANDALONE, 0, 0, NULL },
+	{ "epoch-floor", GSOCK_A_NODE_EPOCH_FLOOR, 0, EPOCH_FLOOR_MAX, NULL },
 };
 
 #define N_SETTINGS (sizeof(settings) / sizeof(settings[0]))
@@ -262,29 +277,77 @@ static int fill_partition(const struct cmd *cmd, struct gsock_set *set,
 			   value);
 }
 
+static int fill_standalone(const struct cmd *cmd, struct gsock_set *set,
+			   const char *value)
+{
+	bool on;
+	int ret = args_bool(cmd, "standalone", value, &on);
+
+	if (ret)
+		return ret;
+	if (cmd->conf)
+		cmd->conf->standalone_line = on ? cmd->line : 0;
+	ret = gsock_set_num(set, GSOCK_A_NODE_STANDALONE, on);
+	return ret ? errno_error(cmd, ret) : 0;
+}
+
 static int fill_setting(const struct cmd *cmd, struct gsock_set *set, size_t i,
 			const char *value)
 {
+	char errbuf[PARSE_ERR_MAX];
 	const char *bad;
-	uint32_t num;
+	uint64_t num = 0;
 	int ret;
 
 	if (settings[i].attr == GSOCK_A_NODE_PARTITION)
 		return fill_partition(cmd, set, value);
-	if (!settings[i].max) {
-		bad = parse_cluster(value);
-		if (bad)
-			return usage_error(cmd, "%s: '%s' %s", settings[i].word,
-					   value, bad);
-		ret = gsock_set_str(set, settings[i].attr, value);
-	} else {
-		ret = args_num(cmd, settings[i].word, value, settings[i].min,
-			       settings[i].max, &num);
-		if (ret)
-			return ret;
-		ret = gsock_set_num(set, settings[i].attr, num);
-	}
+	if (settings[i].attr == GSOCK_A_NODE_STANDALONE)
+		return fill_standalone(cmd, set, value);
+	bad = settings[i].max ? parse_num64(value, settings[i].min,
+					    settings[i].max, &num, errbuf) :
+				parse_cluster(value);
+	if (bad)
+		return usage_error(cmd, "%s: '%s' %s", settings[i].word, value,
+				   bad);
+	ret = settings[i].max ? gsock_set_num(set, settings[i].attr, num) :
+				gsock_set_str(set, settings[i].attr, value);
 	return ret ? errno_error(cmd, ret) : 0;
+}
+
+int node_default_settings(const struct cmd *cmd, struct gsock_set *set)
+{
+	int ret = 0;
+	size_t i;
+
+	for (i = 0; !ret && i < N_SETTINGS; i++)
+		if (settings[i].initial)
+			ret = fill_setting(cmd, set, i, settings[i].initial);
+	return ret;
+}
+
+bool node_votes_raised(const struct gsock_rec *node)
+{
+	uint64_t set = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES);
+
+	/* A suspended node also counts the votes of its last view. */
+	return set && set < gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_LOCAL) &&
+	       (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH) ||
+		gsock_rec_num(node, GSOCK_A_NODE_STATE) !=
+			GSOCK_NODE_STATE_SUSPENDED);
+}
+
+void node_warn_votes(struct gsock_ctx *ctx)
+{
+	struct gsock_rec *node;
+
+	if (!gsock_node_get(ctx, &node) && node_votes_raised(node))
+		fprintf(stderr,
+			"gsockctl: warning: expected-votes is %" PRIu64
+			", but %" PRIu64
+			" nodes are configured; the higher number applies\n",
+			gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES),
+			gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_LOCAL));
+	gsock_rec_free(node);
 }
 
 int node_parse_settings(const struct cmd *cmd, struct gsock_set *set)
@@ -299,7 +362,10 @@ int node_parse_settings(const struct cmd *cmd, struct gsock_set *set)
 	for (i = 0; !ret && i < N_SETTINGS; i++)
 		if (words[i].given)
 			ret = fill_setting(cmd, set, i, words[i].value);
-	return ret;
+	if (ret || !cmd->force)
+		return ret;
+	ret = gsock_set_num(set, GSOCK_A_NODE_FORCE, 1);
+	return ret ? errno_error(cmd, ret) : 0;
 }
 
 int node_set(struct cmd *cmd)

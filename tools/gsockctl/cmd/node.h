@@ -12,6 +12,12 @@ int node_forget(struct cmd *cmd);
 
 /* Parse the arguments of "node set" into @set. Return 0 or the exit status. */
 int node_parse_settings(const struct cmd *cmd, struct gsock_set *set);
+/* Add the default of each setting that a configuration file determines. */
+int node_default_settings(const struct cmd *cmd, struct gsock_set *set);
+/* Return true if @node expects more votes than are set, because of its peers. */
+bool node_votes_raised(const struct gsock_rec *node);
+/* Print a warning in that case. */
+void node_warn_votes(struct gsock_ctx *ctx);
 /* Return @node as JSON, including the nodes of its view. */
 struct json_object *node_json(const struct gsock_rec *node);
 

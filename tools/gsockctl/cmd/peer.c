@@ -9,6 +9,7 @@
 #include "addr.h"
 #include "args.h"
 #include "print.h"
+#include "cmd/node.h"
 
 static void to_sockaddr(const struct inaddr *addr, struct sockaddr_in6 *sa)
 {
@@ -67,7 +68,9 @@ int peer_add(struct cmd *cmd)
 		return ret;
 	ret = peer_add_addrs(ctx, addr, n);
 	if (ret)
-		ret = kernel_error(cmd, ctx, ret);
+		ret = addr_error(cmd, ctx, addr, ret);
+	else
+		node_warn_votes(ctx);
 	gsock_ctx_free(ctx);
 	return ret;
 }

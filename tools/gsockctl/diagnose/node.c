@@ -4,6 +4,7 @@
 #include <sys/param.h>
 #include "diagnose/node.h"
 #include "diagnose/util.h"
+#include "cmd/node.h"
 
 /* Return the votes that the node at @peer expects, or 0 without two-way connectivity. */
 static unsigned int expected_by(const struct gsock_rec *peer)
@@ -56,6 +57,9 @@ void check_node(struct report *r)
 	char buf[REASON_TEXT_MAX];
 	const char *reason = node_reason_text(node, buf);
 
+	if (gsock_rec_num(node, GSOCK_A_NODE_REASON) ==
+	    GSOCK_NODE_REASON_NO_BEARER)
+		return;
 	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH))
 		add_msg(r->problems, "this node is in no view: %s",
 			*reason ? reason :
@@ -77,6 +81,15 @@ void check_node(struct report *r)
 			reason);
 	else if (*reason)
 		add_msg(r->problems, "%s", reason);
+	if (node_votes_raised(node))
+		add_msg(r->problems,
+			"expected-votes is %u, but %u nodes are configured, "
+			"and the higher number applies: correct the setting or "
+			"the peers",
+			(unsigned int)gsock_rec_num(
+				node, GSOCK_A_NODE_EXPECTED_VOTES),
+			(unsigned int)gsock_rec_num(
+				node, GSOCK_A_NODE_EXPECTED_LOCAL));
 }
 
 /*
@@ -100,7 +113,7 @@ static bool has_backup(const struct report *r, const struct gsock_rec *bearer)
 /*
  * Report a bearer whose address was removed, without advising its deletion too
  * early. Network managers remove the address when the cable is pulled, and a
- * node without any bearer would continue alone. Once the bearer is deleted, a
+ * node without any bearer leaves its cluster. Once the bearer is deleted, a
  * peer with its address also counts as another node.
  */
 static void check_removed_addr(struct report *r, const struct gsock_rec *bearer,
@@ -166,30 +179,17 @@ static const struct gsock_rec *find_misgrouped(const struct report *r)
 	return NULL;
 }
 
-/* Return true if some peer is, or may be, another node. */
-static bool has_others(const struct report *r)
-{
-	const struct gsock_rec *p = r->now->peers;
-
-	while (p && gsock_rec_num(p, GSOCK_A_PEER_SELF))
-		p = gsock_rec_next(p);
-	return p || find_misgrouped(r);
-}
-
-/* A node without a bearer needs no quorum, regardless of its other settings. */
 void check_no_bearer(struct report *r)
 {
-	const struct gsock_rec *node = r->now->node;
-	bool others = has_others(r);
-
-	if (others || gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES) >
-			      gsock_rec_num(node, GSOCK_A_NODE_QUORUM_BASE))
-		add_msg(r->problems,
-			"no bearer: this node expects others, but its groups continue alone, without a quorum: gsockctl bearer add ADDRESS%s",
-			others ? "" : " discover on");
-	else
+	if (gsock_rec_num(r->now->node, GSOCK_A_NODE_STANDALONE))
 		add_msg(r->notes,
 			"single-node cluster: to join other nodes, run gsockctl peer add ADDRESS for each node, then gsockctl bearer add ADDRESS");
+	else
+		add_msg(r->problems,
+			"no bearer: groups are suspended: gsockctl restore, or "
+			"gsockctl bearer add ADDRESS. Only if this node "
+			"belongs to no cluster: gsockctl node set standalone "
+			"on");
 }
 
 /* Explain why the node is alone when it has no peer that could be the cause. */
@@ -208,7 +208,10 @@ void check_alone(struct report *r)
 			endpoint_text(misgrouped, at));
 	else if (!discovers)
 		add_msg(r->problems,
-			"alone: no other node is a peer and discovery is off: run gsockctl peer add ADDRESS on both nodes; or stop the local members, gsockctl bearer del ADDRESS, and add it again with discover on");
+			"alone: no other node is a peer and discovery is off: "
+			"run gsockctl peer add ADDRESS on both nodes; or add "
+			"the bearer with discover on; or, for a cluster of "
+			"one, gsockctl node set expected-votes 1");
 	else
 		add_msg(r->problems,
 			"alone: no other node of cluster %s was discovered: check that all nodes have discovery on, and that UDP port %u is used and open on all hosts",
@@ -218,7 +221,8 @@ void check_alone(struct report *r)
 
 /* ---- expected votes ---- */
 
-unsigned int counted_votes(const struct report *r)
+/* Return the votes that this node has counted from its peers, or 0 if they are set. */
+static unsigned int counted_votes(const struct report *r)
 {
 	if (gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_VOTES))
 		return 0;
@@ -311,7 +315,9 @@ void check_joining(struct report *r)
 
 	r->joining = !gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && !r->dup_id &&
 		     !gsock_rec_num(node, GSOCK_A_NODE_EPOCH) &&
-		     2 * here > r->quorum_base;
+		     2 * here > r->quorum_base && r->now->bearers &&
+		     (r->quorum_base != 1 ||
+		      gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES));
 	if (r->joining && here > gsock_rec_num(node, GSOCK_A_NODE_VOTES))
 		add_msg(r->notes,
 			"flap damping may delay this node's admission by up to 30 s: gsockctl status on another node shows the remaining time");

@@ -7,8 +7,6 @@
 
 /* Return the number of votes of which the next view needs a majority. */
 unsigned int quorum_base(const struct snapshot *snap);
-/* Return the votes expected by counting peers, or 0 if expected-votes is set. */
-unsigned int counted_votes(const struct report *r);
 
 void check_node(struct report *r);
 void check_bearer(struct report *r, const struct gsock_rec *bearer);

@@ -154,6 +154,16 @@ static void check_not_in_view(struct report *r, const struct gsock_rec *peer,
 	char text[NODE_TEXT_MAX];
 
 	node_text(node, gsock_rec_str(peer, GSOCK_A_PEER_HOST), text);
+	if (!damping &&
+	    gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES) >=
+		    2 * (gsock_rec_num(r->now->node, GSOCK_A_NODE_TOTAL_VOTES) +
+			 1)) {
+		add_msg(r->problems,
+			"node %s at %s is not admitted: with it, the view "
+			"would have no majority of the votes that it expects",
+			text, at);
+		return;
+	}
 	if (!damping) {
 		add_msg(r->problems,
 			"node %s at %s is up, but not in the view: see gsockctl status there",
@@ -170,6 +180,29 @@ static void check_not_in_view(struct report *r, const struct gsock_rec *peer,
 			text, (damping + 999) / 1000);
 }
 
+/* Report @peer if it was added as an alias of an address that has another node. */
+static void check_alias(struct report *r, const struct gsock_rec *peer,
+			const char *at)
+{
+	uint64_t id = gsock_rec_num(peer, GSOCK_A_PEER_CONFIG_ID);
+	const struct gsock_rec *p = r->now->peers;
+	char other[ENDPOINT_TEXT_MAX];
+
+	if (!id || !gsock_rec_num(peer, GSOCK_A_PEER_UP))
+		return;
+	while (p != peer && !(gsock_rec_num(p, GSOCK_A_PEER_CONFIG_ID) == id &&
+			      gsock_rec_num(p, GSOCK_A_PEER_UP) &&
+			      gsock_rec_num(p, GSOCK_A_PEER_NODE) !=
+				      gsock_rec_num(peer, GSOCK_A_PEER_NODE)))
+		p = gsock_rec_next(p);
+	if (p != peer)
+		add_msg(r->problems,
+			"%s is an alias of %s, but another node: after a "
+			"restart they would count as one vote: gsockctl peer "
+			"del %s, then gsockctl peer add %s",
+			at, endpoint_text(p, other), at, at);
+}
+
 static void check_peer(struct report *r, const struct gsock_rec *peer)
 {
 	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
@@ -179,6 +212,7 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 	if (gsock_rec_num(peer, GSOCK_A_PEER_SELF))
 		return;
 	endpoint_text(peer, at);
+	check_alias(r, peer, at);
 	if (gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID))
 		report_dup_id(r, gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID), at);
 	else if (is_this_host(r, peer))
@@ -229,12 +263,8 @@ static const char *merge_command(const struct gsock_rec *old,
 {
 	char was[ENDPOINT_TEXT_MAX], at[ENDPOINT_TEXT_MAX];
 
-	endpoint_text(old, was);
-	/* "port N" applies to all preceding addresses that have no port. */
-	if (gsock_rec_port(old) == GSOCK_PORT_DEFAULT &&
-	    gsock_rec_port(new) != gsock_rec_port(old))
-		sprintf(was + strlen(was), " port %u", gsock_rec_port(old));
-	sprintf(buf, "gsockctl peer add %s %s", was, endpoint_text(new, at));
+	sprintf(buf, "gsockctl peer add %s alias %s", endpoint_text(old, was),
+		endpoint_text(new, at));
 	return buf;
 }
 
@@ -257,15 +287,10 @@ static const struct gsock_rec *find_down_node(const struct report *r)
 	return NULL;
 }
 
-/*
- * Report an unknown node of this cluster. Adding it as a peer raises the
- * expected votes by one, and the nodes of the view need a majority of the new
- * total without the new node.
- */
+/* Report an unknown node of this cluster. Adding it as a peer adds a vote. */
 static void check_unknown_sender(struct report *r, const struct gsock_rec *rec,
 				 const char *at)
 {
-	uint64_t here = gsock_rec_num(r->now->node, GSOCK_A_NODE_TOTAL_VOTES);
 	const struct gsock_rec *old = find_down_node(r);
 	char was[ENDPOINT_TEXT_MAX], merge[MERGE_MAX];
 
@@ -276,15 +301,11 @@ static void check_unknown_sender(struct report *r, const struct gsock_rec *rec,
 		return;
 	}
 	add_msg(r->problems,
-		"a node of this cluster sends from %s, which is not a peer: if it is the node meant by %s, %s; only if it is a new one, gsockctl peer add %s",
+		"a node of this cluster sends from %s, which is not a peer: if "
+		"it is the node meant by %s, %s; only if it is a new one, "
+		"gsockctl peer add %s",
 		at, endpoint_text(old, was), merge_command(old, rec, merge),
 		at);
-	if (gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE) &&
-	    counted_votes(r) == r->quorum_base &&
-	    2 * here <= r->quorum_base + 1)
-		add_msg(r->notes,
-			"one more vote would suspend the groups: before you add %s as a new node, bring back a missing one, or delete its peer if it has failed permanently",
-			at);
 }
 
 /*

@@ -1,0 +1,181 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# What gsock.service does, and what goes wrong with it: stops, restarts, late addresses
+# and typos. No mistake on one host may yield a second cluster, or stop the other hosts.
+set -u
+# shellcheck source=selftests/net/lib.sh
+. /selftests/net/lib.sh
+dir=$(mktemp -d)
+
+ctl() { in_node "$1" gsockctl "${@:2}"; }
+# service_start N [LINE...]: configure node N of three, with these further lines.
+service_start() {
+	printf '%s\n' "node set id $1 cluster office" "bearer add 10.0.0.$1" \
+		"node set heartbeat $((100 * scale)) detect $((1200 * scale))" \
+		'peer add 10.0.0.'{1,2,3} "${@:2}" | ctl "$1" restore -
+}
+service_stop() { ctl "$1" restore /dev/null; }
+# power_off N...: these nodes vanish without a goodbye.
+power_off() {
+	local i
+	link_cut "$@"
+	for i in "$@"; do kill_bg "m$i" && ip link del "v$i" && ip netns del "n$i"; done
+}
+# watch N: keep a member on node N that logs its events to $dir/N.
+watch() {
+	/bin/nsenter "-n/run/netns/n$1" gsockctl cat -k room </dev/null >"$dir/$1" 2>&1 &
+	pid[m$1]=$!
+	wait_for 10 grep -q '^view' "$dir/$1"
+}
+# confirms N: succeed if a safe message on node N is delivered back within two seconds.
+confirms() {
+	echo write | /bin/nsenter "-n/run/netns/n$1" timeout $((2 * scale)) \
+		gsockctl cat -o safe room | grep ': write$'
+}
+no() { ! "$@"; }
+field() { ctl "$1" -j node show | json_check "$2"; }
+field_is() { [ "$(field "$1" "$2")" = "$3" ]; }
+# fails STATUS PATTERN COMMAND...: succeed if COMMAND exits with STATUS and prints PATTERN.
+fails() {
+	local out status
+	out=$("${@:3}" 2>&1)
+	status=$?
+	echo "status $status: $out"
+	[ $status = "$1" ] && grep -qE -- "$2" <<<"$out"
+}
+undisturbed() { ! grep suspended "$dir/1" "$dir/2"; }
+explain() { tail -n 4 "$dir"/[0-9]; }
+
+# ---- booting ----
+
+bridge_up
+for i in 1 2 3; do link_up $i; done
+check 'a new node is a cluster of its own' confirms 3
+check 'an empty file leaves it so' eval 'service_stop 3 && confirms 3'
+check 'a file with a typo is rejected' \
+	fails 2 'suspended until it is configured' service_start 3 'baerer add 10.0.0.3'
+check 'the node then confirms nothing' no confirms 3
+check 'status says why' fails 2 '^no quorum: no bearer' ctl 3 status
+check 'a standalone node cannot have peers' \
+	fails 2 ':7: a standalone node has no' service_start 3 'node set standalone on'
+check 'the node can be made standalone again' eval 'ctl 3 node set standalone on && confirms 3'
+
+ip -n n3 addr del 10.0.0.3/24 dev eth0
+check 'the service fails while the address is missing' \
+	fails 1 ':2: bearer add: 10.0.0.3: not an address of this node' service_start 3
+check 'the rest of the file is kept' field_is 3 cluster office
+check 'the node confirms nothing meanwhile' no confirms 3
+ip -n n3 addr add 10.0.0.3/24 dev eth0
+for i in 1 2 3; do service_start $i; done
+check 'the next attempt joins the cluster' wait_for 20 all_in_view 3 1 2 3
+for i in 1 2 3; do watch $i; done
+
+# ---- stopping and restarting ----
+
+service_stop 3 2>/dev/null
+check 'a stop suspends the members of the node' wait_for 5 grep -q '^suspended' "$dir/3"
+check 'the stopped node confirms nothing' no confirms 3
+check 'its members get no view of their own' no grep resumed "$dir/3"
+check 'the other nodes confirm messages' confirms 1
+check 'the kernel log names the reason' eval 'dmesg | grep "node 3: suspended: no bearer$"'
+service_start 3
+check 'the members resume after the start' wait_for 20 grep -q '^resumed' "$dir/3"
+
+# A hold-off would double with each round, and reach 8 s.
+restarts() {
+	local i
+	for i in 1 2 3 4; do
+		service_stop 3 && wait_for 5 all_in_view 2 1 2 && service_start 3 &&
+			wait_for 4 all_in_view 3 1 2 3 || return
+	done
+}
+check 'orderly restarts earn no hold-off' restarts
+check 'the other nodes were never suspended' undisturbed
+
+# ---- mistyped votes ----
+
+check 'too many expected votes are refused' \
+	fails 1 'no majority of the expected votes' ctl 3 node set expected-votes 33
+check 'the same in a file that is reloaded' \
+	fails 1 'no majority' service_start 3 'node set expected-votes 33'
+check 'too few expected votes are refused' \
+	fails 1 'expected-votes: .*split brain' ctl 3 node set expected-votes 1
+check 'the number can be forced' ctl 3 node set expected-votes 33 --force
+check 'status reports it on another node' wait_for 10 fails 1 'expects 33 votes' ctl 1 status
+check 'the view keeps its number' field_is 1 expected_decided 3
+forced_is_saved() {
+	ctl 3 save >"$dir/saved" && ctl 3 restore "$dir/saved" && field_is 3 forced true
+}
+check 'save and restore keep a forced number' forced_is_saved
+
+power_off 3
+link_up 3
+service_start 3 'node set expected-votes 33'
+check 'a node that boots with too many votes is not admitted' \
+	wait_for 20 fails 1 '10.0.0.3 is not admitted' ctl 1 status
+check 'the other nodes confirm messages' confirms 1
+check 'the other nodes were never suspended' undisturbed
+service_start 3
+check 'the node joins when the line is deleted' wait_for 20 all_in_view 3 1 2 3
+
+power_off 3
+link_up 3 && link_cut 3
+check 'too few votes in a file get a warning' \
+	fails 0 'expected-votes is 1, but 3 nodes' service_start 3 'node set expected-votes 1'
+check 'that node forms no cluster of its own' no confirms 3
+ctl 3 node set partition none
+check 'with the policy none it does' wait_for 10 confirms 3
+service_start 3
+check 'restore resets a setting that the file omits' field_is 3 partition primary
+check 'the node then confirms nothing' no confirms 3
+link_heal 3
+check 'the node joins when its link is up' wait_for 40 all_in_view 3 1 2 3
+
+ctl 1 peer add 10.0.0.2 alias 10.0.0.3
+check 'status reports two nodes that were added as one' \
+	fails 1 '10.0.0.3 is an alias of 10.0.0.2, but another node' ctl 1 status
+service_start 1
+check 'restore separates them again' wait_for 20 ctl 1 status
+
+# ---- a rolling restart that is too fast ----
+
+# The node that stays is the senior of the cluster that the others form again.
+fast_restart() {
+	service_stop 3 && service_stop 2 && wait_for 1 field_is 1 state suspended &&
+		service_start 3 && service_start 2 && wait_for 20 all_in_view 3 1 2 3 &&
+		field_is 2 nodes.0.id 1
+}
+check 'a formation includes the node that kept running' fast_restart
+
+# ---- view ids across a reboot ----
+
+mkdir -p /var/lib
+/bin/nsenter -n/run/netns/n1 gsockctl node track &
+pid[track]=$!
+stored() { [ "$(cat /var/lib/gsock/epoch)" = "$(field 1 epoch)" ]; }
+check 'node track stores the current epoch' wait_for 10 stored
+# An epoch a year ahead has the same effect as clocks that are set back a year.
+ahead=$(($(field 1 epoch) + 365 * 86400 * 10 ** 9))
+ctl 3 node set epoch-floor $ahead
+service_stop 2 2>/dev/null
+epoch_above() { [ "$(field 1 epoch)" -gt "$1" ]; }
+check 'the next epoch exceeds the floor of a node' wait_for 10 epoch_above $ahead
+check 'node track stores that epoch, too' wait_for 10 stored
+last=$(field 1 epoch)
+kill_bg track
+power_off 1 2 3
+for i in 1 2; do link_up $i && service_start $i; done
+check 'view ids grow after all nodes have rebooted' wait_for 20 epoch_above "$last"
+echo garbage >/var/lib/gsock/epoch
+check 'a damaged epoch file is reported' fails 1 'contains no epoch' service_start 1
+check 'the service can be stopped nevertheless' service_stop 1
+rm -r /var/lib/gsock
+
+defaults() {
+	ctl 1 node set standalone on &&
+		diff <(ctl 1 save | grep -v ' id ') <(unshare -n gsockctl save | grep -v ' id ')
+}
+check 'an empty file gives the settings of a new node' defaults
+check 'all nodes can be removed' nodes_down
+rm -r "$dir"
+finish
