@@ -70,6 +70,16 @@ static void gsk_bearers_notify_engine(struct gsk_net *gn)
 	gsk_run_task(gn, &ev);
 }
 
+/* Return the index of the device called @name, or 0. */
+static int gsk_dev_index(struct net *net, const char *name)
+{
+	struct net_device *dev = dev_get_by_name(net, name);
+	int ifindex = dev ? dev->ifindex : 0;
+
+	dev_put(dev);
+	return ifindex;
+}
+
 void gsk_bearer_check_addrs(struct gsk_net *gn)
 {
 	int i;
@@ -77,10 +87,16 @@ void gsk_bearer_check_addrs(struct gsk_net *gn)
 	mutex_lock(&gn->cfg_lock);
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
 		struct gsk_bearer *brr = &gn->bearers->bearer[i];
+		int ifindex;
 
-		if (gsk_bearer_used(brr))
-			WRITE_ONCE(brr->state,
-				   gsk_addr_state(gn->net, &brr->addr));
+		if (!gsk_bearer_used(brr))
+			continue;
+		/* The device may have been deleted and created again. */
+		ifindex = gsk_dev_index(gn->net, brr->dev_name);
+		if (ifindex && ifindex != brr->bound)
+			gsk_udp_rebind(brr, ifindex);
+		WRITE_ONCE(brr->state,
+			   gsk_addr_state(gn->net, &brr->addr, brr->bound));
 	}
 	gsk_listen_sync(gn);
 	gsk_peers_sync(gn);
@@ -104,7 +120,7 @@ static void gsk_bearer_inherit(struct gsk_bearer *brr)
 		    old->state != GSOCK_BEARER_STATE_REMOVED ||
 		    old->addr.family != brr->addr.family ||
 		    old->addr.port != brr->addr.port ||
-		    old->ifindex != gsk_addr_ifindex(brr->gn->net, &brr->addr))
+		    old->ifindex != gsk_addr_ifindex(brr))
 			continue;
 		gsk_bearer_mcast_stop(old);
 		gsk_udp_mcast_close(old);
@@ -116,8 +132,10 @@ static void gsk_bearer_inherit(struct gsk_bearer *brr)
 }
 
 int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
-		   bool discover, struct netlink_ext_ack *extack)
+		   const char *dev, bool discover,
+		   struct netlink_ext_ack *extack)
 {
+	int bound = gsk_dev_index(gn->net, dev);
 	struct gsk_bearer *brr = NULL;
 	struct gsk_bearers *b;
 	int i, err;
@@ -130,6 +148,10 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 			       "bearers in a user namespace are disabled: "
 			       "set net.group.userns_bearers=1 on the host");
 		return -EPERM;
+	}
+	if (*dev && !bound) {
+		NL_SET_ERR_MSG(extack, "no such device");
+		return -ENODEV;
 	}
 	err = gsk_node_start(gn);
 	if (err) {
@@ -151,7 +173,9 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		return -ENOSPC;
 	}
 	brr->addr = *addr;
-	brr->state = gsk_addr_state(gn->net, addr);
+	strscpy(brr->dev_name, dev, sizeof(brr->dev_name));
+	brr->bound = bound;
+	brr->state = gsk_addr_state(gn->net, addr, bound);
 	if (discover)
 		gsk_bearer_inherit(brr);
 	brr->discover = discover;

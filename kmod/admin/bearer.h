@@ -7,9 +7,13 @@
 /* Close all bearers and drop the transmit queues at namespace exit. May sleep. */
 void gsk_bearer_exit(struct gsk_net *gn);
 
-/* Add or delete a local UDP address. The caller holds cfg_lock. */
+/*
+ * Add or delete a local UDP address. @dev names the device or VRF to bind it to,
+ * or is "". The caller holds cfg_lock.
+ */
 int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
-		   bool discover, struct netlink_ext_ack *extack);
+		   const char *dev, bool discover,
+		   struct netlink_ext_ack *extack);
 int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		   struct netlink_ext_ack *extack);
 /* Worker: report changes of path MTU and of reachability to the engine. */

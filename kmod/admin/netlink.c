@@ -55,6 +55,7 @@ static const struct nla_policy gsk_bearer_policy[] = {
 	[GSOCK_A_BEARER_ADDR] = NLA_POLICY_RANGE(NLA_BINARY, 4, 16),
 	[GSOCK_A_BEARER_PORT] = { .type = NLA_U32 },
 	[GSOCK_A_BEARER_DISCOVER] = NLA_POLICY_MAX(NLA_U32, 1),
+	[GSOCK_A_BEARER_DEV] = { .type = NLA_NUL_STRING, .len = IFNAMSIZ - 1 },
 };
 
 static const struct nla_policy gsk_peer_policy[] = {
@@ -363,26 +364,21 @@ static int gsk_addr_do(struct genl_info *info,
 	return err;
 }
 
-static int gsk_bearer_add_plain(struct gsk_net *gn, const struct gsk_addr *addr,
-				struct netlink_ext_ack *extack)
-{
-	return gsk_bearer_add(gn, addr, false, extack);
-}
-
-static int gsk_bearer_add_discover(struct gsk_net *gn,
-				   const struct gsk_addr *addr,
-				   struct netlink_ext_ack *extack)
-{
-	return gsk_bearer_add(gn, addr, true, extack);
-}
-
 static int gsk_nl_bearer_add(struct sk_buff *req, struct genl_info *info)
 {
-	struct nlattr *discover = info->attrs[GSOCK_A_BEARER_DISCOVER];
+	struct nlattr *dev = info->attrs[GSOCK_A_BEARER_DEV];
+	struct gsk_net *gn = gsk_net(genl_info_net(info));
+	struct gsk_addr addr;
+	int err = gsk_addr_get(info, &addr);
 
-	return gsk_addr_do(info, discover && nla_get_u32(discover) ?
-					 gsk_bearer_add_discover :
-					 gsk_bearer_add_plain);
+	if (err)
+		return err;
+	mutex_lock(&gn->cfg_lock);
+	err = gsk_bearer_add(gn, &addr, dev ? nla_data(dev) : "",
+			     gsk_flag(info->attrs[GSOCK_A_BEARER_DISCOVER]),
+			     info->extack);
+	mutex_unlock(&gn->cfg_lock);
+	return err;
 }
 
 static int gsk_nl_bearer_del(struct sk_buff *req, struct genl_info *info)

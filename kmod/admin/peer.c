@@ -25,25 +25,36 @@ void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
 	gsk_run_task(gn, &ev);
 }
 
+static bool gsk_addr_present(struct gsk_net *gn, const struct gsk_addr *addr,
+			     int bound)
+{
+	u32 state = gsk_addr_state(gn->net, addr, bound);
+
+	return state == GSOCK_BEARER_STATE_READY ||
+	       state == GSOCK_BEARER_STATE_TENTATIVE;
+}
+
 /*
- * Return true if @addr belongs to this node. The address of a bearer does, even
- * after it was removed from its interface. The IP address of a bearer with a
- * different port may be another node behind NAT.
+ * Return true if @addr belongs to this node, in the VRF of any of its bearers. The
+ * address of a bearer does, even after it was removed from its interface. The IP
+ * address of a bearer with a different port may be another node behind NAT.
  */
 static bool gsk_addr_is_local(struct gsk_net *gn, const struct gsk_addr *addr)
 {
 	struct gsk_bearers *b = gn->bearers;
-	u32 state = gsk_addr_state(gn->net, addr);
+	bool local = !b->n_bearers && gsk_addr_present(gn, addr, 0);
 	int i;
 
 	if (gsk_bearer_find(b, addr))
 		return true;
-	for (i = 0; i < GSK_BEARERS_MAX; i++)
-		if (gsk_bearer_used(&b->bearer[i]) &&
-		    gsk_addr_equal_ip(&b->bearer[i].addr, addr))
+	for (i = 0; i < GSK_BEARERS_MAX; i++) {
+		if (!gsk_bearer_used(&b->bearer[i]))
+			continue;
+		if (gsk_addr_equal_ip(&b->bearer[i].addr, addr))
 			return false;
-	return state == GSOCK_BEARER_STATE_READY ||
-	       state == GSOCK_BEARER_STATE_TENTATIVE;
+		local |= gsk_addr_present(gn, addr, b->bearer[i].bound);
+	}
+	return local;
 }
 
 /* Return true if @peer, or any address configured together with it, is local. */

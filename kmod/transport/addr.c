@@ -10,14 +10,15 @@
 #include <linux/notifier.h>
 #include <net/addrconf.h>
 #include <net/if_inet6.h>
+#include <net/route.h>
 #include "transport/addr.h"
 
-/* Return true if @dev (NULL: any device) has @addr without any @banned flag. */
+/* Return true if the VRF of @dev (NULL: none) has @addr without a @banned flag. */
 static bool gsk_addr_v6(struct net *net, const struct in6_addr *addr,
 			const struct net_device *dev, u32 banned)
 {
 	return IS_ENABLED(CONFIG_IPV6) &&
-	       ipv6_chk_addr_and_flags(net, addr, dev, !dev, 1, banned);
+	       ipv6_chk_addr_and_flags(net, addr, dev, true, 1, banned);
 }
 
 /* Convert @addr to a socket address, and return its length. */
@@ -39,21 +40,30 @@ int gsk_addr_to_sockaddr(const struct gsk_addr *addr,
 	return sizeof(*v6);
 }
 
-/* Return the enum gsock_bearer_state of the IP address of @addr in @net. */
-u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr)
+/*
+ * Return the enum gsock_bearer_state of the IP address of @addr for a socket that
+ * is bound to the device @bound, or to none if that is 0. As for bind(), any
+ * device of the same VRF may have the address.
+ */
+u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr, int bound)
 {
 	const struct in6_addr *v6 = &addr->v6;
+	struct net_device *dev;
 	u32 state = GSOCK_BEARER_STATE_REMOVED;
 
 	rcu_read_lock();
-	if (addr->family == AF_INET) {
-		if (__ip_dev_find(net, v6->s6_addr32[0], false))
+	dev = bound ? dev_get_by_index_rcu(net, bound) : NULL;
+	if (bound && !dev) {
+		/* The device was deleted. */
+	} else if (addr->family == AF_INET) {
+		if (inet_addr_type_dev_table(net, dev, v6->s6_addr32[0]) ==
+		    RTN_LOCAL)
 			state = GSOCK_BEARER_STATE_READY;
-	} else if (gsk_addr_v6(net, v6, NULL, IFA_F_TENTATIVE)) {
+	} else if (gsk_addr_v6(net, v6, dev, IFA_F_TENTATIVE)) {
 		state = GSOCK_BEARER_STATE_READY;
-	} else if (gsk_addr_v6(net, v6, NULL, IFA_F_DADFAILED)) {
+	} else if (gsk_addr_v6(net, v6, dev, IFA_F_DADFAILED)) {
 		state = GSOCK_BEARER_STATE_TENTATIVE;
-	} else if (gsk_addr_v6(net, v6, NULL, 0)) {
+	} else if (gsk_addr_v6(net, v6, dev, 0)) {
 		state = GSOCK_BEARER_STATE_DUPLICATE;
 	}
 	rcu_read_unlock();
@@ -62,34 +72,57 @@ u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr)
 
 /*
  * Return true if the address of @brr is usable. The kernel does not notify the
- * end of duplicate address detection, so a tentative address is polled on each
- * send.
+ * end of duplicate address detection, or that an IPv4 address has moved into a
+ * VRF with its device, so such an address is polled on each send.
  */
 bool gsk_addr_ready(struct gsk_bearer *brr)
 {
 	u32 state = READ_ONCE(brr->state);
+	int bound = READ_ONCE(brr->bound);
 
-	if (state != GSOCK_BEARER_STATE_TENTATIVE)
+	if (state == GSOCK_BEARER_STATE_READY ||
+	    (state != GSOCK_BEARER_STATE_TENTATIVE && !bound))
 		return state == GSOCK_BEARER_STATE_READY;
-	state = gsk_addr_state(brr->gn->net, &brr->addr);
+	state = gsk_addr_state(brr->gn->net, &brr->addr, bound);
 	WRITE_ONCE(brr->state, state);
 	return state == GSOCK_BEARER_STATE_READY;
 }
 
-/* Return the index of the device that has @addr, or 0. */
-int gsk_addr_ifindex(struct net *net, const struct gsk_addr *addr)
+static bool gsk_dev_has_addr(struct net_device *dev,
+			     const struct gsk_addr *addr)
 {
-	struct net_device *dev;
-	int ifindex = 0;
+	struct in_device *in_dev = __in_dev_get_rcu(dev);
 
+	if (addr->family == AF_INET)
+		return in_dev &&
+		       inet_confirm_addr(dev_net(dev), in_dev, 0,
+					 addr->v6.s6_addr32[0], RT_SCOPE_HOST);
+	return IS_ENABLED(CONFIG_IPV6) &&
+	       ipv6_chk_addr_and_flags(dev_net(dev), &addr->v6, dev, false, 1,
+				       0);
+}
+
+/*
+ * Return the index of the link of @brr, or 0: the device that it is bound to or,
+ * if that is none or a VRF, the device in there that has its address.
+ */
+int gsk_addr_ifindex(const struct gsk_bearer *brr)
+{
+	int bound = READ_ONCE(brr->bound), ifindex = 0;
+	struct net *net = brr->gn->net;
+	struct net_device *dev;
+
+	if (bound && !netif_index_is_l3_master(net, bound))
+		return bound;
 	rcu_read_lock();
-	if (addr->family == AF_INET) {
-		dev = __ip_dev_find(net, addr->v6.s6_addr32[0], false);
+	for_each_netdev_rcu(net, dev)
+		if (!ifindex && l3mdev_master_ifindex_rcu(dev) == bound &&
+		    gsk_dev_has_addr(dev, &brr->addr))
+			ifindex = dev->ifindex;
+	/* A route can make an address local too, such as 127.0.0.2. */
+	if (!ifindex && !bound && brr->addr.family == AF_INET) {
+		dev = __ip_dev_find(net, brr->addr.v6.s6_addr32[0], false);
 		ifindex = dev ? dev->ifindex : 0;
-	} else {
-		for_each_netdev_rcu(net, dev)
-			if (!ifindex && gsk_addr_v6(net, &addr->v6, dev, 0))
-				ifindex = dev->ifindex;
 	}
 	rcu_read_unlock();
 	return ifindex;

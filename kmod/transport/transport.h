@@ -3,6 +3,7 @@
 #ifndef GSK_TRANSPORT_TRANSPORT_H
 #define GSK_TRANSPORT_TRANSPORT_H
 
+#include <linux/if.h>
 #include <linux/in6.h>
 #include <linux/kfifo.h>
 #include <linux/socket.h>
@@ -174,6 +175,8 @@ struct gsk_peer {
  * @gn: the node
  * @ucast_sock: the unicast socket; the slot is free while that is closed
  * @addr: local address
+ * @dev_name: the device or VRF to which the bearer is bound, or ""
+ * @bound: index of that device, or 0; written under cfg_lock, read without it
  * @state: enum gsock_bearer_state; only a ready bearer sends. Written by the
  *	worker and by gsk_addr_ready()
  * @discover: multicast discovery is on; @mcast_sock and @mcast_peer are in use
@@ -187,6 +190,8 @@ struct gsk_bearer {
 	struct gsk_net *gn;
 	struct gsk_udp ucast_sock;
 	struct gsk_addr addr;
+	char dev_name[IFNAMSIZ];
+	int bound;
 	u32 state;
 	bool discover;
 	int ifindex;

@@ -320,7 +320,8 @@ static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 	if (addr->family == AF_INET6)
 		err = ip6_sock_set_v6only((*sock)->sk);
 	/* An address in duplicate address detection needs IPV6_FREEBIND. */
-	if (!err && !ifindex && brr->state == GSOCK_BEARER_STATE_TENTATIVE)
+	if (!err && addr == &brr->addr &&
+	    brr->state == GSOCK_BEARER_STATE_TENTATIVE)
 		err = (*sock)->ops->setsockopt(*sock, SOL_IPV6, IPV6_FREEBIND,
 					       KERNEL_SOCKPTR(&one),
 					       sizeof(one));
@@ -346,7 +347,9 @@ static int gsk_udp_bind(struct gsk_udp *udp, const struct gsk_addr *addr,
 				extack,
 				"UDP port is in use; choose another port");
 		else if (err == -EADDRNOTAVAIL)
-			NL_SET_ERR_MSG(extack, "not an address of this node");
+			NL_SET_ERR_MSG(extack,
+				       "not an address of this node, or in "
+				       "another VRF than the bearer's device");
 		else
 			NL_SET_ERR_MSG(extack, "cannot open a UDP socket");
 		return err;
@@ -394,7 +397,7 @@ static int gsk_udp_mcast_open(struct gsk_bearer *brr,
 	struct gsk_addr group;
 	int err;
 
-	brr->ifindex = gsk_addr_ifindex(brr->gn->net, &brr->addr);
+	brr->ifindex = gsk_addr_ifindex(brr);
 	if (!brr->ifindex) {
 		NL_SET_ERR_MSG(extack, "no device has this address");
 		return -EADDRNOTAVAIL;
@@ -415,7 +418,8 @@ static int gsk_udp_mcast_open(struct gsk_bearer *brr,
 
 int gsk_udp_open(struct gsk_bearer *brr, struct netlink_ext_ack *extack)
 {
-	int err = gsk_udp_bind(&brr->ucast_sock, &brr->addr, 0, extack);
+	int err =
+		gsk_udp_bind(&brr->ucast_sock, &brr->addr, brr->bound, extack);
 
 	if (!err && brr->discover) {
 		err = gsk_udp_mcast_open(brr, extack);
@@ -423,6 +427,13 @@ int gsk_udp_open(struct gsk_bearer *brr, struct netlink_ext_ack *extack)
 			gsk_udp_close(brr);
 	}
 	return err;
+}
+
+/* Bind @brr to the device @ifindex, which has replaced its previous one. */
+void gsk_udp_rebind(struct gsk_bearer *brr, int ifindex)
+{
+	if (!sock_bindtoindex(gsk_udp_sk(&brr->ucast_sock), ifindex, true))
+		WRITE_ONCE(brr->bound, ifindex);
 }
 
 void gsk_udp_mcast_close(struct gsk_bearer *brr)

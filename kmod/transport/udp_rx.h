@@ -8,6 +8,7 @@ void gsk_udp_init(struct gsk_bearers *b);
 void gsk_udp_exit(struct gsk_bearers *b);
 int gsk_udp_open(struct gsk_bearer *brr, struct netlink_ext_ack *extack);
 void gsk_udp_close(struct gsk_bearer *brr);
+void gsk_udp_rebind(struct gsk_bearer *brr, int ifindex);
 void gsk_udp_mcast_close(struct gsk_bearer *brr);
 
 #endif /* GSK_TRANSPORT_UDP_RX_H */

@@ -84,6 +84,9 @@ static u32 gsk_udp_init_flow(const struct gsk_bearer *brr,
 	if (to->family == AF_INET) {
 		fl4->daddr = to->v6.s6_addr32[0];
 		fl4->saddr = brr->addr.v6.s6_addr32[0];
+		fl4->flowi4_oif = ipv4_is_multicast(fl4->daddr) ?
+					  brr->ifindex :
+					  READ_ONCE(brr->bound);
 		fl4->flowi4_proto = IPPROTO_UDP;
 		fl4->fl4_sport = brr->addr.port;
 		fl4->fl4_dport = to->port;
@@ -94,8 +97,9 @@ static u32 gsk_udp_init_flow(const struct gsk_bearer *brr,
 	fl6->flowi6_proto = IPPROTO_UDP;
 	fl6->fl6_sport = brr->addr.port;
 	fl6->fl6_dport = to->port;
-	if (ipv6_addr_is_multicast(&to->v6))
-		fl6->flowi6_oif = brr->ifindex;
+	fl6->flowi6_oif = ipv6_addr_is_multicast(&to->v6) ?
+				  brr->ifindex :
+				  READ_ONCE(brr->bound);
 	return GSK_UDP_HDRS_V6;
 }
 
@@ -141,8 +145,7 @@ u32 gsk_udp_route_score(struct gsk_bearer *brr, struct gsk_peer *peer)
 		return 0;
 	if (!netif_carrier_ok(out.dst->dev))
 		score = 0;
-	else if (out.dst->dev->ifindex ==
-		 gsk_addr_ifindex(brr->gn->net, &brr->addr))
+	else if (out.dst->dev->ifindex == gsk_addr_ifindex(brr))
 		score = gsk_udp_gateway(&out) ? 2 : 3;
 	dst_release(out.dst);
 	return score;

@@ -513,6 +513,13 @@ int gsock_bearer_add(struct gsock_ctx *ctx, int family, const void *addr,
  */
 int gsock_bearer_discover(struct gsock_ctx *ctx, int family, const void *addr,
 			  uint16_t port);
+/*
+ * Like gsock_bearer_add(), or gsock_bearer_discover() if discover is not 0, and
+ * bind the bearer to the device or VRF called dev. NULL or "" selects none.
+ * -ENODEV: no such device.
+ */
+int gsock_bearer_add_dev(struct gsock_ctx *ctx, int family, const void *addr,
+			 uint16_t port, const char *dev, int discover);
 /* Delete a bearer. -ENOENT: no such bearer. */
 int gsock_bearer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		     uint16_t port);

@@ -141,9 +141,9 @@ int gsock_node_forget(struct gsock_ctx *ctx)
 
 /* ---- bearers and peers ---- */
 
-/* Send a request with an address. Unless @flag is 0, add that attribute with value 1. */
-static int addr_do(struct gsock_ctx *ctx, int cmd, int family,
-		   const void *addr, uint16_t port, int flag)
+/* Send a request with an address. Only a bearer can have @dev and @discover. */
+static int addr_do(struct gsock_ctx *ctx, int cmd, int family, const void *addr,
+		   uint16_t port, const char *dev, int discover)
 {
 	struct nl_msg *msg;
 	int ret, len = family == AF_INET ? 4 : 16;
@@ -156,8 +156,10 @@ static int addr_do(struct gsock_ctx *ctx, int cmd, int family,
 	ret = nla_put(msg, GSOCK_A_PEER_ADDR, len, addr);
 	if (!ret && port)
 		ret = nla_put_u32(msg, GSOCK_A_PEER_PORT, port);
-	if (!ret && flag)
-		ret = nla_put_u32(msg, flag, 1);
+	if (!ret && dev)
+		ret = nla_put_string(msg, GSOCK_A_BEARER_DEV, dev);
+	if (!ret && discover)
+		ret = nla_put_u32(msg, GSOCK_A_BEARER_DISCOVER, 1);
 	if (ret) {
 		nlmsg_free(msg);
 		return gsock_nl_errno(ret);
@@ -171,7 +173,7 @@ static int addr_do(struct gsock_ctx *ctx, int cmd, int family,
 int gsock_bearer_add(struct gsock_ctx *ctx, int family, const void *addr,
 		     uint16_t port)
 {
-	return addr_do(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port, 0);
+	return addr_do(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port, NULL, 0);
 }
 
 /*
@@ -180,8 +182,17 @@ int gsock_bearer_add(struct gsock_ctx *ctx, int family, const void *addr,
 int gsock_bearer_discover(struct gsock_ctx *ctx, int family, const void *addr,
 			  uint16_t port)
 {
-	return addr_do(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port,
-		       GSOCK_A_BEARER_DISCOVER);
+	return addr_do(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port, NULL, 1);
+}
+
+/*
+ * gsock_bearer_add_dev() - send bearer-add with a device
+ */
+int gsock_bearer_add_dev(struct gsock_ctx *ctx, int family, const void *addr,
+			 uint16_t port, const char *dev, int discover)
+{
+	return addr_do(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port, dev,
+		       discover);
 }
 
 /*
@@ -190,7 +201,7 @@ int gsock_bearer_discover(struct gsock_ctx *ctx, int family, const void *addr,
 int gsock_bearer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		     uint16_t port)
 {
-	return addr_do(ctx, GSOCK_CMD_BEARER_DEL, family, addr, port, 0);
+	return addr_do(ctx, GSOCK_CMD_BEARER_DEL, family, addr, port, NULL, 0);
 }
 
 /*
@@ -207,7 +218,7 @@ int gsock_bearer_list(struct gsock_ctx *ctx, struct gsock_rec **bearers)
 int gsock_peer_add(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port)
 {
-	return addr_do(ctx, GSOCK_CMD_PEER_ADD, family, addr, port, 0);
+	return addr_do(ctx, GSOCK_CMD_PEER_ADD, family, addr, port, NULL, 0);
 }
 
 static int put_sockaddr(struct nl_msg *msg, const struct sockaddr *addr)
@@ -269,7 +280,7 @@ int gsock_peer_add_node(struct gsock_ctx *ctx,
 int gsock_peer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port)
 {
-	return addr_do(ctx, GSOCK_CMD_PEER_DEL, family, addr, port, 0);
+	return addr_do(ctx, GSOCK_CMD_PEER_DEL, family, addr, port, NULL, 0);
 }
 
 /*

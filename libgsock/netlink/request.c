@@ -254,6 +254,7 @@ const char *gsock_error_attr_name(const struct gsock_ctx *ctx)
 		{ GSOCK_CMD_BEARER_ADD, GSOCK_A_BEARER_ADDR, "address" },
 		{ GSOCK_CMD_BEARER_ADD, GSOCK_A_BEARER_PORT, "port" },
 		{ GSOCK_CMD_BEARER_ADD, GSOCK_A_BEARER_DISCOVER, "discover" },
+		{ GSOCK_CMD_BEARER_ADD, GSOCK_A_BEARER_DEV, "dev" },
 		{ GSOCK_CMD_BEARER_DEL, GSOCK_A_BEARER_ADDR, "address" },
 		{ GSOCK_CMD_BEARER_DEL, GSOCK_A_BEARER_PORT, "port" },
 		{ GSOCK_CMD_PEER_ADD, GSOCK_A_PEER_ADDR, "address" },

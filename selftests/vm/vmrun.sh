@@ -17,7 +17,7 @@ vmdir=$build/vm
 mkdir -p "$vmdir"
 release=$(cat "$kdir/release")
 base=$vmdir/base-$ver.cpio
-modules="veth bridge dummy sch_netem sch_tbf sch_ingress cls_flower cls_u32
+modules="veth bridge dummy vrf sch_netem sch_tbf sch_ingress cls_flower cls_u32
 	act_gact udp_tunnel ip6_udp_tunnel tipc virtio_pci virtio_net"
 # The host's programs do not run in the arm64 guest, which has static ones instead.
 bin=$build/bin

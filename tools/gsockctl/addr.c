@@ -7,9 +7,12 @@
 #include "addr.h"
 #include "args.h"
 
-int addr_parse_args(const struct cmd *cmd, struct inaddr *addr, bool *discover)
+int addr_parse_args(const struct cmd *cmd, struct inaddr *addr,
+		    struct bearer_opts *opts)
 {
-	struct keyword words[] = { { .word = "port" }, { .word = "discover" } };
+	struct keyword words[] = { { .word = "port" },
+				   { .word = "discover" },
+				   { .word = "dev" } };
 	uint32_t port = GSOCK_PORT_DEFAULT;
 	const char *bad;
 	int ret;
@@ -19,13 +22,18 @@ int addr_parse_args(const struct cmd *cmd, struct inaddr *addr, bool *discover)
 	bad = parse_addr(cmd->argv[0], addr);
 	if (bad)
 		return usage_error(cmd, "'%s' %s", cmd->argv[0], bad);
-	ret = args_keywords(cmd, 1, words, discover ? 2 : 1);
+	ret = args_keywords(cmd, 1, words, opts ? 3 : 1);
 	if (!ret && words[0].given)
 		ret = args_num(cmd, "port", words[0].value, 1, 65535, &port);
 	addr->port = port;
+	if (!ret && words[2].given &&
+	    snprintf(opts->dev, sizeof(opts->dev), "%s", words[2].value) >=
+		    IF_NAMESIZE)
+		ret = usage_error(cmd, "dev: '%s' is longer than 15 bytes",
+				  words[2].value);
 	if (ret || !words[1].given)
 		return ret;
-	return args_bool(cmd, "discover", words[1].value, discover);
+	return args_bool(cmd, "discover", words[1].value, &opts->discover);
 }
 
 int addr_error(const struct cmd *cmd, const struct gsock_ctx *ctx,

@@ -3,17 +3,25 @@
 #ifndef GSOCKCTL_ADDR_H
 #define GSOCKCTL_ADDR_H
 
+#include <net/if.h>
 #include "gsockctl.h"
+
+/* The options of a bearer: its device or "", and multicast discovery. */
+struct bearer_opts {
+	char dev[IF_NAMESIZE];
+	bool discover;
+};
 
 typedef int (*addr_fn)(struct gsock_ctx *ctx, int family, const void *addr,
 		       uint16_t port);
 typedef int (*list_fn)(struct gsock_ctx *ctx, struct gsock_rec **recs);
 
 /*
- * Parse "ADDRESS [port N]" and, unless @discover is NULL, "[discover on|off]".
- * Return 0 or the exit status.
+ * Parse "ADDRESS [port N]" and, unless @opts is NULL, "[dev NAME] [discover
+ * on|off]". Return 0 or the exit status.
  */
-int addr_parse_args(const struct cmd *cmd, struct inaddr *addr, bool *discover);
+int addr_parse_args(const struct cmd *cmd, struct inaddr *addr,
+		    struct bearer_opts *opts);
 /* Like kernel_error(), for a request about @addr, which the message names. */
 int addr_error(const struct cmd *cmd, const struct gsock_ctx *ctx,
 	       const struct inaddr *addr, int err);

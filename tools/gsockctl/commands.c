@@ -81,9 +81,12 @@ static const struct verb node_verbs[] = {
 };
 
 static const struct verb bearer_verbs[] = {
-	{ "add", bearer_add, "", "ADDRESS [port N] [discover on|off]",
+	{ "add", bearer_add, "",
+	  "ADDRESS [port N] [dev NAME] [discover on|off]",
 	  "Send and receive over UDP at a local address. ADDRESS is a numeric\n"
 	  "IPv4 or IPv6 address. The default port is 7018.\n"
+	  "  dev          send and receive only through this device, or in\n"
+	  "               this VRF. An address in a VRF needs it\n"
 	  "  discover on  discover nodes of the same cluster, link and port\n"
 	  "               by multicast. Unless expected-votes is set or peers\n"
 	  "               are configured, quorums do not apply, and a network\n"

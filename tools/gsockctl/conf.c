@@ -76,11 +76,14 @@ static void read_endpoints(struct conf *conf, struct endpoints *endpoints,
 		p = &endpoints->at[endpoints->n];
 		memset(p, 0, sizeof(*p));
 		addr = gsock_rec_addr(rec, &p->addr.family);
-		if (endpoints == &conf->peers)
+		if (endpoints == &conf->peers) {
 			p->node = gsock_rec_num(rec, GSOCK_A_PEER_CONFIG_ID);
-		else
-			p->discover =
+		} else {
+			p->opts.discover =
 				gsock_rec_num(rec, GSOCK_A_BEARER_DISCOVER);
+			snprintf(p->opts.dev, sizeof(p->opts.dev), "%s",
+				 gsock_rec_str(rec, GSOCK_A_BEARER_DEV));
+		}
 		/* Discovered peers are not part of the configuration. */
 		if (!addr || endpoints->n == endpoints->max ||
 		    (endpoints == &conf->peers && !p->node))
@@ -189,7 +192,9 @@ void conf_print(const struct conf *conf, const struct gsock_rec *node, FILE *f)
 	     p++) {
 		fputs("bearer add", f);
 		print_endpoint(p, f);
-		fputs(p->discover ? " discover on\n" : "\n", f);
+		if (*p->opts.dev)
+			fprintf(f, " dev %s", p->opts.dev);
+		fputs(p->opts.discover ? " discover on\n" : "\n", f);
 	}
 	for (p = conf->peers.at; p < conf->peers.at + conf->peers.n; p++) {
 		for (q = conf->peers.at; q->node != p->node; q++)
@@ -214,7 +219,7 @@ static int plan_bearer_add(struct cmd *cmd)
 	struct endpoints *bearers = &cmd->conf->bearers;
 	struct endpoint new = { .state = ENDPOINT_NEW, .line = cmd->line };
 	struct endpoint *old;
-	int ret = addr_parse_args(cmd, &new.addr, &new.discover);
+	int ret = addr_parse_args(cmd, &new.addr, &new.opts);
 
 	if (ret)
 		return ret;
@@ -222,7 +227,9 @@ static int plan_bearer_add(struct cmd *cmd)
 		return usage_error(cmd, "%s: bearer already exists",
 				   cmd->argv[0]);
 	old = endpoint_find(bearers, &new.addr, true);
-	if (!old || !cmd->conf->restore || old->discover != new.discover)
+	if (!old || !cmd->conf->restore ||
+	    old->opts.discover != new.opts.discover ||
+	    strcmp(old->opts.dev, new.opts.dev))
 		return endpoint_add(cmd, bearers, &new);
 	old->state = ENDPOINT_KEPT;
 	old->line = cmd->line;

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 #include "gsockctl.h"
+#include "addr.h"
 
 /* Maximum numbers of bearers and peers of a node. */
 #define BEARERS_MAX 4
@@ -20,7 +21,7 @@ enum endpoint_state {
 /**
  * struct endpoint - the address of a bearer or peer
  * @addr: IP address and port
- * @discover: bearer only: multicast discovery is enabled
+ * @opts: bearer only: its options
  * @node: peer only: equal for the addresses of one node
  * @was: peer only: the kernel's value of @node; 0 for a new peer
  * @state: the pending change
@@ -28,7 +29,7 @@ enum endpoint_state {
  */
 struct endpoint {
 	struct inaddr addr;
-	bool discover;
+	struct bearer_opts opts;
 	uint32_t node;
 	uint32_t was;
 	enum endpoint_state state;

@@ -135,7 +135,8 @@ const char *parse_addr(const char *text, struct inaddr *addr)
 {
 	memset(addr, 0, sizeof(*addr));
 	if (strchr(text, '%'))
-		return "names a device, which bearers do not support: use an address that is not link-local";
+		return "names a device: use 'dev NAME', and an address that is "
+		       "not link-local";
 	if (inet_pton(AF_INET, text, addr->bytes) == 1) {
 		addr->family = AF_INET;
 		return NULL;
@@ -144,7 +145,7 @@ const char *parse_addr(const char *text, struct inaddr *addr)
 		return "is not an IPv4 or IPv6 address (names are not looked up; a port is given as 'port N')";
 	addr->family = AF_INET6;
 	if (addr->bytes[0] == 0xfe && (addr->bytes[1] & 0xc0) == 0x80)
-		return "is link-local and would need a device, which bearers do not support";
+		return "is link-local, which bearers and peers do not support";
 	return NULL;
 }
 

@@ -377,6 +377,13 @@ attribute-sets:
           of the same address family, if any, transmits instead. A bearer
           works again when its address returns. Until the bearer is deleted,
           its address counts as an address of this node.
+      - name: dev
+        type: string
+        doc: |
+          Device or VRF through which the bearer sends and receives; empty if
+          any outside a VRF. The address must be in the same VRF. The bearer
+          follows the name if the device is deleted and created again.
+        checks: { max-len: 15 }
   -
     name: peer
     doc: A UDP address of another node, and the state of the path to it.
@@ -753,15 +760,15 @@ operations:
       name: bearer-add
       doc: |
         Add a bearer. The node advertises the host name of the caller's UTS
-        namespace. Fails with EEXIST, EADDRINUSE, EADDRNOTAVAIL, or ENOSPC if
-        there are 4 bearers. Fails with EPERM if the network namespace is not
+        namespace. Fails with EEXIST, EADDRINUSE, EADDRNOTAVAIL, ENODEV, or
+        ENOSPC if there are 4 bearers. Fails with EPERM if the namespace is not
         owned by the initial user namespace and the sysctl
         net.group.userns_bearers is 0.
       attribute-set: bearer
       flags: [ uns-admin-perm ]
       do:
         request:
-          attributes: [ addr, port, discover ]
+          attributes: [ addr, port, discover, dev ]
     -
       name: bearer-del
       doc: |
@@ -778,7 +785,7 @@ operations:
       attribute-set: bearer
       dump:
         reply:
-          attributes: [ addr, port, discover, state ]
+          attributes: [ addr, port, discover, state, dev ]
     -
       name: peer-add
       doc: |

@@ -75,8 +75,9 @@ static int add_bearers(struct batch *b)
 	for (p = all->at; p < all->at + all->n; p++) {
 		if (p->state != ENDPOINT_NEW)
 			continue;
-		err = (p->discover ? gsock_bearer_discover : gsock_bearer_add)(
-			b->ctx, p->addr.family, p->addr.bytes, p->addr.port);
+		err = gsock_bearer_add_dev(b->ctx, p->addr.family,
+					   p->addr.bytes, p->addr.port,
+					   p->opts.dev, p->opts.discover);
 		ret = record_result(b, "bearer add", p->line, &p->addr, err) ?:
 			      ret;
 	}

@@ -21,15 +21,15 @@ int bearer_add(struct cmd *cmd)
 {
 	struct gsock_ctx *ctx;
 	struct inaddr addr;
-	bool discover = false;
-	int ret = addr_parse_args(cmd, &addr, &discover);
+	struct bearer_opts opts = {};
+	int ret = addr_parse_args(cmd, &addr, &opts);
 
 	if (!ret)
 		ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
-	ret = (discover ? gsock_bearer_discover : gsock_bearer_add)(
-		ctx, addr.family, addr.bytes, addr.port);
+	ret = gsock_bearer_add_dev(ctx, addr.family, addr.bytes, addr.port,
+				   opts.dev, opts.discover);
 	if (ret)
 		ret = addr_error(cmd, ctx, &addr, ret);
 	gsock_ctx_free(ctx);
@@ -47,20 +47,27 @@ static const struct field bearer_fields[] = {
 	{ "port", GSOCK_A_BEARER_PORT, FIELD_NUM },
 	{ "discover", GSOCK_A_BEARER_DISCOVER, FIELD_BOOL },
 	{ "state", GSOCK_A_BEARER_STATE, FIELD_BEARER },
+	{ "dev", GSOCK_A_BEARER_DEV, FIELD_STR },
 	{}
 };
 
 static void show_bearers(const struct gsock_rec *rec)
 {
-	struct table *t = table_new(4);
+	const struct gsock_rec *bound = rec;
 	char buf[ADDR_TEXT_MAX];
+	struct table *t;
 
+	while (bound && !*gsock_rec_str(bound, GSOCK_A_BEARER_DEV))
+		bound = gsock_rec_next(bound);
+	t = table_new(bound ? 5 : 4);
 	if (rec) {
 		table_cell(t, "ADDRESS");
 		table_cell(t, "PORT");
 		table_cell(t, "DISCOVER");
 		table_cell(t, "STATE");
 	}
+	if (bound)
+		table_cell(t, "DEV");
 	for (; rec; rec = gsock_rec_next(rec)) {
 		table_cell(t, "%s", addr_text(rec, buf));
 		table_cell(t, "%u", gsock_rec_port(rec));
@@ -70,6 +77,9 @@ static void show_bearers(const struct gsock_rec *rec)
 		table_cell(t, "%s",
 			   bearer_state_name(
 				   gsock_rec_num(rec, GSOCK_A_BEARER_STATE)));
+		if (bound)
+			table_cell(t, "%s",
+				   gsock_rec_str(rec, GSOCK_A_BEARER_DEV));
 	}
 	table_print(t);
 }
