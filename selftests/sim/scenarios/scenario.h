@@ -30,6 +30,7 @@ bool sim_scenario_targets(const struct sim_scenario *scenario,
 void sim_scenario_run(const struct sim_scenario *scenario);
 
 extern const struct sim_scenario sim_scenarios_paxos[];
+extern const struct sim_scenario sim_scenarios_config[];
 extern const struct sim_scenario sim_scenarios_crash[];
 extern const struct sim_scenario sim_scenarios_client[];
 extern const struct sim_scenario sim_scenarios_congestion[];
