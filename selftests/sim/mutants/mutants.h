@@ -233,6 +233,30 @@
 	  "survivors with half of four expected votes continue")               \
 	X(EXPECTED_TOO_LOW, "Minimum of expected votes", "V10",                \
 	  "a view expects fewer votes than its nodes have")                    \
+	X(ALONE_WITHOUT_BEARER, "Standalone", "V10",                           \
+	  "a node without a bearer is a cluster of its own")                   \
+	X(ALONE_WITHOUT_PEERS, "Standalone", "V10",                            \
+	  "a node without peers forms a cluster of its own")                   \
+	X(EXPECTED_BELOW_PEERS, "One vote per node", "V10",                    \
+	  "a node expects fewer votes than it has peers")                      \
+	X(FORMATION_ANY_VOTES, "Admission", "V11",                             \
+	  "a formation includes a node that expects too many votes")           \
+	X(ADMIT_ANY_VOTES, "Admission", "disruption",                          \
+	  "a newcomer that expects too many votes is admitted")                \
+	X(EXPECTED_NEVER_WAITS, "Admission", "disruption",                     \
+	  "a survivor's expected votes apply without a majority")              \
+	X(VOTES_NEVER_WAIT, "Admission", "disruption",                         \
+	  "a survivor gives up a vote that the quorum needs")                  \
+	X(NEWCOMERS_SINGLY, "Admission", "V11",                                \
+	  "each newcomer must make a majority by itself")                      \
+	X(GOODBYE_FLAPS, "Flap damping", "V11",                                \
+	  "a node is held off after a GOODBYE")                                \
+	X(SUSPENDED_LATE, "Final loss of quorum", "V11",                       \
+	  "a node waits for nodes that have sent GOODBYE")                     \
+	X(FORMATION_HASTY, "Waiting for a formation", "disruption",            \
+	  "a formation does not wait for a node that is heard")                \
+	X(EPOCH_FLOOR_IGNORED, "Epoch numbers", "V1",                          \
+	  "the epoch floor is ignored")                                        \
 	X(FORMATION_BY_HALF, "Formation", "V10",                               \
 	  "half of the expected votes suffice for a formation")                \
 	X(FORMATION_NO_SUSPENDED, "Formation", "V11",                          \
