@@ -145,25 +145,6 @@ static void gpe_paxos_backoff__doubles_up_to_a_bound(void **state)
 
 /* ---- leader election and clique selection ---- */
 
-static struct u_net *members(u32 n)
-{
-	struct u_net *net = u_cluster(n);
-	u32 i;
-
-	for (i = 0; i < n; i++)
-		s[i] = u_join(net, i, "g");
-	for (i = 0; i < n; i++)
-		u_wait(net, u_members(s[i]) == n, 2000);
-	u_run(net, 500 * U_MS);
-	return net;
-}
-
-/* Return the index of the node at @rank. Ranks need not follow ids. */
-static u32 at_rank(const struct u_net *net, u32 rank)
-{
-	return net->node[0].host.engine->ctx.ep.nodes[rank].id - 1;
-}
-
 static void expect_view(struct u_net *net, u32 mask, u64 ms)
 {
 	u32 i;
@@ -181,8 +162,8 @@ static u32 bit(u32 i)
 
 static void gpe_election_check_epoch__one_of_three_dies(void **state)
 {
-	struct u_net *net = members(3);
-	u32 dead = at_rank(net, 2), i;
+	struct u_net *net = u_group(3, s);
+	u32 dead = u_at_rank(net, 2), i;
 	u64 at;
 
 	(void)state;
@@ -205,8 +186,8 @@ static void gpe_election_check_epoch__one_of_three_dies(void **state)
 
 static void gpe_election_check_epoch__most_senior_dies(void **state)
 {
-	struct u_net *net = members(3);
-	u32 dead = at_rank(net, 0);
+	struct u_net *net = u_group(3, s);
+	u32 dead = u_at_rank(net, 0);
 
 	(void)state;
 	u_kill(net, dead);
@@ -217,8 +198,8 @@ static void gpe_election_check_epoch__most_senior_dies(void **state)
 
 static void gpe_election_check_epoch__two_of_five_die(void **state)
 {
-	struct u_net *net = members(5);
-	u32 a = at_rank(net, 0), b = at_rank(net, 3);
+	struct u_net *net = u_group(5, s);
+	u32 a = u_at_rank(net, 0), b = u_at_rank(net, 3);
 
 	(void)state;
 	u_kill(net, a);
@@ -230,8 +211,8 @@ static void gpe_election_check_epoch__two_of_five_die(void **state)
 
 static void gpe_goodbye_rx__node_left_at_once(void **state)
 {
-	struct u_net *net = members(3);
-	u32 gone = at_rank(net, 1), i;
+	struct u_net *net = u_group(3, s);
+	u32 gone = u_at_rank(net, 1), i;
 
 	(void)state;
 	u_goodbye(net, gone);
@@ -252,8 +233,8 @@ static void gpe_goodbye_rx__node_left_at_once(void **state)
  */
 static u32 break_link(u32 senior, u32 junior, u32 dir)
 {
-	struct u_net *net = members(3);
-	u32 a = at_rank(net, senior), b = at_rank(net, junior), out;
+	struct u_net *net = u_group(3, s);
+	u32 a = u_at_rank(net, senior), b = u_at_rank(net, junior), out;
 
 	net->cut[a][b] = dir != 2;
 	net->cut[b][a] = dir != 1;
@@ -285,12 +266,12 @@ static void gpe_cluster_asymmetric__junior_is_excluded(void **state)
 /* The most senior clique has no quorum, so the next one is chosen. */
 static void gpe_clique_select__next_choice_by_rank(void **state)
 {
-	struct u_net *net = members(5);
+	struct u_net *net = u_group(5, s);
 	u32 r[5], i;
 
 	(void)state;
 	for (i = 0; i < 5; i++)
-		r[i] = at_rank(net, i);
+		r[i] = u_at_rank(net, i);
 	for (i = 2; i < 5; i++)
 		u_link(net, r[1], r[i], false);
 	expect_view(net, 31 & ~bit(r[1]), 5000);
@@ -301,12 +282,12 @@ static void gpe_clique_select__next_choice_by_rank(void **state)
 /* One node has lost its links to two others; excluding it keeps more votes. */
 static void gpe_clique_select__maximizes_votes(void **state)
 {
-	struct u_net *net = members(6);
+	struct u_net *net = u_group(6, s);
 	u32 r[6], i;
 
 	(void)state;
 	for (i = 0; i < 6; i++)
-		r[i] = at_rank(net, i);
+		r[i] = u_at_rank(net, i);
 	u_link(net, r[1], r[2], false);
 	net->cut[r[3]][r[1]] = true;
 	expect_view(net, 63 & ~bit(r[1]), 5000);
@@ -317,8 +298,8 @@ static void gpe_clique_select__maximizes_votes(void **state)
 /* The search terminates when many broken links create many cliques. */
 static void gpe_clique_select__bounded(void **state)
 {
-	struct u_net *net = members(8);
-	struct gpe_node *node = net->node[at_rank(net, 0)].host.engine;
+	struct u_net *net = u_group(8, s);
+	struct gpe_node *node = net->node[u_at_rank(net, 0)].host.engine;
 	u32 i, k;
 
 	(void)state;
@@ -326,8 +307,8 @@ static void gpe_clique_select__bounded(void **state)
 	for (i = 1; i < 8; i++)
 		for (k = 1; k < 8; k++)
 			if ((i + k) % 2 == 0 && i != k)
-				u_link(net, at_rank(net, i), at_rank(net, k),
-				       false);
+				u_link(net, u_at_rank(net, i),
+				       u_at_rank(net, k), false);
 	u_wait(net, !node->quorate, 1000);
 	u_wait(net, node->ctx.state == GPE_ST_SUSPENDED, 1000);
 	for (i = 0; i < 8; i++)
@@ -342,7 +323,7 @@ static void gpe_clique_select__bounded(void **state)
 /* Every node reaches a quorum, but no clique is a quorum. */
 static void gpe_has_quorum__needs_a_clique(void **state)
 {
-	struct u_net *net = members(5);
+	struct u_net *net = u_group(5, s);
 	u64 was = u_count(net, 0, GPE_CNT_BALLOTS);
 	u32 i, k;
 
@@ -371,12 +352,12 @@ static void gpe_has_quorum__needs_a_clique(void **state)
 /* No node waits for a senior that has only one link and so cannot lead. */
 static void gpe_unlinked_senior_leads__not_without_a_quorum(void **state)
 {
-	struct u_net *net = members(5);
-	u32 lone = at_rank(net, 0), i;
+	struct u_net *net = u_group(5, s);
+	u32 lone = u_at_rank(net, 0), i;
 
 	(void)state;
 	for (i = 1; i < 4; i++)
-		u_link(net, lone, at_rank(net, i), false);
+		u_link(net, lone, u_at_rank(net, i), false);
 	expect_view(net, 31 & ~bit(lone), 600);
 	u_check(net);
 	u_free(net);
@@ -385,8 +366,8 @@ static void gpe_unlinked_senior_leads__not_without_a_quorum(void **state)
 /* A node that receives nothing starts no ballot, even if its packets arrive. */
 static void gpe_ranks_reachable__no_ballot_without_reception(void **state)
 {
-	struct u_net *net = members(3);
-	u32 no_rx = at_rank(net, 0), i;
+	struct u_net *net = u_group(3, s);
+	u32 no_rx = u_at_rank(net, 0), i;
 	u64 was = u_count(net, no_rx, GPE_CNT_BALLOTS);
 
 	(void)state;
@@ -405,8 +386,8 @@ static void gpe_ranks_reachable__no_ballot_without_reception(void **state)
  */
 static void gpe_ranks_reachable__no_ballot_without_transmission(void **state)
 {
-	struct u_net *net = members(3);
-	u32 no_tx = at_rank(net, 0), i;
+	struct u_net *net = u_group(3, s);
+	u32 no_tx = u_at_rank(net, 0), i;
 	u64 was = u_count(net, no_tx, GPE_CNT_BALLOTS);
 
 	(void)state;
@@ -434,8 +415,8 @@ static void late_install(struct u_net *net, u32 from, u32 to,
  */
 static void gpe_led_by_other__heartbeat_overtakes_install(void **state)
 {
-	struct u_net *net = members(4);
-	u32 dead = at_rank(net, 3), i;
+	struct u_net *net = u_group(4, s);
+	u32 dead = u_at_rank(net, 3), i;
 	u64 sum = 0, was = 0;
 
 	(void)state;
@@ -455,8 +436,8 @@ static void gpe_led_by_other__heartbeat_overtakes_install(void **state)
 /* A lost peer is reported at once, so the next in rank need not wait. */
 static void gpe_path_set_up__junior_takes_over_at_once(void **state)
 {
-	struct u_net *net = members(3);
-	u32 a = at_rank(net, 0), b = at_rank(net, 1), c = at_rank(net, 2);
+	struct u_net *net = u_group(3, s);
+	u32 a = u_at_rank(net, 0), b = u_at_rank(net, 1), c = u_at_rank(net, 2);
 
 	(void)state;
 	/* Both survivors detect the crash at about the same time. */
@@ -473,12 +454,12 @@ static void gpe_path_set_up__junior_takes_over_at_once(void **state)
 /* The best clique excludes the senior, so another node must propose. */
 static void gpe_is_preferred_leader__best_connected_leads(void **state)
 {
-	struct u_net *net = members(5);
-	u32 senior = at_rank(net, 0);
+	struct u_net *net = u_group(5, s);
+	u32 senior = u_at_rank(net, 0);
 
 	(void)state;
-	u_link(net, senior, at_rank(net, 1), false);
-	net->cut[senior][at_rank(net, 2)] = true;
+	u_link(net, senior, u_at_rank(net, 1), false);
+	net->cut[senior][u_at_rank(net, 2)] = true;
 	expect_view(net, 31 & ~bit(senior), 1500);
 	u_check(net);
 	u_free(net);
@@ -486,13 +467,13 @@ static void gpe_is_preferred_leader__best_connected_leads(void **state)
 
 static void gpe_is_preferred_leader__lowest_rank_leads(void **state)
 {
-	struct u_net *net = members(4);
+	struct u_net *net = u_group(4, s);
 	u32 r[4], i;
 	u64 was[4];
 
 	(void)state;
 	for (i = 0; i < 4; i++) {
-		r[i] = at_rank(net, i);
+		r[i] = u_at_rank(net, i);
 		was[i] = u_count(net, r[i], GPE_CNT_BALLOTS);
 	}
 	u_kill(net, r[3]);
@@ -505,8 +486,8 @@ static void gpe_is_preferred_leader__lowest_rank_leads(void **state)
 
 static void gpe_quorum__senior_of_two_survives(void **state)
 {
-	struct u_net *net = members(2);
-	u32 a = at_rank(net, 0), b = at_rank(net, 1);
+	struct u_net *net = u_group(2, s);
+	u32 a = u_at_rank(net, 0), b = u_at_rank(net, 1);
 
 	(void)state;
 	u_link(net, a, b, false);
@@ -522,12 +503,12 @@ static void gpe_quorum__senior_of_two_survives(void **state)
 
 static void gpe_quorum__four_halved(void **state)
 {
-	struct u_net *net = members(4);
+	struct u_net *net = u_group(4, s);
 	u32 r[4], i, k;
 
 	(void)state;
 	for (i = 0; i < 4; i++)
-		r[i] = at_rank(net, i);
+		r[i] = u_at_rank(net, i);
 	for (i = 0; i < 4; i++)
 		for (k = 0; k < 4; k++)
 			if ((i == 0 || i == 3) != (k == 0 || k == 3))
@@ -544,8 +525,8 @@ static void gpe_quorum__four_halved(void **state)
 
 static void gpe_cluster_suspend__minority_suspends_and_rejoins(void **state)
 {
-	struct u_net *net = members(3);
-	u32 lone = at_rank(net, 2), i, other = at_rank(net, 1);
+	struct u_net *net = u_group(3, s);
+	u32 lone = u_at_rank(net, 2), i, other = u_at_rank(net, 1);
 	u64 inc = net->node[lone].host.engine->ctx.inc;
 
 	(void)state;
@@ -577,8 +558,8 @@ static void gpe_cluster_suspend__minority_suspends_and_rejoins(void **state)
 /* A partition shorter than the detection time changes nothing. */
 static void gpe_cluster_suspend__healed_in_time(void **state)
 {
-	struct u_net *net = members(3);
-	u32 lone = at_rank(net, 1), i;
+	struct u_net *net = u_group(3, s);
+	u32 lone = u_at_rank(net, 1), i;
 	u64 epoch = net->node[0].host.engine->ctx.ep.epoch;
 
 	(void)state;
@@ -596,7 +577,7 @@ static void gpe_cluster_suspend__healed_in_time(void **state)
 /* All nodes are suspended, and then the partition heals. */
 static void gpe_cluster_suspend__full_partition_heals(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	u32 i;
 
 	(void)state;
@@ -673,8 +654,8 @@ static void gpe_newcomer_pending__arrivals_are_gathered(void **state)
 
 static void gpe_flap_account__hold_off_doubles(void **state)
 {
-	struct u_net *net = members(3);
-	u32 flapper = at_rank(net, 2), other = at_rank(net, 0), i;
+	struct u_net *net = u_group(3, s);
+	u32 flapper = u_at_rank(net, 2), other = u_at_rank(net, 0), i;
 	struct gpe_peer_info info;
 	u64 gap = 0, at, until;
 
@@ -763,7 +744,7 @@ static void gpe_component_reformed__wall_clock_is_slow(void **state)
 
 static void gpe_admission_due__votes_change_with_a_view(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	struct gpe_event ev = { .type = GPE_EV_CONFIG };
 	u32 views[3], i;
 
@@ -799,7 +780,7 @@ static void gpe_admission_due__votes_change_with_a_view(void **state)
  */
 static void gpe_led_by_other__proposer_restarts(void **state)
 {
-	struct u_net *net = members(5);
+	struct u_net *net = u_group(5, s);
 
 	(void)state;
 	u_kill(net, 4);
@@ -833,12 +814,12 @@ static void drop_accept(struct u_net *net, u32 from, u32 to,
 static void
 gpe_cluster_needs_decision__left_for_a_formation_that_failed(void **state)
 {
-	struct u_net *net = members(5);
+	struct u_net *net = u_group(5, s);
 	u32 r[5], i, k;
 
 	(void)state;
 	for (i = 0; i < 5; i++)
-		r[i] = at_rank(net, i);
+		r[i] = u_at_rank(net, i);
 	u_kill(net, r[4]);
 	expect_view(net, 31 & ~bit(r[4]), 2000);
 	for (i = 0; i < 2; i++)

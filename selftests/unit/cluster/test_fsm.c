@@ -6,19 +6,6 @@
 
 static struct u_sock *s[U_NODES];
 
-static struct u_net *members(u32 n)
-{
-	struct u_net *net = u_cluster(n);
-	u32 i;
-
-	for (i = 0; i < n; i++)
-		s[i] = u_join(net, i, "g");
-	for (i = 0; i < n; i++)
-		u_wait(net, u_members(s[i]) == n, 2000);
-	u_run(net, 500 * U_MS);
-	return net;
-}
-
 static void bearers(struct u_net *net, u32 i, u32 count)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
@@ -144,7 +131,7 @@ gpe_cluster_peers_changed__first_peer_ends_the_cluster_of_one(void **state)
 
 static void gpe_cluster_config__another_id_is_another_node(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	struct gpe_event ev = { .type = GPE_EV_CONFIG };
 
 	(void)state;
@@ -162,7 +149,7 @@ static void gpe_cluster_config__another_id_is_another_node(void **state)
 
 static void gpe_cluster_goodbye__stop_is_final(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	struct u_sock *late;
 	u64 sent;
 
@@ -191,7 +178,7 @@ static void no_install(struct u_net *net, u32 from, u32 to,
 /* A node that misses INSTALL requests the decision, and remains a survivor. */
 static void gpe_cluster_catch_up__requests_the_decision(void **state)
 {
-	struct u_net *net = members(4);
+	struct u_net *net = u_group(4, s);
 	u64 inc = net->node[2].host.engine->ctx.inc;
 	u32 i;
 
@@ -215,7 +202,7 @@ static void gpe_cluster_catch_up__requests_the_decision(void **state)
 /* A node is partitioned while its view is decided, and installs it later. */
 static void gpe_install_survivor__after_suspension(void **state)
 {
-	struct u_net *net = members(4);
+	struct u_net *net = u_group(4, s);
 
 	(void)state;
 	net->filter = no_install;

@@ -4,19 +4,6 @@
 
 static struct u_sock *s[U_NODES];
 
-static struct u_net *members(u32 n)
-{
-	struct u_net *net = u_cluster(n);
-	u32 i;
-
-	for (i = 0; i < n; i++)
-		s[i] = u_join(net, i, "g");
-	for (i = 0; i < n; i++)
-		u_wait(net, u_members(s[i]) == n, 2000);
-	u_run(net, 500 * U_MS);
-	return net;
-}
-
 /* Data of node (arg >> 8) arrives at node (arg & 0xff) only. */
 static void to_one(struct u_net *net, u32 from, u32 to,
 		   const struct gpe_shim_buf *buf, struct u_fate *fate)
@@ -34,7 +21,7 @@ static void gpe_cut_make__what_one_survivor_holds_counts(void **state)
 	(void)state;
 	for (from = 0; from < 4; from++) {
 		for (holder = 0; holder < 4; holder++) {
-			struct u_net *net = members(4);
+			struct u_net *net = u_group(4, s);
 
 			if (holder == from) {
 				u_free(net);
@@ -67,7 +54,7 @@ static void gpe_cut_make__what_one_survivor_holds_counts(void **state)
  */
 static void gpe_cut_make__incomplete_is_void(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	u32 i;
 
 	(void)state;
@@ -123,7 +110,7 @@ gpe_propose_survivor__order_survives_newcomers_come_last(void **state)
 
 static void gpe_propose_newcomers__restart_is_another_node(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	u64 inc = net->node[1].inc;
 
 	(void)state;
@@ -149,7 +136,7 @@ static void storm(struct u_net *net, u32 from, u32 to,
 
 static void crash_under_load(u64 seed)
 {
-	struct u_net *net = members(4);
+	struct u_net *net = u_group(4, s);
 	u32 dead = seed % 4, i, k;
 	u64 tag = 0;
 

@@ -5,24 +5,6 @@
 static struct u_sock *s[U_NODES];
 static u32 victim;	/* index of the node that dies, U32_MAX: none yet */
 
-static struct u_net *members(u32 n)
-{
-	struct u_net *net = u_cluster(n);
-	u32 i;
-
-	for (i = 0; i < n; i++)
-		s[i] = u_join(net, i, "g");
-	for (i = 0; i < n; i++)
-		u_wait(net, u_members(s[i]) == n, 2000);
-	u_run(net, 500 * U_MS);
-	return net;
-}
-
-static u32 at_rank(const struct u_net *net, u32 rank)
-{
-	return net->node[0].host.engine->ctx.ep.nodes[rank].id - 1;
-}
-
 /* The node that sends packet number (arg >> 8) of type (arg & 0xff) dies. */
 static void pick_victim(struct u_net *net, u32 from, u32 to,
 			const struct gpe_shim_buf *buf, struct u_fate *fate)
@@ -90,7 +72,7 @@ static void traffic(struct u_net *net, u64 *tag)
  */
 static void die_at(enum gpe_pkt_type type, u32 nr)
 {
-	struct u_net *net = members(5);
+	struct u_net *net = u_group(5, s);
 	u64 tag = 0, end;
 
 	victim = U32_MAX;
@@ -98,7 +80,7 @@ static void die_at(enum gpe_pkt_type type, u32 nr)
 	net->filter_arg = type | nr << 8;
 	traffic(net, &tag);
 	u_run(net, U_MS / 5);
-	u_kill(net, at_rank(net, 4));
+	u_kill(net, u_at_rank(net, 4));
 	end = net->now + 3000 * U_MS;
 	while (victim == U32_MAX && u_turn(net, end))
 		;
@@ -134,13 +116,13 @@ static void gpe_proposer_retransmit__each_packet_lost(void **state)
 	(void)state;
 	for (type = GPE_PK_PREPARE; type <= GPE_PK_PART; type++) {
 		for (nr = 1; nr < 10; nr += 4) {
-			struct u_net *net = members(4);
+			struct u_net *net = u_group(4, s);
 			u64 tag = 0;
 
 			net->filter = lossy;
 			net->filter_arg = type | nr << 8;
 			traffic(net, &tag);
-			u_kill(net, at_rank(net, 3));
+			u_kill(net, u_at_rank(net, 3));
 			settled(net, 100000);
 			u_free(net);
 		}
@@ -200,7 +182,7 @@ static void gpe_flush_expired__newcomer_dies(void **state)
 /* Dueling proposers: the highest ballot wins, and no node is left wedged. */
 static void gpe_proposer_rx_nack__dueling_proposers(void **state)
 {
-	struct u_net *net = members(5);
+	struct u_net *net = u_group(5, s);
 	struct gpe_event ev = { .type = GPE_EV_TICK };
 	u32 i;
 
@@ -208,7 +190,7 @@ static void gpe_proposer_rx_nack__dueling_proposers(void **state)
 	for (i = 0; i < 5; i++)
 		u_event(net, i, &ev);
 	/* Bypass the election and start all ballots at the same time. */
-	u_kill(net, at_rank(net, 4));
+	u_kill(net, u_at_rank(net, 4));
 	for (i = 0; i < 5; i++) {
 		struct gpe_node *e = net->node[i].host.engine;
 
@@ -236,14 +218,14 @@ static void no_repairs(struct u_net *net, u32 from, u32 to,
 
 static void gpe_flush_expired__one_cannot_repair(void **state)
 {
-	struct u_net *net = members(5);
-	u32 bad = at_rank(net, 2), dead = at_rank(net, 4);
+	struct u_net *net = u_group(5, s);
+	u32 bad = u_at_rank(net, 2), dead = u_at_rank(net, 4);
 	u32 mask = 31 & ~(1 << bad) & ~(1 << dead);
 
 	(void)state;
 	net->filter = no_repairs;
 	net->filter_arg = bad;
-	u_push(net, s[at_rank(net, 1)], GPE_FIFO, 3000, 1);
+	u_push(net, s[u_at_rank(net, 1)], GPE_FIFO, 3000, 1);
 	u_run(net, 5 * U_MS);
 	u_kill(net, dead);
 	u_wait(net, u_one_view(net, mask), 5000);

@@ -5,19 +5,6 @@
 
 static struct u_sock *s[U_NODES];
 
-static struct u_net *members(u32 n)
-{
-	struct u_net *net = u_cluster(n);
-	u32 i;
-
-	for (i = 0; i < n; i++)
-		s[i] = u_join(net, i, "g");
-	for (i = 0; i < n; i++)
-		u_wait(net, u_members(s[i]) == n, 2000);
-	u_run(net, 500 * U_MS);
-	return net;
-}
-
 static void gpe_path_identify__id_in_use_is_refused(void **state)
 {
 	struct u_net *net = u_new(4);
@@ -96,7 +83,7 @@ static void gpe_wire_decode__other_cluster_is_dropped(void **state)
 /* A quick restart ends the old incarnation without a suspicion timeout. */
 static void gpe_path_evict__restart_is_noticed_at_once(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	u64 at;
 
 	(void)state;
@@ -122,7 +109,7 @@ static u64 hb_delays(struct u_net *net, u32 node, u32 from, u32 to)
 
 static void gpe_hb_count_delay__buckets(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	u64 before, all;
 
 	(void)state;
@@ -144,7 +131,7 @@ static void gpe_hb_count_delay__buckets(void **state)
 
 static void gpe_update_suspects__silence_is_suspected(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	struct gpe_peer_info info;
 	u64 at;
 
@@ -179,7 +166,7 @@ static void drop_randomly(struct u_net *net, u32 from, u32 to,
 
 static void gpe_detect_check__packet_loss_is_tolerated(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	u64 epoch = net->node[0].host.engine->ctx.ep.epoch;
 
 	(void)state;
@@ -195,7 +182,7 @@ static void gpe_detect_check__packet_loss_is_tolerated(void **state)
 static void
 gpe_cluster_check_lease__clock_jumps_and_the_epoch_is_open(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	u64 epoch = net->node[1].host.engine->ctx.ep.epoch, was;
 	u32 wakes;
 
@@ -228,7 +215,7 @@ gpe_cluster_check_lease__clock_jumps_and_the_epoch_is_open(void **state)
 
 static void gpe_cluster_check_lease__excluded_during_pause(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	u64 inc = net->node[1].host.engine->ctx.inc;
 	u32 msgs;
 
@@ -280,7 +267,7 @@ static void gpe_cluster_check_lease__decision_queued_during_pause(void **state)
 /* All nodes pause together, so nothing is decided meanwhile. */
 static void gpe_cluster_check_lease__all_paused(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	u32 i;
 
 	(void)state;
@@ -315,7 +302,7 @@ static void gpe_cluster_check_lease__singleton_needs_no_lease(void **state)
 
 static void gpe_detect_update_peer__removed_and_added(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	struct gpe_event ev = { .type = GPE_EV_PEER_DEL };
 	struct gpe_peer_info info;
 
@@ -347,7 +334,7 @@ static void gpe_detect_update_peer__removed_and_added(void **state)
 
 static void gpe_pmtu_update_frag_len__minimum_of_all_paths(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
 
 	(void)state;
@@ -373,7 +360,7 @@ static void gpe_pmtu_update_frag_len__minimum_of_all_paths(void **state)
 
 static void gpe_detect_check_sender__own_and_old_packets(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	struct gpe_node *e = net->node[1].host.engine;
 	u64 self = u_count(net, 0, GPE_CNT_DROP_SELF);
 	u64 other = u_count(net, 0, GPE_CNT_DROP_INC);
@@ -440,7 +427,7 @@ static void inject_hb(struct u_net *net, u32 seq)
 
 static void gpe_hb_is_newer__old_and_corrupt_numbers(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	struct gpe_path *p = &net->node[0].host.engine->path[1];
 	struct gpe_w_hb *w = (void *)(saved_hb + GPE_WIRE_HDR);
 
@@ -466,7 +453,7 @@ static void gpe_hb_is_newer__old_and_corrupt_numbers(void **state)
 /* A corrupt epoch number must not exhaust the number space. */
 static void gpe_note_max_epoch__not_from_the_far_future(void **state)
 {
-	struct u_net *net = members(4);
+	struct u_net *net = u_group(4, s);
 	struct gpe_node *e = net->node[0].host.engine;
 
 	(void)state;

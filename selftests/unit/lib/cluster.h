@@ -240,6 +240,10 @@ int u_try_join(struct u_net *net, u32 i, const char *name,
 struct u_sock *u_connect(struct u_net *net, u32 i, const char *name);
 /* Join, and wait for the member's first view. */
 struct u_sock *u_member(struct u_net *net, u32 i, const char *name);
+/* Form a cluster of @n nodes with a member of "g" on each, in @s, and let it settle. */
+struct u_net *u_group(u32 n, struct u_sock **s);
+/* Return the index of the node at @rank in node 0's view. Ranks need not follow ids. */
+u32 u_at_rank(const struct u_net *net, u32 rank);
 void u_leave(struct u_net *net, struct u_sock *s);
 /* Submit a multicast once. Return 0 or -errno, and set @s->block and @s->vid. */
 int u_send(struct u_net *net, struct u_sock *s, u8 level, u32 len, u64 tag);

@@ -248,6 +248,24 @@ const struct u_rec *u_last_view(const struct u_sock *s)
 	return NULL;
 }
 
+struct u_net *u_group(u32 n, struct u_sock **s)
+{
+	struct u_net *net = u_cluster(n);
+	u32 i;
+
+	for (i = 0; i < n; i++)
+		s[i] = u_join(net, i, "g");
+	for (i = 0; i < n; i++)
+		u_wait(net, u_members(s[i]) == n, 2000);
+	u_run(net, 500 * U_MS);
+	return net;
+}
+
+u32 u_at_rank(const struct u_net *net, u32 rank)
+{
+	return net->node[0].host.engine->ctx.ep.nodes[rank].id - 1;
+}
+
 u32 u_members(const struct u_sock *s)
 {
 	const struct u_rec *r = u_last_view(s);

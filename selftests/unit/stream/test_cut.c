@@ -10,15 +10,10 @@ static void members(u32 n)
 {
 	u32 i;
 
-	net = u_cluster(n);
-	for (i = 0; i < n; i++)
-		s[i] = u_join(net, i, "g");
-	for (i = 0; i < n; i++)
-		u_wait(net, u_members(s[i]) == n, 2000);
-	u_run(net, 500 * U_MS);
+	net = u_group(n, s);
 	u_open_windows(net);
 	for (i = 0; i < n; i++)
-		r[i] = net->node[0].host.engine->ctx.ep.nodes[i].id - 1;
+		r[i] = u_at_rank(net, i);
 }
 
 static bool is_data(const struct gpe_shim_buf *buf, bool dir)
