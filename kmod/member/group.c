@@ -90,6 +90,7 @@ static void gsk_group_view_entry(struct gsk_net *gn, struct gsk_group *grp,
 		/* A client reads no views, so report this as GROUP_EV_RESUMED. */
 		gsk->suspended |= gsk->client;
 	}
+	gsk->slow.read_only = !gpe_may_send(gsk->gn->node, gsk->port);
 	if (!gsk->rxq.attached)
 		gsk_queue_attach(gsk, rec);
 	else if (gsk->suspended && m->change == GROUP_JOINED)

@@ -658,8 +658,8 @@ static void gsk_queue_account_add(struct gsk_sock *gsk,
 	if (rxq->view_bytes > GSK_VIEW_BYTES_MAX ||
 	    rxq->bytes > 2ULL * gsk_queue_limit_max(gsk))
 		gsk_queue_overrun(gsk);
-	if (gsk->grp->slow_timeout && rxq->n_credited && !gsk->closed &&
-	    !timer_pending(&gsk->slow.timer))
+	if ((gsk->grp->slow_timeout || gsk->slow.read_only) &&
+	    rxq->n_credited && !gsk->closed && !timer_pending(&gsk->slow.timer))
 		gsk_queue_arm_slow_timer(gsk);
 }
 

@@ -19,6 +19,9 @@
 #include "member/slow_consumer.h"
 #include "member/sock.h"
 
+/* How long a read-only member may block senders, beyond slow_timeout */
+#define GSK_READER_LAG_NS (10ULL * NSEC_PER_SEC)
+
 /* Return true if the member has unread messages and this node blocks sends. */
 static bool gsk_slow_blocks_senders(const struct gsk_sock *gsk)
 {
@@ -48,6 +51,33 @@ static bool gsk_slow_in_xfer(struct gsk_sock *gsk)
 		 mutex_is_locked(&gsk->xfer.accept_lock)) &&
 		gpe_xfer_status(gsk->gn->node, gsk->local,
 				GPE_XFER_IS_DONATING));
+}
+
+/*
+ * Evict a member without write access that blocks senders with an old record.
+ * Neither reading slowly nor a state transfer is an excuse: read permission
+ * must not suffice to stop a group.
+ */
+static void gsk_slow_check_reader(struct gsk_sock *gsk)
+{
+	const struct gpe_rec *unicast = list_first_entry_or_null(
+		&gsk->rxq.unicast, struct gpe_rec, link);
+	u64 now = ktime_get_boottime_ns(), oldest = now;
+
+	if (!gsk->slow.read_only || !gsk->rxq.n_credited ||
+	    !gsk->rxq.attached || !gsk->local || gsk->closed)
+		return;
+	if (unicast)
+		oldest = min(oldest, gsk_rec_cb(unicast)->tstamp);
+	if (gsk->rxq.cursor)
+		oldest = min(oldest, gsk_rec_cb(gsk->rxq.cursor)->tstamp);
+	if (now - oldest >=
+		    GSK_READER_LAG_NS +
+			    jiffies64_to_nsecs(gsk->grp->slow_timeout) &&
+	    gsk_slow_blocks_senders(gsk))
+		gsk_queue_overrun(gsk);
+	else
+		sk_reset_timer(&gsk->sk, &gsk->slow.timer, jiffies + HZ);
 }
 
 /* Discard the member's queue, so that it needs a new state transfer. */
@@ -168,6 +198,7 @@ bool gsk_slow_check(struct gsk_sock *gsk)
 	u64 now = ktime_get_boottime_ns(), unread;
 	bool stalled, lags;
 
+	gsk_slow_check_reader(gsk);
 	if (!timeout) {
 		slow->blocking = false;
 		slow->lagging = false;

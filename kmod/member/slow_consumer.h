@@ -8,6 +8,7 @@
  * struct gsk_sock_slow - slow-consumer detection, under gn->lock
  * @timer: if the group has a slow_timeout, runs while messages are unread and
  *	for a while afterwards; holds the socket
+ * @read_only: the member lacks write access; @timer runs without a slow_timeout
  * @blocking: the member was blocking senders when @timer last expired
  * @lagging: it was behind members that mostly wait, see gsk_slow_lags()
  * @consumer: it has been delivered a multicast of another socket
@@ -22,6 +23,7 @@
  */
 struct gsk_sock_slow {
 	struct timer_list timer;
+	bool read_only;
 	bool blocking;
 	bool lagging;
 	bool consumer;

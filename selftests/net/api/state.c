@@ -146,4 +146,33 @@ TEST(reader_neither_founds_nor_delays_a_state)
 	EXPECT_TRUE(transfer(w, r));
 }
 
+TEST(reader_cannot_block_writers)
+{
+	struct pollfd r = {};
+	int w, full, off = 0, i, flags;
+
+	umask(022);
+	w = join("lag");
+	ASSERT_EQ(0,
+		  setsockopt(w, SOL_GROUP, GROUP_LOOPBACK, &off, sizeof(off)));
+	full = join("lag");
+	r.fd = reader("lag", 0);
+	ASSERT_LE(0, r.fd);
+	ASSERT_LT(0, fill(w, 1024));
+
+	/* The reader reads a message a second. The writable member reads none. */
+	for (i = 0; i < 15; i++) {
+		fill(w, 1024);
+		next(r.fd, &in, sizeof(in), &flags);
+		if (poll(&r, 1, 1000))
+			break;
+	}
+	EXPECT_LE(9, i);
+	EXPECT_TRUE(r.revents & POLLHUP);
+	EXPECT_EQ(0, polled(full, POLLHUP) & POLLHUP);
+	close(full);
+	EXPECT_TRUE(wait_for(w, POLLOUT));
+	EXPECT_EQ(1, send(w, "x", 1, MSG_DONTWAIT));
+}
+
 TEST_HARNESS_MAIN
