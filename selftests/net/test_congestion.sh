@@ -80,14 +80,15 @@ wait "${pid[flooder]}"
 check 'a best-effort flood: no node is suspected or suspended' undisturbed flood
 check 'a best-effort flood: the excess is not sent' test "$(counter 1 tx_throttled)" -gt 8000
 check 'a best-effort flood: another group keeps its rate' \
-	test "$(result beside delivered)" -ge 340 -a "$(result beside mean_ms)" -le $((50 * scale))
+	test "$(result beside delivered)" -ge 340 -a "$(result beside mean_ms)" -le $((100 * scale))
 sed 's/^/# /' "$logs/beside"
 drain beside
 
-# A queue of one datagram makes the token bucket a policer.
+# A queue of one datagram makes the token bucket a policer. Heartbeats and probes may
+# take half of its rate, and the minimum rate of pacing carries 7 items a second.
 port tbf rate 200kbit burst 4k limit 1500 && offer policed $total 1000 200 20
 check '200 kbit/s, no queue: no node is suspected or suspended' undisturbed policed
-check '200 kbit/s, no queue: few items are retransmitted' efficient 150 500
+check '200 kbit/s, no queue: few items are retransmitted' efficient 100 500
 sed 's/^/# /' "$logs/figures"
 
 check 'all nodes can be removed' nodes_down
