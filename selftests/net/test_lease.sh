@@ -58,7 +58,8 @@ handover() {
 check 'a holder that is cut off releases the lock 250 ms before the next acquires it' \
 	handover 1 2
 one_leader() {
-	wait_for 10 logged leader leads && [ "$(uniq "$dir/leader.log" | xargs)" = 'follows leads' ]
+	wait_for 10 logged leader leads &&
+		[ "$(uniq "$dir/leader.log" | xargs)" = 'ann follows bob leads' ]
 }
 check 'leader.c: the old leader follows before the new one leads' one_leader
 killed() { ! grep -q '^State:.[RS]' "/proc/${pid[$1]}/status"; }

@@ -16,7 +16,8 @@ start_bg() {
 	ip netns exec "n$node" "$@" >"$dir/$name.log" 2>&1 &
 	pid[$name]=$!
 }
-last_line_is() { [ "$(tail -n 1 "$dir/$1.log")" = "$2" ]; }
+# role_is NAME ROLE: succeed if the last line of that leader says "leads" or "follows".
+role_is() { [ "$(tail -n 1 "$dir/$1.log")" = "$1 $2" ]; }
 has_line() { grep -qx -- "$2" "$dir/$1.log"; }
 
 check 'three nodes form a cluster' nodes_up 3
@@ -26,11 +27,11 @@ check 'three nodes form a cluster' nodes_up 3
 disk=$dir/disk
 disk_has() { [ "$(tail -c +17 "$disk" | tr -d '\0')" = "$1" ]; }
 first_leads() {
-	start_bg 1 ann leader lead ann "$disk" && wait_for 10 last_line_is ann leads &&
+	start_bg 1 ann leader lead ann "$disk" && wait_for 10 role_is ann leads &&
 		start_bg 2 bob leader lead bob "$disk" &&
-		wait_for 10 last_line_is bob follows &&
+		wait_for 10 role_is bob follows &&
 		start_bg 3 eve leader lead eve "$disk" &&
-		wait_for 10 last_line_is eve follows &&
+		wait_for 10 role_is eve follows &&
 		wait_for 10 disk_has ann
 }
 check 'leader: the first member leads, and writes to the disk' first_leads
@@ -45,19 +46,19 @@ fenced() {
 		kill -STOP "${pid[ann]}" && wait_for 10 stopped ann || return
 	exec {lock}<&-
 	link_cut 1
-	wait_for 20 last_line_is bob leads && wait_for 10 disk_has bob || return
+	wait_for 20 role_is bob leads && wait_for 10 disk_has bob || return
 	kill -CONT "${pid[ann]}"
 	wait_for 10 has_line ann 'refused: there is a later leader' &&
-		wait_for 10 last_line_is ann follows && disk_has bob
+		wait_for 10 role_is ann follows && disk_has bob
 }
 check 'leader: the disk fences off a deposed leader' fenced
 leader_failover() {
 	link_heal 1
-	wait_for 30 all_in_view 3 1 2 3 && kill_bg bob && wait_for 10 last_line_is eve leads &&
-		wait_for 10 disk_has eve && kill_bg eve && wait_for 10 last_line_is ann leads
+	wait_for 30 all_in_view 3 1 2 3 && kill_bg bob && wait_for 10 role_is eve leads &&
+		wait_for 10 disk_has eve && kill_bg eve && wait_for 10 role_is ann leads
 }
 check 'leader: the next member takes over when the leader is killed' leader_failover
-led_twice() { [ "$(uniq "$dir/ann.log" | grep -cx leads)" = 2 ]; }
+led_twice() { [ "$(uniq "$dir/ann.log" | grep -cx 'ann leads')" = 2 ]; }
 check 'leader: the deposed leader did not claim leadership when it rejoined' led_twice
 kill_bg ann
 

@@ -73,7 +73,7 @@ int main(int argc, char **argv)
 		/* Lead only while no event is pending: one may end the term. */
 		if (!poll(&p, 1, leads ? 200 : may_lead ? 0 : -1)) {
 			if (!leads)
-				printf("leads\n");
+				printf("%s leads\n", argv[2]);
 			leads = disk_write(argv[3], &block);
 			if (!leads) {
 				printf("refused: there is a later leader\n");
@@ -98,7 +98,7 @@ int main(int argc, char **argv)
 		may_lead = first && ev->type != GROUP_EV_SUSPENDED;
 		if (!may_lead) {
 			leads = 0;
-			printf("follows\n");
+			printf("%s follows\n", argv[2]);
 		}
 	}
 }
