@@ -266,6 +266,9 @@ def tests():
     table.append(guest(MAIN, 'full-volume',
                        'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_fuzz.sh',
                        COUNTED, extended=True))
+    table.append(guest(MAIN, 'operations-day',
+                       'DAY_SECONDS=600 DAY_SEED=2 POLL_MS=400 bash /selftests/net/test_operations.sh',
+                       COUNTED, extended=True))
     for kernel in OTHERS:
         table += extended(kernel_tests(kernel))
     table += extended(smoke_tests(k, ('api_socket', 'test_cluster')) for k in REALTIME_KERNELS)

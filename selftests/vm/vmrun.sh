@@ -59,8 +59,8 @@ put_tools() {
 	for p in ip tc tipc bash flock; do
 		put "$(command -v $p)" "$root"
 	done
-	# Tools for tests of privileges, if the host has them.
-	for p in setpriv unshare nsenter; do
+	# Tools for tests of privileges and priorities, if the host has them.
+	for p in setpriv unshare nsenter chrt; do
 		if command -v $p >/dev/null; then put "$(command -v $p)" "$root"; fi
 	done
 }
