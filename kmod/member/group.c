@@ -86,6 +86,8 @@ static void gsk_group_view_entry(struct gsk_net *gn, struct gsk_group *grp,
 	if (left)
 		return;
 	if (gsk->joined && m->change == GROUP_JOINED) {
+		/* A formation keeps the incarnation, but makes no cut either. */
+		gsk_stable_lost(gsk);
 		gsk->query.rejoins++;
 		/* A client reads no views, so report this as GROUP_EV_RESUMED. */
 		gsk->suspended |= gsk->client;

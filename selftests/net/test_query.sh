@@ -137,7 +137,8 @@ majority_restarts() {
 	start_responder 2 restart a ignore || return
 	query restart 2 0 0 &
 	requester=$!
-	wait_for 30 grep -q "a received" "$logs/restart" && link_cut 2 3 || return
+	wait_for 30 grep -q "a received" "$logs/restart" && link_cut 2 3 &&
+		echo sf >&"$to" || return
 	for i in 2 3; do
 		ip netns pids "n$i" | xargs -r kill -9
 		ip netns del "n$i" && link_up "$i" && node_config "$i" 3 || return
@@ -145,6 +146,8 @@ majority_restarts() {
 	wait "$requester" && replies_are restart "reply '' reason 7"
 }
 check 'a query ends when the cluster forms again' majority_restarts
+check 'GROUP_FLUSH reports a message that was lost in that formation' wait_for 30 \
+	flush_log_ends 'flush -1: stable' 'flush -1: Connection reset by peer'
 
 kill "${members[@]}" 2>/dev/null
 wait "${members[@]}" 2>/dev/null
