@@ -340,6 +340,46 @@ const struct group_member *gsock_rx_left(const struct gsock_rx *rx,
 const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
 					unsigned int *n);
 
+/* ---- State transfer ---- */
+
+/*
+ * Take part in state transfer, as state->flags requests. Call this before
+ * gsock_join(). The member then receives GROUP_EV_STATE events; see group(7).
+ * -EINVAL: unknown flag.
+ */
+int gsock_set_state(int fd, const struct group_state *state);
+/*
+ * Accept the transfer that the oldest GROUP_STATE_DONOR or GROUP_STATE_RECIPIENT
+ * event has announced. Never blocks. Return the transfer's descriptor, which is
+ * blocking and close-on-exec, and which the caller closes. A donor may pass it to
+ * a child process. After any failure of a transfer the recipient gets another
+ * event. -EINVAL: no such event was read. -ECONNABORTED: the transfer has already
+ * failed. -EDQUOT: the user's memory limit is reached.
+ */
+int gsock_state_accept(int fd);
+/*
+ * As the donor, write len bytes as the whole snapshot to the descriptor xfer, and
+ * mark the snapshot as complete. Blocks until the recipient has read all but the
+ * last MiB. -ECONNRESET: the transfer has failed. -EINTR: a signal arrived; close
+ * xfer.
+ */
+int gsock_state_send(int xfer, const void *data, size_t len);
+/*
+ * As the recipient, read the whole snapshot from the descriptor xfer. Store a
+ * buffer, which the caller frees with free(), in data, and its length in len.
+ * After an error, both are unchanged; close xfer. -EMSGSIZE: the snapshot is
+ * longer than max bytes. -ECONNRESET: the transfer has failed. -EINTR: a signal
+ * arrived.
+ */
+int gsock_state_recv(int xfer, size_t max, void **data, size_t *len);
+/*
+ * Confirm that the member has installed the snapshot that it has read from xfer.
+ * Only then does it receive messages and donate. If xfer is closed without this
+ * call, the state is requested again. -ENOTCONN: the snapshot was not read to its
+ * end. -ECONNRESET: the transfer has failed, and another event follows.
+ */
+int gsock_state_confirm(int xfer);
+
 /* ---- Names of constants ---- */
 
 /* Return the name of a GROUP_ORDER_* value as a static string, or "unknown". */

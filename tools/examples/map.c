@@ -12,15 +12,16 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include <linux/group.h>
+#include <gsock.h>
 
 #define PAIRS 10000
 static struct pair {
 	char key[32], value[96];
-} map[PAIRS], snapshot[PAIRS];
+} map[PAIRS];
 static size_t pairs;
 static union { char text[160]; struct group_event ev; } in;
 
@@ -43,22 +44,22 @@ static const char *apply(const char *command)
 }
 
 /*
- * Transfer the map as donor or recipient. After a failure, another event follows. Keep
- * the old map until the snapshot is complete: it may be the last surviving replica.
+ * Receive the map. After a failure, another event follows. Keep the old map until the
+ * snapshot is complete: it may be the last surviving replica.
  */
-static void transfer(int conn, int donor)
+static void receive(int fd)
 {
-	ssize_t len = pairs * sizeof(*map);
-	char extra;
+	int conn = gsock_state_accept(fd);
+	void *snapshot;
+	size_t len;
 
-	if (donor && write(conn, map, len) == len)
-		shutdown(conn, SHUT_WR);
-	if (!donor) {
-		len = recv(conn, snapshot, sizeof(snapshot), MSG_WAITALL);
-		if (len >= 0 && !read(conn, &extra, 1)) {
-			memcpy(map, snapshot, len);
-			pairs = len / sizeof(*map);
-		}
+	if (conn < 0)
+		return;
+	if (!gsock_state_recv(conn, sizeof(map), &snapshot, &len)) {
+		memcpy(map, snapshot, len);
+		pairs = len / sizeof(*map);
+		free(snapshot);
+		gsock_state_confirm(conn);
 	}
 	close(conn);
 }
@@ -66,11 +67,13 @@ static void transfer(int conn, int donor)
 /* Donate from a child, so that a slow recipient does not hold up the group. */
 static void donate(int fd)
 {
-	int conn = accept(fd, NULL, NULL);
+	int conn = gsock_state_accept(fd);
 
+	if (conn < 0)
+		return;
 	if (!fork()) {
 		close(fd);
-		transfer(conn, 1);
+		gsock_state_send(conn, map, pairs * sizeof(*map));
 		_exit(0);
 	}
 	close(conn);
@@ -102,7 +105,7 @@ static void serve(int fd)
 	} else if (in.ev.state == GROUP_STATE_DONOR) {
 		donate(fd);
 	} else if (in.ev.state == GROUP_STATE_RECIPIENT) {
-		transfer(accept(fd, NULL, NULL), 0);
+		receive(fd);
 	} else if (in.ev.state == GROUP_STATE_CONFLICT) {
 		conflict();
 	}
@@ -119,7 +122,7 @@ int main(int argc, char **argv)
 		errx(2, "usage: map NAME [set KEY VALUE | get KEY]");
 	strncpy(group.sgr_name, argv[1], GROUP_NAME_MAX);
 	if (argc == 2) {
-		if (fd < 0 || setsockopt(fd, SOL_GROUP, GROUP_STATE, &state, sizeof(state)) ||
+		if (fd < 0 || gsock_set_state(fd, &state) ||
 		    bind(fd, (void *)&group, sizeof(group)))
 			err(1, "%s", argv[1]);
 		signal(SIGCHLD, SIG_IGN);

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * State transfer, for a snapshot that fits into one buffer. gsock.h specifies the
+ * arguments and results. This file does not depend on libnl.
+ */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include "gsock.h"
+
+#define FIRST_BUFFER 65536
+
+/* Convert the result @ret of a system call into a value or -errno; restore errno. */
+static ssize_t result(ssize_t ret, int saved)
+{
+	if (ret < 0)
+		ret = -errno;
+	errno = saved;
+	return ret;
+}
+
+/*
+ * gsock_set_state() - set GROUP_STATE
+ */
+int gsock_set_state(int fd, const struct group_state *state)
+{
+	int saved = errno;
+
+	return result(setsockopt(fd, SOL_GROUP, GROUP_STATE, state,
+				 sizeof(*state)),
+		      saved);
+}
+
+/*
+ * gsock_state_accept() - call accept4(2)
+ */
+int gsock_state_accept(int fd)
+{
+	int saved = errno;
+
+	return result(accept4(fd, NULL, NULL, SOCK_CLOEXEC), saved);
+}
+
+/*
+ * gsock_state_send() - write a whole snapshot, and mark it as complete
+ */
+int gsock_state_send(int xfer, const void *data, size_t len)
+{
+	int saved = errno;
+	size_t done;
+	ssize_t n;
+
+	for (done = 0; done < len; done += n) {
+		n = write(xfer, (const char *)data + done, len - done);
+		if (n < 0)
+			return result(n, saved);
+	}
+	return result(shutdown(xfer, SHUT_WR), saved);
+}
+
+/* Enlarge the buffer *@buf of *@size bytes, up to @max. Return 0 or -ENOMEM. */
+static int grow(char **buf, size_t *size, size_t max)
+{
+	size_t step = *size ? *size : FIRST_BUFFER;
+	size_t want = step < max - *size ? *size + step : max;
+	char *larger = realloc(*buf, want ? want : 1);
+
+	if (!larger)
+		return -ENOMEM;
+	*buf = larger;
+	*size = want;
+	return 0;
+}
+
+/*
+ * gsock_state_recv() - read a whole snapshot into a buffer that grows
+ */
+int gsock_state_recv(int xfer, size_t max, void **data, size_t *len)
+{
+	size_t size = 0, done = 0;
+	char *buf = NULL, extra;
+	int saved = errno;
+	ssize_t n;
+
+	do {
+		n = done == size ? grow(&buf, &size, max) : 0;
+		if (n)
+			break;
+		if (done < size)
+			n = result(read(xfer, buf + done, size - done), saved);
+		else
+			n = result(read(xfer, &extra, 1), saved);
+		if (n > 0 && done == size)
+			n = -EMSGSIZE;
+		done += n > 0 ? n : 0;
+	} while (n > 0);
+	if (n) {
+		free(buf);
+	} else {
+		*data = buf;
+		*len = done;
+	}
+	errno = saved;
+	return n;
+}
+
+/*
+ * gsock_state_confirm() - call shutdown(2) with SHUT_RD
+ */
+int gsock_state_confirm(int xfer)
+{
+	int saved = errno;
+
+	return result(shutdown(xfer, SHUT_RD), saved);
+}
