@@ -38,7 +38,6 @@
 #include "socket/orphan.h"
 #include "transport/txqueue.h"
 #include "transport/udp_rx.h"
-#include "xfer/listen.h"
 
 /*
  * Stop the node: announce its departure (GOODBYE) while the devices still
@@ -62,7 +61,6 @@ static void gsk_net_stop(struct gsk_net *gn)
 	cancel_work_sync(&gn->work);
 	cancel_delayed_work_sync(&gn->orphan_work);
 	cancel_delayed_work_sync(&gn->charge.work);
-	gsk_xfer_conns_exit(gn);
 	gsk_sysfs_net_exit(gn);
 
 	spin_lock_bh(&gn->lock);
@@ -126,11 +124,6 @@ static void gsk_net_work(struct work_struct *work)
 		gsk_bearer_update_mtu(gn);
 	if (xchg(&gn->changed.addrs, 0))
 		gsk_bearer_check_addrs(gn);
-	if (xchg(&gn->xfer.donors_changed, 0)) {
-		mutex_lock(&gn->cfg_lock);
-		gsk_listen_sync(gn);
-		mutex_unlock(&gn->cfg_lock);
-	}
 	spin_lock_bh(&gn->lock);
 	node = gn->changed.node;
 	peers = gn->changed.peers;
@@ -163,7 +156,6 @@ static int __net_init gsk_net_init(struct net *net)
 	INIT_LIST_HEAD(&gn->declines);
 	gsk_orphan_init(gn);
 	gsk_view_charge_init(gn);
-	gsk_xfer_conns_init(gn);
 	init_llist_head(&gn->wake_list);
 	xa_init_flags(&gn->socks, XA_FLAGS_LOCK_BH | XA_FLAGS_ACCOUNT);
 	INIT_WORK(&gn->work, gsk_net_work);

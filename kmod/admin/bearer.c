@@ -16,11 +16,9 @@
 #include "transport/rejected.h"
 #include "transport/txqueue.h"
 #include "transport/udp_rx.h"
-#include "xfer/listen.h"
 
 static void gsk_bearer_close(struct gsk_bearer *brr)
 {
-	gsk_listen_close(brr);
 	gsk_udp_close(brr);
 	gsk_peer_retire(brr->gn, &brr->mcast_peer);
 	/*
@@ -98,7 +96,6 @@ void gsk_bearer_check_addrs(struct gsk_net *gn)
 		WRITE_ONCE(brr->state,
 			   gsk_addr_state(gn->net, &brr->addr, brr->bound));
 	}
-	gsk_listen_sync(gn);
 	gsk_peers_sync(gn);
 	mutex_unlock(&gn->cfg_lock);
 }
@@ -191,7 +188,6 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		WRITE_ONCE(brr->mcast_peer.brr, brr);
 		gsk_peer_reset(&brr->mcast_peer);
 	}
-	gsk_listen_sync(gn);
 	gsk_peers_sync(gn);
 	gsk_node_update_hostname(gn);
 	gsk_bearers_notify_engine(gn);

@@ -91,32 +91,14 @@
 	} while (0)
 #endif
 
-/* Parameters of proto_ops.accept(), and access to its flags. */
+/* Parameters of proto_ops.accept(). */
 #ifdef GSK_HAVE_ACCEPT_ARG
-#define gsk_accept_args struct socket *sock, struct socket *newsock, \
-	struct proto_accept_arg *arg
-#define gsk_accept_flags (arg->flags)
+#define gsk_accept_args                              \
+	struct socket *sock, struct socket *newsock, \
+		struct proto_accept_arg *arg
 #else
-#define gsk_accept_args struct socket *sock, struct socket *newsock, \
-	int flags, bool kern
-#define gsk_accept_flags flags
-#endif
-
-/* Make a kernel socket hold a reference to its namespace, as user sockets do. */
-#ifdef GSK_HAVE_REFCNT_UPGRADE
-#define gsk_net_hold(sk) do {						\
-		if (!(sk)->sk_net_refcnt)				\
-			sk_net_refcnt_upgrade(sk);			\
-	} while (0)
-#else
-#define gsk_net_hold(sk) do {						\
-		if (!(sk)->sk_net_refcnt) {				\
-			(sk)->sk_net_refcnt = 1;			\
-			get_net_track(sock_net(sk), &(sk)->ns_tracker,	\
-				      GFP_KERNEL);			\
-			sock_inuse_add(sock_net(sk), 1);		\
-		}							\
-	} while (0)
+#define gsk_accept_args \
+	struct socket *sock, struct socket *newsock, int flags, bool kern
 #endif
 
 #endif /* GSK_COMPAT_H */

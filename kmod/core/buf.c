@@ -230,24 +230,15 @@ static __always_inline u8 *gsk_buf_at_alloc(struct gsk_buf *buf, u32 at,
 	return gsk_buf_at(buf, at, end, n);
 }
 
-/*
- * Copy @len bytes of user memory into a new buffer, or return an ERR_PTR. The
- * caller has charged them to @acct; they are uncharged on failure, or when the
- * message is stable. May sleep.
- */
-struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
-				  struct gsk_acct *acct)
+/* Copy @len bytes of user memory into a new buffer, or return an ERR_PTR. May sleep. */
+struct gsk_buf *gsk_buf_from_iter(struct iov_iter *from, u32 len, gfp_t account)
 {
-	gfp_t gfp = GSK_GFP_USER | acct->gfp;
+	gfp_t gfp = GSK_GFP_USER | account;
 	struct gsk_buf *buf = gsk_buf_new(len, gfp);
 	u32 at, n;
 
-	if (!buf) {
-		gsk_acct_uncharge(acct, len);
+	if (!buf)
 		return ERR_PTR(-ENOMEM);
-	}
-	refcount_inc(&acct->refs);
-	buf->acct = acct;
 	for (at = 0; at < len; at += n) {
 		u8 *to = gsk_buf_at_alloc(buf, at, len, &n, gfp);
 
@@ -257,6 +248,24 @@ struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 			return ERR_PTR(to ? -EFAULT : -ENOMEM);
 		}
 	}
+	return buf;
+}
+
+/*
+ * Like gsk_buf_from_iter(), for a message. The caller has charged @len bytes to
+ * @acct; they are uncharged on failure, or when the message is stable.
+ */
+struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
+				  struct gsk_acct *acct)
+{
+	struct gsk_buf *buf = gsk_buf_from_iter(from, len, acct->gfp);
+
+	if (IS_ERR(buf)) {
+		gsk_acct_uncharge(acct, len);
+		return buf;
+	}
+	refcount_inc(&acct->refs);
+	buf->acct = acct;
 	return buf;
 }
 
@@ -343,12 +352,10 @@ int gsk_buf_to_user(void *b, u32 off, u32 len, struct iov_iter *to)
 	/* Bounds check in place of hardened usercopy, which costs 2 %. */
 	if (WARN_ON_ONCE(end < off || end > buf->len))
 		return -EFAULT;
-	if (!buf->n_pages)
-		return _copy_to_iter(buf->data + off, len, to) == len ? 0 : -EFAULT;
 	for (; off < end; off += n) {
-		n = min_t(u32, end - off, PAGE_SIZE - offset_in_page(off));
-		if (copy_page_to_iter(gsk_buf_pages(buf)[off >> PAGE_SHIFT],
-				      offset_in_page(off), n, to) != n)
+		const u8 *from = gsk_buf_at(buf, off, end, &n);
+
+		if (_copy_to_iter(from, n, to) != n)
 			return -EFAULT;
 	}
 	return 0;

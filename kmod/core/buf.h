@@ -68,6 +68,8 @@ bool gsk_acct_has_space(const struct gsk_acct *acct, u32 len, u32 limit);
 bool gsk_acct_charge(struct gsk_acct *acct, u32 len, u32 limit);
 void gsk_acct_uncharge(struct gsk_acct *acct, u32 len);
 
+struct gsk_buf *gsk_buf_from_iter(struct iov_iter *from, u32 len,
+				  gfp_t account);
 struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 				  struct gsk_acct *acct);
 void gsk_buf_set_copies(struct gsk_buf *buf, u32 n);

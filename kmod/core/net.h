@@ -91,16 +91,6 @@ struct gsk_net_filter {
 	u64 dropped; /* messages that filters have dropped */
 };
 
-/* xfer/listen.c: incoming state transfer connections, oldest first. */
-struct gsk_net_xfer {
-	struct list_head conns; /* authenticated, and waiting for accept() */
-	struct list_head unauth; /* no token received yet; private to @work */
-	struct delayed_work work; /* accepts and expires connections */
-	u32 n_conns;
-	u32 n_donors; /* local sockets that offer state transfer */
-	int donors_changed; /* @n_donors has become 0 or 1; cleared by xchg() */
-};
-
 /* admin/sysfs.c: the groups that have a directory in sysfs. */
 struct gsk_net_sysfs {
 	struct mutex lock; /* protects this structure */
@@ -159,7 +149,6 @@ struct gsk_net_changed {
  * @consumed: flow-control credit to be returned to senders
  * @charge: pending recomputation of memory charges
  * @filter: socket filters
- * @xfer: state transfer connections
  * @sysfs: sysfs directories
  * @changed: input for @work
  *
@@ -200,7 +189,6 @@ struct gsk_net {
 	struct gsk_net_consumed consumed;
 	struct gsk_net_charge charge;
 	struct gsk_net_filter filter;
-	struct gsk_net_xfer xfer;
 	struct gsk_net_sysfs sysfs;
 	struct gsk_net_changed changed;
 };

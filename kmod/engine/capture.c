@@ -231,6 +231,12 @@ static u8 *gpe_put_fields(u8 *p, const struct gpe_event *ev)
 		*p++ = ev->xfer.flags;
 		memcpy(p, ev->xfer.hint, GPE_HINT_LEN);
 		return p + GPE_HINT_LEN;
+	case GPE_EV_CHAN:
+		*p++ = ev->chan.op << 1 | ev->chan.id.donor;
+		p = gpe_put32(gpe_put32(p, ev->chan.id.port), ev->chan.len);
+		p = gpe_put64(gpe_put64(p, ev->chan.id.vid.epoch),
+			      ev->chan.id.vid.seq);
+		return gpe_put_addr(p, &ev->chan.id.peer);
 	case GPE_EV_PERM:
 		p = gpe_put32(p, gpe_port_at(ev->perm.handle));
 		*p++ = ev->perm.mask;
@@ -348,7 +354,6 @@ static u64 gpe_hash_view(u64 h, const struct gpe_view_rec *rec)
 static u64 gpe_hash_xfer(u64 h, const struct gpe_xfer_rec *rec)
 {
 	h = gpe_hash_vid(gpe_hash(h, rec->kind), &rec->vid);
-	h = gpe_hash(h, rec->token);
 	h = gpe_hash_bytes(gpe_hash(h, rec->forced), rec->hint, GPE_HINT_LEN);
 	return gpe_hash_addr(gpe_hash_addr(h, &rec->recipient), &rec->donor);
 }
@@ -434,6 +439,7 @@ static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
 		return gpe_hash(gpe_hash(h, act->fault.type),
 				act->fault.reason);
 	case GPE_ACT_NODE:
+	case GPE_ACT_CHAN:
 		break;
 	}
 	return h;
@@ -454,6 +460,8 @@ void gpe_capture_result(u8 *p, const struct gpe_event *ev,
 		h = gpe_hash(h, ev->packet.discovered);
 	if (ev->type == GPE_EV_JOIN)
 		h = gpe_hash(h, (u32)ev->join.ret);
+	if (ev->type == GPE_EV_CHAN)
+		h = gpe_hash(h, (u32)ev->chan.ret);
 	if (ev->type == GPE_EV_CONFIG)
 		h = gpe_hash(h, (u32)ev->config.ret);
 	for (i = 0; i < out->n; i++)

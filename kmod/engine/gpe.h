@@ -212,8 +212,6 @@ static inline bool gpe_is_bootstrap(u8 kind)
  *	concerns all replicas: any other replica skips multicasts from here on
  * @hint: GPE_XFER_FROM_DONOR: the recipient's hint
  * @donor: the sending member for GPE_XFER_FROM_DONOR, else equal to @recipient
- * @token: random number, known to the nodes only, that authenticates the
- *	connection between donor and recipient
  */
 struct gpe_xfer_rec {
 	struct gpe_rec rec;
@@ -223,8 +221,24 @@ struct gpe_xfer_rec {
 	struct gpe_addr recipient;
 	u8 hint[GPE_HINT_LEN];
 	struct gpe_addr donor;
-	u64 token;
 };
+
+/* Names this node's end of the channel of a state transfer. Has no padding. */
+struct gpe_chan_id {
+	u32 port; /* the local member */
+	u32 donor; /* 1 if that is the donor, 0 if it is the recipient */
+	struct gpe_vid vid;
+	struct gpe_addr peer;
+};
+
+static inline struct gpe_chan_id gpe_chan_id_of(const struct gpe_xfer_rec *rec,
+						bool donor)
+{
+	return (struct gpe_chan_id){ donor ? rec->donor.port :
+					     rec->recipient.port,
+				     donor, rec->vid,
+				     donor ? rec->recipient : rec->donor };
+}
 
 /* Metadata of a delivered message. */
 struct gpe_msg_info {
@@ -271,6 +285,7 @@ enum gpe_ev_type {
 	GPE_EV_PERM,		/* change a group's owner or mode */
 	GPE_EV_FORGET,		/* stop waiting for the donors of absent nodes */
 	GPE_EV_IDLE,		/* how many local members keep up with a group */
+	GPE_EV_CHAN,		/* use the channel of a state transfer */
 };
 
 /* In place of a node id: every node that is missing from the expected votes. */
@@ -479,6 +494,32 @@ struct gpe_ev_xfer {
 	int ret;
 };
 
+enum gpe_chan_op {
+	GPE_CHAN_ACCEPT, /* @ptr is the cookie for GPE_ACT_CHAN, until END or CLOSE */
+	GPE_CHAN_WRITE, /* donor: queue @len bytes of the buffer @ptr */
+	GPE_CHAN_READ, /* recipient: get a chunk in @ptr, for gpe_rec_free() */
+	GPE_CHAN_END, /* donor: the state is complete; no CLOSE follows */
+	GPE_CHAN_CLOSE, /* aborts the peer's end, unless END has arrived */
+	GPE_CHAN_DECLINE, /* abort all unaccepted ends of id.port up to id.vid */
+};
+
+/**
+ * struct gpe_ev_chan - an operation on an end of a channel
+ * @id: the end; it exists from the log entry of its transfer on
+ * @op: enum gpe_chan_op
+ * @len: see @op; at most what gpe_chan_poll() returns
+ * @ptr: see @op
+ * @ret: out: bytes written or read, or else 0; for GPE_CHAN_READ, 0 is the end
+ *	of the state. -ECONNRESET: aborted or closed; -EAGAIN, -EINVAL, -ENOMEM
+ */
+struct gpe_ev_chan {
+	struct gpe_chan_id id;
+	u32 op;
+	u32 len;
+	void *ptr;
+	int ret;
+};
+
 /**
  * struct gpe_ev_perm - change the owner or mode of a group
  * @handle: the requesting member or client
@@ -596,6 +637,7 @@ struct gpe_event {
 		struct gpe_ev_perm perm;
 		/* GPE_EV_FORGET: out: 0, or -ENOLINK outside a working epoch */
 		int forget_ret;
+		struct gpe_ev_chan chan;
 		/* GPE_EV_CONSUMED: list of struct gpe_rec; emptied by the step */
 		struct list_head *consumed;
 	};
@@ -614,6 +656,7 @@ enum gpe_act_type {
 	GPE_ACT_PEER_EXPIRED,	/* remove a discovered path */
 	GPE_ACT_PMTU_CLAMP, /* a path drops large datagrams: lower its MTU */
 	GPE_ACT_FAULT, /* a node was suspected, excluded or suspended */
+	GPE_ACT_CHAN, /* gpe_chan_poll() may have a new result */
 };
 
 struct gpe_seg {
@@ -675,6 +718,7 @@ struct gpe_act {
 			u32 mtu;
 		} clamp;
 		struct gpe_fault fault;
+		void *chan; /* the cookie of GPE_CHAN_ACCEPT */
 	};
 };
 

@@ -22,7 +22,7 @@
 
 #include "gpe.h"
 
-#define GPE_CAPTURE_VERSION 15
+#define GPE_CAPTURE_VERSION 16
 #define GPE_CAPTURE_HEAD (90 + GPE_HOST_MAX + 1)
 /* Bytes of a step before and after the event's fields. */
 #define GPE_CAPTURE_EVENT 15

@@ -115,6 +115,11 @@ enum gpe_replica_state gpe_replica_state(const struct gpe_node *node,
 					 u64 grp_id,
 					 const struct gpe_addr *addr,
 					 bool *donor);
+/*
+ * Return the bytes that a donor's end @id can write in one chunk, or 1 if a
+ * recipient's end can read. 0: it would block; -ECONNRESET: it is aborted.
+ */
+int gpe_chan_poll(const struct gpe_node *node, const struct gpe_chan_id *id);
 /* Fill @addr with this node's id and incarnation, and port 0. */
 void gpe_self(const struct gpe_node *node, struct gpe_addr *addr);
 
@@ -198,13 +203,6 @@ int gpe_group_find(const struct gpe_node *node, const char *name,
 /* Look up the first group with an id above @after_grp_id. Return 0 or -ENOENT. */
 int gpe_group_next(const struct gpe_node *node, u64 after_grp_id,
 		   struct gpe_group_info *info);
-
-/*
- * Return true if @recipient still waits for the state transfer with @token,
- * false if it has left or a later transfer has begun.
- */
-bool gpe_xfer_is_current(const struct gpe_node *node, const char *name,
-			 const struct gpe_addr *recipient, u64 token);
 
 /* Classification of a datagram by its first GPE_PKT_ORIGIN_LEN bytes. */
 enum gpe_pkt_origin {

@@ -121,14 +121,20 @@ enum {
 	GPE_ANYCAST_HEADROOM = 8,
 	/* Entries in a destination list. */
 	GPE_DSTS_MAX = 64,
+	/* State transfer: bytes of a chunk and of a block; blocks in a channel. */
+	GPE_CHUNK_MAX = 65536,
+	GPE_CHAN_BLOCK = 4096,
+	GPE_CHAN_BLOCKS = 256,
 
 	/*
 	 * Send windows: items per stream that not all receivers have
-	 * acknowledged. Message fragments and control items (order records,
-	 * flush markers, log entries) have separate windows.
+	 * acknowledged. Message fragments, control items (order records,
+	 * flush markers, log entries) and the chunks of state transfers have
+	 * separate windows.
 	 */
 	GPE_WINDOW_DATA = 1024,
 	GPE_WINDOW_CTL = 512,
+	GPE_WINDOW_CHUNK = 256,
 	/* Receive window: items beyond the cumulative acknowledgement. */
 	GPE_WINDOW_RX = 2048,
 	/*

@@ -53,7 +53,6 @@
 	X(LIMIT_MEMBERS, "limit_members", "joins refused: max_members")        \
 	X(LIMIT_USER, "limit_user", "joins refused: per-user limit")           \
 	X(LIMIT_QUERIES, "limit_queries", "queries that had to wait for room") \
-	X(STATE_REFUSED, "state_refused", "transfer connections refused")      \
 	X(STATE_STALLED, "state_stalled", "stalled transfers aborted")         \
 	X(SLOW_EVICTED, "slow_evicted", "slow consumers evicted")              \
 	X(SLOW_RESYNCED, "slow_resynced", "slow consumers resynchronised")     \

@@ -6,6 +6,7 @@
 #include "detect/path.h"
 #include "detect/timeout.h"
 #include "detect/failover.h"
+#include "group/channel.h"
 #include "group/credit.h"
 #include "group/grant.h"
 #include "group/local.h"
@@ -324,17 +325,6 @@ bool gpe_hdr_lossy(const u8 *hdr)
 	return ((const struct gpe_w_head *)hdr)->type == GPE_PK_LOSSY;
 }
 
-bool gpe_xfer_is_current(const struct gpe_node *node, const char *name,
-			 const struct gpe_addr *recipient, u64 token)
-{
-	const struct gpe_group *grp = gpe_group_by_name(&node->ctx, name);
-	const struct gpe_replica *rep =
-		grp && grp->xfer ? gpe_replica_find(grp->xfer, recipient) :
-				   NULL;
-
-	return rep && rep->receiving && rep->token == token;
-}
-
 enum gpe_replica_state gpe_replica_state(const struct gpe_node *node,
 					 u64 grp_id,
 					 const struct gpe_addr *addr,
@@ -353,6 +343,11 @@ enum gpe_replica_state gpe_replica_state(const struct gpe_node *node,
 	if (rep->receiving)
 		return GPE_REPLICA_RECEIVING;
 	return rep->synced ? GPE_REPLICA_SYNCED : GPE_REPLICA_REQUESTING;
+}
+
+int gpe_chan_poll(const struct gpe_node *node, const struct gpe_chan_id *id)
+{
+	return gpe_chan_avail(&node->ctx, id);
 }
 
 u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,

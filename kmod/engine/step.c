@@ -19,6 +19,7 @@
 #include "detect/pmtu.h"
 #include "detect/path.h"
 #include "detect/failover.h"
+#include "group/channel.h"
 #include "group/credit.h"
 #include "group/grant.h"
 #include "group/install.h"
@@ -60,6 +61,9 @@ static void gpe_timer_fire(struct gpe_node *node, struct gpe_timer *tm)
 	case GPE_TM_HB:
 	case GPE_TM_CHECK:
 		gpe_detect_timer(node, tm);
+		if (tm->kind == GPE_TM_CHECK &&
+		    !gpe_set_empty(node->detect->silent))
+			gpe_chans_check(&node->ctx, node->detect->silent);
 		gpe_cluster_poll(node);
 		break;
 	case GPE_TM_VIEW:
@@ -182,6 +186,9 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 	case GPE_EV_FORGET:
 		ev->forget_ret = gpe_barrier_forget(node);
 		break;
+	case GPE_EV_CHAN:
+		gpe_chan_event(&node->ctx, &ev->chan);
+		break;
 	case GPE_EV_PERM:
 		gpe_perm_submit(node, &ev->perm);
 		break;
@@ -299,6 +306,8 @@ static void gpe_output(struct gpe_node *node, struct gpe_out *out,
 	if (gpe_dir_pending(node))
 		gpe_dir_output(node);
 	gpe_group_output(&node->ctx);
+	if (gpe_chans_pending(&node->ctx) && !gpe_chans_output(&node->ctx))
+		gpe_dir_retry(node);
 	if (gpe_paths_due(node)) {
 		gpe_detect_output(node);
 		gpe_discovery_output(node);
@@ -391,6 +400,7 @@ static void gpe_node_lists(struct gpe_node *node)
 	INIT_LIST_HEAD(&node->ctx.credit.updates);
 	INIT_LIST_HEAD(&node->ctx.credit.requests);
 	INIT_LIST_HEAD(&node->ctx.credit.grants);
+	gpe_chans_init(&node->ctx);
 	gpe_timer_init(&node->dir.timer, GPE_TM_DIR);
 	gpe_timer_init(&node->ctx.credit.timer, GPE_TM_CREDIT);
 }
@@ -431,6 +441,7 @@ void gpe_node_free(struct gpe_node *node)
 {
 	struct gpe_local *loc, *next;
 
+	gpe_chans_drop(&node->ctx, true);
 	gpe_epoch_drop(node);
 	list_for_each_entry_safe(loc, next, &node->ctx.locals.list, list) {
 		list_del(&loc->list);

@@ -161,6 +161,17 @@ void gsk_memcg_uncharge_own(struct gsk_sock *gsk)
 		gsk_own_recharge(gsk);
 }
 
+/* Set *@charge, for the channel of a state transfer. Return as gsk_charge(). */
+int gsk_memcg_charge_chan(struct gsk_sock *gsk, u32 *charge, u32 bytes)
+{
+	int err;
+
+	mutex_lock(&gsk->charge.lock);
+	err = gsk_charge(gsk, charge, bytes);
+	mutex_unlock(&gsk->charge.lock);
+	return err;
+}
+
 /* Set charge.excess to @bytes. May sleep in reclaim. Return as gsk_charge(). */
 int gsk_memcg_charge_excess(struct gsk_sock *gsk, u32 bytes)
 {

@@ -133,6 +133,15 @@ void gsk_queue_account_del(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		rxq->view_bytes -= gsk_view_truesize(gsk_rec_view(rec));
 }
 
+/* Return true if the member is the donor or recipient of a transfer with @xfer. */
+static bool gsk_xfer_is_offer(const struct gsk_sock *gsk,
+			      const struct gpe_xfer_rec *xfer)
+{
+	return xfer->kind == GPE_XFER_FROM_DONOR &&
+	       (gsk_sock_has_addr(gsk, &xfer->recipient) ||
+		gsk_sock_has_addr(gsk, &xfer->donor));
+}
+
 /*
  * Handle a state transfer record that the cursor passes. The recipient reads
  * multicasts again from here on, unless the transfer has already failed. The
@@ -143,6 +152,9 @@ static void gsk_queue_xfer_passed(struct gsk_sock *gsk,
 {
 	const struct gpe_xfer_rec *xfer = gsk_rec_xfer(rec);
 
+	if (gsk_xfer_is_offer(gsk, xfer))
+		sk_reset_timer(&gsk->sk, &gsk->xfer.accept_timer,
+			       jiffies + GSK_XFER_ACCEPT_TIMEOUT);
 	if (gsk->opt.xfer_flags && gpe_is_bootstrap(xfer->kind))
 		gsk->xfer.needs_state = true;
 	if (xfer->kind == GPE_XFER_WAIT || xfer->kind == GPE_XFER_CONFLICT ||
@@ -561,17 +573,21 @@ void gsk_queue_state_lost_read(struct gsk_sock *gsk)
 	gsk_gap_add(gsk, gsk->grp->next_pos - 1);
 }
 
-/* If this member is to receive the state transfer, time its accept(). */
+/* If this member takes part in the state transfer, time its accept(). */
 static void gsk_queue_xfer_offered(struct gsk_sock *gsk,
 				   const struct gpe_xfer_rec *xfer)
 {
-	if (xfer->kind != GPE_XFER_FROM_DONOR ||
-	    !gsk_sock_has_addr(gsk, &xfer->recipient))
+	if (!gsk_xfer_is_offer(gsk, xfer))
+		return;
+	gsk->xfer.offer_vid = xfer->vid;
+	gsk->xfer.offer_pos = gsk_rec_pos(&xfer->rec);
+	if (!timer_pending(&gsk->xfer.accept_timer))
+		sk_reset_timer(&gsk->sk, &gsk->xfer.accept_timer,
+			       jiffies + GSK_XFER_ACCEPT_TIMEOUT);
+	if (!gsk_sock_has_addr(gsk, &xfer->recipient))
 		return;
 	gsk->xfer.rx_vid = xfer->vid;
 	gsk->xfer.rx_state = GSK_XFER_RX_OFFERED;
-	sk_reset_timer(&gsk->sk, &gsk->xfer.accept_timer,
-		       jiffies + GSK_XFER_ACCEPT_TIMEOUT);
 }
 
 /*
@@ -787,9 +803,6 @@ void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec)
 		gsk_queue_xfer_offered(gsk, gsk_rec_xfer(rec));
 	gsk_queue_check_access(gsk, rec);
 	gsk_queue_add(gsk, rec, defer);
-	/* Wake accept(), which may wait for a transfer that @rec replaces. */
-	if (rec->type == GPE_REC_XFER)
-		gsk_wake_sock(gsk, GSK_WAKE_STATE);
 }
 
 /* End the delivery of @rec, and free it if no socket has queued it. */

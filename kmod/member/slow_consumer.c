@@ -38,17 +38,15 @@ static bool gsk_slow_blocks_senders(const struct gsk_sock *gsk)
 
 /*
  * Return true if the member is sending or receiving a state transfer, which
- * excuses it from reading. That cannot last: gsk_slow_abort_xfer() on the
- * receiving node ends a stalled transfer.
+ * excuses it from reading. That cannot last: the timers in xfer/ end a stalled
+ * transfer.
  */
 static bool gsk_slow_in_xfer(struct gsk_sock *gsk)
 {
-	enum gsk_xfer_rx_state state =
-		gsk_xfer_rx_state_at(gsk, &gsk->xfer.vid);
-
-	return state == GSK_XFER_RX_OFFERED || state == GSK_XFER_RX_ACTIVE ||
-	       ((gsk->xfer.n_pending || atomic_read(&gsk->xfer.n_donor_fds) ||
-		 mutex_is_locked(&gsk->xfer.accept_lock)) &&
+	return gsk_xfer_rx_state_at(gsk, &gsk->xfer.vid) ==
+		       GSK_XFER_RX_OFFERED ||
+	       atomic_read(&gsk->xfer.n_active) ||
+	       (gsk->xfer.n_pending &&
 		gpe_xfer_status(gsk->gn->node, gsk->local,
 				GPE_XFER_IS_DONATING));
 }
@@ -239,17 +237,4 @@ void gsk_slow_abort_xfer(struct gsk_sock *gsk)
 {
 	gsk_inc_stat(gsk->gn, GPE_CNT_STATE_STALLED);
 	gsk_queue_lose_state(gsk, &gsk->xfer.rx_vid);
-}
-
-/* Abort a state transfer that the recipient has not accepted in time. */
-void gsk_slow_accept_timer(struct timer_list *t)
-{
-	struct gsk_sock *gsk = timer_container_of(gsk, t, xfer.accept_timer);
-
-	spin_lock_bh(&gsk->gn->lock);
-	/* The timer is pending again if a new transfer was offered just now. */
-	if (gsk->xfer.rx_state == GSK_XFER_RX_OFFERED && !timer_pending(t))
-		gsk_slow_abort_xfer(gsk);
-	spin_unlock_bh(&gsk->gn->lock);
-	sock_put(&gsk->sk);
 }

@@ -39,7 +39,6 @@ struct gsk_sock_slow {
 void gsk_slow_discard_agreed(struct gsk_net *gn, void *host);
 void gsk_slow_wait_begin(struct gsk_sock *gsk);
 bool gsk_slow_check(struct gsk_sock *gsk);
-void gsk_slow_accept_timer(struct timer_list *t);
 void gsk_slow_abort_xfer(struct gsk_sock *gsk);
 
 #endif /* GSK_MEMBER_SLOW_CONSUMER_H */

@@ -20,8 +20,7 @@
 /* A blocked send gets EDEADLK if its own socket stays unread for this long. */
 #define GSK_DEADLOCK_TIME (GROUP_DEADLOCK_MS * HZ / 1000)
 
-/* Time for a recipient to read the offer of a state transfer and accept it. */
-#define GSK_XFER_ACCEPT_TIMEOUT (2 * GROUP_XFER_ACCEPT_MS * HZ / 1000)
+#define GSK_XFER_ACCEPT_TIMEOUT (GROUP_XFER_ACCEPT_MS * HZ / 1000)
 
 /**
  * struct gsk_sock_opt - socket options, written by socket/sockopt.c
@@ -87,11 +86,12 @@ enum gsk_xfer_rx_state {
  * @vid: view of the last incoming transfer that the cursor has passed
  * @rx_vid: view of the last incoming transfer that was delivered
  * @lost_vid: view of the state, or of the transfer, that the member has lost
- * @accept_timer: deadline to accept the transfer @rx_vid; holds the socket
+ * @offer_vid: view of the last transfer that was delivered, in either role
+ * @offer_pos: log position of its record
+ * @accept_timer: deadline to accept the transfers so far; holds the socket
  * @pending: struct gsk_xfer: transfers whose event was read, until accept()
  * @n_pending: length of @pending
- * @n_donor_fds: open descriptors on which the member donates; needs no lock
- * @accept_lock: serialises accept(); taken before gn->lock
+ * @n_active: accepted transfers that the idle timer watches; needs no lock
  */
 struct gsk_sock_xfer {
 	bool needs_state;
@@ -101,11 +101,12 @@ struct gsk_sock_xfer {
 	struct gpe_vid vid;
 	struct gpe_vid rx_vid;
 	struct gpe_vid lost_vid;
+	struct gpe_vid offer_vid;
+	u64 offer_pos;
 	struct timer_list accept_timer;
 	struct list_head pending;
 	u32 n_pending;
-	atomic_t n_donor_fds;
-	struct mutex accept_lock;
+	atomic_t n_active;
 };
 
 /**

@@ -10,13 +10,18 @@
 #define GSK_SOFTIRQ_WAKES_MAX 128
 
 /* Schedule the wake-ups in the GSK_WAKE_* mask @what. */
+void gsk_wake(struct gsk_net *gn, struct gsk_sock_wake *wake, int what)
+{
+	lockdep_assert_held(&gn->lock);
+	if (atomic_fetch_or(what, &wake->flags))
+		return;
+	sock_hold(wake->sk);
+	llist_add(&wake->node, &gn->wake_list);
+}
+
 void gsk_wake_sock(struct gsk_sock *gsk, int what)
 {
-	lockdep_assert_held(&gsk->gn->lock);
-	if (atomic_fetch_or(what, &gsk->wake.flags))
-		return;
-	sock_hold(&gsk->sk);
-	llist_add(&gsk->wake.node, &gsk->gn->wake_list);
+	gsk_wake(gsk->gn, &gsk->wake, what);
 }
 
 /* Hand the sockets in @list to the worker. Return false at namespace exit. */
@@ -41,11 +46,11 @@ void gsk_wake_flush(struct gsk_net *gn)
 {
 	struct llist_node *list = llist_del_all(&gn->wake_list);
 	bool bounded = softirq_count();
-	struct gsk_sock *gsk, *next;
+	struct gsk_sock_wake *wake, *next;
 	u32 n = 0;
 
-	llist_for_each_entry_safe(gsk, next, list, wake.node) {
-		struct sock *sk = &gsk->sk;
+	llist_for_each_entry_safe(wake, next, list, node) {
+		struct sock *sk = wake->sk;
 		int what;
 
 		/*
@@ -54,14 +59,14 @@ void gsk_wake_flush(struct gsk_net *gn)
 		 */
 		if (bounded && (n++ == GSK_SOFTIRQ_WAKES_MAX ||
 				refcount_read(&sk->sk_refcnt) == 1)) {
-			if (gsk_wake_later(gn, &gsk->wake.node))
+			if (gsk_wake_later(gn, &wake->node))
 				return;
 			bounded = false;
 		}
 		/* From here on, a new wake-up queues the socket again. */
-		what = atomic_xchg(&gsk->wake.flags, 0);
+		what = atomic_xchg(&wake->flags, 0);
 		if (what & GSK_WAKE_SIGNAL)
-			kill_fasync(&gsk->wake.signal, SIGIO, POLL_MSG);
+			kill_fasync(&wake->signal, SIGIO, POLL_MSG);
 		if (what & GSK_WAKE_READ)
 			sk->sk_data_ready(sk);
 		if (what & GSK_WAKE_WRITE)

@@ -11,6 +11,7 @@
 
 /**
  * struct gsk_sock_wake - pending wake-ups of a socket
+ * @sk: the socket
  * @node: in gn->wake_list while @flags is not 0; holds the socket
  * @flags: mask of GSK_WAKE_*
  * @gen: incremented under gn->lock whenever a refused send is worth retrying
@@ -18,6 +19,7 @@
  * @signal_file: the file of @signal, see socket/signal.c; under the socket lock
  */
 struct gsk_sock_wake {
+	struct sock *sk;
 	struct llist_node node;
 	atomic_t flags;
 	u32 gen;
@@ -27,6 +29,7 @@ struct gsk_sock_wake {
 
 void gsk_wake_group(struct gsk_net *gn, void *host);
 void gsk_wake_flush(struct gsk_net *gn);
+void gsk_wake(struct gsk_net *gn, struct gsk_sock_wake *wake, int what);
 void gsk_wake_sock(struct gsk_sock *gsk, int what);
 void gsk_wake_senders(struct gsk_sock *gsk);
 void gsk_wake_declines(struct gsk_sock *gsk);

@@ -48,6 +48,9 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		if (act->wake.perm)
 			gsk_group_perm_changed(gn, act->wake.host);
 		break;
+	case GPE_ACT_CHAN:
+		gsk_wake(gn, act->chan, GSK_WAKE_READ | GSK_WAKE_STATE);
+		break;
 	case GPE_ACT_NODE:
 		gn->changed.node = true;
 		gsk_net_schedule_locked(gn);

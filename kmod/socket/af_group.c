@@ -25,7 +25,6 @@
 #include "socket/signal.h"
 #include "socket/sockopt.h"
 #include "xfer/accept.h"
-#include "xfer/listen.h"
 
 /*
  * No .owner: a closed socket must not pin the module, because the protocol
@@ -137,7 +136,7 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
 
 	/*
 	 * Some kernels call the listening socket's getname() for the accepted
-	 * socket, which belongs to another family.
+	 * socket, which has other operations.
 	 */
 	if (sock->ops->getname != gsk_getname)
 		return sock->ops->getname(sock, uaddr, peer);
@@ -171,7 +170,7 @@ static int gsk_accept(gsk_accept_args)
 	/* Pairs with smp_store_release() in gsk_bind_locked(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return -EINVAL;
-	return gsk_xfer_accept(gsk, newsock, gsk_accept_flags);
+	return gsk_xfer_accept(gsk, newsock);
 }
 
 /* ---- poll ---- */
@@ -227,7 +226,7 @@ static __poll_t gsk_poll(struct file *file, struct socket *sock,
 		mask |= EPOLLIN | EPOLLRDNORM;
 	else if (poll_requested_events(wait) & EPOLLIN)
 		gsk_slow_wait_begin(gsk);
-	if (gsk_xfer_ready(gsk))
+	if (gsk->xfer.n_pending)
 		mask |= EPOLLPRI;
 	if (gsk->gone) {
 		mask |= EPOLLIN | EPOLLRDNORM | EPOLLHUP | EPOLLRDHUP;
@@ -313,14 +312,12 @@ static int gsk_release(struct socket *sock)
 	sock_orphan(sk);
 	sock->sk = NULL;
 	gsk_signal_set(gsk_sk(sk), 0);
-	gsk_xfers_drop(gsk_sk(sk));
 	gsk_query_purge(gsk_sk(sk));
 	if (gsk_sk(sk)->bound) {
-		gsk_xfer_conns_leave(gsk_sk(sk));
 		gsk_member_leave(gsk_sk(sk), true);
 		/* The socket is closed, so these timers are not restarted. */
 		sk_stop_timer_sync(sk, &gsk_sk(sk)->slow.timer);
-		sk_stop_timer_sync(sk, &gsk_sk(sk)->xfer.accept_timer);
+		gsk_xfers_drop(gsk_sk(sk));
 	}
 	gsk_memcg_uncharge(gsk_sk(sk));
 	sock_put(sk);
@@ -395,20 +392,19 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	if (sock->type == SOCK_DGRAM)
 		gsk->opt.props = gsk_dgram_props;
 	gsk->opt.loopback = true;
+	gsk->wake.sk = sk;
 	gsk->wake.gen = GSK_GEN_INITIAL;
 	INIT_LIST_HEAD(&gsk->group_node);
 	INIT_LIST_HEAD(&gsk->evict_node);
 	INIT_LIST_HEAD(&gsk->orphan_node);
 	gsk_queue_init(gsk);
 	INIT_LIST_HEAD(&gsk->xfer.pending);
-	mutex_init(&gsk->xfer.accept_lock);
-	timer_setup(&sk->sk_timer, gsk_xfer_timeout, 0);
 	INIT_LIST_HEAD(&gsk->query.list);
 	INIT_LIST_HEAD(&gsk->query.declines);
 	INIT_LIST_HEAD(&gsk->query.declines_node);
 	timer_setup(&gsk->query.timer, gsk_query_timeout, 0);
 	timer_setup(&gsk->slow.timer, gsk_consume_timer, 0);
-	timer_setup(&gsk->xfer.accept_timer, gsk_slow_accept_timer, 0);
+	timer_setup(&gsk->xfer.accept_timer, gsk_xfer_accept_timer, 0);
 	gsk_obj_created(GSK_OBJ_SOCK);
 	return 0;
 

@@ -54,23 +54,6 @@ static struct gsk_group *gsk_group_get(struct gsk_net *gn,
 }
 
 /*
- * Adjust the number of local sockets that offer state transfer (donors). The
- * node has a TCP listener for transfers only while that number is not 0.
- */
-static void gsk_donors_changed(struct gsk_sock *gsk, int delta)
-{
-	struct gsk_net *gn = gsk->gn;
-
-	if (!(gsk->opt.xfer_flags & GPE_XFER_DONATE))
-		return;
-	WRITE_ONCE(gn->xfer.n_donors, gn->xfer.n_donors + delta);
-	if (gn->xfer.n_donors > (delta > 0))
-		return;
-	WRITE_ONCE(gn->xfer.donors_changed, 1);
-	gsk_net_schedule_locked(gn);
-}
-
-/*
  * Add the socket to the group named like @new_grp, and charge its user. *@user
  * is set to NULL if it was consumed. Return 0, -ENOSPC or -EDQUOT. From here on
  * the socket can be looked up by port; lookups and removal both hold gn->lock.
@@ -100,7 +83,6 @@ static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp,
 	/* The engine's reference, dropped with GPE_ACT_GONE. */
 	sock_hold(&gsk->sk);
 	gsk->xfer.needs_state = gsk->opt.xfer_flags;
-	gsk_donors_changed(gsk, 1);
 out:
 	spin_unlock_bh(&gn->lock);
 	return err;
@@ -159,7 +141,6 @@ static void gsk_member_unlink(struct gsk_sock *gsk)
 {
 	spin_lock_bh(&gsk->gn->lock);
 	gsk->closed = true;
-	gsk_donors_changed(gsk, -1);
 	gsk_sock_unlink(gsk);
 	gsk->closed = false;
 	spin_unlock_bh(&gsk->gn->lock);
@@ -243,7 +224,6 @@ static void gsk_member_leave_begin(struct gsk_sock *gsk, bool close)
 	if (!close)
 		return;
 	gsk->closed = true;
-	gsk_donors_changed(gsk, -1);
 	gsk_queue_detach(gsk, gsk->grp->next_pos);
 	list_del_init(&gsk->rxq.deferred_node);
 	if (!list_empty(&gsk->evict_node)) {

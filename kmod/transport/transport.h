@@ -181,8 +181,6 @@ struct gsk_peer {
  *	worker and by gsk_addr_ready()
  * @discover: multicast discovery is on; @mcast_sock and @mcast_peer are in use
  * @ifindex: the device that has @addr, if @discover
- * @listener: TCP socket for state transfer, or NULL; under cfg_lock
- * @listener_ready: original sk_data_ready() of @listener, for its connections
  * @mcast_sock: receives the announcements of other nodes
  * @mcast_peer: the multicast group, as destination of this node's announcements
  */
@@ -195,8 +193,6 @@ struct gsk_bearer {
 	u32 state;
 	bool discover;
 	int ifindex;
-	struct socket *listener;
-	void (*listener_ready)(struct sock *sk);
 	struct gsk_udp mcast_sock;
 	struct gsk_peer mcast_peer;
 };

@@ -1,71 +1,69 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The descriptor of a copy. It is an ordinary stream socket: TCP between nodes,
- * a unix socket within one. Some of its calls are the module's.
- *
- * A program that dies in the middle of its state must not look like one that has
- * written all of it. So both kinds are set up to tell the reader ECONNRESET when
- * the donor's end is closed, and shutdown(SHUT_WR) takes that back: TCP by
- * closing without lingering, a unix socket by a byte that the donor has not read.
- *
- * The taker's end decides how a copy has ended, once: when a read finds no more bytes,
- * when it is closed, or when no byte has come or was read for too long.
+ * The descriptor of a state transfer: a one-way stream socket for an end of a
+ * channel (engine/group/channel.c). Both sides confirm with shutdown(): the
+ * donor that the state is complete, the recipient that it has installed it. A
+ * close without that, as by a crash, aborts the transfer.
  */
-#include <linux/net.h>
+#include <linux/module.h>
 #include <linux/security.h>
-#include <net/af_unix.h>
-#include <net/tcp.h>
 #include "core/sysctl.h"
-#include "member/queue.h"
-#include "member/slow_consumer.h"
 #include "member/sockaddr.h"
-#include "member/wake.h"
 #include "node/run.h"
 #include "xfer/fd.h"
-#include "xfer/xfer.h"
 
-/*
- * An end gives up when the other one confirms nothing for so long; a donor also
- * when the taker reads nothing.
- */
-#define GSK_RECIPIENT_MS 10000
-#define GSK_DONOR_MS	120000
+/* The idle timer runs this many times in max_state_idle_ms. */
+#define GSK_XFER_TICKS 4
+/* Memory of a full channel and of one more chunk, if each block is a chunk. */
+#define GSK_XFER_CHARGE                                                 \
+	PAGE_ALIGN((GPE_CHAN_BLOCKS + GPE_CHUNK_MAX / GPE_CHAN_BLOCK) * \
+		   (gsk_buf_truesize(GPE_CHAN_BLOCK) + 4 * GPE_RECORD_COST))
 
 /**
- * struct gsk_xfer_fd - the module's part of such a socket, in its sk_user_data
- * @gsk: the group's socket that accept() was called on, with a reference
- * @vid: names the copy
- * @other: the member at the other end
- * @name: its group
- * @takes: this end reads
- * @conn: the socket that the connection was made with. It has given away its
- *	struct sock, and holds the module of the protocol
- * @sock: the socket that has got it
- *
- * Only of a taker:
- * @lock: for @over and @got; taken before the lock of @sock
- * @over: the engine was told how the copy has ended
- * @got: the state was whole
- * @moved: jiffies when bytes came or were read last
- * @woken: in the wait queue of @sock, to see bytes come
- * @watch: gives up a copy that does not move
+ * struct gsk_xfer_sock - the socket of a transfer
+ * @sk: must be first. Holds the namespace; sk_timer is the idle timer
+ * @gsk: the member's socket, referenced; it may be closed first
+ * @id: the engine's end
+ * @wake: pending wake-ups; the engine's cookie
+ * @lock: protects the following fields, and is held while a chunk is copied.
+ *	Only system calls take it; poll and the timer read without it
+ * @chunk: recipient: the partly read chunk, or NULL
+ * @len: length of @chunk
+ * @off: bytes of @chunk that were read
+ * @charge: bytes charged to the cgroup and user of @gsk
+ * @idle: consecutive ticks at which the program could have read or written
+ * @active: the timer runs, and gsk_sock.xfer.n_active counts this socket. The
+ *	timer clears it; others stop the timer first
+ * @eof: the recipient has read the whole state
+ * @closed: the engine's end is closed
+ * @confirmed: @closed by a successful shutdown()
+ * @name: the group
  */
-struct gsk_xfer_fd {
+struct gsk_xfer_sock {
+	struct sock sk;
 	struct gsk_sock *gsk;
-	struct gpe_vid vid;
-	struct gpe_addr other;
-	char name[GROUP_NAME_MAX + 1];
-	bool takes;
-	struct socket *conn;
-	struct socket *sock;
+	struct gpe_chan_id id;
+	struct gsk_sock_wake wake;
 	struct mutex lock;
-	bool over;
-	bool got;
-	unsigned long moved;
-	struct wait_queue_entry woken;
-	struct delayed_work watch;
+	struct gpe_rec *chunk;
+	u32 len;
+	u32 off;
+	u32 charge;
+	u32 idle;
+	bool active;
+	bool eof;
+	bool closed;
+	bool confirmed;
+	char name[GROUP_NAME_MAX + 1];
 };
 
+#define gsk_xfer_sk(ptr) container_of(ptr, struct gsk_xfer_sock, sk)
+
+/*
+ * Report that the member has installed the state of view @vid if @got, or else
+ * request another transfer. Return whether it has the state: not if the
+ * transfer was aborted or replaced. May sleep.
+ */
 bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid, bool got)
 {
 	struct gpe_event ev = { .type = GPE_EV_XFER };
@@ -75,18 +73,12 @@ bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid, bool got)
 	got &= gsk_xfer_rx_state_at(gsk, vid) == GSK_XFER_RX_ACTIVE;
 	if (gsk_vid_equal(&gsk->xfer.rx_vid, vid))
 		gsk->xfer.rx_state = got ? GSK_XFER_RX_DONE : GSK_XFER_RX_NONE;
-	/* It reads no messages until it is given another copy, unless that has
-	 * happened since.
-	 */
+	/* Skip messages until the next transfer, unless that has begun already. */
 	if (!got && gsk_vid_equal(&gsk->xfer.vid, vid))
 		gsk->xfer.needs_state = true;
-	while (!gsk_queue_apply_options(gsk)) {
-		spin_unlock_bh(&gn->lock);
-		cond_resched();
-		spin_lock_bh(&gn->lock);
-	}
+	while (!gsk_queue_apply_options(gsk))
+		gsk_lock_yield(gn);
 	spin_unlock_bh(&gn->lock);
-	gsk_wake_flush(gn);
 	ev.xfer.handle = &gsk->local;
 	ev.xfer.vid = *vid;
 	ev.xfer.result = got ? GPE_XFER_COMPLETE : GPE_XFER_RETRY;
@@ -95,397 +87,351 @@ bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid, bool got)
 	return ev.xfer.ret ? gsk_xfer_finish(gsk, vid, false) : got;
 }
 
-/* The calls of each kind of socket, copied from the first one that is made. */
-enum { GSK_XFER_FD_V4, GSK_XFER_FD_V6, GSK_XFER_FD_UNIX, GSK_XFER_FD_N };
-static struct proto_ops gsk_xfer_fd_ops[GSK_XFER_FD_N];
-static DEFINE_MUTEX(gsk_xfer_fd_lock);
-
-static struct gsk_xfer_fd *gsk_xfer_fd(const struct socket *sock)
+/* Run @op on the end @id, with *@ptr and @len as in struct gpe_ev_chan. May sleep. */
+static int gsk_xfer_op(struct gsk_sock *gsk, const struct gpe_chan_id *id,
+		       enum gpe_chan_op op, void **ptr, u32 len)
 {
-	return sock->sk->sk_user_data;
+	struct gpe_event ev = { .type = GPE_EV_CHAN };
+
+	ev.chan = (struct gpe_ev_chan){ *id, op, len, ptr ? *ptr : NULL };
+	gsk_run_task(gsk->gn, &ev);
+	if (ptr)
+		*ptr = ev.chan.ptr;
+	return ev.chan.ret;
 }
 
-/*
- * Has the taker read all that the donor has written, and had that an end? TCP
- * sets SOCK_DONE when the other side has no more to say, and not when it is gone.
- * In a unix socket gsk_xfer_fd_disarm() does so.
- */
-static bool gsk_xfer_fd_whole(struct sock *sk)
+/* Close the end @id. Return true if @confirm is set and the transfer was intact. */
+static bool gsk_xfer_end(struct gsk_sock *gsk, const struct gpe_chan_id *id,
+			 bool confirm)
 {
-	bool whole;
+	enum gpe_chan_op op = id->donor && confirm ? GPE_CHAN_END :
+						     GPE_CHAN_CLOSE;
 
-	lock_sock(sk);
-	whole = sock_flag(sk, SOCK_DONE) &&
-		(sk->sk_family == AF_UNIX ?
-			 skb_queue_empty_lockless(&sk->sk_receive_queue) :
-			 !tcp_inq(sk));
-	release_sock(sk);
-	return whole;
+	confirm &= !gsk_xfer_op(gsk, id, op, NULL, 0);
+	return id->donor ? confirm : gsk_xfer_finish(gsk, &id->vid, confirm);
 }
 
-/* The taker reads no more bytes. Returns whether it has the state. */
-static bool gsk_xfer_fd_finish(struct gsk_xfer_fd *end)
+/* Return as gpe_chan_poll(): 0 if the next read or write would block. */
+static int gsk_xfer_avail(struct gsk_xfer_sock *xsk)
 {
-	mutex_lock(&end->lock);
-	if (!end->over)
-		end->got = gsk_xfer_finish(end->gsk, &end->vid,
-					   gsk_xfer_fd_whole(end->sock->sk));
-	end->over = true;
-	mutex_unlock(&end->lock);
-	return end->got;
-}
+	struct gsk_net *gn = xsk->gsk->gn;
+	int ret;
 
-/*
- * Makes the result of a taker's read out of that of its socket. A socket reports an
- * error once, and 0 from then on; here 0 always means that the state is whole.
- */
-static ssize_t gsk_xfer_fd_read(struct gsk_xfer_fd *end, ssize_t ret, bool peek)
-{
-	switch (ret) {
-	case 0:
-	case -ECONNRESET:
-	case -ECONNREFUSED:
-	case -ETIMEDOUT:
-	case -EHOSTUNREACH:
-	case -ENETUNREACH:
-	case -ENOTCONN:
-	case -EPIPE:
-		return gsk_xfer_fd_finish(end) ? 0 : -ECONNRESET;
-	}
-	if (ret > 0 && !peek)
-		WRITE_ONCE(end->moved, jiffies);
+	if (READ_ONCE(xsk->chunk) || READ_ONCE(xsk->confirmed))
+		return 1;
+	spin_lock_bh(&gn->lock);
+	ret = gpe_chan_poll(gn->node, &xsk->id);
+	spin_unlock_bh(&gn->lock);
 	return ret;
 }
 
-/* ---- copies that do not move ---- */
+/* ---- the idle timer ---- */
 
-static int gsk_xfer_fd_woken(struct wait_queue_entry *entry, unsigned int mode,
-			     int flags, void *key)
+static void gsk_xfer_timer_arm(struct gsk_xfer_sock *xsk)
 {
-	struct gsk_xfer_fd *end =
-		container_of(entry, struct gsk_xfer_fd, woken);
+	u32 ms = gsk_limit(xsk->gsk->gn, GSK_MAX_STATE_IDLE_MS);
 
-	if (key_to_poll(key) & EPOLLIN)
-		WRITE_ONCE(end->moved, jiffies);
-	return 0;
+	sk_reset_timer(&xsk->sk, &xsk->sk.sk_timer,
+		       jiffies + msecs_to_jiffies(ms / GSK_XFER_TICKS) + 1);
 }
 
-/* Either program may be the one that stands still. The other one gets an error. */
-static void gsk_xfer_fd_stalled(struct gsk_xfer_fd *end)
+static void gsk_xfer_timer_stop(struct gsk_xfer_sock *xsk)
 {
-	struct gsk_sock *gsk = end->gsk;
-	struct sock *sk = end->sock->sk;
-
-	spin_lock_bh(&gsk->gn->lock);
-	if (gsk_xfer_rx_state_at(gsk, &end->vid) == GSK_XFER_RX_ACTIVE)
-		gsk_slow_abort_xfer(gsk);
-	spin_unlock_bh(&gsk->gn->lock);
-	if (sk->sk_family == AF_UNIX)
-		end->conn->ops->shutdown(end->sock, SHUT_RDWR);
-	else
-		tcp_abort(sk, ECONNRESET);
+	sk_stop_timer_sync(&xsk->sk, &xsk->sk.sk_timer);
+	atomic_sub(xsk->active, &xsk->gsk->xfer.n_active);
+	xsk->active = false;
 }
 
-static void gsk_xfer_fd_look(struct work_struct *work)
+/* Abort the transfer if this program stalls it. The peer's node times the peer. */
+static void gsk_xfer_timer(struct timer_list *t)
 {
-	struct gsk_xfer_fd *end =
-		container_of(work, struct gsk_xfer_fd, watch.work);
-	u32 ms = gsk_limit(end->gsk->gn, GSK_MAX_STATE_IDLE_MS);
-	long left = READ_ONCE(end->moved) + msecs_to_jiffies(ms) - jiffies;
+	struct gsk_xfer_sock *xsk = timer_container_of(xsk, t, sk.sk_timer);
+	u32 idle = gsk_xfer_avail(xsk) ? READ_ONCE(xsk->idle) + 1 : 0;
+	struct gpe_event ev = { .type = GPE_EV_CHAN,
+				.chan = { xsk->id, GPE_CHAN_CLOSE } };
+	struct gsk_sock *gsk = xsk->gsk;
 
-	if (left > 0)
-		queue_delayed_work(gsk_wq, &end->watch, left);
-	else if (gsk_xfer_fd_whole(end->sock->sk))
-		gsk_xfer_fd_finish(end);
-	else
-		gsk_xfer_fd_stalled(end);
-}
-
-static void gsk_xfer_fd_watch(struct gsk_xfer_fd *end)
-{
-	mutex_init(&end->lock);
-	end->moved = jiffies;
-	init_waitqueue_func_entry(&end->woken, gsk_xfer_fd_woken);
-	add_wait_queue(&end->sock->wq.wait, &end->woken);
-	INIT_DELAYED_WORK(&end->watch, gsk_xfer_fd_look);
-	queue_delayed_work(gsk_wq, &end->watch, 1);
-}
-
-/* ---- calls of the descriptor ---- */
-
-static int gsk_xfer_fd_release(struct socket *sock)
-{
-	struct sock *sk = sock->sk;
-	struct gsk_xfer_fd *end;
-
-	/* accept() on the descriptor fails, and releases a socket with these calls. */
-	if (!sk)
-		return 0;
-	end = gsk_xfer_fd(sock);
-	/* Before the socket gives back the namespace, and with it the node. */
-	if (end->takes) {
-		cancel_delayed_work_sync(&end->watch);
-		remove_wait_queue(&sock->wq.wait, &end->woken);
-		gsk_xfer_fd_finish(end);
+	WRITE_ONCE(xsk->idle, idle);
+	if (idle <= GSK_XFER_TICKS) {
+		gsk_xfer_timer_arm(xsk);
 	} else {
-		atomic_dec(&end->gsk->xfer.n_donor_fds);
+		xsk->active = false;
+		atomic_dec(&gsk->xfer.n_active);
+		spin_lock_bh(&gsk->gn->lock);
+		if (gsk_xfer_rx_state_at(gsk, &xsk->id.vid) ==
+		    GSK_XFER_RX_ACTIVE)
+			gsk_slow_abort_xfer(gsk);
+		else
+			gsk_inc_stat(gsk->gn, GPE_CNT_STATE_STALLED);
+		spin_unlock_bh(&gsk->gn->lock);
+		gsk_run(gsk->gn, &ev);
+		xsk->sk.sk_state_change(&xsk->sk);
 	}
-	lock_sock(sk);
-	sk->sk_user_data = NULL;
-	release_sock(sk);
-	end->conn->ops->release(sock);
-	sock->sk = NULL;
-	sock_release(end->conn);
-	sock_put(&end->gsk->sk);
-	kfree(end);
+	sock_put(&xsk->sk);
+}
+
+/* ---- system calls ---- */
+
+static void gsk_xfer_put_chunk(struct gsk_xfer_sock *xsk)
+{
+	if (!xsk->chunk)
+		return;
+	spin_lock_bh(&xsk->gsk->gn->lock);
+	gpe_rec_free(xsk->gsk->gn->node, xsk->chunk);
+	spin_unlock_bh(&xsk->gsk->gn->lock);
+	WRITE_ONCE(xsk->chunk, NULL);
+	xsk->off = 0;
+}
+
+/* End the transfer, once. Return 0 if it is confirmed, else -ECONNRESET. */
+static int gsk_xfer_close(struct gsk_xfer_sock *xsk, bool confirm)
+{
+	if (!xsk->closed) {
+		xsk->closed = true;
+		gsk_xfer_timer_stop(xsk);
+		WRITE_ONCE(xsk->confirmed,
+			   gsk_xfer_end(xsk->gsk, &xsk->id, confirm));
+		xsk->sk.sk_state_change(&xsk->sk);
+	}
+	return xsk->confirmed ? 0 : -ECONNRESET;
+}
+
+/* Write one chunk. Return its length or a negative errno. */
+static int gsk_xfer_write_chunk(struct gsk_xfer_sock *xsk, struct msghdr *msg)
+{
+	int ret = xsk->confirmed ? -EPIPE : gsk_xfer_avail(xsk) ?: -EAGAIN;
+	void *buf;
+
+	if (ret < 0)
+		return ret;
+	ret = min_t(size_t, ret, msg_data_left(msg));
+	buf = gsk_buf_from_iter(&msg->msg_iter, ret, xsk->gsk->acct->gfp);
+	if (IS_ERR(buf))
+		return PTR_ERR(buf);
+	ret = gsk_xfer_op(xsk->gsk, &xsk->id, GPE_CHAN_WRITE, &buf, ret);
+	gpe_buf_put(buf);
+	return ret;
+}
+
+/* Fetch the next chunk. Return a positive number, 0 at the end, or an errno. */
+static int gsk_xfer_get_chunk(struct gsk_xfer_sock *xsk)
+{
+	struct gsk_sock *gsk = xsk->gsk;
+	void *chunk = NULL;
+	int ret = gsk_xfer_op(gsk, &xsk->id, GPE_CHAN_READ, &chunk, 0);
+	bool trusted;
+
+	WRITE_ONCE(xsk->chunk, chunk);
+	xsk->len = ret;
+	if (ret)
+		return ret == -ECONNRESET ? gsk_xfer_close(xsk, false) : ret;
+	xsk->eof = true;
+	/*
+	 * Installing the state may take any time. But a member that may only
+	 * read must not be able to occupy a donor forever.
+	 */
+	spin_lock_bh(&gsk->gn->lock);
+	trusted = gpe_may_send(gsk->gn->node, xsk->id.port);
+	spin_unlock_bh(&gsk->gn->lock);
+	if (trusted)
+		gsk_xfer_timer_stop(xsk);
 	return 0;
 }
 
-/* The state is complete: from now on the end of the donor's bytes is an end. */
-static void gsk_xfer_fd_disarm(struct socket *sock)
+/* Read from one chunk. Return the length, 0 at the end, or a negative errno. */
+static int gsk_xfer_read_chunk(struct gsk_xfer_sock *xsk, struct msghdr *msg)
 {
-	struct msghdr msg = { .msg_flags = MSG_DONTWAIT };
-	struct sock *peer;
-	struct kvec vec;
-	u8 byte;
+	int ret = xsk->chunk ? 1 : xsk->confirmed ? 0 : gsk_xfer_get_chunk(xsk);
+	size_t n = msg_data_left(msg);
+	u32 off, len;
+	void *buf;
 
-	if (sock->sk->sk_family != AF_UNIX) {
-		lock_sock(sock->sk);
-		sock_reset_flag(sock->sk, SOCK_LINGER);
-		release_sock(sock->sk);
-		return;
+	if (ret <= 0)
+		return ret;
+	/* gpe_buf_from_packet() has put all fragments into one buffer. */
+	gpe_msg_seg(xsk->chunk, 0, &buf, &off, &len);
+	gsk_buf_to_user(buf, off + xsk->off,
+			min_t(size_t, xsk->len - xsk->off, n), &msg->msg_iter);
+	n -= msg_data_left(msg);
+	xsk->off += n;
+	if (xsk->off == xsk->len)
+		gsk_xfer_put_chunk(xsk);
+	return n ?: -EFAULT;
+}
+
+/* Read or write @msg. Wait up to @timeo jiffies until @target bytes are done. */
+static int gsk_xfer_io(struct gsk_xfer_sock *xsk, struct msghdr *msg,
+		       size_t target, long timeo)
+{
+	size_t done = 0;
+	long left;
+	int ret = 0;
+
+	while (msg_data_left(msg)) {
+		if (mutex_lock_interruptible(&xsk->lock))
+			return done ?: sock_intr_errno(timeo);
+		ret = xsk->id.donor ? gsk_xfer_write_chunk(xsk, msg) :
+				      gsk_xfer_read_chunk(xsk, msg);
+		mutex_unlock(&xsk->lock);
+		if (ret > 0) {
+			done += ret;
+			WRITE_ONCE(xsk->idle, 0);
+			cond_resched();
+			continue;
+		}
+		if (ret != -EAGAIN || done >= target || !timeo)
+			break;
+		left = wait_event_interruptible_timeout(
+			*sk_sleep(&xsk->sk), gsk_xfer_avail(xsk), timeo);
+		if (left <= 0)
+			return done ?: left ? sock_intr_errno(timeo) : -EAGAIN;
+		timeo = left;
 	}
-	vec.iov_base = &byte;
-	vec.iov_len = 1;
-	iov_iter_kvec(&msg.msg_iter, ITER_DEST, &vec, 1, 1);
-	gsk_xfer_fd(sock)->conn->ops->recvmsg(sock, &msg, 1, MSG_DONTWAIT);
-	unix_state_lock(sock->sk);
-	peer = unix_sk(sock->sk)->peer;
-	if (peer)
-		sock_hold(peer);
-	unix_state_unlock(sock->sk);
-	if (!peer)
-		return;
-	unix_state_lock(peer);
-	sock_set_flag(peer, SOCK_DONE);
-	unix_state_unlock(peer);
-	sock_put(peer);
+	return done ?: ret;
 }
 
-static int gsk_xfer_fd_shutdown(struct socket *sock, int how)
+/* Raises no SIGPIPE, or any member could kill a donor by closing its end. */
+static int gsk_xfer_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 {
-	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
+	struct gsk_xfer_sock *xsk = gsk_xfer_sk(sock->sk);
 
-	if (!end->takes && (how == SHUT_WR || how == SHUT_RDWR))
-		gsk_xfer_fd_disarm(sock);
-	return end->conn->ops->shutdown(sock, how);
+	if (!xsk->id.donor || (msg->msg_flags & MSG_OOB) || msg->msg_controllen)
+		return -EOPNOTSUPP;
+	return gsk_xfer_io(xsk, msg, len,
+			   sock_sndtimeo(sock->sk,
+					 msg->msg_flags & MSG_DONTWAIT));
 }
 
-static int gsk_xfer_fd_getname(struct socket *sock, struct sockaddr *uaddr,
-			       int peer)
+static int gsk_xfer_recvmsg(struct socket *sock, struct msghdr *msg, size_t len,
+			    int flags)
 {
-	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
+	struct gsk_xfer_sock *xsk = gsk_xfer_sk(sock->sk);
 
-	if (!peer)
-		return end->conn->ops->getname(sock, uaddr, peer);
-	gsk_sockaddr_fill((struct sockaddr_group *)uaddr, end->name,
-			  &end->other);
+	if (xsk->id.donor ||
+	    flags & (MSG_OOB | MSG_ERRQUEUE | MSG_PEEK | MSG_TRUNC))
+		return -EOPNOTSUPP;
+	return gsk_xfer_io(xsk, msg, flags & MSG_WAITALL ? len : 1,
+			   sock_rcvtimeo(sock->sk, flags & MSG_DONTWAIT));
+}
+
+static __poll_t gsk_xfer_poll(struct file *file, struct socket *sock,
+			      poll_table *wait)
+{
+	struct gsk_xfer_sock *xsk = gsk_xfer_sk(sock->sk);
+	__poll_t ready = xsk->id.donor ? EPOLLOUT | EPOLLWRNORM :
+					 EPOLLIN | EPOLLRDNORM;
+	int ret;
+
+	sock_poll_wait(file, sock, wait);
+	ret = gsk_xfer_avail(xsk);
+	return ret < 0 ? ready | EPOLLERR | EPOLLHUP : ret ? ready : 0;
+}
+
+static int gsk_xfer_shutdown(struct socket *sock, int how)
+{
+	struct gsk_xfer_sock *xsk = gsk_xfer_sk(sock->sk);
+	int err = -ENOTCONN;
+
+	if (how != SHUT_RDWR && how != (xsk->id.donor ? SHUT_WR : SHUT_RD))
+		return how == SHUT_RD || how == SHUT_WR ? -EOPNOTSUPP : -EINVAL;
+	if (mutex_lock_interruptible(&xsk->lock))
+		return -ERESTARTSYS;
+	if (xsk->id.donor || xsk->eof || gsk_xfer_avail(xsk) < 0)
+		err = gsk_xfer_close(xsk, true);
+	mutex_unlock(&xsk->lock);
+	return err;
+}
+
+static int gsk_xfer_getname(struct socket *sock, struct sockaddr *uaddr,
+			    int peer)
+{
+	struct gsk_xfer_sock *xsk = gsk_xfer_sk(sock->sk);
+
+	gsk_sockaddr_fill((struct sockaddr_group *)uaddr, xsk->name,
+			  peer ? &xsk->id.peer : NULL);
 	return sizeof(struct sockaddr_group);
 }
 
-/* A donor has nothing to read: the byte in a unix socket is not for it. */
-static int gsk_xfer_fd_recvmsg(struct socket *sock, struct msghdr *msg,
-			       size_t len, int flags)
+static int gsk_xfer_release(struct socket *sock)
 {
-	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
+	struct gsk_xfer_sock *xsk;
 
-	if (!end->takes || flags & (MSG_OOB | MSG_ERRQUEUE))
-		return -EOPNOTSUPP;
-	if (!len)
+	/* accept() on a transfer fails, and releases a socket with these calls. */
+	if (!sock->sk)
 		return 0;
-	return gsk_xfer_fd_read(end,
-				end->conn->ops->recvmsg(sock, msg, len, flags),
-				flags & MSG_PEEK);
-}
-
-static ssize_t gsk_xfer_fd_splice_read(struct socket *sock, loff_t *pos,
-				       struct pipe_inode_info *pipe, size_t len,
-				       unsigned int flags)
-{
-	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
-
-	if (!end->takes)
-		return -EOPNOTSUPP;
-	if (!len)
-		return 0;
-	return gsk_xfer_fd_read(
-		end, end->conn->ops->splice_read(sock, pos, pipe, len, flags),
-		false);
-}
-
-/* No SIGPIPE: any member could kill a donor by closing its end. */
-static int gsk_xfer_fd_sendmsg(struct socket *sock, struct msghdr *msg,
-			       size_t len)
-{
-	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
-
-	if (end->takes)
-		return -EOPNOTSUPP;
-	msg->msg_flags |= MSG_NOSIGNAL;
-	return end->conn->ops->sendmsg(sock, msg, len);
-}
-
-#ifdef GSK_HAVE_SENDPAGE
-static ssize_t gsk_xfer_fd_sendpage(struct socket *sock, struct page *page,
-				    int off, size_t len, int flags)
-{
-	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
-
-	if (end->takes)
-		return -EOPNOTSUPP;
-	return end->conn->ops->sendpage(sock, page, off, len,
-					flags | MSG_NOSIGNAL);
-}
-#endif
-
-/*
- * Two options would give the socket other calls than these: it would not be
- * released as it has to be.
- */
-static int gsk_xfer_fd_setsockopt(struct socket *sock, int level, int opt,
-				  sockptr_t val, unsigned int len)
-{
-	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
-
-	if (!end->conn->ops->setsockopt || (level == SOL_TCP && opt == TCP_ULP) ||
-	    (level == SOL_IPV6 && opt == IPV6_ADDRFORM))
-		return -EOPNOTSUPP;
-	return end->conn->ops->setsockopt(sock, level, opt, val, len);
-}
-
-static const struct proto_ops *gsk_xfer_fd_get_ops(const struct socket *conn)
-{
-	int kind = conn->sk->sk_family == AF_INET  ? GSK_XFER_FD_V4 :
-		   conn->sk->sk_family == AF_INET6 ? GSK_XFER_FD_V6 :
-						     GSK_XFER_FD_UNIX;
-	struct proto_ops *ops = &gsk_xfer_fd_ops[kind];
-
-	mutex_lock(&gsk_xfer_fd_lock);
-	if (!ops->owner) {
-		*ops = *conn->ops;
-		ops->release = gsk_xfer_fd_release;
-		ops->shutdown = gsk_xfer_fd_shutdown;
-		ops->getname = gsk_xfer_fd_getname;
-		ops->recvmsg = gsk_xfer_fd_recvmsg;
-		ops->sendmsg = gsk_xfer_fd_sendmsg;
-#ifdef GSK_HAVE_SENDPAGE
-		ops->sendpage = gsk_xfer_fd_sendpage;
-#endif
-		ops->splice_read = gsk_xfer_fd_splice_read;
-		ops->setsockopt = gsk_xfer_fd_setsockopt;
-		/* It is connected once and for all. */
-		ops->bind = sock_no_bind;
-		ops->connect = sock_no_connect;
-		ops->listen = sock_no_listen;
-		ops->accept = sock_no_accept;
-		/* accept() has taken a reference for the group's socket, which
-		 * has the same owner.
-		 */
-		ops->owner = THIS_MODULE;
-	}
-	mutex_unlock(&gsk_xfer_fd_lock);
-	return ops;
-}
-
-/*
- * The taker's end notices within seconds that the donor's node is gone, though it
- * has nothing to send. A donor waits for longer: the taker may be busy with what
- * it has read.
- */
-static void gsk_xfer_fd_keepalive(struct sock *sk, bool takes)
-{
-	sock_set_keepalive(sk);
-	tcp_sock_set_keepidle(sk, 2);
-	tcp_sock_set_keepintvl(sk, 1);
-	tcp_sock_set_keepcnt(sk, 5);
-	tcp_sock_set_user_timeout(sk, takes ? GSK_RECIPIENT_MS : GSK_DONOR_MS);
-}
-
-/* The taker has its connection. False: too late, the copy was given up. */
-static bool gsk_xfer_fd_accepted(struct gsk_sock *gsk,
-				 const struct gpe_vid *vid)
-{
-	bool offered;
-
-	spin_lock_bh(&gsk->gn->lock);
-	offered = gsk_xfer_rx_state_at(gsk, vid) == GSK_XFER_RX_OFFERED;
-	if (offered)
-		gsk->xfer.rx_state = GSK_XFER_RX_ACTIVE;
-	spin_unlock_bh(&gsk->gn->lock);
-	return offered;
-}
-
-int gsk_xfer_fd_graft(struct gsk_sock *gsk, const struct gsk_xfer *copy,
-		      struct socket *newsock, struct socket *conn)
-{
-	struct gsk_xfer_fd *end = kzalloc(sizeof(*end), GFP_KERNEL_ACCOUNT);
-	struct sock *sk = conn->sk;
-
-	if (!end)
-		return -ENOMEM;
-	if (copy->is_recipient && !gsk_xfer_fd_accepted(gsk, &copy->id.vid)) {
-		kfree(end);
-		return -ECONNABORTED;
-	}
-	sock_hold(&gsk->sk);
-	end->gsk = gsk;
-	end->vid = copy->id.vid;
-	end->other = copy->is_recipient ? copy->id.donor : copy->id.recipient;
-	end->takes = copy->is_recipient;
-	strscpy_pad(end->name, gsk->grp->name, sizeof(end->name));
-	end->conn = conn;
-	end->sock = newsock;
-	if (sk->sk_family != AF_UNIX) {
-		gsk_xfer_fd_keepalive(sk, end->takes);
-		gsk_net_hold(sk);
-	}
-	newsock->type = SOCK_STREAM;
-	newsock->state = SS_CONNECTED;
-	newsock->ops = gsk_xfer_fd_get_ops(conn);
-	lock_sock(sk);
-	sk->sk_user_data = end;
-	conn->sk = NULL;
-	sock_graft(sk, newsock);
-	release_sock(sk);
-	if (end->takes)
-		gsk_xfer_fd_watch(end);
-	else
-		atomic_inc(&gsk->xfer.n_donor_fds);
+	xsk = gsk_xfer_sk(sock->sk);
+	gsk_xfer_close(xsk, false);
+	gsk_xfer_put_chunk(xsk);
+	gsk_memcg_charge_chan(xsk->gsk, &xsk->charge, 0);
+	sock_put(&xsk->gsk->sk);
+	sock_orphan(&xsk->sk);
+	sock->sk = NULL;
+	sock_put(&xsk->sk);
 	return 0;
 }
 
-int gsk_xfer_fd_pair(struct net *net, struct socket **taker,
-		     struct socket **donor)
+/* The core implements splice() and sendfile() by recvmsg and sendmsg. */
+static const struct proto_ops gsk_xfer_ops = {
+	.family = PF_GROUP,
+	.owner = THIS_MODULE,
+	.release = gsk_xfer_release,
+	.bind = sock_no_bind,
+	.connect = sock_no_connect,
+	.socketpair = sock_no_socketpair,
+	.accept = sock_no_accept,
+	.getname = gsk_xfer_getname,
+	.poll = gsk_xfer_poll,
+	.ioctl = sock_no_ioctl,
+	.listen = sock_no_listen,
+	.shutdown = gsk_xfer_shutdown,
+	.sendmsg = gsk_xfer_sendmsg,
+	.recvmsg = gsk_xfer_recvmsg,
+	.mmap = sock_no_mmap,
+};
+
+static struct proto gsk_xfer_proto = {
+	.name = "GROUP_XFER",
+	.obj_size = sizeof(struct gsk_xfer_sock),
+};
+
+/*
+ * Make @sock, which accept() is about to return, the descriptor of the end @id.
+ * Return 0, -ENOMEM, -EDQUOT or -ECONNABORTED. A failure aborts the transfer,
+ * at the latest when the caller releases @sock.
+ */
+int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
+		     struct socket *sock)
 {
-	struct msghdr msg = { .msg_flags = MSG_DONTWAIT };
-	struct kvec vec = { .iov_base = "", .iov_len = 1 };
+	struct sock *sk = sk_alloc(gsk->gn->net, gsk_family, GFP_KERNEL_ACCOUNT,
+				   &gsk_xfer_proto, 0);
+	struct gsk_xfer_sock *xsk;
+	void *cookie;
 	int err;
 
-	err = __sock_create(net, AF_UNIX, SOCK_STREAM, 0, taker, 0);
-	if (err)
-		return err;
-	err = __sock_create(net, AF_UNIX, SOCK_STREAM, 0, donor, 0);
-	if (err)
-		goto no_donor;
-	err = security_socket_socketpair(*taker, *donor);
-	if (!err)
-		err = (*taker)->ops->socketpair(*taker, *donor);
-	if (!err)
-		err = kernel_sendmsg(*taker, &msg, &vec, 1, 1);
-	if (err > 0)
-		return 0;
-	sock_release(*donor);
-no_donor:
-	sock_release(*taker);
-	return err ? err : -EIO;
+	if (!sk) {
+		gsk_xfer_end(gsk, id, false);
+		return -ENOMEM;
+	}
+	/* The module reference that accept() has taken covers these calls too. */
+	sock->ops = &gsk_xfer_ops;
+	sock->type = SOCK_STREAM;
+	sock->state = SS_CONNECTED;
+	sock_init_data(sock, sk);
+	security_sk_clone(&gsk->sk, sk);
+	timer_setup(&sk->sk_timer, gsk_xfer_timer, 0);
+	sock_hold(&gsk->sk);
+	xsk = gsk_xfer_sk(sk);
+	xsk->gsk = gsk;
+	xsk->id = *id;
+	xsk->wake.sk = sk;
+	mutex_init(&xsk->lock);
+	memcpy(xsk->name, gsk->grp->name, sizeof(xsk->name));
+	err = gsk_memcg_charge_chan(gsk, &xsk->charge, GSK_XFER_CHARGE);
+	cookie = &xsk->wake;
+	if (err || gsk_xfer_op(gsk, id, GPE_CHAN_ACCEPT, &cookie, 0))
+		return err ?: -ECONNABORTED;
+	xsk->active = true;
+	atomic_inc(&gsk->xfer.n_active);
+	gsk_xfer_timer_arm(xsk);
+	return 0;
 }

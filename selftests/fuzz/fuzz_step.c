@@ -118,10 +118,44 @@ static void op_send(struct fuzz_host *h, struct sock *s, const u8 *arg)
 	gpe_buf_put(buf);
 }
 
+/* Run @op on the channel of @s. A write has @len bytes. */
+static void chan_op(struct fuzz_host *h, struct sock *s, u32 op, u32 len)
+{
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(len);
+	struct gpe_event ev = { .type = GPE_EV_CHAN,
+				.chan = { s->chan, op, len, h } };
+
+	memset(buf->data, 0, len);
+	if (op == GPE_CHAN_WRITE)
+		ev.chan.ptr = buf;
+	fuzz_event(h, &ev);
+	gpe_buf_put(buf);
+	CHECK(ev.chan.ret <= GPE_CHUNK_MAX);
+	if (op == GPE_CHAN_READ && ev.chan.ret > 0) {
+		check_payload(ev.chan.ptr, ev.chan.ret);
+		gpe_rec_free(h->engine, ev.chan.ptr);
+	}
+}
+
+/* FUZZ_XFER with an odd fourth argument: socket; enum gpe_chan_op; log2 length. */
+static void chan_ops(struct fuzz_host *h, struct sock *s, const u8 *arg)
+{
+	/* Most operations need an accepted end. */
+	if (arg[3] % 8 != 1)
+		chan_op(h, s, GPE_CHAN_ACCEPT, 0);
+	if (sock_of(h, arg[0]) == s)
+		chan_op(h, s, arg[1] % (GPE_CHAN_DECLINE + 1),
+			BIT(arg[2] % 18) - arg[4] % 2);
+}
+
 static void op_xfer(struct fuzz_host *h, struct sock *s, const u8 *arg)
 {
 	struct gpe_event ev = { .type = GPE_EV_XFER };
 
+	if (arg[3] % 2) {
+		chan_ops(h, s, arg);
+		return;
+	}
 	ev.xfer.handle = &s->local;
 	ev.xfer.vid = s->xfer_vid;
 	ev.xfer.result = arg[1] % (GPE_XFER_OPTIONS + 2);

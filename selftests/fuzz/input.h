@@ -56,7 +56,7 @@ enum fuzz_code {
 	FUZZ_LEAVE,	/* socket; reason */
 	FUZZ_SEND,	/* socket; level; enum fuzz_to; RPC, flags; log2 length; repeats */
 	FUZZ_READ,	/* enum fuzz_reader */
-	FUZZ_XFER,	/* socket; enum gpe_xfer_result, or forget; options */
+	FUZZ_XFER,	/* socket; enum gpe_xfer_result, or forget; options; see chan_ops() */
 	FUZZ_PERM,	/* socket; mask of GPE_PERM_*; owner; mode */
 	FUZZ_LIMIT,	/* socket; size */
 	FUZZ_LINK,	/* mask of nodes; enum fuzz_link; not 0: both directions */
@@ -100,7 +100,7 @@ enum fuzz_link {
 
 enum fuzz_forgery {
 	FUZZ_FORGE_MESSAGES,
-	FUZZ_FORGE_CONTROL,	/* ORDER, MARK, OPEN, REPLY */
+	FUZZ_FORGE_CONTROL,	/* ORDER, MARK, OPEN, REJECT, CHAN */
 	FUZZ_FORGE_REQUESTS,
 	FUZZ_FORGE_LOG,
 	FUZZ_FORGE_STREAM,	/* ACK, STATUS, REPAIR */

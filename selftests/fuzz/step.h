@@ -39,6 +39,7 @@ struct group {
  * @local: the engine's handle
  * @limit: receive limit, bytes
  * @xfer_vid: view of the last state transfer in its group
+ * @chan: its end of the last transfer in which it took part
  */
 struct sock {
 	struct group *group;
@@ -46,6 +47,7 @@ struct sock {
 	u32 port;
 	u32 limit;
 	struct gpe_vid xfer_vid;
+	struct gpe_chan_id chan;
 };
 
 /**
@@ -130,6 +132,7 @@ void fuzz_bearer(struct fuzz_host *h, bool add);
 void fuzz_join(struct fuzz_host *h, u32 sock, u32 group, struct gpe_event *ev);
 void fuzz_limit(struct fuzz_host *h, struct sock *s, u32 limit);
 void fuzz_inspect(const struct fuzz_host *h);
+void check_payload(const struct gpe_rec *rec, u32 total);
 
 /* step_tamper.c */
 /* Operation of tamper_field() that writes the id and incarnation of a node. */

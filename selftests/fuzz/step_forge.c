@@ -204,7 +204,7 @@ u8 forge_log_entry(struct forger *f, u64 index, u8 *p)
 					    f->ctx->groups.next_grp_id + index;
 	if (log.op == GPE_OP_XFER) {
 		log.n += log.n % 2;
-		log.ident_len = GPE_XFER_IDENT_LEN;
+		log.ident_len = GPE_HINT_LEN;
 	}
 	for (i = 0; i < log.n; i++) {
 		log.range[i] = some_user(f, grp);
@@ -244,10 +244,53 @@ static u8 forge_request(struct forger *f, u64 seq, u8 *p)
 
 /* ---- items ---- */
 
+/* Return the end of a channel that a socket of the receiver probably has. */
+static struct gpe_chan_id some_chan(struct forger *f)
+{
+	u32 first = draw(f, FUZZ_SOCKS), i;
+
+	for (i = 0; i < FUZZ_SOCKS; i++) {
+		const struct sock *s = f->to->sock[(first + i) % FUZZ_SOCKS];
+
+		if (s && s->chan.port)
+			return s->chan;
+	}
+	return (struct gpe_chan_id){ .port = some_port(f),
+				     .vid = some_vid(f, some_group(f)),
+				     .peer.port = some_port(f) };
+}
+
+static void forge_chan(struct forger *f, struct gpe_msg *msg)
+{
+	struct gpe_w_chan *w = (void *)msg->inl;
+	struct gpe_chan_id id = some_chan(f);
+
+	w->op = 1 + draw(f, GPE_W_CHAN_ABORT);
+	w->blocks = cpu_to_be16(BIT(draw(f, 17)) - 1);
+	w->vid = gpe_vid_to_wire(id.vid);
+	w->port = cpu_to_be32(id.peer.port);
+	w->dst_port = cpu_to_be32(id.port);
+	msg->inl_len = sizeof(*w);
+}
+
+/* Turn the forged message @msg into a chunk. */
+static void forge_chunk(struct forger *f, struct gpe_msg *msg)
+{
+	struct gpe_chan_id id = some_chan(f);
+
+	msg->type = GPE_IT_CHUNK;
+	msg->level = 0;
+	msg->flags = 0;
+	msg->grp_id = 0;
+	msg->vid = id.vid;
+	msg->sender.port = id.peer.port;
+	msg->dst_port = id.port;
+}
+
 static void forge_control(struct forger *f, struct gpe_msg *msg)
 {
 	static const u8 types[] = { GPE_IT_ORDER, GPE_IT_MARK, GPE_IT_OPEN,
-				    GPE_IT_REJECT };
+				    GPE_IT_REJECT, GPE_IT_CHAN };
 	const struct gpe_group *grp = some_group(f);
 	struct gpe_w_order *order = (void *)msg->inl;
 	struct gpe_w_reject *reply = (void *)msg->inl;
@@ -265,6 +308,8 @@ static void forge_control(struct forger *f, struct gpe_msg *msg)
 		open->grp_id = cpu_to_be64(grp->grp_id);
 		open->index = cpu_to_be64(some_vid(f, grp).seq);
 		msg->inl_len = sizeof(*open);
+	} else if (msg->type == GPE_IT_CHAN) {
+		forge_chan(f, msg);
 	} else {
 		reply->port = cpu_to_be32(some_port(f));
 		reply->error = cpu_to_be32(about(f, ECONNREFUSED));
@@ -300,6 +345,8 @@ static void forge_message(struct forger *f, const struct gpe_group *grp,
 		vec->seq[GPE_VEC_SEQ - 1] = 1 + draw(f, 8);
 		msg->vec = vec;
 	}
+	if (one_in(f, 6))
+		forge_chunk(f, msg);
 }
 
 /* Return the sequence number that the receiver expects next from @origin. */

@@ -107,18 +107,25 @@ static void check_nodes(const struct gpe_nodes *nodes)
 }
 
 /* Check a message. @to is the socket of GPE_ACT_DELIVER_ONE, else NULL. */
-static void check_message(const struct gpe_rec *rec, const struct sock *to)
+/* Check that the message or chunk @rec has @total accessible bytes. */
+void check_payload(const struct gpe_rec *rec, u32 total)
 {
-	struct gpe_msg_info info;
 	u32 i, off, len, sum = 0;
 	void *buf;
 
-	gpe_msg_info(rec, &info);
 	for (i = 0; gpe_msg_seg(rec, i, &buf, &off, &len); i++) {
 		check_range(buf, off, len);
 		sum += len;
 	}
-	CHECK(sum == info.len && info.len <= GPE_MSG_MAX);
+	CHECK(sum == total && total <= GPE_MSG_MAX);
+}
+
+static void check_message(const struct gpe_rec *rec, const struct sock *to)
+{
+	struct gpe_msg_info info;
+
+	gpe_msg_info(rec, &info);
+	check_payload(rec, info.len);
 	CHECK(info.dst_port == (to ? to->port : 0));
 	CHECK(info.level <= GPE_LOSSY);
 	CHECK(rec->rpc <= (to ? GPE_RPC_DECLINE : GPE_RPC_QUERY));
@@ -177,10 +184,19 @@ static void receive_xfer(struct fuzz_host *h, const struct group *g,
 	CHECK(gpe_is_bootstrap(rec->kind) || rec->kind == GPE_XFER_FROM_DONOR ||
 	      rec->kind == GPE_XFER_WAIT || rec->kind == GPE_XFER_CONFLICT);
 	CHECK(rec->recipient.node && rec->donor.node);
-	gpe_xfer_is_current(h->engine, g->name, &rec->recipient, rec->token);
-	for (i = 0; i < FUZZ_SOCKS; i++)
-		if (h->sock[i] && h->sock[i]->group == g)
-			h->sock[i]->xfer_vid = rec->vid;
+	for (i = 0; i < FUZZ_SOCKS; i++) {
+		struct sock *s = h->sock[i];
+
+		if (!s || s->group != g)
+			continue;
+		s->xfer_vid = rec->vid;
+		if (s->port == rec->donor.port ||
+		    s->port == rec->recipient.port)
+			s->chan = gpe_chan_id_of(
+				rec, s->port == rec->donor.port &&
+					     rec->donor.node ==
+						     h->engine->ctx.cfg.id);
+	}
 }
 
 static void deliver(struct fuzz_host *h, struct group *g, const struct sock *to,
@@ -295,6 +311,9 @@ static void act(struct fuzz_host *h, const struct gpe_act *a)
 	case GPE_ACT_PMTU_CLAMP:
 		CHECK(a->clamp.path < GPE_PATHS_MAX);
 		CHECK(a->clamp.mtu >= GPE_PMTU_MIN);
+		break;
+	case GPE_ACT_CHAN:
+		CHECK(a->chan == h);
 		break;
 	}
 }

@@ -203,7 +203,7 @@ kill_bg listener
 kill $(ip netns pids n1)
 wait "${pid[sender]}" 2>/dev/null
 
-# ---- a firewall that blocks TCP, and so state transfer ----
+# ---- a state transfer that fails or stalls ----
 
 # start_map N: start a member of tools/examples/map.c on node N. It is both a recipient
 # and a donor of state.
@@ -211,19 +211,18 @@ start_map() {
 	ip netns exec "n$1" map atlas </dev/null >/dev/null 2>&1 &
 	pid[map$1]=$!
 }
-block_port 1 tcp
 start_map 1
 map_exists() { in_node 1 gsockctl group show atlas; }
 wait_for 20 map_exists
+ip netns exec n2 state_member atlas 0 0 reject >/dev/null &
+pid[reject]=$!
+xfer_fails='group atlas: node 2 on n2 has attempted the state transfer [0-9]* times, .* from node 1 on n1: check that'
+check 'a failing state transfer is reported on the node of the recipient' \
+	await_status 2 1 "$xfer_fails"
+check 'a failing state transfer is reported on a third node' await_status 3 1 "$xfer_fails"
+kill_bg reject
 start_map 2
-xfer_stalled='group atlas: node 2 on n2 has attempted the state transfer . times, .* from node 1 on n1: check that TCP port 7018'
-check 'a blocked TCP port is reported on the node of the recipient' \
-	await_status 2 1 "$xfer_stalled"
-check 'a blocked TCP port is reported on a third node' await_status 3 1 "$xfer_stalled"
-check 'the kernel log reports the address and port of the donor' \
-	logged 'node 2: cannot fetch .* from node 1 at 10.0.0.1: is TCP port 7018'
-tc -n n1 qdisc del dev eth0 clsact
-check 'healthy after the state transfer completes' await_status 2 0 '^healthy: '
+check 'healthy after a state transfer completes' await_status 2 0 '^healthy: '
 kill_bg map2
 kill -STOP "${pid[map1]}"
 start_map 2

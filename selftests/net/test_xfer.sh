@@ -29,7 +29,7 @@ same_state() {
 }
 stop_members() { in_node 1 state_member "$1" 0 0 stop; }
 
-check 'two nodes form a cluster' nodes_up 2
+check 'three nodes form a cluster' nodes_up 3
 
 first_member() {
 	start_member 1 first alone 100000 5
@@ -65,7 +65,7 @@ check 'a donor dies halfway: the transfer fails, and another donor takes over' \
 	donor_dies dies 3000000 10
 check 'the state from the second donor is complete' same_state a c
 
-# Like donor_dies, but on one node, where the transfer uses a Unix domain socket.
+# Like donor_dies, but on one node.
 local_donor_dies() {
 	start_member 1 l near 3000000 5
 	wait_for 10 printed l initialized || return
@@ -97,33 +97,80 @@ donor_ignores() {
 }
 check 'another donor takes over if the first does not call accept()' donor_ignores
 
-# The only donor is on a node whose TCP port is unreachable.
-tcp_blocked() {
-	start_member 1 j closed 1000 5
-	wait_for 10 printed j initialized || return
-	ip netns exec n2 ip rule add pref 1 \
-		ipproto 6 dport 7018 prohibit || return
-	start_member 2 k closed 1000 5
-	wait_for 40 printed k 'accept failed' || return
-	ip netns exec n2 ip rule del pref 1 || return
-	wait_for 40 printed k 'received 1000' && stop_members closed && same_state j k
+# transfers GROUP BYTES [COMMAND...]: transfer a state from node 1 to node 2, and run
+# COMMAND while the transfer is in progress. The first attempt must succeed.
+transfers() {
+	start_member 1 donor "$1" "$2" 5
+	wait_for 10 printed donor initialized || return
+	start_member 2 recipient "$1" "$2" 5
+	if [ $# -gt 2 ]; then
+		wait_for 10 printed recipient receiving && "${@:3}" &&
+			! printed recipient received || return
+	fi
+	wait_for 60 printed recipient "received $2" &&
+		! printed recipient 'aborted\|failed' &&
+		stop_members "$1" && same_state donor recipient
 }
-check 'with TCP blocked, the recipient gets an error, and the state after unblocking' \
-	tcp_blocked
 
-# Another program holds the TCP port when the first donor joins, and exits later.
-tcp_port_in_use() {
-	wait_for 10 eval '! in_node 1 netstat -ltn | grep :7018' || return
-	ip netns exec n1 nc -ll -p 7018 -e true &
-	pid[nc]=$!
-	wait_for 10 eval 'in_node 1 netstat -ltn | grep :7018' || return
-	start_member 1 o busyport 1000 5
-	wait_for 10 printed o initialized || return
-	kill_bg nc
-	start_member 2 p busyport 1000 5
-	wait_for 20 printed p 'received 1000' && stop_members busyport && same_state o p
+for i in 1 2; do in_node $i ip rule add pref 1 ipproto 6 prohibit; done
+check 'a transfer needs no TCP' transfers notcp 100000
+
+# Each node sends as fast as flow control admits, in another group.
+under_load() {
+	local i rc
+	for i in 1 2; do
+		ip netns exec n$i flood_member alternate flood 100000000 8000 >/dev/null &
+		pid[flood$i]=$!
+	done
+	transfers loaded 3000000 && ! exited flood1 && ! exited flood2
+	rc=$?
+	kill_bg flood1 flood2
+	return $rc
 }
-check 'the TCP listener is opened once its port is free' tcp_port_in_use
+check 'a transfer completes while the same streams are saturated' under_load
+
+epoch() { in_node 1 gsockctl -d node show | awk '$1 == "epoch" {print $2}'; }
+# in_one_epoch COMMAND...: succeed if COMMAND does, and no node was suspected meanwhile.
+in_one_epoch() {
+	local before
+	before=$(epoch)
+	"$@" && [ "$(epoch)" = "$before" ]
+}
+tc qdisc add dev v2 root tbf rate 2mbit burst 4k limit 32k
+check 'a transfer at 2 Mbit/s causes no view change' in_one_epoch transfers slow 1500000
+
+third_node_returns() {
+	link_cut 3 && wait_for 10 all_in_view 2 1 2 &&
+		link_heal 3 && wait_for 10 all_in_view 3 1 2 3
+}
+check 'a transfer survives two node view changes' \
+	transfers views $((2000000 * scale)) third_node_returns
+
+# Nodes 1 and 2 get a second link, on which their bearers have secondary addresses.
+second_link_up() {
+	local i
+	ip link add eth1 netns n1 type veth peer name eth1 netns n2 || return
+	for i in 1 2; do
+		ip -n n$i addr add 10.1.0.$i/24 dev eth1 &&
+			ip -n n$i addr add 10.1.0.10$i/24 dev eth1 &&
+			in_node $i gsockctl bearer add 10.1.0.10$i &&
+			in_node $i gsockctl peer add 10.1.0.10$((3 - i)) || return
+	done
+	ip -n n1 link set eth1 up && ip -n n2 link set eth1 up && wait_for 10 second_path up
+}
+second_path() { in_node 1 gsockctl peer show | grep -q "10.1.0.102.* $1 "; }
+# Drop the packets between nodes 1 and 2 on the first link; node 3 still reaches both.
+first_path_fails() {
+	tc qdisc add dev v1 ingress &&
+		tc filter add dev v1 ingress protocol ip u32 match ip dst 10.0.0.2 action drop
+}
+check 'two nodes have a second path, between secondary addresses' second_link_up
+check 'a transfer survives a failover to that path' \
+	in_one_epoch transfers failover $((1500000 * scale)) first_path_fails
+check 'a transfer starts on that path' transfers secondary 100000
+tc qdisc del dev v1 ingress
+tc qdisc del dev v2 root
+ip -n n1 link del eth1
 
 # The first member sends a message for each one that it receives, so a message is always
 # in flight while the others join.

@@ -220,6 +220,9 @@ static void act(struct host *h, const struct gpe_act *a)
 	case GPE_ACT_WAKE:
 		wake(n, a->wake.host);
 		break;
+	case GPE_ACT_CHAN:
+		chan_wake(a->chan);
+		break;
 	case GPE_ACT_PEER_EXPIRED:
 		n->expired |= BIT_ULL(a->peer.path);
 		break;
@@ -293,6 +296,18 @@ static void one_step(struct sim_node *n, struct gpe_event *ev)
 	lease_observe(n, &info);
 	host_execute(&n->host);
 	observe(n, &info);
+}
+
+/* Free a record outside of a step. */
+void sim_node_free_rec(struct sim_node *n, struct gpe_rec *rec)
+{
+	long bytes = gpe_shim_bytes, payload = gpe_shim_held;
+
+	gpe_shim_holder = n->index + 1;
+	gpe_rec_free(n->host.engine, rec);
+	gpe_shim_holder = 0;
+	n->bytes += gpe_shim_bytes - bytes;
+	n->payload += gpe_shim_held - payload;
 }
 
 /* Arm the node's only timer. As in the module, it may expire early but never late. */
@@ -560,6 +575,7 @@ void sim_node_crash(struct sim_node *n)
 			sim_sock_free(&n->sock[i]);
 	gpe_shim_holder = n->index + 1;
 	host_stop(&n->host);
+	chan_crash(n);
 	gpe_shim_holder = 0;
 	n->tick_at = 0;
 	n->bytes = 0;

@@ -234,6 +234,22 @@ static void get_config(struct gpe_event *ev)
 	memcpy(ev->config.cfg.host, get(GPE_HOST_MAX + 1), GPE_HOST_MAX + 1);
 }
 
+static void get_chan(struct gpe_ev_chan *chan, struct gpe_shim_buf **buf)
+{
+	u8 op = *get(1);
+
+	chan->op = op >> 1;
+	chan->id.donor = op & 1;
+	chan->id.port = get32();
+	chan->len = get32();
+	chan->id.vid.epoch = get64();
+	chan->id.vid.seq = get64();
+	get_addr(&chan->id.peer);
+	/* The buffer also serves as a cookie, which is never dereferenced. */
+	*buf = gpe_shim_buf_new(min_t(u32, chan->len, GPE_CHUNK_MAX));
+	chan->ptr = *buf;
+}
+
 static void get_consumed(struct list_head *list)
 {
 	while (R.p < R.end) {
@@ -282,6 +298,9 @@ static void get_event(struct gpe_event *ev, struct list_head *list,
 		ev->xfer.vid.seq = get64();
 		ev->xfer.flags = *get(1);
 		memcpy(ev->xfer.hint, get(GPE_HINT_LEN), GPE_HINT_LEN);
+		break;
+	case GPE_EV_CHAN:
+		get_chan(&ev->chan, buf);
 		break;
 	case GPE_EV_LEAVE:
 		ev->leave.handle = &sock_of(get32())->local;
@@ -375,6 +394,9 @@ static bool replay_step(const u8 *p, u32 len)
 	if (ev.type == GPE_EV_JOIN)
 		gpe_ident_put(ev.join.ident);
 	gpe_capture_result(got, &ev, R.out, &names);
+	if (ev.type == GPE_EV_CHAN && ev.chan.op == GPE_CHAN_READ &&
+	    ev.chan.ret > 0)
+		gpe_rec_free(R.engine, ev.chan.ptr);
 	if (buf)
 		gpe_buf_put(buf);
 	track_actions();

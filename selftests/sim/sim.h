@@ -30,13 +30,14 @@ enum {
 /* Detection time: a quarter of the default, for more view changes per run. */
 #define SIM_DETECT_NS (300 * SIM_MS)
 
+struct sim_chan;
 struct sim_member;
 
 /* State transfer as a socket's application sees it; see check/xfer.c. */
 struct sim_xfer {
 	u8 flags;		/* see gpe_ev_join.xfer_flags */
 	bool synced;
-	bool receiving;		/* a transfer is in progress since @start_ns */
+	bool receiving;		/* the transfer at @vid is in progress */
 	bool waiting;		/* for absent nodes, or for a donor */
 	bool conflict;
 	bool creator;		/* created the group, which has no state yet */
@@ -45,7 +46,6 @@ struct sim_xfer {
 	bool stale;
 	u32 queued;		/* safe messages read while @receiving, as a list */
 	u64 sum;		/* the state: a checksum of the messages read */
-	u64 start_ns;
 	struct gpe_vid vid;
 	struct gpe_addr recipient;
 	struct gpe_addr donor;
@@ -147,6 +147,7 @@ struct sim_node {
 	u8 n_left[SIM_NODES];	/* per peer: times it left or failed to join */
 	struct sim_group *groups;
 	struct sim_sock *sock;
+	struct sim_chan *chans; /* see check/channel.c */
 	/* For check/primary.c: the epoch in which the node can vote, or 0. */
 	u64 primary_epoch;
 	u64 primary_inc;
@@ -264,6 +265,9 @@ struct sim {
 	bool policy_none;	/* nodes run with GPE_PARTITION_NONE */
 	bool xfers;		/* some groups use state transfer */
 	bool xfers_everywhere;	/* with @xfers: all groups do */
+	u64 state_len; /* if not 0, the length of every state */
+	u32 chans_completed; /* states that were read to their end */
+	u32 chans_aborted; /* ends that the engine has aborted */
 	bool discovery;		/* multicast discovery, no configured peers */
 	u32 n_networks;		/* networks; every node is attached to all */
 	bool aliases; /* a peer's addresses are configured as one node */
@@ -397,6 +401,7 @@ void sim_node_bearer(struct sim_node *n, bool add);
 void sim_node_peer(struct sim_node *n, u32 to, bool add);
 const char *sim_node_waiting(const struct sim_node *n);
 void sim_sock_free(struct sim_sock *s);
+void sim_node_free_rec(struct sim_node *n, struct gpe_rec *rec);
 
 /* workload.c */
 const u8 *sim_payload(u64 id);
@@ -408,6 +413,7 @@ void sim_work(struct sim_node *n, u32 start);
 /* Close the sockets of @n in @group, or all of them for SIM_GROUPS. */
 void sim_close(struct sim_node *n, u32 group);
 void sim_wake(struct sim_node *n);
+void sim_leave(struct sim_sock *s);
 void sim_retry(struct sim_sock *s);
 /* Return the checker's id for the copy of message @id that is addressed to @s. */
 u64 sim_dst_msg_id(const struct sim_sock *s, u64 id);
@@ -457,6 +463,16 @@ void lossy_sent(u64 id, const struct gpe_ev_submit *sub);
 void lossy_check(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
 		 const struct gpe_vid *view);
 
+/* check/channel.c */
+void chan_donate(struct sim_sock *s, const struct gpe_xfer_rec *rec,
+		 bool has_state);
+void chan_receive(struct sim_sock *s, const struct gpe_xfer_rec *rec);
+void chan_wake(void *cookie);
+void chan_work(struct sim_node *n);
+/* Return the bytes that the unfinished transfers of @n have written or read. */
+u64 chan_progress(const struct sim_node *n);
+void chan_crash(struct sim_node *n);
+
 /* check/xfer.c */
 void xfer_reset(void);
 bool xfer_enabled(u32 group);
@@ -464,6 +480,8 @@ void xfer_join(struct sim_sock *s, struct gpe_ev_join *join);
 void xfer_message(struct sim_sock *s, u64 id);
 void xfer_view(struct sim_sock *s, const struct gpe_view *view, bool rejoined);
 void xfer_record(struct sim_sock *s, const struct gpe_xfer_rec *rec);
+/* The transfer to @s has ended: with the donor's checksum @sum, if @complete. */
+void xfer_received(struct sim_sock *s, bool complete, u64 sum);
 void xfer_work(struct sim_node *n);
 /* Make the replicas of @n abandon their transfers, or drop their queues. */
 void xfer_lose(struct sim_node *n);

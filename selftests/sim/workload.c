@@ -89,7 +89,7 @@ static void join(struct sim_node *n, struct sim_sock *s)
 		sim_join(n, s, group, client);
 }
 
-static void leave(struct sim_sock *s)
+void sim_leave(struct sim_sock *s)
 {
 	struct gpe_event ev = { .type = GPE_EV_LEAVE };
 
@@ -116,7 +116,7 @@ void sim_close(struct sim_node *n, u32 group)
 	for (s = n->sock; s < n->sock + S.n_socks && !S.failed; s++)
 		if (s->base.attached && !s->closing && !s->pending &&
 		    (group == SIM_GROUPS || s->group == group))
-			leave(s);
+			sim_leave(s);
 }
 
 /* Request a new owner for the socket's group. */
@@ -400,7 +400,7 @@ static void work_sock(struct sim_node *n, u32 i, bool all)
 	sim_rng_select(SIM_LEAVE, n->index, n->work_rounds, i);
 	if (s->base.attached && (sim_chance(S.mix.leave) || all) &&
 	    sim_enabled(SIM_LEAVE, n->index, n->work_rounds, i)) {
-		leave(s);
+		sim_leave(s);
 		return;
 	}
 	sim_rng_select(SIM_CHOWN, n->index, n->work_rounds, i);
@@ -451,6 +451,7 @@ void sim_work(struct sim_node *n, u32 start)
 			work_sock(n, i, all);
 		sim_read(n, !S.faults);
 		xfer_work(n);
+		chan_work(n);
 	}
 	sim_rng_select(SIM_WORK, n->index, n->work_rounds, 0);
 	sim_schedule(S.now + (5 + sim_rand(20)) * SIM_MS, SIM_EV_WORK, n->index,

@@ -6,7 +6,7 @@
 set -u
 cd "$(dirname "$0")/../.." || exit
 list=selftests/static/retired_words
-exempt="^($list|COPYING|kmod/docs/glossary.rst|kmod/xfer/.*)\$"
+exempt="^($list|COPYING|kmod/docs/glossary.rst)\$"
 
 # A release archive has no git metadata.
 files() {

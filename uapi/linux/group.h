@@ -213,7 +213,7 @@ struct group_nodes {
 
 /* group_event.state */
 #define GROUP_STATE_NONE 1 /* this member founds a new state */
-#define GROUP_STATE_RECIPIENT	2	/* accept() and read the snapshot */
+#define GROUP_STATE_RECIPIENT 2 /* accept(), read, shutdown(SHUT_RD) */
 #define GROUP_STATE_WAIT 3 /* waiting for absent nodes or for a donor */
 #define GROUP_STATE_DONOR	4	/* accept() and write the snapshot */
 #define GROUP_STATE_LOST	5	/* the queue was discarded (GROUP_SLOW_RESYNC) */

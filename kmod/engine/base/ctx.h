@@ -98,6 +98,14 @@ struct gpe_local_table {
 	struct list_head gone;	/* local members whose GPE_ACT_GONE is due */
 };
 
+/* The ends of state transfer channels; owned by group/channel.c. */
+struct gpe_chan_table {
+	struct rb_root tree;
+	struct list_head wake; /* ends whose GPE_ACT_CHAN is due */
+	struct gpe_set ranks; /* the entries of @send that may be in use */
+	struct list_head send[GPE_NODES_MAX]; /* ends with an item for a rank */
+};
+
 /* Flow control state of the node; owned by group/credit.c. */
 struct gpe_credit_state {
 	struct list_head updates; /* credit entries that must send an update */
@@ -224,6 +232,7 @@ struct gpe_ctx {
 	/* Views (struct gpe_stage) whose GPE_IT_OPEN is yet to be sent. */
 	struct list_head opens;
 	struct gpe_credit_state credit;
+	struct gpe_chan_table chans;
 };
 
 /* Return true on the coordinator, the node that writes the directory log. */
@@ -265,6 +274,13 @@ static inline bool gpe_data_enabled(const struct gpe_ctx *ctx)
 {
 	return ctx->state == GPE_ST_NORMAL && !ctx->suspended &&
 	       !ctx->opening.active;
+}
+
+/* Return true if the directory log entry of view @vid is not applied here yet. */
+static inline bool gpe_ahead_of_log(const struct gpe_ctx *ctx,
+				    const struct gpe_vid *vid)
+{
+	return vid->epoch == ctx->ep.epoch && vid->seq > ctx->last_index;
 }
 
 /*

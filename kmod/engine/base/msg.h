@@ -20,14 +20,16 @@ struct gpe_unread;
  * part, and have their own send window.
  */
 enum gpe_item_type {
-	GPE_IT_DATA = 1,	/* multicast to all members */
+	GPE_IT_DATA = 1, /* multicast to all members */
 	GPE_IT_UNICAST, /* message to one member, in a two-node region */
-	GPE_IT_ORDER,		/* sequencer's order record for total order */
-	GPE_IT_MARK,		/* flush marker for a directory log entry */
-	GPE_IT_OPEN,		/* sender has installed a group view */
-	GPE_IT_LOG,		/* directory log entry */
-	GPE_IT_REQ,		/* directory request to the coordinator */
-	GPE_IT_REJECT,		/* rejection of a directory request */
+	GPE_IT_CHUNK, /* bytes of a state transfer, likewise */
+	GPE_IT_ORDER, /* sequencer's order record for total order */
+	GPE_IT_MARK, /* flush marker for a directory log entry */
+	GPE_IT_OPEN, /* sender has installed a group view */
+	GPE_IT_LOG, /* directory log entry */
+	GPE_IT_REQ, /* directory request to the coordinator */
+	GPE_IT_REJECT, /* rejection of a directory request */
+	GPE_IT_CHAN, /* credit, end or abort of a state transfer */
 	GPE_IT_N
 };
 
@@ -167,6 +169,14 @@ static inline bool gpe_item_is_ctl(u8 type)
 static inline u64 gpe_msg_last_seq(const struct gpe_msg *msg)
 {
 	return msg->first_seq + msg->n_frags - 1;
+}
+
+/* Divide @msg into @n fragments of about equal length; see gpe_wire_pad(). */
+static inline void gpe_msg_fragment(struct gpe_msg *msg, u32 n)
+{
+	msg->n_frags = n;
+	msg->frag_len = max_t(u32, DIV_ROUND_UP(msg->len, n),
+			      GPE_FRAG_MIN - GPE_FRAG_VEC);
 }
 
 /* Return the flow control credit that a payload of @len bytes consumes. */

@@ -25,8 +25,8 @@
 #include "directory/request.h"
 
 /* Maximum number of transfers in one log entry; each needs two port ranges. */
-#define GPE_RECIPIENTS_PER_ENTRY                                \
-	((GPE_INLINE_MAX - GPE_LOG_HEAD - GPE_XFER_IDENT_LEN) / \
+#define GPE_RECIPIENTS_PER_ENTRY                          \
+	((GPE_INLINE_MAX - GPE_LOG_HEAD - GPE_HINT_LEN) / \
 	 (2 * GPE_PORT_RANGE_LEN))
 
 static_assert(sizeof(struct gpe_xfer_req) <= GPE_CELL_SIZE);
@@ -361,16 +361,13 @@ static bool gpe_xfer_reqs_write(struct gpe_node *node,
 	while (!list_empty(&xfer->reqs)) {
 		struct gpe_log_entry entry = { .op = GPE_OP_XFER,
 					       .grp_id = xfer->grp->grp_id,
-					       .ident_len =
-						       GPE_XFER_IDENT_LEN };
+					       .ident_len = GPE_HINT_LEN };
 		u64 at = 0;
 
 		/* An entry that is written but not applied could change the outcome. */
 		if (node->dir.log_out != node->ctx.last_index ||
 		    gpe_work_exhausted(&node->ctx))
 			return false;
-		put_unaligned_be64(gpe_random64(&node->ctx),
-				   entry.ident + GPE_HINT_LEN);
 		if (gpe_donors_count_recipients(xfer))
 			at = gpe_donor_assign(node, xfer, &entry);
 		else

@@ -15,6 +15,7 @@
 #include "stream/cut.h"
 #include "stream/region.h"
 #include "stream/store.h"
+#include "group/channel.h"
 #include "group/view_change.h"
 #include "group/local.h"
 #include "group/total_order.h"
@@ -226,6 +227,7 @@ void gpe_epoch_drop(struct gpe_node *node)
 		gpe_group_free(&node->ctx, grp);
 	}
 	gpe_locals_reset(node);
+	gpe_chans_drop(&node->ctx, false);
 	gpe_region_free_all(&node->ctx);
 	gpe_epoch_clear(node);
 	node->ctx.groups.next_grp_id = 0;
@@ -411,6 +413,7 @@ int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye)
 	if (!node->ctx.nodes)
 		return -ENOMEM;
 	gpe_epoch_clear(node);
+	gpe_chans_check(&node->ctx, GPE_SET_NONE);
 	node->ctx.opening.active = true;
 	node->ctx.opening.bye = bye;
 	return 0;

@@ -24,6 +24,7 @@
 #include "wire/item.h"
 #include "stream/region.h"
 #include "stream/store.h"
+#include "group/channel.h"
 #include "group/view_change.h"
 #include "group/xfer.h"
 #include "group/local.h"
@@ -492,7 +493,8 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 	gpe_view_get(old);
 	INIT_LIST_HEAD(&recs);
 	if (gpe_log_alloc_quorum_recs(node, grp, entry) &&
-	    !gpe_xfer_recs_alloc(&node->ctx, grp, entry, &view->id, &recs))
+	    !gpe_xfer_recs_alloc(&node->ctx, grp, entry, &view->id, &recs) &&
+	    !gpe_chans_open(&node->ctx, &recs))
 		ret = gpe_view_change(&node->ctx, grp, view,
 				      gpe_view_mask(&node->ctx, view),
 				      entry->index);

@@ -507,15 +507,6 @@ static void gpe_local_set_sent(struct gpe_local *loc, u8 op, bool sent)
 	}
 }
 
-/* Return the two-node region for unicasts to @rank, or NULL if out of memory. */
-static struct gpe_region *gpe_region_pair(struct gpe_node *node, u32 rank)
-{
-	struct gpe_set pair = gpe_set_of(rank);
-
-	gpe_set_add(&pair, node->ctx.ep.self);
-	return gpe_region_get(&node->ctx, pair, false);
-}
-
 bool gpe_request_send(struct gpe_node *node, const struct gpe_request *req)
 {
 	struct gpe_region *rgn;
@@ -523,7 +514,7 @@ bool gpe_request_send(struct gpe_node *node, const struct gpe_request *req)
 
 	if (gpe_is_coordinator(&node->ctx))
 		return gpe_dir_handle_request(node, 0, req);
-	rgn = gpe_region_pair(node, 0);
+	rgn = gpe_region_pair(&node->ctx, 0);
 	if (!rgn || !gpe_region_has_window(rgn, 1, true))
 		return false;
 	msg = gpe_msg_new(&node->ctx, GPE_IT_REQ);
@@ -571,7 +562,7 @@ static void gpe_reqs_output(struct gpe_node *node)
 		gpe_msg_put(&node->ctx, msg);
 	}
 	list_for_each_entry_safe(msg, next, &node->dir.rejects, q) {
-		rgn = gpe_region_pair(node, msg->rank);
+		rgn = gpe_region_pair(&node->ctx, msg->rank);
 		if (!rgn || !gpe_region_has_window(rgn, 1, true))
 			break;
 		list_del_init(&msg->q);

@@ -7,18 +7,10 @@
 #include "wire/item.h"
 #include "stream/region.h"
 #include "stream/store.h"
+#include "group/channel.h"
 #include "group/total_order.h"
 #include "group/stage.h"
 #include "group/table.h"
-
-/*
- * Return true if the directory log entry of view @vid is not applied here yet.
- */
-static bool gpe_ahead_of_log(const struct gpe_ctx *ctx,
-			     const struct gpe_vid *vid)
-{
-	return vid->epoch == ctx->ep.epoch && vid->seq > ctx->last_index;
-}
 
 /*
  * Speed up the safe-delivery message @msg: ACK at once, and announce that we
@@ -205,6 +197,10 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		return gpe_dispatch_data(ctx, rgn, msg);
 	case GPE_IT_UNICAST:
 		return gpe_dispatch_unicast(ctx, rgn, msg);
+	case GPE_IT_CHUNK:
+	case GPE_IT_CHAN:
+		return gpe_chan_rx(ctx, rgn, msg) ? GPE_DISPATCHED :
+						    GPE_DEFERRED;
 	case GPE_IT_ORDER:
 		return gpe_dispatch_order_record(ctx, rgn, msg);
 	case GPE_IT_MARK:

@@ -5,6 +5,7 @@
 #include "group/local.h"
 #include "base/ctx.h"
 #include "wire/item.h"
+#include "group/channel.h"
 #include "group/grant.h"
 #include "group/table.h"
 #include "group/timeline.h"
@@ -63,6 +64,7 @@ void gpe_local_link(struct gpe_ctx *ctx, struct gpe_local *loc)
 
 void gpe_local_free(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
+	gpe_chans_leave(ctx, loc->port);
 	rb_erase(&loc->by_port, &ctx->locals.by_port);
 	list_del(&loc->list);
 	list_del(&loc->work);

@@ -122,11 +122,8 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 	msg->query_id = ev->query_id;
 	msg->rec.rpc = ev->rpc;
 	msg->rec.own_copy = ev->own_copy;
-	msg->n_frags = n_frags;
-	/* Make the fragments about equal in length; see gpe_wire_pad(). */
-	msg->frag_len = max_t(u32, DIV_ROUND_UP(ev->len, n_frags),
-			      GPE_FRAG_MIN - GPE_FRAG_VEC);
 	msg->len = ev->len;
+	gpe_msg_fragment(msg, n_frags);
 	msg->grp_id = grp->grp_id;
 	msg->vid = grp->latest->stamp;
 	msg->lamport = ++ctx->lamport;
@@ -379,14 +376,6 @@ static int gpe_dsts_resolve(const struct gpe_ctx *ctx, struct gpe_group *grp,
 	return left ? -EHOSTUNREACH : 0;
 }
 
-static struct gpe_region *gpe_dsts_region(struct gpe_ctx *ctx, u32 rank)
-{
-	struct gpe_set pair = gpe_set_of(rank);
-
-	gpe_set_add(&pair, ctx->ep.self);
-	return gpe_region_get(ctx, pair, false);
-}
-
 /*
  * Check send window, credit and memory for a message to several destinations;
  * return 0 or a negative errno. Each member reads only one copy, so credit for
@@ -402,7 +391,7 @@ static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 		if ((u64)set->n[rank] * ev->len > GPE_MSG_MAX)
 			return -EMSGSIZE;
 	gpe_set_for_each(rank, set->nodes) {
-		struct gpe_region *rgn = gpe_dsts_region(ctx, rank);
+		struct gpe_region *rgn = gpe_region_pair(ctx, rank);
 
 		if (!rgn)
 			return -ENOMEM;
@@ -449,7 +438,7 @@ static void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_ev_submit *ev, const struct gpe_dsts *set,
 			  u32 i)
 {
-	struct gpe_region *rgn = gpe_dsts_region(ctx, set->rank[i]);
+	struct gpe_region *rgn = gpe_region_pair(ctx, set->rank[i]);
 	bool client = set->clients >> i & 1;
 	struct gpe_msg *msg;
 

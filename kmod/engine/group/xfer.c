@@ -211,8 +211,6 @@ void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 					 replica->tries + replica->receiving;
 		replica->discarded = false;
 		replica->assigned_ns = ctx->now;
-		replica->token =
-			get_unaligned_be64(entry->ident + GPE_HINT_LEN);
 		gpe_port_range_addr(&ctx->ep, range + 1, &replica->donor);
 	}
 }
@@ -321,7 +319,6 @@ int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
 			      GPE_BOOTSTRAP_FORCED;
 		if (kind == GPE_XFER_FROM_DONOR)
 			memcpy(rec->hint, entry->ident, GPE_HINT_LEN);
-		rec->token = get_unaligned_be64(entry->ident + GPE_HINT_LEN);
 		/*
 		 * Cannot fail: gpe_view_for_xfer() set the ranks of an invalid
 		 * pair to GPE_NO_RANK, so the test above has skipped it.

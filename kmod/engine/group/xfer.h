@@ -19,7 +19,6 @@ struct gpe_replica {
 	struct rb_node rb; /* in gpe_xfer_group.by_addr */
 	struct gpe_addr addr;
 	struct gpe_addr donor; /* most recently assigned donor */
-	u64 token; /* see gpe_xfer_rec.token */
 	u64 assigned_ns; /* when donor was assigned; 0 if before we joined */
 	bool synced; /* has the complete state */
 	bool discarded; /* gave up its state as a slow consumer; no new transfer yet */

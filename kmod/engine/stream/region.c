@@ -134,6 +134,14 @@ struct gpe_region *gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask,
 	return rgn;
 }
 
+struct gpe_region *gpe_region_pair(struct gpe_ctx *ctx, u32 rank)
+{
+	struct gpe_set pair = gpe_set_of(rank);
+
+	gpe_set_add(&pair, ctx->ep.self);
+	return gpe_region_get(ctx, pair, false);
+}
+
 void gpe_region_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	if (list_empty(&rgn->work))

@@ -212,6 +212,7 @@ struct gpe_region {
 	struct gpe_cork cork;
 	u32 inflight_data;	/* message fragments not yet ACKed by all */
 	u32 inflight_ctl;
+	u32 inflight_chunk; /* fragments of state transfers */
 	struct gpe_cc cc;
 	u64 pace_at; /* see gpe_pace_due() */
 	u64 resume_at; /* @pace_at if items wait for it, else U64_MAX */
@@ -276,6 +277,8 @@ struct gpe_region *gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask,
 				  u8 tag);
 struct gpe_region *gpe_region_find(struct gpe_ctx *ctx, struct gpe_set mask,
 				   u8 tag);
+/* Like gpe_region_get(), for the region of this node and node @rank. */
+struct gpe_region *gpe_region_pair(struct gpe_ctx *ctx, u32 rank);
 /* Return true if the send window admits @n more data items, or control items. */
 bool gpe_region_has_window(const struct gpe_region *rgn, u32 n, bool ctl);
 /* ACK @s at once: a view change or a GPE_SAFE message depends on the ACK. */

@@ -76,6 +76,8 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	s->cum = s->top;
 	if (gpe_item_is_ctl(msg->type))
 		rgn->inflight_ctl++;
+	else if (msg->type == GPE_IT_CHUNK)
+		rgn->inflight_chunk += msg->n_frags;
 	else
 		rgn->inflight_data += msg->n_frags;
 	gpe_tx_update_burst(ctx, rgn, msg);

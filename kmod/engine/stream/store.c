@@ -85,6 +85,8 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			index = max(index, get_unaligned_be64(msg->inl));
 		if (own && gpe_item_is_ctl(msg->type))
 			rgn->inflight_ctl--;
+		else if (own && msg->type == GPE_IT_CHUNK)
+			rgn->inflight_chunk -= msg->n_frags;
 		else if (own)
 			rgn->inflight_data -= msg->n_frags;
 		urgent |= msg->urgent;

@@ -175,8 +175,8 @@ struct gpe_w_report {
 
 /*
  * Message header. Followed, where applicable, by the destination port of a
- * unicast, struct gpe_w_rpc and struct gpe_w_frag, and always by struct
- * gpe_w_ext.
+ * unicast or chunk, struct gpe_w_rpc and struct gpe_w_frag, and always by
+ * struct gpe_w_ext.
  */
 struct gpe_w_msg {
 	u8 type;
@@ -225,6 +225,21 @@ struct gpe_w_order {
 struct gpe_w_open {
 	__be64 grp_id;
 	__be64 index;
+} __packed;
+
+enum gpe_w_chan_op {
+	GPE_W_CHAN_CREDIT = 1, /* CREDIT and CANCEL: from the recipient */
+	GPE_W_CHAN_CANCEL,
+	GPE_W_CHAN_END, /* END and ABORT: from the donor */
+	GPE_W_CHAN_ABORT,
+};
+
+struct gpe_w_chan {
+	u8 op;
+	__be16 blocks; /* CREDIT only, else ignored */
+	struct gpe_w_vid vid;
+	__be32 port;
+	__be32 dst_port;
 } __packed;
 
 struct gpe_w_props {

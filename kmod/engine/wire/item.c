@@ -369,6 +369,8 @@ bool gpe_item_check(u8 type, const u8 *inl, u32 len)
 		return gpe_request_check(inl, len);
 	case GPE_IT_REJECT:
 		return len == GPE_REJECT_LEN;
+	case GPE_IT_CHAN:
+		return len == GPE_LEN(chan) && *inl && *inl <= GPE_W_CHAN_ABORT;
 	}
 	return false;
 }
@@ -460,7 +462,7 @@ static bool gpe_port_range_ok(const struct gpe_w_log *w, u32 i, u8 extra,
 	if (w->ident_len == GPE_LEN(branch))
 		return w->n == 2 && gpe_is_bootstrap(GPE_XFER_KIND(reason)) &&
 		       GPE_XFER_FLAGS(reason) < 2 * GPE_BOOTSTRAP_STANDALONE;
-	return w->ident_len == GPE_XFER_IDENT_LEN &&
+	return w->ident_len == GPE_HINT_LEN &&
 	       (reason == GPE_XFER_FROM_DONOR || reason == GPE_XFER_WAIT ||
 		reason == GPE_XFER_CONFLICT);
 }

@@ -139,11 +139,6 @@ static inline bool gpe_op_enters(u8 op)
 #define GPE_PORT_RANGES_MAX \
 	((GPE_INLINE_MAX - GPE_LOG_HEAD) / GPE_PORT_RANGE_LEN)
 
-/* Length of gpe_xfer_rec.token. */
-#define GPE_TOKEN_LEN	8
-/* Length of gpe_log_entry.ident in GPE_OP_XFER, except in a bootstrap. */
-#define GPE_XFER_IDENT_LEN (GPE_HINT_LEN + GPE_TOKEN_LEN)
-
 /* gpe_port_range.reason in GPE_OP_PERM: mask of GPE_PERM_* and a serial number. */
 #define GPE_PERM_REASON(mask, nr) ((u16)((mask) | (nr) << 3))
 #define GPE_PERM_MASK(reason) ((reason) & GPE_PERM_ALL)
@@ -190,7 +185,7 @@ struct gpe_port_range {
  *	donor the recipient is repeated
  * @ident_len: bytes in @ident
  * @ident: join, connect: concatenated identities. GPE_OP_XFER: the hint of all
- *	recipients and gpe_xfer_rec.token, or for a bootstrap struct gpe_w_branch
+ *	recipients, or for a bootstrap struct gpe_w_branch
  */
 struct gpe_log_entry {
 	u8 op;

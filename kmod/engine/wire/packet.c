@@ -111,7 +111,7 @@ u32 gpe_wire_item_len(const struct gpe_msg *msg)
 {
 	if (gpe_item_is_ctl(msg->type))
 		return GPE_LEN(ctl) + msg->inl_len;
-	return GPE_LEN(msg) + (msg->type == GPE_IT_UNICAST ? GPE_ITEM_DST : 0) +
+	return GPE_LEN(msg) + (msg->type != GPE_IT_DATA ? GPE_ITEM_DST : 0) +
 	       (msg->flags & GPE_MSG_RPC ? GPE_ITEM_RPC : 0) +
 	       (msg->n_frags > 1 ? GPE_LEN(frag) : 0) + gpe_ext_len(msg);
 }
@@ -155,7 +155,7 @@ u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 	w->grp_id = cpu_to_be64(msg->grp_id);
 	w->vid = gpe_vid_to_wire(msg->vid);
 	w->port = cpu_to_be32(msg->sender.port);
-	if (msg->type == GPE_IT_UNICAST) {
+	if (msg->type != GPE_IT_DATA) {
 		put_unaligned_be32(msg->dst_port, q);
 		q += GPE_ITEM_DST;
 	}
@@ -276,11 +276,11 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 	it->grp_id = be64_to_cpu(w->grp_id);
 	it->vid = gpe_vid_from_wire(w->vid);
 	it->port = be32_to_cpu(w->port);
-	if (len < used + (it->type == GPE_IT_UNICAST ? GPE_ITEM_DST : 0) +
+	if (len < used + (it->type != GPE_IT_DATA ? GPE_ITEM_DST : 0) +
 			  (it->flags & GPE_MSG_RPC ? GPE_ITEM_RPC : 0) +
 			  (frag ? GPE_LEN(frag) : 0) + ext)
 		return -GPE_BAD(SHORT);
-	if (it->type == GPE_IT_UNICAST) {
+	if (it->type != GPE_IT_DATA) {
 		it->dst_port = get_unaligned_be32(p + used);
 		used += GPE_ITEM_DST;
 		if (!it->dst_port)
@@ -298,9 +298,13 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 			return -GPE_BAD(MALFORMED);
 		used += GPE_LEN(frag);
 	}
-	if (!it->grp_id || !it->vid.epoch || !it->port ||
-	    it->level > GPE_SAFE || it->len > GPE_FRAG_MAX ||
-	    !gpe_decode_ext(p + used, ext, it))
+	if (it->type == GPE_IT_CHUNK ?
+		    it->grp_id || (w->level & ~GPE_LEVEL_FRAG) || !it->total ||
+			    it->total > GPE_CHUNK_MAX :
+		    !it->grp_id)
+		return -GPE_BAD(MALFORMED);
+	if (!it->vid.epoch || !it->port || it->level > GPE_SAFE ||
+	    it->len > GPE_FRAG_MAX || !gpe_decode_ext(p + used, ext, it))
 		return -GPE_BAD(MALFORMED);
 	return used + ext;
 }

@@ -61,10 +61,7 @@ class _Channel(io.RawIOBase):
         # Only end of file proves that the snapshot is complete.
         while not self.donor and (yield from self.read_steps(_CHUNK)):
             pass
-        if self.donor:
-            self._call(c.sys_shutdown, c.SHUT_WR)
-        else:
-            c.sys_shutdown(self.waiters.fd, c.SHUT_RD)
+        self._call(c.sys_shutdown, c.SHUT_WR if self.donor else c.SHUT_RD)
 
     def run(self, steps: Steps) -> Any:
         return self.waiters.run(steps, self.deadline)
@@ -160,9 +157,7 @@ class State:
     @contextlib.asynccontextmanager
     async def aopen(self, timeout: Optional[float] = None) -> AsyncIterator[Stream]:
         """Like open(), for an async with statement, which gets a Stream."""
-        import asyncio
-
-        channel = await asyncio.to_thread(self._accept, deadline_of(timeout))
+        channel = self._accept(deadline_of(timeout))
         with contextlib.closing(channel.waiters):
             yield Stream(channel)
             await channel.arun(channel.finish_steps())

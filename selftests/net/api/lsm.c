@@ -84,8 +84,6 @@ TEST(each_hook_can_deny)
 	setsockopt(b, SOL_GROUP, GROUP_STATE, &st, sizeof(st));
 	ASSERT_EQ(0, try_join(b, "lsm"));
 	ASSERT_LT(0, next(b, &ev, sizeof(ev), NULL));
-	IS_REFUSED("socketpair", accept(b, NULL, NULL));
-	ASSERT_LT(0, next(b, &ev, sizeof(ev), NULL));
 	HOOKED("accept", conn = accept(b, NULL, NULL));
 	IS_REFUSED("recvmsg", recv(conn, &ev, 1, MSG_DONTWAIT));
 	HOOKED("shutdown", shutdown(a, SHUT_WR));

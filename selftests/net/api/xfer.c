@@ -6,12 +6,20 @@
  * test_xfer_ipv6.sh creates the nodes n1 to n3.
  */
 #define _GNU_SOURCE
+#include <linux/filter.h>
+#include <linux/userfaultfd.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <pthread.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
+#include "gsock.h"
 #include "harness.h"
 #include "nodes.h"
 #include "sockets.h"
@@ -23,6 +31,7 @@ static char block[65536], name[32];
 static struct group_props props;
 static struct group_state state = { .flags = GROUP_XFER_DONATE };
 static struct group_event event;
+static uid_t uid;
 static int home;
 
 static int shell(const char *command)
@@ -46,16 +55,18 @@ static long read_stat(const char *path, const char *key)
 	return n;
 }
 
-/* Join on @node with @props and @state, and return a nonblocking socket. */
+/* Join on @node as @uid with @props and @state, and return a nonblocking socket. */
 static int xfer_member(int node)
 {
 	int fd;
 
 	enter(node);
+	if (uid && seteuid(uid))
+		abort();
 	fd = socket(AF_GROUP, SOCK_SEQPACKET | SOCK_NONBLOCK, 0);
 	if (setsockopt(fd, SOL_GROUP, GROUP_PROPS, &props, sizeof(props)) ||
 	    setsockopt(fd, SOL_GROUP, GROUP_STATE, &state, sizeof(state)) ||
-	    try_join(fd, name))
+	    try_join(fd, name) || (uid && seteuid(0)))
 		abort();
 	return fd;
 }
@@ -89,25 +100,15 @@ static int next_state(int fd)
  */
 static bool accept_both(int donor, int recipient, int *to, int *from)
 {
-	struct pollfd p[2] = { { donor, POLLPRI, 0 },
-			       { recipient, POLLPRI, 0 } };
-	int *conn[2] = { to, from }, i;
-
 	if (next_state(donor) != GROUP_STATE_DONOR ||
-	    next_state(recipient) != GROUP_STATE_RECIPIENT)
+	    next_state(recipient) != GROUP_STATE_RECIPIENT ||
+	    !(polled(donor, POLLPRI) & polled(recipient, POLLPRI) & POLLPRI))
 		return false;
-	while ((p[0].fd >= 0 || p[1].fd >= 0) && poll(p, 2, DEADLINE_MS) > 0) {
-		i = !p[0].revents;
-		*conn[i] = accept(p[i].fd, NULL, NULL);
-		if (*conn[i] < 0 && errno != EAGAIN)
-			return false;
-		if (*conn[i] < 0)
-			continue;
-		p[i].fd = -1;
-		set_timeo(*conn[i], i ? SO_RCVTIMEO : SO_SNDTIMEO,
-			  2 * DEADLINE_MS);
-	}
-	return p[0].fd < 0 && p[1].fd < 0;
+	*to = accept(donor, NULL, NULL);
+	*from = accept(recipient, NULL, NULL);
+	set_timeo(*to, SO_SNDTIMEO, 2 * DEADLINE_MS);
+	set_timeo(*from, SO_RCVTIMEO, 2 * DEADLINE_MS);
+	return *to >= 0 && *from >= 0;
 }
 
 /* Read a snapshot up to end of file. Return its size, or -errno. */
@@ -120,11 +121,27 @@ static long read_snapshot(int from)
 	return n ? -errno : sum;
 }
 
-static bool finish(int to, int from)
+/* Write and read a whole snapshot, without confirming it. */
+static bool copy(int to, int from)
 {
 	return write(to, "state", 5) == 5 && !shutdown(to, SHUT_WR) &&
 	       read_snapshot(from) == 5;
 }
+
+static bool finish(int to, int from)
+{
+	return copy(to, from) && !shutdown(from, SHUT_RD);
+}
+
+/* Write until an error occurs, and return its errno. */
+static int write_all(int to)
+{
+	while (write(to, block, sizeof(block)) > 0)
+		;
+	return errno;
+}
+
+#define ERRNO(call) ((call) < 0 ? errno : 0)
 
 static bool transfer(int donor, int recipient)
 {
@@ -216,16 +233,77 @@ TEST_F(xfer, descriptor_is_a_stream_that_pins_the_module)
 	EXPECT_EQ(EOPNOTSUPP, accept(self->from, NULL, NULL) < 0 ? errno : 0);
 	getsockopt(self->to, SOL_SOCKET, SO_TYPE, &type, &len);
 	EXPECT_EQ(SOCK_STREAM, type);
+	getsockopt(self->to, SOL_SOCKET, SO_DOMAIN, &type, &len);
+	EXPECT_EQ(AF_GROUP, type);
 	EXPECT_EQ(EOPNOTSUPP, write(self->from, "x", 1) < 0 ? errno : 0);
 	EXPECT_EQ(-EOPNOTSUPP, read_snapshot(self->to));
-	/* The transfer continues after both group sockets are closed. */
+	/* The descriptors outlive the group sockets. The recipient's leave aborts. */
 	close(self->a);
 	close(self->b);
 	EXPECT_EQ(refs + 2, read_stat("/sys/module/gsock/refcnt", ""));
-	EXPECT_TRUE(finish(self->to, self->from));
+	EXPECT_EQ(ECONNRESET, write_all(self->to));
+	EXPECT_EQ(-ECONNRESET, read_snapshot(self->from));
 	close(self->to);
 	close(self->from);
 	EXPECT_EQ(refs, read_stat("/sys/module/gsock/refcnt", ""));
+}
+
+/* Passing descriptors would bypass the limits and garbage collection of AF_UNIX. */
+TEST_F(xfer, descriptor_passes_no_control_messages)
+{
+	struct {
+		struct cmsghdr head;
+		int fd;
+	} ctl = { { CMSG_LEN(sizeof(int)), SOL_SOCKET, SCM_RIGHTS }, 0 };
+	struct iovec iov = { block, 1 };
+	struct msghdr msg = { NULL, 0, &iov, 1, &ctl, sizeof(ctl), 0 };
+
+	BEGIN();
+	EXPECT_EQ(EOPNOTSUPP, ERRNO(sendmsg(self->to, &msg, 0)));
+}
+
+TEST_F(xfer, credit_bounds_a_nonblocking_donor)
+{
+	long sent = 0, n;
+
+	BEGIN();
+	EXPECT_EQ(0, polled(self->from, POLLIN));
+	EXPECT_EQ(EAGAIN, ERRNO(recv(self->from, block, 1, MSG_DONTWAIT)));
+	ASSERT_EQ(POLLOUT, wait_for(self->to, POLLOUT));
+	while ((n = send(self->to, block, sizeof(block), MSG_DONTWAIT)) > 0)
+		sent += n;
+	EXPECT_EQ(EAGAIN, errno);
+	EXPECT_EQ(MIB, sent);
+	EXPECT_EQ(0, polled(self->to, POLLOUT));
+	ASSERT_EQ(POLLIN, wait_for(self->from, POLLIN));
+	EXPECT_EQ(EFAULT, ERRNO(syscall(SYS_read, self->from, NULL, 1)));
+	for (n = 0; n < MIB / 2; n += sizeof(block))
+		ASSERT_EQ(sizeof(block),
+			  recv(self->from, block, sizeof(block), MSG_WAITALL));
+	EXPECT_EQ(POLLOUT, wait_for(self->to, POLLOUT));
+	close(self->from);
+	EXPECT_TRUE(wait_for(self->to, 0) & POLLERR);
+}
+
+TEST_F(xfer, child_donates_after_its_parent_has_left)
+{
+	int i, result;
+
+	BEGIN();
+	close(self->a);
+	if (!fork()) {
+		for (i = 0; i < 3 * MIB; i += sizeof(block))
+			if (write(self->to, block, sizeof(block)) !=
+			    sizeof(block))
+				_exit(1);
+		_exit(shutdown(self->to, SHUT_WR));
+	}
+	close(self->to);
+	EXPECT_EQ(3 * MIB, read_snapshot(self->from));
+	EXPECT_EQ(0, shutdown(self->from, SHUT_RD));
+	wait(&result);
+	EXPECT_EQ(0, result);
+	EXPECT_TRUE(transfer(self->b, xfer_member(1)));
 }
 
 TEST_F(xfer, child_donates_by_sendfile_and_splice)
@@ -260,6 +338,61 @@ TEST_F(xfer, partial_snapshot_never_reads_as_eof)
 	EXPECT_TRUE(transfer(self->a, self->b));
 }
 
+TEST_F(xfer, recipient_confirms_only_after_eof)
+{
+	BEGIN();
+	EXPECT_EQ(ENOTCONN, ERRNO(shutdown(self->from, SHUT_RD)));
+	ASSERT_TRUE(copy(self->to, self->from));
+	EXPECT_EQ(EPIPE, ERRNO(write(self->to, "x", 1)));
+	EXPECT_EQ(EOPNOTSUPP, ERRNO(shutdown(self->from, SHUT_WR)));
+	EXPECT_EQ(0, shutdown(self->from, SHUT_RD));
+	EXPECT_EQ(0, shutdown(self->from, SHUT_RD));
+	EXPECT_EQ(0, read_snapshot(self->from));
+}
+
+/* A member that fails to install the state must not spread its old one. */
+TEST_F(xfer, close_without_confirming_requests_the_state_again)
+{
+	int i;
+
+	BEGIN();
+	ASSERT_TRUE(copy(self->to, self->from));
+	/* Donors rotate, so one of two further members would be assigned to @b. */
+	state.flags = GROUP_XFER_RECEIVE;
+	for (i = 0; i < 2; i++)
+		ASSERT_TRUE(transfer(self->a, xfer_member(3)));
+	ASSERT_EQ(3, send(sender(3), "old", 3, 0));
+	close(self->from);
+	ASSERT_EQ(GROUP_EV_STATE,
+		  next(self->b, &event, sizeof(event), NULL) > 3 ? event.type :
+								   -1);
+	ASSERT_EQ(GROUP_STATE_RECIPIENT, event.state);
+	ASSERT_EQ(GROUP_STATE_DONOR, next_state(self->a));
+	EXPECT_TRUE(finish(accept(self->a, NULL, NULL),
+			   accept(self->b, NULL, NULL)));
+}
+
+TEST_F(xfer, library_transfers_a_buffer)
+{
+	static char big[MIB / 2];
+	void *data = NULL;
+	size_t len = 0;
+
+	memset(big + 70000, 'x', 70000);
+	BEGIN();
+	ASSERT_EQ(0, gsock_state_send(self->to, big, sizeof(big)));
+	EXPECT_EQ(-EMSGSIZE, gsock_state_recv(self->from, 99999, &data, &len));
+	EXPECT_EQ(-ENOTCONN, gsock_state_confirm(self->from));
+	close(self->from);
+	ASSERT_TRUE(accept_both(self->a, self->b, &self->to, &self->from));
+	EXPECT_EQ(-EINVAL, gsock_state_accept(self->b));
+	ASSERT_EQ(0, gsock_state_send(self->to, big, sizeof(big)));
+	ASSERT_EQ(0, gsock_state_recv(self->from, sizeof(big), &data, &len));
+	ASSERT_EQ(sizeof(big), len);
+	EXPECT_EQ(0, memcmp(big, data, len));
+	EXPECT_EQ(0, gsock_state_confirm(self->from));
+}
+
 TEST_F(xfer, recipient_can_donate_before_it_closes)
 {
 	BEGIN();
@@ -285,9 +418,7 @@ TEST_F(xfer, recipient_stalls)
 	setns(home, CLONE_NEWNET);
 	put_file(SYSCTL "max_state_idle_ms", "2000");
 	BEGIN();
-	while (write(self->to, block, sizeof(block)) > 0)
-		;
-	EXPECT_TRUE(errno == EPIPE || errno == ECONNRESET);
+	EXPECT_EQ(ECONNRESET, write_all(self->to));
 	ASSERT_EQ(0, ftruncate(file, 1));
 	EXPECT_EQ(-1, sendfile(self->to, file, NULL, 1));
 	shutdown(self->to, SHUT_WR);
@@ -324,9 +455,7 @@ TEST_F(xfer, max_recipients_queues_further_recipients)
 	EXPECT_EQ(ECONNABORTED, accept(self->a, NULL, NULL) < 0 ? errno : 0);
 	EXPECT_TRUE(transfer(self->a, p.fd));
 	ASSERT_EQ(GROUP_STATE_RECIPIENT, next_state(lazy));
-	fcntl(lazy, F_SETFL, 0);
 	EXPECT_EQ(ECONNABORTED, accept(lazy, NULL, NULL) < 0 ? errno : 0);
-	fcntl(lazy, F_SETFL, O_NONBLOCK);
 	EXPECT_TRUE(transfer(self->a, lazy));
 }
 
@@ -416,13 +545,26 @@ TEST_F(xfer, one_of_two_slow_consumers_keeps_the_state)
 
 /* ---- transfers between nodes only ---- */
 
-FIXTURE(tcp) { int a, b, to, from; };
-FIXTURE_VARIANT(tcp) { int node; };
-FIXTURE_VARIANT_ADD(tcp, two_nodes) { .node = 2 };
-FIXTURE_SETUP(tcp) { prepare(); }
-FIXTURE_TEARDOWN(tcp) {}
+FIXTURE(remote)
+{
+	int a, b, to, from;
+};
+FIXTURE_VARIANT(remote)
+{
+	int node;
+};
+FIXTURE_VARIANT_ADD(remote, two_nodes){ .node = 2 };
+FIXTURE_SETUP(remote)
+{
+	prepare();
+}
+FIXTURE_TEARDOWN(remote)
+{
+	setns(home, CLONE_NEWNET);
+	put_file(SYSCTL "max_state_idle_ms", "30000");
+}
 
-TEST_F(tcp, connection_is_charged_to_the_donor)
+TEST_F(remote, buffer_is_charged_to_the_donor)
 {
 	long before;
 
@@ -434,50 +576,162 @@ TEST_F(tcp, connection_is_charged_to_the_donor)
 	self->a = xfer_member(1);
 	ASSERT_EQ(0, put_file("/tmp/cg2/cgroup.procs", "0"));
 	ASSERT_EQ(GROUP_STATE_NONE, next_state(self->a));
+	before = read_stat("/tmp/cg2/donor/memory.current", "");
 	ASSERT_TRUE(
 		accept_both(self->a, xfer_member(2), &self->to, &self->from));
-	before = read_stat("/tmp/cg2/donor/memory.current", "");
-	setsockopt(self->to, SOL_SOCKET, SO_SNDBUFFORCE, &(int){ 2 * MIB },
-		   sizeof(int));
-	fill(self->to, sizeof(block));
 	EXPECT_GT(read_stat("/tmp/cg2/donor/memory.current", ""), before + MIB);
 	rmdir("/tmp/cg2/donor");
 }
 
-/*
- * Connect from @node to the TCP port of the donor's descriptor @to, and send
- * @len bytes.
- */
-static int connect_unauth(int node, int to, int len)
+/* Return a socket that listens on TCP port @port of @node, for IPv4 and IPv6. */
+static int tcp_listen(int node, int port)
 {
-	struct sockaddr_storage port;
-	socklen_t size = sizeof(port);
+	struct sockaddr_in6 addr = { AF_INET6, .sin6_port = htons(port) };
 	int fd;
 
-	getsockname(to, (void *)&port, &size);
 	enter(node);
-	fd = socket(port.ss_family, SOCK_STREAM, 0);
-	return connect(fd, (void *)&port, size) || write(fd, block, len) != len ? -1 : fd;
+	fd = socket(AF_INET6, SOCK_STREAM, 0);
+	return bind(fd, (void *)&addr, sizeof(addr)) || listen(fd, 8) ? -1 : fd;
 }
 
-TEST_F(tcp, unauthenticated_connections_are_harmless)
+/* Any user can listen on the TCP port with the number of the bearer's UDP port. */
+TEST_F(remote, tcp_listener_is_not_contacted)
 {
-	int i, fd = -1;
+	int squatter = tcp_listen(1, GSOCK_PORT_DEFAULT);
 
+	ASSERT_LE(0, squatter);
 	BEGIN();
-	for (i = 0; i < 100; i++) {
-		fd = connect_unauth(3, self->to, 0);
-		ASSERT_LE(0, fd);
-	}
-	/* The last connection sends the handshake's magic, but no valid token. */
-	strcpy(block, "gsock_st");
-	ASSERT_EQ(40, write(fd, block, 40));
-	EXPECT_EQ(-ECONNRESET, read_snapshot(fd));
-	EXPECT_TRUE(transfer(self->a, xfer_member(3)));
-	EXPECT_TRUE(wait_for(fd - 1, POLLIN) || wait_for(fd - 1, POLLIN));
+	EXPECT_TRUE(finish(self->to, self->from));
+	EXPECT_EQ(0, polled(squatter, POLLIN));
 }
 
-TEST_F(tcp, anycast_avoids_a_recipient)
+/* A page whose faults are never resolved. */
+static struct sock_fprog stuck = { .len = 1 };
+
+static void *hold_socket_lock(void *fd)
+{
+	setsockopt(*(int *)fd, SOL_SOCKET, SO_ATTACH_FILTER, &stuck,
+		   sizeof(stuck));
+	return NULL;
+}
+
+static void *hold_read_lock(void *fd)
+{
+	return (void *)read(*(int *)fd, stuck.filter, 1);
+}
+
+/* No timer or worker waits for a lock that a program can hold in a page fault. */
+TEST_F(remote, locked_descriptor_times_out)
+{
+	struct uffdio_register area = { .mode = UFFDIO_REGISTER_MODE_MISSING };
+	int faults = syscall(SYS_userfaultfd, 0), i;
+	struct uffdio_api api = { .api = UFFD_API };
+	struct uffd_msg fault;
+	pthread_t thread;
+
+	if (faults < 0)
+		SKIP(return, "this kernel has no userfaultfd");
+	stuck.filter = mmap(NULL, getpagesize(), PROT_READ | PROT_WRITE,
+			    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	area.range = (struct uffdio_range){ (long)stuck.filter, getpagesize() };
+	ASSERT_EQ(0, ioctl(faults, UFFDIO_API, &api) ||
+			     ioctl(faults, UFFDIO_REGISTER, &area));
+	put_file(SYSCTL "max_state_idle_ms", "2000");
+	BEGIN();
+	ASSERT_EQ(1, write(self->to, "x", 1));
+	for (i = 0; i < 2; i++) {
+		pthread_create(&thread, NULL,
+			       i ? hold_socket_lock : hold_read_lock,
+			       &self->from);
+		ASSERT_EQ(sizeof(fault), read(faults, &fault, sizeof(fault)));
+	}
+	EXPECT_EQ(ECONNRESET, write_all(self->to));
+	EXPECT_TRUE(transfer(self->a, xfer_member(2)));
+}
+
+/* Set the limit of all namespaces together, and those of nodes 1 and 2. */
+static int set_user_kbytes(long kbytes)
+{
+	char text[24];
+	int node, err;
+
+	sprintf(text, "%ld", kbytes);
+	err = setns(home, CLONE_NEWNET) ||
+	      put_file(SYSCTL "max_user_kbytes", text);
+	for (node = 1; node <= 2; node++) {
+		enter(node);
+		err |= put_file(SYSCTL "max_user_kbytes", text);
+	}
+	return err;
+}
+
+/* Transfers have no common table. Only the user's own memory limit bounds them. */
+TEST_F(remote, one_user_cannot_exhaust_transfers)
+{
+	long limit = read_stat(SYSCTL "max_user_kbytes", "");
+	int recipient[81], i;
+
+	props.msg_max = 64;
+	uid = 65534;
+	ASSERT_EQ(0, set_user_kbytes(4 * MIB));
+	for (i = 0; i < ARRAY_SIZE(recipient); i++) {
+		snprintf(name, sizeof(name), "hog%d", i);
+		ASSERT_EQ(GROUP_STATE_NONE, next_state(xfer_member(1)));
+		recipient[i] = xfer_member(2);
+		ASSERT_EQ(GROUP_STATE_RECIPIENT, next_state(recipient[i]));
+		if (i == ARRAY_SIZE(recipient) - 1)
+			set_user_kbytes(1024);
+		ASSERT_EQ(i < ARRAY_SIZE(recipient) - 1 ? 0 : EDQUOT,
+			  ERRNO(accept(recipient[i], NULL, NULL)));
+	}
+	uid = 0;
+	strcpy(name, "victim");
+	self->a = xfer_member(1);
+	ASSERT_EQ(GROUP_STATE_NONE, next_state(self->a));
+	EXPECT_TRUE(transfer(self->a, xfer_member(2)));
+	set_user_kbytes(limit);
+}
+
+#define SPEED_BYTES (32 * MIB)
+
+/* Return the time in ms that SPEED_BYTES take from @to to @from, or -1. */
+static long time_copy(int to, int from)
+{
+	uint64_t start = now_ms();
+	long n;
+
+	if (!fork()) {
+		for (n = 0; n < SPEED_BYTES; n += sizeof(block))
+			if (write(to, block, sizeof(block)) != sizeof(block))
+				_exit(1);
+		_exit(shutdown(to, SHUT_WR));
+	}
+	n = read_snapshot(from);
+	wait(NULL);
+	return n == SPEED_BYTES ? now_ms() - start : -1;
+}
+
+TEST_F(remote, speed_compared_with_tcp)
+{
+	struct sockaddr_in6 n2 = { AF_INET6, htons(9),
+				   .sin6_addr.s6_addr = { 0xfd, [15] = 2 } };
+	int listener = tcp_listen(2, 9), fd;
+	long tcp_ms, xfer_ms;
+
+	enter(1);
+	fd = socket(AF_INET6, SOCK_STREAM, 0);
+	ASSERT_EQ(0, connect(fd, (void *)&n2, sizeof(n2)));
+	tcp_ms = time_copy(fd, accept(listener, NULL, NULL));
+	BEGIN();
+	xfer_ms = time_copy(self->to, self->from);
+	TH_LOG("32 MiB: TCP %ld ms, state transfer %ld ms", tcp_ms, xfer_ms);
+	ASSERT_LT(0, xfer_ms);
+	/* TCP handles 64 KiB at once here, the engine each datagram. Debug kernels differ. */
+	if (time_scale() == 1)
+		EXPECT_LE(xfer_ms, 6 * tcp_ms);
+}
+
+TEST_F(remote, anycast_avoids_a_recipient)
 {
 	struct sockaddr_group any = { AF_GROUP, .sgr_kind = GROUP_ADDR_ANY };
 	int i, d;
@@ -490,42 +744,8 @@ TEST_F(tcp, anycast_avoids_a_recipient)
 	}
 }
 
-TEST_F(tcp, unauthenticated_limit_is_per_address)
-{
-	struct pollfd other = { .events = POLLIN };
-	int i, first;
-
-	BEGIN();
-	other.fd = connect_unauth(2, self->to, 1);
-	ASSERT_LE(0, other.fd);
-	first = connect_unauth(3, self->to, 1);
-	for (i = 0; i < 8; i++)
-		ASSERT_LE(0, connect_unauth(3, self->to, 1));
-	EXPECT_EQ(-ECONNRESET, read_snapshot(first));
-	EXPECT_EQ(0, poll(&other, 1, 0));
-	EXPECT_EQ(-ECONNRESET, read_snapshot(other.fd));
-}
-
-/* With SYN cookies, the listener accepts a connection before its first bytes arrive. */
-TEST_F(tcp, recipient_is_served_with_syn_cookies)
-{
-	static const char cookies[] = "/proc/sys/net/ipv4/tcp_syncookies";
-	int c;
-
-	BEGIN();
-	enter(1);
-	if (put_file(cookies, "2"))
-		SKIP(return, "this kernel has no SYN cookies");
-	ASSERT_EQ(0, shell("/usr/bin/tc qdisc add dev v1 root netem rate 200kbit"));
-	c = xfer_member(3);
-	EXPECT_TRUE(accept_both(self->a, c, &self->to, &self->from));
-	shell("/usr/bin/tc qdisc del dev v1 root");
-	enter(1);
-	put_file(cookies, "1");
-}
-
 /* Regression: a rejoined member without view events lost its state at each later view. */
-TEST_F(tcp, state_is_transferred_once_after_a_rejoin)
+TEST_F(remote, state_is_transferred_once_after_a_rejoin)
 {
 	int c, d;
 
@@ -548,17 +768,49 @@ TEST_F(tcp, state_is_transferred_once_after_a_rejoin)
 	EXPECT_EQ(2, next(c, block, 9, NULL));
 }
 
-/* Must run last: it deletes node 1, whose namespace only the donor's descriptor pins. */
-TEST_F(tcp, donor_node_fails)
+/* The detection time that lib.sh sets, and a margin. */
+#define FAILURE_MS ((600 + 200) * time_scale())
+
+/* Cut the link of @node, and return the time. */
+static uint64_t cut(int node)
 {
+	struct ifreq req = { .ifr_name = { 'v', '0' + node } };
+
+	if (setns(home, CLONE_NEWNET) ||
+	    ioctl(socket(AF_INET, SOCK_DGRAM, 0), SIOCSIFFLAGS, &req))
+		abort();
+	return now_ms();
+}
+
+TEST_F(remote, recipient_node_fails)
+{
+	uint64_t start;
+
+	BEGIN();
+	start = cut(2);
+	EXPECT_EQ(ECONNRESET, write_all(self->to));
+	TH_LOG("the donor failed after %d ms", (int)(now_ms() - start));
+	EXPECT_LE(now_ms() - start, FAILURE_MS);
+	EXPECT_EQ(-ECONNRESET, read_snapshot(self->from));
+	ASSERT_EQ(0, shell("/usr/bin/ip link set v2 up"));
+	EXPECT_TRUE(transfer(self->a, self->b));
+}
+
+/* Must run last: it deletes node 1, whose namespace only the donor's descriptor pins. */
+TEST_F(remote, donor_node_fails)
+{
+	uint64_t start;
+
 	BEGIN();
 	close(self->a);
 	ASSERT_EQ(0, shell("/usr/bin/ip netns del n1"));
 	EXPECT_EQ(0, poll(&(struct pollfd){ self->from, POLLIN, 0 }, 1, 3000));
 	ASSERT_EQ(1, write(self->to, "x", 1));
 	ASSERT_EQ(1, read(self->from, block, 1));
-	ASSERT_EQ(0, shell("/usr/bin/ip link set v1 down"));
+	start = cut(1);
 	EXPECT_EQ(-ECONNRESET, read_snapshot(self->from));
+	TH_LOG("the recipient failed after %d ms", (int)(now_ms() - start));
+	EXPECT_LE(now_ms() - start, FAILURE_MS);
 	EXPECT_EQ(GROUP_STATE_NONE, next_state(self->b));
 }
 

@@ -158,12 +158,12 @@ static uint32_t datagram_len(const uint8_t *p, uint32_t avail)
 		const uint8_t *it = p + at;
 		uint32_t ext = be(it + 2, 2), total = be(it + 4, 4);
 
-		if (it[0] > 2) { /* a control item */
+		if (it[0] > 3) { /* a control item */
 			at += 4 + it[2];
 			continue;
 		}
 		messages++;
-		at += 36 + (it[0] == 2 ? 4 : 0); /* addressed to one member */
+		at += 36 + (it[0] >= 2 ? 4 : 0); /* addressed to one member */
 		if (it[1] & 0x80) { /* a fragment: index, count, size */
 			const uint8_t *f = p + at;
 			uint32_t idx = be(f, 2), frag = be(f + 4, 4);

@@ -97,9 +97,6 @@ static bool call_join(void)
 		fd = any_socket();
 	if (tries == 4 && !one_in(4))
 		return false;
-	/* The relay carries no TCP, so state transfer works only within a node. */
-	if (*name == 'b' && !one_in(8))
-		enter_node(0);
 	if (!move_fd(socket(AF_GROUP, type | (one_in(4) ? 0 : SOCK_NONBLOCK), 0), fd))
 		return false;
 	prepare(fd, name);
@@ -217,12 +214,15 @@ static bool call_accept(void)
 	if (tries == 8 && !one_in(8))
 		return false;
 	fd = accept4(listener, NULL, NULL, ONE_OF(0, SOCK_NONBLOCK));
-	/*
-	 * Most donors complete the transfer, so that recipients proceed to read
-	 * messages.
-	 */
-	if (fd >= 0 && write(fd, area, below(5000)) >= 0 && !one_in(4))
-		shutdown(fd, SHUT_WR);
+	/* Most transfers complete, so that recipients proceed to read messages. */
+	if (fd >= 0 && !one_in(4)) {
+		set_timeo(fd, SO_SNDTIMEO, 20);
+		set_timeo(fd, SO_RCVTIMEO, 20);
+		if (write(fd, area, below(5000)) < 0)
+			while (read(fd, area, 5000) > 0)
+				;
+		shutdown(fd, SHUT_RDWR);
+	}
 	return move_fd(fd, FD_SOCKET + SOCKETS - 1 - below(3));
 }
 

@@ -5,16 +5,18 @@
  * later members. On the message "stop" every member prints its checksum and
  * exits; the checksums must be equal, whenever each member joined.
  *
- *	state_member GROUP BYTES MESSAGES [die | ignore | poll | stop]
+ *	state_member GROUP BYTES MESSAGES [die | ignore | poll | reject | stop]
  *
- * BYTES is the padding that follows the checksum in the state. The member sends
+ * BYTES is the padding that follows the checksum; the recipient checks it. The member sends
  * MESSAGES messages, one for each record that it reads. The modes are:
  *
  *	die	exit halfway through donating the state
  *	ignore	never call accept() as a donor
- *	poll	use a nonblocking socket, and wait in poll() instead of accept()
+ *	poll	use nonblocking descriptors, and wait in poll()
+ *	reject	read the state, but never confirm it
  *	stop	take no part in state transfer; send "stop" and exit
  */
+#define _GNU_SOURCE
 #include <errno.h>
 #include <linux/group.h>
 #include <poll.h>
@@ -31,7 +33,9 @@ static struct {
 	uint64_t messages;
 } state;
 
-static char block[65536];
+/* Byte i of the padding is pattern[i % PERIOD]. A prime reveals misplaced blocks. */
+#define PERIOD 65521
+static char block[65536], pattern[PERIOD + sizeof(block)];
 static size_t bytes;
 static const char *mode = "";
 static int sock;
@@ -47,29 +51,34 @@ static int accept_transfer(void)
 {
 	struct sockaddr_group from;
 	socklen_t len = sizeof(from);
-	struct pollfd p = { .fd = sock, .events = POLLPRI };
-	int fd, flags = strcmp(mode, "poll") ? 0 : SOCK_NONBLOCK;
+	int fd = accept4(sock, (struct sockaddr *)&from, &len,
+			 strcmp(mode, "poll") ? 0 : SOCK_NONBLOCK);
 
-	for (;;) {
-		fd = accept(sock, (struct sockaddr *)&from, &len);
-		if (fd >= 0 && from.sgr_family == AF_GROUP && from.sgr_port)
-			return fd;
-		if (fd >= 0)
-			fprintf(stderr, "accept returned no member address\n");
-		if (fd >= 0 || errno != EAGAIN || !flags)
-			return -1;
-		if (poll(&p, 1, 20000) != 1 || !(p.revents & POLLPRI))
-			die("poll");
-	}
+	if (fd >= 0 && (from.sgr_family != AF_GROUP || !from.sgr_port))
+		die("accept returned no member address");
+	return fd;
 }
 
-static bool write_all(int fd, const void *p, size_t n)
+/* Like write() if @events is POLLOUT, else like read(). Wait if @fd is nonblocking. */
+static ssize_t io(int fd, void *buf, size_t len, short events)
 {
-	const char *at = p;
+	struct pollfd p = { .fd = fd, .events = events };
+	ssize_t n;
+
+	do {
+		n = events == POLLOUT ? write(fd, buf, len) :
+					read(fd, buf, len);
+	} while (n < 0 && errno == EAGAIN && poll(&p, 1, -1) == 1);
+	return n;
+}
+
+static bool write_all(int fd, void *p, size_t n)
+{
+	char *at = p;
 	ssize_t ret;
 
 	for (; n; n -= ret, at += ret) {
-		ret = write(fd, at, n);
+		ret = io(fd, at, n, POLLOUT);
 		if (ret <= 0)
 			return false;
 	}
@@ -95,7 +104,7 @@ static void donate(void)
 			printf("dying\n");
 			_exit(0);
 		}
-		ok = write_all(fd, block, n);
+		ok = write_all(fd, pattern + (bytes - left) % PERIOD, n);
 		left -= n;
 	}
 	if (ok && !shutdown(fd, SHUT_WR))
@@ -114,19 +123,25 @@ static void receive_state(void)
 		return;
 	}
 	while (got < sizeof(state)) {
-		n = read(fd, (char *)&state + got, sizeof(state) - got);
+		n = io(fd, (char *)&state + got, sizeof(state) - got, POLLIN);
 		if (n <= 0)
 			break;
 		got += n;
 	}
-	while (n > 0) {
-		n = read(fd, block, sizeof(block));
-		got += n > 0 ? n : 0;
+	printf("receiving\n");
+	for (got = 0; n > 0; got += n > 0 ? n : 0) {
+		n = io(fd, block, sizeof(block), POLLIN);
+		if (n > 0 && memcmp(block, pattern + got % PERIOD, n) &&
+		    strcmp(mode, "reject"))
+			die("the state is corrupt");
 	}
-	if (n < 0)
+	/* Without a pause, the retries would occupy the CPU. */
+	if (!strcmp(mode, "reject"))
+		poll(NULL, 0, 200);
+	else if (n < 0 || shutdown(fd, SHUT_RD))
 		printf("transfer aborted: %s\n", strerror(errno));
 	else
-		printf("received %zu\n", got - sizeof(state));
+		printf("received %zu\n", got);
 	close(fd);
 }
 
@@ -183,6 +198,8 @@ int main(int argc, char **argv)
 	bytes = strtoull(argv[2], NULL, 0);
 	left = atoi(argv[3]);
 	mode = argc > 4 ? argv[4] : "";
+	for (size_t i = 0; i < sizeof(pattern); i++)
+		pattern[i] = i < PERIOD ? rand() : pattern[i - PERIOD];
 	join(argv[1]);
 	if (!strcmp(mode, "stop"))
 		return send(sock, "stop", 4, 0) != 4;

@@ -186,6 +186,9 @@ void sim_bound_quiescent(struct sim_node *n)
 	check_quotas(n, &info);
 	check_owners(n, &info);
 	check_perm_requests(n);
+	if (n->chans)
+		sim_violation("V11", "a state transfer on node %u never ends",
+			      n->index);
 	if (n->payload)
 		sim_violation("memory",
 			      "node %u holds %llu bytes of messages that all "

@@ -2,39 +2,20 @@
 /*
  * State transfer in the simulated applications, and the check of V12. An
  * application's state is a checksum over all multicasts that it has read. A
- * recipient starts from the sum that its donor had at the view of the transfer.
+ * recipient starts from the sum that its donor sends (channel.c).
  * The history checker verifies that all synced members have the same sum in
  * each view.
  *
  * Only some groups use state transfer. Transfers take time, and some fail.
  * Occasionally a member loses its state, as a slow consumer does.
  */
+#include "group/local.h"
+#include "group/table.h"
+#include "group/xfer.h"
 #include "sim.h"
-
-/* The state that a donor has provided for one transfer. */
-struct donation {
-	struct gpe_vid vid;
-	struct gpe_addr recipient;
-	struct gpe_addr donor;
-	u64 token;
-	u64 sum;
-};
-
-static struct {
-	struct donation *donation;
-	u32 n_donations;
-} all;
-
-/*
- * A transfer fails if the donor has provided no state after this time. The
- * donor may read its record one round trip later than the recipient.
- */
-#define DONOR_TIMEOUT_NS (2 * SIM_S + 2 * S.rtt_ns)
 
 void xfer_reset(void)
 {
-	free(all.donation);
-	memset(&all, 0, sizeof(all));
 	state_reset();
 }
 
@@ -132,28 +113,23 @@ static bool is_sock(const struct sim_sock *s, const struct gpe_addr *addr)
 
 static void donate(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 {
-	char name[GPE_NAME_MAX + 1];
-	u32 i, n = 0;
+	const struct gpe_group *grp = s->base.local->grp;
+	const struct gpe_replica *rep;
+	u32 n[2] = { 0 };
 
 	check_donor(s->member, &rec->vid);
 	state_donate(s, rec);
-	all.donation =
-		sim_grow(all.donation, all.n_donations, sizeof(*all.donation));
-	all.donation[all.n_donations++] =
-		(struct donation){ rec->vid, rec->recipient, rec->donor,
-				   rec->token, s->xfer.sum };
-	snprintf(name, sizeof(name), "group%u", s->group);
-	for (i = 0; i < all.n_donations; i++)
-		n += gpe_addr_equal(&all.donation[i].donor, &rec->donor) &&
-		     donates(all.donation[i].recipient.port) ==
-			     donates(rec->recipient.port) &&
-		     gpe_xfer_is_current(s->node->host.engine, name,
-					 &all.donation[i].recipient,
-					 all.donation[i].token);
+	if (!grp || !grp->xfer)
+		return;
 	/* Recipients that can donate, and all others, have a limit each. */
-	if (n > max_recipients(s->group))
-		sim_violation("limits", "n%u-%u has %u concurrent recipients",
-			      s->node->index + 1, s->base.port, n);
+	list_for_each_entry(rep, &grp->xfer->replicas, list)
+		if (rep->receiving &&
+		    gpe_addr_equal(&rep->donor, &rec->donor) &&
+		    ++n[rep->can_donate] > max_recipients(s->group))
+			sim_violation(
+				"limits",
+				"n%u-%u has too many concurrent recipients",
+				s->node->index + 1, s->base.port);
 }
 
 static void bootstrap(struct sim_sock *s, const struct gpe_xfer_rec *rec)
@@ -179,9 +155,13 @@ void xfer_record(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 
 	if (s->xfer.flags && gpe_is_bootstrap(rec->kind))
 		bootstrap(s, rec);
-	if (rec->kind == GPE_XFER_FROM_DONOR && is_sock(s, &rec->donor) &&
-	    !s->xfer.stale && !xfer_discarded(s))
-		donate(s, rec);
+	if (rec->kind == GPE_XFER_FROM_DONOR && is_sock(s, &rec->donor)) {
+		bool has_state = !s->xfer.stale && !xfer_discarded(s);
+
+		if (has_state)
+			donate(s, rec);
+		chan_donate(s, rec, has_state);
+	}
 	if (!is_sock(s, &rec->recipient))
 		return;
 	sim_trace_group(s->group, "n%u-%u: state %s, in view %llu.%llu",
@@ -203,22 +183,7 @@ void xfer_record(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 	s->xfer.queued = 0;
 	s->xfer.recipient = rec->recipient;
 	s->xfer.donor = rec->donor;
-	s->xfer.start_ns = S.now;
-}
-
-static const struct donation *donation_for(const struct sim_sock *s)
-{
-	u32 i;
-
-	for (i = all.n_donations; i--;) {
-		const struct donation *g = &all.donation[i];
-
-		if (gpe_addr_equal(&g->recipient, &s->xfer.recipient) &&
-		    g->vid.seq == s->xfer.vid.seq &&
-		    g->vid.epoch == s->xfer.vid.epoch)
-			return g;
-	}
-	return NULL;
+	chan_receive(s, rec);
 }
 
 static void report_result(struct sim_sock *s, enum gpe_xfer_result result)
@@ -249,19 +214,13 @@ static void report_result(struct sim_sock *s, enum gpe_xfer_result result)
 	}
 }
 
-static void receive_state(struct sim_sock *s)
+void xfer_received(struct sim_sock *s, bool complete, u64 sum)
 {
-	const struct donation *g = donation_for(s);
-
-	if ((!g && S.now < s->xfer.start_ns + DONOR_TIMEOUT_NS) ||
-	    sim_node_chance(s->node, 950))
-		return;
-	if (!g || (S.faults && sim_node_chance(s->node, 200))) {
-		report_result(s, GPE_XFER_RETRY);
-		return;
-	}
-	s->xfer.sum += g->sum;
-	report_result(s, GPE_XFER_COMPLETE);
+	/* Sometimes the program fails to install a complete state. */
+	complete &= !S.faults || sim_node_chance(s->node, 900);
+	if (complete)
+		s->xfer.sum += sum;
+	report_result(s, complete ? GPE_XFER_COMPLETE : GPE_XFER_RETRY);
 }
 
 void xfer_lose(struct sim_node *n)
@@ -273,7 +232,7 @@ void xfer_lose(struct sim_node *n)
 			report_result(s, GPE_XFER_LOST);
 }
 
-/* Randomly complete, fail or restart the state transfers of @n. */
+/* Let the members of @n lose their states at random, and request them again. */
 void xfer_work(struct sim_node *n)
 {
 	u32 i;
@@ -292,9 +251,7 @@ void xfer_work(struct sim_node *n)
 			report_result(s, GPE_XFER_DISCARD);
 		else if (s->xfer.lost && sim_node_chance(n, 100))
 			report_result(s, GPE_XFER_RETRY);
-		else if (s->xfer.receiving)
-			receive_state(s);
-		else
+		else if (!s->xfer.receiving)
 			state_work(s);
 	}
 }

@@ -2,11 +2,17 @@
 /* State transfer: donor selection, and recovery from failures. */
 #include "lib/replica.h"
 
-static bool is_current(const struct u_net *net, u32 i, const struct u_sock *s)
+/* Return true if node @i lists the member @s as receiving the state. */
+static bool is_receiving(const struct u_net *net, u32 i, const struct u_sock *s)
 {
-	return gpe_xfer_is_current(net->node[i].host.engine, "g",
-				   &last_xfer(s)->recipient,
-				   last_xfer(s)->token);
+	const struct gpe_node *node = net->node[i].host.engine;
+	struct gpe_addr addr = u_addr(s);
+	struct gpe_group_info info;
+	bool donor;
+
+	return !gpe_group_find(node, "g", &info) &&
+	       gpe_replica_state(node, info.grp_id, &addr, &donor) ==
+		       GPE_REPLICA_RECEIVING;
 }
 
 static void gpe_donor_assign__initial_state_then_transfers(void **state)
@@ -20,7 +26,7 @@ static void gpe_donor_assign__initial_state_then_transfers(void **state)
 	b = join_replica(net, 2, GPE_XFER_DONATE);
 	u_wait(net, last_xfer_is(b, GPE_XFER_FROM_DONOR), 1000);
 	assert_int_equal(last_xfer(b)->donor.port, a->base.port);
-	assert_true(is_current(net, 1, b));
+	assert_true(is_receiving(net, 1, b));
 	/* The first retry is immediate, and reuses the only donor. */
 	xfer_result(net, b, GPE_XFER_RETRY);
 	u_wait(net, u_recs(b, GPE_REC_XFER) == 2, 1000);
@@ -32,7 +38,7 @@ static void gpe_donor_assign__initial_state_then_transfers(void **state)
 	assert_int_equal(info.xfer_recipient, b->node->cfg.id);
 	assert_int_equal(info.xfer_donor, a->node->cfg.id);
 	xfer_result(net, b, GPE_XFER_COMPLETE);
-	u_wait(net, !is_current(net, 1, b), 1000);
+	u_wait(net, !is_receiving(net, 1, b), 1000);
 	assert_int_equal(gpe_group_find(net->node[0].host.engine, "g", &info),
 			 0);
 	assert_int_equal(info.xfer_tries + info.xfer_recipient, 0);
@@ -42,9 +48,6 @@ static void gpe_donor_assign__initial_state_then_transfers(void **state)
 	a = last_xfer(c)->donor.node == a->node->cfg.id ? b : a;
 	xfer_result(net, c, GPE_XFER_RETRY);
 	u_wait(net, last_xfer(c)->donor.node == a->node->cfg.id, 1000);
-	assert_false(gpe_xfer_is_current(net->node[0].host.engine, "other",
-					 &last_xfer(c)->recipient,
-					 last_xfer(c)->token));
 	u_check(net);
 	u_free(net);
 }
@@ -105,7 +108,7 @@ static void gpe_view_for_xfer__non_members_are_ignored(void **state)
 	struct gpe_node *node = net->node[0].host.engine;
 	struct gpe_log_entry entry = { .op = GPE_OP_XFER,
 				       .n = 2,
-				       .ident_len = GPE_XFER_IDENT_LEN };
+				       .ident_len = GPE_HINT_LEN };
 	struct gpe_group *grp;
 
 	(void)state;
@@ -212,7 +215,9 @@ static void gpe_may_discard__one_of_two_keeps_the_state(void **state)
 	xfer_result(net, a, GPE_XFER_COMPLETE);
 	assert_false(has_status(a, GPE_XFER_HAS_STATE));
 	xfer_result(net, a, GPE_XFER_RETRY);
-	u_wait(net, is_current(net, 0, a), 1000);
+	u_wait(net,
+	       is_receiving(net, 0, a) && last_xfer_is(a, GPE_XFER_FROM_DONOR),
+	       1000);
 	assert_int_equal(last_xfer(a)->donor.node, b->node->cfg.id);
 	u_free(net);
 }

@@ -213,6 +213,41 @@ static void gpe_wire_item__unicast_round_trip(void **state)
 	assert_int_equal(w_decode(&w), BAD(MALFORMED));
 }
 
+/* Return the result of decoding the first fragment of @msg. */
+static int fragment_decode(const struct gpe_msg *msg)
+{
+	struct w_pkt w;
+	u32 n;
+
+	w_open(&w, GPE_PK_DATA, 0);
+	n = gpe_wire_body(w.p + BODY, U_SET(3), 9, 0, 0, false, false, 1);
+	n += gpe_wire_item(w.p + BODY + n, msg, 0);
+	w_close(&w, n, msg->frag_len);
+	return w_decode(&w);
+}
+
+static void gpe_wire_item__chunk(void **state)
+{
+	struct gpe_msg msg;
+
+	(void)state;
+	msg_fill(&msg, GPE_IT_CHUNK);
+	msg.dst_port = 7;
+	msg.level = 0;
+	assert_int_equal(fragment_decode(&msg), BAD(MALFORMED));
+	msg.grp_id = 0;
+	assert_int_equal(fragment_decode(&msg), 0);
+	assert_int_equal(w_out.data.item[0].dst_port, 7);
+	msg.level = GPE_TOTAL;
+	assert_int_equal(fragment_decode(&msg), BAD(MALFORMED));
+	msg.level = 0;
+	msg.len = GPE_CHUNK_MAX;
+	msg.n_frags = DIV_ROUND_UP(msg.len, msg.frag_len);
+	assert_int_equal(fragment_decode(&msg), 0);
+	msg.len++;
+	assert_int_equal(fragment_decode(&msg), BAD(MALFORMED));
+}
+
 static void gpe_wire_item__rpc_round_trip(void **state)
 {
 	struct gpe_msg msg;
@@ -473,6 +508,7 @@ static void gpe_wire_decode__control_items(void **state)
 		{ GPE_IT_OPEN, 15, false },   { GPE_IT_OPEN, 16, true },
 		{ GPE_IT_OPEN, 17, false },   { GPE_IT_REJECT, 11, false },
 		{ GPE_IT_REJECT, 12, true },  { GPE_IT_REJECT, 13, false },
+		{ GPE_IT_CHAN, 27, false }, /* operation 0 */
 	};
 	struct w_pkt w;
 	u32 i, n;
@@ -697,6 +733,7 @@ int main(void)
 		cmocka_unit_test(gpe_wire_body__repair_round_trip),
 		cmocka_unit_test(gpe_wire_item__message_round_trip),
 		cmocka_unit_test(gpe_wire_item__unicast_round_trip),
+		cmocka_unit_test(gpe_wire_item__chunk),
 		cmocka_unit_test(gpe_wire_item__rpc_round_trip),
 		cmocka_unit_test(gpe_wire_item__vector_round_trip),
 		cmocka_unit_test(gpe_wire_decode__extension_ranges),

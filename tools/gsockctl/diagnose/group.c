@@ -54,16 +54,6 @@ static unsigned int only_member(const struct report *r, const char *group,
 /* A state transfer is a problem from this many attempts on. */
 #define XFER_TRIES_MAX 3
 
-/* Return the bearer port of @node. State transfer uses TCP with the same port number. */
-static unsigned int port_at(const struct report *r, unsigned int node)
-{
-	const struct gsock_rec *p = r->now->peers;
-
-	while (p && gsock_rec_num(p, GSOCK_A_PEER_NODE) != node)
-		p = gsock_rec_next(p);
-	return p ? gsock_rec_port(p) : r->port;
-}
-
 /* Report a recipient that is still waiting for its state transfer. */
 static void check_xfer(struct report *r, const struct gsock_rec *group)
 {
@@ -74,7 +64,7 @@ static void check_xfer(struct report *r, const struct gsock_rec *group)
 	const struct gsock_rec *b = find_in_view(r->now->node, from);
 	char recipient[NODE_TEXT_MAX], donor[NODE_TEXT_MAX];
 	const char *name = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
-	char port[64] = "", process[32] = "the program";
+	char process[32] = "the program";
 	unsigned int pid;
 
 	if (!tries || !a || !b)
@@ -90,13 +80,11 @@ static void check_xfer(struct report *r, const struct gsock_rec *group)
 			name, recipient, process, donor);
 		return;
 	}
-	if (to != from)
-		snprintf(port, sizeof(port),
-			 "TCP port %u is open there and that ",
-			 port_at(r, from));
 	add_msg(r->problems,
-		"group %s: node %s has attempted the state transfer %u times, now from node %s: check that %s%s there sends the state",
-		name, recipient, tries, donor, port, process);
+		"group %s: node %s has attempted the state transfer %u times, "
+		"now from node %s: check that %s there sends the state, and "
+		"that the recipient confirms it",
+		name, recipient, tries, donor, process);
 }
 
 /* Report a slow consumer whose queue was discarded: the group has lost a replica. */

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Channels of state transfers: credit, misuse, and a donor that ignores the rules. */
+#include "lib/cluster.h"
+
+enum { DONOR, RECIPIENT };
+
+/* The ends of one transfer from node DONOR to node RECIPIENT. */
+static struct gpe_chan_id end[2];
+
+static int chan_op(struct u_net *net, u32 side, u32 op, u32 len)
+{
+	struct gpe_event ev = { .type = GPE_EV_CHAN,
+				.chan = { end[side], op, len } };
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(len);
+
+	memset(buf->data, 0, len);
+	ev.chan.ptr = op == GPE_CHAN_WRITE ? buf : NULL;
+	u_event(net, side, &ev);
+	gpe_buf_put(buf);
+	if (op == GPE_CHAN_READ && ev.chan.ret > 0)
+		gpe_rec_free(net->node[side].host.engine, ev.chan.ptr);
+	return ev.chan.ret;
+}
+
+static int chan_poll(const struct u_net *net, u32 side)
+{
+	return gpe_chan_poll(net->node[side].host.engine, &end[side]);
+}
+
+/* Return a cluster of two nodes with a transfer that the donor has accepted. */
+static struct u_net *transfer_begin(void)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *s;
+	u32 i;
+
+	net->xfer_flags = GPE_XFER_DONATE;
+	s = u_member(net, DONOR, "g");
+	u_wait(net, u_recs(s, GPE_REC_XFER), 1000);
+	s = u_member(net, RECIPIENT, "g");
+	u_wait(net, u_recs(s, GPE_REC_XFER), 1000);
+	for (i = 0; s->rec[i].type != GPE_REC_XFER; i++)
+		;
+	end[DONOR] = gpe_chan_id_of(&s->rec[i].xfer, true);
+	end[RECIPIENT] = gpe_chan_id_of(&s->rec[i].xfer, false);
+	assert_int_equal(chan_op(net, DONOR, GPE_CHAN_ACCEPT, 0), 0);
+	return net;
+}
+
+static void grant_credit(struct u_net *net)
+{
+	assert_int_equal(chan_op(net, RECIPIENT, GPE_CHAN_ACCEPT, 0), 0);
+	u_wait(net, chan_poll(net, DONOR) > 0, 100);
+}
+
+/* A chunk of one byte costs a block, so small writes cannot pin more memory. */
+static void gpe_chan_event__credit_counts_blocks(void **state)
+{
+	struct u_net *net = transfer_begin();
+	u32 i;
+
+	(void)state;
+	assert_int_equal(chan_op(net, DONOR, GPE_CHAN_WRITE, 1), -EAGAIN);
+	grant_credit(net);
+	for (i = 0; i < GPE_CHAN_BLOCKS; i++)
+		assert_int_equal(chan_op(net, DONOR, GPE_CHAN_WRITE, 1), 1);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(chan_op(net, DONOR, GPE_CHAN_WRITE, 1), -EAGAIN);
+	for (i = 0; i < GPE_CHAN_BLOCKS; i++)
+		assert_int_equal(chan_op(net, RECIPIENT, GPE_CHAN_READ, 0), 1);
+	assert_int_equal(chan_op(net, RECIPIENT, GPE_CHAN_READ, 0), -EAGAIN);
+	u_wait(net, chan_poll(net, DONOR) == GPE_CHUNK_MAX, 100);
+	assert_int_equal(chan_op(net, DONOR, GPE_CHAN_END, 0), 0);
+	u_wait(net, chan_poll(net, RECIPIENT) > 0, 100);
+	assert_int_equal(chan_op(net, RECIPIENT, GPE_CHAN_READ, 0), 0);
+	u_free(net);
+}
+
+static void gpe_chan_event__invalid_operations(void **state)
+{
+	struct u_net *net = transfer_begin();
+
+	(void)state;
+	grant_credit(net);
+	assert_int_equal(chan_op(net, DONOR, GPE_CHAN_ACCEPT, 0), -EINVAL);
+	assert_int_equal(chan_op(net, DONOR, GPE_CHAN_READ, 0), -EINVAL);
+	assert_int_equal(chan_op(net, DONOR, GPE_CHAN_WRITE, 0), -EINVAL);
+	assert_int_equal(chan_op(net, DONOR, GPE_CHAN_WRITE, GPE_CHUNK_MAX + 1),
+			 -EINVAL);
+	assert_int_equal(chan_op(net, RECIPIENT, GPE_CHAN_WRITE, 1), -EINVAL);
+	assert_int_equal(chan_op(net, RECIPIENT, GPE_CHAN_END, 0), -EINVAL);
+	assert_int_equal(chan_op(net, RECIPIENT, GPE_CHAN_CLOSE, 0), 0);
+	assert_int_equal(chan_op(net, RECIPIENT, GPE_CHAN_READ, 0),
+			 -ECONNRESET);
+	u_wait(net, chan_poll(net, DONOR) == -ECONNRESET, 100);
+	u_free(net);
+}
+
+/* Append a chunk from @port to the donor's stream, regardless of credit. */
+static void send_chunk(struct u_net *net, u32 port)
+{
+	struct gpe_ctx *ctx = &net->node[DONOR].host.engine->ctx;
+	struct gpe_msg *msg = gpe_msg_new(ctx, GPE_IT_CHUNK);
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(1);
+
+	buf->data[0] = 0;
+	msg->buf = buf;
+	msg->len = 1;
+	gpe_msg_fragment(msg, 1);
+	msg->vid = end[DONOR].vid;
+	msg->sender.port = port;
+	msg->dst_port = end[DONOR].peer.port;
+	gpe_region_append(ctx, gpe_region_pair(ctx, !ctx->ep.self), msg);
+	u_event(net, DONOR, &(struct gpe_event){ .type = GPE_EV_TICK });
+	u_run(net, 100 * U_MS);
+}
+
+static void gpe_chan_rx__chunk_of_another_member_is_ignored(void **state)
+{
+	struct u_net *net = transfer_begin();
+
+	(void)state;
+	grant_credit(net);
+	send_chunk(net, end[DONOR].port + 1);
+	assert_int_equal(chan_poll(net, RECIPIENT), 0);
+	send_chunk(net, end[DONOR].port);
+	assert_int_equal(chan_op(net, RECIPIENT, GPE_CHAN_READ, 0), 1);
+	u_free(net);
+}
+
+static void gpe_chan_rx__chunk_without_credit_aborts(void **state)
+{
+	struct u_net *net = transfer_begin();
+
+	(void)state;
+	send_chunk(net, end[DONOR].port);
+	assert_int_equal(chan_poll(net, RECIPIENT), -ECONNRESET);
+	assert_int_equal(chan_poll(net, DONOR), -ECONNRESET);
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_chan_event__credit_counts_blocks),
+		cmocka_unit_test(gpe_chan_event__invalid_operations),
+		cmocka_unit_test(
+			gpe_chan_rx__chunk_of_another_member_is_ignored),
+		cmocka_unit_test(gpe_chan_rx__chunk_without_credit_aborts),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
