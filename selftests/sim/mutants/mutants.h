@@ -209,6 +209,16 @@
 	  "the proposer waits forever for a node to be READY")                 \
 	X(READY_WITHOUT_CUT, "Flush before vote", "V11",                       \
 	  "a survivor is READY without the whole cut")                         \
+	X(CHAN_CREDIT_LEAK, "Credit of a channel", "V12",                      \
+	  "reading a chunk returns no credit")                                 \
+	X(CHAN_ABORT_IS_END, "Explicit end", "V12",                            \
+	  "the close of a donor ends the state")                               \
+	X(CHAN_EPOCH_ABORTS, "Across views", "V12",                            \
+	  "a node view change aborts all transfers")                           \
+	X(CHAN_LEAVE_ABORTS, "Across views", "V12",                            \
+	  "the leave of a donor aborts an accepted transfer")                  \
+	X(CHAN_SUSPECT_KEPT, "Lost peer", "V11",                               \
+	  "only a view change aborts a transfer with a dead node")             \
 	X(READY_WITHOUT_SNAPSHOT, "Flush before vote", "V11",                  \
 	  "a newcomer is READY without the snapshot")                          \
 	X(PROMISE_LOWER_BALLOT, "Promise and wedge", "V10",                    \
