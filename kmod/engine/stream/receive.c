@@ -139,9 +139,8 @@ static bool gpe_rx_frag(struct gpe_ctx *ctx, struct gpe_msg *msg,
 	return true;
 }
 
-static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			struct gpe_stream *s, u32 origin, u64 seq,
-			const struct gpe_item *it, void *buf)
+static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_stream *s, u32 origin,
+			u64 seq, const struct gpe_item *it, void *buf)
 {
 	u64 first = seq - it->idx;
 	struct gpe_msg *msg;
@@ -169,8 +168,6 @@ static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	if (!msg || !gpe_rx_frag(ctx, msg, it, buf))
 		return;
 	gpe_count(ctx, GPE_CNT_RX_ITEMS);
-	if (!gpe_item_is_ctl(it->type))
-		rgn->cork.burst = 0;
 	s->unacked++;
 	if (seq > s->top)
 		s->top = seq;
@@ -290,7 +287,7 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 			gpe_count(ctx, GPE_CNT_DROP_WEDGED);
 			break;
 		}
-		gpe_rx_item(ctx, rgn, s, d->origin, seq, &d->item[i], pkt->buf);
+		gpe_rx_item(ctx, s, d->origin, seq, &d->item[i], pkt->buf);
 	}
 	gpe_stream_advance(s);
 	gpe_set_add(&rgn->ready, d->origin);
@@ -302,6 +299,8 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	}
 	ctx->pace[rank].rx_bytes += pkt->len;
 	s->ack_due |= d->ack_now;
+	if (!gpe_item_is_ctl(d->item[d->n - 1].type))
+		rgn->cork.burst = 0;
 	if (s->nacks && s->unacked) {
 		/* A new item ends the backoff. */
 		if (s->nacks > GPE_NACKS_PROMPT)
