@@ -240,6 +240,20 @@ const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
 	return (const struct group_node *)(rx->buf + sizeof(rx->event));
 }
 
+/*
+ * gsock_rx_hint() - return the bytes that follow the peer in a donor's event
+ */
+const void *gsock_rx_hint(const struct gsock_rx *rx)
+{
+	size_t at = sizeof(rx->event) + sizeof(struct group_member);
+
+	if (rx->kind != GSOCK_EVENT || rx->event.type != GROUP_EV_STATE ||
+	    rx->event.state != GROUP_STATE_DONOR ||
+	    rx->len < at + GROUP_HINT_LEN)
+		return NULL;
+	return rx->buf + at;
+}
+
 /* ---- names of constants ---- */
 
 static const char *const orders[] = {

@@ -380,6 +380,12 @@ int gsock_state_recv(int xfer, size_t max, void **data, size_t *len);
  */
 int gsock_state_confirm(int xfer);
 
+/*
+ * Return the GROUP_HINT_LEN bytes of the recipient's hint in a GROUP_STATE_DONOR
+ * event. Return NULL for any other record, and if the event was truncated.
+ */
+const void *gsock_rx_hint(const struct gsock_rx *rx);
+
 /* ---- Names of constants ---- */
 
 /* Return the name of a GROUP_ORDER_* value as a static string, or "unknown". */

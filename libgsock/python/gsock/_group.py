@@ -133,6 +133,7 @@ class Group:
         self._awaits_state = False  # the next records may follow a failed transfer
         self._pending: Dict[int, _Pending] = {}  # by query id
         self._query_id = 0
+        self._state = c.State()  # the last value of GROUP_STATE
 
     def __repr__(self) -> str:
         return f"<gsock.Group {self.name!r} fd={self._io.fd}>"
@@ -174,6 +175,7 @@ class Group:
     def close(self) -> None:
         """Close the socket, which leaves the group. Waiting calls fail with EBADF."""
         self._io.close()
+        self._backlog.clear()
 
     def __enter__(self) -> Group:
         return self
@@ -241,6 +243,36 @@ class Group:
         self._call(c.get_identity, self._address(member), ident)
         label, host = ident.label.decode(), ident.host.decode()
         return Identity(label, ident.pid, ident.uid, ident.gid, host)
+
+    def set_state(
+        self,
+        *,
+        force: Optional[bool] = None,
+        existing: Optional[bool] = None,
+        hint: Optional[Data] = None,
+        discard: bool = False,
+    ) -> None:
+        """Change the options of join() for state transfer. None leaves one unchanged.
+
+        discard: give up this member's old state, and accept that of the group. This
+        resolves StateKind.CONFLICT. It fails with EBUSY if the member has the current
+        state, so clear the program's state only after the call has succeeded.
+        """
+        if not self._state.flags:
+            raise ValueError("force, existing, hint and discard require join(state=)")
+        option = c.State.from_buffer_copy(self._state)
+        for flag, on in ((c.XFER_FORCE, force), (c.XFER_EXISTING, existing)):
+            if on is not None:
+                option.flags = option.flags | flag if on else option.flags & ~flag
+        if hint is not None:
+            hint = c.to_bytes(hint)
+            if len(hint) > c.HINT_LEN:
+                raise ValueError(f"the hint has {len(hint)} bytes: use up to {c.HINT_LEN}")
+            option.hint[:] = hint.ljust(c.HINT_LEN, b"\0")
+        option.flags |= c.XFER_DISCARD if discard else 0
+        self._call(c.set_state, option)
+        option.flags &= ~c.XFER_DISCARD
+        self._state = option
 
     def _address(self, member: Member) -> c.Address:
         address = c.Address()
@@ -643,9 +675,14 @@ class Group:
             ids = tuple(entry.node for entry in self._list(c.rx_nodes))
             return Nodes(view.epoch, ids, event.reason == c.MAJORITY)
         if event.type == c.EV_STATE:
-            self._awaits_state = event.state == StateKind.RECIPIENT
-            return State(StateKind(event.state), self._io, self._state_settled)
+            return self._state_event(StateKind(event.state))
         return Evicted(view, Reason(event.reason))
+
+    def _state_event(self, kind: StateKind) -> State:
+        self._awaits_state = kind == StateKind.RECIPIENT
+        hint = c.rx_hint(self._rx)
+        hint = ctypes.string_at(hint, c.HINT_LEN) if hint else b""
+        return State(kind, hint, self._io, self._state_settled)
 
     def _list(self, function: Any) -> List[Any]:
         n = c_uint()
@@ -674,6 +711,9 @@ def _open(
     props: Props = Props(),
     label: str = "",
     state: Optional[Xfer] = None,
+    force: bool = False,
+    existing: bool = False,
+    hint: Data = b"",
 ) -> Group:
     """Return an unbound socket with these options; see join()."""
     if state not in (None, Xfer.RECEIVE, Xfer.DONATE):
@@ -684,10 +724,9 @@ def _open(
     group._call(c.set_loopback, loopback)
     group._call(c.set_props, c.Props(*props))
     group._call(c.set_label, label.encode())
-    if state:
-        option = c.State(state)
-        size = ctypes.sizeof(option)
-        group._call(c.sys_setsockopt, c.SOL_GROUP, c.OPT_STATE, byref(option), size)
+    group._state.flags = state or 0
+    if state or force or existing or hint:
+        group.set_state(force=force, existing=existing, hint=hint)
     return group
 
 
@@ -699,6 +738,9 @@ def join(
     props: Props = Props(),
     label: str = "",
     state: Optional[Xfer] = None,
+    force: bool = False,
+    existing: bool = False,
+    hint: Data = b"",
     timeout: Optional[float] = None,
 ) -> Group:
     """Join a group, and return when the socket is a member.
@@ -713,9 +755,13 @@ def join(
 
     state: Xfer.DONATE to receive the group's state and donate it to later members,
     or Xfer.RECEIVE only to receive it. A State event then precedes all multicasts.
+    force: if no member has the current state, do not wait for absent nodes that may
+    have a better one, at the risk of losing it. existing: never found a new state;
+    wait until another member has one. hint: up to 24 bytes for this member's donor;
+    see State. Group.set_state() changes these three options.
     """
     deadline = deadline_of(timeout)
-    group = _open(name, events, loopback, props, label, state)
+    group = _open(name, events, loopback, props, label, state, force, existing, hint)
     return group._io.run(group._enter(c.join, timeout != 0), deadline)
 
 

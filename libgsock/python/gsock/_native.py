@@ -24,7 +24,7 @@ QUERIES_MAX = 64
 MEMBERS_MAX = 4096
 MSG_MAX, LOSSY_MAX = 1048576, 1024
 DEADLOCK_SECONDS = 2
-SOL_GROUP, OPT_STATE = 318, 11
+XFER_FORCE, XFER_EXISTING, XFER_DISCARD = 0x400, 0x800, 0x1000
 SOCK_CLOEXEC, SOCK_NONBLOCK = os.O_CLOEXEC, os.O_NONBLOCK
 MSG_DONTWAIT, MSG_NOSIGNAL = 0x40, 0x4000
 SHUT_RD, SHUT_WR = 0, 1
@@ -186,10 +186,8 @@ _PAYLOAD = (c_void_p, c_size_t, c_int)  # data, length, flags
 _ORDERED = (c_void_p, c_size_t, c_int, c_int)  # data, length, order, flags
 _LIST = (c_void_p, POINTER(c_uint))
 
-sys_accept = _system_call("accept4", c_int, c_int, c_void_p, c_void_p, c_int)
 sys_recv = _system_call("recv", c_ssize_t, c_int, *_PAYLOAD)
 sys_send = _system_call("send", c_ssize_t, c_int, *_PAYLOAD)
-sys_setsockopt = _system_call("setsockopt", c_int, c_int, c_int, c_int, c_void_p, c_uint)
 sys_shutdown = _system_call("shutdown", c_int, c_int, c_int)
 
 open_socket = _function("open", c_int, c_int)
@@ -205,6 +203,8 @@ set_label = _function("set_label", c_int, c_int, c_char_p)
 set_loopback = _function("set_loopback", c_int, c_int, c_int)
 set_suspend_signal = _function("set_suspend_signal", c_int, c_int, c_int)
 set_props = _function("set_props", c_int, c_int, POINTER(Props))
+set_state = _function("set_state", c_int, c_int, POINTER(State))
+state_accept = _function("state_accept", c_int, c_int)
 get_identity = _function("get_identity", c_int, c_int, POINTER(Address), POINTER(Identity))
 get_nodes = _function("get_nodes", c_int, c_int, POINTER(Nodes), POINTER(Node), c_uint)
 get_owner = _function("get_owner", c_int, c_int, POINTER(Owner))
@@ -227,6 +227,7 @@ rx_info = _function("rx_info", POINTER(Info), c_void_p)
 rx_query = _function("rx_query", POINTER(Request), c_void_p)
 rx_reply = _function("rx_reply", POINTER(Reply), c_void_p)
 rx_event = _function("rx_event", POINTER(Event), c_void_p)
+rx_hint = _function("rx_hint", c_void_p, c_void_p)
 rx_members = _function("rx_members", POINTER(Member), *_LIST)
 rx_left = _function("rx_left", POINTER(Member), *_LIST)
 rx_nodes = _function("rx_nodes", POINTER(Node), *_LIST)
@@ -250,6 +251,11 @@ _TEXTS: Dict[Any, str] = {
     ("gsock_join", errno.ENAMETOOLONG): f"the group name is too long: {_NAME_RULE}",
     ("gsock_connect", errno.EINVAL): f"invalid group name: {_NAME_RULE}",
     ("gsock_connect", errno.ENAMETOOLONG): f"the group name is too long: {_NAME_RULE}",
+    ("gsock_set_state", errno.EBUSY): "this member has the current state: keep it",
+    ("gsock_state_accept", errno.ECONNABORTED): "the state transfer has failed",
+    ("recv", errno.ECONNRESET): "the state transfer has failed",
+    ("send", errno.ECONNRESET): "the state transfer has failed",
+    ("shutdown", errno.ECONNRESET): "the state transfer has failed",
     ("gsock_set_label", errno.EINVAL): f"invalid label: {_LABEL_RULE}",
     ("gsock_set_label", errno.ENAMETOOLONG): f"the label is too long: {_LABEL_RULE}",
     ("gsock_set_props", errno.EINVAL):

@@ -6,7 +6,7 @@ import contextlib
 import ctypes
 import io
 from select import POLLIN, POLLOUT
-from typing import Any, AsyncIterator, BinaryIO, Callable, Iterator, Optional
+from typing import Any, AsyncIterator, BinaryIO, Callable, Iterator, Optional, Union
 
 from . import _native as c
 from ._records import StateKind
@@ -102,7 +102,7 @@ class Stream:
 
 
 class State:
-    """A state transfer event. Its attribute kind is a StateKind.
+    """A state transfer event, with a StateKind in the attribute kind.
 
     Only members that joined with state= receive this. With a table as the state:
 
@@ -117,35 +117,55 @@ class State:
         except OSError:
             pass  # the peer has failed: keep reading
 
-    On StateKind.NONE and StateKind.KEEP, keep the table: it is the only replica.
+    On StateKind.NONE and StateKind.KEEP, keep the table: it is the only replica. On
+    StateKind.CONFLICT, the table has updates that the group lacks. Save them, and call
+    Group.set_state(discard=True) to receive the group's state.
+
+    For a donor, the attribute hint has the 24 bytes that the recipient has set, padded
+    with zeros. A program can use them to request an incremental snapshot.
     """
 
-    def __init__(self, kind: StateKind, group: Waiters, installed: Callable[[], None]):
+    def __init__(
+        self, kind: StateKind, hint: bytes, group: Waiters, installed: Callable[[], None]
+    ):
         self.kind = kind
-        self._group = group
+        self.hint = hint
         self._installed = installed if kind == StateKind.RECIPIENT else lambda: None
+        self._transfer: Union[Waiters, OSError, None] = None
+        # The kernel hands out transfers in the order of their events. Accepting here
+        # ties this one to its event, in whatever order the program opens them.
+        if kind in (StateKind.RECIPIENT, StateKind.DONOR):
+            try:
+                fd = c.call(group.name, c.state_accept, group.fd)
+                self._transfer = Waiters(group.name, fd)
+            except OSError as error:
+                self._transfer = error
 
     def __repr__(self) -> str:
         return f"State(kind={self.kind})"
 
-    def _accept(self, deadline: Optional[float]) -> _Channel:
-        if self.kind not in (StateKind.RECIPIENT, StateKind.DONOR):
-            raise ValueError("this member is neither donor nor recipient")
-        name = self._group.name
-        fd = c.call(name, c.sys_accept, self._group.fd, None, None, c.SOCK_CLOEXEC)
-        return _Channel(Waiters(name, fd), self.kind == StateKind.DONOR, deadline)
+    def _take(self, deadline: Optional[float]) -> _Channel:
+        transfer, self._transfer = self._transfer, None
+        if transfer is None:
+            raise ValueError("this event has no transfer, or was opened before")
+        if isinstance(transfer, OSError):
+            raise transfer
+        return _Channel(transfer, self.kind == StateKind.DONOR, deadline)
 
     @contextlib.contextmanager
     def open(self, timeout: Optional[float] = None) -> Iterator[BinaryIO]:
         """Open a file to read or write the snapshot, for use in a with statement.
 
-        The snapshot is complete only if the statement finishes without an error. If
-        the donor fails first, or leaves its statement by an exception, the recipient
-        gets an OSError. The recipient must then discard the partial snapshot and keep
-        reading from the group; another State follows. Call this method within ten
-        seconds of the event. timeout: for the whole transfer.
+        The transfer succeeds only if the statement ends without an exception on both
+        sides. So a recipient parses the snapshot inside the statement, and replaces its
+        state right after it. If the snapshot cannot be loaded, or if the donor fails,
+        which raises OSError, the recipient keeps its old state and goes on reading: it
+        gets no multicasts, is no donor, and another State follows.
+
+        A donor takes the snapshot before it handles the next record, but may write it
+        later, or in another thread. timeout: for the whole transfer.
         """
-        channel = self._accept(deadline_of(timeout))
+        channel = self._take(deadline_of(timeout))
         with contextlib.closing(channel.waiters), channel:
             file = (io.BufferedWriter if channel.donor else io.BufferedReader)(channel)
             yield file
@@ -157,7 +177,7 @@ class State:
     @contextlib.asynccontextmanager
     async def aopen(self, timeout: Optional[float] = None) -> AsyncIterator[Stream]:
         """Like open(), for an async with statement, which gets a Stream."""
-        channel = self._accept(deadline_of(timeout))
+        channel = self._take(deadline_of(timeout))
         with contextlib.closing(channel.waiters):
             yield Stream(channel)
             await channel.arun(channel.finish_steps())

@@ -431,6 +431,61 @@ def test_partial_snapshot_is_an_error():
                 donor.result(10)
 
 
+@in_asyncio
+async def test_state_that_fails_to_load_is_requested_again():
+    async def next_state(group, kind):
+        state = await group.arecv(timeout=10)
+        assert state.kind == kind, state
+        return state
+
+    async def send_snapshot(data):
+        async with (await next_state(a, gsock.StateKind.DONOR)).aopen() as stream:
+            await stream.write(data)
+
+    async def load():
+        async with (await next_state(b, gsock.StateKind.RECIPIENT)).aopen() as stream:
+            return json.loads(await stream.read())
+
+    options = dict(events=False, loopback=False, state=gsock.Xfer.DONATE)
+    with await gsock.ajoin("py-load", **options) as a:
+        await next_state(a, gsock.StateKind.NONE)
+        with await gsock.ajoin("py-load", **options) as b:
+            results = await asyncio.gather(send_snapshot(b"{"), load(), return_exceptions=True)
+            assert isinstance(results[1], ValueError), results
+            large = "x" * 1500000
+            results = await asyncio.gather(send_snapshot(json.dumps(large).encode()), load())
+            assert results[1] == large
+            a.send(b"after")
+            assert (await b.arecv(timeout=10)).data == b"after"
+
+
+def test_each_event_has_its_own_transfer_and_hint():
+    def member(hint):
+        return gsock.join("py-hint", events=False, state=gsock.Xfer.DONATE, hint=hint)
+
+    with member(b"") as a:
+        state_of(a, gsock.StateKind.NONE)
+        with member(b"b") as b, member(b"c") as c:
+            events = [state_of(a, gsock.StateKind.DONOR) for _ in range(2)]
+            recipients = [state_of(group, gsock.StateKind.RECIPIENT) for group in (b, c)]
+            for event in reversed(events):
+                with event.open(timeout=10) as file:
+                    file.write(event.hint)
+            for event, hint in zip(recipients, (b"b", b"c")):
+                with event.open(timeout=10) as file:
+                    assert file.read() == hint.ljust(24, b"\0")
+    assert "24" in raises(ValueError, member, bytes(25))
+
+
+def test_state_options_can_be_changed():
+    with gsock.join("py-existing", state=gsock.Xfer.DONATE, existing=True) as group:
+        state_of(group, gsock.StateKind.WAIT)
+        group.set_state(existing=False, force=True)
+        state_of(group, gsock.StateKind.NONE)
+        assert "current" in str(refused(errno.EBUSY, group.set_state, discard=True))
+    assert "state=" in raises(ValueError, gsock.join, "py", force=True)
+
+
 def as_documented(group, kind, table):
     """Run the docstring example of State on the next State; return the table."""
     example = textwrap.dedent(inspect.getdoc(gsock.State).split("\n\n")[2])
