@@ -123,7 +123,7 @@ static void chan_op(struct fuzz_host *h, struct sock *s, u32 op, u32 len)
 {
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(len);
 	struct gpe_event ev = { .type = GPE_EV_CHAN,
-				.chan = { s->chan, op, len, h } };
+				.chan = { s->chan, op, len, h, 0 } };
 
 	memset(buf->data, 0, len);
 	if (op == GPE_CHAN_WRITE)
