@@ -153,7 +153,7 @@ int gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev)
 
 	if (!loc || !loc->xfer_flags)
 		return 0;
-	current_xfer = loc->xfer_state > GPE_LX_REQ_SENT &&
+	current_xfer = loc->grp && loc->xfer_state > GPE_LX_REQ_SENT &&
 		       !gpe_vid_cmp(&loc->xfer_vid, &ev->vid);
 	switch ((enum gpe_xfer_result)ev->result) {
 	case GPE_XFER_OPTIONS:
