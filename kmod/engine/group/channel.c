@@ -21,7 +21,10 @@
 #include "stream/send.h"
 #include "group/dispatch.h"
 
-/* One end of a channel. It counts towards the backlog, but its chunks do not. */
+/*
+ * One end of a channel. It counts towards the backlog. So do the unsent chunks of
+ * a donor that has ended; until then the caller accounts for them.
+ */
 struct gpe_chan {
 	struct rb_node rb; /* in gpe_chan_table.tree */
 	struct gpe_chan_id id;
@@ -287,6 +290,16 @@ static int gpe_chan_write(struct gpe_ctx *ctx, struct gpe_chan *chan,
 	return ev->len;
 }
 
+static void gpe_chan_end(struct gpe_ctx *ctx, struct gpe_chan *chan)
+{
+	struct gpe_msg *msg;
+
+	if (!chan->ended)
+		list_for_each_entry(msg, &chan->chunks, rec.link)
+			gpe_msg_charge(ctx, msg);
+	chan->ended = true;
+}
+
 static int gpe_chan_read(struct gpe_chan *chan, struct gpe_ev_chan *ev)
 {
 	struct gpe_msg *msg = gpe_chan_first(chan);
@@ -312,7 +325,7 @@ static int gpe_chan_op(struct gpe_ctx *ctx, struct gpe_chan *chan,
 		return ev->op == GPE_CHAN_READ ? gpe_chan_read(chan, ev) :
 						 -EINVAL;
 	} else if (ev->op == GPE_CHAN_END) {
-		chan->ended = true;
+		gpe_chan_end(ctx, chan);
 	} else {
 		return ev->op == GPE_CHAN_WRITE ?
 			       gpe_chan_write(ctx, chan, ev) :
@@ -410,6 +423,7 @@ static struct gpe_msg *gpe_chan_next_chunk(struct gpe_ctx *ctx,
 	msg->dst_port = chan->id.peer.port;
 	first->off += len;
 	first->len -= len;
+	ctx->backlog -= first->charged ? len : 0;
 	if (!first->len) {
 		list_del(&first->rec.link);
 		gpe_msg_put(ctx, first);

@@ -76,6 +76,27 @@ static void gpe_chan_event__credit_counts_blocks(void **state)
 	u_free(net);
 }
 
+/* Otherwise a peer that acknowledges slowly could collect any number of them. */
+static void gpe_chan_event__unsent_chunks_join_the_backlog(void **state)
+{
+	struct u_net *net = transfer_begin();
+	struct gpe_ctx *ctx = &net->node[DONOR].host.engine->ctx;
+	u64 before;
+	u32 i;
+
+	(void)state;
+	grant_credit(net);
+	for (i = 0; i < 8; i++)
+		assert_int_equal(chan_op(net, DONOR, GPE_CHAN_WRITE,
+					 GPE_CHUNK_MAX),
+				 GPE_CHUNK_MAX);
+	before = ctx->backlog;
+	assert_int_equal(chan_op(net, DONOR, GPE_CHAN_END, 0), 0);
+	assert_true(ctx->backlog >= before + 4 * GPE_CHUNK_MAX);
+	u_wait(net, ctx->backlog < GPE_CHUNK_MAX, 1000);
+	u_free(net);
+}
+
 static void gpe_chan_event__invalid_operations(void **state)
 {
 	struct u_net *net = transfer_begin();
@@ -143,6 +164,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_chan_event__credit_counts_blocks),
+		cmocka_unit_test(
+			gpe_chan_event__unsent_chunks_join_the_backlog),
 		cmocka_unit_test(gpe_chan_event__invalid_operations),
 		cmocka_unit_test(
 			gpe_chan_rx__chunk_of_another_member_is_ignored),
