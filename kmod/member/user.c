@@ -135,6 +135,7 @@ int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first)
 	user->members++;
 	user->groups += first;
 	gsk->usage.user = user;
+	gsk->usage.holds = 1;
 	return 0;
 }
 
@@ -156,6 +157,29 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 	return err;
 }
 
+/*
+ * Keep the socket accounted until gsk_user_release(), even if it leaves. Return
+ * false if it has left already. Under gn->lock.
+ */
+bool gsk_user_hold(struct gsk_sock *gsk)
+{
+	gsk->usage.holds += !!gsk->usage.user;
+	return gsk->usage.user;
+}
+
+/* Drop a hold, and unaccount the socket with the last one. Under gn->lock. */
+void gsk_user_release(struct gsk_sock *gsk)
+{
+	struct gsk_user *user = gsk->usage.user;
+
+	if (--gsk->usage.holds)
+		return;
+	user->members--;
+	gsk_user_count(gsk, user, -gsk->usage.kbytes);
+	gsk->usage.user = NULL;
+	gsk_user_put(gsk->gn, user);
+}
+
 /* Unaccount a socket that is about to be unlinked. Under gn->lock. */
 void gsk_user_leave(struct gsk_sock *gsk)
 {
@@ -167,10 +191,7 @@ void gsk_user_leave(struct gsk_sock *gsk)
 		if (!list_is_last(&gsk->group_node, members))
 			list_next_entry(gsk, group_node)->usage.user->groups++;
 	}
-	user->members--;
-	gsk_user_count(gsk, user, -gsk->usage.kbytes);
-	gsk->usage.user = NULL;
-	gsk_user_put(gsk->gn, user);
+	gsk_user_release(gsk);
 }
 
 /* Return true if the caller may configure this namespace; not audited. */

@@ -24,21 +24,26 @@ struct gsk_user {
 
 /**
  * struct gsk_sock_usage - the user to whom a socket is accounted, from bind on
- * @user: usage in this namespace; NULL outside of a group. Under gn->lock
+ * @user: usage in this namespace; NULL while @holds is 0. Under gn->lock
  * @quota: usage in all namespaces; NULL for the machine's administrator
  * @kbytes: the socket's part of both; under gn->lock
+ * @holds: one for the membership, and one for each open transfer descriptor,
+ *	which pins the socket and its buffers; under gn->lock
  * @privileged: the limits of this namespace are not enforced for the socket
  */
 struct gsk_sock_usage {
 	struct gsk_user *user;
 	struct gsk_quota *quota;
 	int kbytes;
+	u32 holds;
 	bool privileged;
 };
 
 struct gsk_user *gsk_user_new(struct gsk_sock *gsk);
 int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first);
 int gsk_user_charge(struct gsk_sock *gsk, int bytes);
+bool gsk_user_hold(struct gsk_sock *gsk);
+void gsk_user_release(struct gsk_sock *gsk);
 void gsk_user_leave(struct gsk_sock *gsk);
 bool gsk_user_privileged(const struct gsk_net *gn);
 void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *cred);

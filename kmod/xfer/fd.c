@@ -34,6 +34,7 @@
  * @idle: consecutive ticks at which the program could have read or written
  * @active: the timer runs, and gsk_sock.xfer.n_active counts this socket. The
  *	timer clears it; others stop the timer first
+ * @held: see gsk_user_hold()
  * @eof: the recipient has read the whole state
  * @closed: the engine's end is closed
  * @confirmed: @closed by a successful shutdown()
@@ -51,6 +52,7 @@ struct gsk_xfer_sock {
 	u32 charge;
 	u32 idle;
 	bool active;
+	bool held;
 	bool eof;
 	bool closed;
 	bool confirmed;
@@ -363,6 +365,10 @@ static int gsk_xfer_release(struct socket *sock)
 	gsk_xfer_close(xsk, false);
 	gsk_xfer_put_chunk(xsk);
 	gsk_memcg_charge_chan(xsk->gsk, &xsk->charge, 0);
+	spin_lock_bh(&xsk->gsk->gn->lock);
+	if (xsk->held)
+		gsk_user_release(xsk->gsk);
+	spin_unlock_bh(&xsk->gsk->gn->lock);
 	sock_put(&xsk->gsk->sk);
 	sock_orphan(&xsk->sk);
 	sock->sk = NULL;
@@ -426,6 +432,11 @@ int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 	xsk->wake.sk = sk;
 	mutex_init(&xsk->lock);
 	memcpy(xsk->name, gsk->grp->name, sizeof(xsk->name));
+	spin_lock_bh(&gsk->gn->lock);
+	xsk->held = gsk_user_hold(gsk);
+	spin_unlock_bh(&gsk->gn->lock);
+	if (!xsk->held)
+		return -ECONNABORTED;
 	err = gsk_memcg_charge_chan(gsk, &xsk->charge, GSK_XFER_CHARGE);
 	cookie = &xsk->wake;
 	if (err || gsk_xfer_op(gsk, id, GPE_CHAN_ACCEPT, &cookie, 0))

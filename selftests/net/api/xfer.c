@@ -692,6 +692,34 @@ TEST_F(remote, one_user_cannot_exhaust_transfers)
 	set_user_kbytes(limit);
 }
 
+/* A descriptor pins memory, also after its member has been closed. */
+TEST_F(remote, descriptor_outlives_its_member_but_not_its_charge)
+{
+	long limit = read_stat(SYSCTL "max_user_kbytes", "");
+	int conn = 0, i;
+
+	props.msg_max = 64;
+	self->a = xfer_member(1);
+	ASSERT_EQ(GROUP_STATE_NONE, next_state(self->a));
+	uid = 65533;
+	ASSERT_EQ(0, set_user_kbytes(16 * 1024));
+	for (i = 0; i < 20 && conn >= 0; i++) {
+		int fd = socket(AF_GROUP, SOCK_SEQPACKET | SOCK_NONBLOCK, 0);
+
+		ASSERT_EQ(0, seteuid(uid));
+		ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_STATE, &state,
+					sizeof(state)));
+		conn = try_join(fd, name);
+		ASSERT_EQ(0, seteuid(0));
+		if (!conn && next_state(fd) == GROUP_STATE_RECIPIENT)
+			conn = -ERRNO(accept(fd, NULL, NULL));
+		close(fd);
+	}
+	set_user_kbytes(limit);
+	EXPECT_GT(i, 1);
+	EXPECT_EQ(-EDQUOT, conn);
+}
+
 #define SPEED_BYTES (32 * MIB)
 
 /* Return the time in ms that SPEED_BYTES take from @to to @from, or -1. */
