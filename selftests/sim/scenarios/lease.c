@@ -110,26 +110,29 @@ static void lease_peer_removed(void)
 }
 
 /*
- * Node 0 receives nothing, and its grantors take new incarnations (@restart:
- * lose all memory too). They could form a cluster long before its lease ends.
+ * Node 0 is cut off, and its grantors take new incarnations (@restart: lose all
+ * memory too). They could form a cluster long before its lease ends. They must
+ * not hear node 0, or the formation would wait for it in any case.
  */
 static void grantors_return(bool restart)
 {
 	u32 i, rest = all() & ~bit(0);
 
-	busy_cluster(4 * DETECT_MS);
-	run_ms(4 * DETECT_MS);
-	cut(rest, bit(0), true);
+	busy_cluster(8 * DETECT_MS);
+	run_ms(8 * DETECT_MS);
+	split(bit(0), true);
 	if (restart) {
 		crash(rest);
 		start(rest);
 	}
 	for (i = 1; i < S.n_nodes && !restart; i++) {
 		sim_node_bearer(&S.node[i], false);
+		sim_node_peer(&S.node[i], 0, false);
+		sim_node_peer(&S.node[i], 0, true);
 		sim_node_bearer(&S.node[i], true);
 		run_ms(1);
 	}
-	expect_view(rest, 4 * DETECT_MS + BOUND_MS, "a cluster should form");
+	expect_view(rest, 8 * DETECT_MS + BOUND_MS, "a cluster should form");
 	run_ms(500);
 	heal_and_wait();
 }
