@@ -457,8 +457,8 @@ static void grant_sender_leaves(void)
 }
 
 /*
- * No application reads, and one node rejoins whenever it loses or gains its
- * bearer. The queues of its members stay full across the rejoins.
+ * No application reads. One node is cut off, and forms a new cluster whenever it
+ * regains its bearer. The queues of its members stay full across the rejoins.
  */
 static void unread_rejoin(void)
 {
@@ -470,9 +470,12 @@ static void unread_rejoin(void)
 	S.mix.slow_consumer = 1000;
 	S.mix.big = 1000;
 	S.faults = true;
+	split(bit(i), true);
 	for (round = 0; round < 8 && !S.failed; round++) {
-		sim_node_bearer(&S.node[i], round & 1);
-		run_ms(between(300, 700));
+		sim_node_bearer(&S.node[i], false);
+		run_ms(20);
+		sim_node_bearer(&S.node[i], true);
+		run_ms(FORM_MS + between(300, 700));
 	}
 	S.faults = false;
 	heal(FORM_MS + (GPE_FLAP_MIN_NS / SIM_MS << 4));

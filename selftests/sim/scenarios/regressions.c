@@ -213,12 +213,13 @@ static void clock_ahead(void)
 {
 	u32 a = sim_rand(S.n_nodes);
 
+	S.policy_none = true;
 	form_cluster();
 	wall_set(a, 30 * 365 * 86400000LL);
-	sim_node_bearer(&S.node[a], false);
+	split(bit(a), true);
 	expect_view(all() & ~bit(a), BOUND_MS, "the others should continue");
+	expect_view(bit(a), BOUND_MS, "the node should continue alone");
 	run_ms(between(300, 600));
-	sim_node_bearer(&S.node[a], true);
 	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
