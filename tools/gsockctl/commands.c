@@ -190,7 +190,7 @@ static const struct verb cat_verbs[] = {
 	  "                       fifo    as each sender sent them\n"
 	  "                       causal  after what their sender had read\n"
 	  "                       total   one order for all members\n"
-	  "                       safe    total, once all nodes have them\n"
+	  "                       safe    total, once all members' nodes have them\n"
 	  "Control characters are printed as \\xNN. With -j, a message that\n"
 	  "is not UTF-8 has its bytes in \"hex\" and not in \"text\".\n"
 	  "To join a group called help: gsockctl cat -- help",
