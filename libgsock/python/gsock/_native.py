@@ -235,6 +235,8 @@ rx_nodes = _function("rx_nodes", POINTER(Node), *_LIST)
 _NAME_RULE = "use 1 to 63 printable ASCII characters, without spaces or '/'"
 _LABEL_RULE = "use up to 31 printable ASCII characters, without spaces"
 
+TRANSFER_FAILED = "the state transfer has failed"
+
 # Errors for which strerror() does not name the cause. The key is an errno, or a
 # C function and an errno.
 _TEXTS: Dict[Any, str] = {
@@ -252,10 +254,9 @@ _TEXTS: Dict[Any, str] = {
     ("gsock_connect", errno.EINVAL): f"invalid group name: {_NAME_RULE}",
     ("gsock_connect", errno.ENAMETOOLONG): f"the group name is too long: {_NAME_RULE}",
     ("gsock_set_state", errno.EBUSY): "this member has the current state: keep it",
-    ("gsock_state_accept", errno.ECONNABORTED): "the state transfer has failed",
-    ("recv", errno.ECONNRESET): "the state transfer has failed",
-    ("send", errno.ECONNRESET): "the state transfer has failed",
-    ("shutdown", errno.ECONNRESET): "the state transfer has failed",
+    ("recv", errno.ECONNRESET): TRANSFER_FAILED,
+    ("send", errno.ECONNRESET): TRANSFER_FAILED,
+    ("shutdown", errno.ECONNRESET): TRANSFER_FAILED,
     ("gsock_set_label", errno.EINVAL): f"invalid label: {_LABEL_RULE}",
     ("gsock_set_label", errno.ENAMETOOLONG): f"the label is too long: {_LABEL_RULE}",
     ("gsock_set_props", errno.EINVAL):

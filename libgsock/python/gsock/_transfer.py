@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import errno
 import io
 from select import POLLIN, POLLOUT
 from typing import Any, AsyncIterator, BinaryIO, Callable, Iterator, Optional, Union
@@ -138,6 +139,9 @@ class State:
             try:
                 fd = c.call(group.name, c.state_accept, group.fd)
                 self._transfer = Waiters(group.name, fd)
+            except ConnectionAbortedError:
+                # Whether a transfer fails before or after accept() is a race.
+                self._transfer = c.error(group.name, errno.ECONNRESET, c.TRANSFER_FAILED)
             except OSError as error:
                 self._transfer = error
 
@@ -159,8 +163,8 @@ class State:
         The transfer succeeds only if the statement ends without an exception on both
         sides. So a recipient parses the snapshot inside the statement, and replaces its
         state right after it. If the snapshot cannot be loaded, or if the donor fails,
-        which raises OSError, the recipient keeps its old state and goes on reading: it
-        gets no multicasts, is no donor, and another State follows.
+        which raises ConnectionResetError, the recipient keeps its old state and goes on
+        reading: it gets no multicasts, is no donor, and another State follows.
 
         A donor takes the snapshot before it handles the next record, but may write it
         later, or in another thread. timeout: for the whole transfer.

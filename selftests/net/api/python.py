@@ -420,6 +420,9 @@ def test_partial_snapshot_is_an_error():
                 donor = pool.submit(donate, a, b"half", fail=True)
                 refused(errno.ECONNRESET, receive, b, size)
                 assert isinstance(donor.exception(10), KeyError)
+            # The error is the same if the donor fails before the recipient has begun.
+            raises(KeyError, donate, a, b"half", True)
+            refused(errno.ECONNRESET, receive, b)
             donor = pool.submit(donate, a, b"whole")
             assert receive(b, 2) == b"wh"
             donor.result(10)
