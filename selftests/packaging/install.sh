@@ -60,7 +60,17 @@ if command -v systemd-analyze >/dev/null; then
 	ok 'systemd accepts the units' unit
 fi
 
-echo 'node set cluster mine' >"$to/etc/gsock.conf"
+# Print the parameters with which the installed rule would load the module.
+parameters() {
+	sed "s|/sbin/modprobe --ignore-install gsock|echo|; s|/etc/gsock.conf|$to&|" \
+		"$to/etc/modprobe.d/gsock.conf" >"$to/rule.conf"
+	/sbin/modprobe -C "$to/rule.conf" gsock family=19
+}
+ok 'an unconfigured machine starts standalone' test "$(parameters)" = family=19
+echo 'node set cluster mine' >>"$to/etc/gsock.conf"
+ok 'a configured machine does not, whoever loads the module' \
+	test "$(parameters)" = 'standalone=0 family=19'
+
 reinstall() {
 	make -s install DESTDIR="$to" PREFIX=/usr &&
 		grep -qx 'node set cluster mine' "$to/etc/gsock.conf"
