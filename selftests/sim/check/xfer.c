@@ -242,7 +242,8 @@ void xfer_work(struct sim_node *n)
 
 		if (!s->base.bound || s->closing || !s->xfer.flags)
 			continue;
-		if (s->xfer.synced && xfer_discarded(s))
+		/* As in the module, even if a bootstrap has followed the consent. */
+		if (s->base.local ? xfer_discarded(s) : s->xfer.synced)
 			report_result(s, GPE_XFER_LOST);
 		else if ((s->xfer.synced || s->xfer.receiving) && S.faults &&
 			 sim_node_chance(n, 2))
