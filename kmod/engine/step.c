@@ -172,7 +172,7 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		gpe_rx(node, &ev->packet);
 		break;
 	case GPE_EV_SUBMIT:
-		gpe_submit(&node->ctx, &ev->submit);
+		ev->submit.ret = gpe_submit(&node->ctx, &ev->submit);
 		break;
 	case GPE_EV_JOIN:
 		gpe_dir_join(node, &ev->join);

@@ -99,10 +99,10 @@ struct gpe_opening {
 	struct gpe_set survivors;
 	struct gpe_cut *cut;
 	u32 n_recs;
-	struct {
+	struct gpe_order_end {
 		struct gpe_region_id region;
 		u64 seq;
-	} *recs;
+	} * recs;
 };
 
 /* Last result of gpe_rank_cached(); adjacent members often share a node. */

@@ -12,15 +12,19 @@
 #include "directory/log.h"
 #include "directory/request.h"
 
+bool gpe_log_busy(struct gpe_node *node)
+{
+	return node->dir.log_out != node->ctx.last_index ||
+	       gpe_work_exhausted(&node->ctx);
+}
+
 bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *entry)
 {
 	struct gpe_region *dir =
 		gpe_region_get(&node->ctx, gpe_all(&node->ctx.ep), true);
 	struct gpe_msg *msg;
 
-	if (!dir || !gpe_region_has_window(dir, 1, true) ||
-	    node->dir.log_out != node->ctx.last_index ||
-	    gpe_work_exhausted(&node->ctx))
+	if (!dir || !gpe_region_has_window(dir, 1, true) || gpe_log_busy(node))
 		return false;
 	msg = gpe_msg_new(&node->ctx, GPE_IT_LOG);
 	if (!msg)
@@ -89,18 +93,13 @@ bool gpe_log_create_group(struct gpe_node *node, const struct gpe_request *req,
 	return gpe_log_write(node, &entry);
 }
 
-u32 gpe_batch_n_members(const struct gpe_group *grp)
+bool gpe_group_full(const struct gpe_group *grp, u8 op)
 {
-	const struct gpe_log_entry *joins = grp->batch[GPE_OP_JOIN - 1];
+	u32 batched = grp->batch[op - 1] ? grp->batch[op - 1]->members : 0;
 
-	return grp->latest->n + (joins ? joins->members : 0);
-}
-
-u32 gpe_batch_n_clients(const struct gpe_group *grp)
-{
-	const struct gpe_log_entry *connects = grp->batch[GPE_OP_CONNECT - 1];
-
-	return grp->latest->n_clients + (connects ? connects->members : 0);
+	if (op == GPE_OP_CONNECT)
+		return grp->latest->n_clients + batched >= GPE_CLIENTS_MAX;
+	return grp->latest->n + batched >= GPE_MEMBERS_MAX;
 }
 
 bool gpe_batch_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
@@ -184,12 +183,10 @@ static struct gpe_group *gpe_batch_first(const struct list_head *list)
 
 void gpe_batches_drop(struct gpe_node *node)
 {
+	list_splice_tail_init(&node->ctx.large_batches, &node->ctx.batches);
 	while (!list_empty(&node->ctx.batches))
 		gpe_group_free_batches(&node->ctx,
 				       gpe_batch_first(&node->ctx.batches));
-	while (!list_empty(&node->ctx.large_batches))
-		gpe_group_free_batches(
-			&node->ctx, gpe_batch_first(&node->ctx.large_batches));
 	node->dir.large_batch_at = 0;
 	node->dir.large_batch_ns = 0;
 }

@@ -10,14 +10,14 @@ struct gpe_log_entry;
 struct gpe_port_range;
 struct gpe_request;
 
-/* Return the number of members, or clients, of @grp including batched joins. */
-u32 gpe_batch_n_members(const struct gpe_group *grp);
-u32 gpe_batch_n_clients(const struct gpe_group *grp);
+/* Return true if @grp, with its batched joins, has no slot left for join type @op. */
+bool gpe_group_full(const struct gpe_group *grp, u8 op);
 /*
- * Append @entry to the directory log and apply it. Return false if the send
- * window is full, memory or the step's work budget is short, or the previous
- * entry is not applied.
+ * Return true if the coordinator must decide nothing now: the step's work budget is
+ * used up, or an entry that is written but not applied could change the outcome.
  */
+bool gpe_log_busy(struct gpe_node *node);
+/* Append @entry to the directory log and apply it. Return false to retry later. */
 bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *entry);
 /* Log the creation of group @req->name with first member @range, as gpe_log_write(). */
 bool gpe_log_create_group(struct gpe_node *node, const struct gpe_request *req,

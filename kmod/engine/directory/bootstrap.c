@@ -3,14 +3,8 @@
  * Bootstrap: when no donor of a group is synced or receiving the state, the
  * coordinator chooses the donor with the best version. That donor resumes its
  * state, or founds a new one if it has none. The choice must wait for every
- * donor that could have a better version (V14 in protocol.rst):
- *
- * - Each node records the donors that node views have removed, as part of the
- *   replicated directory. After a formation, any node may have donors.
- * - A returning node needs time to rejoin its members. So while donors may be
- *   absent, each epoch begins with a barrier: all nodes report that their donors
- *   have joined, and a log entry then clears the records of these nodes.
- * - Each donor in the group sends its version with its state request.
+ * donor that could have a better version: see V14, and the rules "Absent donors",
+ * "Barrier" and "All versions" in kmod/docs/protocol.rst.
  */
 #include "directory/bootstrap.h"
 #include "base/epoch.h"
@@ -130,15 +124,14 @@ void gpe_barrier_output(struct gpe_node *node)
 {
 	struct gpe_barrier *barrier = &node->dir.barrier;
 	struct gpe_request req = { .op = GPE_OP_BARRIER };
-	bool *due = &barrier->forget_due;
 
 	req.reason = barrier->forget_due;
-	if (!barrier->forget_due) {
-		if (!barrier->report_due || !gpe_donors_joined(node))
-			return;
-		due = &barrier->report_due;
-	}
-	*due = !gpe_request_send(node, &req);
+	if (barrier->forget_due)
+		barrier->forget_due = !gpe_request_send(node, &req);
+	else if (barrier->report_due && gpe_donors_joined(node))
+		barrier->report_due = !gpe_request_send(node, &req);
+	else
+		return;
 	if (barrier->forget_due || barrier->report_due)
 		gpe_dir_retry(node);
 }
@@ -206,7 +199,8 @@ static bool gpe_bootstrap_prefers(const struct gpe_xfer_req *a,
 
 	if (c)
 		return c > 0;
-	return a->rank != b->rank ? a->rank < b->rank : a->port < b->port;
+	return a->rank != b->rank ? a->rank < b->rank :
+				    a->addr.port < b->addr.port;
 }
 
 const struct gpe_xfer_req *gpe_bootstrap_choose(struct gpe_node *node,

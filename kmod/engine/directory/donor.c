@@ -31,26 +31,6 @@
 
 static_assert(sizeof(struct gpe_xfer_req) <= GPE_CELL_SIZE);
 
-/* Return the backoff, in ns, before @recipient is assigned its next donor. */
-static u64 gpe_xfer_backoff(const struct gpe_xfer_group *xfer,
-			    const struct gpe_addr *recipient)
-{
-	const struct gpe_replica *replica = gpe_replica_find(xfer, recipient);
-
-	if (!replica || replica->tries < 2)
-		return 0;
-	return min_t(u32, replica->tries - 1, GPE_XFER_BACKOFF_STEPS) *
-	       GPE_XFER_BACKOFF_NS;
-}
-
-static struct gpe_addr gpe_xfer_req_addr(const struct gpe_node *node, u32 rank,
-					 u32 port)
-{
-	const struct gpe_epoch_node *epoch_node = &node->ctx.ep.nodes[rank];
-
-	return (struct gpe_addr){ epoch_node->inc, epoch_node->id, port };
-}
-
 void gpe_donor_schedule(struct gpe_node *node, struct gpe_group *grp)
 {
 	if (!grp->xfer || list_empty(&grp->xfer->reqs))
@@ -63,7 +43,7 @@ void gpe_donor_schedule(struct gpe_node *node, struct gpe_group *grp)
 bool gpe_donor_request(struct gpe_node *node, u32 rank,
 		       const struct gpe_request *req)
 {
-	struct gpe_addr addr = gpe_xfer_req_addr(node, rank, req->port);
+	struct gpe_addr addr = gpe_addr_at(&node->ctx, rank, req->port);
 	struct gpe_group *grp = gpe_group_by_id(&node->ctx, req->grp_id);
 	const struct gpe_replica *replica;
 	struct gpe_xfer_req *xreq, *next;
@@ -86,19 +66,24 @@ bool gpe_donor_request(struct gpe_node *node, u32 rank,
 			return false;
 	}
 	list_for_each_entry_safe(xreq, next, &xfer->reqs, list)
-		if (xreq->port == req->port && xreq->rank == rank)
+		if (gpe_addr_equal(&xreq->addr, &addr))
 			gpe_xfer_req_free(&node->ctx, xreq);
 	gpe_work_add(&node->ctx, grp->latest->n / GPE_WORK_ENTRIES);
 	xreq = gpe_cell_get(&node->ctx, sizeof(*xreq));
 	if (!xreq)
 		return false;
-	xreq->port = req->port;
+	xreq->addr = addr;
 	xreq->rank = rank;
 	xreq->can_donate = replica && replica->can_donate;
 	xreq->flags = req->reason;
 	xreq->version = req->version;
 	memcpy(xreq->hint, req->hint, sizeof(xreq->hint));
-	xreq->retry_ns = node->ctx.now + gpe_xfer_backoff(xfer, &addr);
+	xreq->retry_ns = node->ctx.now;
+	/* Back off from the second failed transfer on. */
+	if (replica && replica->tries)
+		xreq->retry_ns +=
+			GPE_XFER_BACKOFF_NS *
+			min_t(u32, replica->tries - 1, GPE_XFER_BACKOFF_STEPS);
 	list_add_tail(&xreq->list, &xfer->reqs);
 	gpe_donor_schedule(node, grp);
 	return true;
@@ -128,7 +113,7 @@ bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	struct gpe_log_entry entry = { .op = GPE_OP_XFER_END,
 				       .n = 1,
 				       .grp_id = grp->grp_id };
-	struct gpe_addr addr = gpe_xfer_req_addr(node, rank, port);
+	struct gpe_addr addr = gpe_addr_at(&node->ctx, rank, port);
 
 	if (reason == GPE_XFER_END_DISCARD &&
 	    !gpe_may_discard(grp->xfer, &addr))
@@ -137,14 +122,6 @@ bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	entry.range[0].rank = rank;
 	entry.range[0].reason = reason;
 	return gpe_log_write(node, &entry);
-}
-
-void gpe_donor_drop_requests(struct gpe_node *node, struct gpe_group *grp)
-{
-	struct gpe_xfer_req *xreq, *next;
-
-	list_for_each_entry_safe(xreq, next, &grp->xfer->reqs, list)
-		gpe_xfer_req_free(&node->ctx, xreq);
 }
 
 /* ---- donor selection ---- */
@@ -197,11 +174,9 @@ static u32 gpe_donors_available(const struct gpe_xfer_group *xfer,
 
 /* Select a donor for @xreq, its previous donor only as a last resort; or NULL. */
 static const struct gpe_replica *
-gpe_donor_select(const struct gpe_node *node, struct gpe_xfer_group *xfer,
-		 const struct gpe_xfer_req *xreq)
+gpe_donor_select(struct gpe_xfer_group *xfer, const struct gpe_xfer_req *xreq)
 {
-	struct gpe_addr addr = gpe_xfer_req_addr(node, xreq->rank, xreq->port);
-	struct gpe_replica *replica = gpe_replica_find(xfer, &addr);
+	struct gpe_replica *replica = gpe_replica_find(xfer, &xreq->addr);
 	const struct gpe_addr *avoid = replica ? &replica->donor : NULL;
 	u32 n = gpe_donors_available(xfer, xreq, avoid);
 
@@ -227,7 +202,7 @@ static void gpe_recipient_put(const struct gpe_node *node,
 {
 	struct gpe_port_range *pair = &entry->range[entry->n];
 
-	pair[0].port = xreq->port;
+	pair[0].port = xreq->addr.port;
 	pair[0].rank = xreq->rank;
 	pair[0].reason = reason;
 	pair[1] = pair[0];
@@ -275,9 +250,8 @@ static u64 gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
 					      xreq->retry_ns;
 			continue;
 		}
-		donor = busy[xreq->can_donate] ?
-				NULL :
-				gpe_donor_select(node, xfer, xreq);
+		donor = busy[xreq->can_donate] ? NULL :
+						 gpe_donor_select(xfer, xreq);
 		busy[xreq->can_donate] = !donor;
 		if (donor) {
 			memcpy(entry->ident, xreq->hint, GPE_HINT_LEN);
@@ -341,7 +315,7 @@ static void gpe_xfer_reqs_done(struct gpe_node *node,
 
 	list_for_each_entry_safe(xreq, next, &xfer->reqs, list) {
 		for (i = 0; i < entry->n; i += 2)
-			if (entry->range[i].port == xreq->port &&
+			if (entry->range[i].port == xreq->addr.port &&
 			    entry->range[i].rank == xreq->rank)
 				break;
 		if (i >= entry->n)
@@ -364,9 +338,7 @@ static bool gpe_xfer_reqs_write(struct gpe_node *node,
 					       .ident_len = GPE_HINT_LEN };
 		u64 at = 0;
 
-		/* An entry that is written but not applied could change the outcome. */
-		if (node->dir.log_out != node->ctx.last_index ||
-		    gpe_work_exhausted(&node->ctx))
+		if (gpe_log_busy(node))
 			return false;
 		if (gpe_donors_count_recipients(xfer))
 			at = gpe_donor_assign(node, xfer, &entry);

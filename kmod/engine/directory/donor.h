@@ -19,8 +19,6 @@ bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 			u32 port, u16 reason);
 /* Have gpe_donor_output() examine the state requests of @grp, if there are any. */
 void gpe_donor_schedule(struct gpe_node *node, struct gpe_group *grp);
-/* Free the state requests of the last epoch; the members will repeat them. */
-void gpe_donor_drop_requests(struct gpe_node *node, struct gpe_group *grp);
 /* Assign donors to waiting recipients, and write the assignments to the log. */
 void gpe_donor_output(struct gpe_node *node);
 

@@ -19,7 +19,6 @@
 #include "group/view_change.h"
 #include "group/local.h"
 #include "group/total_order.h"
-#include "group/stage.h"
 #include "group/table.h"
 #include "group/dispatch.h"
 #include "group/timeline.h"
@@ -29,7 +28,6 @@
 #include "directory/log.h"
 #include "directory/request.h"
 #include "directory/quota.h"
-#include "directory/donor.h"
 
 /* ---- closing an epoch ---- */
 
@@ -53,7 +51,7 @@ static void gpe_epoch_clear(struct gpe_node *node)
 	while (!list_empty(&node->dir.xfer_reqs))
 		list_del_init(node->dir.xfer_reqs.next);
 	memset(&node->dir.barrier, 0, sizeof(node->dir.barrier));
-	gpe_quotas_clear(node);
+	memset(&node->dir.quotas, 0, sizeof(node->dir.quotas));
 	node->ctx.last_index = 0;
 	node->dir.log_out = 0;
 	node->ctx.groups.n_sets = 0;
@@ -139,7 +137,6 @@ static int gpe_region_drain(struct gpe_node *node)
 int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 {
 	struct gpe_opening *op = &node->ctx.opening;
-	int ret;
 	u32 i;
 
 	/* Empty the gpe_region.early lists, which hold no message references. */
@@ -148,10 +145,9 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 	if (!op->recs)
 		return -ENOMEM;
 	node->ctx.draining = true;
-	ret = gpe_region_drain(node);
-	if (ret) {
+	if (gpe_region_drain(node)) {
 		node->ctx.draining = false;
-		return ret;
+		return -ENOMEM;
 	}
 	gpe_dir_process_rejects(node);
 	gpe_order_finish(&node->ctx);
@@ -176,13 +172,15 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 /* Make the local members rejoin after all groups were freed, unless they are leaving. */
 static void gpe_locals_reset(struct gpe_node *node)
 {
-	struct gpe_local *loc, *next;
+	struct gpe_local *loc;
 
-	list_for_each_entry_safe(loc, next, &node->ctx.locals.list, list) {
+	list_for_each_entry(loc, &node->ctx.locals.list, list) {
+		loc->grp = NULL;
+		list_del_init(&loc->group_link);
+		list_del_init(&loc->first_view_link);
 		if (loc->state == GPE_LS_GONE)
 			continue;
 		loc->rejoining |= !loc->awaits_view;
-		loc->grp = NULL;
 		/*
 		 * An owner or mode request must not apply to a later group of
 		 * that name.
@@ -192,20 +190,12 @@ static void gpe_locals_reset(struct gpe_node *node)
 		loc->xfer_state = GPE_LX_NONE;
 		loc->req_flags = 0;
 		loc->awaits_view = true;
-		list_del_init(&loc->group_link);
-		list_del_init(&loc->first_view_link);
 		if (loc->state >= GPE_LS_LEAVE_DUE) {
 			gpe_local_gone(&node->ctx, loc);
 			continue;
 		}
 		loc->state = GPE_LS_JOIN_DUE;
 		gpe_local_schedule(&node->ctx, loc);
-	}
-	/* Members with a pending GPE_ACT_GONE may still point to a freed group. */
-	list_for_each_entry(loc, &node->ctx.locals.gone, work) {
-		loc->grp = NULL;
-		list_del_init(&loc->group_link);
-		list_del_init(&loc->first_view_link);
 	}
 }
 
@@ -240,88 +230,35 @@ void gpe_epoch_drop(struct gpe_node *node)
 
 /* ---- opening an epoch ---- */
 
-/* Return the leave reason for member @addr, whose node is not in the new epoch. */
-static u16 gpe_reason_left(const struct gpe_node *node,
-			   const struct gpe_addr *addr, struct gpe_set bye)
-{
-	u32 i;
-
-	for (i = 0; i < node->ctx.closed.n; i++)
-		if (node->ctx.closed.nodes[i].id == addr->node &&
-		    node->ctx.closed.nodes[i].inc == addr->inc &&
-		    gpe_set_has(bye, i))
-			return GPE_REASON_NODE_LEFT;
-	return GPE_REASON_NODE_DOWN;
-}
-
-/*
- * Return the latest view without the members and clients of departed nodes.
- * Return NULL with *@ret 0 if there are none, or with *@ret -ENOMEM.
- */
-static struct gpe_view *gpe_view_purged(const struct gpe_node *node,
-					const struct gpe_group *grp,
-					struct gpe_set bye, int *ret)
-{
-	const struct gpe_view *old = grp->latest;
-	struct gpe_rank_cache cache = { .rank = -ENOENT };
-	u32 i, gone = 0, clients = 0;
-	struct gpe_leave_iter out;
-
-	for (i = 0; i < gpe_participants(old); i++)
-		if (gpe_rank_cached(&node->ctx, &gpe_participant(old, i)->addr,
-				    &cache) < 0)
-			*(i < old->n ? &gone : &clients) += 1;
-	*ret = 0;
-	if (!gone && !clients)
-		return NULL;
-	if (!gpe_leave_begin(&out, grp, gone, clients)) {
-		*ret = -ENOMEM;
-		return NULL;
-	}
-	for (i = 0; i < gpe_participants(old); i++) {
-		const struct gpe_addr *addr = &gpe_participant(old, i)->addr;
-		bool leaves = gpe_rank_cached(&node->ctx, addr, &cache) < 0;
-
-		gpe_leave_next(&out, leaves,
-			       leaves ? gpe_reason_left(node, addr, bye) : 0);
-	}
-	out.view->stamp.epoch = node->ctx.ep.epoch;
-	out.view->id = gone ? out.view->stamp : old->id;
-	return out.view;
-}
-
 /*
  * Move @grp into the new epoch, removing the members of departed nodes. This
  * may free @grp. Return 0 or -ENOMEM.
  */
 static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 {
-	struct gpe_view *view;
-	struct gpe_set mask;
-	int ret;
+	struct gpe_view *view = NULL;
 
 	gpe_view_close_epoch(&node->ctx, grp);
-	view = gpe_view_purged(node, grp, node->ctx.opening.bye, &ret);
-	if (ret)
-		return ret;
-	if (view && grp->xfer)
-		gpe_absent_add(node, grp);
-	mask = gpe_view_mask(&node->ctx, view ? view : grp->latest);
-	ret = gpe_view_change_epoch(&node->ctx, grp, view, mask);
-	if (ret) {
+	if (gpe_view_without(&node->ctx, grp->latest, NULL, &view))
+		return -ENOMEM;
+	if (view) {
+		view->stamp.epoch = node->ctx.ep.epoch;
+		view->id = view->n_left ? view->stamp : grp->latest->id;
+		if (grp->xfer)
+			gpe_absent_add(node, grp);
+	}
+	if (gpe_view_change_epoch(&node->ctx, grp, view)) {
 		if (view)
 			gpe_view_put(view);
-		return ret;
+		return -ENOMEM;
 	}
 	gpe_quota_add_group(node, grp);
 	if (grp->xfer) {
-		gpe_donor_drop_requests(node, grp);
+		/* The members will repeat their state requests. */
+		gpe_xfer_reqs_free(&node->ctx, grp->xfer);
 		gpe_xfer_update(&node->ctx, grp);
 	}
-	if (!grp->latest->n) {
-		gpe_local_reset_clients(grp);
-		gpe_group_set_dead(&node->ctx, grp);
-	}
+	gpe_group_check_dead(&node->ctx, grp);
 	gpe_group_reap(&node->ctx, grp);
 	return 0;
 }
@@ -349,30 +286,26 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 		break;
 	case GPE_LS_LEAVE_DUE:
 	case GPE_LS_LEAVE_SENT:
-		if (!loc->grp) {
-			gpe_local_gone(&node->ctx, loc);
-			break;
-		}
 		loc->state = GPE_LS_LEAVE_DUE;
-		gpe_local_schedule(&node->ctx, loc);
+		if (loc->grp)
+			gpe_local_schedule(&node->ctx, loc);
+		else
+			gpe_local_gone(&node->ctx, loc);
 		break;
 	default:
 		break;
 	}
 }
 
-/*
- * Move the next GPE_OPEN_SLICE groups, and then local members, into the new
- * epoch. Return 0, or -ENOMEM if the node cannot stay in the epoch.
- */
-static int gpe_open_slice(struct gpe_node *node)
+bool gpe_epoch_output(struct gpe_node *node)
 {
 	struct gpe_opening *op = &node->ctx.opening;
 	u32 left = GPE_OPEN_SLICE;
 	struct gpe_group *grp;
 	struct gpe_local *loc;
-	int ret;
 
+	if (!op->active || node->ctx.state == GPE_ST_STOPPED)
+		return true;
 	for (; !op->groups_done && left; left--) {
 		grp = gpe_group_after(&node->ctx, op->grp_id);
 		if (!grp) {
@@ -383,9 +316,8 @@ static int gpe_open_slice(struct gpe_node *node)
 		/* Charge a large group as several against the step's budget. */
 		left -= min(left - 1, gpe_participants(grp->latest) /
 					      GPE_LARGE_GROUP_DEFAULT);
-		ret = gpe_open_group(node, grp);
-		if (ret)
-			return ret;
+		if (gpe_open_group(node, grp))
+			return false;
 	}
 	for (; op->groups_done && left; left--) {
 		loc = gpe_local_after(&node->ctx, op->port);
@@ -398,7 +330,7 @@ static int gpe_open_slice(struct gpe_node *node)
 		op->port = loc->port;
 		gpe_open_local(node, loc);
 	}
-	return 0;
+	return true;
 }
 
 int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye)
@@ -417,10 +349,4 @@ int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye)
 	node->ctx.opening.active = true;
 	node->ctx.opening.bye = bye;
 	return 0;
-}
-
-bool gpe_epoch_output(struct gpe_node *node)
-{
-	return !node->ctx.opening.active || node->ctx.state == GPE_ST_STOPPED ||
-	       !gpe_open_slice(node);
 }

@@ -9,7 +9,6 @@
 #include "gpe.h"
 #include "base/set.h"
 
-struct gpe_cut;
 struct gpe_value;
 
 /*
@@ -30,8 +29,8 @@ void gpe_epoch_drop(struct gpe_node *node);
  */
 int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye);
 /*
- * Move some more groups into the new epoch, if one is being opened. Return
- * false if out of memory.
+ * If an epoch is being opened, move the next GPE_OPEN_SLICE groups, and then local
+ * members, into it. Return false if out of memory; the node must then leave it.
  */
 bool gpe_epoch_output(struct gpe_node *node);
 

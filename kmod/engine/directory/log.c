@@ -6,16 +6,7 @@
  *
  *	request --> the group's batch --> log entry k --> view (epoch, k)
  *
- * A batch is normally written at the end of the step. But a view costs each
- * node time proportional to its size, so entries for large groups
- * (GPE_LARGE_GROUP) share one rate limit. When a process with thousands of
- * sockets exits, they leave in a few views instead of one by one. An isolated
- * join or leave is not delayed.
- *
- * No entry has both joins and leaves: nodes that are new in a view wait for the
- * nodes that remain from the previous view, and there must be such a node.
- * Joins are written first, or the leave of a member whose join is still batched
- * would be lost.
+ * batch.c collects the requests; see "Batching" in kmod/docs/protocol.rst.
  */
 #include "directory/log.h"
 #include "base/epoch.h"
@@ -40,6 +31,7 @@
 /* A sorted index of an entry's port ranges, to look up each member of a large view. */
 struct gpe_range_index {
 	const struct gpe_log_entry *entry;
+	struct gpe_rank_cache cache;
 	u8 at[GPE_PORT_RANGES_MAX]; /* indexes of the ranges, sorted by rank and port */
 };
 
@@ -55,7 +47,8 @@ static void gpe_ranges_sort(struct gpe_range_index *ranges,
 	u32 i, j;
 
 	ranges->entry = entry;
-	for (i = 0; i < entry->n; i++) {
+	ranges->cache = (struct gpe_rank_cache){ .rank = -ENOENT };
+	for (i = 0; entry && i < entry->n; i++) {
 		for (j = i;
 		     j && gpe_range_above(&entry->range[ranges->at[j - 1]],
 					  entry->range[i].rank,
@@ -66,12 +59,14 @@ static void gpe_ranges_sort(struct gpe_range_index *ranges,
 	}
 }
 
-/* Return the range that contains @port of node @rank, or NULL. */
-static const struct gpe_port_range *
-gpe_ranges_find(const struct gpe_range_index *ranges, int rank, u32 port)
+/* Return the range that contains member @addr, or NULL. */
+static const struct gpe_port_range *gpe_range_of(const struct gpe_ctx *ctx,
+						 struct gpe_range_index *ranges,
+						 const struct gpe_addr *addr)
 {
+	int rank = gpe_rank_cached(ctx, addr, &ranges->cache);
+	u32 lo = 0, hi = ranges->entry->n, port = addr->port;
 	const struct gpe_port_range *range = NULL;
-	u32 lo = 0, hi = ranges->entry->n;
 
 	while (lo < hi) {
 		u32 mid = (lo + hi) / 2;
@@ -89,15 +84,6 @@ gpe_ranges_find(const struct gpe_range_index *ranges, int rank, u32 port)
 			       port - range->port <= range->extra ?
 		       range :
 		       NULL;
-}
-
-/* Return the range that contains member @addr, or NULL. */
-static const struct gpe_port_range *
-gpe_range_of(const struct gpe_node *node, const struct gpe_range_index *ranges,
-	     const struct gpe_addr *addr, struct gpe_rank_cache *cache)
-{
-	return gpe_ranges_find(ranges, gpe_rank_cached(&node->ctx, addr, cache),
-			       addr->port);
 }
 
 /* Return true if ranges @a and @b have a member in common. */
@@ -121,7 +107,6 @@ static u32 gpe_log_validate_joins(struct gpe_node *node,
 	bool client = entry->op == GPE_OP_CONNECT;
 	u32 left = client ? GPE_CLIENTS_MAX - old->n_clients :
 			    GPE_MEMBERS_MAX - old->n;
-	struct gpe_rank_cache cache = { .rank = -ENOENT };
 	struct gpe_range_index ranges;
 	u32 i, j, n = 0;
 	u64 known = 0;
@@ -137,7 +122,7 @@ static u32 gpe_log_validate_joins(struct gpe_node *node,
 	gpe_ranges_sort(&ranges, entry);
 	for (i = 0; i < gpe_participants(old); i++) {
 		const struct gpe_port_range *range = gpe_range_of(
-			node, &ranges, &gpe_participant(old, i)->addr, &cache);
+			&node->ctx, &ranges, &gpe_participant(old, i)->addr);
 
 		if (range)
 			known |= BIT_ULL(range - entry->range);
@@ -163,8 +148,6 @@ static bool gpe_view_add_range(const struct gpe_node *node,
 			       const struct gpe_log_entry *entry,
 			       const struct gpe_port_range *range)
 {
-	const struct gpe_epoch_node *epoch_node =
-		&node->ctx.ep.nodes[range->rank];
 	const u8 *bytes = gpe_log_ident(entry, range);
 	struct gpe_ident *ident = NULL;
 	struct gpe_member *m;
@@ -178,9 +161,7 @@ static bool gpe_view_add_range(const struct gpe_node *node,
 	}
 	for (i = 0; i <= range->extra; i++) {
 		m = &view->m[n + i];
-		m->addr.node = epoch_node->id;
-		m->addr.inc = epoch_node->inc;
-		m->addr.port = range->port + i;
+		m->addr = gpe_addr_at(&node->ctx, range->rank, range->port + i);
 		m->ident = gpe_ident_get(ident);
 		m->change = 1;
 		m->reason = GPE_REASON(range->reason) & ~GPE_JOIN_DONOR;
@@ -189,27 +170,39 @@ static bool gpe_view_add_range(const struct gpe_node *node,
 	return true;
 }
 
-static struct gpe_view *gpe_view_with(struct gpe_node *node,
-				      const struct gpe_group *grp,
-				      struct gpe_log_entry *entry, int *ret)
+/* Return a copy of @old with room for @members and @clients more, or NULL. */
+static struct gpe_view *gpe_view_grow(const struct gpe_view *old, u32 members,
+				      u32 clients)
 {
-	const struct gpe_view *old = grp->latest;
-	u32 n_new = gpe_log_validate_joins(node, old, entry), i, n;
-	u32 clients = entry->op == GPE_OP_CONNECT ? n_new : 0;
-	struct gpe_view *view = NULL;
+	struct gpe_view *view =
+		gpe_view_new(old->n + members, 0, old->n_clients + clients);
+	u32 i;
 
-	if (n_new)
-		view = gpe_view_new(old->n + n_new - clients, 0,
-				    old->n_clients + clients);
-	if (!view) {
-		*ret = n_new ? -ENOMEM : 0;
+	if (!view)
 		return NULL;
-	}
 	/* New members go between the old members and the clients. */
-	n = clients ? gpe_participants(old) : old->n;
 	for (i = 0; i < gpe_participants(old); i++)
-		gpe_member_copy(&view->m[i < n ? i : i + n_new],
+		gpe_member_copy(&view->m[i < old->n ? i : i + members],
 				gpe_participant(old, i));
+	view->n_joined = members;
+	view->n_new_clients = clients;
+	return view;
+}
+
+/* Like gpe_view_without(), for the members or clients that @entry adds. */
+static int gpe_view_with(struct gpe_node *node, const struct gpe_view *old,
+			 struct gpe_log_entry *entry, struct gpe_view **out)
+{
+	u32 n_new = gpe_log_validate_joins(node, old, entry), i;
+	u32 clients = entry->op == GPE_OP_CONNECT ? n_new : 0;
+	u32 n = clients ? gpe_participants(old) : old->n;
+	struct gpe_view *view;
+
+	if (!n_new)
+		return 0;
+	view = gpe_view_grow(old, n_new - clients, clients);
+	if (!view)
+		return -ENOMEM;
 	for (i = 0; i < entry->n; i++) {
 		const struct gpe_port_range *range = &entry->range[i];
 
@@ -217,143 +210,122 @@ static struct gpe_view *gpe_view_with(struct gpe_node *node,
 			continue;
 		if (!gpe_view_add_range(node, view, n, entry, range)) {
 			gpe_view_put(view);
-			*ret = -ENOMEM;
-			return NULL;
+			return -ENOMEM;
 		}
 		n += range->extra + 1;
 	}
-	view->n_joined = n_new - clients;
-	view->n_new_clients = clients;
-	return view;
+	*out = view;
+	return 0;
 }
 
-bool gpe_leave_begin(struct gpe_leave_iter *out, const struct gpe_group *grp,
-		     u32 left, u32 clients)
+/* Return the reason for which @addr leaves in gpe_view_without(), or -1 if it stays. */
+static int gpe_leave_reason(const struct gpe_ctx *ctx,
+			    struct gpe_range_index *ranges,
+			    const struct gpe_addr *addr)
 {
-	const struct gpe_view *old = grp->latest;
+	const struct gpe_port_range *range;
+	u32 rank;
 
-	/* All clients leave with the last member. */
-	if (left == old->n)
-		clients = old->n_clients;
-	out->old = old;
-	out->i = 0;
-	out->n = 0;
-	out->left = old->n - left;
-	out->clients = old->n;
-	out->view = gpe_view_new(old->n - left, left, old->n_clients - clients);
-	return out->view;
-}
-
-void gpe_leave_next(struct gpe_leave_iter *out, bool leaves, u16 reason)
-{
-	const struct gpe_member *from = gpe_participant(out->old, out->i);
-	struct gpe_member *m;
-
-	if (out->i++ >= out->old->n) {
-		if (!leaves && out->view->n_clients)
-			gpe_member_copy(&out->view->m[out->clients++], from);
-		return;
+	if (ranges->entry) {
+		range = gpe_range_of(ctx, ranges, addr);
+		return range ? range->reason : -1;
 	}
-	m = &out->view->m[leaves ? out->left++ : out->n++];
-	gpe_member_copy(m, from);
-	if (leaves) {
-		m->change = 2;
-		m->reason = reason;
-	}
+	if (gpe_rank_cached(ctx, addr, &ranges->cache) >= 0)
+		return -1;
+	gpe_set_for_each(rank,
+			 gpe_set_and(ctx->opening.bye, gpe_all(&ctx->closed)))
+		if (ctx->closed.nodes[rank].id == addr->node &&
+		    ctx->closed.nodes[rank].inc == addr->inc)
+			return GPE_REASON_NODE_LEFT;
+	return GPE_REASON_NODE_DOWN;
 }
 
-static struct gpe_view *gpe_view_without(const struct gpe_node *node,
-					 const struct gpe_group *grp,
-					 struct gpe_log_entry *entry, int *ret)
+int gpe_view_without(const struct gpe_ctx *ctx, const struct gpe_view *old,
+		     const struct gpe_log_entry *entry, struct gpe_view **view)
 {
-	const struct gpe_view *old = grp->latest;
-	struct gpe_rank_cache cache = { .rank = -ENOENT };
-	u32 i, left = 0, clients = 0;
-	struct gpe_leave_iter out;
+	struct gpe_member *stayed, *left, *client;
+	u32 i, n = old->n, clients = old->n_clients;
 	struct gpe_range_index ranges;
 
 	gpe_ranges_sort(&ranges, entry);
 	for (i = 0; i < gpe_participants(old); i++)
-		if (gpe_range_of(node, &ranges, &gpe_participant(old, i)->addr,
-				 &cache))
-			*(i < old->n ? &left : &clients) += 1;
-	*ret = 0;
-	if (!left && !clients)
-		return NULL;
-	if (!gpe_leave_begin(&out, grp, left, clients)) {
-		*ret = -ENOMEM;
-		return NULL;
-	}
-	for (i = 0; i < gpe_participants(old); i++) {
-		const struct gpe_port_range *range = gpe_range_of(
-			node, &ranges, &gpe_participant(old, i)->addr, &cache);
+		if (gpe_leave_reason(ctx, &ranges,
+				     &gpe_participant(old, i)->addr) >= 0)
+			*(i < old->n ? &n : &clients) -= 1;
+	if (n + clients == gpe_participants(old))
+		return 0;
+	*view = gpe_view_new(n, old->n - n, n ? clients : 0);
+	if (!*view)
+		return -ENOMEM;
+	stayed = (*view)->m;
+	left = stayed + n;
+	client = stayed + old->n;
+	for (i = 0; i < (n ? gpe_participants(old) : old->n); i++) {
+		const struct gpe_member *m = gpe_participant(old, i);
+		int reason = gpe_leave_reason(ctx, &ranges, &m->addr);
 
-		gpe_leave_next(&out, range, range ? range->reason : 0);
+		if (reason < 0) {
+			gpe_member_copy(i < old->n ? stayed++ : client++, m);
+		} else if (i < old->n) {
+			gpe_member_copy(left, m);
+			left->change = 2;
+			left++->reason = reason;
+		}
 	}
-	return out.view;
+	return 0;
+}
+
+static bool gpe_range_is_member(const struct gpe_ctx *ctx,
+				const struct gpe_view *view,
+				const struct gpe_port_range *range)
+{
+	struct gpe_addr addr;
+
+	return gpe_port_range_addr(&ctx->ep, range, &addr) &&
+	       gpe_participant_find(view, &addr) < view->n;
 }
 
 /*
- * Return a view with unchanged membership, as the boundary for state transfers.
- * Invalidate each (recipient, donor) pair unless both are members.
+ * Like gpe_view_without(), for a view with unchanged membership, as the boundary
+ * for state transfers. Invalidate each (recipient, donor) pair unless both are
+ * members.
  */
-static struct gpe_view *gpe_view_for_xfer(const struct gpe_node *node,
-					  const struct gpe_group *grp,
-					  struct gpe_log_entry *entry, int *ret)
+static int gpe_view_for_xfer(const struct gpe_ctx *ctx,
+			     const struct gpe_view *old,
+			     struct gpe_log_entry *entry,
+			     struct gpe_view **view)
 {
-	const struct gpe_view *old = grp->latest;
-	struct gpe_rank_cache cache = { .rank = -ENOENT };
-	struct gpe_view *view;
-	u64 found = 0;
-	u32 i, good = 0;
+	struct gpe_port_range *pair;
+	bool any = false;
 
-	for (i = 0; i < old->n; i++) {
-		u32 at;
-
-		for (at = 0; at < entry->n; at++) {
-			const struct gpe_port_range *range = &entry->range[at];
-
-			if (range->port == old->m[i].addr.port &&
-			    range->rank == gpe_rank_cached(&node->ctx,
-							   &old->m[i].addr,
-							   &cache))
-				found |= BIT_ULL(at);
-		}
-	}
-	for (i = 0; i < entry->n; i += 2) {
-		if ((found >> i & 3) == 3) {
-			good++;
+	for (pair = entry->range; pair < entry->range + entry->n; pair += 2) {
+		if (gpe_range_is_member(ctx, old, pair) &&
+		    gpe_range_is_member(ctx, old, pair + 1)) {
+			any = true;
 			continue;
 		}
-		entry->range[i].rank = GPE_NO_RANK;
-		entry->range[i + 1].rank = GPE_NO_RANK;
+		pair[0].rank = GPE_NO_RANK;
+		pair[1].rank = GPE_NO_RANK;
 	}
-	view = good ? gpe_view_new(old->n, 0, old->n_clients) : NULL;
-	if (!view) {
-		*ret = good ? -ENOMEM : 0;
-		return NULL;
-	}
-	for (i = 0; i < gpe_participants(old); i++)
-		gpe_member_copy(&view->m[i], gpe_participant(old, i));
-	return view;
+	if (!any)
+		return 0;
+	*view = gpe_view_grow(old, 0, 0);
+	return *view ? 0 : -ENOMEM;
 }
 
-/*
- * Return the view that @entry creates. Return NULL if it creates none, and then
- * set *@ret to -ENOMEM if memory was the reason.
- */
-static struct gpe_view *gpe_log_view(struct gpe_node *node,
-				     const struct gpe_group *grp,
-				     struct gpe_log_entry *entry, int *ret)
+/* Store in *@out the view that @entry creates, or NULL. Return 0 or -ENOMEM. */
+static int gpe_log_view(struct gpe_node *node, const struct gpe_view *old,
+			struct gpe_log_entry *entry, struct gpe_view **out)
 {
 	struct gpe_view *view = NULL;
+	int ret = 0;
 
 	if (gpe_op_enters(entry->op))
-		view = gpe_view_with(node, grp, entry, ret);
+		ret = gpe_view_with(node, old, entry, &view);
 	else if (entry->op == GPE_OP_LEAVE)
-		view = gpe_view_without(node, grp, entry, ret);
+		ret = gpe_view_without(&node->ctx, old, entry, &view);
 	else if (entry->op == GPE_OP_XFER)
-		view = gpe_view_for_xfer(node, grp, entry, ret);
+		ret = gpe_view_for_xfer(&node->ctx, old, entry, &view);
 	if (view) {
 		view->stamp.epoch = node->ctx.ep.epoch;
 		view->stamp.seq = entry->index;
@@ -361,10 +333,11 @@ static struct gpe_view *gpe_log_view(struct gpe_node *node,
 		view->id = entry->op == GPE_OP_CONNECT ||
 					   (entry->op == GPE_OP_LEAVE &&
 					    !view->n_left) ?
-				   grp->latest->id :
+				   old->id :
 				   view->stamp;
 	}
-	return view;
+	*out = view;
+	return ret;
 }
 
 /* ---- applying an entry ---- */
@@ -435,7 +408,7 @@ static void gpe_log_cancel_xfer_reqs(struct gpe_node *node,
 		return;
 	gpe_ranges_sort(&ranges, entry);
 	list_for_each_entry_safe(xreq, next, &grp->xfer->reqs, list)
-		if (gpe_ranges_find(&ranges, xreq->rank, xreq->port))
+		if (gpe_range_of(&node->ctx, &ranges, &xreq->addr))
 			gpe_xfer_req_free(&node->ctx, xreq);
 }
 
@@ -481,7 +454,6 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 {
 	struct gpe_view *old = grp->latest;
 	struct list_head recs;
-	struct gpe_stage *st;
 	int ret = -ENOMEM;
 
 	/* A joining node is not in the closing epoch, and delivers nothing from it. */
@@ -495,12 +467,9 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 	if (gpe_log_alloc_quorum_recs(node, grp, entry) &&
 	    !gpe_xfer_recs_alloc(&node->ctx, grp, entry, &view->id, &recs) &&
 	    !gpe_chans_open(&node->ctx, &recs))
-		ret = gpe_view_change(&node->ctx, grp, view,
-				      gpe_view_mask(&node->ctx, view),
-				      entry->index);
-	st = gpe_stage_last(grp);
-	if (!ret && st)
-		list_splice_tail_init(&recs, &st->xfer_recs);
+		ret = gpe_view_change(&node->ctx, grp, view, entry->index);
+	if (!ret && gpe_stage_last(grp))
+		list_splice_tail_init(&recs, &gpe_stage_last(grp)->xfer_recs);
 	if (!ret)
 		gpe_quota_view_change(node, old, view);
 	gpe_xfer_recs_free(&recs);
@@ -531,7 +500,7 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 	created = !grp->latest->n;
 	gpe_work_add(&node->ctx,
 		     GPE_WORK_REQUEST + gpe_participants(grp->latest));
-	view = gpe_log_view(node, grp, entry, &ret);
+	ret = gpe_log_view(node, grp->latest, entry, &view);
 	if (view)
 		ret = gpe_xfer_prepare_entry(&node->ctx, grp, entry);
 	if (view && !ret)
@@ -545,23 +514,27 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 		gpe_log_commit(node, grp, entry);
 	if (!ret && entry->op == GPE_OP_LEAVE)
 		gpe_log_cancel_xfer_reqs(node, grp, entry);
-	gpe_perm_apply(node, grp, entry);
-	if (!grp->latest->n) {
-		gpe_local_reset_clients(grp);
-		gpe_group_set_dead(&node->ctx, grp);
-	}
+	if (entry->op == GPE_OP_PERM)
+		gpe_perm_apply(node, grp, entry);
+	gpe_group_check_dead(&node->ctx, grp);
 	if (grp->dead && (created || gpe_is_replaying(node)))
 		gpe_group_reap(&node->ctx, grp);
 	return ret;
 }
 
-static enum gpe_verdict gpe_log_apply_msg(struct gpe_node *node,
-					  struct gpe_msg *msg)
+/* ---- sources of entries: the log stream and snapshots ---- */
+
+/* Apply one item of the directory region. Return GPE_DEFERRED if out of memory. */
+static enum gpe_verdict gpe_log_apply_item(struct gpe_node *node,
+					   struct gpe_msg *msg)
 {
 	struct gpe_log_entry entry;
 
-	gpe_log_decode(&entry, msg->inl);
-	if (msg->rank || entry.index != node->ctx.last_index + 1) {
+	/* The directory region carries only log entries. */
+	if (msg->type == GPE_IT_LOG)
+		gpe_log_decode(&entry, msg->inl);
+	if (msg->type != GPE_IT_LOG || msg->rank ||
+	    entry.index != node->ctx.last_index + 1) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
 		return GPE_DISPATCHED;
 	}
@@ -575,17 +548,6 @@ static enum gpe_verdict gpe_log_apply_msg(struct gpe_node *node,
 	return GPE_DISPATCHED;
 }
 
-/* ---- sources of entries: the log stream and snapshots ---- */
-
-enum gpe_verdict gpe_log_apply_item(struct gpe_node *node, struct gpe_msg *msg)
-{
-	/* The directory region carries only log entries. */
-	if (msg->type == GPE_IT_LOG)
-		return gpe_log_apply_msg(node, msg);
-	gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
-	return GPE_DISPATCHED;
-}
-
 void gpe_log_apply_stream(struct gpe_node *node, struct gpe_stream *s)
 {
 	struct gpe_msg *msg = NULL;
@@ -593,19 +555,13 @@ void gpe_log_apply_stream(struct gpe_node *node, struct gpe_stream *s)
 	if (!gpe_may_dispatch(&node->ctx))
 		return;
 	s->deferred = false;
-	while ((msg = gpe_stream_next(s, msg))) {
+	while (!s->deferred && (msg = gpe_stream_next(s, msg))) {
 		/* gpe_dir_output() continues in the next step. */
 		if (!node->ctx.draining && gpe_work_exhausted(&node->ctx)) {
 			node->dir.deferred_due = true;
 			return;
 		}
-		/*
-		 * An entry is deferred only if applying it ran out of memory.
-		 */
-		if (gpe_log_apply_item(node, msg) == GPE_DEFERRED) {
-			s->deferred = true;
-			return;
-		}
+		s->deferred = gpe_log_apply_item(node, msg) == GPE_DEFERRED;
 	}
 }
 

@@ -6,7 +6,7 @@
 #include "base/node.h"
 #include "group/dispatch.h"
 
-struct gpe_group;
+struct gpe_log_entry;
 struct gpe_stream;
 
 /* Apply all log entries that have arrived. */
@@ -20,29 +20,16 @@ static inline void gpe_log_poll(struct gpe_node *node)
 		gpe_log_apply_all(node);
 }
 
-/* Iterator that builds a view from its predecessor, minus departing members. */
-struct gpe_leave_iter {
-	const struct gpe_view *old;
-	struct gpe_view *view;
-	u32 i; /* next entry of old, as an index for gpe_participant() */
-	u32 n; /* next slot in view->m[] for a member that stays */
-	u32 left; /* next slot for a member that leaves */
-	u32 clients; /* next slot for a client */
-};
-
 /*
- * Allocate the view that follows when @left members and @clients clients leave
- * @grp. All clients leave with the last member. Return false if out of memory.
+ * Store in *@view the successor of @old without the members and clients that the
+ * leave @entry lists or, if @entry is NULL, whose nodes are not in the epoch being
+ * opened. All clients leave with the last member. Leave *@view unchanged if
+ * nobody leaves. Return 0 or -ENOMEM.
  */
-bool gpe_leave_begin(struct gpe_leave_iter *out, const struct gpe_group *grp,
-		     u32 left, u32 clients);
-/* Copy the next member or client of the old view, as staying or leaving with @reason. */
-void gpe_leave_next(struct gpe_leave_iter *out, bool leaves, u16 reason);
-
+int gpe_view_without(const struct gpe_ctx *ctx, const struct gpe_view *old,
+		     const struct gpe_log_entry *entry, struct gpe_view **view);
 /* Apply, in order, the log entries in stream @s of the directory region. */
 void gpe_log_apply_stream(struct gpe_node *node, struct gpe_stream *s);
-/* Apply one item of the directory region. Return GPE_DEFERRED if out of memory. */
-enum gpe_verdict gpe_log_apply_item(struct gpe_node *node, struct gpe_msg *msg);
 /*
  * On a joining node whose snapshot is as of log index *@index, apply the next
  * entry and advance *@index. node->ctx.ep must be the closing epoch. Return 0,

@@ -2,13 +2,13 @@
 /* Changing the owner or mode of a group; see directory/perm.h. */
 #include "directory/perm.h"
 #include "gpe_info.h"
-#include "base/epoch.h"
 #include "base/msg.h"
 #include "base/node.h"
 #include "wire/item.h"
 #include "group/local.h"
 #include "group/table.h"
 #include "directory/batch.h"
+#include "directory/request.h"
 
 void gpe_perm_submit(struct gpe_node *node, struct gpe_ev_perm *ev)
 {
@@ -55,37 +55,8 @@ bool gpe_perm_due(const struct gpe_local *loc)
 	return perm_req && !perm_req->sent && perm_req->error == -EAGAIN;
 }
 
-void gpe_perm_fill_request(const struct gpe_local *loc, struct gpe_request *req)
-{
-	const struct gpe_perm_req *perm_req = loc->perm_req;
-
-	req->op = GPE_OP_PERM;
-	req->reason = perm_req->tag;
-	req->props.perm = perm_req->to;
-	req->uid = perm_req->uid;
-	req->cred = perm_req->cred;
-}
-
-int gpe_perm_check(const struct gpe_node *node, const struct gpe_group *grp,
-		   u32 rank, const struct gpe_request *req)
-{
-	const struct gpe_epoch_node *epoch_node = &node->ctx.ep.nodes[rank];
-	const struct gpe_addr addr = { .node = epoch_node->id,
-				       .inc = epoch_node->inc,
-				       .port = req->port };
-
-	if (gpe_participant_find(grp->latest, &addr) ==
-	    gpe_participants(grp->latest))
-		return -ENOTCONN;
-	return gpe_may_change(&grp->props.perm, &req->props.perm,
-			      GPE_PERM_MASK(req->reason), req->uid,
-			      &req->cred) ?
-		       0 :
-		       -EPERM;
-}
-
-bool gpe_perm_write(struct gpe_node *node, struct gpe_group *grp, u32 rank,
-		    const struct gpe_request *req)
+bool gpe_perm_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
+		      const struct gpe_request *req)
 {
 	struct gpe_log_entry entry = {
 		.op = GPE_OP_PERM,
@@ -96,9 +67,25 @@ bool gpe_perm_write(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 			      .reason = req->reason,
 			      .rank = rank },
 	};
+	struct gpe_addr addr = gpe_addr_at(&node->ctx, rank, req->port);
+	u32 n = gpe_participants(grp->latest);
+	int err = 0;
 
+	/* The requester may be in an earlier group of the same name. */
+	if (gpe_participant_find(grp->latest, &addr) == n)
+		err = -ENOTCONN;
+	else if (!gpe_may_change(&grp->props.perm, &req->props.perm,
+				 GPE_PERM_MASK(req->reason), req->uid,
+				 &req->cred))
+		err = -EPERM;
+	if (err) {
+		gpe_work_add(&node->ctx, n / GPE_WORK_ENTRIES);
+		return gpe_dir_reject(node, rank, req, err);
+	}
 	memcpy(entry.name, req->name, sizeof(entry.name));
-	return gpe_log_write(node, &entry);
+	/* First log the joins that were accepted under the old mode. */
+	return gpe_batch_write(node, grp) &&
+	       (grp->dead || gpe_log_write(node, &entry));
 }
 
 void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
@@ -106,8 +93,6 @@ void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
 {
 	const struct gpe_port_range *range = &entry->range[0];
 
-	if (entry->op != GPE_OP_PERM)
-		return;
 	gpe_perm_set(&grp->props.perm, &entry->props.perm,
 		     GPE_PERM_MASK(range->reason));
 	gpe_local_perm_changed(&node->ctx, grp);

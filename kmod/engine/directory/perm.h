@@ -21,20 +21,10 @@ struct gpe_request;
 void gpe_perm_submit(struct gpe_node *node, struct gpe_ev_perm *ev);
 /* Return true if @loc has an owner or mode request to send. */
 bool gpe_perm_due(const struct gpe_local *loc);
-/* Fill in @req from the pending owner or mode request of @loc. */
-void gpe_perm_fill_request(const struct gpe_local *loc,
-			   struct gpe_request *req);
-/*
- * On the coordinator, check request @req from node @rank. Return 0, -EPERM, or
- * -ENOTCONN if the requester is not in @grp (it may be in an earlier group of
- * the same name).
- */
-int gpe_perm_check(const struct gpe_node *node, const struct gpe_group *grp,
-		   u32 rank, const struct gpe_request *req);
-/* Write the GPE_OP_PERM log entry for @req. Return false to retry later. */
-bool gpe_perm_write(struct gpe_node *node, struct gpe_group *grp, u32 rank,
-		    const struct gpe_request *req);
-/* Apply @entry to @grp if it is a GPE_OP_PERM entry. */
+/* Coordinator: log or reject @req of node @rank. Return false to retry later. */
+bool gpe_perm_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
+		      const struct gpe_request *req);
+/* Apply the GPE_OP_PERM @entry to @grp. */
 void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
 		    const struct gpe_log_entry *entry);
 

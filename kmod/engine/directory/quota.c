@@ -10,11 +10,6 @@ static_assert(GPE_CLUSTER_GROUPS_MAX ==
 static_assert(GPE_CLUSTER_MEMBERS_MAX ==
 	      GPE_LOCALS_MAX + GPE_LOCALS_MAX / GPE_QUOTA_FACTOR);
 
-void gpe_quotas_clear(struct gpe_node *node)
-{
-	memset(&node->dir.quotas, 0, sizeof(node->dir.quotas));
-}
-
 int gpe_quota_rank(const struct gpe_node *node, const struct gpe_view *view)
 {
 	return view->n ? gpe_rank_of(&node->ctx, view->m[0].addr.node,

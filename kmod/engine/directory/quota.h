@@ -11,8 +11,6 @@
 
 struct gpe_group;
 
-/* Reset all usage counts at the end of an epoch. */
-void gpe_quotas_clear(struct gpe_node *node);
 /* Count @grp and its members when the group enters a new epoch. */
 void gpe_quota_add_group(struct gpe_node *node, const struct gpe_group *grp);
 /*

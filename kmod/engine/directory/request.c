@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
  * Directory requests of local members, and their handling by the coordinator.
- * The states of a local member (GPE_LS_*) are:
- *
- *	JOIN_DUE --request--> JOIN_SENT --log--> JOINED --close--> LEAVE_DUE
- *	   ^                      |                                    | request
- *	   +------new epoch-------+                                    v
- *	                      GONE <--last view-- REMOVED <--log-- LEAVE_SENT
+ * kmod/docs/protocol.rst shows the states of a local member (GPE_LS_*).
  *
  * While JOINED, a replica also has a state transfer state (GPE_LX_*):
  *
@@ -201,9 +196,8 @@ void gpe_dir_timer(struct gpe_node *node)
 
 /* ---- request handling on the coordinator ---- */
 
-/* Queue a rejection of @req. Return false if out of memory; the request is retried. */
-static bool gpe_dir_reject(struct gpe_node *node, u32 rank,
-			   const struct gpe_request *req, int err)
+bool gpe_dir_reject(struct gpe_node *node, u32 rank,
+		    const struct gpe_request *req, int err)
 {
 	struct gpe_msg *msg = gpe_msg_new(&node->ctx, GPE_IT_REJECT);
 	struct gpe_w_reject *w;
@@ -267,14 +261,6 @@ static u8 gpe_request_access(const struct gpe_request *req,
 		       w->len ? be32_to_cpu(w->gid) : GPE_NOBODY, &req->cred);
 }
 
-/* Return true if @grp, with its batched joins, has no slot left for join type @op. */
-static bool gpe_group_full(const struct gpe_group *grp, u8 op)
-{
-	return op == GPE_OP_CONNECT ?
-		       gpe_batch_n_clients(grp) >= GPE_CLIENTS_MAX :
-		       gpe_batch_n_members(grp) >= GPE_MEMBERS_MAX;
-}
-
 static int gpe_join_check(const struct gpe_node *node,
 			  const struct gpe_group *grp, u32 rank,
 			  const struct gpe_request *req)
@@ -300,24 +286,6 @@ static int gpe_join_check(const struct gpe_node *node,
 	return gpe_quota_allows(node, rank, !grp) ? 0 : -ENOSPC;
 }
 
-/*
- * Handle an owner or mode request, after logging the joins accepted under the
- * old mode.
- */
-static bool gpe_perm_handle(struct gpe_node *node, struct gpe_group *grp,
-			    u32 rank, const struct gpe_request *req)
-{
-	int err = gpe_perm_check(node, grp, rank, req);
-
-	if (err) {
-		gpe_work_add(&node->ctx,
-			     gpe_participants(grp->latest) / GPE_WORK_ENTRIES);
-		return gpe_dir_reject(node, rank, req, err);
-	}
-	return gpe_batch_write(node, grp) &&
-	       (grp->dead || gpe_perm_write(node, grp, rank, req));
-}
-
 /* Handle a request from node @rank. Return false if it must be retried later. */
 static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 				   const struct gpe_request *req)
@@ -328,9 +296,7 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 	struct gpe_group *grp;
 	int err;
 
-	/* An entry that is written but not applied could change the outcome. */
-	if (node->dir.log_out != node->ctx.last_index ||
-	    gpe_work_exhausted(&node->ctx))
+	if (gpe_log_busy(node))
 		return false;
 	if (req->op == GPE_OP_BARRIER)
 		return gpe_barrier_request(node, rank, req->reason);
@@ -345,7 +311,7 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 		return gpe_donor_xfer_end(node, grp, rank, req->port,
 					  req->reason);
 	if (req->op == GPE_OP_PERM)
-		return gpe_perm_handle(node, grp, rank, req);
+		return gpe_perm_request(node, grp, rank, req);
 	/* The group is full: log its pending requests, which may be leaves. */
 	if (grp && gpe_group_full(grp, req->op)) {
 		if (!gpe_batch_write(node, grp))
@@ -440,7 +406,8 @@ static bool gpe_local_has_request(const struct gpe_local *loc)
 	       loc->xfer_state == GPE_LX_DISCARD_DUE || gpe_perm_due(loc);
 }
 
-static void gpe_local_fill_request(const struct gpe_local *loc,
+/* Fill in the next request of @loc, and move @loc to the state in which that is sent. */
+static void gpe_local_next_request(struct gpe_local *loc,
 				   struct gpe_request *req)
 {
 	memset(req, 0, sizeof(*req));
@@ -450,16 +417,26 @@ static void gpe_local_fill_request(const struct gpe_local *loc,
 		req->reason = loc->rejoining ? GPE_REASON_MERGED : 0;
 		if (loc->xfer_flags & GPE_XFER_DONATE)
 			req->reason |= GPE_JOIN_DONOR;
+		gpe_ident_encode(req->ident, loc->ident);
+		req->cred = loc->cred;
+		loc->state = GPE_LS_JOIN_SENT;
 	} else if (loc->state != GPE_LS_JOINED) {
 		req->op = GPE_OP_LEAVE;
 		req->reason = loc->reason;
+		loc->state = GPE_LS_LEAVE_SENT;
 	} else if (gpe_perm_due(loc)) {
-		gpe_perm_fill_request(loc, req);
+		req->op = GPE_OP_PERM;
+		req->reason = loc->perm_req->tag;
+		req->props.perm = loc->perm_req->to;
+		req->uid = loc->perm_req->uid;
+		req->cred = loc->perm_req->cred;
+		loc->perm_req->sent = true;
 	} else if (loc->xfer_state != GPE_LX_REQ_DUE) {
+		bool done = loc->xfer_state == GPE_LX_DONE_DUE;
+
 		req->op = GPE_OP_XFER_END;
-		req->reason = loc->xfer_state == GPE_LX_DONE_DUE ?
-				      GPE_XFER_END_OK :
-				      GPE_XFER_END_DISCARD;
+		req->reason = done ? GPE_XFER_END_OK : GPE_XFER_END_DISCARD;
+		loc->xfer_state = done ? GPE_LX_DONE_SENT : GPE_LX_SYNCED;
 	} else {
 		req->op = GPE_OP_XFER;
 		req->reason =
@@ -468,43 +445,12 @@ static void gpe_local_fill_request(const struct gpe_local *loc,
 		req->grp_id = loc->grp->grp_id;
 		req->version = *loc->version;
 		memcpy(req->hint, loc->hint, sizeof(req->hint));
+		loc->xfer_state = GPE_LX_REQ_SENT;
 		return;
 	}
 	if (req->op != GPE_OP_PERM)
 		req->props = loc->props;
 	memcpy(req->name, loc->name, sizeof(req->name));
-	if (gpe_op_enters(req->op)) {
-		gpe_ident_encode(req->ident, loc->ident);
-		req->cred = loc->cred;
-	}
-}
-
-/* Move @loc to the state in which its request @op is @sent, or still pending. */
-static void gpe_local_set_sent(struct gpe_local *loc, u8 op, bool sent)
-{
-	switch (op) {
-	case GPE_OP_JOIN:
-	case GPE_OP_CONNECT:
-		loc->state = sent ? GPE_LS_JOIN_SENT : GPE_LS_JOIN_DUE;
-		break;
-	case GPE_OP_LEAVE:
-		loc->state = sent ? GPE_LS_LEAVE_SENT : GPE_LS_LEAVE_DUE;
-		break;
-	case GPE_OP_XFER:
-		loc->xfer_state = sent ? GPE_LX_REQ_SENT : GPE_LX_REQ_DUE;
-		break;
-	case GPE_OP_XFER_END:
-		if (loc->xfer_state >= GPE_LX_SYNCED)
-			loc->xfer_state = sent ? GPE_LX_SYNCED :
-						 GPE_LX_DISCARD_DUE;
-		else
-			loc->xfer_state = sent ? GPE_LX_DONE_SENT :
-						 GPE_LX_DONE_DUE;
-		break;
-	case GPE_OP_PERM:
-		loc->perm_req->sent = sent;
-		break;
-	}
 }
 
 bool gpe_request_send(struct gpe_node *node, const struct gpe_request *req)
@@ -527,15 +473,20 @@ bool gpe_request_send(struct gpe_node *node, const struct gpe_request *req)
 
 static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 {
+	enum gpe_local_state state = loc->state;
+	u8 xfer_state = loc->xfer_state;
 	struct gpe_request req;
 
 	/* The request may have been cancelled since it was scheduled. */
 	if (loc->state == GPE_LS_JOINED && !gpe_local_has_request(loc))
 		return true;
-	gpe_local_fill_request(loc, &req);
-	gpe_local_set_sent(loc, req.op, true);
+	/* Change the state first: the coordinator applies its own request at once. */
+	gpe_local_next_request(loc, &req);
 	if (!gpe_request_send(node, &req)) {
-		gpe_local_set_sent(loc, req.op, false);
+		loc->state = state;
+		loc->xfer_state = xfer_state;
+		if (req.op == GPE_OP_PERM)
+			loc->perm_req->sent = false;
 		return false;
 	}
 	if (req.op == GPE_OP_XFER)
@@ -607,8 +558,7 @@ void gpe_dir_output(struct gpe_node *node)
 	gpe_reqs_output(node);
 	gpe_locals_output(node);
 	gpe_batches_output(node);
-	if (node->dir.barrier.report_due || node->dir.barrier.forget_due)
-		gpe_barrier_output(node);
+	gpe_barrier_output(node);
 	gpe_donor_output(node);
 	/* The coordinator may have just rejected a request of its own member. */
 	if (!list_empty(&node->dir.rejects)) {

@@ -14,6 +14,9 @@ void gpe_dir_process_rejects(struct gpe_node *node);
 void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev);
 void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev);
 int gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev);
+/* Coordinator: reject @req of node @rank with @err. Return false to retry later. */
+bool gpe_dir_reject(struct gpe_node *node, u32 rank,
+		    const struct gpe_request *req, int err);
 /* Send @req to the coordinator. Return false if it must be retried later. */
 bool gpe_request_send(struct gpe_node *node, const struct gpe_request *req);
 /* Return true if gpe_dir_output() has work. */

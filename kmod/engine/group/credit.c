@@ -27,10 +27,6 @@
  * To avoid deadlock, a sender acquires grants one at a time, in order of rank
  * (resource ordering, Havender 1968).
  *
- * Limits are cumulative, so lost, reordered and duplicated packets are
- * harmless. A blocked sender retransmits its credit request until it has
- * credit.
- *
  * A sender returns an unneeded grant by incrementing its serial number, which
  * invalidates updates for older requests. It also reports tx_bytes, and the
  * grant ends when that much is delivered, since a message in flight may be
@@ -38,9 +34,7 @@
  * the sender also returns a grant that was given for a request which arrived
  * after its message.
  *
- * A slow consumer can stall a group without the idle nodes noticing. So when a
- * sender has been blocked for GPE_CREDIT_SLOW_NS, the receiver sends an update
- * with the slow-consumer flag to all nodes of the group.
+ * See also "Rules of flow control" in kmod/docs/protocol.rst.
  */
 #include "group/credit.h"
 #include "base/epoch.h"
@@ -48,7 +42,6 @@
 #include "base/ctx.h"
 #include "wire/item.h"
 #include "wire/packet.h"
-#include "stream/region.h"
 #include "group/grant.h"
 #include "group/stage.h"
 #include "group/table.h"
@@ -59,7 +52,6 @@
 static void gpe_credit_del(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	struct gpe_group *grp = cr->grp;
-	bool granted = cr->granted;
 
 	if (grp->unread && grp->unread->grp == grp)
 		grp->unread->attributed -= cr->unread;
@@ -67,7 +59,7 @@ static void gpe_credit_del(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	list_del(&cr->update_link);
 	list_del(&cr->request_link);
 	list_del(&cr->grant_link);
-	if (granted && grp->credit.grant_rank == cr->rank) {
+	if (cr->granted && grp->credit.grant_rank == cr->rank) {
 		grp->credit.grant_rank = 0xff;
 		gpe_grant_next(ctx, grp);
 	}
@@ -78,11 +70,9 @@ void gpe_credit_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_credit *cr, *next;
 
-	list_for_each_entry_safe(cr, next, &grp->credit.entries, list) {
-		cr->granted = false;
-		gpe_credit_del(ctx, cr);
-	}
 	grp->credit.grant_rank = 0xff;
+	list_for_each_entry_safe(cr, next, &grp->credit.entries, list)
+		gpe_credit_del(ctx, cr);
 }
 
 /* Reset @cr for a new epoch. Keep @cr->unread: those messages stay queued. */
@@ -132,7 +122,6 @@ int gpe_credit_prepare(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_set have = GPE_SET_NONE;
 	struct gpe_credit *cr;
 	u32 node;
-	int ret;
 
 	if (!gpe_set_has(mask, ctx->ep.self))
 		return 0;
@@ -142,11 +131,9 @@ int gpe_credit_prepare(struct gpe_ctx *ctx, struct gpe_group *grp,
 		if (rank >= 0)
 			gpe_set_add(&have, rank);
 	}
-	gpe_set_for_each(node, gpe_set_minus(mask, have)) {
-		ret = gpe_credit_add(ctx, grp, node, index);
-		if (ret)
-			return ret;
-	}
+	gpe_set_for_each(node, gpe_set_minus(mask, have))
+		if (gpe_credit_add(ctx, grp, node, index))
+			return -ENOMEM;
 	return 0;
 }
 
@@ -178,7 +165,7 @@ void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 			gpe_credit_restart(cr);
 		gpe_credit_queue_update(ctx, cr);
 	}
-	/* In a new epoch, gpe_open_slice() wakes all blocked senders. */
+	/* In a new epoch, gpe_epoch_output() wakes all blocked senders. */
 	if (!new_epoch)
 		gpe_credit_wake(ctx, grp);
 }
@@ -293,6 +280,16 @@ static void gpe_credit_set_rx_needed(struct gpe_ctx *ctx, struct gpe_credit *cr,
 		cr->rx_needed = needed;
 }
 
+/* Send a credit request to the node of @cr at once, and restart the backoff. */
+static void gpe_credit_request_now(struct gpe_ctx *ctx, struct gpe_credit *cr)
+{
+	if (list_empty(&cr->request_link))
+		list_add_tail(&cr->request_link, &ctx->credit.requests);
+	cr->request_interval = GPE_CREDIT_REQUEST_NS;
+	cr->request_ns = 0;
+	ctx->credit.request_ns = 0;
+}
+
 /* Request credit for a message of @cost from the node of @cr. */
 static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 			       u32 cost)
@@ -308,28 +305,21 @@ static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 		gpe_grant_assign(ctx, cr->grp);
 	}
 	/* With a request outstanding, only a larger message restarts the backoff. */
-	if (!list_empty(&cr->request_link) && !larger)
-		return;
-	if (list_empty(&cr->request_link))
-		list_add_tail(&cr->request_link, &ctx->credit.requests);
-	cr->request_interval = GPE_CREDIT_REQUEST_NS;
-	cr->request_ns = 0;
-	ctx->credit.request_ns = 0;
+	if (list_empty(&cr->request_link) || larger)
+		gpe_credit_request_now(ctx, cr);
 }
 
-/*
- * Give back the credit grant from @cr's node; resent until that node replies.
- */
+/* Give back the credit grant from @cr's node; resent until a peer replies. */
 static void gpe_credit_return_grant(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	cr->tx_needed = 0;
+	if (gpe_credit_is_self(ctx, cr)) {
+		gpe_grant_return(ctx, cr, cr->tx_bytes);
+		return;
+	}
 	cr->tx_serial++;
 	cr->tx_limit = cr->tx_bytes;
-	cr->request_ns = 0;
-	ctx->credit.request_ns = 0;
-	cr->request_interval = GPE_CREDIT_REQUEST_NS;
-	if (list_empty(&cr->request_link))
-		list_add_tail(&cr->request_link, &ctx->credit.requests);
+	gpe_credit_request_now(ctx, cr);
 }
 
 /*
@@ -342,16 +332,9 @@ static void gpe_credit_return_above(struct gpe_ctx *ctx, struct gpe_group *grp,
 {
 	struct gpe_credit *cr;
 
-	list_for_each_entry(cr, &grp->credit.entries, list) {
-		if (cr->rank <= rank)
-			continue;
-		if (!cr->tx_needed)
-			continue;
-		if (gpe_credit_is_self(ctx, cr))
-			gpe_grant_return_own(ctx, cr);
-		else
+	list_for_each_entry(cr, &grp->credit.entries, list)
+		if (cr->rank > rank && cr->tx_needed)
 			gpe_credit_return_grant(ctx, cr);
-	}
 }
 
 /*
@@ -465,20 +448,6 @@ enum gpe_block gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return block;
 }
 
-/*
- * Take the group's credit grant for a large message that was admitted without
- * it by gpe_credit_own_copy_fits(), so that no other large message arrives
- * before this one is read.
- */
-static void gpe_grant_seize(struct gpe_group *grp, struct gpe_credit *cr,
-			    u32 cost)
-{
-	cr->grant = cost;
-	cr->granted = true;
-	cr->grant_used = false;
-	grp->credit.grant_rank = cr->rank;
-}
-
 void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 		       struct gpe_set mask, u32 cost)
 {
@@ -488,9 +457,17 @@ void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 		if (!gpe_set_has(mask, cr->rank))
 			continue;
 		cr->tx_bytes += cost;
+		/*
+		 * If gpe_credit_own_copy_fits() has admitted a large message, take
+		 * the grant, so that no other arrives before this one is read.
+		 */
 		if (cost > grp->credit.window && gpe_credit_is_self(ctx, cr) &&
-		    !cr->granted && !gpe_group_one_local(grp))
-			gpe_grant_seize(grp, cr, cost);
+		    !cr->granted && !gpe_group_one_local(grp)) {
+			cr->grant = cost;
+			cr->granted = true;
+			cr->grant_used = false;
+			grp->credit.grant_rank = cr->rank;
+		}
 		/* Keep a request that was made for a larger message. */
 		if (cr->tx_needed && cost >= cr->tx_needed) {
 			cr->tx_needed = 0;
@@ -510,10 +487,7 @@ static void gpe_credit_rx_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 		return;
 	if (serial != cr->rx_serial) {
 		cr->rx_serial = serial;
-		cr->rx_needed = 0;
-		cr->return_at = sent;
-		cr->returning = true;
-		gpe_grant_finish_return(ctx, cr);
+		gpe_grant_return(ctx, cr, sent);
 	}
 	gpe_credit_set_rx_needed(ctx, cr, needed);
 	if (!cr->returning)
@@ -665,19 +639,6 @@ static bool gpe_credit_update_output(struct gpe_ctx *ctx)
 	return true;
 }
 
-/* Give back a credit grant unused for GPE_CREDIT_IDLE_NS after the wake-up. */
-static void gpe_credit_return_idle(struct gpe_ctx *ctx, struct gpe_credit *cr)
-{
-	if (!cr->tx_needed || !list_empty(&cr->grp->blocked_link) ||
-	    ctx->now <=
-		    max(cr->needed_ns, cr->grp->woken_ns) + GPE_CREDIT_IDLE_NS)
-		return;
-	if (gpe_credit_is_self(ctx, cr))
-		gpe_grant_return_own(ctx, cr);
-	else
-		gpe_credit_return_grant(ctx, cr);
-}
-
 /* Return the retransmission interval of a request, in ns: at least the response time. */
 static u64 gpe_credit_rtx_interval(const struct gpe_ctx *ctx,
 				   const struct gpe_credit *cr)
@@ -685,8 +646,8 @@ static u64 gpe_credit_rtx_interval(const struct gpe_ctx *ctx,
 	return max(cr->request_interval, ctx->ep.nodes[cr->rank].wait_ns);
 }
 
-/* Send the credit requests that are due. Return false if the output is full. */
-static bool gpe_credit_request_output(struct gpe_ctx *ctx)
+/* Send the credit requests that are due, until the output is full. */
+static void gpe_credit_request_output(struct gpe_ctx *ctx)
 {
 	struct gpe_credit *cr, *next;
 	u64 at = U64_MAX;
@@ -695,7 +656,11 @@ static bool gpe_credit_request_output(struct gpe_ctx *ctx)
 
 	list_for_each_entry_safe(cr, next, &ctx->credit.requests,
 				 request_link) {
-		gpe_credit_return_idle(ctx, cr);
+		/* Give back a credit grant that stays unused after the wake-up. */
+		if (cr->tx_needed && list_empty(&cr->grp->blocked_link) &&
+		    ctx->now > max(cr->needed_ns, cr->grp->woken_ns) +
+				       GPE_CREDIT_IDLE_NS)
+			gpe_credit_return_grant(ctx, cr);
 		if (gpe_credit_is_self(ctx, cr)) {
 			/*
 			 * Credit from this node needs no packet, only timers.
@@ -714,7 +679,7 @@ static bool gpe_credit_request_output(struct gpe_ctx *ctx)
 		    gpe_credit_reachable(ctx, cr)) {
 			pkt = gpe_credit_pkt_begin(ctx, cr, &len);
 			if (!pkt)
-				return false;
+				return;
 			gpe_credit_put(ctx, cr, (void *)(pkt + len), 0, true);
 			gpe_credit_pkt_end(ctx, pkt, len, 1);
 			cr->request_ns = ctx->now;
@@ -730,7 +695,6 @@ static bool gpe_credit_request_output(struct gpe_ctx *ctx)
 		gpe_timer_set(ctx, &ctx->credit.timer,
 			      max_t(u64, at,
 				    ctx->now + GPE_CREDIT_REQUEST_NS / 2));
-	return true;
 }
 
 void gpe_credit_timer(struct gpe_ctx *ctx)

@@ -1,25 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Ordered delivery. A message leaves the hold-back queues (stage) as follows:
- *
- *	none	at once, even if earlier items of the stream are missing
- *	fifo	when it is at the head of its sender's queue
- *	causal	as fifo, and its dependencies are delivered: the messages in its
- *		vector clock, and the total order up to its order record dep_rec
- *	total	as fifo, and it is next in the total order, and the messages in
- *		its vector clock are delivered
- *	safe	as total, and the message, its order record and all earlier
- *		deliveries are held by all nodes with members, which have sent OPEN
- *
- * OPEN announces that a node has installed the view. So whichever members
- * survive a failure have a delivered safe message and all its dependencies
- * (uniform delivery). Without the OPENs, they could have the message but lack
- * the directory log entry of its view.
+ * Ordered delivery. kmod/docs/protocol.rst lists for what a message of each order
+ * waits in its hold-back queue, and gives the reasons in "Rules of order".
  *
  * When the epoch has ended, nothing more arrives. All survivors then empty the
  * stage by the same deterministic procedure:
  *
- *  1. Deliver what the rules above allow. The order of senders does not matter,
+ *  1. Deliver what those rules allow. The order of senders does not matter,
  *     since a delivery never makes another message undeliverable.
  *  2. If sequenced messages remain, the first of them depends on something outside
  *     the cut. Discard all remaining messages of its sender, and go to step 1.
@@ -30,7 +17,6 @@
  * No survivor can have delivered a message that is discarded here.
  */
 #include "group/deliver.h"
-#include "base/epoch.h"
 #include "base/msg.h"
 #include "base/ctx.h"
 #include "wire/format.h"
@@ -55,8 +41,6 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 	ctx->lamport = max(ctx->lamport, msg->lamport);
 	if (!sender)
 		return;
-	if (st->next_safe == msg)
-		st->next_safe = NULL;
 	sender->delivered = gpe_msg_last_seq(msg);
 	/*
 	 * The vector clock covers totally ordered messages too: the sequencer's
@@ -94,19 +78,6 @@ void gpe_deliver_set_client(const struct gpe_stage *st, struct gpe_msg *msg)
 		}
 }
 
-/*
- * Pass the delivered @msg to flow control. Unicasts to a client and empty
- * declines use no credit, nor do multicasts at a node that has only clients.
- */
-static void gpe_deliver_credit(struct gpe_ctx *ctx, const struct gpe_stage *st,
-			       struct gpe_msg *msg, bool read)
-{
-	if (!(msg->flags & GPE_MSG_NO_CREDIT) &&
-	    (msg->type == GPE_IT_UNICAST || st->has_members))
-		gpe_grant_delivered(ctx, st->grp, msg,
-				    read || gpe_sole_member_sent(st->grp, msg));
-}
-
 u32 gpe_deliver_work(const struct gpe_stage *st, const struct gpe_msg *msg)
 {
 	u32 work = msg->type == GPE_IT_UNICAST ? 1 : st->grp->n_local;
@@ -115,6 +86,20 @@ u32 gpe_deliver_work(const struct gpe_stage *st, const struct gpe_msg *msg)
 	if (msg->flags & (GPE_MSG_CLIENT | GPE_MSG_RPC))
 		work += gpe_participants(st->view) / GPE_WORK_ENTRIES;
 	return work;
+}
+
+bool gpe_deliver_rec(struct gpe_ctx *ctx, void *host,
+		     const struct gpe_local *loc, struct gpe_rec *rec)
+{
+	struct gpe_act *act =
+		gpe_act_new(ctx, loc ? GPE_ACT_DELIVER_ONE : GPE_ACT_DELIVER);
+
+	if (!act)
+		return false;
+	act->deliver.host = host;
+	act->deliver.cookie = loc ? loc->cookie : NULL;
+	act->deliver.rec = rec;
+	return true;
 }
 
 /*
@@ -127,7 +112,6 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 	struct gpe_group *grp = st->grp;
 	struct gpe_local *loc = NULL;
 	bool read = !grp->host || !st->has_members;
-	struct gpe_act *act;
 
 	if (gpe_work_exhausted(ctx))
 		return false;
@@ -136,16 +120,8 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 		loc = gpe_local_by_port(ctx, msg->dst_port);
 		read = !loc || loc->grp != grp || loc->awaits_view;
 	}
-	if (!read) {
-		act = gpe_act_new(ctx, msg->type == GPE_IT_UNICAST ?
-					       GPE_ACT_DELIVER_ONE :
-					       GPE_ACT_DELIVER);
-		if (!act)
-			return false;
-		act->deliver.host = grp->host;
-		act->deliver.cookie = loc ? loc->cookie : NULL;
-		act->deliver.rec = &msg->rec;
-	}
+	if (!read && !gpe_deliver_rec(ctx, grp->host, loc, &msg->rec))
+		return false;
 	gpe_deliver_advance_clocks(ctx, st, msg);
 	gpe_stage_del(st, msg);
 	if (list_empty(&msg->seq))
@@ -158,7 +134,14 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 		msg->position = ++st->position;
 		st->n_safe += msg->level == GPE_SAFE;
 	}
-	gpe_deliver_credit(ctx, st, msg, read);
+	/*
+	 * Unicasts to a client and empty declines use no credit, nor do
+	 * multicasts at a node that has only clients.
+	 */
+	if (!(msg->flags & GPE_MSG_NO_CREDIT) &&
+	    (msg->type == GPE_IT_UNICAST || st->has_members))
+		gpe_grant_delivered(ctx, grp, msg,
+				    read || gpe_sole_member_sent(grp, msg));
 	if (read) {
 		gpe_msg_put(ctx, msg);
 		return true;
@@ -170,24 +153,21 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 
 /* ---- delivery conditions ---- */
 
-static u64 gpe_vclock_entry(const struct gpe_vec *vec, u32 i)
-{
-	const u8 *p = vec->seq + i * GPE_VEC_SEQ;
-
-	return (u64)get_unaligned_be16(p) << 32 | get_unaligned_be32(p + 2);
-}
-
 /* Return true if all messages in the vector clock @vec have been delivered. */
 static bool gpe_vclock_met(struct gpe_stage *st, const struct gpe_vec *vec)
 {
-	u32 rank, i = 0;
+	const u8 *p = vec->seq;
+	u32 rank;
 
 	gpe_set_for_each(rank, vec->mask) {
+		u64 seq = (u64)get_unaligned_be16(p) << 32 |
+			  get_unaligned_be32(p + 2);
+
 		/* Only a faulty sender lists a node outside the view. */
 		if (!gpe_set_has(st->mask, rank) ||
-		    gpe_sender_of(st, rank)->delivered <
-			    gpe_vclock_entry(vec, i++))
+		    gpe_sender_of(st, rank)->delivered < seq)
 			return false;
+		p += GPE_VEC_SEQ;
 	}
 	return true;
 }
@@ -211,7 +191,8 @@ static bool gpe_order_met(struct gpe_ctx *ctx, struct gpe_stage *st, u64 rec)
 	rgn = gpe_region_find(ctx, st->region.mask, st->region.tag);
 	if (!rgn || rgn->rec_done >= rec)
 		return rgn;
-	gpe_stage_wait_order(st, rgn, rec);
+	st->wait_order = min(st->wait_order, rec);
+	list_move_tail(&st->wait, &rgn->waits);
 	return false;
 }
 
@@ -238,27 +219,11 @@ static bool gpe_stable_wait(struct gpe_region *rgn, struct gpe_stage *st,
 	return false;
 }
 
-/*
- * Record the deliveries that precede @msg, a safe-delivery message: all nodes
- * must have those too before @msg is delivered. Later deliveries do not count,
- * or a flow of causal messages could starve @msg.
- */
-static void gpe_safe_set_next(struct gpe_stage *st, const struct gpe_msg *msg)
-{
-	u32 i;
-
-	if (st->next_safe == msg)
-		return;
-	st->next_safe = msg;
-	for (i = 0; i < gpe_set_count(st->mask); i++)
-		st->sender[i].safe_seq = st->sender[i].delivered;
-}
-
 static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 const struct gpe_msg *msg)
 {
 	struct gpe_region *rgn;
-	u32 rank;
+	u32 rank, i;
 
 	if (st->epoch_ended)
 		return true;
@@ -267,7 +232,14 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 		return false;
 	if (st->index && !gpe_set_subset(st->members, st->opens))
 		return false;
-	gpe_safe_set_next(st, msg);
+	/*
+	 * Record the deliveries that precede @msg: all nodes must have those too.
+	 * Later deliveries do not count, or causal messages could starve @msg.
+	 */
+	if (st->next_safe != msg)
+		for (i = 0; i < gpe_set_count(st->mask); i++)
+			st->sender[i].safe_seq = st->sender[i].delivered;
+	st->next_safe = msg;
 	if (!gpe_stable_wait(rgn, st, msg->rank, gpe_msg_last_seq(msg)))
 		return false;
 	if (!gpe_stable_wait(rgn, st, rgn->sequencer, msg->rec_seq))
@@ -383,27 +355,19 @@ static void gpe_void_list(struct gpe_ctx *ctx, struct gpe_stage *st,
 	list_for_each_entry_safe(msg, next, list, q) {
 		if (!gpe_set_has(ranks, msg->rank))
 			continue;
-		if (st->next_safe == msg)
-			st->next_safe = NULL;
 		gpe_stage_del(st, msg);
 		gpe_count(ctx, GPE_CNT_MSG_VOID);
 		gpe_msg_put(ctx, msg);
 	}
 }
 
-static void gpe_void_senders(struct gpe_ctx *ctx, struct gpe_stage *st,
-			     struct gpe_set ranks)
+void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
+			 struct gpe_set ranks)
 {
 	u32 rank;
 
 	gpe_set_for_each(rank, gpe_set_and(ranks, st->mask))
 		gpe_void_list(ctx, st, &gpe_sender_of(st, rank)->q, ranks);
-}
-
-void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
-			 struct gpe_set ranks)
-{
-	gpe_void_senders(ctx, st, ranks);
 	gpe_void_list(ctx, st, &st->unordered_q, ranks);
 }
 
@@ -436,13 +400,13 @@ static bool gpe_resolve_at_cut(struct gpe_ctx *ctx, struct gpe_stage *st)
 
 	if (!list_empty(&st->total_q)) {
 		msg = list_first_entry(&st->total_q, struct gpe_msg, tq);
-		gpe_void_senders(ctx, st, gpe_set_of(msg->rank));
+		gpe_deliver_discard(ctx, st, gpe_set_of(msg->rank));
 		return true;
 	}
 	msg = gpe_unsequenced_next(ctx, st);
 	if (msg)
 		return gpe_deliver(ctx, st, msg);
-	gpe_void_senders(ctx, st, st->mask);
+	gpe_deliver_discard(ctx, st, st->mask);
 	return true;
 }
 
@@ -470,11 +434,9 @@ static struct gpe_set gpe_vclock_mask(const struct gpe_ctx *ctx,
 
 u32 gpe_vclock_len(const struct gpe_ctx *ctx, const struct gpe_stage *st)
 {
-	struct gpe_set mask = gpe_vclock_mask(ctx, st);
+	u32 n = gpe_set_count(gpe_vclock_mask(ctx, st));
 
-	return gpe_set_empty(mask) ?
-		       0 :
-		       GPE_LEN(set) + gpe_set_count(mask) * GPE_VEC_SEQ;
+	return n ? GPE_LEN(set) + n * GPE_VEC_SEQ : 0;
 }
 
 void gpe_vclock_fill(struct gpe_ctx *ctx, struct gpe_stage *st,

@@ -13,6 +13,12 @@ struct gpe_vec;
 
 /* Deliver every deliverable message of @st. Return false if the output is full. */
 bool gpe_deliver_stage(struct gpe_ctx *ctx, struct gpe_stage *st);
+/*
+ * Pass @rec to the socket @loc or, if that is NULL, to all sockets of the glue's group
+ * @host. Return false if the output is full.
+ */
+bool gpe_deliver_rec(struct gpe_ctx *ctx, void *host,
+		     const struct gpe_local *loc, struct gpe_rec *rec);
 /* Attach the sending client's identity to @msg: members cannot look up clients. */
 void gpe_deliver_set_client(const struct gpe_stage *st, struct gpe_msg *msg);
 /* Discard, undelivered, the multicasts in @st from the nodes @ranks. */

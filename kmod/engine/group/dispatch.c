@@ -108,6 +108,13 @@ static void gpe_dispatch_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	gpe_group_schedule(ctx, grp);
 }
 
+/* Queue @msg on @list, taking a reference. */
+static void gpe_dispatch_to(struct gpe_msg *msg, struct list_head *list)
+{
+	gpe_msg_get(msg);
+	list_add_tail(&msg->q, list);
+}
+
 static enum gpe_verdict gpe_dispatch_unicast(struct gpe_ctx *ctx,
 					     struct gpe_region *rgn,
 					     struct gpe_msg *msg)
@@ -125,11 +132,8 @@ static enum gpe_verdict gpe_dispatch_unicast(struct gpe_ctx *ctx,
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return GPE_DISPATCHED;
 	}
-	st = gpe_stage_find(ctx, grp, &msg->vid);
-	if (!st)
-		st = list_first_entry(&grp->stages, struct gpe_stage, list);
-	gpe_msg_get(msg);
-	list_add_tail(&msg->q, &st->unicast_q);
+	st = gpe_stage_find(ctx, grp, &msg->vid) ?: gpe_stage_first(grp);
+	gpe_dispatch_to(msg, &st->unicast_q);
 	st->n_msgs++;
 	gpe_group_schedule(ctx, grp);
 	return GPE_DISPATCHED;
@@ -168,27 +172,6 @@ static enum gpe_verdict gpe_dispatch_open(struct gpe_ctx *ctx,
 	return GPE_DISPATCHED;
 }
 
-static enum gpe_verdict gpe_dispatch_order_record(struct gpe_ctx *ctx,
-						  struct gpe_region *rgn,
-						  struct gpe_msg *msg)
-{
-	if (msg->rank != rgn->sequencer) {
-		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
-		return GPE_DISPATCHED;
-	}
-	gpe_msg_get(msg);
-	list_add_tail(&msg->tq, &rgn->recs);
-	gpe_order_apply(ctx, rgn);
-	return GPE_DISPATCHED;
-}
-
-/* Queue @msg on @list for the directory layer, taking a reference. */
-static void gpe_dispatch_to_dir(struct gpe_msg *msg, struct list_head *list)
-{
-	gpe_msg_get(msg);
-	list_add_tail(&msg->q, list);
-}
-
 enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 				   struct gpe_msg *msg)
 {
@@ -202,7 +185,10 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		return gpe_chan_rx(ctx, rgn, msg) ? GPE_DISPATCHED :
 						    GPE_DEFERRED;
 	case GPE_IT_ORDER:
-		return gpe_dispatch_order_record(ctx, rgn, msg);
+		if (msg->rank != rgn->sequencer)
+			break;
+		gpe_order_queue(ctx, rgn, msg);
+		return GPE_DISPATCHED;
 	case GPE_IT_MARK:
 		return gpe_dispatch_marker(ctx, rgn, msg);
 	case GPE_IT_OPEN:
@@ -211,7 +197,7 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		/* Drop requests at the end of an epoch; their nodes will repeat them. */
 		if (gpe_is_coordinator(ctx) && ctx->state == GPE_ST_NORMAL &&
 		    !ctx->draining && msg->rank)
-			gpe_dispatch_to_dir(msg, &ctx->reqs);
+			gpe_dispatch_to(msg, &ctx->reqs);
 		return GPE_DISPATCHED;
 	case GPE_IT_REJECT:
 		/*
@@ -219,7 +205,7 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		 * other nodes, and must not apply them to its own ports.
 		 */
 		if (!msg->rank && (!gpe_is_coordinator(ctx) || rgn->n == 1))
-			gpe_dispatch_to_dir(msg, &ctx->rejected);
+			gpe_dispatch_to(msg, &ctx->rejected);
 		return GPE_DISPATCHED;
 	}
 	gpe_count(ctx, GPE_CNT_DROP_MISMATCH);

@@ -16,11 +16,13 @@
 
 void gpe_grant_set_window(struct gpe_group *grp)
 {
+	const struct gpe_local *first = rb_entry_safe(
+		rb_first(&grp->credit.limits), struct gpe_local, by_limit);
 	u32 n = gpe_set_count(grp->mask);
 
-	grp->credit.window = grp->credit.limit == U32_MAX ?
-				     GPE_LIMIT_SLACK :
-				     grp->credit.limit / 2 / (n ? n : 1);
+	grp->credit.limit = first ? first->limit : U32_MAX;
+	grp->credit.window = first ? first->limit / 2 / (n ? n : 1) :
+				     GPE_LIMIT_SLACK;
 	grp->credit.window =
 		max_t(u32, grp->credit.window, 4 * GPE_RECORD_COST);
 }
@@ -65,10 +67,8 @@ void gpe_credit_queue_update(struct gpe_ctx *ctx, struct gpe_credit *cr)
 
 void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	if (list_empty(&grp->blocked_link))
-		return;
-	grp->wake_due = true;
-	ctx->groups.wake_due = true;
+	if (!list_empty(&grp->blocked_link))
+		gpe_group_wake(ctx, grp);
 }
 
 /* ---- credit grants: extra credit for one large message ---- */
@@ -139,7 +139,8 @@ static void gpe_grant_check(struct gpe_ctx *ctx, struct gpe_credit *cr)
 		gpe_grant_end(ctx, cr);
 }
 
-void gpe_grant_finish_return(struct gpe_ctx *ctx, struct gpe_credit *cr)
+/* End a credit grant that was given back, once earlier messages are delivered. */
+static void gpe_grant_finish_return(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	if (!cr->returning || cr->rx_bytes < cr->return_at)
 		return;
@@ -150,18 +151,21 @@ void gpe_grant_finish_return(struct gpe_ctx *ctx, struct gpe_credit *cr)
 		gpe_grant_next(ctx, cr->grp);
 }
 
-void gpe_grant_return_own(struct gpe_ctx *ctx, struct gpe_credit *cr)
+void gpe_grant_return(struct gpe_ctx *ctx, struct gpe_credit *cr, u64 sent)
 {
-	cr->tx_needed = 0;
 	cr->rx_needed = 0;
-	cr->return_at = cr->tx_bytes;
+	cr->return_at = sent;
 	cr->returning = true;
 	gpe_grant_finish_return(ctx, cr);
 }
 
 /* ---- returning credit ---- */
 
-void gpe_grant_update(struct gpe_ctx *ctx, struct gpe_credit *cr)
+/*
+ * Advertise new credit to the node of @cr once a quarter of the credit window
+ * has been freed. If @cr is this node's own entry, wake local senders instead.
+ */
+static void gpe_grant_update(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	if (gpe_credit_is_self(ctx, cr))
 		gpe_credit_wake(ctx, cr->grp);
@@ -229,14 +233,15 @@ static void gpe_grant_credit_freed(struct gpe_ctx *ctx, struct gpe_credit *cr)
 }
 
 /*
- * Return the credit of @msg, which all members have read, to its sender's
+ * Return the credit of @rec, which all members have read, to its sender's
  * entry. Pass the result as @last for the next message of the batch; initially
  * NULL.
  */
 static struct gpe_credit *gpe_grant_msg_read(struct gpe_ctx *ctx,
-					     struct gpe_msg *msg,
+					     struct gpe_rec *rec,
 					     struct gpe_credit *last)
 {
+	struct gpe_msg *msg = container_of(rec, struct gpe_msg, rec);
 	struct gpe_group *grp = msg->unread->grp;
 	struct gpe_credit *cr = last;
 	u32 cost = gpe_cost(msg->len);
@@ -269,15 +274,9 @@ void gpe_grant_consumed(struct gpe_ctx *ctx, struct list_head *recs)
 
 	list_for_each_entry_safe(rec, next, recs, link) {
 		list_del_init(&rec->link);
-		if (rec->holds_credit) {
-			struct gpe_msg *msg =
-				container_of(rec, struct gpe_msg, rec);
-
-			last = gpe_grant_msg_read(ctx, msg, last);
-			gpe_msg_put(ctx, msg);
-		} else {
-			gpe_rec_drop(ctx, rec);
-		}
+		if (rec->holds_credit)
+			last = gpe_grant_msg_read(ctx, rec, last);
+		gpe_rec_drop(ctx, rec);
 	}
 	if (last)
 		gpe_grant_credit_freed(ctx, last);
@@ -290,10 +289,7 @@ void gpe_grant_read(struct gpe_ctx *ctx, const struct gpe_ev_read *ev)
 
 	for (i = 0; i < ev->n; i++)
 		if (ev->recs[i]->holds_credit)
-			last = gpe_grant_msg_read(
-				ctx,
-				container_of(ev->recs[i], struct gpe_msg, rec),
-				last);
+			last = gpe_grant_msg_read(ctx, ev->recs[i], last);
 	if (last)
 		gpe_grant_credit_freed(ctx, last);
 }

@@ -23,9 +23,9 @@ void gpe_grant_read(struct gpe_ctx *ctx, const struct gpe_ev_read *ev);
 void gpe_grant_set_limit(struct gpe_ctx *ctx, struct gpe_ev_limit *ev);
 /* Handle GPE_EV_IDLE: send a credit update to each node that has members. */
 void gpe_grant_set_idle(struct gpe_ctx *ctx, const struct gpe_ev_idle *ev);
-/* Call gpe_grant_update() for all nodes, after local members or their limits changed. */
+/* Advertise new credit to all nodes, after local members or their limits changed. */
 void gpe_grant_update_all(struct gpe_ctx *ctx, struct gpe_group *grp);
-/* Recompute the credit window from the smallest receive limit and the node count. */
+/* Recompute the smallest receive limit, and from it the credit window. */
 void gpe_grant_set_window(struct gpe_group *grp);
 /* Return the credit limit to advertise to the node of @cr; see credit.c. */
 u64 gpe_credit_rx_limit(const struct gpe_credit *cr);
@@ -51,16 +51,7 @@ void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp);
 struct gpe_credit *gpe_grant_assign(struct gpe_ctx *ctx, struct gpe_group *grp);
 /* Call gpe_grant_assign(), and wake local senders if this node gained credit. */
 void gpe_grant_next(struct gpe_ctx *ctx, struct gpe_group *grp);
-/*
- * End a credit grant that was given back, once earlier messages are delivered.
- */
-void gpe_grant_finish_return(struct gpe_ctx *ctx, struct gpe_credit *cr);
-/* Give back the credit grant that this node gave itself for a large message. */
-void gpe_grant_return_own(struct gpe_ctx *ctx, struct gpe_credit *cr);
-/*
- * Advertise new credit to the node of @cr once a quarter of the credit window
- * has been freed. If @cr is this node's own entry, wake local senders instead.
- */
-void gpe_grant_update(struct gpe_ctx *ctx, struct gpe_credit *cr);
+/* The node of @cr gives back its credit grant, after messages that cost @sent in all. */
+void gpe_grant_return(struct gpe_ctx *ctx, struct gpe_credit *cr, u64 sent);
 
 #endif /* GPE_GROUP_GRANT_H */

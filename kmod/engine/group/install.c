@@ -1,19 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
  * View installation. Messages enter the hold-back queues (stage) of the view in
- * which they were sent, and the stages of a group are processed in order:
- *
- *	created by a directory log entry
- *	  |
- *	  |  If this node was in the previous view: that stage is finished, see
- *	  |  gpe_stage_done(). Otherwise: all nodes that are in both views have
- *	  |  announced that they have installed this view (OPEN item).
- *	  v
- *	installed: members receive the view, then its messages
- *	  |
- *	  |  A next view exists, and this stage is finished.
- *	  v
- *	freed
+ * which they were sent, and the stages of a group are processed in order;
+ * kmod/docs/protocol.rst shows their states.
  *
  * When an epoch ends, gpe_deliver_stage() empties its stages, and every pending
  * view is installed without further waiting.
@@ -94,16 +83,10 @@ static void gpe_stage_update_locals(struct gpe_ctx *ctx,
 static bool gpe_group_deliver_rec(struct gpe_ctx *ctx, struct gpe_group *grp,
 				  struct gpe_rec *rec)
 {
-	struct gpe_act *act = gpe_work_exhausted(ctx) ?
-				      NULL :
-				      gpe_act_new(ctx, GPE_ACT_DELIVER);
-
-	if (!act)
+	if (gpe_work_exhausted(ctx) ||
+	    !gpe_deliver_rec(ctx, grp->host, NULL, rec))
 		return false;
 	gpe_work_add(ctx, grp->n_local);
-	act->deliver.host = grp->host;
-	act->deliver.cookie = NULL;
-	act->deliver.rec = rec;
 	return true;
 }
 
@@ -236,21 +219,13 @@ static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_stage *st, *next;
 
-	for (;;) {
-		if (list_empty(&grp->stages))
+	while ((st = gpe_stage_first(grp))) {
+		if (!st->installed &&
+		    (!gpe_may_install(st) || gpe_group_awaits_dead(ctx, grp)))
 			return true;
-		st = list_first_entry(&grp->stages, struct gpe_stage, list);
-		if (!st->installed) {
-			if (!gpe_may_install(st) ||
-			    gpe_group_awaits_dead(ctx, grp))
-				return true;
-			if (gpe_work_exhausted(ctx) ||
-			    !gpe_stage_deliver_nodes(ctx, st) ||
-			    !gpe_stage_install(ctx, st))
-				return false;
-			continue;
-		}
-		if (!gpe_stage_deliver_nodes(ctx, st))
+		if (!gpe_stage_deliver_nodes(ctx, st) ||
+		    (!st->installed &&
+		     (gpe_work_exhausted(ctx) || !gpe_stage_install(ctx, st))))
 			return false;
 		if (!st->view) {
 			/* This stage only reports that this node has left. */
@@ -272,6 +247,7 @@ static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 			     gpe_participants(st->view) / GPE_WORK_ENTRIES);
 		gpe_stage_free(ctx, st);
 	}
+	return true;
 }
 
 bool gpe_quorum_recs_output(struct gpe_ctx *ctx)
@@ -279,14 +255,11 @@ bool gpe_quorum_recs_output(struct gpe_ctx *ctx)
 	while (!list_empty(&ctx->quorum_recs)) {
 		struct gpe_quorum_rec *qrec = list_first_entry(
 			&ctx->quorum_recs, struct gpe_quorum_rec, rec.link);
-		struct gpe_act *act = gpe_act_new(ctx, GPE_ACT_DELIVER);
+		void *host = (void *)(uintptr_t)qrec->rec.host_u64[0];
 
-		if (!act)
+		if (!gpe_deliver_rec(ctx, host, NULL, &qrec->rec))
 			return false;
 		list_del_init(&qrec->rec.link);
-		act->deliver.host = (void *)(uintptr_t)qrec->rec.host_u64[0];
-		act->deliver.cookie = NULL;
-		act->deliver.rec = &qrec->rec;
 	}
 	return true;
 }

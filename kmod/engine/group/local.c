@@ -20,19 +20,12 @@ static bool gpe_limit_less(struct rb_node *a, const struct rb_node *b)
 void gpe_local_limit_add(struct gpe_local *loc)
 {
 	rb_add(&loc->by_limit, &loc->grp->credit.limits, gpe_limit_less);
-	loc->grp->credit.limit = min(loc->grp->credit.limit, loc->limit);
 	gpe_grant_set_window(loc->grp);
 }
 
 void gpe_local_limit_del(struct gpe_local *loc)
 {
-	struct rb_node *first;
-
 	rb_erase(&loc->by_limit, &loc->grp->credit.limits);
-	first = rb_first(&loc->grp->credit.limits);
-	loc->grp->credit.limit =
-		first ? rb_entry(first, struct gpe_local, by_limit)->limit :
-			U32_MAX;
 	gpe_grant_set_window(loc->grp);
 }
 

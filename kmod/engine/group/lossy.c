@@ -2,9 +2,8 @@
 /*
  * Best-effort (GPE_LOSSY) messages. Each is a single datagram to every node of
  * its view, outside the streams: no retransmission, hold-back or flow control.
- * A receiver delivers the message at once if it is stamped with the current
- * view, and drops it otherwise. So, like any multicast, it never crosses a view
- * change. A datagram that the path has no room for is not sent (stream/pace.c).
+ * See "Best effort" in kmod/docs/protocol.rst. A datagram that the path has no room
+ * for is not sent (stream/pace.c).
  *
  * Sequence numbers, per sending node and view, let a receiver drop duplicated
  * and reordered messages and report the number of lost messages to its members.
@@ -79,9 +78,7 @@ static struct gpe_msg *gpe_lossy_msg(struct gpe_ctx *ctx,
 	msg->vid = l->vid;
 	msg->user_vid = st->visible_vid;
 	msg->lamport = l->lamport;
-	msg->sender.node = ctx->ep.nodes[rank].id;
-	msg->sender.inc = ctx->ep.nodes[rank].inc;
-	msg->sender.port = l->port;
+	msg->sender = gpe_addr_at(ctx, rank, l->port);
 	msg->dst_port = l->dst_port;
 	if (l->len && rank == ctx->ep.self) {
 		gpe_buf_get(seg.buf);
@@ -105,7 +102,6 @@ static void gpe_lossy_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 	struct gpe_group *grp = st->grp;
 	struct gpe_local *loc = NULL;
 	struct gpe_lossy_seq *seq;
-	struct gpe_act *act;
 	struct gpe_msg *msg;
 	u64 *last;
 
@@ -129,8 +125,7 @@ static void gpe_lossy_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 	msg = gpe_lossy_msg(ctx, st, rank, l);
 	if (!msg)
 		return;
-	act = gpe_act_new(ctx, loc ? GPE_ACT_DELIVER_ONE : GPE_ACT_DELIVER);
-	if (!act) {
+	if (!gpe_deliver_rec(ctx, grp->host, loc, &msg->rec)) {
 		gpe_msg_put(ctx, msg);
 		return;
 	}
@@ -141,9 +136,6 @@ static void gpe_lossy_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 	ctx->counters[GPE_CNT_MSG_LOST] += msg->rec.lost;
 	*last = l->nr;
 	ctx->lamport = max(ctx->lamport, l->lamport);
-	act->deliver.host = grp->host;
-	act->deliver.cookie = loc ? loc->cookie : NULL;
-	act->deliver.rec = &msg->rec;
 	grp->delivered++;
 	gpe_count(ctx, GPE_CNT_MSG_DELIVERED);
 }

@@ -88,32 +88,37 @@ bool gpe_markers_send(struct gpe_ctx *ctx)
 }
 
 /*
- * @dep replaces an earlier entry with the same nodes and region: their flush
+ * The entry replaces an earlier entry with the same nodes and region: their flush
  * markers travel in the same streams, so if the earlier marker is lost, the
- * marker for @dep is lost too.
+ * marker for @index is lost too.
  */
-u64 gpe_marker_deps_add(struct gpe_marker_deps *deps,
-			const struct gpe_marker_dep *dep)
+void gpe_marker_deps_add(struct gpe_ctx *ctx, struct gpe_group *grp, u64 index)
 {
-	u64 evicted = 0;
+	const struct gpe_stage *cur = gpe_stage_current(ctx, grp);
+	struct gpe_marker_deps *deps = &grp->marker_deps;
 	u32 i;
 
 	for (i = 0; i < deps->n; i++)
-		if (gpe_set_equal(deps->dep[i].prev_mask, dep->prev_mask) &&
-		    !gpe_region_id_cmp(deps->dep[i].prev_region,
-				       dep->prev_region))
+		if (gpe_set_equal(deps->dep[i].prev_mask, grp->mask) &&
+		    !gpe_region_id_cmp(deps->dep[i].prev_region, grp->region))
 			break;
 	if (i == GPE_MARKER_DEPS) {
 		i = 0;
-		evicted = deps->dep[0].index;
+		if (deps->dep[0].index > (cur ? cur->index : 0))
+			grp->evicted_dep = deps->dep[0].index;
 	}
 	if (i < deps->n) {
 		deps->n--;
 		memmove(&deps->dep[i], &deps->dep[i + 1],
-			(deps->n - i) * sizeof(*dep));
+			(deps->n - i) * sizeof(deps->dep[0]));
 	}
-	deps->dep[deps->n++] = *dep;
-	return evicted;
+	deps->dep[deps->n++] =
+		(struct gpe_marker_dep){ index, grp->region, grp->mask };
+}
+
+static int gpe_cut_search(const void *key, const void *cut)
+{
+	return gpe_cut_cmp(key, cut);
 }
 
 /*
@@ -125,45 +130,16 @@ static bool gpe_marker_lost(const struct gpe_opening *op,
 			    struct gpe_region_id region, u32 rank, u64 index)
 {
 	const struct gpe_cut key = { .region = region, .rank = rank };
-	u32 lo = 0, hi = op->n_cut;
+	const struct gpe_cut *cut = op->n_cut ? bsearch(&key, op->cut,
+							op->n_cut, sizeof(key),
+							gpe_cut_search) :
+						NULL;
 
-	while (lo < hi) {
-		u32 mid = (lo + hi) / 2;
-		int c = gpe_cut_cmp(&op->cut[mid], &key);
-
-		if (!c)
-			return op->cut[mid].marked_index < index;
-		if (c < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return true;
-}
-
-/* Return the failed nodes whose flush marker for @dep no survivor received. */
-static struct gpe_set gpe_markers_lost(const struct gpe_marker_dep *dep,
-				       const struct gpe_opening *op)
-{
-	struct gpe_set ranks =
-		gpe_marker_senders(dep->prev_mask, dep->prev_region);
-	struct gpe_set lost = GPE_SET_NONE;
-	u32 rank;
-
-	if (!gpe_set_intersects(dep->prev_mask, op->survivors))
-		return lost;
-	gpe_set_for_each(rank, gpe_set_minus(ranks, op->survivors))
-		if (gpe_marker_lost(op, dep->prev_region, rank, dep->index))
-			gpe_set_add(&lost, rank);
-	return lost;
+	return !cut || cut->marked_index < index;
 }
 
 /*
- * A view is installed only after all preceding flush markers have arrived. So
- * if a marker is lost, no survivor has installed @st or delivered any of its
- * messages. Messages of failed nodes in @st are then discarded: they may depend
- * on lost messages, and a member that is new in the view could not detect that.
- * The agreed cut lists the markers, so all nodes reach the same result.
+ * See "Lost markers" in kmod/docs/protocol.rst.
  *
  * Entries evicted from @st->marker_deps do not matter: a node that sent in @st
  * had installed their views, so their markers are not lost.
@@ -172,11 +148,20 @@ struct gpe_set gpe_marker_void_senders(const struct gpe_stage *st,
 				       const struct gpe_opening *op)
 {
 	struct gpe_set lost = GPE_SET_NONE;
-	u32 i;
+	u32 i, rank;
 
-	for (i = 0; i < st->marker_deps.n; i++)
-		lost = gpe_set_or(
-			lost, gpe_markers_lost(&st->marker_deps.dep[i], op));
+	for (i = 0; i < st->marker_deps.n; i++) {
+		const struct gpe_marker_dep *dep = &st->marker_deps.dep[i];
+		struct gpe_set ranks =
+			gpe_marker_senders(dep->prev_mask, dep->prev_region);
+
+		if (!gpe_set_intersects(dep->prev_mask, op->survivors))
+			continue;
+		gpe_set_for_each(rank, gpe_set_minus(ranks, op->survivors))
+			if (gpe_marker_lost(op, dep->prev_region, rank,
+					    dep->index))
+				gpe_set_add(&lost, rank);
+	}
 	return gpe_set_empty(lost) ? lost :
 				     gpe_set_minus(st->mask, op->survivors);
 }

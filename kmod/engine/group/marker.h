@@ -6,7 +6,7 @@
 #include "gpe.h"
 #include "base/ctx.h"
 
-struct gpe_opening;
+struct gpe_group;
 struct gpe_stage;
 
 /* A view change: its log index, and the region and nodes of the view that it ended. */
@@ -22,9 +22,11 @@ struct gpe_marker_deps {
 	u32 n;
 };
 
-/* Append @dep. Return the log index of an entry evicted for lack of space, or 0. */
-u64 gpe_marker_deps_add(struct gpe_marker_deps *deps,
-			const struct gpe_marker_dep *dep);
+/*
+ * Record that later views of @grp depend on the flush markers that end its
+ * present view, which directory log entry @index replaces.
+ */
+void gpe_marker_deps_add(struct gpe_ctx *ctx, struct gpe_group *grp, u64 index);
 /* Return true if gpe_markers_send() has work. */
 static inline bool gpe_markers_pending(const struct gpe_ctx *ctx)
 {

@@ -7,12 +7,7 @@
 #include "stream/region.h"
 #include "group/xfer.h"
 #include "group/table.h"
-
-void gpe_stage_wait_order(struct gpe_stage *st, struct gpe_region *rgn, u64 rec)
-{
-	st->wait_order = min(st->wait_order, rec);
-	list_move_tail(&st->wait, &rgn->waits);
-}
+#include "group/unread.h"
 
 void gpe_stage_wait_cancel(struct gpe_stage *st)
 {
@@ -81,8 +76,7 @@ struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 	INIT_LIST_HEAD(&st->unordered_q);
 	INIT_LIST_HEAD(&st->wait);
 	INIT_LIST_HEAD(&st->xfer_recs);
-	st->wait_order = U64_MAX;
-	st->wait_rank = GPE_NO_PATH;
+	gpe_stage_wait_cancel(st);
 	for (i = 0; i < n; i++) {
 		st->sender[i].stage = st;
 		INIT_LIST_HEAD(&st->sender[i].q);
@@ -102,6 +96,8 @@ bool gpe_stage_add_nodes_rec(struct gpe_ctx *ctx, struct gpe_stage *st)
 
 void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg)
 {
+	if (st->next_safe == msg)
+		st->next_safe = NULL;
 	list_del_init(&msg->q);
 	if (msg->ordered)
 		list_del_init(&msg->tq);
@@ -134,15 +130,11 @@ void gpe_stage_free(struct gpe_ctx *ctx, struct gpe_stage *st)
 	list_del(&st->closing);
 	list_del(&st->open_link);
 	list_del(&st->wait);
-	if (st->view_rec) {
-		gpe_view_put(st->view_rec->view);
-		gpe_nodes_put(st->view_rec->nodes);
-		gpe_free(st->view_rec);
-	}
+	if (st->view_rec)
+		gpe_rec_drop(ctx, &st->view_rec->rec);
 	gpe_xfer_recs_free(&st->xfer_recs);
 	if (st->nodes_rec)
-		gpe_nodes_put(st->nodes_rec->nodes);
-	gpe_free(st->nodes_rec);
+		gpe_rec_drop(ctx, &st->nodes_rec->rec);
 	gpe_free(st->lossy_seq);
 	if (st->view)
 		gpe_view_put(st->view);
@@ -166,14 +158,16 @@ struct gpe_stage *gpe_stage_find(const struct gpe_ctx *ctx,
 struct gpe_stage *gpe_stage_current(const struct gpe_ctx *ctx,
 				    const struct gpe_group *grp)
 {
-	struct gpe_stage *st;
+	struct gpe_stage *st = gpe_stage_first(grp);
 
-	if (list_empty(&grp->stages))
-		return NULL;
-	st = list_first_entry(&grp->stages, struct gpe_stage, list);
-	if (!st->installed || !st->view || st->epoch != ctx->ep.epoch)
+	if (!st || !st->installed || !st->view || st->epoch != ctx->ep.epoch)
 		return NULL;
 	return st;
+}
+
+struct gpe_stage *gpe_stage_first(const struct gpe_group *grp)
+{
+	return list_first_entry_or_null(&grp->stages, struct gpe_stage, list);
 }
 
 struct gpe_stage *gpe_stage_last(struct gpe_group *grp)
@@ -181,14 +175,6 @@ struct gpe_stage *gpe_stage_last(struct gpe_group *grp)
 	return list_empty(&grp->stages) ?
 		       NULL :
 		       list_last_entry(&grp->stages, struct gpe_stage, list);
-}
-
-void gpe_stages_free(struct gpe_ctx *ctx, struct gpe_group *grp)
-{
-	struct gpe_stage *st, *next;
-
-	list_for_each_entry_safe(st, next, &grp->stages, list)
-		gpe_stage_free(ctx, st);
 }
 
 void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg)

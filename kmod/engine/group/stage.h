@@ -13,7 +13,6 @@
 struct gpe_group;
 struct gpe_region;
 struct gpe_ctx;
-struct gpe_stream;
 struct gpe_lossy_seq;
 
 /* Per-sender state of a stage. Positions are sequence numbers in the sender's stream. */
@@ -93,11 +92,10 @@ struct gpe_stage {
  * Schedule the groups that waited for all nodes of @rgn to acknowledge items.
  */
 void gpe_stages_stable(struct gpe_ctx *ctx, struct gpe_region *rgn);
-/* Free all stages of @grp and their queued messages. */
-void gpe_stages_free(struct gpe_ctx *ctx, struct gpe_group *grp);
 /* Dequeue @msg from @st. The stage's reference passes to the caller. */
 void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg);
-/* Return the newest stage of @grp, or NULL. */
+/* Return the oldest, or the newest, stage of @grp; NULL if it has none. */
+struct gpe_stage *gpe_stage_first(const struct gpe_group *grp);
 struct gpe_stage *gpe_stage_last(struct gpe_group *grp);
 /* Announce once that this node has installed the view of @st (OPEN item). */
 void gpe_stage_queue_open(struct gpe_ctx *ctx, struct gpe_stage *st);
@@ -105,9 +103,6 @@ void gpe_stage_queue_open(struct gpe_ctx *ctx, struct gpe_stage *st);
  * Schedule the stages whose awaited order record or ACKs in @rgn have arrived.
  */
 void gpe_stages_wake(struct gpe_ctx *ctx, struct gpe_region *rgn);
-/* Make @st wait until order record @rec of @rgn has been applied. */
-void gpe_stage_wait_order(struct gpe_stage *st, struct gpe_region *rgn,
-			  u64 rec);
 /* Stop @st waiting for the sequencer's order record or for acknowledgements. */
 void gpe_stage_wait_cancel(struct gpe_stage *st);
 /*

@@ -16,7 +16,6 @@
 #include "group/local.h"
 #include "group/lossy.h"
 #include "group/marker.h"
-#include "group/total_order.h"
 #include "group/stage.h"
 #include "group/table.h"
 
@@ -70,8 +69,7 @@ static int gpe_submit_dst(const struct gpe_ctx *ctx, struct gpe_group *grp,
 		if (i >= gpe_participants(view))
 			i = 0;
 		addr = &gpe_participant(view, i)->addr;
-		if (addr->port != dst->port || addr->node != dst->node ||
-		    addr->inc != dst->inc)
+		if (!gpe_addr_equal(addr, dst))
 			continue;
 		grp->dst_hint = i;
 		*client = i >= view->n;
@@ -127,9 +125,7 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 	msg->grp_id = grp->grp_id;
 	msg->vid = grp->latest->stamp;
 	msg->lamport = ++ctx->lamport;
-	msg->sender.node = ctx->cfg.id;
-	msg->sender.inc = ctx->inc;
-	msg->sender.port = (*ev->handle)->port;
+	msg->sender = gpe_addr_at(ctx, ctx->ep.self, (*ev->handle)->port);
 	msg->dst_port = ev->unicast ? ev->dst.port : 0;
 	if (ev->len) {
 		msg->buf = ev->buf;
@@ -314,34 +310,16 @@ static_assert(GPE_DSTS_MAX <= 64);
 /* All copies for one node must fit into the receive window of its stream. */
 static_assert(GPE_WINDOW_RX >= GPE_WINDOW_DATA + GPE_DSTS_MAX + GPE_WINDOW_CTL);
 
-static u32 gpe_dsts_slot(const struct gpe_addr *addr)
+/* Return the hash slot of @addr, or the free slot in which it belongs. */
+static u8 *gpe_dsts_slot(const struct gpe_ev_submit *ev, struct gpe_dsts *set,
+			 const struct gpe_addr *addr)
 {
-	return (31 * addr->node + addr->port) % GPE_DSTS_SLOTS;
-}
+	u32 s = (31 * addr->node + addr->port) % GPE_DSTS_SLOTS;
 
-/* Return the index of @addr in @ev->dsts, or -ENOENT. */
-static int gpe_dsts_index(const struct gpe_ev_submit *ev,
-			  const struct gpe_dsts *set,
-			  const struct gpe_addr *addr)
-{
-	u32 s = gpe_dsts_slot(addr);
-
-	for (; set->slot[s]; s = (s + 1) % GPE_DSTS_SLOTS)
-		if (gpe_addr_equal(addr, &ev->dsts[set->slot[s] - 1]))
-			return set->slot[s] - 1;
-	return -ENOENT;
-}
-
-static void gpe_dsts_hash(const struct gpe_ev_submit *ev, struct gpe_dsts *set)
-{
-	u32 i, s;
-
-	for (i = 0; i < ev->n_dsts; i++) {
-		s = gpe_dsts_slot(&ev->dsts[i]);
-		while (set->slot[s])
-			s = (s + 1) % GPE_DSTS_SLOTS;
-		set->slot[s] = i + 1;
-	}
+	while (set->slot[s] &&
+	       !gpe_addr_equal(addr, &ev->dsts[set->slot[s] - 1]))
+		s = (s + 1) % GPE_DSTS_SLOTS;
+	return &set->slot[s];
 }
 
 /* Resolve all destinations in one pass over the view. Return 0 or -EHOSTUNREACH. */
@@ -353,10 +331,11 @@ static int gpe_dsts_resolve(const struct gpe_ctx *ctx, struct gpe_group *grp,
 	u32 i, left = ev->n_dsts;
 	u64 found = 0;
 
-	gpe_dsts_hash(ev, set);
+	for (i = 0; i < ev->n_dsts; i++)
+		*gpe_dsts_slot(ev, set, &ev->dsts[i]) = i + 1;
 	for (i = 0; i < gpe_participants(view) && left; i++) {
 		const struct gpe_addr *addr = &gpe_participant(view, i)->addr;
-		int at = gpe_dsts_index(ev, set, addr), rank = -ENOENT;
+		int at = *gpe_dsts_slot(ev, set, addr) - 1, rank = -ENOENT;
 
 		/* A forged snapshot can list a member twice. */
 		if (at >= 0 && !(found & BIT_ULL(at)))
@@ -387,6 +366,8 @@ static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 	enum gpe_block block;
 	u32 rank;
 
+	if (!gpe_submit_flush_markers(ctx))
+		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
 	gpe_set_for_each(rank, set->nodes)
 		if ((u64)set->n[rank] * ev->len > GPE_MSG_MAX)
 			return -EMSGSIZE;
@@ -412,28 +393,7 @@ static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return 0;
 }
 
-/* Send best-effort copies, which need neither window space nor credit. */
-static int gpe_dsts_send_lossy(struct gpe_ctx *ctx, struct gpe_group *grp,
-			       struct gpe_ev_submit *ev,
-			       const struct gpe_dsts *set)
-{
-	u32 i;
-
-	ev->unicast = true;
-	for (i = 0; i < ev->n_dsts; i++) {
-		int ret;
-
-		ev->dst = ev->dsts[i];
-		ret = gpe_lossy_submit(ctx, grp, ev, gpe_set_of(set->rank[i]),
-				       gpe_submit_flags(ev, false));
-		/* Once a copy is sent, treat a failure as packet loss. */
-		if (ret && !i)
-			return ret;
-	}
-	return 0;
-}
-
-/* Send to destination @i of @ev->dsts. Cannot fail after gpe_dsts_check(). */
+/* Send reliably to @ev->dst, destination @i. Cannot fail after gpe_dsts_check(). */
 static void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_ev_submit *ev, const struct gpe_dsts *set,
 			  u32 i)
@@ -442,12 +402,12 @@ static void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 	bool client = set->clients >> i & 1;
 	struct gpe_msg *msg;
 
-	ev->dst = ev->dsts[i];
 	msg = gpe_submit_msg(ctx, grp, ev, gpe_submit_frags(ctx, rgn, ev, 0),
 			     gpe_submit_flags(ev, client));
 	gpe_submit_append(ctx, grp, rgn,
 			  client ? GPE_SET_NONE : gpe_set_of(set->rank[i]),
 			  msg);
+	ev->vid = grp->latest->id;
 }
 
 /* Send one unicast per destination, all or none. The copies share the payload. */
@@ -458,23 +418,28 @@ static int gpe_submit_dsts(struct gpe_ctx *ctx, struct gpe_group *grp,
 	int ret = gpe_dsts_resolve(ctx, grp, ev, &set);
 	u32 i;
 
-	if (ret)
-		return ret;
-	if (ev->level == GPE_LOSSY)
-		return gpe_dsts_send_lossy(ctx, grp, ev, &set);
-	if (!gpe_submit_flush_markers(ctx))
-		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
-	ret = gpe_dsts_check(ctx, grp, ev, &set);
+	/* Best-effort copies need neither window space nor credit. */
+	if (!ret && ev->level != GPE_LOSSY)
+		ret = gpe_dsts_check(ctx, grp, ev, &set);
 	if (ret)
 		return ret;
 	ev->unicast = true;
-	for (i = 0; i < ev->n_dsts; i++)
-		gpe_dsts_send(ctx, grp, ev, &set, i);
-	ev->vid = grp->latest->id;
+	for (i = 0; i < ev->n_dsts; i++) {
+		ev->dst = ev->dsts[i];
+		if (ev->level == GPE_LOSSY)
+			ret = gpe_lossy_submit(ctx, grp, ev,
+					       gpe_set_of(set.rank[i]),
+					       gpe_submit_flags(ev, false));
+		else
+			gpe_dsts_send(ctx, grp, ev, &set, i);
+		/* Once a copy is sent, treat a failure as packet loss. */
+		if (ret && !i)
+			return ret;
+	}
 	return 0;
 }
 
-static int gpe_submit_do(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
+int gpe_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 {
 	struct gpe_local *loc = *ev->handle;
 	struct gpe_group *grp = loc ? loc->grp : NULL;
@@ -483,6 +448,7 @@ static int gpe_submit_do(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 	bool client = false;
 	int ret, dst = 0;
 
+	ev->block = GPE_BLOCK_NONE;
 	if (!loc || loc->state >= GPE_LS_LEAVE_DUE ||
 	    ctx->state == GPE_ST_STOPPED)
 		return -EPIPE;
@@ -523,10 +489,4 @@ static int gpe_submit_do(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
 	/* Clients exert no backpressure, and hosts queue no bare decline. */
 	return gpe_submit_stream(ctx, grp, ev, dst, client || bare_decline);
-}
-
-void gpe_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
-{
-	ev->block = GPE_BLOCK_NONE;
-	ev->ret = gpe_submit_do(ctx, ev);
 }

@@ -7,7 +7,7 @@
 
 struct gpe_ctx;
 
-/* Handle GPE_EV_SUBMIT. The result is returned in @ev. */
-void gpe_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev);
+/* Handle GPE_EV_SUBMIT. Return the value for @ev->ret. */
+int gpe_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev);
 
 #endif /* GPE_GROUP_SUBMIT_H */

@@ -9,6 +9,7 @@
 #include "group/xfer.h"
 #include "group/credit.h"
 #include "group/grant.h"
+#include "group/local.h"
 #include "group/stage.h"
 #include "group/unread.h"
 
@@ -67,10 +68,9 @@ struct gpe_group *gpe_group_first_dead(const struct gpe_ctx *ctx,
 
 struct gpe_group *gpe_group_next_dead(const struct gpe_group *grp)
 {
-	struct rb_node *p = rb_next(&grp->by_name);
-	struct gpe_group *next;
+	struct gpe_group *next = rb_entry_safe(rb_next(&grp->by_name),
+					       struct gpe_group, by_name);
 
-	next = p ? rb_entry(p, struct gpe_group, by_name) : NULL;
 	return next && !strcmp(next->name, grp->name) ? next : NULL;
 }
 
@@ -88,14 +88,6 @@ static bool gpe_grp_id_less(struct rb_node *a, const struct rb_node *b)
 {
 	return rb_entry(a, struct gpe_group, by_grp_id)->grp_id <
 	       rb_entry(b, struct gpe_group, by_grp_id)->grp_id;
-}
-
-static void gpe_group_link(struct gpe_ctx *ctx, struct gpe_group *grp)
-{
-	rb_add(&grp->by_name, &ctx->groups.by_name, gpe_name_less);
-	rb_add(&grp->by_grp_id, &ctx->groups.by_grp_id, gpe_grp_id_less);
-	ctx->groups.n++;
-	ctx->backlog += sizeof(*grp) + gpe_view_size(grp->latest);
 }
 
 struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
@@ -123,10 +115,12 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
 	grp->grp_id = grp_id;
 	grp->props = *props;
 	grp->credit.grant_rank = 0xff;
-	grp->credit.limit = U32_MAX;
 	gpe_grant_set_window(grp);
 	memcpy(grp->name, name, strlen(name));
-	gpe_group_link(ctx, grp);
+	rb_add(&grp->by_name, &ctx->groups.by_name, gpe_name_less);
+	rb_add(&grp->by_grp_id, &ctx->groups.by_grp_id, gpe_grp_id_less);
+	ctx->groups.n++;
+	ctx->backlog += sizeof(*grp) + gpe_view_size(grp->latest);
 	if (grp_id >= ctx->groups.next_grp_id)
 		ctx->groups.next_grp_id = grp_id + 1;
 	return grp;
@@ -140,10 +134,11 @@ void gpe_group_set_view(struct gpe_ctx *ctx, struct gpe_group *grp,
 	grp->latest = view;
 }
 
-void gpe_group_set_dead(struct gpe_ctx *ctx, struct gpe_group *grp)
+void gpe_group_check_dead(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	if (grp->dead)
+	if (grp->dead || grp->latest->n)
 		return;
+	gpe_local_reset_clients(grp);
 	grp->dead = true;
 	rb_erase(&grp->by_name, &ctx->groups.by_name);
 	rb_add(&grp->by_name, &ctx->groups.dying, gpe_name_less);
@@ -152,7 +147,8 @@ void gpe_group_set_dead(struct gpe_ctx *ctx, struct gpe_group *grp)
 
 void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	gpe_stages_free(ctx, grp);
+	while (!list_empty(&grp->stages))
+		gpe_stage_free(ctx, gpe_stage_first(grp));
 	gpe_credit_free(ctx, grp);
 	gpe_group_free_batches(ctx, grp);
 	gpe_xfer_group_free(ctx, grp);

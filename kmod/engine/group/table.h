@@ -67,6 +67,15 @@ struct gpe_group {
 	char name[GPE_NAME_MAX + 1];
 };
 
+/* Return the address of @port on the node with @rank, which must be in the epoch. */
+static inline struct gpe_addr gpe_addr_at(const struct gpe_ctx *ctx, u32 rank,
+					  u32 port)
+{
+	const struct gpe_epoch_node *node = &ctx->ep.nodes[rank];
+
+	return (struct gpe_addr){ node->inc, node->id, port };
+}
+
 /* Return true if @grp has exactly one local member. */
 static inline bool gpe_group_one_local(const struct gpe_group *grp)
 {
@@ -113,8 +122,11 @@ void gpe_group_set_view(struct gpe_ctx *ctx, struct gpe_group *grp,
 			struct gpe_view *view);
 /* Return true if @grp_id, which comes from the network, is in range and unused. */
 bool gpe_grp_id_available(const struct gpe_ctx *ctx, u64 grp_id);
-/* Mark @grp as dead. Its name is reusable at once; gpe_group_reap() frees the group. */
-void gpe_group_set_dead(struct gpe_ctx *ctx, struct gpe_group *grp);
+/*
+ * If @grp has no members, remove its local clients and mark it as dead. Its name
+ * is reusable at once; gpe_group_reap() frees the group.
+ */
+void gpe_group_check_dead(struct gpe_ctx *ctx, struct gpe_group *grp);
 void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp);
 /* Free @grp if it is dead and has no stages, local members or clients. */
 void gpe_group_reap(struct gpe_ctx *ctx, struct gpe_group *grp);

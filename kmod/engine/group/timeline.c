@@ -108,9 +108,9 @@ void gpe_version_freeze(struct gpe_local *loc)
 	if (!loc->following)
 		return;
 	loc->following = false;
-	if (list_empty(&grp->stages))
+	st = gpe_stage_first(grp);
+	if (!st)
 		return;
-	st = list_first_entry(&grp->stages, struct gpe_stage, list);
 	gpe_stage_note_last(st);
 	loc->version->history[0].end = gpe_stage_position(st);
 	loc->version->n_msgs = st->position;

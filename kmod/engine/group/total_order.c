@@ -9,7 +9,6 @@
  * them.
  */
 #include "group/total_order.h"
-#include "base/epoch.h"
 #include "base/msg.h"
 #include "base/ctx.h"
 #include "stream/region.h"
@@ -78,7 +77,8 @@ static bool gpe_order_record_apply(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	return true;
 }
 
-static void gpe_order_apply_records(struct gpe_ctx *ctx, struct gpe_region *rgn)
+/* Apply the order records of @rgn, up to the first that needs a missing message. */
+static void gpe_order_apply(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	while (!list_empty(&rgn->recs)) {
 		struct gpe_msg *msg =
@@ -97,15 +97,18 @@ static void gpe_order_apply_records(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	}
 }
 
-void gpe_order_apply(struct gpe_ctx *ctx, struct gpe_region *rgn)
+void gpe_order_queue(struct gpe_ctx *ctx, struct gpe_region *rgn,
+		     struct gpe_msg *msg)
 {
+	gpe_msg_get(msg);
+	list_add_tail(&msg->tq, &rgn->recs);
 	/*
 	 * At the end of an epoch, a missing message may be in a stream that is
 	 * not drained yet. gpe_order_finish() applies the records after all
 	 * streams.
 	 */
 	if (!ctx->draining)
-		gpe_order_apply_records(ctx, rgn);
+		gpe_order_apply(ctx, rgn);
 }
 
 void gpe_order_finish(struct gpe_ctx *ctx)
@@ -113,7 +116,7 @@ void gpe_order_finish(struct gpe_ctx *ctx)
 	struct gpe_region *rgn;
 
 	list_for_each_entry(rgn, &ctx->regions.list, all)
-		gpe_order_apply_records(ctx, rgn);
+		gpe_order_apply(ctx, rgn);
 }
 
 /* ---- the sequencer ---- */
@@ -156,8 +159,6 @@ void gpe_sequencer_output(struct gpe_ctx *ctx)
 {
 	struct gpe_region *rgn, *next;
 
-	if (!gpe_data_enabled(ctx))
-		return;
 	list_for_each_entry_safe(rgn, next, &ctx->seq_regions, seq_work)
 		if (gpe_order_record_write(ctx, rgn))
 			list_del_init(&rgn->seq_work);
@@ -176,12 +177,11 @@ void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_order_append(ctx, rgn, msg, msg->first_seq);
 		return;
 	}
-	gpe_msg_get(msg);
 	if (msg->rank == sequencer) {
-		list_add_tail(&msg->tq, &rgn->recs);
-		gpe_order_apply(ctx, rgn);
+		gpe_order_queue(ctx, rgn, msg);
 		return;
 	}
+	gpe_msg_get(msg);
 	s = gpe_stream(rgn, msg->rank);
 	list_add_tail(&msg->tq, &s->unordered);
 	if (ctx->ep.self == sequencer) {
@@ -189,7 +189,7 @@ void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		s->to_order_safe |= msg->level == GPE_SAFE;
 		if (list_empty(&rgn->seq_work))
 			list_add_tail(&rgn->seq_work, &ctx->seq_regions);
-	} else {
+	} else if (!ctx->draining) {
 		gpe_order_apply(ctx, rgn);
 	}
 }

@@ -10,8 +10,9 @@
 /* Append the received @msg to the total order, or queue it until its order record. */
 void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		   struct gpe_msg *msg);
-/* Apply the order records of @rgn, up to the first that needs a missing message. */
-void gpe_order_apply(struct gpe_ctx *ctx, struct gpe_region *rgn);
+/* Queue the sequencer's order record or total message @msg, and apply it if possible. */
+void gpe_order_queue(struct gpe_ctx *ctx, struct gpe_region *rgn,
+		     struct gpe_msg *msg);
 /* Write the pending order records of the regions in which this node is sequencer. */
 void gpe_sequencer_output(struct gpe_ctx *ctx);
 /* Apply all remaining order records at the end of an epoch, skipping missing messages. */

@@ -48,40 +48,6 @@ static struct gpe_region_id gpe_region_for(struct gpe_ctx *ctx,
 	return id;
 }
 
-/*
- * Record that later views of @grp depend on the flush markers that end its
- * present view, which directory log entry @index replaces.
- */
-static void gpe_view_add_marker_dep(struct gpe_ctx *ctx, struct gpe_group *grp,
-				    u64 index)
-{
-	const struct gpe_marker_dep dep = { .index = index,
-					    .prev_region = grp->region,
-					    .prev_mask = grp->mask };
-	const struct gpe_stage *cur = gpe_stage_current(ctx, grp);
-	u64 evicted = gpe_marker_deps_add(&grp->marker_deps, &dep);
-
-	if (evicted > (cur ? cur->index : 0))
-		grp->evicted_dep = evicted;
-}
-
-/*
- * Queue our flush marker for directory log entry @index, which ends the view of
- * @st. That view is finished when all gpe_marker_senders() have sent theirs.
- * @st is NULL if this node is only the view's sequencer.
- */
-static void gpe_stage_close(struct gpe_ctx *ctx, struct gpe_stage *st,
-			    struct gpe_region *rgn, u64 index)
-{
-	if (st) {
-		st->closing_index = index;
-		list_move_tail(&st->closing, &rgn->closing);
-	}
-	rgn->mark_index = index;
-	if (list_empty(&rgn->mark_work))
-		list_add_tail(&rgn->mark_work, &ctx->mark_regions);
-}
-
 /* Commit a view change whose stage is allocated. @view is NULL if it is unchanged. */
 static void gpe_view_commit(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    struct gpe_view *view, struct gpe_set mask,
@@ -119,8 +85,9 @@ static bool gpe_view_is_reported(const struct gpe_ctx *ctx,
 }
 
 int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
-		    struct gpe_view *view, struct gpe_set mask, u64 index)
+		    struct gpe_view *view, u64 index)
 {
+	struct gpe_set mask = gpe_view_mask(ctx, view);
 	bool was_in = gpe_set_has(grp->mask, ctx->ep.self);
 	bool is_in = gpe_set_has(mask, ctx->ep.self);
 	struct gpe_stage *last = was_in ? gpe_stage_last(grp) : NULL;
@@ -147,7 +114,7 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 		if (!st)
 			return -ENOMEM;
 	}
-	gpe_view_add_marker_dep(ctx, grp, index);
+	gpe_marker_deps_add(ctx, grp, index);
 	if (st) {
 		st->index = index;
 		st->silent = gpe_view_clients_only(view);
@@ -155,8 +122,16 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 		st->marker_deps = grp->marker_deps;
 		list_add_tail(&st->list, &grp->stages);
 	}
-	if (old)
-		gpe_stage_close(ctx, last, old, index);
+	if (last) {
+		last->closing_index = index;
+		list_move_tail(&last->closing, &old->closing);
+	}
+	/* Queue our flush marker, even if this node is only the old view's sequencer. */
+	if (old) {
+		old->mark_index = index;
+		if (list_empty(&old->mark_work))
+			list_add_tail(&old->mark_work, &ctx->mark_regions);
+	}
 	gpe_view_commit(ctx, grp, view, mask, region, false);
 	return 0;
 }
@@ -196,8 +171,9 @@ static bool gpe_stage_retag(struct gpe_ctx *ctx, struct gpe_stage *st,
 }
 
 int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
-			  struct gpe_view *view, struct gpe_set mask)
+			  struct gpe_view *view)
 {
+	struct gpe_set mask = gpe_view_mask(ctx, view ?: grp->latest);
 	struct gpe_stage *last = gpe_stage_last(grp), *st;
 	bool event = view && !gpe_view_clients_only(view);
 	struct gpe_region_id region = { .mask = GPE_SET_NONE };
@@ -229,41 +205,31 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return 0;
 }
 
-/* Return the last order record of @region in the closed epoch, or 0 if it has none. */
-static u64 gpe_order_end_find(const struct gpe_opening *op,
-			      struct gpe_region_id region)
+static int gpe_order_end_cmp(const void *region, const void *end)
 {
-	u32 lo = 0, hi = op->n_recs;
-
-	while (lo < hi) {
-		u32 mid = (lo + hi) / 2;
-		int c = gpe_region_id_cmp(op->recs[mid].region, region);
-
-		if (!c)
-			return op->recs[mid].seq;
-		if (c < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return 0;
+	return gpe_region_id_cmp(*(const struct gpe_region_id *)region,
+				 ((const struct gpe_order_end *)end)->region);
 }
 
 void gpe_view_close_epoch(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
+	const struct gpe_opening *op = &ctx->opening;
+	const struct gpe_order_end *end;
 	struct gpe_stage *st;
 
 	list_for_each_entry(st, &grp->stages, list) {
 		if (st->epoch != ctx->closed.epoch)
 			continue;
 		st->epoch_ended = true;
-		st->order_end = gpe_order_end_find(&ctx->opening, st->region);
+		end = op->n_recs ? bsearch(&st->region, op->recs, op->n_recs,
+					   sizeof(*end), gpe_order_end_cmp) :
+				   NULL;
+		st->order_end = end ? end->seq : 0;
 		list_del_init(&st->open_link);
 		list_del_init(&st->closing);
 		if (st->index && st->view)
-			gpe_deliver_discard(
-				ctx, st,
-				gpe_marker_void_senders(st, &ctx->opening));
+			gpe_deliver_discard(ctx, st,
+					    gpe_marker_void_senders(st, op));
 	}
 	gpe_group_schedule(ctx, grp);
 }

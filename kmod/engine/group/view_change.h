@@ -4,24 +4,22 @@
 #define GPE_GROUP_VIEW_CHANGE_H
 
 #include "gpe.h"
-#include "base/set.h"
 
 struct gpe_group;
 struct gpe_ctx;
 
 /*
- * Make @view, on the nodes @mask and created by log entry @index, the latest
- * view of @grp. Return 0 and consume the reference to @view, or -ENOMEM with
- * @grp unchanged.
+ * Make @view, created by log entry @index, the latest view of @grp. Return 0 and
+ * consume the reference to @view, or -ENOMEM with @grp unchanged.
  */
 int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
-		    struct gpe_view *view, struct gpe_set mask, u64 index);
+		    struct gpe_view *view, u64 index);
 /*
- * Move @grp into a new epoch, on the nodes @mask. @view omits the members of
- * departed nodes, and is NULL if there are none. Return as gpe_view_change().
+ * Move @grp into a new epoch. @view omits the members of departed nodes,
+ * and is NULL if there are none. Return as gpe_view_change().
  */
 int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
-			  struct gpe_view *view, struct gpe_set mask);
+			  struct gpe_view *view);
 /* Mark the views of the closed epoch as ended; drop undeliverable messages. */
 void gpe_view_close_epoch(struct gpe_ctx *ctx, struct gpe_group *grp);
 

@@ -3,25 +3,21 @@
  * State transfer: a joining member obtains the application state that results
  * from the messages sent before it joined.
  *
- * A transfer takes place at a view boundary. A log entry names the recipient
- * and the donor, and creates a view with unchanged membership. The donor's
- * state includes all messages of earlier views, and the recipient receives all
- * later messages. This holds for every ordering level, since no message crosses
- * a view change.
+ * A transfer takes place at a view boundary; see kmod/docs/protocol.rst.
  *
  *  1. The recipient sends a state request to the coordinator.
  *  2. The coordinator logs GPE_OP_XFER. Donor and recipient receive the view, and
  *     then a struct gpe_xfer_rec.
- *  3. The glue moves the data; the engine does not see it. After a failure the
+ *  3. A channel (group/channel.c) moves the data. After a failure the
  *     recipient discards the partial state and returns to step 1.
  *  4. The recipient reports completion, and the coordinator logs GPE_OP_XFER_END.
  *     The recipient can now be a donor.
  */
 #include "group/xfer.h"
 #include "base/epoch.h"
-#include "base/msg.h"
 #include "base/ctx.h"
 #include "wire/item.h"
+#include "group/grant.h"
 #include "group/local.h"
 #include "group/table.h"
 #include "group/timeline.h"
@@ -48,14 +44,12 @@ void gpe_xfer_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_xfer_group *xfer = grp->xfer;
 	struct gpe_replica *replica, *next;
-	struct gpe_xfer_req *xreq, *tmp;
 
 	if (!xfer)
 		return;
 	list_for_each_entry_safe(replica, next, &xfer->replicas, list)
 		gpe_free(replica);
-	list_for_each_entry_safe(xreq, tmp, &xfer->reqs, list)
-		gpe_cell_put(ctx, xreq);
+	gpe_xfer_reqs_free(ctx, xfer);
 	list_del(&xfer->pending_link);
 	gpe_free(xfer);
 	grp->xfer = NULL;
@@ -65,6 +59,14 @@ void gpe_xfer_req_free(struct gpe_ctx *ctx, struct gpe_xfer_req *xreq)
 {
 	list_del(&xreq->list);
 	gpe_cell_put(ctx, xreq);
+}
+
+void gpe_xfer_reqs_free(struct gpe_ctx *ctx, struct gpe_xfer_group *xfer)
+{
+	struct gpe_xfer_req *xreq, *next;
+
+	list_for_each_entry_safe(xreq, next, &xfer->reqs, list)
+		gpe_xfer_req_free(ctx, xreq);
 }
 
 static int gpe_replica_cmp(const void *addr, const struct rb_node *at)
@@ -227,9 +229,8 @@ void gpe_xfer_update(struct gpe_ctx *ctx, struct gpe_group *grp)
 			(replica->synced || replica->receiving);
 	}
 	grp->state_pending = grp->xfer->n_donors && !held;
-	if (was_pending && !grp->state_pending &&
-	    !list_empty(&grp->blocked_link))
-		gpe_group_wake(ctx, grp);
+	if (was_pending && !grp->state_pending)
+		gpe_credit_wake(ctx, grp);
 }
 
 /* Return true if @loc still has the version from which its group has resumed. */
@@ -286,7 +287,6 @@ void gpe_xfer_recs_free(struct list_head *recs)
 
 	list_for_each_entry_safe(rec, next, recs, rec.link)
 		gpe_free(rec);
-	INIT_LIST_HEAD(recs);
 }
 
 int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
@@ -295,7 +295,6 @@ int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
 {
 	u32 i;
 
-	INIT_LIST_HEAD(recs);
 	for (i = 0; entry->op == GPE_OP_XFER && i < entry->n; i += 2) {
 		const struct gpe_port_range *recipient = &entry->range[i],
 					    *donor = recipient + 1;
@@ -308,10 +307,8 @@ int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
 		      gpe_has_local_replica(ctx, grp)))
 			continue;
 		rec = gpe_alloc(sizeof(*rec));
-		if (!rec) {
-			gpe_xfer_recs_free(recs);
+		if (!rec)
 			return -ENOMEM;
-		}
 		rec->rec.type = GPE_REC_XFER;
 		rec->vid = *vid;
 		rec->kind = kind;
@@ -319,12 +316,10 @@ int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
 			      GPE_BOOTSTRAP_FORCED;
 		if (kind == GPE_XFER_FROM_DONOR)
 			memcpy(rec->hint, entry->ident, GPE_HINT_LEN);
-		/*
-		 * Cannot fail: gpe_view_for_xfer() set the ranks of an invalid
-		 * pair to GPE_NO_RANK, so the test above has skipped it.
-		 */
-		gpe_port_range_addr(&ctx->ep, recipient, &rec->recipient);
-		gpe_port_range_addr(&ctx->ep, donor, &rec->donor);
+		/* The test above has skipped pairs that are GPE_NO_RANK. */
+		rec->recipient =
+			gpe_addr_at(ctx, recipient->rank, recipient->port);
+		rec->donor = gpe_addr_at(ctx, donor->rank, donor->port);
 		list_add_tail(&rec->rec.link, recs);
 	}
 	return 0;

@@ -33,8 +33,8 @@ struct gpe_replica {
 /* On the coordinator: the state request of a member that is waiting for a donor. */
 struct gpe_xfer_req {
 	struct list_head list; /* on gpe_xfer_group.reqs, in arrival order */
-	u32 port; /* the member's port on node rank */
-	u8 rank;
+	struct gpe_addr addr;
+	u8 rank; /* of @addr */
 	bool can_donate; /* may act as a donor once synced */
 	u8 flags; /* GPE_REQ_* */
 	u8 notified; /* 0, or the GPE_XFER_WAIT or GPE_XFER_CONFLICT logged last */
@@ -63,6 +63,7 @@ struct gpe_xfer_group {
 struct gpe_xfer_group *gpe_xfer_group_get(struct gpe_group *grp);
 void gpe_xfer_group_free(struct gpe_ctx *ctx, struct gpe_group *grp);
 void gpe_xfer_req_free(struct gpe_ctx *ctx, struct gpe_xfer_req *xreq);
+void gpe_xfer_reqs_free(struct gpe_ctx *ctx, struct gpe_xfer_group *xfer);
 /* Return the replica with address @addr, or NULL. */
 struct gpe_replica *gpe_replica_find(const struct gpe_xfer_group *xfer,
 				     const struct gpe_addr *addr);
@@ -89,7 +90,7 @@ void gpe_bootstrap_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 /*
  * Allocate a record for each transfer in @entry with a local donor or
  * recipient, or for a bootstrap if @grp has a local replica, for delivery after
- * view @vid. Return 0, or -ENOMEM with @recs empty.
+ * view @vid, and add them to @recs. Return 0 or -ENOMEM.
  */
 int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
 			const struct gpe_log_entry *entry,

@@ -195,7 +195,7 @@ static void gpe_locals_reset__perm_request_fails(void **state)
 }
 
 /* A delayed request must not affect a later group of the same name. */
-static void gpe_perm_check__another_group(void **state)
+static void gpe_perm_request__another_group(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *a = u_member(net, 1, "g"), *c;
@@ -218,7 +218,7 @@ static void gpe_perm_check__another_group(void **state)
 }
 
 /* A join accepted under the old mode is logged before the mode changes. */
-static void gpe_perm_handle__joins_go_first(void **state)
+static void gpe_perm_request__joins_go_first(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 0, "g"), *b;
@@ -276,8 +276,8 @@ int main(void)
 		cmocka_unit_test(gpe_join_check__owner_may_connect),
 		cmocka_unit_test(gpe_perm_due__repeated_in_next_epoch),
 		cmocka_unit_test(gpe_locals_reset__perm_request_fails),
-		cmocka_unit_test(gpe_perm_check__another_group),
-		cmocka_unit_test(gpe_perm_handle__joins_go_first),
+		cmocka_unit_test(gpe_perm_request__another_group),
+		cmocka_unit_test(gpe_perm_request__joins_go_first),
 		cmocka_unit_test(gpe_local_send_request__cancelled),
 	};
 

@@ -361,7 +361,7 @@ static void gpe_dir_join__longest_name(void **state)
 	u_free(net);
 }
 
-static void gpe_group_set_dead__name_is_free_again(void **state)
+static void gpe_group_check_dead__name_is_free_again(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct gpe_group_info info;
@@ -854,7 +854,7 @@ int main(void)
 		cmocka_unit_test(gpe_item_check__reasons_of_a_leave),
 		cmocka_unit_test(gpe_request_encode__supplementary_groups),
 		cmocka_unit_test(gpe_log_check__malformed),
-		cmocka_unit_test(gpe_group_set_dead__name_is_free_again),
+		cmocka_unit_test(gpe_group_check_dead__name_is_free_again),
 		cmocka_unit_test(
 			gpe_group_awaits_dead__name_reused_during_last_view),
 		cmocka_unit_test(

@@ -99,7 +99,7 @@ static void gpe_local_reset_clients__last_member_leaves_or_dies(void **state)
 }
 
 /* A newcomer learns of the clients from the directory snapshot. */
-static void gpe_snap_group__has_clients(void **state)
+static void gpe_snap_get_group__has_clients(void **state)
 {
 	struct u_net *net = u_new(3);
 	struct u_sock *a, *b, *c;
@@ -166,7 +166,7 @@ int main(void)
 		cmocka_unit_test(gpe_join_check__clients_limit),
 		cmocka_unit_test(
 			gpe_local_reset_clients__last_member_leaves_or_dies),
-		cmocka_unit_test(gpe_snap_group__has_clients),
+		cmocka_unit_test(gpe_snap_get_group__has_clients),
 		cmocka_unit_test(gpe_client_reconnect__group_is_gone),
 	};
 

@@ -353,7 +353,7 @@ static void gpe_grant_assign__large_messages_do_not_deadlock(void **state)
 }
 
 /* A sender requests a grant, and then sends a small message instead. */
-static void gpe_credit_return_idle__unused_grant_is_returned(void **state)
+static void gpe_credit_request_output__unused_grant_is_returned(void **state)
 {
 	struct u_net *net = u_cluster(3);
 
@@ -706,7 +706,7 @@ int main(void)
 		cmocka_unit_test(
 			gpe_grant_assign__large_messages_do_not_deadlock),
 		cmocka_unit_test(
-			gpe_credit_return_idle__unused_grant_is_returned),
+			gpe_credit_request_output__unused_grant_is_returned),
 		cmocka_unit_test(gpe_credit_sync__grant_of_a_member_that_left),
 		cmocka_unit_test(gpe_credit_sync__grant_of_previous_epoch),
 		cmocka_unit_test(

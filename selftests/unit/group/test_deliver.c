@@ -253,7 +253,7 @@ static void gpe_safe_met__waits_for_stability(void **state)
 }
 
 /* All nodes have the safe message, but one lacks the total message that precedes it. */
-static void gpe_safe_set_next__predecessors_are_stable_too(void **state)
+static void gpe_safe_met__predecessors_are_stable_too(void **state)
 {
 	struct u_net *net = members(4);
 	u32 i;
@@ -422,8 +422,7 @@ int main(void)
 		cmocka_unit_test(gpe_order_met__causal_waits_for_records),
 		cmocka_unit_test(gpe_stages_wake__record_of_another_group),
 		cmocka_unit_test(gpe_safe_met__waits_for_stability),
-		cmocka_unit_test(
-			gpe_safe_set_next__predecessors_are_stable_too),
+		cmocka_unit_test(gpe_safe_met__predecessors_are_stable_too),
 		cmocka_unit_test(gpe_safe_met__a_cut_makes_stable),
 		cmocka_unit_test(
 			gpe_stage_queue_open__safe_message_in_each_new_view),

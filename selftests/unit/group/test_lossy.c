@@ -158,7 +158,7 @@ static void behind(struct u_net *net, u32 from, u32 to,
  * Node 1 is still in the old view, and node 2 knows only the new view. If both
  * copies had the same stamp, one of the two members would drop its copy.
  */
-static void gpe_dsts_send_lossy__a_view_for_each_copy(void **state)
+static void gpe_submit_dsts__a_view_for_each_copy(void **state)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 	struct u_net *net = u_cluster(3);
@@ -308,7 +308,7 @@ int main(void)
 		cmocka_unit_test(gpe_lossy_deliver__reports_lost_messages),
 		cmocka_unit_test(gpe_lossy_stage__only_in_its_view),
 		cmocka_unit_test(gpe_lossy_submit__unicast),
-		cmocka_unit_test(gpe_dsts_send_lossy__a_view_for_each_copy),
+		cmocka_unit_test(gpe_submit_dsts__a_view_for_each_copy),
 		cmocka_unit_test(gpe_lossy_submit__errors),
 		cmocka_unit_test(gpe_props_match__lossy),
 		cmocka_unit_test(gpe_decode_lossy__malformed),

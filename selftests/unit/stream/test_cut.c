@@ -335,7 +335,7 @@ static void lose_query(struct u_sock *old, u32 left)
  * sender arrive. The query, from the previous view, is lost, which a new member
  * cannot detect by itself.
  */
-static void gpe_markers_lost__reply_without_its_query(void **state)
+static void gpe_marker_void_senders__reply_without_its_query(void **state)
 {
 	struct u_sock *old, *responder, *joiner;
 
@@ -356,7 +356,7 @@ static void gpe_markers_lost__reply_without_its_query(void **state)
  * on the same nodes. The reply and all messages sent after the first join must
  * be discarded.
  */
-static void gpe_markers_lost__more_views_than_deps(void **state)
+static void gpe_marker_void_senders__more_views_than_deps(void **state)
 {
 	struct u_sock *old, *responder;
 	u32 i;
@@ -412,8 +412,9 @@ static void gpe_marker_deps_add__senders_wait(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_markers_lost__reply_without_its_query),
-		cmocka_unit_test(gpe_markers_lost__more_views_than_deps),
+		cmocka_unit_test(
+			gpe_marker_void_senders__reply_without_its_query),
+		cmocka_unit_test(gpe_marker_void_senders__more_views_than_deps),
 		cmocka_unit_test(gpe_marker_deps_add__senders_wait),
 		cmocka_unit_test(
 			gpe_marker_lost__unknown_to_a_node_that_is_behind),
