@@ -12,9 +12,9 @@
 #include "directory/log.h"
 
 /*
- * Snapshot header. The absent donors and the groups follow, then the unapplied
- * directory log entries of the closing epoch, each with a length byte. The sender
- * cannot apply them itself until the node view change is decided.
+ * Snapshot header. The nodes of the closing epoch, the absent donors and the groups
+ * follow, then the unapplied log entries of that epoch, each with a length byte. The
+ * sender cannot apply them itself until the node view change is decided.
  */
 struct gpe_w_dir {
 	__be64 next_grp_id;
@@ -23,7 +23,6 @@ struct gpe_w_dir {
 	__be32 n_entries;
 	__be16 n_absent; /* or GPE_SNAP_UNKNOWN */
 	__be16 n_nodes;
-	struct gpe_w_node node[];	/* nodes of the closing epoch */
 } __packed;
 
 struct gpe_w_absent {
@@ -85,291 +84,241 @@ static_assert(GPE_LEN(dir) + GPE_NODES_MAX * GPE_LEN(node) +
 
 /* ---- serializing ---- */
 
-/* Return the first unapplied log entry, or NULL, and its stream in *@s. */
-static struct gpe_msg *gpe_snap_log(struct gpe_node *node,
-				    struct gpe_stream **s)
-{
-	struct gpe_region *rgn =
-		gpe_region_find(&node->ctx, gpe_all(&node->ctx.ep), true);
+/* The snapshot so far. In a first pass @p is NULL, and the bytes are only counted. */
+struct gpe_snap_out {
+	u8 *p;
+	u32 len;
+};
 
-	*s = rgn ? gpe_stream(rgn, 0) : NULL;
-	return rgn ? gpe_msg_at(*s, (*s)->next) : NULL;
+static void gpe_snap_put(struct gpe_snap_out *out, const void *data, u32 len)
+{
+	if (out->p)
+		memcpy(out->p + out->len, data, len);
+	out->len += len;
 }
 
-/* Return log entry @msg if it is within the epoch's agreed end, else NULL. */
-static struct gpe_msg *gpe_snap_next(const struct gpe_stream *s,
-				     struct gpe_msg *msg)
-{
-	if (msg && msg->first_seq > min(s->cum, s->cut))
-		return NULL;
-	return msg;
-}
-
-/* Serialize gpe_participant(@view, @i) at @p. Return the number of bytes written. */
-static u32 gpe_snap_member(const struct gpe_node *node,
-			   const struct gpe_view *view, u32 i,
-			   struct gpe_rank_cache *cache, u8 *p)
-{
-	struct gpe_w_member *w = (void *)p;
-	const struct gpe_member *m = gpe_participant(view, i);
-
-	w->rank = gpe_rank_cached(&node->ctx, &m->addr, cache);
-	w->port = cpu_to_be32(m->addr.port);
-	p += GPE_LEN(member);
-	if (i && m->ident && m->ident == gpe_participant(view, i - 1)->ident) {
-		*p = GPE_SNAP_SAME;
-		return GPE_LEN(member) + 1;
-	}
-	return GPE_LEN(member) + gpe_ident_encode(p, m->ident);
-}
-
-static u32 gpe_snap_members(const struct gpe_node *node,
-			    const struct gpe_view *view)
+static void gpe_snap_put_members(struct gpe_snap_out *out,
+				 const struct gpe_ctx *ctx,
+				 const struct gpe_view *view)
 {
 	struct gpe_rank_cache cache = { .rank = -ENOENT };
-	u8 p[GPE_LEN(member) + GPE_IDENT_LEN];
-	u32 i, size = 0;
+	const struct gpe_ident *last = NULL;
+	u8 ident[GPE_IDENT_LEN];
+	u32 i;
 
-	for (i = 0; i < gpe_participants(view); i++)
-		size += gpe_snap_member(node, view, i, &cache, p);
-	return size;
+	for (i = 0; i < gpe_participants(view); i++) {
+		const struct gpe_member *m = gpe_participant(view, i);
+		struct gpe_w_member w = {
+			.rank = gpe_rank_cached(ctx, &m->addr, &cache),
+			.port = cpu_to_be32(m->addr.port),
+		};
+		u32 len = 1;
+
+		ident[0] = GPE_SNAP_SAME;
+		if (!last || m->ident != last)
+			len = gpe_ident_encode(ident, m->ident);
+		last = m->ident;
+		gpe_snap_put(out, &w, sizeof(w));
+		gpe_snap_put(out, ident, len);
+	}
 }
 
-/* Return the number of replicas in @grp. */
-static u32 gpe_snap_replicas(const struct gpe_group *grp)
+static void gpe_snap_put_replicas(struct gpe_snap_out *out,
+				  const struct gpe_group *grp)
 {
+	const struct gpe_xfer_group *xfer = grp->xfer;
 	const struct gpe_replica *replica;
+	u8 bytes[GPE_SNAP_TIMELINE];
 	u32 n = 0;
 
-	if (grp->xfer)
-		list_for_each_entry(replica, &grp->xfer->replicas, list)
+	if (xfer)
+		list_for_each_entry(replica, &xfer->replicas, list)
 			n++;
+	put_unaligned_be16(n, bytes);
+	gpe_snap_put(out, bytes, sizeof(__be16));
+	if (!n)
+		return;
+	list_for_each_entry(replica, &xfer->replicas, list) {
+		struct gpe_w_replica w = {};
+
+		if (out->p)
+			w.at = cpu_to_be16(gpe_participant_find(
+				grp->latest, &replica->addr));
+		w.flags = (replica->synced ? GPE_SNAP_SYNCED : 0) |
+			  (replica->receiving ? GPE_SNAP_RECEIVING : 0) |
+			  (replica->can_donate ? GPE_SNAP_CAN_DONATE : 0) |
+			  replica->blocked << GPE_SNAP_BLOCKED_SHIFT;
+		gpe_snap_put(out, &w, sizeof(w));
+	}
+	gpe_branch_encode(bytes, xfer->timeline, xfer->ancestors);
+	bytes[GPE_LEN(branch)] = xfer->standalone;
+	gpe_snap_put(out, bytes, sizeof(bytes));
+}
+
+/* Serialize the groups, and return their number. */
+static u32 gpe_snap_put_groups(struct gpe_snap_out *out,
+			       const struct gpe_ctx *ctx)
+{
+	const struct gpe_group *grp = gpe_group_after(ctx, 0);
+	u32 n = 0;
+
+	for (; grp; grp = gpe_group_next_by_id(grp)) {
+		struct gpe_w_group w = {
+			.grp_id = cpu_to_be64(grp->grp_id),
+			.id = gpe_vid_to_wire(grp->latest->id),
+			.name_len = strlen(grp->name),
+			.n = cpu_to_be16(grp->latest->n),
+			.stamp = gpe_vid_to_wire(grp->latest->stamp),
+			.n_clients = cpu_to_be32(grp->latest->n_clients),
+		};
+
+		if (grp->dead)
+			continue;
+		gpe_props_encode(&grp->props, &w.props);
+		gpe_snap_put(out, &w, sizeof(w));
+		gpe_snap_put(out, grp->name, w.name_len);
+		gpe_snap_put_members(out, ctx, grp->latest);
+		gpe_snap_put_replicas(out, grp);
+		n++;
+	}
 	return n;
 }
 
-/* Return the size of a group's @n replicas, with their count and timeline. */
-static u32 gpe_snap_replicas_len(u32 n)
+/* Serialize the unapplied log entries up to the cut, and return their number. */
+static u32 gpe_snap_put_entries(struct gpe_snap_out *out, struct gpe_ctx *ctx)
 {
-	return 2 + (n ? n * GPE_LEN(replica) + GPE_SNAP_TIMELINE : 0);
-}
+	struct gpe_region *rgn = gpe_region_find(ctx, gpe_all(&ctx->ep), true);
+	struct gpe_stream *s = rgn ? gpe_stream(rgn, 0) : NULL;
+	struct gpe_msg *msg = s ? gpe_msg_at(s, s->next) : NULL;
+	u32 n = 0;
 
-/* Return the number of absent donors to serialize. */
-static u32 gpe_snap_absent(const struct gpe_node *node)
-{
-	return node->dir.absent.unknown ? 0 : node->dir.absent.n;
-}
-
-static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_entries)
-{
-	u32 size = GPE_LEN(dir) + node->ctx.ep.n * GPE_LEN(node) +
-		   gpe_snap_absent(node) * GPE_LEN(absent);
-	struct gpe_group *grp;
-	struct gpe_stream *s;
-	struct gpe_msg *msg;
-	u64 grp_id = 0;
-
-	*n_groups = 0;
-	*n_entries = 0;
-	while ((grp = gpe_group_after(&node->ctx, grp_id))) {
-		grp_id = grp->grp_id;
-		if (grp->dead)
-			continue;
-		size += GPE_LEN(group) + strlen(grp->name) +
-			gpe_snap_members(node, grp->latest) +
-			gpe_snap_replicas_len(gpe_snap_replicas(grp));
-		++*n_groups;
+	for (; msg && msg->first_seq <= min(s->cum, s->cut); n++) {
+		gpe_snap_put(out, &msg->inl_len, 1);
+		gpe_snap_put(out, msg->inl, msg->inl_len);
+		msg = gpe_msg_next(s, msg);
 	}
-	msg = gpe_snap_log(node, &s);
-	for (; s && (msg = gpe_snap_next(s, msg)); msg = gpe_msg_next(s, msg)) {
-		size += 1 + msg->inl_len;
-		++*n_entries;
-	}
-	return size;
+	return n;
 }
 
-/* Serialize the replicas of @grp at @p. Return the end of the data. */
-static u8 *gpe_snap_replicas_put(const struct gpe_group *grp, u8 *p)
-{
-	const struct gpe_view *view = grp->latest;
-	u32 n = gpe_snap_replicas(grp), i;
-	const struct gpe_replica *replica;
-
-	put_unaligned_be16(n, p);
-	p += 2;
-	if (!n)
-		return p;
-	list_for_each_entry(replica, &grp->xfer->replicas, list) {
-		struct gpe_w_replica *w = (void *)p;
-
-		for (i = 0; i < view->n; i++)
-			if (gpe_addr_equal(&view->m[i].addr, &replica->addr))
-				break;
-		w->at = cpu_to_be16(i);
-		w->flags = (replica->synced ? GPE_SNAP_SYNCED : 0) |
-			   (replica->receiving ? GPE_SNAP_RECEIVING : 0) |
-			   (replica->can_donate ? GPE_SNAP_CAN_DONATE : 0) |
-			   replica->blocked << GPE_SNAP_BLOCKED_SHIFT;
-		p += GPE_LEN(replica);
-	}
-	p += gpe_branch_encode(p, grp->xfer->timeline, grp->xfer->ancestors);
-	*p++ = grp->xfer->standalone;
-	return p;
-}
-
-static u8 *gpe_snap_put(const struct gpe_node *node,
-			const struct gpe_group *grp, u8 *p)
-{
-	struct gpe_w_group *w = (void *)p;
-	struct gpe_rank_cache cache = { .rank = -ENOENT };
-	const struct gpe_view *view = grp->latest;
-	u32 name_len = strlen(grp->name), i;
-
-	w->grp_id = cpu_to_be64(grp->grp_id);
-	w->id = gpe_vid_to_wire(view->id);
-	w->name_len = name_len;
-	w->n = cpu_to_be16(view->n);
-	gpe_props_encode(&grp->props, &w->props);
-	w->stamp = gpe_vid_to_wire(view->stamp);
-	w->n_clients = cpu_to_be32(view->n_clients);
-	p += GPE_LEN(group);
-	memcpy(p, grp->name, name_len);
-	p += name_len;
-	for (i = 0; i < gpe_participants(view); i++)
-		p += gpe_snap_member(node, view, i, &cache, p);
-	return gpe_snap_replicas_put(grp, p);
-}
-
-/* Serialize the nodes and the absent donors. Return the end of the data. */
-static u8 *gpe_snap_nodes(const struct gpe_node *node, struct gpe_w_dir *w)
+static void gpe_snap_put_all(struct gpe_snap_out *out, struct gpe_node *node)
 {
 	const struct gpe_absent *absent = &node->dir.absent;
-	struct gpe_w_absent *to = (void *)(w->node + node->ctx.ep.n);
+	struct gpe_ctx *ctx = &node->ctx;
+	struct gpe_w_dir head = {
+		.next_grp_id = cpu_to_be64(ctx->groups.next_grp_id),
+		.last_index = cpu_to_be64(ctx->last_index),
+		.n_absent = cpu_to_be16(absent->unknown ? GPE_SNAP_UNKNOWN :
+							  absent->n),
+		.n_nodes = cpu_to_be16(ctx->ep.n),
+	};
 	u32 i;
 
-	w->n_nodes = cpu_to_be16(node->ctx.ep.n);
-	for (i = 0; i < node->ctx.ep.n; i++) {
-		w->node[i].id = cpu_to_be32(node->ctx.ep.nodes[i].id);
-		w->node[i].inc = cpu_to_be64(node->ctx.ep.nodes[i].inc);
+	out->len = sizeof(head);
+	for (i = 0; i < ctx->ep.n; i++) {
+		struct gpe_w_node w = { .id = cpu_to_be32(ctx->ep.nodes[i].id),
+					.inc = cpu_to_be64(
+						ctx->ep.nodes[i].inc) };
+
+		gpe_snap_put(out, &w, sizeof(w));
 	}
-	w->n_absent =
-		cpu_to_be16(absent->unknown ? GPE_SNAP_UNKNOWN : absent->n);
-	for (i = 0; i < gpe_snap_absent(node); i++, to++) {
-		to->node = cpu_to_be32(absent->donor[i].node);
-		to->name_hash = cpu_to_be32(absent->donor[i].name_hash);
+	for (i = 0; !absent->unknown && i < absent->n; i++) {
+		struct gpe_w_absent w = { cpu_to_be32(absent->donor[i].node),
+					  cpu_to_be32(
+						  absent->donor[i].name_hash) };
+
+		gpe_snap_put(out, &w, sizeof(w));
 	}
-	return (u8 *)to;
+	head.n_groups = cpu_to_be32(gpe_snap_put_groups(out, ctx));
+	head.n_entries = cpu_to_be32(gpe_snap_put_entries(out, ctx));
+	if (out->p)
+		memcpy(out->p, &head, sizeof(head));
 }
 
 u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len)
 {
-	u32 n_groups, n_entries;
-	u32 size = gpe_snap_size(node, &n_groups, &n_entries);
-	struct gpe_group *grp;
-	struct gpe_stream *s;
-	struct gpe_msg *msg;
-	u64 grp_id = 0;
-	struct gpe_w_dir *w;
-	u8 *buf, *p;
+	struct gpe_snap_out out = {};
 
-	buf = size <= GPE_BLOB_MAX ? gpe_alloc(size) : NULL;
-	if (!buf)
+	gpe_snap_put_all(&out, node);
+	out.p = out.len <= GPE_BLOB_MAX ? gpe_alloc(out.len) : NULL;
+	if (!out.p)
 		return NULL;
-	w = (void *)buf;
-	w->next_grp_id = cpu_to_be64(node->ctx.groups.next_grp_id);
-	w->last_index = cpu_to_be64(node->ctx.last_index);
-	w->n_groups = cpu_to_be32(n_groups);
-	w->n_entries = cpu_to_be32(n_entries);
-	p = gpe_snap_nodes(node, w);
-	while ((grp = gpe_group_after(&node->ctx, grp_id))) {
-		grp_id = grp->grp_id;
-		if (!grp->dead)
-			p = gpe_snap_put(node, grp, p);
-	}
-	msg = gpe_snap_log(node, &s);
-	for (; s && (msg = gpe_snap_next(s, msg)); msg = gpe_msg_next(s, msg)) {
-		*p++ = msg->inl_len;
-		memcpy(p, msg->inl, msg->inl_len);
-		p += msg->inl_len;
-	}
-	*len = size;
-	return buf;
+	gpe_snap_put_all(&out, node);
+	*len = out.len;
+	return out.p;
 }
 
-/* ---- loading ---- */
+/* ---- loading: each parser returns 0, -EINVAL or -ENOMEM ---- */
 
-/* Parse member or client @i of @view. Return the bytes consumed or a negative errno. */
-static int gpe_snap_member_get(const struct gpe_node *node,
-			       struct gpe_view *view, u32 i, const u8 *p,
-			       u32 len)
+/* The part of a snapshot that is not parsed yet. */
+struct gpe_snap_in {
+	const u8 *p;
+	u32 len;
+};
+
+/* Consume and return @len bytes, or return NULL if fewer remain. */
+static const void *gpe_snap_pull(struct gpe_snap_in *in, u32 len)
 {
-	const struct gpe_w_member *w = (const void *)p;
-	struct gpe_ident *last = i ? view->m[i - 1].ident : NULL;
-	struct gpe_member *m = &view->m[i];
-	u32 n = 1;
+	if (len > in->len)
+		return NULL;
+	in->len -= len;
+	in->p += len;
+	return in->p - len;
+}
 
-	if (len <= GPE_LEN(member) || w->rank >= node->ctx.ep.n)
-		return -EINVAL;
-	m->addr.node = node->ctx.ep.nodes[w->rank].id;
-	m->addr.inc = node->ctx.ep.nodes[w->rank].inc;
-	m->addr.port = be32_to_cpu(w->port);
-	p += GPE_LEN(member);
-	if (*p == GPE_SNAP_SAME) {
-		m->ident = gpe_ident_get(last);
-	} else if (*p) {
-		n = gpe_ident_check(p, len - GPE_LEN(member));
-		if (!n)
+static int gpe_snap_get_members(struct gpe_snap_in *in,
+				const struct gpe_ctx *ctx,
+				struct gpe_view *view)
+{
+	struct gpe_ident *last = NULL;
+	struct gpe_member *m;
+
+	for (m = view->m; m < view->m + gpe_participants(view); m++) {
+		const struct gpe_w_member *w = gpe_snap_pull(in, sizeof(*w));
+		u32 len = 1;
+
+		if (!w || !in->len || w->rank >= ctx->ep.n)
 			return -EINVAL;
-		m->ident = gpe_ident_decode(p, last);
-		if (!m->ident)
-			return -ENOMEM;
+		m->addr = gpe_addr_at(ctx, w->rank, be32_to_cpu(w->port));
+		if (*in->p == GPE_SNAP_SAME) {
+			m->ident = gpe_ident_get(last);
+		} else if (*in->p) {
+			len = gpe_ident_check(in->p, in->len);
+			if (!len)
+				return -EINVAL;
+			m->ident = gpe_ident_decode(in->p, last);
+			if (!m->ident)
+				return -ENOMEM;
+		}
+		gpe_snap_pull(in, len);
+		last = m->ident;
 	}
-	return GPE_LEN(member) + n;
+	return 0;
 }
 
-/* Parse all members and clients. Return the bytes consumed or a negative errno. */
-static int gpe_snap_members_get(const struct gpe_node *node,
-				struct gpe_view *view, const u8 *p, u32 len)
+static int gpe_snap_get_replicas(struct gpe_snap_in *in, struct gpe_group *grp)
 {
-	u32 i, used = 0;
-
-	for (i = 0; i < gpe_participants(view); i++) {
-		int ret = gpe_snap_member_get(node, view, i, p + used,
-					      len - used);
-
-		if (ret < 0)
-			return ret;
-		used += ret;
-	}
-	return used;
-}
-
-/* Parse the replicas of @grp. Return the bytes consumed or a negative errno. */
-static int gpe_snap_replicas_get(struct gpe_group *grp, const u8 *p, u32 len)
-{
+	const u8 *bytes = gpe_snap_pull(in, sizeof(__be16));
+	u32 n = bytes ? get_unaligned_be16(bytes) : 0;
 	const struct gpe_view *view = grp->latest;
-	struct gpe_xfer_group *xfer;
+	const struct gpe_w_replica *w;
 	struct gpe_replica *replica;
-	u32 n, i;
 
-	if (len < 2)
-		return -EINVAL;
-	n = get_unaligned_be16(p);
-	if (n > view->n || len < gpe_snap_replicas_len(n))
-		return -EINVAL;
 	if (!n)
-		return gpe_snap_replicas_len(0);
-	xfer = gpe_xfer_group_get(grp);
-	if (!xfer)
+		return bytes ? 0 : -EINVAL;
+	w = gpe_snap_pull(in, n * sizeof(*w));
+	bytes = gpe_snap_pull(in, GPE_SNAP_TIMELINE);
+	if (!w || !bytes || n > view->n)
+		return -EINVAL;
+	if (!gpe_xfer_group_get(grp))
 		return -ENOMEM;
-	for (i = 0, p += 2; i < n; i++, p += GPE_LEN(replica)) {
-		const struct gpe_w_replica *w = (const void *)p;
+	for (; n; n--, w++) {
 		u8 blocked = w->flags >> GPE_SNAP_BLOCKED_SHIFT;
 		u32 at = be16_to_cpu(w->at);
 
 		if (at >= view->n || (blocked && blocked != GPE_XFER_WAIT &&
 				      blocked != GPE_XFER_CONFLICT))
 			return -EINVAL;
-		replica = gpe_replica_get(xfer, &view->m[at].addr);
+		replica = gpe_replica_get(grp->xfer, &view->m[at].addr);
 		if (!replica)
 			return -ENOMEM;
 		replica->synced = w->flags & GPE_SNAP_SYNCED;
@@ -377,138 +326,117 @@ static int gpe_snap_replicas_get(struct gpe_group *grp, const u8 *p, u32 len)
 		replica->can_donate = w->flags & GPE_SNAP_CAN_DONATE;
 		replica->blocked = blocked;
 	}
-	xfer->timeline = gpe_branch_decode(xfer->ancestors, p);
-	xfer->standalone = p[GPE_LEN(branch)];
-	return gpe_snap_replicas_len(n);
+	grp->xfer->timeline = gpe_branch_decode(grp->xfer->ancestors, bytes);
+	grp->xfer->standalone = bytes[GPE_LEN(branch)];
+	return 0;
 }
 
-/* Parse and create one group. Return the bytes consumed or a negative errno. */
-static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
+static int gpe_snap_get_group(struct gpe_snap_in *in, struct gpe_ctx *ctx)
 {
-	const struct gpe_w_group *w = (const void *)p;
+	const struct gpe_w_group *w = gpe_snap_pull(in, sizeof(*w));
+	const u8 *w_name = w ? gpe_snap_pull(in, w->name_len) : NULL;
+	char name[GPE_NAME_MAX + 1] = "";
 	struct gpe_props props;
 	struct gpe_group *grp;
 	struct gpe_view *view;
-	u32 n, clients, name_len, head;
-	char name[GPE_NAME_MAX + 1] = "";
-	int used;
+	u32 n, clients;
+	int ret;
 
-	if (len < GPE_LEN(group))
+	if (!w_name)
 		return -EINVAL;
 	n = be16_to_cpu(w->n);
-	name_len = w->name_len;
 	clients = be32_to_cpu(w->n_clients);
-	head = GPE_LEN(group) + name_len;
 	if (w->zero || !n || n > GPE_MEMBERS_MAX || clients > GPE_CLIENTS_MAX ||
-	    len < head + (n + clients) * (GPE_LEN(member) + 1) ||
-	    !gpe_name_ok(p + GPE_LEN(group), name_len) ||
-	    !gpe_props_ok(&w->props))
+	    in->len < (n + clients) * (GPE_LEN(member) + 1) ||
+	    !gpe_name_ok(w_name, w->name_len) || !gpe_props_ok(&w->props))
 		return -EINVAL;
-	memcpy(name, p + GPE_LEN(group), name_len);
-	if (gpe_group_by_name(&node->ctx, name) ||
-	    !gpe_grp_id_available(&node->ctx, be64_to_cpu(w->grp_id)))
+	memcpy(name, w_name, w->name_len);
+	if (gpe_group_by_name(ctx, name) ||
+	    !gpe_grp_id_available(ctx, be64_to_cpu(w->grp_id)))
 		return -EINVAL;
 	gpe_props_decode(&props, &w->props);
 	view = gpe_view_new(n, 0, clients);
 	if (!view)
 		return -ENOMEM;
-	used = gpe_snap_members_get(node, view, p + head, len - head);
-	grp = used < 0 ? NULL :
-			 gpe_group_new(&node->ctx, be64_to_cpu(w->grp_id), name,
-				       &props);
+	ret = gpe_snap_get_members(in, ctx, view);
+	grp = ret ? NULL :
+		    gpe_group_new(ctx, be64_to_cpu(w->grp_id), name, &props);
 	if (!grp) {
 		gpe_view_put(view);
-		return used < 0 ? used : -ENOMEM;
+		return ret ?: -ENOMEM;
 	}
 	view->id = gpe_vid_from_wire(w->id);
 	view->stamp = gpe_vid_from_wire(w->stamp);
-	gpe_group_set_view(&node->ctx, grp, view);
-	head += used;
-	used = gpe_snap_replicas_get(grp, p + head, len - head);
-	return used < 0 ? used : (int)head + used;
+	gpe_group_set_view(ctx, grp, view);
+	return gpe_snap_get_replicas(in, grp);
 }
 
-/* Apply the @n log entries that follow the groups. Return 0 or a negative errno. */
-static int gpe_snap_entries(struct gpe_node *node, const u8 *p, u32 len, u32 n,
-			    u64 index)
+/* The snapshot identifies nodes by their ranks in the closing epoch. */
+static int gpe_snap_get_nodes(struct gpe_snap_in *in, struct gpe_ctx *ctx,
+			      u32 n)
 {
-	u32 off = 0;
-	int ret;
+	const struct gpe_w_node *w = gpe_snap_pull(in, n * sizeof(*w));
 
-	for (; n; n--) {
-		if (off >= len || p[off] > len - off - 1)
+	if (!w || n > GPE_NODES_MAX)
+		return -EINVAL;
+	for (ctx->ep.n = 0; ctx->ep.n < n; w++) {
+		struct gpe_epoch_node *to = &ctx->ep.nodes[ctx->ep.n++];
+
+		to->id = be32_to_cpu(w->id);
+		to->inc = be64_to_cpu(w->inc);
+		/* Local members may enter groups only through log entries. */
+		if (!to->id || !to->inc ||
+		    (to->id == ctx->cfg.id && to->inc == ctx->inc))
 			return -EINVAL;
-		ret = gpe_log_replay(node, p + off + 1, p[off], &index);
-		if (ret)
-			return ret;
-		off += 1 + p[off];
 	}
-	return off == len ? 0 : -EINVAL;
+	return 0;
 }
 
-/* Parse @n absent donors. Return the bytes consumed or -EINVAL. */
-static int gpe_snap_absent_get(struct gpe_node *node, const u8 *p, u32 len,
-			       u32 n)
+static int gpe_snap_get_absent(struct gpe_snap_in *in,
+			       struct gpe_absent *absent, u32 n)
 {
-	struct gpe_absent *absent = &node->dir.absent;
-	const struct gpe_w_absent *w = (const void *)p;
+	const struct gpe_w_absent *w;
 
 	if (n == GPE_SNAP_UNKNOWN)
 		return 0;
-	if (n > GPE_ABSENT_MAX || len < n * GPE_LEN(absent))
+	w = gpe_snap_pull(in, n * sizeof(*w));
+	if (!w || n > GPE_ABSENT_MAX)
 		return -EINVAL;
 	absent->unknown = false;
 	for (absent->n = 0; absent->n < n; w++)
 		absent->donor[absent->n++] =
 			(struct gpe_absent_donor){ be32_to_cpu(w->node),
 						   be32_to_cpu(w->name_hash) };
-	return n * GPE_LEN(absent);
+	return 0;
 }
 
 int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 {
-	const struct gpe_w_dir *w = (const void *)p;
-	u32 n, off = GPE_LEN(dir);
-	u64 next_grp_id;
-	int ret;
+	struct gpe_snap_in in = { p, len };
+	const struct gpe_w_dir *w = gpe_snap_pull(&in, sizeof(*w));
+	struct gpe_ctx *ctx = &node->ctx;
+	int ret = 0;
+	u64 index;
+	u32 n;
 
-	if (len < GPE_LEN(dir))
+	ctx->ep.epoch = closing;
+	if (!w || gpe_snap_get_nodes(&in, ctx, be16_to_cpu(w->n_nodes)) ||
+	    gpe_snap_get_absent(&in, &node->dir.absent,
+				be16_to_cpu(w->n_absent)) ||
+	    be32_to_cpu(w->n_groups) > GPE_CLUSTER_GROUPS_MAX)
 		return -EINVAL;
-	next_grp_id = be64_to_cpu(w->next_grp_id);
-	n = be16_to_cpu(w->n_nodes);
-	if (n > GPE_NODES_MAX || len < GPE_LEN(dir) + n * GPE_LEN(node))
-		return -EINVAL;
-	/* The snapshot identifies nodes by their ranks in the closing epoch. */
-	node->ctx.ep.epoch = closing;
-	for (node->ctx.ep.n = 0; node->ctx.ep.n < n; off += GPE_LEN(node)) {
-		const struct gpe_w_node *from = &w->node[node->ctx.ep.n];
-		struct gpe_epoch_node *epoch_node =
-			&node->ctx.ep.nodes[node->ctx.ep.n++];
-
-		epoch_node->id = be32_to_cpu(from->id);
-		epoch_node->inc = be64_to_cpu(from->inc);
-		/* Local members may enter groups only through log entries. */
-		if (!epoch_node->id || !epoch_node->inc ||
-		    (epoch_node->id == node->ctx.cfg.id &&
-		     epoch_node->inc == node->ctx.inc))
-			return -EINVAL;
-	}
-	ret = gpe_snap_absent_get(node, p + off, len - off,
-				  be16_to_cpu(w->n_absent));
-	n = be32_to_cpu(w->n_groups);
-	if (ret < 0 || n > GPE_CLUSTER_GROUPS_MAX)
-		return -EINVAL;
-	off += ret;
-	for (; n; n--) {
-		ret = gpe_snap_group(node, p + off, len - off);
-		if (ret < 0)
-			return ret;
-		off += ret;
-	}
+	for (n = be32_to_cpu(w->n_groups); n && !ret; n--)
+		ret = gpe_snap_get_group(&in, ctx);
 	/* Creating the groups has advanced next_grp_id, which must never decrease. */
-	node->ctx.groups.next_grp_id =
-		max(node->ctx.groups.next_grp_id, next_grp_id);
-	return gpe_snap_entries(node, p + off, len - off,
-				be32_to_cpu(w->n_entries),
-				be64_to_cpu(w->last_index));
+	ctx->groups.next_grp_id = max_t(u64, ctx->groups.next_grp_id,
+					be64_to_cpu(w->next_grp_id));
+	index = be64_to_cpu(w->last_index);
+	for (n = be32_to_cpu(w->n_entries); n && !ret; n--) {
+		const u8 *size = gpe_snap_pull(&in, 1);
+		const u8 *entry = size ? gpe_snap_pull(&in, *size) : NULL;
+
+		ret = entry ? gpe_log_replay(node, entry, *size, &index) :
+			      -EINVAL;
+	}
+	return ret ?: in.len ? -EINVAL : 0;
 }
