@@ -9,14 +9,8 @@ static struct u_sock *s[6];
 
 static struct u_net *members(u32 n)
 {
-	struct u_net *net = u_cluster(n);
-	u32 i;
+	struct u_net *net = u_group(n, s);
 
-	for (i = 0; i < n; i++)
-		s[i] = u_join(net, i, "g");
-	for (i = 0; i < n; i++)
-		u_wait(net, u_members(s[i]) == n, 2000);
-	u_run(net, 50 * U_MS);
 	u_open_windows(net);
 	return net;
 }

@@ -4,19 +4,6 @@
 
 static struct u_sock *s[4];
 
-static struct u_net *members(u32 n)
-{
-	struct u_net *net = u_cluster(n);
-	u32 i;
-
-	for (i = 0; i < n; i++)
-		s[i] = u_join(net, i, "g");
-	for (i = 0; i < n; i++)
-		u_wait(net, u_members(s[i]) == n, 2000);
-	u_run(net, 50 * U_MS);
-	return net;
-}
-
 /* Drop stream packets from node 0, the sequencer, to node 2. */
 static void no_records(struct u_net *net, u32 from, u32 to,
 		       const struct gpe_shim_buf *buf, struct u_fate *fate)
@@ -39,7 +26,7 @@ static void jitter(struct u_net *net, u32 from, u32 to,
 
 static void gpe_order_apply__same_order_at_all_nodes(void **state)
 {
-	struct u_net *net = members(4);
+	struct u_net *net = u_group(4, s);
 	u32 i, k;
 
 	(void)state;
@@ -65,7 +52,7 @@ static void gpe_order_apply__same_order_at_all_nodes(void **state)
 
 static void gpe_order_add__waits_for_its_record(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 
 	(void)state;
 	net->filter = no_records;
@@ -81,7 +68,7 @@ static void gpe_order_add__waits_for_its_record(void **state)
 static void
 gpe_drain_sender__fifo_stays_behind_total_of_its_sender(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	u32 i, k;
 
 	(void)state;
@@ -116,7 +103,7 @@ gpe_drain_sender__fifo_stays_behind_total_of_its_sender(void **state)
 
 static void gpe_order_add__sequencer_messages_need_no_record(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	u64 was = u_count(net, 0, GPE_CNT_TX_ITEMS);
 	u32 i;
 
@@ -130,7 +117,7 @@ static void gpe_order_add__sequencer_messages_need_no_record(void **state)
 
 static void gpe_order_record_write__many_messages_to_a_record(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	u64 was = u_count(net, 0, GPE_CNT_TX_ITEMS);
 	u32 i;
 
@@ -144,7 +131,7 @@ static void gpe_order_record_write__many_messages_to_a_record(void **state)
 
 static void gpe_order_finish__sequencer_dies(void **state)
 {
-	struct u_net *net = members(4);
+	struct u_net *net = u_group(4, s);
 	u32 i, k;
 
 	(void)state;
@@ -170,7 +157,7 @@ static void gpe_order_finish__sequencer_dies(void **state)
 /* Order records cover messages of two groups, one of which changes its view. */
 static void gpe_order_apply__groups_share_records(void **state)
 {
-	struct u_net *net = members(3);
+	struct u_net *net = u_group(3, s);
 	struct u_sock *h[3];
 	u32 i, k;
 
