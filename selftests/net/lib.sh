@@ -184,9 +184,11 @@ nodes_up() {
 	wait_for 20 all_in_view "$n" $(seq "$n")
 }
 
-# counter N NAME: print the value of counter NAME on node N.
+# counter N NAME: print the value of counter NAME on node N, or fail if there is no such
+# counter. Sysfs would have no counters before the node's first member.
 counter() {
-	in_node "$1" cat "/sys/class/group/%node/counters/$2"
+	local pattern="\"$2\": *([0-9]+)"
+	[[ $(in_node "$1" gsockctl -j -a counters show) =~ $pattern ]] && echo "${BASH_REMATCH[1]}"
 }
 
 # set_rcu_stall_timeout SECONDS: set the timeout of the RCU stall detector, until

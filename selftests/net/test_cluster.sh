@@ -382,7 +382,6 @@ duplicate_node_id() {
 		[ "$(counter 1 drop_dup_id)" -gt 0 ]
 }
 id_refused() { in_node 4 gsockctl node show | grep -q 'id is in use'; }
-# The counters of a node appear in sysfs with its first group.
 member 1 a dup -s
 wait_for 5 log_has a '^view'
 check 'a node with a duplicate ID is refused, and reports the reason' duplicate_node_id
