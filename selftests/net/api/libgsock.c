@@ -4,9 +4,11 @@
  * netlink records, and errors. The other netlink functions are tested through
  * gsockctl.
  */
+#define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>
+#include <sched.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -387,13 +389,18 @@ static struct gsock_rec *find_eviction(struct gsock_ctx *ctx)
 TEST(fault_log_names_an_evicted_member)
 {
 	const struct group_props props = { .slow_ms = 100 };
-	int slow = gsock_open(0), sender = gsock_open(0), reason, i;
 	struct gsock_rec *fault = NULL;
+	int slow, sender, reason, i;
 	struct sockaddr_group self;
 	struct gsock_ctx *ctx;
 	static char buf[10000];
 
+	/* A new node, since other tests leave their evictions in the log. */
+	ASSERT_EQ(unshare(CLONE_NEWNET), 0);
+	slow = gsock_open(0);
+	sender = gsock_open(0);
 	ASSERT_EQ(gsock_ctx_new(&ctx), 0);
+	ASSERT_EQ(find_eviction(ctx), NULL);
 	ASSERT_EQ(gsock_set_props(slow, &props), 0);
 	ASSERT_EQ(gsock_join(slow, "evicts") ?: gsock_join_wait(slow, DEADLINE_MS), 0);
 	ASSERT_EQ(gsock_self(slow, &self), 0);
