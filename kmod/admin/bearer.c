@@ -25,7 +25,7 @@ static void gsk_bearer_close(struct gsk_bearer *brr)
 	 * A CPU that is transmitting may still read the bearer's address. Wait
 	 * for that CPU, because the slot may be reused.
 	 */
-	gsk_peers_wait_tx(brr->gn->bearers);
+	gsk_peers_quiesce(brr->gn->bearers);
 }
 
 /* Stop discovery on @brr: send no more announcements, and add no more peers. */

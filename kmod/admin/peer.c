@@ -108,7 +108,6 @@ static void gsk_peers_remove(struct gsk_net *gn, u64 paths)
 			gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_DEL);
 		gsk_peer_retire(gn, peer);
 		peer->discovered = false;
-		b->n_peers--;
 	}
 	/* A pending expiry must not remove the next peer in one of these slots. */
 	spin_lock_bh(&gn->lock);
@@ -176,7 +175,6 @@ static int gsk_peer_new(struct gsk_net *gn, const struct gsk_addr *addr,
 			u32 config_id, struct gsk_bearer *brr,
 			struct netlink_ext_ack *extack)
 {
-	struct gsk_bearers *b = gn->bearers;
 	struct gsk_peer *peer;
 
 	lockdep_assert_held(&gn->cfg_lock);
@@ -191,7 +189,6 @@ static int gsk_peer_new(struct gsk_net *gn, const struct gsk_addr *addr,
 	peer->config_id = config_id;
 	peer->brr = brr;
 	gsk_peer_reset(peer);
-	b->n_peers++;
 	return 0;
 }
 

@@ -58,15 +58,6 @@
 #define gsk_dump_attrs(di) ((di)->attrs)
 #endif
 
-/* Parameters of encap_err_rcv(); the first is named sk. */
-#ifdef GSK_HAVE_ENCAP_ERR_INFO
-#define gsk_encap_err_args struct sock *sk, struct sk_buff *skb, int err, \
-	__be16 port, u32 info, u8 *payload
-#else
-#define gsk_encap_err_args struct sock *sk, struct sk_buff *skb, \
-	unsigned int udp_offset
-#endif
-
 /*
  * Register a namespace's sysctls. Newer kernels take the table size; older ones
  * need GSK_SYSCTL_END empty entries as a terminator.

@@ -57,7 +57,7 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		break;
 	case GPE_ACT_PEER:
 		gn->changed.peers |= BIT_ULL(act->peer.path);
-		gsk_peer_set_up(gn, act->peer.path, act->peer.up);
+		WRITE_ONCE(gn->bearers->peer[act->peer.path].up, act->peer.up);
 		gsk_net_schedule_locked(gn);
 		break;
 	case GPE_ACT_FAULT:
@@ -65,7 +65,8 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		gsk_net_schedule_locked(gn);
 		break;
 	case GPE_ACT_PMTU_CLAMP:
-		gsk_peer_clamp_mtu(gn, act->clamp.path, act->clamp.mtu);
+		WRITE_ONCE(gn->bearers->peer[act->clamp.path].mtu_clamp,
+			   act->clamp.mtu);
 		break;
 	case GPE_ACT_PEER_EXPIRED:
 		WRITE_ONCE(gn->changed.peers_expired,

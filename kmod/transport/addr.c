@@ -21,25 +21,6 @@ static bool gsk_addr_v6(struct net *net, const struct in6_addr *addr,
 	       ipv6_chk_addr_and_flags(net, addr, dev, true, 1, banned);
 }
 
-/* Convert @addr to a socket address, and return its length. */
-int gsk_addr_to_sockaddr(const struct gsk_addr *addr,
-			 struct sockaddr_storage *to)
-{
-	struct sockaddr_in6 *v6 = (struct sockaddr_in6 *)to;
-	struct sockaddr_in *v4 = (struct sockaddr_in *)to;
-
-	memset(to, 0, sizeof(*to));
-	to->ss_family = addr->family;
-	if (addr->family == AF_INET) {
-		v4->sin_port = addr->port;
-		v4->sin_addr.s_addr = addr->v6.s6_addr32[0];
-		return sizeof(*v4);
-	}
-	v6->sin6_port = addr->port;
-	v6->sin6_addr = addr->v6;
-	return sizeof(*v6);
-}
-
 /*
  * Return the enum gsock_bearer_state of the IP address of @addr for a socket that
  * is bound to the device @bound, or to none if that is 0. As for bind(), any

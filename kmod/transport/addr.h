@@ -6,8 +6,6 @@
 
 int gsk_addr_init(void);
 void gsk_addr_exit(void);
-int gsk_addr_to_sockaddr(const struct gsk_addr *addr,
-			 struct sockaddr_storage *to);
 u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr, int bound);
 bool gsk_addr_ready(struct gsk_bearer *brr);
 int gsk_addr_ifindex(const struct gsk_bearer *brr);

@@ -131,7 +131,8 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  * @mtu: the value of @route_mtu that was last reported to the engine
  * @route_mtu: maximum UDP payload that the path carries without fragmentation
  * @no_gso: GSO packets must not be used on this path
- * @mtu_clamp: upper bound of @route_mtu after a PMTU black hole, or 0
+ * @mtu_clamp: upper bound of @route_mtu after a PMTU black hole, or 0; written
+ *	under gn->lock
  * @tx_packets: datagrams sent
  * @tx_bytes: UDP payload sent
  * @tx_drops: datagrams dropped before they were sent
@@ -234,7 +235,6 @@ struct gsk_rejected {
  * @bearer: slots for the local addresses
  * @peer: slots for the remote addresses, indexed by path number
  * @n_bearers: bearers in use; under cfg_lock
- * @n_peers: peers in use; under cfg_lock
  * @last_config_id: the gsk_peer.config_id that was allocated last
  * @discovered: nodes for the worker to add as peers; under gn->lock
  * @n_discovered: length of @discovered
@@ -249,8 +249,6 @@ struct gsk_rejected {
  * @tx_frag: page fragment for outgoing datagrams; under gn->lock
  * @rx_unknown: datagrams from addresses that are not peers
  * @rx_empty: datagrams of length 0
- * @rx_csum: datagrams with a bad checksum
- * @rx_errors: ICMP errors received
  * @stats: storage of gsk_net.stats; here, to keep unused namespaces small
  * @faults: GPE_ACT_FAULT reports, for the worker; here for the same reason
  * @rx_hdr: copy of the headers that the engine is parsing; under gn->lock
@@ -259,7 +257,6 @@ struct gsk_bearers {
 	struct gsk_bearer bearer[GSK_BEARERS_MAX];
 	struct gsk_peer peer[GPE_PATHS_MAX];
 	u32 n_bearers;
-	u32 n_peers;
 	u32 last_config_id;
 	struct gsk_discovered discovered[GSK_DISCOVERED_MAX];
 	u32 n_discovered;
@@ -274,8 +271,6 @@ struct gsk_bearers {
 	struct page_frag tx_frag;
 	atomic64_t rx_unknown;
 	atomic64_t rx_empty;
-	atomic64_t rx_csum;
-	atomic64_t rx_errors;
 	u64 stats[GSK_GLUE_COUNTERS];
 	DECLARE_KFIFO(faults, struct gpe_fault, GPE_FAULTS_MAX);
 	u8 rx_hdr[GPE_HDR_MAX];

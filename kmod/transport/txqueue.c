@@ -156,18 +156,6 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 	return b;
 }
 
-static void gsk_peer_purge(struct gsk_peer *peer)
-{
-	struct sk_buff_head list;
-
-	__skb_queue_head_init(&list);
-	spin_lock_bh(&peer->queue.lock);
-	skb_queue_splice_init(&peer->queue, &list);
-	WRITE_ONCE(peer->queue_bytes, 0);
-	spin_unlock_bh(&peer->queue.lock);
-	__skb_queue_purge(&list);
-}
-
 /* Wait for any CPU that is transmitting to @peer, and release its cached routes. */
 static void gsk_peer_quiesce(struct gsk_peer *peer)
 {
@@ -184,12 +172,19 @@ static void gsk_peer_quiesce(struct gsk_peer *peer)
  */
 void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer)
 {
+	struct sk_buff_head list;
+
 	spin_lock_bh(&gn->lock);
 	WRITE_ONCE(peer->used, false);
 	/* Pairs with smp_load_acquire() in gsk_udp_packet(). */
 	smp_store_release(&gn->peers_gen, gn->peers_gen + 1);
 	spin_unlock_bh(&gn->lock);
-	gsk_peer_purge(peer);
+	__skb_queue_head_init(&list);
+	spin_lock_bh(&peer->queue.lock);
+	skb_queue_splice_init(&peer->queue, &list);
+	WRITE_ONCE(peer->queue_bytes, 0);
+	spin_unlock_bh(&peer->queue.lock);
+	__skb_queue_purge(&list);
 	/* A CPU that starts to transmit after this finds the queue empty. */
 	gsk_peer_quiesce(peer);
 	dst_cache_destroy(&peer->dst_cache);
@@ -197,13 +192,18 @@ void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer)
 	WRITE_ONCE(peer->brr, NULL);
 }
 
-/* Wait for all CPUs that are transmitting to a peer. */
-void gsk_peers_wait_tx(struct gsk_bearers *b)
+/* Apply gsk_peer_quiesce() to all peers. Return the mask of non-empty queues. */
+u64 gsk_peers_quiesce(struct gsk_bearers *b)
 {
+	u64 paths = 0;
 	int i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++)
+	for (i = 0; i < GPE_PATHS_MAX; i++) {
 		gsk_peer_quiesce(&b->peer[i]);
+		if (READ_ONCE(b->peer[i].queue_bytes))
+			paths |= BIT_ULL(i);
+	}
+	return paths;
 }
 
 /* Initialise and publish a peer slot whose address is already set. May sleep. */
@@ -238,15 +238,9 @@ void gsk_peer_reset(struct gsk_peer *peer)
  */
 void gsk_bearers_free(struct gsk_bearers *b)
 {
-	int i;
-
 	if (!b)
 		return;
 	cancel_work_sync(&b->tx_work);
-	for (i = 0; i < GPE_PATHS_MAX; i++)
-		gsk_peer_purge(&b->peer[i]);
-	for (i = 0; i < GSK_BEARERS_MAX; i++)
-		gsk_peer_purge(&b->bearer[i].mcast_peer);
 	if (b->tx_frag.page)
 		put_page(b->tx_frag.page);
 	free_percpu(b->budget);
@@ -459,21 +453,6 @@ void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send)
 		put_page(dg.page[--dg.n_frags]);
 }
 
-void gsk_peer_set_up(struct gsk_net *gn, u32 path, bool up)
-{
-	lockdep_assert_held(&gn->lock);
-	WRITE_ONCE(gn->bearers->peer[path].up, up);
-}
-
-/* From now on, send datagrams larger than @mtu on @path as IP fragments. */
-void gsk_peer_clamp_mtu(struct gsk_net *gn, u32 path, u32 mtu)
-{
-	struct gsk_peer *peer = &gn->bearers->peer[path];
-
-	lockdep_assert_held(&gn->lock);
-	WRITE_ONCE(peer->mtu_clamp, mtu);
-}
-
 static void gsk_peer_drop_list(struct gsk_peer *peer, struct sk_buff_head *list)
 {
 	struct sk_buff *skb;
@@ -588,20 +567,6 @@ void gsk_tx_flush(struct gsk_net *gn)
 	local_bh_enable();
 }
 
-/* Wait for transmitting CPUs, then return the mask of non-empty queues. */
-static u64 gsk_peers_backlogged(struct gsk_bearers *b)
-{
-	u64 paths = 0;
-	int i;
-
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		gsk_peer_quiesce(&b->peer[i]);
-		if (READ_ONCE(b->peer[i].queue_bytes))
-			paths |= BIT_ULL(i);
-	}
-	return paths;
-}
-
 /*
  * Send all queued packets, the last of which is the GOODBYE that announces this
  * node's departure. Waiting for @tx_work instead would delay the exit of other
@@ -615,7 +580,7 @@ void gsk_tx_drain(struct gsk_net *gn)
 
 	gsk_tx_flush(gn);
 	for (bursts = 0; bursts < GSK_DRAIN_BURSTS; bursts++) {
-		paths = gsk_peers_backlogged(b);
+		paths = gsk_peers_quiesce(b);
 		if (!paths)
 			return;
 		atomic64_or(paths, &b->tx_deferred);

@@ -7,14 +7,12 @@
 struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn);
 void gsk_bearers_free(struct gsk_bearers *b);
 void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send);
-void gsk_peer_set_up(struct gsk_net *gn, u32 path, bool up);
-void gsk_peer_clamp_mtu(struct gsk_net *gn, u32 path, u32 mtu);
 void gsk_tx_reserve_hb(struct gsk_net *gn);
 void gsk_tx_flush(struct gsk_net *gn);
 
 void gsk_peer_reset(struct gsk_peer *peer);
 void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer);
-void gsk_peers_wait_tx(struct gsk_bearers *b);
+u64 gsk_peers_quiesce(struct gsk_bearers *b);
 void gsk_tx_drain(struct gsk_net *gn);
 
 #endif /* GSK_TRANSPORT_TXQUEUE_H */

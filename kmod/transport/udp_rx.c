@@ -2,10 +2,11 @@
 /*
  * The bearers' UDP sockets and the receive path, for IPv4 and IPv6.
  *
- * Each socket is set up as a UDP tunnel socket, but without encap_rcv: ICMP
- * errors go to the tunnel's hook instead of sk_err, and packets pass through
- * the receive queue. With UDP_GRO they stay aggregated there, which is four
- * times as fast as encap_rcv, for which they are segmented first.
+ * Each socket is set up as a UDP tunnel socket, so an ICMP error updates the
+ * route's path MTU but does not set sk_err; an unreachable peer is left to the
+ * failure detector. There is no encap_rcv: packets pass through the receive
+ * queue. With UDP_GRO they stay aggregated there, which is four times as fast
+ * as encap_rcv, for which they are segmented first.
  * sk_data_ready() drains the queue in softirq context. It may be called under a
  * lock that UDP sockets share, so nothing here may wait for another socket.
  */
@@ -115,10 +116,9 @@ static void gsk_udp_consume(struct gsk_udp *udp, struct sk_buff *skb)
 	consume_skb(skb);
 }
 
-static void gsk_udp_bad_csum(struct gsk_bearer *brr, struct sock *sk)
+/* Count a checksum error as the stack would. */
+static void gsk_udp_bad_csum(struct sock *sk)
 {
-	atomic64_inc(&brr->gn->bearers->rx_csum);
-	/* Count the error as the stack would. */
 	__UDPX_INC_STATS(sk, UDP_MIB_CSUMERRORS);
 	__UDPX_INC_STATS(sk, UDP_MIB_INERRORS);
 	sk_drops_inc(sk);
@@ -168,7 +168,7 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 			gsk_udp_consume(udp, skb);
 			continue;
 		}
-		gsk_udp_bad_csum(udp->brr, sk);
+		gsk_udp_bad_csum(sk);
 		consume_skb(skb);
 	}
 	return !sk && !udp->rx_skb;
@@ -218,18 +218,6 @@ static void gsk_udp_ready(struct sock *sk)
 	rcu_read_unlock();
 }
 
-/*
- * Count an ICMP error. The stack has already stored any new path MTU in the
- * route, and an unreachable peer is left to the failure detector.
- */
-static void gsk_udp_err(gsk_encap_err_args)
-{
-	struct gsk_udp *udp = rcu_dereference_sk_user_data(sk);
-
-	if (udp)
-		atomic64_inc(&udp->brr->gn->bearers->rx_errors);
-}
-
 /* ---- open and close, under cfg_lock ---- */
 
 static void gsk_udp_init_one(struct gsk_udp *udp, struct gsk_bearer *brr)
@@ -267,7 +255,6 @@ static void gsk_udp_setup(struct gsk_udp *udp, struct socket *sock)
 	struct udp_tunnel_sock_cfg tunnel = {
 		.sk_user_data = udp,
 		.encap_type = 1,
-		.encap_err_rcv = gsk_udp_err,
 	};
 	struct sock *sk = sock->sk;
 	int one = 1;
@@ -290,10 +277,17 @@ static void gsk_udp_setup(struct gsk_udp *udp, struct socket *sock)
 
 static int gsk_udp_bind_to(struct socket *sock, const struct gsk_addr *addr)
 {
-	struct sockaddr_storage to;
-	int len = gsk_addr_to_sockaddr(addr, &to);
+	struct sockaddr_in6 v6 = { .sin6_family = AF_INET6,
+				   .sin6_port = addr->port,
+				   .sin6_addr = addr->v6 };
+	struct sockaddr_in v4 = { .sin_family = AF_INET,
+				  .sin_port = addr->port,
+				  .sin_addr.s_addr = addr->v6.s6_addr32[0] };
 
-	return kernel_bind(sock, (struct sockaddr_unsized *)&to, len);
+	if (addr->family == AF_INET)
+		return kernel_bind(sock, (struct sockaddr_unsized *)&v4,
+				   sizeof(v4));
+	return kernel_bind(sock, (struct sockaddr_unsized *)&v6, sizeof(v6));
 }
 
 static void gsk_udp_release(struct socket *sock)

@@ -209,12 +209,12 @@ static bool gsk_udp_route(struct gsk_bearer *brr, struct gsk_udp_out *out)
 	return reachable;
 }
 
-static void gsk_udp_set_gso(struct sk_buff *skb, u32 seg, u32 segs)
+static void gsk_udp_set_gso(struct sk_buff *skb)
 {
 	static_assert(GSK_GSO_MAX_SEGS <= UDP_MAX_SEGMENTS);
 
-	skb_shinfo(skb)->gso_size = seg;
-	skb_shinfo(skb)->gso_segs = segs;
+	skb_shinfo(skb)->gso_size = gsk_skb_cb(skb)->gso_size;
+	skb_shinfo(skb)->gso_segs = gsk_skb_cb(skb)->gso_segs;
 	skb_shinfo(skb)->gso_type = SKB_GSO_UDP_L4;
 	/* udp_set_csum() does this only for packets that are not GSO. */
 	skb->ip_summed = CHECKSUM_PARTIAL;
@@ -260,7 +260,6 @@ static void gsk_udp_xmit_frag_v4(const struct gsk_udp_out *out,
 	ip_local_out(net, out->sk, skb);
 }
 
-#if IS_ENABLED(CONFIG_IPV6)
 static void gsk_udp_xmit_frag_v6(const struct gsk_udp_out *out,
 				 struct sk_buff *skb)
 {
@@ -281,13 +280,6 @@ static void gsk_udp_xmit_frag_v6(const struct gsk_udp_out *out,
 	skb->ignore_df = true;
 	ip6_local_out(sock_net(out->sk), out->sk, skb);
 }
-#else
-static void gsk_udp_xmit_frag_v6(const struct gsk_udp_out *out,
-				 struct sk_buff *skb)
-{
-	kfree_skb(skb);
-}
-#endif
 
 /*
  * Charge a best-effort packet to the socket until the device has sent it, or
@@ -315,12 +307,11 @@ static void gsk_udp_xmit(struct gsk_udp_out *out, struct sk_buff *skb)
 	atomic64_add(gsk_skb_cb(skb)->gso_segs, &out->peer->tx_packets);
 	atomic64_add(skb->len, &out->peer->tx_bytes);
 	if (gsk_skb_cb(skb)->gso_segs > 1)
-		gsk_udp_set_gso(skb, gsk_skb_cb(skb)->gso_size,
-				gsk_skb_cb(skb)->gso_segs);
+		gsk_udp_set_gso(skb);
 	if (!fits && out->frag_size) {
 		if (out->peer->addr.family == AF_INET)
 			gsk_udp_xmit_frag_v4(out, skb);
-		else
+		else if (IS_ENABLED(CONFIG_IPV6))
 			gsk_udp_xmit_frag_v6(out, skb);
 		return;
 	}
