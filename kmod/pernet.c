@@ -47,9 +47,7 @@
 static void gsk_net_stop(struct gsk_net *gn)
 {
 	struct gpe_event ev = { .type = GPE_EV_GOODBYE };
-	struct gsk_capture *cap;
 	struct gpe_node *node;
-	struct gpe_out *out;
 
 	gsk_run_task(gn, &ev);
 	gsk_bearer_exit(gn);
@@ -68,21 +66,18 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_declines_purge(gn);
 	gsk_consumed_purge(gn);
 	node = gn->node;
-	out = gn->run.out;
-	cap = gn->capture;
-	gn->run.out = NULL;
 	WRITE_ONCE(gn->node, NULL);
 	spin_unlock_bh(&gn->lock);
 	/* The engine is unreachable now and may be large, so free it unlocked. */
 	gpe_node_free(node);
 	gsk_obj_destroyed(GSK_OBJ_NODE);
 	gsk_wake_flush(gn);
-	gsk_capture_end(cap);
+	gsk_capture_end(gn->capture);
 	gsk_reserve_free(gn->reserves);
 	gsk_node_uncharge(gn->quota);
 	kfree_skb(gn->filter.skb);
 	gsk_faultlog_free(gn);
-	kvfree(out);
+	kvfree(gn->run.out);
 }
 
 /* Update sysfs and send netlink notifications for changed groups. Worker only. */

@@ -18,26 +18,21 @@ static const char *const gsk_obj_names[GSK_OBJ_N] = {
 DEFINE_PER_CPU(u64, gsk_created[GSK_OBJ_N]);
 DEFINE_PER_CPU(u64, gsk_destroyed[GSK_OBJ_N]);
 
-static void gsk_objs_log(enum gsk_obj obj)
-{
-	u64 created = 0, destroyed = 0;
-	int cpu;
-
-	for_each_possible_cpu(cpu) {
-		created += per_cpu(gsk_created[obj], cpu);
-		destroyed += per_cpu(gsk_destroyed[obj], cpu);
-	}
-	pr_info("gsock: objects %s created %llu destroyed %llu\n",
-		gsk_obj_names[obj], created, destroyed);
-}
-
 /* Log the allocation and free counts at unload, so that tests can detect leaks. */
 void gsk_obj_log_counts(void)
 {
-	int i;
+	int obj, cpu;
 
-	for (i = 0; i < GSK_OBJ_N; i++)
-		gsk_objs_log(i);
+	for (obj = 0; obj < GSK_OBJ_N; obj++) {
+		u64 created = 0, destroyed = 0;
+
+		for_each_possible_cpu(cpu) {
+			created += per_cpu(gsk_created[obj], cpu);
+			destroyed += per_cpu(gsk_destroyed[obj], cpu);
+		}
+		pr_info("gsock: objects %s created %llu destroyed %llu\n",
+			gsk_obj_names[obj], created, destroyed);
+	}
 }
 
 /*

@@ -139,7 +139,7 @@ struct gsk_net_changed {
  * @deferred: sockets with deferred work, see member/deferred.c; holds no
  *	reference, since close removes the socket
  * @declines: sockets for which @work has negative RPC replies to send
- * @dead: the namespace is exiting: no engine is created and no work is queued
+ * @dead: the namespace is exiting: the engine takes no step, no work is queued
  * @orphans: closed sockets that the engine has not released, oldest first
  * @orphan_work: drops the orphans' references to @net when they expire
  * @capture: capture of the engine's input, or NULL; set with @node
@@ -206,7 +206,7 @@ static inline struct gsk_net *gsk_net(const struct net *net)
 /* Return the transport state, or NULL if the namespace has no node yet. */
 static inline struct gsk_bearers *gsk_bearers(const struct gsk_net *gn)
 {
-	/* Pairs with smp_store_release() in gsk_node_start(). */
+	/* Pairs with smp_store_release() in gsk_node_new(). */
 	return smp_load_acquire(&gn->bearers);
 }
 

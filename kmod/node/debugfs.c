@@ -191,7 +191,7 @@ void gsk_capture_create_file(struct gsk_net *gn)
 {
 	char name[16];
 
-	if (!gn->capture || gn->capture->dentry)
+	if (!gn->capture)
 		return;
 	snprintf(name, sizeof(name), "%u", gn->net->ns.inum);
 	gn->capture->dentry = debugfs_create_file(

@@ -75,27 +75,6 @@ u64 gsk_cluster_hash(const char *name)
 	return be64_to_cpu(head) | BIT_ULL(39) | siphash(name, len, &key) >> 24;
 }
 
-static u64 gsk_random_inc(void)
-{
-	u64 inc;
-
-	do {
-		get_random_bytes(&inc, sizeof(inc));
-	} while (!inc);
-	return inc;
-}
-
-static u32 gsk_random_id(void)
-{
-	u32 id;
-
-	do {
-		get_random_bytes(&id, sizeof(id));
-		id &= S32_MAX;
-	} while (!id);
-	return id;
-}
-
 /* Get the host name in the caller's UTS namespace; "" if it was never set. */
 static void gsk_host_name(char *host)
 {
@@ -114,15 +93,15 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 {
 	struct gpe_capture_args args = {
 		.cfg = {
-			.id = gsk_random_id(),
+			.id = get_random_u32() % S32_MAX + 1,
 			.cluster = gsk_cluster_hash(gn->cluster),
 			.votes = 1,
 			.clustered = !gsk_standalone && net_eq(gn->net, &init_net),
 			.heartbeat_ns = GPE_HEARTBEAT_NS,
 			.detect_ns = GPE_DETECT_NS,
 		},
-		.inc = gsk_random_inc(),
-		.seed = gsk_random_inc(),
+		.inc = get_random_u64() ?: 1,
+		.seed = get_random_u64() ?: 1,
 		.now = ktime_get_boottime_ns(),
 		.wall = ktime_get_real_ns(),
 	};
@@ -133,64 +112,54 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 			       args.wall);
 }
 
-/* Create the node and take over *@quota, unless another task wins the race. */
-static int gsk_node_new(struct gsk_net *gn, struct gsk_quota **quota)
+/*
+ * Create the node, which takes over @quota. Return 0, -ENOMEM, or -EEXIST if
+ * another task has won the race.
+ */
+static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 {
+	struct gsk_reserves *reserves = gsk_reserve_new(gn);
+	struct sk_buff *filter_skb = gsk_filter_alloc_skb();
+	struct gsk_bearers *b = gsk_bearers_new(gn);
 	struct gsk_capture *cap = NULL;
-	struct gsk_reserves *reserves;
-	struct sk_buff *filter_skb;
-	struct gsk_bearers *b;
 	struct gpe_node *node;
 	struct gpe_out *out;
-	int err = 0;
+	int err = -ENOMEM;
 
 	out = kvmalloc(sizeof(*out), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
-	b = gsk_bearers_new(gn);
-	if (b)
-		gsk_udp_init(b);
-	reserves = gsk_reserve_new(gn);
-	filter_skb = gsk_filter_alloc_skb();
-	node = out && b && reserves && filter_skb ? gsk_node_create(gn, &cap) :
-						    NULL;
-	if (!node) {
-		kfree_skb(filter_skb);
-		gsk_capture_end(cap);
-		gsk_reserve_free(reserves);
-		gsk_bearers_free(b);
-		kvfree(out);
-		return -ENOMEM;
-	}
+	if (!out || !b || !reserves || !filter_skb)
+		goto err_free;
+	gsk_udp_init(b);
+	node = gsk_node_create(gn, &cap);
+	if (!node)
+		goto err_free;
 	spin_lock_bh(&gn->lock);
-	if (gn->dead) {
-		err = -ESHUTDOWN;
-	} else if (!gn->node) {
-		gn->run.out = out;
-		gn->capture = cap;
-		gn->reserves = reserves;
-		gn->filter.skb = filter_skb;
-		gn->stats = b->stats;
-		swap(gn->quota, *quota);
-		WRITE_ONCE(gn->node, node);
-		/* Publish @bearers last: a reader that sees it also sees @node. */
-		smp_store_release(&gn->bearers, b);
-		gsk_obj_created(GSK_OBJ_NODE);
-		out = NULL;
-		b = NULL;
-		reserves = NULL;
-		filter_skb = NULL;
-		node = NULL;
-		cap = NULL;
-	}
-	spin_unlock_bh(&gn->lock);
-	if (node)
+	if (gn->bearers) {
+		spin_unlock_bh(&gn->lock);
 		gpe_node_free(node);
-	else if (!err)
-		gsk_capture_create_file(gn);
-	kfree_skb(filter_skb);
+		err = -EEXIST;
+		goto err_free;
+	}
+	gn->run.out = out;
+	gn->capture = cap;
+	gn->reserves = reserves;
+	gn->filter.skb = filter_skb;
+	gn->stats = b->stats;
+	gn->quota = quota;
+	WRITE_ONCE(gn->node, node);
+	/* Publish @bearers last: a reader that sees it also sees @node. */
+	smp_store_release(&gn->bearers, b);
+	spin_unlock_bh(&gn->lock);
+	gsk_obj_created(GSK_OBJ_NODE);
+	gsk_capture_create_file(gn);
+	return 0;
+
+err_free:
 	gsk_capture_end(cap);
-	gsk_reserve_free(reserves);
-	gsk_bearers_free(b);
 	kvfree(out);
+	gsk_bearers_free(b);
+	kfree_skb(filter_skb);
+	gsk_reserve_free(reserves);
 	return err;
 }
 
@@ -202,9 +171,8 @@ void gsk_node_uncharge(struct gsk_quota *quota)
 }
 
 /*
- * Create the node unless it exists. Return 0, -ENOMEM, -EDQUOT if the owner of
- * the user namespace has reached max_user_kbytes, or -ESHUTDOWN during
- * namespace exit.
+ * Create the node unless it exists. Return 0, -ENOMEM, or -EDQUOT if the owner
+ * of the user namespace has reached max_user_kbytes.
  */
 int gsk_node_start(struct gsk_net *gn)
 {
@@ -222,9 +190,10 @@ int gsk_node_start(struct gsk_net *gn)
 			return err;
 		}
 	}
-	err = gsk_node_new(gn, &quota);
-	gsk_node_uncharge(quota);
-	return err;
+	err = gsk_node_new(gn, quota);
+	if (err)
+		gsk_node_uncharge(quota);
+	return err == -EEXIST ? 0 : err;
 }
 
 void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg)
