@@ -90,10 +90,7 @@ static void gsk_net_notify_groups(struct gsk_net *gn)
 	for (n = 0; n < GSK_WORK_QUANTUM; n++) {
 		if (!gsk_group_next_changed(gn, name, &removed))
 			return;
-		if (removed)
-			gsk_sysfs_del(gn, name);
-		else
-			gsk_sysfs_add(gn, name);
+		gsk_sysfs_update(gn, name, !removed);
 		if (!removed)
 			gsk_faultlog_group(gn, name);
 		gsk_netlink_notify_group(gn, name);
@@ -139,7 +136,6 @@ static int __net_init gsk_net_init(struct net *net)
 	gn->net = net;
 	spin_lock_init(&gn->lock);
 	mutex_init(&gn->cfg_lock);
-	mutex_init(&gn->sysfs.lock);
 	INIT_LIST_HEAD(&gn->sysfs.devs);
 	strscpy(gn->cluster, "default", sizeof(gn->cluster));
 	gn->groups = RB_ROOT;

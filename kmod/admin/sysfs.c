@@ -21,7 +21,7 @@
 /**
  * struct gsk_dev - the sysfs directory of a group or of the node
  * @dev: the device; its release function frees this structure
- * @list: entry in the namespace's list of devices, under the sysfs mutex
+ * @list: entry in the namespace's list of devices
  * @gn: the namespace, which outlives the device
  * @name: name of the group; empty for the node
  */
@@ -39,141 +39,85 @@ static struct gsk_dev *to_gsk_dev(const struct device *dev)
 
 /* ---- attributes ---- */
 
-enum gsk_stat {
-	GSK_STAT_VIEW_ID,
-	GSK_STAT_MEMBERS,
-	GSK_STAT_ORDER,
-	GSK_STAT_MSG_MAX,
-	GSK_STAT_LOCALS,
-	GSK_STAT_BACKLOG,
-	GSK_STAT_QUEUE_LEN,
-	GSK_STAT_QUEUE_BYTES,
-	GSK_STAT_DELIVERED,
-	GSK_STAT_SENT,
-};
-
-struct gsk_group_attr {
-	struct device_attribute attr;
-	enum gsk_stat which;
-};
-
 static const char *const gsk_orders[] = {
 	[GROUP_ORDER_NONE] = "none",	 [GROUP_ORDER_FIFO] = "fifo",
 	[GROUP_ORDER_CAUSAL] = "causal", [GROUP_ORDER_TOTAL] = "total",
 	[GROUP_ORDER_SAFE] = "safe",	 [GROUP_ORDER_LOSSY] = "lossy",
 };
 
-static ssize_t gsk_stat_text(const struct gpe_group_info *g,
-			     const struct gsk_group_stats *f,
-			     enum gsk_stat which, char *buf)
-{
-	switch (which) {
-	case GSK_STAT_VIEW_ID:
-		return sysfs_emit(buf, "%llu.%llu\n", g->installed.epoch,
-				  g->installed.seq);
-	case GSK_STAT_MEMBERS:
-		return sysfs_emit(buf, "%u\n", g->view->n);
-	case GSK_STAT_ORDER:
-		return sysfs_emit(buf, "%s\n",
-				  gsk_orders[gpe_props_level(&g->props)]);
-	case GSK_STAT_MSG_MAX:
-		return sysfs_emit(buf, "%u\n", g->props.msg_max ?
-						       g->props.msg_max :
-						       GROUP_MSG_MAX);
-	case GSK_STAT_LOCALS:
-		return sysfs_emit(buf, "%u\n", f->locals);
-	case GSK_STAT_BACKLOG:
-		return sysfs_emit(buf, "%u\n", g->backlog);
-	case GSK_STAT_QUEUE_LEN:
-		return sysfs_emit(buf, "%u\n", f->queued);
-	case GSK_STAT_QUEUE_BYTES:
-		return sysfs_emit(buf, "%llu\n", f->queued_bytes);
-	case GSK_STAT_DELIVERED:
-		return sysfs_emit(buf, "%llu\n", g->delivered);
-	case GSK_STAT_SENT:
-		return sysfs_emit(buf, "%llu\n", g->sent);
-	}
-	return -EINVAL;
-}
-
-static ssize_t gsk_group_show(struct device *dev,
-			      struct device_attribute *attr, char *buf)
-{
-	struct gsk_dev *gd = to_gsk_dev(dev);
-	struct gsk_net *gn = gd->gn;
+/* What the files of a group show. The pointers in @info must not be followed. */
+struct gsk_group_snapshot {
 	struct gpe_group_info info;
-	struct gsk_group_stats f;
-	ssize_t ret = -ENOENT;
+	struct gsk_group_stats stats;
+	u32 members;
+};
+
+static int gsk_group_snapshot(struct gsk_dev *gd, struct gsk_group_snapshot *s)
+{
+	struct gsk_net *gn = gd->gn;
+	int err = -ENOENT;
 
 	spin_lock_bh(&gn->lock);
-	if (gn->node && !gpe_group_find(gn->node, gd->name, &info)) {
-		gsk_group_stats(gn, info.host, &f);
-		ret = gsk_stat_text(
-			&info, &f,
-			container_of(attr, struct gsk_group_attr, attr)->which,
-			buf);
+	if (!gpe_group_find(gn->node, gd->name, &s->info)) {
+		gsk_group_stats(gn, s->info.host, &s->stats);
+		s->members = s->info.view->n;
+		err = 0;
 	}
 	spin_unlock_bh(&gn->lock);
-	return ret;
+	return err;
 }
 
-#define GSK_STAT(_name, _which)                                    \
-	static struct gsk_group_attr gsk_attr_##_name = {          \
-		.attr = __ATTR(_name, 0444, gsk_group_show, NULL), \
-		.which = _which,                                   \
-	}
+/* Define the file @name, whose arguments to @fmt refer to the snapshot s. */
+#define GSK_GROUP_ATTR(name, fmt, ...)                                       \
+	static ssize_t name##_show(struct device *dev,                       \
+				   struct device_attribute *attr, char *buf) \
+	{                                                                    \
+		struct gsk_group_snapshot s;                                 \
+		int err = gsk_group_snapshot(to_gsk_dev(dev), &s);           \
+                                                                             \
+		return err ?: sysfs_emit(buf, fmt "\n", __VA_ARGS__);        \
+	}                                                                    \
+	static DEVICE_ATTR_RO(name)
 
-GSK_STAT(view_id, GSK_STAT_VIEW_ID);
-GSK_STAT(members, GSK_STAT_MEMBERS);
-GSK_STAT(order, GSK_STAT_ORDER);
-GSK_STAT(msg_max, GSK_STAT_MSG_MAX);
-GSK_STAT(local_members, GSK_STAT_LOCALS);
-GSK_STAT(backlog, GSK_STAT_BACKLOG);
-GSK_STAT(queue_len, GSK_STAT_QUEUE_LEN);
-GSK_STAT(queue_bytes, GSK_STAT_QUEUE_BYTES);
-GSK_STAT(delivered, GSK_STAT_DELIVERED);
-GSK_STAT(sent, GSK_STAT_SENT);
+GSK_GROUP_ATTR(view_id, "%llu.%llu", s.info.installed.epoch,
+	       s.info.installed.seq);
+GSK_GROUP_ATTR(members, "%u", s.members);
+GSK_GROUP_ATTR(order, "%s", gsk_orders[gpe_props_level(&s.info.props)]);
+GSK_GROUP_ATTR(msg_max, "%u", s.info.props.msg_max ?: GROUP_MSG_MAX);
+GSK_GROUP_ATTR(local_members, "%u", s.stats.locals);
+GSK_GROUP_ATTR(backlog, "%u", s.info.backlog);
+GSK_GROUP_ATTR(queue_len, "%u", s.stats.queued);
+GSK_GROUP_ATTR(queue_bytes, "%llu", s.stats.queued_bytes);
+GSK_GROUP_ATTR(delivered, "%llu", s.info.delivered);
+GSK_GROUP_ATTR(sent, "%llu", s.info.sent);
 
 static struct attribute *gsk_group_attrs[] = {
-	&gsk_attr_view_id.attr.attr,
-	&gsk_attr_members.attr.attr,
-	&gsk_attr_order.attr.attr,
-	&gsk_attr_msg_max.attr.attr,
-	&gsk_attr_local_members.attr.attr,
-	&gsk_attr_backlog.attr.attr,
-	&gsk_attr_queue_len.attr.attr,
-	&gsk_attr_queue_bytes.attr.attr,
-	&gsk_attr_delivered.attr.attr,
-	&gsk_attr_sent.attr.attr,
-	NULL
+	&dev_attr_view_id.attr,
+	&dev_attr_members.attr,
+	&dev_attr_order.attr,
+	&dev_attr_msg_max.attr,
+	&dev_attr_local_members.attr,
+	&dev_attr_backlog.attr,
+	&dev_attr_queue_len.attr,
+	&dev_attr_queue_bytes.attr,
+	&dev_attr_delivered.attr,
+	&dev_attr_sent.attr,
+	NULL,
 };
+ATTRIBUTE_GROUPS(gsk_group);
 
-static const struct attribute_group gsk_group_attr_group = {
-	.attrs = gsk_group_attrs,
-};
-
-static const struct attribute_group *gsk_group_groups[] = {
-	&gsk_group_attr_group, NULL
-};
-
-struct gsk_counter_attr {
-	struct device_attribute attr;
-	enum gpe_counter nr;
-};
+/* The files of the counters, indexed by enum gpe_counter. */
+static struct device_attribute gsk_counters[GPE_CNT_N];
+static struct attribute *gsk_counter_attrs[GPE_CNT_N + 1];
 
 static ssize_t gsk_counter_show(struct device *dev,
 				struct device_attribute *attr, char *buf)
 {
-	enum gpe_counter nr =
-		container_of(attr, struct gsk_counter_attr, attr)->nr;
 	u64 val[GPE_CNT_N];
 
 	gsk_node_counters(to_gsk_dev(dev)->gn, val);
-	return sysfs_emit(buf, "%llu\n", val[nr]);
+	return sysfs_emit(buf, "%llu\n", val[attr - gsk_counters]);
 }
-
-static struct gsk_counter_attr gsk_counters[GPE_CNT_N];
-static struct attribute *gsk_counter_attrs[GPE_CNT_N + 1];
 
 static const struct attribute_group gsk_counter_group = {
 	.name = "counters",
@@ -184,11 +128,10 @@ static ssize_t node_id_show(struct device *dev, struct device_attribute *attr,
 			    char *buf)
 {
 	struct gsk_net *gn = to_gsk_dev(dev)->gn;
-	struct gpe_addr self = {};
+	struct gpe_addr self;
 
 	spin_lock_bh(&gn->lock);
-	if (gn->node)
-		gpe_self(gn->node, &self);
+	gpe_self(gn->node, &self);
 	spin_unlock_bh(&gn->lock);
 	return sysfs_emit(buf, "%u\n", self.node);
 }
@@ -240,21 +183,20 @@ static struct gsk_dev *gsk_dev_find(struct gsk_net *gn, const char *name)
 {
 	struct gsk_dev *gd;
 
-	lockdep_assert_held(&gn->sysfs.lock);
 	list_for_each_entry(gd, &gn->sysfs.devs, list)
 		if (!strcmp(gd->name, name))
 			return gd;
 	return NULL;
 }
 
-static int gsk_dev_add(struct gsk_net *gn, const char *name)
+/* If this fails, the next change of the group tries again. */
+static void gsk_dev_add(struct gsk_net *gn, const char *name)
 {
 	char dir[3 * GROUP_NAME_MAX + 1];
 	struct gsk_dev *gd = kzalloc(sizeof(*gd), GFP_KERNEL);
-	int err;
 
 	if (!gd)
-		return -ENOMEM;
+		return;
 	gsk_sysfs_name(name, dir);
 	strscpy(gd->name, name, sizeof(gd->name));
 	gd->gn = gn;
@@ -262,16 +204,13 @@ static int gsk_dev_add(struct gsk_net *gn, const char *name)
 	gd->dev.class = &gsk_class;
 	gd->dev.groups = *name ? gsk_group_groups : gsk_node_groups;
 	dev_set_uevent_suppress(&gd->dev, true);
-	err = dev_set_name(&gd->dev, "%s", *name ? dir : GSK_NODE_NAME);
-	if (!err)
-		err = device_add(&gd->dev);
-	if (err) {
+	if (dev_set_name(&gd->dev, "%s", *name ? dir : GSK_NODE_NAME) ||
+	    device_add(&gd->dev)) {
 		put_device(&gd->dev);
-		return err;
+		return;
 	}
 	list_add_tail(&gd->list, &gn->sysfs.devs);
 	gn->sysfs.n += !!*name;
-	return 0;
 }
 
 static void gsk_dev_del(struct gsk_net *gn, struct gsk_dev *gd)
@@ -281,44 +220,25 @@ static void gsk_dev_del(struct gsk_net *gn, struct gsk_dev *gd)
 	device_unregister(&gd->dev);
 }
 
-int gsk_sysfs_add(struct gsk_net *gn, const char *name)
+void gsk_sysfs_update(struct gsk_net *gn, const char *name, bool local)
 {
-	bool shown = gsk_group_is_public(gn, name);
-	struct gsk_dev *gd;
-	int err = 0;
+	bool shown = local && gsk_group_is_public(gn, name);
+	struct gsk_dev *gd = gsk_dev_find(gn, name);
 
-	mutex_lock(&gn->sysfs.lock);
-	if (!gsk_dev_find(gn, ""))
-		err = gsk_dev_add(gn, "");
-	gd = gsk_dev_find(gn, name);
+	if (local && !gsk_dev_find(gn, ""))
+		gsk_dev_add(gn, "");
 	if (gd && !shown)
 		gsk_dev_del(gn, gd);
-	else if (!gd && shown && !err)
-		err = gn->sysfs.n < GSK_SYSFS_MAX ? gsk_dev_add(gn, name) :
-						    -ENOSPC;
-	mutex_unlock(&gn->sysfs.lock);
-	return err;
-}
-
-void gsk_sysfs_del(struct gsk_net *gn, const char *name)
-{
-	struct gsk_dev *gd;
-
-	mutex_lock(&gn->sysfs.lock);
-	gd = gsk_dev_find(gn, name);
-	if (gd)
-		gsk_dev_del(gn, gd);
-	mutex_unlock(&gn->sysfs.lock);
+	else if (!gd && shown && gn->sysfs.n < GSK_SYSFS_MAX)
+		gsk_dev_add(gn, name);
 }
 
 void gsk_sysfs_net_exit(struct gsk_net *gn)
 {
 	struct gsk_dev *gd, *next;
 
-	mutex_lock(&gn->sysfs.lock);
 	list_for_each_entry_safe(gd, next, &gn->sysfs.devs, list)
 		gsk_dev_del(gn, gd);
-	mutex_unlock(&gn->sysfs.lock);
 }
 
 int gsk_sysfs_init(void)
@@ -326,13 +246,12 @@ int gsk_sysfs_init(void)
 	int i;
 
 	for (i = 0; i < GPE_CNT_N; i++) {
-		struct device_attribute *attr = &gsk_counters[i].attr;
+		struct device_attribute *attr = &gsk_counters[i];
 
 		sysfs_attr_init(&attr->attr);
 		attr->attr.name = gpe_counter_names[i];
 		attr->attr.mode = 0444;
 		attr->show = gsk_counter_show;
-		gsk_counters[i].nr = i;
 		gsk_counter_attrs[i] = &attr->attr;
 	}
 	return class_register(&gsk_class);

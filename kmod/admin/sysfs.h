@@ -7,13 +7,11 @@
 int gsk_sysfs_init(void);
 void gsk_sysfs_exit(void);
 /*
- * Worker: create the directory of group @name if all users may read the group,
- * else remove it. The first call also creates the directory of the node. Return
- * 0, -ENOSPC if 1,024 groups are shown, or another negative errno.
+ * Worker: create the directory of group @name if it has @local members and all
+ * users may read it, else remove the directory. The first group also creates
+ * the directory of the node.
  */
-int gsk_sysfs_add(struct gsk_net *gn, const char *name);
-/* Worker: remove the directory of group @name, if it has one. */
-void gsk_sysfs_del(struct gsk_net *gn, const char *name);
+void gsk_sysfs_update(struct gsk_net *gn, const char *name, bool local);
 /* Remove all directories at namespace exit, after the worker has stopped. */
 void gsk_sysfs_net_exit(struct gsk_net *gn);
 

@@ -91,9 +91,8 @@ struct gsk_net_filter {
 	u64 dropped; /* messages that filters have dropped */
 };
 
-/* admin/sysfs.c: the groups that have a directory in sysfs. */
+/* admin/sysfs.c: the directories in sysfs. Only the worker uses this; no lock. */
 struct gsk_net_sysfs {
-	struct mutex lock; /* protects this structure */
 	struct list_head devs; /* struct gsk_dev */
 	u32 n;
 };
