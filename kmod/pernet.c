@@ -76,7 +76,6 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_reserve_free(gn->reserves);
 	gsk_node_uncharge(gn->quota);
 	kfree_skb(gn->filter.skb);
-	gsk_faultlog_free(gn);
 	kvfree(gn->run.out);
 }
 

@@ -2,29 +2,13 @@
 /*
  * The fault log: the most recent suspicion, loss, suspension or eviction that
  * concerns each node, for `gsockctl why` and the kernel log. Only the worker
- * writes it, under gn->lock.
+ * writes it, under cfg_lock.
  */
 #include <linux/printk.h>
-#include <linux/slab.h>
 #include <net/netlink.h>
 #include <linux/group_netlink.h>
 #include "admin/faultlog.h"
 #include "transport/transport.h"
-
-#define GSK_FAULTLOG_SIZE 16
-
-struct gsk_fault {
-	struct gpe_fault f;	/* f.node is 0 in an unused entry */
-	u64 at;			/* boot time, ns */
-	struct gsk_addr addr;	/* address at which the node was suspected */
-	bool renamed;		/* the node is running under another id */
-	u32 member_port;	/* evicted member; @group only if public */
-	char group[GROUP_NAME_MAX + 1];
-};
-
-struct gsk_faultlog {
-	struct gsk_fault entry[GSK_FAULTLOG_SIZE];
-};
 
 /* Short forms for the kernel log. libgsock has the full descriptions. */
 static const char *const gsk_lost_reasons[] = {
@@ -90,14 +74,10 @@ static void gsk_fault_print(struct gsk_net *gn, const struct gsk_fault *e)
 /* Store @new in the entry of its node, or else in the oldest entry. */
 static void gsk_fault_add(struct gsk_net *gn, struct gsk_fault *new)
 {
-	struct gsk_faultlog *log =
-		gn->faultlog ?: kzalloc(sizeof(*log), GFP_KERNEL);
-	struct gsk_fault *old, *e;
+	struct gsk_fault *log = gn->bearers->faultlog, *old = log, *e;
 
-	if (!log)
-		return;
-	old = log->entry;
-	for (e = old; e < log->entry + GSK_FAULTLOG_SIZE; e++)
+	lockdep_assert_held(&gn->cfg_lock);
+	for (e = log; e < log + GSK_FAULTLOG_SIZE; e++)
 		if (old->f.node != new->f.node &&
 		    (e->f.node == new->f.node || e->at < old->at))
 			old = e;
@@ -119,10 +99,7 @@ static void gsk_fault_add(struct gsk_net *gn, struct gsk_fault *new)
 		new->renamed = old->renamed;
 	}
 	new->at = ktime_get_boottime_ns();
-	spin_lock_bh(&gn->lock);
 	*old = *new;
-	gn->faultlog = log;
-	spin_unlock_bh(&gn->lock);
 	gsk_fault_print(gn, new);
 }
 
@@ -132,14 +109,14 @@ static void gsk_fault_add(struct gsk_net *gn, struct gsk_fault *new)
  */
 static void gsk_fault_check_renamed(struct gsk_net *gn, u32 path)
 {
-	struct gsk_fault *e = gn->faultlog->entry;
+	struct gsk_fault *log = gn->bearers->faultlog, *e;
 	struct gpe_peer_info peer;
 
 	spin_lock_bh(&gn->lock);
 	if (!gpe_peer_info(gn->node, path, &peer) && peer.up) {
 		const char *host = gpe_host_of(gn->node, peer.node, peer.inc);
 
-		for (; e < gn->faultlog->entry + GSK_FAULTLOG_SIZE; e++)
+		for (e = log; e < log + GSK_FAULTLOG_SIZE; e++)
 			if (e->f.node != peer.node && *host &&
 			    !strcmp(e->f.host, host) &&
 			    gsk_addr_equal(&e->addr, &gn->bearers->peer[path].addr))
@@ -150,12 +127,11 @@ static void gsk_fault_check_renamed(struct gsk_net *gn, u32 path)
 
 void gsk_faultlog_update(struct gsk_net *gn, u64 paths)
 {
-	struct gsk_bearers *b = gsk_bearers(gn);
+	struct gsk_bearers *b = gn->bearers;
 	struct gsk_fault e = {};
 
-	if (!b || (!paths && kfifo_is_empty(&b->faults)))
+	if (!paths && kfifo_is_empty(&b->faults))
 		return;
-	/* cfg_lock keeps the addresses of the peers stable. */
 	mutex_lock(&gn->cfg_lock);
 	for (; kfifo_get(&b->faults, &e.f); memset(&e, 0, sizeof(e))) {
 		if (e.f.type == GPE_FAULT_TYPE_SUSPECTED)
@@ -170,7 +146,7 @@ void gsk_faultlog_update(struct gsk_net *gn, u64 paths)
 		else
 			gsk_fault_add(gn, &e);
 	}
-	for (; paths && gn->faultlog; paths &= paths - 1)
+	for (; paths; paths &= paths - 1)
 		gsk_fault_check_renamed(gn, __ffs64(paths));
 	mutex_unlock(&gn->cfg_lock);
 }
@@ -201,20 +177,20 @@ void gsk_faultlog_group(struct gsk_net *gn, const char *name)
 		strscpy(e.group, name, sizeof(e.group));
 out:
 	spin_unlock_bh(&gn->lock);
-	if (e.f.node)
-		gsk_fault_add(gn, &e);
+	if (!e.f.node)
+		return;
+	mutex_lock(&gn->cfg_lock);
+	gsk_fault_add(gn, &e);
+	mutex_unlock(&gn->cfg_lock);
 }
 
 int gsk_faultlog_fill(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
-	struct gsk_fault e = {};
+	struct gsk_fault e;
 
 	if (i >= GSK_FAULTLOG_SIZE)
 		return -ENOENT;
-	spin_lock_bh(&gn->lock);
-	if (gn->faultlog)
-		e = gn->faultlog->entry[i];
-	spin_unlock_bh(&gn->lock);
+	e = gn->bearers->faultlog[i];
 	if (!e.f.node || e.renamed)
 		return 1;
 	if (nla_put_u32(skb, GSOCK_A_FAULT_NODE, e.f.node) ||
@@ -234,10 +210,4 @@ int gsk_faultlog_fill(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	    nla_put_string(skb, GSOCK_A_FAULT_GROUP_NAME, e.group))
 		return -EMSGSIZE;
 	return 0;
-}
-
-void gsk_faultlog_free(struct gsk_net *gn)
-{
-	kfree(gn->faultlog);
-	gn->faultlog = NULL;
 }

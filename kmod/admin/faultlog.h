@@ -10,7 +10,5 @@ void gsk_faultlog_update(struct gsk_net *gn, u64 paths);
 void gsk_faultlog_group(struct gsk_net *gn, const char *name);
 /* Fill in entry @i. Return 0, 1 to skip it, -ENOENT at the end, or -EMSGSIZE. */
 int gsk_faultlog_fill(struct sk_buff *skb, struct gsk_net *gn, u32 i);
-/* Free the log at namespace exit, after the worker has stopped. */
-void gsk_faultlog_free(struct gsk_net *gn);
 
 #endif /* GSK_ADMIN_FAULTLOG_H */

@@ -21,7 +21,6 @@
 
 struct ctl_table_header;
 struct gsk_bearers;
-struct gsk_faultlog;
 struct gsk_quota;
 struct gsk_reserves;
 struct gsk_sock;
@@ -143,7 +142,6 @@ struct gsk_net_changed {
  * @orphan_work: drops the orphans' references to @net when they expire
  * @capture: capture of the engine's input, or NULL; set with @node
  * @stats: GSK_GLUE_COUNTERS counters, see gsk_inc_stat(); set with @node
- * @faultlog: the most recent fault of each node; NULL until the first fault
  * @run: execution of the engine
  * @consumed: flow-control credit to be returned to senders
  * @charge: pending recomputation of memory charges
@@ -183,7 +181,6 @@ struct gsk_net {
 	struct delayed_work orphan_work;
 	struct gsk_capture *capture;
 	u64 *stats;
-	struct gsk_faultlog *faultlog;
 	struct gsk_net_run run;
 	struct gsk_net_consumed consumed;
 	struct gsk_net_charge charge;

@@ -227,6 +227,18 @@ struct gsk_rejected {
 
 #define GSK_REJECTED_MAX 8
 
+/* An entry of the fault log; see admin/faultlog.c. */
+struct gsk_fault {
+	struct gpe_fault f; /* f.node is 0 in an unused entry */
+	u64 at; /* boot time, ns */
+	struct gsk_addr addr; /* address at which the node was suspected */
+	bool renamed; /* the node is running under another id */
+	u32 member_port; /* evicted member; @group only if public */
+	char group[GROUP_NAME_MAX + 1];
+};
+
+#define GSK_FAULTLOG_SIZE 16
+
 /* Maximum discovered nodes queued for the worker; others are found again. */
 #define GSK_DISCOVERED_MAX 8
 
@@ -251,6 +263,7 @@ struct gsk_rejected {
  * @rx_empty: datagrams of length 0
  * @stats: storage of gsk_net.stats; here, to keep unused namespaces small
  * @faults: GPE_ACT_FAULT reports, for the worker; here for the same reason
+ * @faultlog: the most recent fault of each node; under cfg_lock
  * @rx_hdr: copy of the headers that the engine is parsing; under gn->lock
  */
 struct gsk_bearers {
@@ -273,6 +286,7 @@ struct gsk_bearers {
 	atomic64_t rx_empty;
 	u64 stats[GSK_GLUE_COUNTERS];
 	DECLARE_KFIFO(faults, struct gpe_fault, GPE_FAULTS_MAX);
+	struct gsk_fault faultlog[GSK_FAULTLOG_SIZE];
 	u8 rx_hdr[GPE_HDR_MAX];
 };
 
