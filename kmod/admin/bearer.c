@@ -133,8 +133,8 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		   struct netlink_ext_ack *extack)
 {
 	int bound = gsk_dev_index(gn->net, dev);
+	struct gsk_bearers *b = gn->bearers;
 	struct gsk_bearer *brr = NULL;
-	struct gsk_bearers *b;
 	int i, err;
 
 	lockdep_assert_held(&gn->cfg_lock);
@@ -150,14 +150,7 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		NL_SET_ERR_MSG(extack, "no such device");
 		return -ENODEV;
 	}
-	err = gsk_node_start(gn);
-	if (err) {
-		NL_SET_ERR_MSG(extack,
-			       "cannot start the node: out of memory or quota");
-		return err;
-	}
 	gsk_reserve_set_memcg(gn);
-	b = gn->bearers;
 	if (gsk_bearer_find(b, addr)) {
 		NL_SET_ERR_MSG(extack, "bearer already exists");
 		return -EEXIST;
@@ -197,8 +190,8 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		   struct netlink_ext_ack *extack)
 {
-	struct gsk_bearers *b = gsk_bearers(gn);
-	struct gsk_bearer *brr = b ? gsk_bearer_find(b, addr) : NULL;
+	struct gsk_bearers *b = gn->bearers;
+	struct gsk_bearer *brr = gsk_bearer_find(b, addr);
 
 	lockdep_assert_held(&gn->cfg_lock);
 	if (!brr) {

@@ -9,7 +9,7 @@ void gsk_bearer_exit(struct gsk_net *gn);
 
 /*
  * Add or delete a local UDP address. @dev names the device or VRF to bind it to,
- * or is "". The caller holds cfg_lock.
+ * or is "". The caller has started the node, and holds cfg_lock.
  */
 int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		   const char *dev, bool discover,

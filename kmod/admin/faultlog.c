@@ -5,8 +5,6 @@
  * writes it, under cfg_lock.
  */
 #include <linux/printk.h>
-#include <net/netlink.h>
-#include <linux/group_netlink.h>
 #include "admin/faultlog.h"
 #include "transport/transport.h"
 
@@ -182,32 +180,4 @@ out:
 	mutex_lock(&gn->cfg_lock);
 	gsk_fault_add(gn, &e);
 	mutex_unlock(&gn->cfg_lock);
-}
-
-int gsk_faultlog_fill(struct sk_buff *skb, struct gsk_net *gn, u32 i)
-{
-	struct gsk_fault e;
-
-	if (i >= GSK_FAULTLOG_SIZE)
-		return -ENOENT;
-	e = gn->bearers->faultlog[i];
-	if (!e.f.node || e.renamed)
-		return 1;
-	if (nla_put_u32(skb, GSOCK_A_FAULT_NODE, e.f.node) ||
-	    nla_put_u64_64bit(skb, GSOCK_A_FAULT_INC, e.f.inc, GSOCK_A_FAULT_PAD) ||
-	    nla_put_string(skb, GSOCK_A_FAULT_HOST, e.f.host) ||
-	    nla_put_u64_64bit(skb, GSOCK_A_FAULT_AGE_MS,
-			      div_u64(ktime_get_boottime_ns() - e.at,
-				      NSEC_PER_MSEC), GSOCK_A_FAULT_PAD) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_TYPE, e.f.type) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_REASON, e.f.reason) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_PEER_REASON, e.f.peer_reason) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_NODE_REASON, e.f.node_reason) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_SILENT_MS, e.f.silent_ms) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_TIMEOUT_MS, e.f.timeout_ms) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_PAUSE_MS, e.f.pause_ms) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_MEMBER_PORT, e.member_port) ||
-	    nla_put_string(skb, GSOCK_A_FAULT_GROUP_NAME, e.group))
-		return -EMSGSIZE;
-	return 0;
 }

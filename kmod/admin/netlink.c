@@ -10,11 +10,9 @@
  */
 #include <linux/cred.h>
 #include <linux/jhash.h>
-#include <linux/slab.h>
 #include <net/genetlink.h>
 #include <linux/group_netlink.h>
 #include "admin/bearer.h"
-#include "admin/faultlog.h"
 #include "admin/netlink.h"
 #include "admin/netlink_fill.h"
 #include "admin/peer.h"
@@ -64,66 +62,71 @@ static const struct nla_policy gsk_peer_policy[] = {
 	[GSOCK_A_PEER_ALT_ADDR] = NLA_POLICY_NESTED(gsk_addr_policy),
 };
 
+/* The request for the members of a group uses this policy too. */
+static_assert((int)GSOCK_A_MEMBER_GROUP_NAME == (int)GSOCK_A_GROUP_NAME);
 static const struct nla_policy gsk_group_policy[] = {
 	[GSOCK_A_GROUP_NAME] = { .type = NLA_NUL_STRING,
 				 .len = GROUP_NAME_MAX },
 };
 
-static const struct nla_policy gsk_member_policy[] = {
-	[GSOCK_A_MEMBER_GROUP_NAME] = { .type = NLA_NUL_STRING,
-					.len = GROUP_NAME_MAX },
-};
-
 /* An operation without a policy rejects all attributes. */
 #define GSK_POLICY(p) .policy = (p), .maxattr = ARRAY_SIZE(p) - 1
+
+/* ---- replies and notifications ---- */
+
+/* Start message @cmd: the reply to @req or, if that is NULL, a notification. */
+static struct sk_buff *gsk_msg_new(const struct genl_info *req, u8 cmd,
+				   size_t size)
+{
+	struct sk_buff *skb = genlmsg_new(size, GFP_KERNEL);
+
+	/* genlmsg_new() has added room for the header. */
+	if (skb)
+		genlmsg_put(skb, req ? req->snd_portid : 0,
+			    req ? req->snd_seq : 0, &gsk_genl, 0, cmd);
+	return skb;
+}
+
+/*
+ * Send @skb, or free it if building it has failed with @err. The listeners get
+ * ENOBUFS for a lost notification, unless its object has disappeared.
+ */
+static int gsk_msg_send(struct gsk_net *gn, struct genl_info *req,
+			struct sk_buff *skb, int err)
+{
+	if (err) {
+		nlmsg_free(skb);
+		if (!req && err != -ENOENT)
+			genl_set_err(&gsk_genl, gn->net, 0, GSK_MC_EVENTS,
+				     -ENOBUFS);
+		return err;
+	}
+	nlmsg_end(skb, nlmsg_hdr(skb));
+	if (req)
+		return genlmsg_reply(skb, req);
+	return genlmsg_multicast_netns(&gsk_genl, gn->net, skb, 0,
+				       GSK_MC_EVENTS, GFP_KERNEL);
+}
 
 /* ---- node ---- */
 
 /* Message size for a view of 64 nodes with long host names. */
 #define GSK_NODE_MSG_SIZE 8000
 
-/* Build a message that describes the node. Return it, or an ERR_PTR(). */
-static struct sk_buff *gsk_node_msg(struct gsk_net *gn, u32 portid, u32 seq,
-				    u8 cmd)
+static int gsk_node_send(struct gsk_net *gn, struct genl_info *req, u8 cmd)
 {
-	struct gpe_node_info *info = kzalloc(sizeof(*info), GFP_KERNEL);
-	struct sk_buff *skb = genlmsg_new(GSK_NODE_MSG_SIZE, GFP_KERNEL);
-	int err = -ENOMEM;
-	void *hdr;
+	struct sk_buff *skb = gsk_msg_new(req, cmd, GSK_NODE_MSG_SIZE);
+	int err = skb ? gsk_nl_fill_node(skb, gn) : -ENOMEM;
 
-	if (!info || !skb)
-		goto err_free;
-	err = gsk_node_start(gn);
-	if (err)
-		goto err_free;
-	/* cfg_lock keeps gn->cluster consistent with the engine's settings. */
-	mutex_lock(&gn->cfg_lock);
-	spin_lock_bh(&gn->lock);
-	hdr = genlmsg_put(skb, portid, seq, &gsk_genl, 0, cmd);
-	if (gn->node)
-		gpe_node_info(gn->node, info);
-	err = hdr ? gsk_nl_fill_node(skb, gn, info) : -EMSGSIZE;
-	spin_unlock_bh(&gn->lock);
-	mutex_unlock(&gn->cfg_lock);
-	if (err)
-		goto err_free;
-	genlmsg_end(skb, hdr);
-	kfree(info);
-	return skb;
-
-err_free:
-	kfree(info);
-	nlmsg_free(skb);
-	return ERR_PTR(err);
+	return gsk_msg_send(gn, req, skb, err);
 }
 
 static int gsk_nl_node_get(struct sk_buff *req, struct genl_info *info)
 {
-	struct sk_buff *skb = gsk_node_msg(gsk_net(genl_info_net(info)),
-					   info->snd_portid, info->snd_seq,
-					   GSOCK_CMD_NODE_GET);
+	struct gsk_net *gn = gsk_net(genl_info_net(info));
+	int err = gsk_node_start(gn);
 
-	return IS_ERR(skb) ? PTR_ERR(skb) : genlmsg_reply(skb, info);
+	return err ?: gsk_node_send(gn, info, GSOCK_CMD_NODE_GET);
 }
 
 static bool gsk_cluster_name_valid(const char *name)
@@ -255,22 +258,6 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 	return err;
 }
 
-static int gsk_nl_node_set(struct sk_buff *req, struct genl_info *info)
-{
-	struct gsk_net *gn = gsk_net(genl_info_net(info));
-	int err = gsk_node_start(gn);
-
-	if (err) {
-		NL_SET_ERR_MSG(info->extack,
-			       "cannot start the node: out of memory or quota");
-		return err;
-	}
-	mutex_lock(&gn->cfg_lock);
-	err = gsk_node_change(gn, info);
-	mutex_unlock(&gn->cfg_lock);
-	return err;
-}
-
 static int gsk_nl_node_forget(struct sk_buff *req, struct genl_info *info)
 {
 	struct gsk_net *gn = gsk_net(genl_info_net(info));
@@ -318,16 +305,11 @@ static int gsk_addr_parse(struct genl_info *info, const struct nlattr *nest,
 	return -EINVAL;
 }
 
-static int gsk_addr_get(struct genl_info *info, struct gsk_addr *addr)
+/* Add the peer at @addr[0] with its further addresses, for which @addr has room. */
+static int gsk_nl_peer_add(struct gsk_net *gn, struct genl_info *info,
+			   struct gsk_addr *addr)
 {
-	return gsk_addr_parse(info, NULL, info->attrs[GSOCK_A_PEER_ADDR],
-			     info->attrs[GSOCK_A_PEER_PORT], addr);
-}
-
-/* Parse all addresses of a peer-add request. Return their number or a negative errno. */
-static int gsk_addrs_get(struct genl_info *info, struct gsk_addr *addr)
-{
-	int rem, n = 1, err = gsk_addr_get(info, addr);
+	int rem, n = 1, err = 0;
 	struct nlattr *a;
 
 	nlmsg_for_each_attr(a, info->nlhdr, GENL_HDRLEN, rem) {
@@ -344,123 +326,100 @@ static int gsk_addrs_get(struct genl_info *info, struct gsk_addr *addr)
 				    nla_find(nla_data(a), nla_len(a),
 					     GSOCK_A_PEER_PORT), &addr[n++]);
 	}
-	return err ? err : n;
+	return err ?: gsk_peer_add(gn, addr, n, info->extack);
 }
 
-static int gsk_addr_do(struct genl_info *info,
-		       int (*op)(struct gsk_net *gn,
-				   const struct gsk_addr *addr,
-				   struct netlink_ext_ack *extack))
+/* Add or delete a bearer or a peer. */
+static int gsk_addr_change(struct gsk_net *gn, struct genl_info *info)
 {
-	struct gsk_net *gn = gsk_net(genl_info_net(info));
-	struct gsk_addr addr;
-	int err = gsk_addr_get(info, &addr);
-
-	if (err)
-		return err;
-	mutex_lock(&gn->cfg_lock);
-	err = op(gn, &addr, info->extack);
-	mutex_unlock(&gn->cfg_lock);
-	return err;
-}
-
-static int gsk_nl_bearer_add(struct sk_buff *req, struct genl_info *info)
-{
-	struct nlattr *dev = info->attrs[GSOCK_A_BEARER_DEV];
-	struct gsk_net *gn = gsk_net(genl_info_net(info));
-	struct gsk_addr addr;
-	int err = gsk_addr_get(info, &addr);
-
-	if (err)
-		return err;
-	mutex_lock(&gn->cfg_lock);
-	err = gsk_bearer_add(gn, &addr, dev ? nla_data(dev) : "",
-			     gsk_flag(info->attrs[GSOCK_A_BEARER_DISCOVER]),
-			     info->extack);
-	mutex_unlock(&gn->cfg_lock);
-	return err;
-}
-
-static int gsk_nl_bearer_del(struct sk_buff *req, struct genl_info *info)
-{
-	return gsk_addr_do(info, gsk_bearer_del);
-}
-
-static int gsk_nl_peer_add(struct sk_buff *req, struct genl_info *info)
-{
-	struct gsk_net *gn = gsk_net(genl_info_net(info));
 	struct gsk_addr addr[GSK_PEER_ADDRS_MAX];
-	int err, n = gsk_addrs_get(info, addr);
+	struct nlattr **a = info->attrs, *dev;
+	int err = gsk_addr_parse(info, NULL, a[GSOCK_A_PEER_ADDR],
+				 a[GSOCK_A_PEER_PORT], addr);
 
-	if (n < 0)
-		return n;
-	mutex_lock(&gn->cfg_lock);
-	err = gsk_peer_add(gn, addr, n, info->extack);
-	mutex_unlock(&gn->cfg_lock);
-	return err;
+	if (err)
+		return err;
+	switch (info->genlhdr->cmd) {
+	case GSOCK_CMD_BEARER_ADD:
+		dev = a[GSOCK_A_BEARER_DEV];
+		return gsk_bearer_add(gn, addr, dev ? nla_data(dev) : "",
+				      gsk_flag(a[GSOCK_A_BEARER_DISCOVER]),
+				      info->extack);
+	case GSOCK_CMD_BEARER_DEL:
+		return gsk_bearer_del(gn, addr, info->extack);
+	case GSOCK_CMD_PEER_ADD:
+		return gsk_nl_peer_add(gn, info, addr);
+	default:
+		return gsk_peer_del(gn, addr, info->extack);
+	}
 }
 
-static int gsk_nl_peer_del(struct sk_buff *req, struct genl_info *info)
+/* Change the settings, bearers or peers of the node, which is started first. */
+static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 {
-	return gsk_addr_do(info, gsk_peer_del);
+	struct gsk_net *gn = gsk_net(genl_info_net(info));
+	int err = gsk_node_start(gn);
+
+	if (err) {
+		NL_SET_ERR_MSG(info->extack,
+			       "cannot start the node: out of memory or quota");
+		return err;
+	}
+	mutex_lock(&gn->cfg_lock);
+	if (info->genlhdr->cmd == GSOCK_CMD_NODE_SET)
+		err = gsk_node_change(gn, info);
+	else
+		err = gsk_addr_change(gn, info);
+	mutex_unlock(&gn->cfg_lock);
+	return err;
 }
 
 static void *gsk_dump_put(struct sk_buff *skb, struct netlink_callback *cb,
 			  u8 cmd)
 {
-	return genlmsg_put(skb, NETLINK_CB(cb->skb).portid,
-			   cb->nlh->nlmsg_seq, &gsk_genl, NLM_F_MULTI, cmd);
+	return genlmsg_put(skb, NETLINK_CB(cb->skb).portid, cb->nlh->nlmsg_seq,
+			   &gsk_genl, NLM_F_MULTI, cmd);
 }
 
-/*
- * Dump a table under cfg_lock. @fill returns 0, 1 to skip entry @i, -ENOENT at
- * the end of the table, or -EMSGSIZE.
- */
-static int gsk_nl_dump(struct sk_buff *skb, struct netlink_callback *cb, u8 cmd,
-		       int (*fill)(struct sk_buff *skb, struct gsk_net *gn,
-				   u32 i))
+/* Complete the message at @hdr, or remove it, if any, after @err. Return @err. */
+static int gsk_dump_end(struct sk_buff *skb, void *hdr, int err)
+{
+	if (err)
+		genlmsg_cancel(skb, hdr);
+	else
+		genlmsg_end(skb, hdr);
+	return err;
+}
+
+/* The tables of a node, by the command that dumps them. */
+static const struct gsk_nl_table {
+	int (*fill)(struct sk_buff *skb, struct gsk_net *gn, u32 i);
+	u32 size;
+} gsk_nl_tables[] = {
+	[GSOCK_CMD_BEARER_GET] = { gsk_nl_fill_bearer, GSK_BEARERS_MAX },
+	[GSOCK_CMD_PEER_GET] = { gsk_nl_fill_peer, GPE_PATHS_MAX },
+	[GSOCK_CMD_REJECTED_GET] = { gsk_nl_fill_rejected, GSK_REJECTED_MAX },
+	[GSOCK_CMD_FAULT_GET] = { gsk_nl_fill_fault, GSK_FAULTLOG_SIZE },
+};
+
+static int gsk_nl_table_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
-	u32 i;
+	u8 cmd = genl_dumpit_info(cb)->op.cmd;
+	const struct gsk_nl_table *table = &gsk_nl_tables[cmd];
 
 	if (!gsk_bearers(gn))
 		return 0;
 	mutex_lock(&gn->cfg_lock);
-	for (i = cb->args[0];; i++) {
+	for (; cb->args[0] < table->size; cb->args[0]++) {
 		void *hdr = gsk_dump_put(skb, cb, cmd);
-		int ret = hdr ? fill(skb, gn, i) : -EMSGSIZE;
+		int err = hdr ? table->fill(skb, gn, cb->args[0]) : -EMSGSIZE;
 
-		if (!ret)
-			genlmsg_end(skb, hdr);
-		else if (hdr)
-			genlmsg_cancel(skb, hdr);
-		if (ret < 0)
+		if (gsk_dump_end(skb, hdr, err) == -EMSGSIZE)
 			break;
 	}
 	mutex_unlock(&gn->cfg_lock);
-	cb->args[0] = i;
 	return skb->len;
-}
-
-static int gsk_nl_bearer_dump(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	return gsk_nl_dump(skb, cb, GSOCK_CMD_BEARER_GET, gsk_nl_fill_bearer);
-}
-
-static int gsk_nl_peer_dump(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	return gsk_nl_dump(skb, cb, GSOCK_CMD_PEER_GET, gsk_nl_fill_peer);
-}
-
-static int gsk_nl_rejected_dump(struct sk_buff *skb,
-				struct netlink_callback *cb)
-{
-	return gsk_nl_dump(skb, cb, GSOCK_CMD_REJECTED_GET, gsk_rejected_fill);
-}
-
-static int gsk_nl_fault_dump(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	return gsk_nl_dump(skb, cb, GSOCK_CMD_FAULT_GET, gsk_faultlog_fill);
 }
 
 /* ---- groups and members ---- */
@@ -478,55 +437,44 @@ static const struct cred *gsk_nl_as_opener(const struct sk_buff *req)
 	return override_creds(file ? file->f_cred : current_cred());
 }
 
-/*
- * Build a message that describes a group. Return it, or an ERR_PTR(). Any user
- * can subscribe to notifications, so a private group has none.
- */
-static struct sk_buff *gsk_group_msg(struct gsk_net *gn, const char *name,
-				     u32 portid, u32 seq, u8 cmd)
+/* Find the group that the attribute @name of a request names, under gn->lock. */
+static int gsk_nl_find_group(struct gsk_net *gn, const struct nlattr *name,
+			     struct gpe_group_info *info,
+			     struct netlink_ext_ack *extack)
 {
-	struct sk_buff *skb = genlmsg_new(NLMSG_DEFAULT_SIZE, GFP_KERNEL);
-	bool ntf = cmd == GSOCK_CMD_GROUP_NTF;
-	struct gpe_group_info info;
-	int err = -ENOENT;
-	void *hdr;
+	int err;
 
-	if (!skb)
-		return ERR_PTR(-ENOMEM);
-	spin_lock_bh(&gn->lock);
-	if (!gsk_user_find_group(gn, name, &info) &&
-	    (!ntf || info.props.perm.mode & GPE_MAY_READ)) {
-		hdr = genlmsg_put(skb, portid, seq, &gsk_genl, 0, cmd);
-		err = hdr ? gsk_nl_fill_group(skb, gn, &info, ntf) : -EMSGSIZE;
-		if (!err)
-			genlmsg_end(skb, hdr);
+	if (!name) {
+		NL_SET_ERR_ATTR_MISS(extack, NULL, GSOCK_A_GROUP_NAME);
+		NL_SET_ERR_MSG(extack, "missing attribute GROUP_NAME");
+		return -EINVAL;
 	}
-	spin_unlock_bh(&gn->lock);
-	if (!err)
-		return skb;
-	nlmsg_free(skb);
-	return ERR_PTR(err);
+	err = gsk_user_find_group(gn, nla_data(name), info);
+	if (err)
+		NL_SET_ERR_MSG_ATTR(extack, name, "no such group");
+	return err;
 }
 
 static int gsk_nl_group_get(struct sk_buff *req, struct genl_info *info)
 {
-	struct nlattr *name = info->attrs[GSOCK_A_GROUP_NAME];
+	struct gsk_net *gn = gsk_net(genl_info_net(info));
+	struct gpe_group_info grp;
 	const struct cred *old;
 	struct sk_buff *skb;
+	int err;
 
-	if (GENL_REQ_ATTR_CHECK(info, GSOCK_A_GROUP_NAME)) {
-		NL_SET_ERR_MSG(info->extack,
-			       "missing attribute GROUP_NAME");
-		return -EINVAL;
-	}
+	skb = gsk_msg_new(info, GSOCK_CMD_GROUP_GET, NLMSG_DEFAULT_SIZE);
+	if (!skb)
+		return -ENOMEM;
 	old = gsk_nl_as_opener(req);
-	skb = gsk_group_msg(gsk_net(genl_info_net(info)), nla_data(name),
-			    info->snd_portid, info->snd_seq,
-			    GSOCK_CMD_GROUP_GET);
+	spin_lock_bh(&gn->lock);
+	err = gsk_nl_find_group(gn, info->attrs[GSOCK_A_GROUP_NAME], &grp,
+				info->extack);
+	if (!err)
+		err = gsk_nl_fill_group(skb, gn, &grp, false);
+	spin_unlock_bh(&gn->lock);
 	revert_creds(old);
-	if (skb == ERR_PTR(-ENOENT))
-		NL_SET_ERR_MSG_ATTR(info->extack, name, "no such group");
-	return IS_ERR(skb) ? PTR_ERR(skb) : genlmsg_reply(skb, info);
+	return gsk_msg_send(gn, info, skb, err);
 }
 
 /* The cursor is the id of the last group dumped. New groups get higher ids. */
@@ -540,14 +488,11 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	spin_lock_bh(&gn->lock);
 	while (!gsk_user_next_group(gn, grp_id, &info)) {
 		void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_GROUP_GET);
+		int err = hdr ? gsk_nl_fill_group(skb, gn, &info, false) :
+				-EMSGSIZE;
 
-		if (!hdr)
+		if (gsk_dump_end(skb, hdr, err))
 			break;
-		if (gsk_nl_fill_group(skb, gn, &info, false)) {
-			genlmsg_cancel(skb, hdr);
-			break;
-		}
-		genlmsg_end(skb, hdr);
 		grp_id = info.grp_id;
 	}
 	spin_unlock_bh(&gn->lock);
@@ -556,82 +501,59 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	return skb->len;
 }
 
-/* Check that the requested group exists. Return 0 or a negative errno. */
-static int gsk_member_check(struct netlink_callback *cb, struct gsk_net *gn)
+/* Add the members of @grp from the cursor on. A new view sets NLM_F_DUMP_INTR. */
+static void gsk_members_put(struct sk_buff *skb, struct netlink_callback *cb,
+			    struct gsk_net *gn,
+			    const struct gpe_group_info *grp)
 {
-	const struct genl_dumpit_info *di = genl_dumpit_info(cb);
-	struct nlattr *name = gsk_dump_attrs(di)[GSOCK_A_MEMBER_GROUP_NAME];
-	struct gpe_group_info info;
-	const struct cred *old;
-	int err;
-
-	if (!name) {
-		NL_SET_ERR_ATTR_MISS(cb->extack, NULL, GSOCK_A_MEMBER_GROUP_NAME);
-		NL_SET_ERR_MSG(cb->extack,
-			       "missing attribute GROUP_NAME");
-		return -EINVAL;
-	}
-	old = gsk_nl_as_opener(cb->skb);
-	spin_lock_bh(&gn->lock);
-	err = gsk_user_find_group(gn, nla_data(name), &info);
-	spin_unlock_bh(&gn->lock);
-	revert_creds(old);
-	if (err)
-		NL_SET_ERR_MSG_ATTR(cb->extack, name, "no such group");
-	return err;
-}
-
-/*
- * Fail early, with NLMSG_ERROR instead of an error in NLMSG_DONE. Older kernels
- * have no extack in ->start(); there gsk_nl_member_dump() reports the error.
- */
-static int gsk_nl_member_start(struct netlink_callback *cb)
-{
-	if (!cb->extack)
-		return 0;
-	return gsk_member_check(cb, gsk_net(sock_net(cb->skb->sk)));
-}
-
-/* A view change between two parts of the dump sets NLM_F_DUMP_INTR. */
-static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	const struct genl_dumpit_info *di = genl_dumpit_info(cb);
-	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
-	struct nlattr *name = gsk_dump_attrs(di)[GSOCK_A_MEMBER_GROUP_NAME];
-	struct gpe_group_info info;
-	const struct cred *old;
-	u32 i = cb->args[0];
-	int err = i ? 0 : gsk_member_check(cb, gn);
-
-	if (err)
-		return err;
-	old = gsk_nl_as_opener(cb->skb);
-	spin_lock_bh(&gn->lock);
-	/* End the dump if the group has disappeared since the previous part. */
-	if (gsk_user_find_group(gn, nla_data(name), &info))
-		goto out;
 	/*
 	 * Detect view changes by a hash of the view's stamp, as the counter in
 	 * it restarts in each epoch. A cb->seq of 0 would disable the check.
 	 */
-	cb->seq = jhash(&info.view->stamp, sizeof(info.view->stamp), 0) | 1;
-	for (; i < gpe_participants(info.view); i++) {
+	cb->seq = jhash(&grp->view->stamp, sizeof(grp->view->stamp), 0) | 1;
+	for (; cb->args[0] < gpe_participants(grp->view); cb->args[0]++) {
 		void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_MEMBER_GET);
+		int err;
 
 		if (!hdr)
 			break;
 		genl_dump_check_consistent(cb, hdr);
-		if (gsk_nl_fill_member(skb, gn, &info, i)) {
-			genlmsg_cancel(skb, hdr);
+		err = gsk_nl_fill_member(skb, gn, grp, cb->args[0]);
+		if (gsk_dump_end(skb, hdr, err))
 			break;
-		}
-		genlmsg_end(skb, hdr);
 	}
-	cb->args[0] = i;
-out:
+}
+
+/* Dump a part of the members or, if @skb is NULL, only check the request. */
+static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	struct nlattr **attrs = gsk_dump_attrs(genl_dumpit_info(cb));
+	const struct cred *old = gsk_nl_as_opener(cb->skb);
+	struct gsk_net *gn = gsk_net(sock_net(cb->skb->sk));
+	/* If the group disappears after the first part, the dump just ends. */
+	bool first = !cb->args[0];
+	struct gpe_group_info grp;
+	int err;
+
+	spin_lock_bh(&gn->lock);
+	err = gsk_nl_find_group(gn, attrs[GSOCK_A_MEMBER_GROUP_NAME], &grp,
+				first ? cb->extack : NULL);
+	if (!err && skb)
+		gsk_members_put(skb, cb, gn, &grp);
 	spin_unlock_bh(&gn->lock);
 	revert_creds(old);
-	return skb->len;
+	if (err && first)
+		return err;
+	return skb ? skb->len : 0;
+}
+
+/*
+ * Fail early, with NLMSG_ERROR instead of an error in NLMSG_DONE. Older kernels
+ * have no extack in ->start(); there the dump itself reports the error.
+ */
+static int gsk_nl_member_start(struct netlink_callback *cb)
+{
+	return cb->extack ? gsk_nl_member_dump(NULL, cb) : 0;
 }
 
 /* ---- counters ---- */
@@ -639,21 +561,12 @@ out:
 static int gsk_nl_counters(struct sk_buff *req, struct genl_info *info)
 {
 	struct gsk_net *gn = gsk_net(genl_info_net(info));
-	struct sk_buff *skb = genlmsg_new(NLMSG_GOODSIZE, GFP_KERNEL);
-	u64 val[GPE_CNT_N];
-	void *hdr;
+	struct sk_buff *skb;
 
+	skb = gsk_msg_new(info, GSOCK_CMD_COUNTERS_GET, NLMSG_GOODSIZE);
 	if (!skb)
 		return -ENOMEM;
-	gsk_node_counters(gn, val);
-	hdr = genlmsg_put_reply(skb, info, &gsk_genl, 0,
-				GSOCK_CMD_COUNTERS_GET);
-	if (!hdr || gsk_nl_fill_counters(skb, val)) {
-		nlmsg_free(skb);
-		return -EMSGSIZE;
-	}
-	genlmsg_end(skb, hdr);
-	return genlmsg_reply(skb, info);
+	return gsk_msg_send(gn, info, skb, gsk_nl_fill_counters(skb, gn));
 }
 
 /* ---- notifications, from the worker ---- */
@@ -667,52 +580,42 @@ static bool gsk_has_listeners(struct gsk_net *gn)
 	       genl_has_listeners(&gsk_genl, gn->net, GSK_MC_EVENTS);
 }
 
-/* Multicast @skb. If it could not be allocated, report ENOBUFS to the listeners. */
-static void gsk_notify(struct gsk_net *gn, struct sk_buff *skb)
-{
-	if (!IS_ERR(skb))
-		genlmsg_multicast_netns(&gsk_genl, gn->net, skb, 0,
-					GSK_MC_EVENTS, GFP_KERNEL);
-	else if (PTR_ERR(skb) != -ENOENT)
-		genl_set_err(&gsk_genl, gn->net, 0, GSK_MC_EVENTS, -ENOBUFS);
-}
-
 void gsk_netlink_notify_node(struct gsk_net *gn)
 {
 	if (gsk_has_listeners(gn))
-		gsk_notify(gn, gsk_node_msg(gn, 0, 0, GSOCK_CMD_NODE_NTF));
+		gsk_node_send(gn, NULL, GSOCK_CMD_NODE_NTF);
 }
 
+/* Any user can subscribe to notifications, so a private group has none. */
 void gsk_netlink_notify_group(struct gsk_net *gn, const char *name)
 {
-	if (gsk_has_listeners(gn))
-		gsk_notify(gn, gsk_group_msg(gn, name, 0, 0, GSOCK_CMD_GROUP_NTF));
-}
+	struct gpe_group_info grp;
+	struct sk_buff *skb;
+	int err = -ENOENT;
 
-static struct sk_buff *gsk_peer_msg(struct gsk_net *gn, u32 path)
-{
-	struct sk_buff *skb = genlmsg_new(NLMSG_DEFAULT_SIZE, GFP_KERNEL);
-	void *hdr;
-	int err;
-
-	if (!skb)
-		return ERR_PTR(-ENOMEM);
-	hdr = genlmsg_put(skb, 0, 0, &gsk_genl, 0, GSOCK_CMD_PEER_NTF);
-	mutex_lock(&gn->cfg_lock);
-	err = hdr ? gsk_nl_fill_peer(skb, gn, path) : -EMSGSIZE;
-	mutex_unlock(&gn->cfg_lock);
-	if (err) {
-		nlmsg_free(skb);
-		return ERR_PTR(err > 0 ? -ENOENT : err);
-	}
-	genlmsg_end(skb, hdr);
-	return skb;
+	if (!gsk_has_listeners(gn))
+		return;
+	skb = gsk_msg_new(NULL, GSOCK_CMD_GROUP_NTF, NLMSG_DEFAULT_SIZE);
+	spin_lock_bh(&gn->lock);
+	if (!gpe_group_find(gn->node, name, &grp) &&
+	    grp.props.perm.mode & GPE_MAY_READ)
+		err = skb ? gsk_nl_fill_group(skb, gn, &grp, true) : -ENOMEM;
+	spin_unlock_bh(&gn->lock);
+	gsk_msg_send(gn, NULL, skb, err);
 }
 
 void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path)
 {
-	if (gsk_has_listeners(gn))
-		gsk_notify(gn, gsk_peer_msg(gn, path));
+	struct sk_buff *skb;
+	int err;
+
+	if (!gsk_has_listeners(gn))
+		return;
+	skb = gsk_msg_new(NULL, GSOCK_CMD_PEER_NTF, NLMSG_DEFAULT_SIZE);
+	mutex_lock(&gn->cfg_lock);
+	err = skb ? gsk_nl_fill_peer(skb, gn, path) : -ENOMEM;
+	mutex_unlock(&gn->cfg_lock);
+	gsk_msg_send(gn, NULL, skb, err);
 }
 
 /* ---- the family ---- */
@@ -724,34 +627,34 @@ static const struct genl_ops gsk_genl_ops[] = {
 	}, {
 		.cmd = GSOCK_CMD_NODE_SET,
 		GSK_POLICY(gsk_node_policy),
-		.doit = gsk_nl_node_set,
+		.doit = gsk_nl_change,
 		.flags = GENL_UNS_ADMIN_PERM,
 	}, {
 		.cmd = GSOCK_CMD_BEARER_ADD,
 		GSK_POLICY(gsk_bearer_policy),
-		.doit = gsk_nl_bearer_add,
+		.doit = gsk_nl_change,
 		.flags = GENL_UNS_ADMIN_PERM,
 	}, {
 		.cmd = GSOCK_CMD_BEARER_DEL,
 		GSK_POLICY(gsk_addr_policy),
-		.doit = gsk_nl_bearer_del,
+		.doit = gsk_nl_change,
 		.flags = GENL_UNS_ADMIN_PERM,
 	}, {
 		.cmd = GSOCK_CMD_BEARER_GET,
-		.dumpit = gsk_nl_bearer_dump,
+		.dumpit = gsk_nl_table_dump,
 	}, {
 		.cmd = GSOCK_CMD_PEER_ADD,
 		GSK_POLICY(gsk_peer_policy),
-		.doit = gsk_nl_peer_add,
+		.doit = gsk_nl_change,
 		.flags = GENL_UNS_ADMIN_PERM,
 	}, {
 		.cmd = GSOCK_CMD_PEER_DEL,
 		GSK_POLICY(gsk_addr_policy),
-		.doit = gsk_nl_peer_del,
+		.doit = gsk_nl_change,
 		.flags = GENL_UNS_ADMIN_PERM,
 	}, {
 		.cmd = GSOCK_CMD_PEER_GET,
-		.dumpit = gsk_nl_peer_dump,
+		.dumpit = gsk_nl_table_dump,
 	}, {
 		.cmd = GSOCK_CMD_GROUP_GET,
 		GSK_POLICY(gsk_group_policy),
@@ -759,7 +662,7 @@ static const struct genl_ops gsk_genl_ops[] = {
 		.dumpit = gsk_nl_group_dump,
 	}, {
 		.cmd = GSOCK_CMD_MEMBER_GET,
-		GSK_POLICY(gsk_member_policy),
+		GSK_POLICY(gsk_group_policy),
 		.start = gsk_nl_member_start,
 		.dumpit = gsk_nl_member_dump,
 	}, {
@@ -767,10 +670,10 @@ static const struct genl_ops gsk_genl_ops[] = {
 		.doit = gsk_nl_counters,
 	}, {
 		.cmd = GSOCK_CMD_REJECTED_GET,
-		.dumpit = gsk_nl_rejected_dump,
+		.dumpit = gsk_nl_table_dump,
 	}, {
 		.cmd = GSOCK_CMD_FAULT_GET,
-		.dumpit = gsk_nl_fault_dump,
+		.dumpit = gsk_nl_table_dump,
 	}, {
 		.cmd = GSOCK_CMD_NODE_FORGET,
 		.doit = gsk_nl_node_forget,

@@ -3,26 +3,28 @@
  * Fill in the netlink attributes of each kind of object. The functions return
  * 0, or -EMSGSIZE if the message is full.
  */
+#include <linux/slab.h>
 #include "admin/netlink_fill.h"
 #include "member/group.h"
 #include "member/sock.h"
+#include "node/setup.h"
 #include "transport/addr.h"
+
+/* Time after its last datagram for which a sender is listed. */
+#define GSK_REJECTED_KEEP (10ULL * NSEC_PER_SEC)
 
 /* These attributes have one value in all attribute sets, see gsock.yaml. */
 static_assert((int)GSOCK_A_BEARER_ADDR == (int)GSOCK_A_PEER_ADDR &&
-	      (int)GSOCK_A_BEARER_PORT == (int)GSOCK_A_PEER_PORT);
+	      (int)GSOCK_A_BEARER_PORT == (int)GSOCK_A_PEER_PORT &&
+	      (int)GSOCK_A_REJECTED_ADDR == (int)GSOCK_A_PEER_ADDR &&
+	      (int)GSOCK_A_REJECTED_PORT == (int)GSOCK_A_PEER_PORT);
 static_assert((GSOCK_A_NODE_PAD | GSOCK_A_PEER_PAD | GSOCK_A_GROUP_PAD |
-	       GSOCK_A_MEMBER_PAD | GSOCK_A_COUNTER_PAD) == 1);
+	       GSOCK_A_MEMBER_PAD | GSOCK_A_COUNTER_PAD | GSOCK_A_REJECTED_PAD |
+	       GSOCK_A_FAULT_PAD) == 1);
 
 static int gsk_put_u64(struct sk_buff *skb, int attr, u64 val)
 {
 	return nla_put_u64_64bit(skb, attr, val, GSOCK_A_NODE_PAD);
-}
-
-static const char *gsk_host_of(struct gsk_net *gn, u32 id, u64 inc)
-{
-	lockdep_assert_held(&gn->lock);
-	return gn->node ? gpe_host_of(gn->node, id, inc) : "";
 }
 
 static int gsk_put_node_view(struct sk_buff *skb, struct gsk_net *gn,
@@ -37,7 +39,7 @@ static int gsk_put_node_view(struct sk_buff *skb, struct gsk_net *gn,
 		    nla_put_u32(skb, GSOCK_A_NODE_ID, i->nodes[n].id) ||
 		    gsk_put_u64(skb, GSOCK_A_NODE_INC, i->nodes[n].inc) ||
 		    nla_put_string(skb, GSOCK_A_NODE_HOST,
-				   gsk_host_of(gn, i->nodes[n].id,
+				   gpe_host_of(gn->node, i->nodes[n].id,
 					       i->nodes[n].inc)) ||
 		    nla_put_u32(skb, GSOCK_A_NODE_VOTES, i->nodes[n].votes))
 			return -EMSGSIZE;
@@ -46,13 +48,13 @@ static int gsk_put_node_view(struct sk_buff *skb, struct gsk_net *gn,
 	return 0;
 }
 
-int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn,
-		     const struct gpe_node_info *i)
+static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
+			const struct gpe_node_info *i)
 {
 	if (nla_put_u32(skb, GSOCK_A_NODE_ID, i->cfg.id) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_INC, i->inc) ||
 	    nla_put_string(skb, GSOCK_A_NODE_HOST,
-			   gsk_host_of(gn, i->cfg.id, i->inc)) ||
+			   gpe_host_of(gn->node, i->cfg.id, i->inc)) ||
 	    nla_put_string(skb, GSOCK_A_NODE_CLUSTER, gn->cluster) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_STATE,
 			i->no_lease ? GPE_ST_SUSPENDED : i->state) ||
@@ -90,6 +92,24 @@ int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn,
 	return gsk_put_node_view(skb, gn, i);
 }
 
+int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn)
+{
+	struct gpe_node_info *info = kzalloc(sizeof(*info), GFP_KERNEL);
+	int err;
+
+	if (!info)
+		return -ENOMEM;
+	/* cfg_lock keeps gn->cluster consistent with the engine's settings. */
+	mutex_lock(&gn->cfg_lock);
+	spin_lock_bh(&gn->lock);
+	gpe_node_info(gn->node, info);
+	err = gsk_put_node(skb, gn, info);
+	spin_unlock_bh(&gn->lock);
+	mutex_unlock(&gn->cfg_lock);
+	kfree(info);
+	return err;
+}
+
 static int gsk_put_addr(struct sk_buff *skb, const struct gsk_addr *addr)
 {
 	return nla_put(skb, GSOCK_A_PEER_ADDR, addr->family == AF_INET ? 4 : 16,
@@ -99,13 +119,10 @@ static int gsk_put_addr(struct sk_buff *skb, const struct gsk_addr *addr)
 
 int gsk_nl_fill_bearer(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
-	const struct gsk_bearer *brr;
+	const struct gsk_bearer *brr = &gn->bearers->bearer[i];
 
-	if (i >= GSK_BEARERS_MAX)
-		return -ENOENT;
-	brr = &gn->bearers->bearer[i];
 	if (!gsk_bearer_used(brr))
-		return 1;
+		return -ENOENT;
 	return gsk_put_addr(skb, &brr->addr) ?:
 		       nla_put_u32(skb, GSOCK_A_BEARER_DISCOVER, brr->discover) ?:
 		       nla_put_u32(skb, GSOCK_A_BEARER_STATE,
@@ -130,22 +147,17 @@ static bool gsk_peer_unconfirmed(const struct gsk_peer *peer,
 
 int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 {
+	struct gsk_peer *peer = &gn->bearers->peer[path];
 	char host[GPE_HOST_MAX + 1];
 	struct gpe_peer_info i = {};
-	struct gpe_addr self = {};
-	struct gsk_peer *peer;
+	struct gpe_addr self;
 	u64 now;
 
-	if (path >= GPE_PATHS_MAX)
-		return -ENOENT;
-	peer = &gn->bearers->peer[path];
 	if (!peer->used)
-		return 1;
+		return -ENOENT;
 	spin_lock_bh(&gn->lock);
-	if (gn->node) {
-		gpe_peer_info(gn->node, path, &i);
-		gpe_self(gn->node, &self);
-	}
+	gpe_peer_info(gn->node, path, &i);
+	gpe_self(gn->node, &self);
 	/* Read the clock under the lock, so that @now is not before heard_ns. */
 	now = ktime_get_boottime_ns();
 	if (peer->is_local || i.own) {
@@ -154,7 +166,7 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 		i.inc = self.inc;
 		i.first_path = path;
 	}
-	strscpy(host, gsk_host_of(gn, i.node, i.inc), sizeof(host));
+	strscpy(host, gpe_host_of(gn->node, i.node, i.inc), sizeof(host));
 	spin_unlock_bh(&gn->lock);
 	if (gsk_put_addr(skb, &peer->addr) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_PATH, path) ||
@@ -192,6 +204,65 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 			atomic64_read(&peer->rx_packets)) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_RX_BYTES,
 			atomic64_read(&peer->rx_bytes)))
+		return -EMSGSIZE;
+	return 0;
+}
+
+/* Add the cluster name, as far as @cluster embeds it. It may be forged. */
+static int gsk_put_cluster(struct sk_buff *skb, u64 cluster)
+{
+	char name[sizeof(cluster) + sizeof("...")] = "";
+	u32 n = 0;
+
+	for (; cluster >> 56 >= ' ' && cluster >> 56 <= '~'; cluster <<= 8)
+		name[n++] = cluster >> 56;
+	if (cluster)
+		strscpy(name + n, "...", sizeof(name) - n);
+	return nla_put_string(skb, GSOCK_A_REJECTED_CLUSTER, name);
+}
+
+int gsk_nl_fill_rejected(struct sk_buff *skb, struct gsk_net *gn, u32 i)
+{
+	struct gsk_rejected s;
+
+	spin_lock_bh(&gn->lock);
+	s = gn->bearers->rejected[i];
+	spin_unlock_bh(&gn->lock);
+	if (!s.last_seen ||
+	    ktime_get_boottime_ns() - s.last_seen > GSK_REJECTED_KEEP)
+		return -ENOENT;
+	if (gsk_put_addr(skb, &s.addr) ||
+	    nla_put_u32(skb, GSOCK_A_REJECTED_REASON, s.reason) ||
+	    (s.reason == GSOCK_REJECT_REASON_NOT_PEER &&
+	     (nla_put_u32(skb, GSOCK_A_REJECTED_NODE, s.sender.node) ||
+	      gsk_put_u64(skb, GSOCK_A_REJECTED_INC, s.sender.inc))) ||
+	    (s.reason == GSOCK_REJECT_REASON_CLUSTER &&
+	     gsk_put_cluster(skb, s.cluster)))
+		return -EMSGSIZE;
+	return 0;
+}
+
+int gsk_nl_fill_fault(struct sk_buff *skb, struct gsk_net *gn, u32 i)
+{
+	const struct gsk_fault *e = &gn->bearers->faultlog[i];
+
+	if (!e->f.node || e->renamed)
+		return -ENOENT;
+	if (nla_put_u32(skb, GSOCK_A_FAULT_NODE, e->f.node) ||
+	    gsk_put_u64(skb, GSOCK_A_FAULT_INC, e->f.inc) ||
+	    nla_put_string(skb, GSOCK_A_FAULT_HOST, e->f.host) ||
+	    gsk_put_u64(skb, GSOCK_A_FAULT_AGE_MS,
+			div_u64(ktime_get_boottime_ns() - e->at,
+				NSEC_PER_MSEC)) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_TYPE, e->f.type) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_REASON, e->f.reason) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_PEER_REASON, e->f.peer_reason) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_NODE_REASON, e->f.node_reason) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_SILENT_MS, e->f.silent_ms) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_TIMEOUT_MS, e->f.timeout_ms) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_PAUSE_MS, e->f.pause_ms) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_MEMBER_PORT, e->member_port) ||
+	    nla_put_string(skb, GSOCK_A_FAULT_GROUP_NAME, e->group))
 		return -EMSGSIZE;
 	return 0;
 }
@@ -271,7 +342,7 @@ int gsk_nl_fill_member(struct sk_buff *skb, struct gsk_net *gn,
 	if (nla_put_u32(skb, GSOCK_A_MEMBER_NODE, m->addr.node) ||
 	    gsk_put_u64(skb, GSOCK_A_MEMBER_INC, m->addr.inc) ||
 	    nla_put_string(skb, GSOCK_A_MEMBER_HOST,
-			   gsk_host_of(gn, m->addr.node, m->addr.inc)) ||
+			   gpe_host_of(gn->node, m->addr.node, m->addr.inc)) ||
 	    nla_put_u32(skb, GSOCK_A_MEMBER_PORT, m->addr.port) ||
 	    (client ? nla_put_u32(skb, GSOCK_A_MEMBER_CLIENT, 1) :
 		      nla_put_u32(skb, GSOCK_A_MEMBER_RANK, i)) ||
@@ -283,11 +354,13 @@ int gsk_nl_fill_member(struct sk_buff *skb, struct gsk_net *gn,
 	return 0;
 }
 
-int gsk_nl_fill_counters(struct sk_buff *skb, const u64 *val)
+int gsk_nl_fill_counters(struct sk_buff *skb, struct gsk_net *gn)
 {
+	u64 val[GPE_CNT_N];
 	struct nlattr *nest;
 	int i;
 
+	gsk_node_counters(gn, val);
 	for (i = 0; i < GPE_CNT_N; i++) {
 		nest = nla_nest_start(skb, GSOCK_A_COUNTERS_COUNTER);
 		if (!nest ||

@@ -8,7 +8,6 @@
 #include "admin/peer.h"
 #include "node/alloc.h"
 #include "node/run.h"
-#include "node/setup.h"
 #include "transport/addr.h"
 #include "transport/txqueue.h"
 
@@ -140,8 +139,7 @@ static bool gsk_peer_idle(struct gsk_net *gn, const struct gsk_peer *peer)
 	struct gpe_peer_info info = {};
 
 	spin_lock_bh(&gn->lock);
-	if (gn->node)
-		gpe_peer_info(gn->node, peer - gn->bearers->peer, &info);
+	gpe_peer_info(gn->node, peer - gn->bearers->peer, &info);
 	spin_unlock_bh(&gn->lock);
 	return !info.in_view;
 }
@@ -246,18 +244,12 @@ static void gsk_peer_merge(struct gsk_bearers *b, struct gsk_peer *peer,
 int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 		 struct netlink_ext_ack *extack)
 {
-	int err = gsk_node_start(gn);
-	struct gsk_bearers *b;
+	struct gsk_bearers *b = gn->bearers;
 	u64 created = 0;
 	u32 i, config_id;
+	int err;
 
-	if (err) {
-		NL_SET_ERR_MSG(extack,
-			       "cannot start the node: out of memory or quota");
-		return err;
-	}
 	gsk_reserve_set_memcg(gn);
-	b = gn->bearers;
 	config_id = gsk_config_id_alloc(b);
 	if (gsk_peers_same_node(b, addr, n)) {
 		NL_SET_ERR_MSG(extack, "peer already exists");
@@ -305,8 +297,8 @@ static void gsk_peers_expire(struct gsk_net *gn, u64 paths)
 int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		 struct netlink_ext_ack *extack)
 {
-	struct gsk_bearers *b = gsk_bearers(gn);
-	struct gsk_peer *peer = b ? gsk_peer_find(b, addr) : NULL;
+	struct gsk_bearers *b = gn->bearers;
+	struct gsk_peer *peer = gsk_peer_find(b, addr);
 
 	lockdep_assert_held(&gn->cfg_lock);
 	if (!peer) {

@@ -7,7 +7,7 @@
 /* Worker: add the peers that were discovered, and remove those that have expired. */
 void gsk_peers_update(struct gsk_net *gn);
 
-/* All functions below need cfg_lock. Add @n addresses of one remote node. */
+/* All functions below need a node and cfg_lock. Add @n addresses of one remote node. */
 int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 		 struct netlink_ext_ack *extack);
 int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,

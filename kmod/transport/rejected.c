@@ -5,11 +5,7 @@
  * table. `gsockctl status` reads it to explain why a node is missing.
  */
 #include <linux/skbuff.h>
-#include <net/netlink.h>
 #include "transport/rejected.h"
-
-/* Time after its last datagram for which a sender is listed. */
-#define GSK_REJECTED_KEEP (10ULL * NSEC_PER_SEC)
 
 static_assert((int)GPE_PKT_ORIGIN_NODE == (int)GSOCK_REJECT_REASON_NOT_PEER);
 static_assert((int)GPE_PKT_ORIGIN_CLUSTER == (int)GSOCK_REJECT_REASON_CLUSTER);
@@ -78,45 +74,4 @@ void gsk_rejected_flush(struct gsk_net *gn)
 	spin_lock_bh(&gn->lock);
 	memset(gn->bearers->rejected, 0, sizeof(gn->bearers->rejected));
 	spin_unlock_bh(&gn->lock);
-}
-
-/* Add the cluster name, as far as @cluster embeds it. It may be forged. */
-static int gsk_rejected_name(struct sk_buff *skb, u64 cluster)
-{
-	char name[sizeof(cluster) + sizeof("...")] = "";
-	u32 n = 0;
-
-	for (; cluster >> 56 >= ' ' && cluster >> 56 <= '~'; cluster <<= 8)
-		name[n++] = cluster >> 56;
-	if (cluster)
-		strscpy(name + n, "...", sizeof(name) - n);
-	return nla_put_string(skb, GSOCK_A_REJECTED_CLUSTER, name);
-}
-
-/* Dump entry @i. Return 0, 1 if it is unused, -ENOENT past the end, or -EMSGSIZE. */
-int gsk_rejected_fill(struct sk_buff *skb, struct gsk_net *gn, u32 i)
-{
-	const struct gsk_bearers *b = gsk_bearers(gn);
-	struct gsk_rejected s;
-
-	if (!b || i >= GSK_REJECTED_MAX)
-		return -ENOENT;
-	spin_lock_bh(&gn->lock);
-	s = b->rejected[i];
-	spin_unlock_bh(&gn->lock);
-	if (!s.last_seen ||
-	    ktime_get_boottime_ns() - s.last_seen > GSK_REJECTED_KEEP)
-		return 1;
-	if (nla_put(skb, GSOCK_A_REJECTED_ADDR, s.addr.family == AF_INET ? 4 : 16,
-		    &s.addr.v6) ||
-	    nla_put_u32(skb, GSOCK_A_REJECTED_PORT, ntohs(s.addr.port)) ||
-	    nla_put_u32(skb, GSOCK_A_REJECTED_REASON, s.reason) ||
-	    (s.reason == GSOCK_REJECT_REASON_NOT_PEER &&
-	     (nla_put_u32(skb, GSOCK_A_REJECTED_NODE, s.sender.node) ||
-	      nla_put_u64_64bit(skb, GSOCK_A_REJECTED_INC, s.sender.inc,
-				GSOCK_A_REJECTED_PAD))) ||
-	    (s.reason == GSOCK_REJECT_REASON_CLUSTER &&
-	     gsk_rejected_name(skb, s.cluster)))
-		return -EMSGSIZE;
-	return 0;
 }

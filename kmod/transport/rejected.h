@@ -4,7 +4,6 @@
 
 #include "transport/transport.h"
 
-int gsk_rejected_fill(struct sk_buff *skb, struct gsk_net *gn, u32 i);
 void gsk_rejected_flush(struct gsk_net *gn);
 void gsk_rejected_record(struct gsk_net *gn, const struct gsk_addr *from,
 			 const struct sk_buff *skb, bool is_peer);
