@@ -11,6 +11,7 @@
 #include <linux/cred.h>
 #include <linux/jhash.h>
 #include <net/genetlink.h>
+#include <net/ipv6.h>
 #include <linux/group_netlink.h>
 #include "admin/bearer.h"
 #include "admin/netlink.h"
@@ -279,6 +280,7 @@ static int gsk_addr_parse(struct genl_info *info, const struct nlattr *nest,
 			 struct gsk_addr *addr)
 {
 	u32 port = p ? nla_get_u32(p) : GSOCK_PORT_DEFAULT;
+	bool mcast;
 
 	if (!a) {
 		NL_SET_ERR_ATTR_MISS(info->extack, nest, GSOCK_A_PEER_ADDR);
@@ -298,10 +300,14 @@ static int gsk_addr_parse(struct genl_info *info, const struct nlattr *nest,
 	addr->family = nla_len(a) == 4 ? AF_INET : AF_INET6;
 	addr->port = htons(port);
 	memcpy(&addr->v6, nla_data(a), nla_len(a));
-	if (memchr_inv(&addr->v6, 0, sizeof(addr->v6)))
+	mcast = addr->family == AF_INET ?
+			ipv4_is_multicast(nla_get_in_addr(a)) :
+			ipv6_addr_is_multicast(&addr->v6);
+	if (!mcast && !ipv6_addr_any(&addr->v6))
 		return 0;
-	NL_SET_ERR_MSG_ATTR(info->extack, a,
-			    "the unspecified address is not allowed");
+	NL_SET_ERR_MSG_ATTR(
+		info->extack, a,
+		"the unspecified address and multicast are not allowed");
 	return -EINVAL;
 }
 

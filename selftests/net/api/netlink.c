@@ -286,6 +286,8 @@ TEST_F(nl, wrong_addresses_are_refused)
 	static const int cmds[] = { GSOCK_CMD_BEARER_ADD, GSOCK_CMD_BEARER_DEL,
 				    GSOCK_CMD_PEER_ADD, GSOCK_CMD_PEER_DEL };
 	static const uint8_t v4[4] = { 127, 0, 0, 1 }, zero[16], six[6];
+	static const uint8_t mcast4[4] = { 239, 0, 0, 1 };
+	static const uint8_t mcast6[16] = { 0xff, 2, [15] = 1 };
 	struct req r;
 	int i;
 
@@ -299,6 +301,12 @@ TEST_F(nl, wrong_addresses_are_refused)
 		REFUSED(&r, EINVAL, GSOCK_A_PEER_ADDR);
 		begin(&r, family, cmds[i], 0);
 		put(&r, GSOCK_A_PEER_ADDR, zero, 17 - 1);
+		REFUSED(&r, EINVAL, GSOCK_A_PEER_ADDR);
+		begin(&r, family, cmds[i], 0);
+		put(&r, GSOCK_A_PEER_ADDR, mcast4, 4);
+		REFUSED(&r, EINVAL, GSOCK_A_PEER_ADDR);
+		begin(&r, family, cmds[i], 0);
+		put(&r, GSOCK_A_PEER_ADDR, mcast6, 16);
 		REFUSED(&r, EINVAL, GSOCK_A_PEER_ADDR);
 		begin(&r, family, cmds[i], 0);
 		put(&r, GSOCK_A_PEER_ADDR, zero, 3);
