@@ -110,9 +110,10 @@ static void gsk_net_work(struct work_struct *work)
 	gsk_declines_send(gn);
 	gsk_consume_work(gn);
 	gsk_net_notify_groups(gn);
-	gsk_peers_update(gn);
+	if (xchg(&gn->changed.discovery, 0))
+		gsk_peers_update(gn);
 	if (xchg(&gn->changed.mtu, 0))
-		gsk_bearer_update_mtu(gn);
+		gsk_peers_update_mtu(gn);
 	if (xchg(&gn->changed.addrs, 0))
 		gsk_bearer_check_addrs(gn);
 	spin_lock_bh(&gn->lock);

@@ -214,25 +214,3 @@ int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 	gsk_peers_sync(gn);
 	return 0;
 }
-
-void gsk_bearer_update_mtu(struct gsk_net *gn)
-{
-	struct gsk_bearers *b = gn->bearers;
-	int i;
-
-	mutex_lock(&gn->cfg_lock);
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		struct gsk_peer *peer = &b->peer[i];
-		u32 mtu = READ_ONCE(peer->route_mtu);
-		bool unreachable = READ_ONCE(peer->unreachable);
-
-		if (!peer->used || peer->is_local ||
-		    (peer->mtu == mtu &&
-		     peer->unreachable_reported == unreachable))
-			continue;
-		peer->mtu = mtu;
-		peer->unreachable_reported = unreachable;
-		gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_ADD);
-	}
-	mutex_unlock(&gn->cfg_lock);
-}

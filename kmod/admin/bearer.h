@@ -16,8 +16,6 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		   struct netlink_ext_ack *extack);
 int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		   struct netlink_ext_ack *extack);
-/* Worker: report changes of path MTU and of reachability to the engine. */
-void gsk_bearer_update_mtu(struct gsk_net *gn);
 /* Worker: recheck bearers and peers after local IP addresses have changed. */
 void gsk_bearer_check_addrs(struct gsk_net *gn);
 

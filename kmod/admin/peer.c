@@ -11,14 +11,15 @@
 #include "transport/addr.h"
 #include "transport/txqueue.h"
 
-void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
-			    enum gpe_ev_type type)
+/* Report to the engine that @peer was added, changed or deleted. */
+static void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
+				   enum gpe_ev_type type)
 {
 	struct gpe_event ev = { .type = type };
 
 	ev.peer.path = peer - gn->bearers->peer;
 	ev.peer.mtu = peer->mtu;
-	ev.peer.discovered = peer->discovered;
+	ev.peer.discovered = !peer->config_id;
 	ev.peer.config_id = peer->config_id;
 	ev.peer.unreachable = peer->unreachable_reported;
 	gsk_run_task(gn, &ev);
@@ -56,19 +57,36 @@ static bool gsk_addr_is_local(struct gsk_net *gn, const struct gsk_addr *addr)
 	return local;
 }
 
+/* Return the mask of the peers with @config_id; 0 selects the discovered ones. */
+static u64 gsk_peers_with_id(const struct gsk_bearers *b, u32 config_id)
+{
+	u64 paths = 0;
+	int i;
+
+	for (i = 0; i < GPE_PATHS_MAX; i++)
+		if (b->peer[i].used && b->peer[i].config_id == config_id)
+			paths |= BIT_ULL(i);
+	return paths;
+}
+
+/* Return the mask of @peer and of all peers that were configured together with it. */
+static u64 gsk_peer_aliases(const struct gsk_bearers *b,
+			    const struct gsk_peer *peer)
+{
+	return peer->config_id ? gsk_peers_with_id(b, peer->config_id) :
+				 BIT_ULL(peer - b->peer);
+}
+
 /* Return true if @peer, or any address configured together with it, is local. */
 static bool gsk_peer_is_local(struct gsk_net *gn, const struct gsk_peer *peer)
 {
-	int i;
+	struct gsk_bearers *b = gn->bearers;
+	u64 paths;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		const struct gsk_peer *other = &gn->bearers->peer[i];
-
-		if (other->used && other->config_id == peer->config_id &&
-		    peer->config_id && gsk_addr_is_local(gn, &other->addr))
+	for (paths = gsk_peer_aliases(b, peer); paths; paths &= paths - 1)
+		if (gsk_addr_is_local(gn, &b->peer[__ffs64(paths)].addr))
 			return true;
-	}
-	return !peer->config_id && gsk_addr_is_local(gn, &peer->addr);
+	return false;
 }
 
 void gsk_peers_sync(struct gsk_net *gn)
@@ -99,19 +117,13 @@ static void gsk_peers_remove(struct gsk_net *gn, u64 paths)
 	for (rest = paths; rest; rest &= rest - 1) {
 		struct gsk_peer *peer = &b->peer[__ffs64(rest)];
 
-		if (!peer->used) {
-			paths &= ~BIT_ULL(__ffs64(rest));
-			continue;
-		}
 		if (!peer->is_local)
 			gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_DEL);
 		gsk_peer_retire(gn, peer);
-		peer->discovered = false;
 	}
 	/* A pending expiry must not remove the next peer in one of these slots. */
 	spin_lock_bh(&gn->lock);
-	WRITE_ONCE(gn->changed.peers_expired,
-		   gn->changed.peers_expired & ~paths);
+	gn->changed.peers_expired &= ~paths;
 	spin_unlock_bh(&gn->lock);
 }
 
@@ -125,7 +137,7 @@ void gsk_peers_del_discovered(struct gsk_net *gn, const struct gsk_bearer *brr)
 
 		if (peer->brr != brr)
 			continue;
-		if (peer->discovered)
+		if (!peer->config_id)
 			paths |= BIT_ULL(i);
 		else
 			WRITE_ONCE(peer->brr, NULL);
@@ -133,165 +145,105 @@ void gsk_peers_del_discovered(struct gsk_net *gn, const struct gsk_bearer *brr)
 	gsk_peers_remove(gn, paths);
 }
 
-/* Return true if the node at @peer is not currently in the cluster. */
-static bool gsk_peer_idle(struct gsk_net *gn, const struct gsk_peer *peer)
+/* Return true if the node on @path is not currently in the cluster. */
+static bool gsk_peer_idle(struct gsk_net *gn, u32 path)
 {
 	struct gpe_peer_info info = {};
 
 	spin_lock_bh(&gn->lock);
-	gpe_peer_info(gn->node, peer - gn->bearers->peer, &info);
+	gpe_peer_info(gn->node, path, &info);
 	spin_unlock_bh(&gn->lock);
 	return !info.in_view;
 }
 
 /*
- * Return a free peer slot, or NULL. With @reclaim, remove if necessary a
- * discovered peer whose node is not in the cluster.
+ * Ensure that @n slots are free. If necessary, remove discovered peers that are
+ * not in @keep, and whose node is not in the cluster. Return false, and remove
+ * none, if that does not suffice.
  */
-static struct gsk_peer *gsk_peer_slot(struct gsk_net *gn, bool reclaim)
+static bool gsk_peers_make_room(struct gsk_net *gn, int n, u64 keep)
 {
-	struct gsk_bearers *b = gn->bearers;
+	u64 paths = gsk_peers_with_id(gn->bearers, 0) & ~keep, idle = 0;
 	int i;
 
 	for (i = 0; i < GPE_PATHS_MAX; i++)
-		if (!b->peer[i].used)
-			return &b->peer[i];
-	for (i = 0; i < GPE_PATHS_MAX && reclaim; i++) {
-		if (!b->peer[i].discovered || !gsk_peer_idle(gn, &b->peer[i]))
+		n -= !gn->bearers->peer[i].used;
+	for (; paths && n > 0; paths &= paths - 1) {
+		if (!gsk_peer_idle(gn, __ffs64(paths)))
 			continue;
-		gsk_peers_remove(gn, BIT_ULL(i));
-		return &b->peer[i];
+		idle |= BIT_ULL(__ffs64(paths));
+		n--;
 	}
-	return NULL;
+	if (n > 0)
+		return false;
+	gsk_peers_remove(gn, idle);
+	return true;
 }
 
 /*
  * Create a peer: either configured, with @config_id, or discovered by the
- * bearer @brr. gsk_peers_sync() reports the peer to the engine.
+ * bearer @brr. gsk_peers_sync() reports the peer to the engine. Return false if
+ * the peer exists, or if no slot is free.
  */
-static int gsk_peer_new(struct gsk_net *gn, const struct gsk_addr *addr,
-			u32 config_id, struct gsk_bearer *brr,
-			struct netlink_ext_ack *extack)
+static bool gsk_peer_new(struct gsk_bearers *b, const struct gsk_addr *addr,
+			 u32 config_id, struct gsk_bearer *brr)
 {
 	struct gsk_peer *peer;
 
-	lockdep_assert_held(&gn->cfg_lock);
-	peer = gsk_peer_slot(gn, !brr);
-	if (!peer) {
-		NL_SET_ERR_MSG(extack, "a node has at most 64 peers");
-		return -ENOSPC;
-	}
-	peer->addr = *addr;
-	peer->discovered = brr;
-	peer->is_local = true;
-	peer->config_id = config_id;
-	peer->brr = brr;
-	gsk_peer_reset(peer);
-	return 0;
-}
-
-/* Return true if all @n addresses are already configured as one node. */
-static bool gsk_peers_same_node(struct gsk_bearers *b,
-				const struct gsk_addr *addr, u32 n)
-{
-	const struct gsk_peer *first = gsk_peer_find(b, &addr[0]), *peer;
-	u32 i;
-
-	for (i = 0; i < n; i++) {
-		peer = gsk_peer_find(b, &addr[i]);
-		if (!peer || !peer->config_id ||
-		    peer->config_id != first->config_id)
-			return false;
-	}
-	return true;
-}
-
-/* Return an unused config_id, which groups the addresses of one node. */
-static u32 gsk_config_id_alloc(struct gsk_bearers *b)
-{
-	u32 config_id, i;
-
-	do {
-		config_id = gsk_id_next(&b->last_config_id, U32_MAX);
-		for (i = 0; i < GPE_PATHS_MAX; i++)
-			if (b->peer[i].used &&
-			    b->peer[i].config_id == config_id)
-				break;
-	} while (i < GPE_PATHS_MAX);
-	return config_id;
-}
-
-/* Assign @config_id to @peer and to all peers that were configured together with it. */
-static void gsk_peer_merge(struct gsk_bearers *b, struct gsk_peer *peer,
-			   u32 config_id)
-{
-	u32 old_id = peer->config_id;
-	int i;
-
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		struct gsk_peer *other = &b->peer[i];
-
-		if (!other->used ||
-		    (other != peer && (!old_id || other->config_id != old_id)))
+	if (gsk_peer_find(b, addr))
+		return false;
+	for (peer = b->peer; peer < b->peer + GPE_PATHS_MAX; peer++) {
+		if (peer->used)
 			continue;
-		/* A configured peer does not expire. */
-		other->discovered = false;
-		other->config_id = config_id;
-		other->changed = true;
+		peer->addr = *addr;
+		peer->is_local = true;
+		peer->config_id = config_id;
+		peer->brr = brr;
+		gsk_peer_reset(peer);
+		return true;
 	}
+	return false;
 }
 
 int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 		 struct netlink_ext_ack *extack)
 {
 	struct gsk_bearers *b = gn->bearers;
-	u64 created = 0;
-	u32 i, config_id;
-	int err;
+	u32 i, config_id, n_new = 0;
+	struct gsk_peer *peer = NULL;
+	u64 known = 0;
 
+	lockdep_assert_held(&gn->cfg_lock);
 	gsk_reserve_set_memcg(gn);
-	config_id = gsk_config_id_alloc(b);
-	if (gsk_peers_same_node(b, addr, n)) {
+	for (i = 0; i < n; i++) {
+		peer = gsk_peer_find(b, &addr[i]);
+		if (peer)
+			known |= gsk_peer_aliases(b, peer);
+		else
+			n_new++;
+	}
+	/* Nothing changes if all addresses are configured as one node. */
+	if (!n_new && peer->config_id && known == gsk_peer_aliases(b, peer)) {
 		NL_SET_ERR_MSG(extack, "peer already exists");
 		return -EEXIST;
 	}
-	for (i = 0; i < n; i++) {
-		if (gsk_peer_find(b, &addr[i]))
-			continue;
-		err = gsk_peer_new(gn, &addr[i], config_id, NULL, extack);
-		if (err) {
-			gsk_peers_remove(gn, created);
-			return err;
-		}
-		created |= BIT_ULL(gsk_peer_find(b, &addr[i]) - b->peer);
+	if (!gsk_peers_make_room(gn, n_new, known)) {
+		NL_SET_ERR_MSG(extack, "a node has at most 64 peers");
+		return -ENOSPC;
 	}
+	do {
+		config_id = gsk_id_next(&b->last_config_id, U32_MAX);
+	} while (gsk_peers_with_id(b, config_id));
 	for (i = 0; i < n; i++)
-		gsk_peer_merge(b, gsk_peer_find(b, &addr[i]), config_id);
+		gsk_peer_new(b, &addr[i], config_id, NULL);
+	/* A discovered peer becomes a configured one, which does not expire. */
+	for (; known; known &= known - 1) {
+		peer = &b->peer[__ffs64(known)];
+		peer->config_id = config_id;
+		peer->changed = true;
+	}
 	gsk_peers_sync(gn);
 	return 0;
-}
-
-/* Add a discovered peer. If no slot is free, its next announcement retries. */
-static void gsk_peer_add_discovered(struct gsk_net *gn,
-				    const struct gsk_discovered *found)
-{
-	/* The slot of the bearer may have been reused since the announcement. */
-	if (found->brr->discover &&
-	    found->brr->addr.family == found->addr.family &&
-	    !gsk_peer_find(gn->bearers, &found->addr) &&
-	    !gsk_peer_new(gn, &found->addr, 0, found->brr, NULL))
-		gsk_peers_sync(gn);
-}
-
-/* Remove the discovered peers among @paths. Configured peers stay. */
-static void gsk_peers_expire(struct gsk_net *gn, u64 paths)
-{
-	u64 rest;
-
-	for (rest = paths; rest; rest &= rest - 1)
-		if (!gn->bearers->peer[__ffs64(rest)].discovered)
-			paths &= ~BIT_ULL(__ffs64(rest));
-	gsk_peers_remove(gn, paths);
 }
 
 int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
@@ -309,30 +261,62 @@ int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 	return 0;
 }
 
+/* Add what @brr has discovered. If no slot is free, a later announcement retries. */
+static void gsk_peers_add_discovered(struct gsk_bearer *brr)
+{
+	struct gsk_addr found[GSK_DISCOVERED_MAX];
+	struct gsk_net *gn = brr->gn;
+	u32 i, n;
+
+	spin_lock_bh(&gn->lock);
+	n = kfifo_out(&brr->discovered, found, GSK_DISCOVERED_MAX);
+	spin_unlock_bh(&gn->lock);
+	/* The slot of the bearer may have been reused since the announcement. */
+	for (i = 0; i < n; i++)
+		if (brr->discover && brr->addr.family == found[i].family &&
+		    gsk_peer_new(gn->bearers, &found[i], 0, brr))
+			gsk_peers_sync(gn);
+}
+
 /*
  * Take the lists of discovered and of expired peers under cfg_lock, so that no
  * bearer or peer slot is reused before the lists are processed.
  */
 void gsk_peers_update(struct gsk_net *gn)
 {
-	struct gsk_discovered found[GSK_DISCOVERED_MAX];
 	struct gsk_bearers *b = gn->bearers;
-	u32 i, n;
-	u64 expired;
+	u64 expired = 0;
+	int i;
 
-	if (!READ_ONCE(b->n_discovered) &&
-	    !READ_ONCE(gn->changed.peers_expired))
-		return;
 	mutex_lock(&gn->cfg_lock);
 	spin_lock_bh(&gn->lock);
-	n = b->n_discovered;
-	memcpy(found, b->discovered, n * sizeof(found[0]));
-	b->n_discovered = 0;
-	expired = gn->changed.peers_expired;
-	gn->changed.peers_expired = 0;
+	swap(expired, gn->changed.peers_expired);
 	spin_unlock_bh(&gn->lock);
-	gsk_peers_expire(gn, expired);
-	for (i = 0; i < n; i++)
-		gsk_peer_add_discovered(gn, &found[i]);
+	/* A peer that has been configured since it expired stays. */
+	gsk_peers_remove(gn, expired & gsk_peers_with_id(b, 0));
+	for (i = 0; i < GSK_BEARERS_MAX; i++)
+		gsk_peers_add_discovered(&b->bearer[i]);
+	mutex_unlock(&gn->cfg_lock);
+}
+
+void gsk_peers_update_mtu(struct gsk_net *gn)
+{
+	struct gsk_bearers *b = gn->bearers;
+	int i;
+
+	mutex_lock(&gn->cfg_lock);
+	for (i = 0; i < GPE_PATHS_MAX; i++) {
+		struct gsk_peer *peer = &b->peer[i];
+		u32 mtu = READ_ONCE(peer->route_mtu);
+		bool unreachable = READ_ONCE(peer->unreachable);
+
+		if (!peer->used || peer->is_local ||
+		    (peer->mtu == mtu &&
+		     peer->unreachable_reported == unreachable))
+			continue;
+		peer->mtu = mtu;
+		peer->unreachable_reported = unreachable;
+		gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_ADD);
+	}
 	mutex_unlock(&gn->cfg_lock);
 }

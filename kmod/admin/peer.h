@@ -6,15 +6,14 @@
 
 /* Worker: add the peers that were discovered, and remove those that have expired. */
 void gsk_peers_update(struct gsk_net *gn);
+/* Worker: report changes of path MTU and of reachability to the engine. */
+void gsk_peers_update_mtu(struct gsk_net *gn);
 
 /* All functions below need a node and cfg_lock. Add @n addresses of one remote node. */
 int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 		 struct netlink_ext_ack *extack);
 int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		 struct netlink_ext_ack *extack);
-/* Report to the engine that @peer was added, changed or deleted. */
-void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
-			    enum gpe_ev_type type);
 /* Report new and changed peers to the engine, and withdraw those that became local. */
 void gsk_peers_sync(struct gsk_net *gn);
 /* Remove the peers that @brr discovered, before @brr is deleted. */

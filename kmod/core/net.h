@@ -101,6 +101,7 @@ struct gsk_net_changed {
 	struct list_head groups; /* groups with a new view, owner or mode */
 	u64 peers; /* mask of peers whose state has changed */
 	u64 peers_expired; /* mask of discovered peers to be removed */
+	int discovery; /* a peer was discovered or expired; cleared by xchg() */
 	int mtu; /* a path's MTU or reachability changed; cleared by xchg() */
 	int addrs; /* local IP addresses changed; cleared by xchg() */
 	bool node; /* the node's state or the cluster membership changed */

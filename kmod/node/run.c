@@ -69,8 +69,8 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 			   act->clamp.mtu);
 		break;
 	case GPE_ACT_PEER_EXPIRED:
-		WRITE_ONCE(gn->changed.peers_expired,
-			   gn->changed.peers_expired | BIT_ULL(act->peer.path));
+		gn->changed.peers_expired |= BIT_ULL(act->peer.path);
+		WRITE_ONCE(gn->changed.discovery, 1);
 		gsk_net_schedule_locked(gn);
 		break;
 	}

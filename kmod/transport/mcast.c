@@ -59,36 +59,18 @@ void gsk_mcast_add_discovered(struct gsk_bearer *brr,
 			      const struct gsk_addr *from)
 {
 	struct gsk_net *gn = brr->gn;
-	struct gsk_bearers *b = gn->bearers;
-	u32 i;
 
 	spin_lock_bh(&gn->lock);
-	for (i = 0; i < b->n_discovered; i++)
-		if (gsk_addr_equal(&b->discovered[i].addr, from))
-			break;
-	/*
-	 * The bearer may be closing. Either @discover is already clear, or
-	 * gsk_mcast_flush_discovered() runs later and removes the entry.
-	 */
-	if (i < GSK_DISCOVERED_MAX && READ_ONCE(brr->discover)) {
-		b->discovered[i].addr = *from;
-		b->discovered[i].brr = brr;
-		WRITE_ONCE(b->n_discovered, max(b->n_discovered, i + 1));
-		gsk_net_schedule_locked(gn);
-	}
+	kfifo_put(&brr->discovered, *from);
+	WRITE_ONCE(gn->changed.discovery, 1);
+	gsk_net_schedule_locked(gn);
 	spin_unlock_bh(&gn->lock);
 }
 
 /* Discard the queued discoveries of a bearer that is being removed. */
 void gsk_mcast_flush_discovered(struct gsk_bearer *brr)
 {
-	struct gsk_bearers *b = brr->gn->bearers;
-	u32 i, n = 0;
-
 	spin_lock_bh(&brr->gn->lock);
-	for (i = 0; i < b->n_discovered; i++)
-		if (b->discovered[i].brr != brr)
-			b->discovered[n++] = b->discovered[i];
-	WRITE_ONCE(b->n_discovered, n);
+	kfifo_reset(&brr->discovered);
 	spin_unlock_bh(&brr->gn->lock);
 }

@@ -17,6 +17,8 @@ struct netlink_ext_ack;
 #define GSK_BEARERS_MAX 4
 /* Maximum number of addresses of one node in a netlink request. */
 #define GSK_PEER_ADDRS_MAX 8
+/* Maximum discovered nodes that a bearer queues; others are found again. */
+#define GSK_DISCOVERED_MAX 8
 /* Maximum number of datagrams and of payload bytes in a GSO packet. */
 #define GSK_GSO_MAX_SEGS 64
 #define GSK_GSO_MAX_SIZE (65535 - 48)
@@ -104,7 +106,6 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  * struct gsk_peer - a remote address; its index is the engine's path number
  * @used: the slot is in use; read in softirq context. This field and those up
  *	to @brr are written under cfg_lock
- * @discovered: learned by multicast discovery, not configured
  * @is_local: hidden from the engine, because the address belongs to this node
  *	or has not been checked yet
  * @changed: modified since it was last reported to the engine
@@ -141,7 +142,6 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  */
 struct gsk_peer {
 	bool used;
-	bool discovered;
 	bool is_local;
 	bool changed;
 	u32 config_id;
@@ -184,6 +184,7 @@ struct gsk_peer {
  * @ifindex: the device that has @addr, if @discover
  * @mcast_sock: receives the announcements of other nodes
  * @mcast_peer: the multicast group, as destination of this node's announcements
+ * @discovered: nodes for the worker to add as peers; under gn->lock
  */
 struct gsk_bearer {
 	struct gsk_net *gn;
@@ -196,18 +197,13 @@ struct gsk_bearer {
 	int ifindex;
 	struct gsk_udp mcast_sock;
 	struct gsk_peer mcast_peer;
+	DECLARE_KFIFO(discovered, struct gsk_addr, GSK_DISCOVERED_MAX);
 };
 
 static inline bool gsk_bearer_used(const struct gsk_bearer *brr)
 {
 	return rcu_access_pointer(brr->ucast_sock.sk);
 }
-
-/* A node that @brr has discovered at @addr, and that is not a peer yet. */
-struct gsk_discovered {
-	struct gsk_addr addr;
-	struct gsk_bearer *brr;
-};
 
 /**
  * struct gsk_rejected - a sender whose datagrams are rejected
@@ -239,17 +235,12 @@ struct gsk_fault {
 
 #define GSK_FAULTLOG_SIZE 16
 
-/* Maximum discovered nodes queued for the worker; others are found again. */
-#define GSK_DISCOVERED_MAX 8
-
 /**
  * struct gsk_bearers - the transport state of a node
  * @bearer: slots for the local addresses
  * @peer: slots for the remote addresses, indexed by path number
  * @n_bearers: bearers in use; under cfg_lock
  * @last_config_id: the gsk_peer.config_id that was allocated last
- * @discovered: nodes for the worker to add as peers; under gn->lock
- * @n_discovered: length of @discovered
  * @rejected: recently rejected senders; under gn->lock
  * @rejected_ratelimit: token bucket for @rejected; each sample adds 1 ms
  * @tx_pending: mask of peers with queued packets
@@ -271,8 +262,6 @@ struct gsk_bearers {
 	struct gsk_peer peer[GPE_PATHS_MAX];
 	u32 n_bearers;
 	u32 last_config_id;
-	struct gsk_discovered discovered[GSK_DISCOVERED_MAX];
-	u32 n_discovered;
 	struct gsk_rejected rejected[GSK_REJECTED_MAX];
 	u64 rejected_ratelimit;
 	atomic64_t tx_pending;

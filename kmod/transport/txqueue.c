@@ -149,6 +149,7 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 		struct gsk_bearer *brr = &b->bearer[i];
 
 		brr->gn = gn;
+		INIT_KFIFO(brr->discovered);
 		gsk_peer_init(&brr->mcast_peer);
 	}
 	INIT_WORK(&b->tx_work, gsk_tx_work);
