@@ -19,7 +19,9 @@
 
 static void gsk_bearer_close(struct gsk_bearer *brr)
 {
-	gsk_udp_close(brr);
+	gsk_udp_close(&brr->mcast_sock);
+	gsk_udp_close(&brr->ucast_sock);
+	gsk_mcast_flush_discovered(brr);
 	gsk_peer_retire(brr->gn, &brr->mcast_peer);
 	/*
 	 * A CPU that is transmitting may still read the bearer's address. Wait
@@ -47,10 +49,7 @@ void gsk_bearer_exit(struct gsk_net *gn)
 			gsk_bearer_mcast_stop(&b->bearer[i]);
 			gsk_bearer_close(&b->bearer[i]);
 		}
-	b->n_bearers = 0;
-	/*
-	 * Free the peers, so that the timer and worker queue no more packets.
-	 */
+	/* Free the peers, so that the timer and worker queue no more packets. */
 	for (i = 0; i < GPE_PATHS_MAX; i++)
 		gsk_peer_retire(gn, &b->peer[i]);
 	mutex_unlock(&gn->cfg_lock);
@@ -78,34 +77,52 @@ static int gsk_dev_index(struct net *net, const char *name)
 	return ifindex;
 }
 
+/*
+ * Follow the device and the address of @brr. The device may have been deleted
+ * and created again, which ends its multicast memberships. If a socket cannot be
+ * bound or opened, the next change tries again.
+ */
+static void gsk_bearer_follow(struct gsk_bearer *brr)
+{
+	struct net *net = brr->gn->net;
+	int ifindex = gsk_dev_index(net, brr->dev_name);
+	u32 state;
+
+	if (ifindex && ifindex != brr->bound) {
+		gsk_udp_rebind(brr, ifindex);
+		/* Forget the routes through the old device. */
+		gsk_peers_quiesce(brr->gn->bearers);
+	}
+	state = gsk_addr_state(net, &brr->addr, brr->bound);
+	WRITE_ONCE(brr->state, state);
+	if (!brr->discover)
+		return;
+	ifindex = state == GSOCK_BEARER_STATE_REMOVED ? 0 :
+							gsk_addr_ifindex(brr);
+	if (ifindex != brr->ifindex)
+		gsk_udp_close(&brr->mcast_sock);
+	if (ifindex && !rcu_access_pointer(brr->mcast_sock.sk))
+		gsk_udp_mcast_open(brr, ifindex, NULL);
+}
+
 void gsk_bearer_check_addrs(struct gsk_net *gn)
 {
 	int i;
 
 	mutex_lock(&gn->cfg_lock);
-	for (i = 0; i < GSK_BEARERS_MAX; i++) {
-		struct gsk_bearer *brr = &gn->bearers->bearer[i];
-		int ifindex;
-
-		if (!gsk_bearer_used(brr))
-			continue;
-		/* The device may have been deleted and created again. */
-		ifindex = gsk_dev_index(gn->net, brr->dev_name);
-		if (ifindex && ifindex != brr->bound)
-			gsk_udp_rebind(brr, ifindex);
-		WRITE_ONCE(brr->state,
-			   gsk_addr_state(gn->net, &brr->addr, brr->bound));
-	}
+	for (i = 0; i < GSK_BEARERS_MAX; i++)
+		if (gsk_bearer_used(&gn->bearers->bearer[i]))
+			gsk_bearer_follow(&gn->bearers->bearer[i]);
 	gsk_peers_sync(gn);
 	mutex_unlock(&gn->cfg_lock);
 }
 
 /*
- * Prepare @brr for discovery. If a bearer whose address was removed runs
- * discovery on the same device and port, stop that bearer's discovery and move
- * its peers to @brr.
+ * Start discovery on @brr. If a bearer whose address was removed ran discovery
+ * on the same device and port, stop that bearer's discovery and move its peers
+ * to @brr.
  */
-static void gsk_bearer_inherit(struct gsk_bearer *brr)
+static void gsk_bearer_mcast_start(struct gsk_bearer *brr)
 {
 	struct gsk_bearers *b = brr->gn->bearers;
 	int i, k;
@@ -113,19 +130,21 @@ static void gsk_bearer_inherit(struct gsk_bearer *brr)
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
 		struct gsk_bearer *old = &b->bearer[i];
 
-		if (old == brr || !old->discover ||
-		    old->state != GSOCK_BEARER_STATE_REMOVED ||
+		if (!old->discover ||
+		    READ_ONCE(old->state) != GSOCK_BEARER_STATE_REMOVED ||
 		    old->addr.family != brr->addr.family ||
 		    old->addr.port != brr->addr.port ||
-		    old->ifindex != gsk_addr_ifindex(brr))
+		    old->ifindex != brr->ifindex)
 			continue;
 		gsk_bearer_mcast_stop(old);
-		gsk_udp_mcast_close(old);
-		gsk_mcast_flush_discovered(old);
 		for (k = 0; k < GPE_PATHS_MAX; k++)
 			if (b->peer[k].brr == old)
 				WRITE_ONCE(b->peer[k].brr, brr);
 	}
+	brr->discover = true;
+	gsk_mcast_addr(brr, &brr->mcast_peer.addr);
+	WRITE_ONCE(brr->mcast_peer.brr, brr);
+	gsk_peer_reset(&brr->mcast_peer);
 }
 
 int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
@@ -166,21 +185,16 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 	strscpy(brr->dev_name, dev, sizeof(brr->dev_name));
 	brr->bound = bound;
 	brr->state = gsk_addr_state(gn->net, addr, bound);
-	if (discover)
-		gsk_bearer_inherit(brr);
-	brr->discover = discover;
-	err = gsk_udp_open(brr, extack);
+	err = gsk_udp_open(&brr->ucast_sock, addr, bound, extack);
+	if (!err && discover)
+		err = gsk_udp_mcast_open(brr, gsk_addr_ifindex(brr), extack);
 	if (err) {
-		brr->discover = false;
 		gsk_bearer_close(brr);
 		return err;
 	}
 	b->n_bearers++;
-	if (discover) {
-		gsk_mcast_addr(brr, &brr->mcast_peer.addr);
-		WRITE_ONCE(brr->mcast_peer.brr, brr);
-		gsk_peer_reset(&brr->mcast_peer);
-	}
+	if (discover)
+		gsk_bearer_mcast_start(brr);
 	gsk_peers_sync(gn);
 	gsk_node_update_hostname(gn);
 	gsk_bearers_notify_engine(gn);
@@ -209,7 +223,6 @@ int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		gsk_tx_drain(gn);
 	gsk_peers_del_discovered(gn, brr);
 	gsk_bearer_close(brr);
-	gsk_mcast_flush_discovered(brr);
 	gsk_rejected_flush(gn);
 	gsk_peers_sync(gn);
 	return 0;

@@ -16,7 +16,7 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		   struct netlink_ext_ack *extack);
 int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		   struct netlink_ext_ack *extack);
-/* Worker: recheck bearers and peers after local IP addresses have changed. */
+/* Worker: recheck bearers and peers after addresses or devices have changed. */
 void gsk_bearer_check_addrs(struct gsk_net *gn);
 
 #endif /* GSK_ADMIN_BEARER_H */

@@ -103,7 +103,7 @@ struct gsk_net_changed {
 	u64 peers_expired; /* mask of discovered peers to be removed */
 	int discovery; /* a peer was discovered or expired; cleared by xchg() */
 	int mtu; /* a path's MTU or reachability changed; cleared by xchg() */
-	int addrs; /* local IP addresses changed; cleared by xchg() */
+	int addrs; /* addresses or devices changed; cleared by xchg() */
 	bool node; /* the node's state or the cluster membership changed */
 };
 

@@ -3,7 +3,8 @@
  * Address lookup, and tracking of the namespace's local IP addresses, which can
  * come and go while UDP sockets (bearers) are bound to them. A configured peer
  * address may also turn out to be local, since tools give every node the same
- * list. After each address change the worker rechecks all bearers and peers.
+ * list. After each change of an address or a device, the worker rechecks all
+ * bearers and peers.
  */
 #include <linux/in6.h>
 #include <linux/inetdevice.h>
@@ -53,18 +54,15 @@ u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr, int bound)
 
 /*
  * Return true if the address of @brr is usable. The kernel does not notify the
- * end of duplicate address detection, or that an IPv4 address has moved into a
- * VRF with its device, so such an address is polled on each send.
+ * end of duplicate address detection, so such an address is polled on each send.
  */
 bool gsk_addr_ready(struct gsk_bearer *brr)
 {
 	u32 state = READ_ONCE(brr->state);
-	int bound = READ_ONCE(brr->bound);
 
-	if (state == GSOCK_BEARER_STATE_READY ||
-	    (state != GSOCK_BEARER_STATE_TENTATIVE && !bound))
+	if (state != GSOCK_BEARER_STATE_TENTATIVE)
 		return state == GSOCK_BEARER_STATE_READY;
-	state = gsk_addr_state(brr->gn->net, &brr->addr, bound);
+	state = gsk_addr_state(brr->gn->net, &brr->addr, READ_ONCE(brr->bound));
 	WRITE_ONCE(brr->state, state);
 	return state == GSOCK_BEARER_STATE_READY;
 }
@@ -163,6 +161,19 @@ static int gsk_addr_v6_event(struct notifier_block *nb, unsigned long event,
 	return NOTIFY_DONE;
 }
 
+/* A device that enters or leaves a VRF keeps its IPv4 addresses, but is restarted. */
+static int gsk_addr_dev_event(struct notifier_block *nb, unsigned long event,
+			      void *ptr)
+{
+	if (event == NETDEV_UP || event == NETDEV_CHANGENAME)
+		gsk_addr_changed(dev_net(netdev_notifier_info_to_dev(ptr)));
+	return NOTIFY_DONE;
+}
+
+static struct notifier_block gsk_addr_dev_nb = {
+	.notifier_call = gsk_addr_dev_event,
+};
+
 static struct notifier_block gsk_addr_v4_nb = {
 	.notifier_call = gsk_addr_v4_event,
 };
@@ -171,16 +182,19 @@ static struct notifier_block gsk_addr_v6_nb = {
 	.notifier_call = gsk_addr_v6_event,
 };
 
-/* Register the address notifiers. Must follow gsk_pernet_init(). */
+/* Register the notifiers. Must follow gsk_pernet_init(). */
 int gsk_addr_init(void)
 {
-	int err = register_inetaddr_notifier(&gsk_addr_v4_nb);
+	int err = register_netdevice_notifier(&gsk_addr_dev_nb);
 
-	if (err || !IS_ENABLED(CONFIG_IPV6))
-		return err;
-	err = register_inet6addr_notifier(&gsk_addr_v6_nb);
 	if (err)
-		unregister_inetaddr_notifier(&gsk_addr_v4_nb);
+		return err;
+	err = register_inetaddr_notifier(&gsk_addr_v4_nb);
+	if (!err && IS_ENABLED(CONFIG_IPV6))
+		err = register_inet6addr_notifier(&gsk_addr_v6_nb);
+	/* Unregistering an address notifier that is not registered is harmless. */
+	if (err)
+		gsk_addr_exit();
 	return err;
 }
 
@@ -189,4 +203,5 @@ void gsk_addr_exit(void)
 	if (IS_ENABLED(CONFIG_IPV6))
 		unregister_inet6addr_notifier(&gsk_addr_v6_nb);
 	unregister_inetaddr_notifier(&gsk_addr_v4_nb);
+	unregister_netdevice_notifier(&gsk_addr_dev_nb);
 }

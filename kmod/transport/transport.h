@@ -180,9 +180,11 @@ struct gsk_peer {
  * @bound: index of that device, or 0; written under cfg_lock, read without it
  * @state: enum gsock_bearer_state; only a ready bearer sends. Written by the
  *	worker and by gsk_addr_ready()
- * @discover: multicast discovery is on; @mcast_sock and @mcast_peer are in use
- * @ifindex: the device that has @addr, if @discover
- * @mcast_sock: receives the announcements of other nodes
+ * @discover: multicast discovery is on; @mcast_peer is in use
+ * @ifindex: the device that has or last had @addr, if @discover; written under
+ *	cfg_lock, read without it
+ * @mcast_sock: receives the announcements of other nodes; closed while @addr is
+ *	removed
  * @mcast_peer: the multicast group, as destination of this node's announcements
  * @discovered: nodes for the worker to add as peers; under gn->lock
  */

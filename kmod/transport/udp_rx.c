@@ -314,8 +314,7 @@ static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 	if (addr->family == AF_INET6)
 		err = ip6_sock_set_v6only((*sock)->sk);
 	/* An address in duplicate address detection needs IPV6_FREEBIND. */
-	if (!err && addr == &brr->addr &&
-	    brr->state == GSOCK_BEARER_STATE_TENTATIVE)
+	if (!err && brr->state == GSOCK_BEARER_STATE_TENTATIVE)
 		err = (*sock)->ops->setsockopt(*sock, SOL_IPV6, IPV6_FREEBIND,
 					       KERNEL_SOCKPTR(&one),
 					       sizeof(one));
@@ -328,8 +327,9 @@ static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 	return err;
 }
 
-static int gsk_udp_bind(struct gsk_udp *udp, const struct gsk_addr *addr,
-			int ifindex, struct netlink_ext_ack *extack)
+/* Open @udp at @addr, bound to the device @ifindex unless that is 0. */
+int gsk_udp_open(struct gsk_udp *udp, const struct gsk_addr *addr, int ifindex,
+		 struct netlink_ext_ack *extack)
 {
 	struct socket *sock;
 	int err;
@@ -348,7 +348,7 @@ static int gsk_udp_bind(struct gsk_udp *udp, const struct gsk_addr *addr,
 			NL_SET_ERR_MSG(extack, "cannot open a UDP socket");
 		return err;
 	}
-	/* Softirqs may still use the socket after gsk_udp_unbind(). */
+	/* Softirqs may still use the socket after gsk_udp_close(). */
 	sock_set_flag(sock->sk, SOCK_RCU_FREE);
 	/* Publish the socket before the callback, which reads from it. */
 	rcu_assign_pointer(udp->sk, sock->sk);
@@ -373,7 +373,7 @@ static struct sock *gsk_udp_sk(const struct gsk_udp *udp)
  * SOCK_RCU_FREE, and @udp, which lives as long as the namespace. It never uses
  * the struct socket.
  */
-static void gsk_udp_unbind(struct gsk_udp *udp)
+void gsk_udp_close(struct gsk_udp *udp)
 {
 	struct sock *sk = gsk_udp_sk(udp);
 
@@ -384,20 +384,20 @@ static void gsk_udp_unbind(struct gsk_udp *udp)
 	gsk_udp_release(sk->sk_socket);
 }
 
-/* Open the multicast socket for discovery. */
-static int gsk_udp_mcast_open(struct gsk_bearer *brr,
-			      struct netlink_ext_ack *extack)
+/* Open the multicast socket for discovery on the link @ifindex. */
+int gsk_udp_mcast_open(struct gsk_bearer *brr, int ifindex,
+		       struct netlink_ext_ack *extack)
 {
 	struct gsk_addr group;
 	int err;
 
-	brr->ifindex = gsk_addr_ifindex(brr);
-	if (!brr->ifindex) {
+	if (!ifindex) {
 		NL_SET_ERR_MSG(extack, "no device has this address");
 		return -EADDRNOTAVAIL;
 	}
+	WRITE_ONCE(brr->ifindex, ifindex);
 	gsk_mcast_addr(brr, &group);
-	err = gsk_udp_bind(&brr->mcast_sock, &group, brr->ifindex, extack);
+	err = gsk_udp_open(&brr->mcast_sock, &group, ifindex, extack);
 	if (err == -EADDRINUSE)
 		NL_SET_ERR_MSG(extack, "another bearer already uses this "
 				       "device and port for discovery");
@@ -405,20 +405,9 @@ static int gsk_udp_mcast_open(struct gsk_bearer *brr,
 		return err;
 	err = gsk_mcast_join(brr, gsk_udp_sk(&brr->ucast_sock)->sk_socket,
 			     gsk_udp_sk(&brr->mcast_sock)->sk_socket);
-	if (err)
+	if (err) {
 		NL_SET_ERR_MSG(extack, "cannot join the multicast group");
-	return err;
-}
-
-int gsk_udp_open(struct gsk_bearer *brr, struct netlink_ext_ack *extack)
-{
-	int err =
-		gsk_udp_bind(&brr->ucast_sock, &brr->addr, brr->bound, extack);
-
-	if (!err && brr->discover) {
-		err = gsk_udp_mcast_open(brr, extack);
-		if (err)
-			gsk_udp_close(brr);
+		gsk_udp_close(&brr->mcast_sock);
 	}
 	return err;
 }
@@ -428,16 +417,4 @@ void gsk_udp_rebind(struct gsk_bearer *brr, int ifindex)
 {
 	if (!sock_bindtoindex(gsk_udp_sk(&brr->ucast_sock), ifindex, true))
 		WRITE_ONCE(brr->bound, ifindex);
-}
-
-void gsk_udp_mcast_close(struct gsk_bearer *brr)
-{
-	gsk_udp_unbind(&brr->mcast_sock);
-}
-
-/* Close both sockets. A receive callback may still be running on another CPU. */
-void gsk_udp_close(struct gsk_bearer *brr)
-{
-	gsk_udp_unbind(&brr->mcast_sock);
-	gsk_udp_unbind(&brr->ucast_sock);
 }

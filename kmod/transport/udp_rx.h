@@ -6,9 +6,11 @@
 
 void gsk_udp_init(struct gsk_bearers *b);
 void gsk_udp_exit(struct gsk_bearers *b);
-int gsk_udp_open(struct gsk_bearer *brr, struct netlink_ext_ack *extack);
-void gsk_udp_close(struct gsk_bearer *brr);
+int gsk_udp_open(struct gsk_udp *udp, const struct gsk_addr *addr, int ifindex,
+		 struct netlink_ext_ack *extack);
+int gsk_udp_mcast_open(struct gsk_bearer *brr, int ifindex,
+		       struct netlink_ext_ack *extack);
+void gsk_udp_close(struct gsk_udp *udp);
 void gsk_udp_rebind(struct gsk_bearer *brr, int ifindex);
-void gsk_udp_mcast_close(struct gsk_bearer *brr);
 
 #endif /* GSK_TRANSPORT_UDP_RX_H */

@@ -85,7 +85,7 @@ static u32 gsk_udp_init_flow(const struct gsk_bearer *brr,
 		fl4->daddr = to->v6.s6_addr32[0];
 		fl4->saddr = brr->addr.v6.s6_addr32[0];
 		fl4->flowi4_oif = ipv4_is_multicast(fl4->daddr) ?
-					  brr->ifindex :
+					  READ_ONCE(brr->ifindex) :
 					  READ_ONCE(brr->bound);
 		fl4->flowi4_proto = IPPROTO_UDP;
 		fl4->fl4_sport = brr->addr.port;
@@ -98,7 +98,7 @@ static u32 gsk_udp_init_flow(const struct gsk_bearer *brr,
 	fl6->fl6_sport = brr->addr.port;
 	fl6->fl6_dport = to->port;
 	fl6->flowi6_oif = ipv6_addr_is_multicast(&to->v6) ?
-				  brr->ifindex :
+				  READ_ONCE(brr->ifindex) :
 				  READ_ONCE(brr->bound);
 	return GSK_UDP_HDRS_V6;
 }

@@ -88,11 +88,44 @@ check 'a bound bearer ignores a better route through another device' works
 ip link del v1
 check 'the bearer reports that its device is gone' \
 	wait_for 10 prints ' removed +eth0$' 1 bearer show
-ip link add v1 up master br0 type veth peer name eth0 netns n1
-ip -n n1 link set eth0 up
-ip -n n1 addr add 10.0.0.1/24 dev eth0
-ip -n n2 neigh flush dev eth0
+# recreate NAME: give node 1 a new device eth0, which gets its address while it is called
+# NAME. Without a link-local address, the device causes no later change of addresses.
+recreate() {
+	ip link del v1 2>/dev/null
+	ip link add v1 up master br0 type veth peer name "$1" netns n1
+	ip -n n1 link set "$1" addrgenmode none
+	ip -n n1 addr add 10.0.0.1/24 dev "$1"
+	ip -n n1 link set "$1" name eth0 up
+	ip -n n2 neigh flush dev eth0
+}
+recreate eth0
 check 'the bearer works again when the device is created again' works
+recreate new0
+check 'the bearer follows a new device that is renamed' works
+ip -n n2 link set eth0 nomaster
+check 'the bearer reports that its address has left the VRF' \
+	wait_for 10 prints ' removed +blue$' 2 bearer show
+ip -n n2 link set eth0 master blue
+check 'the bearer works again when its address returns to the VRF' works
+leave
+
+# Node 2 starts afresh, so the nodes meet only if discovery works on node 1.
+discovered() {
+	ctl 2 bearer add 10.0.0.2 dev blue discover on && wait_for 30 all_in_view 2 1 2
+}
+ip -n n1 link del decoy
+for dev in '' eth0; do
+	ctl 1 bearer add 10.0.0.1 ${dev:+dev $dev} discover on
+	recreate eth0
+	check "discovery continues on a new device${dev:+ that the bearer is bound to}" discovered
+	leave
+done
+ctl 1 bearer add 10.0.0.1 dev eth0 discover on
+ip -n n1 addr del 10.0.0.1/24 dev eth0
+check 'a replacement for a bearer is refused if its address is wrong' \
+	prints 'not an address of this node' 1 bearer add 10.0.0.99 dev eth0 discover on
+ip -n n1 addr add 10.0.0.1/24 dev eth0
+check 'the old bearer then continues discovery' discovered
 check 'all nodes can be removed' nodes_down
 rm -r "$dir"
 finish
