@@ -11,38 +11,28 @@
 #include <linux/sysctl.h>
 #include "core/sysctl.h"
 
-static const char *const gsk_limit_name[GSK_LIMITS] = {
-	[GSK_MAX_MEMBERS] = "max_members",
-	[GSK_MAX_USER_MEMBERS] = "max_user_members",
-	[GSK_MAX_USER_GROUPS] = "max_user_groups",
-	[GSK_MAX_USER_KBYTES] = "max_user_kbytes",
-	[GSK_MAX_STATE_KBYTES] = "max_state_kbytes",
-	[GSK_MAX_STATE_IDLE_MS] = "max_state_idle_ms",
-	[GSK_USERNS_BEARERS] = "userns_bearers",
-};
-
 /*
- * Defaults of the initial namespace. A node may have as many members as the
- * engine supports. One user gets 1/16 of those and 1/8 of the cluster's groups,
- * which is enough for most applications and leaves enough for other users.
- * gsk_sysctl_init() computes the memory limit.
+ * Name, maximum and default in the initial namespace. A node may have as many
+ * members as the engine supports. One user gets 1/16 of those and 1/8 of the
+ * cluster's groups, which is enough for most applications and leaves enough for
+ * other users. gsk_sysctl_init() computes the default of the memory limit.
  */
-static unsigned int gsk_limit_default[GSK_LIMITS] = {
-	[GSK_MAX_MEMBERS] = GPE_LOCALS_MAX,
-	[GSK_MAX_USER_MEMBERS] = GPE_LOCALS_MAX / 16,
-	[GSK_MAX_USER_GROUPS] = GPE_GROUPS_MAX / 8,
-	[GSK_MAX_STATE_KBYTES] = SZ_64M / SZ_1K,
-	[GSK_MAX_STATE_IDLE_MS] = 3 * GROUP_XFER_ACCEPT_MS,
-};
-
-static unsigned int gsk_limit_max[GSK_LIMITS] = {
-	[GSK_MAX_MEMBERS] = GPE_LOCALS_MAX,
-	[GSK_MAX_USER_MEMBERS] = GPE_LOCALS_MAX,
-	[GSK_MAX_USER_GROUPS] = GPE_LOCALS_MAX,
-	[GSK_MAX_USER_KBYTES] = UINT_MAX,
-	[GSK_MAX_STATE_KBYTES] = SZ_1G / SZ_1K,
-	[GSK_MAX_STATE_IDLE_MS] = INT_MAX,
-	[GSK_USERNS_BEARERS] = 1,
+static struct {
+	const char *name;
+	unsigned int max;
+	unsigned int initial;
+} gsk_limits[GSK_LIMITS] = {
+	[GSK_MAX_MEMBERS] = { "max_members", GPE_LOCALS_MAX, GPE_LOCALS_MAX },
+	[GSK_MAX_USER_MEMBERS] = { "max_user_members", GPE_LOCALS_MAX,
+				   GPE_LOCALS_MAX / 16 },
+	[GSK_MAX_USER_GROUPS] = { "max_user_groups", GPE_LOCALS_MAX,
+				  GPE_GROUPS_MAX / 8 },
+	[GSK_MAX_USER_KBYTES] = { "max_user_kbytes", UINT_MAX },
+	[GSK_MAX_STATE_KBYTES] = { "max_state_kbytes", SZ_1G / SZ_1K,
+				   SZ_64M / SZ_1K },
+	[GSK_MAX_STATE_IDLE_MS] = { "max_state_idle_ms", INT_MAX,
+				    3 * GROUP_XFER_ACCEPT_MS },
+	[GSK_USERNS_BEARERS] = { "userns_bearers", 1, 0 },
 };
 
 /* Return the lower of the namespace's limit and that of the initial namespace. */
@@ -66,24 +56,24 @@ int gsk_sysctl_init(struct gsk_net *gn)
 		return -ENOMEM;
 	/* One user's unread messages may occupy a quarter of the memory. */
 	if (gn == init_gn)
-		gsk_limit_default[GSK_MAX_USER_KBYTES] =
+		gsk_limits[GSK_MAX_USER_KBYTES].initial =
 			clamp_t(u64, (u64)totalram_pages() * PAGE_SIZE / 4,
 				SZ_64M, (u64)UINT_MAX * SZ_1K) /
 			SZ_1K;
 	for (i = n; i < GSK_LIMITS; i++)
-		gn->limit[i] = gsk_limit_max[i];
+		gn->limit[i] = gsk_limits[i].max;
 	for (i = 0; i < n; i++) {
 		/* The initial namespace is always initialised first. */
-		gn->limit[i] = gn == init_gn ? gsk_limit_default[i] :
+		gn->limit[i] = gn == init_gn ? gsk_limits[i].initial :
 					       READ_ONCE(init_gn->limit[i]);
-		table[i].procname = gsk_limit_name[i];
+		table[i].procname = gsk_limits[i].name;
 		table[i].data = &gn->limit[i];
 		table[i].maxlen = sizeof(gn->limit[i]);
 		table[i].mode = 0644;
 		table[i].proc_handler = proc_douintvec_minmax;
 		table[i].extra1 = i == GSK_USERNS_BEARERS ? SYSCTL_ZERO :
 							    SYSCTL_ONE;
-		table[i].extra2 = gn == init_gn ? &gsk_limit_max[i] :
+		table[i].extra2 = gn == init_gn ? &gsk_limits[i].max :
 						  &init_gn->limit[i];
 	}
 	gn->sysctl = gsk_register_sysctl(gn->net, "net/group", table, n);
