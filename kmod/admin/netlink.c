@@ -259,13 +259,11 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 	return err;
 }
 
-static int gsk_nl_node_forget(struct sk_buff *req, struct genl_info *info)
+static int gsk_node_forget(struct gsk_net *gn, struct genl_info *info)
 {
-	struct gsk_net *gn = gsk_net(genl_info_net(info));
 	struct gpe_event ev = { .type = GPE_EV_FORGET, .forget_ret = -ENOLINK };
 
-	if (!gsk_node_start(gn))
-		gsk_run_task(gn, &ev);
+	gsk_run_task(gn, &ev);
 	if (ev.forget_ret)
 		NL_SET_ERR_MSG(info->extack,
 			       "the node has no quorum, or its view is changing");
@@ -360,7 +358,7 @@ static int gsk_addr_change(struct gsk_net *gn, struct genl_info *info)
 	}
 }
 
-/* Change the settings, bearers or peers of the node, which is started first. */
+/* Handle each command that changes the node, which is started first. */
 static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 {
 	struct gsk_net *gn = gsk_net(genl_info_net(info));
@@ -374,6 +372,8 @@ static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 	mutex_lock(&gn->cfg_lock);
 	if (info->genlhdr->cmd == GSOCK_CMD_NODE_SET)
 		err = gsk_node_change(gn, info);
+	else if (info->genlhdr->cmd == GSOCK_CMD_NODE_FORGET)
+		err = gsk_node_forget(gn, info);
 	else
 		err = gsk_addr_change(gn, info);
 	mutex_unlock(&gn->cfg_lock);
@@ -682,7 +682,7 @@ static const struct genl_ops gsk_genl_ops[] = {
 		.dumpit = gsk_nl_table_dump,
 	}, {
 		.cmd = GSOCK_CMD_NODE_FORGET,
-		.doit = gsk_nl_node_forget,
+		.doit = gsk_nl_change,
 		.flags = GENL_UNS_ADMIN_PERM,
 	},
 };

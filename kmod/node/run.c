@@ -93,14 +93,6 @@ static void gsk_cells_alloc(struct gsk_net *gn, struct list_head *cells)
 	}
 }
 
-static void gsk_cells_free(struct list_head *cells)
-{
-	struct list_head *cell, *next;
-
-	list_for_each_safe(cell, next, cells)
-		kfree(cell);
-}
-
 static void gsk_cells_add(struct gsk_net *gn, struct list_head *cells)
 {
 	lockdep_assert_held(&gn->lock);
@@ -164,8 +156,6 @@ static void gsk_run_rearm(struct gsk_net *gn)
 {
 	u64 at = gpe_next_deadline(gn->node);
 
-	if (gn->dead)
-		return;
 	if (at == U64_MAX)
 		hrtimer_try_to_cancel(&gn->run.timer);
 	/*
@@ -299,6 +289,7 @@ void gsk_run(struct gsk_net *gn, struct gpe_event *ev)
  */
 bool gsk_run_task(struct gsk_net *gn, struct gpe_event *ev)
 {
+	struct list_head *cell, *next;
 	LIST_HEAD(cells);
 	bool more;
 
@@ -306,7 +297,8 @@ bool gsk_run_task(struct gsk_net *gn, struct gpe_event *ev)
 		return false;
 	gsk_cells_alloc(gn, &cells);
 	more = __gsk_run(gn, ev, &cells);
-	gsk_cells_free(&cells);
+	list_for_each_safe(cell, next, &cells)
+		kfree(cell);
 	return more;
 }
 
@@ -365,7 +357,7 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 	pkt->off = rx->off;
 	rx->off = skb->len;
 	spin_lock_bh(&gn->lock);
-	if (gn->node && !gn->dead && gen == gn->peers_gen) {
+	if (!gn->dead && gen == gn->peers_gen) {
 		gsk_lock_budget_reset(gn);
 		gsk_reserve_enter(gn);
 		now = ktime_get_boottime_ns();
