@@ -287,14 +287,20 @@ static const char *const resumes[] = {
 };
 
 static const char *const states[] = {
-	[GROUP_ST_UNBOUND] = "unbound",
-	[GROUP_ST_JOINING] = "joining",
-	[GROUP_ST_JOINED] = "joined",
-	[GROUP_ST_SUSPENDED] = "suspended",
-	[GROUP_ST_LEAVING] = "leaving",
-	[GROUP_ST_LEFT] = "left",
-	[GROUP_ST_EVICTED] = "evicted",
-	[GROUP_ST_CLIENT] = "client",
+	[GROUP_STATE_NONE] = "none",
+	[GROUP_STATE_RECIPIENT] = "recipient",
+	[GROUP_STATE_WAIT] = "wait",
+	[GROUP_STATE_DONOR] = "donor",
+	[GROUP_STATE_LOST] = "lost",
+	[GROUP_STATE_KEEP] = "keep",
+	[GROUP_STATE_CONFLICT] = "conflict",
+};
+
+static const char *const statuses[] = {
+	[GROUP_ST_UNBOUND] = "unbound", [GROUP_ST_JOINING] = "joining",
+	[GROUP_ST_JOINED] = "joined",	[GROUP_ST_SUSPENDED] = "suspended",
+	[GROUP_ST_LEAVING] = "leaving", [GROUP_ST_LEFT] = "left",
+	[GROUP_ST_EVICTED] = "evicted", [GROUP_ST_CLIENT] = "client",
 };
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
@@ -342,9 +348,17 @@ const char *gsock_resumed_name(int resumed)
 }
 
 /*
- * gsock_state_name() - map GROUP_ST_* to its name
+ * gsock_state_name() - map GROUP_STATE_* to its name; 0 has no name
  */
 const char *gsock_state_name(int state)
 {
-	return lookup(states, COUNT(states), state);
+	return state ? lookup(states, COUNT(states), state) : "unknown";
+}
+
+/*
+ * gsock_status_name() - map GROUP_ST_* to its name
+ */
+const char *gsock_status_name(int status)
+{
+	return lookup(statuses, COUNT(statuses), status);
 }

@@ -396,8 +396,10 @@ int gsock_order_from_name(const char *name);
 const char *gsock_reason_name(int reason);
 /* Return the name of a GROUP_RESUMED_* value as a static string, or "unknown". */
 const char *gsock_resumed_name(int resumed);
-/* Return the name of a GROUP_ST_* value as a static string, or "unknown". */
+/* Return the name of a GROUP_STATE_* value as a static string, or "unknown". */
 const char *gsock_state_name(int state);
+/* Return the name of a GROUP_ST_* value as a static string, or "unknown". */
+const char *gsock_status_name(int status);
 /* Return the name of an enum gsock_node_state value as a static string, or "unknown". */
 const char *gsock_node_state_name(int state);
 /*

@@ -316,7 +316,10 @@ TEST(constants_have_names)
 	EXPECT_STREQ(gsock_order_name(6), "unknown");
 	EXPECT_STREQ(gsock_order_name(-1), "unknown");
 	EXPECT_STREQ(gsock_reason_name(GROUP_REASON_NODE_DOWN), "node down");
-	EXPECT_STREQ(gsock_state_name(GROUP_ST_EVICTED), "evicted");
+	EXPECT_STREQ(gsock_status_name(GROUP_ST_EVICTED), "evicted");
+	EXPECT_STREQ(gsock_state_name(GROUP_STATE_RECIPIENT), "recipient");
+	EXPECT_STREQ(gsock_state_name(GROUP_STATE_CONFLICT), "conflict");
+	EXPECT_STREQ(gsock_state_name(0), "unknown");
 	EXPECT_STREQ(gsock_node_state_name(GSOCK_NODE_STATE_STOPPED),
 		     "stopped");
 	EXPECT_STREQ(gsock_node_state_name(99), "unknown");

@@ -74,7 +74,7 @@ static void add_socket(struct scan *scan, int pid, int fd)
 
 	process_text(pid, command);
 	query_socket(pid, fd, &addr, &status);
-	state = gsock_state_name(status.state);
+	state = gsock_status_name(status.state);
 	table_cell(scan->table, "%d", pid);
 	table_cell(scan->table, "%s", command);
 	table_cell(scan->table, "%s", *addr.sgr_name ? addr.sgr_name : "-");
