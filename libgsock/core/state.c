@@ -21,6 +21,21 @@ static ssize_t result(ssize_t ret, int saved)
 }
 
 /*
+ * Return 0 if @fd is the descriptor of a transfer, or else -errno. On a group's
+ * socket, the same system calls would multicast the snapshot and leave the group.
+ */
+static int check_transfer(int fd)
+{
+	socklen_t len = sizeof(int);
+	int saved = errno, type, family;
+
+	if (getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &len) ||
+	    getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &family, &len))
+		return result(-1, saved);
+	return type == SOCK_STREAM && family == gsock_family() ? 0 : -EINVAL;
+}
+
+/*
  * gsock_set_state() - set GROUP_STATE
  */
 int gsock_set_state(int fd, const struct group_state *state)
@@ -49,8 +64,10 @@ int gsock_state_send(int xfer, const void *data, size_t len)
 {
 	int saved = errno;
 	size_t done;
-	ssize_t n;
+	ssize_t n = check_transfer(xfer);
 
+	if (n)
+		return n;
 	for (done = 0; done < len; done += n) {
 		n = write(xfer, (const char *)data + done, len - done);
 		if (n < 0)
@@ -81,8 +98,10 @@ int gsock_state_recv(int xfer, size_t max, void **data, size_t *len)
 	size_t size = 0, done = 0;
 	char *buf = NULL, extra;
 	int saved = errno;
-	ssize_t n;
+	ssize_t n = check_transfer(xfer);
 
+	if (n)
+		return n;
 	do {
 		n = done == size ? grow(&buf, &size, max) : 0;
 		if (n)
@@ -110,7 +129,7 @@ int gsock_state_recv(int xfer, size_t max, void **data, size_t *len)
  */
 int gsock_state_confirm(int xfer)
 {
-	int saved = errno;
+	int saved = errno, err = check_transfer(xfer);
 
-	return result(shutdown(xfer, SHUT_RD), saved);
+	return err ? err : result(shutdown(xfer, SHUT_RD), saved);
 }

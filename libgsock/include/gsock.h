@@ -360,8 +360,11 @@ int gsock_state_accept(int fd);
 /*
  * As the donor, write len bytes as the whole snapshot to the descriptor xfer, and
  * mark the snapshot as complete. Blocks until the recipient has read all but the
- * last MiB. -ECONNRESET: the transfer has failed. -EINTR: a signal arrived; close
- * xfer.
+ * last MiB. If the recipient does not accept the transfer, even a short snapshot
+ * blocks until its deadline: GROUP_XFER_ACCEPT_MS after it has read its event. To
+ * keep serving meanwhile, call this in a thread or child. -ECONNRESET: the transfer
+ * has failed. -EINTR: a signal arrived; close xfer. -EINVAL, also from the next two
+ * functions: xfer is a socket that gsock_state_accept() has not returned.
  */
 int gsock_state_send(int xfer, const void *data, size_t len);
 /*

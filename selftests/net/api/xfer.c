@@ -393,6 +393,21 @@ TEST_F(xfer, library_transfers_a_buffer)
 	EXPECT_EQ(0, gsock_state_confirm(self->from));
 }
 
+TEST_F(xfer, library_refuses_the_group_socket)
+{
+	void *data;
+	size_t len;
+
+	BEGIN();
+	EXPECT_EQ(-EINVAL, gsock_state_send(self->a, "state", 5));
+	EXPECT_EQ(-EINVAL, gsock_state_recv(self->a, 99, &data, &len));
+	EXPECT_EQ(-EINVAL, gsock_state_confirm(self->b));
+	EXPECT_EQ(-EINVAL,
+		  gsock_state_confirm(socket(AF_UNIX, SOCK_STREAM, 0)));
+	EXPECT_EQ(GROUP_ST_JOINED, status(self->a).state);
+	EXPECT_EQ(0, status(self->a).sent);
+}
+
 TEST_F(xfer, recipient_can_donate_before_it_closes)
 {
 	BEGIN();
