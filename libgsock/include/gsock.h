@@ -96,6 +96,7 @@ int gsock_member_addr(int fd, const struct group_member *member,
 
 /*
  * Subscribe to events. mask has the bit 1 << GROUP_EV_* set for each event type.
+ * The GROUP_EV_* values are bit numbers: without the shift, they select other events.
  * By default a socket receives only messages. -EINVAL: unknown event type.
  */
 int gsock_set_events(int fd, unsigned int mask);
@@ -181,8 +182,10 @@ int gsock_get_nodes(int fd, struct group_nodes *view, struct group_node *nodes,
 
 /*
  * Multicast len bytes as one message to all members, including the sender. order
- * is GROUP_ORDER_* or GSOCK_ORDER_DEFAULT; flags is 0 or MSG_DONTWAIT. The call
- * blocks until flow control admits the whole message, and never raises SIGPIPE.
+ * is GROUP_ORDER_* or GSOCK_ORDER_DEFAULT. An order of 0 is not the default: it is
+ * GROUP_ORDER_NONE, which sends unordered. flags is 0 or MSG_DONTWAIT. The call
+ * blocks until flow control admits the whole message, and for as long as the socket
+ * is suspended. It never raises SIGPIPE.
  * The data is copied. -EAGAIN: the call would block; poll for POLLOUT. -EDEADLK:
  * read from this socket first. -EMSGSIZE: the message exceeds the group's maximum
  * size. -EPIPE: the socket is no longer a member.
@@ -343,9 +346,14 @@ const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
 /* ---- State transfer ---- */
 
 /*
- * Take part in state transfer, as state->flags requests. Call this before
- * gsock_join(). The member then receives GROUP_EV_STATE events; see group(7).
- * -EINVAL: unknown flag.
+ * Take part in state transfer. Call this before gsock_join(), with the role
+ * GROUP_XFER_DONATE or GROUP_XFER_RECEIVE in state->flags. The member then receives
+ * GROUP_EV_STATE events; see group(7). After the join, call it again with the same
+ * role to replace the other flags and the hint. GROUP_XFER_DISCARD, which resolves
+ * GROUP_STATE_CONFLICT, acts only in such a later call. -EBUSY: the state cannot be
+ * discarded, because it is the current one; keep it. -EINVAL: a flag is unknown, or
+ * the role is missing. -EISCONN: the socket has joined without this role.
+ * -EOPNOTSUPP: the socket has the type SOCK_DGRAM.
  */
 int gsock_set_state(int fd, const struct group_state *state);
 /*
