@@ -139,7 +139,22 @@ class Group:
         return f"<gsock.Group {self.name!r} fd={self._io.fd}>"
 
     def _call(self, function: Any, *args: Any) -> int:
-        return c.call(self.name, function, self._io.fd, *args)
+        try:
+            return c.call(self.name, function, self._io.fd, *args)
+        except (ConnectionResetError, BrokenPipeError) as error:
+            raise c.error(self.name, error.errno, self._cause(error)) from None
+
+    def _cause(self, error: OSError) -> Optional[str]:
+        """Return the text for ECONNRESET or EPIPE, which each have several causes."""
+        status = c.Status()
+        c.get_status(self._io.fd, status)
+        if status.state == c.ST_EVICTED:
+            return "this socket was evicted as too slow or too large: join or connect again"
+        if status.error == errno.ECONNRESET:
+            return "the last member has left the group: connect again"
+        if error.errno == errno.ECONNRESET:
+            return "this node was partitioned: messages may be lost"
+        return None
 
     def _enter(self, function: Any, wait: bool) -> Steps:
         """Join or connect, and return the Group. Close it on failure."""
@@ -341,6 +356,9 @@ class Group:
         raise ESTALE otherwise. order: override the group's default order. wait: if
         False, raise BlockingIOError instead of blocking on flow control. After an
         error or a timeout, the message has not been sent.
+
+        The call also blocks while the socket is suspended. So a leader passes view, and
+        either wait=False or uses set_suspend_signal(); see group(7).
         """
         call = self._send_call(data, to, view, order)
         if wait:
@@ -445,10 +463,12 @@ class Group:
         query = c.Query((yield from self._reserve(pending)), replies)
         try:
             yield from self._send_query(address, query, payload, deadline)
-        except BaseException:
+        except BaseException as error:
             # A signal handler may have raised just after the query was sent.
             if c.cancel(self._io.fd, query.id) and not pending.complete:
                 self._release(query.id)
+            if anycast and isinstance(error, OSError) and error.errno == errno.EHOSTUNREACH:
+                return [Reply(b"", Member(0, 0, 0), Reason.NO_MEMBERS)]
             raise
         try:
             yield from self._read_until(lambda: pending.complete, pending, False)
@@ -484,11 +504,16 @@ class Group:
 
         to: query only this member. any: query one member that has flow control
         credit. replies: the number of replies to collect; 0 means one from each
-        member. order: as for send(). Use Order.SAFE if the query changes replicated
-        state, so that a reply proves that the change will survive.
+        member. order: as for send().
+
+        A query that changes replicated state must go to all members: with to or any,
+        it changes only one replica, whatever its order. Use Order.SAFE for it, so that
+        a reply proves that the change will survive.
 
         A member that declines, leaves or misses the timeout yields a Reply with that
-        reason. TimeoutError is raised if the replies cannot be read in time, or the
+        reason. If there is no member to query, the only Reply has the reason
+        NO_MEMBERS; but if the member in to has already left, EHOSTUNREACH is raised.
+        TimeoutError is raised if the replies cannot be read in time, or the
         query cannot be sent. A socket has up to 64 outstanding queries, and further
         ones wait. Unless it joined with loopback=False, a member also receives its
         own query to all members.
@@ -718,6 +743,11 @@ def _open(
     """Return an unbound socket with these options; see join()."""
     if state not in (None, Xfer.RECEIVE, Xfer.DONATE):
         raise ValueError(f"state must be Xfer.RECEIVE or Xfer.DONATE: {state!r}")
+    if props.order is Order.NONE and (not props.orders or props.orders >> Order.TOTAL & 1):
+        raise ValueError(
+            "Order.NONE is the default order only if Props.orders excludes Order.TOTAL: "
+            "set orders, or pass order=Order.NONE to each send()"
+        )
     group = Group(name)
     group._call(c.set_info, 1)
     group._call(c.set_events, c.ALL_EVENTS if events else 0)
@@ -777,6 +807,9 @@ def connect(name: str, *, events: bool = False, timeout: Optional[float] = None)
 
     A client receives only unicasts. events: also receive Suspended and Resumed.
     Without a timeout, the call waits for as long as the node has no quorum.
+
+    Once the last member has left, the client raises ConnectionResetError for good,
+    even if new members join. Close it, and connect again.
     """
     deadline = deadline_of(timeout)
     group = _open(name, events)

@@ -16,6 +16,7 @@ EV_VIEW, EV_SUSPENDED, EV_RESUMED, EV_NODES, EV_STATE = 0, 1, 2, 4, 5
 ALL_EVENTS = 31
 MAJORITY = 1
 JOINED = 1
+ST_EVICTED = 6
 ADDR_ANY = 2
 GAP = 1
 TO_MAX = 64
@@ -145,6 +146,16 @@ class View(ctypes.Structure):
     _fields_ = [("id", ViewId), ("members", c_uint32), ("rank", c_uint32)]
 
 
+class Status(ctypes.Structure):
+    _fields_ = [
+        ("state", c_uint32),
+        ("error", c_int),
+        ("queued", c_uint32),
+        ("own_bytes", c_uint32),
+        ("counters", c_uint64 * 6),
+    ]
+
+
 class Identity(ctypes.Structure):
     _fields_ = [
         ("member", Address),
@@ -209,6 +220,7 @@ get_identity = _function("get_identity", c_int, c_int, POINTER(Address), POINTER
 get_nodes = _function("get_nodes", c_int, c_int, POINTER(Nodes), POINTER(Node), c_uint)
 get_owner = _function("get_owner", c_int, c_int, POINTER(Owner))
 get_props = _function("get_props", c_int, c_int, POINTER(Props))
+get_status = _function("get_status", c_int, c_int, POINTER(Status))
 get_view = _function("get_view", c_int, c_int, POINTER(View), POINTER(Member), c_uint)
 send = _function("send", c_int, c_int, *_ORDERED)
 send_to = _function("send_to", c_int, c_int, POINTER(Address), *_ORDERED)
@@ -235,8 +247,6 @@ rx_nodes = _function("rx_nodes", POINTER(Node), *_LIST)
 _NAME_RULE = "use 1 to 63 printable ASCII characters, without spaces or '/'"
 _LABEL_RULE = "use up to 31 printable ASCII characters, without spaces"
 
-TRANSFER_FAILED = "the state transfer has failed"
-
 # Errors for which strerror() does not name the cause. The key is an errno, or a
 # C function and an errno.
 _TEXTS: Dict[Any, str] = {
@@ -254,9 +264,6 @@ _TEXTS: Dict[Any, str] = {
     ("gsock_connect", errno.EINVAL): f"invalid group name: {_NAME_RULE}",
     ("gsock_connect", errno.ENAMETOOLONG): f"the group name is too long: {_NAME_RULE}",
     ("gsock_set_state", errno.EBUSY): "this member has the current state: keep it",
-    ("recv", errno.ECONNRESET): TRANSFER_FAILED,
-    ("send", errno.ECONNRESET): TRANSFER_FAILED,
-    ("shutdown", errno.ECONNRESET): TRANSFER_FAILED,
     ("gsock_set_label", errno.EINVAL): f"invalid label: {_LABEL_RULE}",
     ("gsock_set_label", errno.ENAMETOOLONG): f"the label is too long: {_LABEL_RULE}",
     ("gsock_set_props", errno.EINVAL):

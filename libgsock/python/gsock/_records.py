@@ -249,6 +249,8 @@ class Evicted(NamedTuple):
 class Props(NamedTuple):
     """Properties of a group. In a request, 0 requests nothing.
 
+    order: the default order. Order.NONE is 0, and is the default only if orders
+    excludes Order.TOTAL.
     orders: the mask of permitted orders, 1 << Order for each. msg_max: the maximum
     message size in bytes. mode: permission bits; read allows joining, and write
     allows sending. The mode applies only if the join creates the group, so check

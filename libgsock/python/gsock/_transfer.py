@@ -16,6 +16,10 @@ from ._wait import Steps, Wait, Waiters, deadline_of
 _CHUNK = 65536
 
 
+def _failed(name: str) -> OSError:
+    return c.error(name, errno.ECONNRESET, "the state transfer has failed")
+
+
 class _Channel(io.RawIOBase):
     """One end of a transfer. Each call is subject to the same deadline.
 
@@ -28,7 +32,10 @@ class _Channel(io.RawIOBase):
         self.deadline = deadline
 
     def _call(self, function: Any, *args: Any) -> int:
-        return c.call(self.waiters.name, function, self.waiters.fd, *args)
+        try:
+            return c.call(self.waiters.name, function, self.waiters.fd, *args)
+        except ConnectionResetError:
+            raise _failed(self.waiters.name) from None
 
     def _io(self, function: Any, buffer: Any, events: int) -> Steps:
         while True:
@@ -141,7 +148,7 @@ class State:
                 self._transfer = Waiters(group.name, fd)
             except ConnectionAbortedError:
                 # Whether a transfer fails before or after accept() is a race.
-                self._transfer = c.error(group.name, errno.ECONNRESET, c.TRANSFER_FAILED)
+                self._transfer = _failed(group.name)
             except OSError as error:
                 self._transfer = error
 

@@ -550,6 +550,33 @@ def test_errors_name_the_cause():
                 says("2000", errno.EMSGSIZE, call, bytes(2001))
 
 
+def test_errors_say_why_the_socket_has_ended():
+    with gsock.join("py-ended", events=False) as member, gsock.connect("py-ended") as slow:
+        with gsock.connect("py-ended") as client:
+            address = slow.me
+            raises(OSError, lambda: [member.send(bytes(1 << 20), to=address) for _ in range(99)])
+            assert "evicted" in raises(ConnectionResetError, list, slow)
+            assert "evicted" in raises(BrokenPipeError, slow.send, b"")
+            member.close()
+            assert "last member" in raises(ConnectionResetError, client.recv, timeout=10)
+            for call in (client.call, client.send):
+                assert "last member" in raises(ConnectionResetError, call, b"")
+
+
+def test_call_without_other_members_has_no_reply():
+    with gsock.join("py-alone") as group:
+        for anycast in (False, True):
+            error = refused(errno.EREMOTEIO, group.call, b"", any=anycast)
+            assert error.reply.reason == gsock.Reason.NO_MEMBERS
+
+
+def test_default_order_none_is_never_ignored():
+    props = gsock.Props(order=gsock.Order.NONE)
+    assert "orders" in raises(ValueError, gsock.join, "py-order", props=props)
+    with gsock.join("py-order", props=props._replace(orders=1 << props.order)) as group:
+        assert group.props.order == gsock.Order.NONE
+
+
 def test_iteration_ends_after_the_final_view():
     with gsock.join("py") as group:
         group.send(b"last")
