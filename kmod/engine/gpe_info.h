@@ -160,11 +160,11 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
  * @slow: a node with a slow consumer that has blocked any sender for a second
  *	or more; known only on the group's nodes
  * @state_lost: a node with a member that has discarded its state
- * @xfer_tries: transfer attempts for a recipient that still lacks the state, 0
- *	if none began recently. If there are several such recipients, the
- *	highest count is shown
+ * @xfer_tries: transfer attempts for a recipient that still lacks the state,
+ *	unless its transfer has been running for long. If there are several such
+ *	recipients, the highest count is shown
  * @xfer_recipient: the node of that recipient
- * @xfer_donor: the node of its latest donor
+ * @xfer_donor: the node of its latest donor; 0 if that attempt was long ago
  * @donors: members that can donate the state once they have it
  * @synced: the donors that have it
  * @waiting: the node of a replica that waits for absent nodes or for a donor

@@ -223,6 +223,9 @@ static void gpe_group_fill_xfer(const struct gpe_node *node,
 	info->donors = grp->xfer->n_donors;
 	info->awaited = grp->state_pending ? gpe_absent_find(node, grp) : 0;
 	list_for_each_entry(rep, &grp->xfer->replicas, list) {
+		bool recent = node->ctx.now - rep->assigned_ns <=
+			      GPE_XFER_ATTEMPT_NS;
+
 		info->synced += rep->synced && rep->can_donate;
 		if (rep->blocked == GPE_XFER_WAIT)
 			info->waiting = rep->addr.node;
@@ -231,11 +234,11 @@ static void gpe_group_fill_xfer(const struct gpe_node *node,
 		if (rep->discarded)
 			info->state_lost = rep->addr.node;
 		if (rep->synced || rep->tries <= info->xfer_tries ||
-		    node->ctx.now - rep->assigned_ns > GPE_XFER_ATTEMPT_NS)
+		    (rep->receiving && !recent))
 			continue;
 		info->xfer_tries = rep->tries;
 		info->xfer_recipient = rep->addr.node;
-		info->xfer_donor = rep->donor.node;
+		info->xfer_donor = recent ? rep->donor.node : 0;
 	}
 }
 

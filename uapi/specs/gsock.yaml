@@ -556,13 +556,15 @@ attribute-sets:
         type: u32
         doc: |
           Number of donors tried for a recipient that still lacks the state; 0
-          if no state transfer has started recently.
+          if there is none, or its transfer has been running for 20 seconds.
       - name: xfer-recipient
         type: u32
         doc: Node of that recipient.
       - name: xfer-donor
         type: u32
-        doc: Node of its most recent donor.
+        doc: |
+          Node of its most recent donor; 0 if that transfer has failed, and none
+          has started for 20 seconds.
       - name: state-discarded
         type: u32
         doc: |

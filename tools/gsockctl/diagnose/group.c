@@ -67,9 +67,18 @@ static void check_xfer(struct report *r, const struct gsock_rec *group)
 	char process[32] = "the program";
 	unsigned int pid;
 
-	if (!tries || !a || !b)
+	if (!tries || !a)
 		return;
 	node_text(to, gsock_rec_str(a, GSOCK_A_NODE_HOST), recipient);
+	if (!from)
+		add_msg(r->problems,
+			"group %s: a member on node %s has no state, and has "
+			"not "
+			"retried its failed transfer: check that it runs, and "
+			"that it accepts and reads each state transfer",
+			name, recipient);
+	if (!b)
+		return;
 	node_text(from, gsock_rec_str(b, GSOCK_A_NODE_HOST), donor);
 	pid = only_member(r, name, from);
 	if (pid)
