@@ -371,6 +371,8 @@ void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error,
 	gsk->rxq.evicted_pending = reason == GPE_REASON_OVERRUN;
 	/* sendmsg reads @gone without the lock. */
 	WRITE_ONCE(gsk->gone, true);
+	if (gsk->xfer.rx_state >= GSK_XFER_RX_OFFERED)
+		gsk_queue_lose_state(gsk, &gsk->xfer.rx_vid);
 	gsk_query_end_all(gsk);
 	gsk_queue_set_error(gsk);
 	gsk_orphan_del(gsk);

@@ -143,7 +143,7 @@ static bool gsk_xfer_is_offer(const struct gsk_sock *gsk,
 }
 
 /*
- * Handle a state transfer record that the cursor passes. The recipient reads
+ * Handle a state transfer record that the cursor passes. The recipient keeps
  * multicasts again from here on, unless the transfer has already failed. The
  * bootstrap of another member makes the state of this replica obsolete.
  */
@@ -404,7 +404,9 @@ struct gpe_rec *gsk_queue_peek(const struct gsk_sock *gsk)
 	struct gpe_rec *msg;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (rxq->purged || (gsk->xfer.discarding && rxq->skipping))
+	/* What follows a snapshot is held until the recipient has installed it. */
+	if (rxq->purged || (gsk->xfer.needs_state && rxq->skipping) ||
+	    gsk_xfer_rx_state_at(gsk, &gsk->xfer.vid) >= GSK_XFER_RX_OFFERED)
 		return NULL;
 	msg = list_first_entry(&rxq->unicast, struct gpe_rec, link);
 	if (!list_empty(&rxq->unicast) &&
@@ -535,8 +537,10 @@ void gsk_queue_lose_state(struct gsk_sock *gsk, const struct gpe_vid *vid)
 	lockdep_assert_held(&gsk->gn->lock);
 	if (gsk_vid_equal(&gsk->xfer.rx_vid, vid))
 		gsk->xfer.rx_state = GSK_XFER_RX_NONE;
-	if (gsk_vid_equal(&gsk->xfer.vid, vid))
+	if (gsk_vid_equal(&gsk->xfer.vid, vid)) {
 		gsk->xfer.needs_state = true;
+		gsk->rxq.skipping = true;
+	}
 	if (gsk->closed)
 		return;
 	gsk->xfer.lost_vid = *vid;
@@ -586,6 +590,8 @@ static void gsk_queue_xfer_offered(struct gsk_sock *gsk,
 			       jiffies + GSK_XFER_ACCEPT_TIMEOUT);
 	if (!gsk_sock_has_addr(gsk, &xfer->recipient))
 		return;
+	if (gsk->xfer.rx_state >= GSK_XFER_RX_OFFERED)
+		gsk_queue_lose_state(gsk, &gsk->xfer.rx_vid);
 	gsk->xfer.rx_vid = xfer->vid;
 	gsk->xfer.rx_state = GSK_XFER_RX_OFFERED;
 }

@@ -83,7 +83,6 @@ static void gsk_slow_discard(struct gsk_sock *gsk)
 {
 	gsk_inc_stat(gsk->gn, GPE_CNT_SLOW_RESYNCED);
 	gsk->xfer.discarding = true;
-	gsk->rxq.skipping = true;
 	gsk_queue_lose_state(gsk, &gsk->xfer.vid);
 }
 

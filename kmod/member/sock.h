@@ -72,9 +72,9 @@ struct gsk_sock_snd {
 /* Progress of the last state transfer of which a member is the recipient. */
 enum gsk_xfer_rx_state {
 	GSK_XFER_RX_NONE, /* no transfer yet, or it has failed */
+	GSK_XFER_RX_DONE, /* confirmed. The following states are unfinished */
 	GSK_XFER_RX_OFFERED, /* the application has yet to call accept() */
 	GSK_XFER_RX_ACTIVE,
-	GSK_XFER_RX_DONE,
 };
 
 /**

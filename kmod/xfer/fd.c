@@ -80,6 +80,7 @@ bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid, bool got)
 		gsk->xfer.needs_state = true;
 	while (!gsk_queue_apply_options(gsk))
 		gsk_lock_yield(gn);
+	gsk_wake_sock(gsk, GSK_WAKE_READ);
 	spin_unlock_bh(&gn->lock);
 	ev.xfer.handle = &gsk->local;
 	ev.xfer.vid = *vid;

@@ -385,9 +385,11 @@ int gsock_state_send(int xfer, const void *data, size_t len);
 int gsock_state_recv(int xfer, size_t max, void **data, size_t *len);
 /*
  * Confirm that the member has installed the snapshot that it has read from xfer.
- * Only then does it receive messages and donate. If xfer is closed without this
- * call, the state is requested again. -ENOTCONN: the snapshot was not read to its
- * end. -ECONNRESET: the transfer has failed, and another event follows.
+ * Only then does it donate, and do the records that follow GROUP_STATE_RECIPIENT
+ * become readable; another thread may wait in gsock_recv() meanwhile. If xfer is
+ * closed without this call, the state is requested again. -ENOTCONN: the snapshot
+ * was not read to its end. -ECONNRESET: the transfer has failed, and another event
+ * follows.
  */
 int gsock_state_confirm(int xfer);
 

@@ -80,12 +80,11 @@ class Replica:
         """Replace the state, but only by a complete snapshot."""
         try:
             async with event.aopen() as stream:
-                accounts, results = json.loads(await stream.read())
+                self.accounts, self.results = json.loads(await stream.read())
         except (OSError, ValueError) as error:
             print(f"no state yet: {error}", file=sys.stderr)  # another event follows
             return
-        self.accounts, self.results = accounts, results
-        print(f"serving {len(accounts)} accounts", flush=True)
+        print(f"serving {len(self.accounts)} accounts", flush=True)
 
     async def on_state(self, event):
         match event.kind:

@@ -29,6 +29,9 @@ _BACKLOG_MAX = 16 << 20
 _RECORD_COST = 256
 # Longest interval, in seconds, at which a condition without a poll event is tested.
 _RECHECK = 0.05
+# Seconds past its deadline that a query waits for the kernel to end it. The kernel
+# does not if the replies have arrived, but are held for a state transfer.
+_GRACE = 1.0
 
 # Keys of Wait: the backlog has a record; more may be read ahead; a query may be sent.
 _RECORD, _READ_AHEAD, _ROOM = "record", "read ahead", "room"
@@ -130,7 +133,6 @@ class Group:
         self._backlog: Deque[Record] = deque()
         self._backlog_bytes = 0
         self._taken_at = 0.0  # when recv() last returned a record
-        self._awaits_state = False  # the next records may follow a failed transfer
         self._pending: Dict[int, _Pending] = {}  # by query id
         self._query_id = 0
         self._state = c.State()  # the last value of GROUP_STATE
@@ -403,11 +405,17 @@ class Group:
 
     # ---- queries ----
 
-    def _read_until(self, done: Callable[[], bool], key: Any, timed: bool) -> Steps:
+    def _may_read_ahead(self) -> bool:
+        """Return False if nothing more can be read until recv() is called."""
+        last = self._backlog[-1] if self._backlog else None
+        held = isinstance(last, State) and last.kind == StateKind.RECIPIENT
+        return self._backlog_bytes < _BACKLOG_MAX and not held
+
+    def _read_until(self, done: Callable[[], bool], key: Any, grace: float) -> Steps:
         """Read ahead until done(), which changes together with notify(key)."""
         stopped_at = None
         while not done():
-            if self._backlog_bytes < _BACKLOG_MAX and not self._awaits_state:
+            if self._may_read_ahead():
                 stopped_at = None
                 try:
                     if self._read():
@@ -415,13 +423,13 @@ class Group:
                     raise c.error(self.name, errno.EPIPE)
                 except BlockingIOError:
                     pass
-                yield Wait(POLLIN, (key,), timed=timed)
+                yield Wait(POLLIN, (key,), grace=grace)
                 continue
             now = time.monotonic()
             stopped_at = max(stopped_at or now, self._taken_at)
             if self._io.fd < 0:
                 raise c.error(self.name, errno.EBADF)
-            if self._backlog and now >= stopped_at + c.DEADLOCK_SECONDS:
+            if now >= stopped_at + c.DEADLOCK_SECONDS:
                 raise c.error(self.name, errno.EDEADLK)
             yield Wait(keys=(key, _READ_AHEAD), seconds=c.DEADLOCK_SECONDS / 4)
 
@@ -431,7 +439,7 @@ class Group:
     def _reserve(self, pending: _Pending) -> Steps:
         """Wait until the socket can have another query, and return its id."""
         try:
-            yield from self._read_until(self._has_room, _ROOM, True)
+            yield from self._read_until(self._has_room, _ROOM, 0)
             while self._query_id in self._pending or not self._query_id:
                 self._query_id = self._query_id % 0xFFFFFFFF + 1
             self._pending[self._query_id] = pending
@@ -471,7 +479,7 @@ class Group:
                 return [Reply(b"", Member(0, 0, 0), Reason.NO_MEMBERS)]
             raise
         try:
-            yield from self._read_until(lambda: pending.complete, pending, False)
+            yield from self._read_until(lambda: pending.complete, pending, _GRACE)
         finally:
             # The next read discards the remaining replies, and releases the id.
             if not pending.complete:
@@ -598,7 +606,6 @@ class Group:
 
     def _recv(self, wait: bool) -> Steps:
         while not self._backlog:
-            self._state_settled()
             try:
                 if not self._read():
                     return None
@@ -642,12 +649,6 @@ class Group:
         if record is None:
             raise StopAsyncIteration
         return record
-
-    def _state_settled(self) -> None:
-        """Permit reading ahead: the application has dealt with the last State."""
-        if self._awaits_state:
-            self._awaits_state = False
-            self._io.notify(_READ_AHEAD)
 
     def _read(self) -> bool:
         """Pass one record to its query or to the backlog. Return False at the end."""
@@ -704,10 +705,9 @@ class Group:
         return Evicted(view, Reason(event.reason))
 
     def _state_event(self, kind: StateKind) -> State:
-        self._awaits_state = kind == StateKind.RECIPIENT
         hint = c.rx_hint(self._rx)
         hint = ctypes.string_at(hint, c.HINT_LEN) if hint else b""
-        return State(kind, hint, self._io, self._state_settled)
+        return State(kind, hint, self._io)
 
     def _list(self, function: Any) -> List[Any]:
         n = c_uint()

@@ -7,7 +7,7 @@ import ctypes
 import errno
 import io
 from select import POLLIN, POLLOUT
-from typing import Any, AsyncIterator, BinaryIO, Callable, Iterator, Optional, Union
+from typing import Any, AsyncIterator, BinaryIO, Iterator, Optional, Union
 
 from . import _native as c
 from ._records import StateKind
@@ -117,8 +117,7 @@ class State:
         try:
             if record.kind == gsock.StateKind.RECIPIENT:
                 with record.open() as file:
-                    snapshot = json.load(file)
-                table = snapshot
+                    table = json.load(file)
             elif record.kind == gsock.StateKind.DONOR:
                 with record.open() as file:
                     file.write(json.dumps(table).encode())
@@ -133,12 +132,9 @@ class State:
     with zeros. A program can use them to request an incremental snapshot.
     """
 
-    def __init__(
-        self, kind: StateKind, hint: bytes, group: Waiters, installed: Callable[[], None]
-    ):
+    def __init__(self, kind: StateKind, hint: bytes, group: Waiters):
         self.kind = kind
         self.hint = hint
-        self._installed = installed if kind == StateKind.RECIPIENT else lambda: None
         self._transfer: Union[Waiters, OSError, None] = None
         # The kernel hands out transfers in the order of their events. Accepting here
         # ties this one to its event, in whatever order the program opens them.
@@ -168,10 +164,12 @@ class State:
         """Open a file to read or write the snapshot, for use in a with statement.
 
         The transfer succeeds only if the statement ends without an exception on both
-        sides. So a recipient parses the snapshot inside the statement, and replaces its
-        state right after it. If the snapshot cannot be loaded, or if the donor fails,
-        which raises ConnectionResetError, the recipient keeps its old state and goes on
-        reading: it gets no multicasts, is no donor, and another State follows.
+        sides. A recipient reads the whole snapshot, and replaces its state as the last
+        action inside the statement. Until the statement ends, the Group returns no
+        further record and no reply; from then on, another thread or task may apply
+        messages. If the snapshot cannot be loaded, or if the donor fails, which raises
+        ConnectionResetError, the recipient keeps its old state and goes on reading: it
+        gets no multicasts, is no donor, and another State follows.
 
         A donor takes the snapshot before it handles the next record, but may write it
         later, or in another thread. timeout: for the whole transfer.
@@ -183,7 +181,6 @@ class State:
             if channel.donor and not file.closed:
                 file.flush()
             channel.run(channel.finish_steps())
-        self._installed()
 
     @contextlib.asynccontextmanager
     async def aopen(self, timeout: Optional[float] = None) -> AsyncIterator[Stream]:
@@ -192,4 +189,3 @@ class State:
         with contextlib.closing(channel.waiters):
             yield Stream(channel)
             await channel.arun(channel.finish_steps())
-        self._installed()

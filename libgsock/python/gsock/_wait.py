@@ -28,7 +28,7 @@ class Wait(NamedTuple):
 
     events: POLLIN or POLLOUT of the descriptor, or 0. keys: also resume after
     Waiters.notify() of one of these. seconds: resume after this time at the latest.
-    timed: the deadline applies; False if the kernel ends the operation in time.
+    grace: seconds to add to the deadline, if the kernel should end the operation.
     block: a blocking form of the call. A thread without a deadline may make that
     call instead of waiting, and then sends True into the generator.
     """
@@ -36,7 +36,7 @@ class Wait(NamedTuple):
     events: int = 0
     keys: Tuple[Any, ...] = ()
     seconds: Optional[float] = None
-    timed: bool = True
+    grace: float = 0
     block: Optional[Callable[[], Any]] = None
 
 
@@ -111,9 +111,9 @@ class Waiters:
 
     def _seconds(self, wait: Wait, deadline: Optional[float]) -> Optional[float]:
         """Return the longest time to wait, or raise TimeoutError."""
-        if deadline is None or not wait.timed:
+        if deadline is None:
             return wait.seconds
-        left = deadline - time.monotonic()
+        left = deadline + wait.grace - time.monotonic()
         if left <= 0:
             raise _native.error(self.name, errno.ETIMEDOUT)
         return left if wait.seconds is None else min(left, wait.seconds)

@@ -462,6 +462,32 @@ async def test_state_that_fails_to_load_is_requested_again():
             assert (await b.arecv(timeout=10)).data == b"after"
 
 
+def test_recipient_may_read_on_while_a_thread_installs_the_state():
+    options = dict(events=False, state=gsock.Xfer.DONATE)
+    with gsock.join("py-hold", **options) as a, ThreadPoolExecutor() as pool:
+        state_of(a, gsock.StateKind.NONE)
+        with gsock.join("py-hold", **options) as b:
+            event = state_of(b, gsock.StateKind.RECIPIENT)
+            donate(a, b"state")
+            a.send(b"after")
+            with event.open() as file:
+                assert file.read() == b"state"
+                refused(errno.ETIMEDOUT, b.recv, timeout=0.1)
+                reply = pool.submit(b.call, b"held", to=a.me, timeout=0.5)
+                next(r for r in a if isinstance(r, gsock.Query)).reply(b"")
+                assert isinstance(reply.exception(10), TimeoutError)
+                reader = pool.submit(b.recv, timeout=10)
+            assert reader.result().data == b"after"
+
+
+def test_query_does_not_wait_behind_an_unread_state_event():
+    options = dict(events=False, state=gsock.Xfer.DONATE)
+    with gsock.join("py-unread", **options) as a:
+        state_of(a, gsock.StateKind.NONE)
+        with gsock.join("py-unread", **options) as b:
+            refused(errno.EDEADLK, b.call, b"", timeout=10)
+
+
 def test_each_event_has_its_own_transfer_and_hint():
     def member(hint):
         return gsock.join("py-hint", events=False, state=gsock.Xfer.DONATE, hint=hint)

@@ -12,6 +12,7 @@
 #include <netinet/in.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
@@ -476,6 +477,48 @@ TEST_F(xfer, max_recipients_queues_further_recipients)
 
 /* ---- messages during a transfer ---- */
 
+/* Send @fd a multicast and a unicast from @from, and wait until both are queued. */
+static bool queue_two(int from, int fd)
+{
+	uint64_t end = now_ms() + DEADLINE_MS;
+	struct sockaddr_group to;
+
+	if (gsock_self(fd, &to) || send(from, "all", 3, 0) != 3 ||
+	    gsock_send_to(from, &to, "u", 1, GSOCK_ORDER_DEFAULT, 0))
+		return false;
+	while (status(fd).queued < 2 && now_ms() < end)
+		poll(NULL, 0, 1);
+	return status(fd).queued == 2;
+}
+
+TEST_F(xfer, recipient_reads_nothing_until_it_confirms)
+{
+	struct epoll_event ev = { .events = EPOLLIN | EPOLLET };
+	int ep = epoll_create1(0), len = -1;
+
+	BEGIN();
+	ASSERT_TRUE(queue_two(self->a, self->b));
+	ASSERT_TRUE(copy(self->to, self->from));
+	ASSERT_EQ(0, epoll_ctl(ep, EPOLL_CTL_ADD, self->b, &ev));
+	EXPECT_EQ(0, epoll_wait(ep, &ev, 1, 0));
+	EXPECT_EQ(0, ioctl(self->b, FIONREAD, &len) || len);
+	EXPECT_EQ(EAGAIN, ERRNO(recv(self->b, block, 9, 0)));
+	ASSERT_EQ(0, shutdown(self->from, SHUT_RD));
+	EXPECT_EQ(1, epoll_wait(ep, &ev, 1, DEADLINE_MS));
+	EXPECT_EQ(2, drain(self->b));
+}
+
+TEST_F(xfer, recipient_that_leaves_skips_the_multicasts)
+{
+	BEGIN();
+	ASSERT_TRUE(queue_two(self->a, self->b));
+	ASSERT_EQ(0, shutdown(self->b, SHUT_WR));
+	ASSERT_EQ(0, fcntl(self->b, F_SETFL, 0));
+	set_timeo(self->b, SO_RCVTIMEO, DEADLINE_MS);
+	EXPECT_EQ(1, recv(self->b, block, 9, 0));
+	EXPECT_EQ(0, recv(self->b, block, 9, 0));
+}
+
 TEST_F(xfer, state_bytes_bounds_queued_messages)
 {
 	uint64_t end = now_ms() + DEADLINE_MS;
@@ -785,6 +828,45 @@ TEST_F(remote, anycast_avoids_a_recipient)
 		ASSERT_EQ(1, sendto(d, "?", 1, 0, (void *)&any, sizeof(any)));
 		ASSERT_EQ(1, next(self->a, block, 9, NULL));
 	}
+}
+
+TEST_F(remote, recipient_ignores_its_event)
+{
+	uint64_t end = now_ms() + 4 * DEADLINE_MS;
+	int unreported;
+
+	self->a = xfer_member(1);
+	ASSERT_EQ(GROUP_STATE_NONE, next_state(self->a));
+	self->b = xfer_member(2);
+	ASSERT_EQ(GROUP_STATE_RECIPIENT, next_state(self->b));
+	ASSERT_TRUE(queue_two(self->a, self->b));
+	/* At the deadline the multicast is dropped, and the unicast is released. */
+	EXPECT_EQ(0, polled(self->b, POLLIN));
+	ASSERT_EQ(1, poll(&(struct pollfd){ self->b, POLLIN, 0 }, 1,
+			  2 * DEADLINE_MS));
+	EXPECT_EQ(1, recv(self->b, block, 9, 0));
+	EXPECT_EQ(0, drain(self->b));
+	do
+		unreported = system(
+			"gsockctl status | grep -q 'node 2 .*has no state'");
+	while (unreported && now_ms() < end && !poll(NULL, 0, 2000));
+	EXPECT_EQ(0, unreported);
+}
+
+/* The program has not noticed that its first transfer has failed. */
+TEST_F(remote, next_transfer_replaces_an_unfinished_one)
+{
+	BEGIN();
+	ASSERT_EQ(3, send(self->a, "old", 3, 0));
+	ASSERT_EQ(3, next(self->a, block, 9, NULL));
+	ASSERT_EQ(0, gsock_flush(self->a, DEADLINE_MS));
+	set_int(self->a, GROUP_EVENTS, 1 << GROUP_EV_VIEW);
+	ASSERT_EQ(0, shell("/usr/bin/ip link set v2 down"));
+	EXPECT_EQ(0, next_view(self->a, &event));
+	ASSERT_EQ(0, shell("/usr/bin/ip link set v2 up"));
+	ASSERT_EQ(GROUP_STATE_DONOR, next_state(self->a));
+	ASSERT_EQ(sizeof(event), next(self->b, &event, sizeof(event), NULL));
+	EXPECT_EQ(GROUP_STATE_RECIPIENT, event.state);
 }
 
 /* Regression: a rejoined member without view events lost its state at each later view. */
