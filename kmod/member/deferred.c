@@ -57,12 +57,12 @@ static bool gsk_deferred_filter_log(struct gsk_sock *gsk)
 /* Do the socket's deferred work, and requeue it at the tail if some is left. */
 static void gsk_deferred_step(struct gsk_sock *gsk)
 {
+	bool done = gsk_deferred_filter_unicast(gsk);
 	struct gsk_net *gn = gsk->gn;
 
 	lockdep_assert_held(&gn->lock);
 	gn->cost += GSK_COST_VISIT;
-	if (gsk_deferred_filter_unicast(gsk) && gsk_queue_seek(gsk) &&
-	    gsk_deferred_filter_log(gsk))
+	if (gsk_queue_seek(gsk) && done && gsk_deferred_filter_log(gsk))
 		list_del_init(&gsk->rxq.deferred_node);
 	else
 		list_move_tail(&gsk->rxq.deferred_node, &gn->deferred);

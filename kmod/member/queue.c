@@ -291,12 +291,20 @@ static void gsk_queue_wake(struct gsk_sock *gsk)
 /* Like gsk_queue_skip(), but within the remaining lock budget. */
 bool gsk_queue_seek(struct gsk_sock *gsk)
 {
-	bool done = gsk_cursor_seek(gsk);
+	bool skipped = gsk->rxq.skipping;
+	struct gpe_rec *rec;
 
-	if (done && gsk->rxq.skipping)
+	gsk->rxq.skipping = !gsk_cursor_seek(gsk);
+	/* A replica without the state must not reply to a unicast query either. */
+	while (unlikely(gsk->xfer.needs_state) && (rec = gsk_queue_peek(gsk)) &&
+	       rec->rpc == GPE_RPC_QUERY && rec != gsk->rxq.reading) {
+		gsk_queue_decline(gsk, rec);
+		gsk_queue_del_unicast(gsk, rec);
+		gsk->rxq.skipping = gsk_lock_budget_exhausted(gsk->gn);
+	}
+	if (skipped && !gsk->rxq.skipping)
 		gsk_queue_wake(gsk);
-	gsk->rxq.skipping = !done;
-	return done;
+	return !gsk->rxq.skipping;
 }
 
 /**
@@ -841,6 +849,7 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 		if (!gsk_query_match_reply(gsk, rec))
 			return;
 	} else if (gsk->xfer.discarding ||
+		   (rec->rpc && gsk->xfer.needs_state && !gsk->rxq.cursor) ||
 		   (filter && !defer && !gsk_filter_run(gsk, rec))) {
 		gsk_queue_decline(gsk, rec);
 		return;

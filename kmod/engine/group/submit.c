@@ -147,20 +147,11 @@ static int gpe_submit_blocked(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return -EAGAIN;
 }
 
-/* Return true if member @addr awaits a state transfer, and so is not reading. */
-static bool gpe_awaits_state(const struct gpe_group *grp,
-			     const struct gpe_addr *addr)
-{
-	const struct gpe_replica *replica =
-		grp->xfer ? gpe_replica_find(grp->xfer, addr) : NULL;
-
-	return replica && !replica->synced;
-}
-
 /*
  * Anycast: set @ev->dst to another member, or return -EHOSTUNREACH if there is
- * none. A view may be large, so examine only GPE_ANYCAST_CANDIDATES members,
- * starting after the previous choice. Take the first with credit for
+ * none. Skip replicas without the state, but take a recipient as the last resort.
+ * A view may be large, so stop after GPE_ANYCAST_CANDIDATES members if any was
+ * eligible, starting after the previous choice. Take the first with credit for
  * GPE_ANYCAST_HEADROOM such messages: more credit does not show who reads
  * faster, since updates are infrequent and credit is never revoked. Failing
  * that, take the member with the most credit, preferring local members.
@@ -169,23 +160,28 @@ static int gpe_submit_anycast(struct gpe_ctx *ctx, struct gpe_group *grp,
 			      struct gpe_ev_submit *ev)
 {
 	const struct gpe_view *view = grp->latest;
-	u32 left = min_t(u32, view->n, GPE_ANYCAST_CANDIDATES),
-	    i = grp->anycast_last;
+	u32 n, i = grp->anycast_last;
 	u64 ample = (u64)GPE_ANYCAST_HEADROOM * gpe_cost(ev->len);
 	const struct gpe_addr *best = NULL;
 	u64 best_score = 0;
 
-	while (left-- && best_score <= 2 * ample) {
+	for (n = 0; n < view->n && best_score <= 2 * ample; n++) {
 		const struct gpe_addr *addr = &view->m[++i % view->n].addr;
+		const struct gpe_replica *replica =
+			grp->xfer ? gpe_replica_find(grp->xfer, addr) : NULL;
 		int rank = gpe_rank_of(ctx, addr->node, addr->inc);
 		u64 score;
 
+		if (best && n >= GPE_ANYCAST_CANDIDATES)
+			break;
+		if (replica && !replica->synced && !replica->receiving)
+			continue;
 		if (rank < 0 || ((u32)rank == ctx->ep.self &&
 				 addr->port == (*ev->handle)->port))
 			continue;
 		score = 1 + 2 * gpe_credit_available_at(ctx, grp, rank) +
 			((u32)rank == ctx->ep.self);
-		if (score > best_score && gpe_awaits_state(grp, addr))
+		if (replica && !replica->synced)
 			score = 0;
 		if (best && score <= best_score)
 			continue;

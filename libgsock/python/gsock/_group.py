@@ -512,7 +512,7 @@ class Group:
 
         to: query only this member. any: query one member that has flow control
         credit. replies: the number of replies to collect; 0 means one from each
-        member. order: as for send().
+        member. order: as for send(). A replica without the state always declines.
 
         A query that changes replicated state must go to all members: with to or any,
         it changes only one replica, whatever its order. Use Order.SAFE for it, so that

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include "gsock.h"
 #include "harness.h"
 #include "sockets.h"
 
@@ -109,6 +110,53 @@ TEST(donor_reads_the_latest_hint)
 	ASSERT_EQ(sizeof(in), next(a, &in, sizeof(in), &flags));
 	EXPECT_EQ(GROUP_STATE_DONOR, in.ev.state);
 	EXPECT_STREQ("second", in.hint);
+}
+
+/* Send a query from @fd to the member @to. Return 0 or -errno. */
+static int query(int fd, int to)
+{
+	struct group_query q = { .id = 1 };
+	struct sockaddr_group addr;
+
+	return gsock_self(to, &addr) ?:
+		       gsock_query(fd, &addr, &q, "?", 1, GROUP_ORDER_FIFO, 0);
+}
+
+static bool declined(int fd)
+{
+	static struct gsock_rx *rx;
+
+	return (rx || !gsock_rx_new(&rx, 100)) && wait_for(fd, POLLIN) &&
+	       gsock_recv(fd, rx, 0) > 0 && gsock_rx_reply(rx) &&
+	       gsock_rx_reply(rx)->reason == GROUP_REASON_DECLINED;
+}
+
+TEST(replica_without_state_serves_no_anycast_and_no_query)
+{
+	struct sockaddr_group to = { AF_GROUP, .sgr_kind = GROUP_ADDR_ANY };
+	int plain = join("stateless");
+	int fd = replica("stateless", GROUP_XFER_DONATE | GROUP_XFER_EXISTING,
+			 "");
+
+	ASSERT_TRUE(wait_for(fd, POLLIN));
+	EXPECT_EQ(-EHOSTUNREACH,
+		  gsock_send_to(plain, &to, "x", 1, GROUP_ORDER_FIFO, 0));
+	/* One query is queued behind the event, and one finds the queue empty. */
+	ASSERT_EQ(0, query(plain, fd));
+	ASSERT_EQ(GROUP_STATE_WAIT, next_state(fd));
+	ASSERT_TRUE(declined(plain));
+	ASSERT_EQ(0, query(plain, fd));
+	ASSERT_TRUE(declined(plain));
+	EXPECT_EQ(0, polled(fd, POLLIN));
+	ASSERT_EQ(0, gsock_self(fd, &to));
+	ASSERT_EQ(0, gsock_send_to(plain, &to, "x", 1, GROUP_ORDER_FIFO, 0));
+	EXPECT_EQ(0, next_state(fd));
+	/* A query behind the event that provides the state is kept. */
+	ASSERT_EQ(0, set_state(fd, GROUP_XFER_DONATE, ""));
+	ASSERT_TRUE(wait_for(fd, POLLIN));
+	ASSERT_EQ(0, query(plain, fd));
+	EXPECT_EQ(GROUP_STATE_NONE, next_state(fd));
+	EXPECT_EQ(0, next_state(fd));
 }
 
 /* Join as another user, who may read the group but not write to it. */

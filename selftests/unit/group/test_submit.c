@@ -377,6 +377,7 @@ static void gpe_submit_anycast__unsynced_member_is_last_resort(void **state)
 	u_wait(net, u_members(a) == 3, 1000);
 	grp = gpe_group_by_name(&net->node[0].host.engine->ctx, "g");
 	gpe_replica_get(gpe_xfer_group_get(grp), &near);
+	gpe_replica_find(grp->xfer, &near)->receiving = true;
 	assert_int_equal(u_query(net, a, true, 7, 8, 1), 0);
 	assert_int_equal(u_query(net, a, true, 7, 8, 2), 0);
 	u_wait(net, u_got(b, 1) && u_got(b, 2), 1000);
@@ -384,6 +385,9 @@ static void gpe_submit_anycast__unsynced_member_is_last_resort(void **state)
 	u_wait(net, u_members(a) == 2, 1000);
 	assert_int_equal(u_query(net, a, true, 7, 8, 3), 0);
 	u_wait(net, u_got(c, 3), 1000);
+	/* Without a transfer, it is not chosen at all. */
+	gpe_replica_find(grp->xfer, &near)->receiving = false;
+	assert_int_equal(u_query(net, a, true, 7, 8, 4), -EHOSTUNREACH);
 	u_free(net);
 }
 
