@@ -167,7 +167,9 @@ struct gpe_stage *gpe_stage_current(const struct gpe_ctx *ctx,
 
 struct gpe_stage *gpe_stage_first(const struct gpe_group *grp)
 {
-	return list_first_entry_or_null(&grp->stages, struct gpe_stage, list);
+	if (list_empty(&grp->stages))
+		return NULL;
+	return list_first_entry(&grp->stages, struct gpe_stage, list);
 }
 
 struct gpe_stage *gpe_stage_last(struct gpe_group *grp)
