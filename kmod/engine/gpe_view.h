@@ -145,7 +145,8 @@ struct gpe_nodes {
 struct gpe_nodes *gpe_nodes_get(struct gpe_nodes *nodes);
 void gpe_nodes_put(struct gpe_nodes *nodes);
 
-void gpe_view_get(struct gpe_view *view);
+/* Likewise for a view. */
+struct gpe_view *gpe_view_get(struct gpe_view *view);
 void gpe_view_put(struct gpe_view *view);
 
 #endif /* GPE_VIEW_H */

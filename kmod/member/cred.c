@@ -43,13 +43,9 @@ const struct gpe_member *gsk_view_find_member(const struct gpe_view *view,
 {
 	u32 i;
 
-	for (i = 0; view && i < gpe_view_len(view); i++) {
-		const struct gpe_addr *a = &view->m[i].addr;
-
-		if (a->port == addr->port && a->node == addr->node &&
-		    a->inc == addr->inc)
+	for (i = 0; view && i < gpe_view_len(view); i++)
+		if (gpe_addr_equal(&view->m[i].addr, addr))
 			return &view->m[i];
-	}
 	return NULL;
 }
 
@@ -84,11 +80,8 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 	struct ucred creds = {};
 
 	spin_lock_bh(&gsk->gn->lock);
-	view = gsk->rxq.view;
-	if (view)
-		gpe_view_get(view);
-	if (gsk->gn->node)
-		creds.pid = gsk_sender_pid(gsk->gn, &info->sender);
+	view = gpe_view_get(gsk->rxq.view);
+	creds.pid = gsk_sender_pid(gsk->gn, &info->sender);
 	spin_unlock_bh(&gsk->gn->lock);
 	m = gsk_view_find_member(view, &info->sender);
 	/* A client may not be in the view, so its messages carry its ids. */
@@ -97,8 +90,7 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 		uid = KUIDT_INIT(ident->uid);
 		gid = KGIDT_INIT(ident->gid);
 	}
-	if (view)
-		gpe_view_put(view);
+	gpe_view_put(view);
 	creds.uid = from_kuid_munged(ns, uid);
 	creds.gid = from_kgid_munged(ns, gid);
 	put_cmsg(msg, SOL_SOCKET, SCM_CREDENTIALS, sizeof(creds), &creds);

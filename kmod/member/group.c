@@ -305,8 +305,7 @@ static void gsk_group_free(struct gsk_net *gn, struct gsk_group *grp)
 
 static void gsk_view_clear(struct gpe_view **view)
 {
-	if (*view)
-		gpe_view_put(*view);
+	gpe_view_put(*view);
 	*view = NULL;
 }
 

@@ -121,8 +121,7 @@ static void gsk_query_free(struct gsk_sock *gsk, struct gsk_query *query)
 	gsk_query_charge(gsk, query, -query->truesize);
 	if (gsk->query.n-- == GROUP_QUERIES_MAX)
 		gsk_wake_senders(gsk);
-	if (query->view)
-		gpe_view_put(query->view);
+	gpe_view_put(query->view);
 	kfree(query);
 }
 

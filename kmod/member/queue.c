@@ -103,12 +103,13 @@ static void gsk_queue_set_nodes(struct gsk_sock *gsk, const struct gpe_rec *rec)
 /* Make the view of @rec the socket's current view. */
 static void gsk_queue_set_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	struct gpe_view *view = gsk_rec_view(rec);
+	struct gpe_view *old = gsk->rxq.view;
 
-	gpe_view_get(view);
-	if (gsk->rxq.view)
-		gsk_view_put(gsk->gn, gsk->rxq.view);
-	gsk->rxq.view = view;
+	gsk->rxq.view = gpe_view_get(gsk_rec_view(rec));
+	/* Freeing a view counts towards the lock budget. */
+	if (old && refcount_read(&old->refs) == 1)
+		gsk->gn->cost += gpe_view_len(old) * GSK_COST_ENTRY;
+	gpe_view_put(old);
 	gsk_queue_set_nodes(gsk, rec);
 }
 
@@ -203,11 +204,9 @@ static void gsk_queue_view_read(struct gsk_sock *gsk)
 {
 	struct gpe_view *old = gsk->rxq.view_read;
 
-	gpe_view_get(gsk->rxq.view);
-	gsk->rxq.view_read = gsk->rxq.view;
+	gsk->rxq.view_read = gpe_view_get(gsk->rxq.view);
 	gsk->rxq.rejoined = false;
-	if (gsk->rxq.view_read_prev)
-		gpe_view_put(gsk->rxq.view_read_prev);
+	gpe_view_put(gsk->rxq.view_read_prev);
 	gsk->rxq.view_read_prev = old;
 	if (old && gsk_vid_equal(&old->id, &gsk->rxq.view_read->prev)) {
 		gpe_view_put(old);

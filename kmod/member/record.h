@@ -123,14 +123,6 @@ static inline u32 gsk_rec_free_cost(const struct gpe_rec *rec)
 	return gsk_rec_cb(rec)->cost / 4;
 }
 
-/* Put @view under gn->lock, and count freeing it towards the lock budget. */
-static inline void gsk_view_put(struct gsk_net *gn, struct gpe_view *view)
-{
-	if (refcount_read(&view->refs) == 1)
-		gn->cost += gpe_view_len(view) * GSK_COST_ENTRY;
-	gpe_view_put(view);
-}
-
 static inline bool gsk_vid_equal(const struct gpe_vid *a,
 				 const struct gpe_vid *b)
 {

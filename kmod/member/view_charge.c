@@ -54,12 +54,9 @@ static u64 gsk_view_charge_snapshot(struct gsk_sock *gsk)
 	if (rxq->view_read != rxq->view)
 		vc->passed[1] = rxq->view_read;
 	vc->passed[2] = rxq->view_read_prev;
-	for (i = 0; i < ARRAY_SIZE(vc->passed); i++) {
-		if (!vc->passed[i])
-			continue;
-		gpe_view_get(vc->passed[i]);
-		bytes += gsk_view_truesize(vc->passed[i]);
-	}
+	for (i = 0; i < ARRAY_SIZE(vc->passed); i++)
+		if (vc->passed[i])
+			bytes += gsk_view_truesize(gpe_view_get(vc->passed[i]));
 	return bytes;
 }
 

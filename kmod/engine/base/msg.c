@@ -122,16 +122,18 @@ bool gpe_msg_seg(const struct gpe_rec *rec, u32 i, void **buf, u32 *off,
 	return true;
 }
 
-void gpe_view_get(struct gpe_view *view)
+struct gpe_view *gpe_view_get(struct gpe_view *view)
 {
-	refcount_inc(&view->refs);
+	if (view)
+		refcount_inc(&view->refs);
+	return view;
 }
 
 void gpe_view_put(struct gpe_view *view)
 {
 	u32 i;
 
-	if (!refcount_dec_and_test(&view->refs))
+	if (!view || !refcount_dec_and_test(&view->refs))
 		return;
 	for (i = 0; i < gpe_view_len(view); i++)
 		gpe_ident_put(view->m[i].ident);
