@@ -44,9 +44,7 @@ static bool gsk_deferred_filter_log(struct gsk_sock *gsk)
 			return true;
 		if (msg && gsk_filter_try_drop(gsk, rec)) {
 			gsk_queue_decline(gsk, rec);
-			gsk_queue_account_del(gsk, rec);
-			gsk_rec_put(gsk->gn, gsk->grp, rec,
-				    gsk_rec_holds_credit(gsk, rec));
+			gsk_queue_put(gsk, rec, gsk_rec_holds_credit(gsk, rec));
 		}
 		gsk_mark_set(gsk, &gsk->filter.unfiltered,
 			     gsk_log_next(gsk, rec));

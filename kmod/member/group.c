@@ -93,10 +93,8 @@ static void gsk_group_view_entry(struct gsk_net *gn, struct gsk_group *grp,
 		gsk->suspended |= gsk->client;
 	}
 	gsk->slow.read_only = !gpe_may_send(gsk->gn->node, gsk->port);
-	if (!gsk->rxq.attached)
+	if (!gsk->rxq.attached || (gsk->suspended && m->change == GROUP_JOINED))
 		gsk_queue_attach(gsk, rec);
-	else if (gsk->suspended && m->change == GROUP_JOINED)
-		gsk_queue_rejoin(gsk, rec);
 	/* gsk_connect_wait() reads @joined without the lock. */
 	WRITE_ONCE(gsk->joined, true);
 }

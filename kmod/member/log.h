@@ -9,7 +9,7 @@
 #include "member/consumed.h"
 #include "member/sock.h"
 
-/* Return true if this socket has sent the message @rec. */
+/* Return true if @rec is a message that this socket has sent. */
 static inline bool gsk_rec_is_own(const struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
@@ -20,8 +20,7 @@ static inline bool gsk_rec_is_own(const struct gsk_sock *gsk,
 static inline bool gsk_sock_has_addr(const struct gsk_sock *gsk,
 				     const struct gpe_addr *addr)
 {
-	return addr->port == gsk->port && addr->node == gsk->self.node &&
-	       addr->inc == gsk->self.inc;
+	return gpe_addr_equal(addr, &gsk->self);
 }
 
 /*
@@ -38,7 +37,7 @@ static inline bool gsk_rec_is_for(const struct gsk_sock *gsk,
 
 static inline bool gsk_sock_reads_views(const struct gsk_sock *gsk)
 {
-	return (gsk->opt.events & BIT(GROUP_EV_VIEW)) && !gsk->client;
+	return gsk_wants(gsk, GROUP_EV_VIEW) && !gsk->client;
 }
 
 /* Return true if the socket's current options or state exclude @rec. */
@@ -57,25 +56,16 @@ static inline bool gsk_rec_excluded(const struct gsk_sock *gsk,
 		       (gsk->xfer.needs_state ||
 			!gsk_sock_has_addr(gsk, &gsk_rec_xfer(rec)->donor));
 	case GPE_REC_VIEW:
-		if (gsk_queue_resumes_at(gsk, rec) &&
-		    (gsk->opt.events & BIT(GROUP_EV_RESUMED)))
-			return false;
-		return !gsk_sock_reads_views(gsk);
+		return !gsk_queue_resumes_at(gsk, rec) &&
+		       !gsk_sock_reads_views(gsk);
 	case GPE_REC_NODES:
-		return !(gsk->opt.events & BIT(GROUP_EV_NODES));
+		return !gsk_wants(gsk, GROUP_EV_NODES);
 	case GPE_REC_SUSPENDED:
-		return !(gsk->opt.events & BIT(GROUP_EV_SUSPENDED));
+		return !gsk_wants(gsk, GROUP_EV_SUSPENDED);
 	case GPE_REC_RESUMED:
-		return !(gsk->opt.events & BIT(GROUP_EV_RESUMED));
+		return !gsk_wants(gsk, GROUP_EV_RESUMED);
 	}
 	return false;
-}
-
-/* Return true if this socket sent @rec and had GROUP_LOOPBACK off at delivery. */
-static inline bool gsk_rec_not_looped(const struct gsk_sock *gsk,
-				      const struct gpe_rec *rec)
-{
-	return gsk_rec_cb(rec)->no_loopback && gsk_rec_is_own(gsk, rec);
 }
 
 /* Return true if @rec counts in flow control until this socket reads it. */
@@ -95,7 +85,8 @@ static inline bool gsk_rec_queued(const struct gsk_sock *gsk,
 {
 	u64 pos = gsk_rec_pos(rec);
 
-	return gsk_rec_is_for(gsk, rec) && !gsk_rec_not_looped(gsk, rec) &&
+	return gsk_rec_is_for(gsk, rec) &&
+	       !(gsk_rec_cb(rec)->no_loopback && gsk_rec_is_own(gsk, rec)) &&
 	       !gsk_ranges_contain(&gsk->rxq.rejoins, pos) &&
 	       !gsk_ranges_contain(&gsk->filter.ranges, pos) &&
 	       !(rec->lossy && gsk_ranges_contain(&gsk->dgram.ranges, pos)) &&

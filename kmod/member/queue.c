@@ -50,7 +50,7 @@ static u32 gsk_rejoin_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 /* Return true if GROUP_EV_RESUMED is to be read before the queued record @rec. */
 bool gsk_queue_resumes_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	return rec->type == GPE_REC_VIEW &&
+	return rec->type == GPE_REC_VIEW && gsk_wants(gsk, GROUP_EV_RESUMED) &&
 	       (gsk->rxq.resumed & gsk_rejoin_at(gsk, rec));
 }
 
@@ -113,25 +113,34 @@ static void gsk_queue_set_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	gsk_queue_set_nodes(gsk, rec);
 }
 
-/* Subtract @rec from the queue's counters. */
-void gsk_queue_account_del(struct gsk_sock *gsk, const struct gpe_rec *rec)
+/* Add @rec to the queue's counters if @n is 1, or subtract it if @n is -1. */
+static __always_inline void gsk_queue_count(struct gsk_sock *gsk,
+					    const struct gpe_rec *rec, int n)
 {
 	struct gsk_rxq *rxq = &gsk->rxq;
-	u32 cost = gsk_rec_cb(rec)->cost;
+	int cost = gsk_rec_cb(rec)->cost;
 
-	WRITE_ONCE(rxq->len, rxq->len - 1);
-	if (rec->type == GPE_REC_MSG && gsk_rec_is_own(gsk, rec)) {
-		WRITE_ONCE(rxq->n_own, rxq->n_own - 1);
+	/* Readers and senders test len and the own_* fields without the lock. */
+	WRITE_ONCE(rxq->len, rxq->len + n);
+	if (gsk_rec_is_own(gsk, rec)) {
 		WRITE_ONCE(rxq->own_bytes,
-			   rxq->own_bytes - cost - GSK_OWN_OVERHEAD);
+			   rxq->own_bytes + n * (cost + GSK_OWN_OVERHEAD));
 		WRITE_ONCE(rxq->own_truesize,
-			   rxq->own_truesize - gsk_rec_own_truesize(rec));
+			   rxq->own_truesize + n * gsk_rec_own_truesize(rec));
 		return;
 	}
-	rxq->bytes -= cost;
-	rxq->n_credited -= rec->type == GPE_REC_MSG && !rec->lossy;
+	rxq->bytes += n * cost;
+	if (rec->type == GPE_REC_MSG && !rec->lossy)
+		rxq->n_credited += n;
 	if (rec->type == GPE_REC_VIEW)
-		rxq->view_bytes -= gsk_view_truesize(gsk_rec_view(rec));
+		rxq->view_bytes += n * gsk_view_truesize(gsk_rec_view(rec));
+}
+
+/* Drop the queue's reference to @rec, and its credit reference if @credit. */
+void gsk_queue_put(struct gsk_sock *gsk, struct gpe_rec *rec, bool credit)
+{
+	gsk_queue_count(gsk, rec, -1);
+	gsk_rec_put(gsk->gn, gsk->grp, rec, credit);
 }
 
 /* Return true if the member is the donor or recipient of a transfer with @xfer. */
@@ -182,7 +191,6 @@ static void gsk_queue_step(struct gsk_sock *gsk)
 		gsk_rec_put(gsk->gn, gsk->grp, rec, false);
 		return;
 	}
-	gsk_queue_account_del(gsk, rec);
 	if (rec->type == GPE_REC_VIEW) {
 		gsk_queue_set_view(gsk, rec);
 		gsk->rxq.rejoined = gsk_queue_rejoined(gsk, rec);
@@ -196,7 +204,7 @@ static void gsk_queue_step(struct gsk_sock *gsk)
 	} else if (rec->type == GPE_REC_NODES) {
 		gsk_queue_set_nodes(gsk, rec);
 	}
-	gsk_rec_put(gsk->gn, gsk->grp, rec, holds_credit);
+	gsk_queue_put(gsk, rec, holds_credit);
 }
 
 /* Record that the application has read the view event just dequeued. */
@@ -236,8 +244,7 @@ void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 		gsk->rxq.release_unicast = gsk_unicast_next(gsk, rec);
 	if (gsk->filter.unfiltered_unicast == rec)
 		gsk->filter.unfiltered_unicast = gsk_unicast_next(gsk, rec);
-	gsk_queue_account_del(gsk, rec);
-	gsk_rec_put(gsk->gn, gsk->grp, rec, gsk_rec_cb(rec)->unicast_credit);
+	gsk_queue_put(gsk, rec, gsk_rec_cb(rec)->unicast_credit);
 }
 
 /* Run the postponed socket filter at the cursor. Return true to accept. */
@@ -279,14 +286,6 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 	return true;
 }
 
-/* Wake readers after records were skipped, if anything may be left to read. */
-static void gsk_queue_wake(struct gsk_sock *gsk)
-{
-	if (gsk->rxq.len || gsk->gone || gsk->xfer.discarding ||
-	    gsk_has_queries(gsk))
-		gsk_wake_sock(gsk, GSK_WAKE_READ);
-}
-
 /* Like gsk_queue_skip(), but within the remaining lock budget. */
 bool gsk_queue_seek(struct gsk_sock *gsk)
 {
@@ -301,8 +300,11 @@ bool gsk_queue_seek(struct gsk_sock *gsk)
 		gsk_queue_del_unicast(gsk, rec);
 		gsk->rxq.skipping = gsk_lock_budget_exhausted(gsk->gn);
 	}
-	if (skipped && !gsk->rxq.skipping)
-		gsk_queue_wake(gsk);
+	/* Wake readers after records were skipped, if anything may be left. */
+	if (skipped && !gsk->rxq.skipping &&
+	    (gsk->rxq.len || gsk->gone || gsk->xfer.discarding ||
+	     gsk_has_queries(gsk)))
+		gsk_wake_sock(gsk, GSK_WAKE_READ);
 	return !gsk->rxq.skipping;
 }
 
@@ -353,13 +355,12 @@ void gsk_queue_set_error(struct gsk_sock *gsk)
 	if (!gsk->rxq.len &&
 	    !(gsk_has_queries(gsk) &&
 	      gsk_query_next_failure(gsk, U64_MAX, NULL, false)) &&
-	    !(gsk->rxq.evicted_pending &&
-	      (gsk->opt.events & BIT(GROUP_EV_EVICTED))))
+	    !(gsk->rxq.evicted_pending && gsk_wants(gsk, GROUP_EV_EVICTED)))
 		WRITE_ONCE(gsk->sk.sk_err, -gsk->error);
 }
 
-/* Like gsk_queue_release_more(), but within the remaining lock budget. */
-static bool gsk_queue_release(struct gsk_sock *gsk)
+/* Continue gsk_queue_release_begin() within the lock budget. Return true if done. */
+bool gsk_queue_release(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
 	struct gpe_rec *rec;
@@ -386,7 +387,7 @@ static bool gsk_queue_release(struct gsk_sock *gsk)
 
 /*
  * Begin to release the flow-control credit of the unread messages of a member
- * that has left. Return true if done; else call gsk_queue_release_more().
+ * that has left. Return true if done; else call gsk_queue_release().
  */
 bool gsk_queue_release_begin(struct gsk_sock *gsk)
 {
@@ -394,13 +395,6 @@ bool gsk_queue_release_begin(struct gsk_sock *gsk)
 	gsk_mark_set(gsk, &gsk->rxq.release_mark, gsk->rxq.cursor);
 	gsk->rxq.release_unicast = list_first_entry_or_null(
 		&gsk->rxq.unicast, struct gpe_rec, link);
-	return gsk_queue_release(gsk);
-}
-
-/* Continue gsk_queue_release_begin() after locking. Return true if done. */
-bool gsk_queue_release_more(struct gsk_sock *gsk)
-{
-	gsk_lock_budget_reset(gsk->gn);
 	return gsk_queue_release(gsk);
 }
 
@@ -664,24 +658,12 @@ static void gsk_queue_account_add(struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
 	struct gsk_rxq *rxq = &gsk->rxq;
-	u32 cost = gsk_rec_cb(rec)->cost;
 
 	if (!rxq->len)
 		rxq->last_read = get_jiffies_64();
-	/* Readers and senders test len and n_own without the lock. */
-	WRITE_ONCE(rxq->len, rxq->len + 1);
-	if (rec->type == GPE_REC_MSG && gsk_rec_is_own(gsk, rec)) {
-		WRITE_ONCE(rxq->n_own, rxq->n_own + 1);
-		WRITE_ONCE(rxq->own_bytes,
-			   rxq->own_bytes + cost + GSK_OWN_OVERHEAD);
-		WRITE_ONCE(rxq->own_truesize,
-			   rxq->own_truesize + gsk_rec_own_truesize(rec));
+	gsk_queue_count(gsk, rec, 1);
+	if (gsk_rec_is_own(gsk, rec))
 		return;
-	}
-	rxq->bytes += cost;
-	rxq->n_credited += rec->type == GPE_REC_MSG && !rec->lossy;
-	if (rec->type == GPE_REC_VIEW)
-		rxq->view_bytes += gsk_view_truesize(gsk_rec_view(rec));
 	if (gsk_cost_truesize(rxq->bytes) + rxq->view_bytes > rxq->limit)
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
 	if (rxq->view_bytes > GSK_VIEW_BYTES_MAX ||
@@ -738,8 +720,7 @@ void gsk_queue_coalesce_view(struct gsk_sock *gsk, struct gpe_rec *old)
 	if (set->n && !gsk_ranges_end_at(set, gsk->grp->last_superseded + 1))
 		return;
 	gsk_ranges_add(set, pos, pos + 1, set->n);
-	gsk_queue_account_del(gsk, old);
-	gsk_rec_put(gsk->gn, gsk->grp, old, false);
+	gsk_queue_put(gsk, old, false);
 }
 
 /* Schedule deferred work for the socket, see deferred.c. */
@@ -870,53 +851,31 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 }
 
 /*
- * Record that the member was absent from log position @from up to the view
- * @rec. Return false, and evict the member, if it has too many unread rejoins.
- */
-static bool gsk_rejoin_add(struct gsk_sock *gsk, u64 from,
-			   const struct gpe_rec *rec)
-{
-	u64 pos = gsk_rec_pos(rec);
-
-	/* With an empty queue the cursor starts at @rec: nothing is skipped. */
-	if (!gsk->rxq.cursor)
-		from = pos;
-	if (from == pos && !gsk->suspended)
-		return true;
-	if (gsk->rxq.rejoins.n == GSK_REJOINS_MAX) {
-		gsk_queue_overrun(gsk);
-		return false;
-	}
-	gsk_gap_add(gsk, pos);
-	gsk->rxq.resumed |= gsk->suspended << gsk->rxq.rejoins.n;
-	gsk_ranges_add(&gsk->rxq.rejoins, from, pos, false);
-	return true;
-}
-
-/*
- * Handle the view @rec, in which a member joins again although delivery to it
- * never stopped. That happens when its node returns from a partition: the node
+ * Start delivery to the socket, beginning with the view @rec just appended, and
+ * record any absence since rxq.end_pos. Too many unread rejoins evict the member.
+ *
+ * The socket is still attached if its node returns from a partition: the node
  * never saw the view that removed its own members.
  */
-void gsk_queue_rejoin(struct gsk_sock *gsk, const struct gpe_rec *rec)
-{
-	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk_rejoin_add(gsk, gsk_rec_pos(rec), rec)) {
-		gsk_queue_detach(gsk, gsk_rec_pos(rec));
-		return;
-	}
-	gsk->suspended = false;
-	gsk_wake_sock(gsk, GSK_WAKE_WRITE);
-}
-
-/* Start delivery to the socket, beginning with the view @rec just appended. */
 void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk_rejoin_add(gsk, gsk->rxq.end_pos, rec))
-		return;
-	gsk->rxq.end_pos = 0;
-	gsk->rxq.attached = true;
+	struct gsk_rxq *rxq = &gsk->rxq;
+	u64 pos = gsk_rec_pos(rec), from;
+
+	gsk_queue_detach(gsk, pos);
+	/* With an empty queue the cursor starts at @rec: nothing is skipped. */
+	from = rxq->cursor ? rxq->end_pos : pos;
+	if (from != pos || gsk->suspended) {
+		if (rxq->rejoins.n == GSK_REJOINS_MAX) {
+			gsk_queue_overrun(gsk);
+			return;
+		}
+		gsk_gap_add(gsk, pos);
+		rxq->resumed |= gsk->suspended << rxq->rejoins.n;
+		gsk_ranges_add(&rxq->rejoins, from, pos, false);
+	}
+	rxq->end_pos = 0;
+	rxq->attached = true;
 	gsk->suspended = false;
 	gsk_wake_sock(gsk, GSK_WAKE_WRITE);
 }

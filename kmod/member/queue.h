@@ -40,8 +40,7 @@
  * @limit: value of @bytes at which flow control blocks senders; changes also
  *	need the socket lock
  * @limit_max: maximum of @limit so far; the member is evicted at twice that
- * @n_own: queued messages that this socket has sent itself
- * @own_bytes: their size for GROUP_OWN_MAX
+ * @own_bytes: size of the socket's own queued messages, for GROUP_OWN_MAX
  * @own_truesize: their memory, plus that of the socket's open queries
  * @received: number of messages read
  * @last_read: jiffies_64 of the last read, or when the queue became non-empty
@@ -85,7 +84,6 @@ struct gsk_rxq {
 	u32 view_bytes;
 	u32 limit;
 	u32 limit_max;
-	u32 n_own;
 	u32 own_bytes;
 	u32 own_truesize;
 	u64 received;
@@ -117,8 +115,7 @@ void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec);
 void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec);
 bool gsk_queue_skip(struct gsk_sock *gsk);
 bool gsk_queue_release_begin(struct gsk_sock *gsk);
-bool gsk_queue_release_more(struct gsk_sock *gsk);
-void gsk_queue_rejoin(struct gsk_sock *gsk, const struct gpe_rec *rec);
+bool gsk_queue_release(struct gsk_sock *gsk);
 void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec);
 bool gsk_queue_resumes_at(const struct gsk_sock *gsk,
 			  const struct gpe_rec *rec);
@@ -139,7 +136,7 @@ void gsk_queue_state_lost_read(struct gsk_sock *gsk);
 void gsk_queue_schedule_evict(struct gsk_sock *gsk);
 bool gsk_queue_apply_options(struct gsk_sock *gsk);
 void gsk_queue_set_error(struct gsk_sock *gsk);
-void gsk_queue_account_del(struct gsk_sock *gsk, const struct gpe_rec *rec);
+void gsk_queue_put(struct gsk_sock *gsk, struct gpe_rec *rec, bool credit);
 void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec);
 bool gsk_queue_seek(struct gsk_sock *gsk);
 void gsk_queue_space_freed(struct gsk_sock *gsk);

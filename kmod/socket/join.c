@@ -291,11 +291,12 @@ void gsk_members_evict(struct gsk_net *gn)
 		bool done, submit;
 
 		spin_lock_bh(&gn->lock);
+		gsk_lock_budget_reset(gn);
 		gsk = list_first_entry_or_null(&gn->evict_list, struct gsk_sock,
 					       evict_node);
 		done = gsk &&
 		       (!gsk->xfer.needs_state || gsk_queue_discard(gsk)) &&
-		       (!gsk->gone || gsk_queue_release_more(gsk));
+		       (!gsk->gone || gsk_queue_release(gsk));
 		if (done)
 			list_del_init(&gsk->evict_node);
 		submit = done && gsk_member_evict_event(gsk, &ev);

@@ -739,7 +739,7 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 	if (unlikely(READ_ONCE(gsk->charge.xfer)) && !READ_ONCE(gsk->rxq.len) &&
 	    !READ_ONCE(gsk->grp->xfer_limit))
 		gsk_memcg_uncharge_xfer(gsk);
-	if (READ_ONCE(gsk->charge.own) && !READ_ONCE(gsk->rxq.n_own))
+	if (READ_ONCE(gsk->charge.own) && !READ_ONCE(gsk->rxq.own_bytes))
 		gsk_memcg_uncharge_own(gsk);
 	return ret;
 }
