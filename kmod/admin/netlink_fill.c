@@ -346,7 +346,8 @@ int gsk_nl_fill_member(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_MEMBER_PORT, m->addr.port) ||
 	    (client ? nla_put_u32(skb, GSOCK_A_MEMBER_CLIENT, 1) :
 		      nla_put_u32(skb, GSOCK_A_MEMBER_RANK, i)) ||
-	    nla_put_u32(skb, GSOCK_A_MEMBER_LOCAL, gsk_is_self(gn, &m->addr)) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_LOCAL,
+			gpe_is_self(gn->node, &m->addr)) ||
 	    nla_put_u32(skb, GSOCK_A_MEMBER_REPLICA, replica) ||
 	    nla_put_u32(skb, GSOCK_A_MEMBER_DONOR, donor) ||
 	    (m->ident && gsk_put_ident(skb, m->ident)))

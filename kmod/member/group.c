@@ -41,13 +41,6 @@ void gsk_group_perm_changed(struct gsk_net *gn, void *host)
 	gsk_group_changed(gn, grp);
 }
 
-/* Return true if @addr belongs to the current incarnation of this node. */
-bool gsk_is_self(struct gsk_net *gn, const struct gpe_addr *addr)
-{
-	lockdep_assert_held(&gn->lock);
-	return gpe_is_self(gn->node, addr);
-}
-
 /* Reload the properties: the group may have been recreated under its name. */
 static void gsk_group_load_props(struct gsk_net *gn, struct gsk_group *grp)
 {
@@ -73,7 +66,7 @@ static void gsk_group_view_entry(struct gsk_net *gn, struct gsk_group *grp,
 
 	lockdep_assert_held(&gn->lock);
 	/* Most members of a large view are remote. */
-	if (!gsk_is_self(gn, &m->addr))
+	if (!gpe_is_self(gn->node, &m->addr))
 		return;
 	gsk = xa_load(&gn->socks, m->addr.port);
 	/* The port was received from another node, and may be invalid. */
@@ -109,11 +102,11 @@ static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 {
 	const struct gpe_view *view = gsk_rec_view(rec);
 	bool first = container_of(rec, const struct gpe_view_rec, rec)->first;
-	u64 gen = ++grp->view_gen;
 	struct gsk_sock *gsk;
 	u32 i;
 
 	lockdep_assert_held(&gn->lock);
+	grp->view_gen++;
 	grp->view_bytes += gsk_view_truesize(view);
 	gsk_view_charge_schedule(gn, grp);
 	if (first)
@@ -125,18 +118,17 @@ static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 	     i < view->n_clients; i++)
 		gsk_group_view_entry(gn, grp, rec, gpe_clients(view) + i,
 				     false);
+	gsk_group_changed(gn, grp);
+	if (!first)
+		return;
 	/*
 	 * When this node returns after being excluded from the cluster, the
 	 * view may lack local members that have yet to rejoin. Stop delivering
 	 * to them until they do.
 	 */
-	list_for_each_entry(gsk, &grp->members, group_node) {
-		if (!first)
-			break;
-		if (gsk->rxq.attached && gsk->seen_gen != gen)
+	list_for_each_entry(gsk, &grp->members, group_node)
+		if (gsk->seen_gen != grp->view_gen)
 			gsk_queue_detach(gsk, gsk_rec_pos(rec));
-	}
-	gsk_group_changed(gn, grp);
 }
 
 /* Stop delivery to the members that leave in @rec, after that view. */
@@ -151,7 +143,7 @@ static void gsk_group_view_left(struct gsk_net *gn, struct gsk_group *grp,
 		const struct gpe_addr *a = &view->m[i].addr;
 		struct gsk_sock *gsk = xa_load(&gn->socks, a->port);
 
-		if (gsk && gsk->grp == grp && gsk_is_self(gn, a))
+		if (gsk && gsk->grp == grp && gpe_is_self(gn->node, a))
 			gsk_queue_detach(gsk, gsk_rec_pos(rec) + 1);
 	}
 }
@@ -332,7 +324,6 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
 	if (!grp || !gsk->closed || gsk->local || gsk->rxq.cursor ||
 	    !list_empty(&gsk->rxq.unicast))
 		return;
-	gsk_queue_detach(gsk, grp->next_pos);
 	xa_erase(&gn->socks, gsk->port);
 	gsk_user_leave(gsk);
 	list_del_init(&gsk->group_node);
@@ -373,12 +364,10 @@ void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error,
 	gsk_query_end_all(gsk);
 	gsk_queue_set_error(gsk);
 	gsk_orphan_del(gsk);
-	if (gsk->grp) {
-		gsk->grp->idle -= gsk->slow.idle;
-		gsk_queue_detach(gsk, gsk->grp->next_pos);
-		gsk_view_charge_schedule(gn, gsk->grp);
-	}
-	if (gsk->grp && !gsk_queue_release_begin(gsk) && !gsk->closed)
+	gsk->grp->idle -= gsk->slow.idle;
+	gsk_queue_detach(gsk, gsk->grp->next_pos);
+	gsk_view_charge_schedule(gn, gsk->grp);
+	if (!gsk_queue_release_begin(gsk) && !gsk->closed)
 		gsk_queue_schedule_evict(gsk);
 	gsk_wake_senders(gsk);
 	gsk_wake_declines(gsk);
@@ -447,10 +436,10 @@ bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *last)
 }
 
 /*
- * Fill @stats, and return false if the group has no local sockets (@host is
- * NULL). @host is never stale: the engine clears it before the group is freed.
+ * Fill @stats. @host is NULL if the group has no local sockets, and is never
+ * stale: the engine clears it before the group is freed.
  */
-bool gsk_group_stats(struct gsk_net *gn, void *host,
+void gsk_group_stats(struct gsk_net *gn, void *host,
 		     struct gsk_group_stats *stats)
 {
 	struct gsk_group *grp = host;
@@ -459,7 +448,7 @@ bool gsk_group_stats(struct gsk_net *gn, void *host,
 	lockdep_assert_held(&gn->lock);
 	memset(stats, 0, sizeof(*stats));
 	if (!grp)
-		return false;
+		return;
 	list_for_each_entry(gsk, &grp->members, group_node) {
 		/* Clients and departed members never block senders. */
 		if (gsk->client || gsk->gone)
@@ -473,5 +462,4 @@ bool gsk_group_stats(struct gsk_net *gn, void *host,
 		stats->queued = max(stats->queued, gsk->rxq.len);
 		stats->queued_bytes = max(stats->queued_bytes, gsk->rxq.bytes);
 	}
-	return true;
 }

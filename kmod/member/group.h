@@ -95,8 +95,7 @@ void gsk_group_deliver_unicast(struct gsk_net *gn, void *host, void *cookie,
 void gsk_group_perm_changed(struct gsk_net *gn, void *host);
 void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error,
 			   u16 reason);
-bool gsk_is_self(struct gsk_net *gn, const struct gpe_addr *addr);
-bool gsk_group_stats(struct gsk_net *gn, void *host,
+void gsk_group_stats(struct gsk_net *gn, void *host,
 		     struct gsk_group_stats *stats);
 void gsk_sock_put_views(struct gsk_sock *gsk);
 void gsk_sock_unlink(struct gsk_sock *gsk);

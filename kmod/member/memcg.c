@@ -88,6 +88,17 @@ static int gsk_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
 	return 0;
 }
 
+/* Like gsk_charge(), for a *@charge whose changes the caller serialises. */
+int gsk_memcg_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
+{
+	int err;
+
+	mutex_lock(&gsk->charge.lock);
+	err = gsk_charge(gsk, charge, bytes);
+	mutex_unlock(&gsk->charge.lock);
+	return err;
+}
+
 /*
  * Charge the memory for a receive queue of @limit bytes in advance; the socket
  * is locked. Lowering the limit uncharges nothing, since senders may still hold
@@ -99,9 +110,7 @@ int gsk_memcg_charge_rcvbuf(struct gsk_sock *gsk, u32 limit)
 
 	if (delta <= 0)
 		return 0;
-	mutex_lock(&gsk->charge.lock);
-	err = gsk_charge(gsk, &gsk->charge.rcvbuf, PAGE_ALIGN(limit));
-	mutex_unlock(&gsk->charge.lock);
+	err = gsk_memcg_charge(gsk, &gsk->charge.rcvbuf, PAGE_ALIGN(limit));
 	if (!err && gsk->grp && limit == READ_ONCE(gsk->grp->xfer_limit))
 		WRITE_ONCE(gsk->charge.xfer, gsk->charge.xfer + delta);
 	return err;
@@ -111,11 +120,9 @@ int gsk_memcg_charge_rcvbuf(struct gsk_sock *gsk, u32 limit)
 void gsk_memcg_uncharge_xfer(struct gsk_sock *gsk)
 {
 	lock_sock(&gsk->sk);
-	mutex_lock(&gsk->charge.lock);
-	gsk_charge(gsk, &gsk->charge.rcvbuf,
-		   max_t(u32, gsk->charge.rcvbuf - gsk->charge.xfer,
-			 PAGE_ALIGN(gsk->rxq.limit)));
-	mutex_unlock(&gsk->charge.lock);
+	gsk_memcg_charge(gsk, &gsk->charge.rcvbuf,
+			 max_t(u32, gsk->charge.rcvbuf - gsk->charge.xfer,
+			       PAGE_ALIGN(gsk->rxq.limit)));
 	WRITE_ONCE(gsk->charge.xfer, 0);
 	release_sock(&gsk->sk);
 }
@@ -159,17 +166,6 @@ void gsk_memcg_uncharge_own(struct gsk_sock *gsk)
 {
 	if (gsk_own_charge_needed(gsk) < READ_ONCE(gsk->charge.own))
 		gsk_own_recharge(gsk);
-}
-
-/* Set *@charge, for the channel of a state transfer. Return as gsk_charge(). */
-int gsk_memcg_charge_chan(struct gsk_sock *gsk, u32 *charge, u32 bytes)
-{
-	int err;
-
-	mutex_lock(&gsk->charge.lock);
-	err = gsk_charge(gsk, charge, bytes);
-	mutex_unlock(&gsk->charge.lock);
-	return err;
 }
 
 /* Set charge.excess to @bytes. May sleep in reclaim. Return as gsk_charge(). */

@@ -25,12 +25,11 @@
 /* Return true if the member has unread messages and this node blocks sends. */
 static bool gsk_slow_blocks_senders(const struct gsk_sock *gsk)
 {
-	const struct gpe_node *node = gsk->gn->node;
 	struct gpe_group_info info;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk->rxq.n_credited || !node ||
-	    gpe_group_find(node, gsk->grp->name, &info))
+	if (!gsk->rxq.n_credited ||
+	    gpe_group_find(gsk->gn->node, gsk->grp->name, &info))
 		return false;
 	return info.blocking || info.blocked_by == gsk->self.node ||
 	       gsk->grp->n_blocked;

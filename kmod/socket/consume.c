@@ -13,16 +13,21 @@
 #define GSK_READER_BATCHES 8
 
 /*
- * Report one batch of consumed messages to the engine, and return true if more
- * remain. During namespace exit the engine accepts none; gsk_net_stop() frees
- * the rest after the worker has finished.
+ * Report up to @batches of consumed messages to the engine, and leave the rest
+ * to the worker. During namespace exit the engine accepts none; gsk_net_stop()
+ * frees them after the worker has finished.
  */
-static bool gsk_credit_return(struct gsk_net *gn)
+static void gsk_credit_return(struct gsk_net *gn, u32 batches)
 {
 	struct gpe_event ev = { .type = GPE_EV_CONSUMED };
 
-	gsk_run_task(gn, &ev);
-	return READ_ONCE(gn->consumed.n) && !READ_ONCE(gn->dead);
+	while (batches--) {
+		gsk_run_task(gn, &ev);
+		if (!READ_ONCE(gn->consumed.n) || READ_ONCE(gn->dead))
+			return;
+		cond_resched();
+	}
+	gsk_net_schedule(gn);
 }
 
 /*
@@ -32,29 +37,19 @@ static bool gsk_credit_return(struct gsk_net *gn)
 void gsk_consume_after_read(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
-	u32 n = READ_ONCE(gn->consumed.n), i;
+	u32 n = READ_ONCE(gn->consumed.n);
 
-	if (!n ||
-	    (n <= GSK_BATCH && READ_ONCE(gsk->rxq.len) &&
-	     READ_ONCE(gn->consumed.bytes) <= READ_ONCE(gsk->rxq.limit) / 8))
-		return;
-	for (i = 0; i < GSK_READER_BATCHES; i++)
-		if (!gsk_credit_return(gn))
-			return;
-	gsk_net_schedule(gn);
+	if (n &&
+	    (n > GSK_BATCH || !READ_ONCE(gsk->rxq.len) ||
+	     READ_ONCE(gn->consumed.bytes) > READ_ONCE(gsk->rxq.limit) / 8))
+		gsk_credit_return(gn, GSK_READER_BATCHES);
 }
 
 /* Return the flow-control credit that readers have left to the worker. */
 void gsk_consume_work(struct gsk_net *gn)
 {
-	u32 n;
-
-	for (n = 0; n < GSK_WORK_QUANTUM; n++) {
-		if (!READ_ONCE(gn->consumed.n) || !gsk_credit_return(gn))
-			return;
-		cond_resched();
-	}
-	gsk_net_schedule(gn);
+	if (READ_ONCE(gn->consumed.n))
+		gsk_credit_return(gn, GSK_WORK_QUANTUM);
 }
 
 /* Check for a slow consumer, and tell the other nodes how this node keeps up. */

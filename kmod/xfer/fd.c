@@ -365,7 +365,7 @@ static int gsk_xfer_release(struct socket *sock)
 	xsk = gsk_xfer_sk(sock->sk);
 	gsk_xfer_close(xsk, false);
 	gsk_xfer_put_chunk(xsk);
-	gsk_memcg_charge_chan(xsk->gsk, &xsk->charge, 0);
+	gsk_memcg_charge(xsk->gsk, &xsk->charge, 0);
 	spin_lock_bh(&xsk->gsk->gn->lock);
 	if (xsk->held)
 		gsk_user_release(xsk->gsk);
@@ -438,7 +438,7 @@ int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 	spin_unlock_bh(&gsk->gn->lock);
 	if (!xsk->held)
 		return -ECONNABORTED;
-	err = gsk_memcg_charge_chan(gsk, &xsk->charge, GSK_XFER_CHARGE);
+	err = gsk_memcg_charge(gsk, &xsk->charge, GSK_XFER_CHARGE);
 	cookie = &xsk->wake;
 	if (err || gsk_xfer_op(gsk, id, GPE_CHAN_ACCEPT, &cookie, 0))
 		return err ?: -ECONNABORTED;
