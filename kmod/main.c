@@ -16,9 +16,6 @@ static int __init gsk_init(void)
 {
 	int err;
 
-	err = gsk_family_check();
-	if (err)
-		return err;
 	err = gsk_proto_init();
 	if (err)
 		return err;

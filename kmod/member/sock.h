@@ -203,6 +203,13 @@ static inline struct gsk_sock *gsk_sk(const struct sock *sk)
 	return (struct gsk_sock *)sk;
 }
 
+/* Return true if the socket is bound, so that @grp and @client may be used. */
+static inline bool gsk_is_bound(const struct gsk_sock *gsk)
+{
+	/* Pairs with smp_store_release() in gsk_member_join(). */
+	return smp_load_acquire(&gsk->bound);
+}
+
 static inline bool gsk_is_dgram(const struct gsk_sock *gsk)
 {
 	return gsk->sk.sk_type == SOCK_DGRAM;

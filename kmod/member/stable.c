@@ -92,8 +92,7 @@ int gsk_stable_wait(struct gsk_sock *gsk, int ms)
 		return -EINVAL;
 	if (gsk_is_dgram(gsk))
 		return -EOPNOTSUPP;
-	/* Pairs with smp_store_release() in gsk_bind_locked(). */
-	if (!smp_load_acquire(&gsk->bound))
+	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
 	left = wait_event_interruptible_timeout(
 		*sk_sleep(&gsk->sk), gsk_stable_wait_done(gsk, &err), timeo);

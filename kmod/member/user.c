@@ -76,24 +76,6 @@ static int gsk_user_cmp(struct rb_node *a, const struct rb_node *b)
 	return uid_gt(x, y) - uid_lt(x, y);
 }
 
-static struct gsk_user *gsk_user_get(struct gsk_net *gn, struct gsk_user *fresh)
-{
-	struct rb_node *old;
-
-	lockdep_assert_held(&gn->lock);
-	old = rb_find_add(&fresh->node, &gn->users, gsk_user_cmp);
-	return old ? rb_entry(old, struct gsk_user, node) : fresh;
-}
-
-static void gsk_user_put(struct gsk_net *gn, struct gsk_user *user)
-{
-	lockdep_assert_held(&gn->lock);
-	if (user->members)
-		return;
-	rb_erase(&user->node, &gn->users);
-	kfree(user);
-}
-
 /* Add @kbytes, which may be negative, to the usage. Return 0 or -EDQUOT. */
 static int gsk_user_count(struct gsk_sock *gsk, struct gsk_user *user, int kbytes)
 {
@@ -118,19 +100,21 @@ static int gsk_user_count(struct gsk_sock *gsk, struct gsk_user *user, int kbyte
 int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first)
 {
 	struct gsk_net *gn = gsk->gn;
-	struct gsk_user *user = gsk_user_get(gn, *fresh);
+	struct rb_node *old =
+		rb_find_add(&(*fresh)->node, &gn->users, gsk_user_cmp);
+	struct gsk_user *user = old ? rb_entry(old, struct gsk_user, node) :
+				      *fresh;
 	bool full = user->members >= gsk_limit(gn, GSK_MAX_USER_MEMBERS) ||
 		    (first && user->groups >= gsk_limit(gn, GSK_MAX_USER_GROUPS));
 
 	if ((full && !gsk->usage.privileged) ||
 	    gsk_user_count(gsk, user,
 			   GSK_MEMBER_KBYTES + gsk->charge.rcvbuf / SZ_1K)) {
-		/* Undo the insertion by gsk_user_get(). */
-		if (user == *fresh)
+		if (!old)
 			rb_erase(&user->node, &gn->users);
 		return -EDQUOT;
 	}
-	if (user == *fresh)
+	if (!old)
 		*fresh = NULL;
 	user->members++;
 	user->groups += first;
@@ -174,10 +158,12 @@ void gsk_user_release(struct gsk_sock *gsk)
 
 	if (--gsk->usage.holds)
 		return;
-	user->members--;
 	gsk_user_count(gsk, user, -gsk->usage.kbytes);
 	gsk->usage.user = NULL;
-	gsk_user_put(gsk->gn, user);
+	if (--user->members)
+		return;
+	rb_erase(&user->node, &gsk->gn->users);
+	kfree(user);
 }
 
 /* Unaccount a socket that is about to be unlinked. Under gn->lock. */

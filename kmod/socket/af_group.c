@@ -3,19 +3,16 @@
  * The AF_GROUP socket family: socket(), bind(), connect(), poll(), shutdown()
  * and close(). See struct gsk_sock for the references that keep a socket alive.
  */
-#include <linux/compat.h>
 #include <linux/module.h>
 #include <linux/poll.h>
 #include <linux/slab.h>
 #include <linux/termios.h>
 #include "member/dgram.h"
-#include "member/filter.h"
 #include "member/memcg.h"
 #include "member/query.h"
 #include "member/queue.h"
 #include "member/slow_consumer.h"
 #include "member/sockaddr.h"
-#include "member/task.h"
 #include "member/wake.h"
 #include "socket/af_group.h"
 #include "socket/consume.h"
@@ -36,31 +33,7 @@ static struct proto gsk_proto = {
 	.obj_size = sizeof(struct gsk_sock),
 };
 
-/* ---- bind ---- */
-
-static int gsk_bind_locked(struct gsk_sock *gsk, const char *name)
-{
-	u32 limit = gsk_sock_rcvbuf_limit(gsk);
-	int err;
-
-	if (gsk->bound)
-		return -EINVAL;
-	gsk_task_update(gsk);
-	if (gsk_filter_attached(gsk) && !gsk->filter.ranges.range)
-		gsk_filter_alloc_ranges(gsk);
-	err = gsk_memcg_charge_rcvbuf(gsk, limit);
-	if (err)
-		return err;
-	gsk->rxq.limit = limit;
-	gsk->rxq.limit_max = limit;
-	err = gsk_member_join(gsk, name);
-	if (err)
-		gsk_memcg_uncharge(gsk);
-	else
-		/* Pairs with smp_load_acquire() in send and receive. */
-		smp_store_release(&gsk->bound, true);
-	return err;
-}
+/* ---- bind and connect ---- */
 
 static int gsk_bind(struct socket *sock, struct sockaddr_unsized *uaddr, int len)
 {
@@ -71,12 +44,10 @@ static int gsk_bind(struct socket *sock, struct sockaddr_unsized *uaddr, int len
 	if (err)
 		return err;
 	lock_sock(sock->sk);
-	err = gsk_bind_locked(gsk, addr->sgr_name);
+	err = gsk->bound ? -EINVAL : gsk_member_join(gsk, addr->sgr_name);
 	release_sock(sock->sk);
 	return err;
 }
-
-/* ---- connect ---- */
 
 /* Wait until the group has admitted or refused the connecting client. */
 static int gsk_connect_wait(struct gsk_sock *gsk, int flags)
@@ -89,7 +60,7 @@ static int gsk_connect_wait(struct gsk_sock *gsk, int flags)
 		timeo);
 	if (left < 0)
 		return sock_intr_errno(timeo);
-	if (!READ_ONCE(gsk->joined) && !READ_ONCE(gsk->gone))
+	if (!left)
 		return -EINPROGRESS;
 	/* Report and clear the error, so that SO_ERROR does not repeat it. */
 	return sock_error(sk);
@@ -108,7 +79,7 @@ static int gsk_connect_locked(struct gsk_sock *gsk, const char *name, int flags)
 	if (gsk->opt.xfer_flags)
 		return -EINVAL;
 	gsk->client = true;
-	err = gsk_bind_locked(gsk, name);
+	err = gsk_member_join(gsk, name);
 	gsk->client = !err;
 	return err;
 }
@@ -133,6 +104,7 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
 	struct sockaddr_group *addr = (struct sockaddr_group *)uaddr;
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
 	struct gpe_addr self;
+	bool bound;
 
 	/*
 	 * Some kernels call the listening socket's getname() for the accepted
@@ -140,22 +112,17 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
 	 */
 	if (sock->ops->getname != gsk_getname)
 		return sock->ops->getname(sock, uaddr, peer);
-	if (peer) {
-		/* Pairs with smp_store_release() in gsk_bind_locked(). */
-		if (!smp_load_acquire(&gsk->bound) || !gsk->client)
-			return -ENOTCONN;
-		gsk_sockaddr_fill(addr, gsk->grp->name, NULL);
-		return sizeof(*addr);
-	}
-	/* Pairs with smp_store_release() in gsk_bind_locked(). */
-	if (!smp_load_acquire(&gsk->bound)) {
-		gsk_sockaddr_fill(addr, NULL, NULL);
+	bound = gsk_is_bound(gsk);
+	if (peer && !(bound && gsk->client))
+		return -ENOTCONN;
+	if (peer || !bound) {
+		gsk_sockaddr_fill(addr, bound ? gsk->grp->name : NULL, NULL);
 		return sizeof(*addr);
 	}
 	spin_lock_bh(&gsk->gn->lock);
 	self = gsk->self;
 	/* Until a view lists the socket, use the node's current address. */
-	if (!self.node && gsk->gn->node)
+	if (!self.node)
 		gpe_self(gsk->gn->node, &self);
 	self.port = gsk->port;
 	spin_unlock_bh(&gsk->gn->lock);
@@ -167,10 +134,7 @@ static int gsk_accept(gsk_accept_args)
 {
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
 
-	/* Pairs with smp_store_release() in gsk_bind_locked(). */
-	if (!smp_load_acquire(&gsk->bound))
-		return -EINVAL;
-	return gsk_xfer_accept(gsk, newsock);
+	return gsk_is_bound(gsk) ? gsk_xfer_accept(gsk, newsock) : -EINVAL;
 }
 
 /* ---- poll ---- */
@@ -185,7 +149,7 @@ static void gsk_write_space(struct sock *sk)
 	__poll_t events = EPOLLOUT | EPOLLWRNORM | EPOLLWRBAND;
 	struct socket_wq *wq;
 
-	if (READ_ONCE(gsk_sk(sk)->opt.events) & BIT(GROUP_EV_STABLE))
+	if (gsk_wants(gsk_sk(sk), GROUP_EV_STABLE))
 		events |= EPOLLIN | EPOLLRDNORM;
 	rcu_read_lock();
 	wq = rcu_dereference(sk->sk_wq);
@@ -218,8 +182,7 @@ static __poll_t gsk_poll(struct file *file, struct socket *sock,
 	__poll_t mask = 0;
 
 	sock_poll_wait(file, sock, wait);
-	/* Pairs with smp_store_release() in gsk_bind_locked(). */
-	if (!smp_load_acquire(&gsk->bound))
+	if (!gsk_is_bound(gsk))
 		return EPOLLOUT | EPOLLHUP;
 	spin_lock_bh(&gsk->gn->lock);
 	if (gsk_recv_ready(gsk))
@@ -246,6 +209,7 @@ static __poll_t gsk_poll(struct file *file, struct socket *sock,
 	return mask;
 }
 
+/* The core passes both commands on from 32-bit programs, too. */
 static int gsk_ioctl(struct socket *sock, unsigned int cmd, unsigned long arg)
 {
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
@@ -266,14 +230,6 @@ static int gsk_ioctl(struct socket *sock, unsigned int cmd, unsigned long arg)
 	return put_user(val, (int __user *)arg);
 }
 
-#ifdef CONFIG_COMPAT
-static int gsk_compat_ioctl(struct socket *sock, unsigned int cmd,
-			    unsigned long arg)
-{
-	return gsk_ioctl(sock, cmd, (unsigned long)compat_ptr(arg));
-}
-#endif
-
 /* ---- shutdown, close and creation ---- */
 
 static int gsk_shutdown(struct socket *sock, int how)
@@ -284,8 +240,7 @@ static int gsk_shutdown(struct socket *sock, int how)
 		return -EOPNOTSUPP;
 	if (how != SHUT_WR && how != SHUT_RDWR)
 		return -EINVAL;
-	/* Pairs with smp_store_release() in gsk_bind_locked(). */
-	if (!smp_load_acquire(&gsk->bound))
+	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
 	gsk_member_leave(gsk, false);
 	return 0;
@@ -336,9 +291,6 @@ static struct proto_ops gsk_ops __ro_after_init = {
 	.getname = gsk_getname,
 	.poll = gsk_poll,
 	.ioctl = gsk_ioctl,
-#ifdef CONFIG_COMPAT
-	.compat_ioctl = gsk_compat_ioctl,
-#endif
 	.listen = sock_no_listen,
 	.shutdown = gsk_shutdown,
 	.setsockopt = gsk_setsockopt,
@@ -420,23 +372,15 @@ static struct net_proto_family gsk_family_ops = {
 	.owner = THIS_MODULE,
 };
 
-/*
- * Validate the family parameter, which sock_register() would use as an array
- * index even if negative.
- */
-int gsk_family_check(void)
+int gsk_proto_init(void)
 {
+	/* sock_register() would use even a negative family as an array index. */
 	if (gsk_family > AF_UNSPEC && gsk_family < AF_MAX)
-		return 0;
+		return proto_register(&gsk_proto, 1);
 	pr_err("gsock: address family %d is out of range; load with "
 	       "family=1..%d\n",
 	       gsk_family, AF_MAX - 1);
 	return -EINVAL;
-}
-
-int gsk_proto_init(void)
-{
-	return proto_register(&gsk_proto, 1);
 }
 
 void gsk_proto_exit(void)

@@ -4,7 +4,6 @@
 
 #include "core/net.h"
 
-int gsk_family_check(void);
 int gsk_proto_init(void);
 void gsk_proto_exit(void);
 int gsk_sock_init(void);

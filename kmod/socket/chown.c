@@ -30,8 +30,7 @@ int gsk_chown(struct gsk_sock *gsk, u8 mask, const struct gpe_perm *to)
 	struct gsk_net *gn = gsk->gn;
 	int err;
 
-	/* Pairs with smp_store_release() in gsk_bind_locked(). */
-	if (!smp_load_acquire(&gsk->bound))
+	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
 	if (!mask)
 		return 0;

@@ -8,7 +8,9 @@
 #include "core/sysctl.h"
 #include "member/consumed.h"
 #include "member/cred.h"
+#include "member/filter.h"
 #include "member/group.h"
+#include "member/memcg.h"
 #include "member/queue.h"
 #include "member/task.h"
 #include "member/user.h"
@@ -32,7 +34,6 @@ static struct gsk_group *gsk_group_new(const char *name)
 	INIT_LIST_HEAD(&grp->charge_node);
 	grp->next_pos = 1;
 	strscpy_pad(grp->name, name, sizeof(grp->name));
-	gsk_obj_created(GSK_OBJ_GROUP);
 	return grp;
 }
 
@@ -40,17 +41,6 @@ static int gsk_group_cmp(struct rb_node *a, const struct rb_node *b)
 {
 	return strcmp(rb_entry(a, struct gsk_group, node)->name,
 		      rb_entry(b, struct gsk_group, node)->name);
-}
-
-/* Return the group with the name of @new_grp, inserting @new_grp if there is none. */
-static struct gsk_group *gsk_group_get(struct gsk_net *gn,
-				       struct gsk_group *new_grp)
-{
-	struct rb_node *old;
-
-	lockdep_assert_held(&gn->lock);
-	old = rb_find_add(&new_grp->node, &gn->groups, gsk_group_cmp);
-	return old ? rb_entry(old, struct gsk_group, node) : new_grp;
 }
 
 /*
@@ -63,18 +53,23 @@ static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp,
 {
 	struct gsk_net *gn = gsk->gn;
 	struct gsk_group *grp;
-	int err = -ENOSPC;
+	struct rb_node *old;
 
-	spin_lock_bh(&gn->lock);
-	if (gn->n_members >= gsk_limit(gn, GSK_MAX_MEMBERS))
-		goto out;
-	grp = gsk_group_get(gn, new_grp);
-	err = gsk_user_join(gsk, user, list_empty(&grp->members));
-	if (err) {
-		if (grp == new_grp)
-			rb_erase(&new_grp->node, &gn->groups);
-		goto out;
+	lockdep_assert_held(&gn->lock);
+	if (gn->n_members >= gsk_limit(gn, GSK_MAX_MEMBERS)) {
+		gsk_inc_stat(gn, GPE_CNT_LIMIT_MEMBERS);
+		return -ENOSPC;
 	}
+	old = rb_find_add(&new_grp->node, &gn->groups, gsk_group_cmp);
+	grp = old ? rb_entry(old, struct gsk_group, node) : new_grp;
+	if (gsk_user_join(gsk, user, list_empty(&grp->members))) {
+		if (!old)
+			rb_erase(&grp->node, &gn->groups);
+		gsk_inc_stat(gn, GPE_CNT_LIMIT_USER);
+		return -EDQUOT;
+	}
+	if (!old)
+		gsk_obj_created(GSK_OBJ_GROUP);
 	gn->n_members++;
 	gsk->grp = grp;
 	list_add_tail(&gsk->group_node, &grp->members);
@@ -83,31 +78,24 @@ static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp,
 	/* The engine's reference, dropped with GPE_ACT_GONE. */
 	sock_hold(&gsk->sk);
 	gsk->xfer.needs_state = gsk->opt.xfer_flags;
-out:
-	spin_unlock_bh(&gn->lock);
-	return err;
+	return 0;
 }
 
-/* Call gsk_member_link() with a preallocated group and user, and count failures. */
+/* Call gsk_member_link() with a preallocated group and user. */
 static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
 {
 	struct gsk_user *user = gsk_user_new(gsk);
 	struct gsk_group *new_grp = gsk_group_new(name);
 	int err = -ENOMEM;
 
-	if (new_grp && user)
-		err = gsk_member_link(gsk, new_grp, &user);
-	if (err && err != -ENOMEM) {
+	if (new_grp && user) {
 		spin_lock_bh(&gsk->gn->lock);
-		gsk_inc_stat(gsk->gn, err == -EDQUOT ? GPE_CNT_LIMIT_USER :
-						       GPE_CNT_LIMIT_MEMBERS);
+		err = gsk_member_link(gsk, new_grp, &user);
 		spin_unlock_bh(&gsk->gn->lock);
 	}
 	kfree(user);
-	if (new_grp && gsk->grp != new_grp) {
+	if (gsk->grp != new_grp)
 		kfree(new_grp);
-		gsk_obj_destroyed(GSK_OBJ_GROUP);
-	}
 	return err;
 }
 
@@ -166,29 +154,43 @@ static int gsk_port_new(struct gsk_net *gn, struct gsk_sock *gsk)
 }
 
 /*
- * Make a locked socket a member of the group @name, or a client if
- * @gsk->client. @gsk->rxq.limit is already set and charged. Return 0, or
- * -ENOMEM, -ENOSPC, -EDQUOT or -ESHUTDOWN with nothing changed.
+ * Make a locked, unbound socket a member of the group @name, or a client if
+ * @gsk->client. Return 0, or -ENOMEM, -ENOSPC, -EDQUOT or -ESHUTDOWN with
+ * nothing changed.
  */
 int gsk_member_join(struct gsk_sock *gsk, const char *name)
 {
+	u32 limit = gsk_sock_rcvbuf_limit(gsk);
 	struct gsk_net *gn = gsk->gn;
 	int err;
 
-	err = gsk_node_start(gn);
+	gsk_task_update(gsk);
+	if (gsk_filter_attached(gsk) && !gsk->filter.ranges.range)
+		gsk_filter_alloc_ranges(gsk);
+	err = gsk_memcg_charge_rcvbuf(gsk, limit);
 	if (err)
 		return err;
-	err = gsk_port_new(gn, gsk);
+	gsk->rxq.limit = limit;
+	gsk->rxq.limit_max = limit;
+	err = gsk_node_start(gn) ?: gsk_port_new(gn, gsk);
 	if (err)
-		return err;
+		goto err_uncharge;
 	err = gsk_member_admit(gsk, name);
 	if (err) {
 		xa_erase_bh(&gn->socks, gsk->port);
-		return err;
+		goto err_uncharge;
 	}
 	err = gsk_member_submit_join(gsk, name);
-	if (err)
+	if (err) {
 		gsk_member_unlink(gsk);
+		goto err_uncharge;
+	}
+	/* Pairs with smp_load_acquire() in gsk_is_bound(). */
+	smp_store_release(&gsk->bound, true);
+	return 0;
+
+err_uncharge:
+	gsk_memcg_uncharge(gsk);
 	return err;
 }
 
@@ -251,7 +253,6 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 	if (close)
 		gsk_member_purge(gsk);
 	gsk_run_task(gn, &ev);
-	gsk_wake_flush(gn);
 	if (close)
 		gsk_orphan_add(gsk);
 }

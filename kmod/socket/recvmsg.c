@@ -667,8 +667,7 @@ int gsk_recv_next_len(struct gsk_sock *gsk)
 	struct gpe_diff diff;
 	struct gpe_rec *rec;
 
-	/* Pairs with smp_store_release() in gsk_bind_locked(). */
-	if (!smp_load_acquire(&gsk->bound))
+	if (!gsk_is_bound(gsk))
 		return 0;
 	if (mutex_lock_interruptible(&gsk->rd_lock))
 		return -ERESTARTSYS;
@@ -724,8 +723,7 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 
 	if (flags & (MSG_OOB | MSG_ERRQUEUE))
 		return -EOPNOTSUPP;
-	/* Pairs with smp_store_release() in gsk_bind_locked(). */
-	if (!smp_load_acquire(&gsk->bound))
+	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
 	gsk_task_update(gsk);
 	if (gsk_filter_attached(gsk) && !READ_ONCE(gsk->filter.ranges.range))

@@ -501,8 +501,7 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 
 	if (msg->msg_flags & MSG_OOB)
 		return -EOPNOTSUPP;
-	/* Pairs with smp_store_release() in gsk_bind_locked(). */
-	if (!smp_load_acquire(&gsk->bound))
+	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
 	gsk_task_update(gsk);
 	if (len > GROUP_MSG_MAX)

@@ -274,8 +274,7 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 
 static u32 gsk_state(const struct gsk_sock *gsk)
 {
-	/* Pairs with smp_store_release() in gsk_bind_locked(). */
-	if (!smp_load_acquire(&gsk->bound))
+	if (!gsk_is_bound(gsk))
 		return GROUP_ST_UNBOUND;
 	if (gsk->gone)
 		return gsk->reason == GPE_REASON_OVERRUN ? GROUP_ST_EVICTED :
@@ -527,8 +526,7 @@ static int gsk_get_identity(struct gsk_sock *gsk, char __user *val, int len)
 				      GROUP_ADDR_MEMBER);
 	if (err)
 		return err;
-	/* Pairs with smp_store_release() in gsk_bind_locked(). */
-	if (!smp_load_acquire(&gsk->bound))
+	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
 	if (strcmp(id.member.sgr_name, gsk->grp->name))
 		return -EISCONN;
