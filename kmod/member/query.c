@@ -143,7 +143,7 @@ static void gsk_query_lose_target(struct gsk_query *query, u32 i, u32 reason)
 
 /*
  * End the query: all awaited replies become failures, which
- * gsk_query_get_failure() assigns to targets.
+ * gsk_query_failure_read() assigns to targets.
  */
 static void gsk_query_end(struct gsk_query *query, u32 reason)
 {
@@ -459,14 +459,40 @@ void gsk_query_reply_read(struct gsk_sock *gsk, u32 id, bool pass,
 		gsk_query_free(gsk, query);
 }
 
-/* Find the next target that will not reply. If @pass, consume the failure. */
-static void gsk_query_get_failure(struct gsk_sock *gsk, struct gsk_query *query,
-				  struct gsk_query_failure *out, bool pass)
+/* Return the query whose unread failures come first in the log, or NULL. */
+static struct gsk_query *gsk_query_first_failed(const struct gsk_sock *gsk)
 {
+	struct gsk_query *query, *first = NULL;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	list_for_each_entry(query, &gsk->query.list, list)
+		if (query->n_failures &&
+		    (!first || query->failure_pos < first->failure_pos))
+			first = query;
+	return first;
+}
+
+/* Return the log position after which a failure is to be read; U64_MAX: none. */
+u64 gsk_query_failure_pos(const struct gsk_sock *gsk)
+{
+	const struct gsk_query *query = gsk_query_first_failed(gsk);
+
+	return query ? query->failure_pos : U64_MAX;
+}
+
+/*
+ * Fill in @reply for the next failure, which must exist, and consume that if
+ * @pass. Return the member that will not reply; all 0 if there was no other.
+ */
+struct gpe_addr gsk_query_failure_read(struct gsk_sock *gsk, bool pass,
+				       struct group_reply *reply)
+{
+	struct gsk_query *query = gsk_query_first_failed(gsk);
 	u32 n = gsk_query_n_targets(query), left, reason = 0;
+	struct gpe_addr from;
 
 	for (left = n; left; left--) {
-		reason = gsk_query_state(query, query->scan % n);
+		reason = gsk_query_state(query, query->scan);
 		if (reason == GSK_QUERY_OPEN && query->end_reason &&
 		    query->n_open) {
 			gsk_query_set_state(query, query->scan, GSK_QUERY_DONE);
@@ -478,34 +504,14 @@ static void gsk_query_get_failure(struct gsk_sock *gsk, struct gsk_query *query,
 			break;
 		query->scan = (query->scan + 1) % n;
 	}
-	out->from = *gsk_query_target(query, query->scan);
-	out->reply = (struct group_reply){ .reason = reason };
+	from = *gsk_query_target(query, query->scan);
+	reply->reason = reason;
 	if (pass) {
 		gsk_query_set_state(query, query->scan, GSK_QUERY_DONE);
 		query->n_failures--;
 	}
-	gsk_query_reply_read(gsk, query->id, pass, &out->reply);
-}
-
-/*
- * Return true if a query has a failure (a missing reply) to report before
- * position @pos of the delivery log. Store it in @out unless that is NULL, and
- * then consume it if @pass.
- */
-bool gsk_query_next_failure(struct gsk_sock *gsk, u64 pos,
-			    struct gsk_query_failure *out, bool pass)
-{
-	struct gsk_query *query;
-
-	lockdep_assert_held(&gsk->gn->lock);
-	list_for_each_entry(query, &gsk->query.list, list) {
-		if (!query->n_failures || query->failure_pos >= pos)
-			continue;
-		if (out)
-			gsk_query_get_failure(gsk, query, out, pass);
-		return true;
-	}
-	return false;
+	gsk_query_reply_read(gsk, query->id, pass, reply);
+	return from;
 }
 
 void gsk_query_timeout(struct timer_list *t)

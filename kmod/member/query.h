@@ -42,16 +42,6 @@ struct gsk_sock_query {
 	struct gsk_decline spare;
 };
 
-/**
- * struct gsk_query_failure - what is read in place of a missing reply
- * @from: the member that will not reply; all 0 if there was no other member
- * @reply: the control message, with the reason
- */
-struct gsk_query_failure {
-	struct gpe_addr from;
-	struct group_reply reply;
-};
-
 int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 		  struct gpe_ev_submit *ev);
 void gsk_query_abort(struct gsk_sock *gsk, u32 id);
@@ -62,8 +52,9 @@ void gsk_query_timeout(struct timer_list *t);
 bool gsk_query_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev);
 int gsk_query_check_view(struct gsk_sock *gsk, const struct gpe_rec *rec);
 bool gsk_query_match_reply(struct gsk_sock *gsk, const struct gpe_rec *rec);
-bool gsk_query_next_failure(struct gsk_sock *gsk, u64 pos,
-			    struct gsk_query_failure *out, bool pass);
+u64 gsk_query_failure_pos(const struct gsk_sock *gsk);
+struct gpe_addr gsk_query_failure_read(struct gsk_sock *gsk, bool pass,
+				       struct group_reply *reply);
 void gsk_query_reply_read(struct gsk_sock *gsk, u32 id, bool pass,
 			  struct group_reply *reply);
 void gsk_query_declined(struct gsk_sock *gsk, const struct gpe_msg_info *info);

@@ -352,9 +352,7 @@ bool gsk_queue_apply_options(struct gsk_sock *gsk)
 void gsk_queue_set_error(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk->rxq.len &&
-	    !(gsk_has_queries(gsk) &&
-	      gsk_query_next_failure(gsk, U64_MAX, NULL, false)) &&
+	if (!gsk->rxq.len && gsk_query_failure_pos(gsk) == U64_MAX &&
 	    !(gsk->rxq.evicted_pending && gsk_wants(gsk, GROUP_EV_EVICTED)))
 		WRITE_ONCE(gsk->sk.sk_err, -gsk->error);
 }

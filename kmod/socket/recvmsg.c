@@ -49,8 +49,7 @@ static enum gsk_recv_kind gsk_recv_classify(struct gsk_sock *gsk,
 	    gsk_stable_event_pending(gsk, false))
 		return GSK_RECV_STABLE;
 	if (gsk_has_queries(gsk) &&
-	    gsk_query_next_failure(gsk, first ? gsk_rec_pos(first) : U64_MAX,
-				   NULL, false))
+	    gsk_query_failure_pos(gsk) < (first ? gsk_rec_pos(first) : U64_MAX))
 		return GSK_RECV_FAILURE;
 	if (unlikely(gsk->xfer.discarding) && !gsk->rxq.skipping)
 		return GSK_RECV_LOST;
@@ -382,10 +381,11 @@ static void gsk_recv_rpc(struct gsk_sock *gsk, struct msghdr *msg, bool consume,
 static int gsk_recv_failure(struct gsk_sock *gsk, struct msghdr *msg,
 			    bool consume)
 {
-	struct gsk_query_failure failure = {};
+	struct group_reply reply = {};
+	struct gpe_addr from;
 
 	spin_lock_bh(&gsk->gn->lock);
-	gsk_query_next_failure(gsk, U64_MAX, &failure, consume);
+	from = gsk_query_failure_read(gsk, consume, &reply);
 	if (consume)
 		gsk_queue_progress(gsk);
 	if (gsk->gone && consume)
@@ -395,11 +395,10 @@ static int gsk_recv_failure(struct gsk_sock *gsk, struct msghdr *msg,
 	msg->msg_flags |= MSG_EOR;
 	if (msg->msg_name) {
 		gsk_sockaddr_fill(msg->msg_name, gsk->grp->name,
-				  failure.from.port ? &failure.from : NULL);
+				  from.port ? &from : NULL);
 		msg->msg_namelen = sizeof(struct sockaddr_group);
 	}
-	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_REPLY, sizeof(failure.reply),
-		 &failure.reply);
+	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_REPLY, sizeof(reply), &reply);
 	return 0;
 }
 

@@ -183,6 +183,25 @@ TEST(requester_that_leaves_ends_its_queries_and_replies_are_dropped)
 					       GSOCK_ORDER_DEFAULT, 0));
 }
 
+/* The failure of a later query is due first, and must not drag this one along. */
+TEST(negative_reply_follows_the_view_that_caused_it)
+{
+	int leaver = member(2, "order"), silent = member(2, "order");
+	int fd = member(1, "order");
+	struct sockaddr_group to;
+	struct group_event ev;
+
+	ASSERT_EQ(0, gsock_self(leaver, &to) || query(fd, &to, 1, 0));
+	ASSERT_EQ(0, gsock_self(silent, &to) || query(fd, &to, 2, 0));
+	ASSERT_EQ(0, gsock_set_events(fd, 1 << GROUP_EV_VIEW));
+	close(leaver);
+	ASSERT_EQ(POLLIN, wait_for(fd, POLLIN));
+	ASSERT_EQ(0, gsock_cancel(fd, 2));
+	EXPECT_EQ(2, next_reply(fd).id);
+	EXPECT_EQ(0, next_view(fd, &ev));
+	EXPECT_EQ(1, next_reply(fd).id);
+}
+
 /* A client with GROUP_QUERIES_MAX outstanding queries, which the server has read. */
 FIXTURE(full)
 {
