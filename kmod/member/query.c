@@ -22,6 +22,7 @@
 /* State of a member that was queried. 1..14: an unread GROUP_REASON_*. */
 #define GSK_QUERY_OPEN 0 /* may still reply */
 #define GSK_QUERY_DONE 15 /* has replied, or is no longer awaited */
+static_assert(GROUP_REASON_NO_MEMBERS < GSK_QUERY_DONE);
 
 /**
  * struct gsk_query - an open query
@@ -37,10 +38,9 @@
  * @end_reason: if not 0, the query has ended, and open targets fail with this
  * @checked_pos: log position of the last view that was checked
  * @failure_pos: log position after which the failures are read
- * @expires: jiffies of the timeout
+ * @expires: jiffies of the timeout, if there is one and the query is @sent
  * @sent: the engine has accepted the query; until then only its ids are
  *	reserved
- * @timed: @expires is valid
  * @unicast: the query has a single target
  * @rejoins: gsk_sock.query.rejoins when the query was sent
  * @view: the targets; NULL if @unicast, or if the sender was the only member
@@ -63,7 +63,6 @@ struct gsk_query {
 	u64 failure_pos;
 	unsigned long expires;
 	bool sent;
-	bool timed;
 	bool unicast;
 	u32 rejoins;
 	struct gpe_view *view;
@@ -152,7 +151,6 @@ static void gsk_query_end(struct gsk_query *query, u32 reason)
 	query->n_open -= query->awaited;
 	query->n_failures += query->awaited;
 	query->awaited = 0;
-	query->timed = false;
 }
 
 /* Make all members of the query's view its targets, except for the sender. */
@@ -172,17 +170,14 @@ static void gsk_query_init_targets(struct gsk_sock *gsk,
 		query->n_open--;
 	}
 	query->awaited = min(query->awaited, query->n_open);
-	query->unread = query->awaited;
-	if (query->unread)
+	query->unread = query->awaited ?: 1;
+	if (query->awaited)
 		return;
 	/* No other member exists: report one failure, so that the wait ends. */
 	gpe_view_put(query->view);
 	query->view = NULL;
-	gsk_query_set_state(query, 0, GSK_QUERY_OPEN);
-	query->n_open = 1;
-	query->awaited = 1;
-	query->unread = 1;
-	gsk_query_end(query, GROUP_REASON_NO_MEMBERS);
+	gsk_query_set_state(query, 0, GROUP_REASON_NO_MEMBERS);
+	query->n_failures = 1;
 }
 
 /**
@@ -262,7 +257,6 @@ bool gsk_query_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev)
 	if (query->view)
 		gsk_query_init_targets(gsk, query);
 	if (query->timeout && query->awaited) {
-		query->timed = true;
 		query->expires = jiffies + msecs_to_jiffies(query->timeout);
 		gsk_query_arm_timer(gsk, query->expires);
 	}
@@ -521,13 +515,12 @@ void gsk_query_timeout(struct timer_list *t)
 
 	spin_lock_bh(&gsk->gn->lock);
 	list_for_each_entry(query, &gsk->query.list, list) {
-		if (!query->timed)
+		if (!query->sent || !query->timeout || !query->awaited)
 			continue;
-		if (time_before(jiffies, query->expires)) {
+		if (time_before(jiffies, query->expires))
 			gsk_query_arm_timer(gsk, query->expires);
-			continue;
-		}
-		gsk_query_end(query, GROUP_REASON_TIMEOUT);
+		else
+			gsk_query_end(query, GROUP_REASON_TIMEOUT);
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	gsk->sk.sk_data_ready(&gsk->sk);
