@@ -375,11 +375,6 @@ static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 
 /* ---- the send buffer ---- */
 
-static bool gsk_send_shut_down(const struct gsk_sock *gsk)
-{
-	return READ_ONCE(gsk->gone) || READ_ONCE(gsk->leaving);
-}
-
 /* Charge @len bytes, possibly 0, to the send buffer. Return false if it is full. */
 static bool gsk_send_charge(struct gsk_sock *gsk, u32 len)
 {
@@ -387,13 +382,16 @@ static bool gsk_send_charge(struct gsk_sock *gsk, u32 len)
 				       READ_ONCE(gsk->sk.sk_sndbuf));
 }
 
-/* Like gsk_send_charge(), but request a wake-up if the send buffer is full. */
-static bool gsk_send_charge_or_await(struct gsk_sock *gsk, u32 len)
+/*
+ * Like gsk_send_charge(), but request a wake-up if the send buffer is full.
+ * Return 0, -EAGAIN, or the error of a socket that has left its group.
+ */
+static int gsk_send_charge_or_await(struct gsk_sock *gsk, u32 len)
 {
 	if (gsk_send_charge(gsk, len))
-		return true;
+		return 0;
 	gsk_wake_request_space(gsk);
-	return gsk_send_charge(gsk, len);
+	return gsk_send_charge(gsk, len) ? 0 : gsk_send_error(gsk) ?: -EAGAIN;
 }
 
 /*
@@ -403,30 +401,22 @@ static bool gsk_send_charge_or_await(struct gsk_sock *gsk, u32 len)
 static int gsk_send_memory(struct gsk_sock *gsk, size_t len,
 			   struct gsk_send *send)
 {
-	bool charged = gsk_send_charge(gsk, len);
 	long left;
 	int err;
 
-	if (charged)
+	if (gsk_send_charge(gsk, len))
 		return 0;
 	/* POLLOUT stays clear until this many bytes fit. */
 	WRITE_ONCE(gsk->snd.needed, len);
-	if (send->nonblock || !send->timeo)
-		return gsk_send_charge_or_await(gsk, len) ? 0 : -EAGAIN;
 	left = wait_event_interruptible_timeout(
 		*sk_sleep(&gsk->sk),
-		(charged = gsk_send_charge_or_await(gsk, len)) ||
-			gsk_send_shut_down(gsk),
+		(err = gsk_send_charge_or_await(gsk, len)) != -EAGAIN,
 		send->timeo);
+	if (left < 0)
+		return sock_intr_errno(send->timeo);
 	/* A later wait for credit gets only the rest of the timeout. */
-	if (left >= 0 && send->timeo != MAX_SCHEDULE_TIMEOUT)
-		send->timeo = left;
-	if (charged)
-		return 0;
-	err = gsk_send_error(gsk);
-	if (err)
-		return err;
-	return left < 0 ? sock_intr_errno(send->timeo) : -EAGAIN;
+	send->timeo = min(send->timeo, left);
+	return err;
 }
 
 /* Copy the payload from user space and submit the message. */

@@ -202,6 +202,25 @@ TEST(negative_reply_follows_the_view_that_caused_it)
 	EXPECT_EQ(1, next_reply(fd).id);
 }
 
+/* POLLOUT never follows a shutdown, so EAGAIN would make the caller wait forever. */
+TEST(query_after_shutdown_fails_although_the_send_buffer_is_full)
+{
+	int host = open("/proc/self/ns/net", O_RDONLY), one = 1, fd;
+
+	enter(2);
+	ASSERT_LE(0, join("sndbuf"));
+	enter(1);
+	ASSERT_LE(0, fd = join("sndbuf"));
+	setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &one, sizeof(one));
+	/* No message becomes stable while the link is down. */
+	ASSERT_EQ(0,
+		  setns(host, CLONE_NEWNET) || system("ip link set v2 down"));
+	EXPECT_EQ(1, fill(fd, 16384));
+	EXPECT_EQ(0, shutdown(fd, SHUT_WR));
+	EXPECT_EQ(-EPIPE, query(fd, NULL, 1, MSG_DONTWAIT | MSG_NOSIGNAL));
+	ASSERT_EQ(0, system("ip link set v2 up"));
+}
+
 /* A client with GROUP_QUERIES_MAX outstanding queries, which the server has read. */
 FIXTURE(full)
 {
