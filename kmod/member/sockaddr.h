@@ -11,4 +11,11 @@ void gsk_sockaddr_fill(struct sockaddr_group *addr, const char *name,
 		       const struct gpe_addr *member);
 u32 gsk_sockaddr_node_id(const struct gsk_sock *gsk);
 
+static inline struct gpe_addr
+gsk_sockaddr_member(const struct sockaddr_group *addr)
+{
+	return (struct gpe_addr){ addr->sgr_inc, addr->sgr_node,
+				  addr->sgr_port };
+}
+
 #endif /* GSK_MEMBER_SOCKADDR_H */

@@ -20,56 +20,45 @@
  * @ev: the event for the engine, with its result
  * @query: the GROUP_CMSG_QUERY control message, if any
  * @gen: the socket's wake.gen before the last attempt, to detect wake-ups
- * @timeo: remaining timeout in jiffies
- * @wait_start: jiffies when flow control first refused the message, if @waited
- * @waited: the message has been refused at least once
- * @nonblock: MSG_DONTWAIT
+ * @timeo: remaining timeout in jiffies; 0 for a nonblocking send
+ * @wait_start: jiffies of the first attempt to submit the message
  * @own_full: not submitted, because too many of the socket's own messages are
  *	unread
  * @queries_full: not submitted, because the socket has GROUP_QUERIES_MAX queries
- * @blocked: counted in the n_blocked fields of socket and group
  */
 struct gsk_send {
 	struct gpe_ev_submit *ev;
-	struct group_query query;
+	const struct group_query *query;
 	u32 gen;
 	long timeo;
 	unsigned long wait_start;
-	bool waited;
-	bool nonblock;
 	bool own_full;
 	bool queries_full;
-	bool blocked;
 };
 
 static int gsk_cmsg_query(const struct cmsghdr *cmsg, struct gsk_send *send)
 {
-	struct group_query *query = &send->query;
+	const struct group_query *query = CMSG_DATA(cmsg);
 
-	if (cmsg->cmsg_len != CMSG_LEN(sizeof(*query)))
+	if (cmsg->cmsg_len != CMSG_LEN(sizeof(*query)) || !query->id ||
+	    query->timeout_ms > S32_MAX || query->pad || send->ev->rpc)
 		return -EINVAL;
-	memcpy(query, CMSG_DATA(cmsg), sizeof(*query));
-	if (!query->id || query->timeout_ms > S32_MAX || query->pad ||
-	    send->ev->rpc)
-		return -EINVAL;
+	send->query = query;
 	send->ev->rpc = GPE_RPC_QUERY;
 	return 0;
 }
 
 static int gsk_cmsg_reply(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
 {
-	struct group_reply reply;
+	const struct group_reply *reply = CMSG_DATA(cmsg);
 
-	if (cmsg->cmsg_len != CMSG_LEN(sizeof(reply)))
-		return -EINVAL;
-	memcpy(&reply, CMSG_DATA(cmsg), sizeof(reply));
 	/* A reply must be addressed to the querier alone. */
-	if (!reply.id || reply.remaining || reply.pad || ev->rpc ||
-	    !ev->unicast ||
-	    (reply.reason && reply.reason != GROUP_REASON_DECLINED))
+	if (cmsg->cmsg_len != CMSG_LEN(sizeof(*reply)) || !reply->id ||
+	    reply->remaining || reply->pad || ev->rpc || !ev->unicast ||
+	    (reply->reason && reply->reason != GROUP_REASON_DECLINED))
 		return -EINVAL;
-	ev->rpc = reply.reason ? GPE_RPC_DECLINE : GPE_RPC_REPLY;
-	ev->query_id = reply.id;
+	ev->rpc = reply->reason ? GPE_RPC_DECLINE : GPE_RPC_REPLY;
+	ev->query_id = reply->id;
 	return 0;
 }
 
@@ -106,26 +95,23 @@ static int gsk_cmsg_to(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
 
 static int gsk_cmsg_parse(const struct cmsghdr *cmsg, struct gsk_send *send)
 {
+	const u32 *order = CMSG_DATA(cmsg);
 	struct gpe_ev_submit *ev = send->ev;
 	struct group_view_id id;
-	int order;
 
 	switch (cmsg->cmsg_type) {
 	case GROUP_CMSG_ORDER:
-		if (cmsg->cmsg_len != CMSG_LEN(sizeof(order)))
+		if (cmsg->cmsg_len != CMSG_LEN(sizeof(*order)) ||
+		    *order > GROUP_ORDER_LOSSY)
 			return -EINVAL;
-		memcpy(&order, CMSG_DATA(cmsg), sizeof(order));
-		if (order < 0 || order > GROUP_ORDER_LOSSY)
-			return -EINVAL;
-		ev->level = order;
+		ev->level = *order;
 		return 0;
 	case GROUP_CMSG_VIEW:
 		if (cmsg->cmsg_len != CMSG_LEN(sizeof(id)))
 			return -EINVAL;
 		memcpy(&id, CMSG_DATA(cmsg), sizeof(id));
 		ev->check_view = true;
-		ev->vid.epoch = id.epoch;
-		ev->vid.seq = id.seq;
+		ev->vid = (struct gpe_vid){ id.epoch, id.seq };
 		return 0;
 	case GROUP_CMSG_QUERY:
 		return gsk_cmsg_query(cmsg, send);
@@ -173,15 +159,9 @@ static int gsk_send_addr(struct gsk_sock *gsk, const struct msghdr *msg,
 		return err;
 	if (addr->sgr_name[0] && strcmp(addr->sgr_name, gsk->grp->name))
 		return -EISCONN;
-	if (addr->sgr_kind == GROUP_ADDR_NAME)
-		return 0;
 	ev->anycast = addr->sgr_kind == GROUP_ADDR_ANY;
-	if (ev->anycast)
-		return 0;
-	ev->unicast = true;
-	ev->dst.node = addr->sgr_node;
-	ev->dst.inc = addr->sgr_inc;
-	ev->dst.port = addr->sgr_port;
+	ev->unicast = addr->sgr_kind == GROUP_ADDR_MEMBER;
+	ev->dst = gsk_sockaddr_member(addr);
 	return 0;
 }
 
@@ -248,56 +228,10 @@ static bool gsk_send_retry_local(struct gsk_sock *gsk, struct gsk_send *send)
 	return send->ev->local_space > send->ev->len;
 }
 
-/*
- * Record a refused send, which clears POLLOUT until the next wake-up. Return 0
- * to wait, 1 to retry at once, or -EDEADLK.
- */
-static int gsk_send_refused(struct gsk_sock *gsk, struct gsk_send *send)
-{
-	struct gsk_net *gn = gsk->gn;
-	int ret = 0;
-
-	if (!send->waited)
-		send->wait_start = jiffies;
-	send->waited = true;
-	spin_lock_bh(&gn->lock);
-	if (gsk->wake.gen != send->gen || gsk_send_retry_local(gsk, send)) {
-		ret = 1;
-	} else if (!send->nonblock && gsk_send_deadlocked(gsk, send)) {
-		ret = -EDEADLK;
-	} else {
-		gsk->snd.refused = true;
-		sk_set_bit(SOCKWQ_ASYNC_NOSPACE, &gsk->sk);
-		gsk->snd.own_full |= send->own_full;
-		/* POLLOUT stays clear until the send buffer has this much. */
-		WRITE_ONCE(gsk->snd.needed, send->ev->len);
-		/* The next local member that drains its queue wakes this sender. */
-		send->blocked = send->ev->block == GPE_BLOCK_SELF;
-		gsk->snd.n_blocked += send->blocked;
-		gsk->grp->n_blocked += send->blocked;
-		/* Return credit for messages read, to unblock other senders. */
-		if (gn->consumed.n)
-			gsk_net_schedule_locked(gn);
-	}
-	spin_unlock_bh(&gn->lock);
-	return ret;
-}
-
-static void gsk_send_unblocked(struct gsk_sock *gsk, struct gsk_send *send)
-{
-	if (!send->blocked)
-		return;
-	send->blocked = false;
-	spin_lock_bh(&gsk->gn->lock);
-	gsk->snd.n_blocked--;
-	gsk->grp->n_blocked--;
-	spin_unlock_bh(&gsk->gn->lock);
-}
-
 /* Sleep until the next wake-up, checking for deadlock. Return 0 or an errno. */
 static int gsk_send_sleep(struct gsk_sock *gsk, struct gsk_send *send)
 {
-	bool deadlocked = false;
+	bool deadlocked;
 	long left;
 
 	do {
@@ -319,17 +253,46 @@ static int gsk_send_sleep(struct gsk_sock *gsk, struct gsk_send *send)
 	return deadlocked ? -EDEADLK : -EAGAIN;
 }
 
+/* Record a refused send, which clears POLLOUT until the next wake-up. */
+static void gsk_send_refused(struct gsk_sock *gsk, const struct gsk_send *send)
+{
+	lockdep_assert_held(&gsk->gn->lock);
+	gsk->snd.refused = true;
+	sk_set_bit(SOCKWQ_ASYNC_NOSPACE, &gsk->sk);
+	gsk->snd.own_full |= send->own_full;
+	/* POLLOUT stays clear until the send buffer has this much. */
+	WRITE_ONCE(gsk->snd.needed, send->ev->len);
+	/* Return credit for messages read, to unblock other senders. */
+	if (gsk->gn->consumed.n)
+		gsk_net_schedule_locked(gsk->gn);
+}
+
 /* Wait until a refused message can be retried. Return 0 or an errno. */
 static int gsk_send_wait(struct gsk_sock *gsk, struct gsk_send *send)
 {
-	int ret = gsk_send_refused(gsk, send);
+	/* The next local member that drains its queue wakes such a sender. */
+	bool local = send->ev->block == GPE_BLOCK_SELF;
+	int err = 0;
 
-	if (ret)
-		return ret < 0 ? ret : 0;
-	ret = send->nonblock || !send->timeo ? -EAGAIN :
-					       gsk_send_sleep(gsk, send);
-	gsk_send_unblocked(gsk, send);
-	return ret;
+	spin_lock_bh(&gsk->gn->lock);
+	if (gsk->wake.gen != send->gen || gsk_send_retry_local(gsk, send))
+		goto out;
+	err = -EDEADLK;
+	if (send->timeo && gsk_send_deadlocked(gsk, send))
+		goto out;
+	gsk_send_refused(gsk, send);
+	gsk->snd.n_blocked += local;
+	gsk->grp->n_blocked += local;
+	spin_unlock_bh(&gsk->gn->lock);
+	err = send->timeo ? gsk_send_sleep(gsk, send) : -EAGAIN;
+	if (!local)
+		return err;
+	spin_lock_bh(&gsk->gn->lock);
+	gsk->snd.n_blocked--;
+	gsk->grp->n_blocked--;
+out:
+	spin_unlock_bh(&gsk->gn->lock);
+	return err;
 }
 
 /* Try once to submit the message. Return 0, -EAGAIN to wait, or another errno. */
@@ -338,8 +301,8 @@ static int gsk_send_try(struct gsk_sock *gsk, struct gpe_event *ev,
 {
 	int err = gsk_send_error(gsk);
 
-	if (!err && ev->submit.rpc == GPE_RPC_QUERY && !ev->submit.query_id) {
-		err = gsk_query_new(gsk, &send->query, &ev->submit);
+	if (!err && send->query && !ev->submit.query_id) {
+		err = gsk_query_new(gsk, send->query, &ev->submit);
 		send->queries_full = err == -EAGAIN;
 	}
 	if (err)
@@ -360,6 +323,7 @@ static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 {
 	int err;
 
+	send->wait_start = jiffies;
 	do {
 		/* Pairs with smp_store_release() in gsk_wake_senders(). */
 		send->gen = smp_load_acquire(&gsk->wake.gen);
@@ -368,7 +332,7 @@ static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 			break;
 		err = gsk_send_wait(gsk, send);
 	} while (!err);
-	if (err && ev->submit.rpc == GPE_RPC_QUERY && ev->submit.query_id)
+	if (err && send->query && ev->submit.query_id)
 		gsk_query_abort(gsk, ev->submit.query_id);
 	return err;
 }
@@ -446,47 +410,24 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 	err = gsk_send_submit(gsk, ev, send);
 	if (buf)
 		gpe_buf_put(buf);
-	if (!err) {
-		WRITE_ONCE(gsk->snd.needed, 0);
-		atomic64_inc(&gsk->snd.sent);
-		/* Wake for GROUP_EV_STABLE, which may be due already. */
-		if (unlikely(READ_ONCE(gsk->opt.events) & BIT(GROUP_EV_STABLE)))
-			gsk->sk.sk_write_space(&gsk->sk);
-	} else {
+	if (err) {
 		/* io_uring retries with the same iterator. */
 		iov_iter_revert(&msg->msg_iter, len);
+		return err;
 	}
-	return err;
-}
-
-static int gsk_send_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len)
-{
-	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
-	struct gsk_send send = { .ev = &ev.submit };
-	int err;
-
-	ev.submit.handle = &gsk->local;
-	/* A client (connected socket) does not receive its own messages. */
-	ev.submit.own_copy = !gsk->client;
-	ev.submit.other_user = gsk_cred_changed(gsk);
-	ev.submit.len = len;
-	/* setsockopt() may change the order concurrently. */
-	ev.submit.level = READ_ONCE(gsk->opt.order);
-	send.nonblock = msg->msg_flags & MSG_DONTWAIT;
-	send.timeo = sock_sndtimeo(&gsk->sk, send.nonblock);
-	err = gsk_send_addr(gsk, msg, &ev.submit);
-	if (!err && msg->msg_controllen)
-		err = gsk_send_cmsg(msg, &send);
-	if (!err)
-		err = gsk_send_data(gsk, msg, &ev, &send);
-	kfree(ev.submit.dsts);
-	return err;
+	WRITE_ONCE(gsk->snd.needed, 0);
+	atomic64_inc(&gsk->snd.sent);
+	/* Wake for GROUP_EV_STABLE, which may be due already. */
+	if (unlikely(gsk_wants(gsk, GROUP_EV_STABLE)))
+		gsk->sk.sk_write_space(&gsk->sk);
+	return 0;
 }
 
 int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 {
-	struct sock *sk = sock->sk;
-	struct gsk_sock *gsk = gsk_sk(sk);
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+	struct gsk_send send = { .ev = &ev.submit };
+	struct gsk_sock *gsk = gsk_sk(sock->sk);
 	int err;
 
 	if (msg->msg_flags & MSG_OOB)
@@ -496,7 +437,20 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 	gsk_task_update(gsk);
 	if (len > GROUP_MSG_MAX)
 		return -EMSGSIZE;
-	err = gsk_send_msg(gsk, msg, len);
+	ev.submit.handle = &gsk->local;
+	/* A client (connected socket) does not receive its own messages. */
+	ev.submit.own_copy = !gsk->client;
+	ev.submit.other_user = gsk_cred_changed(gsk);
+	ev.submit.len = len;
+	/* setsockopt() may change the order concurrently. */
+	ev.submit.level = READ_ONCE(gsk->opt.order);
+	send.timeo = sock_sndtimeo(&gsk->sk, msg->msg_flags & MSG_DONTWAIT);
+	err = gsk_send_addr(gsk, msg, &ev.submit);
+	if (!err && msg->msg_controllen)
+		err = gsk_send_cmsg(msg, &send);
+	if (!err)
+		err = gsk_send_data(gsk, msg, &ev, &send);
+	kfree(ev.submit.dsts);
 	if (err == -EPIPE && !(msg->msg_flags & MSG_NOSIGNAL))
 		send_sig(SIGPIPE, current, 0);
 	return err ? err : len;
