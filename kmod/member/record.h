@@ -83,14 +83,6 @@ static inline u32 gsk_nodes_partition(const struct gpe_nodes *nodes)
 				    GROUP_PARTITION_MAJORITY;
 }
 
-static inline struct group_node gsk_nodes_entry(const struct gpe_nodes *nodes,
-						u32 i)
-{
-	return (struct group_node){ .node = nodes->node[i].id,
-				    .votes = nodes->node[i].votes,
-				    .inc = nodes->node[i].inc };
-}
-
 /* Return the memory of a message sent from this node: record and payload. */
 static inline u32 gsk_rec_own_truesize(const struct gpe_rec *rec)
 {

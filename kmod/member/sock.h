@@ -25,16 +25,19 @@
 /**
  * struct gsk_sock_opt - socket options, written by socket/sockopt.c
  * @order: default GROUP_ORDER_* of messages
- * @suspend_signal: GROUP_SUSPEND_SIGNAL; under the socket lock
- * @events: mask of the GROUP_EV_* to be read; under gn->lock
- * @loopback: the socket reads its own messages; under gn->lock
+ * @suspend_signal: GROUP_SUSPEND_SIGNAL
+ * @events: mask of the GROUP_EV_* to be read
+ * @loopback: the socket reads its own messages
  * @info: add GROUP_CMSG_INFO to received messages
  * @passcred: add SCM_CREDENTIALS to received messages
  * @xfer_flags: see gpe_ev_join.xfer_flags. This field and the following ones
- *	are set before bind, under the socket lock
+ *	are constant after bind
  * @hint: group_state.hint
  * @props: the group properties that bind requests
  * @label: the member's label, from GROUP_LABEL
+ *
+ * Written under the socket lock. The fields that getsockopt() returns are also
+ * under gn->lock, except for @suspend_signal.
  */
 struct gsk_sock_opt {
 	int order;

@@ -70,14 +70,3 @@ void gsk_sockaddr_fill(struct sockaddr_group *addr, const char *name,
 	addr->sgr_inc = member->inc;
 	addr->sgr_port = member->port;
 }
-
-/* Return the node id in a bound socket's address; 0 until it has joined. */
-u32 gsk_sockaddr_node_id(const struct gsk_sock *gsk)
-{
-	u32 node;
-
-	spin_lock_bh(&gsk->gn->lock);
-	node = gsk->self.node;
-	spin_unlock_bh(&gsk->gn->lock);
-	return node;
-}

@@ -9,7 +9,6 @@ int gsk_sockaddr_check_kind(const struct sockaddr_group *addr, int len,
 			    u8 kind);
 void gsk_sockaddr_fill(struct sockaddr_group *addr, const char *name,
 		       const struct gpe_addr *member);
-u32 gsk_sockaddr_node_id(const struct gsk_sock *gsk);
 
 static inline struct gpe_addr
 gsk_sockaddr_member(const struct sockaddr_group *addr)

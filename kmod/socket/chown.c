@@ -18,29 +18,52 @@ static bool gsk_chown_done(struct gsk_sock *gsk, int *err)
 	return *err != -EAGAIN;
 }
 
+/* Set @ev->to and @ev->mask from @owner. Return false if that is invalid. */
+static bool gsk_chown_parse(const struct group_owner *owner,
+			    struct gpe_ev_perm *ev)
+{
+	kuid_t uid = make_kuid(current_user_ns(), owner->uid);
+	kgid_t gid = make_kgid(current_user_ns(), owner->gid);
+
+	if (owner->uid != U32_MAX) {
+		ev->to.uid = from_kuid(&init_user_ns, uid);
+		ev->mask |= GPE_PERM_UID;
+	}
+	if (owner->gid != U32_MAX) {
+		ev->to.gid = from_kgid(&init_user_ns, gid);
+		ev->mask |= GPE_PERM_GID;
+	}
+	if (owner->mode != U32_MAX) {
+		ev->to.mode = owner->mode;
+		ev->mask |= GPE_PERM_MODE;
+	}
+	return (owner->uid == U32_MAX || uid_valid(uid)) &&
+	       (owner->gid == U32_MAX || gid_valid(gid)) &&
+	       (owner->mode == U32_MAX || !(owner->mode & ~GPE_MODES));
+}
+
 /*
- * Set the attributes in @mask (GPE_PERM_*) to the values in @to, and wait up to
- * SO_SNDTIMEO for the result. Return 0 or a negative errno, see group(7). The
- * socket is not locked.
+ * Set the fields of @owner that are not U32_MAX, and wait up to SO_SNDTIMEO for
+ * the result. Return 0 or a negative errno, see group(7). The socket is not locked.
  */
-int gsk_chown(struct gsk_sock *gsk, u8 mask, const struct gpe_perm *to)
+int gsk_chown(struct gsk_sock *gsk, const struct group_owner *owner)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 	long timeo = sock_sndtimeo(&gsk->sk, 0), left;
 	struct gsk_net *gn = gsk->gn;
 	int err;
 
+	if (!gsk_chown_parse(owner, &ev.perm))
+		return -EINVAL;
 	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
-	if (!mask)
+	if (!ev.perm.mask)
 		return 0;
 	ev.perm.handle = &gsk->local;
-	ev.perm.mask = mask;
-	ev.perm.to = *to;
 	ev.perm.uid = from_kuid(&init_user_ns, current_euid());
 	ev.perm.cred.privileged = gsk_user_privileged(gn);
-	if (in_egroup_p(KGIDT_INIT(to->gid)))
-		ev.perm.cred.groups[ev.perm.cred.n_groups++] = to->gid;
+	if (in_egroup_p(KGIDT_INIT(ev.perm.to.gid)))
+		ev.perm.cred.groups[ev.perm.cred.n_groups++] = ev.perm.to.gid;
 	ev.perm.ret = -ENOTCONN;
 	gsk_run_task(gn, &ev);
 	if (ev.perm.ret)

@@ -4,6 +4,6 @@
 
 #include "member/sock.h"
 
-int gsk_chown(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to);
+int gsk_chown(struct gsk_sock *gsk, const struct group_owner *owner);
 
 #endif /* GSK_SOCKET_CHOWN_H */

@@ -38,14 +38,12 @@ enum gsk_recv_kind {
 static enum gsk_recv_kind gsk_recv_classify(struct gsk_sock *gsk,
 					    const struct gpe_rec *rec)
 {
-	/*
-	 * Query failures must not overtake a record that is not yet readable.
-	 */
+	/* Query failures must not overtake a record that is not yet readable. */
 	const struct gpe_rec *first = rec || gsk->rxq.purged ? rec :
 							       gsk->rxq.cursor;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if ((gsk->opt.events & BIT(GROUP_EV_STABLE)) &&
+	if (gsk_wants(gsk, GROUP_EV_STABLE) &&
 	    gsk_stable_event_pending(gsk, false))
 		return GSK_RECV_STABLE;
 	if (gsk_has_queries(gsk) &&
@@ -54,17 +52,13 @@ static enum gsk_recv_kind gsk_recv_classify(struct gsk_sock *gsk,
 	if (unlikely(gsk->xfer.discarding) && !gsk->rxq.skipping)
 		return GSK_RECV_LOST;
 	if (rec)
-		return gsk_queue_resumes_at(gsk, rec) &&
-				       (gsk->opt.events &
-					BIT(GROUP_EV_RESUMED)) ?
-			       GSK_RECV_RESUMED :
-			       GSK_RECV_RECORD;
+		return gsk_queue_resumes_at(gsk, rec) ? GSK_RECV_RESUMED :
+							GSK_RECV_RECORD;
 	if (!gsk->gone || gsk->rxq.skipping || gsk->filter.unfiltered_unicast)
 		return GSK_RECV_NONE;
-	return gsk->rxq.evicted_pending &&
-			       (gsk->opt.events & BIT(GROUP_EV_EVICTED)) ?
-		       GSK_RECV_EVICTED :
-		       GSK_RECV_EOF;
+	if (gsk->rxq.evicted_pending && gsk_wants(gsk, GROUP_EV_EVICTED))
+		return GSK_RECV_EVICTED;
+	return GSK_RECV_EOF;
 }
 
 /* Return true if recvmsg() would not block. The caller holds gn->lock. */
@@ -74,8 +68,8 @@ bool gsk_recv_ready(struct gsk_sock *gsk)
 }
 
 /*
- * Classify the next read and get its record. If @pin and the result is
- * GSK_RECV_RECORD or GSK_RECV_RESUMED, the caller must call gsk_recv_done().
+ * Classify the next read and get its record. If @pin, the caller holds rd_lock,
+ * and must call gsk_recv_done() unless the result is GSK_RECV_NONE.
  */
 static enum gsk_recv_kind gsk_recv_peek(struct gsk_sock *gsk,
 					struct gpe_rec **rec, bool pin)
@@ -93,63 +87,84 @@ static enum gsk_recv_kind gsk_recv_peek(struct gsk_sock *gsk,
 	return kind;
 }
 
-static int gsk_recv_head(struct msghdr *msg, size_t len,
-			 struct group_event *ev)
+/* ---- structures and lists, also for getsockopt() ---- */
+
+/* Copy all @size bytes or none. Return 0, -EMSGSIZE or -EFAULT. */
+int gsk_put(struct iov_iter *to, const void *from, size_t size)
 {
-	if (len < sizeof(*ev))
+	if (iov_iter_count(to) < size)
 		return -EMSGSIZE;
-	msg->msg_flags |= MSG_NOTIFICATION | MSG_EOR;
-	msg->msg_namelen = 0;
-	return copy_to_iter(ev, sizeof(*ev), &msg->msg_iter) == sizeof(*ev) ?
-		       0 : -EFAULT;
+	return copy_to_iter(from, size, to) == size ? 0 : -EFAULT;
 }
 
-static void gsk_member_entry(const struct gpe_member *m, u32 rank,
-			     struct group_member *entry)
+int gsk_put_member(struct iov_iter *to, const struct gpe_member *m, u32 rank)
 {
-	memset(entry, 0, sizeof(*entry));
-	entry->node = m->addr.node;
-	entry->port = m->addr.port;
-	entry->inc = m->addr.inc;
-	entry->rank = m->change == GROUP_LEFT ? 0 : rank;
-	entry->change = m->change;
-	entry->signal = GPE_REASON_SIGNAL(m->reason);
-	entry->reason = GPE_REASON(m->reason);
+	u16 reason = m->change ? m->reason : 0;
+	struct group_member entry = {
+		.node = m->addr.node,
+		.port = m->addr.port,
+		.inc = m->addr.inc,
+		.rank = m->change == GROUP_LEFT ? 0 : rank,
+		.change = m->change,
+		.signal = GPE_REASON_SIGNAL(reason),
+		.reason = GPE_REASON(reason),
+	};
+
+	return gsk_put(to, &entry, sizeof(entry));
 }
 
-static u32 gsk_view_rank(const struct gsk_sock *gsk,
-			 const struct gpe_view *view)
+int gsk_put_nodes(struct iov_iter *to, const struct gpe_nodes *nodes)
 {
-	u32 node = gsk_sockaddr_node_id(gsk), i;
+	int err = 0;
+	u32 i;
+
+	for (i = 0; !err && i < nodes->n; i++) {
+		struct group_node entry = { .node = nodes->node[i].id,
+					    .votes = nodes->node[i].votes,
+					    .inc = nodes->node[i].inc };
+
+		err = gsk_put(to, &entry, sizeof(entry));
+	}
+	return err;
+}
+
+/* Return the rank of @self, in any incarnation; 0 if it is not a member. */
+u32 gsk_view_rank(const struct gpe_view *view, const struct gpe_addr *self)
+{
+	u32 i;
 
 	for (i = 0; i < view->n; i++)
-		if (view->m[i].addr.port == gsk->port &&
-		    view->m[i].addr.node == node)
+		if (view->m[i].addr.port == self->port &&
+		    view->m[i].addr.node == self->node)
 			return i;
 	return 0;
 }
 
+/* ---- events ---- */
+
 /*
- * Initialise @diff to iterate over the changes from the last view that the
- * application read to the view in @rec, and count joins and leaves in @ev.
- * rd_lock protects the last view read.
+ * Describe the view @rec in @ev, and set @diff to iterate over the changes since
+ * the last view that the application read, which rd_lock protects.
  */
-static void gsk_view_diff(struct gsk_sock *gsk, const struct gpe_rec *rec,
-			  struct gpe_diff *diff, struct group_event *ev)
+static void gsk_event_view(struct gsk_sock *gsk, const struct gpe_rec *rec,
+			   struct group_event *ev, struct gpe_diff *diff)
 {
 	const struct gpe_view *view = gsk_rec_view(rec);
+	struct gpe_addr self;
 	struct gpe_member m;
 	bool rejoined;
 
 	spin_lock_bh(&gsk->gn->lock);
 	rejoined = gsk_queue_rejoined(gsk, rec);
+	self = gsk->self;
 	spin_unlock_bh(&gsk->gn->lock);
+	ev->members = view->n;
+	ev->rank = gsk_view_rank(view, &self);
 	gpe_diff_begin(diff, gsk->rxq.view_read, view, rejoined);
-	ev->joined = view->n_joined;
-	ev->left = view->n_left;
-	if (!diff->consecutive) {
-		ev->joined = 0;
-		ev->left = 0;
+	if (diff->consecutive) {
+		ev->joined = view->n_joined;
+		ev->left = view->n_left;
+	} else {
 		while (gpe_diff_next(diff, &m)) {
 			ev->joined += m.change == GROUP_JOINED;
 			ev->left += m.change == GROUP_LEFT;
@@ -157,171 +172,174 @@ static void gsk_view_diff(struct gsk_sock *gsk, const struct gpe_rec *rec,
 		}
 		gpe_diff_begin(diff, gsk->rxq.view_read, view, rejoined);
 	}
-	ev->len = sizeof(*ev) +
-		  (view->n + ev->left) * sizeof(struct group_member);
+	ev->len += (view->n + ev->left) * sizeof(struct group_member);
 }
 
-static int gsk_recv_view(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			 int flags, const struct gpe_rec *rec)
+/* For a transfer, the other side follows @ev, and for a donor then the hint. */
+static void gsk_event_xfer(struct gsk_sock *gsk,
+			   const struct gpe_xfer_rec *xfer,
+			   struct group_event *ev)
 {
-	const struct gpe_view *view = gsk_rec_view(rec);
-	struct group_event ev = {
-		.type = GROUP_EV_VIEW,
-		.view = { view->id.epoch, view->id.seq },
-		.members = view->n,
-		.rank = gsk_view_rank(gsk, view),
-	};
-	struct group_member entry;
-	struct gpe_diff diff;
-	struct gpe_member m;
-	int err;
-	u32 i;
-
-	gsk_view_diff(gsk, rec, &diff, &ev);
-	err = gsk_recv_head(msg, len, &ev);
-	for (i = 0; !err && gpe_diff_next(&diff, &m); i++) {
-		if (msg_data_left(msg) < sizeof(entry)) {
-			msg->msg_flags |= MSG_TRUNC;
-			break;
-		}
-		gsk_member_entry(&m, i, &entry);
-		if (copy_to_iter(&entry, sizeof(entry), &msg->msg_iter) !=
-		    sizeof(entry))
-			err = -EFAULT;
-		cond_resched();
+	ev->state = xfer->kind;
+	if (xfer->kind != GPE_XFER_FROM_DONOR)
+		return;
+	ev->members = 1;
+	ev->len += sizeof(struct group_member);
+	spin_lock_bh(&gsk->gn->lock);
+	if (xfer->donor.port == gsk->port &&
+	    xfer->donor.node == gsk->self.node) {
+		ev->state = GROUP_STATE_DONOR;
+		ev->len += GROUP_HINT_LEN;
 	}
-	if (err)
-		return err;
-	return flags & MSG_TRUNC ? ev.len : sizeof(ev) + i * sizeof(entry);
+	spin_unlock_bh(&gsk->gn->lock);
 }
 
-/* Copy out an event that has no member list. */
-static int gsk_recv_event(struct msghdr *msg, size_t len,
-			  const struct gpe_vid *vid, struct group_event *ev)
-{
-	int err;
-
-	ev->len = sizeof(*ev);
-	if (vid) {
-		ev->view.epoch = vid->epoch;
-		ev->view.seq = vid->seq;
-	}
-	err = gsk_recv_head(msg, len, ev);
-	return err ? err : sizeof(*ev);
-}
-
-static int gsk_recv_quorum(struct msghdr *msg, size_t len,
-			   const struct gpe_rec *rec)
+/* Describe the queued event @rec in @ev, and return the id of its view. */
+static struct gpe_vid gsk_event_queued(struct gsk_sock *gsk,
+				       const struct gpe_rec *rec,
+				       struct group_event *ev,
+				       struct gpe_diff *diff)
 {
 	const struct gpe_quorum_rec *quorum =
 		container_of(rec, const struct gpe_quorum_rec, rec);
-	struct group_event ev = { .type = GROUP_EV_SUSPENDED };
 
-	if (rec->type == GPE_REC_RESUMED) {
-		ev.type = GROUP_EV_RESUMED;
-		ev.resumed = quorum->new_view ? GROUP_RESUMED_NEXT :
-						GROUP_RESUMED_SAME;
+	switch (rec->type) {
+	case GPE_REC_VIEW:
+		ev->type = GROUP_EV_VIEW;
+		gsk_event_view(gsk, rec, ev, diff);
+		return gsk_rec_view(rec)->id;
+	case GPE_REC_XFER:
+		ev->type = GROUP_EV_STATE;
+		gsk_event_xfer(gsk, gsk_rec_xfer(rec), ev);
+		return gsk_rec_xfer(rec)->vid;
+	case GPE_REC_NODES:
+		ev->type = GROUP_EV_NODES;
+		ev->members = gsk_rec_nodes(rec)->n;
+		ev->len += ev->members * sizeof(struct group_node);
+		ev->reason = gsk_nodes_partition(gsk_rec_nodes(rec));
+		return (struct gpe_vid){ .epoch = gsk_rec_nodes(rec)->epoch };
+	case GPE_REC_RESUMED:
+		ev->type = GROUP_EV_RESUMED;
+		ev->resumed = quorum->new_view ? GROUP_RESUMED_NEXT :
+						 GROUP_RESUMED_SAME;
+		return quorum->vid;
+	default:
+		ev->type = GROUP_EV_SUSPENDED;
+		return quorum->vid;
 	}
-	return gsk_recv_event(msg, len, &quorum->vid, &ev);
 }
 
-static bool gsk_xfer_is_donor(const struct gsk_sock *gsk,
-			      const struct gpe_xfer_rec *xfer)
+/* Fill in the header of the next event. A view also initialises @diff. */
+static void gsk_event_init(struct gsk_sock *gsk, enum gsk_recv_kind kind,
+			   const struct gpe_rec *rec, struct group_event *ev,
+			   struct gpe_diff *diff)
 {
-	return xfer->kind == GPE_XFER_FROM_DONOR &&
-	       xfer->donor.port == gsk->port &&
-	       xfer->donor.node == gsk->self.node;
+	struct gpe_vid vid = {};
+
+	*ev = (struct group_event){ .len = sizeof(*ev) };
+	switch (kind) {
+	case GSK_RECV_RESUMED:
+		ev->type = GROUP_EV_RESUMED;
+		ev->resumed = GROUP_RESUMED_REJOINED;
+		vid = gsk_rec_view(rec)->id;
+		break;
+	case GSK_RECV_STABLE:
+		ev->type = GROUP_EV_STABLE;
+		break;
+	case GSK_RECV_LOST:
+		ev->type = GROUP_EV_STATE;
+		ev->state = GROUP_STATE_LOST;
+		break;
+	case GSK_RECV_EVICTED:
+		ev->type = GROUP_EV_EVICTED;
+		spin_lock_bh(&gsk->gn->lock);
+		ev->reason = gsk->reason;
+		if (gsk->rxq.view)
+			vid = gsk->rxq.view->id;
+		spin_unlock_bh(&gsk->gn->lock);
+		break;
+	default:
+		vid = gsk_event_queued(gsk, rec, ev, diff);
+	}
+	ev->view = (struct group_view_id){ vid.epoch, vid.seq };
 }
 
-/* Return the length of the GROUP_EV_STATE event for @xfer. */
-static u32 gsk_xfer_len(const struct gsk_sock *gsk,
-			const struct gpe_xfer_rec *xfer)
-{
-	if (xfer->kind != GPE_XFER_FROM_DONOR)
-		return sizeof(struct group_event);
-	return sizeof(struct group_event) + sizeof(struct group_member) +
-	       (gsk_xfer_is_donor(gsk, xfer) ? GROUP_HINT_LEN : 0);
-}
-
-/*
- * Copy out GROUP_EV_STATE. For a donor or recipient, a struct group_member for
- * the other side follows the event, and for a donor then the recipient's hint.
- */
-static int gsk_recv_xfer(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			 int flags, const struct gpe_rec *rec)
+/* Copy what follows the header @ev of the record @rec. Return as gsk_put(). */
+static int gsk_put_event_list(struct iov_iter *to, const struct gpe_rec *rec,
+			      const struct group_event *ev,
+			      struct gpe_diff *diff)
 {
 	const struct gpe_xfer_rec *xfer = gsk_rec_xfer(rec);
-	bool donor = gsk_xfer_is_donor(gsk, xfer);
-	struct group_event ev = {
-		.type = GROUP_EV_STATE,
-		.len = gsk_xfer_len(gsk, xfer),
-		.view = { xfer->vid.epoch, xfer->vid.seq },
-		.members = xfer->kind == GPE_XFER_FROM_DONOR,
-		.state = donor ? GROUP_STATE_DONOR : xfer->kind,
-	};
-	struct gpe_member other = { .addr = donor ? xfer->recipient :
-						    xfer->donor };
-	struct {
-		struct group_member entry;
-		u8 hint[GROUP_HINT_LEN];
-	} tail;
-	int ret, err = gsk_recv_head(msg, len, &ev);
-	size_t n;
-
-	if (err)
-		return err;
-	gsk_member_entry(&other, 0, &tail.entry);
-	memcpy(tail.hint, xfer->hint, sizeof(tail.hint));
-	/* Copy whole entries only; the hint is as long as one. */
-	n = rounddown(min_t(size_t, len, ev.len) - sizeof(ev),
-		      sizeof(tail.entry));
-	if (copy_to_iter(&tail, n, &msg->msg_iter) != n)
-		return -EFAULT;
-	ret = sizeof(ev) + n;
-	if (ret < ev.len)
-		msg->msg_flags |= MSG_TRUNC;
-	/* Call gsk_xfer_read() last, since it marks the event as read. */
-	err = flags & MSG_PEEK ? 0 : gsk_xfer_read(gsk, xfer);
-	return err ? err : flags & MSG_TRUNC ? ev.len : ret;
-}
-
-/* Return the length of the GROUP_EV_NODES event for @rec. */
-static u32 gsk_nodes_len(const struct gpe_rec *rec)
-{
-	return sizeof(struct group_event) +
-	       gsk_rec_nodes(rec)->n * sizeof(struct group_node);
-}
-
-static int gsk_recv_nodes(struct msghdr *msg, size_t len, int flags,
-			  const struct gpe_rec *rec)
-{
-	const struct gpe_nodes *nodes = gsk_rec_nodes(rec);
-	struct group_event ev = {
-		.type = GROUP_EV_NODES,
-		.len = gsk_nodes_len(rec),
-		.view = { .epoch = nodes->epoch },
-		.members = nodes->n,
-		.reason = gsk_nodes_partition(nodes),
-	};
-	int err = gsk_recv_head(msg, len, &ev);
+	struct gpe_member m = {};
+	int err = 0;
 	u32 i;
 
+	if (ev->type == GROUP_EV_NODES)
+		return gsk_put_nodes(to, gsk_rec_nodes(rec));
+	if (ev->type == GROUP_EV_STATE) {
+		bool donor = ev->state == GROUP_STATE_DONOR;
+
+		m.addr = donor ? xfer->recipient : xfer->donor;
+		return gsk_put_member(to, &m, 0) ?:
+						   gsk_put(to, xfer->hint,
+					   donor ? GROUP_HINT_LEN : 0);
+	}
+	for (i = 0; !err && gpe_diff_next(diff, &m); i++) {
+		err = gsk_put_member(to, &m, i);
+		cond_resched();
+	}
+	return err;
+}
+
+/* GROUP_STATE_LOST was read, so the application runs again: request the state. */
+static void gsk_recv_lost(struct gsk_sock *gsk)
+{
+	struct gpe_event truncated = {
+		.type = GPE_EV_XFER,
+		.xfer = { .handle = &gsk->local, .result = GPE_XFER_TRUNCATED },
+	};
+	struct gpe_vid xfer_vid;
+
+	/* Lower the member's version before it can read GROUP_STATE_KEEP. */
+	gsk_run_task(gsk->gn, &truncated);
+	spin_lock_bh(&gsk->gn->lock);
+	gsk_queue_state_lost_read(gsk);
+	xfer_vid = gsk->xfer.vid;
+	spin_unlock_bh(&gsk->gn->lock);
+	gsk_xfer_finish(gsk, &xfer_vid, false);
+}
+
+/* Copy out an event. The header must fit; a list is truncated between entries. */
+static noinline int gsk_recv_event(struct gsk_sock *gsk, struct msghdr *msg,
+				   int flags, enum gsk_recv_kind kind,
+				   const struct gpe_rec *rec)
+{
+	size_t len = msg_data_left(msg);
+	struct group_event ev;
+	struct gpe_diff diff;
+	int err;
+
+	gsk_event_init(gsk, kind, rec, &ev, &diff);
+	err = gsk_put(&msg->msg_iter, &ev, sizeof(ev));
 	if (err)
 		return err;
-	for (i = 0; i < nodes->n; i++) {
-		struct group_node entry = gsk_nodes_entry(nodes, i);
-
-		if (msg_data_left(msg) < sizeof(entry)) {
-			msg->msg_flags |= MSG_TRUNC;
-			break;
-		}
-		if (copy_to_iter(&entry, sizeof(entry), &msg->msg_iter) !=
-		    sizeof(entry))
-			return -EFAULT;
-	}
-	return flags & MSG_TRUNC ? ev.len :
-				   sizeof(ev) + i * sizeof(struct group_node);
+	if (ev.len > sizeof(ev) &&
+	    gsk_put_event_list(&msg->msg_iter, rec, &ev, &diff) == -EFAULT)
+		return -EFAULT;
+	msg->msg_flags |= MSG_NOTIFICATION | MSG_EOR;
+	if (ev.len > len)
+		msg->msg_flags |= MSG_TRUNC;
+	len = flags & MSG_TRUNC ? ev.len : len - msg_data_left(msg);
+	if (flags & MSG_PEEK)
+		return len;
+	if (kind == GSK_RECV_LOST)
+		gsk_recv_lost(gsk);
+	else if (ev.type == GROUP_EV_STATE)
+		err = gsk_xfer_read(gsk, gsk_rec_xfer(rec));
+	return err ? err : len;
 }
+
+/* ---- messages ---- */
 
 static int gsk_recv_payload(struct msghdr *msg, const struct gpe_rec *rec)
 {
@@ -329,8 +347,7 @@ static int gsk_recv_payload(struct msghdr *msg, const struct gpe_rec *rec)
 	void *buf;
 
 	for (i = 0; gpe_msg_seg(rec, i, &buf, &off, &n); i++) {
-		if (n > msg_data_left(msg))
-			n = msg_data_left(msg);
+		n = min_t(size_t, n, msg_data_left(msg));
 		if (!n)
 			break;
 		if (gsk_buf_to_user(buf, off, n, &msg->msg_iter))
@@ -388,10 +405,7 @@ static int gsk_recv_failure(struct gsk_sock *gsk, struct msghdr *msg,
 	from = gsk_query_failure_read(gsk, consume, &reply);
 	if (consume)
 		gsk_queue_progress(gsk);
-	if (gsk->gone && consume)
-		gsk_queue_set_error(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
-	gsk_wake_flush(gsk->gn);
 	msg->msg_flags |= MSG_EOR;
 	if (msg->msg_name) {
 		gsk_sockaddr_fill(msg->msg_name, gsk->grp->name,
@@ -458,98 +472,7 @@ static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	return min_t(size_t, info.len, len);
 }
 
-static int gsk_recv_rec(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			int flags, struct gpe_rec *rec)
-{
-	switch ((enum gpe_rec_type)rec->type) {
-	case GPE_REC_MSG:
-		return gsk_recv_msg(gsk, msg, len, flags, rec);
-	case GPE_REC_VIEW:
-		return gsk_recv_view(gsk, msg, len, flags, rec);
-	case GPE_REC_XFER:
-		return gsk_recv_xfer(gsk, msg, len, flags, rec);
-	case GPE_REC_NODES:
-		return gsk_recv_nodes(msg, len, flags, rec);
-	default:
-		return gsk_recv_quorum(msg, len, rec);
-	}
-}
-
-/* Copy out the GROUP_EV_RESUMED that precedes the view @rec of a rejoin. */
-static int gsk_recv_resume(struct msghdr *msg, size_t len,
-			   const struct gpe_rec *rec)
-{
-	struct group_event ev = { .type = GROUP_EV_RESUMED,
-				  .resumed = GROUP_RESUMED_REJOINED };
-
-	return gsk_recv_event(msg, len, &gsk_rec_view(rec)->id, &ev);
-}
-
-/* Copy out GROUP_EV_STABLE: all nodes have all messages sent so far. */
-static int gsk_recv_stable(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			   bool consume)
-{
-	struct group_event ev = { .type = GROUP_EV_STABLE };
-	int ret = gsk_recv_event(msg, len, NULL, &ev);
-
-	if (ret > 0 && consume) {
-		spin_lock_bh(&gsk->gn->lock);
-		gsk_stable_event_pending(gsk, true);
-		spin_unlock_bh(&gsk->gn->lock);
-	}
-	return ret;
-}
-
-/*
- * Copy out GROUP_STATE_LOST. Reading it shows that the application is running
- * again, so request a new state transfer.
- */
-static int gsk_recv_lost(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			 bool consume)
-{
-	struct group_event ev = { .type = GROUP_EV_STATE,
-				  .state = GROUP_STATE_LOST };
-	int ret = gsk_recv_event(msg, len, NULL, &ev);
-	struct gpe_event truncated = {
-		.type = GPE_EV_XFER,
-		.xfer = { .handle = &gsk->local, .result = GPE_XFER_TRUNCATED },
-	};
-	struct gpe_vid xfer_vid;
-
-	if (ret < 0 || !consume)
-		return ret;
-	/* Lower the member's version before it can read GROUP_STATE_KEEP. */
-	gsk_run_task(gsk->gn, &truncated);
-	spin_lock_bh(&gsk->gn->lock);
-	gsk_queue_state_lost_read(gsk);
-	xfer_vid = gsk->xfer.vid;
-	spin_unlock_bh(&gsk->gn->lock);
-	gsk_xfer_finish(gsk, &xfer_vid, false);
-	return ret;
-}
-
-/* Copy out GROUP_EV_EVICTED. */
-static int gsk_recv_evicted(struct gsk_sock *gsk, struct msghdr *msg,
-			    size_t len, bool consume)
-{
-	struct group_event ev = { .type = GROUP_EV_EVICTED };
-	struct gpe_vid vid = {};
-	int ret;
-
-	spin_lock_bh(&gsk->gn->lock);
-	ev.reason = gsk->reason;
-	if (gsk->rxq.view)
-		vid = gsk->rxq.view->id;
-	spin_unlock_bh(&gsk->gn->lock);
-	ret = gsk_recv_event(msg, len, &vid, &ev);
-	if (ret > 0 && consume) {
-		spin_lock_bh(&gsk->gn->lock);
-		gsk->rxq.evicted_pending = false;
-		gsk_queue_set_error(gsk);
-		spin_unlock_bh(&gsk->gn->lock);
-	}
-	return ret;
-}
+/* ---- system calls ---- */
 
 /* Undo the raised queue limit once no state transfer involves this node. */
 static void gsk_recv_check_xfer_limit(struct gsk_sock *gsk)
@@ -565,7 +488,7 @@ static void gsk_recv_check_xfer_limit(struct gsk_sock *gsk)
 		WRITE_ONCE(grp->xfer_limit, 0);
 }
 
-/* Unpin the record that gsk_recv_peek() pinned, and advance past it if @consume. */
+/* End what gsk_recv_peek() began. If @consume, the next read returns what follows. */
 static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 			  const struct gpe_rec *rec, bool consume)
 {
@@ -577,7 +500,12 @@ static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 		gsk_queue_resumed_read(gsk, rec);
 	if (consume && kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
 		gsk->rxq.received++;
-	done = gsk_queue_read_end(gsk, consume && kind == GSK_RECV_RECORD);
+	if (consume && kind == GSK_RECV_STABLE)
+		gsk_stable_event_pending(gsk, true);
+	if (consume && kind == GSK_RECV_EVICTED)
+		gsk->rxq.evicted_pending = false;
+	done = !gsk->rxq.reading ||
+	       gsk_queue_read_end(gsk, consume && kind == GSK_RECV_RECORD);
 	/* After a peek or an error, the worker returns flow-control credit. */
 	if (!consume && gn->consumed.n)
 		gsk_net_schedule_locked(gn);
@@ -595,73 +523,52 @@ static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 		gsk_wake_flush(gn);
 }
 
-static int gsk_recv_one(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			int flags, enum gsk_recv_kind kind, struct gpe_rec *rec)
-{
-	int ret;
-
-	switch (kind) {
-	case GSK_RECV_RECORD:
-	case GSK_RECV_RESUMED:
-		ret = kind == GSK_RECV_RECORD ?
-			      gsk_recv_rec(gsk, msg, len, flags, rec) :
-			      gsk_recv_resume(msg, len, rec);
-		gsk_recv_done(gsk, kind, rec, ret >= 0 && !(flags & MSG_PEEK));
-		return ret;
-	case GSK_RECV_FAILURE:
-		return gsk_recv_failure(gsk, msg, !(flags & MSG_PEEK));
-	case GSK_RECV_STABLE:
-		return gsk_recv_stable(gsk, msg, len, !(flags & MSG_PEEK));
-	case GSK_RECV_LOST:
-		return gsk_recv_lost(gsk, msg, len, !(flags & MSG_PEEK));
-	case GSK_RECV_EVICTED:
-		return gsk_recv_evicted(gsk, msg, len, !(flags & MSG_PEEK));
-	default:
-		msg->msg_namelen = 0;
-		return READ_ONCE(gsk->error);
-	}
-}
-
+/* Wait for the next message or event, and read it. */
 static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			 int flags, long *timeo)
+			 int flags)
 {
-	struct sock *sk = &gsk->sk;
+	long timeo = sock_rcvtimeo(&gsk->sk, flags & MSG_DONTWAIT), left;
 	enum gsk_recv_kind kind;
 	struct gpe_rec *rec;
-	long left;
-	int ret = 0;
+	int ret;
 
-	for (;;) {
+	for (;; timeo = left) {
 		if (unlikely(!list_empty(&gsk->rxq.deferred_node)))
 			gsk_deferred_run_sock(gsk);
 		/* rd_lock serialises readers while one record is copied. */
 		if (mutex_lock_interruptible(&gsk->rd_lock))
-			return sock_intr_errno(*timeo);
+			return sock_intr_errno(timeo);
 		kind = gsk_recv_peek(gsk, &rec, true);
 		if (kind != GSK_RECV_NONE)
-			ret = gsk_recv_one(gsk, msg, len, flags, kind, rec);
+			break;
 		mutex_unlock(&gsk->rd_lock);
-		if (kind != GSK_RECV_NONE)
-			return ret;
-		if (!*timeo)
+		if (!timeo)
 			return -EAGAIN;
 		left = wait_event_interruptible_timeout(
-			*sk_sleep(sk),
+			*sk_sleep(&gsk->sk),
 			gsk_recv_peek(gsk, &rec, false) != GSK_RECV_NONE,
-			*timeo);
-		if (left < 0)
-			return sock_intr_errno(*timeo);
-		if (!left)
-			return -EAGAIN;
-		if (*timeo != MAX_SCHEDULE_TIMEOUT)
-			*timeo = left;
+			timeo);
+		if (left <= 0)
+			return left ? sock_intr_errno(timeo) : -EAGAIN;
 	}
+	msg->msg_namelen = 0;
+	if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
+		ret = gsk_recv_msg(gsk, msg, len, flags, rec);
+	else if (kind == GSK_RECV_FAILURE)
+		ret = gsk_recv_failure(gsk, msg, !(flags & MSG_PEEK));
+	else if (kind == GSK_RECV_EOF)
+		ret = READ_ONCE(gsk->error);
+	else
+		ret = gsk_recv_event(gsk, msg, flags, kind, rec);
+	gsk_recv_done(gsk, kind, rec, ret >= 0 && !(flags & MSG_PEEK));
+	mutex_unlock(&gsk->rd_lock);
+	return ret;
 }
 
 /* Return the length of the next record for FIONREAD: 0 if none, or -ERESTARTSYS. */
 int gsk_recv_next_len(struct gsk_sock *gsk)
 {
-	struct group_event ev = { .len = sizeof(ev) };
+	struct group_event ev = {};
 	enum gsk_recv_kind kind;
 	struct gpe_diff diff;
 	struct gpe_rec *rec;
@@ -673,19 +580,13 @@ int gsk_recv_next_len(struct gsk_sock *gsk)
 	kind = gsk_recv_peek(gsk, &rec, true);
 	if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
 		ev.len = gsk_rec_cb(rec)->cost - GPE_RECORD_COST;
-	else if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_VIEW)
-		gsk_view_diff(gsk, rec, &diff, &ev);
-	else if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_XFER)
-		ev.len = gsk_xfer_len(gsk, gsk_rec_xfer(rec));
-	else if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_NODES)
-		ev.len = gsk_nodes_len(rec);
-	if (kind == GSK_RECV_RECORD || kind == GSK_RECV_RESUMED)
+	else if (kind != GSK_RECV_NONE && kind != GSK_RECV_FAILURE &&
+		 kind != GSK_RECV_EOF)
+		gsk_event_init(gsk, kind, rec, &ev, &diff);
+	if (kind != GSK_RECV_NONE)
 		gsk_recv_done(gsk, kind, rec, false);
 	mutex_unlock(&gsk->rd_lock);
-	return kind == GSK_RECV_NONE || kind == GSK_RECV_FAILURE ||
-			       kind == GSK_RECV_EOF ?
-		       0 :
-		       ev.len;
+	return ev.len;
 }
 
 /*
@@ -715,9 +616,7 @@ static void gsk_recv_update_limit(struct gsk_sock *gsk)
 
 int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 {
-	struct sock *sk = sock->sk;
-	struct gsk_sock *gsk = gsk_sk(sk);
-	long timeo = sock_rcvtimeo(sk, flags & MSG_DONTWAIT);
+	struct gsk_sock *gsk = gsk_sk(sock->sk);
 	int ret;
 
 	if (flags & (MSG_OOB | MSG_ERRQUEUE))
@@ -727,7 +626,7 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 	gsk_task_update(gsk);
 	if (gsk_filter_attached(gsk) && !READ_ONCE(gsk->filter.ranges.range))
 		gsk_filter_alloc_ranges(gsk);
-	ret = gsk_recv_wait(gsk, msg, len, flags, &timeo);
+	ret = gsk_recv_wait(gsk, msg, len, flags);
 	if (ret < 0 || (flags & MSG_PEEK))
 		return ret;
 	if (gsk_sock_rcvbuf_limit(gsk) != READ_ONCE(gsk->rxq.limit))

@@ -62,7 +62,7 @@ int gsk_signal_set(struct gsk_sock *gsk, int sig)
 		}
 	}
 	gsk->wake.signal_file = file;
-	gsk->opt.suspend_signal = sig;
+	WRITE_ONCE(gsk->opt.suspend_signal, sig);
 	if (old) {
 		fasync_helper(-1, old, 0, &gsk->wake.signal);
 		fput(old);

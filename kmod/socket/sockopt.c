@@ -2,7 +2,7 @@
 /* SOL_GROUP socket options; see group(7). SOL_SOCKET is in sol_socket.c. */
 #include <linux/cred.h>
 #include <linux/uaccess.h>
-#include <linux/slab.h>
+#include <linux/uio.h>
 #include "member/cred.h"
 #include "member/dgram.h"
 #include "member/queue.h"
@@ -11,6 +11,7 @@
 #include "member/wake.h"
 #include "node/run.h"
 #include "socket/chown.h"
+#include "socket/recvmsg.h"
 #include "socket/signal.h"
 #include "socket/sockopt.h"
 #include "socket/sol_socket.h"
@@ -20,6 +21,18 @@
 			BIT(GROUP_EV_RESUMED) | BIT(GROUP_EV_EVICTED) | \
 			BIT(GROUP_EV_NODES) | BIT(GROUP_EV_STATE) | \
 			BIT(GROUP_EV_STABLE))
+
+/* The value of an option that is not a list. */
+union gsk_optval {
+	int num;
+	char label[GROUP_LABEL_MAX + 1];
+	struct group_owner owner;
+	struct group_props props;
+	struct group_state state;
+	struct group_status status;
+};
+
+/* ---- setsockopt ---- */
 
 static int gsk_set_order(struct gsk_sock *gsk, int val)
 {
@@ -40,94 +53,52 @@ static int gsk_set_bool(bool *option, int val)
 	return 0;
 }
 
-static int gsk_set_int(struct gsk_sock *gsk, int opt, int val)
+static int gsk_set_events(struct gsk_sock *gsk, int val)
 {
-	struct gsk_net *gn = gsk->gn;
-	int err = 0;
-
-	spin_lock_bh(&gn->lock);
-	switch (opt) {
-	case GROUP_ORDER:
-		err = gsk_set_order(gsk, val);
-		break;
-	case GROUP_EVENTS:
-		if (val & ~GSK_EVENTS_ALL)
-			err = -EINVAL;
-		else if (gsk_is_dgram(gsk) && val & BIT(GROUP_EV_STABLE))
-			err = -EOPNOTSUPP;
-		else
-			WRITE_ONCE(gsk->opt.events, val);
-		break;
-	case GROUP_LOOPBACK:
-		err = gsk_set_bool(&gsk->opt.loopback, val);
-		break;
-	case GROUP_INFO:
-		err = gsk_set_bool(&gsk->opt.info, val);
-		break;
-	case GROUP_PASSCRED:
-		err = gsk_set_bool(&gsk->opt.passcred, val);
-		break;
-	case GROUP_CANCEL:
-		err = gsk_query_cancel(gsk, val);
-		break;
-	default:
-		err = -ENOPROTOOPT;
-	}
-	while (!err && opt != GROUP_CANCEL && !gsk_queue_apply_options(gsk))
-		gsk_lock_yield(gn);
-	spin_unlock_bh(&gn->lock);
-	gsk_wake_flush(gn);
-	return err;
-}
-
-/* Validate @props for SOCK_DGRAM, whose groups allow only best-effort messages. */
-static int gsk_props_dgram(struct gpe_props *props)
-{
-	if ((props->order && props->order != GPE_LOSSY) ||
-	    (props->orders && props->orders != BIT(GPE_LOSSY)) ||
-	    props->msg_max > GROUP_LOSSY_MAX)
+	if (val & ~GSK_EVENTS_ALL)
 		return -EINVAL;
-	props->order = gsk_dgram_props.order;
-	props->orders = gsk_dgram_props.orders;
+	if (gsk_is_dgram(gsk) && val & BIT(GROUP_EV_STABLE))
+		return -EOPNOTSUPP;
+	WRITE_ONCE(gsk->opt.events, val);
 	return 0;
 }
 
-static int gsk_set_props(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
+static int gsk_set_props(struct gsk_sock *gsk, const struct group_props *p)
 {
-	struct group_props p;
-	struct gpe_props props = {};
-	int err = 0;
+	struct gpe_props props = {
+		.order = p->order,
+		.orders = p->orders,
+		.msg_max = p->msg_max,
+		.slow_ms = p->slow_ms,
+		.resync = p->slow_policy == GROUP_SLOW_RESYNC,
+		.state_bytes = p->state_bytes,
+		.max_recipients = p->max_recipients,
+		.perm.mode = p->mode,
+	};
 
-	if (len != sizeof(p))
+	if (p->pad || p->mode & ~GPE_MODES || p->order > GROUP_ORDER_LOSSY ||
+	    p->msg_max > GROUP_MSG_MAX || p->slow_ms > S32_MAX ||
+	    (p->orders & ~GPE_LEVELS) ||
+	    p->max_recipients > GROUP_RECIPIENTS_MAX ||
+	    p->slow_policy > GROUP_SLOW_RESYNC ||
+	    (p->slow_policy && !p->slow_ms))
 		return -EINVAL;
-	if (copy_from_sockptr(&p, val, sizeof(p)))
-		return -EFAULT;
-	if (p.pad || p.mode & ~GPE_MODES || p.order > GROUP_ORDER_LOSSY ||
-	    p.msg_max > GROUP_MSG_MAX || p.slow_ms > S32_MAX ||
-	    (p.orders & ~GPE_LEVELS) ||
-	    p.max_recipients > GROUP_RECIPIENTS_MAX ||
-	    p.slow_policy > GROUP_SLOW_RESYNC || (p.slow_policy && !p.slow_ms))
+	if (gsk_is_dgram(gsk)) {
+		/* These groups allow only best-effort messages. */
+		props.order = gsk_dgram_props.order;
+		props.orders = gsk_dgram_props.orders;
+		if ((p->order && p->order != props.order) ||
+		    p->orders & ~props.orders || p->msg_max > GROUP_LOSSY_MAX)
+			return -EINVAL;
+	} else if (p->order == GROUP_ORDER_LOSSY ||
+		   (p->orders && !(p->orders & BIT(gpe_props_level(&props))))) {
 		return -EINVAL;
-	props.order = p.order;
-	props.orders = p.orders;
-	props.msg_max = p.msg_max;
-	props.slow_ms = p.slow_ms;
-	props.resync = p.slow_policy == GROUP_SLOW_RESYNC;
-	props.state_bytes = p.state_bytes;
-	props.max_recipients = p.max_recipients;
-	props.perm.mode = p.mode;
-	if (gsk_is_dgram(gsk))
-		err = gsk_props_dgram(&props);
-	else if (p.order == GROUP_ORDER_LOSSY ||
-		 (p.orders && !(p.orders & BIT(gpe_props_level(&props)))))
-		err = -EINVAL;
-	if (err)
-		return err;
+	}
 	if (gsk->bound)
 		return -EISCONN;
 	gsk->opt.props = props;
-	if (p.order)
-		WRITE_ONCE(gsk->opt.order, p.order);
+	if (p->order)
+		WRITE_ONCE(gsk->opt.order, p->order);
 	return 0;
 }
 
@@ -141,136 +112,134 @@ static_assert(GSK_XFER_ROLES >> 8 == (GPE_XFER_RECEIVE | GPE_XFER_DONATE) &&
 	      GROUP_HINT_LEN == GPE_HINT_LEN);
 
 /* Set the role in state transfer or, after bind, its options. The socket is locked. */
-static int gsk_set_state(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
+static int gsk_set_state(struct gsk_sock *gsk, const struct group_state *st)
 {
 	struct gpe_event ev = { .type = GPE_EV_XFER };
-	struct group_state st;
 
-	if (len != sizeof(st))
-		return -EINVAL;
-	if (copy_from_sockptr(&st, val, sizeof(st)))
-		return -EFAULT;
-	if (st.pad || st.flags & ~(GSK_XFER_ROLES | GSK_XFER_OPTIONS) ||
-	    (!(st.flags & GSK_XFER_ROLES) && memchr_inv(&st, 0, sizeof(st))))
+	if (st->pad || st->flags & ~(GSK_XFER_ROLES | GSK_XFER_OPTIONS) ||
+	    (!(st->flags & GSK_XFER_ROLES) && memchr_inv(st, 0, sizeof(*st))))
 		return -EINVAL;
 	if (gsk->bound &&
 	    (!gsk->opt.xfer_flags ||
-	     (st.flags ^ gsk->opt.xfer_flags << 8) & GSK_XFER_ROLES))
+	     (st->flags ^ gsk->opt.xfer_flags << 8) & GSK_XFER_ROLES))
 		return -EISCONN;
 	if (gsk_is_dgram(gsk))
 		return -EOPNOTSUPP;
 	if (!gsk->bound) {
-		gsk->opt.xfer_flags = (st.flags & ~GROUP_XFER_DISCARD) >> 8;
-		memcpy(gsk->opt.hint, st.hint, sizeof(st.hint));
+		gsk->opt.xfer_flags = (st->flags & ~GROUP_XFER_DISCARD) >> 8;
+		memcpy(gsk->opt.hint, st->hint, sizeof(st->hint));
 		return 0;
 	}
 	ev.xfer.handle = &gsk->local;
 	ev.xfer.result = GPE_XFER_OPTIONS;
-	ev.xfer.flags = st.flags >> 8;
-	memcpy(ev.xfer.hint, st.hint, sizeof(st.hint));
+	ev.xfer.flags = st->flags >> 8;
+	memcpy(ev.xfer.hint, st->hint, sizeof(st->hint));
 	gsk_run_task(gsk->gn, &ev);
 	return ev.xfer.ret;
 }
 
-/* Set the label, with or without a terminating NUL. The socket is locked. */
-static int gsk_set_label(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
+/* Set the label, which is zero-padded to the size of opt.label. */
+static int gsk_set_label(struct gsk_sock *gsk, const char *label)
 {
-	char label[GROUP_LABEL_MAX + 1] = "";
-	size_t i, n;
+	size_t i, n = strnlen(label, sizeof(gsk->opt.label));
 
-	if (len > sizeof(label))
+	if (n > GROUP_LABEL_MAX)
 		return -ENAMETOOLONG;
-	if (copy_from_sockptr(label, val, len))
-		return -EFAULT;
-	n = strnlen(label, sizeof(label));
-	if (n == sizeof(label))
-		return -ENAMETOOLONG;
-	for (i = 0; i < sizeof(label); i++)
+	for (i = 0; i < sizeof(gsk->opt.label); i++)
 		if (i < n ? label[i] < 0x21 || label[i] > 0x7e : label[i])
 			return -EINVAL;
 	if (gsk->bound)
 		return -EISCONN;
-	memcpy(gsk->opt.label, label, sizeof(label));
+	memcpy(gsk->opt.label, label, sizeof(gsk->opt.label));
 	return 0;
 }
 
-/* Set the group's owner and mode. U32_MAX leaves a field unchanged, as in chown(2). */
-static int gsk_set_owner(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
+/* Set an option that need not sleep, under the socket lock and gn->lock. */
+static int gsk_set_value(struct gsk_sock *gsk, int opt,
+			 const union gsk_optval *v)
 {
-	struct user_namespace *ns = current_user_ns();
-	struct gpe_perm to = {};
-	struct group_owner owner;
-	u8 mask = 0;
-	kuid_t uid;
-	kgid_t gid;
+	int err;
 
-	if (len != sizeof(owner))
-		return -EINVAL;
-	if (copy_from_sockptr(&owner, val, sizeof(owner)))
-		return -EFAULT;
-	uid = make_kuid(ns, owner.uid);
-	gid = make_kgid(ns, owner.gid);
-	if ((owner.uid != U32_MAX && !uid_valid(uid)) ||
-	    (owner.gid != U32_MAX && !gid_valid(gid)) ||
-	    (owner.mode != U32_MAX && owner.mode & ~GPE_MODES))
-		return -EINVAL;
-	if (owner.uid != U32_MAX) {
-		to.uid = from_kuid(&init_user_ns, uid);
-		mask |= GPE_PERM_UID;
+	switch (opt) {
+	case GROUP_ORDER:
+		return gsk_set_order(gsk, v->num);
+	case GROUP_INFO:
+		return gsk_set_bool(&gsk->opt.info, v->num);
+	case GROUP_PASSCRED:
+		return gsk_set_bool(&gsk->opt.passcred, v->num);
+	case GROUP_CANCEL:
+		return gsk_query_cancel(gsk, v->num);
+	case GROUP_PROPS:
+		return gsk_set_props(gsk, &v->props);
+	case GROUP_LABEL:
+		return gsk_set_label(gsk, v->label);
+	case GROUP_LOOPBACK:
+		err = gsk_set_bool(&gsk->opt.loopback, v->num);
+		break;
+	default:
+		err = gsk_set_events(gsk, v->num);
 	}
-	if (owner.gid != U32_MAX) {
-		to.gid = from_kgid(&init_user_ns, gid);
-		mask |= GPE_PERM_GID;
+	while (!err && !gsk_queue_apply_options(gsk))
+		gsk_lock_yield(gsk->gn);
+	return err;
+}
+
+/* Return 0 if @opt can be set to a value of @len bytes, else an errno. */
+static int gsk_check_optlen(int opt, unsigned int len)
+{
+	switch (opt) {
+	case GROUP_EVENTS ... GROUP_INFO:
+	case GROUP_FLUSH:
+	case GROUP_PASSCRED ... GROUP_CANCEL:
+		return len == sizeof(int) ? 0 : -EINVAL;
+	case GROUP_PROPS:
+		return len == sizeof(struct group_props) ? 0 : -EINVAL;
+	case GROUP_STATE:
+		return len == sizeof(struct group_state) ? 0 : -EINVAL;
+	case GROUP_OWNER:
+		return len == sizeof(struct group_owner) ? 0 : -EINVAL;
+	case GROUP_LABEL:
+		/* The terminating NUL is optional. */
+		return len <= GROUP_LABEL_MAX + 1 ? 0 : -ENAMETOOLONG;
 	}
-	if (owner.mode != U32_MAX) {
-		to.mode = owner.mode;
-		mask |= GPE_PERM_MODE;
-	}
-	return gsk_chown(gsk, mask, &to);
+	return -ENOPROTOOPT;
 }
 
 int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 		   unsigned int len)
 {
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
-	int num, err;
+	union gsk_optval v = { .label = "" };
+	int err;
 
 	if (level == SOL_SOCKET)
 		return gsk_set_sol_socket(sock, opt, val, len);
-	if (level != SOL_GROUP)
-		return -ENOPROTOOPT;
+	err = level == SOL_GROUP ? gsk_check_optlen(opt, len) : -ENOPROTOOPT;
+	if (err)
+		return err;
+	if (copy_from_sockptr(&v, val, len))
+		return -EFAULT;
 	/* GROUP_FLUSH and GROUP_OWNER may sleep long: skip the socket lock. */
-	if (opt == GROUP_FLUSH) {
-		if (len != sizeof(num))
-			return -EINVAL;
-		if (copy_from_sockptr(&num, val, sizeof(num)))
-			return -EFAULT;
-		return gsk_stable_wait(gsk, num);
-	}
+	if (opt == GROUP_FLUSH)
+		return gsk_stable_wait(gsk, v.num);
 	if (opt == GROUP_OWNER)
-		return gsk_set_owner(gsk, val, len);
+		return gsk_chown(gsk, &v.owner);
 	lock_sock(sock->sk);
-	if (opt == GROUP_PROPS)
-		err = gsk_set_props(gsk, val, len);
-	else if (opt == GROUP_STATE)
-		err = gsk_set_state(gsk, val, len);
-	else if (opt == GROUP_LABEL)
-		err = gsk_set_label(gsk, val, len);
-	else if ((opt < GROUP_EVENTS || opt > GROUP_INFO) &&
-		 opt != GROUP_PASSCRED && opt != GROUP_SUSPEND_SIGNAL &&
-		 opt != GROUP_CANCEL)
-		err = -ENOPROTOOPT;
-	else if (len != sizeof(num))
-		err = -EINVAL;
-	else if (copy_from_sockptr(&num, val, sizeof(num)))
-		err = -EFAULT;
-	else if (opt == GROUP_SUSPEND_SIGNAL)
-		err = gsk_signal_set(gsk, num);
-	else
-		err = gsk_set_int(gsk, opt, num);
+	if (opt == GROUP_STATE) {
+		err = gsk_set_state(gsk, &v.state);
+	} else if (opt == GROUP_SUSPEND_SIGNAL) {
+		err = gsk_signal_set(gsk, v.num);
+	} else {
+		spin_lock_bh(&gsk->gn->lock);
+		err = gsk_set_value(gsk, opt, &v);
+		spin_unlock_bh(&gsk->gn->lock);
+		gsk_wake_flush(gsk->gn);
+	}
 	release_sock(sock->sk);
 	return err;
 }
+
+/* ---- getsockopt ---- */
 
 static u32 gsk_state(const struct gsk_sock *gsk)
 {
@@ -288,59 +257,48 @@ static u32 gsk_state(const struct gsk_sock *gsk)
 	return gsk->client ? GROUP_ST_CLIENT : GROUP_ST_JOINED;
 }
 
-static int gsk_get_status(struct gsk_sock *gsk, char __user *val, int len)
+static struct group_status gsk_get_status(const struct gsk_sock *gsk)
 {
-	struct group_status st = {};
-
-	/* Older applications may pass a shorter structure. */
-	if (len < (int)offsetofend(struct group_status, received))
-		return -EINVAL;
-	len = min_t(int, len, sizeof(st));
-	spin_lock_bh(&gsk->gn->lock);
-	st.state = gsk_state(gsk);
-	st.error = -gsk->error;
-	st.queued = gsk->rxq.len;
-	st.own_bytes = gsk->rxq.own_bytes;
-	st.queued_bytes = gsk->rxq.bytes;
-	st.limit_bytes = gsk->rxq.limit;
-	st.sent = atomic64_read(&gsk->snd.sent);
-	st.received = gsk->rxq.received;
-	st.filtered = gsk->filter.dropped;
-	st.missed = gsk->dgram.missed;
-	spin_unlock_bh(&gsk->gn->lock);
-	return copy_to_user(val, &st, len) ? -EFAULT : len;
+	return (struct group_status){
+		.state = gsk_state(gsk),
+		.error = -gsk->error,
+		.queued = gsk->rxq.len,
+		.own_bytes = gsk->rxq.own_bytes,
+		.queued_bytes = gsk->rxq.bytes,
+		.limit_bytes = gsk->rxq.limit,
+		.sent = atomic64_read(&gsk->snd.sent),
+		.received = gsk->rxq.received,
+		.filtered = gsk->filter.dropped,
+		.missed = gsk->dgram.missed,
+	};
 }
 
 /*
  * Return the properties of the socket's group with defaults filled in, or the
- * requested properties if the socket has not joined yet. The socket is locked.
+ * requested properties if the socket has not joined yet.
  */
-static struct gpe_props gsk_group_props(struct gsk_sock *gsk)
+static struct gpe_props gsk_group_props(const struct gsk_sock *gsk)
 {
-	struct gpe_props props = gsk->opt.props;
-	struct gsk_net *gn = gsk->gn;
 	struct gpe_group_info info;
+	struct gpe_props *props = &info.props;
 
-	spin_lock_bh(&gn->lock);
-	if (gsk->joined && gsk->local &&
-	    !gpe_group_find(gn->node, gsk->grp->name, &info)) {
-		props = info.props;
-		props.order = gpe_props_level(&info.props);
-		props.orders = info.props.orders ? info.props.orders :
-						   GPE_LEVELS;
-		props.msg_max = info.props.msg_max ? info.props.msg_max :
-				gsk_is_dgram(gsk) ? GROUP_LOSSY_MAX :
-						    GROUP_MSG_MAX;
-		props.max_recipients = gpe_props_max_recipients(&info.props);
-	}
-	spin_unlock_bh(&gn->lock);
-	return props;
+	if (!gsk->joined || !gsk->local ||
+	    gpe_group_find(gsk->gn->node, gsk->grp->name, &info))
+		return gsk->opt.props;
+	props->order = gpe_props_level(props);
+	props->orders = props->orders ?: GPE_LEVELS;
+	if (!props->msg_max)
+		props->msg_max = gsk_is_dgram(gsk) ? GROUP_LOSSY_MAX :
+						     GROUP_MSG_MAX;
+	props->max_recipients = gpe_props_max_recipients(props);
+	return *props;
 }
 
-static int gsk_get_props(struct gsk_sock *gsk, char __user *val, int len)
+static struct group_props gsk_get_props(const struct gsk_sock *gsk)
 {
 	struct gpe_props props = gsk_group_props(gsk);
-	struct group_props p = {
+
+	return (struct group_props){
 		.order = props.order,
 		.orders = props.orders,
 		.msg_max = props.msg_max,
@@ -351,126 +309,111 @@ static int gsk_get_props(struct gsk_sock *gsk, char __user *val, int len)
 		.state_bytes = props.state_bytes,
 		.max_recipients = props.max_recipients,
 	};
-
-	if (len < sizeof(p))
-		return -EINVAL;
-	return copy_to_user(val, &p, sizeof(p)) ? -EFAULT : sizeof(p);
 }
 
-static int gsk_get_owner(struct gsk_sock *gsk, char __user *val, int len)
+static struct group_owner gsk_get_owner(const struct gsk_sock *gsk)
 {
+	struct gpe_perm perm = gsk_group_props(gsk).perm;
 	struct user_namespace *ns = current_user_ns();
-	struct group_owner owner;
-	struct gpe_perm perm;
 
-	/* Older applications may pass a structure without the mode. */
-	if (len < (int)offsetofend(struct group_owner, gid))
-		return -EINVAL;
-	len = min_t(int, len, sizeof(owner));
-	if (gsk_state(gsk) != GROUP_ST_JOINED)
-		return -ENOTCONN;
-	perm = gsk_group_props(gsk).perm;
-	owner.uid = from_kuid_munged(ns, KUIDT_INIT(perm.uid));
-	owner.gid = from_kgid_munged(ns, KGIDT_INIT(perm.gid));
-	owner.mode = perm.mode;
-	return copy_to_user(val, &owner, len) ? -EFAULT : len;
-}
-
-static int gsk_put_view(struct gsk_sock *gsk, const struct gpe_view *view,
-			char __user *val, int len)
-{
-	struct group_view head = {
-		.id = { view->id.epoch, view->id.seq },
-		.members = view->n,
+	return (struct group_owner){
+		.uid = from_kuid_munged(ns, KUIDT_INIT(perm.uid)),
+		.gid = from_kgid_munged(ns, KGIDT_INIT(perm.gid)),
+		.mode = perm.mode,
 	};
-	u32 node = gsk_sockaddr_node_id(gsk), i;
-	int used = sizeof(head);
-
-	for (i = 0; i < view->n; i++) {
-		const struct gpe_member *m = &view->m[i];
-		struct group_member entry = {
-			.node = m->addr.node,
-			.port = m->addr.port,
-			.inc = m->addr.inc,
-			.rank = i,
-			.change = m->change,
-			.reason = m->change ? m->reason : 0,
-		};
-
-		if (entry.port == gsk->port && entry.node == node)
-			head.rank = i;
-		if (used + (int)sizeof(entry) > len)
-			continue;
-		if (copy_to_user(val + used, &entry, sizeof(entry)))
-			return -EFAULT;
-		used += sizeof(entry);
-	}
-	return copy_to_user(val, &head, sizeof(head)) ? -EFAULT : used;
 }
 
-static int gsk_get_view(struct gsk_sock *gsk, char __user *val, int len)
+static int gsk_get_order(const struct gsk_sock *gsk)
 {
-	struct gpe_view *view;
-	int ret;
+	struct gpe_props props = gsk_group_props(gsk);
 
-	if (len < sizeof(struct group_view))
-		return -EINVAL;
+	return gsk->opt.order == GPE_LEVEL_DEFAULT ? gpe_props_level(&props) :
+						     gsk->opt.order;
+}
+
+/* Get an option that is not a list. Return its length or a negative errno. */
+static int gsk_get_value(const struct gsk_sock *gsk, int opt,
+			 union gsk_optval *v)
+{
+	lockdep_assert_held(&gsk->gn->lock);
+	switch (opt) {
+	case GROUP_EVENTS:
+		v->num = gsk->opt.events;
+		return sizeof(v->num);
+	case GROUP_ORDER:
+		v->num = gsk_get_order(gsk);
+		return sizeof(v->num);
+	case GROUP_LOOPBACK:
+		v->num = gsk->opt.loopback;
+		return sizeof(v->num);
+	case GROUP_INFO:
+		v->num = gsk->opt.info;
+		return sizeof(v->num);
+	case GROUP_PASSCRED:
+		v->num = gsk->opt.passcred;
+		return sizeof(v->num);
+	case GROUP_SUSPEND_SIGNAL:
+		v->num = READ_ONCE(gsk->opt.suspend_signal);
+		return sizeof(v->num);
+	case GROUP_PROPS:
+		v->props = gsk_get_props(gsk);
+		return sizeof(v->props);
+	case GROUP_STATUS:
+		v->status = gsk_get_status(gsk);
+		return sizeof(v->status);
+	case GROUP_LABEL:
+		return strscpy(v->label, gsk->opt.label, sizeof(v->label)) + 1;
+	case GROUP_OWNER:
+		if (gsk_state(gsk) != GROUP_ST_JOINED)
+			return -ENOTCONN;
+		v->owner = gsk_get_owner(gsk);
+		return sizeof(v->owner);
+	}
+	return -ENOPROTOOPT;
+}
+
+static int gsk_get_view(struct gsk_sock *gsk, struct iov_iter *to)
+{
+	struct group_view head;
+	struct gpe_view *view;
+	struct gpe_addr self;
+	int err;
+	u32 i;
+
 	spin_lock_bh(&gsk->gn->lock);
-	view = gsk->rxq.view;
-	if (view)
-		gpe_view_get(view);
+	view = gpe_view_get(gsk->rxq.view);
+	self = gsk->self;
 	spin_unlock_bh(&gsk->gn->lock);
 	if (!view)
 		return -ENOTCONN;
-	ret = gsk_put_view(gsk, view, val, len);
+	head = (struct group_view){ .id = { view->id.epoch, view->id.seq },
+				    .members = view->n,
+				    .rank = gsk_view_rank(view, &self) };
+	err = gsk_put(to, &head, sizeof(head));
+	for (i = 0; !err && i < view->n; i++)
+		err = gsk_put_member(to, &view->m[i], i);
 	gpe_view_put(view);
-	return ret;
+	return err;
 }
 
-static int gsk_get_label(struct gsk_sock *gsk, char __user *val, int len)
+static int gsk_get_nodes(struct gsk_sock *gsk, struct iov_iter *to)
 {
-	char label[GROUP_LABEL_MAX + 1];
-	int n = strscpy(label, gsk->opt.label, sizeof(label)) + 1;
-
-	if (len < n)
-		return -EINVAL;
-	/* Hardened usercopy forbids copying directly from the socket. */
-	return copy_to_user(val, label, n) ? -EFAULT : n;
-}
-
-static int gsk_get_nodes(struct gsk_sock *gsk, char __user *val, int len)
-{
-	struct group_nodes head = {};
-	int used = sizeof(head), ret = 0;
+	struct group_nodes head;
 	struct gpe_nodes *nodes;
-	u32 i;
+	int err;
 
-	if (len < used)
-		return -EINVAL;
 	spin_lock_bh(&gsk->gn->lock);
 	nodes = gpe_nodes_get(gsk->rxq.nodes);
 	spin_unlock_bh(&gsk->gn->lock);
 	if (!nodes)
 		return -ENOTCONN;
-	head.epoch = nodes->epoch;
-	head.nodes = nodes->n;
-	head.partition = gsk_nodes_partition(nodes);
-	for (i = 0; !ret && i < nodes->n; i++) {
-		struct group_node entry = gsk_nodes_entry(nodes, i);
-
-		if (used + (int)sizeof(entry) > len)
-			break;
-		if (copy_to_user(val + used, &entry, sizeof(entry)))
-			ret = -EFAULT;
-		used += sizeof(entry);
-	}
+	head = (struct group_nodes){ .epoch = nodes->epoch,
+				     .nodes = nodes->n,
+				     .partition = gsk_nodes_partition(nodes) };
+	err = gsk_put(to, &head, sizeof(head)) ?: gsk_put_nodes(to, nodes);
 	gpe_nodes_put(nodes);
-	if (ret || copy_to_user(val, &head, sizeof(head)))
-		return -EFAULT;
-	return used;
+	return err;
 }
-
-/* ---- GROUP_IDENTITY ---- */
 
 /*
  * Look up @id->member in the socket's current view, then in the previous one,
@@ -483,21 +426,15 @@ static int gsk_fill_identity(const struct gpe_view *view,
 			     struct group_identity *id)
 {
 	struct user_namespace *ns = current_user_ns();
-	struct gpe_addr addr = { .node = id->member.sgr_node,
-				 .inc = id->member.sgr_inc,
-				 .port = id->member.sgr_port };
-	const struct gpe_member *m = gsk_view_find_member(view, &addr);
+	struct gpe_addr addr = gsk_sockaddr_member(&id->member);
+	const struct gpe_member *m = gsk_view_find_member(view, &addr) ?:
+					     gsk_view_find_member(prev, &addr);
 
 	if (!view)
 		return -ENOTCONN;
-	if (!m)
-		m = gsk_view_find_member(prev, &addr);
 	if (!m) {
 		m = gsk_view_find_member(latest, &addr);
-		/*
-		 * Accept only clients: new members appear once their view is
-		 * read.
-		 */
+		/* Accept only clients: new members appear once their view is read. */
 		if (m && m < gpe_clients(latest))
 			m = NULL;
 	}
@@ -510,7 +447,8 @@ static int gsk_fill_identity(const struct gpe_view *view,
 	return 0;
 }
 
-static int gsk_get_identity(struct gsk_sock *gsk, char __user *val, int len)
+static int gsk_get_identity(struct gsk_sock *gsk, const char __user *val,
+			    struct iov_iter *to)
 {
 	struct gsk_net *gn = gsk->gn;
 	struct group_identity id = {};
@@ -518,7 +456,7 @@ static int gsk_get_identity(struct gsk_sock *gsk, char __user *val, int len)
 	struct gpe_group_info info;
 	int err;
 
-	if (len < sizeof(id))
+	if (iov_iter_count(to) < sizeof(id))
 		return -EINVAL;
 	if (copy_from_user(&id.member, val, sizeof(id.member)))
 		return -EFAULT;
@@ -531,75 +469,27 @@ static int gsk_get_identity(struct gsk_sock *gsk, char __user *val, int len)
 	if (strcmp(id.member.sgr_name, gsk->grp->name))
 		return -EISCONN;
 	spin_lock_bh(&gn->lock);
-	view = gsk->rxq.view;
-	if (view)
-		gpe_view_get(view);
-	prev = gsk->rxq.view_read_prev;
-	if (prev)
-		gpe_view_get(prev);
-	if (gn->node)
-		strscpy(id.host,
-			gpe_host_of(gn->node, id.member.sgr_node,
-				    id.member.sgr_inc),
-			sizeof(id.host));
-	if (gn->node && !gpe_group_find(gn->node, gsk->grp->name, &info)) {
-		latest = info.view;
-		gpe_view_get(latest);
-	}
+	view = gpe_view_get(gsk->rxq.view);
+	prev = gpe_view_get(gsk->rxq.view_read_prev);
+	if (!gpe_group_find(gn->node, gsk->grp->name, &info))
+		latest = gpe_view_get(info.view);
+	strscpy(id.host,
+		gpe_host_of(gn->node, id.member.sgr_node, id.member.sgr_inc),
+		sizeof(id.host));
 	spin_unlock_bh(&gn->lock);
 	err = gsk_fill_identity(view, prev, latest, &id);
-	if (latest)
-		gpe_view_put(latest);
-	if (view)
-		gpe_view_put(view);
-	if (prev)
-		gpe_view_put(prev);
-	if (err)
-		return err;
-	return copy_to_user(val, &id, sizeof(id)) ? -EFAULT : sizeof(id);
-}
-
-static int gsk_get_int(struct gsk_sock *gsk, int opt, char __user *val,
-		       int len)
-{
-	struct gpe_props props;
-	int num;
-
-	switch (opt) {
-	case GROUP_EVENTS:
-		num = gsk->opt.events;
-		break;
-	case GROUP_ORDER:
-		num = gsk->opt.order;
-		if (num == GPE_LEVEL_DEFAULT) {
-			props = gsk_group_props(gsk);
-			num = gpe_props_level(&props);
-		}
-		break;
-	case GROUP_LOOPBACK:
-		num = gsk->opt.loopback;
-		break;
-	case GROUP_INFO:
-		num = gsk->opt.info;
-		break;
-	case GROUP_PASSCRED:
-		num = gsk->opt.passcred;
-		break;
-	case GROUP_SUSPEND_SIGNAL:
-		num = gsk->opt.suspend_signal;
-		break;
-	default:
-		return -ENOPROTOOPT;
-	}
-	if (len < sizeof(num))
-		return -EINVAL;
-	return copy_to_user(val, &num, sizeof(num)) ? -EFAULT : sizeof(num);
+	gpe_view_put(latest);
+	gpe_view_put(view);
+	gpe_view_put(prev);
+	return err ?: gsk_put(to, &id, sizeof(id));
 }
 
 int gsk_getsockopt(struct socket *sock, int level, int opt, char __user *val,
 		   int __user *optlen)
 {
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
+	union gsk_optval v;
+	struct iov_iter to;
 	int len, ret;
 
 	if (level != SOL_GROUP)
@@ -608,40 +498,24 @@ int gsk_getsockopt(struct socket *sock, int level, int opt, char __user *val,
 		return -EFAULT;
 	if (len < 0)
 		return -EINVAL;
-	switch (opt) {
-	case GROUP_VIEW:
-		ret = gsk_get_view(gsk, val, len);
-		break;
-	case GROUP_PROPS:
-		lock_sock(sock->sk);
-		ret = gsk_get_props(gsk, val, len);
-		release_sock(sock->sk);
-		break;
-	case GROUP_OWNER:
-		lock_sock(sock->sk);
-		ret = gsk_get_owner(gsk, val, len);
-		release_sock(sock->sk);
-		break;
-	case GROUP_STATUS:
-		ret = gsk_get_status(gsk, val, len);
-		break;
-	case GROUP_LABEL:
-		lock_sock(sock->sk);
-		ret = gsk_get_label(gsk, val, len);
-		release_sock(sock->sk);
-		break;
-	case GROUP_NODES:
-		ret = gsk_get_nodes(gsk, val, len);
-		break;
-	case GROUP_IDENTITY:
-		ret = gsk_get_identity(gsk, val, len);
-		break;
-	default:
-		lock_sock(sock->sk);
-		ret = gsk_get_int(gsk, opt, val, len);
-		release_sock(sock->sk);
+	if (!access_ok(val, len))
+		return -EFAULT;
+	iov_iter_ubuf(&to, ITER_DEST, val, len);
+	if (opt == GROUP_VIEW) {
+		ret = gsk_get_view(gsk, &to);
+	} else if (opt == GROUP_NODES) {
+		ret = gsk_get_nodes(gsk, &to);
+	} else if (opt == GROUP_IDENTITY) {
+		ret = gsk_get_identity(gsk, val, &to);
+	} else {
+		spin_lock_bh(&gsk->gn->lock);
+		ret = gsk_get_value(gsk, opt, &v);
+		spin_unlock_bh(&gsk->gn->lock);
+		ret = ret < 0 ? ret : gsk_put(&to, &v, ret);
 	}
-	if (ret < 0)
-		return ret;
-	return put_user(ret, optlen) ? -EFAULT : 0;
+	len -= iov_iter_count(&to);
+	/* A list may be truncated, but not its header. */
+	if (ret == -EMSGSIZE)
+		ret = len ? 0 : -EINVAL;
+	return ret ?: put_user(len, optlen);
 }
