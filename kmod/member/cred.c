@@ -50,20 +50,6 @@ const struct gpe_member *gsk_view_find_member(const struct gpe_view *view,
 }
 
 /*
- * Return the pid that last used the sender's socket, in the caller's pid
- * namespace; 0 if the sender is remote or not visible there.
- */
-static pid_t gsk_sender_pid(struct gsk_net *gn, const struct gpe_addr *sender)
-{
-	const struct gsk_sock *from;
-
-	lockdep_assert_held(&gn->lock);
-	from = gpe_is_self(gn->node, sender) ? xa_load(&gn->socks, sender->port) :
-					       NULL;
-	return from ? pid_vnr(from->task) : 0;
-}
-
-/*
  * Add the credentials of the sender of @info to @msg, for GROUP_PASSCRED. The
  * overflow ids stand for ids that the reader's user namespace does not map, and
  * for a sender whose credentials have changed since it joined.
@@ -74,14 +60,18 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 	struct user_namespace *ns = current_user_ns();
 	kuid_t uid = INVALID_UID;
 	kgid_t gid = INVALID_GID;
+	const struct gsk_sock *from = NULL;
 	const struct gpe_ident *ident;
 	const struct gpe_member *m;
 	struct gpe_view *view;
-	struct ucred creds = {};
+	struct ucred creds;
 
 	spin_lock_bh(&gsk->gn->lock);
 	view = gpe_view_get(gsk->rxq.view);
-	creds.pid = gsk_sender_pid(gsk->gn, &info->sender);
+	if (gpe_is_self(gsk->gn->node, &info->sender))
+		from = xa_load(&gsk->gn->socks, info->sender.port);
+	/* 0 if the sender is remote, or not in the caller's pid namespace. */
+	creds.pid = from ? pid_vnr(from->task) : 0;
 	spin_unlock_bh(&gsk->gn->lock);
 	m = gsk_view_find_member(view, &info->sender);
 	/* A client may not be in the view, so its messages carry its ids. */

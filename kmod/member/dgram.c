@@ -18,23 +18,17 @@ const struct gpe_props gsk_dgram_props = {
 };
 
 /*
- * Return the queue size at which best-effort messages are dropped. If the group
- * also has reliable messages, half of the queue limit is left for these, since
- * a member is evicted at twice its queue limit.
- */
-static u64 gsk_dgram_limit(const struct gsk_sock *gsk)
-{
-	return gsk_is_dgram(gsk) ? gsk->rxq.limit : gsk->rxq.limit / 2;
-}
-
-/*
  * Return true if the socket has to drop the best-effort message @rec. Dropping
  * ends only if dgram.ranges has a free entry to record the next overflow.
  */
 static bool gsk_dgram_full(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	u64 bytes = gsk->rxq.bytes + gsk->rxq.own_bytes;
-	u64 limit = gsk_dgram_limit(gsk);
+	/*
+	 * If the group also has reliable messages, leave half of the queue limit
+	 * for these, since a member is evicted at twice its queue limit.
+	 */
+	u64 limit = gsk_is_dgram(gsk) ? gsk->rxq.limit : gsk->rxq.limit / 2;
 
 	if (!gsk->dgram.dropping)
 		return bytes + gsk_rec_cb(rec)->cost > limit;

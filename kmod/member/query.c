@@ -41,10 +41,9 @@ static_assert(GROUP_REASON_NO_MEMBERS < GSK_QUERY_DONE);
  * @expires: jiffies of the timeout, if there is one and the query is @sent
  * @sent: the engine has accepted the query; until then only its ids are
  *	reserved
- * @unicast: the query has a single target
  * @rejoins: gsk_sock.query.rejoins when the query was sent
- * @view: the targets; NULL if @unicast, or if the sender was the only member
- * @dst: the target, if @unicast
+ * @view: the targets; NULL for a unicast, or if the sender was the only member
+ * @dst: the target of a unicast
  * @scan: index of the target at which the search for a failure resumes
  * @truesize: the query's part of rxq.own_truesize, @view included
  * @state: GSK_QUERY_* of each target
@@ -63,7 +62,6 @@ struct gsk_query {
 	u64 failure_pos;
 	unsigned long expires;
 	bool sent;
-	bool unicast;
 	u32 rejoins;
 	struct gpe_view *view;
 	struct gpe_addr dst;
@@ -205,7 +203,6 @@ int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 		return -ENOMEM;
 	query->user_id = in->id;
 	query->timeout = in->timeout_ms;
-	query->unicast = unicast;
 	query->awaited = unicast ? 1 : in->replies ? in->replies : U32_MAX;
 	query->unread = query->awaited;
 	query->n_open = unicast;
@@ -315,12 +312,12 @@ static u32 gsk_query_check_leavers(struct gsk_query *query,
 	for (i = 0; i < gsk_query_n_targets(query) && query->awaited; i++) {
 		const struct gpe_addr *addr = gsk_query_target(query, i);
 
-		if (!query->unicast && at < view->n &&
+		if (query->view && at < view->n &&
 		    gpe_addr_equal(&view->m[at].addr, addr)) {
 			at++;
 			continue;
 		}
-		while (query->unicast && left < end &&
+		while (!query->view && left < end &&
 		       !gpe_addr_equal(&view->m[left].addr, addr))
 			left++;
 		if (left < end && gpe_addr_equal(&view->m[left].addr, addr)) {

@@ -680,21 +680,18 @@ void gsk_queue_rec_init(struct gsk_group *grp, struct gpe_rec *rec, u64 pos,
 			u64 now)
 {
 	struct gsk_rec_cb *cb = gsk_rec_cb(rec);
-	u32 len, port;
+	u32 port;
 
 	memset(cb, 0, sizeof(*cb));
 	cb->pos = pos;
 	cb->tstamp = now;
 	cb->refs = 1;
 	cb->cost = GPE_RECORD_COST;
-	grp->log_cost += GPE_RECORD_COST;
-	if (rec->type != GPE_REC_MSG)
-		return;
-	len = gpe_msg_len(rec, &port);
-	cb->cost += len;
-	grp->log_cost += len;
-	if (rec->own_copy)
-		cb->local_port = port;
+	if (rec->type == GPE_REC_MSG) {
+		cb->cost += gpe_msg_len(rec, &port);
+		cb->local_port = rec->own_copy ? port : 0;
+	}
+	grp->log_cost += cb->cost;
 }
 
 /*
