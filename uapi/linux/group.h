@@ -88,7 +88,8 @@ struct sockaddr_group {
 #define GROUP_ORDER_FIFO	1	/* in the order of each sender */
 #define GROUP_ORDER_CAUSAL	2	/* after all that the sender had received */
 #define GROUP_ORDER_TOTAL	3	/* in the same order at all members */
-#define GROUP_ORDER_SAFE	4	/* total order, and only once stable */
+#define GROUP_ORDER_SAFE \
+	4 /* total order, once all nodes with members have it */
 #define GROUP_ORDER_LOSSY	5	/* best effort: never retransmitted */
 
 /*
