@@ -100,8 +100,8 @@ TEST(negative_reply_precedes_econnreset)
 	ASSERT_EQ(0, query(fd, 0, 1, 0, 0));
 	ASSERT_EQ(1, recv(member, &a, sizeof(a), 0));
 	close(member);
-	while (state_of(fd) != GROUP_ST_LEFT)
-		usleep(1000);
+	ASSERT_TRUE(wait_for(fd, 0) & POLLHUP);
+	ASSERT_EQ(GROUP_ST_LEFT, state_of(fd));
 	ASSERT_EQ(1, recvmmsg(fd, &m, 1, MSG_DONTWAIT, NULL));
 	EXPECT_EQ(0, m.msg_len);
 	EXPECT_TRUE(m.msg_hdr.msg_flags & MSG_EOR);
