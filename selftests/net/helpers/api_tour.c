@@ -9,6 +9,7 @@
 #define _GNU_SOURCE
 #include <err.h>
 #include <linux/filter.h>
+#include <signal.h>
 #include "nodes.h"
 #include "sockets.h"
 
@@ -70,6 +71,9 @@ static int tour(void)
 
 	MUST(setsockopt(a, SOL_GROUP, GROUP_OWNER, &owner, sizeof(owner)));
 	MUST(setsockopt(a, SOL_SOCKET, SO_TIMESTAMP, &on, sizeof(on)));
+	MUST(fcntl(a, F_SETOWN, getpid()));
+	/* SIGURG is ignored, in case the node is suspended. */
+	MUST(set_int(a, GROUP_SUSPEND_SIGNAL, SIGURG));
 	MUST(getsockname(a, (void *)&self, &len));
 	dest = (struct group_member){ self.sgr_node, self.sgr_port,
 				      .inc = self.sgr_inc };
