@@ -94,7 +94,7 @@ static void read_all(void)
 			;
 }
 
-/* Submit @buf to the engine, as gsk_send_msg() does. */
+/* Submit @buf to the engine, as gsk_sendmsg() does. */
 static int try_send(struct u_sock *s, u8 level, struct gpe_shim_buf *buf)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
