@@ -57,6 +57,22 @@ static int large_group(void)
 	return 0;
 }
 
+/* Without a donor's join, the coordinator first learns of a replica by its request. */
+static void replica_without_donor(void)
+{
+	struct group_state state = { .flags = GROUP_XFER_RECEIVE };
+	struct group_event ev;
+	int fd;
+
+	MUST(fd = group_socket());
+	MUST(setsockopt(fd, SOL_GROUP, GROUP_STATE, &state, sizeof(state)));
+	MUST(try_join(fd, "replica"));
+	set_timeo(fd, SO_RCVTIMEO, 3 * DEADLINE_MS);
+	MUST(recv(fd, &ev, sizeof(ev), 0));
+	if (ev.state != GROUP_STATE_WAIT)
+		errx(1, "state event %u without a donor", ev.state);
+}
+
 static int tour(void)
 {
 	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
@@ -91,6 +107,7 @@ static int tour(void)
 		MUST(recv(a, &byte, 1, 0));
 		MUST(send_with(a, 0, GROUP_CMSG_ORDER, &lossy, sizeof(lossy)));
 	}
+	replica_without_donor();
 	return 0;
 }
 
