@@ -33,8 +33,10 @@
 #include "stream/cut.h"
 #include "stream/region.h"
 #include "detect/lease.h"
+#include "detect/multihome.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
+#include "cluster/election.h"
 #include "cluster/reasm.h"
 #include "cluster/paxos.h"
 
@@ -43,9 +45,12 @@
 /*
  * Return true if this node is an acceptor in Paxos instance @closing. It is not
  * while still moving its groups into a new epoch; the proposer retransmits.
+ * Nor does it help to form a second cluster: the proposer may not hear the first.
  */
 static bool gpe_instance_open(const struct gpe_node *node, u64 closing)
 {
+	if (!closing && gpe_expected_votes(node) && gpe_primary_reachable(node))
+		return false;
 	if (!closing)
 		return node->ctx.state == GPE_ST_JOINING ||
 		       node->ctx.state == GPE_ST_SUSPENDED;

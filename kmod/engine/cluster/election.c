@@ -369,8 +369,7 @@ void gpe_election_check_epoch(struct gpe_node *node)
 
 /* ---- forming a new cluster (formation, Paxos instance 0) ---- */
 
-/* Return true if a primary component is reachable, which this node can join. */
-static bool gpe_primary_reachable(const struct gpe_node *node)
+bool gpe_primary_reachable(const struct gpe_node *node)
 {
 	u32 i;
 

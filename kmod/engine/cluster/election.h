@@ -18,6 +18,8 @@ struct gpe_election {
 	u64 last_join_ns;	/* last admission of newcomers */
 };
 
+/* Return true if a node with a two-way link reports a view that has a quorum. */
+bool gpe_primary_reachable(const struct gpe_node *node);
 /* Propose a new cluster if none is reachable and it is this node's turn. */
 void gpe_election_check_formation(struct gpe_node *node);
 /*

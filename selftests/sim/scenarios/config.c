@@ -176,6 +176,34 @@ static void formation_waits(void)
 		     "a formation passes over the node that kept running");
 }
 
+/*
+ * Node 3 has replaced node 2, but nodes 1 and 2 start with the old list of peers.
+ * They are a majority of three, and only node 1 hears the running cluster.
+ */
+static void outdated_peers(void)
+{
+	u32 i, running = bit(0) | bit(3);
+
+	quiet();
+	split(bit(2), true);
+	cut(bit(1), bit(3), true);
+	cut(bit(3), bit(1), true);
+	boot_expecting(0, 3, true);
+	boot_expecting(3, 3, true);
+	expect_view(running, FORM_MS + BOUND_MS,
+		    "two of three should form a cluster");
+	boot_expecting(2, 3, true);
+	run_ms(FORM_MS);
+	cut(bit(1), bit(2), false);
+	cut(bit(2), bit(1), false);
+	boot_expecting(1, 3, true);
+	expect_no_view(1, 3000, "a second cluster forms beside the first");
+	expect_same_view(running, 500, "the cluster should not be disturbed");
+	for (i = 0; i < S.n_nodes; i++)
+		set_expected(i, S.n_nodes, false);
+	heal(FORM_MS);
+}
+
 /* All nodes restart with their clocks set back, and with the last epoch as floor. */
 static void epoch_floor(void)
 {
@@ -214,6 +242,8 @@ const struct sim_scenario sim_scenarios_config[] = {
 	  orderly_restarts },
 	{ "formation-waits", "a majority restarts, and one link is down", 3, 3,
 	  formation_waits },
+	{ "outdated-peers", "a replaced node and a rebooted one are a majority",
+	  4, 4, outdated_peers },
 	{ "epoch-floor", "all nodes restart with their clocks set back", 2, 5,
 	  epoch_floor },
 	{ 0 }
