@@ -177,7 +177,7 @@ static int gsk_node_parse(struct genl_info *info, struct gpe_cfg *cfg)
 		cfg->detect_ns = gsk_ms(a[GSOCK_A_NODE_DETECT_MS]);
 	if (cfg->epoch_floor > GPE_EPOCH_FLOOR_MAX) {
 		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_EPOCH_FLOOR],
-				    "epoch floor must be at most 7 * 2^59");
+				    "epoch floor must be at most 29 * 2^57");
 		return -ERANGE;
 	}
 	if (cfg->id > S32_MAX || !cfg->id) {
@@ -214,6 +214,12 @@ static int gsk_node_check(struct gsk_net *gn, struct genl_info *info,
 				    "votes; remove them first");
 		return -EBUSY;
 	}
+	if (err == -EINVAL) {
+		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_VOTES],
+				    "more than one vote needs expected-votes, "
+				    "the total of all nodes");
+		return err;
+	}
 	if (!err || gsk_flag(a[GSOCK_A_NODE_FORCE]))
 		return 0;
 	if (err == -ERANGE)
@@ -221,6 +227,15 @@ static int gsk_node_check(struct gsk_net *gn, struct genl_info *info,
 				    a[GSOCK_A_NODE_EXPECTED_VOTES],
 				    "fewer votes than configured nodes permit "
 				    "a split brain; delete peers, or force it");
+	else if (err == -EOVERFLOW)
+		NL_SET_ERR_MSG_ATTR(info->extack,
+				    a[GSOCK_A_NODE_EXPECTED_VOTES],
+				    "more votes than the configured nodes "
+				    "have; add peers first, or force it");
+	else if (err == -ENOLINK)
+		NL_SET_ERR_MSG(info->extack,
+			       "without a quorum, new votes permit a split "
+			       "brain; wait for it, or force it");
 	else
 		NL_SET_ERR_MSG(info->extack,
 			       "the view would have no majority of the "

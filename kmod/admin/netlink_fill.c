@@ -184,6 +184,7 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	    nla_put_u32(skb, GSOCK_A_PEER_DUP_ID, i.dup_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_CONFIG_ID, peer->config_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTED_VOTES, i.expected_votes) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_EPOCH, i.epoch) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_LAST_SEEN_MS,
 			i.heard_ns ? div_u64(now - i.heard_ns, NSEC_PER_MSEC) :
 				     0) ||

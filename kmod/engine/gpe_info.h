@@ -53,9 +53,11 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info);
 const struct gpe_cfg *gpe_settings(const struct gpe_node *node);
 /*
  * Check a change of the configuration to @cfg. Return 0; -EBUSY if the node
- * cannot become standalone; -ERANGE if fewer votes would be expected than nodes
- * are configured; or -EDEADLK if the node view would lose its quorum. The engine
- * tolerates all three, see struct gpe_cfg and cluster/admission.c.
+ * cannot become standalone; -EINVAL for several votes without expected votes;
+ * -ERANGE or -EOVERFLOW if fewer or more votes would be expected than the
+ * configured nodes have; -ENOLINK if a suspended node could get a second quorum;
+ * or -EDEADLK if the node view would lose its quorum. The engine accepts @cfg in
+ * any case, see struct gpe_cfg and cluster/admission.c.
  */
 int gpe_settings_check(const struct gpe_node *node, const struct gpe_cfg *cfg);
 /* Return the array of counters, indexed by enum gpe_counter. */
@@ -137,6 +139,7 @@ struct gpe_peer_info {
 	u32 first_path;		/* lowest path to the same node */
 	u32 dup_id;		/* node id that the peer shares with another node */
 	u32 expected_votes; /* as the peer advertises; 0: none, or peer down */
+	u64 epoch; /* of the peer's view; 0: no quorum there, or peer down */
 	/*
 	 * Flap damping: the peer may not join before this time; 0 if it is in
 	 * the view.

@@ -219,8 +219,8 @@ enum {
 #define GPE_REJOIN_NS		(500 * GPE_MS)
 /* Delay before admitting a node, so that several join in one view change. */
 #define GPE_GATHER_NS		(50 * GPE_MS)
-/* Leaves room for 2^59 further epochs below GPE_EPOCH_LIMIT. */
-#define GPE_EPOCH_FLOOR_MAX (7ULL << 59)
+/* 2^57 above the highest gpe_wall(), and as far below what newcomers may report. */
+#define GPE_EPOCH_FLOOR_MAX (29ULL << 57)
 /* How long a node that has just gone online looks for a cluster to join. */
 #define GPE_FORMATION_NS	(1000 * GPE_MS)
 /*

@@ -104,15 +104,24 @@ int gpe_settings_check(const struct gpe_node *node, const struct gpe_cfg *cfg)
 {
 	const struct gpe_cfg *old = &node->ctx.cfg;
 	const struct gpe_epoch *ep = &node->ctx.ep;
+	bool new_expected = cfg->expected_votes != old->expected_votes;
 	u32 expected = gpe_expected_by(node, cfg), votes;
 
 	if (!cfg->clustered && old->clustered &&
 	    gpe_cluster_configured(node, cfg))
 		return -EBUSY;
-	if (cfg->expected_votes && cfg->expected_votes <= node->n_configured &&
-	    (cfg->expected_votes != old->expected_votes ||
+	if (cfg->votes > 1 && !cfg->expected_votes &&
+	    cfg->partition != GPE_PARTITION_NONE)
+		return -EINVAL;
+	if (cfg->expected_votes &&
+	    cfg->expected_votes < max(cfg->votes, 1U) + node->n_configured &&
+	    (new_expected || cfg->votes > old->votes ||
 	     (old->forced && !cfg->forced)))
 		return -ERANGE;
+	if (ep->expected && !node->quorate &&
+	    (cfg->votes > old->votes || (new_expected && cfg->expected_votes &&
+					 expected && expected != ep->expected)))
+		return -ENOLINK;
 	if (ep->n < 2 || !node->quorate || cfg->id != old->id ||
 	    cfg->cluster != old->cluster ||
 	    (cfg->votes >= old->votes &&
@@ -120,7 +129,13 @@ int gpe_settings_check(const struct gpe_node *node, const struct gpe_cfg *cfg)
 		return 0;
 	votes = gpe_votes(ep, gpe_all(ep)) - ep->nodes[ep->self].votes +
 		cfg->votes;
-	return gpe_majority(votes, expected, expected == 2) ? 0 : -EDEADLK;
+	if (!gpe_majority(votes, expected, expected == 2))
+		return -EDEADLK;
+	/* With all peers in the view and no discovery, no vote can be absent. */
+	if (new_expected && expected > max(votes, ep->expected) &&
+	    ep->n > node->n_configured && !node->n_discovering)
+		return -EOVERFLOW;
+	return 0;
 }
 
 const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc)
@@ -186,6 +201,7 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->first_path = __ffs64(gpe_multihome_aliases(node, path));
 	info->dup_id = gpe_path_has_dup_id(node, p) ? p->dup_id : 0;
 	info->expected_votes = p->up ? p->hb.expected : 0;
+	info->epoch = p->up && p->hb.flags & GPE_HBF_QUORATE ? p->hb.epoch : 0;
 	info->reason = gpe_failover_reason(node, p);
 	return 0;
 }

@@ -382,7 +382,7 @@ gsockctl -j monitor >"$tmp/mon.json" 2>&1 &
 monj=$!
 # Both monitors have subscribed once they have printed a notification.
 monitors_ready() {
-	gsockctl node set votes 2 && gsockctl node set votes 1
+	gsockctl node set heartbeat 40 && gsockctl node set heartbeat 50
 	[ -s "$tmp/mon" ] && [ -s "$tmp/mon.json" ]
 }
 within 10 monitors_ready

@@ -53,7 +53,7 @@ start() {
 	for i in 1 2; do
 		link_up $i || return
 		write_conf '# a comment' '' "node set id $i" 'node set detect 600' \
-			"  node set  cluster office	votes 2" \
+			"  node set  cluster office	votes 2 expected-votes 4" \
 			"bearer add 10.0.0.$i" 'peer add 10.0.0.1 alias fd00::1' \
 			'peer add 10.0.0.2 port 7018 alias fd00::2'
 		ctl $i restore $conf || return
@@ -74,7 +74,7 @@ save_output() {
 	local line
 	ctl 1 save >/tmp/before
 	for line in 'node set id 1' 'node set cluster office' \
-		'node set votes 2 expected-votes 0 partition primary' \
+		'node set votes 2 expected-votes 4 partition primary' \
 		'node set heartbeat 100 detect 600' 'bearer add 10.0.0.1' \
 		'peer add 10.0.0.1 alias fd00::1' 'peer add 10.0.0.2 alias fd00::2'; do
 		grep -qxF "$line" /tmp/before || { echo "no line: $line"; return 1; }

@@ -70,7 +70,7 @@ check 'healthy after the link and the address are restored' await_status 1 0 '^h
 
 # ---- inconsistent settings ----
 
-in_node 3 gsockctl node set expected-votes 5
+in_node 3 gsockctl node set expected-votes 5 --force
 check 'a node that expects more votes is reported on another node' \
 	await_status 1 1 '^  node 3 on n3 expects 5 votes, this one 3: set the same '
 check 'a node that expects fewer votes is reported on the node that expects more' \

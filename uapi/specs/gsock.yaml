@@ -340,7 +340,7 @@ attribute-sets:
         checks: { max: 1 }
       - name: epoch-floor
         type: u64
-        doc: Later epochs exceed this number, which is at most 7 * 2^59.
+        doc: Later epochs exceed this number, which is at most 29 * 2^57.
   -
     name: view-node
     subset-of: node
@@ -475,6 +475,9 @@ attribute-sets:
         type: u64
       - name: rx-bytes
         type: u64
+      - name: epoch
+        type: u64
+        doc: Epoch of the node's view, if the peer is up and has a quorum; else 0.
   -
     name: peer-addr
     subset-of: peer
@@ -748,9 +751,14 @@ operations:
         Change settings of the node atomically. After a change of the id or the
         cluster name, the node leaves its cluster and joins as a new node.
         Fails with EBUSY if a node with bearers, peers or expected votes is made
-        standalone. Without force, fails with ERANGE if fewer votes are expected
-        than nodes are configured, and with EDEADLK if a view of several nodes
-        would lose its quorum.
+        standalone, and with EINVAL if it would have several votes, the partition
+        policy primary and no expected-votes. Without force, fails with ERANGE if
+        fewer votes are expected than those of the node plus one for each peer;
+        with EDEADLK if a view of several nodes would lose its quorum; with
+        EOVERFLOW if more votes are expected than the view has, although it
+        contains all peers and discovery is off; and with ENOLINK if the node has
+        lost its quorum, and would get more votes or expect another number than
+        its last view.
       attribute-set: node
       flags: [ uns-admin-perm ]
       do:
@@ -820,7 +828,7 @@ operations:
                         self, node, inc, host, up, two-way, unconfirmed, reason,
                         dup-id, expected-votes, damping-ms, last-seen-ms,
                         rtt-us, mtu, tx-packets, tx-bytes, tx-drops, rx-packets,
-                        rx-bytes ]
+                        rx-bytes, epoch ]
     -
       name: group-get
       doc: |

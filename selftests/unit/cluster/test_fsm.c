@@ -91,7 +91,8 @@ static void gpe_settings_check__votes(void **state)
 	struct u_net *net = u_cluster(3);
 	const struct gpe_node *e = net->node[0].host.engine;
 	struct gpe_cfg cfg = e->ctx.cfg;
-	static const int ret[] = { 0, -ERANGE, -ERANGE, 0, 0, 0, -EDEADLK };
+	static const int ret[] = { 0,	       -ERANGE,	   -ERANGE, 0,
+				   -EOVERFLOW, -EOVERFLOW, -EDEADLK };
 
 	(void)state;
 	for (cfg.expected_votes = 0; cfg.expected_votes < ARRAY_SIZE(ret);
@@ -103,6 +104,14 @@ static void gpe_settings_check__votes(void **state)
 	assert_int_equal(gpe_settings_check(e, &cfg), 0);
 	cfg.expected_votes = 4;
 	assert_int_equal(gpe_settings_check(e, &cfg), -EDEADLK);
+	cfg.votes = 3;
+	assert_int_equal(gpe_settings_check(e, &cfg), -ERANGE);
+	cfg.expected_votes = 5;
+	assert_int_equal(gpe_settings_check(e, &cfg), 0);
+	cfg.expected_votes = 0;
+	assert_int_equal(gpe_settings_check(e, &cfg), -EINVAL);
+	cfg.partition = GPE_PARTITION_NONE;
+	assert_int_equal(gpe_settings_check(e, &cfg), 0);
 	u_free(net);
 }
 

@@ -98,6 +98,11 @@ int epoch_restore(const struct cmd *cmd, struct gsock_ctx *ctx)
 	/* A node that is still in the stored epoch has forgotten nothing. */
 	if (ret || stored == epoch)
 		return ret;
+	if (stored > EPOCH_FLOOR_MAX - EPOCH_MARGIN)
+		fputs("gsockctl: warning: the epoch in " EPOCH_FILE
+		      " is at the limit of epoch-floor; view ids may "
+		      "decrease\n",
+		      stderr);
 	check_alloc(gsock_set_new(&set) ? NULL : set);
 	ret = gsock_set_num(set, GSOCK_A_NODE_EPOCH_FLOOR,
 			    MIN(stored + EPOCH_MARGIN, EPOCH_FLOOR_MAX));

@@ -6,7 +6,7 @@
 #include "gsockctl.h"
 
 /* The kernel's limit of the setting epoch-floor. */
-#define EPOCH_FLOOR_MAX (7ULL << 59)
+#define EPOCH_FLOOR_MAX (29ULL << 57)
 
 /* gsockctl node track. */
 int epoch_track(struct cmd *cmd);
