@@ -44,7 +44,8 @@ static const struct verb node_verbs[] = {
 	  "  id              1 to 2147483647, unique in the cluster\n"
 	  "  cluster         1 to 63 bytes. Nodes of other clusters are\n"
 	  "                  ignored\n"
-	  "  votes           0 to 16: votes of this node in a quorum\n"
+	  "  votes           0 to 16: votes of this node in a quorum. More\n"
+	  "                  than 1 needs expected-votes\n"
 	  "  expected-votes  0 to 1024: votes of the whole cluster. 0: one\n"
 	  "                  for this node and one for each other node that\n"
 	  "                  is a peer; none if there is no such peer and\n"
@@ -61,8 +62,9 @@ static const struct verb node_verbs[] = {
 	  "                  expected-votes. Any of those turns it off. off:\n"
 	  "                  the node is suspended while it has no bearer\n"
 	  "  epoch-floor     later epochs, and so view ids, exceed this number\n"
-	  "  -f, --force     accept fewer expected votes than configured nodes,\n"
-	  "                  or votes of which the view has no majority\n"
+	  "  -f, --force     accept expected votes that do not match the\n"
+	  "                  configured nodes, votes of which the view has no\n"
+	  "                  majority, or new votes without a quorum\n"
 	  "After a change of the id or the cluster name, the node leaves its\n"
 	  "cluster and joins as a new node.",
 	  "gsockctl node set id 1 cluster demo votes 1 expected-votes 3 heartbeat 100 detect 1200" },
@@ -107,13 +109,17 @@ static const struct verb bearer_verbs[] = {
 };
 
 static const struct verb peer_verbs[] = {
-	{ "add", peer_add, "", "ADDRESS [port N] [alias ADDRESS [port N]]...",
+	{ "add", peer_add, "f",
+	  "ADDRESS [port N] [alias ADDRESS [port N]]... [-f]",
 	  "Add one other node. Addresses of this node are accepted and ignored,\n"
 	  "so all nodes can be given the same list.\n"
 	  "  alias  a further address of the same node, up to 7. Together they\n"
-	  "         have one vote, even before that node is up",
+	  "         have one vote, even before that node is up\n"
+	  "  -f, --force  add a node although this node has lost its quorum",
 	  "gsockctl peer add 10.0.0.2 alias fd00::2" },
-	{ "del", peer_del, "", "ADDRESS [port N]", "Delete a peer.",
+	{ "del", peer_del, "f", "ADDRESS [port N] [-f]",
+	  "Delete a peer.\n"
+	  "  -f, --force  delete a node although this node has lost its quorum",
 	  "gsockctl peer del fd00::2 port 7018" },
 	{ "show", peer_show, "", "",
 	  "Show all peers: node, up or down, when last seen, and round-trip\n"

@@ -60,7 +60,7 @@ _gsockctl() {
 		case ${words[0]-} in
 		'') w='--batch --version --watch' ;;
 		status) w=--watch ;;
-		node) w=--force ;;
+		node | peer) w=--force ;;
 		counters) w=--all ;;
 		cat) w='--keep --order' ;;
 		*) w= ;;

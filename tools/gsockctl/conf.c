@@ -64,6 +64,57 @@ static int endpoint_add(const struct cmd *cmd, struct endpoints *endpoints,
 	return 0;
 }
 
+/* ---- the nodes behind the peers ---- */
+
+bool conf_has_alias(const struct conf *conf, const struct endpoint *peer)
+{
+	const struct endpoint *p = conf->peers.at, *end = p + conf->peers.n;
+
+	for (; p < end; p++)
+		if (p != peer && p->state == ENDPOINT_KEPT &&
+		    (peer->state == ENDPOINT_DELETED ? p->was == peer->was :
+						       p->node == peer->node))
+			return true;
+	return false;
+}
+
+bool conf_changes_nodes(const struct conf *conf)
+{
+	const struct endpoint *p = conf->peers.at, *end = p + conf->peers.n;
+
+	for (; p < end; p++)
+		if (p->state != ENDPOINT_KEPT && !conf_has_alias(conf, p))
+			return true;
+	return false;
+}
+
+static bool is_bearer(const struct conf *conf, const struct inaddr *addr)
+{
+	const struct endpoint *p = conf->bearers.at, *end = p + conf->bearers.n;
+
+	for (; p < end; p++)
+		if (p->state != ENDPOINT_DELETED && same_addr(&p->addr, addr))
+			return true;
+	return false;
+}
+
+unsigned int conf_count_others(const struct conf *conf)
+{
+	const struct endpoint *end = conf->peers.at + conf->peers.n, *p, *q;
+	unsigned int n = 0;
+
+	for (p = conf->peers.at; p < end; p++) {
+		bool counts = p->state != ENDPOINT_DELETED;
+
+		/* A node counts at its first address. */
+		for (q = conf->peers.at; counts && q < end; q++)
+			if (q->state != ENDPOINT_DELETED && q->node == p->node)
+				counts = q >= p && !is_bearer(conf, &q->addr);
+		n += counts;
+	}
+	return n;
+}
+
 /* ---- reading the kernel's configuration ---- */
 
 static void read_endpoints(struct conf *conf, struct endpoints *endpoints,
@@ -353,6 +404,7 @@ int conf_plan(struct cmd *cmd, int (*run)(struct cmd *cmd))
 		return plan_bearer_add(cmd);
 	if (run == bearer_del)
 		return plan_del(cmd, &cmd->conf->bearers, "bearer");
+	cmd->conf->force |= cmd->force;
 	if (run == peer_add)
 		return plan_peer_add(cmd);
 	if (run == peer_del)

@@ -57,6 +57,7 @@ struct endpoints {
  * @set: the node settings to change
  * @set_line: the last line with a node setting, or 0
  * @standalone_line: the line that sets "standalone on", or 0
+ * @force: a line that adds or deletes a peer ends in --force
  * @restore: delete all bearers and peers that no line names, and reset the
  *	settings that no line names
  */
@@ -67,6 +68,7 @@ struct conf {
 	struct gsock_set *set;
 	int set_line;
 	int standalone_line;
+	bool force;
 	bool restore;
 };
 
@@ -83,6 +85,12 @@ struct endpoint *endpoint_find(struct endpoints *endpoints, const struct inaddr 
 int endpoint_count(const struct endpoints *endpoints,
 		   enum endpoint_state state);
 void endpoint_remove(struct endpoints *endpoints, struct endpoint *endpoint);
+/* Return true if another peer is configured as the same node as @peer. */
+bool conf_has_alias(const struct conf *conf, const struct endpoint *peer);
+/* Return true if the pending changes add or delete a node, not just an alias. */
+bool conf_changes_nodes(const struct conf *conf);
+/* Count the nodes among the peers, except those with the address of a bearer. */
+unsigned int conf_count_others(const struct conf *conf);
 /* Apply to @cmd->conf the change that the verb @run would make. */
 int conf_plan(struct cmd *cmd, int (*run)(struct cmd *cmd));
 

@@ -151,6 +151,16 @@ static int del_endpoints(struct batch *b, struct endpoints *endpoints, bool all)
 	return 0;
 }
 
+/* The kernel has checked the votes before it knew the peers. */
+static int check_weight(struct batch *b)
+{
+	if (!b->conf.bearers.n)
+		return 0;
+	b->cmd.name[0] = 0;
+	b->cmd.line = b->conf.set_line;
+	return node_check_weight(&b->cmd, b->ctx, &b->conf);
+}
+
 /*
  * Configure a node that has no bearer. The bearers come last, because the first
  * one starts the search for a cluster.
@@ -161,6 +171,7 @@ static int apply_offline(struct batch *b)
 
 	ret = ret ? ret : set_node(b);
 	ret = ret ? ret : add_peers(b);
+	ret = ret ? ret : check_weight(b);
 	ret = ret ? ret : add_bearers(b);
 	if (b->conf.restore)
 		b->applied = 0;
@@ -207,7 +218,9 @@ static int apply(struct batch *b)
 	if (b->conf.standalone_line && (has_bearer || has_peer))
 		return usage_error(&b->cmd, "a standalone node has no bearers "
 					    "or peers; delete this line");
-	if (b->conf.restore && (has_bearer || b->conf.standalone_line))
+	if (has_bearer && !b->conf.force && conf_changes_nodes(&b->conf))
+		ret = node_check_quorum(&b->cmd, b->ctx);
+	if (!ret && b->conf.restore && (has_bearer || b->conf.standalone_line))
 		ret = epoch_restore(&b->cmd, b->ctx);
 	if (!ret)
 		ret = endpoint_count(bearers, ENDPOINT_NEW) == bearers->n ?
@@ -241,7 +254,8 @@ static int parse_line(struct batch *b, char *text, int line)
 
 /*
  * Execute the commands in @text. With @restore, @text is the whole
- * configuration. Set *@applied to the number of changes made.
+ * configuration. Set *@applied to the number of changes made; it is not 0 on
+ * entry for a rollback, which needs no quorum.
  */
 static int run_text(const char *file, struct gsock_ctx *ctx, char *text,
 		    bool restore, int *applied)
@@ -254,6 +268,7 @@ static int run_text(const char *file, struct gsock_ctx *ctx, char *text,
 	b->cmd.file = file;
 	b->cmd.conf = &b->conf;
 	ret = conf_read(&b->conf, ctx, restore);
+	b->conf.force = *applied;
 	if (ret)
 		ret = kernel_error(&b->cmd, ctx, ret);
 	if (!ret && restore)

@@ -2,6 +2,7 @@
 /* gsockctl node: show and change the settings of the local node. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "cmd/node.h"
 #include "args.h"
@@ -336,11 +337,38 @@ bool node_votes_raised(const struct gsock_rec *node)
 			GSOCK_NODE_STATE_SUSPENDED);
 }
 
+/* Return the expected votes that the weight of @node needs, if fewer are set; else 0. */
+static unsigned int weight_needs(const struct gsock_rec *node,
+				 const struct conf *conf)
+{
+	unsigned int votes = gsock_rec_num(node, GSOCK_A_NODE_VOTES);
+	unsigned int total = votes + conf_count_others(conf);
+
+	if (votes < 2 || gsock_rec_num(node, GSOCK_A_NODE_FORCE) ||
+	    gsock_rec_num(node, GSOCK_A_NODE_PARTITION) == GSOCK_PARTITION_NONE)
+		return 0;
+	if (gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES) >= total)
+		return 0;
+	return total;
+}
+
+#define WEIGHT_TEXT                                                    \
+	"this node and its peers have at least %u votes, and a lower " \
+	"expected-votes permits a split brain: correct votes or "      \
+	"expected-votes"
+
 void node_warn_votes(struct gsock_ctx *ctx)
 {
-	struct gsock_rec *node;
+	struct conf *conf = check_alloc(calloc(1, sizeof(*conf)));
+	struct gsock_rec *node = NULL;
+	bool known = !gsock_node_get(ctx, &node) &&
+		     !conf_read(conf, ctx, false);
 
-	if (!gsock_node_get(ctx, &node) && node_votes_raised(node))
+	/* Without a bearer, the node's own address counts as a peer. */
+	if (known && conf->bearers.n && weight_needs(node, conf))
+		fprintf(stderr, "gsockctl: warning: " WEIGHT_TEXT "\n",
+			weight_needs(node, conf));
+	else if (known && node_votes_raised(node))
 		fprintf(stderr,
 			"gsockctl: warning: expected-votes is %" PRIu64
 			", but %" PRIu64
@@ -348,6 +376,46 @@ void node_warn_votes(struct gsock_ctx *ctx)
 			gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES),
 			gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_LOCAL));
 	gsock_rec_free(node);
+	conf_free(conf);
+	free(conf);
+}
+
+int node_check_weight(const struct cmd *cmd, struct gsock_ctx *ctx,
+		      const struct conf *conf)
+{
+	struct gsock_rec *node;
+	int err = gsock_node_get(ctx, &node);
+	unsigned int total;
+
+	if (err)
+		return kernel_error(cmd, ctx, err);
+	total = weight_needs(node, conf);
+	gsock_rec_free(node);
+	if (!total)
+		return 0;
+	usage_error(cmd, WEIGHT_TEXT, total);
+	return EXIT_REFUSED;
+}
+
+int node_check_quorum(const struct cmd *cmd, struct gsock_ctx *ctx)
+{
+	struct gsock_rec *node;
+	int err = gsock_node_get(ctx, &node);
+	bool lost;
+
+	if (err)
+		return kernel_error(cmd, ctx, err);
+	lost = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED) &&
+	       !gsock_rec_num(node, GSOCK_A_NODE_QUORATE);
+	gsock_rec_free(node);
+	if (!lost)
+		return 0;
+	usage_error(cmd,
+		    "this node has lost its quorum, and adding or deleting a "
+		    "node now permits a split brain: wait for the quorum; if "
+		    "the other nodes are not running, see \"Recovering\" in "
+		    "gsockctl(8), or use --force");
+	return EXIT_REFUSED;
 }
 
 int node_parse_settings(const struct cmd *cmd, struct gsock_set *set)

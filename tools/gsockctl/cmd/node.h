@@ -16,8 +16,19 @@ int node_parse_settings(const struct cmd *cmd, struct gsock_set *set);
 int node_default_settings(const struct cmd *cmd, struct gsock_set *set);
 /* Return true if @node expects more votes than are set, because of its peers. */
 bool node_votes_raised(const struct gsock_rec *node);
-/* Print a warning in that case. */
+/* Print a warning in that case, and if node_check_weight() would fail. */
 void node_warn_votes(struct gsock_ctx *ctx);
+/*
+ * Refuse a node with several votes whose expected votes leave less than one for
+ * each other node of @conf. Return 0 or the exit status.
+ */
+int node_check_weight(const struct cmd *cmd, struct gsock_ctx *ctx,
+		      const struct conf *conf);
+/*
+ * Refuse to add or delete a node while this node has lost its quorum: the other
+ * side may be running. Return 0 or the exit status.
+ */
+int node_check_quorum(const struct cmd *cmd, struct gsock_ctx *ctx);
 /* Return @node as JSON, including the nodes of its view. */
 struct json_object *node_json(const struct gsock_rec *node);
 

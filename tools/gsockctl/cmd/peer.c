@@ -3,11 +3,13 @@
 #include <inttypes.h>
 #include <netinet/in.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include "cmd/peer.h"
 #include "addr.h"
 #include "args.h"
+#include "conf.h"
 #include "print.h"
 #include "cmd/node.h"
 
@@ -56,20 +58,44 @@ int peer_add_addrs(struct gsock_ctx *ctx, const struct inaddr *addr, int n)
 	return gsock_peer_add_node(ctx, addrs, n);
 }
 
+/*
+ * Unless forced, require a quorum if adding these @n addresses, or deleting one,
+ * changes the set of nodes. Return 0 or the exit status.
+ */
+static int check_change(const struct cmd *cmd, struct gsock_ctx *ctx,
+			const struct inaddr *addr, int n, bool add)
+{
+	struct conf *conf = check_alloc(calloc(1, sizeof(*conf)));
+	int i, ret = conf_read(conf, ctx, false);
+	const struct endpoint *known = NULL;
+
+	for (i = 0; i < n && !known; i++)
+		known = endpoint_find(&conf->peers, &addr[i], false);
+	if (ret)
+		ret = kernel_error(cmd, ctx, ret);
+	else if (!cmd->force && conf->bearers.n &&
+		 (add ? !known : known && !conf_has_alias(conf, known)))
+		ret = node_check_quorum(cmd, ctx);
+	conf_free(conf);
+	free(conf);
+	return ret;
+}
+
 int peer_add(struct cmd *cmd)
 {
 	struct inaddr addr[ADDRS_MAX];
 	struct gsock_ctx *ctx;
-	int n, ret = peer_parse_args(cmd, addr, &n);
+	int n, err, ret = peer_parse_args(cmd, addr, &n);
 
 	if (!ret)
 		ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
-	ret = peer_add_addrs(ctx, addr, n);
-	if (ret)
-		ret = addr_error(cmd, ctx, addr, ret);
-	else
+	ret = check_change(cmd, ctx, addr, n, true);
+	err = ret ? 0 : peer_add_addrs(ctx, addr, n);
+	if (err)
+		ret = addr_error(cmd, ctx, addr, err);
+	if (!ret)
 		node_warn_votes(ctx);
 	gsock_ctx_free(ctx);
 	return ret;
@@ -77,7 +103,17 @@ int peer_add(struct cmd *cmd)
 
 int peer_del(struct cmd *cmd)
 {
-	return addr_del(cmd, gsock_peer_del, gsock_peer_list, NULL);
+	struct gsock_ctx *ctx;
+	struct inaddr addr;
+	int ret = addr_parse_args(cmd, &addr, NULL);
+
+	if (!ret)
+		ret = open_ctx(cmd, &ctx);
+	if (ret)
+		return ret;
+	ret = check_change(cmd, ctx, &addr, 1, false);
+	gsock_ctx_free(ctx);
+	return ret ?: addr_del(cmd, gsock_peer_del, gsock_peer_list, NULL);
 }
 
 /* ---- show ---- */
@@ -99,6 +135,7 @@ const struct field peer_fields[] = {
 	{ "reason_text", GSOCK_A_PEER_REASON, FIELD_PEER_TEXT },
 	{ "dup_id", GSOCK_A_PEER_DUP_ID, FIELD_NUM },
 	{ "expected_votes", GSOCK_A_PEER_EXPECTED_VOTES, FIELD_NUM },
+	{ "epoch", GSOCK_A_PEER_EPOCH, FIELD_ID },
 	{ "damping_ms", GSOCK_A_PEER_DAMPING_MS, FIELD_NUM },
 	{ "last_seen_ms", GSOCK_A_PEER_LAST_SEEN_MS, FIELD_NUM },
 	{ "rtt_us", GSOCK_A_PEER_RTT_US, FIELD_NUM },
