@@ -33,6 +33,7 @@ struct snapshot {
  * @tx_blocked: several nodes are up, but none of them receives from this node
  * @joining: a quorum is reachable, but this node is in no view yet
  * @dup_id: another node has the id of this node
+ * @split_brain: this node and a peer are in different views that have a quorum
  * @needs_second: a group may be stalled; only a second snapshot can confirm it
  */
 struct report {
@@ -47,6 +48,7 @@ struct report {
 	bool tx_blocked;
 	bool joining;
 	bool dup_id;
+	bool split_brain;
 	bool needs_second;
 };
 

@@ -4,6 +4,20 @@
 #include "diagnose/group.h"
 #include "diagnose/util.h"
 
+/* Return @group in the previous snapshot. If it is not there, request another. */
+static const struct gsock_rec *group_before(struct report *r,
+					    const struct gsock_rec *group)
+{
+	uint64_t id = gsock_rec_num(group, GSOCK_A_GROUP_ID);
+	const struct gsock_rec *was = r->before ? r->before->groups : NULL;
+
+	while (was && gsock_rec_num(was, GSOCK_A_GROUP_ID) != id)
+		was = gsock_rec_next(was);
+	if (!was)
+		r->needs_second = true;
+	return was;
+}
+
 /*
  * Return true if @group has sent or delivered since the previous snapshot.
  * Without a previous snapshot, request one and return true.
@@ -13,14 +27,9 @@ static bool group_makes_progress(struct report *r,
 {
 	static const int attrs[] = { GSOCK_A_GROUP_SENT,
 				     GSOCK_A_GROUP_DELIVERED };
-	uint64_t id = gsock_rec_num(group, GSOCK_A_GROUP_ID);
-	const struct gsock_rec *was = r->before ? r->before->groups : NULL;
+	const struct gsock_rec *was = group_before(r, group);
 	size_t i;
 
-	while (was && gsock_rec_num(was, GSOCK_A_GROUP_ID) != id)
-		was = gsock_rec_next(was);
-	if (!was)
-		r->needs_second = true;
 	for (i = 0; was && i < 2; i++)
 		if (gsock_rec_num(was, attrs[i]) !=
 		    gsock_rec_num(group, attrs[i]))
@@ -121,24 +130,43 @@ static const char *view_node_text(const struct report *r, unsigned int id,
 		id, entry ? gsock_rec_str(entry, GSOCK_A_NODE_HOST) : "", buf);
 }
 
+static bool peer_has_id(const struct report *r, unsigned int id)
+{
+	const struct gsock_rec *p = r->now->peers;
+
+	while (p && gsock_rec_num(p, GSOCK_A_PEER_NODE) != id)
+		p = gsock_rec_next(p);
+	return p;
+}
+
 /* Report a group that has no state because it waits for node @awaited. */
 static void report_awaited(struct report *r, const char *group,
 			   unsigned int awaited)
 {
-	const struct gsock_rec *node = r->now->node;
-	char what[64];
+	unsigned int expected =
+		gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_DECIDED);
+	const char *remedy = "start the absent nodes, or give up their state "
+			     "with gsockctl node forget";
 
+	if (r->split_brain)
+		remedy = "end the split brain";
 	if (awaited == UINT32_MAX)
-		snprintf(what, sizeof(what), "all %u expected votes",
-			 (unsigned int)gsock_rec_num(
-				 node, GSOCK_A_NODE_EXPECTED_DECIDED));
+		add_msg(r->problems,
+			"group %s waits for all %u expected votes, because an "
+			"absent node may have its latest state: %s",
+			group, expected, remedy);
+	else if (peer_has_id(r, awaited))
+		add_msg(r->problems,
+			"group %s waits for node %u, because that absent node "
+			"may have its latest state: %s",
+			group, awaited, remedy);
 	else
-		snprintf(what, sizeof(what), "node %u", awaited);
-	add_msg(r->problems,
-		"group %s waits for %s, because an absent node may have its "
-		"latest state: start that node, or give up its state with "
-		"gsockctl node forget",
-		group, what);
+		add_msg(r->problems,
+			"group %s waits for node %u, which may have its latest "
+			"state, but no peer has that id now. If the machine "
+			"has rebooted with a new id, the group waits for all "
+			"%u expected votes: %s",
+			group, awaited, expected, remedy);
 }
 
 /* Report replicas that wait for a state, or whose state conflicts with the group's. */
@@ -154,8 +182,9 @@ static void check_replicas(struct report *r, const struct gsock_rec *group)
 	if (conflict)
 		add_msg(r->problems,
 			"group %s: a member on node %s has a conflicting "
-			"state, with updates that the group may lack: save "
-			"what you need of it, then restart that member",
+			"state, which may be the only copy of updates that "
+			"the group lacks: save that state first, because a "
+			"restart discards it; then restart that member",
 			name, view_node_text(r, conflict, text));
 	if (awaited)
 		report_awaited(r, name, awaited);
@@ -206,6 +235,30 @@ static void report_remote_consumer(struct report *r, const char *group,
 			group, text);
 }
 
+static bool has_idle_reader(const struct gsock_rec *group)
+{
+	return group && gsock_rec_num(group, GSOCK_A_GROUP_QUEUED) &&
+	       gsock_rec_num(group, GSOCK_A_GROUP_SLOWEST_IDLE_MS) >= 1000;
+}
+
+/* Note a local member that blocks no sender yet, but replies to no query. */
+static void check_idle_reader(struct report *r, const struct gsock_rec *group)
+{
+	unsigned int pid = gsock_rec_num(group, GSOCK_A_GROUP_SLOWEST_PID);
+	char process[PROCESS_TEXT_MAX], ago[AGO_TEXT_MAX];
+
+	if (!pid || !has_idle_reader(group) ||
+	    !has_idle_reader(group_before(r, group)))
+		return;
+	add_msg(r->notes,
+		"group %s: process %u (%s) here has unread messages, and has "
+		"not read for %s: if queries time out, resume or terminate it",
+		gsock_rec_str(group, GSOCK_A_GROUP_NAME), pid,
+		process_text(pid, process),
+		ago_text(gsock_rec_num(group, GSOCK_A_GROUP_SLOWEST_IDLE_MS),
+			 ago));
+}
+
 void check_group(struct report *r, const struct gsock_rec *group)
 {
 	unsigned int self = gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
@@ -222,6 +275,8 @@ void check_group(struct report *r, const struct gsock_rec *group)
 	/* The blocked senders may all be on other nodes. */
 	if (!blocked_by)
 		blocked_by = gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE);
+	if (!blocked_by && !blocking)
+		check_idle_reader(r, group);
 	if (!(blocked_by || blocking) || group_makes_progress(r, group))
 		return;
 	if (blocked_by && blocked_by != self)

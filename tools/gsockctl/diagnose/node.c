@@ -70,7 +70,11 @@ void check_node(struct report *r)
 			"groups are suspended: the nodes disagree on the expected votes, and the highest value applies");
 	else if (!quorate)
 		add_msg(r->problems,
-			"groups are suspended until more nodes are reachable; if those have failed permanently, see gsockctl(8)");
+			"groups are suspended until more nodes are reachable. "
+			"Only if those will never run again: stop "
+			"gsock.service on all remaining nodes, delete the lost "
+			"nodes from /etc/gsock.conf, and start it; see "
+			"\"Recovering\" in gsockctl(8)");
 	else if (gsock_rec_num(node, GSOCK_A_NODE_REASON) ==
 		 GSOCK_NODE_REASON_NO_LEASE)
 		add_msg(r->problems,
@@ -197,9 +201,15 @@ void check_alone(struct report *r)
 {
 	const struct gsock_rec *b = r->now->bearers,
 			       *misgrouped = find_misgrouped(r);
+	const struct gsock_rec *node = r->now->node;
+	uint64_t expected = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES);
 	bool discovers = false;
 	char at[ENDPOINT_TEXT_MAX];
 
+	/* A cluster of one by configuration. */
+	if (expected && expected <= gsock_rec_num(node, GSOCK_A_NODE_VOTES) &&
+	    !misgrouped)
+		return;
 	for (; b; b = gsock_rec_next(b))
 		discovers |= gsock_rec_num(b, GSOCK_A_BEARER_DISCOVER);
 	if (!discovers && misgrouped)
@@ -214,9 +224,10 @@ void check_alone(struct report *r)
 			"one, gsockctl node set expected-votes 1");
 	else
 		add_msg(r->problems,
-			"alone: no other node of cluster %s was discovered: check that all nodes have discovery on, and that UDP port %u is used and open on all hosts",
-			gsock_rec_str(r->now->node, GSOCK_A_NODE_CLUSTER),
-			r->port);
+			"alone: no other node of cluster %s was discovered: "
+			"check that all nodes have discovery on, and that UDP "
+			"port %u is used and open on all hosts",
+			gsock_rec_str(node, GSOCK_A_NODE_CLUSTER), r->port);
 }
 
 /* ---- expected votes ---- */
@@ -303,6 +314,25 @@ void check_expected_votes(struct report *r, bool missing)
 	}
 }
 
+/* Explain why a node that hears a running cluster does not form its own. */
+static void check_other_view(struct report *r)
+{
+	const struct gsock_rec *p = r->now->peers;
+	char text[NODE_TEXT_MAX];
+
+	while (p && !(gsock_rec_num(p, GSOCK_A_PEER_TWO_WAY) &&
+		      gsock_rec_num(p, GSOCK_A_PEER_EPOCH)))
+		p = gsock_rec_next(p);
+	if (p)
+		add_msg(r->problems,
+			"node %s is in a view with a quorum, so this node "
+			"forms no other cluster: to be admitted, it must reach "
+			"every node of that view. Compare the peers in "
+			"gsockctl save here and there",
+			node_text(gsock_rec_num(p, GSOCK_A_PEER_NODE),
+				  gsock_rec_str(p, GSOCK_A_PEER_HOST), text));
+}
+
 /*
  * Detect a node that reaches a quorum but is in no view yet. That lasts a
  * moment at startup, and longer under flap damping, whose duration only the
@@ -318,6 +348,8 @@ void check_joining(struct report *r)
 		     2 * here > r->quorum_base && r->now->bearers &&
 		     (r->quorum_base != 1 ||
 		      gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES));
+	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH) && !r->dup_id)
+		check_other_view(r);
 	if (r->joining && here > gsock_rec_num(node, GSOCK_A_NODE_VOTES))
 		add_msg(r->notes,
 			"flap damping may delay this node's admission by up to 30 s: gsockctl status on another node shows the remaining time");

@@ -90,7 +90,9 @@ static void report_dup_id(struct report *r, unsigned int id, const char *at)
 				  text));
 }
 
-static bool node_is_up(const struct report *r, unsigned int node)
+/* Return a peer at which @node is up, or NULL. */
+static const struct gsock_rec *find_up(const struct report *r,
+				       unsigned int node)
 {
 	const struct gsock_rec *p = r->now->peers;
 
@@ -98,6 +100,16 @@ static bool node_is_up(const struct report *r, unsigned int node)
 		      gsock_rec_num(p, GSOCK_A_PEER_UP)))
 		p = gsock_rec_next(p);
 	return p;
+}
+
+/* Return true if nothing but the id suggests that two peers are one machine. */
+static bool may_be_clone(const struct gsock_rec *a, const struct gsock_rec *b)
+{
+	char x[ADDR_TEXT_MAX], y[ADDR_TEXT_MAX];
+
+	return gsock_rec_num(a, GSOCK_A_PEER_FIRST_PATH) !=
+		       gsock_rec_num(b, GSOCK_A_PEER_FIRST_PATH) &&
+	       strcmp(addr_text(a, x), addr_text(b, y));
 }
 
 /*
@@ -109,7 +121,8 @@ static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 {
 	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
 	bool discovered = gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED);
-	char ago[AGO_TEXT_MAX], text[NODE_TEXT_MAX];
+	char ago[AGO_TEXT_MAX], text[NODE_TEXT_MAX], other[ENDPOINT_TEXT_MAX];
+	const struct gsock_rec *up = discovered ? NULL : find_up(r, node);
 
 	if (r->rx_blocked || explained_by_rejected(r, peer))
 		return;
@@ -127,7 +140,13 @@ static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 		add_msg(r->problems,
 			"%s was never seen: check that a node runs there with this one as a peer, and that UDP port %u is open",
 			at, gsock_rec_port(peer));
-	else if (!discovered && node_is_up(r, node))
+	else if (up && may_be_clone(peer, up))
+		add_msg(r->problems,
+			"%s is down, and its node id %u is now used at %s: if "
+			"that is another machine, give it an id of its own. If "
+			"the node has moved, gsockctl peer del %s",
+			at, node, endpoint_text(up, other), at);
+	else if (up)
 		add_msg(r->problems,
 			"%s is down, but its node is up on another path: check this network. If the node has moved, gsockctl peer del %s",
 			at, at);
@@ -139,6 +158,19 @@ static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 		add_msg(r->problems,
 			"node %s at %s has been silent for %s: check that it is running and that UDP port %u is open on both hosts. See gsockctl why %u",
 			text, at, ago, gsock_rec_port(peer), node);
+}
+
+/*
+ * Return true if @peer, which is not in the view, has a quorum in another one.
+ * A node that was just excluded may still report the previous epoch.
+ */
+static bool in_other_view(const struct report *r, const struct gsock_rec *peer)
+{
+	uint64_t epoch = gsock_rec_num(peer, GSOCK_A_PEER_EPOCH);
+
+	return epoch &&
+	       epoch != gsock_rec_num(r->now->node, GSOCK_A_NODE_EPOCH) &&
+	       epoch != gsock_rec_num(r->now->node, GSOCK_A_NODE_PREV_EPOCH);
 }
 
 /*
@@ -154,6 +186,15 @@ static void check_not_in_view(struct report *r, const struct gsock_rec *peer,
 	char text[NODE_TEXT_MAX];
 
 	node_text(node, gsock_rec_str(peer, GSOCK_A_PEER_HOST), text);
+	if (in_other_view(r, peer)) {
+		r->split_brain = true;
+		add_msg(r->problems,
+			"split brain: node %s at %s is in another view that "
+			"has a quorum: compare gsockctl save here and there, "
+			"and stop gsock.service on the side that is wrong",
+			text, at);
+		return;
+	}
 	if (!damping &&
 	    gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES) >=
 		    2 * (gsock_rec_num(r->now->node, GSOCK_A_NODE_TOTAL_VOTES) +
@@ -296,7 +337,10 @@ static void check_unknown_sender(struct report *r, const struct gsock_rec *rec,
 
 	if (!old) {
 		add_msg(r->problems,
-			"a node of this cluster sends from %s, which is not a peer: turn discovery on for all nodes; or gsockctl peer add %s here, and add this node there",
+			"a node of this cluster sends from %s, which is not a "
+			"peer: if it was removed, disable gsock.service there. "
+			"Otherwise turn discovery on for all nodes; or "
+			"gsockctl peer add %s here, and add this node there",
 			at, at);
 		return;
 	}
