@@ -100,6 +100,10 @@ check 'the same in a file that is reloaded' \
 	fails 1 'no majority' service_start 3 'node set expected-votes 33'
 check 'too few expected votes are refused' \
 	fails 1 'expected-votes: .*split brain' ctl 3 node set expected-votes 1
+check 'more votes than the three nodes have are refused' \
+	fails 1 'expected-votes: more votes than the' ctl 3 node set expected-votes 5
+check 'a weight without the total is refused' \
+	fails 1 'votes: more than one vote needs expected-votes' ctl 3 node set votes 3 --force
 check 'the number can be forced' ctl 3 node set expected-votes 33 --force
 check 'status reports it on another node' wait_for 10 fails 1 'expects 33 votes' ctl 1 status
 check 'the view keeps its number' field_is 1 expected_decided 3
@@ -120,6 +124,12 @@ check 'the node joins when the line is deleted' wait_for 20 all_in_view 3 1 2 3
 
 power_off 3
 link_up 3 && link_cut 3
+check 'a weight without the total is refused at boot' \
+	fails 1 'more than one vote needs' service_start 3 'node set votes 3'
+check 'so is a total that leaves no votes for the peers' \
+	fails 1 'at least 5 votes' service_start 3 'node set votes 3 expected-votes 3'
+check 'the node then has no bearer' field_is 3 reason no-bearer
+service_stop 3
 check 'too few votes in a file get a warning' \
 	fails 0 'expected-votes is 1, but 3 nodes' service_start 3 'node set expected-votes 1'
 check 'that node forms no cluster of its own' no confirms 3
@@ -166,6 +176,13 @@ kill_bg track
 power_off 1 2 3
 for i in 1 2; do link_up $i && service_start $i; done
 check 'view ids grow after all nodes have rebooted' wait_for 20 epoch_above "$last"
+# The highest epoch that a wrong clock can cause.
+echo $(((7 << 59) + 5)) >/var/lib/gsock/epoch
+service_start 1
+floor_above() { [ "$(field 1 epoch_floor)" -gt "$1" ]; }
+check 'the floor exceeds an epoch from any clock' floor_above "$(cat /var/lib/gsock/epoch)"
+echo $((29 << 57)) >/var/lib/gsock/epoch
+check 'a floor at its limit gets a warning' fails 0 'view ids may decrease' service_start 1
 echo garbage >/var/lib/gsock/epoch
 check 'a damaged epoch file is reported' fails 1 'contains no epoch' service_start 1
 check 'the service can be stopped nevertheless' service_stop 1
