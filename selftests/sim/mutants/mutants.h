@@ -265,6 +265,8 @@
 	  "a node waits for nodes that have sent GOODBYE")                     \
 	X(FORMATION_HASTY, "Waiting for a formation", "disruption",            \
 	  "a formation does not wait for a node that is heard")                \
+	X(FORMATION_BESIDE_VIEW, "No second cluster", "V10",                   \
+	  "a node accepts a formation although it hears a quorum")             \
 	X(EPOCH_FLOOR_IGNORED, "Epoch numbers", "V1",                          \
 	  "the epoch floor is ignored")                                        \
 	X(FORMATION_BY_HALF, "Formation", "V10",                               \

@@ -912,6 +912,7 @@ static const struct {
 	{ "GOODBYE_FLAPS", "orderly-restarts" },
 	{ "SUSPENDED_LATE", "orderly-restarts" },
 	{ "FORMATION_HASTY", "formation-waits" },
+	{ "FORMATION_BESIDE_VIEW", "outdated-peers" },
 	{ "EPOCH_FLOOR_IGNORED", "epoch-floor" },
 	{ "FORMATION_BY_HALF", "total-failure" },
 	{ "FORMATION_NO_SUSPENDED", "senior-restart" },
