@@ -43,7 +43,6 @@
 #include "wire/item.h"
 #include "wire/packet.h"
 #include "group/grant.h"
-#include "group/stage.h"
 #include "group/table.h"
 #include "group/unread.h"
 
@@ -146,9 +145,7 @@ void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 	if (new_epoch) {
 		grp->credit.grant_rank = 0xff;
 		/* A message of the last epoch may still use a credit grant. */
-		grp->credit.grant_barrier = gpe_stage_current(ctx, grp) ?
-						    0 :
-						    GPE_GRANT_BARRIER_EPOCH;
+		grp->credit.grant_barrier = GPE_GRANT_BARRIER_EPOCH;
 	}
 	list_for_each_entry_safe(cr, next, &grp->credit.entries, list) {
 		int rank = gpe_rank_of(ctx, cr->id, cr->inc);

@@ -136,40 +136,6 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return 0;
 }
 
-/* Reuse the empty queues @st in the new epoch. Return false if impossible. */
-static bool gpe_stage_retag(struct gpe_ctx *ctx, struct gpe_stage *st,
-			    struct gpe_set mask, struct gpe_region_id region)
-{
-	u32 i;
-
-	if (!st->installed || st->n_msgs || st->closing_index || !st->view ||
-	    st->nodes_rec || !list_empty(&st->open_link) ||
-	    gpe_set_count(mask) != gpe_set_count(st->mask))
-		return false;
-	st->epoch = ctx->ep.epoch;
-	st->index = 0;
-	st->mask = mask;
-	st->members = gpe_view_member_mask(ctx, st->view);
-	st->region = region;
-	st->prev_mask = GPE_SET_NONE;
-	st->epoch_ended = false;
-	st->opens = GPE_SET_NONE;
-	st->open_sent = false;
-	st->has_safe = false;
-	st->vclock_dirty = GPE_SET_NONE;
-	st->order_last = 0;
-	st->order_delivered = 0;
-	st->order_end = 0;
-	gpe_free(st->lossy_seq);
-	st->lossy_seq = NULL;
-	for (i = 0; i < gpe_set_count(mask); i++) {
-		st->sender[i].delivered = 0;
-		st->sender[i].vclock = 0;
-		st->sender[i].safe_seq = 0;
-	}
-	return true;
-}
-
 int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_view *view)
 {
@@ -187,17 +153,12 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 	grp->evicted_dep = 0;
 	/* If no member remains, a last stage disconnects the local clients. */
 	if (last && last->view) {
-		if (!view && gpe_stage_retag(ctx, last, mask, region)) {
-			st = last;
-		} else {
-			st = gpe_stage_new(ctx, grp, view ? view : last->view,
-					   in ? mask : GPE_SET_NONE, region,
-					   event);
-			if (!st)
-				return -ENOMEM;
-			st->silent = !event;
-			list_add_tail(&st->list, &grp->stages);
-		}
+		st = gpe_stage_new(ctx, grp, view ?: last->view,
+				   in ? mask : GPE_SET_NONE, region, event);
+		if (!st)
+			return -ENOMEM;
+		st->silent = !event;
+		list_add_tail(&st->list, &grp->stages);
 		if (in && !gpe_stage_add_nodes_rec(ctx, st))
 			return -ENOMEM;
 	}

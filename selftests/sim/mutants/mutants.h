@@ -50,8 +50,6 @@
 	  "vector clocks omit causal messages")                                \
 	X(VCLOCK_PER_STREAM, "One clock per group", "V9",                      \
 	  "vector clocks cover messages of other groups")                      \
-	X(VCLOCK_NOT_RESET, "Vector clocks", "V11",                            \
-	  "a view keeps its vector clock in the next epoch")                   \
 	X(LAMPORT_NOT_ADVANCED, "Lamport clock", "V6",                         \
 	  "a delivery does not advance the clock")                             \
 	X(TOTAL_UNSEQUENCED, "Sequencer", "V7",                                \

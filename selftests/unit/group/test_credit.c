@@ -430,10 +430,6 @@ static void gpe_credit_sync__grant_of_previous_epoch(void **state)
 	st->installed = true;
 	gpe_credit_installed(ctx, grp, st->index);
 	assert_int_equal(cr->grant, GPE_MSG_MAX);
-	/* With nothing left to deliver, there is no grant barrier. */
-	gpe_credit_sync(ctx, grp, true);
-	cr->rx_needed = GPE_MSG_MAX;
-	assert_ptr_equal(gpe_grant_assign(ctx, grp), cr);
 	u_free(net);
 }
 

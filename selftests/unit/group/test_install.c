@@ -203,7 +203,8 @@ static void gpe_group_output__work_exceeds_one_step(void **state)
 }
 
 /* A group that loses no member keeps its view in the next epoch. */
-static void gpe_stage_retag__unchanged_groups_keep_their_view(void **state)
+static void
+gpe_view_change_epoch__unchanged_groups_keep_their_view(void **state)
 {
 	struct u_sock *a, *b;
 	struct gpe_vid vid;
@@ -234,7 +235,7 @@ int main(void)
 		cmocka_unit_test(
 			gpe_view_change__joins_and_leaves_amid_traffic),
 		cmocka_unit_test(
-			gpe_stage_retag__unchanged_groups_keep_their_view),
+			gpe_view_change_epoch__unchanged_groups_keep_their_view),
 		cmocka_unit_test(gpe_region_for__subsets),
 		cmocka_unit_test(gpe_group_output__work_exceeds_one_step),
 	};
