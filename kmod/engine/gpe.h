@@ -208,6 +208,7 @@ static inline bool gpe_is_bootstrap(u8 kind)
  * @vid: the view that this record follows; identifies the transfer
  * @kind: enum gpe_xfer_kind
  * @forced: the bootstrap has not waited for absent nodes (GPE_XFER_FORCE)
+ * @reader: GPE_XFER_FROM_DONOR: the recipient lacks write access
  * @recipient: the member that has requested the state. A bootstrap record
  *	concerns all replicas: any other replica skips multicasts from here on
  * @hint: GPE_XFER_FROM_DONOR: the recipient's hint
@@ -218,6 +219,7 @@ struct gpe_xfer_rec {
 	struct gpe_vid vid;
 	u8 kind;
 	bool forced;
+	bool reader;
 	struct gpe_addr recipient;
 	u8 hint[GPE_HINT_LEN];
 	struct gpe_addr donor;

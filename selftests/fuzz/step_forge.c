@@ -123,8 +123,10 @@ static struct gpe_props some_props(struct forger *f)
 /* Return a valid reason for range @i of a log entry, or for a request if @i is 0. */
 static u16 some_reason(struct forger *f, u8 op, u32 i)
 {
-	static const u8 kinds[] = { GPE_XFER_FROM_DONOR, GPE_XFER_WAIT,
-				    GPE_XFER_CONFLICT };
+	static const u16 kinds[] = { GPE_XFER_FROM_DONOR,
+				     GPE_XFER_REASON(GPE_XFER_FROM_DONOR,
+						     GPE_TRANSFER_READER),
+				     GPE_XFER_WAIT, GPE_XFER_CONFLICT };
 
 	switch (op) {
 	case GPE_OP_JOIN:
@@ -231,7 +233,7 @@ static u8 forge_request(struct forger *f, u64 seq, u8 *p)
 	if (req.op == GPE_OP_XFER) {
 		const struct gpe_group *grp = some_group(f);
 
-		req.reason = draw(f, GPE_REQ_STANDALONE);
+		req.reason = draw(f, 2 * GPE_REQ_READER);
 		req.grp_id = grp->grp_id;
 		req.version = some_version(f, grp);
 		return gpe_request_encode(&req, p);

@@ -46,7 +46,7 @@ bool gpe_donor_request(struct gpe_node *node, u32 rank,
 	struct gpe_addr addr = gpe_addr_at(&node->ctx, rank, req->port);
 	struct gpe_group *grp = gpe_group_by_id(&node->ctx, req->grp_id);
 	const struct gpe_replica *replica;
-	struct gpe_xfer_req *xreq, *next;
+	struct gpe_xfer_req *xreq, *old, *next;
 	struct gpe_xfer_group *xfer;
 
 	/* Accept requests only from members: nothing else would ever remove them. */
@@ -65,16 +65,22 @@ bool gpe_donor_request(struct gpe_node *node, u32 rank,
 					GPE_XFER_END_FAILED))
 			return false;
 	}
-	list_for_each_entry_safe(xreq, next, &xfer->reqs, list)
-		if (gpe_addr_equal(&xreq->addr, &addr))
-			gpe_xfer_req_free(&node->ctx, xreq);
 	gpe_work_add(&node->ctx, grp->latest->n / GPE_WORK_ENTRIES);
 	xreq = gpe_cell_get(&node->ctx, sizeof(*xreq));
 	if (!xreq)
 		return false;
+	list_for_each_entry_safe(old, next, &xfer->reqs, list) {
+		if (!gpe_addr_equal(&old->addr, &addr))
+			continue;
+		/* Each notification costs the group a view. */
+		if (req->reason & GPE_REQ_UPDATE)
+			xreq->notified = old->notified;
+		gpe_xfer_req_free(&node->ctx, old);
+	}
 	xreq->addr = addr;
 	xreq->rank = rank;
 	xreq->can_donate = replica && replica->can_donate;
+	xreq->reader = req->reason & GPE_REQ_READER;
 	xreq->flags = req->reason;
 	xreq->version = req->version;
 	memcpy(xreq->hint, req->hint, sizeof(xreq->hint));
@@ -139,15 +145,15 @@ static bool gpe_donors_count_recipients(struct gpe_xfer_group *xfer)
 				gpe_replica_find(xfer, &replica->donor) :
 				NULL;
 		if (donor)
-			donor->n_recipients[replica->can_donate]++;
+			donor->n_recipients[replica->reader]++;
 		any |= replica->synced && replica->can_donate;
 	}
 	return any;
 }
 
 /*
- * Return true if @replica can serve @xreq, and is not @avoid. Recipients that
- * cannot donate have a limit of their own, or they could lock donors out.
+ * Return true if @replica can serve @xreq, and is not @avoid. Readers have a
+ * limit of their own, or they could lock writers out.
  */
 static bool gpe_donor_available(const struct gpe_xfer_group *xfer,
 				const struct gpe_replica *replica,
@@ -155,7 +161,7 @@ static bool gpe_donor_available(const struct gpe_xfer_group *xfer,
 				const struct gpe_addr *avoid)
 {
 	return replica->synced && replica->can_donate &&
-	       replica->n_recipients[xreq->can_donate] <
+	       replica->n_recipients[xreq->reader] <
 		       gpe_props_max_recipients(&xfer->grp->props) &&
 	       !(avoid && gpe_addr_equal(&replica->addr, avoid));
 }
@@ -190,7 +196,7 @@ gpe_donor_select(struct gpe_xfer_group *xfer, const struct gpe_xfer_req *xreq)
 	list_for_each_entry(replica, &xfer->replicas, list)
 		if (gpe_donor_available(xfer, replica, xreq, avoid) && !n--)
 			break;
-	replica->n_recipients[xreq->can_donate]++;
+	replica->n_recipients[xreq->reader]++;
 	return replica;
 }
 
@@ -250,13 +256,17 @@ static u64 gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
 					      xreq->retry_ns;
 			continue;
 		}
-		donor = busy[xreq->can_donate] ? NULL :
-						 gpe_donor_select(xfer, xreq);
-		busy[xreq->can_donate] = !donor;
+		donor = busy[xreq->reader] ? NULL :
+					     gpe_donor_select(xfer, xreq);
+		busy[xreq->reader] = !donor;
 		if (donor) {
 			memcpy(entry->ident, xreq->hint, GPE_HINT_LEN);
-			gpe_recipient_put(node, entry, xreq,
-					  GPE_XFER_FROM_DONOR, &donor->addr);
+			gpe_recipient_put(
+				node, entry, xreq,
+				GPE_XFER_REASON(GPE_XFER_FROM_DONOR,
+						xreq->reader *
+							GPE_TRANSFER_READER),
+				&donor->addr);
 		} else if (!xreq->queued) {
 			xreq->queued = true;
 			gpe_count(&node->ctx, GPE_CNT_STATE_QUEUED);

@@ -102,27 +102,25 @@ void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev)
 	gpe_local_schedule(&node->ctx, loc);
 }
 
-/* Repeat the outstanding state request of @loc, whose contents have changed. */
-static void gpe_local_update_request(struct gpe_node *node,
-				     struct gpe_local *loc)
-{
-	if (loc->xfer_state == GPE_LX_REQ_SENT)
-		gpe_local_request_state(&node->ctx, loc);
-}
-
 static int gpe_local_set_options(struct gpe_node *node, struct gpe_local *loc,
 				 const struct gpe_ev_xfer *ev)
 {
 	const u8 options = GPE_XFER_FORCE | GPE_XFER_EXISTING;
 	u8 flags = (loc->xfer_flags & ~options) | (ev->flags & options);
 	bool reset = ev->flags & GPE_XFER_RESET;
+	bool forgets = reset && loc->version->history[0].id;
 
 	if (reset && (loc->following || loc->xfer_state > GPE_LX_RECEIVING))
 		return -EBUSY;
-	if (flags != loc->xfer_flags ||
-	    (reset && loc->version->history[0].id) ||
-	    memcmp(loc->hint, ev->hint, sizeof(loc->hint)))
-		gpe_local_update_request(node, loc);
+	if (loc->xfer_state == GPE_LX_REQ_SENT &&
+	    (flags != loc->xfer_flags || forgets ||
+	     memcmp(loc->hint, ev->hint, sizeof(loc->hint)))) {
+		gpe_local_request_state(&node->ctx, loc);
+		loc->req_flags |= GPE_REQ_UPDATE;
+	}
+	/* Without its version, the member may get another result. */
+	if (forgets)
+		loc->req_flags &= ~GPE_REQ_UPDATE;
 	if (reset)
 		memset(loc->version, 0, sizeof(*loc->version));
 	loc->xfer_flags = flags;
@@ -442,6 +440,8 @@ static void gpe_local_next_request(struct gpe_local *loc,
 		req->reason =
 			loc->req_flags |
 			(loc->xfer_flags & (GPE_REQ_FORCE | GPE_REQ_EXISTING));
+		if (!(loc->access & GPE_MAY_WRITE))
+			req->reason |= GPE_REQ_READER;
 		req->grp_id = loc->grp->grp_id;
 		req->version = *loc->version;
 		memcpy(req->hint, loc->hint, sizeof(req->hint));

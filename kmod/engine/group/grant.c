@@ -20,8 +20,8 @@ void gpe_grant_set_window(struct gpe_group *grp)
 		rb_first(&grp->credit.limits), struct gpe_local, by_limit);
 	u32 n = gpe_set_count(grp->mask);
 
-	grp->credit.limit = first ? first->limit : U32_MAX;
-	grp->credit.window = first ? first->limit / 2 / (n ? n : 1) :
+	grp->credit.limit = first ? gpe_local_limit(first) : U32_MAX;
+	grp->credit.window = first ? grp->credit.limit / 2 / (n ? n : 1) :
 				     GPE_LIMIT_SLACK;
 	grp->credit.window =
 		max_t(u32, grp->credit.window, 4 * GPE_RECORD_COST);

@@ -11,10 +11,17 @@
 #include "group/timeline.h"
 #include "group/unread.h"
 
+u32 gpe_local_limit(const struct gpe_local *loc)
+{
+	return loc->access & GPE_MAY_WRITE ?
+		       loc->limit :
+		       max_t(u32, loc->limit, GPE_MSG_MAX);
+}
+
 static bool gpe_limit_less(struct rb_node *a, const struct rb_node *b)
 {
-	return rb_entry(a, struct gpe_local, by_limit)->limit <
-	       rb_entry(b, struct gpe_local, by_limit)->limit;
+	return gpe_local_limit(rb_entry(a, struct gpe_local, by_limit)) <
+	       gpe_local_limit(rb_entry(b, struct gpe_local, by_limit));
 }
 
 void gpe_local_limit_add(struct gpe_local *loc)
@@ -182,6 +189,7 @@ void gpe_local_request_state(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
 	if (loc->xfer_state > GPE_LX_REQ_SENT)
 		loc->req_flags |= GPE_REQ_RELEASE;
+	loc->req_flags &= ~GPE_REQ_UPDATE;
 	loc->xfer_state = GPE_LX_REQ_DUE;
 	if (loc->state == GPE_LS_JOINED)
 		gpe_local_schedule(ctx, loc);

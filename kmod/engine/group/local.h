@@ -79,7 +79,7 @@ struct gpe_local {
 	struct gpe_vid last_vid; /* view that removes it (gpe_view.stamp) */
 	u8 xfer_flags; /* see gpe_ev_join.xfer_flags */
 	u8 xfer_state; /* enum gpe_local_xfer_state */
-	u8 req_flags; /* GPE_REQ_PASSIVE, GPE_REQ_RELEASE */
+	u8 req_flags; /* GPE_REQ_PASSIVE, GPE_REQ_RELEASE, GPE_REQ_UPDATE */
 	bool following; /* its state includes all that is delivered; see timeline.c */
 	u16 perm_serial; /* serial number of the last perm_req */
 	struct gpe_perm_req *perm_req; /* pending owner or mode request, or NULL */
@@ -123,6 +123,8 @@ void gpe_local_perm_changed(struct gpe_ctx *ctx, struct gpe_group *grp);
 /* Complete the owner or mode request @tag of @loc with @error, unless it is stale. */
 void gpe_local_perm_done(struct gpe_ctx *ctx, struct gpe_local *loc, u16 tag,
 			 int error);
+/* Return the limit of @loc in flow control, where a reader cannot throttle senders. */
+u32 gpe_local_limit(const struct gpe_local *loc);
 /* Add or remove the receive limit of @loc, and recompute its group's credit window. */
 void gpe_local_limit_add(struct gpe_local *loc);
 void gpe_local_limit_del(struct gpe_local *loc);

@@ -211,6 +211,8 @@ void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 		replica->tries = replica->blocked ?
 					 0 :
 					 replica->tries + replica->receiving;
+		replica->reader = GPE_XFER_FLAGS(range->reason) &
+				  GPE_TRANSFER_READER;
 		replica->discarded = false;
 		replica->assigned_ns = ctx->now;
 		gpe_port_range_addr(&ctx->ep, range + 1, &replica->donor);
@@ -314,6 +316,8 @@ int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
 		rec->kind = kind;
 		rec->forced = GPE_XFER_FLAGS(recipient->reason) &
 			      GPE_BOOTSTRAP_FORCED;
+		rec->reader = GPE_XFER_FLAGS(recipient->reason) &
+			      GPE_TRANSFER_READER;
 		if (kind == GPE_XFER_FROM_DONOR)
 			memcpy(rec->hint, entry->ident, GPE_HINT_LEN);
 		/* The test above has skipped pairs that are GPE_NO_RANK. */

@@ -146,7 +146,7 @@ static u8 gpe_xfer_request_encode(const struct gpe_request *req,
 static void gpe_xfer_request_decode(struct gpe_request *req,
 				    const struct gpe_w_xfer_request *w)
 {
-	req->reason = w->flags & (GPE_REQ_STANDALONE - 1);
+	req->reason = w->flags & ~(GPE_REQ_STANDALONE | GPE_REQ_PARTIAL);
 	req->port = be32_to_cpu(w->port);
 	req->grp_id = be64_to_cpu(w->grp_id);
 	memcpy(req->hint, w->hint, sizeof(w->hint));
@@ -337,8 +337,7 @@ static bool gpe_request_check(const u8 *p, u32 len)
 			       p, len,
 			       offsetof(struct gpe_w_request, reason) + 1, 1);
 	if (w->op == GPE_OP_XFER)
-		return len == sizeof(*xfer) && xfer->port &&
-		       xfer->flags < 2 * GPE_REQ_PARTIAL;
+		return len == sizeof(*xfer) && xfer->port;
 	groups = w->n_groups;
 	if (w->cred_flags > 3 || groups > GPE_CRED_GROUPS_MAX ||
 	    (!gpe_req_cred(w->op) && (w->cred_flags || groups)))
@@ -463,8 +462,10 @@ static bool gpe_port_range_ok(const struct gpe_w_log *w, u32 i, u8 extra,
 		return w->n == 2 && gpe_is_bootstrap(GPE_XFER_KIND(reason)) &&
 		       GPE_XFER_FLAGS(reason) < 2 * GPE_BOOTSTRAP_STANDALONE;
 	return w->ident_len == GPE_HINT_LEN &&
-	       (reason == GPE_XFER_FROM_DONOR || reason == GPE_XFER_WAIT ||
-		reason == GPE_XFER_CONFLICT);
+	       (reason == GPE_XFER_FROM_DONOR ||
+		reason == GPE_XFER_REASON(GPE_XFER_FROM_DONOR,
+					  GPE_TRANSFER_READER) ||
+		reason == GPE_XFER_WAIT || reason == GPE_XFER_CONFLICT);
 }
 
 static bool gpe_op_ok(const struct gpe_w_log *w)

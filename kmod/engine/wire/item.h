@@ -50,14 +50,19 @@ struct gpe_version {
 	bool partial;
 };
 
-/* Flags of a state request. The last two exist only on the wire. */
+/* Flags of a state request. STANDALONE and PARTIAL exist only on the wire. */
 enum {
-	GPE_REQ_PASSIVE = 1, /* the application is not ready for a state event */
-	GPE_REQ_RELEASE = 2, /* the directory may list it as synced or receiving */
+	GPE_REQ_PASSIVE =
+		1, /* the application is not ready for a state event */
+	GPE_REQ_RELEASE =
+		2, /* the directory may list it as synced or receiving */
 	GPE_REQ_FORCE = GPE_XFER_FORCE,
 	GPE_REQ_EXISTING = GPE_XFER_EXISTING,
 	GPE_REQ_STANDALONE = 0x10,
 	GPE_REQ_PARTIAL = 0x20,
+	GPE_REQ_UPDATE =
+		0x40, /* only options or the hint differ from the last */
+	GPE_REQ_READER = 0x80, /* the member lacks write access */
 };
 
 /**
@@ -148,13 +153,14 @@ static inline bool gpe_op_enters(u8 op)
 
 /*
  * gpe_port_range.reason of a recipient in GPE_OP_XFER: enum gpe_xfer_kind, and
- * for a bootstrap the following flags.
+ * the following flags.
  */
 #define GPE_XFER_REASON(kind, flags) ((kind) | (flags) << 8)
 #define GPE_XFER_KIND(reason) ((reason) & 0xff)
 #define GPE_XFER_FLAGS(reason) ((reason) >> 8)
 #define GPE_BOOTSTRAP_FORCED	 1 /* see gpe_xfer_rec.forced */
 #define GPE_BOOTSTRAP_STANDALONE 2 /* see gpe_version.standalone */
+#define GPE_TRANSFER_READER 4 /* see gpe_xfer_rec.reader */
 
 /**
  * struct gpe_port_range - members on one node with consecutive ports

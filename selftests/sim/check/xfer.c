@@ -121,11 +121,11 @@ static void donate(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 	state_donate(s, rec);
 	if (!grp || !grp->xfer)
 		return;
-	/* Recipients that can donate, and all others, have a limit each. */
+	/* Readers and writers have a limit each. */
 	list_for_each_entry(rep, &grp->xfer->replicas, list)
 		if (rep->receiving &&
 		    gpe_addr_equal(&rep->donor, &rec->donor) &&
-		    ++n[rep->can_donate] > max_recipients(s->group))
+		    ++n[rep->reader] > max_recipients(s->group))
 			sim_violation(
 				"limits",
 				"n%u-%u has too many concurrent recipients",

@@ -332,6 +332,72 @@ static void gpe_snapshot_load__absent_donors(void **state)
 	u_free(net);
 }
 
+/* Change the hint and the options of @s many times. Return the views that caused. */
+static u32 views_by_updates(struct u_net *net, struct u_sock *s)
+{
+	struct gpe_event ev = { .type = GPE_EV_XFER };
+	u32 before, i;
+
+	u_run(net, 50 * U_MS);
+	before = u_recs(s, GPE_REC_VIEW);
+	for (i = 1; i <= 10; i++) {
+		ev.xfer = (struct gpe_ev_xfer){ .handle = &s->base.local,
+						.result = GPE_XFER_OPTIONS,
+						.flags = i % 2 *
+							 GPE_XFER_EXISTING,
+						.hint = { i } };
+		u_event(net, s->node->index, &ev);
+		u_run(net, 10 * U_MS);
+	}
+	return u_recs(s, GPE_REC_VIEW) - before;
+}
+
+static void gpe_donor_request__updates_cause_no_view(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a, *b = orphaned(net, &a);
+	u32 events = u_recs(b, GPE_REC_XFER);
+
+	(void)state;
+	assert_int_equal(views_by_updates(net, b), 0);
+	/* A program whose events were discarded is notified again. */
+	xfer_result(net, b, GPE_XFER_RETRY);
+	u_wait(net, u_recs(b, GPE_REC_XFER) > events, 1000);
+	assert_int_equal(forget(net, 1), 0);
+	await(net, b, GPE_XFER_INITIAL);
+	u_isolate(net, 2, false);
+	await(net, a, GPE_XFER_CONFLICT);
+	assert_int_equal(views_by_updates(net, a), 0);
+	assert_int_equal(set_options(net, a, GPE_XFER_RESET), 0);
+	sync_up(net, a);
+	u_free(net);
+}
+
+/* A bootstrap does not withdraw the consent to discard, which the host has yet to see. */
+static void gpe_bootstrap_apply__discard_stays_pending(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = founder(net, 0), *b;
+
+	(void)state;
+	b = join_replica(net, 1, GPE_XFER_RECEIVE);
+	sync_up(net, b);
+	xfer_result(net, b, GPE_XFER_DISCARD);
+	u_wait(net, b->base.local->xfer_state == GPE_LX_DISCARDED, 1000);
+	u_leave(net, a);
+	founder(net, 0);
+	u_run(net, 50 * U_MS);
+	assert_true(gpe_xfer_status(b->node->host.engine, b->base.local,
+				    GPE_XFER_IS_DISCARDED));
+	xfer_result(net, b, GPE_XFER_LOST);
+	xfer_result(net, b, GPE_XFER_RETRY);
+	u_run(net, 50 * U_MS);
+	assert_true(last_xfer_is(b, GPE_XFER_CONFLICT));
+	assert_int_equal(set_options(net, b, GPE_XFER_RESET), 0);
+	sync_up(net, b);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -351,6 +417,8 @@ int main(void)
 		cmocka_unit_test(
 			gpe_bootstrap_delivered__reset_crosses_the_choice),
 		cmocka_unit_test(gpe_snapshot_load__absent_donors),
+		cmocka_unit_test(gpe_donor_request__updates_cause_no_view),
+		cmocka_unit_test(gpe_bootstrap_apply__discard_stays_pending),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

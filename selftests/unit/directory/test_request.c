@@ -696,15 +696,14 @@ static void gpe_item_check__state_requests(void **state)
 {
 	static const struct w_case cases[] = {
 		{ 0, 1, GPE_OP_JOIN, 0 },
-		{ 1, 1, 0x3f, 1 }, /* flags */
-		{ 1, 1, 0x40, 0 },
+		{ 1, 1, 0xff, 1 }, /* flags */
 		{ 2, 4, 0, 0 }, /* port */
 	};
 	struct gpe_request in = { .op = GPE_OP_XFER, .port = 1 }, out;
 	u8 p[GPE_INLINE_MAX];
 
 	(void)state;
-	in.reason = GPE_REQ_FORCE;
+	in.reason = GPE_REQ_FORCE | GPE_REQ_UPDATE | GPE_REQ_READER;
 	in.hint[GPE_HINT_LEN - 1] = 2;
 	in.version.history[GPE_ANCESTORS - 1].end.n_safe = 3;
 	in.version.changed.vid.seq = 4;
