@@ -85,7 +85,9 @@ static void gsk_group_view_entry(struct gsk_net *gn, struct gsk_group *grp,
 		/* A client reads no views, so report this as GROUP_EV_RESUMED. */
 		gsk->suspended |= gsk->client;
 	}
-	gsk->slow.read_only = !gpe_may_send(gsk->gn->node, gsk->port);
+	if (gsk_is_reader(gsk) &&
+	    (gsk->client || gpe_may_send(gn->node, gsk->port)))
+		gsk->rxq.credit_from = gsk_rec_pos(rec) + 1;
 	if (!gsk->rxq.attached || (gsk->suspended && m->change == GROUP_JOINED))
 		gsk_queue_attach(gsk, rec);
 	/* gsk_connect_wait() reads @joined without the lock. */
@@ -454,6 +456,8 @@ void gsk_group_stats(struct gsk_net *gn, void *host,
 		if (gsk->client || gsk->gone)
 			continue;
 		stats->locals++;
+		if (gsk_is_reader(gsk))
+			continue;
 		if (gsk->rxq.len && gsk->rxq.bytes >= stats->queued_bytes) {
 			stats->reader_pid = pid_vnr(gsk->task);
 			stats->idle_ms = jiffies64_to_msecs(get_jiffies_64() -

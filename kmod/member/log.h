@@ -72,7 +72,8 @@ static inline bool gsk_rec_excluded(const struct gsk_sock *gsk,
 static inline bool gsk_rec_holds_credit(const struct gsk_sock *gsk,
 					const struct gpe_rec *rec)
 {
-	if (rec->type != GPE_REC_MSG || gsk_rec_is_own(gsk, rec))
+	if (rec->type != GPE_REC_MSG || gsk_rec_is_own(gsk, rec) ||
+	    gsk_rec_pos(rec) < gsk->rxq.credit_from)
 		return false;
 	return !gsk->gone ||
 	       (gsk->rxq.release_mark &&

@@ -8,7 +8,8 @@
  * holds a reference to its record.
  *
  * A member that is gone exerts no backpressure: the credit of its unread
- * messages is released in batches, but the socket may still read them.
+ * messages is released in batches, but the socket may still read them. Nor does a
+ * member without write access (gsk_is_reader()), or any user could stop a group.
  *
  * A reader copies a record without gn->lock and holds a reference meanwhile,
  * since a socket option or a rejoin may move the cursor.
@@ -32,6 +33,7 @@ void gsk_queue_init(struct gsk_sock *gsk)
 {
 	INIT_LIST_HEAD(&gsk->rxq.unicast);
 	INIT_LIST_HEAD(&gsk->rxq.deferred_node);
+	gsk->rxq.credit_from = U64_MAX;
 	gsk->rxq.rejoins.range = gsk->rxq.rejoin_buf;
 	gsk->rxq.gaps.range = gsk->rxq.gap_buf;
 	gsk->rxq.coalesced.range = &gsk->rxq.coalesced_buf;
@@ -130,7 +132,8 @@ static __always_inline void gsk_queue_count(struct gsk_sock *gsk,
 		return;
 	}
 	rxq->bytes += n * cost;
-	if (rec->type == GPE_REC_MSG && !rec->lossy)
+	if (rec->type == GPE_REC_MSG && !rec->lossy &&
+	    gsk_rec_pos(rec) >= rxq->credit_from)
 		rxq->n_credited += n;
 	if (rec->type == GPE_REC_VIEW)
 		rxq->view_bytes += n * gsk_view_truesize(gsk_rec_view(rec));
@@ -487,7 +490,8 @@ u32 gsk_queue_min_space(const struct gsk_sock *gsk)
 
 	lockdep_assert_held(&gsk->gn->lock);
 	list_for_each_entry(other, &gsk->grp->members, group_node) {
-		if (other == gsk || !other->rxq.attached || other->client)
+		if (other == gsk || !other->rxq.attached || other->client ||
+		    gsk_is_reader(other))
 			continue;
 		if (other->rxq.bytes >= other->rxq.limit)
 			return 0;
@@ -625,6 +629,9 @@ void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec)
 			gsk_query_declined(gsk, &info);
 		return;
 	}
+	/* A reader has declined on delivery, and the credit may be gone. */
+	if (!gsk_rec_cb(rec)->credit_refs)
+		return;
 	/* Only a faulty node sends a query without credit, or exceeds it. */
 	if (!rec->holds_credit ||
 	    query->declines_cost > 4ULL * gsk_queue_limit_max(gsk))
@@ -667,14 +674,17 @@ static void gsk_queue_account_add(struct gsk_sock *gsk,
 	if (rxq->view_bytes > GSK_VIEW_BYTES_MAX ||
 	    rxq->bytes > 2ULL * gsk_queue_limit_max(gsk))
 		gsk_queue_overrun(gsk);
-	if ((gsk->grp->slow_timeout || gsk->slow.read_only) &&
-	    rxq->n_credited && !gsk->closed && !timer_pending(&gsk->slow.timer))
+	/* No flow control bounds the queue of a reader until it has left. */
+	if (unlikely(gsk->overrun) && gsk_is_reader(gsk))
+		gsk_queue_detach(gsk, gsk->grp->next_pos);
+	if (gsk->grp->slow_timeout && rxq->n_credited && !gsk->closed &&
+	    !timer_pending(&gsk->slow.timer))
 		gsk_queue_arm_slow_timer(gsk);
 }
 
 /*
  * Initialise the control block of @rec, which is delivered at log position @pos
- * and time @now. The caller holds a reference until gsk_queue_rec_done().
+ * and time @now. The caller holds both references until gsk_queue_rec_done().
  */
 void gsk_queue_rec_init(struct gsk_group *grp, struct gpe_rec *rec, u64 pos,
 			u64 now)
@@ -686,6 +696,7 @@ void gsk_queue_rec_init(struct gsk_group *grp, struct gpe_rec *rec, u64 pos,
 	cb->pos = pos;
 	cb->tstamp = now;
 	cb->refs = 1;
+	cb->credit_refs = 1;
 	cb->cost = GPE_RECORD_COST;
 	if (rec->type == GPE_REC_MSG) {
 		cb->cost += gpe_msg_len(rec, &port);
@@ -799,7 +810,7 @@ void gsk_queue_rec_done(struct gsk_net *gn, struct gsk_group *grp,
 			struct gpe_rec *rec)
 {
 	lockdep_assert_held(&gn->lock);
-	if (rec->holds_credit && !gsk_rec_cb(rec)->credit_refs) {
+	if (rec->holds_credit && !--gsk_rec_cb(rec)->credit_refs) {
 		gsk_consumed_add(gn, rec);
 		gsk_net_schedule_locked(gn);
 	}

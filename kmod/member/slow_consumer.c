@@ -19,8 +19,8 @@
 #include "member/slow_consumer.h"
 #include "member/sock.h"
 
-/* How long a read-only member may block senders, beyond slow_timeout */
-#define GSK_READER_LAG_NS (10ULL * NSEC_PER_SEC)
+/* A donor refuses readers for this many times as long as one has stalled it. */
+#define GSK_READER_BACKOFF 50
 
 /* Return true if the member has unread messages and this node blocks sends. */
 static bool gsk_slow_blocks_senders(const struct gsk_sock *gsk)
@@ -51,30 +51,24 @@ static bool gsk_slow_in_xfer(struct gsk_sock *gsk)
 }
 
 /*
- * Evict a member without write access that blocks senders with an old record.
- * Neither reading slowly nor a state transfer is an excuse: read permission
- * must not suffice to stop a group.
+ * Called during and after a transfer from @gsk to a reader, which can keep a donor
+ * from reading by not taking the state. If the donor blocks senders, back off from
+ * all readers, since a new socket costs nothing. Return true if the transfer must
+ * be aborted. Takes gn->lock.
  */
-static void gsk_slow_check_reader(struct gsk_sock *gsk)
+bool gsk_slow_charge_reader(struct gsk_sock *gsk)
 {
-	const struct gpe_rec *unicast = list_first_entry_or_null(
-		&gsk->rxq.unicast, struct gpe_rec, link);
-	u64 now = ktime_get_boottime_ns(), oldest = now;
+	u64 limit = msecs_to_jiffies(GSK_READER_STALL_MS), now, stall = 0;
 
-	if (!gsk->slow.read_only || !gsk->rxq.n_credited ||
-	    !gsk->rxq.attached || !gsk->local || gsk->closed)
-		return;
-	if (unicast)
-		oldest = min(oldest, gsk_rec_cb(unicast)->tstamp);
-	if (gsk->rxq.cursor)
-		oldest = min(oldest, gsk_rec_cb(gsk->rxq.cursor)->tstamp);
-	if (now - oldest >=
-		    GSK_READER_LAG_NS +
-			    jiffies64_to_nsecs(gsk->grp->slow_timeout) &&
-	    gsk_slow_blocks_senders(gsk))
-		gsk_queue_overrun(gsk);
-	else
-		sk_reset_timer(&gsk->sk, &gsk->slow.timer, jiffies + HZ);
+	spin_lock_bh(&gsk->gn->lock);
+	now = get_jiffies_64();
+	if (gsk->local && !gsk->closed && gsk_slow_blocks_senders(gsk)) {
+		stall = min(now - gsk->rxq.last_read, 2 * limit);
+		gsk->slow.readers_from = max(gsk->slow.readers_from,
+					     now + GSK_READER_BACKOFF * stall);
+	}
+	spin_unlock_bh(&gsk->gn->lock);
+	return stall >= limit;
 }
 
 /* Discard the member's queue, so that it needs a new state transfer. */
@@ -194,7 +188,6 @@ bool gsk_slow_check(struct gsk_sock *gsk)
 	u64 now = ktime_get_boottime_ns(), unread;
 	bool stalled, lags;
 
-	gsk_slow_check_reader(gsk);
 	if (!timeout) {
 		slow->blocking = false;
 		slow->lagging = false;

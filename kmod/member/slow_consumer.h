@@ -4,17 +4,20 @@
 
 #include "core/net.h"
 
+/* How long a donor may block senders while it serves a reader. */
+#define GSK_READER_STALL_MS 100U
+
 /**
  * struct gsk_sock_slow - slow-consumer detection, under gn->lock
  * @timer: if the group has a slow_timeout, runs while messages are unread and
  *	for a while afterwards; holds the socket
- * @read_only: the member lacks write access; @timer runs without a slow_timeout
  * @blocking: the member was blocking senders when @timer last expired
  * @lagging: it was behind members that mostly wait, see gsk_slow_lags()
  * @consumer: it has been delivered a multicast of another socket
  * @idle: its part of gsk_group.idle: 1 if it mostly waits, -1 if not, or 0
  * @since: jiffies when @blocking became true
  * @lagging_since: jiffies when @lagging became true
+ * @readers_from: jiffies_64 before which it refuses to send the state to readers
  * @checked: when @timer last expired. This field and the following ones are in
  *	ns of CLOCK_BOOTTIME
  * @excused: when @timer last found the member in a state transfer
@@ -23,13 +26,13 @@
  */
 struct gsk_sock_slow {
 	struct timer_list timer;
-	bool read_only;
 	bool blocking;
 	bool lagging;
 	bool consumer;
 	s8 idle;
 	unsigned long since;
 	unsigned long lagging_since;
+	u64 readers_from;
 	u64 checked;
 	u64 excused;
 	u64 waiting_since;
@@ -38,6 +41,7 @@ struct gsk_sock_slow {
 
 void gsk_slow_discard_agreed(struct gsk_net *gn, void *host);
 void gsk_slow_wait_begin(struct gsk_sock *gsk);
+bool gsk_slow_charge_reader(struct gsk_sock *gsk);
 bool gsk_slow_check(struct gsk_sock *gsk);
 void gsk_slow_abort_xfer(struct gsk_sock *gsk);
 

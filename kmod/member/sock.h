@@ -224,6 +224,12 @@ static inline bool gsk_wants(const struct gsk_sock *gsk, u32 event)
 	return READ_ONCE(gsk->opt.events) & BIT(event);
 }
 
+/* Return true if the member has never had write access. Under gn->lock. */
+static inline bool gsk_is_reader(const struct gsk_sock *gsk)
+{
+	return gsk->rxq.credit_from == U64_MAX;
+}
+
 static inline bool gsk_filter_attached(const struct gsk_sock *gsk)
 {
 	return unlikely(rcu_access_pointer(gsk->sk.sk_filter));

@@ -15,6 +15,7 @@ static_assert(GROUP_RECIPIENTS_MAX == GPE_RECIPIENTS_MAX);
 struct gsk_xfer {
 	struct list_head list;
 	struct gpe_chan_id id;
+	bool to_reader;
 };
 
 /* Remove the oldest pending transfer and return it, or NULL. The caller frees it. */
@@ -45,6 +46,7 @@ int gsk_xfer_read(struct gsk_sock *gsk, const struct gpe_xfer_rec *rec)
 	xfer->id =
 		gpe_chan_id_of(rec, rec->donor.port == gsk->port &&
 					    rec->donor.node == gsk->self.node);
+	xfer->to_reader = xfer->id.donor && rec->reader;
 	/* A recipient has no state to donate, whatever earlier events said. */
 	while (gsk->xfer.n_pending >= (xfer->id.donor ? GPE_RECIPIENTS_MAX : 1))
 		kfree(gsk_xfer_dequeue(gsk));
@@ -69,7 +71,8 @@ int gsk_xfer_accept(struct gsk_sock *gsk, struct socket *newsock)
 		gsk->xfer.rx_state = GSK_XFER_RX_ACTIVE;
 	spin_unlock_bh(&gsk->gn->lock);
 	if (xfer)
-		err = gsk_xfer_fd_open(gsk, &xfer->id, newsock);
+		err = gsk_xfer_fd_open(gsk, &xfer->id, xfer->to_reader,
+				       newsock);
 	kfree(xfer);
 	return err;
 }

@@ -31,7 +31,8 @@
  * @len: length of @chunk
  * @off: bytes of @chunk that were read
  * @charge: bytes charged to the cgroup and user of @gsk
- * @idle: consecutive ticks at which the program could have read or written
+ * @idle: ms of consecutive ticks at which the program could have read or written
+ * @to_reader: a donor's end, and the recipient lacks write access
  * @active: the timer runs, and gsk_sock.xfer.n_active counts this socket. The
  *	timer clears it; others stop the timer first
  * @held: see gsk_user_hold()
@@ -51,6 +52,7 @@ struct gsk_xfer_sock {
 	u32 off;
 	u32 charge;
 	u32 idle;
+	bool to_reader;
 	bool active;
 	bool held;
 	bool eof;
@@ -130,12 +132,17 @@ static int gsk_xfer_avail(struct gsk_xfer_sock *xsk)
 
 /* ---- the idle timer ---- */
 
-static void gsk_xfer_timer_arm(struct gsk_xfer_sock *xsk)
+/* Start the next tick, and return its length in ms. */
+static u32 gsk_xfer_timer_arm(struct gsk_xfer_sock *xsk)
 {
-	u32 ms = gsk_limit(xsk->gsk->gn, GSK_MAX_STATE_IDLE_MS);
+	u32 limit = gsk_limit(xsk->gsk->gn, GSK_MAX_STATE_IDLE_MS);
+	u32 ms = limit / GSK_XFER_TICKS + 1;
 
+	if (xsk->to_reader)
+		ms = min(ms, GSK_READER_STALL_MS);
 	sk_reset_timer(&xsk->sk, &xsk->sk.sk_timer,
-		       jiffies + msecs_to_jiffies(ms / GSK_XFER_TICKS) + 1);
+		       jiffies + msecs_to_jiffies(ms) + 1);
+	return ms;
 }
 
 static void gsk_xfer_timer_stop(struct gsk_xfer_sock *xsk)
@@ -145,18 +152,23 @@ static void gsk_xfer_timer_stop(struct gsk_xfer_sock *xsk)
 	xsk->active = false;
 }
 
-/* Abort the transfer if this program stalls it. The peer's node times the peer. */
+/*
+ * Abort the transfer if this program stalls it, or if it stalls the group for a
+ * reader. The peer's node times the peer.
+ */
 static void gsk_xfer_timer(struct timer_list *t)
 {
 	struct gsk_xfer_sock *xsk = timer_container_of(xsk, t, sk.sk_timer);
-	u32 idle = gsk_xfer_avail(xsk) ? READ_ONCE(xsk->idle) + 1 : 0;
+	bool ready = gsk_xfer_avail(xsk);
+	u32 idle = READ_ONCE(xsk->idle);
 	struct gpe_event ev = { .type = GPE_EV_CHAN,
 				.chan = { xsk->id, GPE_CHAN_CLOSE } };
 	struct gsk_sock *gsk = xsk->gsk;
 
-	WRITE_ONCE(xsk->idle, idle);
-	if (idle <= GSK_XFER_TICKS) {
-		gsk_xfer_timer_arm(xsk);
+	if ((!ready || idle <= gsk_limit(gsk->gn, GSK_MAX_STATE_IDLE_MS)) &&
+	    !(xsk->to_reader && gsk_slow_charge_reader(gsk))) {
+		idle += gsk_xfer_timer_arm(xsk);
+		WRITE_ONCE(xsk->idle, ready ? idle : 0);
 	} else {
 		xsk->active = false;
 		atomic_dec(&gsk->xfer.n_active);
@@ -192,6 +204,8 @@ static int gsk_xfer_close(struct gsk_xfer_sock *xsk, bool confirm)
 	if (!xsk->closed) {
 		xsk->closed = true;
 		gsk_xfer_timer_stop(xsk);
+		if (xsk->to_reader)
+			gsk_slow_charge_reader(xsk->gsk);
 		WRITE_ONCE(xsk->confirmed,
 			   gsk_xfer_end(xsk->gsk, &xsk->id, confirm));
 		xsk->sk.sk_state_change(&xsk->sk);
@@ -407,7 +421,7 @@ static struct proto gsk_xfer_proto = {
  * at the latest when the caller releases @sock.
  */
 int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
-		     struct socket *sock)
+		     bool to_reader, struct socket *sock)
 {
 	struct sock *sk = sk_alloc(gsk->gn->net, gsk_family, GFP_KERNEL_ACCOUNT,
 				   &gsk_xfer_proto, 0);
@@ -430,11 +444,14 @@ int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 	xsk = gsk_xfer_sk(sk);
 	xsk->gsk = gsk;
 	xsk->id = *id;
+	xsk->to_reader = to_reader;
 	xsk->wake.sk = sk;
 	mutex_init(&xsk->lock);
 	memcpy(xsk->name, gsk->grp->name, sizeof(xsk->name));
 	spin_lock_bh(&gsk->gn->lock);
-	xsk->held = gsk_user_hold(gsk);
+	/* After a reader has stalled this donor, see gsk_slow_charge_reader(). */
+	if (!to_reader || get_jiffies_64() >= gsk->slow.readers_from)
+		xsk->held = gsk_user_hold(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
 	if (!xsk->held)
 		return -ECONNABORTED;

@@ -194,33 +194,96 @@ TEST(reader_neither_founds_nor_delays_a_state)
 	EXPECT_TRUE(transfer(w, r));
 }
 
-TEST(reader_cannot_block_writers)
+static char block[64 * 1024];
+
+/* Join as a writer that does not receive its own messages. */
+static int writer(const char *name)
 {
-	struct pollfd r = {};
-	int w, full, off = 0, i, flags;
+	int fd = join(name), off = 0;
+
+	setsockopt(fd, SOL_GROUP, GROUP_LOOPBACK, &off, sizeof(off));
+	set_timeo(fd, SO_SNDTIMEO, 2000 * time_scale());
+	return fd;
+}
+
+TEST(reader_that_does_not_read_blocks_nobody)
+{
+	int w, r, i, round;
 
 	umask(022);
-	w = join("lag");
-	ASSERT_EQ(0,
-		  setsockopt(w, SOL_GROUP, GROUP_LOOPBACK, &off, sizeof(off)));
-	full = join("lag");
-	r.fd = reader("lag", 0);
-	ASSERT_LE(0, r.fd);
-	ASSERT_LT(0, fill(w, 1024));
+	w = writer("lag");
+	for (round = 0; round < 3; round++) {
+		struct group_status st = {};
 
-	/* The reader reads a message a second. The writable member reads none. */
-	for (i = 0; i < 15; i++) {
-		fill(w, 1024);
-		next(r.fd, &in, sizeof(in), &flags);
-		if (poll(&r, 1, 1000))
-			break;
+		r = reader("lag", 0);
+		ASSERT_LE(0, r);
+		for (i = 0; i < 100; i++) {
+			ASSERT_EQ(sizeof(block),
+				  send(w, block, sizeof(block), 0));
+		}
+		ASSERT_TRUE(wait_for(r, POLLHUP));
+		status_of(r, &st);
+		EXPECT_EQ(GROUP_ST_EVICTED, st.state);
+		/* The queue has stopped growing at twice its limit. */
+		EXPECT_GE(2 * st.limit_bytes / sizeof(block) + 2, drain(r));
+		close(r);
 	}
-	EXPECT_LE(9, i);
-	EXPECT_TRUE(r.revents & POLLHUP);
-	EXPECT_EQ(0, polled(full, POLLHUP) & POLLHUP);
-	close(full);
-	EXPECT_TRUE(wait_for(w, POLLOUT));
-	EXPECT_EQ(1, send(w, "x", 1, MSG_DONTWAIT));
+}
+
+TEST(reader_that_keeps_up_misses_nothing)
+{
+	int w, r, i;
+
+	umask(022);
+	w = writer("follow");
+	r = reader("follow", 0);
+	for (i = 0; i < 100; i++) {
+		ASSERT_EQ(sizeof(block), send(w, block, sizeof(block), 0));
+		ASSERT_EQ(sizeof(block), recv(r, block, sizeof(block), 0));
+	}
+}
+
+/* Read the next state event of @fd, and accept the transfer. Return it, or -errno. */
+static int next_transfer(int fd)
+{
+	int kind;
+
+	do {
+		kind = next_state(fd);
+	} while (!kind);
+	fd = accept(fd, NULL, NULL);
+	return fd < 0 ? -errno : fd;
+}
+
+/* The donor writes in its only thread, so it reads nothing while the reader stalls. */
+TEST(reader_cannot_stall_a_donor)
+{
+	int donor, w, r, to;
+
+	umask(022);
+	donor = replica("stall", GROUP_XFER_DONATE, "");
+	ASSERT_EQ(GROUP_STATE_NONE, next_state(donor));
+	w = writer("stall");
+	r = reader("stall", GROUP_XFER_RECEIVE);
+	to = next_transfer(donor);
+	ASSERT_LE(0, to);
+
+	/* While no sender waits, the reader may take its time. */
+	set_timeo(to, SO_SNDTIMEO, 500);
+	EXPECT_EQ(EAGAIN, write(to, "x", 1) < 0 ? errno : 0);
+	ASSERT_LT(0, fill(w, 1024));
+	set_timeo(to, SO_SNDTIMEO, 2000 * time_scale());
+	EXPECT_EQ(ECONNRESET, write(to, "x", 1) < 0 ? errno : 0);
+	close(to);
+	close(r);
+
+	/* A new socket gains the reader nothing, and writers are still served. */
+	r = reader("stall", GROUP_XFER_RECEIVE);
+	EXPECT_EQ(-ECONNABORTED, next_transfer(donor));
+	close(r);
+	EXPECT_EQ(1, send(w, "x", 1, 0));
+	ASSERT_EQ(0, next_state(donor));
+	EXPECT_TRUE(transfer(donor, replica("stall", GROUP_XFER_RECEIVE, "")));
 }
 
 TEST_HARNESS_MAIN
