@@ -151,9 +151,8 @@ u64 gpe_first_epoch(struct gpe_node *node)
 {
 	u64 next = max(node->max_epoch, node->ctx.ep.epoch) + 1;
 
-	if (gpe_wall(node) >= next)
-		return gpe_wall(node);
-	return next + gpe_random(&node->ctx, GPE_EPOCH_SPREAD);
+	return max(next, gpe_wall(node)) +
+	       gpe_random(&node->ctx, GPE_EPOCH_SPREAD);
 }
 
 void gpe_paxos_arm_timer(struct gpe_node *node)

@@ -130,8 +130,8 @@ u64 gpe_paxos_backoff_max(const struct gpe_node *node);
 const struct gpe_decision *gpe_decision(const struct gpe_node *node,
 					u64 closing);
 /*
- * Return the first epoch number of a new component: the wall clock, or a random
- * number above all known epochs if the clock is behind.
+ * Return the first epoch number of a new component: above the wall clock and all
+ * known epochs, by a random offset, since two nodes may read equal clocks.
  */
 u64 gpe_first_epoch(struct gpe_node *node);
 /* Run gpe_cluster_timer() within GPE_CTL_RTX_NS. */

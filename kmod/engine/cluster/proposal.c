@@ -238,11 +238,11 @@ static int gpe_cut_make(struct gpe_node *node)
  * choose the same number: without expected votes, or if a later epoch than ours
  * is known, whose nodes may have used the following numbers and then crashed.
  */
-static void gpe_next_epoch_number(struct gpe_node *node, u64 epoch)
+static void gpe_next_epoch_number(struct gpe_node *node)
 {
 	struct gpe_epoch *next = &node->cluster->val.next;
 
-	next->epoch = epoch;
+	next->epoch = max(node->max_epoch, node->ctx.ep.epoch) + 1;
 	if (!next->expected || node->max_epoch > node->ctx.ep.epoch)
 		next->epoch += gpe_random(&node->ctx, GPE_EPOCH_SPREAD);
 }
@@ -306,7 +306,7 @@ static int gpe_propose_formation(struct gpe_node *node)
 	}
 	if (!gpe_majority(votes, val->next.expected, false))
 		return -EAGAIN;
-	gpe_next_epoch_number(node, gpe_first_epoch(node));
+	val->next.epoch = gpe_first_epoch(node);
 	return 0;
 }
 
@@ -327,8 +327,7 @@ static int gpe_propose_regular(struct gpe_node *node)
 	gpe_propose_newcomers(node, plan.newcomers);
 	cl->val.next.expected = plan.expected;
 	cl->val.closing = node->ctx.ep.epoch;
-	gpe_next_epoch_number(node,
-			      max(node->max_epoch, node->ctx.ep.epoch) + 1);
+	gpe_next_epoch_number(node);
 	cl->val.bye = gpe_detect_departed(node);
 	return gpe_cut_make(node);
 }

@@ -311,7 +311,8 @@ static inline bool hostile_mutate_header(struct hostile_corpus *c,
 			hostile_change(c, p->data + 24, 8);
 		return !any_source;
 	default:
-		hostile_change(c, p->data + 40, 8);
+		/* A change of the low half could turn an old epoch into the current. */
+		hostile_change(c, p->data + 40, 4);
 		return type >= HOSTILE_DATA;
 	}
 }

@@ -273,6 +273,8 @@
 	  "suspended nodes take no part in formations")                        \
 	X(EPOCH_FROM_WALL_CLOCK, "Epoch numbers", "V11",                       \
 	  "a first epoch is numbered by the wall clock alone")                 \
+	X(FIRST_EPOCH_NO_OFFSET, "Epoch numbers", "V1",                        \
+	  "equal wall clocks give two clusters the same epoch")                \
 	X(NEWCOMER_EPOCH_IGNORED, "Epoch numbers", "V1",                       \
 	  "the epochs that a newcomer knows are ignored")                      \
 	X(NO_LEADER_ELECTION, "Leader election", "V11",                        \

@@ -841,6 +841,7 @@ static const struct {
 	{ "ADOPT_LOWEST_BALLOT", "two-values" },
 	{ "DUPLICATE_VOTE", "duplicate-vote" },
 	{ "EPOCH_FROM_WALL_CLOCK", "clocks-back" },
+	{ "FIRST_EPOCH_NO_OFFSET", "equal-clocks" },
 	{ "NEWCOMER_EPOCH_IGNORED", "clock-ahead" },
 	{ "STALE_EPOCH_DATA", "late-data" },
 	{ "STALE_EPOCH_ACK", "late-acks" },

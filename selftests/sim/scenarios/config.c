@@ -228,6 +228,23 @@ static void epoch_floor(void)
 	heal(FORM_MS);
 }
 
+/* Two nodes form a cluster each at the same instant, and meet later. */
+static void equal_clocks(void)
+{
+	u32 i;
+
+	quiet();
+	split(bit(0), true);
+	for (i = 0; i < S.n_nodes; i++) {
+		wall_set(i, 0);
+		boot_expecting(i, 1, true);
+	}
+	for (i = 0; i < S.n_nodes; i++)
+		expect_view(bit(i), FORM_MS + BOUND_MS,
+			    "each node should form a cluster");
+	heal(BOUND_MS);
+}
+
 const struct sim_scenario sim_scenarios_config[] = {
 	{ "service-stopped", "a node loses its bearer and its peers", 3, 5,
 	  service_stopped },
@@ -246,5 +263,7 @@ const struct sim_scenario sim_scenarios_config[] = {
 	  4, 4, outdated_peers },
 	{ "epoch-floor", "all nodes restart with their clocks set back", 2, 5,
 	  epoch_floor },
+	{ "equal-clocks", "two clusters start at equal clock readings", 2, 2,
+	  equal_clocks },
 	{ 0 }
 };
