@@ -58,8 +58,8 @@ static const struct reason node_reasons[] = {
 					      "retransmit the messages that "
 					      "the view change needs" },
 	[GSOCK_NODE_REASON_HIGH_RTT] = { "high-rtt",
-					 "the round-trip time exceeds the "
-					 "detection time" },
+					 "the round-trip time is too long for "
+					 "the detection time" },
 	[GSOCK_NODE_REASON_NO_BEARER] = { "no-bearer",
 					  "the node has no bearer, and is not "
 					  "standalone" },

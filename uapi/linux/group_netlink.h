@@ -58,8 +58,8 @@ enum gsock_node_state {
  *   split brain and the other one takes precedence
  * @GSOCK_NODE_REASON_UNRECOVERABLE: rejoining, because no node can retransmit
  *   the messages that the view change needs
- * @GSOCK_NODE_REASON_HIGH_RTT: the round-trip time to a node of the view
- *   exceeds the detection time
+ * @GSOCK_NODE_REASON_HIGH_RTT: the round-trip time to a node of the view is
+ *   too long for the detection time
  * @GSOCK_NODE_REASON_NO_BEARER: the node is not standalone, and has no bearer
  */
 enum gsock_node_reason {

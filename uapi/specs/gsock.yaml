@@ -92,8 +92,8 @@ definitions:
         doc: rejoining, because no node can retransmit the messages that the
           view change needs
       - name: high-rtt
-        doc: the round-trip time to a node of the view exceeds the detection
-          time
+        doc: the round-trip time to a node of the view is too long for the
+          detection time
       - name: no-bearer
         doc: the node is not standalone, and has no bearer
   -

@@ -107,7 +107,7 @@ struct gpe_node {
 	struct gpe_lag lag;
 	u64 response_max_ns;	/* largest RTO between any two nodes */
 	u64 response_own_ns;	/* largest RTO of this node's paths */
-	bool high_rtt;		/* an RTT exceeds the detection time */
+	bool high_rtt; /* see gpe_path_high_rtt() */
 	u64 pmtu_probe_due;	/* paths that need a PMTU probe */
 	u64 data_probe_due;	/* paths to test for loss of DATA packets */
 	u64 data_probe_ack_due;	/* paths whose data probe needs an ACK */

@@ -31,6 +31,12 @@ static u64 gpe_lease_len(const struct gpe_node *node)
 		   4 * gpe_ranks_rtt(ep, gpe_all(ep)));
 }
 
+/* Return the longest lease that this node grants, and assumes after a restart. */
+static u64 gpe_lease_max(const struct gpe_node *node)
+{
+	return max(gpe_lease_len(node), 2 * GPE_DETECT_NS / 3);
+}
+
 /* Return the length of the grant for a lease of @len. */
 static u64 gpe_grant_len(u64 len)
 {
@@ -162,7 +168,7 @@ void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
 	struct gpe_lease *lease = &node->detect->lease;
 	const struct gpe_pkt_hb *hb = &pkt->hb;
 	struct gpe_lease_peer *peer;
-	u64 now = node->ctx.now;
+	u64 now = node->ctx.now, len = hb->lease_ms * GPE_MS, excess;
 	bool newer;
 
 	if (p->view_rank >= node->ctx.ep.n || pkt->epoch != node->ctx.ep.epoch)
@@ -183,13 +189,14 @@ void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
 		lease->urgent = true;
 	if (lease->urgent || (hb->flags & GPE_HBF_URGENT))
 		node->detect->hb_due |= BIT_ULL(pkt->path);
-	peer->granted_ns = max(peer->granted_ns,
-			       now + gpe_grant_len(hb->lease_ms * GPE_MS));
+	excess = len - min(len, gpe_lease_max(node));
+	peer->granted_ns =
+		max(peer->granted_ns, now + gpe_grant_len(len - excess));
 	if (newer)
 		peer->seq = hb->seq;
 	/* Do not let a corrupt number stop the renewals. */
 	if (newer || now - peer->echo_ns > node->ctx.cfg.heartbeat_ns) {
-		peer->echo = hb->lease_until;
+		peer->echo = hb->lease_until - (excess >> GPE_LEASE_SHIFT);
 		peer->echo_ns = now;
 	}
 }
@@ -235,7 +242,7 @@ bool gpe_lease_binds(const struct gpe_node *node)
 			return true;
 	return lease->forming &&
 	       (now < lease->past_ns ||
-		now - lease->started_ns < gpe_grant_len(gpe_lease_len(node)));
+		now - lease->started_ns < gpe_grant_len(gpe_lease_max(node)));
 }
 
 void gpe_lease_voted(struct gpe_node *node)

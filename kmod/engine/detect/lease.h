@@ -19,7 +19,7 @@ struct gpe_pkt_hb;
  * @held_ns: end of the lease that the node has granted to this one
  * @granted_ns: end of this node's grant to it
  * @echo_ns: when @echo was set
- * @echo: its last granted request, which our heartbeats repeat; 0: none
+ * @echo: end of its last granted lease, which our heartbeats repeat; 0: none
  * @seq: number of its latest heartbeat with a granted request
  */
 struct gpe_lease_peer {

@@ -108,6 +108,9 @@ void gpe_rtt_publish(struct gpe_node *node, u32 rank)
 
 const struct gpe_path *gpe_path_high_rtt(const struct gpe_node *node)
 {
+	u64 detect = node->ctx.cfg.detect_ns;
+	/* Above a sixth, a lease outlasts the wait of a restarted grantor. */
+	u64 limit = min(detect, div_u64(max(detect, GPE_DETECT_NS), 6));
 	const struct gpe_path *far = NULL;
 	u32 i;
 
@@ -115,8 +118,7 @@ const struct gpe_path *gpe_path_high_rtt(const struct gpe_node *node)
 		const struct gpe_path *p = &node->path[i];
 
 		if (p->used && p->up && p->view_rank < node->ctx.ep.n &&
-		    p->rtt.smoothed_ns > (far ? far->rtt.smoothed_ns :
-						node->ctx.cfg.detect_ns))
+		    p->rtt.smoothed_ns > (far ? far->rtt.smoothed_ns : limit))
 			far = p;
 	}
 	return far;

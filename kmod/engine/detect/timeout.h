@@ -50,7 +50,7 @@ void gpe_rtt_publish(struct gpe_node *node, u32 rank);
  * the view count too, because they may be about to join.
  */
 void gpe_rtt_update_response_max(struct gpe_node *node);
-/* Return the view's slowest path if its RTT exceeds the detection time. */
+/* Return the view's slowest path if it is too slow for the detection time. */
 const struct gpe_path *gpe_path_high_rtt(const struct gpe_node *node);
 /* Return how long a Paxos ballot may make no progress before it fails. */
 u64 gpe_ballot_timeout(const struct gpe_node *node);

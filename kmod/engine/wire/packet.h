@@ -193,7 +193,7 @@ struct gpe_pkt_hb {
 	u8 n;
 	struct {
 		u32 id;
-		u32 echo; /* the node's last granted @lease_until, or 0 */
+		u32 echo; /* end of the lease granted to the node, or 0 */
 		u64 inc;
 	} heard[GPE_NODES_MAX];
 	char host[GPE_HOST_MAX + 1]; /* sender's host name, or "" */

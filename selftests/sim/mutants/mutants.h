@@ -355,6 +355,8 @@
 	  "a node enters an epoch without any grants")                         \
 	X(RESTART_FREES_VOTE, "Grants bind formations", "V15",                 \
 	  "a node that has just started votes for a formation")                \
+	X(GRANT_UNLIMITED, "Longest grant", "V15",                             \
+	  "a grant outlasts the wait after a restart")                         \
 	X(REJOIN_FREES_VOTE, "Grants bind formations", "V15",                  \
 	  "a new incarnation forgets the grants of the last")                  \
 	X(WEDGED_IS_RELEASE, "Release", "V15",                                 \

@@ -936,6 +936,7 @@ static const struct {
 	{ "VOTER_GRANTS", "lease-voters" },
 	{ "NO_GRANT_ON_ENTRY", "lease-next-epoch" },
 	{ "RESTART_FREES_VOTE", "lease-restart" },
+	{ "GRANT_UNLIMITED", "lease-longer" },
 	{ "REJOIN_FREES_VOTE", "lease-rejoin" },
 	{ "WEDGED_IS_RELEASE", "lease-not-told" },
 	{ "RELEASE_IGNORED", "lease-bad-link" },

@@ -147,6 +147,28 @@ static void lease_rejoin(void)
 	grantors_return(false);
 }
 
+/* Only node 0 has a long detection time. It is cut off, and the others restart. */
+static void lease_longer(void)
+{
+	u32 rest = all() & ~bit(0);
+	struct gpe_cfg cfg;
+
+	busy_cluster(DETECT_MS);
+	cfg = info_of(0).cfg;
+	cfg.detect_ns *= 8;
+	cfg_set(0, &cfg);
+	expect_progress(all(), 2000, "all should keep the view");
+	expect_not_suspended(all(), "unequal settings should suspend nobody");
+	split(bit(0), true);
+	crash(rest);
+	start(rest);
+	expect_view(rest, FORM_MS + BOUND_MS, "a cluster should form");
+	run_ms(500);
+	cfg.detect_ns = S.detect_ns;
+	cfg_set(0, &cfg);
+	heal(8 * DETECT_MS);
+}
+
 static void set_votes(u32 i, u32 votes)
 {
 	struct gpe_cfg cfg = info_of(i).cfg;
@@ -326,6 +348,8 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	  lease_restart },
 	{ "lease-rejoin", "all grantors take new incarnations", 3, 3,
 	  lease_rejoin },
+	{ "lease-longer", "grantors with a shorter detection time restart", 3,
+	  3, lease_longer },
 	{ "lease-voters", "a quorum of the closed epoch is left behind", 3, 3,
 	  lease_voters },
 	{ "lease-next-epoch", "a lease lasts into an epoch with other quorums",
@@ -333,7 +357,8 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	{ "lease-returns", "an outage ends before the detection time", 3, 5,
 	  lease_returns },
 	{ "lease-bad-link", "one link fails", 3, 5, lease_bad_link },
-	{ "lease-no-receive", "a node receives nothing", 3, 5, lease_no_receive },
+	{ "lease-no-receive", "a node receives nothing", 3, 5,
+	  lease_no_receive },
 	{ "lease-slow-flush", "a view change outlasts the lease", 3, 3,
 	  lease_slow_flush },
 	{ "lease-lossy", "a fifth of all packets is lost", 3, 5, lease_lossy },

@@ -283,7 +283,10 @@ static void gpe_path_high_rtt__detection_below_the_round_trip(void **state)
 	assert_in_range(gpe_response_time_max(net->node[0].host.engine),
 			700 * U_MS, 710 * U_MS);
 	ev.config.cfg = net->node[0].cfg;
-	ev.config.cfg.detect_ns = 800 * U_MS;
+	ev.config.cfg.detect_ns = 4100 * U_MS;
+	u_event(net, 0, &ev);
+	assert_int_equal(u_reason(net, 0), GPE_NODE_REASON_HIGH_RTT);
+	ev.config.cfg.detect_ns = 4300 * U_MS;
 	u_event(net, 0, &ev);
 	assert_int_equal(u_reason(net, 0), GPE_NODE_REASON_NONE);
 	u_free(net);

@@ -83,6 +83,13 @@ void check_node(struct report *r)
 			"the network for outages and the hosts for pauses, or "
 			"raise detect",
 			reason);
+	else if (gsock_rec_num(node, GSOCK_A_NODE_REASON) ==
+		 GSOCK_NODE_REASON_HIGH_RTT)
+		add_msg(r->problems,
+			"%s. If a majority restarts, a partitioned node may "
+			"be suspended too late: raise detect to six round "
+			"trips on all nodes",
+			reason);
 	else if (*reason)
 		add_msg(r->problems, "%s", reason);
 	if (node_votes_raised(node))
