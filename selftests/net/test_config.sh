@@ -107,6 +107,8 @@ check 'a weight without the total is refused' \
 check 'the number can be forced' ctl 3 node set expected-votes 33 --force
 check 'status reports it on another node' wait_for 10 fails 1 'expects 33 votes' ctl 1 status
 check 'the view keeps its number' field_is 1 expected_decided 3
+check 'status warns that absent nodes could form a cluster' \
+	fails 1 'split brain is possible: .* 33 votes, .* only 3 and still expects 3,' ctl 3 status
 forced_is_saved() {
 	ctl 3 save >"$dir/saved" && ctl 3 restore "$dir/saved" && field_is 3 forced true
 }

@@ -50,6 +50,29 @@ static bool expected_votes_conflict(const struct report *r)
 	return false;
 }
 
+/*
+ * Report a higher number of expected votes that the view has not adopted. The
+ * absent votes are then enough to form a cluster, and no node can tell whether
+ * they exist.
+ */
+static void check_votes_waiting(struct report *r)
+{
+	const struct gsock_rec *node = r->now->node;
+	unsigned int own = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_LOCAL);
+	unsigned int view = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED);
+	unsigned int here = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
+
+	if (view && own > view && 2 * here <= own)
+		add_msg(r->problems,
+			"a split brain is possible: this node expects %u "
+			"votes, but the view has only %u and still expects %u, "
+			"so new nodes that cannot reach it could form a second "
+			"cluster. Start new nodes one at a time, each once the "
+			"previous one is reachable from here, or correct "
+			"expected-votes or the peers",
+			own, here, view);
+}
+
 void check_node(struct report *r)
 {
 	const struct gsock_rec *node = r->now->node;
@@ -92,6 +115,8 @@ void check_node(struct report *r)
 			reason);
 	else if (*reason)
 		add_msg(r->problems, "%s", reason);
+	if (quorate)
+		check_votes_waiting(r);
 	if (node_votes_raised(node))
 		add_msg(r->problems,
 			"expected-votes is %u, but %u nodes are configured, "
