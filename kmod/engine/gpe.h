@@ -648,15 +648,15 @@ struct gpe_event {
 /* ---- actions: output of a step ---- */
 
 enum gpe_act_type {
-	GPE_ACT_SEND,		/* send a datagram on a set of paths */
-	GPE_ACT_DELIVER,	/* append a record to a group's delivery log */
-	GPE_ACT_DELIVER_ONE,	/* deliver a unicast to one member */
-	GPE_ACT_GONE,		/* a local member has been removed */
-	GPE_ACT_WAKE,		/* wake the blocked senders of a group */
-	GPE_ACT_NODE,		/* node state or node view changed: notify */
-	GPE_ACT_PEER,		/* a peer went up or down: notify */
-	GPE_ACT_PEER_EXPIRED,	/* remove a discovered path */
-	GPE_ACT_PMTU_CLAMP, /* a path drops large datagrams: lower its MTU */
+	GPE_ACT_SEND, /* send a datagram on a set of paths */
+	GPE_ACT_DELIVER, /* append a record to a group's delivery log */
+	GPE_ACT_DELIVER_ONE, /* deliver a unicast to one member */
+	GPE_ACT_GONE, /* a local member has been removed */
+	GPE_ACT_WAKE, /* wake the blocked senders of a group */
+	GPE_ACT_NODE, /* node state or node view changed: notify */
+	GPE_ACT_PEER, /* a peer went up or down: notify */
+	GPE_ACT_PEER_EXPIRED, /* remove a discovered path */
+	GPE_ACT_PMTU_CLAMP, /* limit the MTU of a path; 0 ends the limit */
 	GPE_ACT_FAULT, /* a node was suspected, excluded or suspended */
 	GPE_ACT_CHAN, /* gpe_chan_poll() may have a new result */
 };
@@ -675,7 +675,8 @@ struct gpe_seg {
  *	caller must drop it rather than let it delay other datagrams
  * @hdr: @hdr_len bytes of header, in gpe_out.arena
  * @segs: @n_segs payload segments, which follow the header
- * @pad: number of zero bytes after the payload
+ * @pad: number of zero bytes after the payload. Without segments the datagram is a
+ *	probe, to which GPE_ACT_PMTU_CLAMP does not apply
  * @len: length of the whole datagram
  *
  * Header and segments are valid until the next gpe_step() of this node.

@@ -275,6 +275,8 @@ enum {
 #define GPE_PMTU_PROBE_NS (1000 * GPE_MS)
 #define GPE_PMTU_HOLE_NS (3000 * GPE_MS)
 #define GPE_PMTU_HOLE_PROBES 10
+/* Initial interval of the probes that try to lift a clamp. */
+#define GPE_PMTU_RAISE_NS (60000 * GPE_MS)
 /* Lost PMTU probes that prove a black hole if a stream is stalled as well. */
 #define GPE_PMTU_HOLE_STALL 5
 /* A node remembers its scheduling lag for one to two of these periods. */

@@ -89,11 +89,13 @@ struct gsk_udp {
  * @gso_size: length of each datagram; the last one may be shorter
  * @gso_segs: number of datagrams
  * @lossy: the datagrams carry best-effort messages
+ * @probe: the datagram is a probe, which a PMTU clamp must not fragment
  */
 struct gsk_skb_cb {
 	u32 gso_size;
 	u32 gso_segs;
 	bool lossy;
+	bool probe;
 };
 
 static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)

@@ -368,6 +368,7 @@ static struct sk_buff *gsk_dgram_new_skb(struct gsk_bearers *b,
 	gsk_skb_cb(skb)->gso_size = len;
 	gsk_skb_cb(skb)->gso_segs = 1;
 	gsk_skb_cb(skb)->lossy = dg->send->lossy;
+	gsk_skb_cb(skb)->probe = dg->send->pad && !dg->send->n_segs;
 	return skb;
 }
 

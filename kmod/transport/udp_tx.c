@@ -28,7 +28,8 @@
  * @sk: the bearer's socket
  * @dst: the route
  * @fl: the flow key, which also supplies addresses and ports of the packets
- * @max_len: maximum UDP payload that needs no fragmentation
+ * @route_len: maximum UDP payload that the route carries without fragmentation
+ * @max_len: the same, or a PMTU clamp if that is lower
  * @frag_size: size of IP fragments including headers, or 0 for the route's MTU.
  *	This is an estimate, so it is not stored in the shared route
  */
@@ -37,6 +38,7 @@ struct gsk_udp_out {
 	struct sock *sk;
 	struct dst_entry *dst;
 	struct flowi fl;
+	u32 route_len;
 	u32 max_len;
 	u32 frag_size;
 };
@@ -55,7 +57,8 @@ static void gsk_udp_update_mtu(struct gsk_bearer *brr, struct gsk_udp_out *out,
 	if (minimal && out->peer->addr.family == AF_INET6)
 		clamp = GPE_PMTU_BASE;
 
-	out->max_len = mtu > hdrs ? mtu - hdrs : 0;
+	out->route_len = mtu > hdrs ? mtu - hdrs : 0;
+	out->max_len = out->route_len;
 	out->frag_size = 0;
 	if (clamp && clamp < out->max_len) {
 		out->max_len = clamp;
@@ -300,7 +303,8 @@ static bool gsk_udp_charge_lossy(struct gsk_udp_out *out, struct sk_buff *skb)
 
 static void gsk_udp_xmit(struct gsk_udp_out *out, struct sk_buff *skb)
 {
-	bool fits = gsk_skb_cb(skb)->gso_size <= out->max_len;
+	bool fits = gsk_skb_cb(skb)->gso_size <=
+		    (gsk_skb_cb(skb)->probe ? out->route_len : out->max_len);
 
 	if (gsk_skb_cb(skb)->lossy && !gsk_udp_charge_lossy(out, skb))
 		return;

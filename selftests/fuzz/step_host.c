@@ -310,7 +310,7 @@ static void act(struct fuzz_host *h, const struct gpe_act *a)
 		break;
 	case GPE_ACT_PMTU_CLAMP:
 		CHECK(a->clamp.path < GPE_PATHS_MAX);
-		CHECK(a->clamp.mtu >= GPE_PMTU_MIN);
+		CHECK(!a->clamp.mtu || a->clamp.mtu >= GPE_PMTU_MIN);
 		break;
 	case GPE_ACT_CHAN:
 		CHECK(a->chan == h);

@@ -336,6 +336,15 @@ routes_untouched() {
 	done
 }
 
+# The node tries its former MTU once a minute, with a probe that must not be fragmented.
+test_raise() {
+	local poll=5
+	not wait_for 70 not pmtu_clamped
+	result $? "the clamp stays while the switch port drops large datagrams"
+	ip link set v2 mtu 1500 && wait_for 70 not pmtu_clamped && exchange 8000 100
+	result $? "the clamp is lifted when the port is repaired"
+}
+
 # PMTU black hole: a switch port drops datagrams that exceed its MTU, without an ICMP
 # error. Heartbeats still arrive.
 test_black_hole() {
@@ -354,6 +363,7 @@ test_black_hole() {
 	result $? "IPv$1: messages of all sizes arrive with the clamped path MTU"
 	routes_untouched "$1"
 	result $? "IPv$1: the host's routes have not changed"
+	[ "$1" = 6 ] || test_raise
 	net_down
 }
 

@@ -287,6 +287,7 @@ static void mtu(struct sim_node *n)
 	u32 to = another(n);
 
 	S.link[n->index][to].mtu = sizes[sim_rand(ARRAY_SIZE(sizes))];
+	S.link[n->index][to].unclamped = 0;
 	sim_trace("from %u to %u: mtu %u", n->index, to,
 		  S.link[n->index][to].mtu);
 	undo_in(n, 1 + sim_rand(100), UNDO_MTU, to);

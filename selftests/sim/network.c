@@ -277,18 +277,20 @@ static bool forwarded(struct sim_port *port, u32 len, u64 *wait)
 	return true;
 }
 
-static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf)
+static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf,
+		    bool probe)
 {
 	u32 to = sim_path_node(path);
 	struct sim_link *l = &S.link[from->index][to];
 	u64 off = S.nic_down[sim_path_network(path)];
+	u32 mtu = probe && l->unclamped ? l->unclamped : l->mtu;
 	enum sim_tap tap = SIM_PASS;
 	int copies = 1;
 	u64 wait;
 
 	if (!queued(from, buf->len, &wait) || S.cut[from->index][to] ||
 	    (off & (BIT_ULL(from->index) | BIT_ULL(to))) ||
-	    (l->pmtu && min(buf->len, l->mtu) > l->pmtu) || policed(l, buf) ||
+	    (l->pmtu && min(buf->len, mtu) > l->pmtu) || policed(l, buf) ||
 	    !forwarded(&S.node[to].port, buf->len, &wait))
 		return;
 	if (S.tap)
@@ -320,6 +322,6 @@ void sim_send(struct sim_node *from, const struct gpe_act_send *send,
 		/* Multicast is not looped back. */
 		if (sim_path_network(path) < S.n_networks &&
 		    !(send->mcast && sim_path_node(path) == from->index))
-			send_to(from, path, buf);
+			send_to(from, path, buf, send->pad && !send->n_segs);
 	}
 }

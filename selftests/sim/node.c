@@ -205,6 +205,17 @@ static void wake(struct sim_node *n, const struct host_group *g)
 		sim_schedule(S.now, SIM_EV_WAKE, n->index, 0, NULL);
 }
 
+/* Limit the MTU of @path to @mtu, or restore it if that is 0. */
+static void clamp_mtu(struct sim_node *n, u32 path, u32 mtu)
+{
+	struct sim_link *l = &S.link[n->index][sim_path_node(path)];
+
+	n->clamped |= BIT_ULL(path);
+	if (!l->unclamped)
+		l->unclamped = l->mtu;
+	l->mtu = mtu ? mtu : l->unclamped;
+}
+
 static void act(struct host *h, const struct gpe_act *a)
 {
 	struct sim_node *n = container_of(h, struct sim_node, host);
@@ -227,9 +238,7 @@ static void act(struct host *h, const struct gpe_act *a)
 		n->expired |= BIT_ULL(a->peer.path);
 		break;
 	case GPE_ACT_PMTU_CLAMP:
-		n->clamped |= BIT_ULL(a->clamp.path);
-		S.link[n->index][sim_path_node(a->clamp.path)].mtu =
-			a->clamp.mtu;
+		clamp_mtu(n, a->clamp.path, a->clamp.mtu);
 		break;
 	default:
 		break;

@@ -160,6 +160,7 @@ struct sim_node {
 struct sim_link {
 	u16 loss;	/* loss per 1000, in addition to sim_mix.loss */
 	u32 mtu;	/* largest unfragmented datagram, bytes */
+	u32 unclamped; /* @mtu before a PMTU clamp; 0: none */
 	u32 pmtu; /* larger IP fragments are silently dropped; 0: no limit */
 	u32 delay;	/* one-way delay, ns */
 	u32 drop_types;	/* mask of packet types with extra loss */

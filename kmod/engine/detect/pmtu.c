@@ -24,8 +24,26 @@ void gpe_pmtu_confirm(struct gpe_node *node, struct gpe_path *p)
 	p->pmtu.probes_lost = 0;
 }
 
+/*
+ * Return true if the next probe of @p has the size from before its clamp. The
+ * interval doubles with each lifted clamp: probes miss some faults, such as broken
+ * segmentation offload, and then each attempt stalls the streams.
+ */
+static bool gpe_pmtu_raise_due(const struct gpe_node *node,
+			       const struct gpe_path *p)
+{
+	return p->pmtu.clamp &&
+	       node->ctx.now >=
+		       p->pmtu.raise_ns + (GPE_PMTU_RAISE_NS << p->pmtu.raises);
+}
+
 void gpe_pmtu_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent)
 {
+	if (p->pmtu.clamp && (sent & 1) && sent == p->pmtu.raise_ns) {
+		p->pmtu.clamp = 0;
+		p->pmtu.raises++;
+		node->act_clamp |= BIT_ULL(p - node->path);
+	}
 	if (sent & 1)
 		gpe_pmtu_confirm(node, p);
 	else if (sent == p->pmtu.probe_ns)
@@ -41,7 +59,10 @@ void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size)
 {
 	if (gpe_pmtu_size(p) <= size)
 		return;
+	if (!p->pmtu.clamp)
+		p->pmtu.unclamped = p->pmtu.route;
 	p->pmtu.clamp = size;
+	p->pmtu.raise_ns = node->ctx.now & ~1ULL;
 	gpe_pmtu_confirm(node, p);
 	gpe_count(&node->ctx, GPE_CNT_PMTU_CLAMPED);
 	/* The loss so far was due to size, not to rate. */
@@ -71,6 +92,8 @@ void gpe_pmtu_tick(struct gpe_node *node)
 			       node->ctx.now - p->fo.stall_seen_ns <
 				       2 * GPE_RTO_MAX_NS;
 
+		if (p->up && gpe_pmtu_raise_due(node, p))
+			node->pmtu_probe_due |= BIT_ULL(i);
 		if (!p->used || !p->up || size <= GPE_PMTU_MIN ||
 		    node->ctx.now - p->pmtu.probe_ns < gpe_path_rto(node, i))
 			continue;
@@ -96,21 +119,26 @@ static bool gpe_pmtu_probe_send(struct gpe_node *node, u32 path)
 	struct gpe_path *to = &node->path[path];
 	u8 *p = gpe_send_begin(&node->ctx, BIT_ULL(path),
 			       GPE_WIRE_HDR + GPE_PROBE_LEN);
+	bool raise = gpe_pmtu_raise_due(node, to);
+	u32 size = raise ? to->pmtu.unclamped : gpe_pmtu_size(to);
 	struct gpe_act_send *send;
 	u32 len;
 
 	if (!p)
 		return false;
 	send = &node->ctx.out->act[node->ctx.out->n - 1].send;
-	send->pad = min_t(u32, gpe_pmtu_size(to), GPE_DGRAM_MAX) -
-		    GPE_WIRE_HDR - GPE_PROBE_LEN;
+	send->pad =
+		min_t(u32, size, GPE_DGRAM_MAX) - GPE_WIRE_HDR - GPE_PROBE_LEN;
 	send->len = send->pad;
 	len = gpe_wire_open(&node->ctx, p, GPE_PK_PROBE, to->inc);
 	len += gpe_control_probe(p + len, (node->ctx.now | 1) ^ to->salt,
 				 send->pad);
 	gpe_wire_close(p, len);
 	gpe_send_end(&node->ctx, len);
-	to->pmtu.probe_ns = node->ctx.now & ~1ULL;
+	if (raise)
+		to->pmtu.raise_ns = node->ctx.now | 1;
+	else
+		to->pmtu.probe_ns = node->ctx.now & ~1ULL;
 	return true;
 }
 

@@ -291,6 +291,8 @@
 	  "lag does not extend the timeout")                                   \
 	X(NO_PMTU_PROBES, "Path MTU", "disruption",                            \
 	  "the path MTU is not probed")                                        \
+	X(PMTU_NEVER_RAISED, "Raising the path MTU", "disruption",             \
+	  "a clamp is never lifted")                                           \
 	X(NO_STALL_DETECTION, "Black holes", "V11",                            \
 	  "a path that drops data but not heartbeats is not detected")         \
 	X(STABLE_NOT_ANNOUNCED, "Stability", "memory",                         \

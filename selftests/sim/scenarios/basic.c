@@ -275,6 +275,24 @@ static void pmtu_black_hole(void)
 	expect_at_most(&base, 0, 0, "a link that loses large datagrams");
 }
 
+/* A clamp stays while the link drops large datagrams, and is lifted afterwards. */
+static void pmtu_raise(void)
+{
+	u32 raise_ms = GPE_PMTU_RAISE_NS / SIM_MS;
+	struct sim_link *l = &S.link[0][1];
+
+	form_quiet_cluster();
+	l->pmtu = 1300;
+	run_ms(6000 + raise_ms);
+	if (!S.failed && (l->mtu != GPE_PMTU_BASE ||
+			  counter_sum(all(), GPE_CNT_PMTU_CLAMPED) != 1))
+		fail("disruption", "the path MTU should be clamped once");
+	l->pmtu = 0;
+	run_ms(raise_ms);
+	if (!S.failed && l->mtu == GPE_PMTU_BASE)
+		fail("disruption", "the clamp should be lifted");
+}
+
 /*
  * A node has the id of another. It is refused, reports the reason, and does not
  * disturb the cluster. It is admitted after it gets its own id.
@@ -742,6 +760,8 @@ static const struct sim_scenario scenarios[] = {
 	{ "duplicate-id", "two nodes have the same id", 3, 5, duplicate_id },
 	{ "pmtu-black-hole", "a link drops large datagrams", 2, 5,
 	  pmtu_black_hole },
+	{ "pmtu-raise", "a link carries large datagrams again", 2, 2,
+	  pmtu_raise },
 	{ "flapping", "a node or its link keeps failing", 3, 7, flapping },
 	{ "split-1-1", "two nodes are partitioned", 2, 2, split_1_1 },
 	{ "split-2-2", "four nodes split in half", 4, 4, split_2_2 },
@@ -877,6 +897,7 @@ static const struct {
 	{ "FIXED_TIMEOUTS", "latency-crash" },
 	{ "PAUSE_COUNTS_AS_RTT", "pause-in-probe" },
 	{ "NO_PMTU_PROBES", "pmtu-black-hole" },
+	{ "PMTU_NEVER_RAISED", "pmtu-raise" },
 	{ "CWND_IGNORES_DELAY", "deep-queue" },
 	{ "CWND_GROWS_UNUSED", "idle-then-burst" },
 	{ "CWND_NO_LOSS_FLOOR", "random-loss" },
