@@ -16,7 +16,6 @@
 #include "detect/heartbeat.h"
 #include "detect/discovery.h"
 #include "detect/fault.h"
-#include "detect/pmtu.h"
 #include "detect/path.h"
 #include "detect/failover.h"
 #include "group/channel.h"
@@ -277,17 +276,6 @@ static void gpe_pool_retry(struct gpe_node *node, bool pool_full)
 		gpe_dir_retry(node);
 }
 
-/* Return true if the failure detector has packets to send. */
-static bool gpe_paths_due(const struct gpe_node *node)
-{
-	const struct gpe_detect *det = node->detect;
-
-	return det->hb_due | det->probe_due | det->echo_due | det->refuse_due |
-	       det->challenge_due | node->pmtu_probe_due |
-	       node->data_probe_due | node->data_probe_ack_due |
-	       node->hello_due;
-}
-
 /* Turn pending work into actions, in priority order: the output may fill up. */
 static void gpe_output(struct gpe_node *node, struct gpe_out *out,
 		       bool pool_full)
@@ -308,12 +296,8 @@ static void gpe_output(struct gpe_node *node, struct gpe_out *out,
 	gpe_group_output(&node->ctx);
 	if (gpe_chans_pending(&node->ctx) && !gpe_chans_output(&node->ctx))
 		gpe_dir_retry(node);
-	if (gpe_paths_due(node)) {
+	if (gpe_detect_pending(node))
 		gpe_detect_output(node);
-		gpe_discovery_output(node);
-		gpe_pmtu_output(node);
-		gpe_failover_output(node);
-	}
 	if (!list_empty(&node->ctx.regions.work))
 		gpe_region_output(&node->ctx);
 	if (gpe_credit_pending(&node->ctx))

@@ -74,7 +74,7 @@ void forge_detect(struct forger *f)
 	else if (type == GPE_PK_PROBE)
 		f->len += gpe_control_probe(f->hdr + f->len, 1, 0);
 	else if (type == GPE_PK_REFUSE)
-		f->len += gpe_control_refuse(f->hdr + f->len, GPE_REFUSE_DUP_ID);
+		f->len += gpe_control_refuse(f->hdr + f->len);
 	forge_send(f, 0, false);
 }
 

@@ -100,17 +100,13 @@ struct gpe_node {
 	u32 n_bearers;
 	u32 n_discovering;	/* bearers that use discovery */
 	u32 n_configured;	/* other nodes configured as peers */
-	u64 hello_ns;		/* when the last HELLO was sent */
-	bool hello_due;
+	u64 hello_ns; /* when the last HELLO was sent */
 	struct gpe_set path_changed; /* nodes whose path has just changed */
 	u64 last_run;		/* time of the last step */
 	struct gpe_lag lag;
 	u64 response_max_ns;	/* largest RTO between any two nodes */
 	u64 response_own_ns;	/* largest RTO of this node's paths */
 	bool high_rtt; /* see gpe_path_high_rtt() */
-	u64 pmtu_probe_due;	/* paths that need a PMTU probe */
-	u64 data_probe_due;	/* paths to test for loss of DATA packets */
-	u64 data_probe_ack_due;	/* paths whose data probe needs an ACK */
 	u64 act_peers;		/* GPE_ACT_PEER is due for these paths */
 	u64 act_expired;	/* paths that need GPE_ACT_PEER_EXPIRED */
 	u64 act_clamp;		/* paths that need GPE_ACT_PMTU_CLAMP */

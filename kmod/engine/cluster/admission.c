@@ -61,20 +61,15 @@ u32 gpe_admission_votes(const struct gpe_node *node, u32 rank)
 /* Return the joining nodes that extend the clique of @paths, one path per id. */
 static u64 gpe_newcomers(const struct gpe_node *node, u64 paths)
 {
-	u64 all = paths, rest;
+	u64 all = paths;
 	u32 i;
 
 	for (i = 0; i < node->paths_end && hweight64(all) + 1 < GPE_NODES_MAX;
-	     i++) {
-		if (!gpe_newcomer_admissible(node, i) ||
-		    !gpe_clique_can_add(node, i, all))
-			continue;
-		for (rest = all; rest; rest &= rest - 1)
-			if (node->path[__ffs64(rest)].id == node->path[i].id)
-				break;
-		if (!rest)
+	     i++)
+		if (gpe_newcomer_admissible(node, i) &&
+		    gpe_clique_can_add(node, i, all) &&
+		    !gpe_paths_have_id(node, all, node->path[i].id))
 			all |= BIT_ULL(i);
-	}
 	return all == paths || gpe_component_must_yield(node) ? 0 :
 								all & ~paths;
 }

@@ -273,7 +273,7 @@ static struct gpe_set gpe_ranks_linked_to(const struct gpe_node *node, u32 path)
 static bool gpe_is_preferred_leader(const struct gpe_node *node)
 {
 	struct gpe_set reachable = gpe_ranks_reachable(node);
-	struct gpe_set departed = gpe_detect_departed(node);
+	struct gpe_set departed = node->detect->departed;
 	u32 own_weight = gpe_clique_weight(node, reachable), i;
 
 	for (i = 0; i < node->ctx.ep.self; i++)

@@ -598,21 +598,14 @@ void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm)
  */
 static void gpe_goodbye_send(struct gpe_node *node)
 {
-	u64 paths = 0;
-	u32 i, len;
+	u64 paths = gpe_paths_up(node);
 	u8 *p;
 
-	for (i = 0; i < node->paths_end; i++)
-		if (node->path[i].used && node->path[i].up)
-			paths |= BIT_ULL(i);
-	p = paths && node->n_bearers ?
-		    gpe_send_begin(&node->ctx, paths, GPE_WIRE_HDR) :
-		    NULL;
-	if (!p)
+	if (!paths || !node->n_bearers)
 		return;
-	len = gpe_wire_open(&node->ctx, p, GPE_PK_GOODBYE, 0);
-	gpe_wire_close(p, len);
-	gpe_send_end(&node->ctx, len);
+	p = gpe_control_begin(&node->ctx, paths, GPE_PK_GOODBYE, 0);
+	if (p)
+		gpe_control_end(&node->ctx, p, 0);
 }
 
 /* Look for a cluster to join. Delay forming one: more peers may be added. */

@@ -283,16 +283,12 @@ static bool gpe_paxos_send(struct gpe_node *node, u32 path,
 			   enum gpe_pkt_type type,
 			   const struct gpe_pkt_ballot *v)
 {
-	u8 *p = gpe_send_begin(&node->ctx, BIT_ULL(path), GPE_HDR_MAX);
-	u32 len;
+	u8 *p = gpe_control_begin(&node->ctx, BIT_ULL(path), type,
+				  node->path[path].inc);
 
-	if (!p)
-		return false;
-	len = gpe_wire_open(&node->ctx, p, type, node->path[path].inc);
-	len += gpe_control_ballot(p + len, v);
-	gpe_wire_close(p, len);
-	gpe_send_end(&node->ctx, len);
-	return true;
+	if (p)
+		gpe_control_end(&node->ctx, p, gpe_control_ballot(p, v));
+	return p;
 }
 
 static void gpe_part_fill(struct gpe_pkt_ballot *v, const struct gpe_blob *blob,

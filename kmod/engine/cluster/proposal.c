@@ -34,7 +34,7 @@ static struct gpe_set gpe_survivors(struct gpe_node *node)
 		if (cl->proposer.voter[i].incumbent &&
 		    cl->proposer.voter[i].promised)
 			gpe_set_add(&cand, cl->proposer.voter[i].rank);
-	cand = gpe_set_minus(cand, gpe_detect_departed(node));
+	cand = gpe_set_minus(cand, node->detect->departed);
 	set = gpe_clique_select(node, gpe_set_minus(cand, cl->flush_failed));
 	return gpe_set_empty(set) ? gpe_clique_select(node, cand) : set;
 }
@@ -328,7 +328,7 @@ static int gpe_propose_regular(struct gpe_node *node)
 	cl->val.next.expected = plan.expected;
 	cl->val.closing = node->ctx.ep.epoch;
 	gpe_next_epoch_number(node);
-	cl->val.bye = gpe_detect_departed(node);
+	cl->val.bye = node->detect->departed;
 	return gpe_cut_make(node);
 }
 

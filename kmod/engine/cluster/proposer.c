@@ -33,7 +33,6 @@
 #include "base/ctx.h"
 #include "wire/packet.h"
 #include "wire/value.h"
-#include "detect/flap.h"
 #include "detect/lease.h"
 #include "detect/multihome.h"
 #include "detect/path.h"

@@ -1,20 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Discovery. A node multicasts HELLO on each local address (bearer) that has
- * discovery enabled: with every heartbeat while it is joining, then once a
- * second. A HELLO of the same cluster from an unknown address makes the
- * engine's caller add a path. Identity and liveness are then established by
- * heartbeats; a HELLO proves neither.
- *
- * A discovered path expires after a long silence unless the view needs it, and
- * sooner if no node ever replied on it. Forged addresses therefore occupy the
- * table only briefly. While half of the path table is free, every HELLO renews
- * its path, so that the operator can see a node that is discovered but mute.
+ * Discovery of nodes by multicast; see "Rules of discovery" in protocol.rst. A
+ * HELLO of the same cluster from an unknown address makes the engine's caller add
+ * a path. Heartbeats then establish identity and liveness; a HELLO proves neither.
  */
 #include "detect/discovery.h"
 #include "base/epoch.h"
 #include "base/node.h"
 #include "base/ctx.h"
+#include "wire/control.h"
 #include "wire/packet.h"
 #include "detect/path.h"
 
@@ -50,50 +44,39 @@ void gpe_discovery_tick(struct gpe_node *node)
 	     node->ctx.now - node->hello_ns < GPE_HELLO_NS))
 		return;
 	node->hello_ns = node->ctx.now;
-	node->hello_due = true;
+	node->detect->due[GPE_TX_HELLO] = 1;
 }
 
 /* Return true if @path is the best path to a node of the view. */
-static bool gpe_discovery_needed(const struct gpe_node *node, u32 path)
+static bool gpe_discovery_needed(const struct gpe_node *node,
+				 const struct gpe_path *p)
 {
-	const struct gpe_path *p = &node->path[path];
-
 	return p->view_rank != GPE_NO_PATH &&
-	       gpe_path_lookup(node, p->id, p->inc) == path;
+	       gpe_path_lookup(node, p->id, p->inc) == p - node->path;
 }
 
 void gpe_discovery_expire(struct gpe_node *node)
 {
-	u32 i;
+	const struct gpe_path *p;
 
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
+	gpe_for_each_path(p, node) {
 		u64 keep = p->id ? GPE_DISCOVERED_KEEP_NS :
 				   GPE_DISCOVERED_UNCONFIRMED_NS;
 
-		if (p->used && p->discovered &&
-		    !gpe_discovery_needed(node, i) &&
+		if (p->discovered && !gpe_discovery_needed(node, p) &&
 		    node->ctx.now - max(p->heard_ns, p->hello_ns) > keep)
-			node->act_expired |= BIT_ULL(i);
+			node->act_expired |= gpe_path_bit(node, p);
 	}
 }
 
-void gpe_discovery_output(struct gpe_node *node)
+bool gpe_discovery_send(struct gpe_node *node)
 {
-	u32 len;
-	u8 *p;
+	u8 *p = gpe_control_begin(&node->ctx, 0, GPE_PK_HELLO, 0);
 
-	if (!node->hello_due)
-		return;
-	if (node->n_discovering && node->ctx.state != GPE_ST_STOPPED) {
-		p = gpe_send_begin(&node->ctx, 0, GPE_WIRE_HDR);
-		if (!p)
-			return;
-		node->ctx.out->act[node->ctx.out->n - 1].send.mcast = true;
-		len = gpe_wire_open(&node->ctx, p, GPE_PK_HELLO, 0);
-		gpe_wire_close(p, len);
-		gpe_send_end(&node->ctx, len);
-		gpe_count(&node->ctx, GPE_CNT_TX_PACKETS);
-	}
-	node->hello_due = false;
+	if (!p)
+		return false;
+	node->ctx.out->act[node->ctx.out->n - 1].send.mcast = true;
+	gpe_control_end(&node->ctx, p, 0);
+	gpe_count(&node->ctx, GPE_CNT_TX_PACKETS);
+	return true;
 }

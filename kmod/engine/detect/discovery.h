@@ -17,7 +17,7 @@ void gpe_discovery_refresh(struct gpe_node *node, u8 path);
 void gpe_discovery_tick(struct gpe_node *node);
 /* Schedule GPE_ACT_PEER_EXPIRED for the discovered paths that expired. */
 void gpe_discovery_expire(struct gpe_node *node);
-/* Multicast the HELLO that gpe_discovery_tick() has scheduled. */
-void gpe_discovery_output(struct gpe_node *node);
+/* Multicast a HELLO. Return false if the output is full. */
+bool gpe_discovery_send(struct gpe_node *node);
 
 #endif /* GPE_DETECT_DISCOVERY_H */

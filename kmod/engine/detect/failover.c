@@ -1,28 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Path failover and black hole detection.
- *
- * Streams use the first working path to a node. A path that falls silent while
- * another path still delivers heartbeats fails over at once, and is used again
- * after it has worked for a hold-down of GPE_HOLDDOWN detection times.
- *
- * Heartbeats do not prove that data arrives: it may be dropped for its size or
- * rate, or by broken segmentation offload, and be retransmitted forever. If a
- * stream stalls although its receiver is up and accepts data, escalate:
- *
- *	after 3 detection times	fail over to another path, if there is one
- *	      5			start data probes, which the peer acknowledges
- *	      7			clamp the MTU to the minimum
- *	     10			declare a black hole if data probes fail
- *	     20			declare a black hole regardless
- *
- * A node whose paths are all black holes counts as unreachable, also in our
- * heartbeats, so the next view excludes one of the two nodes. Data probes
- * continue until the path recovers.
+ * Path failover and black hole detection. "Path failover" and "Black holes" in
+ * protocol.rst give the steps by which a stalled stream escalates, and the reasons.
  */
 #include "detect/failover.h"
 #include "base/node.h"
 #include "base/ctx.h"
+#include "wire/control.h"
 #include "wire/packet.h"
 #include "detect/heartbeat.h"
 #include "detect/pmtu.h"
@@ -90,15 +74,11 @@ bool gpe_failover_prefer(const struct gpe_node *node, const struct gpe_path *p,
 static bool gpe_path_has_backup(const struct gpe_node *node,
 				const struct gpe_path *p)
 {
-	u32 i;
+	const struct gpe_path *q;
 
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *q = &node->path[i];
-
-		if (q != p && q->used && q->id == p->id && q->inc == p->inc &&
-		    gpe_path_state(node, q) > GPE_PATH_BLACKHOLE)
+	gpe_for_each_path_in(q, node, gpe_paths_to(node, p->id, p->inc))
+		if (q != p && gpe_path_state(node, q) > GPE_PATH_BLACKHOLE)
 			return true;
-	}
 	return false;
 }
 
@@ -113,8 +93,7 @@ static bool gpe_path_demote(struct gpe_node *node, struct gpe_path *p,
 {
 	bool was = node->ctx.now < p->fo.holddown_until;
 
-	if (!p->up ||
-	    2 * latest <= 2 * p->heard_ns + 3 * node->ctx.cfg.heartbeat_ns)
+	if (2 * latest <= 2 * p->heard_ns + 3 * node->ctx.cfg.heartbeat_ns)
 		return false;
 	p->fo.holddown_until =
 		node->ctx.now + GPE_HOLDDOWN * node->ctx.cfg.detect_ns;
@@ -125,23 +104,17 @@ bool gpe_failover_check_silent(struct gpe_node *node)
 {
 	u64 latest[GPE_NODES_MAX] = { 0 };
 	bool changed = false;
-	u32 i;
+	struct gpe_path *p;
 
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
-
-		if (p->used && p->view_rank < node->ctx.ep.n && !p->departed)
+	gpe_for_each_path(p, node)
+		if (p->view_rank < node->ctx.ep.n && !p->departed)
 			latest[p->view_rank] =
 				max(latest[p->view_rank], p->heard_ns);
-	}
 
-	for (i = 0; i < node->paths_end; i++) {
-		struct gpe_path *p = &node->path[i];
-
-		if (p->used && p->view_rank < node->ctx.ep.n && !p->departed)
+	gpe_for_each_path(p, node)
+		if (p->view_rank < node->ctx.ep.n && p->up)
 			changed |=
 				gpe_path_demote(node, p, latest[p->view_rank]);
-	}
 	return changed;
 }
 
@@ -164,7 +137,7 @@ static void gpe_path_set_blackhole(struct gpe_node *node, struct gpe_path *p,
 	gpe_data_probes_begin(node, p);
 	if (blackhole)
 		gpe_count(&node->ctx, GPE_CNT_BLACKHOLES);
-	node->act_peers |= BIT_ULL(p - node->path);
+	node->act_peers |= gpe_path_bit(node, p);
 	/* Reselect paths, and advertise the change in reachability. */
 	gpe_path_update_ranks(node);
 	gpe_detect_restart(node);
@@ -235,12 +208,10 @@ void gpe_failover_check_stalled(struct gpe_node *node)
 
 void gpe_failover_tick(struct gpe_node *node)
 {
-	u32 i;
+	struct gpe_path *p;
 
-	for (i = 0; i < node->paths_end; i++) {
-		struct gpe_path *p = &node->path[i];
-
-		if (!p->used || !p->up || !p->fo.probing)
+	gpe_for_each_path(p, node) {
+		if (!p->up || !p->fo.probing)
 			continue;
 		if (p->fo.blackhole &&
 		    p->fo.probes_sent >= GPE_DATA_PROBES_MIN &&
@@ -258,7 +229,7 @@ void gpe_failover_tick(struct gpe_node *node)
 			p->fo.probes_sent /= 2;
 			p->fo.probes_acked /= 2;
 		}
-		node->data_probe_due |= BIT_ULL(i);
+		node->detect->due[GPE_TX_DATA_PROBE] |= gpe_path_bit(node, p);
 	}
 }
 
@@ -271,7 +242,7 @@ bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 		return false;
 	if (pkt->type == GPE_PK_DATA) {
 		p->fo.probe_nonce = pkt->data.base;
-		node->data_probe_ack_due |= BIT_ULL(pkt->path);
+		node->detect->due[GPE_TX_DATA_ACK] |= BIT_ULL(pkt->path);
 		return true;
 	}
 	sent = pkt->ack.cum ^ p->salt;
@@ -281,46 +252,21 @@ bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	return true;
 }
 
-/*
- * Send a data probe (a dummy DATA packet) or its ACK. Every second probe is
- * padded to the MTU.
- */
-static bool gpe_data_probe_send(struct gpe_node *node, u32 path, bool ack)
+bool gpe_data_probe_send(struct gpe_node *node, struct gpe_path *to, bool ack)
 {
-	struct gpe_path *to = &node->path[path];
-	u8 *p = gpe_send_begin(&node->ctx, BIT_ULL(path), GPE_HDR_MAX);
-	struct gpe_act_send *send;
+	u8 *p = gpe_control_begin(&node->ctx, gpe_path_bit(node, to),
+				  ack ? GPE_PK_ACK : GPE_PK_DATA, to->inc);
 	u64 nonce = ack ? to->fo.probe_nonce : node->ctx.now ^ to->salt;
-	u32 len;
+	u32 len, size = min_t(u32, gpe_pmtu_size(to), GPE_DGRAM_MAX);
 
 	if (!p)
 		return false;
-	send = &node->ctx.out->act[node->ctx.out->n - 1].send;
-	len = gpe_wire_open(&node->ctx, p, ack ? GPE_PK_ACK : GPE_PK_DATA,
-			    to->inc);
-	len += gpe_wire_body(p + len, GPE_SET_NONE, nonce, 0, GPE_DATA_PROBE,
-			     false, false, 0);
+	len = gpe_wire_body(p, GPE_SET_NONE, nonce, 0, GPE_DATA_PROBE, false,
+			    false, 0);
 	if (!ack && to->fo.probes_sent++ % 2)
-		send->pad = min_t(u32, gpe_pmtu_size(to), GPE_DGRAM_MAX) - len;
-	send->len = send->pad;
-	gpe_wire_close(p, len);
-	gpe_send_end(&node->ctx, len);
+		gpe_send_pad(&node->ctx, size - GPE_WIRE_HDR - len);
+	gpe_control_end(&node->ctx, p, len);
 	return true;
-}
-
-void gpe_failover_output(struct gpe_node *node)
-{
-	if (!node->n_bearers || node->ctx.state == GPE_ST_STOPPED) {
-		node->data_probe_due = 0;
-		node->data_probe_ack_due = 0;
-	}
-	while (node->data_probe_ack_due &&
-	       gpe_data_probe_send(node, __ffs64(node->data_probe_ack_due),
-				   true))
-		node->data_probe_ack_due &= node->data_probe_ack_due - 1;
-	while (node->data_probe_due &&
-	       gpe_data_probe_send(node, __ffs64(node->data_probe_due), false))
-		node->data_probe_due &= node->data_probe_due - 1;
 }
 
 enum gpe_peer_reason gpe_failover_reason(const struct gpe_node *node,

@@ -46,8 +46,11 @@ void gpe_failover_check_stalled(struct gpe_node *node);
 void gpe_failover_tick(struct gpe_node *node);
 /* Handle a data probe or its ACK. Return false if @pkt is neither. */
 bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt);
-/* Send the data probes and data probe ACKs that are due. */
-void gpe_failover_output(struct gpe_node *node);
+/*
+ * Send a data probe (a dummy DATA packet) or its ACK. Every second probe is padded
+ * to the MTU. Return false if the output is full.
+ */
+bool gpe_data_probe_send(struct gpe_node *node, struct gpe_path *to, bool ack);
 /* Return the reason for which @p is degraded, if any. */
 enum gpe_peer_reason gpe_failover_reason(const struct gpe_node *node,
 					 const struct gpe_path *p);

@@ -47,11 +47,8 @@ static void gpe_fault_path_up(const struct gpe_node *node,
 static void gpe_fault_suspected(struct gpe_node *node, struct gpe_fault *f,
 				const char *host)
 {
-	u64 paths = gpe_paths_to(node, f->node, f->inc);
-
-	for (; paths; paths &= paths - 1)
-		if (node->path[__ffs64(paths)].up)
-			return;
+	if (gpe_paths_to(node, f->node, f->inc) & gpe_paths_up(node))
+		return;
 	f->type = GPE_FAULT_TYPE_SUSPECTED;
 	gpe_fault_queue(node, f, host);
 }
@@ -85,8 +82,8 @@ static void gpe_fault_lost_node(struct gpe_node *node, u32 id, u64 inc)
 	const struct gpe_path *p, *best = NULL;
 
 	/* Prefer a path that is up, or on which a new incarnation appeared. */
-	for (p = node->path; p < node->path + node->paths_end; p++)
-		if (p->used && p->id == id &&
+	gpe_for_each_path(p, node)
+		if (p->id == id &&
 		    (!best || (best->inc == inc && (p->up || p->inc != inc))))
 			best = p;
 	if (!best)

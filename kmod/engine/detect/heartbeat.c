@@ -1,20 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Failure detector: heartbeats, probes and suspicion.
+ * Failure detector: heartbeats, probes and suspicion. "State machines" in
+ * protocol.rst shows the states of a path.
  *
- * States of a path:
- *
- *            heartbeat of a new (id, inc)        1.5 intervals silent
- *   [unknown] ------------------------> [up] <----------------------> [probed]
- *       ^                                 ^  any packet                    |
- *       | peer removed                    |                                |
- *       |                                 | any packet         silent for  |
- *       +---------------- [left] <--------+------ [suspected] <------------+
- *                  GOODBYE, or another                   the suspicion timeout
- *                  incarnation on the path
- *                  replies to a probe
- *
- * [left] is final for that incarnation. Any packet ends the suspicion of a
+ * The state "left" is final for an incarnation. Any packet ends the suspicion of a
  * node, though only a heartbeat sets gpe_path.up again. A suspected node can
  * still be in the next view if it promises the Paxos ballot.
  *
@@ -33,7 +22,6 @@
 #include "wire/control.h"
 #include "wire/packet.h"
 #include "detect/discovery.h"
-#include "detect/flap.h"
 #include "detect/multihome.h"
 #include "detect/lease.h"
 #include "detect/pmtu.h"
@@ -41,20 +29,17 @@
 #include "detect/timeout.h"
 #include "detect/failover.h"
 
+/* Probes of a silent path per detection time. */
+#define GPE_PROBES 15
 /* After this many detection times of silence, send heartbeats but no probes. */
 #define GPE_PROBE_ROUNDS 20
 /* Heartbeat intervals between RTT probes on a stable path. */
 #define GPE_RTT_EVERY 10
 
-static u64 gpe_probe_interval(const struct gpe_node *node)
-{
-	return div_u64(node->ctx.cfg.detect_ns, 15);
-}
-
 void gpe_detect_new_epoch(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
-	u32 i;
+	struct gpe_path *p;
 
 	det->silent = GPE_SET_NONE;
 	det->restarted = GPE_SET_NONE;
@@ -64,12 +49,10 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 	/* These sets hold ranks of the previous epoch. */
 	node->path_changed = GPE_SET_NONE;
 	node->ctx.stalled = GPE_SET_NONE;
-	for (i = 0; i < node->paths_end; i++) {
-		struct gpe_path *p = &node->path[i];
-
+	gpe_for_each_path(p, node) {
 		if (p->used && node->ctx.ep.epoch)
 			gpe_flap_account(node, p);
-		if (p->used && p->departed && p->view_rank != GPE_NO_PATH)
+		if (p->departed && p->view_rank != GPE_NO_PATH)
 			gpe_set_add(&det->departed, p->view_rank);
 	}
 	gpe_lease_new_epoch(node);
@@ -91,11 +74,7 @@ void gpe_detect_restart(struct gpe_node *node)
 
 void gpe_detect_announce(struct gpe_node *node)
 {
-	u32 i;
-
-	for (i = 0; i < node->paths_end; i++)
-		if (node->path[i].used && node->path[i].up)
-			node->detect->hb_due |= BIT_ULL(i);
+	node->detect->due[GPE_TX_HB] |= gpe_paths_up(node);
 }
 
 /* ---- receive ---- */
@@ -128,10 +107,10 @@ bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt)
 
 	if (pkt->src == node->ctx.cfg.id && pkt->src_inc == node->ctx.inc) {
 		if (!gpe_multihome_check_own(node, pkt))
-			node->detect->probe_due |= BIT_ULL(pkt->path);
+			node->detect->due[GPE_TX_PROBE] |= BIT_ULL(pkt->path);
 		return gpe_drop(node, GPE_CNT_DROP_SELF);
 	}
-	if (!pkt->src || !pkt->src_inc || pkt->epoch >= GPE_EPOCH_LIMIT)
+	if (pkt->epoch >= GPE_EPOCH_LIMIT)
 		return gpe_drop(node, GPE_CNT_DROP_MALFORMED);
 	if (pkt->dst_inc && pkt->dst_inc != node->ctx.inc)
 		return gpe_drop(node, GPE_CNT_DROP_INC);
@@ -244,7 +223,7 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		if (hb->nonce)
 			gpe_probe_reply_rx(node, pkt);
 		else if (hb->seq != p->hb.seq)
-			node->detect->probe_due |= BIT_ULL(pkt->path);
+			node->detect->due[GPE_TX_PROBE] |= BIT_ULL(pkt->path);
 		return;
 	}
 	p->heard_ns = node->ctx.now;
@@ -312,7 +291,7 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		break;
 	case GPE_PK_PROBE:
 		p->hb.echo_nonce = pkt->hb.nonce;
-		node->detect->echo_due |= BIT_ULL(pkt->path);
+		node->detect->due[GPE_TX_ECHO] |= BIT_ULL(pkt->path);
 		break;
 	case GPE_PK_GOODBYE:
 		gpe_goodbye_rx(node, pkt);
@@ -337,15 +316,12 @@ static void gpe_update_suspects(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 	struct gpe_set alive = gpe_set_of(node->ctx.ep.self), silent;
-	u32 i;
+	const struct gpe_path *p;
 
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
-
-		if (p->used && p->view_rank < node->ctx.ep.n && !p->departed &&
+	gpe_for_each_path(p, node)
+		if (p->view_rank < node->ctx.ep.n && !p->departed &&
 		    gpe_path_silence(node, p) <= gpe_suspect_timeout(node, p))
 			gpe_set_add(&alive, p->view_rank);
-	}
 	if (gpe_failover_check_silent(node))
 		gpe_path_update_ranks(node);
 	/* In a new epoch, allow one detection time to find each node's path. */
@@ -361,29 +337,29 @@ static void gpe_detect_check(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 	bool busy = gpe_lease_renew(node);
+	struct gpe_path *p;
 	u64 next;
-	u32 i;
 
-	for (i = 0; i < node->paths_end; i++) {
-		struct gpe_path *p = &node->path[i];
+	gpe_for_each_path(p, node) {
 		u64 silence = gpe_path_silence(node, p);
 
-		if (!p->used || !p->id || p->departed)
+		if (!p->id || p->departed)
 			continue;
 		if (silence > gpe_suspect_timeout(node, p))
-			gpe_path_set_up(node, i, false);
+			gpe_path_set_up(node, p - node->path, false);
 		if (2 * silence < 3 * node->ctx.cfg.heartbeat_ns ||
 		    silence > GPE_PROBE_ROUNDS * node->ctx.cfg.detect_ns)
 			continue;
-		det->probe_due |= BIT_ULL(i);
+		det->due[GPE_TX_PROBE] |= gpe_path_bit(node, p);
 		busy = true;
 	}
 	gpe_update_suspects(node);
 	gpe_rtt_update_response_max(node);
 	gpe_discovery_expire(node);
 	node->ctx.pending |= GPE_PENDING_CHANGE;
-	next = node->ctx.now + (busy ? gpe_probe_interval(node) :
-				       div_u64(node->ctx.cfg.heartbeat_ns, 2));
+	next = node->ctx.now +
+	       (busy ? div_u64(node->ctx.cfg.detect_ns, GPE_PROBES) :
+		       div_u64(node->ctx.cfg.heartbeat_ns, 2));
 	/* Any step notices the end of the lease; make sure that there is one. */
 	if (gpe_has_lease(&node->ctx))
 		next = min(next, node->ctx.lease_ns);
@@ -393,7 +369,7 @@ static void gpe_detect_check(struct gpe_node *node)
 void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
 {
 	struct gpe_detect *det = node->detect;
-	u32 i;
+	const struct gpe_path *p;
 
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
@@ -410,15 +386,13 @@ void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
 	gpe_pmtu_tick(node);
 	gpe_failover_tick(node);
 	/* Pair each PMTU probe with a small one, to detect loss by size. */
-	det->probe_due |= node->pmtu_probe_due;
-	for (i = 0; i < node->paths_end; i++) {
-		if (!node->path[i].used)
-			continue;
-		det->hb_due |= BIT_ULL(i);
-		if (node->path[i].up &&
-		    (det->hb_count % GPE_RTT_EVERY == 0 ||
-		     gpe_rtt_unstable(node, &node->path[i])))
-			det->probe_due |= BIT_ULL(i);
+	det->due[GPE_TX_PROBE] |= det->due[GPE_TX_PMTU_PROBE];
+	gpe_for_each_path(p, node) {
+		if (p->used)
+			det->due[GPE_TX_HB] |= gpe_path_bit(node, p);
+		if (p->up && (det->hb_count % GPE_RTT_EVERY == 0 ||
+			      gpe_rtt_unstable(node, p)))
+			det->due[GPE_TX_PROBE] |= gpe_path_bit(node, p);
 	}
 }
 
@@ -449,10 +423,9 @@ void gpe_detect_check_lag(struct gpe_node *node)
 static void gpe_hb_fill(struct gpe_node *node)
 {
 	struct gpe_pkt_hb *hb = &node->detect->hb;
-	u32 i;
+	const struct gpe_path *p;
 
 	hb->max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
-	hb->nonce = 0;
 	hb->votes = node->ctx.cfg.votes;
 	hb->expected = gpe_expected_votes(node);
 	hb->view_votes = gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
@@ -469,10 +442,8 @@ static void gpe_hb_fill(struct gpe_node *node)
 	memcpy(hb->host, node->ctx.cfg.host, sizeof(hb->host));
 	gpe_lease_request(node, hb);
 	hb->n = 0;
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
-
-		if (!p->used || !p->up || p->fo.blackhole ||
+	gpe_for_each_path(p, node) {
+		if (!p->up || p->fo.blackhole ||
 		    gpe_path_silence(node, p) > gpe_suspect_timeout(node, p))
 			continue;
 		hb->heard[hb->n].id = p->id;
@@ -484,99 +455,85 @@ static void gpe_hb_fill(struct gpe_node *node)
 static bool gpe_hb_send(struct gpe_node *node, u64 paths, u64 nonce)
 {
 	struct gpe_pkt_hb *hb = &node->detect->hb;
-	u8 *p = gpe_send_begin(&node->ctx, paths, GPE_HDR_MAX);
-	u32 len;
+	u8 *p = gpe_control_begin(&node->ctx, paths, GPE_PK_HB, 0);
 
 	if (!p)
 		return false;
 	hb->seq++;
 	hb->nonce = nonce;
-	len = gpe_wire_open(&node->ctx, p, GPE_PK_HB, 0);
-	len += gpe_control_hb(p + len, hb);
-	gpe_wire_close(p, len);
-	gpe_send_end(&node->ctx, len);
+	gpe_control_end(&node->ctx, p, gpe_control_hb(p, hb));
 	return true;
 }
 
-static bool gpe_unicast_send(struct gpe_node *node, u32 path,
-			     enum gpe_pkt_type type, u64 dst_inc)
+static bool gpe_refuse_send(struct gpe_node *node, const struct gpe_path *to)
 {
-	const struct gpe_path *to = &node->path[path];
-	u8 *p = gpe_send_begin(&node->ctx, BIT_ULL(path),
-			       GPE_WIRE_HDR + GPE_PROBE_LEN);
-	u32 len;
+	u8 *p = gpe_control_begin(&node->ctx, gpe_path_bit(node, to),
+				  GPE_PK_REFUSE, to->refuse_inc);
+
+	if (p)
+		gpe_control_end(&node->ctx, p, gpe_control_refuse(p));
+	return p;
+}
+
+bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u64 inc,
+		    u32 pad)
+{
+	u8 *p = gpe_control_begin(&node->ctx, gpe_path_bit(node, to),
+				  GPE_PK_PROBE, inc);
+	u64 nonce = ((node->ctx.now & ~1ULL) | !!pad) ^ to->salt;
 
 	if (!p)
 		return false;
-	len = gpe_wire_open(&node->ctx, p, type, dst_inc);
-	if (type == GPE_PK_PROBE)
-		len += gpe_control_probe(p + len,
-					 (node->ctx.now & ~1ULL) ^ to->salt, 0);
-	else
-		len += gpe_control_refuse(p + len, to->refuse_reason);
-	gpe_wire_close(p, len);
-	gpe_send_end(&node->ctx, len);
+	gpe_send_pad(&node->ctx, pad);
+	gpe_control_end(&node->ctx, p, gpe_control_probe(p, nonce, pad));
 	return true;
 }
 
-/* Return the destination incarnation for a pending probe or REFUSE. */
-static u64 gpe_unicast_dst(const struct gpe_node *node, const u64 *due,
-			   u32 path)
+/* Send a packet other than GPE_TX_HB. Return false if the output is full. */
+static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
+			    enum gpe_detect_tx what)
 {
-	if (due == &node->detect->challenge_due)
-		return node->path[path].claim_inc;
-	if (due == &node->detect->refuse_due)
-		return node->path[path].refuse_inc;
-	return node->path[path].inc;
-}
-
-/* Send @type on each path in *@due. Return false if the output is full. */
-static bool gpe_output_each(struct gpe_node *node, u64 *due,
-			    enum gpe_pkt_type type)
-{
-	while (*due) {
-		u32 path = __ffs64(*due);
-		bool sent;
-
-		if (type == GPE_PK_HB)
-			sent = gpe_hb_send(node, BIT_ULL(path),
-					   node->path[path].hb.echo_nonce);
-		else
-			sent = gpe_unicast_send(node, path, type,
-						gpe_unicast_dst(node, due,
-								path));
-		if (!sent)
-			return false;
-		*due &= *due - 1;
+	switch (what) {
+	case GPE_TX_ECHO:
+		return gpe_hb_send(node, gpe_path_bit(node, to),
+				   to->hb.echo_nonce);
+	case GPE_TX_PROBE:
+		return gpe_probe_send(node, to, to->inc, 0);
+	case GPE_TX_CHALLENGE:
+		return gpe_probe_send(node, to, to->claim_inc, 0);
+	case GPE_TX_REFUSE:
+		return gpe_refuse_send(node, to);
+	case GPE_TX_HELLO:
+		return gpe_discovery_send(node);
+	case GPE_TX_PMTU_PROBE:
+		return gpe_pmtu_probe_send(node, to);
+	default:
+		return gpe_data_probe_send(node, to, what == GPE_TX_DATA_ACK);
 	}
-	return true;
 }
 
 void gpe_detect_output(struct gpe_node *node)
 {
-	struct gpe_detect *det = node->detect;
+	u64 *due = node->detect->due;
+	enum gpe_detect_tx what;
+	struct gpe_path *p;
 
 	if (!node->n_bearers || node->ctx.state == GPE_ST_STOPPED) {
-		det->hb_due = 0;
-		det->probe_due = 0;
-		det->echo_due = 0;
-		det->refuse_due = 0;
-		det->challenge_due = 0;
+		memset(due, 0, sizeof(node->detect->due));
 		return;
 	}
-	if (!(det->hb_due | det->echo_due | det->probe_due | det->refuse_due |
-	      det->challenge_due))
+	if (due[GPE_TX_HB] | due[GPE_TX_ECHO] | due[GPE_TX_PROBE] |
+	    due[GPE_TX_CHALLENGE] | due[GPE_TX_REFUSE])
+		gpe_hb_fill(node);
+	if (due[GPE_TX_HB] && !gpe_hb_send(node, due[GPE_TX_HB], 0))
 		return;
-	gpe_hb_fill(node);
-	if (det->hb_due) {
-		if (!gpe_hb_send(node, det->hb_due, 0))
-			return;
-		det->hb_due = 0;
-	}
-	if (gpe_output_each(node, &det->echo_due, GPE_PK_HB) &&
-	    gpe_output_each(node, &det->probe_due, GPE_PK_PROBE) &&
-	    gpe_output_each(node, &det->challenge_due, GPE_PK_PROBE))
-		gpe_output_each(node, &det->refuse_due, GPE_PK_REFUSE);
+	due[GPE_TX_HB] = 0;
+	for (what = GPE_TX_ECHO; what < GPE_TX_N; what++)
+		gpe_for_each_path_in(p, node, due[what]) {
+			if (!gpe_detect_send(node, p, what))
+				return;
+			due[what] &= ~gpe_path_bit(node, p);
+		}
 }
 
 /* ---- configuration ---- */
@@ -597,17 +554,11 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 		/* Removing an address does not make its node a suspect. */
 		gpe_multihome_unlink(node, ev->path);
 		memset(p, 0, sizeof(*p));
-		det->hb_due &= keep;
-		det->probe_due &= keep;
-		det->echo_due &= keep;
-		det->refuse_due &= keep;
-		det->challenge_due &= keep;
+		for (i = 0; i < GPE_TX_N; i++)
+			det->due[i] &= keep;
 		node->act_peers &= keep;
 		node->act_expired &= keep;
 		node->act_clamp &= keep;
-		node->pmtu_probe_due &= keep;
-		node->data_probe_due &= keep;
-		node->data_probe_ack_due &= keep;
 		for (i = 0; i < node->paths_end; i++)
 			node->path[i].reaches &= keep;
 	}
@@ -633,7 +584,7 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 	if (!ev->discovered)
 		gpe_detect_restart(node);
 	else if (add)
-		det->hb_due |= BIT_ULL(ev->path);
+		det->due[GPE_TX_HB] |= BIT_ULL(ev->path);
 }
 
 int gpe_detect_init(struct gpe_node *node)
@@ -655,11 +606,8 @@ int gpe_detect_init(struct gpe_node *node)
 
 void gpe_detect_destroy(struct gpe_node *node)
 {
-	if (!node->detect)
-		return;
 	gpe_timer_cancel(&node->ctx, &node->detect->hb_timer);
 	gpe_timer_cancel(&node->ctx, &node->detect->check_timer);
 	gpe_free(node->path);
 	gpe_free(node->detect);
-	node->detect = NULL;
 }

@@ -5,6 +5,7 @@
 
 #include "gpe.h"
 
+struct gpe_path;
 struct gpe_pkt;
 struct gpe_timer;
 
@@ -41,7 +42,13 @@ bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt);
 void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Handle the expiry of the heartbeat timer or of the check timer. */
 void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm);
-/* Send the heartbeats, probes, probe replies and refusals that are due. */
+/*
+ * Probe incarnation @inc at @to. Padding of @pad bytes makes this a PMTU probe.
+ * Return false if the output is full.
+ */
+bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u64 inc,
+		    u32 pad);
+/* Send the packets in gpe_detect.due, until the output is full. */
 void gpe_detect_output(struct gpe_node *node);
 /* Record this node's scheduling lag at the start of a step. */
 void gpe_detect_check_lag(struct gpe_node *node);

@@ -131,19 +131,16 @@ bool gpe_lease_renew(struct gpe_node *node)
 {
 	struct gpe_lease *lease = &node->detect->lease;
 	u64 low = node->ctx.now + div_u64(2 * gpe_lease_len(node), 3);
-	u32 i;
+	const struct gpe_path *p;
 
 	if (node->ctx.lease_ns > low || lease->voted ||
 	    gpe_lease_resigned(node))
 		return false;
 	lease->urgent = true;
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
-
-		if (p->used && p->view_rank < node->ctx.ep.n &&
+	gpe_for_each_path(p, node)
+		if (p->view_rank < node->ctx.ep.n &&
 		    lease->peer[p->view_rank].held_ns <= low)
-			node->detect->hb_due |= BIT_ULL(i);
-	}
+			node->detect->due[GPE_TX_HB] |= gpe_path_bit(node, p);
 	return true;
 }
 
@@ -188,7 +185,7 @@ void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
 	if (!peer->echo_ns && !gpe_has_lease(&node->ctx))
 		lease->urgent = true;
 	if (lease->urgent || (hb->flags & GPE_HBF_URGENT))
-		node->detect->hb_due |= BIT_ULL(pkt->path);
+		node->detect->due[GPE_TX_HB] |= BIT_ULL(pkt->path);
 	excess = len - min(len, gpe_lease_max(node));
 	peer->granted_ns =
 		max(peer->granted_ns, now + gpe_grant_len(len - excess));

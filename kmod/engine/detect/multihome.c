@@ -24,12 +24,12 @@
 static u64 gpe_direct_aliases(const struct gpe_node *node, u32 path)
 {
 	u64 direct = node->path[path].mh.aliases | BIT_ULL(path);
-	u32 config_id = node->path[path].mh.config_id, i;
+	u32 config_id = node->path[path].mh.config_id;
+	const struct gpe_path *p;
 
-	for (i = 0; config_id && i < node->paths_end; i++)
-		if (node->path[i].used &&
-		    node->path[i].mh.config_id == config_id)
-			direct |= BIT_ULL(i);
+	gpe_for_each_path(p, node)
+		if (config_id && p->mh.config_id == config_id)
+			direct |= gpe_path_bit(node, p);
 	return direct;
 }
 
@@ -53,22 +53,17 @@ u64 gpe_multihome_aliases(const struct gpe_node *node, u32 path)
  */
 static u32 gpe_count_distinct(const struct gpe_node *node, u64 paths)
 {
-	u64 rest, seen = 0;
+	const struct gpe_path *p;
 	bool own = false;
+	u64 seen = 0;
 	u32 n = 0;
 
-	for (rest = paths; rest; rest &= rest - 1) {
-		u32 i = __ffs64(rest);
-		u64 others = seen;
-
-		own |= node->path[i].mh.own_addr;
-		if (node->path[i].mh.own_addr || !node->path[i].id)
+	gpe_for_each_path_in(p, node, paths) {
+		own |= p->mh.own_addr;
+		if (p->mh.own_addr || !p->id)
 			continue;
-		while (others &&
-		       node->path[__ffs64(others)].id != node->path[i].id)
-			others &= others - 1;
-		n += !others;
-		seen |= BIT_ULL(i);
+		n += !gpe_paths_have_id(node, seen, p->id);
+		seen |= gpe_path_bit(node, p);
 	}
 	return n ? n : !own;
 }
@@ -96,29 +91,26 @@ void gpe_multihome_count_nodes(struct gpe_node *node)
 
 void gpe_multihome_unlink(struct gpe_node *node, u32 path)
 {
-	u64 rest;
+	struct gpe_path *p;
 
-	for (rest = node->path[path].mh.aliases; rest; rest &= rest - 1)
-		node->path[__ffs64(rest)].mh.aliases &= ~BIT_ULL(path);
+	gpe_for_each_path_in(p, node, node->path[path].mh.aliases)
+		p->mh.aliases &= ~BIT_ULL(path);
 	node->path[path].mh.aliases = 0;
 }
 
 void gpe_multihome_learn(struct gpe_node *node, u32 path)
 {
-	struct gpe_path *p = &node->path[path];
+	struct gpe_path *p = &node->path[path], *q;
 	u64 aliases = BIT_ULL(path), rest;
-	u32 i;
 
 	/* Paths to one node share its id: unlink a path whose id changed. */
 	rest = p->mh.aliases & ~aliases;
 	if (rest && node->path[__ffs64(rest)].id != p->id)
 		gpe_multihome_unlink(node, path);
-	for (i = 0; i < node->paths_end; i++)
-		if (node->path[i].used && node->path[i].id == p->id &&
-		    node->path[i].inc == p->inc)
-			aliases |= node->path[i].mh.aliases | BIT_ULL(i);
-	for (rest = aliases; rest; rest &= rest - 1)
-		node->path[__ffs64(rest)].mh.aliases = aliases;
+	gpe_for_each_path_in(q, node, gpe_paths_to(node, p->id, p->inc))
+		aliases |= q->mh.aliases | gpe_path_bit(node, q);
+	gpe_for_each_path_in(q, node, aliases)
+		q->mh.aliases = aliases;
 	p->mh.own_addr = false;
 	gpe_multihome_count_nodes(node);
 }
@@ -157,21 +149,18 @@ static bool gpe_incarnation_ended(const struct gpe_node *node,
 enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 					  const struct gpe_pkt *pkt)
 {
-	const struct gpe_path *here = &node->path[pkt->path];
+	const struct gpe_path *here = &node->path[pkt->path], *p;
 	u64 aliases = gpe_multihome_aliases(node, pkt->path);
 	enum gpe_id_status status = GPE_ID_FREE;
-	u32 i;
 
 	if (node->ctx.now - here->claim_ns > gpe_suspect_timeout(node, here))
 		aliases = 0;
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
-
-		if (i == pkt->path || !p->used || p->id != pkt->src ||
-		    p->inc == pkt->src_inc || p->departed ||
+	gpe_for_each_path(p, node) {
+		if (p == here || p->id != pkt->src || p->inc == pkt->src_inc ||
+		    p->departed ||
 		    node->ctx.now - p->heard_ns > gpe_suspect_timeout(node, p))
 			continue;
-		if (!(aliases & BIT_ULL(i)))
+		if (!(aliases & gpe_path_bit(node, p)))
 			return GPE_ID_IN_USE;
 		if (!gpe_incarnation_ended(node, p, pkt))
 			status = GPE_ID_UNDECIDED;

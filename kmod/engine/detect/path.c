@@ -13,34 +13,46 @@
 
 /* ---- lookup ---- */
 
-u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc)
+u64 gpe_paths_up(const struct gpe_node *node)
 {
-	u64 paths = node->detect->by_id[id % GPE_PATHS_MAX], rest;
+	const struct gpe_path *p;
+	u64 paths = 0;
 
-	for (rest = paths; rest; rest &= rest - 1) {
-		const struct gpe_path *p = &node->path[__ffs64(rest)];
-
-		if (!p->used || p->id != id || p->inc != inc)
-			paths &= ~BIT_ULL(__ffs64(rest));
-	}
+	gpe_for_each_path(p, node)
+		if (p->up)
+			paths |= gpe_path_bit(node, p);
 	return paths;
 }
 
-static u8 gpe_paths_best(const struct gpe_node *node, u64 paths)
+u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc)
 {
-	u8 best = GPE_NO_PATH;
+	const struct gpe_path *p;
+	u64 paths = 0;
 
-	for (; paths; paths &= paths - 1)
-		if (best == GPE_NO_PATH ||
-		    gpe_failover_prefer(node, &node->path[__ffs64(paths)],
-					&node->path[best]))
-			best = __ffs64(paths);
-	return best;
+	gpe_for_each_path_in(p, node, node->detect->by_id[id % GPE_PATHS_MAX])
+		if (p->used && p->id == id && p->inc == inc)
+			paths |= gpe_path_bit(node, p);
+	return paths;
+}
+
+bool gpe_paths_have_id(const struct gpe_node *node, u64 paths, u32 id)
+{
+	const struct gpe_path *p;
+
+	gpe_for_each_path_in(p, node, paths)
+		if (p->id == id)
+			return true;
+	return false;
 }
 
 u8 gpe_path_lookup(const struct gpe_node *node, u32 id, u64 inc)
 {
-	return gpe_paths_best(node, gpe_paths_to(node, id, inc));
+	const struct gpe_path *p, *best = NULL;
+
+	gpe_for_each_path_in(p, node, gpe_paths_to(node, id, inc))
+		if (!best || gpe_failover_prefer(node, p, best))
+			best = p;
+	return best ? best - node->path : GPE_NO_PATH;
 }
 
 struct gpe_set gpe_detect_suspects(const struct gpe_node *node)
@@ -51,27 +63,24 @@ struct gpe_set gpe_detect_suspects(const struct gpe_node *node)
 			  det->departed);
 }
 
-struct gpe_set gpe_detect_departed(const struct gpe_node *node)
-{
-	return node->detect->departed;
-}
-
 void gpe_path_update_ranks(struct gpe_node *node)
 {
+	struct gpe_path *p;
 	u32 i;
 
-	for (i = 0; i < node->paths_end; i++)
-		node->path[i].view_rank = GPE_NO_PATH;
+	gpe_for_each_path(p, node)
+		p->view_rank = GPE_NO_PATH;
 	for (i = 0; i < node->ctx.ep.n; i++) {
 		struct gpe_epoch_node *enode = &node->ctx.ep.nodes[i];
-		u64 paths = gpe_paths_to(node, enode->id, enode->inc), rest;
 		u8 was = enode->path;
 
-		for (rest = paths; rest; rest &= rest - 1)
-			node->path[__ffs64(rest)].view_rank = i;
-		enode->path = i == node->ctx.ep.self ?
-				      GPE_NO_PATH :
-				      gpe_paths_best(node, paths);
+		gpe_for_each_path_in(p, node,
+				     gpe_paths_to(node, enode->id, enode->inc))
+			p->view_rank = i;
+		enode->path =
+			i == node->ctx.ep.self ?
+				GPE_NO_PATH :
+				gpe_path_lookup(node, enode->id, enode->inc);
 		if (enode->path != was && was != GPE_NO_PATH &&
 		    enode->path != GPE_NO_PATH)
 			gpe_set_add(&node->path_changed, i);
@@ -128,15 +137,13 @@ bool gpe_path_has_dup_id(const struct gpe_node *node, const struct gpe_path *p)
 
 static void gpe_refuse(struct gpe_node *node, struct gpe_pkt *pkt)
 {
-	struct gpe_path *p = &node->path[pkt->path];
-
 	gpe_count(&node->ctx, GPE_CNT_DROP_DUP_ID);
-	p->refuse_reason = GPE_REFUSE_DUP_ID;
-	p->refuse_inc = pkt->src_inc;
+	node->path[pkt->path].refuse_inc = pkt->src_inc;
 	gpe_path_note_dup_id(node, pkt);
-	node->detect->refuse_due |= BIT_ULL(pkt->path);
+	node->detect->due[GPE_TX_REFUSE] |= BIT_ULL(pkt->path);
 }
 
+/* Forget the previous node. The rest of @p->hb comes from the current heartbeat. */
 static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 {
 	p->up = false;
@@ -147,15 +154,7 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 	p->foreign_ns = 0;
 	p->hb.rx_ns = 0;
 	p->hb.seq_ns = 0;
-	p->hb.epoch = 0;
-	p->hb.max_epoch = 0;
-	p->rtt.smoothed_ns = 0;
-	p->rtt.var_ns = 0;
-	p->rtt.sampled_ns = 0;
-	p->rtt.pauses = 0;
-	p->rtt.paused_ns = 0;
-	p->hb.lag_ns = 0;
-	p->hb.response_ns = 0;
+	memset(&p->rtt, 0, sizeof(p->rtt));
 	p->salt = gpe_random64(&node->ctx);
 }
 
@@ -173,7 +172,7 @@ static bool gpe_path_challenge(struct gpe_node *node, struct gpe_path *p,
 	    p->claim_inc == pkt->src_inc && sent <= node->ctx.now &&
 	    sent >= p->claim_ns)
 		return true;
-	node->detect->challenge_due |= BIT_ULL(pkt->path);
+	node->detect->due[GPE_TX_CHALLENGE] |= BIT_ULL(pkt->path);
 	gpe_count(&node->ctx, GPE_CNT_DROP_INC);
 	return false;
 }
@@ -240,11 +239,11 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 		by_id[i] &= ~BIT_ULL(pkt->path);
 	by_id[p->id % GPE_PATHS_MAX] |= BIT_ULL(pkt->path);
 	gpe_multihome_learn(node, pkt->path);
-	node->detect->probe_due |= BIT_ULL(pkt->path);
+	node->detect->due[GPE_TX_PROBE] |= BIT_ULL(pkt->path);
 	/*
 	 * Introduce ourselves now instead of with the next periodic heartbeat.
 	 */
-	node->detect->hb_due |= BIT_ULL(pkt->path);
+	node->detect->due[GPE_TX_HB] |= BIT_ULL(pkt->path);
 	return true;
 }
 
@@ -272,4 +271,31 @@ void gpe_path_set_up(struct gpe_node *node, u32 path, bool up)
 		p->foreign_ns = 0;
 	}
 	node->act_peers |= BIT_ULL(path);
+}
+
+/* ---- flap damping (compare RFC 2439) ---- */
+
+/* A node that leaves the view sooner than this after joining has flapped. */
+#define GPE_FLAP_RESET_NS (60000 * GPE_MS)
+
+void gpe_flap_hold_off(struct gpe_node *node, struct gpe_path *p)
+{
+	p->flap.holdoff_ns = clamp_t(u64, 2 * p->flap.holdoff_ns,
+				     GPE_FLAP_MIN_NS, GPE_FLAP_MAX_NS);
+	p->flap.until = node->ctx.now + p->flap.holdoff_ns;
+}
+
+void gpe_flap_account(struct gpe_node *node, struct gpe_path *p)
+{
+	bool in = p->view_rank != GPE_NO_PATH && !p->departed;
+
+	if (in && !p->flap.in_view)
+		p->flap.joined_ns = node->ctx.now;
+	if (!in && p->flap.in_view) {
+		if (node->ctx.now - p->flap.joined_ns >= GPE_FLAP_RESET_NS)
+			p->flap.holdoff_ns = 0;
+		else
+			gpe_flap_hold_off(node, p);
+	}
+	p->flap.in_view = in;
 }

@@ -4,17 +4,27 @@
 #define GPE_DETECT_PATH_H
 
 #include "gpe.h"
-#include "base/ctx.h"
+#include "base/node.h"
 #include "wire/packet.h"
 #include "detect/failover.h"
-#include "detect/flap.h"
 #include "detect/heartbeat.h"
 #include "detect/lease.h"
 #include "detect/multihome.h"
 #include "detect/pmtu.h"
 #include "detect/timeout.h"
 
-/* A remote address, and the node that was last identified there. */
+/* Flap damping state of the node on a path. */
+struct gpe_path_flap {
+	bool in_view; /* the node was in the view when the epoch began */
+	u64 joined_ns; /* when the node last joined the view */
+	u64 holdoff_ns; /* length of the last readmission delay */
+	u64 until; /* the node is not admitted before this time */
+};
+
+/*
+ * A remote address, and the node that was last identified there. @two_way implies
+ * @up, which implies @used and not @departed. An unused path has no id or rank.
+ */
 struct gpe_path {
 	bool used;
 	bool discovered;	/* added by a HELLO, not by configuration */
@@ -39,7 +49,6 @@ struct gpe_path {
 	u32 dup_id;		/* duplicate node id seen on this path */
 	u64 dup_first_ns;	/* when the duplicate id was first seen */
 	u64 dup_last_ns;
-	u8 refuse_reason;	/* reason code of the pending REFUSE packet */
 	u64 refuse_inc; /* incarnation that the REFUSE is addressed to */
 
 	struct gpe_path_hb hb;
@@ -50,11 +59,23 @@ struct gpe_path {
 	struct gpe_path_flap flap;
 };
 
+/* Packets that can be due on a path, in order of transmission. */
+enum gpe_detect_tx {
+	GPE_TX_HB,
+	GPE_TX_ECHO, /* the heartbeat that replies to a probe */
+	GPE_TX_PROBE,
+	GPE_TX_CHALLENGE, /* a probe for a new incarnation */
+	GPE_TX_REFUSE,
+	GPE_TX_HELLO, /* has no path; uses bit 0 */
+	GPE_TX_PMTU_PROBE,
+	GPE_TX_DATA_ACK, /* the reply to a data probe */
+	GPE_TX_DATA_PROBE,
+	GPE_TX_N
+};
+
 /**
  * struct gpe_detect - per-node state of the failure detector
- * @hb_due, @probe_due, @echo_due, @refuse_due: paths with a pending heartbeat,
- *	probe, probe reply or REFUSE
- * @challenge_due: paths with a pending probe for a new incarnation
+ * @due: for each enum gpe_detect_tx, the paths on which that packet is due
  * @silence_floor_ns: silence before this time (new epoch, pause) is ignored
  * @silent: ranks that have exceeded the suspicion timeout
  * @restarted: ranks that another incarnation has replaced
@@ -70,11 +91,7 @@ struct gpe_path {
 struct gpe_detect {
 	struct gpe_timer hb_timer;
 	struct gpe_timer check_timer;
-	u64 hb_due;
-	u64 probe_due;
-	u64 echo_due;
-	u64 refuse_due;
-	u64 challenge_due;
+	u64 due[GPE_TX_N];
 	u64 silence_floor_ns;
 	struct gpe_set silent;
 	struct gpe_set restarted;
@@ -90,14 +107,43 @@ struct gpe_detect {
 	struct gpe_pkt_hb hb;
 };
 
+/* Iterate @p over the path table, which may have unused entries. */
+#define gpe_for_each_path(p, node) \
+	for ((p) = (node)->path; (p) < (node)->path + (node)->paths_end; (p)++)
+
+/* Iterate @p over a snapshot of the mask @paths. */
+#define gpe_for_each_path_in(p, node, paths)                             \
+	for (u64 p##_left = (paths);                                     \
+	     p##_left && ((p) = &(node)->path[__ffs64(p##_left)], true); \
+	     p##_left &= p##_left - 1)
+
+static inline u64 gpe_path_bit(const struct gpe_node *node,
+			       const struct gpe_path *p)
+{
+	return BIT_ULL(p - node->path);
+}
+
+/* Return true if gpe_detect_output() has packets to send. */
+static inline bool gpe_detect_pending(const struct gpe_node *node)
+{
+	u64 due = 0;
+	u32 i;
+
+	for (i = 0; i < GPE_TX_N; i++)
+		due |= node->detect->due[i];
+	return due;
+}
+
+/* Return the mask of the paths that are up. */
+u64 gpe_paths_up(const struct gpe_node *node);
 /* Return the suspected nodes: silent, restarted, or departed by GOODBYE. */
 struct gpe_set gpe_detect_suspects(const struct gpe_node *node);
-/* Return the ranks that have sent GOODBYE. */
-struct gpe_set gpe_detect_departed(const struct gpe_node *node);
 /* Recompute the rank on each path, and the best path to each rank. */
 void gpe_path_update_ranks(struct gpe_node *node);
 /* Return the mask of all paths to the given incarnation. */
 u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc);
+/* Return true if one of @paths leads to a node with @id. */
+bool gpe_paths_have_id(const struct gpe_node *node, u64 paths, u32 id);
 /* Return the best path to the given incarnation, or GPE_NO_PATH. */
 u8 gpe_path_lookup(const struct gpe_node *node, u32 id, u64 inc);
 /* Record that the sender of @pkt has a duplicate node id. */
@@ -115,5 +161,15 @@ bool gpe_path_has_dup_id(const struct gpe_node *node, const struct gpe_path *p);
 bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Mark @path as up or down, and schedule GPE_ACT_PEER if that is a change. */
 void gpe_path_set_up(struct gpe_node *node, u32 path, bool up);
+/*
+ * Start a hold-off for the node at @p, during which it cannot join. Successive
+ * hold-offs double from GPE_FLAP_MIN_NS to GPE_FLAP_MAX_NS.
+ */
+void gpe_flap_hold_off(struct gpe_node *node, struct gpe_path *p);
+/*
+ * Track whether the node at @p has joined or left with the new epoch, and start
+ * a readmission delay (hold-off) if it left soon after joining.
+ */
+void gpe_flap_account(struct gpe_node *node, struct gpe_path *p);
 
 #endif /* GPE_DETECT_PATH_H */

@@ -42,7 +42,7 @@ void gpe_pmtu_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent)
 	if (p->pmtu.clamp && (sent & 1) && sent == p->pmtu.raise_ns) {
 		p->pmtu.clamp = 0;
 		p->pmtu.raises++;
-		node->act_clamp |= BIT_ULL(p - node->path);
+		node->act_clamp |= gpe_path_bit(node, p);
 	}
 	if (sent & 1)
 		gpe_pmtu_confirm(node, p);
@@ -68,7 +68,7 @@ void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size)
 	/* The loss so far was due to size, not to rate. */
 	if (p->view_rank < node->ctx.ep.n)
 		gpe_set_del(&node->ctx.paced, p->view_rank);
-	node->act_clamp |= BIT_ULL(p - node->path);
+	node->act_clamp |= gpe_path_bit(node, p);
 }
 
 /* Return true if @p drops large datagrams; @stalled lowers the threshold. */
@@ -83,19 +83,20 @@ static bool gpe_pmtu_blackhole(const struct gpe_node *node,
 
 void gpe_pmtu_tick(struct gpe_node *node)
 {
-	u32 i;
+	u64 *due = &node->detect->due[GPE_TX_PMTU_PROBE];
+	struct gpe_path *p;
 
-	for (i = 0; i < node->paths_end; i++) {
-		struct gpe_path *p = &node->path[i];
+	gpe_for_each_path(p, node) {
 		u32 size = gpe_pmtu_size(p);
 		bool stalled = p->fo.stall_seen_ns &&
 			       node->ctx.now - p->fo.stall_seen_ns <
 				       2 * GPE_RTO_MAX_NS;
 
 		if (p->up && gpe_pmtu_raise_due(node, p))
-			node->pmtu_probe_due |= BIT_ULL(i);
-		if (!p->used || !p->up || size <= GPE_PMTU_MIN ||
-		    node->ctx.now - p->pmtu.probe_ns < gpe_path_rto(node, i))
+			*due |= gpe_path_bit(node, p);
+		if (!p->up || size <= GPE_PMTU_MIN ||
+		    node->ctx.now - p->pmtu.probe_ns <
+			    gpe_path_rto(node, p - node->path))
 			continue;
 		if (!stalled &&
 		    (size <= GPE_PMTU_BASE ||
@@ -110,31 +111,19 @@ void gpe_pmtu_tick(struct gpe_node *node)
 				       size > GPE_PMTU_BASE ? GPE_PMTU_BASE :
 							      GPE_PMTU_MIN);
 		else
-			node->pmtu_probe_due |= BIT_ULL(i);
+			*due |= gpe_path_bit(node, p);
 	}
 }
 
-static bool gpe_pmtu_probe_send(struct gpe_node *node, u32 path)
+bool gpe_pmtu_probe_send(struct gpe_node *node, struct gpe_path *to)
 {
-	struct gpe_path *to = &node->path[path];
-	u8 *p = gpe_send_begin(&node->ctx, BIT_ULL(path),
-			       GPE_WIRE_HDR + GPE_PROBE_LEN);
 	bool raise = gpe_pmtu_raise_due(node, to);
 	u32 size = raise ? to->pmtu.unclamped : gpe_pmtu_size(to);
-	struct gpe_act_send *send;
-	u32 len;
 
-	if (!p)
+	size = min_t(u32, size, GPE_DGRAM_MAX);
+	if (!gpe_probe_send(node, to, to->inc,
+			    size - GPE_WIRE_HDR - GPE_PROBE_LEN))
 		return false;
-	send = &node->ctx.out->act[node->ctx.out->n - 1].send;
-	send->pad =
-		min_t(u32, size, GPE_DGRAM_MAX) - GPE_WIRE_HDR - GPE_PROBE_LEN;
-	send->len = send->pad;
-	len = gpe_wire_open(&node->ctx, p, GPE_PK_PROBE, to->inc);
-	len += gpe_control_probe(p + len, (node->ctx.now | 1) ^ to->salt,
-				 send->pad);
-	gpe_wire_close(p, len);
-	gpe_send_end(&node->ctx, len);
 	if (raise)
 		to->pmtu.raise_ns = node->ctx.now | 1;
 	else
@@ -142,24 +131,14 @@ static bool gpe_pmtu_probe_send(struct gpe_node *node, u32 path)
 	return true;
 }
 
-void gpe_pmtu_output(struct gpe_node *node)
-{
-	if (!node->n_bearers || node->ctx.state == GPE_ST_STOPPED)
-		node->pmtu_probe_due = 0;
-	while (node->pmtu_probe_due &&
-	       gpe_pmtu_probe_send(node, __ffs64(node->pmtu_probe_due)))
-		node->pmtu_probe_due &= node->pmtu_probe_due - 1;
-}
-
 void gpe_pmtu_update_frag_len(struct gpe_node *node)
 {
-	u32 i, mtu, frag = GPE_FRAG_MAX;
+	u32 mtu = GPE_FRAG_MAX + GPE_FRAG_HDR;
+	const struct gpe_path *p;
 
-	for (i = 0; i < node->paths_end; i++) {
-		if (!node->path[i].used)
-			continue;
-		mtu = node->path[i].pmtu.route;
-		frag = min_t(u32, frag, mtu - min_t(u32, mtu, GPE_FRAG_HDR));
-	}
-	node->ctx.frag_len = max_t(u32, frag, GPE_FRAG_MIN) & ~7U;
+	gpe_for_each_path(p, node)
+		if (p->used)
+			mtu = min(mtu, p->pmtu.route);
+	mtu = max_t(u32, mtu, GPE_FRAG_MIN + GPE_FRAG_HDR);
+	node->ctx.frag_len = (mtu - GPE_FRAG_HDR) & ~7U;
 }

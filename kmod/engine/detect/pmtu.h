@@ -27,8 +27,8 @@ void gpe_pmtu_tick(struct gpe_node *node);
 void gpe_pmtu_confirm(struct gpe_node *node, struct gpe_path *p);
 /* Account for the reply to a probe with timestamp @sent (odd: a PMTU probe). */
 void gpe_pmtu_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent);
-/* Send the PMTU probes that are due. */
-void gpe_pmtu_output(struct gpe_node *node);
+/* Send a PMTU probe. Return false if the output is full. */
+bool gpe_pmtu_probe_send(struct gpe_node *node, struct gpe_path *to);
 /* Size message fragments for the smallest route MTU, at least GPE_FRAG_MIN. */
 void gpe_pmtu_update_frag_len(struct gpe_node *node);
 /* Return the effective MTU of @p: the clamp if set, else the route's MTU. */

@@ -111,30 +111,24 @@ const struct gpe_path *gpe_path_high_rtt(const struct gpe_node *node)
 	u64 detect = node->ctx.cfg.detect_ns;
 	/* Above a sixth, a lease outlasts the wait of a restarted grantor. */
 	u64 limit = min(detect, div_u64(max(detect, GPE_DETECT_NS), 6));
-	const struct gpe_path *far = NULL;
-	u32 i;
+	const struct gpe_path *p, *far = NULL;
 
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
-
-		if (p->used && p->up && p->view_rank < node->ctx.ep.n &&
+	gpe_for_each_path(p, node)
+		if (p->up && p->view_rank < node->ctx.ep.n &&
 		    p->rtt.smoothed_ns > (far ? far->rtt.smoothed_ns : limit))
 			far = p;
-	}
 	return far;
 }
 
 void gpe_rtt_update_response_max(struct gpe_node *node)
 {
 	u64 own = 0, advertised = 0;
+	const struct gpe_path *p;
 	bool far;
-	u32 i;
 
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
-
+	gpe_for_each_path(p, node) {
 		/* Skip silent nodes: nothing would correct a bad estimate. */
-		if (!p->used || !p->id || p->departed || !p->up)
+		if (!p->up)
 			continue;
 		own = max(own, gpe_rtt_rto(p));
 		advertised = max(advertised, p->hb.response_ns);

@@ -17,6 +17,20 @@ static_assert(GPE_WIRE_HDR + GPE_HB_LEN + GPE_NODES_MAX * GPE_HB_NODE_LEN +
 	      GPE_HDR_MAX);
 static_assert(GPE_WIRE_HDR + GPE_BALLOT_LEN + GPE_BLOB_PART <= GPE_HDR_MAX);
 
+u8 *gpe_control_begin(struct gpe_ctx *ctx, u64 paths, enum gpe_pkt_type type,
+		      u64 dst_inc)
+{
+	u8 *p = gpe_send_begin(ctx, paths, GPE_HDR_MAX);
+
+	return p ? p + gpe_wire_open(ctx, p, type, dst_inc) : NULL;
+}
+
+void gpe_control_end(struct gpe_ctx *ctx, u8 *body, u32 len)
+{
+	gpe_wire_close(body - GPE_WIRE_HDR, GPE_WIRE_HDR + len);
+	gpe_send_end(ctx, GPE_WIRE_HDR + len);
+}
+
 bool gpe_host_ok(const char *host)
 {
 	u32 i;
@@ -65,9 +79,9 @@ u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad)
 	return GPE_PROBE_LEN;
 }
 
-u32 gpe_control_refuse(u8 *p, u8 reason)
+u32 gpe_control_refuse(u8 *p)
 {
-	p[0] = reason;
+	p[0] = GPE_REFUSE_DUP_ID;
 	return 1;
 }
 
@@ -93,7 +107,6 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	hb->lease_until = be32_to_cpu(w->lease_until);
 	hb->lease_ms = be16_to_cpu(w->lease_ms);
 	host = w->host_len;
-	hb->reason = 0;
 	if (hb->max_epoch >= GPE_EPOCH_LIMIT || hb->votes > GPE_VOTES_MAX ||
 	    hb->expected > GPE_EXPECTED_MAX ||
 	    hb->view_votes > GPE_VOTES_MAX * GPE_NODES_MAX ||
@@ -241,7 +254,6 @@ int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	case GPE_PK_REFUSE:
 		if (len != 1)
 			return len ? GPE_MALFORMED : GPE_SHORT;
-		pkt->hb.reason = p[0];
 		return p[0] == GPE_REFUSE_DUP_ID ? 0 : GPE_MALFORMED;
 	default:
 		return gpe_ballot_decode(p, len, pkt);

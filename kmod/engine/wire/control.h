@@ -4,11 +4,7 @@
 #define GPE_WIRE_CONTROL_H
 
 #include "gpe.h"
-#include "wire/format.h"
-
-struct gpe_pkt;
-struct gpe_pkt_hb;
-struct gpe_pkt_ballot;
+#include "wire/packet.h"
 
 /* Sizes of a heartbeat, of each node that it lists, and of a Paxos message. */
 #define GPE_HB_LEN GPE_LEN(hb)
@@ -27,11 +23,16 @@ bool gpe_host_ok(const char *host);
  * packet. Return as gpe_wire_decode() does.
  */
 int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt);
+/* Start a packet to @paths. Return its body, or NULL if the output is full. */
+u8 *gpe_control_begin(struct gpe_ctx *ctx, u64 paths, enum gpe_pkt_type type,
+		      u64 dst_inc);
+/* Complete that packet, whose @body has @len bytes. */
+void gpe_control_end(struct gpe_ctx *ctx, u8 *body, u32 len);
 /* The encoders write a body at @p and return its length. */
 u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb);
 /* Encode a probe with a nonzero @nonce, which @pad bytes will follow. */
 u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad);
-u32 gpe_control_refuse(u8 *p, u8 reason);
+u32 gpe_control_refuse(u8 *p);
 /* Encode a Paxos message into up to GPE_HDR_MAX - GPE_WIRE_HDR bytes. */
 u32 gpe_control_ballot(u8 *p, const struct gpe_pkt_ballot *v);
 

@@ -169,11 +169,10 @@ enum gpe_hb_flags {
 	GPE_HBF_ALL = 31,
 };
 
-enum gpe_refuse {
-	GPE_REFUSE_DUP_ID = 1,
-};
+/* The body of REFUSE, its only reason. */
+#define GPE_REFUSE_DUP_ID 1
 
-/* Body of a heartbeat; PROBE and REFUSE use some of the fields. */
+/* Body of a heartbeat; PROBE uses some of the fields. */
 struct gpe_pkt_hb {
 	u64 max_epoch;
 	u64 nonce;		/* nonce of the probe replied to, or 0 */
@@ -186,7 +185,6 @@ struct gpe_pkt_hb {
 	u8 state;		/* enum gpe_state */
 	u8 rank;		/* sender's rank in its epoch */
 	u8 flags;
-	u8 reason;		/* REFUSE: enum gpe_refuse */
 	u32 lease_until; /* end of the requested lease; see detect/lease.c */
 	u32 lease_ms; /* its length; 0: the sender releases its grantors */
 	u32 pad;		/* PROBE: bytes of padding */

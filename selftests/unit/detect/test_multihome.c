@@ -41,6 +41,7 @@ static void learn(struct u_net *net, u32 path, u32 id, u64 inc)
 
 	node->path[path].id = id;
 	node->path[path].inc = inc;
+	node->detect->by_id[id % GPE_PATHS_MAX] |= BIT_ULL(path);
 	node->path[path].heard_ns = node->ctx.now;
 	gpe_multihome_learn(node, path);
 }

@@ -38,7 +38,6 @@
 #include "stream/store.h"
 #include "detect/heartbeat.h"
 #include "detect/discovery.h"
-#include "detect/flap.h"
 #include "detect/multihome.h"
 #include "detect/lease.h"
 #include "detect/pmtu.h"

@@ -197,7 +197,7 @@ static void small_fill(struct w_pkt *w, enum gpe_pkt_type type)
 	if (type == GPE_PK_PROBE)
 		n = gpe_control_probe(w->p + BODY, 0x1234567812345678ULL, 0);
 	if (type == GPE_PK_REFUSE)
-		n = gpe_control_refuse(w->p + BODY, GPE_REFUSE_DUP_ID);
+		n = gpe_control_refuse(w->p + BODY);
 	w_close(w, n, 0);
 }
 
@@ -236,7 +236,7 @@ static void gpe_control_refuse__round_trip(void **state)
 	small_fill(&w, GPE_PK_REFUSE);
 	w_cases(&w, cases, ARRAY_SIZE(cases));
 	assert_int_equal(w_decode(&w), 0);
-	assert_int_equal(w_out.hb.reason, GPE_REFUSE_DUP_ID);
+	assert_int_equal(w_out.type, GPE_PK_REFUSE);
 }
 
 static void gpe_control_ballot__round_trip(void **state)
