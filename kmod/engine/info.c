@@ -70,8 +70,8 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->groups = node->ctx.groups.n;
 	info->members = node->dir.quotas.members;
 	info->regions = node->ctx.regions.n;
-	info->ballots = node->ballots;
-	info->view_changes = node->view_changes;
+	info->ballots = node->ctx.counters[GPE_CNT_BALLOTS];
+	info->view_changes = node->ctx.counters[GPE_CNT_VIEW_CHANGES];
 	info->reason = !node->reason && far ? GPE_NODE_REASON_HIGH_RTT :
 					      node->reason;
 	info->no_lease =

@@ -66,7 +66,7 @@ static void gpe_timer_fire(struct gpe_node *node, struct gpe_timer *tm)
 		gpe_cluster_poll(node);
 		break;
 	case GPE_TM_VIEW:
-		gpe_cluster_timer(node, tm);
+		gpe_cluster_timer(node);
 		break;
 	}
 }
@@ -286,7 +286,7 @@ static void gpe_output(struct gpe_node *node, struct gpe_out *out,
 		gpe_paxos_msg_output(node);
 	if (node->ctx.opening.active) {
 		if (!gpe_epoch_output(node))
-			gpe_cluster_nomem(node);
+			gpe_cluster_rejoin(node, GPE_NODE_REASON_NOMEM);
 		gpe_cluster_check_lease(node);
 	}
 	out->more |= node->ctx.opening.active &&

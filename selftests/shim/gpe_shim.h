@@ -71,6 +71,13 @@ static inline void strscpy(char *to, const char *from, size_t size)
 	to[len] = 0;
 }
 
+static inline void sort(void *base, size_t n, size_t size,
+			int (*cmp)(const void *, const void *), void *swap_fn)
+{
+	assert(!swap_fn);
+	qsort(base, n, size, cmp);
+}
+
 static inline u32 hweight64(u64 x)
 {
 	return __builtin_popcountll(x);

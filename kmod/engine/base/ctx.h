@@ -241,6 +241,12 @@ static inline bool gpe_is_coordinator(const struct gpe_ctx *ctx)
 	return !ctx->ep.self;
 }
 
+/* Return the rank of a node in the current epoch, or -ENOENT. */
+static inline int gpe_rank_of(const struct gpe_ctx *ctx, u32 id, u64 inc)
+{
+	return gpe_epoch_rank(&ctx->ep, id, inc);
+}
+
 static inline void gpe_count(struct gpe_ctx *ctx, enum gpe_counter c)
 {
 	ctx->counters[c]++;

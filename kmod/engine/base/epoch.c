@@ -4,14 +4,26 @@
 #include "base/msg.h"
 #include "base/ctx.h"
 
-int gpe_rank_of(const struct gpe_ctx *ctx, u32 id, u64 inc)
+int gpe_epoch_rank(const struct gpe_epoch *ep, u32 id, u64 inc)
 {
 	u32 i;
 
-	for (i = 0; i < ctx->ep.n; i++)
-		if (ctx->ep.nodes[i].id == id && ctx->ep.nodes[i].inc == inc)
+	for (i = 0; i < ep->n; i++)
+		if (ep->nodes[i].id == id && ep->nodes[i].inc == inc)
 			return i;
 	return -ENOENT;
+}
+
+struct gpe_set gpe_epoch_omits(const struct gpe_epoch *next,
+			       const struct gpe_epoch *ep)
+{
+	struct gpe_set omitted = GPE_SET_NONE;
+	u32 i;
+
+	for (i = 0; i < ep->n; i++)
+		if (gpe_epoch_rank(next, ep->nodes[i].id, ep->nodes[i].inc) < 0)
+			gpe_set_add(&omitted, i);
+	return omitted;
 }
 
 bool gpe_majority(u32 votes, u32 total, bool half)
@@ -44,6 +56,11 @@ bool gpe_survivors_quorate(const struct gpe_epoch *ep, struct gpe_set mask)
 {
 	return gpe_majority(gpe_votes(ep, mask), ep->expected,
 			    ep->expected == 2);
+}
+
+bool gpe_can_continue(const struct gpe_epoch *ep, struct gpe_set mask)
+{
+	return gpe_quorum(ep, mask) && gpe_survivors_quorate(ep, mask);
 }
 
 u32 gpe_form_votes(const struct gpe_epoch *next)

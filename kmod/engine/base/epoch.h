@@ -155,8 +155,11 @@ struct gpe_set gpe_view_mask(const struct gpe_ctx *ctx,
 			     const struct gpe_view *view);
 struct gpe_set gpe_view_member_mask(const struct gpe_ctx *ctx,
 				    const struct gpe_view *view);
-/* Return the rank of a node in the current epoch, or -ENOENT. */
-int gpe_rank_of(const struct gpe_ctx *ctx, u32 id, u64 inc);
+/* Return the rank of a node in @ep, or -ENOENT. */
+int gpe_epoch_rank(const struct gpe_epoch *ep, u32 id, u64 inc);
+/* Return the ranks of @ep that are not in @next. */
+struct gpe_set gpe_epoch_omits(const struct gpe_epoch *next,
+			       const struct gpe_epoch *ep);
 /* Return the sum of the votes of the nodes in @mask. */
 u32 gpe_votes(const struct gpe_epoch *ep, struct gpe_set mask);
 /*
@@ -171,6 +174,8 @@ bool gpe_quorum(const struct gpe_epoch *ep, struct gpe_set mask);
  * expected; protocol.rst shows a split brain for larger numbers.
  */
 bool gpe_survivors_quorate(const struct gpe_epoch *ep, struct gpe_set mask);
+/* Return true if @mask can both decide the next view and be its survivors. */
+bool gpe_can_continue(const struct gpe_epoch *ep, struct gpe_set mask);
 /*
  * Return the rank of the node of @addr in the current epoch, or -ENOENT.
  * Initialise @cache to { .rank = -ENOENT }.

@@ -118,9 +118,7 @@ struct gpe_node {
 	bool quorate;
 	bool left_cluster;	/* has voted to found a new cluster */
 	u64 max_epoch;		/* highest epoch number seen */
-	u32 primary_votes;	/* votes of the last majority node view */
-	u64 ballots;
-	u64 view_changes;
+	u32 primary_votes; /* votes of the last majority node view */
 };
 
 static inline bool gpe_any_absent(const struct gpe_node *node)

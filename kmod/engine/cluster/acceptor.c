@@ -59,17 +59,6 @@ static bool gpe_instance_open(const struct gpe_node *node, u64 closing)
 	       node->ctx.state != GPE_ST_STOPPED;
 }
 
-static void gpe_report_cuts(struct gpe_node *node, u8 *p, u32 n,
-			    struct gpe_cut *cut)
-{
-	u32 i;
-
-	for (i = 0; i < n; i++) {
-		cut[i].holder = node->ctx.ep.self;
-		gpe_cut_put(p + i * GPE_CUT_LEN, &cut[i]);
-	}
-}
-
 /*
  * Encode a promise: the stream positions of this node and its accepted value.
  * Return NULL if memory is short or the promise is too large.
@@ -81,7 +70,7 @@ static struct gpe_blob *gpe_promise_build(struct gpe_node *node,
 	struct gpe_promise pr = { .epoch = node->ctx.ep.epoch };
 	struct gpe_cut *cut = NULL;
 	struct gpe_blob *blob;
-	u8 *p;
+	u32 i;
 
 	pr.max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
 	pr.accepted = acc->accepted;
@@ -105,20 +94,15 @@ static struct gpe_blob *gpe_promise_build(struct gpe_node *node,
 	}
 	blob = gpe_blob_new(gpe_promise_len(&pr));
 	if (blob) {
-		p = gpe_promise_put(blob->data, &pr);
-		gpe_report_cuts(node, p, pr.n_cut, cut);
+		u8 *p = gpe_promise_put(blob->data, &pr);
+
+		for (i = 0; i < pr.n_cut; i++) {
+			cut[i].holder = node->ctx.ep.self;
+			gpe_cut_put(p + i * GPE_CUT_LEN, &cut[i]);
+		}
 	}
 	gpe_free(cut);
 	return blob;
-}
-
-static void gpe_wedge(struct gpe_node *node)
-{
-	if (node->ctx.state != GPE_ST_NORMAL)
-		return;
-	node->ctx.state = GPE_ST_WEDGED;
-	node->reason = GPE_NODE_REASON_VIEW_CHANGE;
-	node->act_node = true;
 }
 
 bool gpe_acceptor_promise(struct gpe_node *node, u64 closing,
@@ -153,8 +137,11 @@ bool gpe_acceptor_promise(struct gpe_node *node, u64 closing,
 	gpe_blob_put(acc->report);
 	acc->report = report;
 	cl->max_ballot_nr = max(cl->max_ballot_nr, ballot->nr);
-	if (closing)
-		gpe_wedge(node);
+	if (closing && node->ctx.state == GPE_ST_NORMAL) {
+		node->ctx.state = GPE_ST_WEDGED;
+		node->reason = GPE_NODE_REASON_VIEW_CHANGE;
+		node->act_node = true;
+	}
 	gpe_paxos_arm_timer(node);
 	return true;
 }
@@ -165,11 +152,8 @@ void gpe_acceptor_rx_prepare(struct gpe_node *node, struct gpe_pkt *pkt)
 	struct gpe_paxos_peer *peer = &node->cluster->peer[pkt->path];
 	const struct gpe_acceptor *acc = gpe_acceptor(node, v->closing);
 
-	if (v->closing && gpe_decision(node, v->closing)) {
-		peer->decision = v->closing;
-		gpe_paxos_queue(node, pkt->path, GPE_DUE_DECISION);
+	if (v->closing && gpe_decision_send(node, pkt->path, v->closing))
 		return;
-	}
 	if (!gpe_instance_open(node, v->closing)) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_STATE);
 		return;
@@ -217,17 +201,6 @@ bool gpe_acceptor_can_use(const struct gpe_node *node, u64 closing,
 	       !gpe_acceptor_preempted(acc, ballot);
 }
 
-static int gpe_value_find(const struct gpe_value *val, u32 id, u64 inc)
-{
-	u32 i;
-
-	for (i = 0; i < val->next.n; i++)
-		if (val->next.nodes[i].id == id &&
-		    val->next.nodes[i].inc == inc)
-			return i;
-	return -ENOENT;
-}
-
 /* Return true if the ranks in @val are consistent with the current epoch. */
 static bool gpe_value_matches_epoch(const struct gpe_node *node,
 				    const struct gpe_value *val)
@@ -236,16 +209,10 @@ static bool gpe_value_matches_epoch(const struct gpe_node *node,
 	struct gpe_set all = gpe_all(ep);
 	u32 i;
 
-	for (i = 0; i < val->next.n; i++) {
-		const struct gpe_epoch_node *enode = &val->next.nodes[i];
-
-		if (!gpe_set_has(val->survivors, i))
-			continue;
-		if (val->old_rank[i] >= ep->n ||
-		    ep->nodes[val->old_rank[i]].id != enode->id ||
-		    ep->nodes[val->old_rank[i]].inc != enode->inc)
+	gpe_set_for_each(i, val->survivors)
+		if (gpe_epoch_rank(ep, val->next.nodes[i].id,
+				   val->next.nodes[i].inc) != val->old_rank[i])
 			return false;
-	}
 	for (i = 0; i < val->n_cut; i++)
 		if (!gpe_set_subset(val->cut[i].region.mask, all))
 			return false;
@@ -260,10 +227,9 @@ static bool gpe_proposal_enter(struct gpe_node *node,
 			       const struct gpe_value *val)
 {
 	struct gpe_proposal *prop = &node->cluster->prop;
-	int rank = gpe_value_find(val, node->ctx.cfg.id, node->ctx.inc);
+	int rank = gpe_epoch_rank(&val->next, node->ctx.cfg.id, node->ctx.inc);
 
 	prop->included = rank >= 0;
-	prop->newcomer = false;
 	if (!val->closing)
 		return true;
 	if (node->ctx.state == GPE_ST_JOINING) {
@@ -275,13 +241,9 @@ static bool gpe_proposal_enter(struct gpe_node *node,
 		return false;
 	if (!prop->included)
 		return true;
-	if (!gpe_set_has(val->survivors, rank) ||
-	    val->old_rank[rank] != node->ctx.ep.self)
-		return false;
-	if (gpe_cut_set(&node->ctx, val->cut, val->n_cut))
-		return false;
-	prop->cut_set = true;
-	return true;
+	prop->cut_set = gpe_set_has(val->survivors, rank) &&
+			!gpe_cut_set(&node->ctx, val->cut, val->n_cut);
+	return prop->cut_set;
 }
 
 bool gpe_acceptor_rx_proposal(struct gpe_node *node, u8 path, u64 closing,
@@ -315,13 +277,12 @@ bool gpe_acceptor_rx_proposal(struct gpe_node *node, u8 path, u64 closing,
 		gpe_lease_proposed(node, &cl->val.next, !closing);
 		cl->contact_ns = node->ctx.now;
 		gpe_paxos_arm_timer(node);
+		gpe_acceptor_check_ready(node);
 	} else {
 		gpe_blob_put(snapshot);
 		gpe_proposal_drop(node);
 	}
 	gpe_value_free(&cl->val);
-	if (ok)
-		gpe_acceptor_check_ready(node);
 	return ok;
 }
 
@@ -335,7 +296,7 @@ void gpe_acceptor_check_ready(struct gpe_node *node)
 		return;
 	if (prop->newcomer) {
 		if (!prop->snapshot) {
-			gpe_reasm_fetch(node, prop->path, GPE_BK_DIR);
+			gpe_reasm_fetch_snapshot(node);
 			return;
 		}
 	} else if (!prop->cut_set || !gpe_cut_complete(&node->ctx)) {
@@ -346,16 +307,6 @@ void gpe_acceptor_check_ready(struct gpe_node *node)
 	gpe_paxos_arm_timer(node);
 }
 
-void gpe_acceptor_rx_snapshot(struct gpe_node *node, struct gpe_blob *blob)
-{
-	struct gpe_proposal *prop = &node->cluster->prop;
-
-	if (!prop->newcomer || prop->snapshot)
-		return;
-	prop->snapshot = gpe_blob_get(blob);
-	gpe_acceptor_check_ready(node);
-}
-
 u64 gpe_acceptor_progress(const struct gpe_node *node)
 {
 	const struct gpe_proposal *prop = &node->cluster->prop;
@@ -364,7 +315,8 @@ u64 gpe_acceptor_progress(const struct gpe_node *node)
 	u32 i;
 
 	if (prop->newcomer)
-		return gpe_reasm_progress(node, prop->path);
+		return gpe_reasm_progress(
+			&node->cluster->peer[prop->path].reasm);
 	list_for_each_entry(rgn, &node->ctx.regions.list, all)
 		for (i = 0; i < rgn->n; i++)
 			if (rgn->stream[i].cut != U64_MAX)

@@ -59,8 +59,6 @@ bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 			 struct gpe_blob *blob);
 /* Send READY to the proposer if the flush is complete at this node. */
 void gpe_acceptor_check_ready(struct gpe_node *node);
-/* Store the directory snapshot that this node has fetched as a newcomer. */
-void gpe_acceptor_rx_snapshot(struct gpe_node *node, struct gpe_blob *blob);
 /*
  * Return a counter that changes while the flush progresses: snapshot parts
  * received at a newcomer, stream items received at a survivor.

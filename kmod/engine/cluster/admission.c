@@ -21,20 +21,19 @@
 static u32 gpe_admission_fit(const struct gpe_node *node, u64 *paths, u32 votes,
 			     u32 floor)
 {
-	u64 was, rest;
+	const struct gpe_path *p;
+	u64 was;
 	u32 sum;
 
 	do {
 		was = *paths;
-		for (sum = votes, rest = was; rest; rest &= rest - 1)
-			sum += node->path[__ffs64(rest)].hb.votes;
-		for (rest = was; rest; rest &= rest - 1) {
-			u32 expected = node->path[__ffs64(rest)].hb.expected;
-
-			if (expected > floor &&
-			    !gpe_majority(sum, expected, false))
-				*paths &= ~BIT_ULL(__ffs64(rest));
-		}
+		sum = votes;
+		gpe_for_each_path_in(p, node, was)
+			sum += p->hb.votes;
+		gpe_for_each_path_in(p, node, was)
+			if (p->hb.expected > floor &&
+			    !gpe_majority(sum, p->hb.expected, false))
+				*paths &= ~gpe_path_bit(node, p);
 	} while (*paths != was);
 	return sum;
 }

@@ -36,8 +36,7 @@ static bool gpe_path_in_other_epoch(const struct gpe_node *node,
 
 bool gpe_path_in_epoch(const struct gpe_node *node, const struct gpe_path *p)
 {
-	return p->used && p->up && !p->departed &&
-	       p->view_rank < node->ctx.ep.n &&
+	return p->up && p->view_rank < node->ctx.ep.n &&
 	       p->hb.epoch <= node->ctx.ep.epoch &&
 	       !(p->hb.flags & GPE_HBF_LEFT_CLUSTER) &&
 	       !gpe_path_in_other_epoch(node, p);
@@ -46,21 +45,14 @@ bool gpe_path_in_epoch(const struct gpe_node *node, const struct gpe_path *p)
 struct gpe_set gpe_ranks_reachable(const struct gpe_node *node)
 {
 	struct gpe_set reachable = GPE_SET_NONE;
-	u32 i;
+	const struct gpe_path *p;
 
-	for (i = 0; i < node->paths_end; i++)
-		if (gpe_path_in_epoch(node, &node->path[i]) &&
-		    node->path[i].two_way)
-			gpe_set_add(&reachable, node->path[i].view_rank);
+	gpe_for_each_path(p, node)
+		if (p->two_way && gpe_path_in_epoch(node, p))
+			gpe_set_add(&reachable, p->view_rank);
 	reachable = gpe_set_minus(reachable, gpe_detect_suspects(node));
 	gpe_set_add(&reachable, node->ctx.ep.self);
 	return reachable;
-}
-
-bool gpe_has_quorum(const struct gpe_node *node)
-{
-	return !gpe_set_empty(
-		gpe_clique_select(node, gpe_ranks_reachable(node)));
 }
 
 u64 gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask)
@@ -82,24 +74,13 @@ static bool gpe_paths_linked(const struct gpe_node *node, u32 a, u32 b)
 			  (node->path[b].reaches & BIT_ULL(a)));
 }
 
-bool gpe_path_linked_to_all(const struct gpe_node *node, u32 path, u64 paths)
-{
-	for (; paths; paths &= paths - 1)
-		if (!gpe_paths_linked(node, path, __ffs64(paths)))
-			return false;
-	return true;
-}
-
 bool gpe_paths_are_clique(const struct gpe_node *node, u64 paths)
 {
-	u64 rest;
+	const struct gpe_path *p;
 
-	for (rest = paths; rest; rest &= rest - 1) {
-		u32 path = __ffs64(rest);
-
-		if (paths & ~(node->path[path].reaches | BIT_ULL(path)))
+	gpe_for_each_path_in(p, node, paths)
+		if (paths & ~(p->reaches | gpe_path_bit(node, p)))
 			return false;
-	}
 	return true;
 }
 
@@ -107,8 +88,7 @@ bool gpe_formation_candidate(const struct gpe_node *node, u32 path)
 {
 	const struct gpe_path *p = &node->path[path];
 
-	return p->used && p->up && !p->departed && p->two_way && p->id &&
-	       p->id != node->ctx.cfg.id &&
+	return p->two_way && p->id != node->ctx.cfg.id &&
 	       (p->hb.state == GPE_ST_JOINING ||
 		p->hb.state == GPE_ST_SUSPENDED) &&
 	       gpe_path_lookup(node, p->id, p->inc) == path;
@@ -116,23 +96,13 @@ bool gpe_formation_candidate(const struct gpe_node *node, u32 path)
 
 bool gpe_clique_can_add(const struct gpe_node *node, u32 path, u64 paths)
 {
-	const struct gpe_path *p = &node->path[path];
-
-	return p->up && p->two_way && gpe_path_linked_to_all(node, path, paths);
+	for (; paths; paths &= paths - 1)
+		if (!gpe_paths_linked(node, path, __ffs64(paths)))
+			return false;
+	return node->path[path].two_way;
 }
 
 /* ---- maximum-weight clique ---- */
-
-/* Return the path to @rank, or GPE_NO_PATH if the link is not two-way. */
-static u32 gpe_rank_path(const struct gpe_node *node, u32 rank)
-{
-	u8 path = node->ctx.ep.nodes[rank].path;
-
-	if (path >= GPE_PATHS_MAX || node->path[path].view_rank != rank ||
-	    !gpe_clique_can_add(node, path, 0))
-		return GPE_NO_PATH;
-	return path;
-}
 
 /* Build the adjacency sets of the ranks in @ranks. */
 static void gpe_clique_graph(const struct gpe_node *node, struct gpe_set ranks)
@@ -149,12 +119,6 @@ static void gpe_clique_graph(const struct gpe_node *node, struct gpe_set ranks)
 					     node->ctx.ep.nodes[other].path))
 				gpe_set_add(&clique->adjacent[rank], other);
 	}
-}
-
-static bool gpe_clique_quorate(const struct gpe_node *node, struct gpe_set set)
-{
-	return gpe_quorum(&node->ctx.ep, set) &&
-	       gpe_survivors_quorate(&node->ctx.ep, set);
 }
 
 u32 gpe_clique_weight(const struct gpe_node *node, struct gpe_set set)
@@ -183,7 +147,7 @@ static struct gpe_set gpe_clique_search(const struct gpe_node *node,
 		u32 first;
 
 		if (gpe_clique_weight(node, all) <= best_weight ||
-		    !gpe_clique_quorate(node, all)) {
+		    !gpe_can_continue(&node->ctx.ep, all)) {
 			n--;
 			continue;
 		}
@@ -208,15 +172,14 @@ struct gpe_set gpe_clique_select(const struct gpe_node *node,
 				 struct gpe_set cand)
 {
 	struct gpe_set ranks = GPE_SET_NONE, set;
-	u32 rank;
+	const struct gpe_path *p;
 
-	gpe_set_del(&cand, node->ctx.ep.self);
-	gpe_set_for_each(rank, cand)
-		if (gpe_rank_path(node, rank) != GPE_NO_PATH)
-			gpe_set_add(&ranks, rank);
+	gpe_for_each_path_in(p, node, gpe_ranks_paths(node, cand))
+		if (p->two_way && p->view_rank < node->ctx.ep.n)
+			gpe_set_add(&ranks, p->view_rank);
 	set = ranks;
 	gpe_set_add(&set, node->ctx.ep.self);
-	if (!gpe_clique_quorate(node, set))
+	if (!gpe_can_continue(&node->ctx.ep, set))
 		return GPE_SET_NONE;
 	if (gpe_paths_are_clique(node, gpe_ranks_paths(node, ranks)))
 		return set;
@@ -230,8 +193,7 @@ bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 {
 	const struct gpe_path *p = &node->path[path];
 
-	return p->used && p->up && !p->departed && p->two_way &&
-	       p->hb.state == GPE_ST_JOINING &&
+	return p->two_way && p->hb.state == GPE_ST_JOINING &&
 	       p->view_rank >= node->ctx.ep.n && p->id != node->ctx.cfg.id &&
 	       p->hb.joining_ns &&
 	       node->ctx.now - p->hb.joining_ns >= GPE_GATHER_NS &&
@@ -283,16 +245,13 @@ bool gpe_component_is_foreign(const struct gpe_node *node,
 static bool gpe_reaches_component(const struct gpe_node *node,
 				  const struct gpe_path *p)
 {
-	u32 i, votes = 0;
+	const struct gpe_path *q;
+	u32 votes = 0;
 
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *q = &node->path[i];
-
-		if (q->used && q->up && q->two_way &&
-		    q->hb.epoch == p->hb.epoch &&
-		    gpe_path_lookup(node, q->id, q->inc) == i)
+	gpe_for_each_path(q, node)
+		if (q->two_way && q->hb.epoch == p->hb.epoch &&
+		    gpe_path_lookup(node, q->id, q->inc) == q - node->path)
 			votes += q->hb.votes;
-	}
 	return p->two_way && votes >= p->hb.view_votes;
 }
 
@@ -310,14 +269,12 @@ bool gpe_component_yields_to(const struct gpe_node *node,
 
 bool gpe_component_must_yield(const struct gpe_node *node)
 {
-	u32 i;
+	const struct gpe_path *p;
 
-	for (i = 0; i < GPE_PATHS_MAX && !node->ctx.ep.expected; i++) {
-		const struct gpe_path *p = &node->path[i];
-
-		if (p->used && p->up && gpe_component_is_foreign(node, p) &&
+	gpe_for_each_path(p, node)
+		if (!node->ctx.ep.expected && p->up &&
+		    gpe_component_is_foreign(node, p) &&
 		    gpe_component_yields_to(node, p))
 			return true;
-	}
 	return false;
 }

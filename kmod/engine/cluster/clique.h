@@ -36,8 +36,6 @@ struct gpe_set gpe_clique_select(const struct gpe_node *node,
 				 struct gpe_set cand);
 /* Return this node and the unsuspected ranks that are linked to it. */
 struct gpe_set gpe_ranks_reachable(const struct gpe_node *node);
-/* Return true if this node is in a fully connected set that has a quorum. */
-bool gpe_has_quorum(const struct gpe_node *node);
 /* Return true if the node at @path can form a new cluster with this node. */
 bool gpe_formation_candidate(const struct gpe_node *node, u32 path);
 /*
@@ -51,8 +49,6 @@ bool gpe_path_in_epoch(const struct gpe_node *node, const struct gpe_path *p);
 u64 gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask);
 /* Return true if the nodes at @paths are pairwise linked. */
 bool gpe_paths_are_clique(const struct gpe_node *node, u64 paths);
-/* Return true if the node at @path is linked to every node at @paths. */
-bool gpe_path_linked_to_all(const struct gpe_node *node, u32 path, u64 paths);
 /*
  * Detect a split brain: return true if the node at @p is in another quorate
  * component to which this node's component might have to yield.

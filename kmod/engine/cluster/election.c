@@ -40,15 +40,13 @@ static bool gpe_cluster_asymmetric(const struct gpe_node *node)
  */
 static bool gpe_peer_reaches_none(const struct gpe_node *node)
 {
-	u64 paths = gpe_ranks_paths(node, gpe_all(&node->ctx.ep)), rest;
+	u64 paths = gpe_ranks_paths(node, gpe_all(&node->ctx.ep));
+	const struct gpe_path *p;
 
-	for (rest = paths; rest; rest &= rest - 1) {
-		const struct gpe_path *p = &node->path[__ffs64(rest)];
-
+	gpe_for_each_path_in(p, node, paths)
 		if (gpe_path_in_epoch(node, p) && !p->two_way &&
 		    p->hb.epoch == node->ctx.ep.epoch && !(p->reaches & paths))
 			return true;
-	}
 	return false;
 }
 
@@ -109,21 +107,17 @@ static bool gpe_led_by_other(const struct gpe_node *node, u64 closing)
 {
 	const struct gpe_cluster *cl = node->cluster;
 	const struct gpe_acceptor *acc = &cl->acc[closing != 0];
-	u32 i;
+	const struct gpe_path *p;
 
 	if (!acc->promised.id || acc->promised.id == node->ctx.cfg.id ||
 	    acc->closing != closing || gpe_contact_lost(node))
 		return false;
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
-
-		if (p->used && p->id == acc->promised.id && p->up &&
-		    !p->departed && p->two_way)
+	gpe_for_each_path(p, node)
+		if (p->id == acc->promised.id && p->two_way)
 			return !closing ||
 			       (p->view_rank < node->ctx.ep.n &&
 				gpe_set_has(gpe_ranks_reachable(node),
 					    p->view_rank));
-	}
 	return false;
 }
 
@@ -133,18 +127,12 @@ static bool gpe_led_by_other(const struct gpe_node *node, u64 closing)
  */
 static bool gpe_decision_pending(const struct gpe_node *node)
 {
-	u32 i;
+	const struct gpe_path *p;
 
-	if (gpe_contact_lost(node))
-		return false;
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
-
-		if (p->used && p->up && p->two_way &&
-		    p->view_rank < node->ctx.ep.n &&
+	gpe_for_each_path(p, node)
+		if (p->two_way && p->view_rank < node->ctx.ep.n &&
 		    p->hb.epoch > node->ctx.ep.epoch)
-			return true;
-	}
+			return !gpe_contact_lost(node);
 	return false;
 }
 
@@ -158,8 +146,7 @@ static bool gpe_ballot_needed(struct gpe_node *node)
 	/* No ballot while the groups are still entering the new epoch. */
 	if (node->ctx.opening.active)
 		return false;
-	if (node->ctx.state == GPE_ST_WEDGED ||
-	    node->ctx.state == GPE_ST_SUSPENDED)
+	if (node->ctx.state != GPE_ST_NORMAL)
 		return !gpe_led_by_other(node, node->ctx.ep.epoch) &&
 		       !gpe_decision_pending(node);
 	if (gpe_set_intersects(gpe_detect_suspects(node),
@@ -220,47 +207,41 @@ static bool gpe_unlinked_senior_leads(const struct gpe_node *node, u32 rank,
 {
 	u8 path = node->ctx.ep.nodes[rank].path;
 	struct gpe_set set = gpe_set_minus(gpe_all(&node->ctx.ep), reachable);
+	const struct gpe_path *p;
 	bool alive = false;
-	u32 i;
 
 	if (path >= GPE_PATHS_MAX || node->path[path].departed)
 		return false;
 	if (node->path[path].up)
 		return node->path[path].hb.epoch == node->ctx.ep.epoch &&
 		       (node->path[path].hb.flags & GPE_HBF_QUORATE);
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
-
-		if (!p->used || p->view_rank >= node->ctx.ep.n ||
+	gpe_for_each_path(p, node) {
+		if (p->view_rank >= node->ctx.ep.n ||
 		    !gpe_set_has(reachable, p->view_rank) ||
 		    !(p->reaches & BIT_ULL(path)))
 			continue;
 		gpe_set_add(&set, p->view_rank);
 		alive = true;
 	}
-	return alive && gpe_quorum(&node->ctx.ep, set) &&
-	       gpe_survivors_quorate(&node->ctx.ep, set);
+	return alive && gpe_can_continue(&node->ctx.ep, set);
 }
 
 /*
- * Return the ranks linked to the node at @path. For a rank whose heartbeats do
- * not arrive here, trust the report of the node at @path.
+ * Return the ranks linked to the node at @p. For a rank whose heartbeats do
+ * not arrive here, trust the report of the node at @p.
  */
-static struct gpe_set gpe_ranks_linked_to(const struct gpe_node *node, u32 path)
+static struct gpe_set gpe_ranks_linked_to(const struct gpe_node *node,
+					  const struct gpe_path *p)
 {
-	const struct gpe_path *p = &node->path[path];
 	struct gpe_set mask = gpe_set_of(p->view_rank);
-	u64 rest;
+	const struct gpe_path *to;
 
 	gpe_set_add(&mask, node->ctx.ep.self);
-	for (rest = p->reaches; rest; rest &= rest - 1) {
-		const struct gpe_path *to = &node->path[__ffs64(rest)];
-
+	gpe_for_each_path_in(to, node, p->reaches)
 		if (to->view_rank < node->ctx.ep.n &&
-		    (!to->up || (to->reaches & BIT_ULL(path))))
+		    (!to->up || (to->reaches & gpe_path_bit(node, p))))
 			gpe_set_add(&mask, to->view_rank);
-	}
-	return mask;
+	return gpe_set_minus(mask, node->detect->departed);
 }
 
 /*
@@ -273,25 +254,22 @@ static struct gpe_set gpe_ranks_linked_to(const struct gpe_node *node, u32 path)
 static bool gpe_is_preferred_leader(const struct gpe_node *node)
 {
 	struct gpe_set reachable = gpe_ranks_reachable(node);
-	struct gpe_set departed = node->detect->departed;
+	const struct gpe_path *p;
 	u32 own_weight = gpe_clique_weight(node, reachable), i;
 
 	for (i = 0; i < node->ctx.ep.self; i++)
 		if (!gpe_set_has(reachable, i) &&
 		    gpe_unlinked_senior_leads(node, i, reachable))
 			return false;
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
+	gpe_for_each_path(p, node) {
 		u32 weight;
 
-		if (!p->used || p->view_rank >= node->ctx.ep.n ||
+		if (p->view_rank >= node->ctx.ep.n ||
 		    !gpe_set_has(reachable, p->view_rank) ||
 		    p->hb.epoch != node->ctx.ep.epoch ||
 		    !(p->hb.flags & GPE_HBF_QUORATE))
 			continue;
-		weight = gpe_clique_weight(
-			node,
-			gpe_set_minus(gpe_ranks_linked_to(node, i), departed));
+		weight = gpe_clique_weight(node, gpe_ranks_linked_to(node, p));
 		if (weight > own_weight ||
 		    (weight == own_weight && p->view_rank < node->ctx.ep.self))
 			return false;
@@ -301,14 +279,6 @@ static bool gpe_is_preferred_leader(const struct gpe_node *node)
 
 /* ---- the next epoch ---- */
 
-static void gpe_quorate_set(struct gpe_node *node, bool quorate)
-{
-	if (node->quorate != quorate) {
-		node->quorate = quorate;
-		node->act_node = true;
-	}
-}
-
 /* Return true if the nodes that have left or restarted have taken the quorum. */
 static bool gpe_quorum_gone(const struct gpe_node *node)
 {
@@ -317,7 +287,7 @@ static bool gpe_quorum_gone(const struct gpe_node *node)
 		gpe_set_minus(gpe_all(ep), gpe_set_or(node->detect->departed,
 						      node->detect->restarted));
 
-	return !gpe_quorum(ep, rest) || !gpe_survivors_quorate(ep, rest);
+	return !gpe_can_continue(ep, rest);
 }
 
 /*
@@ -349,9 +319,11 @@ static void gpe_quorum_lost(struct gpe_node *node)
 void gpe_election_check_epoch(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	bool quorate = gpe_has_quorum(node);
+	bool quorate = !gpe_set_empty(
+		gpe_clique_select(node, gpe_ranks_reachable(node)));
 
-	gpe_quorate_set(node, quorate);
+	node->act_node |= node->quorate != quorate;
+	node->quorate = quorate;
 	if (!quorate) {
 		gpe_quorum_lost(node);
 		return;
@@ -359,11 +331,9 @@ void gpe_election_check_epoch(struct gpe_node *node)
 	cl->elect.quorum_lost_ns = 0;
 	if (cl->proposer.phase != GPE_PH_IDLE)
 		return;
-	if (!gpe_ballot_needed(node)) {
+	if (!gpe_ballot_needed(node))
 		cl->elect.defer_until = 0;
-		return;
-	}
-	if (gpe_may_lead_now(node, gpe_is_preferred_leader(node)))
+	else if (gpe_may_lead_now(node, gpe_is_preferred_leader(node)))
 		gpe_proposer_start(node, node->ctx.ep.epoch);
 }
 
@@ -371,17 +341,13 @@ void gpe_election_check_epoch(struct gpe_node *node)
 
 bool gpe_primary_reachable(const struct gpe_node *node)
 {
-	u32 i;
+	const struct gpe_path *p;
 
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
-
-		if (p->used && p->up && !p->departed && p->two_way &&
+	gpe_for_each_path(p, node)
+		if (p->two_way && (p->hb.flags & GPE_HBF_QUORATE) &&
 		    (p->hb.state == GPE_ST_NORMAL ||
-		     p->hb.state == GPE_ST_WEDGED) &&
-		    (p->hb.flags & GPE_HBF_QUORATE))
+		     p->hb.state == GPE_ST_WEDGED))
 			return true;
-	}
 	return false;
 }
 
@@ -400,7 +366,7 @@ static bool gpe_join_pending(const struct gpe_node *node)
 
 /*
  * Return true if the node at @p would rank before this node in a newly formed
- * cluster. The order must match gpe_voter_before().
+ * cluster. The order must match gpe_voter_cmp().
  */
 static bool gpe_formation_precedes(const struct gpe_node *node,
 				   const struct gpe_path *p)
@@ -423,13 +389,12 @@ static bool gpe_formation_preferred(const struct gpe_node *node, u64 paths)
 static bool gpe_formation_quorate(const struct gpe_node *node, u64 paths)
 {
 	u32 votes = node->ctx.cfg.votes, expected = gpe_expected_votes(node);
+	const struct gpe_path *p;
 
 	/* Without peers, only a setting shows that one vote is the whole cluster. */
 	if (expected == 1 && !node->ctx.cfg.expected_votes)
 		return false;
-	for (; paths; paths &= paths - 1) {
-		const struct gpe_path *p = &node->path[__ffs64(paths)];
-
+	gpe_for_each_path_in(p, node, paths) {
 		votes += p->hb.votes;
 		expected = max(expected, p->hb.expected);
 	}
@@ -443,27 +408,23 @@ static bool gpe_formation_quorate(const struct gpe_node *node, u64 paths)
 static bool gpe_formation_waits(struct gpe_node *node)
 {
 	struct gpe_election *elect = &node->cluster->elect;
-	u32 i;
+	const struct gpe_path *p;
 
 	if (!elect->formable_ns)
 		elect->formable_ns = node->ctx.now;
 	if (node->ctx.now - elect->formable_ns >= 3 * node->ctx.cfg.detect_ns)
 		return false;
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
-
-		if (p->used && p->up && p->hb.epoch &&
+	gpe_for_each_path(p, node)
+		if (p->up && p->hb.epoch &&
 		    !gpe_formation_candidate(node, gpe_path_lookup(node, p->id,
 								   p->inc)))
 			return true;
-	}
 	return false;
 }
 
 void gpe_election_check_formation(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	bool ready = false;
 	u64 paths;
 
 	if (node->ctx.now < cl->elect.form_after ||
@@ -472,14 +433,13 @@ void gpe_election_check_formation(struct gpe_node *node)
 		return;
 	paths = gpe_admission_formation(node);
 	if (gpe_primary_reachable(node) || gpe_join_pending(node) ||
-	    !gpe_formation_quorate(node, paths))
+	    !gpe_formation_quorate(node, paths)) {
 		cl->elect.formable_ns = 0;
-	else if (!gpe_formation_waits(node) && !gpe_led_by_other(node, 0))
-		ready = true;
-	if (!ready) {
 		cl->elect.defer_until = 0;
-		return;
-	}
-	if (gpe_may_lead_now(node, gpe_formation_preferred(node, paths)))
+	} else if (gpe_formation_waits(node) || gpe_led_by_other(node, 0)) {
+		cl->elect.defer_until = 0;
+	} else if (gpe_may_lead_now(node,
+				    gpe_formation_preferred(node, paths))) {
 		gpe_proposer_start(node, 0);
+	}
 }

@@ -1,25 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Node state machine:
- *
- *          formation decided, or admitted by a cluster
- *   JOINING ----------------------------------------> NORMAL <--------.
- *     ^                                               |  | promised   |
- *     |                                               |  v            | decided
- *     |            no quorum; see gpe_quorum_lost()   |  WEDGED ------+
- *     |       .---------------------------------------'  |            |
- *     |       v                                          | no quorum  |
- *     |   SUSPENDED <------------------------------------'            |
- *     |       |  |        quorum regained: the next view, or a        |
- *     |       |  '------------------- formation ----------------------'
- *     '-------' excluded from the view: rejoin as a new incarnation
- *
- * A formation is the Paxos decision that creates a new cluster. GPE_EV_GOODBYE
- * leads from any state to GPE_ST_STOPPED, which is final. A standalone node
- * (gpe_cfg.clustered) is a one-node cluster, in GPE_ST_NORMAL at once. Any other
- * node stays in GPE_ST_JOINING while it has no local UDP address (bearer).
- *
- * Members are suspended in any state in which the node has no lease.
+ * Node state machine. "State machines" in protocol.rst shows the states and their
+ * transitions.
  */
 #include "cluster/fsm.h"
 #include "base/epoch.h"
@@ -50,20 +32,19 @@
 
 /* ---- states ---- */
 
-static u64 gpe_new_inc(struct gpe_node *node)
-{
-	return (u64)gpe_random(&node->ctx, U32_MAX) << 32 |
-	       (gpe_random(&node->ctx, U32_MAX) + 1);
-}
-
 /* Discard the ballots and proposals of a Paxos instance that has ended. */
 static void gpe_cluster_reset(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
+	u32 i;
 
 	gpe_proposer_abort(node);
 	gpe_proposal_drop(node);
-	gpe_reasm_drop_all(node);
+	for (i = 0; i < node->paths_end; i++) {
+		gpe_reasm_drop(&cl->peer[i].reasm);
+		cl->peer[i].due = 0;
+	}
+	cl->due = 0;
 	gpe_acceptor_clear(&cl->acc[0]);
 	gpe_acceptor_clear(&cl->acc[1]);
 	memset(&cl->acc[1].promised, 0, sizeof(cl->acc[1].promised));
@@ -96,7 +77,6 @@ static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye)
 	node->ctx.state = GPE_ST_NORMAL;
 	node->quorate = true;
 	node->act_node = true;
-	node->view_changes++;
 	gpe_count(&node->ctx, GPE_CNT_VIEW_CHANGES);
 	gpe_cluster_reset(node);
 	gpe_detect_new_epoch(node);
@@ -137,7 +117,7 @@ void gpe_cluster_rejoin(struct gpe_node *node, enum gpe_node_reason reason)
 	if (node->ctx.ep.n > 1)
 		gpe_fault_suspended(node, reason);
 	gpe_epoch_drop(node);
-	node->ctx.inc = gpe_new_inc(node);
+	node->ctx.inc = gpe_random64(&node->ctx);
 	node->ctx.state = GPE_ST_JOINING;
 	node->reason = reason;
 	node->quorate = false;
@@ -151,11 +131,6 @@ void gpe_cluster_rejoin(struct gpe_node *node, enum gpe_node_reason reason)
 	gpe_paxos_arm_timer(node);
 	if (!node->ctx.cfg.clustered)
 		gpe_form_singleton(node);
-}
-
-void gpe_cluster_nomem(struct gpe_node *node)
-{
-	gpe_cluster_rejoin(node, GPE_NODE_REASON_NOMEM);
 }
 
 void gpe_cluster_suspend(struct gpe_node *node, enum gpe_node_reason reason)
@@ -199,32 +174,13 @@ void gpe_cluster_lease_changed(struct gpe_node *node)
 
 /* ---- view installation ---- */
 
-static int gpe_own_rank_in(const struct gpe_node *node,
-			   const struct gpe_value *val)
-{
-	u32 i;
-
-	for (i = 0; i < val->next.n; i++)
-		if (val->next.nodes[i].id == node->ctx.cfg.id &&
-		    val->next.nodes[i].inc == node->ctx.inc)
-			return i;
-	return -ENOENT;
-}
-
-static void gpe_epoch_assign(struct gpe_node *node, const struct gpe_value *val,
-			     u32 rank)
-{
-	node->ctx.ep = val->next;
-	node->ctx.ep.self = rank;
-}
-
 /*
- * Install the next node view on a node that is also in the closing epoch, and
- * so must hold all stream items up to the agreed cut. A node that is still
- * opening its epoch has made no promise, and cannot be such a survivor.
+ * Close the epoch on a node that is also in the next one, and so must hold all
+ * stream items up to the agreed cut. A node that is still opening its epoch has
+ * made no promise, and cannot be such a survivor.
  */
-static int gpe_install_survivor(struct gpe_node *node, struct gpe_value *val,
-				u32 rank)
+static int gpe_survivor_close(struct gpe_node *node, struct gpe_value *val,
+			      u32 rank)
 {
 	int ret;
 
@@ -235,48 +191,26 @@ static int gpe_install_survivor(struct gpe_node *node, struct gpe_value *val,
 	ret = gpe_cut_set(&node->ctx, val->cut, val->n_cut);
 	if (!ret && !gpe_cut_complete(&node->ctx))
 		ret = -ENODATA;
-	if (!ret)
-		ret = gpe_epoch_close(node, val);
-	if (ret)
-		return ret;
-	gpe_epoch_assign(node, val, rank);
-	return gpe_cluster_enter(node, val->bye);
+	return ret ? ret : gpe_epoch_close(node, val);
 }
 
-static int gpe_install_newcomer(struct gpe_node *node,
-				const struct gpe_value *val, u32 rank,
-				const struct gpe_blob *blob)
+/* Load the directory that this node has fetched for the value in @blob. */
+static int gpe_newcomer_load(struct gpe_node *node, const struct gpe_blob *blob)
 {
-	struct gpe_proposal *prop = &node->cluster->prop;
-	struct gpe_blob *snapshot;
-	int ret;
+	const struct gpe_proposal *prop = &node->cluster->prop;
 
 	if (!prop->newcomer || !prop->snapshot ||
 	    !gpe_blob_equal(prop->blob, blob))
 		return -ENODATA;
-	snapshot = gpe_blob_get(prop->snapshot);
 	gpe_epoch_drop(node);
-	ret = gpe_snapshot_load(node, snapshot->data, snapshot->len,
-				val->closing);
-	gpe_blob_put(snapshot);
-	if (ret)
-		return ret;
-	gpe_epoch_assign(node, val, rank);
-	return gpe_cluster_enter(node, val->bye);
-}
-
-static int gpe_install_formed(struct gpe_node *node,
-			      const struct gpe_value *val, u32 rank)
-{
-	gpe_epoch_drop(node);
-	gpe_epoch_assign(node, val, rank);
-	return gpe_cluster_enter(node, GPE_SET_NONE);
+	return gpe_snapshot_load(node, prop->snapshot->data,
+				 prop->snapshot->len, prop->closing);
 }
 
 static void gpe_install(struct gpe_node *node, struct gpe_value *val,
-			struct gpe_blob *blob)
+			struct gpe_blob *blob, int rank)
 {
-	int rank = gpe_own_rank_in(node, val), ret;
+	int ret = 0;
 	bool newcomers = !gpe_set_subset(gpe_all(&val->next), val->survivors);
 
 	if (val->closing && node->left_cluster) {
@@ -295,13 +229,18 @@ static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 	}
 	gpe_fault_lost(node, &val->next);
 	if (!val->closing)
-		ret = gpe_install_formed(node, val, rank);
+		gpe_epoch_drop(node);
 	else if (node->ctx.state == GPE_ST_JOINING)
-		ret = gpe_install_newcomer(node, val, rank, blob);
+		ret = gpe_newcomer_load(node, blob);
 	else
-		ret = gpe_install_survivor(node, val, rank);
+		ret = gpe_survivor_close(node, val, rank);
+	if (!ret) {
+		node->ctx.ep = val->next;
+		node->ctx.ep.self = rank;
+		ret = gpe_cluster_enter(node, val->bye);
+	}
 	if (ret == -ENOMEM)
-		gpe_cluster_nomem(node);
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_NOMEM);
 	else if (ret == -ENODATA && node->ctx.state != GPE_ST_JOINING)
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_CUT_INCOMPLETE);
 	else if (ret)
@@ -356,20 +295,22 @@ void gpe_cluster_decided(struct gpe_node *node, u64 closing,
 {
 	struct gpe_cluster *cl = node->cluster;
 	bool is_new;
+	int rank;
 
 	if (!gpe_cluster_needs_decision(node, closing) ||
 	    gpe_value_get(blob->data, blob->len, &cl->val))
 		return;
+	rank = gpe_epoch_rank(&cl->val.next, node->ctx.cfg.id, node->ctx.inc);
 	/* Ignore a decision that is already installed. */
 	is_new = cl->val.closing == closing &&
 		 cl->val.next.epoch > node->ctx.ep.epoch;
 	if (is_new && !closing && gpe_formation_conflicts(node, ballot, blob)) {
-		if (gpe_own_rank_in(node, &cl->val) >= 0)
+		if (rank >= 0)
 			gpe_formation_refuse(node);
 	} else if (is_new) {
 		gpe_decision_store(node, closing, cl->val.next.epoch, ballot,
 				   blob);
-		gpe_install(node, &cl->val, blob);
+		gpe_install(node, &cl->val, blob, rank);
 	}
 	gpe_value_free(&cl->val);
 }
@@ -390,7 +331,9 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u8 path, u64 closing)
 	gpe_cluster_rejoin(node, GPE_NODE_REASON_STALE_EPOCH);
 }
 
-void gpe_cluster_catch_up(struct gpe_node *node, const struct gpe_pkt *pkt)
+/* Ask the sender of @pkt, which is ahead, for the view that follows ours. */
+static void gpe_cluster_catch_up(struct gpe_node *node,
+				 const struct gpe_pkt *pkt)
 {
 	struct gpe_paxos_peer *peer = &node->cluster->peer[pkt->path];
 
@@ -399,7 +342,6 @@ void gpe_cluster_catch_up(struct gpe_node *node, const struct gpe_pkt *pkt)
 		    gpe_path_rto(node, pkt->path))
 		return;
 	peer->decision_req_ns = node->ctx.now;
-	peer->decision_req = node->ctx.ep.epoch;
 	gpe_paxos_queue(node, pkt->path, GPE_DUE_DECISION_REQ);
 }
 
@@ -421,17 +363,21 @@ static void gpe_resolve_split_brain(struct gpe_node *node, struct gpe_path *p)
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_YIELDED);
 }
 
-/* Send Paxos decision @dec, if any, to the sender of @pkt, which lacks it. */
-static void gpe_offer_decision(struct gpe_node *node, const struct gpe_pkt *pkt,
+/* Send Paxos decision @dec, if any, to the node at @path, which lacks it. */
+static void gpe_offer_decision(struct gpe_node *node, u8 path,
 			       const struct gpe_decision *dec)
 {
-	if (!dec)
+	if (!dec || path >= GPE_PATHS_MAX)
 		return;
-	node->cluster->peer[pkt->path].decision = dec->closing;
-	gpe_paxos_retransmit(node, pkt->path, GPE_DUE_DECISION);
+	node->cluster->peer[path].decision = dec->closing;
+	gpe_paxos_retransmit(node, path, GPE_DUE_DECISION);
 }
 
-void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt)
+/*
+ * Compare epochs with the sender of a heartbeat: offer or request a missing
+ * decision, and check for a split brain.
+ */
+static void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
 	struct gpe_cluster *cl = node->cluster;
@@ -442,10 +388,11 @@ void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt)
 		if (pkt->epoch == node->ctx.ep.epoch)
 			gpe_set_del(&cl->install_pending, p->view_rank);
 		else
-			gpe_offer_decision(node, pkt,
+			gpe_offer_decision(node, pkt->path,
 					   gpe_decision_current(node));
 	} else if (pkt->epoch && pkt->epoch < node->ctx.ep.epoch) {
-		gpe_offer_decision(node, pkt, gpe_decision(node, pkt->epoch));
+		gpe_offer_decision(node, pkt->path,
+				   gpe_decision(node, pkt->epoch));
 	}
 	if (pkt->src == cl->acc[1].promised.id &&
 	    p->view_rank < node->ctx.ep.n && pkt->epoch == node->ctx.ep.epoch &&
@@ -458,11 +405,10 @@ void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt)
 	gpe_resolve_split_brain(node, p);
 }
 
-void gpe_cluster_id_refused(struct gpe_node *node)
+/* Postpone forming a new cluster, because another node is using our id. */
+static void gpe_cluster_id_refused(struct gpe_node *node)
 {
-	struct gpe_cluster *cl = node->cluster;
-
-	cl->elect.refused_until = node->ctx.now + GPE_BACKOFF_MAX_NS;
+	node->cluster->elect.refused_until = node->ctx.now + GPE_BACKOFF_MAX_NS;
 	if (node->ctx.state != GPE_ST_JOINING)
 		return;
 	node->reason = GPE_NODE_REASON_DUP_ID;
@@ -478,32 +424,18 @@ u64 gpe_cluster_prev_epoch(const struct gpe_node *node)
 
 /* ---- events and timers ---- */
 
-void gpe_cluster_check_election(struct gpe_node *node)
+/* Reevaluate the need for a ballot after a change in reachability. */
+static void gpe_cluster_check_election(struct gpe_node *node)
 {
-	if (!node->n_bearers)
-		return;
-	switch (node->ctx.state) {
-	case GPE_ST_STOPPED:
-		break;
-	case GPE_ST_JOINING:
-		gpe_election_check_formation(node);
-		break;
-	case GPE_ST_SUSPENDED:
-		if (!node->left_cluster)
-			gpe_election_check_epoch(node);
-		if (node->ctx.state == GPE_ST_SUSPENDED && !node->quorate)
-			gpe_election_check_formation(node);
-		break;
-	default:
-		gpe_election_check_epoch(node);
-		break;
-	}
-}
+	enum gpe_state was = node->ctx.state;
 
-void gpe_cluster_cut_reached(struct gpe_node *node)
-{
-	gpe_acceptor_check_ready(node);
-	gpe_timer_reduce(&node->ctx, &node->cluster->timer, node->ctx.now);
+	if (!node->n_bearers || was == GPE_ST_STOPPED)
+		return;
+	if (was != GPE_ST_JOINING && !node->left_cluster)
+		gpe_election_check_epoch(node);
+	if (was == GPE_ST_JOINING ||
+	    (was == GPE_ST_SUSPENDED && !node->quorate))
+		gpe_election_check_formation(node);
 }
 
 void gpe_cluster_handle_pending(struct gpe_node *node)
@@ -526,8 +458,11 @@ void gpe_cluster_handle_pending(struct gpe_node *node)
 		gpe_cluster_rx_hb(node, node->pkt);
 	if (pending & GPE_PENDING_CHANGE)
 		gpe_cluster_check_election(node);
-	if (pending & GPE_PENDING_CUT)
-		gpe_cluster_cut_reached(node);
+	if (pending & GPE_PENDING_CUT) {
+		gpe_acceptor_check_ready(node);
+		gpe_timer_reduce(&node->ctx, &node->cluster->timer,
+				 node->ctx.now);
+	}
 }
 
 void gpe_cluster_send_install(struct gpe_node *node)
@@ -538,14 +473,8 @@ void gpe_cluster_send_install(struct gpe_node *node)
 
 	if (!dec)
 		cl->install_pending = GPE_SET_NONE;
-	gpe_set_for_each(rank, cl->install_pending) {
-		u8 path = node->ctx.ep.nodes[rank].path;
-
-		if (path >= GPE_PATHS_MAX)
-			continue;
-		cl->peer[path].decision = dec->closing;
-		gpe_paxos_retransmit(node, path, GPE_DUE_DECISION);
-	}
+	gpe_set_for_each(rank, cl->install_pending)
+		gpe_offer_decision(node, node->ctx.ep.nodes[rank].path, dec);
 }
 
 static bool gpe_cluster_busy(const struct gpe_node *node)
@@ -565,11 +494,10 @@ static bool gpe_cluster_busy(const struct gpe_node *node)
 	return false;
 }
 
-void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm)
+void gpe_cluster_timer(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 
-	(void)tm;
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
 	if (node->ctx.state == GPE_ST_JOINING && !node->ctx.cfg.clustered) {
@@ -668,7 +596,8 @@ void gpe_cluster_peers_changed(struct gpe_node *node, u32 before)
 
 static bool gpe_cfg_ok(const struct gpe_cfg *cfg)
 {
-	return cfg->id && cfg->votes <= 16 && cfg->expected_votes <= 1024 &&
+	return cfg->id && cfg->votes <= GPE_VOTES_MAX &&
+	       cfg->expected_votes <= GPE_EXPECTED_MAX &&
 	       cfg->epoch_floor <= GPE_EPOCH_FLOOR_MAX &&
 	       cfg->partition < GPE_PARTITION_N &&
 	       cfg->heartbeat_ns >= 10 * GPE_MS &&
@@ -741,12 +670,11 @@ int gpe_cluster_init(struct gpe_node *node, const struct gpe_cfg *cfg)
 void gpe_cluster_destroy(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
+	u32 i;
 
-	if (!cl)
-		return;
 	gpe_timer_cancel(&node->ctx, &cl->timer);
 	gpe_cluster_reset(node);
-	gpe_decisions_free(cl);
+	for (i = 0; i < GPE_DECISIONS; i++)
+		gpe_blob_put(cl->decision[i].blob);
 	gpe_free(cl);
-	node->cluster = NULL;
 }

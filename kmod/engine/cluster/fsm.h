@@ -8,8 +8,6 @@
 
 struct gpe_ballot;
 struct gpe_blob;
-struct gpe_pkt;
-struct gpe_timer;
 
 /* Learn the node view decided to follow epoch @closing, and install it. */
 void gpe_cluster_decided(struct gpe_node *node, u64 closing,
@@ -34,9 +32,7 @@ void gpe_cluster_send_install(struct gpe_node *node);
 int gpe_cluster_init(struct gpe_node *node, const struct gpe_cfg *cfg);
 void gpe_cluster_destroy(struct gpe_node *node);
 /* Run the retransmissions and timeouts of the membership protocol. */
-void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm);
-/* Reevaluate the need for a ballot after a change in reachability. */
-void gpe_cluster_check_election(struct gpe_node *node);
+void gpe_cluster_timer(struct gpe_node *node);
 /*
  * Process the events that the failure detector and the streams have left in
  * ctx.pending, ctx.stalled and node->path_changed. Must run in the same step,
@@ -70,24 +66,11 @@ bool gpe_cluster_configured(const struct gpe_node *node,
 void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev);
 /* Send GOODBYE to all peers and stop the node permanently. */
 void gpe_cluster_goodbye(struct gpe_node *node);
-/* Ask the sender of @pkt, which is ahead, for the view that follows ours. */
-void gpe_cluster_catch_up(struct gpe_node *node, const struct gpe_pkt *pkt);
-/* Recheck the flush after a stream of the closing epoch has reached its cut. */
-void gpe_cluster_cut_reached(struct gpe_node *node);
-/* Rejoin after an allocation failure that the view cannot survive. */
-void gpe_cluster_nomem(struct gpe_node *node);
 /*
  * Leave a singleton cluster that a new peer leaves without a quorum. @before is
  * the previous value of node->n_configured.
  */
 void gpe_cluster_peers_changed(struct gpe_node *node, u32 before);
-/*
- * Compare epochs with the sender of a heartbeat: offer or request a missing
- * decision, and check for a split brain.
- */
-void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt);
-/* Postpone forming a new cluster, because another node is using our id. */
-void gpe_cluster_id_refused(struct gpe_node *node);
 /* Return the previous epoch, or 0 in the first epoch of a new cluster. */
 u64 gpe_cluster_prev_epoch(const struct gpe_node *node);
 

@@ -11,18 +11,16 @@ void gpe_acceptor_clear(struct gpe_acceptor *acc)
 {
 	gpe_blob_set(&acc->value, NULL);
 	gpe_blob_set(&acc->report, NULL);
-	acc->accepted.nr = 0;
-	acc->accepted.id = 0;
+	acc->accepted = (struct gpe_ballot){ 0 };
 }
 
 void gpe_proposal_drop(struct gpe_node *node)
 {
 	struct gpe_proposal *prop = &node->cluster->prop;
 
-	gpe_blob_set(&prop->blob, NULL);
-	gpe_blob_set(&prop->snapshot, NULL);
-	memset(prop, 0, sizeof(*prop));
-	prop->path = GPE_NO_PATH;
+	gpe_blob_put(prop->blob);
+	gpe_blob_put(prop->snapshot);
+	*prop = (struct gpe_proposal){ .path = GPE_NO_PATH };
 }
 
 void gpe_proposer_abort(struct gpe_node *node)
@@ -52,6 +50,15 @@ struct gpe_blob *gpe_blob_new(u32 len)
 	return blob;
 }
 
+struct gpe_blob *gpe_blob_dup(const u8 *data, u32 len)
+{
+	struct gpe_blob *blob = gpe_blob_new(len);
+
+	if (blob)
+		memcpy(blob->data, data, len);
+	return blob;
+}
+
 struct gpe_blob *gpe_blob_get(struct gpe_blob *blob)
 {
 	if (blob)
@@ -78,15 +85,17 @@ bool gpe_blob_equal(const struct gpe_blob *a, const struct gpe_blob *b)
 	return a && b && a->len == b->len && !memcmp(a->data, b->data, a->len);
 }
 
-u64 gpe_paxos_backoff(struct gpe_node *node)
+void gpe_proposer_back_off(struct gpe_node *node)
 {
-	struct gpe_cluster *cl = node->cluster;
-	u64 base = clamp_t(u64, cl->elect.backoff_ns, GPE_BACKOFF_MIN_NS,
+	struct gpe_election *elect = &node->cluster->elect;
+	u64 base = clamp_t(u64, elect->backoff_ns, GPE_BACKOFF_MIN_NS,
 			   GPE_BACKOFF_MAX_NS / 2);
 
-	cl->elect.backoff_ns = 2 * base;
-	return base + node->response_max_ns +
-	       gpe_random_ns(node, 2 * base + node->response_max_ns);
+	gpe_proposer_abort(node);
+	elect->backoff_ns = 2 * base;
+	elect->backoff_until =
+		node->ctx.now + base + node->response_max_ns +
+		gpe_random_ns(node, 2 * base + node->response_max_ns);
 }
 
 u64 gpe_paxos_backoff_max(const struct gpe_node *node)
@@ -96,10 +105,9 @@ u64 gpe_paxos_backoff_max(const struct gpe_node *node)
 	return 3 * base + 2 * node->response_max_ns;
 }
 
-const struct gpe_decision *gpe_decision(const struct gpe_node *node,
-					u64 closing)
+struct gpe_decision *gpe_decision(const struct gpe_node *node, u64 closing)
 {
-	const struct gpe_cluster *cl = node->cluster;
+	struct gpe_cluster *cl = node->cluster;
 	u32 i;
 
 	for (i = 0; i < GPE_DECISIONS; i++)
@@ -124,13 +132,9 @@ void gpe_decision_store(struct gpe_node *node, u64 closing, u64 epoch,
 			const struct gpe_ballot *ballot, struct gpe_blob *blob)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_decision *dec = NULL;
-	u32 i;
-
 	/* Keep one decision per instance; all new clusters use instance 0. */
-	for (i = 0; i < GPE_DECISIONS; i++)
-		if (cl->decision[i].blob && cl->decision[i].closing == closing)
-			dec = &cl->decision[i];
+	struct gpe_decision *dec = gpe_decision(node, closing);
+
 	if (!dec)
 		dec = &cl->decision[cl->next_decision++ % GPE_DECISIONS];
 	dec->closing = closing;
@@ -139,12 +143,13 @@ void gpe_decision_store(struct gpe_node *node, u64 closing, u64 epoch,
 	gpe_blob_set(&dec->blob, blob);
 }
 
-void gpe_decisions_free(struct gpe_cluster *cl)
+bool gpe_decision_send(struct gpe_node *node, u8 path, u64 closing)
 {
-	u32 i;
-
-	for (i = 0; i < GPE_DECISIONS; i++)
-		gpe_blob_set(&cl->decision[i].blob, NULL);
+	if (!gpe_decision(node, closing))
+		return false;
+	node->cluster->peer[path].decision = closing;
+	gpe_paxos_queue(node, path, GPE_DUE_DECISION);
+	return true;
 }
 
 u64 gpe_first_epoch(struct gpe_node *node)

@@ -108,6 +108,8 @@ static inline void gpe_paxos_retransmit(struct gpe_node *node, u8 path,
 
 /* Allocate a blob. Return NULL if @len is 0 or too large, or without memory. */
 struct gpe_blob *gpe_blob_new(u32 len);
+/* Likewise, with a copy of @data. */
+struct gpe_blob *gpe_blob_dup(const u8 *data, u32 len);
 /* Take a reference to @blob, which may be NULL, and return it. */
 struct gpe_blob *gpe_blob_get(struct gpe_blob *blob);
 /* Drop a reference to @blob, which may be NULL. */
@@ -122,13 +124,12 @@ void gpe_proposer_abort(struct gpe_node *node);
 void gpe_proposal_drop(struct gpe_node *node);
 /* Drop the accepted value and cached PROMISE, but keep the promised ballot. */
 void gpe_acceptor_clear(struct gpe_acceptor *acc);
-/* Return a randomized exponential backoff in ns. The next view resets it. */
-u64 gpe_paxos_backoff(struct gpe_node *node);
+/* Abort the ballot, and delay the next by a randomized exponential backoff. */
+void gpe_proposer_back_off(struct gpe_node *node);
 /* Return the longest delay the last backoff could have at the current RTO. */
 u64 gpe_paxos_backoff_max(const struct gpe_node *node);
 /* Return the cached decision of instance @closing, or NULL. */
-const struct gpe_decision *gpe_decision(const struct gpe_node *node,
-					u64 closing);
+struct gpe_decision *gpe_decision(const struct gpe_node *node, u64 closing);
 /*
  * Return the first epoch number of a new component: above the wall clock and all
  * known epochs, by a random offset, since two nodes may read equal clocks.
@@ -141,6 +142,7 @@ const struct gpe_decision *gpe_decision_current(const struct gpe_node *node);
 /* Cache a decision, evicting the oldest one. */
 void gpe_decision_store(struct gpe_node *node, u64 closing, u64 epoch,
 			const struct gpe_ballot *ballot, struct gpe_blob *blob);
-void gpe_decisions_free(struct gpe_cluster *cl);
+/* Queue the decision of instance @closing for @path; false if it is not cached. */
+bool gpe_decision_send(struct gpe_node *node, u8 path, u64 closing);
 
 #endif /* GPE_CLUSTER_PAXOS_H */

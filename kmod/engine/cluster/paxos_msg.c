@@ -42,8 +42,8 @@ static bool gpe_reasm_wanted(struct gpe_node *node, u8 path, u8 kind,
 	case GPE_BK_PROMISE:
 		voter = gpe_proposer_find_voter(node, path);
 		return voter && !voter->promised &&
-		       gpe_proposer_in_phase(node, closing, ballot,
-					     GPE_PH_PREPARE);
+		       gpe_proposer_runs(node, closing, ballot) ==
+			       GPE_PH_PREPARE;
 	case GPE_BK_VALUE:
 		return gpe_acceptor_can_use(node, closing, ballot);
 	case GPE_BK_DECISION:
@@ -56,30 +56,40 @@ static bool gpe_reasm_wanted(struct gpe_node *node, u8 path, u8 kind,
 	return false;
 }
 
-/* Pass a reassembled blob to the proposer, the acceptor or the learner. */
-static void gpe_reasm_done(struct gpe_node *node, u8 path, u8 kind, u8 type,
-			   u64 closing, const struct gpe_ballot *ballot,
-			   struct gpe_blob *blob)
+/* Vote for the proposal of @pkt, if this node may, and reply. */
+static void gpe_accept_rx(struct gpe_node *node, const struct gpe_pkt *pkt,
+			  struct gpe_blob *blob)
 {
-	switch (kind) {
+	const struct gpe_pkt_ballot *v = &pkt->view;
+
+	if (!gpe_acceptor_accept(node, v->closing, &v->ballot, blob))
+		return;
+	node->cluster->peer[pkt->path].formation = !v->closing;
+	gpe_paxos_queue(node, pkt->path, GPE_DUE_ACCEPTED);
+}
+
+/* Pass on @blob, which a packet of @type has announced and @pkt has completed. */
+static void gpe_reasm_done(struct gpe_node *node, const struct gpe_pkt *pkt,
+			   u8 type, struct gpe_blob *blob)
+{
+	const struct gpe_pkt_ballot *v = &pkt->view;
+
+	switch (v->kind) {
 	case GPE_BK_PROMISE:
-		gpe_proposer_rx_promise(node, path, blob);
+		gpe_proposer_rx_promise(node, pkt->path, blob);
 		break;
 	case GPE_BK_VALUE:
-		if (!gpe_acceptor_rx_proposal(node, path, closing, ballot,
-					      blob))
-			break;
-		if (type == GPE_PK_ACCEPT &&
-		    gpe_acceptor_accept(node, closing, ballot, blob)) {
-			node->cluster->peer[path].formation = !closing;
-			gpe_paxos_queue(node, path, GPE_DUE_ACCEPTED);
-		}
+		if (gpe_acceptor_rx_proposal(node, pkt->path, v->closing,
+					     &v->ballot, blob) &&
+		    type == GPE_PK_ACCEPT)
+			gpe_accept_rx(node, pkt, blob);
 		break;
 	case GPE_BK_DECISION:
-		gpe_cluster_decided(node, closing, ballot, blob);
+		gpe_cluster_decided(node, v->closing, &v->ballot, blob);
 		break;
 	case GPE_BK_DIR:
-		gpe_acceptor_rx_snapshot(node, blob);
+		gpe_blob_set(&node->cluster->prop.snapshot, blob);
+		gpe_acceptor_check_ready(node);
 		break;
 	}
 }
@@ -100,12 +110,8 @@ static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 		return;
 	}
 	if (!gpe_reasm_matches(rx, v) &&
-	    (pkt->type == GPE_PK_PART ||
-	     !gpe_reasm_can_replace(node, pkt->path, v) ||
-	     gpe_reasm_is_redundant(node, pkt->path, v)))
+	    (pkt->type == GPE_PK_PART || !gpe_reasm_begin(node, pkt->path, v)))
 		return;
-	if (!gpe_reasm_matches(rx, v))
-		gpe_reasm_begin(node, rx, v->kind, v->closing, &v->ballot);
 	if (pkt->type != GPE_PK_PART)
 		rx->type = pkt->type;
 	if (!rx->blob)
@@ -128,8 +134,7 @@ static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	blob = gpe_blob_get(rx->blob);
 	type = rx->type;
 	gpe_reasm_drop(rx);
-	gpe_reasm_done(node, pkt->path, v->kind, type, v->closing, &v->ballot,
-		       blob);
+	gpe_reasm_done(node, pkt, type, blob);
 	gpe_blob_put(blob);
 }
 
@@ -161,12 +166,10 @@ static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 
 	/* A GET without a ballot asks whether an instance was decided. */
 	if (v->kind == GPE_BK_DECISION && !v->ballot.id) {
-		if (gpe_decision(node, v->closing)) {
-			peer->decision = v->closing;
-			gpe_paxos_queue(node, pkt->path, GPE_DUE_DECISION);
-		} else if (v->closing && v->closing < node->ctx.ep.epoch &&
-			   node->ctx.state == GPE_ST_NORMAL && node->quorate &&
-			   node->path[pkt->path].view_rank >= node->ctx.ep.n) {
+		if (!gpe_decision_send(node, pkt->path, v->closing) &&
+		    v->closing && v->closing < node->ctx.ep.epoch &&
+		    node->ctx.state == GPE_ST_NORMAL && node->quorate &&
+		    node->path[pkt->path].view_rank >= node->ctx.ep.n) {
 			peer->gone = v->closing;
 			gpe_paxos_queue(node, pkt->path, GPE_DUE_GONE);
 		}
@@ -199,10 +202,8 @@ static bool gpe_known_value(struct gpe_node *node, const struct gpe_pkt *pkt)
 		gpe_acceptor_check_ready(node);
 		if (prop->included)
 			gpe_paxos_queue(node, pkt->path, GPE_DUE_READY);
-	} else if (gpe_acceptor_accept(node, v->closing, &v->ballot,
-				       prop->blob)) {
-		cl->peer[pkt->path].formation = !v->closing;
-		gpe_paxos_queue(node, pkt->path, GPE_DUE_ACCEPTED);
+	} else {
+		gpe_accept_rx(node, pkt, prop->blob);
 	}
 	return true;
 }
@@ -217,11 +218,8 @@ static bool gpe_value_stale(struct gpe_node *node, const struct gpe_pkt *pkt)
 	struct gpe_paxos_peer *peer = &node->cluster->peer[pkt->path];
 	const struct gpe_acceptor *acc = gpe_acceptor(node, v->closing);
 
-	if (v->closing && gpe_decision(node, v->closing)) {
-		peer->decision = v->closing;
-		gpe_paxos_queue(node, pkt->path, GPE_DUE_DECISION);
+	if (v->closing && gpe_decision_send(node, pkt->path, v->closing))
 		return true;
-	}
 	if (node->ctx.state == GPE_ST_JOINING && v->closing)
 		return false;
 	if (!gpe_acceptor_preempted(acc, &v->ballot) ||
@@ -265,14 +263,11 @@ void gpe_paxos_msg_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	case GPE_PK_GET:
 		gpe_get_rx(node, pkt);
 		break;
-	case GPE_PK_PART:
+	default: /* INSTALL, PART */
 		if (v->flags & GPE_VF_GONE)
 			gpe_cluster_rx_gone(node, pkt->path, v->closing);
 		else
 			gpe_blob_rx(node, pkt);
-		break;
-	default: /* INSTALL */
-		gpe_blob_rx(node, pkt);
 		break;
 	}
 }
@@ -307,9 +302,8 @@ static const struct gpe_blob *gpe_tx_blob(const struct gpe_node *node,
 	const struct gpe_cluster *cl = node->cluster;
 	const struct gpe_acceptor *acc = &cl->acc[peer->tx_closing != 0];
 	const struct gpe_decision *dec;
-	bool active = cl->proposer.phase != GPE_PH_IDLE &&
-		       cl->proposer.closing == peer->tx_closing &&
-		       !gpe_ballot_cmp(&cl->proposer.ballot, &peer->tx_ballot);
+	bool active =
+		gpe_proposer_runs(node, peer->tx_closing, &peer->tx_ballot);
 
 	switch (peer->tx_kind) {
 	case GPE_BK_PROMISE:
@@ -366,14 +360,13 @@ static bool gpe_send_get(struct gpe_node *node, u32 path)
 		.off = rx->base * GPE_BLOB_PART,
 		.parts = ~rx->received & (U8_MAX << in_flight),
 	};
-	bool sent;
 
 	if (!rx->kind || !v.parts)
 		return true;
-	sent = gpe_paxos_send(node, path, GPE_PK_GET, &v);
-	if (sent)
-		rx->requested = rx->base + GPE_BLOB_WINDOW;
-	return sent;
+	if (!gpe_paxos_send(node, path, GPE_PK_GET, &v))
+		return false;
+	rx->requested = rx->base + GPE_BLOB_WINDOW;
+	return true;
 }
 
 static bool gpe_send_proposer(struct gpe_node *node, u32 path, u32 what)
@@ -387,7 +380,7 @@ static bool gpe_send_proposer(struct gpe_node *node, u32 path, u32 what)
 	if (what == GPE_DUE_PREPARE)
 		return prop->phase != GPE_PH_PREPARE ||
 		       gpe_paxos_send(node, path, GPE_PK_PREPARE, &v);
-	if (!prop->value || prop->phase == GPE_PH_IDLE)
+	if (!prop->value)
 		return true;
 	v.kind = GPE_BK_VALUE;
 	gpe_part_fill(&v, prop->value, 0);
@@ -450,7 +443,7 @@ static bool gpe_send_decision(struct gpe_node *node, u32 path, u32 what)
 		return gpe_paxos_send(node, path, GPE_PK_PART, &v);
 	}
 	if (what == GPE_DUE_DECISION_REQ) {
-		v.closing = peer->decision_req;
+		v.closing = node->ctx.ep.epoch;
 		v.parts = 1;
 		return gpe_paxos_send(node, path, GPE_PK_GET, &v);
 	}
@@ -493,8 +486,8 @@ void gpe_paxos_msg_output(struct gpe_node *node)
 		u32 i = __ffs64(cl->due);
 		struct gpe_paxos_peer *peer = &cl->peer[i];
 
-		if (!node->path[i].used || !node->n_bearers ||
-		    node->ctx.state == GPE_ST_STOPPED || !node->path[i].id)
+		if (!node->path[i].id || !node->n_bearers ||
+		    node->ctx.state == GPE_ST_STOPPED)
 			peer->due = 0;
 		while (peer->due) {
 			u32 what = peer->due & -peer->due;

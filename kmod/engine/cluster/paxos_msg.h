@@ -31,8 +31,7 @@ struct gpe_paxos_peer {
 	bool formation;		/* acceptor's reply is for Paxos instance 0 */
 	struct gpe_ballot nack;	/* rejected ballot, for GPE_DUE_NACK */
 	u64 decision;		/* instance to send, for GPE_DUE_DECISION */
-	u64 gone;		/* forgotten instance, for GPE_DUE_GONE */
-	u64 decision_req;	/* instance for GPE_DUE_DECISION_REQ */
+	u64 gone; /* forgotten instance, for GPE_DUE_GONE */
 	u64 decision_req_ns;	/* when a decision was last requested */
 	u8 tx_kind;		/* tx_*: blob parts that the peer requested */
 	u8 tx_mask;		/* bit i: send part @tx_base + i */

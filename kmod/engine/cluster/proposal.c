@@ -28,12 +28,11 @@ static struct gpe_set gpe_survivors(struct gpe_node *node)
 {
 	const struct gpe_cluster *cl = node->cluster;
 	struct gpe_set cand = GPE_SET_NONE, set;
-	u32 i;
+	const struct gpe_voter *voter;
 
-	for (i = 0; i < cl->proposer.n; i++)
-		if (cl->proposer.voter[i].incumbent &&
-		    cl->proposer.voter[i].promised)
-			gpe_set_add(&cand, cl->proposer.voter[i].rank);
+	gpe_for_each_voter(voter, &cl->proposer)
+		if (voter->promised)
+			gpe_set_add(&cand, voter->rank);
 	cand = gpe_set_minus(cand, node->detect->departed);
 	set = gpe_clique_select(node, gpe_set_minus(cand, cl->flush_failed));
 	return gpe_set_empty(set) ? gpe_clique_select(node, cand) : set;
@@ -43,7 +42,6 @@ static void gpe_propose_survivor(struct gpe_node *node, u32 rank,
 				 bool new_votes)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_voter *voter = &cl->proposer.voter[rank];
 	struct gpe_value *val = &cl->val;
 	struct gpe_epoch_node *enode = &val->next.nodes[val->next.n];
 
@@ -52,7 +50,7 @@ static void gpe_propose_survivor(struct gpe_node *node, u32 rank,
 		enode->votes = gpe_admission_votes(node, rank);
 	gpe_set_add(&val->survivors, val->next.n);
 	val->old_rank[val->next.n++] = rank;
-	voter->included = true;
+	cl->proposer.voter[rank].included = true;
 }
 
 /*
@@ -69,46 +67,38 @@ static void gpe_newcomer_epoch(struct gpe_node *node, const struct gpe_path *p)
 static void gpe_propose_newcomers(struct gpe_node *node, u64 paths)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_proposer *proposer = &cl->proposer;
-	struct gpe_value *val = &cl->val;
+	struct gpe_epoch *next = &cl->val.next;
+	const struct gpe_path *p;
 
-	for (; paths; paths &= paths - 1) {
-		const struct gpe_path *p = &node->path[__ffs64(paths)];
-		struct gpe_epoch_node *enode = &val->next.nodes[val->next.n];
-		struct gpe_voter *voter = &proposer->voter[proposer->n];
+	gpe_for_each_path_in(p, node, paths) {
+		struct gpe_voter *voter = gpe_voter_add(&cl->proposer, p->id,
+							p->inc, p - node->path);
 
-		enode->id = p->id;
-		enode->inc = p->inc;
-		enode->votes = p->hb.votes;
-		val->next.n++;
-		gpe_newcomer_epoch(node, p);
-		memset(voter, 0, sizeof(*voter));
-		voter->id = p->id;
-		voter->inc = p->inc;
-		voter->path = __ffs64(paths);
 		voter->included = true;
-		proposer->n++;
+		next->nodes[next->n++] = (struct gpe_epoch_node){
+			.id = p->id, .inc = p->inc, .votes = p->hb.votes
+		};
+		gpe_newcomer_epoch(node, p);
 	}
 }
 
 /* Remove the newcomers of an earlier attempt in the same ballot. */
-static void gpe_newcomers_forget(struct gpe_proposer *proposer)
+static void gpe_newcomers_forget(struct gpe_node *node)
 {
-	u32 i, n = 0;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
+	struct gpe_voter *voter;
 
-	for (i = 0; i < proposer->n; i++) {
-		proposer->voter[i].included = false;
-		if (proposer->voter[i].incumbent)
-			n = i + 1;
-	}
-	proposer->n = n;
+	proposer->n = node->ctx.ep.n;
+	gpe_for_each_voter(voter, proposer)
+		voter->included = false;
 }
 
 /* ---- the cut ---- */
 
 /* Order cut entries by stream, then longest prefix first. */
-static int gpe_held_cmp(const struct gpe_cut *a, const struct gpe_cut *b)
+static int gpe_held_cmp(const void *left, const void *right)
 {
+	const struct gpe_cut *a = left, *b = right;
 	int c = gpe_cut_cmp(a, b);
 
 	if (c)
@@ -120,42 +110,6 @@ static int gpe_held_cmp(const struct gpe_cut *a, const struct gpe_cut *b)
 	return (int)a->holder - (int)b->holder;
 }
 
-static void gpe_cuts_sift(struct gpe_cut *cut, u32 i, u32 n)
-{
-	struct gpe_cut moved = cut[i];
-
-	for (;;) {
-		u32 child = 2 * i + 1;
-
-		if (child >= n)
-			break;
-		if (child + 1 < n &&
-		    gpe_held_cmp(&cut[child], &cut[child + 1]) < 0)
-			child++;
-		if (gpe_held_cmp(&moved, &cut[child]) >= 0)
-			break;
-		cut[i] = cut[child];
-		i = child;
-	}
-	cut[i] = moved;
-}
-
-/* Sort the cut entries by heapsort: in place, and O(n log n) for any input. */
-static void gpe_cuts_sort(struct gpe_cut *cut, u32 n)
-{
-	u32 i;
-
-	for (i = n / 2; i > 0; i--)
-		gpe_cuts_sift(cut, i - 1, n);
-	for (i = n; i > 1; i--) {
-		struct gpe_cut top = cut[0];
-
-		cut[0] = cut[i - 1];
-		cut[i - 1] = top;
-		gpe_cuts_sift(cut, 0, i - 1);
-	}
-}
-
 /*
  * Copy the cut entries of @voter's promise to @cut, with @voter as the holder,
  * skipping regions that it is not in. Return the number of entries.
@@ -163,15 +117,12 @@ static void gpe_cuts_sort(struct gpe_cut *cut, u32 n)
 static u32 gpe_cuts_collect(const struct gpe_node *node,
 			    const struct gpe_voter *voter, struct gpe_cut *cut)
 {
-	struct gpe_promise pr;
 	u32 i, n = 0;
 
-	if (gpe_promise_get(voter->promise->data, voter->promise->len, &pr))
-		return 0;
-	for (i = 0; i < pr.n_cut; i++) {
+	for (i = 0; i < voter->n_cut; i++) {
 		struct gpe_cut *c = &cut[n];
 
-		gpe_cut_get(pr.cuts + i * GPE_CUT_LEN, c);
+		gpe_cut_get(voter->cuts + i * GPE_CUT_LEN, c);
 		c->holder = voter->rank;
 		if (gpe_set_subset(c->region.mask, gpe_all(&node->ctx.ep)) &&
 		    gpe_set_has(c->region.mask, voter->rank))
@@ -192,26 +143,22 @@ static int gpe_cut_make(struct gpe_node *node)
 	const struct gpe_proposer *proposer = &cl->proposer;
 	struct gpe_value *val = &cl->val;
 	const struct gpe_cut *prefix = NULL;
-	struct gpe_promise pr;
+	const struct gpe_voter *voter;
 	u32 i, n = 0, kept = 0;
 
-	for (i = 0; i < proposer->n; i++)
-		if (proposer->voter[i].included &&
-		    proposer->voter[i].incumbent &&
-		    !gpe_promise_get(proposer->voter[i].promise->data,
-				     proposer->voter[i].promise->len, &pr))
-			n += pr.n_cut;
+	gpe_for_each_voter(voter, proposer)
+		if (voter->included)
+			n += voter->n_cut;
 	if (!n)
 		return 0;
 	val->cut = gpe_alloc((size_t)n * sizeof(*val->cut));
 	if (!val->cut)
 		return -ENOMEM;
 	n = 0;
-	for (i = 0; i < proposer->n; i++)
-		if (proposer->voter[i].included && proposer->voter[i].incumbent)
-			n += gpe_cuts_collect(node, &proposer->voter[i],
-					      val->cut + n);
-	gpe_cuts_sort(val->cut, n);
+	gpe_for_each_voter(voter, proposer)
+		if (voter->included)
+			n += gpe_cuts_collect(node, voter, val->cut + n);
+	sort(val->cut, n, sizeof(*val->cut), gpe_held_cmp, NULL);
 	/*
 	 * Keep each stream's longest prefix, and unordered messages beyond it.
 	 */
@@ -251,29 +198,15 @@ static void gpe_next_epoch_number(struct gpe_node *node)
  * Order the nodes of a newly formed cluster: latest previous epoch first, then
  * lowest rank in that epoch, then lowest node id.
  */
-static bool gpe_voter_before(const struct gpe_voter *a,
-			     const struct gpe_voter *b)
+static int gpe_voter_cmp(const void *left, const void *right)
 {
+	const struct gpe_voter *a = left, *b = right;
+
 	if (a->epoch != b->epoch)
-		return a->epoch > b->epoch;
+		return a->epoch > b->epoch ? -1 : 1;
 	if (a->epoch && a->rank != b->rank)
-		return a->rank < b->rank;
-	return a->id < b->id;
-}
-
-static void gpe_voters_sort(struct gpe_proposer *proposer)
-{
-	u32 i, j;
-
-	for (i = 1; i < proposer->n; i++) {
-		struct gpe_voter voter = proposer->voter[i];
-
-		for (j = i;
-		     j && gpe_voter_before(&voter, &proposer->voter[j - 1]);
-		     j--)
-			proposer->voter[j] = proposer->voter[j - 1];
-		proposer->voter[j] = voter;
-	}
+		return a->rank - b->rank;
+	return (a->id > b->id) - (a->id < b->id);
 }
 
 static int gpe_propose_formation(struct gpe_node *node)
@@ -281,12 +214,11 @@ static int gpe_propose_formation(struct gpe_node *node)
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_proposer *proposer = &cl->proposer;
 	struct gpe_value *val = &cl->val;
-	u32 i, votes = 0;
+	struct gpe_voter *voter;
 	u64 paths = 0;
 
-	gpe_voters_sort(proposer);
-	for (i = 0; i < proposer->n; i++) {
-		struct gpe_voter *voter = &proposer->voter[i];
+	sort(proposer->voter, proposer->n, sizeof(*voter), gpe_voter_cmp, NULL);
+	gpe_for_each_voter(voter, proposer) {
 		struct gpe_epoch_node *enode = &val->next.nodes[val->next.n];
 
 		voter->included =
@@ -300,11 +232,11 @@ static int gpe_propose_formation(struct gpe_node *node)
 		enode->id = voter->id;
 		enode->inc = voter->inc;
 		enode->votes = voter->votes;
-		votes += voter->votes;
 		val->next.n++;
 		val->next.expected = max(val->next.expected, voter->expected);
 	}
-	if (!gpe_majority(votes, val->next.expected, false))
+	if (!gpe_majority(gpe_votes(&val->next, gpe_all(&val->next)),
+			  val->next.expected, false))
 		return -EAGAIN;
 	val->next.epoch = gpe_first_epoch(node);
 	return 0;
@@ -317,7 +249,7 @@ static int gpe_propose_regular(struct gpe_node *node)
 	struct gpe_set set;
 	u32 rank;
 
-	gpe_newcomers_forget(&cl->proposer);
+	gpe_newcomers_forget(node);
 	set = gpe_survivors(node);
 	if (gpe_set_empty(set))
 		return -EAGAIN;
@@ -351,7 +283,6 @@ int gpe_proposal_build(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_proposer *proposer = &cl->proposer;
-	struct gpe_blob *blob;
 	int ret;
 
 	memset(&cl->val, 0, sizeof(cl->val));
@@ -363,15 +294,12 @@ int gpe_proposal_build(struct gpe_node *node)
 	if (!ret && gpe_value_len(&cl->val) > GPE_BLOB_MAX)
 		ret = -E2BIG;
 	if (!ret) {
-		blob = gpe_blob_new(gpe_value_len(&cl->val));
-		if (blob) {
-			gpe_value_put(blob->data, &cl->val);
-			gpe_blob_put(proposer->value);
-			proposer->value = blob;
-			proposer->expected = gpe_form_votes(&cl->val.next);
-		} else {
+		proposer->expected = gpe_form_votes(&cl->val.next);
+		proposer->value = gpe_blob_new(gpe_value_len(&cl->val));
+		if (proposer->value)
+			gpe_value_put(proposer->value->data, &cl->val);
+		else
 			ret = -ENOMEM;
-		}
 	}
 	gpe_value_free(&cl->val);
 	return ret;

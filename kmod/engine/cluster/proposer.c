@@ -45,50 +45,36 @@
 #include "cluster/proposal.h"
 #include "cluster/paxos.h"
 
-/* Abort the ballot, and allow the next one after a random backoff. */
-static void gpe_proposer_back_off(struct gpe_node *node)
-{
-	struct gpe_cluster *cl = node->cluster;
-
-	gpe_proposer_abort(node);
-	cl->elect.backoff_until = node->ctx.now + gpe_paxos_backoff(node);
-}
-
-bool gpe_proposer_in_phase(const struct gpe_node *node, u64 closing,
-			   const struct gpe_ballot *ballot,
-			   enum gpe_phase phase)
+enum gpe_phase gpe_proposer_runs(const struct gpe_node *node, u64 closing,
+				 const struct gpe_ballot *ballot)
 {
 	const struct gpe_proposer *proposer = &node->cluster->proposer;
 
-	return proposer->phase == phase && proposer->closing == closing &&
-	       !gpe_ballot_cmp(&proposer->ballot, ballot);
+	if (proposer->closing != closing ||
+	    gpe_ballot_cmp(&proposer->ballot, ballot))
+		return GPE_PH_IDLE;
+	return proposer->phase;
 }
 
 struct gpe_voter *gpe_proposer_find_voter(struct gpe_node *node, u8 path)
 {
-	struct gpe_proposer *proposer = &node->cluster->proposer;
-	const struct gpe_path *p = &node->path[path];
-	u32 i;
+	bool self = path == GPE_NO_PATH;
+	struct gpe_voter *voter;
 
-	if (proposer->phase == GPE_PH_IDLE)
-		return NULL;
-	for (i = 0; i < proposer->n; i++)
-		if (!proposer->voter[i].self &&
-		    proposer->voter[i].id == p->id &&
-		    proposer->voter[i].inc == p->inc)
-			return &proposer->voter[i];
+	gpe_for_each_voter(voter, &node->cluster->proposer)
+		if (voter->self == self &&
+		    (self || (voter->id == node->path[path].id &&
+			      voter->inc == node->path[path].inc)))
+			return voter;
 	return NULL;
 }
 
-static struct gpe_voter *gpe_voter_add(struct gpe_proposer *proposer, u32 id,
-				       u64 inc)
+struct gpe_voter *gpe_voter_add(struct gpe_proposer *proposer, u32 id, u64 inc,
+				u8 path)
 {
 	struct gpe_voter *voter = &proposer->voter[proposer->n++];
 
-	memset(voter, 0, sizeof(*voter));
-	voter->id = id;
-	voter->inc = inc;
-	voter->path = GPE_NO_PATH;
+	*voter = (struct gpe_voter){ .id = id, .inc = inc, .path = path };
 	return voter;
 }
 
@@ -100,23 +86,21 @@ static void gpe_voters_regular(struct gpe_node *node)
 
 	for (i = 0; i < ep->n; i++) {
 		const struct gpe_epoch_node *enode = &ep->nodes[i];
-		struct gpe_voter *voter =
-			gpe_voter_add(proposer, enode->id, enode->inc);
+		struct gpe_voter *voter = gpe_voter_add(
+			proposer, enode->id, enode->inc,
+			gpe_path_lookup(node, enode->id, enode->inc));
 
 		voter->rank = i;
 		voter->incumbent = true;
 		voter->self = i == ep->self;
-		if (!voter->self)
-			voter->path =
-				gpe_path_lookup(node, enode->id, enode->inc);
 	}
 }
 
 static void gpe_voters_formation(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
-	struct gpe_voter *voter =
-		gpe_voter_add(proposer, node->ctx.cfg.id, node->ctx.inc);
+	struct gpe_voter *voter = gpe_voter_add(proposer, node->ctx.cfg.id,
+						node->ctx.inc, GPE_NO_PATH);
 	u64 paths = gpe_admission_formation(node);
 
 	voter->self = true;
@@ -127,13 +111,39 @@ static void gpe_voters_formation(struct gpe_node *node)
 	for (; paths && proposer->n < GPE_NODES_MAX; paths &= paths - 1) {
 		const struct gpe_path *p = &node->path[__ffs64(paths)];
 
-		voter = gpe_voter_add(proposer, p->id, p->inc);
-		voter->path = __ffs64(paths);
+		voter = gpe_voter_add(proposer, p->id, p->inc, __ffs64(paths));
 		voter->votes = p->hb.votes;
 		voter->expected = p->hb.expected;
 		voter->epoch = p->hb.epoch;
 		voter->rank = p->hb.rank;
 	}
+}
+
+/* Return the request of the current phase that @voter has yet to reply to, or 0. */
+static u32 gpe_voter_request(const struct gpe_proposer *proposer,
+			     const struct gpe_voter *voter)
+{
+	if (proposer->phase == GPE_PH_PREPARE)
+		return voter->promised ? 0 : GPE_DUE_PREPARE;
+	if (proposer->phase == GPE_PH_FLUSH)
+		return voter->included && !voter->ready ? GPE_DUE_PROPOSE : 0;
+	/* ACCEPT also tells omitted nodes to release their grantors. */
+	if (voter->accepted || (proposer->closing && !voter->incumbent))
+		return 0;
+	return GPE_DUE_ACCEPT;
+}
+
+/* Enter @phase, and send its requests. */
+static void gpe_phase_begin(struct gpe_node *node, enum gpe_phase phase)
+{
+	struct gpe_proposer *proposer = &node->cluster->proposer;
+	const struct gpe_voter *voter;
+
+	proposer->phase = phase;
+	proposer->progress_ns = node->ctx.now;
+	gpe_for_each_voter(voter, proposer)
+		gpe_paxos_queue(node, voter->path,
+				gpe_voter_request(proposer, voter));
 }
 
 void gpe_proposer_start(struct gpe_node *node, u64 closing)
@@ -143,34 +153,26 @@ void gpe_proposer_start(struct gpe_node *node, u64 closing)
 	const struct gpe_acceptor *acc = gpe_acceptor(node, closing);
 	struct gpe_ballot ballot;
 	u64 nr = max(cl->max_ballot_nr, acc->promised.nr);
-	u32 i;
 
 	gpe_proposer_abort(node);
 	ballot.nr = ((nr >> 16) + 1) << 16 | gpe_random(&node->ctx, 1U << 16);
 	ballot.id = node->ctx.cfg.id;
 	if (ballot.nr >= GPE_EPOCH_LIMIT ||
 	    !gpe_acceptor_promise(node, closing, &ballot)) {
-		cl->elect.backoff_until =
-			node->ctx.now + gpe_paxos_backoff(node);
+		gpe_proposer_back_off(node);
 		return;
 	}
-	node->ballots++;
 	gpe_count(&node->ctx, GPE_CNT_BALLOTS);
 	proposer->closing = closing;
 	proposer->ballot = ballot;
-	proposer->start_ns = node->ctx.now;
-	proposer->progress_ns = node->ctx.now;
 	proposer->quorum_ns = 0;
-	proposer->adopted = false;
-	proposer->phase = GPE_PH_PREPARE;
+	proposer->top = (struct gpe_promise){ 0 };
+	proposer->epoch = 0;
 	if (closing)
 		gpe_voters_regular(node);
 	else
 		gpe_voters_formation(node);
-	for (i = 0; i < proposer->n; i++)
-		if (!proposer->voter[i].self)
-			gpe_paxos_queue(node, proposer->voter[i].path,
-					GPE_DUE_PREPARE);
+	gpe_phase_begin(node, GPE_PH_PREPARE);
 	gpe_paxos_arm_timer(node);
 	gpe_proposer_rx_promise(node, GPE_NO_PATH, acc->report);
 }
@@ -180,60 +182,36 @@ void gpe_proposer_start(struct gpe_node *node, u64 closing)
 static bool gpe_decided(const struct gpe_node *node)
 {
 	const struct gpe_proposer *proposer = &node->cluster->proposer;
-	u32 i, votes = 0;
 	struct gpe_set mask = GPE_SET_NONE;
+	const struct gpe_voter *voter;
+	u32 votes = 0;
 
-	for (i = 0; i < proposer->n; i++) {
-		if (!proposer->voter[i].accepted)
+	gpe_for_each_voter(voter, proposer) {
+		if (!voter->accepted)
 			continue;
-		if (proposer->closing)
-			gpe_set_add(&mask, proposer->voter[i].rank);
-		votes += proposer->voter[i].votes;
+		gpe_set_add(&mask, voter->rank);
+		votes += voter->votes;
 	}
 	if (proposer->closing)
 		return gpe_quorum(&node->ctx.ep, mask);
 	return gpe_majority(votes, proposer->expected, false);
 }
 
-/*
- * Announce a new cluster that this node has decided for an earlier proposer,
- * but is not part of. Its nodes have no epoch whose decision they could
- * request; if these packets are lost, a later ballot decides it again.
- */
-static void gpe_formation_announce(struct gpe_node *node, u64 paths)
-{
-	struct gpe_cluster *cl = node->cluster;
-
-	for (; paths; paths &= paths - 1) {
-		cl->peer[__ffs64(paths)].decision = 0;
-		gpe_paxos_queue(node, __ffs64(paths), GPE_DUE_DECISION);
-	}
-	cl->elect.backoff_until = node->ctx.now + gpe_paxos_backoff(node);
-}
-
-static u64 gpe_proposer_paths(const struct gpe_proposer *proposer)
-{
-	u64 paths = 0;
-	u32 i;
-
-	for (i = 0; i < proposer->n; i++)
-		if (proposer->voter[i].path < GPE_PATHS_MAX)
-			paths |= BIT_ULL(proposer->voter[i].path);
-	return paths;
-}
-
 static void gpe_vote_check(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_ballot ballot = cl->proposer.ballot;
-	u64 closing = cl->proposer.closing, paths;
+	u64 closing = cl->proposer.closing, paths = 0;
+	const struct gpe_voter *voter;
 	struct gpe_blob *value;
 	const struct gpe_decision *dec;
 
 	if (!gpe_decided(node))
 		return;
 	value = gpe_blob_get(cl->proposer.value);
-	paths = gpe_proposer_paths(&cl->proposer);
+	gpe_for_each_voter(voter, &cl->proposer)
+		if (voter->path < GPE_PATHS_MAX)
+			paths |= BIT_ULL(voter->path);
 	gpe_proposer_abort(node);
 	gpe_cluster_decided(node, closing, &ballot, value);
 	gpe_blob_put(value);
@@ -243,7 +221,15 @@ static void gpe_vote_check(struct gpe_node *node)
 		gpe_set_del(&cl->install_pending, node->ctx.ep.self);
 		gpe_cluster_send_install(node);
 	} else if (!closing) {
-		gpe_formation_announce(node, paths);
+		/*
+		 * This node has decided a formation for an earlier proposer, but
+		 * is not part of it. Its nodes have no epoch whose decision they
+		 * could request; if these packets are lost, a later ballot decides
+		 * it again.
+		 */
+		for (; paths; paths &= paths - 1)
+			gpe_decision_send(node, __ffs64(paths), 0);
+		gpe_proposer_back_off(node);
 	}
 }
 
@@ -252,10 +238,8 @@ static void gpe_vote_own(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_ballot ballot = proposer->ballot;
-	struct gpe_voter *voter = proposer->voter;
+	struct gpe_voter *voter = gpe_proposer_find_voter(node, GPE_NO_PATH);
 
-	while (!voter->self)
-		voter++;
 	if (voter->accepted)
 		return;
 	/* A formation may time out: with more nodes, it may not have to wait. */
@@ -276,18 +260,9 @@ static void gpe_vote_own(struct gpe_node *node)
 		gpe_proposer_back_off(node);
 }
 
-/* ACCEPT also tells the nodes that the view omits to release their grantors. */
 static void gpe_vote_begin(struct gpe_node *node)
 {
-	struct gpe_proposer *proposer = &node->cluster->proposer;
-	u32 i;
-
-	proposer->phase = GPE_PH_ACCEPT;
-	proposer->progress_ns = node->ctx.now;
-	for (i = 0; i < proposer->n; i++)
-		if (proposer->voter[i].incumbent || !proposer->closing)
-			gpe_paxos_queue(node, proposer->voter[i].path,
-					GPE_DUE_ACCEPT);
+	gpe_phase_begin(node, GPE_PH_ACCEPT);
 	gpe_vote_own(node);
 }
 
@@ -297,7 +272,7 @@ void gpe_proposer_rx_accepted(struct gpe_node *node, u8 path,
 	struct gpe_voter *voter = gpe_proposer_find_voter(node, path);
 
 	if (!voter ||
-	    !gpe_proposer_in_phase(node, v->closing, &v->ballot, GPE_PH_ACCEPT))
+	    gpe_proposer_runs(node, v->closing, &v->ballot) != GPE_PH_ACCEPT)
 		return;
 	if (v->closing && !voter->incumbent)
 		return;
@@ -313,41 +288,25 @@ void gpe_proposer_rx_accepted(struct gpe_node *node, u8 path,
 static void gpe_proposer_snapshot(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
-	struct gpe_blob *blob;
-	u32 len = 0, i;
-	u8 *p;
+	const struct gpe_voter *voter;
+	u32 len = 0;
+	u8 *p = gpe_snapshot_create(node, &len);
 
-	p = gpe_snapshot_create(node, &len);
-	if (!p)
-		return;
-	blob = gpe_blob_new(len);
-	if (blob) {
-		memcpy(blob->data, p, len);
-		gpe_blob_put(proposer->snapshot);
-		proposer->snapshot = blob;
-		/*
-		 * Serve the newcomers' earlier GETs now, to save a round trip.
-		 */
-		for (i = 0; i < proposer->n; i++)
-			if (proposer->voter[i].included &&
-			    !proposer->voter[i].incumbent)
-				gpe_paxos_queue(node, proposer->voter[i].path,
-						GPE_DUE_PART);
-	}
+	proposer->snapshot = p ? gpe_blob_dup(p, len) : NULL;
 	gpe_free(p);
+	/* Serve the newcomers' earlier GETs now, to save a round trip. */
+	gpe_for_each_voter(voter, proposer)
+		if (proposer->snapshot && !voter->incumbent)
+			gpe_paxos_queue(node, voter->path, GPE_DUE_PART);
 }
 
 static void gpe_flush_check(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	bool all = true, newcomers = false;
-	u32 i;
+	struct gpe_voter *voter;
 
-	if (proposer->phase != GPE_PH_FLUSH)
-		return;
-	for (i = 0; i < proposer->n; i++) {
-		struct gpe_voter *voter = &proposer->voter[i];
-
+	gpe_for_each_voter(voter, proposer) {
 		if (!voter->included)
 			continue;
 		if (voter->self && node->cluster->prop.ready && !voter->ready) {
@@ -367,19 +326,13 @@ static void gpe_flush_begin(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_ballot ballot = proposer->ballot;
-	u32 i;
 
-	proposer->phase = GPE_PH_FLUSH;
-	proposer->progress_ns = node->ctx.now;
 	if (!gpe_acceptor_rx_proposal(node, GPE_NO_PATH, proposer->closing,
 				      &ballot, proposer->value)) {
 		gpe_proposer_back_off(node);
 		return;
 	}
-	for (i = 0; i < proposer->n; i++)
-		if (proposer->voter[i].included && !proposer->voter[i].self)
-			gpe_paxos_queue(node, proposer->voter[i].path,
-					GPE_DUE_PROPOSE);
+	gpe_phase_begin(node, GPE_PH_FLUSH);
 	gpe_flush_check(node);
 }
 
@@ -390,7 +343,7 @@ void gpe_proposer_rx_ready(struct gpe_node *node, u8 path,
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 
 	if (!voter || !voter->included ||
-	    !gpe_proposer_in_phase(node, v->closing, &v->ballot, GPE_PH_FLUSH))
+	    gpe_proposer_runs(node, v->closing, &v->ballot) != GPE_PH_FLUSH)
 		return;
 	if (!voter->ready &&
 	    ((v->flags & GPE_VF_DONE) || voter->progress != v->nonce))
@@ -420,17 +373,15 @@ static bool gpe_promise_quorum(const struct gpe_node *node, bool *all)
 	const struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_set suspects = gpe_detect_suspects(node);
 	struct gpe_set mask = GPE_SET_NONE;
-	u32 i, votes = 0, expected = 0;
+	const struct gpe_voter *voter;
+	u32 votes = 0, expected = 0;
 
 	*all = true;
-	for (i = 0; i < proposer->n; i++) {
-		const struct gpe_voter *voter = &proposer->voter[i];
-
+	gpe_for_each_voter(voter, proposer) {
 		expected = max(expected, voter->expected);
 		if (voter->promised) {
 			votes += voter->votes;
-			if (proposer->closing)
-				gpe_set_add(&mask, voter->rank);
+			gpe_set_add(&mask, voter->rank);
 		} else if ((!proposer->closing ||
 			    !gpe_set_has(suspects, voter->rank)) &&
 			   !gpe_voter_unreachable(node, voter)) {
@@ -442,84 +393,58 @@ static bool gpe_promise_quorum(const struct gpe_node *node, bool *all)
 	return gpe_majority(votes, expected, false);
 }
 
-/* Return true if @val contains an incarnation that has promised. */
-static bool gpe_value_has_promiser(const struct gpe_proposer *proposer,
-				   const struct gpe_value *val)
+/*
+ * Return true if the accepted formation @next binds this ballot. It does not if a
+ * promising node is already in its epoch or a later one, if it lists no promising
+ * node, or if they lack a majority of its expected votes. This is safe: a majority
+ * of the expected votes accepts the new value and never enters the old, which thus
+ * gets no quorum.
+ */
+static bool gpe_formation_binds(const struct gpe_proposer *proposer,
+				const struct gpe_epoch *next)
 {
-	u32 i, k;
+	const struct gpe_voter *voter;
+	bool listed = false;
+	u32 votes = 0;
 
-	for (i = 0; i < proposer->n; i++) {
-		const struct gpe_voter *voter = &proposer->voter[i];
-
-		for (k = 0; voter->promised && k < val->next.n; k++)
-			if (val->next.nodes[k].id == voter->id &&
-			    val->next.nodes[k].inc == voter->inc)
-				return true;
+	gpe_for_each_voter(voter, proposer) {
+		if (!voter->promised)
+			continue;
+		listed |= gpe_epoch_rank(next, voter->id, voter->inc) >= 0;
+		votes += voter->votes;
 	}
-	return false;
+	return next->epoch > proposer->epoch && listed &&
+	       gpe_majority(votes, gpe_form_votes(next), false);
 }
 
-/*
- * Adopt the value accepted in the highest ballot, if any. When a new cluster is
- * formed (instance 0), that value is not binding if a promising node is already
- * in its epoch or a later one, if it lists no promising node, or if they lack a
- * majority of its expected votes. This is safe: a majority of the expected
- * votes accepts the new value and never enters the old, which thus gets no
- * quorum.
- */
+/* Adopt the value accepted in the highest ballot, if any, as @proposer->value. */
 static int gpe_adopt_value(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_proposer *proposer = &cl->proposer;
-	const struct gpe_voter *best = NULL;
-	struct gpe_promise pr, top = { .epoch = 0 };
-	u32 i, votes = 0;
-	u64 epoch = 0;
+	const struct gpe_promise *top = &proposer->top;
+	bool binds;
 
-	for (i = 0; i < proposer->n; i++) {
-		const struct gpe_voter *voter = &proposer->voter[i];
-
-		if (!voter->promised ||
-		    gpe_promise_get(voter->promise->data, voter->promise->len,
-				    &pr))
-			continue;
-		epoch = max(epoch, pr.epoch);
-		votes += voter->votes;
-		if (!pr.value_len)
-			continue;
-		if (!best || gpe_ballot_cmp(&pr.accepted, &top.accepted) > 0) {
-			best = voter;
-			top = pr;
-		}
-	}
-	if (!best)
+	if (!top->value_len)
 		return 0;
-	if (gpe_value_get(top.value, top.value_len, &cl->val))
+	if (gpe_value_get(top->value, top->value_len, &cl->val))
 		return -EINVAL;
 	proposer->expected = gpe_form_votes(&cl->val.next);
-	proposer->adopted = cl->val.closing == proposer->closing &&
-			    (proposer->closing ||
-			     (cl->val.next.epoch > epoch &&
-			      gpe_value_has_promiser(proposer, &cl->val) &&
-			      gpe_majority(votes, proposer->expected, false)));
+	binds = cl->val.closing == proposer->closing &&
+		(proposer->closing ||
+		 gpe_formation_binds(proposer, &cl->val.next));
 	gpe_value_free(&cl->val);
-	if (!proposer->adopted)
+	if (!binds)
 		return 0;
-	gpe_blob_put(proposer->value);
-	proposer->value = gpe_blob_new(top.value_len);
-	if (!proposer->value)
-		return -ENOMEM;
-	memcpy(proposer->value->data, top.value, top.value_len);
-	return 0;
+	proposer->value = gpe_blob_dup(top->value, top->value_len);
+	return proposer->value ? 0 : -ENOMEM;
 }
 
 static void gpe_prepare_check(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
-	bool all;
+	bool all, adopted;
 
-	if (proposer->phase != GPE_PH_PREPARE)
-		return;
 	if (!gpe_promise_quorum(node, &all))
 		return;
 	if (!proposer->quorum_ns)
@@ -536,9 +461,10 @@ static void gpe_prepare_check(struct gpe_node *node)
 		return;
 	if (gpe_adopt_value(node))
 		return;
-	if (!proposer->adopted && gpe_proposal_build(node))
+	adopted = proposer->value;
+	if (!adopted && gpe_proposal_build(node))
 		return;
-	if (proposer->adopted || !proposer->closing)
+	if (adopted || !proposer->closing)
 		gpe_vote_begin(node);
 	else
 		gpe_flush_begin(node);
@@ -548,18 +474,9 @@ void gpe_proposer_rx_promise(struct gpe_node *node, u8 path,
 			     struct gpe_blob *blob)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
-	struct gpe_voter *voter = NULL;
+	struct gpe_voter *voter = gpe_proposer_find_voter(node, path);
 	struct gpe_promise pr;
-	u32 i;
 
-	if (path != GPE_NO_PATH)
-		voter = gpe_proposer_find_voter(node, path);
-	else
-		for (i = 0; i < proposer->n; i++)
-			if (proposer->voter[i].self)
-				voter = &proposer->voter[i];
-	if (!voter || voter->promised || proposer->phase != GPE_PH_PREPARE)
-		return;
 	if (gpe_promise_get(blob->data, blob->len, &pr)) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_MALFORMED);
 		return;
@@ -570,6 +487,11 @@ void gpe_proposer_rx_promise(struct gpe_node *node, u8 path,
 		voter->path = path;
 	voter->promised = true;
 	voter->promise = gpe_blob_get(blob);
+	voter->cuts = pr.cuts;
+	voter->n_cut = pr.n_cut;
+	proposer->epoch = max(proposer->epoch, pr.epoch);
+	if (gpe_ballot_cmp(&pr.accepted, &proposer->top.accepted) > 0)
+		proposer->top = pr;
 	proposer->progress_ns = node->ctx.now;
 	gpe_prepare_check(node);
 }
@@ -579,10 +501,7 @@ void gpe_proposer_rx_nack(struct gpe_node *node, u64 closing,
 {
 	struct gpe_cluster *cl = node->cluster;
 
-	if (cl->proposer.phase == GPE_PH_IDLE ||
-	    cl->proposer.closing != closing ||
-	    gpe_ballot_cmp(&cl->proposer.ballot, ballot) ||
-	    nr >= GPE_EPOCH_LIMIT)
+	if (!gpe_proposer_runs(node, closing, ballot) || nr >= GPE_EPOCH_LIMIT)
 		return;
 	cl->max_ballot_nr = max(cl->max_ballot_nr, nr);
 	gpe_proposer_back_off(node);
@@ -598,12 +517,9 @@ static void gpe_flush_expired(struct gpe_node *node)
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_proposer *proposer = &cl->proposer;
 	bool failed = gpe_set_has(cl->flush_failed, node->ctx.ep.self);
-	u64 closing = proposer->closing;
-	u32 i;
+	const struct gpe_voter *voter;
 
-	for (i = 0; i < proposer->n; i++) {
-		const struct gpe_voter *voter = &proposer->voter[i];
-
+	gpe_for_each_voter(voter, proposer) {
 		if (!voter->included || voter->ready)
 			continue;
 		if (voter->incumbent)
@@ -620,7 +536,7 @@ static void gpe_flush_expired(struct gpe_node *node)
 	if (failed && !cl->prop.ready)
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_UNRECOVERABLE);
 	else
-		gpe_proposer_start(node, closing);
+		gpe_proposer_start(node, proposer->closing);
 }
 
 /*
@@ -630,11 +546,10 @@ static void gpe_flush_expired(struct gpe_node *node)
 static void gpe_flush_check_newcomers(struct gpe_node *node)
 {
 	const struct gpe_proposer *proposer = &node->cluster->proposer;
+	const struct gpe_voter *voter;
 	bool gone = false;
-	u32 i;
 
-	for (i = 0; i < proposer->n; i++) {
-		const struct gpe_voter *voter = &proposer->voter[i];
+	gpe_for_each_voter(voter, proposer) {
 		struct gpe_path *p;
 
 		if (!voter->included || voter->incumbent || voter->ready)
@@ -653,33 +568,22 @@ static void gpe_flush_check_newcomers(struct gpe_node *node)
 static void gpe_proposer_retransmit(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
-	u32 i;
+	struct gpe_voter *voter;
 
-	for (i = 0; i < proposer->n; i++) {
-		struct gpe_voter *voter = &proposer->voter[i];
+	gpe_for_each_voter(voter, proposer) {
+		u32 what = gpe_voter_request(proposer, voter);
 
-		if (voter->self)
-			continue;
 		if (voter->incumbent && voter->path == GPE_NO_PATH)
 			voter->path =
 				gpe_path_lookup(node, voter->id, voter->inc);
-		if (proposer->phase == GPE_PH_PREPARE && !voter->promised)
-			gpe_paxos_retransmit(node, voter->path,
-					     GPE_DUE_PREPARE);
-		if (proposer->phase == GPE_PH_FLUSH && voter->included &&
-		    !voter->ready)
-			gpe_paxos_retransmit(node, voter->path,
-					     GPE_DUE_PROPOSE);
-		if (proposer->phase == GPE_PH_ACCEPT && !voter->accepted &&
-		    (voter->incumbent || !proposer->closing))
-			gpe_paxos_retransmit(node, voter->path, GPE_DUE_ACCEPT);
+		if (what)
+			gpe_paxos_retransmit(node, voter->path, what);
 	}
 }
 
 void gpe_proposer_tick(struct gpe_node *node)
 {
-	struct gpe_cluster *cl = node->cluster;
-	struct gpe_proposer *proposer = &cl->proposer;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 	u64 idle = node->ctx.now - proposer->progress_ns;
 
 	if (proposer->phase == GPE_PH_IDLE)

@@ -4,7 +4,7 @@
 #define GPE_CLUSTER_PROPOSER_H
 
 #include "gpe.h"
-#include "wire/packet.h"
+#include "wire/value.h"
 
 struct gpe_blob;
 
@@ -24,6 +24,8 @@ struct gpe_voter {
 	u64 epoch;	/* new cluster only: the node's last epoch */
 	u64 progress;	/* flush progress in the node's last READY */
 	struct gpe_blob *promise;
+	const u8 *cuts; /* the @n_cut cut entries in @promise */
+	u32 n_cut;
 	u8 path;	/* GPE_NO_PATH: the proposer, or unknown */
 	u8 rank;	/* in the closing epoch, or in @epoch */
 	bool self;	/* the node is the proposer */
@@ -41,28 +43,34 @@ struct gpe_proposer {
 	enum gpe_phase phase;
 	u64 closing;			/* Paxos instance: the epoch it ends */
 	struct gpe_ballot ballot;
-	u64 start_ns;
 	u64 quorum_ns;			/* when a quorum had promised, or 0 */
 	u64 progress_ns;		/* last progress in this phase */
 	struct gpe_blob *value;
 	struct gpe_blob *snapshot;	/* directory for the newcomers */
-	bool adopted;			/* @value is from an earlier ballot */
+	struct gpe_promise top; /* has the highest accepted ballot */
+	u64 epoch; /* latest epoch of a promising node */
 	u32 expected;			/* new cluster: votes expected */
 	u32 n;				/* entries of @voter */
 	struct gpe_voter voter[GPE_VOTERS_MAX];
 };
 
+#define gpe_for_each_voter(v, proposer)                                        \
+	for ((v) = (proposer)->voter; (v) < (proposer)->voter + (proposer)->n; \
+	     (v)++)
+
 /* Start a ballot for instance @closing; back off if the local promise fails. */
 void gpe_proposer_start(struct gpe_node *node, u64 closing);
 /* Retransmit pending requests; abort or restart a ballot that has timed out. */
 void gpe_proposer_tick(struct gpe_node *node);
-/* Return the voter entry of the node at @path in our ballot, or NULL. */
+/* Return the voter entry of the node at @path (GPE_NO_PATH: this node), or NULL. */
 struct gpe_voter *gpe_proposer_find_voter(struct gpe_node *node, u8 path);
-/* Return true if this node is running the given ballot and is in @phase. */
-bool gpe_proposer_in_phase(const struct gpe_node *node, u64 closing,
-			   const struct gpe_ballot *ballot,
-			   enum gpe_phase phase);
-/* Handle a reassembled promise from @path (GPE_NO_PATH: from this node). */
+/* Return the phase of the given ballot; GPE_PH_IDLE unless this node runs it. */
+enum gpe_phase gpe_proposer_runs(const struct gpe_node *node, u64 closing,
+				 const struct gpe_ballot *ballot);
+/* Append an entry to @proposer->voter, and return it. */
+struct gpe_voter *gpe_voter_add(struct gpe_proposer *proposer, u32 id, u64 inc,
+				u8 path);
+/* Handle the awaited promise of the voter at @path (GPE_NO_PATH: this node). */
 void gpe_proposer_rx_promise(struct gpe_node *node, u8 path,
 			     struct gpe_blob *blob);
 /* Back off: an acceptor has rejected @ballot for the higher number @nr. */

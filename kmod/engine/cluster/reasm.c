@@ -30,19 +30,9 @@ bool gpe_reasm_matches(const struct gpe_reasm *rx,
 	       !gpe_ballot_cmp(&rx->ballot, &v->ballot);
 }
 
-void gpe_reasm_begin(struct gpe_node *node, struct gpe_reasm *rx, u8 kind,
-		     u64 closing, const struct gpe_ballot *ballot)
-{
-	gpe_reasm_drop(rx);
-	rx->kind = kind;
-	rx->closing = closing;
-	rx->ballot = *ballot;
-	rx->progress_ns = node->ctx.now;
-	rx->start_ns = node->ctx.now;
-}
-
-bool gpe_reasm_can_replace(const struct gpe_node *node, u8 path,
-			   const struct gpe_pkt_ballot *v)
+/* Return true if the blob of @v may replace the one in progress on @path. */
+static bool gpe_reasm_can_replace(const struct gpe_node *node, u8 path,
+				  const struct gpe_pkt_ballot *v)
 {
 	const struct gpe_reasm *rx = &node->cluster->peer[path].reasm;
 
@@ -53,8 +43,13 @@ bool gpe_reasm_can_replace(const struct gpe_node *node, u8 path,
 		gpe_ballot_cmp(&v->ballot, &rx->ballot) > 0);
 }
 
-bool gpe_reasm_is_redundant(const struct gpe_node *node, u8 path,
-			    const struct gpe_pkt_ballot *v)
+/*
+ * Return true if the decision in @v is already being fetched on other paths.
+ * Every node of an epoch offers it, and it can be 7 MB. One more source is
+ * allowed whenever all current ones are slow.
+ */
+static bool gpe_reasm_is_redundant(const struct gpe_node *node, u8 path,
+				   const struct gpe_pkt_ballot *v)
 {
 	u32 i, sources = 0;
 	bool slow = true;
@@ -71,6 +66,23 @@ bool gpe_reasm_is_redundant(const struct gpe_node *node, u8 path,
 			GPE_REASM_SLOW * gpe_path_rto(node, i);
 	}
 	return !slow || sources >= GPE_REASM_SOURCES;
+}
+
+bool gpe_reasm_begin(struct gpe_node *node, u8 path,
+		     const struct gpe_pkt_ballot *v)
+{
+	struct gpe_reasm *rx = &node->cluster->peer[path].reasm;
+
+	if (!gpe_reasm_can_replace(node, path, v) ||
+	    gpe_reasm_is_redundant(node, path, v))
+		return false;
+	gpe_reasm_drop(rx);
+	rx->kind = v->kind;
+	rx->closing = v->closing;
+	rx->ballot = v->ballot;
+	rx->progress_ns = node->ctx.now;
+	rx->start_ns = node->ctx.now;
+	return true;
 }
 
 u32 gpe_blob_parts(u32 total)
@@ -98,45 +110,21 @@ bool gpe_reasm_add(struct gpe_node *node, struct gpe_reasm *rx,
 	return true;
 }
 
-void gpe_reasm_fetch(struct gpe_node *node, u8 path, u8 kind)
+void gpe_reasm_fetch_snapshot(struct gpe_node *node)
 {
 	const struct gpe_proposal *prop = &node->cluster->prop;
 	struct gpe_pkt_ballot req = {
-		.kind = kind,
+		.kind = GPE_BK_DIR,
 		.closing = prop->closing,
 		.ballot = prop->ballot,
 	};
-	struct gpe_reasm *rx;
 
-	if (path >= GPE_PATHS_MAX)
-		return;
-	rx = &node->cluster->peer[path].reasm;
-	if (gpe_reasm_matches(rx, &req) ||
-	    !gpe_reasm_can_replace(node, path, &req))
-		return;
-	gpe_reasm_begin(node, rx, kind, prop->closing, &prop->ballot);
-	gpe_paxos_queue(node, path, GPE_DUE_GET);
+	if (!gpe_reasm_matches(&node->cluster->peer[prop->path].reasm, &req) &&
+	    gpe_reasm_begin(node, prop->path, &req))
+		gpe_paxos_queue(node, prop->path, GPE_DUE_GET);
 }
 
-u64 gpe_reasm_progress(const struct gpe_node *node, u8 path)
+u64 gpe_reasm_progress(const struct gpe_reasm *rx)
 {
-	const struct gpe_reasm *rx;
-	u64 received;
-
-	if (path >= GPE_PATHS_MAX)
-		return 0;
-	rx = &node->cluster->peer[path].reasm;
-	received = rx->received;
-	return rx->base + hweight64(received);
-}
-
-void gpe_reasm_drop_all(struct gpe_node *node)
-{
-	u32 i;
-
-	for (i = 0; i < node->paths_end; i++) {
-		gpe_reasm_drop(&node->cluster->peer[i].reasm);
-		node->cluster->peer[i].due = 0;
-	}
-	node->cluster->due = 0;
+	return rx->base + hweight64((u64)rx->received);
 }

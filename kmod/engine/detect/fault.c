@@ -100,19 +100,11 @@ static void gpe_fault_lost_node(struct gpe_node *node, u32 id, u64 inc)
 void gpe_fault_lost(struct gpe_node *node, const struct gpe_epoch *next)
 {
 	const struct gpe_epoch *ep = &node->ctx.ep;
-	struct gpe_set lost = gpe_all(ep);
 	u32 i;
 
 	/* Report a node's suspicion before its exclusion from the view. */
 	gpe_fault_flush_due(node);
-	for (i = 0; i < next->n; i++) {
-		int rank = gpe_rank_of(&node->ctx, next->nodes[i].id,
-				       next->nodes[i].inc);
-
-		if (rank >= 0)
-			gpe_set_del(&lost, rank);
-	}
-	gpe_set_for_each(i, lost)
+	gpe_set_for_each(i, gpe_epoch_omits(next, ep))
 		gpe_fault_lost_node(node, ep->nodes[i].id, ep->nodes[i].inc);
 }
 

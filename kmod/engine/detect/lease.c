@@ -43,13 +43,6 @@ static u64 gpe_grant_len(u64 len)
 	return 21 * len >> 4;
 }
 
-/* Return true if @ep cannot be closed without the vote of a node in @mask. */
-static bool gpe_epoch_pinned_by(const struct gpe_epoch *ep, struct gpe_set mask)
-{
-	return gpe_set_equal(mask, gpe_all(ep)) ||
-	       (gpe_quorum(ep, mask) && gpe_survivors_quorate(ep, mask));
-}
-
 /* ---- the holder ---- */
 
 /* Return true if the node has no use for a lease, and releases its grantors. */
@@ -85,7 +78,8 @@ static void gpe_lease_extend(struct gpe_node *node)
 			gpe_set_add(&mask, rank);
 			end = min(end, lease->peer[rank].held_ns);
 		}
-		if (!gpe_epoch_pinned_by(&ctx->ep, mask))
+		if (!gpe_set_equal(mask, gpe_all(&ctx->ep)) &&
+		    !gpe_can_continue(&ctx->ep, mask))
 			return;
 		ctx->lease_ns = end;
 	}
@@ -204,20 +198,12 @@ void gpe_lease_proposed(struct gpe_node *node, const struct gpe_epoch *next,
 			bool formation)
 {
 	struct gpe_lease *lease = &node->detect->lease;
-	bool included = false;
-	u32 i;
+	bool included = gpe_epoch_rank(next, node->ctx.cfg.id, node->ctx.inc) >=
+			0;
 
 	/* A formation continues without all members, even of its own nodes. */
-	lease->omitted = gpe_all(&node->ctx.ep);
-	for (i = 0; i < next->n; i++) {
-		const struct gpe_epoch_node *enode = &next->nodes[i];
-		int rank = gpe_rank_of(&node->ctx, enode->id, enode->inc);
-
-		included |= enode->id == node->ctx.cfg.id &&
-			    enode->inc == node->ctx.inc;
-		if (rank >= 0 && !formation)
-			gpe_set_del(&lease->omitted, rank);
-	}
+	lease->omitted = formation ? gpe_all(&node->ctx.ep) :
+				     gpe_epoch_omits(next, &node->ctx.ep);
 	/* If all nodes have promised this incarnation, none has a lease left. */
 	lease->forming = formation && next->expected &&
 			 !(included && next->n > node->n_configured &&

@@ -124,7 +124,7 @@ static void gpe_votes__of_all_64(void **state)
 	assert_true(gpe_quorum(&ep, U_SET(0x1ffffffffULL << 31)));
 }
 
-static void gpe_paxos_backoff__doubles_up_to_a_bound(void **state)
+static void gpe_proposer_back_off__doubles_up_to_a_bound(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct gpe_node *node;
@@ -135,8 +135,10 @@ static void gpe_paxos_backoff__doubles_up_to_a_bound(void **state)
 	u_start_alone(net, 0);
 	node = net->node[0].host.engine;
 	for (i = 0; i < 12; i++) {
-		u64 ns = gpe_paxos_backoff(node);
+		u64 ns;
 
+		gpe_proposer_back_off(node);
+		ns = node->cluster->elect.backoff_until - node->ctx.now;
 		assert_true(ns >= base && ns < 3 * base);
 		base = min(2 * base, GPE_BACKOFF_MAX_NS / 2);
 	}
@@ -321,7 +323,7 @@ static void gpe_clique_select__bounded(void **state)
 }
 
 /* Every node reaches a quorum, but no clique is a quorum. */
-static void gpe_has_quorum__needs_a_clique(void **state)
+static void gpe_clique_select__needs_a_clique(void **state)
 {
 	struct u_net *net = u_group(5, s);
 	u64 was = u_count(net, 0, GPE_CNT_BALLOTS);
@@ -907,10 +909,10 @@ int main(void)
 		cmocka_unit_test(gpe_clique_select__next_choice_by_rank),
 		cmocka_unit_test(gpe_clique_select__maximizes_votes),
 		cmocka_unit_test(gpe_clique_select__bounded),
-		cmocka_unit_test(gpe_has_quorum__needs_a_clique),
+		cmocka_unit_test(gpe_clique_select__needs_a_clique),
 		cmocka_unit_test(gpe_newcomer_pending__arrivals_are_gathered),
 		cmocka_unit_test(gpe_admission_due__votes_change_with_a_view),
-		cmocka_unit_test(gpe_paxos_backoff__doubles_up_to_a_bound),
+		cmocka_unit_test(gpe_proposer_back_off__doubles_up_to_a_bound),
 		cmocka_unit_test(gpe_is_preferred_leader__best_connected_leads),
 		cmocka_unit_test(gpe_is_preferred_leader__lowest_rank_leads),
 		cmocka_unit_test(gpe_led_by_other__heartbeat_overtakes_install),

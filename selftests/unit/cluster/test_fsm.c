@@ -209,7 +209,7 @@ static void gpe_cluster_catch_up__requests_the_decision(void **state)
 }
 
 /* A node is partitioned while its view is decided, and installs it later. */
-static void gpe_install_survivor__after_suspension(void **state)
+static void gpe_survivor_close__after_suspension(void **state)
 {
 	struct u_net *net = u_group(4, s);
 
@@ -245,7 +245,7 @@ int main(void)
 		cmocka_unit_test(gpe_settings_check__votes),
 		cmocka_unit_test(gpe_cluster_goodbye__stop_is_final),
 		cmocka_unit_test(gpe_cluster_catch_up__requests_the_decision),
-		cmocka_unit_test(gpe_install_survivor__after_suspension),
+		cmocka_unit_test(gpe_survivor_close__after_suspension),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
