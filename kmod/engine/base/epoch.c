@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /* Ranks, votes and quorum arithmetic of an epoch; all pure functions. */
 #include "base/epoch.h"
-#include "base/msg.h"
 #include "base/ctx.h"
 
 int gpe_epoch_rank(const struct gpe_epoch *ep, u32 id, u64 inc)

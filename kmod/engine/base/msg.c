@@ -104,17 +104,10 @@ bool gpe_msg_seg(const struct gpe_rec *rec, u32 i, void **buf, u32 *off,
 		 u32 *len)
 {
 	const struct gpe_msg *msg = gpe_rec_msg(rec);
-	struct gpe_seg seg;
+	struct gpe_seg seg = { msg->buf, msg->off, msg->len };
 
-	if (msg->buf || !msg->len) {
-		if (i || !msg->len)
-			return false;
-		*buf = msg->buf;
-		*off = msg->off;
-		*len = msg->len;
-		return true;
-	}
-	if (i >= msg->n_frags || !gpe_msg_frag(msg, i, &seg))
+	if (!msg->len || i >= (msg->buf ? 1 : msg->n_frags) ||
+	    (!msg->buf && !gpe_msg_frag(msg, i, &seg)))
 		return false;
 	*buf = seg.buf;
 	*off = seg.off;

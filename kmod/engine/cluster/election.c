@@ -176,10 +176,12 @@ static bool gpe_may_lead_now(struct gpe_node *node, bool first)
 	struct gpe_cluster *cl = node->cluster;
 	u64 delay = 2 * (node->ctx.cfg.detect_ns + node->response_max_ns);
 	u64 spread = GPE_BACKOFF_MAX_NS / 8 + node->response_max_ns;
+	/* The longest delay that gpe_proposer_back_off() could have set. */
+	u64 backoff =
+		3 * (cl->elect.backoff_ns / 2) + 2 * node->response_max_ns;
 
 	cl->elect.backoff_until =
-		min(cl->elect.backoff_until,
-		    node->ctx.now + gpe_paxos_backoff_max(node));
+		min(cl->elect.backoff_until, node->ctx.now + backoff);
 	if (node->ctx.now < cl->elect.backoff_until)
 		return false;
 	if (!first &&

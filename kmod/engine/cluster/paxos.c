@@ -98,13 +98,6 @@ void gpe_proposer_back_off(struct gpe_node *node)
 		gpe_random_ns(node, 2 * base + node->response_max_ns);
 }
 
-u64 gpe_paxos_backoff_max(const struct gpe_node *node)
-{
-	u64 base = node->cluster->elect.backoff_ns / 2;
-
-	return 3 * base + 2 * node->response_max_ns;
-}
-
 struct gpe_decision *gpe_decision(const struct gpe_node *node, u64 closing)
 {
 	struct gpe_cluster *cl = node->cluster;

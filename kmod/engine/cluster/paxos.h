@@ -126,8 +126,6 @@ void gpe_proposal_drop(struct gpe_node *node);
 void gpe_acceptor_clear(struct gpe_acceptor *acc);
 /* Abort the ballot, and delay the next by a randomized exponential backoff. */
 void gpe_proposer_back_off(struct gpe_node *node);
-/* Return the longest delay the last backoff could have at the current RTO. */
-u64 gpe_paxos_backoff_max(const struct gpe_node *node);
 /* Return the cached decision of instance @closing, or NULL. */
 struct gpe_decision *gpe_decision(const struct gpe_node *node, u64 closing);
 /*

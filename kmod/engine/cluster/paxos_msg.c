@@ -175,11 +175,7 @@ static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 		}
 		return;
 	}
-	peer->tx_kind = v->kind;
-	peer->tx_closing = v->closing;
-	peer->tx_ballot = v->ballot;
-	peer->tx_base = v->off / GPE_BLOB_PART;
-	peer->tx_mask = v->parts;
+	peer->get = *v;
 	gpe_paxos_queue(node, pkt->path, GPE_DUE_PART);
 }
 
@@ -295,55 +291,46 @@ static void gpe_part_fill(struct gpe_pkt_ballot *v, const struct gpe_blob *blob,
 	v->part = blob->data + v->off;
 }
 
-/* Return the blob that @peer has requested, or NULL if it no longer exists. */
-static const struct gpe_blob *gpe_tx_blob(const struct gpe_node *node,
-					  const struct gpe_paxos_peer *peer)
+/* Return the blob that @get requests, or NULL if it no longer exists. */
+static const struct gpe_blob *gpe_tx_blob(struct gpe_node *node,
+					  const struct gpe_pkt_ballot *get)
 {
-	const struct gpe_cluster *cl = node->cluster;
-	const struct gpe_acceptor *acc = &cl->acc[peer->tx_closing != 0];
-	const struct gpe_decision *dec;
-	bool active =
-		gpe_proposer_runs(node, peer->tx_closing, &peer->tx_ballot);
+	const struct gpe_acceptor *acc = gpe_acceptor(node, get->closing);
+	const struct gpe_decision *dec = gpe_decision(node, get->closing);
+	bool active = gpe_proposer_runs(node, get->closing, &get->ballot);
 
-	switch (peer->tx_kind) {
-	case GPE_BK_PROMISE:
-		return acc->closing == peer->tx_closing &&
-				       !gpe_ballot_cmp(&acc->promised,
-						       &peer->tx_ballot) ?
-			       acc->report :
-			       NULL;
-	case GPE_BK_VALUE:
-		return active ? cl->proposer.value : NULL;
-	case GPE_BK_DECISION:
-		dec = gpe_decision(node, peer->tx_closing);
-		return dec && !gpe_ballot_cmp(&dec->ballot, &peer->tx_ballot) ?
-			       dec->blob :
-			       NULL;
-	case GPE_BK_DIR:
-		return active ? cl->proposer.snapshot : NULL;
-	}
+	if (get->kind == GPE_BK_PROMISE && acc->closing == get->closing &&
+	    !gpe_ballot_cmp(&acc->promised, &get->ballot))
+		return acc->report;
+	if (get->kind == GPE_BK_DECISION && dec &&
+	    !gpe_ballot_cmp(&dec->ballot, &get->ballot))
+		return dec->blob;
+	if (get->kind == GPE_BK_VALUE && active)
+		return node->cluster->proposer.value;
+	if (get->kind == GPE_BK_DIR && active)
+		return node->cluster->proposer.snapshot;
 	return NULL;
 }
 
 static bool gpe_send_parts(struct gpe_node *node, u32 path)
 {
-	struct gpe_paxos_peer *peer = &node->cluster->peer[path];
-	const struct gpe_blob *blob = gpe_tx_blob(node, peer);
+	struct gpe_pkt_ballot *get = &node->cluster->peer[path].get;
+	const struct gpe_blob *blob = gpe_tx_blob(node, get);
 	struct gpe_pkt_ballot v = {
-		.closing = peer->tx_closing,
-		.ballot = peer->tx_ballot,
-		.kind = peer->tx_kind,
+		.closing = get->closing,
+		.ballot = get->ballot,
+		.kind = get->kind,
 	};
 
-	while (blob && peer->tx_mask) {
-		u32 nr = peer->tx_base + __ffs64(peer->tx_mask);
+	while (blob && get->parts) {
+		u32 nr = get->off / GPE_BLOB_PART + __ffs64(get->parts);
 
 		if (nr < gpe_blob_parts(blob->len)) {
 			gpe_part_fill(&v, blob, nr);
 			if (!gpe_paxos_send(node, path, GPE_PK_PART, &v))
 				return false;
 		}
-		peer->tx_mask &= peer->tx_mask - 1;
+		get->parts &= get->parts - 1;
 	}
 	return true;
 }

@@ -33,11 +33,7 @@ struct gpe_paxos_peer {
 	u64 decision;		/* instance to send, for GPE_DUE_DECISION */
 	u64 gone; /* forgotten instance, for GPE_DUE_GONE */
 	u64 decision_req_ns;	/* when a decision was last requested */
-	u8 tx_kind;		/* tx_*: blob parts that the peer requested */
-	u8 tx_mask;		/* bit i: send part @tx_base + i */
-	u32 tx_base;
-	u64 tx_closing;
-	struct gpe_ballot tx_ballot;
+	struct gpe_pkt_ballot get; /* last GET; @get.parts are yet to be sent */
 	u64 sent_ns[GPE_DUE_N];	/* last transmission, by bit of @due */
 	struct gpe_reasm reasm;
 };

@@ -131,11 +131,6 @@ static u32 gpe_cuts_collect(const struct gpe_node *node,
 	return n;
 }
 
-static bool gpe_same_stream(const struct gpe_cut *a, const struct gpe_cut *b)
-{
-	return !gpe_region_id_cmp(a->region, b->region) && a->rank == b->rank;
-}
-
 /* Compute the cut, where each stream ends, from the survivors' promises. */
 static int gpe_cut_make(struct gpe_node *node)
 {
@@ -165,7 +160,8 @@ static int gpe_cut_make(struct gpe_node *node)
 	for (i = 0; i < n; i++) {
 		const struct gpe_cut *c = &val->cut[i];
 
-		if ((prefix && gpe_same_stream(prefix, c) && c->early &&
+		if ((prefix && c->early && c->rank == prefix->rank &&
+		     !gpe_region_id_cmp(c->region, prefix->region) &&
 		     c->seq <= prefix->seq) ||
 		    (kept && !gpe_cut_cmp(&val->cut[kept - 1], c)))
 			continue;

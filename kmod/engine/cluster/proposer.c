@@ -40,7 +40,6 @@
 #include "directory/snapshot.h"
 #include "cluster/acceptor.h"
 #include "cluster/admission.h"
-#include "cluster/clique.h"
 #include "cluster/fsm.h"
 #include "cluster/proposal.h"
 #include "cluster/paxos.h"

@@ -160,8 +160,9 @@ static bool gpe_path_accepts_data(const struct gpe_node *node,
 	       !(p->hb.flags & GPE_HBF_DATA_PAUSED);
 }
 
-static void gpe_failover_escalate(struct gpe_node *node, u32 rank, u64 since)
+static void gpe_failover_escalate(struct gpe_node *node, u32 rank)
 {
+	u64 since = node->ctx.ep.nodes[rank].stalled_ns;
 	u8 path = node->ctx.ep.nodes[rank].path;
 	struct gpe_path *p;
 	u64 stalled, unit;
@@ -195,13 +196,11 @@ static void gpe_failover_escalate(struct gpe_node *node, u32 rank, u64 since)
 
 void gpe_failover_check_stalled(struct gpe_node *node)
 {
-	while (!gpe_set_empty(node->ctx.stalled)) {
-		u32 rank = gpe_set_first(node->ctx.stalled);
+	u32 rank;
 
-		gpe_set_del(&node->ctx.stalled, rank);
-		gpe_failover_escalate(node, rank,
-				      node->ctx.ep.nodes[rank].stalled_ns);
-	}
+	gpe_set_for_each(rank, node->ctx.stalled)
+		gpe_failover_escalate(node, rank);
+	node->ctx.stalled = GPE_SET_NONE;
 }
 
 /* ---- data probes ---- */

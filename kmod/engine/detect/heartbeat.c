@@ -85,20 +85,6 @@ static bool gpe_drop(struct gpe_node *node, enum gpe_counter c)
 	return false;
 }
 
-/*
- * Accept a stream packet only from a node of the current epoch, for that epoch.
- */
-static bool gpe_check_data_epoch(struct gpe_node *node, struct gpe_pkt *pkt)
-{
-	const struct gpe_path *p = &node->path[pkt->path];
-
-	if (pkt->epoch > node->ctx.ep.epoch)
-		node->ctx.pending |= GPE_PENDING_LATER_EPOCH;
-	if (p->view_rank >= node->ctx.ep.n || gpe_other_epoch(&node->ctx, pkt))
-		return gpe_drop(node, GPE_CNT_DROP_EPOCH);
-	return true;
-}
-
 bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
@@ -130,8 +116,13 @@ bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt)
 		return true;
 	if (!known)
 		return gpe_drop(node, GPE_CNT_DROP_INC);
-	if (pkt->type >= GPE_PK_DATA)
-		return gpe_check_data_epoch(node, pkt);
+	if (pkt->type < GPE_PK_DATA)
+		return true;
+	/* Accept a stream packet only from a node of the epoch, for that epoch. */
+	if (pkt->epoch > node->ctx.ep.epoch)
+		node->ctx.pending |= GPE_PENDING_LATER_EPOCH;
+	if (p->view_rank >= node->ctx.ep.n || gpe_other_epoch(&node->ctx, pkt))
+		return gpe_drop(node, GPE_CNT_DROP_EPOCH);
 	return true;
 }
 
@@ -272,15 +263,6 @@ static void gpe_goodbye_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	node->ctx.pending |= GPE_PENDING_CHANGE;
 }
 
-/* Handle REFUSE: the sender reports that our node id is a duplicate. */
-static void gpe_refuse_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
-{
-	if (pkt->src == node->ctx.cfg.id)
-		gpe_path_note_dup_id(node, pkt);
-	if (node->ctx.state == GPE_ST_JOINING)
-		node->ctx.pending |= GPE_PENDING_REFUSED;
-}
-
 void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
@@ -297,9 +279,13 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		gpe_goodbye_rx(node, pkt);
 		break;
 	default:
-		/* Ignore a REFUSE that is meant for another incarnation. */
-		if (pkt->dst_inc == node->ctx.inc)
-			gpe_refuse_rx(node, pkt);
+		/* REFUSE: our node id is a duplicate, if it names this incarnation. */
+		if (pkt->dst_inc != node->ctx.inc)
+			break;
+		if (pkt->src == node->ctx.cfg.id)
+			gpe_path_note_dup_id(node, pkt);
+		if (node->ctx.state == GPE_ST_JOINING)
+			node->ctx.pending |= GPE_PENDING_REFUSED;
 		break;
 	}
 }

@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Multihoming. Unless a lower number is forced, a node expects at least one vote
- * per node. A peer with several addresses must therefore count once, and a
- * local address in the peer list not at all.
- *
- * Two paths are aliases if they were configured as one node, or if the same
- * incarnation was seen on both. They remain so, even if silent, until another
- * node appears on one of them. An equal node id is not enough: a node may
- * restart at another node's address, and that node would no longer be counted.
+ * Multihoming; see "One vote per node" in protocol.rst. An equal node id does not
+ * make two paths aliases: a node may restart at another node's address, and that
+ * node would no longer be counted.
  *
  * An unidentified address counts as a node. The count can thus be too high for
  * a while, which at worst costs the quorum. It is never too low, which could

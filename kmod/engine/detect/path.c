@@ -91,24 +91,17 @@ void gpe_path_update_ranks(struct gpe_node *node)
 /* ---- identification ---- */
 
 /*
- * Remove the incarnation at @p, which another one replaces. If @p was the last
- * path to the old incarnation, suspect it permanently.
+ * Another incarnation replaces the one at @p. If @p was the last path to the old
+ * incarnation, suspect it permanently.
  */
 static void gpe_path_evict(struct gpe_node *node, struct gpe_path *p)
 {
-	u32 id = p->id;
-	u64 inc = p->inc;
-	u8 enode = p->view_rank;
-
-	p->id = 0;
-	p->inc = 0;
-	if (enode == GPE_NO_PATH ||
-	    gpe_path_lookup(node, id, inc) != GPE_NO_PATH)
+	if (p->view_rank == GPE_NO_PATH ||
+	    gpe_paths_to(node, p->id, p->inc) != gpe_path_bit(node, p) ||
+	    gpe_set_has(node->detect->restarted, p->view_rank))
 		return;
-	if (!gpe_set_has(node->detect->restarted, enode)) {
-		gpe_set_add(&node->detect->restarted, enode);
-		gpe_count(&node->ctx, GPE_CNT_SUSPICIONS);
-	}
+	gpe_set_add(&node->detect->restarted, p->view_rank);
+	gpe_count(&node->ctx, GPE_CNT_SUSPICIONS);
 }
 
 /* Return true if the duplicate id was seen within four heartbeat intervals. */
@@ -230,8 +223,7 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 					 .path = pkt->path };
 		memcpy(f->host, p->hb.host, sizeof(f->host));
 	}
-	if (p->id)
-		gpe_path_evict(node, p);
+	gpe_path_evict(node, p);
 	gpe_path_reset(node, p);
 	p->id = pkt->src;
 	p->inc = pkt->src_inc;

@@ -5,17 +5,10 @@
  * flush, admission) have their timeouts extended by the largest RTO between any
  * two nodes. Each node advertises its own largest RTO in heartbeats.
  *
- * Suspicion timeout. A silent node may be alive but not scheduled, and a node
- * that lags itself cannot trust its own timers (Dadgar et al., Lifeguard: Local
- * Health Awareness for More Accurate Failure Detection, DSN-W 2018). So nodes
- * advertise their lag (scheduling delay), and a peer is suspected after a
- * silence of
- *
- *	detection time + peer's lag + local lag + 4 * RTT variation
- *
- * Lag is the maximum of the last 10 to 20 seconds, since a machine that has
- * paused once may pause again. The extension is capped at two detection times
- * and the RTT at GPE_RTT_MAX_NS, so that every failure is detected.
+ * The suspicion timeout grows with the lag (scheduling delay) of both nodes; see
+ * "Suspicion timeout" in protocol.rst, and Dadgar et al., Lifeguard, DSN-W 2018.
+ * Lag is the maximum of the last 10 to 20 seconds, since a machine that has paused
+ * once may pause again.
  */
 #include "detect/timeout.h"
 #include "gpe_info.h"

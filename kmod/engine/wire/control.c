@@ -9,9 +9,6 @@
 #include "base/epoch.h"
 #include "wire/packet.h"
 
-#define GPE_SHORT	(GPE_CNT_DROP_SHORT + 1)
-#define GPE_MALFORMED	(GPE_CNT_DROP_MALFORMED + 1)
-
 static_assert(GPE_WIRE_HDR + GPE_HB_LEN + GPE_NODES_MAX * GPE_HB_NODE_LEN +
 		      GPE_HOST_MAX <=
 	      GPE_HDR_MAX);
@@ -88,10 +85,10 @@ u32 gpe_control_refuse(u8 *p)
 static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 {
 	const struct gpe_w_hb *w = (const void *)p;
-	u32 i, host;
+	u32 i, host, full;
 
 	if (len < GPE_HB_LEN)
-		return GPE_SHORT;
+		return GPE_BAD(SHORT);
 	hb->max_epoch = be64_to_cpu(w->max_epoch);
 	hb->nonce = be64_to_cpu(w->nonce);
 	hb->votes = be16_to_cpu(w->votes);
@@ -111,26 +108,24 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	    hb->expected > GPE_EXPECTED_MAX ||
 	    hb->view_votes > GPE_VOTES_MAX * GPE_NODES_MAX ||
 	    hb->state > GPE_ST_STOPPED || hb->rank >= GPE_NODES_MAX ||
-	    (hb->flags & ~GPE_HBF_ALL) || hb->n > GPE_NODES_MAX)
-		return GPE_MALFORMED;
-	if (host > GPE_HOST_MAX)
-		return GPE_MALFORMED;
-	if (len != GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + host)
-		return len < GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + host ?
-			       GPE_SHORT :
-			       GPE_MALFORMED;
+	    (hb->flags & ~GPE_HBF_ALL) || hb->n > GPE_NODES_MAX ||
+	    host > GPE_HOST_MAX)
+		return GPE_BAD(MALFORMED);
+	full = GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + host;
+	if (len != full)
+		return len < full ? GPE_BAD(SHORT) : GPE_BAD(MALFORMED);
 	for (i = 0; i < hb->n; i++) {
 		hb->heard[i].id = be32_to_cpu(w->heard[i].node.id);
 		hb->heard[i].inc = be64_to_cpu(w->heard[i].node.inc);
 		hb->heard[i].echo = be32_to_cpu(w->heard[i].echo);
 		if (!hb->heard[i].id || !hb->heard[i].inc)
-			return GPE_MALFORMED;
+			return GPE_BAD(MALFORMED);
 	}
 	memset(hb->host, 0, sizeof(hb->host));
 	memcpy(hb->host, w->heard + hb->n, host);
-	return strlen(hb->host) == host && gpe_host_ok(hb->host) ?
-		       0 :
-		       GPE_MALFORMED;
+	if (strlen(hb->host) != host || !gpe_host_ok(hb->host))
+		return GPE_BAD(MALFORMED);
+	return 0;
 }
 
 u32 gpe_control_ballot(u8 *p, const struct gpe_pkt_ballot *v)
@@ -167,38 +162,31 @@ static bool gpe_part_ok(const struct gpe_pkt_ballot *v)
 static bool gpe_ballot_ok(enum gpe_pkt_type type,
 			  const struct gpe_pkt_ballot *v)
 {
+	bool first = !v->flags && !v->off && gpe_part_ok(v);
+	bool empty = !v->len && !v->total && !v->off;
+	bool blob = v->kind && v->kind < GPE_BK_N;
+
 	switch (type) {
 	case GPE_PK_PROMISE:
 		if (v->flags == GPE_VF_NAK)
-			return !v->len && !v->total && !v->off;
-		return !v->flags && !v->off && v->kind == GPE_BK_PROMISE &&
-		       gpe_part_ok(v);
+			return empty;
+		return first && v->kind == GPE_BK_PROMISE;
 	case GPE_PK_PROPOSE:
 	case GPE_PK_ACCEPT:
-		return !v->flags && !v->off && v->kind == GPE_BK_VALUE &&
-		       gpe_part_ok(v);
+		return first && v->kind == GPE_BK_VALUE;
 	case GPE_PK_INSTALL:
-		return !v->flags && !v->off && v->kind == GPE_BK_DECISION &&
-		       gpe_part_ok(v);
+		return first && v->kind == GPE_BK_DECISION;
 	case GPE_PK_PART:
-		if (!v->kind || v->kind >= GPE_BK_N)
-			return false;
 		if (v->flags == GPE_VF_GONE)
-			return v->kind == GPE_BK_DECISION && !v->len &&
-			       !v->total && !v->off;
-		return !v->flags && gpe_part_ok(v);
+			return empty && v->kind == GPE_BK_DECISION;
+		return blob && !v->flags && gpe_part_ok(v);
 	case GPE_PK_GET:
-		return v->kind && v->kind < GPE_BK_N && !v->flags && v->parts &&
-		       !v->len && !v->total && v->off < GPE_BLOB_MAX &&
-		       !(v->off % GPE_BLOB_PART);
+		return blob && !v->flags && v->parts && !v->len && !v->total &&
+		       v->off < GPE_BLOB_MAX && !(v->off % GPE_BLOB_PART);
 	case GPE_PK_READY:
-		return !v->kind && !(v->flags & ~GPE_VF_DONE) && !v->len &&
-		       !v->total && !v->off;
-	case GPE_PK_PREPARE:
-	case GPE_PK_ACCEPTED:
-		return !v->kind && !v->flags && !v->len && !v->total && !v->off;
-	default:
-		return false;
+		return empty && !v->kind && !(v->flags & ~GPE_VF_DONE);
+	default: /* PREPARE, ACCEPTED */
+		return empty && !v->kind && !v->flags;
 	}
 }
 
@@ -208,7 +196,7 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	struct gpe_pkt_ballot *v = &pkt->view;
 
 	if (len < GPE_BALLOT_LEN)
-		return GPE_SHORT;
+		return GPE_BAD(SHORT);
 	v->closing = be64_to_cpu(w->closing);
 	v->ballot.nr = be64_to_cpu(w->nr);
 	v->ballot.id = be32_to_cpu(w->id);
@@ -221,17 +209,17 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	v->nonce = be64_to_cpu(w->nonce);
 	v->part = w->part;
 	if (v->len > len - GPE_BALLOT_LEN)
-		return GPE_SHORT;
+		return GPE_BAD(SHORT);
 	if (v->len != len - GPE_BALLOT_LEN)
-		return GPE_MALFORMED;
+		return GPE_BAD(MALFORMED);
 	if (v->closing >= GPE_EPOCH_LIMIT || v->ballot.nr >= GPE_EPOCH_LIMIT ||
 	    w->zero || w->zero2 || !gpe_ballot_ok(pkt->type, v))
-		return GPE_MALFORMED;
+		return GPE_BAD(MALFORMED);
 	if (v->parts && pkt->type != GPE_PK_GET)
-		return GPE_MALFORMED;
+		return GPE_BAD(MALFORMED);
 	/* Only a Paxos decision can be requested without its ballot number. */
 	if (!v->ballot.id && v->kind != GPE_BK_DECISION)
-		return GPE_MALFORMED;
+		return GPE_BAD(MALFORMED);
 	return 0;
 }
 
@@ -244,17 +232,18 @@ int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		return gpe_hb_decode(p, len, &pkt->hb);
 	case GPE_PK_PROBE:
 		if (len != GPE_PROBE_LEN)
-			return len < GPE_PROBE_LEN ? GPE_SHORT : GPE_MALFORMED;
+			return len < GPE_PROBE_LEN ? GPE_BAD(SHORT) :
+						     GPE_BAD(MALFORMED);
 		pkt->hb.nonce = be64_to_cpu(probe->nonce);
 		pkt->hb.pad = be32_to_cpu(probe->pad);
-		return pkt->hb.nonce ? 0 : GPE_MALFORMED;
+		return pkt->hb.nonce ? 0 : GPE_BAD(MALFORMED);
 	case GPE_PK_GOODBYE:
 	case GPE_PK_HELLO:
-		return len ? GPE_MALFORMED : 0;
+		return len ? GPE_BAD(MALFORMED) : 0;
 	case GPE_PK_REFUSE:
 		if (len != 1)
-			return len ? GPE_MALFORMED : GPE_SHORT;
-		return p[0] == GPE_REFUSE_DUP_ID ? 0 : GPE_MALFORMED;
+			return len ? GPE_BAD(MALFORMED) : GPE_BAD(SHORT);
+		return p[0] == GPE_REFUSE_DUP_ID ? 0 : GPE_BAD(MALFORMED);
 	default:
 		return gpe_ballot_decode(p, len, pkt);
 	}

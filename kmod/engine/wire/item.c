@@ -28,10 +28,10 @@ int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 
 	if (len < sizeof(*head) || !head->n || head->n > GPE_CREDITS_MAX ||
 	    head->zero || head->zero2)
-		return GPE_CNT_DROP_MALFORMED + 1;
+		return GPE_BAD(MALFORMED);
 	body->n = head->n;
 	if (len != sizeof(*head) + body->n * sizeof(*w))
-		return GPE_CNT_DROP_SHORT + 1;
+		return GPE_BAD(SHORT);
 	for (i = 0; i < body->n; i++, w++) {
 		body->c[i].grp_id = be64_to_cpu(w->grp_id);
 		body->c[i].since_index = be64_to_cpu(w->since_index);
@@ -42,7 +42,7 @@ int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		body->c[i].idle = (s16)be16_to_cpu(w->idle);
 		if (w->kind > GPE_CREDIT_HELD || w->zero ||
 		    body->c[i].need > GPE_MSG_MAX + GPE_RECORD_COST)
-			return GPE_CNT_DROP_MALFORMED + 1;
+			return GPE_BAD(MALFORMED);
 	}
 	return 0;
 }
@@ -167,12 +167,6 @@ static u32 gpe_req_name(u8 op)
 static u32 gpe_req_ident(const struct gpe_w_request *w)
 {
 	return gpe_op_enters(w->op) ? be16_to_cpu(w->reason) >> 8 : 0;
-}
-
-/* Return true if a request for @op carries credentials. */
-static bool gpe_req_cred(u8 op)
-{
-	return gpe_op_enters(op) || op == GPE_OP_PERM;
 }
 
 u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
@@ -340,7 +334,8 @@ static bool gpe_request_check(const u8 *p, u32 len)
 		return len == sizeof(*xfer) && xfer->port;
 	groups = w->n_groups;
 	if (w->cred_flags > 3 || groups > GPE_CRED_GROUPS_MAX ||
-	    (!gpe_req_cred(w->op) && (w->cred_flags || groups)))
+	    (!gpe_op_enters(w->op) && w->op != GPE_OP_PERM &&
+	     (w->cred_flags || groups)))
 		return false;
 	ident = gpe_req_ident(w);
 	at = gpe_req_name(w->op) + w->name_len;

@@ -21,8 +21,7 @@
 /* Length of the ordering extension up to and including each field. */
 #define GPE_EXT_LAMPORT	offsetof(struct gpe_w_ext, rec)
 #define GPE_EXT_REC	offsetof(struct gpe_w_ext, ranks)
-#define GPE_EXT_VEC	offsetof(struct gpe_w_ext, vec)
-#define GPE_BAD(reason) (GPE_CNT_DROP_##reason + 1)
+#define GPE_EXT_VEC offsetof(struct gpe_w_ext, vec)
 
 u32 gpe_wire_open(struct gpe_ctx *ctx, u8 *p, enum gpe_pkt_type type,
 		  u64 dst_inc)
@@ -177,14 +176,6 @@ u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 	return gpe_ext_put(q, msg, ext) - p;
 }
 
-static bool gpe_zero(const u8 *p, u32 n)
-{
-	while (n--)
-		if (p[n])
-			return false;
-	return true;
-}
-
 /* Decode the fragment header; return false if it is inconsistent. */
 static bool gpe_decode_frag(const u8 *p, struct gpe_item *it)
 {
@@ -235,7 +226,8 @@ static bool gpe_decode_ext(const u8 *p, u32 len, struct gpe_item *it)
 	    len != gpe_set_count(it->vec_mask) * GPE_VEC_SEQ)
 		return false;
 	for (i = 0; i < len; i += GPE_VEC_SEQ)
-		if (gpe_zero(it->vec + i, GPE_VEC_SEQ))
+		if (!get_unaligned_be16(it->vec + i) &&
+		    !get_unaligned_be32(it->vec + i + 2))
 			return false;
 	return true;
 }
@@ -480,14 +472,12 @@ static int gpe_decode_lossy(const u8 *p, u32 len, u32 payload, u32 off,
 	l->len = payload;
 	l->off = off;
 	l->buf = pkt->buf;
-	return l->grp_id && l->vid.epoch && l->nr && l->port &&
-			       l->lamport < GPE_EPOCH_LIMIT &&
-			       !(l->flags &
-				 ~(GPE_MSG_OTHER_USER | GPE_MSG_CLIENT)) &&
-			       !w->zero && !w->zero2 &&
-			       payload <= GPE_LOSSY_MAX ?
-		       0 :
-		       GPE_BAD(MALFORMED);
+	if (!l->grp_id || !l->vid.epoch || !l->nr || !l->port ||
+	    l->lamport >= GPE_EPOCH_LIMIT || w->zero || w->zero2 ||
+	    (l->flags & ~(GPE_MSG_OTHER_USER | GPE_MSG_CLIENT)) ||
+	    payload > GPE_LOSSY_MAX)
+		return GPE_BAD(MALFORMED);
+	return 0;
 }
 
 u32 gpe_wire_report(u8 *p, const struct gpe_report *r)
@@ -548,10 +538,8 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 		return gpe_decode_status(p, len, &pkt->ack);
 	case GPE_PK_REPAIR:
 		return gpe_decode_repair(p, len, &pkt->repair);
-	case GPE_PK_REPORT:
+	default: /* REPORT */
 		return gpe_decode_report(p, len, &pkt->report);
-	default:
-		return GPE_BAD(TYPE);
 	}
 }
 

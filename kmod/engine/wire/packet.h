@@ -24,6 +24,9 @@
  */
 #define GPE_DATA_PROBE 0xff
 
+/* What a decoder returns to drop a packet with counter GPE_CNT_DROP_@reason. */
+#define GPE_BAD(reason) (GPE_CNT_DROP_##reason + 1)
+
 enum gpe_pkt_type {
 	GPE_PK_HB = 1, /* heartbeat; also the reply to a probe */
 	GPE_PK_PROBE,

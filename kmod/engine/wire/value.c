@@ -106,9 +106,8 @@ static struct gpe_set gpe_value_survivors(const struct gpe_value *val)
 	struct gpe_set survivors = GPE_SET_NONE;
 	u32 i;
 
-	for (i = 0; i < val->next.n; i++)
-		if (gpe_set_has(val->survivors, i))
-			gpe_set_add(&survivors, val->old_rank[i]);
+	gpe_set_for_each(i, val->survivors)
+		gpe_set_add(&survivors, val->old_rank[i]);
 	return survivors;
 }
 
@@ -141,20 +140,18 @@ static bool gpe_value_nodes_ok(const u8 *p, struct gpe_value *val)
 	return true;
 }
 
-static bool gpe_cuts_ok(const u8 *p, const struct gpe_value *val)
+/* Decode the cut entries at @p into @val->cut; return false if one is invalid. */
+static bool gpe_cuts_ok(const u8 *p, struct gpe_value *val)
 {
-	struct gpe_cut cut, prev;
 	struct gpe_set survivors = gpe_value_survivors(val);
+	struct gpe_cut *cut = val->cut;
 	u32 i;
 
-	for (i = 0; i < val->n_cut; i++, p += GPE_CUT_LEN) {
-		if (!gpe_cut_get(p, &cut) ||
-		    !gpe_set_has(survivors, cut.holder))
+	for (i = 0; i < val->n_cut; i++, p += GPE_CUT_LEN)
+		if (!gpe_cut_get(p, &cut[i]) ||
+		    !gpe_set_has(survivors, cut[i].holder) ||
+		    (i && gpe_cut_cmp(&cut[i - 1], &cut[i]) >= 0))
 			return false;
-		if (i && gpe_cut_cmp(&prev, &cut) >= 0)
-			return false;
-		prev = cut;
-	}
 	return true;
 }
 
@@ -191,15 +188,9 @@ static bool gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 
 int gpe_value_get(const u8 *p, u32 len, struct gpe_value *val)
 {
-	const u8 *cuts;
-	u32 i;
-
 	memset(val, 0, sizeof(*val));
-	if (!gpe_value_head(p, len, val))
-		return -EINVAL;
-	cuts = p + GPE_LEN(value) + val->next.n * GPE_LEN(epoch_node);
-	if (!gpe_value_nodes_ok(p + GPE_LEN(value), val) ||
-	    !gpe_cuts_ok(cuts, val) ||
+	if (!gpe_value_head(p, len, val) ||
+	    !gpe_value_nodes_ok(p + GPE_LEN(value), val) ||
 	    gpe_set_intersects(gpe_value_survivors(val), val->bye))
 		return -EINVAL;
 	if (!val->n_cut)
@@ -207,9 +198,10 @@ int gpe_value_get(const u8 *p, u32 len, struct gpe_value *val)
 	val->cut = gpe_alloc((size_t)val->n_cut * sizeof(*val->cut));
 	if (!val->cut)
 		return -ENOMEM;
-	for (i = 0; i < val->n_cut; i++)
-		gpe_cut_get(cuts + i * GPE_CUT_LEN, &val->cut[i]);
-	return 0;
+	if (gpe_cuts_ok(p + len - val->n_cut * GPE_CUT_LEN, val))
+		return 0;
+	gpe_value_free(val);
+	return -EINVAL;
 }
 
 void gpe_value_free(struct gpe_value *val)
