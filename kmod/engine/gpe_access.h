@@ -51,12 +51,14 @@ struct gpe_perm {
 	u32 uid;
 	u32 gid;
 	u16 mode;
+	bool assigned; /* @uid was changed, which takes privilege */
 };
 
 /* Copy the attributes selected by @mask (GPE_PERM_*) from @to to @perm. */
 static inline void gpe_perm_set(struct gpe_perm *perm,
 				const struct gpe_perm *to, u8 mask)
 {
+	perm->assigned |= mask & GPE_PERM_UID && to->uid != perm->uid;
 	if (mask & GPE_PERM_UID)
 		perm->uid = to->uid;
 	if (mask & GPE_PERM_GID)

@@ -260,7 +260,7 @@ static bool documented_error(int error)
 {
 	return !error || error == -EACCES || error == -ECONNREFUSED ||
 	       error == -ECONNRESET || error == -ENOSPC ||
-	       error == -EPROTOTYPE || error == -EUSERS;
+	       error == -EPROTOTYPE || error == -EUSERS || error == -EADDRINUSE;
 }
 
 /* Use the handles of all members of the group, as gsk_slow_discard_agreed() does. */

@@ -74,7 +74,7 @@ struct gpe_dir_state {
 	/* Coordinator: rejected requests to reply to. */
 	struct list_head rejects;
 	struct gpe_quotas quotas;
-	/* Rejected clients that will connect again when @timer expires. */
+	/* Rejected clients and deferred joins, to retry when @timer expires. */
 	struct list_head reconnects;
 	struct list_head
 		xfer_reqs; /* coordinator: groups for gpe_donor_output() */

@@ -102,15 +102,15 @@ int gpe_barrier_forget(struct gpe_node *node)
 	return 0;
 }
 
-/* Return true if all local donors that have a version are in their groups. */
+/* Return true if the local members, and so all donors with a version, have rejoined. */
 static bool gpe_donors_joined(struct gpe_node *node)
 {
 	struct gpe_barrier *barrier = &node->dir.barrier;
 	struct gpe_local *loc = gpe_local_after(&node->ctx, barrier->port);
 
 	for (; loc; loc = gpe_local_next(loc)) {
-		if (loc->xfer_flags & GPE_XFER_DONATE &&
-		    loc->version->history[0].id && loc->state < GPE_LS_JOINED)
+		if (loc->rejoining && !loc->client &&
+		    loc->state < GPE_LS_JOINED)
 			return false;
 		if (gpe_work_exhausted(&node->ctx))
 			return false;

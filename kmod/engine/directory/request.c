@@ -259,6 +259,21 @@ static u8 gpe_request_access(const struct gpe_request *req,
 		       w->len ? be32_to_cpu(w->gid) : GPE_NOBODY, &req->cred);
 }
 
+/*
+ * Return true if a member of a group with @old may rejoin one with @cur; see
+ * "Same owner" in protocol.rst. Only one gid of the new owner is known.
+ */
+static bool gpe_owner_trusted(const struct gpe_perm *old,
+			      const struct gpe_perm *cur)
+{
+	const struct gpe_cred cred = { .privileged = !cur->uid,
+				       .truncated = true };
+
+	return cur->uid == old->uid || cur->assigned ||
+	       gpe_may(old, cur->uid, cur->gid, &cred) ==
+		       (GPE_MAY_READ | GPE_MAY_WRITE);
+}
+
 static int gpe_join_check(const struct gpe_node *node,
 			  const struct gpe_group *grp, u32 rank,
 			  const struct gpe_request *req)
@@ -267,6 +282,9 @@ static int gpe_join_check(const struct gpe_node *node,
 
 	if (!grp && client)
 		return -ECONNREFUSED;
+	if (grp && (req->reason & ~GPE_JOIN_DONOR) == GPE_REASON_MERGED &&
+	    !gpe_owner_trusted(&req->props.perm, &grp->props.perm))
+		return -EADDRINUSE;
 	/*
 	 * A client reads only its own unicasts, so it needs only write access.
 	 * The owner may always connect, in order to change a mode that lets
@@ -356,7 +374,7 @@ static bool gpe_client_reconnect(struct gpe_node *node, struct gpe_local *loc)
 static bool gpe_join_error(u32 err)
 {
 	return err == ECONNREFUSED || err == EACCES || err == EPROTOTYPE ||
-	       err == EUSERS || err == ENOSPC;
+	       err == EUSERS || err == ENOSPC || err == EADDRINUSE;
 }
 
 static void gpe_dir_reject_rx(struct gpe_node *node, const struct gpe_msg *msg)
@@ -480,6 +498,13 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 	/* The request may have been cancelled since it was scheduled. */
 	if (loc->state == GPE_LS_JOINED && !gpe_local_has_request(loc))
 		return true;
+	/* A name is not free until the returning members have rejoined. */
+	if (node->dir.barrier.active && loc->state == GPE_LS_JOIN_DUE &&
+	    !loc->rejoining && !gpe_group_by_name(&node->ctx, loc->name)) {
+		list_add_tail(&loc->work, &node->dir.reconnects);
+		gpe_dir_retry(node);
+		return true;
+	}
 	/* Change the state first: the coordinator applies its own request at once. */
 	gpe_local_next_request(loc, &req);
 	if (!gpe_request_send(node, &req)) {
@@ -556,6 +581,9 @@ void gpe_dir_output(struct gpe_node *node)
 	if (!gpe_data_enabled(&node->ctx))
 		return;
 	gpe_reqs_output(node);
+	/* A lone node with nothing to rejoin then need not defer any join. */
+	if (node->dir.barrier.report_due)
+		gpe_barrier_output(node);
 	gpe_locals_output(node);
 	gpe_batches_output(node);
 	gpe_barrier_output(node);

@@ -245,7 +245,7 @@ struct gpe_w_chan {
 struct gpe_w_props {
 	u8 order;
 	u8 orders;
-	u8 flags;		/* 1: resync */
+	u8 flags; /* 1: resync, 2: perm.assigned */
 	u8 max_recipients;
 	__be32 state_bytes;
 	__be32 msg_max;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Changing the owner or mode of a group. */
 #include "lib/packets.h"
+#include "lib/replica.h"
 
 static const struct gpe_cred root = { .privileged = true };
 
@@ -59,7 +60,7 @@ static bool owned(struct u_net *net, u32 uid, u32 gid, u16 mode)
 
 static void gpe_may_change__table(void **state)
 {
-	static const struct gpe_perm is = { 5, 50, 0640 };
+	static const struct gpe_perm is = { 5, 50, .mode = 0640 };
 	static const struct {
 		u8 what;
 		struct gpe_perm to;
@@ -73,7 +74,7 @@ static void gpe_may_change__table(void **state)
 		{ GPE_PERM_GID, { .gid = 51 }, 5, 0, false },
 		{ GPE_PERM_GID, { .gid = 51 }, 5, 51, true },
 		{ GPE_PERM_GID, { .gid = 50 }, 5, 0, true },
-		{ GPE_PERM_ALL, { 6, 51, 0 }, 5, 51, false },
+		{ GPE_PERM_ALL, { 6, 51, .mode = 0 }, 5, 51, false },
 	};
 	struct gpe_cred cred = { .n_groups = 1 };
 	u32 i;
@@ -102,7 +103,7 @@ static void gpe_perm_submit__reaches_all_nodes(void **state)
 	wakes = b->base.group->wakes;
 	views = u_recs(a, GPE_REC_VIEW);
 	assert_int_equal(request_perm(net, b, 0, GPE_PERM_MODE | GPE_PERM_UID,
-				      (struct gpe_perm){ 2, 99, 0600 }),
+				      (struct gpe_perm){ 2, 99, .mode = 0600 }),
 			 0);
 	assert_int_equal(set_mode(net, a, 3, 0666), -EPERM);
 	assert_int_equal(request_perm(net, b, 0, GPE_PERM_MODE,
@@ -184,7 +185,7 @@ static void gpe_locals_reset__perm_request_fails(void **state)
 	request_perm(net, b, 1, GPE_PERM_MODE,
 		     (struct gpe_perm){ .mode = 0666 });
 	request_perm(net, a, 0, GPE_PERM_ALL,
-		     (struct gpe_perm){ 50, 50, 0644 });
+		     (struct gpe_perm){ 50, 50, .mode = 0644 });
 	assert_int_equal(wait_result(net, a), 0);
 	u_isolate(net, 2, false);
 	assert_int_equal(wait_result(net, b), -ECONNRESET);
@@ -205,7 +206,7 @@ static void gpe_perm_request__another_group(void **state)
 	u_wait(net, c->base.attached, 500);
 	u_link(net, 0, 2, false);
 	request_perm(net, c, 0, GPE_PERM_ALL,
-		     (struct gpe_perm){ 66, 66, 0666 });
+		     (struct gpe_perm){ 66, 66, .mode = 0666 });
 	u_leave(net, a);
 	u_run(net, 60 * U_MS);
 	net->umask = 066;
@@ -229,7 +230,7 @@ static void gpe_perm_request__joins_go_first(void **state)
 	ctx->state = GPE_ST_WEDGED;
 	b = u_join(net, 0, "g");
 	request_perm(net, a, 0, GPE_PERM_ALL,
-		     (struct gpe_perm){ 50, 50, 0600 });
+		     (struct gpe_perm){ 50, 50, .mode = 0600 });
 	ctx->state = GPE_ST_NORMAL;
 	assert_int_equal(wait_result(net, a), 0);
 	u_wait(net, b->base.attached, 500);
@@ -268,6 +269,135 @@ static void gpe_local_send_request__cancelled(void **state)
 	u_free(net);
 }
 
+/* Run until @s has rejoined or is rejected. Return 0 or the error. */
+static int rejoined(struct u_net *net, const struct u_sock *s)
+{
+	u_wait(net,
+	       !s->base.bound || (s->base.local->rejoining &&
+				  !s->base.local->awaits_view),
+	       10000);
+	return s->error;
+}
+
+static void cut_off_node_2(struct u_net *net)
+{
+	u_isolate(net, 2, true);
+	u_wait(net, u_one_view(net, 3), 5000);
+}
+
+/* While the donor of user 2 is away, the user of another node creates its group again. */
+static void gpe_owner_trusted__name_taken(void **state)
+{
+	static const struct {
+		u16 mode;
+		u32 gid, creator;
+		int error;
+	} table[] = {
+		{ 0600, 7, 1, -EADDRINUSE }, { 0644, 7, 1, -EADDRINUSE },
+		{ 0622, 7, 1, -EADDRINUSE }, { 0660, 8, 1, -EADDRINUSE },
+		{ 0606, 8, 1, -EADDRINUSE }, { 0660, 7, 1, 0 },
+		{ 0666, 8, 1, 0 },	     { 0600, 7, 0, 0 },
+	};
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < ARRAY_SIZE(table); i++) {
+		struct u_net *net = u_cluster(3);
+		struct u_sock *a = join_replica(net, 2, GPE_XFER_DONATE), *b;
+		u32 xfers;
+
+		request_perm(net, a, 0, GPE_PERM_ALL,
+			     (struct gpe_perm){ 2, table[i].gid,
+						.mode = table[i].mode });
+		assert_int_equal(wait_result(net, a), 0);
+		cut_off_node_2(net);
+		b = join_replica(net, table[i].creator,
+				 GPE_XFER_DONATE | GPE_XFER_FORCE);
+		/* Naming oneself as the owner needs no privilege. */
+		request_perm(net, b, table[i].creator, GPE_PERM_UID,
+			     (struct gpe_perm){ .uid = table[i].creator });
+		assert_int_equal(wait_result(net, b), 0);
+		xfers = u_recs(a, GPE_REC_XFER);
+		u_isolate(net, 2, false);
+		assert_int_equal(rejoined(net, a), table[i].error);
+		if (table[i].error)
+			assert_int_equal(u_recs(a, GPE_REC_XFER), xfers);
+		u_free(net);
+	}
+}
+
+static void gpe_owner_trusted__client(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *c;
+
+	(void)state;
+	net->umask = 077;
+	u_member(net, 2, "g");
+	c = u_connect(net, 2, "g");
+	u_wait(net, c->base.attached, 500);
+	cut_off_node_2(net);
+	net->umask = 0;
+	u_member(net, 1, "g");
+	u_isolate(net, 2, false);
+	assert_int_equal(rejoined(net, c), -EADDRINUSE);
+	u_free(net);
+}
+
+/* The coordinator crashes, so node 1 relies on the flag in its copy of the directory. */
+static void gpe_owner_trusted__changed_meanwhile(void **state)
+{
+	struct u_net *net = u_cluster(4);
+	struct u_sock *a, *b;
+
+	(void)state;
+	net->umask = 022;
+	a = u_member(net, 1, "g");
+	b = u_member(net, 2, "g");
+	u_isolate(net, 2, true);
+	u_wait(net, u_one_view(net, 11), 5000);
+	request_perm(net, a, 0, GPE_PERM_UID, (struct gpe_perm){ .uid = 50 });
+	assert_int_equal(wait_result(net, a), 0);
+	u_kill(net, 0);
+	u_start(net, 0);
+	u_isolate(net, 2, false);
+	assert_int_equal(rejoined(net, b), 0);
+	u_free(net);
+}
+
+/* Suspend node 2, by a crash of the other two. */
+static void lose_quorum(struct u_net *net)
+{
+	u_kill(net, 0);
+	u_kill(net, 1);
+	u_wait(net, u_state_is(net, 2, GPE_ST_SUSPENDED), 5000);
+}
+
+/* After a formation, joins that were pending on any node do not take the name. */
+static void gpe_local_send_request__rejoins_go_first(void **state)
+{
+	u32 i;
+
+	(void)state;
+	for (i = 1; i <= 2; i++) {
+		struct u_net *net = u_cluster(3);
+		struct u_sock *a = u_member(net, 2, "g"), *b;
+
+		request_perm(net, a, 0, GPE_PERM_ALL,
+			     (struct gpe_perm){ 50, 7, .mode = 0660 });
+		assert_int_equal(wait_result(net, a), 0);
+		lose_quorum(net);
+		u_start(net, 1);
+		net->gid = 99;
+		b = u_join(net, i, "g");
+		assert_int_equal(rejoined(net, a), 0);
+		u_wait(net, !b->base.bound, 1000);
+		assert_int_equal(b->error, -EACCES);
+		u_wait(net, owned(net, 50, 7, 0660), 500);
+		u_free(net);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -279,6 +409,10 @@ int main(void)
 		cmocka_unit_test(gpe_perm_request__another_group),
 		cmocka_unit_test(gpe_perm_request__joins_go_first),
 		cmocka_unit_test(gpe_local_send_request__cancelled),
+		cmocka_unit_test(gpe_owner_trusted__name_taken),
+		cmocka_unit_test(gpe_owner_trusted__client),
+		cmocka_unit_test(gpe_owner_trusted__changed_meanwhile),
+		cmocka_unit_test(gpe_local_send_request__rejoins_go_first),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -180,7 +180,7 @@ static void gpe_capture_event__members(void **state)
 			.name = "name", .port = 9, .limit = 1000,
 			.props = { .order = 1, .orders = 2,
 				   .msg_max = 3, .slow_ms = 4, .state_bytes = 5,
-				   .perm = { 21, 22, 0644 } },
+				   .perm = { 21, 22, .mode = 0644 } },
 			.cred = { .truncated = true, .n_groups = 1, .groups = { 23 } },
 			.xfer_flags = GPE_XFER_DONATE,
 			.hint = { [GPE_HINT_LEN - 1] = 6 },
