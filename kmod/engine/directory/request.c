@@ -66,6 +66,7 @@ void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev)
 	loc->host = ev->host;
 	loc->cookie = ev->cookie;
 	loc->props = ev->props;
+	loc->wanted = ev->props;
 	loc->port = ev->port;
 	loc->limit = ev->limit;
 	loc->client = ev->client;
@@ -507,6 +508,10 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 	}
 	/* Change the state first: the coordinator applies its own request at once. */
 	gpe_local_next_request(loc, &req);
+	if (gpe_op_enters(req.op) && gpe_group_by_name(&node->ctx, loc->name)) {
+		req.props = loc->wanted;
+		req.props.perm = loc->props.perm;
+	}
 	if (!gpe_request_send(node, &req)) {
 		loc->state = state;
 		loc->xfer_state = xfer_state;

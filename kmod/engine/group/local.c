@@ -138,11 +138,7 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 			      loc->ident ? loc->ident->uid : GPE_NOBODY,
 			      loc->ident ? loc->ident->gid : GPE_NOBODY,
 			      &loc->cred);
-	/*
-	 * Preserve the owner in case this member recreates the group in another
-	 * cluster.
-	 */
-	loc->props.perm = grp->props.perm;
+	loc->props = grp->props;
 	loc->inc = ctx->inc;
 	loc->awaits_view = true;
 	loc->rejected_ns = 0;

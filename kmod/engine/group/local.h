@@ -63,7 +63,9 @@ struct gpe_local {
 	struct gpe_group *grp; /* NULL until the directory lists it */
 	struct gpe_unread *unread;
 	struct gpe_ident *ident; /* identity of the process, or NULL */
-	struct gpe_props props;
+	struct gpe_props
+		props; /* to create the group; once joined, the group's */
+	struct gpe_props wanted; /* required of an existing group */
 	struct gpe_cred cred;
 	u8 access; /* GPE_MAY_* rights in grp, fixed at join time */
 	enum gpe_local_state state;

@@ -398,6 +398,46 @@ static void gpe_local_send_request__rejoins_go_first(void **state)
 	}
 }
 
+/* The member that recreates the group had requested no properties. */
+static void gpe_local_joined__properties_stay(void **state)
+{
+	const struct gpe_props props = { .order = GPE_SAFE, .slow_ms = 1000 };
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a, *b, *first;
+
+	(void)state;
+	u_try_join(net, 1, "g", &props, 0, &first);
+	u_wait(net, first->base.attached, 500);
+	a = u_member(net, 2, "g");
+	u_try_join(net, 2, "g", &props, 0, &b);
+	u_wait(net, b->base.attached, 500);
+	lose_quorum(net);
+	u_start(net, 1);
+	assert_int_equal(rejoined(net, a), 0);
+	assert_int_equal(rejoined(net, b), 0);
+	u_free(net);
+}
+
+/* A member that had requested no properties accepts those of a new group. */
+static void gpe_local_send_request__requires_only_requested(void **state)
+{
+	struct gpe_props props = { .slow_ms = 1000 };
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a, *b, *other;
+
+	(void)state;
+	u_try_join(net, 2, "g", &props, 0, &a);
+	b = u_member(net, 2, "g");
+	cut_off_node_2(net);
+	props.slow_ms = 2000;
+	u_try_join(net, 1, "g", &props, 0, &other);
+	u_wait(net, other->base.attached, 500);
+	u_isolate(net, 2, false);
+	assert_int_equal(rejoined(net, a), -EPROTOTYPE);
+	assert_int_equal(rejoined(net, b), 0);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -413,6 +453,9 @@ int main(void)
 		cmocka_unit_test(gpe_owner_trusted__client),
 		cmocka_unit_test(gpe_owner_trusted__changed_meanwhile),
 		cmocka_unit_test(gpe_local_send_request__rejoins_go_first),
+		cmocka_unit_test(gpe_local_joined__properties_stay),
+		cmocka_unit_test(
+			gpe_local_send_request__requires_only_requested),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
