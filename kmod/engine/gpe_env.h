@@ -22,6 +22,7 @@
 #include <linux/overflow.h>
 #include <linux/rbtree.h>
 #include <linux/refcount.h>
+#include <linux/siphash.h>
 #include <linux/sort.h>
 #include <linux/string.h>
 #include <linux/stddef.h>

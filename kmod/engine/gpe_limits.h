@@ -90,7 +90,7 @@ enum {
 	GPE_MEMBERS_MAX = 4096,
 	/* Clients per group, on all nodes together. */
 	GPE_CLIENTS_MAX = 4096,
-	/* Records of absent donors; with more, all bootstraps wait for all nodes. */
+	/* Records of absent donors; with more, those of one owner are merged. */
 	GPE_ABSENT_MAX = 512,
 	/* Earlier timelines that a group's state remembers. */
 	GPE_ANCESTORS = 4,

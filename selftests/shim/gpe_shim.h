@@ -371,6 +371,12 @@ extern long gpe_shim_fail_in;
 /* While this is set, gpe_buf_from_packet() fails. */
 extern bool gpe_shim_fail_copy;
 
+typedef struct {
+	u64 key[2];
+} siphash_key_t;
+
+u64 siphash(const void *data, size_t len, const siphash_key_t *key);
+
 /* Number of node sets that get their own region; must be equal on all nodes. */
 #define GPE_SETS_MAX gpe_shim_sets_max
 extern u32 gpe_shim_sets_max;

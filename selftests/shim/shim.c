@@ -257,3 +257,47 @@ struct rb_node *rb_prev(const struct rb_node *n)
 		n = p;
 	return (struct rb_node *)p;
 }
+
+/* Absorb the word @m into the state @v, in @rounds rounds. */
+static void siphash_mix(u64 *v, u64 m, int rounds)
+{
+	static const u8 step[4][3] = {
+		{ 0, 1, 13 }, { 2, 3, 16 }, { 0, 3, 21 }, { 2, 1, 17 }
+	};
+	int i;
+
+	v[3] ^= m;
+	for (i = 0; i < 4 * rounds; i++) {
+		u64 *a = &v[step[i % 4][0]], *b = &v[step[i % 4][1]];
+		int bits = step[i % 4][2];
+
+		*a += *b;
+		*b = (*b << bits | *b >> (64 - bits)) ^ *a;
+		if (i % 4 == 0 || i % 4 == 3)
+			*a = *a << 32 | *a >> 32;
+	}
+	v[0] ^= m;
+}
+
+/* SipHash-2-4 (Aumasson and Bernstein, 2012). */
+u64 siphash(const void *data, size_t len, const siphash_key_t *key)
+{
+	u64 v[4] = { key->key[0] ^ 0x736f6d6570736575,
+		     key->key[1] ^ 0x646f72616e646f6d,
+		     key->key[0] ^ 0x6c7967656e657261,
+		     key->key[1] ^ 0x7465646279746573 };
+	u64 m = 0;
+	size_t i;
+
+	for (i = 0; i < len; i++) {
+		m |= (u64)((const u8 *)data)[i] << i % 8 * 8;
+		if (i % 8 == 7) {
+			siphash_mix(v, m, 2);
+			m = 0;
+		}
+	}
+	siphash_mix(v, m | (u64)len << 56, 2);
+	v[2] ^= 0xff;
+	siphash_mix(v, 0, 4);
+	return v[0] ^ v[1] ^ v[2] ^ v[3];
+}

@@ -27,10 +27,11 @@ struct gpe_quotas {
 	} node[GPE_NODES_MAX];
 };
 
-/* A donor that a node view has removed from its group. */
+/* A donor that a node view has removed from its group, which @uid owned. */
 struct gpe_absent_donor {
 	u32 node;
-	u32 name_hash;
+	u32 uid;
+	u64 name_hash; /* 0: a wildcard for all groups of @uid */
 };
 
 /**
@@ -38,7 +39,7 @@ struct gpe_absent_donor {
  * @unknown: any node outside the view may have donors of any group
  * @expected: highest expected votes since no donor was absent. Only to report
  *	forcing; unlike the other fields, it is not replicated
- * @n: entries in @donor
+ * @n: entries in @donor; below GPE_ABSENT_MAX unless @unknown
  */
 struct gpe_absent {
 	bool unknown;

@@ -21,51 +21,71 @@
 
 /* ---- absent donors ---- */
 
-/* FNV-1a (Fowler, Noll, Vo). A collision only makes another group wait. */
-static u32 gpe_name_hash(const char *name)
+/* A collision makes another group wait. The key is public, but finding one is hard. */
+static u64 gpe_name_hash(const char *name)
 {
-	u32 hash = 0x811c9dc5;
+	return siphash(name, strlen(name), &(const siphash_key_t){});
+}
 
-	while (*name)
-		hash = (hash ^ (u8)*name++) * 0x01000193;
-	return hash;
+/* Replace the records of the owner that has the most by one wildcard. */
+static void gpe_absent_merge(struct gpe_absent *absent)
+{
+	struct gpe_absent_donor *rec = absent->donor;
+	u32 i, j, n, most = 0, uid = 0;
+
+	for (i = 0; i + most < absent->n; i++) {
+		for (n = 0, j = i; j < absent->n; j++)
+			n += rec[j].uid == rec[i].uid;
+		if (n > most)
+			uid = rec[i].uid;
+		most = max(most, n);
+	}
+	for (n = 0, i = 0; i < absent->n; i++)
+		if (rec[i].uid != uid)
+			rec[n++] = rec[i];
+	rec[n] = (struct gpe_absent_donor){ GPE_ANY_NODE, uid, 0 };
+	absent->n = n + 1;
+	absent->unknown = most == 1;
 }
 
 void gpe_absent_add(struct gpe_node *node, const struct gpe_group *grp)
 {
+	struct gpe_absent_donor new = { .uid = grp->props.perm.uid,
+					.name_hash = gpe_name_hash(grp->name) };
 	struct gpe_rank_cache cache = { .rank = -ENOENT };
 	struct gpe_absent *absent = &node->dir.absent;
-	u32 hash = gpe_name_hash(grp->name), i;
 	const struct gpe_replica *replica;
+	u32 i;
 
 	list_for_each_entry(replica, &grp->xfer->replicas, list) {
 		if (!replica->can_donate || absent->unknown ||
 		    gpe_rank_cached(&node->ctx, &replica->addr, &cache) >= 0)
 			continue;
+		new.node = replica->addr.node;
 		/* Search backwards: a duplicate is usually the latest record. */
 		for (i = absent->n; i; i--)
-			if (absent->donor[i - 1].node == replica->addr.node &&
-			    absent->donor[i - 1].name_hash == hash)
+			if (!memcmp(&absent->donor[i - 1], &new, sizeof(new)))
 				break;
-		if (!i && absent->n == GPE_ABSENT_MAX)
-			absent->unknown = true;
-		else if (!i)
-			absent->donor[absent->n++] =
-				(struct gpe_absent_donor){ replica->addr.node,
-							   hash };
+		if (!i)
+			absent->donor[absent->n++] = new;
+		if (absent->n == GPE_ABSENT_MAX)
+			gpe_absent_merge(absent);
 	}
 }
 
 u32 gpe_absent_find(const struct gpe_node *node, const struct gpe_group *grp)
 {
 	const struct gpe_absent *absent = &node->dir.absent;
-	u32 hash = gpe_name_hash(grp->name), i;
+	const struct gpe_perm *perm = &grp->props.perm;
+	const struct gpe_absent_donor *rec = absent->donor;
+	u64 hash = gpe_name_hash(grp->name);
 
 	if (absent->unknown)
 		return GPE_ANY_NODE;
-	for (i = 0; i < absent->n; i++)
-		if (absent->donor[i].name_hash == hash)
-			return absent->donor[i].node;
+	for (; rec < absent->donor + absent->n; rec++)
+		if (rec->name_hash ? rec->name_hash == hash :
+				     rec->uid == perm->uid || perm->assigned)
+			return rec->node;
 	return 0;
 }
 

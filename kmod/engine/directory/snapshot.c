@@ -27,7 +27,8 @@ struct gpe_w_dir {
 
 struct gpe_w_absent {
 	__be32 node;
-	__be32 name_hash;
+	__be32 uid;
+	__be64 name_hash;
 } __packed;
 
 /*
@@ -222,9 +223,10 @@ static void gpe_snap_put_all(struct gpe_snap_out *out, struct gpe_node *node)
 		gpe_snap_put(out, &w, sizeof(w));
 	}
 	for (i = 0; !absent->unknown && i < absent->n; i++) {
-		struct gpe_w_absent w = { cpu_to_be32(absent->donor[i].node),
-					  cpu_to_be32(
-						  absent->donor[i].name_hash) };
+		const struct gpe_absent_donor *rec = &absent->donor[i];
+		struct gpe_w_absent w = { cpu_to_be32(rec->node),
+					  cpu_to_be32(rec->uid),
+					  cpu_to_be64(rec->name_hash) };
 
 		gpe_snap_put(out, &w, sizeof(w));
 	}
@@ -400,13 +402,14 @@ static int gpe_snap_get_absent(struct gpe_snap_in *in,
 	if (n == GPE_SNAP_UNKNOWN)
 		return 0;
 	w = gpe_snap_pull(in, n * sizeof(*w));
-	if (!w || n > GPE_ABSENT_MAX)
+	if (!w || n >= GPE_ABSENT_MAX)
 		return -EINVAL;
 	absent->unknown = false;
 	for (absent->n = 0; absent->n < n; w++)
 		absent->donor[absent->n++] =
 			(struct gpe_absent_donor){ be32_to_cpu(w->node),
-						   be32_to_cpu(w->name_hash) };
+						   be32_to_cpu(w->uid),
+						   be64_to_cpu(w->name_hash) };
 	return 0;
 }
 

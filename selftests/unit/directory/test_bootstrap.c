@@ -108,22 +108,96 @@ static void gpe_absent_add__group_waits_for_the_node(void **state)
 	u_free(net);
 }
 
-static void gpe_absent_add__full_table_waits_for_all(void **state)
+/* The simulator must hash as the kernel does. This is the example of the paper. */
+static void siphash__known_value(void **state)
 {
-	struct u_net *net = u_cluster(3);
-	struct u_sock *a;
-	char name[16];
-	u32 i;
+	const siphash_key_t key = { { 0x0706050403020100,
+				      0x0f0e0d0c0b0a0908 } };
+	const u8 data[] = { 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14 };
 
 	(void)state;
+	assert_int_equal(siphash(data, sizeof(data), &key), 0xa129ca6149be45e5);
+}
+
+/* Add a donor of @name on node @i, and return the kind of its first state event. */
+static u8 first_event(struct u_net *net, u32 i, const char *name)
+{
+	struct u_sock *s;
+
 	net->xfer_flags = GPE_XFER_DONATE;
-	for (i = 0; i <= GPE_ABSENT_MAX; i++) {
-		snprintf(name, sizeof(name), "other%u", i);
-		a = u_join(net, 2, name);
-	}
-	await(net, a, GPE_XFER_INITIAL);
+	s = u_join(net, i, name);
+	u_wait(net, last_xfer(s), 20000);
+	return last_xfer(s)->kind;
+}
+
+/* These names have the same FNV-1a hash of 32 bits. */
+static void gpe_name_hash__no_easy_collision(void **state)
+{
+	struct u_net *net = u_cluster(3);
+
+	(void)state;
+	first_event(net, 2, "costarring");
 	cut_off(net, 2, 3);
-	await(net, join_replica(net, 1, GPE_XFER_DONATE), GPE_XFER_WAIT);
+	assert_int_equal(first_event(net, 1, "liquid"), GPE_XFER_INITIAL);
+	u_free(net);
+}
+
+/*
+ * Create @n groups, with their donors on node 2, and cut that off. Group i belongs to
+ * user @uid + i * @step. The user of node 1 has the number 1.
+ */
+static void lose_groups(struct u_net *net, u32 n, u32 uid, u32 step)
+{
+	char name[16];
+	u32 i, k;
+
+	for (i = 0; i < n; i++) {
+		snprintf(name, sizeof(name), "other%u", i);
+		first_event(net, 2, name);
+		for (k = 0; k < 2; k++) {
+			struct gpe_ctx *ctx = &net->node[k].host.engine->ctx;
+
+			u_wait(net, gpe_group_by_name(ctx, name), 100);
+			gpe_group_by_name(ctx, name)->props.perm.uid =
+				uid + i * step;
+		}
+	}
+	cut_off(net, 2, 3);
+}
+
+static void gpe_absent_merge__only_the_largest_owner_waits(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_event ev = { .type = GPE_EV_PERM };
+	struct u_sock *s;
+
+	(void)state;
+	first_event(net, 2, "small");
+	lose_groups(net, GPE_ABSENT_MAX + 1, 1, 0);
+	assert_int_equal(first_event(net, 1, "other0"), GPE_XFER_WAIT);
+	assert_int_equal(first_event(net, 0, "small"), GPE_XFER_WAIT);
+	assert_int_equal(first_event(net, 0, "new"), GPE_XFER_INITIAL);
+	/* A change of owner does not escape the wildcard. */
+	s = join_replica(net, 1, GPE_XFER_DONATE);
+	ev.perm = (struct gpe_ev_perm){ .handle = &s->base.local,
+					.mask = GPE_PERM_UID,
+					.to.uid = 50,
+					.cred.privileged = true };
+	u_event(net, 1, &ev);
+	u_wait(net, group_at(net, 0).props.perm.uid == 50, 100);
+	assert_int_equal(group_at(net, 0).awaited, GPE_ANY_NODE);
+	u_isolate(net, 2, false);
+	await(net, s, GPE_XFER_INITIAL);
+	u_free(net);
+}
+
+static void gpe_absent_merge__too_many_owners(void **state)
+{
+	struct u_net *net = u_cluster(3);
+
+	(void)state;
+	lose_groups(net, GPE_ABSENT_MAX + 1, 100, 1);
+	assert_int_equal(first_event(net, 1, "g"), GPE_XFER_WAIT);
 	assert_int_equal(group_at(net, 0).awaited, GPE_ANY_NODE);
 	u_free(net);
 }
@@ -404,7 +478,11 @@ int main(void)
 		cmocka_unit_test(
 			gpe_bootstrap_choose__new_group_needs_no_absent_node),
 		cmocka_unit_test(gpe_absent_add__group_waits_for_the_node),
-		cmocka_unit_test(gpe_absent_add__full_table_waits_for_all),
+		cmocka_unit_test(siphash__known_value),
+		cmocka_unit_test(gpe_name_hash__no_easy_collision),
+		cmocka_unit_test(
+			gpe_absent_merge__only_the_largest_owner_waits),
+		cmocka_unit_test(gpe_absent_merge__too_many_owners),
 		cmocka_unit_test(gpe_barrier_forget__returning_state_conflicts),
 		cmocka_unit_test(gpe_bootstrap_choose__force_and_existing),
 		cmocka_unit_test(
