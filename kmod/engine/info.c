@@ -160,8 +160,9 @@ bool gpe_may_send(const struct gpe_node *node, u32 port)
 
 bool gpe_idle_counts(const struct gpe_local *loc)
 {
-	return loc->grp && (loc->xfer_flags || !loc->grp->xfer ||
-			    list_empty(&loc->grp->xfer->replicas));
+	return loc->grp && loc->access & GPE_MAY_WRITE &&
+	       (loc->xfer_flags || !loc->grp->xfer ||
+		list_empty(&loc->grp->xfer->replicas));
 }
 
 int gpe_idle_elsewhere(const struct gpe_local *loc)

@@ -438,6 +438,17 @@ static void gpe_local_send_request__requires_only_requested(void **state)
 	u_free(net);
 }
 
+static void gpe_idle_counts__not_for_readers(void **state)
+{
+	struct u_net *net = u_cluster(2);
+
+	(void)state;
+	net->umask = 022;
+	assert_true(gpe_idle_counts(u_member(net, 0, "g")->base.local));
+	assert_false(gpe_idle_counts(u_member(net, 1, "g")->base.local));
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -454,6 +465,7 @@ int main(void)
 		cmocka_unit_test(gpe_owner_trusted__changed_meanwhile),
 		cmocka_unit_test(gpe_local_send_request__rejoins_go_first),
 		cmocka_unit_test(gpe_local_joined__properties_stay),
+		cmocka_unit_test(gpe_idle_counts__not_for_readers),
 		cmocka_unit_test(
 			gpe_local_send_request__requires_only_requested),
 	};
