@@ -6,6 +6,7 @@
  * creates a file of its own, which has no descriptor.
  */
 #include <linux/anon_inodes.h>
+#include <linux/cred.h>
 #include <linux/file.h>
 #include <linux/fs.h>
 #include <linux/module.h>
@@ -15,12 +16,16 @@
 
 static const struct file_operations gsk_signal_fops = { .owner = THIS_MODULE };
 
-/* Give @file the owner of @from, with the caller's credentials. */
+/*
+ * Give @file the owner of @from, with the caller's credentials. These must be
+ * the ones that set the owner, or another user could choose the caller's target.
+ */
 static int gsk_signal_copy_owner(struct file *file, struct file *from)
 {
 	struct fown_struct *owner = from ? file_f_owner(from) : NULL;
 	enum pid_type type;
 	struct pid *pid;
+	bool same;
 	int err;
 
 	if (!owner)
@@ -28,8 +33,10 @@ static int gsk_signal_copy_owner(struct file *file, struct file *from)
 	read_lock_irq(&owner->lock);
 	pid = get_pid(owner->pid);
 	type = owner->pid_type;
+	same = uid_eq(owner->uid, current_uid()) &&
+	       uid_eq(owner->euid, current_euid());
 	read_unlock_irq(&owner->lock);
-	err = pid ? file_f_owner_allocate(file) : -ESRCH;
+	err = !pid ? -ESRCH : same ? file_f_owner_allocate(file) : -EPERM;
 	if (!err)
 		__f_setown(file, pid, type, 1);
 	put_pid(pid);

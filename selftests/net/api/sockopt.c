@@ -131,6 +131,19 @@ TEST(suspend_signal_needs_an_owner)
 	close(fd);
 }
 
+/* A user who shares the descriptor must not choose whom root signals. */
+TEST(suspend_signal_refuses_the_owner_of_another_user)
+{
+	int fd = join("signal");
+
+	ASSERT_EQ(0, seteuid(1001));
+	ASSERT_EQ(0, fcntl(fd, F_SETOWN, getppid()));
+	ASSERT_EQ(0, seteuid(0));
+	EXPECT_EQ(-EPERM, set_int(fd, GROUP_SUSPEND_SIGNAL, SIGCONT));
+	EXPECT_EQ(0, get_suspend_signal(fd));
+	close(fd);
+}
+
 TEST(so_error_reports_a_refused_join)
 {
 	struct group_props p = { .msg_max = 7 };
