@@ -21,6 +21,7 @@ static void gsk_bearer_close(struct gsk_bearer *brr)
 {
 	gsk_udp_close(&brr->mcast_sock);
 	gsk_udp_close(&brr->ucast_sock);
+	gsk_udp_unguard(brr);
 	gsk_mcast_flush_discovered(brr);
 	gsk_peer_retire(brr->gn, &brr->mcast_peer);
 	/*

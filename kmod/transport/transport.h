@@ -177,6 +177,7 @@ struct gsk_peer {
  * struct gsk_bearer - a local address with its sockets
  * @gn: the node
  * @ucast_sock: the unicast socket; the slot is free while that is closed
+ * @guard: reserves the port; shared by the bearers with that port; under cfg_lock
  * @addr: local address
  * @dev_name: the device or VRF to which the bearer is bound, or ""
  * @bound: index of that device, or 0; written under cfg_lock, read without it
@@ -193,6 +194,7 @@ struct gsk_peer {
 struct gsk_bearer {
 	struct gsk_net *gn;
 	struct gsk_udp ucast_sock;
+	struct socket *guard;
 	struct gsk_addr addr;
 	char dev_name[IFNAMSIZ];
 	int bound;

@@ -297,7 +297,8 @@ static void gsk_udp_release(struct socket *sock)
 }
 
 /*
- * Create a socket and bind it, also to the device @ifindex unless that is 0.
+ * Create a socket and bind it, also to the device @ifindex unless that is 0. The
+ * first socket of a bearer is its guard.
  * udp_sock_create() is unsuitable because it binds at once, and
  * gsk_udp_mem_exempt() must precede the first packet that is charged.
  */
@@ -306,25 +307,74 @@ static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 {
 	int err = sock_create_kern(brr->gn->net, addr->family, SOCK_DGRAM,
 				   IPPROTO_UDP, sock);
+	bool is_guard = !brr->guard;
+	struct sock *sk;
 	int one = 1;
 
 	if (err)
 		return err;
-	gsk_udp_mem_exempt((*sock)->sk);
-	if (addr->family == AF_INET6)
-		err = ip6_sock_set_v6only((*sock)->sk);
+	sk = (*sock)->sk;
+	gsk_udp_mem_exempt(sk);
+	/* Only sockets of root with SO_REUSEPORT can be bound beside the guard. */
+	SOCK_INODE(*sock)->i_uid = GLOBAL_ROOT_UID;
+	sk->sk_uid = GLOBAL_ROOT_UID;
+	sk->sk_reuseport = !is_guard;
+	sk->sk_ipv6only = !is_guard && addr->family == AF_INET6;
 	/* An address in duplicate address detection needs IPV6_FREEBIND. */
-	if (!err && brr->state == GSOCK_BEARER_STATE_TENTATIVE)
+	if (brr->state == GSOCK_BEARER_STATE_TENTATIVE)
 		err = (*sock)->ops->setsockopt(*sock, SOL_IPV6, IPV6_FREEBIND,
 					       KERNEL_SOCKPTR(&one),
 					       sizeof(one));
 	if (!err && ifindex)
-		err = sock_bindtoindex((*sock)->sk, ifindex, true);
+		err = sock_bindtoindex(sk, ifindex, true);
 	if (!err)
 		err = gsk_udp_bind_to(*sock, addr);
+	sk->sk_reuseport = is_guard;
 	if (err)
 		gsk_udp_release(*sock);
 	return err;
+}
+
+/* Return the guard of a bearer with the port of @brr, or NULL. */
+static struct socket *gsk_udp_find_guard(const struct gsk_bearer *brr)
+{
+	const struct gsk_bearer *all = brr->gn->bearers->bearer;
+	int i;
+
+	for (i = 0; i < GSK_BEARERS_MAX; i++)
+		if (all[i].guard && all[i].addr.port == brr->addr.port)
+			return all[i].guard;
+	return NULL;
+}
+
+/*
+ * Reserve the port of @brr on all addresses and devices. Otherwise any user could
+ * bind the port on another device and receive the bearer's packets, or on another
+ * address and send with the bearer's address as the source (IP_PKTINFO).
+ */
+static int gsk_udp_guard(struct gsk_bearer *brr)
+{
+	struct gsk_addr any = { ipv6_mod_enabled() ? AF_INET6 : AF_INET,
+				brr->addr.port };
+	struct socket *sock = gsk_udp_find_guard(brr);
+	int err = sock ? 0 : gsk_udp_socket(brr, &any, 0, &sock);
+
+	if (err)
+		return err;
+	/* Receive nothing, as if connected to a port that no node uses. */
+	inet_sk(sock->sk)->inet_dport = htons(1);
+	brr->guard = sock;
+	return 0;
+}
+
+/* Release the port of the closed bearer @brr, unless another bearer has it. */
+void gsk_udp_unguard(struct gsk_bearer *brr)
+{
+	struct socket *sock = brr->guard;
+
+	brr->guard = NULL;
+	if (sock && !gsk_udp_find_guard(brr))
+		gsk_udp_release(sock);
 }
 
 /* Open @udp at @addr, bound to the device @ifindex unless that is 0. */
@@ -334,7 +384,8 @@ int gsk_udp_open(struct gsk_udp *udp, const struct gsk_addr *addr, int ifindex,
 	struct socket *sock;
 	int err;
 
-	err = gsk_udp_socket(udp->brr, addr, ifindex, &sock);
+	err = gsk_udp_guard(udp->brr) ?:
+		      gsk_udp_socket(udp->brr, addr, ifindex, &sock);
 	if (err) {
 		if (err == -EADDRINUSE)
 			NL_SET_ERR_MSG(
@@ -388,19 +439,26 @@ void gsk_udp_close(struct gsk_udp *udp)
 int gsk_udp_mcast_open(struct gsk_bearer *brr, int ifindex,
 		       struct netlink_ext_ack *extack)
 {
+	const struct gsk_bearer *all = brr->gn->bearers->bearer;
 	struct gsk_addr group;
-	int err;
+	int i, err;
 
 	if (!ifindex) {
 		NL_SET_ERR_MSG(extack, "no device has this address");
 		return -EADDRNOTAVAIL;
 	}
 	WRITE_ONCE(brr->ifindex, ifindex);
-	gsk_mcast_addr(brr, &group);
-	err = gsk_udp_open(&brr->mcast_sock, &group, ifindex, extack);
-	if (err == -EADDRINUSE)
+	for (i = 0; i < GSK_BEARERS_MAX; i++) {
+		if (!gsk_udp_sk(&all[i].mcast_sock) ||
+		    all[i].guard != brr->guard || all[i].ifindex != ifindex ||
+		    all[i].addr.family != brr->addr.family)
+			continue;
 		NL_SET_ERR_MSG(extack, "another bearer already uses this "
 				       "device and port for discovery");
+		return -EADDRINUSE;
+	}
+	gsk_mcast_addr(brr, &group);
+	err = gsk_udp_open(&brr->mcast_sock, &group, ifindex, extack);
 	if (err)
 		return err;
 	err = gsk_mcast_join(brr, gsk_udp_sk(&brr->ucast_sock)->sk_socket,

@@ -32,6 +32,7 @@ joins() { echo hello | "$@" timeout 20 gsockctl cat secret; }
 refused() { joins "$@" 2>&1 | grep -q 'Permission denied'; }
 
 check 'owner, mode and per-user limits are enforced on one node' api_permissions
+check "other users cannot bind a bearer's port" api_bearer_port
 
 check 'two nodes form a cluster' nodes_up 2
 (umask 007 && exec ip netns exec n1 setpriv --reuid 1001 --regid 50 --clear-groups \

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * A bearer's port is closed to other users, whatever address, device and options they
+ * bind with. Each test has its own network namespace.
+ */
+#define _GNU_SOURCE
+#include <netdb.h>
+#include <sched.h>
+#include <stdlib.h>
+#include "harness.h"
+#include "sockets.h"
+
+/* As an ordinary user, bind the default port on @addr and @dev. Return 0 or an errno. */
+static int take_port(const char *addr, const char *dev)
+{
+	struct addrinfo hints = { .ai_flags = AI_NUMERICHOST }, *ai;
+	int fd, one = 1, err = 0;
+
+	if (getaddrinfo(addr, "7018", &hints, &ai) || seteuid(1001))
+		abort();
+	fd = socket(ai->ai_family, SOCK_DGRAM, 0);
+	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &one, sizeof(one)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, dev, strlen(dev)) ||
+	    bind(fd, ai->ai_addr, ai->ai_addrlen))
+		err = errno;
+	close(fd);
+	freeaddrinfo(ai);
+	return seteuid(0) ?: err;
+}
+
+FIXTURE(port)
+{
+	int unused;
+};
+
+FIXTURE_SETUP(port)
+{
+	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, system("ip link set lo up && "
+			    "/usr/bin/ip link add d0 up type dummy && "
+			    "ip addr add 10.0.0.1/24 dev d0"));
+}
+
+FIXTURE_TEARDOWN(port)
+{
+}
+
+TEST_F(port, is_reserved_on_other_devices)
+{
+	ASSERT_EQ(0, system("gsockctl bearer add 10.0.0.1 dev d0"));
+	EXPECT_EQ(EADDRINUSE, take_port("10.0.0.1", "lo"));
+	EXPECT_EQ(EADDRINUSE, take_port("0.0.0.0", "lo"));
+}
+
+/* With IP_PKTINFO, a socket at any address can send from the bearer's address. */
+TEST_F(port, is_reserved_on_other_addresses)
+{
+	ASSERT_EQ(0, system("gsockctl bearer add 10.0.0.1"));
+	EXPECT_EQ(EADDRINUSE, take_port("127.0.0.1", ""));
+	EXPECT_EQ(EADDRINUSE, take_port("::ffff:127.0.0.1", ""));
+	EXPECT_EQ(EADDRINUSE, take_port("::1", ""));
+}
+
+TEST_F(port, is_released_with_its_last_bearer)
+{
+	ASSERT_EQ(0, system("gsockctl bearer add 10.0.0.1 && "
+			    "gsockctl bearer add ::1 && "
+			    "gsockctl bearer add 10.0.0.1 port 7019 && "
+			    "gsockctl bearer del 10.0.0.1"));
+	EXPECT_EQ(EADDRINUSE, take_port("127.0.0.1", ""));
+	ASSERT_EQ(0, system("gsockctl bearer del ::1"));
+	EXPECT_EQ(0, take_port("127.0.0.1", ""));
+}
+
+TEST_HARNESS_MAIN
