@@ -22,7 +22,9 @@ static void gsk_bearer_close(struct gsk_bearer *brr)
 	gsk_udp_close(&brr->mcast_sock);
 	gsk_udp_close(&brr->ucast_sock);
 	gsk_udp_unguard(brr);
-	gsk_mcast_flush_discovered(brr);
+	spin_lock_bh(&brr->gn->lock);
+	kfifo_reset(&brr->discovered);
+	spin_unlock_bh(&brr->gn->lock);
 	gsk_peer_retire(brr->gn, &brr->mcast_peer);
 	/*
 	 * A CPU that is transmitting may still read the bearer's address. Wait

@@ -54,19 +54,6 @@ struct gpe_perm {
 	bool assigned; /* @uid was changed, which takes privilege */
 };
 
-/* Copy the attributes selected by @mask (GPE_PERM_*) from @to to @perm. */
-static inline void gpe_perm_set(struct gpe_perm *perm,
-				const struct gpe_perm *to, u8 mask)
-{
-	perm->assigned |= mask & GPE_PERM_UID && to->uid != perm->uid;
-	if (mask & GPE_PERM_UID)
-		perm->uid = to->uid;
-	if (mask & GPE_PERM_GID)
-		perm->gid = to->gid;
-	if (mask & GPE_PERM_MODE)
-		perm->mode = to->mode;
-}
-
 /*
  * Return true if the process with @uid and @cred may change the attributes in
  * @mask from @cur to @to. As with files, the owner may change the mode, and may

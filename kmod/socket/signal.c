@@ -6,7 +6,6 @@
  * creates a file of its own, which has no descriptor.
  */
 #include <linux/anon_inodes.h>
-#include <linux/cred.h>
 #include <linux/file.h>
 #include <linux/fs.h>
 #include <linux/module.h>

@@ -66,11 +66,3 @@ void gsk_mcast_add_discovered(struct gsk_bearer *brr,
 	gsk_net_schedule_locked(gn);
 	spin_unlock_bh(&gn->lock);
 }
-
-/* Discard the queued discoveries of a bearer that is being removed. */
-void gsk_mcast_flush_discovered(struct gsk_bearer *brr)
-{
-	spin_lock_bh(&brr->gn->lock);
-	kfifo_reset(&brr->discovered);
-	spin_unlock_bh(&brr->gn->lock);
-}

@@ -7,7 +7,6 @@
 void gsk_mcast_addr(const struct gsk_bearer *brr, struct gsk_addr *addr);
 int gsk_mcast_join(const struct gsk_bearer *brr, struct socket *ucast,
 		   struct socket *mcast);
-void gsk_mcast_flush_discovered(struct gsk_bearer *brr);
 void gsk_mcast_add_discovered(struct gsk_bearer *brr,
 			      const struct gsk_addr *from);
 

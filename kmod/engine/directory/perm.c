@@ -92,9 +92,17 @@ void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
 		    const struct gpe_log_entry *entry)
 {
 	const struct gpe_port_range *range = &entry->range[0];
+	const struct gpe_perm *to = &entry->props.perm;
+	struct gpe_perm *perm = &grp->props.perm;
 
-	gpe_perm_set(&grp->props.perm, &entry->props.perm,
-		     GPE_PERM_MASK(range->reason));
+	if (range->reason & GPE_PERM_UID && to->uid != perm->uid) {
+		perm->uid = to->uid;
+		perm->assigned = true;
+	}
+	if (range->reason & GPE_PERM_GID)
+		perm->gid = to->gid;
+	if (range->reason & GPE_PERM_MODE)
+		perm->mode = to->mode;
 	gpe_local_perm_changed(&node->ctx, grp);
 	if (range->rank == node->ctx.ep.self)
 		gpe_local_perm_done(&node->ctx,
