@@ -55,7 +55,7 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 		info->state = GPE_ST_SUSPENDED;
 	info->left_cluster = node->left_cluster;
 	info->quorate = node->quorate;
-	info->awaits_donors = gpe_any_absent(node);
+	info->awaits_donors = node->dir.absent.n;
 	info->expected_votes = node->ctx.ep.expected;
 	info->total_votes = gpe_total_votes(node);
 	info->quorum_base = node->ctx.ep.n ? node->ctx.ep.expected :

@@ -31,18 +31,16 @@ struct gpe_quotas {
 struct gpe_absent_donor {
 	u32 node;
 	u32 uid;
-	u64 name_hash; /* 0: a wildcard for all groups of @uid */
+	u64 name_hash; /* 0: all groups of @uid, or of all users if GPE_NOBODY */
 };
 
 /**
  * struct gpe_absent - donors for which a bootstrap must wait
- * @unknown: any node outside the view may have donors of any group
  * @expected: highest expected votes since no donor was absent. Only to report
  *	forcing; unlike the other fields, it is not replicated
- * @n: entries in @donor; below GPE_ABSENT_MAX unless @unknown
+ * @n: entries in @donor; always below GPE_ABSENT_MAX
  */
 struct gpe_absent {
-	bool unknown;
 	u32 expected;
 	u32 n;
 	struct gpe_absent_donor donor[GPE_ABSENT_MAX];
@@ -121,11 +119,6 @@ struct gpe_node {
 	u64 max_epoch;		/* highest epoch number seen */
 	u32 primary_votes; /* votes of the last majority node view */
 };
-
-static inline bool gpe_any_absent(const struct gpe_node *node)
-{
-	return node->dir.absent.unknown || node->dir.absent.n;
-}
 
 /* Return the wall clock, clamped so that epoch numbers cannot reach their limit. */
 static inline u64 gpe_wall(const struct gpe_node *node)

@@ -27,11 +27,11 @@ static u64 gpe_name_hash(const char *name)
 	return siphash(name, strlen(name), &(const siphash_key_t){});
 }
 
-/* Replace the records of the owner that has the most by one wildcard. */
+/* Replace the records of the owner with the most, or else all, by one wildcard. */
 static void gpe_absent_merge(struct gpe_absent *absent)
 {
 	struct gpe_absent_donor *rec = absent->donor;
-	u32 i, j, n, most = 0, uid = 0;
+	u32 i, j, n, most = 1, uid = GPE_NOBODY;
 
 	for (i = 0; i + most < absent->n; i++) {
 		for (n = 0, j = i; j < absent->n; j++)
@@ -40,12 +40,11 @@ static void gpe_absent_merge(struct gpe_absent *absent)
 			uid = rec[i].uid;
 		most = max(most, n);
 	}
-	for (n = 0, i = 0; i < absent->n; i++)
+	for (n = 0, i = 0; most > 1 && i < absent->n; i++)
 		if (rec[i].uid != uid)
 			rec[n++] = rec[i];
 	rec[n] = (struct gpe_absent_donor){ GPE_ANY_NODE, uid, 0 };
 	absent->n = n + 1;
-	absent->unknown = most == 1;
 }
 
 void gpe_absent_add(struct gpe_node *node, const struct gpe_group *grp)
@@ -58,7 +57,7 @@ void gpe_absent_add(struct gpe_node *node, const struct gpe_group *grp)
 	u32 i;
 
 	list_for_each_entry(replica, &grp->xfer->replicas, list) {
-		if (!replica->can_donate || absent->unknown ||
+		if (!replica->can_donate ||
 		    gpe_rank_cached(&node->ctx, &replica->addr, &cache) >= 0)
 			continue;
 		new.node = replica->addr.node;
@@ -80,11 +79,10 @@ u32 gpe_absent_find(const struct gpe_node *node, const struct gpe_group *grp)
 	const struct gpe_absent_donor *rec = absent->donor;
 	u64 hash = gpe_name_hash(grp->name);
 
-	if (absent->unknown)
-		return GPE_ANY_NODE;
 	for (; rec < absent->donor + absent->n; rec++)
-		if (rec->name_hash ? rec->name_hash == hash :
-				     rec->uid == perm->uid || perm->assigned)
+		if (rec->name_hash == hash || rec->uid == GPE_NOBODY ||
+		    (!rec->name_hash &&
+		     (rec->uid == perm->uid || perm->assigned)))
 			return rec->node;
 	return 0;
 }
@@ -107,7 +105,7 @@ void gpe_barrier_start(struct gpe_node *node)
 	struct gpe_absent *absent = &node->dir.absent;
 	const struct gpe_epoch *ep = &node->ctx.ep;
 
-	barrier->active = gpe_any_absent(node);
+	barrier->active = absent->n;
 	barrier->report_due = barrier->active;
 	barrier->missing = gpe_all(ep);
 	absent->expected =
@@ -118,7 +116,7 @@ int gpe_barrier_forget(struct gpe_node *node)
 {
 	if (!gpe_data_enabled(&node->ctx))
 		return -ENOLINK;
-	node->dir.barrier.forget_due = gpe_any_absent(node);
+	node->dir.barrier.forget_due = node->dir.absent.n;
 	return 0;
 }
 
@@ -180,7 +178,7 @@ bool gpe_barrier_request(struct gpe_node *node, u32 rank, bool forget)
 	barrier->forget |= forget;
 	if (!forget)
 		gpe_set_del(&barrier->missing, rank);
-	if (!gpe_set_empty(barrier->missing) || !gpe_any_absent(node))
+	if (!gpe_set_empty(barrier->missing) || !node->dir.absent.n)
 		return true;
 	entry.grp_id = gpe_barrier_result(node);
 	return gpe_log_write(node, &entry);
@@ -193,11 +191,11 @@ void gpe_barrier_apply(struct gpe_node *node, u64 result)
 	u32 i, n = 0;
 
 	for (i = 0; result == GPE_BARRIER_PARTIAL && i < absent->n; i++)
-		if (!gpe_epoch_has_id(&node->ctx.ep, absent->donor[i].node))
+		if (!absent->donor[i].name_hash ||
+		    !gpe_epoch_has_id(&node->ctx.ep, absent->donor[i].node))
 			absent->donor[n++] = absent->donor[i];
 	absent->n = n;
-	absent->unknown &= result == GPE_BARRIER_PARTIAL;
-	if (!gpe_any_absent(node))
+	if (!n)
 		absent->expected = node->ctx.ep.expected;
 	if (result == GPE_BARRIER_FORCED)
 		gpe_fault_forgotten(node);

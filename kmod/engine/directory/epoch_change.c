@@ -207,8 +207,9 @@ void gpe_epoch_drop(struct gpe_node *node)
 	list_for_each_entry(loc, &node->ctx.locals.list, list)
 		gpe_version_freeze(loc);
 	/* A snapshot replaces this; after a formation it stays. */
-	node->dir.absent.unknown = true;
-	node->dir.absent.n = 0;
+	node->dir.absent.donor[0] =
+		(struct gpe_absent_donor){ GPE_ANY_NODE, GPE_NOBODY, 0 };
+	node->dir.absent.n = 1;
 	while ((grp = gpe_group_after(&node->ctx, 0))) {
 		list_del_init(&grp->locals);
 		list_del_init(&grp->clients);

@@ -21,7 +21,7 @@ struct gpe_w_dir {
 	__be64 last_index;
 	__be32 n_groups;
 	__be32 n_entries;
-	__be16 n_absent; /* or GPE_SNAP_UNKNOWN */
+	__be16 n_absent;
 	__be16 n_nodes;
 } __packed;
 
@@ -69,7 +69,6 @@ static_assert(GPE_MEMBERS_MAX <= U16_MAX);
 #define GPE_SNAP_RECEIVING 2
 #define GPE_SNAP_CAN_DONATE 4
 #define GPE_SNAP_BLOCKED_SHIFT 3
-#define GPE_SNAP_UNKNOWN U16_MAX
 #define GPE_SNAP_TIMELINE (GPE_LEN(branch) + 1)
 
 /* A full directory must fit in a snapshot, or no node could join the cluster. */
@@ -208,8 +207,7 @@ static void gpe_snap_put_all(struct gpe_snap_out *out, struct gpe_node *node)
 	struct gpe_w_dir head = {
 		.next_grp_id = cpu_to_be64(ctx->groups.next_grp_id),
 		.last_index = cpu_to_be64(ctx->last_index),
-		.n_absent = cpu_to_be16(absent->unknown ? GPE_SNAP_UNKNOWN :
-							  absent->n),
+		.n_absent = cpu_to_be16(absent->n),
 		.n_nodes = cpu_to_be16(ctx->ep.n),
 	};
 	u32 i;
@@ -222,7 +220,7 @@ static void gpe_snap_put_all(struct gpe_snap_out *out, struct gpe_node *node)
 
 		gpe_snap_put(out, &w, sizeof(w));
 	}
-	for (i = 0; !absent->unknown && i < absent->n; i++) {
+	for (i = 0; i < absent->n; i++) {
 		const struct gpe_absent_donor *rec = &absent->donor[i];
 		struct gpe_w_absent w = { cpu_to_be32(rec->node),
 					  cpu_to_be32(rec->uid),
@@ -397,14 +395,10 @@ static int gpe_snap_get_nodes(struct gpe_snap_in *in, struct gpe_ctx *ctx,
 static int gpe_snap_get_absent(struct gpe_snap_in *in,
 			       struct gpe_absent *absent, u32 n)
 {
-	const struct gpe_w_absent *w;
+	const struct gpe_w_absent *w = gpe_snap_pull(in, n * sizeof(*w));
 
-	if (n == GPE_SNAP_UNKNOWN)
-		return 0;
-	w = gpe_snap_pull(in, n * sizeof(*w));
 	if (!w || n >= GPE_ABSENT_MAX)
 		return -EINVAL;
-	absent->unknown = false;
 	for (absent->n = 0; absent->n < n; w++)
 		absent->donor[absent->n++] =
 			(struct gpe_absent_donor){ be32_to_cpu(w->node),

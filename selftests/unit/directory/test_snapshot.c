@@ -99,7 +99,8 @@ static void gpe_snapshot_load__empty(void **state)
 
 	(void)state;
 	net = filled(0, &p, &len);
-	assert_int_equal(len, HEAD);
+	/* Until its first barrier, the node has a wildcard for all absent donors. */
+	assert_int_equal(len, HEAD + 16);
 	assert_int_equal(load(p, len), 0);
 	assert_int_equal(load(p, len - 1), -EINVAL);
 	done(net, p);
@@ -117,7 +118,7 @@ static void gpe_snapshot_load__malformed(void **state)
 		{ 24, 2, 1, 0 }, /* absent donors */
 		{ 24, 2, GPE_ABSENT_MAX, 0 },
 		{ 24, 2, GPE_ABSENT_MAX + 1, 0 },
-		{ 24, 2, U16_MAX, 1 },
+		{ 24, 2, U16_MAX, 0 },
 		{ 26, 2, 0, 0 }, /* nodes */
 		{ 26, 2, 65, 0 },
 		{ 26, 2, U16_MAX, 0 },
