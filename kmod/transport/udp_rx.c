@@ -124,13 +124,6 @@ static void gsk_udp_bad_csum(struct sock *sk)
 	sk_drops_inc(sk);
 }
 
-/* Test for an empty queue; much cheaper than a failing __skb_recv_udp(). */
-static bool gsk_udp_empty(const struct sock *sk)
-{
-	return skb_queue_empty_lockless(&udp_sk(sk)->reader_queue) &&
-	       skb_queue_empty_lockless(&sk->sk_receive_queue);
-}
-
 /*
  * Process queued packets. Return true if the queue is empty, false if *@budget
  * or GSK_LOCK_BUDGET ran out. Read from the current socket of @udp, which may
@@ -146,7 +139,9 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 	if (udp->rx_skb)
 		gsk_udp_consume(udp, udp->rx_skb);
 	while (sk && *budget && udp->rx.cost < GSK_LOCK_BUDGET) {
-		if (gsk_udp_empty(sk))
+		/* This is much cheaper than a failing __skb_recv_udp(). */
+		if (skb_queue_empty_lockless(&udp_sk(sk)->reader_queue) &&
+		    skb_queue_empty_lockless(&sk->sk_receive_queue))
 			return true;
 		off = 0;
 		skb = __skb_recv_udp(sk, MSG_DONTWAIT, &off, &err);

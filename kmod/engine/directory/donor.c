@@ -220,14 +220,6 @@ static void gpe_recipient_put(const struct gpe_node *node,
 	entry->n += 2;
 }
 
-/* Return true if @entry has no room for @xreq. Its recipients share one hint. */
-static bool gpe_entry_full(const struct gpe_log_entry *entry,
-			   const struct gpe_xfer_req *xreq)
-{
-	return entry->n / 2 == GPE_RECIPIENTS_PER_ENTRY ||
-	       (entry->n && memcmp(entry->ident, xreq->hint, GPE_HINT_LEN));
-}
-
 /*
  * Add as many recipients to @entry as fit, in a group with a synced donor.
  * Return the time at which to try again if some are backing off, otherwise 0.
@@ -241,8 +233,11 @@ static u64 gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
 	u64 retry_ns = 0;
 
 	list_for_each_entry(xreq, &xfer->reqs, list) {
+		/* The recipients of an entry share one hint. */
 		if (xreq->notified == GPE_XFER_CONFLICT ||
-		    gpe_entry_full(entry, xreq))
+		    entry->n / 2 == GPE_RECIPIENTS_PER_ENTRY ||
+		    (entry->n &&
+		     memcmp(entry->ident, xreq->hint, GPE_HINT_LEN)))
 			continue;
 		if (!gpe_version_superseded(&xreq->version, xfer)) {
 			gpe_recipient_put(node, entry, xreq, GPE_XFER_CONFLICT,

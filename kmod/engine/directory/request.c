@@ -242,21 +242,13 @@ static bool gpe_props_match(const struct gpe_props *requested,
 			(have->msg_max ? have->msg_max : GPE_MSG_MAX));
 }
 
-/* Return the user id of the requester. */
-static u32 gpe_request_uid(const struct gpe_request *req)
-{
-	const struct gpe_w_ident *w = (const void *)req->ident;
-
-	return w->len ? be32_to_cpu(w->uid) : GPE_NOBODY;
-}
-
 /* Return the requester's access rights under @perm, as a mask of GPE_MAY_*. */
 static u8 gpe_request_access(const struct gpe_request *req,
 			     const struct gpe_perm *perm)
 {
 	const struct gpe_w_ident *w = (const void *)req->ident;
 
-	return gpe_may(perm, gpe_request_uid(req),
+	return gpe_may(perm, w->len ? be32_to_cpu(w->uid) : GPE_NOBODY,
 		       w->len ? be32_to_cpu(w->gid) : GPE_NOBODY, &req->cred);
 }
 
@@ -279,6 +271,7 @@ static int gpe_join_check(const struct gpe_node *node,
 			  const struct gpe_group *grp, u32 rank,
 			  const struct gpe_request *req)
 {
+	const struct gpe_w_ident *w = (const void *)req->ident;
 	bool client = req->op == GPE_OP_CONNECT;
 
 	if (!grp && client)
@@ -294,7 +287,7 @@ static int gpe_join_check(const struct gpe_node *node,
 	if (grp &&
 	    !(gpe_request_access(req, &grp->props.perm) &
 	      (client ? GPE_MAY_WRITE : GPE_MAY_READ)) &&
-	    !(client && gpe_request_uid(req) == grp->props.perm.uid))
+	    !(client && w->len && be32_to_cpu(w->uid) == grp->props.perm.uid))
 		return -EACCES;
 	if (grp && !gpe_props_match(&req->props, &grp->props))
 		return -EPROTOTYPE;
@@ -367,17 +360,6 @@ static bool gpe_client_reconnect(struct gpe_node *node, struct gpe_local *loc)
 	return true;
 }
 
-/*
- * Return true if gpe_join_check() can return -@err. The value reaches user
- * space, so a forged packet must not inject a kernel-internal errno such as
- * EIOCBQUEUED.
- */
-static bool gpe_join_error(u32 err)
-{
-	return err == ECONNREFUSED || err == EACCES || err == EPROTOTYPE ||
-	       err == EUSERS || err == ENOSPC || err == EADDRINUSE;
-}
-
 static void gpe_dir_reject_rx(struct gpe_node *node, const struct gpe_msg *msg)
 {
 	const struct gpe_w_reject *w = (const void *)msg->inl;
@@ -394,7 +376,11 @@ static void gpe_dir_reject_rx(struct gpe_node *node, const struct gpe_msg *msg)
 	if (loc->state != GPE_LS_JOIN_SENT && loc->state != GPE_LS_LEAVE_DUE &&
 	    loc->state != GPE_LS_LEAVE_SENT)
 		return;
-	loc->error = -(int)(gpe_join_error(err) ? err : EPROTOTYPE);
+	/* A forged packet must not inject a kernel-internal errno into user space. */
+	if (err != ECONNREFUSED && err != EACCES && err != EUSERS &&
+	    err != ENOSPC && err != EADDRINUSE)
+		err = EPROTOTYPE;
+	loc->error = -(int)err;
 	if (loc->client && loc->rejoining && err == ECONNREFUSED) {
 		if (loc->state == GPE_LS_JOIN_SENT &&
 		    gpe_client_reconnect(node, loc))

@@ -73,18 +73,13 @@ void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp)
 
 /* ---- credit grants: extra credit for one large message ---- */
 
-/* Return true if @grp may give a node extra credit for a large message now. */
-static bool gpe_grant_available(const struct gpe_group *grp)
-{
-	return grp->credit.grant_rank == 0xff && !grp->credit.grant_barrier &&
-	       (!grp->unread || grp->unread->bytes <= grp->credit.limit / 2);
-}
-
 struct gpe_credit *gpe_grant_assign(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	u64 window = grp->credit.window;
 	struct gpe_credit *cr, *best = NULL;
-	bool is_free = gpe_grant_available(grp);
+	bool is_free =
+		grp->credit.grant_rank == 0xff && !grp->credit.grant_barrier &&
+		(!grp->unread || grp->unread->bytes <= grp->credit.limit / 2);
 
 	list_for_each_entry(cr, &grp->credit.entries, list) {
 		if (cr->granted && cr->rank == grp->credit.grant_rank)
