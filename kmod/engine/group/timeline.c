@@ -81,8 +81,8 @@ void gpe_version_follow(struct gpe_local *loc, bool received)
 	ver->standalone = xfer->standalone;
 	ver->partial = false;
 	ver->n_msgs = 0;
-	/* Only a standalone node has seen all messages since the founding. */
-	if (received && xfer->standalone && !xfer->ancestors[0].id)
+	/* Any other node must assume that the state changed just before the transfer. */
+	if (received && xfer->seen_all)
 		ver->changed = loc->grp->last_msg;
 	else if (received)
 		ver->changed = ver->history[0].end;

@@ -165,6 +165,9 @@ static void gpe_bootstrap_apply(struct gpe_ctx *ctx, struct gpe_group *grp,
 	xfer->timeline = gpe_branch_decode(xfer->ancestors, entry->ident);
 	xfer->standalone = GPE_XFER_FLAGS(entry->range[0].reason) &
 			   GPE_BOOTSTRAP_STANDALONE;
+	xfer->seen_all = xfer->standalone &&
+			 GPE_XFER_KIND(entry->range[0].reason) ==
+				 GPE_XFER_INITIAL;
 	list_for_each_entry(replica, &xfer->replicas, list) {
 		replica->synced = false;
 		replica->receiving = false;
@@ -224,6 +227,7 @@ void gpe_xfer_update(struct gpe_ctx *ctx, struct gpe_group *grp)
 	const struct gpe_replica *replica;
 	bool was_pending = grp->state_pending, held = false;
 
+	grp->xfer->seen_all &= ctx->ep.n == 1;
 	grp->xfer->n_donors = 0;
 	list_for_each_entry(replica, &grp->xfer->replicas, list) {
 		grp->xfer->n_donors += replica->can_donate;

@@ -59,6 +59,7 @@ struct gpe_xfer_group {
 	u64 timeline;
 	struct gpe_timeline ancestors[GPE_ANCESTORS];
 	bool standalone; /* see gpe_version.standalone */
+	bool seen_all; /* founded on this node, which has been alone ever since */
 };
 
 /* Return @grp->xfer, allocating it if necessary. NULL if out of memory. */
@@ -81,7 +82,7 @@ int gpe_xfer_prepare_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 /* Update the replicas from the prepared @entry. */
 void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  const struct gpe_log_entry *entry);
-/* Recompute @grp->state_pending and the number of donors. */
+/* Recompute @grp->state_pending, the number of donors and seen_all. */
 void gpe_xfer_update(struct gpe_ctx *ctx, struct gpe_group *grp);
 /*
  * Update the local replicas at the delivery of the bootstrap record @rec. If

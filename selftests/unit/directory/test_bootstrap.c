@@ -472,6 +472,30 @@ static void gpe_bootstrap_apply__discard_stays_pending(void **state)
 	u_free(net);
 }
 
+/* A singleton cluster grows. The new node has not seen the update, but its state has. */
+static void gpe_version_follow__state_of_a_former_singleton(void **state)
+{
+	struct u_net *net = u_new(2);
+	struct u_sock *a, *b;
+
+	(void)state;
+	net->node[0].cfg.partition = GPE_PARTITION_NONE;
+	net->node[1].cfg.partition = GPE_PARTITION_NONE;
+	u_start(net, 0);
+	u_wait(net, u_one_view(net, 1), 5000);
+	a = founder(net, 0);
+	update(net, a);
+	u_start(net, 1);
+	u_wait(net, u_one_view(net, 3), 10000);
+	b = join_replica(net, 1, GPE_XFER_RECEIVE);
+	sync_up(net, b);
+	assert_true(b->base.local->version->standalone);
+	u_leave(net, a);
+	founder(net, 0);
+	await(net, b, GPE_XFER_CONFLICT);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -497,6 +521,8 @@ int main(void)
 		cmocka_unit_test(gpe_snapshot_load__absent_donors),
 		cmocka_unit_test(gpe_donor_request__updates_cause_no_view),
 		cmocka_unit_test(gpe_bootstrap_apply__discard_stays_pending),
+		cmocka_unit_test(
+			gpe_version_follow__state_of_a_former_singleton),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
