@@ -55,7 +55,7 @@
 #endif
 
 /* Wire format version; incremented with every format change. */
-#define GPE_VERSION		17
+#define GPE_VERSION		18
 
 enum {
 	/* Nodes per epoch: the capacity of struct gpe_set. */
