@@ -8,10 +8,7 @@
  * calls gpe_step() with the time and an event, and executes the returned
  * actions in order. The caller serialises all calls for one node (in the
  * kernel: one spinlock, softirqs disabled). Nodes share no state.
- *
- * The engine's folders are layers: base < wire < stream and detect < group <
- * directory < cluster. Each uses only the layers below it; stream and detect do
- * not use each other.
+ * kmod/docs/architecture.rst describes the engine's layers.
  */
 #ifndef GPE_H
 #define GPE_H

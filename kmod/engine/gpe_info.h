@@ -11,8 +11,6 @@
 /**
  * struct gpe_node_info - state and node view of this node
  * @prev_epoch: the predecessor of @epoch; 0 if @epoch began a new cluster
- * @left_cluster: the node has voted to found a new cluster and no longer takes
- *	part in @epoch
  * @no_lease: members are suspended, although @state is normal or wedged
  * @total_votes: votes of the node view; without quorum, the votes of this node
  *	and of all nodes with a two-way link to it
@@ -28,7 +26,6 @@ struct gpe_node_info {
 	u64 epoch;
 	u64 prev_epoch;
 	enum gpe_state state;
-	bool left_cluster;
 	bool no_lease;
 	bool quorate;
 	bool awaits_donors;
@@ -40,7 +37,6 @@ struct gpe_node_info {
 	struct gpe_node_entry nodes[GPE_NODES_MAX]; /* only @n_nodes are set */
 	u32 groups;
 	u32 members;
-	u32 regions;
 	u64 ballots;		/* Paxos ballots started by this node */
 	u64 view_changes;
 	enum gpe_node_reason reason;

@@ -53,7 +53,6 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	if (info->state == GPE_ST_JOINING && !node->n_bearers &&
 	    node->ctx.cfg.clustered)
 		info->state = GPE_ST_SUSPENDED;
-	info->left_cluster = node->left_cluster;
 	info->quorate = node->quorate;
 	info->awaits_donors = node->dir.absent.n;
 	info->expected_votes = node->ctx.ep.expected;
@@ -69,7 +68,6 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	}
 	info->groups = node->ctx.groups.n;
 	info->members = node->dir.quotas.members;
-	info->regions = node->ctx.regions.n;
 	info->ballots = node->ctx.counters[GPE_CNT_BALLOTS];
 	info->view_changes = node->ctx.counters[GPE_CNT_VIEW_CHANGES];
 	info->reason = !node->reason && far ? GPE_NODE_REASON_HIGH_RTT :

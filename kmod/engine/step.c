@@ -76,13 +76,10 @@ static void gpe_timers_run(struct gpe_node *node)
 	u32 i;
 
 	for (i = 0; i < GPE_TIMERS_STEP; i++) {
-		struct rb_node *first = rb_first(&node->ctx.timers);
-		struct gpe_timer *tm;
+		struct gpe_timer *tm = rb_entry_safe(
+			rb_first(&node->ctx.timers), struct gpe_timer, rb);
 
-		if (!first)
-			return;
-		tm = rb_entry(first, struct gpe_timer, rb);
-		if (tm->at > node->ctx.now)
+		if (!tm || tm->at > node->ctx.now)
 			return;
 		gpe_timer_cancel(&node->ctx, tm);
 		gpe_timer_fire(node, tm);
@@ -316,8 +313,7 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	out->more = false;
 	node->ctx.out = out;
 	node->ctx.work = 0;
-	if (now_ns > node->ctx.now)
-		node->ctx.now = now_ns;
+	node->ctx.now = max(node->ctx.now, now_ns);
 	gpe_detect_check_lag(node);
 	gpe_cluster_check_lease(node);
 	gpe_timers_run(node);
@@ -353,15 +349,9 @@ void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec)
 	gpe_rec_drop(&node->ctx, rec);
 }
 
+/* The node is zeroed, so its trees are empty already. */
 static void gpe_node_lists(struct gpe_node *node)
 {
-	node->ctx.timers = RB_ROOT;
-	node->ctx.regions.tree = RB_ROOT;
-	node->ctx.groups.by_name = RB_ROOT;
-	node->ctx.groups.by_grp_id = RB_ROOT;
-	node->ctx.locals.by_port = RB_ROOT;
-	node->ctx.groups.dying = RB_ROOT;
-	node->ctx.unread = RB_ROOT;
 	INIT_LIST_HEAD(&node->ctx.regions.list);
 	INIT_LIST_HEAD(&node->ctx.regions.work);
 	INIT_LIST_HEAD(&node->ctx.regions.pending);
@@ -389,6 +379,16 @@ static void gpe_node_lists(struct gpe_node *node)
 	gpe_timer_init(&node->ctx.credit.timer, GPE_TM_CREDIT);
 }
 
+static void gpe_node_release(struct gpe_node *node)
+{
+	if (node->detect)
+		gpe_detect_destroy(node);
+	gpe_free(node->pkt);
+	gpe_free(node->ctx.pace);
+	gpe_free(node->ctx.groups.sets);
+	gpe_free(node);
+}
+
 struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 				 u64 now_ns, u64 wall_ns)
 {
@@ -405,24 +405,16 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 	node->ctx.frag_len = GPE_FRAG_MAX;
 	node->pkt = gpe_alloc(sizeof(*node->pkt));
 	node->ctx.pace = gpe_alloc(GPE_NODES_MAX * sizeof(node->ctx.pace[0]));
-	if (!node->pkt || !node->ctx.pace || gpe_detect_init(node))
-		goto err_free;
-	if (gpe_cluster_init(node, cfg))
-		goto err_detect;
-	return node;
-
-err_detect:
-	gpe_detect_destroy(node);
-err_free:
-	gpe_free(node->pkt);
-	gpe_free(node->ctx.pace);
-	gpe_free(node->ctx.groups.sets);
-	gpe_free(node);
+	if (node->pkt && node->ctx.pace && !gpe_detect_init(node) &&
+	    !gpe_cluster_init(node, cfg))
+		return node;
+	gpe_node_release(node);
 	return NULL;
 }
 
 void gpe_node_free(struct gpe_node *node)
 {
+	struct gpe_quorum_rec *note, *next_note;
 	struct gpe_local *loc, *next;
 
 	gpe_chans_drop(&node->ctx, true);
@@ -434,25 +426,12 @@ void gpe_node_free(struct gpe_node *node)
 		gpe_free(loc->perm_req);
 		gpe_free(loc);
 	}
-	while (!list_empty(&node->ctx.quorum_recs)) {
-		struct gpe_quorum_rec *note =
-			list_first_entry(&node->ctx.quorum_recs,
-					 struct gpe_quorum_rec, rec.link);
-
-		list_del(&note->rec.link);
+	list_for_each_entry_safe(note, next_note, &node->ctx.quorum_recs,
+				 rec.link)
 		gpe_free(note);
-	}
 	GPE_ASSERT(!node->ctx.backlog);
 	gpe_cluster_destroy(node);
-	gpe_detect_destroy(node);
-	while (node->ctx.pool.free) {
-		struct gpe_cell *cell = node->ctx.pool.free;
-
-		node->ctx.pool.free = cell->next;
-		gpe_free(cell);
-	}
-	gpe_free(node->pkt);
-	gpe_free(node->ctx.pace);
-	gpe_free(node->ctx.groups.sets);
-	gpe_free(node);
+	while (node->ctx.pool.n)
+		gpe_free(gpe_cell_get(&node->ctx, 0));
+	gpe_node_release(node);
 }

@@ -146,7 +146,6 @@ void gpe_chans_init(struct gpe_ctx *ctx)
 {
 	u32 rank;
 
-	ctx->chans.tree = RB_ROOT;
 	INIT_LIST_HEAD(&ctx->chans.wake);
 	for (rank = 0; rank < GPE_NODES_MAX; rank++)
 		INIT_LIST_HEAD(&ctx->chans.send[rank]);
@@ -315,21 +314,20 @@ static int gpe_chan_read(struct gpe_chan *chan, struct gpe_ev_chan *ev)
 static int gpe_chan_op(struct gpe_ctx *ctx, struct gpe_chan *chan,
 		       struct gpe_ev_chan *ev)
 {
+	if (ev->op == GPE_CHAN_WRITE && chan->id.donor)
+		return gpe_chan_write(ctx, chan, ev);
+	if (ev->op == GPE_CHAN_READ && !chan->id.donor)
+		return gpe_chan_read(chan, ev);
 	if (ev->op == GPE_CHAN_ACCEPT && !chan->accepted) {
 		chan->accepted = true;
 		chan->cookie = ev->ptr;
 		chan->freed = GPE_CHAN_BLOCKS;
+	} else if (ev->op == GPE_CHAN_END && chan->id.donor) {
+		gpe_chan_end(ctx, chan);
 	} else if (ev->op == GPE_CHAN_CLOSE) {
 		gpe_chan_kill(ctx, chan, chan->id.donor || !chan->ended);
-	} else if (!chan->id.donor) {
-		return ev->op == GPE_CHAN_READ ? gpe_chan_read(chan, ev) :
-						 -EINVAL;
-	} else if (ev->op == GPE_CHAN_END) {
-		gpe_chan_end(ctx, chan);
 	} else {
-		return ev->op == GPE_CHAN_WRITE ?
-			       gpe_chan_write(ctx, chan, ev) :
-			       -EINVAL;
+		return -EINVAL;
 	}
 	return 0;
 }

@@ -20,7 +20,6 @@
 /* Return the nodes that have not ACKed all sent items and the stable mark. */
 static struct gpe_set gpe_lagging(struct gpe_region *rgn)
 {
-	struct gpe_stream *own = gpe_own_stream(rgn);
 	struct gpe_set lag = GPE_SET_NONE;
 	u64 sent = rgn->tx_next - 1;
 	u32 rank;
@@ -28,7 +27,7 @@ static struct gpe_set gpe_lagging(struct gpe_region *rgn)
 	gpe_set_for_each(rank, gpe_others(rgn)) {
 		struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 
-		if (pa->cum < sent || pa->stable < own->stable)
+		if (pa->cum < sent || pa->stable < rgn->own->stable)
 			gpe_set_add(&lag, rank);
 	}
 	return lag;
@@ -37,7 +36,7 @@ static struct gpe_set gpe_lagging(struct gpe_region *rgn)
 /* Advance the stable mark to the lowest cumulative ACK, and grow the cwnd. */
 static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	struct gpe_stream *own = gpe_own_stream(rgn);
+	struct gpe_stream *own = rgn->own;
 	u64 stable = own->top;
 	u32 rank;
 
@@ -67,7 +66,7 @@ static bool gpe_held_applies(const struct gpe_region *rgn)
  */
 static void gpe_held_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	struct gpe_stream *own = gpe_own_stream(rgn);
+	struct gpe_stream *own = rgn->own;
 	u64 held = rgn->tx_next - 1, base = gpe_window_base(rgn);
 	struct gpe_set silent = GPE_SET_NONE;
 	u32 rank;
@@ -94,21 +93,9 @@ static void gpe_held_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 }
 
 /*
- * Report to the failure detector that the ACKs of node @rank have made no
- * progress since @since. The detector then tests whether the path carries data.
- */
-static void gpe_rank_stall(struct gpe_ctx *ctx, u32 rank, u64 since)
-{
-	struct gpe_epoch_node *en = &ctx->ep.nodes[rank];
-
-	if (!gpe_set_has(ctx->stalled, rank) || since < en->stalled_ns)
-		en->stalled_ns = since;
-	gpe_set_add(&ctx->stalled, rank);
-}
-
-/*
- * Record since when each receiver in @lag has made no progress, at most once
- * per GPE_STALL_CHECK_NS. A receiver that sends only NACKs is stalled, too.
+ * Report since when each receiver in @lag has made no progress, at most once
+ * per GPE_STALL_CHECK_NS. The failure detector then tests whether the path
+ * carries data. A receiver that sends only NACKs is stalled, too.
  */
 static void gpe_stall_check(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_set lag)
@@ -120,13 +107,16 @@ static void gpe_stall_check(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	rgn->rtx.stall_check_at = ctx->now + GPE_STALL_CHECK_NS;
 	gpe_set_for_each(rank, gpe_others(rgn)) {
 		struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
+		struct gpe_epoch_node *en = &ctx->ep.nodes[rank];
+		u64 since = max(pa->progress_ns, rgn->rtx.busy_ns);
 
-		if (gpe_set_has(lag, rank))
-			gpe_rank_stall(ctx, rank,
-				       max(pa->progress_ns, rgn->rtx.busy_ns));
-		else
+		if (!gpe_set_has(lag, rank))
 			pa->progress_ns = ctx->now;
+		else if (!gpe_set_has(ctx->stalled, rank) ||
+			 since < en->stalled_ns)
+			en->stalled_ns = since;
 	}
+	ctx->stalled = gpe_set_or(ctx->stalled, lag);
 }
 
 void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
@@ -138,9 +128,7 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	bool progress;
 	u32 rank;
 
-	if (!gpe_rx_allowed(ctx, pkt, false))
-		return;
-	rgn = gpe_rx_region(ctx, pkt, ack->region, &rank);
+	rgn = gpe_rx_region(ctx, pkt, ack->region, false, &rank);
 	if (!rgn)
 		return;
 	if (ack->cum >= rgn->tx_next) {
@@ -152,8 +140,7 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	progress = ack->stable > pa->stable || ack->cum > pa->cum;
 	if (progress)
 		pa->progress_ns = ctx->now;
-	if (ack->stable > pa->stable)
-		pa->stable = ack->stable;
+	pa->stable = max(pa->stable, ack->stable);
 	if (ack->cum > pa->cum) {
 		pa->cum = ack->cum;
 		gpe_stable_update(ctx, rgn);
@@ -169,7 +156,7 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	 */
 	if (gpe_set_empty(lag))
 		rgn->rtx.rto_at = U64_MAX;
-	else if (gpe_own_stream(rgn)->stable == rgn->tx_next - 1)
+	else if (rgn->own->stable == rgn->tx_next - 1)
 		rgn->rtx.rto_at =
 			min(rgn->rtx.rto_at, ctx->now + GPE_ACK_DELAY_NS);
 	else if (progress || rgn->rtx.rto_at == U64_MAX)
@@ -187,8 +174,6 @@ static void gpe_ack_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	for (i = 0; i < rgn->n; i++) {
 		struct gpe_stream *s = &rgn->stream[i];
 
-		if (s == gpe_own_stream(rgn))
-			continue;
 		if (s->unacked || s->top > s->cum)
 			s->ack_due = true;
 	}

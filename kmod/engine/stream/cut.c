@@ -29,48 +29,36 @@ static u64 gpe_highest_marker(struct gpe_stream *s)
 	return marked_index;
 }
 
-/*
- * Return true if this node's Paxos promise needs an entry for @s. No entry
- * means that all received items are known to have reached all nodes and that no
- * flush marker has arrived in this epoch. Markers are reported even if no local
- * view waits for them, because this node may be behind in the directory log.
- */
-static bool gpe_must_report(struct gpe_stream *s)
+/* Add the entries of the stream of @rank to the @n in @cut; return the new count. */
+static u32 gpe_report_stream(struct gpe_region *rgn, u32 rank,
+			     struct gpe_cut *cut, u32 n, u32 max)
 {
-	return s->cum > s->stable || gpe_highest_marker(s);
-}
-
-static struct gpe_cut gpe_report_entry(const struct gpe_ctx *ctx,
-				       const struct gpe_region *rgn, u32 rank)
-{
-	struct gpe_cut cut = { .region = gpe_region_id(rgn),
-			       .rank = rank,
-			       .holder = ctx->ep.self };
-
-	return cut;
-}
-
-/* Add an entry per message delivered ahead of a gap; return the new count. */
-static u32 gpe_report_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			    u32 rank, struct gpe_cut *cut, u32 n, u32 max)
-{
+	struct gpe_cut entry = { .region = gpe_region_id(rgn),
+				 .rank = rank,
+				 .holder = rgn->self };
 	struct gpe_stream *s = gpe_stream(rgn, rank);
-	struct gpe_msg *msg;
+	struct gpe_msg *msg = s->n_early ? gpe_msg_first(s) : NULL;
 
-	if (!s->n_early)
-		return n;
-	for (msg = gpe_msg_first(s); msg; msg = gpe_msg_next(s, msg)) {
-		if (!msg->early)
-			continue;
-		if (n < max) {
-			cut[n] = gpe_report_entry(ctx, rgn, rank);
+	for (; msg; msg = gpe_msg_next(s, msg)) {
+		if (msg->early && n < max) {
+			cut[n] = entry;
 			cut[n].early = true;
 			cut[n].first = msg->first_seq;
 			cut[n].seq = gpe_msg_last_seq(msg);
 		}
-		n++;
+		n += msg->early;
 	}
-	return n;
+	/*
+	 * Markers are reported even if no local view waits for them, because
+	 * this node may be behind in the directory log.
+	 */
+	entry.marked_index = gpe_highest_marker(s);
+	entry.seq = s->cum;
+	if (s->cum <= s->stable && !entry.marked_index)
+		return n;
+	if (n < max)
+		cut[n] = entry;
+	return n + 1;
 }
 
 u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max)
@@ -78,21 +66,9 @@ u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max)
 	struct gpe_region *rgn;
 	u32 rank, n = 0;
 
-	list_for_each_entry(rgn, &ctx->regions.list, all) {
-		gpe_set_for_each(rank, rgn->mask) {
-			struct gpe_stream *s = gpe_stream(rgn, rank);
-
-			n = gpe_report_early(ctx, rgn, rank, cut, n, max);
-			if (!gpe_must_report(s))
-				continue;
-			if (n < max) {
-				cut[n] = gpe_report_entry(ctx, rgn, rank);
-				cut[n].seq = s->cum;
-				cut[n].marked_index = gpe_highest_marker(s);
-			}
-			n++;
-		}
-	}
+	list_for_each_entry(rgn, &ctx->regions.list, all)
+		gpe_set_for_each(rank, rgn->mask)
+			n = gpe_report_stream(rgn, rank, cut, n, max);
 	return n;
 }
 
@@ -127,38 +103,27 @@ static int gpe_early_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 	return 0;
 }
 
-static int gpe_early_cmp(const struct gpe_cut *entry,
-			 const struct gpe_region *rgn, u32 rank, u64 seq)
+static int gpe_early_cmp(const void *a, const void *b)
 {
-	int c = gpe_region_id_cmp(entry->region, gpe_region_id(rgn));
+	const struct gpe_cut *key = a, *entry = b;
+	int c = gpe_region_id_cmp(key->region, entry->region) ?:
+			key->rank - entry->rank;
 
-	if (c)
-		return c;
-	if (entry->rank != rank)
-		return entry->rank < rank ? -1 : 1;
-	if (entry->seq < seq)
-		return -1;
-	return entry->first > seq;
+	return c ?: key->seq < entry->first ? -1 : key->seq > entry->seq;
 }
 
 const struct gpe_cut *gpe_cut_find_early(const struct gpe_ctx *ctx,
 					 const struct gpe_region *rgn, u32 rank,
 					 u64 seq)
 {
-	u32 lo = 0, hi = ctx->n_early;
+	struct gpe_cut key = { .region = gpe_region_id(rgn),
+			       .rank = rank,
+			       .seq = seq };
 
-	while (lo < hi && !rgn->dir) {
-		u32 mid = (lo + hi) / 2;
-		int c = gpe_early_cmp(&ctx->early[mid], rgn, rank, seq);
-
-		if (!c)
-			return &ctx->early[mid];
-		if (c < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return NULL;
+	if (!ctx->n_early || rgn->dir)
+		return NULL;
+	return bsearch(&key, ctx->early, ctx->n_early, sizeof(key),
+		       gpe_early_cmp);
 }
 
 /* Return true if all fragments of the message that @entry names are here. */
@@ -171,23 +136,6 @@ static bool gpe_early_received(struct gpe_stream *s,
 		return true;
 	msg = gpe_msg_at(s, entry->seq);
 	return msg && msg->n_received == msg->n_frags;
-}
-
-static bool gpe_early_complete(struct gpe_ctx *ctx)
-{
-	struct gpe_region *rgn;
-	u32 i;
-
-	for (i = 0; i < ctx->n_early; i++) {
-		const struct gpe_cut *entry = &ctx->early[i];
-
-		rgn = gpe_region_find(ctx, entry->region.mask,
-				      entry->region.tag);
-		if (!rgn ||
-		    !gpe_early_received(gpe_stream(rgn, entry->rank), entry))
-			return false;
-	}
-	return true;
 }
 
 /* Restart the round of REPAIR requests at the region's first stream. */
@@ -283,7 +231,16 @@ bool gpe_cut_complete(struct gpe_ctx *ctx)
 			if (rgn->stream[i].cut != U64_MAX &&
 			    rgn->stream[i].cum < rgn->stream[i].cut)
 				return false;
-	return gpe_early_complete(ctx);
+	for (i = 0; i < ctx->n_early; i++) {
+		const struct gpe_cut *entry = &ctx->early[i];
+
+		rgn = gpe_region_find(ctx, entry->region.mask,
+				      entry->region.tag);
+		if (!rgn ||
+		    !gpe_early_received(gpe_stream(rgn, entry->rank), entry))
+			return false;
+	}
+	return true;
 }
 
 /* Request the gaps in a range from @holder; false if the output is full. */
@@ -294,6 +251,9 @@ static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	struct gpe_range r[8];
 	u32 i, n;
 
+	/* The next round waits until @holder has had time to reply. */
+	rgn->fetch.wait_ns =
+		max(rgn->fetch.wait_ns, ctx->ep.nodes[holder].wait_ns);
 	n = gpe_stream_gaps(gpe_stream(rgn, rank), from, to, r, ARRAY_SIZE(r));
 	for (i = 0; i < n; i++) {
 		u8 *p = gpe_send_begin(ctx, paths, GPE_HDR_MAX);
@@ -311,14 +271,6 @@ static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	return true;
 }
 
-/* Delay the next round of requests until @holder has had time to reply. */
-static void gpe_fetch_wait(const struct gpe_ctx *ctx, struct gpe_region *rgn,
-			   u32 holder)
-{
-	rgn->fetch.wait_ns =
-		max(rgn->fetch.wait_ns, ctx->ep.nodes[holder].wait_ns);
-}
-
 static bool gpe_fetch_early(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	for (; rgn->fetch.n_early < ctx->n_early && !rgn->dir;
@@ -329,7 +281,6 @@ static bool gpe_fetch_early(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		    entry->holder >= ctx->ep.n ||
 		    gpe_early_received(gpe_stream(rgn, entry->rank), entry))
 			continue;
-		gpe_fetch_wait(ctx, rgn, entry->holder);
 		if (!gpe_fetch_range(ctx, rgn, entry->rank, entry->holder,
 				     entry->first, entry->seq))
 			return false;
@@ -345,12 +296,10 @@ static bool gpe_fetch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		struct gpe_stream *s = gpe_stream(rgn, rank);
 
 		if (s->cut != U64_MAX && s->cum < s->cut &&
-		    s->holder < ctx->ep.n) {
-			gpe_fetch_wait(ctx, rgn, s->holder);
-			if (!gpe_fetch_range(ctx, rgn, rank, s->holder,
-					     s->cum + 1, s->cut))
-				return false;
-		}
+		    s->holder < ctx->ep.n &&
+		    !gpe_fetch_range(ctx, rgn, rank, s->holder, s->cum + 1,
+				     s->cut))
+			return false;
 		gpe_set_add(&rgn->fetch.done, rank);
 	}
 	return true;

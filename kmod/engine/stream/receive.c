@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
  * Receive path for DATA, STATUS and REPAIR: fragment reassembly, duplicate
- * detection and ACK scheduling. region.c has an overview of the stream
- * protocol.
+ * detection and ACK scheduling.
  */
 #include "stream/receive.h"
 #include "base/epoch.h"
@@ -70,10 +69,8 @@ static bool gpe_rx_ext(struct gpe_ctx *ctx, struct gpe_msg *msg,
 	if (!gpe_set_empty(it->vec_mask)) {
 		/* A failed payload copy may have left the vector allocated. */
 		msg->vec = msg->vec ?: gpe_cell_get(ctx, sizeof(*msg->vec));
-		if (!msg->vec) {
-			gpe_count(ctx, GPE_CNT_DROP_NOMEM);
+		if (!msg->vec)
 			return false;
-		}
 		msg->vec->mask = it->vec_mask;
 		memcpy(msg->vec->seq, it->vec,
 		       gpe_set_count(it->vec_mask) * GPE_VEC_SEQ);
@@ -93,10 +90,8 @@ static struct gpe_fragblk *gpe_rx_blk(struct gpe_ctx *ctx, struct gpe_msg *msg,
 		if (blk->nr == idx / GPE_BLK_FRAGS)
 			return blk;
 	blk = gpe_cell_get(ctx, sizeof(*blk));
-	if (!blk) {
-		gpe_count(ctx, GPE_CNT_DROP_NOMEM);
+	if (!blk)
 		return NULL;
-	}
 	blk->nr = idx / GPE_BLK_FRAGS;
 	blk->next = msg->blk;
 	msg->blk = blk;
@@ -115,19 +110,17 @@ static bool gpe_rx_frag(struct gpe_ctx *ctx, struct gpe_msg *msg,
 		i = it->idx % GPE_BLK_FRAGS;
 		blk = gpe_rx_blk(ctx, msg, it->idx);
 		if (!blk)
-			return false;
+			goto nomem;
 	}
 	if (blk ? blk->have & BIT(i) : msg->n_received) {
 		gpe_count(ctx, GPE_CNT_RX_DUPLICATES);
 		return false;
 	}
 	if (!it->idx && !gpe_rx_ext(ctx, msg, it))
-		return false;
+		goto nomem;
 	if (it->len && !gpe_buf_from_packet(&seg, it->idx * it->frag_len,
-					    msg->len, &msg->store)) {
-		gpe_count(ctx, GPE_CNT_DROP_NOMEM);
-		return false;
-	}
+					    msg->len, &msg->store))
+		goto nomem;
 	if (blk) {
 		blk->have |= BIT(i);
 		blk->frag[i] = seg;
@@ -137,6 +130,10 @@ static bool gpe_rx_frag(struct gpe_ctx *ctx, struct gpe_msg *msg,
 	}
 	msg->n_received++;
 	return true;
+
+nomem:
+	gpe_count(ctx, GPE_CNT_DROP_NOMEM);
+	return false;
 }
 
 static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_stream *s, u32 origin,
@@ -155,29 +152,29 @@ static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_stream *s, u32 origin,
 		return;
 	}
 	msg = gpe_msg_at(s, seq);
-	if (!msg && first <= s->cum) {
+	if (msg ? msg->first_seq != first || !gpe_msg_matches(msg, it) :
+		  first <= s->cum) {
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return;
 	}
-	if (!msg) {
-		msg = gpe_rx_new(ctx, s, origin, first, it);
-	} else if (msg->first_seq != first || !gpe_msg_matches(msg, it)) {
-		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
-		return;
-	}
+	msg = msg ?: gpe_rx_new(ctx, s, origin, first, it);
 	if (!msg || !gpe_rx_frag(ctx, msg, it, buf))
 		return;
 	gpe_count(ctx, GPE_CNT_RX_ITEMS);
 	s->unacked++;
-	if (seq > s->top)
-		s->top = seq;
+	s->top = max(s->top, seq);
 }
 
-bool gpe_rx_allowed(struct gpe_ctx *ctx, const struct gpe_pkt *pkt, bool repair)
+struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
+				 struct gpe_region_id id, bool repair,
+				 u32 *rank)
 {
+	int r = gpe_rank_of(ctx, pkt->src, pkt->src_inc);
+	struct gpe_region *rgn = NULL;
+
 	if (gpe_other_epoch(ctx, pkt)) {
 		gpe_count(ctx, GPE_CNT_DROP_EPOCH);
-		return false;
+		return NULL;
 	}
 	/*
 	 * Packets that arrive before all groups have been moved to the epoch
@@ -185,23 +182,12 @@ bool gpe_rx_allowed(struct gpe_ctx *ctx, const struct gpe_pkt *pkt, bool repair)
 	 */
 	if (ctx->opening.active || (ctx->state == GPE_ST_NORMAL) == repair) {
 		gpe_count(ctx, GPE_CNT_DROP_WEDGED);
-		return false;
-	}
-	return true;
-}
-
-struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
-				 struct gpe_region_id id, u32 *rank)
-{
-	int r = gpe_rank_of(ctx, pkt->src, pkt->src_inc);
-	struct gpe_region *rgn = NULL;
-
-	if (r >= 0 && gpe_set_has(id.mask, r) && (u32)r != ctx->ep.self)
-		rgn = gpe_region_get(ctx, id.mask, id.tag);
-	if (!rgn) {
-		gpe_count(ctx, GPE_CNT_DROP_REGION);
 		return NULL;
 	}
+	if (r >= 0 && gpe_set_has(id.mask, r) && (u32)r != ctx->ep.self)
+		rgn = gpe_region_get(ctx, id.mask, id.tag);
+	if (!rgn)
+		gpe_count(ctx, GPE_CNT_DROP_REGION);
 	*rank = r;
 	return rgn;
 }
@@ -211,8 +197,7 @@ static void gpe_rx_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			  struct gpe_stream *s, u64 stable)
 {
 	/* The stable mark cannot include an item that this node lacks. */
-	if (stable > s->cum)
-		stable = s->cum;
+	stable = min(stable, s->cum);
 	if (stable > s->stable) {
 		s->stable = stable;
 		gpe_stream_trim(ctx, rgn, s);
@@ -267,9 +252,7 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_stream *s;
 	u32 rank, i;
 
-	if (!gpe_rx_allowed(ctx, pkt, d->repair))
-		return;
-	rgn = gpe_rx_region(ctx, pkt, d->region, &rank);
+	rgn = gpe_rx_region(ctx, pkt, d->region, d->repair, &rank);
 	if (!rgn)
 		return;
 	if (d->origin == ctx->ep.self || !gpe_set_has(rgn->mask, d->origin) ||
@@ -319,9 +302,7 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_stream *s;
 	u32 rank;
 
-	if (!gpe_rx_allowed(ctx, pkt, false))
-		return;
-	rgn = gpe_rx_region(ctx, pkt, pkt->ack.region, &rank);
+	rgn = gpe_rx_region(ctx, pkt, pkt->ack.region, false, &rank);
 	if (!rgn)
 		return;
 	s = gpe_stream(rgn, rank);
@@ -329,16 +310,14 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 		gpe_count(ctx, GPE_CNT_DROP_WINDOW);
 		return;
 	}
-	if (pkt->ack.cum > s->top)
-		s->top = pkt->ack.cum;
+	s->top = max(s->top, pkt->ack.cum);
 	gpe_rx_stable(ctx, rgn, s, pkt->ack.stable);
 	if (pkt->ack.held && pkt->ack.held >= s->held) {
 		s->held = pkt->ack.held;
 		s->held_without = pkt->ack.held_without;
 		gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
 	}
-	s->ack_due = true;
-	gpe_region_schedule(ctx, rgn);
+	gpe_region_quickack(ctx, rgn, s);
 }
 
 void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
@@ -348,10 +327,10 @@ void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_stream *s;
 	u32 rank;
 
-	if (!gpe_rx_allowed(ctx, pkt, true))
+	rgn = gpe_rx_region(ctx, pkt, r->region, true, &rank);
+	if (!rgn)
 		return;
-	rgn = gpe_rx_region(ctx, pkt, r->region, &rank);
-	if (!rgn || !gpe_set_has(rgn->mask, r->origin)) {
+	if (!gpe_set_has(rgn->mask, r->origin)) {
 		gpe_count(ctx, GPE_CNT_DROP_REGION);
 		return;
 	}

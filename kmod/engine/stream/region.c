@@ -1,14 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
  * Reliable multicast within a region: the region table and the send window.
- *
- * In a region, each node has a stream of sequenced items to all the others,
- * valid for one epoch. A receiver sends cumulative ACKs with NACK ranges for
- * the gaps (compare RFC 2018). The sender retransmits to the receivers that
- * have sent NACKs. The lowest cumulative ACK is the stable mark; no node
- * buffers items up to it for retransmission. After the last item, the sender
- * announces the mark by STATUS until every receiver has acknowledged it. The
- * stream is then idle and needs neither timers nor packets.
+ * See "Rules of streams" in kmod/docs/protocol.rst. An idle stream needs neither
+ * timers nor packets.
  *
  *	sequenced ----> sent ----> acknowledged by all = stable ----> idle
  *	  send window    cwnd                            STATUS until acknowledged
@@ -54,13 +48,6 @@ struct gpe_region *gpe_region_find(struct gpe_ctx *ctx, struct gpe_set mask,
 	return rgn;
 }
 
-static void gpe_region_link(struct gpe_ctx *ctx, struct gpe_region *rgn)
-{
-	rb_add(&rgn->rb, &ctx->regions.tree, gpe_region_less);
-	list_add_tail(&rgn->all, &ctx->regions.list);
-	ctx->regions.n++;
-}
-
 static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask, u8 tag)
 {
 	u32 i;
@@ -73,7 +60,6 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask, u8 tag)
 	rgn->tx_next = 1;
 	rgn->cc.cwnd = GPE_CWND_INIT;
 	rgn->resume_at = U64_MAX;
-	rgn->rtx.rto_ns = GPE_RTO_INIT_NS;
 	rgn->rtx.rto_at = U64_MAX;
 	rgn->ack_at = U64_MAX;
 	rgn->fetch.next_at = U64_MAX;
@@ -130,7 +116,9 @@ struct gpe_region *gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask,
 	rgn->own = gpe_stream(rgn, rgn->self);
 	rgn->rtx.srtt_ns = gpe_ranks_rtt(&ctx->ep, mask);
 	rgn->rtx.rto_ns = max_t(u64, GPE_RTO_INIT_NS, gpe_rto_base(rgn));
-	gpe_region_link(ctx, rgn);
+	rb_add(&rgn->rb, &ctx->regions.tree, gpe_region_less);
+	list_add_tail(&rgn->all, &ctx->regions.list);
+	ctx->regions.n++;
 	return rgn;
 }
 
@@ -180,7 +168,7 @@ bool gpe_region_has_window(const struct gpe_region *rgn, u32 n, bool ctl)
 void gpe_region_quickack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_stream *s)
 {
-	if (rgn->n == 1 || s == gpe_own_stream(rgn))
+	if (s == rgn->own)
 		return;
 	s->ack_due = true;
 	gpe_region_schedule(ctx, rgn);
@@ -217,9 +205,7 @@ static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	u32 i;
 
 	gpe_timer_cancel(ctx, &rgn->timer);
-	/*
-	 * Unlink the waiting views (stages); the epoch change completes them.
-	 */
+	/* Unlink the waiting stages; the epoch change completes them. */
 	while (!list_empty(&rgn->closing))
 		list_del_init(rgn->closing.next);
 	while (!list_empty(&rgn->waits))

@@ -258,11 +258,6 @@ static inline struct gpe_peerack *gpe_ack_of(struct gpe_region *rgn, u32 rank)
 	return &rgn->ack[gpe_set_index(rgn->mask, rank)];
 }
 
-static inline struct gpe_stream *gpe_own_stream(struct gpe_region *rgn)
-{
-	return rgn->own;
-}
-
 /* Return the ranks of the region other than this node. */
 static inline struct gpe_set gpe_others(const struct gpe_region *rgn)
 {

@@ -63,17 +63,6 @@ void gpe_rtx_add(struct gpe_peerack *pa, u64 from, u64 to, u8 origin)
 	pa->n_rtx++;
 }
 
-/* Return the number of items that @ack reports as missing. */
-static u64 gpe_nack_sum(const struct gpe_pkt_ack *ack)
-{
-	u64 sum = 0;
-	u32 i;
-
-	for (i = 0; i < ack->n; i++)
-		sum += ack->nack[i].to - ack->nack[i].from + 1;
-	return sum;
-}
-
 /*
  * Return true if items that were already retransmitted may be retransmitted
  * again. Retransmissions of an item are at least one RTT apart, with
@@ -85,9 +74,13 @@ static bool gpe_rtx_backoff(struct gpe_ctx *ctx, const struct gpe_region *rgn,
 			    const struct gpe_pkt_ack *ack)
 {
 	u64 gap = max_t(u64, rgn->rtx.srtt_ns, GPE_NACK_GAP_NS / 2);
-	u64 missing = gpe_nack_sum(ack);
-	bool progress = pa->cum > pa->rtx_cum || missing < pa->rtx_missing;
+	u64 missing = 0;
+	bool progress;
+	u32 i;
 
+	for (i = 0; i < ack->n; i++)
+		missing += ack->nack[i].to - ack->nack[i].from + 1;
+	progress = pa->cum > pa->rtx_cum || missing < pa->rtx_missing;
 	if (pa->n_rtx ||
 	    (ctx->now < pa->rtx_at && !(progress && pa->backoff > 1)))
 		return false;

@@ -47,7 +47,7 @@ static void gpe_tx_update_burst(struct gpe_ctx *ctx, struct gpe_region *rgn,
  */
 static bool gpe_tx_cork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	struct gpe_stream *own = gpe_own_stream(rgn);
+	struct gpe_stream *own = rgn->own;
 
 	if (rgn->cork.push_seq < rgn->tx_next && rgn->tx_next <= own->top &&
 	    (rgn->cork.burst >= GPE_BURST ||
@@ -66,7 +66,7 @@ static bool gpe_tx_cork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		       struct gpe_msg *msg)
 {
-	struct gpe_stream *s = gpe_own_stream(rgn);
+	struct gpe_stream *s = rgn->own;
 
 	msg->rank = ctx->ep.self;
 	msg->epoch = ctx->ep.epoch;
@@ -102,14 +102,14 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 			u64 *from, u64 to, struct gpe_set ranks, bool repair)
 {
-	u32 hdr_max = GPE_HDR_MAX, len, n = 0, body, bytes = 0, pad = 0;
+	u32 len, n = 0, body, bytes = 0, pad = 0;
 	u32 max = ctx->frag_len + GPE_FRAG_HDR;
 	struct gpe_stream *s = gpe_stream(rgn, origin);
 	u64 dst_inc = gpe_set_count(ranks) == 1 ?
 			      ctx->ep.nodes[gpe_set_first(ranks)].inc :
 			      0;
 	u64 paths = gpe_paths_of_ranks(ctx, ranks), base = *from;
-	u8 *p = gpe_send_begin(ctx, paths, hdr_max);
+	u8 *p = gpe_send_begin(ctx, paths, GPE_HDR_MAX);
 	struct gpe_msg *msg = NULL;
 
 	if (!p)
@@ -121,22 +121,16 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 		u32 idx, item;
 
 		msg = gpe_msg_follow(s, msg, *from);
-		if (!msg) {
+		idx = msg ? *from - msg->first_seq : 0;
+		if (!msg || (!gpe_item_is_ctl(msg->type) &&
+			     !gpe_msg_frag(msg, idx, &seg))) {
 			if (n)
 				break;
 			base = ++*from;
 			continue;
 		}
-		idx = *from - msg->first_seq;
 		item = gpe_wire_item_len(msg);
-		if (!gpe_item_is_ctl(msg->type) &&
-		    !gpe_msg_frag(msg, idx, &seg)) {
-			if (n)
-				break;
-			base = ++*from;
-			continue;
-		}
-		if (len + item > hdr_max ||
+		if (len + item > GPE_HDR_MAX ||
 		    (n && len + bytes + item + seg.len > max))
 			break;
 		len += gpe_wire_item(p + len, msg, idx);
@@ -195,7 +189,7 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 /* Multicast new items, as far as the congestion window and pacing allow. */
 static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	struct gpe_stream *own = gpe_own_stream(rgn);
+	struct gpe_stream *own = rgn->own;
 	u64 first = rgn->tx_next, base = gpe_window_base(rgn);
 	struct gpe_set ranks;
 	bool done;
@@ -253,25 +247,13 @@ static bool gpe_tx_retransmit(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	return true;
 }
 
-static bool gpe_tx_retransmits(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			       bool closing)
-{
-	u32 rank;
-
-	gpe_set_for_each(rank, gpe_others(rgn))
-		if (gpe_ack_of(rgn, rank)->n_rtx &&
-		    !gpe_tx_retransmit(ctx, rgn, rank, closing))
-			return false;
-	return true;
-}
-
 static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank)
 {
 	struct gpe_stream *s = gpe_stream(rgn, rank);
 	struct gpe_range r[GPE_NACKS_MAX];
 	u32 n, i, len, body;
-	u8 *p = gpe_send_begin(ctx, gpe_paths_of_ranks(ctx, gpe_set_of(rank)),
-			       GPE_HDR_MAX);
+	u64 paths = gpe_paths_of_ranks(ctx, gpe_set_of(rank));
+	u8 *p = gpe_send_begin(ctx, paths, GPE_HDR_MAX);
 
 	if (!p)
 		return false;
@@ -283,7 +265,7 @@ static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank)
 	for (i = 0; i < n; i++)
 		len += gpe_wire_range(p + len, r[i].from, r[i].to);
 	gpe_wire_close(p, len);
-	gpe_send_end(ctx, gpe_paths_of_ranks(ctx, gpe_set_of(rank)) ? len : 0);
+	gpe_send_end(ctx, paths ? len : 0);
 	s->ack_due = false;
 	s->unacked = 0;
 	return true;
@@ -291,7 +273,7 @@ static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank)
 
 static bool gpe_tx_status(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	struct gpe_stream *own = gpe_own_stream(rgn);
+	struct gpe_stream *own = rgn->own;
 	u64 paths = gpe_paths_of_ranks(ctx, rgn->status_to);
 	u32 body, len;
 	u8 *p;
@@ -312,37 +294,33 @@ static bool gpe_tx_status(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	return true;
 }
 
-static bool gpe_tx_acks(struct gpe_ctx *ctx, struct gpe_region *rgn)
-{
-	u32 rank;
-
-	gpe_set_for_each(rank, gpe_others(rgn)) {
-		if (gpe_stream(rgn, rank)->ack_due &&
-		    !gpe_tx_ack(ctx, rgn, rank))
-			return false;
-	}
-	return true;
-}
-
 /* Send all pending packets of @rgn; return false if the output is full. */
 static bool gpe_region_tx(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	if (ctx->state != GPE_ST_NORMAL)
-		return gpe_cut_fetch(ctx, rgn) &&
-		       gpe_tx_retransmits(ctx, rgn, true);
-	return gpe_tx_acks(ctx, rgn) && gpe_tx_status(ctx, rgn) &&
-	       gpe_tx_retransmits(ctx, rgn, false) && gpe_tx_new(ctx, rgn);
+	bool closing = ctx->state != GPE_ST_NORMAL;
+	u32 rank;
+
+	gpe_set_for_each(rank, closing ? GPE_SET_NONE : gpe_others(rgn))
+		if (gpe_stream(rgn, rank)->ack_due &&
+		    !gpe_tx_ack(ctx, rgn, rank))
+			return false;
+	if (closing ? !gpe_cut_fetch(ctx, rgn) : !gpe_tx_status(ctx, rgn))
+		return false;
+	gpe_set_for_each(rank, gpe_others(rgn))
+		if (gpe_ack_of(rgn, rank)->n_rtx &&
+		    !gpe_tx_retransmit(ctx, rgn, rank, closing))
+			return false;
+	return closing || gpe_tx_new(ctx, rgn);
 }
 
 void gpe_region_output(struct gpe_ctx *ctx)
 {
+	struct gpe_region *rgn, *next;
+
 	/* Send nothing while the epoch is still being opened. */
 	if (ctx->state == GPE_ST_NORMAL && ctx->opening.active)
 		return;
-	while (!list_empty(&ctx->regions.work)) {
-		struct gpe_region *rgn = list_first_entry(
-			&ctx->regions.work, struct gpe_region, work);
-
+	list_for_each_entry_safe(rgn, next, &ctx->regions.work, work) {
 		if (!gpe_region_tx(ctx, rgn))
 			return;
 		list_del_init(&rgn->work);
@@ -351,7 +329,7 @@ void gpe_region_output(struct gpe_ctx *ctx)
 
 void gpe_tx_uncork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	rgn->cork.push_seq = gpe_own_stream(rgn)->top;
+	rgn->cork.push_seq = rgn->own->top;
 	rgn->cork.expires = U64_MAX;
 	gpe_region_schedule(ctx, rgn);
 }

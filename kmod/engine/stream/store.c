@@ -38,7 +38,7 @@ struct gpe_msg *gpe_msg_floor(struct gpe_stream *s, u64 seq)
 	while (msg->first_seq > seq) {
 		if (msg->seq.prev == &s->msgs)
 			return NULL;
-		msg = list_entry(msg->seq.prev, struct gpe_msg, seq);
+		msg = list_prev_entry(msg, seq);
 	}
 	while ((next = gpe_msg_next(s, msg)) && next->first_seq <= seq)
 		msg = next;
@@ -73,7 +73,7 @@ void gpe_msg_unlink(struct gpe_ctx *ctx, struct gpe_stream *s,
 void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s)
 {
-	bool own = s == gpe_own_stream(rgn);
+	bool own = s == rgn->own;
 	bool urgent = false;
 	u64 index = s->stable_index;
 	struct gpe_msg *msg;
@@ -97,9 +97,7 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		urgent = true;
 		gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
 	}
-	/*
-	 * Send STATUS now: other nodes wait to learn that all have these items.
-	 */
+	/* Send STATUS now: other nodes wait for these items to be stable. */
 	if (urgent && own && rgn->n > 1) {
 		rgn->status_to = gpe_others(rgn);
 		gpe_region_schedule(ctx, rgn);
@@ -156,8 +154,6 @@ void gpe_stream_advance(struct gpe_stream *s)
 		if (msg && msg->first_seq != s->cum + 1)
 			break;
 	}
-	if (s->top < s->cum)
-		s->top = s->cum;
 }
 
 u32 gpe_stream_gaps(struct gpe_stream *s, u64 seq, u64 to, struct gpe_range *r,
@@ -167,29 +163,21 @@ u32 gpe_stream_gaps(struct gpe_stream *s, u64 seq, u64 to, struct gpe_range *r,
 	u32 n = 0;
 
 	while (seq <= to && n < max) {
-		struct gpe_msg *at = gpe_msg_at(s, seq), *msg;
-		u64 end;
+		struct gpe_msg *msg = gpe_msg_floor(s, seq);
+		u64 end = seq;
 
-		if (at && gpe_msg_frag(at, seq - at->first_seq, &seg) &&
-		    at->n_received) {
+		if (!msg || gpe_msg_last_seq(msg) < seq) {
+			/* The gap extends to the next stored message. */
+			msg = msg ? gpe_msg_next(s, msg) : gpe_msg_first(s);
+			end = msg ? min(to, msg->first_seq - 1) : to;
+		} else if (msg->n_received &&
+			   gpe_msg_frag(msg, seq - msg->first_seq, &seg)) {
 			seq++;
 			continue;
 		}
-		if (at) {
-			end = seq;
-		} else {
-			/* The gap extends to the next stored message. */
-			msg = gpe_msg_floor(s, seq);
-			msg = msg ? gpe_msg_next(s, msg) : gpe_msg_first(s);
-			end = msg ? min(to, msg->first_seq - 1) : to;
-		}
-		if (n && r[n - 1].to + 1 == seq) {
-			r[n - 1].to = end;
-		} else {
-			r[n].from = seq;
-			r[n].to = end;
-			n++;
-		}
+		if (!n || r[n - 1].to + 1 != seq)
+			r[n++].from = seq;
+		r[n - 1].to = end;
 		seq = end + 1;
 	}
 	return n;

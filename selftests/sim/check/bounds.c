@@ -21,6 +21,7 @@
  * often each peer left the view, and how many of the node's own ballots failed,
  * because a newcomer that does not become READY is held off too.
  */
+#include "base/node.h"
 #include "sim.h"
 
 static void note_flap(struct sim_node *n, u32 id)
@@ -52,14 +53,16 @@ static bool still_in(const struct gpe_node_entry *e,
  * amount, plus four decisions. A decision has 24 bytes per stream of the closed
  * epoch, and there are streams for pairs of nodes and for groups.
  */
-static u64 quiescent_bytes(const struct gpe_node_info *info)
+static u64 quiescent_bytes(const struct sim_node *n,
+			   const struct gpe_node_info *info)
 {
 	u64 members = (u64)S.n_nodes * S.n_socks;
 	u64 streams = (u64)info->n_nodes * (info->n_nodes + info->groups);
 
 	return 256 * 1024 + 4 * 24 * streams +
 	       info->groups * (4096 + info->n_nodes * 512ULL) +
-	       info->regions * info->n_nodes * 1024ULL + members * 1024;
+	       n->host.engine->ctx.regions.n * info->n_nodes * 1024ULL +
+	       members * 1024;
 }
 
 /*
@@ -69,8 +72,9 @@ static u64 quiescent_bytes(const struct gpe_node_info *info)
 static void check_bytes(const struct sim_node *n,
 			const struct gpe_node_info *info)
 {
-	u64 streams = (u64)(info->regions + 1) * max(info->n_nodes, 1U);
-	u64 limit = quiescent_bytes(info) + GPE_BLOB_MAX +
+	u64 streams = (u64)(n->host.engine->ctx.regions.n + 1) *
+		      max(info->n_nodes, 1U);
+	u64 limit = quiescent_bytes(n, info) + GPE_BLOB_MAX +
 		    streams * GPE_WINDOW_RX * GPE_CELL_SIZE;
 
 	if (n->bytes > limit)
@@ -194,11 +198,11 @@ void sim_bound_quiescent(struct sim_node *n)
 			      "node %u holds %llu bytes of messages that all "
 			      "have read",
 			      n->index, n->payload);
-	if (n->bytes > quiescent_bytes(&info))
+	if (n->bytes > quiescent_bytes(n, &info))
 		sim_violation("memory",
 			      "node %u holds %llu bytes when quiescent, the "
 			      "limit is %llu",
-			      n->index, n->bytes, quiescent_bytes(&info));
+			      n->index, n->bytes, quiescent_bytes(n, &info));
 }
 
 /*
@@ -219,7 +223,7 @@ void sim_bound_observe(struct sim_node *n, const struct gpe_node_info *info)
 	check_payload(n);
 	S.max.nodes = max(S.max.nodes, info->n_nodes);
 	S.max.groups = max(S.max.groups, info->groups);
-	S.max.regions = max(S.max.regions, info->regions);
+	S.max.regions = max(S.max.regions, n->host.engine->ctx.regions.n);
 	if (info->ballots != n->last_ballots) {
 		n->last_ballots = info->ballots;
 		for (i = 0; i < S.n_nodes; i++)

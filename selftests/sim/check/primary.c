@@ -15,6 +15,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include "base/node.h"
 #include "sim.h"
 #include "history.h"
 
@@ -167,7 +168,8 @@ static void check(void)
  */
 void primary_observe(struct sim_node *n, const struct gpe_node_info *info)
 {
-	u64 epoch = info->left_cluster || info->state == GPE_ST_JOINING ||
+	u64 epoch = n->host.engine->left_cluster ||
+				    info->state == GPE_ST_JOINING ||
 				    info->state == GPE_ST_STOPPED ||
 				    info->expected_votes <= 1 ?
 			    0 :
