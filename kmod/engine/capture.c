@@ -2,273 +2,88 @@
 /* Serialisation of events and hashing of actions; gpe_capture.h has the format. */
 #include "gpe_capture.h"
 #include "group/local.h"
-#include "wire/control.h"
 #include "wire/item.h"
-
-static const u8 gpe_capture_magic[4] = { 'G', 'P', 'E', 'R' };
-
-/* Fixed-size parts of a capture. */
-struct gpe_capture_cfg {
-	__be32 id;
-	__be64 cluster;
-	__be32 votes;
-	__be32 expected_votes;
-	__be32 partition;
-	__be64 heartbeat_ns;
-	__be64 detect_ns;
-	__be64 epoch_floor;
-	u8 forced;
-	u8 clustered;
-} __packed;
-
-struct gpe_capture_head {
-	u8 magic[4];
-	__be16 version;
-	__be16 wire;
-	struct gpe_capture_cfg cfg;
-	__be64 inc;
-	__be64 seed;
-	__be64 now;
-	__be64 wall;
-	char host[GPE_HOST_MAX + 1];
-} __packed;
-
-struct gpe_capture_step {
-	__be32 len;
-	u8 type;
-	__be64 now;
-	__be16 need;
-} __packed;
-
-struct gpe_capture_result {
-	__be16 actions;
-	u8 more;
-	__be64 hash;
-} __packed;
-
-static_assert(sizeof(struct gpe_capture_head) == GPE_CAPTURE_HEAD);
-static_assert(sizeof(struct gpe_capture_step) == GPE_CAPTURE_EVENT);
-static_assert(sizeof(struct gpe_capture_result) == GPE_CAPTURE_RESULT);
-
-static void gpe_put_cfg(struct gpe_capture_cfg *to, const struct gpe_cfg *cfg)
-{
-	to->id = cpu_to_be32(cfg->id);
-	to->cluster = cpu_to_be64(cfg->cluster);
-	to->votes = cpu_to_be32(cfg->votes);
-	to->expected_votes = cpu_to_be32(cfg->expected_votes);
-	to->partition = cpu_to_be32(cfg->partition);
-	to->heartbeat_ns = cpu_to_be64(cfg->heartbeat_ns);
-	to->detect_ns = cpu_to_be64(cfg->detect_ns);
-	to->epoch_floor = cpu_to_be64(cfg->epoch_floor);
-	to->forced = cfg->forced;
-	to->clustered = cfg->clustered;
-}
 
 void gpe_capture_head(u8 *p, const struct gpe_capture_args *args)
 {
-	struct gpe_capture_head *head = (void *)p;
+	struct gpe_capture_head head = {
+		.magic = cpu_to_be32(GPE_CAPTURE_MAGIC),
+		.version = cpu_to_be16(GPE_CAPTURE_VERSION),
+		.wire = cpu_to_be16(GPE_VERSION),
+		.event_size = sizeof(struct gpe_event),
+		.args = *args,
+	};
 
-	memcpy(head->magic, gpe_capture_magic, sizeof(head->magic));
-	head->version = cpu_to_be16(GPE_CAPTURE_VERSION);
-	head->wire = cpu_to_be16(GPE_VERSION);
-	gpe_put_cfg(&head->cfg, &args->cfg);
-	head->inc = cpu_to_be64(args->inc);
-	head->seed = cpu_to_be64(args->seed);
-	head->now = cpu_to_be64(args->now);
-	head->wall = cpu_to_be64(args->wall);
-	memcpy(head->host, args->cfg.host, sizeof(head->host));
+	memcpy(p, &head, sizeof(head));
 }
 
-int gpe_capture_head_get(const u8 *p, u32 len, struct gpe_capture_args *args,
-			 u16 *wire)
+/* Replace a member's handle by its port, which is 0 if it has been removed. */
+static u32 gpe_take_port(struct gpe_local *const **handle)
 {
-	const struct gpe_capture_head *head = (const void *)p;
+	const struct gpe_local *loc = **handle;
 
-	if (len < offsetof(struct gpe_capture_head, cfg) ||
-	    memcmp(head->magic, gpe_capture_magic, sizeof(head->magic)))
-		return -EINVAL;
-	*wire = be16_to_cpu(head->wire);
-	if (be16_to_cpu(head->version) != GPE_CAPTURE_VERSION ||
-	    *wire != GPE_VERSION)
-		return -EPROTO;
-	if (len < GPE_CAPTURE_HEAD)
-		return -EINVAL;
-	args->cfg.id = be32_to_cpu(head->cfg.id);
-	args->cfg.cluster = be64_to_cpu(head->cfg.cluster);
-	args->cfg.votes = be32_to_cpu(head->cfg.votes);
-	args->cfg.expected_votes = be32_to_cpu(head->cfg.expected_votes);
-	args->cfg.partition = be32_to_cpu(head->cfg.partition);
-	args->cfg.heartbeat_ns = be64_to_cpu(head->cfg.heartbeat_ns);
-	args->cfg.detect_ns = be64_to_cpu(head->cfg.detect_ns);
-	args->cfg.epoch_floor = be64_to_cpu(head->cfg.epoch_floor);
-	args->cfg.forced = head->cfg.forced;
-	args->cfg.clustered = head->cfg.clustered;
-	args->inc = be64_to_cpu(head->inc);
-	args->seed = be64_to_cpu(head->seed);
-	args->now = be64_to_cpu(head->now);
-	args->wall = be64_to_cpu(head->wall);
-	memcpy(args->cfg.host, head->host, sizeof(args->cfg.host));
-	return gpe_host_ok(args->cfg.host) ? 0 : -EINVAL;
+	*handle = NULL;
+	return loc ? loc->port : 0;
 }
 
-static u8 *gpe_put32(u8 *p, u32 val)
+static u8 *gpe_put(u8 *p, const void *from, u32 len)
 {
-	put_unaligned_be32(val, p);
-	return p + 4;
-}
-
-static u8 *gpe_put64(u8 *p, u64 val)
-{
-	put_unaligned_be64(val, p);
-	return p + 8;
-}
-
-/* Return the port of the member behind @handle, or 0 if it has been removed. */
-static u32 gpe_port_at(struct gpe_local *const *handle)
-{
-	return *handle ? (*handle)->port : 0;
-}
-
-static u8 *gpe_put_packet(u8 *p, const struct gpe_ev_packet *pkt)
-{
-	p = gpe_put32(p, pkt->path | (u32)pkt->more << 31);
-	p = gpe_put32(p, pkt->len);
-	p = gpe_put32(p, pkt->hdr_len);
-	memcpy(p, pkt->hdr, pkt->hdr_len);
-	return p + pkt->hdr_len;
-}
-
-static u8 *gpe_put_addr(u8 *p, const struct gpe_addr *addr)
-{
-	p = gpe_put64(p, addr->inc);
-	p = gpe_put32(p, addr->node);
-	return gpe_put32(p, addr->port);
-}
-
-static u8 *gpe_put_submit(u8 *p, const struct gpe_ev_submit *sub)
-{
-	static const struct gpe_addr none;
-	u32 i;
-
-	p = gpe_put32(p, gpe_port_at(sub->handle));
-	p = gpe_put32(p, sub->len);
-	*p++ = sub->level;
-	*p++ = sub->unicast | sub->check_view << 1 | sub->own_copy << 2 |
-	       sub->other_user << 3 | sub->anycast << 4;
-	*p++ = sub->rpc;
-	p = gpe_put32(p, sub->query_id);
-	p = gpe_put32(p, sub->local_space);
-	p = gpe_put_addr(p, sub->unicast ? &sub->dst : &none);
-	p = gpe_put64(p, sub->check_view ? sub->vid.epoch : 0);
-	p = gpe_put64(p, sub->check_view ? sub->vid.seq : 0);
-	*p++ = sub->dsts ? sub->n_dsts : 0;
-	for (i = 0; sub->dsts && i < sub->n_dsts; i++)
-		p = gpe_put_addr(p, &sub->dsts[i]);
-	return p;
-}
-
-static u8 *gpe_put_cred(u8 *p, const struct gpe_cred *cred)
-{
-	u32 i;
-
-	*p++ = cred->privileged | cred->truncated << 1;
-	*p++ = cred->n_groups;
-	for (i = 0; i < cred->n_groups; i++)
-		p = gpe_put32(p, cred->groups[i]);
-	return p;
-}
-
-static u8 *gpe_put_join(u8 *p, const struct gpe_ev_join *join)
-{
-	u32 len = strlen(join->name);
-
-	p = gpe_put32(p, join->port);
-	p = gpe_put32(p, join->limit);
-	p = gpe_put32(p, join->props.order);
-	p = gpe_put32(p, join->props.orders);
-	p = gpe_put32(p, join->props.msg_max);
-	p = gpe_put32(p, join->props.slow_ms);
-	p = gpe_put32(p, join->props.state_bytes);
-	*p++ = join->props.max_recipients;
-	*p++ = join->props.resync;
-	p = gpe_put32(p, join->props.perm.uid);
-	p = gpe_put32(p, join->props.perm.gid);
-	p = gpe_put32(p, join->props.perm.mode);
-	p = gpe_put_cred(p, &join->cred);
-	*p++ = join->xfer_flags | join->client << 7;
-	memcpy(p, join->hint, GPE_HINT_LEN);
-	p += GPE_HINT_LEN;
-	p += gpe_ident_encode(p, join->ident);
-	memcpy(p, join->name, len);
+	if (len)
+		memcpy(p, from, len);
 	return p + len;
 }
 
-static u8 *gpe_put_config(u8 *p, const struct gpe_ev_config *config)
+/*
+ * Clear all pointers in the event of @step, and write to @p what the engine reads
+ * through them. Return the end of that data.
+ */
+static u8 *gpe_put_indirect(u8 *p, struct gpe_capture_step *step)
 {
-	gpe_put_cfg((void *)p, &config->cfg);
-	p = gpe_put64(p + sizeof(struct gpe_capture_cfg), config->wall_ns);
-	memcpy(p, config->cfg.host, sizeof(config->cfg.host));
-	return p + sizeof(config->cfg.host);
-}
+	struct gpe_event *ev = &step->ev;
 
-static u8 *gpe_put_fields(u8 *p, const struct gpe_event *ev)
-{
 	switch (ev->type) {
 	case GPE_EV_PACKET:
-		return gpe_put_packet(p, &ev->packet);
+		p = gpe_put(p, ev->packet.hdr, ev->packet.hdr_len);
+		ev->packet.hdr = NULL;
+		ev->packet.buf = NULL;
+		break;
 	case GPE_EV_SUBMIT:
-		return gpe_put_submit(p, &ev->submit);
+		step->port = gpe_take_port(&ev->submit.handle);
+		if (ev->submit.dsts)
+			p = gpe_put(p, ev->submit.dsts,
+				    ev->submit.n_dsts *
+					    sizeof(struct gpe_addr));
+		ev->submit.dsts = NULL;
+		ev->submit.buf = NULL;
+		ev->submit.view = NULL;
+		break;
 	case GPE_EV_JOIN:
-		return gpe_put_join(p, &ev->join);
+		p += gpe_ident_encode(p, ev->join.ident);
+		p = gpe_put(p, ev->join.name, strlen(ev->join.name));
+		ev->join.ident = NULL;
+		ev->join.name = NULL;
+		ev->join.host = NULL;
+		ev->join.cookie = NULL;
+		ev->join.handle = NULL;
+		break;
 	case GPE_EV_LEAVE:
-		p = gpe_put32(p, gpe_port_at(ev->leave.handle));
-		return gpe_put32(p, ev->leave.reason);
 	case GPE_EV_XFER:
-		p = gpe_put32(p, gpe_port_at(ev->xfer.handle));
-		*p++ = ev->xfer.result;
-		p = gpe_put64(p, ev->xfer.vid.epoch);
-		p = gpe_put64(p, ev->xfer.vid.seq);
-		*p++ = ev->xfer.flags;
-		memcpy(p, ev->xfer.hint, GPE_HINT_LEN);
-		return p + GPE_HINT_LEN;
-	case GPE_EV_CHAN:
-		*p++ = ev->chan.op << 1 | ev->chan.id.donor;
-		p = gpe_put32(gpe_put32(p, ev->chan.id.port), ev->chan.len);
-		p = gpe_put64(gpe_put64(p, ev->chan.id.vid.epoch),
-			      ev->chan.id.vid.seq);
-		return gpe_put_addr(p, &ev->chan.id.peer);
 	case GPE_EV_PERM:
-		p = gpe_put32(p, gpe_port_at(ev->perm.handle));
-		*p++ = ev->perm.mask;
-		p = gpe_put32(p, ev->perm.to.uid);
-		p = gpe_put32(p, ev->perm.to.gid);
-		p = gpe_put32(p, ev->perm.to.mode);
-		p = gpe_put32(p, ev->perm.uid);
-		return gpe_put_cred(p, &ev->perm.cred);
 	case GPE_EV_LIMIT:
-		p = gpe_put32(p, gpe_port_at(ev->limit.handle));
-		return gpe_put32(p, ev->limit.limit);
 	case GPE_EV_IDLE:
-		p = gpe_put32(p, gpe_port_at(ev->idle.handle));
-		return gpe_put32(p, ev->idle.balance);
-	case GPE_EV_CONFIG:
-		return gpe_put_config(p, &ev->config);
-	case GPE_EV_BEARERS:
-		p = gpe_put32(p, ev->bearers.count);
-		p = gpe_put32(p, ev->bearers.discovering);
-		return gpe_put64(p, ev->bearers.wall_ns);
-	case GPE_EV_PEER_ADD:
-	case GPE_EV_PEER_DEL:
-		p = gpe_put32(p, ev->peer.path);
-		p = gpe_put32(p,
-			      ev->peer.discovered | ev->peer.unreachable << 1);
-		p = gpe_put32(p, ev->peer.config_id);
-		return gpe_put32(p, ev->peer.mtu);
-	case GPE_EV_TICK:
+		/* All of these begin with the handle. */
+		step->port = gpe_take_port(&ev->leave.handle);
+		break;
+	case GPE_EV_CHAN:
+		ev->chan.ptr = NULL;
+		break;
 	case GPE_EV_CONSUMED:
+		ev->consumed = NULL;
+		break;
 	case GPE_EV_READ:
-	case GPE_EV_GOODBYE:
-	case GPE_EV_FORGET:
+		ev->read.recs = NULL;
+		break;
+	default:
 		break;
 	}
 	return p;
@@ -276,13 +91,18 @@ static u8 *gpe_put_fields(u8 *p, const struct gpe_event *ev)
 
 u32 gpe_capture_event(u8 *p, u64 now, u32 need, const struct gpe_event *ev)
 {
-	struct gpe_capture_step *step = (void *)p;
-	u32 len = gpe_put_fields(p + sizeof(*step), ev) - p;
+	struct gpe_capture_step step = { .now = now, .need = need, .ev = *ev };
+	u8 *data = p + GPE_CAPTURE_EVENT;
+	u32 len = sizeof(step.ev);
 
-	step->len = cpu_to_be32(len);
-	step->type = ev->type;
-	step->now = cpu_to_be64(now);
-	step->need = cpu_to_be16(need);
+	step.n_data = gpe_put_indirect(data, &step) - data;
+	/* Most events use only the start of the union. */
+	while (len && !((u8 *)&step.ev)[len - 1])
+		len--;
+	step.n_ev = len;
+	len = gpe_put(data + step.n_data, &step.ev, len) - p;
+	step.len = cpu_to_be32(len);
+	memcpy(p, &step, GPE_CAPTURE_EVENT);
 	return len;
 }
 
@@ -298,10 +118,7 @@ static u64 gpe_hash_bytes(u64 h, const void *p, u32 len)
 
 static u64 gpe_hash(u64 h, u64 val)
 {
-	u8 b[8];
-
-	put_unaligned_be64(val, b);
-	return gpe_hash_bytes(h, b, 8);
+	return gpe_hash_bytes(h, &val, sizeof(val));
 }
 
 static u64 gpe_hash_vid(u64 h, const struct gpe_vid *vid)
@@ -360,15 +177,9 @@ static u64 gpe_hash_xfer(u64 h, const struct gpe_xfer_rec *rec)
 
 static u64 gpe_hash_nodes(u64 h, const struct gpe_nodes *nodes)
 {
-	u32 i;
-
 	h = gpe_hash(gpe_hash(h, nodes->epoch), nodes->minority_of);
-	for (i = 0; i < nodes->n; i++) {
-		h = gpe_hash(h, nodes->node[i].id);
-		h = gpe_hash(h, nodes->node[i].inc);
-		h = gpe_hash(h, nodes->node[i].votes);
-	}
-	return h;
+	return gpe_hash_bytes(h, nodes->node,
+			      nodes->n * sizeof(nodes->node[0]));
 }
 
 static u64 gpe_hash_rec(u64 h, const struct gpe_rec *rec)
@@ -449,7 +260,6 @@ void gpe_capture_result(u8 *p, const struct gpe_event *ev,
 			const struct gpe_out *out,
 			const struct gpe_capture_names *names)
 {
-	struct gpe_capture_result *result = (void *)p;
 	u64 h = 0xcbf29ce484222325ULL;
 	u32 i;
 
@@ -466,7 +276,7 @@ void gpe_capture_result(u8 *p, const struct gpe_event *ev,
 		h = gpe_hash(h, (u32)ev->config.ret);
 	for (i = 0; i < out->n; i++)
 		h = gpe_hash_act(h, &out->act[i], names);
-	result->actions = cpu_to_be16(out->n);
-	result->more = out->more;
-	result->hash = cpu_to_be64(h);
+	put_unaligned_be16(out->n, p);
+	p[2] = out->more;
+	put_unaligned_be64(h, p + 3);
 }

@@ -5,33 +5,29 @@
  * deterministic, so the simulator can replay the capture of a live node
  * (build/sim --replay FILE) and report the first step that diverges.
  *
- * Payload is not captured, since the engine never reads it. Format (big-endian,
- * sizes in bytes):
+ * Payload is not captured, since the engine never reads it. Structures are stored
+ * as they are in memory, so the simulator must be built from the same sources, for
+ * the kernel's word size and byte order. A capture is a struct gpe_capture_head,
+ * followed for each step by:
  *
- *	header:	"GPER" | capture version 2 | wire version 2 |
- *		id 4 | cluster 8 | votes 4 | expected votes 4 | partition 4 |
- *		heartbeat 8 | detection time 8 | epoch floor 8 | forced 1 |
- *		clustered 1 | incarnation 8 | seed 8 | time 8 | wall clock 8 |
- *		host name 64
- *	step:	length, up to the last field of the event 4 | type 1 | time 8 |
- *		cells missing from the pool 2 | fields of the event |
- *		number of actions 2 | more 1 | hash 8
+ *	struct gpe_capture_step, up to @ev
+ *	the data to which the event's pointers refer
+ *	the event, with these pointers cleared, and without trailing zero bytes
+ *	record numbers, see gpe_capture_event()
+ *	number of actions, gpe_out.more and hash: 2, 1 and 8 bytes, big-endian
  */
 #ifndef GPE_CAPTURE_H
 #define GPE_CAPTURE_H
 
 #include "gpe.h"
 
-#define GPE_CAPTURE_VERSION 16
-#define GPE_CAPTURE_HEAD (90 + GPE_HOST_MAX + 1)
-/* Bytes of a step before and after the event's fields. */
-#define GPE_CAPTURE_EVENT 15
+#define GPE_CAPTURE_MAGIC 0x47504552 /* "GPER" */
+#define GPE_CAPTURE_VERSION 17
+#define GPE_CAPTURE_HEAD sizeof(struct gpe_capture_head)
+#define GPE_CAPTURE_EVENT offsetof(struct gpe_capture_step, ev)
 #define GPE_CAPTURE_RESULT 11
-/*
- * Maximum size of an event, excluding the record numbers of GPE_EV_CONSUMED and
- * GPE_EV_READ. The largest part is a datagram header or a destination list.
- */
-#define GPE_CAPTURE_MAX (GPE_CAPTURE_EVENT + 64 + GPE_HDR_MAX)
+/* The largest data of an event is a datagram header or a destination list. */
+#define GPE_CAPTURE_MAX (sizeof(struct gpe_capture_step) + GPE_HDR_MAX)
 static_assert(GPE_DSTS_MAX * sizeof(struct gpe_addr) <= GPE_HDR_MAX);
 
 /**
@@ -54,15 +50,26 @@ struct gpe_capture_args {
 	u64 wall;
 };
 
+struct gpe_capture_head {
+	__be32 magic;
+	__be16 version;
+	__be16 wire; /* GPE_VERSION */
+	u64 event_size; /* reveals another word size or byte order */
+	struct gpe_capture_args args;
+};
+
+struct gpe_capture_step {
+	__be32 len; /* bytes up to the result */
+	u32 port; /* of the event's handle */
+	u64 now;
+	u32 need; /* cells missing from the pool */
+	u16 n_data; /* bytes of indirect data */
+	u16 n_ev; /* bytes of @ev */
+	struct gpe_event ev;
+};
+
 /* Write the capture header, GPE_CAPTURE_HEAD bytes. */
 void gpe_capture_head(u8 *p, const struct gpe_capture_args *args);
-/*
- * Parse the capture header, and store its wire version in *@wire. Return 0,
- * -EINVAL if this is not a capture, or -EPROTO for a version mismatch.
- */
-int gpe_capture_head_get(const u8 *p, u32 len, struct gpe_capture_args *args,
-			 u16 *wire);
-
 /*
  * Serialise @ev before the step, and return its length, at most
  * GPE_CAPTURE_MAX. @need is gpe_pool_need(). For GPE_EV_CONSUMED and

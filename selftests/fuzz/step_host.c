@@ -565,10 +565,8 @@ void fuzz_start(struct fuzz_host *h)
 	long before = gpe_shim_bytes;
 	u8 head[GPE_CAPTURE_HEAD];
 	u32 path;
-	u16 wire;
 
 	gpe_capture_head(head, &args);
-	CHECK(!gpe_capture_head_get(head, sizeof(head), &args, &wire));
 	*h = (struct fuzz_host){ .index = h - world.host };
 	INIT_LIST_HEAD(&h->log);
 	h->engine = gpe_node_create(&args.cfg, args.inc, args.inc, world.now,

@@ -60,11 +60,6 @@ static const u8 *get(u32 n)
 	return p;
 }
 
-static u32 get32(void)
-{
-	return get_unaligned_be32(get(4));
-}
-
 static u64 get64(void)
 {
 	return get_unaligned_be64(get(8));
@@ -109,55 +104,27 @@ static struct replay_sock *sock_of(u32 port)
 
 /* ---- events ---- */
 
-static void get_packet(struct gpe_event *ev, struct gpe_shim_buf **buf)
+static void get_packet(struct gpe_ev_packet *pkt, struct gpe_shim_buf **buf)
 {
-	u32 path = get32(), len = get32(), hdr_len = get32();
-
-	if (hdr_len > GPE_HDR_MAX || len < hdr_len || len > GPE_DGRAM_MAX * 2)
-		hdr_len = len = 0;
-	*buf = gpe_shim_buf_new(len);
-	memcpy((*buf)->data, get(hdr_len), hdr_len);
-	ev->packet.path = path & ~BIT(31);
-	ev->packet.more = path & BIT(31);
-	ev->packet.hdr = (*buf)->data;
-	ev->packet.hdr_len = hdr_len;
-	ev->packet.len = len;
-	ev->packet.buf = *buf;
+	if (pkt->hdr_len > GPE_HDR_MAX || pkt->len < pkt->hdr_len ||
+	    pkt->len > GPE_DGRAM_MAX * 2)
+		pkt->hdr_len = pkt->len = 0;
+	*buf = gpe_shim_buf_new(pkt->len);
+	memcpy((*buf)->data, get(pkt->hdr_len), pkt->hdr_len);
+	pkt->hdr = (*buf)->data;
+	pkt->buf = *buf;
+	pkt->off = 0;
 }
 
-static void get_addr(struct gpe_addr *addr)
-{
-	addr->inc = get64();
-	addr->node = get32();
-	addr->port = get32();
-}
-
-static void get_submit(struct gpe_event *ev, struct gpe_shim_buf **buf)
+static void get_submit(struct gpe_ev_submit *sub, struct gpe_shim_buf **buf)
 {
 	static struct gpe_addr dsts[GPE_DSTS_MAX];
-	u32 flags, i;
 
-	ev->submit.handle = &sock_of(get32())->local;
-	ev->submit.len = get32();
-	ev->submit.level = *get(1);
-	flags = *get(1);
-	ev->submit.unicast = flags & 1;
-	ev->submit.check_view = flags & 2;
-	ev->submit.own_copy = flags & 4;
-	ev->submit.other_user = flags & 8;
-	ev->submit.anycast = flags & 16;
-	ev->submit.rpc = *get(1);
-	ev->submit.query_id = get32();
-	ev->submit.local_space = get32();
-	get_addr(&ev->submit.dst);
-	ev->submit.vid.epoch = get64();
-	ev->submit.vid.seq = get64();
-	ev->submit.n_dsts = min_t(u32, *get(1), GPE_DSTS_MAX);
-	ev->submit.dsts = ev->submit.n_dsts ? dsts : NULL;
-	for (i = 0; i < ev->submit.n_dsts; i++)
-		get_addr(&dsts[i]);
-	*buf = gpe_shim_buf_new(min_t(u32, ev->submit.len, 16 * GPE_MSG_MAX));
-	ev->submit.buf = *buf;
+	sub->n_dsts = min_t(u32, (R.end - R.p) / sizeof(dsts[0]), GPE_DSTS_MAX);
+	sub->dsts = sub->n_dsts ? dsts : NULL;
+	memcpy(dsts, R.p, sub->n_dsts * sizeof(dsts[0]));
+	*buf = gpe_shim_buf_new(min_t(u32, sub->len, 16 * GPE_MSG_MAX));
+	sub->buf = *buf;
 }
 
 static struct gpe_ident *get_ident(const u8 *p, u32 len)
@@ -173,41 +140,13 @@ static struct gpe_ident *get_ident(const u8 *p, u32 len)
 	return ident;
 }
 
-static void get_cred(struct gpe_cred *cred)
-{
-	u8 flags = *get(1), n = *get(1);
-
-	cred->privileged = flags & 1;
-	cred->truncated = flags & 2;
-	cred->n_groups = min_t(u32, n, GPE_CRED_GROUPS_MAX);
-	for (n = 0; n < cred->n_groups; n++)
-		cred->groups[n] = get32();
-}
-
 static void get_join(struct gpe_event *ev, char *name)
 {
-	struct replay_sock *s = sock_of(get32());
+	struct replay_sock *s = sock_of(ev->join.port);
 	u32 len;
 
 	ev->join.cookie = s;
 	ev->join.handle = &s->local;
-	ev->join.port = s->port;
-	ev->join.limit = get32();
-	ev->join.props.order = get32();
-	ev->join.props.orders = get32();
-	ev->join.props.msg_max = get32();
-	ev->join.props.slow_ms = get32();
-	ev->join.props.state_bytes = get32();
-	ev->join.props.max_recipients = *get(1);
-	ev->join.props.resync = *get(1);
-	ev->join.props.perm.uid = get32();
-	ev->join.props.perm.gid = get32();
-	ev->join.props.perm.mode = get32();
-	get_cred(&ev->join.cred);
-	ev->join.xfer_flags = *get(1);
-	ev->join.client = ev->join.xfer_flags >> 7;
-	ev->join.xfer_flags &= 0x7f;
-	memcpy(ev->join.hint, get(GPE_HINT_LEN), GPE_HINT_LEN);
 	len = *get(1);
 	if (len)
 		ev->join.ident = get_ident(get(len), len);
@@ -216,38 +155,6 @@ static void get_join(struct gpe_event *ev, char *name)
 	name[len] = '\0';
 	ev->join.name = name;
 	ev->join.host = group_of(name, len);
-}
-
-static void get_config(struct gpe_event *ev)
-{
-	ev->config.cfg.id = get32();
-	ev->config.cfg.cluster = get64();
-	ev->config.cfg.votes = get32();
-	ev->config.cfg.expected_votes = get32();
-	ev->config.cfg.partition = get32();
-	ev->config.cfg.heartbeat_ns = get64();
-	ev->config.cfg.detect_ns = get64();
-	ev->config.cfg.epoch_floor = get64();
-	ev->config.cfg.forced = *get(1);
-	ev->config.cfg.clustered = *get(1);
-	ev->config.wall_ns = get64();
-	memcpy(ev->config.cfg.host, get(GPE_HOST_MAX + 1), GPE_HOST_MAX + 1);
-}
-
-static void get_chan(struct gpe_ev_chan *chan, struct gpe_shim_buf **buf)
-{
-	u8 op = *get(1);
-
-	chan->op = op >> 1;
-	chan->id.donor = op & 1;
-	chan->id.port = get32();
-	chan->len = get32();
-	chan->id.vid.epoch = get64();
-	chan->id.vid.seq = get64();
-	get_addr(&chan->id.peer);
-	/* The buffer also serves as a cookie, which is never dereferenced. */
-	*buf = gpe_shim_buf_new(min_t(u32, chan->len, GPE_CHUNK_MAX));
-	chan->ptr = *buf;
 }
 
 static void get_consumed(struct list_head *list)
@@ -268,6 +175,7 @@ static void get_read(struct gpe_ev_read *read)
 	static struct gpe_rec *recs[RECS_MAX];
 
 	read->recs = recs;
+	read->n = 0;
 	while (R.p < R.end) {
 		u64 nr = get64();
 
@@ -276,69 +184,35 @@ static void get_read(struct gpe_ev_read *read)
 	}
 }
 
-static void get_event(struct gpe_event *ev, struct list_head *list,
-		      struct gpe_shim_buf **buf, char *name)
+/* Restore the pointers of the event of @step from its data, which R.p refers to. */
+static void get_pointers(struct gpe_capture_step *step, struct list_head *list,
+			 struct gpe_shim_buf **buf, char *name)
 {
-	u32 flags;
+	struct gpe_event *ev = &step->ev;
 
 	switch (ev->type) {
 	case GPE_EV_PACKET:
-		get_packet(ev, buf);
+		get_packet(&ev->packet, buf);
 		break;
 	case GPE_EV_SUBMIT:
-		get_submit(ev, buf);
+		ev->submit.handle = &sock_of(step->port)->local;
+		get_submit(&ev->submit, buf);
 		break;
 	case GPE_EV_JOIN:
 		get_join(ev, name);
 		break;
+	case GPE_EV_LEAVE:
 	case GPE_EV_XFER:
-		ev->xfer.handle = &sock_of(get32())->local;
-		ev->xfer.result = *get(1);
-		ev->xfer.vid.epoch = get64();
-		ev->xfer.vid.seq = get64();
-		ev->xfer.flags = *get(1);
-		memcpy(ev->xfer.hint, get(GPE_HINT_LEN), GPE_HINT_LEN);
+	case GPE_EV_PERM:
+	case GPE_EV_LIMIT:
+	case GPE_EV_IDLE:
+		ev->leave.handle = &sock_of(step->port)->local;
 		break;
 	case GPE_EV_CHAN:
-		get_chan(&ev->chan, buf);
-		break;
-	case GPE_EV_LEAVE:
-		ev->leave.handle = &sock_of(get32())->local;
-		ev->leave.reason = get32();
-		break;
-	case GPE_EV_PERM:
-		ev->perm.handle = &sock_of(get32())->local;
-		ev->perm.mask = *get(1);
-		ev->perm.to.uid = get32();
-		ev->perm.to.gid = get32();
-		ev->perm.to.mode = get32();
-		ev->perm.uid = get32();
-		get_cred(&ev->perm.cred);
-		break;
-	case GPE_EV_LIMIT:
-		ev->limit.handle = &sock_of(get32())->local;
-		ev->limit.limit = get32();
-		break;
-	case GPE_EV_IDLE:
-		ev->idle.handle = &sock_of(get32())->local;
-		ev->idle.balance = get32();
-		break;
-	case GPE_EV_CONFIG:
-		get_config(ev);
-		break;
-	case GPE_EV_BEARERS:
-		ev->bearers.count = get32();
-		ev->bearers.discovering = get32();
-		ev->bearers.wall_ns = get64();
-		break;
-	case GPE_EV_PEER_ADD:
-	case GPE_EV_PEER_DEL:
-		ev->peer.path = get32();
-		flags = get32();
-		ev->peer.discovered = flags & 1;
-		ev->peer.unreachable = flags & 2;
-		ev->peer.config_id = get32();
-		ev->peer.mtu = get32();
+		/* The buffer also serves as a cookie, which is never dereferenced. */
+		*buf = gpe_shim_buf_new(
+			min_t(u32, ev->chan.len, GPE_CHUNK_MAX));
+		ev->chan.ptr = *buf;
 		break;
 	case GPE_EV_CONSUMED:
 		get_consumed(list);
@@ -347,10 +221,28 @@ static void get_event(struct gpe_event *ev, struct list_head *list,
 	case GPE_EV_READ:
 		get_read(&ev->read);
 		break;
-	case GPE_EV_TICK:
-	case GPE_EV_GOODBYE:
-	case GPE_EV_FORGET:
+	default:
 		break;
+	}
+}
+
+/* Read the entry of @len bytes at @p into @step, and point R.p at its data. */
+static void get_step(const u8 *p, u32 len, struct gpe_capture_step *step)
+{
+	const u8 *data;
+	u32 n;
+
+	R.p = p;
+	R.end = p + len;
+	memcpy(step, get(GPE_CAPTURE_EVENT), GPE_CAPTURE_EVENT);
+	n = min_t(u32, step->n_data, R.end - R.p);
+	data = get(n);
+	step->n_ev = min_t(u32, step->n_ev, sizeof(step->ev));
+	memcpy(&step->ev, get(step->n_ev), step->n_ev);
+	/* An event has either such data or record numbers, which follow here. */
+	if (n) {
+		R.p = data;
+		R.end = data + n;
 	}
 }
 
@@ -377,34 +269,34 @@ static void track_actions(void)
 /* Replay one entry of @len bytes. Return true if the result equals the captured one. */
 static bool replay_step(const u8 *p, u32 len)
 {
-	struct gpe_event ev = { .type = p[4] };
-	u64 now = get_unaligned_be64(p + 5);
+	struct gpe_capture_step step = { 0 };
+	struct gpe_event *ev = &step.ev;
 	u8 got[GPE_CAPTURE_RESULT];
 	char name[GPE_NAME_MAX + 1];
 	struct gpe_shim_buf *buf = NULL;
 	struct list_head list;
 
 	INIT_LIST_HEAD(&list);
-	R.scarce += !!get_unaligned_be16(p + 13);
-	R.p = p + GPE_CAPTURE_EVENT;
-	R.end = p + len;
-	get_event(&ev, &list, &buf, name);
+	get_step(p, len, &step);
+	get_pointers(&step, &list, &buf, name);
+	R.scarce += !!step.need;
 	host_refill(R.engine);
-	gpe_step(R.engine, now, &ev, R.out);
-	if (ev.type == GPE_EV_JOIN)
-		gpe_ident_put(ev.join.ident);
-	gpe_capture_result(got, &ev, R.out, &names);
-	if (ev.type == GPE_EV_CHAN && ev.chan.op == GPE_CHAN_READ &&
-	    ev.chan.ret > 0)
-		gpe_rec_free(R.engine, ev.chan.ptr);
+	gpe_step(R.engine, step.now, ev, R.out);
+	if (ev->type == GPE_EV_JOIN)
+		gpe_ident_put(ev->join.ident);
+	gpe_capture_result(got, ev, R.out, &names);
+	if (ev->type == GPE_EV_CHAN && ev->chan.op == GPE_CHAN_READ &&
+	    ev->chan.ret > 0)
+		gpe_rec_free(R.engine, ev->chan.ptr);
 	if (buf)
 		gpe_buf_put(buf);
 	track_actions();
 	R.steps++;
 	if (!memcmp(got, p + len, GPE_CAPTURE_RESULT))
 		return true;
-	printf("sim: step %llu, event %u at %llu: %u actions, hash %016llx; the kernel: %u, %016llx\n",
-	       R.steps, p[4], now, get_unaligned_be16(got),
+	printf("sim: step %llu, event %u at %llu: %u actions, hash %016llx; "
+	       "the kernel: %u, %016llx\n",
+	       R.steps, ev->type, step.now, get_unaligned_be16(got),
 	       (u64)get_unaligned_be64(got + 3), get_unaligned_be16(p + len),
 	       (u64)get_unaligned_be64(p + len + 3));
 	return false;
@@ -433,22 +325,42 @@ static u8 *load(const char *path, u32 *len)
 	return p;
 }
 
-static int begin(const char *path, const u8 *p, u32 len)
+/* Return true if this binary can replay the capture; otherwise print why not. */
+static bool get_head(const char *path, const u8 *p, u32 len,
+		     struct gpe_capture_head *head)
 {
-	struct gpe_capture_args args;
-	u16 wire = 0;
-	int ret = p ? gpe_capture_head_get(p, len, &args, &wire) : -ENOENT;
-
-	if (ret == -EPROTO)
-		fprintf(stderr, "sim: %s: made by an engine of wire version %u, this one has %u\n",
-			path, wire, GPE_VERSION);
-	else if (ret)
+	if (p)
+		memcpy(head, p, min_t(u32, len, sizeof(*head)));
+	if (len < sizeof(*head) ||
+	    be32_to_cpu(head->magic) != GPE_CAPTURE_MAGIC)
 		fprintf(stderr, "sim: %s: %s\n", path,
 			p ? "not a capture" : "cannot be read");
-	if (ret)
-		return ret;
-	R.engine = gpe_node_create(&args.cfg, args.inc, args.seed, args.now,
-				   args.wall);
+	else if (be16_to_cpu(head->wire) != GPE_VERSION)
+		fprintf(stderr,
+			"sim: %s: made by an engine of wire version %u, this "
+			"one has %u\n",
+			path, be16_to_cpu(head->wire), GPE_VERSION);
+	else if (be16_to_cpu(head->version) != GPE_CAPTURE_VERSION ||
+		 head->event_size != sizeof(struct gpe_event))
+		fprintf(stderr,
+			"sim: %s: made from other sources, or for another word "
+			"size or byte order\n",
+			path);
+	else
+		return true;
+	return false;
+}
+
+static int begin(const char *path, const u8 *p, u32 len)
+{
+	struct gpe_capture_head head;
+	struct gpe_capture_args *args = &head.args;
+
+	if (!get_head(path, p, len, &head))
+		return -EINVAL;
+	args->cfg.host[GPE_HOST_MAX] = '\0';
+	R.engine = gpe_node_create(&args->cfg, args->inc, args->seed, args->now,
+				   args->wall);
 	R.out = malloc(sizeof(*R.out));
 	if (!R.engine || !R.out)
 		abort();

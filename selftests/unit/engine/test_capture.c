@@ -19,302 +19,134 @@ static const struct gpe_capture_args args = {
 
 /* ---- header ---- */
 
-static void gpe_capture_head_get__round_trip(void **state)
+static void gpe_capture_head__identifies_the_format(void **state)
 {
-	struct gpe_capture_args got = { 0 };
-	u8 p[GPE_CAPTURE_HEAD];
-	u16 wire = 0;
+	struct gpe_capture_head head;
 
 	(void)state;
-	gpe_capture_head(p, &args);
-	assert_int_equal(gpe_capture_head_get(p, sizeof(p), &got, &wire), 0);
-	assert_int_equal(wire, GPE_VERSION);
-	assert_int_equal(got.cfg.id, args.cfg.id);
-	assert_int_equal(got.cfg.cluster, args.cfg.cluster);
-	assert_int_equal(got.cfg.votes, args.cfg.votes);
-	assert_int_equal(got.cfg.expected_votes, args.cfg.expected_votes);
-	assert_int_equal(got.cfg.partition, args.cfg.partition);
-	assert_int_equal(got.cfg.heartbeat_ns, args.cfg.heartbeat_ns);
-	assert_int_equal(got.cfg.detect_ns, args.cfg.detect_ns);
-	assert_int_equal(got.cfg.epoch_floor, args.cfg.epoch_floor);
-	assert_true(got.cfg.forced && got.cfg.clustered);
-	assert_int_equal(got.inc, args.inc);
-	assert_int_equal(got.seed, args.seed);
-	assert_int_equal(got.now, args.now);
-	assert_int_equal(got.wall, args.wall);
-	assert_string_equal(got.cfg.host, "db3");
-}
-
-static void gpe_capture_head_get__rejects_other_formats(void **state)
-{
-	struct gpe_capture_args got;
-	u8 p[GPE_CAPTURE_HEAD];
-	u16 wire = 0;
-
-	(void)state;
-	gpe_capture_head(p, &args);
-	assert_int_equal(gpe_capture_head_get(p, 7, &got, &wire), -EINVAL);
-	assert_int_equal(gpe_capture_head_get(p, sizeof(p) - 1, &got, &wire),
-			 -EINVAL);
-	p[0] ^= 1;
-	assert_int_equal(gpe_capture_head_get(p, sizeof(p), &got, &wire),
-			 -EINVAL);
-	gpe_capture_head(p, &args);
-	p[5]++;
-	assert_int_equal(gpe_capture_head_get(p, sizeof(p), &got, &wire),
-			 -EPROTO);
-	/* The version is returned even if the rest cannot be read. */
-	gpe_capture_head(p, &args);
-	put_unaligned_be16(GPE_VERSION + 1, p + 6);
-	assert_int_equal(gpe_capture_head_get(p, 8, &got, &wire), -EPROTO);
-	assert_int_equal(wire, GPE_VERSION + 1);
+	gpe_capture_head((u8 *)&head, &args);
+	assert_memory_equal(&head, "GPER", 4);
+	assert_int_equal(be16_to_cpu(head.wire), GPE_VERSION);
+	assert_int_equal(head.event_size, sizeof(struct gpe_event));
+	assert_int_equal(head.args.wall, args.wall);
+	assert_string_equal(head.args.cfg.host, "db3");
 }
 
 /* ---- events ---- */
 
-/*
- * Serialise @ev and check the step header. Point *@p at the event's fields and
- * return their length.
- */
-static u32 written(u8 *buf, const struct gpe_event *ev, const u8 **p)
-{
-	u32 len;
+static u8 entry[GPE_CAPTURE_MAX];
+static const u8 *const data = entry + GPE_CAPTURE_EVENT;
 
-	memset(buf, 0xee, GPE_CAPTURE_MAX);
-	len = gpe_capture_event(buf, 0x0102030405060708ULL, 0x0a0b, ev);
-	assert_int_equal(get_unaligned_be32(buf), len);
-	assert_int_equal(buf[4], ev->type);
-	assert_int_equal(get_unaligned_be64(buf + 5), 0x0102030405060708ULL);
-	assert_int_equal(get_unaligned_be16(buf + 13), 0x0a0b);
-	assert_in_range(len, GPE_CAPTURE_EVENT, GPE_CAPTURE_MAX);
-	if (len < GPE_CAPTURE_MAX)
-		assert_int_equal(buf[len], 0xee);
-	*p = buf + GPE_CAPTURE_EVENT;
-	return len - GPE_CAPTURE_EVENT;
+/* Serialise @ev into @entry, and return the step as a reader would find it. */
+static struct gpe_capture_step written(const struct gpe_event *ev)
+{
+	u32 len = gpe_capture_event(entry, 1234, 56, ev);
+	struct gpe_capture_step step = { 0 };
+
+	memcpy(&step, entry, GPE_CAPTURE_EVENT);
+	assert_int_equal(be32_to_cpu(step.len), len);
+	assert_int_equal(len, GPE_CAPTURE_EVENT + step.n_data + step.n_ev);
+	memcpy(&step.ev, data + step.n_data, step.n_ev);
+	assert_int_equal(step.ev.type, ev->type);
+	assert_int_equal(step.now, 1234);
+	assert_int_equal(step.need, 56);
+	return step;
 }
 
 static void gpe_capture_event__packet(void **state)
 {
-	u8 buf[GPE_CAPTURE_MAX], hdr[GPE_HDR_MAX];
-	struct gpe_event ev = {
-		.type = GPE_EV_PACKET,
-		.packet = {
-			.path = 5, .hdr = hdr, .hdr_len = sizeof(hdr),
-			.len = 4000,
-		},
-	};
-	const u8 *p;
+	u8 hdr[GPE_HDR_MAX];
+	struct gpe_event ev = { .type = GPE_EV_PACKET,
+				.packet = { 5, sizeof(hdr), hdr, .buf = hdr } };
+	struct gpe_capture_step step;
 
 	(void)state;
 	memset(hdr, 0x5a, sizeof(hdr));
-	assert_int_equal(written(buf, &ev, &p), 12 + sizeof(hdr));
-	assert_int_equal(get_unaligned_be32(p), 5);
-	assert_int_equal(get_unaligned_be32(p + 4), 4000);
-	assert_int_equal(get_unaligned_be32(p + 8), sizeof(hdr));
-	assert_memory_equal(p + 12, hdr, sizeof(hdr));
+	step = written(&ev);
+	assert_int_equal(step.ev.packet.path, 5);
+	assert_true(!step.ev.packet.hdr && !step.ev.packet.buf);
+	assert_int_equal(step.n_data, sizeof(hdr));
+	assert_memory_equal(data, hdr, sizeof(hdr));
 }
 
 static void gpe_capture_event__submit(void **state)
 {
 	struct gpe_local local = { .port = 9 }, *at = &local;
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT,
+				.submit = { &at, entry, 77,
+					    .n_dsts = GPE_DSTS_MAX } };
 	struct gpe_addr dsts[GPE_DSTS_MAX];
-	u8 buf[GPE_CAPTURE_MAX];
-	struct gpe_event ev = {
-		.type = GPE_EV_SUBMIT,
-		.submit = {
-			.handle = &at, .len = 77, .level = GPE_SAFE,
-			.dst = { .inc = 11, .node = 12, .port = 13 },
-			.vid = { 14, 15 }, .local_space = 16,
-			.rpc = GPE_RPC_QUERY, .query_id = 17,
-		},
-	};
-	const u8 *p;
-	u32 i;
+	struct gpe_capture_step step = written(&ev);
 
 	(void)state;
-	assert_int_equal(written(buf, &ev, &p), 52);
-	assert_int_equal(get_unaligned_be32(p), 9);
-	assert_int_equal(get_unaligned_be32(p + 4), 77);
-	assert_int_equal(p[8], GPE_SAFE);
-	/* Fields that the engine ignores are captured as 0. */
-	assert_int_equal(p[9], 0);
-	assert_int_equal(p[10], GPE_RPC_QUERY);
-	assert_int_equal(get_unaligned_be32(p + 11), 17);
-	assert_int_equal(get_unaligned_be32(p + 15), 16);
-	assert_int_equal(get_unaligned_be64(p + 19), 0);
-	assert_int_equal(get_unaligned_be64(p + 43), 0);
-	ev.submit.unicast = true;
-	ev.submit.check_view = true;
-	ev.submit.own_copy = true;
-	ev.submit.anycast = true;
-	at = NULL;
-	assert_int_equal(written(buf, &ev, &p), 52);
-	assert_int_equal(get_unaligned_be32(p), 0);
-	assert_int_equal(p[9], 23);
-	assert_int_equal(get_unaligned_be64(p + 19), 11);
-	assert_int_equal(get_unaligned_be32(p + 27), 12);
-	assert_int_equal(get_unaligned_be32(p + 31), 13);
-	assert_int_equal(get_unaligned_be64(p + 35), 14);
-	assert_int_equal(get_unaligned_be64(p + 43), 15);
-	assert_int_equal(p[51], 0);
-	/* The longest destination list. */
-	for (i = 0; i < GPE_DSTS_MAX; i++)
-		dsts[i] = (struct gpe_addr){ 100 + i, 200 + i, 300 + i };
+	assert_int_equal(step.port, 9);
+	assert_int_equal(step.ev.submit.len, 77);
+	assert_int_equal(step.n_data, 0);
+	memset(dsts, 0x5a, sizeof(dsts));
 	ev.submit.dsts = dsts;
-	ev.submit.n_dsts = GPE_DSTS_MAX;
-	assert_int_equal(written(buf, &ev, &p), 52 + 16 * GPE_DSTS_MAX);
-	assert_int_equal(p[51], GPE_DSTS_MAX);
-	p += 52 + 16 * (GPE_DSTS_MAX - 1);
-	assert_int_equal(get_unaligned_be64(p), 163);
-	assert_int_equal(get_unaligned_be32(p + 8), 263);
-	assert_int_equal(get_unaligned_be32(p + 12), 363);
+	at = NULL;
+	step = written(&ev);
+	assert_int_equal(step.port, 0);
+	assert_true(!step.ev.submit.handle && !step.ev.submit.buf &&
+		    !step.ev.submit.dsts);
+	assert_int_equal(step.n_data, sizeof(dsts));
+	assert_memory_equal(data, dsts, sizeof(dsts));
 }
 
-static void gpe_capture_event__members(void **state)
+static void gpe_capture_event__join(void **state)
+{
+	struct gpe_local *local;
+	struct gpe_event ev = { .type = GPE_EV_JOIN,
+				.join = { entry, entry, "name", .port = 9,
+					  .handle = &local } };
+	struct gpe_capture_step step = written(&ev);
+
+	(void)state;
+	assert_int_equal(step.ev.join.port, 9);
+	assert_int_equal(step.n_data, 5);
+	assert_memory_equal(data, "\0name", 5);
+	ev.join.ident = gpe_ident_new(1, 2, 3, "web-3", 5);
+	step = written(&ev);
+	assert_memory_equal(data + step.n_data - 9, "web-3name", 9);
+	assert_true(!step.ev.join.host && !step.ev.join.cookie &&
+		    !step.ev.join.name && !step.ev.join.ident &&
+		    !step.ev.join.handle);
+	gpe_ident_put(ev.join.ident);
+}
+
+static void gpe_capture_event__handle_becomes_port(void **state)
 {
 	struct gpe_local local = { .port = 9 }, *at = &local;
-	u8 buf[GPE_CAPTURE_MAX];
-	struct gpe_event ev = {
-		.type = GPE_EV_JOIN,
-		.join = {
-			.name = "name", .port = 9, .limit = 1000,
-			.props = { .order = 1, .orders = 2,
-				   .msg_max = 3, .slow_ms = 4, .state_bytes = 5,
-				   .perm = { 21, 22, .mode = 0644 } },
-			.cred = { .truncated = true, .n_groups = 1, .groups = { 23 } },
-			.xfer_flags = GPE_XFER_DONATE,
-			.hint = { [GPE_HINT_LEN - 1] = 6 },
-		},
+	const struct gpe_event evs[] = {
+		{ GPE_EV_LEAVE, .leave.handle = &at },
+		{ GPE_EV_XFER, .xfer.handle = &at },
+		{ GPE_EV_PERM, .perm.handle = &at },
+		{ GPE_EV_LIMIT, .limit.handle = &at },
+		{ GPE_EV_IDLE, .idle.handle = &at },
 	};
-	const u8 *p;
-
-	(void)state;
-	assert_int_equal(written(buf, &ev, &p), 78);
-	assert_int_equal(get_unaligned_be32(p), 9);
-	assert_int_equal(get_unaligned_be32(p + 4), 1000);
-	assert_int_equal(get_unaligned_be32(p + 8), 1);
-	assert_int_equal(get_unaligned_be32(p + 12), 2);
-	assert_int_equal(get_unaligned_be32(p + 16), 3);
-	assert_int_equal(get_unaligned_be32(p + 20), 4);
-	assert_int_equal(get_unaligned_be32(p + 24), 5);
-	assert_int_equal(get_unaligned_be32(p + 30), 21);
-	assert_int_equal(get_unaligned_be32(p + 34), 22);
-	assert_int_equal(get_unaligned_be32(p + 38), 0644);
-	assert_int_equal(p[42], 2);
-	assert_int_equal(p[43], 1);
-	assert_int_equal(get_unaligned_be32(p + 44), 23);
-	assert_int_equal(p[48], GPE_XFER_DONATE);
-	assert_int_equal(get_unaligned_be64(p + 65), 6);
-	assert_memory_equal(p + 73, "\0name", 5);
-	ev.join.ident = gpe_ident_new(1, 2, 3, "web-3", 5);
-	assert_non_null(ev.join.ident);
-	assert_int_equal(written(buf, &ev, &p), 95);
-	assert_int_equal(get_unaligned_be32(p + 74), 1);
-	assert_int_equal(get_unaligned_be32(p + 78), 2);
-	assert_int_equal(get_unaligned_be32(p + 82), 3);
-	assert_memory_equal(p + 86, "web-3name", 9);
-	gpe_ident_put(ev.join.ident);
-
-	ev = (struct gpe_event){
-		.type = GPE_EV_LEAVE,
-		.leave = { &at, GPE_REASON_OVERRUN },
-	};
-	assert_int_equal(written(buf, &ev, &p), 8);
-	assert_int_equal(get_unaligned_be32(p), 9);
-	assert_int_equal(get_unaligned_be32(p + 4), GPE_REASON_OVERRUN);
-
-	ev = (struct gpe_event){
-		.type = GPE_EV_XFER,
-		.xfer = { &at, { 4, 5 }, true },
-	};
-	assert_int_equal(written(buf, &ev, &p), 22 + GPE_HINT_LEN);
-	assert_int_equal(get_unaligned_be32(p), 9);
-	assert_int_equal(p[4], 1);
-	assert_int_equal(get_unaligned_be64(p + 13), 5);
-
-	ev = (struct gpe_event){
-		.type = GPE_EV_PERM,
-		.perm = { &at,
-			  5,
-			  { 100, 50, 0640 },
-			  1000,
-			  { .privileged = true } },
-	};
-	assert_int_equal(written(buf, &ev, &p), 23);
-	assert_int_equal(get_unaligned_be32(p), 9);
-	assert_int_equal(p[4], 5);
-	assert_int_equal(get_unaligned_be32(p + 5), 100);
-	assert_int_equal(get_unaligned_be32(p + 13), 0640);
-	assert_int_equal(get_unaligned_be32(p + 17), 1000);
-	assert_int_equal(p[21], 1);
-
-	ev = (struct gpe_event){
-		.type = GPE_EV_LIMIT, .limit = { &at, 2000 },
-	};
-	assert_int_equal(written(buf, &ev, &p), 8);
-	assert_int_equal(get_unaligned_be32(p), 9);
-	assert_int_equal(get_unaligned_be32(p + 4), 2000);
-
-	ev = (struct gpe_event){ .type = GPE_EV_IDLE, .idle = { &at, -3 } };
-	assert_int_equal(written(buf, &ev, &p), 8);
-	assert_int_equal(get_unaligned_be32(p), 9);
-	assert_int_equal(get_unaligned_be32(p + 4), (u32)-3);
-}
-
-static void gpe_capture_event__node(void **state)
-{
-	struct gpe_event ev = {
-		.type = GPE_EV_CONFIG,
-		.config = { .cfg = args.cfg, .wall_ns = 21 },
-	};
-	u8 buf[GPE_CAPTURE_MAX];
-	const u8 *p;
-
-	(void)state;
-	assert_int_equal(written(buf, &ev, &p), 58 + GPE_HOST_MAX + 1);
-	assert_int_equal(get_unaligned_be32(p), args.cfg.id);
-	assert_int_equal(get_unaligned_be64(p + 4), args.cfg.cluster);
-	assert_int_equal(get_unaligned_be32(p + 12), args.cfg.votes);
-	assert_int_equal(get_unaligned_be32(p + 16), args.cfg.expected_votes);
-	assert_int_equal(get_unaligned_be32(p + 20), args.cfg.partition);
-	assert_int_equal(get_unaligned_be64(p + 24), args.cfg.heartbeat_ns);
-	assert_int_equal(get_unaligned_be64(p + 32), args.cfg.detect_ns);
-	assert_int_equal(get_unaligned_be64(p + 40), args.cfg.epoch_floor);
-	assert_true(p[48] && p[49]);
-	assert_int_equal(get_unaligned_be64(p + 50), 21);
-	assert_string_equal((const char *)p + 58, "db3");
-
-	ev = (struct gpe_event){
-		.type = GPE_EV_BEARERS, .bearers = { 2, 1, 22 },
-	};
-	assert_int_equal(written(buf, &ev, &p), 16);
-	assert_int_equal(get_unaligned_be32(p), 2);
-	assert_int_equal(get_unaligned_be32(p + 4), 1);
-	assert_int_equal(get_unaligned_be64(p + 8), 22);
-}
-
-static void gpe_capture_event__peers_and_empty_events(void **state)
-{
-	static const enum gpe_ev_type bare[] = {
-		GPE_EV_TICK, GPE_EV_CONSUMED, GPE_EV_GOODBYE, GPE_EV_READ,
-	};
-	struct gpe_event ev = { .type = GPE_EV_PEER_ADD, .peer = { 3, 1472, true, 9 } };
-	u8 buf[GPE_CAPTURE_MAX];
-	const u8 *p;
 	u32 i;
 
 	(void)state;
-	assert_int_equal(written(buf, &ev, &p), 16);
-	assert_int_equal(get_unaligned_be32(p), 3);
-	assert_int_equal(get_unaligned_be32(p + 4), true);
-	assert_int_equal(get_unaligned_be32(p + 8), 9);
-	assert_int_equal(get_unaligned_be32(p + 12), 1472);
-	ev.type = GPE_EV_PEER_DEL;
-	assert_int_equal(written(buf, &ev, &p), 16);
-	for (i = 0; i < ARRAY_SIZE(bare); i++) {
-		ev.type = bare[i];
-		assert_int_equal(written(buf, &ev, &p), 0);
-	}
+	for (i = 0; i < ARRAY_SIZE(evs); i++)
+		assert_int_equal(written(&evs[i]).port, 9);
+}
+
+/* Only the type remains of an event that has nothing but a pointer. */
+static void gpe_capture_event__has_no_addresses(void **state)
+{
+	static struct gpe_rec *recs[1];
+	static struct list_head list;
+	static const struct gpe_event evs[] = {
+		{ .type = GPE_EV_TICK },
+		{ GPE_EV_CHAN, .chan.ptr = entry },
+		{ GPE_EV_CONSUMED, .consumed = &list },
+		{ GPE_EV_READ, .read.recs = recs },
+	};
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < ARRAY_SIZE(evs); i++)
+		assert_in_range(written(&evs[i]).n_ev, 0, sizeof(evs[i].type));
 }
 
 /* ---- results ---- */
@@ -577,13 +409,12 @@ static void gpe_capture_result__others(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_capture_head_get__round_trip),
-		cmocka_unit_test(gpe_capture_head_get__rejects_other_formats),
+		cmocka_unit_test(gpe_capture_head__identifies_the_format),
 		cmocka_unit_test(gpe_capture_event__packet),
 		cmocka_unit_test(gpe_capture_event__submit),
-		cmocka_unit_test(gpe_capture_event__members),
-		cmocka_unit_test(gpe_capture_event__node),
-		cmocka_unit_test(gpe_capture_event__peers_and_empty_events),
+		cmocka_unit_test(gpe_capture_event__join),
+		cmocka_unit_test(gpe_capture_event__handle_becomes_port),
+		cmocka_unit_test(gpe_capture_event__has_no_addresses),
 		cmocka_unit_test(gpe_capture_result__event_results),
 		cmocka_unit_test(gpe_capture_result__datagrams),
 		cmocka_unit_test(gpe_capture_result__messages),
