@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Payload buffers and send buffer accounting. A payload is stored in order-0
- * pages, or inline if it is small.
+ * Payload buffers and send buffer accounting. A payload is stored in pages, or
+ * inline if it is small.
  *
  * Each received message is copied out of its skb. Referencing the skb would be
  * unsafe: its pages may belong to a local sender that can still write to them,
@@ -20,6 +20,8 @@
 /* At its memory cgroup's limit, a sender gets ENOMEM instead of the OOM killer. */
 #define GSK_GFP_USER (GFP_KERNEL | __GFP_NOWARN | __GFP_RETRY_MAYFAIL)
 #define GSK_GFP_RX (GFP_ATOMIC | __GFP_NOWARN)
+/* Pages of a large payload that are allocated together, if that needs no reclaim. */
+#define GSK_BUF_BATCH (1U << PAGE_ALLOC_COSTLY_ORDER)
 
 /**
  * struct gsk_buf - a payload buffer
@@ -162,11 +164,13 @@ void gpe_buf_sent(void *b)
 
 static void gsk_buf_free(struct gsk_buf *buf)
 {
+	struct page **pages = gsk_buf_pages(buf);
 	u32 i;
 
-	for (i = 0; i < buf->n_pages; i++)
-		if (gsk_buf_pages(buf)[i])
-			put_page(gsk_buf_pages(buf)[i]);
+	/* Backwards, because the head of a batch frees its tail pages too. */
+	for (i = buf->n_pages; i--;)
+		if (pages[i] && !PageTail(pages[i]))
+			put_page(pages[i]);
 	gsk_buf_uncharge(buf, false);
 	kfree(buf);
 	gsk_obj_destroyed(GSK_OBJ_BUF);
@@ -216,17 +220,34 @@ static u8 *gsk_buf_at(struct gsk_buf *buf, u32 at, u32 end, u32 *n)
 	       offset_in_page(at);
 }
 
+/*
+ * Allocate page @nr of @buf; return false if out of memory. Try a compound page
+ * for its whole batch first, which takes no longer than a single page.
+ */
+static bool gsk_buf_alloc_page(struct gsk_buf *buf, u32 nr, gfp_t gfp)
+{
+	u32 first = round_down(nr, GSK_BUF_BATCH), i;
+	struct page **pages = gsk_buf_pages(buf), *head = NULL;
+
+	if (first + GSK_BUF_BATCH <= buf->n_pages &&
+	    !memchr_inv(pages + first, 0, GSK_BUF_BATCH * sizeof(*pages)))
+		head = alloc_pages((gfp & ~__GFP_RECLAIM) | __GFP_COMP |
+					   __GFP_NOMEMALLOC,
+				   PAGE_ALLOC_COSTLY_ORDER);
+	for (i = 0; head && i < GSK_BUF_BATCH; i++)
+		pages[first + i] = head + i;
+	if (!head)
+		pages[nr] = alloc_page(gfp);
+	return pages[nr];
+}
+
 /* Like gsk_buf_at(), but allocate a missing page. Return NULL if that fails. */
 static __always_inline u8 *gsk_buf_at_alloc(struct gsk_buf *buf, u32 at,
 					    u32 end, u32 *n, gfp_t gfp)
 {
-	if (buf->n_pages) {
-		struct page **page = gsk_buf_pages(buf) + (at >> PAGE_SHIFT);
-
-		*page = *page ?: alloc_page(gfp);
-		if (!*page)
-			return NULL;
-	}
+	if (buf->n_pages && !gsk_buf_pages(buf)[at >> PAGE_SHIFT] &&
+	    !gsk_buf_alloc_page(buf, at >> PAGE_SHIFT, gfp))
+		return NULL;
 	return gsk_buf_at(buf, at, end, n);
 }
 
