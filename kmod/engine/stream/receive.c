@@ -163,6 +163,7 @@ static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_stream *s, u32 origin,
 	gpe_count(ctx, GPE_CNT_RX_ITEMS);
 	s->unacked++;
 	s->top = max(s->top, seq);
+	s->cum += seq == s->cum + 1;
 }
 
 struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
@@ -272,7 +273,9 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 		}
 		gpe_rx_item(ctx, s, d->origin, seq, &d->item[i], pkt->buf);
 	}
-	gpe_stream_advance(s);
+	/* The items may have closed a gap. */
+	if (s->top > s->cum)
+		gpe_stream_advance(s);
 	gpe_set_add(&rgn->ready, d->origin);
 	gpe_region_set_pending(ctx, rgn, GPE_PENDING_ITEMS);
 	if (d->repair) {

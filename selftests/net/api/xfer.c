@@ -814,7 +814,7 @@ TEST_F(remote, speed_compared_with_tcp)
 	ASSERT_LT(0, xfer_ms);
 	/* TCP handles 64 KiB at once here, the engine each datagram. Debug kernels differ. */
 	if (time_scale() == 1)
-		EXPECT_LE(xfer_ms, 6 * tcp_ms);
+		EXPECT_LE(xfer_ms, 5 * tcp_ms);
 }
 
 TEST_F(remote, anycast_avoids_a_recipient)
