@@ -125,6 +125,8 @@ enum {
 	GPE_CHUNK_MAX = 65536,
 	GPE_CHAN_BLOCK = 4096,
 	GPE_CHAN_BLOCKS = 256,
+	/* Aborted ends of channels, yet to notify their peers, that delay new ones. */
+	GPE_CHANS_DEAD_MAX = 1024,
 
 	/*
 	 * Send windows: items per stream that not all receivers have

@@ -101,6 +101,8 @@ struct gpe_local_table {
 /* The ends of state transfer channels; owned by group/channel.c. */
 struct gpe_chan_table {
 	struct rb_root tree;
+	u32 n_dead; /* closed or aborted ends in @tree */
+	struct gpe_set checked; /* suspects whose ends are all aborted */
 	struct list_head wake; /* ends whose GPE_ACT_CHAN is due */
 	struct gpe_set ranks; /* the entries of @send that may be in use */
 	struct list_head send[GPE_NODES_MAX]; /* ends with an item for a rank */

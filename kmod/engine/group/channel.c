@@ -109,6 +109,7 @@ static void gpe_chan_update(struct gpe_ctx *ctx, struct gpe_chan *chan)
 	if (!chan->dead || !list_empty(&chan->wake_link))
 		return;
 	rb_erase(&chan->rb, &ctx->chans.tree);
+	ctx->chans.n_dead--;
 	ctx->backlog -= sizeof(*chan);
 	gpe_free(chan);
 }
@@ -137,6 +138,7 @@ static void gpe_chan_kill(struct gpe_ctx *ctx, struct gpe_chan *chan,
 		gpe_work_add(ctx, gpe_blocks(msg->len));
 		gpe_msg_put(ctx, msg);
 	}
+	ctx->chans.n_dead += !chan->dead;
 	chan->dead = true;
 	chan->notify = notify;
 	gpe_chan_wake(ctx, chan);
@@ -151,7 +153,7 @@ void gpe_chans_init(struct gpe_ctx *ctx)
 		INIT_LIST_HEAD(&ctx->chans.send[rank]);
 }
 
-/* Create the @donor or recipient end of @rec if it is local; false without memory. */
+/* Create the @donor or recipient end of @rec if it is local; false: retry later. */
 static bool gpe_chan_new(struct gpe_ctx *ctx, const struct gpe_xfer_rec *rec,
 			 bool donor)
 {
@@ -162,6 +164,9 @@ static bool gpe_chan_new(struct gpe_ctx *ctx, const struct gpe_xfer_rec *rec,
 	if (self->node != ctx->cfg.id || self->inc != ctx->inc ||
 	    rb_find(&id, &ctx->chans.tree, gpe_chan_cmp))
 		return true;
+	/* Wait for the dead ends to drain. The last entries of an epoch cannot. */
+	if (ctx->chans.n_dead >= GPE_CHANS_DEAD_MAX && !ctx->draining)
+		return false;
 	chan = gpe_alloc(sizeof(*chan));
 	if (!chan)
 		return false;
@@ -178,6 +183,8 @@ int gpe_chans_open(struct gpe_ctx *ctx, const struct list_head *recs)
 {
 	const struct gpe_xfer_rec *rec;
 
+	if (!list_empty(recs))
+		ctx->chans.checked = GPE_SET_NONE;
 	list_for_each_entry(rec, recs, rec.link)
 		if (rec->kind == GPE_XFER_FROM_DONOR &&
 		    !(gpe_chan_new(ctx, rec, true) &&
@@ -215,6 +222,11 @@ void gpe_chans_check(struct gpe_ctx *ctx, struct gpe_set suspects)
 {
 	struct gpe_chan *chan, *next = gpe_chan_of(rb_first(&ctx->chans.tree));
 
+	/* A suspicion can last, so do not walk all ends at every timer tick. */
+	if (!gpe_set_empty(suspects) &&
+	    gpe_set_subset(suspects, ctx->chans.checked))
+		return;
+	ctx->chans.checked = suspects;
 	while ((chan = next)) {
 		int rank =
 			gpe_rank_of(ctx, chan->id.peer.node, chan->id.peer.inc);
@@ -448,7 +460,7 @@ static struct gpe_msg *gpe_chan_next_ctl(struct gpe_ctx *ctx,
 		chan->notify = false;
 	} else if (chan->id.donor) {
 		w.op = GPE_W_CHAN_END;
-		chan->dead = true;
+		gpe_chan_kill(ctx, chan, false);
 	} else {
 		w.op = GPE_W_CHAN_CREDIT;
 		w.blocks = cpu_to_be16(chan->freed);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Channels of state transfers: credit, misuse, and a donor that ignores the rules. */
 #include "lib/cluster.h"
+#include "group/channel.h"
 
 enum { DONOR, RECIPIENT };
 
@@ -160,6 +161,43 @@ static void gpe_chan_rx__chunk_without_credit_aborts(void **state)
 	u_free(net);
 }
 
+/* Nothing is sent between steps, as if the peer had stopped acknowledging. */
+static void gpe_chans_open__waits_for_dead_ends(void **state)
+{
+	struct u_net *net = transfer_begin();
+	struct gpe_ctx *ctx = &net->node[DONOR].host.engine->ctx;
+	struct gpe_xfer_rec rec = { .kind = GPE_XFER_FROM_DONOR,
+				    .vid = end[DONOR].vid,
+				    .recipient = end[DONOR].peer,
+				    .donor = end[RECIPIENT].peer };
+	struct list_head recs;
+	u32 i;
+
+	(void)state;
+	INIT_LIST_HEAD(&recs);
+	list_add(&rec.rec.link, &recs);
+	for (i = 0; i < GPE_CHANS_DEAD_MAX; i++) {
+		rec.donor.port++;
+		assert_int_equal(gpe_chans_open(ctx, &recs), 0);
+		gpe_chans_leave(ctx, rec.donor.port);
+	}
+	rec.donor.port++;
+	assert_int_equal(gpe_chans_open(ctx, &recs), -ENOMEM);
+	u_wait(net, !ctx->chans.n_dead, 1000);
+	assert_int_equal(gpe_chans_open(ctx, &recs), 0);
+	/* An end that is created during a suspicion is aborted too. */
+	for (i = 0; i < 2; i++) {
+		struct gpe_chan_id id = gpe_chan_id_of(&rec, true);
+
+		assert_int_equal(gpe_chan_avail(ctx, &id), 0);
+		gpe_chans_check(ctx, gpe_set_of(!ctx->ep.self));
+		assert_int_equal(gpe_chan_avail(ctx, &id), -ECONNRESET);
+		rec.donor.port++;
+		assert_int_equal(gpe_chans_open(ctx, &recs), 0);
+	}
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -170,6 +208,7 @@ int main(void)
 		cmocka_unit_test(
 			gpe_chan_rx__chunk_of_another_member_is_ignored),
 		cmocka_unit_test(gpe_chan_rx__chunk_without_credit_aborts),
+		cmocka_unit_test(gpe_chans_open__waits_for_dead_ends),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
