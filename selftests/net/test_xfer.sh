@@ -136,8 +136,11 @@ in_one_epoch() {
 	before=$(epoch)
 	"$@" && [ "$(epoch)" = "$before" ]
 }
-tc qdisc add dev v2 root tbf rate 2mbit burst 4k limit 32k
+# The congestion window is still open, and netem counts a GSO packet as one. So the
+# first flight waits in its queue for longer than the detection time.
+tc qdisc add dev v2 root netem rate 2mbit limit 50
 check 'a transfer at 2 Mbit/s causes no view change' in_one_epoch transfers slow 1500000
+tc qdisc replace dev v2 root tbf rate 2mbit burst 4k limit 32k
 
 third_node_returns() {
 	link_cut 3 && wait_for 10 all_in_view 2 1 2 &&

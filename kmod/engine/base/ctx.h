@@ -35,15 +35,19 @@ struct gpe_timer {
 };
 
 /**
- * struct gpe_lag - recent scheduling lag of this node
+ * struct gpe_lag - recent scheduling lag of this node, and queues in the network
  * @since_ns: start of the current period of GPE_LAG_PERIOD_NS
  * @max_ns: worst lag in the current period
  * @prev_max_ns: worst lag in the previous period
+ * @own_queue_until: this node sees heartbeats queued behind data until then
+ * @queue_until: likewise, this node or any peer; see gpe_queue_check()
  */
 struct gpe_lag {
 	u64 since_ns;
 	u64 max_ns;
 	u64 prev_max_ns;
+	u64 own_queue_until;
+	u64 queue_until;
 };
 
 /**

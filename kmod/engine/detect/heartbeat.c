@@ -331,6 +331,7 @@ static void gpe_detect_check(struct gpe_node *node)
 
 		if (!p->id || p->departed)
 			continue;
+		gpe_queue_check(node, p);
 		if (silence > gpe_suspect_timeout(node, p))
 			gpe_path_set_up(node, p - node->path, false);
 		if (2 * silence < 3 * node->ctx.cfg.heartbeat_ns ||
@@ -423,6 +424,8 @@ static void gpe_hb_fill(struct gpe_node *node)
 	if (node->detect->hb_timer.at ==
 	    node->ctx.now + node->ctx.cfg.heartbeat_ns)
 		hb->flags |= GPE_HBF_PERIODIC;
+	if (node->ctx.now < node->lag.own_queue_until)
+		hb->flags |= GPE_HBF_QUEUE;
 	hb->lag_ms = min_t(u64, div_u64(gpe_lag_max(node), GPE_MS), U16_MAX);
 	hb->response_ms = div_u64(node->response_own_ns, GPE_MS);
 	memcpy(hb->host, node->ctx.cfg.host, sizeof(hb->host));

@@ -13,6 +13,7 @@
 #include "detect/timeout.h"
 #include "gpe_info.h"
 #include "base/node.h"
+#include "wire/packet.h"
 #include "detect/path.h"
 
 /* This many long RTT samples in a row indicate a slow path, not a pause. */
@@ -171,10 +172,30 @@ u64 gpe_lag_max(const struct gpe_node *node)
 					 l->max_ns;
 }
 
+/* See the rule "Queued heartbeats" in kmod/docs/protocol.rst. */
+void gpe_queue_check(struct gpe_node *node, const struct gpe_path *p)
+{
+	u64 half = div_u64(node->ctx.cfg.detect_ns, 2);
+	struct gpe_lag *l = &node->lag;
+
+	if (!p->up)
+		return;
+	if (node->ctx.now > p->hb.seq_ns + half &&
+	    2 * (p->heard_ns - p->hb.seq_ns) > 3 * node->ctx.cfg.heartbeat_ns)
+		l->own_queue_until =
+			max(l->own_queue_until, p->heard_ns + half);
+	if (p->hb.flags & GPE_HBF_QUEUE)
+		l->queue_until = max(l->queue_until, p->hb.seq_ns + half);
+	l->queue_until = max(l->queue_until, l->own_queue_until);
+}
+
 u64 gpe_suspect_timeout(const struct gpe_node *node, const struct gpe_path *p)
 {
 	u64 lag = gpe_lag_max(node) + p->hb.lag_ns + 4 * p->rtt.var_ns;
 
+	/* A path that is down stays down. */
+	if (p->up && node->ctx.now < node->lag.queue_until)
+		return GPE_SUSPECT_QUEUED * node->ctx.cfg.detect_ns;
 	return node->ctx.cfg.detect_ns +
 	       min(lag, GPE_SUSPECT_SLACK * node->ctx.cfg.detect_ns);
 }

@@ -23,6 +23,8 @@ struct gpe_path_rtt {
 
 /* Maximum extension of the suspicion timeout, in detection times. */
 #define GPE_SUSPECT_SLACK 2
+/* The timeout while heartbeats are queued; longer stalls count as black holes. */
+#define GPE_SUSPECT_QUEUED 7
 
 /* Feed the sample @rtt into the smoothed RTT and RTT variation of @p. */
 void gpe_rtt_update(struct gpe_path *p, u64 rtt);
@@ -58,6 +60,8 @@ u64 gpe_ballot_timeout(const struct gpe_node *node);
 void gpe_lag_record(struct gpe_node *node, u64 lag);
 /* Return this node's largest scheduling lag of the last 10 to 20 seconds. */
 u64 gpe_lag_max(const struct gpe_node *node);
+/* Note whether the heartbeats on @p, or those to its node, wait behind data. */
+void gpe_queue_check(struct gpe_node *node, const struct gpe_path *p);
 /* Return the silence after which the node at @p is suspected. */
 u64 gpe_suspect_timeout(const struct gpe_node *node, const struct gpe_path *p);
 

@@ -169,7 +169,8 @@ enum gpe_hb_flags {
 	GPE_HBF_URGENT = 4, /* its lease runs low: reply at once */
 	GPE_HBF_DATA_PAUSED = 8, /* the sender accepts no stream data now */
 	GPE_HBF_PERIODIC = 16, /* sent by the heartbeat timer */
-	GPE_HBF_ALL = 31,
+	GPE_HBF_QUEUE = 32, /* it sees heartbeats queued behind data */
+	GPE_HBF_ALL = 63,
 };
 
 /* The body of REFUSE, its only reason. */

@@ -17,6 +17,7 @@ enum { MSG_LEN = 1000, KBIT = 1000 / 8, MBIT = 1000 * KBIT };
  * @ms: duration
  * @with_other: the first node also sends safe messages in the group OTHER, each
  *	as soon as the previous one is delivered
+ * @may_suspend: members may be suspended for lack of a lease
  * @bytes_per_s: result: payload of BULK delivered at the last node
  * @other_per_s: result: messages delivered in OTHER
  * @items: result: items sent for the first time
@@ -28,6 +29,7 @@ struct load {
 	u32 gap_us;
 	u32 ms;
 	bool with_other;
+	bool may_suspend;
 	u64 bytes_per_s;
 	u64 other_per_s;
 	u64 items;
@@ -85,8 +87,9 @@ static void offer(struct load *load)
 	while (!S.failed && S.now < end) {
 		offer_once(load, &n_other);
 		sim_run(S.now + load->gap_us * 1000ULL);
-		for (i = 0; i < S.n_nodes; i++)
-			if (check_is_suspended(sock_of(i, BULK)->member))
+		for (i = 0; i < S.n_nodes && !load->may_suspend; i++)
+			if (sock_of(i, BULK)->base.bound &&
+			    check_is_suspended(sock_of(i, BULK)->member))
 				sim_violation("congestion",
 					      "node %u is suspended", i);
 	}
@@ -160,6 +163,48 @@ static void idle_then_burst(void)
 	offer(&trickle);
 	offer(&burst);
 	at_most(slow_port()->max_wait / SIM_MS, 400, "queueing delay in ms");
+}
+
+/*
+ * A link becomes slow while the window is open, and the whole window queues up
+ * in front of the heartbeats: at the port towards one node, or at the sender.
+ */
+static void link_slows(bool at_sender)
+{
+	struct load load = {
+		.senders = bit(0), .level = GPE_FIFO, .gap_us = 4, .ms = 20
+	};
+	u32 queue = S.seed % 3 ? 3000000 : between(50, 400) * 1500;
+
+	sim_delays(SIM_MS);
+	form_quiet_cluster();
+	join_group(bit(0) | bit(slow_node()), BULK, false);
+	offer(&load);
+	if (at_sender) {
+		S.rate = MBIT;
+		S.queue = queue;
+	} else {
+		*slow_port() =
+			(struct sim_port){ .rate = MBIT, .queue = queue };
+	}
+	load.may_suspend = true;
+	offer(&load);
+	load.gap_us = 500;
+	load.ms = 8000;
+	offer(&load);
+	load.may_suspend = false;
+	load.ms = 1000;
+	offer(&load);
+}
+
+static void downlink_slows(void)
+{
+	link_slows(false);
+}
+
+static void uplink_slows(void)
+{
+	link_slows(true);
 }
 
 /* The port queues a few datagrams only, so congestion shows as loss. */
@@ -253,6 +298,10 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  4, deep_queue },
 	{ "idle-then-burst", "a slow sender suddenly saturates 2 Mbit/s", 2, 3,
 	  idle_then_burst },
+	{ "downlink-slows", "a receiver's link drops to 1 Mbit/s under load", 2,
+	  4, downlink_slows },
+	{ "uplink-slows", "a sender's link drops to 1 Mbit/s under load", 2, 4,
+	  uplink_slows },
 	{ "short-queue", "senders saturate 2 Mbit/s with a short queue", 2, 4,
 	  short_queue },
 	{ "slow-policer", "a sender saturates a policer of 200 kbit/s", 2, 3,
