@@ -268,6 +268,7 @@ struct sim {
 	bool xfers_everywhere;	/* with @xfers: all groups do */
 	u64 state_len; /* if not 0, the length of every state */
 	u32 chans_completed; /* states that were read to their end */
+	u32 failed_installs; /* further complete states that are not confirmed */
 	u32 chans_aborted; /* ends that the engine has aborted */
 	bool discovery;		/* multicast discovery, no configured peers */
 	u32 n_networks;		/* networks; every node is attached to all */

@@ -218,6 +218,10 @@ void xfer_received(struct sim_sock *s, bool complete, u64 sum)
 {
 	/* Sometimes the program fails to install a complete state. */
 	complete &= !S.faults || sim_node_chance(s->node, 900);
+	if (complete && S.failed_installs) {
+		S.failed_installs--;
+		complete = false;
+	}
 	if (complete)
 		s->xfer.sum += sum;
 	report_result(s, complete ? GPE_XFER_COMPLETE : GPE_XFER_RETRY);
