@@ -279,7 +279,8 @@ static void gsk_dgram_copy(const struct gpe_act_send *send, u32 at, u8 *dst,
 		at = 0;
 	}
 	/* The rest is padding. */
-	memset(dst, 0, len);
+	if (len)
+		memset(dst, 0, len);
 }
 
 /*

@@ -91,7 +91,7 @@ static bool gpe_chan_item_due(const struct gpe_chan *chan)
 		return chan->notify;
 	if (chan->id.donor)
 		return chan->ended || gpe_chan_first(chan);
-	return !chan->ended && chan->freed >= GPE_CHAN_BLOCKS / 4;
+	return !chan->ended && chan->freed >= GPE_CHAN_BLOCKS / 2;
 }
 
 /* Queue @chan for sending if an item is due. Free it if nothing is left to do. */

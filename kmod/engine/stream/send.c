@@ -94,21 +94,18 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 }
 
 /*
- * Send one datagram to @ranks with as many items of the stream of @origin as
+ * Send one datagram on @paths with as many items of the stream of @origin as
  * fit, from *@from to at most @to, and advance *@from. Skip items that this
  * node lacks: a peer may request more than it holds. Return the length of the
  * datagram, or -ENOSPC if the output is full.
  */
 static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
-			u64 *from, u64 to, struct gpe_set ranks, bool repair)
+			u64 *from, u64 to, u64 paths, u64 dst_inc, bool repair)
 {
 	u32 len, n = 0, body, bytes = 0, pad = 0;
 	u32 max = ctx->frag_len + GPE_FRAG_HDR;
 	struct gpe_stream *s = gpe_stream(rgn, origin);
-	u64 dst_inc = gpe_set_count(ranks) == 1 ?
-			      ctx->ep.nodes[gpe_set_first(ranks)].inc :
-			      0;
-	u64 paths = gpe_paths_of_ranks(ctx, ranks), base = *from;
+	u64 base = *from;
 	u8 *p = gpe_send_begin(ctx, paths, GPE_HDR_MAX);
 	struct gpe_msg *msg = NULL;
 
@@ -158,12 +155,16 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 	return n ? len + bytes + pad : 0;
 }
 
-/* Like gpe_tx_items(), but send all datagrams that pacing allows now. */
+/* Like gpe_tx_items(), but send to @ranks all datagrams that pacing allows now. */
 static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 u32 origin, u64 *from, u64 to, struct gpe_set ranks,
 			 bool repair)
 {
 	bool paced = !repair && gpe_set_intersects(ranks, ctx->paced);
+	u64 dst_inc = gpe_set_count(ranks) == 1 ?
+			      ctx->ep.nodes[gpe_set_first(ranks)].inc :
+			      0;
+	u64 paths = gpe_paths_of_ranks(ctx, ranks);
 	u32 bytes = 0;
 	int len = 0;
 
@@ -175,7 +176,8 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		}
 		if (paced)
 			gpe_pace_poll(ctx, gpe_set_and(ranks, ctx->paced));
-		len = gpe_tx_items(ctx, rgn, origin, from, to, ranks, repair);
+		len = gpe_tx_items(ctx, rgn, origin, from, to, paths, dst_inc,
+				   repair);
 		if (len > 0 && paced)
 			rgn->pace_at = gpe_pace_sent(ctx, ranks, len);
 		else if (len > 0)
