@@ -27,7 +27,10 @@ static void gpe_tx_update_burst(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		return;
 	}
 	pause = div_u64(ctx->now - rgn->cork.last_ns, GPE_BURST_NS);
-	if (pause)
+	/* More chunks will follow, or else the END that uncorks the stream. */
+	if (msg->type == GPE_IT_CHUNK)
+		rgn->cork.burst = GPE_BURST;
+	else if (pause)
 		rgn->cork.burst -= min_t(u64, rgn->cork.burst, pause);
 	else if (rgn->cork.burst < 2 * GPE_BURST)
 		rgn->cork.burst++;
