@@ -306,6 +306,7 @@ static void gpe_output(struct gpe_node *node, struct gpe_out *out,
 void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	      struct gpe_out *out)
 {
+	bool last = ev->type != GPE_EV_PACKET || !ev->packet.more;
 	bool pool_full = !gpe_cells_needed(&node->ctx);
 
 	out->n = 0;
@@ -313,13 +314,16 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	out->more = false;
 	node->ctx.out = out;
 	node->ctx.work = 0;
-	node->ctx.now = max(node->ctx.now, now_ns);
-	gpe_detect_check_lag(node);
-	gpe_cluster_check_lease(node);
-	gpe_timers_run(node);
+	/* No time passes between the datagrams of a GRO packet. */
+	if (last || now_ns > node->ctx.now) {
+		node->ctx.now = max(node->ctx.now, now_ns);
+		gpe_detect_check_lag(node);
+		gpe_cluster_check_lease(node);
+		gpe_timers_run(node);
+	}
 	gpe_event(node, ev);
 	gpe_cluster_poll(node);
-	if (ev->type != GPE_EV_PACKET || !ev->packet.more) {
+	if (last) {
 		gpe_log_poll(node);
 		gpe_output(node, out, pool_full);
 	}

@@ -430,11 +430,14 @@ static void gsk_tx_mcast(struct gsk_bearers *b, struct gsk_dgram *dg)
 /* Queue a datagram for each of its destinations. A full queue drops it. */
 void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send)
 {
-	struct gsk_dgram dg = { .send = send };
 	struct gsk_bearers *b = gn->bearers;
 	u64 paths = send->paths;
+	struct gsk_dgram dg;
 
 	lockdep_assert_held(&gn->lock);
+	/* Clearing the arrays too would slow down every datagram. */
+	dg.send = send;
+	dg.n_frags = 0;
 	if (send->mcast)
 		gsk_tx_mcast(b, &dg);
 	for (; paths; paths &= paths - 1) {

@@ -779,6 +779,7 @@ TEST_F(remote, descriptor_outlives_its_member_but_not_its_charge)
 }
 
 #define SPEED_BYTES (32 * MIB)
+#define TCP_RUNS 4
 
 /* Return the time in ms that SPEED_BYTES take from @to to @from, or -1. */
 static long time_copy(int to, int from)
@@ -801,13 +802,17 @@ TEST_F(remote, speed_compared_with_tcp)
 {
 	struct sockaddr_in6 n2 = { AF_INET6, htons(9),
 				   .sin6_addr.s6_addr = { 0xfd, [15] = 2 } };
-	int listener = tcp_listen(2, 9), fd;
-	long tcp_ms, xfer_ms;
+	int listener = tcp_listen(2, 9), fd, i;
+	long tcp_ms = 0, xfer_ms;
 
 	enter(1);
-	fd = socket(AF_INET6, SOCK_STREAM, 0);
-	ASSERT_EQ(0, connect(fd, (void *)&n2, sizeof(n2)));
-	tcp_ms = time_copy(fd, accept(listener, NULL, NULL));
+	/* Single runs of TCP differ by up to a fifth. */
+	for (i = 0; i < TCP_RUNS; i++) {
+		fd = socket(AF_INET6, SOCK_STREAM, 0);
+		ASSERT_EQ(0, connect(fd, (void *)&n2, sizeof(n2)));
+		tcp_ms += time_copy(fd, accept(listener, NULL, NULL));
+	}
+	tcp_ms /= TCP_RUNS;
 	BEGIN();
 	xfer_ms = time_copy(self->to, self->from);
 	TH_LOG("32 MiB: TCP %ld ms, state transfer %ld ms", tcp_ms, xfer_ms);
