@@ -207,6 +207,12 @@
 	  "the proposer waits forever for a node to be READY")                 \
 	X(READY_WITHOUT_CUT, "Flush before vote", "V11",                       \
 	  "a survivor is READY without the whole cut")                         \
+	X(CHAN_BEFORE_ENTRY, "Entry first", "V11",                             \
+	  "an item that precedes its log entry is dropped")                    \
+	X(CHUNK_NO_WINDOW, "Window of chunks", "congestion",                   \
+	  "all chunks that have credit enter the stream at once")              \
+	X(CHAN_UNCONFIRMED, "Confirmation", "V12",                             \
+	  "reading the whole state makes a recipient synced")                  \
 	X(CHAN_CREDIT_LEAK, "Credit of a channel", "V12",                      \
 	  "reading a chunk returns no credit")                                 \
 	X(CHAN_ABORT_IS_END, "Explicit end", "V12",                            \
@@ -287,6 +293,10 @@
 	  "timeouts do not grow with the RTT")                                 \
 	X(PAUSE_COUNTS_AS_RTT, "Round trips", "disruption",                    \
 	  "a local pause is taken as an RTT sample")                           \
+	X(QUEUE_IGNORED, "Queued heartbeats", "congestion",                    \
+	  "heartbeats behind data do not extend the timeout")                  \
+	X(QUEUE_NOT_SHARED, "Queued heartbeats", "congestion",                 \
+	  "only a node that sees the queue extends its timeout")               \
 	X(LAG_IGNORED, "Suspicion timeout", "disruption",                      \
 	  "lag does not extend the timeout")                                   \
 	X(NO_PMTU_PROBES, "Path MTU", "disruption",                            \
