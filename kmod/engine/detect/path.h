@@ -129,6 +129,8 @@ static inline bool gpe_detect_pending(const struct gpe_node *node)
 	u64 due = 0;
 	u32 i;
 
+	/* This runs in every step. */
+#pragma GCC unroll 16
 	for (i = 0; i < GPE_TX_N; i++)
 		due |= node->detect->due[i];
 	return due;

@@ -269,9 +269,13 @@ void gpe_grant_consumed(struct gpe_ctx *ctx, struct list_head *recs)
 
 	list_for_each_entry_safe(rec, next, recs, link) {
 		list_del_init(&rec->link);
-		if (rec->holds_credit)
+		if (rec->holds_credit) {
 			last = gpe_grant_msg_read(ctx, rec, last);
-		gpe_rec_drop(ctx, rec);
+			gpe_msg_put(ctx,
+				    container_of(rec, struct gpe_msg, rec));
+		} else {
+			gpe_rec_drop(ctx, rec);
+		}
 	}
 	if (last)
 		gpe_grant_credit_freed(ctx, last);
