@@ -70,7 +70,6 @@ static void gsk_bearers_notify_engine(struct gsk_net *gn)
 	gsk_run_task(gn, &ev);
 }
 
-/* Return the index of the device called @name, or 0. */
 static int gsk_dev_index(struct net *net, const char *name)
 {
 	struct net_device *dev = dev_get_by_name(net, name);

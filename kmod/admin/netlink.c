@@ -348,7 +348,6 @@ static int gsk_nl_peer_add(struct gsk_net *gn, struct genl_info *info,
 	return err ?: gsk_peer_add(gn, addr, n, info->extack);
 }
 
-/* Add or delete a bearer or a peer. */
 static int gsk_addr_change(struct gsk_net *gn, struct genl_info *info)
 {
 	struct gsk_addr addr[GSK_PEER_ADDRS_MAX];

@@ -11,7 +11,6 @@
 #include "transport/addr.h"
 #include "transport/txqueue.h"
 
-/* Report to the engine that @peer was added, changed or deleted. */
 static void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
 				   enum gpe_ev_type type)
 {

@@ -48,7 +48,6 @@ u32 gsk_id_next(u32 *last, u32 max)
 	return *last;
 }
 
-/* Schedule the node's worker, unless the namespace is exiting. */
 void gsk_net_schedule_locked(struct gsk_net *gn)
 {
 	lockdep_assert_held(&gn->lock);

@@ -45,7 +45,6 @@ struct gpe_node_info {
 };
 
 void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info);
-/* Return the node's configuration. */
 const struct gpe_cfg *gpe_settings(const struct gpe_node *node);
 /*
  * Check a change of the configuration to @cfg. Return 0; -EBUSY if the node

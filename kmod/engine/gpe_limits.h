@@ -294,7 +294,6 @@ enum {
 #define GPE_RTO_MIN_NS		(5 * GPE_MS)
 #define GPE_RTO_INIT_NS		(20 * GPE_MS)
 #define GPE_RTO_MAX_NS		(320 * GPE_MS)
-/* Delayed ACK timeout. */
 #define GPE_ACK_DELAY_NS	(2 * GPE_MS)
 /* Minimum interval between NACKs for a stream. */
 #define GPE_NACK_GAP_NS		(1 * GPE_MS)

@@ -93,7 +93,6 @@ struct gpe_view {
 	struct gpe_member m[];
 };
 
-/* Return the array of clients of @view. */
 static inline const struct gpe_member *gpe_clients(const struct gpe_view *view)
 {
 	return view->m + view->n + view->n_left;
@@ -106,13 +105,11 @@ gpe_participant(const struct gpe_view *view, u32 i)
 	return &view->m[i < view->n ? i : i + view->n_left];
 }
 
-/* Return the number of members and clients. */
 static inline u32 gpe_participants(const struct gpe_view *view)
 {
 	return view->n + view->n_clients;
 }
 
-/* Return the number of entries in gpe_view.m. */
 static inline u32 gpe_view_len(const struct gpe_view *view)
 {
 	return view->n + view->n_left + view->n_clients;

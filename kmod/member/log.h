@@ -9,14 +9,12 @@
 #include "member/consumed.h"
 #include "member/sock.h"
 
-/* Return true if @rec is a message that this socket has sent. */
 static inline bool gsk_rec_is_own(const struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
 	return gsk_rec_cb(rec)->local_port == gsk->port;
 }
 
-/* Return true if @addr is the current address of this socket. */
 static inline bool gsk_sock_has_addr(const struct gsk_sock *gsk,
 				     const struct gpe_addr *addr)
 {

@@ -229,7 +229,6 @@ int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 	return err;
 }
 
-/* Arm the timer for @expires, unless it is due earlier. */
 static void gsk_query_arm_timer(struct gsk_sock *gsk, unsigned long expires)
 {
 	if (!timer_pending(&gsk->query.timer) ||

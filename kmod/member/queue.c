@@ -102,7 +102,6 @@ static void gsk_queue_set_nodes(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	gpe_nodes_put(old);
 }
 
-/* Make the view of @rec the socket's current view. */
 static void gsk_queue_set_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	struct gpe_view *old = gsk->rxq.view;
@@ -502,7 +501,6 @@ u32 gsk_queue_min_space(const struct gsk_sock *gsk)
 
 /* ---- delivery ---- */
 
-/* Put the socket on the worker's list, for gsk_members_evict(). */
 void gsk_queue_schedule_evict(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -523,7 +521,6 @@ void gsk_queue_overrun(struct gsk_sock *gsk)
 	gsk_queue_schedule_evict(gsk);
 }
 
-/* Arm the slow-consumer check, gsk_slow_check(). */
 void gsk_queue_arm_slow_timer(struct gsk_sock *gsk)
 {
 	sk_reset_timer(&gsk->sk, &gsk->slow.timer,
@@ -650,7 +647,6 @@ void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec)
 	gsk_wake_declines(gsk);
 }
 
-/* If @rec is a query and the member may not send, decline it. */
 static void gsk_queue_check_access(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	if (unlikely(rec->rpc == GPE_RPC_QUERY) &&
@@ -817,7 +813,6 @@ void gsk_queue_rec_done(struct gsk_net *gn, struct gsk_group *grp,
 	gsk_rec_put(gn, grp, rec, false);
 }
 
-/* Deliver the unicast message @rec to an attached socket. */
 void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	bool filter = gsk_filter_attached(gsk) && rec->rpc <= GPE_RPC_QUERY;

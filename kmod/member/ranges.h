@@ -45,7 +45,6 @@ static inline bool gsk_ranges_contain(const struct gsk_ranges *set, u64 pos)
 	return i < set->n && set->range[i].from <= pos;
 }
 
-/* Return true if the last range ends directly before @pos. */
 static inline bool gsk_ranges_end_at(const struct gsk_ranges *set, u64 pos)
 {
 	return set->n && set->range[set->n - 1].to == pos;

@@ -223,7 +223,6 @@ bool gsk_slow_check(struct gsk_sock *gsk)
 	return true;
 }
 
-/* Abort the state transfer of which the member is the recipient. */
 void gsk_slow_abort_xfer(struct gsk_sock *gsk)
 {
 	gsk_inc_stat(gsk->gn, GPE_CNT_STATE_STALLED);

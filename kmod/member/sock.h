@@ -218,7 +218,6 @@ static inline bool gsk_is_dgram(const struct gsk_sock *gsk)
 	return gsk->sk.sk_type == SOCK_DGRAM;
 }
 
-/* Return true if the socket has subscribed to the GROUP_EV_* @event. */
 static inline bool gsk_wants(const struct gsk_sock *gsk, u32 event)
 {
 	return READ_ONCE(gsk->opt.events) & BIT(event);

@@ -188,7 +188,6 @@ bool gsk_user_privileged(const struct gsk_net *gn)
 
 /* ---- access control ---- */
 
-/* Add @gid to @cred if the calling process is in that Unix group. */
 static void gsk_cred_add_gid(struct gpe_cred *cred, u32 gid)
 {
 	if (in_egroup_p(KGIDT_INIT(gid)))
@@ -276,7 +275,6 @@ int gsk_user_next_group(const struct gsk_net *gn, u64 grp_id,
 	return -ENOENT;
 }
 
-/* Return true if the group @name exists and is readable by all users. */
 bool gsk_group_is_public(struct gsk_net *gn, const char *name)
 {
 	struct gpe_group_info info;

@@ -21,7 +21,6 @@
 #include "member/consumed.h"
 #include "member/sock.h"
 
-/* Return true if a range of @set ends after the socket's cursor. */
 static bool gsk_skips_ahead(const struct gsk_rxq *rxq,
 			    const struct gsk_ranges *set)
 {

@@ -9,7 +9,6 @@
 /* Maximum wake-ups in one flush with softirqs off; the worker does the rest. */
 #define GSK_SOFTIRQ_WAKES_MAX 128
 
-/* Schedule the wake-ups in the GSK_WAKE_* mask @what. */
 void gsk_wake(struct gsk_net *gn, struct gsk_sock_wake *wake, int what)
 {
 	lockdep_assert_held(&gn->lock);

@@ -53,7 +53,6 @@ struct gsk_capture {
 static struct dentry *gsk_debugfs_dir;
 static unsigned long gsk_capture_bytes;
 static u32 gsk_capture_netns;
-/* Number of pages in all captures. */
 static atomic_long_t gsk_capture_pages;
 
 static const char *gsk_capture_host(const void *host)
@@ -140,7 +139,6 @@ static u8 *gsk_capture_page(void)
 	return page;
 }
 
-/* Append to the current entry, or mark the capture as full. */
 static void gsk_capture_put(struct gsk_capture *cap, const void *from, u32 len)
 {
 	u32 n;
@@ -186,7 +184,6 @@ struct gsk_capture *gsk_capture_begin(const struct gsk_net *gn,
 	return cap;
 }
 
-/* Create the debugfs file of gn->capture, if there is a capture. */
 void gsk_capture_create_file(struct gsk_net *gn)
 {
 	char name[16];
@@ -225,7 +222,6 @@ static void gsk_capture_put_rec(struct gsk_capture *cap,
 	gsk_capture_put(cap, &be, sizeof(be));
 }
 
-/* Append the records of a GPE_EV_READ or GPE_EV_CONSUMED to its entry. */
 static void gsk_capture_put_recs(struct gsk_capture *cap,
 				 const struct gpe_event *ev)
 {

@@ -49,7 +49,6 @@ static int gsk_bind(struct socket *sock, struct sockaddr_unsized *uaddr, int len
 	return err;
 }
 
-/* Wait until the group has admitted or refused the connecting client. */
 static int gsk_connect_wait(struct gsk_sock *gsk, int flags)
 {
 	struct sock *sk = &gsk->sk;

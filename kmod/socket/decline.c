@@ -46,7 +46,6 @@ static void gsk_decline_free(struct gsk_sock *gsk, struct gsk_decline *decline)
 		kfree(decline);
 }
 
-/* Send the oldest decline of the first socket on gn->declines. */
 static void gsk_decline_step(struct gsk_net *gn)
 {
 	struct gsk_sock *gsk = list_first_entry(&gn->declines, struct gsk_sock,

@@ -81,7 +81,6 @@ static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp,
 	return 0;
 }
 
-/* Call gsk_member_link() with a preallocated group and user. */
 static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
 {
 	struct gsk_user *user = gsk_user_new(gsk);

@@ -194,7 +194,6 @@ static void gsk_event_xfer(struct gsk_sock *gsk,
 	spin_unlock_bh(&gsk->gn->lock);
 }
 
-/* Describe the queued event @rec in @ev, and return the id of its view. */
 static struct gpe_vid gsk_event_queued(struct gsk_sock *gsk,
 				       const struct gpe_rec *rec,
 				       struct group_event *ev,
@@ -374,7 +373,6 @@ static void gsk_recv_timestamp(struct gsk_sock *gsk, struct msghdr *msg,
 	consume_skb(skb);
 }
 
-/* Add the control message of a query or a reply. */
 static void gsk_recv_rpc(struct gsk_sock *gsk, struct msghdr *msg, bool consume,
 			 u8 rpc, u32 id)
 {
@@ -523,7 +521,6 @@ static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 		gsk_wake_flush(gn);
 }
 
-/* Wait for the next message or event, and read it. */
 static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			 int flags)
 {

@@ -383,7 +383,6 @@ static int gsk_send_memory(struct gsk_sock *gsk, size_t len,
 	return err;
 }
 
-/* Copy the payload from user space and submit the message. */
 static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 			 struct gpe_event *ev, struct gsk_send *send)
 {

@@ -18,7 +18,6 @@ static const struct in6_addr gsk_mcast_v6 = {
 	{ { 0xff, 0x12, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x47, 0x53, 0x1b, 0x6a } }
 };
 
-/* Get the discovery group for the address family and port of @brr. */
 void gsk_mcast_addr(const struct gsk_bearer *brr, struct gsk_addr *addr)
 {
 	*addr = brr->addr;
@@ -54,7 +53,6 @@ int gsk_mcast_join(const struct gsk_bearer *brr, struct socket *ucast,
 					    KERNEL_SOCKPTR(&v6), sizeof(v6));
 }
 
-/* Queue the discovered node @from for the worker to add as a peer. */
 void gsk_mcast_add_discovered(struct gsk_bearer *brr,
 			      const struct gsk_addr *from)
 {

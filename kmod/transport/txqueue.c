@@ -33,7 +33,6 @@
 /* A packet's first datagram goes into the linear area if it is no longer than this. */
 #define GSK_LINEAR_MAX 256
 #define GSK_DGRAM_FRAGS DIV_ROUND_UP(GPE_DGRAM_MAX, PAGE_SIZE)
-/* Maximum number of bursts that gsk_tx_drain() sends. */
 #define GSK_DRAIN_BURSTS 16
 
 /**
@@ -250,7 +249,6 @@ void gsk_bearers_free(struct gsk_bearers *b)
 
 /* ---- transmit ---- */
 
-/* Copy @len bytes of a datagram, starting at offset @at. */
 static void gsk_dgram_copy(const struct gpe_act_send *send, u32 at, u8 *dst,
 			   u32 len)
 {
@@ -333,7 +331,6 @@ static bool gsk_dgram_append(const struct gsk_dgram *dg, struct sk_buff *skb)
 	return true;
 }
 
-/* Return true if @send can become the next GSO segment of @skb. */
 static bool gsk_gso_can_append(const struct gsk_peer *peer,
 			       const struct sk_buff *skb,
 			       const struct gpe_act_send *send)

@@ -330,7 +330,6 @@ static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 	return err;
 }
 
-/* Return the guard of a bearer with the port of @brr, or NULL. */
 static struct socket *gsk_udp_find_guard(const struct gsk_bearer *brr)
 {
 	const struct gsk_bearer *all = brr->gn->bearers->bearer;
@@ -430,7 +429,6 @@ void gsk_udp_close(struct gsk_udp *udp)
 	gsk_udp_release(sk->sk_socket);
 }
 
-/* Open the multicast socket for discovery on the link @ifindex. */
 int gsk_udp_mcast_open(struct gsk_bearer *brr, int ifindex,
 		       struct netlink_ext_ack *extack)
 {

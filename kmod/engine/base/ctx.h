@@ -258,7 +258,6 @@ static inline void gpe_count(struct gpe_ctx *ctx, enum gpe_counter c)
 	ctx->counters[c]++;
 }
 
-/* Charge @work to this step, see gpe_out.work. */
 static inline void gpe_work_add(struct gpe_ctx *ctx, u32 work)
 {
 	ctx->work += work;

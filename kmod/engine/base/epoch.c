@@ -83,7 +83,6 @@ int gpe_rank_cached(const struct gpe_ctx *ctx, const struct gpe_addr *addr,
 	return cache->rank;
 }
 
-/* Return the nodes of the first @n participants of @view. */
 static struct gpe_set gpe_participants_mask(const struct gpe_ctx *ctx,
 					    const struct gpe_view *view, u32 n)
 {

@@ -122,7 +122,6 @@ struct gpe_rank_cache {
  */
 #define GPE_EPOCH_SPREAD BIT(24)
 
-/* Return the set of all nodes of @ep. */
 static inline struct gpe_set gpe_all(const struct gpe_epoch *ep)
 {
 	return gpe_set_below(ep->n);
@@ -160,7 +159,6 @@ int gpe_epoch_rank(const struct gpe_epoch *ep, u32 id, u64 inc);
 /* Return the ranks of @ep that are not in @next. */
 struct gpe_set gpe_epoch_omits(const struct gpe_epoch *next,
 			       const struct gpe_epoch *ep);
-/* Return the sum of the votes of the nodes in @mask. */
 u32 gpe_votes(const struct gpe_epoch *ep, struct gpe_set mask);
 /*
  * Return true if the nodes in @mask are a quorum of @ep: more than half of its

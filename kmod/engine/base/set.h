@@ -25,7 +25,6 @@ static_assert(GPE_NODES_MAX <= 8 * sizeof(struct gpe_set));
 	     nr##_left.bits && ((nr) = gpe_set_first(nr##_left), true);      \
 	     nr##_left.bits &= nr##_left.bits - 1)
 
-/* Return the set that contains only @nr. */
 static inline struct gpe_set gpe_set_of(u32 nr)
 {
 	return (struct gpe_set){ 1ULL << nr };
@@ -96,7 +95,6 @@ static inline struct gpe_set gpe_set_and(struct gpe_set a, struct gpe_set b)
 	return (struct gpe_set){ a.bits & b.bits };
 }
 
-/* Return the elements of @a that are not in @b. */
 static inline struct gpe_set gpe_set_minus(struct gpe_set a, struct gpe_set b)
 {
 	return (struct gpe_set){ a.bits & ~b.bits };
@@ -107,7 +105,6 @@ static inline bool gpe_set_intersects(struct gpe_set a, struct gpe_set b)
 	return a.bits & b.bits;
 }
 
-/* Return true if every element of @a is in @b. */
 static inline bool gpe_set_subset(struct gpe_set a, struct gpe_set b)
 {
 	return !(a.bits & ~b.bits);

@@ -104,7 +104,6 @@ bool gpe_clique_can_add(const struct gpe_node *node, u32 path, u64 paths)
 
 /* ---- maximum-weight clique ---- */
 
-/* Build the adjacency sets of the ranks in @ranks. */
 static void gpe_clique_graph(const struct gpe_node *node, struct gpe_set ranks)
 {
 	struct gpe_clique *clique = &node->cluster->clique;

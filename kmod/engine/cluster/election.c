@@ -22,7 +22,6 @@
 
 /* ---- conditions for a ballot ---- */
 
-/* Return true if two unsuspected nodes of the view lack a two-way link. */
 static bool gpe_cluster_asymmetric(const struct gpe_node *node)
 {
 	struct gpe_set suspects = gpe_detect_suspects(node);
@@ -70,7 +69,6 @@ static bool gpe_asymmetry_settled(struct gpe_node *node)
 	       node->ctx.cfg.detect_ns + 2 * node->response_max_ns;
 }
 
-/* Return true if a newcomer, or a change of votes, requires a new view. */
 static bool gpe_admission_due(const struct gpe_node *node)
 {
 	struct gpe_set reachable = gpe_ranks_reachable(node);

@@ -120,7 +120,6 @@ void gpe_blob_set(struct gpe_blob **to, struct gpe_blob *blob);
 bool gpe_blob_equal(const struct gpe_blob *a, const struct gpe_blob *b);
 /* Abort this node's ballot. The promises of the acceptors remain in force. */
 void gpe_proposer_abort(struct gpe_node *node);
-/* Drop the proposal that this node takes part in. */
 void gpe_proposal_drop(struct gpe_node *node);
 /* Drop the accepted value and cached PROMISE, but keep the promised ballot. */
 void gpe_acceptor_clear(struct gpe_acceptor *acc);

@@ -31,7 +31,6 @@
 
 /* ---- receive ---- */
 
-/* Return true if this node can use the given blob in its current state. */
 static bool gpe_reasm_wanted(struct gpe_node *node, u8 path, u8 kind,
 			     u64 closing, const struct gpe_ballot *ballot)
 {

@@ -132,7 +132,6 @@ static u32 gpe_voter_request(const struct gpe_proposer *proposer,
 	return GPE_DUE_ACCEPT;
 }
 
-/* Enter @phase, and send its requests. */
 static void gpe_phase_begin(struct gpe_node *node, enum gpe_phase phase)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;

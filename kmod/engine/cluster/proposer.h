@@ -67,7 +67,6 @@ struct gpe_voter *gpe_proposer_find_voter(struct gpe_node *node, u8 path);
 /* Return the phase of the given ballot; GPE_PH_IDLE unless this node runs it. */
 enum gpe_phase gpe_proposer_runs(const struct gpe_node *node, u64 closing,
 				 const struct gpe_ballot *ballot);
-/* Append an entry to @proposer->voter, and return it. */
 struct gpe_voter *gpe_voter_add(struct gpe_proposer *proposer, u32 id, u64 inc,
 				u8 path);
 /* Handle the awaited promise of the voter at @path (GPE_NO_PATH: this node). */

@@ -70,7 +70,6 @@ bool gpe_failover_prefer(const struct gpe_node *node, const struct gpe_path *p,
 				p->fo.holddown_until < than->fo.holddown_until;
 }
 
-/* Return true if the node at @p has another live path, not black-holed. */
 static bool gpe_path_has_backup(const struct gpe_node *node,
 				const struct gpe_path *p)
 {

@@ -11,7 +11,6 @@
 struct gpe_path;
 struct gpe_pkt;
 
-/* Failover and black hole state of a path. */
 struct gpe_path_failover {
 	bool unreachable;	/* the local link or the route is down */
 	bool blackhole;		/* heartbeats arrive, but stream data is lost */

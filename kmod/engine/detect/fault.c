@@ -15,7 +15,6 @@ static void gpe_fault_queue(struct gpe_node *node, struct gpe_fault *f,
 		det->faults[det->n_faults++] = *f;
 }
 
-/* Fill in the fault reason for a node whose path @p is down. */
 static void gpe_fault_path_down(const struct gpe_node *node,
 				const struct gpe_path *p, struct gpe_fault *f)
 {

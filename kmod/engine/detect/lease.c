@@ -37,7 +37,6 @@ static u64 gpe_lease_max(const struct gpe_node *node)
 	return max(gpe_lease_len(node), 2 * GPE_DETECT_NS / 3);
 }
 
-/* Return the length of the grant for a lease of @len. */
 static u64 gpe_grant_len(u64 len)
 {
 	return 21 * len >> 4;

@@ -13,7 +13,6 @@
 #include "detect/pmtu.h"
 #include "detect/timeout.h"
 
-/* Flap damping state of the node on a path. */
 struct gpe_path_flap {
 	bool in_view; /* the node was in the view when the epoch began */
 	u64 joined_ns; /* when the node last joined the view */
@@ -136,7 +135,6 @@ static inline bool gpe_detect_pending(const struct gpe_node *node)
 	return due;
 }
 
-/* Return the mask of the paths that are up. */
 u64 gpe_paths_up(const struct gpe_node *node);
 /* Return the suspected nodes: silent, restarted, or departed by GOODBYE. */
 struct gpe_set gpe_detect_suspects(const struct gpe_node *node);
@@ -144,11 +142,9 @@ struct gpe_set gpe_detect_suspects(const struct gpe_node *node);
 void gpe_path_update_ranks(struct gpe_node *node);
 /* Return the mask of all paths to the given incarnation. */
 u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc);
-/* Return true if one of @paths leads to a node with @id. */
 bool gpe_paths_have_id(const struct gpe_node *node, u64 paths, u32 id);
 /* Return the best path to the given incarnation, or GPE_NO_PATH. */
 u8 gpe_path_lookup(const struct gpe_node *node, u32 id, u64 inc);
-/* Record that the sender of @pkt has a duplicate node id. */
 void gpe_path_note_dup_id(struct gpe_node *node, const struct gpe_pkt *pkt);
 /*
  * Return true if a duplicate id persists on @p. A brief conflict is normal when

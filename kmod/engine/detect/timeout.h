@@ -26,7 +26,6 @@ struct gpe_path_rtt {
 /* The timeout while heartbeats are queued; longer stalls count as black holes. */
 #define GPE_SUSPECT_QUEUED 7
 
-/* Feed the sample @rtt into the smoothed RTT and RTT variation of @p. */
 void gpe_rtt_update(struct gpe_path *p, u64 rtt);
 /*
  * Return true if the sample @rtt is unusually long and the scheduling lag of

@@ -86,7 +86,6 @@ static const struct gpe_port_range *gpe_range_of(const struct gpe_ctx *ctx,
 		       NULL;
 }
 
-/* Return true if ranges @a and @b have a member in common. */
 static bool gpe_ranges_overlap(const struct gpe_port_range *a,
 			       const struct gpe_port_range *b)
 {
@@ -366,7 +365,6 @@ static struct gpe_group *gpe_log_group(struct gpe_node *node,
 	return grp;
 }
 
-/* Apply @entry to the local members and clients that it lists. */
 static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
 			   const struct gpe_log_entry *entry)
 {
@@ -396,7 +394,6 @@ static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
 	}
 }
 
-/* Cancel the state requests of the members that leave with @entry. */
 static void gpe_log_cancel_xfer_reqs(struct gpe_node *node,
 				     struct gpe_group *grp,
 				     const struct gpe_log_entry *entry)

@@ -9,7 +9,6 @@
 struct gpe_log_entry;
 struct gpe_stream;
 
-/* Apply all log entries that have arrived. */
 void gpe_log_apply_all(struct gpe_node *node);
 
 /* Dispatch received items to the groups, and apply received log entries. */

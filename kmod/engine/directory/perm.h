@@ -19,12 +19,10 @@ struct gpe_request;
 
 /* Handle GPE_EV_PERM: queue a request, or cancel it if @ev->mask is 0. */
 void gpe_perm_submit(struct gpe_node *node, struct gpe_ev_perm *ev);
-/* Return true if @loc has an owner or mode request to send. */
 bool gpe_perm_due(const struct gpe_local *loc);
 /* Coordinator: log or reject @req of node @rank. Return false to retry later. */
 bool gpe_perm_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 		      const struct gpe_request *req);
-/* Apply the GPE_OP_PERM @entry to @grp. */
 void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
 		    const struct gpe_log_entry *entry);
 

@@ -42,7 +42,6 @@
 
 /* Delay before retrying an operation that lacked memory or window space. */
 #define GPE_DIR_RETRY_NS	(5 * GPE_MS)
-/* Maximum number of local members to process in one step. */
 #define GPE_LOCALS_PER_STEP 256
 
 /* ---- join, leave and state transfer events from the glue ---- */
@@ -401,7 +400,6 @@ void gpe_dir_process_rejects(struct gpe_node *node)
 	}
 }
 
-/* Return true if the joined member @loc has a request to send. */
 static bool gpe_local_has_request(const struct gpe_local *loc)
 {
 	return (loc->xfer_state == GPE_LX_REQ_DUE && !loc->following) ||

@@ -56,7 +56,6 @@ struct gpe_w_member {
 	__be32 port;
 } __packed;
 
-/* Wire form of struct gpe_replica. */
 struct gpe_w_replica {
 	__be16 at;			/* index of the member in the view */
 	u8 flags;
@@ -155,7 +154,6 @@ static void gpe_snap_put_replicas(struct gpe_snap_out *out,
 	gpe_snap_put(out, bytes, sizeof(bytes));
 }
 
-/* Serialize the groups, and return their number. */
 static u32 gpe_snap_put_groups(struct gpe_snap_out *out,
 			       const struct gpe_ctx *ctx)
 {
@@ -255,7 +253,6 @@ struct gpe_snap_in {
 	u32 len;
 };
 
-/* Consume and return @len bytes, or return NULL if fewer remain. */
 static const void *gpe_snap_pull(struct gpe_snap_in *in, u32 len)
 {
 	if (len > in->len)

@@ -269,7 +269,6 @@ int gpe_chan_avail(const struct gpe_ctx *ctx, const struct gpe_chan_id *id)
 			   chan->ended || gpe_chan_first(chan);
 }
 
-/* Return a chunk that refers to @len bytes at @off of @buf, or NULL. */
 static struct gpe_msg *gpe_chunk_new(struct gpe_ctx *ctx, void *buf, u32 off,
 				     u32 len)
 {

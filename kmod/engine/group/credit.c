@@ -287,7 +287,6 @@ static void gpe_credit_request_now(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	ctx->credit.request_ns = 0;
 }
 
-/* Request credit for a message of @cost from the node of @cr. */
 static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 			       u32 cost)
 {
@@ -643,7 +642,6 @@ static u64 gpe_credit_rtx_interval(const struct gpe_ctx *ctx,
 	return max(cr->request_interval, ctx->ep.nodes[cr->rank].wait_ns);
 }
 
-/* Send the credit requests that are due, until the output is full. */
 static void gpe_credit_request_output(struct gpe_ctx *ctx)
 {
 	struct gpe_credit *cr, *next;

@@ -107,13 +107,11 @@ void gpe_credit_installed(struct gpe_ctx *ctx, struct gpe_group *grp,
 void gpe_credit_free(struct gpe_ctx *ctx, struct gpe_group *grp);
 void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 void gpe_credit_timer(struct gpe_ctx *ctx);
-/* Send the pending credit updates and requests. */
 void gpe_credit_output(struct gpe_ctx *ctx);
 /* Return true if the node of @cr is known to have a slow consumer. */
 bool gpe_credit_is_slow(const struct gpe_ctx *ctx, const struct gpe_credit *cr);
 /* Return true if the node of @cr (possibly this node) is waiting for our credit. */
 bool gpe_credit_peer_blocked(const struct gpe_credit *cr);
-/* Return true if gpe_credit_output() has work. */
 static inline bool gpe_credit_pending(const struct gpe_ctx *ctx)
 {
 	return !list_empty(&ctx->credit.updates) ||

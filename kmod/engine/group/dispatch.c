@@ -108,7 +108,6 @@ static void gpe_dispatch_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	gpe_group_schedule(ctx, grp);
 }
 
-/* Queue @msg on @list, taking a reference. */
 static void gpe_dispatch_to(struct gpe_msg *msg, struct list_head *list)
 {
 	gpe_msg_get(msg);

@@ -10,7 +10,6 @@
 /* A deferred item stays in its stream and is dispatched again later. */
 enum gpe_verdict { GPE_DISPATCHED, GPE_DEFERRED };
 
-/* Slow path of gpe_dispatch_poll(). */
 void gpe_dispatch_pending(struct gpe_ctx *ctx);
 
 /*

@@ -354,7 +354,6 @@ void gpe_groups_suspend(struct gpe_ctx *ctx)
 			gpe_group_notify_quorum(ctx, grp, true, false);
 }
 
-/* Return true if a new view is pending for the local members of @grp. */
 static bool gpe_view_pending(const struct gpe_group *grp)
 {
 	const struct gpe_stage *st;

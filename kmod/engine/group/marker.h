@@ -27,7 +27,6 @@ struct gpe_marker_deps {
  * present view, which directory log entry @index replaces.
  */
 void gpe_marker_deps_add(struct gpe_ctx *ctx, struct gpe_group *grp, u64 index);
-/* Return true if gpe_markers_send() has work. */
 static inline bool gpe_markers_pending(const struct gpe_ctx *ctx)
 {
 	return !list_empty(&ctx->mark_regions) || !list_empty(&ctx->opens) ||

@@ -211,7 +211,6 @@ static bool gpe_submit_flush_markers(struct gpe_ctx *ctx)
 	return false;
 }
 
-/* Return the number of fragments that message @ev needs in @rgn. */
 static u32 gpe_submit_frags(const struct gpe_ctx *ctx,
 			    const struct gpe_region *rgn,
 			    const struct gpe_ev_submit *ev, u32 vec_len)
@@ -291,7 +290,6 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 #define GPE_DSTS_SLOTS (2 * GPE_DSTS_MAX)
 
-/* The resolved destinations of gpe_ev_submit.dsts. */
 struct gpe_dsts {
 	struct gpe_set nodes; /* ranks of all destinations */
 	struct gpe_set

@@ -14,7 +14,6 @@
 #include "stream/send.h"
 #include "stream/store.h"
 
-/* Interval of the check for stalled receivers. */
 #define GPE_STALL_CHECK_NS (50 * GPE_MS)
 
 /* Return the nodes that have not ACKed all sent items and the stable mark. */

@@ -138,7 +138,6 @@ static bool gpe_early_received(struct gpe_stream *s,
 	return msg && msg->n_received == msg->n_frags;
 }
 
-/* Restart the round of REPAIR requests at the region's first stream. */
 static void gpe_round_begin(struct gpe_region *rgn)
 {
 	rgn->fetch.done = GPE_SET_NONE;

@@ -13,7 +13,6 @@
 #include "stream/region.h"
 #include "stream/store.h"
 
-/* Create the message of item @it; its sequence numbers start at @first. */
 static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
 				  u32 origin, u64 first,
 				  const struct gpe_item *it)

@@ -258,7 +258,6 @@ static inline struct gpe_peerack *gpe_ack_of(struct gpe_region *rgn, u32 rank)
 	return &rgn->ack[gpe_set_index(rgn->mask, rank)];
 }
 
-/* Return the ranks of the region other than this node. */
 static inline struct gpe_set gpe_others(const struct gpe_region *rgn)
 {
 	return gpe_set_minus(rgn->mask, gpe_set_of(rgn->self));
@@ -288,7 +287,6 @@ void gpe_region_set_pending(struct gpe_ctx *ctx, struct gpe_region *rgn,
 void gpe_region_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Set the region's timer to the earliest of its timeouts. */
 void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn);
-/* Return the mask of the active paths to @ranks. */
 u64 gpe_paths_of_ranks(const struct gpe_ctx *ctx, struct gpe_set ranks);
 
 #endif /* GPE_STREAM_REGION_H */

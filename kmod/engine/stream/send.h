@@ -16,7 +16,6 @@ struct gpe_ctx;
  */
 void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		       struct gpe_msg *msg);
-/* Send the pending packets of all regions. */
 void gpe_region_output(struct gpe_ctx *ctx);
 /* Uncork @rgn: transmit the messages that were delayed for batching. */
 void gpe_tx_uncork(struct gpe_ctx *ctx, struct gpe_region *rgn);

@@ -43,7 +43,6 @@ static inline bool gpe_msg_beyond(const struct gpe_stream *s, u64 seq)
 
 /* Return the last message that starts at or before @seq, or NULL. */
 struct gpe_msg *gpe_msg_floor(struct gpe_stream *s, u64 seq);
-/* Return the message that contains item @seq, or NULL. */
 static inline struct gpe_msg *gpe_msg_at(struct gpe_stream *s, u64 seq)
 {
 	struct gpe_msg *msg = gpe_msg_beyond(s, seq) ? NULL :
@@ -72,7 +71,6 @@ void gpe_msg_unlink(struct gpe_ctx *ctx, struct gpe_stream *s,
  * NULL. @done is the result of the previous call, or NULL to start.
  */
 struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *done);
-/* Slow path of gpe_stream_trim(). */
 void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s);
 

@@ -10,7 +10,6 @@
 #define GPE_HB_LEN GPE_LEN(hb)
 #define GPE_HB_NODE_LEN GPE_LEN(heard)
 #define GPE_BALLOT_LEN	GPE_LEN(ballot)
-/* Return true if @host is a valid gpe_cfg.host. */
 bool gpe_host_ok(const char *host);
 
 /* Maximum votes of a node, and maximum expected votes of a cluster. */

@@ -164,7 +164,6 @@ static u32 gpe_req_name(u8 op)
 	return GPE_REQ_FIXED + (op == GPE_OP_PERM ? GPE_REQ_UID : 0);
 }
 
-/* Return the length of the identity in a request. */
 static u32 gpe_req_ident(const struct gpe_w_request *w)
 {
 	return gpe_op_enters(w->op) ? be16_to_cpu(w->reason) >> 8 : 0;

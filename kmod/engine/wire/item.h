@@ -132,7 +132,6 @@ enum { GPE_XFER_END_OK, GPE_XFER_END_FAILED, GPE_XFER_END_DISCARD };
 /* The coordinator batches joins, connects and leaves: the first three ops. */
 #define GPE_OPS		3
 
-/* Return true if @op adds members or clients. */
 static inline bool gpe_op_enters(u8 op)
 {
 	return op == GPE_OP_JOIN || op == GPE_OP_CONNECT;

@@ -176,7 +176,6 @@ u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 	return gpe_ext_put(q, msg, ext) - p;
 }
 
-/* Decode the fragment header; return false if it is inconsistent. */
 static bool gpe_decode_frag(const u8 *p, struct gpe_item *it)
 {
 	const struct gpe_w_frag *w = (const void *)p;
@@ -232,7 +231,6 @@ static bool gpe_decode_ext(const u8 *p, u32 len, struct gpe_item *it)
 	return true;
 }
 
-/* Decode the RPC header; return false if malformed. */
 static bool gpe_decode_rpc(const u8 *p, struct gpe_item *it)
 {
 	const struct gpe_w_rpc *w = (const void *)p;
@@ -337,7 +335,6 @@ static int gpe_decode_data_probe(const u8 *p, u32 len)
 	return len == GPE_LEN(stream) ? 0 : GPE_BAD(SHORT);
 }
 
-/* Return false if the region of @w is invalid or empty. */
 static inline bool gpe_decode_region(const struct gpe_w_stream *w,
 				     struct gpe_region_id *id)
 {

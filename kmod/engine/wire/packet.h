@@ -158,9 +158,7 @@ struct gpe_lossy {
 	void *buf;
 };
 
-/* Size of the LOSSY body. */
 #define GPE_LOSSY_LEN	GPE_LEN(lossy)
-/* Size of a whole REPORT packet. */
 #define GPE_REPORT_LEN (GPE_WIRE_HDR + GPE_LEN(report))
 
 enum gpe_hb_flags {

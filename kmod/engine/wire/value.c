@@ -9,7 +9,6 @@
 #include "base/epoch.h"
 #include "wire/control.h"
 
-/* Flags of a cut entry. */
 #define GPE_CUT_DIR	1
 #define GPE_CUT_EARLY	2
 
