@@ -24,7 +24,6 @@
 #include "member/consumed.h"
 #include "member/deferred.h"
 #include "member/group.h"
-#include "member/query.h"
 #include "member/view_charge.h"
 #include "member/wake.h"
 #include "node/alloc.h"

@@ -19,7 +19,6 @@ enum gpe_timer_kind {
 	GPE_TM_VIEW,		/* gpe_cluster.timer: Paxos timeouts */
 };
 
-struct gpe_cut;
 struct gpe_region;
 
 /* A free cell of the pool, see gpe_cell_get(). */

@@ -7,7 +7,6 @@
 #ifndef GPE_BASE_EPOCH_H
 #define GPE_BASE_EPOCH_H
 
-#include "gpe.h"
 #include "base/set.h"
 
 struct gpe_cut;

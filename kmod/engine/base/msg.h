@@ -10,7 +10,6 @@
 #include "base/ctx.h"
 #include "base/set.h"
 
-struct gpe_epoch;
 struct gpe_sender;
 struct gpe_unread;
 

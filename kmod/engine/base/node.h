@@ -3,7 +3,6 @@
 #ifndef GPE_BASE_NODE_H
 #define GPE_BASE_NODE_H
 
-#include "gpe.h"
 #include "base/epoch.h"
 #include "base/ctx.h"
 

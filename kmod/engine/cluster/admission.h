@@ -3,7 +3,6 @@
 #ifndef GPE_CLUSTER_ADMISSION_H
 #define GPE_CLUSTER_ADMISSION_H
 
-#include "gpe.h"
 #include "base/set.h"
 
 /**

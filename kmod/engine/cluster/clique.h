@@ -7,7 +7,6 @@
 #ifndef GPE_CLUSTER_CLIQUE_H
 #define GPE_CLUSTER_CLIQUE_H
 
-#include "gpe.h"
 #include "base/set.h"
 
 struct gpe_path;

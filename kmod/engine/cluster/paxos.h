@@ -8,7 +8,6 @@
 #ifndef GPE_CLUSTER_PAXOS_H
 #define GPE_CLUSTER_PAXOS_H
 
-#include "gpe.h"
 #include "base/ctx.h"
 #include "base/node.h"
 #include "wire/packet.h"

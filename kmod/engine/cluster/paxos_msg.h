@@ -5,7 +5,6 @@
 #ifndef GPE_CLUSTER_PAXOS_MSG_H
 #define GPE_CLUSTER_PAXOS_MSG_H
 
-#include "gpe.h"
 #include "cluster/reasm.h"
 
 /* Packets that can be queued for a path. */

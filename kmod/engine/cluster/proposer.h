@@ -3,7 +3,6 @@
 #ifndef GPE_CLUSTER_PROPOSER_H
 #define GPE_CLUSTER_PROPOSER_H
 
-#include "gpe.h"
 #include "wire/value.h"
 
 struct gpe_blob;

@@ -3,7 +3,6 @@
 #ifndef GPE_CLUSTER_REASM_H
 #define GPE_CLUSTER_REASM_H
 
-#include "gpe.h"
 #include "wire/packet.h"
 
 struct gpe_blob;

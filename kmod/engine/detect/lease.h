@@ -6,7 +6,6 @@
 #ifndef GPE_DETECT_LEASE_H
 #define GPE_DETECT_LEASE_H
 
-#include "gpe.h"
 #include "base/set.h"
 
 struct gpe_epoch;

@@ -3,7 +3,6 @@
 #ifndef GPE_DETECT_PATH_H
 #define GPE_DETECT_PATH_H
 
-#include "gpe.h"
 #include "base/node.h"
 #include "wire/packet.h"
 #include "detect/failover.h"

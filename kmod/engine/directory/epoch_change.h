@@ -6,7 +6,6 @@
 #ifndef GPE_DIRECTORY_EPOCH_CHANGE_H
 #define GPE_DIRECTORY_EPOCH_CHANGE_H
 
-#include "gpe.h"
 #include "base/set.h"
 
 struct gpe_value;

@@ -7,7 +7,6 @@
 #include "group/dispatch.h"
 
 struct gpe_log_entry;
-struct gpe_stream;
 
 void gpe_log_apply_all(struct gpe_node *node);
 

@@ -5,8 +5,6 @@
 
 #include "base/ctx.h"
 
-struct gpe_region;
-
 void gpe_chans_init(struct gpe_ctx *ctx);
 /*
  * Create the local ends for the transfer records @recs. Idempotent. Return 0, or

@@ -6,7 +6,6 @@
 #include "gpe.h"
 #include "base/set.h"
 
-struct gpe_msg;
 struct gpe_ctx;
 struct gpe_stage;
 struct gpe_vec;

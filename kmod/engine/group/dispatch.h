@@ -3,7 +3,6 @@
 #ifndef GPE_GROUP_DISPATCH_H
 #define GPE_GROUP_DISPATCH_H
 
-#include "gpe.h"
 #include "base/ctx.h"
 #include "stream/region.h"
 

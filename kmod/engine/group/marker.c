@@ -16,7 +16,6 @@
 #include "wire/value.h"
 #include "stream/region.h"
 #include "stream/send.h"
-#include "group/credit.h"
 #include "group/stage.h"
 #include "group/table.h"
 

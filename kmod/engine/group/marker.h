@@ -3,7 +3,6 @@
 #ifndef GPE_GROUP_MARKER_H
 #define GPE_GROUP_MARKER_H
 
-#include "gpe.h"
 #include "base/ctx.h"
 
 struct gpe_group;

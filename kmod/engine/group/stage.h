@@ -10,9 +10,6 @@
 #include "base/set.h"
 #include "group/marker.h"
 
-struct gpe_group;
-struct gpe_region;
-struct gpe_ctx;
 struct gpe_lossy_seq;
 
 /* Per-sender state of a stage. Positions are sequence numbers in the sender's stream. */

@@ -11,7 +11,6 @@
 #include "group/marker.h"
 
 struct gpe_xfer_group;
-struct gpe_region;
 struct gpe_unread;
 
 /*

@@ -5,7 +5,6 @@
 
 #include "gpe.h"
 
-struct gpe_local;
 struct gpe_stage;
 struct gpe_version;
 struct gpe_xfer_group;

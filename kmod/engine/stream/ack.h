@@ -3,7 +3,6 @@
 #ifndef GPE_STREAM_ACK_H
 #define GPE_STREAM_ACK_H
 
-#include "gpe.h"
 #include "base/set.h"
 
 struct gpe_pkt;

@@ -3,7 +3,6 @@
 #ifndef GPE_STREAM_PACE_H
 #define GPE_STREAM_PACE_H
 
-#include "gpe.h"
 #include "base/ctx.h"
 
 struct gpe_pkt;

@@ -3,12 +3,10 @@
 #ifndef GPE_STREAM_RECEIVE_H
 #define GPE_STREAM_RECEIVE_H
 
-#include "gpe.h"
 #include "base/epoch.h"
 
 struct gpe_pkt;
 struct gpe_region;
-struct gpe_ctx;
 
 void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt);

@@ -6,7 +6,6 @@
 #ifndef GPE_STREAM_REGION_H
 #define GPE_STREAM_REGION_H
 
-#include "gpe.h"
 #include "base/epoch.h"
 #include "base/ctx.h"
 

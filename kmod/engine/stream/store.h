@@ -3,13 +3,11 @@
 #ifndef GPE_STREAM_STORE_H
 #define GPE_STREAM_STORE_H
 
-#include "gpe.h"
 #include "base/msg.h"
 #include "stream/region.h"
 
 struct gpe_item;
 struct gpe_range;
-struct gpe_ctx;
 
 static inline struct gpe_msg *gpe_msg_first(const struct gpe_stream *s)
 {

@@ -3,7 +3,6 @@
 #ifndef GPE_WIRE_CONTROL_H
 #define GPE_WIRE_CONTROL_H
 
-#include "gpe.h"
 #include "wire/packet.h"
 
 /* Sizes of a heartbeat, of each node that it lists, and of a Paxos message. */

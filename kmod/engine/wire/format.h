@@ -6,7 +6,6 @@
 #ifndef GPE_WIRE_FORMAT_H
 #define GPE_WIRE_FORMAT_H
 
-#include "gpe.h"
 #include "base/epoch.h"
 #include "wire/set.h"
 

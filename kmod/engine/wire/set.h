@@ -6,7 +6,6 @@
 #ifndef GPE_WIRE_SET_H
 #define GPE_WIRE_SET_H
 
-#include "gpe.h"
 #include "base/set.h"
 
 struct gpe_w_set {

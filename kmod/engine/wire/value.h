@@ -7,7 +7,6 @@
 #ifndef GPE_WIRE_VALUE_H
 #define GPE_WIRE_VALUE_H
 
-#include "gpe.h"
 #include "base/epoch.h"
 #include "wire/packet.h"
 
