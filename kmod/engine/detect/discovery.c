@@ -47,7 +47,7 @@ void gpe_discovery_tick(struct gpe_node *node)
 	node->detect->due[GPE_TX_HELLO] = 1;
 }
 
-/* Return true if @path is the best path to a node of the view. */
+/* Return true if @p is the best path to a node of the view. */
 static bool gpe_discovery_needed(const struct gpe_node *node,
 				 const struct gpe_path *p)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Path table: lookup by node, and identification of the node on each path. */
+/* Path table: lookup, identification of the node on each path, flap damping. */
 #include "detect/path.h"
 #include "base/epoch.h"
 #include "base/node.h"

@@ -139,7 +139,6 @@ u64 gpe_paths_up(const struct gpe_node *node);
 struct gpe_set gpe_detect_suspects(const struct gpe_node *node);
 /* Recompute the rank on each path, and the best path to each rank. */
 void gpe_path_update_ranks(struct gpe_node *node);
-/* Return the mask of all paths to the given incarnation. */
 u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc);
 bool gpe_paths_have_id(const struct gpe_node *node, u64 paths, u32 id);
 /* Return the best path to the given incarnation, or GPE_NO_PATH. */

@@ -39,7 +39,6 @@ static inline bool gpe_credit_is_self(const struct gpe_ctx *ctx,
 	return cr->id == ctx->cfg.id && cr->inc == ctx->inc;
 }
 
-/* Queue a credit update to the node of @cr. */
 void gpe_credit_queue_update(struct gpe_ctx *ctx, struct gpe_credit *cr);
 /* Wake the blocked senders of @grp, if there are any. */
 void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp);

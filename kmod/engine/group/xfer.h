@@ -67,13 +67,11 @@ struct gpe_xfer_group *gpe_xfer_group_get(struct gpe_group *grp);
 void gpe_xfer_group_free(struct gpe_ctx *ctx, struct gpe_group *grp);
 void gpe_xfer_req_free(struct gpe_ctx *ctx, struct gpe_xfer_req *xreq);
 void gpe_xfer_reqs_free(struct gpe_ctx *ctx, struct gpe_xfer_group *xfer);
-/* Return the replica with address @addr, or NULL. */
 struct gpe_replica *gpe_replica_find(const struct gpe_xfer_group *xfer,
 				     const struct gpe_addr *addr);
 /* Find or create the replica with address @addr. NULL if out of memory. */
 struct gpe_replica *gpe_replica_get(struct gpe_xfer_group *xfer,
 				    const struct gpe_addr *addr);
-/* Remove the replicas among the @n members at @m. */
 void gpe_replicas_remove(struct gpe_group *grp, const struct gpe_member *m,
 			 u32 n);
 /* Create the replicas that the validated @entry needs. Return 0 or -ENOMEM. */

@@ -218,7 +218,6 @@ static inline const u8 *gpe_log_ident(const struct gpe_log_entry *log,
 
 /* Decode and validate the body of CREDIT. Return as gpe_wire_decode() does. */
 int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt);
-/* Return true if the content of a control item is well formed. */
 bool gpe_item_check(u8 type, const u8 *inl, u32 len);
 bool gpe_name_ok(const u8 *p, u32 len);
 /* Validate properties; required before gpe_props_decode(). */
