@@ -469,7 +469,7 @@ bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u64 inc,
 {
 	u8 *p = gpe_control_begin(&node->ctx, gpe_path_bit(node, to),
 				  GPE_PK_PROBE, inc);
-	u64 nonce = ((node->ctx.now & ~1ULL) | !!pad) ^ to->salt;
+	u64 nonce = ((node->ctx.now & ~1ULL) + !!pad) ^ to->salt;
 
 	if (!p)
 		return false;
