@@ -74,7 +74,7 @@ static int gsk_group_snapshot(struct gsk_dev *gd, struct gsk_group_snapshot *s)
 	{                                                                    \
 		struct gsk_group_snapshot s;                                 \
 		int err = gsk_group_snapshot(to_gsk_dev(dev), &s);           \
-                                                                             \
+									     \
 		return err ?: sysfs_emit(buf, fmt "\n", __VA_ARGS__);        \
 	}                                                                    \
 	static DEVICE_ATTR_RO(name)

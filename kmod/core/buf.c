@@ -21,7 +21,7 @@
 #define GSK_GFP_USER (GFP_KERNEL | __GFP_NOWARN | __GFP_RETRY_MAYFAIL)
 #define GSK_GFP_RX (GFP_ATOMIC | __GFP_NOWARN)
 /* Pages of a large payload that are allocated together, if that needs no reclaim. */
-#define GSK_BUF_BATCH (1U << PAGE_ALLOC_COSTLY_ORDER)
+#define GSK_BUF_BATCH BIT(PAGE_ALLOC_COSTLY_ORDER)
 
 /**
  * struct gsk_buf - a payload buffer

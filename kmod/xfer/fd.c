@@ -450,7 +450,7 @@ int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 	memcpy(xsk->name, gsk->grp->name, sizeof(xsk->name));
 	spin_lock_bh(&gsk->gn->lock);
 	/* After a reader has stalled this donor, see gsk_slow_charge_reader(). */
-	if (!to_reader || get_jiffies_64() >= gsk->slow.readers_from)
+	if (!to_reader || !time_is_after_jiffies64(gsk->slow.readers_from))
 		xsk->held = gsk_user_hold(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
 	if (!xsk->held)

@@ -101,7 +101,7 @@ struct gpe_opening {
 	struct gpe_order_end {
 		struct gpe_region_id region;
 		u64 seq;
-	} * recs;
+	} *recs;
 };
 
 /* Last result of gpe_rank_cached(); adjacent members often share a node. */
