@@ -45,6 +45,8 @@ retry() {
 		}
 		case $out in
 		*emory* | *'buffer space'* | *'cannot open a UDP'*) continue ;;
+		# UDP reports a failure of reuseport_alloc() as EADDRINUSE.
+		*'UDP port is in use'*) continue ;;
 		*'already exists'* | *'no such bearer'*) [ "$i" = 1 ] || return 0 ;;
 		esac
 		break
