@@ -271,8 +271,10 @@ realtime_hogs() { # the module's worker runs only during real-time throttling
 	local h n=$((2000 / scale))
 	three_join hogs -s
 	member 2 s hogs -s -z '100 1000' -r $n
+	# Under PREEMPT_RT the hogs also starve the kernel's timer and RCU threads, so this
+	# shell may not wake up: they must end by themselves.
 	for h in 1 2; do
-		chrt -f 50 sh -c 'while :; do :; done' &
+		chrt -f 50 sh -c 'ulimit -t 8; while :; do :; done' &
 		pid[hog$h]=$!
 	done
 	wait_for 30 received b $((n / 2))
