@@ -17,7 +17,8 @@
  *   view       m g view self members joined? left?   members by rank
  *   state      m view sum                      state at the start of the view
  *   donor      m view                          m is asked to donate that state
- *   suspended  resumed  m view?
+ *   suspended  m view?
+ *   resumed    m view? missed?                 false: m has missed nothing
  *   left  evicted  m view?
  *   crash      m                               last event of m
  *   end        m                               m is present at the end
@@ -81,6 +82,7 @@ struct hist_epoch {
  * struct hist_line - a parsed line
  * @event: enum hist_event
  * @unknown: the message was refused, but may have been sent
+ * @continued: the member has resumed, and was told that it has missed nothing
  * @member: number of the member; unused for an epoch
  * @id: number of the message
  * @next: the member's next line, or 0
@@ -88,6 +90,7 @@ struct hist_epoch {
 struct hist_line {
 	u8 event;
 	bool unknown;
+	bool continued;
 	u32 member;
 	u32 id;
 	u32 next;

@@ -121,6 +121,8 @@ static void feed_line(struct feeder *p, u32 at, bool early)
 		checker_suspended(p->ck, cur->m);
 		break;
 	case HIST_RESUMED:
+		if (line->continued)
+			checker_continued(cur->m);
 		checker_resumed(p->ck, cur->m);
 		break;
 	default: /* fed at the end, or not at all */

@@ -318,6 +318,12 @@ static void read_note(struct reader *r)
 		vid(r, "view");
 }
 
+static void read_resumed(struct reader *r)
+{
+	read_note(r);
+	r->line->continued = has(r, "missed") && !flag(r, "missed");
+}
+
 /*
  * Parse a member's final event. A killed process cannot write it, so another
  * process may, at any point of the history.
@@ -384,7 +390,7 @@ static const struct {
 	[HIST_STATE] = { "state", read_state },
 	[HIST_DONOR] = { "donor", read_state },
 	[HIST_SUSPENDED] = { "suspended", read_note },
-	[HIST_RESUMED] = { "resumed", read_note },
+	[HIST_RESUMED] = { "resumed", read_resumed },
 	[HIST_LEFT] = { "left", read_exit },
 	[HIST_EVICTED] = { "evicted", read_exit },
 	[HIST_CRASH] = { "crash", read_exit },

@@ -164,6 +164,21 @@ expect 'a leave of a member that was not there is found' 1 "$ghost" "$tmp/diff"
 with_diff '"1:ab:5"' '"2:cd:6"'
 expect 'a join of a member that was there is found' 1 "$ghost" "$tmp/diff"
 
+# with_suspension KEYS: b is suspended, resumes with these keys, and installs the next view
+# without having delivered the message.
+with_suspension() {
+	{
+		good | grep -v '"deliver","m":"b"'
+		printf '{"e":"suspended","m":"b"}\n{"e":"resumed","m":"b"%s}\n' "$1"
+		good | sed -n '/"e":"view"/s/7\.1/7.2/p'
+	} >"$tmp/resumed"
+}
+with_suspension ''
+expect 'a suspended member may miss a message' 0 ' 0 viol' "$tmp/resumed"
+with_suspension ',"missed":false'
+expect 'a member that resumes without a loss must not miss a message' 1 \
+	'^V2: .*message one' "$tmp/resumed"
+
 # The simulator checks a run as it goes, and build/checker checks its history
 # afterwards. Both must reach the same verdict.
 "$sim" --seeds 20 --first 501 --history "$tmp/h" >"$tmp/out" 2>&1 &&
@@ -174,10 +189,14 @@ result $? '20 correct histories of the simulator have no violation'
 for mutant in VIEW_RANKS_DIFFER MARKERS_IGNORED FRAGS_SWAPPED WRONG_VIEW_STAMP FIFO_OVERTAKE \
 	VCLOCK_IGNORED TOTAL_UNSEQUENCED NO_QUORUM; do
 	rm -rf "$tmp/h"
-	"$mutants" --mutant "$mutant" --seeds 10 --history "$tmp/h" >"$tmp/seeds"
-	# A history does not show missed deadlines (V11) or application state (V12).
+	# A run ends at its first violation. Without a quorum, that is mostly V15.
+	seeds=10
+	[ "$mutant" != NO_QUORUM ] || seeds=60
+	"$mutants" --mutant "$mutant" --seeds $seeds --history "$tmp/h" >"$tmp/seeds"
+	# A history does not show missed deadlines (V11), application state (V12), or
+	# the order in time of events at different members (V15).
 	sed -nE 's/^seed ([0-9]+): (V[0-9]+) violated.*/\1 \2/p' "$tmp/seeds" |
-		grep -v ' V1[12]$' >"$tmp/bad"
+		grep -v ' V1[125]$' >"$tmp/bad"
 	rc=0
 	[ -s "$tmp/bad" ] || rc=1
 	cp "$tmp/seeds" "$tmp/out"

@@ -273,18 +273,24 @@ void check_nodes(struct sim_member *m, const struct gpe_nodes *nodes)
 	S.check->place[S.check->n_places++ % PLACES] = at;
 }
 
-void check_resumed(struct sim_member *m)
+static void resume(struct sim_member *m, bool missed)
 {
 	m->suspended = false;
-	note(m, "resumed", "%s", "");
+	note(m, "resumed", ",\"missed\":%s", missed ? "true" : "false");
+	if (!missed)
+		checker_continued(m->m);
 	checker_resumed(S.check->checker, m->m);
+}
+
+void check_resumed(struct sim_member *m)
+{
+	resume(m, true);
 }
 
 void check_continued(struct sim_member *m)
 {
 	sim_trace_group(m->group, "%s resumes", m->name);
-	checker_continued(m->m);
-	check_resumed(m);
+	resume(m, false);
 }
 
 /*
