@@ -101,7 +101,9 @@ static void formation_oversized(void)
 /*
  * Node 2 is included in a formation, and misses its decision. It accepts a
  * later formation, whose other nodes crash. It must not enter the first one,
- * which has no quorum without it.
+ * which has no quorum without it. Nodes 0 and 1 pause meanwhile, because node 2
+ * accepts no formation while it hears a quorate view. A partition would suspend
+ * them, and they would then help to decide the later formation.
  */
 static void two_formations(void)
 {
@@ -114,16 +116,18 @@ static void two_formations(void)
 	start(first | bit(2) | bit(3));
 	await_epoch(1, 0, FORM_MS + BOUND_MS);
 	crash(bit(3));
+	pause_nodes(first, FORM_MS + BOUND_MS);
 	cut(first, second, true);
 	cut(second, first, true);
-	for (i = 2; i < 5; i++) {
-		tap(i, 3, GPE_PK_ACCEPTED, SIM_DROP);
-		tap(i, 4, GPE_PK_ACCEPTED, SIM_DROP);
-	}
+	tap(3, 2, GPE_PK_ACCEPTED, SIM_DROP);
+	tap(4, 2, GPE_PK_ACCEPTED, SIM_DROP);
 	start(second);
-	await_sent(2, 3, GPE_PK_ACCEPTED, FORM_MS + 2 * BOUND_MS);
+	await_sent(3, 2, GPE_PK_ACCEPTED, FORM_MS + BOUND_MS);
+	if (!S.failed && !n_sent(3, 2, GPE_PK_ACCEPTED))
+		fail("V11", "node 2 should propose a second formation");
 	crash(second);
 	tap_end();
+	run_ms(FORM_MS + BOUND_MS);
 	expect_view(first | bit(2),
 		    2 * BOUND_MS + 2 * GPE_BACKOFF_MAX_NS / SIM_MS,
 		    "the three that are left should form a cluster");
