@@ -153,6 +153,66 @@ static void network_failover(void)
 	heal(0);
 }
 
+/* Check that a black hole causes only a bounded number of retransmissions. */
+static void check_retransmits(u64 retransmits, u64 items)
+{
+	sim_trace("-- %llu items, %llu retransmissions", items, retransmits);
+	if (!S.failed && retransmits > 1000 + items / 4)
+		sim_violation("retransmits",
+			      "%llu retransmissions for %llu items",
+			      retransmits, items);
+}
+
+/* A link drops large datagrams. The path MTU is clamped, and messages arrive. */
+static void pmtu_black_hole(void)
+{
+	u32 a = sim_rand(S.n_nodes), b = (a + 1) % S.n_nodes;
+	struct baseline base;
+	u64 total, items, retransmits;
+
+	S.mix.big = 300;
+	form_cluster();
+	base = take_baseline(all());
+	items = counter_sum(all(), GPE_CNT_TX_ITEMS);
+	retransmits = counter_sum(all(), GPE_CNT_TX_RETRANSMITS);
+	S.link[a][b].pmtu =
+		GPE_PMTU_BASE + sim_rand(S.link[a][b].mtu - GPE_PMTU_BASE);
+	sim_trace("-- from %u to %u datagrams above %u bytes are lost", a, b,
+		  S.link[a][b].pmtu);
+	run_ms(6000);
+	S.working = false;
+	run_ms(3000);
+	total = counter_sum(all(), GPE_CNT_TX_RETRANSMITS);
+	run_ms(2000);
+	if (!S.failed && counter_sum(all(), GPE_CNT_TX_RETRANSMITS) != total) {
+		fail("V11", "large messages never arrive");
+		check_unsettled();
+	}
+	if (S.link[a][b].mtu < GPE_PMTU_BASE)
+		sim_violation("disruption", "the path MTU is clamped too far");
+	check_retransmits(total - retransmits,
+			  counter_sum(all(), GPE_CNT_TX_ITEMS) - items);
+	expect_at_most(&base, 0, 0, "a link that loses large datagrams");
+}
+
+/* A clamp stays while the link drops large datagrams, and is lifted afterwards. */
+static void pmtu_raise(void)
+{
+	u32 raise_ms = GPE_PMTU_RAISE_NS / SIM_MS;
+	struct sim_link *l = &S.link[0][1];
+
+	form_quiet_cluster();
+	l->pmtu = 1300;
+	run_ms(6000 + raise_ms);
+	if (!S.failed && (l->mtu != GPE_PMTU_BASE ||
+			  counter_sum(all(), GPE_CNT_PMTU_CLAMPED) != 1))
+		fail("disruption", "the path MTU should be clamped once");
+	l->pmtu = 0;
+	run_ms(raise_ms);
+	if (!S.failed && l->mtu == GPE_PMTU_BASE)
+		fail("disruption", "the clamp should be lifted");
+}
+
 const struct sim_scenario sim_scenarios_failover[] = {
 	{ "data-lost", "a link drops all DATA", 3, 7, data_lost },
 	{ "ack-lost", "a link drops all ACKs", 3, 7, ack_lost },
@@ -161,5 +221,9 @@ const struct sim_scenario sim_scenarios_failover[] = {
 	{ "policer", "a link drops DATA above a rate", 2, 5, policer },
 	{ "network-failover", "each of several networks fails in turn", 2, 7,
 	  network_failover },
+	{ "pmtu-black-hole", "a link drops large datagrams", 2, 5,
+	  pmtu_black_hole },
+	{ "pmtu-raise", "a link carries large datagrams again", 2, 2,
+	  pmtu_raise },
 	{ 0 }
 };
