@@ -488,7 +488,8 @@ void gpe_proposer_rx_promise(struct gpe_node *node, u8 path,
 	voter->cuts = pr.cuts;
 	voter->n_cut = pr.n_cut;
 	proposer->epoch = max(proposer->epoch, pr.epoch);
-	if (gpe_ballot_cmp(&pr.accepted, &proposer->top.accepted) > 0)
+	if (pr.value_len &&
+	    gpe_ballot_cmp(&pr.accepted, &proposer->top.accepted) > 0)
 		proposer->top = pr;
 	proposer->progress_ns = node->ctx.now;
 	gpe_prepare_check(node);
