@@ -297,6 +297,8 @@ void gsk_members_evict(struct gsk_net *gn)
 		done = gsk &&
 		       (!gsk->xfer.needs_state || gsk_queue_discard(gsk)) &&
 		       (!gsk->gone || gsk_queue_release(gsk));
+		if (done && gsk->gone)
+			gsk_queue_set_error(gsk);
 		if (done)
 			list_del_init(&gsk->evict_node);
 		submit = done && gsk_member_evict_event(gsk, &ev);
