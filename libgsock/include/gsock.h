@@ -104,7 +104,7 @@ int gsock_set_events(int fd, unsigned int mask);
  * Request the signal sig when the socket is suspended, which is before other nodes
  * continue without it; 0 requests none. The signal goes to the socket's owner
  * (F_SETOWN). If there is none, the calling process becomes the owner. -EINVAL:
- * no such signal.
+ * no such signal. -EPERM: another user has set the owner.
  */
 int gsock_set_suspend_signal(int fd, int sig);
 /*
@@ -299,7 +299,8 @@ void gsock_rx_free(struct gsock_rx *rx);
  * Receive the next message or event into rx. flags is a mask of MSG_DONTWAIT and
  * MSG_PEEK. Return GSOCK_MESSAGE, GSOCK_EVENT, or GSOCK_END (0) if the member has
  * left and its queue is empty. -EAGAIN: the call would block. -ECONNRESET: the
- * member was evicted and its queue is empty. After a refused join, return the
+ * member was evicted and its queue is empty. -EADDRINUSE: during a partition,
+ * another user has created a group of this name. After a refused join, return the
  * same error as gsock_join_wait().
  */
 int gsock_recv(int fd, struct gsock_rx *rx, int flags);
@@ -362,7 +363,8 @@ int gsock_set_state(int fd, const struct group_state *state);
  * blocking and close-on-exec, and which the caller closes. A donor may pass it to
  * a child process. After any failure of a transfer the recipient gets another
  * event. -EINVAL: no such event was read. -ECONNABORTED: the transfer has already
- * failed. -EDQUOT: the user's memory limit is reached.
+ * failed, or this donor refuses read-only recipients after a stall. -EDQUOT: the
+ * user's memory limit is reached.
  */
 int gsock_state_accept(int fd);
 /*
@@ -547,9 +549,10 @@ int gsock_set_num(struct gsock_set *set, int attr, uint64_t value);
 int gsock_set_str(struct gsock_set *set, int attr, const char *value);
 /*
  * Apply all settings in the set, or none. The caller still owns the set.
- * -ERANGE, -EINVAL, -EBUSY: gsock_error_attr() returns the offending setting.
- * -EDEADLK: the node view would lose its quorum. -EPERM, also from the following
- * functions: the caller lacks CAP_NET_ADMIN.
+ * -ERANGE, -EOVERFLOW, -EINVAL, -EBUSY: gsock_error_attr() returns the offending
+ * setting. -EDEADLK: the node view would lose its quorum. -ENOLINK: the node has no
+ * quorum, and the change could give it a second one. -EPERM, also from the
+ * following functions: the caller lacks CAP_NET_ADMIN.
  */
 int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set);
 /*

@@ -37,7 +37,7 @@
 #define GROUP_TO_MAX		64	 /* entries in GROUP_CMSG_TO */
 #define GROUP_QUERIES_MAX	64	 /* outstanding queries of a socket */
 #define GROUP_RECIPIENTS_MAX	64	 /* concurrent state transfers of a donor */
-#define GROUP_HINT_LEN 24 /* bytes in group_state.hint */
+#define GROUP_HINT_LEN		24	 /* bytes in group_state.hint */
 #define GROUP_DEADLOCK_MS	2000	 /* time until a send fails with EDEADLK */
 #define GROUP_XFER_ACCEPT_MS	10000	 /* time to accept() a state transfer */
 
@@ -68,11 +68,11 @@ struct sockaddr_group {
 #define GROUP_LABEL	8	/* string; set before bind() */
 #define GROUP_IDENTITY	9	/* get: struct group_identity */
 #define GROUP_NODES	10	/* get: struct group_nodes, struct group_node[] */
-#define GROUP_STATE 11 /* set: struct group_state */
+#define GROUP_STATE	11	/* set: struct group_state */
 #define GROUP_FLUSH	12	/* set: wait for stability; int: timeout in ms, or -1 */
 #define GROUP_OWNER	13	/* struct group_owner */
 #define GROUP_PASSCRED	14	/* int: receive SCM_CREDENTIALS */
-#define GROUP_SUSPEND_SIGNAL 15	/* int: signal to send on suspension, or 0 */
+#define GROUP_SUSPEND_SIGNAL	15	/* int: signal to send on suspension, or 0 */
 #define GROUP_CANCEL	16	/* set: end a query now; __u32: its id */
 
 /* Control messages, level SOL_GROUP */
@@ -88,8 +88,7 @@ struct sockaddr_group {
 #define GROUP_ORDER_FIFO	1	/* in the order of each sender */
 #define GROUP_ORDER_CAUSAL	2	/* after all that the sender had received */
 #define GROUP_ORDER_TOTAL	3	/* in the same order at all members */
-#define GROUP_ORDER_SAFE \
-	4 /* total order, once all nodes with members have it */
+#define GROUP_ORDER_SAFE	4	/* total order, once all nodes with members have it */
 #define GROUP_ORDER_LOSSY	5	/* best effort: never retransmitted */
 
 /*
@@ -213,14 +212,13 @@ struct group_nodes {
 #define GROUP_RESUMED_REJOINED	3	/* excluded and rejoined; messages were missed */
 
 /* group_event.state */
-#define GROUP_STATE_NONE 1 /* this member founds a new state */
-#define GROUP_STATE_RECIPIENT 2 /* accept(), read, shutdown(SHUT_RD) */
-#define GROUP_STATE_WAIT 3 /* waiting for absent nodes or for a donor */
+#define GROUP_STATE_NONE	1	/* this member founds a new state */
+#define GROUP_STATE_RECIPIENT	2	/* accept(), read, shutdown(SHUT_RD) */
+#define GROUP_STATE_WAIT	3	/* waiting for absent nodes or for a donor */
 #define GROUP_STATE_DONOR	4	/* accept() and write the snapshot */
 #define GROUP_STATE_LOST	5	/* the queue was discarded (GROUP_SLOW_RESYNC) */
-#define GROUP_STATE_KEEP 6 /* the group resumes from this member's state */
-#define GROUP_STATE_CONFLICT \
-	7 /* this member's state has diverged from the group's */
+#define GROUP_STATE_KEEP	6	/* the group resumes from this member's state */
+#define GROUP_STATE_CONFLICT	7	/* this member's state has diverged from the group's */
 
 /*
  * Header of an event record. Fields that do not apply to the type are 0.
@@ -253,10 +251,9 @@ struct group_event {
  */
 #define GROUP_XFER_RECEIVE	0x100	/* request the state after joining */
 #define GROUP_XFER_DONATE	0x200	/* likewise, and donate it to later members */
-#define GROUP_XFER_FORCE \
-	0x400 /* resume or found without waiting for absent nodes */
-#define GROUP_XFER_EXISTING 0x800 /* never found a new state */
-#define GROUP_XFER_DISCARD 0x1000 /* once: give up this member's old state */
+#define GROUP_XFER_FORCE	0x400	/* resume or found without waiting for absent nodes */
+#define GROUP_XFER_EXISTING	0x800	/* never found a new state */
+#define GROUP_XFER_DISCARD	0x1000	/* once: give up this member's old state */
 
 /*
  * Participation in state transfer. After bind(), GROUP_XFER_RECEIVE and
@@ -308,7 +305,7 @@ struct group_status {
 	__u32	queued;			/* unread records */
 	__u32	own_bytes;		/* unread own messages, against GROUP_OWN_MAX */
 	__aligned_u64 queued_bytes;	/* other unread records: length + 256 each */
-	__aligned_u64 limit_bytes;	/* queued_bytes at which senders block */
+	__aligned_u64 limit_bytes;	/* limit of queued_bytes; see SO_RCVBUF */
 	__aligned_u64 sent;		/* messages sent */
 	__aligned_u64 received;		/* messages read */
 	__aligned_u64 filtered;		/* messages dropped by the socket filter */
