@@ -418,9 +418,11 @@ static void handle_view(struct slot *s)
 static void log_view_event(struct slot *s, const char *event)
 {
 	const struct group_event *ev = gsock_rx_event(me.rx);
+	bool continued = ev->type == GROUP_EV_RESUMED &&
+			 ev->resumed != GROUP_RESUMED_REJOINED;
 
-	log_event(s, event, ",\"view\":\"%llu.%llu\"", ev->view.epoch,
-		  ev->view.seq);
+	log_event(s, event, ",\"view\":\"%llu.%llu\"%s", ev->view.epoch,
+		  ev->view.seq, continued ? ",\"missed\":false" : "");
 }
 
 static void handle_event(struct slot *s)
