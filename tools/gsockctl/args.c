@@ -93,7 +93,11 @@ int kernel_error(const struct cmd *cmd, const struct gsock_ctx *ctx, int err)
 	error_prefix(cmd);
 	if (*attr)
 		fprintf(stderr, "%s: ", attr);
-	fprintf(stderr, "%s\n", *text ? text : strerror(-err));
+	/* For these errors the kernel's text names only the step that failed. */
+	if (*text && (err == -ENOMEM || err == -ENOBUFS))
+		fprintf(stderr, "%s: %s\n", text, strerror(-err));
+	else
+		fprintf(stderr, "%s\n", *text ? text : strerror(-err));
 	return cmd->status ? STATUS_UNKNOWN : EXIT_REFUSED;
 }
 
