@@ -219,9 +219,6 @@ scenarios() {
 	! never_failed gpe_cut_set || out_of_order_cut
 	! never_failed gsk_udp_send || { vary_mtu; pmtu_black_hole; }
 	! never_failed gsk_reserve_work || api_tour large
-	# Only a user other than root has a quota.
-	! never_failed gsk_quota_get ||
-		quietly setpriv --reuid 1000 gsockctl cat quota </dev/null
 }
 
 inject_faults() {

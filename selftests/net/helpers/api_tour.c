@@ -73,6 +73,18 @@ static void replica_without_donor(void)
 		errx(1, "state event %u without a donor", ev.state);
 }
 
+/* Only a user other than root has a quota, and only a large payload has page batches. */
+static void unprivileged_large_message(void)
+{
+	static char payload[65536];
+	int fd;
+
+	MUST(seteuid(1000));
+	MUST(fd = join("quota"));
+	MUST(send(fd, payload, sizeof(payload), 0));
+	MUST(seteuid(0));
+}
+
 static int tour(void)
 {
 	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
@@ -108,6 +120,7 @@ static int tour(void)
 		MUST(send_with(a, 0, GROUP_CMSG_ORDER, &lossy, sizeof(lossy)));
 	}
 	replica_without_donor();
+	unprivileged_large_message();
 	return 0;
 }
 
