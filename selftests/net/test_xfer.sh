@@ -173,7 +173,13 @@ check 'a transfer survives a failover to that path' \
 check 'a transfer starts on that path' transfers secondary 100000
 tc qdisc del dev v1 ingress
 tc qdisc del dev v2 root
-ip -n n1 link del eth1
+first_path_up() { in_node "$1" gsockctl peer show | grep -q "10.0.0.$((3 - $1)) .* up "; }
+# Without the wait, the nodes would have no working path for a moment.
+second_link_down() {
+	wait_for 60 first_path_up 1 && wait_for 60 first_path_up 2 &&
+		ip -n n1 link del eth1 && transfers back 100000
+}
+check 'a transfer starts after the second path has gone' in_one_epoch second_link_down
 
 # The first member sends a message for each one that it receives, so a message is always
 # in flight while the others join.
