@@ -5,14 +5,14 @@
 JSON_CFLAGS = $(shell pkg-config --cflags json-c)
 JSON_LIBS = $(shell pkg-config --libs json-c)
 gsockctl_obj := $(call objects,$(B)/obj/tools, \
-	$(wildcard tools/gsockctl/*.c tools/gsockctl/*/*.c))
+	$(wildcard tools/common/*.c tools/gsockctl/*.c tools/gsockctl/*/*.c))
 example_bin := $(patsubst tools/examples/%.c,$(B)/bin/%,$(wildcard tools/examples/*.c))
 
 tools: $(B)/bin/gsockctl ### build gsockctl
 examples: $(example_bin) ### build tools/examples into build/bin
 
 $(foreach dir,tools examples,$(eval $(call compile_rule,$(B)/obj/$(dir), \
-	$$(CC) $$(CFLAGS) $(WARN) $(LIB_INC) -Itools/gsockctl $$(JSON_CFLAGS), \
+	$$(CC) $$(CFLAGS) $(WARN) $(LIB_INC) -Itools/common -Itools/gsockctl $$(JSON_CFLAGS), \
 	$(B)/deps-build.stamp)))
 
 $(B)/bin/gsockctl: $(gsockctl_obj) $(B)/lib/libgsock.a

@@ -35,8 +35,8 @@ for f in "${glue[@]}"; do
 	case $f in kmod/node/run.c) ;; *) not_run+=("$f") ;; esac
 	case $f in kmod/transport/udp_*) ;; *) not_udp+=("$f") ;; esac
 done
-gsockctl=(tools/gsockctl/*.[ch] tools/gsockctl/*/*.[ch])
-outside=(uapi/linux/*.h libgsock/*/*.[ch] "${gsockctl[@]}")
+commands=(tools/{common,gsock,gsockctl}/{,*/}*.[ch])
+outside=(uapi/linux/*.h libgsock/*/*.[ch] "${commands[@]}")
 
 hits=$(grep -nE '^#include' "${engine_inner[@]}" |
 	grep -vE "\"(gpe[a-z_]*|($parts)/[a-z_]*)\.h\"")
@@ -74,7 +74,7 @@ done
 forbid 'user space includes nothing of kmod' \
 	'#include .*(kmod|engine|gpe)' "${outside[@]}"
 forbid 'the tools use netlink only through the library' \
-	'#include <netlink/' "${gsockctl[@]}"
+	'#include <netlink/' "${commands[@]}"
 forbid 'nothing includes the selftests' '#include .*selftests' \
 	"${glue[@]}" "${outside[@]}"
 [ $bad = 0 ] && echo 'includes: ok'

@@ -106,7 +106,7 @@ json_names() {
 			bad=1
 		}
 	done < <(grep -ohE '(\{ "[a-z_]+", GSOCK_A_[A-Z_]+, FIELD|\(obj, "[a-z_]+")' \
-		tools/gsockctl/**/*.c | cut -d '"' -f 2 | sort -u)
+		tools/{common,gsockctl}/**/*.c | cut -d '"' -f 2 | sort -u)
 	return "$bad"
 }
 

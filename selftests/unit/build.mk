@@ -2,7 +2,8 @@
 # Unit tests: selftests/unit/DIR/test_FILE.c becomes $(B)/unit/DIR/test_FILE.
 .PHONY: unit coverage
 
-UNIT_INC := $(ENGINE_INC) $(addprefix -Iselftests/,unit sim checker) -Itools/gsockctl $(LIB_INC)
+UNIT_INC := $(ENGINE_INC) $(addprefix -Iselftests/,unit sim checker) $(LIB_INC) \
+	-Itools/common -Itools/gsockctl
 unit_src := $(wildcard selftests/unit/*/test_*.c)
 unit_lib_src := $(wildcard selftests/unit/lib/*.c) $(host_src)
 unit_bin := $(unit_src:selftests/unit/%.c=$(B)/unit/%)

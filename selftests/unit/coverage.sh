@@ -13,7 +13,7 @@ seeds=${2:-0}
 least=${3:-0}
 top=$PWD
 inc="-Iselftests -Iselftests/shim -Ikmod/engine -Iuapi -Iselftests/unit -Iselftests/sim -Iselftests/checker"
-inc="$inc -Itools/gsockctl -Ilibgsock/include"
+inc="$inc -Itools/common -Itools/gsockctl -Ilibgsock/include"
 
 rm -rf "$out"
 mkdir -p "$out/unit"

@@ -7,14 +7,6 @@
 #include <string.h>
 #include "args.h"
 
-void *check_alloc(void *p)
-{
-	if (p)
-		return p;
-	fputs("gsockctl: out of memory\n", stderr);
-	exit(EXIT_REFUSED);
-}
-
 static void error_prefix(const struct cmd *cmd)
 {
 	fputs("gsockctl: ", stderr);

@@ -4,6 +4,7 @@
 #define GSOCKCTL_ARGS_H
 
 #include "gsockctl.h"
+#include "output.h"
 
 /* A keyword that is followed by a value, such as "port" in "port 7018". */
 struct keyword {
@@ -45,8 +46,5 @@ int args_bool(const struct cmd *cmd, const char *word, const char *text,
 /* Check that there are @min to @max arguments. @what names a missing one. */
 int args_count(const struct cmd *cmd, int min, int max, const char *what);
 int open_ctx(const struct cmd *cmd, struct gsock_ctx **ctx);
-
-/* Return @p, or exit with "out of memory" if it is NULL. */
-void *check_alloc(void *p);
 
 #endif /* GSOCKCTL_ARGS_H */

@@ -3,7 +3,7 @@
  * Types shared by all of gsockctl.
  *
  *	main.c, commands.c	command line; table of nouns and verbs
- *	args.c, addr.c, parse.c	arguments and error messages
+ *	args.c, addr.c		arguments and error messages
  *	print.c, names.c	output
  *	conf.c			model of the configuration, for batch files
  *	cmd/			one file per noun

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Output formatting: text tables and JSON. */
+/* Formatting of netlink records, as text and as JSON. */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <inttypes.h>
@@ -42,15 +42,6 @@ const char *bearer_state_name(uint64_t state)
 
 	return state < sizeof(names) / sizeof(names[0]) ? names[state] :
 							  "unknown";
-}
-
-const char *ago_text(uint64_t ms, char *buf)
-{
-	if (ms < 5000)
-		snprintf(buf, AGO_TEXT_MAX, "%" PRIu64 " ms", ms);
-	else
-		snprintf(buf, AGO_TEXT_MAX, "%" PRIu64 " s", ms / 1000);
-	return buf;
 }
 
 const char *process_text(unsigned int pid, char *buf)
@@ -183,19 +174,6 @@ const char *fault_text(const struct gsock_rec *fault, char *buf)
 
 /* ---- JSON ---- */
 
-struct json_object *json_id(uint64_t num)
-{
-	char buf[24];
-
-	snprintf(buf, sizeof(buf), "%" PRIu64, num);
-	return json_object_new_string(buf);
-}
-
-struct json_object *json_num(uint64_t num)
-{
-	return num > 1ULL << 53 ? json_id(num) : json_object_new_uint64(num);
-}
-
 static struct json_object *field_json(const struct gsock_rec *rec,
 				      const struct field *f)
 {
@@ -270,74 +248,7 @@ struct json_object *recs_json(const struct gsock_rec *recs,
 	return array;
 }
 
-static bool is_utf8(const unsigned char *p, size_t len)
-{
-	const unsigned char *end = p + len;
-	size_t n;
-
-	for (; p < end; p += n) {
-		n = utf8_len(p, end);
-		if (!n)
-			return false;
-	}
-	return true;
-}
-
-void json_bytes(struct json_object *obj, const void *data, size_t len)
-{
-	static const char digits[] = "0123456789abcdef";
-	const unsigned char *p = data;
-	char *hex;
-	size_t i;
-
-	if (is_utf8(p, len)) {
-		json_object_object_add(obj, "text",
-				       json_object_new_string_len(data, len));
-		return;
-	}
-	hex = check_alloc(malloc(2 * len + 1));
-	for (i = 0; i < len; i++) {
-		hex[2 * i] = digits[p[i] >> 4];
-		hex[2 * i + 1] = digits[p[i] & 15];
-	}
-	json_object_object_add(obj, "hex",
-			       json_object_new_string_len(hex, 2 * len));
-	free(hex);
-}
-
-void json_show(struct json_object *obj)
-{
-	puts(json_object_to_json_string_ext(
-		obj, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_NOSLASHESCAPE));
-	json_object_put(obj);
-}
-
-void json_line(struct json_object *obj)
-{
-	puts(json_object_to_json_string_ext(
-		obj, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
-	json_object_put(obj);
-}
-
 /* ---- text ---- */
-
-void print_safe(const void *data, size_t len)
-{
-	const unsigned char *p = data, *end = p + len;
-	size_t n;
-
-	for (; p < end; p += n) {
-		n = utf8_len(p, end);
-		/* Terminals interpret U+0080 to U+009f as control characters. */
-		if (!n || (*p < 0x20 && *p != '\t') || *p == 0x7f ||
-		    (*p == 0xc2 && p[1] < 0xa0)) {
-			printf("\\x%02x", *p);
-			n = 1;
-		} else {
-			fwrite(p, 1, n, stdout);
-		}
-	}
-}
 
 const char *addr_text(const struct gsock_rec *rec, char *buf)
 {
@@ -377,101 +288,4 @@ void recs_details(const struct gsock_rec *recs, const struct field *fields)
 		putchar('\n');
 		json_object_put(obj);
 	}
-}
-
-/* ---- tables ---- */
-
-/**
- * struct table - a text table
- * @columns: cells per row
- * @n: cells filled
- * @capacity: cells allocated
- * @cell: the cells, in row-major order
- */
-struct table {
-	unsigned int columns;
-	size_t n;
-	size_t capacity;
-	char **cell;
-};
-
-struct table *table_new(unsigned int columns)
-{
-	struct table *t = check_alloc(calloc(1, sizeof(*t)));
-
-	t->columns = columns;
-	return t;
-}
-
-void table_cell(struct table *t, const char *fmt, ...)
-{
-	va_list args;
-	int n;
-
-	if (t->n == t->capacity) {
-		t->capacity = t->capacity ? 2 * t->capacity : 64;
-		t->cell = check_alloc(
-			realloc(t->cell, t->capacity * sizeof(*t->cell)));
-	}
-	va_start(args, fmt);
-	n = vasprintf(&t->cell[t->n], fmt, args);
-	va_end(args);
-	check_alloc(n < 0 ? NULL : t->cell[t->n]);
-	t->n++;
-}
-
-void table_free(struct table *t)
-{
-	size_t i;
-
-	for (i = 0; i < t->n; i++)
-		free(t->cell[i]);
-	free(t->cell);
-	free(t);
-}
-
-/* Return true if all cells after cell @i in its row are empty. */
-static bool table_rest_empty(const struct table *t, size_t i)
-{
-	for (; (i + 1) % t->columns; i++)
-		if (*t->cell[i + 1])
-			return false;
-	return true;
-}
-
-static size_t table_width(const struct table *t, unsigned int column)
-{
-	size_t i, width = 0;
-
-	for (i = column; i < t->n; i += t->columns)
-		if (strlen(t->cell[i]) > width)
-			width = strlen(t->cell[i]);
-	return width;
-}
-
-void table_print(struct table *t)
-{
-	size_t *width = check_alloc(calloc(t->columns, sizeof(*width)));
-	size_t i, before = 0;
-
-	for (i = 0; i < t->columns; i++) {
-		width[i] = table_width(t, i);
-		before += i < t->columns - 1 ? width[i] + 2 : 0;
-	}
-	for (i = 0; i < t->n; i++) {
-		bool last = i % t->columns == t->columns - 1;
-
-		if (last && before + strlen(t->cell[i]) > COLUMNS &&
-		    i > t->columns)
-			printf("\n    %s\n", t->cell[i]);
-		else if (last)
-			puts(t->cell[i]);
-		else if (table_rest_empty(t, i))
-			fputs(t->cell[i], stdout);
-		else
-			printf("%-*s  ", (int)width[i % t->columns],
-			       t->cell[i]);
-	}
-	free(width);
-	table_free(t);
 }

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* Output formatting: text tables and JSON. */
+/* Formatting of netlink records, as text and as JSON. */
 #ifndef GSOCKCTL_PRINT_H
 #define GSOCKCTL_PRINT_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <json-c/json.h>
 #include <gsock.h>
+#include "output.h"
 
 enum field_kind {
 	FIELD_NUM,
@@ -37,13 +37,6 @@ struct field {
 	enum field_kind kind;
 };
 
-/*
- * JSON parsers that use floating point lose digits above 2^53, so json_num()
- * returns such a number as a string. json_id() always returns a string, and is
- * for values that are usually that large.
- */
-struct json_object *json_num(uint64_t num);
-struct json_object *json_id(uint64_t num);
 /* Convert a record to a JSON object, which the caller frees with json_object_put(). */
 struct json_object *rec_json(const struct gsock_rec *rec,
 			     const struct field *fields);
@@ -55,14 +48,7 @@ void recs_details(const struct gsock_rec *recs, const struct field *fields);
 /* Convert a list of records to a JSON array. */
 struct json_object *recs_json(const struct gsock_rec *recs,
 			      const struct field *fields);
-/* Add bytes to @obj as "text", or as "hex" if they are not valid UTF-8. */
-void json_bytes(struct json_object *obj, const void *data, size_t len);
-/* Print @obj and free it: json_show() indented, json_line() on a single line. */
-void json_show(struct json_object *obj);
-void json_line(struct json_object *obj);
 
-/* Print bytes, with control characters escaped as \xNN to protect the terminal. */
-void print_safe(const void *data, size_t len);
 /* Format @mode as ls(1) does. All *_text() functions return their @buf. */
 #define MODE_TEXT_MAX 10
 const char *mode_text(uint64_t mode, char *buf);
@@ -70,23 +56,6 @@ const char *mode_text(uint64_t mode, char *buf);
 #define ADDR_TEXT_MAX 48
 const char *addr_text(const struct gsock_rec *rec, char *buf);
 
-/* Width of tables and details, in characters. */
-#define COLUMNS 100
-/*
- * A table whose columns are as wide as their widest cell. If a row is too long,
- * its last cell is printed on a separate line.
- */
-struct table;
-struct table *table_new(unsigned int columns);
-void table_cell(struct table *t, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
-/* Print @t and free it. */
-void table_print(struct table *t);
-void table_free(struct table *t);
-
-/* Format a duration as "350 ms" or "12 s". */
-#define AGO_TEXT_MAX 32
-const char *ago_text(uint64_t ms, char *buf);
 /*
  * Format the name of a process. A process chooses its own name, so replace each
  * unprintable byte with '?'.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /* Parsers for keywords, numbers, names and addresses. */
-#ifndef GSOCKCTL_PARSE_H
-#define GSOCKCTL_PARSE_H
+#ifndef TOOLS_PARSE_H
+#define TOOLS_PARSE_H
 
 #include <stddef.h>
 #include <stdint.h>
@@ -74,4 +74,4 @@ const char *parse_group(const char *text);
  */
 size_t utf8_len(const unsigned char *p, const unsigned char *end);
 
-#endif /* GSOCKCTL_PARSE_H */
+#endif /* TOOLS_PARSE_H */

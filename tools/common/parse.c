@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Parsers for keywords, numbers, names and addresses. This file depends on no
- * other file of gsockctl, so that the unit test can include it.
+ * other file of the tools, so that the unit test can include it.
  */
 #include <arpa/inet.h>
 #include <inttypes.h>

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <cmocka.h>
-#include "../../../tools/gsockctl/parse.c"
+#include "../../../tools/common/parse.c"
 
 static const char *const verbs[] = {
 	"show", "set", "add", "del", "monitor", "member", "mem",

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/* Output that gsockctl and gsock share: JSON, escaped text and tables. */
+#ifndef TOOLS_OUTPUT_H
+#define TOOLS_OUTPUT_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <json-c/json.h>
+
+/* Return @p, or exit with "out of memory" if it is NULL. */
+void *check_alloc(void *p);
+
+/*
+ * JSON parsers that use floating point lose digits above 2^53, so json_num()
+ * returns such a number as a string. json_id() always returns a string, and is
+ * for values that are usually that large.
+ */
+struct json_object *json_num(uint64_t num);
+struct json_object *json_id(uint64_t num);
+/* Add bytes to @obj as "text", or as "hex" if they are not valid UTF-8. */
+void json_bytes(struct json_object *obj, const void *data, size_t len);
+/* Print @obj and free it: json_show() indented, json_line() on a single line. */
+void json_show(struct json_object *obj);
+void json_line(struct json_object *obj);
+
+/* Print bytes, with control characters escaped as \xNN to protect the terminal. */
+void print_safe(const void *data, size_t len);
+
+/* Width of tables and details, in characters. */
+#define COLUMNS 100
+/*
+ * A table whose columns are as wide as their widest cell. If a row is too long,
+ * its last cell is printed on a separate line.
+ */
+struct table;
+struct table *table_new(unsigned int columns);
+void table_cell(struct table *t, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
+/* Print @t and free it. */
+void table_print(struct table *t);
+void table_free(struct table *t);
+
+/* Format a duration as "350 ms" or "12 s". */
+#define AGO_TEXT_MAX 32
+const char *ago_text(uint64_t ms, char *buf);
+
+#endif /* TOOLS_OUTPUT_H */
