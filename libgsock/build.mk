@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0
-# libgsock, its Python module, and the uapi headers.
+# libgsock, the two libraries of the toolkit, the Python module, and the uapi headers.
 .PHONY: lib install-lib
 
 LIB_INC := -Iuapi -Ilibgsock/include
@@ -7,29 +7,53 @@ NL_CFLAGS = $(shell pkg-config --cflags libnl-genl-3.0)
 NL_LIBS = $(shell pkg-config --libs libnl-genl-3.0)
 lib_obj := $(call objects,$(B)/obj/lib,$(wildcard libgsock/*/*.c))
 
-lib: $(B)/lib/libgsock.so $(B)/lib/libgsock.a ### build libgsock
+KIT_CFLAGS := -D_GNU_SOURCE -Wno-unused-parameter -Wno-missing-field-initializers $(LIB_INC) \
+	-Ilibgsock/toolkit -Ilibgsock/store
+SQLITE_LIBS = $(shell pkg-config --libs sqlite3)
+toolkit_src := $(wildcard libgsock/toolkit/*/*.c)
+store_src := $(wildcard libgsock/store/*/*.c)
+toolkit_obj := $(call objects,$(B)/obj/kit,$(toolkit_src))
+store_obj := $(call objects,$(B)/obj/kit,$(store_src))
+# In the order of linking.
+libraries := gsock-store gsock-toolkit gsock
+archives := $(libraries:%=$(B)/lib/lib%.a)
+
+lib: $(libraries:%=$(B)/lib/lib%.so) $(archives) ### build the libraries
 
 $(eval $(call compile_rule,$(B)/obj/lib, \
 	$$(CC) $$(CFLAGS) $(WARN) -fPIC $(LIB_INC) $$(NL_CFLAGS),$(B)/deps-build.stamp))
+$(eval $(call compile_rule,$(B)/obj/kit, \
+	$$(CC) $$(CFLAGS) $(WARN) -fPIC $(KIT_CFLAGS),$(B)/deps-build.stamp))
 
-$(B)/lib/libgsock.a: $(lib_obj)
+$(B)/lib/libgsock.a $(B)/lib/libgsock.so: $(lib_obj)
+$(B)/lib/libgsock-toolkit.a $(B)/lib/libgsock-toolkit.so: $(toolkit_obj)
+$(B)/lib/libgsock-store.a $(B)/lib/libgsock-store.so: $(store_obj)
+$(B)/lib/libgsock.so: libgsock/gsock.sym
+$(B)/lib/libgsock-toolkit.so: libgsock/toolkit.sym $(B)/lib/libgsock.so
+$(B)/lib/libgsock-store.so: libgsock/toolkit.sym $(B)/lib/libgsock-toolkit.so
+libs-gsock = $(NL_LIBS)
+libs-gsock-store = $(SQLITE_LIBS)
+
+$(archives):
 	@mkdir -p $(@D)
 	@rm -f $@
 	$(AR) rcs $@ $^
 
-$(B)/lib/libgsock.so: $(lib_obj) libgsock/gsock.sym
+$(libraries:%=$(B)/lib/lib%.so): $(B)/lib/lib%.so:
 	@mkdir -p $(@D)
-	$(CC) $(LDFLAGS) -shared -Wl,-soname,libgsock.so.1 \
-		-Wl,--version-script=libgsock/gsock.sym -o $@.1 $(lib_obj) $(NL_LIBS)
-	ln -sf libgsock.so.1 $@
+	$(CC) $(LDFLAGS) -shared -Wl,-z,defs -Wl,-soname,$(@F).1 -o $@.1 \
+		-Wl,--version-script=$(filter %.sym,$^) $(filter %.o,$^) $(filter %.so,$^) $(libs-$*)
+	ln -sf $(@F).1 $@
 
 install-lib: lib
 	install -d $(dest)/lib/pkgconfig
-	cp -a $(B)/lib/libgsock.* $(dest)/lib
-	sed 's,@PREFIX@,$(PREFIX),; s,@VERSION@,$(VERSION),' libgsock/gsock.pc.in | \
-		install -m 644 /dev/stdin $(dest)/lib/pkgconfig/gsock.pc
+	cp -a $(libraries:%=$(B)/lib/lib%.*) $(dest)/lib
+	for l in $(libraries); do \
+		sed 's,@PREFIX@,$(PREFIX),; s,@VERSION@,$(VERSION),' libgsock/$$l.pc.in | \
+		install -m 644 /dev/stdin $(dest)/lib/pkgconfig/$$l.pc || exit; done
+	install -D -m 644 -t $(dest)/include/gsock libgsock/include/gsock/*.h
 	install -D -m 644 -t $(dest)/include libgsock/include/gsock.h
 	install -D -m 644 -t $(dest)/include/linux uapi/linux/*.h
 	install -D -m 644 -t $(dest)/share/ynl/specs uapi/specs/gsock.yaml
-	install -D -m 644 -t $(dest)/share/man/man3 libgsock/man/gsock.3
+	install -D -m 644 -t $(dest)/share/man/man3 libgsock/man/*.3
 	install -D -m 644 -t $(DESTDIR)$(PYTHONDIR)/gsock libgsock/python/gsock/*.py

@@ -12,7 +12,8 @@ required='' optional='' remedy='make deps'
 
 case $set in
 build)
-	required='gcc make libc6-dev pkg-config libnl-3-dev libnl-genl-3-dev libjson-c-dev'
+	required='gcc make libc6-dev pkg-config libnl-3-dev libnl-genl-3-dev libjson-c-dev
+		libsqlite3-dev'
 	remedy='make deps-build'
 	;;
 headers) optional=linux-headers-$release ;;
@@ -49,6 +50,7 @@ present() {
 	libnl-3-dev) pkg-config --exists libnl-3.0 ;;
 	libnl-genl-3-dev) pkg-config --exists libnl-genl-3.0 ;;
 	libjson-c-dev) pkg-config --exists json-c ;;
+	libsqlite3-dev) pkg-config --exists sqlite3 ;;
 	"linux-headers-$release") [ -e "/lib/modules/$release/build" ] ;;
 	*)
 		! command -v dpkg-query ||

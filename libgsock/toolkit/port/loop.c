@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* The event loop on Linux: descriptors, timers, the clock and the node's settings. */
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+#include <gsock.h>
+#include "port/loop.h"
+
+int kit_fail(struct gsock_loop *loop, int err, const char *fmt, ...)
+{
+	char text[KIT_ERROR_MAX];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(text, sizeof(text), fmt, args);
+	va_end(args);
+	strcpy(loop->error, text);
+	return err;
+}
+
+uint64_t kit_now(struct gsock_loop *loop)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_BOOTTIME, &t);
+	return t.tv_sec * UINT64_C(1000) + t.tv_nsec / 1000000;
+}
+
+uint64_t kit_random(struct gsock_loop *loop)
+{
+	uint64_t bits;
+
+	arc4random_buf(&bits, sizeof(bits));
+	return bits;
+}
+
+int kit_check_quorum(struct gsock_loop *loop)
+{
+	struct gsock_ctx *ctx = NULL;
+	struct gsock_rec *node;
+	const char *remedy = NULL;
+	int err;
+
+	if (loop->options.flags & GSOCK_LOOP_UNSAFE)
+		return 0;
+	err = gsock_ctx_new(&ctx) ?: gsock_node_get(ctx, &node);
+	gsock_ctx_free(ctx);
+	if (err)
+		return kit_fail(loop, err, "cannot inspect the node: %s",
+				err == -EAFNOSUPPORT ? KIT_NO_MODULE :
+						       strerror(-err));
+	if (gsock_rec_num(node, GSOCK_A_NODE_PARTITION) == GSOCK_PARTITION_NONE)
+		remedy = "partition primary";
+	else if (!gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) &&
+		 !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_LOCAL) &&
+		 !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED))
+		remedy = "expected-votes N";
+	gsock_rec_free(node);
+	if (!remedy)
+		return 0;
+	return kit_fail(loop, -ENOLINK,
+			"each side of a partition of this cluster would "
+			"continue: run 'gsockctl node set %s' on all nodes, or "
+			"accept that with --unsafe",
+			remedy);
+}
+
+int kit_watch(struct gsock_loop *loop, struct kit_watch *watch, uint32_t events)
+{
+	struct epoll_event ev = { .events = events, .data.ptr = watch };
+	int op = watch->events ? EPOLL_CTL_MOD : EPOLL_CTL_ADD;
+
+	if (events == watch->events)
+		return 0;
+	if (epoll_ctl(loop->epoll, events ? op : EPOLL_CTL_DEL, watch->fd, &ev))
+		return -errno;
+	watch->events = events;
+	return 0;
+}
+
+/* The alarm is only moved forward: most timers are stopped before they expire. */
+static void arm_alarm(struct gsock_loop *loop)
+{
+	const struct kit_timer *first = TAILQ_FIRST(&loop->timers);
+	struct itimerspec at = {};
+
+	if (!first || first->expires >= loop->armed)
+		return;
+	loop->armed = first->expires;
+	at.it_value.tv_sec = loop->armed / 1000;
+	at.it_value.tv_nsec = loop->armed % 1000 * 1000000;
+	timerfd_settime(loop->alarm.fd, TFD_TIMER_ABSTIME, &at, NULL);
+}
+
+static void alarm_ready(struct kit_watch *watch, uint32_t events)
+{
+	struct gsock_loop *loop = container_of(watch, struct gsock_loop, alarm);
+	uint64_t count;
+
+	if (read(watch->fd, &count, sizeof(count)) > 0)
+		loop->armed = UINT64_MAX;
+}
+
+void kit_timer_stop(struct gsock_loop *loop, struct kit_timer *timer)
+{
+	if (timer->pending)
+		TAILQ_REMOVE(&loop->timers, timer, link);
+	timer->pending = false;
+}
+
+void kit_timer_start(struct gsock_loop *loop, struct kit_timer *timer,
+		     uint64_t ms)
+{
+	struct kit_timer *before;
+
+	kit_timer_stop(loop, timer);
+	timer->pending = true;
+	timer->expires = kit_now(loop) + ms;
+	timer->serial = loop->serial++;
+	before = TAILQ_LAST(&loop->timers, kit_timers);
+	while (before && before->expires > timer->expires)
+		before = TAILQ_PREV(before, kit_timers, link);
+	if (before)
+		TAILQ_INSERT_AFTER(&loop->timers, before, timer, link);
+	else
+		TAILQ_INSERT_HEAD(&loop->timers, timer, link);
+	if (!loop->stepping)
+		arm_alarm(loop);
+}
+
+/* A timer that is started meanwhile waits for the next step, which bounds this one. */
+static void run_timers(struct gsock_loop *loop)
+{
+	uint64_t now = kit_now(loop), serial = loop->serial;
+	struct kit_timer *timer;
+
+	while ((timer = TAILQ_FIRST(&loop->timers)) && timer->expires <= now &&
+	       timer->serial < serial) {
+		kit_timer_stop(loop, timer);
+		timer->fn(timer);
+	}
+}
+
+int gsock_loop_step(struct gsock_loop *loop, int timeout_ms)
+{
+	struct kit_watch *watch;
+	struct epoll_event ev;
+	int n;
+
+	if (loop->stepping)
+		return kit_fail(loop, -EDEADLK, "a callback must not block");
+	/* Take one event only, because its callback may free any other watch. */
+	n = epoll_wait(loop->epoll, &ev, 1, timeout_ms);
+	if (n < 0)
+		return kit_fail(loop, -errno, "%s", strerror(errno));
+	loop->stepping = true;
+	if (n) {
+		watch = ev.data.ptr;
+		watch->fn(watch, ev.events);
+	}
+	run_timers(loop);
+	loop->stepping = false;
+	arm_alarm(loop);
+	return 0;
+}
+
+int gsock_loop_new(struct gsock_loop **out,
+		   const struct gsock_loop_options *options)
+{
+	struct gsock_loop *loop;
+	int err;
+
+	if (options &&
+	    (options->mode & ~0666 || options->flags & ~GSOCK_LOOP_UNSAFE))
+		return -EINVAL;
+	loop = calloc(1, sizeof(*loop));
+	if (!loop)
+		return -ENOMEM;
+	if (options)
+		loop->options = *options;
+	loop->options.mode = loop->options.mode ?: 0600;
+	TAILQ_INIT(&loop->timers);
+	loop->armed = UINT64_MAX;
+	loop->alarm.fn = alarm_ready;
+	loop->alarm.fd =
+		timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
+	loop->epoll = epoll_create1(EPOLL_CLOEXEC);
+	if (loop->alarm.fd < 0 || loop->epoll < 0)
+		err = -errno;
+	else
+		err = kit_watch(loop, &loop->alarm, EPOLLIN) ?:
+			      gsock_rx_new(&loop->rx, 0);
+	if (err)
+		gsock_loop_free(loop);
+	else
+		*out = loop;
+	return err;
+}
+
+void gsock_loop_free(struct gsock_loop *loop)
+{
+	if (!loop)
+		return;
+	close(loop->alarm.fd);
+	close(loop->epoll);
+	gsock_rx_free(loop->rx);
+	free(loop);
+}
+
+int gsock_loop_fd(const struct gsock_loop *loop)
+{
+	return loop->epoll;
+}
+
+const char *gsock_loop_error(const struct gsock_loop *loop)
+{
+	return loop->error;
+}

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The port on Linux: for code that has descriptors, and so is not a state machine. */
+#ifndef KIT_LOOP_H
+#define KIT_LOOP_H
+
+#include "port/port.h"
+
+#define KIT_ERROR_MAX 512
+#define KIT_NO_MODULE "the module is not loaded: run 'modprobe gsock'"
+
+/**
+ * struct kit_watch - a descriptor that the loop polls, level-triggered
+ * @fd: the descriptor; set by the owner
+ * @fn: runs with the EPOLL* events that have occurred; set by the owner
+ * @events: the events that are polled now; initially 0
+ */
+struct kit_watch {
+	int fd;
+	void (*fn)(struct kit_watch *watch, uint32_t events);
+	uint32_t events;
+};
+
+/**
+ * struct gsock_loop - an event loop
+ * @options: the settings, with defaults filled in
+ * @epoll: polls all watches
+ * @alarm: a timerfd that makes @epoll readable when a timer is due
+ * @armed: when @alarm expires, which is no later than the first timer; or UINT64_MAX
+ * @timers: the pending timers, by expiry
+ * @serial: counts the starts of timers
+ * @stepping: gsock_loop_step() is running
+ * @rx: the receive buffer of all sockets
+ * @error: the text of gsock_loop_error()
+ */
+struct gsock_loop {
+	struct gsock_loop_options options;
+	int epoll;
+	struct kit_watch alarm;
+	uint64_t armed;
+	TAILQ_HEAD(kit_timers, kit_timer) timers;
+	uint64_t serial;
+	bool stepping;
+	struct gsock_rx *rx;
+	char error[KIT_ERROR_MAX];
+};
+
+/* Poll @watch for the EPOLL* @events. Pass 0 before closing the descriptor. */
+int kit_watch(struct gsock_loop *loop, struct kit_watch *watch,
+	      uint32_t events);
+/* Return the descriptor of @sock, which is nonblocking and close-on-exec. */
+int kit_sock_fd(const struct kit_sock *sock);
+
+#endif /* KIT_LOOP_H */

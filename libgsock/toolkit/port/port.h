@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The port: everything that the toolkit's state machines see of the outside world,
+ * except for the disk. This folder implements the port on Linux, and the
+ * simulator has a second implementation.
+ *
+ * No function of the port blocks or runs a callback. Any function may be called from
+ * any callback. group(7) specifies the semantics of views, messages and queries.
+ */
+#ifndef KIT_PORT_H
+#define KIT_PORT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/queue.h>
+#include <sys/socket.h>
+#include <sys/types.h>
+#include <linux/group.h>
+#include <gsock/loop.h>
+
+#define container_of(ptr, type, member) \
+	((type *)((char *)(ptr)-offsetof(type, member)))
+#define ARRAY_SIZE(a) (sizeof(a) / sizeof((a)[0]))
+
+/* ---- loop ---- */
+
+/* Set the text of gsock_loop_error(), which may be an argument. Return @err. */
+int kit_fail(struct gsock_loop *loop, int err, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
+/* Return milliseconds on a monotonic clock that includes the time in suspend. */
+uint64_t kit_now(struct gsock_loop *loop);
+/* Return 64 unpredictable bits. */
+uint64_t kit_random(struct gsock_loop *loop);
+/*
+ * Return 0 if at most one side of a partition continues, or if the loop has
+ * GSOCK_LOOP_UNSAFE. Otherwise fail with -ENOLINK. This costs a netlink request.
+ */
+int kit_check_quorum(struct gsock_loop *loop);
+
+/**
+ * struct kit_timer - a one-shot timer; zeroed memory is a timer that is not pending
+ * @fn: runs at expiry; set by the owner
+ * @pending: the timer was started, and has neither expired nor been stopped
+ * @expires: on the clock of kit_now()
+ * @serial: private to the port
+ * @link: private to the port
+ */
+struct kit_timer {
+	void (*fn)(struct kit_timer *timer);
+	bool pending;
+	uint64_t expires;
+	uint64_t serial;
+	TAILQ_ENTRY(kit_timer) link;
+};
+
+/* Start or restart @timer to expire in @ms milliseconds; 0 defers work. */
+void kit_timer_start(struct gsock_loop *loop, struct kit_timer *timer,
+		     uint64_t ms);
+/* Stop @timer if it is pending. Do this before freeing the timer. */
+void kit_timer_stop(struct gsock_loop *loop, struct kit_timer *timer);
+
+/* ---- sockets ---- */
+
+/* Bytes that a socket queues while flow control or a suspension blocks it. */
+#define KIT_BACKLOG_MAX (32 << 20)
+
+struct kit_sock;
+
+/* The address of a member or client; see struct group_member. */
+struct kit_addr {
+	uint32_t node;
+	uint32_t port;
+	uint64_t inc;
+};
+
+static inline struct kit_addr kit_addr_of(const struct group_member *m)
+{
+	return (struct kit_addr){ m->node, m->port, m->inc };
+}
+
+static inline bool kit_addr_equal(struct kit_addr a, struct kit_addr b)
+{
+	return a.node == b.node && a.port == b.port && a.inc == b.inc;
+}
+
+/**
+ * struct kit_msg - a received message, valid until its callback returns
+ * @from: the sender
+ * @data: the payload
+ * @len: bytes in @data
+ * @safe: the message is a multicast in safe order. The sender chooses destination and
+ *	order, so check this before the message changes replicated state.
+ * @query: the id to reply with, or 0 if the message is not a query
+ * @reply: for a reply, the id that was passed to kit_send(), the reason and the number
+ *	of replies to come; otherwise zero
+ */
+struct kit_msg {
+	struct kit_addr from;
+	const void *data;
+	size_t len;
+	bool safe;
+	uint32_t query;
+	struct group_reply reply;
+};
+
+/**
+ * struct kit_sock_ops - callbacks of a socket; all but @closed are optional
+ * @connected: a client has connected
+ * @view: a view; @members has ev->members entries in rank order, then ev->left
+ * @event: GROUP_EV_SUSPENDED, GROUP_EV_RESUMED or GROUP_EV_STATE. @hint is the
+ *	recipient's hint for GROUP_STATE_DONOR, and otherwise NULL.
+ * @message: a message or query, including the socket's own multicasts
+ * @reply: a reply to a query of this socket
+ * @client_left: a client of the group has gone
+ * @flush: follows each batch of the callbacks above. @empty tells that the receive
+ *	queue was then found empty; otherwise another batch follows.
+ * @closed: the join or connect was refused, the member was evicted (-ECONNRESET), or
+ *	the group of a client has ceased to exist (-ECONNRESET). gsock_loop_error()
+ *	describes the cause. No callback follows; call kit_close().
+ */
+struct kit_sock_ops {
+	void (*connected)(void *arg);
+	void (*view)(void *arg, const struct group_event *ev,
+		     const struct group_member *members);
+	void (*event)(void *arg, const struct group_event *ev,
+		      const uint8_t *hint);
+	void (*message)(void *arg, const struct kit_msg *msg);
+	void (*reply)(void *arg, const struct kit_msg *msg);
+	void (*client_left)(void *arg, struct kit_addr client);
+	void (*flush)(void *arg, bool empty);
+	void (*closed)(void *arg, int err);
+};
+
+/**
+ * struct kit_sock_config - how to open a socket
+ * @group: name of the group
+ * @type: the protocol and its version, up to 16 bytes; another type gives -EPROTOTYPE
+ * @label: GROUP_LABEL, or NULL
+ * @client: connect as a client instead of joining
+ * @owner_joins: whatever the mode of the loop, other users can only be clients
+ * @props: GROUP_PROPS, without the mode and the type
+ * @state: GROUP_STATE, if its flags are not 0
+ */
+struct kit_sock_config {
+	const char *group;
+	const char *type;
+	const char *label;
+	bool client;
+	bool owner_joins;
+	struct group_props props;
+	struct group_state state;
+};
+
+/**
+ * struct kit_dest - where and how to send; zeroed, an unordered multicast
+ * @to: the destination of a unicast, or NULL
+ * @any: send to any one member (GROUP_ADDR_ANY)
+ * @order: GROUP_ORDER_*
+ * @query: makes the message a query, if its id is not 0
+ * @reply: makes the message a reply to @to, if its id is not 0
+ */
+struct kit_dest {
+	const struct kit_addr *to;
+	bool any;
+	int order;
+	struct group_query query;
+	struct group_reply reply;
+};
+
+/*
+ * Join or connect. @ops must outlive the socket. Errors that the group reports arrive
+ * through @ops->closed, and -EPERM if the owner of the group is not trusted.
+ */
+int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
+	     const struct kit_sock_ops *ops, void *arg, struct kit_sock **sock);
+/* Close @sock, which may be NULL, and drop its backlog. No callback follows. */
+void kit_close(struct kit_sock *sock);
+/*
+ * Send a message, or copy it to the backlog if the socket cannot take it now. The
+ * backlog keeps its order, but a reply may overtake it. A message from the backlog may
+ * be sent in a later view, or after a rejoin. If it is refused then, the message is
+ * dropped, and a query gets one last reply with GROUP_REASON_MISSED. Return 0,
+ * -ENOBUFS if the backlog is full, or an error of sendmsg(2).
+ */
+int kit_send(struct kit_sock *sock, const struct kit_dest *dest,
+	     const void *data, size_t len);
+/*
+ * End the query @id. Return true if the query was still in the backlog, so that no
+ * member receives it and no reply follows. Otherwise its remaining replies follow.
+ */
+bool kit_cancel(struct kit_sock *sock, uint32_t id);
+/* Get the identity of a member of the last view, or of a client; see GROUP_IDENTITY. */
+int kit_identity(struct kit_sock *sock, struct kit_addr addr,
+		 struct group_identity *identity);
+/* Evict a member. Only the owner of the group may do so (-EPERM). */
+int kit_evict(struct kit_sock *sock, struct kit_addr member);
+/* Change the flags or the hint of GROUP_STATE. */
+int kit_set_state(struct kit_sock *sock, const struct group_state *state);
+
+/* Reply to query @id of @to. With @declined, @data may explain why. */
+static inline int kit_reply(struct kit_sock *sock, struct kit_addr to,
+			    uint32_t id, bool declined, const void *data,
+			    size_t len)
+{
+	struct kit_dest dest = {
+		.to = &to,
+		.order = GROUP_ORDER_FIFO,
+		.reply = { id, declined ? GROUP_REASON_DECLINED : 0 },
+	};
+
+	return kit_send(sock, &dest, data, len);
+}
+
+/* ---- state transfer ---- */
+
+struct kit_xfer;
+
+/*
+ * Accept the transfer of the last GROUP_STATE_DONOR or GROUP_STATE_RECIPIENT event.
+ * @ready runs for as long as the donor can write, the recipient can read, or the
+ * transfer has failed. The transfer must be closed, and may outlive @sock.
+ */
+int kit_xfer_accept(struct gsock_loop *loop, struct kit_sock *sock, bool donor,
+		    void (*ready)(void *arg), void *arg,
+		    struct kit_xfer **xfer);
+/*
+ * Write as the donor, or read as the recipient. Return the number of bytes, 0 at the
+ * end of a complete snapshot, -EAGAIN, or -ECONNRESET if the transfer has failed.
+ */
+ssize_t kit_xfer_io(struct kit_xfer *xfer, void *data, size_t len);
+/* Mark the snapshot as complete (donor) or as installed (recipient). */
+int kit_xfer_finish(struct kit_xfer *xfer);
+/* Close @xfer, which may be NULL. This aborts a transfer that was not finished. */
+void kit_xfer_close(struct kit_xfer *xfer);
+
+#endif /* KIT_PORT_H */

@@ -1,0 +1,446 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* The port's sockets on Linux; port.h specifies the functions. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <unistd.h>
+#include <gsock.h>
+#include "port/loop.h"
+
+/* Records that one step reads from a socket. */
+#define BATCH_MAX 256
+/* How often a socket that was suspended right after its join asks for the owner. */
+#define OWNER_RETRY_MS 50
+
+/* A message in the backlog. @dest.to points to @to. */
+struct queued {
+	TAILQ_ENTRY(queued) link;
+	struct kit_dest dest;
+	struct kit_addr to;
+	size_t len;
+	char data[];
+};
+
+/**
+ * struct kit_sock - a group socket
+ * @loop: the loop
+ * @watch: the descriptor; -1 after kit_close()
+ * @retry: repeats check_owner(), or continues after a full batch
+ * @ops: the callbacks
+ * @arg: their argument
+ * @group: the group's address, from which the addresses of members are made
+ * @mode: the permissions that a new group is to have
+ * @client: the socket is a client
+ * @trusted: the owner of the group has been checked; nothing is sent or read before
+ * @ended: the socket has failed or was closed, so no callback may run
+ * @busy: a callback may be running, so kit_close() must not free the socket
+ * @backlog: the messages that wait for POLLOUT
+ * @backlog_bytes: their size, including struct queued
+ */
+struct kit_sock {
+	struct gsock_loop *loop;
+	struct kit_watch watch;
+	struct kit_timer retry;
+	const struct kit_sock_ops *ops;
+	void *arg;
+	struct sockaddr_group group;
+	uint32_t mode;
+	bool client;
+	bool trusted;
+	bool ended;
+	bool busy;
+	TAILQ_HEAD(, queued) backlog;
+	size_t backlog_bytes;
+};
+
+static int describe(struct kit_sock *s, int err)
+{
+	const char *text = strerror(-err);
+
+	if (err == -EAFNOSUPPORT)
+		return kit_fail(s->loop, err, KIT_NO_MODULE);
+	if (err == -EACCES)
+		text = "permission denied: run as its owner, or have it "
+		       "created with a wider --mode";
+	else if (err == -EPROTOTYPE)
+		text = "it is in use by another kind of program, or with other "
+		       "settings";
+	else if (err == -ECONNREFUSED || (err == -ECONNRESET && s->client))
+		text = "it has no members";
+	else if (err == -ECONNRESET)
+		text = "this member was evicted";
+	else if (err == -EADDRINUSE)
+		text = "another user took its name while this node was absent";
+	return kit_fail(s->loop, err, "group %s: %s", s->group.sgr_name, text);
+}
+
+static struct sockaddr_group address(const struct kit_sock *s,
+				     struct kit_addr addr)
+{
+	struct sockaddr_group sa = s->group;
+
+	sa.sgr_kind = GROUP_ADDR_MEMBER;
+	sa.sgr_node = addr.node;
+	sa.sgr_port = addr.port;
+	sa.sgr_inc = addr.inc;
+	return sa;
+}
+
+static void end(struct kit_sock *s, int err)
+{
+	s->ended = true;
+	kit_watch(s->loop, &s->watch, 0);
+	s->ops->closed(s->arg, err);
+}
+
+/* ---- sending ---- */
+
+static int transmit(struct kit_sock *s, const struct kit_dest *dest,
+		    const void *data, size_t len)
+{
+	struct sockaddr_group sa = s->group;
+	struct iovec iov = { (void *)data, len };
+	struct {
+		struct cmsghdr order_head;
+		int order;
+		struct cmsghdr rpc_head;
+		union {
+			struct group_query query;
+			struct group_reply reply;
+		};
+	} ctl = {
+		{ CMSG_LEN(sizeof(int)), SOL_GROUP, GROUP_CMSG_ORDER },
+		dest->order,
+		{ CMSG_LEN(sizeof(dest->query)), SOL_GROUP, GROUP_CMSG_QUERY },
+		{ dest->query },
+	};
+	struct msghdr msg = { NULL, 0, &iov, 1, &ctl, sizeof(ctl), 0 };
+
+	if (dest->to)
+		sa = address(s, *dest->to);
+	else
+		sa.sgr_kind = GROUP_ADDR_ANY;
+	if (dest->to || dest->any) {
+		msg.msg_name = &sa;
+		msg.msg_namelen = sizeof(sa);
+	}
+	if (dest->reply.id) {
+		ctl.rpc_head.cmsg_type = GROUP_CMSG_REPLY;
+		ctl.reply = dest->reply;
+	} else if (!dest->query.id) {
+		msg.msg_controllen = CMSG_SPACE(sizeof(int));
+	}
+	/* An empty decline has no order. */
+	if (dest->reply.reason && !len) {
+		msg.msg_control = &ctl.rpc_head;
+		msg.msg_controllen -= CMSG_SPACE(sizeof(int));
+	}
+	return sendmsg(s->watch.fd, &msg, MSG_NOSIGNAL) < 0 ? -errno : 0;
+}
+
+static void dequeue(struct kit_sock *s, struct queued *q)
+{
+	TAILQ_REMOVE(&s->backlog, q, link);
+	s->backlog_bytes -= sizeof(*q) + q->len;
+	free(q);
+}
+
+int kit_send(struct kit_sock *s, const struct kit_dest *dest, const void *data,
+	     size_t len)
+{
+	struct queued *q;
+	int err = -EAGAIN;
+
+	if (s->ended)
+		return -EPIPE;
+	if (s->trusted && (dest->reply.id || TAILQ_EMPTY(&s->backlog)))
+		err = transmit(s, dest, data, len);
+	if (err != -EAGAIN)
+		return err;
+	if (len > GROUP_MSG_MAX)
+		return -EMSGSIZE;
+	if (s->backlog_bytes + sizeof(*q) + len > KIT_BACKLOG_MAX)
+		return -ENOBUFS;
+	q = malloc(sizeof(*q) + len);
+	if (!q)
+		return -ENOMEM;
+	*q = (struct queued){ .dest = *dest, .len = len };
+	if (dest->to) {
+		q->to = *dest->to;
+		q->dest.to = &q->to;
+	}
+	if (len)
+		memcpy(q->data, data, len);
+	TAILQ_INSERT_TAIL(&s->backlog, q, link);
+	s->backlog_bytes += sizeof(*q) + len;
+	if (s->trusted)
+		kit_watch(s->loop, &s->watch, EPOLLIN | EPOLLOUT);
+	return 0;
+}
+
+static void send_backlog(struct kit_sock *s)
+{
+	struct kit_msg failed = { .reply.reason = GROUP_REASON_MISSED };
+	struct queued *q;
+	int n, err;
+
+	for (n = 0; n < BATCH_MAX && !s->ended; n++) {
+		q = TAILQ_FIRST(&s->backlog);
+		if (!q) {
+			kit_watch(s->loop, &s->watch, EPOLLIN);
+			return;
+		}
+		err = transmit(s, &q->dest, q->data, q->len);
+		if (err == -EAGAIN)
+			return;
+		failed.reply.id = q->dest.query.id;
+		dequeue(s, q);
+		if (err && failed.reply.id && s->ops->reply)
+			s->ops->reply(s->arg, &failed);
+	}
+}
+
+bool kit_cancel(struct kit_sock *s, uint32_t id)
+{
+	struct queued *q;
+
+	TAILQ_FOREACH(q, &s->backlog, link) {
+		if (q->dest.query.id == id) {
+			dequeue(s, q);
+			return true;
+		}
+	}
+	gsock_cancel(s->watch.fd, id);
+	return false;
+}
+
+/* ---- receiving ---- */
+
+static void deliver_message(struct kit_sock *s, const struct gsock_rx *rx)
+{
+	const struct sockaddr_group *from = gsock_rx_sender(rx);
+	const struct group_msg_info *info = gsock_rx_info(rx);
+	const struct gsock_request *query = gsock_rx_query(rx);
+	const struct group_reply *reply = gsock_rx_reply(rx);
+	struct kit_msg msg = {
+		.from = { from->sgr_node, from->sgr_port, from->sgr_inc },
+		.safe = info && info->position &&
+			info->order == GROUP_ORDER_SAFE,
+		.query = query ? query->id : 0,
+	};
+
+	msg.data = gsock_rx_data(rx, &msg.len);
+	if (reply)
+		msg.reply = *reply;
+	if (reply && s->ops->reply)
+		s->ops->reply(s->arg, &msg);
+	else if (!reply && s->ops->message)
+		s->ops->message(s->arg, &msg);
+}
+
+static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
+{
+	const struct group_event *ev = gsock_rx_event(rx);
+	unsigned int n;
+
+	/* KERNEL: pass the event of a departed client to ops->client_left. */
+	if (ev->type == GROUP_EV_VIEW)
+		s->ops->view(s->arg, ev, gsock_rx_members(rx, &n));
+	else if (s->ops->event)
+		s->ops->event(s->arg, ev, gsock_rx_hint(rx));
+}
+
+static void receive(struct kit_sock *s)
+{
+	struct gsock_rx *rx = s->loop->rx;
+	int n, ret = 0;
+
+	for (n = 0; n < BATCH_MAX && !s->ended; n++) {
+		ret = gsock_recv(s->watch.fd, rx, 0);
+		if (ret == GSOCK_MESSAGE)
+			deliver_message(s, rx);
+		else if (ret == GSOCK_EVENT)
+			deliver_event(s, rx);
+		else
+			break;
+	}
+	/* The next batch must come even if this one has just emptied the queue. */
+	if (ret > 0 && !s->ended)
+		kit_timer_start(s->loop, &s->retry, 0);
+	if (!s->ended && s->ops->flush)
+		s->ops->flush(s->arg, ret == -EAGAIN);
+	if (!s->ended && ret <= 0 && ret != -EAGAIN)
+		end(s, describe(s, ret ?: -ECONNRESET));
+}
+
+/* ---- opening and closing ---- */
+
+static bool trusts(const struct kit_sock *s, const struct group_owner *owner)
+{
+	return !owner->uid || owner->uid == geteuid() ||
+	       owner->uid == s->loop->options.owner || s->mode & 0004 ||
+	       (s->mode & 0040 && owner->gid == getegid());
+}
+
+/* The umask has reduced the mode of a group that this socket has created. */
+static void widen_mode(struct kit_sock *s, const struct group_owner *owner)
+{
+	struct group_owner change = { -1, -1, s->mode };
+	struct gsock_rx *rx = s->loop->rx;
+
+	if (!s->client && owner->uid == geteuid() && owner->mode != s->mode &&
+	    gsock_recv(s->watch.fd, rx, MSG_PEEK) == GSOCK_EVENT &&
+	    gsock_rx_event(rx)->members == 1)
+		gsock_set_owner(s->watch.fd, &change);
+}
+
+static void check_owner(struct kit_sock *s)
+{
+	struct group_owner owner;
+	int err = gsock_join_wait(s->watch.fd, 0);
+
+	/* KERNEL: let clients ask, too, and remove this exception. */
+	if (s->client)
+		owner = (struct group_owner){};
+	else
+		err = err ?: gsock_get_owner(s->watch.fd, &owner);
+	if (err == -ENOTCONN || err == -ETIMEDOUT) {
+		kit_watch(s->loop, &s->watch, 0);
+		kit_timer_start(s->loop, &s->retry, OWNER_RETRY_MS);
+		return;
+	}
+	if (!err && !trusts(s, &owner)) {
+		end(s, kit_fail(s->loop, -EPERM,
+				"group %s belongs to user %u: if you trust "
+				"that user, add --owner %u",
+				s->group.sgr_name, owner.uid, owner.uid));
+		return;
+	}
+	err = err ?: kit_watch(s->loop, &s->watch, EPOLLIN | EPOLLOUT);
+	if (err) {
+		end(s, describe(s, err));
+		return;
+	}
+	widen_mode(s, &owner);
+	s->trusted = true;
+	if (s->client && s->ops->connected)
+		s->ops->connected(s->arg);
+}
+
+static void sock_ready(struct kit_watch *watch, uint32_t events)
+{
+	struct kit_sock *s = container_of(watch, struct kit_sock, watch);
+
+	s->busy = true;
+	if (!s->trusted)
+		check_owner(s);
+	if (s->trusted && events & EPOLLOUT)
+		send_backlog(s);
+	if (s->trusted && events & ~EPOLLOUT)
+		receive(s);
+	s->busy = false;
+	if (s->watch.fd < 0)
+		free(s);
+}
+
+static void sock_retry(struct kit_timer *timer)
+{
+	sock_ready(&container_of(timer, struct kit_sock, retry)->watch,
+		   EPOLLIN);
+}
+
+static int configure(struct kit_sock *s, const struct kit_sock_config *config)
+{
+	unsigned int events = 1 << GROUP_EV_SUSPENDED | 1 << GROUP_EV_RESUMED;
+	struct group_props props = config->props;
+	int fd = s->watch.fd, err;
+
+	if (s->ops->view)
+		events |= 1 << GROUP_EV_VIEW;
+	/* KERNEL: subscribe if there is ops->client_left; put config->type into props. */
+	if (!s->client)
+		props.mode = s->mode;
+	err = gsock_set_events(fd, events) ?: gsock_set_props(fd, &props);
+	if (!err && !s->client)
+		err = gsock_set_info(fd, 1);
+	if (!err && config->label)
+		err = gsock_set_label(fd, config->label);
+	if (!err && config->state.flags)
+		err = gsock_set_state(fd, &config->state);
+	if (!err)
+		err = (s->client ? gsock_connect : gsock_join)(fd,
+							       config->group);
+	if (err && err != -EINPROGRESS)
+		return err;
+	return kit_watch(s->loop, &s->watch, EPOLLIN | EPOLLOUT);
+}
+
+int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
+	     const struct kit_sock_ops *ops, void *arg, struct kit_sock **sock)
+{
+	struct kit_sock *s = malloc(sizeof(*s));
+	int err;
+
+	if (!s)
+		return kit_fail(loop, -ENOMEM, "out of memory");
+	*s = (struct kit_sock){
+		.loop = loop,
+		.watch = { gsock_open(SOCK_NONBLOCK | SOCK_CLOEXEC),
+			   sock_ready },
+		.retry.fn = sock_retry,
+		.ops = ops,
+		.arg = arg,
+		.group.sgr_family = gsock_family(),
+		.mode = loop->options.mode &
+			(config->owner_joins ? 0622 : 0666),
+		.client = config->client,
+	};
+	TAILQ_INIT(&s->backlog);
+	snprintf(s->group.sgr_name, sizeof(s->group.sgr_name), "%s",
+		 config->group);
+	err = s->watch.fd < 0 ? s->watch.fd : configure(s, config);
+	if (err) {
+		describe(s, err);
+		kit_close(s);
+		return err;
+	}
+	*sock = s;
+	return 0;
+}
+
+void kit_close(struct kit_sock *s)
+{
+	if (!s)
+		return;
+	while (!TAILQ_EMPTY(&s->backlog))
+		dequeue(s, TAILQ_FIRST(&s->backlog));
+	kit_timer_stop(s->loop, &s->retry);
+	kit_watch(s->loop, &s->watch, 0);
+	close(s->watch.fd);
+	s->watch.fd = -1;
+	s->ended = true;
+	if (!s->busy)
+		free(s);
+}
+
+int kit_sock_fd(const struct kit_sock *s)
+{
+	return s->watch.fd;
+}
+
+int kit_identity(struct kit_sock *s, struct kit_addr addr,
+		 struct group_identity *identity)
+{
+	struct sockaddr_group sa = address(s, addr);
+
+	return gsock_get_identity(s->watch.fd, &sa, identity);
+}
+
+/* KERNEL: kit_evict() goes here. */
+
+int kit_set_state(struct kit_sock *s, const struct group_state *state)
+{
+	return gsock_set_state(s->watch.fd, state);
+}
