@@ -22,7 +22,7 @@ dest = $(DESTDIR)$(PREFIX)
 
 .PHONY: all install uninstall deps deps-build clean help help-all FORCE
 
-all: module lib tools ## build the module, libgsock and gsockctl
+all: module lib tools ## build the module, the libraries, gsockctl and gsock
 
 install: install-lib install-tools install-docs ## install all but the module; PREFIX= DESTDIR=
 	[ -n '$(DESTDIR)' ] || ldconfig

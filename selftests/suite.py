@@ -37,7 +37,7 @@ STALL = {**COUNTED, 'VMICOUNT': '0', 'VMAPPEND': 'preempt=full', 'VMMEM': '3G'}
 NET = Path('selftests/net')
 PROGRAMS = {p.stem for d in (NET / 'helpers', 'tools/examples') for p in Path(d).glob('*.c')}
 PROGRAMS |= {f'api_{p.stem}' for p in NET.glob('api/*.c')}
-PROGRAMS |= {'gsockctl.bash'}
+PROGRAMS |= {'gsock', 'gsockctl.bash'}
 PROGRAMS |= {'api_abi_layout32', 'bench_latency', 'bench_throughput', 'checker', 'readme', 'sim'}
 # Scripts that a guest may run. Those named run.sh cannot be told apart by name.
 SCRIPTS = [p for pattern in ('*/*.sh', 'net/*/*.sh') for p in Path('selftests').glob(pattern)
@@ -74,6 +74,8 @@ def guest_needs(kernel, command, settings):
     env['VMPROGRAMS'] = ' '.join(sorted(programs | {'gsockctl'}))
     needs = [f'build/kernels/{kernel}/release', f'build/{kernel}/gsock.ko', 'lib', 'tools',
              'build/guest/gsockctl', *(f'build/bin/{p}' for p in sorted(programs - {'man_*'}))]
+    if 'gsock' in programs:
+        needs.append('build/guest/gsock')
     if not env['VMICOUNT'] and env['VMSMP'] != '1':
         needs.append(f'build/{kernel}/int3/stale_int3.ko')
     return ' '.join(needs), env

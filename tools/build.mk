@@ -1,34 +1,44 @@
 # SPDX-License-Identifier: GPL-2.0
-# gsockctl, the examples, and the files for systemd and modprobe.
+# gsockctl, gsock, the examples, and the files for systemd and modprobe.
 .PHONY: tools examples install-tools
 
 JSON_CFLAGS = $(shell pkg-config --cflags json-c)
 JSON_LIBS = $(shell pkg-config --libs json-c)
-gsockctl_obj := $(call objects,$(B)/obj/tools, \
-	$(wildcard tools/common/*.c tools/gsockctl/*.c tools/gsockctl/*/*.c))
+common_obj := $(call objects,$(B)/obj/tools,$(wildcard tools/common/*.c))
+gsockctl_obj := $(common_obj) $(call objects,$(B)/obj/tools, \
+	$(wildcard tools/gsockctl/*.c tools/gsockctl/*/*.c))
+gsock_obj := $(common_obj) $(call objects,$(B)/obj/gsock, \
+	$(wildcard tools/gsock/*.c tools/gsock/cmd/*.c))
 example_bin := $(patsubst tools/examples/%.c,$(B)/bin/%,$(wildcard tools/examples/*.c))
 
-tools: $(B)/bin/gsockctl ### build gsockctl
+tools: $(B)/bin/gsockctl $(B)/bin/gsock ### build gsockctl and gsock
 examples: $(example_bin) ### build tools/examples into build/bin
 
 $(foreach dir,tools examples,$(eval $(call compile_rule,$(B)/obj/$(dir), \
 	$$(CC) $$(CFLAGS) $(WARN) $(LIB_INC) -Itools/common -Itools/gsockctl $$(JSON_CFLAGS), \
 	$(B)/deps-build.stamp)))
+$(eval $(call compile_rule,$(B)/obj/gsock,$$(CC) $$(CFLAGS) $(WARN) $(KIT_CFLAGS) \
+	-Itools/common -Itools/gsock $$(JSON_CFLAGS) -DVERSION='"$(VERSION)"',$(B)/deps-build.stamp))
+
+$(B)/bin/gsock: $(gsock_obj) $(archives)
+	@mkdir -p $(@D)
+	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ $(NL_LIBS) $(JSON_LIBS) $(SQLITE_LIBS)
 
 $(B)/bin/gsockctl: $(gsockctl_obj) $(B)/lib/libgsock.a
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ $(NL_LIBS) $(JSON_LIBS)
 
-$(example_bin): $(B)/bin/%: $(B)/obj/examples/tools/examples/%.o $(B)/lib/libgsock.a
+$(example_bin): $(B)/bin/%: $(B)/obj/examples/tools/examples/%.o $(archives)
 	@mkdir -p $(@D)
-	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ $(NL_LIBS)
+	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ -Wl,--as-needed $(NL_LIBS) $(SQLITE_LIBS)
 
 # Existing configuration files are not overwritten.
 install-tools: tools
-	install -D -t $(dest)/bin $(B)/bin/gsockctl
+	install -D -t $(dest)/bin $(B)/bin/gsockctl $(B)/bin/gsock
+	install -D -m 644 -t $(dest)/share/man/man1 tools/gsock/man/*.1
 	install -D -m 644 -t $(dest)/share/man/man8 tools/gsockctl/gsockctl.8
-	install -D -m 644 tools/gsockctl/completion.bash \
-		$(dest)/share/bash-completion/completions/gsockctl
+	for c in gsockctl gsock; do install -D -m 644 tools/$$c/completion.bash \
+		$(dest)/share/bash-completion/completions/$$c || exit; done
 	install -D -m 644 -t $(dest)/lib/systemd/system tools/packaging/*.service
 	[ -e $(DESTDIR)/etc/modprobe.d/gsock.conf ] || \
 		install -D -m 644 tools/packaging/modprobe.conf $(DESTDIR)/etc/modprobe.d/gsock.conf

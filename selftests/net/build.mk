@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # The programs that guests run, in $(B)/bin: api/NAME.c becomes api_NAME, and
-# helpers/NAME.c becomes NAME.
+# helpers/NAME.c becomes NAME. If NAME begins with kit_, the toolkit is linked too.
 .PHONY: selftests
 
 NET_CFLAGS := $(WARN) -Wno-unused-parameter -Wno-sign-compare $(LIB_INC) -Iselftests/net/lib \
@@ -11,14 +11,19 @@ helper_bin := $(patsubst selftests/net/helpers/%.c,$(B)/bin/%, \
 copied_bin := $(addprefix $(B)/bin/,sim checker gsockctl.bash)
 
 selftests: tools examples $(api_bin) $(helper_bin) $(copied_bin) $(B)/guest/gsockctl \
-	$(B)/bin/api_abi_layout32 $(B)/bin/readme
+	$(B)/guest/gsock $(B)/bin/api_abi_layout32 $(B)/bin/readme
 
 $(eval $(call compile_rule,$(B)/obj/net, \
-	@$$(CC) $$(CFLAGS) $(NET_CFLAGS) $$(NL_CFLAGS),$(B)/linux/stamp))
+	@$$(CC) $$(CFLAGS) $(NET_CFLAGS) $$(NET_EXTRA) $$(NL_CFLAGS),$(B)/linux/stamp))
 $(api_bin): $(B)/bin/api_%: $(B)/obj/net/selftests/net/api/%.o
 $(helper_bin): $(B)/bin/%: $(B)/obj/net/selftests/net/helpers/%.o
 $(B)/bin/api_lsm: NET_LIBS := -lbpf
-$(api_bin) $(helper_bin): $(B)/lib/libgsock.a
+kit_bin := $(filter $(B)/bin/kit_% $(B)/bin/api_kit_%,$(api_bin) $(helper_bin))
+$(kit_bin): NET_EXTRA := $(KIT_CFLAGS)
+$(kit_bin): $(archives)
+$(kit_bin): NET_LIBS = -Wl,--as-needed $(SQLITE_LIBS)
+$(filter-out $(kit_bin),$(api_bin) $(helper_bin)): $(B)/lib/libgsock.a
+$(api_bin) $(helper_bin):
 	@mkdir -p $(@D)
 	@$(CC) $(filter %.o,$^) $(filter %.a,$^) -o $@ $(NL_LIBS) -lpthread $(NET_LIBS)
 
@@ -28,11 +33,14 @@ $(B)/bin/api_abi_layout32: $(B)/obj/net32/selftests/net/api/abi_layout.o
 	@mkdir -p $(@D)
 	@$(CC) -m32 -static $^ -o $@
 
-# Tests start gsockctl thousands of times, and under emulation dynamic linking takes two
-# thirds of its run time. The log hides the linker's warnings about getpwnam() etc.
+# Tests start the commands thousands of times, and under emulation dynamic linking takes two
+# thirds of their run time. The log hides the linker's warnings about getpwnam() etc.
 $(B)/guest/gsockctl: $(gsockctl_obj) $(B)/lib/libgsock.a
+$(B)/guest/gsock: $(gsock_obj) $(archives)
+$(B)/guest/gsockctl $(B)/guest/gsock:
 	@mkdir -p $(@D)
-	@$(CC) -static -s $^ -o $@ $(shell pkg-config --static --libs libnl-genl-3.0 json-c) \
+	@$(CC) -static -s $^ -o $@ \
+		$(shell pkg-config --static --libs libnl-genl-3.0 json-c sqlite3) \
 		2>$@.log || { cat $@.log; exit 1; }
 
 # Guests replay their own captures and check their own histories.

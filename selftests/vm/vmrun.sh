@@ -96,7 +96,7 @@ make_base() {
 
 # Create the part of the initramfs that changes: the build results and the command.
 make_overlay() {
-	local root=$1 f programs
+	local root=$1 f programs dirs
 	mkdir -p "$root"/{lib,root,usr/bin,usr/lib}
 	[ "${VMLOAD:-1}" = 0 ] || cp "$build/$ver/gsock.ko" "$root/lib/gsock.ko"
 	if [ -d "$bin" ]; then
@@ -106,10 +106,13 @@ make_overlay() {
 		put_libraries "$root" "${programs[@]}"
 	fi
 	[ -z "$late_smp" ] || cp "$build/$ver/int3/stale_int3.ko" "$root/lib/"
-	if [ "$ver" != arm64 ] && [ -e "$build/guest/gsockctl" ] &&
-		[ -z "$(find "$build"/obj/{tools,lib} -newer "$build/guest/gsockctl")" ]; then
-		cp "$build/guest/gsockctl" "$root/usr/bin/"
-	fi
+	# Prefer the static builds of the commands, unless they are out of date.
+	for f in gsockctl:tools,lib gsock:tools,lib,kit,gsock; do
+		[[ $ver != arm64 && -e $root/usr/bin/${f%:*} && -e $build/guest/${f%:*} ]] || continue
+		IFS=, read -ra dirs <<<"${f#*:}"
+		[ -n "$(cd "$build/obj" && find "${dirs[@]}" -newer "$build/guest/${f%:*}")" ] ||
+			cp "$build/guest/${f%:*}" "$root/usr/bin/"
+	done
 	if compgen -G "$build/lib/*.so*" >/dev/null; then
 		mkdir -p "$root/lib/x86_64-linux-gnu"
 		cp -a "$build"/lib/*.so* "$root/lib/x86_64-linux-gnu/"

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * What the subcommands of gsock share. Each file in cmd/ defines one noun with NOUN();
+ * parsing, help and completion all work from those tables.
+ */
+#ifndef GSOCK_CMD_H
+#define GSOCK_CMD_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include "output.h"
+#include "port/loop.h"
+
+/* Exit status, as in gsock(1). A verb that runs a command may also return its status. */
+enum { EXIT_OK, EXIT_REFUSED, EXIT_USAGE };
+
+struct cmd;
+
+/**
+ * struct opt - an option; a table of options ends with a NULL @name
+ * @name: the long form, without the dashes
+ * @letter: the short form, or 0
+ * @value: placeholder for its value, such as "TIME"; NULL if it takes none
+ * @what: description, for the help text
+ */
+struct opt {
+	const char *name;
+	char letter;
+	const char *value;
+	const char *what;
+};
+
+/**
+ * struct verb - a subcommand of a noun; a table of verbs ends with a NULL @run
+ * @name: the word; "" for the verb that applies when no other is named
+ * @run: returns the exit status
+ * @syntax: the arguments, for the help text. If they contain "-- ", the words after
+ *	"--" are a command, which must be given.
+ * @what: description, for the help text
+ * @min: least number of arguments
+ * @max: greatest number of arguments
+ * @opts: the options besides the common ones, or NULL
+ */
+struct verb {
+	const char *name;
+	int (*run)(struct cmd *cmd);
+	const char *syntax;
+	const char *what;
+	int min;
+	int max;
+	const struct opt *opts;
+};
+
+/**
+ * struct noun - the first word of a command line
+ * @name: the word
+ * @subject: placeholder for an argument between noun and verb, or NULL
+ * @what: description, for the help text
+ * @verbs: the verbs
+ */
+struct noun {
+	const char *name;
+	const char *subject;
+	const char *what;
+	const struct verb *verbs;
+};
+
+/* Define a noun; the arguments initialize a struct noun. The linker collects them. */
+#define NOUN(...)                                      \
+	static const struct noun this_noun             \
+		__attribute__((used, section("nouns"), \
+			       aligned(sizeof(void *)))) = { __VA_ARGS__ }
+extern const struct noun __start_nouns[] __attribute__((weak));
+extern const struct noun __stop_nouns[] __attribute__((weak));
+#define for_each_noun(n) for (n = __start_nouns; n < __stop_nouns; n++)
+
+extern const struct opt common_opts[];
+
+/* An option as it was given. @value is "" if the option takes none. */
+struct given {
+	const struct opt *opt;
+	const char *value;
+};
+
+/**
+ * struct cmd - a parsed command line, as passed to the handler of its verb
+ * @noun: the noun, or NULL
+ * @verb: the verb, or NULL
+ * @subject: the argument between noun and verb, or NULL
+ * @argc: number of arguments; within the limits of @verb
+ * @argv: the arguments, without options
+ * @command: the command after "--", null-terminated, or NULL
+ * @given: the options in their order, ending with a NULL @opt
+ * @json: --json was given
+ * @loop: the event loop, with the common options applied
+ * @signals: the signalfd of cmd_catch()
+ * @signal: the signal that the current cmd_step() has read
+ */
+struct cmd {
+	const struct noun *noun;
+	const struct verb *verb;
+	const char *subject;
+	int argc;
+	char **argv;
+	char **command;
+	struct given *given;
+	bool json;
+	struct gsock_loop *loop;
+	struct kit_watch signals;
+	int signal;
+};
+
+/* Print "gsock NOUN VERB: " and the message to standard error. Return @status. */
+int cmd_error(const struct cmd *cmd, int status, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
+/* Print gsock_loop_error(), and return EXIT_REFUSED. */
+int cmd_failed(const struct cmd *cmd);
+
+/* Return the last value of the option with the long form @name, or NULL. */
+const char *cmd_opt(const struct cmd *cmd, const char *name);
+/*
+ * The next two return the value of an option, or @absent. They exit with EXIT_USAGE if
+ * the value is invalid, so call them before changing anything. A time is a decimal
+ * number with the unit ms, s (the default), m or h, and is returned in milliseconds.
+ */
+uint64_t cmd_num(const struct cmd *cmd, const char *name, uint64_t min,
+		 uint64_t max, uint64_t absent);
+int cmd_time(const struct cmd *cmd, const char *name, int absent);
+
+/*
+ * Block signal @sig, and have cmd_step() return it. A child process inherits the
+ * signal mask, and must clear it before it runs a command.
+ */
+void cmd_catch(struct cmd *cmd, int sig);
+/* Run gsock_loop_step(). Return a caught signal that has arrived, or 0. */
+int cmd_step(struct cmd *cmd, int timeout_ms);
+
+#endif /* GSOCK_CMD_H */

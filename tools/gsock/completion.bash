@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: GPL-2.0
+# Bash completion for gsock(1). The program lists its own nouns, verbs and options.
+_gsock() {
+	local cur=${COMP_WORDS[COMP_CWORD]} words word
+	local before=("${COMP_WORDS[@]:1:COMP_CWORD-1}")
+
+	for word in "${before[@]}"; do
+		[ "$word" = -- ] || continue
+		[ "${before[-1]}" != -- ] || mapfile -t COMPREPLY < <(compgen -c -- "$cur")
+		return
+	done
+	words=$("$1" --complete "${before[@]}" 2>/dev/null)
+	[[ $cur = -* ]] || words=$(grep -v '^-' <<<"$words")
+	mapfile -t COMPREPLY < <(compgen -W "$words" -- "$cur")
+}
+complete -o default -F _gsock gsock
