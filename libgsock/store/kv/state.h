@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The state machine of the key-value store: what its files share. */
+#ifndef STORE_KV_STATE_H
+#define STORE_KV_STATE_H
+
+#include <sqlite3.h>
+#include "kv/codec.h"
+#include "kv/kv.h"
+#include "port/port.h"
+
+/* The unit of time for leases. */
+#define KV_TICK_MS 500
+
+/* The prepared statements; kv.c has their text. */
+enum kv_sql {
+	KV_SQL_GET,
+	KV_SQL_RANGE,
+	KV_SQL_PUT,
+	KV_SQL_DEL,
+	KV_SQL_RECORD,
+	KV_SQL_HISTORY,
+	KV_SQL_COMPACT,
+	KV_SQL_LEASES,
+	KV_SQL_GRANT,
+	KV_SQL_LEASED,
+	KV_SQL_EXPIRED,
+	KV_SQL_REAP,
+	KV_SQL_LOAD,
+	KV_SQL_SAVE,
+	KV_SQL_COUNT
+};
+
+/**
+ * struct kv - a replica of a key-value store
+ * @loop: the event loop
+ * @rsm: the replicated log and the database
+ * @changed: the owner's callback
+ * @arg: passed to @changed
+ * @sql: the prepared statements
+ * @error: the first failure of the database or of an allocation; it ends the replica
+ * @ticks: the clock of the leases
+ * @tick_id: the random ID of the last tick
+ * @compacted: the history up to this index is deleted
+ * @leases: a lease exists
+ * @timer: expires when the next tick is due
+ * @changes: memory for the changes of the current transaction
+ */
+struct kv {
+	struct gsock_loop *loop;
+	struct rsm *rsm;
+	void (*changed)(void *arg, int error);
+	void *arg;
+	sqlite3_stmt *sql[KV_SQL_COUNT];
+	int error;
+	uint64_t ticks;
+	uint64_t tick_id;
+	uint64_t compacted;
+	bool leases;
+	struct kit_timer timer;
+	struct wbuf changes;
+};
+
+/*
+ * Bind the parameters of a statement. Each letter of @types takes an argument: 'n' a
+ * uint64_t, 't' a string, and 'b' a pointer and a size_t. Nothing is copied.
+ */
+sqlite3_stmt *kv_bind(struct kv *kv, enum kv_sql sql, const char *types, ...);
+/* Step to the next row. At the end, or after setting @kv->error, reset the statement. */
+bool kv_row(struct kv *kv, sqlite3_stmt *stmt);
+/* Replace @reply by the error @err, a positive errno below 35, and a text. */
+void kv_refuse(struct wbuf *reply, int err, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
+/* Replace @reply by the head of a successful reply; @index is 0 except for a watch. */
+void kv_accept(struct wbuf *reply, unsigned int flags, uint64_t index);
+
+/* ---- txn.c; @ops have passed kit_kv_check() ---- */
+
+/* Return whether all comparisons in @ops are true. */
+bool kv_compare(struct kv *kv, struct rbuf ops);
+/*
+ * Evaluate one branch of @ops as the transaction @index, without writing anything. Set
+ * @reply, and set @changes to records of the types PUT, DEL, GRANT and REVOKE. Return
+ * false if @reply is an error; @changes is then empty.
+ */
+bool kv_plan(struct kv *kv, uint64_t index, struct rbuf ops, bool failed,
+	     struct wbuf *reply, struct wbuf *changes);
+/* Append a DEL record for each key that @stmt yields, while they fit @changes. */
+void kv_plan_expiry(struct kv *kv, sqlite3_stmt *stmt, struct wbuf *changes);
+/* Write @changes with the version @index. Call this at most once for each index. */
+void kv_write(struct kv *kv, uint64_t index, struct rbuf changes);
+
+/* ---- watch.c ---- */
+
+/* Process a KV_WATCH request after its first byte. Return whether @reply is set. */
+bool kv_watch(struct kv *kv, struct rbuf request, uint64_t *memo,
+	      struct wbuf *reply);
+
+#endif /* STORE_KV_STATE_H */
