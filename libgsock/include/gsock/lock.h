@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Cluster-wide locks and elections; see gsock-lock(3), and <gsock/loop.h> for conventions. */
+#ifndef GSOCK_LOCK_H
+#define GSOCK_LOCK_H
+
+#include <gsock/loop.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* The count of a shared lock: as many holders as a group can have members. */
+#define GSOCK_LOCK_SHARED 4096
+/* Locks in one request. */
+#define GSOCK_LOCK_MAX 32
+/* Characters in a value. */
+#define GSOCK_LOCK_VALUE_MAX 26
+/* A holder must stop using the resource within this time after it has lost the lock. */
+#define GSOCK_LOCK_GRACE_MS 200
+
+/* A request for locks, a watch, or a break. */
+struct gsock_lock;
+
+/**
+ * struct gsock_lock_spec - a lock to request
+ * @name: any string but ""
+ * @value: shown to watchers, such as the leader's address: up to GSOCK_LOCK_VALUE_MAX
+ *	printable ASCII characters without spaces, or NULL
+ * @count: how many may hold the lock together, from 1 (exclusive) to GSOCK_LOCK_SHARED.
+ *	Requests with different counts exclude each other.
+ */
+struct gsock_lock_spec {
+	const char *name;
+	const char *value;
+	uint32_t count;
+};
+
+/**
+ * struct gsock_lock_entry - a holder or a waiter
+ * @holds: 1 if no earlier request conflicts, even if the process has not noticed that
+ * @count: the count of the request
+ * @node: node id
+ * @pid: process ID on that node
+ * @uid: user ID
+ * @host: host name; "" if unknown
+ * @value: the value of the request, or ""
+ */
+struct gsock_lock_entry {
+	uint32_t holds;
+	uint32_t count;
+	uint32_t node;
+	uint32_t pid;
+	uint32_t uid;
+	char host[68];
+	char value[32];
+};
+
+/**
+ * gsock_lock_request() - start to acquire locks, first come, first served
+ * @loop: the loop
+ * @specs: the locks, in any order; they are copied
+ * @n: their number, 1 to GSOCK_LOCK_MAX
+ * @timeout_ms: the longest wait; -1 for no limit. With 0, the request fails as soon as
+ *	it would wait for another holder, or after 3 s without a quorum.
+ * @changed: runs when gsock_lock_state() has changed; may be NULL
+ * @arg: the argument of @changed
+ * @lock: receives the request, which the caller frees
+ *
+ * Return: 0; -EINVAL; -ENOLINK if the cluster has no quorum rule; an error of bind(2).
+ */
+int gsock_lock_request(struct gsock_loop *loop,
+		       const struct gsock_lock_spec *specs, unsigned int n,
+		       int timeout_ms, void (*changed)(void *arg), void *arg,
+		       struct gsock_lock **lock);
+
+/**
+ * gsock_lock_watch() - follow the holders and waiters of a lock
+ * @loop: the loop
+ * @name: the lock
+ * @changed: runs when the state or gsock_lock_queue() may have changed; may be NULL
+ * @arg: the argument of @changed
+ * @lock: receives the watch, which the caller frees
+ *
+ * The state is 0 while the queue is known, and -EINPROGRESS while there is no quorum.
+ *
+ * Return: 0; -EINVAL; an error of bind(2).
+ */
+int gsock_lock_watch(struct gsock_loop *loop, const char *name,
+		     void (*changed)(void *arg), void *arg,
+		     struct gsock_lock **lock);
+
+/**
+ * gsock_lock_break() - take a lock away from its holders
+ * @loop: the loop
+ * @name: the lock, which must belong to the caller unless that is root
+ * @changed: runs when gsock_lock_state() has changed; may be NULL
+ * @arg: the argument of @changed
+ * @lock: receives the operation. Free it only when the state is not -EINPROGRESS: until
+ *	then it keeps new requests out for the holders' grace time.
+ *
+ * When the state is 0, gsock_lock_queue() has the holders that were evicted.
+ *
+ * Return: as for gsock_lock_watch().
+ */
+int gsock_lock_break(struct gsock_loop *loop, const char *name,
+		     void (*changed)(void *arg), void *arg,
+		     struct gsock_lock **lock);
+
+/**
+ * gsock_lock_state() - get the state as of the last step of the loop
+ * @lock: a request, watch or break
+ *
+ * Return: -EINPROGRESS while waiting; 0 while all locks are held; or a final error,
+ * which also sets gsock_loop_error(). -ENOLCK: the locks were held and are lost; stop
+ * using the resource, then free @lock. -EAGAIN: the timeout expired while waiting for a
+ * holder. -ETIMEDOUT: it expired while waiting for the cluster. -ECONNRESET: the waiter
+ * was evicted. -EACCES, -EPERM, -ENOLINK: see gsock-toolkit(3).
+ */
+int gsock_lock_state(struct gsock_lock *lock);
+
+/**
+ * gsock_lock_wait() - step the loop until the state is not -EINPROGRESS
+ * @lock: a request, watch or break
+ * @timeout_ms: the longest wait; -1 for no limit. With 0, this tells whether the locks
+ *	are still held.
+ *
+ * Return: the state after all pending events have been read; -EINTR; -EDEADLK.
+ */
+int gsock_lock_wait(struct gsock_lock *lock, int timeout_ms);
+
+/**
+ * gsock_lock_token() - get a fencing token
+ * @lock: a request that was granted
+ * @i: index into the specs of the request
+ *
+ * Return: 32 hexadecimal digits, which belong to @lock; "" before the grant. By
+ * strcmp(), the token exceeds those of all earlier holders that conflict with this one.
+ */
+const char *gsock_lock_token(const struct gsock_lock *lock, unsigned int i);
+
+/**
+ * gsock_lock_fd() - get the socket of a lock, for gsock_set_suspend_signal()
+ * @lock: a request that was granted
+ * @i: index into the specs of the request
+ *
+ * Return: a descriptor that belongs to @lock and must not be read, or -EBADF.
+ */
+int gsock_lock_fd(const struct gsock_lock *lock, unsigned int i);
+
+/**
+ * gsock_lock_queue() - get the holders and then the waiters, in the order of arrival
+ * @lock: a watch or break
+ * @entries: receives an array that is valid until the next step of the loop
+ *
+ * Return: the number of entries.
+ */
+unsigned int gsock_lock_queue(const struct gsock_lock *lock,
+			      const struct gsock_lock_entry **entries);
+
+/**
+ * gsock_lock_free() - release the locks or leave the queue, without blocking
+ * @lock: a request, watch or break; or NULL. No callback follows.
+ *
+ * A child process that has inherited the sockets keeps the locks, as with flock(2).
+ */
+void gsock_lock_free(struct gsock_lock *lock);
+
+/**
+ * gsock_lock_release() - like gsock_lock_free(), but wait until the cluster knows
+ * @lock: a request, or NULL
+ *
+ * A later request with a timeout of 0 then cannot fail because of this one. The call
+ * blocks for at most a second, and also releases the locks for child processes.
+ */
+void gsock_lock_release(struct gsock_lock *lock);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* GSOCK_LOCK_H */
