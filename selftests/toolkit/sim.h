@@ -1,0 +1,363 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * The toolkit's simulator, as its workloads see it; see kmod/docs/testing.rst.
+ *
+ * A test is a *script* that creates nodes, spawns processes, injects faults and lets
+ * time pass. A *process* is an ordinary main function on a stack of its own. It creates
+ * objects of the toolkit on p->loop, and then waits. Script and processes never run in
+ * parallel, so they share the workload's variables freely, and checkers can look at all
+ * processes at once.
+ *
+ *	static void server(struct sim_proc *p)
+ *	{
+ *		SIM_CHECK(!gsock_thing_serve(p->loop, ...));
+ *		SIM_UNTIL(p->stopping, SIM_FOREVER);
+ *		gsock_thing_free(...);
+ *	}
+ *
+ *	SIM_RANDOM(thing, chaos)
+ *	{
+ *		w = sim_alloc(sizeof(*w));
+ *		sim_cluster(3);
+ *		for (i = 0; i < 3; i++)
+ *			sim_spawn(sim_node(i), "server", server, w)->restart = true;
+ *		sim_nemesis(SIM_FAULTS, 20000);
+ *		sim_recover();
+ *		before = w->progress;
+ *		SIM_AWAIT(w->progress > before, 30000);
+ *	}
+ *
+ * One seed gives one run, if the workload uses only sim_random() and sim_ms(), and sets
+ * up its static variables in each run. model.c is a complete workload.
+ */
+#ifndef KIT_SIM_H
+#define KIT_SIM_H
+
+#include "port/port.h"
+
+#define SIM_NODES_MAX 16
+/* The detection time. A node that is cut off is suspended within two thirds of it. */
+#define SIM_DETECT_MS 1200
+#define SIM_FOREVER (UINT64_MAX / 4000)
+#define SIM_PRINTF(n) __attribute__((format(printf, n, (n) + 1)))
+
+/* ---- tests ---- */
+
+enum sim_kind { SIM_KIND_SCENARIO, SIM_KIND_RANDOM, SIM_KIND_FUZZER };
+
+void sim_register(const char *name, enum sim_kind kind, void (*script)(void));
+
+#define SIM_TEST(part, name, kind)                                           \
+	static void part##_##name##_script(void);                            \
+	__attribute__((constructor)) static void part##_##name##_add(void)   \
+	{                                                                    \
+		sim_register(#part "/" #name, kind, part##_##name##_script); \
+	}                                                                    \
+	static void part##_##name##_script(void)
+
+/* Define the script "part/name". A scenario runs with a few seeds, which vary timing. */
+#define SIM_SCENARIO(part, name) SIM_TEST(part, name, SIM_KIND_SCENARIO)
+/*
+ * A random test runs with many seeds. It is also a fuzz target: the fuzzer then alters
+ * the messages, replies, labels, hints and snapshots that processes receive, and a
+ * failed check merely ends the run.
+ */
+#define SIM_RANDOM(part, name) SIM_TEST(part, name, SIM_KIND_RANDOM)
+/* A fuzz target that uses sim->input itself, for bytes that are not traffic. */
+#define SIM_FUZZER(part, name) SIM_TEST(part, name, SIM_KIND_FUZZER)
+
+struct sim_node;
+struct sim_proc;
+
+/**
+ * struct sim - the current run; a script may set the fields from @latency_us on
+ * @seed: the seed; a scenario can derive a step or a victim from it
+ * @now_us: microseconds since the start of the run
+ * @nodes: the number of nodes
+ * @input: the fuzzer's input, or NULL
+ * @input_len: bytes in @input
+ * @latency_us: the usual delay of a message, drawn from the seed; a few take 50 times
+ *	as long
+ * @rcvbuf: unread bytes at which a member blocks senders; 4 MiB
+ * @unsafe: kit_check_quorum() fails
+ * @on_send: runs in the sender at the start of each kit_send()
+ * @may_wipe: tells whether SIM_WIPE may erase the disk of @node now, and if so, will
+ * @fault: the workload's own fault, which the nemesis injects among the others
+ */
+struct sim {
+	uint64_t seed;
+	uint64_t now_us;
+	int nodes;
+	const uint8_t *input;
+	size_t input_len;
+	uint32_t latency_us;
+	size_t rcvbuf;
+	bool unsafe;
+	void (*on_send)(struct sim_proc *p, const struct kit_dest *dest,
+			const void *data, size_t len);
+	bool (*may_wipe)(struct sim_node *node);
+	void (*fault)(void);
+};
+
+extern struct sim *const sim;
+
+/* End the run as failed. */
+__attribute__((noreturn)) void sim_fail(const char *fmt, ...) SIM_PRINTF(1);
+#define SIM_CHECK(cond) \
+	((cond) ? (void)0 : sim_fail("%s:%d: %s", __FILE__, __LINE__, #cond))
+/* Add a line to the output of --trace, with the time and the current process. */
+void sim_trace(const char *fmt, ...) SIM_PRINTF(1);
+/* Count an occurrence of @what, a string constant. Totals follow each test's result. */
+void sim_count(const char *what);
+
+/* Return a number from 0 to @n - 1; with @n == 0, any number. */
+uint64_t sim_random(uint64_t n);
+/* Return true once in @n calls on average; with @n == 0, never. */
+bool sim_one_in(uint64_t n);
+
+/*
+ * What a process gets from malloc() or SQLite is freed when the process is killed, and
+ * is a leak if its main function returns. The workload's records must outlive processes,
+ * so they use these functions, which never fail. The memory is freed after the run, or
+ * by free(). sim_alloc() zeroes it.
+ */
+void *sim_alloc(size_t size);
+void *sim_realloc(void *old, size_t size);
+
+/* ---- time ---- */
+
+static inline uint64_t sim_ms(void)
+{
+	return sim->now_us / 1000;
+}
+
+/*
+ * Let one thing happen, or return false if sim_ms() has reached @deadline. In a script,
+ * this is one event anywhere. In a process it is gsock_loop_step(), which returns only
+ * for the process's own work, after sim_wake(), or at the deadline.
+ */
+bool sim_step(uint64_t deadline);
+
+/* Step until @cond holds, for at most @ms. Evaluates to whether @cond holds. */
+#define SIM_UNTIL(cond, ms)                                \
+	({                                                 \
+		uint64_t end_ = sim_ms() + (ms);           \
+		bool met_;                                 \
+		while (!(met_ = (cond)) && sim_step(end_)) \
+			;                                  \
+		met_;                                      \
+	})
+/* Likewise, but fail if @cond does not come to hold. */
+#define SIM_AWAIT(cond, ms)    \
+	(SIM_UNTIL(cond, ms) ? \
+		 (void)0 :     \
+		 sim_fail("%s:%d: timeout: %s", __FILE__, __LINE__, #cond))
+/* Step for @ms. */
+void sim_run(uint64_t ms);
+/* Block the calling process for @ms without stepping, as a slow callback does. */
+void sim_sleep(uint64_t ms);
+
+/* ---- nodes and disks ---- */
+
+enum sim_disk_fault {
+	SIM_DISK_OK,
+	SIM_DISK_FULL, /* no file can grow */
+	SIM_DISK_EIO, /* writes and syncs fail */
+	SIM_DISK_DEAD, /* reads fail too */
+};
+
+struct sim_disk;
+
+/**
+ * struct sim_node - a host; a script may set the fields from @disk_fault on
+ * @index: from 0; the node id in addresses is @index + 1
+ * @name: the host name, "n0" and so on
+ * @up: the node has power
+ * @cut: the node reaches no other node
+ * @suspended: the node has no lease
+ * @in_view: the node view contains the node, or its incarnation before a crash
+ * @disk: the files that SQLite opens in the node's processes; any path is valid
+ * @disk_fault: how the disk fails
+ * @sync_us: the usual duration of a sync, during which other processes run
+ * @votes: 1; 0 suits a node that has only clients
+ */
+struct sim_node {
+	int index;
+	char name[8];
+	bool up;
+	bool cut;
+	bool suspended;
+	bool in_view;
+	struct sim_disk *disk;
+	enum sim_disk_fault disk_fault;
+	uint32_t sync_us;
+	int votes;
+};
+
+/* Create a cluster of @nodes, which has formed. A script begins with this. */
+void sim_cluster(int nodes);
+struct sim_node *sim_node(int index);
+/* Cut @node off. It is suspended, and then excluded if the others have a quorum. */
+void sim_cut(struct sim_node *node);
+/* Undo sim_cut(). The members resume, or rejoin if the node was excluded. */
+void sim_heal(struct sim_node *node);
+/* Cut the power: kill the processes, and drop or tear all unsynchronized writes. */
+void sim_crash(struct sim_node *node);
+/* Power @node on. If all nodes were off, the new cluster may have lower view ids. */
+void sim_boot(struct sim_node *node);
+
+/* Return a copy of what is on the disk of @node, as after a sync. */
+struct sim_disk *sim_disk_copy(struct sim_node *node);
+/* Put a copy of @disk, or an empty disk for NULL, into @node. No file may be open. */
+void sim_disk_replace(struct sim_node *node, const struct sim_disk *disk);
+/* Return the bytes of a file, which the caller may corrupt, or NULL. */
+uint8_t *sim_file(struct sim_node *node, const char *path, size_t *len);
+/* Create or replace a file that is not open. */
+void sim_file_write(struct sim_node *node, const char *path, const void *data,
+		    size_t len);
+/*
+ * Open a private copy of a database, with only what has been synchronized, for a checker
+ * in the script. Return NULL if there is none. Close it with sqlite3_close().
+ */
+struct sqlite3 *sim_db_inspect(struct sim_node *node, const char *path);
+
+/* ---- processes ---- */
+
+/* Places at which sim_break() can stop a process. */
+enum sim_point {
+	SIM_AT_SEND = 1, /* before kit_send() */
+	SIM_AT_RECV = 2, /* before the callback for a record */
+	SIM_AT_XFER = 4, /* before each kit_xfer_io() and kit_xfer_finish() */
+	SIM_AT_WRITE = 8, /* before a write to the disk */
+	SIM_AT_SYNC = 16, /* before a sync takes effect */
+	SIM_AT_SYNCED = 32, /* after it has */
+	SIM_AT_ANY = 63,
+};
+
+/**
+ * struct sim_proc - a program on a node, which outlasts its runs as a process; the
+ *	workload may set the fields from @arg on
+ * @node: where it runs
+ * @name: for the trace
+ * @loop: the loop of the current process
+ * @alive: a process is running or paused
+ * @paused: by sim_pause() or sim_break()
+ * @stopping: sim_stop() has asked the main function to free its objects and return
+ * @starts: counts the processes, from 1
+ * @arg: for the workload
+ * @restart: after each death, start again within two seconds of having power
+ * @immune: the nemesis does not pick this process, though it may pick its node
+ * @uid: the user; 0 initially
+ * @step_us: the usual delay before each step; raise it for a slow process
+ * @fail_alloc: if not 0, counts allocations down, and the one that reaches 0 fails
+ * @on_death: runs when the process ends for any reason, before its memory is freed.
+ *	It must not call the toolkit.
+ */
+struct sim_proc {
+	struct sim_node *node;
+	const char *name;
+	struct gsock_loop *loop;
+	bool alive;
+	bool paused;
+	bool stopping;
+	int starts;
+	void *arg;
+	bool restart;
+	bool immune;
+	uint32_t uid;
+	uint32_t step_us;
+	uint32_t fail_alloc;
+	void (*on_death)(struct sim_proc *p);
+};
+
+/* Create a program, and start it if @node is up. @main first runs in a later step. */
+struct sim_proc *sim_spawn(struct sim_node *node, const char *name,
+			   void (*main)(struct sim_proc *p), void *arg);
+/* Start @p again, unless it is alive or its node is down. */
+void sim_start(struct sim_proc *p);
+/* Return the current process, or NULL in the script. */
+struct sim_proc *sim_self(void);
+/*
+ * Have @p run @fn(@p) in place of its next step, and wait for that in the script. Only a
+ * process may call the toolkit. Return false if @p has died meanwhile.
+ */
+bool sim_call(struct sim_proc *p, void (*fn)(struct sim_proc *p));
+/* End the current step of @p, so that its SIM_UNTIL() sees a change by someone else. */
+void sim_wake(struct sim_proc *p);
+/* Like SIGTERM: set @p->stopping, and wake @p. */
+void sim_stop(struct sim_proc *p);
+/*
+ * Like SIGKILL, SIGSTOP and SIGCONT. They act at once, wherever @p is. A process may
+ * kill or pause itself, or crash its own node, from any callback.
+ */
+void sim_kill(struct sim_proc *p);
+void sim_pause(struct sim_proc *p);
+void sim_resume(struct sim_proc *p);
+/*
+ * Pause @p when it comes to one of the SIM_AT_* @points for the @nth time from now; 0
+ * cancels. To fail at each step of a protocol, derive @nth from the seed, wait for
+ * @p->paused, and then kill @p, or crash or cut its node.
+ */
+void sim_break(struct sim_proc *p, unsigned int points, unsigned int nth);
+
+/* ---- the nemesis ---- */
+
+enum sim_fault {
+	SIM_KILL = 1 << 0, /* often at a SIM_AT_* point, as is SIM_CRASH */
+	SIM_STOP = 1 << 1,
+	SIM_PAUSE = 1 << 2,
+	SIM_SLOW =
+		1 << 3, /* a process, a disk or the network; or small buffers */
+	SIM_CUT =
+		1 << 4, /* of one node or several, so the quorum may be lost */
+	SIM_CRASH = 1 << 5,
+	SIM_BLACKOUT = 1 << 6, /* all nodes crash, and boot in any order */
+	SIM_XFER = 1 << 7, /* the next state transfer fails midway */
+	SIM_FAULTS = (1 << 8) - 1, /* all of the above */
+	SIM_DISK = 1 << 8, /* a disk is full or fails for a while */
+	SIM_WIPE =
+		1
+		<< 9, /* a node crashes and gets an empty disk; see @may_wipe */
+	SIM_EVICT = 1 << 10, /* the administrator evicts a member */
+	SIM_NOMEM = 1 << 11, /* one allocation of a process fails */
+};
+
+/*
+ * Run for @ms, injecting faults and undoing them. Each run uses a random subset of
+ * @faults, at a rate of its own. Killed processes return only if they have @restart.
+ */
+void sim_nemesis(unsigned int faults, uint64_t ms);
+/* Boot, heal, resume and repair everything. The script then checks for progress. */
+void sim_recover(void);
+/* Make the next state transfer fail midway. */
+void sim_fail_xfer(void);
+/* Evict the members of @p from their groups, as the administrator can. */
+void sim_evict(struct sim_proc *p);
+
+/* ---- linearizability ---- */
+
+/*
+ * Record an operation of a client. After the script, the history must be linearizable.
+ * An operation is a list of steps that are atomic together. Keys are words, values are
+ * integers, and an absent key has the value 0:
+ *
+ *	r KEY VALUE	the key had this value		w KEY VALUE	put
+ *	n KEY VALUE	it had another value		d KEY		delete
+ *	c KEY OLD NEW	compare-and-set succeeded	a KEY DELTA	add
+ *
+ * Of several "n" steps, one must hold. sim_op_begin() gets what the operation may do if
+ * it never ends, and sim_op_end() what it has done. Either can be "%s", "" for nothing:
+ *
+ *	op = sim_op_begin("c x %d %d", old, new);
+ *	...
+ *	if (swapped)
+ *		sim_op_end(op, "c x %d %d", old, new);
+ *	else if (compared)
+ *		sim_op_end(op, "n x %d", old);
+ *
+ * The search is fastest if no value is written twice.
+ */
+int sim_op_begin(const char *fmt, ...) SIM_PRINTF(1);
+void sim_op_end(int op, const char *fmt, ...) SIM_PRINTF(2);
+
+#endif /* KIT_SIM_H */
