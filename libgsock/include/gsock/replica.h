@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * A durable replicated state machine; see gsock-replica(3). The conventions of
+ * <gsock/loop.h> apply. Link with libgsock-store.
+ */
+#ifndef GSOCK_REPLICA_H
+#define GSOCK_REPLICA_H
+
+#include <stdint.h>
+#include <stdio.h>
+#include <gsock/client.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+struct gsock_replica;
+
+/* The greatest number of replicas of a store, not counting spares. */
+#define GSOCK_REPLICAS_MAX 7
+/* gsock_replica_config.flags: after an outage, wait for all replicas. */
+#define GSOCK_REPLICA_WAIT_ALL 1
+
+/**
+ * struct gsock_replica_ops - the program's state machine
+ * @apply: executes the command with the log index @index. It must be deterministic,
+ *	and must have no effect outside the state: it runs again after @load, and also
+ *	for commands that are never acknowledged. Indexes increase, with gaps.
+ * @query: executes a read, without changing the state; optional
+ * @save: writes the whole state to @out
+ * @load: replaces the whole state with what @save has written
+ * @durable: all commands up to @index are on the disks of a majority, and will not be
+ *	undone; optional
+ * @changed: gsock_replica_why() has changed; optional. If @error is not 0, the
+ *	replica has stopped for good, and gsock_loop_error() has the cause.
+ *
+ * @apply and @query point *@result to at most GSOCK_CALL_MAX bytes, which must stay
+ * valid until the next callback; the result is initially empty. They must report an
+ * invalid command in the result. A negative errno from any callback stops this replica,
+ * and the command is not logged here. @save and @load must not close the stream.
+ */
+struct gsock_replica_ops {
+	int (*apply)(void *arg, uint64_t index, const void *data, size_t len,
+		     const void **result, size_t *result_len);
+	int (*query)(void *arg, const void *data, size_t len,
+		     const void **result, size_t *result_len);
+	int (*save)(void *arg, FILE *out);
+	int (*load)(void *arg, FILE *in);
+	void (*durable)(void *arg, uint64_t index);
+	void (*changed)(void *arg, int error);
+};
+
+/**
+ * struct gsock_replica_config - the settings of a replica; the strings are copied
+ * @store: the name of the store, as for gsock_client_new()
+ * @dir: the directory of this replica's database; it is created if it is missing
+ * @name: the name of this replica: up to 31 letters, digits and characters of "._-".
+ *	NULL selects the host name up to its first dot.
+ * @replicas: the names of the replicas that found the store, such as "db1,db2,db3".
+ *	With NULL, an empty replica only joins a store that exists.
+ * @retain: the number of log entries to keep; 0 selects 100,000
+ * @flags: GSOCK_REPLICA_*
+ */
+struct gsock_replica_config {
+	const char *store;
+	const char *dir;
+	const char *name;
+	const char *replicas;
+	uint64_t retain;
+	uint32_t flags;
+};
+
+/**
+ * gsock_replica_new() - open the database of a replica, and join its store
+ * @loop: the loop
+ * @config: the settings
+ * @ops: the state machine, which must be in its initial state; @ops is copied
+ * @arg: the argument of the callbacks
+ * @replica: receives the replica, which the caller frees with gsock_replica_free()
+ *
+ * This function restores the state: it calls save, or load and apply.
+ *
+ * Return: 0; -EINVAL for invalid settings; -EBUSY if another process uses the
+ * directory; -EMEDIUMTYPE if the database is not of this store and replica; -EUCLEAN
+ * if it is corrupt; -ESTALE if the store was forced without it; -ENOLINK if the cluster
+ * has no quorum rule; -ENOSPC, -EIO and others. See gsock_loop_error().
+ */
+int gsock_replica_new(struct gsock_loop *loop,
+		      const struct gsock_replica_config *config,
+		      const struct gsock_replica_ops *ops, void *arg,
+		      struct gsock_replica **replica);
+
+/**
+ * gsock_replica_free() - leave the store, and close the database
+ * @replica: the replica, or NULL
+ */
+void gsock_replica_free(struct gsock_replica *replica);
+
+/**
+ * gsock_replica_why() - tell what the replica waits for
+ * @replica: the replica
+ *
+ * Return: the condition and its remedy, or "" while the replica is one of a serving
+ * majority. The string belongs to @replica, and changes during gsock_loop_step().
+ */
+const char *gsock_replica_why(struct gsock_replica *replica);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* GSOCK_REPLICA_H */

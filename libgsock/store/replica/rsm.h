@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * A replicated state machine whose state is a set of tables in the replica's database.
+ * The key-value store is one, and gsock_replica is an adapter on top.
+ */
+#ifndef STORE_RSM_H
+#define STORE_RSM_H
+
+#include <sqlite3.h>
+#include <gsock/replica.h>
+#include "port/port.h"
+#include "port/wire.h"
+
+struct rsm;
+
+/**
+ * struct rsm_ops - a state machine; @poll, @durable and @compact are optional
+ * @type: up to 8 characters, such as "kv"; recorded in the database and the group
+ * @schema: SQL that creates the tables. The names "replica" and "log" are taken.
+ * @tables: the tables, null-terminated. A full transfer copies the declared columns of
+ *	each row, so tables must not rely on triggers or on an implicit rowid.
+ * @load: the tables were opened, replaced or rolled back: reload all caches. It runs
+ *	in a transaction, first within rsm_new(), and always with the same @db.
+ * @apply: executes a log entry in the replica's transaction, deterministically.
+ *	@submitted tells an entry of rsm_submit() from a client's. Indexes have gaps.
+ * @query: executes a read
+ * @poll: executes a long poll. It returns 1 with a result, or 0 to be called again
+ *	when rsm_durable() has grown, which polls speed up.
+ * @durable: the entries up to @index are on the disks of a majority. Without polls,
+ *	this lags by up to 50 ms.
+ * @compact: the entries before @index are being deleted, and so may be the history
+ *	that belongs to them. All replicas do this at the same point of the log.
+ * @changed: rsm_serving(), rsm_senior() or rsm_why() has changed. If @error is not 0,
+ *	the replica has stopped for good, and gsock_loop_error() has the cause.
+ *
+ * A result is initially empty, and may have GSOCK_CALL_MAX bytes. An invalid request
+ * gets a result. A negative errno stops this replica; if a call of SQLite has failed,
+ * return -EIO, and the replica reports SQLite's error. Reset all statements before
+ * returning, and finalize them before or after rsm_free().
+ */
+struct rsm_ops {
+	const char *type;
+	const char *schema;
+	const char *const *tables;
+	int (*load)(void *arg, sqlite3 *db);
+	int (*apply)(void *arg, uint64_t index, bool submitted,
+		     struct rbuf command, struct wbuf *result);
+	int (*query)(void *arg, struct rbuf request, struct wbuf *result);
+	int (*poll)(void *arg, struct rbuf request, struct wbuf *result);
+	void (*durable)(void *arg, uint64_t index);
+	int (*compact)(void *arg, uint64_t index);
+	void (*changed)(void *arg, int error);
+};
+
+/*
+ * Like gsock_replica_new(). @ops must outlive the replica. *@rsm is already set when
+ * @ops->load runs, and is NULL after a failure.
+ */
+int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
+	    const struct rsm_ops *ops, void *arg, struct rsm **rsm);
+/* Free @rsm, which may be NULL. No callback runs. */
+void rsm_free(struct rsm *rsm);
+/* Like gsock_replica_why(). */
+const char *rsm_why(const struct rsm *rsm);
+/* Return whether the replica applies the store's log, and is not suspended. */
+bool rsm_serving(const struct rsm *rsm);
+/*
+ * Return whether this serving replica is the one to run timers, such as those of leases.
+ * This only saves work: for a moment, two replicas or none may be senior.
+ */
+bool rsm_senior(const struct rsm *rsm);
+/* Return the index of the last entry that was applied. */
+uint64_t rsm_index(const struct rsm *rsm);
+/* Return the index of the oldest entry of the log: that of the last @ops->compact. */
+uint64_t rsm_first(const struct rsm *rsm);
+/* Return an index up to which all entries are durable; it is 0 after a restart. */
+uint64_t rsm_durable(const struct rsm *rsm);
+/* Return the id of the store; see struct gsock_result. */
+uint64_t rsm_store(const struct rsm *rsm);
+/* Return the size of the last state transfer to this replica, in bytes. */
+uint64_t rsm_received(const struct rsm *rsm);
+/*
+ * Have a command of the replica itself logged: at most once, at any later time, and
+ * without a result. Return 0, -EAGAIN unless rsm_serving(), or an error of kit_send().
+ */
+int rsm_submit(struct rsm *rsm, const void *data, size_t len);
+
+#endif /* STORE_RSM_H */

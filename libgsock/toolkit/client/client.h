@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The client of a store, for the toolkit's own state machines and commands. */
+#ifndef KIT_CLIENT_H
+#define KIT_CLIENT_H
+
+#include <gsock/client.h>
+
+/*
+ * A flag of gsock_call_start(): a long poll. One serving replica gets the request in
+ * rsm_ops.poll, and replies when it has a result. The client repeats the request every
+ * few seconds, and when that replica fails; any replica may get the next one.
+ */
+#define KIT_CALL_POLL 0x100
+/* Outstanding polls of a client. Each occupies one of the socket's queries. */
+#define KIT_POLLS_MAX 32
+/* A flag of gsock_call_start(): an operator's request; see enum store_admin. */
+#define KIT_CALL_ADMIN 0x200
+/* A flag of gsock_call_start(): succeeds, without a result, if a majority serves. */
+#define KIT_CALL_PING 0x400
+
+/*
+ * Like gsock_client_new(), for a state machine with this rsm_ops.type. @type must
+ * outlive the client.
+ */
+int kit_client_new(struct gsock_loop *loop, const char *name, const char *type,
+		   struct gsock_client **client);
+/* Return the loop of @client. */
+struct gsock_loop *kit_client_loop(const struct gsock_client *client);
+
+#endif /* KIT_CLIENT_H */
