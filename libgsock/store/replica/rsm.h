@@ -13,6 +13,8 @@
 
 struct rsm;
 
+#define RSM_MEMO_WORDS 4
+
 /**
  * struct rsm_ops - a state machine; @poll, @durable and @compact are optional
  * @type: up to 8 characters, such as "kv"; recorded in the database and the group
@@ -25,7 +27,8 @@ struct rsm;
  *	@submitted tells an entry of rsm_submit() from a client's. Indexes have gaps.
  * @query: executes a read
  * @poll: executes a long poll. It returns 1 with a result, or 0 to be called again
- *	when rsm_durable() has grown, which polls speed up.
+ *	when rsm_durable() has grown, which polls speed up. @memo is initially zero,
+ *	and is kept between these calls. A poll is dropped after a few seconds.
  * @durable: the entries up to @index are on the disks of a majority. Without polls,
  *	this lags by up to 50 ms.
  * @compact: the entries before @index are being deleted, and so may be the history
@@ -46,7 +49,8 @@ struct rsm_ops {
 	int (*apply)(void *arg, uint64_t index, bool submitted,
 		     struct rbuf command, struct wbuf *result);
 	int (*query)(void *arg, struct rbuf request, struct wbuf *result);
-	int (*poll)(void *arg, struct rbuf request, struct wbuf *result);
+	int (*poll)(void *arg, struct rbuf request,
+		    uint64_t memo[RSM_MEMO_WORDS], struct wbuf *result);
 	void (*durable)(void *arg, uint64_t index);
 	int (*compact)(void *arg, uint64_t index);
 	void (*changed)(void *arg, int error);
@@ -73,7 +77,7 @@ bool rsm_senior(const struct rsm *rsm);
 uint64_t rsm_index(const struct rsm *rsm);
 /* Return the index of the oldest entry of the log: that of the last @ops->compact. */
 uint64_t rsm_first(const struct rsm *rsm);
-/* Return an index up to which all entries are durable; it is 0 after a restart. */
+/* Return an index up to which all entries are durable; a restart may lower it. */
 uint64_t rsm_durable(const struct rsm *rsm);
 /* Return the id of the store; see struct gsock_result. */
 uint64_t rsm_store(const struct rsm *rsm);

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* Opening a database, running statements and describing errors; see db.h. */
+#include <errno.h>
+#include <stdarg.h>
+#include "db/db.h"
+
+int db_fail(struct db *db)
+{
+	int code = sqlite3_errcode(db->sql), sys = 0, err = -EIO;
+	const char *text = sqlite3_errmsg(db->sql);
+
+	if (code == SQLITE_IOERR || code == SQLITE_CANTOPEN)
+		sys = sqlite3_system_errno(db->sql);
+	if (code == SQLITE_NOMEM) {
+		err = -ENOMEM;
+	} else if (code == SQLITE_BUSY) {
+		err = -EBUSY;
+		text = "another process is using the database";
+	} else if (code == SQLITE_FULL || sys == ENOSPC || sys == EDQUOT) {
+		err = -ENOSPC;
+		text = "the disk is full: free some space, and start again";
+	} else if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB) {
+		err = -EUCLEAN;
+		text = "the file is corrupt, or is not a database";
+	}
+	return kit_fail(db->loop, err, "%s: %s%s%s", db->path, text,
+			sys ? ": " : "", sys ? strerror(sys) : "");
+}
+
+int db_prepare(struct db *db, const char *sql, sqlite3_stmt **stmt)
+{
+	if (!sql)
+		return kit_fail(db->loop, -ENOMEM, "out of memory");
+	return sqlite3_prepare_v2(db->sql, sql, -1, stmt, NULL) ? db_fail(db) :
+								  0;
+}
+
+static int step(struct db *db, sqlite3_stmt *stmt, const char *types,
+		va_list *args)
+{
+	struct rbuf blob;
+	int i, ret = 0;
+
+	for (i = 1; *types && !ret; i++, types++) {
+		if (*types == 'n') {
+			ret = sqlite3_bind_int64(stmt, i,
+						 va_arg(*args, uint64_t));
+		} else if (*types == 't') {
+			ret = sqlite3_bind_text(stmt, i, va_arg(*args, char *),
+						-1, SQLITE_STATIC);
+		} else {
+			blob = va_arg(*args, struct rbuf);
+			ret = sqlite3_bind_blob(stmt, i, blob.data, blob.len,
+						SQLITE_STATIC);
+		}
+	}
+	ret = ret ?: sqlite3_step(stmt);
+	if (ret == SQLITE_ROW)
+		return 1;
+	ret = ret == SQLITE_DONE ? 0 : db_fail(db);
+	sqlite3_reset(stmt);
+	return ret;
+}
+
+int db_step(struct db *db, sqlite3_stmt *stmt, const char *types, ...)
+{
+	va_list args;
+	int ret;
+
+	va_start(args, types);
+	ret = step(db, stmt, types, &args);
+	va_end(args);
+	return ret;
+}
+
+static int run(struct db *db, uint64_t *num, const char *sql, const char *types,
+	       va_list *args)
+{
+	sqlite3_stmt *stmt = NULL;
+	int ret = db_prepare(db, sql, &stmt) ?: step(db, stmt, types, args);
+
+	*num = ret == 1 ? sqlite3_column_int64(stmt, 0) : 0;
+	/* A statement that has returned a row commits only now. */
+	if (sqlite3_finalize(stmt) && ret >= 0)
+		return db_fail(db);
+	return ret < 0 ? ret : 0;
+}
+
+int db_exec(struct db *db, const char *sql, const char *types, ...)
+{
+	uint64_t unused;
+	va_list args;
+	int err;
+
+	va_start(args, types);
+	err = run(db, &unused, sql, types, &args);
+	va_end(args);
+	return err;
+}
+
+int db_num(struct db *db, uint64_t *num, const char *sql, const char *types,
+	   ...)
+{
+	va_list args;
+	int err;
+
+	va_start(args, types);
+	err = run(db, num, sql, types, &args);
+	va_end(args);
+	return err;
+}
+
+struct rbuf db_blob(sqlite3_stmt *stmt, int column)
+{
+	const void *data = sqlite3_column_blob(stmt, column);
+	struct rbuf blob =
+		rbuf_of(data, data ? sqlite3_column_bytes(stmt, column) : 0);
+
+	blob.failed = !data &&
+		      sqlite3_errcode(sqlite3_db_handle(stmt)) == SQLITE_NOMEM;
+	return blob;
+}
+
+/*
+ * The VFS "unix-excl" locks the file against other processes until it is closed. That
+ * also saves the system calls for the locks of each transaction.
+ */
+static int open_connection(struct db *db)
+{
+	const sqlite3_vfs *vfs = sqlite3_vfs_find(NULL);
+	int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE |
+		    SQLITE_OPEN_NOMUTEX;
+
+	if (!vfs || !db->path)
+		return kit_fail(db->loop, -ENOMEM, "out of memory");
+	if (sqlite3_open_v2(db->path, &db->sql, flags,
+			    strcmp(vfs->zName, "unix") ? NULL : "unix-excl"))
+		return db_fail(db);
+	return 0;
+}
+
+/* Check the file without changing it. Set *@tables to 0 if it is empty. */
+static int verify(struct db *db, int id, uint64_t *tables)
+{
+	uint64_t found, intact;
+	int err;
+
+	err = db_num(db, &found, "PRAGMA application_id", "") ?:
+		      db_num(db, tables, "SELECT count(*) FROM sqlite_master",
+			     "");
+	if (err)
+		return err;
+	if (found != (uint64_t)id && (found || *tables))
+		return kit_fail(
+			db->loop, -EMEDIUMTYPE,
+			"%s is a database of another program or version",
+			db->path);
+	err = db_num(db, &intact,
+		     "SELECT quick_check = 'ok' FROM "
+		     "pragma_quick_check(1)",
+		     "");
+	if (!err && !intact)
+		return kit_fail(db->loop, -EUCLEAN, "%s: the file is corrupt",
+				db->path);
+	return err;
+}
+
+int db_open(struct db *db, struct gsock_loop *loop, const char *dir,
+	    const char *file, int id, const char *schema)
+{
+	uint64_t tables;
+	char *sql;
+	int err;
+
+	/* SQLite takes a relative path that begins with "file:" for a URI. */
+	*db = (struct db){ loop, NULL,
+			   sqlite3_mprintf("%s%s/%s", *dir == '/' ? "" : "./",
+					   dir, file) };
+	err = db->path ? db_create(loop, dir, db->path) : 0;
+	err = err ?: open_connection(db);
+	if (err)
+		return err;
+	sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+	err = verify(db, id, &tables);
+	if (err)
+		return err;
+	sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, NULL);
+	/*
+	 * A process that was killed may have left a commit that is visible, but not
+	 * synchronized. Writing the id again makes that commit durable.
+	 */
+	sql = sqlite3_mprintf("PRAGMA synchronous = FULL;"
+			      "PRAGMA journal_mode = WAL;"
+			      "PRAGMA journal_size_limit = 8000000;"
+			      "PRAGMA secure_delete = OFF;"
+			      "BEGIN; PRAGMA application_id = %d; %s; COMMIT",
+			      id, tables ? "" : schema);
+	if (!sql)
+		err = kit_fail(loop, -ENOMEM, "out of memory");
+	else if (sqlite3_exec(db->sql, sql, NULL, NULL, NULL))
+		err = db_fail(db);
+	sqlite3_free(sql);
+	return err;
+}
+
+int db_snapshot(struct db *copy, const struct db *db)
+{
+	int err;
+
+	*copy = (struct db){ db->loop, NULL, sqlite3_mprintf("%s", db->path) };
+	err = open_connection(copy) ?: db_exec(copy, "BEGIN", "");
+	/* The first read fixes the snapshot. */
+	err = err ?: db_exec(copy, "SELECT 1 FROM sqlite_master", "");
+	return err ?: db_exec(copy, "PRAGMA cache_size = 32", "");
+}
+
+void db_close(struct db *db)
+{
+	sqlite3_close_v2(db->sql);
+	sqlite3_free(db->path);
+	*db = (struct db){};
+}

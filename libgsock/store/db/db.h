@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * A SQLite database that one process owns, and whose commits survive a power failure.
+ * Functions that fail return -errno, and have set the text of gsock_loop_error().
+ */
+#ifndef STORE_DB_H
+#define STORE_DB_H
+
+#include <sqlite3.h>
+#include "port/port.h"
+#include "port/wire.h"
+
+#define DB_HOST_MAX 64
+
+/**
+ * struct db - a connection; zeroed memory is a closed one
+ * @loop: receives the texts of errors
+ * @sql: the connection
+ * @path: the file
+ */
+struct db {
+	struct gsock_loop *loop;
+	sqlite3 *sql;
+	char *path;
+};
+
+/*
+ * Open and verify @dir/@file. If it is missing or empty, create it with @schema, and
+ * with @id as its application id, which stands for the format. Return 0; -EBUSY if
+ * another process has it open; -EMEDIUMTYPE if it has another id; or an error of
+ * db_fail(). Call db_close() in any case.
+ */
+int db_open(struct db *db, struct gsock_loop *loop, const char *dir,
+	    const char *file, int id, const char *schema);
+/* Open @copy as a view of what @db has committed until now. Call db_close() anyway. */
+int db_snapshot(struct db *copy, const struct db *db);
+/* Roll back and close. Statements may be finalized later. */
+void db_close(struct db *db);
+/* Describe the last error of SQLite. Return -ENOSPC, -EUCLEAN, -EIO and so on. */
+int db_fail(struct db *db);
+
+int db_prepare(struct db *db, const char *sql, sqlite3_stmt **stmt);
+/*
+ * Bind a parameter for each letter of @types, and step. 'n' takes a uint64_t, 't' a
+ * string and 'b' a struct rbuf; none is copied. Return 1 for a row. Otherwise reset
+ * @stmt, and return 0 or an error.
+ */
+int db_step(struct db *db, sqlite3_stmt *stmt, const char *types, ...);
+/* Run one statement, with parameters as for db_step(). Return 0 or an error. */
+int db_exec(struct db *db, const char *sql, const char *types, ...);
+/* Likewise, and get the first column of the first row, or 0 if there is no row. */
+int db_num(struct db *db, uint64_t *num, const char *sql, const char *types,
+	   ...);
+/* Return a column, valid until the next step. @failed is set if memory has run out. */
+struct rbuf db_blob(sqlite3_stmt *stmt, int column);
+
+/* ---- os.c ---- */
+
+/* Create @dir, and in it the empty file @path, durably and privately, if missing. */
+int db_create(struct gsock_loop *loop, const char *dir, const char *path);
+/* Get the host name, up to its first dot. */
+void db_host_name(char name[DB_HOST_MAX + 1]);
+
+#endif /* STORE_DB_H */
