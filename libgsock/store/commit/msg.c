@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* Encoding, decoding and the socket, for participants and clients. */
+#include <errno.h>
+#include <stdio.h>
+#include "commit/msg.h"
+
+/* Texts are printed, so control characters are replaced. */
+static void get_printable(struct rbuf *b, char *text, size_t max)
+{
+	for (strcpy(text, get_text(b, max)); *text; text++)
+		if ((unsigned char)*text < ' ' || *text == 0x7f)
+			*text = '?';
+}
+
+static void get_peer(struct rbuf *b, struct commit_peer *p)
+{
+	p->addr.node = get_num(b, 4);
+	p->addr.port = get_num(b, 4);
+	p->addr.inc = get_num(b, 8);
+	p->disk = get_num(b, 8);
+	p->status.id = get_num(b, 8);
+	p->status.state = get_num(b, 1);
+	p->status.blocked = get_num(b, 1);
+	get_printable(b, p->status.name, GSOCK_COMMIT_NAME_MAX);
+	get_printable(b, p->status.text, GSOCK_COMMIT_TEXT_MAX);
+	b->failed |= p->status.state > GSOCK_COMMIT_ABORTED ||
+		     p->status.blocked > 1;
+}
+
+bool commit_decode(struct commit_msg *m, const void *data, size_t len)
+{
+	struct rbuf b = rbuf_of(data, len);
+	unsigned int i;
+
+	m->type = get_num(&b, 1);
+	m->id = get_num(&b, 8);
+	m->count = get_num(&b, 1);
+	if (m->type > COMMIT_STATUS || m->count > ARRAY_SIZE(m->peer) ||
+	    (m->type == COMMIT_STATUS && m->count != 1) ||
+	    (m->type != COMMIT_STATUS && m->type != GSOCK_COMMIT_SHOW &&
+	     !m->id))
+		return false;
+	for (i = 0; i < m->count; i++)
+		get_peer(&b, &m->peer[i]);
+	m->data = get_blob(&b);
+	return rbuf_done(&b) && m->data.len <= GSOCK_COMMIT_DATA_MAX;
+}
+
+int commit_send(struct kit_sock *sock, const struct kit_dest *dest,
+		const struct commit_msg *m)
+{
+	const struct commit_peer *p;
+	struct wbuf b = {};
+	int err;
+
+	put_num(&b, m->type, 1);
+	put_num(&b, m->id, 8);
+	put_num(&b, m->count, 1);
+	for (p = m->peer; p < m->peer + m->count; p++) {
+		put_num(&b, p->addr.node, 4);
+		put_num(&b, p->addr.port, 4);
+		put_num(&b, p->addr.inc, 8);
+		put_num(&b, p->disk, 8);
+		put_num(&b, p->status.id, 8);
+		put_num(&b, p->status.state, 1);
+		put_num(&b, p->status.blocked, 1);
+		put_text(&b, p->status.name);
+		put_text(&b, p->status.text);
+	}
+	put_blob(&b, m->data.data, m->data.len);
+	err = b.failed ? -ENOMEM : kit_send(sock, dest, b.data, b.len);
+	free(b.data);
+	return err;
+}
+
+int commit_check_name(struct gsock_loop *loop, const char *name, size_t max)
+{
+	const char *c = name;
+
+	while (*c > ' ' && *c < 0x7f && *c != ',' && *c != '/')
+		c++;
+	if (*c || c == name || strlen(name) > max)
+		return kit_fail(loop, -EINVAL,
+				"'%s' is not a name: use 1 to %zu ASCII "
+				"characters, without space, comma and slash",
+				name, max);
+	return 0;
+}
+
+int commit_open(struct gsock_loop *loop, const char *group,
+		const struct kit_sock_ops *ops, void *arg,
+		struct kit_sock **sock)
+{
+	char name[GROUP_NAME_MAX + 1];
+	struct kit_sock_config config = {
+		.group = name,
+		.type = "commit 1",
+		.client = !ops->view,
+		.owner_joins = true,
+	};
+
+	snprintf(name, sizeof(name), "commit:%s", group);
+	return kit_open(loop, &config, ops, arg, sock);
+}
