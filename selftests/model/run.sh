@@ -103,6 +103,20 @@ not | lease | NO_RELEASE_DROPS | V15
 not | lease | NO_RELEASE_VOIDS | V15
 not | lease | NO_RELEASE_IN_ORDER | V15
 not | lease | NO_RELEASE_SAME_EPOCH | V15
+all | commit | |
+all | commit | TWO_PHASE WIPE |
+all | commit | WIPE |
+see | commit | TWO_PHASE SEE_BLOCKED |
+not | commit | TWO_PHASE NO_FIXED_COORDINATOR | AGREEMENT
+not | commit | TWO_PHASE NO_PRESUMED_ABORT | TERMINATION
+not | commit | NO_ALL_ACKS | AGREEMENT
+not | commit | NO_LOSS_ABORTS | AGREEMENT
+not | commit | NO_SUCCESSOR FAULTS=1 | NONBLOCKING
+not | commit | NO_ONLY_INTACT | AGREEMENT
+not | commit | NO_ALL_DISKS | AGREEMENT
+not | commit | NO_RECOVERY FAULTS=3 | TERMINATION
+not | commit | NO_INTACT_PRECOMMIT | AGREEMENT
+not | commit | WIPE NO_ORIGINAL_DISK | AGREEMENT
 large | viewchange | K=2 B=3 |
 large | viewchange | K=2 S=2 N=4 |
 large | quorum | B=4 RESTARTS=2 |
