@@ -25,7 +25,7 @@ check-all: $(check_deps) ## add all kernels, long tests and debug kernels; takes
 check-list: ## list the names of the tests
 	@selftests/check.py --list -- "$$CHECK_PATTERN"
 
-include $(addprefix selftests/,$(addsuffix /build.mk,checker unit sim fuzz net bench vm debug))
+include $(addprefix selftests/,$(addsuffix /build.mk,checker unit sim fuzz toolkit net bench vm debug))
 
 check-long: export KERNELS := $(KERNELS)
 check-long: $(test_deps) $(B)/checker ### chaos and load tests; SEED= CHAOS_SECONDS= LOAD_SECONDS=

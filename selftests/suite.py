@@ -39,6 +39,7 @@ PROGRAMS = {p.stem for d in (NET / 'helpers', 'tools/examples') for p in Path(d)
 PROGRAMS |= {f'api_{p.stem}' for p in NET.glob('api/*.c')}
 PROGRAMS |= {'gsock', 'gsockctl.bash'}
 PROGRAMS |= {'api_abi_layout32', 'bench_latency', 'bench_throughput', 'checker', 'readme', 'sim'}
+PROGRAMS |= {'linearizable'}
 # Scripts that a guest may run. Those named run.sh cannot be told apart by name.
 SCRIPTS = [p for pattern in ('*/*.sh', 'net/*/*.sh') for p in Path('selftests').glob(pattern)
            if p.name != 'run.sh']
@@ -205,6 +206,20 @@ def host_tests():
     ])
 
 
+def toolkit_tests():
+    """The toolkit's simulator has a test for each part that defines scripts."""
+    sources = ''.join(p.read_text() for p in Path('selftests/toolkit').glob('*.c'))
+    parts = sorted(set(re.findall(r'(?m)^SIM_(?:SCENARIO|RANDOM)\((\w+),', sources)))
+    return [Test(f'kit/sim/{part}', f'build/kit-sim ^{part}/', 'build/kit-sim')
+            for part in parts] + [
+        make('kit/fuzz', 'kit-fuzz', 'build/kit-fuzz'),
+        Test('kit/mutants-apply', 'selftests/toolkit/mutants.py --apply'),
+    ] + extended([
+        make('kit/mutants', 'kit-mutants', 'build/kit-sim', limit=3600),
+        make('kit/more-seeds', 'kit-sim KIT_SEEDS=1000', 'build/kit-sim', limit=7200),
+    ])
+
+
 def driver_tests():
     """Tests of the commands that start guests themselves."""
     single = {**PARALLEL, 'VMSMP': '1'}
@@ -264,7 +279,7 @@ def debug_tests():
 def tests():
     table = kernel_tests(MAIN) + driver_tests()
     table += [smoke_tests(k, SMOKE) for k in OTHERS]
-    table += host_tests()
+    table += host_tests() + toolkit_tests()
     table.append(guest(MAIN, 'full-volume',
                        'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_fuzz.sh',
                        COUNTED, extended=True))

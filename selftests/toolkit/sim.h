@@ -252,6 +252,8 @@ enum sim_point {
  * @fail_alloc: if not 0, counts allocations down, and the one that reaches 0 fails
  * @on_death: runs when the process ends for any reason, before its memory is freed.
  *	It must not call the toolkit.
+ * @on_signal: runs, outside the process, when GROUP_SUSPEND_SIGNAL would be sent for one
+ *	of its sockets. It must not call the toolkit either.
  */
 struct sim_proc {
 	struct sim_node *node;
@@ -268,6 +270,7 @@ struct sim_proc {
 	uint32_t step_us;
 	uint32_t fail_alloc;
 	void (*on_death)(struct sim_proc *p);
+	void (*on_signal)(struct sim_proc *p);
 };
 
 /* Create a program, and start it if @node is up. @main first runs in a later step. */

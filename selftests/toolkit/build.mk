@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: GPL-2.0
+# The toolkit's simulator, its mutants and fuzzer, and the linearizability checker.
+.PHONY: kit-sim kit-mutants kit-fuzz
+
+kit_machine_src := $(filter-out libgsock/toolkit/port/% %/os.c %/sync.c,$(toolkit_src) $(store_src))
+kit_linear_src := selftests/toolkit/linear/linear.c
+kit_sim_src := $(kit_machine_src) $(kit_linear_src) $(wildcard selftests/toolkit/*.c) \
+	$(filter-out %/main.c %/fuzz.c,$(wildcard selftests/toolkit/sim/*.c))
+kit_objects = $(call objects,$(B)/kit/obj,$(1))
+
+# Simulator and fuzzer share their objects. Only the product's branches guide libFuzzer.
+KIT_SIM_CC := clang $(SAN) -gline-tables-only -fno-omit-frame-pointer $(WARN) $(KIT_CFLAGS) \
+	-Iselftests/toolkit
+$(B)/kit/obj/libgsock/%.o: KIT_GUIDE := -fsanitize-coverage=inline-8bit-counters,pc-table
+$(eval $(call compile_rule,$(B)/kit/obj,@$(KIT_SIM_CC) $$(KIT_GUIDE),$(test_deps)))
+
+# sim/heap.c wraps these. Clang 14's AddressSanitizer may fail to start in a PIE.
+kit_wrapped := malloc calloc realloc reallocarray free strdup strndup asprintf
+KIT_SIM_LD = clang $(SAN) -no-pie $(kit_wrapped:%=-Wl,--wrap=%) $(SQLITE_LIBS)
+kit_sim_obj := $(call kit_objects,$(kit_sim_src) selftests/toolkit/sim/main.c)
+$(B)/kit-sim: $(kit_sim_obj)
+	@$(KIT_SIM_LD) $^ -o $@
+$(B)/kit-fuzz: $(call kit_objects,$(kit_sim_src) selftests/toolkit/sim/fuzz.c)
+	@$(KIT_SIM_LD) -fsanitize=fuzzer $^ -o $@
+
+kit-sim: $(B)/kit-sim ### the toolkit in its simulator; KIT=REGEX KIT_SEEDS=n FIRST=seed
+	@$< $(KIT_SEEDS:%=--seeds %) --first $(FIRST) '$(value KIT)'
+kit-mutants: $(B)/kit-sim ### check that the toolkit's mutants are caught; MUTANTS="NAME ..."
+	@selftests/toolkit/mutants.py --compile '$(KIT_SIM_CC)' --link '$(KIT_SIM_LD)' \
+		--objects '$(kit_sim_obj)' --sim $< $(MUTANTS)
+kit-fuzz: $(B)/kit-fuzz ### fuzz the toolkit; KIT=REGEX FUZZ_SECONDS=n
+	@selftests/toolkit/fuzz.sh $< $(B)/kit/fuzz '$(value KIT)' '$(FUZZ_SECONDS)'
+
+$(B)/kit/test_linear: $(call kit_objects,$(kit_linear_src) selftests/toolkit/linear/test_linear.c)
+	@clang $(SAN) -no-pie $^ -o $@ -lcmocka
+
+$(eval $(call compile_rule,$(B)/obj/linear,@$$(CC) $$(CFLAGS) $(WARN) $(KIT_CFLAGS)))
+$(B)/bin/linearizable: $(call objects,$(B)/obj/linear,$(kit_linear_src) selftests/toolkit/linear/main.c)
+	@mkdir -p $(@D)
+	@$(CC) $^ -o $@
+selftests: $(B)/bin/linearizable

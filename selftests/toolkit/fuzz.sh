@@ -1,0 +1,37 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Runs the toolkit's fuzz targets, and prints TAP.
+#
+# 	fuzz.sh PROGRAM DIR [REGEX [SECONDS]]
+#
+# Without SECONDS, each target makes a fixed number of runs. With SECONDS it runs for
+# that long with a random seed, and extends its corpus in DIR. A failing input is saved
+# in DIR; `KIT_FUZZ=TARGET KIT_TRACE=1 PROGRAM FILE` replays it.
+set -u
+# shellcheck source=selftests/lib/tap.sh
+. "$(dirname "$0")/../lib/tap.sh"
+program=$1 dir=$2 seconds=${4:-}
+
+for target in $("$program" | grep -E "${3:-}"); do
+	name=$dir/${target/\//-}
+	corpus=$name.corpus
+	limit=(-max_total_time="$seconds")
+	if [ -z "$seconds" ]; then
+		corpus=$(mktemp -d -p "$tmp")
+		limit=(-seed=1 -runs=150)
+	fi
+	mkdir -p "$dir" "$corpus"
+	# libFuzzer would begin with inputs that are too short to change anything.
+	for seed in $(seq 20); do
+		for round in 1 2 3 4; do
+			sha512sum <<<"$seed $round" | sed 's/ .*//; s/../\\x&/g'
+		done | tr -d '\n' | { printf '%b' "$(cat)"; } >"$corpus/start-$seed"
+	done
+	KIT_FUZZ=$target "$program" "$corpus" "${limit[@]}" -max_len=1024 -len_control=0 \
+		-reload=0 -detect_leaks=0 -timeout=30 -artifact_prefix="$name-" >"$name.log" 2>&1
+	status=$?
+	grep -v '^INFO\|^#[0-9]\|NEW_FUNC' "$name.log" >"$tmp/out"
+	grep 'DONE\|^artifact_prefix' "$name.log" | sed 's/^/# /'
+	result $status "$target"
+done
+finish

@@ -1,0 +1,528 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Tests of the simulator's groups: they keep the promises of group(7), and take the
+ * liberties that it leaves. The workload is a counter that is replicated in memory.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include "sim.h"
+
+#define VIEWS_MAX 4096
+#define MEMBERS 3
+
+/* The replicated state. @hash covers the sequence of all messages. */
+struct counter {
+	uint64_t value;
+	uint64_t hash;
+};
+
+/**
+ * struct user - a member or client; all from @sock on is reset when it starts
+ * @p: its process
+ * @config: its socket
+ * @busy: it sends at random
+ * @sock: the socket
+ * @xfers: its transfers
+ * @counter: the state
+ * @synced: it has the state
+ * @view: the last view
+ * @self: its address in that view
+ * @signalled: it was suspended or evicted since that view
+ * @state: the last GROUP_STATE_*
+ * @resumed: the last GROUP_RESUMED_*
+ * @error: why the socket has ended
+ * @messages: how many it has read
+ * @departures: how many clients it has seen leave
+ * @replies: how many replies it has read, by reason
+ * @outstanding: how many of its queries are not complete
+ * @last_id: of a query
+ */
+struct user {
+	struct sim_proc *p;
+	struct kit_sock_config config;
+	bool busy;
+	struct kit_sock *sock;
+	LIST_HEAD(, xfer) xfers;
+	struct counter counter;
+	bool synced;
+	struct group_event view;
+	struct kit_addr self;
+	bool signalled;
+	uint32_t state;
+	uint32_t resumed;
+	int error;
+	int messages;
+	int departures;
+	int replies[16];
+	int outstanding;
+	uint32_t last_id;
+};
+
+struct xfer {
+	struct user *user;
+	struct kit_xfer *xfer;
+	bool donor;
+	struct counter counter;
+	size_t done;
+	LIST_ENTRY(xfer) link;
+};
+
+/* @views has the state at each view, as the first member that had the state saw it. */
+static struct world {
+	struct user members[MEMBERS];
+	struct user client;
+	struct {
+		struct group_view_id id;
+		struct counter counter;
+	} views[VIEWS_MAX];
+	int n_views;
+	int order;
+} * w;
+
+/* ---- the program ---- */
+
+static void xfer_close(struct xfer *x)
+{
+	kit_xfer_close(x->xfer);
+	LIST_REMOVE(x, link);
+	free(x);
+}
+
+static void xfer_ready(void *arg)
+{
+	struct xfer *x = arg;
+	size_t left = sizeof(x->counter) - x->done;
+	char extra;
+	ssize_t n = left ? kit_xfer_io(x->xfer, (char *)&x->counter + x->done,
+				       left) :
+		    x->donor ? 0 :
+			       kit_xfer_io(x->xfer, &extra, 1);
+
+	if (n > 0 && left)
+		x->done += n;
+	if ((n > 0 && left) || n == -EAGAIN)
+		return;
+	if (n || kit_xfer_finish(x->xfer)) {
+		sim_count("transfers that failed");
+	} else if (!x->donor) {
+		SIM_CHECK(!left);
+		x->user->counter = x->counter;
+		x->user->synced = true;
+	}
+	xfer_close(x);
+}
+
+static void on_event(void *arg, const struct group_event *ev,
+		     const uint8_t *hint)
+{
+	static const char *const names[] = {
+		[GROUP_STATE_NONE] = "NONE",
+		[GROUP_STATE_KEEP] = "KEEP",
+		[GROUP_STATE_WAIT] = "WAIT",
+		[GROUP_STATE_RECIPIENT] = "RECIPIENT",
+		[GROUP_STATE_DONOR] = "DONOR",
+		[GROUP_STATE_CONFLICT] = "CONFLICT",
+	};
+	struct user *u = arg;
+	struct xfer *x;
+
+	u->resumed = ev->resumed ?: u->resumed;
+	u->synced &= ev->resumed != GROUP_RESUMED_REJOINED;
+	if (ev->type != GROUP_EV_STATE)
+		return;
+	sim_count(names[ev->state]);
+	SIM_CHECK(ev->view.seq == u->view.view.seq);
+	SIM_CHECK(!hint || (u->synced && *hint == 42));
+	if (!hint) {
+		u->state = ev->state;
+		u->synced = ev->state == GROUP_STATE_NONE ||
+			    ev->state == GROUP_STATE_KEEP;
+	}
+	if (!ev->members)
+		return;
+	x = malloc(sizeof(*x));
+	*x = (struct xfer){ u, NULL, hint, u->counter };
+	LIST_INSERT_HEAD(&u->xfers, x, link);
+	if (kit_xfer_accept(u->p->loop, u->sock, hint, xfer_ready, x, &x->xfer))
+		xfer_close(x);
+}
+
+/* Virtual synchrony and state transfer: all that have the state agree at each view. */
+static void check_state(const struct user *u)
+{
+	int i = 0;
+
+	while (i < w->n_views &&
+	       memcmp(&w->views[i].id, &u->view.view, sizeof(u->view.view)))
+		i++;
+	if (i == w->n_views) {
+		SIM_CHECK(++w->n_views < VIEWS_MAX);
+		w->views[i].id = u->view.view;
+		w->views[i].counter = u->counter;
+	}
+	SIM_CHECK(w->views[i].counter.hash == u->counter.hash);
+}
+
+static void on_view(void *arg, const struct group_event *ev,
+		    const struct group_member *members)
+{
+	const struct group_view_id *old = &((struct user *)arg)->view.view;
+	struct user *u = arg;
+
+	SIM_CHECK(ev->view.epoch > old->epoch ||
+		  (ev->view.epoch == old->epoch && ev->view.seq > old->seq));
+	SIM_CHECK(!old->epoch ||
+		  ev->members == u->view.members + ev->joined - ev->left);
+	SIM_CHECK(members[ev->rank].node == u->p->node->index + 1U);
+	/* Suspension first. */
+	for (uint32_t i = ev->members; i < ev->members + ev->left; i++) {
+		const struct user *gone = &w->members[members[i].node - 1];
+
+		if (gone->p->alive && gone->sock && gone != u &&
+		    kit_addr_equal(gone->self, kit_addr_of(&members[i])))
+			SIM_CHECK(gone->signalled);
+	}
+	u->view = *ev;
+	if (!kit_addr_equal(u->self, kit_addr_of(&members[ev->rank])))
+		u->signalled = u->p->node->suspended;
+	u->self = kit_addr_of(&members[ev->rank]);
+	if (u->synced)
+		check_state(u);
+}
+
+static void on_message(void *arg, const struct kit_msg *msg)
+{
+	struct user *u = arg;
+
+	SIM_CHECK(u->synced);
+	u->messages++;
+	u->counter.value++;
+	for (size_t i = 0; i < msg->len; i++)
+		u->counter.hash =
+			31 * u->counter.hash + ((uint8_t *)msg->data)[i];
+	if (msg->query)
+		kit_reply(u->sock, msg->from, msg->query, false, "ok", 2);
+}
+
+static void on_reply(void *arg, const struct kit_msg *msg)
+{
+	struct user *u = arg;
+
+	u->replies[msg->reply.reason]++;
+	u->outstanding -= !msg->reply.remaining;
+	SIM_CHECK(u->outstanding >= 0);
+}
+
+static void on_client_left(void *arg, struct kit_addr client)
+{
+	((struct user *)arg)->departures++;
+}
+
+static void on_closed(void *arg, int err)
+{
+	((struct user *)arg)->error = err;
+}
+
+static void on_signal(struct sim_proc *p)
+{
+	((struct user *)p->arg)->signalled = true;
+}
+
+static void send_one(struct user *u, bool query)
+{
+	struct kit_dest dest = { .order = w->order };
+	uint64_t unique = sim_random(0);
+
+	dest.query.id = query ? ++u->last_id : 0;
+	if (!kit_send(u->sock, &dest, &unique, sizeof(unique)))
+		u->outstanding += query;
+}
+
+static void multicast(struct sim_proc *p)
+{
+	send_one(p->arg, false);
+}
+
+static void query(struct sim_proc *p)
+{
+	send_one(p->arg, true);
+}
+
+static void discard(struct sim_proc *p)
+{
+	struct user *u = p->arg;
+	struct group_state state = u->config.state;
+
+	state.flags |= GROUP_XFER_DISCARD;
+	if (!kit_set_state(u->sock, &state))
+		u->counter = (struct counter){};
+	u->state = 0;
+}
+
+static void user_main(struct sim_proc *p)
+{
+	static const struct kit_sock_ops ops = {
+		.view = on_view,
+		.event = on_event,
+		.message = on_message,
+		.reply = on_reply,
+		.client_left = on_client_left,
+		.closed = on_closed,
+	};
+	struct user *u = p->arg;
+
+	*u = (struct user){ p, u->config, u->busy };
+	SIM_CHECK(!kit_open(p->loop, &u->config, &ops, u, &u->sock));
+	while (!SIM_UNTIL(p->stopping || u->error, 1 + sim_random(200))) {
+		if (!u->busy)
+			continue;
+		if (u->state == GROUP_STATE_CONFLICT)
+			discard(p);
+		w->order = sim_one_in(3) ? GROUP_ORDER_SAFE : GROUP_ORDER_TOTAL;
+		send_one(u, sim_one_in(2));
+	}
+	while (!LIST_EMPTY(&u->xfers))
+		xfer_close(LIST_FIRST(&u->xfers));
+	kit_close(u->sock);
+	u->sock = NULL;
+}
+
+/* ---- scripts ---- */
+
+static void spawn(struct user *u, int node)
+{
+	u->config.group = "counter";
+	u->config.type = u->config.type ?: "counter/1";
+	u->config.client = u == &w->client;
+	if (!u->config.client)
+		u->config.state.flags |= GROUP_XFER_DONATE;
+	u->config.state.hint[0] = 42;
+	u->p = sim_spawn(sim_node(node), u->config.client ? "client" : "member",
+			 user_main, u);
+	u->p->on_signal = on_signal;
+}
+
+static bool agree(void)
+{
+	for (const struct user *u = w->members; u < w->members + MEMBERS; u++)
+		if (!u->p->alive || !u->synced || u->view.members != MEMBERS ||
+		    u->counter.hash != w->members->counter.hash)
+			return false;
+	return true;
+}
+
+/* Start a member with @props and @flags on each of three nodes. Return the members. */
+static struct user *start(struct group_props props, uint32_t flags)
+{
+	w = sim_alloc(sizeof(*w));
+	w->order = GROUP_ORDER_SAFE;
+	sim_cluster(MEMBERS);
+	for (int i = 0; i < MEMBERS; i++) {
+		w->members[i].config.props = props;
+		w->members[i].config.state.flags = flags;
+		spawn(&w->members[i], i);
+	}
+	SIM_AWAIT(agree(), 1000);
+	sim_run(200);
+	return w->members;
+}
+
+#define START() start((struct group_props){}, 0)
+
+SIM_RANDOM(model, chaos)
+{
+	struct user *m = start((struct group_props){},
+			       sim_one_in(2) ? GROUP_XFER_FORCE : 0);
+	uint64_t value;
+
+	spawn(&w->client, 0);
+	for (int i = 0; i <= MEMBERS; i++) {
+		struct user *u = i < MEMBERS ? &m[i] : &w->client;
+
+		u->busy = u->p->restart = true;
+	}
+	sim_nemesis(SIM_FAULTS | SIM_EVICT, 20000);
+	sim_recover();
+	sim_run(8000);
+	value = m->counter.value;
+	SIM_AWAIT(agree() && m->counter.value > value, 5000);
+	m[0].busy = m[1].busy = m[2].busy = w->client.busy = false;
+	SIM_AWAIT(!m[0].outstanding && !m[1].outstanding && !m[2].outstanding &&
+			  !w->client.outstanding,
+		  1000);
+}
+
+SIM_SCENARIO(model, resume)
+{
+	struct user *m = START();
+	struct kit_addr old = m->self;
+
+	sim_cut(sim_node(0));
+	SIM_AWAIT(m->signalled, SIM_DETECT_MS);
+	sim_heal(sim_node(0));
+	SIM_AWAIT(m->resumed == GROUP_RESUMED_SAME, 500);
+
+	/* Without a quorum nobody is excluded. */
+	sim_cut(sim_node(1));
+	sim_cut(sim_node(2));
+	sim_run(3 * SIM_DETECT_MS);
+	SIM_CHECK(sim_node(0)->suspended && m->view.members == MEMBERS);
+	sim_heal(sim_node(1));
+	SIM_AWAIT(m->resumed == GROUP_RESUMED_NEXT && m->view.members == 2,
+		  500);
+	SIM_CHECK(kit_addr_equal(m->self, old));
+
+	old = m[2].self;
+	sim_heal(sim_node(2));
+	SIM_AWAIT(m[2].resumed == GROUP_RESUMED_REJOINED && agree(), 1000);
+	SIM_CHECK(!kit_addr_equal(m[2].self, old));
+}
+
+/* Cut each node off in turn, and return how often it read a message of its own then. */
+static int read_while_cut(int order)
+{
+	struct user *m = START();
+	int reads = 0;
+
+	w->order = order;
+	for (int i = 0; i < 40; i++) {
+		struct user *u = &m[i % MEMBERS];
+		int before = u->messages;
+
+		sim_cut(u->p->node);
+		sim_call(u->p, multicast);
+		SIM_AWAIT(!u->p->node->in_view, 2 * SIM_DETECT_MS);
+		sim_run(200);
+		reads += u->counter.hash != m[(i + 1) % MEMBERS].counter.hash &&
+			 u->messages > before;
+		u->resumed = 0;
+		sim_heal(u->p->node);
+		SIM_AWAIT(u->resumed && agree(), 1000);
+	}
+	return reads;
+}
+
+SIM_SCENARIO(model, total_can_be_lost)
+{
+	SIM_CHECK(read_while_cut(GROUP_ORDER_TOTAL));
+}
+
+SIM_SCENARIO(model, safe_is_never_lost)
+{
+	SIM_CHECK(!read_while_cut(GROUP_ORDER_SAFE));
+}
+
+/* Leave the only state, with one safe message, on an excluded node. */
+static void strand_state(struct user *m)
+{
+	sim_call(m->p, multicast);
+	SIM_AWAIT(m->messages && agree(), 500);
+	sim_cut(sim_node(0));
+	SIM_AWAIT(m[1].view.members == 2, 2 * SIM_DETECT_MS);
+	sim_kill(m[1].p);
+	sim_kill(m[2].p);
+	sim_run(200);
+	m[1].state = 0;
+	sim_start(m[1].p);
+	sim_start(m[2].p);
+	sim_run(1000);
+}
+
+SIM_SCENARIO(model, wait_and_keep)
+{
+	struct user *m = START();
+
+	strand_state(m);
+	SIM_CHECK(m[1].state == GROUP_STATE_WAIT);
+	sim_heal(sim_node(0));
+	SIM_AWAIT(agree(), 1000);
+	SIM_CHECK(m->state == GROUP_STATE_KEEP && m[1].counter.value == 1);
+}
+
+SIM_SCENARIO(model, force_and_conflict)
+{
+	struct user *m = start((struct group_props){}, GROUP_XFER_FORCE);
+
+	strand_state(m);
+	SIM_CHECK(m[1].synced && !m[1].counter.value);
+	sim_heal(sim_node(0));
+	SIM_AWAIT(m->state == GROUP_STATE_CONFLICT, 1000);
+	sim_call(m[1].p, query);
+	SIM_AWAIT(!m[1].outstanding, 500);
+	SIM_CHECK(m[1].replies[GROUP_REASON_DECLINED] == 1 &&
+		  m[1].replies[0] == 1);
+	sim_fail_xfer();
+	sim_call(m->p, discard);
+	SIM_AWAIT(agree(), 1000);
+}
+
+SIM_SCENARIO(model, view_ids_can_fall)
+{
+	struct user *m = START();
+	bool fell = false;
+
+	for (int round = 0; round < 30 && !fell; round++) {
+		uint64_t epoch = m->view.view.epoch;
+
+		for (int i = 0; i < MEMBERS; i++) {
+			m[i].p->restart = true;
+			sim_crash(sim_node(i));
+			m[i].synced = false;
+		}
+		sim_recover();
+		SIM_AWAIT(agree(), 5000);
+		fell = m->view.view.epoch < epoch;
+	}
+	SIM_CHECK(fell);
+}
+
+SIM_SCENARIO(model, client)
+{
+	struct user *m = START(), *c = &w->client;
+
+	c->config.type = "other/1";
+	spawn(c, 0);
+	SIM_AWAIT(c->error == -EPROTOTYPE && !c->p->alive, 500);
+	c->config.type = NULL;
+	sim_start(c->p);
+
+	/* The queries beyond GROUP_QUERIES_MAX wait in the backlog. */
+	sim_run(200);
+	sim_pause(m[2].p);
+	for (int i = 0; i < GROUP_QUERIES_MAX + 5; i++)
+		sim_call(c->p, query);
+	sim_run(500);
+	SIM_CHECK(m->messages == GROUP_QUERIES_MAX);
+	sim_kill(m[2].p);
+	SIM_AWAIT(!c->outstanding, 1000);
+	SIM_CHECK(c->replies[GROUP_REASON_KILLED] == GROUP_QUERIES_MAX);
+	SIM_CHECK(c->replies[0] == 2 * (GROUP_QUERIES_MAX + 5));
+
+	sim_kill(c->p);
+	SIM_AWAIT(m->departures == 1, 500);
+	sim_start(c->p);
+	sim_run(200);
+	sim_stop(m[0].p);
+	sim_evict(m[1].p);
+	SIM_AWAIT(m[1].error == -ECONNRESET && !c->p->alive, 500);
+	SIM_CHECK(c->error == -ECONNRESET);
+	sim_start(c->p);
+	SIM_AWAIT(c->error == -ECONNREFUSED, 500);
+}
+
+SIM_SCENARIO(model, slow_consumer)
+{
+	struct user *m = start((struct group_props){ .slow_ms = 3000 }, 0);
+
+	sim->rcvbuf = 1000;
+	sim_pause(m[2].p);
+	for (int i = 0; i < 10; i++) {
+		sim_call(m->p, multicast);
+		sim_run(100);
+	}
+	SIM_CHECK(m[1].messages < 10 && m->view.members == MEMBERS);
+	SIM_AWAIT(m[1].messages == 10, 4000);
+	sim_resume(m[2].p);
+	SIM_AWAIT(m[2].error == -ECONNRESET, 500);
+}

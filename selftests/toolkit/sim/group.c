@@ -1,0 +1,406 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Membership. A group has one log, which each socket delivers at its own pace. A view is
+ * appended only while all nodes of the group can be reached, or when the others are
+ * excluded, and after all accepted multicasts. So views are never lost, and only the
+ * messages after the last view or safe message can be.
+ */
+#include "internal.h"
+
+#define RECONNECT_US (5000 * MS)
+#define FOREACH_SOCK(s, g) FOREACH_SAFE(s, &(g)->socks, group_link)
+
+static TAILQ_HEAD(, group) groups;
+
+void groups_reset(void)
+{
+	TAILQ_INIT(&groups);
+}
+
+struct group *group_get(const char *name)
+{
+	struct group *g;
+
+	TAILQ_FOREACH(g, &groups, link)
+		if (!strcmp(g->name, name))
+			return g;
+	g = NEW(struct group, .view = heap_keep(sizeof(struct view)));
+	strcpy(g->name, name);
+	TAILQ_INIT(&g->socks);
+	TAILQ_INSERT_TAIL(&groups, g, link);
+	return g;
+}
+
+struct peer *view_find(const struct view *view, struct kit_addr addr)
+{
+	for (int i = 0; view && i < view->n; i++)
+		if (kit_addr_equal(view->members[i]->addr, addr))
+			return view->members[i];
+	return NULL;
+}
+
+/* Return whether @s has an address as of the end of the log. */
+static bool attached(const struct kit_sock *s)
+{
+	return s->peer && !s->peer->left_at;
+}
+
+struct peer *group_find(const struct group *g, const struct view *view,
+			struct kit_addr addr)
+{
+	struct kit_sock *s;
+
+	TAILQ_FOREACH(s, &g->socks, group_link)
+		if (s->config.client && attached(s) &&
+		    kit_addr_equal(s->peer->addr, addr))
+			return s->peer;
+	return view_find(view, addr);
+}
+
+/* ---- the log ---- */
+
+void group_append(struct group *g, const struct record *rec)
+{
+	struct kit_sock *s;
+
+	if (!(g->len & (g->len - 1)))
+		g->log =
+			sim_realloc(g->log, 2 * (g->len + 1) * sizeof(*g->log));
+	g->log[g->len++] = memcpy(heap_keep(sizeof(*rec)), rec, sizeof(*rec));
+	if (rec->type != REC_MESSAGE || rec->msg->order == GROUP_ORDER_SAFE)
+		g->stable = g->len;
+	TAILQ_FOREACH(s, &g->socks, group_link)
+		if (!s->config.client || rec->type == REC_VIEW)
+			deliver_kick(s);
+}
+
+/* Append the view of the members that stay, followed by @joiner if there is one. */
+static void append_view(struct group *g, struct peer *joiner)
+{
+	const struct view *old = g->view;
+	struct view *view = heap_keep(sizeof(*view) +
+				      (old->n + 1) * sizeof(view->members[0]));
+	struct kit_sock *s;
+
+	cluster.view.seq++;
+	view->id = cluster.view;
+	view->index = g->len;
+	for (int i = 0; i < old->n; i++)
+		if (!old->members[i]->left_at)
+			view->members[view->n++] = old->members[i];
+	if (joiner)
+		view->members[view->n++] = joiner;
+	g->view = view;
+	group_append(g, &(struct record){ REC_VIEW, .view = view });
+	if (view->n)
+		g->sequencer = view->members[sim_random(view->n)]->sock->node;
+	/* The clients leave with the last member. */
+	TAILQ_FOREACH(s, &g->socks, group_link)
+		if (!view->n && attached(s))
+			s->peer->left_at = g->len;
+}
+
+void group_repeat_view(struct group *g)
+{
+	send_flush_multicasts(g);
+	append_view(g, NULL);
+}
+
+/* ---- joining and leaving ---- */
+
+static bool props_match(const struct kit_sock *s)
+{
+	const struct group_props *want = &s->config.props,
+				 *is = &s->group->props;
+
+#define MATCHES(field) (!want->field || want->field == is->field)
+	return (!*s->config.type || !strcmp(s->config.type, s->group->type)) &&
+	       MATCHES(order) && MATCHES(orders) && MATCHES(msg_max) &&
+	       MATCHES(slow_ms) && MATCHES(state_bytes) &&
+	       MATCHES(max_recipients);
+}
+
+static struct peer *new_peer(struct kit_sock *s)
+{
+	struct peer *peer =
+		NEW(struct peer, .sock = s, .merged = s->was_in,
+		    .addr = { s->node->pub.index + 1, s->port, s->node->inc },
+		    .identity = { .pid = s->pid, .uid = s->proc->pub.uid });
+
+	strcpy(peer->identity.label, s->config.label);
+	strcpy(peer->identity.host, s->node->pub.name);
+	return peer;
+}
+
+/* As the port does, report the clients that left while @s was excluded. */
+static void report_missed_clients(struct kit_sock *s)
+{
+	for (size_t i = s->cursor; i < s->group->len; i++)
+		if (s->group->log[i]->type == REC_CLIENT_LEFT)
+			queue_push(s, s->group->log[i]);
+}
+
+static void create(struct group *g, const struct kit_sock *s)
+{
+	strcpy(g->type, s->config.type);
+	g->props = s->config.props;
+	g->props.msg_max = g->props.msg_max ?: GROUP_MSG_MAX;
+	g->owner = s->proc->pub.uid;
+	g->timeline = NULL;
+}
+
+static void join(struct kit_sock *s)
+{
+	struct group *g = s->group;
+
+	if (!g->view->n && s->config.client) {
+		queue_end(s, s->was_in ? -ECONNRESET : -ECONNREFUSED);
+		return;
+	}
+	if (!g->view->n)
+		create(g, s);
+	if (!props_match(s)) {
+		queue_end(s, -EPROTOTYPE);
+		return;
+	}
+	send_flush_multicasts(g);
+	if (s->was_in && !s->config.client)
+		report_missed_clients(s);
+	s->peer = new_peer(s);
+	s->give_up = 0;
+	if (!s->config.client)
+		append_view(g, s->peer);
+	s->peer->first = g->view;
+	s->cursor = g->view->index;
+	deliver_kick(s);
+}
+
+/* Log the departure of @s, except for the view. Return whether one must follow. */
+static bool depart(struct kit_sock *s)
+{
+	struct group *g = s->group;
+
+	send_flush_unicasts(s);
+	if (s->config.client)
+		group_append(g, &(struct record){ REC_CLIENT_LEFT,
+						  .peer = s->peer });
+	/* A client that was evicted learns so at once. */
+	if (s->config.client && s->peer->reason != GROUP_REASON_NODE_DOWN)
+		queue_end(s, -ECONNRESET);
+	s->peer->left_at = g->len + !s->config.client;
+	return !s->config.client;
+}
+
+void group_leave(struct kit_sock *s, int reason)
+{
+	struct sim_proc *p = &s->proc->pub;
+
+	if (attached(s) && !s->peer->reason) {
+		s->peer->reason = reason;
+		if (!s->closed && p->on_signal)
+			p->on_signal(p);
+	}
+	group_kick(s->group);
+}
+
+static bool may_change(const struct group *g)
+{
+	struct kit_sock *s;
+
+	TAILQ_FOREACH(s, &g->socks, group_link)
+		if (attached(s) && !node_reaches(s->node, cluster.coordinator))
+			return false;
+	return true;
+}
+
+static void work(void *arg);
+
+/* Return whether the join or leave of @s can be handled now. */
+static bool wants_change(struct kit_sock *s)
+{
+	struct group *g = s->group;
+
+	if (s->peer)
+		return attached(s) && s->peer->reason;
+	if (s->error || !node_reaches(s->node, cluster.coordinator))
+		return false;
+	if (!s->config.client || !s->was_in || g->view->n)
+		return true;
+	s->give_up = s->give_up ?: sim->now_us + RECONNECT_US;
+	if (sim->now_us < s->give_up)
+		event_at(&s->slow, s->give_up, work, g);
+	return sim->now_us >= s->give_up;
+}
+
+/* Make one change, so that anything can happen before the next. */
+static void work(void *arg)
+{
+	struct kit_sock *s, *chosen = NULL;
+	struct group *g = arg;
+	int n = 0;
+
+	FOREACH_SOCK(s, g)
+	if (s->closed && !attached(s))
+		TAILQ_REMOVE(&g->socks, s, group_link);
+	if (!may_change(g))
+		return;
+	/* Requests mostly take effect in the order in which the sockets were opened. */
+	TAILQ_FOREACH(s, &g->socks, group_link)
+		if (wants_change(s) && (!n++ || sim_one_in(2 * n)))
+			chosen = s;
+	if ((!chosen || sim_one_in(2)) && state_work(g)) {
+		group_kick(g);
+		return;
+	}
+	if (!chosen)
+		return;
+	if (chosen->peer) {
+		send_flush_multicasts(g);
+		if (depart(chosen))
+			append_view(g, NULL);
+	} else {
+		join(chosen);
+	}
+	group_kick(g);
+}
+
+void group_kick(struct group *g)
+{
+	struct kit_sock *s;
+
+	event_kick(&g->work, work, g);
+	TAILQ_FOREACH(s, &g->socks, group_link) {
+		deliver_kick(s);
+		send_kick(s);
+		if (!TAILQ_EMPTY(&s->backlog))
+			proc_notify(s->proc);
+	}
+}
+
+/* ---- node events ---- */
+
+void groups_kick(void)
+{
+	struct group *g;
+	struct proc *p;
+
+	TAILQ_FOREACH(g, &groups, link)
+		if (!TAILQ_EMPTY(&g->socks))
+			group_kick(g);
+	TAILQ_FOREACH(p, &procs, link)
+		if (!TAILQ_EMPTY(&p->loop.xfers))
+			proc_notify(p);
+}
+
+void groups_suspend(struct node *node)
+{
+	struct kit_sock *s;
+	struct group *g;
+
+	TAILQ_FOREACH(g, &groups, link) {
+		TAILQ_FOREACH(s, &g->socks, group_link) {
+			if (s->node != node || !s->view || s->closed ||
+			    s->error)
+				continue;
+			s->suspended = true;
+			queue_event(s, GROUP_EV_SUSPENDED, 0);
+			if (s->proc->pub.on_signal)
+				s->proc->pub.on_signal(&s->proc->pub);
+		}
+	}
+}
+
+void groups_resume(struct node *node)
+{
+	struct kit_sock *s;
+	struct group *g;
+
+	TAILQ_FOREACH(g, &groups, link) {
+		TAILQ_FOREACH(s, &g->socks, group_link) {
+			if (s->node != node || !s->view || !s->suspended)
+				continue;
+			s->suspended = false;
+			queue_event(s, GROUP_EV_RESUMED,
+				    s->view == g->view ? GROUP_RESUMED_SAME :
+							 GROUP_RESUMED_NEXT);
+		}
+	}
+}
+
+/*
+ * The sequencer is among the excluded @nodes. Of what no survivor has delivered, their
+ * messages may be lost, and the others may get another order.
+ */
+static void lose_tail(struct group *g, uint32_t nodes)
+{
+	struct record **log = g->log, *rec;
+	size_t from = g->stable;
+	struct kit_sock *s;
+
+	TAILQ_FOREACH(s, &g->socks, group_link)
+		if (s->peer && !s->config.client &&
+		    !(nodes & node_bit(s->node)))
+			from = MAX(from, s->cursor);
+	from = sim_one_in(2) ? from : random_between(from, g->len);
+	for (size_t i = from; i < g->len; i++) {
+		rec = log[i];
+		if (nodes & node_bit(rec->msg->from->sock->node)) {
+			rec->type = REC_LOST;
+		} else if (i > from &&
+			   log[i - 1]->msg->from != rec->msg->from &&
+			   sim_one_in(2)) {
+			log[i] = log[i - 1];
+			log[i - 1] = rec;
+		}
+	}
+}
+
+/* Take the address from @s, which will rejoin unless it has left meanwhile. */
+static void detach(struct kit_sock *s, bool had_left)
+{
+	if (had_left)
+		queue_end(s, -ECONNRESET);
+	xfers_abort(s, true);
+	s->peer = NULL;
+	s->view = NULL;
+	s->holding = LACKING;
+	s->receiving = NULL;
+}
+
+static void exclude(struct group *g, uint32_t nodes)
+{
+	bool lost = g->view->n && nodes & node_bit(g->sequencer), view = false;
+	struct kit_sock *s;
+
+	if (lost)
+		lose_tail(g, nodes);
+	TAILQ_FOREACH(s, &g->socks, group_link)
+		if (nodes & node_bit(s->node))
+			send_lose(s, lost);
+	send_flush_multicasts(g);
+	TAILQ_FOREACH(s, &g->socks, group_link) {
+		bool had_left = !attached(s);
+
+		if (!(nodes & node_bit(s->node)))
+			continue;
+		if (state_is_donor(s) &&
+		    (!had_left || (s->was_in && !s->closed)))
+			g->absent |= node_bit(s->node);
+		if (!had_left) {
+			s->peer->reason = GROUP_REASON_NODE_DOWN;
+			view |= depart(s);
+		}
+		if (s->peer)
+			detach(s, had_left);
+	}
+	if (view)
+		append_view(g, NULL);
+}
+
+void groups_exclude(uint32_t nodes)
+{
+	struct group *g;
+
+	TAILQ_FOREACH(g, &groups, link)
+		exclude(g, nodes);
+}

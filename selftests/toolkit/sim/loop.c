@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The port's event loop, timers and clock. */
+#include <stdarg.h>
+#include "internal.h"
+
+void loop_check(const struct gsock_loop *loop)
+{
+	if (loop->proc != current)
+		run_bug("a loop is used outside its process; see sim_call()");
+}
+
+int kit_fail(struct gsock_loop *loop, int err, const char *fmt, ...)
+{
+	char text[sizeof(loop->error)];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(text, sizeof(text), fmt, args);
+	va_end(args);
+	strcpy(loop->error, text);
+	TRACE("error %d: %s", err, text);
+	return err;
+}
+
+const char *gsock_loop_error(const struct gsock_loop *loop)
+{
+	return loop->error;
+}
+
+static uint64_t clock_us(const struct gsock_loop *loop)
+{
+	return sim->now_us + node_of(loop->proc->pub.node)->clock_us;
+}
+
+uint64_t kit_now(struct gsock_loop *loop)
+{
+	return clock_us(loop) / MS;
+}
+
+uint64_t kit_random(struct gsock_loop *loop)
+{
+	return sim_random(0);
+}
+
+int kit_check_quorum(struct gsock_loop *loop)
+{
+	return sim->unsafe ? kit_fail(loop, -ENOLINK, "no expected votes") : 0;
+}
+
+int kit_view_age(struct gsock_loop *loop, uint64_t *ms)
+{
+	*ms = (sim->now_us - node_of(loop->proc->pub.node)->installed) / MS;
+	return 0;
+}
+
+void kit_timer_stop(struct gsock_loop *loop, struct kit_timer *timer)
+{
+	loop_check(loop);
+	if (timer->pending)
+		TAILQ_REMOVE(&loop->timers, timer, link);
+	timer->pending = false;
+}
+
+void kit_timer_start(struct gsock_loop *loop, struct kit_timer *timer,
+		     uint64_t ms)
+{
+	struct kit_timer *before;
+
+	kit_timer_stop(loop, timer);
+	timer->pending = true;
+	timer->expires = kit_now(loop) + ms;
+	timer->serial = loop->serial++;
+	before = TAILQ_LAST(&loop->timers, kit_timers);
+	while (before && before->expires > timer->expires)
+		before = TAILQ_PREV(before, kit_timers, link);
+	if (before)
+		TAILQ_INSERT_AFTER(&loop->timers, before, timer, link);
+	else
+		TAILQ_INSERT_HEAD(&loop->timers, timer, link);
+}
+
+static void run_timers(struct gsock_loop *loop)
+{
+	uint64_t now = kit_now(loop), serial = loop->serial;
+	struct kit_timer *timer;
+
+	while ((timer = TAILQ_FIRST(&loop->timers)) && timer->expires <= now &&
+	       timer->serial < serial) {
+		kit_timer_stop(loop, timer);
+		timer->fn(timer);
+	}
+}
+
+/* Return when the first timer expires, on the simulator's clock. */
+static uint64_t next_timer(const struct gsock_loop *loop)
+{
+	const struct kit_timer *first = TAILQ_FIRST(&loop->timers);
+	uint64_t now = clock_us(loop);
+
+	if (!first || first->expires > SIM_FOREVER)
+		return NEVER;
+	return sim->now_us + MAX(first->expires * MS, now) - now;
+}
+
+/* Choose one of the ready sockets and transfers. Return whether there is one. */
+static bool choose(struct gsock_loop *loop, struct kit_sock **sock,
+		   struct kit_xfer **xfer)
+{
+	struct kit_sock *s;
+	struct kit_xfer *x;
+	int n = 0;
+
+	*sock = NULL;
+	*xfer = NULL;
+	TAILQ_FOREACH(s, &loop->socks, loop_link)
+		if (sock_ready(s) && sim_one_in(++n))
+			*sock = s;
+	TAILQ_FOREACH(x, &loop->xfers, link)
+		if (xfer_ready(x) && sim_one_in(++n))
+			*xfer = x;
+	return n;
+}
+
+void loop_step(uint64_t deadline)
+{
+	struct proc *p = current;
+	struct gsock_loop *loop = &p->loop;
+	struct kit_sock *sock;
+	struct kit_xfer *xfer;
+	bool waited = false;
+
+	if (loop->stepping)
+		run_bug("a callback steps its loop");
+	deadline = MIN(deadline, next_timer(loop));
+	while (!choose(loop, &sock, &xfer) && !p->woken && !p->call &&
+	       sim->now_us < deadline) {
+		p->idle = true;
+		proc_block(deadline);
+		p->idle = false;
+		waited = true;
+	}
+	/* Each step takes time, or a busy process would stop the clock. */
+	if (!waited) {
+		proc_block(sim->now_us + random_delay(p->pub.step_us));
+		choose(loop, &sock, &xfer);
+	}
+	p->woken = false;
+	if (p->call) {
+		p->call(&p->pub);
+		p->call = NULL;
+		return;
+	}
+	loop->stepping = true;
+	if (xfer)
+		xfer->ready(xfer->arg);
+	else if (sock)
+		sock_step(sock);
+	run_timers(loop);
+	loop->stepping = false;
+}
+
+int gsock_loop_step(struct gsock_loop *loop, int timeout_ms)
+{
+	loop_check(loop);
+	if (loop->stepping)
+		return kit_fail(loop, -EDEADLK, "a callback must not block");
+	loop_step(timeout_ms < 0 ? NEVER : sim->now_us + timeout_ms * MS);
+	return 0;
+}

@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Sending: flow control, and the way of a message into the log or to its destination. */
+#include "internal.h"
+
+static void evict_slow(void *arg)
+{
+	struct kit_sock *s = arg;
+
+	TRACE("%s on %s is a slow consumer", s->proc->pub.name,
+	      s->node->pub.name);
+	group_leave(s, GROUP_REASON_OVERRUN);
+}
+
+/* Return whether the member @peer has no room, and if so, start its slow_ms. */
+static bool is_full(const struct peer *peer)
+{
+	struct kit_sock *s = peer->sock;
+	uint32_t slow_ms = s->group->props.slow_ms;
+
+	if (s->queue_bytes < sim->rcvbuf || s->closed || peer->reason)
+		return false;
+	if (slow_ms && !s->slow.pending && !s->held)
+		event_at(&s->slow, sim->now_us + slow_ms * MS, evict_slow, s);
+	return true;
+}
+
+bool send_blocked(struct kit_sock *s, const struct kit_dest *dest)
+{
+	const struct view *view = s->group->view;
+	bool multicast = !dest->to && !dest->any;
+
+	if (s->error)
+		return false;
+	if (!s->view || s->peer->left_at || !node_active(s->node))
+		return true;
+	if (dest->query.id && !query_slot(s, 0))
+		return true;
+	if (multicast && state_pending(s->group))
+		return true;
+	if (dest->order == GROUP_ORDER_LOSSY || dest->reply.reason)
+		return false;
+	for (int i = 0; i < view->n; i++) {
+		const struct peer *peer = view->members[i];
+
+		if (peer != s->peer &&
+		    (multicast ||
+		     (dest->to && kit_addr_equal(*dest->to, peer->addr))) &&
+		    is_full(peer))
+			return true;
+	}
+	return false;
+}
+
+/* Choose another member for an anycast; one that is receiving the state comes last. */
+static struct peer *choose_any(const struct kit_sock *s)
+{
+	struct peer *chosen[SYNCED + 1] = {};
+	int n[SYNCED + 1] = {};
+
+	for (int i = 0; i < s->view->n; i++) {
+		struct peer *peer = s->view->members[i];
+		int class = peer->sock->config.state.flags ? peer->holding :
+							     SYNCED;
+
+		if (peer != s->peer && sim_one_in(++n[class]))
+			chosen[class] = peer;
+	}
+	return chosen[SYNCED] ?: chosen[RECEIVING];
+}
+
+static struct message *submit(struct kit_sock *s, struct peer *to, int order,
+			      const void *data, size_t len)
+{
+	struct message *msg = heap_keep(sizeof(*msg) + len);
+
+	*msg = (struct message){ s->peer, to, s->view, order, .len = len };
+	if (len)
+		memcpy(msg->data, data, len);
+	TAILQ_INSERT_TAIL(to ? &s->unicasts : &s->multicasts, msg, link);
+	send_kick(s);
+	return msg;
+}
+
+static void submit_reply(struct kit_sock *s, struct query *q, uint32_t reason,
+			 const void *data, size_t len)
+{
+	struct message *msg =
+		submit(s, query_requester(q), GROUP_ORDER_FIFO, data, len);
+
+	msg->query = q;
+	msg->is_reply = true;
+	msg->reason = reason;
+}
+
+void send_decline(struct kit_sock *s, const struct message *msg)
+{
+	if (msg->query && s->view && !s->peer->left_at)
+		submit_reply(s, msg->query, GROUP_REASON_DECLINED, NULL, 0);
+}
+
+static int check_message(const struct kit_sock *s, const struct kit_dest *dest,
+			 size_t len)
+{
+	const struct group_props *props = &s->group->props;
+	bool lossy = dest->order == GROUP_ORDER_LOSSY;
+	bool ordered = len || !dest->reply.reason;
+
+	if (dest->order < 0 || dest->order > GROUP_ORDER_LOSSY ||
+	    (ordered && props->orders && !(props->orders & 1 << dest->order)) ||
+	    (dest->reply.id && !dest->to))
+		return -EINVAL;
+	if (lossy && (dest->query.id || dest->reply.id))
+		return -EOPNOTSUPP;
+	return len > (lossy ? GROUP_LOSSY_MAX : props->msg_max) ? -EMSGSIZE : 0;
+}
+
+int send_message(struct kit_sock *s, const struct kit_dest *dest,
+		 const void *data, size_t len)
+{
+	int err = s->error ?: s->view ? check_message(s, dest, len) : 0;
+	struct peer *to = NULL;
+	struct message *msg;
+	struct query *q;
+
+	if (err || send_blocked(s, dest))
+		return err ?: -EAGAIN;
+	if (dest->reply.id) {
+		q = query_by_number(dest->reply.id);
+		if (q && kit_addr_equal(query_requester(q)->addr, *dest->to))
+			submit_reply(s, q, dest->reply.reason, data, len);
+		return 0;
+	}
+	if (dest->to || dest->any) {
+		to = dest->to ? group_find(s->group, s->view, *dest->to) :
+				choose_any(s);
+		if (!to)
+			return -EHOSTUNREACH;
+	}
+	if (dest->query.id && to && to->sock->config.client)
+		return -EOPNOTSUPP;
+	if (dest->query.id && query_slot(s, dest->query.id))
+		return -EALREADY;
+	msg = submit(s, to, dest->order, data, len);
+	if (dest->query.id)
+		msg->query = query_new(s, &dest->query, to);
+	return 0;
+}
+
+/* ---- in flight ---- */
+
+static bool may_sequence(const struct kit_sock *s)
+{
+	const struct message *msg = TAILQ_FIRST(&s->multicasts);
+	const struct group *g = s->group;
+
+	if (!msg || !node_reaches(s->node, g->sequencer))
+		return false;
+	for (int i = 0; msg->order == GROUP_ORDER_SAFE && i < g->view->n; i++)
+		if (!node_reaches(s->node, g->view->members[i]->sock->node))
+			return false;
+	return true;
+}
+
+static void sequence(struct kit_sock *s)
+{
+	struct message *msg = TAILQ_FIRST(&s->multicasts);
+
+	TAILQ_REMOVE(&s->multicasts, msg, link);
+	group_append(s->group, &(struct record){ REC_MESSAGE, msg });
+}
+
+void send_flush_multicasts(struct group *g)
+{
+	struct kit_sock *s;
+	bool more;
+
+	do {
+		more = false;
+		TAILQ_FOREACH(s, &g->socks, group_link) {
+			if (!TAILQ_EMPTY(&s->multicasts) && sim_one_in(2))
+				sequence(s);
+			more |= !TAILQ_EMPTY(&s->multicasts);
+		}
+	} while (more);
+}
+
+static void arrive(struct kit_sock *s, struct message *msg)
+{
+	struct kit_sock *to = msg->to->sock;
+
+	TAILQ_REMOVE(&s->unicasts, msg, link);
+	if (msg->to->left_at || !node_active(to->node))
+		return;
+	deliver_until(to, msg->view);
+	if (msg->is_reply)
+		query_reply(msg);
+	else
+		deliver_message(to, msg);
+}
+
+void send_flush_unicasts(struct kit_sock *s)
+{
+	while (!TAILQ_EMPTY(&s->unicasts))
+		arrive(s, TAILQ_FIRST(&s->unicasts));
+}
+
+/* Return a unicast that can arrive. Those to one destination keep their order. */
+static struct message *next_unicast(const struct kit_sock *s)
+{
+	struct message *msg, *chosen = NULL, *earlier;
+
+	TAILQ_FOREACH(msg, &s->unicasts, link) {
+		if (!msg->to->left_at &&
+		    !node_reaches(s->node, msg->to->sock->node))
+			continue;
+		chosen = msg;
+		if (!sim_one_in(3))
+			break;
+	}
+	TAILQ_FOREACH(earlier, &s->unicasts, link)
+		if (chosen && earlier->to == chosen->to)
+			return earlier;
+	return NULL;
+}
+
+static void transmit(void *arg)
+{
+	int n = sim_one_in(2) ? 1 : 64;
+	struct kit_sock *s = arg;
+	struct message *msg;
+
+	while (n--) {
+		msg = next_unicast(s);
+		if (may_sequence(s) && (!msg || sim_one_in(2)))
+			sequence(s);
+		else if (msg)
+			arrive(s, msg);
+		else
+			return;
+	}
+	send_kick(s);
+}
+
+void send_kick(struct kit_sock *s)
+{
+	if (!TAILQ_EMPTY(&s->multicasts) || !TAILQ_EMPTY(&s->unicasts))
+		event_kick(&s->send, transmit, s);
+}
+
+void send_lose(struct kit_sock *s, bool all)
+{
+	while (!all && !TAILQ_EMPTY(&s->multicasts) && sim_one_in(2))
+		sequence(s);
+	while (!TAILQ_EMPTY(&s->unicasts) && sim_one_in(2) &&
+	       node_active(TAILQ_FIRST(&s->unicasts)->to->sock->node))
+		arrive(s, TAILQ_FIRST(&s->unicasts));
+	TAILQ_INIT(&s->multicasts);
+	TAILQ_INIT(&s->unicasts);
+}
