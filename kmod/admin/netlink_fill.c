@@ -81,6 +81,9 @@ static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_NODE_ADDR_FAMILY, gsk_family) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_AWAITS_DONORS, i->awaits_donors) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_GROUPS, i->groups) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_VIEW_AGE_MS,
+			div_u64(ktime_get_boottime_ns() - i->installed_ns,
+				NSEC_PER_MSEC)) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_BALLOTS, i->ballots) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_VIEW_CHANGES, i->view_changes))
 		return -EMSGSIZE;
@@ -311,6 +314,7 @@ int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_GROUP_CONFLICT_NODE, i->conflict) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_DELIVERED, i->delivered) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_SENT, i->sent) ||
+	    nla_put(skb, GSOCK_A_GROUP_TYPE, GROUP_TYPE_LEN, i->props.type) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_MODE, perm->mode) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_UID,
 			from_kuid_munged(ns, KUIDT_INIT(perm->uid))) ||

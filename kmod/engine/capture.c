@@ -238,6 +238,9 @@ static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
 		return gpe_hash(h, act->gone.reason);
 	case GPE_ACT_WAKE:
 		return gpe_hash_name(h, names, act->wake.host);
+	case GPE_ACT_CLIENT_LEFT:
+		h = gpe_hash_addr(h, &act->client.addr);
+		return gpe_hash(h, act->client.reason);
 	case GPE_ACT_PMTU_CLAMP:
 		return gpe_hash(gpe_hash(h, act->clamp.path), act->clamp.mtu);
 	case GPE_ACT_PEER_EXPIRED:

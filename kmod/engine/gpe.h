@@ -54,6 +54,7 @@ enum gpe_reason {
 	GPE_REASON_KILLED,
 	GPE_REASON_MISSED,
 	GPE_REASON_MERGED,	/* joined when two partitions merged */
+	GPE_REASON_EVICTED = 12, /* by the group's owner, see GPE_PERM_EVICT */
 };
 
 /*
@@ -63,6 +64,11 @@ enum gpe_reason {
 #define GPE_REASON(reason) ((reason) & 0xff)
 #define GPE_REASON_SIGNAL(reason) ((reason) >> 8)
 #define GPE_KILLED_BY(signal) (GPE_REASON_KILLED | (signal) << 8)
+
+static inline bool gpe_is_eviction(u16 reason)
+{
+	return reason == GPE_REASON_OVERRUN || reason == GPE_REASON_EVICTED;
+}
 
 /**
  * struct gpe_props - group properties; zero selects the default
@@ -77,6 +83,7 @@ enum gpe_reason {
  *	it
  * @perm: owner and mode. Taken from the join that creates the group, and used
  *	as given even if zero
+ * @type: opaque tag
  */
 struct gpe_props {
 	u32 order;
@@ -87,6 +94,7 @@ struct gpe_props {
 	u8 max_recipients;
 	bool resync;
 	struct gpe_perm perm;
+	u8 type[GPE_TYPE_LEN];
 };
 
 static inline u32 gpe_props_max_recipients(const struct gpe_props *props)
@@ -281,7 +289,7 @@ enum gpe_ev_type {
 	GPE_EV_GOODBYE,		/* shutdown: notify the peers, then stop */
 	GPE_EV_READ,		/* like GPE_EV_CONSUMED, but frees nothing */
 	GPE_EV_XFER,		/* outcome of a state transfer */
-	GPE_EV_PERM,		/* change a group's owner or mode */
+	GPE_EV_PERM,		/* change a group's owner or mode, or evict */
 	GPE_EV_FORGET,		/* stop waiting for the donors of absent nodes */
 	GPE_EV_IDLE,		/* how many local members keep up with a group */
 	GPE_EV_CHAN,		/* use the channel of a state transfer */
@@ -442,7 +450,7 @@ struct gpe_ev_join {
 	int ret;
 };
 
-/* A local socket leaves: GPE_REASON_LEAVE, OVERRUN, EXIT or KILLED. */
+/* A local socket leaves: GPE_REASON_LEAVE, OVERRUN, EXIT, KILLED or EVICTED. */
 struct gpe_ev_leave {
 	struct gpe_local *const *handle;
 	u16 reason;
@@ -520,11 +528,12 @@ struct gpe_ev_chan {
 };
 
 /**
- * struct gpe_ev_perm - change the owner or mode of a group
+ * struct gpe_ev_perm - change the owner or mode of a group, or evict a member
  * @handle: the requesting member or client
  * @mask: GPE_PERM_* to change; 0: the caller stops waiting for the previous
  *	request
  * @to: the new values
+ * @victim: GPE_PERM_EVICT: the member or client to evict
  * @uid: uid of the requesting process
  * @cred: its further credentials, see gpe_may_change()
  * @ret: out: 0, -ENOTCONN, -ENOMEM, or -EALREADY if the previous request was
@@ -538,6 +547,7 @@ struct gpe_ev_perm {
 	struct gpe_local *const *handle;
 	u8 mask;
 	struct gpe_perm to;
+	struct gpe_addr victim;
 	u32 uid;
 	struct gpe_cred cred;
 	int ret;
@@ -656,6 +666,7 @@ enum gpe_act_type {
 	GPE_ACT_PMTU_CLAMP, /* limit the MTU of a path; 0 ends the limit */
 	GPE_ACT_FAULT, /* a node was suspected, excluded or suspended */
 	GPE_ACT_CHAN, /* gpe_chan_poll() may have a new result */
+	GPE_ACT_CLIENT_LEFT, /* a client has left; all its messages are delivered */
 };
 
 struct gpe_seg {
@@ -704,11 +715,17 @@ struct gpe_act {
 			/* 0 if the member asked to leave, else an errno. */
 			int error;
 			u16 reason; /* see GPE_REASON() */
+			int perm_result; /* the final gpe_perm_result() */
 		} gone;
 		struct {
 			void *host;
-			bool perm; /* the group's owner or mode has changed */
+			bool perm; /* a GPE_EV_PERM has taken effect, or has failed */
 		} wake;
+		struct {
+			void *host;
+			struct gpe_addr addr;
+			u16 reason; /* see GPE_REASON() */
+		} client;
 		struct {
 			u32 path;
 			bool up;

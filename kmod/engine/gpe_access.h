@@ -24,6 +24,8 @@
 #define GPE_PERM_GID	2
 #define GPE_PERM_MODE	4
 #define GPE_PERM_ALL	7
+/* Changes no attribute, but evicts a member or client, which the owner may do. */
+#define GPE_PERM_EVICT	8
 
 /* Uid and gid of an unknown process. */
 #define GPE_NOBODY	U32_MAX

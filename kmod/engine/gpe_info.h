@@ -39,6 +39,7 @@ struct gpe_node_info {
 	u32 members;
 	u64 ballots;		/* Paxos ballots started by this node */
 	u64 view_changes;
+	u64 installed_ns;	/* time of the last view change */
 	enum gpe_node_reason reason;
 	u32 max_rtt_node;
 	u64 max_rtt_ns;
@@ -77,9 +78,15 @@ int gpe_idle_elsewhere(const struct gpe_local *loc);
 /*
  * Return the result of the last GPE_EV_PERM of @loc: 0, -EPERM, -ENOTCONN if
  * @loc is not in the group, -ECONNRESET if its node was excluded from the
- * cluster, or -EAGAIN while undecided. GPE_ACT_WAKE signals the decision.
+ * cluster, -EHOSTUNREACH if the victim is not in the group, or -EAGAIN while
+ * undecided. GPE_ACT_WAKE signals the decision.
  */
 int gpe_perm_result(const struct gpe_local *loc);
+/*
+ * Return true if the group's owner has evicted @loc, which GPE_ACT_WAKE signals.
+ * The caller must then submit GPE_EV_LEAVE with GPE_REASON_EVICTED.
+ */
+bool gpe_is_evicted(const struct gpe_local *loc);
 
 enum gpe_xfer_status_flag {
 	GPE_XFER_HAS_STATE = 1,	/* the member has the group's state */

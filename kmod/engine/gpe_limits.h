@@ -55,7 +55,7 @@
 #endif
 
 /* Wire format version; incremented with every format change. */
-#define GPE_VERSION		18
+#define GPE_VERSION		19
 
 enum {
 	/* Nodes per epoch: the capacity of struct gpe_set. */
@@ -96,6 +96,8 @@ enum {
 	GPE_ANCESTORS = 4,
 	/* Length of the hint that a recipient passes to its donor. */
 	GPE_HINT_LEN = 24,
+	/* Length of a group's type tag. */
+	GPE_TYPE_LEN = 16,
 	GPE_NAME_MAX = 63,
 	/* Length of a host name. */
 	GPE_HOST_MAX = 63,
@@ -153,7 +155,7 @@ enum {
 	/* Items in one datagram. */
 	GPE_ITEMS_MAX = 24,
 	/* Content of a control item, carried in the header part, bytes. */
-	GPE_INLINE_MAX = 192,
+	GPE_INLINE_MAX = 208,
 	/* NACK ranges in one ACK. */
 	GPE_NACKS_MAX = 16,
 	/* Payload segments in one GPE_ACT_SEND. */
@@ -165,7 +167,7 @@ enum {
 	 * entry of a destination list, plus some for order records and flush
 	 * markers.
 	 */
-	GPE_CELL_SIZE = 480,
+	GPE_CELL_SIZE = 512,
 	GPE_STEP_CELLS = GPE_DSTS_MAX + 16,
 	/* Free cells kept in the pool; the excess is freed. */
 	GPE_POOL_MAX = 256,

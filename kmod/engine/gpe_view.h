@@ -76,8 +76,10 @@ struct gpe_member {
  *	@id, unless only clients have changed: that leaves @id as it was
  * @n_clients: number of clients: connected sockets that are not members
  * @n_new_clients: clients that are new; the last ones of @n_clients
+ * @n_left_clients: clients that have left since the previous @stamp
  * @host_u64: private to the caller, initially 0
- * @m: the members, oldest first, then the members that left, then the clients
+ * @m: the members, oldest first, then the members that left, then the clients,
+ *	then the clients that left
  */
 struct gpe_view {
 	refcount_t refs;
@@ -89,6 +91,7 @@ struct gpe_view {
 	struct gpe_vid stamp;
 	u32 n_clients;
 	u32 n_new_clients;
+	u32 n_left_clients;
 	u64 host_u64;
 	struct gpe_member m[];
 };
@@ -112,7 +115,7 @@ static inline u32 gpe_participants(const struct gpe_view *view)
 
 static inline u32 gpe_view_len(const struct gpe_view *view)
 {
-	return view->n + view->n_left + view->n_clients;
+	return view->n + view->n_left + view->n_clients + view->n_left_clients;
 }
 
 struct gpe_node_entry {

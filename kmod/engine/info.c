@@ -70,6 +70,7 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->members = node->dir.quotas.members;
 	info->ballots = node->ctx.counters[GPE_CNT_BALLOTS];
 	info->view_changes = node->ctx.counters[GPE_CNT_VIEW_CHANGES];
+	info->installed_ns = node->installed_ns;
 	info->reason = !node->reason && far ? GPE_NODE_REASON_HIGH_RTT :
 					      node->reason;
 	info->no_lease =

@@ -35,17 +35,22 @@ bool gsk_cred_changed(const struct gsk_sock *gsk)
 }
 
 /*
- * Return the entry for @addr among the members, leavers and clients of @view,
- * which may be NULL. Return NULL if there is no such entry.
+ * Return the entry for @addr among the members of @view, which may be NULL, and
+ * those that left; or with @client, among its clients. Return NULL if there is none.
  */
 const struct gpe_member *gsk_view_find_member(const struct gpe_view *view,
-					      const struct gpe_addr *addr)
+					      const struct gpe_addr *addr,
+					      bool client)
 {
-	u32 i;
+	const struct gpe_member *m, *end;
 
-	for (i = 0; view && i < gpe_view_len(view); i++)
-		if (gpe_addr_equal(&view->m[i].addr, addr))
-			return &view->m[i];
+	if (!view)
+		return NULL;
+	m = client ? gpe_clients(view) : view->m;
+	end = gpe_clients(view) + (client ? view->n_clients : 0);
+	for (; m < end; m++)
+		if (gpe_addr_equal(&m->addr, addr))
+			return m;
 	return NULL;
 }
 
@@ -73,7 +78,7 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 	/* 0 if the sender is remote, or not in the caller's pid namespace. */
 	creds.pid = from ? pid_vnr(from->task) : 0;
 	spin_unlock_bh(&gsk->gn->lock);
-	m = gsk_view_find_member(view, &info->sender);
+	m = gsk_view_find_member(view, &info->sender, false);
 	/* A client may not be in the view, so its messages carry its ids. */
 	ident = info->client ? info->ident : m ? m->ident : NULL;
 	if (ident && !info->other_user) {

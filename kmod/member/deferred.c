@@ -67,7 +67,7 @@ static void gsk_deferred_step(struct gsk_sock *gsk)
 	gsk_queue_space_freed(gsk);
 	if (gsk->gone)
 		gsk_queue_set_error(gsk);
-	if (gsk_queue_peek(gsk) || gsk->gone)
+	if (gsk_queue_peek(gsk) || gsk->gone || gsk_has_departure(gsk))
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
 	if (gn->consumed.n)
 		gsk_net_schedule_locked(gn);

@@ -27,16 +27,25 @@ static void gsk_group_changed(struct gsk_net *gn, struct gsk_group *grp)
 	gsk_net_schedule_locked(gn);
 }
 
-/* Handle a change of the group's owner or mode, which GPE_ACT_WAKE reports. */
+/*
+ * Handle a change of the group's owner or mode, or an eviction. GPE_ACT_WAKE
+ * reports these after all GPE_ACT_GONE of its step, so gsk->local is not stale.
+ */
 void gsk_group_perm_changed(struct gsk_net *gn, void *host)
 {
 	struct gsk_group *grp = host;
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
-	/* Wake tasks that wait in gsk_chown(). */
-	list_for_each_entry(gsk, &grp->members, group_node)
+	list_for_each_entry(gsk, &grp->members, group_node) {
+		/* Wake tasks that wait in gsk_perm_request(). */
 		gsk_wake_sock(gsk, GSK_WAKE_STATE);
+		if (gsk->local && gpe_is_evicted(gsk->local) &&
+		    !gsk->evicting && !gsk->leaving) {
+			gsk->evicting = GPE_REASON_EVICTED;
+			gsk_queue_schedule_evict(gsk);
+		}
+	}
 	/* The mode decides whether the group is visible in sysfs. */
 	gsk_group_changed(gn, grp);
 }
@@ -328,6 +337,7 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
 		return;
 	xa_erase(&gn->socks, gsk->port);
 	gsk_user_leave(gsk);
+	gsk_departure_unsubscribe(gsk);
 	list_del_init(&gsk->group_node);
 	if (grp->has_excess)
 		gsk_view_charge_schedule(gn, grp);
@@ -350,7 +360,7 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
  * 0 after a regular leave, else a negative errno; for @reason see GPE_REASON().
  */
 void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error,
-			   u16 reason)
+			   u16 reason, int perm_result)
 {
 	struct gsk_sock *gsk = cookie;
 
@@ -358,7 +368,8 @@ void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error,
 	gsk->local = NULL;
 	gsk->error = error;
 	gsk->reason = reason;
-	gsk->rxq.evicted_pending = reason == GPE_REASON_OVERRUN;
+	gsk->perm_result = perm_result;
+	gsk->rxq.evicted_pending = gpe_is_eviction(reason);
 	/* sendmsg reads @gone without the lock. */
 	WRITE_ONCE(gsk->gone, true);
 	if (gsk->xfer.rx_state >= GSK_XFER_RX_OFFERED)
@@ -399,7 +410,8 @@ void gsk_group_destroy_all(struct gsk_net *gn)
 			gsk_lock_yield(gn);
 			if (gsk->local)
 				gsk_group_member_gone(gn, gsk, -ESHUTDOWN,
-						      GPE_REASON_NODE_LEFT);
+						      GPE_REASON_NODE_LEFT,
+						      -ENOTCONN);
 		}
 		if (list_empty(&grp->members))
 			gsk_group_free(gn, grp);

@@ -32,6 +32,10 @@
  * @xfer_limit_max: maximum of @xfer_limit so far. Senders may still hold credit
  *	for that much, so a member is evicted only at twice this value
  * @xfer_checked: jiffies of the last check whether a transfer is in progress
+ * @departures: ring of the clients that have left, see departure.c; NULL without
+ *	@subscribers
+ * @n_departures: number of entries ever written to the ring
+ * @subscribers: sockets that are charged for the ring
  * @name: name of the group
  *
  * Protected by gn->lock. The first bind creates the group. It is freed when its
@@ -60,6 +64,9 @@ struct gsk_group {
 	u32 xfer_limit;
 	u32 xfer_limit_max;
 	unsigned long xfer_checked;
+	struct gsk_departure *departures;
+	u64 n_departures;
+	u32 subscribers;
 	char name[GROUP_NAME_MAX + 1];
 };
 
@@ -94,7 +101,7 @@ void gsk_group_deliver_unicast(struct gsk_net *gn, void *host, void *cookie,
 			       struct gpe_rec *rec);
 void gsk_group_perm_changed(struct gsk_net *gn, void *host);
 void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error,
-			   u16 reason);
+			   u16 reason, int perm_result);
 void gsk_group_stats(struct gsk_net *gn, void *host,
 		     struct gsk_group_stats *stats);
 void gsk_sock_put_views(struct gsk_sock *gsk);

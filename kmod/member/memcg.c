@@ -189,7 +189,9 @@ void gsk_memcg_uncharge(struct gsk_sock *gsk)
 	u32 all;
 
 	mutex_lock(&gsk->charge.lock);
-	all = gsk->charge.own + gsk->charge.rcvbuf + gsk->charge.excess;
+	all = gsk->charge.own + gsk->charge.rcvbuf + gsk->charge.excess +
+	      gsk->charge.departures;
+	gsk->charge.departures = 0;
 	WRITE_ONCE(gsk->charge.rcvbuf, 0);
 	WRITE_ONCE(gsk->charge.excess, 0);
 	WRITE_ONCE(gsk->charge.own, all);

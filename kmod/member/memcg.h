@@ -7,12 +7,13 @@
 /**
  * struct gsk_sock_charge - bytes charged to a socket's memory cgroup and user
  * @sk: private struct sock through which the cgroup is charged
- * @lock: protects @sk, and changes of @rcvbuf, @own and @excess
+ * @lock: protects @sk, and changes of @rcvbuf, @own, @excess and @departures
  * @rcvbuf: precharged for rxq.limit; changes also need the socket lock
  * @xfer: the part of @rcvbuf that only gsk_group.xfer_limit requires; under
  *	the socket lock
  * @own: for rxq.own_truesize, and for sent messages that are not stable
  * @excess: for queue memory beyond @rcvbuf, see view_charge.c
+ * @departures: for the group's ring of departures, see departure.c
  */
 struct gsk_sock_charge {
 	struct sock *sk;
@@ -21,6 +22,7 @@ struct gsk_sock_charge {
 	u32 xfer;
 	u32 own;
 	u32 excess;
+	u32 departures;
 };
 
 struct sock *gsk_memcg_sock_alloc(struct net *net, int family);

@@ -22,7 +22,7 @@
 /* State of a member that was queried. 1..14: an unread GROUP_REASON_*. */
 #define GSK_QUERY_OPEN 0 /* may still reply */
 #define GSK_QUERY_DONE 15 /* has replied, or is no longer awaited */
-static_assert(GROUP_REASON_NO_MEMBERS < GSK_QUERY_DONE);
+static_assert(GROUP_REASON_EVICTED < GSK_QUERY_DONE);
 
 /**
  * struct gsk_query - an open query

@@ -305,7 +305,7 @@ bool gsk_queue_seek(struct gsk_sock *gsk)
 	/* Wake readers after records were skipped, if anything may be left. */
 	if (skipped && !gsk->rxq.skipping &&
 	    (gsk->rxq.len || gsk->gone || gsk->xfer.discarding ||
-	     gsk_has_queries(gsk)))
+	     gsk_has_queries(gsk) || gsk_has_departure(gsk)))
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
 	return !gsk->rxq.skipping;
 }
@@ -355,6 +355,7 @@ void gsk_queue_set_error(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!gsk->rxq.len && gsk_query_failure_pos(gsk) == U64_MAX &&
+	    !gsk_has_departure(gsk) &&
 	    !(gsk->rxq.evicted_pending && gsk_wants(gsk, GROUP_EV_EVICTED)))
 		WRITE_ONCE(gsk->sk.sk_err, -gsk->error);
 }
@@ -405,9 +406,8 @@ struct gpe_rec *gsk_queue_peek(const struct gsk_sock *gsk)
 	struct gpe_rec *msg;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	/* What follows a snapshot is held until the recipient has installed it. */
 	if (rxq->purged || (gsk->xfer.needs_state && rxq->skipping) ||
-	    gsk_xfer_rx_state_at(gsk, &gsk->xfer.vid) >= GSK_XFER_RX_OFFERED)
+	    gsk_queue_held(gsk))
 		return NULL;
 	msg = list_first_entry(&rxq->unicast, struct gpe_rec, link);
 	if (!list_empty(&rxq->unicast) &&
@@ -514,9 +514,9 @@ void gsk_queue_schedule_evict(struct gsk_sock *gsk)
 /* Have the worker evict the member with GROUP_REASON_OVERRUN. */
 void gsk_queue_overrun(struct gsk_sock *gsk)
 {
-	if (gsk->overrun || !gsk->local)
+	if (gsk->evicting || !gsk->local)
 		return;
-	gsk->overrun = true;
+	gsk->evicting = GPE_REASON_OVERRUN;
 	gsk_inc_stat(gsk->gn, GPE_CNT_SLOW_EVICTED);
 	gsk_queue_schedule_evict(gsk);
 }
@@ -618,7 +618,7 @@ void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec)
 	struct gpe_msg_info info;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (rec->rpc != GPE_RPC_QUERY || gsk->gone || gsk->overrun)
+	if (rec->rpc != GPE_RPC_QUERY || gsk->gone || gsk->evicting)
 		return;
 	if (gsk_rec_is_own(gsk, rec)) {
 		gpe_msg_info(rec, &info);
@@ -671,7 +671,7 @@ static void gsk_queue_account_add(struct gsk_sock *gsk,
 	    rxq->bytes > 2ULL * gsk_queue_limit_max(gsk))
 		gsk_queue_overrun(gsk);
 	/* No flow control bounds the queue of a reader until it has left. */
-	if (unlikely(gsk->overrun) && gsk_is_reader(gsk))
+	if (unlikely(gsk->evicting) && gsk_is_reader(gsk))
 		gsk_queue_detach(gsk, gsk->grp->next_pos);
 	if (gsk->grp->slow_timeout && rxq->n_credited && !gsk->closed &&
 	    !timer_pending(&gsk->slow.timer))
@@ -824,7 +824,7 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 	 * Messages to a client are not flow-controlled, so its queue would grow
 	 * until the worker has evicted it.
 	 */
-	if (gsk->client && gsk->overrun)
+	if (gsk->client && gsk->evicting)
 		return;
 	if (rec->rpc > GPE_RPC_QUERY) {
 		if (!gsk_query_match_reply(gsk, rec))

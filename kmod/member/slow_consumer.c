@@ -212,7 +212,7 @@ bool gsk_slow_check(struct gsk_sock *gsk)
 	if (stalled || lags)
 		gsk_slow_apply_policy(gsk);
 	/* Go on after the last read, to measure the wait and to repeat it. */
-	if (!gsk->overrun &&
+	if (!gsk->evicting &&
 	    (gsk->rxq.n_credited || unread < 4 * gsk_slow_period(gsk->grp)))
 		gsk_queue_arm_slow_timer(gsk);
 	if (!slow->idle ||

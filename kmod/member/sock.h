@@ -5,6 +5,7 @@
 
 #include <linux/sched/signal.h>
 #include <net/sock.h>
+#include "member/departure.h"
 #include "member/dgram.h"
 #include "member/filter.h"
 #include "member/memcg.h"
@@ -135,10 +136,11 @@ struct gsk_sock_xfer {
  * @suspended: between GROUP_EV_SUSPENDED and GROUP_EV_RESUMED
  * @leaving: shut down or closed
  * @closed: the last descriptor has been closed
- * @overrun: the member is being evicted, see gsk_queue_overrun()
+ * @evicting: the reason for which the member is being evicted, or 0
  * @gone: the engine has released the member (GPE_ACT_GONE)
  * @reason: the cause of @gone, see GPE_REASON()
  * @error: negative errno for calls after @gone; 0 after a regular leave
+ * @perm_result: after @gone, the result of a pending GROUP_OWNER or GROUP_EVICT
  * @evict_node: in gn->evict_list; holds @sk. Close removes it
  * @orphan_node: in gn->orphans while closed but not gone; holds the namespace
  * @orphan_expires: jiffies at which the orphan releases the namespace
@@ -150,6 +152,7 @@ struct gsk_sock_xfer {
  * @dgram: best-effort messages
  * @query: group RPC
  * @stable: stability notification
+ * @departures: clients that have left
  * @slow: slow-consumer detection
  * @xfer: state transfer
  * @usage: per-user accounting
@@ -179,10 +182,11 @@ struct gsk_sock {
 	bool suspended;
 	bool leaving;
 	bool closed;
-	bool overrun;
+	u8 evicting;
 	bool gone;
 	u16 reason;
 	int error;
+	int perm_result;
 	struct list_head evict_node;
 	struct list_head orphan_node;
 	unsigned long orphan_expires;
@@ -194,6 +198,7 @@ struct gsk_sock {
 	struct gsk_sock_dgram dgram;
 	struct gsk_sock_query query;
 	struct gsk_sock_stable stable;
+	struct gsk_sock_departures departures;
 	struct gsk_sock_slow slow;
 	struct gsk_sock_xfer xfer;
 	struct gsk_sock_usage usage;
@@ -229,6 +234,13 @@ static inline bool gsk_is_reader(const struct gsk_sock *gsk)
 	return gsk->rxq.credit_from == U64_MAX;
 }
 
+/* Return true if a GROUP_EV_CLIENT_LEFT is unread. Under gn->lock. */
+static inline bool gsk_has_departure(const struct gsk_sock *gsk)
+{
+	return unlikely(gsk->departures.head.pos) && !gsk->rxq.purged &&
+	       gsk_wants(gsk, GROUP_EV_CLIENT_LEFT);
+}
+
 static inline bool gsk_filter_attached(const struct gsk_sock *gsk)
 {
 	return unlikely(rcu_access_pointer(gsk->sk.sk_filter));
@@ -245,6 +257,12 @@ gsk_xfer_rx_state_at(const struct gsk_sock *gsk, const struct gpe_vid *vid)
 {
 	return gsk_vid_equal(&gsk->xfer.rx_vid, vid) ? gsk->xfer.rx_state :
 						       GSK_XFER_RX_NONE;
+}
+
+/* What follows a snapshot is held until the recipient has installed it. */
+static inline bool gsk_queue_held(const struct gsk_sock *gsk)
+{
+	return gsk_xfer_rx_state_at(gsk, &gsk->xfer.vid) >= GSK_XFER_RX_OFFERED;
 }
 
 /*

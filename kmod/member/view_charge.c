@@ -196,9 +196,9 @@ static bool gsk_view_charge_purge(struct gsk_sock *gsk)
 
 	if (gsk->rxq.len && !gsk->rxq.purged) {
 		gsk->rxq.purged = true;
-		gsk->reason = GPE_REASON_OVERRUN;
 		gsk->rxq.evicted_pending = true;
-		/* recvmsg reads the error without the lock. */
+		/* recvmsg reads the reason and the error without the lock. */
+		WRITE_ONCE(gsk->reason, GPE_REASON_OVERRUN);
 		WRITE_ONCE(gsk->error, -ECONNRESET);
 	}
 	done = gsk_queue_purge(gsk, GSK_BATCH);

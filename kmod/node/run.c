@@ -40,7 +40,11 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		break;
 	case GPE_ACT_GONE:
 		gsk_group_member_gone(gn, act->gone.cookie, act->gone.error,
-				      act->gone.reason);
+				      act->gone.reason, act->gone.perm_result);
+		break;
+	case GPE_ACT_CLIENT_LEFT:
+		gsk_departure_add(gn, act->client.host, &act->client.addr,
+				  act->client.reason);
 		break;
 	case GPE_ACT_WAKE:
 		gsk_wake_group(gn, act->wake.host);

@@ -123,7 +123,7 @@ static int gsk_member_submit_join(struct gsk_sock *gsk, const char *name)
 	return ev.join.ret;
 }
 
-/* Undo gsk_member_link() after the engine has refused the join. */
+/* Undo gsk_member_link() after the join has failed. */
 static void gsk_member_unlink(struct gsk_sock *gsk)
 {
 	spin_lock_bh(&gsk->gn->lock);
@@ -179,7 +179,8 @@ int gsk_member_join(struct gsk_sock *gsk, const char *name)
 		xa_erase_bh(&gn->socks, gsk->port);
 		goto err_uncharge;
 	}
-	err = gsk_member_submit_join(gsk, name);
+	err = gsk_departure_subscribe(gsk, gsk->opt.events) ?:
+		      gsk_member_submit_join(gsk, name);
 	if (err) {
 		gsk_member_unlink(gsk);
 		goto err_uncharge;
@@ -261,10 +262,10 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 /* Build the engine event for a member on gn->evict_list. Return false if none is due. */
 static bool gsk_member_evict_event(struct gsk_sock *gsk, struct gpe_event *ev)
 {
-	if (gsk->overrun) {
+	if (gsk->evicting) {
 		ev->type = GPE_EV_LEAVE;
 		ev->leave.handle = &gsk->local;
-		ev->leave.reason = GPE_REASON_OVERRUN;
+		ev->leave.reason = gsk->evicting;
 	} else {
 		ev->type = GPE_EV_XFER;
 		ev->xfer.handle = &gsk->local;
@@ -277,9 +278,9 @@ static bool gsk_member_evict_event(struct gsk_sock *gsk, struct gpe_event *ev)
 }
 
 /*
- * Process gn->evict_list: evict members whose receive queues have overflowed,
- * and release the flow-control credit of the unread messages of members that
- * have left, or that must wait for a new state transfer.
+ * Process gn->evict_list: evict members, and release the flow-control credit of
+ * the unread messages of members that have left, or that must wait for a new state
+ * transfer.
  */
 void gsk_members_evict(struct gsk_net *gn)
 {
@@ -304,6 +305,9 @@ void gsk_members_evict(struct gsk_net *gn)
 		submit = done && gsk_member_evict_event(gsk, &ev);
 		spin_unlock_bh(&gn->lock);
 		gsk_wake_flush(gn);
+		/* Signal the victim before any node can remove it from the view. */
+		if (submit && ev.type == GPE_EV_LEAVE)
+			kill_fasync(&gsk->wake.signal, SIGIO, POLL_MSG);
 		if (submit)
 			gsk_run_task(gn, &ev);
 		if (done)

@@ -30,6 +30,7 @@ enum gsk_recv_kind {
 	GSK_RECV_FAILURE, /* a target of a query will not reply */
 	GSK_RECV_STABLE, /* GROUP_EV_STABLE: all sent messages arrived */
 	GSK_RECV_LOST, /* GROUP_STATE_LOST: the queue was discarded */
+	GSK_RECV_CLIENT_LEFT, /* GROUP_EV_CLIENT_LEFT */
 	GSK_RECV_EVICTED, /* GROUP_EV_EVICTED, the last event of an evicted member */
 	GSK_RECV_EOF, /* the member has left: end of file, or its error */
 };
@@ -51,6 +52,8 @@ static enum gsk_recv_kind gsk_recv_classify(struct gsk_sock *gsk,
 		return GSK_RECV_FAILURE;
 	if (unlikely(gsk->xfer.discarding) && !gsk->rxq.skipping)
 		return GSK_RECV_LOST;
+	if (gsk_has_departure(gsk) && gsk_departure_readable(gsk))
+		return GSK_RECV_CLIENT_LEFT;
 	if (rec)
 		return gsk_queue_resumes_at(gsk, rec) ? GSK_RECV_RESUMED :
 							GSK_RECV_RECORD;
@@ -228,6 +231,18 @@ static struct gpe_vid gsk_event_queued(struct gsk_sock *gsk,
 	}
 }
 
+/* Return the id of the last view that the socket has read or skipped, or 0. */
+static struct gpe_vid gsk_event_last_view(struct gsk_sock *gsk)
+{
+	struct gpe_vid vid = {};
+
+	spin_lock_bh(&gsk->gn->lock);
+	if (gsk->rxq.view)
+		vid = gsk->rxq.view->id;
+	spin_unlock_bh(&gsk->gn->lock);
+	return vid;
+}
+
 /* Fill in the header of the next event. A view also initialises @diff. */
 static void gsk_event_init(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 			   const struct gpe_rec *rec, struct group_event *ev,
@@ -251,11 +266,15 @@ static void gsk_event_init(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 		break;
 	case GSK_RECV_EVICTED:
 		ev->type = GROUP_EV_EVICTED;
-		spin_lock_bh(&gsk->gn->lock);
-		ev->reason = gsk->reason;
-		if (gsk->rxq.view)
-			vid = gsk->rxq.view->id;
-		spin_unlock_bh(&gsk->gn->lock);
+		ev->reason = READ_ONCE(gsk->reason);
+		vid = gsk_event_last_view(gsk);
+		break;
+	case GSK_RECV_CLIENT_LEFT:
+		ev->type = GROUP_EV_CLIENT_LEFT;
+		ev->reason = GPE_REASON(gsk->departures.head.reason);
+		ev->left = ev->reason != GROUP_REASON_MISSED;
+		ev->len += ev->left * sizeof(struct group_member);
+		vid = gsk_event_last_view(gsk);
 		break;
 	default:
 		vid = gsk_event_queued(gsk, rec, ev, diff);
@@ -264,7 +283,8 @@ static void gsk_event_init(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 }
 
 /* Copy what follows the header @ev of the record @rec. Return as gsk_put(). */
-static int gsk_put_event_list(struct iov_iter *to, const struct gpe_rec *rec,
+static int gsk_put_event_list(const struct gsk_sock *gsk, struct iov_iter *to,
+			      const struct gpe_rec *rec,
 			      const struct group_event *ev,
 			      struct gpe_diff *diff)
 {
@@ -275,6 +295,12 @@ static int gsk_put_event_list(struct iov_iter *to, const struct gpe_rec *rec,
 
 	if (ev->type == GROUP_EV_NODES)
 		return gsk_put_nodes(to, gsk_rec_nodes(rec));
+	if (ev->type == GROUP_EV_CLIENT_LEFT) {
+		m.addr = gsk->departures.head.addr;
+		m.reason = gsk->departures.head.reason;
+		m.change = GROUP_LEFT;
+		return gsk_put_member(to, &m, 0);
+	}
 	if (ev->type == GROUP_EV_STATE) {
 		bool donor = ev->state == GROUP_STATE_DONOR;
 
@@ -323,7 +349,7 @@ static noinline int gsk_recv_event(struct gsk_sock *gsk, struct msghdr *msg,
 	if (err)
 		return err;
 	if (ev.len > sizeof(ev) &&
-	    gsk_put_event_list(&msg->msg_iter, rec, &ev, &diff) == -EFAULT)
+	    gsk_put_event_list(gsk, &msg->msg_iter, rec, &ev, &diff) == -EFAULT)
 		return -EFAULT;
 	msg->msg_flags |= MSG_NOTIFICATION | MSG_EOR;
 	if (ev.len > len)
@@ -500,6 +526,8 @@ static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 		gsk->rxq.received++;
 	if (consume && kind == GSK_RECV_STABLE)
 		gsk_stable_event_pending(gsk, true);
+	if (consume && kind == GSK_RECV_CLIENT_LEFT)
+		gsk_departure_next(gsk);
 	if (consume && kind == GSK_RECV_EVICTED)
 		gsk->rxq.evicted_pending = false;
 	done = !gsk->rxq.reading ||

@@ -173,7 +173,7 @@ static int gsk_send_error(struct gsk_sock *gsk)
 	if (likely(!READ_ONCE(gsk->gone) && !READ_ONCE(gsk->leaving)))
 		return 0;
 	spin_lock_bh(&gsk->gn->lock);
-	if (gsk->gone && gsk->error && gsk->reason != GPE_REASON_OVERRUN)
+	if (gsk->gone && gsk->error && !gpe_is_eviction(gsk->reason))
 		err = gsk->error;
 	spin_unlock_bh(&gsk->gn->lock);
 	return err;

@@ -17,10 +17,11 @@
 #include "socket/sol_socket.h"
 
 /* GROUP_EV_STATE is accepted in the mask, but is delivered regardless. */
-#define GSK_EVENTS_ALL (BIT(GROUP_EV_VIEW) | BIT(GROUP_EV_SUSPENDED) | \
-			BIT(GROUP_EV_RESUMED) | BIT(GROUP_EV_EVICTED) | \
-			BIT(GROUP_EV_NODES) | BIT(GROUP_EV_STATE) | \
-			BIT(GROUP_EV_STABLE))
+#define GSK_EVENTS_ALL                                                         \
+	(BIT(GROUP_EV_VIEW) | BIT(GROUP_EV_SUSPENDED) |                        \
+	 BIT(GROUP_EV_RESUMED) | BIT(GROUP_EV_EVICTED) | BIT(GROUP_EV_NODES) | \
+	 BIT(GROUP_EV_STATE) | BIT(GROUP_EV_STABLE) |                          \
+	 BIT(GROUP_EV_CLIENT_LEFT))
 
 /* The value of an option that is not a list. */
 union gsk_optval {
@@ -30,6 +31,7 @@ union gsk_optval {
 	struct group_props props;
 	struct group_state state;
 	struct group_status status;
+	struct sockaddr_group addr;
 };
 
 /* ---- setsockopt ---- */
@@ -96,6 +98,7 @@ static int gsk_set_props(struct gsk_sock *gsk, const struct group_props *p)
 	}
 	if (gsk->bound)
 		return -EISCONN;
+	memcpy(props.type, p->type, sizeof(props.type));
 	gsk->opt.props = props;
 	if (p->order)
 		WRITE_ONCE(gsk->opt.order, p->order);
@@ -110,6 +113,7 @@ static int gsk_set_props(struct gsk_sock *gsk, const struct group_props *p)
 static_assert(GSK_XFER_ROLES >> 8 == (GPE_XFER_RECEIVE | GPE_XFER_DONATE) &&
 	      GROUP_XFER_DISCARD >> 8 == GPE_XFER_RESET &&
 	      GROUP_HINT_LEN == GPE_HINT_LEN);
+static_assert(GROUP_TYPE_LEN == GPE_TYPE_LEN);
 
 /* Set the role in state transfer or, after bind, its options. The socket is locked. */
 static int gsk_set_state(struct gsk_sock *gsk, const struct group_state *st)
@@ -198,6 +202,8 @@ static int gsk_check_optlen(int opt, unsigned int len)
 		return len == sizeof(struct group_state) ? 0 : -EINVAL;
 	case GROUP_OWNER:
 		return len == sizeof(struct group_owner) ? 0 : -EINVAL;
+	case GROUP_EVICT:
+		return len == sizeof(struct sockaddr_group) ? 0 : -EINVAL;
 	case GROUP_LABEL:
 		/* The terminating NUL is optional. */
 		return len <= GROUP_LABEL_MAX + 1 ? 0 : -ENAMETOOLONG;
@@ -219,17 +225,21 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 		return err;
 	if (copy_from_sockptr(&v, val, len))
 		return -EFAULT;
-	/* GROUP_FLUSH and GROUP_OWNER may sleep long: skip the socket lock. */
+	/* These options may sleep long: skip the socket lock. */
 	if (opt == GROUP_FLUSH)
 		return gsk_stable_wait(gsk, v.num);
 	if (opt == GROUP_OWNER)
 		return gsk_chown(gsk, &v.owner);
+	if (opt == GROUP_EVICT)
+		return gsk_evict(gsk, &v.addr);
 	lock_sock(sock->sk);
+	if (opt == GROUP_EVENTS && gsk->bound)
+		err = gsk_departure_subscribe(gsk, v.num);
 	if (opt == GROUP_STATE) {
 		err = gsk_set_state(gsk, &v.state);
 	} else if (opt == GROUP_SUSPEND_SIGNAL) {
 		err = gsk_signal_set(gsk, v.num);
-	} else {
+	} else if (!err) {
 		spin_lock_bh(&gsk->gn->lock);
 		err = gsk_set_value(gsk, opt, &v);
 		spin_unlock_bh(&gsk->gn->lock);
@@ -246,8 +256,8 @@ static u32 gsk_state(const struct gsk_sock *gsk)
 	if (!gsk_is_bound(gsk))
 		return GROUP_ST_UNBOUND;
 	if (gsk->gone)
-		return gsk->reason == GPE_REASON_OVERRUN ? GROUP_ST_EVICTED :
-							   GROUP_ST_LEFT;
+		return gpe_is_eviction(gsk->reason) ? GROUP_ST_EVICTED :
+						      GROUP_ST_LEFT;
 	if (gsk->leaving)
 		return GROUP_ST_LEAVING;
 	if (gsk->suspended)
@@ -297,8 +307,7 @@ static struct gpe_props gsk_group_props(const struct gsk_sock *gsk)
 static struct group_props gsk_get_props(const struct gsk_sock *gsk)
 {
 	struct gpe_props props = gsk_group_props(gsk);
-
-	return (struct group_props){
+	struct group_props out = {
 		.order = props.order,
 		.orders = props.orders,
 		.msg_max = props.msg_max,
@@ -309,6 +318,9 @@ static struct group_props gsk_get_props(const struct gsk_sock *gsk)
 		.state_bytes = props.state_bytes,
 		.max_recipients = props.max_recipients,
 	};
+
+	memcpy(out.type, props.type, sizeof(out.type));
+	return out;
 }
 
 static struct group_owner gsk_get_owner(const struct gsk_sock *gsk)
@@ -364,7 +376,8 @@ static int gsk_get_value(const struct gsk_sock *gsk, int opt,
 	case GROUP_LABEL:
 		return strscpy(v->label, gsk->opt.label, sizeof(v->label)) + 1;
 	case GROUP_OWNER:
-		if (gsk_state(gsk) != GROUP_ST_JOINED)
+		if (gsk_state(gsk) != GROUP_ST_JOINED &&
+		    gsk_state(gsk) != GROUP_ST_CLIENT)
 			return -ENOTCONN;
 		v->owner = gsk_get_owner(gsk);
 		return sizeof(v->owner);
@@ -427,17 +440,13 @@ static int gsk_fill_identity(const struct gpe_view *view,
 {
 	struct user_namespace *ns = current_user_ns();
 	struct gpe_addr addr = gsk_sockaddr_member(&id->member);
-	const struct gpe_member *m = gsk_view_find_member(view, &addr) ?:
-					     gsk_view_find_member(prev, &addr);
+	const struct gpe_member *m =
+		gsk_view_find_member(view, &addr, false)	 ?:
+			gsk_view_find_member(prev, &addr, false) ?:
+			gsk_view_find_member(latest, &addr, true);
 
 	if (!view)
 		return -ENOTCONN;
-	if (!m) {
-		m = gsk_view_find_member(latest, &addr);
-		/* Accept only clients: new members appear once their view is read. */
-		if (m && m < gpe_clients(latest))
-			m = NULL;
-	}
 	if (!m || !m->ident)
 		return -EHOSTUNREACH;
 	id->pid = m->ident->pid;

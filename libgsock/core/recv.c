@@ -187,16 +187,16 @@ const struct group_event *gsock_rx_event(const struct gsock_rx *rx)
 	return rx->kind == GSOCK_EVENT ? &rx->event : NULL;
 }
 
-/* Return entries [@from, @to) of a view event's list, clamped to what was received. */
+/* Return entries [@from, @to) of an event's members, clamped to what was received. */
 static const struct group_member *rx_list(const struct gsock_rx *rx,
-					  size_t from, size_t to,
+					  uint32_t type, size_t from, size_t to,
 					  unsigned int *n)
 {
 	const char *list = rx->buf + sizeof(rx->event);
 	size_t have;
 
 	*n = 0;
-	if (rx->kind != GSOCK_EVENT || rx->event.type != GROUP_EV_VIEW)
+	if (rx->kind != GSOCK_EVENT || rx->event.type != type)
 		return NULL;
 	have = (rx->len - sizeof(rx->event)) / sizeof(struct group_member);
 	if (to > have)
@@ -213,18 +213,20 @@ static const struct group_member *rx_list(const struct gsock_rx *rx,
 const struct group_member *gsock_rx_members(const struct gsock_rx *rx,
 					    unsigned int *n)
 {
-	return rx_list(rx, 0, rx->event.members, n);
+	return rx_list(rx, GROUP_EV_VIEW, 0, rx->event.members, n);
 }
 
 /*
- * gsock_rx_left() - return the second part of a view event's list: those that left
+ * gsock_rx_left() - return the last part of an event's list: those that left
  */
 const struct group_member *gsock_rx_left(const struct gsock_rx *rx,
 					 unsigned int *n)
 {
 	size_t members = rx->event.members;
 
-	return rx_list(rx, members, members + rx->event.left, n);
+	if (rx->event.type == GROUP_EV_CLIENT_LEFT)
+		return rx_list(rx, GROUP_EV_CLIENT_LEFT, 0, rx->event.left, n);
+	return rx_list(rx, GROUP_EV_VIEW, members, members + rx->event.left, n);
 }
 
 /*
@@ -278,6 +280,7 @@ static const char *const reasons[] = {
 	[GROUP_REASON_DECLINED] = "declined",
 	[GROUP_REASON_TIMEOUT] = "timeout",
 	[GROUP_REASON_NO_MEMBERS] = "no members",
+	[GROUP_REASON_EVICTED] = "evicted",
 };
 
 static const char *const resumes[] = {

@@ -299,6 +299,14 @@ int gsock_set_owner(int fd, const struct group_owner *owner)
 }
 
 /*
+ * gsock_evict() - set the option GROUP_EVICT
+ */
+int gsock_evict(int fd, const struct sockaddr_group *member)
+{
+	return set_opt(fd, GROUP_EVICT, member, sizeof(*member));
+}
+
+/*
  * gsock_set_label() - set the option GROUP_LABEL
  */
 int gsock_set_label(int fd, const char *label)

@@ -98,12 +98,13 @@ int gsock_member_addr(int fd, const struct group_member *member,
  * Subscribe to events. mask has the bit 1 << GROUP_EV_* set for each event type.
  * The GROUP_EV_* values are bit numbers: without the shift, they select other events.
  * By default a socket receives only messages. -EINVAL: unknown event type.
+ * -ENOMEM, -EDQUOT: a member cannot be charged for GROUP_EV_CLIENT_LEFT.
  */
 int gsock_set_events(int fd, unsigned int mask);
 /*
- * Request the signal sig when the socket is suspended, which is before other nodes
- * continue without it; 0 requests none. The signal goes to the socket's owner
- * (F_SETOWN). If there is none, the calling process becomes the owner. -EINVAL:
+ * Request the signal sig when the socket is suspended or evicted, which is before
+ * other members continue without it; 0 requests none. The signal goes to the socket's
+ * owner (F_SETOWN). If there is none, the calling process becomes the owner. -EINVAL:
  * no such signal. -EPERM: another user has set the owner.
  */
 int gsock_set_suspend_signal(int fd, int sig);
@@ -117,11 +118,11 @@ int gsock_set_loopback(int fd, int on);
 /* Enable (1) or disable (0, the default) the metadata for gsock_rx_info(). */
 int gsock_set_info(int fd, int on);
 /*
- * Request group properties, before gsock_join(). A field of 0 requests nothing.
- * The first member determines the properties, and a later member that requests
- * different values is refused. The exception is the mode, which is ignored if the
- * group exists; see gsock_get_owner(). -EINVAL: the properties contradict each
- * other. -EISCONN: the socket is already bound.
+ * Request group properties, before gsock_join() or gsock_connect(). A field of 0
+ * requests nothing. The first member determines the properties, and a later member or
+ * client that requests different values is refused. The exception is the mode, which
+ * is ignored if the group exists; see gsock_get_owner(). -EINVAL: the properties
+ * contradict each other. -EISCONN: the socket is already bound.
  */
 int gsock_set_props(int fd, const struct group_props *props);
 /*
@@ -131,7 +132,7 @@ int gsock_set_props(int fd, const struct group_props *props);
 int gsock_get_props(int fd, struct group_props *props);
 /*
  * Get the owner of the socket's group, and the mode that controls who may join
- * and send. -ENOTCONN: the socket is not a member, or is suspended.
+ * and send. -ENOTCONN: the socket is not a member or client, or is suspended.
  */
 int gsock_get_owner(int fd, struct group_owner *owner);
 /*
@@ -143,6 +144,14 @@ int gsock_get_owner(int fd, struct group_owner *owner);
  * arrived; the change may still take effect.
  */
 int gsock_set_owner(int fd, const struct group_owner *owner);
+/*
+ * Evict a member or client from the socket's group, even if its process hangs. Wait
+ * until the cluster has accepted the request; the view without the member follows.
+ * -EPERM: the caller is not the group's owner, and lacks CAP_NET_ADMIN.
+ * -EHOSTUNREACH: the group has no such member or client. -EAGAIN, -EINTR: as for
+ * gsock_set_owner().
+ */
+int gsock_evict(int fd, const struct sockaddr_group *member);
 /* Get the state and statistics of the socket; <linux/group.h> gives the units. */
 int gsock_get_status(int fd, struct group_status *status);
 /*
@@ -164,7 +173,8 @@ int gsock_set_label(int fd, const char *label);
  * Get the process, user, label and host of a member. The address comes from
  * gsock_rx_sender() or gsock_member_addr(), and may alias identity->member.
  * -EHOSTUNREACH: the member is not in the last view that the socket has read, and
- * did not leave in that view. -ENOTCONN: the socket has not read a view yet.
+ * did not leave in that view; or the client is no longer connected. -ENOTCONN: the
+ * socket has not read a view yet.
  */
 int gsock_get_identity(int fd, const struct sockaddr_group *member,
 		       struct group_identity *identity);
@@ -332,7 +342,8 @@ const struct group_member *gsock_rx_members(const struct gsock_rx *rx,
 					    unsigned int *n);
 /*
  * Return the members that left since the socket's previous view event, each with
- * its reason. Otherwise like gsock_rx_members().
+ * its reason, or the client of GROUP_EV_CLIENT_LEFT. Otherwise like
+ * gsock_rx_members().
  */
 const struct group_member *gsock_rx_left(const struct gsock_rx *rx,
 					 unsigned int *n);
@@ -522,6 +533,8 @@ int gsock_rec_has(const struct gsock_rec *rec, int attr);
 uint64_t gsock_rec_num(const struct gsock_rec *rec, int attr);
 /* Return the value of a string attribute, which belongs to rec, or "" if it is absent. */
 const char *gsock_rec_str(const struct gsock_rec *rec, int attr);
+/* Return a binary attribute, which belongs to rec, or NULL unless it has len bytes. */
+const void *gsock_rec_bytes(const struct gsock_rec *rec, int attr, size_t len);
 /*
  * Return the IP address of a bearer, peer or rejected sender in the format of
  * inet_ntop(), and set family to AF_INET or AF_INET6. The address belongs to

@@ -169,6 +169,16 @@ const char *gsock_rec_str(const struct gsock_rec *rec, int attr)
 	return nla_data(a);
 }
 
+/*
+ * gsock_rec_bytes() - return a binary attribute, if it has the expected length
+ */
+const void *gsock_rec_bytes(const struct gsock_rec *rec, int attr, size_t len)
+{
+	const struct nlattr *a = rec_find(rec, attr);
+
+	return a && (size_t)nla_len(a) == len ? nla_data(a) : NULL;
+}
+
 static int has_addr(const struct gsock_rec *rec)
 {
 	return rec->cmd == GSOCK_CMD_BEARER_GET ||

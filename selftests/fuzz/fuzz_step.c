@@ -55,7 +55,8 @@ static void op_join(struct fuzz_host *h, const u8 *arg)
 static void op_leave(struct fuzz_host *h, struct sock *s, const u8 *arg)
 {
 	static const u16 reasons[] = { GPE_REASON_LEAVE, GPE_REASON_EXIT,
-				       GPE_REASON_OVERRUN, GPE_KILLED_BY(9) };
+				       GPE_REASON_OVERRUN, GPE_KILLED_BY(9),
+				       GPE_REASON_EVICTED };
 	struct gpe_event ev = { .type = GPE_EV_LEAVE };
 
 	ev.leave.handle = &s->local;
@@ -169,11 +170,14 @@ static void op_xfer(struct fuzz_host *h, struct sock *s, const u8 *arg)
 static void op_perm(struct fuzz_host *h, struct sock *s, const u8 *arg)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
+	struct gpe_addr victims[3];
 
 	gpe_perm_result(s->local);
 	gpe_may_send(h->engine, s->port);
 	ev.perm.handle = &s->local;
-	ev.perm.mask = arg[1] & GPE_PERM_ALL;
+	ev.perm.mask = arg[1] & (GPE_PERM_ALL | GPE_PERM_EVICT);
+	receivers(h, s, arg[3], victims);
+	ev.perm.victim = victims[0];
 	ev.perm.to.uid = arg[2] % 2;
 	ev.perm.to.gid = arg[2] / 2 % 2;
 	ev.perm.to.mode = GPE_MODES & ~arg[3];

@@ -115,6 +115,7 @@ static struct gpe_props some_props(struct forger *f)
 		props.orders = draw(f, GPE_LEVELS + 1);
 		props.msg_max = draw(f, 2) * 100;
 		props.max_recipients = draw(f, 3);
+		props.type[draw(f, GPE_TYPE_LEN)] = draw(f, 2);
 		props.perm.mode &= draw(f, 01000);
 	}
 	return props;
@@ -127,19 +128,21 @@ static u16 some_reason(struct forger *f, u8 op, u32 i)
 				     GPE_XFER_REASON(GPE_XFER_FROM_DONOR,
 						     GPE_TRANSFER_READER),
 				     GPE_XFER_WAIT, GPE_XFER_CONFLICT };
+	static const u16 leaves[] = { GPE_REASON_LEAVE, GPE_REASON_OVERRUN,
+				      GPE_REASON_EVICTED };
 
 	switch (op) {
 	case GPE_OP_JOIN:
 		return one_in(f, 4) * GPE_REASON_MERGED |
 		       one_in(f, 2) * GPE_JOIN_DONOR;
 	case GPE_OP_LEAVE:
-		return one_in(f, 2) ? GPE_REASON_LEAVE : GPE_REASON_OVERRUN;
+		return leaves[draw(f, ARRAY_SIZE(leaves))];
 	case GPE_OP_XFER:
 		return i % 2 ? 0 : kinds[draw(f, ARRAY_SIZE(kinds))];
 	case GPE_OP_XFER_END:
 		return draw(f, GPE_XFER_END_DISCARD + 1);
 	case GPE_OP_PERM:
-		return GPE_PERM_REASON(1 + draw(f, GPE_PERM_ALL), draw(f, 3));
+		return GPE_PERM_REASON(1 + draw(f, GPE_PERM_EVICT), draw(f, 3));
 	default:
 		return one_in(f, 4) ? GPE_REASON_MERGED : 0;
 	}
@@ -198,7 +201,7 @@ u8 forge_log_entry(struct forger *f, u64 index, u8 *p)
 	}
 	log.grp_id = grp->grp_id;
 	log.props = some_props(f);
-	log.n = log.op == GPE_OP_PERM ? 1 : 1 + draw(f, large ? 16 : 3);
+	log.n = 1 + draw(f, log.op == GPE_OP_PERM ? 2 : large ? 16 : 3);
 	if (log.op == GPE_OP_PERM || (log.op == GPE_OP_JOIN && one_in(f, 2)))
 		some_name(f, log.name, index);
 	if (log.op == GPE_OP_JOIN && *log.name)
@@ -240,6 +243,13 @@ static u8 forge_request(struct forger *f, u64 seq, u8 *p)
 	}
 	req.reason = some_reason(f, req.op, 0);
 	req.props = some_props(f);
+	if (req.op == GPE_OP_PERM) {
+		const struct gpe_view *view = some_group(f)->latest;
+		u32 n = gpe_participants(view);
+
+		if (n)
+			req.victim = gpe_participant(view, draw(f, n))->addr;
+	}
 	some_name(f, req.name, seq);
 	return gpe_request_encode(&req, p);
 }

@@ -139,12 +139,13 @@ static void check_view(const struct gpe_view *view)
 
 	/* struct gsk_query has a state for each of GPE_MEMBERS_MAX members. */
 	CHECK(view->n + view->n_left <= GPE_MEMBERS_MAX);
-	CHECK(view->n_clients <= GPE_CLIENTS_MAX);
+	CHECK(view->n_clients + view->n_left_clients <= GPE_CLIENTS_MAX);
 	CHECK(view->n_joined <= view->n &&
 	      view->n_new_clients <= view->n_clients);
 	for (i = 0; i < gpe_view_len(view); i++) {
 		bool left = i >= view->n && i < view->n + view->n_left;
 
+		left |= i >= gpe_view_len(view) - view->n_left_clients;
 		CHECK(view->m[i].addr.node && (view->m[i].change == 2) == left);
 		check_ident(view->m[i].ident);
 	}
@@ -269,9 +270,13 @@ static void wake(const struct fuzz_host *h, const struct group *g)
 	u32 i;
 
 	CHECK(g->socks);
-	for (i = 0; i < FUZZ_SOCKS; i++)
-		if (h->sock[i] && h->sock[i]->group == g)
-			gpe_xfer_status(h->engine, h->sock[i]->local, U32_MAX);
+	for (i = 0; i < FUZZ_SOCKS; i++) {
+		if (!h->sock[i] || h->sock[i]->group != g)
+			continue;
+		gpe_xfer_status(h->engine, h->sock[i]->local, U32_MAX);
+		if (h->sock[i]->local)
+			gpe_is_evicted(h->sock[i]->local);
+	}
 }
 
 static void act(struct fuzz_host *h, const struct gpe_act *a)
@@ -293,6 +298,10 @@ static void act(struct fuzz_host *h, const struct gpe_act *a)
 		break;
 	case GPE_ACT_WAKE:
 		wake(h, a->wake.host);
+		break;
+	case GPE_ACT_CLIENT_LEFT:
+		CHECK(((const struct group *)a->client.host)->socks);
+		CHECK(a->client.addr.node && a->client.reason);
 		break;
 	case GPE_ACT_NODE:
 		fuzz_inspect(h);

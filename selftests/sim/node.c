@@ -71,6 +71,7 @@ static void receive_record(struct sim_sock *s, const struct gpe_rec *rec)
 	switch (rec->type) {
 	case GPE_REC_MSG:
 		s->n_read++;
+		departure_message(s, info);
 		if (rec->lossy) {
 			lossy_check(s, info, id,
 				    s->base.client ? NULL :
@@ -92,6 +93,8 @@ static void receive_record(struct sim_sock *s, const struct gpe_rec *rec)
 		xfer_record(s, container_of(rec, struct gpe_xfer_rec, rec));
 		break;
 	case GPE_REC_VIEW:
+		if (check_is_suspended(s->member))
+			departure_forget(s);
 		xfer_view(s, container_of(rec, struct gpe_view_rec, rec)->view,
 			  check_is_suspended(s->member));
 		check_view(s->member,
@@ -165,6 +168,7 @@ static void check_record(const struct gpe_act *a)
 void sim_sock_free(struct sim_sock *s)
 {
 	check_gone(s->member);
+	departure_forget(s);
 	if (s->pending && s->submit.buf)
 		gpe_buf_put(s->submit.buf);
 	memset(s, 0, sizeof(*s));
@@ -188,7 +192,7 @@ static void gone(struct sim_sock *s)
 }
 
 /* Wake the blocked senders of a group. As in the kernel, they retry only then. */
-static void wake(struct sim_node *n, const struct host_group *g)
+static void wake(struct sim_node *n, const struct host_group *g, bool perm)
 {
 	bool any = false;
 	u32 i;
@@ -199,6 +203,8 @@ static void wake(struct sim_node *n, const struct host_group *g)
 		if (!s->base.bound || s->base.group != g)
 			continue;
 		s->woken = true;
+		s->evicted |= perm && s->base.local &&
+			      gpe_is_evicted(s->base.local);
 		any |= s->pending;
 	}
 	if (any)
@@ -229,7 +235,10 @@ static void act(struct host *h, const struct gpe_act *a)
 		gone(container_of(a->gone.cookie, struct sim_sock, base));
 		break;
 	case GPE_ACT_WAKE:
-		wake(n, a->wake.host);
+		wake(n, a->wake.host, a->wake.perm);
+		break;
+	case GPE_ACT_CLIENT_LEFT:
+		departure_report(n, a);
 		break;
 	case GPE_ACT_CHAN:
 		chan_wake(a->chan);
@@ -609,7 +618,7 @@ const char *sim_node_waiting(const struct sim_node *n)
 			continue;
 		if (s->pending)
 			reason = blocked[s->submit.block];
-		else if (s->closing)
+		else if (s->closing || s->evicted)
 			reason = "cannot leave";
 		else if (!s->base.attached)
 			reason = "has not joined";

@@ -31,6 +31,7 @@ enum {
 #define SIM_DETECT_NS (300 * SIM_MS)
 
 struct sim_chan;
+struct sim_client;
 struct sim_member;
 
 /* State transfer as a socket's application sees it; see check/xfer.c. */
@@ -69,6 +70,8 @@ struct sim_sock {
 	bool shutdown;		/* leaves by shutdown(), and reads its last view */
 	bool pending;		/* @submit would block; waits for a wake-up */
 	bool woken;
+	bool may_be_evicted; /* a permitted request has named it as the victim */
+	bool evicted; /* the engine has reported its eviction */
 	struct gpe_addr peer;	/* destination of unicasts */
 	/* @peer and the members that follow it. */
 	struct gpe_addr dsts[SIM_DSTS];
@@ -78,6 +81,8 @@ struct sim_sock {
 	struct sim_xfer xfer;
 	struct sim_state state;
 	u32 n_read; /* messages delivered to the socket */
+	struct sim_client *clients; /* see check/departure.c */
+	u32 n_clients;
 	/* Last best-effort multicast and unicast read from each node. */
 	u64 lossy_last[2][SIM_NODES];
 };
@@ -335,6 +340,7 @@ enum sim_decision {
 	SIM_UNDO,
 	SIM_UNUSED,
 	SIM_CHOWN,
+	SIM_EVICT,
 };
 u64 sim_rng_select(enum sim_decision kind, u32 a, u32 b, u32 c);
 
@@ -411,6 +417,8 @@ const u8 *sim_payload(u64 id);
 void sim_join(struct sim_node *n, struct sim_sock *s, u32 group, bool client);
 /* Multicast a message of @len bytes, at least 8. @s must not be blocked. */
 void sim_multicast(struct sim_sock *s, u8 level, u32 len);
+/* Likewise, send to @s->peer. */
+void sim_unicast(struct sim_sock *s, u32 len);
 void sim_work(struct sim_node *n, u32 start);
 /* Close the sockets of @n in @group, or all of them for SIM_GROUPS. */
 void sim_close(struct sim_node *n, u32 group);
@@ -464,6 +472,13 @@ void lossy_send(const struct sim_sock *s, u64 id);
 void lossy_sent(u64 id, const struct gpe_ev_submit *sub);
 void lossy_check(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
 		 const struct gpe_vid *view);
+
+/* check/departure.c */
+void departure_message(struct sim_sock *s, const struct gpe_msg_info *info);
+void departure_report(struct sim_node *n, const struct gpe_act *act);
+/* Forget the clients that @s knows, when it rejoins or is freed. */
+void departure_forget(struct sim_sock *s);
+void departure_quiescent(const struct sim_node *n);
 
 /* check/channel.c */
 void chan_donate(struct sim_sock *s, const struct gpe_xfer_rec *rec,

@@ -98,14 +98,14 @@ void sim_leave(struct sim_sock *s)
 	 * After close() an application reads nothing more. After shutdown() it
 	 * reads up to its last view.
 	 */
-	s->shutdown = (s->base.port & 1) && !s->base.client;
+	s->shutdown = (s->base.port & 1) && !s->base.client && !s->evicted;
 	s->base.closed = !s->shutdown;
 	if (s->base.closed)
 		check_left(s->member);
 	sim_trace_group(s->group, "n%u-%u leaves", s->node->index + 1,
 			s->base.port);
 	ev.leave.handle = &s->base.local;
-	ev.leave.reason = GPE_REASON_LEAVE;
+	ev.leave.reason = s->evicted ? GPE_REASON_EVICTED : GPE_REASON_LEAVE;
 	sim_node_step(s->node, &ev);
 }
 
@@ -138,6 +138,49 @@ static void change_owner(struct sim_sock *s)
 			s->node->index + 1, s->base.port, ev.perm.to.uid);
 	if (s->base.bound)
 		sim_node_step(s->node, &ev);
+}
+
+/* Request the eviction of the socket's peer, as root or as a user who owns nothing. */
+static void evict_peer(struct sim_sock *s)
+{
+	const struct gpe_addr victim = s->peer; /* a step may change the peer */
+	struct sim_node *at = &S.node[sim_index(victim.node)];
+	struct gpe_event ev = { .type = GPE_EV_PERM };
+	u32 i;
+
+	if (!s->base.local || gpe_perm_result(s->base.local) == -EAGAIN)
+		return;
+	ev.perm.handle = &s->base.local;
+	sim_node_step(s->node, &ev);
+	ev.perm.mask = GPE_PERM_EVICT;
+	ev.perm.victim = victim;
+	ev.perm.cred.privileged = sim_rand(4);
+	ev.perm.uid = 5000;
+	for (i = 0; i < S.n_socks; i++)
+		if (at->sock[i].base.port == victim.port)
+			at->sock[i].may_be_evicted |= ev.perm.cred.privileged;
+	sim_trace_group(s->group, "n%u-%u requests to evict %u:%u%s",
+			s->node->index + 1, s->base.port, victim.node,
+			victim.port,
+			ev.perm.cred.privileged ? ", as root" : "");
+	if (s->base.bound)
+		sim_node_step(s->node, &ev);
+}
+
+/* Make the evicted sockets leave, as the module's worker does. */
+static void run_evictions(struct sim_node *n)
+{
+	struct sim_sock *s;
+
+	for (s = n->sock; s < n->sock + S.n_socks && !S.failed; s++) {
+		if (!s->evicted || s->closing)
+			continue;
+		if (!s->may_be_evicted)
+			sim_violation("eviction",
+				      "n%u-%u is evicted without permission",
+				      n->index + 1, s->base.port);
+		sim_leave(s);
+	}
 }
 
 enum { PERIOD = 8191 };
@@ -339,7 +382,7 @@ static void send_random(struct sim_sock *s)
 	sim_retry(s);
 }
 
-void sim_multicast(struct sim_sock *s, u8 level, u32 len)
+static void send_message(struct sim_sock *s, u8 level, u32 len, bool unicast)
 {
 	if (S.n_msgs == SIM_MSGS)
 		return;
@@ -348,8 +391,20 @@ void sim_multicast(struct sim_sock *s, u8 level, u32 len)
 	s->submit = (struct gpe_ev_submit){ .handle = &s->base.local,
 					    .buf = content(s->submit_id, len),
 					    .len = len,
-					    .level = level };
+					    .level = level,
+					    .unicast = unicast,
+					    .dst = s->peer };
 	sim_retry(s);
+}
+
+void sim_multicast(struct sim_sock *s, u8 level, u32 len)
+{
+	send_message(s, level, len, false);
+}
+
+void sim_unicast(struct sim_sock *s, u32 len)
+{
+	send_message(s, GPE_FIFO, len, true);
 }
 
 /*
@@ -403,6 +458,9 @@ static void work_sock(struct sim_node *n, u32 i, bool all)
 		sim_leave(s);
 		return;
 	}
+	sim_rng_select(SIM_EVICT, n->index, n->work_rounds, i);
+	if (S.mix.leave && s->peer.port && sim_chance(2))
+		evict_peer(s);
 	sim_rng_select(SIM_CHOWN, n->index, n->work_rounds, i);
 	if (sim_chance(2))
 		change_owner(s);
@@ -445,6 +503,7 @@ void sim_work(struct sim_node *n, u32 start)
 	if (!n->host.engine || start != n->starts)
 		return;
 	n->work_rounds++;
+	run_evictions(n);
 	if (!(S.stopped >> n->index & 1)) {
 		all = draw_mass_change(n);
 		for (i = 0; S.working && i < S.n_socks && !S.failed; i++)

@@ -157,6 +157,11 @@ static const struct verb member_verbs[] = {
 	  "STATE shows whether a replica has the state of the group. Restart a\n"
 	  "node only while another node has a \"synced donor\".",
 	  "gsockctl member show chat" },
+	{ "evict", member_evict, "", "GROUP MEMBER",
+	  "Remove a hung member, or a client, from its group. MEMBER is\n"
+	  "NODE/PORT or HOST/PORT, from member show. The group's owner may do\n"
+	  "this without CAP_NET_ADMIN.",
+	  "gsockctl member evict chat db2/7" },
 };
 
 static const struct verb counters_verbs[] = {

@@ -10,8 +10,11 @@ _gsockctl_words() {
 	'' | help)
 		gsockctl help | awk '/^  gsockctl/ { print $2 }'
 		;;
-	cat | 'group show' | 'group set' | 'member show')
+	cat | 'group show' | 'group set' | 'member show' | 'member evict')
 		gsockctl group show | awk 'NR > 1 { print $4 }'
+		;;
+	'member evict '*)
+		(($# > 3)) || gsockctl member show -- "$3" | awk 'NR > 1 && /^[^ ]/ { print $2 "/" $4 }'
 		;;
 	why)
 		{

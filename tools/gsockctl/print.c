@@ -172,6 +172,24 @@ const char *fault_text(const struct gsock_rec *fault, char *buf)
 	return buf;
 }
 
+/* Format a type tag without trailing zeros, with \xNN for all but graphic ASCII. */
+static const char *type_text(const struct gsock_rec *group, char *buf)
+{
+	const unsigned char *type =
+		gsock_rec_bytes(group, GSOCK_A_GROUP_TYPE, GROUP_TYPE_LEN);
+	size_t i, len = type ? GROUP_TYPE_LEN : 0;
+
+	while (len && !type[len - 1])
+		len--;
+	*buf = 0;
+	for (i = 0; i < len; i++)
+		if (type[i] > ' ' && type[i] <= '~' && type[i] != '\\')
+			append(buf, "%c", type[i]);
+		else
+			append(buf, "\\x%02x", type[i]);
+	return buf;
+}
+
 /* ---- JSON ---- */
 
 static struct json_object *field_json(const struct gsock_rec *rec,
@@ -191,6 +209,8 @@ static struct json_object *field_json(const struct gsock_rec *rec,
 		return json_object_new_string(gsock_rec_str(rec, f->attr));
 	case FIELD_ADDR:
 		return json_object_new_string(addr_text(rec, buf));
+	case FIELD_TYPE:
+		return json_object_new_string(type_text(rec, buf));
 	case FIELD_MODE:
 		return json_object_new_string(mode_text(num, buf));
 	case FIELD_ORDER:

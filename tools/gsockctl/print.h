@@ -15,6 +15,7 @@ enum field_kind {
 	FIELD_BOOL,
 	FIELD_STR,
 	FIELD_ADDR,
+	FIELD_TYPE,	/* the type tag of a group */
 	FIELD_MODE,	/* as in ls(1): "rw-r--r--" */
 	FIELD_ORDER,	/* GROUP_ORDER_*, by name */
 	FIELD_STATE,	/* enum gsock_node_state, by name */

@@ -38,6 +38,8 @@
 #define GROUP_QUERIES_MAX	64	 /* outstanding queries of a socket */
 #define GROUP_RECIPIENTS_MAX	64	 /* concurrent state transfers of a donor */
 #define GROUP_HINT_LEN		24	 /* bytes in group_state.hint */
+#define GROUP_TYPE_LEN		16	 /* bytes in group_props.type */
+#define GROUP_DEPARTURES_MAX	1024	 /* unread GROUP_EV_CLIENT_LEFT that are kept */
 #define GROUP_DEADLOCK_MS	2000	 /* time until a send fails with EDEADLK */
 #define GROUP_XFER_ACCEPT_MS	10000	 /* time to accept() a state transfer */
 
@@ -72,8 +74,9 @@ struct sockaddr_group {
 #define GROUP_FLUSH	12	/* set: wait for stability; int: timeout in ms, or -1 */
 #define GROUP_OWNER	13	/* struct group_owner */
 #define GROUP_PASSCRED	14	/* int: receive SCM_CREDENTIALS */
-#define GROUP_SUSPEND_SIGNAL	15	/* int: signal to send on suspension, or 0 */
+#define GROUP_SUSPEND_SIGNAL	15	/* int: signal on suspension or eviction, or 0 */
 #define GROUP_CANCEL	16	/* set: end a query now; __u32: its id */
+#define GROUP_EVICT	17	/* set: struct sockaddr_group of a member or client */
 
 /* Control messages, level SOL_GROUP */
 #define GROUP_CMSG_INFO		1	/* recv: struct group_msg_info */
@@ -127,6 +130,7 @@ struct group_msg_info {
 #define GROUP_REASON_DECLINED	9	/* reply: the member declined the query */
 #define GROUP_REASON_TIMEOUT	10	/* reply: the query timed out or was cancelled */
 #define GROUP_REASON_NO_MEMBERS	11	/* reply: there is no other member */
+#define GROUP_REASON_EVICTED	12	/* evicted with GROUP_EVICT */
 
 /* Group RPC. In a received query, only id is set. */
 struct group_query {
@@ -205,6 +209,7 @@ struct group_nodes {
 #define GROUP_EV_NODES		4	/* new node view */
 #define GROUP_EV_STATE		5	/* state transfer */
 #define GROUP_EV_STABLE		6	/* all messages that were sent are stable */
+#define GROUP_EV_CLIENT_LEFT	7	/* a client has left */
 
 /* group_event.resumed */
 #define GROUP_RESUMED_SAME	1	/* same view; nothing was missed */
@@ -228,6 +233,7 @@ struct group_nodes {
  * GROUP_EV_NODES	struct group_node[members]
  * GROUP_EV_STATE	struct group_member[members]: the peer of a donor or recipient.
  *			For a donor, then __u8[GROUP_HINT_LEN]: the recipient's hint
+ * GROUP_EV_CLIENT_LEFT	struct group_member[left]: the client, unless events were missed
  */
 struct group_event {
 	__u32	type;			/* GROUP_EV_* */
@@ -236,10 +242,12 @@ struct group_event {
 					 * STATE: id of the transfer
 					 */
 	__u32	members;		/* VIEW, NODES, STATE: number of current entries */
-	__u32	left;			/* VIEW: number of members that left */
+	__u32	left;			/* VIEW, CLIENT_LEFT: number of entries that left */
 	__u32	joined;			/* VIEW: number of members that joined */
 	__u32	rank;			/* VIEW: rank of this member; 0 if it left */
-	__u32	reason;			/* EVICTED: GROUP_REASON_*; NODES: GROUP_PARTITION_* */
+	__u32	reason;			/* EVICTED, CLIENT_LEFT: GROUP_REASON_*;
+					 * NODES: GROUP_PARTITION_*
+					 */
 	__u32	resumed;		/* RESUMED: GROUP_RESUMED_* */
 	__u32	state;			/* STATE: GROUP_STATE_* */
 	__u32	pad;
@@ -280,6 +288,7 @@ struct group_props {
 	__u32	state_bytes;	/* receive buffer during a state transfer (SO_RCVBUF) */
 	__u32	max_recipients;	/* concurrent state transfers of one donor (10) */
 	__u32	pad;
+	__u8	type[GROUP_TYPE_LEN];	/* opaque tag of the program's choice (none) */
 };
 
 /* IDs are in the caller's user namespace. Set: -1 leaves a field unchanged. */

@@ -341,6 +341,9 @@ attribute-sets:
       - name: epoch-floor
         type: u64
         doc: Later epochs exceed this number, which is at most 29 * 2^57.
+      - name: view-age-ms
+        type: u64
+        doc: Time since this node installed its node view; meaningless without one.
   -
     name: view-node
     subset-of: node
@@ -591,6 +594,9 @@ attribute-sets:
       - name: conflict-node
         type: u32
         doc: Node of a member in the replica state "conflict"; 0 if none.
+      - name: type
+        type: binary
+        doc: The 16 bytes of the type tag, see group(7); all zero if there is none.
   -
     name: member
     doc: A member or client of a group.
@@ -744,7 +750,7 @@ operations:
                         total-votes, quorum-base, expected-local,
                         expected-decided, addr-family, groups, ballots,
                         view-changes, view, awaits-donors, standalone, force,
-                        epoch-floor ]
+                        epoch-floor, view-age-ms ]
     -
       name: node-set
       doc: |
@@ -845,7 +851,7 @@ operations:
                         slowest-idle-ms, blocked-by, blocking, slow-node,
                         xfer-tries, xfer-recipient, xfer-donor,
                         state-discarded, donors, synced-donors, awaited-node,
-                        waiting-node, conflict-node ]
+                        waiting-node, conflict-node, type ]
       dump:
         reply: *group
     -

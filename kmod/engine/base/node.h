@@ -72,7 +72,7 @@ struct gpe_dir_state {
 	/* Coordinator: rejected requests to reply to. */
 	struct list_head rejects;
 	struct gpe_quotas quotas;
-	/* Rejected clients and deferred joins, to retry when @timer expires. */
+	/* Rejected clients and deferred requests, to retry when @timer expires. */
 	struct list_head reconnects;
 	struct list_head
 		xfer_reqs; /* coordinator: groups for gpe_donor_output() */
@@ -87,6 +87,7 @@ struct gpe_dir_state {
 struct gpe_node {
 	struct gpe_ctx ctx;
 	u64 wall_off;		/* wall clock minus @ctx.now */
+	u64 installed_ns;	/* when the node view was entered */
 	enum gpe_node_reason reason;
 	struct gpe_pkt *pkt;	/* the packet being processed */
 	bool act_node;		/* GPE_ACT_NODE is due */

@@ -76,6 +76,7 @@ static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye)
 			gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
 	node->ctx.state = GPE_ST_NORMAL;
 	node->quorate = true;
+	node->installed_ns = node->ctx.now;
 	node->act_node = true;
 	gpe_count(&node->ctx, GPE_CNT_VIEW_CHANGES);
 	gpe_cluster_reset(node);

@@ -267,6 +267,9 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 /* Requeue the requests of @loc that were outstanding when the epoch closed. */
 static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 {
+	/* The cut has delivered its unicasts. */
+	loc->unicast_to = GPE_SET_NONE;
+	loc->flush_seq = 0;
 	switch (loc->state) {
 	case GPE_LS_JOIN_SENT:
 		loc->state = GPE_LS_JOIN_DUE;

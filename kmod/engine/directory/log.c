@@ -242,7 +242,7 @@ static int gpe_leave_reason(const struct gpe_ctx *ctx,
 int gpe_view_without(const struct gpe_ctx *ctx, const struct gpe_view *old,
 		     const struct gpe_log_entry *entry, struct gpe_view **view)
 {
-	struct gpe_member *stayed, *left, *client;
+	struct gpe_member *stayed, *left, *client, *left_client;
 	u32 i, n = old->n, clients = old->n_clients;
 	struct gpe_range_index ranges;
 
@@ -253,22 +253,28 @@ int gpe_view_without(const struct gpe_ctx *ctx, const struct gpe_view *old,
 			*(i < old->n ? &n : &clients) -= 1;
 	if (n + clients == gpe_participants(old))
 		return 0;
-	*view = gpe_view_new(n, old->n - n, n ? clients : 0);
+	*view = gpe_view_new(n, old->n - n, n ? old->n_clients : 0);
 	if (!*view)
 		return -ENOMEM;
+	(*view)->n_left_clients = n ? old->n_clients - clients : 0;
+	(*view)->n_clients -= (*view)->n_left_clients;
 	stayed = (*view)->m;
 	left = stayed + n;
 	client = stayed + old->n;
+	left_client = client + (*view)->n_clients;
 	for (i = 0; i < (n ? gpe_participants(old) : old->n); i++) {
 		const struct gpe_member *m = gpe_participant(old, i);
 		int reason = gpe_leave_reason(ctx, &ranges, &m->addr);
 
 		if (reason < 0) {
 			gpe_member_copy(i < old->n ? stayed++ : client++, m);
-		} else if (i < old->n) {
-			gpe_member_copy(left, m);
-			left->change = 2;
-			left++->reason = reason;
+		} else {
+			struct gpe_member *to = i < old->n ? left++ :
+							     left_client++;
+
+			gpe_member_copy(to, m);
+			to->change = 2;
+			to->reason = reason;
 		}
 	}
 	return 0;

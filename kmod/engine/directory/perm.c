@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Changing the owner or mode of a group; see directory/perm.h. */
+/* Changing the owner or mode of a group, and eviction; see directory/perm.h. */
 #include "directory/perm.h"
 #include "gpe_info.h"
 #include "base/msg.h"
@@ -34,6 +34,7 @@ void gpe_perm_submit(struct gpe_node *node, struct gpe_ev_perm *ev)
 	if (!perm_req)
 		return;
 	perm_req->to = ev->to;
+	perm_req->victim = ev->victim;
 	perm_req->uid = ev->uid;
 	perm_req->cred = ev->cred;
 	perm_req->tag = GPE_PERM_REASON(ev->mask, ++loc->perm_serial);
@@ -48,6 +49,11 @@ int gpe_perm_result(const struct gpe_local *loc)
 	return loc->perm_req ? loc->perm_req->error : 0;
 }
 
+bool gpe_is_evicted(const struct gpe_local *loc)
+{
+	return loc->evicted;
+}
+
 bool gpe_perm_due(const struct gpe_local *loc)
 {
 	const struct gpe_perm_req *perm_req = loc->perm_req;
@@ -58,14 +64,19 @@ bool gpe_perm_due(const struct gpe_local *loc)
 bool gpe_perm_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 		      const struct gpe_request *req)
 {
+	bool evict = req->reason & GPE_PERM_EVICT;
 	struct gpe_log_entry entry = {
 		.op = GPE_OP_PERM,
-		.n = 1,
+		.n = evict ? 2 : 1,
 		.grp_id = grp->grp_id,
 		.props = req->props,
 		.range[0] = { .port = req->port,
 			      .reason = req->reason,
 			      .rank = rank },
+		.range[1] = { .port = req->victim.port,
+			      .reason = GPE_PERM_EVICT,
+			      .rank = gpe_rank_of(&node->ctx, req->victim.node,
+						  req->victim.inc) },
 	};
 	struct gpe_addr addr = gpe_addr_at(&node->ctx, rank, req->port);
 	u32 n = gpe_participants(grp->latest);
@@ -78,6 +89,8 @@ bool gpe_perm_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 				 GPE_PERM_MASK(req->reason), req->uid,
 				 &req->cred))
 		err = -EPERM;
+	else if (evict && gpe_participant_find(grp->latest, &req->victim) == n)
+		err = -EHOSTUNREACH;
 	if (err) {
 		gpe_work_add(&node->ctx, n / GPE_WORK_ENTRIES);
 		return gpe_dir_reject(node, rank, req, err);
@@ -94,7 +107,12 @@ void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
 	const struct gpe_port_range *range = &entry->range[0];
 	const struct gpe_perm *to = &entry->props.perm;
 	struct gpe_perm *perm = &grp->props.perm;
+	struct gpe_local *victim = NULL;
 
+	if (entry->n == 2 && range[1].rank == node->ctx.ep.self)
+		victim = gpe_local_by_port(&node->ctx, range[1].port);
+	if (victim && victim->grp == grp)
+		victim->evicted = true;
 	if (range->reason & GPE_PERM_UID && to->uid != perm->uid) {
 		perm->uid = to->uid;
 		perm->assigned = true;

@@ -7,6 +7,9 @@
  *	                              '--------reject-----> -EPERM
  *
  * If the epoch ends first, the member's node repeats the request.
+ *
+ * An eviction takes the same way. Its log entry only marks the victim, whose own
+ * node then requests the leave; see "Eviction" in kmod/docs/protocol.rst.
  */
 #ifndef GPE_DIRECTORY_PERM_H
 #define GPE_DIRECTORY_PERM_H

@@ -223,7 +223,11 @@ static bool gpe_props_match(const struct gpe_props *requested,
 			    const struct gpe_props *have)
 {
 	u32 orders = have->orders ? have->orders : GPE_LEVELS;
+	static const u8 no_type[GPE_TYPE_LEN];
 
+	if (memcmp(requested->type, no_type, GPE_TYPE_LEN) &&
+	    memcmp(requested->type, have->type, GPE_TYPE_LEN))
+		return false;
 	/* An application must opt in to a group with only best-effort delivery. */
 	if (orders == BIT(GPE_LOSSY) && !requested->orders)
 		return false;
@@ -369,7 +373,9 @@ static void gpe_dir_reject_rx(struct gpe_node *node, const struct gpe_msg *msg)
 
 	if (reason)
 		gpe_local_perm_done(&node->ctx, loc, reason,
-				    err == ENOTCONN ? -ENOTCONN : -EPERM);
+				    err == ENOTCONN || err == EHOSTUNREACH ?
+					    -(int)err :
+					    -EPERM);
 	if (!loc || loc->grp || reason)
 		return;
 	if (loc->state != GPE_LS_JOIN_SENT && loc->state != GPE_LS_LEAVE_DUE &&
@@ -429,6 +435,7 @@ static void gpe_local_next_request(struct gpe_local *loc,
 		req->op = GPE_OP_PERM;
 		req->reason = loc->perm_req->tag;
 		req->props.perm = loc->perm_req->to;
+		req->victim = loc->perm_req->victim;
 		req->uid = loc->perm_req->uid;
 		req->cred = loc->perm_req->cred;
 		loc->perm_req->sent = true;
@@ -474,6 +481,16 @@ bool gpe_request_send(struct gpe_node *node, const struct gpe_request *req)
 	return true;
 }
 
+static bool gpe_local_must_wait(struct gpe_node *node, struct gpe_local *loc)
+{
+	/* Markers do not flush unicasts, which must precede GPE_ACT_CLIENT_LEFT. */
+	if (loc->client && loc->state == GPE_LS_LEAVE_DUE)
+		return !gpe_local_flushed(&node->ctx, loc);
+	/* A name is not free until the returning members have rejoined. */
+	return node->dir.barrier.active && loc->state == GPE_LS_JOIN_DUE &&
+	       !loc->rejoining && !gpe_group_by_name(&node->ctx, loc->name);
+}
+
 static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 {
 	enum gpe_local_state state = loc->state;
@@ -483,9 +500,7 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 	/* The request may have been cancelled since it was scheduled. */
 	if (loc->state == GPE_LS_JOINED && !gpe_local_has_request(loc))
 		return true;
-	/* A name is not free until the returning members have rejoined. */
-	if (node->dir.barrier.active && loc->state == GPE_LS_JOIN_DUE &&
-	    !loc->rejoining && !gpe_group_by_name(&node->ctx, loc->name)) {
+	if (gpe_local_must_wait(node, loc)) {
 		list_add_tail(&loc->work, &node->dir.reconnects);
 		gpe_dir_retry(node);
 		return true;

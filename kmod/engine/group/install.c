@@ -101,6 +101,27 @@ static bool gpe_stage_deliver_nodes(struct gpe_ctx *ctx, struct gpe_stage *st)
 	return true;
 }
 
+/* Report the clients that leave with @st. Return false if the output is full. */
+static bool gpe_stage_report_clients(struct gpe_ctx *ctx, struct gpe_stage *st)
+{
+	for (; st->left_clients; st->left_clients--) {
+		const struct gpe_member *m =
+			&st->view->m[gpe_view_len(st->view) - st->left_clients];
+		struct gpe_act *act;
+
+		if (gpe_work_exhausted(ctx))
+			return false;
+		act = gpe_act_new(ctx, GPE_ACT_CLIENT_LEFT);
+		if (!act)
+			return false;
+		act->client.host = st->grp->host;
+		act->client.addr = m->addr;
+		act->client.reason = m->reason;
+		gpe_work_add(ctx, st->grp->n_local);
+	}
+	return true;
+}
+
 /* Deliver the view and its state transfer records. Return false if the output is full. */
 static bool gpe_stage_deliver_view(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
@@ -109,6 +130,8 @@ static bool gpe_stage_deliver_view(struct gpe_ctx *ctx, struct gpe_stage *st)
 
 	if (!grp->host)
 		return true;
+	if (!gpe_stage_report_clients(ctx, st))
+		return false;
 	if (st->view_rec) {
 		if (!gpe_group_deliver_rec(ctx, grp, &st->view_rec->rec))
 			return false;
@@ -196,6 +219,9 @@ static void gpe_gone_output(struct gpe_ctx *ctx)
 		act->gone.cookie = loc->cookie;
 		act->gone.error = loc->error;
 		act->gone.reason = loc->reason;
+		act->gone.perm_result = -ENOTCONN;
+		if (loc->perm_req && loc->perm_req->error != -EAGAIN)
+			act->gone.perm_result = loc->perm_req->error;
 		gpe_local_free(ctx, loc);
 		if (grp && gpe_group_no_locals(grp)) {
 			gpe_group_schedule_successors(ctx, grp);

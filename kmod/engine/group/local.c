@@ -5,6 +5,7 @@
 #include "group/local.h"
 #include "base/ctx.h"
 #include "wire/item.h"
+#include "stream/region.h"
 #include "group/channel.h"
 #include "group/grant.h"
 #include "group/table.h"
@@ -151,11 +152,29 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 	if (!loc->client)
 		gpe_local_limit_add(loc);
 	gpe_unread_attach(ctx, grp, loc->unread);
-	/*
-	 * Report an owner or mode request that failed when the node rejoined.
-	 */
-	if (loc->perm_req)
+	/* Report a request that failed, or an eviction, from before a rejoin. */
+	if (loc->perm_req || loc->evicted)
 		gpe_perm_notify(ctx, grp);
+}
+
+bool gpe_local_flushed(struct gpe_ctx *ctx, struct gpe_local *loc)
+{
+	u32 rank;
+
+	gpe_set_for_each(rank, loc->unicast_to) {
+		const struct gpe_region *rgn = gpe_region_pair(ctx, rank);
+
+		if (!rgn)
+			return false;
+		/* Fix the end now, since other sockets keep sending. */
+		if (!loc->flush_seq)
+			loc->flush_seq = rgn->own->top;
+		if (rgn->own->stable < loc->flush_seq)
+			return false;
+		gpe_set_del(&loc->unicast_to, rank);
+		loc->flush_seq = 0;
+	}
+	return true;
 }
 
 void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp, u16 reason)
@@ -164,7 +183,7 @@ void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp, u16 reason)
 		return;
 	loc->state = GPE_LS_REMOVED;
 	loc->last_vid = grp->latest->stamp;
-	loc->error = reason == GPE_REASON_OVERRUN ? -ECONNRESET : 0;
+	loc->error = gpe_is_eviction(reason) ? -ECONNRESET : 0;
 	list_move_tail(&loc->work, &grp->leaving);
 }
 

@@ -4,6 +4,7 @@
 #define GPE_GROUP_LOCAL_H
 
 #include "gpe.h"
+#include "base/set.h"
 #include "wire/item.h"
 
 struct gpe_group;
@@ -33,9 +34,10 @@ enum gpe_local_xfer_state {
 	GPE_LX_DISCARD_DUE, /* synced, and a GPE_XFER_DISCARD request is to be sent */
 };
 
-/* A pending request to change the owner or mode of a group. */
+/* A pending request to change the owner or mode of a group, or to evict. */
 struct gpe_perm_req {
 	struct gpe_perm to; /* new owner and mode */
+	struct gpe_addr victim;
 	u32 uid; /* user id of the requester */
 	struct gpe_cred cred;
 	u16 tag; /* GPE_PERM_* mask and serial number; see GPE_PERM_REASON() */
@@ -48,7 +50,7 @@ struct gpe_perm_req {
  *
  * @work is on ctx->locals.work while a request is pending, on gpe_group.leaving
  * until the last view, and on ctx->locals.gone while GPE_ACT_GONE is pending.
- * @perm_serial is per socket because only 13 bits are sent: a shared counter
+ * @perm_serial is per socket because only 12 bits are sent: a shared counter
  * could wrap around to the number of an outstanding request.
  */
 struct gpe_local {
@@ -74,6 +76,10 @@ struct gpe_local {
 	u32 limit; /* receive limit: unread bytes at which senders block */
 	u16 reason; /* leave reason; see GPE_REASON() */
 	bool client; /* a client rather than a member */
+	bool evicted; /* see gpe_is_evicted() */
+	/* Ranks at which unicasts may be in flight; see gpe_local_flushed(). */
+	struct gpe_set unicast_to;
+	u64 flush_seq; /* item awaited at the first of these ranks, or 0 */
 	u64 rejected_ns; /* first rejection of a reconnecting client, or 0 */
 	bool awaits_view; /* no view delivered since it joined or rejoined */
 	bool rejoining; /* its node rejoined the cluster, so it must too */
@@ -109,6 +115,11 @@ struct gpe_local *gpe_local_by_port(const struct gpe_ctx *ctx, u32 port);
  */
 void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 		      struct gpe_group *grp);
+/*
+ * Return true once the destination nodes have all unicasts of the leaving @loc.
+ * The caller polls.
+ */
+bool gpe_local_flushed(struct gpe_ctx *ctx, struct gpe_local *loc);
 /* Mark @loc as removed by the latest view. GPE_ACT_GONE follows its installation. */
 void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp, u16 reason);
 /* Remove the local clients of @grp, which has no members left, with -ECONNRESET. */

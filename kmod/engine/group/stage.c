@@ -66,6 +66,9 @@ struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 	st->epoch = ctx->ep.epoch;
 	st->members = gpe_view_member_mask(ctx, view);
 	st->has_members = gpe_set_has(st->members, ctx->ep.self);
+	/* A view that only continues in a new epoch has been reported. */
+	if (st->has_members && view != grp->latest)
+		st->left_clients = view->n_left_clients;
 	st->mask = mask;
 	st->region = region;
 	INIT_LIST_HEAD(&st->list);

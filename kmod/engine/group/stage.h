@@ -75,6 +75,7 @@ struct gpe_stage {
 	u64 order_end; /* if epoch_ended: last order record of the region */
 	u32 backlog; /* bytes charged to gpe_ctx.backlog, including the view */
 	u32 n_msgs; /* number of queued messages */
+	u32 left_clients; /* the last entries of @view: clients yet to be reported */
 	const struct gpe_msg *next_safe; /* safe message at the head of total_q */
 	struct list_head total_q; /* sequenced messages, in total order */
 	struct list_head unicast_q; /* unicasts waiting for the view */

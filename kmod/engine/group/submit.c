@@ -255,6 +255,7 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 		region = (struct gpe_region_id){ .mask = gpe_set_of(dst) };
 		mask = no_credit ? GPE_SET_NONE : region.mask;
 		gpe_set_add(&region.mask, ctx->ep.self);
+		gpe_set_add(&(*ev->handle)->unicast_to, dst);
 	}
 	rgn = gpe_region_get(ctx, region.mask, region.tag);
 	if (!rgn)
@@ -398,6 +399,7 @@ static void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	msg = gpe_submit_msg(ctx, grp, ev, gpe_submit_frags(ctx, rgn, ev, 0),
 			     gpe_submit_flags(ev, client));
+	gpe_set_add(&(*ev->handle)->unicast_to, set->rank[i]);
 	gpe_submit_append(ctx, grp, rgn,
 			  client ? GPE_SET_NONE : gpe_set_of(set->rank[i]),
 			  msg);

@@ -252,6 +252,7 @@ struct gpe_w_props {
 	__be32 gid;
 	__be16 mode;
 	__be32 slow_ms;
+	u8 type[GPE_TYPE_LEN];
 } __packed;
 
 struct gpe_w_ident {
@@ -291,8 +292,8 @@ struct gpe_w_xfer_request {
 } __packed;
 
 /*
- * Any other directory request. Followed by a uid (GPE_OP_PERM), the group name,
- * an identity, and the supplementary gids.
+ * Any other directory request. Followed by struct gpe_w_perm (GPE_OP_PERM), the
+ * group name, an identity, and the supplementary gids.
  */
 struct gpe_w_request {
 	u8 op;
@@ -302,6 +303,13 @@ struct gpe_w_request {
 	struct gpe_w_props props;
 	u8 cred_flags;
 	u8 n_groups;
+} __packed;
+
+/* The requesting user and, for GPE_PERM_EVICT, the victim. */
+struct gpe_w_perm {
+	__be32 uid;
+	struct gpe_w_node node;
+	__be32 port;
 } __packed;
 
 struct gpe_w_reject {

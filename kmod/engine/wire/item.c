@@ -59,6 +59,7 @@ void gpe_props_encode(const struct gpe_props *props, struct gpe_w_props *w)
 	w->gid = cpu_to_be32(props->perm.gid);
 	w->mode = cpu_to_be16(props->perm.mode);
 	w->slow_ms = cpu_to_be32(props->slow_ms);
+	memcpy(w->type, props->type, sizeof(w->type));
 }
 
 void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w)
@@ -75,6 +76,7 @@ void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w)
 	props->perm.mode = be16_to_cpu(w->mode);
 	props->perm.assigned = w->flags & 2;
 	props->slow_ms = be32_to_cpu(w->slow_ms);
+	memcpy(props->type, w->type, sizeof(w->type));
 }
 
 static struct gpe_w_position gpe_position_to_wire(struct gpe_position pos)
@@ -161,7 +163,7 @@ static void gpe_xfer_request_decode(struct gpe_request *req,
 /* Return the offset of the group name in a request for @op. */
 static u32 gpe_req_name(u8 op)
 {
-	return GPE_REQ_FIXED + (op == GPE_OP_PERM ? GPE_REQ_UID : 0);
+	return GPE_REQ_FIXED + (op == GPE_OP_PERM ? GPE_LEN(perm) : 0);
 }
 
 static u32 gpe_req_ident(const struct gpe_w_request *w)
@@ -186,7 +188,12 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 	w->cred_flags = req->cred.privileged | req->cred.truncated << 1;
 	w->n_groups = req->cred.n_groups;
 	if (req->op == GPE_OP_PERM)
-		put_unaligned_be32(req->uid, p + GPE_REQ_FIXED);
+		*(struct gpe_w_perm *)(w + 1) = (struct gpe_w_perm){
+			.uid = cpu_to_be32(req->uid),
+			.node.id = cpu_to_be32(req->victim.node),
+			.node.inc = cpu_to_be64(req->victim.inc),
+			.port = cpu_to_be32(req->victim.port),
+		};
 	memcpy(p + at, req->name, name_len);
 	at += name_len;
 	memcpy(p + at, req->ident, ident_len);
@@ -217,8 +224,14 @@ void gpe_request_decode(struct gpe_request *req, const u8 *p)
 	req->cred.n_groups = w->n_groups;
 	for (i = 0; i < req->cred.n_groups; i++)
 		req->cred.groups[i] = get_unaligned_be32(groups + 4 * i);
-	if (req->op == GPE_OP_PERM)
-		req->uid = get_unaligned_be32(p + GPE_REQ_FIXED);
+	if (req->op == GPE_OP_PERM) {
+		const struct gpe_w_perm *perm = (const void *)(w + 1);
+
+		req->uid = be32_to_cpu(perm->uid);
+		req->victim.node = be32_to_cpu(perm->node.id);
+		req->victim.inc = be64_to_cpu(perm->node.inc);
+		req->victim.port = be32_to_cpu(perm->port);
+	}
 	memcpy(req->name, p + gpe_req_name(req->op), w->name_len);
 	memcpy(req->ident, p + GPE_REQ_FIXED + w->name_len, gpe_req_ident(w));
 }
@@ -303,7 +316,7 @@ static bool gpe_reason_ok(u8 op, u16 reason)
 		return false;
 	if (GPE_REASON(reason) == GPE_REASON_KILLED)
 		return signal && signal <= GPE_SIGNAL_MAX;
-	return reason == GPE_REASON_LEAVE || reason == GPE_REASON_OVERRUN ||
+	return reason == GPE_REASON_LEAVE || gpe_is_eviction(reason) ||
 	       reason == GPE_REASON_EXIT;
 }
 
@@ -476,7 +489,7 @@ static bool gpe_op_ok(const struct gpe_w_log *w)
 	case GPE_OP_XFER:
 		return !w->name_len && !(w->n % 2);
 	case GPE_OP_PERM:
-		return w->name_len && w->n == 1 && !w->ident_len;
+		return w->name_len && w->n <= 2 && !w->ident_len;
 	}
 	return false;
 }

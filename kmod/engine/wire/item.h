@@ -75,6 +75,7 @@ enum {
  * @props: join, connect: requested properties. GPE_OP_PERM: owner and mode
  * @cred: join, connect, GPE_OP_PERM: credentials of the process
  * @uid: GPE_OP_PERM: uid of that process
+ * @victim: GPE_OP_PERM: see gpe_ev_perm.victim
  * @grp_id, @hint, @version: GPE_OP_XFER, instead of all other fields below @port
  * @name: the group
  * @ident: join, connect: the process, encoded by gpe_ident_encode()
@@ -88,6 +89,7 @@ struct gpe_request {
 			struct gpe_props props;
 			struct gpe_cred cred;
 			u32 uid;
+			struct gpe_addr victim;
 			char name[GPE_NAME_MAX + 1];
 			u8 ident[GPE_IDENT_LEN];
 		};
@@ -101,9 +103,8 @@ struct gpe_request {
 
 #define GPE_PROPS_LEN	GPE_LEN(props)
 
-/* Fixed size of a request, and the addition of GPE_OP_PERM. */
+/* Fixed size of a request. */
 #define GPE_REQ_FIXED	GPE_LEN(request)
-#define GPE_REQ_UID	4
 #define GPE_REJECT_LEN GPE_LEN(reject)
 
 enum gpe_dir_op {
@@ -112,7 +113,7 @@ enum gpe_dir_op {
 	GPE_OP_LEAVE,		/* members or clients leave */
 	GPE_OP_XFER,		/* state transfers start */
 	GPE_OP_XFER_END,	/* state transfer done, or state lost */
-	GPE_OP_PERM,		/* change of owner or mode */
+	GPE_OP_PERM,		/* change of owner or mode, or an eviction */
 	GPE_OP_BARRIER,		/* the donors of the nodes have joined */
 };
 
@@ -144,8 +145,8 @@ static inline bool gpe_op_enters(u8 op)
 	((GPE_INLINE_MAX - GPE_LOG_HEAD) / GPE_PORT_RANGE_LEN)
 
 /* gpe_port_range.reason in GPE_OP_PERM: mask of GPE_PERM_* and a serial number. */
-#define GPE_PERM_REASON(mask, nr) ((u16)((mask) | (nr) << 3))
-#define GPE_PERM_MASK(reason) ((reason) & GPE_PERM_ALL)
+#define GPE_PERM_REASON(mask, nr) ((u16)((mask) | (nr) << 4))
+#define GPE_PERM_MASK(reason) ((reason) & (GPE_PERM_ALL | GPE_PERM_EVICT))
 
 /* Value of gpe_port_range.rank that marks the range as cancelled. */
 #define GPE_NO_RANK	0xff
@@ -187,7 +188,7 @@ struct gpe_port_range {
  * @props: properties of a new group; GPE_OP_PERM: owner and mode
  * @name: group name for a new group and for GPE_OP_PERM, else empty
  * @range: the members. GPE_OP_XFER: pairs of recipient and donor; without a
- *	donor the recipient is repeated
+ *	donor the recipient is repeated. GPE_OP_PERM: the requester, then any victim
  * @ident_len: bytes in @ident
  * @ident: join, connect: concatenated identities. GPE_OP_XFER: the hint of all
  *	recipients, or for a bootstrap struct gpe_w_branch

@@ -53,12 +53,12 @@ as OSError, with the name of the group in the attribute filename.
 from ._group import Group, NoReply, Query, Record, aconnect, ajoin, connect, join
 from ._records import Evicted, Identity, Left, Member, Message, Nodes, Order, Owner
 from ._records import Props, Reason, Reply, Resumed, ResumeKind, StateKind, Suspended
-from ._records import View, ViewId, Xfer
+from ._records import ClientLeft, View, ViewId, Xfer
 from ._transfer import State, Stream
 
 __all__ = [
     "join", "ajoin", "connect", "aconnect", "Group", "Props", "Owner", "Order",
     "Reason", "ResumeKind", "StateKind", "Xfer", "Member", "ViewId", "Message", "Query",
     "Reply", "NoReply", "Left", "Identity", "View", "Suspended", "Resumed", "Nodes",
-    "Evicted", "State", "Stream", "Record",
+    "Evicted", "ClientLeft", "State", "Stream", "Record",
 ]

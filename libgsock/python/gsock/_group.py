@@ -17,11 +17,11 @@ from . import _native as c
 from ._native import Data
 from ._records import Evicted, Identity, Left, Member, Message, Nodes, Order, Owner
 from ._records import Props, Reason, Reply, Resumed, ResumeKind, StateKind, Suspended
-from ._records import View, ViewId, Xfer
+from ._records import ClientLeft, View, ViewId, Xfer
 from ._transfer import State
 from ._wait import Steps, Wait, Waiters, deadline_of, milliseconds
 
-Record = Union[Message, View, Nodes, Suspended, Resumed, Evicted, State]
+Record = Union[Message, View, Nodes, Suspended, Resumed, Evicted, ClientLeft, State]
 _Receivers = Union[Member, Collection[Member], None]
 
 # Most bytes that queries read ahead of recv(). A record counts as in flow control.
@@ -151,7 +151,7 @@ class Group:
         status = c.Status()
         c.get_status(self._io.fd, status)
         if status.state == c.ST_EVICTED:
-            return "this socket was evicted as too slow or too large: join or connect again"
+            return "this socket was evicted as too slow or too large, or by the owner: join again"
         if status.error == errno.ECONNRESET:
             return "the last member has left the group: connect again"
         if error.errno == errno.ECONNRESET:
@@ -221,6 +221,7 @@ class Group:
         return Props(
             props.order, props.orders, props.msg_max, props.mode, props.slow_ms,
             bool(props.slow_policy), props.state_bytes, props.max_recipients,
+            bytes(props.type).rstrip(b"\0"),
         )
 
     @property
@@ -246,7 +247,7 @@ class Group:
         return Nodes(view.epoch, ids, view.partition == c.MAJORITY)
 
     def set_suspend_signal(self, signum: int) -> None:
-        """Have this process signalled whenever the socket is suspended; 0: never.
+        """Have this process signalled when the socket is suspended or evicted; 0: never.
 
         The signal is sent before other nodes continue without this one, and does not
         wait behind unread messages. With signal.SIGKILL, a lock holder stops even if
@@ -260,6 +261,13 @@ class Group:
         self._call(c.get_identity, self._address(member), ident)
         label, host = ident.label.decode(), ident.host.decode()
         return Identity(label, ident.pid, ident.uid, ident.gid, host)
+
+    def evict(self, member: Member) -> None:
+        """Evict a member or client, as the group's owner or with CAP_NET_ADMIN.
+
+        This blocks until the cluster has accepted the request, which needs a quorum.
+        """
+        self._call(c.evict, self._address(member))
 
     def set_state(
         self,
@@ -702,6 +710,10 @@ class Group:
             return Nodes(view.epoch, ids, event.reason == c.MAJORITY)
         if event.type == c.EV_STATE:
             return self._state_event(StateKind(event.state))
+        if event.type == c.EV_CLIENT_LEFT:
+            for entry in self._list(c.rx_left):
+                return ClientLeft(_member(entry), Reason(entry.reason), entry.signal)
+            return ClientLeft(None, Reason.MISSED, 0)
         return Evicted(view, Reason(event.reason))
 
     def _state_event(self, kind: StateKind) -> State:
@@ -739,6 +751,7 @@ def _open(
     force: bool = False,
     existing: bool = False,
     hint: Data = b"",
+    departures: bool = False,
 ) -> Group:
     """Return an unbound socket with these options; see join()."""
     if state not in (None, Xfer.RECEIVE, Xfer.DONATE):
@@ -748,11 +761,15 @@ def _open(
             "Order.NONE is the default order only if Props.orders excludes Order.TOTAL: "
             "set orders, or pass order=Order.NONE to each send()"
         )
+    tag = c.to_bytes(props.type)
+    if len(tag) > c.TYPE_LEN:
+        raise ValueError(f"the type has {len(tag)} bytes: use up to {c.TYPE_LEN}")
+    mask = (c.ALL_EVENTS if events else 0) | bool(departures) << c.EV_CLIENT_LEFT
     group = Group(name)
     group._call(c.set_info, 1)
-    group._call(c.set_events, c.ALL_EVENTS if events else 0)
+    group._call(c.set_events, mask)
     group._call(c.set_loopback, loopback)
-    group._call(c.set_props, c.Props(*props))
+    group._call(c.set_props, c.Props(*props[:-1], type=tuple(tag)))
     group._call(c.set_label, label.encode())
     group._state.flags = state or 0
     if state or force or existing or hint:
@@ -771,6 +788,7 @@ def join(
     force: bool = False,
     existing: bool = False,
     hint: Data = b"",
+    departures: bool = False,
     timeout: Optional[float] = None,
 ) -> Group:
     """Join a group, and return when the socket is a member.
@@ -782,6 +800,7 @@ def join(
     label: a name for this member, up to 31 characters without spaces; see
     Group.identity(). timeout: seconds after which TimeoutError is raised; with 0,
     return immediately, and the first view signals that the join is complete.
+    departures: receive a ClientLeft whenever a client has gone.
 
     state: Xfer.DONATE to receive the group's state and donate it to later members,
     or Xfer.RECEIVE only to receive it. A State event then precedes all multicasts.
@@ -791,7 +810,9 @@ def join(
     see State. Group.set_state() changes these three options.
     """
     deadline = deadline_of(timeout)
-    group = _open(name, events, loopback, props, label, state, force, existing, hint)
+    group = _open(
+        name, events, loopback, props, label, state, force, existing, hint, departures
+    )
     return group._io.run(group._enter(c.join, timeout != 0), deadline)
 
 
@@ -802,24 +823,27 @@ async def ajoin(name: str, *, timeout: Optional[float] = None, **options: Any) -
     return await group._io.arun(group._enter(c.join, timeout != 0), deadline)
 
 
-def connect(name: str, *, events: bool = False, timeout: Optional[float] = None) -> Group:
+def connect(
+    name: str, *, events: bool = False, props: Props = Props(), timeout: Optional[float] = None
+) -> Group:
     """Connect to a group as a client, which can send messages and queries.
 
     A client receives only unicasts. events: also receive Suspended and Resumed.
+    props: the properties that the group must have, such as its type.
     Without a timeout, the call waits for as long as the node has no quorum.
 
     Once the last member has left, the client raises ConnectionResetError for good,
     even if new members join. Close it, and connect again.
     """
     deadline = deadline_of(timeout)
-    group = _open(name, events)
+    group = _open(name, events, props=props)
     return group._io.run(group._enter(c.connect, True), deadline)
 
 
 async def aconnect(
-    name: str, *, events: bool = False, timeout: Optional[float] = None
+    name: str, *, events: bool = False, props: Props = Props(), timeout: Optional[float] = None
 ) -> Group:
     """Like connect(), but let other tasks run while waiting."""
     deadline = deadline_of(timeout)
-    group = _open(name, events)
+    group = _open(name, events, props=props)
     return await group._io.arun(group._enter(c.connect, True), deadline)

@@ -13,6 +13,7 @@ Data = Union[bytes, bytearray, memoryview]
 
 MESSAGE, EVENT = 1, 2  # return values of gsock_recv()
 EV_VIEW, EV_SUSPENDED, EV_RESUMED, EV_NODES, EV_STATE = 0, 1, 2, 4, 5
+EV_CLIENT_LEFT = 7
 ALL_EVENTS = 31
 MAJORITY = 1
 JOINED = 1
@@ -21,6 +22,7 @@ ADDR_ANY = 2
 GAP = 1
 TO_MAX = 64
 HINT_LEN = 24
+TYPE_LEN = 16
 QUERIES_MAX = 64
 MEMBERS_MAX = 4096
 MSG_MAX, LOSSY_MAX = 1048576, 1024
@@ -105,6 +107,7 @@ class Props(ctypes.Structure):
         ("state_bytes", c_uint32),
         ("max_recipients", c_uint32),
         ("pad", c_uint32),
+        ("type", c_uint8 * TYPE_LEN),
     ]
 
 
@@ -216,6 +219,7 @@ set_suspend_signal = _function("set_suspend_signal", c_int, c_int, c_int)
 set_props = _function("set_props", c_int, c_int, POINTER(Props))
 set_state = _function("set_state", c_int, c_int, POINTER(State))
 state_accept = _function("state_accept", c_int, c_int)
+evict = _function("evict", c_int, c_int, POINTER(Address))
 get_identity = _function("get_identity", c_int, c_int, POINTER(Address), POINTER(Identity))
 get_nodes = _function("get_nodes", c_int, c_int, POINTER(Nodes), POINTER(Node), c_uint)
 get_owner = _function("get_owner", c_int, c_int, POINTER(Owner))
@@ -263,6 +267,7 @@ _TEXTS: Dict[Any, str] = {
     ("gsock_join", errno.ENAMETOOLONG): f"the group name is too long: {_NAME_RULE}",
     ("gsock_connect", errno.EINVAL): f"invalid group name: {_NAME_RULE}",
     ("gsock_connect", errno.ENAMETOOLONG): f"the group name is too long: {_NAME_RULE}",
+    ("gsock_evict", errno.EPERM): "only the owner of the group may evict a member",
     ("gsock_set_state", errno.EBUSY): "this member has the current state: keep it",
     ("gsock_set_label", errno.EINVAL): f"invalid label: {_LABEL_RULE}",
     ("gsock_set_label", errno.ENAMETOOLONG): f"the label is too long: {_LABEL_RULE}",

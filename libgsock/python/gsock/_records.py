@@ -58,6 +58,7 @@ class Reason(_Constant):
     DECLINED    the member declined the query
     TIMEOUT     the query timed out
     NO_MEMBERS  there is no other member to query
+    EVICTED     the member was evicted by the group's owner
     """
 
     UNKNOWN = -1
@@ -73,6 +74,7 @@ class Reason(_Constant):
     DECLINED = 9
     TIMEOUT = 10
     NO_MEMBERS = 11
+    EVICTED = 12
 
 
 class ResumeKind(_Constant):
@@ -246,6 +248,18 @@ class Evicted(NamedTuple):
     reason: Reason
 
 
+class ClientLeft(NamedTuple):
+    """A client has left, and all its messages have been received.
+
+    client: None, with the reason MISSED, if this member read too slowly and has lost
+    such events. Group.identity() then raises OSError for each client that is gone.
+    """
+
+    client: Optional[Member]
+    reason: Reason
+    signal: int
+
+
 class Props(NamedTuple):
     """Properties of a group. In a request, 0 requests nothing.
 
@@ -259,6 +273,7 @@ class Props(NamedTuple):
     receives StateKind.LOST and a new snapshot instead.
     state_bytes: the receive buffer size during a state
     transfer. max_recipients: the number of concurrent transfers from one donor.
+    type: a tag of up to 16 bytes that names the protocol of the group.
     """
 
     order: int = 0
@@ -269,6 +284,7 @@ class Props(NamedTuple):
     resync: bool = False
     state_bytes: int = 0
     max_recipients: int = 0
+    type: bytes = b""
 
 
 class Owner(NamedTuple):

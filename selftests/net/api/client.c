@@ -3,6 +3,7 @@
  * Clients: connect(), unicast responses, and the operations that are denied to
  * a client.
  */
+#include <stdlib.h>
 #include "harness.h"
 #include "sockets.h"
 
@@ -155,6 +156,53 @@ TEST(client_that_does_not_read_is_evicted)
 	EXPECT_LT(i, 100);
 	EXPECT_EQ(EHOSTUNREACH, errno);
 	EXPECT_EQ(POLLHUP | POLLERR, wait_for(fd, 0));
+	close(fd);
+	close(member);
+}
+
+static int connect_with(const char *name, struct group_props props)
+{
+	int fd = group_socket(), err;
+
+	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &props, sizeof(props));
+	err = try_connect(fd, name);
+	close(fd);
+	return err;
+}
+
+TEST(client_requests_only_the_type)
+{
+	struct group_props props = { .msg_max = 5000,
+				     .slow_ms = 1000,
+				     .type = "0123456789abcdef" };
+	struct group_props request = { .type = "0123456789abcdef" };
+	int typed = join_with("typed", &props, 0), plain = join("plain");
+
+	EXPECT_EQ(0, connect_with("typed", (struct group_props){}));
+	EXPECT_EQ(0, connect_with("typed", request));
+	EXPECT_EQ(-EPROTOTYPE, connect_with("plain", request));
+	request.msg_max = 5000;
+	EXPECT_EQ(0, connect_with("typed", request));
+	request.type[GROUP_TYPE_LEN - 1]++;
+	EXPECT_EQ(-EPROTOTYPE, connect_with("typed", request));
+	EXPECT_EQ(-1, join_with("typed", &request, 0));
+	EXPECT_EQ(0, system("gsockctl -d group show typed | "
+			    "grep -q 'type 0123456789abcdef'"));
+	close(typed);
+	close(plain);
+}
+
+TEST(client_reads_the_owner)
+{
+	struct group_props props = { .mode = 0600 };
+	int member = join_with("owned", &props, 0), fd = group_socket();
+	struct group_owner owner = { -1, -1, -1 };
+	socklen_t len = sizeof(owner);
+
+	ASSERT_EQ(0, try_connect(fd, "owned"));
+	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_OWNER, &owner, &len));
+	EXPECT_EQ(geteuid(), owner.uid);
+	EXPECT_EQ(0600, owner.mode);
 	close(fd);
 	close(member);
 }

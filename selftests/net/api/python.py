@@ -64,6 +64,19 @@ def test_message_has_sender_view_and_position():
         assert two.data == b"" and two.order == gsock.Order.TOTAL
 
 
+def test_type_eviction_and_departures():
+    props = gsock.Props(type=b"a\0b")
+    with gsock.join("py-typed", events=False, props=props, departures=True) as group:
+        assert group.props.type == b"a\0b"
+        refused(errno.EPROTOTYPE, gsock.connect, "py-typed", props=gsock.Props(type=b"a"))
+        with gsock.connect("py-typed", props=props) as client:
+            address = client.me
+            assert client.owner == group.owner
+            group.evict(address)
+            assert group.recv(timeout=10) == gsock.ClientLeft(address, gsock.Reason.EVICTED, 0)
+            refused(errno.EHOSTUNREACH, group.evict, address)
+
+
 def test_view_lists_joined_and_left_members():
     with gsock.join("py") as a:
         view_of(a, 1)

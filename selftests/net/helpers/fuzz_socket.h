@@ -47,7 +47,9 @@ static void prepare(int fd, const char *name)
 				      .slow_ms = 50,
 				      .slow_policy = GROUP_SLOW_RESYNC,
 				      .state_bytes = 1 << 20 };
-	struct group_props small = { .msg_max = 2000, .mode = 0664, .slow_ms = 20 };
+	struct group_props small = {
+		.msg_max = 2000, .mode = 0664, .slow_ms = 20, .type = "small"
+	};
 	struct group_state state = { ONE_OF(GROUP_XFER_RECEIVE,
 					    GROUP_XFER_DONATE) };
 	char label[GROUP_LABEL_MAX + 8] = "label";
@@ -61,7 +63,7 @@ static void prepare(int fd, const char *name)
 		set_option(fd, SOL_GROUP, GROUP_LABEL, label, 5);
 	if (*name == 'c' || one_in(4))
 		set_number(fd, SOL_SOCKET, SO_RCVBUF, 1);
-	set_number(fd, SOL_GROUP, GROUP_EVENTS, below(128));
+	set_number(fd, SOL_GROUP, GROUP_EVENTS, below(256));
 	set_number(fd, SOL_GROUP, GROUP_INFO, below(2));
 }
 
@@ -247,7 +249,7 @@ static bool call_set(void)
 				     ONE_OF(-1, 0600, 0644, 0666) };
 	int fd = any_socket();
 
-	switch (below(6)) {
+	switch (below(7)) {
 	case 0:
 		return !set_filter(fd);
 	case 1:
@@ -256,6 +258,10 @@ static bool call_set(void)
 		return !set_number(fd, SOL_SOCKET, ONE_OF(SO_RCVBUF, SO_SNDBUF), any_length());
 	case 3:
 		return !set_number(fd, SOL_SOCKET, below(90), any_number());
+	case 4:
+		return !set_option(fd, SOL_GROUP, GROUP_EVICT,
+				   &last_received[fd - FD_SOCKET].from,
+				   sizeof(struct sockaddr_group));
 	default:
 		return !set_number(fd, SOL_GROUP, below(20), any_number());
 	}

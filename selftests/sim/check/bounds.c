@@ -181,6 +181,18 @@ static void check_perm_requests(const struct sim_node *n)
 				      n->index + 1, n->sock[i].base.port);
 }
 
+/* Check that no eviction has gone unnoticed for lack of a wake-up. */
+static void check_evictions(const struct sim_node *n)
+{
+	const struct sim_sock *s;
+
+	for (s = n->sock; s < n->sock + S.n_socks; s++)
+		if (s->base.local && gpe_is_evicted(s->base.local))
+			sim_violation("eviction",
+				      "n%u-%u is evicted, but stays",
+				      n->index + 1, s->base.port);
+}
+
 /* Check a node at the end of a run, when all messages are read and stable. */
 void sim_bound_quiescent(struct sim_node *n)
 {
@@ -190,6 +202,8 @@ void sim_bound_quiescent(struct sim_node *n)
 	check_quotas(n, &info);
 	check_owners(n, &info);
 	check_perm_requests(n);
+	check_evictions(n);
+	departure_quiescent(n);
 	if (n->chans)
 		sim_violation("V11", "a state transfer on node %u never ends",
 			      n->index);

@@ -32,6 +32,10 @@
 	  "message positions restart when a client connects")                  \
 	X(CLIENT_NEW_VIEW, "Stamp", "V1",                                      \
 	  "members get a new view for each client")                            \
+	X(LEAVE_BEFORE_UNICASTS, "Departure", "departure",                     \
+	  "a client leaves while its unicasts are in flight")                  \
+	X(DEPARTURE_ONLY_LOGGED, "Departure", "departure",                     \
+	  "the clients of a failed node are not reported")                     \
 	X(NO_RETRANSMIT, "Retransmission", "V11",                              \
 	  "lost items are not retransmitted")                                  \
 	X(DUP_DELIVER, "Retransmission", "V3",                                 \
@@ -98,6 +102,10 @@
 	  "a state request is not repeated in the next epoch")                 \
 	X(CHOWN_NOT_REPEATED, "Changing owner and mode", "ownership",          \
 	  "the request is not repeated in the next epoch")                     \
+	X(EVICTION_UNCHECKED, "Eviction", "eviction",                          \
+	  "any user may evict")                                                \
+	X(EVICTION_ON_ALL_NODES, "Eviction", "eviction",                       \
+	  "every node evicts its socket with the victim's port")               \
 	X(MARKERS_IGNORED, "Markers", "V2",                                    \
 	  "a view is installed without waiting for markers")                   \
 	X(MARKERS_UNSTABLE, "Markers", "V2",                                   \

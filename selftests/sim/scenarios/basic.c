@@ -848,6 +848,7 @@ static const struct {
 	{ "NO_HELD_MARK", "client-crash" },
 	{ "HELD_OMITS_MEMBERS", "member-silent" },
 	{ "CLIENT_IS_SEQUENCER", "client-crash" },
+	{ "LEAVE_BEFORE_UNICASTS", "client-leaves" },
 	{ "NO_REORDER_WINDOW", "pmtu-black-hole" },
 	{ "MARKER_NEEDS_CREDIT", "stopped-consumer" },
 	{ "UNATTRIBUTED_IGNORED", "unread-rejoin" },

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Scenarios of safe delivery in a group that has a node with only clients. */
+/* Scenarios of a group that has a node with only clients. */
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
@@ -100,11 +100,34 @@ static void member_silent(void)
 		    "the others should continue");
 }
 
+/* The client leaves while the stream with its last unicast loses all packets. */
+static void client_leaves(void)
+{
+	u32 client = form_with_client();
+	struct sim_sock *s = sock_of(client, 0);
+	u32 to = sim_index(s->peer.node), read = sock_of(to, 0)->n_read;
+
+	tap_region(client, to, bit(rank_of(client)) | bit(rank_of(to)),
+		   SIM_DROP);
+	sim_unicast(s, 64);
+	/* The first message may have to wait for credit. */
+	run_ms(20);
+	sim_leave(s);
+	run_ms(between(20, 100));
+	tap_end();
+	run_ms(BOUND_MS);
+	if (sock_of(to, 0)->n_read != read + 1 || s->base.bound)
+		fail("departure",
+		     "the unicast should arrive, and the client leave");
+}
+
 const struct sim_scenario sim_scenarios_client[] = {
 	{ "client-crash", "a node with an idle client crashes", 2, 5,
 	  client_crash },
 	{ "client-returns", "a node with an idle client is briefly cut off", 3,
 	  5, client_returns },
+	{ "client-leaves", "a client leaves with a unicast in flight", 3, 5,
+	  client_leaves },
 	{ "member-silent", "a sender loses both a member and a client", 3, 3,
 	  member_silent },
 	{ 0 }

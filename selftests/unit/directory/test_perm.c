@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Changing the owner or mode of a group. */
+/* Changing the owner or mode of a group, and eviction. */
 #include "lib/packets.h"
 #include "lib/replica.h"
 
@@ -401,7 +401,9 @@ static void gpe_local_send_request__rejoins_go_first(void **state)
 /* The member that recreates the group had requested no properties. */
 static void gpe_local_joined__properties_stay(void **state)
 {
-	const struct gpe_props props = { .order = GPE_SAFE, .slow_ms = 1000 };
+	const struct gpe_props props = { .order = GPE_SAFE,
+					 .slow_ms = 1000,
+					 .type = "0123456789abcde" };
 	struct u_net *net = u_cluster(3);
 	struct u_sock *a, *b, *first;
 
@@ -438,6 +440,50 @@ static void gpe_local_send_request__requires_only_requested(void **state)
 	u_free(net);
 }
 
+static void request_evict(struct u_net *net, struct u_sock *s, u32 uid,
+			  struct gpe_addr victim)
+{
+	struct gpe_event ev = { .type = GPE_EV_PERM };
+
+	ev.perm.handle = &s->base.local;
+	ev.perm.mask = GPE_PERM_EVICT;
+	ev.perm.victim = victim;
+	ev.perm.uid = uid;
+	u_event(net, s->node->index, &ev);
+	assert_int_equal(ev.perm.ret, 0);
+}
+
+/* The log entry only marks the victim, which stays until its host makes it leave. */
+static void gpe_perm_apply__marks_the_victim(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = u_member(net, 1, "g"), *b = u_member(net, 2, "g");
+	struct gpe_event ev = { .type = GPE_EV_LEAVE };
+	struct gpe_addr addr = u_addr(b);
+
+	(void)state;
+	assert_int_equal(a->base.port, b->base.port);
+	request_evict(net, a, 2, addr);
+	assert_int_equal(wait_result(net, a), -EPERM);
+	addr.inc++;
+	request_evict(net, a, 1, addr);
+	assert_int_equal(wait_result(net, a), -EHOSTUNREACH);
+	assert_false(gpe_is_evicted(b->base.local));
+	request_evict(net, a, 1, u_addr(b));
+	assert_int_equal(wait_result(net, a), 0);
+	u_run(net, 100 * U_MS);
+	assert_true(gpe_is_evicted(b->base.local));
+	assert_false(gpe_is_evicted(a->base.local));
+	assert_true(u_members(a) == 2 && owned(net, 1, 7, GPE_MODES));
+	ev.leave.handle = &b->base.local;
+	ev.leave.reason = GPE_REASON_EVICTED;
+	u_event(net, 2, &ev);
+	u_wait(net, !b->base.bound && u_members(a) == 1, 1000);
+	assert_int_equal(b->error, -ECONNRESET);
+	assert_int_equal(u_last_view(a)->view->m[1].reason, GPE_REASON_EVICTED);
+	u_free(net);
+}
+
 static void gpe_idle_counts__not_for_readers(void **state)
 {
 	struct u_net *net = u_cluster(2);
@@ -465,6 +511,7 @@ int main(void)
 		cmocka_unit_test(gpe_owner_trusted__changed_meanwhile),
 		cmocka_unit_test(gpe_local_send_request__rejoins_go_first),
 		cmocka_unit_test(gpe_local_joined__properties_stay),
+		cmocka_unit_test(gpe_perm_apply__marks_the_victim),
 		cmocka_unit_test(gpe_idle_counts__not_for_readers),
 		cmocka_unit_test(
 			gpe_local_send_request__requires_only_requested),

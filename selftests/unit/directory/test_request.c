@@ -606,11 +606,11 @@ static void gpe_item_check__requests(void **state)
 		{ 28, 2, 0666, 1 }, /* mode */
 		{ 28, 2, 0667, 0 },
 		{ 28, 2, 01666, 0 },
-		{ 34, 1, 3, 1 }, /* credential flags */
-		{ 34, 1, 4, 0 },
-		{ 35, 1, 1, 0 }, /* number of supplementary groups */
-		{ 36, 1, '/', 0 },
-		{ 38, 1, 0, 0 },
+		{ 50, 1, 3, 1 }, /* credential flags */
+		{ 50, 1, 4, 0 },
+		{ 51, 1, 1, 0 }, /* number of supplementary groups */
+		{ 52, 1, '/', 0 },
+		{ 54, 1, 0, 0 },
 	};
 	/* With an identity, which is invalid in a leave. */
 	static const struct w_case named[] = {
@@ -620,31 +620,31 @@ static void gpe_item_check__requests(void **state)
 		{ 2, 1, 13, 0 },
 		{ 3, 1, GPE_REASON_LEAVE, 0 },
 		{ 3, 1, GPE_REASON_MERGED, 1 },
-		{ 39, 1, 12, 0 },
-		{ 39, 1, 14, 0 },
-		{ 39, 1, 0, 0 },
-		{ 40, 8, U64_MAX, 1 }, /* pid and uid */
-		{ 52, 1, 0x7e, 1 },
-		{ 52, 1, 0x7f, 0 },
+		{ 55, 1, 12, 0 },
+		{ 55, 1, 14, 0 },
+		{ 55, 1, 0, 0 },
+		{ 56, 8, U64_MAX, 1 }, /* pid and uid */
+		{ 68, 1, 0x7e, 1 },
+		{ 68, 1, 0x7f, 0 },
 	};
 	static const struct w_case with_groups[] = {
 		{ 0, 1, GPE_OP_LEAVE, 0 },
-		{ 35, 1, 1, 0 },
-		{ 35, 1, GPE_CRED_GROUPS_MAX + 1, 0 },
-		{ 53, 8, U64_MAX, 1 },
+		{ 51, 1, 1, 0 },
+		{ 51, 1, GPE_CRED_GROUPS_MAX + 1, 0 },
+		{ 69, 8, U64_MAX, 1 },
 	};
 	u8 p[GPE_INLINE_MAX] = { GPE_OP_JOIN, 3, 0, 0, 0, 0, 0, 1 };
 
 	(void)state;
-	memcpy(p + 36, "abc", 3);
-	check_cases(GPE_IT_REQ, p, 39, cases, ARRAY_SIZE(cases));
+	memcpy(p + 52, "abc", 3);
+	check_cases(GPE_IT_REQ, p, 55, cases, ARRAY_SIZE(cases));
 	p[2] = 14;
-	p[39] = 13;
-	p[52] = 'a';
-	check_cases(GPE_IT_REQ, p, 53, named, ARRAY_SIZE(named));
+	p[55] = 13;
+	p[68] = 'a';
+	check_cases(GPE_IT_REQ, p, 69, named, ARRAY_SIZE(named));
 	/* With two supplementary groups, which are invalid in a leave. */
-	p[35] = 2;
-	check_cases(GPE_IT_REQ, p, 61, with_groups, ARRAY_SIZE(with_groups));
+	p[51] = 2;
+	check_cases(GPE_IT_REQ, p, 77, with_groups, ARRAY_SIZE(with_groups));
 }
 
 static void gpe_item_check__reasons_of_a_leave(void **state)
@@ -653,25 +653,26 @@ static void gpe_item_check__reasons_of_a_leave(void **state)
 	u32 i;
 
 	(void)state;
-	memcpy(p + 36, "abc", 3);
+	memcpy(p + 52, "abc", 3);
 	for (i = 0; i < 1 << 16; i++) {
 		/* The valid leave reasons; only GPE_REASON_KILLED has a signal number. */
 		static const u8 valid[] = { [GPE_REASON_LEAVE] = 1,
 					    [GPE_REASON_OVERRUN] = 1,
 					    [GPE_REASON_EXIT] = 1,
-					    [GPE_REASON_KILLED] = 1 };
+					    [GPE_REASON_KILLED] = 1,
+					    [GPE_REASON_EVICTED] = 1 };
 		u8 nr = i, sig = i >> 8;
 
 		p[2] = sig;
 		p[3] = nr;
-		assert_int_equal(gpe_item_check(GPE_IT_REQ, p, 39),
+		assert_int_equal(gpe_item_check(GPE_IT_REQ, p, 55),
 				 nr < sizeof(valid) && valid[nr] &&
 					 (nr == GPE_REASON_KILLED ?
 						  sig && sig < 128 :
 						  !sig));
 	}
-	assert_false(gpe_item_check(GPE_IT_DATA, p, 39));
-	assert_false(gpe_item_check(GPE_IT_N, p, 39));
+	assert_false(gpe_item_check(GPE_IT_DATA, p, 55));
+	assert_false(gpe_item_check(GPE_IT_N, p, 55));
 }
 
 static void gpe_request_encode__supplementary_groups(void **state)
@@ -755,14 +756,14 @@ static void gpe_log_check__malformed(void **state)
 		{ 3, 1, 1, 0 },
 		{ 20, 1, GPE_LOSSY + 1, 0 },
 		{ 40, 2, 1, 0 }, /* mode */
-		{ 46, 1, '/', 0 },
-		{ 49, 4, 0, 0 }, /* port */
-		{ 49, 4, U32_MAX, 1 },
-		{ 49, 6, 0xffffffff0001, 0 }, /* the range wraps around */
-		{ 53, 1, GPE_NODES_MAX, 0 },
-		{ 54, 1, 255, 1 },
-		{ 55, 2, GPE_REASON_LEAVE, 0 },
-		{ 55, 2, GPE_REASON_MERGED, 1 },
+		{ 62, 1, '/', 0 },
+		{ 65, 4, 0, 0 }, /* port */
+		{ 65, 4, U32_MAX, 1 },
+		{ 65, 6, 0xffffffff0001, 0 }, /* the range wraps around */
+		{ 69, 1, GPE_NODES_MAX, 0 },
+		{ 70, 1, 255, 1 },
+		{ 71, 2, GPE_REASON_LEAVE, 0 },
+		{ 71, 2, GPE_REASON_MERGED, 1 },
 	};
 	static const struct w_case left[] = {
 		{ 0, 1, GPE_OP_JOIN, 0 },
@@ -784,9 +785,9 @@ static void gpe_log_check__malformed(void **state)
 	u8 p[GPE_INLINE_MAX] = { GPE_OP_JOIN, 3, 1 };
 
 	(void)state;
-	memcpy(p + 46, "abc", 3);
-	p[52] = 1;
-	check_cases(GPE_IT_LOG, p, 57, made, ARRAY_SIZE(made));
+	memcpy(p + 62, "abc", 3);
+	p[68] = 1;
+	check_cases(GPE_IT_LOG, p, 73, made, ARRAY_SIZE(made));
 	memset(p, 0, sizeof(p));
 	p[0] = GPE_OP_LEAVE;
 	p[2] = 2;

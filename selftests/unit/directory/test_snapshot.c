@@ -135,19 +135,19 @@ static void gpe_snapshot_load__malformed(void **state)
 		{ GROUP + 36, 4, GPE_MSG_MAX + 1, 0 },
 		{ GROUP + 36, 4, GPE_MSG_MAX, 1 },
 		{ GROUP + 48, 2, 0777, 0 }, /* mode */
-		{ GROUP + 70, 4, 1, 0 }, /* clients */
-		{ GROUP + 70, 4, GPE_CLIENTS_MAX + 1, 0 },
-		{ GROUP + 74, 1, '/', 0 },
-		{ GROUP + 79, 1, '1', 0 }, /* duplicate name */
-		{ GROUP + 79, 1, '7', 1 },
-		{ GROUP + 80, 1, 1, 0 }, /* rank of its node */
-		{ GROUP + 81, 4, 77, 1 }, /* port */
-		{ GROUP + 85, 1, 0, 0 }, /* identity: too short */
-		{ GROUP + 85, 1, 11, 0 },
-		{ GROUP + 85, 1, 12, 0 },
-		{ GROUP + 85, 1, 44, 0 },
-		{ GROUP + 98, 1, ' ', 0 },
-		{ GROUP + 98, 1, '!', 1 },
+		{ GROUP + 86, 4, 1, 0 }, /* clients */
+		{ GROUP + 86, 4, GPE_CLIENTS_MAX + 1, 0 },
+		{ GROUP + 90, 1, '/', 0 },
+		{ GROUP + 95, 1, '1', 0 }, /* duplicate name */
+		{ GROUP + 95, 1, '7', 1 },
+		{ GROUP + 96, 1, 1, 0 }, /* rank of its node */
+		{ GROUP + 97, 4, 77, 1 }, /* port */
+		{ GROUP + 101, 1, 0, 0 }, /* identity: too short */
+		{ GROUP + 101, 1, 11, 0 },
+		{ GROUP + 101, 1, 12, 0 },
+		{ GROUP + 101, 1, 44, 0 },
+		{ GROUP + 114, 1, ' ', 0 },
+		{ GROUP + 114, 1, '!', 1 },
 	};
 	struct u_net *net;
 	u8 q[1024];
@@ -168,7 +168,7 @@ static void gpe_snapshot_load__malformed(void **state)
 	memcpy(q, p, len);
 	assert_int_equal(load(q, len + 1), -EINVAL);
 	/* Duplicate group id. */
-	memcpy(q + GROUP + 80 + MEMBER, q + GROUP, 8);
+	memcpy(q + GROUP + 96 + MEMBER, q + GROUP, 8);
 	assert_int_equal(load(q, len), -EINVAL);
 	done(net, p);
 }

@@ -156,6 +156,56 @@ static void gpe_client_reconnect__group_is_gone(void **state)
 	u_free(net);
 }
 
+/* The leave reaches the coordinator, but the unicast is delayed. */
+static void gpe_local_flushed__departure_follows_unicasts(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 from = u_at_rank(net, 1), to = u_at_rank(net, 2);
+	struct u_sock *a = u_member(net, to, "g");
+	struct u_sock *c = u_connect(net, from, "g");
+	struct gpe_addr addr = u_addr(a);
+
+	(void)state;
+	u_wait(net, c->base.attached, 1000);
+	u_run(net, 100 * U_MS);
+	net->cut[from][to] = true;
+	assert_int_equal(u_send_to(net, c, &addr, 100, 1), 0);
+	addr = u_addr(c);
+	u_leave(net, c);
+	u_run(net, 5 * U_MS);
+	net->cut[from][to] = false;
+	u_wait(net, net->node[to].n_departures, 1000);
+	assert_true(u_got(a, 1));
+	assert_true(
+		gpe_addr_equal(&net->node[to].departure.client.addr, &addr));
+	assert_int_equal(net->node[from].n_departures, 0);
+	u_free(net);
+}
+
+/* The clients of a failed node exceed the output of one step. */
+static void gpe_stage_report_clients__node_failure(void **state)
+{
+	struct u_net *net = u_cluster(4);
+	struct u_sock *a = u_member(net, 0, "g"), *c = NULL;
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3 * GPE_ACTS_MAX; i++)
+		c = u_connect(net, 2, "g");
+	u_wait(net, c->base.attached, 1000);
+	u_kill(net, 2);
+	u_wait(net, net->node[0].n_departures == i, 5000);
+	assert_int_equal(net->node[0].departure.client.reason,
+			 GPE_REASON_NODE_DOWN);
+	/* A further epoch does not report them again. */
+	u_start(net, 2);
+	u_wait(net, u_one_view(net, 15), 5000);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(net->node[0].n_departures, i);
+	assert_int_equal(u_recs(a, GPE_REC_VIEW), 1);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -168,6 +218,8 @@ int main(void)
 			gpe_local_reset_clients__last_member_leaves_or_dies),
 		cmocka_unit_test(gpe_snap_get_group__has_clients),
 		cmocka_unit_test(gpe_client_reconnect__group_is_gone),
+		cmocka_unit_test(gpe_local_flushed__departure_follows_unicasts),
+		cmocka_unit_test(gpe_stage_report_clients__node_failure),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -144,6 +144,9 @@ static void act(struct host *h, const struct gpe_act *a)
 		s = container_of(a->gone.cookie, struct u_sock, base);
 		s->error = a->gone.error;
 		s->reason = a->gone.reason;
+	} else if (a->type == GPE_ACT_CLIENT_LEFT) {
+		n->departure = *a;
+		n->n_departures++;
 	} else if (a->type == GPE_ACT_FAULT) {
 		n->fault[a->fault.type] = a->fault;
 		n->n_faults[a->fault.type]++;

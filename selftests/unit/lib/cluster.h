@@ -135,6 +135,9 @@ struct u_node {
 	/* The last GPE_ACT_FAULT of each type, and the number of that type. */
 	struct gpe_fault fault[GPE_FAULT_FORGOTTEN + 1];
 	u32 n_faults[GPE_FAULT_FORGOTTEN + 1];
+	/* The number of GPE_ACT_CLIENT_LEFT, and the last one. */
+	u32 n_departures;
+	struct gpe_act departure;
 	/* If not 0, the allocation with this number, counted from now, fails. */
 	long fail_in;
 	bool failed;

@@ -6,11 +6,13 @@
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
 #include "cmd/group.h"
 #include "args.h"
+#include "names.h"
 #include "print.h"
 
 const struct field group_fields[] = {
@@ -21,6 +23,7 @@ const struct field group_fields[] = {
 	{ "members", GSOCK_A_GROUP_MEMBERS, FIELD_NUM },
 	{ "local_sockets", GSOCK_A_GROUP_LOCAL_SOCKETS, FIELD_NUM },
 	{ "clients", GSOCK_A_GROUP_CLIENTS, FIELD_NUM },
+	{ "type", GSOCK_A_GROUP_TYPE, FIELD_TYPE },
 	{ "order", GSOCK_A_GROUP_ORDER, FIELD_ORDER },
 	{ "msg_max", GSOCK_A_GROUP_MSG_MAX, FIELD_NUM },
 	{ "mode", GSOCK_A_GROUP_MODE, FIELD_MODE },
@@ -195,27 +198,33 @@ static int parse_owner(const struct cmd *cmd, struct group_owner *to)
 	return ret;
 }
 
-/* Change the owner or mode through a client socket, which the members do not see. */
-static int change_owner(const char *name, const struct group_owner *to)
+static int connect_as(const char *name, int type)
 {
 	const struct timeval wait = { .tv_sec = 10 };
-	int fd = gsock_open(0), ret;
+	int fd = gsock_open(type), ret;
 
 	if (fd < 0)
 		return fd;
 	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));
 	ret = gsock_connect(fd, name);
-	if (!ret)
-		ret = gsock_set_owner(fd, to);
-	close(fd);
-	return ret;
+	if (ret)
+		close(fd);
+	return ret ?: fd;
 }
 
-static int set_owner(const struct cmd *cmd, const char *name,
-		     const struct group_owner *to)
+/* Return a client socket of the group, which appears in no view, or -errno. */
+static int connect_client(const char *name)
 {
-	int ret = change_owner(name, to);
+	int fd = connect_as(name, SOCK_SEQPACKET);
 
+	/* A group with only best-effort delivery refuses that type. */
+	return fd == -EPROTOTYPE ? connect_as(name, SOCK_DGRAM) : fd;
+}
+
+/* Report the result of a request from a client socket. @denied describes -EPERM. */
+static int report_change(const struct cmd *cmd, const char *name, int ret,
+			 const char *denied)
+{
 	switch (ret) {
 	case 0:
 		return 0;
@@ -226,14 +235,10 @@ static int set_owner(const struct cmd *cmd, const char *name,
 		usage_error(cmd, "this user may not change '%s'", name);
 		break;
 	case -EPERM:
-		usage_error(
-			cmd,
-			to->uid != UINT32_MAX ?
-				"'%s': changing the owner needs CAP_NET_ADMIN" :
-			to->gid != UINT32_MAX ?
-				"'%s': this user is not its owner, or not in that group" :
-				"'%s' belongs to another user",
-			name);
+		usage_error(cmd, "'%s'%s", name, denied);
+		break;
+	case -EHOSTUNREACH:
+		usage_error(cmd, "that member has already left '%s'", name);
 		break;
 	case -EAGAIN:
 	case -EINPROGRESS:
@@ -246,6 +251,22 @@ static int set_owner(const struct cmd *cmd, const char *name,
 		errno_error(cmd, ret);
 	}
 	return EXIT_REFUSED;
+}
+
+static int set_owner(const struct cmd *cmd, const char *name,
+		     const struct group_owner *to)
+{
+	const char *denied = " belongs to another user";
+	int fd = connect_client(name);
+	int ret = fd < 0 ? fd : gsock_set_owner(fd, to);
+
+	if (fd >= 0)
+		close(fd);
+	if (to->uid != UINT32_MAX)
+		denied = ": changing the owner needs CAP_NET_ADMIN";
+	else if (to->gid != UINT32_MAX)
+		denied = ": this user is not its owner, or not in that group";
+	return report_change(cmd, name, ret, denied);
 }
 
 int group_set(struct cmd *cmd)
@@ -347,6 +368,81 @@ int member_show(struct cmd *cmd)
 	if (!ret)
 		ret = check_group_name(cmd, cmd->argv[0]);
 	return ret ? ret : show_records(cmd, get_members, print_members);
+}
+
+/* Return true if @text names @member in one of the forms of names.h. */
+static bool member_matches(const struct gsock_rec *member, const char *text)
+{
+	const char *label = gsock_rec_str(member, GSOCK_A_MEMBER_LABEL);
+	const char *host = gsock_rec_str(member, GSOCK_A_MEMBER_HOST);
+	unsigned int node = gsock_rec_num(member, GSOCK_A_MEMBER_NODE);
+	unsigned int port = gsock_rec_num(member, GSOCK_A_MEMBER_PORT);
+	char forms[3][NAME_TEXT_MAX];
+	size_t len = strlen(label);
+
+	if (len && !strncmp(text, label, len) && text[len] == '@')
+		text += len + 1;
+	snprintf(forms[0], NAME_TEXT_MAX, "%u/%u", node, port);
+	snprintf(forms[1], NAME_TEXT_MAX, "%s/%u", host, port);
+	snprintf(forms[2], NAME_TEXT_MAX, "%s#%u/%u", host, node, port);
+	return !strcmp(text, forms[0]) || !strcmp(text, forms[1]) ||
+	       !strcmp(text, forms[2]);
+}
+
+/* Find the member that the arguments name. Return 0, or an exit status. */
+static int find_member(const struct cmd *cmd, struct group_member *found)
+{
+	struct gsock_rec *recs = NULL, *rec;
+	struct gsock_ctx *ctx;
+	int matches = 0, ret = open_ctx(cmd, &ctx);
+
+	if (ret)
+		return ret;
+	ret = get_members(ctx, cmd, &recs);
+	if (ret)
+		ret = kernel_error(cmd, ctx, ret);
+	for (rec = recs; rec; rec = gsock_rec_next(rec)) {
+		if (!member_matches(rec, cmd->argv[1]))
+			continue;
+		found->node = gsock_rec_num(rec, GSOCK_A_MEMBER_NODE);
+		found->port = gsock_rec_num(rec, GSOCK_A_MEMBER_PORT);
+		found->inc = gsock_rec_num(rec, GSOCK_A_MEMBER_INC);
+		matches++;
+	}
+	gsock_rec_free(recs);
+	gsock_ctx_free(ctx);
+	if (ret || matches == 1)
+		return ret;
+	usage_error(cmd, "'%s' names %s member: use NODE/PORT from member show",
+		    cmd->argv[1], matches ? "more than one" : "no");
+	return EXIT_REFUSED;
+}
+
+static int evict(const char *name, const struct group_member *member)
+{
+	struct sockaddr_group addr;
+	int fd = connect_client(name), ret;
+
+	if (fd < 0)
+		return fd;
+	ret = gsock_member_addr(fd, member, &addr) ?: gsock_evict(fd, &addr);
+	close(fd);
+	return ret;
+}
+
+int member_evict(struct cmd *cmd)
+{
+	int ret = args_count(cmd, 2, 2, "the group or the member");
+	struct group_member member = {};
+
+	if (!ret)
+		ret = check_group_name(cmd, cmd->argv[0]);
+	if (!ret)
+		ret = find_member(cmd, &member);
+	if (ret)
+		return ret;
+	return report_change(cmd, cmd->argv[0], evict(cmd->argv[0], &member),
+			     " belongs to another user");
 }
 
 /* ---- counters ---- */

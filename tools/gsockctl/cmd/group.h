@@ -11,6 +11,7 @@ extern const struct field group_fields[];
 int group_show(struct cmd *cmd);
 int group_set(struct cmd *cmd);
 int member_show(struct cmd *cmd);
+int member_evict(struct cmd *cmd);
 int counters_show(struct cmd *cmd);
 
 #endif /* GSOCKCTL_CMD_GROUP_H */

@@ -1,0 +1,35 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Eviction by the owner of a group, and the event for clients that have left.
+set -u
+# Functions that are only called through check look unreachable.
+# shellcheck disable=SC2317
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+log=$(mktemp)
+explain() { cat "$log"; }
+
+check 'three nodes form a cluster' nodes_up 3
+
+# as UID ARGUMENT...: run gsockctl on node 3 as UID.
+as() { in_node 3 setpriv --reuid "$1" --regid "$1" --clear-groups gsockctl "${@:2}" 2>&1; }
+says() { "${@:2}" | grep -- "$1"; }
+(umask 0 && exec ip netns exec n2 setpriv --reuid 1001 --regid 1001 --clear-groups \
+	gsockctl cat -k hung </dev/null >"$log") &
+pid[victim]=$!
+check 'a member joins' wait_for 20 says ' n2 ' as 1002 member show hung
+port=$(as 1002 member show hung | awk '$3 == "n2" { print $4 }')
+kill -STOP "${pid[victim]}"
+check 'another user cannot evict it' \
+	says 'belongs to another user' as 1002 member evict hung "2/$port"
+check 'an unknown member is reported' says 'names no member' as 1001 member evict hung "1/$port"
+check 'the owner evicts the stopped member from another node' as 1001 member evict hung "n2/$port"
+check 'the group has ended' wait_for 10 eval '! as 0 member show hung'
+kill -CONT "${pid[victim]}"
+check 'the victim learns the reason' wait_for 10 grep -q 'evicted: evicted' "$log"
+
+check 'GROUP_EVICT and GROUP_EV_CLIENT_LEFT' api_departure
+check 'all nodes can be removed' nodes_down
+rm "$log"
+finish
