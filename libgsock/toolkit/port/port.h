@@ -112,7 +112,9 @@ struct kit_msg {
  *	recipient's hint for GROUP_STATE_DONOR, and otherwise NULL.
  * @message: a message or query, including the socket's own multicasts
  * @reply: a reply to a query of this socket
- * @client_left: a client of the group has gone
+ * @client_left: a client of the group has gone. This follows the last message of every
+ *	client, but may also come earlier or repeatedly. Its position among the
+ *	multicasts can differ between members.
  * @flush: follows each batch of the callbacks above. @empty tells that the receive
  *	queue was then found empty; otherwise another batch follows.
  * @closed: the join or connect was refused, the member was evicted (-ECONNRESET), or
@@ -193,7 +195,11 @@ bool kit_cancel(struct kit_sock *sock, uint32_t id);
 /* Get the identity of a member of the last view, or of a client; see GROUP_IDENTITY. */
 int kit_identity(struct kit_sock *sock, struct kit_addr addr,
 		 struct group_identity *identity);
-/* Evict a member. Only the owner of the group may do so (-EPERM). */
+/*
+ * Evict a member. As an exception, this blocks until the cluster has accepted the
+ * request, for up to 5 s (-ETIMEDOUT). The view without the member follows. Only the
+ * owner of the group may evict (-EPERM). -EHOSTUNREACH: there is no such member.
+ */
 int kit_evict(struct kit_sock *sock, struct kit_addr member);
 /* Change the flags or the hint of GROUP_STATE. */
 int kit_set_state(struct kit_sock *sock, const struct group_state *state);

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* The port's sockets on Linux; port.h specifies the functions. */
 #include <errno.h>
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/time.h>
 #include <unistd.h>
 #include <gsock.h>
 #include "port/loop.h"
@@ -13,6 +15,7 @@
 #define BATCH_MAX 256
 /* How often a socket that was suspended right after its join asks for the owner. */
 #define OWNER_RETRY_MS 50
+#define EVICT_TIMEOUT_S 5
 
 /* A message in the backlog. @dest.to points to @to. */
 struct queued {
@@ -38,6 +41,8 @@ struct queued {
  * @busy: a callback may be running, so kit_close() must not free the socket
  * @backlog: the messages that wait for POLLOUT
  * @backlog_bytes: their size, including struct queued
+ * @senders: with @ops->client_left, a tsearch(3) tree of the struct kit_addr that have
+ *	sent a message, and whose departure has not been read
  */
 struct kit_sock {
 	struct gsock_loop *loop;
@@ -53,6 +58,7 @@ struct kit_sock {
 	bool busy;
 	TAILQ_HEAD(, queued) backlog;
 	size_t backlog_bytes;
+	void *senders;
 };
 
 static int describe(struct kit_sock *s, int err)
@@ -216,6 +222,74 @@ bool kit_cancel(struct kit_sock *s, uint32_t id)
 	return false;
 }
 
+/* ---- clients that leave ---- */
+
+static int compare_addr(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct kit_addr));
+}
+
+/* Add @addr to the senders. Return false if that has failed, and ended the socket. */
+static bool add_sender(struct kit_sock *s, struct kit_addr addr)
+{
+	struct kit_addr *copy;
+
+	if (tfind(&addr, &s->senders, compare_addr))
+		return true;
+	copy = malloc(sizeof(*copy));
+	if (copy) {
+		*copy = addr;
+		if (tsearch(copy, &s->senders, compare_addr))
+			return true;
+	}
+	free(copy);
+	end(s, describe(s, -ENOMEM));
+	return false;
+}
+
+static void remove_sender(void **senders, struct kit_addr addr)
+{
+	struct kit_addr **node = tfind(&addr, senders, compare_addr);
+	struct kit_addr *copy = node ? *node : NULL;
+
+	tdelete(&addr, senders, compare_addr);
+	free(copy);
+}
+
+/* Events were missed, so ask the kernel which senders are still there. */
+static void probe_senders(struct kit_sock *s)
+{
+	void *senders = s->senders;
+	struct group_identity id;
+
+	s->senders = NULL;
+	while (senders && !s->ended) {
+		struct kit_addr addr = **(struct kit_addr **)senders;
+
+		remove_sender(&senders, addr);
+		if (kit_identity(s, addr, &id) == -EHOSTUNREACH)
+			s->ops->client_left(s->arg, addr);
+		else
+			add_sender(s, addr);
+	}
+	tdestroy(senders, free);
+}
+
+static void report_departures(struct kit_sock *s, const struct gsock_rx *rx)
+{
+	const struct group_event *ev = gsock_rx_event(rx);
+	unsigned int i, n;
+	const struct group_member *left = gsock_rx_left(rx, &n);
+
+	for (i = 0; i < n; i++)
+		remove_sender(&s->senders, kit_addr_of(&left[i]));
+	if (ev->type == GROUP_EV_CLIENT_LEFT && n)
+		s->ops->client_left(s->arg, kit_addr_of(left));
+	else if (ev->type == GROUP_EV_CLIENT_LEFT ||
+		 ev->resumed == GROUP_RESUMED_REJOINED)
+		probe_senders(s);
+}
+
 /* ---- receiving ---- */
 
 static void deliver_message(struct kit_sock *s, const struct gsock_rx *rx)
@@ -234,6 +308,8 @@ static void deliver_message(struct kit_sock *s, const struct gsock_rx *rx)
 	msg.data = gsock_rx_data(rx, &msg.len);
 	if (reply)
 		msg.reply = *reply;
+	else if (s->ops->client_left && !add_sender(s, msg.from))
+		return;
 	if (reply && s->ops->reply)
 		s->ops->reply(s->arg, &msg);
 	else if (!reply && s->ops->message)
@@ -245,11 +321,14 @@ static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
 	const struct group_event *ev = gsock_rx_event(rx);
 	unsigned int n;
 
-	/* KERNEL: pass the event of a departed client to ops->client_left. */
-	if (ev->type == GROUP_EV_VIEW)
-		s->ops->view(s->arg, ev, gsock_rx_members(rx, &n));
-	else if (s->ops->event)
+	if (ev->type == GROUP_EV_VIEW) {
+		if (s->ops->view)
+			s->ops->view(s->arg, ev, gsock_rx_members(rx, &n));
+	} else if (ev->type != GROUP_EV_CLIENT_LEFT && s->ops->event) {
 		s->ops->event(s->arg, ev, gsock_rx_hint(rx));
+	}
+	if (s->ops->client_left && !s->ended)
+		report_departures(s, rx);
 }
 
 static void receive(struct kit_sock *s)
@@ -301,11 +380,7 @@ static void check_owner(struct kit_sock *s)
 	struct group_owner owner;
 	int err = gsock_join_wait(s->watch.fd, 0);
 
-	/* KERNEL: let clients ask, too, and remove this exception. */
-	if (s->client)
-		owner = (struct group_owner){};
-	else
-		err = err ?: gsock_get_owner(s->watch.fd, &owner);
+	err = err ?: gsock_get_owner(s->watch.fd, &owner);
 	if (err == -ENOTCONN || err == -ETIMEDOUT) {
 		kit_watch(s->loop, &s->watch, 0);
 		kit_timer_start(s->loop, &s->retry, OWNER_RETRY_MS);
@@ -359,7 +434,11 @@ static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 
 	if (s->ops->view)
 		events |= 1 << GROUP_EV_VIEW;
-	/* KERNEL: subscribe if there is ops->client_left; put config->type into props. */
+	if (s->ops->client_left)
+		events |= 1 << GROUP_EV_VIEW | 1 << GROUP_EV_CLIENT_LEFT;
+	if (config->type)
+		memcpy(props.type, config->type,
+		       strnlen(config->type, sizeof(props.type)));
 	if (!s->client)
 		props.mode = s->mode;
 	err = gsock_set_events(fd, events) ?: gsock_set_props(fd, &props);
@@ -416,6 +495,8 @@ void kit_close(struct kit_sock *s)
 		return;
 	while (!TAILQ_EMPTY(&s->backlog))
 		dequeue(s, TAILQ_FIRST(&s->backlog));
+	tdestroy(s->senders, free);
+	s->senders = NULL;
 	kit_timer_stop(s->loop, &s->retry);
 	kit_watch(s->loop, &s->watch, 0);
 	close(s->watch.fd);
@@ -438,7 +519,17 @@ int kit_identity(struct kit_sock *s, struct kit_addr addr,
 	return gsock_get_identity(s->watch.fd, &sa, identity);
 }
 
-/* KERNEL: kit_evict() goes here. */
+int kit_evict(struct kit_sock *s, struct kit_addr member)
+{
+	const struct timeval wait = { .tv_sec = EVICT_TIMEOUT_S };
+	struct sockaddr_group sa = address(s, member);
+	int err;
+
+	/* No other call on this socket blocks, so the timeout can stay. */
+	setsockopt(s->watch.fd, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));
+	err = gsock_evict(s->watch.fd, &sa);
+	return err == -EAGAIN ? -ETIMEDOUT : err;
+}
 
 int kit_set_state(struct kit_sock *s, const struct group_state *state)
 {
