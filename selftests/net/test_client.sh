@@ -91,17 +91,13 @@ clients_succeed() {
 	done
 }
 check 'all clients get a reply to every request' clients_succeed
-linearizable() { python3 /selftests/net/helpers/linearizable.py "$@"; }
 # Test the linearizability checker with a read that returns an overwritten value.
 stale_read_detected() {
 	printf '%s\n' '1 2 w 0 5' '3 4 w 0 6' '5 6 r 0 5' >"$logs/stale"
 	! linearizable "$logs/stale"
 }
-# Not every guest has Python.
-if command -v python3 >/dev/null; then
-	check 'reads and writes are linearizable' linearizable "$logs"/[abcd]
-	check 'the linearizability check detects a stale read' stale_read_detected
-fi
+check 'reads and writes are linearizable' linearizable "$logs"/[abcd]
+check 'the linearizability check detects a stale read' stale_read_detected
 
 connection_reset() {
 	ip netns exec n5 map_member use map 100 >"$logs/e" 2>"$logs/e.err" &

@@ -157,7 +157,7 @@ day() {
 
 # ---- clients ----
 
-# request NODE r|w KEY VALUE: use the map once, and print a line for linearizable.py.
+# request NODE r|w KEY VALUE: use the map once, and print a line for `linearizable`.
 request() {
 	local begin=${EPOCHREALTIME/./} reply
 	if [ "$2" = w ]; then
@@ -192,7 +192,6 @@ history() {
 			if ($2 - at[i] < 200000 && at[i] - $2 < 200000) $2 = "?" }
 		$2 != "?" || $3 == "w"' "$dir/diary" "$dir"/client?
 }
-linearizable() { python3 /selftests/net/helpers/linearizable.py "$@"; }
 
 # one_leader LOG: fail if two leaders overlap, or if none ever took over.
 one_leader() {

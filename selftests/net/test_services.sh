@@ -80,7 +80,7 @@ map_survives() {
 check 'map: the data survives as long as one member does' map_survives
 
 # client NODE: set and get one key until $dir/stop exists. Print the history in the
-# format of helpers/linearizable.py.
+# format of `linearizable`.
 client() {
 	local start n=$(($1 * 100000)) value
 	until [ -e "$dir/stop" ]; do
@@ -105,8 +105,7 @@ rolling_replacement() {
 	start_bg 1 m1 map values && wait_progress && kill_bg m3 &&
 		start_bg 2 m2 map values && wait_progress && kill_bg m1 && wait_progress || return
 	touch "$dir/stop"
-	wait "${pid[c1]}" && wait "${pid[c2]}" &&
-		python3 /selftests/net/helpers/linearizable.py "$dir"/c[12].log
+	wait "${pid[c1]}" && wait "${pid[c2]}" && linearizable "$dir"/c[12].log
 }
 check 'map: the histories of its clients are linearizable' rolling_replacement
 kill_bg m2
