@@ -212,6 +212,8 @@ def toolkit_tests():
     parts = sorted(set(re.findall(r'(?m)^SIM_(?:SCENARIO|RANDOM)\((\w+),', sources)))
     return [Test(f'kit/sim/{part}', f'build/kit-sim ^{part}/', 'build/kit-sim')
             for part in parts] + [
+        Test('kit/harness', 'selftests/toolkit/test_harness.sh', 'build/kit-sim'),
+        Test('kit/linear', 'build/kit/test_linear', 'build/kit/test_linear'),
         make('kit/fuzz', 'kit-fuzz', 'build/kit-fuzz'),
         Test('kit/mutants-apply', 'selftests/toolkit/mutants.py --apply'),
     ] + extended([

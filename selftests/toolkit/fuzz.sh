@@ -12,7 +12,8 @@ set -u
 . "$(dirname "$0")/../lib/tap.sh"
 program=$1 dir=$2 seconds=${4:-}
 
-for target in $("$program" | grep -E "${3:-}"); do
+# The tests of the model run no code of the product.
+for target in $("$program" | grep -v '^model/' | grep -E "${3:-}"); do
 	name=$dir/${target/\//-}
 	corpus=$name.corpus
 	limit=(-max_total_time="$seconds")

@@ -28,7 +28,7 @@ struct counter {
  * @synced: it has the state
  * @view: the last view
  * @self: its address in that view
- * @signalled: it was suspended or evicted since that view
+ * @signalled: it has been suspended or evicted
  * @state: the last GROUP_STATE_*
  * @resumed: the last GROUP_RESUMED_*
  * @error: why the socket has ended
@@ -179,13 +179,11 @@ static void on_view(void *arg, const struct group_event *ev,
 	for (uint32_t i = ev->members; i < ev->members + ev->left; i++) {
 		const struct user *gone = &w->members[members[i].node - 1];
 
-		if (gone->p->alive && gone->sock && gone != u &&
+		if (gone->sock && gone != u &&
 		    kit_addr_equal(gone->self, kit_addr_of(&members[i])))
 			SIM_CHECK(gone->signalled);
 	}
 	u->view = *ev;
-	if (!kit_addr_equal(u->self, kit_addr_of(&members[ev->rank])))
-		u->signalled = u->p->node->suspended;
 	u->self = kit_addr_of(&members[ev->rank]);
 	if (u->synced)
 		check_state(u);
@@ -222,6 +220,14 @@ static void on_client_left(void *arg, struct kit_addr client)
 static void on_closed(void *arg, int err)
 {
 	((struct user *)arg)->error = err;
+}
+
+static void on_death(struct sim_proc *p)
+{
+	struct user *u = p->arg;
+
+	u->sock = NULL;
+	u->synced = false;
 }
 
 static void on_signal(struct sim_proc *p)
@@ -285,7 +291,6 @@ static void user_main(struct sim_proc *p)
 	while (!LIST_EMPTY(&u->xfers))
 		xfer_close(LIST_FIRST(&u->xfers));
 	kit_close(u->sock);
-	u->sock = NULL;
 }
 
 /* ---- scripts ---- */
@@ -301,12 +306,13 @@ static void spawn(struct user *u, int node)
 	u->p = sim_spawn(sim_node(node), u->config.client ? "client" : "member",
 			 user_main, u);
 	u->p->on_signal = on_signal;
+	u->p->on_death = on_death;
 }
 
 static bool agree(void)
 {
 	for (const struct user *u = w->members; u < w->members + MEMBERS; u++)
-		if (!u->p->alive || !u->synced || u->view.members != MEMBERS ||
+		if (!u->synced || u->view.members != MEMBERS ||
 		    u->counter.hash != w->members->counter.hash)
 			return false;
 	return true;
@@ -379,7 +385,7 @@ SIM_SCENARIO(model, resume)
 	SIM_CHECK(!kit_addr_equal(m[2].self, old));
 }
 
-/* Cut each node off in turn, and return how often it read a message of its own then. */
+/* Cut each node off in turn, and count the safe or lost messages that it reads then. */
 static int read_while_cut(int order)
 {
 	struct user *m = START();
@@ -394,8 +400,9 @@ static int read_while_cut(int order)
 		sim_call(u->p, multicast);
 		SIM_AWAIT(!u->p->node->in_view, 2 * SIM_DETECT_MS);
 		sim_run(200);
-		reads += u->counter.hash != m[(i + 1) % MEMBERS].counter.hash &&
-			 u->messages > before;
+		reads += u->messages > before &&
+			 (order == GROUP_ORDER_SAFE ||
+			  u->counter.hash != m[(i + 1) % MEMBERS].counter.hash);
 		u->resumed = 0;
 		sim_heal(u->p->node);
 		SIM_AWAIT(u->resumed && agree(), 1000);
@@ -468,7 +475,6 @@ SIM_SCENARIO(model, view_ids_can_fall)
 		for (int i = 0; i < MEMBERS; i++) {
 			m[i].p->restart = true;
 			sim_crash(sim_node(i));
-			m[i].synced = false;
 		}
 		sim_recover();
 		SIM_AWAIT(agree(), 5000);

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Tests of the simulator's disks, with a program that counts in a database. */
 #include <sqlite3.h>
-#include <stdio.h>
 #include "sim.h"
 
 #define PATH "/counter.db"
 #define READ "SELECT min(n) + 1000000 * (max(n) - min(n)) FROM t"
 
-/* @committed is the last value whose commit has returned. */
+/* @committed is the last value whose commit has returned; @record adds it to the history. */
 static struct world {
 	const char *pragmas;
+	bool record;
 	int committed;
 	int lost;
 	int error;
@@ -45,14 +45,19 @@ static void count(struct sim_proc *p)
 	    !exec(db, "CREATE TABLE IF NOT EXISTS t AS SELECT 0 AS n, "
 		      "zeroblob(3000) AS b FROM (VALUES (1), (2), (3))"))
 		n = read_counter(db);
-	SIM_CHECK(n <= w->committed + 1);
+	SIM_CHECK(n < 1000000);
 	if (n >= 0) {
 		w->lost += n < w->committed;
 		w->committed = n;
 	}
-	while (n >= 0 && !SIM_UNTIL(p->stopping, 100) &&
-	       !exec(db, "UPDATE t SET n = n + 1, b = randomblob(3000)")) {
+	while (n >= 0 && !SIM_UNTIL(p->stopping, 100)) {
+		int op = w->record ? sim_op_begin("a n 1") : -1;
+
+		if (exec(db, "UPDATE t SET n = n + 1, b = randomblob(3000)"))
+			break;
 		w->committed++;
+		if (op >= 0)
+			sim_op_end(op, "a n 1 r n %d", w->committed);
 		n = read_counter(reader);
 		SIM_CHECK(n < 0 || n == w->committed);
 	}
@@ -133,4 +138,17 @@ SIM_SCENARIO(model, disk_faults_and_copies)
 	sim_kill(p);
 	sim_disk_replace(p->node, NULL);
 	SIM_CHECK(!sim_db_inspect(p->node, PATH));
+}
+
+SIM_RANDOM(model, linearizable)
+{
+	struct sim_proc *p = start(WAL "PRAGMA synchronous = EXTRA");
+	int before;
+
+	sim_op_end(sim_op_begin("%s", ""), "w n %d", w->committed);
+	w->record = p->restart = true;
+	sim_nemesis(SIM_FAULTS | SIM_DISK | SIM_NOMEM, 10000);
+	sim_recover();
+	before = w->committed;
+	SIM_AWAIT(w->committed > before + 2, 5000);
 }

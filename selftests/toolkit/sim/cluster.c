@@ -8,8 +8,8 @@
 #define FOREACH_NODE(node)                      \
 	for (struct node *node = cluster.nodes; \
 	     node < cluster.nodes + sim->nodes; node++)
-/* Epochs come from wall clocks, which may be anywhere in this range. */
-#define WALL_CLOCKS 1000000
+/* Wall clocks may put the epoch of a new cluster this far above what its nodes remember. */
+#define WALL_CLOCKS 1000000000
 
 struct cluster cluster;
 
@@ -58,7 +58,7 @@ static void suspend(void *arg)
 	groups_suspend(node);
 }
 
-static void next_epoch(void)
+static void next_epoch(bool forms)
 {
 	uint64_t epoch = 0;
 	int n = 0;
@@ -66,7 +66,7 @@ static void next_epoch(void)
 	FOREACH_NODE(node)
 	if (connected(node))
 		epoch = MAX(epoch, node->epoch);
-	epoch = epoch ? epoch + 1 : random_between(1, WALL_CLOCKS);
+	epoch += forms ? random_between(1, WALL_CLOCKS) : 1;
 	cluster.view = (struct group_view_id){ epoch };
 	FOREACH_NODE(node)
 	{
@@ -85,14 +85,16 @@ static void install(uint32_t gone, bool forms)
 {
 	bool complete = true;
 
-	next_epoch();
+	next_epoch(forms);
 	groups_exclude(gone);
 	FOREACH_NODE(node)
 	{
 		if (gone & node_bit(node)) {
 			TRACE("%s is excluded", node->pub.name);
 			node->pub.in_view = false;
-			node->inc = sim_random(0);
+			/* Only a node that takes part in a formation can keep its addresses. */
+			if (!forms || !connected(node) || sim_one_in(2))
+				node->inc = sim_random(0);
 		}
 		if (connected(node)) {
 			node->pub.in_view = true;

@@ -13,7 +13,6 @@
 #define NEVER UINT64_MAX
 #define DETECT_US (SIM_DETECT_MS * MS)
 #define RCVBUF_DEFAULT (4 << 20)
-#define GROUP_REASON_EVICTED 12
 #define MIN(a, b) ((a) < (b) ? (a) : (b))
 #define MAX(a, b) ((a) > (b) ? (a) : (b))
 /* Evaluates its arguments only with --trace. */

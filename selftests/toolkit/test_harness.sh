@@ -1,0 +1,27 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Tests of the toolkit's simulator as a program, and of the mutant runner. Prints TAP.
+set -u
+cd "$(dirname "$0")/../.." || exit
+# shellcheck source=selftests/lib/tap.sh
+. selftests/lib/tap.sh
+
+# traces TEST SEED...: print the traces of consecutive seeds, from one process.
+traces() { build/kit-sim --trace --first "$2" --seeds $(($# - 1)) "^$1\$" | grep -E '^# +[0-9]+\.'; }
+
+# A workload that keeps a variable from the run before could not be replayed.
+for test in $(grep -hoP '^SIM_RANDOM\(\K\w+, \w+' selftests/toolkit/*.c | sed 's|, |/|'); do
+	traces "$test" 1 >"$tmp/1" && traces "$test" 2 >"$tmp/2" &&
+		! cmp -s "$tmp/1" "$tmp/2" &&
+		traces "$test" 1 2 | diff - <(cat "$tmp/1" "$tmp/2") >"$tmp/out"
+	result $? "$test: the seed alone determines the run"
+done
+
+! build/kit-sim no-such-test 2>"$tmp/out" && ! build/kit-sim --seeds x 2>"$tmp/out"
+result $? 'a wrong name or number is an error'
+
+printf '%s\n' 'mutant stale selftests/toolkit/model.c model' '-no such text' >"$tmp/a.txt"
+! selftests/toolkit/mutants.py --apply --dir "$tmp" >"$tmp/out" &&
+	grep -q 'occurs 0 times' "$tmp/out"
+result $? 'a mutant that no longer applies is an error'
+finish
