@@ -31,7 +31,7 @@ struct gsock_replica;
  * @load: replaces the whole state with what @save has written
  * @durable: all commands up to @index are on the disks of a majority, and will not be
  *	undone; optional
- * @changed: gsock_replica_why() has changed; optional. If @error is not 0, the
+ * @changed: gsock_replica_why() may have changed; optional. If @error is not 0, the
  *	replica has stopped for good, and gsock_loop_error() has the cause.
  *
  * @apply and @query point *@result to at most GSOCK_CALL_MAX bytes, which must stay

@@ -85,7 +85,7 @@ uint64_t rsm_store(const struct rsm *rsm);
 uint64_t rsm_received(const struct rsm *rsm);
 /*
  * Have a command of the replica itself logged: at most once, at any later time, and
- * without a result. Return 0, -EAGAIN unless rsm_serving(), or an error of kit_send().
+ * without a result. Return 0, -EMSGSIZE, or -EAGAIN if it cannot be sent now.
  */
 int rsm_submit(struct rsm *rsm, const void *data, size_t len);
 

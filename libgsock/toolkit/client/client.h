@@ -19,8 +19,8 @@
 #define KIT_CALL_PING 0x400
 
 /*
- * Like gsock_client_new(), for a state machine with this rsm_ops.type. @type must
- * outlive the client.
+ * Like gsock_client_new(), for a state machine with this rsm_ops.type. With NULL, any
+ * state machine will do.
  */
 int kit_client_new(struct gsock_loop *loop, const char *name, const char *type,
 		   struct gsock_client **client);

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * Acknowledgments between replicas (R9 in toolkit.rst), and what follows from them: the
+ * durable index, the senior replica, the compaction of the log, and the eviction of a
+ * replica that hangs. Calls do not wait for any of this.
+ */
+#include "replica/replica.h"
+
+/* The delay of an ACK while nobody polls. */
+#define LAZY_MS 50
+/* The log is compacted when it exceeds this size, however few entries it has. */
+#define LOG_BYTES_MAX (256 << 20)
+/* Entries that one compaction deletes, at most; this bounds the pause. */
+#define COMPACT_MAX 2048
+
+bool rsm_senior(const struct rsm *r)
+{
+	const struct peer *p;
+
+	for_each_peer(p, r) if (peer_live(p) &&
+				roster_find(&r->disk.roster, p->name) >=
+					0) return p == &r->peers[r->rank] &&
+		rsm_serving(r);
+	return false;
+}
+
+void ack_serve(struct rsm *r)
+{
+	struct peer *p;
+
+	for_each_peer(p, r) p->serving = false;
+	r->phase = SERVING;
+	r->must_ack = true;
+	r->ack_pending = false;
+	r->dirty = true;
+}
+
+static int send_ack(struct rsm *r)
+{
+	struct wbuf b = {};
+
+	put_num(&b, STORE_ACK, 1);
+	put_num(&b, r->disk.term, 8);
+	put_num(&b, r->disk.index, 8);
+	put_num(&b, !!r->polled, 1);
+	r->acked = r->disk.index;
+	r->must_ack = false;
+	r->ack_pending = true;
+	return rsm_multicast(r, &b);
+}
+
+void ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
+{
+	uint64_t term = get_num(&msg, 8), index = get_num(&msg, 8);
+	bool polled = get_num(&msg, 1);
+
+	if (!rbuf_done(&msg) || r->phase != SERVING || term != r->disk.term ||
+	    index > r->disk.index)
+		return;
+	p->serving = true;
+	p->acked = index;
+	p->silent = 0;
+	if (polled)
+		r->eager = SILENT_TICKS;
+	if (p == &r->peers[r->rank]) {
+		r->ack_pending = false;
+		r->heard_self = true;
+	}
+}
+
+/* R9: the highest index that a majority has acknowledged in this term. */
+static void advance(struct rsm *r)
+{
+	const struct roster *roster = &r->disk.roster;
+	uint64_t acked[GSOCK_REPLICAS_MAX];
+	const struct peer *p;
+	int i, j, n;
+
+	for (i = 0; i < roster->size; i++) {
+		p = roster_peer(r, roster->name[i]);
+		acked[i] = p && p->serving ? p->acked : 0;
+	}
+	for (i = 0; i < roster->size; i++) {
+		for (n = j = 0; j < roster->size; j++)
+			n += acked[j] >= acked[i];
+		if (n > roster->size / 2 && acked[i] > r->disk.durable)
+			r->disk.durable = acked[i];
+	}
+}
+
+/* Compaction is logged, because it decides which repeated calls have expired (R7). */
+static int propose_compaction(struct rsm *r)
+{
+	uint64_t entries = r->disk.index + 1 - r->first, step, first;
+
+	step = (entries < r->retain ? entries : r->retain) / 8 + 1;
+	step = step < COMPACT_MAX ? step : COMPACT_MAX;
+	first = r->first + step;
+	if (r->compacting || first > r->disk.durable ||
+	    (entries - step < r->retain && r->log_bytes < LOG_BYTES_MAX) ||
+	    !rsm_senior(r))
+		return 0;
+	r->compacting = true;
+	/* Catch up if the entries have come faster. */
+	if (entries - step > r->retain)
+		first = r->disk.index + 1 - r->retain;
+	first = first < r->first + COMPACT_MAX ? first : r->first + COMPACT_MAX;
+	first = htobe64(first < r->disk.durable ? first : r->disk.durable);
+	return rsm_propose(r, ENTRY_COMPACT, &first, sizeof(first));
+}
+
+int ack_settle(struct rsm *r)
+{
+	bool behind = r->acked != r->disk.index;
+	int err = 0;
+
+	if (r->phase != SERVING)
+		return 0;
+	/* Waiting for the last ACK to return combines those of a busy replica. */
+	if (r->must_ack || (behind && r->eager && !r->ack_pending))
+		err = send_ack(r);
+	else if (behind && !r->lazy.pending)
+		kit_timer_start(r->loop, &r->lazy, LAZY_MS);
+	if (err || !r->dirty)
+		return err;
+	advance(r);
+	if (r->reported < r->disk.durable) {
+		r->reported = r->disk.durable;
+		if (r->ops->durable)
+			r->ops->durable(r->arg, r->reported);
+		err = calls_poll(r);
+	}
+	return err ?: propose_compaction(r);
+}
+
+void ack_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct rsm, lazy);
+
+	r->must_ack |= r->acked != r->disk.index && !r->suspended;
+	rsm_settle(r, 0);
+}
+
+int ack_tick(struct rsm *r)
+{
+	bool senior = rsm_senior(r);
+	struct peer *p;
+
+	if (!rsm_serving(r))
+		return 0;
+	/* Silence counts only while this replica's own messages get through. */
+	for_each_peer(p, r) if (r->heard_self && p->serving &&
+				p != &r->peers[r->rank] &&
+				++p->silent >= EVICT_TICKS && senior)
+		kit_evict(r->sock, p->addr);
+	r->heard_self = false;
+	r->must_ack = true;
+	r->compacting = false;
+	r->polled -= !!r->polled;
+	r->eager -= !!r->eager;
+	if (r->saved_durable == r->disk.durable)
+		return 0;
+	return log_begin(r) ?: log_save(r);
+}

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* What the operator sees and asks for: the status, and rule R8 of toolkit.rst. */
+#include <stdio.h>
+#include "replica/replica.h"
+
+#define append(text, ...) \
+	snprintf(strchr(text, 0), WHY_MAX - strlen(text), __VA_ARGS__)
+
+/* Return the replica with the most recent disk that this one knows of, or NULL. */
+static const struct peer *newest(const struct rsm *r)
+{
+	const struct peer *p, *best = NULL;
+
+	for_each_peer(p, r) if (r->phase == CLOSED && p->hello &&
+				p->disk.term &&
+				(!r->disk.id || p->disk.id == r->disk.id) &&
+				(!best || disk_newer(&p->disk, &best->disk)))
+		best = p;
+	return best;
+}
+
+static const struct disk *newest_disk(const struct rsm *r)
+{
+	const struct peer *best = newest(r);
+
+	return best ? &best->disk : &r->disk;
+}
+
+/* gsock-store(1) explains these words. */
+static const char *state_of(const struct rsm *r, const struct peer *p)
+{
+	const struct disk *best = newest_disk(r);
+
+	if (!p)
+		return "absent";
+	if (r->phase == SERVING && p->serving)
+		return peer_live(p) ? "serving" : "silent";
+	if (r->phase == SERVING || !p->hello)
+		return "joining";
+	if (!p->disk.term)
+		return best->term && p->disk.promised ? "waiting" : "empty";
+	return p->disk.id == best->id ? "waiting" : "foreign";
+}
+
+static void why_founding(const struct rsm *r, char *why)
+{
+	const struct peer *p;
+
+	for_each_peer(p, r)
+	{
+		if (p->hello && p->disk.roster.size &&
+		    strcmp(p->disk.roster.text, r->founders.text)) {
+			append(why,
+			       "%s lists the replicas %s, but %s lists %s: "
+			       "give all the same list",
+			       r->name, r->founders.text, p->name,
+			       p->disk.roster.text);
+			return;
+		}
+	}
+	append(why, "a new store needs all its replicas: start them");
+}
+
+/* Describe why the store does not serve, if that is so. */
+static void why_store(const struct rsm *r, char *why)
+{
+	const struct roster *roster = &newest_disk(r)->roster;
+	const struct peer *best = newest(r);
+	const char *state;
+	int i, n = 0;
+
+	*why = 0;
+	if (r->phase == SERVING && r->disk.durable >= r->disk.roster_index &&
+	    roster_majority(r, roster, true))
+		return;
+	if (!roster->size) {
+		append(why, "no replica with a disk is running: start one, or "
+			    "name the replicas of a new store");
+		return;
+	}
+	for (i = 0; i < roster->size; i++) {
+		state = state_of(r, roster_peer(r, roster->name[i]));
+		if (!strcmp(state, "waiting") || !strcmp(state, "serving"))
+			n++;
+		else
+			append(why, "%s is %s; ", roster->name[i], state);
+	}
+	if (r->phase == CLOSED && !best && !r->disk.term)
+		why_founding(r, why);
+	else if (best && n <= roster->size / 2)
+		append(why,
+		       "%d of %d disks can vote, and %d must: start the "
+		       "replicas that have a disk, or if those are lost, run "
+		       "'gsock store force %s %s'",
+		       n, roster->size, roster->size / 2 + 1, r->store,
+		       best->name);
+	else if (best && n < roster->size && r->flags & GSOCK_REPLICA_WAIT_ALL)
+		append(why, "the store is set to wait for all replicas");
+	else
+		append(why, "the store is recovering");
+}
+
+void admin_why(const struct rsm *r, char why[WHY_MAX])
+{
+	*why = 0;
+	if (r->suspended)
+		append(why, "the node has no quorum; see 'gsockctl status'");
+	else if (r->phase == JOINING)
+		append(why, "%s is %s", r->name,
+		       r->install ?
+			       "receiving the state" :
+			       "joining; if that lasts, see 'gsockctl status'");
+	else
+		why_store(r, why);
+	if (!*why && roster_find(&r->disk.roster, r->name) < 0)
+		append(why,
+		       "%s is a spare: run 'gsock store add %s %s' to let "
+		       "it vote",
+		       r->name, r->store, r->name);
+}
+
+static void put_replica(struct rsm *r, const char *name, bool spare)
+{
+	const struct peer *p = roster_peer(r, name);
+	uint64_t term = 0, index = 0;
+
+	if (p && r->phase == SERVING && p->serving) {
+		term = r->disk.term;
+		index = p->acked;
+	} else if (p && r->phase == CLOSED && p->hello) {
+		term = p->disk.term;
+		index = p->disk.index;
+	}
+	put_text(&r->result, name);
+	put_num(&r->result, spare, 1);
+	put_text(&r->result, state_of(r, p));
+	put_num(&r->result, term >> 32, 4);
+	put_num(&r->result, index, 8);
+}
+
+static void put_status(struct rsm *r)
+{
+	const struct disk *disk = newest_disk(r);
+	const struct peer *p;
+	char why[WHY_MAX];
+	int i;
+
+	why_store(r, why);
+	put_text(&r->result, why);
+	put_num(&r->result, disk->id, 8);
+	put_num(&r->result, disk->term >> 32, 4);
+	put_num(&r->result, disk->index, 8);
+	for (i = 0; i < disk->roster.size; i++)
+		put_replica(r, disk->roster.name[i], false);
+	for_each_peer(p, r) if (roster_find(&disk->roster, p->name) < 0)
+		put_replica(r, p->name, true);
+}
+
+/* Set @roster to the result of adding or removing @name. Return NULL, or a refusal. */
+static const char *edit_roster(const struct rsm *r, const char *name, bool add,
+			       struct roster *roster)
+{
+	const struct roster *old = &r->disk.roster;
+	char text[WHY_MAX] = "";
+	int i;
+
+	if (add)
+		append(text, "%s", name);
+	for (i = 0; i < old->size; i++)
+		if (strcmp(old->name[i], name))
+			append(text, "%s%s", *text ? "," : "", old->name[i]);
+	if (!roster_parse(roster, text) || !roster->size)
+		return "a store has 1 to 7 replicas";
+	if (!add && !roster_majority(r, roster, false))
+		return "the replicas that remain and run would be no majority";
+	return NULL;
+}
+
+/* The client repeats the request until the change is durable. */
+static int reconfigure(struct rsm *r, const struct request *rq,
+		       const char *name, bool add)
+{
+	bool done = add == (roster_find(&r->disk.roster, name) >= 0);
+	const char *refusal = NULL;
+	char why[WHY_MAX];
+	struct roster roster;
+
+	/* R8: the last change, and the first entry of the term, must be durable. */
+	why_store(r, why);
+	if (*why) {
+		calls_explain(r, rq, STORE_WAIT, "%s", why);
+		return 0;
+	}
+	if (done && rq->flags & STORE_RETRY) {
+		calls_explain(r, rq, STORE_OK, "%s", r->disk.roster.text);
+		return 0;
+	}
+	if (done)
+		refusal = add ? "it is a replica already" : "it is no replica";
+	refusal = refusal ?: edit_roster(r, name, add, &roster);
+	if (refusal) {
+		calls_explain(r, rq, STORE_REFUSED, "cannot %s %s: %s",
+			      add ? "add" : "remove", name, refusal);
+		return 0;
+	}
+	if (add && !roster_peer(r, name)) {
+		calls_explain(
+			r, rq, STORE_WAIT,
+			"%s is not running: start it, with an empty directory",
+			name);
+		return 0;
+	}
+	if (!roster_majority(r, &roster, true) ||
+	    (add && !peer_live(roster_peer(r, name)))) {
+		calls_explain(r, rq, STORE_WAIT,
+			      "the replicas %s do not all have the state yet",
+			      roster.text);
+		return 0;
+	}
+	calls_reply(r, rq, STORE_UNCOUNTED, 0);
+	return rsm_propose(r, ENTRY_ROSTER, roster.text,
+			   strlen(roster.text) + 1);
+}
+
+static int force(struct rsm *r, const struct request *rq, const char *name)
+{
+	const struct peer *best = newest(r);
+	const char *refusal = NULL;
+	int err;
+
+	if (roster_peer(r, name) && strcmp(name, r->name)) {
+		calls_explain(r, rq, STORE_WAIT, "%s does not reply", name);
+		return 0;
+	}
+	if (rq->flags & STORE_RETRY && r->disk.parent &&
+	    !strcmp(name, r->disk.roster.text)) {
+		calls_explain(r, rq, STORE_OK, "%s", name);
+		return 0;
+	}
+	if (strcmp(name, r->name))
+		refusal = "it is not running";
+	else if (r->phase == SERVING || recover_possible(r))
+		refusal = "the store has a majority, and needs no force";
+	else if (!r->disk.term)
+		refusal = "its disk is empty";
+	else if (best && disk_newer(&best->disk, &r->disk))
+		refusal = "another replica has a more recent disk";
+	if (refusal) {
+		calls_explain(r, rq, STORE_REFUSED, "cannot force %s: %s", name,
+			      refusal);
+		return 0;
+	}
+	err = recover_force(r);
+	calls_explain(r, rq, STORE_OK, "%s", name);
+	return err ?: REJOIN;
+}
+
+/* Other users may be clients, but must not change the store. */
+static bool authorized(struct rsm *r, struct kit_addr client)
+{
+	struct group_identity self, other;
+
+	return !kit_identity(r->sock, client, &other) &&
+	       !kit_identity(r->sock, r->peers[r->rank].addr, &self) &&
+	       (!other.uid || other.uid == self.uid);
+}
+
+int admin_request(struct rsm *r, const struct request *rq)
+{
+	struct rbuf b = rq->data;
+	unsigned int op = get_num(&b, 1);
+	const char *name = get_text(&b, REPLICA_NAME_MAX);
+
+	if (op == STORE_STATUS) {
+		put_status(r);
+		calls_reply(r, rq, STORE_OK, 0);
+	} else if (!rbuf_done(&b) || op > STORE_FORCE ||
+		   !roster_valid_name(name, strlen(name))) {
+		calls_explain(r, rq, STORE_REFUSED,
+			      "that is not the name of a replica");
+	} else if (!authorized(r, rq->from)) {
+		calls_explain(r, rq, STORE_REFUSED,
+			      "only root and the user who runs the replicas "
+			      "may change them");
+	} else {
+		return op == STORE_FORCE ?
+			       force(r, rq, name) :
+			       reconfigure(r, rq, name, op == STORE_ADD);
+	}
+	return 0;
+}

@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* The replica's database: its summary, its log, and the application of entries. */
+#include "replica/replica.h"
+
+/* "gsr1" */
+#define APPLICATION_ID 0x67737231
+
+static const char schema[] =
+	"CREATE TABLE replica (type, store, name, fenced, id, parent, promised,"
+	" durable, roster_index, reconfigured, roster);"
+	"CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind, client, seq,"
+	" result, data);";
+
+static const char *const statements[SQL_COUNT] = {
+	[SQL_BEGIN] = "BEGIN",
+	[SQL_COMMIT] = "COMMIT",
+	[SQL_APPEND] = "INSERT INTO log VALUES (?, ?, ?, ?, ?, ?, ?)",
+	[SQL_FIND] = ("SELECT idx, result FROM log WHERE idx > ? AND client = ?"
+		      " AND seq = ? AND kind = 0 ORDER BY idx DESC"),
+};
+
+void disk_put(struct wbuf *b, const struct disk *disk)
+{
+	put_num(b, disk->id, 8);
+	put_num(b, disk->parent, 8);
+	put_num(b, disk->promised, 8);
+	put_num(b, disk->term, 8);
+	put_num(b, disk->index, 8);
+	put_num(b, disk->durable, 8);
+	put_num(b, disk->roster_index, 8);
+	put_num(b, disk->reconfigured, 1);
+	put_text(b, disk->roster.text);
+}
+
+void disk_get(struct rbuf *b, struct disk *disk)
+{
+	disk->id = get_num(b, 8);
+	disk->parent = get_num(b, 8);
+	disk->promised = get_num(b, 8);
+	disk->term = get_num(b, 8);
+	disk->index = get_num(b, 8);
+	disk->durable = get_num(b, 8);
+	disk->roster_index = get_num(b, 8);
+	disk->reconfigured = get_num(b, 1);
+	if (!roster_parse(&disk->roster, get_text(b, ROSTER_TEXT_MAX)))
+		b->failed = true;
+}
+
+bool disk_newer(const struct disk *a, const struct disk *b)
+{
+	return a->term != b->term ? a->term > b->term : a->index > b->index;
+}
+
+/* After a reconfiguration, a list that nobody has updated must not stop the store. */
+int disk_check_founders(struct rsm *r, const struct disk *disk)
+{
+	if (!r->founders.size || disk->reconfigured ||
+	    roster_find(&disk->roster, r->name) < 0 ||
+	    !strcmp(r->founders.text, disk->roster.text))
+		return 0;
+	return kit_fail(r->loop, -EINVAL,
+			"store %s has the replicas %s, not %s: correct the "
+			"list; only 'gsock store add' and 'gsock store remove' "
+			"change the replicas",
+			r->store, disk->roster.text, r->founders.text);
+}
+
+int log_callback(struct rsm *r, int err)
+{
+	int code;
+
+	if (err >= 0)
+		return r->result.failed ? rsm_nomem(r) : 0;
+	code = sqlite3_errcode(r->db.sql);
+	if (code && code != SQLITE_ROW && code != SQLITE_DONE)
+		return db_fail(&r->db);
+	return kit_fail(r->loop, err, "%s: the state machine has failed: %s",
+			r->db.path, strerror(-err));
+}
+
+static int corrupt(struct rsm *r)
+{
+	return kit_fail(r->loop, -EUCLEAN, "%s: the log is corrupt",
+			r->db.path);
+}
+
+int log_begin(struct rsm *r)
+{
+	if (r->batch)
+		return 0;
+	r->batch = true;
+	return db_step(&r->db, r->sql[SQL_BEGIN], "");
+}
+
+int log_commit(struct rsm *r)
+{
+	if (!r->batch)
+		return 0;
+	r->batch = false;
+	return db_step(&r->db, r->sql[SQL_COMMIT], "");
+}
+
+int log_save(struct rsm *r)
+{
+	const struct disk *d = &r->disk;
+
+	r->saved_durable = d->durable;
+	return db_exec(&r->db,
+		       "REPLACE INTO replica (rowid, type, store, name, fenced,"
+		       " id, parent, promised, durable, roster_index,"
+		       " reconfigured, roster)"
+		       " VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?)",
+		       "tttnnnnnnt", r->ops->type, r->store, r->name, d->id,
+		       d->parent, d->promised, d->durable, d->roster_index,
+		       (uint64_t)d->reconfigured, d->roster.text);
+}
+
+int log_term(struct rsm *r, uint64_t index, uint64_t *term)
+{
+	return db_num(&r->db, term, "SELECT term FROM log WHERE idx = ?", "n",
+		      index);
+}
+
+static int count_bytes(struct rsm *r, uint64_t before, uint64_t *bytes)
+{
+	return db_num(&r->db, bytes,
+		      "SELECT sum(length(result) + length(data)) FROM log"
+		      " WHERE idx < ?",
+		      "n", before);
+}
+
+static int fenced(struct rsm *r)
+{
+	return kit_fail(r->loop, -ESTALE,
+			"%s: store %s was forced without this disk: move its "
+			"directory away, start the replica again, and run "
+			"'gsock store add %s %s'",
+			r->db.path, r->store, r->store, r->name);
+}
+
+int log_fence(struct rsm *r)
+{
+	int err = log_begin(r);
+
+	err = err ?: db_exec(&r->db, "UPDATE replica SET fenced = 1", "");
+	return err ?: log_commit(r) ?: fenced(r);
+}
+
+/* ---- applying entries ---- */
+
+static int set_roster(struct rsm *r, struct rbuf data)
+{
+	struct disk *d = &r->disk;
+	struct roster roster;
+
+	if (!data.len || data.data[data.len - 1] ||
+	    !roster_parse(&roster, (const char *)data.data) || !roster.size)
+		return corrupt(r);
+	d->reconfigured |= d->index > 1 && strcmp(roster.text, d->roster.text);
+	d->roster = roster;
+	d->roster_index = d->index;
+	r->must_ack = true;
+	return log_save(r);
+}
+
+static int compact(struct rsm *r, struct rbuf data)
+{
+	uint64_t first = get_num(&data, 8), bytes;
+	int err = 0;
+
+	if (first <= r->first || first >= r->disk.index)
+		return 0;
+	if (r->ops->compact)
+		err = log_callback(r, r->ops->compact(r->arg, first));
+	err = err ?: count_bytes(r, first, &bytes);
+	if (err)
+		return err;
+	r->first = first;
+	r->log_bytes -= bytes;
+	r->compacting = false;
+	return db_exec(&r->db, "DELETE FROM log WHERE idx < ?", "n", first);
+}
+
+int log_append(struct rsm *r, const struct entry *e)
+{
+	uint64_t index = ++r->disk.index;
+	struct wbuf *result = &r->result;
+	int err;
+
+	r->disk.term = e->term;
+	result->len = 0;
+	if (e->kind == ENTRY_ROSTER)
+		err = set_roster(r, e->data);
+	else if (e->kind == ENTRY_COMPACT)
+		err = compact(r, e->data);
+	else
+		err = log_callback(r, r->ops->apply(r->arg, index,
+						    e->kind != ENTRY_CALL,
+						    e->data, result));
+	/* One surplus byte suffices to remember that the result was too big. */
+	if (result->len > GSOCK_CALL_MAX)
+		result->len = GSOCK_CALL_MAX + 1;
+	r->log_bytes += e->data.len + result->len;
+	return err   ?:
+		       db_step(&r->db, r->sql[SQL_APPEND], "nnnnnbb", index,
+			       e->term, e->kind, e->client, e->seq,
+			       rbuf_of(result->data, result->len), e->data);
+}
+
+/* ---- opening ---- */
+
+static const char *column_text(sqlite3_stmt *row, int column)
+{
+	return (const char *)sqlite3_column_text(row, column) ?: "?";
+}
+
+static int read_summary(struct rsm *r, sqlite3_stmt *row)
+{
+	const char *type = column_text(row, 0), *store = column_text(row, 1);
+	const char *name = column_text(row, 2);
+	struct disk *d = &r->disk;
+
+	d->id = sqlite3_column_int64(row, 4);
+	d->parent = sqlite3_column_int64(row, 5);
+	d->promised = sqlite3_column_int64(row, 6);
+	d->durable = sqlite3_column_int64(row, 7);
+	d->roster_index = sqlite3_column_int64(row, 8);
+	d->reconfigured = sqlite3_column_int64(row, 9);
+	/* An unused disk may change its names, which may have been mistyped. */
+	if (strcmp(type, r->ops->type) ||
+	    (d->promised && (strcmp(store, r->store) || strcmp(name, r->name))))
+		return kit_fail(r->loop, -EMEDIUMTYPE,
+				"%s belongs to replica %s of the %s store %s, "
+				"not to replica %s of the %s store %s",
+				r->db.path, name, type, store, r->name,
+				r->ops->type, r->store);
+	if (sqlite3_column_int64(row, 3))
+		return fenced(r);
+	return roster_parse(&d->roster, column_text(row, 10)) ? 0 : corrupt(r);
+}
+
+int log_load(struct rsm *r)
+{
+	struct disk *d = &r->disk;
+	sqlite3_stmt *row = NULL;
+	int err;
+
+	*d = (struct disk){};
+	err = db_prepare(&r->db, "SELECT * FROM replica", &row);
+	err = err ?: db_step(&r->db, row, "");
+	if (err == 1)
+		err = read_summary(r, row);
+	sqlite3_finalize(row);
+	err = err ?: db_num(&r->db, &d->index, "SELECT max(idx) FROM log", "");
+	err = err ?: db_num(&r->db, &r->first, "SELECT min(idx) FROM log", "");
+	err = err ?: log_term(r, d->index, &d->term);
+	err = err ?: count_bytes(r, INT64_MAX, &r->log_bytes);
+	if (err)
+		return err;
+	if (!d->term != !d->index || !d->term != !d->id ||
+	    d->term > d->promised || d->durable > d->index ||
+	    (d->term && !d->roster.size))
+		return corrupt(r);
+	if (!d->term)
+		d->roster = r->founders;
+	r->first = r->first ?: 1;
+	r->saved_durable = d->durable;
+	return disk_check_founders(r, d) ?:
+		       log_callback(r, r->ops->load(r->arg, r->db.sql));
+}
+
+int log_open(struct rsm *r, const char *dir)
+{
+	char *sql = sqlite3_mprintf("%s%s", schema, r->ops->schema);
+	int i, err;
+
+	if (!sql)
+		return rsm_nomem(r);
+	err = db_open(&r->db, r->loop, dir, "replica.db", APPLICATION_ID, sql);
+	sqlite3_free(sql);
+	for (i = 0; i < SQL_COUNT && !err; i++)
+		err = db_prepare(&r->db, statements[i], &r->sql[i]);
+	return err		    ?:
+		       log_begin(r) ?:
+		       log_load(r)  ?:
+		       log_save(r)  ?:
+				      log_commit(r);
+}

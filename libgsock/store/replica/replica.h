@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * What the files of the replica share. "Durable replicas" in toolkit.rst has the rules.
+ *
+ *	         no donor, or one that does not serve
+ *	JOINING ---------------------------------------> CLOSED
+ *	   |                                              |  ^
+ *	   | the state of a term       this disk has won  v  | R3
+ *	   '--------------------------------------------> SERVING
+ *
+ * A replica returns to JOINING with a new socket, for example if another disk has won.
+ *
+ * Unless noted otherwise, functions return 0, REJOIN, or an error that they have
+ * described with kit_fail(). Every callback passes that value to rsm_check().
+ */
+#ifndef STORE_REPLICA_H
+#define STORE_REPLICA_H
+
+#include <errno.h>
+#include "client/protocol.h"
+#include "db/db.h"
+#include "replica/rsm.h"
+
+#define REJOIN 1
+
+#define REPLICA_NAME_MAX GROUP_LABEL_MAX
+#define ROSTER_TEXT_MAX (GSOCK_REPLICAS_MAX * (REPLICA_NAME_MAX + 1))
+/* Replicas and spares in one group. */
+#define PEERS_MAX 16
+#define WHY_MAX 400
+
+/* The interval of heartbeats. Timeouts count ticks, so that a pause causes none. */
+#define TICK_MS 1000
+/* A replica that has been silent for so many ticks is not senior, and is evicted. */
+#define SILENT_TICKS 3
+#define EVICT_TICKS 6
+
+/**
+ * struct roster - the names of the replicas that count for a majority
+ * @size: the number of names
+ * @name: the names, sorted
+ * @text: the names, separated by commas
+ */
+struct roster {
+	int size;
+	char name[GSOCK_REPLICAS_MAX][REPLICA_NAME_MAX + 1];
+	char text[ROSTER_TEXT_MAX];
+};
+
+/**
+ * struct disk - the summary of a database; all numbers are 0 for an empty one
+ * @id: the random id of the store
+ * @parent: the id from which this one was forced
+ * @promised: the highest term that the replica has promised. A term has a counter in
+ *	its upper half, and a random number in its lower half.
+ * @term: the term of the last entry
+ * @index: the index of the last entry
+ * @durable: the entries up to this index are on the disks of a majority
+ * @roster_index: the index of the last ENTRY_ROSTER
+ * @reconfigured: the roster has changed since the store was founded
+ * @roster: the roster of that entry; without an entry, the founders
+ */
+struct disk {
+	uint64_t id;
+	uint64_t parent;
+	uint64_t promised;
+	uint64_t term;
+	uint64_t index;
+	uint64_t durable;
+	uint64_t roster_index;
+	bool reconfigured;
+	struct roster roster;
+};
+
+enum entry_kind {
+	ENTRY_CALL, /* a client's command */
+	ENTRY_SUBMITTED, /* a command of rsm_submit() */
+	ENTRY_ROSTER, /* the text of a roster; also the first entry of each term */
+	ENTRY_COMPACT, /* the index of the first entry to keep */
+};
+
+/* A log entry. @client and @seq identify an ENTRY_CALL. */
+struct entry {
+	uint64_t term;
+	uint64_t kind;
+	uint64_t client;
+	uint64_t seq;
+	struct rbuf data;
+};
+
+/**
+ * struct peer - a member of the view, which may be this replica
+ * @addr: its address
+ * @name: its label
+ * @serving: it has sent an ACK in the current term
+ * @acked: the index in its last ACK
+ * @silent: ticks since that ACK
+ * @hello: it has sent a VOTE in this view
+ * @vote: the term that it has promised in this view, or 0
+ * @disk: the disk in its last VOTE
+ */
+struct peer {
+	struct kit_addr addr;
+	char name[REPLICA_NAME_MAX + 1];
+	bool serving;
+	uint64_t acked;
+	unsigned int silent;
+	bool hello;
+	uint64_t vote;
+	struct disk disk;
+};
+
+/* A client's request, which is valid while the message is. */
+struct request {
+	struct kit_addr from;
+	uint32_t query;
+	unsigned int flags;
+	struct rbuf data;
+};
+
+enum phase { JOINING, CLOSED, SERVING };
+
+/* The statements that are kept prepared; log.c has their text. */
+enum { SQL_BEGIN, SQL_COMMIT, SQL_APPEND, SQL_FIND, SQL_COUNT };
+
+struct rsm {
+	/* The settings. */
+	struct gsock_loop *loop;
+	const struct rsm_ops *ops;
+	void *arg;
+	struct store_group group;
+	char store[GROUP_NAME_MAX + 1];
+	char name[REPLICA_NAME_MAX + 1];
+	struct roster founders;
+	uint64_t retain;
+	uint32_t flags;
+
+	/* log.c */
+	struct db db;
+	sqlite3_stmt *sql[SQL_COUNT];
+	struct disk disk; /* includes the open transaction */
+	uint64_t saved_durable; /* disk.durable, as last written */
+	uint64_t first; /* the index of the oldest entry */
+	uint64_t log_bytes; /* in the commands and results of the log */
+	bool batch; /* a transaction is open, and replies wait for it */
+	struct wbuf result; /* of the last command or request */
+
+	/* rsm.c */
+	struct kit_sock *sock;
+	enum phase phase;
+	bool suspended;
+	struct group_view_id view;
+	struct peer peers[PEERS_MAX]; /* in rank order */
+	unsigned int npeers;
+	unsigned int rank;
+	unsigned int conflicts; /* joins in a row that found the name in use */
+	struct kit_timer rejoin;
+	struct kit_timer tick;
+	bool dirty; /* something besides calls has happened in this batch */
+	unsigned int role; /* rsm_serving() and rsm_senior(), as last reported */
+	char why[WHY_MAX];
+
+	/* recover.c */
+	struct kit_timer patient; /* ends the wait for absent replicas */
+	bool waited; /* that wait has ended */
+	uint64_t nonce; /* from the first VOTE in this view, or 0 */
+	bool decided; /* a term has begun in this view */
+
+	/* ack.c */
+	struct kit_timer lazy;
+	uint64_t acked; /* the index in the last ACK that was sent */
+	uint64_t reported; /* to ops->durable */
+	bool must_ack;
+	bool ack_pending; /* that ACK has not been read back */
+	bool heard_self; /* an ACK was read back since the last tick */
+	unsigned int polled; /* ticks for which ACKs ask for speed */
+	unsigned int eager; /* ticks for which ACKs are not delayed */
+	bool compacting; /* an ENTRY_COMPACT was proposed since the last tick */
+
+	/* calls.c */
+	struct wbuf replies;
+	LIST_HEAD(, poll) polls;
+	size_t poll_bytes;
+
+	/* donate.c and install.c */
+	LIST_HEAD(, donation) donations;
+	struct install *install;
+	uint64_t received;
+};
+
+#define for_each_peer(p, r) \
+	for (p = (r)->peers; p < (r)->peers + (r)->npeers; p++)
+
+static inline int rsm_nomem(struct rsm *r)
+{
+	return kit_fail(r->loop, -ENOMEM, "out of memory");
+}
+
+/* ---- rsm.c ---- */
+
+/* Rejoin or stop, if @err says so. */
+void rsm_check(struct rsm *r, int err);
+/* Unless @err is set, commit, reply and acknowledge. This ends every event. */
+void rsm_settle(struct rsm *r, int err);
+/* Multicast @msg in safe order, and free it. */
+int rsm_multicast(struct rsm *r, struct wbuf *msg);
+/* Ask all replicas to log an entry. */
+int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,
+		size_t len);
+
+/* ---- roster.c; these functions describe no errors ---- */
+
+bool roster_valid_name(const char *name, size_t len);
+/* Return false unless @text has up to GSOCK_REPLICAS_MAX valid, different names. */
+bool roster_parse(struct roster *roster, const char *text);
+/* Return the position of @name, or -1. */
+int roster_find(const struct roster *roster, const char *name);
+/* Return the oldest member of the view that has @name, or NULL. */
+const struct peer *roster_peer(const struct rsm *r, const char *name);
+/* Return whether a majority of @roster is in the view, and with @live, is serving. */
+bool roster_majority(const struct rsm *r, const struct roster *roster,
+		     bool live);
+
+static inline bool peer_live(const struct peer *p)
+{
+	return p && p->serving && p->silent < SILENT_TICKS;
+}
+
+/* ---- log.c ---- */
+
+void disk_put(struct wbuf *b, const struct disk *disk);
+void disk_get(struct rbuf *b, struct disk *disk);
+/* Return whether the log of @a is more recent than that of @b. */
+bool disk_newer(const struct disk *a, const struct disk *b);
+/* Fail if the founders that the operator has named contradict @disk. */
+int disk_check_founders(struct rsm *r, const struct disk *disk);
+/* Describe @err, the result of a callback of the state machine, if it is negative. */
+int log_callback(struct rsm *r, int err);
+int log_open(struct rsm *r, const char *dir);
+/* Read @r->disk, and have the state machine load its tables, in a transaction. */
+int log_load(struct rsm *r);
+/* Begin and commit the batch. */
+int log_begin(struct rsm *r);
+int log_commit(struct rsm *r);
+/* Write @r->disk, in the open transaction. */
+int log_save(struct rsm *r);
+/* Log and apply @entry in the open transaction, and set @r->result. */
+int log_append(struct rsm *r, const struct entry *entry);
+/* Get the term of the entry at @index, or 0 if the log has none. */
+int log_term(struct rsm *r, uint64_t index, uint64_t *term);
+/* Mark the disk as superseded by a forced store. This always returns an error. */
+int log_fence(struct rsm *r);
+
+/* ---- recover.c ---- */
+
+/* Close the term if it is open, and say hello. */
+int recover_close(struct rsm *r);
+/* React to a new view, or to having received the state. */
+int recover_view(struct rsm *r);
+int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg);
+void recover_timer(struct kit_timer *timer);
+/* Return whether the disks that have said hello suffice for a term. */
+bool recover_possible(const struct rsm *r);
+/* Begin a new store from this disk. */
+int recover_force(struct rsm *r);
+
+/* ---- ack.c ---- */
+
+/* Begin to serve in the term of the disk. */
+void ack_serve(struct rsm *r);
+void ack_receive(struct rsm *r, struct peer *p, struct rbuf msg);
+/* After a commit, advance the durable index, acknowledge and compact. */
+int ack_settle(struct rsm *r);
+int ack_tick(struct rsm *r);
+void ack_timer(struct kit_timer *timer);
+
+/* ---- calls.c ---- */
+
+int calls_receive(struct rsm *r, const struct kit_msg *msg, unsigned int type,
+		  struct rbuf b);
+/* Queue a reply with @r->result, or with a text. */
+void calls_reply(struct rsm *r, const struct request *rq,
+		 enum store_status status, uint64_t index);
+void calls_explain(struct rsm *r, const struct request *rq,
+		   enum store_status status, const char *fmt, ...)
+	__attribute__((format(printf, 4, 5)));
+/* Commit the batch, and then send the queued replies. */
+int calls_flush(struct rsm *r);
+/* Try the held polls again. */
+int calls_poll(struct rsm *r);
+/* Age the held polls by a tick, or with @all, end them. */
+void calls_expire(struct rsm *r, bool all);
+
+/* ---- donate.c and install.c ---- */
+
+/* The types of the values in a row are those of SQLite. A frame has at most this size. */
+#define FRAME_MAX (8 << 20)
+
+/* Return the name of the table with the number @n in a transfer, or NULL. */
+static inline const char *rsm_table(const struct rsm *r, unsigned int n)
+{
+	return n ? r->ops->tables[n - 1] : "log";
+}
+
+int donate_start(struct rsm *r, const uint8_t *hint);
+void donate_stop(struct rsm *r);
+int install_start(struct rsm *r, struct kit_addr donor);
+/* End the transfer, if there is one, and with @undo, restore the former state. */
+int install_stop(struct rsm *r, bool undo);
+void install_tick(struct rsm *r);
+
+/* ---- admin.c ---- */
+
+/* Write what the replica waits for, or "", to @why. */
+void admin_why(const struct rsm *r, char why[WHY_MAX]);
+int admin_request(struct rsm *r, const struct request *rq);
+
+#endif /* STORE_REPLICA_H */
