@@ -1,0 +1,584 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * The workload and the random tests for gsock_replica. The checkers:
+ *
+ * - The history of the calls is linearizable.
+ * - No state contains a write twice, or a write that has failed with "no effect".
+ * - The state has a hash of all its commands. Once an index is acknowledged or reported
+ *   as durable, every such report must have the same hash for it.
+ * - Each change of the roster adds or removes one replica.
+ * - After the faults have ended, calls succeed and all replicas catch up.
+ */
+#include <sqlite3.h>
+#include "replica.h"
+
+#define KEYS 3
+#define WRITES_MAX 16384
+#define INDEX_MAX 65536
+
+struct bed *bed;
+
+/* What the checkers know. */
+static struct {
+	uint32_t writes;
+	bool executed[WRITES_MAX];
+	bool forbidden[WRITES_MAX];
+	uint64_t hash[INDEX_MAX];
+	struct gsock_client *client;
+	struct job *job;
+} * known;
+
+/* ---- replicas ---- */
+
+/**
+ * struct machine - the memory of a replica
+ * @host: the replica
+ * @state: what is saved and loaded
+ * @hash: the hash after each index that was applied since the last load
+ * @result: the last result
+ */
+struct machine {
+	struct host *host;
+	struct {
+		uint64_t hash;
+		uint32_t value[KEYS];
+		uint8_t contains[WRITES_MAX / 8];
+	} state;
+	uint64_t hash[INDEX_MAX];
+	struct wbuf result;
+};
+
+static void fix_hash(uint64_t index, uint64_t hash)
+{
+	SIM_CHECK(index < INDEX_MAX);
+	if (known->hash[index] && known->hash[index] != hash &&
+	    !bed->may_forget)
+		sim_fail("index %lu was durable, and has changed", index);
+	known->hash[index] = hash;
+}
+
+static int reply(struct machine *m, uint32_t value, struct rbuf pad,
+		 const void **result, size_t *result_len)
+{
+	m->result.len = 0;
+	put_num(&m->result, m->state.hash + m->host->lies, 8);
+	put_num(&m->result, value, 4);
+	put_bytes(&m->result, pad.data, pad.len);
+	*result = m->result.data;
+	*result_len = m->result.len;
+	return m->result.failed ? -ENOMEM : 0;
+}
+
+static int apply(void *arg, uint64_t index, const void *data, size_t len,
+		 const void **result, size_t *result_len)
+{
+	struct rbuf b = rbuf_of(data, len);
+	uint32_t id = get_num(&b, 4), key = get_num(&b, 1), old;
+	struct machine *m = arg;
+
+	SIM_CHECK(id < WRITES_MAX && key < KEYS && index < INDEX_MAX);
+	if (m->state.contains[id / 8] & 1 << id % 8 && !bed->may_forget)
+		sim_fail("write %u is executed twice", id);
+	if (known->forbidden[id])
+		sim_fail("write %u was to have no effect", id);
+	known->executed[id] = true;
+	m->state.contains[id / 8] |= 1 << id % 8;
+	m->state.hash = (m->state.hash * 1000003 + id + (index << 32)) | 1;
+	m->hash[index] = m->state.hash;
+	old = m->state.value[key];
+	m->state.value[key] = id;
+	return reply(m, old, b, result, result_len);
+}
+
+static int query(void *arg, const void *data, size_t len, const void **result,
+		 size_t *result_len)
+{
+	struct rbuf b = rbuf_of(data, len);
+	struct machine *m = arg;
+
+	return reply(m, m->state.value[get_num(&b, 1) % KEYS], rbuf_of(NULL, 0),
+		     result, result_len);
+}
+
+static int save(void *arg, FILE *out)
+{
+	struct machine *m = arg;
+
+	return fwrite(&m->state, sizeof(m->state), 1, out) == 1 ? 0 : -EIO;
+}
+
+static int load(void *arg, FILE *in)
+{
+	struct machine *m = arg;
+
+	m->host->loads++;
+	memset(m->hash, 0, sizeof(m->hash));
+	return fread(&m->state, sizeof(m->state), 1, in) == 1 ? 0 : -EIO;
+}
+
+static void durable(void *arg, uint64_t index)
+{
+	struct machine *m = arg;
+
+	SIM_CHECK(index > m->host->durable && index < INDEX_MAX);
+	while (m->host->durable < index)
+		if (m->hash[++m->host->durable])
+			fix_hash(m->host->durable, m->hash[m->host->durable]);
+}
+
+static void note(struct host *h, int error, const char *why)
+{
+	h->error = error;
+	h->serves = !*why;
+	snprintf(h->why, sizeof(h->why), "%s", why);
+	sim_trace("error %d: %s", error, h->serves ? "serves" : why);
+	/* SQLite takes a failed read for a corrupt file. */
+	if (error && error != -EIO && error != -ENOSPC && error != -ENOMEM &&
+	    !(error == -EUCLEAN && h->proc->node->disk_fault) && !bed->may_fail)
+		sim_fail("a replica has stopped: %s", why);
+}
+
+static void changed(void *arg, int error)
+{
+	struct host *h = ((struct machine *)arg)->host;
+
+	note(h, error, gsock_replica_why(h->replica));
+}
+
+static void replica_main(struct sim_proc *p)
+{
+	static const struct gsock_replica_ops ops = { apply, query,   save,
+						      load,  durable, changed };
+	struct machine *m = calloc(1, sizeof(*m));
+	struct host *h = p->arg;
+	int err;
+
+	if (!m)
+		return;
+	m->host = h;
+	h->error = 0;
+	err = gsock_replica_new(p->loop, &h->config, &ops, m, &h->replica);
+	if (err)
+		note(h, err, gsock_loop_error(p->loop));
+	SIM_UNTIL(p->stopping || h->error, SIM_FOREVER);
+	gsock_replica_free(h->replica);
+	free(m->result.data);
+	free(m);
+}
+
+static void replica_died(struct sim_proc *p)
+{
+	struct host *h = p->arg;
+
+	h->serves = false;
+	h->replica = NULL;
+	h->durable = 0;
+}
+
+void host_start(int i)
+{
+	struct host *h = &bed->host[i];
+
+	h->error = 0;
+	*h->why = 0;
+	if (!h->proc)
+		h->proc = sim_spawn(sim_node(i), "replica", replica_main, h);
+	h->proc->on_death = replica_died;
+	sim_start(h->proc);
+}
+
+void host_wipe(int i)
+{
+	sim_kill(bed->host[i].proc);
+	sim_disk_replace(sim_node(i), NULL);
+}
+
+/* ---- clients ---- */
+
+static uint32_t new_write(void)
+{
+	SIM_CHECK(known->writes < WRITES_MAX - 1);
+	return ++known->writes;
+}
+
+uint32_t forbidden_write(void)
+{
+	known->forbidden[new_write()] = true;
+	return known->writes;
+}
+
+void put_command(struct wbuf *b, uint32_t id, int key, size_t pad)
+{
+	put_num(b, id, 4);
+	put_num(b, key, 1);
+	for (; pad >= 8; pad -= 8)
+		put_num(b, pad, 8);
+}
+
+static void record(struct job *job, const struct gsock_result *result)
+{
+	struct rbuf b = rbuf_of(result->data, result->len);
+	uint64_t hash = get_num(&b, 8);
+
+	job->value = get_num(&b, 4);
+	SIM_CHECK(!b.failed && b.len == job->pad / 8 * 8);
+	bed->acked++;
+	if (job->id)
+		fix_hash(result->index, hash);
+	if (job->op < 0)
+		return;
+	if (job->id)
+		sim_op_end(job->op, "c k%d %u %u", job->key, job->value,
+			   job->id);
+	else
+		sim_op_end(job->op, "r k%d %u", job->key, job->value);
+}
+
+static void done(void *arg, const struct gsock_result *result)
+{
+	struct job *job = arg;
+
+	job->error = result->error;
+	job->index = result->index;
+	snprintf(job->text, sizeof(job->text), "%s",
+		 job->error ? gsock_loop_error(sim_self()->loop) : "");
+	sim_trace("call %u: error %d, index %lu %s", job->id, job->error,
+		  job->index, job->text);
+	if (job->error == -EBADMSG && !bed->may_fail)
+		sim_fail("%s", job->text);
+	if (job->name)
+		return;
+	if (!job->error) {
+		record(job, result);
+	} else if (job->error == -ETIMEDOUT) {
+		sim_count("calls with an unknown outcome");
+	} else if (job->error != -EBADMSG && job->error != -EOVERFLOW &&
+		   job->id) {
+		sim_count("calls without effect");
+		SIM_CHECK(!known->executed[job->id]);
+		known->forbidden[job->id] = true;
+		if (job->op >= 0)
+			sim_op_end(job->op, "%s", "");
+	}
+}
+
+static void start(struct gsock_client *client, struct job *job)
+{
+	struct wbuf b = {};
+
+	job->error = 1;
+	job->op = -1;
+	if (job->name) {
+		put_num(&b, job->admin, 1);
+		put_text(&b, job->name);
+	} else if (job->flags) {
+		put_num(&b, job->key, 1);
+	} else {
+		job->id = new_write();
+		put_command(&b, job->id, job->key, job->pad);
+	}
+	if (b.failed || gsock_call_start(client, b.data, b.len, job->flags,
+					 job->timeout_ms, done, job))
+		job->error = -ENOMEM;
+	else if (job->id && !bed->may_forget)
+		job->op = sim_op_begin("w k%d %u", job->key, job->id);
+	else if (job->flags == GSOCK_CALL_READ && !bed->may_forget)
+		job->op = sim_op_begin("%s", "");
+	free(b.data);
+}
+
+static void script_client_main(struct sim_proc *p)
+{
+	SIM_CHECK(!gsock_client_new(p->loop, "s", &known->client));
+	SIM_UNTIL(p->stopping, SIM_FOREVER);
+	gsock_client_free(known->client);
+}
+
+static void start_job(struct sim_proc *p)
+{
+	start(known->client, known->job);
+}
+
+static struct job *submit(struct job job)
+{
+	known->job = sim_alloc(sizeof(job));
+	*known->job = job;
+	SIM_CHECK(sim_call(bed->client, start_job));
+	return known->job;
+}
+
+struct job *start_write(size_t pad, int timeout_ms)
+{
+	return submit((struct job){ .timeout_ms = timeout_ms, .pad = pad });
+}
+
+struct job *start_read(int timeout_ms)
+{
+	return submit((struct job){ .flags = GSOCK_CALL_READ,
+				    .timeout_ms = timeout_ms });
+}
+
+struct job *start_admin(enum store_admin op, const char *name, int timeout_ms)
+{
+	return submit((struct job){ .flags = KIT_CALL_ADMIN,
+				    .timeout_ms = timeout_ms,
+				    .admin = op,
+				    .name = name });
+}
+
+int await(struct job *job)
+{
+	SIM_AWAIT(job->error != 1, 2 * RECOVERY_MS);
+	return job->error;
+}
+
+void writes(int n)
+{
+	while (n--)
+		SIM_CHECK(!await(start_write(0, RECOVERY_MS)));
+}
+
+static struct job random_job(void)
+{
+	struct job job = {
+		.timeout_ms = sim_one_in(8) ? (int)sim_random(3000) : -1,
+		.key = sim_random(KEYS),
+	};
+
+	if (sim_one_in(3))
+		job.flags = sim_one_in(5) ? GSOCK_CALL_STALE : GSOCK_CALL_READ;
+	else if (sim_one_in(30))
+		job.pad = sim_random(20000);
+	return job;
+}
+
+/* Make two calls at a time, and now and then become a new client. */
+static void load_main(struct sim_proc *p)
+{
+	struct gsock_client *client = NULL;
+	struct job a, b;
+
+	while (!p->stopping) {
+		if (!client && gsock_client_new(p->loop, "s", &client))
+			return;
+		a = random_job();
+		b = random_job();
+		start(client, &a);
+		start(client, &b);
+		SIM_UNTIL(p->stopping || (a.error != 1 && b.error != 1),
+			  SIM_FOREVER);
+		if (p->stopping || sim_one_in(10)) {
+			gsock_client_free(client);
+			client = NULL;
+		}
+		SIM_UNTIL(p->stopping, sim_one_in(2) ? 0 : sim_random(600));
+	}
+	gsock_client_free(client);
+}
+
+void bed_load(int n)
+{
+	while (n--)
+		sim_spawn(sim_node(sim_random(sim->nodes)), "client", load_main,
+			  NULL)
+			->restart = true;
+}
+
+static void admin_main(struct sim_proc *p)
+{
+	struct gsock_client *client;
+	struct job job;
+
+	if (gsock_client_new(p->loop, "s", &client))
+		return;
+	while (!p->stopping) {
+		job = (struct job){
+			.flags = KIT_CALL_ADMIN,
+			.timeout_ms = 2000,
+			.admin = sim_random(STORE_FORCE),
+			.name = sim_node(sim_random(bed->hosts))->name,
+		};
+		start(client, &job);
+		SIM_UNTIL(job.error != 1, SIM_FOREVER);
+		if (!job.error && job.admin != STORE_STATUS)
+			sim_count("reconfigurations");
+		SIM_UNTIL(p->stopping, sim_random(500));
+	}
+	gsock_client_free(client);
+}
+
+void bed_reconfigure(void)
+{
+	sim_spawn(sim_node(sim_random(sim->nodes)), "admin", admin_main, NULL)
+		->restart = true;
+}
+
+/* ---- the test bed ---- */
+
+void bed_create(int hosts, int founders)
+{
+	static const char *const lists[] = { "n0", "n0,n1", "n0,n1,n2",
+					     "n0,n1,n2,n3", "n0,n1,n2,n3,n4" };
+	int i;
+
+	bed = sim_alloc(sizeof(*bed));
+	known = sim_alloc(sizeof(*known));
+	bed->hosts = hosts;
+	sim_cluster(hosts + 1);
+	sim_node(hosts)->votes = 0;
+	for (i = 0; i < hosts; i++)
+		bed->host[i].config = (struct gsock_replica_config){
+			"s", "/data", NULL,
+			i < founders ? lists[founders - 1] : NULL
+		};
+	bed->client =
+		sim_spawn(sim_node(hosts), "script", script_client_main, NULL);
+	bed->client->restart = true;
+	bed->client->immune = true;
+}
+
+void bed_start(int hosts, int founders)
+{
+	int i;
+
+	bed_create(hosts, founders);
+	for (i = 0; i < hosts; i++)
+		host_start(i);
+	for (i = 0; i < founders; i++)
+		SIM_AWAIT(bed->host[i].serves, 5000);
+}
+
+/* Return a bit for each name in @roster. */
+static unsigned int roster_bits(const char *roster)
+{
+	unsigned int bits = 0;
+
+	for (; *roster; roster++)
+		if (*roster == 'n')
+			bits |= 1 << (roster[1] - '0');
+	return bits;
+}
+
+static void check_rosters(void)
+{
+	sqlite3 *db = sim_db_inspect(sim_node(0), DB_PATH);
+	unsigned int old = 0, new;
+	int64_t term = 0;
+	sqlite3_stmt *row;
+
+	SIM_CHECK(!sqlite3_prepare_v2(
+		db, "SELECT data, term FROM log WHERE kind = 2", -1, &row,
+		NULL));
+	for (; sqlite3_step(row) == SQLITE_ROW; old = new) {
+		new = roster_bits(sqlite3_column_blob(row, 0));
+		/* A forced store begins a term with a roster of one. */
+		if (term == sqlite3_column_int64(row, 1) &&
+		    __builtin_popcount(old ^ new) > 1)
+			sim_fail("the roster has changed from %x to %x", old,
+				 new);
+		term = sqlite3_column_int64(row, 1);
+	}
+	sqlite3_finalize(row);
+	sqlite3_close(db);
+}
+
+void bed_finish(void)
+{
+	struct job *job;
+	int i;
+
+	sim_recover();
+	for (i = 0; i < bed->hosts; i++) {
+		host_start(i);
+		bed->host[i].proc->restart = true;
+	}
+	SIM_AWAIT(bed->client->alive, 5000);
+	SIM_CHECK(!await(start_read(RECOVERY_MS)));
+	job = start_write(0, RECOVERY_MS);
+	SIM_CHECK(!await(job));
+	for (i = 0; i < bed->hosts; i++)
+		SIM_AWAIT(bed->host[i].durable >= job->index, RECOVERY_MS);
+	check_rosters();
+}
+
+/* ---- random tests ---- */
+
+static bool has_log(struct sim_node *node)
+{
+	sqlite3 *db = sim_db_inspect(node, DB_PATH);
+	sqlite3_stmt *row = NULL;
+	bool has =
+		db &&
+		!sqlite3_prepare_v2(db, "SELECT 1 FROM log", -1, &row, NULL) &&
+		sqlite3_step(row) == SQLITE_ROW;
+
+	sqlite3_finalize(row);
+	sqlite3_close(db);
+	return has;
+}
+
+/* More wipes would be safe too, but the store would rightly wait for ever. */
+static bool may_wipe(struct sim_node *node)
+{
+	int i;
+
+	for (i = 0; i < bed->hosts; i++)
+		if (i != node->index && !has_log(sim_node(i)))
+			return false;
+	return true;
+}
+
+static void chaos(int hosts, int founders, unsigned int faults)
+{
+	int i;
+
+	bed_create(hosts, founders);
+	for (i = 0; i < hosts; i++) {
+		bed->host[i].config.retain = sim_one_in(2) ? 0 :
+							     1 + sim_random(60);
+		host_start(i);
+		bed->host[i].proc->restart = true;
+	}
+	sim->may_wipe = may_wipe;
+	bed_load(3);
+	for (i = 0; i < 2 && hosts > founders; i++)
+		bed_reconfigure();
+	sim_nemesis(faults, 20000);
+	bed_finish();
+}
+
+SIM_RANDOM(replica, chaos)
+{
+	int hosts = sim_one_in(4) ? 5 : 3;
+
+	chaos(hosts, hosts,
+	      SIM_FAULTS | SIM_DISK | SIM_WIPE | SIM_EVICT | SIM_NOMEM);
+}
+
+SIM_RANDOM(replica, reconfiguration)
+{
+	chaos(5, 1 + sim_random(3), SIM_FAULTS | SIM_DISK | SIM_EVICT);
+}
+
+/* Start a replica on a database in which the input has changed bytes. */
+SIM_FUZZER(replica, database)
+{
+	struct rbuf b = rbuf_of(sim->input, sim->input_len);
+	size_t len, offset;
+	uint8_t *file;
+
+	bed_start(1, 1);
+	writes(3);
+	sim_stop(bed->host[0].proc);
+	SIM_AWAIT(!bed->host[0].proc->alive, 1000);
+	file = sim_file(sim_node(0), DB_PATH, &len);
+	/* SQLite fills a page from its end. */
+	while (b.len >= 3) {
+		offset = get_num(&b, 1) * 4096;
+		offset += 4095 - get_num(&b, 1);
+		file[offset % len] = get_num(&b, 1);
+	}
+	bed->may_fail = bed->may_forget = true;
+	host_start(0);
+	await(start_write(0, 500));
+}

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/* The workload for gsock_replica: registers in the memory of each replica. */
+#ifndef KIT_SIM_REPLICA_H
+#define KIT_SIM_REPLICA_H
+
+#include <errno.h>
+#include <gsock/replica.h>
+#include "client/client.h"
+#include "client/protocol.h"
+#include "sim.h"
+
+#define HOSTS_MAX 5
+#define DB_PATH "/data/replica.db"
+/* Long enough for any recovery. */
+#define RECOVERY_MS 60000
+
+/**
+ * struct host - a replica, across its restarts
+ * @proc: its program
+ * @config: its settings, which a script may change before a start
+ * @replica: the replica, while the process runs
+ * @serves: gsock_replica_why() is empty
+ * @error: with which the last process has stopped
+ * @why: gsock_replica_why(), or the text of @error
+ * @durable: the last index that the process has reported as durable
+ * @loads: counts the calls of the load callback
+ * @lies: the results of this replica are wrong
+ */
+struct host {
+	struct sim_proc *proc;
+	struct gsock_replica_config config;
+	struct gsock_replica *replica;
+	bool serves;
+	int error;
+	char why[512];
+	uint64_t durable;
+	int loads;
+	bool lies;
+};
+
+/* A call that a script makes. @error is 1 until the call has ended. */
+struct job {
+	int error;
+	uint64_t index;
+	uint32_t value;
+	char text[512];
+	/* Private to replica.c. */
+	unsigned int flags;
+	int timeout_ms;
+	uint32_t id;
+	int key;
+	int op;
+	size_t pad;
+	enum store_admin admin;
+	const char *name;
+};
+
+/**
+ * struct bed - the test bed
+ * @host: the replicas; each has the node of its index, and that node's name
+ * @hosts: their number
+ * @client: runs the jobs of the script
+ * @acked: counts the acknowledged calls
+ * @may_forget: the script makes the store lose calls, so the checkers are off
+ * @may_fail: a replica may stop with an error that is not one of its disk
+ */
+struct bed {
+	struct host host[HOSTS_MAX];
+	int hosts;
+	struct sim_proc *client;
+	int acked;
+	bool may_forget;
+	bool may_fail;
+};
+
+extern struct bed *bed;
+
+/* Create @hosts replicas, which do not run yet, and one more node for clients. */
+void bed_create(int hosts, int founders);
+/* Likewise, and start the replicas, and wait until the founders serve. */
+void bed_start(int hosts, int founders);
+void host_start(int i);
+/* Kill replica @i, and give it an empty disk. */
+void host_wipe(int i);
+/* Start @n clients that call without end. */
+void bed_load(int n);
+/* Start a process that adds and removes replicas at random. */
+void bed_reconfigure(void);
+/* Undo all faults, wait until all replicas are up to date, and check the logs. */
+void bed_finish(void);
+
+/* Start a write, with a command and a result of @pad more bytes. */
+struct job *start_write(size_t pad, int timeout_ms);
+struct job *start_read(int timeout_ms);
+struct job *start_admin(enum store_admin op, const char *name, int timeout_ms);
+/* Wait for @job, and return its error. */
+int await(struct job *job);
+/* Write @n times, and expect success. */
+void writes(int n);
+/* Encode the command of the write with the number @id. */
+void put_command(struct wbuf *b, uint32_t id, int key, size_t pad);
+/* Return the number of a new write that must never be executed. */
+uint32_t forbidden_write(void);
+
+#endif /* KIT_SIM_REPLICA_H */

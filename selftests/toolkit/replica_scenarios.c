@@ -1,0 +1,515 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Scripted failures of gsock_replica. The checkers of replica.c apply to all. */
+#include "replica.h"
+#include "replica/replica.h"
+
+#define H(i) (&bed->host[i])
+#define P(i) (bed->host[i].proc)
+
+/* Return the internals of a running replica. They are first in struct gsock_replica. */
+static struct rsm *rsm_of(int i)
+{
+	return H(i)->replica ? *(struct rsm **)H(i)->replica : NULL;
+}
+
+/* The store must refuse a read for a long time, and give @reason. */
+static void expect_wait(const char *reason)
+{
+	struct job *job = start_read(10000);
+
+	SIM_CHECK(await(job) == -ECONNREFUSED);
+	if (!strstr(job->text, reason))
+		sim_fail("the reason is '%s'", job->text);
+}
+
+static void kill_all(void)
+{
+	int i;
+
+	for (i = 0; i < bed->hosts; i++)
+		sim_kill(P(i));
+}
+
+/* Make replica 2 miss some writes, and stop all. */
+static void leave_old_disk(void)
+{
+	bed_start(3, 3);
+	writes(3);
+	sim_kill(P(2));
+	writes(3);
+	kill_all();
+}
+
+/* ---- R1 and R2 ---- */
+
+SIM_SCENARIO(replica, power_fails_at_the_reply)
+{
+	int i;
+
+	bed_start(3, 3);
+	for (i = 0; i < 3; i++)
+		sim_node(i)->sync_us = 50000;
+	writes(3);
+	for (i = 0; i < 3; i++)
+		sim_crash(sim_node(i));
+	bed_finish();
+}
+
+static void send_forgeries(struct sim_proc *p)
+{
+	static const struct kit_sock_ops ops = {};
+	const struct kit_sock_config config = { "store:s", .client = true };
+	struct kit_dest dest = { .order = GROUP_ORDER_TOTAL, .query.id = 1 };
+	struct kit_sock *sock;
+	struct wbuf b = {};
+	int i;
+
+	SIM_CHECK(!kit_open(p->loop, &config, &ops, NULL, &sock));
+	put_num(&b, STORE_WRITE, 1);
+	for (i = 0; i < 33; i++)
+		put_num(&b, 0, 1);
+	put_command(&b, forbidden_write(), 0, 0);
+	SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
+	/* A hello from a forced store would fence the disks. */
+	b.len = 0;
+	put_num(&b, STORE_VOTE, 1);
+	for (i = 0; i < 4; i++)
+		put_num(&b, 0, 8);
+	disk_put(&b, &(struct disk){ .id = 1, .parent = *(uint64_t *)p->arg });
+	dest = (struct kit_dest){ .order = GROUP_ORDER_SAFE };
+	SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
+	sim_run(1000);
+	kit_close(sock);
+	free(b.data);
+}
+
+/* A client sends a write in another order than safe, and poses as a replica. */
+SIM_SCENARIO(replica, forged_messages)
+{
+	struct sim_proc *forger;
+
+	bed_start(3, 3);
+	forger = sim_spawn(sim_node(3), "forger", send_forgeries,
+			   &rsm_of(0)->disk.id);
+	SIM_AWAIT(!forger->alive, 5000);
+	bed_finish();
+}
+
+SIM_SCENARIO(replica, one_disk_is_no_majority)
+{
+	struct job *job;
+
+	bed_start(3, 3);
+	sim_pause(P(1));
+	sim_pause(P(2));
+	job = start_write(0, 1000);
+	sim_run(500);
+	/* R9 */
+	SIM_CHECK(H(0)->durable <= 1);
+	SIM_CHECK(await(job) == -ETIMEDOUT);
+	kill_all();
+	host_start(1);
+	host_start(2);
+	writes(2);
+	/* Replica 0 has applied a write that the store lacks. */
+	bed_finish();
+}
+
+/* The write that never becomes durable must leave the memory of a running process. */
+SIM_SCENARIO(replica, memory_is_rolled_back)
+{
+	struct job *job;
+
+	bed_start(3, 3);
+	sim_pause(P(1));
+	sim_pause(P(2));
+	job = start_write(0, 500);
+	SIM_CHECK(await(job) == -ETIMEDOUT);
+	sim_cut(sim_node(0));
+	sim_kill(P(1));
+	sim_kill(P(2));
+	host_start(1);
+	host_start(2);
+	writes(2);
+	sim_fail_xfer();
+	sim_heal(sim_node(0));
+	SIM_AWAIT(H(0)->loads && H(0)->serves, RECOVERY_MS);
+	sim_kill(P(1));
+	writes(2);
+	SIM_CHECK(P(0)->starts == 1);
+	bed_finish();
+}
+
+/* ---- R3 to R6 ---- */
+
+SIM_SCENARIO(replica, old_disk_first)
+{
+	leave_old_disk();
+	host_start(2);
+	expect_wait("n0 is absent; n1 is absent; 1 of 3");
+	host_start(sim->seed % 2);
+	SIM_CHECK(!await(start_read(5000)));
+	bed_finish();
+}
+
+SIM_SCENARIO(replica, old_and_empty_disk_wait)
+{
+	leave_old_disk();
+	host_wipe(1);
+	host_start(2);
+	host_start(1);
+	expect_wait("n0 is absent; n1 is empty; 1 of 3");
+	bed_finish();
+}
+
+SIM_SCENARIO(replica, two_wiped_disks_wait)
+{
+	bed_start(3, 3);
+	writes(3);
+	if (sim->seed % 2)
+		sim_kill(P(0));
+	host_wipe(1);
+	host_wipe(2);
+	host_start(1);
+	host_start(2);
+	expect_wait("n1 is empty; n2 is empty");
+	host_start(0);
+	expect_wait("gsock store force s n0");
+	SIM_CHECK(!await(start_admin(STORE_FORCE, "n0", 5000)));
+	SIM_CHECK(!await(start_admin(STORE_ADD, "n1", 5000)));
+	bed_finish();
+}
+
+SIM_SCENARIO(replica, founders_must_agree)
+{
+	bed_create(3, 3);
+	host_start(0);
+	host_start(1);
+	expect_wait("n2 is absent");
+	H(2)->config.replicas = "n1,n2";
+	host_start(2);
+	expect_wait("give all the same list");
+	sim_kill(P(2));
+	H(2)->config.replicas = "n2,n0,n1";
+	bed_finish();
+}
+
+/* A replica fails or hangs at one of the steps of a recovery, and never returns. */
+static void fail_in_recovery(bool founding)
+{
+	int victim = sim_random(3), i;
+
+	if (founding)
+		bed_create(3, 3);
+	else
+		leave_old_disk();
+	for (i = 0; i < 3; i++)
+		host_start(i);
+	sim_break(P(victim), SIM_AT_SEND | SIM_AT_SYNC | SIM_AT_XFER,
+		  1 + sim_random(founding ? 12 : 8));
+	SIM_AWAIT(P(victim)->paused, RECOVERY_MS);
+	if (sim_one_in(2))
+		sim_crash(sim_node(victim));
+	if (!founding)
+		writes(2);
+	bed_finish();
+}
+
+SIM_SCENARIO(replica, hangs_in_recovery)
+{
+	fail_in_recovery(false);
+}
+
+SIM_SCENARIO(replica, hangs_in_founding)
+{
+	fail_in_recovery(true);
+}
+
+/* Replica 0 begins a term alone. The next term must be higher, though it never knew. */
+SIM_SCENARIO(replica, promise_outlives_process)
+{
+	bed_start(3, 3);
+	kill_all();
+	host_start(0);
+	host_start(1);
+	SIM_AWAIT(rsm_of(1) && rsm_of(1)->disk.promised >> 32 == 2, 5000);
+	sim_break(P(1), SIM_AT_RECV, 1);
+	SIM_AWAIT(rsm_serving(rsm_of(0)), 5000);
+	sim_run(100);
+	kill_all();
+	host_start(1);
+	host_start(2);
+	writes(2);
+	kill_all();
+	host_start(0);
+	host_start(2);
+	SIM_CHECK(!await(start_read(RECOVERY_MS)));
+	bed_finish();
+}
+
+/* A disk that has promised a higher term than the store's has that term closed. */
+SIM_SCENARIO(replica, higher_promise_closes_term)
+{
+	uint64_t term;
+
+	bed_start(3, 3);
+	writes(1);
+	term = rsm_of(2)->disk.term;
+	/* Such a promise comes from a view that the others have not been in. */
+	rsm_of(2)->disk.promised = term + (5ULL << 32);
+	sim_evict(P(2));
+	SIM_AWAIT(rsm_of(0)->disk.term > term + (5ULL << 32), RECOVERY_MS);
+	bed_finish();
+}
+
+SIM_SCENARIO(replica, hung_donor)
+{
+	bed_start(3, 3);
+	writes(3);
+	sim_pause(P(0));
+	sim_kill(P(1));
+	sim_kill(P(2));
+	host_start(1);
+	host_start(2);
+	writes(3);
+	bed_finish();
+}
+
+SIM_SCENARIO(replica, hung_replica_under_load)
+{
+	int victim = sim->seed % 3, i;
+
+	bed_start(3, 3);
+	sim->rcvbuf = 100000;
+	sim_pause(P(victim));
+	for (i = 0; i < 20; i++)
+		SIM_CHECK(!await(start_write(20000, 5000)));
+	bed_finish();
+	SIM_CHECK(P(victim)->starts == 1);
+}
+
+SIM_SCENARIO(replica, foreign_disk)
+{
+	struct sim_disk *foreign;
+	int i;
+
+	bed_start(3, 3);
+	bed->may_fail = bed->may_forget = true;
+	writes(5);
+	kill_all();
+	foreign = sim_disk_copy(sim_node(2));
+	for (i = 0; i < 3; i++)
+		host_wipe(i);
+	for (i = 0; i < 3; i++)
+		host_start(i);
+	writes(1);
+	kill_all();
+	sim_disk_replace(sim_node(2), foreign);
+	host_start(0);
+	host_start(2);
+	expect_wait("is foreign");
+	host_start(1);
+	SIM_AWAIT(H(2)->error == -EMEDIUMTYPE, RECOVERY_MS);
+	host_wipe(2);
+	bed_finish();
+}
+
+/* Replica 1 is restored from a copy, and replica 2 is out of date. */
+static void restore_copy(uint32_t flags)
+{
+	struct sim_disk *copy;
+	int i;
+
+	bed_start(3, 3);
+	writes(2);
+	copy = sim_disk_copy(sim_node(1));
+	sim_kill(P(2));
+	writes(3);
+	sim_run(2500);
+	kill_all();
+	sim_disk_replace(sim_node(1), copy);
+	for (i = 0; i < 3; i++)
+		H(i)->config.flags = flags;
+	host_start(1);
+	host_start(2);
+}
+
+SIM_SCENARIO(replica, restored_copy_waits_for_all)
+{
+	restore_copy(GSOCK_REPLICA_WAIT_ALL);
+	expect_wait("wait for all");
+	bed_finish();
+}
+
+/* The majority has forgotten. The only disk that remembers must not be overwritten. */
+SIM_SCENARIO(replica, restored_copy_is_detected)
+{
+	restore_copy(0);
+	bed->may_fail = bed->may_forget = true;
+	writes(sim->seed % 2 ? 1 : 6);
+	host_start(0);
+	SIM_AWAIT(H(0)->error == -ESTALE, RECOVERY_MS);
+	kill_all();
+	host_start(0);
+	expect_wait("force s n0");
+	SIM_CHECK(!await(start_admin(STORE_FORCE, "n0", 5000)));
+	SIM_CHECK(!await(start_read(5000)) && rsm_of(0)->disk.index > 6);
+}
+
+/* ---- R7 ---- */
+
+/* The client's node is cut off after its write was executed, for @more other writes. */
+static struct job *lose_reply(int more)
+{
+	struct job *job;
+	uint64_t index;
+	int i;
+
+	bed_create(3, 3);
+	for (i = 0; i < 3; i++) {
+		H(i)->config.retain = 50;
+		sim_node(i)->sync_us = 50000;
+		host_start(i);
+	}
+	writes(1);
+	index = rsm_index(rsm_of(0));
+	job = start_write(0, -1);
+	SIM_AWAIT(rsm_index(rsm_of(0)) > index, 5000);
+	sim_cut(sim_node(3));
+	sim_run(3000);
+	if (more)
+		bed_load(6);
+	SIM_AWAIT(rsm_index(rsm_of(0)) > index + more, 10 * RECOVERY_MS);
+	sim_heal(sim_node(3));
+	return job;
+}
+
+SIM_SCENARIO(replica, lost_reply)
+{
+	SIM_CHECK(!await(lose_reply(0)));
+	bed_finish();
+}
+
+SIM_SCENARIO(replica, lost_reply_expires)
+{
+	struct job *job = lose_reply(100);
+
+	SIM_CHECK(await(job) == -ETIMEDOUT && strstr(job->text, "moved on"));
+	bed_finish();
+}
+
+SIM_SCENARIO(replica, results_differ)
+{
+	bed_start(2, 2);
+	bed->may_fail = H(1)->lies = true;
+	SIM_CHECK(await(start_write(0, 5000)) == -EBADMSG);
+}
+
+/* Five large replies to each of several calls exceed the client's receive buffer. */
+SIM_SCENARIO(replica, large_results)
+{
+	struct job *job[3];
+	int i;
+
+	bed_start(5, 5);
+	for (i = 0; i < 3; i++)
+		job[i] = start_write(GSOCK_CALL_MAX - 16, RECOVERY_MS);
+	bed->client->step_us = 100000;
+	for (i = 0; i < 3; i++)
+		SIM_CHECK(!await(job[i]));
+	SIM_CHECK(await(start_write(GSOCK_CALL_MAX - 8, 5000)) == -EOVERFLOW);
+}
+
+/* ---- R8 ---- */
+
+SIM_SCENARIO(replica, concurrent_changes)
+{
+	struct job *a, *b;
+
+	bed_start(5, 3);
+	sim_run(2000);
+	a = start_admin(STORE_ADD, "n3", 5000);
+	b = start_admin(STORE_REMOVE, "n0", 5000);
+	SIM_CHECK(!await(a) && !await(b));
+	SIM_CHECK(!strcmp(rsm_of(1)->disk.roster.text, "n1,n2,n3"));
+	bed_finish();
+}
+
+/* A change that only one disk has must not be followed by another. */
+SIM_SCENARIO(replica, change_waits_for_last)
+{
+	bed_start(5, 3);
+	sim_run(2000);
+	sim_pause(P(1));
+	sim_pause(P(2));
+	SIM_CHECK(await(start_admin(STORE_REMOVE, "n2", 300)) == -ETIMEDOUT);
+	SIM_CHECK(await(start_admin(STORE_REMOVE, "n1", 300)) == -ETIMEDOUT);
+	bed_finish();
+}
+
+SIM_SCENARIO(replica, invalid_changes)
+{
+	bed_start(3, 3);
+	SIM_CHECK(await(start_admin(STORE_FORCE, "n0", 5000)) == -EINVAL);
+	SIM_CHECK(await(start_admin(STORE_REMOVE, "n7", 5000)) == -EINVAL);
+	SIM_CHECK(await(start_admin(STORE_ADD, "n7", 500)) != 0);
+}
+
+SIM_SCENARIO(replica, force_fences)
+{
+	leave_old_disk();
+	bed->may_fail = bed->may_forget = true;
+	host_start(2);
+	expect_wait("force s n2");
+	SIM_CHECK(!await(start_admin(STORE_FORCE, "n2", 5000)));
+	writes(1);
+	/* The former store runs while the forced one is down, until the two meet. */
+	if (sim->seed % 2)
+		sim_kill(P(2));
+	host_start(0);
+	host_start(1);
+	sim_run(3000);
+	host_start(2);
+	SIM_AWAIT(H(0)->error == -ESTALE && H(1)->error == -ESTALE,
+		  RECOVERY_MS);
+	writes(1);
+	kill_all();
+	host_start(0);
+	host_start(1);
+	expect_wait("no replica is running");
+}
+
+SIM_SCENARIO(replica, failing_disk)
+{
+	enum sim_disk_fault fault = SIM_DISK_FULL + sim->seed % 3;
+
+	bed_start(3, 3);
+	sim_node(0)->disk_fault = fault;
+	writes(3);
+	SIM_AWAIT(!P(0)->alive, 1000);
+	SIM_CHECK(H(0)->error == (fault == SIM_DISK_FULL ? -ENOSPC : -EIO));
+	SIM_CHECK(strstr(H(0)->why, DB_PATH));
+	bed_finish();
+}
+
+/* ---- transfers ---- */
+
+SIM_SCENARIO(replica, restart_gets_only_the_missing)
+{
+	int i;
+
+	bed_start(3, 3);
+	for (i = 0; i < 4; i++)
+		SIM_CHECK(!await(start_write(250000, 5000)));
+	sim_run(100);
+	sim_kill(P(2));
+	writes(100);
+	host_start(2);
+	SIM_AWAIT(H(2)->serves, 5000);
+	SIM_CHECK(rsm_received(rsm_of(2)) < 10000);
+	/* After an outage, equal disks need no transfer. */
+	kill_all();
+	bed_finish();
+	for (i = 0; i < 3; i++)
+		SIM_CHECK(!rsm_received(rsm_of(i)));
+}
