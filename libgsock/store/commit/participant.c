@@ -210,10 +210,11 @@ static void tell(struct gsock_commit *c, const struct kit_dest *dest,
 	m.peer->disk = c->disk.id;
 	strcpy(s->name, c->disk.name);
 	s->id = id;
+	err = commit_disk_get(&c->disk, s);
+	if (err)
+		return stop(c, err);
 	if (refusal && !dest->reply.reason)
 		s->state = GSOCK_COMMIT_ABORTED;
-	else if ((err = commit_disk_get(&c->disk, s)))
-		return stop(c, err);
 	if (id == c->txn.id && in_doubt(c)) {
 		s->blocked = !coordinator(c);
 		names(c, s->text, "waits for ", awaited(c));
@@ -429,12 +430,9 @@ static const char *force(struct gsock_commit *c, const struct kit_msg *msg,
 	if (!lists_view(c, m))
 		return "a participant has just started or stopped; try again";
 	for (p = m->peer; p < m->peer + m->count; p++) {
-		learn(c, p);
 		present |= with_disk(&c->txn, p->disk);
 		blocked |= p->status.blocked ? with_disk(&c->txn, p->disk) : 0;
 	}
-	if (!in_doubt(c))
-		return NULL;
 	if (present != blocked || !(needed(c) & ~present))
 		return "the transaction is not blocked";
 	decide(c, m->type == GSOCK_COMMIT_FORCE_COMMIT, "forced");
