@@ -1,0 +1,789 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Atomic commit in the simulator. Three participants and the clients run on five nodes,
+ * so that any two can fail without a loss of the quorum. The checks:
+ *
+ * agreement	all hooks, messages and results of a transaction have one outcome
+ * validity	a commit includes all participants, and all have voted yes
+ * nonblocking	with three phases, participants that have not failed decide
+ * termination	once all are back, each prepare has been followed by commit or abort
+ */
+#include <errno.h>
+#include <sqlite3.h>
+#include <stdio.h>
+#include "commit/disk.h"
+#include "sim.h"
+
+#define N 3
+#define ALL 7
+#define CLIENT N
+#define TXNS_MAX 4096
+#define TIMEOUT_MS 3000
+#define POINTS (SIM_AT_SEND | SIM_AT_RECV | SIM_AT_SYNC | SIM_AT_SYNCED)
+#define FAST_MS 50
+
+enum outcome { OPEN, COMMIT, ABORT };
+enum fault { KILL, POWER, CUT, FAULTS };
+enum behavior { YES, NO, HANG, FAIL_LATER };
+
+/* What the checkers know about a transaction. The sets have a bit for each node. */
+struct txn {
+	uint64_t id;
+	enum outcome outcome;
+	unsigned int prepared, voted, decided, finished;
+};
+
+struct participant {
+	struct sim_proc *proc;
+	struct gsock_commit *commit;
+	struct kit_timer timer;
+	enum behavior behavior;
+	struct txn *txn;
+	int hook;
+};
+
+struct client {
+	struct sim_proc *proc;
+	int op;
+	uint64_t id;
+	int timeout_ms;
+	bool ended;
+	struct gsock_commit_result result;
+	char error[512];
+};
+
+static struct {
+	struct participant part[N];
+	struct txn txn[TXNS_MAX];
+	struct txn *last;
+	struct client *client;
+	const char *list;
+	bool random;
+	unsigned int wiped;
+} * w;
+
+static const char payload[] = "the new configuration";
+
+static struct txn *txn_of(uint64_t id)
+{
+	struct txn *t = w->last;
+
+	while (t > w->txn && t->id != id)
+		t--;
+	if (t == w->txn) {
+		t = ++w->last;
+		SIM_CHECK(t < w->txn + TXNS_MAX);
+		t->id = id;
+	}
+	return t;
+}
+
+static void observe(struct txn *t, bool commit)
+{
+	if (t->outcome == (commit ? ABORT : COMMIT))
+		sim_fail("agreement: %llx has two outcomes", (long long)t->id);
+	if (commit && t->voted != (w->list ? ALL : t->prepared))
+		sim_fail("validity: %llx commits with the votes %x",
+			 (long long)t->id, t->voted);
+	t->outcome = commit ? COMMIT : ABORT;
+}
+
+static void on_send(struct sim_proc *p, const struct kit_dest *dest,
+		    const void *data, size_t len)
+{
+	struct commit_msg m;
+
+	if (p->node->index >= N || !commit_decode(&m, data, len))
+		return;
+	sim_trace("status of %llx: %u, '%s'", (long long)m.peer->status.id,
+		  m.peer->status.state, m.peer->status.text);
+	if (commit_is_decided(m.peer->status.state))
+		observe(txn_of(m.peer->status.id),
+			commit_is_committed(m.peer->status.state));
+}
+
+/* ---- participants ---- */
+
+static void hook_ends(struct kit_timer *timer)
+{
+	struct participant *p = container_of(timer, struct participant, timer);
+	unsigned int self = 1 << p->proc->node->index;
+	bool prepare = p->hook == GSOCK_COMMIT_PREPARING;
+	bool fails = prepare ? p->behavior == NO || p->behavior == HANG :
+			       p->behavior == FAIL_LATER;
+
+	fails |= w->random && sim_one_in(12);
+	if (!fails)
+		*(prepare ? &p->txn->voted : &p->txn->finished) |= self;
+	p->hook = 0;
+	gsock_commit_done(p->commit, fails ? "no\033space" : NULL);
+}
+
+static void hook(void *arg, int state, uint64_t id, const void *data,
+		 size_t len)
+{
+	struct participant *p = arg;
+	unsigned int self = 1 << p->proc->node->index;
+	struct txn *t = txn_of(id);
+
+	sim_trace("hook %d of %llx", state, (long long)id);
+	SIM_CHECK(!p->hook);
+	SIM_CHECK(len == sizeof(payload) && !memcmp(data, payload, len));
+	if (state == GSOCK_COMMIT_PREPARING) {
+		/* No transaction is prepared twice, or before the last has finished. */
+		SIM_CHECK(!(t->prepared & self));
+		SIM_CHECK(!p->txn || p->txn->finished & self);
+		t->prepared |= self;
+	} else {
+		observe(t, state == GSOCK_COMMIT_COMMITTING);
+		t->decided |= self;
+	}
+	p->txn = t;
+	p->hook = state;
+	if (state == GSOCK_COMMIT_PREPARING && p->behavior == HANG)
+		return;
+	if (sim_one_in(2))
+		hook_ends(&p->timer);
+	else
+		kit_timer_start(p->proc->loop, &p->timer,
+				sim_random(w->random ? 200 : 3));
+}
+
+static void cancel(void *arg)
+{
+	struct participant *p = arg;
+
+	if (p->behavior == HANG)
+		hook_ends(&p->timer);
+}
+
+static void serve(struct sim_proc *proc)
+{
+	struct participant *p = proc->arg;
+	struct gsock_commit_config config = {
+		"g",	    "/d", proc->node->name, w->list,
+		TIMEOUT_MS, hook, cancel,	    p,
+	};
+
+	p->hook = 0;
+	p->timer = (struct kit_timer){ .fn = hook_ends };
+	if (!gsock_commit_serve(&p->commit, proc->loop, &config)) {
+		SIM_UNTIL(proc->stopping || gsock_commit_error(p->commit),
+			  SIM_FOREVER);
+		kit_timer_stop(proc->loop, &p->timer);
+		gsock_commit_free(p->commit);
+	}
+	sim_trace("ends: %s", gsock_loop_error(proc->loop));
+}
+
+/* ---- clients ---- */
+
+static void request(struct sim_proc *proc)
+{
+	const struct gsock_commit_result *r;
+	struct gsock_commit_request *req;
+	struct client *c = proc->arg;
+	bool run = c->op == GSOCK_COMMIT_RUN ||
+		   c->op == GSOCK_COMMIT_RUN_TWO_PHASE;
+
+	c->result.error = gsock_commit_start(&req, proc->loop, "g", c->op,
+					     c->id, payload, sizeof(payload),
+					     c->timeout_ms);
+	if (!c->result.error) {
+		SIM_AWAIT((r = gsock_commit_result(req)), SIM_FOREVER);
+		c->result = *r;
+		gsock_commit_request_free(req);
+		if (run && c->result.error != -EINPROGRESS)
+			observe(txn_of(c->result.id), !c->result.error);
+	}
+	snprintf(c->error, sizeof(c->error), "%s",
+		 gsock_loop_error(proc->loop));
+	sim_trace("result %d %s", c->result.error, c->error);
+	c->ended = true;
+}
+
+static struct client *new_client(void (*main)(struct sim_proc *p), int node)
+{
+	struct client *c = sim_alloc(sizeof(*c));
+
+	c->timeout_ms = 8000;
+	c->proc = sim_spawn(sim_node(node), "client", main, c);
+	return c;
+}
+
+static void start(int op, uint64_t id)
+{
+	struct client *c = w->client;
+
+	if (c->proc->alive)
+		sim_kill(c->proc);
+	c->op = op;
+	c->id = id;
+	c->ended = false;
+	sim_start(c->proc);
+}
+
+static int call(int op, uint64_t id)
+{
+	start(op, id);
+	SIM_AWAIT(w->client->ended, 20000);
+	return w->client->result.error;
+}
+
+#define EXPECT(op, id, err, text)                                \
+	do {                                                     \
+		SIM_CHECK(call(GSOCK_COMMIT_##op, id) == (err)); \
+		SIM_CHECK(strstr(w->client->error, text));       \
+	} while (0)
+
+/* ---- scripts ---- */
+
+static struct sim_proc *role(int i)
+{
+	return i == CLIENT ? w->client->proc : w->part[i].proc;
+}
+
+static bool all_idle(void)
+{
+	const struct gsock_commit_result *r = &w->client->result;
+	int i;
+
+	if (call(GSOCK_COMMIT_SHOW, 0) || r->count != N)
+		return false;
+	for (i = 0; i < N; i++)
+		if (!commit_is_idle(r->status[i].state))
+			return false;
+	return true;
+}
+
+static void wipe(int i)
+{
+	sim_crash(sim_node(i));
+	sim_disk_replace(sim_node(i), NULL);
+	w->part[i].txn = NULL;
+	w->wiped |= 1 << i;
+}
+
+static void revive(unsigned int set)
+{
+	int i;
+
+	for (i = 0; i < N; i++) {
+		if (!(set & 1 << i))
+			continue;
+		if (!sim_node(i)->up)
+			sim_boot(sim_node(i));
+		if (sim_node(i)->cut)
+			sim_heal(sim_node(i));
+		sim_start(role(i));
+	}
+}
+
+/* Bring everything back, and check termination. After a wipe, an operator may help. */
+static void settle(void)
+{
+	const struct gsock_commit_status *s;
+	struct txn *t;
+	int tries;
+
+	sim_recover();
+	for (tries = 0; revive(ALL), !all_idle(); tries++) {
+		if (tries == 40)
+			sim_fail("termination: the participants stay busy");
+		s = &w->client->result.status[tries % N];
+		if (w->wiped && tries > 10 && s->blocked)
+			call(txn_of(s->id)->outcome == COMMIT ?
+				     GSOCK_COMMIT_FORCE_COMMIT :
+				     GSOCK_COMMIT_FORCE_ABORT,
+			     s->id);
+		sim_run(20 * tries * tries / 4 + 5);
+	}
+	for (t = w->txn + 1; t <= w->last; t++)
+		if (t->prepared & ~t->finished & ~w->wiped)
+			sim_fail("termination: %llx", (long long)t->id);
+}
+
+static void setup(const char *list)
+{
+	int i;
+
+	w = sim_alloc(sizeof(*w));
+	w->last = w->txn;
+	w->list = list;
+	sim_cluster(N + 2);
+	sim->on_send = on_send;
+	w->client = new_client(request, CLIENT);
+	for (i = 0; i < N; i++)
+		w->part[i].proc =
+			sim_spawn(sim_node(i), "serve", serve, &w->part[i]);
+	settle();
+}
+
+#define LIST "n0,n1,n2"
+
+static void inject(struct sim_proc *p, enum fault fault)
+{
+	if (fault == KILL) {
+		sim_kill(p);
+	} else if (fault == POWER) {
+		sim_crash(p->node);
+	} else {
+		sim_cut(p->node);
+		sim_resume(p);
+	}
+}
+
+/* Let @p run for @step steps of a transaction. Return false if it has fewer. */
+static bool reach(struct sim_proc *p, int step)
+{
+	sim_break(p, POINTS, step);
+	SIM_UNTIL(p->paused || w->client->ended, 2 * SIM_DETECT_MS);
+	sim_break(p, 0, 0);
+	return p->paused;
+}
+
+/* Check that the participants outside @failed decide what they have prepared. */
+static void check_survivors(unsigned int failed, int op)
+{
+	unsigned int rest = ALL & ~failed;
+
+	if (op == GSOCK_COMMIT_RUN_TWO_PHASE && failed & 1) {
+		sim_run(2 * SIM_DETECT_MS);
+		if (w->last->prepared & ~w->last->decided & rest)
+			sim_count("blocked with two phases");
+		return;
+	}
+	sim_run(FAST_MS);
+	if (!SIM_UNTIL(!(w->last->prepared & ~w->last->decided & rest),
+		       TIMEOUT_MS - 2 * FAST_MS))
+		sim_fail("nonblocking: the survivors of %x have not decided",
+			 failed);
+}
+
+static void count_outcome(void)
+{
+	sim_count(w->last->outcome == COMMIT ? "committed" : "aborted");
+}
+
+/* Each role fails at each step. The seed selects the protocol and the fault. */
+SIM_SCENARIO(commit, single)
+{
+	int op = GSOCK_COMMIT_RUN + sim->seed % 2, victim, step;
+	bool more;
+
+	setup(LIST);
+	for (victim = 0; victim <= CLIENT; victim++) {
+		for (step = 1, more = true; more && step < 60; step++) {
+			start(op, 0);
+			more = reach(role(victim), step);
+			if (more)
+				inject(role(victim), sim->seed / 2 % FAULTS);
+			check_survivors(1 << victim, op);
+			settle();
+			count_outcome();
+		}
+	}
+}
+
+/* Two roles fail, one after the other; or one fails and then the power of all. */
+SIM_RANDOM(commit, pairs)
+{
+	int op, first, second, round, i;
+
+	setup(LIST);
+	for (round = 0; round < 8; round++) {
+		op = GSOCK_COMMIT_RUN + sim_one_in(3);
+		first = sim_one_in(2) ? 0 : sim_random(N + 1);
+		second = (first + 1 + sim_random(N) * sim_random(2)) % (N + 1);
+		start(op, 0);
+		if (reach(role(first), 1 + sim_random(30)))
+			inject(role(first), sim_random(FAULTS));
+		/* The first may be back while the others are still at work. */
+		if (sim_one_in(2))
+			revive(1 << first);
+		if (role(second)->alive &&
+		    reach(role(second), 1 + sim_random(12)))
+			inject(role(second), sim_random(FAULTS));
+		if (sim_one_in(3)) {
+			for (i = 0; i < sim->nodes; i++)
+				if (sim_node(i)->up)
+					sim_crash(sim_node(i));
+			sim_boot(sim_node(N));
+			sim_boot(sim_node(N + 1));
+			revive(sim_random(ALL));
+			sim_run(3 * SIM_DETECT_MS);
+			sim_count("blackout");
+		} else {
+			check_survivors(1 << first | 1 << second, op);
+		}
+		settle();
+		count_outcome();
+	}
+}
+
+static void keep_running(struct sim_proc *p)
+{
+	struct client *c = p->arg;
+
+	while (w->random && !p->stopping) {
+		c->op = GSOCK_COMMIT_RUN + sim_one_in(3);
+		request(p);
+		sim_count(!c->result.error ? "committed" : "not committed");
+		sim_run(sim_random(1000));
+	}
+}
+
+static bool may_wipe(struct sim_node *node)
+{
+	if (node->index < N) {
+		w->part[node->index].txn = NULL;
+		w->wiped |= 1 << node->index;
+	}
+	return true;
+}
+
+/* Two clients compete, hooks fail, and so does everything else. */
+SIM_RANDOM(commit, chaos)
+{
+	unsigned int faults = SIM_FAULTS | SIM_DISK | SIM_EVICT | SIM_NOMEM;
+	struct client *c[2];
+	int i;
+
+	setup(sim_one_in(3) ? NULL : LIST);
+	w->random = true;
+	sim->may_wipe = may_wipe;
+	for (i = 0; i < N; i++)
+		role(i)->restart = true;
+	for (i = 0; i < 2; i++) {
+		c[i] = new_client(keep_running, N + i);
+		c[i]->proc->restart = true;
+	}
+	sim_nemesis(faults | (sim_one_in(3) ? SIM_WIPE : 0), 20000);
+	w->random = false;
+	for (i = 0; i < 2; i++)
+		c[i]->proc->restart = false;
+	sim_recover();
+	SIM_AWAIT(!c[0]->proc->alive && !c[1]->proc->alive, 20000);
+	settle();
+	EXPECT(RUN, 0, 0, "");
+}
+
+SIM_SCENARIO(commit, votes)
+{
+	setup(LIST);
+	EXPECT(RUN, 0, 0, "");
+	SIM_CHECK(w->last->finished == ALL);
+	EXPECT(RUN_TWO_PHASE, 0, 0, "");
+	w->part[1].behavior = NO;
+	EXPECT(RUN, 0, -ECANCELED, "aborted by n1: no?space");
+	w->part[1].behavior = HANG;
+	EXPECT(RUN, 0, -ECANCELED, "no vote in time from n1");
+	w->part[1].behavior = FAIL_LATER;
+	EXPECT(RUN, 0, 0, "");
+	SIM_CHECK(w->client->result.status[1].state == GSOCK_COMMIT_COMMITTING);
+	EXPECT(RUN, 0, -ECANCELED, "is in progress");
+	w->part[1].behavior = YES;
+	settle();
+	sim_kill(role(2));
+	EXPECT(RUN, 0, -ECANCELED, "participant n2 is not running");
+	settle();
+	sim_pause(role(2));
+	EXPECT(RUN, 0, -ETIMEDOUT, "on node 3 does not reply");
+	settle();
+	sim_node(2)->disk_fault = SIM_DISK_EIO;
+	EXPECT(RUN, 0, -ECANCELED, "aborted by n2");
+	settle();
+	EXPECT(RUN, 0, 0, "");
+}
+
+/* ---- scenarios that stop a participant just before it announces a state ---- */
+
+static int stop_at[N];
+
+static void stop_on_send(struct sim_proc *p, const struct kit_dest *dest,
+			 const void *data, size_t len)
+{
+	int i = p->node->index;
+	struct commit_msg m;
+
+	on_send(p, dest, data, len);
+	if (i < N && stop_at[i] && !dest->to && commit_decode(&m, data, len) &&
+	    m.peer->status.state == (uint32_t)stop_at[i]) {
+		stop_at[i] = 0;
+		sim_pause(p);
+	}
+}
+
+/* Run until participant @i has written @state. Return the id of the transaction. */
+static uint64_t run_until(int op, int i, int state)
+{
+	memset(stop_at, 0, sizeof(stop_at));
+	stop_at[i] = state;
+	sim->on_send = stop_on_send;
+	start(op, 0);
+	SIM_AWAIT(role(i)->paused, TIMEOUT_MS + 1000);
+	return w->last->id;
+}
+
+static void expect_blocked(const char *text)
+{
+	const struct gsock_commit_result *r = &w->client->result;
+
+	sim_run(3 * SIM_DETECT_MS);
+	EXPECT(SHOW, 0, 0, "");
+	SIM_CHECK(r->status[r->count - 1].blocked);
+	SIM_CHECK(!strcmp(r->status[r->count - 1].text, text));
+}
+
+/* Only the first participant knows of the commit, and nobody is intact. */
+static uint64_t lose_decision(int op)
+{
+	uint64_t id = run_until(op, 0, GSOCK_COMMIT_COMMITTING);
+
+	sim_kill(role(2));
+	sim_kill(role(1));
+	sim_kill(role(0));
+	revive(6);
+	expect_blocked("waits for n0");
+	return id;
+}
+
+SIM_SCENARIO(commit, two_phases_block)
+{
+	setup(LIST);
+	run_until(GSOCK_COMMIT_RUN_TWO_PHASE, 0, GSOCK_COMMIT_COMMITTING);
+	sim_kill(role(0));
+	expect_blocked("waits for n0");
+	settle();
+	SIM_CHECK(w->last->outcome == COMMIT);
+}
+
+/* The coordinator times out, and dies. Its successor then has all the votes. */
+SIM_SCENARIO(commit, late_vote)
+{
+	setup(LIST);
+	run_until(GSOCK_COMMIT_RUN, 2, GSOCK_COMMIT_PREPARED);
+	stop_at[0] = GSOCK_COMMIT_ABORTING;
+	SIM_AWAIT(role(0)->paused, 2 * TIMEOUT_MS);
+	sim_resume(role(2));
+	sim_run(500);
+	sim_kill(role(0));
+	check_survivors(1, GSOCK_COMMIT_RUN);
+	settle();
+}
+
+/* The coordinator returns with a pre-commit, which its successor has overruled. */
+SIM_SCENARIO(commit, stale_precommit)
+{
+	setup(LIST);
+	run_until(GSOCK_COMMIT_RUN, 0, GSOCK_COMMIT_PRECOMMITTED);
+	stop_at[1] = GSOCK_COMMIT_ABORTING;
+	sim_kill(role(0));
+	SIM_AWAIT(role(1)->paused, 1000);
+	revive(1);
+	sim_run(1000);
+	sim_kill(role(1));
+	settle();
+}
+
+/* The coordinator and one more return; the only participant that has decided does not. */
+SIM_SCENARIO(commit, wait_for_all)
+{
+	setup(LIST);
+	run_until(GSOCK_COMMIT_RUN, 0, GSOCK_COMMIT_PRECOMMITTED);
+	stop_at[1] = GSOCK_COMMIT_ABORTING;
+	sim_kill(role(0));
+	SIM_AWAIT(role(1)->paused, 1000);
+	sim_kill(role(2));
+	sim_kill(role(1));
+	revive(5);
+	expect_blocked("waits for n1");
+	settle();
+}
+
+/* In a new cluster, a member may have its old address, but it is not intact. */
+SIM_SCENARIO(commit, new_cluster)
+{
+	int i;
+
+	setup(LIST);
+	run_until(GSOCK_COMMIT_RUN, 0, GSOCK_COMMIT_PRECOMMITTED);
+	sim_crash(sim_node(0));
+	for (i = N; i < sim->nodes; i++)
+		sim_crash(sim_node(i));
+	for (i = N; i < sim->nodes; i++)
+		sim_boot(sim_node(i));
+	expect_blocked("waits for n0");
+	settle();
+	SIM_CHECK(w->last->outcome == COMMIT);
+}
+
+/* A participant that cannot write its pre-commit leaves, and the others go on. */
+SIM_SCENARIO(commit, write_error)
+{
+	setup(LIST);
+	run_until(GSOCK_COMMIT_RUN, 2, GSOCK_COMMIT_PREPARED);
+	sim_node(2)->disk_fault = SIM_DISK_EIO;
+	sim_resume(role(2));
+	SIM_AWAIT(!role(2)->alive, 1000);
+	check_survivors(4, GSOCK_COMMIT_RUN);
+	settle();
+}
+
+/* A participant that is in doubt returns after the others have forgotten much. */
+SIM_SCENARIO(commit, long_absence)
+{
+	uint64_t id, old = 0;
+	int i;
+
+	setup(NULL);
+	id = run_until(GSOCK_COMMIT_RUN, 2, GSOCK_COMMIT_PRECOMMITTED);
+	sim_kill(role(2));
+	SIM_AWAIT(w->client->ended, 5000);
+	for (i = 0; i < COMMIT_HISTORY + 1; i++) {
+		EXPECT(RUN, 0, 0, "");
+		old = old ?: w->last->id;
+	}
+	EXPECT(SHOW, old, 0, "");
+	SIM_CHECK(w->client->result.status->state == GSOCK_COMMIT_UNKNOWN);
+	settle();
+	SIM_CHECK(txn_of(id)->finished == ALL);
+}
+
+SIM_SCENARIO(commit, empty_disk)
+{
+	uint64_t id;
+
+	setup(LIST);
+	id = lose_decision(GSOCK_COMMIT_RUN + sim->seed % 2);
+	wipe(0);
+	revive(1);
+	expect_blocked("waits for n0");
+	EXPECT(FORCE_COMMIT, id + 1, -ENOENT, "no running participant");
+	EXPECT(FORCE_COMMIT, id, 0, "");
+	EXPECT(FORCE_ABORT, id, -ECANCELED, "has committed");
+	EXPECT(RUN, 0, 0, "");
+}
+
+/* An operator must not overrule a coordinator that is only slow. */
+SIM_SCENARIO(commit, not_blocked)
+{
+	uint64_t id;
+
+	setup(LIST);
+	w->part[2].behavior = HANG;
+	id = run_until(GSOCK_COMMIT_RUN + sim->seed % 2, 1,
+		       GSOCK_COMMIT_PREPARED);
+	sim_resume(role(1));
+	EXPECT(FORCE_COMMIT, id, -EPERM, "not blocked");
+	settle();
+}
+
+/* ---- forged messages ---- */
+
+static struct commit_msg forged;
+static int forged_order;
+
+static void ignore_close(void *arg, int err)
+{
+}
+
+static void collect(void *arg, const struct kit_msg *msg)
+{
+	struct commit_msg m;
+
+	if (commit_decode(&m, msg->data, msg->len) && forged.count < N) {
+		m.peer->addr = msg->from;
+		forged.peer[forged.count++] = *m.peer;
+	}
+}
+
+/* Send @forged as a query. The replies complete its list of participants. */
+static void forge(struct sim_proc *p)
+{
+	static const struct kit_sock_ops ops = { .reply = collect,
+						 .closed = ignore_close };
+	struct kit_dest dest = { .order = forged_order, .query.id = 1 };
+	struct kit_sock *sock;
+
+	SIM_CHECK(!commit_open(p->loop, "g", &ops, NULL, &sock));
+	SIM_CHECK(!commit_send(sock, &dest, &forged));
+	sim_run(500);
+	kit_close(sock);
+}
+
+static void send_forged(int type, uint64_t id, int order)
+{
+	struct sim_proc *p = sim_spawn(sim_node(N + 1), "forger", forge, NULL);
+
+	forged.type = type;
+	forged.id = id;
+	forged.data = rbuf_of(payload, sizeof(payload));
+	forged_order = order;
+	sim_run(250);
+	if (type == GSOCK_COMMIT_FORCE_ABORT)
+		sim_resume(role(1));
+	SIM_AWAIT(!p->alive, 2000);
+}
+
+SIM_SCENARIO(commit, forgery)
+{
+	uint64_t id;
+	int i;
+
+	setup(LIST);
+	forged.count = 0;
+	send_forged(GSOCK_COMMIT_SHOW, 0, GROUP_ORDER_SAFE);
+	send_forged(GSOCK_COMMIT_RUN, 1, GROUP_ORDER_FIFO);
+	SIM_CHECK(!txn_of(1)->prepared);
+	/* A coordinator with another disk would never be heard of again. */
+	forged.peer->disk++;
+	send_forged(GSOCK_COMMIT_RUN_TWO_PHASE, 2, GROUP_ORDER_SAFE);
+	forged.peer->disk--;
+	SIM_CHECK(all_idle());
+	for (i = 0; i < 2; i++)
+		send_forged(GSOCK_COMMIT_RUN, 3, GROUP_ORDER_SAFE);
+	SIM_CHECK(txn_of(3)->outcome == COMMIT);
+
+	id = lose_decision(GSOCK_COMMIT_RUN);
+	forged.count = 1;
+	forged.peer->status.id = id;
+	forged.peer->status.state = GSOCK_COMMIT_ABORTED;
+	send_forged(COMMIT_STATUS, id, GROUP_ORDER_SAFE);
+	settle();
+}
+
+/* A participant knows the outcome, and the operator's message overtakes its reply. */
+SIM_SCENARIO(commit, force_known)
+{
+	uint64_t id;
+
+	setup(LIST);
+	id = lose_decision(GSOCK_COMMIT_RUN);
+	sim_kill(role(2));
+	forged.count = 0;
+	send_forged(GSOCK_COMMIT_SHOW, id, GROUP_ORDER_SAFE);
+	sim_pause(role(1));
+	revive(1);
+	sim_run(2000);
+	send_forged(GSOCK_COMMIT_SHOW, id, GROUP_ORDER_SAFE);
+	SIM_CHECK(forged.count == 2);
+	send_forged(GSOCK_COMMIT_FORCE_ABORT, id, GROUP_ORDER_SAFE);
+	settle();
+}
+
+/* The decoder also reads the request from the disk. */
+SIM_FUZZER(commit, decode)
+{
+	struct commit_msg m;
+	unsigned int i;
+
+	if (!commit_decode(&m, sim->input, sim->input_len))
+		return;
+	if (m.count > GSOCK_COMMIT_PARTICIPANTS_MAX)
+		abort();
+	for (i = 0; i < m.count; i++)
+		if (m.peer[i].status.state > GSOCK_COMMIT_ABORTED ||
+		    strchr(m.peer[i].status.text, '\033'))
+			abort();
+}
