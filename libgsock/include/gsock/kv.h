@@ -114,6 +114,7 @@ struct gsock_kv_item {
  *	written; or the index of the state that was read
  * @count: number of @items
  * @items: the items, in the order of the operations or changes
+ * @store: the ID of the store; indexes of different IDs are not comparable
  */
 struct gsock_kv_result {
 	int32_t error;
@@ -122,6 +123,7 @@ struct gsock_kv_result {
 	uint64_t index;
 	size_t count;
 	const struct gsock_kv_item *items;
+	uint64_t store;
 };
 
 /* @result is valid until the callback returns. */
@@ -165,7 +167,8 @@ const char *gsock_kv_why(struct gsock_kv *kv);
  * If all comparisons are true, the operations without GSOCK_KV_ELSE run, and otherwise
  * those with it. Once an operation has written a key, only PUT may use that key again.
  *
- * Return: 0; otherwise @done is not called: -EINVAL, -E2BIG, -ENOBUFS or -ENOMEM.
+ * Return: 0; otherwise @done is not called: -EINVAL (also for an oversized
+ * transaction), -ENOBUFS or -ENOMEM.
  */
 int gsock_kv_start(struct gsock_kv *kv, const struct gsock_kv_op *ops,
 		   size_t count, unsigned int flags, int timeout_ms,
@@ -217,7 +220,7 @@ int gsock_kv_list(struct gsock_kv *kv, const char *prefix, int timeout_ms,
  * @after: the changes up to this index are omitted; or GSOCK_KV_NOW
  * @fn: receives whole transactions, and the index up to which no change is missing.
  *	The first result has no items, and later ones may have none. An error ends
- *	the watch: -ERANGE means that the store does not have the history.
+ *	the watch: -ERANGE means that the history is compacted, or the store replaced.
  * @arg: passed to @fn
  * @watch: receives the watch
  *

@@ -41,8 +41,7 @@ enum kv_sql {
  * @ticks: the clock of the leases
  * @tick_id: the random ID of the last tick
  * @compacted: the history up to this index is deleted
- * @leases: a lease exists
- * @timer: expires when the next tick is due
+ * @timer: expires when the next tick is due; pending while a lease exists
  * @changes: memory for the changes of the current transaction
  */
 struct kv {
@@ -55,7 +54,6 @@ struct kv {
 	uint64_t ticks;
 	uint64_t tick_id;
 	uint64_t compacted;
-	bool leases;
 	struct kit_timer timer;
 	struct wbuf changes;
 };
@@ -67,14 +65,54 @@ struct kv {
 sqlite3_stmt *kv_bind(struct kv *kv, enum kv_sql sql, const char *types, ...);
 /* Step to the next row. At the end, or after setting @kv->error, reset the statement. */
 bool kv_row(struct kv *kv, sqlite3_stmt *stmt);
+/* Reset @stmt, unless kv_row() has reached its end. */
+void kv_reset(sqlite3_stmt *stmt);
+/* Return a column of the current row as a string, which is never NULL. */
+const char *kv_text(struct kv *kv, sqlite3_stmt *stmt, int column);
+/* Return a column of the current row as bytes. */
+struct rbuf kv_blob(struct kv *kv, sqlite3_stmt *stmt, int column);
+/* Write @kv->ticks, @kv->tick_id and @kv->compacted to the database. */
+void kv_save(struct kv *kv);
 /* Replace @reply by the error @err, a positive errno below 35, and a text. */
 void kv_refuse(struct wbuf *reply, int err, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 /* Replace @reply by the head of a successful reply; @index is 0 except for a watch. */
 void kv_accept(struct wbuf *reply, unsigned int flags, uint64_t index);
 
+/* Return whether @record fits into a reply or a list of changes. */
+static inline bool kv_fits(const struct wbuf *b,
+			   const struct gsock_kv_op *record)
+{
+	return b->len + kv_record_size(record) <= KV_RECORDS_MAX;
+}
+
 /* ---- txn.c; @ops have passed kit_kv_check() ---- */
 
+/**
+ * struct kv_plan - the evaluation of a transaction
+ * @kv: the replica
+ * @index: the index of the transaction
+ * @position: the position of the current operation
+ * @reply: the reply so far
+ * @changes: the changes so far
+ * @refused: @reply is an error
+ * @flags: KV_FAILED and KV_MORE
+ */
+struct kv_plan {
+	struct kv *kv;
+	uint64_t index;
+	uint32_t position;
+	struct wbuf *reply;
+	struct wbuf *changes;
+	bool refused;
+	unsigned int flags;
+};
+
+#define kv_plan_refuse(p, ...) \
+	((p)->refused = true, kv_refuse((p)->reply, __VA_ARGS__))
+/* Append @record to the reply or the changes of @p, or refuse if it does not fit. */
+void kv_plan_add(struct kv_plan *p, struct wbuf *to,
+		 const struct gsock_kv_op *record);
 /* Return whether all comparisons in @ops are true. */
 bool kv_compare(struct kv *kv, struct rbuf ops);
 /*
@@ -84,14 +122,23 @@ bool kv_compare(struct kv *kv, struct rbuf ops);
  */
 bool kv_plan(struct kv *kv, uint64_t index, struct rbuf ops, bool failed,
 	     struct wbuf *reply, struct wbuf *changes);
-/* Append a DEL record for each key that @stmt yields, while they fit @changes. */
-void kv_plan_expiry(struct kv *kv, sqlite3_stmt *stmt, struct wbuf *changes);
 /* Write @changes with the version @index. Call this at most once for each index. */
 void kv_write(struct kv *kv, uint64_t index, struct rbuf changes);
 
+/* ---- lease.c ---- */
+
+/* Evaluate an operation on leases, or the lease of a PUT. Return the ID of the lease. */
+uint64_t kv_lease_plan(struct kv_plan *p, const struct gsock_kv_op *op);
+/* Write a change of the type GRANT or REVOKE. */
+void kv_lease_write(struct kv *kv, const struct gsock_kv_op *change);
+/* Apply a KV_TICK command, after its first byte. */
+void kv_lease_tick(struct kv *kv, uint64_t index, struct rbuf command);
+/* Restart the timer for the next tick, or stop it if there is no lease. */
+void kv_lease_arm(struct kv *kv);
+
 /* ---- watch.c ---- */
 
-/* Process a KV_WATCH request after its first byte. Return whether @reply is set. */
+/* Process a KV_WATCH request, with the memo of rsm_ops.poll. Return whether @reply is set. */
 bool kv_watch(struct kv *kv, struct rbuf request, uint64_t *memo,
 	      struct wbuf *reply);
 

@@ -3,6 +3,7 @@
 #ifndef KIT_KV_CLIENT_H
 #define KIT_KV_CLIENT_H
 
+#include <errno.h>
 #include "kv/codec.h"
 #include "port/port.h"
 
@@ -21,6 +22,7 @@ struct gsock_kv {
 /**
  * struct kv_poll - a request for changes
  * @keys: the key and flags that select the changes
+ * @store: the ID of the store to which the indexes refer
  * @after: the index up to which the client has the changes
  * @until: if not 0, reply once this index is durable, even if the bounds hold
  * @versions: the number of transactions that may be withheld
@@ -33,6 +35,7 @@ struct gsock_kv {
  */
 struct kv_poll {
 	struct gsock_kv_op keys;
+	uint64_t store;
 	uint64_t after;
 	uint64_t until;
 	uint64_t versions;
@@ -44,10 +47,16 @@ struct kv_poll {
 /* Send @poll; gsock_kv_cancel() abandons it. */
 int kv_poll(struct gsock_kv *kv, const struct kv_poll *poll, gsock_kv_fn *done,
 	    void *arg);
-/* Return a copy of @head with the items in @records, in one allocation; or NULL. */
-struct gsock_kv_result *kv_result_new(const struct gsock_kv_result *head,
-				      struct rbuf records);
+/* Make a copy of @head with the items in @records, in one allocation. Free @records. */
+int kv_result_take(struct gsock_loop *loop, const struct gsock_kv_result *head,
+		   struct wbuf *records, struct gsock_kv_result **result);
 /* Append @item to @b as a record. */
 void kv_put_item(struct wbuf *b, const struct gsock_kv_item *item);
+
+static inline int kv_no_memory(struct gsock_loop *loop)
+{
+	kit_fail(loop, -ENOMEM, "out of memory");
+	return -ENOMEM;
+}
 
 #endif /* KIT_KV_CLIENT_H */

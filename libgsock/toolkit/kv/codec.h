@@ -20,6 +20,8 @@ enum { KV_FAILED = 1, KV_MORE = 2 };
 #define KV_RECORDS_MAX (GSOCK_KV_VALUE_MAX + 40000)
 /* Numbers that a mirror reports for its difference bound. */
 #define KV_BASES_MAX 256
+/* Bytes in a value that counts as a number. */
+#define KV_NUMBER_MAX 32
 
 /* Return the number of bytes that kit_kv_put() appends. */
 static inline size_t kv_record_size(const struct gsock_kv_op *op)
@@ -40,6 +42,8 @@ void kit_kv_put(struct wbuf *b, const struct gsock_kv_op *op);
  * false at the end of @b, or if the record is malformed; rbuf_done() tells which.
  */
 bool kit_kv_get(struct rbuf *b, struct gsock_kv_op *op);
+/* Return the value of a decoded record as a number, or NAN. A newline may follow it. */
+double kit_kv_number(const struct gsock_kv_op *op);
 /*
  * Validate the records of a transaction. Return NULL and set *@writes, or return what
  * is wrong.

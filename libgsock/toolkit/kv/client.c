@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* The client of a key-value store: requests and their results. */
+#include <errno.h>
+#include "client/client.h"
+#include "kv/client.h"
+
+/* An outstanding request. */
+struct kv_call {
+	struct gsock_kv *kv;
+	gsock_kv_fn *done;
+	void *arg;
+	LIST_ENTRY(kv_call) link;
+};
+
+int gsock_kv_new(struct gsock_loop *loop, const char *store,
+		 struct gsock_kv **out)
+{
+	struct gsock_kv *kv = calloc(1, sizeof(*kv));
+	int err;
+
+	if (!kv)
+		return kv_no_memory(loop);
+	kv->loop = loop;
+	err = kit_client_new(loop, store, "kv", &kv->client);
+	if (err)
+		free(kv);
+	else
+		*out = kv;
+	return err;
+}
+
+static void call_free(struct kv_call *call)
+{
+	LIST_REMOVE(call, link);
+	free(call);
+}
+
+void gsock_kv_free(struct gsock_kv *kv)
+{
+	if (!kv)
+		return;
+	gsock_client_free(kv->client);
+	while (!LIST_EMPTY(&kv->calls))
+		call_free(LIST_FIRST(&kv->calls));
+	free(kv);
+}
+
+const char *gsock_kv_why(struct gsock_kv *kv)
+{
+	return gsock_client_why(kv->client);
+}
+
+void gsock_kv_cancel(struct gsock_kv *kv, void *arg)
+{
+	struct kv_call *call, *next;
+
+	for (call = LIST_FIRST(&kv->calls); call; call = next) {
+		next = LIST_NEXT(call, link);
+		if (call->arg == arg) {
+			gsock_call_cancel(kv->client, call);
+			call_free(call);
+		}
+	}
+}
+
+void kv_put_item(struct wbuf *b, const struct gsock_kv_item *item)
+{
+	kit_kv_put(b, &(struct gsock_kv_op){ item->op, item->flags, item->key,
+					     item->value, item->len,
+					     item->version, item->lease });
+}
+
+static int result_new(struct gsock_loop *loop,
+		      const struct gsock_kv_result *head, struct rbuf records,
+		      struct gsock_kv_result **out)
+{
+	struct gsock_kv_result *result;
+	struct gsock_kv_item *item;
+	struct rbuf rest = records;
+	struct gsock_kv_op op;
+	size_t count = 0;
+
+	while (kit_kv_get(&rest, &op))
+		count++;
+	if (!rbuf_done(&rest))
+		return kit_fail(loop, -EPROTO,
+				"the store's reply is malformed");
+	result = malloc(sizeof(*result) + count * sizeof(*item) + records.len);
+	if (!result)
+		return kv_no_memory(loop);
+	item = (struct gsock_kv_item *)(result + 1);
+	*result = *head;
+	result->count = count;
+	result->items = item;
+	records.data = memcpy(item + count, records.data, records.len);
+	while (kit_kv_get(&records, &op))
+		*item++ = (struct gsock_kv_item){ op.type,  op.flags, op.key,
+						  op.value, op.len,   op.num,
+						  op.lease };
+	*out = result;
+	return 0;
+}
+
+int kv_result_take(struct gsock_loop *loop, const struct gsock_kv_result *head,
+		   struct wbuf *records, struct gsock_kv_result **result)
+{
+	struct rbuf all = rbuf_of(records->data, records->len);
+	int err = records->failed ? kv_no_memory(loop) :
+				    result_new(loop, head, all, result);
+
+	free(records->data);
+	return err;
+}
+
+static int decode_reply(struct gsock_loop *loop, const struct gsock_result *res,
+			struct gsock_kv_result **result)
+{
+	struct rbuf reply = rbuf_of(res->data, res->len);
+	struct gsock_kv_result head = { .store = res->store };
+	int err = get_num(&reply, 1);
+	unsigned int flags;
+
+	if (err)
+		return kit_fail(loop, -err, "%s", get_text(&reply, reply.len));
+	flags = get_num(&reply, 1);
+	head.failed = !!(flags & KV_FAILED);
+	head.more = !!(flags & KV_MORE);
+	head.index = get_num(&reply, 8) ?: res->index;
+	return result_new(loop, &head, reply, result);
+}
+
+static void call_done(void *arg, const struct gsock_result *res)
+{
+	struct kv_call call = *(struct kv_call *)arg;
+	struct gsock_kv_result failure = {}, *result = NULL;
+
+	call_free(arg);
+	failure.error = res->error ?: decode_reply(call.kv->loop, res, &result);
+	call.done(call.arg, result ?: &failure);
+	free(result);
+}
+
+/* Send @request, and free its memory. @flags are those of gsock_call_start(). */
+static int call_start(struct gsock_kv *kv, struct wbuf *request,
+		      unsigned int flags, int timeout_ms, gsock_kv_fn *done,
+		      void *arg)
+{
+	struct kv_call *call = malloc(sizeof(*call));
+	int err;
+
+	if (!call || request->failed)
+		err = kv_no_memory(kv->loop);
+	else
+		err = gsock_call_start(kv->client, request->data, request->len,
+				       flags, timeout_ms, call_done, call);
+	free(request->data);
+	if (err) {
+		free(call);
+		return err;
+	}
+	*call = (struct kv_call){ kv, done, arg };
+	LIST_INSERT_HEAD(&kv->calls, call, link);
+	return 0;
+}
+
+int gsock_kv_start(struct gsock_kv *kv, const struct gsock_kv_op *ops,
+		   size_t count, unsigned int flags, int timeout_ms,
+		   gsock_kv_fn *done, void *arg)
+{
+	struct wbuf request = {};
+	const char *bad = NULL;
+	bool writes = false;
+	size_t i;
+
+	put_num(&request, KV_TXN, 1);
+	for (i = 0; i < count && request.len <= KV_RECORDS_MAX + 1; i++) {
+		if ((ops[i].type | ops[i].flags) > UINT8_MAX)
+			bad = "an operation has an unknown type or flag";
+		kit_kv_put(&request, &ops[i]);
+	}
+	if (!bad && !request.failed)
+		bad = kit_kv_check(rbuf_of(request.data + 1, request.len - 1),
+				   &writes);
+	if (!bad && flags & ~(writes ? 0 : GSOCK_KV_STALE))
+		bad = "only a transaction that does not write can be stale";
+	if (bad) {
+		free(request.data);
+		return kit_fail(kv->loop, -EINVAL, "%s", bad);
+	}
+	if (!writes)
+		flags = flags ? GSOCK_CALL_STALE : GSOCK_CALL_READ;
+	return call_start(kv, &request, flags, timeout_ms, done, arg);
+}
+
+int kv_poll(struct gsock_kv *kv, const struct kv_poll *poll, gsock_kv_fn *done,
+	    void *arg)
+{
+	struct wbuf request = {};
+	uint64_t diff;
+
+	memcpy(&diff, &poll->diff, sizeof(diff));
+	put_num(&request, KV_WATCH, 1);
+	put_num(&request, poll->store, 8);
+	put_num(&request, poll->after, 8);
+	put_num(&request, poll->until, 8);
+	put_num(&request, poll->versions, 8);
+	put_num(&request, diff, 8);
+	put_num(&request, poll->any, 1);
+	kit_kv_put(&request, &poll->keys);
+	put_bytes(&request, poll->bases.data, poll->bases.len);
+	return call_start(kv, &request, KIT_CALL_POLL, -1, done, arg);
+}
