@@ -1,0 +1,320 @@
+// SPDX-License-Identifier: GPL-2.0
+/* gsock kv: read, write and watch the keys of a store. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "kv.h"
+
+#define TIMEOUT_MS 10000
+/* Bytes in the text of a transaction; an escape takes four for one. */
+#define TXN_TEXT_MAX (5 << 20)
+
+struct gsock_kv *kv_open(struct cmd *cmd)
+{
+	struct gsock_kv *kv;
+
+	kv_check(cmd, gsock_kv_new(cmd->loop, cmd->subject, &kv));
+	return kv;
+}
+
+void kv_check(const struct cmd *cmd, int err)
+{
+	if (!err)
+		return;
+	cmd_failed(cmd);
+	exit(err == -EINVAL ? EXIT_USAGE :
+	     err == -ESRCH  ? EXIT_NO :
+	     err == -ERANGE ? EXIT_COMPACTED :
+			      EXIT_REFUSED);
+}
+
+static int timeout(const struct cmd *cmd)
+{
+	return cmd_time(cmd, "timeout", TIMEOUT_MS) ?: -1;
+}
+
+static struct gsock_kv_result *transact(struct cmd *cmd, struct gsock_kv *kv,
+					const struct gsock_kv_op *ops, size_t n)
+{
+	unsigned int flags = cmd_opt(cmd, "stale") ? GSOCK_KV_STALE : 0;
+	struct gsock_kv_result *result;
+	bool unknown;
+	int err;
+
+	err = gsock_kv_txn(kv, ops, n, flags, timeout(cmd), &result);
+	unknown = err == -ETIMEDOUT || err == -EBADMSG || err == -ENOMEM;
+	while (unknown && n--)
+		if (ops[n].type > GSOCK_KV_GET &&
+		    ops[n].type != GSOCK_KV_LEASES)
+			exit(cmd_error(cmd, EXIT_UNKNOWN,
+				       "the outcome is unknown: %s",
+				       gsock_loop_error(cmd->loop)));
+	kv_check(cmd, err);
+	return result;
+}
+
+struct gsock_kv_result *kv_run(struct cmd *cmd, struct gsock_kv *kv,
+			       struct gsock_kv_op op)
+{
+	uint64_t version = cmd_num(cmd, "if-version", 0, UINT64_MAX, 0);
+	struct gsock_kv_op ops[] = {
+		op,
+		{ GSOCK_KV_IF_VERSION, 0, op.key, .num = version },
+		{ GSOCK_KV_GET, GSOCK_KV_ELSE, op.key },
+	};
+	struct gsock_kv_result *r;
+
+	r = transact(cmd, kv, ops, cmd_opt(cmd, "if-version") ? 3 : 1);
+	if (!r->failed)
+		return r;
+	if (cmd->json)
+		kv_print_result(cmd, r);
+	exit(cmd_error(cmd, EXIT_NO,
+		       "'%s' has version %" PRIu64 ", not %" PRIu64, op.key,
+		       r->count ? r->items->version : 0, version));
+}
+
+int kv_step(struct cmd *cmd, struct gsock_kv *kv)
+{
+	static char last[KIT_ERROR_MAX];
+	int sig = cmd_step(cmd, -1);
+	const char *why = gsock_kv_why(kv);
+
+	if (*why && strncmp(why, last, sizeof(last) - 1))
+		cmd_error(cmd, 0, "%s", why);
+	snprintf(last, sizeof(last), "%s", why);
+	return sig;
+}
+
+/* Run an operation that yields its one key if that exists, and print the value. */
+static int run_on_key(struct cmd *cmd, struct gsock_kv_op op)
+{
+	struct gsock_kv_result *r = kv_run(cmd, kv_open(cmd), op);
+
+	if (cmd->json || cmd_opt(cmd, "long")) {
+		kv_print_result(cmd, r);
+	} else if (r->count && op.type != GSOCK_KV_DEL) {
+		fwrite(r->items->value, 1, r->items->len, stdout);
+		if (op.type == GSOCK_KV_ADD || isatty(STDOUT_FILENO))
+			putchar('\n');
+	}
+	if (!r->count)
+		return cmd_error(cmd, EXIT_NO, "there is no key '%s'", op.key);
+	return EXIT_OK;
+}
+
+static int list(struct cmd *cmd)
+{
+	uint64_t left = cmd_num(cmd, "limit", 1, UINT64_MAX, UINT64_MAX);
+	struct gsock_kv_op op = { GSOCK_KV_GET, GSOCK_KV_PREFIX,
+				  cmd->argv[0] ?: "" };
+	const char *after = cmd_opt(cmd, "after");
+	struct gsock_kv_result *r, *last = NULL;
+	struct gsock_kv *kv = kv_open(cmd);
+	bool mixed = false;
+
+	if (left == UINT64_MAX && !after && !cmd_opt(cmd, "stale")) {
+		kv_check(cmd, gsock_kv_list(kv, op.key, timeout(cmd), &r));
+		kv_print_result(cmd, r);
+		return EXIT_OK;
+	}
+	do {
+		op.value = last	 ? last->items[last->count - 1].key :
+			   after ?:
+				   "";
+		op.len = strlen(op.value);
+		op.num = left;
+		r = kv_run(cmd, kv, op);
+		kv_print_result(cmd, r);
+		mixed |= last && last->index != r->index;
+		free(last);
+		last = r;
+		left -= r->count;
+	} while (r->more && r->count && left);
+	if (mixed)
+		cmd_error(cmd, 0,
+			  "the store changed meanwhile, so this list is not a "
+			  "snapshot");
+	return EXIT_OK;
+}
+
+static int get(struct cmd *cmd)
+{
+	if (cmd_opt(cmd, "prefix"))
+		return list(cmd);
+	return run_on_key(cmd,
+			  kv_make_op(cmd, GSOCK_KV_GET, cmd->argv[0], NULL));
+}
+
+static int put(struct cmd *cmd)
+{
+	struct gsock_kv_op op =
+		kv_make_op(cmd, GSOCK_KV_PUT, cmd->argv[0], cmd->argv[1]);
+	struct gsock_kv_result *r;
+
+	if (!cmd->argv[1])
+		op.value = kv_read_input(cmd, GSOCK_KV_VALUE_MAX, &op.len);
+	r = kv_run(cmd, kv_open(cmd), op);
+	if (cmd->json)
+		kv_print_result(cmd, r);
+	return EXIT_OK;
+}
+
+static int del(struct cmd *cmd)
+{
+	struct gsock_kv_op op =
+		kv_make_op(cmd, GSOCK_KV_DEL, cmd->argv[0], NULL);
+	struct gsock_kv_result *r;
+
+	if (cmd_opt(cmd, op.flags ? "if-version" : "limit"))
+		return cmd_error(cmd, EXIT_USAGE,
+				 "--limit needs --prefix, and --if-version a "
+				 "single key");
+	if (!op.flags)
+		return run_on_key(cmd, op);
+	op.num = cmd_num(cmd, "limit", 1, UINT64_MAX, 0);
+	r = kv_run(cmd, kv_open(cmd), op);
+	if (cmd->json)
+		kv_print_result(cmd, r);
+	else
+		printf("%zu\n", r->count);
+	return EXIT_OK;
+}
+
+static int add(struct cmd *cmd)
+{
+	return run_on_key(cmd, kv_make_op(cmd, GSOCK_KV_ADD, cmd->argv[0],
+					  cmd->argv[1] ?: "1"));
+}
+
+static int txn(struct cmd *cmd)
+{
+	static struct gsock_kv_op ops[GSOCK_KV_OPS_MAX];
+	struct gsock_kv_result *r;
+	size_t len;
+	char *text = kv_read_input(cmd, TXN_TEXT_MAX, &len);
+
+	if (strlen(text) != len)
+		return cmd_error(
+			cmd, EXIT_USAGE,
+			"the input has a null byte: write it as \\x00");
+	r = transact(cmd, kv_open(cmd), ops, kv_parse_txn(cmd, text, ops));
+	kv_print_result(cmd, r);
+	return r->failed ? cmd_error(cmd, EXIT_NO, "a comparison is false") :
+			   EXIT_OK;
+}
+
+/* A running watch, and the number of changes after which it ends. */
+struct watcher {
+	struct cmd *cmd;
+	uint64_t left;
+};
+
+static void print_changes(void *arg, const struct gsock_kv_result *result)
+{
+	struct watcher *w = arg;
+	size_t i;
+
+	kv_check(w->cmd, result->error);
+	for (i = 0; i < result->count && w->left; i++, w->left--)
+		kv_print_change(w->cmd, &result->items[i]);
+}
+
+static int watch(struct cmd *cmd)
+{
+	uint64_t after = cmd_num(cmd, "after", 0, INT64_MAX, GSOCK_KV_NOW);
+	struct watcher w = { cmd,
+			     cmd_num(cmd, "count", 1, UINT64_MAX, UINT64_MAX) };
+	unsigned int flags = cmd_opt(cmd, "exact") ? 0 : GSOCK_KV_PREFIX;
+	struct gsock_kv_op op = { GSOCK_KV_GET, 0, cmd->argv[0] ?: "" };
+	struct gsock_kv *kv = kv_open(cmd);
+	struct gsock_kv_watch *handle;
+	struct gsock_kv_result *r;
+
+	if (cmd_opt(cmd, "list")) {
+		if (after != GSOCK_KV_NOW)
+			return cmd_error(
+				cmd, EXIT_USAGE,
+				"--list and --after exclude each other");
+		kv_check(cmd,
+			 flags ? gsock_kv_list(kv, op.key, TIMEOUT_MS, &r) :
+				 gsock_kv_txn(kv, &op, 1, 0, TIMEOUT_MS, &r));
+		print_changes(&w, r);
+		after = r->index;
+		free(r);
+	}
+	kv_check(cmd, gsock_kv_watch_new(kv, op.key, flags, after,
+					 print_changes, &w, &handle));
+	while (w.left && !fflush(stdout))
+		kv_step(cmd, kv);
+	return EXIT_OK;
+}
+
+/* clang-format off */
+#define TIMEOUT	{ "timeout", 't', "TIME", "give up after this time (10s); 0: never" }
+#define STALE	{ "stale", 0, NULL, "read from any one replica" }
+#define LONG	{ "long", 'l', NULL, "print version, lease, key and value" }
+#define PREFIX	{ "prefix", 'p', NULL, "all keys that begin with KEY" }
+#define LIMIT	{ "limit", 0, "N", "at most N keys" }
+#define IF	{ "if-version", 0, "N", "only if the key has this version; 0: is absent" }
+
+static const struct opt get_opts[] = { PREFIX, LONG, STALE, TIMEOUT, {} };
+static const struct opt put_opts[] = {
+	IF,
+	{ "ttl", 0, "TIME", "delete the key after this time" },
+	{ "lease", 0, "ID", "delete the key when this lease ends" },
+	TIMEOUT, {}
+};
+static const struct opt del_opts[] = { IF, PREFIX, LIMIT, TIMEOUT, {} };
+static const struct opt list_opts[] = {
+	LONG, LIMIT,
+	{ "after", 0, "KEY", "only the keys that sort after KEY" },
+	STALE, TIMEOUT, {}
+};
+static const struct opt add_opts[] = { IF, TIMEOUT, {} };
+static const struct opt txn_opts[] = { LONG, STALE, TIMEOUT, {} };
+static const struct opt watch_opts[] = {
+	{ "after", 0, "INDEX", "begin after this index instead of now" },
+	{ "list", 0, NULL, "first print the existing keys" },
+	{ "prefix", 'p', NULL, "all keys that begin with PREFIX (default)" },
+	{ "exact", 0, NULL, "only the key that equals PREFIX" },
+	{ "count", 'c', "N", "exit after N lines" },
+	{}
+};
+static const struct opt lease_opts[] = { TIMEOUT, {} };
+static const struct opt hold_opts[] = {
+	IF,
+	{ "ttl", 0, "TIME", "how long the key outlives a crash (10s)" },
+	TIMEOUT, {}
+};
+static const struct opt mirror_opts[] = {
+	{ "delay", 0, "TIME", "remove the files if unconfirmed for this long (10s)" },
+	{ "versions", 0, "N", "may lack N transactions" },
+	{ "every", 0, "TIME", "may be this old" },
+	{ "diff", 0, "NUMBER", "numbers may differ by this much" },
+	{ "any", 0, NULL, "one of the last three bounds suffices" },
+	{}
+};
+
+static const struct verb verbs[] = {
+	{ "get", get, "KEY", "Print the value of a key.", 1, 1, get_opts },
+	{ "put", put, "KEY [VALUE]", "Set a key to VALUE, or to standard input.", 1, 2, put_opts },
+	{ "del", del, "KEY", "Delete a key.", 1, 1, del_opts },
+	{ "list", list, "[PREFIX]", "Print keys and their values.", 0, 1, list_opts },
+	{ "add", add, "KEY [N]", "Add N, or 1, to a number, and print the sum.", 1, 2, add_opts },
+	{ "txn", txn, "<FILE", "Run a transaction.", 0, 0, txn_opts },
+	{ "watch", watch, "[PREFIX]", "Print changes as they become durable.", 0, 1, watch_opts },
+	{ "lease", kv_verb_lease, "grant TIME | renew ID | keep ID | revoke ID | list [ID]",
+	  "Manage the leases that keys can share.", 1, 2, lease_opts },
+	{ "hold", kv_verb_hold, "KEY VALUE -- COMMAND...",
+	  "Keep a key for as long as a command runs.", 2, 2, hold_opts },
+	{ "mirror", kv_verb_mirror, "PREFIX DIRECTORY",
+	  "Keep a copy of the keys as files.", 2, 2, mirror_opts },
+	{}
+};
+/* clang-format on */
+
+NOUN("kv", "STORE", "read, write, watch and mirror the keys of a store", verbs);

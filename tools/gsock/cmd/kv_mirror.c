@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * gsock kv mirror: a mirror as files. The name of a key's file never has a slash or a
+ * leading dot, so no key can leave the directory or replace the mirror's own files.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "kv.h"
+
+/* Marks a directory whose files the mirror may remove. It is locked while that runs. */
+#define MARKER ".gsock-mirror"
+#define TEMPORARY ".gsock-new"
+
+/* A mirror's directory. @status becomes the exit status at the first error. */
+struct files {
+	struct cmd *cmd;
+	DIR *dir;
+	int status;
+};
+
+static int fail(struct files *f, const char *what)
+{
+	f->status = cmd_error(f->cmd, EXIT_REFUSED, "%s: cannot %s: %m",
+			      f->cmd->argv[1], what);
+	return f->status;
+}
+
+/* Return the name of the next file that could be a key's, or NULL. */
+static const char *next_file(struct files *f)
+{
+	const struct dirent *entry;
+
+	do
+		entry = readdir(f->dir);
+	while (entry && entry->d_name[0] == '.');
+	return entry ? entry->d_name : NULL;
+}
+
+static void remove_file(struct files *f, const char *name)
+{
+	if (unlinkat(dirfd(f->dir), name, 0) && errno != ENOENT)
+		fail(f, "remove a file");
+}
+
+static void remove_files(struct files *f)
+{
+	const char *name;
+
+	for (rewinddir(f->dir); (name = next_file(f));)
+		remove_file(f, name);
+	remove_file(f, TEMPORARY);
+}
+
+/* Encode what follows the prefix. Return false if the name would be too long. */
+static bool file_name(const char *rest, char name[NAME_MAX + 4])
+{
+	size_t len = 0;
+
+	strcpy(name, "%");
+	for (; *rest && len <= NAME_MAX; rest++)
+		if (strchr(len ? "/%" : "/%.", *rest) || (uint8_t)*rest < ' ')
+			len += sprintf(name + len, "%%%02X", (uint8_t)*rest);
+		else
+			len += sprintf(name + len, "%c", *rest);
+	return len <= NAME_MAX;
+}
+
+/* Replace the file atomically, so that a reader sees a whole value. */
+static void write_file(struct files *f, const char *name,
+		       const struct gsock_kv_item *item)
+{
+	int dir = dirfd(f->dir);
+	int fd = openat(dir, TEMPORARY, O_WRONLY | O_CREAT | O_EXCL, 0666);
+	ssize_t n = fd;
+	size_t done;
+
+	for (done = 0; n >= 0 && done < item->len; done += n)
+		n = write(fd, item->value + done, item->len - done);
+	if (n < 0 || close(fd) || renameat(dir, TEMPORARY, dir, name))
+		fail(f, "write a file");
+}
+
+static void changed(void *arg, const struct gsock_kv_result *r)
+{
+	const struct gsock_kv_item *item;
+	char name[NAME_MAX + 4];
+	struct files *f = arg;
+
+	if (r->error) {
+		remove_files(f);
+		cmd_failed(f->cmd);
+		if (r->error != -ESTALE)
+			f->status = EXIT_REFUSED;
+		return;
+	}
+	for (item = r->items; item < r->items + r->count && !f->status; item++)
+		if (!file_name(item->key + strlen(f->cmd->argv[0]), name))
+			cmd_error(f->cmd, 0,
+				  "the key of version %" PRIu64
+				  " is too long for a file name",
+				  item->version);
+		else if (item->flags & GSOCK_KV_DELETED)
+			remove_file(f, name);
+		else
+			write_file(f, name, item);
+}
+
+/* Open and lock the directory. It must be empty, or have been a mirror's. */
+static int claim(struct files *f, const char *path)
+{
+	int fd;
+
+	if (!mkdir(path, 0700) || errno == EEXIST)
+		f->dir = opendir(path);
+	if (!f->dir)
+		return fail(f, "open the directory");
+	fd = openat(dirfd(f->dir), MARKER,
+		    O_RDONLY | O_NOFOLLOW | (next_file(f) ? 0 : O_CREAT), 0666);
+	if (fd < 0 && errno == ENOENT)
+		return cmd_error(
+			f->cmd, EXIT_REFUSED,
+			"%s has other files: name an empty or new directory",
+			path);
+	if (fd < 0)
+		return fail(f, "open " MARKER);
+	if (flock(fd, LOCK_EX | LOCK_NB))
+		return cmd_error(f->cmd, EXIT_REFUSED,
+				 "%s is in use by another mirror", path);
+	return 0;
+}
+
+int kv_verb_mirror(struct cmd *cmd)
+{
+	struct gsock_kv_bounds bounds = {
+		.delay_ms = cmd_time(cmd, "delay", 0),
+		.period_ms = cmd_time(cmd, "every", 0),
+		.versions = cmd_num(cmd, "versions", 1, UINT32_MAX, 0),
+		.any = !!cmd_opt(cmd, "any"),
+	};
+	const char *diff = cmd_opt(cmd, "diff");
+	struct gsock_kv *kv = kv_open(cmd);
+	struct gsock_kv_mirror *mirror;
+	struct files f = { cmd };
+	char *end = "";
+
+	bounds.diff = diff ? strtod(diff, &end) : 0;
+	if (*end || (diff && !(bounds.diff > 0)) ||
+	    (cmd_opt(cmd, "delay") && !bounds.delay_ms) ||
+	    (cmd_opt(cmd, "every") && !bounds.period_ms))
+		return cmd_error(
+			cmd, EXIT_USAGE,
+			"--diff, --delay and --every must be numbers above 0");
+	kv_check(cmd, gsock_kv_mirror_new(kv, cmd->argv[0], &bounds, changed,
+					  &f, &mirror));
+	if (claim(&f, cmd->argv[1]))
+		return EXIT_REFUSED;
+	signal(SIGPIPE, SIG_IGN);
+	cmd_catch(cmd, SIGHUP);
+	cmd_catch(cmd, SIGINT);
+	cmd_catch(cmd, SIGTERM);
+	remove_files(&f);
+	while (!f.status && !kv_step(cmd, kv))
+		continue;
+	remove_files(&f);
+	return f.status;
+}

@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: GPL-2.0
+/* gsock kv: the text of transactions, and the output of keys. */
+#include <ctype.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "kv.h"
+
+#define BLANKS " \t"
+
+/* ---- input ---- */
+
+char *kv_read_input(const struct cmd *cmd, size_t max, size_t *len)
+{
+	char *text = check_alloc(malloc(max + 1));
+
+	*len = fread(text, 1, max + 1, stdin);
+	if (ferror(stdin))
+		exit(cmd_error(cmd, EXIT_REFUSED,
+			       "cannot read standard input: %m"));
+	if (*len > max)
+		exit(cmd_error(cmd, EXIT_USAGE,
+			       "the input is longer than %zu bytes", max));
+	text[*len] = 0;
+	return text;
+}
+
+struct gsock_kv_op kv_make_op(const struct cmd *cmd, int type, const char *key,
+			      const char *word)
+{
+	struct gsock_kv_op op = { type, .key = key };
+	char *end;
+
+	op.flags = cmd_opt(cmd, "prefix") ? GSOCK_KV_PREFIX : 0;
+	op.lease = cmd_num(cmd, "lease", 1, INT64_MAX, 0);
+	op.num = cmd_time(cmd, "ttl", 0);
+	if (!op.num && cmd_opt(cmd, "ttl"))
+		exit(cmd_error(cmd, EXIT_USAGE, "--ttl must not be 0"));
+	if (type != GSOCK_KV_ADD && type != GSOCK_KV_IF_VERSION) {
+		op.value = word;
+		op.len = word ? strlen(word) : 0;
+		return op;
+	}
+	errno = 0;
+	op.num = strtoll(word, &end, 10);
+	if (errno || end == word || end[strspn(end, BLANKS)])
+		exit(cmd_error(cmd, EXIT_USAGE, "'%s' is not a 64-bit integer",
+			       word));
+	return op;
+}
+
+/* The parser's place in the text of a transaction. */
+struct line {
+	const struct cmd *cmd;
+	unsigned int number;
+	char *rest;
+};
+
+static void expect(const struct line *l, bool found, const char *what)
+{
+	if (!found)
+		exit(cmd_error(l->cmd, EXIT_USAGE, "line %u: expected %s",
+			       l->number, what));
+}
+
+/* Take a word and the one blank after it. Return "" at the end of the line. */
+static char *next_word(struct line *l)
+{
+	char *word = l->rest + strspn(l->rest, BLANKS);
+
+	l->rest = word + strcspn(word, BLANKS);
+	if (*l->rest)
+		*l->rest++ = 0;
+	return word;
+}
+
+/* Replace each \xNN in place, and return the new length. */
+static size_t unescape(const struct line *l, char *text)
+{
+	unsigned char *from = (unsigned char *)text;
+	size_t len = 0;
+
+	for (; *from; from++, len++) {
+		if (*from != '\\') {
+			text[len] = *from;
+			continue;
+		}
+		expect(l,
+		       from[1] == 'x' && isxdigit(from[2]) && isxdigit(from[3]),
+		       "\\xNN after a backslash, which itself is \\x5c");
+		text[len] = strtol((char[]){ from[2], from[3], 0 }, NULL, 16);
+		from += 3;
+	}
+	text[len] = 0;
+	return len;
+}
+
+/* Make an operation from @key, the rest of the line, and the options in @cmd. */
+static struct gsock_kv_op end_op(struct line *l, const struct cmd *cmd,
+				 int type, char *key)
+{
+	size_t len = unescape(l, key);
+	struct gsock_kv_op op;
+
+	expect(l, len && len == strlen(key), "a key without null bytes");
+	if (type == GSOCK_KV_GET || type == GSOCK_KV_DEL)
+		expect(l, !*next_word(l), "nothing after the key");
+	op = kv_make_op(cmd, type, key, l->rest);
+	if (op.len)
+		op.len = unescape(l, l->rest);
+	return op;
+}
+
+static struct gsock_kv_op parse_comparison(struct line *l)
+{
+	char *key = next_word(l), *field = next_word(l), *sign = next_word(l);
+	bool version = !strcmp(field, "version"), equal = !strcmp(sign, "=");
+	struct gsock_kv_op op;
+
+	expect(l, version || !strcmp(field, "value"),
+	       "version or value after the key");
+	expect(l, equal || !strcmp(sign, "!="), "= or !=");
+	op = end_op(l, l->cmd,
+		    version ? GSOCK_KV_IF_VERSION : GSOCK_KV_IF_VALUE, key);
+	op.flags = equal ? 0 : GSOCK_KV_NOT;
+	return op;
+}
+
+static struct gsock_kv_op parse_operation(struct line *l, const char *verb)
+{
+	static const char *const verbs[] = { "get", "put", "del", "add" };
+	int type = GSOCK_KV_GET;
+	char *word = next_word(l);
+	struct given given[2] = {};
+	struct cmd cmd = *l->cmd;
+	struct opt opt = {};
+
+	while (type <= GSOCK_KV_ADD && strcmp(verb, verbs[type - GSOCK_KV_GET]))
+		type++;
+	expect(l, type <= GSOCK_KV_ADD, "if, else, get, put, del or add");
+	cmd.given = given;
+	if (!strncmp(word, "--", 2)) {
+		opt.name = word + 2;
+		expect(l,
+		       type == GSOCK_KV_PUT ? !strcmp(word, "--ttl") ||
+						      !strcmp(word, "--lease") :
+					      type != GSOCK_KV_ADD &&
+						      !strcmp(word, "--prefix"),
+		       "--ttl or --lease with put, --prefix with get or del");
+		given->opt = &opt;
+		given->value = type == GSOCK_KV_PUT ? next_word(l) : "";
+		word = next_word(l);
+	}
+	return end_op(l, &cmd, type, word);
+}
+
+size_t kv_parse_txn(const struct cmd *cmd, char *text,
+		    struct gsock_kv_op ops[GSOCK_KV_OPS_MAX])
+{
+	struct line l = { cmd, 1 };
+	unsigned int branch = 0;
+	bool comparing = true;
+	size_t n = 0;
+	char *word;
+
+	for (; (l.rest = strsep(&text, "\n")); l.number++) {
+		word = next_word(&l);
+		if (!*word || *word == '#')
+			continue;
+		comparing &= !strcmp(word, "if");
+		if (!strcmp(word, "else")) {
+			expect(&l, !branch && !*next_word(&l),
+			       "one else, on a line of its own");
+			branch = GSOCK_KV_ELSE;
+			continue;
+		}
+		expect(&l, comparing || strcmp(word, "if"),
+		       "all comparisons before the operations");
+		expect(&l, n < GSOCK_KV_OPS_MAX, "at most 1,000 operations");
+		ops[n] = comparing ? parse_comparison(&l) :
+				     parse_operation(&l, word);
+		ops[n++].flags |= branch;
+	}
+	return n;
+}
+
+/* ---- output ---- */
+
+/* Print @len bytes, escaping those in @special and all that print_safe() escapes. */
+static void print_escaped(const char *text, size_t len, const char *special)
+{
+	size_t i, start = 0;
+
+	for (i = 0; i < len; i++) {
+		if (!strchr(special, text[i]))
+			continue;
+		print_safe(text + start, i - start);
+		printf("\\x%02x", text[i]);
+		start = i + 1;
+	}
+	print_safe(text + start, len - start);
+}
+
+static void print_pair(const struct gsock_kv_item *item)
+{
+	print_escaped(item->key, strlen(item->key), "\\" BLANKS);
+	if (item->len)
+		putchar(' ');
+	print_escaped(item->value, item->len, "\\");
+	putchar('\n');
+}
+
+static struct json_object *item_json(const struct gsock_kv_item *item)
+{
+	struct json_object *obj = json_object_new_object(), *key, *text;
+
+	if (*item->key) {
+		key = json_object_new_object();
+		json_bytes(key, item->key, strlen(item->key));
+		text = json_object_object_get(key, "text");
+		json_object_object_add(
+			obj, text ? "key" : "key_hex",
+			json_object_get(
+				text ?: json_object_object_get(key, "hex")));
+		json_object_put(key);
+	}
+	if (item->flags & GSOCK_KV_DELETED)
+		json_object_object_add(obj, "deleted",
+				       json_object_new_boolean(1));
+	else if (*item->key)
+		json_bytes(obj, item->value, item->len);
+	json_object_object_add(obj, *item->key ? "version" : "ttl_ms",
+			       json_num(item->version));
+	json_object_object_add(obj, "lease", json_num(item->lease));
+	return obj;
+}
+
+void kv_print_result(const struct cmd *cmd, const struct gsock_kv_result *r)
+{
+	struct json_object *obj, *items;
+	const struct gsock_kv_item *item;
+
+	if (cmd->json) {
+		obj = json_object_new_object();
+		items = json_object_new_array();
+		json_object_object_add(obj, "index", json_num(r->index));
+		json_object_object_add(obj, "failed",
+				       json_object_new_boolean(r->failed));
+		json_object_object_add(obj, "more",
+				       json_object_new_boolean(r->more));
+		json_object_object_add(obj, "items", items);
+		for (item = r->items; item < r->items + r->count; item++)
+			json_object_array_add(items, item_json(item));
+		json_line(obj);
+		return;
+	}
+	for (item = r->items; item < r->items + r->count; item++) {
+		if (!*item->key || item->flags & GSOCK_KV_DELETED)
+			continue;
+		if (cmd_opt(cmd, "long"))
+			printf("%" PRIu64 " %" PRIu64 " ", item->version,
+			       item->lease);
+		print_pair(item);
+	}
+}
+
+void kv_print_change(const struct cmd *cmd, const struct gsock_kv_item *item)
+{
+	if (cmd->json) {
+		json_line(item_json(item));
+		return;
+	}
+	printf("%" PRIu64 " %s ", item->version,
+	       item->flags & GSOCK_KV_DELETED ? "del" : "put");
+	print_pair(item);
+}
