@@ -8,30 +8,34 @@
 #include "kv/state.h"
 #include "replica/rsm.h"
 
-/* A put without a lease writes one row of kv, and appends one to kv_history. */
+/*
+ * kv is not WITHOUT ROWID, because a search in such a table reads the whole value of each
+ * row that it passes. Overwriting a key without a lease dirties one page either way.
+ */
 static const char schema[] =
 	"CREATE TABLE kv(key TEXT PRIMARY KEY, version INTEGER, lease INTEGER, "
-	"value BLOB) WITHOUT ROWID;"
-	"CREATE INDEX kv_by_lease ON kv(lease) WHERE lease > 0;"
-	"CREATE TABLE kv_history(idx INTEGER PRIMARY KEY, changes BLOB);"
+	"value BLOB);"
+	"CREATE INDEX kv_by_lease ON kv(lease, key) WHERE lease > 0;"
 	"CREATE TABLE kv_lease(id INTEGER PRIMARY KEY, ttl INTEGER, expires "
 	"INTEGER);"
 	"CREATE INDEX kv_by_expiry ON kv_lease(expires);"
 	"CREATE TABLE kv_state(id INTEGER PRIMARY KEY, ticks INTEGER, tick_id "
 	"INTEGER, compacted INTEGER);";
 
-static const char *const tables[] = { "kv", "kv_history", "kv_lease",
-				      "kv_state", NULL };
+static const char *const tables[] = { "kv", "kv_lease", "kv_state", NULL };
 
 static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_GET] = "SELECT * FROM kv WHERE key = ?",
 	[KV_SQL_RANGE] = "SELECT * FROM kv WHERE key >= ? ORDER BY key",
-	[KV_SQL_PUT] = "REPLACE INTO kv VALUES (?, ?, ?, ?)",
+	[KV_SQL_PUT] = "INSERT INTO kv VALUES (?1, ?2, ?3, ?4) ON CONFLICT "
+		       "DO UPDATE SET version = ?2, lease = ?3, value = ?4",
 	[KV_SQL_DEL] = "DELETE FROM kv WHERE key = ?",
-	[KV_SQL_RECORD] = "INSERT INTO kv_history VALUES (?, ?)",
-	[KV_SQL_HISTORY] = "SELECT * FROM kv_history WHERE idx > ? AND idx <= "
-			   "? ORDER BY idx",
-	[KV_SQL_COMPACT] = "DELETE FROM kv_history WHERE idx <= ?",
+	/* See record() in txn.c. */
+	[KV_SQL_HISTORY] =
+		"SELECT idx, iif(length(changes) = 1, substr(data, 2), "
+		"changes) "
+		"FROM log WHERE idx > ? AND idx <= ? AND length(changes) "
+		"ORDER BY idx",
 	[KV_SQL_LEASES] = "SELECT * FROM kv_lease WHERE id BETWEEN ? AND ? AND "
 			  "+expires > ? ORDER BY id",
 	[KV_SQL_GRANT] = "REPLACE INTO kv_lease VALUES (?, ?, ?)",
@@ -151,7 +155,6 @@ static int compact(void *arg, uint64_t index)
 
 	if (index > kv->compacted)
 		kv->compacted = index - 1;
-	kv_row(kv, kv_bind(kv, KV_SQL_COMPACT, "n", kv->compacted));
 	kv_save(kv);
 	return kv->error;
 }
@@ -201,6 +204,7 @@ static int apply(void *arg, uint64_t index, bool submitted, struct rbuf command,
 {
 	struct kv *kv = arg;
 
+	kv->command = command;
 	if (!submitted)
 		execute(kv, index, command, reply);
 	else if (get_num(&command, 1) == KV_TICK)

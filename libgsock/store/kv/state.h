@@ -17,9 +17,7 @@ enum kv_sql {
 	KV_SQL_RANGE,
 	KV_SQL_PUT,
 	KV_SQL_DEL,
-	KV_SQL_RECORD,
 	KV_SQL_HISTORY,
-	KV_SQL_COMPACT,
 	KV_SQL_LEASES,
 	KV_SQL_GRANT,
 	KV_SQL_LEASED,
@@ -38,6 +36,7 @@ enum kv_sql {
  * @arg: passed to @changed
  * @sql: the prepared statements
  * @error: the first failure of the database or of an allocation; it ends the replica
+ * @command: the log entry that is being applied
  * @ticks: the clock of the leases
  * @tick_id: the random ID of the last tick
  * @compacted: the history up to this index is deleted
@@ -51,6 +50,7 @@ struct kv {
 	void *arg;
 	sqlite3_stmt *sql[KV_SQL_COUNT];
 	int error;
+	struct rbuf command;
 	uint64_t ticks;
 	uint64_t tick_id;
 	uint64_t compacted;

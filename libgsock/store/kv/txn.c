@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include "kv/state.h"
+#include "replica/rsm.h"
 
 /* Read the next row of KV_SQL_GET or KV_SQL_RANGE, which stays valid until a reset. */
 static bool next_key(struct kv *kv, sqlite3_stmt *stmt,
@@ -171,6 +172,18 @@ bool kv_plan(struct kv *kv, uint64_t index, struct rbuf ops, bool failed,
 	return !p.refused;
 }
 
+/*
+ * Keep @changes for watches. The changes of plain puts are the records of the request,
+ * which is in the log already; a single byte stands for them.
+ */
+static void record(struct kv *kv, struct rbuf changes)
+{
+	if (changes.len + 1 == kv->command.len &&
+	    !memcmp(changes.data, kv->command.data + 1, changes.len))
+		changes.len = 1;
+	rsm_keep(kv->rsm, changes);
+}
+
 void kv_write(struct kv *kv, uint64_t index, struct rbuf changes)
 {
 	struct rbuf rest = changes;
@@ -188,6 +201,5 @@ void kv_write(struct kv *kv, uint64_t index, struct rbuf changes)
 		keys |= !!*c.key;
 	}
 	if (keys)
-		kv_row(kv, kv_bind(kv, KV_SQL_RECORD, "nb", index, changes.data,
-				   changes.len));
+		record(kv, changes);
 }

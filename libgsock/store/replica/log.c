@@ -9,12 +9,12 @@ static const char schema[] =
 	"CREATE TABLE replica (type, store, name, fenced, id, parent, promised,"
 	" durable, roster_index, reconfigured, roster);"
 	"CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind, client, seq,"
-	" result, data);";
+	" changes, result, data);";
 
 static const char *const statements[SQL_COUNT] = {
 	[SQL_BEGIN] = "BEGIN",
 	[SQL_COMMIT] = "COMMIT",
-	[SQL_APPEND] = "INSERT INTO log VALUES (?, ?, ?, ?, ?, ?, ?)",
+	[SQL_APPEND] = "INSERT INTO log VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
 	[SQL_FIND] = ("SELECT idx, result FROM log WHERE idx > ? AND client = ?"
 		      " AND seq = ? AND kind = 0 ORDER BY idx DESC"),
 };
@@ -124,8 +124,8 @@ int log_term(struct rsm *r, uint64_t index, uint64_t *term)
 static int count_bytes(struct rsm *r, uint64_t before, uint64_t *bytes)
 {
 	return db_num(&r->db, bytes,
-		      "SELECT sum(length(result) + length(data)) FROM log"
-		      " WHERE idx < ?",
+		      "SELECT sum(length(changes) + length(result) +"
+		      " length(data)) FROM log WHERE idx < ?",
 		      "n", before);
 }
 
@@ -181,6 +181,11 @@ static int compact(struct rsm *r, struct rbuf data)
 	return db_exec(&r->db, "DELETE FROM log WHERE idx < ?", "n", first);
 }
 
+void rsm_keep(struct rsm *r, struct rbuf changes)
+{
+	r->changes = changes;
+}
+
 int log_append(struct rsm *r, const struct entry *e)
 {
 	uint64_t index = ++r->disk.index;
@@ -189,6 +194,7 @@ int log_append(struct rsm *r, const struct entry *e)
 
 	r->disk.term = e->term;
 	result->len = 0;
+	r->changes = rbuf_of(NULL, 0);
 	if (e->kind == ENTRY_ROSTER)
 		err = set_roster(r, e->data);
 	else if (e->kind == ENTRY_COMPACT)
@@ -200,10 +206,10 @@ int log_append(struct rsm *r, const struct entry *e)
 	/* One surplus byte suffices to remember that the result was too big. */
 	if (result->len > GSOCK_CALL_MAX)
 		result->len = GSOCK_CALL_MAX + 1;
-	r->log_bytes += e->data.len + result->len;
+	r->log_bytes += r->changes.len + result->len + e->data.len;
 	return err   ?:
-		       db_step(&r->db, r->sql[SQL_APPEND], "nnnnnbb", index,
-			       e->term, e->kind, e->client, e->seq,
+		       db_step(&r->db, r->sql[SQL_APPEND], "nnnnnbbb", index,
+			       e->term, e->kind, e->client, e->seq, r->changes,
 			       rbuf_of(result->data, result->len), e->data);
 }
 

@@ -144,6 +144,7 @@ struct rsm {
 	uint64_t log_bytes; /* in the commands and results of the log */
 	bool batch; /* a transaction is open, and replies wait for it */
 	struct wbuf result; /* of the last command or request */
+	struct rbuf changes; /* from rsm_keep() */
 
 	/* rsm.c */
 	struct kit_sock *sock;

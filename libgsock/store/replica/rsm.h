@@ -84,6 +84,12 @@ uint64_t rsm_store(const struct rsm *rsm);
 /* Return the size of the last state transfer to this replica, in bytes. */
 uint64_t rsm_received(const struct rsm *rsm);
 /*
+ * During @ops->apply: keep @changes in the column "changes" of the entry's row of the
+ * table "log". Unlike a table for the history, this costs no further page in a commit.
+ * @changes is not copied, and must stay valid until the next callback.
+ */
+void rsm_keep(struct rsm *rsm, struct rbuf changes);
+/*
  * Have a command of the replica itself logged: at most once, at any later time, and
  * without a result. Return 0, -EMSGSIZE, or -EAGAIN if it cannot be sent now.
  */
