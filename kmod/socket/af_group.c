@@ -190,6 +190,8 @@ static __poll_t gsk_poll(struct file *file, struct socket *sock,
 		gsk_slow_wait_begin(gsk);
 	if (gsk->xfer.n_pending)
 		mask |= EPOLLPRI;
+	if (gsk->evicting)
+		mask |= EPOLLRDHUP;
 	if (gsk->gone) {
 		mask |= EPOLLIN | EPOLLRDNORM | EPOLLHUP | EPOLLRDHUP;
 		if (gsk->error)

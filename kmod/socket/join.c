@@ -305,9 +305,11 @@ void gsk_members_evict(struct gsk_net *gn)
 		submit = done && gsk_member_evict_event(gsk, &ev);
 		spin_unlock_bh(&gn->lock);
 		gsk_wake_flush(gn);
-		/* Signal the victim before any node can remove it from the view. */
-		if (submit && ev.type == GPE_EV_LEAVE)
+		/* Tell the victim before any node can remove it from the view. */
+		if (submit && ev.type == GPE_EV_LEAVE) {
+			gsk->sk.sk_state_change(&gsk->sk);
 			kill_fasync(&gsk->wake.signal, SIGIO, POLL_MSG);
+		}
 		if (submit)
 			gsk_run_task(gn, &ev);
 		if (done)

@@ -80,7 +80,7 @@ TEST_F(starve, overrun_client_is_evicted_despite_notifications)
 	ASSERT_EQ(0, read(ready[0], &c, 1));
 	for (i = 0; i < 3; i++)
 		sendto(server, text, sizeof(text), 0, (void *)&to, len);
-	EXPECT_TRUE(wait_for(client, POLLRDHUP) & POLLHUP);
+	EXPECT_TRUE(wait_for(client, POLLHUP) & POLLHUP);
 	EXPECT_EQ(0, waitpid(self->attacker, NULL, WNOHANG));
 }
 

@@ -95,7 +95,7 @@ FIXTURE_TEARDOWN(charge)
 
 static bool leave(int fd)
 {
-	return !shutdown(fd, SHUT_WR) && wait_for(fd, POLLRDHUP) & POLLHUP;
+	return !shutdown(fd, SHUT_WR) && wait_for(fd, POLLHUP) & POLLHUP;
 }
 
 /* Thirty sockets leave in turn, each with a different 420 kB of unread messages. */
@@ -163,7 +163,7 @@ TEST_F(charge, client_queue_is_limited_to_twice_rcvbuf)
 	ASSERT_EQ(0, getsockname(client, (void *)&to, &len));
 	for (i = 0; i < 10 && sendto(fd, buf, MB, 0, (void *)&to, len) == MB; i++)
 		;
-	EXPECT_TRUE(wait_for(client, POLLRDHUP) & POLLHUP);
+	EXPECT_TRUE(wait_for(client, POLLHUP) & POLLHUP);
 	ASSERT_EQ(0, status_of(client, &st));
 	EXPECT_GT(4 * MB, st.queued_bytes);
 }

@@ -202,7 +202,7 @@ TEST_F(limit, failed_charge_discards_the_queue)
 	ASSERT_EQ(0, set_int(alice, GROUP_EVENTS, events));
 	churn("a", 250);
 	ASSERT_EQ(0, shutdown(alice, SHUT_WR));
-	ASSERT_TRUE(wait_for(alice, POLLRDHUP) & POLLHUP);
+	ASSERT_TRUE(wait_for(alice, POLLHUP) & POLLHUP);
 	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "2000"));
 	close(older);
 	ASSERT_TRUE(evicted_soon(alice));
