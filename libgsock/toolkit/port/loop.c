@@ -39,21 +39,41 @@ uint64_t kit_random(struct gsock_loop *loop)
 	return bits;
 }
 
-int kit_check_quorum(struct gsock_loop *loop)
+static int get_node(struct gsock_loop *loop, struct gsock_rec **node)
 {
 	struct gsock_ctx *ctx = NULL;
+	int err = gsock_ctx_new(&ctx) ?: gsock_node_get(ctx, node);
+
+	gsock_ctx_free(ctx);
+	if (err)
+		kit_fail(loop, err, "cannot inspect the node: %s",
+			 err == -EAFNOSUPPORT ? KIT_NO_MODULE : strerror(-err));
+	return err;
+}
+
+int kit_view_age(struct gsock_loop *loop, uint64_t *ms)
+{
+	struct gsock_rec *node;
+	int err = get_node(loop, &node);
+
+	if (err)
+		return err;
+	*ms = gsock_rec_num(node, GSOCK_A_NODE_VIEW_AGE_MS);
+	gsock_rec_free(node);
+	return 0;
+}
+
+int kit_check_quorum(struct gsock_loop *loop)
+{
 	struct gsock_rec *node;
 	const char *remedy = NULL;
 	int err;
 
 	if (loop->options.flags & GSOCK_LOOP_UNSAFE)
 		return 0;
-	err = gsock_ctx_new(&ctx) ?: gsock_node_get(ctx, &node);
-	gsock_ctx_free(ctx);
+	err = get_node(loop, &node);
 	if (err)
-		return kit_fail(loop, err, "cannot inspect the node: %s",
-				err == -EAFNOSUPPORT ? KIT_NO_MODULE :
-						       strerror(-err));
+		return err;
 	if (gsock_rec_num(node, GSOCK_A_NODE_PARTITION) == GSOCK_PARTITION_NONE)
 		remedy = "partition primary";
 	else if (!gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) &&
@@ -167,6 +187,20 @@ int gsock_loop_step(struct gsock_loop *loop, int timeout_ms)
 	loop->stepping = false;
 	arm_alarm(loop);
 	return 0;
+}
+
+int kit_wait(struct gsock_loop *loop, bool (*done)(void *arg), void *arg,
+	     int timeout_ms)
+{
+	uint64_t now = kit_now(loop), end = now + timeout_ms;
+	int err = 0;
+
+	while (!err && !done(arg) && (timeout_ms < 0 || now <= end)) {
+		err = gsock_loop_step(loop,
+				      timeout_ms < 0 ? -1 : (int)(end - now));
+		now = now == end ? end + 1 : kit_now(loop);
+	}
+	return err;
 }
 
 int gsock_loop_new(struct gsock_loop **out,

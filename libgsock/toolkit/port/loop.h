@@ -47,6 +47,9 @@ struct gsock_loop {
 /* Poll @watch for the EPOLL* @events. Pass 0 before closing the descriptor. */
 int kit_watch(struct gsock_loop *loop, struct kit_watch *watch,
 	      uint32_t events);
+/* Step @loop until @done or the timeout, which may be -1. Return as gsock_loop_step(). */
+int kit_wait(struct gsock_loop *loop, bool (*done)(void *arg), void *arg,
+	     int timeout_ms);
 /* Return the descriptor of @sock, which is nonblocking and close-on-exec. */
 int kit_sock_fd(const struct kit_sock *sock);
 

@@ -37,6 +37,8 @@ uint64_t kit_random(struct gsock_loop *loop);
  * GSOCK_LOOP_UNSAFE. Otherwise fail with -ENOLINK. This costs a netlink request.
  */
 int kit_check_quorum(struct gsock_loop *loop);
+/* Get the milliseconds since this node installed its node view, by a netlink request. */
+int kit_view_age(struct gsock_loop *loop, uint64_t *ms);
 
 /**
  * struct kit_timer - a one-shot timer; zeroed memory is a timer that is not pending
@@ -192,6 +194,10 @@ int kit_send(struct kit_sock *sock, const struct kit_dest *dest,
  * member receives it and no reply follows. Otherwise its remaining replies follow.
  */
 bool kit_cancel(struct kit_sock *sock, uint32_t id);
+/* Return whether a record or a failure waits to be read, so that a callback will follow. */
+bool kit_pending(struct kit_sock *sock);
+/* Stop the view callbacks, and have the kernel drop unread views. */
+void kit_ignore_views(struct kit_sock *sock);
 /* Get the identity of a member of the last view, or of a client; see GROUP_IDENTITY. */
 int kit_identity(struct kit_sock *sock, struct kit_addr addr,
 		 struct group_identity *identity);

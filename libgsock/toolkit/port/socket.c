@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* The port's sockets on Linux; port.h specifies the functions. */
 #include <errno.h>
+#include <poll.h>
 #include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +17,8 @@
 /* How often a socket that was suspended right after its join asks for the owner. */
 #define OWNER_RETRY_MS 50
 #define EVICT_TIMEOUT_S 5
+/* EPOLLRDHUP announces an eviction before the other members go on. */
+#define READ_EVENTS (EPOLLIN | EPOLLRDHUP)
 
 /* A message in the backlog. @dest.to points to @to. */
 struct queued {
@@ -182,7 +185,7 @@ int kit_send(struct kit_sock *s, const struct kit_dest *dest, const void *data,
 	TAILQ_INSERT_TAIL(&s->backlog, q, link);
 	s->backlog_bytes += sizeof(*q) + len;
 	if (s->trusted)
-		kit_watch(s->loop, &s->watch, EPOLLIN | EPOLLOUT);
+		kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
 	return 0;
 }
 
@@ -195,7 +198,7 @@ static void send_backlog(struct kit_sock *s)
 	for (n = 0; n < BATCH_MAX && !s->ended; n++) {
 		q = TAILQ_FIRST(&s->backlog);
 		if (!q) {
-			kit_watch(s->loop, &s->watch, EPOLLIN);
+			kit_watch(s->loop, &s->watch, READ_EVENTS);
 			return;
 		}
 		err = transmit(s, &q->dest, q->data, q->len);
@@ -331,7 +334,7 @@ static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
 		report_departures(s, rx);
 }
 
-static void receive(struct kit_sock *s)
+static void receive(struct kit_sock *s, bool evicted)
 {
 	struct gsock_rx *rx = s->loop->rx;
 	int n, ret = 0;
@@ -350,6 +353,8 @@ static void receive(struct kit_sock *s)
 		kit_timer_start(s->loop, &s->retry, 0);
 	if (!s->ended && s->ops->flush)
 		s->ops->flush(s->arg, ret == -EAGAIN);
+	if (ret == -EAGAIN && evicted)
+		ret = -ECONNRESET;
 	if (!s->ended && ret <= 0 && ret != -EAGAIN)
 		end(s, describe(s, ret ?: -ECONNRESET));
 }
@@ -393,7 +398,7 @@ static void check_owner(struct kit_sock *s)
 				s->group.sgr_name, owner.uid, owner.uid));
 		return;
 	}
-	err = err ?: kit_watch(s->loop, &s->watch, EPOLLIN | EPOLLOUT);
+	err = err ?: kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
 	if (err) {
 		end(s, describe(s, err));
 		return;
@@ -414,7 +419,7 @@ static void sock_ready(struct kit_watch *watch, uint32_t events)
 	if (s->trusted && events & EPOLLOUT)
 		send_backlog(s);
 	if (s->trusted && events & ~EPOLLOUT)
-		receive(s);
+		receive(s, events & EPOLLRDHUP);
 	s->busy = false;
 	if (s->watch.fd < 0)
 		free(s);
@@ -453,7 +458,7 @@ static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 							       config->group);
 	if (err && err != -EINPROGRESS)
 		return err;
-	return kit_watch(s->loop, &s->watch, EPOLLIN | EPOLLOUT);
+	return kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
 }
 
 int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
@@ -509,6 +514,17 @@ void kit_close(struct kit_sock *s)
 int kit_sock_fd(const struct kit_sock *s)
 {
 	return s->watch.fd;
+}
+
+bool kit_pending(struct kit_sock *s)
+{
+	return gsock_poll(s->watch.fd, POLLIN | POLLRDHUP, 0) != -ETIMEDOUT;
+}
+
+void kit_ignore_views(struct kit_sock *s)
+{
+	gsock_set_events(s->watch.fd,
+			 1 << GROUP_EV_SUSPENDED | 1 << GROUP_EV_RESUMED);
 }
 
 int kit_identity(struct kit_sock *s, struct kit_addr addr,

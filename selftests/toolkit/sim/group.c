@@ -199,6 +199,9 @@ void group_leave(struct kit_sock *s, int reason)
 		s->peer->reason = reason;
 		if (!s->closed && p->on_signal)
 			p->on_signal(p);
+		/* The port does not wait for the last view of an evicted member. */
+		if (!s->closed && !s->config.client)
+			queue_end(s, -ECONNRESET);
 	}
 	group_kick(s->group);
 }
