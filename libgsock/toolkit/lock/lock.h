@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* What requests, watches and breaks of locks share. toolkit.rst has the rules L1 to L7. */
+#ifndef KIT_LOCK_H
+#define KIT_LOCK_H
+
+#include <gsock/lock.h>
+#include "port/port.h"
+
+/* A lost holder's grace time, plus a margin for scheduling and for killing it. */
+#define LOCK_GUARD_MS (GSOCK_LOCK_GRACE_MS + 100)
+#define LOCK_WATCH_LABEL "watch"
+
+/**
+ * struct lock_slot - a place in the queue of one lock
+ * @lock: the object that has this slot
+ * @sock: the member, or NULL
+ * @group: name of the lock's group
+ * @label: "COUNT:VALUE", or LOCK_WATCH_LABEL
+ * @index: position among the caller's specs
+ * @head: the first request in the last view; @head.count is 0 before the first view
+ * @turn: no earlier request of that view conflicts with this one
+ * @suspended: the member is suspended, so that view may be obsolete
+ * @token: id of that view
+ */
+struct lock_slot {
+	struct gsock_lock *lock;
+	struct kit_sock *sock;
+	char group[GROUP_NAME_MAX + 1];
+	char label[GROUP_LABEL_MAX + 1];
+	unsigned int index;
+	struct gsock_lock_entry head;
+	bool turn;
+	bool suspended;
+	char token[33];
+};
+
+/**
+ * struct gsock_lock - a request, a watch or a break
+ * @loop: the loop
+ * @changed: the caller's callback, or NULL
+ * @arg: its argument
+ * @state: see gsock_lock_state()
+ * @error: describes a final @state
+ * @no_wait: the request fails instead of waiting for a holder
+ * @granted: the request has been granted, and may have been lost since
+ * @deadline: the request's timeout
+ * @guard: pending while a former holder may be in its grace time
+ * @queue: see gsock_lock_queue()
+ * @addrs: the member of each entry of @queue; for a break, its victims
+ * @queued: entries in @queue
+ * @victims: holders that a break has evicted, and that are still in the view
+ * @n: number of @slots
+ * @slots: sorted by group
+ */
+struct gsock_lock {
+	struct gsock_loop *loop;
+	void (*changed)(void *arg);
+	void *arg;
+	int state;
+	char error[256];
+	bool no_wait;
+	bool granted;
+	struct kit_timer deadline;
+	struct kit_timer guard;
+	struct gsock_lock_entry *queue;
+	struct kit_addr *addrs;
+	unsigned int queued;
+	unsigned int victims;
+	unsigned int n;
+	struct lock_slot slots[];
+};
+
+/* Store "@kind:@name" in @group; hash a name that a group cannot have. 0 or -EINVAL. */
+int lock_group_name(struct gsock_loop *loop, const char *kind, const char *name,
+		    char group[GROUP_NAME_MAX + 1]);
+/* Allocate an object with @n slots that are not open. Return NULL without memory. */
+struct gsock_lock *lock_new(struct gsock_loop *loop, unsigned int n,
+			    void (*changed)(void *arg), void *arg);
+/* Join the group of @slot, which becomes the argument of @ops. */
+int lock_open(struct lock_slot *slot, const struct kit_sock_ops *ops);
+/* Leave all queues. */
+void lock_close(struct gsock_lock *lock);
+/* Enter @state and tell the caller. An error takes its text from gsock_loop_error(). */
+void lock_report(struct gsock_lock *lock, int state);
+/*
+ * Return whether all requests among the first @n members of a view hold the lock. Set
+ * @slot->head. With @keep, append the requests to the queue, which must have room.
+ */
+bool lock_scan(struct lock_slot *slot, const struct group_member *members,
+	       unsigned int n, bool keep);
+/* Return the slot for spec @index of a request that was granted, or NULL. */
+const struct lock_slot *lock_granted(const struct gsock_lock *lock,
+				     unsigned int index);
+
+#endif /* KIT_LOCK_H */

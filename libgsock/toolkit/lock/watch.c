@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* Watching the queue of a lock, and breaking the lock. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include "lock/lock.h"
+
+static int read_queue(struct lock_slot *slot,
+		      const struct group_member *members, unsigned int n)
+{
+	struct gsock_lock *lock = slot->lock;
+
+	free(lock->queue);
+	free(lock->addrs);
+	lock->queued = 0;
+	lock->queue = calloc(n + 1, sizeof(*lock->queue));
+	lock->addrs = calloc(n + 1, sizeof(*lock->addrs));
+	if (!lock->queue || !lock->addrs)
+		return kit_fail(lock->loop, -ENOMEM, "out of memory");
+	lock_scan(slot, members, n, true);
+	return 0;
+}
+
+static void watch_view(void *arg, const struct group_event *ev,
+		       const struct group_member *members)
+{
+	struct lock_slot *slot = arg;
+
+	lock_report(slot->lock, read_queue(slot, members, ev->members));
+}
+
+/* A view follows every other kind of resumption. */
+static void watch_event(void *arg, const struct group_event *ev,
+			const uint8_t *hint)
+{
+	struct lock_slot *slot = arg;
+
+	if (ev->type == GROUP_EV_SUSPENDED)
+		lock_report(slot->lock, -EINPROGRESS);
+	else if (ev->resumed == GROUP_RESUMED_SAME && slot->lock->queue)
+		lock_report(slot->lock, 0);
+}
+
+static void watch_closed(void *arg, int err)
+{
+	struct lock_slot *slot = arg;
+
+	lock_report(slot->lock, err);
+}
+
+/* Reduce the queue to its holders, and evict them. */
+static int evict_holders(struct lock_slot *slot)
+{
+	struct gsock_lock *lock = slot->lock;
+	int err;
+
+	while (lock->queued && !lock->queue[lock->queued - 1].holds)
+		lock->queued--;
+	for (; lock->victims < lock->queued; lock->victims++) {
+		err = kit_evict(slot->sock, lock->addrs[lock->victims]);
+		if (err && err != -EHOSTUNREACH)
+			return kit_fail(lock->loop, err, "cannot break %s: %s",
+					slot->group,
+					err == -EPERM ?
+						"run as its owner, or as root" :
+						strerror(-err));
+	}
+	return 0;
+}
+
+/* L7: the break is an exclusive request, which newcomers queue behind. */
+static void break_view(void *arg, const struct group_event *ev,
+		       const struct group_member *members)
+{
+	const struct group_member *left = members + ev->members;
+	struct lock_slot *slot = arg;
+	struct gsock_lock *lock = slot->lock;
+	unsigned int i, j;
+	int err;
+
+	if (!lock->queue) {
+		err = read_queue(slot, members, ev->rank) ?:
+							    evict_holders(slot);
+		if (err) {
+			lock_report(lock, err);
+			return;
+		}
+	}
+	for (i = 0; i < ev->left; i++)
+		for (j = lock->victims; j--;)
+			if (kit_addr_equal(kit_addr_of(&left[i]),
+					   lock->addrs[j]))
+				lock->addrs[j] = lock->addrs[--lock->victims];
+	if (!lock->victims && !lock->guard.pending)
+		kit_timer_start(lock->loop, &lock->guard,
+				lock->queued ? LOCK_GUARD_MS : 0);
+}
+
+static void break_done(struct kit_timer *timer)
+{
+	struct gsock_lock *lock = container_of(timer, struct gsock_lock, guard);
+
+	lock_close(lock);
+	lock_report(lock, 0);
+}
+
+static int start(struct gsock_loop *loop, const char *name, const char *label,
+		 const struct kit_sock_ops *ops, void (*changed)(void *arg),
+		 void *arg, struct gsock_lock **out)
+{
+	struct gsock_lock *lock = lock_new(loop, 1, changed, arg);
+	int err;
+
+	if (!lock)
+		return kit_fail(loop, -ENOMEM, "out of memory");
+	lock->guard.fn = break_done;
+	strcpy(lock->slots->label, label);
+	err = lock_group_name(loop, "lock", name, lock->slots->group) ?:
+		      lock_open(lock->slots, ops);
+	if (err)
+		gsock_lock_free(lock);
+	else
+		*out = lock;
+	return err;
+}
+
+int gsock_lock_watch(struct gsock_loop *loop, const char *name,
+		     void (*changed)(void *arg), void *arg,
+		     struct gsock_lock **lock)
+{
+	static const struct kit_sock_ops ops = { .view = watch_view,
+						 .event = watch_event,
+						 .closed = watch_closed };
+
+	return start(loop, name, LOCK_WATCH_LABEL, &ops, changed, arg, lock);
+}
+
+int gsock_lock_break(struct gsock_loop *loop, const char *name,
+		     void (*changed)(void *arg), void *arg,
+		     struct gsock_lock **lock)
+{
+	static const struct kit_sock_ops ops = { .view = break_view,
+						 .closed = watch_closed };
+
+	return start(loop, name, "1:(break)", &ops, changed, arg, lock);
+}
+
+unsigned int gsock_lock_queue(const struct gsock_lock *lock,
+			      const struct gsock_lock_entry **entries)
+{
+	*entries = lock->queue;
+	return lock->state ? 0 : lock->queued;
+}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* The function of services that blocks. */
+#include <errno.h>
+#include "port/loop.h"
+#include "service/service.h"
+
+static bool settled(void *service)
+{
+	return gsock_service_state(service) != -EINPROGRESS;
+}
+
+int gsock_service_wait(struct gsock_service *service, int timeout_ms)
+{
+	return kit_wait(service_loop(service), settled, service, timeout_ms) ?:
+		       gsock_service_state(service);
+}

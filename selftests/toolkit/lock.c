@@ -1,0 +1,481 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Locks: no overlap including the grace time, increasing tokens, order, and progress. */
+#include <errno.h>
+#include <string.h>
+#include <gsock/lock.h>
+#include "sim.h"
+
+#define LOCKS 3
+#define USERS_MAX 12
+#define SHARED GSOCK_LOCK_SHARED
+/* A holder uses the resource this often. */
+#define TICK_MS 10
+/* A holder that has stalled for longer is kept out by its token only. */
+#define STALL_MS 40
+/* Long enough for an exclusion or a rejoin, and the wait for the grace time. */
+#define CHANGE_MS (5 * SIM_DETECT_MS)
+
+static const char *const names[LOCKS] = { "a", "b", "/a long/path" };
+
+/**
+ * struct user - a process that takes locks
+ * @proc: the process
+ * @lock: its request
+ * @specs: the locks of that request
+ * @count: the requested count for each of @names, or 0
+ * @n: entries in @specs
+ * @timeout_ms: of the request
+ * @state: the last state of the request
+ * @until: when it ceases to use the resources; 0 if it does not use them
+ * @tick: when it last ran as a holder
+ * @stalled: it has missed ticks as a holder
+ * @grants: counts its grants
+ * @turn: the position of its last grant among all grants
+ */
+struct user {
+	struct sim_proc *proc;
+	struct gsock_lock *lock;
+	struct gsock_lock_spec specs[LOCKS];
+	uint32_t count[LOCKS];
+	unsigned int n;
+	int timeout_ms;
+	int state;
+	uint64_t until;
+	uint64_t tick;
+	bool stalled;
+	int grants;
+	int turn;
+};
+
+/*
+ * @token has the highest token so far for each lock and for each of @counts. With
+ * @crashes, the nodes may forget their epochs, and tokens may then fall.
+ */
+static struct world {
+	struct user user[USERS_MAX];
+	int users;
+	int grants;
+	bool crashes;
+	char token[LOCKS][3][33];
+} * w;
+
+static const uint32_t counts[3] = { 1, 2, SHARED };
+
+/* ---- the checker ---- */
+
+static bool uses(const struct user *u)
+{
+	return u->until > sim_ms() && !u->stalled &&
+	       sim_ms() - u->tick <= STALL_MS;
+}
+
+static void check_exclusion(const struct user *me, int lock)
+{
+	const struct user *u;
+	uint32_t holders = 1;
+
+	for (u = w->user; u < w->user + w->users; u++)
+		if (u != me && uses(u) && u->count[lock] &&
+		    (u->count[lock] != me->count[lock] ||
+		     ++holders > me->count[lock]))
+			sim_fail("overlap: users %td and %td hold %s",
+				 u - w->user, me - w->user, names[lock]);
+}
+
+static void check_token(int lock, uint32_t count, const char *token)
+{
+	char *highest;
+	int i;
+
+	SIM_CHECK(strlen(token) == 32);
+	for (i = 0; i < 3 && !w->crashes; i++) {
+		highest = w->token[lock][i];
+		if ((count == 1 || count != counts[i]) &&
+		    strcmp(token, highest) <= 0)
+			sim_fail("token %s follows %s", token, highest);
+		if (count == counts[i] && strcmp(token, highest) > 0)
+			strcpy(highest, token);
+	}
+}
+
+static void changed(void *arg)
+{
+	struct user *u = arg;
+	unsigned int i;
+	int lock;
+
+	u->state = gsock_lock_state(u->lock);
+	sim_trace("state %d", u->state);
+	if (u->state == -ENOLCK) {
+		u->until = sim_ms() + GSOCK_LOCK_GRACE_MS;
+		sim_count("losses");
+	}
+	if (u->state)
+		return;
+	if (u->proc->node->suspended)
+		sim_fail("void grant: the node is suspended");
+	for (i = 0; i < u->n; i++) {
+		for (lock = 0; names[lock] != u->specs[i].name;)
+			lock++;
+		check_exclusion(u, lock);
+		check_token(lock, u->count[lock], gsock_lock_token(u->lock, i));
+	}
+	u->until = UINT64_MAX;
+	u->tick = sim_ms();
+	u->stalled = false;
+	u->grants++;
+	u->turn = ++w->grants;
+	sim_count("grants");
+}
+
+static void died(struct sim_proc *p)
+{
+	struct user *u = p->arg;
+
+	u->until = 0;
+}
+
+/* ---- processes ---- */
+
+/* Take the locks, and hold them for @ms or until told to stop. Use all the grace time. */
+static void take(struct user *u, uint64_t ms)
+{
+	struct sim_proc *p = u->proc;
+	uint64_t end;
+
+	u->state = gsock_lock_request(p->loop, u->specs, u->n, u->timeout_ms,
+				      changed, u, &u->lock);
+	if (u->state)
+		return;
+	u->state = -EINPROGRESS;
+	SIM_UNTIL(u->state != -EINPROGRESS || p->stopping, SIM_FOREVER);
+	end = sim_ms() + ms;
+	while (u->until > sim_ms() &&
+	       (u->state || (sim_ms() < end && !p->stopping))) {
+		sim_run(TICK_MS);
+		u->stalled |= sim_ms() - u->tick > STALL_MS;
+		u->tick = sim_ms();
+	}
+	u->until = 0;
+	gsock_lock_free(u->lock);
+}
+
+static void want(struct user *u, int lock, uint32_t count)
+{
+	u->count[lock] = count;
+	u->specs[u->n++] = (struct gsock_lock_spec){ names[lock], "v", count };
+}
+
+static void holder(struct sim_proc *p)
+{
+	take(p->arg, SIM_FOREVER);
+}
+
+static void visitor(struct sim_proc *p)
+{
+	take(p->arg, 50);
+}
+
+static void random_user(struct sim_proc *p)
+{
+	static const int timeouts[] = { -1, -1, -1, 0, 700 };
+	struct user *u = p->arg;
+	int first, i;
+
+	while (!p->stopping) {
+		memset(u->count, 0, sizeof(u->count));
+		u->n = 0;
+		first = sim_random(LOCKS);
+		for (i = 0; i < LOCKS; i++)
+			if (!i || sim_one_in(4))
+				want(u, (first + i) % LOCKS,
+				     counts[sim_one_in(2) ? 0 : sim_random(3)]);
+		u->timeout_ms = timeouts[sim_random(ARRAY_SIZE(timeouts))];
+		take(u, sim_random(sim_one_in(4) ? 2000 : 100));
+		sim_run(sim_random(500) + 1);
+	}
+}
+
+/* Break lock "a", and free the operation only when it has ended. */
+static void breaker(struct sim_proc *p)
+{
+	struct gsock_lock *lock;
+
+	SIM_CHECK(!gsock_lock_break(p->loop, names[0], NULL, NULL, &lock));
+	SIM_UNTIL(gsock_lock_state(lock) != -EINPROGRESS, SIM_FOREVER);
+	gsock_lock_free(lock);
+}
+
+/* The holders in a watcher's queue come first, and may hold the lock together. */
+static void watcher(struct sim_proc *p)
+{
+	const struct gsock_lock_entry *e;
+	struct gsock_lock *lock;
+	unsigned int n, i;
+
+	SIM_CHECK(!gsock_lock_watch(p->loop, names[0], NULL, NULL, &lock));
+	while (!p->stopping && sim_step(SIM_FOREVER)) {
+		n = gsock_lock_queue(lock, &e);
+		SIM_CHECK(!n || e->holds);
+		for (i = 1; i < n; i++)
+			SIM_CHECK(!e[i].holds ||
+				  (e[i - 1].holds && e[i].count == e->count &&
+				   i < e->count));
+	}
+	gsock_lock_free(lock);
+}
+
+/* ---- scripts ---- */
+
+static void begin(int nodes)
+{
+	w = sim_alloc(sizeof(*w));
+	sim_cluster(nodes);
+	sim_run(1000);
+}
+
+/* Start a user that wants lock "a" with @count, unless that is 0. */
+static struct user *spawn(int node, void (*main)(struct sim_proc *p),
+			  uint32_t count)
+{
+	struct user *u = &w->user[w->users++];
+
+	u->proc = sim_spawn(sim_node(node), "user", main, u);
+	u->proc->on_death = died;
+	u->state = -EINPROGRESS;
+	u->timeout_ms = -1;
+	if (count)
+		want(u, 0, count);
+	return u;
+}
+
+/* Likewise, and give it the time to join its queue. */
+static struct user *enqueue(int node, void (*main)(struct sim_proc *p),
+			    uint32_t count)
+{
+	struct user *u = spawn(node, main, count);
+
+	sim_run(1000);
+	return u;
+}
+
+static bool all_granted(void)
+{
+	int i;
+
+	for (i = 0; i < w->users; i++)
+		if (!w->user[i].grants)
+			return false;
+	return true;
+}
+
+SIM_SCENARIO(lock, order)
+{
+	struct user *first, *u;
+	uint32_t before;
+
+	begin(3);
+	sim_spawn(sim_node(0), "watcher", watcher, NULL);
+	sim_run(1000);
+	first = enqueue(0, holder, counts[sim_random(3)]);
+	SIM_CHECK(first->grants);
+	while (w->users < USERS_MAX)
+		enqueue(sim_random(3), visitor,
+			w->users == 1 ? 1 : counts[sim_random(3)]);
+	SIM_CHECK(w->grants == 1);
+	sim_stop(first->proc);
+	SIM_AWAIT(all_granted(), 10000);
+	/* First come, first served, unless the two may hold the lock together. */
+	for (u = first + 1; u < w->user + w->users; u++) {
+		before = u[-1].count[0];
+		SIM_CHECK(u[-1].turn < u->turn ||
+			  (before == u->count[0] && before > 1));
+	}
+}
+
+SIM_SCENARIO(lock, counts)
+{
+	struct user *first, *third, *other;
+
+	begin(3);
+	first = enqueue(0, holder, 2);
+	other = spawn(1, visitor, SHARED);
+	other->timeout_ms = 0;
+	SIM_AWAIT(other->state == -EAGAIN, 1000);
+	SIM_CHECK(enqueue(1, holder, 2)->grants);
+	third = enqueue(2, holder, 2);
+	SIM_CHECK(!third->grants);
+	sim_kill(first->proc);
+	SIM_AWAIT(third->grants, 1000);
+}
+
+/* The successor sees the holder's node go, or comes when the group is gone too. */
+SIM_SCENARIO(lock, cut)
+{
+	struct user *first, *next;
+	bool newcomer = sim->seed & 1;
+
+	begin(3);
+	first = enqueue(0, holder, 1);
+	next = newcomer ? NULL : enqueue(1, holder, 1);
+	sim_cut(sim_node(0));
+	SIM_AWAIT(!sim_node(0)->in_view, CHANGE_MS);
+	next = next ?: spawn(1, holder, 1);
+	SIM_AWAIT(next->grants, 1000);
+	SIM_CHECK(first->state == -ENOLCK);
+}
+
+SIM_SCENARIO(lock, short_outage)
+{
+	struct user *first, *next;
+
+	begin(3);
+	first = enqueue(0, holder, 1);
+	next = enqueue(1, holder, 1);
+	sim_cut(sim_node(0));
+	SIM_AWAIT(sim_node(0)->suspended, CHANGE_MS);
+	sim_heal(sim_node(0));
+	SIM_AWAIT(next->grants, CHANGE_MS);
+	SIM_CHECK(first->state == -ENOLCK);
+}
+
+/* The waiter reads its grant, or its timer expires, only after its node was excluded. */
+SIM_SCENARIO(lock, void_grant)
+{
+	struct user *first, *late, *next;
+
+	begin(5);
+	first = enqueue(0, holder, 1);
+	late = enqueue(1, holder, 1);
+	next = enqueue(2, holder, 1);
+	if (sim->seed & 1) {
+		sim_evict(first->proc);
+		sim_run(150);
+		sim_pause(late->proc);
+	} else {
+		sim_pause(late->proc);
+		sim_kill(first->proc);
+		sim_run(500);
+	}
+	sim_cut(sim_node(1));
+	SIM_AWAIT(next->grants, CHANGE_MS);
+	sim_resume(late->proc);
+	sim_run(500);
+	sim_heal(sim_node(1));
+	sim_stop(next->proc);
+	SIM_AWAIT(late->grants, CHANGE_MS);
+}
+
+/* The waiter was evicted from its first queue, but reads the grant of the second first. */
+SIM_SCENARIO(lock, void_first_lock)
+{
+	struct user *other, *late, *next;
+
+	begin(3);
+	other = spawn(0, holder, 0);
+	want(other, 1, 1);
+	sim_run(1000);
+	late = spawn(1, holder, 1);
+	want(late, 1, 1);
+	sim_run(1000);
+	sim_pause(late->proc);
+	sim_kill(other->proc);
+	sim_run(500);
+	sim_spawn(sim_node(0), "breaker", breaker, NULL);
+	next = enqueue(2, holder, 1);
+	SIM_AWAIT(next->grants, CHANGE_MS);
+	sim_resume(late->proc);
+	SIM_AWAIT(late->state == -ECONNRESET, 1000);
+}
+
+SIM_SCENARIO(lock, opposite_orders)
+{
+	struct user *first, *u;
+
+	begin(3);
+	first = spawn(0, holder, 1);
+	want(first, 1, 1);
+	sim_run(1000);
+	want(spawn(1, visitor, 1), 1, 1);
+	u = spawn(2, visitor, 0);
+	want(u, 1, 1);
+	want(u, 0, 1);
+	sim_run(1000);
+	sim_stop(first->proc);
+	SIM_AWAIT(all_granted(), 5000);
+}
+
+/* A rejoin puts a waiter last in its first queue, but ahead of others in its second. */
+SIM_SCENARIO(lock, rejoin)
+{
+	struct user *of_a, *of_b;
+
+	begin(3);
+	of_b = spawn(1, holder, 0);
+	want(of_b, 1, 1);
+	sim_run(1000);
+	want(spawn(0, visitor, 1), 1, 1);
+	sim_run(1000);
+	of_a = enqueue(1, holder, 1);
+	want(spawn(2, visitor, 1), 1, 1);
+	sim_cut(sim_node(0));
+	SIM_AWAIT(of_a->grants, CHANGE_MS);
+	sim_heal(sim_node(0));
+	sim_run(CHANGE_MS);
+	sim_stop(of_a->proc);
+	sim_stop(of_b->proc);
+	SIM_AWAIT(all_granted(), 5000);
+}
+
+/* The successor sees the eviction, or comes just after it. */
+SIM_SCENARIO(lock, eviction)
+{
+	struct user *first, *next;
+	bool newcomer = sim->seed & 1;
+
+	begin(3);
+	first = enqueue(0, holder, 1);
+	next = newcomer ? NULL : enqueue(1, holder, 1);
+	sim_spawn(sim_node(2), "breaker", breaker, NULL);
+	SIM_AWAIT(first->state == -ENOLCK, CHANGE_MS);
+	next = next ?: spawn(1, holder, 1);
+	SIM_AWAIT(next->grants, CHANGE_MS);
+}
+
+SIM_SCENARIO(lock, quorum_rule)
+{
+	struct user *first, *next;
+
+	begin(3);
+	first = enqueue(0, holder, 1);
+	next = enqueue(1, holder, 1);
+	sim->unsafe = true;
+	SIM_CHECK(enqueue(2, holder, 1)->state == -ENOLINK);
+	sim_stop(first->proc);
+	SIM_AWAIT(next->state == -ENOLINK, 1000);
+}
+
+static void break_now(void)
+{
+	sim_spawn(sim_node(sim_random(sim->nodes)), "breaker", breaker, NULL)
+		->immune = true;
+}
+
+SIM_RANDOM(lock, chaos)
+{
+	int users = 2 + sim_random(USERS_MAX - 4), i;
+
+	begin(3 + 2 * sim_random(2));
+	for (i = 0; i < users; i++)
+		spawn(sim_random(sim->nodes), random_user, 0)->proc->restart =
+			true;
+	sim_spawn(sim_node(0), "watcher", watcher, NULL)->restart = true;
+	sim->fault = break_now;
+	w->crashes = sim_one_in(2);
+	sim_nemesis(SIM_FAULTS & ~(w->crashes ? 0 : SIM_CRASH | SIM_BLACKOUT),
+		    20000);
+	sim_recover();
+	for (i = 0; i < users; i++)
+		w->user[i].grants = 0;
+	SIM_AWAIT(all_granted(), 120000);
+}

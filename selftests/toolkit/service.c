@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Services: a search comes to list exactly the live instances, and none that has expired. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "service/service.h"
+#include "sim.h"
+
+#define INSTANCES 6
+#define TTL_MS 1000
+/* How late a search that is not disturbed may notice an expiry. */
+#define LATE_MS 50
+
+/* Instance i is in zone i % 2, and has a time to live if @ttl_ms is not 0. */
+struct instance {
+	struct sim_proc *proc;
+	uint32_t ttl_ms;
+	bool healthy;
+	uint64_t renewed;
+};
+
+/* @listed has a bit for each instance that the search of zone 0 lists. */
+static struct world {
+	struct instance instance[INSTANCES];
+	struct gsock_service *search;
+	unsigned int listed;
+	int lists;
+} * w;
+
+static bool failed(struct gsock_service *service)
+{
+	int state = gsock_service_state(service);
+
+	return state && state != -EINPROGRESS;
+}
+
+static void instance(struct sim_proc *p)
+{
+	struct instance *in = p->arg;
+	struct gsock_service *service;
+	int id = in - w->instance;
+	char attrs[32];
+
+	sprintf(attrs, "id=%d\nzone=%d\n", id, id % 2);
+	if (gsock_service_add(p->loop, "web", attrs, in->ttl_ms, NULL, NULL,
+			      &service))
+		return;
+	while (!p->stopping && !failed(service)) {
+		if (in->healthy) {
+			gsock_service_renew(service);
+			in->renewed = sim_ms();
+		}
+		sim_run(TTL_MS / 3);
+	}
+	gsock_service_free(service);
+}
+
+static void changed(void *arg)
+{
+	const struct gsock_service_entry *e;
+	unsigned int n = gsock_service_list(w->search, &e);
+	int id, zone;
+
+	w->lists++;
+	for (w->listed = 0; n; n--, e++) {
+		SIM_CHECK(sscanf(e->attrs, "id=%d zone=%d", &id, &zone) == 2);
+		SIM_CHECK(!zone && id >= 0 && id < INSTANCES);
+		w->listed |= 1 << id;
+	}
+}
+
+static void search(struct sim_proc *p)
+{
+	w->listed = 0;
+	if (gsock_service_find(p->loop, "web", "zone=0\n", changed, NULL,
+			       &w->search))
+		return;
+	SIM_UNTIL(p->stopping || failed(w->search), SIM_FOREVER);
+	gsock_service_free(w->search);
+}
+
+/* Start the instances, of which those in the mask @leased have a time to live. */
+static struct sim_proc *begin(unsigned int leased)
+{
+	struct instance *in;
+	int i;
+
+	w = sim_alloc(sizeof(*w));
+	sim_cluster(3);
+	for (i = 0; i < INSTANCES; i++) {
+		in = &w->instance[i];
+		in->ttl_ms = leased >> i & 1 ? TTL_MS : 0;
+		in->healthy = true;
+		in->proc = sim_spawn(sim_node(i % 3), "instance", instance, in);
+	}
+	sim_run(1000);
+	return sim_spawn(sim_node(1), "search", search, NULL);
+}
+
+SIM_SCENARIO(service, first_list)
+{
+	begin(0);
+	SIM_AWAIT(w->lists, 1000);
+	SIM_CHECK(w->listed == 0x15);
+	sim_kill(w->instance[2].proc);
+	SIM_AWAIT(w->listed == 0x11, 1000);
+	sim_cut(sim_node(0));
+	SIM_AWAIT(w->listed == 0x10, 5 * SIM_DETECT_MS);
+	sim_heal(sim_node(0));
+	SIM_AWAIT(w->listed == 0x11, 5 * SIM_DETECT_MS);
+}
+
+/* The instance stops renewing, or stops altogether. */
+SIM_SCENARIO(service, expiry)
+{
+	struct instance *in;
+
+	begin(1);
+	in = w->instance;
+	SIM_AWAIT(w->listed == 0x15, 1000);
+	SIM_CHECK(!SIM_UNTIL(w->listed != 0x15, 3 * TTL_MS));
+	in->healthy = false;
+	if (sim->seed & 1)
+		sim_pause(in->proc);
+	SIM_AWAIT(w->listed == 0x14, in->renewed + TTL_MS + LATE_MS - sim_ms());
+	in->healthy = true;
+	sim_resume(in->proc);
+	SIM_AWAIT(w->listed == 0x15, 3 * TTL_MS);
+}
+
+/* The search reads a reply only when the time that it states has passed. */
+SIM_SCENARIO(service, late_reply)
+{
+	struct sim_proc *p = begin(1);
+
+	SIM_AWAIT(w->listed == 0x15, 1000);
+	sim_break(p, SIM_AT_RECV, 1);
+	SIM_AWAIT(p->paused, TTL_MS);
+	sim_pause(w->instance->proc);
+	sim_run(2 * TTL_MS);
+	sim_resume(p);
+	SIM_AWAIT(w->listed == 0x14, LATE_MS);
+}
+
+SIM_RANDOM(service, chaos)
+{
+	unsigned int expected = 0;
+	struct instance *in;
+	int i;
+
+	begin(sim_random(1 << INSTANCES))->restart = true;
+	for (i = 0; i < INSTANCES; i++)
+		w->instance[i].proc->restart = true;
+	sim_nemesis(SIM_FAULTS | SIM_EVICT | SIM_NOMEM, 15000);
+	sim_recover();
+	for (i = 0; i < INSTANCES; i += 2) {
+		in = &w->instance[i];
+		in->healthy = sim_one_in(2);
+		expected |= (in->healthy || !in->ttl_ms) << i;
+	}
+	sim_run(10000);
+	SIM_AWAIT(w->listed == expected, 10000);
+}
+
+/* Whatever the decoder accepts is safe to match, and matches itself. */
+SIM_FUZZER(service, decode)
+{
+	struct service_reply reply;
+
+	if (service_decode(sim->input, sim->input_len, &reply) &&
+	    (strlen(reply.attrs) > GSOCK_SERVICE_ATTRS_MAX ||
+	     !service_matches(reply.attrs, reply.attrs) ||
+	     service_matches(reply.attrs, "=\n")))
+		abort();
+}
