@@ -76,10 +76,11 @@ extern const struct noun __stop_nouns[] __attribute__((weak));
 
 extern const struct opt common_opts[];
 
-/* An option as it was given. @value is "" if the option takes none. */
+/* An option as it was given, after @argc arguments. @value is "" if it takes none. */
 struct given {
 	const struct opt *opt;
 	const char *value;
+	int argc;
 };
 
 /**

@@ -128,7 +128,8 @@ static int parse_words(struct cmd *cmd, char **argv)
 		for (i = 0; i < t.n; i++)
 			if (t.longs[i].val == c)
 				*given++ = (struct given){ t.opt[i],
-							   optarg ?: "" };
+							   optarg ?: "",
+							   cmd->argc };
 	}
 	if (cmd->verb && strstr(cmd->verb->syntax, "-- "))
 		cmd->command = argv[optind] ? argv + optind : NULL;
