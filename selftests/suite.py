@@ -215,7 +215,8 @@ def toolkit_tests():
         Test('kit/harness', 'selftests/toolkit/test_harness.sh', 'build/kit-sim'),
         Test('kit/linear', 'build/kit/test_linear', 'build/kit/test_linear'),
         make('kit/fuzz', 'kit-fuzz', 'build/kit-fuzz'),
-        Test('kit/mutants-apply', 'selftests/toolkit/mutants.py --apply'),
+        Test('kit/mutants-apply', 'selftests/toolkit/mutants.py --apply && '
+             'selftests/toolkit/mutants.py --apply --dir selftests/net'),
     ] + extended([
         make('kit/mutants', 'kit-mutants', 'build/kit-sim', limit=3600),
         make('kit/more-seeds', 'kit-sim KIT_SEEDS=1000', 'build/kit-sim', limit=7200),
@@ -285,6 +286,9 @@ def tests():
     table.append(guest(MAIN, 'full-volume',
                        'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_fuzz.sh',
                        COUNTED, extended=True))
+    table.append(guest(MAIN, 'lock-mutants', 'POLL_MS=400 bash /selftests/net/lock_mutants.sh',
+                       {**COUNTED, 'VMFILES': 'build/lock-mutants'},
+                       needs='build/lock-mutants/list', extended=True))
     table.append(guest(MAIN, 'operations-day',
                        'DAY_SECONDS=600 DAY_SEED=2 POLL_MS=400 bash /selftests/net/test_operations.sh',
                        COUNTED, extended=True))

@@ -43,6 +43,13 @@ $(B)/guest/gsockctl $(B)/guest/gsock:
 		$(shell pkg-config --static --libs libnl-genl-3.0 json-c sqlite3) \
 		2>$@.log || { cat $@.log; exit 1; }
 
+# A gsock for each mutant that only a guest can catch.
+$(B)/lock-mutants/list: selftests/net/lock_mutants.py selftests/net/lock_mutants.txt \
+		$(gsock_obj) $(archives)
+	@$< $(@D) '$(CC) $(KIT_CFLAGS) -Itools/common -Itools/gsock $(JSON_CFLAGS) $(NL_CFLAGS)' \
+		'$(gsock_obj) $(archives)' \
+		'$(shell pkg-config --static --libs libnl-genl-3.0 json-c sqlite3)'
+
 # Guests replay their own captures and check their own histories.
 $(B)/bin/sim $(B)/bin/checker: $(B)/bin/%: $(B)/%
 $(B)/bin/gsockctl.bash: tools/gsockctl/completion.bash
