@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: GPL-2.0
+/* gsock store: run and administer the replicas of a store; see gsock-store(1). */
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include "client/client.h"
+#include "client/protocol.h"
+#include "cmd.h"
+#include "kv/kv.h"
+#include "replica/rsm.h"
+
+#define STATUS_TIMEOUT_MS 3000
+#define CHANGE_TIMEOUT_MS 30000
+/* A replica that waits for less than this does not log the reason. */
+#define QUIET_MS 300
+#define TEXT_MAX 400
+
+/* ---- serve ---- */
+
+/**
+ * struct server - the process of a replica
+ * @cmd: the command line
+ * @kv: the replica
+ * @quiet: delays the next line of the log
+ * @logged: the value of rsm_why() in the last line
+ * @error: the replica has stopped
+ */
+struct server {
+	struct cmd *cmd;
+	struct kv *kv;
+	struct kit_timer quiet;
+	char logged[TEXT_MAX];
+	int error;
+};
+
+static void log_state(struct kit_timer *timer)
+{
+	struct server *s = container_of(timer, struct server, quiet);
+	const struct rsm *rsm = kv_rsm(s->kv);
+	const char *store = s->cmd->argv[0], *why = rsm_why(rsm);
+	struct json_object *line;
+
+	if (!strcmp(why, s->logged))
+		return;
+	snprintf(s->logged, sizeof(s->logged), "%s", why);
+	if (s->cmd->json) {
+		line = json_object_new_object();
+		json_object_object_add(line, "why",
+				       json_object_new_string(why));
+		json_object_object_add(line, "index", json_num(rsm_index(rsm)));
+		json_object_object_add(line, "received_bytes",
+				       json_num(rsm_received(rsm)));
+		json_line(line);
+	} else if (*why) {
+		printf("%s waits: %s\n", store, why);
+	} else {
+		printf("%s serves at index %" PRIu64 "; last transfer: %" PRIu64
+		       " bytes\n",
+		       store, rsm_index(rsm), rsm_received(rsm));
+	}
+	fflush(stdout);
+}
+
+static void changed(void *arg, int error)
+{
+	struct server *s = arg;
+
+	if (error) {
+		s->error = error;
+		cmd_failed(s->cmd);
+	} else if (!*rsm_why(kv_rsm(s->kv))) {
+		log_state(&s->quiet);
+	} else if (!s->quiet.pending) {
+		kit_timer_start(s->cmd->loop, &s->quiet, QUIET_MS);
+	}
+}
+
+/* Starting again cannot help against a wrong setting or a wrong disk. */
+static int exit_status(int err)
+{
+	return err == -EINVAL || err == -EMEDIUMTYPE || err == -EUCLEAN ||
+			       err == -ESTALE ?
+		       EXIT_USAGE :
+		       EXIT_REFUSED;
+}
+
+static int store_serve(struct cmd *cmd)
+{
+	struct gsock_replica_config config = {
+		.store = cmd->argv[0],
+		.dir = cmd->argv[1],
+		.name = cmd_opt(cmd, "name"),
+		.replicas = cmd_opt(cmd, "replicas"),
+		.retain = cmd_num(cmd, "retain", 1, INT64_MAX, 0),
+		.flags = cmd_opt(cmd, "wait-all") ? GSOCK_REPLICA_WAIT_ALL : 0,
+	};
+	struct server s = { cmd, .quiet.fn = log_state, .logged = "?" };
+	int err;
+
+	/* Neither a closed log nor a limit on the file size is to kill the replica. */
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGXFSZ, SIG_IGN);
+	err = kv_serve(cmd->loop, &config, changed, &s, &s.kv);
+	if (err) {
+		cmd_failed(cmd);
+		return exit_status(err);
+	}
+	cmd_catch(cmd, SIGTERM);
+	cmd_catch(cmd, SIGINT);
+	kit_timer_start(cmd->loop, &s.quiet, QUIET_MS);
+	while (!s.error && !cmd_step(cmd, -1))
+		;
+	kit_timer_stop(cmd->loop, &s.quiet);
+	kv_free(s.kv);
+	return s.error ? exit_status(s.error) : EXIT_OK;
+}
+
+/* ---- requests ---- */
+
+/* Send a request of the operator. The caller frees @reply->data. */
+static int request(struct cmd *cmd, struct gsock_client *client,
+		   enum store_admin op, int timeout_ms, struct rbuf *reply)
+{
+	struct wbuf b = {};
+	void *data = NULL;
+	int err;
+
+	put_num(&b, op, 1);
+	put_text(&b, cmd->argv[1] ?: "");
+	check_alloc(b.failed ? NULL : b.data);
+	*reply = (struct rbuf){};
+	err = gsock_call(client, b.data, b.len, KIT_CALL_ADMIN, timeout_ms,
+			 &data, &reply->len);
+	reply->data = data;
+	free(b.data);
+	return err;
+}
+
+static struct json_object *decode_status(struct rbuf b)
+{
+	struct json_object *status = json_object_new_object(), *replica;
+	struct json_object *replicas = json_object_new_array();
+	char id[17];
+
+	json_object_object_add(status, "why",
+			       json_object_new_string(get_text(&b, TEXT_MAX)));
+	snprintf(id, sizeof(id), "%016" PRIx64, get_num(&b, 8));
+	json_object_object_add(status, "id", json_object_new_string(id));
+	json_object_object_add(status, "term", json_num(get_num(&b, 4)));
+	json_object_object_add(status, "index", json_num(get_num(&b, 8)));
+	json_object_object_add(status, "replicas", replicas);
+	while (b.len && !b.failed) {
+		replica = json_object_new_object();
+		json_object_object_add(
+			replica, "name",
+			json_object_new_string(get_text(&b, TEXT_MAX)));
+		json_object_object_add(replica, "spare",
+				       json_object_new_boolean(get_num(&b, 1)));
+		json_object_object_add(
+			replica, "state",
+			json_object_new_string(get_text(&b, TEXT_MAX)));
+		json_object_object_add(replica, "term",
+				       json_num(get_num(&b, 4)));
+		json_object_object_add(replica, "index",
+				       json_num(get_num(&b, 8)));
+		json_object_array_add(replicas, replica);
+	}
+	return status;
+}
+
+static const char *field(struct json_object *obj, const char *key)
+{
+	return json_object_get_string(json_object_object_get(obj, key));
+}
+
+static void print_status(const char *store, struct json_object *status)
+{
+	struct json_object *list = json_object_object_get(status, "replicas");
+	const char *why = field(status, "why");
+	size_t i, n = json_object_array_length(list);
+	struct table *table = table_new(5);
+	struct json_object *replica;
+
+	if (*why)
+		printf("%s waits: %s\n", store, why);
+	else
+		printf("%s serves: id %s, term %s, index %s\n", store,
+		       field(status, "id"), field(status, "term"),
+		       field(status, "index"));
+	for (i = 0; i < 5 && n; i++)
+		table_cell(table, "%s",
+			   (const char *[]){ "REPLICA", "ROLE", "STATE", "TERM",
+					     "INDEX" }[i]);
+	for (i = 0; i < n; i++) {
+		replica = json_object_array_get_idx(list, i);
+		table_cell(table, "%s", field(replica, "name"));
+		table_cell(table, "%s",
+			   *field(replica, "spare") == 't' ? "spare" : "voter");
+		table_cell(table, "%s", field(replica, "state"));
+		table_cell(table, "%s", field(replica, "term"));
+		table_cell(table, "%s", field(replica, "index"));
+	}
+	table_print(table);
+	json_object_put(status);
+}
+
+static int store_status(struct cmd *cmd)
+{
+	int timeout_ms = cmd_time(cmd, "timeout", STATUS_TIMEOUT_MS), err;
+	struct gsock_client *client;
+	struct json_object *status;
+	struct rbuf reply;
+	void *pong = NULL;
+	const char *why;
+	bool serves;
+
+	if (kit_client_new(cmd->loop, cmd->argv[0], NULL, &client))
+		return cmd_failed(cmd);
+	err = request(cmd, client, STORE_STATUS, timeout_ms, &reply);
+	if (err && err != -ECONNREFUSED && err != -ETIMEDOUT)
+		return cmd_failed(cmd);
+	status = decode_status(rbuf_of(reply.data, reply.len));
+	free((void *)reply.data);
+	/* One replica has told what it believes. Only a majority can confirm that. */
+	if (!err && !*field(status, "why"))
+		err = gsock_call(client, "", 0, KIT_CALL_PING, timeout_ms,
+				 &pong, &reply.len);
+	free(pong);
+	why = gsock_client_why(client);
+	if (err)
+		json_object_object_add(
+			status, "why",
+			json_object_new_string(*why ? why :
+						      "no majority replies; "
+						      "see 'gsockctl status'"));
+	serves = !*field(status, "why");
+	json_object_object_add(status, "serves",
+			       json_object_new_boolean(serves));
+	if (cmd->json)
+		json_show(status);
+	else
+		print_status(cmd->argv[0], status);
+	gsock_client_free(client);
+	return serves ? EXIT_OK : EXIT_REFUSED;
+}
+
+static int change(struct cmd *cmd, enum store_admin op)
+{
+	int timeout_ms = cmd_time(cmd, "timeout", CHANGE_TIMEOUT_MS);
+	const char *store = cmd->argv[0], *replicas;
+	struct gsock_client *client;
+	struct json_object *result;
+	struct rbuf reply, b;
+
+	if (kit_client_new(cmd->loop, store, NULL, &client) ||
+	    request(cmd, client, op, timeout_ms, &reply))
+		return cmd_failed(cmd);
+	b = reply;
+	replicas = get_text(&b, TEXT_MAX);
+	if (cmd->json) {
+		result = json_object_new_object();
+		json_object_object_add(result, "replicas",
+				       json_object_new_string(replicas));
+		json_show(result);
+	} else if (op == STORE_FORCE) {
+		printf("%s now has only the replica %s. Start each other "
+		       "replica "
+		       "with an empty directory,\nand run 'gsock store add %s "
+		       "REPLICA' for it.\n",
+		       store, replicas, store);
+	} else {
+		printf("%s now has the replicas %s\n", store, replicas);
+	}
+	free((void *)reply.data);
+	gsock_client_free(client);
+	return EXIT_OK;
+}
+
+static int store_add(struct cmd *cmd)
+{
+	return change(cmd, STORE_ADD);
+}
+
+static int store_remove(struct cmd *cmd)
+{
+	return change(cmd, STORE_REMOVE);
+}
+
+static int store_force(struct cmd *cmd)
+{
+	return change(cmd, STORE_FORCE);
+}
+
+static const struct opt serve_opts[] = {
+	{ "replicas", 'r', "LIST", "the replicas that found the store: a,b,c" },
+	{ "name", 'n', "REPLICA", "the name of this replica (the host name)" },
+	{ "retain", 0, "N", "log entries to keep (100000)" },
+	{ "wait-all", 0, NULL, "after an outage, wait for all replicas" },
+	{}
+};
+
+static const struct opt request_opts[] = {
+	{ "timeout", 't', "TIME", "give up after this time" }, {}
+};
+
+static const struct verb verbs[] = {
+	{ "serve", store_serve, "STORE DIR",
+	  "Run a replica, with its database in DIR.", 2, 2, serve_opts },
+	{ "status", store_status, "STORE",
+	  "Show the replicas, and what the store waits for.", 1, 1,
+	  request_opts },
+	{ "add", store_add, "STORE REPLICA", "Give a running spare a vote.", 2,
+	  2, request_opts },
+	{ "remove", store_remove, "STORE REPLICA",
+	  "Take the vote of a replica away.", 2, 2, request_opts },
+	{ "force", store_force, "STORE REPLICA",
+	  "Continue from one disk. This may lose acknowledged writes.", 2, 2,
+	  request_opts },
+	{}
+};
+
+NOUN("store", NULL, "run and administer the replicas of a store", verbs);
