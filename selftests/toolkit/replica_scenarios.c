@@ -152,6 +152,27 @@ SIM_SCENARIO(replica, old_disk_first)
 	bed_finish();
 }
 
+/* Replica 0 has the longest log, but of an older term. */
+SIM_SCENARIO(replica, longer_log_loses)
+{
+	int i;
+
+	bed_start(3, 3);
+	sim_pause(P(1));
+	sim_pause(P(2));
+	for (i = 0; i < 4; i++)
+		SIM_CHECK(await(start_write(0, 100)) == -ETIMEDOUT);
+	kill_all();
+	host_start(1);
+	host_start(2);
+	writes(1);
+	kill_all();
+	host_start(0);
+	host_start(1);
+	writes(4);
+	bed_finish();
+}
+
 SIM_SCENARIO(replica, old_and_empty_disk_wait)
 {
 	leave_old_disk();
@@ -166,6 +187,7 @@ SIM_SCENARIO(replica, two_wiped_disks_wait)
 {
 	bed_start(3, 3);
 	writes(3);
+	sim_run(200);
 	if (sim->seed % 2)
 		sim_kill(P(0));
 	host_wipe(1);
@@ -191,6 +213,21 @@ SIM_SCENARIO(replica, founders_must_agree)
 	expect_wait("give all the same list");
 	sim_kill(P(2));
 	H(2)->config.replicas = "n2,n0,n1";
+	bed_finish();
+}
+
+/* If the other two disks were lost now, the three would found the store again. */
+SIM_SCENARIO(replica, founder_without_term)
+{
+	int i;
+
+	bed_create(3, 3);
+	for (i = 0; i < 3; i++)
+		host_start(i);
+	SIM_AWAIT(rsm_of(0) && rsm_of(0)->disk.promised, 5000);
+	sim_break(P(0), SIM_AT_RECV, 1);
+	SIM_AWAIT(rsm_serving(rsm_of(1)) && rsm_serving(rsm_of(2)), 5000);
+	SIM_CHECK(await(start_write(0, 3000)) == -ETIMEDOUT);
 	bed_finish();
 }
 
@@ -444,6 +481,7 @@ SIM_SCENARIO(replica, change_waits_for_last)
 	sim_pause(P(2));
 	SIM_CHECK(await(start_admin(STORE_REMOVE, "n2", 300)) == -ETIMEDOUT);
 	SIM_CHECK(await(start_admin(STORE_REMOVE, "n1", 300)) == -ETIMEDOUT);
+	SIM_CHECK(rsm_of(0)->disk.roster.size == 2);
 	bed_finish();
 }
 

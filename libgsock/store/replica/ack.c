@@ -42,6 +42,7 @@ static int send_ack(struct rsm *r)
 	put_num(&b, STORE_ACK, 1);
 	put_num(&b, r->disk.term, 8);
 	put_num(&b, r->disk.index, 8);
+	put_num(&b, r->disk.durable, 8);
 	put_num(&b, !!r->polled, 1);
 	r->acked = r->disk.index;
 	r->must_ack = false;
@@ -52,11 +53,14 @@ static int send_ack(struct rsm *r)
 void ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 {
 	uint64_t term = get_num(&msg, 8), index = get_num(&msg, 8);
+	uint64_t durable = get_num(&msg, 8);
 	bool polled = get_num(&msg, 1);
 
 	if (!rbuf_done(&msg) || r->phase != SERVING || term != r->disk.term ||
-	    index > r->disk.index)
+	    index > r->disk.index || durable > index)
 		return;
+	if (durable > r->disk.durable)
+		r->disk.durable = durable;
 	p->serving = true;
 	p->acked = index;
 	p->silent = 0;
@@ -75,6 +79,8 @@ static void advance(struct rsm *r)
 	uint64_t acked[GSOCK_REPLICAS_MAX];
 	const struct peer *p;
 	int i, j, n;
+	/* R6: until all founders have a term, the store could be founded again. */
+	int needed = r->disk.durable ? roster->size / 2 + 1 : roster->size;
 
 	for (i = 0; i < roster->size; i++) {
 		p = roster_peer(r, roster->name[i]);
@@ -83,7 +89,7 @@ static void advance(struct rsm *r)
 	for (i = 0; i < roster->size; i++) {
 		for (n = j = 0; j < roster->size; j++)
 			n += acked[j] >= acked[i];
-		if (n > roster->size / 2 && acked[i] > r->disk.durable)
+		if (n >= needed && acked[i] > r->disk.durable)
 			r->disk.durable = acked[i];
 	}
 }
@@ -130,6 +136,8 @@ int ack_settle(struct rsm *r)
 			r->ops->durable(r->arg, r->reported);
 		err = calls_poll(r);
 	}
+	if (!r->saved_durable && r->disk.durable)
+		err = err ?: log_begin(r) ?: log_save(r);
 	return err ?: propose_compaction(r);
 }
 

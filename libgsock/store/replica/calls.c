@@ -189,9 +189,10 @@ static int hold_poll(struct rsm *r, const struct request *rq)
 static void vote(struct rsm *r, const struct request *rq,
 		 enum store_status status, uint64_t index)
 {
-	bool spare = roster_find(&r->disk.roster, r->name) < 0;
-
-	calls_reply(r, rq, spare ? STORE_UNCOUNTED : status, index);
+	/* R6: a new store counts once all its founders have a term. */
+	if (!r->saved_durable || roster_find(&r->disk.roster, r->name) < 0)
+		status = STORE_UNCOUNTED;
+	calls_reply(r, rq, status, index);
 }
 
 /* R7: the log is the record of the calls that were executed. */

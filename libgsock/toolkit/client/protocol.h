@@ -36,7 +36,7 @@ enum store_status {
 	STORE_EXPIRED, /* the log no longer tells whether the call was executed */
 	STORE_REFUSED, /* an operator's request is invalid; a text follows */
 	STORE_WAIT, /* not executed; a text follows */
-	STORE_UNCOUNTED, /* executed, but by a spare, or only in part */
+	STORE_UNCOUNTED, /* executed, but this reply is no vote */
 };
 
 /* The first byte of an operator's request. A replica's name, or "", follows as a text. */
