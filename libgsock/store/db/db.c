@@ -125,17 +125,20 @@ struct rbuf db_blob(sqlite3_stmt *stmt, int column)
  * The VFS "unix-excl" locks the file against other processes until it is closed. That
  * also saves the system calls for the locks of each transaction.
  */
-static int open_connection(struct db *db)
+static int open_connection(struct db *db, bool create)
 {
 	const sqlite3_vfs *vfs = sqlite3_vfs_find(NULL);
-	int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE |
-		    SQLITE_OPEN_NOMUTEX;
+	int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX |
+		    (create ? SQLITE_OPEN_CREATE : 0);
 
 	if (!vfs || !db->path)
 		return kit_fail(db->loop, -ENOMEM, "out of memory");
 	if (sqlite3_open_v2(db->path, &db->sql, flags,
-			    strcmp(vfs->zName, "unix") ? NULL : "unix-excl"))
+			    db->shared || strcmp(vfs->zName, "unix") ?
+				    NULL :
+				    "unix-excl"))
 		return db_fail(db);
+	sqlite3_busy_timeout(db->sql, db->shared ? 2000 : 0);
 	return 0;
 }
 
@@ -165,8 +168,8 @@ static int verify(struct db *db, int id, uint64_t *tables)
 	return err;
 }
 
-int db_open(struct db *db, struct gsock_loop *loop, const char *dir,
-	    const char *file, int id, const char *schema)
+static int open_file(struct db *db, struct gsock_loop *loop, const char *dir,
+		     const char *file, int id, const char *schema, bool shared)
 {
 	uint64_t tables;
 	char *sql;
@@ -175,10 +178,11 @@ int db_open(struct db *db, struct gsock_loop *loop, const char *dir,
 	/* SQLite takes a relative path that begins with "file:" for a URI. */
 	*db = (struct db){ loop, NULL,
 			   sqlite3_mprintf("%s%s/%s", *dir == '/' ? "" : "./",
-					   dir, file) };
-	err = db->path ? db_create(loop, dir, db->path) : 0;
-	err = err ?: open_connection(db);
-	if (err)
+					   dir, file),
+			   shared };
+	err = db->path && schema ? db_create(loop, dir, db->path) : 0;
+	err = err ?: open_connection(db, schema);
+	if (err || !schema)
 		return err;
 	sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
 	err = verify(db, id, &tables);
@@ -203,12 +207,24 @@ int db_open(struct db *db, struct gsock_loop *loop, const char *dir,
 	return err;
 }
 
+int db_open(struct db *db, struct gsock_loop *loop, const char *dir,
+	    const char *file, int id, const char *schema)
+{
+	return open_file(db, loop, dir, file, id, schema, false);
+}
+
+int db_open_shared(struct db *db, struct gsock_loop *loop, const char *dir,
+		   const char *file, int id, const char *schema)
+{
+	return open_file(db, loop, dir, file, id, schema, true);
+}
+
 int db_snapshot(struct db *copy, const struct db *db)
 {
 	int err;
 
 	*copy = (struct db){ db->loop, NULL, sqlite3_mprintf("%s", db->path) };
-	err = open_connection(copy) ?: db_exec(copy, "BEGIN", "");
+	err = open_connection(copy, true) ?: db_exec(copy, "BEGIN", "");
 	/* The first read fixes the snapshot. */
 	err = err ?: db_exec(copy, "SELECT 1 FROM sqlite_master", "");
 	return err ?: db_exec(copy, "PRAGMA cache_size = 32", "");

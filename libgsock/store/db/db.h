@@ -17,11 +17,13 @@
  * @loop: receives the texts of errors
  * @sql: the connection
  * @path: the file
+ * @shared: see db_open_shared()
  */
 struct db {
 	struct gsock_loop *loop;
 	sqlite3 *sql;
 	char *path;
+	bool shared;
 };
 
 /*
@@ -32,6 +34,12 @@ struct db {
  */
 int db_open(struct db *db, struct gsock_loop *loop, const char *dir,
 	    const char *file, int id, const char *schema);
+/*
+ * Like db_open(), but other processes may use the file too. Without @schema, the file
+ * must exist, and is neither changed nor verified.
+ */
+int db_open_shared(struct db *db, struct gsock_loop *loop, const char *dir,
+		   const char *file, int id, const char *schema);
 /* Open @copy as a view of what @db has committed until now. Call db_close() anyway. */
 int db_snapshot(struct db *copy, const struct db *db);
 /* Roll back and close. Statements may be finalized later. */
