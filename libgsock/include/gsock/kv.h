@@ -5,6 +5,10 @@
  * A key is a string of 1 to GSOCK_KV_KEY_MAX bytes, and a value is any bytes. The
  * index of a store grows with each write. The version of a key is the index of the
  * key's last write, and 0 while the key is absent.
+ *
+ * If the store is split into shards, each shard has an index of its own. A transaction
+ * over several shards has the index 0, and reports the versions that it writes as 0.
+ * What cannot span shards fails with -EXDEV; see SHARDS in gsock-kv(1).
  */
 #ifndef GSOCK_KV_H
 #define GSOCK_KV_H

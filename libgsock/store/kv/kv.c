@@ -20,9 +20,16 @@ static const char schema[] =
 	"INTEGER);"
 	"CREATE INDEX kv_by_expiry ON kv_lease(expires);"
 	"CREATE TABLE kv_state(id INTEGER PRIMARY KEY, ticks INTEGER, tick_id "
-	"INTEGER, compacted INTEGER);";
+	"INTEGER, compacted INTEGER);"
+	"CREATE TABLE kv_shard(id INTEGER PRIMARY KEY, map BLOB, epoch "
+	"INTEGER, since INTEGER);"
+	"CREATE TABLE kv_pending(id INTEGER PRIMARY KEY, idx INTEGER, shards "
+	"INTEGER, commits INTEGER, failed INTEGER, epoch INTEGER, ops BLOB);"
+	"CREATE TABLE kv_late(idx INTEGER PRIMARY KEY, epoch INTEGER);";
 
-static const char *const tables[] = { "kv", "kv_lease", "kv_state", NULL };
+static const char *const tables[] = { "kv",	  "kv_lease",	"kv_state",
+				      "kv_shard", "kv_pending", "kv_late",
+				      NULL };
 
 static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_GET] = "SELECT * FROM kv WHERE key = ?",
@@ -49,6 +56,20 @@ static const char *const statements[KV_SQL_COUNT] = {
 		"(SELECT 1 FROM kv WHERE lease = id AND lease > 0)",
 	[KV_SQL_LOAD] = "SELECT ticks, tick_id, compacted FROM kv_state",
 	[KV_SQL_SAVE] = "REPLACE INTO kv_state VALUES (0, ?, ?, ?)",
+	[KV_SQL_SHARD] = "SELECT map, epoch, since FROM kv_shard",
+	[KV_SQL_SHARD_SAVE] = "REPLACE INTO kv_shard VALUES (0, ?, ?, ?)",
+	[KV_SQL_PENDING] = "SELECT * FROM kv_pending",
+	[KV_SQL_PENDING_GET] = "SELECT * FROM kv_pending WHERE id = ?",
+	[KV_SQL_IN_DOUBT] =
+		"SELECT 1 FROM kv_pending WHERE NOT commits AND epoch < ?",
+	[KV_SQL_PREPARE] =
+		"INSERT OR IGNORE INTO kv_pending VALUES (?, ?, ?, 0, 0, ?, ?)",
+	[KV_SQL_DECIDE] = "UPDATE kv_pending SET commits = ?2, failed = ?3, "
+			  "epoch = ?4, ops = NULL WHERE id = ?1",
+	[KV_SQL_FORGET] = "DELETE FROM kv_pending WHERE id = ?",
+	[KV_SQL_LATE] = "INSERT INTO kv_late VALUES (?, ?)",
+	[KV_SQL_LATE_COMPACT] = "DELETE FROM kv_late WHERE idx <= ?",
+	[KV_SQL_LATE_GET] = "SELECT 1 FROM kv_late WHERE idx = ? AND epoch < ?",
 };
 
 /* ---- the database ---- */
@@ -146,6 +167,7 @@ static int load(void *arg, sqlite3 *db)
 		kv->compacted = sqlite3_column_int64(stmt, 2);
 	}
 	kv_lease_arm(kv);
+	shard_load(kv);
 	return kv->error;
 }
 
@@ -155,6 +177,7 @@ static int compact(void *arg, uint64_t index)
 
 	if (index > kv->compacted)
 		kv->compacted = index - 1;
+	kv_row(kv, kv_bind(kv, KV_SQL_LATE_COMPACT, "n", kv->compacted));
 	kv_save(kv);
 	return kv->error;
 }
@@ -186,17 +209,23 @@ static void execute(struct kv *kv, uint64_t index, struct rbuf request,
 		    struct wbuf *reply)
 {
 	const char *bad = "the request has an unknown type";
+	int type = get_num(&request, 1);
 	bool writes = false;
+	struct rbuf changes;
 
-	if (get_num(&request, 1) == KV_TXN)
+	if (type == KV_TXN)
 		bad = kit_kv_check(request, &writes);
+	else if (type >= SHARD_SPLIT)
+		return shard_request(kv, index, type, request, reply);
 	if (!bad && writes && !index)
 		bad = "a read must not write";
 	if (bad)
-		kv_refuse(reply, EINVAL, "%s", bad);
-	else if (kv_plan(kv, index, request, !kv_compare(kv, request), reply,
-			 &kv->changes))
-		kv_write(kv, index, rbuf_of(kv->changes.data, kv->changes.len));
+		return kv_refuse(reply, EINVAL, "%s", bad);
+	kv_plan(kv, index, request, !kv_compare(kv, request), reply,
+		&kv->changes);
+	changes = rbuf_of(kv->changes.data, kv->changes.len);
+	if (!kv->shard.active || shard_admit(kv, request, changes, reply))
+		kv_write(kv, index, changes);
 }
 
 static int apply(void *arg, uint64_t index, bool submitted, struct rbuf command,
@@ -224,7 +253,9 @@ static int long_poll(void *arg, struct rbuf request, uint64_t *memo,
 		     struct wbuf *reply)
 {
 	struct kv *kv = arg;
-	bool ready = kv_watch(kv, request, memo, reply);
+	bool ready = request.len && *request.data == SHARD_CHANGES ?
+			     shard_changes(kv, request, reply) :
+			     kv_watch(kv, request, memo, reply);
 
 	return kv->error ?: ready;
 }
@@ -233,8 +264,10 @@ static void state_changed(void *arg, int error)
 {
 	struct kv *kv = arg;
 
-	if (error)
+	if (error) {
 		kit_timer_stop(kv->loop, &kv->timer);
+		kit_timer_stop(kv->loop, &kv->shard.timer);
+	}
 	if (kv->changed)
 		kv->changed(kv->arg, error);
 }
@@ -260,7 +293,8 @@ int kv_serve(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	if (!kv)
 		return kv_no_memory(loop);
 	*kv = (struct kv){ .loop = loop, .changed = changed, .arg = arg };
-	err = rsm_new(loop, config, &kv_ops, kv, &kv->rsm);
+	err = shard_init(kv, config->store) ?:
+		      rsm_new(loop, config, &kv_ops, kv, &kv->rsm);
 	if (err)
 		kv_free(kv);
 	else
@@ -280,6 +314,7 @@ void kv_free(struct kv *kv)
 	if (!kv)
 		return;
 	kit_timer_stop(kv->loop, &kv->timer);
+	shard_destroy(kv);
 	for (i = 0; i < KV_SQL_COUNT; i++)
 		sqlite3_finalize(kv->sql[i]);
 	rsm_free(kv->rsm);

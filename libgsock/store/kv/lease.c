@@ -55,10 +55,11 @@ static uint64_t find_leases(struct kv_plan *p, const struct gsock_kv_op *op)
 uint64_t kv_lease_plan(struct kv_plan *p, const struct gsock_kv_op *op)
 {
 	struct gsock_kv_op change = { GSOCK_KV_GRANT, .key = "" };
+	uint64_t first = ((uint64_t)p->kv->shard.number << SHARD_LEASE_SHIFT) +
+			 p->index * GSOCK_KV_OPS_MAX;
 
 	change.num = op->num ?: find_leases(p, op);
-	change.lease = op->num ? p->index * GSOCK_KV_OPS_MAX + p->position :
-				 op->lease;
+	change.lease = op->num ? first + p->position : op->lease;
 	if (op->type == GSOCK_KV_REVOKE) {
 		change.type = GSOCK_KV_REVOKE;
 		kv_plan_add(p, p->changes, &change);
@@ -117,6 +118,7 @@ void kv_lease_tick(struct kv *kv, uint64_t index, struct rbuf command)
 {
 	uint64_t previous = get_num(&command, 8);
 	uint64_t id = get_num(&command, 8);
+	struct rbuf changes;
 
 	/* Only a tick that names the last one is known to come a full interval later. */
 	if (!rbuf_done(&command) || previous != kv->tick_id)
@@ -129,7 +131,9 @@ void kv_lease_tick(struct kv *kv, uint64_t index, struct rbuf command)
 		    &kv->changes);
 	if (kv->changes.failed)
 		kv->error = -ENOMEM;
-	kv_write(kv, index, rbuf_of(kv->changes.data, kv->changes.len));
+	changes = rbuf_of(kv->changes.data, kv->changes.len);
+	if (!kv->shard.active || !shard_locked(kv, changes))
+		kv_write(kv, index, changes);
 	kv_row(kv, kv_bind(kv, KV_SQL_REAP, "n", kv->ticks));
 	kv_lease_arm(kv);
 }

@@ -7,6 +7,7 @@
 #include "kv/codec.h"
 #include "kv/kv.h"
 #include "port/port.h"
+#include "shard/shard.h"
 
 /* The unit of time for leases. */
 #define KV_TICK_MS 500
@@ -25,6 +26,17 @@ enum kv_sql {
 	KV_SQL_REAP,
 	KV_SQL_LOAD,
 	KV_SQL_SAVE,
+	KV_SQL_SHARD,
+	KV_SQL_SHARD_SAVE,
+	KV_SQL_PENDING,
+	KV_SQL_PENDING_GET,
+	KV_SQL_IN_DOUBT,
+	KV_SQL_PREPARE,
+	KV_SQL_DECIDE,
+	KV_SQL_FORGET,
+	KV_SQL_LATE,
+	KV_SQL_LATE_COMPACT,
+	KV_SQL_LATE_GET,
 	KV_SQL_COUNT
 };
 
@@ -42,6 +54,7 @@ enum kv_sql {
  * @compacted: the history up to this index is deleted
  * @timer: expires when the next tick is due; pending while a lease exists
  * @changes: memory for the changes of the current transaction
+ * @shard: the state as a shard
  */
 struct kv {
 	struct gsock_loop *loop;
@@ -56,6 +69,7 @@ struct kv {
 	uint64_t compacted;
 	struct kit_timer timer;
 	struct wbuf changes;
+	struct shard shard;
 };
 
 /*
@@ -78,6 +92,15 @@ void kv_refuse(struct wbuf *reply, int err, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 /* Replace @reply by the head of a successful reply; @index is 0 except for a watch. */
 void kv_accept(struct wbuf *reply, unsigned int flags, uint64_t index);
+
+/* Return whether @stmt yields a row, and reset it. */
+static inline bool kv_exists(struct kv *kv, sqlite3_stmt *stmt)
+{
+	bool found = kv_row(kv, stmt);
+
+	kv_reset(stmt);
+	return found;
+}
 
 /* Return whether @record fits into a reply or a list of changes. */
 static inline bool kv_fits(const struct wbuf *b,

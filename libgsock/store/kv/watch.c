@@ -140,6 +140,8 @@ bool kv_watch(struct kv *kv, struct rbuf request, uint64_t *memo,
 		kv_refuse(reply, EINVAL, "a watch request is malformed");
 		return true;
 	}
+	if (kv->shard.active && !shard_owns(kv, &poll.keys, reply))
+		return true;
 	if (poll.store != rsm_store(kv->rsm)) {
 		kv_refuse(reply, ERANGE,
 			  "the store was forced or founded again: list the "

@@ -3,24 +3,27 @@
 #include <errno.h>
 #include "client/client.h"
 #include "kv/client.h"
+#include "shard/router.h"
 
-/* An outstanding request. */
+/* An outstanding request. The store may refuse it with a map, so keep it for the router. */
 struct kv_call {
 	struct gsock_kv *kv;
 	gsock_kv_fn *done;
 	void *arg;
+	struct route route;
 	LIST_ENTRY(kv_call) link;
 };
 
 int gsock_kv_new(struct gsock_loop *loop, const char *store,
 		 struct gsock_kv **out)
 {
-	struct gsock_kv *kv = calloc(1, sizeof(*kv));
+	struct gsock_kv *kv = calloc(1, sizeof(*kv) + strlen(store) + 1);
 	int err;
 
 	if (!kv)
 		return kv_no_memory(loop);
 	kv->loop = loop;
+	strcpy(kv->name, store);
 	err = kit_client_new(loop, store, "kv", &kv->client);
 	if (err)
 		free(kv);
@@ -32,6 +35,7 @@ int gsock_kv_new(struct gsock_loop *loop, const char *store,
 static void call_free(struct kv_call *call)
 {
 	LIST_REMOVE(call, link);
+	free(call->route.request.data);
 	free(call);
 }
 
@@ -40,6 +44,7 @@ void gsock_kv_free(struct gsock_kv *kv)
 	if (!kv)
 		return;
 	gsock_client_free(kv->client);
+	kit_router_free(kv->router);
 	while (!LIST_EMPTY(&kv->calls))
 		call_free(LIST_FIRST(&kv->calls));
 	free(kv);
@@ -47,7 +52,8 @@ void gsock_kv_free(struct gsock_kv *kv)
 
 const char *gsock_kv_why(struct gsock_kv *kv)
 {
-	return gsock_client_why(kv->client);
+	return kv->router ? router_why(kv->router) :
+			    gsock_client_why(kv->client);
 }
 
 void gsock_kv_cancel(struct gsock_kv *kv, void *arg)
@@ -58,6 +64,7 @@ void gsock_kv_cancel(struct gsock_kv *kv, void *arg)
 		next = LIST_NEXT(call, link);
 		if (call->arg == arg) {
 			gsock_call_cancel(kv->client, call);
+			router_cancel(kv->router, call);
 			call_free(call);
 		}
 	}
@@ -129,13 +136,34 @@ static int decode_reply(struct gsock_loop *loop, const struct gsock_result *res,
 	return result_new(loop, &head, reply, result);
 }
 
+static void call_done(void *arg, const struct gsock_result *res);
+
+/* The store is split, and @res has its map. */
+static int reroute(struct kv_call *call, const struct gsock_result *res)
+{
+	struct gsock_kv *kv = call->kv;
+	struct shard_map map;
+	int err = 0;
+
+	shard_again_map(res, &map);
+	if (!kv->router)
+		err = kit_router_new(kv->loop, kv->name, &map, &kv->router);
+	return err ?: router_start(kv->router, &call->route, call_done, call);
+}
+
 static void call_done(void *arg, const struct gsock_result *res)
 {
 	struct kv_call call = *(struct kv_call *)arg;
 	struct gsock_kv_result failure = {}, *result = NULL;
 
+	if (shard_again(res))
+		failure.error = reroute(arg, res);
+	else
+		failure.error =
+			res->error ?: decode_reply(call.kv->loop, res, &result);
+	if (!failure.error && !result)
+		return;
 	call_free(arg);
-	failure.error = res->error ?: decode_reply(call.kv->loop, res, &result);
 	call.done(call.arg, result ?: &failure);
 	free(result);
 }
@@ -145,20 +173,26 @@ static int call_start(struct gsock_kv *kv, struct wbuf *request,
 		      unsigned int flags, int timeout_ms, gsock_kv_fn *done,
 		      void *arg)
 {
+	struct route route = { *request, flags,
+			       timeout_ms < 0 ?
+				       UINT64_MAX :
+				       kit_now(kv->loop) + timeout_ms };
 	struct kv_call *call = malloc(sizeof(*call));
 	int err;
 
 	if (!call || request->failed)
 		err = kv_no_memory(kv->loop);
+	else if (kv->router)
+		err = router_start(kv->router, &route, call_done, call);
 	else
 		err = gsock_call_start(kv->client, request->data, request->len,
 				       flags, timeout_ms, call_done, call);
-	free(request->data);
 	if (err) {
+		free(request->data);
 		free(call);
 		return err;
 	}
-	*call = (struct kv_call){ kv, done, arg };
+	*call = (struct kv_call){ kv, done, arg, route };
 	LIST_INSERT_HEAD(&kv->calls, call, link);
 	return 0;
 }
@@ -190,6 +224,14 @@ int gsock_kv_start(struct gsock_kv *kv, const struct gsock_kv_op *ops,
 	if (!writes)
 		flags = flags ? GSOCK_CALL_STALE : GSOCK_CALL_READ;
 	return call_start(kv, &request, flags, timeout_ms, done, arg);
+}
+
+int kv_read_index(struct gsock_kv *kv, const char *key, gsock_kv_fn *done,
+		  void *arg)
+{
+	struct gsock_kv_op op = { GSOCK_KV_IF_VERSION, 0, key };
+
+	return gsock_kv_start(kv, &op, !!*key, 0, -1, done, arg);
 }
 
 int kv_poll(struct gsock_kv *kv, const struct kv_poll *poll, gsock_kv_fn *done,

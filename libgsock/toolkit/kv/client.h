@@ -12,11 +12,15 @@
  * @loop: the event loop
  * @client: the client of the replicas
  * @calls: the outstanding requests
+ * @router: takes the place of @client once the store has turned out to be split
+ * @name: the name of the store
  */
 struct gsock_kv {
 	struct gsock_loop *loop;
 	struct gsock_client *client;
 	LIST_HEAD(, kv_call) calls;
+	struct router *router;
+	char name[];
 };
 
 /**
@@ -44,6 +48,9 @@ struct kv_poll {
 	struct rbuf bases;
 };
 
+/* Read the index of the store, or of the shard that has @key, which may be "". */
+int kv_read_index(struct gsock_kv *kv, const char *key, gsock_kv_fn *done,
+		  void *arg);
 /* Send @poll; gsock_kv_cancel() abandons it. */
 int kv_poll(struct gsock_kv *kv, const struct kv_poll *poll, gsock_kv_fn *done,
 	    void *arg);

@@ -18,6 +18,8 @@ enum { KV_FAILED = 1, KV_MORE = 2 };
 
 /* Bytes in the records of a request, of a reply, or of one transaction's changes. */
 #define KV_RECORDS_MAX (GSOCK_KV_VALUE_MAX + 40000)
+/* Bytes in a KV_WATCH request before its records. */
+#define KV_WATCH_HEAD 42
 /* Numbers that a mirror reports for its difference bound. */
 #define KV_BASES_MAX 256
 /* Bytes in a value that counts as a number. */

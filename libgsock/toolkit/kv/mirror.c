@@ -314,7 +314,7 @@ static void round_due(struct kit_timer *timer)
 		container_of(timer, struct gsock_kv_mirror, round);
 
 	m->asked = kit_now(m->kv->loop);
-	check(m, gsock_kv_start(m->kv, NULL, 0, 0, -1, index_read, timer));
+	check(m, kv_read_index(m->kv, m->prefix, index_read, timer));
 }
 
 /* The changes between the first and the last page make the pages consistent. */

@@ -61,7 +61,7 @@ int gsock_kv_watch_new(struct gsock_kv *kv, const char *key, unsigned int flags,
 	*w = (struct gsock_kv_watch){ kv, fn, arg, { .after = after } };
 	w->poll.keys.key = strcpy(w->key, key);
 	w->poll.keys.flags = flags;
-	err = gsock_kv_start(kv, NULL, 0, 0, -1, watch_started, w);
+	err = kv_read_index(kv, key, watch_started, w);
 	if (err)
 		free(w);
 	else

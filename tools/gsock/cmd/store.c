@@ -7,6 +7,7 @@
 #include "client/client.h"
 #include "client/protocol.h"
 #include "cmd.h"
+#include "shards.h"
 #include "kv/kv.h"
 #include "replica/rsm.h"
 
@@ -317,6 +318,11 @@ static const struct verb verbs[] = {
 	{ "force", store_force, "STORE REPLICA",
 	  "Continue from one disk. This may lose acknowledged writes.", 2, 2,
 	  request_opts },
+	{ "split", store_split, "STORE KEY...",
+	  "Give the keys from each KEY on to STORE/1, STORE/2 and so on.", 2,
+	  1000, request_opts },
+	{ "shards", store_shards, "STORE", "Show the shards and their ranges.",
+	  1, 1, request_opts },
 	{}
 };
 

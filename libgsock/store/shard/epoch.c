@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * The epochs of the backup. A change belongs to the epoch in which its shard logs it,
+ * except that all parts of a transaction belong to the highest epoch among the votes.
+ * The table "late" has the parts that were logged after that epoch had ended.
+ */
+#include <errno.h>
+#include "kv/state.h"
+#include "replica/rsm.h"
+
+void shard_advance(struct kv *kv, uint64_t index, uint64_t epoch)
+{
+	if (epoch <= kv->shard.epoch)
+		return;
+	kv->shard.epoch = epoch;
+	kv->shard.since = index;
+	shard_save(kv);
+}
+
+bool shard_mark(struct kv *kv, uint64_t index, struct rbuf request,
+		struct wbuf *reply)
+{
+	uint64_t epoch = get_num(&request, 8);
+	bool next = get_num(&request, 1);
+	struct shard *s = &kv->shard;
+
+	if (next && epoch <= s->epoch)
+		epoch = s->epoch + 1;
+	if (!rbuf_done(&request) || epoch > INT64_MAX)
+		return false;
+	if (index)
+		shard_advance(kv, index, epoch);
+	kit_shard_put_map(reply, &s->map);
+	put_num(reply, s->epoch, 8);
+	put_num(reply, s->since, 8);
+	/* A transaction that has voted in an earlier epoch may still commit in it. */
+	put_num(reply,
+		kv_exists(kv, kv_bind(kv, KV_SQL_IN_DOUBT, "n", s->epoch)), 1);
+	return true;
+}
+
+bool shard_changes(struct kv *kv, struct rbuf request, struct wbuf *reply)
+{
+	uint64_t after, until, since, epoch, index;
+	struct rbuf changes;
+	sqlite3_stmt *stmt;
+
+	get_num(&request, 1);
+	after = get_num(&request, 8);
+	until = get_num(&request, 8);
+	since = get_num(&request, 8);
+	epoch = get_num(&request, 8);
+	if (!rbuf_done(&request) || after < kv->compacted) {
+		kv_refuse(reply, rbuf_done(&request) ? ERANGE : EINVAL,
+			  "the store does not have the requested changes");
+		return true;
+	}
+	if (rsm_durable(kv->rsm) < until)
+		return false;
+	put_num(reply, 0, 1);
+	stmt = kv_bind(kv, KV_SQL_HISTORY, "nn", after, until);
+	while (kv_row(kv, stmt)) {
+		index = sqlite3_column_int64(stmt, 0);
+		if (index >= since &&
+		    !kv_exists(kv, kv_bind(kv, KV_SQL_LATE_GET, "nn", index,
+					   epoch)))
+			continue;
+		changes = kv_blob(kv, stmt, 1);
+		if (reply->len + changes.len > 1 + KV_RECORDS_MAX) {
+			until = index - 1;
+			break;
+		}
+		put_bytes(reply, changes.data, changes.len);
+	}
+	kv_reset(stmt);
+	put_num(reply, until, 8);
+	return true;
+}

@@ -1,0 +1,372 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * A store as a shard: its range, and its side of two-phase commit with presumed abort
+ * (Mohan, Lindsay and Obermarck, 1986). A row of the table "pending" is a prepared
+ * transaction, whose operations are its locks, or a coordinator's decision to commit.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include "kv/state.h"
+#include "replica/rsm.h"
+
+/* At this many rows, further transactions over several shards have to wait. */
+#define PENDING_MAX 128
+#define SCAN_MS 1000
+
+enum {
+	COL_ID,
+	COL_INDEX,
+	COL_SHARDS,
+	COL_COMMIT,
+	COL_FAILED,
+	COL_EPOCH,
+	COL_OPS
+};
+
+/* The transactions of a client that has gone, or is too slow, are resolved here. */
+static void scan(struct kit_timer *timer)
+{
+	struct kv *kv = container_of(timer, struct kv, shard.timer);
+	sqlite3_stmt *stmt = kv_bind(kv, KV_SQL_PENDING, "");
+	struct shard *s = &kv->shard;
+	uint64_t id, index;
+
+	while (rsm_senior(kv->rsm) && kv_row(kv, stmt)) {
+		id = sqlite3_column_int64(stmt, COL_ID);
+		index = sqlite3_column_int64(stmt, COL_INDEX);
+		if (index > s->scans[id & ROUTER_EXTRA_MASK])
+			continue;
+		if (s->router ||
+		    !kit_router_new(kv->loop, s->name, &s->map, &s->router))
+			kit_router_resolve(s->router, id,
+					   sqlite3_column_int64(stmt,
+								COL_SHARDS));
+	}
+	kv_reset(stmt);
+	memmove(s->scans + 1, s->scans, sizeof(s->scans) - sizeof(*s->scans));
+	s->scans[0] = rsm_index(kv->rsm);
+	kit_timer_start(kv->loop, timer, SCAN_MS);
+}
+
+int shard_init(struct kv *kv, const char *name)
+{
+	int number = kit_shard_number(name);
+
+	if (number >= SHARDS_MAX ||
+	    (number >= 0 && strrchr(name, '/')[1] == '0'))
+		return kit_fail(kv->loop, -EINVAL,
+				"'%s' is not the name of a shard: they are "
+				"STORE, STORE/1 and so on, up to STORE/%d",
+				name, SHARDS_MAX - 1);
+	snprintf(kv->shard.name, sizeof(kv->shard.name), "%s", name);
+	kv->shard.number = number < 0 ? 0 : number;
+	kv->shard.timer.fn = scan;
+	return 0;
+}
+
+void shard_destroy(struct kv *kv)
+{
+	kit_timer_stop(kv->loop, &kv->shard.timer);
+	kit_router_free(kv->shard.router);
+	kv->shard.router = NULL;
+}
+
+void shard_load(struct kv *kv)
+{
+	sqlite3_stmt *stmt = kv_bind(kv, KV_SQL_SHARD, "");
+	struct rbuf map = rbuf_of("\1", 1);
+	struct shard *s = &kv->shard;
+
+	shard_destroy(kv);
+	s->epoch = 0;
+	s->since = 0;
+	if (kv_row(kv, stmt)) {
+		map = kv_blob(kv, stmt, 0);
+		s->epoch = sqlite3_column_int64(stmt, 1);
+		s->since = sqlite3_column_int64(stmt, 2);
+	}
+	kit_shard_get_map(&map, &s->map);
+	kv_reset(stmt);
+	if (map.failed)
+		kv->error = -EBADMSG;
+	s->active = s->number || s->map.count > 1;
+	if (s->map.count > 1)
+		kit_timer_start(kv->loop, &s->timer, SCAN_MS);
+}
+
+void shard_save(struct kv *kv)
+{
+	struct wbuf map = {};
+
+	kit_shard_put_map(&map, &kv->shard.map);
+	if (map.failed)
+		kv->error = -ENOMEM;
+	else
+		kv_row(kv, kv_bind(kv, KV_SQL_SHARD_SAVE, "bnn", map.data,
+				   map.len, kv->shard.epoch, kv->shard.since));
+	free(map.data);
+}
+
+/* ---- ranges and locks ---- */
+
+/* Return whether this shard has no range, as after the loss of all its disks. */
+static bool unassigned(struct kv *kv, struct wbuf *reply)
+{
+	if (kv->shard.number < kv->shard.map.count)
+		return false;
+	kv_refuse(reply, ENXIO,
+		  "shard %s has no range: assign it with 'gsock store split'",
+		  kv->shard.name);
+	return true;
+}
+
+/* Have the client try again, here or in another shard. */
+static bool again(struct kv *kv, struct wbuf *reply)
+{
+	reply->len = 0;
+	put_num(reply, SHARD_AGAIN, 1);
+	kit_shard_put_map(reply, &kv->shard.map);
+	return false;
+}
+
+static bool has_keys(const struct gsock_kv_op *op)
+{
+	return *op->key || op->flags & GSOCK_KV_PREFIX;
+}
+
+static bool conflicts(const struct gsock_kv_op *op, struct rbuf locks)
+{
+	struct gsock_kv_op lock;
+
+	while (has_keys(op) && kit_kv_get(&locks, &lock))
+		if ((op->type > GSOCK_KV_GET || lock.type > GSOCK_KV_GET) &&
+		    (kv_matches(op, lock.key) || kv_matches(&lock, op->key)))
+			return true;
+	return false;
+}
+
+bool shard_locked(struct kv *kv, struct rbuf ops)
+{
+	sqlite3_stmt *stmt = kv_bind(kv, KV_SQL_PENDING, "");
+	struct gsock_kv_op op;
+	bool locked = false;
+	struct rbuf rest;
+
+	while (!locked && kv_row(kv, stmt))
+		for (rest = ops; !locked && kit_kv_get(&rest, &op);)
+			locked = conflicts(&op, kv_blob(kv, stmt, COL_OPS));
+	kv_reset(stmt);
+	return locked;
+}
+
+bool shard_owns(struct kv *kv, const struct gsock_kv_op *op, struct wbuf *reply)
+{
+	struct shard *s = &kv->shard;
+
+	if (unassigned(kv, reply))
+		return false;
+	return !(kit_shard_of(&s->map, op) & ~shard_bit(s->number)) ||
+	       again(kv, reply);
+}
+
+bool shard_admit(struct kv *kv, struct rbuf ops, struct rbuf changes,
+		 struct wbuf *reply)
+{
+	struct shard *s = &kv->shard;
+
+	if (unassigned(kv, reply))
+		return false;
+	/* Only the changes name the keys of a lease that is revoked. */
+	if (kit_shard_span(&s->map, ops) & ~shard_bit(s->number) ||
+	    shard_locked(kv, ops) || shard_locked(kv, changes))
+		return again(kv, reply);
+	return true;
+}
+
+/* Return whether the store has a key outside the range that @map assigns to it. */
+static bool has_foreign_key(struct kv *kv, const struct shard_map *map)
+{
+	unsigned int next = kv->shard.number + 1;
+
+	/* A shard other than the first has accepted no key yet. */
+	return next < map->count &&
+	       kv_exists(kv, kv_bind(kv, KV_SQL_RANGE, "t", map->first[next]));
+}
+
+static bool split(struct kv *kv, uint64_t index, struct rbuf request,
+		  struct wbuf *reply)
+{
+	struct shard *s = &kv->shard;
+	struct shard_map map;
+
+	kit_shard_get_map(&request, &map);
+	if (!rbuf_done(&request) || s->number >= map.count)
+		return false;
+	if (s->map.count > 1 && memcmp(&map, &s->map, sizeof(map))) {
+		kv_refuse(reply, EEXIST,
+			  "%s is already split at other keys, and ranges are "
+			  "fixed: restore a backup into a new store",
+			  s->name);
+	} else if (has_foreign_key(kv, &map)) {
+		kv_refuse(reply, EEXIST,
+			  "%s has keys that would belong to another shard: "
+			  "restore a backup into a new store",
+			  s->name);
+	} else if (index) {
+		s->map = map;
+		shard_save(kv);
+		shard_load(kv);
+	}
+	return true;
+}
+
+/* ---- two-phase commit ---- */
+
+/* Copy @ops. To keep the positions, an operation of another shard becomes a no-op. */
+static void own_part(struct kv *kv, struct rbuf ops, struct wbuf *part)
+{
+	struct shard *s = &kv->shard;
+	struct gsock_kv_op op;
+
+	while (kit_kv_get(&ops, &op)) {
+		if (!(kit_shard_of(&s->map, &op) & shard_bit(s->number)))
+			op = (struct gsock_kv_op){ GSOCK_KV_GET, .key = "" };
+		kit_kv_put(part, &op);
+	}
+	if (part->failed)
+		kv->error = -ENOMEM;
+}
+
+static bool is_full(struct kv *kv)
+{
+	sqlite3_stmt *stmt = kv_bind(kv, KV_SQL_PENDING, "");
+	size_t rows = 0;
+
+	while (kv_row(kv, stmt))
+		rows++;
+	return rows >= PENDING_MAX;
+}
+
+/* Reply with the outcome of the comparisons so far, and with what @ops would return. */
+static void vote(struct kv *kv, struct rbuf ops, bool failed,
+		 struct wbuf *reply)
+{
+	struct wbuf result = {};
+
+	failed |= !kv_compare(kv, ops);
+	kv_plan(kv, 0, ops, failed, &result, &kv->changes);
+	put_num(reply, failed, 1);
+	put_num(reply, kv->shard.epoch, 8);
+	put_bytes(reply, result.data, result.len);
+	free(result.data);
+}
+
+static bool prepare(struct kv *kv, uint64_t index, struct rbuf request,
+		    struct wbuf *reply)
+{
+	uint64_t id = get_num(&request, 8), shards;
+	bool failed = get_num(&request, 1), writes;
+	struct shard *s = &kv->shard;
+	struct wbuf part = {};
+	struct shard_map map;
+	struct rbuf ops;
+
+	kit_shard_get_map(&request, &map);
+	if (request.failed || kit_kv_check(request, &writes) ||
+	    kit_shard_check(&map, request))
+		return false;
+	shards = kit_shard_span(&map, request);
+	if (!(shards & shard_bit(s->number)) || (index && map.count == 1))
+		return false;
+	own_part(kv, request, &part);
+	ops = rbuf_of(part.data, part.failed ? 0 : part.len);
+	if (memcmp(&map, &s->map, sizeof(map)) ||
+	    (index && (shard_locked(kv, ops) || is_full(kv)))) {
+		again(kv, reply);
+	} else {
+		vote(kv, ops, failed, reply);
+		if (index)
+			kv_row(kv,
+			       kv_bind(kv, KV_SQL_PREPARE, "nnnnb", id, index,
+				       shards, s->epoch, ops.data, ops.len));
+	}
+	free(part.data);
+	return true;
+}
+
+/* Write the part of this shard. The locks have kept the outcome what the vote said. */
+static void write_part(struct kv *kv, uint64_t index, struct rbuf ops,
+		       const struct shard_decision *d)
+{
+	struct wbuf result = {};
+
+	if (kv_plan(kv, index, ops, d->failed, &result, &kv->changes))
+		kv_write(kv, index, rbuf_of(kv->changes.data, kv->changes.len));
+	free(result.data);
+	if (d->epoch < kv->shard.epoch)
+		kv_row(kv, kv_bind(kv, KV_SQL_LATE, "nn", index, d->epoch));
+}
+
+/* The first proposal that the coordinator logs is the decision. Reply with that. */
+static bool decide(struct kv *kv, uint64_t index, struct rbuf request,
+		   struct wbuf *reply)
+{
+	uint32_t self = shard_bit(kv->shard.number);
+	uint64_t id = get_num(&request, 8);
+	struct shard_decision d;
+	sqlite3_stmt *stmt;
+	bool keep = false;
+
+	shard_get_decision(&request, &d);
+	if (!rbuf_done(&request) || d.epoch > INT64_MAX)
+		return false;
+	stmt = kv_bind(kv, KV_SQL_PENDING_GET, "n", id);
+	if (!kv_row(kv, stmt)) {
+		d = (struct shard_decision){};
+	} else if (sqlite3_column_int64(stmt, COL_COMMIT)) {
+		d.commit = sqlite3_column_int64(stmt, COL_COMMIT);
+		d.failed = sqlite3_column_int(stmt, COL_FAILED);
+		d.epoch = sqlite3_column_int64(stmt, COL_EPOCH);
+		keep = true;
+	} else if (d.commit) {
+		keep = shard_lowest(sqlite3_column_int64(stmt, COL_SHARDS)) ==
+		       self;
+		shard_advance(kv, index, d.epoch);
+		if (d.commit & self)
+			write_part(kv, index, kv_blob(kv, stmt, COL_OPS), &d);
+	}
+	kv_reset(stmt);
+	if (keep)
+		kv_row(kv, kv_bind(kv, KV_SQL_DECIDE, "nnnn", id,
+				   (uint64_t)d.commit, (uint64_t)d.failed,
+				   d.epoch));
+	else
+		kv_row(kv, kv_bind(kv, KV_SQL_FORGET, "n", id));
+	shard_put_decision(reply, &d);
+	return true;
+}
+
+void shard_request(struct kv *kv, uint64_t index, int type, struct rbuf request,
+		   struct wbuf *reply)
+{
+	bool valid = false;
+
+	put_num(reply, 0, 1);
+	if (type == SHARD_SPLIT) {
+		valid = split(kv, index, request, reply);
+	} else if (unassigned(kv, reply)) {
+		return;
+	} else if (type == SHARD_PREPARE) {
+		valid = prepare(kv, index, request, reply);
+	} else if (type == SHARD_MARK) {
+		valid = shard_mark(kv, index, request, reply);
+	} else if (type == SHARD_DECIDE && index) {
+		valid = decide(kv, index, request, reply);
+	} else if (type == SHARD_FORGET && index && request.len == 8) {
+		kv_row(kv,
+		       kv_bind(kv, KV_SQL_FORGET, "n", get_num(&request, 8)));
+		valid = true;
+	}
+	if (!valid)
+		kv_refuse(reply, EINVAL, "a request to a shard is malformed");
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* What a replica of a key-value store does as a shard, and for a backup. */
+#ifndef STORE_SHARD_H
+#define STORE_SHARD_H
+
+#include "port/port.h"
+#include "shard/router.h"
+
+struct kv;
+
+/**
+ * struct shard - a part of struct kv; @map, @epoch and @since are replicated
+ * @active: the store is split, or has the name of a shard. If not, nothing but this
+ *	flag is consulted for ordinary requests.
+ * @name: the name of the store
+ * @number: the number of this shard
+ * @map: the ranges
+ * @epoch: the current epoch of the backup
+ * @since: the index at which @epoch began
+ * @router: resolves abandoned transactions; NULL until there is one
+ * @timer: looks for abandoned transactions, once a second
+ * @scans: the index at each of the last expiries of @timer, latest first
+ */
+struct shard {
+	bool active;
+	char name[GROUP_NAME_MAX];
+	unsigned int number;
+	struct shard_map map;
+	uint64_t epoch;
+	uint64_t since;
+	struct router *router;
+	struct kit_timer timer;
+	uint64_t scans[ROUTER_EXTRA_MASK + 1];
+};
+
+/* ---- shard.c ---- */
+
+int shard_init(struct kv *kv, const char *name);
+/* Read the replicated state from the database. */
+void shard_load(struct kv *kv);
+void shard_save(struct kv *kv);
+void shard_destroy(struct kv *kv);
+/* Return whether a prepared transaction conflicts with the operations or changes @ops. */
+bool shard_locked(struct kv *kv, struct rbuf ops);
+/* Return whether all keys of @op are in this shard. If not, set @reply. */
+bool shard_owns(struct kv *kv, const struct gsock_kv_op *op,
+		struct wbuf *reply);
+/* Return whether the transaction @ops may make its @changes. If not, set @reply. */
+bool shard_admit(struct kv *kv, struct rbuf ops, struct rbuf changes,
+		 struct wbuf *reply);
+/* Execute a request from SHARD_SPLIT on, after its first byte; @index is 0 for a read. */
+void shard_request(struct kv *kv, uint64_t index, int type, struct rbuf request,
+		   struct wbuf *reply);
+
+/* ---- epoch.c ---- */
+
+/* Begin @epoch at @index, unless it is not higher than the current one. */
+void shard_advance(struct kv *kv, uint64_t index, uint64_t epoch);
+/* Execute SHARD_MARK. Return false if @request is malformed. */
+bool shard_mark(struct kv *kv, uint64_t index, struct rbuf request,
+		struct wbuf *reply);
+/* Execute the poll SHARD_CHANGES. Return whether @reply is set. */
+bool shard_changes(struct kv *kv, struct rbuf request, struct wbuf *reply);
+
+#endif /* STORE_SHARD_H */

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The ranges of a sharded store, and the requests that its shards add to those of the
+ * key-value store. toolkit.rst has the formats. A set of shards is a 32-bit mask.
+ */
+#ifndef KIT_SHARD_MAP_H
+#define KIT_SHARD_MAP_H
+
+#include "client/client.h"
+#include "kv/codec.h"
+
+#define SHARDS_MAX 32
+#define SHARD_KEY_MAX 128
+#define SHARD_NAME_SIZE 80
+/* A lease ID has the number of its shard from this bit on. */
+#define SHARD_LEASE_SHIFT 58
+
+/* The first byte of a request. As reads, the first three change nothing. */
+enum {
+	SHARD_SPLIT = 0x40,
+	SHARD_PREPARE,
+	SHARD_MARK,
+	SHARD_DECIDE,
+	SHARD_FORGET,
+	SHARD_CHANGES,
+};
+
+/* The first byte of a reply: a key is locked or in another shard. The map follows. */
+#define SHARD_AGAIN 0x40
+
+/**
+ * struct shard_map - the ranges; unused bytes are 0, so memcmp() compares maps
+ * @count: the number of shards; 1 for a store that is not split
+ * @first: the lowest key of each shard, in ascending order and beginning with ""
+ */
+struct shard_map {
+	unsigned int count;
+	char first[SHARDS_MAX][SHARD_KEY_MAX + 1];
+};
+
+/**
+ * struct shard_decision - the outcome of a transaction over several shards
+ * @commit: the shards that write their part; none if the transaction is aborted
+ * @failed: a comparison was false
+ * @epoch: the epoch of the backup that the transaction belongs to
+ */
+struct shard_decision {
+	uint32_t commit;
+	bool failed;
+	uint64_t epoch;
+};
+
+static inline uint32_t shard_bit(unsigned int shard)
+{
+	return UINT32_C(1) << shard;
+}
+
+/* Return the set of the lowest of @shards, which coordinates their transactions. */
+static inline uint32_t shard_lowest(uint32_t shards)
+{
+	return shards & -shards;
+}
+
+static inline void shard_put_decision(struct wbuf *b,
+				      const struct shard_decision *d)
+{
+	put_num(b, d->commit, 4);
+	put_num(b, d->failed, 1);
+	put_num(b, d->epoch, 8);
+}
+
+static inline void shard_get_decision(struct rbuf *b, struct shard_decision *d)
+{
+	d->commit = get_num(b, 4);
+	d->failed = get_num(b, 1);
+	d->epoch = get_num(b, 8);
+}
+
+/* Return whether @res is SHARD_AGAIN. */
+static inline bool shard_again(const struct gsock_result *res)
+{
+	return !res->error && res->len &&
+	       *(const uint8_t *)res->data == SHARD_AGAIN;
+}
+
+void kit_shard_put_map(struct wbuf *b, const struct shard_map *map);
+/* Take a map. An invalid map fails @b. */
+void kit_shard_get_map(struct rbuf *b, struct shard_map *map);
+
+/* Get the map of a SHARD_AGAIN. */
+static inline void shard_again_map(const struct gsock_result *res,
+				   struct shard_map *map)
+{
+	struct rbuf reply = rbuf_of(res->data + 1, res->len - 1);
+
+	kit_shard_get_map(&reply, map);
+}
+
+/* Return the shards of the keys and of the lease of @op. */
+uint32_t kit_shard_of(const struct shard_map *map,
+		      const struct gsock_kv_op *op);
+/* Return the shards of the records @ops. */
+uint32_t kit_shard_span(const struct shard_map *map, struct rbuf ops);
+/* Return why the transaction @ops cannot span shards, or NULL. */
+const char *kit_shard_check(const struct shard_map *map, struct rbuf ops);
+/* Return N if @name has the form STORE/N, which is reserved for shards, or else -1. */
+int kit_shard_number(const char *name);
+/* Return the name of @shard in @buf. @name is that of the store, or of any of its shards. */
+char *kit_shard_name(const char *name, unsigned int shard,
+		     char buf[SHARD_NAME_SIZE]);
+/* Create a client of @shard; @name is as above. */
+int kit_shard_client(struct gsock_loop *loop, const char *name,
+		     unsigned int shard, struct gsock_client **client);
+/* Return the error of a call or of its reply; or 0, with the rest in *@reply. */
+int kit_shard_reply(struct gsock_loop *loop, const struct gsock_result *res,
+		    struct rbuf *reply);
+
+#endif /* KIT_SHARD_MAP_H */
