@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * The receiver of a backup. All frames from one commit to the next are one transaction
+ * of the database, so a stream may end or go wrong at any byte.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include "backup/backup.h"
+#include "kv/client.h"
+
+#define BACKUP_FILE "backup.db"
+#define BACKUP_ID 0x47534231 /* "GSB1" */
+
+static const char schema[] =
+	"CREATE TABLE backup(id INTEGER PRIMARY KEY, name TEXT, store INTEGER, "
+	"epoch INTEGER, time_ms INTEGER);"
+	"CREATE TABLE kv(key TEXT PRIMARY KEY, value BLOB)";
+
+static int read_info(struct backup *b, struct backup_info *info)
+{
+	sqlite3_stmt *stmt = NULL;
+	struct rbuf name;
+	int ret;
+
+	*info = (struct backup_info){};
+	ret = db_prepare(&b->db, "SELECT * FROM backup", &stmt) ?:
+		      db_step(&b->db, stmt, "");
+	if (ret == 1) {
+		name = db_blob(stmt, 1);
+		snprintf(info->name, sizeof(info->name), "%.*s", (int)name.len,
+			 name.data);
+		info->store = sqlite3_column_int64(stmt, 2);
+		info->epoch = sqlite3_column_int64(stmt, 3);
+		info->time_ms = sqlite3_column_int64(stmt, 4);
+	}
+	sqlite3_finalize(stmt);
+	return ret < 0 ? ret : 0;
+}
+
+int backup_open(struct backup *b, struct gsock_loop *loop, const char *dir)
+{
+	int err;
+
+	*b = (struct backup){};
+	err = db_open_shared(&b->db, loop, dir, BACKUP_FILE, BACKUP_ID, schema);
+	err = err   ?:
+		      db_prepare(&b->db, "REPLACE INTO kv VALUES (?, ?)",
+				 &b->put);
+	return err   ?:
+		       db_prepare(&b->db, "DELETE FROM kv WHERE key = ?",
+				  &b->del);
+}
+
+int backup_read(struct backup *b, struct gsock_loop *loop, const char *dir)
+{
+	int err;
+
+	*b = (struct backup){};
+	err = db_open_shared(&b->db, loop, dir, BACKUP_FILE, BACKUP_ID, NULL);
+	err = err ?: db_exec(&b->db, "BEGIN", "");
+	err = err ?: read_info(b, &b->info);
+	if (!err && !b->info.epoch)
+		return kit_fail(loop, -ENODATA,
+				"%s has not received a complete copy yet", dir);
+	return err;
+}
+
+void backup_close(struct backup *b)
+{
+	sqlite3_finalize(b->put);
+	sqlite3_finalize(b->del);
+	db_close(&b->db);
+	free(b->input.data);
+}
+
+static int corrupt(struct backup *b)
+{
+	if (!b->offset)
+		return kit_fail(b->db.loop, -EBADMSG,
+				"the input is not a stream of 'gsock backup "
+				"send', or is corrupt");
+	return kit_fail(b->db.loop, -EBADMSG,
+			"the stream is corrupt after byte %" PRIu64
+			": start it again",
+			b->offset);
+}
+
+/* Begin a transaction, unless one is open. @first tells the first frame of a stream. */
+static int begin(struct backup *b, bool first)
+{
+	struct backup_info now;
+	int err;
+
+	if (!sqlite3_get_autocommit(b->db.sql))
+		return 0;
+	err = db_exec(&b->db, "BEGIN IMMEDIATE", "") ?: read_info(b, &now);
+	if (first)
+		b->info = now;
+	else if (!err && now.epoch != b->info.epoch)
+		return kit_fail(b->db.loop, -EBUSY,
+				"%s: another receiver has taken over",
+				b->db.path);
+	return err;
+}
+
+/* A copy of all keys follows. It replaces the backup only with the next commit. */
+static int got_begin(struct backup *b, struct rbuf payload)
+{
+	unsigned int version = get_num(&payload, 1);
+	uint64_t store = get_num(&payload, 8);
+	const char *name = get_text(&payload, GROUP_NAME_MAX);
+
+	if (version != BACKUP_VERSION)
+		return kit_fail(b->db.loop, -EPROTO,
+				"the stream has the unknown version %u",
+				version);
+	if (!rbuf_done(&payload))
+		return corrupt(b);
+	if (b->info.epoch && store != b->info.store)
+		return kit_fail(
+			b->db.loop, -EMEDIUMTYPE,
+			"%s is the backup of another store (id %016" PRIx64
+			", not %016" PRIx64 "): receive into a new directory",
+			b->db.path, b->info.store, store);
+	b->info.store = store;
+	strcpy(b->info.name, name);
+	return db_exec(&b->db, "DELETE FROM kv", "");
+}
+
+static int got_records(struct backup *b, struct rbuf payload)
+{
+	struct rbuf value;
+	const char *key;
+	bool present;
+	int err = 0;
+
+	while (payload.len && !err) {
+		key = get_text(&payload, GSOCK_KV_KEY_MAX);
+		present = get_num(&payload, 1);
+		value = get_blob(&payload);
+		if (payload.failed || !*key || value.len > GSOCK_KV_VALUE_MAX)
+			return corrupt(b);
+		err = present ? db_step(&b->db, b->put, "tb", key, value) :
+				db_step(&b->db, b->del, "t", key);
+	}
+	return err;
+}
+
+static int got_commit(struct backup *b, struct rbuf payload)
+{
+	uint64_t epoch = get_num(&payload, 8);
+	uint64_t time_ms = get_num(&payload, 8);
+	int err;
+
+	if (!rbuf_done(&payload))
+		return corrupt(b);
+	if (epoch <= b->info.epoch)
+		return kit_fail(b->db.loop, -ESTALE,
+				"%s is already at epoch %" PRIu64
+				", and the stream only at %" PRIu64,
+				b->db.path, b->info.epoch, epoch);
+	err = db_exec(&b->db, "REPLACE INTO backup VALUES (0, ?, ?, ?, ?)",
+		      "tnnn", b->info.name, b->info.store, epoch, time_ms);
+	err = err ?: db_exec(&b->db, "COMMIT", "");
+	if (!err) {
+		b->info.epoch = epoch;
+		b->info.time_ms = time_ms;
+	}
+	return err;
+}
+
+/* Process the frame at the start of @input. Return its size, 0 if it is incomplete, or an error. */
+static int take_frame(struct backup *b, struct rbuf input)
+{
+	const uint8_t *start = input.data;
+	unsigned int type = get_num(&input, 1);
+	uint32_t len = get_num(&input, 4), inverted = get_num(&input, 4);
+	struct rbuf payload;
+	uint64_t sum;
+	int err;
+
+	if (input.failed)
+		return 0;
+	/* Without this check, a corrupt length would be noticed only much later. */
+	if (len != ~inverted || len > GSOCK_CALL_MAX || type < FRAME_BEGIN ||
+	    type > (b->offset ? FRAME_COMMIT : FRAME_BEGIN))
+		return corrupt(b);
+	payload = get_bytes(&input, len);
+	sum = get_num(&input, FRAME_TAIL);
+	if (input.failed)
+		return 0;
+	b->sum = backup_sum(b->sum, start, FRAME_HEAD + len);
+	if (sum != b->sum)
+		return corrupt(b);
+	err = begin(b, !b->offset);
+	if (!err && type == FRAME_BEGIN)
+		err = got_begin(b, payload);
+	else if (!err && type == FRAME_RECORDS)
+		err = got_records(b, payload);
+	else if (!err)
+		err = got_commit(b, payload);
+	return err ?: (int)(input.data - start);
+}
+
+int backup_receive(struct backup *b, const void *data, size_t len)
+{
+	struct rbuf rest;
+	int size;
+
+	put_bytes(&b->input, data, len);
+	if (b->input.failed)
+		return kv_no_memory(b->db.loop);
+	rest = rbuf_of(b->input.data, b->input.len);
+	while ((size = take_frame(b, rest)) > 0) {
+		get_bytes(&rest, size);
+		b->offset += size;
+	}
+	if (rest.len && rest.len < b->input.len)
+		memmove(b->input.data, rest.data, rest.len);
+	b->input.len = rest.len;
+	return size;
+}

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: GPL-2.0
+/* gsock backup: copy a store to another site continuously, and restore it from there. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+#include <unistd.h>
+#include "backup/backup.h"
+#include "cmd.h"
+
+#define RESTORE_TIMEOUT_MS 30000
+
+static uint64_t wall_clock(void *unused)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	return now.tv_sec * UINT64_C(1000) + now.tv_nsec / 1000000;
+}
+
+/* With --once, the first commit ends the sender with -ECANCELED. */
+static int write_frame(void *arg, const void *data, size_t len)
+{
+	struct cmd *cmd = arg;
+
+	if (fwrite(data, len, 1, stdout) != 1 || fflush(stdout))
+		return kit_fail(cmd->loop, -EIO, "cannot write the stream: %m");
+	return *(const uint8_t *)data == FRAME_COMMIT && cmd_opt(cmd, "once") ?
+		       -ECANCELED :
+		       0;
+}
+
+static int backup_send(struct cmd *cmd)
+{
+	static const struct sender_ops ops = { write_frame, wall_clock };
+	int epoch_ms = cmd_time(cmd, "epoch", 1000), err;
+	char last[KIT_ERROR_MAX] = "", shard[SHARD_NAME_SIZE];
+	const char *why;
+	struct sender *s;
+
+	if (epoch_ms < 20)
+		return cmd_error(cmd, EXIT_USAGE,
+				 "--epoch must be at least 20ms");
+	if (isatty(STDOUT_FILENO))
+		return cmd_error(cmd, EXIT_USAGE,
+				 "the stream is binary: pipe it to 'gsock "
+				 "backup receive'");
+	if (sender_new(cmd->loop, cmd->argv[0], epoch_ms, &ops, cmd, &s))
+		return cmd_failed(cmd);
+	while (!(err = sender_error(s))) {
+		why = sender_why(s, shard);
+		if (*why && strcmp(why, last))
+			cmd_error(cmd, 0, "waiting for %s: %s", shard, why);
+		snprintf(last, sizeof(last), "%s", why);
+		cmd_step(cmd, -1);
+	}
+	sender_free(s);
+	return err == -ECANCELED ? EXIT_OK : cmd_failed(cmd);
+}
+
+static int backup_take(struct cmd *cmd)
+{
+	static uint8_t data[1 << 16];
+	int status = EXIT_OK, err;
+	struct backup b;
+	ssize_t len = 0;
+
+	err = backup_open(&b, cmd->loop, cmd->argv[0]);
+	while (!err && (len = read(STDIN_FILENO, data, sizeof(data))) > 0)
+		err = backup_receive(&b, data, len);
+	if (len < 0)
+		status = cmd_error(cmd, EXIT_REFUSED, "cannot read: %m");
+	else if (err)
+		status = cmd_failed(cmd);
+	else if (!b.offset && !b.input.len)
+		status = cmd_error(cmd, EXIT_REFUSED, "the input is empty");
+	else if (b.input.len || !sqlite3_get_autocommit(b.db.sql))
+		status = cmd_error(cmd, EXIT_REFUSED,
+				   "the stream has ended within an epoch, "
+				   "which is dropped");
+	backup_close(&b);
+	return status;
+}
+
+static int backup_status(struct cmd *cmd)
+{
+	int max_age = cmd_time(cmd, "max-age", -1);
+	char date[32] = "", age_text[AGO_TEXT_MAX], id[17];
+	struct backup_info info;
+	struct json_object *obj;
+	struct backup b;
+	uint64_t now, age;
+	time_t seconds;
+	struct tm tm;
+	int err;
+
+	err = backup_read(&b, cmd->loop, cmd->argv[0]);
+	info = b.info;
+	backup_close(&b);
+	if (err)
+		return cmd_failed(cmd);
+	now = wall_clock(NULL);
+	age = now > info.time_ms ? now - info.time_ms : 0;
+	seconds = info.time_ms / 1000;
+	if (gmtime_r(&seconds, &tm))
+		strftime(date, sizeof(date), "%F %T UTC", &tm);
+	sprintf(id, "%016" PRIx64, info.store);
+	if (cmd->json) {
+		obj = check_alloc(json_object_new_object());
+		json_object_object_add(obj, "store",
+				       json_object_new_string(info.name));
+		json_object_object_add(obj, "id", json_object_new_string(id));
+		json_object_object_add(obj, "epoch", json_num(info.epoch));
+		json_object_object_add(obj, "time_ms", json_num(info.time_ms));
+		json_object_object_add(obj, "age_ms", json_num(age));
+		json_show(obj);
+	} else {
+		print_safe(info.name, strlen(info.name));
+		printf(" (id %s) as of %s, %s ago; epoch %" PRIu64 "\n", id,
+		       date, ago_text(age, age_text), info.epoch);
+	}
+	if (max_age >= 0 && age > (uint64_t)max_age)
+		return cmd_error(cmd, EXIT_REFUSED, "the backup is too old");
+	return EXIT_OK;
+}
+
+/* Write the keys of @b, in transactions that are as large as possible. */
+static int put_keys(struct backup *b, struct gsock_kv *kv)
+{
+	static struct gsock_kv_op ops[GSOCK_KV_OPS_MAX];
+	struct gsock_kv_op op = { GSOCK_KV_PUT };
+	struct rbuf value, records;
+	sqlite3_stmt *stmt = NULL;
+	struct wbuf batch = {};
+	size_t count = 0;
+	int row = 1, err;
+
+	err = db_prepare(&b->db, "SELECT * FROM kv ORDER BY key", &stmt);
+	while (!err && row > 0) {
+		row = db_step(&b->db, stmt, "");
+		if (row > 0) {
+			value = db_blob(stmt, 1);
+			op.key = (const char *)sqlite3_column_text(stmt, 0);
+			op.value = value.data;
+			op.len = value.len;
+			check_alloc(value.failed ? NULL : (char *)op.key);
+		}
+		if (!row || count == GSOCK_KV_OPS_MAX ||
+		    (row > 0 &&
+		     batch.len + kv_record_size(&op) > KV_RECORDS_MAX)) {
+			records = rbuf_of(batch.data, batch.len);
+			for (count = 0; kit_kv_get(&records, &ops[count]);)
+				count++;
+			err = gsock_kv_txn(kv, ops, count, 0,
+					   RESTORE_TIMEOUT_MS, NULL);
+			batch.len = count = 0;
+		}
+		if (row > 0) {
+			kit_kv_put(&batch, &op);
+			check_alloc(batch.failed ? NULL : batch.data);
+			count++;
+		}
+	}
+	sqlite3_finalize(stmt);
+	free(batch.data);
+	return err ?: row;
+}
+
+static int backup_restore(struct cmd *cmd)
+{
+	struct gsock_kv_op any = { GSOCK_KV_GET, GSOCK_KV_PREFIX, "",
+				   .num = 1 };
+	struct gsock_kv_result *found = NULL;
+	const char *store = cmd->argv[1];
+	struct gsock_kv *kv = NULL;
+	int status = EXIT_OK;
+	struct backup b;
+
+	if (backup_read(&b, cmd->loop, cmd->argv[0]) ||
+	    gsock_kv_new(cmd->loop, store, &kv) ||
+	    gsock_kv_txn(kv, &any, 1, 0, RESTORE_TIMEOUT_MS, &found))
+		status = cmd_failed(cmd);
+	else if (found->count)
+		status = cmd_error(
+			cmd, EXIT_REFUSED,
+			"store %s has keys: restore into an empty store",
+			store);
+	else if (put_keys(&b, kv))
+		status = cmd_error(cmd, EXIT_REFUSED,
+				   "%s. Store %s is incomplete: delete its "
+				   "keys, and restore again",
+				   gsock_loop_error(cmd->loop), store);
+	free(found);
+	gsock_kv_free(kv);
+	backup_close(&b);
+	return status;
+}
+
+static const struct opt send_opts[] = {
+	{ "epoch", 0, "TIME", "length of an epoch (1s)" },
+	{ "once", 0, NULL, "end after one complete copy" },
+	{}
+};
+
+static const struct opt status_opts[] = {
+	{ "max-age", 0, "TIME", "fail if the backup is older" }, {}
+};
+
+static const struct verb verbs[] = {
+	{ "send", backup_send, "STORE",
+	  "write a copy, and then the changes, to standard output", 1, 1,
+	  send_opts },
+	{ "receive", backup_take, "DIR",
+	  "install the stream on standard input in DIR", 1, 1 },
+	{ "status", backup_status, "DIR", "show how old the backup in DIR is",
+	  1, 1, status_opts },
+	{ "restore", backup_restore, "DIR STORE",
+	  "write the keys of the backup to an empty store", 2, 2 },
+	{}
+};
+
+NOUN("backup", NULL, "copy a store to another site", verbs);
