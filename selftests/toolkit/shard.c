@@ -1,0 +1,389 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Shards, and transactions over several: rules S1 to S5 of toolkit.rst. */
+#include <errno.h>
+#include <sqlite3.h>
+#include "shard.h"
+
+/* The calls of a client that has the map, for a transaction over two shards. */
+enum {
+	SENT_PREPARE = 1,
+	SENT_PREPARES,
+	SENT_DECIDE,
+	SENT_DECIDES,
+	SENT_FORGET
+};
+
+static struct sim_proc *mover;
+static struct outcome moved;
+static int stop_before, sends;
+
+static bool says(const char *text)
+{
+	return strstr(gsock_loop_error(sim_self()->loop), text);
+}
+
+/* No shard may keep a vote or a decision for ever. */
+static void check_idle(void)
+{
+	static const char *const paths[] = { "./bank/replica.db",
+					     "./bank/1/replica.db",
+					     "./bank/2/replica.db" };
+	sqlite3_stmt *stmt;
+	sqlite3 *db;
+	int i;
+
+	sim_run(12000);
+	for (i = 0; i < bank.shards; i++) {
+		db = sim_db_inspect(sim_node(0), paths[i]);
+		SIM_CHECK(db &&
+			  !sqlite3_prepare_v2(db, "SELECT * FROM kv_pending",
+					      -1, &stmt, NULL));
+		SIM_CHECK(sqlite3_step(stmt) == SQLITE_DONE);
+		sqlite3_finalize(stmt);
+		sqlite3_close(db);
+	}
+}
+
+SIM_RANDOM(shard, transfers)
+{
+	int before;
+
+	bank_open(2 + sim_random(2), sim_one_in(2) ? 50 : 0);
+	bank_work(4);
+	sim_nemesis(SIM_FAULTS | SIM_DISK | SIM_EVICT, 8000);
+	sim_recover();
+	before = bank.commits;
+	SIM_AWAIT(bank.commits > before + 3, 60000);
+	bank_close();
+	check_idle();
+}
+
+/* ---- ranges ---- */
+
+static int split(int shard, const struct shard_map *map)
+{
+	struct wbuf b = {};
+	int status;
+
+	put_num(&b, SHARD_SPLIT, 1);
+	kit_shard_put_map(&b, map);
+	status = bank_request(shard, b.data, b.len, 0);
+	free(b.data);
+	return status;
+}
+
+static void splitter(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank"), *one = bank_client("bank/1");
+	const struct shard_map good = { 3, { "", "b", "c" } };
+
+	SIM_CHECK(TXN(one, PUT("b0", "1")).error == -ENXIO && says("no range"));
+	SIM_CHECK(!TXN(kv, PUT("a0", "1"), PUT("b0", "2")).error);
+	SIM_CHECK(split(0, &good) == -EEXIST && says("has keys"));
+	SIM_CHECK(!TXN(kv, { GSOCK_KV_DEL, 0, "b0" }).error);
+	SIM_CHECK(split(0, &(struct shard_map){ 3, { "", "c", "b" } }) ==
+		  -EINVAL);
+	SIM_CHECK(split(2, &(struct shard_map){ 2, { "", "b" } }) == -EINVAL);
+	SIM_CHECK(!split(0, &good) && !split(0, &good));
+	SIM_CHECK(split(0, &(struct shard_map){ 2, { "", "b" } }) == -EEXIST);
+	SIM_CHECK(TXN(kv, GET("b0")).error == -ENXIO && says("bank/1"));
+	SIM_CHECK(!split(1, &good));
+	SIM_CHECK(!split(2, &(struct shard_map){ 3, { "", "b", "d" } }));
+
+	SIM_CHECK(!TXN(kv, PUT("b0", "3")).error);
+	SIM_CHECK(TXN(one, GET("b0")).values[0] == 3);
+	SIM_CHECK(TXN(one, PUT("a0", "4")).error == -EXDEV &&
+		  says("belongs to shard 0"));
+	SIM_CHECK(TXN(kv, PUT("c0", "5")).error == -EXDEV &&
+		  says("other ranges"));
+	SIM_CHECK(TXN(kv, PUT("a0", "5"), PUT("c0", "5")).error == -EXDEV);
+	SIM_CHECK(TXN(kv, GET("a0")).values[0] == 1);
+	gsock_kv_free(one);
+	gsock_kv_free(kv);
+}
+
+SIM_SCENARIO(shard, ranges)
+{
+	bank_serve(3, 0);
+	bank_run(splitter);
+}
+
+static void check_results(struct gsock_kv *kv)
+{
+	struct gsock_kv_op del = { GSOCK_KV_DEL, GSOCK_KV_PREFIX, "",
+				   .num = 3 };
+	struct outcome o;
+
+	o = TXN(kv, GET("c1"), LIST("", 0), ADD("a0", 1), GET("b9"), GET("b0"));
+	SIM_CHECK(!strcmp(o.keys, "c1 a0 a1 b0 b1 c0 c1 a0 b0 "));
+	SIM_CHECK(o.values[7] == 1001 && !o.more && !o.failed);
+
+	/* An error counts only in the branch that is taken, and then for all shards. */
+	SIM_CHECK(!TXN(kv, PUT("a1", "text")).error);
+	o = TXN(kv, { GSOCK_KV_IF_VERSION, 0, "c0" }, ADD("a1", 1),
+		{ GSOCK_KV_ADD, GSOCK_KV_ELSE, "a0", .num = 1 });
+	SIM_CHECK(!o.error && o.failed && o.values[0] == 1002);
+	SIM_CHECK(TXN(kv, ADD("a1", 1), ADD("c0", 1)).error == -EDOM);
+	SIM_CHECK(TXN(kv, GET("c0")).values[0] == 1000);
+
+	SIM_CHECK(TXN(kv, LIST("", 3), GET("a0")).error == -EXDEV);
+	o = TXN(kv, LIST("", 5));
+	SIM_CHECK(!strcmp(o.keys, "a0 a1 b0 b1 ") && o.more);
+	o = TXN(kv, del);
+	SIM_CHECK(!strcmp(o.keys, "a0 a1 ") && o.more);
+	o = TXN(kv, LIST("", 4));
+	SIM_CHECK(!strcmp(o.keys, "b0 b1 c0 c1 ") && !o.more);
+}
+
+static void check_leases(struct gsock_kv *kv)
+{
+	uint64_t lease = TXN(kv, PUT("c2", "1", 60000)).lease;
+
+	SIM_CHECK(lease && !TXN(kv, { GSOCK_KV_RENEW, .lease = lease }).error);
+	SIM_CHECK(!TXN(kv, PUT("c3", "1", 0, lease)).error);
+	SIM_CHECK(TXN(kv, PUT("b3", "1", 0, lease)).error == -EXDEV &&
+		  says("lease"));
+	SIM_CHECK(!TXN(kv, { GSOCK_KV_REVOKE, .lease = lease }).error);
+	SIM_CHECK(!strcmp(TXN(kv, LIST("c", 0)).keys, "c0 c1 "));
+}
+
+static void observed(void *arg, const struct gsock_kv_result *result)
+{
+	struct outcome *o = arg;
+
+	o->done = true;
+	o->error = result->error;
+	o->count += result->count;
+}
+
+static void check_watches(struct gsock_kv *kv)
+{
+	struct outcome narrow = {}, wide = {}, copy = {};
+	struct gsock_kv_bounds bounds = { 500 };
+	struct gsock_kv_watch *one, *all;
+	struct gsock_kv_mirror *mirror;
+	int i;
+
+	/* The index of the first shard must not be taken for that of the last. */
+	for (i = 0; i < 30; i++)
+		SIM_CHECK(!TXN(kv, PUT("a0", "1")).error);
+	SIM_CHECK(!gsock_kv_watch_new(kv, "c", GSOCK_KV_PREFIX, GSOCK_KV_NOW,
+				      observed, &narrow, &one));
+	SIM_CHECK(!gsock_kv_watch_new(kv, "", GSOCK_KV_PREFIX, GSOCK_KV_NOW,
+				      observed, &wide, &all));
+	SIM_CHECK(!gsock_kv_mirror_new(kv, "c", &bounds, observed, &copy,
+				       &mirror));
+	SIM_AWAIT(narrow.done && wide.error == -EXDEV && copy.count == 2, 5000);
+	SIM_CHECK(!TXN(kv, PUT("a0", "7"), PUT("c0", "7")).error);
+	SIM_AWAIT(narrow.count == 1 && copy.count == 3, 5000);
+	SIM_CHECK(!SIM_UNTIL(copy.error || narrow.error, 2000));
+	gsock_kv_mirror_free(mirror);
+	gsock_kv_watch_free(all);
+	gsock_kv_watch_free(one);
+	gsock_kv_free(kv);
+}
+
+static void user(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+
+	check_results(kv);
+	check_leases(kv);
+	gsock_kv_free(kv);
+	check_watches(bank_client("bank"));
+}
+
+SIM_SCENARIO(shard, operations)
+{
+	bank_open(3, 0);
+	bank_run(user);
+	check_idle();
+}
+
+/* ---- a transaction that is interrupted ---- */
+
+static void count_send(struct sim_proc *p, const struct kit_dest *dest,
+		       const void *data, size_t len)
+{
+	if (p == mover && ++sends == stop_before)
+		sim_pause(p);
+}
+
+static void move_money(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+
+	/* Get the map, and connect. */
+	SIM_CHECK(!TXN(kv, GET("b0")).error && !TXN(kv, GET("c0")).error);
+	sim->on_send = count_send;
+	moved = bank_txn(kv,
+			 (struct gsock_kv_op[]){ ADD("b0", -5), ADD("c0", 5) },
+			 2, -1);
+	gsock_kv_free(kv);
+}
+
+/* Start a transfer of 5 from b0 to c0, and pause it before its call number @step. */
+static void move_until(int step)
+{
+	moved = (struct outcome){};
+	stop_before = step;
+	sends = 0;
+	sim->on_send = NULL;
+	mover = sim_spawn(sim_node(BANK_REPLICAS), "mover", move_money, NULL);
+	SIM_AWAIT(mover->paused, 10000);
+}
+
+static void read_both(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+	struct outcome c = TXN(kv, GET("c0")), b = TXN(kv, GET("b0"));
+
+	SIM_CHECK(!b.error && !c.error && b.values[0] + c.values[0] == 2000);
+	bank.final[0] = c.values[0];
+	gsock_kv_free(kv);
+}
+
+static int balance(void)
+{
+	bank_run(read_both);
+	return bank.final[0];
+}
+
+SIM_SCENARIO(shard, client_dies)
+{
+	int step, expected = 1000;
+	uint64_t death;
+
+	bank_open(3, 0);
+	for (step = SENT_PREPARE; step <= SENT_FORGET; step++) {
+		move_until(step);
+		sim_kill(mover);
+		death = sim_ms();
+		expected += step > SENT_DECIDE ? 5 : 0;
+		SIM_CHECK(balance() == expected && sim_ms() < death + 3000);
+	}
+	check_idle();
+}
+
+SIM_SCENARIO(shard, client_is_overtaken)
+{
+	int step;
+
+	bank_open(3, 0);
+	for (step = SENT_PREPARE; step <= SENT_FORGET; step++) {
+		move_until(step);
+		sim_run(3000);
+		sim_resume(mover);
+		SIM_AWAIT(!mover->alive, 10000);
+		SIM_CHECK(!moved.error && moved.values[1] == 1000 + 5 * step);
+		SIM_CHECK(balance() == 1000 + 5 * step);
+	}
+	check_idle();
+}
+
+static void set_running(int shard, bool running)
+{
+	int i;
+
+	for (i = 0; i < BANK_REPLICAS; i++) {
+		bank.replicas[shard][i]->restart = running;
+		(running ? sim_start : sim_kill)(bank.replicas[shard][i]);
+	}
+}
+
+SIM_SCENARIO(shard, participant_is_down)
+{
+	bank_open(3, 0);
+	move_until(SENT_DECIDES);
+	sim_kill(mover);
+	set_running(2, false);
+	sim_run(10000);
+	set_running(2, true);
+	SIM_CHECK(balance() == 1005);
+	check_idle();
+}
+
+static void lease_holder(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+
+	SIM_CHECK(!TXN(kv, PUT("c0", "1000", 2000)).error);
+	gsock_kv_free(kv);
+}
+
+static void blocked_user(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+
+	SIM_CHECK(TXN(kv, GET("c0")).error == -ECONNREFUSED && says("locked"));
+	SIM_CHECK(!TXN(kv, PUT("a0", "1"), PUT("c1", "1")).error);
+	gsock_kv_free(kv);
+}
+
+static void lease_ended(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+	struct outcome o = TXN(kv, GET("c0"));
+
+	SIM_CHECK(!o.error && !o.count);
+	gsock_kv_free(kv);
+}
+
+/* Only the keys of the transaction are blocked, and their lease does not end meanwhile. */
+SIM_SCENARIO(shard, coordinator_is_down)
+{
+	bank_open(3, 0);
+	bank_run(lease_holder);
+	move_until(SENT_DECIDES);
+	sim_kill(mover);
+	set_running(1, false);
+	bank_run(blocked_user);
+	set_running(1, true);
+	check_idle();
+	bank_run(lease_ended);
+}
+
+static void plain_user(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+
+	mover = p;
+	sends = stop_before = 0;
+	sim->on_send = count_send;
+	SIM_CHECK(!TXN(kv, ADD("a0", 1), ADD("c0", 1)).error && sends == 1);
+	gsock_kv_free(kv);
+}
+
+SIM_SCENARIO(shard, unsplit_store_takes_one_call)
+{
+	bank_open(1, 0);
+	bank_run(plain_user);
+}
+
+static void fuzzed_user(struct sim_proc *p)
+{
+	static const unsigned int flags[] = { 0, GSOCK_CALL_READ };
+	struct rbuf input = rbuf_of(sim->input, sim->input_len), part;
+	uint8_t request[256];
+	unsigned int how;
+
+	while (input.len && !input.failed) {
+		how = get_num(&input, 1);
+		part = get_bytes(&input, get_num(&input, 1));
+		request[0] = SHARD_SPLIT + (how & 7);
+		memcpy(request + 1, part.data, part.len);
+		bank_request(how >> 3 & 1, request, 1 + part.len,
+			     flags[how >> 4 & 1]);
+	}
+}
+
+/* No request may stop a replica. */
+SIM_FUZZER(shard, requests)
+{
+	bank_open(2, 0);
+	bank_run(fuzzed_user);
+	sim_run(2500);
+	if (bank.replicas[0][0]->starts + bank.replicas[1][0]->starts > 2 ||
+	    !bank.replicas[0][0]->alive || !bank.replicas[1][0]->alive)
+		abort();
+}

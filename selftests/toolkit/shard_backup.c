@@ -1,0 +1,377 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The backup: rules S6 to S12 of toolkit.rst. */
+#include <errno.h>
+#include "backup/backup.h"
+#include "shard.h"
+
+/**
+ * struct site - the link to the far site, and what the checkers know of its backup
+ * @epoch_ms: the sender's interval
+ * @rough: the link is cut, and corrupts bytes
+ * @stream: what the current sender has written
+ * @streams: counts the senders
+ * @broken: the receiver has closed the current stream
+ * @epoch: the highest epoch that was seen in the backup
+ * @time_ms: its time
+ * @worst_ms: the greatest age that the backup has reached
+ * @values: its accounts
+ * @receiver: the receiver
+ */
+static struct site {
+	int epoch_ms;
+	bool rough;
+	struct wbuf stream;
+	int streams;
+	bool broken;
+	uint64_t epoch;
+	uint64_t time_ms;
+	uint64_t worst_ms;
+	int values[ACCOUNTS];
+	struct sim_proc *receiver;
+} site;
+
+static uint64_t read_clock(void *arg)
+{
+	return sim_ms();
+}
+
+static int write_stream(void *arg, const void *data, size_t len)
+{
+	if (!arg)
+		return 0;
+	if (site.broken)
+		return -EPIPE;
+	site.stream.data = sim_realloc(site.stream.data, site.stream.len + len);
+	memcpy(site.stream.data + site.stream.len, data, len);
+	site.stream.len += len;
+	if (site.receiver)
+		sim_wake(site.receiver);
+	return 0;
+}
+
+/* Without an argument, the sender is a rival whose stream is discarded. */
+static void sender(struct sim_proc *p)
+{
+	static const struct sender_ops ops = { write_stream, read_clock };
+	struct sender *s;
+
+	while (!p->stopping) {
+		if (p->arg) {
+			site.stream.len = 0;
+			site.broken = false;
+			site.streams++;
+		}
+		SIM_CHECK(!sender_new(p->loop, "bank", site.epoch_ms, &ops,
+				      p->arg, &s));
+		SIM_UNTIL(p->stopping || sender_error(s), SIM_FOREVER);
+		if (sender_error(s) && sender_error(s) != -EPIPE)
+			sim_fail("sender: %s", gsock_loop_error(p->loop));
+		sender_free(s);
+	}
+}
+
+/* Read what the backup in @dir has committed. Return 0 or an error. */
+static int read_backup(const char *dir, struct backup_info *info, int *values)
+{
+	sqlite3_stmt *stmt = NULL;
+	struct backup b;
+	int n = 0, ret;
+
+	ret = backup_read(&b, sim_self()->loop, dir) ?:
+		      db_prepare(&b.db, "SELECT * FROM kv ORDER BY key", &stmt);
+	while (ret >= 0 && (ret = db_step(&b.db, stmt, "")) > 0) {
+		SIM_CHECK(n < ACCOUNTS &&
+			  !strcmp((const char *)sqlite3_column_text(stmt, 0),
+				  accounts[n]));
+		values[n++] = sqlite3_column_int(stmt, 1);
+	}
+	SIM_CHECK(ret || n == ACCOUNTS);
+	*info = b.info;
+	sqlite3_finalize(stmt);
+	backup_close(&b);
+	return ret;
+}
+
+static void check_backup(void)
+{
+	struct backup_info info;
+	struct transfer *t;
+	int i;
+
+	if (read_backup("far", &info, site.values)) {
+		SIM_CHECK(!site.epoch);
+		return;
+	}
+	bank_check(site.values);
+	SIM_CHECK(info.epoch >= site.epoch);
+	for (t = bank.transfers + 1; t < bank.transfers + bank.count; t++)
+		if (t->acked_ms > site.time_ms - 1 + !site.time_ms &&
+		    t->acked_ms < info.time_ms &&
+		    !bank_includes(site.values, t))
+			sim_fail("the backup is older than it says");
+	for (i = 0; i < ACCOUNTS; i++)
+		bank.transfers[site.values[i] / BALANCE_END].in_backup = true;
+	if (site.epoch && sim_ms() - site.time_ms > site.worst_ms)
+		site.worst_ms = sim_ms() - site.time_ms;
+	if (info.epoch > site.epoch)
+		sim_count("epochs");
+	site.epoch = info.epoch;
+	site.time_ms = info.time_ms;
+}
+
+/* Feed the current stream to @b in pieces, until the stream ends or is cut. */
+static void receive(struct backup *b)
+{
+	size_t cut = site.rough ? sim_random(sim_one_in(2) ? 1000 : 6000) :
+				  SIZE_MAX;
+	int stream = site.streams, err = 0;
+	uint64_t epoch = site.epoch;
+	bool corrupted = false;
+	uint8_t piece[400];
+	size_t at = 0, len;
+
+	while (!err && at < cut) {
+		SIM_UNTIL(site.stream.len > at || site.streams != stream ||
+				  sim_self()->stopping,
+			  SIM_FOREVER);
+		if (site.streams != stream || sim_self()->stopping)
+			return;
+		len = 1 + sim_random(sizeof(piece));
+		len = len < site.stream.len - at ? len : site.stream.len - at;
+		len = len < cut - at ? len : cut - at;
+		memcpy(piece, site.stream.data + at, len);
+		if (site.rough && sim_one_in(200)) {
+			piece[sim_random(len)] ^= 1 << sim_random(8);
+			corrupted = true;
+		}
+		at += len;
+		err = backup_receive(b, piece, len);
+		if (err && !corrupted)
+			sim_fail("receiver: %s", gsock_loop_error(b->db.loop));
+		if (b->info.epoch != epoch)
+			check_backup();
+		epoch = b->info.epoch;
+	}
+	sim_count(err ? "corrupt streams" : "cut streams");
+}
+
+static void receiver(struct sim_proc *p)
+{
+	struct backup b;
+	int stream;
+
+	while (!p->stopping) {
+		check_backup();
+		/* A new receiver needs a new stream. */
+		stream = site.streams;
+		site.broken = true;
+		SIM_UNTIL(site.streams != stream || p->stopping, SIM_FOREVER);
+		SIM_CHECK(!backup_open(&b, p->loop, "far"));
+		receive(&b);
+		backup_close(&b);
+	}
+}
+
+static struct sim_proc *start_sender(void *arg)
+{
+	struct sim_proc *p = sim_spawn(sim_node(sim_random(sim->nodes)),
+				       "sender", sender, arg);
+
+	p->restart = true;
+	return p;
+}
+
+static void start_receiver(void)
+{
+	site.receiver =
+		sim_spawn(sim_node(BANK_REPLICAS), "receiver", receiver, NULL);
+	site.receiver->restart = true;
+}
+
+/* Once the store is quiet, the backup must become equal to it. */
+static void converge(void)
+{
+	uint64_t closed;
+
+	site.rough = false;
+	bank_close();
+	closed = sim_ms();
+	SIM_AWAIT(site.time_ms > closed, 60000);
+	SIM_CHECK(!memcmp(site.values, bank.final, sizeof(bank.final)));
+}
+
+SIM_RANDOM(backup, faults)
+{
+	bank_open(1 + sim_random(3), sim_one_in(3) ? 100 : 0);
+	site = (struct site){ 100 + sim_random(300), true };
+	start_receiver();
+	start_sender(&site)->step_us = sim_random(20000);
+	if (sim_one_in(4))
+		start_sender(NULL);
+	bank_work(4);
+	sim_nemesis(SIM_FAULTS, 6000);
+	sim_recover();
+	converge();
+}
+
+/* A slow sender and slow clients make transactions straddle the marks. */
+SIM_SCENARIO(backup, skewed_marks)
+{
+	bank_open(3, 0);
+	site = (struct site){ 20, true };
+	start_receiver();
+	start_sender(&site)->step_us = 20000;
+	bank.replicas[1][sim_random(BANK_REPLICAS)]->step_us = 100000;
+	bank_work(6);
+	sim_run(4000);
+	converge();
+}
+
+SIM_SCENARIO(backup, loses_two_epochs_at_most)
+{
+	bank_open(3, 0);
+	site = (struct site){ 1000 };
+	start_receiver();
+	start_sender(&site);
+	bank_work(4);
+	sim_run(4500);
+	sim_trace("greatest age: %d ms", (int)site.worst_ms);
+	SIM_CHECK(site.epoch >= 4 && site.worst_ms <= 2000);
+	converge();
+}
+
+/* A sender that has fallen behind the history copies again, in the same stream. */
+SIM_SCENARIO(backup, overtaken_by_compaction)
+{
+	struct sim_proc *p;
+	int streams;
+
+	bank_open(1 + sim->seed % 2, 30);
+	site = (struct site){ 100 };
+	start_receiver();
+	p = start_sender(&site);
+	bank_work(4);
+	SIM_AWAIT(site.epoch, 10000);
+	streams = site.streams;
+	sim_pause(p);
+	SIM_AWAIT(bank.commits > 100, 100000);
+	sim_resume(p);
+	converge();
+	SIM_CHECK(site.streams == streams);
+}
+
+/* ---- streams that must be refused ---- */
+
+/* Return the result of feeding @len bytes to the backup in @dir. */
+static int feed(const char *dir, const void *data, size_t len)
+{
+	struct backup b;
+	int err;
+
+	SIM_CHECK(!backup_open(&b, sim_self()->loop, dir));
+	err = backup_receive(&b, data, len);
+	backup_close(&b);
+	return err;
+}
+
+/* Append a frame with a correct checksum. */
+static void put_frame(struct wbuf *b, uint64_t *sum, int type,
+		      struct rbuf payload)
+{
+	size_t start = b->len;
+
+	put_num(b, type, 1);
+	put_num(b, payload.len, 4);
+	put_num(b, ~payload.len, 4);
+	put_bytes(b, payload.data, payload.len);
+	*sum = backup_sum(*sum, b->data + start, b->len - start);
+	put_num(b, *sum, FRAME_TAIL);
+}
+
+/* Return a stream that is an empty backup of @store, at @epoch. */
+static struct wbuf empty_backup(uint64_t store, uint64_t epoch)
+{
+	struct wbuf stream = {}, b = {};
+	uint64_t sum = 0;
+
+	put_num(&b, BACKUP_VERSION, 1);
+	put_num(&b, store, 8);
+	put_text(&b, "bank");
+	put_frame(&stream, &sum, FRAME_BEGIN, rbuf_of(b.data, b.len));
+	b.len = 0;
+	put_num(&b, epoch, 8);
+	put_num(&b, 0, 8);
+	put_frame(&stream, &sum, FRAME_COMMIT, rbuf_of(b.data, b.len));
+	free(b.data);
+	return stream;
+}
+
+static void attacker(struct sim_proc *p)
+{
+	uint8_t *data = site.stream.data;
+	struct backup_info info, after;
+	struct wbuf other;
+	size_t i;
+	int err;
+
+	/* The epoch rises only when a cut or a flipped bit comes after a commit. */
+	for (i = 0; i < site.stream.len && !site.epoch; i++) {
+		data[i] ^= 1 << sim_random(8);
+		SIM_CHECK(feed("far", data, site.stream.len) == -EBADMSG);
+		check_backup();
+		memcpy(data, site.stream.data + site.stream.len,
+		       site.stream.len);
+		SIM_CHECK(site.epoch || !feed("far", data, i + 1));
+		check_backup();
+	}
+	SIM_CHECK(!read_backup("far", &info, site.values));
+	SIM_CHECK(feed("far", data, site.stream.len) == -ESTALE);
+	for (i = 0; i < 2; i++) {
+		other = empty_backup(info.store + i, info.epoch + i);
+		err = feed("far", other.data, other.len);
+		free(other.data);
+		SIM_CHECK(err == (i ? -EMEDIUMTYPE : -ESTALE));
+	}
+	SIM_CHECK(!read_backup("far", &after, site.values));
+	SIM_CHECK(after.epoch == info.epoch);
+}
+
+SIM_SCENARIO(backup, bad_streams)
+{
+	struct wbuf *s = &site.stream;
+	struct sim_proc *p;
+
+	bank_open(2, 0);
+	site = (struct site){ 1000 };
+	p = start_sender(&site);
+	sim_run(900);
+	p->restart = false;
+	sim_kill(p);
+	/* The original follows the copy that is altered. */
+	s->data = sim_realloc(s->data, 2 * s->len);
+	memcpy(s->data + s->len, s->data, s->len);
+	bank_run(attacker);
+}
+
+static void fuzzed_receiver(struct sim_proc *p)
+{
+	struct rbuf input = rbuf_of(sim->input, sim->input_len);
+	struct wbuf stream = {};
+	uint64_t sum = 0;
+	int type;
+
+	feed("raw", input.data, input.len);
+	while (input.len && !input.failed) {
+		type = FRAME_BEGIN + get_num(&input, 1) % 3;
+		put_frame(&stream, &sum, type,
+			  get_bytes(&input, get_num(&input, 1)));
+	}
+	feed("framed", stream.data, stream.len);
+	free(stream.data);
+}
+
+SIM_FUZZER(backup, stream)
+{
+	sim_cluster(BANK_REPLICAS + 1);
+	bank_run(fuzzed_receiver);
+}
