@@ -63,6 +63,13 @@ checks() {
 }
 check 'an instance is not listed while its check fails or hangs, or gsock is stopped' checks
 
+gone() { ! kill -0 "$1"; }
+daemon_ends() {
+	start b 2 add --ttl 0.3 --check 'sleep 999' other -- sh -c 'sleep 1 &'
+	wait_for 5 gone "${pid[b]}" && wait "${pid[b]}"
+}
+check 'gsock ends with its daemon, although the checks hang' daemon_ends
+
 cd / && rm -r "$dir"
 nodes_down
 finish

@@ -41,9 +41,13 @@ static void supervise(struct job *job, struct gsock_service *service,
 	do {
 		now = kit_now(job->cmd->loop);
 		if (group && (!job->helper || now >= due)) {
-			if (!job->helper && job->helper_ok)
-				gsock_service_renew(service);
 			kill(-group, SIGKILL);
+			due = now + ttl;
+		}
+		/* Between two checks, job_step() sees whether the job has ended. */
+		if (group && !job->helper) {
+			if (job->helper_ok)
+				gsock_service_renew(service);
 			group = 0;
 			due = started + ttl / 3;
 		}
