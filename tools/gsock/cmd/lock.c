@@ -59,7 +59,11 @@ static int draw_token(struct cmd *cmd, const char *store, char token[TOKEN_MAX])
 	err = gsock_kv_new(cmd->loop, store, &kv) ?:
 		      gsock_kv_txn(kv, &op, 1, 0, CLUSTER_MS, &result);
 	if (!err) {
-		snprintf(token, TOKEN_MAX, "%s", result->items->value);
+		if (result->count)
+			snprintf(token, TOKEN_MAX, "%s", result->items->value);
+		else
+			err = kit_fail(cmd->loop, -EPROTO,
+				       "store %s has sent no token", store);
 		free(result);
 	}
 	gsock_kv_free(kv);
