@@ -158,7 +158,7 @@ struct transfer *xfer_new(struct peer *donor, struct peer *recipient)
 	t->progress = sim->now_us;
 	TAILQ_INSERT_TAIL(&transfers, t, link);
 	event_at(&t->watchdog, sim->now_us + DETECT_US, watch, t);
-	if (donor->sock->closed)
+	if (donor->sock->closed || donor->sock->error)
 		fail(t);
 	return t;
 }
