@@ -236,6 +236,7 @@ def driver_tests():
                'build/linux/stamp'),
         driver('bench', 'make -s bench SECONDS_EACH=0.2',
                Path('selftests/bench/run.sh').read_text(), COUNTED),
+        driver('kit/power', 'selftests/vm/power.sh', 'power_guest.sh', COUNTED, (MAIN,)),
         driver('vm/watchdog', 'selftests/vm/test_watchdog.sh', '', PARALLEL),
         guest(MAIN, 'static-keys', 'bash /root/static_keys.sh',
               {**PARALLEL, 'VMFILES': 'selftests/vm/static_keys.sh'}),
@@ -291,6 +292,9 @@ def tests():
                        needs='build/lock-mutants/list', extended=True))
     table.append(guest(MAIN, 'operations-day',
                        'DAY_SECONDS=600 DAY_SEED=2 POLL_MS=400 bash /selftests/net/test_operations.sh',
+                       COUNTED, extended=True))
+    table.append(guest(MAIN, 'kit-chaos-long',
+                       'CHAOS_ROUNDS=10 CHAOS_SEED=2 POLL_MS=400 bash /selftests/net/test_kit_chaos.sh',
                        COUNTED, extended=True))
     for kernel in OTHERS:
         table += extended(kernel_tests(kernel))

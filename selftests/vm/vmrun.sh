@@ -18,7 +18,7 @@ mkdir -p "$vmdir"
 release=$(cat "$kdir/release")
 base=$vmdir/base-$ver.cpio
 modules="veth bridge dummy vrf sch_netem sch_tbf sch_ingress cls_flower cls_u32
-	act_gact udp_tunnel ip6_udp_tunnel tipc virtio_pci virtio_net"
+	act_gact udp_tunnel ip6_udp_tunnel tipc virtio_pci virtio_net virtio_blk"
 # The host's programs do not run in the arm64 guest, which has static ones instead.
 bin=$build/bin
 [ "$ver" != arm64 ] || bin=$build/arm64/bin
@@ -250,6 +250,10 @@ else
 	qemu=(qemu-system-x86_64 -cpu Nehalem -serial chardev:kmsg -serial chardev:tty
 		-serial chardev:status -serial chardev:out)
 fi
+
+for disk in ${VMDISKS:-}; do
+	qemu+=(-drive "file=$disk,format=raw,if=virtio,cache=writeback")
+done
 
 # If VMIN is a terminal, the guest receives all keys, including Ctrl-C.
 boot() {

@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck shell=bash disable=SC2154
+# Three hosts that run the store "conf", for scripts that have sourced lib.sh. The disk of
+# host N is the directory $dir/diskN.
+
+dir=$(mktemp -d)
+
+explain() {
+	tail -n 15 "$dir"/diary "$dir"/replica?
+	for i in 1 2 3; do on $i gsock store status conf -t 1; done
+}
+
+on() { /bin/nsenter "-n/run/netns/n$1" "${@:2}"; }
+note() { echo "$*" >>"$dir/diary"; }
+# pause SECONDS: set the pace of an operator. No check depends on it.
+pause() { read -rt "$1" _ <>/tmp/sleep.fifo || true; }
+
+# These two run the commands of gsock.service.
+start_service() {
+	printf '%s\n' "node set id $1 cluster test" \
+		"node set heartbeat $((100 * scale)) detect $((600 * scale))" \
+		'peer add 10.0.0.'{1,2,3} "bearer add 10.0.0.$1" >"$dir/conf$1"
+	on "$1" gsockctl restore "$dir/conf$1"
+}
+stop_service() { on "$1" gsockctl restore /dev/null; }
+
+start_replica() {
+	/bin/nsenter "-n/run/netns/n$1" gsock store serve conf "$dir/disk$1/conf" --name "r$1" \
+		--replicas r1,r2,r3 --retain 100 >>"$dir/replica$1" 2>&1 &
+	pid[replica$1]=$!
+}
+
+# boot HOST...: start the node and the replica of each host.
+boot() {
+	local i
+	bridge_up
+	for i; do
+		mkdir -p "$dir/disk$i"
+		link_up "$i" && start_service "$i" && start_replica "$i" || return
+	done
+}
+
+# power_off HOST...: all hosts go at the same moment, and no node can say goodbye.
+power_off() {
+	local i names=() pids=()
+	for i; do names+=("replica$i" "client$i"); done
+	for i in "${names[@]}"; do pids+=(${pid[$i]:+"${pid[$i]}"}); done
+	kill -STOP "${pids[@]}" 2>/dev/null
+	printf 'link del v%s\n' "$@" | ip -batch - || return
+	kill_bg "${names[@]}"
+	printf 'netns del n%s\n' "$@" | ip -batch -
+}
+
+# serving HOST...: the store serves, with the replicas of these hosts.
+serving() {
+	local i status
+	status=$(on "$1" gsock store status conf -t 1) || return
+	for i; do [[ $status =~ r$i\ +voter\ +serving ]] || return; done
+}

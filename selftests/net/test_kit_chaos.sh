@@ -1,0 +1,132 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Clients on three hosts use a store while replicas are killed and paused, and hosts are
+# cut off, lose power and get empty disks, and the clock jumps. The history must be
+# linearizable, and its transactions strictly serializable. The disks are in memory, so
+# a power loss drops no writes here; the simulator and vm/power.sh cover that.
+#
+# Each of CHAOS_ROUNDS rounds has every fault once; CHAOS_SEED selects order and timing.
+set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=selftests/net/lib/store.sh
+. "$(dirname "$0")/lib/store.sh"
+
+RANDOM=${CHAOS_SEED:-1}
+clients=0 clock_offset=0
+paces=(0.01 0.1 0.3 0.7 1 1.5 2.5 4)
+any_pause() { pause "${paces[RANDOM % ${#paces[@]}]}"; }
+
+start_client() {
+	clients=$((clients + 1))
+	/bin/nsenter "-n/run/netns/n$1" kit_history random conf $clients \
+		>>"$dir/history" 2>>"$dir/errors" &
+	pid[client$1]=$!
+}
+power_on() { boot "$1" && start_client "$1"; }
+recovered() { wait_for 60 serving 1 2 3; }
+
+# step_clock SECONDS: all hosts have the same clock.
+step_clock() {
+	clock_offset=$((clock_offset + $1))
+	date -s "@$((EPOCHSECONDS + $1))" >/dev/null
+}
+
+# ---- faults ----
+
+# Each gets the three hosts in a random order. The next fault does not wait until the
+# store has recovered.
+
+kill_one() { kill_bg "replica$1" && any_pause && start_replica "$1"; }
+kill_two() {
+	kill_bg "replica$1" && any_pause && kill_bg "replica$2" && any_pause &&
+		start_replica "$1" && any_pause && start_replica "$2"
+}
+pause_one() { kill -STOP "${pid[replica$1]}" && any_pause && any_pause && kill -CONT "${pid[replica$1]}"; }
+cut_one() { link_cut "$1" && any_pause && any_pause && link_heal "$1"; }
+cut_two() { link_cut "$1" && any_pause && link_cut "$2" && link_heal "$1" && any_pause && link_heal "$2"; }
+crash_one() { power_off "$1" && any_pause && power_on "$1"; }
+jump() { step_clock $((RANDOM * 10 - 163840)); }
+
+# The host with the oldest disk boots first, and the clock has been set back.
+blackout() {
+	power_off "$1" && pause 2 && power_off "$2" "$3" && step_clock -86400 &&
+		power_on "$1" && any_pause && power_on "$2" && any_pause && power_on "$3"
+}
+sudden_blackout() { power_off 1 2 3 && power_on "$1" && power_on "$2" && any_pause && power_on "$3"; }
+
+# The store tolerates one empty disk. Here it meets the disk that has missed writes,
+# while the only disk that has them is away.
+wipe() {
+	recovered && kill_bg "replica$2" && pause 1 && kill_bg "replica$3" && power_off "$1" &&
+		rm -r "$dir/disk$1" && power_on "$1" && start_replica "$2" && pause 2 &&
+		any_pause && start_replica "$3"
+}
+
+# shuffle WORD...: put the words into the array $shuffled, in a random order.
+shuffle() {
+	local word at
+	shuffled=()
+	for word; do
+		at=$((RANDOM % (${#shuffled[@]} + 1)))
+		shuffled=("${shuffled[@]::at}" "$word" "${shuffled[@]:at}")
+	done
+}
+
+chaos() {
+	local round fault
+	for ((round = 0; round < ${CHAOS_ROUNDS:-1}; round++)); do
+		shuffle kill_one kill_two pause_one cut_one cut_two crash_one jump blackout \
+			sudden_blackout wipe
+		for fault in "${shuffled[@]}"; do
+			shuffle 1 2 3
+			note "$fault ${shuffled[*]}, at $(</proc/uptime)"
+			"$fault" "${shuffled[@]}" || return
+			[ $((RANDOM % 3)) = 0 ] || { recovered && pause 1; } || return
+		done
+	done
+}
+
+# ---- checks ----
+
+setup() { power_on 1 && power_on 2 && power_on 3 && recovered; }
+
+nobody_gave_up() {
+	cat "$dir/errors" && [ ! -s "$dir/errors" ] && kill -0 "${pid[@]}"
+}
+
+last_reads() {
+	kill_bg client{1,2,3}
+	on 1 kit_history read conf $((clients + 1)) >>"$dir/history"
+}
+
+# A history in which little succeeded would prove nothing.
+enough_results() {
+	awk '{ name = $1; $1 = ""; last[name] = $0 } END { for (name in last) print last[name] }' \
+		"$dir/history" >"$dir/operations"
+	awk '$2 == "?" { unknown++; next } NF > 2 { done++; next } { refused++ }
+		END { print done " done, " refused + 0 " refused, " unknown + 0 " unknown"
+			exit done < 300 }' "$dir/operations" >"$dir/counts"
+}
+
+# Add a last read of the counter that misses all additions but one.
+finds_lost_write() {
+	local last
+	last=$(grep -E '^ *[0-9]+ [0-9]+ r n [0-9]+$' "$dir/operations") || return
+	echo "${last% *} 1" >"$dir/lost"
+	linearizable "$dir/operations" "$dir/lost" | grep 'not linearizable'
+}
+
+check 'three hosts found a store' setup
+check 'the store recovers from each fault by itself' chaos
+check 'all replicas serve in the end' recovered
+check 'no replica or client has given up' nobody_gave_up
+check 'each key can be read' last_reads
+check 'many operations have a result' enough_results
+echo "# $(<"$dir/counts")"
+check 'the history is linearizable and strictly serializable' linearizable "$dir/operations"
+check 'the checker finds a lost write in this history' finds_lost_write
+step_clock $((-clock_offset))
+check 'all nodes can be removed' nodes_down
+rm -r "$dir"
+finish
