@@ -1,0 +1,159 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# gsock store on three nodes: the operator's recipes, and bad input.
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+T=/tmp/store
+rm -rf $T
+mkdir -m 777 $T
+
+explain() { tail -n 4 $T/*.log; }
+
+# serve NAME [OPTION]...: start the replica NAME, whose digit selects the node.
+serve() {
+	: >"$T/$1.log"
+	nsenter "-n/run/netns/n${1: -1}" gsock store serve conf "$T/$1" --name "$1" \
+		--mode 0666 "${@:2}" >"$T/$1.log" 2>&1 &
+	pid[$1]=$!
+}
+found() { serve "$1" --replicas a1,b2,c3; }
+store() { nsenter -n/run/netns/n1 gsock store "$@"; }
+kv() { nsenter -n/run/netns/n1 gsock kv conf "$@"; }
+logs() { [[ $(<"$T/$1.log") =~ $2 ]]; }
+serving() { for r; do wait_for 15 logs "$r" 'serves at[^'$'\n'']*$' || return; done; }
+gone() { ! kill -0 "${pid[$1]}"; }
+
+# gives STATUS PATTERN COMMAND...: check the exit status and the output.
+gives() {
+	local out rc
+	out=$("${@:3}" 2>&1)
+	rc=$?
+	echo "status $rc: $out"
+	[ $rc = "$1" ] && [[ $out =~ $2 ]]
+}
+
+# ends NAME STATUS PATTERN: the replica exits with this status and message.
+ends() {
+	wait_for 15 gone "$1" || return
+	wait "${pid[$1]}"
+	[ $? = "$2" ] && unset "pid[$1]" && logs "$1" "$3"
+}
+
+# refused STATUS PATTERN DIR [OPTION]...: a replica does not start, and changes nothing.
+refused() {
+	local before
+	before=$(cat "$3"/* | md5sum)
+	gives "$1" "$2" store serve conf "${@:3}" && [ "$(cat "$3"/* | md5sum)" = "$before" ]
+}
+
+check 'three nodes form a cluster' nodes_up 3
+check 'status says that nothing runs' gives 1 'no replica is running' store status conf -t 0.2
+check 'a host must be in the list' \
+	gives 2 'x, is not among a,b' store serve conf $T/x --name x --replicas a,b
+check 'a list has no name twice' \
+	gives 2 'no list of replicas' store serve conf $T/x --name a --replicas a,a
+
+found a1
+found b2
+serve c3 --replicas a1,c3
+check 'founders with different lists wait' \
+	wait_for 10 logs a1 'a1 lists the replicas a1,b2,c3, but c3 lists a1,c3'
+kill_bg c3
+found c3
+check 'founders with the same list found the store' serving a1 b2 c3
+check 'a write is acknowledged' kv put /k one
+check 'status shows the replicas' \
+	gives 0 'conf serves.*a1 +voter +serving.*c3 +voter +serving' store status conf
+check 'an oversized value is refused' \
+	gives 2 'longer than' eval 'head -c 1100000 /dev/zero | kv put /big'
+check 'a second process cannot use the directory' \
+	refused 1 'another process is using' $T/a1 --name a1
+check 'a second replica cannot use the name' \
+	gives 1 'another process is running as replica b2' store serve conf $T/x --name b2
+
+missed_writes() {
+	head -c 900000 /dev/zero | kv put /big &&
+		wait_for 5 gives 0 'c3 +voter +serving +1 +3' store status conf &&
+		kill_bg c3 && kv put /k two && found c3 && serving c3 &&
+		logs c3 'last transfer: [0-9]{3} bytes' &&
+		[ "$(kv get /big | wc -c)" -ge 900000 ]
+}
+check 'a restart transfers only what was missed' missed_writes
+
+hung_replica() {
+	kill -STOP "${pid[a1]}"
+	kv put /k three && wait_for 10 gives 0 'a1 +voter +absent' store status conf
+	local rc=$?
+	kill -CONT "${pid[a1]}"
+	[ $rc = 0 ] && wait_for 10 gives 0 'a1 +voter +serving' store status conf
+}
+check 'a hung replica is evicted, and rejoins by itself' hung_replica
+
+kill_bg c3
+check 'a wrong list is refused' \
+	gives 2 'has the replicas a1,b2,c3, not b2,c3' store serve conf $T/c3 -n c3 -r b2,c3
+check "another replica's database is refused" \
+	gives 2 'belongs to replica c3 of the kv store conf' store serve conf $T/c3 -n d3
+check "another state machine's database is refused" \
+	gives 1 'belongs to replica c3 of the kv store' tickets serve $T/c3 c3 c3
+mkdir $T/bad
+cp $T/c3/replica.db $T/bad
+printf 'other' | dd of=$T/bad/replica.db bs=1 seek=68 conv=notrunc 2>/dev/null
+check "another program's database is refused" \
+	refused 2 'another program' $T/bad --name c3
+cp $T/c3/replica.db $T/bad
+dd if=/dev/urandom of=$T/bad/replica.db bs=4096 seek=2 count=1 conv=notrunc 2>/dev/null
+check 'a corrupt database is refused' refused 2 corrupt $T/bad --name c3
+seq 1000 >$T/bad/replica.db
+check 'a text file is refused' refused 2 'not a database' $T/bad --name c3
+
+full_disk() {
+	rm -r $T/c3/* && mount -t tmpfs -o size=16m none $T/c3 && found c3 && serving c3 &&
+		! cat /dev/zero >$T/c3/filler && head -c 900000 /dev/zero | kv put /big2 &&
+		ends c3 1 'c3/replica.db: the disk is full' && kv put /k four &&
+		rm $T/c3/filler && found c3 && serving c3
+}
+check 'a full disk stops only its replica, which starts again later' full_disk
+
+check 'a replica that does not run cannot be added' \
+	gives 1 'add: d3 is not running' store add conf d3 -t 0.3
+check 'a mistyped name cannot be removed' gives 1 'it is no replica' store remove conf c4
+check 'a serving store cannot be forced' gives 1 'needs no force' store force conf a1
+check 'other users cannot change the replicas' gives 1 'only root' \
+	nsenter -n/run/netns/n1 -S 1000 -G 1000 gsock store remove conf c3
+replace() {
+	serve d3 && wait_for 10 logs d3 'd3 is a spare' &&
+		gives 0 a1,b2,c3,d3 store add conf d3 && gives 0 a1,b2,d3 store remove conf c3 &&
+		kill_bg c3 a1 && gives 0 four kv get /k
+}
+check 'a replica is replaced by adding and removing' replace
+umount $T/c3
+
+kill_bg b2 d3
+rm -r $T/d3
+found a1
+serve d3
+check 'an old and an empty disk wait, and status says for whom' \
+	wait_for 10 gives 1 'b2 is absent; d3 is empty; 1 of 3.*force conf a1' store status conf
+check 'a write is refused with that reason' gives 1 'b2 is absent' kv put /k lost --timeout 0.5
+check 'an empty disk cannot be forced' gives 1 'its disk is empty' store force conf d3
+force() {
+	gives 0 'only the replica a1' store force conf a1 && store add conf d3 &&
+		gives 0 four kv get /k
+}
+check 'the old disk is forced' force
+found b2
+check 'a disk of the former store is fenced' ends b2 2 'forced without this disk'
+kill_bg a1 d3
+check 'it stays fenced' gives 2 'forced without this disk' store serve conf $T/b2 -n b2
+
+example() {
+	tickets serve $T/t t t 2>/dev/null &
+	pid[t]=$!
+	gives 0 "^$1\$" tickets take && gsock store status tickets && kill_bg t
+}
+check 'the example gives out a ticket' example 1
+check 'after a restart it gives out the next' example 2
+
+finish
