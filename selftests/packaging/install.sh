@@ -25,7 +25,7 @@ for f in bin/gsockctl lib/libgsock.{so,so.1,a} lib/pkgconfig/gsock.pc \
 	lib/python3/dist-packages/gsock/__init__.py \
 	share/man/man{3/gsock.3,7/group.7,8/gsockctl.8} \
 	share/bash-completion/completions/gsockctl \
-	lib/systemd/system/gsock{,-epoch}.service; do
+	lib/systemd/system/gsock{,-epoch,-store@}.service; do
 	ok "$f is installed" test -s "$to/usr/$f"
 done
 ok 'etc/modprobe.d/gsock.conf is installed' \
@@ -51,10 +51,10 @@ unit() {
 	printf '[Unit]\nDescription=x\n' | tee "$sys"/{sysinit,basic}.target \
 		"$sys"/{shutdown,network-online}.target >/dev/null
 	cp "$to"/usr/lib/systemd/system/gsock*.service "$sys"
-	cp "$to/usr/bin/gsockctl" "$to.systemd/usr/bin"
+	cp "$to"/usr/bin/gsock{,ctl} "$to.systemd/usr/bin"
 	cp "$(type -P true)" "$to.systemd/usr/bin/modprobe"
-	! systemd-analyze verify --man=no --root="$to.systemd" gsock{,-epoch}.service \
-		2>&1 | grep 'gsock.*[.]service'
+	! systemd-analyze verify --man=no --root="$to.systemd" \
+		gsock{,-epoch,-store@conf}.service 2>&1 | grep 'gsock.*[.]service'
 }
 if command -v systemd-analyze >/dev/null; then
 	ok 'systemd accepts the units' unit
