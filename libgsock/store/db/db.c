@@ -148,8 +148,9 @@ static int verify(struct db *db, int id, uint64_t *tables)
 	uint64_t found, intact;
 	int err;
 
-	err = db_num(db, &found, "PRAGMA application_id", "") ?:
-		      db_num(db, tables, "SELECT count(*) FROM sqlite_master",
+	err = db_num(db, &found, "PRAGMA application_id", "");
+	if (!err)
+		err = db_num(db, tables, "SELECT count(*) FROM sqlite_master",
 			     "");
 	if (err)
 		return err;

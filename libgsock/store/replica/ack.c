@@ -17,10 +17,9 @@ bool rsm_senior(const struct rsm *r)
 {
 	const struct peer *p;
 
-	for_each_peer(p, r) if (peer_live(p) &&
-				roster_find(&r->disk.roster, p->name) >=
-					0) return p == &r->peers[r->rank] &&
-		rsm_serving(r);
+	for_each_peer(p, r)
+		if (peer_live(p) && roster_find(&r->disk.roster, p->name) >= 0)
+			return p == &r->peers[r->rank] && rsm_serving(r);
 	return false;
 }
 
@@ -28,7 +27,8 @@ void ack_serve(struct rsm *r)
 {
 	struct peer *p;
 
-	for_each_peer(p, r) p->serving = false;
+	for_each_peer(p, r)
+		p->serving = false;
 	r->phase = SERVING;
 	r->must_ack = true;
 	r->ack_pending = false;
@@ -157,10 +157,10 @@ int ack_tick(struct rsm *r)
 	if (!rsm_serving(r))
 		return 0;
 	/* Silence counts only while this replica's own messages get through. */
-	for_each_peer(p, r) if (r->heard_self && p->serving &&
-				p != &r->peers[r->rank] &&
-				++p->silent >= EVICT_TICKS && senior)
-		kit_evict(r->sock, p->addr);
+	for_each_peer(p, r)
+		if (r->heard_self && p->serving && p != &r->peers[r->rank] &&
+		    ++p->silent >= EVICT_TICKS && senior)
+			kit_evict(r->sock, p->addr);
 	r->heard_self = false;
 	r->must_ack = true;
 	r->compacting = false;

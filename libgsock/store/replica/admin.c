@@ -11,11 +11,11 @@ static const struct peer *newest(const struct rsm *r)
 {
 	const struct peer *p, *best = NULL;
 
-	for_each_peer(p, r) if (r->phase == CLOSED && p->hello &&
-				p->disk.term &&
-				(!r->disk.id || p->disk.id == r->disk.id) &&
-				(!best || disk_newer(&p->disk, &best->disk)))
-		best = p;
+	for_each_peer(p, r)
+		if (r->phase == CLOSED && p->hello && p->disk.term &&
+		    (!r->disk.id || p->disk.id == r->disk.id) &&
+		    (!best || disk_newer(&p->disk, &best->disk)))
+			best = p;
 	return best;
 }
 
@@ -46,8 +46,7 @@ static void why_founding(const struct rsm *r, char *why)
 {
 	const struct peer *p;
 
-	for_each_peer(p, r)
-	{
+	for_each_peer(p, r) {
 		if (p->hello && p->disk.roster.size &&
 		    strcmp(p->disk.roster.text, r->founders.text)) {
 			append(why,
@@ -152,8 +151,9 @@ static void put_status(struct rsm *r)
 	put_num(&r->result, disk->index, 8);
 	for (i = 0; i < disk->roster.size; i++)
 		put_replica(r, disk->roster.name[i], false);
-	for_each_peer(p, r) if (roster_find(&disk->roster, p->name) < 0)
-		put_replica(r, p->name, true);
+	for_each_peer(p, r)
+		if (roster_find(&disk->roster, p->name) < 0)
+			put_replica(r, p->name, true);
 }
 
 /* Set @roster to the result of adding or removing @name. Return NULL, or a refusal. */

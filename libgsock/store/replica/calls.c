@@ -264,8 +264,10 @@ int calls_receive(struct rsm *r, const struct kit_msg *msg, unsigned int type,
 		if (type != STORE_PING)
 			err = log_callback(r, r->ops->query(r->arg, b,
 							    &r->result));
-		(type == STORE_STALE ? calls_reply : vote)(r, &rq, STORE_OK,
-							   r->disk.index);
+		if (type == STORE_STALE)
+			calls_reply(r, &rq, STORE_OK, r->disk.index);
+		else
+			vote(r, &rq, STORE_OK, r->disk.index);
 	}
 	return err ?: limit_replies(r);
 }

@@ -38,6 +38,7 @@ struct install {
 int install_stop(struct rsm *r, bool undo)
 {
 	struct install *in = r->install;
+	int err;
 
 	if (!in)
 		return 0;
@@ -50,10 +51,8 @@ int install_stop(struct rsm *r, bool undo)
 	r->dirty = true;
 	if (!undo)
 		return 0;
-	return db_exec(&r->db, "ROLLBACK", "") ?:
-		       log_begin(r)	       ?:
-		       log_load(r)	       ?:
-						 log_commit(r);
+	err = db_exec(&r->db, "ROLLBACK", "") ?: log_begin(r);
+	return err ?: log_load(r) ?: log_commit(r);
 }
 
 static int empty_tables(struct rsm *r)
@@ -298,14 +297,14 @@ static void readable(void *arg)
 	rsm_settle(r, err);
 }
 
-int install_start(struct rsm *r, struct kit_addr donor)
+int install_start(struct rsm *r, const struct group_member *donor)
 {
 	struct install *in = calloc(1, sizeof(*in));
 
 	if (!in)
 		return rsm_nomem(r);
 	r->install = in;
-	in->donor = donor;
+	in->donor = kit_addr_of(donor);
 	/* After a failure, the kernel names another donor. */
 	if (kit_xfer_accept(r->loop, r->sock, false, readable, r, &in->xfer))
 		return install_stop(r, false);

@@ -207,10 +207,11 @@ int log_append(struct rsm *r, const struct entry *e)
 	if (result->len > GSOCK_CALL_MAX)
 		result->len = GSOCK_CALL_MAX + 1;
 	r->log_bytes += r->changes.len + result->len + e->data.len;
-	return err   ?:
-		       db_step(&r->db, r->sql[SQL_APPEND], "nnnnnbbb", index,
-			       e->term, e->kind, e->client, e->seq, r->changes,
-			       rbuf_of(result->data, result->len), e->data);
+	if (err)
+		return err;
+	return db_step(&r->db, r->sql[SQL_APPEND], "nnnnnbbb", index, e->term,
+		       e->kind, e->client, e->seq, r->changes,
+		       rbuf_of(result->data, result->len), e->data);
 }
 
 /* ---- opening ---- */
@@ -271,8 +272,8 @@ int log_load(struct rsm *r)
 		d->roster = r->founders;
 	r->first = r->first ?: 1;
 	r->saved_durable = d->durable;
-	return disk_check_founders(r, d) ?:
-		       log_callback(r, r->ops->load(r->arg, r->db.sql));
+	err = disk_check_founders(r, d);
+	return err ?: log_callback(r, r->ops->load(r->arg, r->db.sql));
 }
 
 int log_open(struct rsm *r, const char *dir)
@@ -286,9 +287,6 @@ int log_open(struct rsm *r, const char *dir)
 	sqlite3_free(sql);
 	for (i = 0; i < SQL_COUNT && !err; i++)
 		err = db_prepare(&r->db, statements[i], &r->sql[i]);
-	return err		    ?:
-		       log_begin(r) ?:
-		       log_load(r)  ?:
-		       log_save(r)  ?:
-				      log_commit(r);
+	err = err ?: log_begin(r) ?: log_load(r);
+	return err ?: log_save(r) ?: log_commit(r);
 }

@@ -38,8 +38,8 @@ static ssize_t write_snapshot(void *cookie, const char *data, size_t len)
 	do {
 		g->piece =
 			get_bytes(&rest, rest.len < PIECE ? rest.len : PIECE);
-		g->error = g->error ?:
-				   db_step(&g->rsm->db, g->rows, "nb", g->saved,
+		if (!g->error)
+			g->error = db_step(&g->rsm->db, g->rows, "nb", g->saved,
 					   g->piece);
 	} while (rest.len);
 	return g->error ? 0 : len;
@@ -90,9 +90,10 @@ static int stream(struct gsock_replica *g, bool save)
 
 static int save(struct gsock_replica *g)
 {
+	int err = db_exec(&g->rsm->db, "DELETE FROM snapshot", "");
+
 	g->saved = rsm_index(g->rsm);
-	return db_exec(&g->rsm->db, "DELETE FROM snapshot", "") ?:
-								  stream(g, true);
+	return err ?: stream(g, true);
 }
 
 static int apply(void *arg, uint64_t index, bool submitted, struct rbuf command,

@@ -81,8 +81,7 @@ static bool wins(const struct rsm *r, const struct disk *best, uint64_t term)
 	unsigned int votes = 0;
 	const struct peer *p;
 
-	for_each_peer(p, r)
-	{
+	for_each_peer(p, r) {
 		/* R6: found a store only if no member can have one. */
 		if (!best->term && (!p->hello || p->disk.term))
 			return false;
@@ -102,8 +101,9 @@ static const struct disk *winner(const struct rsm *r, uint64_t term)
 {
 	const struct peer *p;
 
-	for_each_peer(p, r) if (p->hello &&
-				wins(r, &p->disk, term)) return &p->disk;
+	for_each_peer(p, r)
+		if (p->hello && wins(r, &p->disk, term))
+			return &p->disk;
 	return NULL;
 }
 
@@ -122,8 +122,7 @@ static int promise(struct rsm *r)
 		p = roster_peer(r, best->roster.name[i]);
 		all &= p && p->hello;
 	}
-	for_each_peer(p, r)
-	{
+	for_each_peer(p, r) {
 		if (p->hello && p->disk.promised > promised)
 			promised = p->disk.promised;
 		term = p->vote > term ? p->vote : term;

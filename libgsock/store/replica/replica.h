@@ -305,7 +305,7 @@ static inline const char *rsm_table(const struct rsm *r, unsigned int n)
 
 int donate_start(struct rsm *r, const uint8_t *hint);
 void donate_stop(struct rsm *r);
-int install_start(struct rsm *r, struct kit_addr donor);
+int install_start(struct rsm *r, const struct group_member *donor);
 /* End the transfer, if there is one, and with @undo, restore the former state. */
 int install_stop(struct rsm *r, bool undo);
 void install_tick(struct rsm *r);

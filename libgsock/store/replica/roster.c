@@ -51,7 +51,9 @@ const struct peer *roster_peer(const struct rsm *r, const char *name)
 {
 	const struct peer *p;
 
-	for_each_peer(p, r) if (!strcmp(p->name, name)) return p;
+	for_each_peer(p, r)
+		if (!strcmp(p->name, name))
+			return p;
 	return NULL;
 }
 

@@ -116,7 +116,9 @@ static struct peer *find_peer(struct rsm *r, struct kit_addr addr)
 {
 	struct peer *p;
 
-	for_each_peer(p, r) if (kit_addr_equal(p->addr, addr)) return p;
+	for_each_peer(p, r)
+		if (kit_addr_equal(p->addr, addr))
+			return p;
 	return NULL;
 }
 
@@ -223,8 +225,7 @@ static int take_state_event(struct rsm *r, const struct group_event *ev,
 	case GROUP_STATE_WAIT:
 		return 0;
 	case GROUP_STATE_RECIPIENT:
-		return install_stop(r, true) ?:
-			       install_start(r, kit_addr_of(peer));
+		return install_stop(r, true) ?: install_start(r, peer);
 	case GROUP_STATE_NONE:
 	case GROUP_STATE_KEEP:
 		/* R3: the kernel knows nothing about the disks. */
@@ -281,13 +282,13 @@ static int join(struct rsm *r)
 			   .state_bytes = STATE_BYTES },
 		.state.flags = GROUP_XFER_DONATE | GROUP_XFER_FORCE,
 	};
+	int err = kit_check_quorum(r->loop);
 
 	memcpy(config.state.hint, hint, sizeof(hint));
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
 	r->view = (struct group_view_id){};
 	r->dirty = true;
-	return kit_check_quorum(r->loop) ?:
-		       kit_open(r->loop, &config, &sock_ops, r, &r->sock);
+	return err ?: kit_open(r->loop, &config, &sock_ops, r, &r->sock);
 }
 
 static void rejoin_timer(struct kit_timer *timer)
