@@ -193,12 +193,18 @@ static int open_file(struct db *db, struct gsock_loop *loop, const char *dir,
 	/*
 	 * A process that was killed may have left a commit that is visible, but not
 	 * synchronized. Writing the id again makes that commit durable.
+	 * The exclusive mode detects a connection of this process, which the file lock
+	 * does not. A read must precede that mode, or SQLite could not leave it.
 	 */
 	sql = sqlite3_mprintf("PRAGMA synchronous = FULL;"
 			      "PRAGMA journal_mode = WAL;"
 			      "PRAGMA journal_size_limit = 8000000;"
 			      "PRAGMA secure_delete = OFF;"
-			      "BEGIN; PRAGMA application_id = %d; %s; COMMIT",
+			      "SELECT 1 FROM sqlite_master;"
+			      "PRAGMA locking_mode = EXCLUSIVE;"
+			      "BEGIN; PRAGMA application_id = %d; %s; COMMIT;"
+			      "PRAGMA locking_mode = NORMAL;"
+			      "SELECT 1 FROM sqlite_master",
 			      id, tables ? "" : schema);
 	if (!sql)
 		err = kit_fail(loop, -ENOMEM, "out of memory");
