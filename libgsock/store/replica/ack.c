@@ -8,6 +8,12 @@
 
 /* The delay of an ACK while nobody polls. */
 #define LAZY_MS 50
+/*
+ * The least time between two ACKs for polls. Without it, a write would cost one more
+ * safe multicast for each replica, and these would fill the kernel's send window long
+ * before the failure of a client's node is detected.
+ */
+#define EAGER_MS 20
 /* The log is compacted when it exceeds this size, however few entries it has. */
 #define LOG_BYTES_MAX (256 << 20)
 /* Entries that one compaction deletes, at most; this bounds the pause. */
@@ -47,6 +53,8 @@ static int send_ack(struct rsm *r)
 	r->acked = r->disk.index;
 	r->must_ack = false;
 	r->ack_pending = true;
+	if (r->eager)
+		kit_timer_start(r->loop, &r->lazy, EAGER_MS);
 	return rsm_multicast(r, &b);
 }
 
@@ -123,7 +131,8 @@ int ack_settle(struct rsm *r)
 	if (r->phase != SERVING)
 		return 0;
 	/* Waiting for the last ACK to return combines those of a busy replica. */
-	if (r->must_ack || (behind && r->eager && !r->ack_pending))
+	if (r->must_ack ||
+	    (behind && r->eager && !r->ack_pending && !r->lazy.pending))
 		err = send_ack(r);
 	else if (behind && !r->lazy.pending)
 		kit_timer_start(r->loop, &r->lazy, LAZY_MS);
