@@ -1,5 +1,28 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Python binding for AF_GROUP sockets, on top of libgsock.
+"""Python binding for the gsock toolkit and for AF_GROUP sockets.
+
+The toolkit has locks, services, a key-value store, replicated objects and atomic
+commit:
+
+    import gsock
+
+    with gsock.lock("backup") as held:
+        gsock.KV("conf")["/backup/token"] = held.token.encode()
+
+    pydoc3 gsock.lock         locks and elections; gsock.LockWatch shows the holders
+    pydoc3 gsock.Service      announcing a service; gsock.ServiceWatch finds it
+    pydoc3 gsock.KV           the store: transactions, watches, leases and mirrors
+    pydoc3 gsock.Replica      replicating an object; gsock.Client calls it
+    pydoc3 gsock.Participant  atomic commit; gsock.commit runs a transaction
+
+Each of these objects has a background thread, so it works while the program is busy,
+and it ends with close(), `with`, `async with` or the process. Threads and tasks can
+share an object, but a child process cannot use it. A method that can block has a
+coroutine whose name begins with "a". Each constructor, lock() and commit() also take
+mode, owner and unsafe, which gsock-toolkit(3) describes. tools/examples/stock.py in
+the source tree is a complete replicated service.
+
+The rest of this page is about the sockets on which the toolkit is built.
 
 A member of a group receives each message and event as an object:
 
@@ -62,3 +85,25 @@ __all__ = [
     "Reply", "NoReply", "Left", "Identity", "View", "Suspended", "Resumed", "Nodes",
     "Evicted", "ClientLeft", "State", "Stream", "Record",
 ]
+
+# The toolkit's names by module. A module and its library are loaded at first use.
+_TOOLKIT = {
+    "_lock": ("lock", "Lock", "LOCK_SHARED", "LockWatch", "Contender", "Service",
+              "ServiceWatch", "Instance"),
+    "_kv": ("KV", "Op", "Result", "Item", "Watch", "Lease", "Mirror"),
+    "_client": ("Client", "RemoteError"),
+    "_replica": ("Replica", "reads", "writes"),
+    "_commit": ("Participant", "commit", "acommit"),
+}
+__all__ += [name for names in _TOOLKIT.values() for name in names]
+
+
+def __getattr__(name: str) -> object:
+    for module, names in _TOOLKIT.items():
+        if name in names:
+            return getattr(__import__(module, globals(), level=1), name)
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+
+
+def __dir__() -> list:
+    return sorted({*globals(), *__all__})

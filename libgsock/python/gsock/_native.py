@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ctypes
 import errno
+import functools
 import os
 from ctypes import POINTER, c_char_p, c_int, c_size_t, c_ssize_t, c_uint, c_void_p
 from ctypes import c_uint8, c_uint16, c_uint32, c_uint64
@@ -175,18 +176,20 @@ _lib = ctypes.CDLL("libgsock.so.1")
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
-def _function(name: str, result: Any, *args: Any) -> Any:
-    function = getattr(_lib, "gsock_" + name)
+def declare(library: Any, name: str, result: Any, *args: Any, prefix: str = "gsock_") -> Any:
+    """Return a function of the library, with this prototype."""
+    function = getattr(library, prefix + name)
     function.restype = result
     function.argtypes = args
     return function
 
 
+_function = functools.partial(declare, _lib)
+
+
 def _system_call(name: str, result: Any, *args: Any) -> Any:
     """Wrap a libc function so that it returns -errno, as libgsock does."""
-    function = getattr(_libc, name)
-    function.restype = result
-    function.argtypes = args
+    function = declare(_libc, name, result, *args, prefix="")
 
     def call(*values: Any) -> int:
         ret = function(*values)
@@ -203,6 +206,9 @@ _LIST = (c_void_p, POINTER(c_uint))
 sys_recv = _system_call("recv", c_ssize_t, c_int, *_PAYLOAD)
 sys_send = _system_call("send", c_ssize_t, c_int, *_PAYLOAD)
 sys_shutdown = _system_call("shutdown", c_int, c_int, c_int)
+free = declare(_libc, "free", None, c_void_p, prefix="")
+fread = declare(_libc, "fread", c_size_t, c_void_p, c_size_t, c_size_t, c_void_p, prefix="")
+fwrite = declare(_libc, "fwrite", c_size_t, c_void_p, c_size_t, c_size_t, c_void_p, prefix="")
 
 open_socket = _function("open", c_int, c_int)
 join = _function("join", c_int, c_int, c_char_p)

@@ -659,8 +659,8 @@ def test_asyncio_tasks_exchange_messages():
     asyncio.run(asyncio.wait_for(exchange(), 60))
 
 
-def main():
-    tests = [(k[5:], f) for k, f in globals().items() if k.startswith("test_")]
+def main(names):
+    tests = [(k[5:], f) for k, f in names.items() if k.startswith("test_")]
     failed = 0
     for i, (name, function) in enumerate(tests, 1):
         try:
@@ -676,4 +676,5 @@ def main():
     return failed
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main(globals()))

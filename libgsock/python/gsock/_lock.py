@@ -1,0 +1,276 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""Locks, elections and services; <gsock/lock.h> and <gsock/service.h>."""
+from __future__ import annotations
+
+import ctypes
+import errno
+import re
+from ctypes import POINTER, c_char, c_char_p, c_int, c_uint, c_uint32, c_void_p
+from signal import SIGTERM
+from typing import Any, Dict, Iterable, List, Mapping, NamedTuple, Optional, Union
+
+from . import _native as c
+from ._loop import HANDLE, Object, Receiver, decode, encode, operation, timeout_ms, toolkit
+from ._wait import Steps
+
+LOCK_SHARED = 4096
+SERVICE_ATTRS_MAX = 1023
+
+
+class LockSpec(ctypes.Structure):
+    _fields_ = [("name", c_char_p), ("value", c_char_p), ("count", c_uint32)]
+
+
+_PROCESS = [("node", c_uint32), ("pid", c_uint32), ("uid", c_uint32), ("host", c_char * 68)]
+
+
+class LockEntry(ctypes.Structure):
+    _fields_ = [("holds", c_uint32), ("count", c_uint32), *_PROCESS, ("value", c_char * 32)]
+
+
+class ServiceEntry(ctypes.Structure):
+    _fields_ = [*_PROCESS, ("attrs", c_char * (SERVICE_ATTRS_MAX + 1))]
+
+
+_NEW = (c_void_p, c_void_p, HANDLE)  # changed, arg, the new object
+
+_lock_request = toolkit("lock_request", c_int, c_void_p, POINTER(LockSpec), c_uint, c_int, *_NEW)
+_lock_watch = toolkit("lock_watch", c_int, c_void_p, c_char_p, *_NEW)
+_lock_state = toolkit("lock_state", c_int, c_void_p)
+_lock_wait = toolkit("lock_wait", c_int, c_void_p, c_int)
+_lock_token = toolkit("lock_token", c_char_p, c_void_p, c_uint)
+_lock_fd = toolkit("lock_fd", c_int, c_void_p, c_uint)
+_lock_queue = toolkit("lock_queue", c_uint, c_void_p, POINTER(POINTER(LockEntry)))
+_lock_free = toolkit("lock_free", None, c_void_p)
+_lock_release = toolkit("lock_release", None, c_void_p)
+_service_add = toolkit("service_add", c_int, c_void_p, c_char_p, c_char_p, c_uint32, *_NEW)
+_service_renew = toolkit("service_renew", None, c_void_p)
+_service_find = toolkit("service_find", c_int, c_void_p, c_char_p, c_char_p, *_NEW)
+_service_state = toolkit("service_state", c_int, c_void_p)
+_service_list = toolkit("service_list", c_uint, c_void_p, POINTER(POINTER(ServiceEntry)))
+_service_free = toolkit("service_free", None, c_void_p)
+
+
+class _Polled(Object):
+    """A C object whose state is -EINPROGRESS until it is ready."""
+
+    _state: Any  # the C function
+
+    def _create(self, new: Any, free: Any, *args: Any) -> None:
+        self._handle = self._loop.own(c_void_p(), free)
+        self._loop.call(new, self._loop.handle, *args, None, None, self._handle)
+
+    def _ready(self) -> bool:
+        return not self._loop.call(self._state, self._handle, allow=errno.EINPROGRESS)
+
+
+class Lock(_Polled):
+    """Locks that are held during one with statement; see lock().
+
+    tokens maps the name of each lock to its fencing token, and token is that of the
+    first lock. As a string, a token exceeds those of all earlier conflicting holders.
+    """
+
+    _state = _lock_state
+    _handle = None
+    token = ""
+
+    def __init__(self, counts: Dict[str, int], value: Optional[str],
+                 timeout: Optional[float], signal: int, **options: Any):
+        specs = [LockSpec(encode(name), encode(value), n) for name, n in counts.items()]
+        self._request = (LockSpec * len(specs))(*specs), len(specs), timeout_ms(timeout)
+        self._signal = signal
+        self.tokens = dict.fromkeys(counts, "")
+        super().__init__(", ".join(counts), **options)
+
+    def _enter(self) -> Steps:
+        if self._handle is not None:
+            raise RuntimeError("a Lock can be entered once: call gsock.lock() again")
+        self._create(_lock_request, _lock_release, *self._request)
+        yield from self._loop.until(self._ready)
+        for i, name in enumerate(self.tokens):
+            self.tokens[name] = _lock_token(self._handle, i).decode()
+            if self._signal:
+                c.call(name, c.set_suspend_signal, _lock_fd(self._handle, i), self._signal)
+        self.token = next(iter(self.tokens.values()))
+        # No signal is sent for a loss that came before it was requested.
+        self.check()
+
+    def _held(self) -> c_void_p:
+        if not self.token:
+            raise RuntimeError("the lock was not acquired: use `with gsock.lock(...)`")
+        return self._handle
+
+    def check(self) -> None:
+        """Raise OSError with ENOLCK if the locks are lost. This does not block."""
+        try:
+            self._loop.call(_lock_wait, self._held(), 0)
+        finally:
+            self._loop.notify()
+
+    @operation
+    def wait_lost(self, *, timeout: Optional[float] = None) -> OSError:
+        """Wait until the locks are lost, and return the error that check() then raises."""
+
+        def loss() -> Optional[OSError]:
+            state = _lock_state(self._held())
+            return self._loop.error(state) if state else None
+
+        return (yield from self._loop.until(loss, timeout, lambda: "the lock is still held"))
+
+    def __exit__(self, error: object, *_: object) -> None:
+        try:
+            if not error:
+                self.check()
+        finally:
+            self.close()
+
+    async def __aexit__(self, error: object, *_: object) -> None:
+        try:
+            if not error:
+                self.check()
+        finally:
+            await self.aclose()
+
+
+def lock(names: Union[str, Iterable[str], Mapping[str, int]], *, shared: bool = False,
+         count: int = 1, value: Optional[str] = None, timeout: Optional[float] = None,
+         signal: int = SIGTERM, **options: Any) -> Lock:
+    """Hold a cluster-wide lock during a `with` or `async with` statement.
+
+        with gsock.lock("backup") as held:
+            write(data, token=held.token)
+
+    names: one lock, or several, which are taken without deadlock. A mapping gives each
+    its own count. count: how many may hold the lock together; shared=True means
+    count=LOCK_SHARED. Requests with different counts exclude each other. value: what
+    LockWatch shows, such as a leader's address; up to 26 characters without spaces.
+    timeout: then raise BlockingIOError if the lock is taken, or TimeoutError if the
+    cluster has no quorum. 0 does not wait for a holder.
+
+    The lock is lost when this node is cut off, or by `gsock lock break`. The program
+    must then stop using the resource within 0.2 s. So the kernel sends it signal, even
+    while it is busy, and by default SIGTERM ends the process. A program that is to
+    survive handles the signal, or passes signal=0 and uses Lock.wait_lost() or
+    Lock.check(). If the lock was lost, the end of the statement raises ENOLCK.
+
+    A paused machine may still act late. Only a resource that checks Lock.token is safe
+    against that; see gsock-lock(1).
+    """
+    if not isinstance(names, Mapping):
+        names = [names] if isinstance(names, str) else names
+        names = dict.fromkeys(names, LOCK_SHARED if shared else count)
+    return Lock(dict(names), value, timeout, signal, **options)
+
+
+class Contender(NamedTuple):
+    """A process that holds a lock or waits for it, with the arguments of its lock()."""
+
+    holds: bool
+    count: int
+    value: str
+    host: str
+    node: int
+    pid: int
+    uid: int
+
+
+class Instance(NamedTuple):
+    """A process that offers a service."""
+
+    attrs: Dict[str, str]
+    host: str
+    node: int
+    pid: int
+    uid: int
+
+
+def _process(entry: Union[LockEntry, ServiceEntry]) -> tuple:
+    return decode(entry.host), entry.node, entry.pid, entry.uid
+
+
+class _Watch(_Polled, Receiver):
+    _last: Optional[list] = None
+
+    @operation
+    def recv(self, *, timeout: Optional[float] = None) -> list:
+        """Return the current list, once it differs from the last that was returned."""
+        yield from self._loop.until(lambda: self._ready() and self._list() != self._last, timeout)
+        self._last = self._list()
+        return self._list()
+
+
+class LockWatch(_Watch):
+    """Follows a lock: each list has the Contender objects in their order of arrival.
+
+        for queue in gsock.LockWatch("primary"):
+            print("leader:", *(c.value for c in queue if c.holds))
+    """
+
+    _state = _lock_state
+
+    def __init__(self, name: str, **options: Any):
+        super().__init__(name, **options)
+        self._create(_lock_watch, _lock_free, encode(name))
+
+    def _list(self) -> List[Contender]:
+        entries = POINTER(LockEntry)()
+        n = _lock_queue(self._handle, entries)
+        return [Contender(bool(e.holds), e.count, decode(e.value), *_process(e))
+                for e in entries[:n]]
+
+
+def _attributes(attrs: Optional[Mapping[str, Any]]) -> bytes:
+    lines = []
+    for key, value in (attrs or {}).items():
+        if "=" in key or "\n" in f"{key}{value}":
+            raise ValueError(f"'=' in a key, or a newline in an attribute: {key!r}")
+        lines.append(f"{key}={value}\n")
+    return encode("".join(lines))
+
+
+class Service(_Polled):
+    """Lists this process as an instance of a service, until close() or its death.
+
+        with gsock.Service("web", {"port": 80, "zone": "a"}):
+            serve()
+
+    The values of attrs are converted to str. With ttl, the instance is listed only
+    for that many seconds after each renew(). `with` waits until the instance has
+    joined. See gsock-service(1).
+    """
+
+    _state = _service_state
+
+    def __init__(self, name: str, attrs: Optional[Mapping[str, Any]] = None, *,
+                 ttl: float = 0, **options: Any):
+        super().__init__(name, **options)
+        self._create(_service_add, _service_free, encode(name), _attributes(attrs), timeout_ms(ttl))
+
+    def _enter(self) -> Steps:
+        return self._loop.until(self._ready)
+
+    def renew(self) -> None:
+        """Start the time to live again. Call this at least twice per ttl."""
+        self._ready()
+        self._loop.call(_service_renew, self._handle)
+
+
+class ServiceWatch(_Watch):
+    """Follows a service: each list has the Instance objects with the attributes of match.
+
+        with gsock.ServiceWatch("web", {"zone": "a"}) as web:
+            print([(i.host, i.attrs["port"]) for i in web.recv(timeout=5)])
+    """
+
+    _state = _service_state
+
+    def __init__(self, name: str, match: Optional[Mapping[str, Any]] = None, **options: Any):
+        super().__init__(name, **options)
+        self._create(_service_find, _service_free, encode(name), _attributes(match))
+
+    def _list(self) -> List[Instance]:
+        entries = POINTER(ServiceEntry)()
+        n = _service_list(self._handle, entries)
+        return [Instance(dict(re.findall("(.*?)=(.*)\n", decode(e.attrs))), *_process(e))
+                for e in entries[:n]]

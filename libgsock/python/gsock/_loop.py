@@ -1,0 +1,299 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""The toolkit's event loop, and the base classes of the objects that use it.
+
+Each object has a loop of its own, which a background thread steps. So the object
+works while the program is busy. And no C callback runs in the main thread, where a
+KeyboardInterrupt could end the callback and would be discarded by ctypes.
+"""
+from __future__ import annotations
+
+import ctypes
+import errno
+import functools
+import os
+import select
+import threading
+import time
+import weakref
+from ctypes import POINTER, c_char_p, c_int, c_uint32, c_void_p
+from typing import Any, Callable, Dict, Optional
+
+from . import _native as c
+from ._wait import Steps, Wait, Waiters, deadline_of, milliseconds
+
+toolkit = functools.partial(c.declare, ctypes.CDLL("libgsock-toolkit.so.1"))
+HANDLE = POINTER(c_void_p)
+
+# The key of Wait that is notified after each step of the loop.
+_STEP = "step"
+
+
+class LoopOptions(ctypes.Structure):
+    _fields_ = [("mode", c_uint32), ("owner", c_uint32), ("flags", c_uint32)]
+
+
+_new = toolkit("loop_new", c_int, HANDLE, POINTER(LoopOptions))
+_free = toolkit("loop_free", None, c_void_p)
+_fd = toolkit("loop_fd", c_int, c_void_p)
+_step = toolkit("loop_step", c_int, c_void_p, c_int)
+_error = toolkit("loop_error", c_char_p, c_void_p)
+
+
+def encode(text: Any) -> Optional[bytes]:
+    """Convert a str, a path or None to a C string."""
+    data = None if text is None else os.fspath(text).encode(errors="surrogateescape")
+    if data and b"\0" in data:
+        raise ValueError(f"embedded null character: {text!r}")
+    return data
+
+
+def encode_list(names: Any) -> Optional[bytes]:
+    """Like encode(), but join a collection of names with commas."""
+    return encode(names if names is None or isinstance(names, str) else ",".join(names))
+
+
+def decode(data: bytes) -> str:
+    return data.decode(errors="surrogateescape")
+
+
+def timeout_ms(timeout: Optional[float]) -> int:
+    """Convert a timeout in seconds for the library, where -1 means no limit."""
+    return -1 if deadline_of(timeout) is None else milliseconds(timeout)
+
+
+class Loop(Waiters):
+    """A gsock_loop and its thread. The descriptor is an eventfd that stops the thread.
+
+    setup runs first, in the thread. The other arguments are struct gsock_loop_options.
+    """
+
+    def __init__(self, name: str, setup: Callable[[Loop], None] = lambda loop: None, /,
+                 *, mode: int = 0, owner: int = 0, unsafe: bool = False):
+        super().__init__(name, os.eventfd(0, os.EFD_CLOEXEC))
+        self.handle = c_void_p()
+        self._failure: Optional[BaseException] = None
+        self._owned: Dict[int, Any] = {}  # by id(), in order of creation
+        self._pid = os.getpid()
+        c.call(name, _new, self.handle, LoopOptions(mode, owner, bool(unsafe)))
+        self._thread = threading.Thread(None, self._serve, f"gsock {name}", (setup,), daemon=True)
+        self._thread.start()
+
+    def _serve(self, setup: Callable[[Loop], None]) -> None:
+        try:
+            poll = select.poll()
+            for fd in (self.fd, _fd(self.handle)):
+                poll.register(fd, select.POLLIN)
+            setup(self)
+            self.notify()
+            while self.fd not in dict(poll.poll()):
+                with self._lock:
+                    _step(self.handle, 0)
+                    self.notify()
+        except BaseException as error:
+            self.fail(error)
+        with self._lock:
+            for key in reversed(list(self._owned)):
+                self._disown(key)
+            _free(self.handle)
+            self.close()
+
+    def stop(self, wait: bool) -> None:
+        """Have the thread free the loop and its objects, unless the parent process owns them."""
+        if self._pid != os.getpid():
+            return
+        with self._lock:
+            if self.fd >= 0:
+                os.eventfd_write(self.fd, 1)
+        if wait and self._thread is not threading.current_thread():
+            self._thread.join()
+
+    def notify(self, key: Any = _STEP, everybody: bool = True) -> None:
+        super().notify(key, everybody)
+
+    def fail(self, error: BaseException) -> None:
+        """Make all current and later operations raise error, or an earlier failure."""
+        self._failure = self._failure or error
+        self.notify(self)
+
+    def own(self, value: Any, free: Optional[Callable[[Any], None]] = None) -> Any:
+        """Keep value alive and return it; call free(value) before the loop is freed."""
+        self._owned[id(value)] = value, free
+        return value
+
+    def _disown(self, key: int) -> None:
+        with self._lock:
+            value, free = self._owned.get(key, (None, None))
+            # Wherever Ctrl-C strikes, nothing is freed twice, and a callback stays alive.
+            self._owned[key] = value, None
+            if free:
+                free(value)
+            del self._owned[key]
+
+    def _unlocked(self, function: Any, *args: Any) -> None:
+        # The thread often has the lock. Like threading.Condition, get it back even if a
+        # signal handler raises an exception meanwhile.
+        state = self._lock._release_save()
+        try:
+            function(*args)
+        finally:
+            self._lock._acquire_restore(state)
+
+    def error(self, code: int) -> OSError:
+        """Return the exception for a -errno that the library has just reported."""
+        return c.error(self.name, -code, decode(_error(self.handle)))
+
+    def _check(self) -> None:
+        if self._failure:
+            raise self._failure
+        if self.fd < 0 or self._pid != os.getpid():
+            raise c.error(self.name, errno.EBADF, "closed, or inherited from the parent process")
+
+    def call(self, function: Any, *args: Any, allow: int = 0) -> Any:
+        """Call a C function between two steps. Raise OSError for any -errno but allow."""
+        with self._lock:
+            self._check()
+            ret = function(*args)
+            if function.restype is c_int and ret < 0 and ret != -allow:
+                raise self.error(ret)
+            return ret
+
+    def guard(self, function: Callable[..., None]) -> Callable[..., int]:
+        """Wrap a C callback: drop its first argument, and pass an exception to fail()."""
+
+        def callback(_: Any, *args: Any) -> int:
+            try:
+                function(*args)
+                return 0
+            except BaseException as error:
+                self.fail(error)
+                return -errno.ECANCELED
+
+        return callback
+
+    def until(self, test: Callable[[], Any], timeout: Optional[float] = None,
+              why: Callable[[], str] = str, key: Any = _STEP) -> Steps:
+        """Wait until test() has a true value, and return it. why() explains a timeout."""
+        deadline = deadline_of(timeout)
+        while True:
+            self._check()
+            if value := test():
+                return value
+            left = None if deadline is None else deadline - time.monotonic()
+            if left is not None and left <= 0:
+                raise c.error(self.name, errno.ETIMEDOUT, why())
+            yield Wait(keys=(key,), seconds=left)
+
+    def request(self, prototype: Any, start: Any, end: Any, convert: Any, *limit: Any) -> Steps:
+        """Return convert(result) for the first result of a callback where that is not None.
+
+        start(callback, arg) starts the request, and end(arg) ends it, also after a
+        cancellation. limit is the timeout and why of until().
+        """
+        results = []
+
+        def receive(pointer: Any) -> None:
+            if results:
+                return
+            result = pointer.contents
+            value = self.error(result.error) if result.error else convert(result)
+            if value is not None:
+                results.append(value)
+                self.notify(key)
+
+        callback = prototype(self.guard(receive))
+        key = id(self.own(callback, lambda _: end(key)))
+        try:
+            start(callback, key)
+            yield from self.until(lambda: results, *limit, key=key)
+        finally:
+            self._disown(key)
+        if isinstance(results[0], OSError):
+            raise results[0]
+        return results[0]
+
+
+class operation:
+    """Turn a generator of steps into a blocking method NAME and a coroutine aNAME.
+
+    The generator's annotations and docstring are those of the blocking method.
+    """
+
+    def __init__(self, steps: Callable[..., Steps]):
+        self._steps = steps
+
+    def __set_name__(self, cls: type, name: str) -> None:
+        @functools.wraps(self._steps)
+        def blocking(obj: Any, *args: Any, **options: Any) -> Any:
+            return obj._loop.run(self._steps(obj, *args, **options), None)
+
+        @functools.wraps(self._steps)
+        async def coroutine(obj: Any, *args: Any, **options: Any) -> Any:
+            return await obj._loop.arun(self._steps(obj, *args, **options), None)
+
+        coroutine.__name__ = "a" + name
+        coroutine.__doc__ = f"Like {name}(), but let other tasks run while waiting."
+        setattr(cls, name, blocking)
+        setattr(cls, coroutine.__name__, coroutine)
+
+
+class Object:
+    """Owns a Loop, and is a context manager for `with` and `async with`."""
+
+    def __init__(self, name: str, *setup: Any, **options: Any):
+        self.name = name
+        self._loop = Loop(name, *setup, **options)
+        weakref.finalize(self, self._loop.stop, False).atexit = False
+
+    def __repr__(self) -> str:
+        return f"<gsock.{type(self).__name__} {self.name!r}>"
+
+    def _enter(self) -> Steps:
+        """Wait until the body of the with statement may run."""
+        yield from ()
+
+    def close(self) -> None:
+        """Free the object. Waiting and later calls fail with EBADF."""
+        self._loop.stop(True)
+
+    async def aclose(self) -> None:
+        """Like close(), but let other tasks run. Cancellation does not keep it open."""
+        import asyncio
+
+        await asyncio.shield(asyncio.get_running_loop().run_in_executor(None, self.close))
+
+    def __enter__(self) -> Any:
+        try:
+            self._loop.run(self._enter(), None)
+        except BaseException:
+            self.close()
+            raise
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.close()
+
+    async def __aenter__(self) -> Any:
+        try:
+            await self._loop.arun(self._enter(), None)
+        except BaseException:
+            await self.aclose()
+            raise
+        return self
+
+    async def __aexit__(self, *error: object) -> None:
+        await self.aclose()
+
+
+class Receiver:
+    """Makes a class with recv() and arecv() an endless iterator for `for` and `async for`."""
+
+    def __iter__(self) -> Any:
+        return self
+
+    __aiter__ = __iter__
+
+    def __next__(self) -> Any:
+        return self.recv()
+
+    def __anext__(self) -> Any:
+        return self.arecv()

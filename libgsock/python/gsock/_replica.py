@@ -1,0 +1,187 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""A replicated object; <gsock/replica.h>. _client.py describes the requests."""
+from __future__ import annotations
+
+import ctypes
+import errno
+import functools
+import json
+import logging
+import pickle
+from ctypes import CFUNCTYPE, POINTER, c_char_p, c_int, c_size_t, c_uint32, c_uint64, c_void_p
+from typing import Any, Callable, Iterable, Optional, Union
+
+from . import _native as c
+from ._loop import HANDLE, Loop, Object, decode, encode, encode_list
+from ._wait import Steps
+
+store = functools.partial(c.declare, ctypes.CDLL("libgsock-store.so.1"))
+
+REPLICA_WAIT_ALL = 1
+# The deepest nesting in a request. Python's own limit may differ between replicas.
+_DEPTH_MAX = 32
+# Exceptions that depend on the machine, and so may not occur at the other replicas.
+_LOCAL_ERRORS = (MemoryError, OSError, RecursionError, ImportError, SystemError)
+
+_REQUEST = (c_void_p, c_size_t, POINTER(c_char_p), POINTER(c_size_t))  # data, len, the result
+
+
+class ReplicaOps(ctypes.Structure):
+    _fields_ = [
+        ("apply", CFUNCTYPE(c_int, c_void_p, c_uint64, *_REQUEST)),
+        ("query", CFUNCTYPE(c_int, c_void_p, *_REQUEST)),
+        ("save", CFUNCTYPE(c_int, c_void_p, c_void_p)),
+        ("load", CFUNCTYPE(c_int, c_void_p, c_void_p)),
+        ("durable", CFUNCTYPE(None, c_void_p, c_uint64)),
+        ("changed", CFUNCTYPE(None, c_void_p, c_int)),
+    ]
+
+
+class ReplicaConfig(ctypes.Structure):
+    _fields_ = [("store", c_char_p), ("dir", c_char_p), ("name", c_char_p),
+                ("replicas", c_char_p), ("retain", c_uint64), ("flags", c_uint32)]
+
+
+_new = store("replica_new", c_int, c_void_p, POINTER(ReplicaConfig), POINTER(ReplicaOps),
+             c_void_p, HANDLE)
+_free = store("replica_free", None, c_void_p)
+_why = store("replica_why", c_char_p, c_void_p)
+
+
+def writes(method: Callable) -> Callable:
+    """Mark a method of a replicated object as available to Client.call()."""
+    method._gsock_access = writes
+    return method
+
+
+def reads(method: Callable) -> Callable:
+    """Like writes(), but also for Client.read(). The method must not change the object."""
+    method._gsock_access = reads
+    return method
+
+
+def _parse(data: bytes) -> list:
+    """Decode the request of a client, which may be hostile."""
+    try:
+        request = json.loads(data.decode())
+    except (ValueError, RecursionError):
+        request = None
+    level = [request]
+    for _ in range(_DEPTH_MAX):
+        level = [inner for outer in level if isinstance(outer, (list, dict))
+                 for inner in (outer.values() if isinstance(outer, dict) else outer)]
+    if level or not (isinstance(request, list) and request and isinstance(request[0], str)):
+        raise ValueError(f"the request is not JSON for a call, or has over {_DEPTH_MAX} levels")
+    return request
+
+
+class _Machine:
+    """The callbacks of a replica, which run in the thread of its loop."""
+
+    def __init__(self, obj: Any, config: ReplicaConfig):
+        self._obj, self._config = obj, config
+        self._handle = c_void_p()
+        self._result = b""  # the library reads it after the callback
+        self._logged: Optional[str] = None
+        self.restored = False
+
+    def start(self, loop: Loop) -> None:
+        self._loop = loop
+        self._ops = ReplicaOps(**{name: prototype(loop.guard(getattr(self, "_" + name)))
+                                  for name, prototype in ReplicaOps._fields_ if name != "durable"})
+        if ret := _new(loop.handle, self._config, self._ops, None, loop.own(self._handle, _free)):
+            raise loop.error(ret)
+        self.restored = True
+
+    def _run(self, allowed: tuple, data: int, size: int, result: Any, result_len: Any) -> None:
+        try:
+            name, *args = _parse(ctypes.string_at(data, size))
+            if getattr(getattr(type(self._obj), name, None), "_gsock_access", None) not in allowed:
+                marks = " or ".join(f"@gsock.{mark.__name__}" for mark in allowed)
+                raise AttributeError(f"no method {name!r} with {marks}")
+            reply = json.dumps([None, getattr(self._obj, name)(*args)])
+        except _LOCAL_ERRORS:
+            raise
+        except Exception as error:
+            reply = json.dumps([type(error).__name__, str(error)])
+        result[0] = self._result = reply.encode()
+        result_len[0] = len(self._result)
+
+    def _apply(self, index: int, *request: Any) -> None:
+        self._run((writes, reads), *request)
+
+    def _query(self, *request: Any) -> None:
+        self._run((reads,), *request)
+
+    def _save(self, stream: int) -> None:
+        # A fixed protocol, so that replicas with an older Python can load the state.
+        data = pickle.dumps(self._obj, 4)
+        if c.fwrite(data, 1, len(data), stream) != len(data):
+            raise c.error(self._loop.name, ctypes.get_errno() or errno.EIO)
+
+    def _load(self, stream: int) -> None:
+        data, chunk = bytearray(), ctypes.create_string_buffer(1 << 16)
+        while n := c.fread(chunk, 1, len(chunk), stream):
+            data += chunk[:n]
+        self._obj = pickle.loads(data)
+
+    def _changed(self, error: int) -> None:
+        if error:
+            raise self._loop.error(error)
+        if self._handle and (why := decode(_why(self._handle))) != self._logged:
+            self._logged = why
+            logging.getLogger("gsock").log(logging.WARNING if why else logging.INFO, "%s: %s",
+                                           self._loop.name, why or "serving")
+
+
+class Replica(Object):
+    """One durable replica of an object, which Client calls; see gsock-replica(3).
+
+        class Bank:
+            def __init__(self):
+                self.accounts = {}
+
+            @gsock.writes
+            def deposit(self, name, amount):
+                self.accounts[name] = self.accounts.get(name, 0) + amount
+
+        gsock.Replica("bank", "/var/lib/bank", "db1,db2,db3", Bank()).serve()
+
+    Run the same program on each host that replicas names, and at every boot. No
+    acknowledged call is lost, and the object serves while a majority runs. The logger
+    "gsock" tells what a replica waits for, and `gsock store` manages the replicas.
+    replica_name: instead of the host name. retain: log entries to keep. wait_all: after
+    an outage, wait for all replicas.
+
+    obj is the initial state, and must be the same everywhere. Do not use it afterwards:
+    its methods run in a background thread, and a copy replaces it when the state is
+    loaded. The state is saved by pickle, and is loaded only from the directory and from
+    other replicas. Clients send JSON, and can call only methods with writes() or reads().
+
+    Methods must be deterministic: no clock, random numbers, I/O or iteration over a set
+    of strings. An exception goes to the client, and earlier changes of the method remain,
+    at all replicas alike. But OSError, MemoryError, RecursionError, ImportError,
+    SystemError and SystemExit may strike one replica alone. They stop that replica before
+    it logs the call, and serve() raises them.
+    """
+
+    def __init__(self, name: str, directory: Any, replicas: Union[str, Iterable[str], None],
+                 obj: Any, *, replica_name: Optional[str] = None, retain: int = 0,
+                 wait_all: bool = False, **options: Any):
+        config = ReplicaConfig(encode(name), encode(directory), encode(replica_name),
+                               encode_list(replicas), retain, REPLICA_WAIT_ALL if wait_all else 0)
+        self._machine = _Machine(obj, config)
+        super().__init__(name, self._machine.start, **options)
+
+    def _enter(self) -> Steps:
+        return self._loop.until(lambda: self._machine.restored)
+
+    def serve(self) -> None:
+        """Run until an error or Ctrl-C, then close. `with` runs the replica during a block."""
+        with self:
+            self._loop.run(self._loop.until(bool, key=self), None)
+
+    async def aserve(self) -> None:
+        """Like serve(), but let other tasks run. Cancellation closes the replica."""
+        async with self:
+            await self._loop.arun(self._loop.until(bool, key=self), None)

@@ -1,0 +1,353 @@
+# SPDX-License-Identifier: GPL-2.0
+"""Test the toolkit's Python classes; test_kit_python.sh starts the store "conf"."""
+import asyncio
+import contextlib
+import errno
+import io
+import logging
+import os
+import signal
+import sys
+import threading
+import time
+
+import gsock
+from python import arefused, in_asyncio, main, refused
+
+DIR = "/tmp/kit_python"
+SCALE = int(os.environ.get("TIMESCALE", 1))
+DEADLINE = 20 * SCALE
+logging.getLogger("gsock").setLevel(logging.ERROR)
+
+
+def eventually(test):
+    deadline = time.monotonic() + DEADLINE
+    while not test():
+        assert time.monotonic() < deadline, "timed out"
+        time.sleep(0.05)
+
+
+def raises(kind, call, *args, **kwargs):
+    try:
+        call(*args, **kwargs)
+    except kind as error:
+        return error
+    raise AssertionError(f"no {kind.__name__} was raised")
+
+
+def interrupted(call, *args):
+    """Check that Ctrl-C ends a call that blocks."""
+    signal.signal(signal.SIGALRM, signal.default_int_handler)
+    signal.setitimer(signal.ITIMER_REAL, 0.5 * SCALE)
+    raises(KeyboardInterrupt, call, *args)
+
+
+async def cancelled(awaitable):
+    """Check that this blocks, and that it can be cancelled."""
+    task = asyncio.ensure_future(awaitable)
+    assert not (await asyncio.wait([task], timeout=0.3 * SCALE))[0]
+    task.cancel()
+    await asyncio.wait([task])
+    assert task.cancelled()
+
+
+def take(names, **options):
+    with gsock.lock(names, **options) as held:
+        return held.token
+
+
+def loaded():
+    with open("/proc/self/maps") as maps:
+        text = maps.read()
+    return [name for name in ("toolkit", "store") if "libgsock-" + name in text]
+
+
+# Before anything else in this file uses the toolkit.
+LOADED = loaded(), gsock.lock and gsock.KV and gsock.Client and loaded()
+
+
+def test_libraries_are_loaded_at_first_use():
+    assert LOADED == ([], ["toolkit"]) and loaded() == ["toolkit", "store"]
+    assert all(getattr(gsock, name) and name in dir(gsock) for name in gsock.__all__)
+
+
+def test_lock_excludes_and_tokens_rise():
+    with gsock.lock("a") as held:
+        assert "a" in refused(errno.EAGAIN, take, "a", timeout=0).strerror
+        raises(TimeoutError, held.wait_lost, timeout=0.01)
+        interrupted(take, "a")
+    assert take("a", timeout=0) > held.token
+    refused(errno.EBADF, held.check)
+    refused(errno.EINVAL, take, "a", count=0)
+    raises(ValueError, take, "a\0b")
+    raises(RuntimeError, gsock.lock("a").check)
+
+
+def test_shared_counted_and_several_locks():
+    with gsock.lock({"b": gsock.LOCK_SHARED, "a": 2}) as held, gsock.lock("a", count=2):
+        assert list(held.tokens) == ["b", "a"] and held.token == held.tokens["b"]
+        take("b", shared=True, timeout=0)
+        refused(errno.EAGAIN, take, ["c", "b"], timeout=0)
+        refused(errno.EAGAIN, take, "a", count=2, timeout=0)
+
+
+@in_asyncio
+async def test_election_in_asyncio():
+    async def stand(value):
+        async with gsock.lock("primary", value=value):
+            pass
+
+    async with gsock.LockWatch("primary") as watch:
+        assert await watch.arecv() == []
+        async with gsock.lock("primary", value="one"):
+            await cancelled(stand("gone"))
+            second = asyncio.ensure_future(stand("two"))
+            async for queue in watch:
+                if [(c.value, c.holds) for c in queue] == [("one", True), ("two", False)]:
+                    break
+            assert (queue[0].host, queue[0].pid) == ("n2", os.getpid())
+        await second
+
+
+def test_child_does_not_close_the_lock_of_its_parent():
+    with gsock.lock("a") as held:
+        if not (child := os.fork()):
+            try:
+                refused(errno.EBADF, held.check)
+                held.close()
+                os._exit(0)
+            finally:
+                os._exit(1)
+        assert os.waitpid(child, 0)[1] == 0
+        refused(errno.EAGAIN, take, "a", timeout=0)
+
+
+def test_services_are_found():
+    with gsock.ServiceWatch("web", {"zone": "a"}) as web:
+        assert web.recv(timeout=DEADLINE) == []
+        with gsock.Service("web", {"zone": "b"}), gsock.Service("web", {"zone": "a", "q": "x=1"}):
+            (found,) = web.recv(timeout=DEADLINE)
+            assert (found.attrs, found.pid) == ({"zone": "a", "q": "x=1"}, os.getpid())
+            raises(TimeoutError, web.recv, timeout=0.1)
+        assert web.recv(timeout=DEADLINE) == []
+        with gsock.Service("web", {"zone": "a"}, ttl=0.5 * SCALE) as service:
+            service.renew()
+            assert web.recv(timeout=DEADLINE) and not web.recv(timeout=DEADLINE)
+    raises(ValueError, gsock.Service, "web", {"a": "1\nzone=a"})
+
+
+def test_store_is_a_mapping():
+    with gsock.KV("conf", timeout=DEADLINE) as kv:
+        kv.update({"/m/b": b"\0\xff", "/m/ä": b""})
+        assert kv["/m/b"] == b"\0\xff" and "/m/ä" in kv and kv.get("/m/c", 1) == 1
+        assert dict(kv.items()) == {"/m/b": b"\0\xff", "/m/ä": b""} and len(kv) == 2
+        del kv["/m/b"]
+        raises(KeyError, kv.__getitem__, "/m/b")
+        raises(KeyError, kv.__delitem__, "/m/b")
+        raises(TypeError, kv.put, "/m/b", "text")
+        assert [item.key for item in kv.delete("/m/", prefix=True)] == ["/m/ä"]
+    error = refused(errno.ECONNREFUSED, gsock.KV("absent", timeout=0.2).get, "a")
+    assert "no replica" in error.strerror and error.filename == "absent"
+    interrupted(gsock.KV("absent", timeout=None).get, "a")
+
+
+def test_transactions():
+    Op = gsock.Op
+    with gsock.KV("conf") as kv:
+        version = kv.put("/t/a", b"1")
+        done = kv.txn(Op.if_version("/t/a", version), ~Op.if_value("/t/a", b"2"),
+                      Op.add("/t/a", -3))
+        assert done and done.items == [gsock.Item("/t/a", b"-2", done.index, 0)]
+        failed = kv.txn(Op.if_version("/t/a", version), Op.put("/t/b", b""),
+                        otherwise=[Op.get("/t/", prefix=True)])
+        assert not failed and failed.items == done.items
+        assert kv.txn(Op.get("/t/a"), stale=True).items == done.items
+        raises(OverflowError, Op.add, "/t/a", 2**63)
+        refused(errno.EINVAL, kv.put, "", b"")
+
+
+@in_asyncio
+async def test_watch_misses_nothing_while_nobody_waits():
+    async with gsock.KV("conf") as kv:
+        watch = await kv.awatch("/w/", prefix=True)
+        await cancelled(watch.arecv())
+        versions = await asyncio.gather(*(kv.aput(f"/w/{i}", b"x") for i in range(20)))
+        await kv.adelete("/w/0")
+        seen = []
+        async for changes in watch:
+            seen += changes
+            if len(seen) >= 21:
+                break
+        assert [item.version for item in seen[:-1]] == sorted(versions)
+        assert seen[-1][:2] == ("/w/0", None)
+        await arefused(errno.ETIMEDOUT, watch.arecv(timeout=0.1))
+        again = await kv.awatch("/w/0", after=max(versions))
+        assert await again.arecv() == seen[-1:]
+        assert len((await kv.alist("/w/")).items) == 19
+
+
+def test_lease_is_renewed_in_the_background():
+    with gsock.KV("conf") as kv:
+        with kv.lease(SCALE) as lease:
+            kv.put("/l/kept", b"", lease=lease)
+            kv.put("/l/brief", b"", ttl=3 * SCALE)
+            eventually(lambda: "/l/brief" not in kv)
+            assert "/l/kept" in kv
+        assert "/l/kept" not in kv
+        raises(ProcessLookupError, lease.renew)
+
+
+def test_mirror_follows_the_store():
+    with gsock.KV("conf") as kv:
+        kv["/q/a"] = b"1"
+        with kv.mirror("/q/", delay=2 * SCALE) as mirror:
+            assert dict(mirror) == {"/q/a": b"1"} and "/q/b" not in mirror
+            kv["/q/b"] = b"2"
+            eventually(lambda: mirror.get("/q/b") == b"2")
+
+
+class Log:
+    doomed = None  # the thread of a replica that runs out of memory
+
+    def __init__(self):
+        self.lines = []
+
+    @gsock.writes
+    def add(self, line):
+        self.lines.append(line)
+        if threading.current_thread() is Log.doomed:
+            raise MemoryError
+        return len(self.lines) / len(line)
+
+    @gsock.reads
+    def show(self):
+        return self.lines
+
+    def private(self):
+        self.lines.clear()
+
+
+def log_replica(name):
+    return gsock.Replica("log", f"{DIR}/{name}", ["a", "b", "c"], Log(),
+                         replica_name=name, retain=2)
+
+
+def test_replicated_object():
+    with gsock.Client("log", timeout=DEADLINE) as log:
+        with log_replica("a"), log_replica("b"), log_replica("c") as third:
+            assert log.call("add", "x") == 1
+            assert raises(gsock.RemoteError, log.call, "add", "").kind == "ZeroDivisionError"
+            nested = []
+            for _ in range(40):
+                nested = [nested]
+            for call, *request in ((log.call, "private"), (log.call, "__init__"), (log.call, 7),
+                                   (log.call, "add"), (log.call, "add", nested),
+                                   (log.read, "add", "y")):
+                refused(errno.EREMOTEIO, call, *request)
+            assert log.read("show") == ["x", ""]
+            refused(errno.EBUSY, log_replica("a").serve)
+
+            Log.doomed = third._loop._thread
+            log.call("add", "y")
+            raises(MemoryError, third.serve)
+            for _ in range(5):
+                log.call("add", "z" * 30000)
+        # The replica that has failed gets the state, and is needed for the majority.
+        with log_replica("a"), log_replica("c"):
+            assert log.read("show") == ["x", "", "y"] + 5 * ["z" * 30000]
+    interrupted(log_replica("a").serve)
+    asyncio.run(cancelled(log_replica("a").aserve()))
+    with log_replica("a"):
+        pass
+
+
+def test_example_stock():
+    sys.path.append("/usr/bin")
+    import stock
+
+    with gsock.Replica("stock", f"{DIR}/stock", "n2", stock.Stock()):
+        with contextlib.redirect_stdout(io.StringIO()) as out:
+            assert not stock.main(["add", "nut", "5"]) and not stock.main(["take", "nut", "2"])
+            assert "only 3 in stock" in stock.main(["take", "nut", "4"])
+            assert not stock.main(["show"])
+    assert out.getvalue() == "5\n3\n3 nut\n"
+
+
+class Hooks:
+    def __init__(self, refuses):
+        self.refuses, self.calls = refuses, []
+
+    def prepare(self, txn, data):
+        if data == self.refuses:
+            raise ValueError("not here")
+
+    def commit(self, txn, data):
+        self.calls.append((txn, data))
+
+    def abort(self, txn, data):
+        self.calls.append("abort")
+
+
+class AsyncHooks(Hooks):
+    async def prepare(self, txn, data):
+        await asyncio.sleep(0)
+        super().prepare(txn, data)
+
+
+@in_asyncio
+async def test_atomic_commit():
+    def serve():
+        with contextlib.suppress(OSError):
+            one.serve()
+
+    plain, awaited = Hooks(b"1"), AsyncHooks(b"2")
+    one = gsock.Participant("py", f"{DIR}/p1", plain, name="one", participants="one,two")
+    two = gsock.Participant("py", f"{DIR}/p2", awaited, name="two", participants=["one", "two"])
+    threading.Thread(target=serve, daemon=True).start()
+    task = asyncio.ensure_future(two.aserve())
+    with gsock.connect("commit:py", timeout=DEADLINE) as group:
+        eventually(lambda: len(group.members) == 2)
+    first = await gsock.acommit("py", b"\0ok")
+    second = await asyncio.to_thread(gsock.commit, "py", b"", two_phase=True)
+    for data in (b"1", b"2"):
+        assert "not here" in (await arefused(errno.ECANCELED, gsock.acommit("py", data))).strerror
+    assert plain.calls == awaited.calls == [(first, b"\0ok"), (second, b""), "abort", "abort"]
+    await cancelled(task)
+    one.close()
+    raises(TypeError, gsock.Participant("py", f"{DIR}/p2", awaited, name="two").serve)
+
+
+def test_objects_leave_no_thread_or_descriptor():
+    eventually(lambda: threading.active_count() == 1)
+    before = os.listdir("/proc/self/fd")
+    gsock.KV("conf")["/dropped"] = b""
+    take("a")
+    eventually(lambda: threading.active_count() == 1)
+    assert os.listdir("/proc/self/fd") == before
+
+
+def test_cut_ends_a_busy_holder_and_is_reported():
+    read, write = os.pipe()
+    if not (child := os.fork()):
+        try:
+            with gsock.lock("busy"):
+                os.write(write, b"held")
+                # Block in C with the GIL, so that no Python code can run in any thread.
+                sys.modules["ctypes"].PyDLL(None).sleep(DEADLINE)
+        finally:
+            os._exit(1)
+    os.close(write)
+    assert os.read(read, 4) == b"held"
+
+    def hold():
+        with gsock.lock("a", signal=0) as held, gsock.KV("conf").mirror(delay=SCALE) as mirror:
+            os.system("ip link set eth0 down")
+            assert held.wait_lost(timeout=DEADLINE).errno == errno.ENOLCK
+            time.sleep(SCALE)
+            refused(errno.ESTALE, mirror.get, "a")
+
+    refused(errno.ENOLCK, hold)
+    assert os.waitpid(child, 0)[1] == signal.SIGTERM
+
+
+sys.exit(main(globals()))
