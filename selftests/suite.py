@@ -230,11 +230,12 @@ def driver_tests():
     return [
         driver('play', 'selftests/demo/test_play.sh', 'play_guest.sh', PARALLEL),
     ] + extended([
-        driver('demo', 'make -s demo', 'demo_guest.sh', COUNTED, needs='build/linux/stamp'),
+        driver('demo', 'make -s demo', 'toolkit_guest.sh demo_guest.sh', COUNTED,
+               needs='build/linux/stamp'),
         driver('two-guests', 'selftests/vm/two.sh', 'two_guest.sh', single, ('6.1', '6.12'),
                'build/checker'),
-        driver('newest/demo', 'make -s demo', 'demo_guest.sh', COUNTED, ('newest',),
-               'build/linux/stamp'),
+        driver('newest/demo', 'make -s demo', 'toolkit_guest.sh demo_guest.sh', COUNTED,
+               ('newest',), 'build/linux/stamp'),
         driver('bench', 'make -s bench SECONDS_EACH=0.2',
                Path('selftests/bench/run.sh').read_text(), COUNTED),
         driver('kit/power', 'selftests/vm/power.sh', 'power_guest.sh', COUNTED, (MAIN,)),

@@ -18,4 +18,4 @@ unset MAKEFLAGS MAKELEVEL
 exec make -s vm VMIN=/dev/stdin VMTIMEOUT=86400 VMNAME=play \
 	RUN="SIZE='$size' PLAYTERM=$term bash /root/play_guest.sh" \
 	VMFILES="selftests/demo/play_guest.sh $(command -v tmux) /lib/terminfo
-		/usr/lib/locale/C.utf8 tools/gsockctl/completion.bash"
+		/usr/lib/locale/C.utf8 tools/gsock/completion.bash"

@@ -11,14 +11,15 @@ cat >/root/pane <<'EOF'
 #!/bin/bash
 cat >"/tmp/rc$1" <<-END
 	PS1='n$1# '
+	. /usr/bin/gsockctl.bash
 	. /root/completion.bash
 END
 case $1 in
 1) echo "Press Enter in all three, then type: each node reads the same lines in the same order." ;;
-2) echo "gsockctl status: cluster health.  gsockctl group show: the groups and their members." ;;
+2) echo "gsockctl status: cluster health.  gsock help: locks and a durable store." ;;
 3) echo "ip link set eth0 down: this node is cut off, and the other two continue." ;;
 esac
-exec ip netns exec "n$1" bash --rcfile "/tmp/rc$1"
+exec ip netns exec "n$1" /bin/unshare -u sh -c 'hostname "n$0"; exec bash --rcfile "/tmp/rc$0"' "$1"
 EOF
 chmod +x /root/pane
 cat >/root/tmux.conf <<'EOF'

@@ -19,12 +19,13 @@ block() {
 # compile NAME: builds build/bin/NAME from build/NAME.c.
 compile() {
 	${CC:-cc} -O2 -Wall -Wextra -Werror -Iuapi -Ilibgsock/include "build/$1.c" \
-		-o "build/bin/$1" -Lbuild/lib -Wl,--as-needed -lgsock
+		-o "build/bin/$1" -Lbuild/lib -Wl,--as-needed -lgsock-store -lgsock-toolkit -lgsock \
+		-Wl,-rpath-link,build/lib
 }
 
-for page in kmod/docs/group.7 libgsock/man/gsock.3; do
-	sed -n 's/^\.\\" program: //p' $page | while read -r name; do
-		sed "1,/^\.\\\\\" program: $name\$/d" $page |
+for page in kmod/docs/group.7 libgsock/man/*.3; do
+	sed -n 's/^\.\\" program: //p' "$page" | while read -r name; do
+		sed "1,/^\.\\\\\" program: $name\$/d" "$page" |
 			sed '1d; /^\.EE/,$d; s/\\-/-/g; s/\\e/\\/g; s/\\(aq/'\''/g' >"build/$name.c"
 		compile "$name"
 	done

@@ -57,6 +57,6 @@ $(copied_bin):
 	@mkdir -p $(@D)
 	@cp $^ $@
 
-$(B)/bin/readme: README.md kmod/docs/group.7 libgsock/man/gsock.3 $(B)/lib/libgsock.so \
-		selftests/lib/extract_examples.sh
+$(B)/bin/readme: README.md kmod/docs/group.7 $(wildcard libgsock/man/*.3) \
+		$(B)/lib/libgsock-store.so selftests/lib/extract_examples.sh
 	@selftests/lib/extract_examples.sh

@@ -1,0 +1,62 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# The first part of `make demo`, which README shows: a lock and a store on three nodes
+# survive the death of the node that holds the lock.
+. /selftests/net/lib.sh
+cd /tmp || exit
+
+fail() {
+	echo "demo: FAILED: $*"
+	tail -n 5 /tmp/n?.log
+	exit 1
+}
+
+# show NODE COMMAND...: print a command as if it were typed on NODE, and run it.
+show() {
+	echo "n$1\$ ${*:2}"
+	on_host "$@" | awk 1 | tee /tmp/output
+	[ "${PIPESTATUS[0]}" = 0 ] || fail "the command has failed"
+}
+
+# start NODE COMMAND...: run a command in the background.
+start() { on_host "$@" >>"/tmp/n$1.log" 2>&1 & }
+
+queued() { [ "$(in_node 1 gsock lock show primary | grep -c ' pid ')" = "$1" ]; }
+now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
+
+cat >serve <<'END'
+#!/bin/bash
+echo "$((${EPOCHREALTIME/./} / 1000))" >"/tmp/serving.$HOSTNAME"
+exec sleep 1000
+END
+chmod +x serve
+
+nodes_up 3 || fail 'three nodes do not form a cluster'
+for n in 1 2 3; do set_detect_time $n 1200; done
+
+echo 'all$ gsock store serve conf /var/lib/conf --replicas n1,n2,n3 &'
+echo 'all$ gsock lock --stand-by primary -- ./serve &'
+for n in 1 2 3; do
+	# The nodes share one file system.
+	start $n gsock store serve conf /tmp/conf$n --replicas n1,n2,n3
+	start $n gsock lock --stand-by primary -- ./serve
+	wait_for 20 queued $n || fail "n$n does not queue for the lock"
+done
+show 1 gsock kv conf put /app/mode fast
+show 1 gsock lock show primary
+[[ -e serving.n1 && ! -e serving.n2 ]] || fail 'n1 is not the only primary'
+
+echo '                        ... n1 dies ...'
+died=$(now_ms)
+link_cut 1
+# shellcheck disable=SC2046 # One word for each process.
+{ kill -9 $(ip netns pids n1) && wait_for 20 test -s serving.n2; } 2>/dev/null ||
+	fail 'n2 does not take over'
+show 2 gsock lock show primary
+show 2 gsock kv conf get /app/mode
+[ "$(cat output)" = fast ] || fail 'the value is lost'
+show 3 gsock kv conf put /app/mode safe
+show 3 gsock store status conf
+[ ! -e serving.n3 ] || fail 'there are two primaries'
+echo
+echo "demo: n2 took over $(($(cat serving.n2) - died)) ms after n1 died; no write was lost"
