@@ -24,7 +24,11 @@ void kv_check(const struct cmd *cmd, int err)
 {
 	if (!err)
 		return;
-	cmd_failed(cmd);
+	if (err == -ECONNREFUSED || err == -ETIMEDOUT)
+		cmd_error(cmd, 0, "store %s: %s", cmd->subject,
+			  gsock_loop_error(cmd->loop));
+	else
+		cmd_failed(cmd);
 	exit(err == -EINVAL ? EXIT_USAGE :
 	     err == -ESRCH  ? EXIT_NO :
 	     err == -ERANGE ? EXIT_COMPACTED :
