@@ -1,0 +1,529 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * The key-value store: watches and mirrors. Each transaction is a step of a random walk
+ * that also increments a counter, so that a gap, a duplicate or a lost step shows.
+ */
+#include <math.h>
+#include "kv_test.h"
+
+#define STEPS_MAX 4096
+#define READS_MAX 4096
+
+/* A step as first observed, at the time @seen, by a writer or a watcher. */
+struct step {
+	uint64_t index;
+	long long position;
+	uint64_t seen;
+};
+
+/* A successful read of a mirror, when at most @started steps could have been made. */
+struct read {
+	const struct gsock_kv_bounds *bounds;
+	uint64_t time;
+	int started;
+	struct step copy;
+};
+
+static struct walk {
+	struct step step[STEPS_MAX];
+	struct read read[READS_MAX];
+	int started;
+	int reads;
+	bool ending;
+} * walk;
+
+static void observe(long long n, uint64_t index, long long position)
+{
+	struct step *step = &walk->step[n];
+
+	SIM_CHECK(n > 0 && n <= walk->started);
+	if (!step->index)
+		*step = (struct step){ index, position, sim_ms() };
+	if (step->index != index || step->position != position)
+		sim_fail("step %lld was observed at index %d, and then at %d",
+			 n, (int)step->index, (int)index);
+}
+
+static void make_step(struct kvt_client *c)
+{
+	int64_t delta = sim_one_in(2) ? 1 : -1;
+	struct kvt_result r;
+
+	SIM_CHECK(++walk->started < STEPS_MAX);
+	r = kvt_run(c,
+		    KVT_OPS(ADD("count", 1), ADD("w/a", delta),
+			    ADD("w/b", -delta)),
+		    0, 5000);
+	if (!r.error)
+		observe(r.item[0].number, r.index, r.item[1].number);
+}
+
+static void writer_main(struct kvt_client *c)
+{
+	while (!SIM_UNTIL(c->proc->stopping || walk->ending, sim_random(150)))
+		make_step(c);
+}
+
+static void walk_start(int nodes, uint64_t retain)
+{
+	kvt_start(nodes, retain);
+	walk = sim_alloc(sizeof(*walk));
+}
+
+/* ---- watches ---- */
+
+/* A watcher of all keys, which continues from @index after a restart. */
+struct watcher {
+	uint64_t index;
+	long long steps;
+	int error;
+};
+
+static void steps_watched(void *arg, const struct gsock_kv_result *r)
+{
+	const struct gsock_kv_item *item = r->items;
+	struct watcher *w = arg;
+	size_t i;
+
+	w->error = r->error;
+	if (r->error)
+		return;
+	SIM_CHECK(r->count % 3 == 0 && r->index >= w->index);
+	for (i = 0; i < r->count; i += 3) {
+		SIM_CHECK(atoll(item[i].value) == ++w->steps);
+		SIM_CHECK(item[i].version > w->index &&
+			  item[i].version <= r->index);
+		SIM_CHECK(item[i + 2].version == item[i].version);
+		observe(w->steps, item[i].version, atoll(item[i + 1].value));
+		sim_count("steps watched");
+	}
+	w->index = r->index;
+}
+
+static void watcher_main(struct kvt_client *c)
+{
+	struct gsock_kv_watch *watch;
+	struct watcher *w = c->arg;
+
+	SIM_CHECK(!gsock_kv_watch_new(c->kv, "", GSOCK_KV_PREFIX, w->index,
+				      steps_watched, w, &watch));
+	SIM_UNTIL(c->proc->stopping, SIM_FOREVER);
+	gsock_kv_watch_free(watch);
+}
+
+static struct watcher *watcher(int node)
+{
+	return kvt_client(node, watcher_main, sim_alloc(sizeof(struct watcher)))
+		->arg;
+}
+
+/* End the walk, and compare all observations with the final history. */
+static long long walk_end(void)
+{
+	struct kvt_client *c = kvt_client(0, NULL, NULL);
+	struct watcher *w;
+	long long steps;
+
+	walk->ending = true;
+	sim_recover();
+	SIM_CHECK(!KVT(c, GET("count")).error);
+	sim_run(6000);
+	steps = KVT(c, GET("count")).item[0].number;
+	w = watcher(0);
+	SIM_AWAIT(w->steps >= steps, 30000);
+	SIM_CHECK(!walk->step[w->steps + 1].index);
+	return steps;
+}
+
+SIM_RANDOM(kv, watches)
+{
+	struct watcher *w[3];
+	long long steps;
+	int i;
+
+	walk_start(3, 0);
+	for (i = 0; i < 3; i++) {
+		kvt_client(i, writer_main, NULL);
+		w[i] = watcher(i);
+	}
+	sim_run(2000);
+	sim_nemesis(SIM_FAULTS | SIM_DISK, 8000);
+	steps = walk_end();
+	for (i = 0; i < 3; i++)
+		SIM_AWAIT(w[i]->steps >= steps, 30000);
+}
+
+static void step_main(struct kvt_client *c)
+{
+	make_step(c);
+}
+
+/* Only one replica logs a step, and the others go on without that step. */
+SIM_SCENARIO(kv, watch_lost_write)
+{
+	struct kvt_client *c, *doomed;
+	int i;
+
+	walk_start(3, 0);
+	c = kvt_client(1, NULL, NULL);
+	SIM_CHECK(!KVT(c, GET("count")).error);
+	make_step(c);
+	for (i = 0; i < 8; i++)
+		watcher(0);
+	sim_run(500);
+	sim_break(kvt_store.proc[1], SIM_AT_WRITE, 1);
+	sim_break(kvt_store.proc[2], SIM_AT_WRITE, 1);
+	doomed = kvt_client(0, step_main, NULL);
+	doomed->proc->restart = false;
+	sim_run(8000);
+	for (i = 0; i < 3; i++)
+		sim_crash(sim_node(i));
+	sim_boot(sim_node(1));
+	sim_boot(sim_node(2));
+	SIM_CHECK(KVT(c, GET("count")).item[0].number == 1);
+	SIM_CHECK(!KVT(c, DEL("none")).error);
+	make_step(c);
+	walk_end();
+}
+
+/* Counts the changes of the keys with the prefix "big". */
+struct tally {
+	uint64_t after;
+	int changes;
+	int error;
+};
+
+static void tally_changes(void *arg, const struct gsock_kv_result *r)
+{
+	struct tally *t = arg;
+
+	t->error = r->error;
+	t->changes += r->count;
+}
+
+static void tally_main(struct kvt_client *c)
+{
+	struct gsock_kv_watch *watch;
+	struct tally *t = c->arg;
+
+	SIM_CHECK(!gsock_kv_watch_new(c->kv, "big", GSOCK_KV_PREFIX, t->after,
+				      tally_changes, t, &watch));
+	SIM_UNTIL(c->proc->stopping, SIM_FOREVER);
+	gsock_kv_watch_free(watch);
+}
+
+static struct tally *tally(uint64_t after)
+{
+	struct tally *t = sim_alloc(sizeof(*t));
+
+	t->after = after;
+	kvt_client(1, tally_main, t);
+	return t;
+}
+
+/* Replies have a size limit, and the history has an end in both directions. */
+SIM_SCENARIO(kv, watch_history)
+{
+	char *big = memset(sim_alloc(400001), 'x', 400000);
+	struct tally *quiet, *t;
+	struct kvt_client *c;
+	uint64_t index;
+	int i;
+
+	walk_start(3, 20);
+	c = kvt_client(0, NULL, NULL);
+	for (i = 0; i < 4; i++)
+		index = KVT(c, PUT("big", big)).index;
+	quiet = tally(0);
+	SIM_AWAIT(quiet->changes == 4, 5000);
+	t = tally(index + 1000);
+	SIM_AWAIT(t->error == -ERANGE, 5000);
+	for (i = 0; i < 200; i++) {
+		make_step(c);
+		sim_run(50);
+	}
+	t = tally(index);
+	SIM_AWAIT(t->error == -ERANGE, 5000);
+	SIM_CHECK(!KVT(c, DEL("big")).error);
+	SIM_AWAIT(quiet->changes == 5, 5000);
+}
+
+/* The indexes of a store that is founded again have nothing to do with the old ones. */
+SIM_SCENARIO(kv, watch_other_store)
+{
+	struct kvt_client *c;
+	struct tally *t;
+	int i;
+
+	walk_start(3, 0);
+	c = kvt_client(0, NULL, NULL);
+	SIM_CHECK(!KVT(c, PUT("big", "1")).error);
+	t = tally(0);
+	SIM_AWAIT(t->changes == 1, 5000);
+	for (i = 0; i < KVT_REPLICAS; i++) {
+		sim_kill(kvt_store.proc[i]);
+		sim_disk_replace(sim_node(i), NULL);
+	}
+	SIM_CHECK(!KVT(c, PUT("big", "2")).error);
+	SIM_AWAIT(t->error == -ERANGE, 10000);
+}
+
+/* ---- mirrors ---- */
+
+struct mirror {
+	struct gsock_kv_bounds bounds;
+	struct gsock_kv_mirror *mirror;
+	struct sim_proc *proc;
+	/* The copy as the callbacks describe it. */
+	long long position;
+	bool readable;
+	int updates;
+	int requests;
+	/* The interval of the process's own reads, or 0. */
+	uint64_t read_ms;
+};
+
+static void read_mirror(struct mirror *m)
+{
+	struct gsock_kv_result *r;
+
+	if (walk->reads == READS_MAX ||
+	    gsock_kv_mirror_get(m->mirror, "w/a", &r))
+		return;
+	SIM_CHECK(!r->count || atoll(r->items->value) == m->position);
+	walk->read[walk->reads++] =
+		(struct read){ &m->bounds,
+			       sim_ms(),
+			       walk->started,
+			       { r->index, r->count ? m->position : 0 } };
+	sim_count("mirror reads");
+	free(r);
+}
+
+static void mirror_changed(void *arg, const struct gsock_kv_result *r)
+{
+	struct mirror *m = arg;
+	long long other = -m->position;
+	size_t i;
+
+	SIM_CHECK(!r->error || r->error == -ESTALE);
+	if (r->error)
+		sim_count("mirrors stale");
+	for (i = 0; i < r->count; i++)
+		if (!strcmp(r->items[i].key, "w/a"))
+			m->position = atoll(r->items[i].value);
+		else if (!strcmp(r->items[i].key, "w/b"))
+			other = atoll(r->items[i].value);
+	SIM_CHECK(m->position == -other);
+	m->readable = !r->error;
+	m->updates++;
+	if (m->read_ms)
+		read_mirror(m);
+}
+
+static void mirror_main(struct kvt_client *c)
+{
+	struct mirror *m = c->arg;
+
+	m->readable = false;
+	SIM_CHECK(!gsock_kv_mirror_new(c->kv, "w/", &m->bounds, mirror_changed,
+				       m, &m->mirror));
+	while (!SIM_UNTIL(c->proc->stopping, m->read_ms ?: SIM_FOREVER))
+		read_mirror(m);
+	gsock_kv_mirror_free(m->mirror);
+}
+
+static struct mirror *mirror(int node, struct gsock_kv_bounds bounds,
+			     int read_ms)
+{
+	struct mirror *m = sim_alloc(sizeof(*m));
+
+	*m = (struct mirror){ bounds, .read_ms = read_ms };
+	m->proc = kvt_client(node, mirror_main, m)->proc;
+	return m;
+}
+
+/* Return the last step that someone had observed @ms before @time. */
+static int step_before(uint64_t time, uint64_t ms)
+{
+	int n, last = 0;
+
+	for (n = 1; walk->step[n].index; n++)
+		if (walk->step[n].seen + ms < time)
+			last = n;
+	return last;
+}
+
+/* The copy was once true, and met the conditions at some instant within the delay. */
+static void check_read(const struct read *r)
+{
+	const struct gsock_kv_bounds *b = r->bounds;
+	int copy = 0, n = step_before(r->time, b->delay_ms), held, given;
+	bool near = false;
+
+	while (walk->step[copy + 1].index &&
+	       walk->step[copy + 1].index <= r->copy.index)
+		copy++;
+	SIM_CHECK(walk->step[copy].position == r->copy.position);
+	if (copy >= n)
+		return;
+	given = !!b->versions + !!b->period_ms + !!b->diff;
+	held = b->versions && n - copy <= (int)b->versions;
+	held += b->period_ms &&
+		step_before(r->time, b->delay_ms + b->period_ms) <= copy;
+	for (; n <= r->started && walk->step[n].index; n++)
+		near |= llabs(walk->step[n].position - r->copy.position) <=
+			b->diff;
+	held += b->diff && near;
+	if (!held || (!b->any && held < given))
+		sim_fail("the read at %d ms of step %d breaks its bounds",
+			 (int)r->time, copy);
+	sim_count("mirror reads that needed a bound");
+}
+
+static void check_reads(void)
+{
+	int i;
+
+	for (i = 0; i < walk->reads; i++)
+		check_read(&walk->read[i]);
+}
+
+SIM_RANDOM(kv, mirrors)
+{
+	struct gsock_kv_bounds b;
+	struct mirror *m[3];
+	int i;
+
+	walk_start(3, 0);
+	for (i = 0; i < 3; i++) {
+		kvt_client(i, writer_main, NULL);
+		b.delay_ms = 300 + sim_random(2000);
+		b.period_ms = sim_one_in(2) ? 0 : 200 + sim_random(2000);
+		b.versions = sim_one_in(2) ? 0 : sim_random(60);
+		b.diff = sim_one_in(2) ? 0 : sim_random(6);
+		b.any = sim_one_in(2);
+		m[i] = mirror(i, b, 60);
+	}
+	sim_run(5000);
+	sim_nemesis(SIM_FAULTS, 8000);
+	walk_end();
+	for (i = 0; i < 3; i++)
+		SIM_AWAIT(m[i]->readable, 60000);
+	check_reads();
+}
+
+/* A confirmation that reaches the mirror late is worthless. */
+SIM_SCENARIO(kv, mirror_late_confirmation)
+{
+	struct gsock_kv_bounds bounds = { .delay_ms = 1000 };
+	struct kvt_client *c;
+	struct mirror *m;
+
+	walk_start(3, 0);
+	c = kvt_client(0, NULL, NULL);
+	SIM_CHECK(!KVT(c, GET("count")).error);
+	make_step(c);
+	m = mirror(1, bounds, 1);
+	SIM_AWAIT(m->readable, 5000);
+	sim_run(100);
+	sim_break(m->proc, SIM_AT_RECV, 1);
+	SIM_AWAIT(m->proc->paused, 5000);
+	sim_run(200);
+	make_step(c);
+	sim_run(200);
+	make_step(c);
+	sim_run(1100);
+	sim_resume(m->proc);
+	sim_run(2000);
+	SIM_CHECK(m->readable);
+	check_reads();
+}
+
+/* The keys w/a and w/b are on different pages, and change between them. */
+SIM_SCENARIO(kv, mirror_pages)
+{
+	char *big = memset(sim_alloc(600001), 'x', 600000);
+	struct kvt_client *c;
+	struct mirror *m;
+	int i;
+
+	walk_start(3, 20);
+	c = kvt_client(0, NULL, NULL);
+	SIM_CHECK(!KVT(c, PUT("w/a1", big)).error &&
+		  !KVT(c, PUT("w/a2", big)).error);
+	make_step(c);
+	m = mirror(1, (struct gsock_kv_bounds){ .versions = 1000 }, 0);
+	while (!m->readable) {
+		sim_break(m->proc, SIM_AT_SEND, 1);
+		sim_resume(m->proc);
+		SIM_AWAIT(m->proc->paused || m->readable, 5000);
+		make_step(c);
+	}
+
+	/* A mirror that compaction has overtaken lists the keys again. */
+	sim_break(m->proc, 0, 0);
+	sim_pause(m->proc);
+	for (i = 0; i < 200; i++)
+		SIM_CHECK(!KVT(c, ADD("w/a", 1), ADD("w/b", -1)).error);
+	sim_resume(m->proc);
+	SIM_AWAIT(m->readable && m->position == c->result.item[0].number,
+		  20000);
+}
+
+static struct mirror *counted[11];
+
+static void count_request(struct sim_proc *p, const struct kit_dest *dest,
+			  const void *data, size_t len)
+{
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(counted); i++)
+		counted[i]->requests += counted[i]->proc == p;
+}
+
+/*
+ * The figure in toolkit.rst: what mirrors with different bounds cost during a random
+ * walk. The store pushes an update when a bound breaks, long before the delay is over.
+ */
+SIM_SCENARIO(kv, mirror_savings)
+{
+	static const int bounds[] = { 0, 1, 3, 9, 29, 99, 1, 2, 4, 8, 16 };
+	struct gsock_kv_bounds b = {};
+	struct kvt_client *c;
+	int i, n;
+
+	walk_start(3, 0);
+	sim->latency_us = 100;
+	c = kvt_client(0, NULL, NULL);
+	/* In a very young store, the protection from compaction forces updates. */
+	for (n = 0; n < 300; n++)
+		SIM_CHECK(!KVT(c, DEL("none")).error);
+	make_step(c);
+	for (i = 0; i < 11; i++) {
+		b.versions = i < 6 ? bounds[i] : 0;
+		b.diff = i < 6 ? 0 : bounds[i];
+		counted[i] = mirror(1, b, 0);
+	}
+	sim->on_send = count_request;
+	for (n = 2; n <= 1001; n++) {
+		make_step(c);
+		sim_run(10);
+		for (i = 6; i < 11; i++)
+			SIM_AWAIT(llabs(counted[i]->position -
+					walk->step[n].position) <= bounds[i],
+				  1000);
+	}
+	sim_run(1000);
+	for (i = 0; i < 11; i++) {
+		sim_trace("figure: %s %d: %d updates, %d requests",
+			  i < 6 ? "versions" : "diff", bounds[i],
+			  counted[i]->updates - 1, counted[i]->requests);
+		SIM_CHECK(i >= 6 ||
+			  counted[i]->updates <= 1000 / (bounds[i] + 1) + 3);
+		SIM_CHECK(i >= 6 ||
+			  counted[i]->updates >= 500 / (bounds[i] + 1));
+		SIM_CHECK(i < 6 ||
+			  counted[i]->updates <= 1000 / (bounds[i] + 1));
+	}
+}
