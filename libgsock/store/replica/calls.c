@@ -222,6 +222,21 @@ static int write_call(struct rsm *r, const struct request *rq,
 	return ret;
 }
 
+static int read_call(struct rsm *r, const struct request *rq, unsigned int type)
+{
+	/* One transaction for the batch is cheaper than one for each statement. */
+	int err = log_begin(r);
+
+	if (!err && type != STORE_PING)
+		err = log_callback(r,
+				   r->ops->query(r->arg, rq->data, &r->result));
+	if (type == STORE_STALE)
+		calls_reply(r, rq, STORE_OK, r->disk.index);
+	else
+		vote(r, rq, STORE_OK, r->disk.index);
+	return err;
+}
+
 static bool can_execute(const struct rsm *r, unsigned int type, bool safe)
 {
 	if (type == STORE_STALE || type == STORE_ADMIN)
@@ -261,13 +276,7 @@ int calls_receive(struct rsm *r, const struct kit_msg *msg, unsigned int type,
 	} else if (type == STORE_ADMIN) {
 		err = admin_request(r, &rq);
 	} else {
-		if (type != STORE_PING)
-			err = log_callback(r, r->ops->query(r->arg, b,
-							    &r->result));
-		if (type == STORE_STALE)
-			calls_reply(r, &rq, STORE_OK, r->disk.index);
-		else
-			vote(r, &rq, STORE_OK, r->disk.index);
+		err = read_call(r, &rq, type);
 	}
 	return err ?: limit_replies(r);
 }
