@@ -135,7 +135,8 @@ int ack_settle(struct rsm *r)
 	    (behind && r->eager && !r->ack_pending && !r->lazy.pending))
 		err = send_ack(r);
 	else if (behind && !r->lazy.pending)
-		kit_timer_start(r->loop, &r->lazy, LAZY_MS);
+		kit_timer_start(r->loop, &r->lazy,
+				r->eager ? EAGER_MS : LAZY_MS);
 	if (err || !r->dirty)
 		return err;
 	advance(r);
