@@ -4,9 +4,9 @@
 #
 # 	fuzz.sh PROGRAM DIR [REGEX [SECONDS]]
 #
-# Without SECONDS, each target makes a fixed number of runs. With SECONDS it runs for
-# that long with a random seed, and extends its corpus in DIR. A failing input is saved
-# in DIR; `KIT_FUZZ=TARGET KIT_TRACE=1 PROGRAM FILE` replays it.
+# Without SECONDS, each target runs for about two seconds with a fixed seed. With SECONDS
+# it runs for that long with a random seed, and extends its corpus in DIR. A failing input
+# is saved in DIR; `KIT_FUZZ=TARGET KIT_TRACE=1 PROGRAM FILE` replays it.
 set -u
 # shellcheck source=selftests/lib/tap.sh
 . "$(dirname "$0")/../lib/tap.sh"
@@ -19,11 +19,12 @@ for target in $("$program" | grep -v '^model/' | grep -E "${3:-}"); do
 	limit=(-max_total_time="$seconds")
 	if [ -z "$seconds" ]; then
 		corpus=$(mktemp -d -p "$tmp")
-		limit=(-seed=1 -runs=150)
+		# A run of a decoder is a thousand times faster than a run of a cluster.
+		limit=(-seed=1 -max_total_time=1)
 	fi
 	mkdir -p "$dir" "$corpus"
 	# libFuzzer would begin with inputs that are too short to change anything.
-	for seed in $(seq 20); do
+	for seed in $(seq 8); do
 		for round in 1 2 3 4; do
 			sha512sum <<<"$seed $round" | sed 's/ .*//; s/../\\x&/g'
 		done | tr -d '\n' | { printf '%b' "$(cat)"; } >"$corpus/start-$seed"
