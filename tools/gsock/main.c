@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sysexits.h>
 #include "help.h"
 
 /* Options of one verb, including the common ones. */
@@ -234,8 +235,9 @@ int main(int argc, char **argv)
 	cmd.given = check_alloc(calloc(letters, sizeof(*cmd.given)));
 	cmd.argv = check_alloc(calloc(argc + 1, sizeof(*cmd.argv)));
 	status = argc ? run(&cmd, argv) : EXIT_USAGE;
+	/* The status must still tell whether a change has been made. */
 	if (fflush(stdout) || ferror(stdout))
-		return cmd_error(&cmd, EXIT_REFUSED,
+		return cmd_error(&cmd, status ?: EX_IOERR,
 				 "cannot write to standard output");
 	return status;
 }
