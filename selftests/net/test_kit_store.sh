@@ -109,7 +109,8 @@ seq 1000 >$T/bad/replica.db
 check 'a text file is refused' refused 2 'not a database' $T/bad --name c3
 
 full_disk() {
-	rm -r $T/c3/* && mount -t tmpfs -o size=16m none $T/c3 && found c3 && serving c3 &&
+	rm -r $T/c3/* && mount -t tmpfs -o size=16m,mode=700 none $T/c3 &&
+		found c3 && serving c3 &&
 		! cat /dev/zero >$T/c3/filler && head -c 900000 /dev/zero | kv put /big2 &&
 		ends c3 1 'c3/replica.db: the disk is full' && kv put /k four &&
 		rm $T/c3/filler && found c3 && serving c3

@@ -64,7 +64,10 @@ struct rbuf db_blob(sqlite3_stmt *stmt, int column);
 
 /* ---- os.c ---- */
 
-/* Create @dir, and in it the empty file @path, durably and privately, if missing. */
+/*
+ * Create @dir, and in it the empty file @path, durably and privately, if missing. Fail
+ * with -EPERM if @dir belongs to another user than root, or if all can write to it.
+ */
 int db_create(struct gsock_loop *loop, const char *dir, const char *path);
 /* Get the host name, up to its first dot. */
 void db_host_name(char name[DB_HOST_MAX + 1]);

@@ -20,8 +20,17 @@ static void sync_parent(const char *dir)
 
 int db_create(struct gsock_loop *loop, const char *dir, const char *path)
 {
-	if (mkdir(dir, 0700) && errno != EEXIST)
+	struct stat st;
+
+	if ((mkdir(dir, 0700) && errno != EEXIST) || stat(dir, &st))
 		return kit_fail(loop, -errno, "cannot create %s: %m", dir);
+	/* Whoever can plant a database chooses the data, and can read all later data. */
+	if ((st.st_uid && st.st_uid != geteuid()) || st.st_mode & S_IWOTH)
+		return kit_fail(
+			loop, -EPERM,
+			"another user can write to %s: run as its owner, and "
+			"remove the write permission for others",
+			dir);
 	sync_parent(dir);
 	if (mknod(path, S_IFREG | 0600, 0) && errno != EEXIST)
 		return kit_fail(loop, -errno, "cannot create %s: %m", path);
