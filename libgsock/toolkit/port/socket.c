@@ -77,7 +77,8 @@ static int describe(struct kit_sock *s, int err)
 		text = "it is in use by another kind of program, or with other "
 		       "settings";
 	else if (err == -ECONNREFUSED || (err == -ECONNRESET && s->client))
-		text = "it has no members";
+		text = "it has no members: check the name, and start the "
+		       "servers";
 	else if (err == -ECONNRESET)
 		text = "this member was evicted";
 	else if (err == -EADDRINUSE)
