@@ -72,6 +72,9 @@ int hook_reap(struct hook *h, char *line, size_t size)
 
 	if (!h->pid || waitpid(h->pid, &status, WNOHANG) != h->pid)
 		return -1;
+	/* A supervisor that was killed leaves the command running. */
+	if (WIFSIGNALED(status))
+		kill(-h->pid, SIGKILL);
 	h->pid = 0;
 	*line = 0;
 	f = fdopen(h->errors, "r");
