@@ -76,23 +76,25 @@ commits() {
 		installed one && commit run conf --two-phase <<<two && installed two
 }
 
+to_full() { "$@" >/dev/full; }
 largest() {
 	head -c 1000000 /dev/urandom >$T/big
 	commit run conf <$T/big && cmp $T/big $T/3/installed && echo >>$T/big &&
 		gives 1 'exceeds 1000000 bytes' commit run conf <$T/big &&
-		commit run conf <<<two >/dev/full
+		gives 74 'cannot write' to_full commit run conf <<<two && installed two
 }
 
 votes_no() {
 	touch $T/3/refuse
 	gives 3 'aborted by n3: the prepare hook has failed: bad syntax' \
-		commit run conf <<<three && rm $T/3/refuse && installed two &&
+		commit run conf <<<three && gives 3 'cannot write' to_full commit run conf <<<three &&
+		rm $T/3/refuse && installed two &&
 		[ ! -e "$T/1/$(last_id)" ]
 }
 
 absent() {
 	kill_bg s3
-	gives 3 'participant n3 is not running' commit run conf <<<three && installed two
+	gives 3 'not running: n3' commit run conf <<<three && installed two
 }
 
 gone() { ! kill -0 "$(<$T/3/child)" || grep -q zombie "/proc/$(<$T/3/child)/status"; }
@@ -110,11 +112,29 @@ killed_in_hook() {
 	wait_for 5 shows n3 || return
 	commit run conf <<<three >$T/out 2>&1 &
 	pid[run]=$!
-	wait_for 5 test -s $T/3/child && gives 3 'is in progress' commit run conf <<<other &&
+	wait_for 5 test -s $T/3/child && gives 1 'is in progress' commit run conf -t 0.5 <<<other &&
 		kill_bg s3 && ends_with 3 && wait_for 5 gone || return
 	rm $T/3/hold
 	serve 3
 	wait_for 5 all_are aborted
+}
+
+# The prepare hook of n3 runs under a second process of gsock, which is killed.
+supervisor_killed() {
+	mkfifo $T/3/hold
+	rm $T/3/child
+	commit run conf <<<three >$T/out 2>&1 &
+	pid[run]=$!
+	wait_for 5 test -s $T/3/child && kill -9 "$(child_of "${pid[s3]}")" &&
+		ends_with 3 && wait_for 5 gone && rm $T/3/hold
+}
+child_of() { grep -ls "^PPid:.$1\$" /proc/[0-9]*/status | cut -d/ -f3; }
+
+takes_turns() {
+	begin first || return
+	commit run conf <<<second &
+	pid[second]=$!
+	release && ends_with 0 && wait "${pid[second]}" && installed second
 }
 
 repeats() {
@@ -160,8 +180,19 @@ resolves() {
 		gives 0 "n2 +$id +aborted +forced" commit show conf "$id"
 }
 
+# n1 has not voted, so it aborts when it returns.
+resolves_wrongly() {
+	begin ten --two-phase && kill_bg s1 && rm $T/1/hold &&
+		gives 0 "blocked: start the missing" commit show conf &&
+		commit resolve conf "$(last_id)" commit && serve 1 &&
+		wait_for 5 shows 'n1 .* aborted.*conflict: n[23] has committed' &&
+		gives 3 'conflict' commit run conf <<<eleven && kill_bg s1 && rm -r $T/1 &&
+		serve 1 && wait_for 5 shows 'n1 +- +idle' && commit run conf <<<eleven &&
+		installed eleven
+}
+
 bad_input() {
-	local serve=(commit serve --commit : --name n2)
+	local serve=(commit serve --commit : --name n2 -p n2)
 	mkdir $T/junk && head -c 8192 /dev/urandom >$T/junk/commit.db &&
 		cp $T/junk/commit.db $T/junk/before || return
 	gives 1 'not a database' "${serve[@]}" other $T/junk &&
@@ -170,7 +201,12 @@ bad_input() {
 		gives 1 'belongs to participant n3 of group conf' "${serve[@]}" conf $T/3/db &&
 		gives 1 "' n2' is not a name" "${serve[@]}" other $T/new -p 'n1, n2' &&
 		gives 1 "'' is not a name" "${serve[@]}" other $T/new -p '' &&
-		[ ! -e $T/new ] && gives 2 'required' commit serve other $T/new &&
+		gives 1 "'n2' is not in the list" "${serve[@]}" other $T/new -p n1,n3 &&
+		gives 2 'required' commit serve other $T/new --commit : &&
+		gives 2 'required' "${serve[@]}" other $T/new --commit '' && [ ! -e $T/new ] &&
+		gives 1 'another user can write' "${serve[@]}" other $T &&
+		mkdir $T/foreign && chown 65534 $T/foreign &&
+		gives 1 'another user can write' "${serve[@]}" other $T/foreign &&
 		gives 1 'no members' commit run other </dev/null &&
 		gives 2 'not an id' commit resolve conf 12 abort &&
 		gives 1 'no running participant knows' commit resolve conf 0000000000000012 abort
@@ -185,6 +221,8 @@ check "a vote against aborts, with the message of the hook" votes_no
 check "a participant that is not running is not skipped" absent
 check "a prepare hook that hangs is killed" hangs
 check "one transaction at a time; a hook dies with its participant" killed_in_hook
+check "a hook dies with its supervisor" supervisor_killed
+check "a second run waits for its turn" takes_turns
 check "a commit hook is repeated after a restart" repeats
 check "without the coordinator, the survivors abort in time" survivors_abort
 echo "# abort after ${took-?} ms; the detection time is $DETECT_MS ms"
@@ -192,5 +230,6 @@ check "after the pre-commit, they commit in time" survivors_commit
 echo "# commit after ${took-?} ms"
 check "with two phases they block, and say on whom" blocks
 check "an empty disk decides nothing; the operator does" resolves
+check "a wrong resolve is reported, and stops further changes" resolves_wrongly
 check "bad input is refused with its cause" bad_input
 finish

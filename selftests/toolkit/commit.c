@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Atomic commit in the simulator. Three participants and the clients run on five nodes,
- * so that any two can fail without a loss of the quorum. The checks:
+ * Atomic commit in the simulator. Each participant has a node, and the clients have two
+ * more, so that any two nodes can fail without a loss of the quorum. The checks:
  *
  * agreement	all hooks, messages and results of a transaction have one outcome
  * validity	a commit includes all participants, and all have voted yes
@@ -14,8 +14,9 @@
 #include "commit/disk.h"
 #include "sim.h"
 
-#define N 3
-#define ALL 7
+#define N_MAX 7
+#define N (w->n)
+#define ALL ((1U << N) - 1)
 #define CLIENT N
 #define TXNS_MAX 4096
 #define TIMEOUT_MS 3000
@@ -30,7 +31,7 @@ enum behavior { YES, NO, HANG, FAIL_LATER };
 struct txn {
 	uint64_t id;
 	enum outcome outcome;
-	unsigned int prepared, voted, decided, finished;
+	unsigned int listed, prepared, voted, decided, finished;
 };
 
 struct participant {
@@ -53,11 +54,13 @@ struct client {
 };
 
 static struct {
-	struct participant part[N];
+	struct participant part[N_MAX];
 	struct txn txn[TXNS_MAX];
 	struct txn *last;
 	struct client *client;
-	const char *list;
+	int n;
+	int listed;
+	uint64_t reused;
 	bool random;
 	unsigned int wiped;
 } * w;
@@ -74,6 +77,7 @@ static struct txn *txn_of(uint64_t id)
 		t = ++w->last;
 		SIM_CHECK(t < w->txn + TXNS_MAX);
 		t->id = id;
+		t->listed = (1 << w->listed) - 1;
 	}
 	return t;
 }
@@ -82,7 +86,7 @@ static void observe(struct txn *t, bool commit)
 {
 	if (t->outcome == (commit ? ABORT : COMMIT))
 		sim_fail("agreement: %llx has two outcomes", (long long)t->id);
-	if (commit && t->voted != (w->list ? ALL : t->prepared))
+	if (commit && t->voted != t->listed)
 		sim_fail("validity: %llx commits with the votes %x",
 			 (long long)t->id, t->voted);
 	t->outcome = commit ? COMMIT : ABORT;
@@ -97,7 +101,8 @@ static void on_send(struct sim_proc *p, const struct kit_dest *dest,
 		return;
 	sim_trace("status of %llx: %u, '%s'", (long long)m.peer->status.id,
 		  m.peer->status.state, m.peer->status.text);
-	if (commit_is_decided(m.peer->status.state))
+	if (commit_is_decided(m.peer->status.state) &&
+	    m.peer->status.id != w->reused)
 		observe(txn_of(m.peer->status.id),
 			commit_is_committed(m.peer->status.state));
 }
@@ -160,11 +165,12 @@ static void cancel(void *arg)
 static void serve(struct sim_proc *proc)
 {
 	struct participant *p = proc->arg;
+	char list[] = "n0,n1,n2,n3,n4,n5,n6";
 	struct gsock_commit_config config = {
-		"g",	    "/d", proc->node->name, w->list,
-		TIMEOUT_MS, hook, cancel,	    p,
+		"g", "/d", proc->node->name, list, TIMEOUT_MS, hook, cancel, p,
 	};
 
+	list[3 * w->listed - 1] = 0;
 	p->hook = 0;
 	p->timer = (struct kit_timer){ .fn = hook_ends };
 	if (!gsock_commit_serve(&p->commit, proc->loop, &config)) {
@@ -183,8 +189,6 @@ static void request(struct sim_proc *proc)
 	const struct gsock_commit_result *r;
 	struct gsock_commit_request *req;
 	struct client *c = proc->arg;
-	bool run = c->op == GSOCK_COMMIT_RUN ||
-		   c->op == GSOCK_COMMIT_RUN_TWO_PHASE;
 
 	c->result.error = gsock_commit_start(&req, proc->loop, "g", c->op,
 					     c->id, payload, sizeof(payload),
@@ -193,7 +197,8 @@ static void request(struct sim_proc *proc)
 		SIM_AWAIT((r = gsock_commit_result(req)), SIM_FOREVER);
 		c->result = *r;
 		gsock_commit_request_free(req);
-		if (run && c->result.error != -EINPROGRESS)
+		if (commit_is_run(c->op) && c->result.id &&
+		    c->result.error != -EINPROGRESS)
 			observe(txn_of(c->result.id), !c->result.error);
 	}
 	snprintf(c->error, sizeof(c->error), "%s",
@@ -248,7 +253,7 @@ static bool all_idle(void)
 	const struct gsock_commit_result *r = &w->client->result;
 	int i;
 
-	if (call(GSOCK_COMMIT_SHOW, 0) || r->count != N)
+	if (call(GSOCK_COMMIT_SHOW, 0) || r->count != (uint32_t)N)
 		return false;
 	for (i = 0; i < N; i++)
 		if (!commit_is_idle(r->status[i].state))
@@ -303,13 +308,13 @@ static void settle(void)
 			sim_fail("termination: %llx", (long long)t->id);
 }
 
-static void setup(const char *list)
+static void setup(int n)
 {
 	int i;
 
 	w = sim_alloc(sizeof(*w));
 	w->last = w->txn;
-	w->list = list;
+	w->n = w->listed = n;
 	sim_cluster(N + 2);
 	sim->on_send = on_send;
 	w->client = new_client(request, CLIENT);
@@ -319,7 +324,17 @@ static void setup(const char *list)
 	settle();
 }
 
-#define LIST "n0,n1,n2"
+/* Restart the first @n participants, with a list of just these. */
+static void set_list(int n)
+{
+	int i;
+
+	w->listed = n;
+	for (i = 0; i < n; i++)
+		sim_kill(role(i));
+	revive((1 << n) - 1);
+	sim_run(SIM_DETECT_MS);
+}
 
 static void inject(struct sim_proc *p, enum fault fault)
 {
@@ -371,7 +386,7 @@ SIM_SCENARIO(commit, single)
 	int op = GSOCK_COMMIT_RUN + sim->seed % 2, victim, step;
 	bool more;
 
-	setup(LIST);
+	setup(3);
 	for (victim = 0; victim <= CLIENT; victim++) {
 		for (step = 1, more = true; more && step < 60; step++) {
 			start(op, 0);
@@ -390,13 +405,13 @@ SIM_RANDOM(commit, pairs)
 {
 	int op, first, second, round, i;
 
-	setup(LIST);
+	setup(3 + sim_random(N_MAX - 2));
 	for (round = 0; round < 8; round++) {
 		op = GSOCK_COMMIT_RUN + sim_one_in(3);
 		first = sim_one_in(2) ? 0 : sim_random(N + 1);
 		second = (first + 1 + sim_random(N) * sim_random(2)) % (N + 1);
 		start(op, 0);
-		if (reach(role(first), 1 + sim_random(30)))
+		if (reach(role(first), 1 + sim_random(10 * N)))
 			inject(role(first), sim_random(FAULTS));
 		/* The first may be back while the others are still at work. */
 		if (sim_one_in(2))
@@ -449,7 +464,7 @@ SIM_RANDOM(commit, chaos)
 	struct client *c[2];
 	int i;
 
-	setup(sim_one_in(3) ? NULL : LIST);
+	setup(1 + sim_random(N_MAX));
 	w->random = true;
 	sim->may_wipe = may_wipe;
 	for (i = 0; i < N; i++)
@@ -470,7 +485,7 @@ SIM_RANDOM(commit, chaos)
 
 SIM_SCENARIO(commit, votes)
 {
-	setup(LIST);
+	setup(3);
 	EXPECT(RUN, 0, 0, "");
 	SIM_CHECK(w->last->finished == ALL);
 	EXPECT(RUN_TWO_PHASE, 0, 0, "");
@@ -481,11 +496,17 @@ SIM_SCENARIO(commit, votes)
 	w->part[1].behavior = FAIL_LATER;
 	EXPECT(RUN, 0, 0, "");
 	SIM_CHECK(w->client->result.status[1].state == GSOCK_COMMIT_COMMITTING);
-	EXPECT(RUN, 0, -ECANCELED, "is in progress");
+	EXPECT(RUN, 0, -EBUSY, "is in progress");
+	start(GSOCK_COMMIT_RUN, 0);
+	sim_run(1000);
 	w->part[1].behavior = YES;
-	settle();
+	SIM_AWAIT(w->client->ended, 5000);
+	SIM_CHECK(!w->client->result.error);
+	set_list(2);
+	EXPECT(RUN, 0, -ECANCELED, "not in the list of participants: n2");
+	set_list(3);
 	sim_kill(role(2));
-	EXPECT(RUN, 0, -ECANCELED, "participant n2 is not running");
+	EXPECT(RUN, 0, -ECANCELED, "not running: n2");
 	settle();
 	sim_pause(role(2));
 	EXPECT(RUN, 0, -ETIMEDOUT, "on node 3 does not reply");
@@ -496,9 +517,93 @@ SIM_SCENARIO(commit, votes)
 	EXPECT(RUN, 0, 0, "");
 }
 
+/* Runs that start at the same time take turns. */
+SIM_SCENARIO(commit, turns)
+{
+	struct client *c[4];
+	int i;
+
+	setup(3);
+	for (i = 0; i < 4; i++) {
+		c[i] = new_client(request, N + i % 2);
+		c[i]->op = GSOCK_COMMIT_RUN + i / 2;
+	}
+	for (i = 0; i < 4; i++) {
+		SIM_AWAIT(c[i]->ended, 10000);
+		SIM_CHECK(!c[i]->result.error);
+	}
+	settle();
+}
+
+/* ---- the largest group, with hooks that only count ---- */
+
+#define FULL GSOCK_COMMIT_PARTICIPANTS_MAX
+
+struct minimal {
+	struct sim_proc *proc;
+	struct gsock_commit *commit;
+	char name[8];
+	int commits;
+};
+
+static void count_hook(void *arg, int state, uint64_t id, const void *data,
+		       size_t len)
+{
+	struct minimal *p = arg;
+
+	p->commits += state == GSOCK_COMMIT_COMMITTING;
+	if (state == GSOCK_COMMIT_PREPARING)
+		txn_of(id)->voted = txn_of(id)->listed;
+	gsock_commit_done(p->commit, NULL);
+}
+
+static void serve_minimal(struct sim_proc *proc)
+{
+	struct minimal *p = proc->arg;
+	char list[4 * FULL + 1];
+	struct gsock_commit_config config = {
+		"g",	    p->name, p->name, list, 10 * TIMEOUT_MS,
+		count_hook, NULL,    p,
+	};
+	int i;
+
+	for (i = 0; i < FULL; i++)
+		sprintf(list + 4 * i, "p%02d,", i);
+	list[4 * FULL - 1] = 0;
+	SIM_CHECK(!gsock_commit_serve(&p->commit, proc->loop, &config));
+	SIM_UNTIL(proc->stopping, SIM_FOREVER);
+	gsock_commit_free(p->commit);
+}
+
+SIM_SCENARIO(commit, largest)
+{
+	struct minimal *p = sim_alloc(FULL * sizeof(*p));
+	int i;
+
+	setup(1);
+	sim_kill(role(0));
+	sim->on_send = NULL;
+	for (i = 0; i < FULL; i++) {
+		sprintf(p[i].name, "p%02d", i);
+		p[i].proc = sim_spawn(sim_node(i % 3), "serve", serve_minimal,
+				      p + i);
+	}
+	sim_run(5000);
+	EXPECT(RUN, 0, 0, "");
+	for (i = 0; i < FULL; i++)
+		SIM_CHECK(p[i].commits == 1);
+	sim_start(role(0));
+	sim_run(2000);
+	EXPECT(RUN, 0, -E2BIG, "more than 64");
+	sim_kill(role(0));
+	sim_kill(p[FULL - 1].proc);
+	sim_run(2000);
+	EXPECT(RUN, 0, -ECANCELED, "not running: p63");
+}
+
 /* ---- scenarios that stop a participant just before it announces a state ---- */
 
-static int stop_at[N];
+static int stop_at[N_MAX];
 
 static void stop_on_send(struct sim_proc *p, const struct kit_dest *dest,
 			 const void *data, size_t len)
@@ -550,7 +655,7 @@ static uint64_t lose_decision(int op)
 
 SIM_SCENARIO(commit, two_phases_block)
 {
-	setup(LIST);
+	setup(3);
 	run_until(GSOCK_COMMIT_RUN_TWO_PHASE, 0, GSOCK_COMMIT_COMMITTING);
 	sim_kill(role(0));
 	expect_blocked("waits for n0");
@@ -561,7 +666,7 @@ SIM_SCENARIO(commit, two_phases_block)
 /* The coordinator times out, and dies. Its successor then has all the votes. */
 SIM_SCENARIO(commit, late_vote)
 {
-	setup(LIST);
+	setup(3);
 	run_until(GSOCK_COMMIT_RUN, 2, GSOCK_COMMIT_PREPARED);
 	stop_at[0] = GSOCK_COMMIT_ABORTING;
 	SIM_AWAIT(role(0)->paused, 2 * TIMEOUT_MS);
@@ -575,7 +680,7 @@ SIM_SCENARIO(commit, late_vote)
 /* The coordinator returns with a pre-commit, which its successor has overruled. */
 SIM_SCENARIO(commit, stale_precommit)
 {
-	setup(LIST);
+	setup(3);
 	run_until(GSOCK_COMMIT_RUN, 0, GSOCK_COMMIT_PRECOMMITTED);
 	stop_at[1] = GSOCK_COMMIT_ABORTING;
 	sim_kill(role(0));
@@ -589,7 +694,7 @@ SIM_SCENARIO(commit, stale_precommit)
 /* The coordinator and one more return; the only participant that has decided does not. */
 SIM_SCENARIO(commit, wait_for_all)
 {
-	setup(LIST);
+	setup(3);
 	run_until(GSOCK_COMMIT_RUN, 0, GSOCK_COMMIT_PRECOMMITTED);
 	stop_at[1] = GSOCK_COMMIT_ABORTING;
 	sim_kill(role(0));
@@ -606,7 +711,7 @@ SIM_SCENARIO(commit, new_cluster)
 {
 	int i;
 
-	setup(LIST);
+	setup(3);
 	run_until(GSOCK_COMMIT_RUN, 0, GSOCK_COMMIT_PRECOMMITTED);
 	sim_crash(sim_node(0));
 	for (i = N; i < sim->nodes; i++)
@@ -621,7 +726,7 @@ SIM_SCENARIO(commit, new_cluster)
 /* A participant that cannot write its pre-commit leaves, and the others go on. */
 SIM_SCENARIO(commit, write_error)
 {
-	setup(LIST);
+	setup(3);
 	run_until(GSOCK_COMMIT_RUN, 2, GSOCK_COMMIT_PREPARED);
 	sim_node(2)->disk_fault = SIM_DISK_EIO;
 	sim_resume(role(2));
@@ -636,16 +741,18 @@ SIM_SCENARIO(commit, long_absence)
 	uint64_t id, old = 0;
 	int i;
 
-	setup(NULL);
+	setup(3);
 	id = run_until(GSOCK_COMMIT_RUN, 2, GSOCK_COMMIT_PRECOMMITTED);
 	sim_kill(role(2));
 	SIM_AWAIT(w->client->ended, 5000);
+	set_list(2);
 	for (i = 0; i < COMMIT_HISTORY + 1; i++) {
 		EXPECT(RUN, 0, 0, "");
 		old = old ?: w->last->id;
 	}
 	EXPECT(SHOW, old, 0, "");
 	SIM_CHECK(w->client->result.status->state == GSOCK_COMMIT_UNKNOWN);
+	w->listed = 3;
 	settle();
 	SIM_CHECK(txn_of(id)->finished == ALL);
 }
@@ -654,7 +761,7 @@ SIM_SCENARIO(commit, empty_disk)
 {
 	uint64_t id;
 
-	setup(LIST);
+	setup(3);
 	id = lose_decision(GSOCK_COMMIT_RUN + sim->seed % 2);
 	wipe(0);
 	revive(1);
@@ -665,12 +772,54 @@ SIM_SCENARIO(commit, empty_disk)
 	EXPECT(RUN, 0, 0, "");
 }
 
+/* Force the wrong outcome @op while n0 is down, and then start n0. */
+static void force_wrongly(int op, uint64_t id)
+{
+	const struct gsock_commit_result *r = &w->client->result;
+	struct txn *t = txn_of(id);
+
+	sim->on_send = NULL;
+	t->outcome = OPEN;
+	t->voted = ALL;
+	SIM_CHECK(!call(op, id));
+	t->outcome = OPEN;
+	revive(1);
+	sim_run(2000);
+	EXPECT(SHOW, 0, 0, "");
+	SIM_CHECK(strstr(r->status[1].text, "conflict: n0 has"));
+	EXPECT(RUN, 0, -ECANCELED, "conflict");
+	wipe(0);
+	revive(1);
+	sim_run(3 * SIM_DETECT_MS);
+	EXPECT(RUN, 0, 0, "");
+}
+
+SIM_SCENARIO(commit, wrong_abort)
+{
+	setup(3);
+	force_wrongly(GSOCK_COMMIT_FORCE_ABORT,
+		      lose_decision(GSOCK_COMMIT_RUN));
+}
+
+/* The participant that returns has no record of the transaction. */
+SIM_SCENARIO(commit, wrong_commit)
+{
+	setup(3);
+	sim_break(role(0), SIM_AT_WRITE, 1);
+	start(GSOCK_COMMIT_RUN_TWO_PHASE, 0);
+	SIM_AWAIT(w->last->voted == 6, 2000);
+	sim_run(1000);
+	sim_kill(role(0));
+	expect_blocked("waits for n0");
+	force_wrongly(GSOCK_COMMIT_FORCE_COMMIT, w->last->id);
+}
+
 /* An operator must not overrule a coordinator that is only slow. */
 SIM_SCENARIO(commit, not_blocked)
 {
 	uint64_t id;
 
-	setup(LIST);
+	setup(3);
 	w->part[2].behavior = HANG;
 	id = run_until(GSOCK_COMMIT_RUN + sim->seed % 2, 1,
 		       GSOCK_COMMIT_PREPARED);
@@ -692,7 +841,7 @@ static void collect(void *arg, const struct kit_msg *msg)
 {
 	struct commit_msg m;
 
-	if (commit_decode(&m, msg->data, msg->len) && forged.count < N) {
+	if (commit_decode(&m, msg->data, msg->len) && forged.count < 3) {
 		m.peer->addr = msg->from;
 		forged.peer[forged.count++] = *m.peer;
 	}
@@ -731,7 +880,7 @@ SIM_SCENARIO(commit, forgery)
 	uint64_t id;
 	int i;
 
-	setup(LIST);
+	setup(3);
 	forged.count = 0;
 	send_forged(GSOCK_COMMIT_SHOW, 0, GROUP_ORDER_SAFE);
 	send_forged(GSOCK_COMMIT_RUN, 1, GROUP_ORDER_FIFO);
@@ -746,28 +895,59 @@ SIM_SCENARIO(commit, forgery)
 	SIM_CHECK(txn_of(3)->outcome == COMMIT);
 
 	id = lose_decision(GSOCK_COMMIT_RUN);
+	forged.count = 0;
+	send_forged(GSOCK_COMMIT_SHOW, id, GROUP_ORDER_SAFE);
 	forged.count = 1;
-	forged.peer->status.id = id;
 	forged.peer->status.state = GSOCK_COMMIT_ABORTED;
 	send_forged(COMMIT_STATUS, id, GROUP_ORDER_SAFE);
 	settle();
 }
 
-/* A participant knows the outcome, and the operator's message overtakes its reply. */
+/* Only n2, whose disk is new, accepts an id that has committed. It must not commit. */
+SIM_SCENARIO(commit, reused_id)
+{
+	setup(3);
+	EXPECT(RUN, 0, 0, "");
+	wipe(2);
+	settle();
+	w->reused = w->last->id;
+	w->last->id = ~w->reused;
+	forged.count = 0;
+	send_forged(GSOCK_COMMIT_SHOW, 0, GROUP_ORDER_SAFE);
+	send_forged(GSOCK_COMMIT_RUN, w->reused, GROUP_ORDER_SAFE);
+	settle();
+	SIM_CHECK(txn_of(w->reused)->outcome == ABORT);
+}
+
+/* A request is declined while a participant has a hook to repeat. */
+SIM_SCENARIO(commit, one_at_a_time)
+{
+	setup(3);
+	w->part[1].behavior = FAIL_LATER;
+	EXPECT(RUN, 0, 0, "");
+	forged.count = 0;
+	send_forged(GSOCK_COMMIT_SHOW, 0, GROUP_ORDER_SAFE);
+	send_forged(GSOCK_COMMIT_RUN, 1, GROUP_ORDER_SAFE);
+	SIM_CHECK(!(txn_of(1)->prepared & 2));
+	w->part[1].behavior = YES;
+	settle();
+}
+
+/* A participant knows the outcome, and the operator's message overtakes its multicast. */
 SIM_SCENARIO(commit, force_known)
 {
 	uint64_t id;
 
-	setup(LIST);
-	id = lose_decision(GSOCK_COMMIT_RUN);
-	sim_kill(role(2));
+	setup(3);
+	sim_kill(role(0));
 	forged.count = 0;
-	send_forged(GSOCK_COMMIT_SHOW, id, GROUP_ORDER_SAFE);
-	sim_pause(role(1));
-	revive(1);
-	sim_run(2000);
-	send_forged(GSOCK_COMMIT_SHOW, id, GROUP_ORDER_SAFE);
+	send_forged(GSOCK_COMMIT_SHOW, 0, GROUP_ORDER_SAFE);
 	SIM_CHECK(forged.count == 2);
+	settle();
+	id = run_until(GSOCK_COMMIT_RUN, 0, GSOCK_COMMIT_COMMITTING);
+	stop_at[1] = GSOCK_COMMIT_COMMITTING;
+	sim_kill(role(0));
+	SIM_AWAIT(role(1)->paused, 1000);
 	send_forged(GSOCK_COMMIT_FORCE_ABORT, id, GROUP_ORDER_SAFE);
 	settle();
 }

@@ -39,8 +39,8 @@ struct gsock_commit;
  * @group: what the participants have in common, such as "nginx"
  * @dir: directory of the participant's database; created if it is missing
  * @name: name of this participant, or NULL for the host name
- * @participants: comma-separated names without which this participant votes no, or NULL.
- *	A transaction always includes all participants that are running.
+ * @participants: the comma-separated names of all participants, including this one. It
+ *	votes no unless exactly these are running.
  * @timeout_ms: time limit for the votes; 0 selects 30 s
  * @hook: starts the work that @state names, which is GSOCK_COMMIT_PREPARING,
  *	GSOCK_COMMIT_COMMITTING or GSOCK_COMMIT_ABORTING, for transaction @id. The work
@@ -115,7 +115,8 @@ enum gsock_commit_op {
  * @state: enum gsock_commit_state
  * @blocked: 1 if the transaction cannot be decided until another participant returns
  * @name: the participant
- * @text: what the participant waits for, why it has aborted, why its hook fails, or ""
+ * @text: what the participant waits for, why it has aborted, why its hook fails, which
+ *	participant has another outcome, or ""
  */
 struct gsock_commit_status {
 	uint64_t id;
@@ -127,10 +128,11 @@ struct gsock_commit_status {
 
 /**
  * struct gsock_commit_result - the result of a request
- * @id: the transaction
+ * @id: the transaction; 0 if a run has begun none
  * @error: 0 if the transaction has committed, or was decided as forced, or was shown;
  *	-ECANCELED if it has the opposite outcome; -EINPROGRESS if its outcome is
- *	unknown. After any other error, the request has had no effect.
+ *	unknown. After any other error, the request has had no effect; -EBUSY means that
+ *	another transaction has lasted until the time limit.
  * @count: entries in @status
  * @status: the participants, ordered by name
  */
@@ -150,7 +152,8 @@ struct gsock_commit_result {
  * @id: the transaction to force or to show; 0 shows the latest. Ignored by a run.
  * @data: what a run passes to the hooks; copied
  * @len: bytes in @data, up to GSOCK_COMMIT_DATA_MAX
- * @timeout_ms: time limit for the outcome and the hooks that follow it; -1 for none
+ * @timeout_ms: time limit for earlier transactions, the outcome and the hooks that follow
+ *	it; -1 for none
  *
  * Return: 0; -EINVAL; -EMSGSIZE; or an error of the socket.
  */

@@ -52,11 +52,11 @@ class Participant(Object):
     succeed, also after a restart, so they must be idempotent.
 
     directory holds the participant's records. name: instead of the host name.
-    participants: the names without which this one votes against. timeout: for the votes.
+    participants: the names of all, including this one. timeout: for the votes.
     """
 
     def __init__(self, group: str, directory: Any, obj: Any, *, name: Optional[str] = None,
-                 participants: Union[str, Iterable[str], None] = None, timeout: float = 30,
+                 participants: Union[str, Iterable[str]], timeout: float = 30,
                  **options: Any):
         self._hooks = hooks = {COMMIT_PREPARING: obj.prepare, COMMIT_COMMITTING: obj.commit,
                                COMMIT_ABORTING: obj.abort}
@@ -125,7 +125,8 @@ def commit(group: str, data: Data, *, two_phase: bool = False, timeout: Optional
 
     OSError with ECANCELED: the transaction has aborted. EINPROGRESS: its outcome is
     unknown, as it is after an interruption; see `gsock commit show`. After any other
-    error it had no effect. two_phase: use two phases, which can block, instead of three.
+    error it had no effect. The call waits for a transaction that is in progress.
+    two_phase: use two phases, which can block, instead of three.
     """
     with Object(group, **options) as obj:
         return obj._loop.run(_run(obj._loop, data, two_phase, timeout), None)

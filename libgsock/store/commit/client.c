@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * A client of atomic commit. It surveys the participants, sends its request together
- * with their replies, and repeats the survey until they have finished. The outcome does
- * not depend on the client once the request has been sent.
+ * with their replies, and repeats the survey until they have finished. A run first waits
+ * until all are idle, and starts again with a new id if another run was faster. The
+ * outcome does not depend on the client once the request has been sent.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -24,6 +25,8 @@
  * @round: the number of the current query: 1 is the survey, and 2 is @order
  * @heard: a participant of @order has replied in this round
  * @busy: one of them has work left
+ * @again: a run has to start again after this round
+ * @waited: a run has started again
  * @pause: starts the next round
  * @deadline: ends the request
  * @result: the result; an error in it ends the request after this round
@@ -37,6 +40,8 @@ struct gsock_commit_request {
 	uint32_t round;
 	bool heard;
 	bool busy;
+	bool again;
+	bool waited;
 	struct kit_timer pause;
 	struct kit_timer deadline;
 	struct gsock_commit_result result;
@@ -54,7 +59,8 @@ static const struct gsock_commit_status *decision(const struct commit_msg *m)
 	const struct commit_peer *p;
 
 	for (p = m->peer; p < m->peer + m->count; p++)
-		if (commit_is_decided(p->status.state) &&
+		if (p->status.id == m->id &&
+		    commit_is_decided(p->status.state) &&
 		    (!best || (!*best->text && *p->status.text)))
 			best = &p->status;
 	return best;
@@ -90,6 +96,20 @@ static void finish(struct gsock_commit_request *r)
 	r->sock = NULL;
 }
 
+/* Turn the survey, which is about earlier transactions, into a new transaction. */
+static void new_transaction(struct gsock_commit_request *r)
+{
+	struct commit_msg *m = &r->order;
+	struct commit_peer *p;
+
+	m->id = kit_random(r->loop) ?: 1;
+	for (p = m->peer; p < m->peer + m->count; p++) {
+		p->status.id = m->id;
+		p->status.state = GSOCK_COMMIT_UNKNOWN;
+		*p->status.text = 0;
+	}
+}
+
 static void next_round(struct kit_timer *timer)
 {
 	struct gsock_commit_request *r =
@@ -101,7 +121,12 @@ static void next_round(struct kit_timer *timer)
 	};
 	int err;
 
+	if (!r->round)
+		r->order.count = 0;
+	else if (r->round == 1 && commit_is_run(r->order.type))
+		new_transaction(r);
 	r->heard = false;
+	r->again = false;
 	r->busy = false;
 	err = commit_send(r->sock, &dest, r->round == 1 ? &r->order : &survey);
 	if (err) {
@@ -139,6 +164,7 @@ static void record(struct gsock_commit_request *r, const struct kit_msg *msg,
 		   struct commit_peer *from)
 {
 	struct commit_msg *m = &r->order;
+	bool declined = msg->reply.reason == GROUP_REASON_DECLINED;
 	struct commit_peer *p;
 
 	from->addr = msg->from;
@@ -156,7 +182,11 @@ static void record(struct gsock_commit_request *r, const struct kit_msg *msg,
 		if (r->round > 1 && from->status.state != GSOCK_COMMIT_UNKNOWN)
 			p->status = from->status;
 	}
-	if (msg->reply.reason == GROUP_REASON_DECLINED)
+	if (commit_is_run(m->type) &&
+	    (declined ||
+	     (r->round == 1 && !commit_is_idle(from->status.state))))
+		r->again = true;
+	else if (declined)
 		set_error(r, -EPERM, "refused by %s: %s", from->status.name,
 			  from->status.text);
 }
@@ -177,20 +207,26 @@ static void on_reply(void *arg, const struct kit_msg *msg)
 		return;
 	if (r->round == 1)
 		end_survey(r);
+	/* A transaction that one participant has declined cannot commit. */
+	if (r->again) {
+		r->order.id = 0;
+		r->round = 0;
+		r->waited = true;
+	}
 	if (r->result.error || r->order.type == GSOCK_COMMIT_SHOW ||
 	    (r->round > 1 && r->heard && !r->busy))
 		finish(r);
 	else
 		kit_timer_start(r->loop, &r->pause,
-				MIN(r->round - 1, PAUSE_MAX_MS));
+				r->again ? PAUSE_MAX_MS :
+					   MIN(r->round - 1, PAUSE_MAX_MS));
 }
 
 static void on_closed(void *arg, int err)
 {
 	struct gsock_commit_request *r = arg;
 
-	set_error(r, err, "%s%s", gsock_loop_error(r->loop),
-		  err == -ECONNREFUSED ? "; start 'gsock commit serve'" : "");
+	set_error(r, err, "%s", gsock_loop_error(r->loop));
 	finish(r);
 }
 
@@ -199,9 +235,14 @@ static void on_deadline(struct kit_timer *timer)
 	struct gsock_commit_request *r =
 		container_of(timer, struct gsock_commit_request, deadline);
 
-	set_error(r, -ETIMEDOUT,
-		  "the participants have not replied in time: see 'gsockctl "
-		  "status'");
+	if (r->waited)
+		set_error(r, -EBUSY,
+			  "another transaction is in progress: see 'gsock "
+			  "commit show'");
+	else
+		set_error(r, -ETIMEDOUT,
+			  "the participants have not replied in time: see "
+			  "'gsockctl status'");
 	finish(r);
 }
 
@@ -215,9 +256,8 @@ int gsock_commit_start(struct gsock_commit_request **request,
 	struct gsock_commit_request *r;
 	int err;
 
-	if (op == GSOCK_COMMIT_RUN || op == GSOCK_COMMIT_RUN_TWO_PHASE)
-		id = kit_random(loop) ?: 1;
-	if (op < 0 || op >= COMMIT_STATUS || (op != GSOCK_COMMIT_SHOW && !id))
+	if (op < 0 || op >= COMMIT_STATUS ||
+	    (op >= GSOCK_COMMIT_FORCE_COMMIT && !id))
 		return kit_fail(loop, -EINVAL, "invalid operation or id");
 	if (len > GSOCK_COMMIT_DATA_MAX)
 		return kit_fail(loop, -EMSGSIZE, "the data exceeds %u bytes",
@@ -231,7 +271,7 @@ int gsock_commit_start(struct gsock_commit_request **request,
 	put_bytes(&r->data, data, len);
 	r->loop = loop;
 	r->order.type = op;
-	r->order.id = id;
+	r->order.id = commit_is_run(op) ? 0 : id;
 	r->order.data = rbuf_of(r->data.data, r->data.len);
 	r->pause.fn = next_round;
 	r->deadline.fn = on_deadline;

@@ -4,17 +4,22 @@
 #include <stdio.h>
 #include "commit/disk.h"
 
-#define APPLICATION_ID 0x47436d31 /* "GCm1" */
+#define APPLICATION_ID 0x47436d32 /* "GCm2" */
 
-/* The table "peer" has the last commit in which each disk has taken part. */
+/* "disks" is the sum of the disk ids of a transaction, and stands for that set. */
 static const char schema[] =
 	"CREATE TABLE participant(grp TEXT, name TEXT, disk INT, request BLOB);"
-	"CREATE TABLE txn(seq INTEGER PRIMARY KEY, id INT, state INT, reason "
-	"TEXT);"
-	"CREATE TABLE peer(disk INTEGER PRIMARY KEY, txn INT)";
+	"CREATE TABLE txn(seq INTEGER PRIMARY KEY, id INT, serial INT, "
+	"disks INT, state INT, reason TEXT)";
+
+/* C5: a disk can be in doubt only about the last commit that it was part of. */
+static const char forget[] =
+	"DELETE FROM txn WHERE seq <= (SELECT max(seq) FROM txn) - ? AND "
+	"seq NOT IN (SELECT max(seq) FROM txn WHERE state = ? GROUP BY disks)";
 
 static int read_participant(struct commit_disk *d, sqlite3_stmt *row,
-			    const char *group, struct wbuf *request)
+			    const struct gsock_commit_config *config,
+			    struct wbuf *request)
 {
 	const char *grp = (const char *)sqlite3_column_text(row, 0);
 	const char *name = (const char *)sqlite3_column_text(row, 1);
@@ -24,7 +29,7 @@ static int read_participant(struct commit_disk *d, sqlite3_stmt *row,
 	put_bytes(request, blob.data, blob.len);
 	if (!grp || !name || blob.failed || request->failed)
 		return kit_fail(d->db.loop, -ENOMEM, "out of memory");
-	if (strcmp(grp, group) || strcmp(name, d->name))
+	if (strcmp(grp, config->group) || strcmp(name, config->name))
 		return kit_fail(d->db.loop, -EINVAL,
 				"%s belongs to participant %s of group %s: use "
 				"these names, or another directory",
@@ -39,87 +44,73 @@ int commit_disk_open(struct commit_disk *d, struct gsock_loop *loop,
 	sqlite3_stmt *row = NULL;
 	int ret;
 
-	db_host_name(d->name);
-	ret = commit_check_name(loop, config->name ?: d->name,
-				GSOCK_COMMIT_NAME_MAX);
-	if (ret)
-		return ret;
-	if (config->name)
-		strcpy(d->name, config->name);
 	ret = db_open(&d->db, loop, config->dir, "commit.db", APPLICATION_ID,
 		      schema);
 	ret = ret   ?:
 		      db_exec(&d->db,
 			      "INSERT INTO participant SELECT ?, ?, ?, NULL "
 			      "WHERE NOT EXISTS (SELECT 1 FROM participant)",
-			      "ttn", config->group, d->name, kit_random(loop));
+			      "ttn", config->group, config->name,
+			      kit_random(loop));
 	ret = ret ?: db_prepare(&d->db, "SELECT * FROM participant", &row);
 	ret = ret ?: db_step(&d->db, row, "");
 	if (ret > 0)
-		ret = read_participant(d, row, config->group, request);
+		ret = read_participant(d, row, config, request);
 	sqlite3_finalize(row);
 	return ret;
 }
 
-static int end_write(struct db *db, int err)
+int commit_disk_begin(struct commit_disk *d, const struct commit_msg *txn,
+		      uint64_t serial, struct rbuf request)
 {
+	struct db *db = &d->db;
+	int err = db_exec(db, "BEGIN", "");
+	uint64_t disks = 0;
+	unsigned int i;
+
+	for (i = 0; i < txn->count; i++)
+		disks += txn->peer[i].disk;
+	if (!err)
+		err = db_exec(db,
+			      "INSERT INTO txn VALUES (NULL, ?, ?, ?, ?, '')",
+			      "nnnn", txn->id, serial, disks,
+			      (uint64_t)GSOCK_COMMIT_PREPARING);
+	if (!err)
+		err = db_exec(db, forget, "nn", (uint64_t)COMMIT_HISTORY,
+			      (uint64_t)GSOCK_COMMIT_COMMITTED);
+	if (!err)
+		err = db_exec(db, "UPDATE participant SET request = ?", "b",
+			      request);
 	err = err ?: db_exec(db, "COMMIT", "");
 	if (err)
 		sqlite3_exec(db->sql, "ROLLBACK", NULL, NULL, NULL);
 	return err;
 }
 
-int commit_disk_begin(struct commit_disk *d, uint64_t id, struct rbuf request)
+int commit_disk_set(struct commit_disk *d, uint64_t id, int state,
+		    const char *reason)
 {
-	struct db *db = &d->db;
-	int err = db_exec(db, "BEGIN", "");
-
-	/* C5: a disk can be in doubt only about the last commit that it was part of. */
-	err = err   ?:
-		      db_exec(db,
-			      "DELETE FROM txn WHERE "
-			      "id NOT IN (SELECT txn FROM peer) AND "
-			      "seq <= (SELECT max(seq) + 1 - ? FROM txn)",
-			      "n", (uint64_t)COMMIT_HISTORY);
-	err = err   ?:
-		      db_exec(db, "INSERT INTO txn VALUES (NULL, ?, ?, '')",
-			      "nn", id, (uint64_t)GSOCK_COMMIT_PREPARING);
-	err = err   ?:
-		      db_exec(db, "UPDATE participant SET request = ?", "b",
-			      request);
-	return end_write(db, err);
+	return db_exec(&d->db,
+		       "UPDATE txn SET state = ?, "
+		       "reason = coalesce(?, reason) WHERE id = ?",
+		       "ntn", (uint64_t)state, reason, id);
 }
 
-int commit_disk_set(struct commit_disk *d, const struct commit_msg *txn,
-		    int state, const char *reason)
+int commit_disk_get(struct commit_disk *d, struct commit_peer *p)
 {
-	struct db *db = &d->db;
-	int err = db_exec(db, "BEGIN", "");
-	unsigned int i;
-
-	err = err   ?:
-		      db_exec(db,
-			      "UPDATE txn SET state = ?, "
-			      "reason = coalesce(?, reason) WHERE id = ?",
-			      "ntn", (uint64_t)state, reason, txn->id);
-	for (i = 0; state == GSOCK_COMMIT_COMMITTING && i < txn->count; i++)
-		err = err   ?:
-			      db_exec(db, "REPLACE INTO peer VALUES (?, ?)",
-				      "nn", txn->peer[i].disk, txn->id);
-	return end_write(db, err);
-}
-
-int commit_disk_get(struct commit_disk *d, struct gsock_commit_status *status)
-{
+	struct gsock_commit_status *status = &p->status;
 	sqlite3_stmt *row = NULL;
 	struct rbuf reason;
 	int ret;
 
-	ret = db_prepare(&d->db, "SELECT state, reason FROM txn WHERE id = ?",
+	ret = db_prepare(&d->db,
+			 "SELECT state, reason, serial FROM txn "
+			 "WHERE id = ? AND ? IN (0, serial)",
 			 &row);
-	ret = ret ?: db_step(&d->db, row, "n", status->id);
+	ret = ret ?: db_step(&d->db, row, "nn", status->id, p->serial);
 	if (ret > 0) {
 		status->state = sqlite3_column_int(row, 0);
+		p->serial = sqlite3_column_int64(row, 2);
 		reason = db_blob(row, 1);
 		snprintf(status->text, sizeof(status->text), "%.*s",
 			 (int)reason.len, reason.data);

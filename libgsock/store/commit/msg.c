@@ -18,6 +18,7 @@ static void get_peer(struct rbuf *b, struct commit_peer *p)
 	p->addr.port = get_num(b, 4);
 	p->addr.inc = get_num(b, 8);
 	p->disk = get_num(b, 8);
+	p->serial = get_num(b, 8);
 	p->status.id = get_num(b, 8);
 	p->status.state = get_num(b, 1);
 	p->status.blocked = get_num(b, 1);
@@ -61,6 +62,7 @@ int commit_send(struct kit_sock *sock, const struct kit_dest *dest,
 		put_num(&b, p->addr.port, 4);
 		put_num(&b, p->addr.inc, 8);
 		put_num(&b, p->disk, 8);
+		put_num(&b, p->serial, 8);
 		put_num(&b, p->status.id, 8);
 		put_num(&b, p->status.state, 1);
 		put_num(&b, p->status.blocked, 1);
@@ -94,7 +96,7 @@ int commit_open(struct gsock_loop *loop, const char *group,
 	char name[GROUP_NAME_MAX + 1];
 	struct kit_sock_config config = {
 		.group = name,
-		.type = "commit 1",
+		.type = "commit 2",
 		.client = !ops->view,
 		.owner_joins = true,
 	};

@@ -12,11 +12,15 @@
 
 #define COMMIT_GROUP_MAX (GROUP_NAME_MAX - strlen("commit:"))
 
-/* A participant. @disk is the random number that its database was created with. */
+/*
+ * A participant. @disk is the random number that its database was created with. @serial
+ * and @status.id together identify the transaction of @status (C7).
+ */
 struct commit_peer {
 	struct gsock_commit_status status;
 	struct kit_addr addr;
 	uint64_t disk;
+	uint64_t serial;
 };
 
 /* Any message. @data points into the bytes that were decoded. */
@@ -37,6 +41,11 @@ static inline bool commit_is_committed(int state)
 static inline bool commit_is_decided(int state)
 {
 	return state >= GSOCK_COMMIT_COMMITTING;
+}
+
+static inline bool commit_is_run(int type)
+{
+	return type == GSOCK_COMMIT_RUN || type == GSOCK_COMMIT_RUN_TWO_PHASE;
 }
 
 /* Return whether a participant in @state has no work left. */

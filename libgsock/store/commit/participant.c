@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * A participant of two-phase commit (Gray 1978) and three-phase commit (Skeen 1981).
- * "Atomic commit" in kmod/docs/toolkit.rst has the rules C1 to C6.
+ * "Atomic commit" in kmod/docs/toolkit.rst has the rules C1 to C8.
  *
  *	PREPARING --> PREPARED --> PRECOMMITTED --> COMMITTING --> COMMITTED
  *	    '------------'--------------'---------> ABORTING ----> ABORTED
@@ -20,18 +20,24 @@
 #define TEXT_SIZE (GSOCK_COMMIT_TEXT_MAX + 1)
 /* A set of participants has a bit for each entry of gsock_commit.txn. */
 #define FIRST UINT64_C(1)
+/* Multiples of this number are far apart (Knuth, TAOCP 6.4). */
+#define GOLDEN_RATIO UINT64_C(0x9e3779b97f4a7c15)
 
 /**
  * struct gsock_commit - a participant
  * @loop: the loop
  * @config: the settings; its strings are valid only in gsock_commit_serve()
- * @required: the names of @config.participants, each with a null byte
+ * @name: the name of this participant
+ * @listed: the names of @config.participants, without addresses and disks
  * @sock: the socket; NULL after an error
  * @disk: the database
- * @view: the addresses of the members, as an array of struct kit_addr
+ * @view: the members
+ * @members: entries in @view
  * @addr: the address of this member
+ * @next_serial: the serial of the next request, which is the same at all members
  * @request: the message that began the latest transaction
  * @txn: the same, decoded
+ * @serial: the serial of that transaction
  * @state: the state of that transaction, as on the disk
  * @self: this participant, as a set
  * @intact: the participants that have been members without a break since @request;
@@ -41,6 +47,7 @@
  * @blocked: the participants that have reported in this view that they are blocked
  * @running: the state whose hook has not ended, or 0
  * @failure: why the hook of @state has last failed, or ""
+ * @conflict: the status of a member that has decided otherwise; void once it has left
  * @work: starts a hook
  * @deadline: pending until the votes are late
  * @error: the error that has stopped the participant, or 0
@@ -49,13 +56,17 @@
 struct gsock_commit {
 	struct gsock_loop *loop;
 	struct gsock_commit_config config;
-	struct wbuf required;
+	char name[GSOCK_COMMIT_NAME_MAX + 1];
+	struct commit_msg listed;
 	struct kit_sock *sock;
 	struct commit_disk disk;
-	struct wbuf view;
+	struct kit_addr *view;
+	unsigned int members;
 	struct kit_addr addr;
+	uint64_t next_serial;
 	struct wbuf request;
 	struct commit_msg txn;
+	uint64_t serial;
 	int state;
 	uint64_t self;
 	uint64_t intact;
@@ -64,13 +75,12 @@ struct gsock_commit {
 	uint64_t blocked;
 	int running;
 	char failure[TEXT_SIZE];
+	struct commit_peer conflict;
 	struct kit_timer work;
 	struct kit_timer deadline;
 	int error;
 	char error_text[2 * TEXT_SIZE];
 };
-
-static const struct kit_dest to_all = { .order = GROUP_ORDER_SAFE };
 
 /* Leave the group, which the others cannot tell from a crash. */
 static void stop(void *arg, int err)
@@ -117,44 +127,52 @@ static uint64_t with_addr(const struct commit_msg *m, struct kit_addr addr)
 	return set;
 }
 
-#define for_each_member(a, c)                  \
-	for (a = (const void *)(c)->view.data; \
-	     a && (const uint8_t *)a < (c)->view.data + (c)->view.len; a++)
+static uint64_t with_name(const struct commit_msg *m, const char *name)
+{
+	uint64_t set = 0;
+	unsigned int i;
+
+	for (i = 0; i < m->count; i++)
+		set |= (uint64_t)!strcmp(m->peer[i].status.name, name) << i;
+	return set;
+}
 
 static bool is_member(const struct gsock_commit *c, struct kit_addr addr)
 {
-	const struct kit_addr *a;
+	unsigned int i;
 
-	for_each_member(a, c) if (kit_addr_equal(*a, addr)) return true;
+	for (i = 0; i < c->members; i++)
+		if (kit_addr_equal(c->view[i], addr))
+			return true;
 	return false;
 }
 
 static uint64_t in_view(const struct gsock_commit *c,
 			const struct commit_msg *m)
 {
-	const struct kit_addr *a;
 	uint64_t set = 0;
+	unsigned int i;
 
-	for_each_member(a, c) set |= lowest(with_addr(m, *a));
+	for (i = 0; i < c->members; i++)
+		set |= lowest(with_addr(m, c->view[i]));
 	return set;
 }
 
 /* Return whether @m lists each member of the view once, and nobody else. */
 static bool lists_view(const struct gsock_commit *c, const struct commit_msg *m)
 {
-	return m->count == c->view.len / sizeof(struct kit_addr) &&
-	       in_view(c, m) == everyone(m);
+	return m->count == c->members && in_view(c, m) == everyone(m);
 }
 
-/* Write @prefix and the names in @set to @text, and return @text. */
-static char *names(const struct gsock_commit *c, char *text, const char *prefix,
+/* Write @prefix and the names of those in @m that are in @set to @text; return @text. */
+static char *names(char *text, const char *prefix, const struct commit_msg *m,
 		   uint64_t set)
 {
 	int n = 0;
 
 	for (; set && n < TEXT_SIZE; set &= set - 1, prefix = ", ")
 		n += snprintf(text + n, TEXT_SIZE - n, "%s%s", prefix,
-			      c->txn.peer[__builtin_ctzll(set)].status.name);
+			      m->peer[__builtin_ctzll(set)].status.name);
 	return text;
 }
 
@@ -194,12 +212,36 @@ static uint64_t awaited(const struct gsock_commit *c)
 	       ~(c->state == GSOCK_COMMIT_PREPARED ? c->voted : c->acked);
 }
 
+static bool is_current(const struct gsock_commit *c,
+		       const struct commit_peer *p)
+{
+	return p->status.id == c->txn.id && p->serial == c->serial;
+}
+
+/* C8: if a member has decided otherwise, say so in @text and return true. */
+static bool in_conflict(const struct gsock_commit *c, char *text)
+{
+	const struct gsock_commit_status *s = &c->conflict.status;
+
+	if (!is_member(c, c->conflict.addr))
+		return false;
+	snprintf(text, TEXT_SIZE,
+		 "conflict: %s has %s %016" PRIx64
+		 ": repair the hosts that are "
+		 "wrong, and restart them with an empty directory",
+		 s->name,
+		 commit_is_committed(s->state) ? "committed" : "not committed",
+		 s->id);
+	return true;
+}
+
 /*
- * Send this participant's status of transaction @id. A @refusal replaces its text, and
- * unless @dest declines a query, also says that the transaction is aborted.
+ * Send this participant's status of transaction @id with @serial, or with any if that is
+ * 0. A @refusal replaces the text, and unless @dest declines a query, also says that the
+ * transaction is aborted.
  */
 static void tell(struct gsock_commit *c, const struct kit_dest *dest,
-		 uint64_t id, const char *refusal)
+		 uint64_t id, uint64_t serial, const char *refusal)
 {
 	struct commit_msg m = { .type = COMMIT_STATUS, .count = 1 };
 	struct gsock_commit_status *s = &m.peer->status;
@@ -208,17 +250,19 @@ static void tell(struct gsock_commit *c, const struct kit_dest *dest,
 	if (c->error)
 		return;
 	m.peer->disk = c->disk.id;
-	strcpy(s->name, c->disk.name);
+	m.peer->serial = serial;
+	strcpy(s->name, c->name);
 	s->id = id;
-	err = commit_disk_get(&c->disk, s);
+	err = commit_disk_get(&c->disk, m.peer);
 	if (err)
 		return stop(c, err);
 	if (refusal && !dest->reply.reason)
 		s->state = GSOCK_COMMIT_ABORTED;
-	if (id == c->txn.id && in_doubt(c)) {
+	if (is_current(c, m.peer) && in_doubt(c)) {
 		s->blocked = !coordinator(c);
-		names(c, s->text, "waits for ", awaited(c));
-	} else if (id == c->txn.id && *c->failure) {
+		names(s->text, "waits for ", &c->txn, awaited(c));
+	} else if (is_current(c, m.peer) && !in_conflict(c, s->text) &&
+		   *c->failure) {
 		strcpy(s->text, c->failure);
 	}
 	if (refusal)
@@ -230,12 +274,19 @@ static void tell(struct gsock_commit *c, const struct kit_dest *dest,
 		     kit_fail(c->loop, err, "cannot send: %s", strerror(-err)));
 }
 
+static void announce(struct gsock_commit *c)
+{
+	struct kit_dest all = { .order = GROUP_ORDER_SAFE };
+
+	tell(c, &all, c->txn.id, c->serial, NULL);
+}
+
 /* ---- the protocol ---- */
 
 /* Change the state: first on the disk, then for the others and the hooks (C4). */
 static void enter(struct gsock_commit *c, int state, const char *reason)
 {
-	int err = commit_disk_set(&c->disk, &c->txn, state, reason);
+	int err = commit_disk_set(&c->disk, c->txn.id, state, reason);
 
 	if (err)
 		return stop(c, err);
@@ -243,7 +294,7 @@ static void enter(struct gsock_commit *c, int state, const char *reason)
 	*c->failure = 0;
 	kit_timer_start(c->loop, &c->work, 0);
 	if (!commit_is_idle(state))
-		tell(c, &to_all, c->txn.id, NULL);
+		announce(c);
 }
 
 static void decide(struct gsock_commit *c, bool commit, const char *reason)
@@ -272,7 +323,8 @@ static void advance(struct gsock_commit *c)
 		decide(c, false, "restarted, or was cut off");
 	} else if (c->intact != all) {
 		/* C2: an earlier coordinator may have aborted, whatever the votes are. */
-		decide(c, false, names(c, text, "lost ", all & ~c->intact));
+		decide(c, false,
+		       names(text, "lost ", &c->txn, all & ~c->intact));
 	} else if (c->voted == all) {
 		enter(c,
 		      two_phase(c) ? GSOCK_COMMIT_COMMITTING :
@@ -280,7 +332,7 @@ static void advance(struct gsock_commit *c)
 		      NULL);
 	} else if (!c->deadline.pending) {
 		decide(c, false,
-		       names(c, text, "no vote in time from ",
+		       names(text, "no vote in time from ", &c->txn,
 			     voting ? c->self : all & ~c->voted));
 	}
 }
@@ -292,23 +344,31 @@ static void learn(struct gsock_commit *c, const struct commit_peer *p)
 			with_addr(&c->txn, p->addr) & c->intact;
 	int state = p->status.state;
 
-	if (original && (in_doubt(c) || c->state == GSOCK_COMMIT_PREPARING) &&
-	    (commit_is_decided(state) || state == GSOCK_COMMIT_UNKNOWN))
+	if (!original ||
+	    !(commit_is_decided(state) || state == GSOCK_COMMIT_UNKNOWN))
+		return;
+	if (!commit_is_decided(c->state))
 		decide(c, commit_is_committed(state), NULL);
+	else if (commit_is_committed(state) != commit_is_committed(c->state))
+		c->conflict = *p;
 }
 
-static void on_status(struct gsock_commit *c, const struct commit_peer *p)
+/* Reply to the multicast of a member, unless this participant can only agree. */
+static void inform(struct gsock_commit *c, const struct commit_peer *p)
 {
 	struct kit_dest back = { .to = &p->addr, .order = GROUP_ORDER_FIFO };
+
+	if (!is_current(c, p) || (commit_is_decided(c->state) &&
+				  !commit_is_decided(p->status.state)))
+		tell(c, &back, p->status.id, p->serial, NULL);
+}
+
+/* @p is about the current transaction. */
+static void on_status(struct gsock_commit *c, const struct commit_peer *p)
+{
 	uint64_t from = with_disk(&c->txn, p->disk);
 	int state = p->status.state;
 
-	if (p->status.id != c->txn.id || commit_is_decided(c->state)) {
-		if (state == GSOCK_COMMIT_PREPARED ||
-		    state == GSOCK_COMMIT_PRECOMMITTED)
-			tell(c, &back, p->status.id, NULL);
-		return;
-	}
 	if (p->status.blocked)
 		c->blocked |= from;
 	if (state == GSOCK_COMMIT_PREPARED)
@@ -319,46 +379,35 @@ static void on_status(struct gsock_commit *c, const struct commit_peer *p)
 		if (c->state == GSOCK_COMMIT_PREPARED)
 			enter(c, GSOCK_COMMIT_PRECOMMITTED, NULL);
 	}
-	learn(c, p);
+	if (!c->error)
+		learn(c, p);
 	advance(c);
 }
 
 /* ---- requests; each returns the reason for a refusal, or NULL ---- */
 
-static bool has_name(const struct commit_msg *m, unsigned int count,
-		     const char *name)
-{
-	while (count--)
-		if (!strcmp(m->peer[count].status.name, name))
-			return true;
-	return false;
-}
-
 static const char *check_list(const struct gsock_commit *c,
 			      const struct commit_msg *m, char *text)
 {
-	uint64_t self = with_addr(m, c->addr);
-	const char *name;
-	size_t i;
+	uint64_t self = with_addr(m, c->addr), known = 0, present = 0, set;
+	unsigned int i;
 
-	if (!lists_view(c, m) || with_disk(m, c->disk.id) != self ||
-	    strcmp(m->peer[__builtin_ctzll(self)].status.name, c->disk.name))
-		return "a participant has just started or stopped, or has a "
-		       "copy of another's directory";
-	for (i = 0; i < m->count; i++) {
-		name = m->peer[i].status.name;
-		snprintf(text, TEXT_SIZE, "two participants are named %s",
-			 name);
-		if (has_name(m, i, name))
-			return text;
+	if (with_disk(m, c->disk.id) != self || !(with_name(m, c->name) & self))
+		return "another participant has a copy of this one's directory";
+	for (i = 0; i < c->listed.count; i++) {
+		set = with_name(m, c->listed.peer[i].status.name);
+		if (set != lowest(set))
+			return names(text, "two participants are named ", m,
+				     lowest(set));
+		known |= set;
+		present |= (uint64_t)(set != 0) << i;
 	}
-	for (i = 0; i < c->required.len; i += strlen(name) + 1) {
-		name = (const char *)c->required.data + i;
-		snprintf(text, TEXT_SIZE, "participant %s is not running",
-			 name);
-		if (!has_name(m, m->count, name))
-			return text;
-	}
+	if (present != everyone(&c->listed))
+		return names(text, "not running: ", &c->listed,
+			     everyone(&c->listed) & ~present);
+	if (known != everyone(m))
+		return names(text, "not in the list of participants: ", m,
+			     everyone(m) & ~known);
 	return NULL;
 }
 
@@ -374,28 +423,24 @@ static bool load_request(struct gsock_commit *c)
 static const char *begin(struct gsock_commit *c, const struct kit_msg *msg,
 			 const struct commit_msg *m, char *text)
 {
-	struct gsock_commit_status known = { .id = m->id };
-	const char *refusal = check_list(c, m, text);
+	struct commit_peer known = { .status.id = m->id };
+	const char *refusal = in_conflict(c, text) ? text :
+						     check_list(c, m, text);
 	struct wbuf request = {};
 	int err = commit_disk_get(&c->disk, &known);
 
 	if (err)
 		stop(c, err);
 	/* A refusal would contradict the record of an id that was used before. */
-	if (err || known.state != GSOCK_COMMIT_UNKNOWN)
+	if (err || known.status.state != GSOCK_COMMIT_UNKNOWN)
 		return NULL;
-	if (!commit_is_idle(c->state)) {
-		snprintf(text, TEXT_SIZE,
-			 "transaction %016" PRIx64 " is in progress",
-			 c->txn.id);
-		return text;
-	}
 	if (refusal)
 		return refusal;
 	put_bytes(&request, msg->data, msg->len);
 	if (request.failed)
 		return "out of memory";
-	if (commit_disk_begin(&c->disk, m->id, rbuf_of(msg->data, msg->len))) {
+	if (commit_disk_begin(&c->disk, m, c->next_serial,
+			      rbuf_of(msg->data, msg->len))) {
 		free(request.data);
 		snprintf(text, TEXT_SIZE, "%s", gsock_loop_error(c->loop));
 		return text;
@@ -403,6 +448,7 @@ static const char *begin(struct gsock_commit *c, const struct kit_msg *msg,
 	free(c->request.data);
 	c->request = request;
 	load_request(c);
+	c->serial = c->next_serial;
 	c->state = GSOCK_COMMIT_PREPARING;
 	c->intact = everyone(m);
 	c->voted = c->acked = c->blocked = 0;
@@ -454,7 +500,11 @@ static void on_message(void *arg, const struct kit_msg *msg)
 
 	if (valid && m.type == COMMIT_STATUS && is_member(c, msg->from)) {
 		m.peer->addr = msg->from;
-		return on_status(c, m.peer);
+		if (msg->safe)
+			inform(c, m.peer);
+		if (is_current(c, m.peer))
+			on_status(c, m.peer);
+		return;
 	}
 	if (!msg->query)
 		return;
@@ -466,37 +516,41 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	if (m.type >= GSOCK_COMMIT_FORCE_COMMIT) {
 		refusal = force(c, msg, &m);
 		reply.reply.reason = refusal ? GROUP_REASON_DECLINED : 0;
-	} else if (m.type != GSOCK_COMMIT_SHOW) {
-		refusal = begin(c, msg, &m, text);
-		if (refusal)
-			tell(c, &to_all, m.id, refusal);
+	} else if (commit_is_run(m.type)) {
+		c->next_serial++;
+		/* The survey is out of date, and the client starts again. */
+		if (!commit_is_idle(c->state) || !lists_view(c, &m))
+			reply.reply.reason = GROUP_REASON_DECLINED;
+		else
+			refusal = begin(c, msg, &m, text);
 	}
-	tell(c, &reply, m.id ?: c->txn.id, refusal);
+	tell(c, &reply, m.id ?: c->txn.id, 0, refusal);
 }
 
 static void on_view(void *arg, const struct group_event *ev,
 		    const struct group_member *members)
 {
 	struct gsock_commit *c = arg;
-	struct kit_addr addr;
 	unsigned int i;
 
-	c->view.len = 0;
-	for (i = 0; i < ev->members; i++) {
-		addr = kit_addr_of(&members[i]);
-		put_bytes(&c->view, &addr, sizeof(addr));
-		if (i == ev->rank)
-			c->addr = addr;
-	}
-	if (c->view.failed)
+	free(c->view);
+	c->view = calloc(ev->members, sizeof(*c->view));
+	c->members = c->view ? ev->members : 0;
+	if (!c->members)
 		return stop(c, kit_fail(c->loop, -ENOMEM, "out of memory"));
+	for (i = 0; i < c->members; i++)
+		c->view[i] = kit_addr_of(&members[i]);
+	c->addr = c->view[ev->rank];
+	/* C7: no client can reach the serials of another view by counting. */
+	c->next_serial =
+		(ev->view.epoch * GOLDEN_RATIO + ev->view.seq) * GOLDEN_RATIO;
 	c->intact &= in_view(c, &c->txn);
 	if (!(c->intact & c->self))
 		c->intact = 0;
 	c->blocked = 0;
 	advance(c);
-	if (in_doubt(c))
-		tell(c, &to_all, c->txn.id, NULL);
+	if (c->state != GSOCK_COMMIT_UNKNOWN)
+		announce(c);
 }
 
 static void on_event(void *arg, const struct group_event *ev,
@@ -551,36 +605,49 @@ void gsock_commit_done(struct gsock_commit *c, const char *error)
 	}
 }
 
-static int parse_required(struct gsock_commit *c, const char *list)
+/* Take this participant's name and the list of all from the settings. */
+static int parse_names(struct gsock_commit *c)
 {
+	const char *list = c->config.participants;
 	char name[2 * GSOCK_COMMIT_NAME_MAX];
-	int err = 0;
+	struct commit_msg *m = &c->listed;
+	size_t len;
 
-	for (; list && !err; list = strchr(list, ',')) {
-		list += !!c->required.len;
-		snprintf(name, sizeof(name), "%.*s", (int)strcspn(list, ","),
-			 list);
-		put_bytes(&c->required, name, strlen(name) + 1);
-		err = c->required.failed ?
-			      kit_fail(c->loop, -ENOMEM, "out of memory") :
-			      commit_check_name(c->loop, name,
-						GSOCK_COMMIT_NAME_MAX);
-	}
-	return err;
+	do {
+		len = strcspn(list, ",");
+		snprintf(name, sizeof(name), "%.*s", (int)len, list);
+		if (commit_check_name(c->loop, name, GSOCK_COMMIT_NAME_MAX))
+			return -EINVAL;
+		if (m->count == ARRAY_SIZE(m->peer))
+			return kit_fail(c->loop, -EINVAL,
+					"there are more than %u participants",
+					m->count);
+		strcpy(m->peer[m->count++].status.name, name);
+		list += len;
+	} while (*list++);
+	db_host_name(name);
+	if (!with_name(m, c->config.name ?: name))
+		return kit_fail(c->loop, -EINVAL,
+				"'%s' is not in the list of participants: add "
+				"it, or choose another name",
+				c->config.name ?: name);
+	c->config.name = strcpy(c->name, c->config.name ?: name);
+	return 0;
 }
 
 static int load(struct gsock_commit *c)
 {
-	struct gsock_commit_status status = {};
 	int err = commit_disk_open(&c->disk, c->loop, &c->config, &c->request);
+	struct commit_peer own = {};
 
 	if (err || !c->request.len)
 		return err;
 	if (load_request(c)) {
-		status.id = c->txn.id;
-		err = commit_disk_get(&c->disk, &status);
+		own.status.id = c->txn.id;
+		err = commit_disk_get(&c->disk, &own);
 	}
-	c->state = status.state;
+	c->serial = own.serial;
+	c->state = own.status.state;
 	if (!err && c->state == GSOCK_COMMIT_UNKNOWN)
 		return kit_fail(c->loop, -EUCLEAN, "%s: the file is corrupt",
 				c->disk.db.path);
@@ -597,8 +664,8 @@ int gsock_commit_serve(struct gsock_commit **commit, struct gsock_loop *loop,
 	struct gsock_commit *c;
 	int err;
 
-	if (!config->group || !config->dir || !config->hook ||
-	    config->timeout_ms < 0)
+	if (!config->group || !config->dir || !config->participants ||
+	    !config->hook || config->timeout_ms < 0)
 		return kit_fail(loop, -EINVAL,
 				"a setting is missing or invalid");
 	c = calloc(1, sizeof(*c));
@@ -608,7 +675,7 @@ int gsock_commit_serve(struct gsock_commit **commit, struct gsock_loop *loop,
 	c->config = *config;
 	c->work.fn = on_work;
 	c->deadline.fn = on_deadline;
-	err = parse_required(c, config->participants);
+	err = parse_names(c);
 	err = err ?: commit_check_name(loop, config->group, COMMIT_GROUP_MAX);
 	err = err ?: kit_check_quorum(loop);
 	err = err ?: load(c);
@@ -635,8 +702,7 @@ void gsock_commit_free(struct gsock_commit *c)
 	kit_timer_stop(c->loop, &c->deadline);
 	kit_close(c->sock);
 	db_close(&c->disk.db);
-	free(c->required.data);
-	free(c->view.data);
+	free(c->view);
 	free(c->request.data);
 	free(c);
 }

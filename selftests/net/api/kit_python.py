@@ -314,7 +314,8 @@ async def test_atomic_commit():
     assert plain.calls == awaited.calls == [(first, b"\0ok"), (second, b""), "abort", "abort"]
     await cancelled(task)
     one.close()
-    raises(TypeError, gsock.Participant("py", f"{DIR}/p2", awaited, name="two").serve)
+    raises(TypeError, gsock.Participant("py", f"{DIR}/p2", awaited, name="two",
+                                        participants="two").serve)
 
 
 def test_objects_leave_no_thread_or_descriptor():

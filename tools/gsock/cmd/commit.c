@@ -101,8 +101,9 @@ static int serve(struct cmd *cmd)
 		.arg = &s,
 	};
 
-	if (!cmd_opt(cmd, "commit"))
-		return cmd_error(cmd, EXIT_USAGE, "--commit is required");
+	if (!config.participants || !*(cmd_opt(cmd, "commit") ?: ""))
+		return cmd_error(cmd, EXIT_USAGE,
+				 "--participants and --commit are required");
 	/* If the parent has left SIGCHLD ignored, the status of a hook would be lost. */
 	signal(SIGCHLD, SIG_DFL);
 	cmd_catch(cmd, SIGCHLD);
@@ -161,6 +162,7 @@ static int request(struct cmd *cmd, int op, uint64_t id, const void *data,
 	const struct gsock_commit_result *r;
 	struct gsock_commit_request *req;
 	int status = EXIT_OK;
+	unsigned int i;
 
 	if (gsock_commit_start(&req, cmd->loop, cmd->argv[0], op, id, data, len,
 			       cmd_time(cmd, "timeout", REQUEST_TIMEOUT_MS)))
@@ -170,9 +172,13 @@ static int request(struct cmd *cmd, int op, uint64_t id, const void *data,
 	if (r->count)
 		(cmd->json ? print_json : print_table)(r);
 	fflush(stdout);
-	/* A failure to print must not hide the outcome. */
-	if (op != GSOCK_COMMIT_SHOW)
-		clearerr(stdout);
+	for (i = 0; i < r->count && !r->status[i].blocked; i++)
+		;
+	if (i < r->count)
+		cmd_error(cmd, 0,
+			  "blocked: start the missing participants with their "
+			  "old directories; if one is lost, see 'gsock commit "
+			  "resolve'");
 	if (r->error)
 		status = cmd_failed(cmd);
 	if (r->error == -ECANCELED || r->error == -EINPROGRESS)
@@ -227,10 +233,10 @@ static int resolve(struct cmd *cmd)
 }
 
 static const struct opt serve_opts[] = {
+	{ "participants", 'p', "NAME,...", "all participants (required)" },
 	{ "prepare", 0, "COMMAND", "check the data; exit status 0 votes yes" },
 	{ "commit", 0, "COMMAND", "make the change (required)" },
 	{ "abort", 0, "COMMAND", "undo what prepare has done" },
-	{ "participants", 'p', "NAME,...", "vote no unless these take part" },
 	{ "name", 0, "NAME", "name of this participant (the host name)" },
 	{ "timeout", 't', "TIME", "time limit for the votes (30s)" },
 	{}
