@@ -32,5 +32,5 @@ for page in kmod/docs/group.7 libgsock/man/*.3; do
 done
 block '#include <stdio.h>' >build/readme.c
 block 'import gsock' >build/readme.py
-[ "$(wc -l <build/readme.c)" -ge 15 ] && [ "$(wc -l <build/readme.py)" -ge 7 ]
+[ "$(wc -l <build/readme.c)" -ge 15 ] && [ "$(wc -l <build/readme.py)" -ge 5 ]
 compile readme

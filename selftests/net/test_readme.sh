@@ -25,7 +25,8 @@ c_program() {
 }
 check 'the C program of the README works' c_program
 python_program() {
-	[ "$(python3 /root/readme.py)" = 'hello from python' ]
+	gsock store serve conf "$(mktemp -d)" --name only --replicas only &
+	[ "$(python3 /root/readme.py)" = safe ] && [ "$(gsock kv conf get /app/mode)" = safe ]
 }
 if [ -e /root/readme.py ]; then
 	check 'the Python program of the README works' python_program
