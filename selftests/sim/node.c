@@ -232,6 +232,10 @@ static void act(struct host *h, const struct gpe_act *a)
 		check_record(a);
 		break;
 	case GPE_ACT_GONE:
+		if (gpe_is_eviction(a->gone.reason) &&
+		    a->gone.error != -ECONNRESET)
+			sim_violation("eviction", "a victim gets the error %d",
+				      a->gone.error);
 		gone(container_of(a->gone.cookie, struct sim_sock, base));
 		break;
 	case GPE_ACT_WAKE:

@@ -390,7 +390,7 @@ static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
 			    (loc->client ? GPE_OP_CONNECT : GPE_OP_JOIN))
 				gpe_local_joined(&node->ctx, loc, grp);
 			else if (entry->op == GPE_OP_LEAVE)
-				gpe_local_removed(loc, grp, range->reason);
+				gpe_local_removed(loc, grp);
 			else if (entry->op == GPE_OP_XFER_END)
 				gpe_local_xfer_end(&node->ctx, loc, grp,
 						   range->reason);

@@ -46,6 +46,8 @@ void gpe_local_schedule(struct gpe_ctx *ctx, struct gpe_local *loc)
 void gpe_local_gone(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
 	loc->state = GPE_LS_GONE;
+	if (gpe_is_eviction(loc->reason))
+		loc->error = -ECONNRESET;
 	list_move_tail(&loc->work, &ctx->locals.gone);
 }
 
@@ -177,13 +179,13 @@ bool gpe_local_flushed(struct gpe_ctx *ctx, struct gpe_local *loc)
 	return true;
 }
 
-void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp, u16 reason)
+void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp)
 {
 	if (loc->grp != grp || loc->state >= GPE_LS_REMOVED)
 		return;
 	loc->state = GPE_LS_REMOVED;
 	loc->last_vid = grp->latest->stamp;
-	loc->error = gpe_is_eviction(reason) ? -ECONNRESET : 0;
+	loc->error = 0;
 	list_move_tail(&loc->work, &grp->leaving);
 }
 
@@ -194,7 +196,7 @@ void gpe_local_reset_clients(struct gpe_group *grp)
 	list_for_each_entry(loc, &grp->clients, group_link) {
 		bool leaving = loc->state >= GPE_LS_LEAVE_DUE;
 
-		gpe_local_removed(loc, grp, 0);
+		gpe_local_removed(loc, grp);
 		if (!leaving)
 			loc->error = -ECONNRESET;
 	}

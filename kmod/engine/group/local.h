@@ -121,7 +121,7 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
  */
 bool gpe_local_flushed(struct gpe_ctx *ctx, struct gpe_local *loc);
 /* Mark @loc as removed by the latest view. GPE_ACT_GONE follows its installation. */
-void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp, u16 reason);
+void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp);
 /* Remove the local clients of @grp, which has no members left, with -ECONNRESET. */
 void gpe_local_reset_clients(struct gpe_group *grp);
 /* Have the replica @loc send a state request, once it is not following. */
