@@ -70,6 +70,8 @@ bool gpe_is_self(const struct gpe_node *node, const struct gpe_addr *addr);
  * already have freed the member's handle.
  */
 bool gpe_may_send(const struct gpe_node *node, u32 port);
+/* Return the properties of the group that @loc has joined, even if that has ended. */
+const struct gpe_props *gpe_local_props(const struct gpe_local *loc);
 /* Return true if @loc may write, and is a replica or in a group without any. */
 bool gpe_idle_counts(const struct gpe_local *loc);
 /* Return the sum of gpe_ev_idle.balance over the other nodes of @loc's group. */

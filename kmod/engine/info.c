@@ -157,6 +157,11 @@ bool gpe_may_send(const struct gpe_node *node, u32 port)
 	return loc && loc->access & GPE_MAY_WRITE;
 }
 
+const struct gpe_props *gpe_local_props(const struct gpe_local *loc)
+{
+	return &loc->props;
+}
+
 bool gpe_idle_counts(const struct gpe_local *loc)
 {
 	return loc->grp && loc->access & GPE_MAY_WRITE &&

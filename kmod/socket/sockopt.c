@@ -289,19 +289,18 @@ static struct group_status gsk_get_status(const struct gsk_sock *gsk)
  */
 static struct gpe_props gsk_group_props(const struct gsk_sock *gsk)
 {
-	struct gpe_group_info info;
-	struct gpe_props *props = &info.props;
+	struct gpe_props props;
 
-	if (!gsk->joined || !gsk->local ||
-	    gpe_group_find(gsk->gn->node, gsk->grp->name, &info))
+	if (!gsk->joined || !gsk->local)
 		return gsk->opt.props;
-	props->order = gpe_props_level(props);
-	props->orders = props->orders ?: GPE_LEVELS;
-	if (!props->msg_max)
-		props->msg_max = gsk_is_dgram(gsk) ? GROUP_LOSSY_MAX :
-						     GROUP_MSG_MAX;
-	props->max_recipients = gpe_props_max_recipients(props);
-	return *props;
+	props = *gpe_local_props(gsk->local);
+	props.order = gpe_props_level(&props);
+	props.orders = props.orders ?: GPE_LEVELS;
+	if (!props.msg_max)
+		props.msg_max = gsk_is_dgram(gsk) ? GROUP_LOSSY_MAX :
+						    GROUP_MSG_MAX;
+	props.max_recipients = gpe_props_max_recipients(&props);
+	return props;
 }
 
 static struct group_props gsk_get_props(const struct gsk_sock *gsk)
