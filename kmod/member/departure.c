@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * GROUP_EV_CLIENT_LEFT. No flow control limits the rate at which clients leave,
- * so these events stay out of the receive queues. A group with subscribers keeps
- * its last departures in a ring, each with a position in the delivery log. A member
- * that the ring has overtaken reads one event with GROUP_REASON_MISSED instead.
+ * so these events stay out of the receive queue. A subscriber has a ring for them,
+ * whose entries have positions in the delivery log. When the ring is full, its last
+ * entry becomes GROUP_REASON_MISSED, and absorbs later departures until it is first.
  */
 #include <linux/slab.h>
 #include "member/departure.h"
 #include "member/sock.h"
 
 /*
- * If the mask @events needs the ring, charge the socket for it, and give its group
- * one. The socket is locked, and has a group. Return 0, -ENOMEM or -EDQUOT.
+ * If the mask @events needs the ring, allocate and charge it. The socket is locked,
+ * and has a group. Return 0, -ENOMEM or -EDQUOT.
  */
 int gsk_departure_subscribe(struct gsk_sock *gsk, u32 events)
 {
@@ -20,54 +20,44 @@ int gsk_departure_subscribe(struct gsk_sock *gsk, u32 events)
 	int err;
 
 	if (!(events & BIT(GROUP_EV_CLIENT_LEFT)) || gsk->client ||
-	    gsk->departures.subscribed)
+	    gsk->departures.ring)
 		return 0;
-	ring = kmalloc(size, GFP_KERNEL | __GFP_NOWARN);
+	ring = kvmalloc(size, GFP_KERNEL);
 	if (!ring)
 		return -ENOMEM;
 	err = gsk_memcg_charge(gsk, &gsk->charge.departures, PAGE_ALIGN(size));
-	if (!err) {
-		spin_lock_bh(&gsk->gn->lock);
-		gsk->departures.subscribed = true;
-		if (!gsk->grp->subscribers++)
-			swap(gsk->grp->departures, ring);
-		spin_unlock_bh(&gsk->gn->lock);
+	if (err) {
+		kvfree(ring);
+		return err;
 	}
-	kfree(ring);
-	return err;
+	spin_lock_bh(&gsk->gn->lock);
+	gsk->departures.ring = ring;
+	gsk->grp->had_subscriber = true;
+	spin_unlock_bh(&gsk->gn->lock);
+	return 0;
 }
 
-/* The socket is being unlinked from its group. */
-void gsk_departure_unsubscribe(struct gsk_sock *gsk)
+/* Free the ring of a socket that is closed, or whose bind has failed. */
+void gsk_departure_free(struct gsk_sock *gsk)
 {
-	lockdep_assert_held(&gsk->gn->lock);
-	if (gsk->departures.subscribed && !--gsk->grp->subscribers) {
-		kfree(gsk->grp->departures);
-		gsk->grp->departures = NULL;
-	}
-	gsk->departures.subscribed = false;
+	kvfree(gsk->departures.ring);
+	gsk->departures.ring = NULL;
 }
 
-/* Replace the socket's event, which has been read, by the next one if any. */
-void gsk_departure_next(struct gsk_sock *gsk)
+static void gsk_departure_push(struct gsk_sock_departures *unread,
+			       struct gsk_departure entry)
 {
-	struct gsk_sock_departures *unread = &gsk->departures;
-	const struct gsk_group *grp = gsk->grp;
-	bool missed = grp->n_departures - unread->next > GROUP_DEPARTURES_MAX;
+	struct gsk_departure *last =
+		&unread->ring[(unread->in - 1) % GROUP_DEPARTURES_MAX];
+	u32 n = unread->in - unread->out;
 
-	lockdep_assert_held(&gsk->gn->lock);
-	if (unread->next >= unread->end) {
-		unread->head.pos = 0;
-		return;
+	if (n == GROUP_DEPARTURES_MAX ||
+	    (n > 1 && last->reason == GPE_REASON_MISSED)) {
+		last->pos = entry.pos;
+		last->reason = GPE_REASON_MISSED;
+	} else {
+		unread->ring[unread->in++ % GROUP_DEPARTURES_MAX] = entry;
 	}
-	if (missed)
-		unread->next = grp->n_departures - GROUP_DEPARTURES_MAX;
-	unread->head = grp->departures[unread->next % GROUP_DEPARTURES_MAX];
-	/* The position of the oldest entry follows those of the lost ones. */
-	if (missed)
-		unread->head.reason = GPE_REASON_MISSED;
-	else
-		unread->next++;
 }
 
 /* Handle GPE_ACT_CLIENT_LEFT. */
@@ -75,28 +65,20 @@ void gsk_departure_add(struct gsk_net *gn, void *host,
 		       const struct gpe_addr *addr, u16 reason)
 {
 	struct gsk_group *grp = host;
+	struct gsk_departure entry = { grp->next_pos, *addr, reason };
 	struct gsk_sock *gsk;
-	u64 nr;
 
 	lockdep_assert_held(&gn->lock);
-	if (!grp->subscribers)
+	if (!grp->had_subscriber)
 		return;
-	nr = grp->n_departures++;
-	grp->departures[nr % GROUP_DEPARTURES_MAX] =
-		(struct gsk_departure){ grp->next_pos++, *addr, reason };
+	grp->next_pos++;
 	list_for_each_entry(gsk, &grp->members, group_node) {
-		struct gsk_sock_departures *unread = &gsk->departures;
-
-		if (!unread->subscribed || !gsk->rxq.attached ||
+		if (!gsk->rxq.attached || !gsk->departures.ring ||
 		    !gsk_wants(gsk, GROUP_EV_CLIENT_LEFT))
 			continue;
-		if (unread->next >= unread->end)
-			unread->next = nr;
-		unread->end = nr + 1;
-		if (!unread->head.pos) {
-			gsk_departure_next(gsk);
+		if (!gsk_has_departure(gsk))
 			gsk_wake_sock(gsk, GSK_WAKE_READ);
-		}
+		gsk_departure_push(&gsk->departures, entry);
 	}
 }
 
@@ -105,7 +87,7 @@ bool gsk_departure_readable(struct gsk_sock *gsk)
 {
 	const struct gpe_rec *msg = list_first_entry_or_null(
 		&gsk->rxq.unicast, struct gpe_rec, link);
-	u64 pos = gsk->departures.head.pos;
+	u64 pos = gsk_departure_first(&gsk->departures)->pos;
 
 	lockdep_assert_held(&gsk->gn->lock);
 	return !gsk_queue_held(gsk) && (!msg || gsk_rec_pos(msg) > pos) &&

@@ -4,7 +4,7 @@
 
 #include "core/net.h"
 
-/* A client that has left at log position @pos, which is 0 for none. */
+/* A client that has left at log position @pos. */
 struct gsk_departure {
 	u64 pos;
 	struct gpe_addr addr; /* meaningless if @reason is GPE_REASON_MISSED */
@@ -13,24 +13,28 @@ struct gsk_departure {
 
 /**
  * struct gsk_sock_departures - unread GROUP_EV_CLIENT_LEFT, under gn->lock
- * @head: the next event. Only a reader replaces it, so rd_lock suffices to copy it
- * @next: number of the group's departure that follows @head
- * @end: number of the first departure that was not delivered to the socket
- * @subscribed: counted in gsk_group.subscribers; changes also need the socket
- *	lock, until close
+ * @ring: GROUP_DEPARTURES_MAX entries, from the first subscription until close.
+ *	Setting it also needs the socket lock
+ * @in: counts the entries that were added
+ * @out: counts those that were read. Only a reader changes it, and the first
+ *	entry is never overwritten, so rd_lock suffices to copy that entry
  */
 struct gsk_sock_departures {
-	struct gsk_departure head;
-	u64 next;
-	u64 end;
-	bool subscribed;
+	struct gsk_departure *ring;
+	u32 in;
+	u32 out;
 };
 
+static inline const struct gsk_departure *
+gsk_departure_first(const struct gsk_sock_departures *unread)
+{
+	return &unread->ring[unread->out % GROUP_DEPARTURES_MAX];
+}
+
 int gsk_departure_subscribe(struct gsk_sock *gsk, u32 events);
-void gsk_departure_unsubscribe(struct gsk_sock *gsk);
+void gsk_departure_free(struct gsk_sock *gsk);
 void gsk_departure_add(struct gsk_net *gn, void *host,
 		       const struct gpe_addr *addr, u16 reason);
 bool gsk_departure_readable(struct gsk_sock *gsk);
-void gsk_departure_next(struct gsk_sock *gsk);
 
 #endif /* GSK_MEMBER_DEPARTURE_H */

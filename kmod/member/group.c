@@ -337,7 +337,6 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
 		return;
 	xa_erase(&gn->socks, gsk->port);
 	gsk_user_leave(gsk);
-	gsk_departure_unsubscribe(gsk);
 	list_del_init(&gsk->group_node);
 	if (grp->has_excess)
 		gsk_view_charge_schedule(gn, grp);

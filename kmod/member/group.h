@@ -32,10 +32,7 @@
  * @xfer_limit_max: maximum of @xfer_limit so far. Senders may still hold credit
  *	for that much, so a member is evicted only at twice this value
  * @xfer_checked: jiffies of the last check whether a transfer is in progress
- * @departures: ring of the clients that have left, see departure.c; NULL without
- *	@subscribers
- * @n_departures: number of entries ever written to the ring
- * @subscribers: sockets that are charged for the ring
+ * @had_subscriber: a member has subscribed to GROUP_EV_CLIENT_LEFT
  * @name: name of the group
  *
  * Protected by gn->lock. The first bind creates the group. It is freed when its
@@ -64,9 +61,7 @@ struct gsk_group {
 	u32 xfer_limit;
 	u32 xfer_limit_max;
 	unsigned long xfer_checked;
-	struct gsk_departure *departures;
-	u64 n_departures;
-	u32 subscribers;
+	bool had_subscriber;
 	char name[GROUP_NAME_MAX + 1];
 };
 

@@ -13,7 +13,7 @@
  *	the socket lock
  * @own: for rxq.own_truesize, and for sent messages that are not stable
  * @excess: for queue memory beyond @rcvbuf, see view_charge.c
- * @departures: for the group's ring of departures, see departure.c
+ * @departures: for the ring of departures, see departure.c
  */
 struct gsk_sock_charge {
 	struct sock *sk;

@@ -237,8 +237,8 @@ static inline bool gsk_is_reader(const struct gsk_sock *gsk)
 /* Return true if a GROUP_EV_CLIENT_LEFT is unread. Under gn->lock. */
 static inline bool gsk_has_departure(const struct gsk_sock *gsk)
 {
-	return unlikely(gsk->departures.head.pos) && !gsk->rxq.purged &&
-	       gsk_wants(gsk, GROUP_EV_CLIENT_LEFT);
+	return unlikely(gsk->departures.in != gsk->departures.out) &&
+	       !gsk->rxq.purged && gsk_wants(gsk, GROUP_EV_CLIENT_LEFT);
 }
 
 static inline bool gsk_filter_attached(const struct gsk_sock *gsk)

@@ -275,6 +275,7 @@ static int gsk_release(struct socket *sock)
 		sk_stop_timer_sync(sk, &gsk_sk(sk)->slow.timer);
 		gsk_xfers_drop(gsk_sk(sk));
 	}
+	gsk_departure_free(gsk_sk(sk));
 	gsk_memcg_uncharge(gsk_sk(sk));
 	sock_put(sk);
 	put_net(net);

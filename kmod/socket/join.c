@@ -190,6 +190,7 @@ int gsk_member_join(struct gsk_sock *gsk, const char *name)
 	return 0;
 
 err_uncharge:
+	gsk_departure_free(gsk);
 	gsk_memcg_uncharge(gsk);
 	return err;
 }

@@ -271,7 +271,8 @@ static void gsk_event_init(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 		break;
 	case GSK_RECV_CLIENT_LEFT:
 		ev->type = GROUP_EV_CLIENT_LEFT;
-		ev->reason = GPE_REASON(gsk->departures.head.reason);
+		ev->reason = GPE_REASON(
+			gsk_departure_first(&gsk->departures)->reason);
 		ev->left = ev->reason != GROUP_REASON_MISSED;
 		ev->len += ev->left * sizeof(struct group_member);
 		vid = gsk_event_last_view(gsk);
@@ -296,8 +297,8 @@ static int gsk_put_event_list(const struct gsk_sock *gsk, struct iov_iter *to,
 	if (ev->type == GROUP_EV_NODES)
 		return gsk_put_nodes(to, gsk_rec_nodes(rec));
 	if (ev->type == GROUP_EV_CLIENT_LEFT) {
-		m.addr = gsk->departures.head.addr;
-		m.reason = gsk->departures.head.reason;
+		m.addr = gsk_departure_first(&gsk->departures)->addr;
+		m.reason = gsk_departure_first(&gsk->departures)->reason;
 		m.change = GROUP_LEFT;
 		return gsk_put_member(to, &m, 0);
 	}
@@ -527,7 +528,7 @@ static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 	if (consume && kind == GSK_RECV_STABLE)
 		gsk_stable_event_pending(gsk, true);
 	if (consume && kind == GSK_RECV_CLIENT_LEFT)
-		gsk_departure_next(gsk);
+		gsk->departures.out++;
 	if (consume && kind == GSK_RECV_EVICTED)
 		gsk->rxq.evicted_pending = false;
 	done = !gsk->rxq.reading ||

@@ -55,14 +55,14 @@ static int gsk_set_bool(bool *option, int val)
 	return 0;
 }
 
-static int gsk_set_events(struct gsk_sock *gsk, int val)
+/* Validate the event mask @val, and allocate what it needs. The socket is locked. */
+static int gsk_prepare_events(struct gsk_sock *gsk, int val)
 {
 	if (val & ~GSK_EVENTS_ALL)
 		return -EINVAL;
 	if (gsk_is_dgram(gsk) && val & BIT(GROUP_EV_STABLE))
 		return -EOPNOTSUPP;
-	WRITE_ONCE(gsk->opt.events, val);
-	return 0;
+	return gsk->bound ? gsk_departure_subscribe(gsk, val) : 0;
 }
 
 static int gsk_set_props(struct gsk_sock *gsk, const struct group_props *p)
@@ -162,7 +162,7 @@ static int gsk_set_label(struct gsk_sock *gsk, const char *label)
 static int gsk_set_value(struct gsk_sock *gsk, int opt,
 			 const union gsk_optval *v)
 {
-	int err;
+	int err = 0;
 
 	switch (opt) {
 	case GROUP_ORDER:
@@ -181,7 +181,7 @@ static int gsk_set_value(struct gsk_sock *gsk, int opt,
 		err = gsk_set_bool(&gsk->opt.loopback, v->num);
 		break;
 	default:
-		err = gsk_set_events(gsk, v->num);
+		WRITE_ONCE(gsk->opt.events, v->num);
 	}
 	while (!err && !gsk_queue_apply_options(gsk))
 		gsk_lock_yield(gsk->gn);
@@ -233,8 +233,8 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 	if (opt == GROUP_EVICT)
 		return gsk_evict(gsk, &v.addr);
 	lock_sock(sock->sk);
-	if (opt == GROUP_EVENTS && gsk->bound)
-		err = gsk_departure_subscribe(gsk, v.num);
+	if (opt == GROUP_EVENTS)
+		err = gsk_prepare_events(gsk, v.num);
 	if (opt == GROUP_STATE) {
 		err = gsk_set_state(gsk, &v.state);
 	} else if (opt == GROUP_SUSPEND_SIGNAL) {

@@ -16,6 +16,9 @@
 #define ALICE 1001
 #define BOB 1002
 #define DEPARTURES (1 << GROUP_EV_CLIENT_LEFT)
+#define SUSPENSIONS (1 << GROUP_EV_SUSPENDED)
+#define ORPHANS 100
+#define RING_KBYTES 32 /* for the unread departures of a member */
 #define SMALL 1000 /* msg_max, for small receive buffers */
 
 struct event {
@@ -244,26 +247,91 @@ TEST(slow_member_misses_departures_but_stays)
 		close(client);
 		ASSERT_EQ(GROUP_REASON_LEAVE, next_departure(fast, a));
 	}
-	EXPECT_EQ(POLLIN, polled(slow, POLLIN));
-	/* The socket keeps its next event, even when the ring has overwritten it. */
-	ASSERT_EQ(0, next_event(slow, &ev));
-	EXPECT_EQ(1, ev.head.left);
+	/* Further departures do not add to the losses that the member reads of. */
+	for (i = 1; i < GROUP_DEPARTURES_MAX; i++) {
+		ASSERT_EQ(0, next_event(slow, &ev));
+		ASSERT_EQ(GROUP_REASON_LEAVE, ev.head.reason);
+		if (i > 10)
+			continue;
+		close(client_on(1, "churn"));
+		ASSERT_EQ(0, next_event(fast, &ev));
+	}
 	ASSERT_EQ(sizeof(ev.head), recv(slow, &ev, sizeof(ev), 0));
 	EXPECT_EQ(0, ev.head.left);
 	EXPECT_EQ(GROUP_REASON_MISSED, ev.head.reason);
-	for (i = 0; i < GROUP_DEPARTURES_MAX; i++)
-		ASSERT_EQ(0, next_event(slow, &ev));
-	EXPECT_EQ(GROUP_REASON_LEAVE, left_reason(&ev, a));
 	EXPECT_EQ(POLLOUT, polled(slow, POLLIN | POLLOUT));
+	client = client_on(1, "churn");
+	a = self(client);
+	close(client);
+	EXPECT_EQ(GROUP_REASON_LEAVE, next_departure(slow, a));
 }
 
-TEST(departure_tells_of_a_node_failure)
+/* Return the owner of the group, or a negative errno. */
+static int owner_of(int fd)
 {
-	int member = member_on(1, "failure", DEPARTURES);
-	struct sockaddr_group a = self(client_on(3, "failure"));
+	struct group_owner owner;
+	socklen_t len = sizeof(owner);
 
+	if (getsockopt(fd, SOL_GROUP, GROUP_OWNER, &owner, &len))
+		return -errno;
+	return owner.uid;
+}
+
+/* Return the KiB of kmalloc() and vmalloc(). */
+static long kernel_kbytes(void)
+{
+	FILE *f = fopen("/proc/meminfo", "r");
+	long sum = 0, n;
+	char line[80];
+
+	while (fgets(line, sizeof(line), f))
+		if (sscanf(line, "SUnreclaim: %ld", &n) == 1 ||
+		    sscanf(line, "VmallocUsed: %ld", &n) == 1)
+			sum += n;
+	fclose(f);
+	return sum;
+}
+
+/* Until node 3 has been excluded, its silence stalls the groups that it is in. */
+TEST(node_fails)
+{
+	int member = member_on(1, "failure", DEPARTURES), i;
+	struct sockaddr_group a = self(client_on(3, "failure"));
+	struct sockaddr_group lost = self(member_on(3, "lost", 0));
+	int victim = client_on(1, "lost"), squatter, client, orphans[ORPHANS];
+	uint64_t end;
+	char name[16];
+	long kbytes;
+
+	ASSERT_EQ(0, seteuid(ALICE));
+	squatter = member_on(1, "ending", 0);
+	ASSERT_EQ(0, seteuid(0));
+	client = client_on(1, "ending");
+	ASSERT_LE(0, client_on(3, "ending"));
+	for (i = 0; i < ORPHANS; i++) {
+		snprintf(name, sizeof(name), "orphan%d", i);
+		orphans[i] = member_on(3, name, DEPARTURES | SUSPENSIONS);
+	}
 	ASSERT_EQ(0, system("ip link set eth0 down"));
+
+	/* The victim's group ends while its leave waits for this unicast. */
+	ASSERT_EQ(1, sendto(victim, "u", 1, 0, (void *)&lost, sizeof(lost)));
+	EXPECT_EQ(0, evict(victim, self(victim)));
+	/* A group that has ended, but still has a client, keeps its owner. */
+	close(squatter);
+	end = now_ms() + DEADLINE_MS;
+	while (owner_of(client) == ALICE && now_ms() < end)
+		poll(NULL, 0, 1);
+	EXPECT_EQ(-ENOTCONN, owner_of(client));
+	EXPECT_EQ(POLLHUP | POLLERR, wait_for(victim, 0));
 	EXPECT_EQ(GROUP_REASON_NODE_DOWN, next_departure(member, a));
+
+	/* A closed socket stays without a quorum, but is no longer charged. */
+	ASSERT_EQ(POLLIN, wait_for(orphans[0], POLLIN));
+	kbytes = kernel_kbytes();
+	for (i = 0; i < ORPHANS; i++)
+		close(orphans[i]);
+	EXPECT_LT(ORPHANS * RING_KBYTES / 2, kbytes - kernel_kbytes());
 }
 
 TEST_HARNESS_MAIN
