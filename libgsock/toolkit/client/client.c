@@ -397,7 +397,7 @@ static void call_timer(struct kit_timer *timer)
 	struct call *call = container_of(timer, struct call, timer);
 	struct gsock_client *c = call->client;
 	struct kit_sock_config config = { c->group.name, c->group.type,
-					  .client = true };
+					  .client = true, .owner_joins = true };
 	int err = 0;
 
 	/* The first attempt is made even with a timeout of 0. */

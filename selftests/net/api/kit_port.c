@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <sys/stat.h>
 #include <gsock.h>
+#include <gsock/client.h>
 #include "port/loop.h"
 #include "harness.h"
 
@@ -190,6 +191,47 @@ TEST(the_group_of_another_user_is_refused)
 	AWAIT(other, friend.members);
 	EXPECT_EQ(0, gsock_get_owner(kit_sock_fd(friend.sock), &owner));
 	EXPECT_EQ(0666, owner.mode);
+}
+
+static void on_result(void *arg, const struct gsock_result *result)
+{
+	*(int *)arg = result->error;
+}
+
+/* Other users cannot join a store whatever its mode, so they cannot own it either. */
+TEST(a_wide_mode_does_not_trust_the_store_of_another_user)
+{
+	struct kit_sock_config config = { "store:s", "store1:custom" };
+	struct gsock_loop_options shared = { .mode = 0666 };
+	struct probe squatter = {};
+	struct gsock_client *client;
+	struct gsock_loop *loop;
+	int err = 0;
+
+	ASSERT_EQ(0, gsock_loop_new(&loop, &shared));
+	ASSERT_EQ(0, seteuid(NOBODY));
+	ASSERT_EQ(0, kit_open(loop, &config, &ops, &squatter, &squatter.sock));
+	AWAIT(loop, squatter.members);
+	ASSERT_EQ(0, seteuid(0));
+	ASSERT_EQ(0, gsock_client_new(loop, "s", &client));
+	ASSERT_EQ(0, gsock_call_start(client, "secret", 6, 0, -1, on_result,
+				      &err));
+	AWAIT(loop, err || squatter.messages);
+	EXPECT_EQ(-EPERM, err);
+}
+
+TEST(a_group_of_another_type_is_refused)
+{
+	struct kit_sock_config config = { "port", "other", .client = true };
+	struct probe member = {}, client = {};
+	struct gsock_loop *loop;
+
+	ASSERT_EQ(0, gsock_loop_new(&loop, NULL));
+	ASSERT_EQ(0, open_probe(loop, &member, false));
+	AWAIT(loop, member.members);
+	client.closed = kit_open(loop, &config, &ops, &client, &client.sock);
+	AWAIT(loop, client.closed || client.connected);
+	EXPECT_EQ(-EPROTOTYPE, client.closed);
 }
 
 static void ignore_expiry(struct kit_timer *timer)
