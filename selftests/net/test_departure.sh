@@ -29,7 +29,7 @@ check 'the group has ended' wait_for 10 eval '! as 0 member show hung'
 kill -CONT "${pid[victim]}"
 check 'the victim learns the reason' wait_for 10 grep -q 'evicted: evicted' "$log"
 
-check 'the port of the toolkit reports every departure' in_node 1 api_kit_departure
+check 'the port of the toolkit does not block in a partition' in_node 3 api_kit_evict
 check 'GROUP_EVICT and GROUP_EV_CLIENT_LEFT' api_departure
 check 'all nodes can be removed' nodes_down
 rm "$log"

@@ -314,6 +314,6 @@ int install_start(struct rsm *r, const struct group_member *donor)
 /* If a donor that hangs is the only one, the kernel would choose it for ever. */
 void install_tick(struct rsm *r)
 {
-	if (r->install && ++r->install->stalled == EVICT_TICKS)
+	if (r->install && ++r->install->stalled >= EVICT_TICKS)
 		kit_evict(r->sock, r->install->donor);
 }

@@ -44,11 +44,12 @@ struct lock_slot {
  * @no_wait: the request fails instead of waiting for a holder
  * @granted: the request has been granted, and may have been lost since
  * @deadline: the request's timeout
- * @guard: pending while a former holder may be in its grace time
+ * @guard: pending while a former holder may be in its grace time; for a break,
+ *	also until the next attempt to evict
  * @queue: see gsock_lock_queue()
  * @addrs: the member of each entry of @queue; for a break, its victims
  * @queued: entries in @queue
- * @victims: holders that a break has evicted, and that are still in the view
+ * @victims: holders that a break evicts, and that are still in the view
  * @n: number of @slots
  * @slots: sorted by group
  */

@@ -5,6 +5,8 @@
 #include <string.h>
 #include "lock/lock.h"
 
+#define EVICT_RETRY_MS 50
+
 static int read_queue(struct lock_slot *slot,
 		      const struct group_member *members, unsigned int n)
 {
@@ -48,24 +50,26 @@ static void watch_closed(void *arg, int err)
 	lock_report(slot->lock, err);
 }
 
-/* Reduce the queue to its holders, and evict them. */
-static int evict_holders(struct lock_slot *slot)
+/* Evict the victims, again if need be. Once they have left, end the break. */
+static void break_timer(struct kit_timer *timer)
 {
-	struct gsock_lock *lock = slot->lock;
-	int err;
+	struct gsock_lock *lock = container_of(timer, struct gsock_lock, guard);
+	unsigned int i;
+	int err = 0;
 
-	while (lock->queued && !lock->queue[lock->queued - 1].holds)
-		lock->queued--;
-	for (; lock->victims < lock->queued; lock->victims++) {
-		err = kit_evict(slot->sock, lock->addrs[lock->victims]);
-		if (err && err != -EHOSTUNREACH)
-			return kit_fail(lock->loop, err, "cannot break %s: %s",
-					slot->group,
-					err == -EPERM ?
-						"run as its owner, or as root" :
-						strerror(-err));
+	for (i = 0; i < lock->victims && err != -EAGAIN && err != -EPERM; i++)
+		err = kit_evict(lock->slots->sock, lock->addrs[i]);
+	if (err == -EPERM) {
+		kit_fail(lock->loop, err,
+			 "cannot break %s: run as its owner, or as root",
+			 lock->slots->group);
+		lock_report(lock, err);
+	} else if (lock->victims) {
+		kit_timer_start(lock->loop, timer, EVICT_RETRY_MS);
+	} else {
+		lock_close(lock);
+		lock_report(lock, 0);
 	}
-	return 0;
 }
 
 /* L7: the break is an exclusive request, which newcomers queue behind. */
@@ -75,33 +79,27 @@ static void break_view(void *arg, const struct group_event *ev,
 	const struct group_member *left = members + ev->members;
 	struct lock_slot *slot = arg;
 	struct gsock_lock *lock = slot->lock;
-	unsigned int i, j;
+	unsigned int i, j, victims = lock->victims;
 	int err;
 
 	if (!lock->queue) {
-		err = read_queue(slot, members, ev->rank) ?:
-							    evict_holders(slot);
+		err = read_queue(slot, members, ev->rank);
 		if (err) {
 			lock_report(lock, err);
 			return;
 		}
+		while (lock->queued && !lock->queue[lock->queued - 1].holds)
+			lock->queued--;
+		lock->victims = lock->queued;
+		kit_timer_start(lock->loop, &lock->guard, 0);
 	}
 	for (i = 0; i < ev->left; i++)
 		for (j = lock->victims; j--;)
 			if (kit_addr_equal(kit_addr_of(&left[i]),
 					   lock->addrs[j]))
 				lock->addrs[j] = lock->addrs[--lock->victims];
-	if (!lock->victims && !lock->guard.pending)
-		kit_timer_start(lock->loop, &lock->guard,
-				lock->queued ? LOCK_GUARD_MS : 0);
-}
-
-static void break_done(struct kit_timer *timer)
-{
-	struct gsock_lock *lock = container_of(timer, struct gsock_lock, guard);
-
-	lock_close(lock);
-	lock_report(lock, 0);
+	if (victims && !lock->victims)
+		kit_timer_start(lock->loop, &lock->guard, LOCK_GUARD_MS);
 }
 
 static int start(struct gsock_loop *loop, const char *name, const char *label,
@@ -113,7 +111,7 @@ static int start(struct gsock_loop *loop, const char *name, const char *label,
 
 	if (!lock)
 		return kit_fail(loop, -ENOMEM, "out of memory");
-	lock->guard.fn = break_done;
+	lock->guard.fn = break_timer;
 	strcpy(lock->slots->label, label);
 	err = lock_group_name(loop, "lock", name, lock->slots->group) ?:
 		      lock_open(lock->slots, ops);

@@ -4,8 +4,9 @@
  * except for the disk. This folder implements the port on Linux, and the
  * simulator has a second implementation.
  *
- * No function of the port blocks or runs a callback. Any function may be called from
- * any callback. group(7) specifies the semantics of views, messages and queries.
+ * No function of the port runs a callback, or waits for more than a tick of the
+ * kernel's clock. Any function may be called from any callback. group(7) specifies
+ * the semantics of views, messages and queries.
  */
 #ifndef KIT_PORT_H
 #define KIT_PORT_H
@@ -142,7 +143,8 @@ struct kit_sock_ops {
  * @type: the protocol and its version, up to 16 bytes; another type gives -EPROTOTYPE
  * @label: GROUP_LABEL, or NULL
  * @client: connect as a client instead of joining
- * @owner_joins: whatever the mode of the loop, other users can only be clients
+ * @owner_joins: whatever the mode of the loop, other users can only be clients,
+ *	and so are not trusted as the owner. Set this in the clients, too.
  * @props: GROUP_PROPS, without the mode and the type
  * @state: GROUP_STATE, if its flags are not 0
  */
@@ -202,9 +204,9 @@ void kit_ignore_views(struct kit_sock *sock);
 int kit_identity(struct kit_sock *sock, struct kit_addr addr,
 		 struct group_identity *identity);
 /*
- * Evict a member. As an exception, this blocks until the cluster has accepted the
- * request, for up to 5 s (-ETIMEDOUT). The view without the member follows. Only the
- * owner of the group may evict (-EPERM). -EHOSTUNREACH: there is no such member.
+ * Evict a member; the view without it follows. -EAGAIN: the cluster has not confirmed
+ * the request, which may be lost; repeat it later. -EPERM: the caller is neither root
+ * nor the owner of the group. -EHOSTUNREACH: there is no such member.
  */
 int kit_evict(struct kit_sock *sock, struct kit_addr member);
 /* Change the flags or the hint of GROUP_STATE. */

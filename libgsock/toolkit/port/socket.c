@@ -14,9 +14,8 @@
 
 /* Records that one step reads from a socket. */
 #define BATCH_MAX 256
-/* How often a socket that was suspended right after its join asks for the owner. */
+/* How often a new socket tries to read the group's owner, and to set its mode. */
 #define OWNER_RETRY_MS 50
-#define EVICT_TIMEOUT_S 5
 /* EPOLLRDHUP announces an eviction before the other members go on. */
 #define READ_EVENTS (EPOLLIN | EPOLLRDHUP)
 
@@ -369,16 +368,21 @@ static bool trusts(const struct kit_sock *s, const struct group_owner *owner)
 	       (s->mode & 0040 && owner->gid == getegid());
 }
 
-/* The umask has reduced the mode of a group that this socket has created. */
-static void widen_mode(struct kit_sock *s, const struct group_owner *owner)
+/*
+ * The umask has reduced the mode of a group that this socket has created. Return
+ * false if the attempt to correct that must be repeated.
+ */
+static bool widen_mode(struct kit_sock *s, const struct group_owner *owner)
 {
 	struct group_owner change = { -1, -1, s->mode };
 	struct gsock_rx *rx = s->loop->rx;
+	int err = 0;
 
 	if (!s->client && owner->uid == geteuid() && owner->mode != s->mode &&
 	    gsock_recv(s->watch.fd, rx, MSG_PEEK) == GSOCK_EVENT &&
 	    gsock_rx_event(rx)->members == 1)
-		gsock_set_owner(s->watch.fd, &change);
+		err = gsock_set_owner(s->watch.fd, &change);
+	return !err || err == -EPERM;
 }
 
 static void check_owner(struct kit_sock *s)
@@ -387,7 +391,8 @@ static void check_owner(struct kit_sock *s)
 	int err = gsock_join_wait(s->watch.fd, 0);
 
 	err = err ?: gsock_get_owner(s->watch.fd, &owner);
-	if (err == -ENOTCONN || err == -ETIMEDOUT) {
+	if (err == -ENOTCONN || err == -ETIMEDOUT ||
+	    (!err && !widen_mode(s, &owner))) {
 		kit_watch(s->loop, &s->watch, 0);
 		kit_timer_start(s->loop, &s->retry, OWNER_RETRY_MS);
 		return;
@@ -404,7 +409,6 @@ static void check_owner(struct kit_sock *s)
 		end(s, describe(s, err));
 		return;
 	}
-	widen_mode(s, &owner);
 	s->trusted = true;
 	if (s->client && s->ops->connected)
 		s->ops->connected(s->arg);
@@ -435,6 +439,7 @@ static void sock_retry(struct kit_timer *timer)
 static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 {
 	unsigned int events = 1 << GROUP_EV_SUSPENDED | 1 << GROUP_EV_RESUMED;
+	const struct timeval tick = { .tv_usec = 1 };
 	struct group_props props = config->props;
 	int fd = s->watch.fd, err;
 
@@ -447,6 +452,9 @@ static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 		       strnlen(config->type, sizeof(props.type)));
 	if (!s->client)
 		props.mode = s->mode;
+	/* GROUP_OWNER and GROUP_EVICT block even on a nonblocking socket. */
+	if (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &tick, sizeof(tick)))
+		return -errno;
 	err = gsock_set_events(fd, events) ?: gsock_set_props(fd, &props);
 	if (!err && !s->client)
 		err = gsock_set_info(fd, 1);
@@ -538,14 +546,15 @@ int kit_identity(struct kit_sock *s, struct kit_addr addr,
 
 int kit_evict(struct kit_sock *s, struct kit_addr member)
 {
-	const struct timeval wait = { .tv_sec = EVICT_TIMEOUT_S };
 	struct sockaddr_group sa = address(s, member);
-	int err;
+	struct group_owner owner;
+	int err = gsock_get_owner(s->watch.fd, &owner);
 
-	/* No other call on this socket blocks, so the timeout can stay. */
-	setsockopt(s->watch.fd, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));
-	err = gsock_evict(s->watch.fd, &sa);
-	return err == -EAGAIN ? -ETIMEDOUT : err;
+	/* On a slow network, the cluster's refusal would never come in time. */
+	if (!err && geteuid() && geteuid() != owner.uid)
+		return -EPERM;
+	err = err ?: gsock_evict(s->watch.fd, &sa);
+	return !err || err == -EPERM || err == -EHOSTUNREACH ? err : -EAGAIN;
 }
 
 int kit_set_state(struct kit_sock *s, const struct group_state *state)

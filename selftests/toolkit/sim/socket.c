@@ -7,7 +7,8 @@
 #define BATCH_MAX 256
 /* One send in this many meets EAGAIN for no lasting reason. */
 #define SEND_AGAIN 30
-#define EVICT_TIMEOUT_MS 5000
+/* One eviction in this many is lost, and one is not confirmed in time. */
+#define EVICT_AGAIN 4
 /* Bytes by which the fuzzer can lengthen a message. */
 #define TAMPER_ROOM 64
 #define TRACE_BYTES 24
@@ -462,23 +463,20 @@ int kit_identity(struct kit_sock *s, struct kit_addr addr,
 
 int kit_evict(struct kit_sock *s, struct kit_addr member)
 {
-	uint64_t deadline = sim_ms() + EVICT_TIMEOUT_MS;
 	uint32_t uid = s->proc->pub.uid;
 	struct peer *peer;
 
 	sock_check(s);
-	while (!s->view || !node_reaches(s->node, cluster.coordinator)) {
-		if (sim_ms() >= deadline)
-			return -ETIMEDOUT;
-		sim_sleep(10);
-	}
+	if (!s->view || !node_reaches(s->node, cluster.coordinator) ||
+	    sim_one_in(EVICT_AGAIN))
+		return -EAGAIN;
 	if (uid && uid != s->group->owner)
 		return -EPERM;
 	peer = group_find(s->group, s->group->view, member);
 	if (!peer)
 		return -EHOSTUNREACH;
 	group_leave(peer->sock, GROUP_REASON_EVICTED);
-	return 0;
+	return sim_one_in(EVICT_AGAIN) ? -EAGAIN : 0;
 }
 
 void sim_evict(struct sim_proc *p)
