@@ -33,7 +33,6 @@ struct counter {
  * @resumed: the last GROUP_RESUMED_*
  * @error: why the socket has ended
  * @messages: how many it has read
- * @departures: how many clients it has seen leave
  * @replies: how many replies it has read, by reason
  * @outstanding: how many of its queries are not complete
  * @last_id: of a query
@@ -53,7 +52,6 @@ struct user {
 	uint32_t resumed;
 	int error;
 	int messages;
-	int departures;
 	int replies[16];
 	int outstanding;
 	uint32_t last_id;
@@ -212,11 +210,6 @@ static void on_reply(void *arg, const struct kit_msg *msg)
 	SIM_CHECK(u->outstanding >= 0);
 }
 
-static void on_client_left(void *arg, struct kit_addr client)
-{
-	((struct user *)arg)->departures++;
-}
-
 static void on_closed(void *arg, int err)
 {
 	((struct user *)arg)->error = err;
@@ -273,7 +266,6 @@ static void user_main(struct sim_proc *p)
 		.event = on_event,
 		.message = on_message,
 		.reply = on_reply,
-		.client_left = on_client_left,
 		.closed = on_closed,
 	};
 	struct user *u = p->arg;
@@ -506,7 +498,6 @@ SIM_SCENARIO(model, client)
 	SIM_CHECK(c->replies[0] == 2 * (GROUP_QUERIES_MAX + 5));
 
 	sim_kill(c->p);
-	SIM_AWAIT(m->departures == 1, 500);
 	sim_start(c->p);
 	sim_run(200);
 	sim_stop(m[0].p);

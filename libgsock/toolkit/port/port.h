@@ -115,9 +115,6 @@ struct kit_msg {
  *	recipient's hint for GROUP_STATE_DONOR, and otherwise NULL.
  * @message: a message or query, including the socket's own multicasts
  * @reply: a reply to a query of this socket
- * @client_left: a client of the group has gone. This follows the last message of every
- *	client, but may also come earlier or repeatedly. Its position among the
- *	multicasts can differ between members.
  * @flush: follows each batch of the callbacks above. @empty tells that the receive
  *	queue was then found empty; otherwise another batch follows.
  * @closed: the join or connect was refused, the member was evicted (-ECONNRESET), or
@@ -132,7 +129,6 @@ struct kit_sock_ops {
 		      const uint8_t *hint);
 	void (*message)(void *arg, const struct kit_msg *msg);
 	void (*reply)(void *arg, const struct kit_msg *msg);
-	void (*client_left)(void *arg, struct kit_addr client);
 	void (*flush)(void *arg, bool empty);
 	void (*closed)(void *arg, int err);
 };

@@ -2,7 +2,6 @@
 /* The port's sockets on Linux; port.h specifies the functions. */
 #include <errno.h>
 #include <poll.h>
-#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,8 +42,6 @@ struct queued {
  * @busy: a callback may be running, so kit_close() must not free the socket
  * @backlog: the messages that wait for POLLOUT
  * @backlog_bytes: their size, including struct queued
- * @senders: with @ops->client_left, a tsearch(3) tree of the struct kit_addr that have
- *	sent a message, and whose departure has not been read
  */
 struct kit_sock {
 	struct gsock_loop *loop;
@@ -60,7 +57,6 @@ struct kit_sock {
 	bool busy;
 	TAILQ_HEAD(, queued) backlog;
 	size_t backlog_bytes;
-	void *senders;
 };
 
 static int describe(struct kit_sock *s, int err)
@@ -225,74 +221,6 @@ bool kit_cancel(struct kit_sock *s, uint32_t id)
 	return false;
 }
 
-/* ---- clients that leave ---- */
-
-static int compare_addr(const void *a, const void *b)
-{
-	return memcmp(a, b, sizeof(struct kit_addr));
-}
-
-/* Add @addr to the senders. Return false if that has failed, and ended the socket. */
-static bool add_sender(struct kit_sock *s, struct kit_addr addr)
-{
-	struct kit_addr *copy;
-
-	if (tfind(&addr, &s->senders, compare_addr))
-		return true;
-	copy = malloc(sizeof(*copy));
-	if (copy) {
-		*copy = addr;
-		if (tsearch(copy, &s->senders, compare_addr))
-			return true;
-	}
-	free(copy);
-	end(s, describe(s, -ENOMEM));
-	return false;
-}
-
-static void remove_sender(void **senders, struct kit_addr addr)
-{
-	struct kit_addr **node = tfind(&addr, senders, compare_addr);
-	struct kit_addr *copy = node ? *node : NULL;
-
-	tdelete(&addr, senders, compare_addr);
-	free(copy);
-}
-
-/* Events were missed, so ask the kernel which senders are still there. */
-static void probe_senders(struct kit_sock *s)
-{
-	void *senders = s->senders;
-	struct group_identity id;
-
-	s->senders = NULL;
-	while (senders && !s->ended) {
-		struct kit_addr addr = **(struct kit_addr **)senders;
-
-		remove_sender(&senders, addr);
-		if (kit_identity(s, addr, &id) == -EHOSTUNREACH)
-			s->ops->client_left(s->arg, addr);
-		else
-			add_sender(s, addr);
-	}
-	tdestroy(senders, free);
-}
-
-static void report_departures(struct kit_sock *s, const struct gsock_rx *rx)
-{
-	const struct group_event *ev = gsock_rx_event(rx);
-	unsigned int i, n;
-	const struct group_member *left = gsock_rx_left(rx, &n);
-
-	for (i = 0; i < n; i++)
-		remove_sender(&s->senders, kit_addr_of(&left[i]));
-	if (ev->type == GROUP_EV_CLIENT_LEFT && n)
-		s->ops->client_left(s->arg, kit_addr_of(left));
-	else if (ev->type == GROUP_EV_CLIENT_LEFT ||
-		 ev->resumed == GROUP_RESUMED_REJOINED)
-		probe_senders(s);
-}
-
 /* ---- receiving ---- */
 
 static void deliver_message(struct kit_sock *s, const struct gsock_rx *rx)
@@ -311,8 +239,6 @@ static void deliver_message(struct kit_sock *s, const struct gsock_rx *rx)
 	msg.data = gsock_rx_data(rx, &msg.len);
 	if (reply)
 		msg.reply = *reply;
-	else if (s->ops->client_left && !add_sender(s, msg.from))
-		return;
 	if (reply && s->ops->reply)
 		s->ops->reply(s->arg, &msg);
 	else if (!reply && s->ops->message)
@@ -327,11 +253,9 @@ static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
 	if (ev->type == GROUP_EV_VIEW) {
 		if (s->ops->view)
 			s->ops->view(s->arg, ev, gsock_rx_members(rx, &n));
-	} else if (ev->type != GROUP_EV_CLIENT_LEFT && s->ops->event) {
+	} else if (s->ops->event) {
 		s->ops->event(s->arg, ev, gsock_rx_hint(rx));
 	}
-	if (s->ops->client_left && !s->ended)
-		report_departures(s, rx);
 }
 
 static void receive(struct kit_sock *s, bool evicted)
@@ -445,8 +369,6 @@ static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 
 	if (s->ops->view)
 		events |= 1 << GROUP_EV_VIEW;
-	if (s->ops->client_left)
-		events |= 1 << GROUP_EV_VIEW | 1 << GROUP_EV_CLIENT_LEFT;
 	if (config->type)
 		memcpy(props.type, config->type,
 		       strnlen(config->type, sizeof(props.type)));
@@ -509,8 +431,6 @@ void kit_close(struct kit_sock *s)
 		return;
 	while (!TAILQ_EMPTY(&s->backlog))
 		dequeue(s, TAILQ_FIRST(&s->backlog));
-	tdestroy(s->senders, free);
-	s->senders = NULL;
 	kit_timer_stop(s->loop, &s->retry);
 	kit_watch(s->loop, &s->watch, 0);
 	close(s->watch.fd);

@@ -105,8 +105,6 @@ static void deliver_record(struct kit_sock *s, const struct record *rec)
 	state_deliver(s, rec);
 	if (rec->type == REC_MESSAGE)
 		deliver_message(s, rec->msg);
-	else if (rec->type == REC_CLIENT_LEFT)
-		queue_push(s, rec);
 }
 
 static bool deliverable(const struct kit_sock *s, size_t index)

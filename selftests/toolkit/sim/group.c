@@ -132,14 +132,6 @@ static struct peer *new_peer(struct kit_sock *s)
 	return peer;
 }
 
-/* As the port does, report the clients that left while @s was excluded. */
-static void report_missed_clients(struct kit_sock *s)
-{
-	for (size_t i = s->cursor; i < s->group->len; i++)
-		if (s->group->log[i]->type == REC_CLIENT_LEFT)
-			queue_push(s, s->group->log[i]);
-}
-
 static void create(struct group *g, const struct kit_sock *s)
 {
 	strcpy(g->type, s->config.type);
@@ -164,8 +156,6 @@ static void join(struct kit_sock *s)
 		return;
 	}
 	send_flush_multicasts(g);
-	if (s->was_in && !s->config.client)
-		report_missed_clients(s);
 	s->peer = new_peer(s);
 	s->give_up = 0;
 	if (!s->config.client)
@@ -175,19 +165,16 @@ static void join(struct kit_sock *s)
 	deliver_kick(s);
 }
 
-/* Log the departure of @s, except for the view. Return whether one must follow. */
+/* Mark @s as departed. Return whether a view must follow. */
 static bool depart(struct kit_sock *s)
 {
 	struct group *g = s->group;
 
 	send_flush_unicasts(s);
-	if (s->config.client)
-		group_append(g, &(struct record){ REC_CLIENT_LEFT,
-						  .peer = s->peer });
 	/* A client that was evicted learns so at once. */
 	if (s->config.client && s->peer->reason != GROUP_REASON_NODE_DOWN)
 		queue_end(s, -ECONNRESET);
-	s->peer->left_at = g->len + !s->config.client;
+	s->peer->left_at = s->config.client ? SIZE_MAX : g->len + 1;
 	return !s->config.client;
 }
 

@@ -219,7 +219,8 @@ enum holding { LACKING, RECEIVING, SYNCED };
  * @first: the view in which it joined or connected
  * @merged: it has rejoined
  * @reason: why it leaves, or 0 while it stays
- * @left_at: the length of the log after the record of its departure, or 0
+ * @left_at: the length of the log after the view without it, or 0 while it stays;
+ *	SIZE_MAX for a client that has left
  * @holding: as of the end of the log
  * @notified: the last GROUP_STATE_WAIT or GROUP_STATE_CONFLICT that was logged for it
  * @transfer: the transfer that makes @holding RECEIVING
@@ -277,7 +278,6 @@ enum record_type {
 	REC_MESSAGE,
 	REC_VIEW,
 	REC_STATE,
-	REC_CLIENT_LEFT,
 	/* These occur only in receive queues. */
 	REC_REPLY,
 	REC_EVENT,
@@ -292,7 +292,7 @@ enum record_type {
  * @type: selects among the other fields
  * @msg: a message, or a reply with a payload
  * @view: a view
- * @peer: the subject of a state event, the client that left, or the source of a reply
+ * @peer: the subject of a state event, or the source of a reply
  * @transfer: of a state event; or the transfer whose failure discards this message
  * @timeline: the timeline that a state event starts or transfers
  * @ev: an event

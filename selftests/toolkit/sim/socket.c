@@ -289,10 +289,6 @@ static void read_record(struct kit_sock *s, const struct record *rec)
 	case REC_VIEW:
 		read_view(s, rec);
 		break;
-	case REC_CLIENT_LEFT:
-		if (s->ops->client_left)
-			s->ops->client_left(s->arg, rec->peer->addr);
-		break;
 	case REC_CONNECTED:
 		TRACE("%s: connected as n%d.%u", s->group->name,
 		      s->node->pub.index, s->port);
