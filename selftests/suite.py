@@ -236,7 +236,7 @@ def driver_tests():
                'build/checker'),
         driver('newest/demo', 'make -s demo', 'toolkit_guest.sh demo_guest.sh', COUNTED,
                ('newest',), 'build/linux/stamp'),
-        driver('bench', 'make -s bench SECONDS_EACH=0.2',
+        driver('bench', 'make -s bench PARTS=socket SECONDS_EACH=0.2',
                Path('selftests/bench/run.sh').read_text(), COUNTED),
         driver('kit/power', 'selftests/vm/power.sh', 'power_guest.sh', COUNTED, (MAIN,)),
         driver('vm/watchdog', 'selftests/vm/test_watchdog.sh', '', PARALLEL),

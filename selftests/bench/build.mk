@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
-# Benchmarks: throughput and latency in a guest, instruction counts on the host.
-.PHONY: bench cost
+# Benchmarks: the socket and the store in a guest, instruction counts on the host.
+.PHONY: bench bench-socket bench-store cost
 
 bench_bin := $(B)/bin/bench_throughput $(B)/bin/bench_latency
 selftests: $(bench_bin)
@@ -8,12 +8,50 @@ $(bench_bin): $(B)/bin/bench_%: $(B)/obj/net/selftests/bench/%.o
 	@mkdir -p $(@D)
 	@$(CC) $^ -o $@ -lpthread
 
+$(eval $(call compile_rule,$(B)/obj/bench,@$$(CC) $$(CFLAGS) $(WARN) $(KIT_CFLAGS), \
+	$(B)/deps-bench.stamp))
+$(B)/bench/bench_store: $(call objects,$(B)/obj/bench,$(wildcard selftests/bench/store/*.c)) \
+		$(archives)
+	@mkdir -p $(@D)
+	@$(CC) $^ -o $@ -lnghttp2 $(NL_LIBS) $(SQLITE_LIBS)
+
+# etcd is only unpacked: installing its package would start a server on this machine.
+etcd_bin := $(B)/bench/etcd/usr/bin
+$(etcd_bin)/etcd: | $(B)/deps-bench.stamp
+	@mkdir -p $(B)/bench/etcd
+	@cd $(B)/bench/etcd && apt-get download -qq etcd-server etcd-client && \
+		for p in *.deb; do dpkg-deb -x $$p . && rm $$p || exit; done
+
+# The figures of a system that is left out are those of its last run.
+PARTS := socket rate memory lock pause restart
+SYSTEMS := gsock etcd
+store_parts = $(filter-out socket,$(PARTS))
+with_etcd = $(if $(filter etcd,$(SYSTEMS)),$(1))
+
+bench: ### compare with TIPC, UDP and etcd; PARTS= SYSTEMS= SECONDS_EACH=
+	+@$(if $(filter socket,$(PARTS)),$(MAKE) -s bench-socket)
+	+@$(if $(store_parts),$(MAKE) -s bench-store)
+
 # In virtual time by default; VMICOUNT= VMSMP=2 measures in real time.
-bench: VMICOUNT := 0
-bench: VMSMP := 1
-bench: ### throughput and latency, compared with TIPC and UDP; SECONDS_EACH=
+bench-socket bench-store: VMSMP := 1
+bench-socket: VMICOUNT := 0
+bench-socket:
 	+@$(MAKE) -s vm VMTIMEOUT=600 VMNAME=bench VMFILES=selftests/bench/run.sh \
 		RUN='SECONDS_EACH=$(SECONDS_EACH) COUNTED=$(VMICOUNT) bash /root/run.sh'
+
+bench-store: VMICOUNT := 1
+bench-store: VMTIMEOUT := 3000
+bench-store: $(B)/bench/bench_store $(call with_etcd,$(etcd_bin)/etcd)
+	+@$(MAKE) -s vm VMNAME=bench-store VMMEM=6G VMPROGRAMS='gsockctl gsock bench_latency' \
+		VMTESTS='$(B)/guest/gsockctl $(B)/guest/gsock $(B)/bin/bench_latency' \
+		VMFILES='selftests/bench/store/measure.sh $< $(call with_etcd,$(etcd_bin)/*)' \
+		RUN='PARTS="$(store_parts)" SYSTEMS="$(SYSTEMS)" SECONDS_EACH=$(SECONDS_EACH) \
+			POLL_MS=500 bash /root/measure.sh'
+	@cat $(B)/vm/bench-store.out >>$(B)/bench/figures
+	@echo 'three replicas on tmpfs, values of 64 B, 200 writes/s during a failure;' \
+		'$(if $(VMICOUNT),'$$((1 << $(VMICOUNT)))' ns per instruction,real time)'
+	@$(if $(word 2,$(SYSTEMS)),,echo 'only $(SYSTEMS) was measured; other figures are from earlier runs')
+	@awk -v parts='$(store_parts)' -f selftests/bench/store/table.awk $(B)/bench/figures
 
 $(eval $(call compile_rule,$(B)/obj/cost,@$$(CC) -O2 -g $(POPCNT) $(WARN) $(UNIT_INC),$(test_deps)))
 $(B)/cost/cost: $(call objects,$(B)/obj/cost, \

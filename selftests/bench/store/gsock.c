@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The client for `gsock store`, which uses the public library. */
+#include <err.h>
+#include <stdint.h>
+#include <gsock/kv.h>
+#include "load.h"
+
+static struct gsock_loop *loop;
+static struct gsock_kv *connections[CLIENTS_MAX];
+
+static void put_done(void *arg, const struct gsock_kv_result *result)
+{
+	load_done((intptr_t)arg, result->error ? gsock_loop_error(loop) : NULL);
+}
+
+static void get_done(void *arg, const struct gsock_kv_result *result)
+{
+	if (!result->error && !result->count)
+		load_done((intptr_t)arg, "no such key");
+	else
+		put_done(arg, result);
+}
+
+static void submit(intptr_t client, const struct gsock_kv_op *ops, size_t count,
+		   gsock_kv_fn *done)
+{
+	if (gsock_kv_start(connections[client], ops, count, 0, -1, done,
+			   (void *)client))
+		errx(1, "%s", gsock_loop_error(loop));
+}
+
+static void kv_put(int client, unsigned int key, unsigned int count,
+		   const void *value, size_t len)
+{
+	char names[BATCH_MAX][KEY_LEN + 1];
+	struct gsock_kv_op ops[BATCH_MAX];
+	unsigned int i;
+
+	for (i = 0; i < count; i++) {
+		load_key(names[i], key + i);
+		ops[i] = (struct gsock_kv_op){ GSOCK_KV_PUT, 0, names[i], value,
+					       len };
+	}
+	submit(client, ops, count, put_done);
+}
+
+static void kv_get(int client, unsigned int key)
+{
+	char name[KEY_LEN + 1];
+	struct gsock_kv_op op = { GSOCK_KV_GET, 0, name };
+
+	load_key(name, key);
+	submit(client, &op, 1, get_done);
+}
+
+static void kv_step(int timeout_ms)
+{
+	gsock_loop_step(loop, timeout_ms);
+}
+
+static void kv_open(const char *target, int clients)
+{
+	if (gsock_loop_new(&loop, NULL))
+		errx(1, "cannot create a loop");
+	while (clients--)
+		if (gsock_kv_new(loop, target, &connections[clients]))
+			errx(1, "%s", gsock_loop_error(loop));
+}
+
+const struct driver gsock_driver = { kv_open, kv_put, kv_get, kv_step };

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * The load generator for both stores, so that both get the same requests.
+ *
+ * bench_store gsock|etcd TARGET MODE...
+ *
+ * TARGET is the name of the store, or the IPv4 address of an etcd member. MODE is:
+ *
+ * fill KEYS BYTES BATCH
+ *	Write KEYS keys with values of BYTES bytes, BATCH in each transaction.
+ * put|get CLIENTS SECONDS
+ *	Each client starts a request when its last one has ended. Print the requests
+ *	per second. The first 1,000 keys must exist.
+ * pace SECONDS
+ *	Start a write every 5 ms, whether or not earlier ones have ended. Print "ready"
+ *	after the warm-up, and at the end the longest time in milliseconds in which no
+ *	write succeeded.
+ */
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include "load.h"
+
+#define KEYS 1000
+#define VALUE_LEN 64
+#define WARM_UP 0.2 /* seconds */
+#define PACE 0.005 /* seconds */
+#define FILL_TIMEOUT 20 /* seconds for one transaction */
+
+static const struct driver *driver;
+static char value[1 << 16];
+/* Starts the next request of a client whose request has ended, or is NULL. */
+static void (*next)(int client);
+static bool errors_expected;
+static unsigned long successes;
+static double last_success, longest_pause;
+
+static double now(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_MONOTONIC, &t);
+	return t.tv_sec + t.tv_nsec / 1e9;
+}
+
+void load_key(char name[KEY_LEN + 1], unsigned int key)
+{
+	snprintf(name, KEY_LEN + 1, "/bench/%08u", key % 100000000);
+}
+
+void load_done(int client, const char *error)
+{
+	double t = now();
+
+	if (error && !errors_expected)
+		errx(1, "a request failed: %s", error);
+	if (error)
+		return;
+	successes++;
+	if (t - last_success > longest_pause)
+		longest_pause = t - last_success;
+	last_success = t;
+	if (next)
+		next(client);
+}
+
+/* Every write changes its key, because SQLite does not write an unchanged page. */
+static void next_put(int client)
+{
+	static unsigned int serial;
+
+	serial++;
+	memcpy(value, &serial, sizeof(serial));
+	driver->put(client, random() % KEYS, 1, value, VALUE_LEN);
+}
+
+static void next_get(int client)
+{
+	driver->get(client, random() % KEYS);
+}
+
+static void run_until(double end)
+{
+	double left;
+
+	while ((left = end - now()) > 0)
+		driver->step(left * 1000 + 1);
+}
+
+static void fill(unsigned int keys, size_t len, unsigned int batch)
+{
+	unsigned long i;
+	double end;
+
+	if (len > sizeof(value) || !batch || batch > BATCH_MAX || keys % batch)
+		errx(2, "invalid size or batch");
+	for (i = 0; i < keys / batch; i++) {
+		driver->put(0, i * batch, batch, value, len);
+		for (end = now() + FILL_TIMEOUT; successes == i;) {
+			if (now() > end)
+				errx(1, "a write timed out");
+			driver->step(1000);
+		}
+	}
+}
+
+static void rate(int clients, double seconds)
+{
+	double start;
+	int i;
+
+	for (i = 0; i < clients; i++)
+		next(i);
+	run_until(now() + WARM_UP);
+	successes = 0;
+	start = now();
+	run_until(start + seconds);
+	printf("%.0f\n", successes / (now() - start));
+}
+
+static void write_paced(double seconds)
+{
+	double start = now();
+	int i;
+
+	for (i = 1; i * PACE <= seconds; i++) {
+		next_put(0);
+		run_until(start + i * PACE);
+	}
+}
+
+static void pace(double seconds)
+{
+	fill(1, VALUE_LEN, 1);
+	write_paced(WARM_UP);
+	puts("ready");
+	fflush(stdout);
+	longest_pause = 0;
+	errors_expected = true;
+	write_paced(seconds);
+	if (now() - last_success > 20 * PACE)
+		errx(1, "the writes have not resumed");
+	printf("%.1f\n", longest_pause * 1000);
+}
+
+int main(int argc, char **argv)
+{
+	const char *mode = argc > 4 ? argv[3] : "";
+	int clients = 1;
+	size_t i;
+
+	if (argc == 6 && (!strcmp(mode, "put") || !strcmp(mode, "get"))) {
+		next = !strcmp(mode, "put") ? next_put : next_get;
+		clients = atoi(argv[4]);
+	} else if (strcmp(mode, argc == 7 ? "fill" : "pace")) {
+		errx(2, "usage: see selftests/bench/store/load.c");
+	}
+	if (clients < 1 || clients > CLIENTS_MAX)
+		errx(2, "use 1 to %d clients", CLIENTS_MAX);
+	for (i = 0; i < sizeof(value); i++)
+		value[i] = random();
+	driver = !strcmp(argv[1], "etcd") ? &etcd_driver : &gsock_driver;
+	driver->open(argv[2], clients);
+	if (next)
+		rate(clients, atof(argv[5]));
+	else if (argc == 7)
+		fill(atoi(argv[4]), atoi(argv[5]), atoi(argv[6]));
+	else
+		pace(atof(argv[4]));
+	return 0;
+}

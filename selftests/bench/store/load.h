@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/* The interface between the load generator and the client of each store. */
+#ifndef BENCH_LOAD_H
+#define BENCH_LOAD_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define CLIENTS_MAX 32
+/* Keys in one transaction; etcd's default limit is 128. */
+#define BATCH_MAX 100
+#define KEY_LEN 15
+
+/**
+ * struct driver - the client of one kind of store
+ * @open: connect @clients clients to @target, each with a socket of its own
+ * @put: start to write @value to @count consecutive keys, in one request
+ * @get: start a linearizable read of one key
+ * @step: wait up to @timeout_ms, and call load_done() for requests that have ended
+ *
+ * A client can have several requests in progress. The functions exit on local errors.
+ */
+struct driver {
+	void (*open)(const char *target, int clients);
+	void (*put)(int client, unsigned int key, unsigned int count,
+		    const void *value, size_t len);
+	void (*get)(int client, unsigned int key);
+	void (*step)(int timeout_ms);
+};
+
+extern const struct driver etcd_driver, gsock_driver;
+
+/* Write the name of @key, which has KEY_LEN characters. */
+void load_key(char name[KEY_LEN + 1], unsigned int key);
+/* A request has ended. @error is NULL on success; a missing key is an error. */
+void load_done(int client, const char *error);
+
+#endif /* BENCH_LOAD_H */

@@ -1,0 +1,226 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# The guest side of `make bench` for gsock store, gsock lock and etcd. Measures each of
+# $PARTS for each of $SYSTEMS, and writes lines "SYSTEM FIGURE VALUE" to /dev/ttyS3.
+#
+# The replicas are on nodes 1 to 3, the active clients on node 4, and the idle clients
+# and lock holders on node 5. Each part begins with an empty store in /tmp. All settings
+# are the defaults, except that etcd logs less. A node fails by the loss of its link.
+# shellcheck source=selftests/net/lib.sh
+. /selftests/net/lib.sh
+dir=/tmp/bench
+seconds=${SECONDS_EACH:-2}
+# The module's default.
+detect_ms=1200
+
+fail() {
+	echo "bench: $system: $*" >&2
+	tail -n 5 $dir/*.log >&2
+	exit 1
+}
+
+# figure NAME VALUE
+figure() {
+	[ -n "$2" ] || fail "no value for $1"
+	echo "$system $1 $2" >/dev/ttyS3
+}
+
+# start NAME NODE COMMAND...: run COMMAND in the background, with output to NAME.log.
+start() {
+	/bin/nsenter "-n/run/netns/n$2" "${@:3}" >"$dir/$1.log" 2>&1 &
+	pid[$1]=$!
+}
+
+# logged NAME PATTERN
+logged() { wait_for 30 grep -q "$2" "$dir/$1.log" || fail "$1 has not printed '$2'"; }
+
+# ---- the two systems ----
+#
+# SYSTEM_replica N	start the replica of node N
+# SYSTEM_ready N...	wait until these replicas serve, and set $target for bench_store
+# SYSTEM_lock NAME NODE LOCK COMMAND...	start a process that runs COMMAND under LOCK
+# SYSTEM_queued LOCK	succeed if LOCK has a holder and a waiter
+# SYSTEM_watch NAME NODE	start an idle client
+
+gsock_replica() {
+	start "replica$1" "$1" gsock store serve bench "$dir/data$1" --name "n$1" --replicas n1,n2,n3
+}
+
+gsock_serving() { tail -n 1 "$dir/replica$1.log" | grep -q serves; }
+gsock_ready() {
+	local i
+	for i; do wait_for 30 gsock_serving "$i" || fail "replica $i does not serve"; done
+	target=bench
+}
+
+gsock_lock() { start "$1" "$2" gsock lock "$3" -- "${@:4}"; }
+gsock_queued() { in_node 4 gsock lock show "$1" | grep -q waits; }
+gsock_watch() { start "$1" "$2" gsock kv bench watch /idle/; }
+
+etcd_replica() {
+	local peer=http://10.0.0.$1:2380 client=http://10.0.0.$1:2379
+	start "replica$1" "$1" etcd --name "n$1" --data-dir "$dir/data$1" \
+		--logger zap --log-level warn \
+		--listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
+		--listen-client-urls "$client" --advertise-client-urls "$client" \
+		--initial-cluster n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380
+}
+
+# A member's health check is a linearizable read.
+etcd_healthy() { in_node 4 wget -qO- "http://10.0.0.$1:2379/health" | grep -q true; }
+# The clients connect to the leader, which saves etcd from forwarding their requests.
+etcd_ready() {
+	local i endpoints=
+	for i; do
+		wait_for 30 etcd_healthy "$i" || fail "member $i does not serve"
+		endpoints+=,10.0.0.$i:2379
+	done
+	target=$(in_node 4 etcdctl --endpoints "${endpoints#,}" endpoint status |
+		awk -F '[:,] *' '$6 == "true" { print $1 }')
+	[ -n "$target" ] || fail "no leader"
+}
+
+etcd_lock() { start "$1" "$2" etcdctl --endpoints "$target:2379" lock "$3" -- "${@:4}"; }
+etcd_queued() {
+	[ "$(in_node 4 etcdctl --endpoints "$target:2379" get --prefix --keys-only "$1/" | grep -c .)" = 2 ]
+}
+etcd_watch() { start "$1" "$2" etcdctl --endpoints "$target:2379" watch --prefix /idle/; }
+
+# ---- the parts ----
+
+load() { in_node 4 bench_store "$system" "$target" "$@"; }
+fill() { load fill "$@" || fail "cannot fill the store"; }
+
+# Print the node of etcd's leader, or for gsock that of the first replica.
+leader() { if [ "$system" = etcd ]; then echo "${target##*.}"; else echo 1; fi; }
+
+heal() {
+	link_heal "$1"
+	wait_for 30 all_in_view 5 1 2 3 4 5 || fail "node $1 has not come back"
+	"${system}_ready" 1 2 3
+}
+
+# rates PLACE NODE. The clients have priority. Otherwise a replica that the first request
+# wakes could take the processor from them, and no second request would be outstanding.
+rates() {
+	local run
+	for run in 'put 1' 'put 32' 'get 32'; do
+		# shellcheck disable=SC2086
+		figure "${run/ /}_$1" \
+			"$(in_node "$2" chrt -f 1 bench_store "$system" "$target" $run "$seconds")"
+	done
+}
+
+part_rate() {
+	fill 1000 64 100
+	rates local "$(leader)"
+	rates remote 4
+}
+
+# The mean of the three replicas. etcd gets time to finish its garbage collection.
+part_memory() {
+	fill 100000 64 100
+	sleep 5
+	figure memory "$(awk '/^VmRSS/ { kb += $2 } END { print kb * 1024 / 3e6 }' \
+		/proc/{"${pid[replica1]}","${pid[replica2]}","${pid[replica3]}"}/status)"
+}
+
+# handover LOCK COMMAND...: COMMAND ends the holder, whose PID replaces the word HOLDER.
+# The figure is the time from there to the start of the next holder's command.
+handover() {
+	local lock=$1 at
+	shift
+	"${system}_lock" holder 5 "$lock" sh -c 'echo held; exec sleep 100'
+	logged holder held
+	"${system}_lock" waiter 4 "$lock" bench_latency at true
+	wait_for 30 "${system}_queued" "$lock" || fail "nobody waits for the lock"
+	# Otherwise the shell prints that the holder was killed.
+	disown "${pid[holder]}"
+	at=$(bench_latency at "${@/HOLDER/${pid[holder]}}")
+	# Polling at once would compete with the handover for the processor.
+	read -rt 3 _ <>/tmp/sleep.fifo
+	logged waiter '^[0-9.]*$'
+	figure "lock_$lock" "$(awk -v at="$at" '/^[0-9.]+$/ { print ($1 - at) * 1000 }' $dir/waiter.log)"
+	ip netns pids n5 | xargs -r kill -9
+	unset 'pid[holder]'
+	kill_bg waiter 2>/dev/null
+}
+
+part_lock() {
+	handover kill kill -9 HOLDER
+	handover cut ip link set v5 down
+	heal 5
+}
+
+# pause NODE: set $pause to the longest pause of the writes when NODE fails.
+pause() {
+	start writer 4 bench_store "$system" "$target" pace 3
+	poll=0.1 logged writer ready
+	link_cut "$1"
+	wait "${pid[writer]}" || fail "the writer has failed"
+	unset 'pid[writer]'
+	pause=$(tail -n 1 $dir/writer.log)
+	heal "$1"
+}
+
+part_pause() {
+	local i leader worst=0
+	"${system}_watch" idle 5
+	sleep 1
+	kill -0 "${pid[idle]}" || fail "the idle client has exited"
+	pause 5
+	figure pause_client "$pause"
+	kill_bg idle
+	if [ "$system" = gsock ]; then
+		# The store has no leader, but the kernel has a coordinator. Use the worst node.
+		for i in 1 2 3; do
+			pause $i
+			[ "${pause%.*}" -lt "${worst%.*}" ] || worst=$pause
+		done
+		figure pause_follower "$worst"
+		figure pause_leader "$worst"
+		return
+	fi
+	pause $(($(leader) % 3 + 1))
+	figure pause_follower "$pause"
+	# The writer uses a member that survives, and so need not reconnect.
+	leader=$(leader)
+	target=10.0.0.$((leader % 3 + 1))
+	pause "$leader"
+	figure pause_leader "$pause"
+}
+
+link_bytes() { awk '{ n += $1 } END { print n }' "/sys/class/net/v$1/statistics/"[rt]x_bytes; }
+
+# The figure counts all bytes on the replica's link, with headers and heartbeats. A write
+# that needs the replica for its majority proves that the replica has caught up.
+part_restart() {
+	local late other before
+	late=$(($(leader) % 3 + 1))
+	other=$((late % 3 + 1))
+	fill 2000 50000 10
+	"${system}_ready" 1 2 3
+	kill_bg "replica$late"
+	fill 100 64 1
+	before=$(link_bytes $late)
+	"${system}_replica" $late
+	"${system}_ready" 1 2 3
+	kill_bg "replica$other"
+	fill 1 64 1
+	figure restart $((($(link_bytes $late) - before) / 1000))
+}
+
+system=cluster
+mkdir -p $dir
+nodes_up 5 || fail "no cluster of five"
+for i in 1 2 3 4 5; do set_detect_time $i $detect_ms; done
+figure detect $detect_ms
+for part in $PARTS; do
+	for system in $SYSTEMS; do
+		for i in 1 2 3; do "${system}_replica" $i; done
+		"${system}_ready" 1 2 3
+		"part_$part"
+		kill_bg "${!pid[@]}" 2>/dev/null
+		rm -rf "${dir:?}"/*
+	done
+done
