@@ -240,11 +240,49 @@ SIM_SCENARIO(backup, loses_two_epochs_at_most)
 	converge();
 }
 
+/* After the mark, only a replica that has missed the epoch is left to ask. */
+SIM_SCENARIO(backup, outdated_replica)
+{
+	struct sim_proc **replicas = bank.replicas[0];
+	int i;
+
+	bank_open(1, 0);
+	site = (struct site){ 3000 };
+	start_receiver();
+	start_sender(&site);
+	SIM_AWAIT(site.epoch, 10000);
+	for (i = 0; i < BANK_REPLICAS; i++)
+		replicas[i]->restart = false;
+	sim_kill(replicas[0]);
+	bank_work(2);
+	SIM_AWAIT(bank.commits > 3, 2000);
+	bank_close();
+	sim_run(site.time_ms + 3200 - sim_ms());
+	sim_kill(replicas[1]);
+	sim_kill(replicas[2]);
+	sim_start(replicas[0]);
+	sim_run(2000);
+	sim_start(replicas[1]);
+	converge();
+}
+
+static void fill_log(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+	int i;
+
+	for (i = 0; i < 60; i++) {
+		SIM_CHECK(!TXN(kv, { GSOCK_KV_DEL, 0, "a9" }).error);
+		sim_run(10);
+	}
+	gsock_kv_free(kv);
+}
+
 /* A sender that has fallen behind the history copies again, in the same stream. */
 SIM_SCENARIO(backup, overtaken_by_compaction)
 {
 	struct sim_proc *p;
-	int streams;
+	int streams, commits;
 
 	bank_open(1 + sim->seed % 2, 30);
 	site = (struct site){ 100 };
@@ -254,7 +292,10 @@ SIM_SCENARIO(backup, overtaken_by_compaction)
 	SIM_AWAIT(site.epoch, 10000);
 	streams = site.streams;
 	sim_pause(p);
-	SIM_AWAIT(bank.commits > 100, 100000);
+	commits = bank.commits;
+	SIM_AWAIT(bank.commits > commits + 10, 100000);
+	bank_close();
+	bank_run(fill_log);
 	sim_resume(p);
 	converge();
 	SIM_CHECK(site.streams == streams);

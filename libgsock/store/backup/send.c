@@ -40,6 +40,7 @@ struct source {
  * @phase: the phase of the round
  * @at: the shard that the phase has reached
  * @fresh: the round needs a new epoch from the first shard
+ * @alone: the changes are fetched from one replica, which costs less than from all
  * @copied: the stream has a copy of all keys
  * @epoch: the epoch that the marks of this round begin
  * @began: when the round began, on the clock of kit_now()
@@ -61,6 +62,7 @@ struct sender {
 	enum phase phase;
 	unsigned int at;
 	bool fresh;
+	bool alone;
 	bool copied;
 	uint64_t epoch;
 	uint64_t began;
@@ -127,6 +129,7 @@ static void next_round(struct sender *s)
 	s->phase = MARK;
 	s->at = 0;
 	s->fresh = true;
+	s->alone = false;
 }
 
 /* The handlers of replies return the delay before the next request, or an error. */
@@ -167,8 +170,10 @@ static int marked(struct sender *s, struct rbuf reply, uint64_t index)
 		return 0;
 	s->at = 0;
 	s->phase = s->copied ? CHANGES : COPY;
+	s->alone = s->copied;
+	/* Give the replicas time to learn that the marks are durable. */
 	if (s->copied)
-		return 0;
+		return s->epoch_ms / 10;
 	b = frame(s, FRAME_BEGIN);
 	put_num(b, BACKUP_VERSION, 1);
 	put_num(b, s->sources[0].store, 8);
@@ -238,7 +243,10 @@ static void replied(void *arg, const struct gsock_result *res)
 
 	ret = shard_again(res) ? -ERANGE :
 				 kit_shard_reply(s->loop, res, &reply);
-	if (!res->error && src->store && res->store != src->store) {
+	if (s->alone && (ret || res->store != src->store)) {
+		s->alone = false;
+		ret = 0;
+	} else if (!res->error && src->store && res->store != src->store) {
 		ret = kit_fail(s->loop, -ESTALE,
 			       "the store was forced or founded again");
 	} else if (ret == -ERANGE) {
@@ -289,7 +297,9 @@ static unsigned int put_request(struct sender *s, struct wbuf *b)
 	put_num(b, src->until, 8);
 	put_num(b, src->since, 8);
 	put_num(b, s->epoch, 8);
-	return KIT_CALL_POLL;
+	put_num(b, s->alone, 1);
+	/* A poll would make the replicas send an ACK for each write. */
+	return s->alone ? GSOCK_CALL_STALE : GSOCK_CALL_READ;
 }
 
 static void send_request(struct kit_timer *timer)
@@ -310,7 +320,9 @@ static void send_request(struct kit_timer *timer)
 		s->error = kit_shard_client(s->loop, s->name, s->at, client);
 	if (!s->error)
 		s->error = gsock_call_start(*client, s->buf.data, s->buf.len,
-					    flags, -1, replied, s);
+					    flags,
+					    s->alone ? s->epoch_ms / 4 : -1,
+					    replied, s);
 }
 
 int sender_new(struct gsock_loop *loop, const char *store, int epoch_ms,

@@ -253,9 +253,7 @@ static int long_poll(void *arg, struct rbuf request, uint64_t *memo,
 		     struct wbuf *reply)
 {
 	struct kv *kv = arg;
-	bool ready = request.len && *request.data == SHARD_CHANGES ?
-			     shard_changes(kv, request, reply) :
-			     kv_watch(kv, request, memo, reply);
+	bool ready = kv_watch(kv, request, memo, reply);
 
 	return kv->error ?: ready;
 }

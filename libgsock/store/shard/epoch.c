@@ -41,23 +41,23 @@ bool shard_mark(struct kv *kv, uint64_t index, struct rbuf request,
 
 bool shard_changes(struct kv *kv, struct rbuf request, struct wbuf *reply)
 {
-	uint64_t after, until, since, epoch, index;
+	uint64_t after = get_num(&request, 8), until = get_num(&request, 8);
+	uint64_t since = get_num(&request, 8), epoch = get_num(&request, 8);
+	bool alone = get_num(&request, 1);
 	struct rbuf changes;
 	sqlite3_stmt *stmt;
+	uint64_t index;
 
-	get_num(&request, 1);
-	after = get_num(&request, 8);
-	until = get_num(&request, 8);
-	since = get_num(&request, 8);
-	epoch = get_num(&request, 8);
-	if (!rbuf_done(&request) || after < kv->compacted) {
-		kv_refuse(reply, rbuf_done(&request) ? ERANGE : EINVAL,
-			  "the store does not have the requested changes");
+	if (!rbuf_done(&request))
+		return false;
+	if (alone && rsm_durable(kv->rsm) < until) {
+		kv_refuse(reply, EAGAIN, "the mark is not durable here yet");
 		return true;
 	}
-	if (rsm_durable(kv->rsm) < until)
-		return false;
-	put_num(reply, 0, 1);
+	if (after < kv->compacted) {
+		kv_refuse(reply, ERANGE, "the history has been compacted");
+		return true;
+	}
 	stmt = kv_bind(kv, KV_SQL_HISTORY, "nn", after, until);
 	while (kv_row(kv, stmt)) {
 		index = sqlite3_column_int64(stmt, 0);

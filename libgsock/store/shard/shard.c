@@ -78,6 +78,7 @@ void shard_load(struct kv *kv)
 	struct shard *s = &kv->shard;
 
 	shard_destroy(kv);
+	s->idle = false;
 	s->epoch = 0;
 	s->since = 0;
 	if (kv_row(kv, stmt)) {
@@ -152,9 +153,14 @@ bool shard_locked(struct kv *kv, struct rbuf ops)
 	bool locked = false;
 	struct rbuf rest;
 
-	while (!locked && kv_row(kv, stmt))
+	if (kv->shard.idle)
+		return false;
+	kv->shard.idle = true;
+	while (!locked && kv_row(kv, stmt)) {
+		kv->shard.idle = false;
 		for (rest = ops; !locked && kit_kv_get(&rest, &op);)
 			locked = conflicts(&op, kv_blob(kv, stmt, COL_OPS));
+	}
 	kv_reset(stmt);
 	return locked;
 }
@@ -285,6 +291,7 @@ static bool prepare(struct kv *kv, uint64_t index, struct rbuf request,
 		again(kv, reply);
 	} else {
 		vote(kv, ops, failed, reply);
+		s->idle = false;
 		if (index)
 			kv_row(kv,
 			       kv_bind(kv, KV_SQL_PREPARE, "nnnnb", id, index,
@@ -360,6 +367,8 @@ void shard_request(struct kv *kv, uint64_t index, int type, struct rbuf request,
 		valid = prepare(kv, index, request, reply);
 	} else if (type == SHARD_MARK) {
 		valid = shard_mark(kv, index, request, reply);
+	} else if (type == SHARD_CHANGES && !index) {
+		valid = shard_changes(kv, request, reply);
 	} else if (type == SHARD_DECIDE && index) {
 		valid = decide(kv, index, request, reply);
 	} else if (type == SHARD_FORGET && index && request.len == 8) {

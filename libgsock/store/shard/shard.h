@@ -17,6 +17,7 @@ struct kv;
  * @map: the ranges
  * @epoch: the current epoch of the backup
  * @since: the index at which @epoch began
+ * @idle: the table of pending transactions is known to be empty
  * @router: resolves abandoned transactions; NULL until there is one
  * @timer: looks for abandoned transactions, once a second
  * @scans: the index at each of the last expiries of @timer, latest first
@@ -28,6 +29,7 @@ struct shard {
 	struct shard_map map;
 	uint64_t epoch;
 	uint64_t since;
+	bool idle;
 	struct router *router;
 	struct kit_timer timer;
 	uint64_t scans[ROUTER_EXTRA_MASK + 1];
@@ -59,7 +61,7 @@ void shard_advance(struct kv *kv, uint64_t index, uint64_t epoch);
 /* Execute SHARD_MARK. Return false if @request is malformed. */
 bool shard_mark(struct kv *kv, uint64_t index, struct rbuf request,
 		struct wbuf *reply);
-/* Execute the poll SHARD_CHANGES. Return whether @reply is set. */
+/* Execute SHARD_CHANGES, likewise. */
 bool shard_changes(struct kv *kv, struct rbuf request, struct wbuf *reply);
 
 #endif /* STORE_SHARD_H */
