@@ -273,6 +273,7 @@ static int gsk_release(struct socket *sock)
 		gsk_member_leave(gsk_sk(sk), true);
 		/* The socket is closed, so these timers are not restarted. */
 		sk_stop_timer_sync(sk, &gsk_sk(sk)->slow.timer);
+		sk_stop_timer_sync(sk, &sk->sk_timer);
 		gsk_xfers_drop(gsk_sk(sk));
 	}
 	gsk_departure_free(gsk_sk(sk));

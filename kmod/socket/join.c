@@ -278,6 +278,35 @@ static bool gsk_member_evict_event(struct gsk_sock *gsk, struct gpe_event *ev)
 	return !gsk->gone;
 }
 
+/* The linger time of a member that is being evicted has ended. */
+static void gsk_member_linger_timer(struct timer_list *t)
+{
+	struct gsk_sock *gsk = timer_container_of(gsk, t, sk.sk_timer);
+
+	spin_lock_bh(&gsk->gn->lock);
+	if (!gsk->closed && !gsk->gone)
+		gsk_queue_schedule_evict(gsk);
+	spin_unlock_bh(&gsk->gn->lock);
+	sock_put(&gsk->sk);
+}
+
+/*
+ * With SO_LINGER, a member that is being evicted keeps its place for a second,
+ * so that it can stop before the others go on. Return whether that time runs.
+ */
+static bool gsk_member_lingers(struct gsk_sock *gsk)
+{
+	struct sock *sk = &gsk->sk;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	if (!sk->sk_timer.function && !gsk->closed &&
+	    sock_flag(sk, SOCK_LINGER) && READ_ONCE(sk->sk_lingertime)) {
+		timer_setup(&sk->sk_timer, gsk_member_linger_timer, 0);
+		sk_reset_timer(sk, &sk->sk_timer, jiffies + HZ);
+	}
+	return timer_pending(&sk->sk_timer);
+}
+
 /*
  * Process gn->evict_list: evict members, and release the flow-control credit of
  * the unread messages of members that have left, or that must wait for a new state
@@ -290,7 +319,7 @@ void gsk_members_evict(struct gsk_net *gn)
 
 	do {
 		struct gpe_event ev = {};
-		bool done, submit;
+		bool done, submit, warn;
 
 		spin_lock_bh(&gn->lock);
 		gsk_lock_budget_reset(gn);
@@ -304,10 +333,14 @@ void gsk_members_evict(struct gsk_net *gn)
 		if (done)
 			list_del_init(&gsk->evict_node);
 		submit = done && gsk_member_evict_event(gsk, &ev);
+		/* A member that has lingered was told when that time began. */
+		warn = submit && gsk->evicting && !gsk->sk.sk_timer.function;
+		if (submit && gsk->evicting)
+			submit = !gsk_member_lingers(gsk);
 		spin_unlock_bh(&gn->lock);
 		gsk_wake_flush(gn);
 		/* Tell the victim before any node can remove it from the view. */
-		if (submit && ev.type == GPE_EV_LEAVE) {
+		if (warn) {
 			gsk->sk.sk_state_change(&gsk->sk);
 			kill_fasync(&gsk->wake.signal, SIGIO, POLL_MSG);
 		}

@@ -41,6 +41,8 @@ static bool gsk_option_supported(int opt)
 	case SO_ATTACH_BPF:
 	case SO_DETACH_FILTER:
 	case SO_LOCK_FILTER:
+	/* Implemented in join.c. */
+	case SO_LINGER:
 		return true;
 	default:
 		return false;

@@ -50,7 +50,7 @@ TEST(options_without_effect_are_refused)
 		if (flags[i] != SO_PEEK_OFF)
 			EXPECT_EQ(0, set_sol(fd, flags[i], &zero, sizeof(zero)));
 	}
-	EXPECT_EQ(-EOPNOTSUPP, set_sol(fd, SO_LINGER, &linger, sizeof(linger)));
+	EXPECT_EQ(0, set_sol(fd, SO_LINGER, &linger, sizeof(linger)));
 	EXPECT_EQ(-EOPNOTSUPP, set_sol(fd, SO_BINDTODEVICE, "lo", 3));
 	EXPECT_EQ(0, set_sol(fd, SO_REUSEADDR, &one, sizeof(one)));
 	EXPECT_EQ(0, set_sol(fd, SO_RCVLOWAT, &one, sizeof(one)));
