@@ -349,7 +349,9 @@ SIM_SCENARIO(lock, void_grant)
 	late = enqueue(1, holder, 1);
 	next = enqueue(2, holder, 1);
 	if (sim->seed & 1) {
-		sim_evict(first->proc);
+		/* The waiter's turn comes within the guard time of a node view. */
+		sim_cut(sim_node(0));
+		SIM_AWAIT(!sim_node(0)->in_view, CHANGE_MS);
 		sim_run(150);
 		sim_pause(late->proc);
 	} else {
@@ -436,10 +438,24 @@ SIM_SCENARIO(lock, eviction)
 	begin(3);
 	first = enqueue(0, holder, 1);
 	next = newcomer ? NULL : enqueue(1, holder, 1);
-	sim_spawn(sim_node(2), "breaker", breaker, NULL);
+	if (sim->seed & 2)
+		sim_evict(first->proc);
+	else
+		sim_spawn(sim_node(2), "breaker", breaker, NULL);
 	SIM_AWAIT(first->state == -ENOLCK, CHANGE_MS);
 	next = next ?: spawn(1, holder, 1);
 	SIM_AWAIT(next->grants, CHANGE_MS);
+}
+
+SIM_SCENARIO(lock, hung_holder)
+{
+	struct user *next;
+
+	begin(3);
+	sim_pause(enqueue(0, holder, 1)->proc);
+	next = enqueue(1, holder, 1);
+	sim_spawn(sim_node(2), "breaker", breaker, NULL);
+	SIM_AWAIT(next->grants, 2000);
 }
 
 SIM_SCENARIO(lock, quorum_rule)
@@ -472,7 +488,8 @@ SIM_RANDOM(lock, chaos)
 	sim_spawn(sim_node(0), "watcher", watcher, NULL)->restart = true;
 	sim->fault = break_now;
 	w->crashes = sim_one_in(2);
-	sim_nemesis(SIM_FAULTS & ~(w->crashes ? 0 : SIM_CRASH | SIM_BLACKOUT),
+	sim_nemesis((SIM_FAULTS | SIM_EVICT) &
+			    ~(w->crashes ? 0 : SIM_CRASH | SIM_BLACKOUT),
 		    20000);
 	sim_recover();
 	for (i = 0; i < users; i++)

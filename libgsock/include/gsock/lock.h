@@ -82,8 +82,9 @@ int gsock_lock_request(struct gsock_loop *loop,
  * @lock: receives the watch, which the caller frees
  *
  * The state is 0 while the queue is known, and -EINPROGRESS while there is no quorum.
+ * While the lock is free, the watch looks for a request only four times a second.
  *
- * Return: 0; -EINVAL; an error of bind(2).
+ * Return: 0; -EINVAL; -ENOMEM.
  */
 int gsock_lock_watch(struct gsock_loop *loop, const char *name,
 		     void (*changed)(void *arg), void *arg,
@@ -95,12 +96,12 @@ int gsock_lock_watch(struct gsock_loop *loop, const char *name,
  * @name: the lock, which must belong to the caller unless that is root
  * @changed: runs when gsock_lock_state() has changed; may be NULL
  * @arg: the argument of @changed
- * @lock: receives the operation. Free it only when the state is not -EINPROGRESS: until
- *	then it keeps new requests out for the holders' grace time.
+ * @lock: receives the operation, which the caller frees
  *
- * When the state is 0, gsock_lock_queue() has the holders that were evicted.
+ * When the state is 0, gsock_lock_queue() has the holders that were evicted. They have
+ * left, which takes a second if they hang.
  *
- * Return: as for gsock_lock_watch().
+ * Return: 0; -EINVAL; an error of bind(2).
  */
 int gsock_lock_break(struct gsock_loop *loop, const char *name,
 		     void (*changed)(void *arg), void *arg,

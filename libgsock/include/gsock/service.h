@@ -70,7 +70,9 @@ void gsock_service_renew(struct gsock_service *service);
  * @arg: the argument of @changed
  * @service: receives the search, which the caller frees
  *
- * Return: as for gsock_service_add().
+ * While the service has no instance, the search looks for one only four times a second.
+ *
+ * Return: 0; -EINVAL; -ENOMEM.
  */
 int gsock_service_find(struct gsock_loop *loop, const char *name,
 		       const char *match, void (*changed)(void *arg), void *arg,

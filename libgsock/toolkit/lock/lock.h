@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What requests, watches and breaks of locks share. toolkit.rst has the rules L1 to L7. */
+/* What requests, watches and breaks of locks share. toolkit.rst has the rules L1 to L8. */
 #ifndef KIT_LOCK_H
 #define KIT_LOCK_H
 
 #include <gsock/lock.h>
-#include "port/port.h"
+#include "lock/observer.h"
 
-/* A lost holder's grace time, plus a margin for scheduling and for killing it. */
-#define LOCK_GUARD_MS (GSOCK_LOCK_GRACE_MS + 100)
 #define LOCK_WATCH_LABEL "watch"
 
 /**
@@ -45,7 +43,8 @@ struct lock_slot {
  * @granted: the request has been granted, and may have been lost since
  * @deadline: the request's timeout
  * @guard: pending while a former holder may be in its grace time; for a break,
- *	also until the next attempt to evict
+ *	until the next attempt to evict
+ * @observer: of a watch
  * @queue: see gsock_lock_queue()
  * @addrs: the member of each entry of @queue; for a break, its victims
  * @queued: entries in @queue
@@ -63,6 +62,7 @@ struct gsock_lock {
 	bool granted;
 	struct kit_timer deadline;
 	struct kit_timer guard;
+	struct observer observer;
 	struct gsock_lock_entry *queue;
 	struct kit_addr *addrs;
 	unsigned int queued;

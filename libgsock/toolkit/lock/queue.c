@@ -88,6 +88,7 @@ struct gsock_lock *lock_new(struct gsock_loop *loop, unsigned int n,
 	if (!lock)
 		return NULL;
 	lock->loop = loop;
+	lock->observer.loop = loop;
 	lock->changed = changed;
 	lock->arg = arg;
 	lock->state = -EINPROGRESS;
@@ -104,6 +105,7 @@ int lock_open(struct lock_slot *slot, const struct kit_sock_ops *ops)
 	struct kit_sock_config config = { .group = slot->group,
 					  .type = "gsock-lock-1",
 					  .label = slot->label,
+					  .linger = true, /* L7 */
 					  .props.msg_max = 1 };
 
 	slot->head.count = 0;
@@ -116,6 +118,7 @@ void lock_close(struct gsock_lock *lock)
 {
 	unsigned int i;
 
+	observer_stop(&lock->observer);
 	for (i = 0; i < lock->n; i++) {
 		kit_close(lock->slots[i].sock);
 		lock->slots[i].sock = NULL;

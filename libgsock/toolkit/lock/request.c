@@ -9,6 +9,8 @@
 
 /* How long a request that does not wait for holders waits for the cluster. */
 #define NO_WAIT_MS 3000
+/* A lost holder's grace time, plus a margin for scheduling and for killing it. */
+#define LOCK_GUARD_MS (GSOCK_LOCK_GRACE_MS + 100)
 
 static const struct kit_sock_ops request_ops;
 
@@ -53,8 +55,6 @@ static int grant(struct gsock_lock *lock)
 	uint64_t age;
 	int err;
 
-	if (lock->guard.pending)
-		return -EINPROGRESS;
 	err = kit_check_quorum(lock->loop) ?: kit_view_age(lock->loop, &age);
 	if (err)
 		return err;
@@ -99,17 +99,8 @@ static void guard_expired(struct kit_timer *timer)
 static void request_view(void *arg, const struct group_event *ev,
 			 const struct group_member *members)
 {
-	const struct group_member *left = members + ev->members;
 	struct lock_slot *slot = arg;
-	struct gsock_lock *lock = slot->lock;
-	unsigned int i;
 
-	/* L7 */
-	for (i = 0; i < ev->left; i++)
-		if (left[i].reason == GROUP_REASON_EVICTED ||
-		    left[i].reason == GROUP_REASON_OVERRUN)
-			kit_timer_start(lock->loop, &lock->guard,
-					LOCK_GUARD_MS);
 	slot->turn = ev->members &&
 		     lock_scan(slot, members, ev->rank + 1, false);
 	/* L2 */

@@ -7,28 +7,51 @@
 
 #define EVICT_RETRY_MS 50
 
+/* Return 1 if the requests in the view differ from the last ones, else 0 or -ENOMEM. */
 static int read_queue(struct lock_slot *slot,
 		      const struct group_member *members, unsigned int n)
 {
 	struct gsock_lock *lock = slot->lock;
+	struct gsock_lock_entry *old = lock->queue;
+	unsigned int before = lock->queued;
+	int ret;
 
-	free(lock->queue);
 	free(lock->addrs);
 	lock->queued = 0;
 	lock->queue = calloc(n + 1, sizeof(*lock->queue));
 	lock->addrs = calloc(n + 1, sizeof(*lock->addrs));
-	if (!lock->queue || !lock->addrs)
-		return kit_fail(lock->loop, -ENOMEM, "out of memory");
-	lock_scan(slot, members, n, true);
-	return 0;
+	if (lock->queue && lock->addrs) {
+		lock_scan(slot, members, n, true);
+		ret = !old || lock->queued != before ||
+		      memcmp(old, lock->queue, before * sizeof(*old));
+	} else {
+		ret = kit_fail(lock->loop, -ENOMEM, "out of memory");
+	}
+	free(old);
+	return ret;
+}
+
+static void watch_report(void *arg, int state)
+{
+	struct lock_slot *slot = arg;
+
+	lock_report(slot->lock, state);
 }
 
 static void watch_view(void *arg, const struct group_event *ev,
 		       const struct group_member *members)
 {
 	struct lock_slot *slot = arg;
+	struct gsock_lock *lock = slot->lock;
+	int ret = read_queue(slot, members, ev->members);
 
-	lock_report(slot->lock, read_queue(slot, members, ev->members));
+	/* L8 */
+	if (!lock->queued) {
+		lock_close(lock);
+		observer_start(&lock->observer, true);
+	}
+	if (ret || lock->state)
+		lock_report(lock, ret < 0 ? ret : 0);
 }
 
 /* A view follows every other kind of resumption. */
@@ -39,15 +62,19 @@ static void watch_event(void *arg, const struct group_event *ev,
 
 	if (ev->type == GROUP_EV_SUSPENDED)
 		lock_report(slot->lock, -EINPROGRESS);
-	else if (ev->resumed == GROUP_RESUMED_SAME && slot->lock->queue)
+	else if (ev->resumed == GROUP_RESUMED_SAME && slot->lock->queued)
 		lock_report(slot->lock, 0);
 }
 
-static void watch_closed(void *arg, int err)
+static void watch_join(void *slot)
 {
-	struct lock_slot *slot = arg;
+	static const struct kit_sock_ops ops = { .view = watch_view,
+						 .event = watch_event,
+						 .closed = watch_report };
+	int err = lock_open(slot, &ops);
 
-	lock_report(slot->lock, err);
+	if (err)
+		watch_report(slot, err);
 }
 
 /* Evict the victims, again if need be. Once they have left, end the break. */
@@ -72,20 +99,18 @@ static void break_timer(struct kit_timer *timer)
 	}
 }
 
-/* L7: the break is an exclusive request, which newcomers queue behind. */
+/* The victims are the holders in the first view. */
 static void break_view(void *arg, const struct group_event *ev,
 		       const struct group_member *members)
 {
 	const struct group_member *left = members + ev->members;
 	struct lock_slot *slot = arg;
 	struct gsock_lock *lock = slot->lock;
-	unsigned int i, j, victims = lock->victims;
-	int err;
+	unsigned int i, j;
 
 	if (!lock->queue) {
-		err = read_queue(slot, members, ev->rank);
-		if (err) {
-			lock_report(lock, err);
+		if (read_queue(slot, members, ev->rank) < 0) {
+			lock_report(lock, -ENOMEM);
 			return;
 		}
 		while (lock->queued && !lock->queue[lock->queued - 1].holds)
@@ -98,11 +123,10 @@ static void break_view(void *arg, const struct group_event *ev,
 			if (kit_addr_equal(kit_addr_of(&left[i]),
 					   lock->addrs[j]))
 				lock->addrs[j] = lock->addrs[--lock->victims];
-	if (victims && !lock->victims)
-		kit_timer_start(lock->loop, &lock->guard, LOCK_GUARD_MS);
 }
 
-static int start(struct gsock_loop *loop, const char *name, const char *label,
+/* Start a watch, or with @ops a break. */
+static int start(struct gsock_loop *loop, const char *name,
 		 const struct kit_sock_ops *ops, void (*changed)(void *arg),
 		 void *arg, struct gsock_lock **out)
 {
@@ -112,9 +136,14 @@ static int start(struct gsock_loop *loop, const char *name, const char *label,
 	if (!lock)
 		return kit_fail(loop, -ENOMEM, "out of memory");
 	lock->guard.fn = break_timer;
-	strcpy(lock->slots->label, label);
-	err = lock_group_name(loop, "lock", name, lock->slots->group) ?:
-		      lock_open(lock->slots, ops);
+	lock->observer = (struct observer){ loop, watch_join, watch_report,
+					    lock->slots->group, lock->slots };
+	strcpy(lock->slots->label, LOCK_WATCH_LABEL);
+	err = lock_group_name(loop, "lock", name, lock->slots->group);
+	if (!err && ops)
+		err = lock_open(lock->slots, ops);
+	else if (!err)
+		observer_start(&lock->observer, false);
 	if (err)
 		gsock_lock_free(lock);
 	else
@@ -126,11 +155,7 @@ int gsock_lock_watch(struct gsock_loop *loop, const char *name,
 		     void (*changed)(void *arg), void *arg,
 		     struct gsock_lock **lock)
 {
-	static const struct kit_sock_ops ops = { .view = watch_view,
-						 .event = watch_event,
-						 .closed = watch_closed };
-
-	return start(loop, name, LOCK_WATCH_LABEL, &ops, changed, arg, lock);
+	return start(loop, name, NULL, changed, arg, lock);
 }
 
 int gsock_lock_break(struct gsock_loop *loop, const char *name,
@@ -138,9 +163,9 @@ int gsock_lock_break(struct gsock_loop *loop, const char *name,
 		     struct gsock_lock **lock)
 {
 	static const struct kit_sock_ops ops = { .view = break_view,
-						 .closed = watch_closed };
+						 .closed = watch_report };
 
-	return start(loop, name, "1:(break)", &ops, changed, arg, lock);
+	return start(loop, name, &ops, changed, arg, lock);
 }
 
 unsigned int gsock_lock_queue(const struct gsock_lock *lock,

@@ -141,6 +141,7 @@ struct kit_sock_ops {
  * @client: connect as a client instead of joining
  * @owner_joins: whatever the mode of the loop, other users can only be clients,
  *	and so are not trusted as the owner. Set this in the clients, too.
+ * @linger: when evicted, stay in the view until kit_close(), for up to a second
  * @props: GROUP_PROPS, without the mode and the type
  * @state: GROUP_STATE, if its flags are not 0
  */
@@ -150,6 +151,7 @@ struct kit_sock_config {
 	const char *label;
 	bool client;
 	bool owner_joins;
+	bool linger;
 	struct group_props props;
 	struct group_state state;
 };

@@ -364,6 +364,7 @@ static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 {
 	unsigned int events = 1 << GROUP_EV_SUSPENDED | 1 << GROUP_EV_RESUMED;
 	const struct timeval tick = { .tv_usec = 1 };
+	const struct linger linger = { .l_onoff = 1, .l_linger = 1 };
 	struct group_props props = config->props;
 	int fd = s->watch.fd, err;
 
@@ -380,6 +381,9 @@ static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 	err = gsock_set_events(fd, events) ?: gsock_set_props(fd, &props);
 	if (!err && !s->client)
 		err = gsock_set_info(fd, 1);
+	if (!err && config->linger &&
+	    setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof(linger)))
+		err = -errno;
 	if (!err && config->label)
 		err = gsock_set_label(fd, config->label);
 	if (!err && config->state.flags)

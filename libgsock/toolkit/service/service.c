@@ -41,7 +41,9 @@ struct peer {
 /**
  * struct gsock_service - an instance or a search
  * @loop: the loop
- * @sock: the member, or NULL after a failure
+ * @group: name of the group
+ * @sock: the member; NULL after a failure, and while a search has no instance
+ * @observer: of a search
  * @changed: the caller's callback, or NULL
  * @arg: its argument
  * @state: see gsock_service_state()
@@ -58,7 +60,9 @@ struct peer {
  */
 struct gsock_service {
 	struct gsock_loop *loop;
+	char group[GROUP_NAME_MAX + 1];
 	struct kit_sock *sock;
+	struct observer observer;
 	void (*changed)(void *arg);
 	void *arg;
 	int state;
@@ -134,9 +138,25 @@ static void stop(struct gsock_service *s)
 	while (!TAILQ_EMPTY(&s->peers))
 		peer_free(TAILQ_FIRST(&s->peers));
 	kit_timer_stop(s->loop, &s->publish);
+	observer_stop(&s->observer);
 	kit_close(s->sock);
 	s->sock = NULL;
 	s->listed = 0;
+}
+
+static int join(struct gsock_service *s, const char *label,
+		const struct kit_sock_ops *ops)
+{
+	struct kit_sock_config config = {
+		.group = s->group,
+		.type = "gsock-service-1",
+		.label = label,
+		.props = { .msg_max = 2 * GSOCK_SERVICE_ATTRS_MAX,
+			   .slow_ms = SLOW_MS,
+			   .slow_policy = GROUP_SLOW_EVICT },
+	};
+
+	return kit_open(s->loop, &config, ops, s, &s->sock);
 }
 
 static void report(void *arg, int state)
@@ -308,6 +328,15 @@ static void remove_peer(struct gsock_service *s, const struct group_member *m)
 	}
 }
 
+/* The service has no instance, unless @state says that this is unknown. */
+static void search_absent(void *arg, int state)
+{
+	struct gsock_service *s = arg;
+
+	if (!state && s->state)
+		kit_timer_start(s->loop, &s->publish, 0);
+}
+
 static void search_view(void *arg, const struct group_event *ev,
 			const struct group_member *members)
 {
@@ -320,28 +349,38 @@ static void search_view(void *arg, const struct group_event *ev,
 	for (i = 0; i < ev->members && !err; i++)
 		if (!s->viewed || members[i].change == GROUP_JOINED)
 			err = add_peer(s, &members[i]);
+	s->viewed = true;
+	if (err) {
+		report(s, err);
+	} else if (TAILQ_EMPTY(&s->peers)) {
+		/* L8 */
+		kit_close(s->sock);
+		s->sock = NULL;
+		observer_start(&s->observer, true);
+		search_absent(s, 0);
+	}
+}
+
+static void search_join(void *arg)
+{
+	static const struct kit_sock_ops ops = { .view = search_view,
+						 .reply = search_reply,
+						 .closed = report };
+	struct gsock_service *s = arg;
+	int err = join(s, "search", &ops);
+
+	s->viewed = false;
 	if (err)
 		report(s, err);
-	else if (!s->viewed)
-		kit_timer_start(s->loop, &s->publish, 0);
-	s->viewed = true;
 }
 
 /* ---- the interface ---- */
 
+/* Start an instance with @ops, or else a search. */
 static int start(struct gsock_service *init, const char *name,
-		 const char *attrs, const char *label,
-		 const struct kit_sock_ops *ops, struct gsock_service **out)
+		 const char *attrs, const struct kit_sock_ops *ops,
+		 struct gsock_service **out)
 {
-	char group[GROUP_NAME_MAX + 1];
-	struct kit_sock_config config = {
-		.group = group,
-		.type = "gsock-service-1",
-		.label = label,
-		.props = { .msg_max = 2 * GSOCK_SERVICE_ATTRS_MAX,
-			   .slow_ms = SLOW_MS,
-			   .slow_policy = GROUP_SLOW_EVICT },
-	};
 	struct gsock_service *s;
 	int err;
 
@@ -359,8 +398,13 @@ static int start(struct gsock_service *init, const char *name,
 	s->publish.fn = publish;
 	strcpy(s->attrs, attrs);
 	TAILQ_INIT(&s->peers);
-	err = lock_group_name(s->loop, "service", name, group) ?:
-		      kit_open(s->loop, &config, ops, s, &s->sock);
+	s->observer = (struct observer){ s->loop, search_join, search_absent,
+					 s->group, s };
+	err = lock_group_name(s->loop, "service", name, s->group);
+	if (!err && ops)
+		err = join(s, INSTANCE_LABEL, ops);
+	else if (!err)
+		observer_start(&s->observer, false);
 	if (err)
 		free(s);
 	else
@@ -384,21 +428,18 @@ int gsock_service_add(struct gsock_loop *loop, const char *name,
 		return kit_fail(loop, -EINVAL,
 				"a time to live is at least %d ms",
 				GSOCK_SERVICE_TTL_MIN_MS);
-	return start(&init, name, attrs, INSTANCE_LABEL, &ops, service);
+	return start(&init, name, attrs, &ops, service);
 }
 
 int gsock_service_find(struct gsock_loop *loop, const char *name,
 		       const char *match, void (*changed)(void *arg), void *arg,
 		       struct gsock_service **service)
 {
-	static const struct kit_sock_ops ops = { .view = search_view,
-						 .reply = search_reply,
-						 .closed = report };
 	struct gsock_service init = { .loop = loop,
 				      .changed = changed,
 				      .arg = arg };
 
-	return start(&init, name, match, "search", &ops, service);
+	return start(&init, name, match, NULL, service);
 }
 
 int gsock_service_state(struct gsock_service *s)

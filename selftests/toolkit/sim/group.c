@@ -178,12 +178,18 @@ static bool depart(struct kit_sock *s)
 	return !s->config.client;
 }
 
+static void work(void *arg);
+
 void group_leave(struct kit_sock *s, int reason)
 {
 	struct sim_proc *p = &s->proc->pub;
 
 	if (attached(s) && !s->peer->reason) {
 		s->peer->reason = reason;
+		if (!s->closed && s->config.linger) {
+			s->linger_end = sim->now_us + 1000 * MS;
+			event_at(&s->linger, s->linger_end, work, s->group);
+		}
 		if (!s->closed && p->on_signal)
 			p->on_signal(p);
 		/* The port does not wait for the last view of an evicted member. */
@@ -203,15 +209,14 @@ static bool may_change(const struct group *g)
 	return true;
 }
 
-static void work(void *arg);
-
 /* Return whether the join or leave of @s can be handled now. */
 static bool wants_change(struct kit_sock *s)
 {
 	struct group *g = s->group;
 
 	if (s->peer)
-		return attached(s) && s->peer->reason;
+		return attached(s) && s->peer->reason &&
+		       (s->closed || sim->now_us >= s->linger_end);
 	if (s->error || !node_reaches(s->node, cluster.coordinator))
 		return false;
 	if (!s->config.client || !s->was_in || g->view->n)

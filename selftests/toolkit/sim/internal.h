@@ -434,6 +434,7 @@ struct kit_sock {
 	bool suspended;
 	int error;
 	uint64_t give_up;
+	uint64_t linger_end;
 	TAILQ_HEAD(, message) multicasts, unicasts;
 	TAILQ_HEAD(, query) queries;
 	uint32_t query_ids[GROUP_QUERIES_MAX];
@@ -448,6 +449,7 @@ struct kit_sock {
 	struct event send;
 	struct event deliver;
 	struct event slow;
+	struct event linger;
 	TAILQ_ENTRY(kit_sock) loop_link;
 	TAILQ_ENTRY(kit_sock) group_link;
 };

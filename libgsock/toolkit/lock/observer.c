@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* Waiting for a group to exist, without creating it; see observer.h. */
+#include <errno.h>
+#include "lock/observer.h"
+
+#define PROBE_INTERVAL_MS 250
+#define PROBE_OVERDUE_MS 2000
+
+/* After any other error, the join succeeds or describes the cause. */
+static void probe_closed(void *arg, int err)
+{
+	struct observer *o = arg;
+	bool known = o->absent;
+
+	observer_stop(o);
+	if (err != -ECONNREFUSED && err != -ECONNRESET) {
+		o->join(o->arg);
+		return;
+	}
+	observer_start(o, true);
+	if (!known)
+		o->report(o->arg, 0);
+}
+
+static void probe_connected(void *arg)
+{
+	probe_closed(arg, 0);
+}
+
+static void probe(struct kit_timer *timer)
+{
+	static const struct kit_sock_ops ops = { .connected = probe_connected,
+						 .closed = probe_closed };
+	struct observer *o = container_of(timer, struct observer, timer);
+	struct kit_sock_config config = { .group = o->group, .client = true };
+	int err;
+
+	if (o->probe) {
+		o->absent = false;
+		o->report(o->arg, -EINPROGRESS);
+		return;
+	}
+	kit_timer_start(o->loop, timer, PROBE_OVERDUE_MS);
+	err = kit_open(o->loop, &config, &ops, o, &o->probe);
+	if (err)
+		probe_closed(o, err);
+}
+
+void observer_start(struct observer *o, bool absent)
+{
+	o->absent = absent;
+	o->timer.fn = probe;
+	kit_timer_start(o->loop, &o->timer, absent ? PROBE_INTERVAL_MS : 0);
+}
+
+void observer_stop(struct observer *o)
+{
+	kit_timer_stop(o->loop, &o->timer);
+	kit_close(o->probe);
+	o->probe = NULL;
+}
