@@ -87,11 +87,13 @@ int cmd_time(const struct cmd *cmd, const char *name, int absent)
 
 static void signal_ready(struct kit_watch *watch, uint32_t events)
 {
+	struct cmd *cmd = container_of(watch, struct cmd, signals);
 	struct signalfd_siginfo info;
 
-	if (read(watch->fd, &info, sizeof(info)) == sizeof(info))
-		container_of(watch, struct cmd, signals)->signal =
-			info.ssi_signo;
+	if (read(watch->fd, &info, sizeof(info)) != sizeof(info))
+		return;
+	cmd->signal = info.ssi_signo;
+	cmd->signal_code = info.ssi_code;
 }
 
 void cmd_catch(struct cmd *cmd, int sig)

@@ -96,6 +96,7 @@ struct given {
  * @loop: the event loop, with the common options applied
  * @signals: the signalfd of cmd_catch()
  * @signal: the signal that the current cmd_step() has read
+ * @signal_code: its si_code
  */
 struct cmd {
 	const struct noun *noun;
@@ -109,6 +110,7 @@ struct cmd {
 	struct gsock_loop *loop;
 	struct kit_watch signals;
 	int signal;
+	int signal_code;
 };
 
 /* Print "gsock NOUN VERB: " and the message to standard error. Return @status. */

@@ -7,11 +7,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <sysexits.h>
 #include <unistd.h>
+#include <gsock.h>
 #include <gsock/lock.h>
 #include "job.h"
 
@@ -19,6 +19,7 @@
 #define SIG_TYPED SIGRTMIN
 /* How often the job is searched for processes that have escaped SIGKILL. */
 #define KILL_AGAIN_MS 10
+#define SUPERVISOR_NAME "job-supervisor"
 /* Shell scripts use the descriptors below this one. */
 #define TETHER_FD_MIN 10
 
@@ -87,7 +88,7 @@ static bool reap(struct job *job)
 	while ((pid = waitpid(-1, &status, WNOHANG | __WALL)) > 0) {
 		if (pid == job->pid) {
 			job->pid = 0;
-			job->status = exit_status(status);
+			job->status = status;
 		} else if (pid == job->helper) {
 			job->helper = 0;
 			job->helper_ok = !status;
@@ -96,53 +97,39 @@ static bool reap(struct job *job)
 	return !pid;
 }
 
-void job_end(struct job *job, int grace_ms)
+/* Wait until a child ends, or briefly. */
+static void await_child(void)
 {
 	const struct timespec pause = { .tv_nsec = KILL_AGAIN_MS * 1000000 };
-	uint64_t end = kit_now(job->cmd->loop) + grace_ms;
 	sigset_t child;
-	char byte;
 
 	sigemptyset(&child);
 	sigaddset(&child, SIGCHLD);
-	if (grace_ms && getppid() == job->front && reap(job))
+	sigtimedwait(&child, NULL, &pause);
+}
+
+/* End all descendants. Only a supervisor whose front lives gives them the grace time. */
+static void end_descendants(struct job *job)
+{
+	uint64_t end = kit_now(job->cmd->loop) + job->grace_ms;
+
+	if (job->grace_ms && getppid() == job->front && reap(job))
 		signal_list(children_of(getpid()), SIGTERM, true);
 	while (reap(job)) {
 		if (kit_now(job->cmd->loop) >= end || getppid() != job->front)
 			signal_list(children_of(getpid()), SIGKILL, true);
-		sigtimedwait(&child, NULL, &pause);
+		await_child();
 	}
-	/* Reading without a control buffer drops the references to the sockets. */
-	fcntl(job->tether[0], F_SETFL, 0);
-	recv(job->tether[0], &byte, 1, MSG_DONTWAIT);
 }
 
-/* Pass signals on to @supervisor, and end as it does. */
-static void run_front(struct job *job, pid_t supervisor, const sigset_t *caught)
+static bool is_forwarded(int sig)
 {
-	int status, sig, running = 0;
-	bool interrupted = false;
-	siginfo_t info;
+	size_t i;
 
-	close(job->tether[1]);
-	while (!waitpid(supervisor, &status, WNOHANG)) {
-		sig = sigwaitinfo(caught, &info);
-		interrupted |= sig == SIGINT;
-		if (sig == SIGINT && info.si_code == SI_KERNEL)
-			kill(supervisor, SIG_TYPED);
-		else if (sig > 0 && sig != SIGCHLD &&
-			 (sig != SIGQUIT || info.si_code != SI_KERNEL))
-			kill(supervisor, sig);
-	}
-	ioctl(job->tether[0], FIONREAD, &running);
-	if (running)
-		job_end(job, 0);
-	/* A shell ends its script only if the child has died of the SIGINT. */
-	if (interrupted && exit_status(status) == 128 + SIGINT) {
-		sigprocmask(SIG_SETMASK, &job->mask, NULL);
-		raise(SIGINT);
-	}
-	exit(exit_status(status));
+	for (i = 0; i < ARRAY_SIZE(forwarded); i++)
+		if (sig == forwarded[i])
+			return true;
+	return false;
 }
 
 /* Have the kernel send @sig when @parent dies, which may have happened already. */
@@ -151,46 +138,6 @@ static void follow_parent(pid_t parent, int sig)
 	prctl(PR_SET_PDEATHSIG, sig);
 	if (getppid() != parent)
 		_exit(EX_OSERR);
-}
-
-void job_reset(struct job *job)
-{
-	follow_parent(job->front, SIGKILL);
-	setpgid(0, job->group);
-	sigprocmask(SIG_SETMASK, &job->mask, NULL);
-	signal(SIG_TYPED, SIG_IGN);
-}
-
-void job_init(struct job *job, struct cmd *cmd)
-{
-	char path[64];
-	sigset_t caught;
-	pid_t pid;
-	size_t i;
-
-	*job = (struct job){ .cmd = cmd,
-			     .front = getpid(),
-			     .group = getpgrp() };
-	sprintf(path, "/proc/self/task/%d/children", job->front);
-	if (access(path, R_OK))
-		err(EX_OSERR, "cannot supervise a command without %s", path);
-	sigemptyset(&caught);
-	sigaddset(&caught, SIGCHLD);
-	for (i = 0; i < ARRAY_SIZE(forwarded); i++)
-		sigaddset(&caught, forwarded[i]);
-	sigprocmask(SIG_BLOCK, &caught, &job->mask);
-	signal(SIGCHLD, SIG_DFL);
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, job->tether))
-		err(EX_OSERR, "cannot create a socket pair");
-	pid = fork();
-	if (pid < 0)
-		err(EX_OSERR, "cannot fork");
-	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	if (pid)
-		run_front(job, pid, &caught);
-	/* With a name of its own, the supervisor survives "killall -9 gsock". */
-	prctl(PR_SET_NAME, "job-supervisor");
-	job_reset(job);
 }
 
 /*
@@ -220,11 +167,92 @@ pid_t job_spawn(struct job *job, char *const argv[], pid_t group)
 	setpgid(0, group);
 	if (argv == job->cmd->command)
 		tie_tether(job);
-	signal(SIG_TYPED, SIG_DFL);
 	sigprocmask(SIG_SETMASK, &job->mask, NULL);
 	execvp(argv[0], argv);
 	_exit(cmd_error(job->cmd, EX_UNAVAILABLE, "cannot run %s: %s", argv[0],
 			strerror(errno)));
+}
+
+/* ---- the supervisor ---- */
+
+/* With a name and a command line of its own, it survives "pkill -9 -f gsock". */
+static void rename_supervisor(char **command)
+{
+	char *line = program_invocation_name;
+
+	while (command[1])
+		command++;
+	strncpy(line, SUPERVISOR_NAME, strchr(*command, 0) - line);
+	program_invocation_short_name = "gsock";
+	prctl(PR_SET_NAME, SUPERVISOR_NAME);
+}
+
+/* Wait for a signal, and pass it on. Return false when the job must be ended. */
+static bool supervise_step(struct job *job, const sigset_t *caught)
+{
+	bool commanded = job->pid;
+	siginfo_t info;
+	int sig = sigwaitinfo(caught, &info);
+
+	if (is_forwarded(sig))
+		signal_list(children_of(getpid()), sig, false);
+	if (sig == SIGTERM || sig == SIGINT || sig == SIG_TYPED)
+		job->stopping = sig;
+	/* The kernel and the front use SIGCONT, because it also ends a stop. */
+	if (sig == SIGCONT && (info.si_code > 0 || info.si_pid == job->front))
+		return false;
+	if (!reap(job) || getppid() != job->front)
+		return false;
+	if (job->pid)
+		return true;
+	/* The daemons of a command that has succeeded carry on in its place. */
+	return commanded ? !job->status && !job->stopping : sig != SIG_TYPED;
+}
+
+static void supervise(struct job *job, const int *fds, unsigned int n)
+{
+	sigset_t all;
+
+	sigfillset(&all);
+	sigprocmask(SIG_BLOCK, &all, NULL);
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	follow_parent(job->front, SIGCONT);
+	/* Step aside from signals to the caller's process group. */
+	setpgid(0, 0);
+	/* Job control can stop the front again and again, so do not depend on it. */
+	while (n--)
+		if (fcntl(fds[n], F_SETOWN, getpid()) ||
+		    gsock_set_suspend_signal(fds[n], SIGCONT))
+			err(EX_OSERR, "cannot tie the command to its locks");
+	/* To use the terminal, the command has to be in the caller's group. */
+	job->pid = job_spawn(job, job->cmd->command,
+			     job->terminal ? job->group : 0);
+	rename_supervisor(job->cmd->command);
+	while (supervise_step(job, &all))
+		;
+	end_descendants(job);
+	fcntl(job->tether[0], F_SETFL, 0);
+	/* A front that stayed stopped would keep the locks. */
+	if (getppid() == job->front)
+		kill(job->front, SIGCONT);
+	_exit(exit_status(job->status));
+}
+
+/* ---- the front ---- */
+
+void job_init(struct job *job, struct cmd *cmd, int grace_ms)
+{
+	int tty = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	char path[64];
+
+	*job = (struct job){ cmd, grace_ms, getpid(), getpgrp(), tty >= 0 };
+	close(tty);
+	sprintf(path, "/proc/self/task/%d/children", job->front);
+	if (access(path, R_OK))
+		err(EX_OSERR, "cannot supervise a command without %s", path);
+	sigprocmask(SIG_BLOCK, NULL, &job->mask);
+	signal(SIGCHLD, SIG_DFL);
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
 }
 
 /* In flight, the sockets stay open, but the job cannot read them or shut them down. */
@@ -239,47 +267,72 @@ static void send_sockets(struct job *job, const int *fds, unsigned int n)
 
 	while (n--)
 		ctl.fds[n] = fds[n];
-	if (sendmsg(job->tether[1], &msg, MSG_NOSIGNAL) < 0)
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, job->tether) ||
+	    sendmsg(job->tether[1], &msg, MSG_NOSIGNAL) < 0)
 		err(EX_OSERR, "cannot tie the command to its locks");
 }
 
 void job_start(struct job *job, const int *fds, unsigned int n)
 {
-	int terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(forwarded); i++)
 		cmd_catch(job->cmd, forwarded[i]);
-	cmd_catch(job->cmd, SIG_TYPED);
 	cmd_catch(job->cmd, SIGCHLD);
-	cmd_catch(job->cmd, SIGTTOU);
-	/* SIGCONT also reaches a supervisor that is stopped. */
-	cmd_catch(job->cmd, SIGCONT);
-	follow_parent(job->front, SIGCONT);
+	/* The supervisor must have this blocked from its start. */
+	cmd_catch(job->cmd, SIG_TYPED);
 	send_sockets(job, fds, n);
-	/* Step aside from signals to the caller's process group. */
-	setpgid(0, 0);
-	/* To use the terminal, the command has to be in that group. */
-	job->pid = job_spawn(job, job->cmd->command,
-			     terminal < 0 ? 0 : job->group);
-	if (terminal >= 0)
-		close(terminal);
+	job->pid = fork();
+	if (job->pid < 0)
+		err(EX_OSERR, "cannot fork");
+	if (!job->pid)
+		supervise(job, fds, n);
+	close(job->tether[0]);
+	/* A front in the job's process group must survive the supervisor. */
+	if (job->terminal && job->group == job->front)
+		return;
+	close(job->tether[1]);
+	job->tether[1] = -1;
 }
 
 bool job_step(struct job *job, int timeout_ms)
 {
 	int sig = cmd_step(job->cmd, timeout_ms);
-	bool commanded = job->pid;
-	size_t i;
+	bool typed = job->cmd->signal_code == SI_KERNEL;
 
-	for (i = 0; i < ARRAY_SIZE(forwarded); i++)
-		if (sig == forwarded[i])
-			signal_list(children_of(getpid()), sig, false);
-	job->stopping |= sig == SIGTERM || sig == SIGINT || sig == SIG_TYPED;
-	if (!reap(job) || getppid() != job->front)
-		return false;
-	if (job->pid)
-		return true;
-	/* The daemons of a command that has succeeded carry on in its place. */
-	return commanded ? !job->status && !job->stopping : sig != SIG_TYPED;
+	if (sig == SIGTERM || sig == SIGINT)
+		job->stopping = sig;
+	if (sig == SIGINT && typed)
+		kill(job->pid, SIG_TYPED);
+	else if (is_forwarded(sig) && (sig != SIGQUIT || !typed))
+		kill(job->pid, sig);
+	return reap(job) && job->pid;
+}
+
+void job_end(struct job *job)
+{
+	while (job->pid) {
+		kill(job->pid, SIGCONT);
+		await_child();
+		reap(job);
+	}
+	if (WIFSIGNALED(job->status))
+		end_descendants(job);
+	close(job->tether[1]);
+}
+
+void job_reset(struct job *job)
+{
+	sigprocmask(SIG_SETMASK, &job->mask, NULL);
+}
+
+int job_status(struct job *job)
+{
+	/* A shell ends its script only if the child has died of the SIGINT. */
+	if (job->stopping == SIGINT &&
+	    exit_status(job->status) == 128 + SIGINT) {
+		job_reset(job);
+		raise(SIGINT);
+	}
+	return exit_status(job->status);
 }

@@ -82,7 +82,7 @@ static int prepare(struct cmd *cmd, struct gsock_lock *lock, int *fds)
 		end += sprintf(end, "%s%s", i ? " " : "",
 			       store ? drawn : gsock_lock_token(lock, i));
 		fds[i] = gsock_lock_fd(lock, i);
-		/* L3: the kernel continues a stopped supervisor when the lock is lost. */
+		/* L3: a loss before the supervisor takes over continues this process. */
 		err = gsock_set_suspend_signal(fds[i], SIGCONT);
 		if (err)
 			kit_fail(cmd->loop, err, "%s", strerror(-err));
@@ -94,7 +94,7 @@ static int prepare(struct cmd *cmd, struct gsock_lock *lock, int *fds)
 
 /* Acquire the locks, run the job and release them. Return 0 or the state of the locks. */
 static int run_once(struct job *job, const struct gsock_lock_spec *specs,
-		    int timeout_ms, int grace_ms)
+		    int timeout_ms)
 {
 	struct cmd *cmd = job->cmd;
 	struct gsock_lock *lock;
@@ -112,7 +112,7 @@ static int run_once(struct job *job, const struct gsock_lock_spec *specs,
 		job_start(job, fds, cmd->argc);
 		while (job_step(job, -1) && !gsock_lock_state(lock))
 			;
-		job_end(job, grace_ms);
+		job_end(job);
 		/* The command may have run into a loss that has not been read yet. */
 		err = gsock_lock_wait(lock, 0);
 	}
@@ -135,15 +135,15 @@ static int lock_run(struct cmd *cmd)
 		return cmd_error(cmd, EXIT_USAGE,
 				 "--grace: the next holder waits only %d ms",
 				 GSOCK_LOCK_GRACE_MS);
-	job_init(&job, cmd);
-	while ((err = run_once(&job, specs, timeout, grace)) == -ENOLCK) {
+	job_init(&job, cmd, grace);
+	while ((err = run_once(&job, specs, timeout)) == -ENOLCK) {
 		cmd_failed(cmd);
 		if (!cmd_opt(cmd, "stand-by") || job.stopping)
 			return EX_TEMPFAIL;
 		job_reset(&job);
 	}
 	if (!err)
-		return job.status;
+		return job_status(&job);
 	/* Like flock(1), be silent about a conflict: cron would mail the message. */
 	if (err != -EAGAIN || cmd_opt(cmd, "verbose"))
 		cmd_failed(cmd);

@@ -44,7 +44,6 @@ static void supervise(struct job *job, struct gsock_service *service,
 			kill(-group, SIGKILL);
 			due = now + ttl;
 		}
-		/* Between two checks, job_step() sees whether the job has ended. */
 		if (group && !job->helper) {
 			if (job->helper_ok)
 				gsock_service_renew(service);
@@ -59,6 +58,8 @@ static void supervise(struct job *job, struct gsock_service *service,
 		}
 	} while (job_step(job, check ? (int)(due - now) : -1) &&
 		 !gsock_service_state(service));
+	if (group)
+		kill(-group, SIGKILL);
 }
 
 static int service_add(struct cmd *cmd)
@@ -71,7 +72,7 @@ static int service_add(struct cmd *cmd)
 	if (!check != !ttl)
 		return cmd_error(cmd, EXIT_USAGE,
 				 "--ttl needs --check, and must not be 0");
-	job_init(&job, cmd);
+	job_init(&job, cmd, GRACE_MS);
 	err = gsock_service_add(cmd->loop, cmd->argv[0], join_attrs(cmd), ttl,
 				NULL, NULL, &service);
 	while (!err && gsock_service_state(service) == -EINPROGRESS)
@@ -83,10 +84,10 @@ static int service_add(struct cmd *cmd)
 	supervise(&job, service, check, ttl);
 	err = gsock_service_state(service);
 	gsock_service_free(service);
-	job_end(&job, GRACE_MS);
+	job_end(&job);
 	if (err)
 		cmd_failed(cmd);
-	return err ? EX_TEMPFAIL : job.status;
+	return err ? EX_TEMPFAIL : job_status(&job);
 }
 
 static struct json_object *entry_json(const struct gsock_service_entry *e)
