@@ -34,6 +34,8 @@ END
 # shellcheck disable=SC2034 # Used by name.
 plain=(sh -c 'bash writer & wait')
 escaped=(sh -c '(setsid bash writer &); exec sleep 1000')
+# shellcheck disable=SC2034
+contained=(/usr/bin/unshare --pid --kill-child "${escaped[@]}")
 
 lock() { /bin/nsenter "-n/run/netns/n$1" gsock lock "${@:2}"; }
 # start NAME NODE ARGUMENT...: run gsock lock in the background, in a session of its own.
@@ -88,8 +90,8 @@ conflicts() {
 	start a 1 --value 10.0.0.1:80 a -- sleep 1000 && wait_for 5 queue 2 a holds &&
 		[ -z "$(lock 2 -n a -- echo ran 2>&1)" ] && exits 1 lock 2 -sn a -- true &&
 		exits 9 lock 2 -w 0.2 -E 9 a -- true &&
-		lock 2 -n --verbose a -- true 2>&1 | grep "held by process $(supervisor a) on node 1" &&
-		lock 3 show a | grep -x "holds  n1  pid $(supervisor a)  exclusive  10.0.0.1:80" &&
+		lock 2 -n --verbose a -- true 2>&1 | grep "held by process ${pid[a]} on node 1" &&
+		lock 3 show a | grep -x "holds  n1  pid ${pid[a]}  exclusive  10.0.0.1:80" &&
 		lock 3 show -j a | json_check && kill "${pid[a]}" && ends a 143 &&
 		lock 2 -n a -- true && lock 3 -n a -- true && queue 1 a free
 }
@@ -102,16 +104,26 @@ modes() {
 		start b 2 -c 2 c -- sleep 1000 && wait_for 5 queue 1 c 'holds holds' &&
 		exits 1 lock 3 -n -c 2 c -- true &&
 		start c 2 m -- sleep 1000 && wait_for 5 queue 1 m 'holds waits' &&
-		exits 1 lock 3 -n -s m -- true && grep '^waits  n2' watch.out
+		exits 1 lock 3 -n -s m -- true && wait_for 5 grep '^waits  n2' watch.out
 }
 try 'shared and counted locks; mixed counts exclude each other; a watcher holds nothing' modes
+
+as_user() { /bin/nsenter "-n/run/netns/n$1" -S 1000 -G 1000 gsock lock "${@:2}"; }
+lists() { [ "$(awk 'NF { printf "%s ", $1 }' watch.out)" = "$1 " ]; }
+watcher() {
+	clear && start watch 3 show -w --owner 1000 w && wait_for 5 lists free &&
+		start a 1 w -- sleep 1000 && wait_for 5 lists 'free holds' && queue 2 w holds &&
+		kill_bg a && wait_for 5 lists 'free holds free' &&
+		as_user 2 -n w -- sh -c 'until [ $(grep -c holds watch.out) = 2 ]; do usleep 50000; done'
+}
+try "root's watch keeps no user out of a free lock, and prints only changes" watcher
 
 names() {
 	local long="/var/lib/a path that is much longer than the name of any group can be"
 	clear && lock 1 "$long/1" -- gsock lock -n "$long/2" -- true &&
 		exits 1 lock 1 "$long/1" -- gsock lock -n "$long/1" -- true &&
 		lock 1 -x show b -- sh -c 'echo $GSOCK_TOKEN' | grep -xE '[0-9a-f]{32} [0-9a-f]{32}' &&
-		/bin/nsenter -n/run/netns/n1 -S 1000 -G 1000 gsock lock mine -- true
+		as_user 1 mine -- true
 }
 try 'any name will do, each lock has a token, and no privilege is needed' names
 
@@ -149,14 +161,16 @@ daemons() {
 }
 try 'a daemon keeps the lock, unless the command has failed' daemons
 
-terminal() {
-	local keys
-	clear && mkdir -p /dev/pts && mkfifo keys && exec {keys}<>keys || return
+# at_terminal ARGUMENT...: like "start a 1", but on a terminal that reads descriptor $keys.
+at_terminal() {
+	mkdir -p /dev/pts && rm -f keys && mkfifo keys && exec {keys}<>keys || return
 	[ -e /dev/pts/ptmx ] || mount -t devpts none /dev/pts
-	on_terminal /bin/nsenter -n/run/netns/n1 gsock lock t -- \
-		sh -c 'read line; echo "got $line"; exec sleep 1000' <keys >a.out &
+	on_terminal /bin/nsenter -n/run/netns/n1 gsock lock "$@" <keys >a.out &
 	pid[a]=$!
-	echo hello >&$keys && wait_for 5 grep -q 'got hello' a.out && printf '\3' >&$keys &&
+}
+terminal() {
+	clear && at_terminal t -- sh -c 'read line; echo "got $line"; exec sleep 1000' || return
+	echo hello >&"$keys" && wait_for 5 grep -q 'got hello' a.out && printf '\3' >&"$keys" &&
 		ends a 130 && queue 1 t free
 }
 try 'the command reads from the terminal, and Ctrl-C ends it' terminal
@@ -175,6 +189,12 @@ kill_group() { two_in_line escaped && kill -9 -- "-${pid[a]}" && passed 2; }
 try 'kill -9 of its process group' kill_group
 kill_supervisor() { two_in_line escaped && kill -9 "$(supervisor a)" && passed 2 && ends a 137; }
 try 'kill -9 of the supervisor' kill_supervisor
+kill_at_terminal() {
+	clear && at_terminal k -- "${escaped[@]}" && wait_for 5 holders 1 &&
+		start b 2 k -- "${escaped[@]}" && wait_for 5 queue 2 k 'holds waits' &&
+		kill -9 "$(child "$(supervisor a)")" && passed 2
+}
+try 'the same if gsock shares a process group with the command' kill_at_terminal
 kill_command() {
 	two_in_line escaped && kill -9 "$(child "$(supervisor a)")" && passed 2 && ends a 137
 }
@@ -186,6 +206,17 @@ kill_both() {
 }
 both_killed() { two_in_line plain && kill_both && passed 2; }
 try 'kill -9 of both processes of gsock: the kernel kills the process group' both_killed
+# This is what "pkill -9 -f gsock" does to the holder.
+kill_by_name() {
+	local named
+	two_in_line escaped || return
+	mapfile -t named < <(grep -l gsock /proc/{"$(supervisor a)","${pid[a]}"}/{cmdline,comm} |
+		cut -d / -f 3 | uniq)
+	kill -STOP "${named[@]}" && kill -9 "${named[@]}" && passed 2
+}
+try 'kill -9 of all processes with "gsock" in their names or command lines' kill_by_name
+namespace() { two_in_line contained && kill_both && passed 2; }
+try 'nothing escapes from a PID namespace' namespace
 survivor() {
 	clear && start a 1 k -- sh -c 'setsid sh -c "echo \$\$ >survivor; exec sleep 1000" & wait' &&
 		wait_for 5 test -s survivor && kill_both && exits 1 lock 2 -w 0.3 k -- true &&
@@ -221,9 +252,24 @@ try 'after a cut it passes on within the detection time and 0.5 s' fast_cut
 
 stopped_and_cut() {
 	two_in_line escaped && kill -STOP "${pid[a]}" "$(supervisor a)" && link_cut 1 &&
-		passed 2 && [ -s warned ] && kill -CONT "${pid[a]}" && ends a 75 && heal 1
+		passed 2 && [ -s warned ] && ends a 75 && heal 1
 }
 try 'a cut ends the command although gsock is stopped' stopped_and_cut
+
+# The storage accepts a write unless it has seen a higher token.
+fence() { awk '$0 "" >= highest { highest = $0 ""; print }' spans; }
+frozen() {
+	local p
+	two_in_line plain && cgroup_up /tmp/cg2/frozen || return
+	for p in $(ip netns pids n1); do echo "$p" >/tmp/cg2/frozen/cgroup.procs; done
+	echo 1 >/tmp/cg2/frozen/cgroup.freeze && link_cut 1 && passed 2
+	p=$?
+	echo 0 >/tmp/cg2/frozen/cgroup.freeze && ends a 75 && heal 1 &&
+		wait_for 5 rmdir /tmp/cg2/frozen && [ $p = 0 ] &&
+		! no_overlap spans && fence >accepted && no_overlap accepted &&
+		[ "$(uniq accepted | wc -l)" = 2 ]
+}
+try 'a frozen holder writes after its successor, and the token keeps it out' frozen
 
 # Node 1 has rejoined last, so it is the one to be excluded. It learns that only a round
 # trip before the others go on.
@@ -245,7 +291,7 @@ void_grant() {
 	local waiter
 	clear && start a 2 k -- sleep 1000 && wait_for 5 queue 2 k holds &&
 		start b 1 k -- "${escaped[@]}" && wait_for 5 queue 2 k 'holds waits' &&
-		waiter=$(supervisor b) && kill -STOP "$waiter" && kill_bg a &&
+		waiter=${pid[b]} && kill -STOP "$waiter" && kill_bg a &&
 		wait_for 5 queue 2 k holds && lock 2 show k | grep "n1  pid $waiter" &&
 		link_cut 1 && start c 3 k -- "${escaped[@]}" && wait_for 10 holders 1 &&
 		kill -CONT "$waiter" && heal 1 && wait_for 5 queue 2 k 'holds waits' &&
@@ -264,20 +310,24 @@ broken() {
 }
 try 'break ends the holder before the next one starts' broken
 
-detect_time() { set_detect_time 1 "$1" && set_detect_time 2 "$1" && set_detect_time 3 "$1"; }
-break_joins() { in_node 3 gsockctl member show lock:k | grep -F '(break)'; }
-# Node 1 has rejoined, so it is not the coordinator.
-# While node 1 is cut off, the group's views wait. The first cut lets the test stop the
-# break before it evicts, and the second holds back the view without the holder.
-evicted_early() {
-	clear && detect_time 12000 && start a 2 k -- "${escaped[@]}" && wait_for 5 holders 1 &&
-		start b 1 k -- true && wait_for 5 queue 2 k 'holds waits' &&
-		link_cut 1 && start c 3 break k && wait_for 3 break_joins && kill -STOP "${pid[c]}" &&
-		heal 1 && wait_for 5 queue 2 k 'holds waits waits' &&
-		link_cut 1 && kill -CONT "${pid[c]}" && wait_for 3 test -s warned &&
-		heal 1 && ends a 75 && ends b 0 && ends c 0 && detect_time 600
+evicted() {
+	local port begin
+	clear && start a 1 k -- "${escaped[@]}" && wait_for 5 holders 1 &&
+		port=$(in_node 1 gsockctl member show lock:k | awk '$7 == "1:" { print $4 }') &&
+		now_us && begin=$now && in_node 3 gsockctl member evict lock:k "1/$port" &&
+		start b 2 k -- "${escaped[@]}" && ends a 75 && now_us && passed 2 &&
+		[ $((now - begin)) -lt $((900000 * scale)) ]
 }
-try 'an evicted holder stops before its last view arrives' evicted_early
+try 'after gsockctl member evict, a newcomer waits until the holder has stopped' evicted
+
+# Both processes of gsock are gone, so nothing reacts to the eviction.
+hung() {
+	rm -f survivor && clear &&
+		start a 1 k -- sh -c 'setsid sh -c "echo \$\$ >survivor; exec sleep 1000" & wait' &&
+		wait_for 5 test -s survivor && kill_both && lock 3 break k &&
+		lock 2 -n k -- true && kill -9 "$(cat survivor)"
+}
+try 'break also removes a holder that does not react' hung
 
 set_partition() {
 	local i

@@ -51,17 +51,24 @@ failures() {
 check 'the list follows a cut, the return of the node, and kill -9' failures
 
 checks() {
-	local supervisor
 	echo 'exit 1' >health
 	start a 1 add --ttl 1 --check '. ./health' web -- sh -c ': >started; exec sleep 1000'
 	wait_for 5 test -e started && found '' && echo true >health && wait_for 5 watched n1 &&
 		echo 'sleep 999' >health && wait_for 5 watched '' &&
 		echo true >health && wait_for 5 watched n1 && ! ps -o args | grep '^sleep 999' &&
-		read -r supervisor _ < <(cat "/proc/${pid[a]}/task/${pid[a]}/children" && echo) &&
-		kill -STOP "$supervisor" && wait_for 5 watched '' && found '' &&
-		kill -CONT "$supervisor" && wait_for 5 watched n1
+		kill -STOP "${pid[a]}" && wait_for 5 watched '' && found '' &&
+		kill -CONT "${pid[a]}" && wait_for 5 watched n1
 }
 check 'an instance is not listed while its check fails or hangs, or gsock is stopped' checks
+
+other_user() {
+	kill_bg a watch && start watch 3 find -w -j --owner 1000 db &&
+		start a 2 add db -- sleep 1000 && wait_for 5 watched n2 &&
+		kill_bg a && wait_for 5 watched '' || return
+	/bin/nsenter -n/run/netns/n1 -S 1000 -G 1000 gsock service add db -- sleep 1000 >a.out 2>&1 &
+	wait_for 5 watched n1
+}
+check "root's search keeps no user from adding the first instance" other_user
 
 gone() { ! kill -0 "$1"; }
 daemon_ends() {
