@@ -338,7 +338,7 @@ def test_queries_and_replies_convert_data_like_send():
 
 
 def test_docstring_example_queries_and_replies():
-    server, client, tasks = gsock.__doc__.split("\n\n")[5:10:2]
+    server, client, tasks = gsock.__doc__.split("is built.")[1].split("\n\n")[5:10:2]
     with ThreadPoolExecutor() as pool, gsock.join("chat") as group:
         names = dict(gsock=gsock, asyncio=asyncio, group=group)
         serving = pool.submit(exec, textwrap.dedent(server), names)
