@@ -117,12 +117,20 @@ static void changed(void *arg, const struct gsock_kv_result *r)
 /* Open and lock the directory. It must be empty, or have been a mirror's. */
 static int claim(struct files *f, const char *path)
 {
+	struct stat st;
 	int fd;
 
 	if (!mkdir(path, 0700) || errno == EEXIST)
 		f->dir = opendir(path);
-	if (!f->dir)
+	if (!f->dir || fstat(dirfd(f->dir), &st))
 		return fail(f, "open the directory");
+	/* Whoever has made the directory first could read and forge the values. */
+	if ((st.st_uid && st.st_uid != geteuid()) || st.st_mode & S_IWOTH)
+		return cmd_error(
+			f->cmd, EXIT_REFUSED,
+			"another user can write to %s: run as its owner, and "
+			"remove the write permission for others",
+			path);
 	fd = openat(dirfd(f->dir), MARKER,
 		    O_RDONLY | O_NOFOLLOW | (next_file(f) ? 0 : O_CREAT), 0666);
 	if (fd < 0 && errno == ENOENT)
