@@ -145,6 +145,7 @@ static int open_connection(struct db *db, bool create)
 /* Check the file without changing it. Set *@tables to 0 if it is empty. */
 static int verify(struct db *db, int id, uint64_t *tables)
 {
+	int reserved = DB_CHECKSUM_BYTES;
 	uint64_t found, intact;
 	int err;
 
@@ -159,6 +160,13 @@ static int verify(struct db *db, int id, uint64_t *tables)
 			db->loop, -EMEDIUMTYPE,
 			"%s is a database of another program or version",
 			db->path);
+	if (!*tables)
+		sqlite3_file_control(db->sql, NULL, SQLITE_FCNTL_RESERVE_BYTES,
+				     &reserved);
+	err = db_use_checksums(db);
+	if (err)
+		return err;
+	/* This reads all pages that are in use. */
 	err = db_num(db, &intact,
 		     "SELECT quick_check = 'ok' FROM "
 		     "pragma_quick_check(1)",
@@ -234,6 +242,7 @@ int db_snapshot(struct db *copy, const struct db *db)
 	err = open_connection(copy, true) ?: db_exec(copy, "BEGIN", "");
 	/* The first read fixes the snapshot. */
 	err = err ?: db_exec(copy, "SELECT 1 FROM sqlite_master", "");
+	err = err ?: db_use_checksums(copy);
 	return err ?: db_exec(copy, "PRAGMA cache_size = 32", "");
 }
 

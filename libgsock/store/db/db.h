@@ -62,6 +62,13 @@ int db_num(struct db *db, uint64_t *num, const char *sql, const char *types,
 /* Return a column, valid until the next step. @failed is set if memory has run out. */
 struct rbuf db_blob(sqlite3_stmt *stmt, int column);
 
+/* ---- checksum.c ---- */
+
+#define DB_CHECKSUM_BYTES 8
+
+/* Write and verify a checksum in each page, until the connection is closed. */
+int db_use_checksums(struct db *db);
+
 /* ---- os.c ---- */
 
 /*
@@ -69,6 +76,16 @@ struct rbuf db_blob(sqlite3_stmt *stmt, int column);
  * with -EPERM if @dir belongs to another user than root, or if all can write to it.
  */
 int db_create(struct gsock_loop *loop, const char *dir, const char *path);
+/*
+ * Open @dir/@file, which is for a few bytes that must not share the fate of a database,
+ * and create it durably if it is missing. Read up to @len bytes. Set *@identity to a
+ * number that differs for a copy of the file. Return a descriptor, or an error.
+ */
+int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
+		  void *data, size_t len, uint64_t *identity);
+/* Overwrite the file, and with @sync, wait for the disk. Return 0 or -errno. */
+int db_stamp_write(int fd, const void *data, size_t len, bool sync);
+void db_stamp_close(int fd);
 /* Get the host name, up to its first dot. */
 void db_host_name(char name[DB_HOST_MAX + 1]);
 

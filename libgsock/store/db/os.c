@@ -32,9 +32,49 @@ int db_create(struct gsock_loop *loop, const char *dir, const char *path)
 			"remove the write permission for others",
 			dir);
 	sync_parent(dir);
-	if (mknod(path, S_IFREG | 0600, 0) && errno != EEXIST)
-		return kit_fail(loop, -errno, "cannot create %s: %m", path);
+	/* SQLite would fall back to reading, and then fail for an unrelated reason. */
+	if ((mknod(path, S_IFREG | 0600, 0) && errno != EEXIST) ||
+	    faccessat(AT_FDCWD, path, W_OK, AT_EACCESS))
+		return kit_fail(loop, -errno, "cannot write %s: %m", path);
 	return 0;
+}
+
+int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
+		  void *data, size_t len, uint64_t *identity)
+{
+	int parent = open(dir, O_RDONLY | O_CLOEXEC), fd = -1;
+	struct statx st;
+
+	if (parent >= 0)
+		fd = openat(parent, file, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0 || fsync(parent) || read(fd, data, len) < 0 ||
+	    statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &st)) {
+		int err = kit_fail(loop, -errno, "cannot open %s/%s: %m", dir,
+				   file);
+
+		close(fd);
+		fd = err;
+	} else {
+		/* Inode numbers are reused at once. The birth time is 0 if unknown. */
+		*identity = st.stx_ino ^ st.stx_btime.tv_sec << 32 ^
+			    st.stx_btime.tv_nsec;
+	}
+	close(parent);
+	return fd;
+}
+
+int db_stamp_write(int fd, const void *data, size_t len, bool sync)
+{
+	ssize_t n = pwrite(fd, data, len, 0);
+
+	if (n < 0 || (sync && fsync(fd)))
+		return -errno;
+	return (size_t)n == len ? 0 : -ENOSPC;
+}
+
+void db_stamp_close(int fd)
+{
+	close(fd);
 }
 
 void db_host_name(char name[DB_HOST_MAX + 1])

@@ -37,6 +37,8 @@ static const char *state_of(const struct rsm *r, const struct peer *p)
 		return peer_live(p) ? "serving" : "silent";
 	if (r->phase == SERVING || !p->hello)
 		return "joining";
+	if (p->disk.copied && best->term)
+		return "copied";
 	if (!p->disk.term)
 		return best->term && p->disk.promised ? "waiting" : "empty";
 	return p->disk.id == best->id ? "waiting" : "foreign";
@@ -57,7 +59,8 @@ static void why_founding(const struct rsm *r, char *why)
 			return;
 		}
 	}
-	append(why, "a new store needs all its replicas: start them");
+	append(why, "a new store needs all its replicas: start them, unless "
+		    "the empty directories should have data");
 }
 
 /* Describe why the store does not serve, if that is so. */
@@ -89,12 +92,17 @@ static void why_store(const struct rsm *r, char *why)
 	else if (best && n <= roster->size / 2)
 		append(why,
 		       "%d of %d disks can vote, and %d must: start the "
-		       "replicas that have a disk, or if those are lost, run "
+		       "replicas that have a disk (if they run, see 'gsockctl "
+		       "status'), or if those are lost, run "
 		       "'gsock store force %s %s'",
 		       n, roster->size, roster->size / 2 + 1, r->store,
 		       best->name);
 	else if (best && n < roster->size && r->flags & GSOCK_REPLICA_WAIT_ALL)
-		append(why, "the store is set to wait for all replicas");
+		append(why,
+		       "the store is set to wait for all replicas: "
+		       "start them, or restart the others without --wait-all");
+	else if (r->phase == SERVING && n <= roster->size / 2)
+		append(why, "no majority has confirmed the last writes yet");
 	else
 		append(why, "the store is recovering");
 }

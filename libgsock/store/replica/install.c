@@ -90,8 +90,10 @@ static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 	if (own->id && own->id != disk->id)
 		return kit_fail(r->loop, -EMEDIUMTYPE,
 				"%s belongs to store %016" PRIx64 ", but the "
-				"running store %s is %016" PRIx64 ": move the "
-				"directory away to join the running store",
+				"running store %s is %016" PRIx64 ". If that "
+				"was founded by mistake, on empty directories, "
+				"stop its replicas. Otherwise move this "
+				"directory away",
 				r->db.path, own->id, r->store, disk->id);
 	/* R5 */
 	if (own->promised > disk->term || disk_newer(own, disk))
@@ -251,7 +253,7 @@ static int commit(struct rsm *r, struct install *in)
 	err = err ?: db_exec(&r->db, "COMMIT", "");
 	in->accepted = false;
 	r->received = in->bytes;
-	return err;
+	return err ?: log_stamp(r, false);
 }
 
 static int finish(struct rsm *r, struct install *in)

@@ -4,10 +4,11 @@
 
 /* "gsr1" */
 #define APPLICATION_ID 0x67737231
+#define STAMP_FILE "replica.stamp"
 
 static const char schema[] =
 	"CREATE TABLE replica (type, store, name, fenced, id, parent, promised,"
-	" durable, roster_index, reconfigured, roster);"
+	" durable, roster_index, reconfigured, roster, copied);"
 	"CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind, client, seq,"
 	" changes, result, data);";
 
@@ -29,6 +30,7 @@ void disk_put(struct wbuf *b, const struct disk *disk)
 	put_num(b, disk->durable, 8);
 	put_num(b, disk->roster_index, 8);
 	put_num(b, disk->reconfigured, 1);
+	put_num(b, disk->copied, 1);
 	put_text(b, disk->roster.text);
 }
 
@@ -42,6 +44,7 @@ void disk_get(struct rbuf *b, struct disk *disk)
 	disk->durable = get_num(b, 8);
 	disk->roster_index = get_num(b, 8);
 	disk->reconfigured = get_num(b, 1);
+	disk->copied = get_num(b, 1);
 	if (!roster_parse(&disk->roster, get_text(b, ROSTER_TEXT_MAX)))
 		b->failed = true;
 }
@@ -92,12 +95,28 @@ int log_begin(struct rsm *r)
 	return db_step(&r->db, r->sql[SQL_BEGIN], "");
 }
 
+int log_stamp(struct rsm *r, bool sync)
+{
+	struct stamp stamp = { r->stamp.identity, htole64(r->disk.promised),
+			       htole64(r->disk.term), htole64(r->disk.index) };
+	int err;
+
+	if (!sync && !memcmp(&stamp, &r->stamp, sizeof(stamp)))
+		return 0;
+	r->stamp = stamp;
+	err = db_stamp_write(r->stamp_fd, &stamp, sizeof(stamp), sync);
+	if (err)
+		return kit_fail(r->loop, err, "%s: cannot write %s: %s",
+				r->db.path, STAMP_FILE, strerror(-err));
+	return 0;
+}
+
 int log_commit(struct rsm *r)
 {
 	if (!r->batch)
 		return 0;
 	r->batch = false;
-	return db_step(&r->db, r->sql[SQL_COMMIT], "");
+	return db_step(&r->db, r->sql[SQL_COMMIT], "") ?: log_stamp(r, false);
 }
 
 int log_save(struct rsm *r)
@@ -108,11 +127,12 @@ int log_save(struct rsm *r)
 	return db_exec(&r->db,
 		       "REPLACE INTO replica (rowid, type, store, name, fenced,"
 		       " id, parent, promised, durable, roster_index,"
-		       " reconfigured, roster)"
-		       " VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?)",
-		       "tttnnnnnnt", r->ops->type, r->store, r->name, d->id,
+		       " reconfigured, roster, copied)"
+		       " VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?, ?)",
+		       "tttnnnnnntn", r->ops->type, r->store, r->name, d->id,
 		       d->parent, d->promised, d->durable, d->roster_index,
-		       (uint64_t)d->reconfigured, d->roster.text);
+		       (uint64_t)d->reconfigured, d->roster.text,
+		       (uint64_t)d->copied);
 }
 
 int log_term(struct rsm *r, uint64_t index, uint64_t *term)
@@ -233,6 +253,7 @@ static int read_summary(struct rsm *r, sqlite3_stmt *row)
 	d->durable = sqlite3_column_int64(row, 7);
 	d->roster_index = sqlite3_column_int64(row, 8);
 	d->reconfigured = sqlite3_column_int64(row, 9);
+	d->copied = sqlite3_column_int64(row, 11);
 	/* An unused disk may change its names, which may have been mistyped. */
 	if (strcmp(type, r->ops->type) ||
 	    (d->promised && (strcmp(store, r->store) || strcmp(name, r->name))))
@@ -276,6 +297,31 @@ int log_load(struct rsm *r)
 	return err ?: log_callback(r, r->ops->load(r->arg, r->db.sql));
 }
 
+/* R10. SQLite takes a damaged write-ahead log for the result of a crash, and drops it. */
+static int check_stamp(struct rsm *r, const char *dir)
+{
+	struct disk *d = &r->disk, last;
+	uint64_t identity;
+
+	r->stamp_fd = db_stamp_open(r->loop, dir, STAMP_FILE, &r->stamp,
+				    sizeof(r->stamp), &identity);
+	if (r->stamp_fd < 0)
+		return r->stamp_fd;
+	last = (struct disk){ .promised = le64toh(r->stamp.promised),
+			      .term = le64toh(r->stamp.term),
+			      .index = le64toh(r->stamp.index) };
+	if (last.promised > d->promised || disk_newer(&last, d))
+		return kit_fail(r->loop, -EUCLEAN,
+				"%s has lost commits: it or its -wal file was "
+				"damaged, deleted or replaced. Move the "
+				"directory away; or to keep what is left, "
+				"delete " STAMP_FILE,
+				r->db.path);
+	d->copied |= d->promised && r->stamp.identity != htole64(identity);
+	r->stamp.identity = htole64(identity);
+	return 0;
+}
+
 int log_open(struct rsm *r, const char *dir)
 {
 	char *sql = sqlite3_mprintf("%s%s", schema, r->ops->schema);
@@ -288,5 +334,6 @@ int log_open(struct rsm *r, const char *dir)
 	for (i = 0; i < SQL_COUNT && !err; i++)
 		err = db_prepare(&r->db, statements[i], &r->sql[i]);
 	err = err ?: log_begin(r) ?: log_load(r);
-	return err ?: log_save(r) ?: log_commit(r);
+	err = err ?: check_stamp(r, dir) ?: log_save(r);
+	return err ?: log_commit(r) ?: log_stamp(r, true);
 }

@@ -68,6 +68,9 @@ static unsigned int ballot(const struct disk *best, const char *name,
 	/* R6 */
 	if (position < 0 || (disk->term && disk->id != best->id))
 		return 0;
+	/* R10 */
+	if (best->term && disk->copied)
+		return 0;
 	if (best->term ? !disk->promised :
 			 strcmp(disk->roster.text, best->roster.text))
 		return 0;
@@ -149,6 +152,7 @@ static int begin_term(struct rsm *r, uint64_t term, const char *roster)
 			       .data = rbuf_of(roster, strlen(roster) + 1) };
 
 	r->disk.promised = term;
+	r->disk.copied = false;
 	return log_begin(r) ?: log_append(r, &entry) ?: log_commit(r);
 }
 

@@ -58,6 +58,7 @@ struct roster {
  * @durable: the entries up to this index are on the disks of a majority
  * @roster_index: the index of the last ENTRY_ROSTER
  * @reconfigured: the roster has changed since the store was founded
+ * @copied: the files are a copy, and have not taken part in a term since
  * @roster: the roster of that entry; without an entry, the founders
  */
 struct disk {
@@ -69,7 +70,22 @@ struct disk {
 	uint64_t durable;
 	uint64_t roster_index;
 	bool reconfigured;
+	bool copied;
 	struct roster roster;
+};
+
+/**
+ * struct stamp - the file beside the database that reveals a rollback; see R10
+ * @identity: of this file, from db_stamp_open()
+ * @promised: as in struct disk, after a commit
+ * @term: likewise
+ * @index: likewise
+ */
+struct stamp {
+	uint64_t identity;
+	uint64_t promised;
+	uint64_t term;
+	uint64_t index;
 };
 
 enum entry_kind {
@@ -139,6 +155,8 @@ struct rsm {
 	struct db db;
 	sqlite3_stmt *sql[SQL_COUNT];
 	struct disk disk; /* includes the open transaction */
+	int stamp_fd;
+	struct stamp stamp; /* as last written, in little-endian order */
 	uint64_t saved_durable; /* disk.durable, as last written */
 	uint64_t first; /* the index of the oldest entry */
 	uint64_t log_bytes; /* in the commands and results of the log */
@@ -243,6 +261,8 @@ int log_load(struct rsm *r);
 /* Begin and commit the batch. */
 int log_begin(struct rsm *r);
 int log_commit(struct rsm *r);
+/* After a commit, update the stamp; with @sync, durably. */
+int log_stamp(struct rsm *r, bool sync);
 /* Write @r->disk, in the open transaction. */
 int log_save(struct rsm *r);
 /* Log and apply @entry in the open transaction, and set @r->result. */

@@ -362,6 +362,7 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	r->loop = loop;
 	r->ops = ops;
 	r->arg = arg;
+	r->stamp_fd = -1;
 	r->rejoin.fn = rejoin_timer;
 	r->tick.fn = tick_timer;
 	r->patient.fn = recover_timer;
@@ -386,6 +387,7 @@ void rsm_free(struct rsm *r)
 	for (i = 0; i < SQL_COUNT; i++)
 		sqlite3_finalize(r->sql[i]);
 	db_close(&r->db);
+	db_stamp_close(r->stamp_fd);
 	free(r->result.data);
 	free(r->replies.data);
 	free(r);

@@ -182,6 +182,7 @@ static void print_status(const char *store, struct json_object *status)
 	size_t i, n = json_object_array_length(list);
 	struct table *table = table_new(5);
 	struct json_object *replica;
+	bool known;
 
 	if (*why)
 		printf("%s waits: %s\n", store, why);
@@ -199,8 +200,10 @@ static void print_status(const char *store, struct json_object *status)
 		table_cell(table, "%s",
 			   *field(replica, "spare") == 't' ? "spare" : "voter");
 		table_cell(table, "%s", field(replica, "state"));
-		table_cell(table, "%s", field(replica, "term"));
-		table_cell(table, "%s", field(replica, "index"));
+		/* The disk is empty, or the replica has not described it. */
+		known = strcmp(field(replica, "term"), "0");
+		table_cell(table, "%s", known ? field(replica, "term") : "-");
+		table_cell(table, "%s", known ? field(replica, "index") : "-");
 	}
 	table_print(table);
 	json_object_put(status);
