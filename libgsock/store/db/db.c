@@ -199,8 +199,9 @@ static int open_file(struct db *db, struct gsock_loop *loop, const char *dir,
 		return err;
 	sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, NULL);
 	/*
-	 * A process that was killed may have left a commit that is visible, but not
-	 * synchronized. Writing the id again makes that commit durable.
+	 * The last process may have left a commit that is visible, but not on the disk.
+	 * After a failed fsync(2), no later one writes it, and a power failure would cut
+	 * the write-ahead log off at that hole. The checkpoint writes the pages again.
 	 * The exclusive mode detects a connection of this process, which the file lock
 	 * does not. A read must precede that mode, or SQLite could not leave it.
 	 */
@@ -209,6 +210,7 @@ static int open_file(struct db *db, struct gsock_loop *loop, const char *dir,
 			      "PRAGMA journal_size_limit = 8000000;"
 			      "PRAGMA secure_delete = OFF;"
 			      "SELECT 1 FROM sqlite_master;"
+			      "PRAGMA wal_checkpoint(TRUNCATE);"
 			      "PRAGMA locking_mode = EXCLUSIVE;"
 			      "BEGIN; PRAGMA application_id = %d; %s; COMMIT;"
 			      "PRAGMA locking_mode = NORMAL;"
