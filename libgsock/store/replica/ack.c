@@ -161,7 +161,9 @@ void ack_timer(struct kit_timer *timer)
 
 int ack_tick(struct rsm *r)
 {
-	bool senior = rsm_senior(r);
+	/* It is better to wait for a slow replica than to lose the majority. */
+	bool evicts = rsm_senior(r) &&
+		      roster_majority(r, &r->disk.roster, true);
 	struct peer *p;
 
 	if (!rsm_serving(r))
@@ -169,7 +171,7 @@ int ack_tick(struct rsm *r)
 	/* Silence counts only while this replica's own messages get through. */
 	for_each_peer(p, r)
 		if (r->heard_self && p->serving && p != &r->peers[r->rank] &&
-		    ++p->silent >= EVICT_TICKS && senior)
+		    ++p->silent >= EVICT_TICKS && evicts)
 			kit_evict(r->sock, p->addr);
 	r->heard_self = false;
 	r->must_ack = true;

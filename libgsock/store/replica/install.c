@@ -4,12 +4,13 @@
 #include "replica/replica.h"
 
 #define CHUNK (64 << 10)
+/* How often the time that a donor gets is doubled, at most. */
+#define BACKOFF_MAX 4
 
 /**
  * struct install - a transfer to this replica
  * @xfer: the transfer
  * @donor: its other end
- * @stalled: ticks since the last byte
  * @bytes: counts the bytes
  * @in: what was read, from the start of a frame
  * @started: the first frame was read
@@ -23,7 +24,6 @@
 struct install {
 	struct kit_xfer *xfer;
 	struct kit_addr donor;
-	unsigned int stalled;
 	uint64_t bytes;
 	struct wbuf in;
 	bool started;
@@ -272,6 +272,7 @@ static int finish(struct rsm *r, struct install *in)
 	install_stop(r, false);
 	if (!accepted)
 		return recover_close(r);
+	r->backoff = 0;
 	ack_serve(r);
 	return recover_view(r);
 }
@@ -287,7 +288,7 @@ static void readable(void *arg)
 	if (n > 0) {
 		put_bytes(&in->in, chunk, n);
 		in->bytes += n;
-		in->stalled = 0;
+		r->stalled = 0;
 	}
 	if (!chunk || in->in.failed)
 		err = rsm_nomem(r);
@@ -299,12 +300,22 @@ static void readable(void *arg)
 	rsm_settle(r, err);
 }
 
+static bool donor_is_late(const struct rsm *r)
+{
+	return r->stalled >= EVICT_TICKS << r->backoff;
+}
+
 int install_start(struct rsm *r, const struct group_member *donor)
 {
 	struct install *in = calloc(1, sizeof(*in));
 
 	if (!in)
 		return rsm_nomem(r);
+	/* The evicted donor may only have been slow, and may win the next term again. */
+	if (donor_is_late(r)) {
+		r->backoff += r->backoff < BACKOFF_MAX;
+		r->stalled = 0;
+	}
 	r->install = in;
 	in->donor = kit_addr_of(donor);
 	/* After a failure, the kernel names another donor. */
@@ -316,6 +327,9 @@ int install_start(struct rsm *r, const struct group_member *donor)
 /* If a donor that hangs is the only one, the kernel would choose it for ever. */
 void install_tick(struct rsm *r)
 {
-	if (r->install && ++r->install->stalled >= EVICT_TICKS)
+	if (!r->install)
+		return;
+	r->stalled++;
+	if (donor_is_late(r))
 		kit_evict(r->sock, r->install->donor);
 }

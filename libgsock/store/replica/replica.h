@@ -204,6 +204,8 @@ struct rsm {
 	/* donate.c and install.c */
 	LIST_HEAD(, donation) donations;
 	struct install *install;
+	int stalled; /* ticks of transfers since their last byte */
+	int backoff; /* the limit for that has been doubled so many times */
 	uint64_t received;
 };
 
@@ -251,6 +253,8 @@ void disk_put(struct wbuf *b, const struct disk *disk);
 void disk_get(struct rbuf *b, struct disk *disk);
 /* Return whether the log of @a is more recent than that of @b. */
 bool disk_newer(const struct disk *a, const struct disk *b);
+/* Return whether @disk has had no part in the store of @best, which has a term. */
+bool disk_is_empty(const struct disk *disk, const struct disk *best);
 /* Fail if the founders that the operator has named contradict @disk. */
 int disk_check_founders(struct rsm *r, const struct disk *disk);
 /* Describe @err, the result of a callback of the state machine, if it is negative. */
