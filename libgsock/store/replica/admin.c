@@ -39,9 +39,10 @@ static const char *state_of(const struct rsm *r, const struct peer *p)
 		return "joining";
 	if (p->disk.copied && best->term)
 		return "copied";
-	if (!p->disk.term)
-		return best->term && p->disk.promised ? "waiting" : "empty";
-	return p->disk.id == best->id ? "waiting" : "foreign";
+	if (p->disk.term)
+		return p->disk.id == best->id ? "waiting" : "foreign";
+	return !best->term || disk_is_empty(&p->disk, best) ? "empty" :
+							      "waiting";
 }
 
 static void why_founding(const struct rsm *r, char *why)
@@ -172,6 +173,10 @@ static const char *edit_roster(const struct rsm *r, const char *name, bool add,
 	char text[WHY_MAX] = "";
 	int i;
 
+	/* R6. The other disks could not object while their replicas are down. */
+	if (add && old->size == 1 && !strcmp(r->founders.text, old->text))
+		return "the only replica would found an empty store if it lost "
+		       "its disk: first restart it without a list of replicas";
 	if (add)
 		append(text, "%s", name);
 	for (i = 0; i < old->size; i++)
@@ -226,13 +231,27 @@ static int reconfigure(struct rsm *r, const struct request *rq,
 		return 0;
 	}
 	calls_reply(r, rq, STORE_UNCOUNTED, 0);
+	/* A spare cannot tell whether the only voter refuses because of its list. */
+	if (roster_find(&r->disk.roster, r->name) < 0)
+		return 0;
 	return rsm_propose(r, ENTRY_ROSTER, roster.text,
 			   strlen(roster.text) + 1);
 }
 
+/* Return a member whose disk this closed replica has yet to hear of, or NULL. */
+static const struct peer *unheard(const struct rsm *r)
+{
+	const struct peer *p;
+
+	for_each_peer(p, r)
+		if (r->phase == CLOSED && !p->hello)
+			return p;
+	return NULL;
+}
+
 static int force(struct rsm *r, const struct request *rq, const char *name)
 {
-	const struct peer *best = newest(r);
+	const struct peer *best = newest(r), *late = unheard(r);
 	const char *refusal = NULL;
 	int err;
 
@@ -256,6 +275,14 @@ static int force(struct rsm *r, const struct request *rq, const char *name)
 	if (refusal) {
 		calls_explain(r, rq, STORE_REFUSED, "cannot force %s: %s", name,
 			      refusal);
+		return 0;
+	}
+	/* R8: each view voids the hellos, and the missing one may be the best. */
+	if (late) {
+		calls_explain(
+			r, rq, STORE_WAIT,
+			"%s has not reported its disk; if it hangs, stop it",
+			late->name);
 		return 0;
 	}
 	err = recover_force(r);

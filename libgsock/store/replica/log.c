@@ -54,6 +54,15 @@ bool disk_newer(const struct disk *a, const struct disk *b)
 	return a->term != b->term ? a->term > b->term : a->index > b->index;
 }
 
+/*
+ * A founder may have only its promise. But once an entry is durable, all founders have
+ * had a term, so such a promise was made after a wipe, to another store.
+ */
+bool disk_is_empty(const struct disk *disk, const struct disk *best)
+{
+	return !disk->term && (!disk->promised || best->durable);
+}
+
 /* After a reconfiguration, a list that nobody has updated must not stop the store. */
 int disk_check_founders(struct rsm *r, const struct disk *disk)
 {

@@ -68,11 +68,12 @@ static unsigned int ballot(const struct disk *best, const char *name,
 	/* R6 */
 	if (position < 0 || (disk->term && disk->id != best->id))
 		return 0;
+	if (!best->term && strcmp(disk->roster.text, best->roster.text))
+		return 0;
+	if (best->term && disk_is_empty(disk, best))
+		return 0;
 	/* R10 */
 	if (best->term && disk->copied)
-		return 0;
-	if (best->term ? !disk->promised :
-			 strcmp(disk->roster.text, best->roster.text))
 		return 0;
 	return 1 << position;
 }
