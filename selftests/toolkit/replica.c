@@ -104,6 +104,8 @@ static int save(void *arg, FILE *out)
 {
 	struct machine *m = arg;
 
+	if (m->host->stream_ms)
+		sim_sleep(m->host->stream_ms);
 	return fwrite(&m->state, sizeof(m->state), 1, out) == 1 ? 0 : -EIO;
 }
 
@@ -111,6 +113,8 @@ static int load(void *arg, FILE *in)
 {
 	struct machine *m = arg;
 
+	if (m->host->stream_ms)
+		sim_sleep(m->host->stream_ms);
 	m->host->loads++;
 	memset(m->hash, 0, sizeof(m->hash));
 	return fread(&m->state, sizeof(m->state), 1, in) == 1 ? 0 : -EIO;
@@ -191,6 +195,14 @@ void host_wipe(int i)
 {
 	sim_kill(bed->host[i].proc);
 	sim_disk_replace(sim_node(i), NULL);
+}
+
+void host_drop_list(int i)
+{
+	SIM_AWAIT(bed->host[i].serves, 5000);
+	sim_kill(bed->host[i].proc);
+	bed->host[i].config.replicas = NULL;
+	host_start(i);
 }
 
 /* ---- clients ---- */
@@ -539,6 +551,8 @@ static void chaos(int hosts, int founders, unsigned int faults)
 		host_start(i);
 		bed->host[i].proc->restart = true;
 	}
+	if (founders == 1)
+		host_drop_list(0);
 	sim->may_wipe = may_wipe;
 	bed_load(3);
 	for (i = 0; i < 2 && hosts > founders; i++)

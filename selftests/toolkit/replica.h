@@ -24,6 +24,7 @@
  * @why: gsock_replica_why(), or the text of @error
  * @durable: the last index that the process has reported as durable
  * @loads: counts the calls of the load callback
+ * @stream_ms: the duration of the save and load callbacks
  * @lies: the results of this replica are wrong
  */
 struct host {
@@ -35,6 +36,7 @@ struct host {
 	char why[512];
 	uint64_t durable;
 	int loads;
+	unsigned int stream_ms;
 	bool lies;
 };
 
@@ -82,6 +84,8 @@ void bed_start(int hosts, int founders);
 void host_start(int i);
 /* Kill replica @i, and give it an empty disk. */
 void host_wipe(int i);
+/* Once replica @i serves, restart it without a list of founders. */
+void host_drop_list(int i);
 /* Start @n clients that call without end. */
 void bed_load(int n);
 /* Start a process that adds and removes replicas at random. */

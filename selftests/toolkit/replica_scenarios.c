@@ -95,6 +95,24 @@ SIM_SCENARIO(replica, forged_messages)
 	bed_finish();
 }
 
+/* The commit that has failed stays in the page cache, and later commits follow it. */
+SIM_SCENARIO(replica, failed_sync_drops_data)
+{
+	bed_start(1, 1);
+	writes(2);
+	sim_break(P(0), SIM_AT_SYNC, 1);
+	start_write(sim_random(20000), 100);
+	SIM_AWAIT(P(0)->paused, 1000);
+	sim_node(0)->disk_fault = SIM_DISK_EIO;
+	sim_resume(P(0));
+	SIM_AWAIT(!P(0)->alive, 1000);
+	sim_node(0)->disk_fault = SIM_DISK_OK;
+	host_start(0);
+	writes(2);
+	sim_crash(sim_node(0));
+	bed_finish();
+}
+
 SIM_SCENARIO(replica, one_disk_is_no_majority)
 {
 	struct job *job;
@@ -213,6 +231,45 @@ SIM_SCENARIO(replica, founders_must_agree)
 	expect_wait("give all the same list");
 	sim_kill(P(2));
 	H(2)->config.replicas = "n2,n0,n1";
+	bed_finish();
+}
+
+/* A wiped disk gets a wrong list, and promises the first term of another store. */
+SIM_SCENARIO(replica, founder_of_another_store)
+{
+	leave_old_disk();
+	host_wipe(1);
+	H(1)->config.replicas = "n1";
+	host_start(1);
+	SIM_AWAIT(rsm_of(1) && rsm_of(1)->disk.promised, 5000);
+	sim_break(P(1), SIM_AT_SEND, 1);
+	SIM_AWAIT(P(1)->paused, 1000);
+	sim_kill(P(1));
+	H(1)->config.replicas = H(0)->config.replicas;
+	host_start(1);
+	host_start(2);
+	expect_wait("n0 is absent; n1 is empty; 1 of 3");
+	bed_finish();
+}
+
+/* With its first list and an empty disk, the founder would serve an empty store. */
+SIM_SCENARIO(replica, sole_founder_is_wiped)
+{
+	int err;
+
+	bed_start(3, 1);
+	writes(2);
+	err = await(start_admin(STORE_ADD, "n1", 5000));
+	if (err) {
+		SIM_CHECK(err == -EINVAL);
+		host_drop_list(0);
+		SIM_CHECK(!await(start_admin(STORE_ADD, "n1", 5000)));
+	}
+	SIM_CHECK(!await(start_admin(STORE_ADD, "n2", 5000)));
+	kill_all();
+	host_wipe(0);
+	host_start(0);
+	expect_wait("no replica with a disk");
 	bed_finish();
 }
 
@@ -493,6 +550,64 @@ SIM_SCENARIO(replica, invalid_changes)
 	SIM_CHECK(await(start_admin(STORE_ADD, "n7", 500)) != 0);
 }
 
+/* The request arrives after a view, and before the hello of a more recent disk. */
+SIM_SCENARIO(replica, force_waits_for_hellos)
+{
+	struct job *job;
+
+	leave_old_disk();
+	host_start(2);
+	expect_wait("force s n2");
+	host_start(0);
+	sim_break(P(0), SIM_AT_SEND, 1);
+	SIM_AWAIT(P(0)->paused, 5000);
+	job = start_admin(STORE_FORCE, "n2", 10000);
+	sim_run(500);
+	sim_resume(P(0));
+	SIM_CHECK(await(job) == -EINVAL);
+	bed_finish();
+}
+
+static void become_user(struct sim_proc *p, uint32_t uid)
+{
+	sim_kill(p);
+	p->uid = uid;
+	sim_start(p);
+	sim_run(100);
+}
+
+static void expect_denial(enum store_admin op, const char *name)
+{
+	struct job *job = start_admin(op, name, 5000);
+
+	SIM_CHECK(await(job) == -EINVAL && strstr(job->text, "only root"));
+}
+
+SIM_SCENARIO(replica, other_user_changes_nothing)
+{
+	int i;
+
+	bed_start(4, 3);
+	kill_all();
+	for (i = 0; i < 4; i++)
+		become_user(P(i), 1000);
+	become_user(bed->client, 1001);
+	writes(1);
+	SIM_CHECK(!await(start_admin(STORE_STATUS, "", 5000)));
+	expect_denial(STORE_ADD, "n3");
+	expect_denial(STORE_REMOVE, "n0");
+	sim_kill(P(1));
+	sim_kill(P(2));
+	expect_wait("force s");
+	expect_denial(STORE_FORCE, "n0");
+	host_start(1);
+	become_user(bed->client, 1000);
+	SIM_CHECK(!await(start_admin(STORE_ADD, "n3", 5000)));
+	become_user(bed->client, 0);
+	SIM_CHECK(!await(start_admin(STORE_REMOVE, "n2", 5000)));
+	bed_finish();
+}
+
 SIM_SCENARIO(replica, force_fences)
 {
 	leave_old_disk();
@@ -530,7 +645,69 @@ SIM_SCENARIO(replica, failing_disk)
 	bed_finish();
 }
 
+SIM_SCENARIO(replica, majority_of_disks_is_full)
+{
+	int i;
+
+	bed_start(3, 3);
+	writes(2);
+	for (i = 0; i < 2; i++) {
+		sim_node(i)->disk_fault = SIM_DISK_FULL;
+		P(i)->restart = true;
+	}
+	for (i = 0; i < 3; i++)
+		SIM_CHECK(await(start_write(20000, 3000)));
+	bed_finish();
+}
+
 /* ---- transfers ---- */
+
+/* The winner begins each term with a sync, while the loser waits for its state. */
+SIM_SCENARIO(replica, slow_donor)
+{
+	leave_old_disk();
+	sim_node(0)->sync_min_ms = sim->seed % 2 ? 9000 : 15000;
+	sim_node(2)->sync_min_ms = sim_random(3) * 4000;
+	host_start(0);
+	host_start(2);
+	SIM_AWAIT(H(0)->serves && H(2)->serves, 3 * RECOVERY_MS);
+	SIM_CHECK(!await(start_write(0, RECOVERY_MS)));
+}
+
+/* Evicting a replica that the majority needs would close the term at each write. */
+SIM_SCENARIO(replica, slow_replica_is_needed)
+{
+	uint64_t term;
+
+	bed_start(3, 3);
+	writes(1);
+	sim_kill(P(2));
+	term = rsm_of(0)->disk.term;
+	sim_node(1)->sync_min_ms = 9000;
+	writes(3);
+	SIM_CHECK(rsm_of(0)->disk.term == term);
+}
+
+/* The program needs longer for save and load than any timeout allows. */
+SIM_SCENARIO(replica, slow_save_and_load)
+{
+	int i;
+
+	bed_create(3, 3);
+	for (i = 0; i < 3; i++) {
+		H(i)->config.retain = 8;
+		host_start(i);
+	}
+	writes(1);
+	sim_kill(P(2));
+	for (i = 0; i < 3; i++)
+		H(i)->stream_ms = sim->seed % 2 ? 40000 : 4000 * (i + 1);
+	writes(12);
+	host_start(2);
+	SIM_AWAIT(H(2)->serves, 3 * RECOVERY_MS);
+	sim_kill(P(0));
+	writes(12);
+}
 
 SIM_SCENARIO(replica, restart_gets_only_the_missing)
 {

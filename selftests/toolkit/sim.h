@@ -179,6 +179,7 @@ struct sim_disk;
  * @disk: the files that SQLite opens in the node's processes; any path is valid
  * @disk_fault: how the disk fails
  * @sync_us: the usual duration of a sync, during which other processes run
+ * @sync_min_ms: is added to the duration of each sync
  * @votes: 1; 0 suits a node that has only clients
  */
 struct sim_node {
@@ -191,6 +192,7 @@ struct sim_node {
 	struct sim_disk *disk;
 	enum sim_disk_fault disk_fault;
 	uint32_t sync_us;
+	uint32_t sync_min_ms;
 	int votes;
 };
 

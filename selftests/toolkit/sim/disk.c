@@ -301,10 +301,14 @@ static int io_sync(sqlite3_file *file, int flags)
 
 	if (!current)
 		return SQLITE_OK;
-	proc_block(sim->now_us + random_delay(current->pub.node->sync_us));
+	proc_block(sim->now_us + current->pub.node->sync_min_ms * MS +
+		   random_delay(current->pub.node->sync_us));
 	proc_point(SIM_AT_SYNC);
-	if (broken(SIM_DISK_EIO))
+	if (broken(SIM_DISK_EIO)) {
+		/* Linux marks the pages as clean, so no later sync writes them. */
+		f->dirty_to = 0;
 		return SQLITE_IOERR_FSYNC;
+	}
 	TRACE("syncs %s", f->path);
 	if (!f->durable)
 		sync_directory(own_disk());
