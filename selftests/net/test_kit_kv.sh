@@ -77,6 +77,7 @@ bad_input() {
 	gives 2 'line 2: expected if, else' txn <<<$'put x 1\nset y 2' &&
 		gives 2 'line 2: expected all comparisons' txn <<<$'put x 1\nif x version = 0' &&
 		gives 2 'line 1: expected .xNN' txn <<<'put x a\n' &&
+		gives 2 'after one option' txn <<<'put --lease 5 --ttl 1s x 1' &&
 		gives 2 'a key that it has written' txn <<<$'put x 1\nget x' &&
 		gives 2 'key is empty' put '' x &&
 		gives 2 'longer than 1,024' put "$(printf %01025d 0)" x &&
@@ -102,6 +103,14 @@ leases() {
 		gives 0 "^$id [56]..[05]s$" lease list "$id" && kv lease revoke "$id" &&
 		gives 3 'has ended' put --lease "$id" l/a 1 &&
 		kv put --ttl 1s l/b 1 && wait_for 10 gives 0 '^$' list l/
+}
+
+keeping() {
+	local id
+	id=$(kv lease grant "$((2 * scale))s") || return
+	start k lease keep "$id"
+	kv put --lease "$id" l/a 1 && kv put --ttl "$((3 * scale))s" l/b 1 &&
+		wait_for 10 gives 0 '^l/a 1$' list l/ && kv lease revoke "$id" && ends_with k 3
 }
 
 holding() {
@@ -144,6 +153,7 @@ check 'transactions' transactions
 check 'bad input changes nothing' bad_input
 check 'watches' watches
 check 'leases' leases
+check 'lease keep renews a lease, and ends with it' keeping
 check 'hold renews its lease, and ends with it' holding
 check 'a mirror keeps hostile keys in its directory' mirroring
 check 'without a majority, writes fail and a mirror removes its files' outage

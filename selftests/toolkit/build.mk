@@ -11,7 +11,11 @@ kit_objects = $(call objects,$(B)/kit/obj,$(1))
 # Simulator and fuzzer share their objects. Only the product's branches guide libFuzzer.
 KIT_SIM_CC := clang $(SAN) -gline-tables-only -fno-omit-frame-pointer $(WARN) $(KIT_CFLAGS) \
 	-Iselftests/toolkit
-$(B)/kit/obj/libgsock/%.o: KIT_GUIDE := -fsanitize-coverage=inline-8bit-counters,pc-table
+kit_coverage := -fsanitize-coverage=inline-8bit-counters,pc-table
+$(B)/kit/obj/libgsock/%.o: KIT_GUIDE := $(kit_coverage)
+# This test includes a file of the command.
+$(B)/kit/obj/selftests/toolkit/kv_text.o: KIT_GUIDE = $(kit_coverage) -Itools/common \
+	-Itools/gsock $(JSON_CFLAGS)
 $(eval $(call compile_rule,$(B)/kit/obj,@$(KIT_SIM_CC) $$(KIT_GUIDE),$(test_deps)))
 
 # sim/heap.c wraps these. Clang 14's AddressSanitizer may fail to start in a PIE.

@@ -133,14 +133,16 @@ static int list(struct cmd *cmd)
 		op.num = left;
 		r = kv_run(cmd, kv, op);
 		kv_print_result(cmd, r);
-		mixed |= last && last->index != r->index;
+		/* A page that spans shards has the index 0. */
+		mixed |= last && (last->index != r->index || !r->index);
 		free(last);
 		last = r;
 		left -= r->count;
 	} while (r->more && r->count && left);
 	if (mixed)
 		cmd_error(cmd, 0,
-			  "the store changed meanwhile, so this list is not a "
+			  "the store may have changed meanwhile, so this list "
+			  "is not a "
 			  "snapshot");
 	return EXIT_OK;
 }

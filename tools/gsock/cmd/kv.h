@@ -33,6 +33,9 @@ char *kv_read_input(const struct cmd *cmd, size_t max, size_t *len);
 /* Parse @text, into which @ops then point. Return the number of @ops. */
 size_t kv_parse_txn(const struct cmd *cmd, char *text,
 		    struct gsock_kv_op ops[GSOCK_KV_OPS_MAX]);
+
+/* ---- kv_print.c ---- */
+
 void kv_print_result(const struct cmd *cmd,
 		     const struct gsock_kv_result *result);
 void kv_print_change(const struct cmd *cmd, const struct gsock_kv_item *item);
