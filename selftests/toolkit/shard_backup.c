@@ -301,6 +301,30 @@ SIM_SCENARIO(backup, overtaken_by_compaction)
 	SIM_CHECK(site.streams == streams);
 }
 
+static void exhaust_epochs(struct sim_proc *p)
+{
+	struct wbuf b = {};
+
+	put_num(&b, SHARD_MARK, 1);
+	put_num(&b, INT64_MAX, 8);
+	put_num(&b, false, 1);
+	SIM_CHECK(!bank_request(sim->seed % 2, b.data, b.len, 0));
+	free(b.data);
+}
+
+SIM_SCENARIO(backup, hostile_mark)
+{
+	bank_open(2, 0);
+	site = (struct site){ 100 };
+	start_receiver();
+	start_sender(&site);
+	bank_work(2);
+	SIM_AWAIT(site.epoch, 10000);
+	bank_run(exhaust_epochs);
+	converge();
+	SIM_CHECK(site.epoch < UINT32_MAX);
+}
+
 /* ---- streams that must be refused ---- */
 
 /* Return the result of feeding @len bytes to the backup in @dir. */
@@ -330,13 +354,14 @@ static void put_frame(struct wbuf *b, uint64_t *sum, int type,
 }
 
 /* Return a stream that is an empty backup of @store, at @epoch. */
-static struct wbuf empty_backup(uint64_t store, uint64_t epoch)
+static struct wbuf empty_backup(uint64_t store, uint64_t shards, uint64_t epoch)
 {
 	struct wbuf stream = {}, b = {};
 	uint64_t sum = 0;
 
 	put_num(&b, BACKUP_VERSION, 1);
 	put_num(&b, store, 8);
+	put_num(&b, shards, 8);
 	put_text(&b, "bank");
 	put_frame(&stream, &sum, FRAME_BEGIN, rbuf_of(b.data, b.len));
 	b.len = 0;
@@ -367,8 +392,9 @@ static void attacker(struct sim_proc *p)
 	}
 	SIM_CHECK(!read_backup("far", &info, site.values));
 	SIM_CHECK(feed("far", data, site.stream.len) == -ESTALE);
-	for (i = 0; i < 2; i++) {
-		other = empty_backup(info.store + i, info.epoch + i);
+	for (i = 0; i < 3; i++) {
+		other = empty_backup(info.store + (i == 1),
+				     info.shards + (i == 2), info.epoch + i);
 		err = feed("far", other.data, other.len);
 		free(other.data);
 		SIM_CHECK(err == (i ? -EMEDIUMTYPE : -ESTALE));

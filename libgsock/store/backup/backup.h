@@ -17,7 +17,7 @@
 enum { FRAME_BEGIN = 0xb1, FRAME_RECORDS, FRAME_COMMIT };
 #define FRAME_HEAD 9
 #define FRAME_TAIL 8
-#define BACKUP_VERSION 1
+#define BACKUP_VERSION 2
 
 /* Extend the checksum @sum of a stream, which starts as 0. This is 64-bit FNV-1a. */
 static inline uint64_t backup_sum(uint64_t sum, const uint8_t *data, size_t len)
@@ -59,12 +59,14 @@ void sender_free(struct sender *sender);
  * struct backup_info - what a backup holds
  * @name: the name of the store
  * @store: the id of the store
+ * @shards: the sum of the ids of its other shards; 0 if it is not split
  * @epoch: the backup has the epochs before this one; 0 if there is no backup yet
  * @time_ms: the backup has all that was acknowledged before this wall-clock time
  */
 struct backup_info {
 	char name[GROUP_NAME_MAX + 1];
 	uint64_t store;
+	uint64_t shards;
 	uint64_t epoch;
 	uint64_t time_ms;
 };

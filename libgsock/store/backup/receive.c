@@ -14,7 +14,7 @@
 
 static const char schema[] =
 	"CREATE TABLE backup(id INTEGER PRIMARY KEY, name TEXT, store INTEGER, "
-	"epoch INTEGER, time_ms INTEGER);"
+	"epoch INTEGER, time_ms INTEGER, shards INTEGER);"
 	"CREATE TABLE kv(key TEXT PRIMARY KEY, value BLOB)";
 
 static int read_info(struct backup *b, struct backup_info *info)
@@ -33,6 +33,7 @@ static int read_info(struct backup *b, struct backup_info *info)
 		info->store = sqlite3_column_int64(stmt, 2);
 		info->epoch = sqlite3_column_int64(stmt, 3);
 		info->time_ms = sqlite3_column_int64(stmt, 4);
+		info->shards = sqlite3_column_int64(stmt, 5);
 	}
 	sqlite3_finalize(stmt);
 	return ret < 0 ? ret : 0;
@@ -108,7 +109,7 @@ static int begin(struct backup *b, bool first)
 static int got_begin(struct backup *b, struct rbuf payload)
 {
 	unsigned int version = get_num(&payload, 1);
-	uint64_t store = get_num(&payload, 8);
+	uint64_t store = get_num(&payload, 8), shards = get_num(&payload, 8);
 	const char *name = get_text(&payload, GROUP_NAME_MAX);
 
 	if (version != BACKUP_VERSION)
@@ -123,7 +124,14 @@ static int got_begin(struct backup *b, struct rbuf payload)
 			"%s is the backup of another store (id %016" PRIx64
 			", not %016" PRIx64 "): receive into a new directory",
 			b->db.path, b->info.store, store);
+	if (b->info.epoch && b->info.shards && shards != b->info.shards)
+		return kit_fail(
+			b->db.loop, -EMEDIUMTYPE,
+			"a shard was forced or founded again, and %s may have "
+			"keys that it has lost: receive into a new directory",
+			b->db.path);
 	b->info.store = store;
+	b->info.shards = shards;
 	strcpy(b->info.name, name);
 	return db_exec(&b->db, "DELETE FROM kv", "");
 }
@@ -160,8 +168,9 @@ static int got_commit(struct backup *b, struct rbuf payload)
 				"%s is already at epoch %" PRIu64
 				", and the stream only at %" PRIu64,
 				b->db.path, b->info.epoch, epoch);
-	err = db_exec(&b->db, "REPLACE INTO backup VALUES (0, ?, ?, ?, ?)",
-		      "tnnn", b->info.name, b->info.store, epoch, time_ms);
+	err = db_exec(&b->db, "REPLACE INTO backup VALUES (0, ?, ?, ?, ?, ?)",
+		      "tnnnn", b->info.name, b->info.store, epoch, time_ms,
+		      b->info.shards);
 	err = err ?: db_exec(&b->db, "COMMIT", "");
 	if (!err) {
 		b->info.epoch = epoch;

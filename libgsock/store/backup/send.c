@@ -124,6 +124,21 @@ static int send_records(struct sender *s, struct rbuf records)
 	return b->len == FRAME_HEAD && !b->failed ? 0 : frame_end(s);
 }
 
+static int send_begin(struct sender *s)
+{
+	struct wbuf *b = frame(s, FRAME_BEGIN);
+	uint64_t shards = 0;
+	unsigned int i;
+
+	for (i = 1; i < s->map.count; i++)
+		shards += s->sources[i].store;
+	put_num(b, BACKUP_VERSION, 1);
+	put_num(b, s->sources[0].store, 8);
+	put_num(b, shards, 8);
+	put_text(b, s->name);
+	return frame_end(s);
+}
+
 static void next_round(struct sender *s)
 {
 	s->phase = MARK;
@@ -138,7 +153,6 @@ static int marked(struct sender *s, struct rbuf reply, uint64_t index)
 {
 	struct source *src = &s->sources[s->at];
 	struct shard_map map;
-	struct wbuf *b;
 	uint64_t epoch;
 	bool in_doubt;
 
@@ -172,13 +186,7 @@ static int marked(struct sender *s, struct rbuf reply, uint64_t index)
 	s->phase = s->copied ? CHANGES : COPY;
 	s->alone = s->copied;
 	/* Give the replicas time to learn that the marks are durable. */
-	if (s->copied)
-		return s->epoch_ms / 10;
-	b = frame(s, FRAME_BEGIN);
-	put_num(b, BACKUP_VERSION, 1);
-	put_num(b, s->sources[0].store, 8);
-	put_text(b, s->name);
-	return frame_end(s);
+	return s->copied ? s->epoch_ms / 10 : send_begin(s);
 }
 
 /* The current shard has delivered all that belongs to this round. */

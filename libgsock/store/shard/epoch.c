@@ -8,11 +8,15 @@
 #include "kv/state.h"
 #include "replica/rsm.h"
 
+/* The most that one request adds to the epoch, so that no client can exhaust it. */
+#define STEP_MAX (1 << 24)
+
 void shard_advance(struct kv *kv, uint64_t index, uint64_t epoch)
 {
 	if (epoch <= kv->shard.epoch)
 		return;
-	kv->shard.epoch = epoch;
+	epoch -= kv->shard.epoch;
+	kv->shard.epoch += epoch < STEP_MAX ? epoch : STEP_MAX;
 	kv->shard.since = index;
 	shard_save(kv);
 }
@@ -26,7 +30,7 @@ bool shard_mark(struct kv *kv, uint64_t index, struct rbuf request,
 
 	if (next && epoch <= s->epoch)
 		epoch = s->epoch + 1;
-	if (!rbuf_done(&request) || epoch > INT64_MAX)
+	if (!rbuf_done(&request))
 		return false;
 	if (index)
 		shard_advance(kv, index, epoch);
