@@ -19,7 +19,7 @@ serve() {
 	printf -v list ',n%s' "${@:2}"
 	for n in "${@:2}"; do
 		nsenter "-n/run/netns/n$n" gsock store serve "$1" "$T/${1/\//-}.$n" \
-			--name "n$n" --replicas "${list#,}" &>>$T/log &
+			--name "n$n" --replicas "${list#,}" --mode 0666 &>>$T/log &
 		pid[$1.$n]=$!
 	done
 }
@@ -33,6 +33,7 @@ gives() {
 	[ $rc = "$1" ] && [[ $out =~ $2 ]]
 }
 
+quiet() { "$@" >/dev/null; }
 txn() { printf '%s\n' "$@" | kv txn; }
 sum_is() { [ "$(gs kv "$1" list | awk '/^.\/n / { s += $2 } END { print s }')" = "$2" ]; }
 same_keys() { [ "$(kv list | md5sum)" = "$(gs kv "$1" list | md5sum)" ]; }
@@ -56,6 +57,8 @@ check "split keys must ascend" gives 2 overlap gs store split bank c b
 check "all shards must be running" gives 1 'bank/2' gs store split -t 2 bank b c
 check "a refused split changes nothing" gives 1 'no range' gs kv bank/1 put b/n 1
 serve bank/2 2
+check "another user cannot split" gives 1 'only root' nsenter -n/run/netns/n1 \
+	setpriv --reuid 65534 gsock store split bank b c
 check "the store is split" gs store split bank b c
 check "the ranges are shown" gives 0 "bank/1 +from 'b'.bank/2 +from 'c'" gs store shards bank
 check "the ranges are fixed" gives 1 'already split' gs store split bank b d
@@ -77,6 +80,7 @@ large_list() {
 	[ "$(kv list | cut -c 1-3 | xargs)" = "a/1 a/n b/1 b/2 b/n c/1 c/n" ]
 }
 check "a list of several pages spans the shards" large_list
+check "such pages are no snapshot" gives 0 'not a snapshot' quiet kv list --limit 9
 
 check "there is no backup at first" gives 1 backup.db gsock backup status $T/far
 mkfifo $T/link
@@ -122,4 +126,14 @@ serve two 3
 serve two/1 3
 restore_split() { gs store split two b/2 && gs backup restore $T/far two && same_keys two; }
 check "the backup is restored into other shards" restore_split
+
+gs backup send --once two >$T/before
+kill_bg two/1.3
+rm -r $T/two-1.3
+serve two/1 3
+check "an emptied shard refuses its keys" gives 1 'no range' gs kv two get c/n
+check "it gets its range again" gs store split two b/2
+gs backup send --once two >$T/after
+receive far2 before
+check "its backup is not overwritten" gives 1 'founded again' receive far2 after
 finish

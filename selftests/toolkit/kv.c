@@ -308,6 +308,32 @@ SIM_SCENARIO(kv, refusals)
 	SIM_CHECK(KVT(c, GET("a")).item[0].version == index);
 }
 
+/* Each operation skips the key "big", but has to read it. */
+SIM_SCENARIO(kv, too_much_work)
+{
+	char *big = sim_alloc(GSOCK_KV_VALUE_MAX + 1);
+	struct gsock_kv_op ops[70];
+	struct kvt_client *c;
+	size_t i;
+
+	kvt_start(3, 0);
+	c = kvt_client(0, NULL, NULL);
+	memset(big, 'x', GSOCK_KV_VALUE_MAX);
+	SIM_CHECK(!KVT(c, PUT("big", big), PUT("empty", "")).error);
+	for (i = 0; i < ARRAY_SIZE(ops); i++)
+		ops[i] = (struct gsock_kv_op){
+			GSOCK_KV_GET, GSOCK_KV_PREFIX, "b", "big", 3, 1
+		};
+	SIM_CHECK(kvt_run(c, ops, ARRAY_SIZE(ops), 0, 30000).error == -E2BIG);
+	/* The key after a prefix is not read. */
+	for (i = 0; i < ARRAY_SIZE(ops); i++)
+		ops[i] = (struct gsock_kv_op)LIST("a");
+	SIM_CHECK(!kvt_run(c, ops, ARRAY_SIZE(ops), 0, 30000).error);
+	SIM_CHECK(!KVT(c, { GSOCK_KV_IF_VALUE, 0, "empty" }).failed);
+	SIM_CHECK(KVT(c, { GSOCK_KV_IF_VALUE, 0, "big" }).failed);
+	SIM_CHECK(KVT(c, { GSOCK_KV_IF_VALUE, 0, "absent" }).failed);
+}
+
 SIM_SCENARIO(kv, ranges)
 {
 	struct gsock_kv_op page = {

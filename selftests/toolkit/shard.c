@@ -60,18 +60,6 @@ SIM_RANDOM(shard, transfers)
 
 /* ---- ranges ---- */
 
-static int split(int shard, const struct shard_map *map)
-{
-	struct wbuf b = {};
-	int status;
-
-	put_num(&b, SHARD_SPLIT, 1);
-	kit_shard_put_map(&b, map);
-	status = bank_request(shard, b.data, b.len, 0);
-	free(b.data);
-	return status;
-}
-
 static void splitter(struct sim_proc *p)
 {
 	struct gsock_kv *kv = bank_client("bank"), *one = bank_client("bank/1");
@@ -79,16 +67,18 @@ static void splitter(struct sim_proc *p)
 
 	SIM_CHECK(TXN(one, PUT("b0", "1")).error == -ENXIO && says("no range"));
 	SIM_CHECK(!TXN(kv, PUT("a0", "1"), PUT("b0", "2")).error);
-	SIM_CHECK(split(0, &good) == -EEXIST && says("has keys"));
+	SIM_CHECK(bank_split(0, &good) == -EEXIST && says("has keys"));
 	SIM_CHECK(!TXN(kv, { GSOCK_KV_DEL, 0, "b0" }).error);
-	SIM_CHECK(split(0, &(struct shard_map){ 3, { "", "c", "b" } }) ==
+	SIM_CHECK(bank_split(0, &(struct shard_map){ 3, { "", "c", "b" } }) ==
 		  -EINVAL);
-	SIM_CHECK(split(2, &(struct shard_map){ 2, { "", "b" } }) == -EINVAL);
-	SIM_CHECK(!split(0, &good) && !split(0, &good));
-	SIM_CHECK(split(0, &(struct shard_map){ 2, { "", "b" } }) == -EEXIST);
+	SIM_CHECK(bank_split(2, &(struct shard_map){ 2, { "", "b" } }) ==
+		  -EINVAL);
+	SIM_CHECK(!bank_split(0, &good) && !bank_split(0, &good));
+	SIM_CHECK(bank_split(0, &(struct shard_map){ 2, { "", "b" } }) ==
+		  -EEXIST);
 	SIM_CHECK(TXN(kv, GET("b0")).error == -ENXIO && says("bank/1"));
-	SIM_CHECK(!split(1, &good));
-	SIM_CHECK(!split(2, &(struct shard_map){ 3, { "", "b", "d" } }));
+	SIM_CHECK(!bank_split(1, &good));
+	SIM_CHECK(!bank_split(2, &(struct shard_map){ 3, { "", "b", "d" } }));
 
 	SIM_CHECK(!TXN(kv, PUT("b0", "3")).error);
 	SIM_CHECK(TXN(one, GET("b0")).values[0] == 3);
@@ -106,6 +96,30 @@ SIM_SCENARIO(shard, ranges)
 {
 	bank_serve(3, 0);
 	bank_run(splitter);
+}
+
+static void other_user(struct sim_proc *p)
+{
+	const struct shard_map map = { 2, { "", "b" } };
+	struct gsock_kv *kv = bank_client("bank");
+	struct wbuf b = {};
+
+	p->uid = 1000;
+	SIM_CHECK(bank_split(0, &map) == -EINVAL && says("only root"));
+	put_num(&b, SHARD_SPLIT, 1);
+	kit_shard_put_map(&b, &map);
+	SIM_CHECK(bank_request(0, b.data, b.len, 0) == -EINVAL);
+	SIM_CHECK(!TXN(kv, PUT("b0", "1")).error);
+	gsock_kv_free(kv);
+	/* This is the name of the group of bank/1. */
+	SIM_CHECK(gsock_kv_new(p->loop, "bank:1", &kv) == -EINVAL);
+	free(b.data);
+}
+
+SIM_SCENARIO(shard, only_the_owner_splits)
+{
+	bank_serve(1, 0);
+	bank_run(other_user);
 }
 
 static void check_results(struct gsock_kv *kv)
@@ -306,8 +320,11 @@ SIM_SCENARIO(shard, participant_is_down)
 static void lease_holder(struct sim_proc *p)
 {
 	struct gsock_kv *kv = bank_client("bank");
+	uint64_t lease = TXN(kv, PUT("c0", "1000", 2000)).lease;
 
-	SIM_CHECK(!TXN(kv, PUT("c0", "1000", 2000)).error);
+	SIM_CHECK(!TXN(kv, PUT("c", "1", 0, lease), PUT("c2", "1", 0, lease))
+			   .error);
+	SIM_CHECK(!TXN(kv, PUT("c3", "1", 2000)).error);
 	gsock_kv_free(kv);
 }
 
@@ -316,6 +333,9 @@ static void blocked_user(struct sim_proc *p)
 	struct gsock_kv *kv = bank_client("bank");
 
 	SIM_CHECK(TXN(kv, GET("c0")).error == -ECONNREFUSED && says("locked"));
+	SIM_CHECK(TXN(kv, LIST("c", 0)).error == -ECONNREFUSED);
+	SIM_CHECK(
+		!strcmp(TXN(kv, GET("c"), GET("c2"), GET("c3")).keys, "c c2 "));
 	SIM_CHECK(!TXN(kv, PUT("a0", "1"), PUT("c1", "1")).error);
 	gsock_kv_free(kv);
 }
@@ -329,7 +349,7 @@ static void lease_ended(struct sim_proc *p)
 	gsock_kv_free(kv);
 }
 
-/* Only the keys of the transaction are blocked, and their lease does not end meanwhile. */
+/* Only the keys of the transaction are blocked, and only their lease is prolonged. */
 SIM_SCENARIO(shard, coordinator_is_down)
 {
 	bank_open(3, 0);
@@ -341,6 +361,69 @@ SIM_SCENARIO(shard, coordinator_is_down)
 	set_running(1, true);
 	check_idle();
 	bank_run(lease_ended);
+}
+
+static struct gsock_kv_op random_op(void)
+{
+	static const char *const keys[] = { "b",   "b1", "b11",
+					    "b12", "b2", "b\xff" };
+	struct gsock_kv_op op = { GSOCK_KV_GET, 0,
+				  keys[sim_random(ARRAY_SIZE(keys))] };
+
+	op.type = sim_one_in(3) ? GSOCK_KV_DEL : GSOCK_KV_GET;
+	op.flags = sim_one_in(3) ? GSOCK_KV_PREFIX : 0;
+	return op;
+}
+
+/* Prepare a transaction of @op, which the first shard would have to decide. */
+static bool prepares(uint64_t id, const struct gsock_kv_op *op)
+{
+	struct wbuf b = {};
+	int status;
+
+	put_num(&b, SHARD_PREPARE, 1);
+	put_num(&b, id, 8);
+	put_num(&b, false, 1);
+	kit_shard_put_map(&b, &(struct shard_map){ 2, { "", "b" } });
+	kit_kv_put(&b, &(struct gsock_kv_op)GET("a0"));
+	kit_kv_put(&b, op);
+	status = bank_request(1, b.data, b.len, 0);
+	free(b.data);
+	SIM_CHECK(!status || status == -SHARD_AGAIN);
+	return !status;
+}
+
+/* Compare the index of the locks with a test of all pairs. */
+static void locker(struct sim_proc *p)
+{
+	struct gsock_kv_op held[12], op, *h;
+	size_t count = 0, i;
+	bool conflict;
+
+	for (i = 0; i < ARRAY_SIZE(held); i++) {
+		op = random_op();
+		for (conflict = false, h = held; h < held + count; h++)
+			conflict |= (op.type == GSOCK_KV_DEL ||
+				     h->type == GSOCK_KV_DEL) &&
+				    (kv_matches(&op, h->key) ||
+				     kv_matches(h, op.key));
+		SIM_CHECK(prepares(i, &op) == !conflict);
+		if (!conflict)
+			held[count++] = op;
+	}
+}
+
+SIM_SCENARIO(shard, nested_locks)
+{
+	int i;
+
+	bank_open(2, 0);
+	for (i = 0; i < 3; i++) {
+		set_running(0, false);
+		bank_run(locker);
+		set_running(0, true);
+		check_idle();
+	}
 }
 
 static void plain_user(struct sim_proc *p)

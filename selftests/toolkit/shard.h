@@ -45,6 +45,7 @@ struct bank {
 	int tellers;
 	bool closing;
 	int final[ACCOUNTS];
+	int reply;
 };
 
 extern struct bank bank;
@@ -80,9 +81,11 @@ bool bank_includes(const int values[ACCOUNTS], const struct transfer *t);
 struct gsock_kv *bank_client(const char *store);
 struct outcome bank_txn(struct gsock_kv *kv, const struct gsock_kv_op *ops,
 			size_t count, int timeout_ms);
-/* Send @request to a shard, and return the status of the reply. */
+/* Send @request to a shard, and return the status. The next byte is in @bank.reply. */
 int bank_request(int shard, const void *request, size_t len,
 		 unsigned int flags);
+/* Give @map to a shard as "gsock store split" does. Return 0 or an error. */
+int bank_split(int shard, const struct shard_map *map);
 
 #define TXN(kv, ...)                                        \
 	bank_txn(kv, (struct gsock_kv_op[]){ __VA_ARGS__ }, \

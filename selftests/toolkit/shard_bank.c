@@ -2,6 +2,7 @@
 /* The workload and the checkers of shard.h. */
 #include <errno.h>
 #include <stdio.h>
+#include "client/protocol.h"
 #include "kv/kv.h"
 #include "replica/rsm.h"
 #include "shard.h"
@@ -100,6 +101,8 @@ static void request_done(void *status, const struct gsock_result *res)
 	struct rbuf reply;
 
 	*(int *)status = kit_shard_reply(sim_self()->loop, res, &reply);
+	if (!*(int *)status)
+		bank.reply = get_num(&reply, 1);
 }
 
 int bank_request(int shard, const void *request, size_t len, unsigned int flags)
@@ -115,19 +118,35 @@ int bank_request(int shard, const void *request, size_t len, unsigned int flags)
 	return status;
 }
 
+int bank_split(int shard, const struct shard_map *map)
+{
+	struct wbuf b = {};
+	size_t head;
+	int err;
+
+	put_num(&b, STORE_SUBMIT, 1);
+	put_text(&b, "");
+	head = b.len;
+	put_num(&b, SHARD_SPLIT, 1);
+	kit_shard_put_map(&b, map);
+	do
+		err = bank_request(shard, b.data, b.len, KIT_CALL_ADMIN) ?:
+			      bank_request(shard, b.data + head, b.len - head,
+					   GSOCK_CALL_READ);
+	while (!err && !bank.reply);
+	free(b.data);
+	return err;
+}
+
 static void open_accounts(struct sim_proc *p)
 {
 	struct shard_map map = { bank.shards, { "", "b", "c" } };
 	struct gsock_kv *kv = bank_client("bank");
 	struct gsock_kv_op ops[ACCOUNTS];
-	struct wbuf split = {};
 	int i;
 
-	put_num(&split, SHARD_SPLIT, 1);
-	kit_shard_put_map(&split, &map);
 	for (i = bank.shards - 1; i >= 0 && bank.shards > 1; i--)
-		SIM_CHECK(!bank_request(i, split.data, split.len, 0));
-	free(split.data);
+		SIM_CHECK(!bank_split(i, &map));
 	for (i = 0; i < ACCOUNTS; i++)
 		ops[i] = (struct gsock_kv_op)PUT(accounts[i], "1000");
 	SIM_CHECK(!bank_txn(kv, ops, ACCOUNTS, 20000).error);

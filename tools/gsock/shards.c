@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /* gsock store split and gsock store shards. */
+#include <errno.h>
 #include <stdio.h>
+#include "client/protocol.h"
 #include "shard/map.h"
 #include "shards.h"
 
 #define TIMEOUT_MS 10000
+#define SUBMITS_MAX 100
 
-/* Send @request to a shard of the store. Set *@map, if given, to what the reply has. */
-static int ask(struct cmd *cmd, unsigned int shard, const struct wbuf *request,
+/*
+ * Send @request to a shard of the store. Return an error, or else the first byte of the
+ * reply's fields. Set *@map, if given, to what the reply has.
+ */
+static int ask(struct cmd *cmd, unsigned int shard, struct rbuf request,
 	       unsigned int flags, struct shard_map *map)
 {
 	struct gsock_client *client = NULL;
@@ -15,33 +21,54 @@ static int ask(struct cmd *cmd, unsigned int shard, const struct wbuf *request,
 	char name[SHARD_NAME_SIZE];
 	struct rbuf reply;
 	void *data = NULL;
-	int err;
+	int ret;
 
-	check_alloc(request->failed ? NULL : request->data);
-	res.error = kit_shard_client(cmd->loop, cmd->argv[0], shard, &client);
-	if (!res.error)
-		res.error =
-			gsock_call(client, request->data, request->len, flags,
-				   cmd_time(cmd, "timeout", TIMEOUT_MS) ?: -1,
-				   &data, &res.len);
-	if (res.error)
+	ret = kit_shard_client(cmd->loop, cmd->argv[0], shard, &client);
+	if (!ret)
+		ret = gsock_call(client, request.data, request.len, flags,
+				 cmd_time(cmd, "timeout", TIMEOUT_MS) ?: -1,
+				 &data, &res.len);
+	res.data = data;
+	if (ret)
 		kit_fail(cmd->loop, 0, "%s: %s",
 			 kit_shard_name(cmd->argv[0], shard, name),
 			 gsock_loop_error(cmd->loop));
-	res.data = data;
-	err = kit_shard_reply(cmd->loop, &res, &reply);
-	if (!err && map)
+	else if (flags != KIT_CALL_ADMIN)
+		ret = kit_shard_reply(cmd->loop, &res, &reply);
+	if (!ret && map)
 		kit_shard_get_map(&reply, map);
+	else if (!ret && flags != KIT_CALL_ADMIN)
+		ret = get_num(&reply, 1);
 	free(data);
 	gsock_client_free(client);
-	return err;
+	return ret;
+}
+
+/* Submit @split, the end of the operator's request @submit, until @shard has the map. */
+static int assign(struct cmd *cmd, unsigned int shard, struct rbuf submit,
+		  struct rbuf split)
+{
+	int i, ret = 0;
+
+	for (i = 0; i < SUBMITS_MAX && !ret; i++) {
+		ret = ask(cmd, shard, submit, KIT_CALL_ADMIN, NULL);
+		if (!ret)
+			ret = ask(cmd, shard, split, GSOCK_CALL_READ, NULL);
+	}
+	return ret   ?:
+		       kit_fail(cmd->loop, -EAGAIN,
+				"shard %u has not logged its range: repeat the "
+				"command",
+				shard);
 }
 
 int store_split(struct cmd *cmd)
 {
 	struct shard_map map = { cmd->argc };
 	struct wbuf request = {};
-	int i, err = 0;
+	struct rbuf split;
+	int i, ret = 0;
+	size_t head;
 
 	if (kit_shard_number(cmd->argv[0]) >= 0)
 		return cmd_error(cmd, EXIT_USAGE,
@@ -60,27 +87,31 @@ int store_split(struct cmd *cmd)
 					 cmd->argv[i], map.first[i - 1]);
 		strcpy(map.first[i], cmd->argv[i]);
 	}
+	put_num(&request, STORE_SUBMIT, 1);
+	put_text(&request, "");
+	head = request.len;
 	put_num(&request, SHARD_SPLIT, 1);
 	kit_shard_put_map(&request, &map);
+	check_alloc(request.failed ? NULL : request.data);
+	split = rbuf_of(request.data + head, request.len - head);
 	/* Check all shards first. The first shard comes last, as clients then use the rest. */
-	for (i = 0; i < cmd->argc && !err; i++)
-		err = ask(cmd, i, &request, GSOCK_CALL_READ, NULL);
-	for (i = cmd->argc - 1; i >= 0 && !err; i--)
-		err = ask(cmd, i, &request, 0, NULL);
+	for (i = 0; i < cmd->argc && ret >= 0; i++)
+		ret = ask(cmd, i, split, GSOCK_CALL_READ, NULL);
+	for (i = cmd->argc - 1; i >= 0 && ret >= 0; i--)
+		ret = assign(cmd, i, rbuf_of(request.data, request.len), split);
 	free(request.data);
-	return err ? cmd_failed(cmd) : EXIT_OK;
+	return ret < 0 ? cmd_failed(cmd) : EXIT_OK;
 }
 
 int store_shards(struct cmd *cmd)
 {
 	static const uint8_t mark[10] = { SHARD_MARK };
-	struct wbuf request = { (uint8_t *)mark, sizeof(mark) };
 	struct json_object *all, *obj;
 	char name[SHARD_NAME_SIZE];
 	struct shard_map map;
 	unsigned int i;
 
-	if (ask(cmd, 0, &request, GSOCK_CALL_READ, &map))
+	if (ask(cmd, 0, rbuf_of(mark, sizeof(mark)), GSOCK_CALL_READ, &map))
 		return cmd_failed(cmd);
 	all = check_alloc(json_object_new_array());
 	for (i = 0; i < map.count; i++) {

@@ -55,7 +55,7 @@ typedef void gsock_result_fn(void *arg, const struct gsock_result *result);
 /**
  * gsock_client_new() - create a client of the replicas of gsock_replica_new()
  * @loop: the loop
- * @name: the name of the store: 1 to 57 printable ASCII characters, without spaces
+ * @name: the name of the store: 1 to 57 printable ASCII characters, but no space or colon
  * @client: receives the client, which the caller frees with gsock_client_free()
  *
  * The client connects at its first call, and reconnects as needed.

@@ -33,7 +33,11 @@ static const char *const tables[] = { "kv",	  "kv_lease",	"kv_state",
 
 static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_GET] = "SELECT * FROM kv WHERE key = ?",
-	[KV_SQL_RANGE] = "SELECT * FROM kv WHERE key >= ? ORDER BY key",
+	[KV_SQL_RANGE] =
+		"SELECT * FROM kv WHERE key BETWEEN ? AND ? ORDER BY key",
+	/* Read a value only if the request is as long. */
+	[KV_SQL_COMPARE] = "SELECT version, iif(length(value) = length(?2), "
+			   "value = ?2, 0) FROM kv WHERE key = ?1",
 	[KV_SQL_PUT] = "INSERT INTO kv VALUES (?1, ?2, ?3, ?4) ON CONFLICT "
 		       "DO UPDATE SET version = ?2, lease = ?3, value = ?4",
 	[KV_SQL_DEL] = "DELETE FROM kv WHERE key = ?",
@@ -46,11 +50,11 @@ static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_LEASES] = "SELECT * FROM kv_lease WHERE id BETWEEN ? AND ? AND "
 			  "+expires > ? ORDER BY id",
 	[KV_SQL_GRANT] = "REPLACE INTO kv_lease VALUES (?, ?, ?)",
-	[KV_SQL_LEASED] =
-		"SELECT key FROM kv WHERE lease = ? AND lease > 0 ORDER BY key",
-	[KV_SQL_EXPIRED] =
-		"SELECT key FROM kv_lease CROSS JOIN kv WHERE expires <= ? AND "
-		"lease = id AND lease > 0 ORDER BY expires, id, key",
+	[KV_SQL_LEASED] = "SELECT key, lease, length(value) FROM kv WHERE "
+			  "lease = ? AND lease > 0 ORDER BY key",
+	[KV_SQL_EXPIRED] = "SELECT key, lease, length(value) FROM kv_lease "
+			   "CROSS JOIN kv WHERE expires <= ? AND "
+			   "lease = id AND lease > 0 ORDER BY expires, id, key",
 	[KV_SQL_REAP] =
 		"DELETE FROM kv_lease WHERE expires <= ? AND NOT EXISTS "
 		"(SELECT 1 FROM kv WHERE lease = id AND lease > 0)",
@@ -58,7 +62,11 @@ static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_SAVE] = "REPLACE INTO kv_state VALUES (0, ?, ?, ?)",
 	[KV_SQL_SHARD] = "SELECT map, epoch, since FROM kv_shard",
 	[KV_SQL_SHARD_SAVE] = "REPLACE INTO kv_shard VALUES (0, ?, ?, ?)",
-	[KV_SQL_PENDING] = "SELECT * FROM kv_pending",
+	[KV_SQL_PENDING] = "SELECT id, idx, shards FROM kv_pending",
+	[KV_SQL_PENDING_FULL] =
+		"SELECT 1 FROM (SELECT count(*) n, total(length(ops)) bytes "
+		"FROM kv_pending) WHERE n >= ? OR bytes >= ?",
+	[KV_SQL_LOCKS] = "SELECT ops FROM kv_pending",
 	[KV_SQL_PENDING_GET] = "SELECT * FROM kv_pending WHERE id = ?",
 	[KV_SQL_IN_DOUBT] =
 		"SELECT 1 FROM kv_pending WHERE NOT commits AND epoch < ?",
@@ -231,13 +239,17 @@ static void execute(struct kv *kv, uint64_t index, struct rbuf request,
 static int apply(void *arg, uint64_t index, bool submitted, struct rbuf command,
 		 struct wbuf *reply)
 {
+	struct rbuf rest = command;
+	int type = get_num(&rest, 1);
 	struct kv *kv = arg;
 
 	kv->command = command;
 	if (!submitted)
 		execute(kv, index, command, reply);
-	else if (get_num(&command, 1) == KV_TICK)
-		kv_lease_tick(kv, index, command);
+	else if (type == KV_TICK)
+		kv_lease_tick(kv, index, rest);
+	else if (type == SHARD_SPLIT)
+		shard_split(kv, index, rest, reply);
 	return kv->error;
 }
 

@@ -11,16 +11,38 @@
 /* The margin covers the resolution of the timers, and clocks that are 0.2 % fast. */
 #define TICK_INTERVAL_MS (KV_TICK_MS + 2)
 
-/* Append a deletion for each key that @stmt yields. The next tick takes any excess. */
-static void delete_keys(struct kv *kv, sqlite3_stmt *stmt, struct wbuf *changes)
+/* What a row counts against KV_WORK_MAX, besides its value. */
+#define ROW_WORK 256
+
+/*
+ * Append a deletion for each key that @stmt yields. With @expiry, omit the leases that
+ * have a locked key. The next tick takes any excess; only a first lease is divided.
+ */
+static void delete_keys(struct kv *kv, sqlite3_stmt *stmt, bool expiry,
+			struct wbuf *changes)
 {
 	struct gsock_kv_op del = { GSOCK_KV_DEL, GSOCK_KV_DELETED };
+	size_t work = 0, start = 0;
+	int64_t lease = 0;
+	bool locked = false;
 
 	while (kv_row(kv, stmt)) {
 		del.key = kv_text(kv, stmt, 0);
-		if (!kv_fits(changes, &del))
+		if (expiry && lease != sqlite3_column_int64(stmt, 1)) {
+			lease = sqlite3_column_int64(stmt, 1);
+			start = changes->len;
+			locked = false;
+		}
+		locked |= expiry && shard_locks(kv, &del);
+		work += ROW_WORK + (locked ? 0 : sqlite3_column_int(stmt, 2));
+		if (locked)
+			changes->len = start;
+		if (work > KV_WORK_MAX || !kv_fits(changes, &del)) {
+			changes->len = start ?: changes->len;
 			break;
-		kit_kv_put(changes, &del);
+		}
+		if (!locked)
+			kit_kv_put(changes, &del);
 	}
 	kv_reset(stmt);
 }
@@ -65,7 +87,7 @@ uint64_t kv_lease_plan(struct kv_plan *p, const struct gsock_kv_op *op)
 		kv_plan_add(p, p->changes, &change);
 		delete_keys(p->kv,
 			    kv_bind(p->kv, KV_SQL_LEASED, "n", op->lease),
-			    p->changes);
+			    false, p->changes);
 	} else if (op->num || op->type == GSOCK_KV_RENEW) {
 		kv_plan_add(p, p->changes, &change);
 		change.type = p->position;
@@ -95,11 +117,10 @@ void kv_lease_arm(struct kv *kv)
 				     (uint64_t)INT64_MAX, UINT64_MAX);
 
 	kv->timer.fn = tick_due;
-	if (kv_row(kv, stmt))
+	if (kv_exists(kv, stmt))
 		kit_timer_start(kv->loop, &kv->timer, TICK_INTERVAL_MS);
 	else
 		kit_timer_stop(kv->loop, &kv->timer);
-	kv_reset(stmt);
 }
 
 void kv_lease_write(struct kv *kv, const struct gsock_kv_op *change)
@@ -118,7 +139,6 @@ void kv_lease_tick(struct kv *kv, uint64_t index, struct rbuf command)
 {
 	uint64_t previous = get_num(&command, 8);
 	uint64_t id = get_num(&command, 8);
-	struct rbuf changes;
 
 	/* Only a tick that names the last one is known to come a full interval later. */
 	if (!rbuf_done(&command) || previous != kv->tick_id)
@@ -127,13 +147,11 @@ void kv_lease_tick(struct kv *kv, uint64_t index, struct rbuf command)
 	kv->ticks++;
 	kv_save(kv);
 	kv->changes.len = 0;
-	delete_keys(kv, kv_bind(kv, KV_SQL_EXPIRED, "n", kv->ticks),
+	delete_keys(kv, kv_bind(kv, KV_SQL_EXPIRED, "n", kv->ticks), true,
 		    &kv->changes);
 	if (kv->changes.failed)
 		kv->error = -ENOMEM;
-	changes = rbuf_of(kv->changes.data, kv->changes.len);
-	if (!kv->shard.active || !shard_locked(kv, changes))
-		kv_write(kv, index, changes);
+	kv_write(kv, index, rbuf_of(kv->changes.data, kv->changes.len));
 	kv_row(kv, kv_bind(kv, KV_SQL_REAP, "n", kv->ticks));
 	kv_lease_arm(kv);
 }

@@ -11,11 +11,14 @@
 
 /* The unit of time for leases. */
 #define KV_TICK_MS 500
+/* Bytes that one request may read or delete: a replica serves nobody else meanwhile. */
+#define KV_WORK_MAX (64 << 20)
 
 /* The prepared statements; kv.c has their text. */
 enum kv_sql {
 	KV_SQL_GET,
 	KV_SQL_RANGE,
+	KV_SQL_COMPARE,
 	KV_SQL_PUT,
 	KV_SQL_DEL,
 	KV_SQL_HISTORY,
@@ -30,6 +33,8 @@ enum kv_sql {
 	KV_SQL_SHARD_SAVE,
 	KV_SQL_PENDING,
 	KV_SQL_PENDING_GET,
+	KV_SQL_PENDING_FULL,
+	KV_SQL_LOCKS,
 	KV_SQL_IN_DOUBT,
 	KV_SQL_PREPARE,
 	KV_SQL_DECIDE,
@@ -54,6 +59,7 @@ enum kv_sql {
  * @compacted: the history up to this index is deleted
  * @timer: expires when the next tick is due; pending while a lease exists
  * @changes: memory for the changes of the current transaction
+ * @last: the upper bound of kv_range()
  * @shard: the state as a shard
  */
 struct kv {
@@ -69,6 +75,7 @@ struct kv {
 	uint64_t compacted;
 	struct kit_timer timer;
 	struct wbuf changes;
+	char last[GSOCK_KV_KEY_MAX + 1];
 	struct shard shard;
 };
 
@@ -120,6 +127,7 @@ static inline bool kv_fits(const struct wbuf *b,
  * @changes: the changes so far
  * @refused: @reply is an error
  * @flags: KV_FAILED and KV_MORE
+ * @work: bytes of values that were read
  */
 struct kv_plan {
 	struct kv *kv;
@@ -129,6 +137,7 @@ struct kv_plan {
 	struct wbuf *changes;
 	bool refused;
 	unsigned int flags;
+	size_t work;
 };
 
 #define kv_plan_refuse(p, ...) \
@@ -136,6 +145,8 @@ struct kv_plan {
 /* Append @record to the reply or the changes of @p, or refuse if it does not fit. */
 void kv_plan_add(struct kv_plan *p, struct wbuf *to,
 		 const struct gsock_kv_op *record);
+/* Bind KV_SQL_RANGE to the keys that begin with @prefix, from the key @from on. */
+sqlite3_stmt *kv_range(struct kv *kv, const char *from, const char *prefix);
 /* Return whether all comparisons in @ops are true. */
 bool kv_compare(struct kv *kv, struct rbuf ops);
 /*

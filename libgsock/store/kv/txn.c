@@ -28,20 +28,22 @@ static bool next_key(struct kv *kv, sqlite3_stmt *stmt,
 
 bool kv_compare(struct kv *kv, struct rbuf ops)
 {
-	struct gsock_kv_op op, item;
+	struct gsock_kv_op op;
 	sqlite3_stmt *stmt;
-	bool found, equal;
+	bool equal;
 
 	while (kit_kv_get(&ops, &op)) {
 		if (op.type >= GSOCK_KV_GET)
 			continue;
-		stmt = kv_bind(kv, KV_SQL_GET, "t", op.key);
-		found = next_key(kv, stmt, &item);
-		if (op.type == GSOCK_KV_IF_VERSION)
-			equal = item.num == op.num;
+		stmt = kv_bind(kv, KV_SQL_COMPARE, "tb", op.key, op.value,
+			       op.len);
+		if (!kv_row(kv, stmt))
+			equal = op.type == GSOCK_KV_IF_VERSION && !op.num;
+		else if (op.type == GSOCK_KV_IF_VERSION)
+			equal = (uint64_t)sqlite3_column_int64(stmt, 0) ==
+				op.num;
 		else
-			equal = found && item.len == op.len &&
-				!memcmp(item.value, op.value, op.len);
+			equal = sqlite3_column_int(stmt, 1);
 		kv_reset(stmt);
 		if (equal == !!(op.flags & GSOCK_KV_NOT))
 			return false;
@@ -62,6 +64,15 @@ void kv_plan_add(struct kv_plan *p, struct wbuf *to,
 			       "use a limit, or split the transaction");
 }
 
+sqlite3_stmt *kv_range(struct kv *kv, const char *from, const char *prefix)
+{
+	size_t len = strlen(prefix);
+
+	memcpy(kv->last, prefix, len);
+	memset(kv->last + len, 0xff, GSOCK_KV_KEY_MAX - len);
+	return kv_bind(kv, KV_SQL_RANGE, "tt", from, kv->last);
+}
+
 /* Evaluate GET or DEL. */
 static void plan_range(struct kv_plan *p, const struct gsock_kv_op *op)
 {
@@ -70,19 +81,27 @@ static void plan_range(struct kv_plan *p, const struct gsock_kv_op *op)
 	sqlite3_stmt *stmt;
 	uint64_t count = 0;
 
-	stmt = kv_bind(p->kv,
-		       op->flags & GSOCK_KV_PREFIX ? KV_SQL_RANGE : KV_SQL_GET,
-		       "t", strcmp(after, op->key) > 0 ? after : op->key);
-	while (!p->refused && next_key(p->kv, stmt, &item) &&
-	       kv_matches(op, item.key)) {
+	if (op->flags & GSOCK_KV_PREFIX)
+		stmt = kv_range(p->kv,
+				strcmp(after, op->key) > 0 ? after : op->key,
+				op->key);
+	else
+		stmt = kv_bind(p->kv, KV_SQL_GET, "t", op->key);
+	while (!p->refused && next_key(p->kv, stmt, &item)) {
+		p->work += item.len;
+		if (p->work > KV_WORK_MAX && !(op->num && count))
+			kv_plan_refuse(
+				p, E2BIG,
+				"the transaction would read or delete more "
+				"than 64 MiB: use a limit, or split it");
 		if (!strcmp(item.key, after))
 			continue;
 		if (op->type == GSOCK_KV_DEL)
 			item = (struct gsock_kv_op){ GSOCK_KV_DEL,
 						     GSOCK_KV_DELETED, item.key,
 						     .num = p->index };
-		if (op->num &&
-		    (count++ == op->num || !kv_fits(p->reply, &item))) {
+		if (op->num && (count++ == op->num || p->work > KV_WORK_MAX ||
+				!kv_fits(p->reply, &item))) {
 			p->flags |= KV_MORE;
 			break;
 		}

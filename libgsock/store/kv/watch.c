@@ -33,7 +33,8 @@ static bool decode_poll(struct rbuf request, struct kv_poll *poll)
 	diff = get_num(&request, 8);
 	memcpy(&poll->diff, &diff, sizeof(diff));
 	poll->any = get_num(&request, 1);
-	if (!kit_kv_get(&request, &poll->keys))
+	if (!kit_kv_get(&request, &poll->keys) ||
+	    strlen(poll->keys.key) > GSOCK_KV_KEY_MAX)
 		return false;
 	poll->bases = request;
 	while (kit_kv_get(&request, &base))
@@ -75,18 +76,25 @@ static bool out_of_bounds(struct kv *kv, const struct kv_poll *poll,
 	bool selected, behind, broken = false;
 	struct gsock_kv_op change;
 	struct rbuf changes;
+	size_t work = 0;
 
 	while (!broken && kv_row(kv, stmt)) {
 		changes = kv_blob(kv, stmt, 1);
+		work += changes.len;
 		for (selected = false; next_change(poll, &changes, &change);) {
 			selected = true;
-			if (poll->diff && !memo[MEMO_DIFFERS])
-				memo[MEMO_DIFFERS] = differs(poll, &change);
+			if (!poll->diff || memo[MEMO_DIFFERS] ||
+			    work > KV_WORK_MAX)
+				continue;
+			memo[MEMO_DIFFERS] = differs(poll, &change);
+			work += poll->bases.len;
 		}
 		memo[MEMO_VERSIONS] += selected;
 		behind = memo[MEMO_VERSIONS] > poll->versions;
 		broken = poll->any ? behind && memo[MEMO_DIFFERS] :
 				     behind || memo[MEMO_DIFFERS];
+		/* Sending the changes is always correct, and is cheaper by now. */
+		broken |= work > KV_WORK_MAX;
 	}
 	kv_reset(stmt);
 	memo[MEMO_INDEX] = end > from ? end : from;

@@ -309,14 +309,19 @@ int admin_request(struct rsm *r, const struct request *rq)
 	if (op == STORE_STATUS) {
 		put_status(r);
 		calls_reply(r, rq, STORE_OK, 0);
-	} else if (!rbuf_done(&b) || op > STORE_FORCE ||
-		   !roster_valid_name(name, strlen(name))) {
+	} else if (op != STORE_SUBMIT &&
+		   (!rbuf_done(&b) || op > STORE_FORCE ||
+		    !roster_valid_name(name, strlen(name)))) {
 		calls_explain(r, rq, STORE_REFUSED,
 			      "that is not the name of a replica");
 	} else if (!authorized(r, rq->from)) {
 		calls_explain(r, rq, STORE_REFUSED,
 			      "only root and the user who runs the replicas "
 			      "may change them");
+	} else if (op == STORE_SUBMIT) {
+		/* The identity is local knowledge, so it cannot be checked in the log. */
+		rsm_submit(r, b.data, b.len);
+		calls_reply(r, rq, STORE_OK, 0);
 	} else {
 		return op == STORE_FORCE ?
 			       force(r, rq, name) :

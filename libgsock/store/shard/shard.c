@@ -9,8 +9,9 @@
 #include "kv/state.h"
 #include "replica/rsm.h"
 
-/* At this many rows, further transactions over several shards have to wait. */
-#define PENDING_MAX 128
+/* At this many rows or bytes, further transactions over several shards have to wait. */
+#define PENDING_MAX UINT64_C(128)
+#define PENDING_BYTES_MAX (UINT64_C(4) << 20)
 #define SCAN_MS 1000
 
 enum {
@@ -69,6 +70,7 @@ void shard_destroy(struct kv *kv)
 	kit_timer_stop(kv->loop, &kv->shard.timer);
 	kit_router_free(kv->shard.router);
 	kv->shard.router = NULL;
+	shard_locks_changed(kv);
 }
 
 void shard_load(struct kv *kv)
@@ -78,7 +80,6 @@ void shard_load(struct kv *kv)
 	struct shard *s = &kv->shard;
 
 	shard_destroy(kv);
-	s->idle = false;
 	s->epoch = 0;
 	s->since = 0;
 	if (kv_row(kv, stmt)) {
@@ -130,39 +131,14 @@ static bool again(struct kv *kv, struct wbuf *reply)
 	return false;
 }
 
-static bool has_keys(const struct gsock_kv_op *op)
+static bool locked(struct kv *kv, struct rbuf ops)
 {
-	return *op->key || op->flags & GSOCK_KV_PREFIX;
-}
+	struct gsock_kv_op op;
 
-static bool conflicts(const struct gsock_kv_op *op, struct rbuf locks)
-{
-	struct gsock_kv_op lock;
-
-	while (has_keys(op) && kit_kv_get(&locks, &lock))
-		if ((op->type > GSOCK_KV_GET || lock.type > GSOCK_KV_GET) &&
-		    (kv_matches(op, lock.key) || kv_matches(&lock, op->key)))
+	while (kit_kv_get(&ops, &op))
+		if (shard_locks(kv, &op))
 			return true;
 	return false;
-}
-
-bool shard_locked(struct kv *kv, struct rbuf ops)
-{
-	sqlite3_stmt *stmt = kv_bind(kv, KV_SQL_PENDING, "");
-	struct gsock_kv_op op;
-	bool locked = false;
-	struct rbuf rest;
-
-	if (kv->shard.idle)
-		return false;
-	kv->shard.idle = true;
-	while (!locked && kv_row(kv, stmt)) {
-		kv->shard.idle = false;
-		for (rest = ops; !locked && kit_kv_get(&rest, &op);)
-			locked = conflicts(&op, kv_blob(kv, stmt, COL_OPS));
-	}
-	kv_reset(stmt);
-	return locked;
 }
 
 bool shard_owns(struct kv *kv, const struct gsock_kv_op *op, struct wbuf *reply)
@@ -184,7 +160,7 @@ bool shard_admit(struct kv *kv, struct rbuf ops, struct rbuf changes,
 		return false;
 	/* Only the changes name the keys of a lease that is revoked. */
 	if (kit_shard_span(&s->map, ops) & ~shard_bit(s->number) ||
-	    shard_locked(kv, ops) || shard_locked(kv, changes))
+	    locked(kv, ops) || locked(kv, changes))
 		return again(kv, reply);
 	return true;
 }
@@ -196,11 +172,11 @@ static bool has_foreign_key(struct kv *kv, const struct shard_map *map)
 
 	/* A shard other than the first has accepted no key yet. */
 	return next < map->count &&
-	       kv_exists(kv, kv_bind(kv, KV_SQL_RANGE, "t", map->first[next]));
+	       kv_exists(kv, kv_range(kv, map->first[next], ""));
 }
 
-static bool split(struct kv *kv, uint64_t index, struct rbuf request,
-		  struct wbuf *reply)
+bool shard_split(struct kv *kv, uint64_t index, struct rbuf request,
+		 struct wbuf *reply)
 {
 	struct shard *s = &kv->shard;
 	struct shard_map map;
@@ -222,6 +198,8 @@ static bool split(struct kv *kv, uint64_t index, struct rbuf request,
 		s->map = map;
 		shard_save(kv);
 		shard_load(kv);
+	} else {
+		put_num(reply, s->map.count > 1, 1);
 	}
 	return true;
 }
@@ -245,12 +223,15 @@ static void own_part(struct kv *kv, struct rbuf ops, struct wbuf *part)
 
 static bool is_full(struct kv *kv)
 {
-	sqlite3_stmt *stmt = kv_bind(kv, KV_SQL_PENDING, "");
-	size_t rows = 0;
+	return kv_exists(kv, kv_bind(kv, KV_SQL_PENDING_FULL, "nn", PENDING_MAX,
+				     PENDING_BYTES_MAX));
+}
 
-	while (kv_row(kv, stmt))
-		rows++;
-	return rows >= PENDING_MAX;
+/* Run @stmt, which changes the table of pending transactions. */
+static void set_pending(struct kv *kv, sqlite3_stmt *stmt)
+{
+	kv_row(kv, stmt);
+	shard_locks_changed(kv);
 }
 
 /* Reply with the outcome of the comparisons so far, and with what @ops would return. */
@@ -287,15 +268,14 @@ static bool prepare(struct kv *kv, uint64_t index, struct rbuf request,
 	own_part(kv, request, &part);
 	ops = rbuf_of(part.data, part.failed ? 0 : part.len);
 	if (memcmp(&map, &s->map, sizeof(map)) ||
-	    (index && (shard_locked(kv, ops) || is_full(kv)))) {
+	    (index && (locked(kv, ops) || is_full(kv)))) {
 		again(kv, reply);
 	} else {
 		vote(kv, ops, failed, reply);
-		s->idle = false;
 		if (index)
-			kv_row(kv,
-			       kv_bind(kv, KV_SQL_PREPARE, "nnnnb", id, index,
-				       shards, s->epoch, ops.data, ops.len));
+			set_pending(kv, kv_bind(kv, KV_SQL_PREPARE, "nnnnb", id,
+						index, shards, s->epoch,
+						ops.data, ops.len));
 	}
 	free(part.data);
 	return true;
@@ -344,11 +324,11 @@ static bool decide(struct kv *kv, uint64_t index, struct rbuf request,
 	}
 	kv_reset(stmt);
 	if (keep)
-		kv_row(kv, kv_bind(kv, KV_SQL_DECIDE, "nnnn", id,
-				   (uint64_t)d.commit, (uint64_t)d.failed,
-				   d.epoch));
+		set_pending(kv, kv_bind(kv, KV_SQL_DECIDE, "nnnn", id,
+					(uint64_t)d.commit, (uint64_t)d.failed,
+					d.epoch));
 	else
-		kv_row(kv, kv_bind(kv, KV_SQL_FORGET, "n", id));
+		set_pending(kv, kv_bind(kv, KV_SQL_FORGET, "n", id));
 	shard_put_decision(reply, &d);
 	return true;
 }
@@ -360,7 +340,7 @@ void shard_request(struct kv *kv, uint64_t index, int type, struct rbuf request,
 
 	put_num(reply, 0, 1);
 	if (type == SHARD_SPLIT) {
-		valid = split(kv, index, request, reply);
+		valid = !index && shard_split(kv, index, request, reply);
 	} else if (unassigned(kv, reply)) {
 		return;
 	} else if (type == SHARD_PREPARE) {
@@ -372,8 +352,8 @@ void shard_request(struct kv *kv, uint64_t index, int type, struct rbuf request,
 	} else if (type == SHARD_DECIDE && index) {
 		valid = decide(kv, index, request, reply);
 	} else if (type == SHARD_FORGET && index && request.len == 8) {
-		kv_row(kv,
-		       kv_bind(kv, KV_SQL_FORGET, "n", get_num(&request, 8)));
+		set_pending(kv, kv_bind(kv, KV_SQL_FORGET, "n",
+					get_num(&request, 8)));
 		valid = true;
 	}
 	if (!valid)

@@ -9,6 +9,20 @@
 struct kv;
 
 /**
+ * struct lock_index - a cache of the locks in the table of pending transactions
+ * @valid: the other fields are up to date
+ * @records: the operations of all prepared transactions
+ * @all: disjoint ranges that are locked: a sorted array of struct gsock_kv_op
+ * @exclusive: likewise, the ranges that may be written
+ */
+struct lock_index {
+	bool valid;
+	struct wbuf records;
+	struct wbuf all;
+	struct wbuf exclusive;
+};
+
+/**
  * struct shard - a part of struct kv; @map, @epoch and @since are replicated
  * @active: the store is split, or has the name of a shard. If not, nothing but this
  *	flag is consulted for ordinary requests.
@@ -17,7 +31,7 @@ struct kv;
  * @map: the ranges
  * @epoch: the current epoch of the backup
  * @since: the index at which @epoch began
- * @idle: the table of pending transactions is known to be empty
+ * @locks: the locks
  * @router: resolves abandoned transactions; NULL until there is one
  * @timer: looks for abandoned transactions, once a second
  * @scans: the index at each of the last expiries of @timer, latest first
@@ -29,7 +43,7 @@ struct shard {
 	struct shard_map map;
 	uint64_t epoch;
 	uint64_t since;
-	bool idle;
+	struct lock_index locks;
 	struct router *router;
 	struct kit_timer timer;
 	uint64_t scans[ROUTER_EXTRA_MASK + 1];
@@ -42,17 +56,28 @@ int shard_init(struct kv *kv, const char *name);
 void shard_load(struct kv *kv);
 void shard_save(struct kv *kv);
 void shard_destroy(struct kv *kv);
-/* Return whether a prepared transaction conflicts with the operations or changes @ops. */
-bool shard_locked(struct kv *kv, struct rbuf ops);
 /* Return whether all keys of @op are in this shard. If not, set @reply. */
 bool shard_owns(struct kv *kv, const struct gsock_kv_op *op,
 		struct wbuf *reply);
 /* Return whether the transaction @ops may make its @changes. If not, set @reply. */
 bool shard_admit(struct kv *kv, struct rbuf ops, struct rbuf changes,
 		 struct wbuf *reply);
+/*
+ * Execute SHARD_SPLIT, which only the store's owner can have logged. As a read, reply
+ * whether the shard has the map already. Return false if @request is malformed.
+ */
+bool shard_split(struct kv *kv, uint64_t index, struct rbuf request,
+		 struct wbuf *reply);
 /* Execute a request from SHARD_SPLIT on, after its first byte; @index is 0 for a read. */
 void shard_request(struct kv *kv, uint64_t index, int type, struct rbuf request,
 		   struct wbuf *reply);
+
+/* ---- locks.c ---- */
+
+/* Return whether a prepared transaction conflicts with the operation or change @op. */
+bool shard_locks(struct kv *kv, const struct gsock_kv_op *op);
+/* Free the cache of the locks. */
+void shard_locks_changed(struct kv *kv);
 
 /* ---- epoch.c ---- */
 

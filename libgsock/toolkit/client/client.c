@@ -109,10 +109,12 @@ int kit_store_group(struct gsock_loop *loop, const char *store,
 
 	for (c = group->name; *c > ' ' && *c <= '~'; c++)
 		*c = *c == '/' ? ':' : *c;
-	if (*c || !*store || len > GROUP_NAME_MAX)
-		return kit_fail(loop, -EINVAL,
-				"the name of a store must have 1 to 57 "
-				"printable ASCII characters, and no space");
+	/* With a colon, two names would share a group, and their replicas could differ. */
+	if (*c || !*store || len > GROUP_NAME_MAX || strchr(store, ':'))
+		return kit_fail(
+			loop, -EINVAL,
+			"the name of a store must have 1 to 57 "
+			"printable ASCII characters, and no space or colon");
 	*group->type = 0;
 	if (type)
 		snprintf(group->type, sizeof(group->type), "store1:%s", type);

@@ -40,7 +40,13 @@ enum store_status {
 };
 
 /* The first byte of an operator's request. A replica's name, or "", follows as a text. */
-enum store_admin { STORE_STATUS, STORE_ADD, STORE_REMOVE, STORE_FORCE };
+enum store_admin {
+	STORE_STATUS,
+	STORE_ADD,
+	STORE_REMOVE,
+	STORE_FORCE,
+	STORE_SUBMIT, /* a command follows, which each replica passes to rsm_submit() */
+};
 
 /**
  * struct store_group - how to address a store

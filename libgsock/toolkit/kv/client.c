@@ -122,13 +122,13 @@ int kv_result_take(struct gsock_loop *loop, const struct gsock_kv_result *head,
 static int decode_reply(struct gsock_loop *loop, const struct gsock_result *res,
 			struct gsock_kv_result **result)
 {
-	struct rbuf reply = rbuf_of(res->data, res->len);
 	struct gsock_kv_result head = { .store = res->store };
-	int err = get_num(&reply, 1);
 	unsigned int flags;
+	struct rbuf reply;
+	int err = kit_shard_reply(loop, res, &reply);
 
 	if (err)
-		return kit_fail(loop, -err, "%s", get_text(&reply, reply.len));
+		return err;
 	flags = get_num(&reply, 1);
 	head.failed = !!(flags & KV_FAILED);
 	head.more = !!(flags & KV_MORE);
@@ -159,8 +159,7 @@ static void call_done(void *arg, const struct gsock_result *res)
 	if (shard_again(res))
 		failure.error = reroute(arg, res);
 	else
-		failure.error =
-			res->error ?: decode_reply(call.kv->loop, res, &result);
+		failure.error = decode_reply(call.kv->loop, res, &result);
 	if (!failure.error && !result)
 		return;
 	call_free(arg);
