@@ -20,6 +20,8 @@ struct gsock_replica;
 #define GSOCK_REPLICAS_MAX 7
 /* gsock_replica_config.flags: after an outage, wait for all replicas. */
 #define GSOCK_REPLICA_WAIT_ALL 1
+/* Likewise: accept that logged commands now have other results. This can lose data. */
+#define GSOCK_REPLICA_FORCE_REPLAY 2
 
 /**
  * struct gsock_replica_ops - the program's state machine
@@ -83,7 +85,8 @@ struct gsock_replica_config {
  * Return: 0; -EINVAL for invalid settings; -EBUSY if another process uses the
  * directory; -EMEDIUMTYPE if the database is not of this store and replica; -EUCLEAN
  * if it is corrupt; -ESTALE if the store was forced without it; -ENOLINK if the cluster
- * has no quorum rule; -ENOSPC, -EIO and others. See gsock_loop_error().
+ * has no quorum rule; -EBADMSG if apply returns another result than the log has;
+ * -ENOSPC, -EIO and others. See gsock_loop_error().
  */
 int gsock_replica_new(struct gsock_loop *loop,
 		      const struct gsock_replica_config *config,
@@ -95,6 +98,16 @@ int gsock_replica_new(struct gsock_loop *loop,
  * @replica: the replica, or NULL
  */
 void gsock_replica_free(struct gsock_replica *replica);
+
+/**
+ * gsock_replica_close() - like gsock_replica_free(), but first save the state
+ * @replica: the replica, or NULL
+ *
+ * The next start then applies no old command, so the program may change meanwhile. Do
+ * not call this from a callback. Nothing is saved if the replica has stopped or is
+ * receiving the state. A failure to save loses nothing, and is not reported.
+ */
+void gsock_replica_close(struct gsock_replica *replica);
 
 /**
  * gsock_replica_why() - tell what the replica waits for

@@ -83,6 +83,8 @@ int log_callback(struct rsm *r, int err)
 
 	if (err >= 0)
 		return r->result.failed ? rsm_nomem(r) : 0;
+	if (r->stopped)
+		return err;
 	code = sqlite3_errcode(r->db.sql);
 	if (code && code != SQLITE_ROW && code != SQLITE_DONE)
 		return db_fail(&r->db);

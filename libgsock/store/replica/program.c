@@ -105,31 +105,66 @@ static int apply(void *arg, uint64_t index, bool submitted, struct rbuf command,
 	int err = g->ops.apply(g->arg, index, command.data, command.len, &data,
 			       &len);
 
-	if (result && err >= 0)
+	if (err >= 0)
 		put_bytes(result, data, len);
 	return err;
 }
 
+/* Apply the command in @row. Return 1 if the result differs from the logged one. */
+static int replay_row(struct gsock_replica *g, sqlite3_stmt *row)
+{
+	struct rbuf command = db_blob(row, 1), logged = db_blob(row, 2);
+	const void *data = NULL;
+	size_t len = 0;
+	int err;
+
+	if (command.failed || logged.failed)
+		return -ENOMEM;
+	err = g->ops.apply(g->arg, sqlite3_column_int64(row, 0), command.data,
+			   command.len, &data, &len);
+	if (err < 0)
+		return err;
+	/* The log has only the beginning of a result that was too big. */
+	if (len > GSOCK_CALL_MAX)
+		len = GSOCK_CALL_MAX + 1;
+	return len != logged.len || (len && memcmp(data, logged.data, len));
+}
+
+static int program_changed(struct rsm *r, long long index)
+{
+	r->stopped = true;
+	return kit_fail(r->loop, -EBADMSG,
+			"%s: the command at index %lld now has another result: "
+			"the program has changed, or is not deterministic. Run "
+			"the former program, and close its replica; see "
+			"gsock-replica(3)",
+			r->db.path, index);
+}
+
+/* A changed program would silently build another state from the same log. */
 static int replay(struct gsock_replica *g)
 {
-	struct db *db = &g->rsm->db;
+	struct rsm *r = g->rsm;
 	sqlite3_stmt *log = NULL;
-	struct rbuf command;
+	bool differs = false;
 	int ret;
 
-	ret = db_prepare(db,
-			 "SELECT idx, data FROM log WHERE idx > ? AND kind = 0",
+	ret = db_prepare(&r->db,
+			 "SELECT idx, data, result FROM log"
+			 " WHERE idx > ? AND kind = 0",
 			 &log);
-	ret = ret ?: db_step(db, log, "n", g->saved);
+	ret = ret ?: db_step(&r->db, log, "n", g->saved);
 	while (ret > 0) {
-		command = db_blob(log, 1);
-		ret = command.failed ? -ENOMEM :
-				       apply(g, sqlite3_column_int64(log, 0),
-					     false, command, NULL);
-		ret = ret < 0 ? ret : db_step(db, log, "");
+		ret = replay_row(g, log);
+		differs |= ret > 0;
+		if (ret > 0 && !(r->flags & GSOCK_REPLICA_FORCE_REPLAY))
+			ret = program_changed(r, sqlite3_column_int64(log, 0));
+		if (ret >= 0)
+			ret = db_step(&r->db, log, "");
 	}
 	sqlite3_finalize(log);
-	return ret;
+	/* The next start need not be forced. */
+	return !ret && differs ? save(g) : ret;
 }
 
 static int load(void *arg, sqlite3 *sql)
@@ -229,6 +264,17 @@ void gsock_replica_free(struct gsock_replica *g)
 	if (g)
 		rsm_free(g->rsm);
 	free(g);
+}
+
+void gsock_replica_close(struct gsock_replica *g)
+{
+	struct rsm *r = g ? g->rsm : NULL;
+
+	/* After a failure, closing the database rolls the transaction back. */
+	if (r && !r->stopped && !r->install && g->saved < rsm_index(r) &&
+	    !log_begin(r) && save(g) >= 0)
+		log_commit(r);
+	gsock_replica_free(g);
 }
 
 const char *gsock_replica_why(struct gsock_replica *g)

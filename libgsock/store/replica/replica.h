@@ -168,6 +168,7 @@ struct rsm {
 	struct kit_sock *sock;
 	enum phase phase;
 	bool suspended;
+	bool stopped; /* for good; gsock_loop_error() has had the cause */
 	struct group_view_id view;
 	struct peer peers[PEERS_MAX]; /* in rank order */
 	unsigned int npeers;

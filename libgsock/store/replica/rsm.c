@@ -57,6 +57,7 @@ void rsm_check(struct rsm *r, int err)
 		return;
 	}
 	/* R8: a replica that cannot write leaves the group. */
+	r->stopped = true;
 	snprintf(r->why, sizeof(r->why), "%s", gsock_loop_error(r->loop));
 	sqlite3_exec(r->db.sql, "ROLLBACK", NULL, NULL, NULL);
 	r->ops->changed(r->arg, err);
@@ -318,7 +319,8 @@ static int configure(struct rsm *r, const struct gsock_replica_config *config)
 	int err;
 
 	if (!config->store || !config->dir || !*config->dir ||
-	    config->flags & ~GSOCK_REPLICA_WAIT_ALL)
+	    config->flags &
+		    ~(GSOCK_REPLICA_WAIT_ALL | GSOCK_REPLICA_FORCE_REPLAY))
 		return kit_fail(
 			r->loop, -EINVAL,
 			"a replica needs a store, a directory and valid flags");
