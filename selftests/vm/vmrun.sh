@@ -135,6 +135,8 @@ make_overlay() {
 put_python() {
 	local root=$1 lib f
 	put /usr/bin/python3 "$root"
+	# For pthread_exit(3), with which Python ends a daemon thread at exit.
+	put /lib/x86_64-linux-gnu/libgcc_s.so.1 "$root" lib/x86_64-linux-gnu
 	lib=$(/usr/bin/python3 -c 'import os; print(os.path.dirname(os.__file__))')
 	mkdir -p "$root$lib"
 	cp -r "$lib"/*.py "$lib"/{collections,encodings,json,re,importlib,ctypes} \

@@ -48,6 +48,8 @@ def main(args):
                     print(count, article)
             case _:
                 return __doc__
+    except KeyboardInterrupt:
+        return 130
     except OSError as error:
         return f"stock.py: {error.strerror}"
 

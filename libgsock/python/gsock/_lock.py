@@ -5,6 +5,7 @@ from __future__ import annotations
 import ctypes
 import errno
 import re
+import threading
 from ctypes import POINTER, c_char, c_char_p, c_int, c_uint, c_uint32, c_void_p
 from signal import SIGTERM
 from typing import Any, Dict, Iterable, List, Mapping, NamedTuple, Optional, Union
@@ -72,20 +73,23 @@ class Lock(_Polled):
     """
 
     _state = _lock_state
-    _handle = None
     token = ""
 
     def __init__(self, counts: Dict[str, int], value: Optional[str],
                  timeout: Optional[float], signal: int, **options: Any):
         specs = [LockSpec(encode(name), encode(value), n) for name, n in counts.items()]
         self._request = (LockSpec * len(specs))(*specs), len(specs), timeout_ms(timeout)
-        self._signal = signal
+        self._signal, self._entered = signal, threading.Lock()
         self.tokens = dict.fromkeys(counts, "")
         super().__init__(", ".join(counts), **options)
 
     def _enter(self) -> Steps:
-        if self._handle is not None:
+        # Not in the generator, whose failure would release the locks of the first entry.
+        if not self._entered.acquire(blocking=False):
             raise RuntimeError("a Lock can be entered once: call gsock.lock() again")
+        return self._acquire()
+
+    def _acquire(self) -> Steps:
         self._create(_lock_request, _lock_release, *self._request)
         yield from self._loop.until(self._ready)
         for i, name in enumerate(self.tokens):
@@ -152,7 +156,8 @@ def lock(names: Union[str, Iterable[str], Mapping[str, int]], *, shared: bool = 
     must then stop using the resource within 0.2 s. So the kernel sends it signal, even
     while it is busy, and by default SIGTERM ends the process. A program that is to
     survive handles the signal, or passes signal=0 and uses Lock.wait_lost() or
-    Lock.check(). If the lock was lost, the end of the statement raises ENOLCK.
+    Lock.check(). If the lock was lost, the end of the statement raises ENOLCK. Child
+    processes get no signal: run other programs with `gsock lock`.
 
     A paused machine may still act late. Only a resource that checks Lock.token is safe
     against that; see gsock-lock(1).

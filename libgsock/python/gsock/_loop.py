@@ -39,9 +39,20 @@ _step = toolkit("loop_step", c_int, c_void_p, c_int)
 _error = toolkit("loop_error", c_char_p, c_void_p)
 
 
+def _after_fork() -> None:
+    """Replace the locks, which threads that the child lacks may have held."""
+    for loop in _loops.values():
+        loop._lock, loop._waiting = threading.RLock(), {}
+
+
+_loops: Any = weakref.WeakValueDictionary()
+os.register_at_fork(after_in_child=_after_fork)
+
+
 def encode(text: Any) -> Optional[bytes]:
-    """Convert a str, a path or None to a C string."""
-    data = None if text is None else os.fspath(text).encode(errors="surrogateescape")
+    """Convert a str, bytes, a path or None to a C string."""
+    text = None if text is None else os.fspath(text)
+    data = text.encode(errors="surrogateescape") if isinstance(text, str) else text
     if data and b"\0" in data:
         raise ValueError(f"embedded null character: {text!r}")
     return data
@@ -74,6 +85,7 @@ class Loop(Waiters):
         self._failure: Optional[BaseException] = None
         self._owned: Dict[int, Any] = {}  # by id(), in order of creation
         self._pid = os.getpid()
+        _loops[id(self)] = self
         c.call(name, _new, self.handle, LoopOptions(mode, owner, bool(unsafe)))
         self._thread = threading.Thread(None, self._serve, f"gsock {name}", (setup,), daemon=True)
         self._thread.start()
@@ -262,8 +274,9 @@ class Object:
         await asyncio.shield(asyncio.get_running_loop().run_in_executor(None, self.close))
 
     def __enter__(self) -> Any:
+        steps = self._enter()
         try:
-            self._loop.run(self._enter(), None)
+            self._loop.run(steps, None)
         except BaseException:
             self.close()
             raise
@@ -273,8 +286,9 @@ class Object:
         self.close()
 
     async def __aenter__(self) -> Any:
+        steps = self._enter()
         try:
-            await self._loop.arun(self._enter(), None)
+            await self._loop.arun(steps, None)
         except BaseException:
             await self.aclose()
             raise

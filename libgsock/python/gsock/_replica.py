@@ -5,6 +5,7 @@ from __future__ import annotations
 import ctypes
 import errno
 import functools
+import inspect
 import json
 import logging
 import pickle
@@ -17,11 +18,13 @@ from ._wait import Steps
 
 store = functools.partial(c.declare, ctypes.CDLL("libgsock-store.so.1"))
 
-REPLICA_WAIT_ALL = 1
+REPLICA_WAIT_ALL, REPLICA_FORCE_REPLAY = 1, 2
 # The deepest nesting in a request. Python's own limit may differ between replicas.
 _DEPTH_MAX = 32
 # Exceptions that depend on the machine, and so may not occur at the other replicas.
-_LOCAL_ERRORS = (MemoryError, OSError, RecursionError, ImportError, SystemError)
+_LOCAL_ERRORS = (MemoryError, RecursionError, ImportError, SystemError)
+# A fixed protocol of pickle, so that replicas with an older Python can load the state.
+_PROTOCOL = 4
 
 _REQUEST = (c_void_p, c_size_t, POINTER(c_char_p), POINTER(c_size_t))  # data, len, the result
 
@@ -44,20 +47,25 @@ class ReplicaConfig(ctypes.Structure):
 
 _new = store("replica_new", c_int, c_void_p, POINTER(ReplicaConfig), POINTER(ReplicaOps),
              c_void_p, HANDLE)
-_free = store("replica_free", None, c_void_p)
+_close = store("replica_close", None, c_void_p)
 _why = store("replica_why", c_char_p, c_void_p)
+
+
+def _mark(method: Callable, access: Callable) -> Callable:
+    if inspect.iscoroutinefunction(method):
+        raise TypeError("a replicated method cannot be a coroutine")
+    method._gsock_access = access
+    return method
 
 
 def writes(method: Callable) -> Callable:
     """Mark a method of a replicated object as available to Client.call()."""
-    method._gsock_access = writes
-    return method
+    return _mark(method, writes)
 
 
 def reads(method: Callable) -> Callable:
     """Like writes(), but also for Client.read(). The method must not change the object."""
-    method._gsock_access = reads
-    return method
+    return _mark(method, reads)
 
 
 def _parse(data: bytes) -> list:
@@ -80,6 +88,8 @@ class _Machine:
 
     def __init__(self, obj: Any, config: ReplicaConfig):
         self._obj, self._config = obj, config
+        self._initial = pickle.dumps(obj, _PROTOCOL)
+        self._names = list(getattr(obj, "__dict__", ()))
         self._handle = c_void_p()
         self._result = b""  # the library reads it after the callback
         self._logged: Optional[str] = None
@@ -89,7 +99,7 @@ class _Machine:
         self._loop = loop
         self._ops = ReplicaOps(**{name: prototype(loop.guard(getattr(self, "_" + name)))
                                   for name, prototype in ReplicaOps._fields_ if name != "durable"})
-        if ret := _new(loop.handle, self._config, self._ops, None, loop.own(self._handle, _free)):
+        if ret := _new(loop.handle, self._config, self._ops, None, loop.own(self._handle, _close)):
             raise loop.error(ret)
         self.restored = True
 
@@ -100,9 +110,10 @@ class _Machine:
                 marks = " or ".join(f"@gsock.{mark.__name__}" for mark in allowed)
                 raise AttributeError(f"no method {name!r} with {marks}")
             reply = json.dumps([None, getattr(self._obj, name)(*args)])
-        except _LOCAL_ERRORS:
-            raise
         except Exception as error:
+            # An OSError without a number comes from the method, not from the system.
+            if isinstance(error, _LOCAL_ERRORS) or isinstance(error, OSError) and error.errno:
+                raise
             reply = json.dumps([type(error).__name__, str(error)])
         result[0] = self._result = reply.encode()
         result_len[0] = len(self._result)
@@ -114,8 +125,7 @@ class _Machine:
         self._run((reads,), *request)
 
     def _save(self, stream: int) -> None:
-        # A fixed protocol, so that replicas with an older Python can load the state.
-        data = pickle.dumps(self._obj, 4)
+        data = pickle.dumps((self._names, self._obj), _PROTOCOL)
         if c.fwrite(data, 1, len(data), stream) != len(data):
             raise c.error(self._loop.name, ctypes.get_errno() or errno.EIO)
 
@@ -123,15 +133,19 @@ class _Machine:
         data, chunk = bytearray(), ctypes.create_string_buffer(1 << 16)
         while n := c.fread(chunk, 1, len(chunk), stream):
             data += chunk[:n]
-        self._obj = pickle.loads(data)
+        known, self._obj = pickle.loads(data)
+        # pickle does not run __init__(), which may have gained attributes since.
+        for name, value in getattr(pickle.loads(self._initial), "__dict__", {}).items():
+            if name not in known:
+                vars(self._obj).setdefault(name, value)
 
     def _changed(self, error: int) -> None:
         if error:
             raise self._loop.error(error)
         if self._handle and (why := decode(_why(self._handle))) != self._logged:
             self._logged = why
-            logging.getLogger("gsock").log(logging.WARNING if why else logging.INFO, "%s: %s",
-                                           self._loop.name, why or "serving")
+            # Also the end of a wait, or the last line would say that the replica waits.
+            logging.getLogger("gsock").warning("%s: %s", self._loop.name, why or "serving")
 
 
 class Replica(Object):
@@ -160,16 +174,23 @@ class Replica(Object):
 
     Methods must be deterministic: no clock, random numbers, I/O or iteration over a set
     of strings. An exception goes to the client, and earlier changes of the method remain,
-    at all replicas alike. But OSError, MemoryError, RecursionError, ImportError,
-    SystemError and SystemExit may strike one replica alone. They stop that replica before
-    it logs the call, and serve() raises them.
+    at all replicas alike. But MemoryError, RecursionError, ImportError, SystemError,
+    SystemExit and an OSError with an errno may strike one replica alone. They stop that
+    replica before it logs the call, and serve() raises them.
+
+    To change what a method does, stop the clients, and end all replicas with Ctrl-C or
+    close(), which save the state; for systemd, set KillSignal=SIGINT. A replica that has
+    ended otherwise runs the logged calls again at its next start, and raises OSError
+    with EBADMSG if a result differs. force_replay accepts that, and can lose data. The
+    class must keep its name and module. A new attribute gets its value from obj.
     """
 
     def __init__(self, name: str, directory: Any, replicas: Union[str, Iterable[str], None],
                  obj: Any, *, replica_name: Optional[str] = None, retain: int = 0,
-                 wait_all: bool = False, **options: Any):
+                 wait_all: bool = False, force_replay: bool = False, **options: Any):
+        flags = REPLICA_WAIT_ALL * bool(wait_all) | REPLICA_FORCE_REPLAY * bool(force_replay)
         config = ReplicaConfig(encode(name), encode(directory), encode(replica_name),
-                               encode_list(replicas), retain, REPLICA_WAIT_ALL if wait_all else 0)
+                               encode_list(replicas), retain, flags)
         self._machine = _Machine(obj, config)
         super().__init__(name, self._machine.start, **options)
 

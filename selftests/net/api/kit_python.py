@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import errno
+import gc
 import io
 import logging
 import os
@@ -122,6 +123,35 @@ def test_child_does_not_close_the_lock_of_its_parent():
         refused(errno.EAGAIN, take, "a", timeout=0)
 
 
+def test_second_entry_does_not_release_the_lock():
+    with gsock.lock("a") as held:
+        raises(RuntimeError, held.__enter__)
+        raises(RuntimeError, asyncio.run, held.__aenter__())
+        refused(errno.EAGAIN, take, "a", timeout=0)
+
+
+def test_child_does_not_wait_for_a_thread_of_its_parent():
+    def step():
+        with kv._loop._lock:
+            stepping.set()
+            forked.wait()
+
+    stepping, forked = threading.Event(), threading.Event()
+    with gsock.KV("conf") as kv:
+        threading.Thread(target=step).start()
+        stepping.wait()
+        if not (child := os.fork()):
+            try:
+                signal.signal(signal.SIGALRM, signal.SIG_DFL)
+                signal.alarm(5 * SCALE)
+                refused(errno.EBADF, kv.get, "a")
+                os._exit(0)
+            finally:
+                os._exit(1)
+        forked.set()
+        assert os.waitpid(child, 0)[1] == 0
+
+
 def test_services_are_found():
     with gsock.ServiceWatch("web", {"zone": "a"}) as web:
         assert web.recv(timeout=DEADLINE) == []
@@ -141,7 +171,7 @@ def test_store_is_a_mapping():
         kv.update({"/m/b": b"\0\xff", "/m/ä": b""})
         assert kv["/m/b"] == b"\0\xff" and "/m/ä" in kv and kv.get("/m/c", 1) == 1
         assert dict(kv.items()) == {"/m/b": b"\0\xff", "/m/ä": b""} and len(kv) == 2
-        del kv["/m/b"]
+        del kv[b"/m/b"]
         raises(KeyError, kv.__getitem__, "/m/b")
         raises(KeyError, kv.__delitem__, "/m/b")
         raises(TypeError, kv.put, "/m/b", "text")
@@ -261,6 +291,66 @@ def test_replicated_object():
         pass
 
 
+class Till:
+    step = 1
+
+    def __init__(self):
+        self.total, self.draft = 0, None
+
+    @gsock.writes
+    def add(self):
+        vars(self).pop("draft", None)
+        self.total += Till.step
+        return self.total
+
+    @gsock.writes
+    def rob(self):
+        raise PermissionError("not yours")
+
+    @gsock.reads
+    def show(self):
+        return vars(self)
+
+
+def call_till(directory, method, obj=None, **options):
+    with gsock.Replica("till", f"{DIR}/{directory}", "n2", obj or Till(), **options):
+        with gsock.Client("till", timeout=DEADLINE) as till:
+            return till.call(method)
+
+
+def test_method_may_raise_an_oserror_of_its_own():
+    assert raises(gsock.RemoteError, call_till, "robbed", "rob").kind == "PermissionError"
+    raises(TypeError, gsock.writes, cancelled)
+
+
+def test_class_changes_after_close():
+    Till.step = 1
+    assert call_till("closed", "add") == 1
+    Till.step, newer = 10, Till()
+    newer.notes = []
+    assert call_till("closed", "show", newer) == {"total": 1, "notes": []}
+
+
+def test_class_changes_after_crash():
+    def crash(method, **options):
+        if not (child := os.fork()):
+            try:
+                with gsock.Replica("till", f"{DIR}/crashed", "n2", Till(), **options):
+                    gsock.Client("till", timeout=DEADLINE).call(method)
+                    os._exit(0)
+            finally:
+                os._exit(1)
+        assert os.waitpid(child, 0)[1] == 0
+
+    Till.step = 1
+    crash("add")
+    crash("add")
+    Till.step = 5
+    assert "has changed" in refused(errno.EBADMSG, call_till, "crashed", "show").strerror
+    crash("show", force_replay=True)
+    assert call_till("crashed", "show") == {"total": 10}
+
+
 def test_example_stock():
     sys.path.append("/usr/bin")
     import stock
@@ -319,6 +409,8 @@ async def test_atomic_commit():
 
 
 def test_objects_leave_no_thread_or_descriptor():
+    # The traceback of an exception keeps an unclosed object in a reference cycle.
+    gc.collect()
     eventually(lambda: threading.active_count() == 1)
     before = os.listdir("/proc/self/fd")
     gsock.KV("conf")["/dropped"] = b""
