@@ -2,11 +2,14 @@
 # Bash completion for gsock(1). The program lists its own nouns, verbs and options.
 _gsock() {
 	local cur=${COMP_WORDS[COMP_CWORD]} words word
-	local before=("${COMP_WORDS[@]:1:COMP_CWORD-1}")
+	local before=()
 
-	for word in "${before[@]}"; do
+	for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
+		# Bash splits --mode=0660 into three words.
+		[ "$word" = = ] || before+=("$word")
 		[ "$word" = -- ] || continue
-		[ "${before[-1]}" != -- ] || mapfile -t COMPREPLY < <(compgen -c -- "$cur")
+		[ "${COMP_WORDS[COMP_CWORD - 1]}" != -- ] ||
+			mapfile -t COMPREPLY < <(compgen -c -- "$cur")
 		return
 	done
 	words=$("$1" --complete "${before[@]}" 2>/dev/null)

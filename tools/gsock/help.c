@@ -53,7 +53,7 @@ static void complete_opts(const struct opt *o)
 		printf("--%s\n", o->name);
 }
 
-void complete(const struct cmd *cmd, bool named)
+void complete(const struct cmd *cmd, bool past_verb)
 {
 	const struct noun *n = cmd->noun;
 	const struct verb *v;
@@ -61,7 +61,7 @@ void complete(const struct cmd *cmd, bool named)
 	if (!n) {
 		for_each_noun(n)
 			puts(n->name);
-	} else if (!named && (cmd->subject || !n->subject)) {
+	} else if (!past_verb && (cmd->subject || !n->subject)) {
 		for (v = n->verbs; v->run; v++)
 			if (*v->name)
 				puts(v->name);

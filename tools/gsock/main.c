@@ -40,13 +40,19 @@ static int common_words(const char *word)
 	return 0;
 }
 
-/* Return the first word that is no common option, or NULL if it is another option. */
-static char **next_word(char **argv)
+static char **skip_common(char **argv)
 {
 	int n;
 
 	while (*argv && (n = common_words(*argv)))
 		argv += argv[1] ? n : 1;
+	return argv;
+}
+
+/* Return the first word that is no common option, or NULL if it is another option. */
+static char **next_word(char **argv)
+{
+	argv = skip_common(argv);
 	return *argv && **argv != '-' ? argv : NULL;
 }
 
@@ -110,7 +116,7 @@ static void add_opts(struct getopt_tables *t, const struct opt *o)
 	}
 }
 
-/* Sort the words into options, arguments and the command. getopt reports errors. */
+/* Sort the words into options, arguments and the command. */
 static int parse_words(struct cmd *cmd, char **argv)
 {
 	struct getopt_tables t = { .letters = "-" };
@@ -121,6 +127,8 @@ static int parse_words(struct cmd *cmd, char **argv)
 		argc++;
 	add_opts(&t, common_opts);
 	add_opts(&t, cmd->verb ? cmd->verb->opts : NULL);
+	/* Without a verb, getopt would call the verb's valid options unknown. */
+	opterr = !cmd->noun || cmd->verb;
 	while ((c = getopt_long(argc, argv, t.letters, t.longs, NULL)) != -1) {
 		if (c == '?')
 			return -EINVAL;
@@ -140,6 +148,22 @@ static int parse_words(struct cmd *cmd, char **argv)
 	return 0;
 }
 
+/* Report that the place of the verb has an unknown word, or an option. */
+static int bad_verb(const struct cmd *cmd)
+{
+	const struct noun *n = cmd->noun;
+	char problem[80] = "an option precedes the verb";
+
+	if (cmd->argc)
+		snprintf(problem, sizeof(problem), "unknown verb '%.60s'",
+			 cmd->argv[0]);
+	return cmd_error(cmd, EXIT_USAGE,
+			 "%s; write 'gsock %s%s%s VERB ...', and see "
+			 "'gsock %s --help'",
+			 problem, n->name, n->subject ? " " : "",
+			 n->subject ?: "", n->name);
+}
+
 static int check_words(const struct cmd *cmd)
 {
 	const struct verb *v = cmd->verb;
@@ -150,10 +174,7 @@ static int check_words(const struct cmd *cmd)
 				 "unknown noun '%s'; see 'gsock --help'",
 				 cmd->argv[0]);
 	if (!v && cmd->argc)
-		return cmd_error(cmd, EXIT_USAGE,
-				 "unknown verb '%s'%s%s; see 'gsock %s --help'",
-				 cmd->argv[0], n->subject ? " after the " : "",
-				 n->subject ?: "", n->name);
+		return bad_verb(cmd);
 	if (!v) {
 		help(cmd, false);
 		return EXIT_USAGE;
@@ -165,6 +186,21 @@ static int check_words(const struct cmd *cmd)
 				 *v->syntax ? v->syntax : "no argument",
 				 n->name);
 	return 0;
+}
+
+/* Report why parse_words() has failed, or add to the message of getopt. */
+static int bad_option(const struct cmd *cmd)
+{
+	if (cmd->verb)
+		return cmd_error(cmd, EXIT_USAGE,
+				 "%s must follow '--'; see 'gsock %s --help'",
+				 strstr(cmd->verb->syntax, "-- ") ?
+					 "the command" :
+					 "an argument that begins with a dash",
+				 cmd->noun->name);
+	if (cmd->noun)
+		return bad_verb(cmd);
+	return cmd->argc ? check_words(cmd) : EXIT_USAGE;
 }
 
 static int open_loop(struct cmd *cmd)
@@ -207,9 +243,9 @@ static int run(struct cmd *cmd, char **argv)
 	named = find_verb(cmd, argv + 1);
 	argv[0] = "gsock";
 	if (completing)
-		complete(cmd, named);
+		complete(cmd, named || *skip_common(argv + 1));
 	else if (parse_words(cmd, argv))
-		return EXIT_USAGE;
+		return bad_option(cmd);
 	else if (helping || cmd_opt(cmd, "help"))
 		help(cmd, named);
 	else if (cmd_opt(cmd, "version"))

@@ -99,6 +99,11 @@ static int store_serve(struct cmd *cmd)
 	struct server s = { cmd, .quiet.fn = log_state, .logged = "?" };
 	int err;
 
+	if (*config.store == '/' || *config.store == '.')
+		return cmd_error(cmd, EXIT_USAGE,
+				 "'%s' looks like a directory: write the name "
+				 "of the store first",
+				 config.store);
 	/* Neither a closed log nor a limit on the file size is to kill the replica. */
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ, SIG_IGN);

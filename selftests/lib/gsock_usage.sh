@@ -1,0 +1,77 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Tests the argument parser and the bash completion of gsock(1), which need no module.
+# Prints TAP.
+cd "$(dirname "$0")/../.." || exit
+PATH=${BIN:-$PWD/build/bin}:$PATH
+export LD_LIBRARY_PATH=$PWD/build/lib LC_ALL=C
+# shellcheck source=tools/gsock/completion.bash
+. tools/gsock/completion.bash
+n=0 failed=0
+
+# result NAME PATTERN TEXT: pass if TEXT matches the glob PATTERN.
+result() {
+	n=$((n + 1))
+	# shellcheck disable=SC2053
+	if [[ $3 == $2 ]]; then
+		echo "ok $n - $1"
+	else
+		failed=1
+		echo "# ${3//$'\n'/ }"
+		echo "not ok $n - $1"
+	fi
+}
+
+# says STATUS PATTERN ARGUMENT...: check the exit status, and a part of the output.
+says() {
+	local text
+	text=$(gsock "${@:3}" 2>&1 </dev/null)
+	result "gsock ${*:3}" "$1 *$2*" "$? $text"
+}
+
+# offers WORDS ARGUMENT...: check the completions of the last argument.
+offers() {
+	COMP_WORDS=(gsock "${@:2}") COMP_CWORD=$(($# - 1)) COMPREPLY=()
+	_gsock gsock
+	result "gsock ${*:2}<tab>" "$1" "${COMPREPLY[*]}"
+}
+
+says 2 'Nouns:'
+says 0 'Nouns:' --help
+says 0 'gsock [0-9]' -V
+says 0 'See gsock-kv(1)' kv --help
+says 0 'See gsock-kv(1)' help kv
+says 0 '--if-version' -j kv --mode 0660 conf put -h
+says 2 "unknown noun 'put'" put /a 1
+says 2 "unknown noun 'get'" get --prefix /a
+says 2 "unknown verb 'conf'; write 'gsock kv STORE VERB" kv put conf /a 1
+says 2 "unknown verb 'pt'" kv conf pt --ttl 5 /a 1
+says 2 "unknown verb 'conf'; write 'gsock store VERB" store conf serve /d --replicas a
+says 2 "an option precedes the verb; write 'gsock kv STORE VERB" kv get --prefix /a
+says 2 "'/d' looks like a directory" store serve /d /dev/null/conf
+says 2 'expected KEY' kv conf get
+says 2 'expected KEY' kv conf get a b
+says 2 "unrecognized option '--ttl'" kv conf get --ttl 5 a
+says 2 "a dash must follow '--'" kv conf add a -5
+says 2 'expected NAME... -- COMMAND' lock a true
+says 2 'expected NAME... -- COMMAND' lock a --
+says 2 "the command must follow '--'" lock a ls -l
+says 2 "'5x' is not a time" lock -w 5x a -- true
+says 2 "'rw' is not an octal mode" --mode rw lock show a
+says 2 "no user 'no one'" lock show a --owner 'no one'
+
+offers 'lock' lo
+offers 'kv' --mode 0660 k
+offers 'kv' --mode = 0660 k
+offers '' kv ''
+offers 'list lease' kv conf l
+offers '' kv conf get l
+offers '--if-version' kv conf put --if
+offers '--json' store status conf --j
+offers 'show' lock s
+offers '' lock backup s
+offers '--stand-by' lock backup --sta
+offers '*mkdir*' lock backup -- mkdi
+offers '' lock backup -- ls --j
+echo "1..$n"
+exit $failed
