@@ -24,20 +24,28 @@ for f in bin/gsockctl lib/libgsock.{so,so.1,a} lib/pkgconfig/gsock.pc \
 	include/gsock.h include/linux/group{,_netlink}.h share/ynl/specs/gsock.yaml \
 	lib/python3/dist-packages/gsock/__init__.py \
 	share/man/man{3/gsock.3,7/group.7,8/gsockctl.8} \
-	share/bash-completion/completions/gsockctl \
+	bin/gsock lib/libgsock-{toolkit,store}.so{,.1} \
+	lib/pkgconfig/gsock-{toolkit,store}.pc \
+	include/gsock/{loop,lock,service,client,replica,kv,commit}.h \
+	lib/python3/dist-packages/gsock/_{loop,lock,kv,client,replica,commit}.py \
+	share/man/man1/gsock{,-lock,-service,-store,-kv,-commit,-backup}.1 \
+	share/man/man3/gsock-{toolkit,lock,service,replica,kv,commit}.3 \
+	share/bash-completion/completions/gsock{,ctl} \
 	lib/systemd/system/gsock{,-epoch,-store@}.service; do
 	ok "$f is installed" test -s "$to/usr/$f"
 done
 ok 'etc/modprobe.d/gsock.conf is installed' \
 	test -s "$to/etc/modprobe.d/gsock.conf"
-# Build an example with the command that its header comment gives.
+# example NAME PACKAGE: build an example with the command that its header comment gives.
 example() {
 	local -x PKG_CONFIG_PATH=$to/usr/lib/pkgconfig PKG_CONFIG_SYSROOT_DIR=$to
 	# shellcheck disable=SC2046
-	cc tools/examples/chat.c -o "$to/chat" \
-		$(pkg-config --cflags --libs gsock)
+	cc "tools/examples/$1.c" -o "$to/$1" $(pkg-config --cflags --libs "$2")
 }
-ok 'an example can be built with what is installed' example
+ok 'an example can be built with what is installed' example chat gsock
+ok 'so can an example of the toolkit' example tickets gsock-store
+LD_LIBRARY_PATH=$to/usr/lib ok 'the help texts agree with the pages of gsock' \
+	selftests/static/help_gsock.sh "$to/usr/bin/gsock"
 ok 'the help texts agree with man gsockctl' \
 	selftests/static/help.sh "$to/usr/bin/gsockctl"
 ok 'library, header and man gsock list the same functions' \
