@@ -324,7 +324,8 @@ static void check_owner(struct kit_sock *s)
 	if (!err && !trusts(s, &owner)) {
 		end(s, kit_fail(s->loop, -EPERM,
 				"group %s belongs to user %u: if you trust "
-				"that user, add --owner %u",
+				"that user, add --owner %u; otherwise see "
+				"'gsockctl member show'",
 				s->group.sgr_name, owner.uid, owner.uid));
 		return;
 	}
