@@ -58,6 +58,15 @@ large_values() {
 		gives 0 '^2$' del -p big
 }
 
+# If each comparison read the value, this would take 1 GB of reads from each replica.
+unneeded_values() {
+	head -c 1000000 /dev/zero | kv put big &&
+		printf 'if big value != %s\n' {1..1000} | gives 0 '^$' txn -t $((2 * scale)) &&
+		printf 'if big value = %s\n' "$(printf %2000s '')" >$T/compare &&
+		kv put big "$(printf %2000s '')" && gives 0 '^$' txn <$T/compare &&
+		kv put big "$(printf %2000s x)" && gives 3 '' txn <$T/compare && kv del big
+}
+
 transactions() {
 	local text='# a comment
 		if t/a version = 0
@@ -149,6 +158,7 @@ serve b
 serve c
 check 'get, put, del, add and list' keys
 check 'binary and large values' large_values
+check 'comparisons read only the values that they need' unneeded_values
 check 'transactions' transactions
 check 'bad input changes nothing' bad_input
 check 'watches' watches
