@@ -221,7 +221,7 @@ def toolkit_tests():
              'selftests/toolkit/mutants.py --apply --dir selftests/net'),
     ] + extended([
         make('kit/mutants', 'kit-mutants', 'build/kit-sim', limit=3600),
-        make('kit/more-seeds', 'kit-sim KIT_SEEDS=1000', 'build/kit-sim', limit=7200),
+        make('kit/more-seeds', 'kit-sim KIT_SEEDS=100 FIRST=1001', 'build/kit-sim', limit=7200),
     ])
 
 
