@@ -70,8 +70,8 @@ struct noun {
 	static const struct noun this_noun             \
 		__attribute__((used, section("nouns"), \
 			       aligned(sizeof(void *)))) = { __VA_ARGS__ }
-extern const struct noun __start_nouns[] __attribute__((weak));
-extern const struct noun __stop_nouns[] __attribute__((weak));
+extern const struct noun __start_nouns[];
+extern const struct noun __stop_nouns[];
 #define for_each_noun(n) for (n = __start_nouns; n < __stop_nouns; n++)
 
 extern const struct opt common_opts[];
