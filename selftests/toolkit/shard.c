@@ -443,21 +443,46 @@ SIM_SCENARIO(shard, unsplit_store_takes_one_call)
 	bank_run(plain_user);
 }
 
+/* Append the fields of a valid PREPARE or DECIDE, which the fuzzer would hardly find. */
+static void put_fuzzed_fields(struct wbuf *b, int type, struct rbuf in)
+{
+	static const char *const keys[] = { "", "a", "a0", "b", "b0", "c0" };
+	struct gsock_kv_op op = {};
+
+	put_num(b, get_num(&in, 1) % 4, 8);
+	if (type == SHARD_DECIDE)
+		put_bytes(b, in.data, in.len < 13 ? in.len : 13);
+	if (type != SHARD_PREPARE)
+		return;
+	put_num(b, get_num(&in, 1) % 2, 1);
+	kit_shard_put_map(b, &(struct shard_map){ 2, { "", "b" } });
+	for (int n = get_num(&in, 1) % 3; n >= 0; n--) {
+		op.type = 1 + get_num(&in, 1) % GSOCK_KV_ADD;
+		op.flags = get_num(&in, 1) & (GSOCK_KV_PREFIX | GSOCK_KV_ELSE);
+		op.key = keys[get_num(&in, 1) % ARRAY_SIZE(keys)];
+		kit_kv_put(b, &op);
+	}
+}
+
 static void fuzzed_user(struct sim_proc *p)
 {
 	static const unsigned int flags[] = { 0, GSOCK_CALL_READ };
 	struct rbuf input = rbuf_of(sim->input, sim->input_len), part;
-	uint8_t request[256];
-	unsigned int how;
+	struct wbuf b = {};
+	int how, type;
 
-	while (input.len && !input.failed) {
+	for (; input.len && !input.failed; b.len = 0) {
 		how = get_num(&input, 1);
-		part = get_bytes(&input, get_num(&input, 1));
-		request[0] = SHARD_SPLIT + (how & 7);
-		memcpy(request + 1, part.data, part.len);
-		bank_request(how >> 3 & 1, request, 1 + part.len,
-			     flags[how >> 4 & 1]);
+		part = get_bytes(&input, get_num(&input, 1) % 64);
+		type = SHARD_SPLIT + (how & 7);
+		put_num(&b, type, 1);
+		if (how & 0x20)
+			put_fuzzed_fields(&b, type, part);
+		else
+			put_bytes(&b, part.data, part.len);
+		bank_request(how >> 3 & 1, b.data, b.len, flags[how >> 4 & 1]);
 	}
+	free(b.data);
 }
 
 /* No request may stop a replica. */

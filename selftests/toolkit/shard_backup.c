@@ -422,12 +422,16 @@ SIM_SCENARIO(backup, bad_streams)
 
 static void fuzzed_receiver(struct sim_proc *p)
 {
-	struct rbuf input = rbuf_of(sim->input, sim->input_len);
-	struct wbuf stream = {};
-	uint64_t sum = 0;
+	struct rbuf input = rbuf_of(sim->input, sim->input_len), tail;
+	struct wbuf stream;
+	uint64_t sum;
 	int type;
 
 	feed("raw", input.data, input.len);
+	/* The fuzzer would hardly find a valid beginning. */
+	stream = empty_backup(1, 1, 1);
+	tail = rbuf_of(stream.data + stream.len - FRAME_TAIL, FRAME_TAIL);
+	sum = get_num(&tail, FRAME_TAIL);
 	while (input.len && !input.failed) {
 		type = FRAME_BEGIN + get_num(&input, 1) % 3;
 		put_frame(&stream, &sum, type,
