@@ -31,8 +31,9 @@ int db_prepare(struct db *db, const char *sql, sqlite3_stmt **stmt)
 {
 	if (!sql)
 		return kit_fail(db->loop, -ENOMEM, "out of memory");
-	return sqlite3_prepare_v2(db->sql, sql, -1, stmt, NULL) ? db_fail(db) :
-								  0;
+	if (sqlite3_prepare_v2(db->sql, sql, -1, stmt, NULL))
+		return db_fail(db);
+	return 0;
 }
 
 static int step(struct db *db, sqlite3_stmt *stmt, const char *types,
@@ -130,13 +131,13 @@ static int open_connection(struct db *db, bool create)
 	const sqlite3_vfs *vfs = sqlite3_vfs_find(NULL);
 	int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX |
 		    (create ? SQLITE_OPEN_CREATE : 0);
+	const char *name = NULL;
 
 	if (!vfs || !db->path)
 		return kit_fail(db->loop, -ENOMEM, "out of memory");
-	if (sqlite3_open_v2(db->path, &db->sql, flags,
-			    db->shared || strcmp(vfs->zName, "unix") ?
-				    NULL :
-				    "unix-excl"))
+	if (!db->shared && !strcmp(vfs->zName, "unix"))
+		name = "unix-excl";
+	if (sqlite3_open_v2(db->path, &db->sql, flags, name))
 		return db_fail(db);
 	sqlite3_busy_timeout(db->sql, db->shared ? 2000 : 0);
 	return 0;

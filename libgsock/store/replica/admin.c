@@ -41,8 +41,9 @@ static const char *state_of(const struct rsm *r, const struct peer *p)
 		return "copied";
 	if (p->disk.term)
 		return p->disk.id == best->id ? "waiting" : "foreign";
-	return !best->term || disk_is_empty(&p->disk, best) ? "empty" :
-							      "waiting";
+	if (!best->term || disk_is_empty(&p->disk, best))
+		return "empty";
+	return "waiting";
 }
 
 static void why_founding(const struct rsm *r, char *why)
@@ -113,11 +114,12 @@ void admin_why(const struct rsm *r, char why[WHY_MAX])
 	*why = 0;
 	if (r->suspended)
 		append(why, "the node has no quorum; see 'gsockctl status'");
+	else if (r->install)
+		append(why, "%s is receiving the state", r->name);
 	else if (r->phase == JOINING)
-		append(why, "%s is %s", r->name,
-		       r->install ?
-			       "receiving the state" :
-			       "joining; if that lasts, see 'gsockctl status'");
+		append(why,
+		       "%s is joining; if that lasts, see 'gsockctl status'",
+		       r->name);
 	else
 		why_store(r, why);
 	if (!*why && roster_find(&r->disk.roster, r->name) < 0)
@@ -322,10 +324,10 @@ int admin_request(struct rsm *r, const struct request *rq)
 		/* The identity is local knowledge, so it cannot be checked in the log. */
 		rsm_submit(r, b.data, b.len);
 		calls_reply(r, rq, STORE_OK, 0);
+	} else if (op == STORE_FORCE) {
+		return force(r, rq, name);
 	} else {
-		return op == STORE_FORCE ?
-			       force(r, rq, name) :
-			       reconfigure(r, rq, name, op == STORE_ADD);
+		return reconfigure(r, rq, name, op == STORE_ADD);
 	}
 	return 0;
 }

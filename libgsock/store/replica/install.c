@@ -102,7 +102,9 @@ static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 	err = err ?: log_term(r, own->durable, &in->durable_term);
 	err = err ?: db_exec(&r->db, "BEGIN", "");
 	in->accepted = !err;
-	return err ?: in->from ? 0 : empty_tables(r);
+	if (err || in->from)
+		return err;
+	return empty_tables(r);
 }
 
 static uint64_t get_integer(struct rbuf *b)
@@ -191,7 +193,9 @@ static int take_row(struct rsm *r, struct install *in, struct rbuf b)
 	for (i = 1; !err && i <= sqlite3_bind_parameter_count(in->insert); i++)
 		if (bind_value(in->insert, i, &b))
 			err = db_fail(&r->db);
-	return err ?: rbuf_done(&b) ? db_step(&r->db, in->insert, "") : REJOIN;
+	if (err)
+		return err;
+	return rbuf_done(&b) ? db_step(&r->db, in->insert, "") : REJOIN;
 }
 
 static int take_frames(struct rsm *r, struct install *in)
@@ -215,7 +219,7 @@ static int take_frames(struct rsm *r, struct install *in)
 	if (rest.len < in->in.len)
 		memmove(in->in.data, rest.data, rest.len);
 	in->in.len = rest.len;
-	return err ?: rest.len > FRAME_MAX ? REJOIN : 0;
+	return rest.len > FRAME_MAX && !err ? REJOIN : err;
 }
 
 /* R9: only a disk that was restored from a copy can make a store forget. */
@@ -245,8 +249,8 @@ static int commit(struct rsm *r, struct install *in)
 	if (in->from && r->disk.index != in->disk.index)
 		return REJOIN;
 	r->disk = in->disk;
-	r->disk.durable = durable > in->disk.durable ? durable :
-						       in->disk.durable;
+	if (r->disk.durable < durable)
+		r->disk.durable = durable;
 	err = log_save(r);
 	if (!err && !in->from)
 		err = log_load(r);

@@ -54,8 +54,10 @@ static ssize_t read_snapshot(void *cookie, char *data, size_t len)
 		ret = db_step(&g->rsm->db, g->rows, "");
 		if (ret > 0)
 			g->piece = db_blob(g->rows, 0);
-		g->error = g->piece.failed ? -ENOMEM : ret < 0 ? ret : 0;
-		g->at_end = ret <= 0 || g->error;
+		if (g->piece.failed)
+			ret = -ENOMEM;
+		g->error = ret < 0 ? ret : 0;
+		g->at_end = ret <= 0;
 	}
 	len = len < g->piece.len ? len : g->piece.len;
 	memcpy(data, get_bytes(&g->piece, len).data, len);

@@ -192,12 +192,14 @@ int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 	/* R3: the sender could not take part in this term. */
 	if (r->phase == SERVING)
 		err = recover_close(r);
+	if (err)
+		return err;
 	r->nonce = r->nonce ?: nonce | 1;
 	p->hello = true;
 	p->vote = term;
 	p->disk = disk;
 	best = term ? winner(r, term) : NULL;
-	return err ?: best ? decide(r, best, term) : promise(r);
+	return best ? decide(r, best, term) : promise(r);
 }
 
 void recover_timer(struct kit_timer *timer)

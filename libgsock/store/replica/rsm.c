@@ -189,14 +189,14 @@ static int take_view(struct rsm *r, const struct group_event *ev,
 			err = kit_check_quorum(r->loop);
 	if (err)
 		return err;
-	if (roster_peer(r, r->name) != &r->peers[r->rank])
-		return ++r->conflicts < CONFLICTS_MAX ?
-			       REJOIN :
-			       kit_fail(r->loop, -EEXIST,
-					"another process is running as replica "
-					"%s of store %s; see 'gsockctl member "
-					"show %s'",
-					r->name, r->store, r->group.name);
+	if (roster_peer(r, r->name) != &r->peers[r->rank]) {
+		if (++r->conflicts < CONFLICTS_MAX)
+			return REJOIN;
+		return kit_fail(r->loop, -EEXIST,
+				"another process is running as replica %s of "
+				"store %s; see 'gsockctl member show %s'",
+				r->name, r->store, r->group.name);
+	}
 	r->conflicts = 0;
 	r->view = ev->view;
 	r->nonce = 0;
@@ -399,9 +399,9 @@ int rsm_submit(struct rsm *r, const void *data, size_t len)
 {
 	if (len > GSOCK_CALL_MAX)
 		return -EMSGSIZE;
-	return !rsm_serving(r) || rsm_propose(r, ENTRY_SUBMITTED, data, len) ?
-		       -EAGAIN :
-		       0;
+	if (!rsm_serving(r) || rsm_propose(r, ENTRY_SUBMITTED, data, len))
+		return -EAGAIN;
+	return 0;
 }
 
 const char *rsm_why(const struct rsm *r)

@@ -12,7 +12,7 @@
 #define PAUSE_MS 20
 #define WHY_MAX 400
 
-/* A reply, apart from its status and its result; see queue_reply() of the replica. */
+/* A reply, apart from its status and its result; see calls_reply() of the replica. */
 struct reply {
 	unsigned int position;
 	unsigned int replicas;
