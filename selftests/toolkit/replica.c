@@ -540,7 +540,8 @@ static bool may_wipe(struct sim_node *node)
 	return true;
 }
 
-static void chaos(int hosts, int founders, unsigned int faults)
+static void chaos(int hosts, int founders, unsigned int faults,
+		  bool (*wipes)(struct sim_node *node))
 {
 	int i;
 
@@ -553,12 +554,11 @@ static void chaos(int hosts, int founders, unsigned int faults)
 	}
 	if (founders == 1)
 		host_drop_list(0);
-	sim->may_wipe = may_wipe;
+	sim->may_wipe = wipes;
 	bed_load(3);
 	for (i = 0; i < 2 && hosts > founders; i++)
 		bed_reconfigure();
 	sim_nemesis(faults, 20000);
-	bed_finish();
 }
 
 SIM_RANDOM(replica, chaos)
@@ -566,12 +566,30 @@ SIM_RANDOM(replica, chaos)
 	int hosts = sim_one_in(4) ? 5 : 3;
 
 	chaos(hosts, hosts,
-	      SIM_FAULTS | SIM_DISK | SIM_WIPE | SIM_EVICT | SIM_NOMEM);
+	      SIM_FAULTS | SIM_DISK | SIM_WIPE | SIM_EVICT | SIM_NOMEM,
+	      may_wipe);
+	bed_finish();
 }
 
 SIM_RANDOM(replica, reconfiguration)
 {
-	chaos(5, 1 + sim_random(3), SIM_FAULTS | SIM_DISK | SIM_EVICT);
+	chaos(5, 1 + sim_random(3), SIM_FAULTS | SIM_DISK | SIM_EVICT, NULL);
+	bed_finish();
+}
+
+/* If all founders were wiped, they would found the store again. */
+static bool not_first(struct sim_node *node)
+{
+	return node->index;
+}
+
+/* Disks are wiped while the roster changes. The store may stop, but must not forget. */
+SIM_RANDOM(replica, wipes)
+{
+	chaos(5, 2 + sim_random(2),
+	      SIM_WIPE | SIM_KILL | SIM_PAUSE | SIM_CUT | SIM_XFER, not_first);
+	sim_recover();
+	sim_run(5000);
 }
 
 /* Start a replica on a database in which the input has changed bytes. */
