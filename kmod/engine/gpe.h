@@ -369,6 +369,7 @@ enum gpe_block {
  *	itself, so flow control considers only the other local members
  * @other_user: the sending process has another uid than the member's struct
  *	gpe_ident
+ * @more: another message is about to follow, so this one may wait for it (MSG_MORE)
  * @rpc: enum gpe_rpc_kind
  * @query_id: nonzero id of the query; used only if @rpc is set
  * @local_space: bytes free in the receive queue of every other local member, or
@@ -393,6 +394,7 @@ struct gpe_ev_submit {
 	bool check_view;
 	bool own_copy;
 	bool other_user;
+	bool more;
 	u8 rpc;
 	u32 query_id;
 	u32 local_space;

@@ -156,9 +156,10 @@ static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	gn->cost += gn->run.out->work * GSK_COST_VISIT;
 }
 
-static void gsk_run_rearm(struct gsk_net *gn)
+/* Arm the timer for the engine's next deadline, or for @latest if that is earlier. */
+static void gsk_run_rearm(struct gsk_net *gn, u64 latest)
 {
-	u64 at = gpe_next_deadline(gn->node);
+	u64 at = min(gpe_next_deadline(gn->node), latest);
 
 	if (at == U64_MAX)
 		hrtimer_try_to_cancel(&gn->run.timer);
@@ -230,14 +231,14 @@ static void gsk_run_event(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 		gsk_run_more(gn, now);
 }
 
-/* End a critical section: defer remaining work, and rearm the timer. */
-static void gsk_run_finish(struct gsk_net *gn)
+/* End a critical section: defer remaining work, and rearm the timer for @latest. */
+static void gsk_run_finish(struct gsk_net *gn, u64 latest)
 {
 	lockdep_assert_held(&gn->lock);
 	if (gn->run.busy)
 		gsk_net_schedule_locked(gn);
 	WRITE_ONCE(gn->run.cells_needed, gpe_pool_need(gn->node));
-	gsk_run_rearm(gn);
+	gsk_run_rearm(gn, latest);
 }
 
 /* Wake sockets and transmit, after gn->lock has been dropped. */
@@ -248,11 +249,21 @@ static void gsk_run_flush(struct gsk_net *gn)
 	gsk_tx_flush(gn);
 }
 
+/*
+ * Return true if the wake-ups after @ev can wait for the next event. A local reader
+ * that preempts the sender for each message of a batch would see no batch.
+ */
+static bool gsk_run_defers_wake(struct gsk_net *gn, const struct gpe_event *ev)
+{
+	return ev->type == GPE_EV_SUBMIT && ev->submit.more &&
+	       !ev->submit.ret && !llist_empty(&gn->wake_list);
+}
+
 /* Process @ev under the lock. The pool takes the cells that it needs from @cells. */
 static bool __gsk_run(struct gsk_net *gn, struct gpe_event *ev,
 		      struct list_head *cells)
 {
-	bool more = false;
+	bool more = false, defer = false;
 
 	spin_lock_bh(&gn->lock);
 	if (gn->node && !gn->dead) {
@@ -260,12 +271,16 @@ static bool __gsk_run(struct gsk_net *gn, struct gpe_event *ev,
 		gsk_reserve_enter(gn);
 		gsk_cells_add(gn, cells);
 		gsk_run_event(gn, ktime_get_boottime_ns(), ev);
-		gsk_run_finish(gn);
+		defer = gsk_run_defers_wake(gn, ev);
+		gsk_run_finish(gn, defer ? gn->now + GPE_CORK_NS : U64_MAX);
 		gsk_reserve_exit();
 		more = gn->run.busy;
 	}
 	spin_unlock_bh(&gn->lock);
-	gsk_run_flush(gn);
+	if (defer)
+		gsk_tx_flush(gn);
+	else
+		gsk_run_flush(gn);
 	return more;
 }
 
@@ -389,7 +404,7 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 		gn->run.busy |= pkt->more;
 		rx->off = pkt->off;
 		rx->cost += gn->cost;
-		gsk_run_finish(gn);
+		gsk_run_finish(gn, U64_MAX);
 		gsk_reserve_exit();
 	}
 	spin_unlock_bh(&gn->lock);

@@ -440,6 +440,7 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 	/* A client (connected socket) does not receive its own messages. */
 	ev.submit.own_copy = !gsk->client;
 	ev.submit.other_user = gsk_cred_changed(gsk);
+	ev.submit.more = msg->msg_flags & MSG_MORE;
 	ev.submit.len = len;
 	/* setsockopt() may change the order concurrently. */
 	ev.submit.level = READ_ONCE(gsk->opt.order);

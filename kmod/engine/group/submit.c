@@ -283,6 +283,8 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 		ev->view = grp->latest;
 		gpe_view_get(ev->view);
 	}
+	if (ev->more)
+		gpe_tx_more(ctx, rgn, n_frags);
 	gpe_submit_append(ctx, grp, rgn, mask, msg);
 	return 0;
 }

@@ -63,6 +63,7 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask, u8 tag)
 	rgn->rtx.rto_at = U64_MAX;
 	rgn->ack_at = U64_MAX;
 	rgn->fetch.next_at = U64_MAX;
+	rgn->cork.more_seq = U64_MAX;
 	rgn->cork.expires = U64_MAX;
 	INIT_LIST_HEAD(&rgn->work);
 	INIT_LIST_HEAD(&rgn->pending_link);

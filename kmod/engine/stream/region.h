@@ -112,6 +112,7 @@ enum gpe_region_pending {
 /* Batching of new messages; owned by send.c. */
 struct gpe_cork {
 	u64 push_seq; /* items up to this one are sent without delay */
+	u64 more_seq; /* last item of gpe_tx_more(); U64_MAX: none */
 	u64 expires;		/* when delayed items are sent; U64_MAX: none */
 	u64 last_ns;		/* when the last message was queued */
 	u32 burst;		/* recent sends; reset by a received message */

@@ -26,12 +26,13 @@ static void gpe_tx_update_burst(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		rgn->cork.push_seq = gpe_msg_last_seq(msg);
 		return;
 	}
-	pause = div_u64(ctx->now - rgn->cork.last_ns, GPE_BURST_NS);
+	pause = ctx->now - rgn->cork.last_ns;
 	/* More chunks will follow, or else the END that uncorks the stream. */
 	if (msg->type == GPE_IT_CHUNK)
 		rgn->cork.burst = GPE_BURST;
-	else if (pause)
-		rgn->cork.burst -= min_t(u64, rgn->cork.burst, pause);
+	else if (pause >= GPE_BURST_NS)
+		rgn->cork.burst -= min_t(u64, rgn->cork.burst,
+					 div_u64(pause, GPE_BURST_NS));
 	else if (rgn->cork.burst < 2 * GPE_BURST)
 		rgn->cork.burst++;
 	rgn->cork.last_ns = ctx->now;
@@ -42,18 +43,18 @@ static void gpe_tx_update_burst(struct gpe_ctx *ctx, struct gpe_region *rgn,
  * datagram. They are delayed (corked) in a burst, which is too fast to be
  * request-response traffic, and when enough items are in flight to trigger an
  * immediate ACK, which then uncorks the stream (compare Nagle's algorithm, RFC
- * 896).
+ * 896). They are also corked if their sender has announced more.
  *
  * A control item uncorks the stream, since views and ordering wait for it.
  * Large messages are corked too, so that their datagrams can share a GSO
  * packet.
  */
-static bool gpe_tx_cork(struct gpe_ctx *ctx, struct gpe_region *rgn)
+static inline bool gpe_tx_cork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stream *own = rgn->own;
 
 	if (rgn->cork.push_seq < rgn->tx_next && rgn->tx_next <= own->top &&
-	    (rgn->cork.burst >= GPE_BURST ||
+	    (rgn->cork.burst >= GPE_BURST || rgn->cork.more_seq == own->top ||
 	     rgn->tx_next > own->stable + GPE_ACK_EVERY) &&
 	    own->top - rgn->tx_next + 1 < GPE_CORK_ITEMS) {
 		if (rgn->cork.expires == U64_MAX) {
@@ -66,11 +67,29 @@ static bool gpe_tx_cork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	return false;
 }
 
+/*
+ * Each announcement restarts the timer, so only messages that came with one may be
+ * waiting. Otherwise one socket could prolong the delay of another.
+ */
+void gpe_tx_more(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 n_frags)
+{
+	u64 top = rgn->own->top;
+
+	if (rgn->n == 1 || (rgn->tx_next <= top && rgn->cork.more_seq != top))
+		return;
+	rgn->cork.more_seq = top + n_frags;
+	rgn->cork.expires = ctx->now + GPE_CORK_NS;
+	gpe_region_rearm(ctx, rgn);
+}
+
 void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		       struct gpe_msg *msg)
 {
 	struct gpe_stream *s = rgn->own;
 
+	/* The first message without an announcement ends the batch. */
+	if (rgn->cork.more_seq == s->top)
+		rgn->cork.push_seq = s->top + msg->n_frags;
 	msg->rank = ctx->ep.self;
 	msg->epoch = ctx->ep.epoch;
 	msg->first_seq = s->top + 1;
@@ -85,14 +104,15 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		rgn->inflight_data += msg->n_frags;
 	gpe_tx_update_burst(ctx, rgn, msg);
 	gpe_msg_insert(s, gpe_msg_last(s), msg);
+	gpe_set_add(&rgn->ready, ctx->ep.self);
+	gpe_region_set_pending(ctx, rgn, GPE_PENDING_ITEMS);
 	if (rgn->n == 1) {
 		s->stable = s->top;
 		rgn->tx_next = s->top + 1;
+		return;
 	}
-	gpe_set_add(&rgn->ready, ctx->ep.self);
-	gpe_region_set_pending(ctx, rgn, GPE_PENDING_ITEMS);
 	/* A corked message is sent with later ones, or by the region's timer. */
-	if (rgn->n > 1 && !gpe_tx_cork(ctx, rgn))
+	if (!gpe_tx_cork(ctx, rgn))
 		gpe_region_schedule(ctx, rgn);
 }
 

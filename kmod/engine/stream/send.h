@@ -17,6 +17,8 @@ struct gpe_ctx;
 void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		       struct gpe_msg *msg);
 void gpe_region_output(struct gpe_ctx *ctx);
+/* Delay the message of @n_frags items that is appended next: more will follow. */
+void gpe_tx_more(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 n_frags);
 /* Uncork @rgn: transmit the messages that were delayed for batching. */
 void gpe_tx_uncork(struct gpe_ctx *ctx, struct gpe_region *rgn);
 

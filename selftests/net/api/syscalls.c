@@ -10,6 +10,7 @@
 #include <linux/net_tstamp.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/epoll.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/utsname.h>
@@ -409,6 +410,28 @@ TEST(peek_offset_is_unsupported)
 	EXPECT_EQ(-EOPNOTSUPP, set_sol(fd, SO_PEEK_OFF, 1));
 	EXPECT_EQ(-EOPNOTSUPP, set_sol(fd, SO_PEEK_OFF, 0));
 	EXPECT_EQ(-EOPNOTSUPP, get_sol(fd, SO_PEEK_OFF, &val));
+	close(fd);
+}
+
+/* epoll reports a socket only after a wake-up. The timer must supply that. */
+TEST(msg_more_wakes_the_reader_although_nothing_follows)
+{
+	int i, fd = join("more"), ep = epoll_create1(0), slow = 0;
+	struct epoll_event ev = { .events = EPOLLIN | EPOLLET };
+	char buf[2];
+
+	ASSERT_EQ(0, epoll_ctl(ep, EPOLL_CTL_ADD, fd, &ev));
+	for (i = 0; i < 20; i++) {
+		uint64_t start = now_ms();
+
+		ASSERT_EQ(1, send(fd, "x", 1, MSG_MORE));
+		ASSERT_EQ(1, epoll_wait(ep, &ev, 1, DEADLINE_MS));
+		slow += now_ms() - start > 20;
+		ASSERT_EQ(1, recv(fd, buf, sizeof(buf), 0));
+	}
+	/* Heartbeats would wake the reader too, but much later. */
+	EXPECT_LT(slow, 10);
+	close(ep);
 	close(fd);
 }
 

@@ -500,6 +500,49 @@ static void gpe_tx_cork__bursts_and_pauses(void **state)
 	u_free(net);
 }
 
+/* Announce more after @pause, and return the number of items sent meanwhile. */
+static u64 send_more(struct u_net *net, u64 pause)
+{
+	u64 was = u_count(net, 0, GPE_CNT_TX_ITEMS);
+
+	u_run(net, pause);
+	assert_int_equal(u_send_more(net, s[0], GPE_TOTAL, 64, 1), 0);
+	return u_count(net, 0, GPE_CNT_TX_ITEMS) - was;
+}
+
+static void gpe_tx_more__what_ends_a_batch(void **state)
+{
+	struct u_net *net = three();
+	u32 i;
+
+	(void)state;
+	/* A message without the flag, even in a burst. */
+	for (i = 0; i < GPE_BURST + 1; i++)
+		assert_int_equal(send_more(net, GPE_CORK_NS / 2), 0);
+	assert_false(is_corked(net, 0, 64));
+	/* A pause. */
+	assert_int_equal(send_more(net, 100 * U_MS), 0);
+	assert_int_equal(send_more(net, GPE_CORK_NS + 1), 1);
+	/* The size of the batch. */
+	u_run(net, 100 * U_MS);
+	for (i = 1; i < GPE_CORK_ITEMS; i++)
+		assert_int_equal(send_more(net, 0), 0);
+	assert_true(send_more(net, 0));
+	u_free(net);
+}
+
+static void gpe_tx_more__does_not_prolong_other_delays(void **state)
+{
+	struct u_net *net = three();
+
+	(void)state;
+	while (!is_corked(net, 0, 64))
+		;
+	assert_int_equal(send_more(net, GPE_CORK_NS / 2), 0);
+	assert_true(send_more(net, GPE_CORK_NS / 2 + 1));
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -523,6 +566,8 @@ int main(void)
 		cmocka_unit_test(gpe_region_timer__idle_streams_cost_nothing),
 		cmocka_unit_test(gpe_wire_pad__large_messages_share_a_packet),
 		cmocka_unit_test(gpe_tx_cork__bursts_and_pauses),
+		cmocka_unit_test(gpe_tx_more__what_ends_a_batch),
+		cmocka_unit_test(gpe_tx_more__does_not_prolong_other_delays),
 		cmocka_unit_test(gpe_flush_expired__forged_ack),
 		cmocka_unit_test(gpe_rx__damaged_packets),
 	};
