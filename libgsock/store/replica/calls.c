@@ -74,24 +74,46 @@ void calls_explain(struct rsm *r, const struct request *rq,
 	calls_reply(r, rq, status, 0);
 }
 
+/* Return whether a reply at offset @at or later goes to @node. */
+static bool queued_for(const struct rsm *r, size_t at, uint32_t node)
+{
+	struct queued head;
+
+	for (; at < r->replies.len; at += sizeof(head) + head.len) {
+		memcpy(&head, r->replies.data + at, sizeof(head));
+		if (head.to.node == node)
+			return true;
+	}
+	return false;
+}
+
+/* Send the reply at offset @at, and return the offset of the next one. */
+static size_t send_reply(struct rsm *r, size_t at)
+{
+	struct queued head;
+	const uint8_t *reply = r->replies.data + at + sizeof(head);
+	struct kit_dest dest = { .to = &head.to, .order = GROUP_ORDER_FIFO };
+
+	memcpy(&head, r->replies.data + at, sizeof(head));
+	at += sizeof(head) + head.len;
+	dest.more = queued_for(r, at, head.to.node);
+	dest.reply.id = head.query;
+	dest.reply.reason = *reply >= STORE_WAIT ? GROUP_REASON_DECLINED : 0;
+	/* A client repeats its call if the reply cannot be sent. */
+	kit_send(r->sock, &dest, reply, head.len);
+	return at;
+}
+
 int calls_flush(struct rsm *r)
 {
-	const uint8_t *reply;
-	struct queued head;
-	size_t at;
+	size_t at = 0;
 	/* R1 */
 	int err = log_commit(r);
 
 	if (r->replies.failed || r->result.failed)
 		err = err ?: rsm_nomem(r);
-	/* A client repeats its call if the reply cannot be sent. */
-	for (at = 0; at < r->replies.len && !err;
-	     at += sizeof(head) + head.len) {
-		memcpy(&head, r->replies.data + at, sizeof(head));
-		reply = r->replies.data + at + sizeof(head);
-		kit_reply(r->sock, head.to, head.query, *reply >= STORE_WAIT,
-			  reply, head.len);
-	}
+	while (at < r->replies.len && !err)
+		at = send_reply(r, at);
 	r->replies.len = 0;
 	return err;
 }

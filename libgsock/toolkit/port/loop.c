@@ -94,9 +94,14 @@ int kit_watch(struct gsock_loop *loop, struct kit_watch *watch, uint32_t events)
 {
 	struct epoll_event ev = { .events = events, .data.ptr = watch };
 	int op = watch->events ? EPOLL_CTL_MOD : EPOLL_CTL_ADD;
+	int i;
 
 	if (events == watch->events)
 		return 0;
+	/* The watch may be freed next. If not, the next poll reports it again. */
+	for (i = loop->next; i < loop->nready; i++)
+		if (loop->ready[i].data.ptr == watch)
+			loop->ready[i].data.ptr = NULL;
 	if (epoll_ctl(loop->epoll, events ? op : EPOLL_CTL_DEL, watch->fd, &ev))
 		return -errno;
 	watch->events = events;
@@ -169,20 +174,25 @@ static void run_timers(struct gsock_loop *loop)
 int gsock_loop_step(struct gsock_loop *loop, int timeout_ms)
 {
 	struct kit_watch *watch;
-	struct epoll_event ev;
+	struct epoll_event ev = {};
 	int n;
 
 	if (loop->stepping)
 		return kit_fail(loop, -EDEADLK, "a callback must not block");
-	/* Take one event only, because its callback may free any other watch. */
-	n = epoll_wait(loop->epoll, &ev, 1, timeout_ms);
-	if (n < 0)
-		return kit_fail(loop, -errno, "%s", strerror(errno));
-	loop->stepping = true;
-	if (n) {
-		watch = ev.data.ptr;
-		watch->fn(watch, ev.events);
+	if (loop->next == loop->nready) {
+		n = epoll_wait(loop->epoll, loop->ready, KIT_READY_MAX,
+			       timeout_ms);
+		if (n < 0)
+			return kit_fail(loop, -errno, "%s", strerror(errno));
+		loop->nready = n;
+		loop->next = 0;
 	}
+	if (loop->next < loop->nready)
+		ev = loop->ready[loop->next++];
+	loop->stepping = true;
+	watch = ev.data.ptr;
+	if (watch)
+		watch->fn(watch, ev.events);
 	run_timers(loop);
 	loop->stepping = false;
 	arm_alarm(loop);

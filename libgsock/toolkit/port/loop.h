@@ -3,9 +3,11 @@
 #ifndef KIT_LOOP_H
 #define KIT_LOOP_H
 
+#include <sys/epoll.h>
 #include "port/port.h"
 
 #define KIT_ERROR_MAX 512
+#define KIT_READY_MAX 64
 #define KIT_NO_MODULE "the module is not loaded: run 'modprobe gsock'"
 
 /**
@@ -24,6 +26,10 @@ struct kit_watch {
  * struct gsock_loop - an event loop
  * @options: the settings, with defaults filled in
  * @epoll: polls all watches
+ * @ready: the events of the last poll; each step handles one. The pointer is NULL
+ *	if the watch has changed since.
+ * @nready: the number of entries in @ready
+ * @next: the first of them that has not been handled
  * @alarm: a timerfd that makes @epoll readable when a timer is due
  * @armed: when @alarm expires, which is no later than the first timer; or UINT64_MAX
  * @timers: the pending timers, by expiry
@@ -35,6 +41,9 @@ struct kit_watch {
 struct gsock_loop {
 	struct gsock_loop_options options;
 	int epoll;
+	struct epoll_event ready[KIT_READY_MAX];
+	int nready;
+	int next;
 	struct kit_watch alarm;
 	uint64_t armed;
 	TAILQ_HEAD(kit_timers, kit_timer) timers;

@@ -160,6 +160,7 @@ struct kit_sock_config {
  * struct kit_dest - where and how to send; zeroed, an unordered multicast
  * @to: the destination of a unicast, or NULL
  * @any: send to any one member (GROUP_ADDR_ANY)
+ * @more: another message to the same nodes follows at once; see MSG_MORE in group(7)
  * @order: GROUP_ORDER_*
  * @query: makes the message a query, if its id is not 0
  * @reply: makes the message a reply to @to, if its id is not 0
@@ -167,6 +168,7 @@ struct kit_sock_config {
 struct kit_dest {
 	const struct kit_addr *to;
 	bool any;
+	bool more;
 	int order;
 	struct group_query query;
 	struct group_reply reply;

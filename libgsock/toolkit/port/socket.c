@@ -102,6 +102,13 @@ static void end(struct kit_sock *s, int err)
 
 /* ---- sending ---- */
 
+/* A client's call can wait for those of the other clients that are about to run. */
+static bool more_follows(const struct kit_sock *s, const struct kit_dest *dest)
+{
+	return dest->more || (s->client && s->loop->stepping &&
+			      s->loop->next < s->loop->nready);
+}
+
 static int transmit(struct kit_sock *s, const struct kit_dest *dest,
 		    const void *data, size_t len)
 {
@@ -122,6 +129,7 @@ static int transmit(struct kit_sock *s, const struct kit_dest *dest,
 		{ dest->query },
 	};
 	struct msghdr msg = { NULL, 0, &iov, 1, &ctl, sizeof(ctl), 0 };
+	int flags = MSG_NOSIGNAL | (more_follows(s, dest) ? MSG_MORE : 0);
 
 	if (dest->to)
 		sa = address(s, *dest->to);
@@ -142,7 +150,7 @@ static int transmit(struct kit_sock *s, const struct kit_dest *dest,
 		msg.msg_control = &ctl.rpc_head;
 		msg.msg_controllen -= CMSG_SPACE(sizeof(int));
 	}
-	return sendmsg(s->watch.fd, &msg, MSG_NOSIGNAL) < 0 ? -errno : 0;
+	return sendmsg(s->watch.fd, &msg, flags) < 0 ? -errno : 0;
 }
 
 static void dequeue(struct kit_sock *s, struct queued *q)

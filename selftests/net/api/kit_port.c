@@ -161,6 +161,26 @@ TEST(an_empty_queue_is_reported_after_a_full_batch)
 	EXPECT_EQ(257, p.messages);
 }
 
+TEST(a_socket_can_be_closed_while_its_event_waits)
+{
+	struct probe p[2] = {}, *closed;
+	struct gsock_loop *loop;
+
+	ASSERT_EQ(0, gsock_loop_new(&loop, NULL));
+	ASSERT_EQ(0, open_probe(loop, &p[0], false));
+	ASSERT_EQ(0, open_probe(loop, &p[1], false));
+	AWAIT(loop, p[0].members == 2 && p[1].members == 2);
+	ASSERT_EQ(0, gsock_send(kit_sock_fd(p[0].sock), "x", 1,
+				GROUP_ORDER_FIFO, 0));
+	AWAIT(loop, p[0].messages || p[1].messages);
+	ASSERT_LT(loop->next, loop->nready);
+	closed = &p[p[0].messages];
+	kit_close(closed->sock);
+	EXPECT_EQ(NULL, loop->ready[loop->next].data.ptr);
+	AWAIT(loop, p[0].members == 1 || p[1].members == 1);
+	EXPECT_EQ(0, closed->messages);
+}
+
 TEST(the_group_of_another_user_is_refused)
 {
 	struct gsock_loop_options shared = { .mode = 0666 };
