@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <getopt.h>
 #include <pwd.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -265,6 +266,8 @@ int main(int argc, char **argv)
 	size_t letters = 1;
 	int status, i;
 
+	/* Statistics take a mutex for each allocation, and nothing reads them. */
+	sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
 	/* One word can hold as many short options as it has letters. */
 	for (i = 0; i < argc; i++)
 		letters += strlen(argv[i]);
