@@ -142,7 +142,8 @@ const char *parse_addr(const char *text, struct inaddr *addr)
 		return NULL;
 	}
 	if (inet_pton(AF_INET6, text, addr->bytes) != 1)
-		return "is not an IPv4 or IPv6 address (names are not looked up; a port is given as 'port N')";
+		return "is not an IPv4 or IPv6 address (names are not looked "
+		       "up; a port is given as 'port N')";
 	addr->family = AF_INET6;
 	if (addr->bytes[0] == 0xfe && (addr->bytes[1] & 0xc0) == 0x80)
 		return "is link-local, which bearers and peers do not support";
@@ -211,9 +212,10 @@ static const char *bad_name(const char *text, char not_this)
 		return "is longer than 63 bytes";
 	for (; *text; text++)
 		if (*text < 0x21 || *text > 0x7e || *text == not_this)
-			return not_this ?
-				       "has a byte other than the characters ! to ~, or a '/'" :
-				       "has a byte other than the characters ! to ~";
+			return not_this ? "has a byte other than the "
+					  "characters ! to ~, or a '/'" :
+					  "has a byte other than the "
+					  "characters ! to ~";
 	return NULL;
 }
 

@@ -7,8 +7,8 @@
 #include <stdint.h>
 
 /* Error returns of find_word(). */
-#define WORD_UNKNOWN	(-1)
-#define WORD_AMBIGUOUS	(-2)
+#define WORD_UNKNOWN (-1)
+#define WORD_AMBIGUOUS (-2)
 
 /**
  * struct words - a set of keywords

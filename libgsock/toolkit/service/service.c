@@ -284,7 +284,7 @@ static void search_reply(void *arg, const struct kit_msg *msg)
 		return;
 	}
 	strcpy(p->entry.attrs, reply.attrs);
-	/* S1: the time runs from the query, so a late reply does not extend it. */
+	/* SV1: the time runs from the query, so a late reply does not extend it. */
 	waited = kit_now(s->loop) - p->asked;
 	set_listed(p, !reply.ttl_ms || reply.left_ms > waited);
 	if (reply.ttl_ms)
