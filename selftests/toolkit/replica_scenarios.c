@@ -214,7 +214,7 @@ SIM_SCENARIO(replica, two_wiped_disks_wait)
 	host_start(2);
 	expect_wait("n1 is empty; n2 is empty");
 	host_start(0);
-	expect_wait("gsock store force s n0");
+	expect_wait("acknowledged writes, run 'gsock store force s n0'");
 	SIM_CHECK(!await(start_admin(STORE_FORCE, "n0", 5000)));
 	SIM_CHECK(!await(start_admin(STORE_ADD, "n1", 5000)));
 	bed_finish();

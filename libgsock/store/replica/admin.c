@@ -95,7 +95,8 @@ static void why_store(const struct rsm *r, char *why)
 		append(why,
 		       "%d of %d disks can vote, and %d must: start the "
 		       "replicas that have a disk (if they run, see 'gsockctl "
-		       "status'), or if those are lost, run "
+		       "status'). Only if those disks are gone, and at the "
+		       "risk of losing acknowledged writes, run "
 		       "'gsock store force %s %s'",
 		       n, roster->size, roster->size / 2 + 1, r->store,
 		       best->name);

@@ -234,8 +234,9 @@ static int check_durable(struct rsm *r, struct install *in)
 	return kit_fail(r->loop, -ESTALE,
 			"%s has acknowledged calls that the running store "
 			"lacks; was a disk restored from a copy? Move this "
-			"directory away to give them up, or stop the other "
-			"replicas and run 'gsock store force %s %s'",
+			"directory away to give them up. Or, at the risk of "
+			"losing acknowledged writes of the other replicas, "
+			"stop those and run 'gsock store force %s %s'",
 			r->db.path, r->store, r->name);
 }
 
