@@ -49,6 +49,11 @@ keys() {
 		gives 0 '^/n -5$' list --after /a --limit 1 && gives 0 '^2$' del -p /
 }
 
+json_controls() {
+	kv put c $'\x7f\xc2\x80\xc2\x9f\xc2\xa0' &&
+		gives 0 '"text":"\\u007f\\u0080\\u009f'$'\xc2\xa0"' -j get c && kv del c
+}
+
 large_values() {
 	head -c 1000000 /dev/urandom >$T/value
 	kv put big1 <$T/value && kv get big1 | cmp - $T/value &&
@@ -157,6 +162,7 @@ serve a
 serve b
 serve c
 check 'get, put, del, add and list' keys
+check 'JSON has no control characters' json_controls
 check 'binary and large values' large_values
 check 'comparisons read only the values that they need' unneeded_values
 check 'transactions' transactions

@@ -68,18 +68,33 @@ void json_bytes(struct json_object *obj, const void *data, size_t len)
 	free(hex);
 }
 
+/* json-c does not escape DEL and U+0080 to U+009f, which are controls to a terminal. */
+static void json_print(struct json_object *obj, int flags)
+{
+	const unsigned char *p =
+		check_alloc((char *)json_object_to_json_string_ext(
+			obj, flags | JSON_C_TO_STRING_NOSLASHESCAPE));
+
+	for (; *p; p++) {
+		if (*p == 0x7f)
+			printf("\\u%04x", *p);
+		else if (*p == 0xc2 && p[1] >= 0x80 && p[1] < 0xa0)
+			printf("\\u%04x", *++p);
+		else
+			putchar(*p);
+	}
+	putchar('\n');
+	json_object_put(obj);
+}
+
 void json_show(struct json_object *obj)
 {
-	puts(json_object_to_json_string_ext(
-		obj, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_NOSLASHESCAPE));
-	json_object_put(obj);
+	json_print(obj, JSON_C_TO_STRING_PRETTY);
 }
 
 void json_line(struct json_object *obj)
 {
-	puts(json_object_to_json_string_ext(
-		obj, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
-	json_object_put(obj);
+	json_print(obj, JSON_C_TO_STRING_PLAIN);
 }
 
 /* ---- text ---- */
