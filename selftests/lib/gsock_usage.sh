@@ -49,6 +49,9 @@ says 2 "unknown verb 'pt'" kv conf pt --ttl 5 /a 1
 says 2 "unknown verb 'conf'; write 'gsock store VERB" store conf serve /d --replicas a
 says 2 "an option precedes the verb; write 'gsock kv STORE VERB" kv get --prefix /a
 says 2 "'/d' looks like a directory" store serve /d /dev/null/conf
+[ -d /sys/module/gsock ] || says 1 'modprobe gsock' store serve conf /dev/null/conf
+says 1 "first run 'gsock backup receive" backup restore Makefile conf
+says 1 'the first argument must be a directory' backup restore conf /tmp
 says 2 'expected KEY' kv conf get
 says 2 'expected KEY' kv conf get a b
 says 2 "unrecognized option '--ttl'" kv conf get --ttl 5 a

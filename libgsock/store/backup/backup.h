@@ -10,6 +10,9 @@
 #include "db/db.h"
 #include "shard/map.h"
 
+/* The database in the directory of a backup. */
+#define BACKUP_FILE "backup.db"
+
 /*
  * A frame has a type, a length, the length inverted, the payload, and a checksum of all
  * that the stream has carried so far.

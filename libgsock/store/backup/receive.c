@@ -9,7 +9,6 @@
 #include "backup/backup.h"
 #include "kv/client.h"
 
-#define BACKUP_FILE "backup.db"
 #define BACKUP_ID 0x47534231 /* "GSB1" */
 
 static const char schema[] =

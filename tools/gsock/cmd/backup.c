@@ -2,6 +2,7 @@
 /* gsock backup: copy a store to another site continuously, and restore it from there. */
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <time.h>
 #include <unistd.h>
@@ -82,6 +83,27 @@ static int backup_take(struct cmd *cmd)
 	return status;
 }
 
+/* Like backup_read() of the first argument, but explain a wrong argument. */
+static int read_dir(struct cmd *cmd, struct backup *b)
+{
+	const char *dir = cmd->argv[0];
+	char path[PATH_MAX];
+
+	*b = (struct backup){};
+	snprintf(path, sizeof(path), "%s/" BACKUP_FILE, dir);
+	if (!access(path, F_OK) || (errno != ENOENT && errno != ENOTDIR))
+		return backup_read(b, cmd->loop, dir);
+	if (errno == ENOTDIR)
+		return kit_fail(cmd->loop, -ENOTDIR,
+				"%s is not a directory: if it is a stream, "
+				"first run 'gsock backup receive DIR <%s'",
+				dir, dir);
+	return kit_fail(cmd->loop, -ENOENT,
+			"there is no %s: the first argument must be a "
+			"directory of 'gsock backup receive'",
+			path);
+}
+
 static int backup_status(struct cmd *cmd)
 {
 	int max_age = cmd_time(cmd, "max-age", -1);
@@ -94,7 +116,7 @@ static int backup_status(struct cmd *cmd)
 	struct tm tm;
 	int err;
 
-	err = backup_read(&b, cmd->loop, cmd->argv[0]);
+	err = read_dir(cmd, &b);
 	info = b.info;
 	backup_close(&b);
 	if (err)
@@ -176,8 +198,7 @@ static int backup_restore(struct cmd *cmd)
 	int status = EXIT_OK;
 	struct backup b;
 
-	if (backup_read(&b, cmd->loop, cmd->argv[0]) ||
-	    gsock_kv_new(cmd->loop, store, &kv) ||
+	if (read_dir(cmd, &b) || gsock_kv_new(cmd->loop, store, &kv) ||
 	    gsock_kv_txn(kv, &any, 1, 0, RESTORE_TIMEOUT_MS, &found))
 		status = cmd_failed(cmd);
 	else if (found->count)

@@ -4,11 +4,14 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <unistd.h>
+#include <gsock.h>
 #include "client/client.h"
 #include "client/protocol.h"
 #include "cmd.h"
 #include "shards.h"
 #include "kv/kv.h"
+#include "port/loop.h"
 #include "replica/rsm.h"
 
 #define STATUS_TIMEOUT_MS 3000
@@ -97,13 +100,19 @@ static int store_serve(struct cmd *cmd)
 		.flags = cmd_opt(cmd, "wait-all") ? GSOCK_REPLICA_WAIT_ALL : 0,
 	};
 	struct server s = { cmd, .quiet.fn = log_state, .logged = "?" };
-	int err;
+	int fd, err;
 
 	if (*config.store == '/' || *config.store == '.')
 		return cmd_error(cmd, EXIT_USAGE,
 				 "'%s' looks like a directory: write the name "
 				 "of the store first",
 				 config.store);
+	/* The replica creates its database before its socket. */
+	fd = gsock_open(SOCK_CLOEXEC);
+	if (fd == -EAFNOSUPPORT)
+		return cmd_error(cmd, EXIT_REFUSED, KIT_NO_MODULE);
+	if (fd >= 0)
+		close(fd);
 	/* Neither a closed log nor a limit on the file size is to kill the replica. */
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ, SIG_IGN);
