@@ -11,6 +11,7 @@
 #include "kv.h"
 
 #define HOLD_TTL_MS 10000
+#define RENEW_RETRY_MS 100
 #define REVOKE_TIMEOUT_MS 2000
 
 /* Renews a lease after each third of its time to live, until an @error. */
@@ -26,6 +27,11 @@ static void renewed(void *arg, const struct gsock_kv_result *result)
 {
 	struct keeper *k = arg;
 
+	/* The outcome is unknown, but a second renewal does no harm. */
+	if (result->error == -ETIMEDOUT) {
+		kit_timer_start(k->cmd->loop, &k->timer, RENEW_RETRY_MS);
+		return;
+	}
 	k->error = result->error;
 	if (result->count)
 		kit_timer_start(k->cmd->loop, &k->timer,
