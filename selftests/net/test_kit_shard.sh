@@ -34,6 +34,7 @@ gives() {
 }
 
 quiet() { "$@" >/dev/null; }
+no_writes() (ulimit -f 0 && "$@")
 txn() { printf '%s\n' "$@" | kv txn; }
 sum_is() { [ "$(gs kv "$1" list | awk '/^.\/n / { s += $2 } END { print s }')" = "$2" ]; }
 same_keys() { [ "$(kv list | md5sum)" = "$(gs kv "$1" list | md5sum)" ]; }
@@ -70,6 +71,8 @@ check "a comparison in one shard steers another" gives 3 'a/n 100' \
 	txn 'if c/n value = 7' 'put a/n 0' else 'get a/n'
 check "the wrong shard refuses a key" gives 1 'belongs to shard 2' gs kv bank/1 put c/n 0
 check "a watch over shards is refused" gives 1 'within one shard' kv watch
+check "a mirror over shards is refused before it writes" gives 1 'within one shard' \
+	no_writes kv mirror '' $T/mirror
 check "a watch within a shard works" gives 0 'put c/n 100' kv watch c/ --after 0 -c 1
 
 large_list() {
@@ -81,6 +84,7 @@ large_list() {
 }
 check "a list of several pages spans the shards" large_list
 check "such pages are no snapshot" gives 0 'not a snapshot' quiet kv list --limit 9
+check "a plain list warns, too" gives 0 'may not be a snapshot' quiet kv list
 
 check "there is no backup at first" gives 1 backup.db gsock backup status $T/far
 mkfifo $T/link

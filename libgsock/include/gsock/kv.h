@@ -208,6 +208,9 @@ int gsock_kv_txn(struct gsock_kv *kv, const struct gsock_kv_op *ops,
  * @timeout_ms: the longest wait, or -1 for no limit
  * @result: on success receives the keys in byte order; the caller frees it with free()
  *
+ * A list over several shards has the index 0. It is a snapshot only if no shard has more
+ * than 1 MB of it.
+ *
  * Return: as for gsock_kv_txn().
  */
 int gsock_kv_list(struct gsock_kv *kv, const char *prefix, int timeout_ms,

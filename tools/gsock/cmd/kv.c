@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "kv.h"
+#include "kv/codec.h"
 
 #define TIMEOUT_MS 10000
 /* Bytes in the text of a transaction; an escape takes four for one. */
@@ -110,6 +111,20 @@ static int run_on_key(struct cmd *cmd, struct gsock_kv_op op)
 	return EXIT_OK;
 }
 
+/* Return true if @r spans shards, and is so large that it may have had several pages. */
+static bool may_be_mixed(const struct gsock_kv_result *r)
+{
+	struct gsock_kv_op op = {};
+	size_t i, size = 0;
+
+	for (i = 0; i < r->count && !r->index; i++) {
+		op.key = r->items[i].key;
+		op.len = r->items[i].len;
+		size += kv_record_size(&op);
+	}
+	return size > GSOCK_KV_VALUE_MAX;
+}
+
 static int list(struct cmd *cmd)
 {
 	uint64_t left = cmd_num(cmd, "limit", 1, UINT64_MAX, UINT64_MAX);
@@ -123,6 +138,10 @@ static int list(struct cmd *cmd)
 	if (left == UINT64_MAX && !after && !cmd_opt(cmd, "stale")) {
 		kv_check(cmd, gsock_kv_list(kv, op.key, timeout(cmd), &r));
 		kv_print_result(cmd, r);
+		if (may_be_mixed(r))
+			cmd_error(cmd, 0,
+				  "this list spans shards and exceeds 1 MB, so "
+				  "it may not be a snapshot");
 		return EXIT_OK;
 	}
 	do {

@@ -102,6 +102,9 @@ static void changed(void *arg, const struct gsock_kv_result *r)
 			f->status = EXIT_REFUSED;
 		return;
 	}
+	/* Keys without an index span shards, so the refusal of the mirror follows. */
+	if (!r->index)
+		return;
 	for (item = r->items; item < r->items + r->count && !f->status; item++)
 		if (!file_name(item->key + strlen(f->cmd->argv[0]), name))
 			cmd_error(f->cmd, 0,
