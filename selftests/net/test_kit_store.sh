@@ -157,4 +157,8 @@ example() {
 check 'the example gives out a ticket' example 1
 check 'after a restart it gives out the next' example 2
 
+link_cut 1
+check 'a client says that its node has no quorum' \
+	wait_for 20 gives 1 'the node has no quorum' kv get /k -t 0.5
+
 finish

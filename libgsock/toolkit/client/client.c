@@ -394,6 +394,18 @@ static void attempt(struct call *call)
 	wake_in(call, STORE_ATTEMPT_MS << call->backoff);
 }
 
+/* An attempt has timed out. Without a quorum, no replica can tell the reason. */
+static void explain_silence(struct gsock_client *c)
+{
+	static const char why[] =
+		"the node has no quorum; see 'gsockctl status'";
+
+	if (kit_lacks_quorum(c->loop))
+		set_why(c, why);
+	else if (!strcmp(c->why, why))
+		*c->why = 0;
+}
+
 static void call_timer(struct kit_timer *timer)
 {
 	struct call *call = container_of(timer, struct call, timer);
@@ -402,6 +414,8 @@ static void call_timer(struct kit_timer *timer)
 					  .client = true, .owner_joins = true };
 	int err = 0;
 
+	if (call->query && call->type != STORE_POLL)
+		explain_silence(c);
 	/* The first attempt is made even with a timeout of 0. */
 	if ((call->query || call->attempts) &&
 	    kit_now(c->loop) >= call->deadline) {

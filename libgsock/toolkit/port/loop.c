@@ -63,6 +63,18 @@ int kit_view_age(struct gsock_loop *loop, uint64_t *ms)
 	return 0;
 }
 
+bool kit_lacks_quorum(struct gsock_loop *loop)
+{
+	struct gsock_rec *node;
+	bool quorate;
+
+	if (get_node(loop, &node))
+		return false;
+	quorate = gsock_rec_num(node, GSOCK_A_NODE_QUORATE);
+	gsock_rec_free(node);
+	return !quorate;
+}
+
 int kit_check_quorum(struct gsock_loop *loop)
 {
 	struct gsock_rec *node;

@@ -47,6 +47,11 @@ int kit_check_quorum(struct gsock_loop *loop)
 	return sim->unsafe ? kit_fail(loop, -ENOLINK, "no expected votes") : 0;
 }
 
+bool kit_lacks_quorum(struct gsock_loop *loop)
+{
+	return node_of(loop->proc->pub.node)->pub.suspended;
+}
+
 int kit_view_age(struct gsock_loop *loop, uint64_t *ms)
 {
 	*ms = (sim->now_us - node_of(loop->proc->pub.node)->installed) / MS;
