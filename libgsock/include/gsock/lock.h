@@ -93,7 +93,7 @@ int gsock_lock_watch(struct gsock_loop *loop, const char *name,
 /**
  * gsock_lock_break() - take a lock away from its holders
  * @loop: the loop
- * @name: the lock, which must belong to the caller unless that is root
+ * @name: the lock, which must belong to the caller; for root, to any trusted user
  * @changed: runs when gsock_lock_state() has changed; may be NULL
  * @arg: the argument of @changed
  * @lock: receives the operation, which the caller frees
@@ -115,7 +115,8 @@ int gsock_lock_break(struct gsock_loop *loop, const char *name,
  * which also sets gsock_loop_error(). -ENOLCK: the locks were held and are lost; stop
  * using the resource, then free @lock. -EAGAIN: the timeout expired while waiting for a
  * holder. -ETIMEDOUT: it expired while waiting for the cluster. -ECONNRESET: the waiter
- * was evicted. -EACCES, -EPERM, -ENOLINK: see gsock-toolkit(3).
+ * was evicted. -EACCES: the group's mode excludes the caller. -EPERM: its owner is not
+ * trusted; see <gsock/loop.h>. -ENOLINK: each side of a partition would continue.
  */
 int gsock_lock_state(struct gsock_lock *lock);
 

@@ -35,7 +35,8 @@ struct gsock_loop;
  *
  * Any user can create a group of any name, and could then pose as a lock holder or a
  * store. So an object fails with -EPERM unless its group belongs to root, to the
- * caller, to @owner, or to a user who could join a group with @mode.
+ * caller, to @owner, or to a user who could join a group with @mode. No mode lets
+ * another user join the group of a store or of a commit.
  */
 struct gsock_loop_options {
 	uint32_t mode;

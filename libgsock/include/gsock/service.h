@@ -84,7 +84,8 @@ int gsock_service_find(struct gsock_loop *loop, const char *name,
  *
  * Return: -EINPROGRESS until an instance has joined or a search has its first list;
  * then 0; or a final error, which also sets gsock_loop_error(). -ECONNRESET: evicted.
- * -EACCES, -EPERM: see gsock-toolkit(3).
+ * -EACCES: the group's mode excludes the caller. -EPERM: its owner is not trusted; see
+ * <gsock/loop.h>.
  */
 int gsock_service_state(struct gsock_service *service);
 
