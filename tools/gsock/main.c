@@ -229,7 +229,10 @@ static int open_loop(struct cmd *cmd)
 	options.owner = user ? user->pw_uid :
 			       cmd_num(cmd, "owner", 0, UINT32_MAX - 1, 0);
 	err = gsock_loop_new(&cmd->loop, &options);
-	return err ? cmd_error(cmd, EXIT_REFUSED, "%s", strerror(-err)) : 0;
+	if (err)
+		return cmd_error(cmd, EXIT_REFUSED, "%s", strerror(-err));
+	cmd->loop->single_threaded = true;
+	return 0;
 }
 
 static int run(struct cmd *cmd, char **argv)

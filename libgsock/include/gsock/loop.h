@@ -29,7 +29,8 @@ struct gsock_loop;
 /**
  * struct gsock_loop_options - settings for all objects of a loop; 0 is the default
  * @mode: permissions of the groups that the objects create, a subset of 0666 that
- *	the umask does not reduce. The default is 0600.
+ *	the umask does not reduce. The default is 0600. If the umask has bits of @mode,
+ *	a new group refuses other users until its creator's next gsock_loop_step().
  * @owner: a user ID whose groups are trusted
  * @flags: GSOCK_LOOP_*
  *

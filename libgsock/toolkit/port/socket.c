@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/stat.h>
 #include <sys/time.h>
 #include <unistd.h>
 #include <gsock.h>
@@ -369,6 +370,20 @@ static void sock_retry(struct kit_timer *timer)
 		   EPOLLIN);
 }
 
+/* With the umask, other users would be refused until widen_mode() has run. */
+static int join(struct kit_sock *s, const char *group)
+{
+	mode_t mask;
+	int err;
+
+	if (!s->loop->single_threaded)
+		return gsock_join(s->watch.fd, group);
+	mask = umask(0);
+	err = gsock_join(s->watch.fd, group);
+	umask(mask);
+	return err;
+}
+
 static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 {
 	unsigned int events = 1 << GROUP_EV_SUSPENDED | 1 << GROUP_EV_RESUMED;
@@ -398,8 +413,8 @@ static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 	if (!err && config->state.flags)
 		err = gsock_set_state(fd, &config->state);
 	if (!err)
-		err = (s->client ? gsock_connect : gsock_join)(fd,
-							       config->group);
+		err = s->client ? gsock_connect(fd, config->group) :
+				  join(s, config->group);
 	if (err && err != -EINPROGRESS)
 		return err;
 	return kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
