@@ -6,7 +6,7 @@
  * that, as for the parameters of a callback, a gsk_ name is used.
  *
  * This file is included before all others, also in the engine, so it includes
- * no header itself. Replacements that need headers are in udp.h.
+ * no header itself. Replacements that need headers are in the other files.
  */
 #ifndef GSK_COMPAT_H
 #define GSK_COMPAT_H

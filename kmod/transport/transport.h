@@ -11,6 +11,7 @@
 #include <net/dst_cache.h>
 #include "core/net.h"
 #include "transport/budget.h"
+#include "transport/key.h"
 
 struct netlink_ext_ack;
 
@@ -247,6 +248,7 @@ struct gsk_fault {
  * @peer: slots for the remote addresses, indexed by path number
  * @n_bearers: bearers in use; under cfg_lock
  * @last_config_id: the gsk_peer.config_id that was allocated last
+ * @keys: the accepted keys
  * @rejected: recently rejected senders; under gn->lock
  * @rejected_ratelimit: token bucket for @rejected; each sample adds 1 ms
  * @tx_pending: mask of peers with queued packets
@@ -268,6 +270,7 @@ struct gsk_bearers {
 	struct gsk_peer peer[GPE_PATHS_MAX];
 	u32 n_bearers;
 	u32 last_config_id;
+	struct gsk_keys keys;
 	struct gsk_rejected rejected[GSK_REJECTED_MAX];
 	u64 rejected_ratelimit;
 	atomic64_t tx_pending;

@@ -243,6 +243,7 @@ void gsk_bearers_free(struct gsk_bearers *b)
 	cancel_work_sync(&b->tx_work);
 	if (b->tx_frag.page)
 		put_page(b->tx_frag.page);
+	gsk_keys_free(&b->keys);
 	free_percpu(b->budget);
 	kvfree(b);
 }

@@ -18,7 +18,8 @@ mkdir -p "$vmdir"
 release=$(cat "$kdir/release")
 base=$vmdir/base-$ver.cpio
 modules="veth bridge dummy vrf sch_netem sch_tbf sch_ingress cls_flower cls_u32
-	act_gact udp_tunnel ip6_udp_tunnel tipc virtio_pci virtio_net virtio_blk"
+	act_gact udp_tunnel ip6_udp_tunnel libchacha20poly1305 tipc virtio_pci virtio_net
+	virtio_blk"
 # The host's programs do not run in the arm64 guest, which has static ones instead.
 bin=$build/bin
 [ "$ver" != arm64 ] || bin=$build/arm64/bin

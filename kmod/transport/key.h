@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+#ifndef GSK_TRANSPORT_KEY_H
+#define GSK_TRANSPORT_KEY_H
+
+#include <crypto/chacha20poly1305.h>
+#include <linux/rcupdate.h>
+#include <linux/siphash.h>
+
+struct gsk_net;
+struct netlink_ext_ack;
+
+/* Length of a secret, in bytes. */
+#define GSK_SECRET_LEN 32
+/* Maximum number of keys of a node, not counting id 0 (plain). */
+#define GSK_KEYS_MAX 4
+
+/**
+ * struct gsk_key - the values derived from a secret; constant once published
+ * @salt: SipHash key for the salt in the nonce
+ * @cipher: XChaCha20-Poly1305 key
+ * @id: public name of the key, not 0; big-endian on the wire
+ * @rcu: wipes and frees the key
+ */
+struct gsk_key {
+	siphash_key_t salt;
+	u8 cipher[CHACHA20POLY1305_KEY_SIZE];
+	u32 id;
+	struct rcu_head rcu;
+};
+
+/**
+ * struct gsk_keys - the keys that a node accepts; written under cfg_lock
+ * @slot: the keys, or NULL; read under RCU
+ * @refuse_plain: drop datagrams with key id 0; read without a lock
+ */
+struct gsk_keys {
+	struct gsk_key __rcu *slot[GSK_KEYS_MAX];
+	bool refuse_plain;
+};
+
+void gsk_key_derive(struct gsk_key *key, const u8 *secret);
+int gsk_key_add(struct gsk_net *gn, const u8 *secret, u32 *id,
+		struct netlink_ext_ack *extack);
+void gsk_key_del(struct gsk_net *gn, u32 id);
+u32 gsk_key_ids(struct gsk_net *gn, u32 *ids);
+const struct gsk_key *gsk_key_find(const struct gsk_keys *keys, u32 id);
+void gsk_keys_free(struct gsk_keys *keys);
+
+/* Return true if datagrams with the key @id, or plain ones for 0, are accepted. */
+static inline bool gsk_key_accepted(const struct gsk_keys *keys, u32 id)
+{
+	bool found;
+
+	if (!id)
+		return !READ_ONCE(keys->refuse_plain);
+	rcu_read_lock();
+	found = gsk_key_find(keys, id);
+	rcu_read_unlock();
+	return found;
+}
+
+#endif /* GSK_TRANSPORT_KEY_H */
