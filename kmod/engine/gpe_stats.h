@@ -72,7 +72,12 @@
 	X(DROP_MISMATCH, "drop_mismatch", "item inconsistent with state")      \
 	X(DROP_NOMEM, "drop_nomem", "out of memory")                           \
 	X(DROP_STATE, "drop_state", "unexpected control message")              \
-	X(DROP_LIMIT, "drop_limit", "table full")
+	X(DROP_LIMIT, "drop_limit", "table full")                              \
+	X(DROP_KEY, "drop_key", "unknown key")                                 \
+	X(DROP_PLAIN, "drop_plain", "plain packet refused")                    \
+	X(DROP_TAG, "drop_tag", "authentication failed")                       \
+	X(DROP_REPLAY, "drop_replay", "packet number seen, or too old")        \
+	X(DROP_UNVERIFIED, "drop_unverified", "path not validated")
 
 enum gpe_counter {
 #define GPE_X(id, name, text) GPE_CNT_##id,

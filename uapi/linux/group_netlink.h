@@ -10,6 +10,8 @@
 #define GSOCK_FAMILY_VERSION	1
 
 #define GSOCK_PORT_DEFAULT	7018
+#define GSOCK_KEY_LEN		32
+#define GSOCK_KEY_NONE		0
 
 /**
  * enum gsock_node_state - state of a node in the cluster membership protocol
@@ -137,11 +139,19 @@ enum gsock_peer_reason {
  * @GSOCK_REJECT_REASON_CLUSTER: the sender has a different cluster name
  * @GSOCK_REJECT_REASON_VERSION: the sender uses a different version of the
  *   wire protocol
+ * @GSOCK_REJECT_REASON_KEY: the datagrams name a key that this node lacks
+ * @GSOCK_REJECT_REASON_PLAIN: the datagrams are plain, and this node does not
+ *   accept the key none
+ * @GSOCK_REJECT_REASON_TAG: the datagrams fail authentication, so they are
+ *   damaged or forged
  */
 enum gsock_reject_reason {
 	GSOCK_REJECT_REASON_NOT_PEER = 1,
 	GSOCK_REJECT_REASON_CLUSTER,
 	GSOCK_REJECT_REASON_VERSION,
+	GSOCK_REJECT_REASON_KEY,
+	GSOCK_REJECT_REASON_PLAIN,
+	GSOCK_REJECT_REASON_TAG,
 };
 
 /**
@@ -384,6 +394,7 @@ enum {
 	GSOCK_A_REJECTED_NODE,
 	GSOCK_A_REJECTED_INC,
 	GSOCK_A_REJECTED_CLUSTER,
+	GSOCK_A_REJECTED_KEY_ID,
 
 	__GSOCK_A_REJECTED_MAX,
 	GSOCK_A_REJECTED_MAX = (__GSOCK_A_REJECTED_MAX - 1)
@@ -410,6 +421,20 @@ enum {
 };
 
 enum {
+	GSOCK_A_KEY_ID = 1,
+	GSOCK_A_KEY_SECRET,
+	GSOCK_A_KEY_FORCE,
+	GSOCK_A_KEY_NODE,
+	GSOCK_A_KEY_HOST,
+	GSOCK_A_KEY_SELF,
+	GSOCK_A_KEY_ACCEPTED,
+	GSOCK_A_KEY_AWAITED,
+
+	__GSOCK_A_KEY_MAX,
+	GSOCK_A_KEY_MAX = (__GSOCK_A_KEY_MAX - 1)
+};
+
+enum {
 	GSOCK_CMD_NODE_GET = 1,
 	GSOCK_CMD_NODE_SET,
 	GSOCK_CMD_BEARER_ADD,
@@ -427,6 +452,11 @@ enum {
 	GSOCK_CMD_REJECTED_GET,
 	GSOCK_CMD_FAULT_GET,
 	GSOCK_CMD_NODE_FORGET,
+	GSOCK_CMD_KEY_ADD,
+	GSOCK_CMD_KEY_USE,
+	GSOCK_CMD_KEY_DEL,
+	GSOCK_CMD_KEY_GET,
+	GSOCK_CMD_KEY_DERIVE,
 
 	__GSOCK_CMD_MAX,
 	GSOCK_CMD_MAX = (__GSOCK_CMD_MAX - 1)

@@ -32,6 +32,16 @@ definitions:
     value: 7018
     doc: UDP port of a bearer or peer if the request specifies none.
   -
+    name: key-len
+    type: const
+    value: 32
+    doc: Length of the secret of a key, in bytes.
+  -
+    name: key-none
+    type: const
+    value: 0
+    doc: The key id that stands for plain packets.
+  -
     name: node-state
     type: enum
     doc: state of a node in the cluster membership protocol
@@ -147,6 +157,12 @@ definitions:
         doc: the sender has a different cluster name
       - name: version
         doc: the sender uses a different version of the wire protocol
+      - name: key
+        doc: the datagrams name a key that this node lacks
+      - name: plain
+        doc: the datagrams are plain, and this node does not accept the key none
+      - name: tag
+        doc: the datagrams fail authentication, so they are damaged or forged
   -
     name: fault-type
     type: enum
@@ -687,6 +703,9 @@ attribute-sets:
         doc: |
           Only with reason cluster, the sender's cluster name. Of a name longer
           than 8 bytes, the first 3 followed by "...".
+      - name: key-id
+        type: u32
+        doc: Only with reason key, the id of the key.
   -
     name: fault
     doc: The most recent fault of a node.
@@ -735,6 +754,39 @@ attribute-sets:
       - name: group-name
         type: string
         doc: With type evicted, the group; empty unless all users may read it.
+  -
+    name: key
+    doc: A key, or the keys of one node. No reply contains a secret.
+    attributes:
+      - name: id
+        type: u32
+        doc: |
+          Key id, derived from the secret; 0 is the key none. In a reply to
+          key-get, the key with which the node sends.
+      - name: secret
+        type: binary
+        checks: { exact-len: 32 }
+      - name: force
+        type: u32
+        doc: 1 to proceed without consulting the other nodes.
+        checks: { max: 1 }
+      - name: node
+        type: u32
+      - name: host
+        type: string
+        doc: Host name that the node advertises; empty if unknown.
+      - name: self
+        type: u32
+        doc: 1 for the local node, else 0.
+      - name: accepted
+        type: u32
+        multi-attr: true
+        doc: Ids of the keys that the node accepts, at most 4 and the key none.
+      - name: awaited
+        type: u32
+        doc: |
+          1 if a request that has just failed with EAGAIN waits for the node,
+          else 0.
 
 operations:
   list:
@@ -895,7 +947,7 @@ operations:
       attribute-set: rejected
       dump:
         reply:
-          attributes: [ addr, port, reason, node, inc, cluster ]
+          attributes: [ addr, port, reason, node, inc, cluster, key-id ]
     -
       name: fault-get
       doc: Dump the most recent fault of each of the last 16 nodes that had one.
@@ -916,6 +968,69 @@ operations:
       attribute-set: node
       flags: [ uns-admin-perm ]
       do: {}
+    -
+      name: key-add
+      doc: |
+        Accept datagrams that are sealed with the key secret or, given id 0
+        instead, plain datagrams. Adding a key again is no error. Fails with
+        ENOSPC if there are 4 keys, EOPNOTSUPP in FIPS mode, EKEYREJECTED if
+        the id is 0, and EEXIST if it is that of another key. Adding the key
+        none consults the other nodes like key-use (EAGAIN), and fails with
+        EBUSY while a secure group exists. The secret is wiped from the request;
+        set NETLINK_CAP_ACK, or an error that the netlink core detects echoes it.
+      attribute-set: key
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ id, secret ]
+        reply:
+          attributes: [ id ]
+    -
+      name: key-use
+      doc: |
+        Send with a key that was added, or fail with ENOKEY. On a node without a
+        bearer, any other key also deletes the key none. Without force, the node
+        first consults the other nodes, and the request fails with EAGAIN until
+        all have replied: repeat it at least twice a second. It then fails with
+        EBUSY if a node lacks the key or is deleting it, and otherwise with
+        EHOSTDOWN if the node has a quorum but expected nodes are absent.
+      attribute-set: key
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ id, force ]
+    -
+      name: key-del
+      doc: |
+        Stop accepting a key. Deleting an absent key is no error. Fails with
+        EBUSY if this node sends with the key, even with force. Without force,
+        fails with EAGAIN and EHOSTDOWN like key-use, and with EAGAIN until no
+        other node has sent with the key for a second.
+      attribute-set: key
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ id, force ]
+    -
+      name: key-get
+      doc: |
+        Dump the keys of the local node, followed by those of each node that is
+        in the view or is heard, as of its last heartbeat. Needs no privilege,
+        since key ids are visible in every packet. The dump is empty if the
+        namespace has not used AF_GROUP yet; it then has only the key none.
+      attribute-set: key
+      dump:
+        reply:
+          attributes: [ id, node, host, self, accepted, awaited ]
+    -
+      name: key-derive
+      doc: Compute the id of a secret, as key-add would, and change nothing.
+      attribute-set: key
+      do:
+        request:
+          attributes: [ secret ]
+        reply:
+          attributes: [ id ]
 
 mcast-groups:
   list:

@@ -43,7 +43,7 @@ enum {
 	UNRESTRICTED_COUNT = 60000,
 	UNKNOWN_COUNT = 4000,
 	BURST = 32,
-	COUNTERS = 64,
+	COUNTERS = 128,
 };
 
 /* A snapshot of a node's counters. @drops is the sum of all drop_* counters. */

@@ -158,7 +158,7 @@ def notifications_are_received():
 
 def rejected_senders_are_dumped():
     sender, = until(lambda: dump('rejected-get'))
-    has(sender, 'rejected-get', 'dump', ['node', 'inc'], addr='10.0.0.2',
+    has(sender, 'rejected-get', 'dump', ['node', 'inc', 'key-id'], addr='10.0.0.2',
         reason='cluster', cluster='wrong')
 
 
