@@ -16,6 +16,7 @@
 #include "gpe_access.h"
 #include "gpe_env.h"
 #include "gpe_fault.h"
+#include "gpe_header.h"
 #include "gpe_limits.h"
 #include "gpe_stats.h"
 #include "gpe_view.h"
@@ -687,7 +688,8 @@ struct gpe_seg {
  * @segs: @n_segs payload segments, which follow the header
  * @pad: number of zero bytes after the payload. Without segments the datagram is a
  *	probe, to which GPE_ACT_PMTU_CLAMP does not apply
- * @len: length of the whole datagram
+ * @len: length of the whole datagram. If its header names a key, the caller seals
+ *	it, which adds GPE_AUTH_TAG_LEN bytes
  *
  * Header and segments are valid until the next gpe_step() of this node.
  */

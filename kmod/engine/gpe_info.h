@@ -219,7 +219,7 @@ enum gpe_pkt_origin {
 	GPE_PKT_ORIGIN_VERSION,	/* a node with another wire version */
 };
 
-#define GPE_PKT_ORIGIN_LEN 32
+#define GPE_PKT_ORIGIN_LEN 48
 enum gpe_pkt_origin gpe_pkt_origin(const struct gpe_node *node, const u8 *hdr,
 				   u64 *cluster);
 /* Fill @addr with the source node id and incarnation of a packet header. */

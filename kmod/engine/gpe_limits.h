@@ -55,7 +55,7 @@
 #endif
 
 /* Wire format version; incremented with every format change. */
-#define GPE_VERSION		19
+#define GPE_VERSION 20
 
 enum {
 	/* Nodes per epoch: the capacity of struct gpe_set. */
@@ -148,9 +148,18 @@ enum {
 	 */
 	GPE_EARLY_MAX = 64,
 
-	/* Header part of a datagram: packet header and item headers, bytes. */
-	GPE_HDR_MAX = 1184,
-	/* Whole datagram, bytes. */
+	/*
+	 * Bytes that the engine's caller appends when it seals a datagram. The
+	 * engine leaves room for them even without a key: fragments that were
+	 * cut before a key came into use must still fit afterwards.
+	 */
+	GPE_AUTH_TAG_LEN = 16,
+	/*
+	 * Header part of a datagram: packet header and item headers, bytes. With
+	 * an authentication tag it fits into GPE_PMTU_BASE.
+	 */
+	GPE_HDR_MAX = 1216,
+	/* Whole datagram, including any authentication tag, bytes. */
 	GPE_DGRAM_MAX = 61440,
 	/* Items in one datagram. */
 	GPE_ITEMS_MAX = 24,

@@ -319,10 +319,10 @@ enum gpe_pkt_origin gpe_pkt_origin(const struct gpe_node *node, const u8 *hdr,
 	const struct gpe_w_head *w = (const void *)hdr;
 
 	*cluster = be64_to_cpu(w->cluster);
-	if (be16_to_cpu(w->magic) != GPE_MAGIC ||
-	    be64_to_cpu(w->src_inc) == node->ctx.inc)
+	if (be16_to_cpu(w->clear.magic) != GPE_MAGIC ||
+	    be64_to_cpu(w->clear.src_inc) == node->ctx.inc)
 		return GPE_PKT_ORIGIN_NONE;
-	if (w->version != GPE_VERSION)
+	if (w->clear.version != GPE_VERSION)
 		return GPE_PKT_ORIGIN_VERSION;
 	return *cluster == node->ctx.cfg.cluster ? GPE_PKT_ORIGIN_NODE :
 						   GPE_PKT_ORIGIN_CLUSTER;
@@ -333,7 +333,7 @@ void gpe_sender(const u8 *hdr, struct gpe_addr *addr)
 	const struct gpe_w_head *w = (const void *)hdr;
 
 	addr->node = be32_to_cpu(w->src);
-	addr->inc = be64_to_cpu(w->src_inc);
+	addr->inc = be64_to_cpu(w->clear.src_inc);
 	addr->port = 0;
 }
 

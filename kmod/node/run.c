@@ -22,7 +22,7 @@
 /* Maximum critical sections in a row before the worker turns to other duties. */
 #define GSK_WORK_ROUNDS 64
 /* Number of bytes that usually covers the headers of a datagram with one item. */
-#define GSK_HDR_DEFAULT 160
+#define GSK_HDR_DEFAULT 176
 
 static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 {

@@ -17,7 +17,7 @@ void forge_begin(struct forger *f, enum gpe_pkt_type type)
 
 	f->len = gpe_wire_open(f->ctx, f->hdr, type, 0);
 	head->src = cpu_to_be32(f->id);
-	head->src_inc = cpu_to_be64(f->inc);
+	head->clear.src_inc = cpu_to_be64(f->inc);
 }
 
 /* Deliver the forged packet immediately. @follows is gpe_ev_packet.more. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The user space host of the engine; see host.h. */
 #include "host.h"
+#include "wire/format.h"
 
 /* In larger views, sockets are looked up among the joins and leaves only. */
 enum { LARGE_VIEW = 512 };
@@ -48,6 +49,11 @@ struct gpe_event host_packet_event(u32 path, struct gpe_shim_buf *buf)
 	ev.packet.len = buf->len;
 	ev.packet.buf = buf;
 	return ev;
+}
+
+u8 host_packet_type(const struct gpe_shim_buf *buf)
+{
+	return ((const struct gpe_w_head *)buf->data)->type;
 }
 
 void host_log_free(struct gpe_node *engine, struct list_head *log)

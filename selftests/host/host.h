@@ -67,6 +67,8 @@ struct gpe_shim_buf *host_datagram(const struct gpe_out *out,
 				   const struct gpe_act_send *send);
 /* Return the event for the arrival of @buf on @path. */
 struct gpe_event host_packet_event(u32 path, struct gpe_shim_buf *buf);
+/* Return the type of a datagram, an enum gpe_pkt_type. */
+u8 host_packet_type(const struct gpe_shim_buf *buf);
 /* Free the records in @log without returning their credit, as at a crash. */
 void host_log_free(struct gpe_node *engine, struct list_head *log);
 

@@ -176,11 +176,11 @@ test_source_address() {
 }
 
 # drop_packet_type TYPE: drop packets of TYPE (enum gpe_pkt_type) from node 2 to node 3.
-# The type is the fourth byte of the UDP payload.
+# The type is at offset 32 of the UDP payload.
 drop_packet_type() {
 	tc qdisc add dev v2 ingress &&
 		tc filter add dev v2 ingress protocol ip u32 \
-			match ip dst 10.0.0.3 match u8 "$1" 0xff at 31 action drop
+			match ip dst 10.0.0.3 match u8 "$1" 0xff at 60 action drop
 }
 
 black_hole_reported() {

@@ -27,6 +27,7 @@ typedef long long s64;
 typedef u16 __be16;
 typedef u32 __be32;
 typedef u64 __be64;
+typedef u64 __le64;
 
 #define U8_MAX UINT8_MAX
 #define U16_MAX UINT16_MAX

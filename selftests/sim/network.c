@@ -233,7 +233,7 @@ void sim_release(void)
 static bool type_dropped(struct sim_node *from, const struct sim_link *l,
 			 const struct gpe_shim_buf *buf)
 {
-	return l->drop_types >> buf->data[3] & 1 &&
+	return l->drop_types >> host_packet_type(buf) & 1 &&
 	       sim_node_chance(from, l->drop_rate);
 }
 
@@ -242,7 +242,7 @@ static bool policed(struct sim_link *l, const struct gpe_shim_buf *buf)
 {
 	u64 paid_at;
 
-	if (!l->rate || buf->data[3] != GPE_PK_DATA)
+	if (!l->rate || host_packet_type(buf) != GPE_PK_DATA)
 		return false;
 	paid_at = max(l->full_at, S.now) + buf->len * SIM_S / l->rate;
 	if (paid_at > S.now + l->burst * SIM_S / l->rate) {

@@ -196,6 +196,8 @@ struct gpe_ctx {
 	/* node and epoch; written by the layers above */
 	struct gpe_cfg cfg;
 	u64 inc;
+	u64 tx_number; /* of the last datagram; never reset */
+	u32 key_id; /* the key to send with; 0: plain */
 	enum gpe_state state;
 	bool suspended; /* members were told so; implied by a lack of lease */
 	u64 lease_ns; /* end of the lease; U64_MAX: this node is a quorum */

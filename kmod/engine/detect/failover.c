@@ -255,14 +255,15 @@ bool gpe_data_probe_send(struct gpe_node *node, struct gpe_path *to, bool ack)
 	u8 *p = gpe_control_begin(&node->ctx, gpe_path_bit(node, to),
 				  ack ? GPE_PK_ACK : GPE_PK_DATA, to->inc);
 	u64 nonce = ack ? to->fo.probe_nonce : node->ctx.now ^ to->salt;
-	u32 len, size = min_t(u32, gpe_pmtu_size(to), GPE_DGRAM_MAX);
+	u32 len;
 
 	if (!p)
 		return false;
 	len = gpe_wire_body(p, GPE_SET_NONE, nonce, 0, GPE_DATA_PROBE, false,
 			    false, 0);
 	if (!ack && to->fo.probes_sent++ % 2)
-		gpe_send_pad(&node->ctx, size - GPE_WIRE_HDR - len);
+		gpe_send_pad(&node->ctx,
+			     gpe_pmtu_pad(node, gpe_pmtu_size(to), len));
 	gpe_control_end(&node->ctx, p, len);
 	return true;
 }

@@ -115,14 +115,19 @@ void gpe_pmtu_tick(struct gpe_node *node)
 	}
 }
 
+u32 gpe_pmtu_pad(const struct gpe_node *node, u32 size, u32 body)
+{
+	return min_t(u32, size, GPE_DGRAM_MAX) - GPE_WIRE_HDR - body -
+	       (node->ctx.key_id ? GPE_AUTH_TAG_LEN : 0);
+}
+
 bool gpe_pmtu_probe_send(struct gpe_node *node, struct gpe_path *to)
 {
 	bool raise = gpe_pmtu_raise_due(node, to);
 	u32 size = raise ? to->pmtu.unclamped : gpe_pmtu_size(to);
 
-	size = min_t(u32, size, GPE_DGRAM_MAX);
 	if (!gpe_probe_send(node, to, to->inc,
-			    size - GPE_WIRE_HDR - GPE_PROBE_LEN))
+			    gpe_pmtu_pad(node, size, GPE_PROBE_LEN)))
 		return false;
 	if (raise)
 		to->pmtu.raise_ns = node->ctx.now | 1;
@@ -133,12 +138,13 @@ bool gpe_pmtu_probe_send(struct gpe_node *node, struct gpe_path *to)
 
 void gpe_pmtu_update_frag_len(struct gpe_node *node)
 {
-	u32 mtu = GPE_FRAG_MAX + GPE_FRAG_HDR;
+	const u32 overhead = GPE_FRAG_HDR + GPE_AUTH_TAG_LEN;
+	u32 mtu = GPE_FRAG_MAX + overhead;
 	const struct gpe_path *p;
 
 	gpe_for_each_path(p, node)
 		if (p->used)
 			mtu = min(mtu, p->pmtu.route);
-	mtu = max_t(u32, mtu, GPE_FRAG_MIN + GPE_FRAG_HDR);
-	node->ctx.frag_len = (mtu - GPE_FRAG_HDR) & ~7U;
+	mtu = max_t(u32, mtu, GPE_FRAG_MIN + overhead);
+	node->ctx.frag_len = (mtu - overhead) & ~7U;
 }

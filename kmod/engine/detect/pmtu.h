@@ -27,6 +27,8 @@ void gpe_pmtu_tick(struct gpe_node *node);
 void gpe_pmtu_confirm(struct gpe_node *node, struct gpe_path *p);
 /* Account for the reply to a probe with timestamp @sent (odd: a PMTU probe). */
 void gpe_pmtu_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent);
+/* Return the padding that gives a probe with @body bytes @size on the wire. */
+u32 gpe_pmtu_pad(const struct gpe_node *node, u32 size, u32 body);
 /* Send a PMTU probe. Return false if the output is full. */
 bool gpe_pmtu_probe_send(struct gpe_node *node, struct gpe_path *to);
 /* Size message fragments for the smallest route MTU, at least GPE_FRAG_MIN. */

@@ -12,7 +12,10 @@
 static_assert(GPE_WIRE_HDR + GPE_HB_LEN + GPE_NODES_MAX * GPE_HB_NODE_LEN +
 		      GPE_HOST_MAX <=
 	      GPE_HDR_MAX);
-static_assert(GPE_WIRE_HDR + GPE_BALLOT_LEN + GPE_BLOB_PART <= GPE_HDR_MAX);
+static_assert(GPE_WIRE_HDR + GPE_BALLOT_LEN + GPE_BLOB_PART +
+		      GPE_AUTH_TAG_LEN <=
+	      GPE_FRAG_MIN);
+static_assert(GPE_HDR_MAX + GPE_AUTH_TAG_LEN <= GPE_PMTU_BASE);
 
 u8 *gpe_control_begin(struct gpe_ctx *ctx, u64 paths, enum gpe_pkt_type type,
 		      u64 dst_inc)

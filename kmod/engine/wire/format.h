@@ -6,6 +6,7 @@
 #ifndef GPE_WIRE_FORMAT_H
 #define GPE_WIRE_FORMAT_H
 
+#include "gpe_header.h"
 #include "base/epoch.h"
 #include "wire/set.h"
 
@@ -49,15 +50,12 @@ struct gpe_w_node {
 
 /* Common header. With the body it makes @hdr_len bytes; the payload follows. */
 struct gpe_w_head {
-	__be16 magic;
-	u8 version;
+	struct gpe_w_clear clear;
 	u8 type;
+	u8 zero;
 	__be16 hdr_len;
-	__be16 zero;
-	__be64 cluster;
 	__be32 src;
-	__be32 zero2;
-	__be64 src_inc;
+	__be64 cluster;
 	__be64 dst_inc;
 	__be64 epoch;
 } __packed;

@@ -28,14 +28,17 @@ u32 gpe_wire_open(struct gpe_ctx *ctx, u8 *p, enum gpe_pkt_type type,
 {
 	struct gpe_w_head *w = (void *)p;
 
-	w->magic = cpu_to_be16(GPE_MAGIC);
-	w->version = GPE_VERSION;
+	w->clear.magic = cpu_to_be16(GPE_MAGIC);
+	w->clear.version = GPE_VERSION;
+	w->clear.zero = 0;
+	w->clear.key_id = cpu_to_be32(ctx->key_id);
+	w->clear.src_inc = cpu_to_be64(ctx->inc);
+	w->clear.number = cpu_to_be64(++ctx->tx_number);
+	w->clear.salt = 0;
 	w->type = type;
 	w->zero = 0;
-	w->cluster = cpu_to_be64(ctx->cfg.cluster);
 	w->src = cpu_to_be32(ctx->cfg.id);
-	w->zero2 = 0;
-	w->src_inc = cpu_to_be64(ctx->inc);
+	w->cluster = cpu_to_be64(ctx->cfg.cluster);
 	w->dst_inc = cpu_to_be64(dst_inc);
 	w->epoch = cpu_to_be64(ctx->ep.epoch);
 	return GPE_WIRE_HDR;
@@ -549,7 +552,8 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 	if (ev->len < GPE_WIRE_HDR || ev->hdr_len < GPE_WIRE_HDR ||
 	    ev->hdr_len > ev->len)
 		return GPE_BAD(SHORT);
-	if (be16_to_cpu(w->magic) != GPE_MAGIC || w->version != GPE_VERSION)
+	if (be16_to_cpu(w->clear.magic) != GPE_MAGIC ||
+	    w->clear.version != GPE_VERSION)
 		return GPE_BAD(VERSION);
 	if (be64_to_cpu(w->cluster) != ctx->cfg.cluster)
 		return GPE_BAD(CLUSTER);
@@ -559,17 +563,19 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 	if (hdr_len < GPE_WIRE_HDR || hdr_len > GPE_HDR_MAX ||
 	    hdr_len > ev->hdr_len)
 		return GPE_BAD(SHORT);
-	if (w->zero || w->zero2)
+	if (w->clear.zero || w->zero)
 		return GPE_BAD(MALFORMED);
 	pkt->type = w->type;
 	pkt->path = ev->path;
 	pkt->src = be32_to_cpu(w->src);
-	pkt->src_inc = be64_to_cpu(w->src_inc);
+	pkt->src_inc = be64_to_cpu(w->clear.src_inc);
+	pkt->number = be64_to_cpu(w->clear.number);
+	pkt->key_id = be32_to_cpu(w->clear.key_id);
 	pkt->dst_inc = be64_to_cpu(w->dst_inc);
 	pkt->epoch = be64_to_cpu(w->epoch);
 	pkt->len = ev->len;
 	pkt->buf = ev->buf;
-	if (!pkt->src || !pkt->src_inc)
+	if (!pkt->src || !pkt->src_inc || !pkt->number)
 		return GPE_BAD(MALFORMED);
 	return gpe_decode_body(ev->hdr + GPE_WIRE_HDR, hdr_len - GPE_WIRE_HDR,
 			       ev->len - hdr_len, ev->off + hdr_len, pkt);

@@ -8,8 +8,6 @@
 #include "base/set.h"
 #include "wire/format.h"
 
-/* The first two bytes of every packet. */
-#define GPE_MAGIC	0x4753
 /* Size of the common header. */
 #define GPE_WIRE_HDR	GPE_LEN(head)
 /* Header bytes of a datagram with one multicast fragment and no vector clock. */
@@ -215,8 +213,8 @@ enum gpe_blob_kind {
 	GPE_BK_N
 };
 
-/* Bytes of a Paxos payload per packet; with headers it fits GPE_HDR_MAX. */
-#define GPE_BLOB_PART 928
+/* Bytes of a Paxos payload per packet; the sealed packet fits GPE_FRAG_MIN. */
+#define GPE_BLOB_PART 896
 
 enum gpe_view_flags {
 	/* In PROMISE: refusal; @nonce is the ballot already promised. */
@@ -248,7 +246,9 @@ struct gpe_pkt {
 	enum gpe_pkt_type type;
 	u32 path;
 	u32 src;
+	u32 key_id; /* the key that the packet was sealed with; 0: plain */
 	u64 src_inc;
+	u64 number;
 	u64 dst_inc;		/* destination incarnation; 0: any */
 	u64 epoch;		/* sender's current epoch, 0: none */
 	u32 len;
@@ -297,8 +297,8 @@ static inline u32 gpe_wire_pad(u32 idx, u32 n_frags, u32 frag_len, u32 len)
 }
 
 /*
- * Write the common header at @p and return its length. gpe_wire_close() fills
- * in the length of the whole header part.
+ * Write the common header at @p, with the next packet number, and return its
+ * length. gpe_wire_close() fills in the length of the whole header part.
  */
 u32 gpe_wire_open(struct gpe_ctx *ctx, u8 *p, enum gpe_pkt_type type,
 		  u64 dst_inc);

@@ -23,7 +23,7 @@
 #include "deadline.h"
 #include "gsock.h"
 
-enum { HELLO_LEN = 48, OFFSET_ID = 16, OFFSET_INC = 24 };
+enum { HELLO_LEN = 64, OFFSET_ID = 36, OFFSET_INC = 8 };
 
 static void die(const char *what)
 {

@@ -149,8 +149,8 @@ static uint32_t datagram_len(const uint8_t *p, uint32_t avail)
 
 	if (avail < HOSTILE_HDR || be(p, 2) != 0x4753)
 		return 0;
-	hdr = be(p + 4, 2);
-	if (p[3] != HOSTILE_DATA || hdr > avail)
+	hdr = be(p + HOSTILE_AT_HDR_LEN, 2);
+	if (p[HOSTILE_AT_TYPE] != HOSTILE_DATA || hdr > avail)
 		return hdr <= avail ? hdr : 0;
 	at = HOSTILE_HDR + HOSTILE_BODY;
 	len = hdr;

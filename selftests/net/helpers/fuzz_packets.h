@@ -34,11 +34,25 @@
 #include <string.h>
 
 enum {
-	HOSTILE_HDR = 48, /* common header: GPE_WIRE_HDR */
+	HOSTILE_HDR = 64, /* common header: GPE_WIRE_HDR */
 	HOSTILE_BODY = 28, /* body of DATA, ACK, STATUS and REPAIR */
 	HOSTILE_LEN = 1472, /* largest UDP payload in an Ethernet frame */
 	HOSTILE_KEEP = 64, /* datagrams kept per type and sender */
 	HOSTILE_NODES = 3,
+};
+
+/* Offsets in the common header. */
+enum {
+	HOSTILE_AT_ZERO = 3,
+	HOSTILE_AT_SRC_INC = 8,
+	HOSTILE_AT_NUMBER = 16,
+	HOSTILE_AT_TYPE = 32,
+	HOSTILE_AT_ZERO2 = 33,
+	HOSTILE_AT_HDR_LEN = 34,
+	HOSTILE_AT_SRC = 36,
+	HOSTILE_AT_CLUSTER = 40,
+	HOSTILE_AT_DST_INC = 48,
+	HOSTILE_AT_EPOCH = 56,
 };
 
 /* Packet types, as in enum gpe_pkt_type. */
@@ -139,7 +153,7 @@ static inline void hostile_capture(struct hostile_corpus *c, uint8_t from,
 
 	if (len < HOSTILE_HDR || len > HOSTILE_LEN)
 		return;
-	type = data[3];
+	type = data[HOSTILE_AT_TYPE];
 	if (!type || type >= HOSTILE_TYPES)
 		return;
 	pkt = &c->pkt[type][from][c->seen[type][from]++ % HOSTILE_KEEP];
@@ -191,8 +205,8 @@ static inline void hostile_change(struct hostile_corpus *c, uint8_t *p,
 
 static inline void hostile_set_len(uint8_t *p, uint32_t hdr_len)
 {
-	p[4] = hdr_len >> 8;
-	p[5] = hdr_len;
+	p[HOSTILE_AT_HDR_LEN] = hdr_len >> 8;
+	p[HOSTILE_AT_HDR_LEN + 1] = hdr_len;
 }
 
 /* ---- the strict set ---- */
@@ -204,9 +218,10 @@ static inline bool hostile_random_body(struct hostile_corpus *c,
 	p->len = HOSTILE_HDR + hostile_rand(c, 1025 - HOSTILE_HDR);
 	hostile_noise(c, p->data + HOSTILE_HDR, p->len - HOSTILE_HDR);
 	hostile_set_len(p->data, p->len);
-	p->data[3] = 1 + hostile_rand(c, HOSTILE_TYPES - 1);
+	p->data[HOSTILE_AT_TYPE] = 1 + hostile_rand(c, HOSTILE_TYPES - 1);
 	/* PROBE and GOODBYE have no body that could be invalid. */
-	return p->data[3] != HOSTILE_PROBE && p->data[3] != HOSTILE_GOODBYE;
+	return p->data[HOSTILE_AT_TYPE] != HOSTILE_PROBE &&
+	       p->data[HOSTILE_AT_TYPE] != HOSTILE_GOODBYE;
 }
 
 /* Set a field to a value that is out of range for the packet type. */
@@ -215,7 +230,7 @@ static inline bool hostile_range(struct hostile_corpus *c,
 {
 	uint8_t *body = p->data + HOSTILE_HDR;
 
-	switch (p->data[3]) {
+	switch (p->data[HOSTILE_AT_TYPE]) {
 	case HOSTILE_HEARTBEAT:
 		if (hostile_rand(c, 2))
 			body[22] = 5 + hostile_rand(c, 251); /* state */
@@ -242,7 +257,7 @@ static inline bool hostile_range(struct hostile_corpus *c,
 		body[hostile_rand(c, 2) ? 1 : 4 + 33] = 1;
 		return true;
 	default:
-		if (!hostile_is_ballot(p->data[3]))
+		if (!hostile_is_ballot(p->data[HOSTILE_AT_TYPE]))
 			return false;
 		body[hostile_rand(c, 2) ? 20 : 25] |= 0x80; /* kind, zero */
 		return true;
@@ -254,9 +269,9 @@ static inline bool hostile_halves(struct hostile_corpus *c,
 {
 	const struct hostile_pkt *q = hostile_any(c, -1);
 	uint32_t at, shorter = p->len < q->len ? p->len : q->len;
-	bool same_layout = (hostile_is_ballot(p->data[3]) &&
-			    hostile_is_ballot(q->data[3])) ||
-			   p->data[3] == q->data[3];
+	bool same_layout = (hostile_is_ballot(p->data[HOSTILE_AT_TYPE]) &&
+			    hostile_is_ballot(q->data[HOSTILE_AT_TYPE])) ||
+			   p->data[HOSTILE_AT_TYPE] == q->data[HOSTILE_AT_TYPE];
 
 	if (same_layout || p->len == q->len || shorter <= HOSTILE_HDR + 1)
 		return false;
@@ -270,7 +285,7 @@ static inline bool hostile_mutate_header(struct hostile_corpus *c,
 					 struct hostile_pkt *p,
 					 enum hostile_mutation mutation)
 {
-	uint8_t type = p->data[3];
+	uint8_t type = p->data[HOSTILE_AT_TYPE];
 	static const uint8_t zero[8];
 	/*
 	 * A node accepts PROBE, REFUSE, and a heartbeat that replies to a probe
@@ -285,34 +300,37 @@ static inline bool hostile_mutate_header(struct hostile_corpus *c,
 		hostile_change(c, p->data, 3);
 		return true;
 	case HOSTILE_CLUSTER:
-		hostile_change(c, p->data + 8, 8);
+		hostile_change(c, p->data + HOSTILE_AT_CLUSTER, 8);
 		return true;
 	case HOSTILE_TYPE:
-		p->data[3] =
-			hostile_rand(c, 8)
-				? HOSTILE_TYPES +
-					  hostile_rand(c, 256 - HOSTILE_TYPES)
-				: 0;
+		p->data[HOSTILE_AT_TYPE] =
+			hostile_rand(c, 8) ?
+				HOSTILE_TYPES +
+					hostile_rand(c, 256 - HOSTILE_TYPES) :
+				0;
 		return true;
 	case HOSTILE_HDR_LEN:
-		hostile_change(c, p->data + 4, 2);
+		hostile_change(c, p->data + HOSTILE_AT_HDR_LEN, 2);
 		return true;
 	case HOSTILE_ZERO:
-		hostile_change(
-			c, hostile_rand(c, 2) ? p->data + 6 : p->data + 20, 2);
+		hostile_change(c,
+			       p->data + (hostile_rand(c, 2) ?
+						  HOSTILE_AT_ZERO :
+						  HOSTILE_AT_ZERO2),
+			       1);
 		return true;
 	case HOSTILE_DST_INC:
-		hostile_noise(c, p->data + 32, 8);
+		hostile_noise(c, p->data + HOSTILE_AT_DST_INC, 8);
 		return true;
 	case HOSTILE_SRC:
 		if (hostile_rand(c, 2))
-			hostile_change(c, p->data + 16, 4);
+			hostile_change(c, p->data + HOSTILE_AT_SRC, 4);
 		else
-			hostile_change(c, p->data + 24, 8);
+			hostile_change(c, p->data + HOSTILE_AT_SRC_INC, 8);
 		return !any_source;
 	default:
 		/* A change of the low half could turn an old epoch into the current. */
-		hostile_change(c, p->data + 40, 4);
+		hostile_change(c, p->data + HOSTILE_AT_EPOCH, 4);
 		return type >= HOSTILE_DATA;
 	}
 }
@@ -359,9 +377,10 @@ static inline void hostile_field(struct hostile_corpus *c,
 static inline void hostile_splice(struct hostile_corpus *c,
 				  struct hostile_pkt *p)
 {
-	const struct hostile_pkt *q = hostile_rand(c, 2)
-					      ? hostile_any(c, -1)
-					      : hostile_pick(c, p->data[3], -1);
+	const struct hostile_pkt *q =
+		hostile_rand(c, 2) ?
+			hostile_any(c, -1) :
+			hostile_pick(c, p->data[HOSTILE_AT_TYPE], -1);
 	uint32_t at, from;
 
 	if (!q)
@@ -394,19 +413,18 @@ static inline void hostile_resize(struct hostile_corpus *c,
  */
 static inline void hostile_limit_counters(struct hostile_pkt *p)
 {
-	static const uint8_t heartbeat[] = { 40, HOSTILE_HDR };
+	static const uint8_t heartbeat[] = { HOSTILE_AT_EPOCH, HOSTILE_HDR };
 	/* Offsets of the epoch, ballot, nonce, and the numbers at the start of a blob. */
-	static const uint8_t ballot[] = { 40,
-					  HOSTILE_HDR + 8,
-					  HOSTILE_HDR + 32,
-					  HOSTILE_HDR + 40,
-					  HOSTILE_HDR + 48,
-					  HOSTILE_HDR + 56 };
-	bool is_heartbeat = p->len > 3 && p->data[3] == HOSTILE_HEARTBEAT;
+	static const uint8_t ballot[] = { HOSTILE_AT_EPOCH, HOSTILE_HDR + 8,
+					  HOSTILE_HDR + 32, HOSTILE_HDR + 40,
+					  HOSTILE_HDR + 48, HOSTILE_HDR + 56 };
+	bool is_heartbeat = p->len > HOSTILE_AT_TYPE &&
+			    p->data[HOSTILE_AT_TYPE] == HOSTILE_HEARTBEAT;
 	const uint8_t *at = is_heartbeat ? heartbeat : ballot;
 	size_t i, n = is_heartbeat ? sizeof(heartbeat) : sizeof(ballot);
 
-	if (p->len <= 3 || (!is_heartbeat && !hostile_is_ballot(p->data[3])))
+	if (p->len <= HOSTILE_AT_TYPE ||
+	    (!is_heartbeat && !hostile_is_ballot(p->data[HOSTILE_AT_TYPE])))
 		return;
 	for (i = 0; i < n; i++)
 		if (at[i] < p->len)
@@ -425,7 +443,8 @@ static inline void hostile_mutate(struct hostile_corpus *c,
 		hostile_field(c, p);
 		break;
 	case HOSTILE_RETYPE:
-		p->data[3] = 1 + hostile_rand(c, HOSTILE_TYPES - 1);
+		p->data[HOSTILE_AT_TYPE] =
+			1 + hostile_rand(c, HOSTILE_TYPES - 1);
 		if (hostile_rand(c, 2))
 			hostile_bits(c, p);
 		break;

@@ -169,7 +169,7 @@ static u32 lagging_node, lagging_packets;
 static enum sim_tap every_other(u32 from, u32 to,
 				const struct gpe_shim_buf *buf)
 {
-	u8 type = buf->data[3];
+	u8 type = host_packet_type(buf);
 
 	if (from == lagging_node && type == GPE_PK_ACK)
 		return SIM_DROP;
@@ -233,7 +233,7 @@ static u32 tail_lost;
 
 static enum sim_tap lose_tail(u32 from, u32 to, const struct gpe_shim_buf *buf)
 {
-	u8 type = buf->data[3];
+	u8 type = host_packet_type(buf);
 
 	if (from == 1 && to == 0 && type == GPE_PK_ACK) {
 		if (old_ack)

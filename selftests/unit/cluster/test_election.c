@@ -408,7 +408,7 @@ static void late_install(struct u_net *net, u32 from, u32 to,
 {
 	(void)from;
 	(void)to;
-	if (buf->data[3] == GPE_PK_INSTALL)
+	if (host_packet_type(buf) == GPE_PK_INSTALL)
 		fate->delay_ns += net->filter_arg;
 }
 
@@ -804,7 +804,7 @@ static void drop_accept(struct u_net *net, u32 from, u32 to,
 			const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)to;
-	if (from == net->filter_arg && buf->data[3] == GPE_PK_ACCEPT)
+	if (from == net->filter_arg && host_packet_type(buf) == GPE_PK_ACCEPT)
 		fate->copies = 0;
 }
 
@@ -854,7 +854,7 @@ static void drop_ready(struct u_net *n, u32 from, u32 to,
 {
 	(void)n;
 	(void)to;
-	if (from == 1 && buf->data[3] == GPE_PK_READY)
+	if (from == 1 && host_packet_type(buf) == GPE_PK_READY)
 		fate->copies = 0;
 }
 

@@ -179,8 +179,8 @@ static void no_install(struct u_net *net, u32 from, u32 to,
 		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)from;
-	if (to == net->filter_arg && (buf->data[3] == GPE_PK_INSTALL ||
-				      buf->data[3] == GPE_PK_PART))
+	if (to == net->filter_arg && (host_packet_type(buf) == GPE_PK_INSTALL ||
+				      host_packet_type(buf) == GPE_PK_PART))
 		fate->copies = 0;
 }
 

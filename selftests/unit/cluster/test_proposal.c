@@ -9,7 +9,7 @@ static void to_one(struct u_net *net, u32 from, u32 to,
 		   const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	if (from == net->filter_arg >> 8 && to != (net->filter_arg & 0xff) &&
-	    buf->data[3] == GPE_PK_DATA)
+	    host_packet_type(buf) == GPE_PK_DATA)
 		fate->copies = 0;
 }
 

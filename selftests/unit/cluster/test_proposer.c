@@ -11,7 +11,8 @@ static void pick_victim(struct u_net *net, u32 from, u32 to,
 {
 	(void)to;
 	(void)fate;
-	if (victim != U32_MAX || buf->data[3] != (net->filter_arg & 0xff))
+	if (victim != U32_MAX ||
+	    host_packet_type(buf) != (net->filter_arg & 0xff))
 		return;
 	if (net->filter_arg >> 8)
 		net->filter_arg -= 0x100;
@@ -25,7 +26,8 @@ static void lossy(struct u_net *net, u32 from, u32 to,
 {
 	(void)from;
 	(void)to;
-	if (buf->data[3] != (net->filter_arg & 0xff) || !(net->filter_arg >> 8))
+	if (host_packet_type(buf) != (net->filter_arg & 0xff) ||
+	    !(net->filter_arg >> 8))
 		return;
 	net->filter_arg -= 0x100;
 	fate->copies = 0;
@@ -212,7 +214,7 @@ static void no_repairs(struct u_net *net, u32 from, u32 to,
 		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)from;
-	if (to == net->filter_arg && buf->data[3] == GPE_PK_DATA)
+	if (to == net->filter_arg && host_packet_type(buf) == GPE_PK_DATA)
 		fate->copies = 0;
 }
 

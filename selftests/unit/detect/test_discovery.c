@@ -32,8 +32,8 @@ static struct datagram make_datagram(struct u_net *net, enum gpe_pkt_type type)
 	w.len = gpe_wire_open(&node->ctx, w.p, type, 0);
 	if (type == GPE_PK_PROBE)
 		w.len += gpe_control_probe(w.p + w.len, 1, 0);
-	put_unaligned_be32(77, w.p + 16);
-	put_unaligned_be64(777, w.p + 24);
+	put_unaligned_be32(77, w.p + W_AT(src));
+	put_unaligned_be64(777, w.p + W_AT(clear.src_inc));
 	gpe_wire_close(w.p, w.len);
 	return w;
 }
@@ -62,11 +62,12 @@ static void gpe_discovery_rx__own_cluster_only(void **state)
 
 	(void)state;
 	assert_true(discovers(net, &w));
-	w.p[8] ^= 1;
+	w.p[W_AT(cluster)] ^= 1;
 	assert_false(discovers(net, &w));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_CLUSTER), 1);
 	w = make_datagram(net, GPE_PK_HELLO);
-	put_unaligned_be64(net->node[0].host.engine->ctx.inc, w.p + 24);
+	put_unaligned_be64(net->node[0].host.engine->ctx.inc,
+			   w.p + W_AT(clear.src_inc));
 	assert_false(discovers(net, &w));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_SELF), 1);
 	w = make_datagram(net, GPE_PK_PROBE);

@@ -119,7 +119,7 @@ static void gpe_detect_update_peer__link_down(void **state)
 static void drop_data(struct u_net *net, u32 from, u32 to,
 		      const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
-	if (from == 0 && to == 1 && buf->data[3] == GPE_PK_DATA &&
+	if (from == 0 && to == 1 && host_packet_type(buf) == GPE_PK_DATA &&
 	    net->filter_arg >> net->network & 1)
 		fate->copies = 0;
 }

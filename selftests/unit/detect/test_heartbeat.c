@@ -339,17 +339,17 @@ static void gpe_pmtu_update_frag_len__minimum_of_all_paths(void **state)
 
 	(void)state;
 	assert_int_equal(net->node[0].host.engine->ctx.frag_len,
-			 (1472 - 136) & ~7);
+			 (1472 - 152 - GPE_AUTH_TAG_LEN) & ~7);
 	ev.peer.path = 1;
 	ev.peer.mtu = 9000;
 	u_event(net, 0, &ev);
 	assert_int_equal(net->node[0].host.engine->ctx.frag_len,
-			 (1472 - 136) & ~7);
+			 (1472 - 152 - GPE_AUTH_TAG_LEN) & ~7);
 	ev.peer.path = 2;
 	ev.peer.mtu = 1250;
 	u_event(net, 0, &ev);
 	assert_int_equal(net->node[0].host.engine->ctx.frag_len,
-			 (1250 - 136) & ~7);
+			 (1250 - 152 - GPE_AUTH_TAG_LEN) & ~7);
 	net->node[0].mtu = 1250;
 	/* Messages with the old fragment size still arrive. */
 	u_push(net, s[0], GPE_TOTAL, 50000, 1);
@@ -410,7 +410,7 @@ static void save_hb(struct u_net *net, u32 from, u32 to,
 {
 	(void)to;
 	(void)fate;
-	if (from != net->filter_arg || buf->data[3] != GPE_PK_HB)
+	if (from != net->filter_arg || host_packet_type(buf) != GPE_PK_HB)
 		return;
 	saved_hb_len = buf->len;
 	memcpy(saved_hb, buf->data, buf->len);

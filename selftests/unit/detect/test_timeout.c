@@ -241,7 +241,7 @@ static u32 lossy_node; /* node that loses the DATA of node 2 */
 static void add_latency(struct u_net *net, u32 from, u32 to,
 			const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
-	u8 type = buf->data[3];
+	u8 type = host_packet_type(buf);
 
 	n_sent[type]++;
 	fate->delay_ns = net->filter_arg;

@@ -211,7 +211,7 @@ static void overtake(const struct flight *f)
 
 	if (f->buf->len < HOSTILE_HDR || f->buf->len > HOSTILE_LEN ||
 	    hostile_rand(&w.corpus,
-			 hostile_is_ballot(f->buf->data[3]) ? 3 : 50))
+			 hostile_is_ballot(host_packet_type(f->buf)) ? 3 : 50))
 		return;
 	pkt.len = f->buf->len;
 	memcpy(pkt.data, f->buf->data, pkt.len);
@@ -352,7 +352,7 @@ static void attack(u64 *made, bool strict)
 	if (!strict || how == HOSTILE_REPLAY || drops(to) == before + 1)
 		return;
 	print_error("%s, type %u: %llu drops\n", mutation_names[how],
-		    pkt.data[3], drops(to) - before);
+		    pkt.data[HOSTILE_AT_TYPE], drops(to) - before);
 	fail();
 }
 

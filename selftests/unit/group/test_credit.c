@@ -465,7 +465,7 @@ static void no_records(struct u_net *net, u32 from, u32 to,
 		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)net;
-	if (!from && to == 1 && buf->data[3] == GPE_PK_DATA)
+	if (!from && to == 1 && host_packet_type(buf) == GPE_PK_DATA)
 		fate->copies = 0;
 }
 
@@ -573,7 +573,7 @@ static void no_credit(struct u_net *net, u32 from, u32 to,
 {
 	(void)from;
 	(void)to;
-	if (buf->data[3] == GPE_PK_CREDIT && u_random(net, 100) < 70)
+	if (host_packet_type(buf) == GPE_PK_CREDIT && u_random(net, 100) < 70)
 		fate->copies = 0;
 }
 

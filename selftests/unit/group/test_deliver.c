@@ -23,7 +23,8 @@ static void lose(struct u_net *net, u32 from, u32 to,
 {
 	(void)net;
 	if (from == lost_from && (lost_to >> to & 1) &&
-	    (buf->data[3] == GPE_PK_DATA || buf->data[3] == GPE_PK_STATUS))
+	    (host_packet_type(buf) == GPE_PK_DATA ||
+	     host_packet_type(buf) == GPE_PK_STATUS))
 		fate->copies = 0;
 }
 
@@ -33,7 +34,7 @@ static void drop_acks(struct u_net *net, u32 from, u32 to,
 {
 	(void)net;
 	(void)to;
-	if (from == 3 && buf->data[3] == GPE_PK_ACK)
+	if (from == 3 && host_packet_type(buf) == GPE_PK_ACK)
 		fate->copies = 0;
 }
 
@@ -71,7 +72,7 @@ static void keep(struct u_net *net, u32 from, u32 to,
 	u32 i = !!kept[0];
 
 	(void)net;
-	if (from != 1 || to != 2 || buf->data[3] != GPE_PK_DATA)
+	if (from != 1 || to != 2 || host_packet_type(buf) != GPE_PK_DATA)
 		return;
 	fate->copies = 0;
 	if (!kept[i]) {

@@ -17,7 +17,7 @@ static void members(u32 n)
 
 static bool is_data(const struct gpe_shim_buf *buf)
 {
-	return buf->data[3] == GPE_PK_DATA &&
+	return host_packet_type(buf) == GPE_PK_DATA &&
 	       !(buf->data[GPE_WIRE_HDR + 25] & 1);
 }
 

@@ -12,7 +12,7 @@ static void impair(struct u_net *net, u32 from, u32 to,
 {
 	u64 nr;
 
-	if (buf->data[3] != GPE_PK_LOSSY || from || to != 1)
+	if (host_packet_type(buf) != GPE_PK_LOSSY || from || to != 1)
 		return;
 	if (!kept) {
 		kept = (struct gpe_shim_buf *)buf;
@@ -147,9 +147,9 @@ static void gpe_lossy_submit__unicast(void **state)
 static void behind(struct u_net *net, u32 from, u32 to,
 		   const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
-	if (buf->data[3] == GPE_PK_DATA && !from && to == 1)
+	if (host_packet_type(buf) == GPE_PK_DATA && !from && to == 1)
 		fate->copies = 0;
-	if (buf->data[3] == GPE_PK_LOSSY && to == 2)
+	if (host_packet_type(buf) == GPE_PK_LOSSY && to == 2)
 		fate->delay_ns = 500 * U_MS;
 	(void)net;
 }
@@ -269,7 +269,7 @@ static void gpe_decode_lossy__malformed(void **state)
 	memcpy(p, kept->data, kept->len);
 	u_inject(net, 1, 0, p, LOSSY + GPE_LOSSY_LEN + GPE_LOSSY_MAX + 1);
 	assert_int_equal(u_count(net, 1, GPE_CNT_DROP_MALFORMED), 8);
-	p[5]--; /* header length */
+	p[offsetof(struct gpe_w_head, hdr_len) + 1]--;
 	u_inject(net, 1, 0, p, kept->len);
 	assert_int_equal(u_count(net, 1, GPE_CNT_DROP_SHORT), 1);
 	assert_int_equal(u_msgs(b), 1);

@@ -9,8 +9,9 @@ static void no_records(struct u_net *net, u32 from, u32 to,
 		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)net;
-	if (!from && to == 2 && (buf->data[3] == GPE_PK_DATA ||
-				 buf->data[3] == GPE_PK_STATUS))
+	if (!from && to == 2 &&
+	    (host_packet_type(buf) == GPE_PK_DATA ||
+	     host_packet_type(buf) == GPE_PK_STATUS))
 		fate->copies = 0;
 }
 

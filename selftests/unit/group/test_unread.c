@@ -284,7 +284,7 @@ static void no_acks(struct u_net *net, u32 from, u32 to,
 {
 	(void)net;
 	(void)to;
-	if (from == 1 && buf->data[3] == GPE_PK_ACK)
+	if (from == 1 && host_packet_type(buf) == GPE_PK_ACK)
 		fate->copies = 0;
 }
 

@@ -21,6 +21,9 @@ static void transmit(struct host *h, const struct gpe_act_send *send,
 	u64 paths;
 
 	assert_true(send->len <= max(n->mtu, GPE_HDR_MAX));
+	/* Only a probe, which has no segments, may fill the room for the tag. */
+	assert_true(!send->n_segs ||
+		    send->len + GPE_AUTH_TAG_LEN <= max(n->mtu, GPE_PMTU_BASE));
 	for (paths = send->paths; paths; paths &= paths - 1) {
 		struct host_event pkt = { .buf = buf };
 		struct u_fate fate = { 1, 0 };

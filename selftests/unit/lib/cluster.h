@@ -85,6 +85,9 @@
 /* Shorter than the default, since many tests wait for a suspicion. */
 #define U_DETECT_NS (300 * U_MS)
 
+/* Offset of a field of the common header. */
+#define W_AT(field) offsetof(struct gpe_w_head, field)
+
 struct u_net;
 struct u_node;
 

@@ -31,7 +31,7 @@ static void impair(struct u_net *net, u32 from, u32 to,
 		   const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)to;
-	if (!from && buf->data[3] == GPE_PK_DATA)
+	if (!from && host_packet_type(buf) == GPE_PK_DATA)
 		fate->delay_ns = net->filter_arg;
 }
 

@@ -18,7 +18,7 @@ static void members(u32 n)
 
 static bool is_data(const struct gpe_shim_buf *buf, bool dir)
 {
-	return buf->data[3] == GPE_PK_DATA &&
+	return host_packet_type(buf) == GPE_PK_DATA &&
 	       !(buf->data[GPE_WIRE_HDR + 25] & 1) == !dir;
 }
 
@@ -185,7 +185,7 @@ static void gpe_region_rx_repair__too_large_a_request(void **state)
 static void two_proposals(struct u_net *n, u32 from, u32 to,
 			  const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
-	u8 type = buf->data[3];
+	u8 type = host_packet_type(buf);
 
 	(void)to;
 	if (from == r[2] && is_data(buf, false) &&

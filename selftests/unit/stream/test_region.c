@@ -9,7 +9,7 @@ static struct u_sock *s[3];
 
 static u8 type_of(const struct gpe_shim_buf *buf)
 {
-	return buf->data[3];
+	return host_packet_type(buf);
 }
 
 static struct u_net *three(void)

@@ -23,7 +23,7 @@ static void delay_next(struct u_net *net, u32 from, u32 to,
 		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)to;
-	if (from || buf->data[3] != GPE_PK_DATA)
+	if (from || host_packet_type(buf) != GPE_PK_DATA)
 		return;
 	fate->delay_ns = net->filter_arg;
 	net->filter_arg = 0;
@@ -33,12 +33,12 @@ static void delay_next(struct u_net *net, u32 from, u32 to,
 static void count_acks(struct u_net *net, u32 from, u32 to,
 		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
-	if (!from && to == 1 && buf->data[3] == GPE_PK_DATA &&
+	if (!from && to == 1 && host_packet_type(buf) == GPE_PK_DATA &&
 	    !net->filter_arg) {
 		net->filter_arg = 1;
 		fate->copies = 0;
 	}
-	if (from == 1 && !to && buf->data[3] == GPE_PK_ACK)
+	if (from == 1 && !to && host_packet_type(buf) == GPE_PK_ACK)
 		net->filter_arg++;
 }
 
@@ -47,7 +47,7 @@ static void black_hole(struct u_net *net, u32 from, u32 to,
 		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)net;
-	if (!from && to == 1 && buf->data[3] == GPE_PK_DATA)
+	if (!from && to == 1 && host_packet_type(buf) == GPE_PK_DATA)
 		fate->copies = 0;
 }
 

@@ -382,7 +382,7 @@ static void gpe_control_decode__replies_without_a_part(void **state)
 	v.parts = 1;
 	paxos_fill(&w, GPE_PK_GET, &v);
 	assert_int_equal(w_decode(&w), 0);
-	v.off = GPE_BLOB_MAX / GPE_BLOB_PART * GPE_BLOB_PART;
+	v.off = (GPE_BLOB_MAX - 1) / GPE_BLOB_PART * GPE_BLOB_PART;
 	paxos_fill(&w, GPE_PK_GET, &v);
 	assert_int_equal(w_decode(&w), 0);
 	v.off += GPE_BLOB_PART;

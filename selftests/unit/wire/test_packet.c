@@ -63,9 +63,13 @@ static void gpe_wire_open__head(void **state)
 
 	(void)state;
 	w_node->ctx.ep.epoch = 0x99;
+	w_node->ctx.key_id = 0x52eb32ea;
+	w_node->ctx.tx_number = 41;
 	w_open(&w, GPE_PK_GOODBYE, 0x55);
 	w_close(&w, 0, 0);
 	assert_int_equal(w_decode(&w), 0);
+	assert_int_equal(w_out.key_id, 0x52eb32ea);
+	assert_int_equal(w_out.number, 42);
 	assert_int_equal(w_out.type, GPE_PK_GOODBYE);
 	assert_int_equal(w_out.path, 3);
 	assert_int_equal(w_out.src, 9);
@@ -86,24 +90,25 @@ static void gpe_wire_decode__head_ranges(void **state)
 		{ { 2, 1, 0, 0 }, BAD(VERSION) },
 		{ { 2, 1, GPE_VERSION - 1, 0 }, BAD(VERSION) },
 		{ { 2, 1, GPE_VERSION + 1, 0 }, BAD(VERSION) },
-		{ { 3, 1, 0, 0 }, BAD(TYPE) },
-		{ { 3, 1, GPE_PK_N, 0 }, BAD(TYPE) },
-		{ { 3, 1, 255, 0 }, BAD(TYPE) },
-		{ { 4, 2, 0, 0 }, BAD(SHORT) },
-		{ { 4, 2, GPE_WIRE_HDR - 1, 0 }, BAD(SHORT) },
-		{ { 4, 2, GPE_WIRE_HDR + 1, 0 }, BAD(SHORT) },
-		{ { 4, 2, 0xffff, 0 }, BAD(SHORT) },
-		{ { 6, 1, 1, 0 }, BAD(MALFORMED) },
-		{ { 7, 1, 1, 0 }, BAD(MALFORMED) },
-		{ { 8, 8, 0x1122334455667787ULL, 0 }, BAD(CLUSTER) },
-		{ { 16, 4, 0, 0 }, BAD(MALFORMED) },
-		{ { 16, 4, U32_MAX, 1 }, 0 },
-		{ { 20, 4, 1, 0 }, BAD(MALFORMED) },
-		{ { 20, 1, 1, 0 }, BAD(MALFORMED) },
-		{ { 24, 8, 0, 0 }, BAD(MALFORMED) },
+		{ { 3, 1, 1, 0 }, BAD(MALFORMED) },
+		{ { 4, 4, U32_MAX, 1 }, 0 },
+		{ { 8, 8, 0, 0 }, BAD(MALFORMED) },
+		{ { 8, 8, U64_MAX, 1 }, 0 },
+		{ { 16, 8, 0, 0 }, BAD(MALFORMED) },
 		{ { 24, 8, U64_MAX, 1 }, 0 },
-		{ { 32, 8, U64_MAX, 1 }, 0 },
-		{ { 40, 8, U64_MAX, 1 }, 0 },
+		{ { 32, 1, 0, 0 }, BAD(TYPE) },
+		{ { 32, 1, GPE_PK_N, 0 }, BAD(TYPE) },
+		{ { 32, 1, 255, 0 }, BAD(TYPE) },
+		{ { 33, 1, 1, 0 }, BAD(MALFORMED) },
+		{ { 34, 2, 0, 0 }, BAD(SHORT) },
+		{ { 34, 2, GPE_WIRE_HDR - 1, 0 }, BAD(SHORT) },
+		{ { 34, 2, GPE_WIRE_HDR + 1, 0 }, BAD(SHORT) },
+		{ { 34, 2, 0xffff, 0 }, BAD(SHORT) },
+		{ { 36, 4, 0, 0 }, BAD(MALFORMED) },
+		{ { 36, 4, U32_MAX, 1 }, 0 },
+		{ { 40, 8, 0x1122334455667787ULL, 0 }, BAD(CLUSTER) },
+		{ { 48, 8, U64_MAX, 1 }, 0 },
+		{ { 56, 8, U64_MAX, 1 }, 0 },
 	};
 	struct w_pkt base, w;
 	u32 i;
@@ -128,18 +133,19 @@ static void gpe_wire_decode__header_of_the_largest_size(void **state)
 	w_open(&w, GPE_PK_DATA, 0);
 	n = gpe_wire_body(w.p + BODY, U_SET(1), 1, 0, 0, false, false, 6);
 	for (i = 0; i < 6; i++) {
-		rec.inl_len = i < 5 ? 192 : 105;
+		rec.inl_len = i < 5 ? 192 : 120;
 		n += gpe_wire_item(w.p + BODY + n, &rec, 0);
 	}
 	w_close(&w, n, 0);
-	assert_int_equal(w.hdr_len, GPE_HDR_MAX - 19);
+	assert_int_equal(w.hdr_len, GPE_HDR_MAX - 20);
 	assert_int_equal(w_decode(&w), 0);
 	/* One more item violates only the size limit of the header part. */
 	w.p[BODY + 26] = 7;
 	rec.inl_len = 18;
 	gpe_wire_item(w.p + w.hdr_len, &rec, 0);
 	gpe_wire_close(w.p, w.hdr_len + 22);
-	assert_int_equal(w_decode_at(w.p, GPE_HDR_MAX + 3, GPE_HDR_MAX + 3, 0), BAD(SHORT));
+	assert_int_equal(w_decode_at(w.p, GPE_HDR_MAX + 2, GPE_HDR_MAX + 2, 0),
+			 BAD(SHORT));
 }
 
 static void gpe_wire_item__message_round_trip(void **state)
@@ -537,10 +543,10 @@ static void gpe_pkt_origin__classification(void **state)
 	ack_fill(&w, GPE_PK_ACK);
 	assert_int_equal(gpe_pkt_origin(w_node, w.p, &(u64){ 0 }),
 			 GPE_PKT_ORIGIN_NONE);
-	w_put(w.p + 24, 8, 77);		/* incarnation */
+	w_put(w.p + W_AT(clear.src_inc), 8, 77);
 	assert_int_equal(gpe_pkt_origin(w_node, w.p, &(u64){ 0 }),
 			 GPE_PKT_ORIGIN_NODE);
-	w_put(w.p + 16, 4, 5);		/* node id */
+	w_put(w.p + W_AT(src), 4, 5);
 	assert_false(gpe_hdr_lossy(w.p));
 	gpe_wire_close(w.p, 300);
 	assert_int_equal(gpe_hdr_len(w.p), 300);
@@ -549,7 +555,7 @@ static void gpe_pkt_origin__classification(void **state)
 	gpe_sender(w.p, &sender);
 	assert_int_equal(sender.node, 5);
 	assert_int_equal(sender.inc, 77);
-	w_put(w.p + 8, 8, 1);		/* cluster */
+	w_put(w.p + W_AT(cluster), 8, 1);
 	assert_int_equal(gpe_pkt_origin(w_node, w.p, &(u64){ 0 }),
 			 GPE_PKT_ORIGIN_CLUSTER);
 	w_put(w.p + 2, 1, GPE_VERSION + 1);
