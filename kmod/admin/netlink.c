@@ -14,6 +14,7 @@
 #include <net/ipv6.h>
 #include <linux/group_netlink.h>
 #include "admin/bearer.h"
+#include "admin/key.h"
 #include "admin/netlink.h"
 #include "admin/netlink_fill.h"
 #include "admin/peer.h"
@@ -21,6 +22,7 @@
 #include "member/user.h"
 #include "node/run.h"
 #include "node/setup.h"
+#include "transport/key.h"
 #include "transport/rejected.h"
 
 static struct genl_family gsk_genl;
@@ -68,6 +70,20 @@ static_assert((int)GSOCK_A_MEMBER_GROUP_NAME == (int)GSOCK_A_GROUP_NAME);
 static const struct nla_policy gsk_group_policy[] = {
 	[GSOCK_A_GROUP_NAME] = { .type = NLA_NUL_STRING,
 				 .len = GROUP_NAME_MAX },
+};
+
+/*
+ * The handler checks these values. If the policy did, its error would echo the
+ * request before the secret is wiped.
+ */
+static const struct nla_policy gsk_key_add_policy[] = {
+	[GSOCK_A_KEY_ID] = { .type = NLA_U32 },
+	[GSOCK_A_KEY_SECRET] = { .type = NLA_BINARY },
+};
+
+static const struct nla_policy gsk_key_policy[] = {
+	[GSOCK_A_KEY_ID] = { .type = NLA_U32 },
+	[GSOCK_A_KEY_FORCE] = NLA_POLICY_MAX(NLA_U32, 1),
 };
 
 /* An operation without a policy rejects all attributes. */
@@ -372,6 +388,44 @@ static int gsk_addr_change(struct gsk_net *gn, struct genl_info *info)
 	}
 }
 
+/* ---- keys ---- */
+
+static int gsk_key_id_reply(struct genl_info *info, u32 id)
+{
+	struct sk_buff *skb = gsk_msg_new(info, info->genlhdr->cmd,
+					  nla_total_size(sizeof(id)));
+
+	return gsk_msg_send(gsk_net(genl_info_net(info)), info, skb,
+			    skb ? nla_put_u32(skb, GSOCK_A_KEY_ID, id) :
+				  -ENOMEM);
+}
+
+static int gsk_key_change(struct gsk_net *gn, struct genl_info *info)
+{
+	struct nlattr **a = info->attrs;
+	u32 id;
+
+	if (info->genlhdr->cmd == GSOCK_CMD_KEY_ADD) {
+		struct nlattr *secret = a[GSOCK_A_KEY_SECRET];
+
+		return gsk_keys_add(gn, secret ? nla_data(secret) : NULL, &id,
+				    info->extack) ?:
+			       gsk_key_id_reply(info, id);
+	}
+	if (GENL_REQ_ATTR_CHECK(info, GSOCK_A_KEY_ID)) {
+		NL_SET_ERR_MSG(info->extack, "missing attribute ID");
+		return -EINVAL;
+	}
+	id = nla_get_u32(a[GSOCK_A_KEY_ID]);
+	if (info->genlhdr->cmd == GSOCK_CMD_KEY_USE)
+		return gsk_keys_use(gn, id, gsk_flag(a[GSOCK_A_KEY_FORCE]),
+				    info->extack);
+	return gsk_keys_del(gn, id, gsk_flag(a[GSOCK_A_KEY_FORCE]),
+			    info->extack);
+}
+
+/* ---- changes and dumps of the configuration ---- */
+
 /* Handle each command that changes the node, which is started first. */
 static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 {
@@ -384,13 +438,48 @@ static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 		return err;
 	}
 	mutex_lock(&gn->cfg_lock);
-	if (info->genlhdr->cmd == GSOCK_CMD_NODE_SET)
+	switch (info->genlhdr->cmd) {
+	case GSOCK_CMD_NODE_SET:
 		err = gsk_node_change(gn, info);
-	else if (info->genlhdr->cmd == GSOCK_CMD_NODE_FORGET)
+		break;
+	case GSOCK_CMD_NODE_FORGET:
 		err = gsk_node_forget(gn, info);
-	else
+		break;
+	case GSOCK_CMD_KEY_ADD:
+	case GSOCK_CMD_KEY_USE:
+	case GSOCK_CMD_KEY_DEL:
+		err = gsk_key_change(gn, info);
+		break;
+	default:
 		err = gsk_addr_change(gn, info);
+	}
 	mutex_unlock(&gn->cfg_lock);
+	return err;
+}
+
+/* Handle key-add and key-derive, and wipe the request, which an error echoes. */
+static int gsk_nl_secret(struct sk_buff *req, struct genl_info *info)
+{
+	struct nlattr *secret = info->attrs[GSOCK_A_KEY_SECRET];
+	struct nlattr *id = info->attrs[GSOCK_A_KEY_ID];
+	bool add = info->genlhdr->cmd == GSOCK_CMD_KEY_ADD;
+	struct gsk_key key;
+	int err = -EINVAL;
+
+	if (secret ? id || nla_len(secret) != GSOCK_KEY_LEN :
+		     !add || !id || nla_get_u32(id) != GSOCK_KEY_NONE) {
+		NL_SET_ERR_MSG_ATTR(
+			info->extack, secret,
+			"expected a secret of 32 bytes, or id 0 in its place");
+	} else if (add) {
+		err = gsk_nl_change(req, info);
+	} else {
+		gsk_key_derive(&key, nla_data(secret));
+		err = gsk_key_id_reply(info, key.id);
+		memzero_explicit(&key, sizeof(key));
+	}
+	memzero_explicit(genlmsg_data(info->genlhdr),
+			 genlmsg_len(info->genlhdr));
 	return err;
 }
 
@@ -420,6 +509,7 @@ static const struct gsk_nl_table {
 	[GSOCK_CMD_PEER_GET] = { gsk_nl_fill_peer, GPE_PATHS_MAX },
 	[GSOCK_CMD_REJECTED_GET] = { gsk_nl_fill_rejected, GSK_REJECTED_MAX },
 	[GSOCK_CMD_FAULT_GET] = { gsk_nl_fill_fault, GSK_FAULTLOG_SIZE },
+	[GSOCK_CMD_KEY_GET] = { gsk_nl_fill_keys, 1 + GPE_PATHS_MAX },
 };
 
 static int gsk_nl_table_dump(struct sk_buff *skb, struct netlink_callback *cb)
@@ -698,6 +788,28 @@ static const struct genl_ops gsk_genl_ops[] = {
 		.cmd = GSOCK_CMD_NODE_FORGET,
 		.doit = gsk_nl_change,
 		.flags = GENL_UNS_ADMIN_PERM,
+	}, {
+		.cmd = GSOCK_CMD_KEY_ADD,
+		GSK_POLICY(gsk_key_add_policy),
+		.doit = gsk_nl_secret,
+		.flags = GENL_UNS_ADMIN_PERM,
+	}, {
+		.cmd = GSOCK_CMD_KEY_USE,
+		GSK_POLICY(gsk_key_policy),
+		.doit = gsk_nl_change,
+		.flags = GENL_UNS_ADMIN_PERM,
+	}, {
+		.cmd = GSOCK_CMD_KEY_DEL,
+		GSK_POLICY(gsk_key_policy),
+		.doit = gsk_nl_change,
+		.flags = GENL_UNS_ADMIN_PERM,
+	}, {
+		.cmd = GSOCK_CMD_KEY_GET,
+		.dumpit = gsk_nl_table_dump,
+	}, {
+		.cmd = GSOCK_CMD_KEY_DERIVE,
+		GSK_POLICY(gsk_key_add_policy),
+		.doit = gsk_nl_secret,
 	},
 };
 

@@ -271,6 +271,42 @@ int gsk_nl_fill_fault(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	return 0;
 }
 
+static int gsk_put_keys(struct sk_buff *skb, const struct gpe_key_info *info,
+			bool self)
+{
+	int i;
+
+	if (nla_put_u32(skb, GSOCK_A_KEY_ID, info->key_id) ||
+	    nla_put_u32(skb, GSOCK_A_KEY_NODE, info->node) ||
+	    nla_put_string(skb, GSOCK_A_KEY_HOST, info->host) ||
+	    nla_put_u32(skb, GSOCK_A_KEY_SELF, self) ||
+	    nla_put_u32(skb, GSOCK_A_KEY_AWAITED, info->awaited) ||
+	    (!info->keys.no_plain &&
+	     nla_put_u32(skb, GSOCK_A_KEY_ACCEPTED, GSOCK_KEY_NONE)))
+		return -EMSGSIZE;
+	for (i = 0; i < GPE_KEYS_MAX; i++)
+		if (info->keys.id[i] &&
+		    nla_put_u32(skb, GSOCK_A_KEY_ACCEPTED, info->keys.id[i]))
+			return -EMSGSIZE;
+	return 0;
+}
+
+/* Entry 0 is this node, and entry @i the node at path @i - 1. */
+int gsk_nl_fill_keys(struct sk_buff *skb, struct gsk_net *gn, u32 i)
+{
+	struct gpe_key_info info;
+	int err = 0;
+
+	spin_lock_bh(&gn->lock);
+	if (i)
+		err = gpe_peer_keys(gn->node, i - 1, &info);
+	else
+		gpe_own_keys(gn->node, &info);
+	err = err ?: gsk_put_keys(skb, &info, !i);
+	spin_unlock_bh(&gn->lock);
+	return err;
+}
+
 /*
  * Describe a group. The readers of a notification (@ntf) are unknown, so map
  * its ids to the user namespace that owns the node, and omit the process id.

@@ -17,6 +17,7 @@
 #include "gpe_env.h"
 #include "gpe_fault.h"
 #include "gpe_header.h"
+#include "gpe_key.h"
 #include "gpe_limits.h"
 #include "gpe_stats.h"
 #include "gpe_view.h"
@@ -276,24 +277,25 @@ bool gpe_msg_seg(const struct gpe_rec *rec, u32 i, void **buf, u32 *off,
 /* ---- events: input of a step ---- */
 
 enum gpe_ev_type {
-	GPE_EV_TICK,		/* timer expired, or gpe_out.more was set */
-	GPE_EV_PACKET,		/* datagram received */
-	GPE_EV_SUBMIT,		/* a member sends a message */
-	GPE_EV_JOIN,		/* a socket was bound */
-	GPE_EV_LEAVE,		/* a member leaves, or is evicted */
-	GPE_EV_CONSUMED,	/* local members have read these records */
-	GPE_EV_LIMIT,		/* a member's receive queue limit changed */
-	GPE_EV_CONFIG,		/* node settings changed */
-	GPE_EV_BEARERS,		/* a local UDP address was added or removed */
-	GPE_EV_PEER_ADD,	/* a remote address was configured */
+	GPE_EV_TICK, /* timer expired, or gpe_out.more was set */
+	GPE_EV_PACKET, /* datagram received */
+	GPE_EV_SUBMIT, /* a member sends a message */
+	GPE_EV_JOIN, /* a socket was bound */
+	GPE_EV_LEAVE, /* a member leaves, or is evicted */
+	GPE_EV_CONSUMED, /* local members have read these records */
+	GPE_EV_LIMIT, /* a member's receive queue limit changed */
+	GPE_EV_CONFIG, /* node settings changed */
+	GPE_EV_BEARERS, /* a local UDP address was added or removed */
+	GPE_EV_PEER_ADD, /* a remote address was configured */
 	GPE_EV_PEER_DEL,
-	GPE_EV_GOODBYE,		/* shutdown: notify the peers, then stop */
-	GPE_EV_READ,		/* like GPE_EV_CONSUMED, but frees nothing */
-	GPE_EV_XFER,		/* outcome of a state transfer */
-	GPE_EV_PERM,		/* change a group's owner or mode, or evict */
-	GPE_EV_FORGET,		/* stop waiting for the donors of absent nodes */
-	GPE_EV_IDLE,		/* how many local members keep up with a group */
-	GPE_EV_CHAN,		/* use the channel of a state transfer */
+	GPE_EV_GOODBYE, /* shutdown: notify the peers, then stop */
+	GPE_EV_READ, /* like GPE_EV_CONSUMED, but frees nothing */
+	GPE_EV_XFER, /* outcome of a state transfer */
+	GPE_EV_PERM, /* change a group's owner or mode, or evict */
+	GPE_EV_FORGET, /* stop waiting for the donors of absent nodes */
+	GPE_EV_IDLE, /* how many local members keep up with a group */
+	GPE_EV_CHAN, /* use the channel of a state transfer */
+	GPE_EV_KEY, /* add, use or delete a key */
 };
 
 /* In place of a node id: every node that is missing from the expected votes. */
@@ -650,6 +652,7 @@ struct gpe_event {
 		/* GPE_EV_FORGET: out: 0, or -ENOLINK outside a working epoch */
 		int forget_ret;
 		struct gpe_ev_chan chan;
+		struct gpe_ev_key key;
 		/* GPE_EV_CONSUMED: list of struct gpe_rec; emptied by the step */
 		struct list_head *consumed;
 	};

@@ -155,6 +155,14 @@ struct gpe_peer_info {
 /* Fill @info for @path. Return 0, or -ENOENT if the path is unused. */
 int gpe_peer_info(const struct gpe_node *node, u32 path,
 		  struct gpe_peer_info *info);
+/* Fill @info for this node. */
+void gpe_own_keys(const struct gpe_node *node, struct gpe_key_info *info);
+/*
+ * Fill @info for the node at @path. Return 0, or -ENOENT unless that is the best
+ * path to a node that is in the view or is heard.
+ */
+int gpe_peer_keys(const struct gpe_node *node, u32 path,
+		  struct gpe_key_info *info);
 
 /**
  * struct gpe_group_info - directory entry and local state of a group

@@ -211,6 +211,28 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	return 0;
 }
 
+void gpe_own_keys(const struct gpe_node *node, struct gpe_key_info *info)
+{
+	*info = (struct gpe_key_info){ node->ctx.cfg.id, node->ctx.cfg.host,
+				       node->ctx.keys, node->ctx.key_id };
+}
+
+int gpe_peer_keys(const struct gpe_node *node, u32 path,
+		  struct gpe_key_info *info)
+{
+	const struct gpe_key_step *step = &node->detect->key_step;
+	const struct gpe_path *p = &node->path[path];
+
+	if (!node->n_bearers || gpe_path_lookup(node, p->id, p->inc) != path ||
+	    !(p->up || p->view_rank < node->ctx.ep.n))
+		return -ENOENT;
+	*info = (struct gpe_key_info){ p->id, p->hb.host, p->keys.report.keys,
+				       p->keys.key_id };
+	info->awaited = node->ctx.now < step->until_ns &&
+			(step->awaited & BIT_ULL(path));
+	return 0;
+}
+
 /* Report which nodes block senders, or are blocked, by flow control. */
 static void gpe_group_fill_credit(const struct gpe_node *node,
 				  const struct gpe_group *grp,

@@ -16,6 +16,7 @@
 #include "detect/heartbeat.h"
 #include "detect/discovery.h"
 #include "detect/fault.h"
+#include "detect/keys.h"
 #include "detect/path.h"
 #include "detect/failover.h"
 #include "group/channel.h"
@@ -202,6 +203,9 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		break;
 	case GPE_EV_CONFIG:
 		ev->config.ret = gpe_cluster_config(node, &ev->config);
+		break;
+	case GPE_EV_KEY:
+		ev->key.ret = gpe_keys_change(node, &ev->key);
 		break;
 	case GPE_EV_BEARERS:
 		gpe_cluster_bearers(node, &ev->bearers);

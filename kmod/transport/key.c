@@ -171,22 +171,6 @@ void gsk_key_del(struct gsk_net *gn, u32 id)
 	}
 }
 
-/*
- * Store the accepted ids in @ids, which has GSK_KEYS_MAX + 1 entries, and return
- * their number. 0 comes first, if present. The caller holds cfg_lock.
- */
-u32 gsk_key_ids(struct gsk_net *gn, u32 *ids)
-{
-	u32 i, n = 0;
-
-	if (!gn->bearers->keys.refuse_plain)
-		ids[n++] = 0;
-	for (i = 0; i < GSK_KEYS_MAX; i++)
-		if (gsk_key_at(gn, i))
-			ids[n++] = gsk_key_at(gn, i)->id;
-	return n;
-}
-
 /* Wipe and free all keys. The table has no readers any more. */
 void gsk_keys_free(struct gsk_keys *keys)
 {

@@ -42,7 +42,6 @@ void gsk_key_derive(struct gsk_key *key, const u8 *secret);
 int gsk_key_add(struct gsk_net *gn, const u8 *secret, u32 *id,
 		struct netlink_ext_ack *extack);
 void gsk_key_del(struct gsk_net *gn, u32 id);
-u32 gsk_key_ids(struct gsk_net *gn, u32 *ids);
 const struct gsk_key *gsk_key_find(const struct gsk_keys *keys, u32 id);
 void gsk_keys_free(struct gsk_keys *keys);
 

@@ -198,6 +198,7 @@ struct gpe_ctx {
 	u64 inc;
 	u64 tx_number; /* of the last datagram; never reset */
 	u32 key_id; /* the key to send with; 0: plain */
+	struct gpe_keyset keys; /* the accepted keys; contains @key_id */
 	enum gpe_state state;
 	bool suspended; /* members were told so; implied by a lack of lease */
 	u64 lease_ns; /* end of the lease; U64_MAX: this node is a quorum */

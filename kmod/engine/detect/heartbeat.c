@@ -157,6 +157,8 @@ static void gpe_probe_reply_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 
 	if (sent > node->ctx.now || node->ctx.now - sent > 60000 * GPE_MS)
 		return;
+	/* Bit 0 is no part of the time. */
+	p->keys.probed_ns = max(p->keys.probed_ns, sent | 1);
 	gpe_pmtu_probe_acked(node, p, sent);
 	gpe_rtt_probe_acked(node, p, sent & ~1ULL);
 }
@@ -233,6 +235,7 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	p->hb.epoch = pkt->epoch;
 	p->hb.max_epoch = max(hb->max_epoch, pkt->epoch);
 	gpe_note_max_epoch(node, p->hb.max_epoch);
+	gpe_keys_rx(node, pkt);
 	gpe_path_set_up(node, pkt->path, true);
 	gpe_path_update_ranks(node);
 	gpe_lease_rx(node, pkt, gpe_hb_update_reach(node, p, hb));
@@ -429,6 +432,7 @@ static void gpe_hb_fill(struct gpe_node *node)
 	hb->lag_ms = min_t(u64, div_u64(gpe_lag_max(node), GPE_MS), U16_MAX);
 	hb->response_ms = div_u64(node->response_own_ns, GPE_MS);
 	memcpy(hb->host, node->ctx.cfg.host, sizeof(hb->host));
+	gpe_keys_report(node, &hb->keys);
 	gpe_lease_request(node, hb);
 	hb->n = 0;
 	gpe_for_each_path(p, node) {

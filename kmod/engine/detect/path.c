@@ -148,6 +148,7 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 	p->hb.rx_ns = 0;
 	p->hb.seq_ns = 0;
 	memset(&p->rtt, 0, sizeof(p->rtt));
+	memset(&p->keys, 0, sizeof(p->keys));
 	p->salt = gpe_random64(&node->ctx);
 }
 

@@ -7,6 +7,7 @@
 #include "wire/packet.h"
 #include "detect/failover.h"
 #include "detect/heartbeat.h"
+#include "detect/keys.h"
 #include "detect/lease.h"
 #include "detect/multihome.h"
 #include "detect/pmtu.h"
@@ -55,6 +56,7 @@ struct gpe_path {
 	struct gpe_path_failover fo;
 	struct gpe_path_pmtu pmtu;
 	struct gpe_path_flap flap;
+	struct gpe_path_keys keys;
 };
 
 /* Packets that can be due on a path, in order of transmission. */
@@ -102,6 +104,7 @@ struct gpe_detect {
 	struct gpe_fault faults[GPE_FAULTS_MAX];
 	u64 by_id[GPE_PATHS_MAX];
 	struct gpe_lease lease;
+	struct gpe_key_step key_step;
 	struct gpe_pkt_hb hb;
 };
 

@@ -41,6 +41,32 @@ bool gpe_host_ok(const char *host)
 	return i <= GPE_HOST_MAX;
 }
 
+static void gpe_keys_encode(struct gpe_w_keys *w,
+			    const struct gpe_key_report *report)
+{
+	u32 i;
+
+	for (i = 0; i < GPE_KEYS_MAX; i++)
+		w->id[i] = cpu_to_be32(report->keys.id[i]);
+	w->step_id = cpu_to_be32(report->step_id);
+	w->step_op = report->step_op;
+	w->flags = report->keys.no_plain ? GPE_W_KEYS_NO_PLAIN : 0;
+}
+
+/* Return false if a field is out of range. */
+static bool gpe_keys_decode(struct gpe_key_report *report,
+			    const struct gpe_w_keys *w)
+{
+	u32 i;
+
+	for (i = 0; i < GPE_KEYS_MAX; i++)
+		report->keys.id[i] = be32_to_cpu(w->id[i]);
+	report->step_id = be32_to_cpu(w->step_id);
+	report->step_op = w->step_op;
+	report->keys.no_plain = w->flags & GPE_W_KEYS_NO_PLAIN;
+	return w->step_op <= GPE_KEY_DEL && w->flags <= GPE_W_KEYS_NO_PLAIN;
+}
+
 u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 {
 	struct gpe_w_hb *w = (void *)p;
@@ -61,6 +87,7 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 	w->lease_until = cpu_to_be32(hb->lease_until);
 	w->lease_ms = cpu_to_be16(hb->lease_ms);
 	w->host_len = host;
+	gpe_keys_encode(&w->keys, &hb->keys);
 	for (i = 0; i < hb->n; i++) {
 		w->heard[i].node.id = cpu_to_be32(hb->heard[i].id);
 		w->heard[i].node.inc = cpu_to_be64(hb->heard[i].inc);
@@ -112,7 +139,7 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	    hb->view_votes > GPE_VOTES_MAX * GPE_NODES_MAX ||
 	    hb->state > GPE_ST_STOPPED || hb->rank >= GPE_NODES_MAX ||
 	    (hb->flags & ~GPE_HBF_ALL) || hb->n > GPE_NODES_MAX ||
-	    host > GPE_HOST_MAX)
+	    host > GPE_HOST_MAX || !gpe_keys_decode(&hb->keys, &w->keys))
 		return GPE_BAD(MALFORMED);
 	full = GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + host;
 	if (len != full)

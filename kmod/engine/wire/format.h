@@ -65,6 +65,15 @@ struct gpe_w_heard {
 	__be32 echo;
 } __packed;
 
+#define GPE_W_KEYS_NO_PLAIN 1
+
+struct gpe_w_keys {
+	__be32 id[GPE_KEYS_MAX];
+	__be32 step_id;
+	u8 step_op;
+	u8 flags; /* GPE_W_KEYS_* */
+} __packed;
+
 /* Heartbeat; followed by the host name. */
 struct gpe_w_hb {
 	__be64 max_epoch;
@@ -82,6 +91,7 @@ struct gpe_w_hb {
 	__be32 lease_until;
 	__be16 lease_ms;
 	u8 host_len;
+	struct gpe_w_keys keys;
 	struct gpe_w_heard heard[];
 } __packed;
 

@@ -577,6 +577,9 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 	pkt->buf = ev->buf;
 	if (!pkt->src || !pkt->src_inc || !pkt->number)
 		return GPE_BAD(MALFORMED);
+	if (pkt->key_id != ctx->key_id &&
+	    !gpe_keyset_has(&ctx->keys, pkt->key_id))
+		return pkt->key_id ? GPE_BAD(KEY) : GPE_BAD(PLAIN);
 	return gpe_decode_body(ev->hdr + GPE_WIRE_HDR, hdr_len - GPE_WIRE_HDR,
 			       ev->len - hdr_len, ev->off + hdr_len, pkt);
 }

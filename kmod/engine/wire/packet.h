@@ -172,6 +172,18 @@ enum gpe_hb_flags {
 /* The body of REFUSE, its only reason. */
 #define GPE_REFUSE_DUP_ID 1
 
+/**
+ * struct gpe_key_report - the keys of a heartbeat's sender
+ * @keys: the keys that it accepts
+ * @step_op, @step_id: the change for which it consults the other nodes: enum
+ *	gpe_key_op or 0, and the key
+ */
+struct gpe_key_report {
+	struct gpe_keyset keys;
+	u8 step_op;
+	u32 step_id;
+};
+
 /* Body of a heartbeat; PROBE uses some of the fields. */
 struct gpe_pkt_hb {
 	u64 max_epoch;
@@ -187,6 +199,7 @@ struct gpe_pkt_hb {
 	u8 flags;
 	u32 lease_until; /* end of the requested lease; see detect/lease.c */
 	u32 lease_ms; /* its length; 0: the sender releases its grantors */
+	struct gpe_key_report keys;
 	u32 pad;		/* PROBE: bytes of padding */
 	u8 n;
 	struct {

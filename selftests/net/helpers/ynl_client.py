@@ -138,6 +138,23 @@ def counters_are_read():
     assert counters['rx_packets'] > 0, counters
 
 
+def keys_are_changed():
+    def step(op, **attrs):
+        used.add(op)
+        return cli('--do', op, '--json', json.dumps(attrs))
+
+    secret = {'secret': bytes(range(32)).hex()}
+    key = do('key-add', secret)['id']
+    assert key == do('key-derive', secret)['id'] == 0x52eb32ea, key
+    own, other = dump('key-get')
+    has(own, 'key-get', 'dump', id=0, node=1, accepted=[0, key])
+    has(other, 'key-get', 'dump', id=0, node=2, accepted=[0], awaited=0)
+    assert 'try again' in step('key-use', id=key)[0]
+    until(lambda: 'lacks the key' in step('key-use', id=key)[0])
+    until(lambda: step('key-del', id=key)[1])
+    assert dump('key-get')[0]['accepted'] == [0]
+
+
 def notifications_are_received():
     def change():
         time.sleep(1)
@@ -186,8 +203,8 @@ def all_operations_of_the_spec_were_used():
 def main():
     tests = [node_is_configured, limits_of_the_spec_are_enforced, bearers_are_dumped,
              peers_are_dumped, groups_and_members_are_dumped, counters_are_read,
-             notifications_are_received, rejected_senders_are_dumped, faults_are_dumped,
-             absent_nodes_are_forgotten, configuration_is_deleted,
+             keys_are_changed, notifications_are_received, rejected_senders_are_dumped,
+             faults_are_dumped, absent_nodes_are_forgotten, configuration_is_deleted,
              all_operations_of_the_spec_were_used]
     failed = False
     shell('''ip netns add other
