@@ -34,14 +34,15 @@ chmod +x serve
 nodes_up 3 || fail 'three nodes do not form a cluster'
 for n in 1 2 3; do set_detect_time $n 1200; done
 
-echo 'all$ gsock store serve conf /var/lib/conf --replicas n1,n2,n3 &'
+echo 'all$ gsock store serve conf /var/lib/conf &'
 echo 'all$ gsock lock --stand-by primary -- ./serve &'
 for n in 1 2 3; do
 	# The nodes share one file system.
-	start $n gsock store serve conf /tmp/conf$n --replicas n1,n2,n3
+	start $n gsock store serve conf /tmp/conf$n
 	start $n gsock lock --stand-by primary -- ./serve
 	wait_for 20 queued $n || fail "n$n does not queue for the lock"
 done
+show 1 gsock store create conf n1,n2,n3
 show 1 gsock kv conf put /app/mode fast
 show 1 gsock lock show primary
 [[ -e serving.n1 && ! -e serving.n2 ]] || fail 'n1 is not the only primary'

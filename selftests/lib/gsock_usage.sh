@@ -46,7 +46,7 @@ says 2 "unknown noun 'put'" put /a 1
 says 2 "unknown noun 'get'" get --prefix /a
 says 2 "unknown verb 'conf'; write 'gsock kv STORE VERB" kv put conf /a 1
 says 2 "unknown verb 'pt'" kv conf pt --ttl 5 /a 1
-says 2 "unknown verb 'conf'; write 'gsock store VERB" store conf serve /d --replicas a
+says 2 "unknown verb 'conf'; write 'gsock store VERB" store conf serve /d --name a
 says 2 "an option precedes the verb; write 'gsock kv STORE VERB" kv get --prefix /a
 says 2 "'/d' looks like a directory" store serve /d /dev/null/conf
 [ -d /sys/module/gsock ] || says 1 'modprobe gsock' store serve conf /dev/null/conf

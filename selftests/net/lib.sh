@@ -50,6 +50,15 @@ check() {
 	ok "$name" $rc
 }
 
+# gives STATUS PATTERN COMMAND...: check the exit status and the output.
+gives() {
+	local out rc
+	out=$("${@:3}" 2>&1)
+	rc=$?
+	echo "status $rc: ${out::1000}"
+	[ $rc = "$1" ] && [[ $out =~ $2 ]]
+}
+
 # wait_for SECONDS COMMAND...: retry COMMAND until it succeeds; fail on timeout. A slow
 # guest polls less often, because each attempt takes CPU time from the awaited event.
 # POLL_MS overrides the interval; use a long one in virtual time, where sleeping is

@@ -89,7 +89,7 @@ chaos() {
 
 # ---- checks ----
 
-setup() { power_on 1 && power_on 2 && power_on 3 && recovered; }
+setup() { power_on 1 && power_on 2 && power_on 3 && create_store && recovered; }
 
 nobody_gave_up() {
 	cat "$dir/errors" && [ ! -s "$dir/errors" ] && kill -0 "${pid[@]}"

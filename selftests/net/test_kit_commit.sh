@@ -33,15 +33,6 @@ all_are() { shows "n1 .* $1.*n2 .* $1.*n3 .* $1"; }
 installed() { [ "$(cat $T/{1,2,3}/installed)" = "$1"$'\n'"$1"$'\n'"$1" ]; }
 last_id() { [[ $(commit -j show conf) =~ \"([0-9a-f]{16})\" ]] && echo "${BASH_REMATCH[1]}"; }
 
-# gives STATUS PATTERN COMMAND...: check the exit status and the output.
-gives() {
-	local out rc
-	out=$("${@:3}" 2>&1)
-	rc=$?
-	echo "status $rc: $out"
-	[ $rc = "$1" ] && [[ $out =~ $2 ]]
-}
-
 # begin TEXT [OPTION]...: start a transaction in which n1 has yet to vote.
 begin() {
 	mkfifo $T/1/hold

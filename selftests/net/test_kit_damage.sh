@@ -15,7 +15,7 @@ store() { "${in_n1[@]}" gsock store "$@"; }
 kv() { "${in_n1[@]}" gsock kv conf "$@"; }
 start() {
 	for r; do
-		"${in_n1[@]}" gsock store serve conf "$T/$r" -n "$r" -r a,b,c >"$T/$r.log" 2>&1 &
+		"${in_n1[@]}" gsock store serve conf "$T/$r" -n "$r" >"$T/$r.log" 2>&1 &
 		pid[$r]=$!
 	done
 }
@@ -24,23 +24,15 @@ stop() { for r; do kill "${pid[$r]}" && wait "${pid[$r]}" && unset "pid[$r]"; do
 logs() { [[ $(<"$T/$1.log") =~ $2 ]]; }
 serving() { for r; do wait_for 10 logs "$r" 'serves at' || return; done; }
 
-# gives STATUS PATTERN COMMAND...: check the exit status and the output.
-gives() {
-	local out rc
-	out=$("${@:3}" 2>&1)
-	rc=$?
-	echo "status $rc: $out"
-	[ $rc = "$1" ] && [[ $out =~ $2 ]]
-}
 refused() { gives "$1" "$2" timeout 3 "${in_n1[@]}" gsock store serve conf "$T/$3" -n "$3"; }
 waits() { wait_for 5 gives 1 "$1" store status conf; }
 
-# Found a store in which c lacks the last write, and kill all replicas.
+# Create a store in which c lacks the last write, and kill all replicas.
 outdate_c() {
 	kill_bg a b c
 	rm -rf "$T"/[abc] "$T/copy"
-	start a b c && serving a b c && kv put /k old && stop b && cp -a "$T/b" "$T/copy" &&
-		start b && serving b && stop c && kv put /k new && kill_bg b a
+	start a b c && store create conf a,b,c && kv put /k old && stop b &&
+		cp -a "$T/b" "$T/copy" && start b && serving b && stop c && kv put /k new && kill_bg b a
 }
 
 # flip FILE: change one bit of the value "intact", in place.

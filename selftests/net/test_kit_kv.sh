@@ -11,7 +11,7 @@ mkdir $T
 explain() { tail -n 5 $T/*.log; }
 
 serve() {
-	gsock store serve conf "$T/$1" --name "$1" --replicas a,b,c --retain 100 \
+	gsock store serve conf "$T/$1" --name "$1" --retain 100 \
 		>>"$T/$1.log" 2>&1 &
 	pid[$1]=$!
 }
@@ -26,50 +26,42 @@ ends_with() {
 	[ $? = "$2" ]
 }
 
-# gives STATUS PATTERN ARGUMENT...: check the exit status and the output of gsock kv.
-gives() {
-	local out rc
-	out=$(kv "${@:3}" 2>&1)
-	rc=$?
-	[ $rc = "$1" ] && [[ $out =~ $2 ]] && return
-	echo "${*:3}: status $rc: $out" | cut -c -300
-	return 1
-}
+kv_gives() { gives "$1" "$2" kv "${@:3}"; }
 has() { [[ $(<"$1") =~ $2 ]]; }
 
 keys() {
 	local version
-	gives 0 '^$' put /a 'one two' && gives 0 '^one two$' get /a &&
-		gives 3 "no key '/b'" get /b && gives 3 'no key' del /b &&
+	kv_gives 0 '^$' put /a 'one two' && kv_gives 0 '^one two$' get /a &&
+		kv_gives 3 "no key '/b'" get /b && kv_gives 3 'no key' del /b &&
 		read -r version _ < <(kv get -l /a) &&
-		gives 3 "has version $version, not 0" put --if-version 0 /a x &&
-		gives 0 '^$' put --if-version "$version" /a x &&
-		gives 0 '"key":"/a","text":"x","version":' -j get --stale /a &&
-		gives 0 '^-5$' add /n -- -5 && gives 1 'not a 64-bit integer' add /a &&
-		gives 0 '^/n -5$' list --after /a --limit 1 && gives 0 '^2$' del -p /
+		kv_gives 3 "has version $version, not 0" put --if-version 0 /a x &&
+		kv_gives 0 '^$' put --if-version "$version" /a x &&
+		kv_gives 0 '"key":"/a","text":"x","version":' -j get --stale /a &&
+		kv_gives 0 '^-5$' add /n -- -5 && kv_gives 1 'not a 64-bit integer' add /a &&
+		kv_gives 0 '^/n -5$' list --after /a --limit 1 && kv_gives 0 '^2$' del -p /
 }
 
 json_controls() {
 	kv put c $'\x7f\xc2\x80\xc2\x9f\xc2\xa0' &&
-		gives 0 '"text":"\\u007f\\u0080\\u009f'$'\xc2\xa0"' -j get c && kv del c
+		kv_gives 0 '"text":"\\u007f\\u0080\\u009f'$'\xc2\xa0"' -j get c && kv del c
 }
 
 large_values() {
 	head -c 1000000 /dev/urandom >$T/value
 	kv put big1 <$T/value && kv get big1 | cmp - $T/value &&
 		head -c 50000 /dev/zero | kv put big2 || return
-	[ "$(kv list big | wc -l)" = 2 ] && gives 1 'exceed 1 MB' txn <<<'get --prefix big' &&
-		echo >>$T/value && gives 2 'longer than' put big1 <$T/value &&
-		gives 0 '^2$' del -p big
+	[ "$(kv list big | wc -l)" = 2 ] && kv_gives 1 'exceed 1 MB' txn <<<'get --prefix big' &&
+		echo >>$T/value && kv_gives 2 'longer than' put big1 <$T/value &&
+		kv_gives 0 '^2$' del -p big
 }
 
 # If each comparison read the value, this would take 1 GB of reads from each replica.
 unneeded_values() {
 	head -c 1000000 /dev/zero | kv put big &&
-		printf 'if big value != %s\n' {1..1000} | gives 0 '^$' txn -t $((2 * scale)) &&
+		printf 'if big value != %s\n' {1..1000} | kv_gives 0 '^$' txn -t $((2 * scale)) &&
 		printf 'if big value = %s\n' "$(printf %2000s '')" >$T/compare &&
-		kv put big "$(printf %2000s '')" && gives 0 '^$' txn <$T/compare &&
-		kv put big "$(printf %2000s x)" && gives 3 '' txn <$T/compare && kv del big
+		kv put big "$(printf %2000s '')" && kv_gives 0 '^$' txn <$T/compare &&
+		kv put big "$(printf %2000s x)" && kv_gives 3 '' txn <$T/compare && kv del big
 }
 
 transactions() {
@@ -81,23 +73,23 @@ transactions() {
 		add t/n 7
 		else
 		get --prefix t/'
-	gives 0 '^t/n 7$' txn <<<"$text" &&
-		gives 3 't/\\x20b.t/a two  words\\x00\\x5c.t/n 7' txn <<<"$text"
+	kv_gives 0 '^t/n 7$' txn <<<"$text" &&
+		kv_gives 3 't/\\x20b.t/a two  words\\x00\\x5c.t/n 7' txn <<<"$text"
 }
 
 bad_input() {
 	local before
 	before=$(kv -j list)
-	gives 2 'line 2: expected if, else' txn <<<$'put x 1\nset y 2' &&
-		gives 2 'line 2: expected all comparisons' txn <<<$'put x 1\nif x version = 0' &&
-		gives 2 'line 1: expected .xNN' txn <<<'put x a\n' &&
-		gives 2 'after one option' txn <<<'put --lease 5 --ttl 1s x 1' &&
-		gives 2 'a key that it has written' txn <<<$'put x 1\nget x' &&
-		gives 2 'key is empty' put '' x &&
-		gives 2 'longer than 1,024' put "$(printf %01025d 0)" x &&
-		gives 2 'is not a time' put --ttl soon x y &&
-		gives 2 'expected grant TIME' lease extend 5 &&
-		gives 2 'needs --prefix' del --limit 1 x &&
+	kv_gives 2 'line 2: expected if, else' txn <<<$'put x 1\nset y 2' &&
+		kv_gives 2 'line 2: expected all comparisons' txn <<<$'put x 1\nif x version = 0' &&
+		kv_gives 2 'line 1: expected .xNN' txn <<<'put x a\n' &&
+		kv_gives 2 'after one option' txn <<<'put --lease 5 --ttl 1s x 1' &&
+		kv_gives 2 'a key that it has written' txn <<<$'put x 1\nget x' &&
+		kv_gives 2 'key is empty' put '' x &&
+		kv_gives 2 'longer than 1,024' put "$(printf %01025d 0)" x &&
+		kv_gives 2 'is not a time' put --ttl soon x y &&
+		kv_gives 2 'expected grant TIME' lease extend 5 &&
+		kv_gives 2 'needs --prefix' del --limit 1 x &&
 		[ "$(kv -j list)" = "$before" ]
 }
 
@@ -107,16 +99,16 @@ watches() {
 	kill_bg a
 	kv put t/c 1 && serve a && kv put other 1 && kv txn <<<$'del t/a\nput t/d 2' &&
 		ends_with w 0 && has $T/w.out 'put t/c 1.[0-9]+ del t/a.[0-9]+ put t/d 2$' &&
-		gives 0 'put /a one two$' watch --after 0 --exact -c 1 /a &&
-		gives 5 'only reached index' watch --after 1000000
+		kv_gives 0 'put /a one two$' watch --after 0 --exact -c 1 /a &&
+		kv_gives 5 'only reached index' watch --after 1000000
 }
 
 leases() {
 	local id
 	id=$(kv lease grant 1m) && kv put --lease "$id" l/a 1 && kv lease renew "$id" &&
-		gives 0 "^$id [56]..[05]s$" lease list "$id" && kv lease revoke "$id" &&
-		gives 3 'has ended' put --lease "$id" l/a 1 &&
-		kv put --ttl 1s l/b 1 && wait_for 10 gives 0 '^$' list l/
+		kv_gives 0 "^$id [56]..[05]s$" lease list "$id" && kv lease revoke "$id" &&
+		kv_gives 3 'has ended' put --lease "$id" l/a 1 &&
+		kv put --ttl 1s l/b 1 && wait_for 10 kv_gives 0 '^$' list l/
 }
 
 keeping() {
@@ -124,13 +116,13 @@ keeping() {
 	id=$(kv lease grant "$((2 * scale))s") || return
 	start k lease keep "$id"
 	kv put --lease "$id" l/a 1 && kv put --ttl "$((3 * scale))s" l/b 1 &&
-		wait_for 10 gives 0 '^l/a 1$' list l/ && kv lease revoke "$id" && ends_with k 3
+		wait_for 10 kv_gives 0 '^l/a 1$' list l/ && kv lease revoke "$id" && ends_with k 3
 }
 
 holding() {
 	local id
-	gives 7 '^v$' hold --ttl 1s h v -- sh -c 'sleep 3; gsock kv conf get h; exit 7' &&
-		gives 3 'no key' get h || return
+	kv_gives 7 '^v$' hold --ttl 1s h v -- sh -c 'sleep 3; gsock kv conf get h; exit 7' &&
+		kv_gives 3 'no key' get h || return
 	start h hold --ttl 2s h v -- sleep 100
 	wait_for 10 kv get h && read -r _ id _ < <(kv get -l h) && kv lease revoke "$id" &&
 		ends_with h 3
@@ -141,26 +133,27 @@ mirroring() {
 	kv txn <<<$'put m/../evil 1\nput m/.gsock-mirror 2\nput m/ 3\nput m/a/b 4' || return
 	start m mirror m/ $T/m --delay "$((2 * scale))s"
 	wait_for 10 files_are '% %2E.%2Fevil %2Egsock-mirror a%2Fb' &&
-		gives 1 'in use by another' mirror m/ $T/m &&
-		gives 1 'has other files' mirror m/ $T &&
+		kv_gives 1 'in use by another' mirror m/ $T/m &&
+		kv_gives 1 'has other files' mirror m/ $T &&
 		kv txn <<<$'del --prefix m/\nput m/x 5' && wait_for 10 files_are x && has $T/m/x '^5$'
 }
 
 outage() {
 	kill -STOP "${pid[b]}" "${pid[c]}"
-	gives 4 'outcome is unknown' put -t 1 m/x 6 || return
+	kv_gives 4 'outcome is unknown' put -t 1 m/x 6 || return
 	kill_bg b c
-	wait_for 10 files_are '*' && gives 1 'b is absent' put -t 1 m/x 7 &&
-		gives 0 '^[56]$' get --stale m/x || return
+	wait_for 10 files_are '*' && kv_gives 1 'b is absent' put -t 1 m/x 7 &&
+		kv_gives 0 '^[56]$' get --stale m/x || return
 	serve b
 	wait_for 20 files_are x && has $T/m/x '^[56]$' && kill "${pid[m]}" && ends_with m 0 &&
 		files_are '*'
 }
 
-check 'a store that does not run is an error' gives 1 'conf: no replica' put -t 0.2 a b
+check 'a store that does not run is an error' kv_gives 1 'conf: no replica' put -t 0.2 a b
 serve a
 serve b
 serve c
+gsock store create conf a,b,c >$T/create.log
 check 'get, put, del, add and list' keys
 check 'JSON has no control characters' json_controls
 check 'binary and large values' large_values

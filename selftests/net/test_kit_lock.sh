@@ -128,9 +128,9 @@ names() {
 try 'any name will do, each lock has a token, and no privilege is needed' names
 
 stored_tokens() {
-	/bin/nsenter -n/run/netns/n3 gsock store serve tokens "$dir/store" -r n3 -n n3 >store.out &
+	/bin/nsenter -n/run/netns/n3 gsock store serve tokens "$dir/store" -n n3 >store.out &
 	pid[store]=$!
-	wait_for 10 grep -q serves store.out &&
+	/bin/nsenter -n/run/netns/n3 gsock store create tokens n3 &&
 		[ "$(lock 1 --store tokens a -- sh -c 'echo $GSOCK_TOKEN')" = 1 ] &&
 		[ "$(lock 2 --store tokens a b -- sh -c 'echo $GSOCK_TOKEN')" = '2 2' ] &&
 		kill_bg store && exits 71 lock 1 --store tokens a -- true

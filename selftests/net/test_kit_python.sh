@@ -10,7 +10,8 @@ if ! command -v python3 >/dev/null; then
 fi
 nodes_up 3 || exit
 mkdir /tmp/kit_python
-on_host 3 gsock store serve conf /tmp/kit_python/conf --replicas n3 >/dev/null &
+on_host 3 gsock store serve conf /tmp/kit_python/conf >/dev/null &
+on_host 3 gsock store create conf n3 >/dev/null || exit
 on_host 2 python3 /selftests/net/api/kit_python.py
 status=$?
 nodes_down 2>/dev/null

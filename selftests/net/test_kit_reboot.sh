@@ -29,7 +29,7 @@ all_have_the_writes() {
 	wait_for 30 serving 1 2 3
 }
 
-setup() { boot 1 2 3 && wait_for 30 serving 1 2 3 && write 1; }
+setup() { boot 1 2 3 && create_store && wait_for 30 serving 1 2 3 && write 1; }
 check 'three hosts found a store' setup
 
 # Host 3 returns from a power failure with a new disk. Its replica starts while its node

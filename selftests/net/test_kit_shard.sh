@@ -15,22 +15,19 @@ kv() { gs kv bank "$@"; }
 
 # serve STORE NODE...: start the replicas of STORE.
 serve() {
-	local n list
-	printf -v list ',n%s' "${@:2}"
+	local n
 	for n in "${@:2}"; do
 		nsenter "-n/run/netns/n$n" gsock store serve "$1" "$T/${1/\//-}.$n" \
-			--name "n$n" --replicas "${list#,}" --mode 0666 &>>$T/log &
+			--name "n$n" --mode 0666 &>>$T/log &
 		pid[$1.$n]=$!
 	done
 }
 
-# gives STATUS PATTERN COMMAND...: check the exit status and the output.
-gives() {
-	local out rc
-	out=$("${@:3}" 2>&1)
-	rc=$?
-	echo "status $rc: $out"
-	[ $rc = "$1" ] && [[ $out =~ $2 ]]
+# create STORE NODE...: likewise, for a new store.
+create() {
+	local list
+	printf -v list ',n%s' "${@:2}"
+	serve "$@" && gs store create "$1" "${list#,}" &>>$T/log
 }
 
 quiet() { "$@" >/dev/null; }
@@ -51,13 +48,13 @@ newer_than() {
 }
 
 check "three nodes form a cluster" nodes_up 3
-serve bank 1 2 3
-serve bank/1 1 2 3
+create bank 1 2 3
+create bank/1 1 2 3
 
 check "split keys must ascend" gives 2 overlap gs store split bank c b
 check "all shards must be running" gives 1 'bank/2' gs store split -t 2 bank b c
 check "a refused split changes nothing" gives 1 'no range' gs kv bank/1 put b/n 1
-serve bank/2 2
+create bank/2 2
 check "another user cannot split" gives 1 'only root' nsenter -n/run/netns/n1 \
 	setpriv --reuid 65534 gsock store split bank b c
 check "the store is split" gs store split bank b c
@@ -106,7 +103,7 @@ check "its age is shown while it is received" gives 0 '^bank .* ago' \
 kill_bg send receive
 check "an old backup is reported" gives 1 'too old' gsock backup status --max-age 1ms $T/far
 
-serve copy 3
+create copy 3
 check "the backup is restored into one store" gs backup restore $T/far copy
 kv del b/t
 check "the copy has the same keys, but none with a lease" same_keys copy
@@ -126,18 +123,18 @@ check "the backup is unchanged" gives 0 "$before" gsock -j backup status $T/far
 check "a second run continues the backup" receive far whole
 check "an old stream is refused" gives 1 'already at epoch' receive far whole
 
-serve two 3
-serve two/1 3
+create two 3
+create two/1 3
 restore_split() { gs store split two b/2 && gs backup restore $T/far two && same_keys two; }
 check "the backup is restored into other shards" restore_split
 
 gs backup send --once two >$T/before
 kill_bg two/1.3
 rm -r $T/two-1.3
-serve two/1 3
+create two/1 3
 check "an emptied shard refuses its keys" gives 1 'no range' gs kv two get c/n
 check "it gets its range again" gs store split two b/2
 gs backup send --once two >$T/after
 receive far2 before
-check "its backup is not overwritten" gives 1 'founded again' receive far2 after
+check "its backup is not overwritten" gives 1 'created again' receive far2 after
 finish

@@ -20,9 +20,10 @@ start() {
 	for ((i = 1; i <= $2; i++)); do
 		for n in 1 2 3; do
 			nsenter "-n/run/netns/n$n" gsock store serve "$name" "$T/$1.$i.$n" \
-				--name "n$n" --replicas n1,n2,n3 &>>$T/log &
+				--name "n$n" &>>$T/log &
 			pid[$name.$n]=$!
 		done
+		n1 gsock store create "$name" n1,n2,n3 >/dev/null || return
 		name=$1/$i
 	done
 	[ "$2" = 1 ] || n1 gsock store split "$1" "${keys[@]:0:$2-1}"

@@ -17,21 +17,11 @@ serve() {
 		--mode 0666 "${@:2}" >"$T/$1.log" 2>&1 &
 	pid[$1]=$!
 }
-found() { serve "$1" --replicas a1,b2,c3; }
 store() { nsenter -n/run/netns/n1 gsock store "$@"; }
 kv() { nsenter -n/run/netns/n1 gsock kv conf "$@"; }
 logs() { [[ $(<"$T/$1.log") =~ $2 ]]; }
 serving() { for r; do wait_for 15 logs "$r" 'serves at[^'$'\n'']*$' || return; done; }
 gone() { ! kill -0 "${pid[$1]}"; }
-
-# gives STATUS PATTERN COMMAND...: check the exit status and the output.
-gives() {
-	local out rc
-	out=$("${@:3}" 2>&1)
-	rc=$?
-	echo "status $rc: $out"
-	[ $rc = "$1" ] && [[ $out =~ $2 ]]
-}
 
 # ends NAME STATUS PATTERN: the replica exits with this status and message.
 ends() {
@@ -49,19 +39,19 @@ refused() {
 
 check 'three nodes form a cluster' nodes_up 3
 check 'status says that nothing runs' gives 1 'no replica is running' store status conf -t 0.2
-check 'a host must be in the list' \
-	gives 2 'x, is not among a,b' store serve conf $T/x --name x --replicas a,b
-check 'a list has no name twice' \
-	gives 2 'no list of replicas' store serve conf $T/x --name a --replicas a,a
 
-found a1
-found b2
-serve c3 --replicas a1,c3
-check 'founders with different lists wait' \
-	wait_for 10 logs a1 'a1 lists the replicas a1,b2,c3, but c3 lists a1,c3'
-kill_bg c3
-found c3
-check 'founders with the same list found the store' serving a1 b2 c3
+serve a1
+serve b2
+check 'empty replicas wait for the store to be created' \
+	wait_for 10 logs a1 "have no data.*gsock store create conf"
+check 'a list has no name twice' gives 1 'no list of replicas' store create conf a1,a1
+check 'all founders must run' gives 1 'c3 is not running' store create conf a1,b2,c3 -t 0.3
+check 'other users cannot create the store' gives 1 'only root' \
+	nsenter -n/run/netns/n1 -S 1000 -G 1000 gsock store create conf a1,b2
+serve c3
+check 'the store is created' gives 0 a1,b2,c3 store create conf a1,b2,c3
+check 'all replicas serve' serving a1 b2 c3
+check 'it cannot be created again' gives 1 'exists already' store create conf a1,b2,c3
 check 'a write is acknowledged' kv put /k one
 check 'status shows the replicas' \
 	gives 0 'conf serves.*a1 +voter +serving.*c3 +voter +serving' store status conf
@@ -75,7 +65,7 @@ check 'a second replica cannot use the name' \
 missed_writes() {
 	head -c 900000 /dev/zero | kv put /big &&
 		wait_for 5 gives 0 'c3 +voter +serving +1 +3' store status conf &&
-		kill_bg c3 && kv put /k two && found c3 && serving c3 &&
+		kill_bg c3 && kv put /k two && serve c3 && serving c3 &&
 		logs c3 'last transfer: [0-9]{3} bytes' &&
 		[ "$(kv get /big | wc -c)" -ge 900000 ]
 }
@@ -91,12 +81,10 @@ hung_replica() {
 check 'a hung replica is evicted, and rejoins by itself' hung_replica
 
 kill_bg c3
-check 'a wrong list is refused' \
-	gives 2 'has the replicas a1,b2,c3, not b2,c3' store serve conf $T/c3 -n c3 -r b2,c3
 check "another replica's database is refused" \
 	gives 2 'belongs to replica c3 of the kv store conf' store serve conf $T/c3 -n d3
 check "another state machine's database is refused" \
-	gives 1 'belongs to replica c3 of the kv store' tickets serve $T/c3 c3 c3
+	gives 1 'belongs to replica c3 of the kv store' tickets serve $T/c3 c3
 mkdir $T/bad
 cp $T/c3/replica.db $T/bad
 printf 'other' | dd of=$T/bad/replica.db bs=1 seek=68 conv=notrunc 2>/dev/null
@@ -110,10 +98,10 @@ check 'a text file is refused' refused 2 'not a database' $T/bad --name c3
 
 full_disk() {
 	rm -r $T/c3/* && mount -t tmpfs -o size=16m,mode=700 none $T/c3 &&
-		found c3 && serving c3 &&
+		serve c3 && serving c3 &&
 		! cat /dev/zero >$T/c3/filler && head -c 900000 /dev/zero | kv put /big2 &&
 		ends c3 1 'c3/replica.db: the disk is full' && kv put /k four &&
-		rm $T/c3/filler && found c3 && serving c3
+		rm $T/c3/filler && serve c3 && serving c3
 }
 check 'a full disk stops only its replica, which starts again later' full_disk
 
@@ -133,7 +121,7 @@ umount $T/c3
 
 kill_bg b2 d3
 rm -r $T/d3
-found a1
+serve a1
 serve d3
 check 'an old and an empty disk wait, and status says for whom' \
 	wait_for 10 gives 1 'b2 is absent; d3 is empty; 1 of 3.*force conf a1' store status conf
@@ -144,14 +132,15 @@ force() {
 		gives 0 four kv get /k
 }
 check 'the old disk is forced' force
-found b2
+serve b2
 check 'a disk of the former store is fenced' ends b2 2 'forced without this disk'
 kill_bg a1 d3
 check 'it stays fenced' gives 2 'forced without this disk' store serve conf $T/b2 -n b2
 
 example() {
-	tickets serve $T/t t t 2>/dev/null &
+	tickets serve $T/t t 2>/dev/null &
 	pid[t]=$!
+	[ "$1" != 1 ] || gsock store create tickets t || return
 	gives 0 "^$1\$" tickets take && gsock store status tickets && kill_bg t
 }
 check 'the example gives out a ticket' example 1

@@ -25,7 +25,8 @@ c_program() {
 }
 check 'the C program of the README works' c_program
 python_program() {
-	gsock store serve conf "$(mktemp -d)" --name only --replicas only &
+	gsock store serve conf "$(mktemp -d)" --name only &
+	gsock store create conf only || return
 	[ "$(python3 /root/readme.py)" = safe ] && [ "$(gsock kv conf get /app/mode)" = safe ]
 }
 if [ -e /root/readme.py ]; then

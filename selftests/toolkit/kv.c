@@ -19,7 +19,6 @@ static void replica_main(struct sim_proc *p)
 		.store = "s",
 		.dir = "/s",
 		.name = p->node->name,
-		.replicas = "n0,n1,n2",
 		.retain = kvt_store.retain,
 	};
 	struct kv **kv = &kvt_store.kv[p->node->index];
@@ -44,6 +43,7 @@ void kvt_start(int nodes, uint64_t retain)
 			sim_spawn(sim_node(i), "replica", replica_main, NULL);
 		kvt_store.proc[i]->restart = true;
 	}
+	create_store(sim_node(0), "s", "n0,n1,n2");
 }
 
 static void client_main(struct sim_proc *p)

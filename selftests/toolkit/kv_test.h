@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include "kv/client.h"
 #include "kv/kv.h"
-#include "sim.h"
+#include "create.h"
 
 #define KVT_REPLICAS 3
 #define KVT_ITEMS 8

@@ -248,7 +248,7 @@ SIM_SCENARIO(kv, watch_history)
 	SIM_AWAIT(quiet->changes == 5, 5000);
 }
 
-/* The indexes of a store that is founded again have nothing to do with the old ones. */
+/* The indexes of a store that is created again have nothing to do with the old ones. */
 SIM_SCENARIO(kv, watch_other_store)
 {
 	struct kvt_client *c;
@@ -264,6 +264,7 @@ SIM_SCENARIO(kv, watch_other_store)
 		sim_kill(kvt_store.proc[i]);
 		sim_disk_replace(sim_node(i), NULL);
 	}
+	create_store(sim_node(0), "s", "n0,n1,n2");
 	SIM_CHECK(!KVT(c, PUT("big", "2")).error);
 	SIM_AWAIT(t->error == -ERANGE, 10000);
 }

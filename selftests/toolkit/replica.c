@@ -197,14 +197,6 @@ void host_wipe(int i)
 	sim_disk_replace(sim_node(i), NULL);
 }
 
-void host_drop_list(int i)
-{
-	SIM_AWAIT(bed->host[i].serves, 5000);
-	sim_kill(bed->host[i].proc);
-	bed->host[i].config.replicas = NULL;
-	host_start(i);
-}
-
 /* ---- clients ---- */
 
 static uint32_t new_write(void)
@@ -439,10 +431,11 @@ void bed_create(int hosts, int founders)
 	sim_cluster(hosts + 1);
 	sim_node(hosts)->votes = 0;
 	for (i = 0; i < hosts; i++)
-		bed->host[i].config = (struct gsock_replica_config){
-			"s", "/data", NULL,
-			i < founders ? lists[founders - 1] : NULL
-		};
+		bed->host[i].config =
+			(struct gsock_replica_config){ "s", "/data" };
+	if (founders)
+		bed->creation =
+			create_store(sim_node(hosts), "s", lists[founders - 1]);
 	bed->client =
 		sim_spawn(sim_node(hosts), "script", script_client_main, NULL);
 	bed->client->restart = true;
@@ -458,6 +451,7 @@ void bed_start(int hosts, int founders)
 		host_start(i);
 	for (i = 0; i < founders; i++)
 		SIM_AWAIT(bed->host[i].serves, 5000);
+	SIM_AWAIT(bed->creation->done, 5000);
 }
 
 /* Return a bit for each name in @roster. */
@@ -540,6 +534,11 @@ static bool may_wipe(struct sim_node *node)
 	return true;
 }
 
+static bool any_disk(struct sim_node *node)
+{
+	return true;
+}
+
 static void chaos(int hosts, int founders, unsigned int faults,
 		  bool (*wipes)(struct sim_node *node))
 {
@@ -552,8 +551,9 @@ static void chaos(int hosts, int founders, unsigned int faults,
 		host_start(i);
 		bed->host[i].proc->restart = true;
 	}
-	if (founders == 1)
-		host_drop_list(0);
+	/* A request that outlasted all disks would create the store again. */
+	if (wipes == any_disk)
+		SIM_AWAIT(bed->creation->done, 5000);
 	sim->may_wipe = wipes;
 	bed_load(3);
 	for (i = 0; i < 2 && hosts > founders; i++)
@@ -577,17 +577,11 @@ SIM_RANDOM(replica, reconfiguration)
 	bed_finish();
 }
 
-/* If all founders were wiped, they would found the store again. */
-static bool not_first(struct sim_node *node)
-{
-	return node->index;
-}
-
 /* Disks are wiped while the roster changes. The store may stop, but must not forget. */
 SIM_RANDOM(replica, wipes)
 {
-	chaos(5, 2 + sim_random(2),
-	      SIM_WIPE | SIM_KILL | SIM_PAUSE | SIM_CUT | SIM_XFER, not_first);
+	chaos(5, 1 + sim_random(3),
+	      SIM_WIPE | SIM_KILL | SIM_PAUSE | SIM_CUT | SIM_XFER, any_disk);
 	sim_recover();
 	sim_run(5000);
 }

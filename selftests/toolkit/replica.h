@@ -7,7 +7,7 @@
 #include <gsock/replica.h>
 #include "client/client.h"
 #include "client/protocol.h"
-#include "sim.h"
+#include "create.h"
 
 #define HOSTS_MAX 5
 #define DB_PATH "/data/replica.db"
@@ -62,6 +62,7 @@ struct job {
  * @host: the replicas; each has the node of its index, and that node's name
  * @hosts: their number
  * @client: runs the jobs of the script
+ * @creation: the request to create the store
  * @acked: counts the acknowledged calls
  * @may_forget: the script makes the store lose calls, so the checkers are off
  * @may_fail: a replica may stop with an error that is not one of its disk
@@ -70,6 +71,7 @@ struct bed {
 	struct host host[HOSTS_MAX];
 	int hosts;
 	struct sim_proc *client;
+	struct creation *creation;
 	int acked;
 	bool may_forget;
 	bool may_fail;
@@ -77,15 +79,16 @@ struct bed {
 
 extern struct bed *bed;
 
-/* Create @hosts replicas, which do not run yet, and one more node for clients. */
+/*
+ * Create @hosts replicas, which do not run yet, and one more node for clients. The first
+ * @founders replicas, if any, found the store as soon as they run.
+ */
 void bed_create(int hosts, int founders);
 /* Likewise, and start the replicas, and wait until the founders serve. */
 void bed_start(int hosts, int founders);
 void host_start(int i);
 /* Kill replica @i, and give it an empty disk. */
 void host_wipe(int i);
-/* Once replica @i serves, restart it without a list of founders. */
-void host_drop_list(int i);
 /* Start @n clients that call without end. */
 void bed_load(int n);
 /* Start a process that adds and removes replicas at random. */

@@ -212,7 +212,8 @@ SIM_SCENARIO(replica, two_wiped_disks_wait)
 	host_wipe(2);
 	host_start(1);
 	host_start(2);
-	expect_wait("n1 is empty; n2 is empty");
+	expect_wait(sim->seed % 2 ? "have no data" :
+				    "n1 is empty; n2 is empty");
 	host_start(0);
 	expect_wait("acknowledged writes, run 'gsock store force s n0'");
 	SIM_CHECK(!await(start_admin(STORE_FORCE, "n0", 5000)));
@@ -220,60 +221,103 @@ SIM_SCENARIO(replica, two_wiped_disks_wait)
 	bed_finish();
 }
 
-SIM_SCENARIO(replica, founders_must_agree)
+SIM_SCENARIO(replica, creation)
 {
-	bed_create(3, 3);
+	struct job *job;
+
+	bed_create(3, 0);
 	host_start(0);
 	host_start(1);
-	expect_wait("n2 is absent");
-	H(2)->config.replicas = "n1,n2";
+	expect_wait("gsock store create s");
+	job = start_admin(STORE_CREATE, "n0,n1,n2", 2000);
+	SIM_CHECK(await(job) && strstr(job->text, "n2 is not running"));
 	host_start(2);
-	expect_wait("give all the same list");
-	sim_kill(P(2));
-	H(2)->config.replicas = "n2,n0,n1";
+	expect_wait("gsock store create s");
+	SIM_CHECK(await(start_admin(STORE_CREATE, "n0,n0", 2000)) == -EINVAL);
+	SIM_CHECK(await(start_admin(STORE_CREATE, "", 2000)) == -EINVAL);
+	SIM_CHECK(!await(start_admin(STORE_CREATE, "n2,n0,n1", 5000)));
+	writes(1);
+	SIM_CHECK(await(start_admin(STORE_CREATE, "n0,n1,n2", 2000)) ==
+		  -EINVAL);
+	/* One disk suffices to refuse. */
+	kill_all();
+	host_wipe(1);
+	host_start(0);
+	host_start(1);
+	expect_wait("n1 is empty");
+	SIM_CHECK(await(start_admin(STORE_CREATE, "n1", 2000)) == -EINVAL);
 	bed_finish();
 }
 
-/* A wiped disk gets a wrong list, and promises the first term of another store. */
+SIM_SCENARIO(replica, concurrent_creations)
+{
+	struct job *a, *b;
+	int i;
+
+	bed_create(3, 0);
+	for (i = 0; i < 3; i++)
+		host_start(i);
+	a = start_admin(STORE_CREATE, sim->seed % 2 ? "n0,n1" : "n0", 5000);
+	b = start_admin(STORE_CREATE, "n1,n2", 5000);
+	SIM_CHECK(await(a) + await(b) == -EINVAL);
+	bed_finish();
+}
+
+/* All hosts start without their file systems, and then with them. */
+SIM_SCENARIO(replica, all_disks_are_missing)
+{
+	struct sim_disk *disks[3];
+	int i;
+
+	bed_start(3, 3);
+	writes(2);
+	kill_all();
+	for (i = 0; i < 3; i++) {
+		disks[i] = sim_disk_copy(sim_node(i));
+		host_wipe(i);
+		host_start(i);
+	}
+	expect_wait("have no data");
+	kill_all();
+	for (i = 0; i < 3; i++)
+		sim_disk_replace(sim_node(i), disks[i]);
+	bed_finish();
+}
+
+/* A wiped disk is named in a request, and promises the first term of another store. */
 SIM_SCENARIO(replica, founder_of_another_store)
 {
+	struct job *job;
+
 	leave_old_disk();
 	host_wipe(1);
-	H(1)->config.replicas = "n1";
 	host_start(1);
+	job = start_admin(STORE_CREATE, "n1", 1000);
 	SIM_AWAIT(rsm_of(1) && rsm_of(1)->disk.promised, 5000);
 	sim_break(P(1), SIM_AT_SEND, 1);
 	SIM_AWAIT(P(1)->paused, 1000);
 	sim_kill(P(1));
-	H(1)->config.replicas = H(0)->config.replicas;
+	SIM_CHECK(await(job));
 	host_start(1);
 	host_start(2);
 	expect_wait("n0 is absent; n1 is empty; 1 of 3");
 	bed_finish();
 }
 
-/* With its first list and an empty disk, the founder would serve an empty store. */
 SIM_SCENARIO(replica, sole_founder_is_wiped)
 {
-	int err;
-
 	bed_start(3, 1);
 	writes(2);
-	err = await(start_admin(STORE_ADD, "n1", 5000));
-	if (err) {
-		SIM_CHECK(err == -EINVAL);
-		host_drop_list(0);
-		SIM_CHECK(!await(start_admin(STORE_ADD, "n1", 5000)));
-	}
+	SIM_CHECK(!await(start_admin(STORE_ADD, "n1", 5000)));
 	SIM_CHECK(!await(start_admin(STORE_ADD, "n2", 5000)));
 	kill_all();
 	host_wipe(0);
 	host_start(0);
-	expect_wait("no replica with a disk");
+	expect_wait("have no data");
 	bed_finish();
 }
 
-/* If the other two disks were lost now, the three would found the store again. */
+/* If the other two disks were lost now, the store could be created again. */
 SIM_SCENARIO(replica, founder_without_term)
 {
 	int i;
@@ -282,7 +326,7 @@ SIM_SCENARIO(replica, founder_without_term)
 	for (i = 0; i < 3; i++)
 		host_start(i);
 	SIM_AWAIT(rsm_of(0) && rsm_of(0)->disk.promised, 5000);
-	sim_break(P(0), SIM_AT_RECV, 1);
+	sim_break(P(0), SIM_AT_SYNC, 1);
 	SIM_AWAIT(rsm_serving(rsm_of(1)) && rsm_serving(rsm_of(2)), 5000);
 	SIM_CHECK(await(start_write(0, 3000)) == -ETIMEDOUT);
 	bed_finish();
@@ -396,6 +440,7 @@ SIM_SCENARIO(replica, foreign_disk)
 		host_wipe(i);
 	for (i = 0; i < 3; i++)
 		host_start(i);
+	SIM_CHECK(!await(start_admin(STORE_CREATE, "n0,n1,n2", 5000)));
 	writes(1);
 	kill_all();
 	sim_disk_replace(sim_node(2), foreign);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include "client/protocol.h"
+#include "create.h"
 #include "kv/kv.h"
 #include "replica/rsm.h"
 #include "shard.h"
@@ -22,7 +23,10 @@ static void replica(struct sim_proc *p)
 {
 	const char *store = p->arg;
 	struct gsock_replica_config config = {
-		store, store, p->node->name, "n0,n1,n2", bank.retain,
+		store,
+		store,
+		p->node->name,
+		bank.retain,
 	};
 	bool failed = false;
 	struct kv *kv;
@@ -49,6 +53,7 @@ void bank_serve(int shards, uint64_t retain)
 			p->restart = true;
 			bank.replicas[i][j] = p;
 		}
+		create_store(sim_node(BANK_REPLICAS), stores[i], "n0,n1,n2");
 	}
 }
 

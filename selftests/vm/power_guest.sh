@@ -12,7 +12,10 @@ i=0
 for disk in /dev/vd{a,b,c}; do
 	mkdir "$dir/disk$((++i))" && mount -t ext4 "$disk" "$dir/disk$i" || exit
 done
-if ! boot 1 2 3 || ! wait_for 60 serving 1 2 3; then
+# Only the first boot finds an empty disk.
+first=true
+[ ! -e "$dir/disk1/conf" ] || first=false
+if ! boot 1 2 3 || { $first && ! create_store; } || ! wait_for 60 serving 1 2 3; then
 	explain
 	exit 1
 fi

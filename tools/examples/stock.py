@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0
 """The stock of a warehouse, replicated and on disk.
 
-    stock.py serve DIR HOST,HOST,...    run this on each of the hosts, and at every boot
+    stock.py serve DIR                  run this on each host, and at every boot
+    gsock store create stock HOST,...   then run this once
     stock.py add ARTICLE COUNT
     stock.py take ARTICLE COUNT         fails rather than take more than there is
     stock.py show
@@ -38,8 +39,8 @@ class Stock:
 def main(args):
     try:
         match args:
-            case ["serve", directory, hosts]:
-                gsock.Replica("stock", directory, hosts, Stock()).serve()
+            case ["serve", directory]:
+                gsock.Replica("stock", directory, Stock()).serve()
             case ["add" | "take" as verb, article, count] if count.isdecimal():
                 sign = 1 if verb == "add" else -1
                 print(gsock.Client("stock").call("change", article, sign * int(count)))

@@ -3,7 +3,8 @@
  * A durable counter that never gives out a number twice, whatever crashes.
  *
  *	cc tickets.c -o tickets $(pkg-config --cflags --libs gsock-store)
- *	./tickets serve DIR a,b,c [NAME]	on each of the hosts a, b and c
+ *	./tickets serve DIR [NAME]		on each of the hosts a, b and c
+ *	gsock store create tickets a,b,c	once
  *	./tickets take				on any node: print the next number
  *	./tickets last				print the last number
  *
@@ -67,13 +68,12 @@ static void changed(void *arg, int error)
 	fprintf(stderr, "tickets: %s\n", *why ? why : "serving");
 }
 
-static int serve(const char *dir, const char *replicas, const char *name)
+static int serve(const char *dir, const char *name)
 {
 	const struct gsock_replica_config config = {
 		.store = "tickets",
 		.dir = dir,
 		.name = name,
-		.replicas = replicas,
 	};
 	const struct gsock_replica_ops ops = {
 		.apply = apply,
@@ -109,12 +109,12 @@ int main(int argc, char **argv)
 {
 	if (gsock_loop_new(&loop, NULL))
 		return 1;
-	if (argc >= 4 && !strcmp(argv[1], "serve"))
-		return serve(argv[2], argv[3], argv[4]);
+	if (argc >= 3 && !strcmp(argv[1], "serve"))
+		return serve(argv[2], argv[3]);
 	if (argc == 2 && !strcmp(argv[1], "take"))
 		return call(0);
 	if (argc == 2 && !strcmp(argv[1], "last"))
 		return call(GSOCK_CALL_READ);
-	fputs("usage: tickets serve DIR LIST [NAME] | take | last\n", stderr);
+	fputs("usage: tickets serve DIR [NAME] | take | last\n", stderr);
 	return 2;
 }

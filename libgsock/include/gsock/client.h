@@ -39,7 +39,7 @@ struct gsock_client;
  * @index: the log index of the call, or of the state that a read has seen
  * @data: the result
  * @len: bytes in @data
- * @store: the id of the store. It changes when the store is forced or founded again;
+ * @store: the id of the store. It changes when the store is forced or created again;
  *	indexes of different ids are not comparable.
  */
 struct gsock_result {

@@ -58,8 +58,6 @@ struct gsock_replica_ops {
  * @dir: the directory of this replica's database; it is created if it is missing
  * @name: the name of this replica: up to 31 letters, digits and characters of "._-".
  *	NULL selects the host name up to its first dot.
- * @replicas: the names of the replicas that found the store, such as "db1,db2,db3".
- *	With NULL, an empty replica only joins a store that exists.
  * @retain: the number of log entries to keep; 0 selects 100,000
  * @flags: GSOCK_REPLICA_*
  */
@@ -67,7 +65,6 @@ struct gsock_replica_config {
 	const char *store;
 	const char *dir;
 	const char *name;
-	const char *replicas;
 	uint64_t retain;
 	uint32_t flags;
 };
@@ -80,7 +77,8 @@ struct gsock_replica_config {
  * @arg: the argument of the callbacks
  * @replica: receives the replica, which the caller frees with gsock_replica_free()
  *
- * This function restores the state: it calls save, or load and apply.
+ * This function restores the state: it calls save, or load and apply. A replica with an
+ * empty directory waits for the state of its store, or for "gsock store create".
  *
  * Return: 0; -EINVAL for invalid settings; -EBUSY if another process uses the
  * directory; -EMEDIUMTYPE if the database is not of this store and replica; -EUCLEAN

@@ -10,10 +10,10 @@ import json
 import logging
 import pickle
 from ctypes import CFUNCTYPE, POINTER, c_char_p, c_int, c_size_t, c_uint32, c_uint64, c_void_p
-from typing import Any, Callable, Iterable, Optional, Union
+from typing import Any, Callable, Optional
 
 from . import _native as c
-from ._loop import HANDLE, Loop, Object, decode, encode, encode_list
+from ._loop import HANDLE, Loop, Object, decode, encode
 from ._wait import Steps
 
 store = functools.partial(c.declare, ctypes.CDLL("libgsock-store.so.1"))
@@ -42,7 +42,7 @@ class ReplicaOps(ctypes.Structure):
 
 class ReplicaConfig(ctypes.Structure):
     _fields_ = [("store", c_char_p), ("dir", c_char_p), ("name", c_char_p),
-                ("replicas", c_char_p), ("retain", c_uint64), ("flags", c_uint32)]
+                ("retain", c_uint64), ("flags", c_uint32)]
 
 
 _new = store("replica_new", c_int, c_void_p, POINTER(ReplicaConfig), POINTER(ReplicaOps),
@@ -159,9 +159,10 @@ class Replica(Object):
             def deposit(self, name, amount):
                 self.accounts[name] = self.accounts.get(name, 0) + amount
 
-        gsock.Replica("bank", "/var/lib/bank", "db1,db2,db3", Bank()).serve()
+        gsock.Replica("bank", "/var/lib/bank", Bank()).serve()
 
-    Run the same program on each host that replicas names, and at every boot. No
+    Run the same program on each host, and at every boot. Once, while they all run,
+    create the store: `gsock store create bank db1,db2,db3` names the hosts. No
     acknowledged call is lost, and the object serves while a majority runs. The logger
     "gsock" tells what a replica waits for, and `gsock store` manages the replicas.
     replica_name: instead of the host name. retain: log entries to keep. wait_all: after
@@ -185,12 +186,12 @@ class Replica(Object):
     class must keep its name and module. A new attribute gets its value from obj.
     """
 
-    def __init__(self, name: str, directory: Any, replicas: Union[str, Iterable[str], None],
-                 obj: Any, *, replica_name: Optional[str] = None, retain: int = 0,
+    def __init__(self, name: str, directory: Any, obj: Any, *,
+                 replica_name: Optional[str] = None, retain: int = 0,
                  wait_all: bool = False, force_replay: bool = False, **options: Any):
         flags = REPLICA_WAIT_ALL * bool(wait_all) | REPLICA_FORCE_REPLAY * bool(force_replay)
         config = ReplicaConfig(encode(name), encode(directory), encode(replica_name),
-                               encode_list(replicas), retain, flags)
+                               retain, flags)
         self._machine = _Machine(obj, config)
         super().__init__(name, self._machine.start, **options)
 

@@ -126,7 +126,7 @@ static int got_begin(struct backup *b, struct rbuf payload)
 	if (b->info.epoch && b->info.shards && shards != b->info.shards)
 		return kit_fail(
 			b->db.loop, -EMEDIUMTYPE,
-			"a shard was forced or founded again, and %s may have "
+			"a shard was forced or created again, and %s may have "
 			"keys that it has lost: receive into a new directory",
 			b->db.path);
 	b->info.store = store;

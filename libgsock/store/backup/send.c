@@ -256,7 +256,7 @@ static void replied(void *arg, const struct gsock_result *res)
 		ret = 0;
 	} else if (!res->error && src->store && res->store != src->store) {
 		ret = kit_fail(s->loop, -ESTALE,
-			       "the store was forced or founded again");
+			       "the store was forced or created again");
 	} else if (ret == -ERANGE) {
 		/* The history is gone, or the store was split: copy again. */
 		s->copied = false;

@@ -152,7 +152,7 @@ bool kv_watch(struct kv *kv, struct rbuf request, uint64_t *memo,
 		return true;
 	if (poll.store != rsm_store(kv->rsm)) {
 		kv_refuse(reply, ERANGE,
-			  "the store was forced or founded again: list the "
+			  "the store was forced or created again: list the "
 			  "keys, and watch from there");
 		return true;
 	}

@@ -46,25 +46,6 @@ static const char *state_of(const struct rsm *r, const struct peer *p)
 	return "waiting";
 }
 
-static void why_founding(const struct rsm *r, char *why)
-{
-	const struct peer *p;
-
-	for_each_peer(p, r) {
-		if (p->hello && p->disk.roster.size &&
-		    strcmp(p->disk.roster.text, r->founders.text)) {
-			append(why,
-			       "%s lists the replicas %s, but %s lists %s: "
-			       "give all the same list",
-			       r->name, r->founders.text, p->name,
-			       p->disk.roster.text);
-			return;
-		}
-	}
-	append(why, "a new store needs all its replicas: start them, unless "
-		    "the empty directories should have data");
-}
-
 /* Describe why the store does not serve, if that is so. */
 static void why_store(const struct rsm *r, char *why)
 {
@@ -78,8 +59,11 @@ static void why_store(const struct rsm *r, char *why)
 	    roster_majority(r, roster, true))
 		return;
 	if (!roster->size) {
-		append(why, "no replica with a disk is running: start one, or "
-			    "name the replicas of a new store");
+		append(why,
+		       "the replicas that run have no data: start the others, "
+		       "and check the directories; or if the store is new, run "
+		       "'gsock store create %s REPLICA,...'",
+		       r->store);
 		return;
 	}
 	for (i = 0; i < roster->size; i++) {
@@ -89,9 +73,7 @@ static void why_store(const struct rsm *r, char *why)
 		else
 			append(why, "%s is %s; ", roster->name[i], state);
 	}
-	if (r->phase == CLOSED && !best && !r->disk.term)
-		why_founding(r, why);
-	else if (best && n <= roster->size / 2)
+	if (best && n <= roster->size / 2)
 		append(why,
 		       "%d of %d disks can vote, and %d must: start the "
 		       "replicas that have a disk (if they run, see 'gsockctl "
@@ -176,10 +158,6 @@ static const char *edit_roster(const struct rsm *r, const char *name, bool add,
 	char text[WHY_MAX] = "";
 	int i;
 
-	/* R6. The other disks could not object while their replicas are down. */
-	if (add && old->size == 1 && !strcmp(r->founders.text, old->text))
-		return "the only replica would found an empty store if it lost "
-		       "its disk: first restart it without a list of replicas";
 	if (add)
 		append(text, "%s", name);
 	for (i = 0; i < old->size; i++)
@@ -252,6 +230,14 @@ static const struct peer *unheard(const struct rsm *r)
 	return NULL;
 }
 
+static void wait_for_hello(struct rsm *r, const struct request *rq,
+			   const struct peer *p)
+{
+	calls_explain(r, rq, STORE_WAIT,
+		      "%s has not reported its disk; if it hangs, stop it",
+		      p->name);
+}
+
 static int force(struct rsm *r, const struct request *rq, const char *name)
 {
 	const struct peer *best = newest(r), *late = unheard(r);
@@ -282,15 +268,64 @@ static int force(struct rsm *r, const struct request *rq, const char *name)
 	}
 	/* R8: each view voids the hellos, and the missing one may be the best. */
 	if (late) {
-		calls_explain(
-			r, rq, STORE_WAIT,
-			"%s has not reported its disk; if it hangs, stop it",
-			late->name);
+		wait_for_hello(r, rq, late);
 		return 0;
 	}
 	err = recover_force(r);
 	calls_explain(r, rq, STORE_OK, "%s", name);
 	return err ?: REJOIN;
+}
+
+/* Reply to a request to create a store that exists, perhaps because of this request. */
+static void created(struct rsm *r, const struct request *rq,
+		    const struct roster *founders)
+{
+	const struct disk *disk = newest_disk(r);
+	bool retry = rq->flags & STORE_RETRY;
+	char why[WHY_MAX];
+
+	why_store(r, why);
+	if (strcmp(founders->text, disk->roster.text) ||
+	    (disk->durable && !retry))
+		calls_explain(r, rq, STORE_REFUSED,
+			      "store %s exists already, with the replicas %s",
+			      r->store, disk->roster.text);
+	else if (!retry)
+		calls_reply(r, rq, STORE_UNCOUNTED, 0);
+	else if (*why)
+		calls_explain(r, rq, STORE_WAIT, "%s", why);
+	else
+		calls_explain(r, rq, STORE_OK, "%s", founders->text);
+}
+
+/* R6. The client repeats the request until the store serves. */
+static int create(struct rsm *r, const struct request *rq,
+		  const struct roster *founders)
+{
+	const struct peer *late = unheard(r);
+	const char *name;
+	int i;
+
+	if (newest_disk(r)->term) {
+		created(r, rq, founders);
+		return 0;
+	}
+	for (i = 0; i < founders->size; i++) {
+		name = founders->name[i];
+		if (roster_peer(r, name))
+			continue;
+		calls_explain(r, rq, STORE_WAIT,
+			      "replica %s is not running: start it, or correct "
+			      "the list",
+			      name);
+		return 0;
+	}
+	if (late) {
+		wait_for_hello(r, rq, late);
+		return 0;
+	}
+	calls_reply(r, rq, STORE_UNCOUNTED, 0);
+	return recover_found(r, founders);
 }
 
 /* Other users may be clients, but must not change the store. */
@@ -307,14 +342,22 @@ int admin_request(struct rsm *r, const struct request *rq)
 {
 	struct rbuf b = rq->data;
 	unsigned int op = get_num(&b, 1);
-	const char *name = get_text(&b, REPLICA_NAME_MAX);
+	const char *name = get_text(&b, GSOCK_CALL_MAX);
+	struct roster founders;
 
 	if (op == STORE_STATUS) {
 		put_status(r);
 		calls_reply(r, rq, STORE_OK, 0);
-	} else if (op != STORE_SUBMIT &&
-		   (!rbuf_done(&b) || op > STORE_FORCE ||
-		    !roster_valid_name(name, strlen(name)))) {
+	} else if (op > STORE_SUBMIT || (op < STORE_SUBMIT && !rbuf_done(&b))) {
+		calls_explain(r, rq, STORE_REFUSED, "the request is malformed");
+	} else if (op == STORE_CREATE &&
+		   (!roster_parse(&founders, name) || !founders.size)) {
+		calls_explain(r, rq, STORE_REFUSED,
+			      "that is no list of replicas: give 1 to %d "
+			      "different names, separated by commas",
+			      GSOCK_REPLICAS_MAX);
+	} else if (op < STORE_CREATE &&
+		   !roster_valid_name(name, strlen(name))) {
 		calls_explain(r, rq, STORE_REFUSED,
 			      "that is not the name of a replica");
 	} else if (!authorized(r, rq->from)) {
@@ -325,6 +368,8 @@ int admin_request(struct rsm *r, const struct request *rq)
 		/* The identity is local knowledge, so it cannot be checked in the log. */
 		rsm_submit(r, b.data, b.len);
 		calls_reply(r, rq, STORE_OK, 0);
+	} else if (op == STORE_CREATE) {
+		return create(r, rq, &founders);
 	} else if (op == STORE_FORCE) {
 		return force(r, rq, name);
 	} else {

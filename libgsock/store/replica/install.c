@@ -91,15 +91,13 @@ static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 		return kit_fail(r->loop, -EMEDIUMTYPE,
 				"%s belongs to store %016" PRIx64 ", but the "
 				"running store %s is %016" PRIx64 ". If that "
-				"was founded by mistake, on empty directories, "
-				"stop its replicas. Otherwise move this "
-				"directory away",
+				"was created by mistake, stop its replicas. "
+				"Otherwise move this directory away",
 				r->db.path, own->id, r->store, disk->id);
 	/* R5 */
 	if (own->promised > disk->term || disk_newer(own, disk))
 		return 0;
-	err = disk_check_founders(r, disk);
-	err = err ?: log_term(r, own->durable, &in->durable_term);
+	err = log_term(r, own->durable, &in->durable_term);
 	err = err ?: db_exec(&r->db, "BEGIN", "");
 	in->accepted = !err;
 	if (err || in->from)

@@ -2,13 +2,13 @@
 /* The replica's database: its summary, its log, and the application of entries. */
 #include "replica/replica.h"
 
-/* "gsr1" */
-#define APPLICATION_ID 0x67737231
+/* "gsr2" */
+#define APPLICATION_ID 0x67737232
 #define STAMP_FILE "replica.stamp"
 
 static const char schema[] =
 	"CREATE TABLE replica (type, store, name, fenced, id, parent, promised,"
-	" durable, roster_index, reconfigured, roster, copied);"
+	" durable, roster_index, roster, copied);"
 	"CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind, client, seq,"
 	" changes, result, data);";
 
@@ -29,7 +29,6 @@ void disk_put(struct wbuf *b, const struct disk *disk)
 	put_num(b, disk->index, 8);
 	put_num(b, disk->durable, 8);
 	put_num(b, disk->roster_index, 8);
-	put_num(b, disk->reconfigured, 1);
 	put_num(b, disk->copied, 1);
 	put_text(b, disk->roster.text);
 }
@@ -43,7 +42,6 @@ void disk_get(struct rbuf *b, struct disk *disk)
 	disk->index = get_num(b, 8);
 	disk->durable = get_num(b, 8);
 	disk->roster_index = get_num(b, 8);
-	disk->reconfigured = get_num(b, 1);
 	disk->copied = get_num(b, 1);
 	if (!roster_parse(&disk->roster, get_text(b, ROSTER_TEXT_MAX)))
 		b->failed = true;
@@ -61,20 +59,6 @@ bool disk_newer(const struct disk *a, const struct disk *b)
 bool disk_is_empty(const struct disk *disk, const struct disk *best)
 {
 	return !disk->term && (!disk->promised || best->durable);
-}
-
-/* After a reconfiguration, a list that nobody has updated must not stop the store. */
-int disk_check_founders(struct rsm *r, const struct disk *disk)
-{
-	if (!r->founders.size || disk->reconfigured ||
-	    roster_find(&disk->roster, r->name) < 0 ||
-	    !strcmp(r->founders.text, disk->roster.text))
-		return 0;
-	return kit_fail(r->loop, -EINVAL,
-			"store %s has the replicas %s, not %s: correct the "
-			"list; only 'gsock store add' and 'gsock store remove' "
-			"change the replicas",
-			r->store, disk->roster.text, r->founders.text);
 }
 
 int log_callback(struct rsm *r, int err)
@@ -137,13 +121,12 @@ int log_save(struct rsm *r)
 	r->saved_durable = d->durable;
 	return db_exec(&r->db,
 		       "REPLACE INTO replica (rowid, type, store, name, fenced,"
-		       " id, parent, promised, durable, roster_index,"
-		       " reconfigured, roster, copied)"
-		       " VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?, ?)",
-		       "tttnnnnnntn", r->ops->type, r->store, r->name, d->id,
+		       " id, parent, promised, durable, roster_index, roster,"
+		       " copied)"
+		       " VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?)",
+		       "tttnnnnntn", r->ops->type, r->store, r->name, d->id,
 		       d->parent, d->promised, d->durable, d->roster_index,
-		       (uint64_t)d->reconfigured, d->roster.text,
-		       (uint64_t)d->copied);
+		       d->roster.text, (uint64_t)d->copied);
 }
 
 int log_term(struct rsm *r, uint64_t index, uint64_t *term)
@@ -187,7 +170,6 @@ static int set_roster(struct rsm *r, struct rbuf data)
 	if (!data.len || data.data[data.len - 1] ||
 	    !roster_parse(&roster, (const char *)data.data) || !roster.size)
 		return corrupt(r);
-	d->reconfigured |= d->index > 1 && strcmp(roster.text, d->roster.text);
 	d->roster = roster;
 	d->roster_index = d->index;
 	r->must_ack = true;
@@ -263,8 +245,7 @@ static int read_summary(struct rsm *r, sqlite3_stmt *row)
 	d->promised = sqlite3_column_int64(row, 6);
 	d->durable = sqlite3_column_int64(row, 7);
 	d->roster_index = sqlite3_column_int64(row, 8);
-	d->reconfigured = sqlite3_column_int64(row, 9);
-	d->copied = sqlite3_column_int64(row, 11);
+	d->copied = sqlite3_column_int64(row, 10);
 	/* An unused disk may change its names, which may have been mistyped. */
 	if (strcmp(type, r->ops->type) ||
 	    (d->promised && (strcmp(store, r->store) || strcmp(name, r->name))))
@@ -275,7 +256,7 @@ static int read_summary(struct rsm *r, sqlite3_stmt *row)
 				r->ops->type, r->store);
 	if (sqlite3_column_int64(row, 3))
 		return fenced(r);
-	return roster_parse(&d->roster, column_text(row, 10)) ? 0 : corrupt(r);
+	return roster_parse(&d->roster, column_text(row, 9)) ? 0 : corrupt(r);
 }
 
 int log_load(struct rsm *r)
@@ -301,11 +282,10 @@ int log_load(struct rsm *r)
 	    (d->term && !d->roster.size))
 		return corrupt(r);
 	if (!d->term)
-		d->roster = r->founders;
+		d->roster = (struct roster){};
 	r->first = r->first ?: 1;
 	r->saved_durable = d->durable;
-	err = disk_check_founders(r, d);
-	return err ?: log_callback(r, r->ops->load(r->arg, r->db.sql));
+	return log_callback(r, r->ops->load(r->arg, r->db.sql));
 }
 
 /* R10. SQLite takes a damaged write-ahead log for the result of a crash, and drops it. */

@@ -44,6 +44,9 @@ int recover_view(struct rsm *r)
 {
 	bool majority = roster_majority(r, &r->disk.roster, false);
 
+	/* R6: a request to create the store holds for one view. */
+	if (!r->disk.term)
+		r->disk.roster = (struct roster){};
 	if (r->phase == CLOSED) {
 		r->waited &= majority;
 		return recover_close(r);
@@ -218,6 +221,15 @@ void recover_timer(struct kit_timer *timer)
 bool recover_possible(const struct rsm *r)
 {
 	return winner(r, 0);
+}
+
+int recover_found(struct rsm *r, const struct roster *founders)
+{
+	/* Of several requests in one view, the first applies. */
+	if (r->disk.roster.size || roster_find(founders, r->name) < 0)
+		return 0;
+	r->disk.roster = *founders;
+	return recover_close(r);
 }
 
 int recover_force(struct rsm *r)

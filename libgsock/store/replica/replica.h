@@ -57,9 +57,9 @@ struct roster {
  * @index: the index of the last entry
  * @durable: the entries up to this index are on the disks of a majority
  * @roster_index: the index of the last ENTRY_ROSTER
- * @reconfigured: the roster has changed since the store was founded
  * @copied: the files are a copy, and have not taken part in a term since
- * @roster: the roster of that entry; without an entry, the founders
+ * @roster: the roster of that entry; without an entry, the founders that the operator
+ *	has named in this view
  */
 struct disk {
 	uint64_t id;
@@ -69,7 +69,6 @@ struct disk {
 	uint64_t index;
 	uint64_t durable;
 	uint64_t roster_index;
-	bool reconfigured;
 	bool copied;
 	struct roster roster;
 };
@@ -147,7 +146,6 @@ struct rsm {
 	struct store_group group;
 	char store[GROUP_NAME_MAX + 1];
 	char name[REPLICA_NAME_MAX + 1];
-	struct roster founders;
 	uint64_t retain;
 	uint32_t flags;
 
@@ -256,8 +254,6 @@ void disk_get(struct rbuf *b, struct disk *disk);
 bool disk_newer(const struct disk *a, const struct disk *b);
 /* Return whether @disk has had no part in the store of @best, which has a term. */
 bool disk_is_empty(const struct disk *disk, const struct disk *best);
-/* Fail if the founders that the operator has named contradict @disk. */
-int disk_check_founders(struct rsm *r, const struct disk *disk);
 /* Describe @err, the result of a callback of the state machine, if it is negative. */
 int log_callback(struct rsm *r, int err);
 int log_open(struct rsm *r, const char *dir);
@@ -287,6 +283,8 @@ int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg);
 void recover_timer(struct kit_timer *timer);
 /* Return whether the disks that have said hello suffice for a term. */
 bool recover_possible(const struct rsm *r);
+/* Offer this empty disk, until the next view, to found a store of @founders. */
+int recover_found(struct rsm *r, const struct roster *founders);
 /* Begin a new store from this disk. */
 int recover_force(struct rsm *r);
 

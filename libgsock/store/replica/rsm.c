@@ -333,18 +333,6 @@ static int configure(struct rsm *r, const struct gsock_replica_config *config)
 				"'%s' cannot name a replica: use 1 to %d "
 				"letters, digits and characters of '._-'",
 				name, REPLICA_NAME_MAX);
-	if (!roster_parse(&r->founders, config->replicas ?: ""))
-		return kit_fail(r->loop, -EINVAL,
-				"'%s' is no list of replicas: give 1 to %d "
-				"different names, separated by commas",
-				config->replicas, GSOCK_REPLICAS_MAX);
-	if (r->founders.size && roster_find(&r->founders, name) < 0)
-		return kit_fail(
-			r->loop, -EINVAL,
-			"this replica, %s, is not among %s: correct its "
-			"name or the list, or omit the list to join a "
-			"store that exists",
-			name, r->founders.text);
 	strcpy(r->name, name);
 	strcpy(r->store, config->store);
 	r->retain = config->retain ?: RETAIN_DEFAULT;

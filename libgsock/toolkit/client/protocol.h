@@ -39,12 +39,13 @@ enum store_status {
 	STORE_UNCOUNTED, /* executed, but this reply is no vote */
 };
 
-/* The first byte of an operator's request. A replica's name, or "", follows as a text. */
+/* The first byte of an operator's request. A text with 0 or more names follows. */
 enum store_admin {
 	STORE_STATUS,
 	STORE_ADD,
 	STORE_REMOVE,
 	STORE_FORCE,
+	STORE_CREATE,
 	STORE_SUBMIT, /* a command follows, which each replica passes to rsm_submit() */
 };
 

@@ -40,15 +40,17 @@ logged() { wait_for 30 grep -q "$2" "$dir/$1.log" || fail "$1 has not printed '$
 # SYSTEM_ready N...	wait until these replicas serve, and set $target for bench_store
 # SYSTEM_lock NAME NODE LOCK COMMAND...	start a process that runs COMMAND under LOCK
 # SYSTEM_queued LOCK	succeed if LOCK has a holder and a waiter
-# SYSTEM_watch NAME NODE	start an idle client
+# SYSTEM_watch NAME NODE	start a client that watches /idle/
+# SYSTEM_put KEY VALUE
 
 gsock_replica() {
-	start "replica$1" "$1" gsock store serve bench "$dir/data$1" --name "n$1" --replicas n1,n2,n3
+	start "replica$1" "$1" gsock store serve bench "$dir/data$1" --name "n$1"
 }
 
 gsock_serving() { tail -n 1 "$dir/replica$1.log" | grep -q serves; }
 gsock_ready() {
 	local i
+	[ -e "$dir/created" ] || in_node 4 gsock store create bench n1,n2,n3 >"$dir/created"
 	for i; do wait_for 30 gsock_serving "$i" || fail "replica $i does not serve"; done
 	target=bench
 }
@@ -56,6 +58,7 @@ gsock_ready() {
 gsock_lock() { start "$1" "$2" gsock lock "$3" -- "${@:4}"; }
 gsock_queued() { in_node 4 gsock lock show "$1" | grep -q waits; }
 gsock_watch() { start "$1" "$2" gsock kv bench watch /idle/; }
+gsock_put() { in_node 4 gsock kv bench put "$@"; }
 
 etcd_replica() {
 	local peer=http://10.0.0.$1:2380 client=http://10.0.0.$1:2379
@@ -85,6 +88,7 @@ etcd_queued() {
 	[ "$(in_node 4 etcdctl --endpoints "$target:2379" get --prefix --keys-only "$1/" | grep -c .)" = 2 ]
 }
 etcd_watch() { start "$1" "$2" etcdctl --endpoints "$target:2379" watch --prefix /idle/; }
+etcd_put() { in_node 4 etcdctl --endpoints "$target:2379" put "$@"; }
 
 # ---- the parts ----
 
@@ -163,11 +167,12 @@ pause() {
 	heal "$1"
 }
 
+watching() { "${system}_put" /idle/key seen >/dev/null && grep -q seen "$dir/idle.log"; }
+
 part_pause() {
 	local i leader worst=0
 	"${system}_watch" idle 5
-	sleep 1
-	kill -0 "${pid[idle]}" || fail "the idle client has exited"
+	wait_for 30 watching || fail "the idle client does not watch"
 	pause 5
 	figure pause_client "$pause"
 	kill_bg idle

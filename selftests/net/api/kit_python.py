@@ -8,6 +8,7 @@ import io
 import logging
 import os
 import signal
+import subprocess
 import sys
 import threading
 import time
@@ -257,14 +258,19 @@ class Log:
         self.lines.clear()
 
 
+def create_store(name, replicas):
+    subprocess.run(["gsock", "store", "create", name, replicas], check=True,
+                   stdout=subprocess.DEVNULL)
+
+
 def log_replica(name):
-    return gsock.Replica("log", f"{DIR}/{name}", ["a", "b", "c"], Log(),
-                         replica_name=name, retain=2)
+    return gsock.Replica("log", f"{DIR}/{name}", Log(), replica_name=name, retain=2)
 
 
 def test_replicated_object():
     with gsock.Client("log", timeout=DEADLINE) as log:
         with log_replica("a"), log_replica("b"), log_replica("c") as third:
+            create_store("log", "a,b,c")
             assert log.call("add", "x") == 1
             assert raises(gsock.RemoteError, log.call, "add", "").kind == "ZeroDivisionError"
             nested = []
@@ -312,8 +318,17 @@ class Till:
         return vars(self)
 
 
+@contextlib.contextmanager
+def till_replica(directory, obj=None, **options):
+    new = not os.path.exists(f"{DIR}/{directory}")
+    with gsock.Replica("till", f"{DIR}/{directory}", obj or Till(), **options):
+        if new:
+            create_store("till", "n2")
+        yield
+
+
 def call_till(directory, method, obj=None, **options):
-    with gsock.Replica("till", f"{DIR}/{directory}", "n2", obj or Till(), **options):
+    with till_replica(directory, obj, **options):
         with gsock.Client("till", timeout=DEADLINE) as till:
             return till.call(method)
 
@@ -335,7 +350,7 @@ def test_class_changes_after_crash():
     def crash(method, **options):
         if not (child := os.fork()):
             try:
-                with gsock.Replica("till", f"{DIR}/crashed", "n2", Till(), **options):
+                with till_replica("crashed", **options):
                     gsock.Client("till", timeout=DEADLINE).call(method)
                     os._exit(0)
             finally:
@@ -355,7 +370,8 @@ def test_example_stock():
     sys.path.append("/usr/bin")
     import stock
 
-    with gsock.Replica("stock", f"{DIR}/stock", "n2", stock.Stock()):
+    with gsock.Replica("stock", f"{DIR}/stock", stock.Stock()):
+        create_store("stock", "n2")
         with contextlib.redirect_stdout(io.StringIO()) as out:
             assert not stock.main(["add", "nut", "5"]) and not stock.main(["take", "nut", "2"])
             assert "only 3 in stock" in stock.main(["take", "nut", "4"])

@@ -26,9 +26,11 @@ stop_service() { on "$1" gsockctl restore /dev/null; }
 
 start_replica() {
 	/bin/nsenter "-n/run/netns/n$1" gsock store serve conf "$dir/disk$1/conf" --name "r$1" \
-		--replicas r1,r2,r3 --retain 100 >>"$dir/replica$1" 2>&1 &
+		--retain 100 >>"$dir/replica$1" 2>&1 &
 	pid[replica$1]=$!
 }
+
+create_store() { on 1 gsock store create conf r1,r2,r3 -t $((30 * scale)); }
 
 # boot HOST...: start the node and the replica of each host.
 boot() {

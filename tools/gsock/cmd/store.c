@@ -95,7 +95,6 @@ static int store_serve(struct cmd *cmd)
 		.store = cmd->argv[0],
 		.dir = cmd->argv[1],
 		.name = cmd_opt(cmd, "name"),
-		.replicas = cmd_opt(cmd, "replicas"),
 		.retain = cmd_num(cmd, "retain", 1, INT64_MAX, 0),
 		.flags = cmd_opt(cmd, "wait-all") ? GSOCK_REPLICA_WAIT_ALL : 0,
 	};
@@ -295,6 +294,11 @@ static int change(struct cmd *cmd, enum store_admin op)
 	return EXIT_OK;
 }
 
+static int store_create(struct cmd *cmd)
+{
+	return change(cmd, STORE_CREATE);
+}
+
 static int store_add(struct cmd *cmd)
 {
 	return change(cmd, STORE_ADD);
@@ -311,7 +315,6 @@ static int store_force(struct cmd *cmd)
 }
 
 static const struct opt serve_opts[] = {
-	{ "replicas", 'r', "LIST", "the replicas that found the store: a,b,c" },
 	{ "name", 'n', "REPLICA", "the name of this replica (the host name)" },
 	{ "retain", 0, "N", "log entries to keep (100000)" },
 	{ "wait-all", 0, NULL, "after an outage, wait for all replicas" },
@@ -325,6 +328,9 @@ static const struct opt request_opts[] = {
 static const struct verb verbs[] = {
 	{ "serve", store_serve, "STORE DIR",
 	  "Run a replica, with its database in DIR.", 2, 2, serve_opts },
+	{ "create", store_create, "STORE REPLICA,...",
+	  "Make a new, empty store of these running replicas.", 2, 2,
+	  request_opts },
 	{ "status", store_status, "STORE",
 	  "Show the replicas, and what the store waits for.", 1, 1,
 	  request_opts },

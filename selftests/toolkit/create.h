@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+#ifndef KIT_SIM_CREATE_H
+#define KIT_SIM_CREATE_H
+
+#include "sim.h"
+
+/* A request to create a store. @done is set once the store exists. */
+struct creation {
+	const char *store;
+	const char *founders;
+	bool done;
+};
+
+/* Start an operator on @node, who repeats "gsock store create" until the store exists. */
+struct creation *create_store(struct sim_node *node, const char *store,
+			      const char *founders);
+
+#endif /* KIT_SIM_CREATE_H */
