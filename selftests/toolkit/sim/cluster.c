@@ -106,7 +106,7 @@ static void install(uint32_t gone, bool forms)
 }
 
 /*
- * If a majority of the node view is still connected, it goes on without the others.
+ * If a majority of the node view is still connected, it continues without the others.
  * Otherwise a majority of all nodes forms a new cluster, in which all members rejoin.
  * Either must wait until the leases of the excluded nodes have ended.
  */
