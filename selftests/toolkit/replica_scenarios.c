@@ -210,6 +210,8 @@ SIM_SCENARIO(replica, two_wiped_disks_wait)
 		sim_kill(P(0));
 	host_wipe(1);
 	host_wipe(2);
+	/* Until replica 0 has seen both leave, it may still fill an empty disk. */
+	sim_run(200);
 	host_start(1);
 	host_start(2);
 	expect_wait(sim->seed % 2 ? "have no data" :
@@ -325,8 +327,9 @@ SIM_SCENARIO(replica, founder_without_term)
 	bed_create(3, 3);
 	for (i = 0; i < 3; i++)
 		host_start(i);
-	SIM_AWAIT(rsm_of(0) && rsm_of(0)->disk.promised, 5000);
-	sim_break(P(0), SIM_AT_SYNC, 1);
+	SIM_AWAIT(rsm_of(0) && rsm_of(0)->disk.roster.size, 5000);
+	/* The first commit is the promise, and the second the term. */
+	sim_break(P(0), SIM_AT_SYNC, 2);
 	SIM_AWAIT(rsm_serving(rsm_of(1)) && rsm_serving(rsm_of(2)), 5000);
 	SIM_CHECK(await(start_write(0, 3000)) == -ETIMEDOUT);
 	bed_finish();
