@@ -244,7 +244,9 @@ static int force(struct rsm *r, const struct request *rq, const char *name)
 	const char *refusal = NULL;
 	int err;
 
-	if (roster_peer(r, name) && strcmp(name, r->name)) {
+	/* A forced replica leaves to join again, which may lose its reply. */
+	if (strcmp(name, r->name) &&
+	    (roster_peer(r, name) || rq->flags & STORE_RETRY)) {
 		calls_explain(r, rq, STORE_WAIT, "%s does not reply", name);
 		return 0;
 	}
