@@ -383,8 +383,8 @@ static struct {
 	bool log[TAPS][TAPS];
 } taps;
 
-/* Offsets of the type and the body in a packet, and of the flags in the body. */
-enum { AT_TYPE = 3, AT_BODY = 48, AT_VIEW_FLAGS = 21, AT_DATA_FLAGS = 25 };
+/* Offsets of the flags in the body of a packet. */
+enum { AT_VIEW_FLAGS = 21, AT_DATA_FLAGS = 25 };
 
 /* Return false for a negative PROMISE or an incomplete READY. */
 static bool is_positive(u8 type, u8 flags)
@@ -396,8 +396,8 @@ static bool is_positive(u8 type, u8 flags)
 
 static enum sim_tap tap_filter(u32 from, u32 to, const struct gpe_shim_buf *buf)
 {
-	const u8 *p = buf->data, *body = p + AT_BODY;
-	u8 type = p[AT_TYPE];
+	const u8 *body = buf->data + GPE_WIRE_HDR;
+	u8 type = host_packet_type(buf);
 	bool log = type == GPE_PK_DATA && (body[AT_DATA_FLAGS] & 1);
 
 	if (is_positive(type, type == GPE_PK_DATA ? 0 : body[AT_VIEW_FLAGS]))
