@@ -11,12 +11,13 @@
 #include "pernet.h"
 #include "socket/af_group.h"
 #include "transport/addr.h"
+#include "transport/seal.h"
 
 static int __init gsk_init(void)
 {
 	int err;
 
-	err = gsk_proto_init();
+	err = gsk_seal_selftest() ?: gsk_proto_init();
 	if (err)
 		return err;
 	err = gsk_sysfs_init();

@@ -241,7 +241,9 @@ int gsk_nl_fill_rejected(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	     (nla_put_u32(skb, GSOCK_A_REJECTED_NODE, s.sender.node) ||
 	      gsk_put_u64(skb, GSOCK_A_REJECTED_INC, s.sender.inc))) ||
 	    (s.reason == GSOCK_REJECT_REASON_CLUSTER &&
-	     gsk_put_cluster(skb, s.cluster)))
+	     gsk_put_cluster(skb, s.cluster)) ||
+	    (s.reason == GSOCK_REJECT_REASON_KEY &&
+	     nla_put_u32(skb, GSOCK_A_REJECTED_KEY_ID, s.key_id)))
 		return -EMSGSIZE;
 	return 0;
 }

@@ -296,8 +296,13 @@ struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
  */
 int gsk_skb_reader_copy(struct gsk_skb_reader *p, u32 off, void *to, u32 len)
 {
-	const struct skb_shared_info *info = skb_shinfo(p->skb);
+	const struct skb_shared_info *info;
 
+	if (p->copy) {
+		memcpy(to, p->copy + (off - p->start), len);
+		return 0;
+	}
+	info = skb_shinfo(p->skb);
 	for (; p->frag < info->nr_frags && off >= p->start; p->frag++) {
 		const skb_frag_t *frag = &info->frags[p->frag];
 		struct page *page = skb_frag_page(frag);

@@ -38,11 +38,13 @@ struct gsk_acct {
 /**
  * struct gsk_skb_reader - cursor for sequential reads from a received packet
  * @skb: the packet
+ * @copy: if not NULL, read this instead: the packet from offset @start on
  * @frag: index of the page fragment that was read last; initially 0
  * @start: offset of that fragment in the packet; initially skb_headlen()
  */
 struct gsk_skb_reader {
 	const struct sk_buff *skb;
+	const u8 *copy;
 	u32 frag;
 	u32 start;
 };

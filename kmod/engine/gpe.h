@@ -323,6 +323,8 @@ enum gpe_ev_type {
  *	packet. Delivery and transmission are deferred to that step
  * @discovered: out, for an unknown source: it is a node of this cluster, so the
  *	caller should add the address as a path
+ * @fresh: out: set if the datagram shows that the peer is alive; never cleared.
+ *	Only such a datagram may influence how the caller sends
  */
 struct gpe_ev_packet {
 	u32 path;
@@ -333,6 +335,7 @@ struct gpe_ev_packet {
 	void *buf;
 	bool more;
 	bool discovered;
+	bool fresh;
 };
 
 /* Role of a message in a query/reply exchange; opaque to the engine. */

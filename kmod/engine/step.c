@@ -118,6 +118,7 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	if (pkt->type != GPE_PK_DATA)
 		gpe_log_poll(node);
 	accepted = gpe_detect_check_sender(node, pkt);
+	ev->fresh |= accepted;
 	gpe_cluster_poll(node);
 	if (!accepted || gpe_failover_rx(node, pkt))
 		return;

@@ -14,6 +14,8 @@
 #include "node/alloc.h"
 #include "node/debugfs.h"
 #include "node/run.h"
+#include "transport/auth.h"
+#include "transport/seal.h"
 #include "transport/txqueue.h"
 
 /* Maximum engine steps and time per hold of gn->lock; the worker continues. */
@@ -350,66 +352,76 @@ static u32 gsk_rx_header(struct gsk_skb_reader *p, u32 off, u32 len, u8 *hdr)
 	return have;
 }
 
+/* Run the datagrams from @ev->packet.off to @end, within the lock budget. */
+static void gsk_run_datagrams(struct gsk_net *gn, struct gpe_event *ev, u32 end,
+			      struct gsk_rx_state *rx)
+{
+	u32 seg = rx->seg, tag_len = rx->key_id ? GPE_AUTH_TAG_LEN : 0;
+	struct gpe_ev_packet *pkt = &ev->packet;
+	u64 now = ktime_get_boottime_ns();
+	u8 *hdr = gn->bearers->rx_hdr;
+
+	pkt->hdr = hdr;
+	for (; pkt->off < end && !gsk_lock_budget_exhausted(gn);
+	     pkt->off += seg) {
+		pkt->len = min(seg, end - pkt->off) - tag_len;
+		pkt->hdr_len = gsk_rx_header(pkt->buf, pkt->off, pkt->len, hdr);
+		/* A sealed datagram follows plain ones: it has to be opened first. */
+		if (unlikely(gsk_dgram_key_id(hdr, pkt->hdr_len) != rx->key_id))
+			break;
+		pkt->more = pkt->off + seg < end;
+		if (unlikely(rx->congested) &&
+		    pkt->hdr_len >= GPE_PKT_ORIGIN_LEN && gpe_hdr_lossy(hdr))
+			gn->run.busy = true;
+		else
+			gsk_run_event(gn, now, ev);
+		rx->discovered |= pkt->discovered;
+	}
+	/*
+	 * If the loop ended early, the engine has postponed work for a next
+	 * datagram that did not follow: schedule a tick.
+	 */
+	gn->run.busy |= pkt->more;
+}
+
 /**
- * gsk_run_rx() - pass the datagrams of a received packet to the engine
+ * gsk_run_rx() - pass datagrams of a received packet to the engine
  * @gn: the node
  * @path: index of the source peer, or GPE_PATHS_MAX for an unknown address
- * @gen: gn->peers_gen before @path was looked up; the packet is dropped if
- *	stale
+ * @gen: gn->peers_gen before @path was looked up
  * @skb: the packet; not consumed
- * @seg: length of each datagram; the last one may be shorter
- * @rx: processing resumes at @rx->off, and stops when the lock budget runs out
+ * @rx: as left by gsk_auth_next(). @rx->off advances over the datagrams that
+ *	were opened, or over the plain ones, until the lock budget runs out
+ *
+ * The datagrams are dropped if @gen is stale, or their key has been deleted.
  *
  * Context: softirq.
- * Return: true if the sender is a newly discovered node of this cluster.
  */
-bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
-		u32 seg, struct gsk_rx_state *rx)
+void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
+		struct gsk_rx_state *rx)
 {
 	struct gpe_event ev = { .type = GPE_EV_PACKET, .packet.path = path };
-	struct gsk_skb_reader packet = { .skb = skb,
-					 .start = skb_headlen(skb) };
-	struct gpe_ev_packet *pkt = &ev.packet;
-	bool discovered = false;
-	u64 now;
+	struct gsk_skb_reader packet = gsk_auth_reader(rx, skb);
+	u32 end = rx->key_id ? rx->opened : skb->len;
 
-	pkt->off = rx->off;
-	rx->off = skb->len;
+	ev.packet.buf = &packet;
+	ev.packet.off = rx->off;
+	rx->off = end;
+	rx->discovered = false;
 	spin_lock_bh(&gn->lock);
-	if (!gn->dead && gen == gn->peers_gen) {
+	if (!gn->dead && gen == gn->peers_gen &&
+	    gsk_key_accepted(&gn->bearers->keys, rx->key_id)) {
 		gsk_lock_budget_reset(gn);
 		gsk_reserve_enter(gn);
-		now = ktime_get_boottime_ns();
-		pkt->buf = &packet;
-		pkt->hdr = gn->bearers->rx_hdr;
-		for (; pkt->off < skb->len && !gsk_lock_budget_exhausted(gn);
-		     pkt->off += seg) {
-			pkt->len = min(seg, skb->len - pkt->off);
-			pkt->hdr_len = gsk_rx_header(&packet, pkt->off, pkt->len,
-						     gn->bearers->rx_hdr);
-			pkt->more = pkt->off + seg < skb->len;
-			if (unlikely(rx->congested) &&
-			    pkt->hdr_len >= GPE_PKT_ORIGIN_LEN &&
-			    gpe_hdr_lossy(pkt->hdr))
-				gn->run.busy = true;
-			else
-				gsk_run_event(gn, now, &ev);
-			discovered |= pkt->discovered;
-		}
-		/*
-		 * If the lock budget ended the loop, the engine has postponed
-		 * work for a next datagram that did not follow: schedule a
-		 * tick.
-		 */
-		gn->run.busy |= pkt->more;
-		rx->off = pkt->off;
+		gsk_run_datagrams(gn, &ev, end, rx);
+		rx->off = ev.packet.off;
 		rx->cost += gn->cost;
 		gsk_run_finish(gn, U64_MAX);
 		gsk_reserve_exit();
 	}
 	spin_unlock_bh(&gn->lock);
+	rx->fresh = ev.packet.fresh;
 	gsk_run_flush(gn);
-	return discovered;
 }
 
 static void gsk_run_tick(struct tasklet_struct *tick)

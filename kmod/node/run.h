@@ -7,8 +7,8 @@
 void gsk_run(struct gsk_net *gn, struct gpe_event *ev);
 bool gsk_run_task(struct gsk_net *gn, struct gpe_event *ev);
 void gsk_run_pending(struct gsk_net *gn);
-bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
-		u32 seg, struct gsk_rx_state *rx);
+void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
+		struct gsk_rx_state *rx);
 void gsk_run_timer_init(struct gsk_net *gn);
 void gsk_run_timer_exit(struct gsk_net *gn);
 

@@ -34,12 +34,20 @@ module_param_named(standalone, gsk_standalone, bool, 0444);
 MODULE_PARM_DESC(standalone, "0: the node of the initial namespace is "
 			     "suspended until it is configured");
 
+/* Add datagrams that were dropped before the engine saw them to the counters. */
+static void gsk_add_drops(u64 *val, enum gpe_counter nr,
+			  const atomic64_t *drops)
+{
+	u64 n = atomic64_read(drops);
+
+	val[GPE_CNT_RX_PACKETS] += n;
+	val[nr] += n;
+}
+
 /* Store all GPE_CNT_N counters of the node in @val; zeros without a node. */
 void gsk_node_counters(struct gsk_net *gn, u64 *val)
 {
 	const struct gsk_bearers *b = gsk_bearers(gn);
-	u64 unknown = b ? atomic64_read(&b->rx_unknown) : 0;
-	u64 empty = b ? atomic64_read(&b->rx_empty) : 0;
 	u32 i;
 
 	memset(val, 0, GPE_CNT_N * sizeof(*val));
@@ -50,10 +58,13 @@ void gsk_node_counters(struct gsk_net *gn, u64 *val)
 	for (i = 0; gn->stats && i < GSK_GLUE_COUNTERS; i++)
 		val[GPE_CNT_LIMIT_MEMBERS + i] = gn->stats[i];
 	spin_unlock_bh(&gn->lock);
-	/* Add the datagrams that were dropped before the engine saw them. */
-	val[GPE_CNT_RX_PACKETS] += unknown + empty;
-	val[GPE_CNT_DROP_PATH] += unknown;
-	val[GPE_CNT_DROP_SHORT] += empty;
+	if (!b)
+		return;
+	gsk_add_drops(val, GPE_CNT_DROP_PATH, &b->rx_unknown);
+	gsk_add_drops(val, GPE_CNT_DROP_SHORT, &b->rx_empty);
+	gsk_add_drops(val, GPE_CNT_DROP_KEY, &b->rx_no_key);
+	gsk_add_drops(val, GPE_CNT_DROP_PLAIN, &b->rx_plain);
+	gsk_add_drops(val, GPE_CNT_DROP_TAG, &b->rx_bad_tag);
 }
 
 /*

@@ -90,6 +90,7 @@ static int gsk_key_slot(struct gsk_net *gn, const struct gsk_key *key,
 static int gsk_key_insert(struct gsk_net *gn, const u8 *secret, u32 *id,
 			  struct netlink_ext_ack *extack)
 {
+	struct gsk_keys *keys = &gn->bearers->keys;
 	struct gsk_key *key;
 	int slot;
 
@@ -98,6 +99,10 @@ static int gsk_key_insert(struct gsk_net *gn, const u8 *secret, u32 *id,
 				       "FIPS mode; use IPsec");
 		return -EOPNOTSUPP;
 	}
+	if (!keys->linear)
+		keys->linear = kvmalloc(GPE_DGRAM_MAX, GFP_KERNEL_ACCOUNT);
+	if (!keys->linear)
+		return -ENOMEM;
 	key = kzalloc(sizeof(*key), GFP_KERNEL_ACCOUNT);
 	if (!key)
 		return -ENOMEM;
@@ -108,7 +113,7 @@ static int gsk_key_insert(struct gsk_net *gn, const u8 *secret, u32 *id,
 		kfree_sensitive(key);
 		return slot == -EALREADY ? 0 : slot;
 	}
-	rcu_assign_pointer(gn->bearers->keys.slot[slot], key);
+	rcu_assign_pointer(keys->slot[slot], key);
 	return 0;
 }
 
@@ -178,4 +183,5 @@ void gsk_keys_free(struct gsk_keys *keys)
 
 	for (i = 0; i < GSK_KEYS_MAX; i++)
 		kfree_sensitive(rcu_dereference_protected(keys->slot[i], true));
+	kvfree(keys->linear);
 }

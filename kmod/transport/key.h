@@ -32,10 +32,13 @@ struct gsk_key {
  * struct gsk_keys - the keys that a node accepts; written under cfg_lock
  * @slot: the keys, or NULL; read under RCU
  * @refuse_plain: drop datagrams with key id 0; read without a lock
+ * @linear: GPE_DGRAM_MAX bytes in which a datagram is sealed if its pages are not
+ *	contiguous; allocated before the first key, used under gsk_sealq.seal_lock
  */
 struct gsk_keys {
 	struct gsk_key __rcu *slot[GSK_KEYS_MAX];
 	bool refuse_plain;
+	u8 *linear;
 };
 
 void gsk_key_derive(struct gsk_key *key, const u8 *secret);

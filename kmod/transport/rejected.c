@@ -1,70 +1,79 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The table of rejected senders: nodes that have another cluster name or wire
- * version, or whose address is not a peer. The protocol does not depend on this
- * table. `gsockctl status` reads it to explain why a node is missing.
+ * The table of rejected senders: nodes that have another cluster name, wire
+ * version or key, or whose address is not a peer. The protocol does not depend on
+ * this table. `gsockctl status` reads it to explain why a node is missing.
  */
-#include <linux/skbuff.h>
 #include "transport/rejected.h"
 
+static_assert(GPE_PKT_ORIGIN_NONE == 0);
 static_assert((int)GPE_PKT_ORIGIN_NODE == (int)GSOCK_REJECT_REASON_NOT_PEER);
 static_assert((int)GPE_PKT_ORIGIN_CLUSTER == (int)GSOCK_REJECT_REASON_CLUSTER);
 static_assert((int)GPE_PKT_ORIGIN_VERSION == (int)GSOCK_REJECT_REASON_VERSION);
 
-/* Update the entry of @from, or replace the oldest entry. */
-static void gsk_rejected_store(struct gsk_bearers *b,
-			       const struct gsk_addr *from, u32 origin,
-			       u64 cluster, const u8 *hdr, u64 now)
+/* Return the entry of @from, or else the oldest entry. */
+static struct gsk_rejected *gsk_rejected_entry(struct gsk_bearers *b,
+					       const struct gsk_addr *from)
 {
-	struct gsk_rejected *to = b->rejected;
+	struct gsk_rejected *oldest = b->rejected;
 	int i;
 
 	for (i = 0; i < GSK_REJECTED_MAX; i++) {
 		struct gsk_rejected *s = &b->rejected[i];
 
-		if (s->last_seen && gsk_addr_equal(&s->addr, from)) {
-			to = s;
-			break;
-		}
-		if (s->last_seen < to->last_seen)
-			to = s;
+		if (s->last_seen && gsk_addr_equal(&s->addr, from))
+			return s;
+		if (s->last_seen < oldest->last_seen)
+			oldest = s;
 	}
-	to->addr = *from;
-	to->reason = origin;
-	to->cluster = cluster;
-	gpe_sender(hdr, &to->sender);
-	to->last_seen = now;
+	return oldest;
 }
 
 /*
- * Identify and record the sender of a rejected datagram, in softirq context. If
- * @is_peer, record only a wrong cluster or version.
+ * Return true if a rejected datagram is to be recorded. Anybody can flood us
+ * with them, so sample one per millisecond. Allow a burst, since the heartbeats
+ * of a cluster arrive together.
+ */
+bool gsk_rejected_sample(struct gsk_bearers *b)
+{
+	u64 now = ktime_get_boottime_ns();
+	u64 next = READ_ONCE(b->rejected_ratelimit);
+
+	if (now + GSK_REJECTED_MAX * NSEC_PER_MSEC < next)
+		return false;
+	WRITE_ONCE(b->rejected_ratelimit, max(next, now) + NSEC_PER_MSEC);
+	return true;
+}
+
+/**
+ * gsk_rejected_record() - record the sender of a sampled datagram
+ * @gn: the node
+ * @from: the source address
+ * @hdr: the first GPE_PKT_ORIGIN_LEN bytes of the datagram
+ * @reason: why authentication failed, or 0 to have the engine classify @hdr
+ * @is_peer: record no GSOCK_REJECT_REASON_NOT_PEER
+ *
+ * Context: softirq. Does nothing while gn->lock is contended.
  */
 void gsk_rejected_record(struct gsk_net *gn, const struct gsk_addr *from,
-			 const struct sk_buff *skb, bool is_peer)
+			 const u8 *hdr, u32 reason, bool is_peer)
 {
-	struct gsk_bearers *b = gn->bearers;
-	u8 copy[GPE_PKT_ORIGIN_LEN];
-	const u8 *hdr = skb_header_pointer(skb, 0, sizeof(copy), copy);
-	u64 now = ktime_get_boottime_ns(), cluster = 0;
-	const u64 burst = GSK_REJECTED_MAX * NSEC_PER_MSEC;
-	u32 origin = GPE_PKT_ORIGIN_NONE;
+	const struct gpe_w_clear *clear = (const struct gpe_w_clear *)hdr;
+	struct gsk_rejected s = {
+		.addr = *from,
+		.reason = reason,
+		.key_id = be32_to_cpu(clear->key_id),
+		.last_seen = ktime_get_boottime_ns(),
+	};
 
-	/*
-	 * Anybody can flood us with such datagrams. Sample one per millisecond,
-	 * and none while the lock is contended. Allow a burst, since the
-	 * heartbeats of a cluster arrive together.
-	 */
-	if (!hdr || now + burst < READ_ONCE(b->rejected_ratelimit) ||
-	    !spin_trylock(&gn->lock))
+	if (clear->magic != htons(GPE_MAGIC) || !spin_trylock(&gn->lock))
 		return;
-	WRITE_ONCE(b->rejected_ratelimit,
-		   max(b->rejected_ratelimit, now) + NSEC_PER_MSEC);
-	if (gn->node)
-		origin = gpe_pkt_origin(gn->node, hdr, &cluster);
-	if (origin != GPE_PKT_ORIGIN_NONE &&
-	    !(is_peer && origin == GPE_PKT_ORIGIN_NODE))
-		gsk_rejected_store(b, from, origin, cluster, hdr, now);
+	if (!reason && gn->node) {
+		s.reason = gpe_pkt_origin(gn->node, hdr, &s.cluster);
+		gpe_sender(hdr, &s.sender);
+	}
+	if (s.reason && !(is_peer && s.reason == GSOCK_REJECT_REASON_NOT_PEER))
+		*gsk_rejected_entry(gn->bearers, from) = s;
 	spin_unlock(&gn->lock);
 }
 

@@ -50,13 +50,34 @@ static inline bool gsk_addr_equal(const struct gsk_addr *a,
 /**
  * struct gsk_rx_state - receive progress of a UDP socket
  * @off: bytes of the current packet that have been processed
+ * @seg: length of each of its datagrams; the last one may be shorter
+ * @key_id: key of the datagram at @off, once gsk_auth_next() has accepted it
+ * @buf: private copy of the packet's bytes from offset @base to @opened, which
+ *	are authentic and decrypted. GSK_AUTH_BUF bytes, allocated when the socket
+ *	is first opened
+ * @base: see @buf
+ * @opened: see @buf; at most @off if no such datagram is left
  * @cost: sum of gsk_net.cost over the recent packets
+ * @auth_cost: work for authentication in this call, see GSK_AUTH_BUDGET
+ * @last_forged: jiffies of the last datagram that was forged or may have been
+ *	replayed; other CPUs read it
  * @congested: the socket has a backlog, so best-effort datagrams are dropped
+ * @fresh: result of gsk_run_rx(), see struct gpe_ev_packet
+ * @discovered: likewise
  */
 struct gsk_rx_state {
 	u32 off;
+	u32 seg;
+	u32 key_id;
+	u8 *buf;
+	u32 base;
+	u32 opened;
 	u64 cost;
+	u32 auth_cost;
+	unsigned long last_forged;
 	bool congested;
+	bool fresh;
+	bool discovered;
 };
 
 struct gsk_bearer;
@@ -70,6 +91,8 @@ struct gsk_bearer;
  *	not 0, a CPU is draining the queue or @rx_work will, even if @sk is
  *	replaced
  * @rx_work: drains the queue when a softirq has exhausted its budget
+ * @rx_deferred: no CPU is draining the queue although @rx_pending is not 0.
+ *	Whoever clears this flag, by xchg(), has to continue
  * @rx: receive progress. This field and the following ones belong to the CPU
  *	that drains the queue
  * @rx_budget_start: the jiffy to which @rx.cost applies
@@ -80,6 +103,7 @@ struct gsk_udp {
 	struct sock __rcu *sk;
 	atomic_t rx_pending;
 	struct work_struct rx_work;
+	int rx_deferred;
 	struct gsk_rx_state rx;
 	unsigned long rx_budget_start;
 	struct sk_buff *rx_skb;
@@ -117,12 +141,12 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  *	@src
  * @src: result of source address selection; under @tx_lock
  * @src_expires: jiffies at which @src is selected again
- * @rx_bearers: atomic mask of the bearers that have received from the peer
- *	since @src was selected
+ * @rx_bearers: atomic mask of the bearers that have received a fresh datagram
+ *	from the peer since @src was selected
  * @src_rotor: round-robin index of @src while the peer is down
  * @up: the engine receives heartbeats on this path; written under gn->lock
- * @last_rx_down: jiffies of the last datagram received while down, or 0;
- *	lockless, since it is only displayed
+ * @last_rx_down: jiffies of the last authentic datagram received while down,
+ *	or 0; lockless, since it is only displayed
  * @unreachable: there is no route, or no carrier; written under @tx_lock
  * @unreachable_reported: @unreachable as known to the engine; under cfg_lock
  * @addr: remote address
@@ -216,6 +240,7 @@ static inline bool gsk_bearer_used(const struct gsk_bearer *brr)
  * struct gsk_rejected - a sender whose datagrams are rejected
  * @addr: source address
  * @reason: enum gsock_reject_reason
+ * @key_id: the key that the datagram names
  * @cluster: the sender's cluster, see gsk_cluster_hash()
  * @sender: the sender's node id and incarnation
  * @last_seen: CLOCK_BOOTTIME of the last sampled datagram; 0 in a free entry
@@ -223,6 +248,7 @@ static inline bool gsk_bearer_used(const struct gsk_bearer *brr)
 struct gsk_rejected {
 	struct gsk_addr addr;
 	u32 reason;
+	u32 key_id;
 	u64 cluster;
 	struct gpe_addr sender;
 	u64 last_seen;
@@ -243,6 +269,22 @@ struct gsk_fault {
 #define GSK_FAULTLOG_SIZE 16
 
 /**
+ * struct gsk_sealq - outgoing datagrams that have yet to be sealed
+ * @lock: protects @list and @bytes; nests inside gn->lock and @seal_lock
+ * @list: struct gsk_dgram, in the order in which the engine has sent them
+ * @bytes: memory of @list and of the datagram that is being sealed; also read
+ *	without the lock
+ * @seal_lock: held by the CPU that seals. The data path only uses trylock;
+ *	configuration changes wait for it
+ */
+struct gsk_sealq {
+	spinlock_t lock;
+	struct list_head list;
+	u32 bytes;
+	spinlock_t seal_lock;
+};
+
+/**
  * struct gsk_bearers - the transport state of a node
  * @bearer: slots for the local addresses
  * @peer: slots for the remote addresses, indexed by path number
@@ -250,7 +292,9 @@ struct gsk_fault {
  * @last_config_id: the gsk_peer.config_id that was allocated last
  * @keys: the accepted keys
  * @rejected: recently rejected senders; under gn->lock
- * @rejected_ratelimit: token bucket for @rejected; each sample adds 1 ms
+ * @rejected_ratelimit: token bucket for @rejected; each sample adds 1 ms.
+ *	Lockless: a race only admits another sample
+ * @sealq: datagrams on their way from the engine to the transmit queues
  * @tx_pending: mask of peers with queued packets
  * @mcast_pending: multicast packets are queued; an int, for xchg()
  * @tx_deferred: mask of peers that were left to @tx_work
@@ -260,6 +304,9 @@ struct gsk_fault {
  * @tx_frag: page fragment for outgoing datagrams; under gn->lock
  * @rx_unknown: datagrams from addresses that are not peers
  * @rx_empty: datagrams of length 0
+ * @rx_no_key: datagrams that name a key which is not in @keys
+ * @rx_plain: plain datagrams that were refused
+ * @rx_bad_tag: datagrams that failed authentication
  * @stats: storage of gsk_net.stats; here, to keep unused namespaces small
  * @faults: GPE_ACT_FAULT reports, for the worker; here for the same reason
  * @faultlog: the most recent fault of each node; under cfg_lock
@@ -273,6 +320,7 @@ struct gsk_bearers {
 	struct gsk_keys keys;
 	struct gsk_rejected rejected[GSK_REJECTED_MAX];
 	u64 rejected_ratelimit;
+	struct gsk_sealq sealq;
 	atomic64_t tx_pending;
 	int mcast_pending;
 	atomic64_t tx_deferred;
@@ -282,6 +330,9 @@ struct gsk_bearers {
 	struct page_frag tx_frag;
 	atomic64_t rx_unknown;
 	atomic64_t rx_empty;
+	atomic64_t rx_no_key;
+	atomic64_t rx_plain;
+	atomic64_t rx_bad_tag;
 	u64 stats[GSK_GLUE_COUNTERS];
 	DECLARE_KFIFO(faults, struct gpe_fault, GPE_FAULTS_MAX);
 	struct gsk_fault faultlog[GSK_FAULTLOG_SIZE];

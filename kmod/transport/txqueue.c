@@ -7,6 +7,10 @@
  * or not at all. Packets are sent without gn->lock, and by one CPU at a time
  * for each peer, which preserves their order.
  *
+ * A datagram that names a key first passes through the node's seal queue. One
+ * CPU at a time seals these datagrams without gn->lock, and only then adds them
+ * to the transmit queues, which thus never hold one that is not ready to leave.
+ *
  * There is no backpressure from the IP stack: the send windows of the streams
  * limit the data in flight. A full queue drops datagrams, and retransmission
  * recovers them.
@@ -18,6 +22,7 @@
 #include <linux/user_namespace.h>
 #include <net/sock.h>
 #include "core/buf.h"
+#include "transport/seal.h"
 #include "transport/srcaddr.h"
 #include "transport/txqueue.h"
 #include "transport/udp_tx.h"
@@ -28,6 +33,9 @@
 #define GSK_TXQ_LOSSY (128 << 10)
 /* Maximum number of datagrams sent with softirqs off; @tx_work sends the rest. */
 #define GSK_TX_BURST 256
+/* The same for sealing, where a datagram counts once for each GSK_SEAL_UNIT bytes. */
+#define GSK_SEAL_BURST 128
+#define GSK_SEAL_UNIT 2048
 /* MTU before the first route lookup: Ethernet, less IPv6 and UDP headers. */
 #define GSK_MTU_INIT (1500 - 48)
 /* A packet's first datagram goes into the linear area if it is no longer than this. */
@@ -37,17 +45,37 @@
 
 /**
  * struct gsk_dgram - a datagram that is being queued
- * @send: the engine's action
+ * @send: the engine's action; NULL once the datagram is in the seal queue
+ * @len: length in bytes, including the authentication tag, if any
+ * @lossy: see struct gsk_skb_cb
+ * @probe: likewise
+ * @mcast: see struct gpe_act_send
+ * @paths: likewise
+ * @link: entry in the seal queue
+ * @peers_gen: gn->peers_gen when the datagram entered the seal queue
  * @n_frags: number of page fragments; 0 until the datagram has been copied
  * @off: offset of each fragment in its page
  * @page: referenced; all fragments but the last have PAGE_SIZE bytes
  */
 struct gsk_dgram {
 	const struct gpe_act_send *send;
+	u32 len;
+	bool lossy;
+	bool probe;
+	bool mcast;
+	u64 paths;
+	struct list_head link;
+	u32 peers_gen;
 	u32 n_frags;
 	u32 off[GSK_DGRAM_FRAGS];
 	struct page *page[GSK_DGRAM_FRAGS];
 };
+
+static void gsk_dgram_put_pages(struct gsk_dgram *dg)
+{
+	while (dg->n_frags)
+		put_page(dg->page[--dg->n_frags]);
+}
 
 /* Renew the softirq transmit budget this often, even if no task sends. */
 #define GSK_BUDGET_ROUND_MAX (HZ / 50)
@@ -151,9 +179,19 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 		INIT_KFIFO(brr->discovered);
 		gsk_peer_init(&brr->mcast_peer);
 	}
+	spin_lock_init(&b->sealq.lock);
+	spin_lock_init(&b->sealq.seal_lock);
+	INIT_LIST_HEAD(&b->sealq.list);
 	INIT_WORK(&b->tx_work, gsk_tx_work);
 	INIT_KFIFO(b->faults);
 	return b;
+}
+
+/* Wait for any CPU that is sealing. */
+static void gsk_sealq_quiesce(struct gsk_sealq *q)
+{
+	spin_lock_bh(&q->seal_lock);
+	spin_unlock_bh(&q->seal_lock);
 }
 
 /* Wait for any CPU that is transmitting to @peer, and release its cached routes. */
@@ -179,6 +217,8 @@ void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer)
 	/* Pairs with smp_load_acquire() in gsk_udp_packet(). */
 	smp_store_release(&gn->peers_gen, gn->peers_gen + 1);
 	spin_unlock_bh(&gn->lock);
+	/* A CPU that starts to seal after this drops the older datagrams. */
+	gsk_sealq_quiesce(&gn->bearers->sealq);
 	__skb_queue_head_init(&list);
 	spin_lock_bh(&peer->queue.lock);
 	skb_queue_splice_init(&peer->queue, &list);
@@ -238,9 +278,15 @@ void gsk_peer_reset(struct gsk_peer *peer)
  */
 void gsk_bearers_free(struct gsk_bearers *b)
 {
+	struct gsk_dgram *dg, *next;
+
 	if (!b)
 		return;
 	cancel_work_sync(&b->tx_work);
+	list_for_each_entry_safe(dg, next, &b->sealq.list, link) {
+		gsk_dgram_put_pages(dg);
+		kfree(dg);
+	}
 	if (b->tx_frag.page)
 		put_page(b->tx_frag.page);
 	gsk_keys_free(&b->keys);
@@ -248,7 +294,7 @@ void gsk_bearers_free(struct gsk_bearers *b)
 	kvfree(b);
 }
 
-/* ---- transmit ---- */
+/* ---- from datagrams to packets ---- */
 
 static void gsk_dgram_copy(const struct gpe_act_send *send, u32 at, u8 *dst,
 			   u32 len)
@@ -277,14 +323,14 @@ static void gsk_dgram_copy(const struct gpe_act_send *send, u32 at, u8 *dst,
 		len -= n;
 		at = 0;
 	}
-	/* The rest is padding. */
+	/* The rest is padding, or room for the tag. */
 	if (len)
 		memset(dst, 0, len);
 }
 
 /*
- * Copy the datagram into page fragments, unless that has been done.
- * gsk_tx_queue() drops the references. Return false if out of memory.
+ * Copy the datagram into page fragments, unless that has been done. Return false
+ * if out of memory.
  */
 static bool gsk_dgram_to_pages(struct gsk_bearers *b, struct gsk_dgram *dg)
 {
@@ -293,8 +339,8 @@ static bool gsk_dgram_to_pages(struct gsk_bearers *b, struct gsk_dgram *dg)
 
 	if (dg->n_frags)
 		return true;
-	for (at = 0; at < dg->send->len; at += n) {
-		n = min_t(u32, dg->send->len - at, PAGE_SIZE);
+	for (at = 0; at < dg->len; at += n) {
+		n = min_t(u32, dg->len - at, PAGE_SIZE);
 		if (!skb_page_frag_refill(n, pf, GFP_ATOMIC | __GFP_NOWARN))
 			break;
 		gsk_dgram_copy(dg->send, at, page_address(pf->page) + pf->offset, n);
@@ -303,17 +349,21 @@ static bool gsk_dgram_to_pages(struct gsk_bearers *b, struct gsk_dgram *dg)
 		dg->off[dg->n_frags++] = pf->offset;
 		pf->offset += n;
 	}
-	if (at >= dg->send->len)
+	if (at >= dg->len)
 		return true;
-	while (dg->n_frags)
-		put_page(dg->page[--dg->n_frags]);
+	gsk_dgram_put_pages(dg);
 	return false;
+}
+
+static u8 *gsk_dgram_frag(const struct gsk_dgram *dg, u32 i)
+{
+	return page_address(dg->page[i]) + dg->off[i];
 }
 
 /* Append the datagram's fragments to @skb. Return false if they do not fit. */
 static bool gsk_dgram_append(const struct gsk_dgram *dg, struct sk_buff *skb)
 {
-	u32 len = dg->send->len, i, n;
+	u32 len = dg->len, i, n;
 	int nr = skb_shinfo(skb)->nr_frags;
 
 	if (nr + dg->n_frags > MAX_SKB_FRAGS)
@@ -334,12 +384,12 @@ static bool gsk_dgram_append(const struct gsk_dgram *dg, struct sk_buff *skb)
 
 static bool gsk_gso_can_append(const struct gsk_peer *peer,
 			       const struct sk_buff *skb,
-			       const struct gpe_act_send *send)
+			       const struct gsk_dgram *dg)
 {
 	const struct gsk_skb_cb *cb = gsk_skb_cb(skb);
-	u32 len = send->len;
+	u32 len = dg->len;
 
-	return cb->lossy == send->lossy && len <= cb->gso_size &&
+	return cb->lossy == dg->lossy && len <= cb->gso_size &&
 	       skb->len == cb->gso_size * cb->gso_segs &&
 	       cb->gso_segs < GSK_GSO_MAX_SEGS &&
 	       skb->len + len <= GSK_GSO_MAX_SIZE && !READ_ONCE(peer->no_gso) &&
@@ -349,7 +399,7 @@ static bool gsk_gso_can_append(const struct gsk_peer *peer,
 static struct sk_buff *gsk_dgram_new_skb(struct gsk_bearers *b,
 					 struct gsk_dgram *dg)
 {
-	u32 len = dg->send->len;
+	u32 len = dg->len;
 	bool linear = len <= GSK_LINEAR_MAX;
 	struct sk_buff *skb;
 
@@ -360,14 +410,16 @@ static struct sk_buff *gsk_dgram_new_skb(struct gsk_bearers *b,
 	if (!skb)
 		return NULL;
 	skb_reserve(skb, GSK_HEADROOM);
-	if (linear)
-		gsk_dgram_copy(dg->send, 0, skb_put(skb, len), len);
-	else
+	if (!linear)
 		gsk_dgram_append(dg, skb);
+	else if (dg->n_frags)
+		skb_put_data(skb, gsk_dgram_frag(dg, 0), len);
+	else
+		gsk_dgram_copy(dg->send, 0, skb_put(skb, len), len);
 	gsk_skb_cb(skb)->gso_size = len;
 	gsk_skb_cb(skb)->gso_segs = 1;
-	gsk_skb_cb(skb)->lossy = dg->send->lossy;
-	gsk_skb_cb(skb)->probe = dg->send->pad && !dg->send->n_segs;
+	gsk_skb_cb(skb)->lossy = dg->lossy;
+	gsk_skb_cb(skb)->probe = dg->probe;
 	return skb;
 }
 
@@ -377,9 +429,9 @@ static bool __gsk_peer_enqueue(struct gsk_bearers *b, struct gsk_peer *peer,
 	struct sk_buff *skb = skb_peek_tail(&peer->queue);
 	u32 old_size;
 
-	if (peer->queue_bytes > (dg->send->lossy ? GSK_TXQ_LOSSY : GSK_TXQ_MAX))
+	if (peer->queue_bytes > (dg->lossy ? GSK_TXQ_LOSSY : GSK_TXQ_MAX))
 		return false;
-	if (skb && gsk_gso_can_append(peer, skb, dg->send)) {
+	if (skb && gsk_gso_can_append(peer, skb, dg)) {
 		old_size = skb->truesize;
 		if (!gsk_dgram_to_pages(b, dg))
 			return false;
@@ -425,36 +477,188 @@ static void gsk_tx_mcast(struct gsk_bearers *b, struct gsk_dgram *dg)
 			smp_store_release(&b->mcast_pending, 1);
 }
 
-/* Queue a datagram for each of its destinations. A full queue drops it. */
-void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send)
+/* Queue the datagram for each destination. Return the paths that have taken it. */
+static u64 gsk_dgram_enqueue(struct gsk_bearers *b, struct gsk_dgram *dg)
 {
-	struct gsk_bearers *b = gn->bearers;
-	u64 paths = send->paths;
-	struct gsk_dgram dg;
+	u64 paths, queued = 0;
 
-	lockdep_assert_held(&gn->lock);
-	/* Clearing the arrays too would slow down every datagram. */
-	dg.send = send;
-	dg.n_frags = 0;
-	if (send->mcast)
-		gsk_tx_mcast(b, &dg);
-	for (; paths; paths &= paths - 1) {
+	if (dg->mcast)
+		gsk_tx_mcast(b, dg);
+	for (paths = dg->paths; paths; paths &= paths - 1) {
 		u32 path = __ffs64(paths);
 		struct gsk_peer *peer = &b->peer[path];
 
-		if (READ_ONCE(peer->used) && gsk_peer_enqueue(b, peer, &dg))
-			/*
-			 * Pairs with atomic64_xchg() in gsk_tx_flush(): the CPU
-			 * that clears the bit sees the packet. A race may set
-			 * cleared bits again, which only costs a check of an
-			 * empty queue.
-			 */
-			atomic64_set_release(&b->tx_pending,
-					     atomic64_read(&b->tx_pending) |
-						     BIT_ULL(path));
+		if (READ_ONCE(peer->used) && gsk_peer_enqueue(b, peer, dg))
+			queued |= BIT_ULL(path);
 	}
-	while (dg.n_frags)
-		put_page(dg.page[--dg.n_frags]);
+	return queued;
+}
+
+static void gsk_dgram_init(struct gsk_dgram *dg,
+			   const struct gpe_act_send *send)
+{
+	/* Clearing the arrays too would slow down every datagram. */
+	dg->send = send;
+	dg->len = send->len;
+	dg->lossy = send->lossy;
+	dg->probe = send->pad && !send->n_segs;
+	dg->mcast = send->mcast;
+	dg->paths = send->paths;
+	dg->n_frags = 0;
+}
+
+/* ---- the seal queue ---- */
+
+static void gsk_count_drops(struct gsk_bearers *b, u64 paths)
+{
+	for (; paths; paths &= paths - 1)
+		atomic64_inc(&b->peer[__ffs64(paths)].tx_drops);
+}
+
+/* Copy a datagram to the seal queue. Return false if it is full or out of memory. */
+static bool gsk_sealq_add(struct gsk_net *gn, const struct gpe_act_send *send,
+			  u32 key_id)
+{
+	struct gsk_sealq *q = &gn->bearers->sealq;
+	struct gsk_dgram *dg;
+
+	if (READ_ONCE(q->bytes) > (send->lossy ? GSK_TXQ_LOSSY : GSK_TXQ_MAX))
+		return false;
+	dg = kmalloc(sizeof(*dg), GFP_ATOMIC | __GFP_NOWARN);
+	if (!dg)
+		return false;
+	gsk_dgram_init(dg, send);
+	if (key_id)
+		dg->len += GPE_AUTH_TAG_LEN;
+	if (WARN_ON_ONCE(dg->len > GPE_DGRAM_MAX) ||
+	    !gsk_dgram_to_pages(gn->bearers, dg)) {
+		kfree(dg);
+		return false;
+	}
+	dg->send = NULL;
+	dg->peers_gen = gn->peers_gen;
+	spin_lock(&q->lock);
+	list_add_tail(&dg->link, &q->list);
+	WRITE_ONCE(q->bytes, q->bytes + sizeof(*dg) + dg->len);
+	spin_unlock(&q->lock);
+	return true;
+}
+
+/* Seal the datagram if it names a key. Return false if that key has been deleted. */
+static bool gsk_dgram_seal(struct gsk_keys *keys, const struct gsk_dgram *dg)
+{
+	u32 id = gsk_dgram_key_id(gsk_dgram_frag(dg, 0), dg->len), at;
+	const struct gsk_key *key = gsk_key_find(keys, id);
+
+	if (!key)
+		return !id;
+	/* Fragments of one compound page are contiguous. */
+	if (dg->page[0] == dg->page[dg->n_frags - 1]) {
+		gsk_seal(key, gsk_dgram_frag(dg, 0), dg->len);
+		return true;
+	}
+	for (at = 0; at < dg->len; at += PAGE_SIZE)
+		memcpy(keys->linear + at, gsk_dgram_frag(dg, at / PAGE_SIZE),
+		       min_t(u32, dg->len - at, PAGE_SIZE));
+	gsk_seal(key, keys->linear, dg->len);
+	for (at = 0; at < dg->len; at += PAGE_SIZE)
+		memcpy(gsk_dgram_frag(dg, at / PAGE_SIZE), keys->linear + at,
+		       min_t(u32, dg->len - at, PAGE_SIZE));
+	return true;
+}
+
+/*
+ * Move the oldest datagram, if any, to the transmit queues, and add their paths
+ * to *@paths. Return its cost in terms of GSK_SEAL_BURST, or 0.
+ */
+static int gsk_sealq_next(struct gsk_net *gn, u64 *paths)
+{
+	struct gsk_bearers *b = gn->bearers;
+	struct gsk_sealq *q = &b->sealq;
+	struct gsk_dgram *dg;
+	u32 len;
+
+	lockdep_assert_held(&q->seal_lock);
+	spin_lock(&q->lock);
+	dg = list_first_entry_or_null(&q->list, struct gsk_dgram, link);
+	spin_unlock(&q->lock);
+	if (!dg)
+		return 0;
+	len = dg->len;
+	/* After the removal of a peer, a path may lead to another node. */
+	if (dg->peers_gen == READ_ONCE(gn->peers_gen) &&
+	    gsk_dgram_seal(&b->keys, dg))
+		*paths |= gsk_dgram_enqueue(b, dg);
+	else
+		gsk_count_drops(b, dg->paths);
+	spin_lock(&q->lock);
+	list_del(&dg->link);
+	WRITE_ONCE(q->bytes, q->bytes - sizeof(*dg) - len);
+	spin_unlock(&q->lock);
+	gsk_dgram_put_pages(dg);
+	kfree(dg);
+	return DIV_ROUND_UP(len, GSK_SEAL_UNIT);
+}
+
+/*
+ * Seal datagrams within @budget, and leave the rest to @tx_work. Add their paths
+ * to *@paths, and return the budget used. Called under RCU, with softirqs off.
+ */
+static int gsk_sealq_flush(struct gsk_net *gn, int budget, u64 *paths)
+{
+	struct gsk_sealq *q = &gn->bearers->sealq;
+	int used = 0, cost;
+
+	for (;;) {
+		/*
+		 * Order this CPU's new datagram before the trylock, and its
+		 * unlock before the read of q->bytes. Either this CPU gets the
+		 * lock, or the holder sees the datagram after unlocking.
+		 */
+		smp_mb();
+		if (!READ_ONCE(q->bytes))
+			return used;
+		if (used >= budget) {
+			queue_work(gsk_wq, &gn->bearers->tx_work);
+			return used;
+		}
+		if (!spin_trylock(&q->seal_lock))
+			return used;
+		do {
+			cost = gsk_sealq_next(gn, paths);
+			used += cost;
+		} while (cost && used < budget);
+		spin_unlock(&q->seal_lock);
+	}
+}
+
+/* ---- queueing and flushing ---- */
+
+/* Queue a datagram for each of its destinations. A full queue drops it. */
+void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send)
+{
+	u32 key_id = gsk_dgram_key_id(send->hdr, send->hdr_len);
+	struct gsk_bearers *b = gn->bearers;
+	struct gsk_dgram dg;
+	u64 paths;
+
+	lockdep_assert_held(&gn->lock);
+	/* A plain datagram does not overtake those that are still to be sealed. */
+	if (key_id || READ_ONCE(b->sealq.bytes)) {
+		if (!gsk_sealq_add(gn, send, key_id))
+			gsk_count_drops(b, send->paths);
+		return;
+	}
+	gsk_dgram_init(&dg, send);
+	paths = gsk_dgram_enqueue(b, &dg);
+	gsk_dgram_put_pages(&dg);
+	/*
+	 * Pairs with atomic64_xchg() in gsk_tx_flush(): the CPU that clears a
+	 * bit sees the packet. A race may set cleared bits again, which only
+	 * costs a check of an empty queue.
+	 */
+	atomic64_set_release(&b->tx_pending,
+			     atomic64_read(&b->tx_pending) | paths);
 }
 
 static void gsk_peer_drop_list(struct gsk_peer *peer, struct sk_buff_head *list)
@@ -534,14 +738,14 @@ static u64 gsk_peers_flush(struct gsk_net *gn, u64 paths, int *budget)
 void gsk_tx_flush(struct gsk_net *gn)
 {
 	struct gsk_bearers *b = gn->bearers;
-	int budget = GSK_TX_BURST, unlimited, i;
+	int budget = GSK_TX_BURST, sealed = 0, unlimited, i;
 	bool in_bh = softirq_count();
-	u64 paths;
+	u64 paths = 0;
 
 	if (!in_bh)
 		gsk_tx_new_round();
 	if (!atomic64_read(&b->tx_pending) && !READ_ONCE(b->mcast_pending) &&
-	    !atomic64_read(&b->tx_deferred))
+	    !atomic64_read(&b->tx_deferred) && !READ_ONCE(b->sealq.bytes))
 		return;
 	if (in_bh)
 		budget = gsk_tx_budget(b, 0);
@@ -551,6 +755,9 @@ void gsk_tx_flush(struct gsk_net *gn)
 	}
 	local_bh_disable();
 	rcu_read_lock();
+	if (READ_ONCE(b->sealq.bytes))
+		sealed = gsk_sealq_flush(gn, min(budget, GSK_SEAL_BURST),
+					 &paths);
 	if (xchg(&b->mcast_pending, 0))
 		for (i = 0; i < GSK_BEARERS_MAX; i++) {
 			/* Discovery packets are rare: no budget applies. */
@@ -558,11 +765,11 @@ void gsk_tx_flush(struct gsk_net *gn)
 			gsk_peer_flush(gn, &b->bearer[i].mcast_peer,
 				       &unlimited);
 		}
-	paths = atomic64_xchg(&b->tx_pending, 0) |
-		atomic64_xchg(&b->tx_deferred, 0);
+	paths |= atomic64_xchg(&b->tx_pending, 0) |
+		 atomic64_xchg(&b->tx_deferred, 0);
 	paths = gsk_peers_flush(gn, paths, &budget);
 	if (in_bh)
-		gsk_tx_budget_set(b, budget);
+		gsk_tx_budget_set(b, budget - sealed);
 	if (paths) {
 		atomic64_or(paths, &b->tx_deferred);
 		queue_work(gsk_wq, &b->tx_work);
@@ -579,13 +786,16 @@ void gsk_tx_flush(struct gsk_net *gn)
 void gsk_tx_drain(struct gsk_net *gn)
 {
 	struct gsk_bearers *b = gn->bearers;
+	u32 unsealed;
 	int bursts;
 	u64 paths;
 
 	gsk_tx_flush(gn);
 	for (bursts = 0; bursts < GSK_DRAIN_BURSTS; bursts++) {
+		gsk_sealq_quiesce(&b->sealq);
+		unsealed = READ_ONCE(b->sealq.bytes);
 		paths = gsk_peers_quiesce(b);
-		if (!paths)
+		if (!unsealed && !paths)
 			return;
 		atomic64_or(paths, &b->tx_deferred);
 		gsk_tx_flush(gn);

@@ -16,8 +16,8 @@
 #include <net/udp.h>
 #include "node/run.h"
 #include "transport/addr.h"
+#include "transport/auth.h"
 #include "transport/mcast.h"
-#include "transport/rejected.h"
 #include "transport/udp_mem.h"
 #include "transport/udp_rx.h"
 #include "compat/udp.h"
@@ -54,28 +54,60 @@ static void gsk_udp_rejected(struct gsk_udp *udp, const struct gsk_addr *from,
 			     struct sk_buff *skb)
 {
 	struct gsk_net *gn = udp->brr->gn;
+	struct gsk_rx_state *rx = &udp->rx;
 
-	gsk_rejected_record(gn, from, skb, false);
-	if (udp != &udp->brr->mcast_sock || skb_is_gso(skb))
+	gsk_auth_identify(gn, from, skb, rx, false);
+	if (udp != &udp->brr->mcast_sock || skb_is_gso(skb) ||
+	    skb->len > GSK_AUTH_CONTROL_MAX) {
 		atomic64_inc(&gn->bearers->rx_unknown);
-	else if (gsk_run_rx(gn, GPE_PATHS_MAX, READ_ONCE(gn->peers_gen), skb,
-			    skb->len, &udp->rx))
+		return;
+	}
+	if (!gsk_auth_next(gn, from, skb, rx))
+		return;
+	gsk_run_rx(gn, GPE_PATHS_MAX, READ_ONCE(gn->peers_gen), skb, rx);
+	if (rx->discovered)
 		gsk_mcast_add_discovered(udp->brr, from);
+}
+
+/* Pass the datagrams that gsk_auth_next() has accepted from @peer to the engine. */
+static void gsk_udp_accepted(struct gsk_udp *udp, struct gsk_peer *peer,
+			     const struct gsk_addr *from, u32 gen,
+			     struct sk_buff *skb)
+{
+	struct gsk_net *gn = udp->brr->gn;
+	int nr = udp->brr - gn->bearers->bearer;
+	struct gsk_rx_state *rx = &udp->rx;
+
+	if (unlikely(!READ_ONCE(peer->up))) {
+		WRITE_ONCE(peer->last_rx_down, jiffies);
+		gsk_auth_identify(gn, from, skb, rx, true);
+	}
+	gsk_run_rx(gn, peer - gn->bearers->peer, gen, skb, rx);
+	if (!rx->fresh && rx->key_id)
+		WRITE_ONCE(rx->last_forged, jiffies);
+	/* A replayed datagram must not influence the choice of the source address. */
+	if (rx->fresh && udp == &udp->brr->ucast_sock &&
+	    !test_bit(nr, &peer->rx_bearers))
+		set_bit(nr, &peer->rx_bearers);
 }
 
 /* Process a packet from @udp->rx.off on. Return true if datagrams remain. */
 static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 {
 	struct gsk_net *gn = udp->brr->gn;
-	int nr = udp->brr - gn->bearers->bearer;
+	struct gsk_rx_state *rx = &udp->rx;
 	struct gsk_addr from;
-	u32 seg = skb->len, gen;
 	struct gsk_peer *peer;
+	u32 gen;
 
 	if (!skb->len) {
 		atomic64_inc(&gn->bearers->rx_empty);
 		return false;
 	}
+	rx->seg = skb->len;
+	/* With UFO, as from a tap device, gso_size is the IP fragment size. */
+	if (skb_is_gso(skb) && skb_shinfo(skb)->gso_type & SKB_GSO_UDP_L4)
+		rx->seg = skb_shinfo(skb)->gso_size;
 	gsk_udp_source(skb, &from);
 	/* Read before the peer lookup; pairs with gsk_peer_retire(). */
 	gen = smp_load_acquire(&gn->peers_gen);
@@ -84,26 +116,20 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 		gsk_udp_rejected(udp, &from, skb);
 		return false;
 	}
-	if (unlikely(!READ_ONCE(peer->up))) {
-		WRITE_ONCE(peer->last_rx_down, jiffies);
-		gsk_rejected_record(gn, &from, skb, true);
-	} else if (udp == &udp->brr->mcast_sock) {
-		/*
-		 * Ignore discovery multicasts from a peer that is already up.
-		 */
+	/* Ignore discovery multicasts from a peer that is already up. */
+	if (udp == &udp->brr->mcast_sock && READ_ONCE(peer->up))
 		return false;
-	}
-	if (udp == &udp->brr->ucast_sock && !test_bit(nr, &peer->rx_bearers))
-		set_bit(nr, &peer->rx_bearers);
-	/* With UFO, as from a tap device, gso_size is the IP fragment size. */
-	if (skb_is_gso(skb) && skb_shinfo(skb)->gso_type & SKB_GSO_UDP_L4)
-		seg = skb_shinfo(skb)->gso_size;
-	if (!udp->rx.off) {
-		atomic64_add(DIV_ROUND_UP(skb->len, seg), &peer->rx_packets);
+	if (!rx->off) {
+		atomic64_add(DIV_ROUND_UP(skb->len, rx->seg),
+			     &peer->rx_packets);
 		atomic64_add(skb->len, &peer->rx_bytes);
 	}
-	gsk_run_rx(gn, peer - gn->bearers->peer, gen, skb, seg, &udp->rx);
-	return udp->rx.off < skb->len;
+	while (gsk_auth_next(gn, &from, skb, rx)) {
+		gsk_udp_accepted(udp, peer, &from, gen, skb);
+		if (rx->off >= skb->len || rx->cost >= GSK_LOCK_BUDGET)
+			break;
+	}
+	return rx->off < skb->len;
 }
 
 /* Process a packet and free it, or keep the remainder for @udp->rx_work. */
@@ -113,6 +139,7 @@ static void gsk_udp_consume(struct gsk_udp *udp, struct sk_buff *skb)
 	if (udp->rx_skb)
 		return;
 	udp->rx.off = 0;
+	udp->rx.opened = 0;
 	consume_skb(skb);
 }
 
@@ -125,10 +152,10 @@ static void gsk_udp_bad_csum(struct sock *sk)
 }
 
 /*
- * Process queued packets. Return true if the queue is empty, false if *@budget
- * or GSK_LOCK_BUDGET ran out. Read from the current socket of @udp, which may
- * have replaced the one whose callback led here: while rx_pending is not 0, the
- * callback of the new socket leaves its packets to this call.
+ * Process queued packets. Return true if the queue is empty, false if *@budget,
+ * GSK_LOCK_BUDGET or GSK_AUTH_BUDGET ran out. Read from the current socket of
+ * @udp, which may have replaced the one whose callback led here: while rx_pending
+ * is not 0, the callback of the new socket leaves its packets to this call.
  */
 static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 {
@@ -138,7 +165,8 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 
 	if (udp->rx_skb)
 		gsk_udp_consume(udp, udp->rx_skb);
-	while (sk && *budget && udp->rx.cost < GSK_LOCK_BUDGET) {
+	while (sk && *budget && udp->rx.cost < GSK_LOCK_BUDGET &&
+	       udp->rx.auth_cost < GSK_AUTH_BUDGET) {
 		/* This is much cheaper than a failing __skb_recv_udp(). */
 		if (skb_queue_empty_lockless(&udp_sk(sk)->reader_queue) &&
 		    skb_queue_empty_lockless(&sk->sk_receive_queue))
@@ -171,7 +199,7 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 
 /*
  * Drain the socket. To keep packets in order, only the CPU that raised
- * @udp->rx_pending from 0, or the worker in its place, runs this.
+ * @udp->rx_pending from 0, or that cleared @udp->rx_deferred, runs this.
  */
 static void gsk_udp_rx(struct gsk_udp *udp)
 {
@@ -181,25 +209,48 @@ static void gsk_udp_rx(struct gsk_udp *udp)
 	if (time_after(jiffies, udp->rx_budget_start))
 		udp->rx.cost = 0;
 	udp->rx_budget_start = jiffies;
+	udp->rx.auth_cost = 0;
 	do {
 		seen = atomic_read(&udp->rx_pending);
 		if (!gsk_udp_drain(udp, &budget)) {
+			/* Pairs with xchg() in gsk_udp_rx_resume(). */
+			smp_store_release(&udp->rx_deferred, 1);
 			queue_work(gsk_wq, &udp->rx_work);
 			return;
 		}
 	} while (atomic_sub_return(seen, &udp->rx_pending));
 }
 
+/* Continue to drain the socket with a new budget, unless another CPU does. */
+static void gsk_udp_rx_resume(struct gsk_udp *udp)
+{
+	if (!xchg(&udp->rx_deferred, 0))
+		return;
+	udp->rx.cost = 0;
+	gsk_udp_rx(udp);
+}
+
 static void gsk_udp_rx_work(struct work_struct *work)
 {
 	struct gsk_udp *udp = container_of(work, struct gsk_udp, rx_work);
 
-	udp->rx.cost = 0;
 	local_bh_disable();
 	rcu_read_lock();
-	gsk_udp_rx(udp);
+	gsk_udp_rx_resume(udp);
 	rcu_read_unlock();
 	local_bh_enable();
+}
+
+/*
+ * Return true if the backlog must not be left to the worker. A forgery is
+ * queued faster than it is refused, and no window limits its sender. The worker
+ * competes with that softirq for the CPU, so the queue would overflow and lose
+ * the heartbeats.
+ */
+static bool gsk_udp_flooded(const struct gsk_udp *udp, const struct sock *sk)
+{
+	return jiffies - READ_ONCE(udp->rx.last_forged) < HZ &&
+	       sk_rmem_alloc_get(sk) > GSK_UDP_CONGESTED;
 }
 
 static void gsk_udp_ready(struct sock *sk)
@@ -210,6 +261,8 @@ static void gsk_udp_ready(struct sock *sk)
 	udp = rcu_dereference_sk_user_data(sk);
 	if (udp && atomic_fetch_inc(&udp->rx_pending) == 0)
 		gsk_udp_rx(udp);
+	else if (udp && gsk_udp_flooded(udp, sk))
+		gsk_udp_rx_resume(udp);
 	rcu_read_unlock();
 }
 
@@ -232,16 +285,21 @@ void gsk_udp_init(struct gsk_bearers *b)
 	}
 }
 
+static void gsk_udp_exit_one(struct gsk_udp *udp)
+{
+	cancel_work_sync(&udp->rx_work);
+	kfree_skb(udp->rx_skb);
+	kvfree(udp->rx.buf);
+}
+
 /* Stop deferred receiving. All sockets were closed at least a grace period ago. */
 void gsk_udp_exit(struct gsk_bearers *b)
 {
 	int i;
 
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
-		cancel_work_sync(&b->bearer[i].ucast_sock.rx_work);
-		cancel_work_sync(&b->bearer[i].mcast_sock.rx_work);
-		kfree_skb(b->bearer[i].ucast_sock.rx_skb);
-		kfree_skb(b->bearer[i].mcast_sock.rx_skb);
+		gsk_udp_exit_one(&b->bearer[i].ucast_sock);
+		gsk_udp_exit_one(&b->bearer[i].mcast_sock);
 	}
 }
 
@@ -378,6 +436,10 @@ int gsk_udp_open(struct gsk_udp *udp, const struct gsk_addr *addr, int ifindex,
 	struct socket *sock;
 	int err;
 
+	if (!udp->rx.buf)
+		udp->rx.buf = kvmalloc(GSK_AUTH_BUF, GFP_KERNEL_ACCOUNT);
+	if (!udp->rx.buf)
+		return -ENOMEM;
 	err = gsk_udp_guard(udp->brr) ?:
 		      gsk_udp_socket(udp->brr, addr, ifindex, &sock);
 	if (err) {

@@ -1,0 +1,106 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# The transport with a key: datagrams of all sizes, GSO packets that mix authentic and
+# forged datagrams, and a flood of forgeries while the receive worker is busy.
+set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck disable=SC2034 # For nodes_up.
+KEYED=1
+dir=$(mktemp -d)
+
+explain() { in_node 1 gsockctl counters show | grep -v ^hb_; }
+received() { [ "$(grep -c '^message' "$dir/$1")" = "$2" ]; }
+
+# exchange GROUP SIZES TIMES: node 2 sends messages, and node 1 must get the same ones.
+exchange() {
+	local count=$(($(wc -w <<<"$2") * $3)) rc
+	rm -f "$dir"/*
+	ip netns exec n1 member -g "$1" -s -l "$dir/to" &
+	pid[to]=$!
+	wait_for 10 grep ^view "$dir/to" || return
+	ip netns exec n2 member -g "$1" -s -l "$dir/from" -z "$2" -r "$3" &
+	pid[from]=$!
+	wait_for 30 received to $count && wait_for 10 received from $count &&
+		cmp <(grep ^message "$dir/to") <(grep ^message "$dir/from")
+	rc=$?
+	kill_bg to from
+	return $rc
+}
+
+set_mtu() {
+	local i
+	for i in 1 2; do
+		ip link set "v$i" mtu "$1" && ip -n "n$i" link set eth0 mtu "$1" || return
+	done
+}
+all_sizes() {
+	set_mtu "$1" && exchange "mtu$1" '0 1 130 1300 4000 4100 9000 33000 200000' 2 &&
+		[ "$(counter 1 drop_tag)" = 0 ]
+}
+
+check 'two nodes with a key form a cluster' nodes_up 2 65535
+# Datagrams span pages that are not contiguous, span one compound page, fit a page, and
+# need IP fragmentation.
+for mtu in 65535 9000 600 1500; do
+	check "messages of all sizes arrive with an MTU of $mtu" all_sizes $mtu
+done
+
+# Node 1 sends to the forger, which returns its datagrams.
+link_up 9
+in_node 1 gsockctl peer add 10.0.0.9
+
+# drops: print the datagrams that node 1 has dropped for the tag, the key, as plain, and
+# in the engine.
+drops() {
+	in_node 1 gsockctl -a counters show | awk '
+		$1 ~ /^drop_(self|replay|unverified)$/ { n["engine"] += $2 }
+		{ n[$1] = $2 }
+		END { print n["drop_tag"], n["drop_key"], n["drop_plain"], n["engine"] }'
+}
+drops_are() { [ "$(drops)" = "$*" ]; }
+
+# mixed PATTERN TAG KEY PLAIN ENGINE: a packet of PATTERN adds these numbers to drops().
+mixed() {
+	local tag key plain engine
+	read -r tag key plain engine < <(drops)
+	in_node 9 timeout $((10 * scale)) gso_forger "$1" 1 &&
+		wait_for 5 drops_are $((tag + $2)) $((key + $3)) $((plain + $4)) \
+			$((engine + $5))
+}
+check 'each datagram of a GSO packet is authenticated alone' mixed taahabkapaat 4 1 1 6
+in_node 1 gsockctl key add none
+check 'also if plain datagrams are accepted' mixed aataka 1 1 0 4
+after_plain() {
+	local tag
+	tag=$(counter 1 drop_tag)
+	in_node 9 timeout $((10 * scale)) gso_forger ptpt 1 &&
+		[ "$(counter 1 drop_tag)" = $((tag + 2)) ]
+}
+check 'a sealed datagram does not pass behind a plain one' after_plain
+in_node 1 gsockctl key del none force
+
+overflows() { in_node 1 cat /proc/net/snmp | awk '/^Udp: [0-9]/ { print $6 }'; }
+# flood LETTER: deliveries to many members exhaust the lock budget, which passes the
+# socket to the receive worker.
+flood() {
+	local views lost rx rc
+	views=$(counter 1 view_changes) lost=$(overflows) rx=$(counter 1 rx_packets)
+	ip netns exec n9 gso_forger "$(printf "$1%.0s" {1..64})" 0 &
+	pid[forger]=$!
+	exchange crowd 10 100
+	rc=$?
+	kill_bg forger
+	rx=$(($(counter 1 rx_packets) - rx))
+	echo "$rx datagrams; $(($(overflows) - lost)) packets did not fit the receive queue"
+	[ $rc = 0 ] && [ $rx -gt $((10000 / scale)) ] && [ "$(overflows)" = "$lost" ] &&
+		[ "$(counter 1 view_changes)" = "$views" ]
+}
+ip netns exec n1 idle_member crowd 300 >/tmp/crowd &
+check 'a group has many members' wait_for 20 grep ready /tmp/crowd
+check 'a flood of forgeries does not fill the receive queue' flood t
+check 'nor does a flood of copies' flood a
+
+check 'all nodes can be removed' nodes_down
+rm -rf "$dir" /tmp/crowd
+finish
