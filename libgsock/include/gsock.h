@@ -531,6 +531,12 @@ int gsock_rec_cmd(const struct gsock_rec *rec);
 int gsock_rec_has(const struct gsock_rec *rec, int attr);
 /* Return the value of an integer attribute, or 0 if it is absent. */
 uint64_t gsock_rec_num(const struct gsock_rec *rec, int attr);
+/*
+ * Store the values of a 32-bit attribute that may occur several times in values,
+ * which has room for max of them. Return the number stored.
+ */
+int gsock_rec_nums(const struct gsock_rec *rec, int attr, uint32_t *values,
+		   unsigned int max);
 /* Return the value of a string attribute, which belongs to rec, or "" if it is absent. */
 const char *gsock_rec_str(const struct gsock_rec *rec, int attr);
 /* Return a binary attribute, which belongs to rec, or NULL unless it has len bytes. */
@@ -619,6 +625,44 @@ int gsock_peer_add_node(struct gsock_ctx *ctx,
 /* Delete a peer. -ENOENT: no such peer. */
 int gsock_peer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port);
+
+/* ---- Keys ---- */
+
+/*
+ * Set id to the id of the key whose secret has GSOCK_KEY_LEN bytes. Nothing
+ * changes, and no privilege is needed. This function and gsock_key_add() wipe
+ * their copy of the secret.
+ */
+int gsock_key_derive(struct gsock_ctx *ctx, const void *secret, uint32_t *id);
+/*
+ * Accept packets that are encrypted with this secret of GSOCK_KEY_LEN random bytes
+ * or, if secret is NULL, plain packets: the key GSOCK_KEY_NONE. Adding a key again
+ * is no error. -ENOSPC: the node has 4 keys. -EEXIST: another key has the same id.
+ * -EOPNOTSUPP: the kernel is in FIPS mode. For GSOCK_KEY_NONE also -EAGAIN, as for
+ * gsock_key_use(), and -EBUSY: a secure group exists.
+ */
+int gsock_key_add(struct gsock_ctx *ctx, const void *secret);
+/*
+ * Send with the key id. A node without a bearer also deletes GSOCK_KEY_NONE, unless
+ * that is id. -ENOKEY: the key was not added. If force is 0, the node first consults
+ * the other nodes. -EAGAIN: not all have replied yet; repeat the call at least twice
+ * a second. -EBUSY: a node does not accept the key. -EHOSTDOWN: expected nodes are
+ * absent.
+ */
+int gsock_key_use(struct gsock_ctx *ctx, uint32_t id, int force);
+/*
+ * Stop accepting the key id. Deleting an absent key is no error. -EBUSY: this node
+ * sends with the key. If force is 0, also -EAGAIN and -EHOSTDOWN as for
+ * gsock_key_use(); -EAGAIN lasts until no other node has sent with the key for a
+ * second.
+ */
+int gsock_key_del(struct gsock_ctx *ctx, uint32_t id, int force);
+/*
+ * Set nodes to a list of GSOCK_A_KEY_* records with the key ids of this node, and
+ * then of each other node that is in the view or is heard. The list is empty if the
+ * node was never used, and so has only GSOCK_KEY_NONE.
+ */
+int gsock_key_list(struct gsock_ctx *ctx, struct gsock_rec **nodes);
 
 /* ---- Notifications ---- */
 

@@ -291,6 +291,87 @@ int gsock_peer_list(struct gsock_ctx *ctx, struct gsock_rec **peers)
 	return get(ctx, GSOCK_CMD_PEER_GET, NLM_F_DUMP, peers);
 }
 
+/* ---- keys ---- */
+
+/* Send a request with a secret, or with the id of the key none if @secret is NULL. */
+static int secret_do(struct gsock_ctx *ctx, int cmd, const void *secret,
+		     struct gsock_rec **out)
+{
+	struct nl_msg *msg = gsock_nl_msg(ctx, cmd, 0);
+	int ret;
+
+	if (!msg)
+		return -ENOMEM;
+	/* With NLCB=debug in the environment, libnl prints each request. */
+	nl_socket_modify_cb(ctx->sk, NL_CB_MSG_OUT, NL_CB_DEFAULT, NULL, NULL);
+	ret = secret ? nla_put(msg, GSOCK_A_KEY_SECRET, GSOCK_KEY_LEN, secret) :
+		       nla_put_u32(msg, GSOCK_A_KEY_ID, GSOCK_KEY_NONE);
+	if (ret) {
+		nlmsg_free(msg);
+		return gsock_nl_errno(ret);
+	}
+	return gsock_nl_request(ctx, msg, out);
+}
+
+/*
+ * gsock_key_derive() - send key-derive
+ */
+int gsock_key_derive(struct gsock_ctx *ctx, const void *secret, uint32_t *id)
+{
+	struct gsock_rec *rec = NULL;
+	int ret = secret_do(ctx, GSOCK_CMD_KEY_DERIVE, secret, &rec);
+
+	if (!rec)
+		return ret ? ret : -EPROTO;
+	*id = gsock_rec_num(rec, GSOCK_A_KEY_ID);
+	gsock_rec_free(rec);
+	return 0;
+}
+
+/*
+ * gsock_key_add() - send key-add
+ */
+int gsock_key_add(struct gsock_ctx *ctx, const void *secret)
+{
+	return secret_do(ctx, GSOCK_CMD_KEY_ADD, secret, NULL);
+}
+
+static int key_do(struct gsock_ctx *ctx, int cmd, uint32_t id, int force)
+{
+	struct nl_msg *msg = gsock_nl_msg(ctx, cmd, 0);
+
+	if (msg && (nla_put_u32(msg, GSOCK_A_KEY_ID, id) ||
+		    nla_put_u32(msg, GSOCK_A_KEY_FORCE, !!force))) {
+		nlmsg_free(msg);
+		return -ENOMEM;
+	}
+	return gsock_nl_request(ctx, msg, NULL);
+}
+
+/*
+ * gsock_key_use() - send key-use
+ */
+int gsock_key_use(struct gsock_ctx *ctx, uint32_t id, int force)
+{
+	return key_do(ctx, GSOCK_CMD_KEY_USE, id, force);
+}
+
+/*
+ * gsock_key_del() - send key-del
+ */
+int gsock_key_del(struct gsock_ctx *ctx, uint32_t id, int force)
+{
+	return key_do(ctx, GSOCK_CMD_KEY_DEL, id, force);
+}
+
+/*
+ * gsock_key_list() - dump key-get
+ */
+int gsock_key_list(struct gsock_ctx *ctx, struct gsock_rec **nodes)
+{
+	return get(ctx, GSOCK_CMD_KEY_GET, NLM_F_DUMP, nodes);
+}
+
 /* ---- groups ---- */
 
 static int get_by_name(struct gsock_ctx *ctx, int cmd, int flags, int attr,

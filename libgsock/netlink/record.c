@@ -158,6 +158,23 @@ uint64_t gsock_rec_num(const struct gsock_rec *rec, int attr)
 }
 
 /*
+ * gsock_rec_nums() - collect the values of a repeated u32 attribute
+ */
+int gsock_rec_nums(const struct gsock_rec *rec, int attr, uint32_t *values,
+		   unsigned int max)
+{
+	unsigned int n = 0;
+	struct nlattr *a;
+	int left;
+
+	nla_for_each_attr(a, (struct nlattr *)rec->data, rec->len, left)
+		if (n < max && nla_type(a) == attr &&
+		    nla_len(a) == sizeof(uint32_t))
+			values[n++] = nla_get_u32(a);
+	return n;
+}
+
+/*
  * gsock_rec_str() - return a string attribute, if it is terminated
  */
 const char *gsock_rec_str(const struct gsock_rec *rec, int attr)

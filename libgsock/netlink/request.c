@@ -351,6 +351,9 @@ int gsock_nl_request(struct gsock_ctx *ctx, struct nl_msg *req,
 	gsock_rec_free(ctx->recs.head);
 	gsock_recs_init(&ctx->recs);
 out:
+	/* The request may contain the secret of a key. */
+	if (req)
+		explicit_bzero(nlmsg_hdr(req), nlmsg_hdr(req)->nlmsg_len);
 	nlmsg_free(req);
 	return ret;
 }
