@@ -17,16 +17,34 @@ static void error_prefix(const struct cmd *cmd)
 	fprintf(stderr, "%s%s", cmd->name, *cmd->name ? ": " : "");
 }
 
+__attribute__((format(printf, 2, 0))) static void
+print_error(const struct cmd *cmd, const char *fmt, va_list args)
+{
+	if (cmd->quiet)
+		return;
+	error_prefix(cmd);
+	vfprintf(stderr, fmt, args);
+	fputc('\n', stderr);
+}
+
 int usage_error(const struct cmd *cmd, const char *fmt, ...)
 {
 	va_list args;
 
-	error_prefix(cmd);
 	va_start(args, fmt);
-	vfprintf(stderr, fmt, args);
+	print_error(cmd, fmt, args);
 	va_end(args);
-	fputc('\n', stderr);
 	return cmd->status ? STATUS_UNKNOWN : EXIT_USAGE;
+}
+
+int refusal(const struct cmd *cmd, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	print_error(cmd, fmt, args);
+	va_end(args);
+	return EXIT_REFUSED;
 }
 
 int unknown_word(const struct cmd *cmd, const struct words *words,
@@ -37,6 +55,8 @@ int unknown_word(const struct cmd *cmd, const struct words *words,
 	const char *at;
 	size_t i;
 
+	if (cmd->quiet)
+		return EXIT_USAGE;
 	if (!several && near >= 0)
 		return usage_error(cmd, "unknown %s '%s'; did you mean '%s'?",
 				   what, word, words->at(words->table, near));

@@ -19,6 +19,9 @@ struct keyword {
  */
 int usage_error(const struct cmd *cmd, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
+/* Like usage_error(), for a valid command that cannot be carried out. */
+int refusal(const struct cmd *cmd, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
 int unknown_word(const struct cmd *cmd, const struct words *words,
 		 const char *word, const char *what);
 int kernel_error(const struct cmd *cmd, const struct gsock_ctx *ctx, int err);

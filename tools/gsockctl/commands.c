@@ -7,6 +7,7 @@
 #include "cmd/cat.h"
 #include "cmd/epoch.h"
 #include "cmd/group.h"
+#include "cmd/key.h"
 #include "cmd/monitor.h"
 #include "cmd/node.h"
 #include "cmd/peer.h"
@@ -131,6 +132,39 @@ static const struct verb peer_verbs[] = {
 	  "gsockctl -j peer show" },
 };
 
+static const struct verb key_verbs[] = {
+	{ "add", key_add, "", "ID|FILE|-|none",
+	  "Accept packets that are encrypted with a key. A node has up to "
+	  "four.\n"
+	  "  ID    the key in /etc/gsock/keys/ID.key\n"
+	  "  FILE  the key in this file, or with - in standard input\n"
+	  "  none  plain packets, which a new node accepts and sends\n"
+	  "To turn encryption on or off, or to replace a key, run key add on "
+	  "all\n"
+	  "nodes, then key use on all nodes, then key del on all nodes, and "
+	  "save.",
+	  "gsockctl key add 52eb32ea" },
+	{ "use", key_use, "f", "ID|FILE|-|none [-f]",
+	  "Send with a key, and add it if necessary. A node without a bearer\n"
+	  "also stops accepting plain packets.\n"
+	  "  -f, --force  even if another node lacks the key, or is absent",
+	  "gsockctl key use 52eb32ea" },
+	{ "del", key_del, "f", "ID|none [-f]",
+	  "Stop accepting a key, or plain packets. The key's file is kept.\n"
+	  "  -f, --force  even if another node sends with the key, or is "
+	  "absent",
+	  "gsockctl key del none" },
+	{ "show", key_show, "", "",
+	  "Show the keys of this node and of the other nodes of its view: "
+	  "which\n"
+	  "nodes send with each key, and which accept it.",
+	  "gsockctl key show" },
+	{ "generate", key_generate, "", "[FILE]",
+	  "Write a new random key to FILE, by default /etc/gsock/keys/ID.key,\n"
+	  "and print its id. Copy the file to all nodes, for example with scp.",
+	  "gsockctl key generate" },
+};
+
 static const struct verb group_verbs[] = {
 	{ "show", group_show, "", "[NAME]",
 	  "Show all groups of the cluster, or one: view, members, local\n"
@@ -210,19 +244,26 @@ static const struct verb cat_verbs[] = {
 
 static const struct verb save_verbs[] = {
 	{ NULL, save_run, "", "",
-	  "Print the configuration of this node as commands for restore and -b.\n"
-	  "Discovered peers are not included.",
+	  "Print the configuration of this node as commands for restore and "
+	  "-b.\n"
+	  "Discovered peers are not included, and keys only by their ids.",
 	  "gsockctl save >/etc/gsock.conf" },
 };
 
 static const struct verb restore_verbs[] = {
 	{ NULL, restore_run, "", "[FILE]",
-	  "Apply the configuration in FILE, by default /etc/gsock.conf: run its\n"
+	  "Apply the configuration in FILE, by default /etc/gsock.conf: run "
+	  "its\n"
 	  "commands, and delete the bearers and peers that it does not list.\n"
-	  "Existing ones that it lists are not disturbed. Settings that it omits\n"
-	  "get their defaults, except the id, standalone and epoch-floor. If a\n"
-	  "line is invalid or rejected, a node with a bearer is unchanged. Any\n"
-	  "other node keeps what was applied, and is no longer standalone.",
+	  "Existing ones that it lists are not disturbed. Settings that it "
+	  "omits\n"
+	  "get their defaults, except the id, standalone and epoch-floor. A "
+	  "file\n"
+	  "without key lines leaves the keys unchanged. If a line is invalid "
+	  "or\n"
+	  "rejected, a node with a bearer is unchanged. Any other node keeps "
+	  "what\n"
+	  "was applied, and is no longer standalone.",
 	  "gsockctl restore" },
 };
 
@@ -235,6 +276,7 @@ const struct noun nouns[] = {
 	{ "node", "the node of this network namespace", VERBS(node_verbs) },
 	{ "bearer", "the addresses of this node", VERBS(bearer_verbs) },
 	{ "peer", "the addresses of other nodes", VERBS(peer_verbs) },
+	{ "key", "the keys that encrypt the packets", VERBS(key_verbs) },
 	{ "group", "the groups of the cluster", VERBS(group_verbs) },
 	{ "member", "the members of a group", VERBS(member_verbs) },
 	{ "counters", "the counters of this node", VERBS(counters_verbs) },
@@ -263,19 +305,28 @@ void help_all(void)
 		for (v = 0; v < nouns[i].n; v++)
 			syntax_line(&nouns[i], &nouns[i].verb[v]);
 	puts("  gsockctl help [NOUN [VERB]], or help after any of these\n\n"
-	     "  -b, --batch F  run the commands in file F, all or none: node set, bearer and\n"
-	     "                 peer commands, one per line, without the word gsockctl\n"
-	     "  -j, --json     print JSON; for cat and monitor, one object per line\n"
-	     "  -d, --details  print all fields, including epochs and incarnations\n"
+	     "  -b, --batch F  run the commands in file F, all or none: node "
+	     "set, key, bearer\n"
+	     "                 and peer commands, one per line, without the "
+	     "word gsockctl\n"
+	     "  -j, --json     print JSON; for cat and monitor, one object per "
+	     "line\n"
+	     "  -d, --details  print all fields, including epochs and "
+	     "incarnations\n"
 	     "  -h, --help     show help for the preceding words\n"
 	     "  -V, --version  show the version\n"
-	     "  --             treat the following arguments as neither options nor \"help\"\n\n"
-	     "The default command is status, and the default verb is show. Words may be\n"
-	     "abbreviated: gsockctl p s is peer show. An ambiguous abbreviation selects the\n"
+	     "  --             treat the following arguments as neither "
+	     "options nor \"help\"\n\n"
+	     "The default command is status, and the default verb is show. "
+	     "Words may be\n"
+	     "abbreviated: gsockctl p s is peer show. An ambiguous "
+	     "abbreviation selects the\n"
 	     "first match in this list.\n"
 	     "Any user may inspect; changes need CAP_NET_ADMIN.\n"
-	     "Exit status: 0 success, 1 rejected by the kernel, 2 invalid command line or\n"
-	     "file; for status: 0 healthy, 1 degraded, 2 no quorum, 3 unknown.");
+	     "Exit status: 0 success, 1 rejected by the kernel, 2 invalid "
+	     "command line or\n"
+	     "file; for status: 0 healthy, 1 degraded, 2 no quorum, 3 "
+	     "unknown.");
 }
 
 void help_noun(const struct noun *noun)

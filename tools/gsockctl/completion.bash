@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash
 # Bash completion for gsockctl. Nouns, verbs and settings come from its help
-# output; groups, nodes and addresses come from the running node.
+# output; groups, nodes, keys and addresses come from the running node.
 
 # Print the candidates that may follow the given words.
 _gsockctl_words() {
@@ -26,6 +26,13 @@ _gsockctl_words() {
 	'peer del' | 'bearer del')
 		gsockctl "$1" show | awk 'NR > 1 && /^[^ ]/ { print $1 }'
 		;;
+	'key add' | 'key use')
+		printf '%s\n' none /etc/gsock/keys/*.key | sed -n 's,.*/,,; s/[.]key$//; /^[0-9a-z]*$/p'
+		;&
+	'key del')
+		gsockctl key show | awk 'NR > 1 && /^[^ ]/ && $2 != "absent" { print $1 }'
+		;;
+	key\ *) ;;
 	'bearer add')
 		ip -o addr show scope global | awk '{ sub("/.*", "", $4); print $4 }'
 		;;
@@ -63,7 +70,7 @@ _gsockctl() {
 		case ${words[0]-} in
 		'') w='--batch --version --watch' ;;
 		status) w=--watch ;;
-		node | peer) w=--force ;;
+		node | peer | key) w=--force ;;
 		counters) w=--all ;;
 		cat) w='--keep --order' ;;
 		*) w= ;;
@@ -79,6 +86,10 @@ _gsockctl() {
 	while read -r w; do
 		[[ -z $w || $w != "$word"* ]] || COMPREPLY+=("$(printf %q "$w")")
 	done < <(tr ' ' '\n' <<<"$w" | sort -u)
+	# A key may also be given as a file.
+	if [[ ${words[*]} == key\ @(add|use|generate) && $word == [./~]* ]]; then
+		compopt -o default 2>/dev/null
+	fi
 	# Bash splits words at a colon, so strip the prefix that is already typed.
 	[[ $word != *:* || $COMP_WORDBREAKS != *:* ]] ||
 		COMPREPLY=("${COMPREPLY[@]#"${word%"${word##*:}"}"}")

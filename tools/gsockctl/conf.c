@@ -12,6 +12,7 @@
 #include "args.h"
 #include "print.h"
 #include "cmd/bearer.h"
+#include "cmd/key.h"
 #include "cmd/node.h"
 #include "cmd/peer.h"
 
@@ -163,6 +164,8 @@ int conf_read(struct conf *conf, struct gsock_ctx *ctx, bool restore)
 		return err;
 	err = gsock_peer_list(ctx, &peers);
 	if (!err)
+		err = keychange_init(&conf->keys, ctx);
+	if (!err)
 		err = gsock_set_new(&conf->set);
 	if (!err) {
 		read_endpoints(conf, &conf->bearers, bearers);
@@ -175,6 +178,7 @@ int conf_read(struct conf *conf, struct gsock_ctx *ctx, bool restore)
 
 void conf_free(struct conf *conf)
 {
+	keychange_end(&conf->keys);
 	gsock_set_free(conf->set);
 }
 
@@ -213,6 +217,19 @@ static void print_peer(const struct conf *conf, const struct endpoint *first,
 	fputc('\n', f);
 }
 
+static void print_keys(const struct keyset *keys, FILE *f)
+{
+	char text[KEY_TEXT_MAX];
+	int i;
+
+	if (keyset_is_plain(keys))
+		return;
+	fprintf(f, "key use %s\n", key_text(keys->used, text));
+	for (i = 0; i < keys->n; i++)
+		if (keys->id[i] != keys->used)
+			fprintf(f, "key add %s\n", key_text(keys->id[i], text));
+}
+
 void conf_print(const struct conf *conf, const struct gsock_rec *node, FILE *f)
 {
 	const struct endpoint *p, *q;
@@ -233,6 +250,7 @@ void conf_print(const struct conf *conf, const struct gsock_rec *node, FILE *f)
 		gsock_rec_num(node, GSOCK_A_NODE_FORCE) ? " --force" : "",
 		gsock_rec_num(node, GSOCK_A_NODE_HEARTBEAT_MS),
 		gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS));
+	print_keys(&conf->keys.to, f);
 	if (!conf->bearers.n)
 		fprintf(f, "node set standalone %s\n",
 			gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) &&
@@ -396,6 +414,37 @@ static int plan_peer_add(struct cmd *cmd)
 	return ret;
 }
 
+static int plan_key(struct cmd *cmd, int (*run)(struct cmd *cmd))
+{
+	struct conf *conf = cmd->conf;
+	struct keyset *keys = &conf->keys.to;
+	uint32_t id;
+	int ret = key_parse_args(cmd, &id);
+
+	if (ret)
+		return ret;
+	/* If a whole configuration has any key line, it lists all keys. */
+	if (conf->restore && !conf->key_line)
+		keys->n = 0;
+	conf->key_line = cmd->line;
+	conf->keys.force |= cmd->force;
+	if (run == key_del) {
+		keyset_del(keys, id);
+		return 0;
+	}
+	if (run == key_use && conf->use_line)
+		return usage_error(cmd, "line %d already sets the key in use",
+				   conf->use_line);
+	if (run == key_use) {
+		conf->use_line = cmd->line;
+		keys->used = id;
+	}
+	conf->adds_plain |= id == GSOCK_KEY_NONE;
+	if (!keyset_add(keys, id))
+		return usage_error(cmd, "a node has at most %d keys", KEYS_MAX);
+	return 0;
+}
+
 int conf_plan(struct cmd *cmd, int (*run)(struct cmd *cmd))
 {
 	if (run == node_set)
@@ -404,12 +453,14 @@ int conf_plan(struct cmd *cmd, int (*run)(struct cmd *cmd))
 		return plan_bearer_add(cmd);
 	if (run == bearer_del)
 		return plan_del(cmd, &cmd->conf->bearers, "bearer");
+	if (run == key_add || run == key_use || run == key_del)
+		return plan_key(cmd, run);
 	cmd->conf->force |= cmd->force;
 	if (run == peer_add)
 		return plan_peer_add(cmd);
 	if (run == peer_del)
 		return plan_del(cmd, &cmd->conf->peers, "peer");
-	return usage_error(
-		cmd,
-		"not allowed in a file: only node set, bearer add, bearer del, peer add and peer del are");
+	return usage_error(cmd,
+			   "not allowed in a file: only node set, key use, and "
+			   "add and del of a key, bearer or peer are");
 }

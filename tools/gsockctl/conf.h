@@ -6,6 +6,9 @@
 #include <stdio.h>
 #include "gsockctl.h"
 #include "addr.h"
+#include "keychange.h"
+
+#define CONF_FILE "/etc/gsock.conf"
 
 /* Maximum numbers of bearers and peers of a node. */
 #define BEARERS_MAX 4
@@ -57,6 +60,10 @@ struct endpoints {
  * @set: the node settings to change
  * @set_line: the last line with a node setting, or 0
  * @standalone_line: the line that sets "standalone on", or 0
+ * @keys: the keys
+ * @key_line: the last line with a key command, or 0
+ * @use_line: the line with "key use", or 0
+ * @adds_plain: a line adds or uses the key "none"
  * @force: a line that adds or deletes a peer ends in --force
  * @restore: delete all bearers and peers that no line names, and reset the
  *	settings that no line names
@@ -68,11 +75,15 @@ struct conf {
 	struct gsock_set *set;
 	int set_line;
 	int standalone_line;
+	struct keychange keys;
+	int key_line;
+	int use_line;
+	bool adds_plain;
 	bool force;
 	bool restore;
 };
 
-/* Read the kernel's bearers and peers into @conf. Return 0 or -errno. */
+/* Read the kernel's bearers, peers and keys into @conf. Return 0 or -errno. */
 int conf_read(struct conf *conf, struct gsock_ctx *ctx, bool restore);
 void conf_free(struct conf *conf);
 /* Print the commands that recreate @conf. @node is from gsock_node_get(). */

@@ -6,6 +6,8 @@
  *	args.c, addr.c		arguments and error messages
  *	print.c, names.c	output
  *	conf.c			model of the configuration, for batch files
+ *	keyfile.c, keyring.c	key files; the keys of the nodes
+ *	keychange.c		checked changes of this node's keys
  *	cmd/			one file per noun
  *	diagnose/		the checks behind "gsockctl status"
  */
@@ -29,6 +31,7 @@ struct conf;
  * @argc: number of arguments after the verb
  * @argv: those arguments
  * @status: the command is status, so every error exits with STATUS_UNKNOWN
+ * @quiet: print no usage errors
  * @json: -j was given
  * @details: -d was given
  * @watch: -w was given
@@ -45,6 +48,7 @@ struct cmd {
 	int argc;
 	char **argv;
 	bool status;
+	bool quiet;
 	bool json;
 	bool details;
 	bool watch;

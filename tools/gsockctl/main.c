@@ -7,6 +7,7 @@
 #include "args.h"
 #include "commands.h"
 #include "conf.h"
+#include "keyfile.h"
 #include "cmd/batch.h"
 #include "cmd/status.h"
 
@@ -342,6 +343,20 @@ static int run_line(struct cmd *cmd, struct cmdline *line)
 	return run_verb(cmd, line, at, verb);
 }
 
+/* Refuse a secret among the @n @words before an error message can repeat it. */
+static int check_no_secret(const struct cmd *cmd, char **words, int n)
+{
+	while (n--)
+		if (keyfile_is_secret(words[n]))
+			return usage_error(
+				cmd,
+				"a secret key is accepted only in a key file, "
+				"because other users may see %s: generate a "
+				"new key, and name its id",
+				cmd->file ? "this file" : "a command line");
+	return 0;
+}
+
 int run_words(struct cmd *cmd, char **words, int n)
 {
 	struct cmdline line = { .words = words, .n = n };
@@ -352,7 +367,7 @@ int run_words(struct cmd *cmd, char **words, int n)
 		line.used[0] = 'f';
 		line.n--;
 	}
-	return run_line(cmd, &line);
+	return check_no_secret(cmd, words, n) ?: run_line(cmd, &line);
 }
 
 int main(int argc, char **argv)
@@ -363,7 +378,8 @@ int main(int argc, char **argv)
 
 	cmd.status = is_status(argv);
 	line.words = check_alloc(calloc(argc + 1, sizeof(*line.words)));
-	ret = parse_cmdline(&cmd, &line, argv);
+	ret = check_no_secret(&cmd, argv + 1, argc - 1) ?:
+		      parse_cmdline(&cmd, &line, argv);
 	if (!ret && line.version)
 		puts("gsockctl " VERSION);
 	else if (!ret && line.batch && cmd.force)

@@ -62,6 +62,15 @@ const char *process_text(unsigned int pid, char *buf)
 	return buf;
 }
 
+const struct gsock_rec *find_in_view(const struct gsock_rec *node, uint64_t id)
+{
+	const struct gsock_rec *entry = gsock_rec_nested(node);
+
+	while (entry && gsock_rec_num(entry, GSOCK_A_NODE_ID) != id)
+		entry = gsock_rec_next(entry);
+	return entry;
+}
+
 const char *host_text(const struct gsock_rec *rec, int attr)
 {
 	const char *host = gsock_rec_str(rec, attr);
@@ -115,13 +124,11 @@ const char *node_reason_text(const struct gsock_rec *node, char *buf)
 	uint64_t id = gsock_rec_num(node, GSOCK_A_NODE_MAX_RTT_NODE);
 	int reason = gsock_rec_num(node, GSOCK_A_NODE_REASON);
 	int len = sprintf(buf, "%s", gsock_node_reason_text(reason));
-	const struct gsock_rec *entry = gsock_rec_nested(node);
+	const struct gsock_rec *entry = find_in_view(node, id);
 	char text[NODE_TEXT_MAX];
 
 	if (reason != GSOCK_NODE_REASON_HIGH_RTT)
 		return buf;
-	while (entry && gsock_rec_num(entry, GSOCK_A_NODE_ID) != id)
-		entry = gsock_rec_next(entry);
 	node_text(id, entry ? gsock_rec_str(entry, GSOCK_A_NODE_HOST) : "",
 		  text);
 	snprintf(buf + len, REASON_TEXT_MAX - len,

@@ -63,6 +63,8 @@ const char *addr_text(const struct gsock_rec *rec, char *buf);
  */
 #define PROCESS_TEXT_MAX 32
 const char *process_text(unsigned int pid, char *buf);
+/* Return the entry of node @id in the node view, or NULL. */
+const struct gsock_rec *find_in_view(const struct gsock_rec *node, uint64_t id);
 /* Return the host name in attribute @attr, or "-" if it is unknown. */
 const char *host_text(const struct gsock_rec *rec, int attr);
 /* Format a node as "3 on db3", or as "3" if its host is unknown. */

@@ -22,21 +22,109 @@
 #include "cmd/node.h"
 #include "cmd/peer.h"
 
-#define CONF_FILE "/etc/gsock.conf"
-
 /**
  * struct batch - a transaction in progress
  * @cmd: file name and line number for error messages
  * @ctx: netlink connection
  * @conf: the target configuration
  * @applied: number of accepted requests that a failure has to undo
+ * @rollback: @conf is the configuration before a failed transaction
  */
 struct batch {
 	struct cmd cmd;
 	struct gsock_ctx *ctx;
 	struct conf conf;
 	int applied;
+	bool rollback;
 };
+
+/* ---- keys ---- */
+
+static bool admits_plain(const struct keychange *keys)
+{
+	return keyset_has(&keys->to, GSOCK_KEY_NONE) &&
+	       !keyset_has(&keys->from, GSOCK_KEY_NONE);
+}
+
+/* Attribute the following errors to the key lines. */
+static const struct cmd *key_cmd(struct batch *b)
+{
+	snprintf(b->cmd.name, sizeof(b->cmd.name), "key");
+	b->cmd.line = b->conf.use_line ?: b->conf.key_line;
+	return &b->cmd;
+}
+
+/*
+ * Load and check the keys before anything changes. @has_bearer: the node has a
+ * bearer after the change.
+ */
+static int prepare_keys(struct batch *b, bool has_bearer)
+{
+	struct conf *conf = &b->conf;
+	struct keychange *keys = &conf->keys;
+	const struct cmd *cmd = key_cmd(b);
+	int ret;
+
+	if (!conf->key_line)
+		return 0;
+	if (conf->restore && !conf->use_line)
+		return usage_error(
+			cmd, "no line sets the key in use: add \"key use "
+			     "ID\", or for plain packets \"key use none\"");
+	if (!keyset_has(&keys->to, keys->to.used))
+		return usage_error(cmd, "the key in use cannot be deleted");
+	/* The same rule as for the command "key use". */
+	if (!keys->online && conf->use_line && !conf->adds_plain)
+		keyset_del(&keys->to, GSOCK_KEY_NONE);
+	keys->online &= has_bearer;
+	keys->force |= b->rollback || !keys->online;
+	/* The file may date from the time when encryption was being turned on. */
+	if (conf->restore && admits_plain(keys) && !keys->force)
+		return refusal(cmd,
+			       "this node refuses plain packets, and the file "
+			       "admits them: if the file is outdated, gsockctl "
+			       "save; to turn encryption off, first run "
+			       "gsockctl key add none");
+	ret = keychange_load(cmd, b->ctx, keys);
+	return ret ? ret : keychange_check(cmd, b->ctx, keys);
+}
+
+static int set_keys(struct batch *b)
+{
+	return keychange_apply(key_cmd(b), b->ctx, &b->conf.keys, &b->applied);
+}
+
+static void warn_unstored(struct gsock_ctx *ctx, const struct keyset *keys)
+{
+	int i;
+
+	for (i = 0; i < keys->n; i++)
+		key_warn_unstored(ctx, keys->id[i]);
+}
+
+/* Warn of what a restored file has weakened, and of what a reboot would lose. */
+static void warn_keys(struct batch *b)
+{
+	const struct keychange *keys = &b->conf.keys;
+	char text[KEY_TEXT_MAX];
+
+	key_text(keys->from.used, text);
+	if (!b->conf.key_line && !keyset_is_plain(&keys->from))
+		fputs("gsockctl: warning: the file has no key line; the keys "
+		      "are kept, but a reboot loses them: gsockctl save\n",
+		      stderr);
+	if (admits_plain(keys))
+		fputs("gsockctl: warning: this node accepts plain packets "
+		      "again\n",
+		      stderr);
+	if (keys->from.used != GSOCK_KEY_NONE &&
+	    keys->to.used != keys->from.used)
+		fprintf(stderr,
+			"gsockctl: note: this node no longer sends with key "
+			"%s\n",
+			text);
+	warn_unstored(b->ctx, &keys->to);
+}
 
 /* ---- applying the changes ---- */
 
@@ -167,8 +255,9 @@ static int check_weight(struct batch *b)
  */
 static int apply_offline(struct batch *b)
 {
-	int ret = del_endpoints(b, &b->conf.peers, true);
+	int ret = set_keys(b);
 
+	ret = ret ? ret : del_endpoints(b, &b->conf.peers, true);
 	ret = ret ? ret : set_node(b);
 	ret = ret ? ret : add_peers(b);
 	ret = ret ? ret : check_weight(b);
@@ -184,6 +273,7 @@ static int apply_offline(struct batch *b)
  * because a node without any bearer leaves its cluster, and before the peers,
  * because a node that is to leave must not count fewer votes first. The settings
  * precede the deletions, unless the kernel has to check them against the result.
+ * The keys come last, because a deleted key may have no file for a rollback.
  */
 static int apply_online(struct batch *b)
 {
@@ -199,6 +289,7 @@ static int apply_online(struct batch *b)
 	ret = ret ? ret : del_endpoints(b, bearers, true);
 	ret = ret ? ret : del_endpoints(b, peers, true);
 	ret = ret || !late ? ret : set_node(b);
+	ret = ret ? ret : set_keys(b);
 	if (!ret && leaves && !b->conf.standalone_line)
 		bearer_warn_if_none(b->ctx);
 	return ret;
@@ -211,14 +302,17 @@ static int apply(struct batch *b)
 	bool has_bearer = endpoint_count(bearers, ENDPOINT_DELETED) <
 			  bearers->n;
 	bool has_peer = endpoint_count(peers, ENDPOINT_DELETED) < peers->n;
-	int ret = 0;
+	int ret = prepare_keys(b, has_bearer);
 
+	if (ret)
+		return ret;
 	b->cmd.name[0] = 0;
 	b->cmd.line = b->conf.standalone_line;
 	if (b->conf.standalone_line && (has_bearer || has_peer))
 		return usage_error(&b->cmd, "a standalone node has no bearers "
 					    "or peers; delete this line");
-	if (has_bearer && !b->conf.force && conf_changes_nodes(&b->conf))
+	if (has_bearer && !b->conf.force && !b->rollback &&
+	    conf_changes_nodes(&b->conf))
 		ret = node_check_quorum(&b->cmd, b->ctx);
 	if (!ret && b->conf.restore && (has_bearer || b->conf.standalone_line))
 		ret = epoch_restore(&b->cmd, b->ctx);
@@ -228,13 +322,15 @@ static int apply(struct batch *b)
 			      apply_online(b);
 	if (!ret)
 		node_warn_votes(b->ctx);
+	if (!ret && b->conf.restore && has_bearer && !b->rollback)
+		warn_keys(b);
 	return ret;
 }
 
 /* ---- parsing the file ---- */
 
-/* Parse one line and apply its command to the configuration model. */
-static int parse_line(struct batch *b, char *text, int line)
+/* Parse one line and apply its command to the model @cmd->conf. */
+static int parse_line(struct cmd *cmd, char *text, int line)
 {
 	char **words =
 		check_alloc(calloc(strlen(text) / 2 + 2, sizeof(*words)));
@@ -244,11 +340,21 @@ static int parse_line(struct batch *b, char *text, int line)
 	while ((word = strsep(&text, " \t\r")))
 		if (*word)
 			words[n++] = word;
-	b->cmd.line = line;
-	b->cmd.name[0] = 0;
+	cmd->line = line;
+	cmd->name[0] = 0;
 	if (n && *words[0] != '#')
-		ret = run_words(&b->cmd, words, n);
+		ret = run_words(cmd, words, n);
 	free(words);
+	return ret;
+}
+
+static int parse_text(struct cmd *cmd, char *text)
+{
+	int line = 0, ret = 0;
+	char *next;
+
+	while (!ret && (next = strsep(&text, "\n")))
+		ret = parse_line(cmd, next, ++line);
 	return ret;
 }
 
@@ -261,20 +367,22 @@ static int run_text(const char *file, struct gsock_ctx *ctx, char *text,
 		    bool restore, int *applied)
 {
 	struct batch *b = check_alloc(calloc(1, sizeof(*b)));
-	int line = 0, ret;
-	char *next;
+	int ret;
 
 	b->ctx = ctx;
 	b->cmd.file = file;
 	b->cmd.conf = &b->conf;
 	ret = conf_read(&b->conf, ctx, restore);
-	b->conf.force = *applied;
+	b->rollback = *applied;
 	if (ret)
 		ret = kernel_error(&b->cmd, ctx, ret);
 	if (!ret && restore)
 		ret = node_default_settings(&b->cmd, b->conf.set);
-	while (!ret && (next = strsep(&text, "\n")))
-		ret = parse_line(b, next, ++line);
+	if (!ret)
+		ret = parse_text(&b->cmd, text);
+	/* "save" prints no key line for a node that has no key. */
+	if (!ret && b->rollback && !b->conf.key_line)
+		ret = parse_line(&b->cmd, (char[]){ "key use none" }, 1);
 	if (!ret)
 		ret = apply(b);
 	*applied = b->applied;
@@ -360,6 +468,21 @@ int batch_run_file(struct cmd *cmd, const char *file, bool whole)
 	return ret;
 }
 
+bool batch_read_saved(struct gsock_ctx *ctx, struct conf *conf)
+{
+	struct cmd cmd = { .file = CONF_FILE, .conf = conf, .quiet = true };
+	char *text;
+	int ret;
+
+	if (conf_read(conf, ctx, true))
+		return false;
+	if (access(CONF_FILE, F_OK))
+		return errno == ENOENT;
+	ret = read_text(&cmd, CONF_FILE, &text) ?: parse_text(&cmd, text);
+	free(text);
+	return !ret;
+}
+
 /*
  * Suspend a standalone node whose configuration has failed. It may be meant for
  * a cluster, and must not confirm messages on its own.
@@ -404,6 +527,7 @@ int save_run(struct cmd *cmd)
 {
 	struct gsock_ctx *ctx;
 	int ret = args_count(cmd, 0, 0, "");
+	struct keyring ring;
 	char *text;
 
 	if (!ret && cmd->json)
@@ -413,6 +537,8 @@ int save_run(struct cmd *cmd)
 	if (ret)
 		return ret;
 	text = save_text(cmd, ctx);
+	if (!keyring_read(&ring, ctx))
+		warn_unstored(ctx, &ring.node[0].keys);
 	gsock_ctx_free(ctx);
 	if (!text)
 		return EXIT_REFUSED;

@@ -14,4 +14,11 @@ int restore_run(struct cmd *cmd);
  */
 int batch_run_file(struct cmd *cmd, const char *file, bool whole);
 
+/*
+ * Fill @conf with the changes that restore would make, without making them or
+ * printing errors. The caller calls conf_free(). Return false if the
+ * configuration file exists, but is unreadable or invalid.
+ */
+bool batch_read_saved(struct gsock_ctx *ctx, struct conf *conf);
+
 #endif /* GSOCKCTL_CMD_BATCH_H */

@@ -26,8 +26,7 @@
 
 static int file_error(const struct cmd *cmd, const char *what)
 {
-	usage_error(cmd, EPOCH_FILE ": %s", what);
-	return EXIT_REFUSED;
+	return refusal(cmd, EPOCH_FILE ": %s", what);
 }
 
 /* Set *@epoch to the stored epoch, or to 0 if none is. Return 0 or the exit status. */

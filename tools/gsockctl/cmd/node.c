@@ -225,13 +225,11 @@ int node_forget(struct cmd *cmd)
 	for (ms = 0; !ret && ms < TIMEOUT_MS && (ret = awaits_donors(ctx)) > 0;
 	     ms += POLL_MS)
 		ret = wait_ms(-1, POLL_MS);
-	if (ret) {
+	if (ret)
 		ret = kernel_error(cmd, ctx, ret);
-	} else if (ms >= TIMEOUT_MS) {
-		usage_error(cmd, "not confirmed within 10 seconds, or the view "
-				 "has changed: see gsockctl status");
-		ret = EXIT_REFUSED;
-	}
+	else if (ms >= TIMEOUT_MS)
+		ret = refusal(cmd, "not confirmed within 10 seconds, or the "
+				   "view has changed: see gsockctl status");
 	gsock_ctx_free(ctx);
 	return ret;
 }
@@ -393,8 +391,7 @@ int node_check_weight(const struct cmd *cmd, struct gsock_ctx *ctx,
 	gsock_rec_free(node);
 	if (!total)
 		return 0;
-	usage_error(cmd, WEIGHT_TEXT, total);
-	return EXIT_REFUSED;
+	return refusal(cmd, WEIGHT_TEXT, total);
 }
 
 int node_check_quorum(const struct cmd *cmd, struct gsock_ctx *ctx)
@@ -410,12 +407,11 @@ int node_check_quorum(const struct cmd *cmd, struct gsock_ctx *ctx)
 	gsock_rec_free(node);
 	if (!lost)
 		return 0;
-	usage_error(cmd,
-		    "this node has lost its quorum, and adding or deleting a "
-		    "node now permits a split brain: wait for the quorum; if "
-		    "the other nodes are not running, see \"Recovering\" in "
-		    "gsockctl(8), or use --force");
-	return EXIT_REFUSED;
+	return refusal(
+		cmd, "this node has lost its quorum, and adding or deleting a "
+		     "node now permits a split brain: wait for the quorum; if "
+		     "the other nodes are not running, see \"Recovering\" in "
+		     "gsockctl(8), or use --force");
 }
 
 int node_parse_settings(const struct cmd *cmd, struct gsock_set *set)

@@ -12,6 +12,7 @@
 #include "conf.h"
 #include "print.h"
 #include "cmd/node.h"
+#include "diagnose/util.h"
 
 static void to_sockaddr(const struct inaddr *addr, struct sockaddr_in6 *sa)
 {
@@ -184,13 +185,14 @@ static void show_peer_state(struct table *t, const struct gsock_rec *rec)
  * multihomed, whether the peer was discovered, and any fault of the path.
  */
 static void show_peer_notes(struct table *t, const struct gsock_rec *rec,
-			    const struct gsock_rec *all)
+			    const struct gsock_rec *all,
+			    const struct gsock_rec *rejected)
 {
 	uint64_t first = gsock_rec_num(rec, GSOCK_A_PEER_FIRST_PATH);
 	const char *reason =
 		gsock_peer_reason_text(gsock_rec_num(rec, GSOCK_A_PEER_REASON));
 	const char *with = "", *found = "";
-	char buf[ADDR_TEXT_MAX] = "";
+	char buf[ADDR_TEXT_MAX] = "", what[REASON_TEXT_MAX];
 
 	while (all && gsock_rec_num(all, GSOCK_A_PEER_PATH) != first)
 		all = gsock_rec_next(all);
@@ -205,11 +207,16 @@ static void show_peer_notes(struct table *t, const struct gsock_rec *rec,
 		reason = "asymmetric link: does not receive from this node";
 	if (gsock_rec_num(rec, GSOCK_A_PEER_DUP_ID))
 		reason = "duplicate node id";
+	rejected = find_addr(rejected, rec, gsock_rec_port(rec));
+	if (rejected && !gsock_rec_num(rec, GSOCK_A_PEER_UP) &&
+	    *key_rejection_text(rejected, what))
+		reason = what;
 	table_cell(t, "%s%s%s%s%s", with, buf, found,
 		   *reason && (*buf || *found) ? ": " : "", reason);
 }
 
-static void show_peers(const struct gsock_rec *rec)
+static void show_peers(const struct gsock_rec *rec,
+		       const struct gsock_rec *rejected)
 {
 	static const char *const headers[] = {
 		"ADDRESS", "PORT", "NODE", "HOST", "STATE", "SEEN", "RTT", "",
@@ -225,31 +232,33 @@ static void show_peers(const struct gsock_rec *rec)
 		table_cell(t, "%s", addr_text(rec, buf));
 		table_cell(t, "%u", gsock_rec_port(rec));
 		show_peer_state(t, rec);
-		show_peer_notes(t, rec, all);
+		show_peer_notes(t, rec, all, rejected);
 	}
 	table_print(t);
 }
 
-static int get_peers(struct gsock_ctx *ctx, const struct cmd *cmd,
-		     struct gsock_rec **recs)
-{
-	(void)cmd;
-	return gsock_peer_list(ctx, recs);
-}
-
-static void print_peers(const struct cmd *cmd, const struct gsock_rec *recs)
-{
-	if (cmd->json)
-		json_show(recs_json(recs, peer_fields));
-	else if (cmd->details)
-		recs_details(recs, peer_fields);
-	else
-		show_peers(recs);
-}
-
 int peer_show(struct cmd *cmd)
 {
+	struct gsock_rec *peers, *rejected = NULL;
 	int ret = args_count(cmd, 0, 0, "");
+	struct gsock_ctx *ctx;
 
-	return ret ? ret : show_records(cmd, get_peers, print_peers);
+	if (!ret)
+		ret = open_ctx(cmd, &ctx);
+	if (ret)
+		return ret;
+	ret = gsock_peer_list(ctx, &peers) ?:
+					     gsock_rejected_list(ctx, &rejected);
+	if (ret)
+		ret = kernel_error(cmd, ctx, ret);
+	else if (cmd->json)
+		json_show(recs_json(peers, peer_fields));
+	else if (cmd->details)
+		recs_details(peers, peer_fields);
+	else
+		show_peers(peers, rejected);
+	gsock_rec_free(peers);
+	gsock_rec_free(rejected);
+	gsock_ctx_free(ctx);
+	return ret;
 }

@@ -41,6 +41,7 @@ static int snapshot_take(struct gsock_ctx *ctx, struct snapshot *snap)
 	ret = ret ? ret : gsock_peer_list(ctx, &snap->peers);
 	ret = ret ? ret : gsock_rejected_list(ctx, &snap->rejected);
 	ret = ret ? ret : gsock_fault_list(ctx, &snap->faults);
+	ret = ret ? ret : keyring_read(&snap->keys, ctx);
 	return ret ? ret : gsock_group_list(ctx, &snap->groups);
 }
 

@@ -5,7 +5,9 @@
 #include <string.h>
 #include "cmd/why.h"
 #include "args.h"
+#include "keyring.h"
 #include "print.h"
+#include "diagnose/util.h"
 
 static const struct field fault_fields[] = {
 	{ "node", GSOCK_A_FAULT_NODE, FIELD_NUM },
@@ -25,6 +27,7 @@ struct records {
 	struct gsock_rec *node;
 	struct gsock_rec *faults;
 	struct gsock_rec *peers;
+	struct gsock_rec *rejected;
 };
 
 /* Return the record whose attribute @attr is @id, or NULL. */
@@ -81,9 +84,10 @@ static int parse_node(const struct cmd *cmd, const struct records *k,
 	return args_num(cmd, "node", word, 1, 2147483647, id);
 }
 
-static void show_paths(const struct gsock_rec *peers, uint32_t id)
+static void show_paths(const struct records *k, uint32_t id)
 {
-	char addr[ADDR_TEXT_MAX], ago[AGO_TEXT_MAX];
+	char addr[ADDR_TEXT_MAX], ago[AGO_TEXT_MAX], what[REASON_TEXT_MAX];
+	const struct gsock_rec *peers = k->peers, *rejected;
 
 	for (; peers; peers = gsock_rec_next(peers)) {
 		if (gsock_rec_num(peers, GSOCK_A_PEER_NODE) != id ||
@@ -93,6 +97,9 @@ static void show_paths(const struct gsock_rec *peers, uint32_t id)
 		printf("last seen at %s %s ago: %s\n", addr_text(peers, addr),
 		       ago,
 		       gsock_rec_num(peers, GSOCK_A_PEER_UP) ? "up" : "down");
+		rejected = find_addr(k->rejected, peers, gsock_rec_port(peers));
+		if (rejected && *key_rejection_text(rejected, what))
+			printf("%s %s\n", addr, what);
 	}
 }
 
@@ -124,7 +131,7 @@ static int print_fault(const struct cmd *cmd, const struct records *k)
 	    find_node(gsock_rec_nested(k->node), GSOCK_A_NODE_ID, id) &&
 	    gsock_rec_num(k->node, GSOCK_A_NODE_QUORATE))
 		puts("the node is in the view now");
-	show_paths(k->peers, id);
+	show_paths(k, id);
 	return EXIT_OK;
 }
 
@@ -144,10 +151,13 @@ int why_run(struct cmd *cmd)
 		ret = gsock_fault_list(ctx, &k.faults);
 	if (!ret)
 		ret = gsock_peer_list(ctx, &k.peers);
+	if (!ret)
+		ret = gsock_rejected_list(ctx, &k.rejected);
 	ret = ret ? kernel_error(cmd, ctx, ret) : print_fault(cmd, &k);
 	gsock_rec_free(k.node);
 	gsock_rec_free(k.faults);
 	gsock_rec_free(k.peers);
+	gsock_rec_free(k.rejected);
 	gsock_ctx_free(ctx);
 	return ret;
 }

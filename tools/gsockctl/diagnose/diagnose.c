@@ -3,6 +3,7 @@
 #include <string.h>
 #include "diagnose/diagnose.h"
 #include "diagnose/group.h"
+#include "diagnose/key.h"
 #include "diagnose/node.h"
 #include "diagnose/peer.h"
 #include "diagnose/util.h"
@@ -80,6 +81,8 @@ void diagnose_run(struct report *r, const struct snapshot *now,
 	if (!json_object_array_length(r->problems) &&
 	    !gsock_rec_num(now->node, GSOCK_A_NODE_QUORUM_BASE))
 		report_lost(r, r->notes);
+	/* Last, because these problems explain no missing vote. */
+	check_keys(r);
 }
 
 void diagnose_free(struct report *r)

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
  * The diagnosis behind "gsockctl status": derive problems and their remedies from
- * the kernel's records. node.c, peer.c and group.c contain the checks.
+ * the kernel's records. node.c, peer.c, key.c and group.c contain the checks.
  */
 #ifndef GSOCKCTL_DIAGNOSE_DIAGNOSE_H
 #define GSOCKCTL_DIAGNOSE_DIAGNOSE_H
 
 #include "gsockctl.h"
+#include "keyring.h"
 #include "print.h"
 
 /* The kernel's records at one time, and the connection for further requests. */
@@ -18,6 +19,7 @@ struct snapshot {
 	struct gsock_rec *rejected;
 	struct gsock_rec *groups;
 	struct gsock_rec *faults;
+	struct keyring keys;
 };
 
 /**

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "diagnose/peer.h"
+#include "diagnose/key.h"
 #include "diagnose/node.h"
 #include "diagnose/util.h"
 
@@ -398,9 +399,10 @@ static void check_rejected(struct report *r, const struct gsock_rec *rec)
 	struct json_object *list = missed ? r->problems : r->notes;
 	const struct gsock_rec *same =
 		find_addr(peer, rec, gsock_rec_port(rec));
+	bool up = same && gsock_rec_num(same, GSOCK_A_PEER_UP);
 	char at[ENDPOINT_TEXT_MAX];
 
-	if (same && gsock_rec_num(same, GSOCK_A_PEER_UP))
+	if (check_key_rejected(r, rec, list, up) || up)
 		return;
 	endpoint_text(rec, at);
 	switch (gsock_rec_num(rec, GSOCK_A_REJECTED_REASON)) {

@@ -47,15 +47,6 @@ const struct gsock_rec *find_addr(const struct gsock_rec *list,
 	return NULL;
 }
 
-const struct gsock_rec *find_in_view(const struct gsock_rec *node, uint64_t id)
-{
-	const struct gsock_rec *entry = gsock_rec_nested(node);
-
-	while (entry && gsock_rec_num(entry, GSOCK_A_NODE_ID) != id)
-		entry = gsock_rec_next(entry);
-	return entry;
-}
-
 bool has_left(const struct report *r, unsigned int node)
 {
 	const struct gsock_rec *fault = r->now->faults;

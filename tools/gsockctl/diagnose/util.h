@@ -15,9 +15,8 @@ const char *endpoint_text(const struct gsock_rec *rec, char *buf);
 
 /* Return the record of @list with the IP address of @rec and, unless 0, with @port. */
 const struct gsock_rec *find_addr(const struct gsock_rec *list,
-				  const struct gsock_rec *rec, unsigned int port);
-/* Return the entry of node @id in the node view, or NULL. */
-const struct gsock_rec *find_in_view(const struct gsock_rec *node, uint64_t id);
+				  const struct gsock_rec *rec,
+				  unsigned int port);
 /* Return true if the most recent fault of @node is that it left in an orderly way. */
 bool has_left(const struct report *r, unsigned int node);
 

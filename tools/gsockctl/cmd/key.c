@@ -1,0 +1,290 @@
+// SPDX-License-Identifier: GPL-2.0
+/* gsockctl key: the keys that encrypt and authenticate the packets of the cluster. */
+#include <stdio.h>
+#include <string.h>
+#include "cmd/key.h"
+#include "args.h"
+#include "keychange.h"
+
+static struct json_object *key_json(uint32_t id)
+{
+	struct json_object *obj = json_object_new_object();
+	char text[KEY_TEXT_MAX];
+
+	json_object_object_add(obj, "id",
+			       json_object_new_string(key_text(id, text)));
+	return obj;
+}
+
+static void print_generated(const struct cmd *cmd, uint32_t id,
+			    const char *file)
+{
+	struct json_object *obj;
+	char path[KEY_PATH_MAX];
+
+	if (!cmd->json) {
+		printf("%08x\n", id);
+		return;
+	}
+	obj = key_json(id);
+	json_object_object_add(
+		obj, "file",
+		json_object_new_string(file ?: keyfile_path(id, path)));
+	json_show(obj);
+}
+
+int key_generate(struct cmd *cmd)
+{
+	const char *file = cmd->argc ? cmd->argv[0] : NULL;
+	int ret = args_count(cmd, 0, 1, "");
+	char why[KEY_WHY_MAX];
+	struct gsock_ctx *ctx;
+	uint32_t id;
+
+	if (!ret && file && !strcmp(file, "-"))
+		ret = usage_error(cmd, "a key is never printed: name a file");
+	if (!ret)
+		ret = open_ctx(cmd, &ctx);
+	if (ret)
+		return ret;
+	if (keyfile_generate(ctx, file, &id, why))
+		ret = refusal(cmd, "%s", why);
+	else
+		print_generated(cmd, id, file);
+	gsock_ctx_free(ctx);
+	return ret;
+}
+
+/* ---- add, use and del ---- */
+
+int key_parse_args(const struct cmd *cmd, uint32_t *id)
+{
+	int ret = args_count(cmd, 1, 1, "a key");
+
+	/* The argument is not printed, because it may be a part of a secret. */
+	if (!ret && !key_parse(cmd->argv[0], id))
+		ret = usage_error(cmd, "the key must be given by its id of 8 "
+				       "hexadecimal digits, or as none");
+	return ret;
+}
+
+/* Return true if the argument names a file. A mistyped id or secret does not. */
+static bool names_file(const struct cmd *cmd)
+{
+	const char *word = cmd->argc == 1 ? cmd->argv[0] : "";
+
+	return word[strspn(word, "0123456789abcdefABCDEF")] &&
+	       strcmp(word, "none");
+}
+
+/* Add the key that the argument names to @change, and set *@id. */
+static int plan_add(const struct cmd *cmd, struct gsock_ctx *ctx,
+		    struct keychange *change, uint32_t *id)
+{
+	char why[KEY_WHY_MAX];
+	int ret = 0;
+
+	if (!names_file(cmd))
+		ret = key_parse_args(cmd, id);
+	else if (keyfile_read(ctx, cmd->argv[0], change->secrets, why))
+		ret = refusal(cmd, "%s", why);
+	else
+		*id = change->secrets[change->n_secrets++].id;
+	if (!ret && !keyset_add(&change->to, *id))
+		ret = refusal(cmd,
+			      "a node has at most %d keys: delete one first",
+			      KEYS_MAX);
+	return ret;
+}
+
+static int plan_use(const struct cmd *cmd, struct gsock_ctx *ctx,
+		    struct keychange *change, uint32_t *id)
+{
+	int ret = plan_add(cmd, ctx, change, id);
+
+	if (ret)
+		return ret;
+	change->to.used = *id;
+	/* No other node can depend on plain packets yet. */
+	if (!change->online && *id != GSOCK_KEY_NONE)
+		keyset_del(&change->to, GSOCK_KEY_NONE);
+	return 0;
+}
+
+static int plan_del(const struct cmd *cmd, struct gsock_ctx *ctx,
+		    struct keychange *change, uint32_t *id)
+{
+	int ret = key_parse_args(cmd, id);
+
+	(void)ctx;
+	if (ret)
+		return ret;
+	if (*id == change->to.used)
+		return refusal(cmd,
+			       "this node sends with key %s: first run "
+			       "gsockctl key use with another key",
+			       cmd->argv[0]);
+	keyset_del(&change->to, *id);
+	return 0;
+}
+
+static int change_keys(const struct cmd *cmd,
+		       int (*plan)(const struct cmd *cmd, struct gsock_ctx *ctx,
+				   struct keychange *change, uint32_t *id))
+{
+	struct keychange change;
+	struct gsock_ctx *ctx;
+	int applied = 0, ret = open_ctx(cmd, &ctx);
+	uint32_t id = GSOCK_KEY_NONE;
+
+	if (ret)
+		return ret;
+	ret = keychange_init(&change, ctx);
+	change.force = cmd->force;
+	ret = ret ? kernel_error(cmd, ctx, ret) : plan(cmd, ctx, &change, &id);
+	ret = ret ? ret : keychange_load(cmd, ctx, &change);
+	ret = ret ? ret : keychange_check(cmd, ctx, &change);
+	ret = ret ? ret : keychange_apply(cmd, ctx, &change, &applied);
+	if (!ret && keyset_has(&change.to, id))
+		key_warn_unstored(ctx, id);
+	if (!ret && cmd->json)
+		json_show(key_json(id));
+	keychange_end(&change);
+	gsock_ctx_free(ctx);
+	return ret;
+}
+
+int key_add(struct cmd *cmd)
+{
+	return change_keys(cmd, plan_add);
+}
+
+int key_use(struct cmd *cmd)
+{
+	return change_keys(cmd, plan_use);
+}
+
+int key_del(struct cmd *cmd)
+{
+	return change_keys(cmd, plan_del);
+}
+
+/* ---- show ---- */
+
+/* Store the keys of all nodes in @ids, each once. Return their number. */
+#define IDS_MAX (NODES_MAX * (KEYS_MAX + 1))
+static int list_ids(const struct keyring *ring, uint32_t *ids)
+{
+	const struct node_keys *node, *first;
+	int i, n = 0;
+
+	for (node = ring->node; node < ring->node + ring->n; node++) {
+		for (i = 0; i < node->keys.n; i++) {
+			first = ring->node;
+			while (!keyset_has(&first->keys, node->keys.id[i]))
+				first++;
+			if (first == node)
+				ids[n++] = node->keys.id[i];
+		}
+	}
+	return n;
+}
+
+static const char *state_name(const struct keyring *ring, uint32_t id)
+{
+	if (ring->node[0].keys.used == id)
+		return "used";
+	return keyset_has(&ring->node[0].keys, id) ? "accepted" : "absent";
+}
+
+static struct json_object *nodes_json(const struct keyring *ring,
+				      enum key_relation relation, uint32_t id)
+{
+	struct json_object *list = json_object_new_array(), *obj;
+	const struct node_keys *node;
+
+	for (node = ring->node; node < ring->node + ring->n; node++) {
+		if (!node->id || !node_keys_match(node, relation, id))
+			continue;
+		obj = json_object_new_object();
+		json_object_object_add(obj, "node", json_num(node->id));
+		json_object_object_add(obj, "host",
+				       json_object_new_string(node->host));
+		json_object_array_add(list, obj);
+	}
+	return list;
+}
+
+static void show_json(const struct keyring *ring, const uint32_t *ids, int n)
+{
+	struct json_object *list = json_object_new_array(), *obj;
+	int i;
+
+	for (i = 0; i < n; i++) {
+		obj = key_json(ids[i]);
+		json_object_object_add(
+			obj, "state",
+			json_object_new_string(state_name(ring, ids[i])));
+		json_object_object_add(obj, "accepted_by",
+				       nodes_json(ring, KEY_ACCEPTED, ids[i]));
+		json_object_object_add(obj, "used_by",
+				       nodes_json(ring, KEY_USED, ids[i]));
+		json_object_array_add(list, obj);
+	}
+	json_show(list);
+}
+
+/* Add a cell with the hosts of the matching nodes, or their ids if the hosts are unknown. */
+static void nodes_cell(struct table *t, const struct keyring *ring,
+		       enum key_relation relation, uint32_t id)
+{
+	char text[NODES_TEXT_MAX] = " -", *end = text;
+	const struct node_keys *node;
+
+	for (node = ring->node; node < ring->node + ring->n; node++)
+		if (node->id && node_keys_match(node, relation, id))
+			end += *node->host ? sprintf(end, " %s", node->host) :
+					     sprintf(end, " %u", node->id);
+	table_cell(t, "%s", text + 1);
+}
+
+static void show_table(const struct keyring *ring, const uint32_t *ids, int n)
+{
+	struct table *t = table_new(4);
+	char text[KEY_TEXT_MAX];
+	int i;
+
+	table_cell(t, "KEY");
+	table_cell(t, "HERE");
+	table_cell(t, "USED BY");
+	table_cell(t, "ACCEPTED BY");
+	for (i = 0; i < n; i++) {
+		table_cell(t, "%s", key_text(ids[i], text));
+		table_cell(t, "%s", state_name(ring, ids[i]));
+		nodes_cell(t, ring, KEY_USED, ids[i]);
+		nodes_cell(t, ring, KEY_ACCEPTED, ids[i]);
+	}
+	table_print(t);
+}
+
+int key_show(struct cmd *cmd)
+{
+	int ret = args_count(cmd, 0, 0, "");
+	struct gsock_ctx *ctx;
+	uint32_t ids[IDS_MAX];
+	struct keyring ring;
+
+	if (!ret)
+		ret = open_ctx(cmd, &ctx);
+	if (ret)
+		return ret;
+	ret = keyring_read(&ring, ctx);
+	if (ret)
+		ret = kernel_error(cmd, ctx, ret);
+	else if (cmd->json)
+		show_json(&ring, ids, list_ids(&ring, ids));
+	else
+		show_table(&ring, ids, list_ids(&ring, ids));
+	gsock_ctx_free(ctx);
+	return ret;
+}

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Key files. Secrets bypass stdio, whose buffers cannot be wiped, and a process
+ * that holds a secret dumps no core.
+ */
+#define _GNU_SOURCE
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "keyfile.h"
+
+#define PREFIX "gsock-key-1:"
+#define PREFIX_LEN (sizeof(PREFIX) - 1)
+#define LINE_LEN (PREFIX_LEN + 2 * GSOCK_KEY_LEN)
+
+static const char digits[] = "0123456789abcdef";
+
+bool keyfile_is_secret(const char *word)
+{
+	return strstr(word, PREFIX) ||
+	       strspn(word, "0123456789abcdefABCDEF") >= 2 * GSOCK_KEY_LEN;
+}
+
+const char *keyfile_path(uint32_t id, char *buf)
+{
+	snprintf(buf, KEY_PATH_MAX, KEY_DIR "/%08x.key", id);
+	return buf;
+}
+
+/* Describe the error @err of @path with @text, or else with strerror(). Return -@err. */
+static int fail(char *why, const char *path, int err, const char *text)
+{
+	snprintf(why, KEY_WHY_MAX, "%.300s: %s", path, text ?: strerror(err));
+	return -err;
+}
+
+/* Have the kernel derive the id, so that gsockctl needs no cryptography. */
+static int derive_id(struct gsock_ctx *ctx, struct key *key, char *why)
+{
+	int err = gsock_key_derive(ctx, key->secret, &key->id);
+
+	if (err)
+		snprintf(why, KEY_WHY_MAX, "cannot derive the key's id: %s",
+			 *gsock_error_text(ctx) ? gsock_error_text(ctx) :
+						  strerror(-err));
+	return err;
+}
+
+/* ---- reading ---- */
+
+static int check_private(int fd, const char *path, char *why)
+{
+	struct stat st;
+
+	if (fstat(fd, &st))
+		return fail(why, path, errno, NULL);
+	if (isatty(fd))
+		return fail(why, path, EINVAL,
+			    "a terminal would display the key: use a file or "
+			    "a pipe");
+	if (!S_ISREG(st.st_mode))
+		return 0;
+	if (st.st_mode & 077)
+		return fail(why, path, EPERM,
+			    "other users have access to this file: chmod 600 "
+			    "it, or generate a new key if they may have read "
+			    "it");
+	if (st.st_uid && st.st_uid != geteuid())
+		return fail(why, path, EPERM,
+			    "another user owns this file: chown root it");
+	return 0;
+}
+
+static bool parse_line(const char *line, size_t len, unsigned char *secret)
+{
+	const char *digit;
+	size_t i;
+
+	while (len && isspace((unsigned char)line[len - 1]))
+		len--;
+	if (len != LINE_LEN || memcmp(line, PREFIX, PREFIX_LEN))
+		return false;
+	for (i = 0; i < 2 * GSOCK_KEY_LEN; i++) {
+		digit = memchr(digits,
+			       tolower((unsigned char)line[PREFIX_LEN + i]),
+			       16);
+		if (!digit)
+			return false;
+		secret[i / 2] = (i % 2 ? secret[i / 2] << 4 : 0) |
+				(digit - digits);
+	}
+	return true;
+}
+
+static int read_secret(int fd, const char *path, unsigned char *secret,
+		       char *why)
+{
+	char line[2 * LINE_LEN];
+	size_t len = 0;
+	ssize_t n;
+	int err = 0;
+
+	prctl(PR_SET_DUMPABLE, 0);
+	while ((n = read(fd, line + len, sizeof(line) - len)) > 0)
+		len += n;
+	if (n < 0)
+		err = fail(why, path, errno, NULL);
+	else if (len == sizeof(line) || !parse_line(line, len, secret))
+		err = fail(why, path, EINVAL,
+			   "not a key: expected one line with " PREFIX
+			   " and 64 hexadecimal digits");
+	explicit_bzero(line, sizeof(line));
+	return err;
+}
+
+int keyfile_read(struct gsock_ctx *ctx, const char *path, struct key *key,
+		 char *why)
+{
+	bool is_stdin = !strcmp(path, "-");
+	int fd = is_stdin ? dup(STDIN_FILENO) :
+			    open(path, O_RDONLY | O_NOCTTY | O_CLOEXEC);
+	int err;
+
+	if (is_stdin)
+		path = "standard input";
+	if (fd < 0)
+		return fail(why, path, errno, NULL);
+	err = check_private(fd, path, why) ?:
+		      read_secret(fd, path, key->secret, why);
+	close(fd);
+	return err ?: derive_id(ctx, key, why);
+}
+
+int keyfile_load(struct gsock_ctx *ctx, uint32_t id, struct key *key, char *why)
+{
+	char path[KEY_PATH_MAX], text[96];
+	int err = keyfile_read(ctx, keyfile_path(id, path), key, why);
+
+	if (err == -ENOENT)
+		return fail(why, path, ENOENT,
+			    "no such file: copy the key there, with mode 600");
+	if (err || key->id == id)
+		return err;
+	snprintf(text, sizeof(text),
+		 "contains another key, %08x: copy the file again", key->id);
+	return fail(why, path, EINVAL, text);
+}
+
+int keyfile_check(struct gsock_ctx *ctx, uint32_t id, char *why)
+{
+	struct key key;
+	int err = keyfile_load(ctx, id, &key, why);
+
+	explicit_bzero(&key, sizeof(key));
+	return err == -EACCES ? 0 : err;
+}
+
+/* ---- writing ---- */
+
+/* Make the directory entry of @path durable. Return 0 or an errno. */
+static int sync_entry(const char *path)
+{
+	char dir[PATH_MAX];
+	int fd, err;
+
+	snprintf(dir, sizeof(dir), "%s", path);
+	fd = open(dirname(dir), O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return errno;
+	err = fsync(fd) ? errno : 0;
+	close(fd);
+	return err;
+}
+
+/* Create the directory @path unless it exists. Return 0 or an errno. */
+static int make_dir(const char *path, mode_t mode)
+{
+	if (mkdir(path, mode))
+		return errno == EEXIST ? 0 : errno;
+	return sync_entry(path);
+}
+
+/* Return 0 or an errno. */
+static int write_secret(int fd, const unsigned char *secret)
+{
+	char line[LINE_LEN + 1] = PREFIX;
+	ssize_t n;
+	size_t i;
+
+	for (i = 0; i < GSOCK_KEY_LEN; i++) {
+		line[PREFIX_LEN + 2 * i] = digits[secret[i] >> 4];
+		line[PREFIX_LEN + 2 * i + 1] = digits[secret[i] & 15];
+	}
+	line[LINE_LEN] = '\n';
+	n = write(fd, line, sizeof(line));
+	explicit_bzero(line, sizeof(line));
+	if (n != sizeof(line))
+		return n < 0 ? errno : ENOSPC;
+	return fsync(fd) ? errno : 0;
+}
+
+/* Return 0 or an errno. */
+static int create_file(const char *path, const unsigned char *secret)
+{
+	char temp[PATH_MAX];
+	int fd, err;
+
+	if (snprintf(temp, sizeof(temp), "%s.XXXXXX", path) >= PATH_MAX)
+		return ENAMETOOLONG;
+	fd = mkostemp(temp, O_CLOEXEC);
+	if (fd < 0)
+		return errno;
+	err = write_secret(fd, secret);
+	close(fd);
+	/* Unlike rename(), link() never replaces a file. */
+	if (!err && link(temp, path))
+		err = errno;
+	unlink(temp);
+	return err ?: sync_entry(path);
+}
+
+static int store(const char *path, const struct key *key, char *why)
+{
+	char stored[KEY_PATH_MAX];
+	int err = 0;
+
+	if (!path) {
+		path = keyfile_path(key->id, stored);
+		err = make_dir("/etc/gsock", 0755) ?: make_dir(KEY_DIR, 0700);
+	}
+	err = err ?: create_file(path, key->secret);
+	if (err == EEXIST)
+		return fail(why, path, err,
+			    "exists, and is not overwritten: choose another "
+			    "name");
+	return err ? fail(why, path, err, NULL) : 0;
+}
+
+int keyfile_generate(struct gsock_ctx *ctx, const char *path, uint32_t *id,
+		     char *why)
+{
+	struct key key = {};
+	int err;
+
+	prctl(PR_SET_DUMPABLE, 0);
+	if (getrandom(key.secret, GSOCK_KEY_LEN, 0) != GSOCK_KEY_LEN)
+		err = fail(why, "getrandom", errno, NULL);
+	else
+		err = derive_id(ctx, &key, why) ?: store(path, &key, why);
+	*id = key.id;
+	explicit_bzero(&key, sizeof(key));
+	return err;
+}
