@@ -138,10 +138,17 @@ set_detect_time() {
 		detect $((${2:-600} * scale))
 }
 
+# test_key: print the id of the key that KEYED=1 uses. The first call generates it.
+test_key() {
+	[ -s /tmp/test_key ] || gsockctl key generate >/tmp/test_key || return
+	cat /tmp/test_key
+}
+
 # node_config N SIZE: configure node N of a cluster of SIZE nodes: its settings, the
-# other nodes as peers, and its bearer.
+# other nodes as peers, and its bearer. With KEYED=1 the node encrypts its packets.
 node_config() {
 	local i=$1 n=$2 j
+	[ "${KEYED:-0}" = 0 ] || in_node "$i" gsockctl key use "$(test_key)" || return
 	in_node "$i" gsockctl node set id "$i" cluster "${CLUSTER:-test}" \
 		expected-votes "$n" && set_detect_time "$i" || return
 	for j in $(seq "$n"); do
