@@ -213,8 +213,10 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 
 void gpe_own_keys(const struct gpe_node *node, struct gpe_key_info *info)
 {
-	*info = (struct gpe_key_info){ node->ctx.cfg.id, node->ctx.cfg.host,
-				       node->ctx.keys, node->ctx.key_id };
+	*info = (struct gpe_key_info){ .node = node->ctx.cfg.id,
+				       .host = node->ctx.cfg.host,
+				       .keys = node->ctx.keys,
+				       .key_id = node->ctx.key_id };
 }
 
 int gpe_peer_keys(const struct gpe_node *node, u32 path,
@@ -226,8 +228,10 @@ int gpe_peer_keys(const struct gpe_node *node, u32 path,
 	if (!node->n_bearers || gpe_path_lookup(node, p->id, p->inc) != path ||
 	    !(p->up || p->view_rank < node->ctx.ep.n))
 		return -ENOENT;
-	*info = (struct gpe_key_info){ p->id, p->hb.host, p->keys.report.keys,
-				       p->keys.key_id };
+	*info = (struct gpe_key_info){ .node = p->id,
+				       .host = p->hb.host,
+				       .keys = p->keys.report.keys,
+				       .key_id = p->keys.key_id };
 	info->awaited = node->ctx.now < step->until_ns &&
 			(step->awaited & BIT_ULL(path));
 	return 0;

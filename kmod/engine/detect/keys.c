@@ -128,7 +128,9 @@ static int gpe_step_run(struct gpe_node *node, const struct gpe_ev_key *ev)
 	if (!node->n_bearers)
 		return 0;
 	if (!gpe_step_active(node))
-		*step = (struct gpe_key_step){ ev->op, ev->id, node->ctx.now };
+		*step = (struct gpe_key_step){ .op = ev->op,
+					       .id = ev->id,
+					       .since_ns = node->ctx.now };
 	else if (step->op != ev->op || step->id != ev->id)
 		return -EAGAIN;
 	err = gpe_step_consult(node, step);

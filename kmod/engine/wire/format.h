@@ -90,8 +90,8 @@ struct gpe_w_hb {
 	__be32 seq;
 	__be32 lease_until;
 	__be16 lease_ms;
-	u8 host_len;
 	struct gpe_w_keys keys;
+	u8 host_len;
 	struct gpe_w_heard heard[];
 } __packed;
 

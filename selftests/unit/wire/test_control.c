@@ -6,7 +6,7 @@
 #include "lib/packets.h"
 
 #define BODY GPE_WIRE_HDR
-#define HEARD (BODY + 41)
+#define HEARD (BODY + GPE_HB_LEN)
 #define NODES 44 /* offset of the nodes in a value */
 
 static void hb_fill(struct w_pkt *w, u32 n)
