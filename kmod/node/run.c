@@ -388,12 +388,11 @@ static void gsk_run_datagrams(struct gsk_net *gn, struct gpe_event *ev, u32 end,
  * gsk_run_rx() - pass datagrams of a received packet to the engine
  * @gn: the node
  * @path: index of the source peer, or GPE_PATHS_MAX for an unknown address
- * @gen: gn->peers_gen before @path was looked up
+ * @gen: gn->peers_gen before @path was looked up; the datagrams are dropped if
+ *	stale
  * @skb: the packet; not consumed
  * @rx: as left by gsk_auth_next(). @rx->off advances over the datagrams that
  *	were opened, or over the plain ones, until the lock budget runs out
- *
- * The datagrams are dropped if @gen is stale, or their key has been deleted.
  *
  * Context: softirq.
  */
@@ -409,8 +408,7 @@ void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 	rx->off = end;
 	rx->discovered = false;
 	spin_lock_bh(&gn->lock);
-	if (!gn->dead && gen == gn->peers_gen &&
-	    gsk_key_accepted(&gn->bearers->keys, rx->key_id)) {
+	if (!gn->dead && gen == gn->peers_gen) {
 		gsk_lock_budget_reset(gn);
 		gsk_reserve_enter(gn);
 		gsk_run_datagrams(gn, &ev, end, rx);

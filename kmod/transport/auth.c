@@ -59,8 +59,9 @@ static u32 gsk_auth_check(const struct gsk_keys *keys,
 	clear = skb_header_pointer(skb, rx->off, sizeof(copy), &copy);
 	rx->key_id = clear ? gsk_dgram_key_id(clear, rx->seg) : 0;
 	if (!rx->key_id)
-		return gsk_key_accepted(keys, 0) ? 0 :
-						   GSOCK_REJECT_REASON_PLAIN;
+		return READ_ONCE(keys->refuse_plain) ?
+			       GSOCK_REJECT_REASON_PLAIN :
+			       0;
 	key = gsk_key_find(keys, rx->key_id);
 	if (!key)
 		return GSOCK_REJECT_REASON_KEY;

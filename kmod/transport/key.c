@@ -155,9 +155,8 @@ static void gsk_key_free_rcu(struct rcu_head *rcu)
  * @gn: a node that has been started; the caller holds cfg_lock
  * @id: the id of the key, or 0 for plain datagrams
  *
- * After the caller's next critical section of gn->lock, the engine receives no
- * datagram with @id. Datagrams that still have to be sealed with the key are
- * dropped.
+ * Datagrams that still have to be sealed with the key are dropped. Those that
+ * were opened already are dropped by the engine, which knows the accepted ids.
  */
 void gsk_key_del(struct gsk_net *gn, u32 id)
 {

@@ -48,17 +48,4 @@ void gsk_key_del(struct gsk_net *gn, u32 id);
 const struct gsk_key *gsk_key_find(const struct gsk_keys *keys, u32 id);
 void gsk_keys_free(struct gsk_keys *keys);
 
-/* Return true if datagrams with the key @id, or plain ones for 0, are accepted. */
-static inline bool gsk_key_accepted(const struct gsk_keys *keys, u32 id)
-{
-	bool found;
-
-	if (!id)
-		return !READ_ONCE(keys->refuse_plain);
-	rcu_read_lock();
-	found = gsk_key_find(keys, id);
-	rcu_read_unlock();
-	return found;
-}
-
 #endif /* GSK_TRANSPORT_KEY_H */

@@ -6,7 +6,7 @@
 #
 # A round loads the module, forms a cluster, injects random faults (chaos.sh), checks
 # the members' histories, and unloads the module. Commands that fail for lack of memory
-# are retried.
+# are retried. Every other round uses a key.
 #
 # A path is a call chain from the module to an allocator. In the first rounds, each
 # path fails on its first use. These rounds end when every allocation site has failed
@@ -246,6 +246,8 @@ round() {
 	fault_deadline=() count=() others=()
 	seed=$((seed + 1))
 	RANDOM=$seed
+	# shellcheck disable=SC2034 # For node_config.
+	KEYED=$((seed % 2))
 	check "$1: the module is loaded" load
 	check "$1: three nodes form a cluster" nodes_up $nodes
 	check "$1: the show commands of gsockctl work" show_all
@@ -301,6 +303,7 @@ all_allocators_listed() {
 
 seconds=${FAULT_SECONDS:-30}
 seed=0
+test_key >/dev/null || exit 1
 insmod "$failsite" || exit 1
 rmmod gsock 2>/dev/null
 echo 1 >$nth
