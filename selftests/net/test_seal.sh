@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# The transport with a key: datagrams of all sizes, GSO packets that mix authentic and
-# forged datagrams, and a flood of forgeries while the receive worker is busy.
+# The transport with a key: datagrams of all sizes, discovery, GSO packets that mix
+# authentic and forged datagrams, and floods while the receive worker is busy.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -46,9 +46,21 @@ for mtu in 65535 9000 600 1500; do
 	check "messages of all sizes arrive with an MTU of $mtu" all_sizes $mtu
 done
 
+discover() {
+	local i
+	for i in 3 4; do
+		link_up $i && in_node $i gsockctl key use "$(test_key)" &&
+			in_node $i gsockctl bearer add "$(addr $i)" discover on || return
+	done
+	wait_for 20 all_in_view 2 3 4
+}
+check 'two other nodes discover each other' discover
+ip netns del n3
+ip netns del n4
+
 # Node 1 sends to the forger, which returns its datagrams.
 link_up 9
-in_node 1 gsockctl peer add 10.0.0.9
+in_node 1 gsockctl peer add 10.0.0.9 2>/dev/null
 
 # drops: print the datagrams that node 1 has dropped for the tag, the key, as plain, and
 # in the engine.
@@ -69,8 +81,8 @@ mixed() {
 			$((engine + $5))
 }
 check 'each datagram of a GSO packet is authenticated alone' mixed taahabkapaat 4 1 1 6
-in_node 1 gsockctl key add none
-check 'also if plain datagrams are accepted' mixed aataka 1 1 0 4
+check 'plain datagrams can be accepted too' in_node 1 gsockctl key add none
+check 'sealed ones are still authenticated' mixed aataka 1 1 0 4
 after_plain() {
 	local tag
 	tag=$(counter 1 drop_tag)
@@ -78,7 +90,6 @@ after_plain() {
 		[ "$(counter 1 drop_tag)" = $((tag + 2)) ]
 }
 check 'a sealed datagram does not pass behind a plain one' after_plain
-in_node 1 gsockctl key del none force
 
 overflows() { in_node 1 cat /proc/net/snmp | awk '/^Udp: [0-9]/ { print $6 }'; }
 # flood LETTER: deliveries to many members exhaust the lock budget, which passes the
