@@ -296,6 +296,9 @@ def tests():
     table.append(guest(MAIN, 'operations-day',
                        'DAY_SECONDS=600 DAY_SEED=2 POLL_MS=400 bash /selftests/net/test_operations.sh',
                        COUNTED, extended=True))
+    table.append(guest(MAIN, 'key-rotation-long',
+                       'ROTATIONS=100 POLL_MS=400 bash /selftests/net/test_key_rotation.sh',
+                       COUNTED, extended=True))
     table.append(guest(MAIN, 'kit-chaos-long',
                        'CHAOS_ROUNDS=10 CHAOS_SEED=2 POLL_MS=400 bash /selftests/net/test_kit_chaos.sh',
                        COUNTED, extended=True))
