@@ -258,7 +258,7 @@ expect 2 'not a whole number' node set votes 1x
 expect 2 'not a whole number' node set votes ''
 expect 2 "cluster: 'a b' has a byte" node set cluster 'a b'
 expect 2 'cluster: .* is empty' node set cluster ''
-expect 2 'longer than 63' node set cluster "$(printf '%064d' 0)"
+expect 2 'longer than 63' node set cluster "$(printf 'x%063d' 0)"
 expect 1 'detect: .*3 heartbeats' node set heartbeat 100 detect 200
 json heartbeat_ms 50 node show
 expect 2 "partition: 'some' is not primary or none" node set partition some

@@ -26,8 +26,9 @@ static const char digits[] = "0123456789abcdef";
 
 bool keyfile_is_secret(const char *word)
 {
-	return strstr(word, PREFIX) ||
-	       strspn(word, "0123456789abcdefABCDEF") >= 2 * GSOCK_KEY_LEN;
+	size_t len = strspn(word, "0123456789abcdefABCDEF");
+
+	return strstr(word, PREFIX) || (len == 2 * GSOCK_KEY_LEN && !word[len]);
 }
 
 const char *keyfile_path(uint32_t id, char *buf)
