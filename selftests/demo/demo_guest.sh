@@ -37,7 +37,7 @@ received() {
 saw_view() { grep -q "^view .*$2" $log/"$1".log; }
 
 start=$(now)
-nodes_up 3 || fail "three nodes do not form a cluster"
+KEYED=1 nodes_up 3 || fail "three nodes do not form a cluster"
 note 'three nodes are one cluster'
 member 1 anna -f /root/licences.txt -m /tmp/all-sent -b /tmp/all-joined
 wait_for 20 saw_view anna members || fail "anna has no view"

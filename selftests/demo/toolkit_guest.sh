@@ -31,7 +31,7 @@ exec sleep 1000
 END
 chmod +x serve
 
-nodes_up 3 || fail 'three nodes do not form a cluster'
+KEYED=1 nodes_up 3 || fail 'three nodes do not form a cluster'
 for n in 1 2 3; do set_detect_time $n 1200; done
 
 echo 'all$ gsock store serve conf /var/lib/conf &'
