@@ -75,7 +75,7 @@ static void check_files(struct report *r, struct json_object *list,
 		    keyfile_check(r->now->ctx, set->id[i], why))
 			add_msg(list,
 				"key %08x cannot be restored, so this node "
-				"will not start after a reboot: %s",
+				"cannot start at boot: %s",
 				set->id[i], why);
 }
 
