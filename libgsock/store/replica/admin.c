@@ -219,28 +219,26 @@ static int reconfigure(struct rsm *r, const struct request *rq,
 			   strlen(roster.text) + 1);
 }
 
-/* Return a member whose disk this closed replica has yet to hear of, or NULL. */
-static const struct peer *unheard(const struct rsm *r)
+/* If this closed replica has yet to hear of a member's disk, say so and return true. */
+static bool waits_for_hello(struct rsm *r, const struct request *rq)
 {
 	const struct peer *p;
 
-	for_each_peer(p, r)
-		if (r->phase == CLOSED && !p->hello)
-			return p;
-	return NULL;
-}
-
-static void wait_for_hello(struct rsm *r, const struct request *rq,
-			   const struct peer *p)
-{
-	calls_explain(r, rq, STORE_WAIT,
-		      "%s has not reported its disk; if it hangs, stop it",
-		      p->name);
+	for_each_peer(p, r) {
+		if (r->phase != CLOSED || p->hello)
+			continue;
+		calls_explain(
+			r, rq, STORE_WAIT,
+			"%s has not reported its disk; if it hangs, stop it",
+			p->name);
+		return true;
+	}
+	return false;
 }
 
 static int force(struct rsm *r, const struct request *rq, const char *name)
 {
-	const struct peer *best = newest(r), *late = unheard(r);
+	const struct peer *best = newest(r);
 	const char *refusal = NULL;
 	int err;
 
@@ -269,10 +267,8 @@ static int force(struct rsm *r, const struct request *rq, const char *name)
 		return 0;
 	}
 	/* R8: each view voids the hellos, and the missing one may be the best. */
-	if (late) {
-		wait_for_hello(r, rq, late);
+	if (waits_for_hello(r, rq))
 		return 0;
-	}
 	err = recover_force(r);
 	calls_explain(r, rq, STORE_OK, "%s", name);
 	return err ?: REJOIN;
@@ -304,7 +300,6 @@ static void created(struct rsm *r, const struct request *rq,
 static int create(struct rsm *r, const struct request *rq,
 		  const struct roster *founders)
 {
-	const struct peer *late = unheard(r);
 	const char *name;
 	int i;
 
@@ -322,10 +317,8 @@ static int create(struct rsm *r, const struct request *rq,
 			      name);
 		return 0;
 	}
-	if (late) {
-		wait_for_hello(r, rq, late);
+	if (waits_for_hello(r, rq))
 		return 0;
-	}
 	calls_reply(r, rq, STORE_UNCOUNTED, 0);
 	return recover_found(r, founders);
 }
