@@ -91,7 +91,7 @@ static void gpe_wire_decode__head_ranges(void **state)
 		{ { 2, 1, GPE_VERSION - 1, 0 }, BAD(VERSION) },
 		{ { 2, 1, GPE_VERSION + 1, 0 }, BAD(VERSION) },
 		{ { 3, 1, 1, 0 }, BAD(MALFORMED) },
-		{ { 4, 4, U32_MAX, 1 }, 0 },
+		{ { 4, 4, U32_MAX, 0 }, BAD(KEY) },
 		{ { 8, 8, 0, 0 }, BAD(MALFORMED) },
 		{ { 8, 8, U64_MAX, 1 }, 0 },
 		{ { 16, 8, 0, 0 }, BAD(MALFORMED) },
