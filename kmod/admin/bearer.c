@@ -58,7 +58,8 @@ void gsk_bearer_exit(struct gsk_net *gn)
 	mutex_unlock(&gn->cfg_lock);
 }
 
-static void gsk_bearers_notify_engine(struct gsk_net *gn)
+/* Return 0, or -EBUSY if the engine refuses the first bearer. */
+static int gsk_bearers_notify_engine(struct gsk_net *gn)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
 	int i;
@@ -68,6 +69,7 @@ static void gsk_bearers_notify_engine(struct gsk_net *gn)
 		ev.bearers.discovering += gn->bearers->bearer[i].discover;
 	ev.bearers.wall_ns = ktime_get_real_ns();
 	gsk_run_task(gn, &ev);
+	return ev.bearers.ret;
 }
 
 static int gsk_dev_index(struct net *net, const char *name)
@@ -199,8 +201,14 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		gsk_bearer_mcast_start(brr);
 	gsk_peers_sync(gn);
 	gsk_node_update_hostname(gn);
-	gsk_bearers_notify_engine(gn);
-	return 0;
+	err = gsk_bearers_notify_engine(gn);
+	if (err) {
+		gsk_bearer_del(gn, addr, NULL);
+		NL_SET_ERR_MSG(extack,
+			       "a secure group exists, and the node "
+			       "accepts plain packets; use a key first");
+	}
+	return err;
 }
 
 int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,

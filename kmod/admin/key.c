@@ -32,6 +32,9 @@ static int gsk_keys_event(struct gsk_net *gn, enum gpe_key_op op, u32 id,
 	else if (ev.key.ret == -EBUSY && op == GPE_KEY_USE)
 		NL_SET_ERR_MSG(extack, "another node lacks the key, or is "
 				       "deleting it; add it there first");
+	else if (ev.key.ret == -EBUSY && op == GPE_KEY_ADD)
+		NL_SET_ERR_MSG(extack, "a secure group exists, or a program is "
+				       "joining one; stop its programs first");
 	else if (ev.key.ret == -EBUSY)
 		NL_SET_ERR_MSG(extack, "the key is in use; use another first");
 	return ev.key.ret;

@@ -353,6 +353,7 @@ int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
 	    gsk_put_u64(skb, GSOCK_A_GROUP_DELIVERED, i->delivered) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_SENT, i->sent) ||
 	    nla_put(skb, GSOCK_A_GROUP_TYPE, GROUP_TYPE_LEN, i->props.type) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_SECURE, i->props.secure) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_MODE, perm->mode) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_UID,
 			from_kuid_munged(ns, KUIDT_INIT(perm->uid))) ||

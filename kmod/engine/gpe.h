@@ -83,6 +83,7 @@ static inline bool gpe_is_eviction(u16 reason)
  * @max_recipients: concurrent state transfers per donor
  * @resync: used by the caller: drop a slow consumer's queue instead of evicting
  *	it
+ * @secure: the group exists only among nodes that refuse plain packets
  * @perm: owner and mode. Taken from the join that creates the group, and used
  *	as given even if zero
  * @type: opaque tag
@@ -95,6 +96,7 @@ struct gpe_props {
 	u32 state_bytes;
 	u8 max_recipients;
 	bool resync;
+	bool secure;
 	struct gpe_perm perm;
 	u8 type[GPE_TYPE_LEN];
 };
@@ -436,7 +438,7 @@ struct gpe_ev_read {
  * @cred: further credentials of the process
  * @handle: where the caller stores the engine's handle of the member. The
  *	engine sets it during this step; the caller clears it at GPE_ACT_GONE
- * @ret: out: 0, -ENOMEM, -ENOSPC
+ * @ret: out: 0, -ENOMEM, -ENOSPC, -ENOKEY
  *
  * Later events pass the location of the handle, not its value. The engine reads
  * the location inside the step, which rules out use after free: if the handle
@@ -611,11 +613,13 @@ struct gpe_ev_config {
  * @count: number of bearers
  * @discovering: how many of them use multicast discovery
  * @wall_ns: wall clock
+ * @ret: out: 0, or -EBUSY if a secure group would be exposed to plain packets
  */
 struct gpe_ev_bearers {
 	u32 count;
 	u32 discovering;
 	u64 wall_ns;
+	int ret;
 };
 
 /**

@@ -208,6 +208,11 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->expected_votes = p->up ? p->hb.expected : 0;
 	info->epoch = p->up && p->hb.flags & GPE_HBF_QUORATE ? p->hb.epoch : 0;
 	info->reason = gpe_failover_reason(node, p);
+	if (info->up && gpe_keys_exclude(node, p))
+		info->reason = GPE_PEER_REASON_ACCEPTS_PLAIN;
+	if (info->up && !info->in_view && p->keys.report.secure &&
+	    gpe_keys_exposed(node))
+		info->reason = GPE_PEER_REASON_SECURE;
 	return 0;
 }
 

@@ -12,11 +12,11 @@
 #include "stream/pace.h"
 #include "stream/receive.h"
 #include "stream/region.h"
+#include "stream/secure.h"
 #include "stream/send.h"
 #include "detect/heartbeat.h"
 #include "detect/discovery.h"
 #include "detect/fault.h"
-#include "detect/keys.h"
 #include "detect/path.h"
 #include "detect/failover.h"
 #include "group/channel.h"
@@ -33,6 +33,7 @@
 #include "directory/epoch_change.h"
 #include "directory/request.h"
 #include "cluster/fsm.h"
+#include "cluster/key_change.h"
 #include "cluster/paxos.h"
 #include "cluster/paxos_msg.h"
 
@@ -206,7 +207,7 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		ev->config.ret = gpe_cluster_config(node, &ev->config);
 		break;
 	case GPE_EV_KEY:
-		ev->key.ret = gpe_keys_change(node, &ev->key);
+		ev->key.ret = gpe_key_change(node, &ev->key);
 		break;
 	case GPE_EV_BEARERS:
 		gpe_cluster_bearers(node, &ev->bearers);
@@ -298,8 +299,10 @@ static void gpe_output(struct gpe_node *node, struct gpe_out *out,
 	gpe_group_output(&node->ctx);
 	if (gpe_chans_pending(&node->ctx) && !gpe_chans_output(&node->ctx))
 		gpe_dir_retry(node);
-	if (gpe_detect_pending(node))
+	if (gpe_detect_pending(node)) {
+		gpe_secure_poll(&node->ctx);
 		gpe_detect_output(node);
+	}
 	if (!list_empty(&node->ctx.regions.work))
 		gpe_region_output(&node->ctx);
 	if (gpe_credit_pending(&node->ctx))

@@ -154,8 +154,8 @@ static int gsk_port_new(struct gsk_net *gn, struct gsk_sock *gsk)
 
 /*
  * Make a locked, unbound socket a member of the group @name, or a client if
- * @gsk->client. Return 0, or -ENOMEM, -ENOSPC, -EDQUOT or -ESHUTDOWN with
- * nothing changed.
+ * @gsk->client. Return 0, or -ENOMEM, -ENOSPC, -EDQUOT, -ENOKEY or -ESHUTDOWN
+ * with nothing changed.
  */
 int gsk_member_join(struct gsk_sock *gsk, const char *name)
 {

@@ -73,14 +73,15 @@ static int gsk_set_props(struct gsk_sock *gsk, const struct group_props *p)
 		.msg_max = p->msg_max,
 		.slow_ms = p->slow_ms,
 		.resync = p->slow_policy == GROUP_SLOW_RESYNC,
+		.secure = p->flags & GROUP_SECURE,
 		.state_bytes = p->state_bytes,
 		.max_recipients = p->max_recipients,
 		.perm.mode = p->mode,
 	};
 
-	if (p->pad || p->mode & ~GPE_MODES || p->order > GROUP_ORDER_LOSSY ||
-	    p->msg_max > GROUP_MSG_MAX || p->slow_ms > S32_MAX ||
-	    (p->orders & ~GPE_LEVELS) ||
+	if (p->flags & ~GROUP_SECURE || p->mode & ~GPE_MODES ||
+	    p->order > GROUP_ORDER_LOSSY || p->msg_max > GROUP_MSG_MAX ||
+	    p->slow_ms > S32_MAX || (p->orders & ~GPE_LEVELS) ||
 	    p->max_recipients > GROUP_RECIPIENTS_MAX ||
 	    p->slow_policy > GROUP_SLOW_RESYNC ||
 	    (p->slow_policy && !p->slow_ms))
@@ -316,6 +317,7 @@ static struct group_props gsk_get_props(const struct gsk_sock *gsk)
 					      GROUP_SLOW_EVICT,
 		.state_bytes = props.state_bytes,
 		.max_recipients = props.max_recipients,
+		.flags = props.secure ? GROUP_SECURE : 0,
 	};
 
 	memcpy(out.type, props.type, sizeof(out.type));

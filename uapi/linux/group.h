@@ -277,6 +277,9 @@ struct group_state {
 #define GROUP_SLOW_EVICT	0	/* evict the slow consumer */
 #define GROUP_SLOW_RESYNC	1	/* discard its queue and transfer the state again */
 
+/* group_props.flags. No socket option has this number. */
+#define GROUP_SECURE		0x100	/* only on nodes that refuse plain packets */
+
 /* Properties of a group, fixed by its first member. 0 selects the default. */
 struct group_props {
 	__u32	order;		/* default order (GROUP_ORDER_TOTAL) */
@@ -287,7 +290,7 @@ struct group_props {
 	__u32	slow_policy;	/* GROUP_SLOW_*, applied after slow_ms */
 	__u32	state_bytes;	/* receive buffer during a state transfer (SO_RCVBUF) */
 	__u32	max_recipients;	/* concurrent state transfers of one donor (10) */
-	__u32	pad;
+	__u32	flags;		/* GROUP_SECURE (none) */
 	__u8	type[GROUP_TYPE_LEN];	/* opaque tag of the program's choice (none) */
 };
 

@@ -123,6 +123,10 @@ enum gsock_bearer_state {
  *   heartbeats while another path to the same node did not
  * @GSOCK_PEER_REASON_PMTU_CLAMPED: large datagrams are lost, so the path MTU
  *   was clamped
+ * @GSOCK_PEER_REASON_ACCEPTS_PLAIN: the node accepts plain packets, so a
+ *   secure group of the local node keeps it out of the view
+ * @GSOCK_PEER_REASON_SECURE: the node has a secure group, which keeps the
+ *   local node out of its view, because the local node accepts plain packets
  */
 enum gsock_peer_reason {
 	GSOCK_PEER_REASON_NONE,
@@ -130,6 +134,8 @@ enum gsock_peer_reason {
 	GSOCK_PEER_REASON_BLACKHOLE,
 	GSOCK_PEER_REASON_FAILED_OVER,
 	GSOCK_PEER_REASON_PMTU_CLAMPED,
+	GSOCK_PEER_REASON_ACCEPTS_PLAIN,
+	GSOCK_PEER_REASON_SECURE,
 };
 
 /**
@@ -344,6 +350,7 @@ enum {
 	GSOCK_A_GROUP_WAITING_NODE,
 	GSOCK_A_GROUP_CONFLICT_NODE,
 	GSOCK_A_GROUP_TYPE,
+	GSOCK_A_GROUP_SECURE,
 
 	__GSOCK_A_GROUP_MAX,
 	GSOCK_A_GROUP_MAX = (__GSOCK_A_GROUP_MAX - 1)

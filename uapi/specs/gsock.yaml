@@ -145,6 +145,12 @@ definitions:
           another path to the same node did not
       - name: pmtu-clamped
         doc: large datagrams are lost, so the path MTU was clamped
+      - name: accepts-plain
+        doc: the node accepts plain packets, so a secure group of the local node
+          keeps it out of the view
+      - name: secure
+        doc: the node has a secure group, which keeps the local node out of its
+          view, because the local node accepts plain packets
   -
     name: reject-reason
     type: enum
@@ -613,6 +619,9 @@ attribute-sets:
       - name: type
         type: binary
         doc: The 16 bytes of the type tag, see group(7); all zero if there is none.
+      - name: secure
+        type: u32
+        doc: 1 if the group has the property GROUP_SECURE, else 0.
   -
     name: member
     doc: A member or client of a group.
@@ -831,7 +840,8 @@ operations:
         namespace. Fails with EEXIST, EADDRINUSE, EADDRNOTAVAIL, ENODEV, or
         ENOSPC if there are 4 bearers. Fails with EPERM if the namespace is not
         owned by the initial user namespace and the sysctl
-        net.group.userns_bearers is 0.
+        net.group.userns_bearers is 0, and with EBUSY if the node has a secure
+        group and accepts plain packets.
       attribute-set: bearer
       flags: [ uns-admin-perm ]
       do:
@@ -903,7 +913,7 @@ operations:
                         slowest-idle-ms, blocked-by, blocking, slow-node,
                         xfer-tries, xfer-recipient, xfer-donor,
                         state-discarded, donors, synced-donors, awaited-node,
-                        waiting-node, conflict-node, type ]
+                        waiting-node, conflict-node, type, secure ]
       dump:
         reply: *group
     -
@@ -976,7 +986,8 @@ operations:
         ENOSPC if there are 4 keys, EOPNOTSUPP in FIPS mode, EKEYREJECTED if
         the id is 0, and EEXIST if it is that of another key. Adding the key
         none consults the other nodes like key-use (EAGAIN), and fails with
-        EBUSY while a secure group exists. The secret is wiped from the request;
+        EBUSY while a secure group exists; a node without a quorum takes a new
+        incarnation instead of consulting. The secret is wiped from the request;
         set NETLINK_CAP_ACK, or an error that the netlink core detects echoes it.
       attribute-set: key
       flags: [ uns-admin-perm ]

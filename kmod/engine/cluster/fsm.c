@@ -12,6 +12,7 @@
 #include "wire/value.h"
 #include "stream/ack.h"
 #include "stream/cut.h"
+#include "stream/secure.h"
 #include "detect/fault.h"
 #include "detect/heartbeat.h"
 #include "detect/lease.h"
@@ -199,13 +200,18 @@ static int gpe_survivor_close(struct gpe_node *node, struct gpe_value *val,
 static int gpe_newcomer_load(struct gpe_node *node, const struct gpe_blob *blob)
 {
 	const struct gpe_proposal *prop = &node->cluster->prop;
+	int ret;
 
 	if (!prop->newcomer || !prop->snapshot ||
 	    !gpe_blob_equal(prop->blob, blob))
 		return -ENODATA;
 	gpe_epoch_drop(node);
-	return gpe_snapshot_load(node, prop->snapshot->data,
-				 prop->snapshot->len, prop->closing);
+	ret = gpe_snapshot_load(node, prop->snapshot->data, prop->snapshot->len,
+				prop->closing);
+	/* The proposer may have admitted this node before it knew of the group. */
+	if (!ret && node->ctx.n_secure && gpe_keys_exposed(node))
+		return -ENOKEY;
+	return ret;
 }
 
 static void gpe_install(struct gpe_node *node, struct gpe_value *val,
@@ -564,6 +570,12 @@ void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 {
 	u32 was = node->n_bearers;
 
+	gpe_secure_poll(&node->ctx);
+	ev->ret = -EBUSY;
+	if (!was && ev->count && !node->ctx.keys.no_plain &&
+	    gpe_secure_held(&node->ctx))
+		return;
+	ev->ret = 0;
 	node->wall_off = ev->wall_ns - node->ctx.now;
 	if (was && !ev->count)
 		gpe_goodbye_send(node);

@@ -45,6 +45,7 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 	det->restarted = GPE_SET_NONE;
 	det->departed = GPE_SET_NONE;
 	det->silence_floor_ns = node->ctx.now;
+	det->secure_ns = 0;
 	gpe_path_update_ranks(node);
 	/* These sets hold ranks of the previous epoch. */
 	node->path_changed = GPE_SET_NONE;
@@ -142,7 +143,8 @@ static u32 gpe_hb_update_reach(struct gpe_node *node, struct gpe_path *p,
 		u64 inc = hb->heard[i].inc;
 
 		if (id == node->ctx.cfg.id && inc == node->ctx.inc) {
-			p->two_way = !p->fo.blackhole;
+			p->two_way = !p->fo.blackhole &&
+				     !gpe_keys_exclude(node, p);
 			echo = hb->heard[i].echo;
 		}
 		p->reaches |= gpe_paths_to(node, id, inc);
@@ -436,7 +438,7 @@ static void gpe_hb_fill(struct gpe_node *node)
 	gpe_lease_request(node, hb);
 	hb->n = 0;
 	gpe_for_each_path(p, node) {
-		if (!p->up || p->fo.blackhole ||
+		if (!p->up || p->fo.blackhole || gpe_keys_exclude(node, p) ||
 		    gpe_path_silence(node, p) > gpe_suspect_timeout(node, p))
 			continue;
 		hb->heard[hb->n].id = p->id;

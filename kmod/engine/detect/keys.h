@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/* Changes of a node's keys, and what the other nodes report about theirs. */
+/* The keys that nodes report in their heartbeats. */
 #ifndef GPE_DETECT_KEYS_H
 #define GPE_DETECT_KEYS_H
 
+#include "base/node.h"
 #include "wire/packet.h"
-
-struct gpe_path;
 
 /**
  * struct gpe_path_keys - the keys of the node at a path
@@ -35,11 +34,36 @@ struct gpe_key_step {
 	u64 awaited;
 };
 
-/* Handle GPE_EV_KEY, and return its result. */
-int gpe_keys_change(struct gpe_node *node, const struct gpe_ev_key *ev);
 /* Fill in this node's part of a heartbeat. */
 void gpe_keys_report(struct gpe_node *node, struct gpe_key_report *report);
 /* Record the keys of the heartbeat @pkt, which is the latest on its path. */
 void gpe_keys_rx(struct gpe_node *node, const struct gpe_pkt *pkt);
+/*
+ * Return the keys of the node at @p, if that node has replied on any path to a
+ * probe sent at @since_ns or later. Otherwise probe the node, and return NULL.
+ */
+const struct gpe_path_keys *
+gpe_keys_fetch(struct gpe_node *node, const struct gpe_path *p, u64 since_ns);
+
+/* Return true if the node with @k is about to apply @op to the key @id. */
+static inline bool gpe_keys_announce(const struct gpe_path_keys *k, u32 op,
+				     u32 id)
+{
+	return k->report.step_op == op && k->report.step_id == id;
+}
+
+/* Return true if plain packets can reach this node. */
+static inline bool gpe_keys_exposed(const struct gpe_node *node)
+{
+	return node->n_bearers && !node->ctx.keys.no_plain;
+}
+
+/*
+ * Return 0 if a socket may join a secure group in this view; -ENOKEY if another
+ * node accepts plain packets; or -EAGAIN while the nodes are being consulted.
+ */
+int gpe_keys_check_view(struct gpe_node *node);
+/* Return true if a secure group of this node keeps the node at @p out of its views. */
+bool gpe_keys_exclude(const struct gpe_node *node, const struct gpe_path *p);
 
 #endif /* GPE_DETECT_KEYS_H */

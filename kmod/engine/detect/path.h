@@ -86,6 +86,8 @@ enum gpe_detect_tx {
  *	id; @replaced.node is 0 if there is none
  * @n_faults, @faults: reports that wait for GPE_ACT_FAULT
  * @by_id: path masks hashed by node id; may contain stale paths
+ * @secure_ns: all heartbeats since this time of the epoch report secure data; 0
+ *	until gpe_keys_check_view() needs it
  * @hb: the outgoing heartbeat, too large for the stack
  */
 struct gpe_detect {
@@ -105,6 +107,7 @@ struct gpe_detect {
 	u64 by_id[GPE_PATHS_MAX];
 	struct gpe_lease lease;
 	struct gpe_key_step key_step;
+	u64 secure_ns;
 	struct gpe_pkt_hb hb;
 };
 

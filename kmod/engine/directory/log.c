@@ -469,7 +469,7 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 	INIT_LIST_HEAD(&recs);
 	if (gpe_log_alloc_quorum_recs(node, grp, entry) &&
 	    !gpe_xfer_recs_alloc(&node->ctx, grp, entry, &view->id, &recs) &&
-	    !gpe_chans_open(&node->ctx, &recs))
+	    !gpe_chans_open(&node->ctx, &recs, grp->props.secure))
 		ret = gpe_view_change(&node->ctx, grp, view, entry->index);
 	if (!ret && gpe_stage_last(grp))
 		list_splice_tail_init(&recs, &gpe_stage_last(grp)->xfer_recs);

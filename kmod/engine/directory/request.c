@@ -28,6 +28,7 @@
 #include "wire/item.h"
 #include "stream/region.h"
 #include "stream/send.h"
+#include "detect/keys.h"
 #include "group/local.h"
 #include "group/table.h"
 #include "group/dispatch.h"
@@ -53,6 +54,9 @@ void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev)
 	ev->ret = -ENOSPC;
 	if (node->ctx.locals.n >= GPE_LOCALS_MAX ||
 	    node->ctx.state == GPE_ST_STOPPED)
+		return;
+	ev->ret = -ENOKEY;
+	if (ev->props.secure && gpe_keys_exposed(node))
 		return;
 	ev->ret = -ENOMEM;
 	loc = gpe_alloc(sizeof(*loc) +
@@ -236,6 +240,7 @@ static bool gpe_props_match(const struct gpe_props *requested,
 	       (!requested->orders || requested->orders == orders) &&
 	       (!requested->slow_ms || requested->slow_ms == have->slow_ms) &&
 	       (!requested->resync || have->resync) &&
+	       (!requested->secure || have->secure) &&
 	       (!requested->state_bytes ||
 		requested->state_bytes == have->state_bytes) &&
 	       (!requested->max_recipients ||
@@ -496,11 +501,19 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 	enum gpe_local_state state = loc->state;
 	u8 xfer_state = loc->xfer_state;
 	struct gpe_request req;
+	int err = 0;
 
 	/* The request may have been cancelled since it was scheduled. */
 	if (loc->state == GPE_LS_JOINED && !gpe_local_has_request(loc))
 		return true;
-	if (gpe_local_must_wait(node, loc)) {
+	if (loc->state == GPE_LS_JOIN_DUE && loc->wanted.secure)
+		err = gpe_keys_check_view(node);
+	if (err == -ENOKEY) {
+		loc->error = err;
+		gpe_local_gone(&node->ctx, loc);
+		return true;
+	}
+	if (err || gpe_local_must_wait(node, loc)) {
 		list_add_tail(&loc->work, &node->dir.reconnects);
 		gpe_dir_retry(node);
 		return true;

@@ -18,6 +18,7 @@
 #include "base/msg.h"
 #include "wire/item.h"
 #include "stream/region.h"
+#include "stream/secure.h"
 #include "stream/send.h"
 #include "group/dispatch.h"
 
@@ -40,6 +41,7 @@ struct gpe_chan {
 	bool ended; /* no chunk follows those in @chunks */
 	bool dead; /* freed once it is on no list */
 	bool notify; /* @dead, and ABORT or CANCEL is yet to be sent */
+	bool secure; /* of a secure group, which the channel may outlive */
 };
 
 static_assert(GPE_WINDOW_RX >= GPE_WINDOW_DATA + GPE_DSTS_MAX + GPE_WINDOW_CTL +
@@ -110,6 +112,7 @@ static void gpe_chan_update(struct gpe_ctx *ctx, struct gpe_chan *chan)
 		return;
 	rb_erase(&chan->rb, &ctx->chans.tree);
 	ctx->chans.n_dead--;
+	gpe_secure_put(ctx, chan->secure);
 	ctx->backlog -= sizeof(*chan);
 	gpe_free(chan);
 }
@@ -155,7 +158,7 @@ void gpe_chans_init(struct gpe_ctx *ctx)
 
 /* Create the @donor or recipient end of @rec if it is local; false: retry later. */
 static bool gpe_chan_new(struct gpe_ctx *ctx, const struct gpe_xfer_rec *rec,
-			 bool donor)
+			 bool donor, bool secure)
 {
 	const struct gpe_addr *self = donor ? &rec->donor : &rec->recipient;
 	struct gpe_chan_id id = gpe_chan_id_of(rec, donor);
@@ -171,6 +174,8 @@ static bool gpe_chan_new(struct gpe_ctx *ctx, const struct gpe_xfer_rec *rec,
 	if (!chan)
 		return false;
 	chan->id = id;
+	chan->secure = secure;
+	gpe_secure_get(ctx, secure);
 	INIT_LIST_HEAD(&chan->send_link);
 	INIT_LIST_HEAD(&chan->wake_link);
 	INIT_LIST_HEAD(&chan->chunks);
@@ -179,7 +184,8 @@ static bool gpe_chan_new(struct gpe_ctx *ctx, const struct gpe_xfer_rec *rec,
 	return true;
 }
 
-int gpe_chans_open(struct gpe_ctx *ctx, const struct list_head *recs)
+int gpe_chans_open(struct gpe_ctx *ctx, const struct list_head *recs,
+		   bool secure)
 {
 	const struct gpe_xfer_rec *rec;
 
@@ -187,8 +193,8 @@ int gpe_chans_open(struct gpe_ctx *ctx, const struct list_head *recs)
 		ctx->chans.checked = GPE_SET_NONE;
 	list_for_each_entry(rec, recs, rec.link)
 		if (rec->kind == GPE_XFER_FROM_DONOR &&
-		    !(gpe_chan_new(ctx, rec, true) &&
-		      gpe_chan_new(ctx, rec, false)))
+		    !(gpe_chan_new(ctx, rec, true, secure) &&
+		      gpe_chan_new(ctx, rec, false, secure)))
 			return -ENOMEM;
 	return 0;
 }

@@ -6,6 +6,7 @@
 #include "base/ctx.h"
 #include "wire/item.h"
 #include "stream/region.h"
+#include "stream/secure.h"
 #include "group/channel.h"
 #include "group/grant.h"
 #include "group/table.h"
@@ -62,6 +63,7 @@ void gpe_local_link(struct gpe_ctx *ctx, struct gpe_local *loc)
 	rb_add(&loc->by_port, &ctx->locals.by_port, gpe_port_less);
 	list_add_tail(&loc->list, &ctx->locals.list);
 	ctx->locals.n++;
+	gpe_secure_get(ctx, loc->wanted.secure);
 	ctx->limits += loc->limit;
 }
 
@@ -80,6 +82,7 @@ void gpe_local_free(struct gpe_ctx *ctx, struct gpe_local *loc)
 		gpe_grant_update_all(ctx, loc->grp);
 	}
 	ctx->locals.n--;
+	gpe_secure_put(ctx, loc->wanted.secure);
 	ctx->limits -= loc->limit;
 	gpe_unread_put(ctx, loc->unread);
 	gpe_ident_put(loc->ident);
@@ -142,6 +145,9 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 			      loc->ident ? loc->ident->gid : GPE_NOBODY,
 			      &loc->cred);
 	loc->props = grp->props;
+	/* Its state must not reach a later group of this name that is not secure. */
+	gpe_secure_get(ctx, grp->props.secure && !loc->wanted.secure);
+	loc->wanted.secure |= grp->props.secure;
 	loc->inc = ctx->inc;
 	loc->awaits_view = true;
 	loc->rejected_ns = 0;

@@ -6,6 +6,7 @@
 #include "base/ctx.h"
 #include "wire/item.h"
 #include "stream/region.h"
+#include "stream/secure.h"
 #include "group/xfer.h"
 #include "group/credit.h"
 #include "group/grant.h"
@@ -120,6 +121,7 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
 	rb_add(&grp->by_name, &ctx->groups.by_name, gpe_name_less);
 	rb_add(&grp->by_grp_id, &ctx->groups.by_grp_id, gpe_grp_id_less);
 	ctx->groups.n++;
+	gpe_secure_get(ctx, props->secure);
 	ctx->backlog += sizeof(*grp) + gpe_view_size(grp->latest);
 	if (grp_id >= ctx->groups.next_grp_id)
 		ctx->groups.next_grp_id = grp_id + 1;
@@ -160,6 +162,7 @@ void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 	gpe_unread_detach(ctx, grp);
 	ctx->backlog -= sizeof(*grp) + gpe_view_size(grp->latest);
 	gpe_view_put(grp->latest);
+	gpe_secure_put(ctx, grp->props.secure);
 	gpe_free(grp->quorum_recs[0]);
 	gpe_free(grp->quorum_recs[1]);
 	gpe_free(grp);

@@ -174,6 +174,7 @@ struct gpe_rtx_timer {
  * @members: nodes with members in the groups that have had safe messages since
  *	this node's last flush marker
  * @optional: the other nodes; set by group/. The held mark may omit these
+ * @secure_seq: items up to this one may be of secure groups that have ended
  */
 struct gpe_region {
 	struct rb_node rb;
@@ -220,6 +221,7 @@ struct gpe_region {
 	struct gpe_set status_to; /* nodes that need a STATUS packet */
 	u64 ack_at;		/* delayed ACK timeout, U64_MAX: none */
 	struct gpe_fetch fetch;
+	u64 secure_seq;
 };
 
 static inline struct gpe_region_id gpe_region_id(const struct gpe_region *rgn)

@@ -50,7 +50,8 @@ static void gpe_keys_encode(struct gpe_w_keys *w,
 		w->id[i] = cpu_to_be32(report->keys.id[i]);
 	w->step_id = cpu_to_be32(report->step_id);
 	w->step_op = report->step_op;
-	w->flags = report->keys.no_plain ? GPE_W_KEYS_NO_PLAIN : 0;
+	w->flags = report->keys.no_plain * GPE_W_KEYS_NO_PLAIN |
+		   report->secure * GPE_W_KEYS_SECURE;
 }
 
 /* Return false if a field is out of range. */
@@ -64,7 +65,9 @@ static bool gpe_keys_decode(struct gpe_key_report *report,
 	report->step_id = be32_to_cpu(w->step_id);
 	report->step_op = w->step_op;
 	report->keys.no_plain = w->flags & GPE_W_KEYS_NO_PLAIN;
-	return w->step_op <= GPE_KEY_DEL && w->flags <= GPE_W_KEYS_NO_PLAIN;
+	report->secure = w->flags & GPE_W_KEYS_SECURE;
+	return w->step_op <= GPE_KEY_DEL &&
+	       !(w->flags & ~(GPE_W_KEYS_NO_PLAIN | GPE_W_KEYS_SECURE));
 }
 
 u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)

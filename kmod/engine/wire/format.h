@@ -66,6 +66,7 @@ struct gpe_w_heard {
 } __packed;
 
 #define GPE_W_KEYS_NO_PLAIN 1
+#define GPE_W_KEYS_SECURE 2
 
 struct gpe_w_keys {
 	__be32 id[GPE_KEYS_MAX];
@@ -252,7 +253,7 @@ struct gpe_w_chan {
 struct gpe_w_props {
 	u8 order;
 	u8 orders;
-	u8 flags; /* 1: resync, 2: perm.assigned */
+	u8 flags; /* 1: resync, 2: perm.assigned, 4: secure */
 	u8 max_recipients;
 	__be32 state_bytes;
 	__be32 msg_max;

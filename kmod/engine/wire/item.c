@@ -51,7 +51,8 @@ void gpe_props_encode(const struct gpe_props *props, struct gpe_w_props *w)
 {
 	w->order = props->order;
 	w->orders = props->orders;
-	w->flags = props->resync | props->perm.assigned << 1;
+	w->flags = props->resync | props->perm.assigned << 1 |
+		   props->secure << 2;
 	w->max_recipients = props->max_recipients;
 	w->state_bytes = cpu_to_be32(props->state_bytes);
 	w->msg_max = cpu_to_be32(props->msg_max);
@@ -75,6 +76,7 @@ void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w)
 	props->perm.gid = be32_to_cpu(w->gid);
 	props->perm.mode = be16_to_cpu(w->mode);
 	props->perm.assigned = w->flags & 2;
+	props->secure = w->flags & 4;
 	props->slow_ms = be32_to_cpu(w->slow_ms);
 	memcpy(props->type, w->type, sizeof(w->type));
 }
@@ -290,7 +292,7 @@ bool gpe_name_ok(const u8 *p, u32 len)
 bool gpe_props_ok(const struct gpe_w_props *w)
 {
 	return w->order <= GPE_LOSSY && w->orders <= GPE_LEVELS &&
-	       w->flags <= 3 && w->max_recipients <= GPE_RECIPIENTS_MAX &&
+	       w->flags <= 7 && w->max_recipients <= GPE_RECIPIENTS_MAX &&
 	       be32_to_cpu(w->msg_max) <= GPE_MSG_MAX &&
 	       !(be16_to_cpu(w->mode) & ~GPE_MODES);
 }

@@ -599,8 +599,8 @@ static void gpe_item_check__requests(void **state)
 		{ 8, 1, GPE_LOSSY + 1, 0 },
 		{ 9, 1, GPE_LEVELS, 1 }, /* orders */
 		{ 9, 1, GPE_LEVELS + 1, 0 },
-		{ 10, 1, 3, 1 }, /* flags */
-		{ 10, 1, 4, 0 },
+		{ 10, 1, 7, 1 }, /* flags */
+		{ 10, 1, 8, 0 },
 		{ 16, 4, GPE_MSG_MAX, 1 },
 		{ 16, 4, GPE_MSG_MAX + 1, 0 },
 		{ 28, 2, 0666, 1 }, /* mode */

@@ -7,6 +7,7 @@
 
 #define BODY GPE_WIRE_HDR
 #define HEARD (BODY + GPE_HB_LEN)
+#define KEYS(field) (BODY + offsetof(struct gpe_w_hb, keys.field))
 #define NODES 44 /* offset of the nodes in a value */
 
 static void hb_fill(struct w_pkt *w, u32 n)
@@ -144,6 +145,11 @@ static void gpe_control_decode__heartbeat_ranges(void **state)
 		{ BODY + 30, 4, U32_MAX, 1 }, /* seq */
 		{ BODY + 34, 4, U32_MAX, 1 }, /* lease_until */
 		{ BODY + 38, 2, 65535, 1 }, /* lease_ms */
+		{ KEYS(id), 4, U32_MAX, 1 },
+		{ KEYS(step_op), 1, GPE_KEY_DEL, 1 },
+		{ KEYS(step_op), 1, GPE_KEY_DEL + 1, 0 },
+		{ KEYS(flags), 1, 3, 1 },
+		{ KEYS(flags), 1, 4, 0 },
 		{ HEARD - 1, 1, 10, 0 }, /* bytes of host */
 		{ HEARD - 1, 1, 12, 0 },
 		{ HEARD - 1, 1, 255, 0 },

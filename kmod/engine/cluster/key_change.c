@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * Changes of a node's keys; see "Rules of keys" in protocol.rst.
+ *
+ * A change that could lock a node out is a step: the node announces it in its
+ * heartbeats, probes the other nodes, and decides on the heartbeats that reply.
+ * Each node announces before it probes. So of two conflicting steps at least one
+ * sees the other, as in Dekker's mutual exclusion. The join of a secure group is
+ * ordered against the addition of the key none in the same way.
+ */
+#include "cluster/key_change.h"
+#include "stream/region.h"
+#include "stream/secure.h"
+#include "detect/keys.h"
+#include "detect/path.h"
+#include "cluster/fsm.h"
+
+/* Time after which the datagrams with a node's previous key have arrived. */
+#define GPE_KEY_QUIET_NS (1000 * GPE_MS)
+
+/*
+ * Return 0 if the node with @k permits @step, else -EAGAIN or -EBUSY. Of two
+ * conflicting steps one fails, so that the other can wait for it.
+ */
+static int gpe_step_check(const struct gpe_node *node,
+			  const struct gpe_key_step *step,
+			  const struct gpe_path_keys *k)
+{
+	if (step->op == GPE_KEY_ADD && k->report.secure)
+		return -EBUSY;
+	if (step->op == GPE_KEY_USE &&
+	    (!gpe_keyset_has(&k->report.keys, step->id) ||
+	     gpe_keys_announce(k, GPE_KEY_DEL, step->id)))
+		return -EBUSY;
+	if (step->op == GPE_KEY_DEL &&
+	    (k->key_id == step->id ||
+	     gpe_keys_announce(k, GPE_KEY_USE, step->id) ||
+	     node->ctx.now - k->key_ns < GPE_KEY_QUIET_NS))
+		return -EAGAIN;
+	return 0;
+}
+
+static bool gpe_in_view(const struct gpe_ctx *ctx)
+{
+	return ctx->state == GPE_ST_NORMAL || ctx->state == GPE_ST_WEDGED;
+}
+
+/* Return true if no secure group can be hidden in a view change or in the log. */
+static bool gpe_log_current(struct gpe_ctx *ctx)
+{
+	struct gpe_region *dir = gpe_region_find(ctx, gpe_all(&ctx->ep), true);
+
+	return gpe_data_enabled(ctx) &&
+	       (!dir || dir->stream[0].next > dir->stream[0].top);
+}
+
+/*
+ * Consult the nodes of the view, and all others with a two-way link. A node
+ * without a quorum does not wait for its view, which may be unreachable until
+ * the node has changed its keys.
+ */
+static int gpe_step_consult(struct gpe_node *node, struct gpe_key_step *step)
+{
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	bool in_view = gpe_in_view(&node->ctx);
+	struct gpe_set missing = in_view ? gpe_all(ep) : GPE_SET_NONE;
+	const struct gpe_path *p;
+
+	gpe_set_del(&missing, ep->self);
+	step->awaited = 0;
+	gpe_for_each_path(p, node) {
+		const struct gpe_path_keys *k;
+		int err;
+
+		if (in_view && p->view_rank < ep->n)
+			gpe_set_del(&missing, p->view_rank);
+		else if (!p->two_way)
+			continue;
+		k = gpe_keys_fetch(node, p, step->since_ns);
+		err = k ? gpe_step_check(node, step, k) : -EAGAIN;
+		if (err == -EBUSY)
+			return err;
+		if (err)
+			step->awaited |= gpe_path_bit(node, p);
+	}
+	if (step->awaited || !gpe_set_empty(missing))
+		return -EAGAIN;
+	if (step->op == GPE_KEY_ADD)
+		return gpe_log_current(&node->ctx) ? 0 : -EAGAIN;
+	if (in_view && gpe_votes(ep, gpe_all(ep)) < ep->expected)
+		return -EHOSTDOWN;
+	return 0;
+}
+
+/* Begin or continue the step for @ev. Return 0 if it may be completed now. */
+static int gpe_step_run(struct gpe_node *node, const struct gpe_ev_key *ev)
+{
+	struct gpe_key_step *step = &node->detect->key_step;
+	int err;
+
+	if (!node->n_bearers)
+		return 0;
+	if (node->ctx.now >= step->until_ns)
+		*step = (struct gpe_key_step){ .op = ev->op,
+					       .id = ev->id,
+					       .since_ns = node->ctx.now };
+	else if (step->op != ev->op || step->id != ev->id)
+		return -EAGAIN;
+	err = gpe_step_consult(node, step);
+	step->until_ns = err == -EAGAIN ? node->ctx.now + GPE_KEY_STEP_NS : 0;
+	return err;
+}
+
+/* Return 0 if this node may begin to accept plain packets. */
+static int gpe_plain_check(struct gpe_node *node, const struct gpe_ev_key *ev)
+{
+	gpe_secure_poll(&node->ctx);
+	if (gpe_secure_held(&node->ctx))
+		return -EBUSY;
+	if (gpe_in_view(&node->ctx))
+		return gpe_step_run(node, ev);
+	/* Other nodes may rely on this incarnation to refuse plain packets. */
+	if (node->ctx.state != GPE_ST_STOPPED)
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_SEARCHING);
+	return 0;
+}
+
+/* Add the key @id to @set, or delete it. Return false if the set is full. */
+static bool gpe_keyset_change(struct gpe_keyset *set, u32 id, bool add)
+{
+	u32 i = gpe_keyset_find(set, add ? 0 : id);
+
+	if (!id)
+		set->no_plain = !add;
+	else if (i < GPE_KEYS_MAX)
+		set->id[i] = add ? id : 0;
+	return !id || i < GPE_KEYS_MAX;
+}
+
+int gpe_key_change(struct gpe_node *node, const struct gpe_ev_key *ev)
+{
+	struct gpe_ctx *ctx = &node->ctx;
+	bool has = gpe_keyset_has(&ctx->keys, ev->id);
+	int err;
+
+	if (has == (ev->op == GPE_KEY_ADD) && ev->op != GPE_KEY_USE)
+		return 0;
+	if (ev->id == ctx->key_id)
+		return ev->op == GPE_KEY_USE ? 0 : -EBUSY;
+	if (ev->op == GPE_KEY_USE && !has)
+		return -ENOKEY;
+	if (ev->op == GPE_KEY_ADD)
+		err = ev->id ? 0 : gpe_plain_check(node, ev);
+	else
+		err = ev->force ? 0 : gpe_step_run(node, ev);
+	if (err)
+		return err;
+	if (ev->op == GPE_KEY_USE)
+		ctx->key_id = ev->id;
+	else if (!gpe_keyset_change(&ctx->keys, ev->id, ev->op == GPE_KEY_ADD))
+		return -ENOSPC;
+	/* A forced change ends the step that it has replaced. */
+	node->detect->key_step.until_ns = 0;
+	gpe_detect_announce(node);
+	return 0;
+}

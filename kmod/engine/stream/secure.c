@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * The items of a secure group can outlive the group, and are retransmitted until
+ * they are stable. Items are not marked, so the end of the last secure object
+ * marks the position of each stream instead.
+ */
+#include "stream/secure.h"
+#include "stream/region.h"
+
+/* Return the log in the directory's region, and this node's stream in any other. */
+static const struct gpe_stream *gpe_secure_stream(const struct gpe_region *rgn)
+{
+	return rgn->dir ? &rgn->stream[0] : rgn->own;
+}
+
+void gpe_secure_put(struct gpe_ctx *ctx, bool secure)
+{
+	struct gpe_region *rgn;
+
+	if (!secure || --ctx->n_secure)
+		return;
+	list_for_each_entry(rgn, &ctx->regions.list, all)
+		rgn->secure_seq = gpe_secure_stream(rgn)->cum;
+	ctx->secure_items = true;
+}
+
+void gpe_secure_poll(struct gpe_ctx *ctx)
+{
+	const struct gpe_region *rgn;
+
+	if (!ctx->secure_items)
+		return;
+	list_for_each_entry(rgn, &ctx->regions.list, all)
+		if (gpe_secure_stream(rgn)->stable < rgn->secure_seq)
+			return;
+	ctx->secure_items = false;
+}
