@@ -52,14 +52,15 @@ int gsock_open(int flags);
  * printable ASCII characters, excluding space and '/'. The join is asynchronous;
  * gsock_join_wait() waits for its completion. Set events, properties and other
  * options first. -EINVAL: the name is invalid, or the socket is already bound.
- * -ENAMETOOLONG: the name is too long.
+ * -ENAMETOOLONG: the name is too long. -ENOKEY: see gsock_join_wait().
  */
 int gsock_join(int fd, const char *name);
 /*
  * Wait until the join is complete, for up to timeout_ms milliseconds, or
  * indefinitely if that is -1. Return 0 once the socket is a member. -EPROTOTYPE:
  * the group's properties differ from those passed to gsock_set_props(). -ENOSPC:
- * the group is full, or there are too many groups. -ETIMEDOUT, -EINTR: the join
+ * the group is full, or there are too many groups. -ENOKEY: GROUP_SECURE was
+ * requested, and a node accepts plain packets. -ETIMEDOUT, -EINTR: the join
  * is still in progress; the call can be repeated. -ENOTCONN: gsock_join() was not
  * called. -EPIPE: the socket has already left.
  */

@@ -75,6 +75,10 @@ static const struct reason peer_reasons[] = {
 		"failed over: heartbeats were missed on this path" },
 	[GSOCK_PEER_REASON_PMTU_CLAMPED] = { "pmtu-clamped",
 		"path MTU clamped: large datagrams are lost" },
+	[GSOCK_PEER_REASON_ACCEPTS_PLAIN] = { "accepts-plain",
+		"accepts plain packets, but a secure group exists: gsockctl key del none there" },
+	[GSOCK_PEER_REASON_SECURE] = { "secure",
+		"has a secure group, but this node accepts plain packets: gsockctl key del none" },
 };
 
 static const struct reason fault_reasons[] = {

@@ -223,13 +223,15 @@ static const struct verb monitor_verbs[] = {
 };
 
 static const struct verb cat_verbs[] = {
-	{ NULL, cat_run, "ko", "GROUP [-k] [-o ORDER]",
+	{ NULL, cat_run, "kos", "GROUP [-k] [-s] [-o ORDER]",
 	  "Join a group, send it the lines of standard input, and print its\n"
 	  "messages and views. Leave when the input has ended and all lines\n"
 	  "were delivered. A member is HOST/PORT, or LABEL@HOST/PORT if it has\n"
 	  "a label; HOST#NODE distinguishes hosts with the same name. In a\n"
 	  "view, '*' marks this member.\n"
 	  "  -k, --keep         stay in the group after the end of the input\n"
+	  "  -s, --secure       create or require a secure group, which exists\n"
+	  "                     only while no node accepts plain packets\n"
 	  "  -o, --order ORDER  delivery order; the default is the group's\n"
 	  "                       none    as they arrive\n"
 	  "                       fifo    as each sender sent them\n"

@@ -72,7 +72,7 @@ _gsockctl() {
 		status) w=--watch ;;
 		node | peer | key) w=--force ;;
 		counters) w=--all ;;
-		cat) w='--keep --order' ;;
+		cat) w='--keep --order --secure' ;;
 		*) w= ;;
 		esac
 		w+=' --details --help --json'

@@ -37,6 +37,7 @@ struct conf;
  * @watch: -w was given
  * @all: -a was given
  * @keep: -k was given
+ * @secure: -s was given
  * @force: -f was given
  * @order: argument of -o, or GSOCK_ORDER_DEFAULT
  * @file: batch file that contains the command, or NULL
@@ -54,6 +55,7 @@ struct cmd {
 	bool watch;
 	bool all;
 	bool keep;
+	bool secure;
 	bool force;
 	int order;
 	const char *file;

@@ -37,10 +37,10 @@ static const struct option_word {
 	const char *word;
 	char letter;
 } option_words[] = {
-	{ "--all", 'a' },   { "--batch", 'b' }, { "--details", 'd' },
-	{ "--help", 'h' },  { "--json", 'j' },	{ "--keep", 'k' },
-	{ "--order", 'o' }, { "--watch", 'w' }, { "--version", 'V' },
-	{ "--force", 'f' },
+	{ "--all", 'a' },   { "--batch", 'b' },	 { "--details", 'd' },
+	{ "--help", 'h' },  { "--json", 'j' },	 { "--keep", 'k' },
+	{ "--order", 'o' }, { "--watch", 'w' },	 { "--version", 'V' },
+	{ "--force", 'f' }, { "--secure", 's' },
 };
 
 static const char *option_at(const void *table, size_t i)
@@ -109,6 +109,9 @@ static int parse_letter(struct cmd *cmd, struct cmdline *line, char letter)
 		break;
 	case 'k':
 		cmd->keep = true;
+		break;
+	case 's':
+		cmd->secure = true;
 		break;
 	case 'f':
 		cmd->force = true;

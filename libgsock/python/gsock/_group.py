@@ -221,7 +221,7 @@ class Group:
         return Props(
             props.order, props.orders, props.msg_max, props.mode, props.slow_ms,
             bool(props.slow_policy), props.state_bytes, props.max_recipients,
-            bytes(props.type).rstrip(b"\0"),
+            bytes(props.type).rstrip(b"\0"), bool(props.flags & c.SECURE),
         )
 
     @property
@@ -769,7 +769,8 @@ def _open(
     group._call(c.set_info, 1)
     group._call(c.set_events, mask)
     group._call(c.set_loopback, loopback)
-    group._call(c.set_props, c.Props(*props[:-1], type=tuple(tag)))
+    flags = c.SECURE if props.secure else 0
+    group._call(c.set_props, c.Props(*props[:-2], flags=flags, type=tuple(tag)))
     group._call(c.set_label, label.encode())
     group._state.flags = state or 0
     if state or force or existing or hint:

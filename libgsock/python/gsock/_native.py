@@ -24,6 +24,7 @@ GAP = 1
 TO_MAX = 64
 HINT_LEN = 24
 TYPE_LEN = 16
+SECURE = 0x100
 QUERIES_MAX = 64
 MEMBERS_MAX = 4096
 MSG_MAX, LOSSY_MAX = 1048576, 1024
@@ -107,7 +108,7 @@ class Props(ctypes.Structure):
         ("slow_policy", c_uint32),
         ("state_bytes", c_uint32),
         ("max_recipients", c_uint32),
-        ("pad", c_uint32),
+        ("flags", c_uint32),
         ("type", c_uint8 * TYPE_LEN),
     ]
 
@@ -268,6 +269,8 @@ _TEXTS: Dict[Any, str] = {
     errno.ETIMEDOUT: "timed out: see gsockctl status",
     errno.EHOSTUNREACH: "the current view has no such member",
     errno.EPROTOTYPE: "the group has other properties",
+    errno.ENOKEY:
+        "the group is secure, but a node accepts plain packets: see gsockctl key show",
     errno.ESTALE: "there is a later view",
     ("gsock_join", errno.EINVAL): f"invalid group name: {_NAME_RULE}",
     ("gsock_join", errno.ENAMETOOLONG): f"the group name is too long: {_NAME_RULE}",

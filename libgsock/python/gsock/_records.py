@@ -273,7 +273,8 @@ class Props(NamedTuple):
     receives StateKind.LOST and a new snapshot instead.
     state_bytes: the receive buffer size during a state
     transfer. max_recipients: the number of concurrent transfers from one donor.
-    type: a tag of up to 16 bytes that names the protocol of the group.
+    type: a tag of up to 16 bytes that names the protocol of the group. secure: the
+    group exists only while no node accepts plain packets.
     """
 
     order: int = 0
@@ -285,6 +286,7 @@ class Props(NamedTuple):
     state_bytes: int = 0
     max_recipients: int = 0
     type: bytes = b""
+    secure: bool = False
 
 
 class Owner(NamedTuple):

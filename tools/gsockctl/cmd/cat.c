@@ -580,6 +580,7 @@ static int poll_once(struct cat *cat, struct pollfd *fds)
 
 static int start(struct cat *cat, struct pollfd *fds)
 {
+	const struct group_props secure = { .flags = GROUP_SECURE };
 	int ret;
 
 	fds[FD_STOP].fd = stop_fd();
@@ -601,6 +602,8 @@ static int start(struct cat *cat, struct pollfd *fds)
 					 1 << GROUP_EV_EVICTED);
 	if (!ret)
 		ret = gsock_set_info(cat->fd, 1);
+	if (!ret && cat->cmd->secure)
+		ret = gsock_set_props(cat->fd, &secure);
 	return ret ? ret : gsock_join(cat->fd, cat->cmd->argv[0]);
 }
 
@@ -630,5 +633,13 @@ int cat_run(struct cmd *cmd)
 	free(cat.buf);
 	if (cat.fd >= 0)
 		close(cat.fd);
+	if (ret == -ENOKEY || (ret == -EPROTOTYPE && cmd->secure)) {
+		report_error(&cat, "%s",
+			     ret == -ENOKEY ? "a node accepts plain packets: "
+					      "see gsockctl key show" :
+					      "the group exists, and is not "
+					      "secure or has other properties");
+		return EXIT_REFUSED;
+	}
 	return ret ? errno_error(cmd, ret) : cat.status;
 }

@@ -24,6 +24,7 @@ const struct field group_fields[] = {
 	{ "local_sockets", GSOCK_A_GROUP_LOCAL_SOCKETS, FIELD_NUM },
 	{ "clients", GSOCK_A_GROUP_CLIENTS, FIELD_NUM },
 	{ "type", GSOCK_A_GROUP_TYPE, FIELD_TYPE },
+	{ "secure", GSOCK_A_GROUP_SECURE, FIELD_BOOL },
 	{ "order", GSOCK_A_GROUP_ORDER, FIELD_ORDER },
 	{ "msg_max", GSOCK_A_GROUP_MSG_MAX, FIELD_NUM },
 	{ "mode", GSOCK_A_GROUP_MODE, FIELD_MODE },
@@ -51,17 +52,22 @@ const struct field group_fields[] = {
 	{}
 };
 
-/* Add the cell that names the node whose slow consumer blocks local or remote senders. */
-static void show_blocked(struct table *t, const struct gsock_rec *group)
+/*
+ * Add the last cell. It marks a secure group, and names the node whose slow consumer
+ * blocks local or remote senders.
+ */
+static void show_remarks(struct table *t, const struct gsock_rec *group)
 {
 	uint64_t node = gsock_rec_num(group, GSOCK_A_GROUP_BLOCKED_BY);
+	bool secure = gsock_rec_num(group, GSOCK_A_GROUP_SECURE);
 
 	if (!node)
 		node = gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE);
 	if (node)
-		table_cell(t, "slow consumer on node %" PRIu64, node);
+		table_cell(t, "%sslow consumer on node %" PRIu64,
+			   secure ? "secure, " : "", node);
 	else
-		table_cell(t, "%s", "");
+		table_cell(t, "%s", secure ? "secure" : "");
 }
 
 static void show_groups(const struct gsock_rec *rec)
@@ -97,7 +103,7 @@ static void show_groups(const struct gsock_rec *rec)
 				   gsock_rec_num(rec, GSOCK_A_GROUP_ORDER)));
 		table_cell(t, "%" PRIu64,
 			   gsock_rec_num(rec, GSOCK_A_GROUP_QUEUED));
-		show_blocked(t, rec);
+		show_remarks(t, rec);
 	}
 	table_print(t);
 }
