@@ -261,6 +261,7 @@ static void act(struct host *h, const struct gpe_act *a)
 static void transmit(struct host *h, const struct gpe_act_send *send,
 		     struct gpe_shim_buf *buf)
 {
+	secure_check_send(container_of(h, struct sim_node, host), send);
 	sim_send(container_of(h, struct sim_node, host), send, buf);
 }
 
@@ -272,6 +273,7 @@ static void observe(struct sim_node *n, const struct gpe_node_info *info)
 {
 	sim_bound_observe(n, info);
 	primary_observe(n, info);
+	secure_observe(n, info->epoch);
 	/* Flush before vote: every node of a decided view holds the whole cut. */
 	if (info->state == GPE_ST_JOINING &&
 	    info->reason == GPE_NODE_REASON_CUT_INCOMPLETE)

@@ -270,6 +270,7 @@ struct sim {
 	u32 focus_found;
 	bool policy_none;	/* nodes run with GPE_PARTITION_NONE */
 	bool xfers;		/* some groups use state transfer */
+	bool secure; /* all groups are secure */
 	bool xfers_everywhere;	/* with @xfers: all groups do */
 	u64 state_len; /* if not 0, the length of every state */
 	u32 chans_completed; /* states that were read to their end */
@@ -524,6 +525,11 @@ void state_check_waiting(void);
 void state_forget(struct sim_node *n);
 /* Let the replica @s change its options, and its administrator intervene. */
 void state_work(struct sim_sock *s);
+
+/* check/secure.c */
+void secure_check_send(const struct sim_node *n,
+		       const struct gpe_act_send *send);
+void secure_observe(const struct sim_node *n, u64 epoch);
 
 /* check/primary.c */
 void primary_reset(void);

@@ -68,6 +68,7 @@ void sim_join(struct sim_node *n, struct sim_sock *s, u32 group, bool client)
 	ev.join.props.perm.uid = n->index;
 	ev.join.props.perm.gid = s->group;
 	ev.join.props.perm.mode = GPE_MODES;
+	ev.join.props.secure = S.secure;
 	if (!s->base.client)
 		xfer_join(s, &ev.join);
 	ev.join.ident = ident_of(n, s->base.port);
@@ -129,6 +130,8 @@ static void change_owner(struct sim_sock *s)
 	/* Close the previous request. */
 	ev.perm.handle = &s->base.local;
 	sim_node_step(s->node, &ev);
+	if (!s->base.bound)
+		return;
 	ev.perm.mask = GPE_PERM_UID;
 	ev.perm.to.uid = 1000 + sim_rand(1000);
 	/* An unprivileged request is rejected unless it comes from the owner. */
@@ -136,8 +139,7 @@ static void change_owner(struct sim_sock *s)
 	ev.perm.uid = s->node->index;
 	sim_trace_group(s->group, "n%u-%u requests the group's owner %u",
 			s->node->index + 1, s->base.port, ev.perm.to.uid);
-	if (s->base.bound)
-		sim_node_step(s->node, &ev);
+	sim_node_step(s->node, &ev);
 }
 
 /* Request the eviction of the socket's peer, as root or as a user who owns nothing. */
@@ -152,6 +154,8 @@ static void evict_peer(struct sim_sock *s)
 		return;
 	ev.perm.handle = &s->base.local;
 	sim_node_step(s->node, &ev);
+	if (!s->base.bound)
+		return;
 	ev.perm.mask = GPE_PERM_EVICT;
 	ev.perm.victim = victim;
 	ev.perm.cred.privileged = sim_rand(4);
@@ -163,8 +167,7 @@ static void evict_peer(struct sim_sock *s)
 			s->node->index + 1, s->base.port, victim.node,
 			victim.port,
 			ev.perm.cred.privileged ? ", as root" : "");
-	if (s->base.bound)
-		sim_node_step(s->node, &ev);
+	sim_node_step(s->node, &ev);
 }
 
 /* Make the evicted sockets leave, as the module's worker does. */

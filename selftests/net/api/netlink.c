@@ -247,6 +247,62 @@ TEST_F(nl, node_settings_out_of_range_are_refused)
 	}
 }
 
+/* Return true if the request fails, and its echo in the error lacks @secret. */
+static bool fails_and_wipes(struct req *r, const char *secret)
+{
+	char buf[4096] __attribute__((aligned(8)));
+	struct nlmsghdr *n = (void *)buf;
+	int fd = nl_open();
+	ssize_t len;
+
+	send(fd, r, r->nlh.nlmsg_len, 0);
+	len = recv(fd, buf, sizeof(buf), 0);
+	close(fd);
+	return len > r->nlh.nlmsg_len && n->nlmsg_type == NLMSG_ERROR &&
+	       ((struct nlmsgerr *)NLMSG_DATA(n))->error &&
+	       !memmem(buf, len, secret, 16);
+}
+
+TEST_F(nl, errors_do_not_echo_a_secret)
+{
+	char secret[] = "a secret of thirty-two bytes: ..";
+	struct req r;
+	int i;
+
+	begin(&r, family, GSOCK_CMD_KEY_ADD, 0);
+	put(&r, GSOCK_A_KEY_SECRET, secret, GSOCK_KEY_LEN - 1);
+	EXPECT_TRUE(fails_and_wipes(&r, secret));
+	begin(&r, family, GSOCK_CMD_KEY_DERIVE, 0);
+	put(&r, GSOCK_A_KEY_SECRET, secret, GSOCK_KEY_LEN);
+	put_u32(&r, GSOCK_A_KEY_ID, 1);
+	EXPECT_TRUE(fails_and_wipes(&r, secret));
+	for (i = 0; i <= 4; i++) {
+		secret[GSOCK_KEY_LEN - 1] = i;
+		begin(&r, family, GSOCK_CMD_KEY_ADD, 0);
+		put(&r, GSOCK_A_KEY_SECRET, secret, GSOCK_KEY_LEN);
+		EXPECT_EQ(i < 4 ? 0 : -ENOSPC, transact(&r).err);
+	}
+	EXPECT_TRUE(fails_and_wipes(&r, secret));
+}
+
+TEST_F(nl, invalid_key_requests_are_refused)
+{
+	struct req r;
+
+	begin(&r, family, GSOCK_CMD_KEY_ADD, 0);
+	REFUSED(&r, EINVAL, 0);
+	put_u32(&r, GSOCK_A_KEY_ID, 1);
+	REFUSED(&r, EINVAL, 0);
+	begin(&r, family, GSOCK_CMD_KEY_USE, 0);
+	MISSING(&r, GSOCK_A_KEY_ID);
+	put_u32(&r, GSOCK_A_KEY_ID, 1);
+	REFUSED(&r, ENOKEY, 0);
+	begin(&r, family, GSOCK_CMD_KEY_DEL, 0);
+	put_u32(&r, GSOCK_A_KEY_ID, GSOCK_KEY_NONE);
+	put_u32(&r, GSOCK_A_KEY_FORCE, 1);
+	REFUSED(&r, EBUSY, 0);
+}
+
 TEST_F(nl, heartbeat_too_slow_for_the_detection_is_refused)
 {
 	struct req r;

@@ -64,6 +64,15 @@ def test_message_has_sender_view_and_position():
         assert two.data == b"" and two.order == gsock.Order.TOTAL
 
 
+def test_secure_property():
+    secure = gsock.Props(secure=True)
+    with gsock.join("py-secure", props=secure), gsock.join("py-secure") as second:
+        assert second.props.secure
+    with gsock.join("py-open") as group:
+        assert not group.props.secure
+        refused(errno.EPROTOTYPE, gsock.connect, "py-open", props=secure)
+
+
 def test_type_eviction_and_departures():
     props = gsock.Props(type=b"a\0b")
     with gsock.join("py-typed", events=False, props=props, departures=True) as group:

@@ -132,6 +132,23 @@ static void put_other_addresses(struct request *r, int n)
 	}
 }
 
+/* Add the id or the secret of a key, usually of the test vector in packets.rst. */
+static void put_any_key(struct request *r, int cmd)
+{
+	unsigned char secret[GSOCK_KEY_LEN];
+	bool none = one_in(3);
+	size_t i;
+
+	for (i = 0; i < sizeof(secret); i++)
+		secret[i] = i;
+	secret[0] = one_in(4) ? below(8) : 0;
+	if (cmd == GSOCK_CMD_KEY_USE || cmd == GSOCK_CMD_KEY_DEL)
+		put_u32(r, GSOCK_A_KEY_FORCE, below(2));
+	else if (!none)
+		return (void)put(r, GSOCK_A_KEY_SECRET, secret, sizeof(secret));
+	put_u32(r, GSOCK_A_KEY_ID, none ? GSOCK_KEY_NONE : 0x52eb32ea);
+}
+
 /* Build a request for @cmd, usually with valid attributes. */
 static void request_any(struct request *r, int cmd)
 {
@@ -152,6 +169,12 @@ static void request_any(struct request *r, int cmd)
 	case GSOCK_CMD_PEER_DEL:
 		put_any_address(r);
 		break;
+	case GSOCK_CMD_KEY_ADD:
+	case GSOCK_CMD_KEY_USE:
+	case GSOCK_CMD_KEY_DEL:
+	case GSOCK_CMD_KEY_DERIVE:
+		put_any_key(r, cmd);
+		break;
 	case GSOCK_CMD_GROUP_GET:
 	case GSOCK_CMD_MEMBER_GET:
 		if (!one_in(4))
@@ -169,8 +192,10 @@ static bool call_configure(void)
 {
 	struct request r;
 
-	request_any(&r, ONE_OF(GSOCK_CMD_NODE_SET, GSOCK_CMD_BEARER_ADD, GSOCK_CMD_BEARER_DEL,
-			       GSOCK_CMD_PEER_ADD, GSOCK_CMD_PEER_DEL));
+	request_any(&r,
+		    ONE_OF(GSOCK_CMD_NODE_SET, GSOCK_CMD_BEARER_ADD,
+			   GSOCK_CMD_BEARER_DEL, GSOCK_CMD_PEER_ADD,
+			   GSOCK_CMD_PEER_DEL, GSOCK_CMD_KEY_ADD + below(3)));
 	return !request_run(&r);
 }
 
@@ -180,7 +205,7 @@ static void request_query(struct request *r)
 			      GSOCK_CMD_PEER_GET, GSOCK_CMD_GROUP_GET,
 			      GSOCK_CMD_MEMBER_GET, GSOCK_CMD_COUNTERS_GET,
 			      GSOCK_CMD_REJECTED_GET, GSOCK_CMD_FAULT_GET,
-			      below(GSOCK_CMD_MAX + 2)));
+			      GSOCK_CMD_KEY_GET, below(GSOCK_CMD_MAX + 2)));
 	if (!one_in(3))
 		r->head.nlmsg_flags |= NLM_F_DUMP;
 }

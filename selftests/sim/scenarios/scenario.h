@@ -39,6 +39,7 @@ extern const struct sim_scenario sim_scenarios_regressions[];
 extern const struct sim_scenario sim_scenarios_lease[];
 extern const struct sim_scenario sim_scenarios_bootstrap[];
 extern const struct sim_scenario sim_scenarios_channel[];
+extern const struct sim_scenario sim_scenarios_keys[];
 extern const struct sim_scenario sim_scenarios_failover[];
 
 /* ---- scenarios/no_quorum.c ---- */

@@ -1,0 +1,353 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Scenarios of key changes and secure groups. */
+#include "scenarios/steps.h"
+#include "scenarios/scenario.h"
+
+enum { NONE, OLD, NEW };
+enum { RETRY_MS = 20, STEP_MS = 5000 };
+
+static int key(u32 i, enum gpe_key_op op, u32 id, bool force)
+{
+	struct gpe_event ev = { .type = GPE_EV_KEY, .key = { op, id, force } };
+
+	if (S.failed || !S.node[i].host.engine)
+		return -ESHUTDOWN;
+	sim_node_step(&S.node[i], &ev);
+	sim_trace("-- node %u: key op %u, id %u%s: %d", i, op, id,
+		  force ? ", forced" : "", ev.key.ret);
+	return ev.key.ret;
+}
+
+/* Repeat a change as gsockctl does, for at most @ms. Return its last result. */
+static int key_wait(u32 i, enum gpe_key_op op, u32 id, u32 ms)
+{
+	u64 end = S.now + ms * SIM_MS;
+	int ret;
+
+	while ((ret = key(i, op, id, false)) == -EAGAIN && S.now < end)
+		run_ms(RETRY_MS);
+	return ret;
+}
+
+/* Make the nodes in @mask use the key OLD, and refuse plain packets. */
+static void seal(u32 mask)
+{
+	static const u32 steps[][2] = { { GPE_KEY_ADD, OLD },
+					{ GPE_KEY_USE, OLD },
+					{ GPE_KEY_DEL, NONE } };
+	u32 i, k;
+
+	for (k = 0; k < ARRAY_SIZE(steps); k++)
+		for (i = 0; i < S.n_nodes; i++)
+			if (mask & bit(i))
+				key(i, steps[k][0], steps[k][1], true);
+}
+
+static u64 key_drops(void)
+{
+	return counter_sum(all(), GPE_CNT_DROP_KEY) +
+	       counter_sum(all(), GPE_CNT_DROP_PLAIN);
+}
+
+static void expect_undisturbed(const struct baseline *b, u64 drops)
+{
+	if (!S.failed && key_drops() != drops)
+		fail("keys", "a node has lacked the key of a datagram");
+	expect_at_most(b, 0, 0, "a change of keys");
+}
+
+/* Each node adds @to, uses it and deletes @from, at a pace of its own. */
+static void rotate(u32 from, u32 to)
+{
+	static const u32 ops[] = { GPE_KEY_ADD, GPE_KEY_USE, GPE_KEY_DEL };
+	u64 end = S.now + 4 * STEP_MS * SIM_MS, next[SIM_NODES] = { 0 };
+	u32 done[SIM_NODES] = { 0 }, left = 3 * S.n_nodes, i;
+
+	for (; left && !S.failed; run_ms(RETRY_MS)) {
+		if (S.now > end)
+			fail("V11", "a rotation should complete");
+		for (i = 0; i < S.n_nodes; i++) {
+			if (done[i] == 3 || S.now < next[i] ||
+			    key(i, ops[done[i]], done[i] < 2 ? to : from,
+				false))
+				continue;
+			done[i]++;
+			left--;
+			next[i] =
+				S.now +
+				sim_rand(sim_chance(200) ? 1500 : 50) * SIM_MS;
+		}
+	}
+}
+
+static void key_rotation(void)
+{
+	struct baseline b;
+
+	S.detect_ns = GPE_DETECT_NS;
+	S.n_groups = 1;
+	S.n_socks = 2;
+	S.mix.corrupt = 0;
+	form_cluster();
+	b = take_baseline(all());
+	S.mix.loss = 50;
+	S.mix.reorder = 50;
+	rotate(NONE, OLD);
+	rotate(OLD, NEW);
+	rotate(NEW, NONE);
+	expect_undisturbed(&b, 0);
+	S.mix.loss = 0;
+	heal(0);
+}
+
+/* Form an idle cluster that refuses plain packets, and whose groups are secure. */
+static void form_sealed_cluster(void)
+{
+	form_quiet_cluster();
+	seal(all());
+	S.secure = true;
+	run_ms(1200);
+}
+
+/* Wait for no time, for part of a round trip, or for part of a retry. */
+static void jitter(void)
+{
+	u64 limits[] = { 1, S.rtt_ns + 1, 2 * RETRY_MS * SIM_MS };
+
+	sim_run(S.now + sim_rand(limits[sim_rand(3)]));
+}
+
+/* One node begins to use a key that another one deletes. */
+static void key_race(void)
+{
+	static const u32 ops[] = { GPE_KEY_USE, GPE_KEY_DEL };
+	u32 round, i, tries;
+	struct baseline b;
+	u64 drops;
+
+	form_sealed_cluster();
+	b = take_baseline(all());
+	drops = key_drops();
+	for (round = 0; round < 6 && !S.failed; round++) {
+		int ret[2] = { -EAGAIN, -EAGAIN };
+
+		for (i = 0; i < S.n_nodes; i++)
+			key(i, GPE_KEY_ADD, NEW, false);
+		run_ms(1200);
+		for (tries = 0; tries < 20; tries++) {
+			i = (tries + round) % 2;
+			if (ret[i] == -EAGAIN)
+				ret[i] = key(i, ops[i], NEW, false);
+			jitter();
+		}
+		if (!S.failed && !ret[0] && !ret[1])
+			fail("keys", "a key is used and deleted");
+		key(0, GPE_KEY_USE, OLD, true);
+	}
+	expect_undisturbed(&b, drops);
+}
+
+/* Let node @i send plain packets, if it accepts them. */
+static void expose(u32 i)
+{
+	key(i, GPE_KEY_USE, NONE, true);
+}
+
+static void close_all(void)
+{
+	u32 i;
+
+	for (i = 0; i < S.n_nodes; i++)
+		if (S.node[i].host.engine)
+			sim_close(&S.node[i], SIM_GROUPS);
+}
+
+/* One node joins a secure group while another one adds the key none. */
+static void secure_race(void)
+{
+	struct baseline b;
+	u32 round, tries;
+
+	form_sealed_cluster();
+	b = take_baseline(all());
+	for (round = 0; round < 8 && !S.failed; round++) {
+		u32 at = sim_rand(3);
+		int ret = -EAGAIN;
+
+		/* The other node then cannot know the group from its directory. */
+		if (sim_chance(500))
+			tap_log(at_rank(0, 0), 1, SIM_DROP);
+		for (tries = 0; tries < 10; tries++) {
+			if (tries == at)
+				sim_join(&S.node[0], sock_of(0, 0), 0, false);
+			if (ret == -EAGAIN)
+				ret = key(1, GPE_KEY_ADD, NONE, false);
+			jitter();
+		}
+		tap_end();
+		run_ms(1200);
+		if (!S.failed && sock_of(0, 0)->base.bound == !ret)
+			fail("secure", "one of the two should succeed");
+		close_all();
+		seal(all());
+		run_ms(200);
+	}
+	expect_at_most(&b, 0, 0, "a join and the key none");
+}
+
+/* A node restarts with a configuration that accepts plain packets. */
+static void restart_exposed(u32 i)
+{
+	crash(bit(i));
+	sim_node_start(&S.node[i]);
+	key(i, GPE_KEY_ADD, OLD, false);
+	key(i, GPE_KEY_USE, OLD, true);
+}
+
+static void secure_admission(void)
+{
+	u32 i = S.n_nodes - 1, rest = all() & ~bit(i);
+
+	form_sealed_cluster();
+	join_group(bit(0), 0, false);
+	restart_exposed(i);
+	expect_view(rest, 2 * BOUND_MS, "the others should continue");
+	expect_same_view(rest, 3000, "the node should not be admitted");
+	/* It reaches a quorum of nodes that accept plain packets. */
+	restart_exposed(1);
+	expect_view(all() & ~bit(0), 4 * BOUND_MS, "these should form a view");
+	run_ms(5000);
+	if (!S.failed && !sock_of(0, 0)->base.bound)
+		fail("secure", "the member should wait");
+	seal(all());
+	expect_view(all(), 4 * BOUND_MS, "all should share a view");
+}
+
+/* A secure group begins just before a node that accepts plain packets is admitted. */
+static void secure_newcomer(void)
+{
+	u32 i = S.n_nodes - 1, rest = all() & ~bit(i);
+
+	form_sealed_cluster();
+	crash(bit(i));
+	expect_view(rest, 2 * BOUND_MS, "the others should continue");
+	run_ms(2000);
+	restart_exposed(i);
+	run_ms(sim_rand(GPE_GATHER_NS / SIM_MS + 100));
+	join_group(bit(0), 0, false);
+	run_ms(3000);
+	seal(all());
+	expect_view(all(), 4 * BOUND_MS, "all should share a view");
+}
+
+/* A node that has not learned of a secure group loses its quorum. */
+static void secure_suspended(void)
+{
+	u32 i, first, last;
+
+	form_sealed_cluster();
+	first = at_rank(0, 0);
+	last = at_rank(S.n_nodes - 1, 0);
+	tap_log(first, last, SIM_DROP);
+	join_group(bit(first), 0, false);
+	for (i = 0; i < S.n_nodes; i++)
+		split(bit(i), true);
+	expect_state(last, GPE_ST_SUSPENDED, 4 * BOUND_MS,
+		     "the node should be suspended");
+	if (key(last, GPE_KEY_ADD, NONE, false) && !S.failed)
+		fail("keys", "a suspended node should accept the key none");
+	tap_end();
+	memset(S.cut, 0, sizeof(S.cut));
+	run_ms(3000);
+	seal(all());
+	expect_view(all(), 4 * BOUND_MS, "all should share a view");
+}
+
+/* A unicast is still being retransmitted when its group has ended. */
+static void secure_unstable(void)
+{
+	u32 from, to, i;
+
+	form_sealed_cluster();
+	from = at_rank(1, 0);
+	to = at_rank(2, 0);
+	join_group(bit(from) | bit(to), 0, false);
+	join_group(bit(at_rank(0, 0)), 0, false);
+	tap_region(from, to, bit(1) | bit(2), SIM_DROP);
+	sock_of(from, 0)->peer = (struct gpe_addr){ info_of(to).inc,
+						    info_of(to).cfg.id,
+						    sock_of(to, 0)->base.port };
+	sim_unicast(sock_of(from, 0), 100);
+	close_all();
+	run_ms(100);
+	for (i = 0; i < S.n_nodes; i++)
+		key_wait(i, GPE_KEY_ADD, NONE, 100);
+	for (i = 0; i < S.n_nodes; i++)
+		expose(i);
+	tap_end();
+	run_ms(2000);
+	for (i = 0; i < S.n_nodes && !S.failed; i++)
+		if (key_wait(i, GPE_KEY_ADD, NONE, STEP_MS))
+			fail("V11", "the key none should be accepted at last");
+}
+
+/* Administrators and faults try all that could expose the groups. */
+static void secure_chaos(void)
+{
+	u32 round;
+
+	S.secure = true;
+	S.xfers = true;
+	S.n_groups = 2;
+	S.n_socks = 2;
+	S.mix.corrupt = 0;
+	S.mix.loss = sim_rand(100);
+	start(all());
+	seal(all());
+	for (round = 0; round < 150 && !S.failed; round++) {
+		u32 i = sim_rand(S.n_nodes), dice = sim_rand(20);
+
+		if (dice < 6)
+			key_wait(i, GPE_KEY_ADD, NONE, sim_rand(100));
+		else if (dice < 9)
+			expose(i);
+		else if (dice < 12)
+			seal(sim_chance(500) ? all() : bit(i));
+		else if (dice < 15)
+			S.working = sim_chance(400);
+		else if (dice < 16)
+			split(sim_rand(all()), true);
+		else if (dice < 19)
+			memset(S.cut, 0, sizeof(S.cut));
+		else if (sim_chance(300))
+			restart_exposed(i);
+		if (!S.working)
+			close_all();
+		run_ms(sim_rand(sim_chance(300) ? 500 : 10));
+	}
+	seal(all());
+	S.mix.loss = 0;
+	memset(S.cut, 0, sizeof(S.cut));
+	expect_view(all(), BOUND_MS + GPE_FLAP_MAX_NS / SIM_MS,
+		    "all should share a view");
+}
+
+const struct sim_scenario sim_scenarios_keys[] = {
+	{ "key-rotation", "encryption is turned on, rotated and turned off", 2,
+	  5, key_rotation },
+	{ "key-race", "a key is used on one node and deleted on another", 2, 3,
+	  key_race },
+	{ "secure-race", "a secure group competes with the key none", 2, 3,
+	  secure_race },
+	{ "secure-admission", "nodes restart, and accept plain packets", 3, 3,
+	  secure_admission },
+	{ "secure-newcomer", "a secure group begins during an admission", 3, 4,
+	  secure_newcomer },
+	{ "secure-suspended", "a suspended node adds the key none", 3, 4,
+	  secure_suspended },
+	{ "secure-unstable", "a message outlives its secure group", 3, 3,
+	  secure_unstable },
+	{ "secure-chaos", "random key changes and faults beside secure groups",
+	  2, 5, secure_chaos },
+	{ 0 }
+};
