@@ -5,6 +5,7 @@
  * again, while the bearer exists.
  */
 #include <linux/netlink.h>
+#include <linux/random.h>
 #include "admin/bearer.h"
 #include "admin/peer.h"
 #include "core/sysctl.h"
@@ -61,12 +62,15 @@ void gsk_bearer_exit(struct gsk_net *gn)
 /* Return 0, or -EBUSY if the engine refuses the first bearer. */
 static int gsk_bearers_notify_engine(struct gsk_net *gn)
 {
-	struct gpe_event ev = { .type = GPE_EV_BEARERS };
+	struct gpe_event ev = { .type = GPE_EV_BEARERS,
+				.random = get_random_u64() };
 	int i;
 
 	ev.bearers.count = gn->bearers->n_bearers;
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
-		ev.bearers.discovering += gn->bearers->bearer[i].discover;
+		if (gn->bearers->bearer[i].discover)
+			ev.bearers.addr_hash[ev.bearers.discovering++] =
+				gsk_addr_hash(&gn->bearers->bearer[i].addr);
 	ev.bearers.wall_ns = ktime_get_real_ns();
 	gsk_run_task(gn, &ev);
 	return ev.bearers.ret;
@@ -186,6 +190,7 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		return -ENOSPC;
 	}
 	brr->addr = *addr;
+	WRITE_ONCE(brr->ucast_sock.rx.local_hash, gsk_addr_hash(addr));
 	strscpy(brr->dev_name, dev, sizeof(brr->dev_name));
 	brr->bound = bound;
 	brr->state = gsk_addr_state(gn->net, addr, bound);

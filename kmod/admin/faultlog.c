@@ -37,6 +37,8 @@ static const char *gsk_suspend_reason(enum gpe_node_reason reason)
 		[GPE_NODE_REASON_YIELDED] = "yielded after a split brain",
 		[GPE_NODE_REASON_UNRECOVERABLE] = "missing messages",
 		[GPE_NODE_REASON_NO_BEARER] = "no bearer",
+		[GPE_NODE_REASON_ROLLBACK] =
+			"restored from a snapshot, or cloned",
 	};
 
 	return reason < ARRAY_SIZE(texts) && texts[reason] ? texts[reason] :

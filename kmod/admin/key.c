@@ -5,6 +5,7 @@
  * each change takes effect with the engine's event.
  */
 #include <linux/netlink.h>
+#include <linux/random.h>
 #include "admin/key.h"
 #include "node/run.h"
 #include "transport/key.h"
@@ -16,6 +17,7 @@ static int gsk_keys_event(struct gsk_net *gn, enum gpe_key_op op, u32 id,
 {
 	struct gpe_event ev = {
 		.type = GPE_EV_KEY,
+		.random = get_random_u64(),
 		.key = { .op = op, .id = id, .force = force, .ret = -ESHUTDOWN },
 	};
 

@@ -163,8 +163,7 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	gpe_self(gn->node, &self);
 	/* Read the clock under the lock, so that @now is not before heard_ns. */
 	now = ktime_get_boottime_ns();
-	if (peer->is_local || i.own) {
-		i.own = true;
+	if (peer->is_local) {
 		i.node = self.node;
 		i.inc = self.inc;
 		i.first_path = path;
@@ -173,7 +172,7 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	spin_unlock_bh(&gn->lock);
 	if (gsk_put_addr(skb, &peer->addr) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_PATH, path) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_SELF, i.own) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_SELF, peer->is_local) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_FIRST_PATH, i.first_path) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_NODE, i.node) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_INC, i.inc) ||

@@ -18,6 +18,7 @@ static void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
 
 	ev.peer.path = peer - gn->bearers->peer;
 	ev.peer.mtu = peer->mtu;
+	ev.peer.addr_hash = gsk_addr_hash(&peer->addr);
 	ev.peer.discovered = !peer->config_id;
 	ev.peer.config_id = peer->config_id;
 	ev.peer.unreachable = peer->unreachable_reported;

@@ -321,6 +321,8 @@ enum gpe_ev_type {
  * @buf: the caller's packet buffer, valid during the step. The engine only
  *	passes it to gpe_buf_from_packet()
  * @off: offset of the datagram in @buf
+ * @local_hash: address hash of the bearer that has received the datagram
+ * @src_hash: address hash of the source; needed only if that is not a known peer
  * @more: another event follows immediately, e.g. the next segment of a GRO
  *	packet. Delivery and transmission are deferred to that step
  * @discovered: out, for an unknown source: it is a node of this cluster, so the
@@ -335,6 +337,8 @@ struct gpe_ev_packet {
 	u32 len;
 	u32 off;
 	void *buf;
+	u64 local_hash;
+	u64 src_hash;
 	bool more;
 	bool discovered;
 	bool fresh;
@@ -611,13 +615,15 @@ struct gpe_ev_config {
 /**
  * struct gpe_ev_bearers - bearers (local UDP addresses) were added or removed
  * @count: number of bearers
- * @discovering: how many of them use multicast discovery
+ * @discovering: how many of them use multicast discovery, at most GPE_BEARERS_MAX
+ * @addr_hash: the address hashes of those
  * @wall_ns: wall clock
  * @ret: out: 0, or -EBUSY if a secure group would be exposed to plain packets
  */
 struct gpe_ev_bearers {
 	u32 count;
 	u32 discovering;
+	u64 addr_hash[GPE_BEARERS_MAX];
 	u64 wall_ns;
 	int ret;
 };
@@ -630,8 +636,10 @@ struct gpe_ev_bearers {
  *	(GPE_ACT_PEER_EXPIRED)
  * @config_id: paths with the same nonzero id lead to one multihomed node
  * @unreachable: there is no route, or the link is down
+ * @addr_hash: hash of the address and port, which all nodes compute alike
  *
- * GPE_EV_PEER_ADD for an existing path updates its other fields.
+ * GPE_EV_PEER_ADD for an existing path updates its other fields. The caller does
+ * not add this node's own addresses: each would count as a vote.
  */
 struct gpe_ev_peer {
 	u32 path;
@@ -639,10 +647,16 @@ struct gpe_ev_peer {
 	bool discovered;
 	u32 config_id;
 	bool unreachable;
+	u64 addr_hash;
 };
 
+/*
+ * @random is 0, or fresh random bits for gpe_random64(). The caller supplies them
+ * with each expiry of its timer, and with changes of settings, bearers and keys.
+ */
 struct gpe_event {
 	enum gpe_ev_type type;
+	u64 random;
 	union {
 		struct gpe_ev_packet packet;
 		struct gpe_ev_submit submit;

@@ -30,6 +30,7 @@ enum gpe_node_reason {
 	GPE_NODE_REASON_UNRECOVERABLE,
 	GPE_NODE_REASON_HIGH_RTT,
 	GPE_NODE_REASON_NO_BEARER,
+	GPE_NODE_REASON_ROLLBACK,
 };
 
 enum gpe_peer_reason {
@@ -40,6 +41,7 @@ enum gpe_peer_reason {
 	GPE_PEER_REASON_PMTU_CLAMPED,
 	GPE_PEER_REASON_ACCEPTS_PLAIN,
 	GPE_PEER_REASON_SECURE,
+	GPE_PEER_REASON_LOOPED,
 };
 
 enum gpe_fault_type {

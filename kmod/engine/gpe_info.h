@@ -138,8 +138,7 @@ struct gpe_peer_info {
 	u64 heard_ns;		/* time of the last packet received */
 	u64 rtt_ns;		/* smoothed RTT; 0: unknown */
 	u32 mtu;
-	bool in_view;		/* the peer is in the node view */
-	bool own;		/* the address is this node's own */
+	bool in_view; /* the peer is in the node view */
 	u32 first_path;		/* lowest path to the same node */
 	u32 dup_id;		/* node id that the peer shares with another node */
 	u32 expected_votes; /* as the peer advertises; 0: none, or peer down */

@@ -62,6 +62,8 @@ enum {
 	GPE_NODES_MAX = 64,
 	/* Remote addresses per node: a set of paths is a 64-bit mask. */
 	GPE_PATHS_MAX = 64,
+	/* Local addresses per node. */
+	GPE_BEARERS_MAX = 4,
 	/* Regions (node sets with their own multicast streams) per epoch. */
 	GPE_REGIONS_MAX = 1024,
 	/*

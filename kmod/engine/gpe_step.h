@@ -9,7 +9,7 @@
  * gpe_node_create() - create a node without bearers or peers
  * @cfg: configuration
  * @inc: incarnation: random, never used before, not 0
- * @seed: seed of the engine's pseudo-random generator
+ * @seed: secret random bits; see also gpe_event.random
  * @now_ns: time since boot, including suspend
  * @wall_ns: wall clock
  *

@@ -202,7 +202,6 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->mtu = p->pmtu.route;
 	info->in_view = p->view_rank < node->ctx.ep.n;
 	info->holddown_until = info->in_view ? 0 : p->flap.until;
-	info->own = p->mh.own_addr;
 	info->first_path = __ffs64(gpe_multihome_aliases(node, path));
 	info->dup_id = gpe_path_has_dup_id(node, p) ? p->dup_id : 0;
 	info->expected_votes = p->up ? p->hb.expected : 0;
@@ -213,6 +212,8 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	if (info->up && !info->in_view && p->keys.report.secure &&
 	    gpe_keys_exposed(node))
 		info->reason = GPE_PEER_REASON_SECURE;
+	if (!p->up && node->ctx.now < p->mh.looped_until)
+		info->reason = GPE_PEER_REASON_LOOPED;
 	return 0;
 }
 

@@ -119,7 +119,7 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	if (pkt->type != GPE_PK_DATA)
 		gpe_log_poll(node);
 	accepted = gpe_detect_check_sender(node, pkt);
-	ev->fresh |= accepted;
+	ev->fresh |= pkt->fresh;
 	gpe_cluster_poll(node);
 	if (!accepted || gpe_failover_rx(node, pkt))
 		return;
@@ -128,6 +128,8 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	case GPE_PK_PROBE:
 	case GPE_PK_GOODBYE:
 	case GPE_PK_REFUSE:
+	case GPE_PK_CHALLENGE:
+	case GPE_PK_RESPONSE:
 		gpe_detect_rx(node, pkt);
 		gpe_cluster_poll(node);
 		break;
@@ -322,6 +324,8 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	out->more = false;
 	node->ctx.out = out;
 	node->ctx.work = 0;
+	if (ev->random)
+		gpe_random_mix(&node->ctx, ev->random);
 	/* No time passes between the datagrams of a GRO packet. */
 	if (last || now_ns > node->ctx.now) {
 		node->ctx.now = max(node->ctx.now, now_ns);
@@ -410,7 +414,9 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 		return NULL;
 	gpe_node_lists(node);
 	node->ctx.inc = inc;
-	node->ctx.rng = seed ? seed : 1;
+	gpe_random_mix(&node->ctx, seed);
+	/* gpe_random() reveals its state, which must not be the secret. */
+	node->ctx.rng = gpe_random64(&node->ctx);
 	node->ctx.now = now_ns;
 	node->last_run = now_ns;
 	node->wall_off = wall_ns - now_ns;

@@ -5,6 +5,7 @@
  * unlock, wake sockets and transmit. Nothing here waits for another task.
  */
 #include <linux/ktime.h>
+#include <linux/random.h>
 #include <linux/slab.h>
 #include "member/consumed.h"
 #include "member/group.h"
@@ -405,6 +406,8 @@ void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 
 	ev.packet.buf = &packet;
 	ev.packet.off = rx->off;
+	ev.packet.local_hash = READ_ONCE(rx->local_hash);
+	ev.packet.src_hash = rx->src_hash;
 	rx->off = end;
 	rx->discovered = false;
 	spin_lock_bh(&gn->lock);
@@ -425,7 +428,8 @@ void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 static void gsk_run_tick(struct tasklet_struct *tick)
 {
 	struct gsk_net *gn = from_tasklet(gn, tick, run.tick);
-	struct gpe_event ev = { .type = GPE_EV_TICK };
+	struct gpe_event ev = { .type = GPE_EV_TICK,
+				.random = get_random_u64() };
 
 	/* Send heartbeats from this softirq even without transmit budget. */
 	gsk_tx_reserve_hb(gn);

@@ -24,10 +24,10 @@
 #include "gpe_capture.h"
 
 /*
- * Memory of a node without members: 320 KiB with its preallocated pool, and a
+ * Memory of a node without members: 352 KiB with its preallocated pool, and a
  * dst_cache of 40 bytes per CPU for each of up to 64 peers and 4 bearers.
  */
-#define GSK_NODE_KBYTES (320 + 3 * (long)num_possible_cpus())
+#define GSK_NODE_KBYTES (352 + 3 * (long)num_possible_cpus())
 
 static bool gsk_standalone = true;
 module_param_named(standalone, gsk_standalone, bool, 0444);
@@ -220,7 +220,8 @@ void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg)
  */
 int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg)
 {
-	struct gpe_event ev = { .type = GPE_EV_CONFIG };
+	struct gpe_event ev = { .type = GPE_EV_CONFIG,
+				.random = get_random_u64() };
 
 	lockdep_assert_held(&gn->cfg_lock);
 	ev.config.cfg = *cfg;

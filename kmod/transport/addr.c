@@ -13,6 +13,21 @@
 #include <net/if_inet6.h>
 #include <net/route.h>
 #include "transport/addr.h"
+#include "compat/blake2s.h"
+
+/* Return the address hash, by which packets name a bearer; see packets.rst. */
+u64 gsk_addr_hash(const struct gsk_addr *addr)
+{
+	struct in6_addr ip = addr->v6;
+	u8 in[sizeof(ip) + sizeof(addr->port)], out[BLAKE2S_HASH_SIZE];
+
+	if (addr->family == AF_INET)
+		ipv6_addr_set_v4mapped(addr->v6.s6_addr32[0], &ip);
+	memcpy(in, &ip, sizeof(ip));
+	memcpy(in + sizeof(ip), &addr->port, sizeof(addr->port));
+	blake2s(NULL, 0, in, sizeof(in), out, sizeof(out));
+	return get_unaligned_be64(out);
+}
 
 /* Return true if the VRF of @dev (NULL: none) has @addr without a @banned flag. */
 static bool gsk_addr_v6(struct net *net, const struct in6_addr *addr,

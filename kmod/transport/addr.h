@@ -7,6 +7,7 @@
 int gsk_addr_init(void);
 void gsk_addr_exit(void);
 u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr, int bound);
+u64 gsk_addr_hash(const struct gsk_addr *addr);
 bool gsk_addr_ready(struct gsk_bearer *brr);
 int gsk_addr_ifindex(const struct gsk_bearer *brr);
 struct gsk_bearer *gsk_bearer_find(struct gsk_bearers *b,

@@ -15,7 +15,7 @@
 
 struct netlink_ext_ack;
 
-#define GSK_BEARERS_MAX 4
+#define GSK_BEARERS_MAX GPE_BEARERS_MAX
 /* Maximum number of addresses of one node in a netlink request. */
 #define GSK_PEER_ADDRS_MAX 8
 /* Maximum discovered nodes that a bearer queues; others are found again. */
@@ -61,6 +61,8 @@ static inline bool gsk_addr_equal(const struct gsk_addr *a,
  * @auth_cost: work for authentication in this call, see GSK_AUTH_BUDGET
  * @last_forged: jiffies of the last datagram that was forged or may have been
  *	replayed; other CPUs read it
+ * @local_hash: gsk_addr_hash() of the bearer
+ * @src_hash: gsk_addr_hash() of the current source, if that is not a peer
  * @congested: the socket has a backlog, so best-effort datagrams are dropped
  * @fresh: result of gsk_run_rx(), see struct gpe_ev_packet
  * @discovered: likewise
@@ -75,6 +77,8 @@ struct gsk_rx_state {
 	u64 cost;
 	u32 auth_cost;
 	unsigned long last_forged;
+	u64 local_hash;
+	u64 src_hash;
 	bool congested;
 	bool fresh;
 	bool discovered;

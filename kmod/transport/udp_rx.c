@@ -64,6 +64,7 @@ static void gsk_udp_rejected(struct gsk_udp *udp, const struct gsk_addr *from,
 	}
 	if (!gsk_auth_next(gn, from, skb, rx))
 		return;
+	rx->src_hash = gsk_addr_hash(from);
 	gsk_run_rx(gn, GPE_PATHS_MAX, READ_ONCE(gn->peers_gen), skb, rx);
 	if (rx->discovered)
 		gsk_mcast_add_discovered(udp->brr, from);

@@ -63,6 +63,9 @@ static const struct reason node_reasons[] = {
 	[GSOCK_NODE_REASON_NO_BEARER] = { "no-bearer",
 					  "the node has no bearer, and is not "
 					  "standalone" },
+	[GSOCK_NODE_REASON_ROLLBACK] = { "rollback",
+					 "rejoining: this machine was restored "
+					 "from a snapshot, or cloned" },
 };
 
 static const struct reason peer_reasons[] = {
@@ -79,6 +82,8 @@ static const struct reason peer_reasons[] = {
 		"accepts plain packets, but a secure group exists: gsockctl key del none there" },
 	[GSOCK_PEER_REASON_SECURE] = { "secure",
 		"has a secure group, but this node accepts plain packets: gsockctl key del none" },
+	[GSOCK_PEER_REASON_LOOPED] = { "looped",
+		"returns this node's own datagrams: if it is this node behind NAT, delete the peer" },
 };
 
 static const struct reason fault_reasons[] = {

@@ -61,6 +61,13 @@ static u32 check_body(const struct gpe_pkt *pkt, const struct gpe_ev_packet *ev,
 	case GPE_PK_HB:
 		CHECK(pkt->hb.rank < GPE_NODES_MAX);
 		return gpe_control_hb(again, &pkt->hb);
+	case GPE_PK_HELLO:
+		CHECK(pkt->hello.n <= GPE_BEARERS_MAX);
+		return gpe_control_hello(again, pkt->hello.addr_hash,
+					 pkt->hello.n);
+	case GPE_PK_CHALLENGE:
+	case GPE_PK_RESPONSE:
+		return gpe_control_challenge(again, &pkt->challenge);
 	case GPE_PK_PREPARE ... GPE_PK_PART:
 		CHECK(pkt->view.total <= GPE_BLOB_MAX);
 		CHECK(!pkt->view.len ||

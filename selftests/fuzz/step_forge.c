@@ -18,6 +18,7 @@ void forge_begin(struct forger *f, enum gpe_pkt_type type)
 	f->len = gpe_wire_open(f->ctx, f->hdr, type, 0);
 	head->src = cpu_to_be32(f->id);
 	head->clear.src_inc = cpu_to_be64(f->inc);
+	head->clear.number = cpu_to_be64(++world.evil->engine->ctx.tx_number);
 }
 
 /* Deliver the forged packet immediately. @follows is gpe_ev_packet.more. */

@@ -33,7 +33,6 @@ static void forge_heartbeat(struct forger *f)
 	hb.max_epoch = about(f, f->ctx->ep.epoch);
 	hb.nonce =
 		draw(f, 2) * ((world.now - draw(f, 2) * GPE_MS) ^ path->salt);
-	hb.seq = about(f, path->hb.seq + 1);
 	hb.lease_until = about(f, world.now >> 20);
 	hb.lease_ms = draw(f, 2) * about(f, 800) % (U16_MAX + 1);
 	hb.votes = about(f, 1) % (GPE_VOTES_MAX + 1);
@@ -73,6 +72,8 @@ void forge_detect(struct forger *f)
 		forge_heartbeat(f);
 	else if (type == GPE_PK_PROBE)
 		f->len += gpe_control_probe(f->hdr + f->len, 1, 0);
+	else if (type == GPE_PK_HELLO)
+		f->len += gpe_control_hello(f->hdr + f->len, &(u64){ 0 }, 1);
 	else if (type == GPE_PK_REFUSE)
 		f->len += gpe_control_refuse(f->hdr + f->len);
 	forge_send(f, 0, false);

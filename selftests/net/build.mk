@@ -18,6 +18,7 @@ $(eval $(call compile_rule,$(B)/obj/net, \
 $(api_bin): $(B)/bin/api_%: $(B)/obj/net/selftests/net/api/%.o
 $(helper_bin): $(B)/bin/%: $(B)/obj/net/selftests/net/helpers/%.o
 $(B)/bin/api_lsm: NET_LIBS := -lbpf
+$(B)/bin/discovery_race: NET_LIBS := -lb2
 kit_bin := $(filter $(B)/bin/kit_% $(B)/bin/api_kit_%,$(api_bin) $(helper_bin))
 $(kit_bin): NET_EXTRA := $(KIT_CFLAGS)
 $(kit_bin): $(archives)

@@ -234,8 +234,8 @@ else
 	test_source_address
 	test_multihomed 10.1.0.
 	test_multihomed fd01::
-	test_black_hole data 15 2
-	test_black_hole acknowledgements 16 3
+	test_black_hole data 17 2
+	test_black_hole acknowledgements 18 3
 	test_rate_limit
 fi
 rm -rf "$dir"

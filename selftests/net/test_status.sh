@@ -123,7 +123,7 @@ no_reply='^  10.0.0.3 sends, but does not reply: check that UDP port 7018 is ope
 block_port 3 udp
 check 'a blocked UDP port is reported on another node' \
 	await_status 1 1 \
-	'10.0.0.3 does not receive from this node: check that UDP port 7018 is open there'
+	'10.0.0.3 (does not receive from this node|sends, but does not reply): check that UDP port 7018 is open there'
 check 'a blocked UDP port is reported on the affected node' \
 	await_status 3 2 'all 2 peers are down: .* UDP port 7018 is open on this host'
 check 'status reports the lack of a quorum, and the votes needed' \
@@ -247,7 +247,7 @@ link_heal 3
 check 'a node whose output is blocked suspects its own host' \
 	await_status 3 2 \
 	'none of them receives from this node: check that this host may send to UDP port 7018'
-no_peer_blamed() { ! grep 'does not receive' "$dir/3"; }
+no_peer_blamed() { ! grep -E 'does not (receive|reply)' "$dir/3"; }
 check 'that node does not blame each of its peers' no_peer_blamed
 tc -n n3 qdisc del dev eth0 clsact
 check 'healthy after the output is unblocked' wait_for 60 status_is 3 0 '^healthy: 3 of 3'

@@ -472,7 +472,7 @@ void sim_node_peer(struct sim_node *n, u32 to, bool add)
 {
 	u32 network;
 
-	if (S.node[to].absent || (to == n->index && !S.self_peer))
+	if (S.node[to].absent || to == n->index)
 		return;
 	for (network = 0; network < S.n_networks && !S.failed; network++)
 		if (!S.discovery || (n->paths & BIT_ULL(sim_path(to, network))))

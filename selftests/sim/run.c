@@ -203,7 +203,6 @@ static void draw_multihoming(bool plain)
 		S.aliases = sim_chance(500);
 		S.mix.nic = S.n_networks > 1 ? sim_rand(400) : 0;
 	}
-	S.self_peer = !plain && !S.discovery && sim_chance(200);
 	S.rng = was;
 }
 

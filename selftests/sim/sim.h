@@ -279,7 +279,6 @@ struct sim {
 	bool discovery;		/* multicast discovery, no configured peers */
 	u32 n_networks;		/* networks; every node is attached to all */
 	bool aliases; /* a peer's addresses are configured as one node */
-	bool self_peer;		/* the peers include the node's own addresses */
 	u64 nic_down[SIM_NETWORKS]; /* per network: nodes whose NIC is down */
 	bool failed;
 	const char *property;

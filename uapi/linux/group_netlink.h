@@ -63,6 +63,8 @@ enum gsock_node_state {
  * @GSOCK_NODE_REASON_HIGH_RTT: the round-trip time to a node of the view is
  *   too long for the detection time
  * @GSOCK_NODE_REASON_NO_BEARER: the node is not standalone, and has no bearer
+ * @GSOCK_NODE_REASON_ROLLBACK: rejoining, because the machine was restored
+ *   from a snapshot or cloned
  */
 enum gsock_node_reason {
 	GSOCK_NODE_REASON_NONE,
@@ -84,6 +86,7 @@ enum gsock_node_reason {
 	GSOCK_NODE_REASON_UNRECOVERABLE,
 	GSOCK_NODE_REASON_HIGH_RTT,
 	GSOCK_NODE_REASON_NO_BEARER,
+	GSOCK_NODE_REASON_ROLLBACK,
 };
 
 /**
@@ -127,6 +130,7 @@ enum gsock_bearer_state {
  *   secure group of the local node keeps it out of the view
  * @GSOCK_PEER_REASON_SECURE: the node has a secure group, which keeps the
  *   local node out of its view, because the local node accepts plain packets
+ * @GSOCK_PEER_REASON_LOOPED: the node's own datagrams arrive from this address
  */
 enum gsock_peer_reason {
 	GSOCK_PEER_REASON_NONE,
@@ -136,6 +140,7 @@ enum gsock_peer_reason {
 	GSOCK_PEER_REASON_PMTU_CLAMPED,
 	GSOCK_PEER_REASON_ACCEPTS_PLAIN,
 	GSOCK_PEER_REASON_SECURE,
+	GSOCK_PEER_REASON_LOOPED,
 };
 
 /**

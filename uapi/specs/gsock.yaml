@@ -106,6 +106,9 @@ definitions:
           detection time
       - name: no-bearer
         doc: the node is not standalone, and has no bearer
+      - name: rollback
+        doc: rejoining, because the machine was restored from a snapshot or
+          cloned
   -
     name: partition
     type: enum
@@ -151,6 +154,8 @@ definitions:
       - name: secure
         doc: the node has a secure group, which keeps the local node out of its
           view, because the local node accepts plain packets
+      - name: looped
+        doc: the node's own datagrams arrive from this address
   -
     name: reject-reason
     type: enum

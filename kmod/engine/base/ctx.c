@@ -157,8 +157,21 @@ void gpe_send_end(struct gpe_ctx *ctx, u32 hdr_len)
 	ctx->counters[GPE_CNT_TX_PACKETS] += hweight64(send->paths);
 }
 
+/*
+ * SipHash in counter mode. The time separates two clones of a machine even before
+ * they get different random bits.
+ */
 u64 gpe_random64(struct gpe_ctx *ctx)
 {
-	return (u64)gpe_random(ctx, U32_MAX) << 32 |
-	       (gpe_random(ctx, U32_MAX) + 1);
+	u64 input[2] = { ++ctx->draws, ctx->now };
+
+	return siphash(input, sizeof(input), &ctx->secret) ?: 1;
+}
+
+/* The key has 128 bits, and each call changes the half that is older. */
+void gpe_random_mix(struct gpe_ctx *ctx, u64 bits)
+{
+	bits ^= ctx->secret.key[0];
+	ctx->secret.key[0] = ctx->secret.key[1];
+	ctx->secret.key[1] = bits;
 }

@@ -58,6 +58,7 @@ struct gpe_lag {
  * @GPE_PENDING_CHANGE: the set of reachable nodes may have changed
  * @GPE_PENDING_CUT: a stream of the closing epoch has been received up to its
  *	agreed last item (the cut)
+ * @GPE_PENDING_ROLLBACK: this node runs from a snapshot of its earlier state
  */
 enum gpe_node_pending {
 	GPE_PENDING_REFUSED = 1,
@@ -65,6 +66,7 @@ enum gpe_node_pending {
 	GPE_PENDING_HB = 4,
 	GPE_PENDING_CHANGE = 8,
 	GPE_PENDING_CUT = 0x10,
+	GPE_PENDING_ROLLBACK = 0x20,
 };
 
 /* The regions of the current epoch; owned by stream/region.c. */
@@ -186,7 +188,9 @@ struct gpe_ctx {
 	struct gpe_out *out;
 	u32 work;		/* see gpe_out.work */
 	struct rb_root timers;
-	u64 rng;
+	u64 rng; /* state of gpe_random() */
+	siphash_key_t secret; /* key of gpe_random64() */
+	u64 draws; /* calls of gpe_random64() */
 	struct gpe_pool pool;
 	u64 backlog;		/* bytes, see gpe_backlog_full() */
 	u64 limits;		/* sum of the members' receive queue limits */
@@ -356,7 +360,9 @@ static inline u32 gpe_cells_needed(const struct gpe_ctx *ctx)
 	return ctx->pool.n < GPE_STEP_CELLS ? GPE_STEP_CELLS - ctx->pool.n : 0;
 }
 
-/* Return a nonzero 64-bit pseudo-random number. */
+/* Return a nonzero number that its predecessors do not reveal, e.g. a nonce. */
 u64 gpe_random64(struct gpe_ctx *ctx);
+/* Make all later results of gpe_random64() depend on @bits. */
+void gpe_random_mix(struct gpe_ctx *ctx, u64 bits);
 
 #endif /* GPE_BASE_CTX_H */

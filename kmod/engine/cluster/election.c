@@ -403,7 +403,9 @@ static bool gpe_formation_quorate(const struct gpe_node *node, u64 paths)
 
 /*
  * Return true while a formation should wait for a node that is heard and is in
- * a view, but cannot take part yet. Its members may have the only state.
+ * a view, but cannot take part yet. Its members may have the only state. A node
+ * that does not receive from this one cannot be verified; a replay of its packets
+ * can only cause this bounded delay.
  */
 static bool gpe_formation_waits(struct gpe_node *node)
 {
@@ -415,9 +417,10 @@ static bool gpe_formation_waits(struct gpe_node *node)
 	if (node->ctx.now - elect->formable_ns >= 3 * node->ctx.cfg.detect_ns)
 		return false;
 	gpe_for_each_path(p, node)
-		if (p->up && p->hb.epoch &&
-		    !gpe_formation_candidate(node, gpe_path_lookup(node, p->id,
-								   p->inc)))
+		if (node->ctx.now < p->proof.in_view_until ||
+		    (p->up && p->hb.epoch &&
+		     !gpe_formation_candidate(node, gpe_path_lookup(node, p->id,
+								    p->inc))))
 			return true;
 	return false;
 }

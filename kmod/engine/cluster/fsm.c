@@ -20,6 +20,7 @@
 #include "detect/path.h"
 #include "detect/timeout.h"
 #include "detect/failover.h"
+#include "detect/validate.h"
 #include "group/install.h"
 #include "directory/epoch_change.h"
 #include "directory/snapshot.h"
@@ -422,6 +423,17 @@ static void gpe_cluster_id_refused(struct gpe_node *node)
 	node->act_node = true;
 }
 
+/*
+ * Continue as after a restart: the promises and grants that this incarnation has
+ * made since the snapshot are forgotten, and so are the packets that it has seen.
+ */
+static void gpe_cluster_rolled_back(struct gpe_node *node)
+{
+	node->detect->lease.started_ns = node->ctx.now;
+	gpe_validate_expire(node);
+	gpe_cluster_rejoin(node, GPE_NODE_REASON_ROLLBACK);
+}
+
 u64 gpe_cluster_prev_epoch(const struct gpe_node *node)
 {
 	const struct gpe_decision *dec = gpe_decision_current(node);
@@ -457,6 +469,8 @@ void gpe_cluster_handle_pending(struct gpe_node *node)
 	}
 	pending = node->ctx.pending;
 	node->ctx.pending = 0;
+	if (pending & GPE_PENDING_ROLLBACK)
+		gpe_cluster_rolled_back(node);
 	if (pending & GPE_PENDING_REFUSED)
 		gpe_cluster_id_refused(node);
 	if (pending & GPE_PENDING_LATER_EPOCH)
@@ -581,6 +595,7 @@ void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 		gpe_goodbye_send(node);
 	node->n_bearers = ev->count;
 	node->n_discovering = ev->discovering;
+	memcpy(node->bearer_hash, ev->addr_hash, sizeof(node->bearer_hash));
 	node->ctx.cfg.clustered |= ev->count > 0;
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;

@@ -2,7 +2,7 @@
 /*
  * Discovery of nodes by multicast; see "Rules of discovery" in protocol.rst. A
  * HELLO of the same cluster from an unknown address makes the engine's caller add
- * a path. Heartbeats then establish identity and liveness; a HELLO proves neither.
+ * a path. Path validation then establishes identity and liveness, as HELLO cannot.
  */
 #include "detect/discovery.h"
 #include "base/epoch.h"
@@ -11,6 +11,17 @@
 #include "wire/control.h"
 #include "wire/packet.h"
 #include "detect/path.h"
+
+/* Return true if the HELLO @pkt lists @addr_hash among its sender's bearers. */
+static bool gpe_hello_names(const struct gpe_pkt *pkt, u64 addr_hash)
+{
+	u32 i;
+
+	for (i = 0; i < pkt->hello.n; i++)
+		if (pkt->hello.addr_hash[i] == addr_hash)
+			return true;
+	return false;
+}
 
 void gpe_discovery_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 {
@@ -21,20 +32,22 @@ void gpe_discovery_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		gpe_count(&node->ctx, reason - 1);
 	else if (pkt->src_inc == node->ctx.inc)
 		gpe_count(&node->ctx, GPE_CNT_DROP_SELF);
-	else if (pkt->type == GPE_PK_HELLO)
+	else if (pkt->type == GPE_PK_HELLO &&
+		 gpe_hello_names(pkt, ev->src_hash))
 		ev->discovered = true;
 	else
 		gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
 }
 
-void gpe_discovery_refresh(struct gpe_node *node, u8 path)
+void gpe_discovery_refresh(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
+	struct gpe_path *p = &node->path[pkt->path];
 	u32 i, used = 0;
 
 	for (i = 0; i < node->paths_end; i++)
 		used += node->path[i].used;
-	if (used <= GPE_PATHS_MAX / 2)
-		node->path[path].hello_ns = node->ctx.now;
+	if (used <= GPE_PATHS_MAX / 2 && gpe_hello_names(pkt, p->mh.addr_hash))
+		p->hello_ns = node->ctx.now;
 }
 
 void gpe_discovery_tick(struct gpe_node *node)
@@ -76,7 +89,9 @@ bool gpe_discovery_send(struct gpe_node *node)
 	if (!p)
 		return false;
 	node->ctx.out->act[node->ctx.out->n - 1].send.mcast = true;
-	gpe_control_end(&node->ctx, p, 0);
+	gpe_control_end(&node->ctx, p,
+			gpe_control_hello(p, node->bearer_hash,
+					  node->n_discovering));
 	gpe_count(&node->ctx, GPE_CNT_TX_PACKETS);
 	return true;
 }

@@ -5,14 +5,16 @@
 
 #include "gpe.h"
 
+struct gpe_pkt;
+
 /*
- * Handle a datagram from an unknown address. For a HELLO of this cluster, set
- * @ev->discovered, which asks the engine's caller to add a path for the
- * address.
+ * Handle a datagram from an unknown address. For a HELLO of this cluster that
+ * names the address, set @ev->discovered, which asks the engine's caller to add
+ * a path.
  */
 void gpe_discovery_rx(struct gpe_node *node, struct gpe_ev_packet *ev);
-/* Postpone the expiry of @path, unless over half of all paths are in use. */
-void gpe_discovery_refresh(struct gpe_node *node, u8 path);
+/* Let the HELLO @pkt renew its path, unless over half of all paths are in use. */
+void gpe_discovery_refresh(struct gpe_node *node, const struct gpe_pkt *pkt);
 /* Schedule a HELLO if one is due. Called once per heartbeat interval. */
 void gpe_discovery_tick(struct gpe_node *node);
 /* Schedule GPE_ACT_PEER_EXPIRED for the discovered paths that expired. */

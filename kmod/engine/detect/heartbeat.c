@@ -3,8 +3,8 @@
  * Failure detector: heartbeats, probes and suspicion. "State machines" in
  * protocol.rst shows the states of a path.
  *
- * The state "left" is final for an incarnation. Any packet ends the suspicion of a
- * node, though only a heartbeat sets gpe_path.up again. A suspected node can
+ * The state "left" is final for an incarnation. Any sign of life ends the suspicion
+ * of a node, though only a heartbeat sets gpe_path.up again. A suspected node can
  * still be in the next view if it promises the Paxos ballot.
  *
  * The detector is at best "eventually perfect" (Chandra and Toueg, Unreliable
@@ -28,6 +28,7 @@
 #include "detect/path.h"
 #include "detect/timeout.h"
 #include "detect/failover.h"
+#include "detect/validate.h"
 
 /* Probes of a silent path per detection time. */
 #define GPE_PROBES 15
@@ -86,15 +87,42 @@ static bool gpe_drop(struct gpe_node *node, enum gpe_counter c)
 	return false;
 }
 
+/* Return true if the sender of @pkt has a proof on @p, and @pkt is no replay. */
+static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
+				    struct gpe_pkt *pkt)
+{
+	enum gpe_replay_result result;
+
+	if (p->inc != pkt->src_inc || p->id != pkt->src ||
+	    node->ctx.now >= p->proof.expires_ns) {
+		if (pkt->epoch && !p->up)
+			p->proof.in_view_until =
+				node->ctx.now + node->ctx.cfg.detect_ns;
+		gpe_challenge_prompt(node, p);
+		return gpe_drop(node, GPE_CNT_DROP_UNVERIFIED);
+	}
+	if (p->departed)
+		return gpe_drop(node, GPE_CNT_DROP_INC);
+	result = gpe_replay_update(&p->window, pkt->number);
+	if (result == GPE_REPLAY_SEEN) {
+		/* If the sender was rolled back, the challenge tells it so. */
+		gpe_challenge_prompt(node, p);
+		return gpe_drop(node, GPE_CNT_DROP_REPLAY);
+	}
+	if (result == GPE_REPLAY_NEWEST) {
+		pkt->fresh = true;
+		p->heard_ns = node->ctx.now;
+	}
+	return true;
+}
+
 bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
-	bool known = p->id == pkt->src && p->inc == pkt->src_inc &&
-		     !p->departed;
 
 	if (pkt->src == node->ctx.cfg.id && pkt->src_inc == node->ctx.inc) {
-		if (!gpe_multihome_check_own(node, pkt))
-			node->detect->due[GPE_TX_PROBE] |= BIT_ULL(pkt->path);
+		p->mh.looped_until =
+			node->ctx.now + 4 * node->ctx.cfg.heartbeat_ns;
 		return gpe_drop(node, GPE_CNT_DROP_SELF);
 	}
 	if (pkt->epoch >= GPE_EPOCH_LIMIT)
@@ -105,19 +133,14 @@ bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt)
 		return gpe_drop(node, GPE_CNT_DROP_STATE);
 	/* A multicast HELLO does not prove that unicast packets arrive. */
 	if (pkt->type == GPE_PK_HELLO) {
-		gpe_discovery_refresh(node, pkt->path);
+		gpe_discovery_refresh(node, pkt);
 		return gpe_drop(node, GPE_CNT_DROP_STATE);
 	}
-	if (known)
-		p->heard_ns = node->ctx.now;
-	if (known && gpe_pkt_is_data_probe(pkt))
-		return true;
-	if (pkt->type == GPE_PK_HB || pkt->type == GPE_PK_PROBE ||
-	    pkt->type == GPE_PK_REFUSE)
-		return true;
-	if (!known)
-		return gpe_drop(node, GPE_CNT_DROP_INC);
-	if (pkt->type < GPE_PK_DATA)
+	if (pkt->type == GPE_PK_CHALLENGE || pkt->type == GPE_PK_RESPONSE)
+		gpe_validate_rx(node, pkt);
+	if (!gpe_detect_check_replay(node, p, pkt))
+		return false;
+	if (pkt->type < GPE_PK_DATA || gpe_pkt_is_data_probe(pkt))
 		return true;
 	/* Accept a stream packet only from a node of the epoch, for that epoch. */
 	if (pkt->epoch > node->ctx.ep.epoch)
@@ -193,18 +216,12 @@ static void gpe_hb_count_delay(struct gpe_node *node, struct gpe_path *p)
 }
 
 /*
- * Return true if @hb was sent after the last heartbeat accepted on @p. A reply
- * to a probe sent since then is, whatever its number, so a corrupt number
- * cannot block the path for longer than a probe takes.
+ * Return true if the heartbeat @pkt is the latest on @p. To bring the path up, it
+ * must also be a sign of life.
  */
-static bool gpe_hb_is_newer(const struct gpe_node *node,
-			    const struct gpe_path *p,
-			    const struct gpe_pkt_hb *hb)
+static bool gpe_hb_is_newer(const struct gpe_path *p, const struct gpe_pkt *pkt)
 {
-	u64 probed = hb->nonce ^ p->salt;
-
-	return !p->hb.seq_ns || (s32)(hb->seq - p->hb.seq) > 0 ||
-	       (hb->nonce && probed > p->hb.seq_ns && probed <= node->ctx.now);
+	return pkt->number > p->hb.number && (p->up || pkt->fresh);
 }
 
 static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
@@ -212,17 +229,17 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	const struct gpe_pkt_hb *hb = &pkt->hb;
 	struct gpe_path *p = &node->path[pkt->path];
 
-	if (!gpe_path_identify(node, pkt))
-		return;
-	if (!gpe_hb_is_newer(node, p, hb)) {
-		if (hb->nonce)
+	if (!gpe_hb_is_newer(p, pkt)) {
+		if (hb->nonce && p->up)
 			gpe_probe_reply_rx(node, pkt);
-		else if (hb->seq != p->hb.seq)
-			node->detect->due[GPE_TX_PROBE] |= BIT_ULL(pkt->path);
+		/* After a rollback, numbers can fall into gaps of the window. */
+		gpe_challenge_prompt(node, p);
 		return;
 	}
-	p->heard_ns = node->ctx.now;
-	p->hb.seq = hb->seq;
+	/* Tell a new node at once that it is reachable. */
+	if (!p->hb.number)
+		node->detect->due[GPE_TX_HB] |= BIT_ULL(pkt->path);
+	p->hb.number = pkt->number;
 	p->hb.seq_ns = node->ctx.now;
 	p->hb.state = hb->state;
 	p->hb.rank = hb->rank;
@@ -283,14 +300,17 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	case GPE_PK_GOODBYE:
 		gpe_goodbye_rx(node, pkt);
 		break;
-	default:
-		/* REFUSE: our node id is a duplicate, if it names this incarnation. */
-		if (pkt->dst_inc != node->ctx.inc)
-			break;
-		if (pkt->src == node->ctx.cfg.id)
-			gpe_path_note_dup_id(node, pkt);
-		if (node->ctx.state == GPE_ST_JOINING)
+	case GPE_PK_REFUSE:
+		/* Our node id is a duplicate, if the packet names this incarnation. */
+		if (pkt->dst_inc && node->ctx.state == GPE_ST_JOINING)
 			node->ctx.pending |= GPE_PENDING_REFUSED;
+		break;
+	case GPE_PK_CHALLENGE:
+		/* The challenger has dropped our heartbeats so far. */
+		if (pkt->challenge.inc != node->ctx.inc)
+			node->detect->due[GPE_TX_HB] |= BIT_ULL(pkt->path);
+		break;
+	default:
 		break;
 	}
 }
@@ -375,6 +395,7 @@ void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
 		return;
 	det->hb_count++;
 	gpe_discovery_tick(node);
+	gpe_validate_tick(node);
 	gpe_pmtu_tick(node);
 	gpe_failover_tick(node);
 	/* Pair each PMTU probe with a small one, to detect loss by size. */
@@ -454,7 +475,6 @@ static bool gpe_hb_send(struct gpe_node *node, u64 paths, u64 nonce)
 
 	if (!p)
 		return false;
-	hb->seq++;
 	hb->nonce = nonce;
 	gpe_control_end(&node->ctx, p, gpe_control_hb(p, hb));
 	return true;
@@ -470,11 +490,10 @@ static bool gpe_refuse_send(struct gpe_node *node, const struct gpe_path *to)
 	return p;
 }
 
-bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u64 inc,
-		    u32 pad)
+bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad)
 {
 	u8 *p = gpe_control_begin(&node->ctx, gpe_path_bit(node, to),
-				  GPE_PK_PROBE, inc);
+				  GPE_PK_PROBE, to->inc);
 	u64 nonce = ((node->ctx.now & ~1ULL) + !!pad) ^ to->salt;
 
 	if (!p)
@@ -489,13 +508,15 @@ static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 			    enum gpe_detect_tx what)
 {
 	switch (what) {
+	case GPE_TX_RESPONSE:
+		return gpe_response_send(node, to);
+	case GPE_TX_CHALLENGE:
+		return gpe_challenge_send(node, to);
 	case GPE_TX_ECHO:
 		return gpe_hb_send(node, gpe_path_bit(node, to),
 				   to->hb.echo_nonce);
 	case GPE_TX_PROBE:
-		return gpe_probe_send(node, to, to->inc, 0);
-	case GPE_TX_CHALLENGE:
-		return gpe_probe_send(node, to, to->claim_inc, 0);
+		return gpe_probe_send(node, to, 0);
 	case GPE_TX_REFUSE:
 		return gpe_refuse_send(node, to);
 	case GPE_TX_HELLO:
@@ -518,17 +539,21 @@ void gpe_detect_output(struct gpe_node *node)
 		return;
 	}
 	if (due[GPE_TX_HB] | due[GPE_TX_ECHO] | due[GPE_TX_PROBE] |
-	    due[GPE_TX_CHALLENGE] | due[GPE_TX_REFUSE])
+	    due[GPE_TX_REFUSE])
 		gpe_hb_fill(node);
-	if (due[GPE_TX_HB] && !gpe_hb_send(node, due[GPE_TX_HB], 0))
-		return;
-	due[GPE_TX_HB] = 0;
-	for (what = GPE_TX_ECHO; what < GPE_TX_N; what++)
+	for (what = 0; what < GPE_TX_N; what++) {
+		/* One heartbeat serves all its paths. */
+		if (what == GPE_TX_HB && due[what]) {
+			if (!gpe_hb_send(node, due[what], 0))
+				return;
+			due[what] = 0;
+		}
 		gpe_for_each_path_in(p, node, due[what]) {
 			if (!gpe_detect_send(node, p, what))
 				return;
 			due[what] &= ~gpe_path_bit(node, p);
 		}
+	}
 }
 
 /* ---- configuration ---- */
@@ -569,17 +594,18 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 	if (add) {
 		p->pmtu.route = ev->mtu;
 		p->discovered = ev->discovered;
+		p->mh.addr_hash = ev->addr_hash;
 		p->mh.config_id = ev->config_id;
 		p->fo.unreachable = ev->unreachable;
 	}
 	gpe_pmtu_update_frag_len(node);
 	gpe_multihome_count_nodes(node);
 	gpe_path_update_ranks(node);
-	/* Discovery triggers a heartbeat on the new path only, not on all. */
+	/* Discovery triggers a challenge on the new path only, not on all. */
 	if (!ev->discovered)
 		gpe_detect_restart(node);
 	else if (add)
-		det->due[GPE_TX_HB] |= BIT_ULL(ev->path);
+		det->due[GPE_TX_CHALLENGE] |= BIT_ULL(ev->path);
 }
 
 int gpe_detect_init(struct gpe_node *node)

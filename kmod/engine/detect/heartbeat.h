@@ -14,7 +14,7 @@ struct gpe_path_hb {
 	u8 state;		/* enum gpe_state */
 	u8 rank;		/* the sender's rank in its own epoch */
 	u8 flags;		/* GPE_HBF_* */
-	u32 seq; /* sequence number */
+	u64 number; /* its packet number, or 0 */
 	u64 seq_ns; /* arrival of that heartbeat, or 0 */
 	u32 votes;
 	u32 expected;		/* expected votes */
@@ -34,20 +34,20 @@ struct gpe_path_hb {
 int gpe_detect_init(struct gpe_node *node);
 void gpe_detect_destroy(struct gpe_node *node);
 /*
- * Validate the sender of a decoded packet and record the time of reception.
+ * Check that a decoded packet is from a verified sender and is no replay. If it
+ * is a sign of life, record that and set @pkt->fresh. Handle path validation.
  * Return false if the packet must be dropped; the drop is already counted.
  */
 bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt);
-/* Handle a heartbeat, PROBE, GOODBYE or REFUSE from a validated sender. */
+/* Handle one of the failure detector's packets from a verified sender. */
 void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Handle the expiry of the heartbeat timer or of the check timer. */
 void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm);
 /*
- * Probe incarnation @inc at @to. Padding of @pad bytes makes this a PMTU probe.
+ * Probe the node at @to. Padding of @pad bytes makes this a PMTU probe.
  * Return false if the output is full.
  */
-bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u64 inc,
-		    u32 pad);
+bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad);
 /* Send the packets in gpe_detect.due, until the output is full. */
 void gpe_detect_output(struct gpe_node *node);
 /* Record this node's scheduling lag at the start of a step. */

@@ -165,7 +165,7 @@ void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
 		return;
 	peer = &lease->peer[p->view_rank];
 	/* A heartbeat on another path may have overtaken this one. */
-	newer = !peer->echo_ns || (s32)(hb->seq - peer->seq) > 0;
+	newer = pkt->number > peer->number;
 	if (!hb->lease_ms && newer)
 		gpe_lease_release(node, p);
 	if (lease->voted)
@@ -175,19 +175,16 @@ void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
 	if (!hb->lease_ms || gpe_set_has(lease->omitted, p->view_rank))
 		return;
 	/* If the node has entered the epoch later, it has missed our request. */
-	if (!peer->echo_ns && !gpe_has_lease(&node->ctx))
+	if (!peer->number && !gpe_has_lease(&node->ctx))
 		lease->urgent = true;
 	if (lease->urgent || (hb->flags & GPE_HBF_URGENT))
 		node->detect->due[GPE_TX_HB] |= BIT_ULL(pkt->path);
 	excess = len - min(len, gpe_lease_max(node));
 	peer->granted_ns =
 		max(peer->granted_ns, now + gpe_grant_len(len - excess));
-	if (newer)
-		peer->seq = hb->seq;
-	/* Do not let a corrupt number stop the renewals. */
-	if (newer || now - peer->echo_ns > node->ctx.cfg.heartbeat_ns) {
+	if (newer) {
+		peer->number = pkt->number;
 		peer->echo = hb->lease_until - (excess >> GPE_LEASE_SHIFT);
-		peer->echo_ns = now;
 	}
 }
 

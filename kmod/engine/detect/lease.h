@@ -17,16 +17,14 @@ struct gpe_pkt_hb;
  * struct gpe_lease_peer - the grants exchanged with one node of the epoch
  * @held_ns: end of the lease that the node has granted to this one
  * @granted_ns: end of this node's grant to it
- * @echo_ns: when @echo was set
  * @echo: end of its last granted lease, which our heartbeats repeat; 0: none
- * @seq: number of its latest heartbeat with a granted request
+ * @number: packet number of its latest heartbeat with a granted request
  */
 struct gpe_lease_peer {
 	u64 held_ns;
 	u64 granted_ns;
-	u64 echo_ns;
+	u64 number;
 	u32 echo;
-	u32 seq;
 };
 
 /**

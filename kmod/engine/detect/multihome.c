@@ -4,7 +4,7 @@
  * make two paths aliases: a node may restart at another node's address, and that
  * node would no longer be counted.
  *
- * An unidentified address counts as a node. The count can thus be too high for
+ * An unconfirmed address counts as a node. The count can thus be too high for
  * a while, which at worst costs the quorum. It is never too low, which could
  * cause a split brain.
  */
@@ -43,24 +43,21 @@ u64 gpe_multihome_aliases(const struct gpe_node *node, u32 path)
 
 /*
  * Count the remote nodes behind @paths, which are believed to lead to one node
- * (aliases): normally 1, more if the configuration wrongly groups them, 0 if
- * the addresses are local.
+ * (aliases): normally 1, more if the configuration wrongly groups them.
  */
 static u32 gpe_count_distinct(const struct gpe_node *node, u64 paths)
 {
 	const struct gpe_path *p;
-	bool own = false;
 	u64 seen = 0;
 	u32 n = 0;
 
 	gpe_for_each_path_in(p, node, paths) {
-		own |= p->mh.own_addr;
-		if (p->mh.own_addr || !p->id)
+		if (!p->id)
 			continue;
 		n += !gpe_paths_have_id(node, seen, p->id);
 		seen |= gpe_path_bit(node, p);
 	}
-	return n ? n : !own;
+	return n ? n : 1;
 }
 
 void gpe_multihome_count_nodes(struct gpe_node *node)
@@ -93,38 +90,30 @@ void gpe_multihome_unlink(struct gpe_node *node, u32 path)
 	node->path[path].mh.aliases = 0;
 }
 
-void gpe_multihome_learn(struct gpe_node *node, u32 path)
+void gpe_multihome_reset(struct gpe_node *node, u32 path)
 {
-	struct gpe_path *p = &node->path[path], *q;
-	u64 aliases = BIT_ULL(path), rest;
+	struct gpe_path *p = &node->path[path];
+	u64 rest = p->mh.aliases & ~BIT_ULL(path);
 
 	/* Paths to one node share its id: unlink a path whose id changed. */
-	rest = p->mh.aliases & ~aliases;
 	if (rest && node->path[__ffs64(rest)].id != p->id)
 		gpe_multihome_unlink(node, path);
-	gpe_for_each_path_in(q, node, gpe_paths_to(node, p->id, p->inc))
-		aliases |= q->mh.aliases | gpe_path_bit(node, q);
-	gpe_for_each_path_in(q, node, aliases)
-		q->mh.aliases = aliases;
-	p->mh.own_addr = false;
+	p->mh.confirmed = false;
 	gpe_multihome_count_nodes(node);
 }
 
-bool gpe_multihome_check_own(struct gpe_node *node, const struct gpe_pkt *pkt)
+void gpe_multihome_confirm(struct gpe_node *node, u32 path)
 {
-	struct gpe_path *p = &node->path[pkt->path];
-	u64 sent;
+	struct gpe_path *p = &node->path[path], *q;
+	u64 aliases = 0;
 
-	if (p->mh.own_addr || p->up)
-		return true;
-	if (pkt->type != GPE_PK_PROBE)
-		return false;
-	sent = pkt->hb.nonce ^ p->salt;
-	if (sent > node->ctx.now || sent < (p->added_ns & ~1ULL))
-		return false;
-	p->mh.own_addr = true;
+	p->mh.confirmed = true;
+	gpe_for_each_path_in(q, node, gpe_paths_to(node, p->id, p->inc))
+		if (q->mh.confirmed)
+			aliases |= q->mh.aliases | gpe_path_bit(node, q);
+	gpe_for_each_path_in(q, node, aliases)
+		q->mh.aliases = aliases;
 	gpe_multihome_count_nodes(node);
-	return true;
 }
 
 /*
@@ -148,6 +137,8 @@ enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 	u64 aliases = gpe_multihome_aliases(node, pkt->path);
 	enum gpe_id_status status = GPE_ID_FREE;
 
+	/* Behind NAT, the paths to one node are not known as aliases. */
+	aliases |= gpe_paths_to(node, here->id, here->inc);
 	if (node->ctx.now - here->claim_ns > gpe_suspect_timeout(node, here))
 		aliases = 0;
 	gpe_for_each_path(p, node) {

@@ -12,9 +12,11 @@ struct gpe_pkt;
 
 /* How a path relates to the other addresses of its node. */
 struct gpe_path_multihome {
-	u64 aliases;	/* paths on which the same incarnation was seen */
-	u32 config_id;	/* if not 0, shared by paths configured as one node */
-	bool own_addr;	/* the path loops back to this node */
+	u64 addr_hash; /* see struct gpe_ev_peer */
+	u64 aliases; /* paths on which the same incarnation was confirmed */
+	u64 looped_until; /* own packets have arrived lately; for display only */
+	u32 config_id; /* if not 0, shared by paths configured as one node */
+	bool confirmed; /* the incarnation has named @addr_hash as its bearer */
 };
 
 enum gpe_id_status { GPE_ID_FREE, GPE_ID_UNDECIDED, GPE_ID_IN_USE };
@@ -25,18 +27,14 @@ u64 gpe_multihome_aliases(const struct gpe_node *node, u32 path);
 void gpe_multihome_count_nodes(struct gpe_node *node);
 /* Forget which paths lead to the same node as @path: that node is gone. */
 void gpe_multihome_unlink(struct gpe_node *node, u32 path);
-/* Link @path with all paths that have the same node id and incarnation. */
-void gpe_multihome_learn(struct gpe_node *node, u32 path);
-/*
- * Handle a looped-back packet. If it is a probe that was sent on the same path,
- * mark the path as a local address. Return false if the caller should send a
- * probe to find that out.
- */
-bool gpe_multihome_check_own(struct gpe_node *node, const struct gpe_pkt *pkt);
+/* Note that @path has a new incarnation, which has not confirmed the address. */
+void gpe_multihome_reset(struct gpe_node *node, u32 path);
+/* Link @path with all other paths that the same incarnation has confirmed. */
+void gpe_multihome_confirm(struct gpe_node *node, u32 path);
 /**
- * gpe_multihome_check_id() - check a heartbeat for a duplicate node id
+ * gpe_multihome_check_id() - check a new incarnation for a duplicate node id
  * @node: the receiving node
- * @pkt: a heartbeat from an incarnation that is new on its path
+ * @pkt: a valid RESPONSE from an incarnation that is new on its path
  *
  * A multihomed node that restarts reappears on one path first, while its old
  * incarnation still seems alive on the others. The id is a duplicate only if

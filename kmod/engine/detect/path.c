@@ -111,7 +111,8 @@ static bool gpe_dup_id_seen(const struct gpe_node *node,
 	return node->ctx.now - p->dup_last_ns < 4 * node->ctx.cfg.heartbeat_ns;
 }
 
-void gpe_path_note_dup_id(struct gpe_node *node, const struct gpe_pkt *pkt)
+static void gpe_path_note_dup_id(struct gpe_node *node,
+				 const struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
 
@@ -136,9 +137,11 @@ static void gpe_refuse(struct gpe_node *node, struct gpe_pkt *pkt)
 	node->detect->due[GPE_TX_REFUSE] |= BIT_ULL(pkt->path);
 }
 
-/* Forget the previous node. The rest of @p->hb comes from the current heartbeat. */
+/* Forget the previous node. The rest of @p->hb comes with the first heartbeat. */
 static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 {
+	if (p->up)
+		node->act_peers |= gpe_path_bit(node, p);
 	p->up = false;
 	p->departed = false;
 	p->two_way = false;
@@ -147,28 +150,12 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 	p->foreign_ns = 0;
 	p->hb.rx_ns = 0;
 	p->hb.seq_ns = 0;
+	p->hb.number = 0;
+	p->proof.expires_ns = 0;
+	p->window.top = 0;
 	memset(&p->rtt, 0, sizeof(p->rtt));
 	memset(&p->keys, 0, sizeof(p->keys));
 	p->salt = gpe_random64(&node->ctx);
-}
-
-/*
- * Challenge an unknown incarnation with a probe; return true once it has
- * replied. Its heartbeat alone could be a delayed packet of a long-dead
- * incarnation, and believing that would declare the live one dead.
- */
-static bool gpe_path_challenge(struct gpe_node *node, struct gpe_path *p,
-			       const struct gpe_pkt *pkt)
-{
-	u64 sent = pkt->hb.nonce ^ p->salt;
-
-	if (pkt->hb.nonce && p->claim_id == pkt->src &&
-	    p->claim_inc == pkt->src_inc && sent <= node->ctx.now &&
-	    sent >= p->claim_ns)
-		return true;
-	node->detect->due[GPE_TX_CHALLENGE] |= BIT_ULL(pkt->path);
-	gpe_count(&node->ctx, GPE_CNT_DROP_INC);
-	return false;
 }
 
 /* Return true if @pkt's sender may take over @p; refuse a duplicate id. */
@@ -180,16 +167,12 @@ static bool gpe_path_claim(struct gpe_node *node, struct gpe_path *p,
 	if (p->claim_id != pkt->src || p->claim_inc != pkt->src_inc) {
 		p->claim_id = pkt->src;
 		p->claim_inc = pkt->src_inc;
-		/* Clear bit 0, which only PMTU probe timestamps have set. */
-		p->claim_ns = node->ctx.now & ~1ULL;
+		p->claim_ns = node->ctx.now;
 	}
 	status = gpe_multihome_check_id(node, pkt);
 	if (status == GPE_ID_IN_USE)
 		gpe_refuse(node, pkt);
-	else if (status == GPE_ID_UNDECIDED)
-		gpe_count(&node->ctx, GPE_CNT_DROP_INC);
-	return status == GPE_ID_FREE &&
-	       (!p->id || gpe_path_challenge(node, p, pkt));
+	return status == GPE_ID_FREE;
 }
 
 bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
@@ -199,19 +182,13 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	u32 i;
 
 	if (pkt->src == node->ctx.cfg.id) {
-		/* A looped-back packet of our previous incarnation. */
-		if (p->mh.own_addr)
-			return false;
 		if (node->ctx.state == GPE_ST_JOINING)
 			node->ctx.pending |= GPE_PENDING_REFUSED;
 		gpe_refuse(node, pkt);
 		return false;
 	}
-	if (p->id == pkt->src && p->inc == pkt->src_inc) {
-		if (p->mh.own_addr)
-			gpe_multihome_learn(node, pkt->path);
+	if (p->id == pkt->src && p->inc == pkt->src_inc)
 		return !p->departed;
-	}
 	if (!gpe_path_claim(node, p, pkt))
 		return false;
 	/* The node has restarted. One with another id may still be running. */
@@ -231,12 +208,12 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	for (i = 0; i < GPE_PATHS_MAX; i++)
 		by_id[i] &= ~BIT_ULL(pkt->path);
 	by_id[p->id % GPE_PATHS_MAX] |= BIT_ULL(pkt->path);
-	gpe_multihome_learn(node, pkt->path);
-	node->detect->due[GPE_TX_PROBE] |= BIT_ULL(pkt->path);
-	/*
-	 * Introduce ourselves now instead of with the next periodic heartbeat.
-	 */
-	node->detect->due[GPE_TX_HB] |= BIT_ULL(pkt->path);
+	gpe_multihome_reset(node, pkt->path);
+	gpe_path_update_ranks(node);
+	node->ctx.pending |= GPE_PENDING_CHANGE;
+	/* Only a challenge that names the incarnation can expose a clone of it. */
+	if (gpe_paths_to(node, p->id, p->inc) != BIT_ULL(pkt->path))
+		node->detect->due[GPE_TX_CHALLENGE] |= BIT_ULL(pkt->path);
 	return true;
 }
 

@@ -11,7 +11,9 @@
 #include "detect/lease.h"
 #include "detect/multihome.h"
 #include "detect/pmtu.h"
+#include "detect/replay.h"
 #include "detect/timeout.h"
+#include "detect/validate.h"
 
 struct gpe_path_flap {
 	bool in_view; /* the node was in the view when the epoch began */
@@ -42,14 +44,16 @@ struct gpe_path {
 	/* Since when the node is in another partition's cluster, or 0. */
 	u64 foreign_ns;
 
-	u32 claim_id; /* a new node here that must first reply to a probe */
+	u32 claim_id; /* a new node here whose id may be a duplicate */
 	u64 claim_inc;
-	u64 claim_ns;		/* first heartbeat of that node */
+	u64 claim_ns; /* first RESPONSE of that node */
 	u32 dup_id;		/* duplicate node id seen on this path */
 	u64 dup_first_ns;	/* when the duplicate id was first seen */
 	u64 dup_last_ns;
 	u64 refuse_inc; /* incarnation that the REFUSE is addressed to */
 
+	struct gpe_path_proof proof;
+	struct gpe_replay window;
 	struct gpe_path_hb hb;
 	struct gpe_path_rtt rtt;
 	struct gpe_path_multihome mh;
@@ -61,10 +65,11 @@ struct gpe_path {
 
 /* Packets that can be due on a path, in order of transmission. */
 enum gpe_detect_tx {
+	GPE_TX_RESPONSE, /* first, since the peer drops the others until then */
+	GPE_TX_CHALLENGE,
 	GPE_TX_HB,
 	GPE_TX_ECHO, /* the heartbeat that replies to a probe */
 	GPE_TX_PROBE,
-	GPE_TX_CHALLENGE, /* a probe for a new incarnation */
 	GPE_TX_REFUSE,
 	GPE_TX_HELLO, /* has no path; uses bit 0 */
 	GPE_TX_PMTU_PROBE,
@@ -149,16 +154,14 @@ u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc);
 bool gpe_paths_have_id(const struct gpe_node *node, u64 paths, u32 id);
 /* Return the best path to the given incarnation, or GPE_NO_PATH. */
 u8 gpe_path_lookup(const struct gpe_node *node, u32 id, u64 inc);
-void gpe_path_note_dup_id(struct gpe_node *node, const struct gpe_pkt *pkt);
 /*
  * Return true if a duplicate id persists on @p. A brief conflict is normal when
  * a node restarts at another address.
  */
 bool gpe_path_has_dup_id(const struct gpe_node *node, const struct gpe_path *p);
 /*
- * Identify the node on a path from its heartbeat. Return false to ignore the
- * heartbeat: its sender has a duplicate node id, or is a new incarnation that
- * has yet to reply to a probe.
+ * Identify the node on a path from its valid RESPONSE. Return false to ignore
+ * the response: its sender has left, or may have a duplicate node id.
  */
 bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Mark @path as up or down, and schedule GPE_ACT_PEER if that is a change. */

@@ -86,7 +86,6 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 	w->n = hb->n;
 	w->lag_ms = cpu_to_be16(hb->lag_ms);
 	w->response_ms = cpu_to_be16(hb->response_ms);
-	w->seq = cpu_to_be32(hb->seq);
 	w->lease_until = cpu_to_be32(hb->lease_until);
 	w->lease_ms = cpu_to_be16(hb->lease_ms);
 	w->host_len = host;
@@ -133,7 +132,6 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	hb->n = w->n;
 	hb->lag_ms = be16_to_cpu(w->lag_ms);
 	hb->response_ms = be16_to_cpu(w->response_ms);
-	hb->seq = be32_to_cpu(w->seq);
 	hb->lease_until = be32_to_cpu(w->lease_until);
 	hb->lease_ms = be16_to_cpu(w->lease_ms);
 	host = w->host_len;
@@ -157,6 +155,64 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	memset(hb->host, 0, sizeof(hb->host));
 	memcpy(hb->host, w->heard + hb->n, host);
 	if (strlen(hb->host) != host || !gpe_host_ok(hb->host))
+		return GPE_BAD(MALFORMED);
+	return 0;
+}
+
+u32 gpe_control_hello(u8 *p, const u64 *addr_hash, u32 n)
+{
+	struct gpe_w_hello *w = (void *)p;
+	u32 i;
+
+	w->n = n;
+	for (i = 0; i < n; i++)
+		w->addr_hash[i] = cpu_to_be64(addr_hash[i]);
+	return sizeof(*w) + n * sizeof(w->addr_hash[0]);
+}
+
+static int gpe_hello_decode(const u8 *p, u32 len, struct gpe_pkt_hello *hello)
+{
+	const struct gpe_w_hello *w = (const void *)p;
+	u32 i;
+
+	if (len < sizeof(*w) ||
+	    len < sizeof(*w) + w->n * sizeof(w->addr_hash[0]))
+		return GPE_BAD(SHORT);
+	if (w->n > GPE_BEARERS_MAX)
+		return GPE_BAD(MALFORMED);
+	hello->n = w->n;
+	for (i = 0; i < hello->n; i++)
+		hello->addr_hash[i] = be64_to_cpu(w->addr_hash[i]);
+	return 0;
+}
+
+u32 gpe_control_challenge(u8 *p, const struct gpe_pkt_challenge *c)
+{
+	struct gpe_w_challenge *w = (void *)p;
+
+	w->nonce = cpu_to_be64(c->nonce);
+	w->addr_hash = cpu_to_be64(c->addr_hash);
+	w->inc = cpu_to_be64(c->inc);
+	w->highest = cpu_to_be64(c->highest);
+	w->version_min = c->version_min;
+	w->version_max = c->version_max;
+	return sizeof(*w);
+}
+
+static int gpe_challenge_decode(const u8 *p, u32 len,
+				struct gpe_pkt_challenge *c)
+{
+	const struct gpe_w_challenge *w = (const void *)p;
+
+	if (len < sizeof(*w))
+		return GPE_BAD(SHORT);
+	c->nonce = be64_to_cpu(w->nonce);
+	c->addr_hash = be64_to_cpu(w->addr_hash);
+	c->inc = be64_to_cpu(w->inc);
+	c->highest = be64_to_cpu(w->highest);
+	c->version_min = w->version_min;
+	c->version_max = w->version_max;
+	if (!c->nonce || c->version_min > c->version_max)
 		return GPE_BAD(MALFORMED);
 	return 0;
 }
@@ -271,8 +327,12 @@ int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		pkt->hb.pad = be32_to_cpu(probe->pad);
 		return pkt->hb.nonce ? 0 : GPE_BAD(MALFORMED);
 	case GPE_PK_GOODBYE:
-	case GPE_PK_HELLO:
 		return len ? GPE_BAD(MALFORMED) : 0;
+	case GPE_PK_HELLO:
+		return gpe_hello_decode(p, len, &pkt->hello);
+	case GPE_PK_CHALLENGE:
+	case GPE_PK_RESPONSE:
+		return gpe_challenge_decode(p, len, &pkt->challenge);
 	case GPE_PK_REFUSE:
 		if (len != 1)
 			return len ? GPE_BAD(MALFORMED) : GPE_BAD(SHORT);

@@ -88,7 +88,6 @@ struct gpe_w_hb {
 	u8 n;
 	__be16 lag_ms;
 	__be16 response_ms;
-	__be32 seq;
 	__be32 lease_until;
 	__be16 lease_ms;
 	struct gpe_w_keys keys;
@@ -99,6 +98,22 @@ struct gpe_w_hb {
 struct gpe_w_probe {
 	__be64 nonce;
 	__be32 pad; /* bytes of padding */
+} __packed;
+
+/* Body of HELLO. Later versions may append fields. */
+struct gpe_w_hello {
+	u8 n;
+	__be64 addr_hash[];
+} __packed;
+
+/* Body of CHALLENGE and RESPONSE. Later versions may append fields. */
+struct gpe_w_challenge {
+	__be64 nonce;
+	__be64 addr_hash;
+	__be64 inc;
+	__be64 highest;
+	u8 version_min;
+	u8 version_max;
 } __packed;
 
 /* Body of the Paxos messages, GPE_PK_PREPARE to GPE_PK_PART. */

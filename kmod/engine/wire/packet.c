@@ -573,6 +573,8 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 	pkt->key_id = be32_to_cpu(w->clear.key_id);
 	pkt->dst_inc = be64_to_cpu(w->dst_inc);
 	pkt->epoch = be64_to_cpu(w->epoch);
+	pkt->local_hash = ev->local_hash;
+	pkt->fresh = false;
 	pkt->len = ev->len;
 	pkt->buf = ev->buf;
 	if (!pkt->src || !pkt->src_inc || !pkt->number)

@@ -31,6 +31,8 @@ enum gpe_pkt_type {
 	GPE_PK_GOODBYE,
 	GPE_PK_REFUSE,
 	GPE_PK_HELLO, /* multicast, for discovery */
+	GPE_PK_CHALLENGE, /* CHALLENGE and RESPONSE: path validation */
+	GPE_PK_RESPONSE,
 	GPE_PK_PREPARE, /* PREPARE to PART: Paxos */
 	GPE_PK_PROMISE,
 	GPE_PK_PROPOSE,
@@ -189,8 +191,7 @@ struct gpe_key_report {
 /* Body of a heartbeat; PROBE uses some of the fields. */
 struct gpe_pkt_hb {
 	u64 max_epoch;
-	u64 nonce;		/* nonce of the probe replied to, or 0 */
-	u32 seq; /* counts the sender's heartbeats; wraps */
+	u64 nonce; /* nonce of the probe replied to, or 0 */
 	u32 votes;
 	u32 expected;
 	u32 view_votes;		/* total votes of the sender's node view */
@@ -210,6 +211,29 @@ struct gpe_pkt_hb {
 		u64 inc;
 	} heard[GPE_NODES_MAX];
 	char host[GPE_HOST_MAX + 1]; /* sender's host name, or "" */
+};
+
+/* Body of HELLO: the address hashes of the sender's discovering bearers. */
+struct gpe_pkt_hello {
+	u8 n;
+	u64 addr_hash[GPE_BEARERS_MAX];
+};
+
+/**
+ * struct gpe_pkt_challenge - body of CHALLENGE and RESPONSE
+ * @nonce: chosen by the challenger; not 0
+ * @addr_hash: RESPONSE: of the bearer at which the challenge arrived
+ * @inc: the incarnation that the sender has last verified on this path, or 0
+ * @highest: the highest packet number that the sender has accepted from @inc
+ * @version_min, @version_max: the wire versions that the sender supports
+ */
+struct gpe_pkt_challenge {
+	u64 nonce;
+	u64 addr_hash;
+	u64 inc;
+	u64 highest;
+	u8 version_min;
+	u8 version_max;
 };
 
 /* A Paxos ballot: its number and its proposer's node id. */
@@ -266,6 +290,8 @@ struct gpe_pkt {
 	u64 number;
 	u64 dst_inc;		/* destination incarnation; 0: any */
 	u64 epoch;		/* sender's current epoch, 0: none */
+	u64 local_hash; /* see struct gpe_ev_packet */
+	bool fresh; /* verified, and with the highest number so far on its path */
 	u32 len;
 	void *buf;
 	union {
@@ -276,6 +302,8 @@ struct gpe_pkt {
 		struct gpe_lossy lossy;
 		struct gpe_report report;
 		struct gpe_pkt_hb hb;
+		struct gpe_pkt_hello hello;
+		struct gpe_pkt_challenge challenge;
 		struct gpe_pkt_ballot view;
 	};
 };

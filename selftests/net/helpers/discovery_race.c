@@ -13,6 +13,7 @@
  * processed in between. No IPv4 peer may remain.
  */
 #include <arpa/inet.h>
+#include <blake2.h>
 #include <net/if.h>
 #include <netlink/genl/ctrl.h>
 #include <netlink/genl/genl.h>
@@ -23,12 +24,27 @@
 #include "deadline.h"
 #include "gsock.h"
 
-enum { HELLO_LEN = 64, OFFSET_ID = 36, OFFSET_INC = 8 };
+enum { HELLO_LEN = 73, OFFSET_ID = 36, OFFSET_INC = 8, OFFSET_HASH = 65 };
 
 static void die(const char *what)
 {
 	perror(what);
 	exit(2);
+}
+
+/* Store the 8-byte hash of the local address of the connected socket @fd. */
+static void put_addr_hash(char *to, int fd)
+{
+	uint8_t in[18] = { [10] = 0xff, 0xff }, out[BLAKE2S_OUTBYTES];
+	struct sockaddr_in own;
+	socklen_t len = sizeof(own);
+
+	if (getsockname(fd, (struct sockaddr *)&own, &len))
+		die("discovery_race: getsockname");
+	memcpy(in + 12, &own.sin_addr, 4);
+	memcpy(in + 16, &own.sin_port, 2);
+	blake2s(out, in, NULL, sizeof(out), sizeof(in), 0);
+	memcpy(to, out, 8);
 }
 
 static void forge_hellos(void)
@@ -55,8 +71,10 @@ static void forge_hellos(void)
 		memcpy(buf + OFFSET_INC, &src, sizeof(src));
 		fd = socket(AF_INET, SOCK_DGRAM, 0);
 		setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &join, sizeof(join));
-		sendto(fd, buf, HELLO_LEN, 0, (struct sockaddr *)&all,
-		       sizeof(all));
+		if (connect(fd, (struct sockaddr *)&all, sizeof(all)))
+			die("discovery_race: connect");
+		put_addr_hash(buf + OFFSET_HASH, fd);
+		send(fd, buf, HELLO_LEN, 0);
 		close(fd);
 		usleep(500);
 	}

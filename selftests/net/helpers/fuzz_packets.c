@@ -423,6 +423,7 @@ static void pace(uint64_t base, uint64_t sent)
 static uint64_t attack(uint32_t count, bool strict)
 {
 	struct counters a, b;
+	uint8_t last[HOSTILE_NODES][8] = { 0 };
 	struct hostile_pkt pkt;
 	uint64_t base, replays = w.generated[HOSTILE_REPLAY];
 	uint32_t i;
@@ -435,6 +436,8 @@ static uint64_t attack(uint32_t count, bool strict)
 		int to = hostile_rand(&w.corpus, 2) ? 0 : 2;
 
 		w.generated[hostile_make(&w.corpus, &pkt, strict, 1, to)]++;
+		if (!strict)
+			hostile_renumber(&w.corpus, &pkt, 1, to, last[to]);
 		send_raw(2, PORT, to, &pkt);
 		if (i % BURST == 0)
 			capture();
@@ -461,7 +464,8 @@ static bool all_reasons_counted(const struct counters *before,
 	static const char *const each[] = { "drop_short",     "drop_version",
 					    "drop_cluster",   "drop_type",
 					    "drop_malformed", "drop_self",
-					    "drop_inc",	      "drop_epoch" };
+					    "drop_inc",	      "drop_replay",
+					    "drop_unverified" };
 	bool all = true;
 	size_t i;
 
@@ -503,14 +507,15 @@ static void build_corpus(void)
 {
 	static const uint8_t types[] = { HOSTILE_HEARTBEAT,
 					 HOSTILE_PROBE,
+					 HOSTILE_CHALLENGE,
+					 HOSTILE_RESPONSE,
 					 HOSTILE_PREPARE,
-					 6,
-					 7,
-					 8,
 					 9,
 					 10,
 					 11,
 					 12,
+					 13,
+					 14,
 					 HOSTILE_PART,
 					 HOSTILE_DATA,
 					 HOSTILE_ACK,

@@ -14,15 +14,16 @@
  * - well-formed datagrams to or from another incarnation, and stream packets of
  *   another epoch;
  * - unmodified replays.
+ * Its datagrams keep their packet numbers; hostile_renumber() gets the others past
+ * the replay window.
  *
  * It excludes what only authentication could detect:
  * - body fields that stay within their range (sequence numbers, stable marks,
  *   acknowledgements, credit, ballots, payload);
  * - a change to a type with the same layout (ACK and STATUS; PREPARE to PART),
  *   or to GOODBYE, which has no body;
- * - the epoch and body of a heartbeat, which report the sender's state, and its
- *   source if it replies to a probe (otherwise a new source is probed first);
- * - heartbeats from before a view change, which report a node as unreachable.
+ * - the epoch and body of a heartbeat, which report the sender's state;
+ * - the source of RESPONSE.
  *
  * The unrestricted set has all mutations: any bit, any field, any splice.
  */
@@ -62,8 +63,10 @@ enum {
 	HOSTILE_GOODBYE,
 	HOSTILE_REFUSE,
 	HOSTILE_HELLO,
+	HOSTILE_CHALLENGE,
+	HOSTILE_RESPONSE,
 	HOSTILE_PREPARE,
-	HOSTILE_PART = 14,
+	HOSTILE_PART = 16,
 	HOSTILE_DATA,
 	HOSTILE_ACK,
 	HOSTILE_STATUS,
@@ -219,8 +222,10 @@ static inline bool hostile_random_body(struct hostile_corpus *c,
 	hostile_noise(c, p->data + HOSTILE_HDR, p->len - HOSTILE_HDR);
 	hostile_set_len(p->data, p->len);
 	p->data[HOSTILE_AT_TYPE] = 1 + hostile_rand(c, HOSTILE_TYPES - 1);
-	/* PROBE and GOODBYE have no body that could be invalid. */
-	return p->data[HOSTILE_AT_TYPE] != HOSTILE_PROBE &&
+	/* Almost any body is valid for these types. */
+	return p->data[HOSTILE_AT_TYPE] != HOSTILE_CHALLENGE &&
+	       p->data[HOSTILE_AT_TYPE] != HOSTILE_RESPONSE &&
+	       p->data[HOSTILE_AT_TYPE] != HOSTILE_PROBE &&
 	       p->data[HOSTILE_AT_TYPE] != HOSTILE_GOODBYE;
 }
 
@@ -286,14 +291,6 @@ static inline bool hostile_mutate_header(struct hostile_corpus *c,
 					 enum hostile_mutation mutation)
 {
 	uint8_t type = p->data[HOSTILE_AT_TYPE];
-	static const uint8_t zero[8];
-	/*
-	 * A node accepts PROBE, REFUSE, and a heartbeat that replies to a probe
-	 * from any source.
-	 */
-	bool any_source = type == HOSTILE_PROBE || type == HOSTILE_REFUSE ||
-			  (type == HOSTILE_HEARTBEAT &&
-			   memcmp(p->data + HOSTILE_HDR + 8, zero, 8));
 
 	switch (mutation) {
 	case HOSTILE_MAGIC:
@@ -327,7 +324,7 @@ static inline bool hostile_mutate_header(struct hostile_corpus *c,
 			hostile_change(c, p->data + HOSTILE_AT_SRC, 4);
 		else
 			hostile_change(c, p->data + HOSTILE_AT_SRC_INC, 8);
-		return !any_source;
+		return type != HOSTILE_RESPONSE;
 	default:
 		/* A change of the low half could turn an old epoch into the current. */
 		hostile_change(c, p->data + HOSTILE_AT_EPOCH, 4);
@@ -458,6 +455,30 @@ static inline void hostile_mutate(struct hostile_corpus *c,
 		break;
 	}
 	hostile_limit_counters(p);
+}
+
+/*
+ * Give @p the next packet number above *@last that node @src has used only for
+ * other nodes than @to, if one was captured. No genuine datagram is displaced.
+ */
+static inline void hostile_renumber(const struct hostile_corpus *c,
+				    struct hostile_pkt *p, int src, int to,
+				    uint8_t *last)
+{
+	const struct hostile_pkt *q = c->pkt[HOSTILE_ACK][src];
+	const uint8_t *best = NULL;
+
+	for (; q < c->pkt[HOSTILE_ACK][src] + HOSTILE_KEEP; q++) {
+		const uint8_t *number = q->data + HOSTILE_AT_NUMBER;
+
+		if (!(q->to & (1 << to)) && memcmp(number, last, 8) > 0 &&
+		    (!best || memcmp(number, best, 8) < 0))
+			best = number;
+	}
+	if (!best)
+		return;
+	memcpy(last, best, 8);
+	memcpy(p->data + HOSTILE_AT_NUMBER, best, 8);
 }
 
 /* ---- both sets ---- */

@@ -59,7 +59,7 @@ static u64 quiescent_bytes(const struct sim_node *n,
 	u64 members = (u64)S.n_nodes * S.n_socks;
 	u64 streams = (u64)info->n_nodes * (info->n_nodes + info->groups);
 
-	return 256 * 1024 + 4 * 24 * streams +
+	return 288 * 1024 + 4 * 24 * streams +
 	       info->groups * (4096 + info->n_nodes * 512ULL) +
 	       n->host.engine->ctx.regions.n * info->n_nodes * 1024ULL +
 	       members * 1024;

@@ -248,7 +248,7 @@
 	X(DUPLICATE_ID_ACCEPTED, "Incarnations", "disruption",                 \
 	  "two nodes with the same id are both accepted")                      \
 	X(INCARNATION_UNPROBED, "Incarnations", "disruption",                  \
-	  "an incarnation is believed before it has replied to a probe")       \
+	  "an incarnation is believed without a response to a challenge")      \
 	X(NO_TIE_BREAKER, "Quorum", "V10",                                     \
 	  "any half of the votes is a quorum")                                 \
 	X(HALF_OF_FOUR, "Half only of two", "V10",                             \

@@ -34,7 +34,6 @@ void multihome_votes(void)
 	u32 dead = sim_rand(S.n_nodes), rest = all() & ~bit(dead);
 
 	S.n_networks = between(2, SIM_NETWORKS);
-	S.self_peer = sim_chance(500);
 	form_cluster();
 	crash(bit(dead));
 	expect_view(rest, BOUND_MS, "the survivors should continue");
@@ -51,7 +50,6 @@ void multihome_unseen(void)
 	u32 dead = sim_rand(S.n_nodes), rest = all() & ~bit(dead);
 
 	S.n_networks = between(2, SIM_NETWORKS);
-	S.self_peer = sim_chance(500);
 	S.aliases = true;
 	set_nics_down(sim_rand(S.n_networks), all());
 	start(rest);

@@ -32,6 +32,8 @@ static struct datagram make_datagram(struct u_net *net, enum gpe_pkt_type type)
 	w.len = gpe_wire_open(&node->ctx, w.p, type, 0);
 	if (type == GPE_PK_PROBE)
 		w.len += gpe_control_probe(w.p + w.len, 1, 0);
+	else
+		w.len += gpe_control_hello(w.p + w.len, &(u64){ 0 }, 1);
 	put_unaligned_be32(77, w.p + W_AT(src));
 	put_unaligned_be64(777, w.p + W_AT(clear.src_inc));
 	gpe_wire_close(w.p, w.len);
@@ -74,6 +76,9 @@ static void gpe_discovery_rx__own_cluster_only(void **state)
 	assert_false(discovers(net, &w));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_PATH), 1);
 	w = make_datagram(net, GPE_PK_HELLO);
+	w.p[w.len - 1] ^= 1; /* the address hash */
+	assert_false(discovers(net, &w));
+	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_PATH), 2);
 	w.len++;
 	assert_false(discovers(net, &w));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_MALFORMED), 1);

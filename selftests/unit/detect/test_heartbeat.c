@@ -364,6 +364,7 @@ static void gpe_detect_check_sender__own_and_old_packets(void **state)
 	struct gpe_node *e = net->node[1].host.engine;
 	u64 self = u_count(net, 0, GPE_CNT_DROP_SELF);
 	u64 other = u_count(net, 0, GPE_CNT_DROP_INC);
+	u64 unverified = u_count(net, 0, GPE_CNT_DROP_UNVERIFIED);
 	u64 epoch = u_count(net, 0, GPE_CNT_DROP_EPOCH);
 	u8 p[GPE_HDR_MAX] = { 0 };
 	u32 len;
@@ -385,7 +386,9 @@ static void gpe_detect_check_sender__own_and_old_packets(void **state)
 	e->ctx.inc--;
 	gpe_wire_close(p, len);
 	u_inject(net, 0, 1, p, len);
-	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_INC) - other, 2);
+	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_INC) - other, 1);
+	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_UNVERIFIED) - unverified,
+			 1);
 	/* Stream data of the previous epoch. */
 	e->ctx.ep.epoch--;
 	len = gpe_wire_open(&e->ctx, p, GPE_PK_ACK, 0);
@@ -416,13 +419,11 @@ static void save_hb(struct u_net *net, u32 from, u32 to,
 	memcpy(saved_hb, buf->data, buf->len);
 }
 
-/* Inject the saved heartbeat of node 1 into node 0, with the number @seq. */
-static void inject_hb(struct u_net *net, u32 seq)
+/* Inject the saved heartbeat of node 1 into node 0, with the packet number @nr. */
+static void inject_hb(struct u_net *net, u64 nr)
 {
-	struct gpe_w_hb *w = (void *)(saved_hb + GPE_WIRE_HDR);
-
-	w->seq = cpu_to_be32(seq);
-	u_inject(net, 0, 1, saved_hb, saved_hb_len);
+	put_unaligned_be64(nr, saved_hb + W_AT(clear.number));
+	u_replay(net, 0, 1, saved_hb, saved_hb_len);
 }
 
 static void gpe_hb_is_newer__old_and_corrupt_numbers(void **state)
@@ -430,6 +431,8 @@ static void gpe_hb_is_newer__old_and_corrupt_numbers(void **state)
 	struct u_net *net = u_group(3, s);
 	struct gpe_path *p = &net->node[0].host.engine->path[1];
 	struct gpe_w_hb *w = (void *)(saved_hb + GPE_WIRE_HDR);
+	struct gpe_ctx *sender = &net->node[1].host.engine->ctx;
+	u64 gap;
 
 	(void)state;
 	net->filter = save_hb;
@@ -439,14 +442,16 @@ static void gpe_hb_is_newer__old_and_corrupt_numbers(void **state)
 	net->filter = NULL;
 	w->nonce = 0;
 	w->lag_ms = cpu_to_be16(7);
-	inject_hb(net, p->hb.seq - 1);
-	inject_hb(net, p->hb.seq);
+	/* A heartbeat that a later one has overtaken is ignored. */
+	gap = ++sender->tx_number;
+	u_wait(net, p->hb.number > gap, 110);
+	inject_hb(net, gap);
 	assert_int_equal(p->hb.lag_ns, 0);
-	/* A number far ahead is believed only until the next real heartbeat. */
-	inject_hb(net, p->hb.seq + U32_MAX / 4);
+	/* A corrupt number far ahead looks like a rollback of the sender. */
+	inject_hb(net, U64_MAX);
 	assert_int_equal(p->hb.lag_ns, 7 * U_MS);
 	u_wait(net, !p->hb.lag_ns, 110);
-	assert_true(u_one_view(net, 7));
+	u_wait(net, u_one_view(net, 7), 5000);
 	u_free(net);
 }
 
@@ -463,11 +468,11 @@ static void gpe_note_max_epoch__not_from_the_far_future(void **state)
 	u_wait(net, saved_hb_len, 500);
 	net->filter = NULL;
 	put_unaligned_be64(GPE_EPOCH_LIMIT - 1, saved_hb + GPE_WIRE_HDR);
-	inject_hb(net, e->path[1].hb.seq + 1);
+	u_inject(net, 0, 1, saved_hb, saved_hb_len);
 	/* A plausible number: the clocks of a cluster are a few years ahead. */
 	put_unaligned_be64(gpe_wall(e) + GPE_EPOCH_AHEAD / 2,
 			   saved_hb + GPE_WIRE_HDR);
-	inject_hb(net, e->path[1].hb.seq + 1);
+	u_inject(net, 0, 1, saved_hb, saved_hb_len);
 	u_kill(net, 3);
 	u_wait(net, u_one_view(net, 7), 2000);
 	assert_true(e->ctx.ep.epoch > gpe_wall(e) + GPE_EPOCH_AHEAD / 3);

@@ -34,7 +34,7 @@ static void del(struct u_net *net, u32 path)
 	u_event(net, 0, &ev);
 }
 
-/* Identify the node on @path, as a heartbeat would. */
+/* Identify the node on @path, as a RESPONSE would. */
 static void learn(struct u_net *net, u32 path, u32 id, u64 inc)
 {
 	struct gpe_node *node = net->node[0].host.engine;
@@ -43,7 +43,8 @@ static void learn(struct u_net *net, u32 path, u32 id, u64 inc)
 	node->path[path].inc = inc;
 	node->detect->by_id[id % GPE_PATHS_MAX] |= BIT_ULL(path);
 	node->path[path].heard_ns = node->ctx.now;
-	gpe_multihome_learn(node, path);
+	gpe_multihome_reset(node, path);
+	gpe_multihome_confirm(node, path);
 }
 
 static u32 expected(struct u_net *net)
@@ -136,59 +137,6 @@ static void gpe_multihome_count_nodes__configured_together(void **state)
 	u_free(net);
 }
 
-/* Inject a looped-back probe on path 1. */
-static void own_probe(struct u_net *net, u64 nonce)
-{
-	struct gpe_node *node = net->node[0].host.engine;
-	u8 p[GPE_WIRE_HDR + GPE_PROBE_LEN];
-	u32 len = gpe_wire_open(&node->ctx, p, GPE_PK_PROBE, 0);
-
-	len += gpe_control_probe(p + len, nonce, 0);
-	gpe_wire_close(p, len);
-	u_inject(net, 0, 1, p, len);
-}
-
-static void gpe_multihome_check_own__only_its_own_probes(void **state)
-{
-	struct u_net *net = singleton();
-	struct gpe_node *node = net->node[0].host.engine;
-	struct gpe_peer_info info;
-
-	(void)state;
-	add(net, 1, 3);
-	add(net, 2, 3);
-	add(net, 3, 4);
-	assert_int_equal(expected(net), 3);
-	/* These nonces prove nothing: any node could have made them. */
-	own_probe(net, 1);
-	own_probe(net, node->ctx.now);
-	own_probe(net, (node->ctx.now + U_MS) ^ node->path[1].salt);
-	assert_int_equal(expected(net), 3);
-	own_probe(net, node->ctx.now ^ node->path[1].salt);
-	assert_int_equal(expected(net), 2);
-	assert_int_equal(gpe_peer_info(node, 1, &info), 0);
-	assert_true(info.own);
-	/* Another node has the address now. */
-	learn(net, 1, 7, 70);
-	assert_int_equal(expected(net), 3);
-	u_free(net);
-}
-
-/* An address that was local for a while returns to the peer. */
-static void gpe_multihome_learn__own_address_returns_to_peer(void **state)
-{
-	struct u_net *net = u_cluster(2);
-	struct gpe_path *p = &net->node[0].host.engine->path[1];
-
-	(void)state;
-	p->mh.own_addr = true;
-	gpe_multihome_count_nodes(net->node[0].host.engine);
-	assert_int_equal(expected(net), 1);
-	u_wait(net, !p->mh.own_addr, 1000);
-	assert_int_equal(expected(net), 2);
-	u_free(net);
-}
-
 static enum gpe_id_status claim(struct u_net *net, u32 path, u32 id, u64 inc)
 {
 	struct gpe_node *node = net->node[0].host.engine;
@@ -261,9 +209,6 @@ int main(void)
 			gpe_multihome_count_nodes__old_address_of_a_node_that_moved),
 		cmocka_unit_test(
 			gpe_multihome_count_nodes__configured_together),
-		cmocka_unit_test(gpe_multihome_check_own__only_its_own_probes),
-		cmocka_unit_test(
-			gpe_multihome_learn__own_address_returns_to_peer),
 		cmocka_unit_test(
 			gpe_multihome_check_id__multihomed_node_restarts),
 		cmocka_unit_test(

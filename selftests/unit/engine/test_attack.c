@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 #include "gpe_info.h"
+#include "base/node.h"
 #include "host/host.h"
 #include "../../net/helpers/fuzz_packets.h"
 
@@ -198,6 +199,14 @@ static void packet(u32 to, u32 path, struct gpe_shim_buf *buf)
 	gpe_buf_put(buf);
 }
 
+/* Give a forgery a new packet number of node @from, so that it is no replay. */
+static void renumber(struct gpe_shim_buf *buf, u32 from)
+{
+	if (buf->len >= HOSTILE_HDR)
+		put_unaligned_be64(++w.node[from].engine->ctx.tx_number,
+				   buf->data + HOSTILE_AT_NUMBER);
+}
+
 /*
  * Deliver a mutated copy before the original. Paxos messages are rare, so a
  * larger share of them is mutated.
@@ -218,6 +227,7 @@ static void overtake(const struct flight *f)
 	hostile_mutate(&w.corpus, &pkt, how);
 	buf = gpe_shim_buf_new(pkt.len);
 	memcpy(buf->data, pkt.data, pkt.len);
+	renumber(buf, f->path < f->to ? f->path : f->path + 1);
 	packet(f->to, f->path, buf);
 }
 
@@ -348,6 +358,8 @@ static void attack(u64 *made, bool strict)
 	made[how]++;
 	buf = gpe_shim_buf_new(pkt.len);
 	memcpy(buf->data, pkt.data, pkt.len);
+	if (!strict)
+		renumber(buf, 1);
 	packet(to, to ? 1 : 0, buf);
 	if (!strict || how == HOSTILE_REPLAY || drops(to) == before + 1)
 		return;

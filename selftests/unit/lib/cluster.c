@@ -230,13 +230,30 @@ void u_event(struct u_net *net, u32 i, struct gpe_event *ev)
 		;
 }
 
-void u_inject(struct u_net *net, u32 to, u32 path, const u8 *p, u32 len)
+void u_replay(struct u_net *net, u32 to, u32 path, const u8 *p, u32 len)
 {
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(len);
 	struct gpe_event ev = host_packet_event(path, buf);
 
 	memcpy(buf->data, p, len);
 	u_event(net, to, &ev);
+	gpe_buf_put(buf);
+}
+
+void u_inject(struct u_net *net, u32 to, u32 path, const u8 *p, u32 len)
+{
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(len);
+	struct gpe_w_clear *w = (void *)buf->data;
+	u32 i;
+
+	memcpy(buf->data, p, len);
+	for (i = 0; i < net->n && len >= sizeof(*w); i++) {
+		struct gpe_node *e = net->node[i].host.engine;
+
+		if (e && e->ctx.inc == be64_to_cpu(w->src_inc))
+			w->number = cpu_to_be64(++e->ctx.tx_number);
+	}
+	u_replay(net, to, path, buf->data, len);
 	gpe_buf_put(buf);
 }
 

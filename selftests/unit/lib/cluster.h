@@ -213,6 +213,9 @@ void u_isolate(struct u_net *net, u32 i, bool off);
 void u_open_windows(struct u_net *net);
 
 void u_event(struct u_net *net, u32 i, struct gpe_event *ev);
+/* Deliver a datagram unchanged. */
+void u_replay(struct u_net *net, u32 to, u32 path, const u8 *p, u32 len);
+/* The same, but with a new packet number of the incarnation that it names. */
 void u_inject(struct u_net *net, u32 to, u32 path, const u8 *p, u32 len);
 /* Run the next event, if it is due by @until. Return false if there is none. */
 bool u_turn(struct u_net *net, u64 until);

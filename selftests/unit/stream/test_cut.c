@@ -62,11 +62,10 @@ static void gpe_rx_allowed__late_data_is_dropped(void **state)
 	for (i = 0; i < 3; i++)
 		assert_int_equal(u_msgs(s[r[i]]), 0);
 	/* The packet is dropped in the new epoch as well. */
-	was = u_count(net, r[1], GPE_CNT_DROP_INC) +
-	      u_count(net, r[1], GPE_CNT_DROP_EPOCH);
+	was = u_count(net, r[1], GPE_CNT_DROP_EPOCH);
+	put_unaligned_be64(U64_MAX, saved.p + W_AT(clear.number));
 	u_inject(net, r[1], r[3], saved.p, saved.len);
-	assert_int_equal(u_count(net, r[1], GPE_CNT_DROP_INC) +
-			 u_count(net, r[1], GPE_CNT_DROP_EPOCH) - was, 1);
+	assert_int_equal(u_count(net, r[1], GPE_CNT_DROP_EPOCH) - was, 1);
 	u_check(net);
 	u_free(net);
 }

@@ -55,16 +55,6 @@ static void drop_first_data(struct u_net *net, u32 from, u32 to,
 	}
 }
 
-static void twice(struct u_net *net, u32 from, u32 to,
-		  const struct gpe_shim_buf *buf, struct u_fate *fate)
-{
-	(void)net;
-	(void)from;
-	(void)to;
-	if (type_of(buf) == GPE_PK_DATA)
-		fate->copies = 2;
-}
-
 static void no_acks(struct u_net *net, u32 from, u32 to,
 		    const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -170,6 +160,19 @@ static void gpe_region_rx_ack__retransmit_is_unicast(void **state)
 	u_free(net);
 }
 
+static struct w_pkt last_data;
+
+static void save_data(struct u_net *net, u32 from, u32 to,
+		      const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)net;
+	(void)fate;
+	if (from || to != 1 || host_packet_type(buf) != GPE_PK_DATA)
+		return;
+	last_data.len = buf->len;
+	memcpy(last_data.p, buf->data, buf->len);
+}
+
 static void gpe_region_rx_data__duplicates_are_counted(void **state)
 {
 	struct u_net *net = three();
@@ -177,10 +180,11 @@ static void gpe_region_rx_data__duplicates_are_counted(void **state)
 	u32 i;
 
 	(void)state;
-	net->filter = twice;
+	net->filter = save_data;
 	for (i = 0; i < 5; i++) {
 		u_push(net, s[0], GPE_FIFO, 100, i + 1);
 		u_run(net, 5 * U_MS);
+		u_inject(net, 1, 0, last_data.p, last_data.len);
 	}
 	u_wait(net, u_msgs(s[1]) == 5, 1000);
 	assert_int_equal(u_count(net, 1, GPE_CNT_RX_DUPLICATES) - was, 5);

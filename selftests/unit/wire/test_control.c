@@ -14,7 +14,6 @@ static void hb_fill(struct w_pkt *w, u32 n)
 {
 	struct gpe_pkt_hb hb = { .max_epoch = 1000,
 				 .nonce = 5,
-				 .seq = 6,
 				 .lease_until = 7,
 				 .lease_ms = 8,
 				 .votes = 1,
@@ -93,7 +92,6 @@ static void gpe_control_hb__round_trip(void **state)
 		assert_int_equal(w_decode(&w), 0);
 		assert_int_equal(b->max_epoch, 1000);
 		assert_int_equal(b->nonce, 5);
-		assert_int_equal(b->seq, 6);
 		assert_int_equal(b->lease_until, 7);
 		assert_int_equal(b->lease_ms, 8);
 		assert_int_equal(b->votes, 1);
@@ -111,6 +109,52 @@ static void gpe_control_hb__round_trip(void **state)
 		if (n)
 			assert_int_equal(b->heard[n - 1].echo, 199 + n);
 	}
+}
+
+static void gpe_control_challenge__round_trip(void **state)
+{
+	static const struct w_case cases[] = {
+		{ BODY, 8, 0, 0 }, /* nonce */
+		{ BODY + 32, 1, 6, 1 }, /* version_min */
+		{ BODY + 32, 1, 7, 0 },
+	};
+	const struct gpe_pkt_challenge c = { 1, 2, 3, 4, 5, 6 };
+	struct w_pkt w;
+
+	(void)state;
+	w_open(&w, GPE_PK_RESPONSE, 0);
+	w_close(&w, gpe_control_challenge(w.p + BODY, &c) - 1, 0);
+	assert_int_not_equal(w_decode(&w), 0);
+	w_close(&w, 1, 0);
+	w_cases(&w, cases, ARRAY_SIZE(cases));
+	/* A later version has appended a field. */
+	w_close(&w, 8, 0);
+	assert_int_equal(w_decode(&w), 0);
+	assert_memory_equal(&w_out.challenge, &c, GPE_LEN(challenge));
+}
+
+static void gpe_control_hello__round_trip(void **state)
+{
+	static const struct w_case cases[] = {
+		{ BODY, 1, GPE_BEARERS_MAX,
+		  1 }, /* count; the rest is ignored */
+		{ BODY, 1, GPE_BEARERS_MAX + 1, 0 },
+	};
+	const u64 hash[] = { 11, 12 };
+	struct w_pkt w;
+
+	(void)state;
+	w_open(&w, GPE_PK_HELLO, 0);
+	w_close(&w, 0, 0);
+	assert_int_not_equal(w_decode(&w), 0);
+	w_close(&w, gpe_control_hello(w.p + BODY, hash, 2) - 1, 0);
+	assert_int_not_equal(w_decode(&w), 0);
+	w_close(&w, 1, 0);
+	assert_int_equal(w_decode(&w), 0);
+	assert_int_equal(w_out.hello.n, 2);
+	assert_memory_equal(w_out.hello.addr_hash, hash, sizeof(hash));
+	w_close(&w, 100, 0);
+	w_cases(&w, cases, ARRAY_SIZE(cases));
 }
 
 static void gpe_control_decode__heartbeat_ranges(void **state)
@@ -142,9 +186,8 @@ static void gpe_control_decode__heartbeat_ranges(void **state)
 		{ BODY + 25, 1, 255, 0 },
 		{ BODY + 26, 2, 65535, 1 }, /* lag_ms */
 		{ BODY + 28, 2, 65535, 1 }, /* response_ms */
-		{ BODY + 30, 4, U32_MAX, 1 }, /* seq */
-		{ BODY + 34, 4, U32_MAX, 1 }, /* lease_until */
-		{ BODY + 38, 2, 65535, 1 }, /* lease_ms */
+		{ BODY + 30, 4, U32_MAX, 1 }, /* lease_until */
+		{ BODY + 34, 2, 65535, 1 }, /* lease_ms */
 		{ KEYS(id), 4, U32_MAX, 1 },
 		{ KEYS(step_op), 1, GPE_KEY_DEL, 1 },
 		{ KEYS(step_op), 1, GPE_KEY_DEL + 1, 0 },
@@ -827,6 +870,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_control_hb__round_trip),
+		cmocka_unit_test(gpe_control_challenge__round_trip),
+		cmocka_unit_test(gpe_control_hello__round_trip),
 		cmocka_unit_test(gpe_control_decode__host_length),
 		cmocka_unit_test(gpe_control_probe__round_trip),
 		cmocka_unit_test(gpe_control_refuse__round_trip),

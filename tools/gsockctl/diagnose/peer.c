@@ -113,6 +113,14 @@ static bool may_be_clone(const struct gsock_rec *a, const struct gsock_rec *b)
 	       strcmp(addr_text(a, x), addr_text(b, y));
 }
 
+/* Return true if a node of this cluster sends from @peer, but does not reply. */
+static bool is_unverified(const struct report *r, const struct gsock_rec *peer)
+{
+	return gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED) &&
+	       !gsock_rec_num(peer, GSOCK_A_PEER_REASON) &&
+	       !explained_by_rejected(r, peer);
+}
+
 /*
  * Explain a peer that is down. A discovered node that left in an orderly way is
  * a problem only if no other node remains.
@@ -125,7 +133,8 @@ static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 	char ago[AGO_TEXT_MAX], text[NODE_TEXT_MAX], other[ENDPOINT_TEXT_MAX];
 	const struct gsock_rec *up = discovered ? NULL : find_up(r, node);
 
-	if (r->rx_blocked || explained_by_rejected(r, peer))
+	if (r->rx_blocked || explained_by_rejected(r, peer) ||
+	    (r->tx_blocked && is_unverified(r, peer)))
 		return;
 	node_text(node, gsock_rec_str(peer, GSOCK_A_PEER_HOST), text);
 	ago_text(gsock_rec_num(peer, GSOCK_A_PEER_LAST_SEEN_MS), ago);
@@ -423,22 +432,22 @@ static void check_rejected(struct report *r, const struct gsock_rec *rec)
 	}
 }
 
-/* Return true if several nodes are up and none of them receives from this node. */
+/* Return true if several nodes send, and none of them receives from this node. */
 static bool is_tx_blocked(const struct report *r)
 {
-	const struct gsock_rec *p = r->now->peers;
-	unsigned int first = 0;
+	const struct gsock_rec *p = r->now->peers, *first = NULL;
 	bool several = false;
 
 	for (; p; p = gsock_rec_next(p)) {
-		if (!gsock_rec_num(p, GSOCK_A_PEER_UP) ||
-		    gsock_rec_num(p, GSOCK_A_PEER_SELF))
-			continue;
 		if (gsock_rec_num(p, GSOCK_A_PEER_TWO_WAY))
 			return false;
+		if (gsock_rec_num(p, GSOCK_A_PEER_SELF) ||
+		    !(gsock_rec_num(p, GSOCK_A_PEER_UP) || is_unverified(r, p)))
+			continue;
 		if (!first)
-			first = gsock_rec_num(p, GSOCK_A_PEER_NODE);
-		several |= first != gsock_rec_num(p, GSOCK_A_PEER_NODE);
+			first = p;
+		several |= gsock_rec_num(first, GSOCK_A_PEER_FIRST_PATH) !=
+			   gsock_rec_num(p, GSOCK_A_PEER_FIRST_PATH);
 	}
 	return several;
 }
@@ -471,7 +480,9 @@ void check_peers(struct report *r)
 	r->tx_blocked = !r->dup_id && is_tx_blocked(r);
 	if (r->tx_blocked)
 		add_msg(r->problems,
-			"other nodes are up, but none of them receives from this node: check that this host may send to UDP port %u, and that the port is open on theirs",
+			"other nodes send, but none of them receives from this "
+			"node: check that this host may send to UDP port %u, "
+			"and that the port is open on theirs",
 			r->port);
 	r->rx_blocked = peers - here > 1 && !up && !r->now->rejected;
 	if (r->rx_blocked)

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * Path validation (compare RFC 9000, section 8.2); see "Rules of path validation"
+ * in protocol.rst. A key shows that some node once sent a packet. Only the
+ * response to an unpredictable nonce shows that the node is alive now, and which
+ * of its packet numbers are in the past.
+ *
+ *	  CHALLENGE: nonce	      ------->
+ *				      <-------	RESPONSE: nonce, address hash
+ *	  identifies the node, and
+ *	  starts the replay window
+ *
+ * Both packets also state the highest packet number that their sender has
+ * accepted from the receiver, which reveals a rollback of the receiver.
+ */
+#include "detect/validate.h"
+#include "base/node.h"
+#include "base/ctx.h"
+#include "wire/control.h"
+#include "wire/packet.h"
+#include "detect/multihome.h"
+#include "detect/path.h"
+
+/*
+ * Lifetime of a proof, and the last part of it in which the path is challenged
+ * with every heartbeat, in detection times. That part exceeds GPE_SUSPECT_QUEUED.
+ */
+#define GPE_PROOF_LIFETIME 10
+#define GPE_PROOF_RENEWAL 8
+/* Lifetime of a nonce: the longest round trip. */
+#define GPE_NONCE_NS GPE_RTT_MAX_NS
+
+static bool gpe_nonce_outstanding(const struct gpe_node *node,
+				  const struct gpe_path_proof *proof)
+{
+	return proof->nonce && node->ctx.now - proof->nonce_ns <= GPE_NONCE_NS;
+}
+
+/* ---- receive ---- */
+
+/* Accept the RESPONSE @pkt as proof for the incarnation that is identified at @p. */
+static void gpe_proof_accept(struct gpe_node *node, struct gpe_path *p,
+			     const struct gpe_pkt *pkt)
+{
+	struct gpe_path_proof *proof = &p->proof;
+	u64 now = node->ctx.now;
+
+	/* What the node has sent while it had no proof may be arbitrarily old. */
+	if (now >= proof->expires_ns) {
+		gpe_replay_reset(&p->window,
+				 max(p->window.top, pkt->number - 1));
+		proof->prompted = false;
+		/* Do not leave the path down until the next periodic heartbeat. */
+		node->detect->due[GPE_TX_PROBE] |= BIT_ULL(pkt->path);
+		node->detect->due[GPE_TX_HB] |= BIT_ULL(pkt->path);
+	}
+	proof->slack_ns = 2 * (now - proof->nonce_ns);
+	proof->expires_ns = now + proof->slack_ns +
+			    GPE_PROOF_LIFETIME * node->ctx.cfg.detect_ns;
+	proof->nonce = 0;
+	proof->in_view_until = 0;
+	proof->version_min = pkt->challenge.version_min;
+	proof->version_max = pkt->challenge.version_max;
+}
+
+static void gpe_response_rx(struct gpe_node *node, struct gpe_pkt *pkt)
+{
+	struct gpe_path *p = &node->path[pkt->path];
+	bool direct = pkt->challenge.addr_hash == p->mh.addr_hash;
+
+	if (pkt->dst_inc != node->ctx.inc ||
+	    pkt->challenge.nonce != p->proof.nonce ||
+	    !gpe_nonce_outstanding(node, &p->proof))
+		return;
+	/* A relayed response cannot displace the node that has this address. */
+	if (!direct && p->up && p->mh.confirmed)
+		return;
+	if (!gpe_path_identify(node, pkt))
+		return;
+	gpe_proof_accept(node, p, pkt);
+	if (direct && !p->mh.confirmed)
+		gpe_multihome_confirm(node, pkt->path);
+}
+
+void gpe_validate_rx(struct gpe_node *node, struct gpe_pkt *pkt)
+{
+	const struct gpe_pkt_challenge *c = &pkt->challenge;
+	struct gpe_path *p = &node->path[pkt->path];
+
+	/* However old this statement is, only a rollback can make it true. */
+	if (c->inc == node->ctx.inc && c->highest > node->ctx.tx_number)
+		node->ctx.pending |= GPE_PENDING_ROLLBACK;
+	if (pkt->type == GPE_PK_RESPONSE) {
+		gpe_response_rx(node, pkt);
+		return;
+	}
+	p->proof.reply_nonce = c->nonce;
+	p->proof.reply_inc = pkt->src_inc;
+	p->proof.reply_hash = pkt->local_hash;
+	node->detect->due[GPE_TX_RESPONSE] |= BIT_ULL(pkt->path);
+}
+
+/* ---- transmit ---- */
+
+void gpe_challenge_prompt(struct gpe_node *node, struct gpe_path *p)
+{
+	if (!p->proof.prompted)
+		node->detect->due[GPE_TX_CHALLENGE] |= gpe_path_bit(node, p);
+	p->proof.prompted = true;
+}
+
+void gpe_validate_tick(struct gpe_node *node)
+{
+	u64 soon = node->ctx.now + GPE_PROOF_RENEWAL * node->ctx.cfg.detect_ns;
+	struct gpe_path *p;
+
+	gpe_for_each_path(p, node) {
+		p->proof.prompted = false;
+		if (p->used && p->proof.expires_ns < soon + p->proof.slack_ns)
+			node->detect->due[GPE_TX_CHALLENGE] |=
+				gpe_path_bit(node, p);
+	}
+}
+
+void gpe_validate_expire(struct gpe_node *node)
+{
+	struct gpe_path *p;
+
+	gpe_for_each_path(p, node) {
+		p->proof.expires_ns = 0;
+		p->proof.nonce = 0;
+	}
+}
+
+static bool gpe_validate_send(struct gpe_node *node, const struct gpe_path *to,
+			      enum gpe_pkt_type type, u64 dst_inc,
+			      struct gpe_pkt_challenge *c)
+{
+	u8 *body = gpe_control_begin(&node->ctx, gpe_path_bit(node, to), type,
+				     dst_inc);
+	const struct gpe_path *p;
+
+	if (!body)
+		return false;
+	c->inc = to->inc;
+	/* All paths count, because a clone may have another address. */
+	gpe_for_each_path_in(p, node, gpe_paths_to(node, to->id, to->inc))
+		c->highest = max(c->highest, p->window.top);
+	c->version_min = GPE_VERSION;
+	c->version_max = GPE_VERSION;
+	gpe_control_end(&node->ctx, body, gpe_control_challenge(body, c));
+	return true;
+}
+
+bool gpe_challenge_send(struct gpe_node *node, struct gpe_path *to)
+{
+	struct gpe_pkt_challenge c = { 0 };
+
+	if (!gpe_nonce_outstanding(node, &to->proof)) {
+		to->proof.nonce = gpe_random64(&node->ctx);
+		to->proof.nonce_ns = node->ctx.now;
+	}
+	c.nonce = to->proof.nonce;
+	return gpe_validate_send(node, to, GPE_PK_CHALLENGE, 0, &c);
+}
+
+bool gpe_response_send(struct gpe_node *node, const struct gpe_path *to)
+{
+	struct gpe_pkt_challenge c = { .nonce = to->proof.reply_nonce,
+				       .addr_hash = to->proof.reply_hash };
+
+	return gpe_validate_send(node, to, GPE_PK_RESPONSE, to->proof.reply_inc,
+				 &c);
+}
