@@ -79,7 +79,7 @@ endif
 ifeq ($(VMICOUNT)$(filter 1,$(VMSMP))$(filter arm64 $(DEBUG_KERNELS),$(VMKERNEL)),)
 VMDEPS += $(B)/$(VMKERNEL)/int3/stale_int3.ko
 endif
-export RUN VMKERNEL VMFILES VMTIMEOUT VMMEM VMSMP VMNAME VMVERBOSE VMLOAD \
+export RUN VMKERNEL VMFILES VMTIMEOUT VMMEM VMSMP VMNAME VMVERBOSE VMLOAD VMCPU VMMODULES \
 	VMUNLOAD VMPYTHON VMPARAM VMAPPEND VMSCARCE VMICOUNT VMNET VMIN VMPID VMPROGRAMS VMDISKS
 vm: | $(test_deps) ## run RUN='command' in a QEMU guest that has the module loaded
 	+@$(MAKE) --no-print-directory -s $(VMDEPS) >$(B)/vm-build.log 2>&1 || \

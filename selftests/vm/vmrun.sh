@@ -66,16 +66,10 @@ put_tools() {
 	done
 }
 
-make_base() {
-	local root p
-	root=$(mktemp -d)
-	mkdir -p "$root"/{bin,sbin,dev,proc,sys,tmp,run,root,etc,var,lib64,lib}
-	put_tools "$root"
-	ln -s ../usr/bin/bash "$root/bin/bash"
-	echo 'root:x:0:0:root:/root:/bin/sh' >"$root/etc/passwd"
-	echo 'nobody:x:65534:65534:nobody:/:/bin/sh' >>"$root/etc/passwd"
-	echo 'root:x:0:' >"$root/etc/group"
-	for p in $modules; do
+# put_modules ROOT NAMES: copies kernel modules, and lists them for init to load.
+put_modules() {
+	local root=$1 p
+	for p in $2; do
 		modprobe -d "$kdir" -S "$release" -D "$p" 2>/dev/null |
 			awk '/^insmod/{print $2}' || true
 	done | awk '!s[$0]++' | sed "s,^$kdir,," >"$root/mods"
@@ -88,6 +82,18 @@ make_base() {
 		objcopy --remove-section=.BTF "$root${p%.xz}" 2>/dev/null || true
 	done <"$root/mods"
 	sed -i 's/\.xz$//' "$root/mods"
+}
+
+make_base() {
+	local root
+	root=$(mktemp -d)
+	mkdir -p "$root"/{bin,sbin,dev,proc,sys,tmp,run,root,etc,var,lib64,lib}
+	put_tools "$root"
+	ln -s ../usr/bin/bash "$root/bin/bash"
+	echo 'root:x:0:0:root:/root:/bin/sh' >"$root/etc/passwd"
+	echo 'nobody:x:65534:65534:nobody:/:/bin/sh' >>"$root/etc/passwd"
+	echo 'root:x:0:' >"$root/etc/group"
+	put_modules "$root" "$modules"
 	cp "$top/selftests/vm/init" "$root/init"
 	chmod 755 "$root/init"
 	pack "$root" >"$base.$$"
@@ -106,6 +112,7 @@ make_overlay() {
 		cp -L "${programs[@]}" "$root/usr/bin/"
 		put_libraries "$root" "${programs[@]}"
 	fi
+	[ -z "${VMMODULES:-}" ] || put_modules "$root" "$modules $VMMODULES"
 	[ -z "$late_smp" ] || cp "$build/$ver/int3/stale_int3.ko" "$root/lib/"
 	# Prefer the static builds of the commands, unless they are out of date.
 	for f in gsockctl:tools,lib gsock:tools,lib,kit,gsock; do
@@ -250,8 +257,8 @@ if [ "$ver" = arm64 ]; then
 	qemu=(qemu-system-aarch64 -machine virt -cpu cortex-a72
 		-device 'pci-serial-4x,chardev1=kmsg,chardev2=tty,chardev3=status,chardev4=out')
 else
-	qemu=(qemu-system-x86_64 -cpu Nehalem -serial chardev:kmsg -serial chardev:tty
-		-serial chardev:status -serial chardev:out)
+	qemu=(qemu-system-x86_64 -cpu "${VMCPU:-Nehalem}" -serial chardev:kmsg
+		-serial chardev:tty -serial chardev:status -serial chardev:out)
 fi
 
 for disk in ${VMDISKS:-}; do
