@@ -381,11 +381,12 @@ static u32 forge_items(struct forger *f, u8 what, const struct gpe_group *grp,
 {
 	u64 index = about(f, f->ctx->last_index + 1), rng = f->rng;
 	bool alike = one_in(f, 2);
-	struct gpe_msg msg = { .n_frags = 0 };
+	struct gpe_msg msg = { .n_frags = 0 }, prev;
 	u32 i, idx = 0, len;
 	struct gpe_vec vec;
 
 	for (i = 0; i < n; i++, idx++) {
+		prev = msg;
 		if (idx == msg.n_frags) {
 			f->rng = alike ? rng + 1 : f->rng;
 			msg = (struct gpe_msg){ .n_frags = 1 };
@@ -407,7 +408,10 @@ static u32 forge_items(struct forger *f, u8 what, const struct gpe_group *grp,
 		if (f->len + gpe_wire_item_len(&msg) > GPE_HDR_MAX ||
 		    *payload + len > GPE_FRAG_MAX)
 			break;
-		f->len += gpe_wire_item(f->hdr + f->len, &msg, idx);
+		if (i && gpe_wire_can_shorten(&msg, &prev))
+			f->len += gpe_wire_short(f->hdr + f->len, &msg, &prev);
+		else
+			f->len += gpe_wire_item(f->hdr + f->len, &msg, idx);
 		*payload += len;
 	}
 	return i;

@@ -130,7 +130,7 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 	struct gpe_stream *s = gpe_stream(rgn, origin);
 	u64 base = *from;
 	u8 *p = gpe_send_begin(ctx, paths, GPE_HDR_MAX);
-	struct gpe_msg *msg = NULL;
+	struct gpe_msg *msg = NULL, *prev;
 
 	if (!p)
 		return -ENOSPC;
@@ -139,7 +139,9 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 	while (*from <= to && n < GPE_ITEMS_MAX) {
 		struct gpe_seg seg = { NULL, 0, 0 };
 		u32 idx, item;
+		bool shorten;
 
+		prev = msg;
 		msg = gpe_msg_follow(s, msg, *from);
 		idx = msg ? *from - msg->first_seq : 0;
 		if (!msg || (!gpe_item_is_ctl(msg->type) &&
@@ -149,11 +151,13 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 			base = ++*from;
 			continue;
 		}
-		item = gpe_wire_item_len(msg);
+		shorten = n && gpe_wire_can_shorten(msg, prev);
+		item = shorten ? GPE_LEN(short) : gpe_wire_item_len(msg);
 		if (len + item > GPE_HDR_MAX ||
 		    (n && len + bytes + item + seg.len > max))
 			break;
-		len += gpe_wire_item(p + len, msg, idx);
+		len += shorten ? gpe_wire_short(p + len, msg, prev) :
+				 gpe_wire_item(p + len, msg, idx);
 		gpe_send_seg(ctx, &seg);
 		bytes += seg.len;
 		pad = n ? 0 :

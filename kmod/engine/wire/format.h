@@ -230,6 +230,18 @@ struct gpe_w_ext {
 	u8 vec[];
 } __packed;
 
+/*
+ * Short message header. It follows another message header of the same datagram,
+ * and has only the fields that differ from it. @lamport and @rec are increments.
+ */
+#define GPE_W_SHORT 0x80
+struct gpe_w_short {
+	u8 type; /* GPE_W_SHORT */
+	u8 lamport;
+	__be16 len;
+	__be16 rec;
+} __packed;
+
 /* Header of a control item. GPE_IT_MARK has a __be64 as its content. */
 struct gpe_w_ctl {
 	u8 type;

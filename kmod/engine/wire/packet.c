@@ -179,6 +179,31 @@ u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 	return gpe_ext_put(q, msg, ext) - p;
 }
 
+bool gpe_wire_can_shorten(const struct gpe_msg *msg, const struct gpe_msg *prev)
+{
+	return msg->type == GPE_IT_DATA && prev->type == GPE_IT_DATA &&
+	       msg->n_frags == 1 && prev->n_frags == 1 && !msg->vec &&
+	       msg->level == prev->level && msg->flags == prev->flags &&
+	       !(msg->flags & GPE_MSG_RPC) && msg->grp_id == prev->grp_id &&
+	       msg->vid.epoch == prev->vid.epoch &&
+	       msg->vid.seq == prev->vid.seq &&
+	       msg->sender.port == prev->sender.port &&
+	       msg->lamport - prev->lamport <= U8_MAX &&
+	       msg->dep_rec - prev->dep_rec <= U16_MAX;
+}
+
+u32 gpe_wire_short(u8 *p, const struct gpe_msg *msg, const struct gpe_msg *prev)
+{
+	struct gpe_w_short *w = (void *)p;
+
+	static_assert(GPE_FRAG_MAX <= U16_MAX);
+	w->type = GPE_W_SHORT;
+	w->lamport = msg->lamport - prev->lamport;
+	w->len = cpu_to_be16(msg->len);
+	w->rec = cpu_to_be16(msg->dep_rec - prev->dep_rec);
+	return sizeof(*w);
+}
+
 static bool gpe_decode_frag(const u8 *p, struct gpe_item *it)
 {
 	const struct gpe_w_frag *w = (const void *)p;
@@ -302,13 +327,39 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 	return used + ext;
 }
 
+/* Decode a short header that follows the item @prev, like gpe_decode_msg(). */
+static int gpe_decode_short(const u8 *p, u32 len, const struct gpe_item *prev,
+			    struct gpe_item *it)
+{
+	const struct gpe_w_short *w = (const void *)p;
+
+	if (len < sizeof(*w))
+		return -GPE_BAD(SHORT);
+	if (!prev || prev->type != GPE_IT_DATA || prev->n_frags != 1 ||
+	    prev->flags & GPE_MSG_RPC)
+		return -GPE_BAD(MALFORMED);
+	*it = *prev;
+	it->total = be16_to_cpu(w->len);
+	it->len = it->total;
+	it->lamport += w->lamport;
+	it->rec += be16_to_cpu(w->rec);
+	it->vec_mask = GPE_SET_NONE;
+	if (it->len > GPE_FRAG_MAX || it->lamport >= GPE_EPOCH_LIMIT ||
+	    (w->rec && !gpe_ordered_level(it->type, it->level)))
+		return -GPE_BAD(MALFORMED);
+	return sizeof(*w);
+}
+
 /* Decode the header of any item. Return as gpe_decode_msg() does. */
-static int gpe_decode_item(const u8 *p, u32 len, struct gpe_item *it)
+static int gpe_decode_item(const u8 *p, u32 len, const struct gpe_item *prev,
+			   struct gpe_item *it)
 {
 	const struct gpe_w_ctl *w = (const void *)p;
 
 	if (len < GPE_LEN(ctl))
 		return -GPE_BAD(SHORT);
+	if (w->type == GPE_W_SHORT)
+		return gpe_decode_short(p, len, prev, it);
 	it->type = w->type;
 	if (!it->type || it->type >= GPE_IT_N)
 		return -GPE_BAD(MALFORMED);
@@ -366,7 +417,8 @@ static int gpe_decode_data(const u8 *p, u32 len, u32 payload, u32 off,
 		return GPE_BAD(MALFORMED);
 	for (i = 0; i < data->n; i++) {
 		struct gpe_item *it = &data->item[i];
-		int n = gpe_decode_item(p + used, len - used, it);
+		int n = gpe_decode_item(p + used, len - used, i ? it - 1 : NULL,
+					it);
 
 		if (n < 0)
 			return -n;

@@ -362,8 +362,13 @@ u32 gpe_wire_range(u8 *p, u64 from, u64 to);
 u32 gpe_wire_held(u8 *p, u64 seq, struct gpe_set without);
 u32 gpe_wire_item_len(const struct gpe_msg *msg);
 u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx);
+u32 gpe_wire_short(u8 *p, const struct gpe_msg *msg,
+		   const struct gpe_msg *prev);
 u32 gpe_wire_lossy(u8 *p, const struct gpe_lossy *l);
 u32 gpe_wire_report(u8 *p, const struct gpe_report *r);
+/* Return true if @msg may have a short header when it follows the item @prev. */
+bool gpe_wire_can_shorten(const struct gpe_msg *msg,
+			  const struct gpe_msg *prev);
 /* Make the DATA body at @p request an immediate ACK. */
 void gpe_wire_ack_now(u8 *p);
 /* Return true if @pkt belongs to another epoch; such stream packets are ignored. */

@@ -158,6 +158,12 @@ static uint32_t datagram_len(const uint8_t *p, uint32_t avail)
 		const uint8_t *it = p + at;
 		uint32_t ext = be(it + 2, 2), total = be(it + 4, 4);
 
+		if (it[0] == 0x80) { /* a short message header */
+			messages++;
+			len += be(it + 2, 2);
+			at += 6;
+			continue;
+		}
 		if (it[0] > 3) { /* a control item */
 			at += 4 + it[2];
 			continue;

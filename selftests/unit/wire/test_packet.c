@@ -219,6 +219,123 @@ static void gpe_wire_item__unicast_round_trip(void **state)
 	assert_int_equal(w_decode(&w), BAD(MALFORMED));
 }
 
+/* Fill in two small messages; the second has the largest increments. */
+static void pair_fill(struct gpe_msg *prev, struct gpe_msg *msg)
+{
+	msg_fill(prev, GPE_IT_DATA);
+	prev->n_frags = 1;
+	prev->len = 10;
+	prev->flags = GPE_MSG_CLIENT;
+	prev->lamport = 1000;
+	prev->dep_rec = 7;
+	*msg = *prev;
+	msg->len = 300;
+	msg->lamport += 255;
+	msg->dep_rec += 65535;
+}
+
+/* Decode @msg with a short header, after the last fragment of @prev. */
+static int pair_decode(const struct gpe_msg *prev, const struct gpe_msg *msg)
+{
+	u32 n, last = prev->n_frags - 1;
+	struct w_pkt w;
+
+	w_open(&w, GPE_PK_DATA, 0);
+	n = gpe_wire_body(w.p + BODY, U_SET(3), 9, 0, 0, false, false, 2);
+	n += gpe_wire_item(w.p + BODY + n, prev, last);
+	n += gpe_wire_short(w.p + BODY + n, msg, prev);
+	w_close(&w, n, prev->len - last * prev->frag_len + msg->len);
+	return w_decode(&w);
+}
+
+static void gpe_wire_short__round_trip(void **state)
+{
+	struct gpe_vec vec = { .mask = U_SET(2), .seq = { 0, 0, 0, 0, 0, 1 } };
+	const struct gpe_item *it = &w_out.data.item[1];
+	struct gpe_msg prev, msg;
+
+	(void)state;
+	pair_fill(&prev, &msg);
+	prev.vec = &vec;
+	assert_true(gpe_wire_can_shorten(&msg, &prev));
+	assert_int_equal(pair_decode(&prev, &msg), 0);
+	assert_int_equal(it->type, GPE_IT_DATA);
+	assert_int_equal(it->level, GPE_TOTAL);
+	assert_int_equal(it->flags, GPE_MSG_CLIENT);
+	assert_true(it->grp_id == msg.grp_id && it->port == msg.sender.port);
+	assert_true(it->vid.epoch == msg.vid.epoch &&
+		    it->vid.seq == msg.vid.seq);
+	assert_true(it->len == 300 && it->total == 300 && it->n_frags == 1);
+	assert_int_equal(it->off, it[-1].off + 10);
+	assert_int_equal(it->lamport, msg.lamport);
+	assert_int_equal(it->rec, msg.dep_rec);
+	assert_true(gpe_set_empty(it->vec_mask));
+}
+
+#define ASSERT_FULL_HEADER(change)                               \
+	do {                                                     \
+		pair_fill(&prev, &msg);                          \
+		change;                                          \
+		assert_false(gpe_wire_can_shorten(&msg, &prev)); \
+	} while (0)
+
+static void gpe_wire_can_shorten__only_if_nothing_is_lost(void **state)
+{
+	struct gpe_msg prev, msg;
+	struct gpe_vec vec;
+
+	(void)state;
+	ASSERT_FULL_HEADER(msg.type = GPE_IT_UNICAST);
+	ASSERT_FULL_HEADER(prev.type = GPE_IT_ORDER);
+	ASSERT_FULL_HEADER(msg.n_frags = 2);
+	ASSERT_FULL_HEADER(prev.n_frags = 2);
+	ASSERT_FULL_HEADER(msg.vec = &vec);
+	ASSERT_FULL_HEADER(msg.level = GPE_SAFE);
+	ASSERT_FULL_HEADER(msg.flags = 0);
+	ASSERT_FULL_HEADER(msg.flags = prev.flags = GPE_MSG_RPC);
+	ASSERT_FULL_HEADER(msg.grp_id++);
+	ASSERT_FULL_HEADER(msg.vid.epoch++);
+	ASSERT_FULL_HEADER(msg.vid.seq++);
+	ASSERT_FULL_HEADER(msg.sender.port++);
+	ASSERT_FULL_HEADER(msg.lamport++);
+	ASSERT_FULL_HEADER(msg.dep_rec++);
+	ASSERT_FULL_HEADER(msg.dep_rec = 0);
+}
+
+#define ASSERT_SHORT_REFUSED(change)                                        \
+	do {                                                                \
+		pair_fill(&prev, &msg);                                     \
+		change;                                                     \
+		assert_int_equal(pair_decode(&prev, &msg), BAD(MALFORMED)); \
+	} while (0)
+
+static void gpe_wire_decode__short_header_ranges(void **state)
+{
+	struct gpe_msg prev, msg;
+	struct w_pkt w;
+	u32 n;
+
+	(void)state;
+	ASSERT_SHORT_REFUSED(msg_fill(&prev, GPE_IT_DATA));
+	ASSERT_SHORT_REFUSED(prev.type = GPE_IT_UNICAST; prev.dst_port = 1);
+	ASSERT_SHORT_REFUSED(prev.flags = GPE_MSG_RPC; prev.query_id = 1;
+			     prev.rec.rpc = GPE_RPC_QUERY);
+	ASSERT_SHORT_REFUSED(prev.level = GPE_FIFO);
+	ASSERT_SHORT_REFUSED(prev.lamport = GPE_EPOCH_LIMIT - 1;
+			     msg.lamport = GPE_EPOCH_LIMIT);
+	ASSERT_SHORT_REFUSED(msg.len = GPE_FRAG_MAX + 1);
+	/* As the first item, whole and truncated. */
+	pair_fill(&prev, &msg);
+	w_open(&w, GPE_PK_DATA, 0);
+	n = gpe_wire_body(w.p + BODY, U_SET(3), 9, 0, 0, false, false, 1);
+	n += gpe_wire_short(w.p + BODY + n, &msg, &prev);
+	w_close(&w, n, msg.len);
+	assert_int_equal(w_decode(&w), BAD(MALFORMED));
+	w.hdr_len--;
+	w_close(&w, 0, msg.len);
+	assert_int_equal(w_decode(&w), BAD(SHORT));
+}
+
 /* Return the result of decoding the first fragment of @msg. */
 static int fragment_decode(const struct gpe_msg *msg)
 {
@@ -739,6 +856,9 @@ int main(void)
 		cmocka_unit_test(gpe_wire_body__repair_round_trip),
 		cmocka_unit_test(gpe_wire_item__message_round_trip),
 		cmocka_unit_test(gpe_wire_item__unicast_round_trip),
+		cmocka_unit_test(gpe_wire_short__round_trip),
+		cmocka_unit_test(gpe_wire_can_shorten__only_if_nothing_is_lost),
+		cmocka_unit_test(gpe_wire_decode__short_header_ranges),
 		cmocka_unit_test(gpe_wire_item__chunk),
 		cmocka_unit_test(gpe_wire_item__rpc_round_trip),
 		cmocka_unit_test(gpe_wire_item__vector_round_trip),
