@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0
 # Benchmarks: the socket and the store in a guest, instruction counts on the host.
-.PHONY: bench bench-socket bench-store cost
+.PHONY: bench bench-socket bench-keyed bench-store cost
 
 bench_bin := $(B)/bin/bench_throughput $(B)/bin/bench_latency
 selftests: $(bench_bin)
 $(bench_bin): $(B)/bin/bench_%: $(B)/obj/net/selftests/bench/%.o
 	@mkdir -p $(@D)
 	@$(CC) $^ -o $@ -lpthread
+bench_payload := $(B)/obj/net/selftests/bench/payload.o
+$(B)/bin/bench_throughput: $(bench_payload)
 
 $(eval $(call compile_rule,$(B)/obj/bench,@$$(CC) $$(CFLAGS) $(WARN) $(KIT_CFLAGS), \
 	$(B)/deps-bench.stamp))
@@ -22,22 +24,52 @@ $(etcd_bin)/etcd: | $(B)/deps-bench.stamp
 	@cd $(B)/bench/etcd && apt-get download -qq etcd-server etcd-client && \
 		for p in *.deb; do dpkg-deb -x $$p . && rm $$p || exit; done
 
+$(B)/bench/bench_sniff: $(B)/obj/net/selftests/bench/sniff.o $(bench_payload)
+	@mkdir -p $(@D)
+	@$(CC) $^ -o $@
+$(B)/bench/bench_cpg: $(B)/obj/bench/selftests/bench/cpg.o $(bench_payload)
+	@mkdir -p $(@D)
+	@$(CC) $^ -o $@ -lcpg -lcorosync_common
+
+# So is Corosync. It loads two libraries at run time. Their copies are executable, so
+# that the guest also gets the libraries that they need.
+corosync_libs := crypto_openssl.so libgcc_s.so.1
+corosync_files := $(addprefix $(B)/bench/corosync/,usr/sbin/corosync $(corosync_libs))
+$(corosync_files) &: | $(B)/deps-bench.stamp
+	@mkdir -p $(B)/bench/corosync
+	@cd $(B)/bench/corosync && apt-get download -qq corosync && dpkg-deb -x ./*.deb . && \
+		rm ./*.deb && l=/usr/lib/x86_64-linux-gnu && \
+		install $$l/kronosnet/crypto_openssl.so $$l/libgcc_s.so.1 .
+
 # The figures of a system that is left out are those of its last run.
-PARTS := socket rate memory lock pause restart
+PARTS := socket keyed rate memory lock pause restart
 SYSTEMS := gsock etcd
-store_parts = $(filter-out socket,$(PARTS))
+store_parts = $(filter-out socket keyed,$(PARTS))
 with_etcd = $(if $(filter etcd,$(SYSTEMS)),$(1))
 
-bench: ### compare with TIPC, UDP and etcd; PARTS= SYSTEMS= SECONDS_EACH=
+bench: ### compare with TIPC, UDP, Corosync and etcd; PARTS= SYSTEMS= SECONDS_EACH=
 	+@$(if $(filter socket,$(PARTS)),$(MAKE) -s bench-socket)
+	+@$(if $(filter keyed,$(PARTS)),$(MAKE) -s bench-keyed)
 	+@$(if $(store_parts),$(MAKE) -s bench-store)
 
 # In virtual time by default; VMICOUNT= VMSMP=2 measures in real time.
-bench-socket bench-store: VMSMP := 1
-bench-socket: VMICOUNT := 0
+bench-socket bench-keyed bench-store: VMSMP := 1
+bench-socket bench-keyed: VMICOUNT := 0
 bench-socket:
-	+@$(MAKE) -s vm VMTIMEOUT=600 VMNAME=bench VMFILES=selftests/bench/run.sh \
+	+@$(MAKE) -s vm VMTIMEOUT=600 VMNAME=bench \
+		VMFILES='selftests/bench/rates.sh selftests/bench/run.sh' \
 		RUN='SECONDS_EACH=$(SECONDS_EACH) COUNTED=$(VMICOUNT) bash /root/run.sh'
+
+# Haswell has AVX2 and AES-NI. With ERMS, copies use REP MOVSB, for which QEMU counts an
+# instruction per byte.
+bench-keyed: $(addprefix selftests/bench/,keyed.sh rates.sh) $(B)/bench/bench_cpg \
+		$(B)/bench/bench_sniff $(corosync_files)
+	+@$(MAKE) -s vm VMTIMEOUT=900 VMNAME=bench-keyed VMMEM=3G VMFILES='$^' \
+		VMCPU=Haswell-noTSX,-erms,check=off VMMODULES='aesni-intel drbg' \
+		VMPROGRAMS='gsockctl bench_throughput' \
+		VMTESTS='$(B)/guest/gsockctl $(B)/bin/bench_throughput' \
+		RUN='SECONDS_EACH=$(or $(SECONDS_EACH),0.5) COUNTED=$(VMICOUNT) POLL_MS=200 \
+			bash /root/keyed.sh'
 
 bench-store: VMICOUNT := 1
 bench-store: VMTIMEOUT := 3000

@@ -6,76 +6,8 @@
 # compare the instructions per message on all four nodes, and vary by about 2 % between
 # runs. The absolute rates mean little.
 . /selftests/net/lib.sh
-dir=/tmp/bench
-mkdir -p $dir
-seconds=${SECONDS_EACH:-1}
-
-fail() {
-	echo "bench: $*" >&2
-	nodes_down
-	exit 1
-}
-
-# rate: prints the lowest rate of the receivers, in messages per second
-rate() { sed -n 's/.*received.* \([0-9]*\)\/s$/\1/p' $dir/recv.* | sort -n | head -n 1; }
-
-# receivers COMMAND...: starts one on each node but the first
-receivers() {
-	local i
-	p=()
-	for i in 2 3 4; do
-		ip netns exec "n$i" "$@" >"$dir/recv.$i" &
-		p+=($!)
-	done
-}
-
-# group_rate SIZE
-group_rate() {
-	local p
-	receivers bench_throughput recv "rate$1"
-	in_node 1 bench_throughput send "rate$1" "$1" "$seconds" 4 >/dev/null || fail "bench_throughput send"
-	wait "${p[@]}"
-	rate
-}
-
-# TIPC nodes discover each other on the bridge.
-tipc_up() {
-	local i
-	for i in 1 2 3 4; do
-		in_node "$i" tipc bearer enable media eth device eth0 || return
-	done
-}
-
-tipc_down() {
-	local i
-	for i in 1 2 3 4; do
-		in_node "$i" tipc bearer disable media eth device eth0
-	done
-}
-
-# tipc_rate SIZE
-tipc_rate() {
-	local p
-	receivers bench_throughput tipcrecv "$1"
-	in_node 1 bench_throughput tipcsend "$1" "$1" "$seconds" 4 >/dev/null ||
-		fail "bench_throughput tipcsend"
-	wait "${p[@]}"
-	rate
-}
-
-# udp_bound N: the receiver of node N listens on port 7777, which is 1E61 in hex
-udp_bound() { in_node "$1" grep -q ':1E61 ' /proc/net/udp; }
-
-# udp_rate SIZE
-udp_rate() {
-	local i p
-	receivers bench_throughput udprecv 7777
-	for i in 2 3 4; do wait_for 5 udp_bound "$i" || fail "no receiver"; done
-	in_node 1 bench_throughput udpsend 7777 "$1" "$seconds" 10.0.0.2 10.0.0.3 10.0.0.4 \
-		>/dev/null
-	wait "${p[@]}"
-	rate
-}
+# shellcheck source=selftests/bench/rates.sh
+. /root/rates.sh
 
 rates() {
 	local size total safe tipc=0 udp have_tipc=1
@@ -83,9 +15,9 @@ rates() {
 	echo "messages/s at the slowest receiver:"
 	echo " bytes   total    safe    TIPC     UDP  total/TIPC  total/UDP  safe/total"
 	for size in 64 1000 8000; do
-		total=$(group_rate $size)
-		safe=$(ORDER=4 group_rate $size)
-		[ $have_tipc = 0 ] || tipc=$(tipc_rate $size)
+		total=$(group_rate $size) || exit
+		safe=$(ORDER=4 group_rate $size) || exit
+		[ $have_tipc = 0 ] || tipc=$(tipc_rate $size) || exit
 		udp=$(udp_rate $size)
 		awk -v size=$size -v total="$total" -v safe="$safe" \
 			-v tipc="$tipc" -v udp="$udp" '
@@ -135,9 +67,7 @@ members() {
 }
 
 nodes_up 4 || fail "no cluster of four"
-time="real time"
-[ -z "${COUNTED:-}" ] || time="$((1 << COUNTED)) ns per instruction"
-echo "$(uname -r), $(nproc) CPU, $time; one sender, three receivers"
+describe
 rates
 echo
 echo "one message of 64 B, total order, idle (median, 99 %; microseconds), each receiver:"

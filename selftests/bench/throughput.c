@@ -12,9 +12,9 @@
  *
  * A sender waits for MEMBERS members. It stops after SECONDS, after COUNT
  * messages or on SIGTERM, and then sends an empty message as the end marker.
- * $ORDER, a GROUP_ORDER_*, overrides the group's order. The payload derives
- * from a sequence number, so a receiver detects loss, duplication, corruption
- * and reordering, and then exits with status 1.
+ * $ORDER, a GROUP_ORDER_*, overrides the group's order. If $LOOPBACK is set, an
+ * AF_GROUP sender also reads its own messages. A receiver that detects loss,
+ * duplication, corruption or reordering exits with status 1.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -25,47 +25,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 #include <linux/group.h>
 #include <linux/tipc.h>
+#include "payload.h"
 
-#define SIZE_MAX_BYTES GROUP_MSG_MAX
 /* Receive timeout. */
 #define SILENCE_MS 20000
-
-static unsigned char pattern[SIZE_MAX_BYTES + 256];
-static unsigned char buf[SIZE_MAX_BYTES + 256];
-
-static double now(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return t.tv_sec + t.tv_nsec / 1e9;
-}
-
-static void die(const char *what)
-{
-	fprintf(stderr, "bench_throughput: %s: %s\n", what, strerror(errno));
-	exit(2);
-}
-
-/* Build message @seq: the sequence number, then the pattern at that offset. */
-static void fill(uint64_t seq, size_t size)
-{
-	memcpy(buf, pattern + (seq & 255), size);
-	if (size >= sizeof(seq))
-		memcpy(buf, &seq, sizeof(seq));
-}
-
-static int is_intact(uint64_t seq, size_t size)
-{
-	if (size < sizeof(seq))
-		return !memcmp(buf, pattern + (seq & 255), size);
-	return !memcmp(buf, &seq, sizeof(seq)) &&
-	       !memcmp(buf + 8, pattern + (seq & 255) + 8, size - 8);
-}
 
 static int join(const char *name, int loopback)
 {
@@ -134,26 +100,42 @@ static void set_order(int fd)
 		die("order");
 }
 
-static void send_all(int fd, size_t size, double seconds, uint64_t count)
+/* Read and check own messages from number *@seq up to @end, while there are any. */
+static void read_own(int fd, uint64_t *seq, uint64_t end, int flags)
 {
-	double start = now(), took;
-	uint64_t seq = 0;
+	for (; *seq < end; ++*seq) {
+		ssize_t len = recv(fd, buf, sizeof(buf), flags);
+
+		if (len < 0 && errno == EAGAIN)
+			return;
+		if (len <= 0 || !is_intact(buf, *seq, len))
+			die("own message");
+	}
+}
+
+static void send_all(int fd, size_t size, double seconds, uint64_t count,
+		     int loopback)
+{
+	double start = now();
+	uint64_t seq = 0, own = 0;
 
 	do {
 		fill(seq, size);
 		send_one(fd, size);
-		seq++;
+		if (++seq % OWN_BATCH == 0 && loopback)
+			read_own(fd, &own, seq, MSG_DONTWAIT);
 	} while ((seq % 16 || now() - start < seconds) &&
 		 (!count || seq < count) && !terminated);
-	took = now() - start;
-	printf("bench_throughput: sent %llu of %zu B, %.0f/s\n", (unsigned long long)seq,
-	       size, seq / took);
+	if (loopback)
+		read_own(fd, &own, seq, 0);
+	report_sent(seq, size, start);
 }
 
 static int send_group(const char *name, size_t size, double seconds,
 		      unsigned int members, uint64_t count)
 {
-	int fd = join(name, 0);
+	int loopback = !!getenv("LOOPBACK");
+	int fd = join(name, loopback);
 	int none = 0;
 
 	wait_members(fd, members);
@@ -162,43 +144,32 @@ static int send_group(const char *name, size_t size, double seconds,
 	/* Unread events would block the sender through flow control. */
 	if (setsockopt(fd, SOL_GROUP, GROUP_EVENTS, &none, sizeof(none)))
 		die("events");
-	send_all(fd, size, seconds, count);
+	send_all(fd, size, seconds, count, loopback);
 	send_one(fd, 0);
 	close(fd);
 	return 0;
 }
 
-static int report(uint64_t n, uint64_t wrong, double took)
-{
-	printf("bench_throughput: received %llu, wrong %llu, %.0f/s\n",
-	       (unsigned long long)n, (unsigned long long)wrong,
-	       took > 0 ? n / took : 0);
-	return wrong || !n;
-}
-
 static int recv_group(const char *name)
 {
 	uint64_t n = 0, wrong = 0;
-	double start = 0;
 	int fd = join(name, 1), flags;
 	ssize_t len;
 
 	for (;;) {
 		len = next(fd, &flags);
 		if (len < 0 || !(flags & MSG_EOR)) {
-			report(n, wrong, now() - start);
+			report_received(n, wrong);
 			die(len < 0 ? "recv" : "left");
 		}
 		if (flags & MSG_NOTIFICATION)
 			continue;
 		if (!len)
 			break;
-		if (!n)
-			start = now();
-		wrong += !is_intact(n, len);
+		wrong += !is_intact(buf, n, len);
 		n++;
 	}
-	return report(n, wrong, now() - start);
+	return report_received(n, wrong);
 }
 
 static int join_tipc(int type, int flags)
@@ -223,7 +194,7 @@ static int send_tipc(int type, size_t size, double seconds, int members)
 	while (--members > 0)
 		if (next(fd, &flags) < 0)
 			die("waiting for members");
-	send_all(fd, size, seconds, 0);
+	send_all(fd, size, seconds, 0, 0);
 	send_one(fd, 1);
 	close(fd);
 	return 0;
@@ -236,19 +207,16 @@ static int send_tipc(int type, size_t size, double seconds, int members)
 static int recv_plain(int fd, int reliable)
 {
 	uint64_t n = 0, wrong = 0;
-	double start = 0;
 	ssize_t len;
 	int flags;
 
 	while ((len = next(fd, &flags)) > 1) {
-		if (!n)
-			start = now();
-		wrong += reliable && !is_intact(n, len);
+		wrong += reliable && !is_intact(buf, n, len);
 		n++;
 	}
 	if (len < 0)
 		die("recv");
-	return report(n, wrong, now() - start);
+	return report_received(n, wrong);
 }
 
 static int send_udp(int port, size_t size, double seconds, char **addr, int n)
@@ -257,7 +225,7 @@ static int send_udp(int port, size_t size, double seconds, char **addr, int n)
 				  .sin_port = htons(port) };
 	int fd = socket(AF_INET, SOCK_DGRAM, 0), i, k;
 	uint64_t seq = 0;
-	double start = now(), took;
+	double start = now();
 
 	do {
 		fill(seq, size);
@@ -268,7 +236,6 @@ static int send_udp(int port, size_t size, double seconds, char **addr, int n)
 		}
 		seq++;
 	} while (seq % 16 || now() - start < seconds);
-	took = now() - start;
 	for (k = 0; k < 50; k++) {
 		for (i = 0; i < n; i++) {
 			inet_pton(AF_INET, addr[i], &to.sin_addr);
@@ -277,12 +244,11 @@ static int send_udp(int port, size_t size, double seconds, char **addr, int n)
 		}
 		usleep(2000);
 	}
-	printf("bench_throughput: sent %llu of %zu B, %.0f/s\n", (unsigned long long)seq,
-	       size, seq / took);
+	report_sent(seq, size, start);
 	return 0;
 }
 
-/* Report the rate of the datagrams that arrive; loss is not an error. */
+/* Report the datagrams that arrive; loss is not an error. */
 static int recv_udp(int port)
 {
 	struct sockaddr_in a = { .sin_family = AF_INET,
@@ -296,11 +262,10 @@ static int recv_udp(int port)
 
 int main(int argc, char **argv)
 {
-	size_t i, size = argc > 3 ? strtoul(argv[3], NULL, 0) : 0;
+	size_t size = argc > 3 ? strtoul(argv[3], NULL, 0) : 0;
 
-	for (i = 0; i < sizeof(pattern); i++)
-		pattern[i] = i * 7 + (i >> 8);
-	if (size > SIZE_MAX_BYTES || argc < 3)
+	pattern_init();
+	if (size > GROUP_MSG_MAX || argc < 3)
 		goto usage;
 	if (argc >= 5 && !strcmp(argv[1], "send"))
 		return send_group(argv[2], size, atof(argv[4]),
@@ -319,7 +284,11 @@ int main(int argc, char **argv)
 	if (argc == 3 && !strcmp(argv[1], "udprecv"))
 		return recv_udp(atoi(argv[2]));
 usage:
-	fprintf(stderr, "bench_throughput: send GROUP SIZE SECONDS [MEMBERS [COUNT]] | recv GROUP | tipcsend TYPE SIZE SECONDS MEMBERS | tipcrecv TYPE | udpsend PORT SIZE SECONDS ADDR... | udprecv PORT; SIZE up to %d\n",
-		SIZE_MAX_BYTES);
+	fprintf(stderr,
+		"bench_throughput: send GROUP SIZE SECONDS [MEMBERS [COUNT]] | "
+		"recv GROUP | tipcsend TYPE SIZE SECONDS MEMBERS | tipcrecv "
+		"TYPE | udpsend PORT SIZE SECONDS ADDR... | udprecv PORT; SIZE "
+		"up to %d\n",
+		GROUP_MSG_MAX);
 	return 2;
 }

@@ -32,8 +32,12 @@ test)
 	optional=linux-headers-6.12-cloud-amd64
 	;;
 ynl) required='linux-source-6.12 python3-yaml python3-jsonschema' ;;
-# etcd-server and etcd-client are unpacked, not installed; see selftests/bench/build.mk.
-bench) required=libnghttp2-dev remedy='make bench' ;;
+# etcd-server, etcd-client and corosync are unpacked, not installed; see
+# selftests/bench/build.mk.
+bench)
+	required='libnghttp2-dev libcpg-dev libknet1 libnozzle1 libstatgrab10'
+	remedy='make bench'
+	;;
 arm64) required=qemu-system-arm remedy='make check-arm64' ;;
 chroot) required=debootstrap remedy='make check-dkms' ;;
 *)
