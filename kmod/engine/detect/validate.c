@@ -143,9 +143,13 @@ static bool gpe_validate_send(struct gpe_node *node, const struct gpe_path *to,
 	if (!body)
 		return false;
 	c->inc = to->inc;
-	/* All paths count, because a clone may have another address. */
+	/*
+	 * All paths count, because a clone may have another address. GOODBYE uses
+	 * up all numbers: only a copy of that incarnation can still read this.
+	 */
 	gpe_for_each_path_in(p, node, gpe_paths_to(node, to->id, to->inc))
-		c->highest = max(c->highest, p->window.top);
+		c->highest =
+			max(c->highest, p->departed ? U64_MAX : p->window.top);
 	c->version_min = GPE_VERSION;
 	c->version_max = GPE_VERSION;
 	gpe_control_end(&node->ctx, body, gpe_control_challenge(body, c));
