@@ -144,7 +144,7 @@ static void draw_votes(bool equal)
 
 /*
  * Draw the optional features: discovery, high latency, reduced engine limits,
- * clients and best-effort messages.
+ * clients, best-effort messages and MSG_MORE.
  */
 static void draw_features(bool plain)
 {
@@ -179,6 +179,7 @@ static void draw_features(bool plain)
 	gpe_shim_marker_deps = plain || sim_chance(800) ?
 				       GPE_MARKER_DEPS_DEFAULT :
 				       1 + sim_rand(3);
+	S.mix.more = plain ? 0 : draw(1000);
 	/* Histories cannot describe clients or best-effort messages. */
 	if (plain || sim_hist_enabled()) {
 		S.mix.client = 0;

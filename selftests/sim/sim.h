@@ -221,6 +221,7 @@ struct sim_mix {
 	u32 defer_ms; /* longest @defer delay, ms; not a probability */
 	u32 level[GPE_LOSSY];	/* weights of the order levels */
 	u32 lossy;		/* a message is best effort */
+	u32 more; /* a message announces another one (MSG_MORE) */
 };
 
 /* High-water marks over all nodes of a run. */

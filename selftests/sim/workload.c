@@ -380,6 +380,7 @@ static void send_random(struct sim_sock *s)
 		s->submit.level = GPE_LOSSY;
 		s->submit.len = len = min_t(u32, len, GPE_LOSSY_MAX);
 	}
+	s->submit.more = sim_chance(S.mix.more);
 	s->submit.buf = content(id, len);
 	s->submit_id = id;
 	sim_retry(s);
