@@ -77,6 +77,7 @@ struct gpe_shim_buf *gpe_shim_buf_new(u32 len)
 	buf->refs = 1;
 	buf->len = len;
 	buf->n_sent = 0;
+	buf->forked = false;
 	memset(buf->held, 0, sizeof(buf->held));
 	gpe_shim_bufs++;
 	return buf;

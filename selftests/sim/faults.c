@@ -9,7 +9,14 @@
 #include "sim.h"
 
 /* Faults that are undone later. Bits 8 and up of the argument hold the peer node. */
-enum undo { UNDO_FLAP, UNDO_BEARER, UNDO_NOMEM, UNDO_PEER, UNDO_MTU };
+enum undo {
+	UNDO_FLAP,
+	UNDO_BEARER,
+	UNDO_NOMEM,
+	UNDO_PEER,
+	UNDO_MTU,
+	UNDO_CLONE,
+};
 
 static bool runs(const struct sim_node *n)
 {
@@ -195,6 +202,54 @@ static void nomem(struct sim_node *n)
 	n->nomem = 1 + sim_rand(sim_chance(200) ? 1000 : 200);
 	sim_trace("node %u: %u of 1000 allocations fail", n->index, n->nomem);
 	undo_in(n, sim_rand(1500), UNDO_NOMEM, 0);
+}
+
+/* ---- snapshots, of the node that has a copy ---- */
+
+static struct sim_node *original(void)
+{
+	return &S.node[S.node[SIM_COPY].index];
+}
+
+static void snapshot(struct sim_node *n)
+{
+	(void)n;
+	if (S.copy == SIM_COPY_FOLLOWS && runs(original()) &&
+	    original()->bearer)
+		snapshot_take();
+}
+
+static void restore(struct sim_node *n)
+{
+	n = original();
+	if (S.copy != SIM_COPY_TAKEN)
+		return;
+	if (n->host.engine)
+		sim_node_crash(n);
+	snapshot_resume(sim_chance(500));
+}
+
+static void clone(struct sim_node *n)
+{
+	n = original();
+	if (S.copy != SIM_COPY_TAKEN || !n->host.engine)
+		return;
+	snapshot_resume(sim_chance(500));
+	undo_in(n, sim_rand(2000), UNDO_CLONE, 0);
+}
+
+/* If @n and its clone both run, stop one of them. */
+static void end_clone(struct sim_node *n)
+{
+	if (!snapshot_runs_for(n->index) || !n->host.engine)
+		return;
+	if (sim_chance(500)) {
+		sim_node_crash(n);
+		snapshot_poll();
+		return;
+	}
+	sim_trace("node %u: its clone is stopped", n->index);
+	snapshot_discard();
 }
 
 /* ---- links ---- */
@@ -403,6 +458,13 @@ static const struct {
 	{ &S.mix.reboot, reboot_majority },
 	{ &S.mix.kill_all, kill_all },
 	{ &S.mix.forget, forget },
+	{ &S.mix.replay, attack_random_replay },
+	{ &S.mix.redirect, attack_random_redirect },
+	{ &S.mix.reflect, attack_random_reflect },
+	{ &S.mix.relay, attack_random_relay },
+	{ &S.mix.restore, restore },
+	{ &S.mix.clone, clone },
+	{ &S.mix.snapshot, snapshot },
 };
 
 void sim_fault(void)
@@ -450,6 +512,9 @@ void sim_undo(struct sim_node *n, u32 what)
 	case UNDO_MTU:
 		if (n->host.engine)
 			sim_node_peer(n, to, true);
+		break;
+	case UNDO_CLONE:
+		end_clone(n);
 		break;
 	}
 	S.rng = was;
@@ -500,8 +565,8 @@ static u32 max_expected_votes(void)
 }
 
 /*
- * End all faults: restore the links, resume paused nodes and restart crashed
- * ones. Some nodes may stay down if the others have a quorum.
+ * End all faults and attacks: restore the links, resume paused nodes and restart
+ * crashed ones. Some nodes may stay down if the others have a quorum.
  */
 void sim_heal(void)
 {
@@ -513,6 +578,10 @@ void sim_heal(void)
 	S.rate = 0;
 	restore_links(NULL);
 	sim_trace("faults end");
+	S.copied = 0;
+	end_clone(original());
+	if (S.copy != SIM_COPY_RUNS)
+		snapshot_discard();
 	for (i = 0; i < S.n_nodes; i++) {
 		S.node[i].port.rate = 0;
 		heal_node(&S.node[i]);

@@ -46,6 +46,8 @@ static struct sim_case request;
  * @next: the next seed to run
  * @target: if not NULL, stop silently when this property is violated
  * @caught: the seed that violated @target
+ * @rolled_back: runs in which a snapshot was resumed
+ * @voided: those of them that ended early, see snapshot.c
  * @hash: sum of the seeds' hashes, which is independent of their order
  * @proc: per process: the current seed (0 when finished), and its first failed
  *	seed
@@ -59,6 +61,8 @@ struct tally {
 	u64 steps;
 	u64 failed;
 	u64 done;
+	u64 rolled_back;
+	u64 voided;
 	bool hashed;
 	u64 hash;
 	struct sim_max max;
@@ -220,6 +224,8 @@ static void report(struct tally *t, u64 seed)
 	atomic_max(&t->max.regions, S.max.regions);
 	__atomic_add_fetch(&t->steps, S.steps, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->done, 1, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->rolled_back, S.rolled_back, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->voided, S.voided, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->hash, mixed(S.hash + seed), __ATOMIC_RELAXED);
 	if (!S.failed)
 		return;
@@ -508,6 +514,10 @@ static int run_range(struct tally *t, const struct sim_opts *o)
 		shrink_first(t);
 	if (t->hashed)
 		printf("sim: hash %016llx\n", t->hash);
+	if (t->rolled_back)
+		printf("sim: %llu seeds resumed a snapshot; %llu of them ended "
+		       "because a node relied on it\n",
+		       t->rolled_back, t->voided);
 	printf("sim: up to %u nodes, %u groups, %u regions per node\n",
 	       t->max.nodes, t->max.groups, t->max.regions);
 	printf("sim: %llu seeds, %llu steps, %llu violations\n", o->seeds,

@@ -41,11 +41,24 @@ static void defer(struct sim_node *n, const struct host_event *ev)
 	sim_schedule(n->paused_until, ev->type, ev->node, ev->path, ev->buf);
 }
 
+/* Schedule a packet for the addresses of node @to, which a running copy shares. */
+static void deliver(u64 at, u32 to, u32 path, struct gpe_shim_buf *buf)
+{
+	gpe_buf_get(buf);
+	sim_schedule(at, SIM_EV_PACKET, to, path, buf);
+	if (!snapshot_runs_for(to))
+		return;
+	gpe_buf_get(buf);
+	sim_schedule(at, SIM_EV_PACKET, SIM_COPY, path, buf);
+}
+
 static void dispatch(struct sim_node *n, const struct host_event *ev)
 {
 	switch ((enum sim_ev_type)ev->type) {
 	case SIM_EV_PACKET:
-		sim_node_packet(n, ev->path, ev->buf);
+		if (ev->node != SIM_COPY || S.copy == SIM_COPY_RUNS)
+			sim_node_packet(n, ev->path, ev->buf);
+		gpe_buf_put(ev->buf);
 		break;
 	case SIM_EV_TICK:
 		if (n->host.engine && ev->at == n->tick_at)
@@ -66,6 +79,11 @@ static void dispatch(struct sim_node *n, const struct host_event *ev)
 		break;
 	case SIM_EV_UNDO:
 		sim_undo(n, ev->path);
+		break;
+	case SIM_EV_INJECT:
+		if (!S.healed)
+			deliver(S.now, ev->node, ev->path, ev->buf);
+		gpe_buf_put(ev->buf);
 		break;
 	}
 }
@@ -88,6 +106,7 @@ bool sim_next(u64 until)
 	}
 	S.now = ev.at;
 	dispatch(n, &ev);
+	snapshot_poll();
 	return true;
 }
 
@@ -196,10 +215,8 @@ static void arrive(struct sim_node *from, u32 path, u64 wait,
 {
 	u32 to = sim_path_node(path);
 
-	gpe_buf_get(buf);
-	sim_schedule(S.now + wait + latency(from, &S.link[from->index][to]),
-		     SIM_EV_PACKET, to,
-		     sim_path(from->index, sim_path_network(path)), buf);
+	deliver(S.now + wait + latency(from, &S.link[from->index][to]), to,
+		sim_path(from->index, sim_path_network(path)), buf);
 }
 
 static void hold(u32 from, u32 path, struct gpe_shim_buf *buf)
@@ -288,6 +305,8 @@ static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf,
 	int copies = 1;
 	u64 wait;
 
+	if (!S.healed && attack_intercept(from->index, path, buf))
+		return;
 	if (!queued(from, buf->len, &wait) || S.cut[from->index][to] ||
 	    (off & (BIT_ULL(from->index) | BIT_ULL(to))) ||
 	    (l->pmtu && min(buf->len, mtu) > l->pmtu) || policed(l, buf) ||

@@ -265,7 +265,7 @@ static void transmit(struct host *h, const struct gpe_act_send *send,
 	sim_send(container_of(h, struct sim_node, host), send, buf);
 }
 
-static const struct host_ops ops = { act, transmit, receive };
+static const struct host_ops node_ops = { act, transmit, receive };
 
 /* ---- steps ---- */
 
@@ -296,30 +296,53 @@ static bool no_memory(void)
 	return sim_node_chance(stepping, stepping->nomem);
 }
 
-static void one_step(struct sim_node *n, struct gpe_event *ev)
+static bool is_copy(const struct sim_node *n)
+{
+	return n == &S.node[SIM_COPY];
+}
+
+/* Return the gpe_shim_holder for @n. The payload of a copy is not accounted. */
+static u32 holder(const struct sim_node *n)
+{
+	return is_copy(n) ? 0 : n->index + 1;
+}
+
+void sim_engine_step(struct sim_node *n, struct gpe_event *ev)
 {
 	long bytes = gpe_shim_bytes, payload = gpe_shim_held;
-	struct gpe_node_info info;
 
-	sim_corpus(n, ev);
 	stepping = n;
 	gpe_shim_fail = no_memory;
-	gpe_shim_holder = n->index + 1;
+	gpe_shim_holder = holder(n);
 	host_refill(n->host.engine);
 	host_step(&n->host, sim_clock(n), ev);
 	gpe_shim_holder = 0;
 	gpe_shim_fail = NULL;
 	n->bytes += gpe_shim_bytes - bytes;
 	n->payload += gpe_shim_held - payload;
+}
+
+static void one_step(struct sim_node *n, struct gpe_event *ev)
+{
+	struct gpe_node_info info;
+
+	if (!is_copy(n))
+		sim_corpus(n, ev);
+	snapshot_follow(n, ev);
+	validation_prepare(n, ev);
+	sim_engine_step(n, ev);
 	S.steps++;
 	if (S.hashed)
 		sim_hash(n, ev, &out);
 	n->backlog = out.work >= GPE_STEP_WORK && out.n &&
 		     out.act[0].type == GPE_ACT_DELIVER;
 	gpe_node_info(n->host.engine, &info);
-	lease_observe(n, &info);
+	validation_observe(n, ev, &info);
+	if (!is_copy(n))
+		lease_observe(n, &info);
 	host_execute(&n->host);
-	observe(n, &info);
+	if (!is_copy(n))
+		observe(n, &info);
 }
 
 /* Free a record outside of a step. */
@@ -327,11 +350,12 @@ void sim_node_free_rec(struct sim_node *n, struct gpe_rec *rec)
 {
 	long bytes = gpe_shim_bytes, payload = gpe_shim_held;
 
-	gpe_shim_holder = n->index + 1;
+	gpe_shim_holder = holder(n);
 	gpe_rec_free(n->host.engine, rec);
 	gpe_shim_holder = 0;
 	n->bytes += gpe_shim_bytes - bytes;
 	n->payload += gpe_shim_held - payload;
+	snapshot_follow_free(n);
 }
 
 /* Arm the node's only timer. As in the module, it may expire early but never late. */
@@ -347,7 +371,7 @@ static void arm(struct sim_node *n)
 	if (at == U64_MAX || (n->tick_at && n->tick_at <= at))
 		return;
 	n->tick_at = at > S.now ? at : S.now + 1;
-	sim_schedule(n->tick_at, SIM_EV_TICK, n->index, 0, NULL);
+	sim_schedule(n->tick_at, SIM_EV_TICK, n - S.node, 0, NULL);
 }
 
 /* Recompute the timer after a change of the node's clock. */
@@ -359,6 +383,16 @@ void sim_node_rearm(struct sim_node *n)
 
 static void peer(struct sim_node *n, u32 path, bool add);
 
+/* Supply random bits with the same events as the module. */
+static void add_entropy(struct sim_node *n, struct gpe_event *ev)
+{
+	if (ev->type != GPE_EV_TICK && ev->type != GPE_EV_CONFIG &&
+	    ev->type != GPE_EV_BEARERS && ev->type != GPE_EV_KEY)
+		return;
+	ev->random = (u64)sim_draw(&n->entropy, U32_MAX) << 32;
+	ev->random |= sim_draw(&n->entropy, U32_MAX);
+}
+
 void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 {
 	struct gpe_event tick = { .type = GPE_EV_TICK };
@@ -366,6 +400,7 @@ void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 
 	if (ev->type != GPE_EV_TICK)
 		n->ticks = 0;
+	add_entropy(n, ev);
 	one_step(n, ev);
 	/* Sometimes defer the continuation, as the module does with its worker. */
 	while (n->host.more && !S.failed && !sim_node_chance(n, S.mix.defer)) {
@@ -417,6 +452,18 @@ void sim_node_tick(struct sim_node *n)
 		arm(n);
 }
 
+/* Return the hash of the address to which @path leads. */
+static u64 addr_hash(u32 path)
+{
+	return path + 1;
+}
+
+/* Return the hash of the address that @n believes it has in @network. */
+static u64 own_hash(const struct sim_node *n, u32 network)
+{
+	return addr_hash(sim_path(n->index, network) + S.nat * GPE_PATHS_MAX);
+}
+
 static void peer(struct sim_node *n, u32 path, bool add)
 {
 	struct gpe_event ev = { .type = add ? GPE_EV_PEER_ADD :
@@ -425,6 +472,7 @@ static void peer(struct sim_node *n, u32 path, bool add)
 
 	n->paths = add ? n->paths | BIT_ULL(path) : n->paths & ~BIT_ULL(path);
 	ev.peer.path = path;
+	ev.peer.addr_hash = addr_hash(path);
 	ev.peer.mtu = S.link[n->index][to].mtu;
 	ev.peer.discovered = S.discovery;
 	ev.peer.config_id = S.aliases && !S.discovery ? to + 1 : 0;
@@ -443,7 +491,7 @@ static void expect_segment(struct sim_node *n)
 	if (n->tick_at && n->tick_at <= at)
 		return;
 	n->tick_at = at;
-	sim_schedule(at, SIM_EV_TICK, n->index, 0, NULL);
+	sim_schedule(at, SIM_EV_TICK, n - S.node, 0, NULL);
 }
 
 void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
@@ -453,15 +501,19 @@ void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
 	if (n->host.engine && n->bearer) {
 		if (S.discovery && !(n->paths & BIT_ULL(path)))
 			ev.packet.path = GPE_PATHS_MAX;
+		ev.packet.src_hash = addr_hash(path);
+		ev.packet.local_hash =
+			own_hash(n, sim_path_network(path) % S.n_networks);
 		/* Pretend that a quarter of the datagrams are non-final GRO segments. */
 		ev.packet.more = (buf->sent_ns / 1000 + path) % 4 == 0;
 		sim_node_step(n, &ev);
 		if (ev.packet.more)
 			expect_segment(n);
+		if (ev.packet.discovered)
+			validation_discovered(n, path, buf);
 		if (ev.packet.discovered && !S.failed)
 			peer(n, path, true);
 	}
-	gpe_buf_put(buf);
 }
 
 /*
@@ -482,23 +534,25 @@ void sim_node_peer(struct sim_node *n, u32 to, bool add)
 void sim_node_bearer(struct sim_node *n, bool add)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
+	u32 i;
 
 	/* Let the engine send its GOODBYE before the bearer is removed. */
 	n->bearer = true;
-	ev.bearers.count = add;
-	ev.bearers.discovering = add && S.discovery;
+	ev.bearers.count = add * S.n_networks;
+	ev.bearers.discovering = S.discovery * ev.bearers.count;
+	for (i = 0; i < ev.bearers.discovering; i++)
+		ev.bearers.addr_hash[i] = own_hash(n, i);
 	ev.bearers.wall_ns = sim_wall(n);
 	sim_node_step(n, &ev);
 	n->bearer = add;
 }
 
-/* Allocate the node's groups and sockets, before its first start. */
-static void node_init(struct sim_node *n)
+void sim_node_init(struct sim_node *n, const struct host_ops *ops)
 {
 	char name[GPE_NAME_MAX + 1];
 	u32 i;
 
-	host_init(&n->host, &ops, &out);
+	host_init(&n->host, ops, &out);
 	n->groups = calloc(S.n_groups, sizeof(*n->groups));
 	n->sock = calloc(S.n_socks, sizeof(*n->sock));
 	if (!n->groups || !n->sock)
@@ -509,6 +563,32 @@ static void node_init(struct sim_node *n)
 	}
 	for (i = 0; i < S.n_socks; i++)
 		host_add_sock(&n->host, &n->sock[i].base);
+}
+
+void sim_node_destroy(struct sim_node *n)
+{
+	host_destroy(&n->host);
+	free(n->groups);
+	free(n->sock);
+	free(n->validation);
+}
+
+/* Create an engine for @n, from the random stream of the node's start. */
+static void engine_create(struct sim_node *n, const struct gpe_cfg *cfg,
+			  u32 starts)
+{
+	u64 was = sim_rng_select(SIM_START, n->index, starts, 0);
+	long bytes = gpe_shim_bytes;
+
+	n->inc = (u64)sim_rand(U32_MAX) << 32 | (sim_rand(U32_MAX) + 1);
+	sim_clock_start(n);
+	stepping = n;
+	gpe_shim_fail = no_memory;
+	n->host.engine = gpe_node_create(cfg, n->inc, sim_rand(U32_MAX),
+					 sim_clock(n), sim_wall(n));
+	gpe_shim_fail = NULL;
+	n->bytes = gpe_shim_bytes - bytes;
+	S.rng = was;
 }
 
 /*
@@ -531,19 +611,14 @@ static bool engine_new(struct sim_node *n)
 			       .expected_votes = configured && !S.policy_none ?
 							 S.n_votes :
 							 0 };
-	long bytes = gpe_shim_bytes;
-	u64 was = sim_rng_select(SIM_START, n->index, n->starts, 0);
+	struct sim_node *copy = snapshot_begin(n);
 
 	snprintf(cfg.host, sizeof(cfg.host), "host%u", n->index);
-	n->inc = (u64)sim_rand(U32_MAX) << 32 | (sim_rand(U32_MAX) + 1);
-	sim_clock_start(n);
-	stepping = n;
-	gpe_shim_fail = no_memory;
-	n->host.engine = gpe_node_create(&cfg, n->inc, sim_rand(U32_MAX),
-					 sim_clock(n), sim_wall(n));
-	gpe_shim_fail = NULL;
-	n->bytes = gpe_shim_bytes - bytes;
-	S.rng = was;
+	engine_create(n, &cfg, n->starts);
+	if (copy)
+		engine_create(copy, &cfg, n->starts);
+	if (!n->host.engine)
+		snapshot_follow_crash(n);
 	return n->host.engine;
 }
 
@@ -556,21 +631,11 @@ void sim_node_configure(struct sim_node *n)
 		sim_node_peer(n, i, true);
 }
 
-void sim_node_start(struct sim_node *n)
+/* Forget what was observed of the node's previous engine. */
+static void node_reset(struct sim_node *n)
 {
-	bool late;
 	u32 i;
 
-	if (n->absent)
-		return;
-	if (!n->starts++)
-		node_init(n);
-	late = sim_delay_config(n);
-	if (!engine_new(n)) {
-		sim_schedule(S.now + 10 * SIM_MS, SIM_EV_START, n->index, 0,
-			     NULL);
-		return;
-	}
 	n->last_epoch = 0;
 	n->primary_epoch = 0;
 	n->last_ballots = 0;
@@ -582,6 +647,25 @@ void sim_node_start(struct sim_node *n)
 	n->clamped = 0;
 	for (i = 0; i < S.n_groups; i++)
 		n->groups[i].unread = 0;
+	free(n->validation);
+	n->validation = validation_new();
+}
+
+void sim_node_start(struct sim_node *n)
+{
+	bool late;
+
+	if (n->absent || snapshot_runs_for(n->index))
+		return;
+	if (!n->starts++)
+		sim_node_init(n, &node_ops);
+	late = sim_delay_config(n);
+	if (!engine_new(n)) {
+		sim_schedule(S.now + 10 * SIM_MS, SIM_EV_START, n->index, 0,
+			     NULL);
+		return;
+	}
+	node_reset(n);
 	sim_trace("node %u starts, inc %llx", n->index, n->inc & 0xffff);
 	n->bearer = false;
 	if (!late)
@@ -589,11 +673,31 @@ void sim_node_start(struct sim_node *n)
 	sim_schedule(S.now + SIM_MS, SIM_EV_WORK, n->index, n->starts, NULL);
 }
 
+void sim_node_adopt(struct sim_node *n, struct sim_node *copy)
+{
+	sim_trace("node %u continues from its snapshot, with a new incarnation",
+		  n->index);
+	node_reset(n);
+	swap(n->host.engine, copy->host.engine);
+	swap(n->validation, copy->validation);
+	n->host.more = copy->host.more;
+	n->clock = copy->clock;
+	n->id = copy->id;
+	n->bearer = copy->bearer;
+	n->paths = copy->paths;
+	n->bytes = copy->bytes;
+	n->last_ballots = gpe_counters(n->host.engine)[GPE_CNT_BALLOTS];
+	memcpy(n->n_left, copy->n_left, sizeof(n->n_left));
+	arm(n);
+	sim_schedule(S.now + SIM_MS, SIM_EV_WORK, n->index, ++n->starts, NULL);
+}
+
 void sim_node_crash(struct sim_node *n)
 {
 	u32 i;
 
 	sim_trace("node %u crashes", n->index);
+	snapshot_follow_crash(n);
 	for (i = 0; i < S.n_socks; i++)
 		if (n->sock[i].base.bound)
 			sim_sock_free(&n->sock[i]);

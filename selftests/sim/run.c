@@ -204,6 +204,9 @@ static void draw_multihoming(bool plain)
 		S.aliases = sim_chance(500);
 		S.mix.nic = S.n_networks > 1 ? sim_rand(400) : 0;
 	}
+	/* Behind NAT, only the configuration can tell that paths are aliases. */
+	S.nat = !plain && !S.discovery && (S.aliases || S.n_networks == 1) &&
+		sim_chance(100);
 	S.rng = was;
 }
 
@@ -218,6 +221,28 @@ static void draw_restarts(bool plain)
 		S.mix.kill_all = draw(300);
 		S.mix.late_config = draw(400);
 		S.mix.forget = rare(300);
+	}
+	S.rng = was;
+}
+
+/* Draw the attacker, and the nodes of which snapshots are taken. */
+static void draw_attacks(bool plain)
+{
+	u64 was = sim_rng_select(SIM_SETUP, 15, 0, 0);
+
+	if (!plain && sim_chance(350)) {
+		S.mix.replay = draw(800);
+		S.mix.redirect = draw(500);
+		S.mix.reflect = draw(400);
+		S.mix.relay = draw(400);
+		S.captures = S.mix.replay;
+	}
+	/* A history must not end early, as a run with a snapshot may. */
+	if (!plain && sim_chance(150) && !sim_hist_enabled()) {
+		S.copied = U64_MAX << sim_rand(S.n_nodes);
+		S.mix.snapshot = 200 + sim_rand(800);
+		S.mix.restore = 30 + sim_rand(300);
+		S.mix.clone = draw(200);
 	}
 	S.rng = was;
 }
@@ -274,12 +299,14 @@ static void setup(const struct sim_case *c)
 	draw_features(scenario);
 	draw_multihoming(scenario);
 	draw_restarts(scenario);
+	draw_attacks(scenario);
 	S.xfers = !scenario;
 	check_init();
 	for (i = 0; i < S.n_nodes; i++) {
 		S.node[i].index = i;
 		S.node[i].absent = !sim_enabled(SIM_NODE, i, 0, 0);
 		S.node[i].rng = S.rng + i * 0x2545f4914f6cdd1dULL;
+		S.node[i].entropy = ~S.node[i].rng;
 	}
 	draw_votes(scenario);
 	primary_reset();
@@ -317,6 +344,8 @@ static bool converged(void)
 	u32 i, up = sim_alive();
 	u64 epoch = 0;
 
+	if (S.copy == SIM_COPY_RUNS)
+		return false;
 	for (i = 0; i < S.n_nodes; i++) {
 		if (!S.node[i].host.engine)
 			continue;
@@ -344,6 +373,10 @@ static void report_unconverged(void)
 			       info.state, info.n_nodes, info.expected_votes,
 			       sim_node_waiting(n) ?: "", info.reason);
 	}
+	if (S.copy == SIM_COPY_RUNS)
+		sim_violation("V11",
+			      "the copy of node %u keeps its incarnation",
+			      S.node[SIM_COPY].index);
 	state_check_waiting();
 	sim_violation("V11", "not converged, %u up (node:state/nodes)%s", up,
 		      at ? text : " two views");
@@ -354,17 +387,19 @@ static void teardown(void)
 {
 	u32 i;
 
+	snapshot_discard();
 	for (i = 0; i < S.n_nodes; i++) {
 		if (S.node[i].host.engine)
 			sim_node_crash(&S.node[i]);
-		host_destroy(&S.node[i].host);
-		free(S.node[i].groups);
-		free(S.node[i].sock);
+		sim_node_destroy(&S.node[i]);
 	}
 	sim_net_clear();
+	attack_reset();
+	validation_reset();
 	check_free();
 	xfer_reset();
 	free(S.epochs);
+	S.failed &= !S.voided;
 	if (!S.failed && (gpe_shim_allocs || gpe_shim_bufs))
 		sim_violation("memory", "%ld objects, %ld buffers leaked",
 			      gpe_shim_allocs, gpe_shim_bufs);

@@ -13,13 +13,15 @@
 
 enum {
 	SIM_NODES = GPE_NODES_MAX,
+	/* Index in sim.node of the copy of a node; see snapshot.c. */
+	SIM_COPY = SIM_NODES,
 	/* 99 % of the seeds have at most this many nodes. */
 	SIM_NODES_TYPICAL = 7,
 	SIM_GROUPS = 200,
 	SIM_NETWORKS = 3, /* networks at most; one address per node in each */
-	SIM_SOCKS = 48,		/* maximum number of sockets per node */
+	SIM_SOCKS = 48, /* maximum number of sockets per node */
 	SIM_MSGS = 1 << 16,
-	SIM_DSTS = 3,		/* destinations of a multi-destination send */
+	SIM_DSTS = 3, /* destinations of a multi-destination send */
 	SIM_LIMIT = GPE_MSG_MAX + GPE_LIMIT_SLACK, /* receive queue limit */
 	/* Mask of the order levels that applications draw from. */
 	SIM_LEVELS = (1 << GPE_LOSSY) - 1,
@@ -33,6 +35,7 @@ enum {
 struct sim_chan;
 struct sim_client;
 struct sim_member;
+struct sim_validation;
 
 /* State transfer as a socket's application sees it; see check/xfer.c. */
 struct sim_xfer {
@@ -125,6 +128,7 @@ struct sim_node {
 	u64 inc;
 	struct sim_clock clock;
 	u64 rng;		/* random state for this node and its links */
+	u64 entropy; /* state of the source of gpe_event.random */
 	u64 tick_at;
 	u64 last_tick;		/* time of the last timer expiry */
 	u32 ticks;		/* consecutive expiries without time passing */
@@ -153,6 +157,7 @@ struct sim_node {
 	struct sim_group *groups;
 	struct sim_sock *sock;
 	struct sim_chan *chans; /* see check/channel.c */
+	struct sim_validation *validation; /* see check/validation.c */
 	/* For check/primary.c: the epoch in which the node can vote, or 0. */
 	u64 primary_epoch;
 	u64 primary_inc;
@@ -222,6 +227,43 @@ struct sim_mix {
 	u32 level[GPE_LOSSY];	/* weights of the order levels */
 	u32 lossy;		/* a message is best effort */
 	u32 more; /* a message announces another one (MSG_MORE) */
+	u32 replay; /* the attacker sends captured datagrams again */
+	u32 redirect; /* it delays them, or changes destination or source */
+	u32 reflect; /* it returns them to their sender */
+	u32 relay; /* it makes a node appear at the address of another */
+	u32 snapshot;
+	u32 restore; /* the snapshot replaces its original */
+	u32 clone; /* it runs beside its original */
+};
+
+/* In struct sim_route: as the sender has addressed the datagram. */
+#define SIM_SAME U32_MAX
+
+/**
+ * struct sim_route - datagrams that the attacker selects, and where it sends them
+ * @from: their sender
+ * @paths: mask of the paths on which that node has sent them
+ * @types: mask of their packet types, which an attacker can guess from the sizes
+ * @to: the node that receives them, or SIM_SAME
+ * @source: the path on which they arrive there, or SIM_SAME
+ * @delay_ns: additional delay
+ * @diverts: they do not also take their regular way
+ */
+struct sim_route {
+	u32 from;
+	u64 paths;
+	u32 types;
+	u32 to;
+	u32 source;
+	u64 delay_ns;
+	bool diverts;
+};
+
+enum sim_copy_state {
+	SIM_COPY_NONE,
+	SIM_COPY_FOLLOWS, /* it gets the same events as its original */
+	SIM_COPY_TAKEN, /* it is a snapshot */
+	SIM_COPY_RUNS,
 };
 
 /* High-water marks over all nodes of a run. */
@@ -280,13 +322,14 @@ struct sim {
 	bool discovery;		/* multicast discovery, no configured peers */
 	u32 n_networks;		/* networks; every node is attached to all */
 	bool aliases; /* a peer's addresses are configured as one node */
+	bool nat; /* no node knows the addresses at which its peers see it */
 	u64 nic_down[SIM_NETWORKS]; /* per network: nodes whose NIC is down */
 	bool failed;
 	const char *property;
 	char message[200];
 	struct sim_mix mix;
 	struct sim_max max;
-	struct sim_node node[SIM_NODES];
+	struct sim_node node[SIM_COPY + 1];
 	bool cut[SIM_NODES][SIM_NODES];
 	struct sim_link link[SIM_NODES][SIM_NODES];
 	enum sim_tap (*tap)(u32 from, u32 to, const struct gpe_shim_buf *buf);
@@ -302,6 +345,12 @@ struct sim {
 	u32 n_epochs;
 	bool clock_fault; /* a monotonic clock has stopped or jumped */
 	u64 suspended; /* nodes that have suspended a member */
+	bool captures; /* the attacker keeps all datagrams */
+	u64 copied; /* nodes of which a snapshot can be taken */
+	enum sim_copy_state copy;
+	bool rolled_back; /* a snapshot has been resumed */
+	bool detects_rollback; /* no node may rely on the copy */
+	bool voided; /* a node has, and that has ended the run */
 };
 
 extern struct sim S;
@@ -376,6 +425,7 @@ enum sim_ev_type {
 	SIM_EV_START,
 	SIM_EV_FAULT,
 	SIM_EV_UNDO,
+	SIM_EV_INJECT, /* a packet from the attacker */
 };
 void sim_schedule(u64 when, enum sim_ev_type type, u32 node, u32 path,
 		  struct gpe_shim_buf *buf);
@@ -389,6 +439,52 @@ u32 sim_path(u32 to, u32 network);
 u32 sim_path_node(u32 path);
 u32 sim_path_network(u32 path);
 
+/* attack.c */
+void attack_reset(void);
+/* Show the attacker a datagram that is being sent. Return true if it is diverted. */
+bool attack_intercept(u32 from, u32 path, struct gpe_shim_buf *buf);
+/* Return a route that selects all datagrams of @from, and changes nothing. */
+struct sim_route attack_route(u32 from);
+/* Apply @r to the datagrams of the next @ms. */
+void attack_forward(const struct sim_route *r, u32 ms);
+/*
+ * Apply @r to the datagrams that were captured from @since to @until. They keep
+ * their intervals, unless @gap_ns sets one.
+ */
+void attack_replay(const struct sim_route *r, u64 since, u64 until, u64 gap_ns);
+/* Return to @node on @path what it sends there. */
+void attack_reflect(u32 node, u32 path, bool diverts, u32 ms);
+/* Connect @node with the node @via on @path, in both directions. */
+void attack_relay(u32 node, u32 path, u32 via, bool diverts, u32 ms);
+void attack_random_replay(struct sim_node *n);
+void attack_random_redirect(struct sim_node *n);
+void attack_random_reflect(struct sim_node *n);
+void attack_random_relay(struct sim_node *n);
+
+/* snapshot.c */
+/* Return a copy that will follow the starting node @n, or NULL. */
+struct sim_node *snapshot_begin(const struct sim_node *n);
+/* If the copy follows @n, let it make the same step, free the same chunk, or end. */
+void snapshot_follow(const struct sim_node *n, const struct gpe_event *ev);
+void snapshot_follow_free(const struct sim_node *n);
+void snapshot_follow_crash(const struct sim_node *n);
+/* Leave the copy behind. Its original must have a bearer. */
+void snapshot_take(void);
+/* Run the snapshot. With @clock_jumps, its clock makes up for the lost time. */
+void snapshot_resume(bool clock_jumps);
+bool snapshot_runs_for(u32 node);
+/* Let a running copy take the place of its original, once that is possible. */
+void snapshot_poll(void);
+void snapshot_discard(void);
+/*
+ * Return true if @n would rely on a copy by accepting @buf. @newest: it has accepted
+ * no higher packet number on that path.
+ */
+bool snapshot_relied_on(const struct sim_node *n,
+			const struct gpe_shim_buf *buf, bool newest);
+/* End the run, because @n has relied on a copy. */
+void snapshot_void(const struct sim_node *n);
+
 /* clock.c */
 u64 sim_clock(const struct sim_node *n);
 u64 sim_wall(const struct sim_node *n);
@@ -399,7 +495,14 @@ void sim_clock_stop(struct sim_node *n, u64 until);
 void sim_clock_resume(struct sim_node *n);
 
 /* node.c */
+/* Allocate the node's groups and sockets, before its first start. */
+void sim_node_init(struct sim_node *n, const struct host_ops *ops);
+void sim_node_destroy(struct sim_node *n);
 void sim_node_start(struct sim_node *n);
+/* Start @n with the engine of @copy, which has no sockets left. */
+void sim_node_adopt(struct sim_node *n, struct sim_node *copy);
+/* Make one step, but neither check nor execute its actions. */
+void sim_engine_step(struct sim_node *n, struct gpe_event *ev);
 void sim_node_configure(struct sim_node *n);
 void sim_node_crash(struct sim_node *n);
 void sim_node_step(struct sim_node *n, struct gpe_event *ev);
@@ -461,6 +564,19 @@ int sim_pauses(void);
 /* replay.c */
 int sim_replay(const char *path);
 
+/* check/validation.c */
+void validation_reset(void);
+/* The caller frees the results of these two with free(). */
+struct sim_validation *validation_new(void);
+struct sim_validation *validation_copy(const struct sim_validation *from);
+void validation_resumed(struct sim_node *n);
+/* Called before and after each step. */
+void validation_prepare(const struct sim_node *n, const struct gpe_event *ev);
+void validation_observe(struct sim_node *n, const struct gpe_event *ev,
+			const struct gpe_node_info *info);
+void validation_discovered(const struct sim_node *n, u32 path,
+			   const struct gpe_shim_buf *buf);
+
 /* check/lease.c */
 void lease_observe(struct sim_node *n, const struct gpe_node_info *info);
 void lease_check(const struct sim_node *n, const char *what);
@@ -489,6 +605,8 @@ void chan_wake(void *cookie);
 void chan_work(struct sim_node *n);
 /* Return the bytes that the unfinished transfers of @n have written or read. */
 u64 chan_progress(const struct sim_node *n);
+/* Return the *@count ends that programs of @n have open. The caller frees them. */
+struct gpe_chan_id *chan_ids(const struct sim_node *n, u32 *count);
 void chan_crash(struct sim_node *n);
 
 /* check/xfer.c */

@@ -264,6 +264,19 @@ u64 chan_progress(const struct sim_node *n)
 	return sum;
 }
 
+struct gpe_chan_id *chan_ids(const struct sim_node *n, u32 *count)
+{
+	struct gpe_chan_id *ids = NULL;
+	const struct sim_chan *c;
+
+	*count = 0;
+	for (c = n->chans; c; c = c->next) {
+		ids = sim_grow(ids, *count, sizeof(*ids));
+		ids[(*count)++] = c->id;
+	}
+	return ids;
+}
+
 void chan_crash(struct sim_node *n)
 {
 	struct sim_chan *c;

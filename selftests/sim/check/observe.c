@@ -567,10 +567,10 @@ void check_epoch(const struct gpe_node_info *info)
 		.n = info->n_nodes,
 		.node = node,
 		/*
-		 * If clocks jump and all nodes restart, a later epoch may have
-		 * a lower number.
+		 * If clocks jump or are rolled back, and all other nodes restart,
+		 * a later epoch may have a lower number.
 		 */
-		.timed = !S.mix.wall && !S.mix.jump,
+		.timed = !S.mix.wall && !S.mix.jump && !S.rolled_back,
 		.no_quorum = S.policy_none,
 	};
 	u32 i;

@@ -41,6 +41,8 @@ extern const struct sim_scenario sim_scenarios_bootstrap[];
 extern const struct sim_scenario sim_scenarios_channel[];
 extern const struct sim_scenario sim_scenarios_keys[];
 extern const struct sim_scenario sim_scenarios_failover[];
+extern const struct sim_scenario sim_scenarios_attack[];
+extern const struct sim_scenario sim_scenarios_rollback[];
 
 /* ---- scenarios/no_quorum.c ---- */
 

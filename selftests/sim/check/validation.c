@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Checks what path validation and the replay window promise, in every step of every
+ * engine, with or without an attacker.
+ *
+ * replay	No datagram is accepted twice on a path. Only a datagram that is newer
+ *		than all before it is a sign of life. A node believes an incarnation
+ *		only if that has run recently, and not after its successor.
+ * votes	A node expects a vote for each other node that it has as a peer.
+ * rollback	No incarnation is drawn twice.
+ * limits	Discovery adds no address but that of the HELLO's sender.
+ *
+ * The copy of a node (snapshot.c) inherits what the original had accepted at the
+ * snapshot, and may accept again what the original has accepted since.
+ */
+#include "detect/path.h"
+#include "sim.h"
+
+/* The longest time for which a RESPONSE can be withheld, with clock drift. */
+#define WITHHELD_NS (10100 * SIM_MS)
+
+/* @first, @last: the times of its first and its latest step */
+struct incarnation {
+	u64 inc;
+	u32 node;
+	u64 first;
+	u64 last;
+	bool resumed; /* from a snapshot, so it has used packet numbers twice */
+};
+
+/* 64 consecutive packet numbers of one incarnation on one path. */
+struct block {
+	u64 inc;
+	u64 key; /* first number + path */
+	u64 accepted;
+};
+
+/**
+ * struct sim_validation - the checker's record of one engine
+ * @created: when the engine was created
+ * @own: index + 1 of its incarnation, or 0
+ * @expected: its expected votes at the last check
+ * @highest: per path: the highest number accepted from the incarnation there
+ * @size: entries of the hash table @block, a power of two
+ * @n: entries in use
+ */
+struct sim_validation {
+	u64 created;
+	u32 own;
+	u32 expected;
+	u64 highest[GPE_PATHS_MAX];
+	u32 size;
+	u32 n;
+	struct block block[];
+};
+
+static struct incarnation *incarnations;
+static u32 n_incarnations;
+
+/* The state before the current step, if its event is a packet. */
+static struct {
+	u64 refused;
+	u64 no_memory;
+	u64 inc;
+	u64 heard_ns;
+	bool newest;
+	bool relies;
+} before;
+
+void validation_reset(void)
+{
+	free(incarnations);
+	incarnations = NULL;
+	n_incarnations = 0;
+}
+
+static struct sim_validation *allocate(u32 size)
+{
+	struct sim_validation *v =
+		calloc(1, sizeof(*v) + size * sizeof(v->block[0]));
+
+	if (!v)
+		abort();
+	v->size = size;
+	return v;
+}
+
+struct sim_validation *validation_new(void)
+{
+	struct sim_validation *v = allocate(64);
+
+	v->created = S.now;
+	return v;
+}
+
+static struct block *slot(struct sim_validation *v, u64 inc, u64 key)
+{
+	u32 i = (inc + key) * 0x9e3779b97f4a7c15ULL >> 32;
+
+	for (;; i++) {
+		struct block *b = &v->block[i & (v->size - 1)];
+
+		if (!b->inc || (b->inc == inc && b->key == key))
+			return b;
+	}
+}
+
+/* The copy has at least as many free entries as used ones. */
+struct sim_validation *validation_copy(const struct sim_validation *from)
+{
+	u32 size = 2 * from->n < from->size ? from->size : 2 * from->size;
+	struct sim_validation *v = allocate(size);
+	const struct block *b;
+
+	*v = *from;
+	v->size = size;
+	for (b = from->block; b < from->block + from->size; b++)
+		if (b->inc)
+			*slot(v, b->inc, b->key) = *b;
+	return v;
+}
+
+/* Record that @n has accepted a datagram. Return false if it had done so before. */
+static bool note_accepted(struct sim_node *n, u32 path, u64 inc, u64 number)
+{
+	struct sim_validation *v = n->validation;
+	u64 key = number / 64 * 64 + path, bit = BIT_ULL(number % 64);
+	struct block *b;
+
+	if (2 * v->n >= v->size) {
+		n->validation = validation_copy(v);
+		free(v);
+		v = n->validation;
+	}
+	b = slot(v, inc, key);
+	if (b->accepted & bit)
+		return false;
+	v->n += !b->inc;
+	*b = (struct block){ inc, key, b->accepted | bit };
+	return true;
+}
+
+/* ---- incarnations ---- */
+
+static struct incarnation *find(u64 inc)
+{
+	u32 i = n_incarnations;
+
+	while (i--)
+		if (incarnations[i].inc == inc)
+			return &incarnations[i];
+	return NULL;
+}
+
+static void check_own(struct sim_node *n, u64 inc)
+{
+	struct sim_validation *v = n->validation;
+
+	if (!v->own || incarnations[v->own - 1].inc != inc) {
+		if (find(inc))
+			sim_violation(
+				"rollback",
+				"node %u draws the incarnation %llx again",
+				n->index, inc & 0xffff);
+		incarnations = sim_grow(incarnations, n_incarnations,
+					sizeof(*incarnations));
+		incarnations[n_incarnations++] = (struct incarnation){
+			.inc = inc, .node = n->index, .first = S.now
+		};
+		v->own = n_incarnations;
+	}
+	incarnations[v->own - 1].last = S.now;
+}
+
+void validation_resumed(struct sim_node *n)
+{
+	incarnations[n->validation->own - 1].resumed = true;
+}
+
+/* Check that @n may believe @inc, which replaces the incarnation @was on a path. */
+static void check_believed(const struct sim_node *n, u64 inc, u64 was)
+{
+	const struct incarnation *new = find(inc), *old = find(was);
+
+	if (new->last < n->validation->created ||
+	    (!S.clock_fault && S.now > new->last + WITHHELD_NS))
+		sim_violation("replay",
+			      "node %u believes %llx of node %u, which has "
+			      "ended %llu ms ago",
+			      n->index, inc & 0xffff, new->node,
+			      (S.now - new->last) / SIM_MS);
+	if (old && new->last < old->first && n != &S.node[SIM_COPY])
+		sim_violation("replay",
+			      "at node %u, %llx of node %u displaces the later "
+			      "%llx",
+			      n->index, inc & 0xffff, new->node, was & 0xffff);
+}
+
+/* ---- packets ---- */
+
+/* Count the datagrams that were dropped as a whole, before they had any effect. */
+static u64 refused(const struct sim_node *n)
+{
+	const u64 *counters = gpe_counters(n->host.engine);
+	u64 sum = counters[GPE_CNT_DROP_REPLAY] +
+		  counters[GPE_CNT_DROP_UNVERIFIED];
+	u32 i;
+
+	for (i = GPE_CNT_DROP_SHORT; i <= GPE_CNT_DROP_EPOCH; i++)
+		sum += counters[i];
+	return sum;
+}
+
+static const struct gpe_w_head *head_of(const struct gpe_ev_packet *packet)
+{
+	return (const void *)packet->hdr;
+}
+
+void validation_prepare(const struct sim_node *n, const struct gpe_event *ev)
+{
+	const struct gpe_ev_packet *packet = &ev->packet;
+	const struct gpe_node *engine = n->host.engine;
+
+	if (ev->type != GPE_EV_PACKET || packet->path >= GPE_PATHS_MAX)
+		return;
+	before.refused = refused(n);
+	before.no_memory = gpe_counters(engine)[GPE_CNT_DROP_NOMEM];
+	before.inc = engine->path[packet->path].inc;
+	before.heard_ns = engine->path[packet->path].heard_ns;
+	before.newest = be64_to_cpu(head_of(packet)->clear.src_inc) !=
+				before.inc ||
+			be64_to_cpu(head_of(packet)->clear.number) >
+				n->validation->highest[packet->path];
+	before.relies = snapshot_relied_on(n, packet->buf, before.newest);
+}
+
+static void check_packet(struct sim_node *n, const struct gpe_ev_packet *packet)
+{
+	const struct gpe_node *engine = n->host.engine;
+	const struct gpe_path *p = &engine->path[packet->path];
+	const struct gpe_w_head *head = head_of(packet);
+	u64 *highest = &n->validation->highest[packet->path];
+	u64 number = be64_to_cpu(head->clear.number);
+	u64 inc = be64_to_cpu(head->clear.src_inc);
+
+	if (p->inc != before.inc) {
+		check_believed(n, p->inc, before.inc);
+		*highest = 0;
+	}
+	if (head->type == GPE_PK_HELLO)
+		return;
+	if (p->heard_ns > before.heard_ns && !before.newest)
+		sim_violation("replay",
+			      "node %u takes the old datagram %llu on path %u "
+			      "for a sign of life",
+			      n->index, number, packet->path);
+	if (refused(n) != before.refused || engine->ctx.state == GPE_ST_STOPPED)
+		return;
+	if (before.relies)
+		snapshot_void(n);
+	if (gpe_counters(engine)[GPE_CNT_DROP_NOMEM] != before.no_memory)
+		return;
+	if (inc == p->inc)
+		*highest = max(*highest, number);
+	if (!note_accepted(n, packet->path, inc, number) && !find(inc)->resumed)
+		sim_violation("replay",
+			      "node %u accepts datagram %llu of type %u twice "
+			      "on path %u",
+			      n->index, number, head->type, packet->path);
+}
+
+void validation_discovered(const struct sim_node *n, u32 path,
+			   const struct gpe_shim_buf *buf)
+{
+	const struct gpe_w_head *head = (const void *)buf->data;
+	u32 from = find(be64_to_cpu(head->clear.src_inc))->node;
+
+	if (sim_path_node(path) != from ||
+	    sim_path_network(path) >= S.n_networks)
+		sim_violation("limits",
+			      "node %u adds path %u for a HELLO of node %u",
+			      n->index, path, from);
+}
+
+/* ---- votes ---- */
+
+static void check_votes(const struct sim_node *n,
+			const struct gpe_node_info *info)
+{
+	u64 paths, nodes = BIT_ULL(n->index);
+
+	if (S.discovery || info->cfg.forced ||
+	    info->cfg.partition == GPE_PARTITION_NONE)
+		return;
+	for (paths = n->paths; paths; paths &= paths - 1)
+		nodes |= BIT_ULL(sim_path_node(__ffs64(paths)));
+	if (info->expected_local < hweight64(nodes))
+		sim_violation("votes", "node %u expects %u votes of %u nodes",
+			      n->index, info->expected_local, hweight64(nodes));
+}
+
+void validation_observe(struct sim_node *n, const struct gpe_event *ev,
+			const struct gpe_node_info *info)
+{
+	check_own(n, info->inc);
+	if (ev->type == GPE_EV_PACKET && ev->packet.path < GPE_PATHS_MAX)
+		check_packet(n, &ev->packet);
+	if (ev->type == GPE_EV_PEER_ADD ||
+	    info->expected_local != n->validation->expected)
+		check_votes(n, info);
+	n->validation->expected = info->expected_local;
+}
