@@ -249,6 +249,50 @@
 	  "two nodes with the same id are both accepted")                      \
 	X(INCARNATION_UNPROBED, "Incarnations", "disruption",                  \
 	  "an incarnation is believed without a response to a challenge")      \
+	X(FIRST_INCARNATION_TRUSTED, "Proof of liveness", "replay",            \
+	  "the first incarnation on a path needs no proof")                    \
+	X(NONCE_REUSED, "Proof of liveness", "replay",                         \
+	  "a nonce stays valid after its response")                            \
+	X(NONCE_NEVER_EXPIRES, "Proof of liveness", "replay",                  \
+	  "a nonce stays valid until its response")                            \
+	X(CANDIDATE_REMEMBERED, "Proof of liveness", "V11",                    \
+	  "each unverified incarnation gets a nonce of its own")               \
+	X(CHALLENGER_NEEDS_PROOF, "Proof of liveness", "V11",                  \
+	  "only verified nodes get a response")                                \
+	X(CHALLENGES_UNLIMITED, "Proof of liveness", "disruption",             \
+	  "each dropped packet prompts a challenge")                           \
+	X(NO_REPLAY_WINDOW, "Replay window", "replay",                         \
+	  "every packet of a verified node counts as new")                     \
+	X(LATE_IS_SIGN_OF_LIFE, "Replay window", "replay",                     \
+	  "any number that was not seen is a sign of life")                    \
+	X(WINDOW_STARTS_EMPTY, "Replay window", "replay",                      \
+	  "numbers below the first response count as not seen")                \
+	X(WINDOW_PER_NODE, "Replay window", "disruption",                      \
+	  "each path advances the windows of its aliases")                     \
+	X(ACK_ANY_DESTINATION, "Replay window", "V11",                         \
+	  "an ACK for another node is accepted")                               \
+	X(PROOF_NEVER_EXPIRES, "Proofs expire", "V11",                         \
+	  "an incarnation stays verified forever")                             \
+	X(REFLECTION_IS_SELF, "Address hashes", "votes",                       \
+	  "a path that returns own packets has no vote")                       \
+	X(ALIAS_UNCONFIRMED, "Address hashes", "votes",                        \
+	  "any two paths to one incarnation are aliases")                      \
+	X(RELAY_DISPLACES, "Address hashes", "disruption",                     \
+	  "a relayed node displaces a confirmed one")                          \
+	X(NAT_REFUSED, "Address hashes", "V11",                                \
+	  "a response that names another address is ignored")                  \
+	X(HELLO_ANY_SOURCE, "Address hashes", "limits",                        \
+	  "a HELLO adds any source address")                                   \
+	X(ROLLBACK_IGNORED, "Rollback", "rollback",                            \
+	  "a node ignores that its future numbers were accepted")              \
+	X(REPLAY_NOT_CHALLENGED, "Rollback", "rollback",                       \
+	  "a packet that the window drops prompts no challenge")               \
+	X(GOODBYE_NOT_STATED, "Rollback", "rollback",                          \
+	  "challenges do not tell an incarnation that it has left")            \
+	X(RANDOM_BITS_IGNORED, "Fresh randomness", "rollback",                 \
+	  "only the bits from the start are used")                             \
+	X(NONCE_PREDICTABLE, "Fresh randomness", "replay",                     \
+	  "nonces come from the generator for jitter")                         \
 	X(NO_TIE_BREAKER, "Quorum", "V10",                                     \
 	  "any half of the votes is a quorum")                                 \
 	X(HALF_OF_FOUR, "Half only of two", "V10",                             \
