@@ -81,8 +81,12 @@ check 'add: warns that such a key is lost at a reboot' \
 	ctl 1 key add "$dir/c"
 check 'save: warns, too' says 0 'warning: key 52eb32ea cannot be restored' ctl 1 save
 check 'add: a stored key is added silently, also twice' says 0 '^$' on '1 1' key add "$a"
-check 'add: libnl does not print the request' \
-	eval "! NLCB=debug ctl 1 key add $b 2>&1 | grep \"$(cut -c13-20 "$keys/$b.key" | sed 's/../& /g')\""
+no_dump() {
+	local bytes
+	bytes=$(cut -c13-20 "$keys/$b.key" | sed 's/../& /g')
+	! NLCB=debug ctl 1 key add "$b" 2>&1 | grep "$bytes"
+}
+check 'add: libnl does not print the request' no_dump
 d=$(gsockctl key generate)
 check 'add: a fifth key is refused' refuses 1 1 'at most 4 keys' ctl 1 key add "$d"
 delete_all() {
@@ -159,8 +163,10 @@ ctl 1 save | grep -v '^key' >$conf
 check 'status: degraded if the file lacks the key' reports 1 1 "^  key $a is in use but not saved"
 check 'restore: such a file keeps the key, with a warning' \
 	eval "says 0 'no key line' on_host 1 gsockctl restore && keys_are 1 'use $a'"
-check 'restore: also if the service is restarted' \
-	eval "stop 1 && says 0 'no key line' on_host 1 gsockctl restore && keys_are 1 'use $a' && formed"
+restart() {
+	stop 1 && says 0 'no key line' on_host 1 gsockctl restore && keys_are 1 "use $a" && formed
+}
+check 'restore: also if the service is restarted' restart
 ctl 1 save >$conf
 quiet() { ctl 1 -j status | tr -d ' \n' | grep '"healthy".*"problems":\[\],"notes":\[\]'; }
 check 'status: nothing to report once the key is saved' wait_for 10 quiet
@@ -193,7 +199,8 @@ check 'restore: so is the file for afterwards' \
 check 'restore: the file of the moment changes nothing' \
 	refuses 1 0 '^$' start 1 "key add $a" "key use $b"
 check 'restore: a rejected line leaves the keys unchanged' \
-	refuses 1 1 'not an address' start 1 "key add "{"$a","$d"} "key use $b" 'bearer add 10.0.0.9'
+	refuses 1 1 'not an address' start 1 "key add "{"$a","$d"} "key use $b" \
+	'bearer add 10.0.0.9'
 check 'restore: a file that admits plain packets again is refused' \
 	refuses 1 1 'refuses plain packets, and the file' start 1 "key add "{"$a",none} "key use $b"
 
