@@ -11,6 +11,24 @@
 #include "group/xfer.h"
 #include "step_forge.h"
 
+/*
+ * Return a packet number that usually passes the replay window. The forger shares the
+ * counter of its engine, which would otherwise conclude that it was rolled back.
+ */
+static u64 next_number(struct forger *f)
+{
+	struct gpe_ctx *own = &world.evil->engine->ctx;
+	u64 top = forge_path(f)->window.top;
+
+	if (one_in(f, 64))
+		return top - draw(f, 1 << draw(f, 13));
+	if (f->inc != own->inc)
+		return about(f, top + 1);
+	if (one_in(f, 64))
+		own->tx_number += draw(f, 1 << draw(f, 13));
+	return ++own->tx_number;
+}
+
 void forge_begin(struct forger *f, enum gpe_pkt_type type)
 {
 	struct gpe_w_head *head = (void *)f->hdr;
@@ -18,7 +36,7 @@ void forge_begin(struct forger *f, enum gpe_pkt_type type)
 	f->len = gpe_wire_open(f->ctx, f->hdr, type, 0);
 	head->src = cpu_to_be32(f->id);
 	head->clear.src_inc = cpu_to_be64(f->inc);
-	head->clear.number = cpu_to_be64(++world.evil->engine->ctx.tx_number);
+	head->clear.number = cpu_to_be64(next_number(f));
 }
 
 /* Deliver the forged packet immediately. @follows is gpe_ev_packet.more. */
@@ -536,6 +554,7 @@ void forge(struct fuzz_host *to, u8 what, u32 seed)
 	f.inc = path->id ? path->inc : world.evil->engine->ctx.inc;
 	f.rank = max(gpe_rank_of(f.ctx, f.id, f.inc), 0);
 	f.rng = seed * 0x9e3779b97f4a7c15ULL;
+	forge_validate(&f);
 	if (what <= FUZZ_FORGE_LOG)
 		forge_data(&f, what);
 	else if (what == FUZZ_FORGE_STREAM)

@@ -8,6 +8,7 @@
 #define FUZZ_STEP_FORGE_H
 
 #include "wire/packet.h"
+#include "detect/path.h"
 #include "step.h"
 
 /**
@@ -50,6 +51,12 @@ static inline u64 about(struct forger *f, u64 right)
 	return one_in(f, 4) ? BIT_ULL(draw(f, 62)) : right + draw(f, 5) - 2;
 }
 
+/* Return the receiver's path on which forged packets arrive. */
+static inline const struct gpe_path *forge_path(const struct forger *f)
+{
+	return &f->node->path[world.evil->index];
+}
+
 /* step_forge.c */
 void forge_begin(struct forger *f, enum gpe_pkt_type type);
 void forge_send(struct forger *f, u32 payload, bool follows);
@@ -57,6 +64,8 @@ struct gpe_set forge_region(struct forger *f);
 u8 forge_log_entry(struct forger *f, u64 index, u8 *p);
 
 /* step_forge_view.c */
+/* Get the forger's identity verified on its path, unless it is already. */
+void forge_validate(struct forger *f);
 void forge_detect(struct forger *f);
 void forge_ballot(struct forger *f);
 void forge_admission(struct forger *f);

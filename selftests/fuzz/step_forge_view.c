@@ -24,9 +24,54 @@ struct blob {
 
 /* ---- the failure detector ---- */
 
+/* Append the body of CHALLENGE or RESPONSE. With the key, nonces can be read. */
+static void forge_challenge(struct forger *f)
+{
+	struct gpe_pkt_challenge c = { .version_min = GPE_VERSION,
+				       .version_max = GPE_VERSION };
+
+	c.nonce = about(f, forge_path(f)->proof.nonce ?: 1);
+	c.addr_hash = about(f, forge_path(f)->mh.addr_hash);
+	c.inc = draw(f, 2) * f->ctx->inc;
+	c.highest = about(f, f->ctx->tx_number - 1);
+	if (one_in(f, 8)) {
+		c.version_min += draw(f, 3) - 1;
+		c.version_max += draw(f, 3) - 1;
+	}
+	f->len += gpe_control_challenge(f->hdr + f->len, &c);
+}
+
+static void forge_hello(struct forger *f)
+{
+	u64 addr_hash[GPE_BEARERS_MAX];
+	u32 n = draw(f, GPE_BEARERS_MAX + 1), i;
+
+	for (i = 0; i < n; i++)
+		addr_hash[i] = forge_path(f)->mh.addr_hash + draw(f, 2);
+	f->len += gpe_control_hello(f->hdr + f->len, addr_hash, n);
+}
+
+void forge_validate(struct forger *f)
+{
+	const struct gpe_path *path = forge_path(f);
+	struct gpe_w_head *head = (void *)f->hdr;
+	enum gpe_pkt_type type;
+
+	if (path->id == f->id && path->inc == f->inc &&
+	    world.now < path->proof.expires_ns)
+		return;
+	/* The challenge prompts one in return, whose nonce the response needs. */
+	for (type = GPE_PK_CHALLENGE; type <= GPE_PK_RESPONSE; type++) {
+		forge_begin(f, type);
+		head->dst_inc = cpu_to_be64(f->ctx->inc);
+		forge_challenge(f);
+		forge_send(f, 0, false);
+	}
+}
+
 static void forge_heartbeat(struct forger *f)
 {
-	const struct gpe_path *path = &f->node->path[world.evil->index];
+	const struct gpe_path *path = forge_path(f);
 	struct gpe_pkt_hb hb = { .rank = f->rank, .host = "evil" };
 	u32 i;
 
@@ -54,7 +99,8 @@ static void forge_heartbeat(struct forger *f)
 
 void forge_detect(struct forger *f)
 {
-	enum gpe_pkt_type type = GPE_PK_HB + draw(f, 2) * draw(f, 5);
+	enum gpe_pkt_type type =
+		GPE_PK_HB + draw(f, 2) * draw(f, GPE_PK_RESPONSE);
 	struct gpe_w_head *head = (void *)f->hdr;
 
 	/* Claim another incarnation or node id at the same address. */
@@ -64,6 +110,8 @@ void forge_detect(struct forger *f)
 
 		f->id = about(f, as->cfg.id);
 		f->inc = as->inc + draw(f, 2);
+		if (!one_in(f, 4))
+			forge_validate(f);
 	}
 	forge_begin(f, type);
 	head->dst_inc = cpu_to_be64(f->ctx->inc);
@@ -73,7 +121,9 @@ void forge_detect(struct forger *f)
 	else if (type == GPE_PK_PROBE)
 		f->len += gpe_control_probe(f->hdr + f->len, 1, 0);
 	else if (type == GPE_PK_HELLO)
-		f->len += gpe_control_hello(f->hdr + f->len, &(u64){ 0 }, 1);
+		forge_hello(f);
+	else if (type == GPE_PK_CHALLENGE || type == GPE_PK_RESPONSE)
+		forge_challenge(f);
 	else if (type == GPE_PK_REFUSE)
 		f->len += gpe_control_refuse(f->hdr + f->len);
 	forge_send(f, 0, false);

@@ -431,7 +431,7 @@ void fuzz_event(struct fuzz_host *h, struct gpe_event *ev)
 /* Run the timer, and detect one that keeps expiring immediately. */
 void fuzz_tick(struct fuzz_host *h)
 {
-	struct gpe_event tick = { .type = GPE_EV_TICK };
+	struct gpe_event tick = { .type = GPE_EV_TICK, .random = world.now };
 
 	h->ticks = h->ticked_at == world.now ? h->ticks + 1 : 0;
 	h->ticked_at = world.now;

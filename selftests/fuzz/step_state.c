@@ -7,6 +7,7 @@
 #include "base/msg.h"
 #include "stream/region.h"
 #include "stream/store.h"
+#include "detect/path.h"
 #include "group/credit.h"
 #include "group/local.h"
 #include "group/stage.h"
@@ -78,6 +79,13 @@ static void check_voters(const struct gpe_proposer *proposer)
 			CHECK(voter->path < GPE_PATHS_MAX);
 }
 
+/* Only a node that has responded to a challenge is up. */
+static void check_path(const struct gpe_path *p)
+{
+	CHECK(p->id || (!p->up && !p->mh.confirmed && !p->proof.expires_ns));
+	CHECK(p->hb.number <= p->window.top);
+}
+
 /* Check all invariants. No continuation step may be pending. */
 void check_state(const struct gpe_node *node)
 {
@@ -85,8 +93,11 @@ void check_state(const struct gpe_node *node)
 	struct gpe_group *grp = gpe_group_after(ctx, 0);
 	const struct gpe_region *rgn;
 	const struct gpe_local *loc;
+	const struct gpe_path *p;
 	u32 n;
 
+	gpe_for_each_path(p, node)
+		check_path(p);
 	check_voters(&node->cluster->proposer);
 	list_for_each_entry(rgn, &ctx->regions.list, all)
 		check_region(rgn);
