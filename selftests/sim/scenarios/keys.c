@@ -63,6 +63,7 @@ static void rotate(u32 from, u32 to)
 	u64 end = S.now + 4 * STEP_MS * SIM_MS, next[SIM_NODES] = { 0 };
 	u32 done[SIM_NODES] = { 0 }, left = 3 * S.n_nodes, i;
 
+	next[sim_rand(S.n_nodes)] = S.now + sim_rand(500) * SIM_MS;
 	for (; left && !S.failed; run_ms(RETRY_MS)) {
 		if (S.now > end)
 			fail("V11", "a rotation should complete");
@@ -166,27 +167,33 @@ static void close_all(void)
 static void secure_race(void)
 {
 	struct baseline b;
-	u32 round, tries;
+	u32 round, tries, joins, adds;
 
 	form_sealed_cluster();
+	joins = at_rank(0, 0);
+	adds = at_rank(1, 0);
 	b = take_baseline(all());
 	for (round = 0; round < 8 && !S.failed; round++) {
-		u32 at = sim_rand(3);
+		u32 join_at = sim_rand(3), add_at = sim_rand(3);
 		int ret = -EAGAIN;
 
 		/* The other node then cannot know the group from its directory. */
-		if (sim_chance(500))
-			tap_log(at_rank(0, 0), 1, SIM_DROP);
+		if (sim_chance(700)) {
+			tap_log(joins, adds, SIM_DROP);
+			tap(joins, adds, GPE_PK_STATUS, SIM_DROP);
+		}
 		for (tries = 0; tries < 10; tries++) {
-			if (tries == at)
-				sim_join(&S.node[0], sock_of(0, 0), 0, false);
-			if (ret == -EAGAIN)
-				ret = key(1, GPE_KEY_ADD, NONE, false);
+			if (tries == join_at)
+				sim_join(&S.node[joins], sock_of(joins, 0), 0,
+					 false);
+			jitter();
+			if (tries >= add_at && ret == -EAGAIN)
+				ret = key(adds, GPE_KEY_ADD, NONE, false);
 			jitter();
 		}
 		tap_end();
 		run_ms(1200);
-		if (!S.failed && sock_of(0, 0)->base.bound == !ret)
+		if (!S.failed && sock_of(joins, 0)->base.bound == !ret)
 			fail("secure", "one of the two should succeed");
 		close_all();
 		seal(all());
@@ -278,6 +285,9 @@ static void secure_unstable(void)
 						    info_of(to).cfg.id,
 						    sock_of(to, 0)->base.port };
 	sim_unicast(sock_of(from, 0), 100);
+	/* No view has just these two nodes, or its markers would flush the unicast. */
+	sim_close(&S.node[to], 0);
+	run_ms(20);
 	close_all();
 	run_ms(100);
 	for (i = 0; i < S.n_nodes; i++)
