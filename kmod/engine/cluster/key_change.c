@@ -13,6 +13,7 @@
 #include "stream/secure.h"
 #include "detect/keys.h"
 #include "detect/path.h"
+#include "detect/validate.h"
 #include "cluster/fsm.h"
 
 /* Time after which the datagrams with a node's previous key have arrived. */
@@ -159,6 +160,8 @@ int gpe_key_change(struct gpe_node *node, const struct gpe_ev_key *ev)
 		ctx->key_id = ev->id;
 	else if (!gpe_keyset_change(&ctx->keys, ev->id, ev->op == GPE_KEY_ADD))
 		return -ENOSPC;
+	if (ev->op == GPE_KEY_DEL)
+		gpe_validate_revoke(node, ev->id);
 	/* A forced change ends the step that it has replaced. */
 	node->detect->key_step.until_ns = 0;
 	gpe_detect_announce(node);

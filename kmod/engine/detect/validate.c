@@ -54,6 +54,7 @@ static void gpe_proof_accept(struct gpe_node *node, struct gpe_path *p,
 		node->detect->due[GPE_TX_PROBE] |= BIT_ULL(pkt->path);
 		node->detect->due[GPE_TX_HB] |= BIT_ULL(pkt->path);
 	}
+	proof->key_id = pkt->key_id;
 	proof->slack_ns = 2 * (now - proof->nonce_ns);
 	proof->expires_ns = now + proof->slack_ns +
 			    GPE_PROOF_LIFETIME * node->ctx.cfg.detect_ns;
@@ -116,7 +117,9 @@ void gpe_validate_tick(struct gpe_node *node)
 
 	gpe_for_each_path(p, node) {
 		p->proof.prompted = false;
-		if (p->used && p->proof.expires_ns < soon + p->proof.slack_ns)
+		if (p->used &&
+		    (p->proof.expires_ns < soon + p->proof.slack_ns ||
+		     p->proof.key_id != p->keys.key_id))
 			node->detect->due[GPE_TX_CHALLENGE] |=
 				gpe_path_bit(node, p);
 	}
@@ -128,6 +131,17 @@ void gpe_validate_expire(struct gpe_node *node)
 
 	gpe_for_each_path(p, node) {
 		p->proof.expires_ns = 0;
+		p->proof.nonce = 0;
+	}
+}
+
+void gpe_validate_revoke(struct gpe_node *node, u32 id)
+{
+	struct gpe_path *p;
+
+	gpe_for_each_path(p, node) {
+		if (p->proof.key_id == id)
+			p->proof.expires_ns = 0;
 		p->proof.nonce = 0;
 	}
 }

@@ -15,6 +15,7 @@ struct gpe_pkt;
  * @nonce: of the outstanding challenge; 0: none
  * @nonce_ns: when @nonce was first sent
  * @in_view_until: until then, an unverified sender claims to be in a view
+ * @key_id: the key of the response
  * @prompted: a packet has prompted a challenge in this heartbeat interval
  * @version_min, @version_max: the wire versions that the incarnation supports
  * @reply_nonce: nonce of the last challenge received, for the response
@@ -27,6 +28,7 @@ struct gpe_path_proof {
 	u64 nonce;
 	u64 nonce_ns;
 	u64 in_view_until;
+	u32 key_id;
 	bool prompted;
 	u8 version_min;
 	u8 version_max;
@@ -43,6 +45,8 @@ void gpe_challenge_prompt(struct gpe_node *node, struct gpe_path *p);
 void gpe_validate_tick(struct gpe_node *node);
 /* End all proofs: drop each path's packets until its next RESPONSE. */
 void gpe_validate_expire(struct gpe_node *node);
+/* End the proofs that rest on the key @id, and discard all outstanding nonces. */
+void gpe_validate_revoke(struct gpe_node *node, u32 id);
 /* Send CHALLENGE or RESPONSE. Return false if the output is full. */
 bool gpe_challenge_send(struct gpe_node *node, struct gpe_path *to);
 bool gpe_response_send(struct gpe_node *node, const struct gpe_path *to);

@@ -46,13 +46,14 @@ static void seal(u32 mask)
 static u64 key_drops(void)
 {
 	return counter_sum(all(), GPE_CNT_DROP_KEY) +
+	       counter_sum(all(), GPE_CNT_DROP_UNVERIFIED) +
 	       counter_sum(all(), GPE_CNT_DROP_PLAIN);
 }
 
 static void expect_undisturbed(const struct baseline *b, u64 drops)
 {
 	if (!S.failed && key_drops() != drops)
-		fail("keys", "a node has lacked the key of a datagram");
+		fail("keys", "a change of keys has cost a datagram");
 	expect_at_most(b, 0, 0, "a change of keys");
 }
 
@@ -84,6 +85,7 @@ static void rotate(u32 from, u32 to)
 static void key_rotation(void)
 {
 	struct baseline b;
+	u64 drops;
 
 	S.detect_ns = GPE_DETECT_NS;
 	S.n_groups = 1;
@@ -91,12 +93,13 @@ static void key_rotation(void)
 	S.mix.corrupt = 0;
 	form_cluster();
 	b = take_baseline(all());
+	drops = key_drops();
 	S.mix.loss = 50;
 	S.mix.reorder = 50;
 	rotate(NONE, OLD);
 	rotate(OLD, NEW);
 	rotate(NEW, NONE);
-	expect_undisturbed(&b, 0);
+	expect_undisturbed(&b, drops);
 	S.mix.loss = 0;
 	heal(0);
 }
@@ -146,6 +149,27 @@ static void key_race(void)
 		key(0, GPE_KEY_USE, OLD, true);
 	}
 	expect_undisturbed(&b, drops);
+}
+
+/* A node sends with the new key, but has proved its liveness only with the old one. */
+static void key_revoked(void)
+{
+	u64 drops;
+
+	form_sealed_cluster();
+	key(0, GPE_KEY_ADD, NEW, false);
+	key(1, GPE_KEY_ADD, NEW, false);
+	tap(1, 0, GPE_PK_RESPONSE, SIM_DROP);
+	key(0, GPE_KEY_USE, NEW, true);
+	key(1, GPE_KEY_USE, NEW, true);
+	run_ms(200);
+	drops = counter_sum(bit(0), GPE_CNT_DROP_UNVERIFIED);
+	key(0, GPE_KEY_DEL, OLD, true);
+	run_ms(200);
+	if (!S.failed && counter_sum(bit(0), GPE_CNT_DROP_UNVERIFIED) == drops)
+		fail("keys", "a proof has outlasted its key");
+	tap_end();
+	expect_same_view(all(), 2000, "a new proof should keep the view");
 }
 
 /* Let node @i send plain packets, if it accepts them. */
@@ -347,6 +371,8 @@ const struct sim_scenario sim_scenarios_keys[] = {
 	  5, key_rotation },
 	{ "key-race", "a key is used on one node and deleted on another", 2, 3,
 	  key_race },
+	{ "key-revoked", "the key of a proof of liveness is deleted", 2, 2,
+	  key_revoked },
 	{ "secure-race", "a secure group competes with the key none", 2, 3,
 	  secure_race },
 	{ "secure-admission", "nodes restart, and accept plain packets", 3, 3,
