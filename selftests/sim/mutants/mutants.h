@@ -429,6 +429,32 @@
 	  "a release does not end a grant")                                    \
 	X(NO_QUORUM_NO_RELEASE, "Release", "disruption",                       \
 	  "a node that receives nothing keeps requesting a lease")             \
+	X(KEY_STEP_UNANNOUNCED, "Consultation", "keys",                        \
+	  "heartbeats do not announce a step")                                 \
+	X(KEY_REPORT_STALE, "Consultation", "keys",                            \
+	  "a step is decided on earlier heartbeats")                           \
+	X(KEY_USE_UNCHECKED, "Use of a key", "keys",                           \
+	  "a node uses a key that another lacks")                              \
+	X(KEY_DEL_UNCHECKED, "Deletion of a key", "keys",                      \
+	  "a node deletes a key that another uses")                            \
+	X(KEY_PROOF_KEPT, "Revoked proofs", "keys",                            \
+	  "a proof outlasts the deletion of its key")                          \
+	X(KEY_PROOF_NOT_RENEWED, "Revoked proofs", "keys",                     \
+	  "a new key does not prompt a challenge")                             \
+	X(SECURE_ITEMS_IGNORED, "Secure data", "secure",                       \
+	  "unstable items of an ended group do not count")                     \
+	X(SECURE_JOIN_UNCHECKED, "Secure join", "secure",                      \
+	  "a join ignores that a node accepts plain packets")                  \
+	X(SECURE_JOIN_HASTY, "Secure join", "secure",                          \
+	  "a join ignores that a node is adding the key none")                 \
+	X(PLAIN_UNCHECKED, "Adding none", "secure",                            \
+	  "the secure data of other nodes is ignored")                         \
+	X(PLAIN_SAME_INCARNATION, "Adding none", "secure",                     \
+	  "a suspended node keeps its incarnation")                            \
+	X(SECURE_ADMITS_PLAIN, "Secure admission", "disruption",               \
+	  "a node that accepts plain packets counts as reachable")             \
+	X(SECURE_SNAPSHOT_LOADED, "Secure admission", "secure",                \
+	  "a newcomer that accepts plain packets loads a secure group")        \
 	X(YIELD_NEEDS_LEASE, "Policy none", "V11",                             \
 	  "a suspended node does not yield without a lease")                   \
 	X(FORMATION_KEEPS_QUORUM, "Formation", "V11",                          \
