@@ -47,7 +47,9 @@ static void check_data(const struct gpe_pkt_data *data,
 
 		CHECK((u64)it->off + it->len <= ev->len);
 		CHECK(it->idx < it->n_frags && it->total <= GPE_MSG_MAX);
-		CHECK((u64)it->idx * it->frag_len + it->len <= it->total);
+		CHECK((u64)gpe_frag_off(it->idx, it->frag_len, it->shift) +
+			      it->len <=
+		      it->total);
 		if (gpe_item_is_ctl(it->type))
 			check_control_item(it);
 	}

@@ -369,7 +369,8 @@ static void forge_message(struct forger *f, const struct gpe_group *grp,
 	if (one_in(f, 5)) {
 		msg->n_frags = 2 + draw(f, one_in(f, 4) ? 60 : 2);
 		msg->frag_len = GPE_FRAG_MIN;
-		msg->len = msg->n_frags * msg->frag_len;
+		msg->shift = draw(f, 2) * 44;
+		msg->len = msg->n_frags * msg->frag_len - msg->shift;
 	}
 	if (one_in(f, 4)) {
 		*vec = (struct gpe_vec){ .mask = gpe_set_of(some_rank(f)) };
@@ -422,8 +423,9 @@ static u32 forge_items(struct forger *f, u8 what, const struct gpe_group *grp,
 					forge_log_entry(f, index + i, msg.inl);
 			}
 		}
-		len = msg.n_frags > 1 ? msg.frag_len : msg.len;
-		if (f->len + gpe_wire_item_len(&msg) > GPE_HDR_MAX ||
+		len = msg.n_frags > 1 ? msg.frag_len - !idx * msg.shift :
+					msg.len;
+		if (f->len + gpe_wire_item_len(&msg, idx) > GPE_HDR_MAX ||
 		    *payload + len > GPE_FRAG_MAX)
 			break;
 		if (i && gpe_wire_can_shorten(&msg, &prev))

@@ -54,11 +54,12 @@ bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx, struct gpe_seg *seg)
 	u32 i = idx % GPE_BLK_FRAGS;
 
 	if (msg->buf || !msg->len) {
-		seg->buf = msg->buf;
-		seg->off = msg->off + idx * msg->frag_len;
-		seg->len = msg->len - idx * msg->frag_len;
-		if (msg->n_frags > 1 && seg->len > msg->frag_len)
-			seg->len = msg->frag_len;
+		u32 off = gpe_frag_off(idx, msg->frag_len, msg->shift);
+		u32 end = idx + 1 < msg->n_frags ?
+				  (idx + 1) * msg->frag_len - msg->shift :
+				  msg->len;
+
+		*seg = (struct gpe_seg){ msg->buf, msg->off + off, end - off };
 		return true;
 	}
 	for (blk = msg->blk; blk; blk = blk->next) {

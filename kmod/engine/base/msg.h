@@ -69,7 +69,8 @@ struct gpe_fragblk {
  * @epoch: epoch of its stream
  * @first_seq: sequence number of its first item
  * @n_frags: number of fragments, of which @n_received have arrived
- * @frag_len: bytes of every fragment but the last
+ * @shift: bytes by which the first fragment is shorter than @frag_len
+ * @frag_len: bytes of every fragment but the first and the last
  * @len: payload bytes of the whole message
  * @unread: the account charged while gpe_rec.holds_credit is set
  * @credit: number of the credit entry that the message is charged to
@@ -105,6 +106,7 @@ struct gpe_msg {
 	u8 inl_len;
 	u16 n_frags;
 	u16 n_received;
+	u16 shift;
 	u32 frag_len;
 	u32 len;
 	u32 off;
@@ -170,12 +172,10 @@ static inline u64 gpe_msg_last_seq(const struct gpe_msg *msg)
 	return msg->first_seq + msg->n_frags - 1;
 }
 
-/* Divide @msg into @n fragments of about equal length; see gpe_wire_pad(). */
-static inline void gpe_msg_fragment(struct gpe_msg *msg, u32 n)
+/* Return the offset of fragment @idx in its message; see struct gpe_msg. */
+static inline u32 gpe_frag_off(u32 idx, u32 frag_len, u32 shift)
 {
-	msg->n_frags = n;
-	msg->frag_len = max_t(u32, DIV_ROUND_UP(msg->len, n),
-			      GPE_FRAG_MIN - GPE_FRAG_VEC);
+	return idx ? idx * frag_len - shift : 0;
 }
 
 /* Return the flow control credit that a payload of @len bytes consumes. */

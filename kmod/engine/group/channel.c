@@ -431,8 +431,7 @@ static struct gpe_msg *gpe_chan_next_chunk(struct gpe_ctx *ctx,
 	msg = gpe_chunk_new(ctx, first->buf, first->off, len);
 	if (!msg)
 		return NULL;
-	gpe_msg_fragment(msg,
-			 rgn->n > 1 ? DIV_ROUND_UP(len, ctx->frag_len) : 1);
+	msg->n_frags = rgn->n > 1 ? DIV_ROUND_UP(len, ctx->frag_len) : 1;
 	msg->vid = chan->id.vid;
 	msg->sender.port = chan->id.port;
 	msg->dst_port = chan->id.peer.port;

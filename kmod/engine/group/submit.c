@@ -121,7 +121,7 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 	msg->rec.rpc = ev->rpc;
 	msg->rec.own_copy = ev->own_copy;
 	msg->len = ev->len;
-	gpe_msg_fragment(msg, n_frags);
+	msg->n_frags = n_frags;
 	msg->grp_id = grp->grp_id;
 	msg->vid = grp->latest->stamp;
 	msg->lamport = ++ctx->lamport;
@@ -215,12 +215,14 @@ static u32 gpe_submit_frags(const struct gpe_ctx *ctx,
 			    const struct gpe_region *rgn,
 			    const struct gpe_ev_submit *ev, u32 vec_len)
 {
-	u32 space = ctx->frag_len - vec_len - (ev->rpc ? GPE_ITEM_RPC : 0);
+	u32 len = ev->len + vec_len + (ev->rpc ? GPE_ITEM_RPC : 0);
 
 	/* A single-node region sends no packets. */
-	if (rgn->n == 1 || ev->len <= space)
+	if (rgn->n == 1 || len <= ctx->frag_len)
 		return 1;
-	return DIV_ROUND_UP(ev->len, space);
+	return DIV_ROUND_UP(len + GPE_FRAG_SAVED,
+			    min_t(u32, ctx->frag_len + GPE_FRAG_SAVED,
+				  GPE_FRAG_MAX));
 }
 
 /* Charge credit at the nodes @mask and append @msg, which has passed all checks. */

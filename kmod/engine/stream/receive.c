@@ -34,37 +34,38 @@ static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
 		gpe_count(ctx, GPE_CNT_DROP_NOMEM);
 		return NULL;
 	}
+	msg->rank = origin;
+	msg->n_frags = it->n_frags;
+	msg->shift = it->shift;
+	msg->frag_len = it->frag_len;
+	msg->len = it->total;
+	msg->epoch = ctx->ep.epoch;
+	msg->first_seq = first;
+	msg->sender.node = ctx->ep.nodes[origin].id;
+	msg->sender.inc = ctx->ep.nodes[origin].inc;
+	gpe_msg_charge(ctx, msg);
+	gpe_msg_insert(s, before, msg);
+	return msg;
+}
+
+/* Store what only the first fragment has; false if out of memory. */
+static bool gpe_rx_first(struct gpe_ctx *ctx, struct gpe_msg *msg,
+			 const struct gpe_item *it)
+{
 	msg->level = it->level;
 	msg->flags = it->flags;
 	if (it->flags & GPE_MSG_RPC) {
 		msg->rec.rpc = it->rpc;
 		msg->query_id = it->query_id;
 	}
-	msg->rank = origin;
-	msg->n_frags = it->n_frags;
-	msg->frag_len = it->frag_len;
-	msg->len = it->total;
-	msg->epoch = ctx->ep.epoch;
-	msg->first_seq = first;
 	msg->grp_id = it->grp_id;
 	msg->vid = it->vid;
-	msg->sender.node = ctx->ep.nodes[origin].id;
-	msg->sender.inc = ctx->ep.nodes[origin].inc;
 	msg->sender.port = it->port;
 	msg->dst_port = it->dst_port;
 	if (it->inl) {
 		msg->inl_len = it->inl_len;
 		memcpy(msg->inl, it->inl, it->inl_len);
 	}
-	gpe_msg_charge(ctx, msg);
-	gpe_msg_insert(s, before, msg);
-	return msg;
-}
-
-/* Store the ordering data of the first fragment; false if out of memory. */
-static bool gpe_rx_ext(struct gpe_ctx *ctx, struct gpe_msg *msg,
-		       const struct gpe_item *it)
-{
 	if (!gpe_set_empty(it->vec_mask)) {
 		/* A failed payload copy may have left the vector allocated. */
 		msg->vec = msg->vec ?: gpe_cell_get(ctx, sizeof(*msg->vec));
@@ -115,10 +116,12 @@ static bool gpe_rx_frag(struct gpe_ctx *ctx, struct gpe_msg *msg,
 		gpe_count(ctx, GPE_CNT_RX_DUPLICATES);
 		return false;
 	}
-	if (!it->idx && !gpe_rx_ext(ctx, msg, it))
+	if (!it->idx && !gpe_rx_first(ctx, msg, it))
 		goto nomem;
-	if (it->len && !gpe_buf_from_packet(&seg, it->idx * it->frag_len,
-					    msg->len, &msg->store))
+	if (it->len &&
+	    !gpe_buf_from_packet(&seg,
+				 gpe_frag_off(it->idx, it->frag_len, it->shift),
+				 msg->len, &msg->store))
 		goto nomem;
 	if (blk) {
 		blk->have |= BIT(i);

@@ -90,6 +90,8 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	/* The first message without an announcement ends the batch. */
 	if (rgn->cork.more_seq == s->top)
 		rgn->cork.push_seq = s->top + msg->n_frags;
+	if (msg->n_frags > 1)
+		gpe_wire_fragment(msg);
 	msg->rank = ctx->ep.self;
 	msg->epoch = ctx->ep.epoch;
 	msg->first_seq = s->top + 1;
@@ -151,8 +153,11 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 			base = ++*from;
 			continue;
 		}
+		/* The usual end of a datagram; spare the work on the header. */
+		if (n && len + bytes + seg.len > max)
+			break;
 		shorten = n && gpe_wire_can_shorten(msg, prev);
-		item = shorten ? GPE_LEN(short) : gpe_wire_item_len(msg);
+		item = shorten ? GPE_LEN(short) : gpe_wire_item_len(msg, idx);
 		if (len + item > GPE_HDR_MAX ||
 		    (n && len + bytes + item + seg.len > max))
 			break;
@@ -162,7 +167,7 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 		bytes += seg.len;
 		pad = n ? 0 :
 			  gpe_wire_pad(idx, msg->n_frags, msg->frag_len,
-				       msg->len);
+				       msg->len + msg->shift);
 		n++;
 		++*from;
 	}

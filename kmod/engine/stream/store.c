@@ -129,10 +129,13 @@ struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *done)
 
 bool gpe_msg_matches(const struct gpe_msg *msg, const struct gpe_item *it)
 {
-	return msg->type == it->type && msg->level == it->level &&
-	       msg->n_frags == it->n_frags && msg->len == it->total &&
-	       (it->n_frags == 1 || msg->frag_len == it->frag_len) &&
-	       msg->grp_id == it->grp_id && msg->sender.port == it->port;
+	if (msg->type != it->type || msg->n_frags != it->n_frags ||
+	    msg->len != it->total)
+		return false;
+	if (it->n_frags > 1)
+		return msg->frag_len == it->frag_len && msg->shift == it->shift;
+	return msg->level == it->level && msg->grp_id == it->grp_id &&
+	       msg->sender.port == it->port;
 }
 
 void gpe_stream_advance(struct gpe_stream *s)

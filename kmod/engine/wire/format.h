@@ -219,7 +219,17 @@ struct gpe_w_rpc {
 struct gpe_w_frag {
 	__be16 idx;
 	__be16 n;
+	__be16 shift;
+	__be16 len;
+} __packed;
+
+/* Header of each fragment after the first, in place of the message header. */
+#define GPE_W_CONT 0x81
+struct gpe_w_cont {
+	u8 type; /* GPE_W_CONT */
+	u8 msg_type;
 	__be32 len;
+	struct gpe_w_frag frag;
 } __packed;
 
 /* Ordering data of a message; may end before @rec or before @ranks. */

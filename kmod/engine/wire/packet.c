@@ -95,11 +95,7 @@ static bool gpe_ordered_level(u8 type, u8 level)
 	return type == GPE_IT_DATA && level >= GPE_CAUSAL;
 }
 
-/*
- * Return the length of the ordering extension (struct gpe_w_ext). Only the
- * first fragment needs it, but all carry it: datagrams of equal size can be
- * sent as one GSO packet.
- */
+/* Return the length of the ordering extension (struct gpe_w_ext). */
 static u32 gpe_ext_len(const struct gpe_msg *msg)
 {
 	if (!gpe_ordered_level(msg->type, msg->level))
@@ -109,13 +105,47 @@ static u32 gpe_ext_len(const struct gpe_msg *msg)
 	return GPE_EXT_VEC + gpe_set_count(msg->vec->mask) * GPE_VEC_SEQ;
 }
 
-u32 gpe_wire_item_len(const struct gpe_msg *msg)
+u32 gpe_wire_item_len(const struct gpe_msg *msg, u32 idx)
 {
+	if (idx)
+		return GPE_LEN(cont);
 	if (gpe_item_is_ctl(msg->type))
 		return GPE_LEN(ctl) + msg->inl_len;
 	return GPE_LEN(msg) + (msg->type != GPE_IT_DATA ? GPE_ITEM_DST : 0) +
 	       (msg->flags & GPE_MSG_RPC ? GPE_ITEM_RPC : 0) +
 	       (msg->n_frags > 1 ? GPE_LEN(frag) : 0) + gpe_ext_len(msg);
+}
+
+/*
+ * The first fragment has the longest header, and so less payload: datagrams of
+ * equal size can be sent as one GSO packet. See also gpe_wire_pad().
+ */
+void gpe_wire_fragment(struct gpe_msg *msg)
+{
+	msg->shift = gpe_wire_item_len(msg, 0) - GPE_LEN(cont);
+	msg->frag_len = max_t(u32,
+			      DIV_ROUND_UP(msg->len + msg->shift, msg->n_frags),
+			      GPE_FRAG_MIN - GPE_FRAG_VEC);
+}
+
+static void gpe_frag_put(struct gpe_w_frag *w, const struct gpe_msg *msg,
+			 u32 idx)
+{
+	w->idx = cpu_to_be16(idx);
+	w->n = cpu_to_be16(msg->n_frags);
+	w->shift = cpu_to_be16(msg->shift);
+	w->len = cpu_to_be16(msg->frag_len);
+}
+
+static u32 gpe_cont_put(u8 *p, const struct gpe_msg *msg, u32 idx)
+{
+	struct gpe_w_cont *w = (void *)p;
+
+	w->type = GPE_W_CONT;
+	w->msg_type = msg->type;
+	w->len = cpu_to_be32(msg->len);
+	gpe_frag_put(&w->frag, msg, idx);
+	return sizeof(*w);
 }
 
 static u8 *gpe_ext_put(u8 *p, const struct gpe_msg *msg, u32 len)
@@ -149,6 +179,8 @@ u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 
 	if (gpe_item_is_ctl(msg->type))
 		return gpe_ctl_put(p, msg);
+	if (idx)
+		return gpe_cont_put(p, msg, idx);
 	w->type = msg->type;
 	w->level = msg->level | msg->flags |
 		   (msg->n_frags > 1 ? GPE_LEVEL_FRAG : 0);
@@ -169,12 +201,8 @@ u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 		q += sizeof(*rpc);
 	}
 	if (msg->n_frags > 1) {
-		struct gpe_w_frag *frag = (void *)q;
-
-		frag->idx = cpu_to_be16(idx);
-		frag->n = cpu_to_be16(msg->n_frags);
-		frag->len = cpu_to_be32(msg->frag_len);
-		q += sizeof(*frag);
+		gpe_frag_put((void *)q, msg, 0);
+		q += GPE_LEN(frag);
 	}
 	return gpe_ext_put(q, msg, ext) - p;
 }
@@ -210,16 +238,17 @@ static bool gpe_decode_frag(const u8 *p, struct gpe_item *it)
 
 	it->idx = be16_to_cpu(w->idx);
 	it->n_frags = be16_to_cpu(w->n);
-	it->frag_len = be32_to_cpu(w->len);
+	it->shift = be16_to_cpu(w->shift);
+	it->frag_len = be16_to_cpu(w->len);
 	if (it->total > GPE_MSG_MAX || it->n_frags < 2 ||
 	    it->idx >= it->n_frags ||
 	    it->frag_len < GPE_FRAG_MIN - GPE_FRAG_VEC ||
-	    it->frag_len > GPE_FRAG_MAX ||
-	    it->n_frags != DIV_ROUND_UP(it->total, it->frag_len))
+	    it->frag_len > GPE_FRAG_MAX || it->shift >= it->frag_len ||
+	    it->n_frags != DIV_ROUND_UP(it->total + it->shift, it->frag_len))
 		return false;
-	it->len = it->frag_len;
-	if (it->idx == it->n_frags - 1)
-		it->len = it->total - it->idx * it->frag_len;
+	it->len = min(it->total,
+		      gpe_frag_off(it->idx + 1, it->frag_len, it->shift)) -
+		  gpe_frag_off(it->idx, it->frag_len, it->shift);
 	return true;
 }
 
@@ -289,6 +318,7 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 	it->inl = NULL;
 	it->idx = 0;
 	it->n_frags = 1;
+	it->shift = 0;
 	it->frag_len = 0;
 	it->dst_port = 0;
 	it->grp_id = be64_to_cpu(w->grp_id);
@@ -312,7 +342,7 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 		used += GPE_ITEM_RPC;
 	}
 	if (frag) {
-		if (!gpe_decode_frag(p + used, it))
+		if (!gpe_decode_frag(p + used, it) || it->idx)
 			return -GPE_BAD(MALFORMED);
 		used += GPE_LEN(frag);
 	}
@@ -350,6 +380,21 @@ static int gpe_decode_short(const u8 *p, u32 len, const struct gpe_item *prev,
 	return sizeof(*w);
 }
 
+/* Decode the header of a later fragment, like gpe_decode_msg(). */
+static int gpe_decode_cont(const u8 *p, u32 len, struct gpe_item *it)
+{
+	const struct gpe_w_cont *w = (const void *)p;
+
+	if (len < sizeof(*w))
+		return -GPE_BAD(SHORT);
+	it->type = w->msg_type;
+	it->total = be32_to_cpu(w->len);
+	if (!it->type || gpe_item_is_ctl(it->type) ||
+	    !gpe_decode_frag((const u8 *)&w->frag, it) || !it->idx)
+		return -GPE_BAD(MALFORMED);
+	return sizeof(*w);
+}
+
 /* Decode the header of any item. Return as gpe_decode_msg() does. */
 static int gpe_decode_item(const u8 *p, u32 len, const struct gpe_item *prev,
 			   struct gpe_item *it)
@@ -360,6 +405,8 @@ static int gpe_decode_item(const u8 *p, u32 len, const struct gpe_item *prev,
 		return -GPE_BAD(SHORT);
 	if (w->type == GPE_W_SHORT)
 		return gpe_decode_short(p, len, prev, it);
+	if (w->type == GPE_W_CONT)
+		return gpe_decode_cont(p, len, it);
 	it->type = w->type;
 	if (!it->type || it->type >= GPE_IT_N)
 		return -GPE_BAD(MALFORMED);
@@ -431,7 +478,7 @@ static int gpe_decode_data(const u8 *p, u32 len, u32 payload, u32 off,
 	if (data->n == 1)
 		sum += gpe_wire_pad(data->item[0].idx, data->item[0].n_frags,
 				    data->item[0].frag_len,
-				    data->item[0].total);
+				    data->item[0].total + data->item[0].shift);
 	return used == len && sum == payload ? 0 : GPE_BAD(SHORT);
 }
 

@@ -13,6 +13,9 @@
 /* Header bytes of a datagram with one multicast fragment and no vector clock. */
 #define GPE_FRAG_HDR	(GPE_LEN(head) + GPE_LEN(stream) + GPE_LEN(msg) + \
 			 GPE_LEN(frag) + GPE_LEN(ext) - GPE_LEN(set))
+/* Bytes by which the following fragments have a shorter header than that. */
+#define GPE_FRAG_SAVED \
+	(GPE_FRAG_HDR - GPE_LEN(head) - GPE_LEN(stream) - GPE_LEN(cont))
 /* Additional header bytes of a query or reply. */
 #define GPE_ITEM_RPC GPE_LEN(rpc)
 /*
@@ -52,7 +55,7 @@ enum gpe_pkt_type {
 	GPE_PK_N
 };
 
-/* An item of a DATA packet. The last four fields are used from fragment 0 only. */
+/* An item of a DATA packet. A later fragment has only its type and lengths. */
 struct gpe_item {
 	u8 type;
 	u8 level;
@@ -61,6 +64,7 @@ struct gpe_item {
 	u8 inl_len;
 	u16 idx;
 	u16 n_frags;
+	u16 shift; /* see struct gpe_msg */
 	u32 frag_len;
 	u32 len;		/* payload bytes of this fragment */
 	u32 total;		/* payload bytes of the message */
@@ -327,8 +331,8 @@ static inline bool gpe_pkt_is_data_probe(const struct gpe_pkt *pkt)
 }
 
 /*
- * Return the padding after fragment @idx of a message of @len bytes, if the
- * fragment is alone in its datagram. The last fragment is padded to full length
+ * Return the padding after fragment @idx if it is alone in its datagram; @len is
+ * the length of the message plus gpe_msg.shift. The last fragment is padded to full length
  * if that costs less than one byte per fragment. A short segment ends a GSO
  * packet, so without padding every message would need a GSO packet of its own.
  */
@@ -360,12 +364,14 @@ u32 gpe_wire_body(u8 *p, struct gpe_set region, u64 seq, u64 upto, u8 nr,
 		  u8 tag, bool repair, u8 n);
 u32 gpe_wire_range(u8 *p, u64 from, u64 to);
 u32 gpe_wire_held(u8 *p, u64 seq, struct gpe_set without);
-u32 gpe_wire_item_len(const struct gpe_msg *msg);
+u32 gpe_wire_item_len(const struct gpe_msg *msg, u32 idx);
 u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx);
 u32 gpe_wire_short(u8 *p, const struct gpe_msg *msg,
 		   const struct gpe_msg *prev);
 u32 gpe_wire_lossy(u8 *p, const struct gpe_lossy *l);
 u32 gpe_wire_report(u8 *p, const struct gpe_report *r);
+/* Divide the complete @msg into its @n_frags fragments, for equal datagrams. */
+void gpe_wire_fragment(struct gpe_msg *msg);
 /* Return true if @msg may have a short header when it follows the item @prev. */
 bool gpe_wire_can_shorten(const struct gpe_msg *msg,
 			  const struct gpe_msg *prev);

@@ -138,6 +138,16 @@ static uint32_t be(const uint8_t *p, int n)
 	return v;
 }
 
+/* Return the length of a fragment, whose index, count, shift and size are at @f. */
+static uint32_t fragment_len(const uint8_t *f, uint32_t total)
+{
+	uint32_t idx = be(f, 2), shift = be(f + 4, 2), size = be(f + 6, 2);
+
+	if (idx == be(f + 2, 2) - 1)
+		return total + shift - idx * size;
+	return idx ? size : size - shift;
+}
+
 /*
  * Return the length of the datagram at @p, or 0 if it cannot be determined. A
  * packet socket sees GSO packets before segmentation, so it must find the
@@ -164,18 +174,19 @@ static uint32_t datagram_len(const uint8_t *p, uint32_t avail)
 			at += 6;
 			continue;
 		}
+		if (it[0] == 0x81) { /* a later fragment */
+			len += fragment_len(it + 6, be(it + 2, 4));
+			at += 14;
+			continue;
+		}
 		if (it[0] > 3) { /* a control item */
 			at += 4 + it[2];
 			continue;
 		}
 		messages++;
 		at += 36 + (it[0] >= 2 ? 4 : 0); /* addressed to one member */
-		if (it[1] & 0x80) { /* a fragment: index, count, size */
-			const uint8_t *f = p + at;
-			uint32_t idx = be(f, 2), frag = be(f + 4, 4);
-
-			len += idx == be(f + 2, 2) - 1 ? total - idx * frag :
-							 frag;
+		if (it[1] & 0x80) {
+			len += fragment_len(p + at, total);
 			at += 8;
 		} else {
 			len += total;

@@ -128,7 +128,6 @@ static void send_chunk(struct u_net *net, u32 port)
 	buf->data[0] = 0;
 	msg->buf = buf;
 	msg->len = 1;
-	gpe_msg_fragment(msg, 1);
 	msg->vid = end[DONOR].vid;
 	msg->sender.port = port;
 	msg->dst_port = end[DONOR].peer.port;

@@ -31,7 +31,7 @@ static void data_fill(struct w_pkt *w)
 	msg_fill(&msg, GPE_IT_DATA);
 	w_open(w, GPE_PK_DATA, 77);
 	n = gpe_wire_body(w->p + BODY, U_SET(0xf0), 100, 50, 6, true, true, 3);
-	n += gpe_wire_item(w->p + BODY + n, &msg, 1);
+	n += gpe_wire_item(w->p + BODY + n, &msg, 0);
 	n += gpe_wire_item(w->p + BODY + n, &msg, 2);
 	n += gpe_wire_item(w->p + BODY + n, &rec, 0);
 	w_close(w, n, 2000 + 1001);
@@ -169,13 +169,15 @@ static void gpe_wire_item__message_round_trip(void **state)
 		const struct gpe_item *it = &d->item[i];
 
 		assert_int_equal(it->type, GPE_IT_DATA);
-		assert_int_equal(it->level, GPE_TOTAL);
-		assert_int_equal(it->idx, i + 1);
+		assert_int_equal(it->idx, 2 * i);
 		assert_int_equal(it->n_frags, 3);
 		assert_int_equal(it->frag_len, 2000);
 		assert_int_equal(it->total, 5001);
 		assert_int_equal(it->len, i ? 1001 : 2000);
 		assert_int_equal(it->off, 17 + w.hdr_len + i * 2000);
+		if (i)
+			continue;
+		assert_int_equal(it->level, GPE_TOTAL);
 		assert_true(it->grp_id == 0x0102030405060708ULL);
 		assert_true(it->vid.epoch == 0x1112131415161718ULL);
 		assert_true(it->vid.seq == 0x2122232425262728ULL);
@@ -202,7 +204,7 @@ static void gpe_wire_item__unicast_round_trip(void **state)
 	msg.n_frags = 1;
 	msg.len = GPE_FRAG_MAX;
 	msg.lamport = 77;
-	assert_int_equal(gpe_wire_item_len(&msg), 48);
+	assert_int_equal(gpe_wire_item_len(&msg, 0), 48);
 	w_open(&w, GPE_PK_DATA, 0);
 	n = gpe_wire_body(w.p + BODY, U_SET(3), 1, 0, 0, false, false, 1);
 	n += gpe_wire_item(w.p + BODY + n, &msg, 0);
@@ -384,7 +386,7 @@ static void gpe_wire_item__rpc_round_trip(void **state)
 		msg.flags = GPE_MSG_RPC | GPE_MSG_OTHER_USER;
 		msg.rec.rpc = rpc;
 		msg.query_id = 0x51525354;
-		assert_int_equal(gpe_wire_item_len(&msg), 61);
+		assert_int_equal(gpe_wire_item_len(&msg, 0), 61);
 		w_open(&w, GPE_PK_DATA, 0);
 		n = gpe_wire_body(w.p + BODY, U_SET(3), 9, 0, 0, false, false,
 				  1);
@@ -542,17 +544,22 @@ static void gpe_wire_decode__item_ranges(void **state)
 		{ ITEM + 32, 4, 0, 0 }, /* port */
 		{ ITEM + 32, 4, U32_MAX, 1 },
 		{ ITEM + 36, 2, 0, 1 }, /* index */
-		{ ITEM + 36, 2, 2, 0 }, /* the last one is shorter */
+		{ ITEM + 36, 2, 1, 0 }, /* only the first has this header */
 		{ ITEM + 36, 2, 3, 0 },
 		{ ITEM + 36, 2, 0xffff, 0 },
 		{ ITEM + 38, 2, 0, 0 }, /* fragments */
 		{ ITEM + 38, 2, 1, 0 },
 		{ ITEM + 38, 2, 2, 0 },
 		{ ITEM + 38, 2, 4, 0 },
-		{ ITEM + 40, 4, 0, 0 }, /* fragment length */
-		{ ITEM + 40, 4, GPE_FRAG_MIN - 1, 0 },
-		{ ITEM + 40, 4, GPE_FRAG_MAX + 1, 0 },
-		{ ITEM + 40, 4, U32_MAX, 0 },
+		{ ITEM + 40, 2, 1, 0 }, /* shift: the payload is too long */
+		{ ITEM + 42, 2, 0, 0 }, /* fragment length */
+		{ ITEM + 42, 2, GPE_FRAG_MIN - 1, 0 },
+		{ ITEM + 42, 2, GPE_FRAG_MAX + 1, 0 },
+		{ ITEM + 61, 1, 0, 0 }, /* the next item's type */
+		{ ITEM + 61, 1, GPE_IT_CHUNK, 1 },
+		{ ITEM + 61, 1, GPE_IT_ORDER, 0 },
+		{ ITEM + 66, 2, 0, 0 }, /* its index */
+		{ ITEM + 66, 2, 3, 0 },
 	};
 	struct w_pkt w;
 
@@ -614,6 +621,43 @@ static void gpe_wire_decode__fragments(void **state)
 			 c[i].payload);
 		if (!w_decode(&w) != c[i].ok)
 			fail_msg("case %u", i);
+	}
+}
+
+/* At all lengths, the datagrams are equal but for the last, and cover the message. */
+static void gpe_wire_fragment__equal_datagrams(void **state)
+{
+	u32 len, idx, sum, first, n;
+	struct gpe_msg msg;
+	struct gpe_seg seg;
+	struct w_pkt w;
+
+	(void)state;
+	for (len = GPE_FRAG_MIN + 1; len < 9000; len++) {
+		msg_fill(&msg, GPE_IT_DATA);
+		msg.buf = &msg;
+		msg.len = len;
+		msg.n_frags = DIV_ROUND_UP(len, GPE_FRAG_MIN);
+		gpe_wire_fragment(&msg);
+		for (idx = 0, sum = 0, first = 0; idx < msg.n_frags; idx++) {
+			assert_true(gpe_msg_frag(&msg, idx, &seg));
+			assert_int_equal(seg.off, sum);
+			sum += seg.len;
+			w_open(&w, GPE_PK_DATA, 0);
+			n = gpe_wire_body(w.p + BODY, U_SET(1), 50, 0, 0, 0, 0,
+					  1);
+			n += gpe_wire_item(w.p + BODY + n, &msg, idx);
+			w_close(&w, n,
+				seg.len + gpe_wire_pad(idx, msg.n_frags,
+						       msg.frag_len,
+						       len + msg.shift));
+			assert_int_equal(w_decode(&w), 0);
+			assert_int_equal(w_out.data.item[0].len, seg.len);
+			first = first ?: w.len;
+			assert_true(w.len == first ||
+				    (w.len < first && sum == len));
+		}
+		assert_int_equal(sum, len);
 	}
 }
 
@@ -868,6 +912,7 @@ int main(void)
 		cmocka_unit_test(gpe_wire_decode__data_ranges),
 		cmocka_unit_test(gpe_wire_decode__item_ranges),
 		cmocka_unit_test(gpe_wire_decode__fragments),
+		cmocka_unit_test(gpe_wire_fragment__equal_datagrams),
 		cmocka_unit_test(gpe_wire_decode__control_items),
 		cmocka_unit_test(gpe_wire_decode__ack_ranges),
 		cmocka_unit_test(gpe_wire_decode__max_nack_ranges),
