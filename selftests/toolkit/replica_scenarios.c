@@ -514,6 +514,8 @@ static struct job *lose_reply(int more)
 		host_start(i);
 	}
 	writes(1);
+	/* Replica 0 tells when to cut, so it must not lag. */
+	sim_run(1000);
 	index = rsm_index(rsm_of(0));
 	job = start_write(0, -1);
 	SIM_AWAIT(rsm_index(rsm_of(0)) > index, 5000);
