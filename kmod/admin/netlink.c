@@ -44,6 +44,7 @@ static const struct nla_policy gsk_node_policy[] = {
 	[GSOCK_A_NODE_STANDALONE] = NLA_POLICY_MAX(NLA_U32, 1),
 	[GSOCK_A_NODE_FORCE] = NLA_POLICY_MAX(NLA_U32, 1),
 	[GSOCK_A_NODE_EPOCH_FLOOR] = { .type = NLA_U64 },
+	[GSOCK_A_NODE_VERSION] = NLA_POLICY_MAX(NLA_U32, U8_MAX),
 };
 
 /* Bearers and peers share this policy, and the code that parses addresses. */
@@ -167,6 +168,9 @@ static bool gsk_flag(const struct nlattr *attr)
 	return attr && nla_get_u32(attr);
 }
 
+#define GSK_VERSIONS \
+	__stringify(GPE_VERSION_MIN) " to " __stringify(GPE_VERSION_MAX)
+
 static int gsk_node_parse(struct genl_info *info, struct gpe_cfg *cfg)
 {
 	struct nlattr **a = info->attrs;
@@ -191,6 +195,14 @@ static int gsk_node_parse(struct genl_info *info, struct gpe_cfg *cfg)
 		cfg->heartbeat_ns = gsk_ms(a[GSOCK_A_NODE_HEARTBEAT_MS]);
 	if (a[GSOCK_A_NODE_DETECT_MS])
 		cfg->detect_ns = gsk_ms(a[GSOCK_A_NODE_DETECT_MS]);
+	if (a[GSOCK_A_NODE_VERSION])
+		cfg->proto.set = nla_get_u32(a[GSOCK_A_NODE_VERSION]);
+	if (cfg->proto.set && !gpe_speaks(&cfg->proto, cfg->proto.set)) {
+		NL_SET_ERR_MSG_ATTR(
+			info->extack, a[GSOCK_A_NODE_VERSION],
+			"this module speaks only versions " GSK_VERSIONS);
+		return -EPROTONOSUPPORT;
+	}
 	if (cfg->epoch_floor > GPE_EPOCH_FLOOR_MAX) {
 		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_EPOCH_FLOOR],
 				    "epoch floor must be at most 29 * 2^57");

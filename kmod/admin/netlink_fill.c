@@ -78,6 +78,10 @@ static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE, !i->cfg.clustered) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_FORCE, i->cfg.forced) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_FLOOR, i->cfg.epoch_floor) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_VERSION, i->cfg.proto.set) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_VERSION_MIN, i->cfg.proto.min) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_VERSION_MAX, i->cfg.proto.max) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_VERSION_DECIDED, i->version) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_ADDR_FAMILY, gsk_family) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_AWAITS_DONORS, i->awaits_donors) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_GROUPS, i->groups) ||
@@ -187,6 +191,10 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	    nla_put_u32(skb, GSOCK_A_PEER_CONFIG_ID, peer->config_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTED_VOTES, i.expected_votes) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_EPOCH, i.epoch) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_VERSION, i.proto.set) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_VERSION_MIN, i.proto.min) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_VERSION_MAX, i.proto.max) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_VERSION_DECIDED, i.version) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_LAST_SEEN_MS,
 			i.heard_ns ? div_u64(now - i.heard_ns, NSEC_PER_MSEC) :
 				     0) ||

@@ -9,7 +9,7 @@ void gpe_capture_head(u8 *p, const struct gpe_capture_args *args)
 	struct gpe_capture_head head = {
 		.magic = cpu_to_be32(GPE_CAPTURE_MAGIC),
 		.version = cpu_to_be16(GPE_CAPTURE_VERSION),
-		.wire = cpu_to_be16(GPE_VERSION),
+		.wire = cpu_to_be16(GPE_VERSION_MAX),
 		.event_size = sizeof(struct gpe_event),
 		.args = *args,
 	};

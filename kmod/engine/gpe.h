@@ -575,6 +575,23 @@ enum gpe_partition {
 };
 
 /**
+ * struct gpe_proto - the protocol versions of a node
+ * @min: the lowest version that it speaks
+ * @max: the highest; like @min, fixed for the life of the node
+ * @set: the version that the administrator has chosen, @min to @max; 0: none
+ */
+struct gpe_proto {
+	u8 min;
+	u8 max;
+	u8 set;
+};
+
+static inline bool gpe_speaks(const struct gpe_proto *proto, u32 version)
+{
+	return proto->min <= version && version <= proto->max;
+}
+
+/**
  * struct gpe_cfg - node configuration
  * @id: node id, not 0
  * @cluster: hash of the cluster name
@@ -590,6 +607,8 @@ enum gpe_partition {
  * @partition: enum gpe_partition; with GPE_PARTITION_NONE no votes are expected
  * @heartbeat_ns: heartbeat interval, 10 ms to 10 s
  * @detect_ns: silence after which a node is suspected, at least 3 heartbeats
+ * @proto: if @proto.max is 0, GPE_VERSION_MIN to GPE_VERSION_MAX; only tests give
+ *	another range. GPE_EV_CONFIG changes only @proto.set
  * @host: host name for display: printable ASCII without spaces, may be empty
  */
 struct gpe_cfg {
@@ -603,6 +622,7 @@ struct gpe_cfg {
 	u32 partition;
 	u64 heartbeat_ns;
 	u64 detect_ns;
+	struct gpe_proto proto;
 	char host[GPE_HOST_MAX + 1];
 };
 

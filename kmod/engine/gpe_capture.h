@@ -53,7 +53,7 @@ struct gpe_capture_args {
 struct gpe_capture_head {
 	__be32 magic;
 	__be16 version;
-	__be16 wire; /* GPE_VERSION */
+	__be16 wire; /* GPE_VERSION_MAX */
 	u64 event_size; /* reveals another word size or byte order */
 	struct gpe_capture_args args;
 };

@@ -25,6 +25,7 @@ struct gpe_node_info {
 	u64 inc;
 	u64 epoch;
 	u64 prev_epoch;
+	u8 version; /* protocol version of @epoch */
 	enum gpe_state state;
 	bool no_lease;
 	bool quorate;
@@ -143,6 +144,9 @@ struct gpe_peer_info {
 	u32 dup_id;		/* node id that the peer shares with another node */
 	u32 expected_votes; /* as the peer advertises; 0: none, or peer down */
 	u64 epoch; /* of the peer's view; 0: no quorum there, or peer down */
+	u8 version; /* of the peer's view; 0: none, or peer down */
+	/* 0 unless the peer is up, or replies but has no version in common. */
+	struct gpe_proto proto;
 	/*
 	 * Flap damping: the peer may not join before this time; 0 if it is in
 	 * the view.

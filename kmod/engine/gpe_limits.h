@@ -54,8 +54,11 @@
 #define GPE_BACKLOG GPE_BACKLOG_DEFAULT
 #endif
 
-/* Wire format version; incremented with every format change. */
-#define GPE_VERSION 20
+/* The protocol versions that the engine speaks; CONTRIBUTING.md has the rules. */
+#define GPE_VERSION_MIN 20
+#define GPE_VERSION_MAX 20
+/* The version in HELLO, CHALLENGE and RESPONSE, whatever their sender speaks. */
+#define GPE_VERSION_FIRST 20
 
 enum {
 	/* Nodes per epoch: the capacity of struct gpe_set. */

@@ -3,6 +3,7 @@
 #include "gpe_info.h"
 #include "base/node.h"
 #include "detect/multihome.h"
+#include "detect/negotiate.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
 #include "detect/failover.h"
@@ -48,6 +49,7 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->inc = node->ctx.inc;
 	info->epoch = node->ctx.ep.epoch;
 	info->prev_epoch = gpe_cluster_prev_epoch(node);
+	info->version = node->ctx.ep.version;
 	info->state = node->ctx.state;
 	/* Without a bearer the node cannot look for a cluster. */
 	if (info->state == GPE_ST_JOINING && !node->n_bearers &&
@@ -206,6 +208,10 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->dup_id = gpe_path_has_dup_id(node, p) ? p->dup_id : 0;
 	info->expected_votes = p->up ? p->hb.expected : 0;
 	info->epoch = p->up && p->hb.flags & GPE_HBF_QUORATE ? p->hb.epoch : 0;
+	info->version = p->up ? p->hb.version : 0;
+	if (info->up || (node->ctx.now < p->proof.expires_ns &&
+			 !gpe_path_version(node, path)))
+		info->proto = p->proto;
 	info->reason = gpe_failover_reason(node, p);
 	if (info->up && gpe_keys_exclude(node, p))
 		info->reason = GPE_PEER_REASON_ACCEPTS_PLAIN;
@@ -354,7 +360,7 @@ enum gpe_pkt_origin gpe_pkt_origin(const struct gpe_node *node, const u8 *hdr,
 	if (be16_to_cpu(w->clear.magic) != GPE_MAGIC ||
 	    be64_to_cpu(w->clear.src_inc) == node->ctx.inc)
 		return GPE_PKT_ORIGIN_NONE;
-	if (w->clear.version != GPE_VERSION)
+	if (!gpe_wire_readable(&node->ctx, w))
 		return GPE_PKT_ORIGIN_VERSION;
 	return *cluster == node->ctx.cfg.cluster ? GPE_PKT_ORIGIN_NODE :
 						   GPE_PKT_ORIGIN_CLUSTER;

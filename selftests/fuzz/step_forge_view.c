@@ -206,6 +206,7 @@ static void forge_value(struct forger *f, u64 closing, struct blob *blob)
 
 	val.next.epoch = about(f, max(closing, f->node->max_epoch) + 1);
 	val.next.expected = draw(f, 2) * world.n;
+	val.next.version = GPE_VERSION_MAX + one_in(f, 32);
 	val.cut = cut;
 	if (closing)
 		val.n_cut = forge_cuts(f, add_survivors(f, &val), cut);

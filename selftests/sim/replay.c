@@ -335,11 +335,11 @@ static bool get_head(const char *path, const u8 *p, u32 len,
 	    be32_to_cpu(head->magic) != GPE_CAPTURE_MAGIC)
 		fprintf(stderr, "sim: %s: %s\n", path,
 			p ? "not a capture" : "cannot be read");
-	else if (be16_to_cpu(head->wire) != GPE_VERSION)
+	else if (be16_to_cpu(head->wire) != GPE_VERSION_MAX)
 		fprintf(stderr,
 			"sim: %s: made by an engine of wire version %u, this "
 			"one has %u\n",
-			path, be16_to_cpu(head->wire), GPE_VERSION);
+			path, be16_to_cpu(head->wire), GPE_VERSION_MAX);
 	else if (be16_to_cpu(head->version) != GPE_CAPTURE_VERSION ||
 		 head->event_size != sizeof(struct gpe_event))
 		fprintf(stderr,

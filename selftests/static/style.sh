@@ -114,7 +114,7 @@ json_names() {
 # packets.rst describes the version of the packets that the engine sends.
 packet_version() {
 	local is
-	is=$(awk '$2 == "GPE_VERSION" { print $3 }' kmod/engine/gpe_limits.h)
+	is=$(awk '$2 == "GPE_VERSION_MAX" { print $3 }' kmod/engine/gpe_limits.h)
 	grep -q " version, $is\$" kmod/docs/packets.rst ||
 		{ echo "packets.rst does not describe version $is"; return 1; }
 }

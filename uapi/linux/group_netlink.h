@@ -148,8 +148,8 @@ enum gsock_peer_reason {
  * @GSOCK_REJECT_REASON_NOT_PEER: the sender belongs to this cluster, but its
  *   address is not a peer
  * @GSOCK_REJECT_REASON_CLUSTER: the sender has a different cluster name
- * @GSOCK_REJECT_REASON_VERSION: the sender uses a different version of the
- *   wire protocol
+ * @GSOCK_REJECT_REASON_VERSION: the sender uses a protocol version that the
+ *   module does not speak
  * @GSOCK_REJECT_REASON_KEY: the datagrams name a key that this node lacks
  * @GSOCK_REJECT_REASON_PLAIN: the datagrams are plain, and this node does not
  *   accept the key none
@@ -270,6 +270,10 @@ enum {
 	GSOCK_A_NODE_FORCE,
 	GSOCK_A_NODE_EPOCH_FLOOR,
 	GSOCK_A_NODE_VIEW_AGE_MS,
+	GSOCK_A_NODE_VERSION,
+	GSOCK_A_NODE_VERSION_MIN,
+	GSOCK_A_NODE_VERSION_MAX,
+	GSOCK_A_NODE_VERSION_DECIDED,
 
 	__GSOCK_A_NODE_MAX,
 	GSOCK_A_NODE_MAX = (__GSOCK_A_NODE_MAX - 1)
@@ -316,6 +320,10 @@ enum {
 	GSOCK_A_PEER_RX_PACKETS,
 	GSOCK_A_PEER_RX_BYTES,
 	GSOCK_A_PEER_EPOCH,
+	GSOCK_A_PEER_VERSION,
+	GSOCK_A_PEER_VERSION_MIN,
+	GSOCK_A_PEER_VERSION_MAX,
+	GSOCK_A_PEER_VERSION_DECIDED,
 
 	__GSOCK_A_PEER_MAX,
 	GSOCK_A_PEER_MAX = (__GSOCK_A_PEER_MAX - 1)

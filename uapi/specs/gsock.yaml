@@ -167,7 +167,7 @@ definitions:
       - name: cluster
         doc: the sender has a different cluster name
       - name: version
-        doc: the sender uses a different version of the wire protocol
+        doc: the sender uses a protocol version that the module does not speak
       - name: key
         doc: the datagrams name a key that this node lacks
       - name: plain
@@ -371,6 +371,23 @@ attribute-sets:
       - name: view-age-ms
         type: u64
         doc: Time since this node installed its node view; meaningless without one.
+      - name: version
+        type: u32
+        doc: |
+          Protocol version to use, version-min to version-max, or 0 (default)
+          to choose automatically. The node's cluster does not rise above this
+          version. Once all nodes of a view have a number, the cluster rises to
+          the lowest of them even while other nodes are absent. A number below
+          version-decided has no effect until a new cluster is formed.
+      - name: version-min
+        type: u32
+        doc: Lowest protocol version that the module speaks.
+      - name: version-max
+        type: u32
+        doc: Highest protocol version that the module speaks.
+      - name: version-decided
+        type: u32
+        doc: Protocol version agreed with the view; 0 without a view.
   -
     name: view-node
     subset-of: node
@@ -508,6 +525,21 @@ attribute-sets:
       - name: epoch
         type: u64
         doc: Epoch of the node's view, if the peer is up and has a quorum; else 0.
+      - name: version
+        type: u32
+        doc: The node's own setting version, if the peer is up; else 0.
+      - name: version-min
+        type: u32
+        doc: |
+          Lowest protocol version that the node speaks. This and version-max
+          are known while the peer is up, and also while it replies but has no
+          version in common with this node; else they are 0.
+      - name: version-max
+        type: u32
+        doc: Highest protocol version that the node speaks.
+      - name: version-decided
+        type: u32
+        doc: The node's own version-decided, if the peer is up; else 0.
   -
     name: peer-addr
     subset-of: peer
@@ -816,7 +848,8 @@ operations:
                         total-votes, quorum-base, expected-local,
                         expected-decided, addr-family, groups, ballots,
                         view-changes, view, awaits-donors, standalone, force,
-                        epoch-floor, view-age-ms ]
+                        epoch-floor, view-age-ms, version, version-min,
+                        version-max, version-decided ]
     -
       name: node-set
       doc: |
@@ -830,14 +863,15 @@ operations:
         EOVERFLOW if more votes are expected than the view has, although it
         contains all peers and discovery is off; and with ENOLINK if the node has
         lost its quorum, and would get more votes or expect another number than
-        its last view.
+        its last view. Fails with EPROTONOSUPPORT if the module does not speak
+        the version.
       attribute-set: node
       flags: [ uns-admin-perm ]
       do:
         request:
           attributes: [ id, cluster, votes, expected-votes, partition,
                         heartbeat-ms, detect-ms, standalone, force,
-                        epoch-floor ]
+                        epoch-floor, version ]
     -
       name: bearer-add
       doc: |
@@ -901,7 +935,8 @@ operations:
                         self, node, inc, host, up, two-way, unconfirmed, reason,
                         dup-id, expected-votes, damping-ms, last-seen-ms,
                         rtt-us, mtu, tx-packets, tx-bytes, tx-drops, rx-packets,
-                        rx-bytes, epoch ]
+                        rx-bytes, epoch, version, version-min, version-max,
+                        version-decided ]
     -
       name: group-get
       doc: |

@@ -42,6 +42,7 @@ struct gpe_epoch_node {
  * @self: this node's rank
  * @expected: expected votes of the cluster, agreed with the view
  * @minority_of: see struct gpe_nodes
+ * @version: protocol version of its streams, log and cut
  */
 struct gpe_epoch {
 	u64 epoch;
@@ -49,6 +50,7 @@ struct gpe_epoch {
 	u32 self;
 	u32 expected;
 	u32 minority_of;
+	u8 version;
 	struct gpe_epoch_node nodes[GPE_NODES_MAX];
 };
 

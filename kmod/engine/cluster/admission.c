@@ -5,6 +5,8 @@
  * therefore takes in only the nodes and settings that leave it a majority. The
  * election and the proposal use the same plan, so that no ballot is started for
  * a change that its proposal would omit.
+ *
+ * The plan includes the protocol version; see "Rules of versions" in protocol.rst.
  */
 #include "cluster/admission.h"
 #include "base/node.h"
@@ -98,6 +100,74 @@ static bool gpe_admission_try(const struct gpe_node *node, u64 paths, u32 votes,
 	return gpe_majority(votes, plan->expected, plan->expected == 2);
 }
 
+/*
+ * Return true if this node and those at @paths, which have @votes together, are
+ * known to be the whole cluster.
+ */
+static bool gpe_admission_complete(const struct gpe_node *node, u64 paths,
+				   u32 votes, u32 expected)
+{
+	return (expected || node->n_configured) && votes >= expected &&
+	       hweight64(paths) >= node->n_configured;
+}
+
+/*
+ * Return the highest version that this node and those at @paths permit, or else the
+ * lowest that they speak. Unless all have set a version, it is at most @limit.
+ */
+static u8 gpe_admission_version(const struct gpe_node *node, u64 paths,
+				u8 limit)
+{
+	const struct gpe_proto *own = &node->ctx.cfg.proto;
+	u8 lowest = own->min, highest = own->set ?: own->max;
+	const struct gpe_path *p;
+	bool all_set = own->set;
+
+	gpe_for_each_path_in(p, node, paths) {
+		lowest = max(lowest, p->proto.min);
+		highest = min(highest, p->proto.set ?: p->proto.max);
+		all_set &= p->proto.set != 0;
+	}
+	return max(lowest, all_set ? highest : min(highest, limit));
+}
+
+u8 gpe_admission_first_version(const struct gpe_node *node, u64 paths,
+			       const struct gpe_epoch *next)
+{
+	u32 votes = gpe_votes(next, gpe_all(next));
+	u8 limit = node->ctx.ep.version;
+	const struct gpe_path *p;
+
+	gpe_for_each_path_in(p, node, paths)
+		limit = max(limit, p->hb.version);
+	/* Where no view is ever complete, only the first one can choose. */
+	if (gpe_admission_complete(node, paths, votes, next->expected) ||
+	    (!limit && !next->expected && !node->n_configured))
+		limit = U8_MAX;
+	return gpe_admission_version(node, paths, limit);
+}
+
+/* Return the version for survivors at @paths that have @votes with this node. */
+static u8 gpe_admission_upgrade(const struct gpe_node *node, u64 paths,
+				u32 votes, u32 expected)
+{
+	u8 version = node->ctx.ep.version, limit = version;
+	const struct gpe_path *p;
+	u64 present = paths;
+
+	/* A node that is too new to be admitted is not absent. */
+	gpe_for_each_path(p, node) {
+		if (!p->two_way || p->proto.min <= version ||
+		    gpe_paths_have_id(node, present, p->id))
+			continue;
+		present |= gpe_path_bit(node, p);
+		votes += p->hb.votes;
+	}
+	if (gpe_admission_complete(node, present, votes, expected))
+		limit = U8_MAX;
+	return max(version, gpe_admission_version(node, paths, limit));
+}
+
 void gpe_admission_plan(const struct gpe_node *node, struct gpe_set survivors,
 			struct gpe_admission *plan)
 {
@@ -110,4 +180,8 @@ void gpe_admission_plan(const struct gpe_node *node, struct gpe_set survivors,
 			  votes >= old_votes;
 	if (!plan->new_votes)
 		gpe_admission_try(node, paths, old_votes, plan);
+	plan->version = node->ctx.ep.version;
+	if (!plan->newcomers)
+		plan->version = gpe_admission_upgrade(node, paths, votes,
+						      plan->expected);
 }

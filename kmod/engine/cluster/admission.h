@@ -3,7 +3,7 @@
 #ifndef GPE_CLUSTER_ADMISSION_H
 #define GPE_CLUSTER_ADMISSION_H
 
-#include "base/set.h"
+#include "base/epoch.h"
 
 /**
  * struct gpe_admission - the plan for the successor of the current epoch
@@ -11,11 +11,13 @@
  * @expected: expected votes of the view, before gpe_expected_min()
  * @new_votes: the survivors get the votes that they advertise. Otherwise they
  *	keep those of the current epoch
+ * @version: protocol version of the view
  */
 struct gpe_admission {
 	u64 newcomers;
 	u32 expected;
 	bool new_votes;
+	u8 version;
 };
 
 /* Plan a view of the ranks in @survivors, which are this node and linked ones. */
@@ -25,5 +27,8 @@ void gpe_admission_plan(const struct gpe_node *node, struct gpe_set survivors,
 u32 gpe_admission_votes(const struct gpe_node *node, u32 rank);
 /* Return one path to each node that this node would include in a formation. */
 u64 gpe_admission_formation(const struct gpe_node *node);
+/* Return the version of the formation @next of this node and those at @paths. */
+u8 gpe_admission_first_version(const struct gpe_node *node, u64 paths,
+			       const struct gpe_epoch *next);
 
 #endif /* GPE_CLUSTER_ADMISSION_H */

@@ -194,6 +194,7 @@ bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 
 	return p->two_way && p->hb.state == GPE_ST_JOINING &&
 	       p->view_rank >= node->ctx.ep.n && p->id != node->ctx.cfg.id &&
+	       gpe_speaks(&p->proto, node->ctx.ep.version) &&
 	       p->hb.joining_ns &&
 	       node->ctx.now - p->hb.joining_ns >= GPE_GATHER_NS &&
 	       node->ctx.now >= p->flap.until;
@@ -239,7 +240,7 @@ bool gpe_component_is_foreign(const struct gpe_node *node,
 
 /*
  * Return true if this node is linked to all voting nodes of the component at
- * @p. Otherwise that component would not admit it.
+ * @p, and speaks its version. Otherwise that component would not admit it.
  */
 static bool gpe_reaches_component(const struct gpe_node *node,
 				  const struct gpe_path *p)
@@ -251,7 +252,8 @@ static bool gpe_reaches_component(const struct gpe_node *node,
 		if (q->two_way && q->hb.epoch == p->hb.epoch &&
 		    gpe_path_lookup(node, q->id, q->inc) == q - node->path)
 			votes += q->hb.votes;
-	return p->two_way && votes >= p->hb.view_votes;
+	return p->two_way && votes >= p->hb.view_votes &&
+	       gpe_speaks(&node->ctx.cfg.proto, p->hb.version);
 }
 
 bool gpe_component_yields_to(const struct gpe_node *node,

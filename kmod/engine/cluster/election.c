@@ -90,7 +90,8 @@ static bool gpe_admission_due(const struct gpe_node *node)
 	}
 	return (changed && plan.new_votes) ||
 	       (i == ep->n &&
-		gpe_expected_min(ep, plan.expected) != ep->expected);
+		(gpe_expected_min(ep, plan.expected) != ep->expected ||
+		 plan.version != ep->version));
 }
 
 /* Return true if the proposer of the promised ballot has stalled. */

@@ -17,6 +17,7 @@
 #include "detect/heartbeat.h"
 #include "detect/lease.h"
 #include "detect/multihome.h"
+#include "detect/negotiate.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
 #include "detect/failover.h"
@@ -96,6 +97,7 @@ static int gpe_form_singleton(struct gpe_node *node)
 	node->ctx.ep.epoch = gpe_first_epoch(node);
 	node->ctx.ep.n = 1;
 	node->ctx.ep.expected = 1;
+	node->ctx.ep.version = node->ctx.cfg.proto.max;
 	node->ctx.ep.nodes[0].id = node->ctx.cfg.id;
 	node->ctx.ep.nodes[0].inc = node->ctx.inc;
 	node->ctx.ep.nodes[0].votes = node->ctx.cfg.votes;
@@ -198,7 +200,8 @@ static int gpe_survivor_close(struct gpe_node *node, struct gpe_value *val,
 }
 
 /* Load the directory that this node has fetched for the value in @blob. */
-static int gpe_newcomer_load(struct gpe_node *node, const struct gpe_blob *blob)
+static int gpe_newcomer_load(struct gpe_node *node, const struct gpe_blob *blob,
+			     u8 version)
 {
 	const struct gpe_proposal *prop = &node->cluster->prop;
 	int ret;
@@ -207,6 +210,8 @@ static int gpe_newcomer_load(struct gpe_node *node, const struct gpe_blob *blob)
 	    !gpe_blob_equal(prop->blob, blob))
 		return -ENODATA;
 	gpe_epoch_drop(node);
+	/* A value that admits nodes keeps the version of the closing epoch. */
+	node->ctx.ep.version = version;
 	ret = gpe_snapshot_load(node, prop->snapshot->data, prop->snapshot->len,
 				prop->closing);
 	/* The proposer may have admitted this node before it knew of the group. */
@@ -236,10 +241,12 @@ static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 		return;
 	}
 	gpe_fault_lost(node, &val->next);
-	if (!val->closing)
+	if (!gpe_speaks(&node->ctx.cfg.proto, val->next.version))
+		ret = -EPROTONOSUPPORT;
+	else if (!val->closing)
 		gpe_epoch_drop(node);
 	else if (node->ctx.state == GPE_ST_JOINING)
-		ret = gpe_newcomer_load(node, blob);
+		ret = gpe_newcomer_load(node, blob, val->next.version);
 	else
 		ret = gpe_survivor_close(node, val, rank);
 	if (!ret) {
@@ -547,14 +554,16 @@ void gpe_cluster_timer(struct gpe_node *node)
  */
 static void gpe_goodbye_send(struct gpe_node *node)
 {
-	u64 paths = gpe_paths_up(node);
-	u8 *p;
+	u64 left = node->n_bearers ? gpe_paths_up(node) : 0;
 
-	if (!paths || !node->n_bearers)
-		return;
-	p = gpe_control_begin(&node->ctx, paths, GPE_PK_GOODBYE, 0);
-	if (p)
-		gpe_control_end(&node->ctx, p, 0);
+	while (left) {
+		u64 paths = gpe_paths_same_version(node, left);
+		u8 *p = gpe_path_begin(node, paths, GPE_PK_GOODBYE, 0);
+
+		if (p)
+			gpe_control_end(&node->ctx, p, 0);
+		left &= ~paths;
+	}
 }
 
 /* Look for a cluster to join. Delay forming one: more peers may be added. */
@@ -636,7 +645,12 @@ static bool gpe_cfg_ok(const struct gpe_cfg *cfg)
 
 static void gpe_cfg_apply(struct gpe_node *node, const struct gpe_cfg *cfg)
 {
+	struct gpe_proto proto = node->ctx.cfg.proto;
+
+	/* The peers have learned the range with this incarnation. */
+	proto.set = cfg->proto.set;
 	node->ctx.cfg = *cfg;
+	node->ctx.cfg.proto = proto;
 	node->ctx.cfg.clustered |= gpe_cluster_configured(node, cfg);
 	node->max_epoch = max(node->max_epoch, cfg->epoch_floor);
 }
@@ -648,7 +662,9 @@ int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev)
 			    cfg->cluster != node->ctx.cfg.cluster;
 	bool was_clustered = node->ctx.cfg.clustered;
 
-	if (!gpe_cfg_ok(cfg))
+	if (!gpe_cfg_ok(cfg) ||
+	    (cfg->proto.set &&
+	     !gpe_speaks(&node->ctx.cfg.proto, cfg->proto.set)))
 		return -EINVAL;
 	if (new_identity)
 		gpe_goodbye_send(node);
@@ -685,6 +701,8 @@ int gpe_cluster_init(struct gpe_node *node, const struct gpe_cfg *cfg)
 		return -ENOMEM;
 	gpe_timer_init(&node->cluster->timer, GPE_TM_VIEW);
 	node->cluster->prop.path = GPE_NO_PATH;
+	node->ctx.cfg.proto.min = cfg->proto.min ?: GPE_VERSION_MIN;
+	node->ctx.cfg.proto.max = cfg->proto.max ?: GPE_VERSION_MAX;
 	gpe_cfg_apply(node, cfg);
 	if (node->ctx.cfg.clustered)
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_NO_BEARER);

@@ -21,6 +21,7 @@
 #include "base/ctx.h"
 #include "wire/control.h"
 #include "wire/packet.h"
+#include "detect/negotiate.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
 #include "cluster/acceptor.h"
@@ -273,8 +274,7 @@ static bool gpe_paxos_send(struct gpe_node *node, u32 path,
 			   enum gpe_pkt_type type,
 			   const struct gpe_pkt_ballot *v)
 {
-	u8 *p = gpe_control_begin(&node->ctx, BIT_ULL(path), type,
-				  node->path[path].inc);
+	u8 *p = gpe_path_begin(node, BIT_ULL(path), type, node->path[path].inc);
 
 	if (p)
 		gpe_control_end(&node->ctx, p, gpe_control_ballot(p, v));

@@ -235,6 +235,8 @@ static int gpe_propose_formation(struct gpe_node *node)
 			  val->next.expected, false))
 		return -EAGAIN;
 	val->next.epoch = gpe_first_epoch(node);
+	val->next.version =
+		gpe_admission_first_version(node, paths, &val->next);
 	return 0;
 }
 
@@ -254,6 +256,7 @@ static int gpe_propose_regular(struct gpe_node *node)
 		gpe_propose_survivor(node, rank, plan.new_votes);
 	gpe_propose_newcomers(node, plan.newcomers);
 	cl->val.next.expected = plan.expected;
+	cl->val.next.version = plan.version;
 	cl->val.closing = node->ctx.ep.epoch;
 	gpe_next_epoch_number(node);
 	cl->val.bye = node->detect->departed;

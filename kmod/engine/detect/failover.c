@@ -10,6 +10,7 @@
 #include "wire/packet.h"
 #include "detect/heartbeat.h"
 #include "detect/pmtu.h"
+#include "detect/negotiate.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
 
@@ -252,8 +253,8 @@ bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 
 bool gpe_data_probe_send(struct gpe_node *node, struct gpe_path *to, bool ack)
 {
-	u8 *p = gpe_control_begin(&node->ctx, gpe_path_bit(node, to),
-				  ack ? GPE_PK_ACK : GPE_PK_DATA, to->inc);
+	u8 *p = gpe_path_begin(node, gpe_path_bit(node, to),
+			       ack ? GPE_PK_ACK : GPE_PK_DATA, to->inc);
 	u64 nonce = ack ? to->fo.probe_nonce : node->ctx.now ^ to->salt;
 	u32 len;
 

@@ -25,6 +25,7 @@
 #include "detect/multihome.h"
 #include "detect/lease.h"
 #include "detect/pmtu.h"
+#include "detect/negotiate.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
 #include "detect/failover.h"
@@ -244,6 +245,8 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	p->hb.state = hb->state;
 	p->hb.rank = hb->rank;
 	p->hb.flags = hb->flags;
+	p->hb.version = hb->version;
+	p->proto.set = hb->version_set;
 	p->hb.votes = hb->votes;
 	p->hb.expected = hb->expected;
 	p->hb.view_votes = hb->view_votes;
@@ -442,6 +445,8 @@ static void gpe_hb_fill(struct gpe_node *node)
 	hb->votes = node->ctx.cfg.votes;
 	hb->expected = gpe_expected_votes(node);
 	hb->view_votes = gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
+	hb->version = node->ctx.ep.version;
+	hb->version_set = node->ctx.cfg.proto.set;
 	hb->state = node->ctx.state;
 	hb->rank = node->ctx.ep.epoch ? node->ctx.ep.self : 0;
 	hb->flags = (node->quorate ? GPE_HBF_QUORATE : 0) |
@@ -471,7 +476,7 @@ static void gpe_hb_fill(struct gpe_node *node)
 static bool gpe_hb_send(struct gpe_node *node, u64 paths, u64 nonce)
 {
 	struct gpe_pkt_hb *hb = &node->detect->hb;
-	u8 *p = gpe_control_begin(&node->ctx, paths, GPE_PK_HB, 0);
+	u8 *p = gpe_path_begin(node, paths, GPE_PK_HB, 0);
 
 	if (!p)
 		return false;
@@ -483,7 +488,8 @@ static bool gpe_hb_send(struct gpe_node *node, u64 paths, u64 nonce)
 static bool gpe_refuse_send(struct gpe_node *node, const struct gpe_path *to)
 {
 	u8 *p = gpe_control_begin(&node->ctx, gpe_path_bit(node, to),
-				  GPE_PK_REFUSE, to->refuse_inc);
+				  GPE_PK_REFUSE, to->refuse_inc,
+				  to->refuse_version);
 
 	if (p)
 		gpe_control_end(&node->ctx, p, gpe_control_refuse(p));
@@ -492,8 +498,8 @@ static bool gpe_refuse_send(struct gpe_node *node, const struct gpe_path *to)
 
 bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad)
 {
-	u8 *p = gpe_control_begin(&node->ctx, gpe_path_bit(node, to),
-				  GPE_PK_PROBE, to->inc);
+	u8 *p = gpe_path_begin(node, gpe_path_bit(node, to), GPE_PK_PROBE,
+			       to->inc);
 	u64 nonce = ((node->ctx.now & ~1ULL) + !!pad) ^ to->salt;
 
 	if (!p)
@@ -542,11 +548,13 @@ void gpe_detect_output(struct gpe_node *node)
 	    due[GPE_TX_REFUSE])
 		gpe_hb_fill(node);
 	for (what = 0; what < GPE_TX_N; what++) {
-		/* One heartbeat serves all its paths. */
-		if (what == GPE_TX_HB && due[what]) {
-			if (!gpe_hb_send(node, due[what], 0))
+		/* One heartbeat serves all paths that have its version. */
+		while (what == GPE_TX_HB && due[what]) {
+			u64 paths = gpe_paths_same_version(node, due[what]);
+
+			if (!gpe_hb_send(node, paths, 0))
 				return;
-			due[what] = 0;
+			due[what] &= ~paths;
 		}
 		gpe_for_each_path_in(p, node, due[what]) {
 			if (!gpe_detect_send(node, p, what))

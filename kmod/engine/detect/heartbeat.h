@@ -14,6 +14,7 @@ struct gpe_path_hb {
 	u8 state;		/* enum gpe_state */
 	u8 rank;		/* the sender's rank in its own epoch */
 	u8 flags;		/* GPE_HBF_* */
+	u8 version; /* protocol version of @epoch */
 	u64 number; /* its packet number, or 0 */
 	u64 seq_ns; /* arrival of that heartbeat, or 0 */
 	u32 votes;

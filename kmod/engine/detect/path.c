@@ -7,6 +7,7 @@
 #include "wire/packet.h"
 #include "detect/heartbeat.h"
 #include "detect/multihome.h"
+#include "detect/negotiate.h"
 #include "detect/pmtu.h"
 #include "detect/timeout.h"
 #include "detect/failover.h"
@@ -133,6 +134,9 @@ static void gpe_refuse(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	gpe_count(&node->ctx, GPE_CNT_DROP_DUP_ID);
 	node->path[pkt->path].refuse_inc = pkt->src_inc;
+	node->path[pkt->path].refuse_version =
+		gpe_common_version(&node->ctx, pkt->challenge.version_min,
+				   pkt->challenge.version_max);
 	gpe_path_note_dup_id(node, pkt);
 	node->detect->due[GPE_TX_REFUSE] |= BIT_ULL(pkt->path);
 }

@@ -51,7 +51,9 @@ struct gpe_path {
 	u64 dup_first_ns;	/* when the duplicate id was first seen */
 	u64 dup_last_ns;
 	u64 refuse_inc; /* incarnation that the REFUSE is addressed to */
+	u8 refuse_version;
 
+	struct gpe_proto proto; /* of the node; all 0 until it is identified */
 	struct gpe_path_proof proof;
 	struct gpe_replay window;
 	struct gpe_path_hb hb;

@@ -60,8 +60,8 @@ static void gpe_proof_accept(struct gpe_node *node, struct gpe_path *p,
 			    GPE_PROOF_LIFETIME * node->ctx.cfg.detect_ns;
 	proof->nonce = 0;
 	proof->in_view_until = 0;
-	proof->version_min = pkt->challenge.version_min;
-	proof->version_max = pkt->challenge.version_max;
+	p->proto.min = pkt->challenge.version_min;
+	p->proto.max = pkt->challenge.version_max;
 }
 
 static void gpe_response_rx(struct gpe_node *node, struct gpe_pkt *pkt)
@@ -151,7 +151,7 @@ static bool gpe_validate_send(struct gpe_node *node, const struct gpe_path *to,
 			      struct gpe_pkt_challenge *c)
 {
 	u8 *body = gpe_control_begin(&node->ctx, gpe_path_bit(node, to), type,
-				     dst_inc);
+				     dst_inc, GPE_VERSION_FIRST);
 	const struct gpe_path *p;
 
 	if (!body)
@@ -164,8 +164,8 @@ static bool gpe_validate_send(struct gpe_node *node, const struct gpe_path *to,
 	gpe_for_each_path_in(p, node, gpe_paths_to(node, to->id, to->inc))
 		c->highest =
 			max(c->highest, p->departed ? U64_MAX : p->window.top);
-	c->version_min = GPE_VERSION;
-	c->version_max = GPE_VERSION;
+	c->version_min = node->ctx.cfg.proto.min;
+	c->version_max = node->ctx.cfg.proto.max;
 	gpe_control_end(&node->ctx, body, gpe_control_challenge(body, c));
 	return true;
 }

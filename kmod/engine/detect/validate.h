@@ -17,7 +17,6 @@ struct gpe_pkt;
  * @in_view_until: until then, an unverified sender claims to be in a view
  * @key_id: the key of the response
  * @prompted: a packet has prompted a challenge in this heartbeat interval
- * @version_min, @version_max: the wire versions that the incarnation supports
  * @reply_nonce: nonce of the last challenge received, for the response
  * @reply_inc: the incarnation that has sent it
  * @reply_hash: address hash of the bearer at which that challenge arrived
@@ -30,8 +29,6 @@ struct gpe_path_proof {
 	u64 in_view_until;
 	u32 key_id;
 	bool prompted;
-	u8 version_min;
-	u8 version_max;
 	u64 reply_nonce;
 	u64 reply_inc;
 	u64 reply_hash;

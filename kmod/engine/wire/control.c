@@ -18,17 +18,23 @@ static_assert(GPE_WIRE_HDR + GPE_BALLOT_LEN + GPE_BLOB_PART +
 static_assert(GPE_HDR_MAX + GPE_AUTH_TAG_LEN <= GPE_PMTU_BASE);
 
 u8 *gpe_control_begin(struct gpe_ctx *ctx, u64 paths, enum gpe_pkt_type type,
-		      u64 dst_inc)
+		      u64 dst_inc, u8 version)
 {
 	u8 *p = gpe_send_begin(ctx, paths, GPE_HDR_MAX);
 
-	return p ? p + gpe_wire_open(ctx, p, type, dst_inc) : NULL;
+	if (!p)
+		return NULL;
+	gpe_wire_open(ctx, p, type, dst_inc);
+	((struct gpe_w_clear *)p)->version = version;
+	return p + GPE_WIRE_HDR;
 }
 
 void gpe_control_end(struct gpe_ctx *ctx, u8 *body, u32 len)
 {
+	const struct gpe_w_clear *w = (const void *)(body - GPE_WIRE_HDR);
+
 	gpe_wire_close(body - GPE_WIRE_HDR, GPE_WIRE_HDR + len);
-	gpe_send_end(ctx, GPE_WIRE_HDR + len);
+	gpe_send_end(ctx, w->version ? GPE_WIRE_HDR + len : 0);
 }
 
 bool gpe_host_ok(const char *host)
@@ -88,6 +94,8 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 	w->response_ms = cpu_to_be16(hb->response_ms);
 	w->lease_until = cpu_to_be32(hb->lease_until);
 	w->lease_ms = cpu_to_be16(hb->lease_ms);
+	w->version = hb->version;
+	w->version_set = hb->version_set;
 	w->host_len = host;
 	gpe_keys_encode(&w->keys, &hb->keys);
 	for (i = 0; i < hb->n; i++) {
@@ -134,6 +142,8 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	hb->response_ms = be16_to_cpu(w->response_ms);
 	hb->lease_until = be32_to_cpu(w->lease_until);
 	hb->lease_ms = be16_to_cpu(w->lease_ms);
+	hb->version = w->version;
+	hb->version_set = w->version_set;
 	host = w->host_len;
 	if (hb->max_epoch >= GPE_EPOCH_LIMIT || hb->votes > GPE_VOTES_MAX ||
 	    hb->expected > GPE_EXPECTED_MAX ||

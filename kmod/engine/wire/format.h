@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
  * Wire format. kmod/docs/packets.rst gives the meaning and range of each field.
- * Fields named zero must be 0. Any change here increments GPE_VERSION.
+ * Fields named zero must be 0. See CONTRIBUTING.md before you change anything.
  */
 #ifndef GPE_WIRE_FORMAT_H
 #define GPE_WIRE_FORMAT_H
@@ -90,6 +90,8 @@ struct gpe_w_hb {
 	__be16 response_ms;
 	__be32 lease_until;
 	__be16 lease_ms;
+	u8 version;
+	u8 version_set;
 	struct gpe_w_keys keys;
 	u8 host_len;
 	struct gpe_w_heard heard[];
@@ -409,7 +411,7 @@ struct gpe_w_value {
 	__be64 epoch;
 	__be32 expected;
 	u8 n;
-	u8 zero;
+	u8 version;
 	__be16 minority_of;
 	struct gpe_w_set survivors;
 	struct gpe_w_set bye;

@@ -29,7 +29,7 @@ u32 gpe_wire_open(struct gpe_ctx *ctx, u8 *p, enum gpe_pkt_type type,
 	struct gpe_w_head *w = (void *)p;
 
 	w->clear.magic = cpu_to_be16(GPE_MAGIC);
-	w->clear.version = GPE_VERSION;
+	w->clear.version = gpe_own_version(ctx);
 	w->clear.zero = 0;
 	w->clear.key_id = cpu_to_be32(ctx->key_id);
 	w->clear.src_inc = cpu_to_be64(ctx->inc);
@@ -652,7 +652,7 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 	    ev->hdr_len > ev->len)
 		return GPE_BAD(SHORT);
 	if (be16_to_cpu(w->clear.magic) != GPE_MAGIC ||
-	    w->clear.version != GPE_VERSION)
+	    !gpe_wire_readable(ctx, w))
 		return GPE_BAD(VERSION);
 	if (be64_to_cpu(w->cluster) != ctx->cfg.cluster)
 		return GPE_BAD(CLUSTER);
@@ -665,6 +665,7 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 	if (w->clear.zero || w->zero)
 		return GPE_BAD(MALFORMED);
 	pkt->type = w->type;
+	pkt->version = w->clear.version;
 	pkt->path = ev->path;
 	pkt->src = be32_to_cpu(w->src);
 	pkt->src_inc = be64_to_cpu(w->clear.src_inc);
@@ -687,5 +688,6 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 
 bool gpe_other_epoch(const struct gpe_ctx *ctx, const struct gpe_pkt *pkt)
 {
-	return pkt->epoch != ctx->ep.epoch;
+	/* Items are kept encoded, and later read in the version of the epoch. */
+	return pkt->epoch != ctx->ep.epoch || pkt->version != ctx->ep.version;
 }

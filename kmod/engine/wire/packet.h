@@ -207,6 +207,8 @@ struct gpe_pkt_hb {
 	u32 lease_until; /* end of the requested lease; see detect/lease.c */
 	u32 lease_ms; /* its length; 0: the sender releases its grantors */
 	struct gpe_key_report keys;
+	u8 version; /* of the sender's epoch; 0: none */
+	u8 version_set; /* the sender's gpe_proto.set */
 	u32 pad;		/* PROBE: bytes of padding */
 	u8 n;
 	struct {
@@ -287,6 +289,7 @@ struct gpe_pkt_ballot {
 
 struct gpe_pkt {
 	enum gpe_pkt_type type;
+	u8 version;
 	u32 path;
 	u32 src;
 	u32 key_id; /* the key that the packet was sealed with; 0: plain */
@@ -322,6 +325,21 @@ static inline int gpe_ballot_cmp(const struct gpe_ballot *a,
 	return 0;
 }
 
+/* Return the version of the epoch, or without one the highest permitted. */
+static inline u8 gpe_own_version(const struct gpe_ctx *ctx)
+{
+	return ctx->ep.version ?: ctx->cfg.proto.set ?: ctx->cfg.proto.max;
+}
+
+/* Return true if this node can decode a packet with the version of @w. */
+static inline bool gpe_wire_readable(const struct gpe_ctx *ctx,
+				     const struct gpe_w_head *w)
+{
+	if (w->type >= GPE_PK_HELLO && w->type <= GPE_PK_RESPONSE)
+		return w->clear.version == GPE_VERSION_FIRST;
+	return gpe_speaks(&ctx->cfg.proto, w->clear.version);
+}
+
 /* Return true for a data probe or its ACK, see GPE_DATA_PROBE. */
 static inline bool gpe_pkt_is_data_probe(const struct gpe_pkt *pkt)
 {
@@ -351,7 +369,7 @@ u32 gpe_wire_open(struct gpe_ctx *ctx, u8 *p, enum gpe_pkt_type type,
 		  u64 dst_inc);
 void gpe_wire_close(u8 *p, u32 hdr_len);
 /*
- * Decode and validate a packet; the only node state read is the cluster name.
+ * Decode and validate a packet; of the node, only settings and key ids are read.
  * Return 0, or the drop reason: its enum gpe_counter plus 1.
  */
 int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,

@@ -82,7 +82,7 @@ void gpe_value_put(u8 *p, const struct gpe_value *val)
 	w->epoch = cpu_to_be64(val->next.epoch);
 	w->expected = cpu_to_be32(val->next.expected);
 	w->n = val->next.n;
-	w->zero = 0;
+	w->version = val->next.version;
 	w->minority_of = cpu_to_be16(val->next.minority_of);
 	w->survivors = gpe_set_to_wire(val->survivors);
 	w->bye = gpe_set_to_wire(val->bye);
@@ -164,11 +164,12 @@ static bool gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 	val->next.epoch = be64_to_cpu(w->epoch);
 	val->next.expected = be32_to_cpu(w->expected);
 	val->next.n = w->n;
+	val->next.version = w->version;
 	val->next.minority_of = be16_to_cpu(w->minority_of);
 	val->survivors = gpe_set_from_wire(w->survivors);
 	val->bye = gpe_set_from_wire(w->bye);
 	val->n_cut = be32_to_cpu(w->n_cut);
-	if (!val->next.n || val->next.n > GPE_NODES_MAX || w->zero ||
+	if (!val->next.n || val->next.n > GPE_NODES_MAX ||
 	    val->next.minority_of > GPE_VOTES_MAX * GPE_NODES_MAX ||
 	    val->next.epoch <= val->closing ||
 	    val->next.epoch >= GPE_EPOCH_LIMIT ||

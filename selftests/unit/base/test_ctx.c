@@ -195,7 +195,7 @@ static int config(struct u_net *net, const struct gpe_cfg *cfg)
 static void gpe_cluster_config__ranges(void **state)
 {
 	struct u_net *net = alone();
-	struct gpe_cfg good = net->node[0].cfg, cfg;
+	struct gpe_cfg good = *gpe_settings(net->node[0].host.engine), cfg;
 	struct gpe_node_info info;
 	u64 intervals[] = { 10 * U_MS - 1, 10000 * U_MS + 1 };
 	u32 i;

@@ -26,7 +26,7 @@ static void gpe_capture_head__identifies_the_format(void **state)
 	(void)state;
 	gpe_capture_head((u8 *)&head, &args);
 	assert_memory_equal(&head, "GPER", 4);
-	assert_int_equal(be16_to_cpu(head.wire), GPE_VERSION);
+	assert_int_equal(be16_to_cpu(head.wire), GPE_VERSION_MAX);
 	assert_int_equal(head.event_size, sizeof(struct gpe_event));
 	assert_int_equal(head.args.wall, args.wall);
 	assert_string_equal(head.args.cfg.host, "db3");

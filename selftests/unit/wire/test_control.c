@@ -601,29 +601,29 @@ static void value_cases(const u8 *base, u32 len, const struct w_case *c, u32 n)
 static void gpe_value_get__malformed_head(void **state)
 {
 	static const struct w_case cases[] = {
-		{ 0, 8, 51, 0 },		/* closing, not below epoch */
-		{ 0, 8, 0, 0 },			/* formation with survivors */
-		{ 8, 8, 50, 0 },		/* epoch */
+		{ 0, 8, 51, 0 }, /* closing, not below epoch */
+		{ 0, 8, 0, 0 }, /* formation with survivors */
+		{ 8, 8, 50, 0 }, /* epoch */
 		{ 8, 8, (1ULL << 62) - 1, 1 },
 		{ 8, 8, 1ULL << 62, 0 },
-		{ 16, 4, 0, 1 },		/* expected */
+		{ 16, 4, 0, 1 }, /* expected */
 		{ 16, 4, 1024, 1 },
 		{ 16, 4, 1025, 0 },
-		{ 20, 1, 0, 0 },		/* n */
+		{ 20, 1, 0, 0 }, /* n */
 		{ 20, 1, 2, 0 },
 		{ 20, 1, 65, 0 },
-		{ 21, 1, 1, 0 },
-		{ 22, 2, 1024, 1 },		/* minority_of */
+		{ 21, 1, 255, 1 }, /* version */
+		{ 22, 2, 1024, 1 }, /* minority_of */
 		{ 22, 2, 1025, 0 },
-		{ 24, 8, 0, 0 },		/* survivors: none */
-		{ 24, 8, 1, 0 },		/* a newcomer with an old rank */
-		{ 24, 8, 2, 0 },		/* newcomers come last */
+		{ 24, 8, 0, 0 }, /* survivors: none */
+		{ 24, 8, 1, 0 }, /* a newcomer with an old rank */
+		{ 24, 8, 2, 0 }, /* newcomers come last */
 		{ 24, 8, 5, 0 },
-		{ 24, 8, 0xf, 0 },		/* more survivors than nodes */
-		{ 32, 8, 1, 0 },		/* bye: a survivor */
+		{ 24, 8, 0xf, 0 }, /* more survivors than nodes */
+		{ 32, 8, 1, 0 }, /* bye: a survivor */
 		{ 32, 8, 4, 0 },
 		{ 32, 8, 0, 1 },
-		{ 40, 4, 3, 0 },		/* cuts */
+		{ 40, 4, 3, 0 }, /* cuts */
 		{ 40, 4, 5, 0 },
 		{ 40, 4, U32_MAX, 0 },
 		{ 40, 4, GPE_BLOB_MAX / 28 + 1, 0 },

@@ -88,8 +88,8 @@ static void gpe_wire_decode__head_ranges(void **state)
 		{ { 0, 2, 0x4752, 0 }, BAD(VERSION) },
 		{ { 0, 2, 0x4754, 0 }, BAD(VERSION) },
 		{ { 2, 1, 0, 0 }, BAD(VERSION) },
-		{ { 2, 1, GPE_VERSION - 1, 0 }, BAD(VERSION) },
-		{ { 2, 1, GPE_VERSION + 1, 0 }, BAD(VERSION) },
+		{ { 2, 1, GPE_VERSION_MIN - 1, 0 }, BAD(VERSION) },
+		{ { 2, 1, GPE_VERSION_MAX + 1, 0 }, BAD(VERSION) },
 		{ { 3, 1, 1, 0 }, BAD(MALFORMED) },
 		{ { 4, 4, U32_MAX, 0 }, BAD(KEY) },
 		{ { 8, 8, 0, 0 }, BAD(MALFORMED) },
@@ -719,7 +719,7 @@ static void gpe_pkt_origin__classification(void **state)
 	w_put(w.p + W_AT(cluster), 8, 1);
 	assert_int_equal(gpe_pkt_origin(w_node, w.p, &(u64){ 0 }),
 			 GPE_PKT_ORIGIN_CLUSTER);
-	w_put(w.p + 2, 1, GPE_VERSION + 1);
+	w_put(w.p + 2, 1, GPE_VERSION_MAX + 1);
 	assert_int_equal(gpe_pkt_origin(w_node, w.p, &(u64){ 0 }),
 			 GPE_PKT_ORIGIN_VERSION);
 	w_put(w.p, 2, 0);
