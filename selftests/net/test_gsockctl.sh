@@ -117,7 +117,7 @@ partition_test() {
 		report "node $i is in a view of three" $?
 	done
 	out=$(in_cut_node 1 gsockctl node show)
-	grep -qE '^  [0-2] +1 +n1 +1 +\* this node$' <<<"$out"
+	grep -qE '^  [0-2] +1 +n1 +1 +[0-9]+( to [0-9]+)? +\* this node$' <<<"$out"
 	report 'node show: marks the local node' $?
 	out=$(in_cut_node 1 gsockctl peer show)
 	grep -qE '^10.7.0.3 +7018 +3 +n3 +up +[0-9]+ ms ' <<<"$out"
@@ -270,6 +270,13 @@ expect 0 '' node set partition primary
 expect 1 'standalone: .*expected votes; remove them first$' node set standalone on
 expect 2 "standalone: 'yes' is not on or off" node set standalone yes
 expect 2 'epoch-floor: .* out of range' node set epoch-floor 99999999999999999999
+expect 1 'version: this module speaks only versions' node set version 19
+expect 2 "version: 'new'" node set version new
+expect 0 '' node set version 20
+expect 0 '^version .*; this node speaks 20.*, set to 20' node show
+expect 0 '^node set version 20$' save
+expect 0 '' node set version auto
+json version 0 node show
 json standalone false node show
 expect 0 '' node set expected-votes 0 votes 1 standalone on
 within 10 sh -c 'gsockctl node show | grep -q "^state  *normal"'

@@ -39,8 +39,10 @@ static const struct verb node_verbs[] = {
 	  "gsockctl node show" },
 	{ "set", node_set, "f",
 	  "[id N] [cluster NAME] [votes N] [expected-votes N]\n"
-	  "                         [partition primary|none] [heartbeat MS] [detect MS]\n"
-	  "                         [standalone on|off] [epoch-floor N] [-f]",
+	  "                         [partition primary|none] [heartbeat MS] "
+	  "[detect MS]\n"
+	  "                         [standalone on|off] [epoch-floor N]\n"
+	  "                         [version N|auto] [-f]",
 	  "Change settings of this node. If one is rejected, none changes.\n"
 	  "  id              1 to 2147483647, unique in the cluster\n"
 	  "  cluster         1 to 63 bytes. Nodes of other clusters are\n"
@@ -59,26 +61,39 @@ static const struct verb node_verbs[] = {
 	  "                  at least 3 heartbeats. The default of 1200\n"
 	  "                  tolerates virtual machines that pause for a\n"
 	  "                  second\n"
-	  "  standalone      on: be a cluster of one; needs no bearer, peer or\n"
+	  "  standalone      on: be a cluster of one; needs no bearer, peer "
+	  "or\n"
 	  "                  expected-votes. Any of those turns it off. off:\n"
 	  "                  the node is suspended while it has no bearer\n"
-	  "  epoch-floor     later epochs, and so view ids, exceed this number\n"
+	  "  epoch-floor     later epochs, and so view ids, exceed this "
+	  "number\n"
+	  "  version         protocol version that the cluster must not rise\n"
+	  "                  above, so that nodes can be rolled back. auto:\n"
+	  "                  the highest that all nodes speak, once all are\n"
+	  "                  present. A number on all nodes does not wait for\n"
+	  "                  absent nodes\n"
 	  "  -f, --force     accept expected votes that do not match the\n"
 	  "                  configured nodes, votes of which the view has no\n"
 	  "                  majority, or new votes without a quorum\n"
 	  "After a change of the id or the cluster name, the node leaves its\n"
 	  "cluster and joins as a new node.",
-	  "gsockctl node set id 1 cluster demo votes 1 expected-votes 3 heartbeat 100 detect 1200" },
+	  "gsockctl node set id 1 cluster demo votes 1 expected-votes 3 "
+	  "heartbeat 100 detect 1200" },
 	{ "forget", node_forget, "", "",
-	  "Give up the state that the nodes outside the current view may have.\n"
+	  "Give up the state that the nodes outside the current view may "
+	  "have.\n"
 	  "Groups that wait for these nodes then continue from the best state\n"
-	  "that is present, which may be older or empty. If such a node returns\n"
-	  "with a newer state, its member reports a conflict. Run this once, on\n"
+	  "that is present, which may be older or empty. If such a node "
+	  "returns\n"
+	  "with a newer state, its member reports a conflict. Run this once, "
+	  "on\n"
 	  "any node with a quorum.",
 	  "gsockctl node forget" },
 	{ "track", epoch_track, "", "",
-	  "Store each epoch of this node in /var/lib/gsock/epoch, until SIGINT\n"
-	  "or SIGTERM. restore sets epoch-floor from that file, so that view ids\n"
+	  "Store each epoch of this node in /var/lib/gsock/epoch, until "
+	  "SIGINT\n"
+	  "or SIGTERM. restore sets epoch-floor from that file, so that view "
+	  "ids\n"
 	  "grow across reboots. gsock-epoch.service runs this command.",
 	  "gsockctl node track" },
 };

@@ -250,6 +250,9 @@ void conf_print(const struct conf *conf, const struct gsock_rec *node, FILE *f)
 		gsock_rec_num(node, GSOCK_A_NODE_FORCE) ? " --force" : "",
 		gsock_rec_num(node, GSOCK_A_NODE_HEARTBEAT_MS),
 		gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS));
+	if (gsock_rec_num(node, GSOCK_A_NODE_VERSION))
+		fprintf(f, "node set version %" PRIu64 "\n",
+			gsock_rec_num(node, GSOCK_A_NODE_VERSION));
 	print_keys(&conf->keys.to, f);
 	if (!conf->bearers.n)
 		fprintf(f, "node set standalone %s\n",

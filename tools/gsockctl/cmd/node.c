@@ -8,6 +8,7 @@
 #include "args.h"
 #include "conf.h"
 #include "print.h"
+#include "versions.h"
 #include "wait.h"
 #include "cmd/epoch.h"
 
@@ -32,6 +33,10 @@ static const struct field node_fields[] = {
 	{ "standalone", GSOCK_A_NODE_STANDALONE, FIELD_BOOL },
 	{ "forced", GSOCK_A_NODE_FORCE, FIELD_BOOL },
 	{ "epoch_floor", GSOCK_A_NODE_EPOCH_FLOOR, FIELD_ID },
+	{ "version", GSOCK_A_NODE_VERSION, FIELD_NUM },
+	{ "version_min", GSOCK_A_NODE_VERSION_MIN, FIELD_NUM },
+	{ "version_max", GSOCK_A_NODE_VERSION_MAX, FIELD_NUM },
+	{ "version_decided", GSOCK_A_NODE_VERSION_DECIDED, FIELD_NUM },
 	{ "heartbeat_ms", GSOCK_A_NODE_HEARTBEAT_MS, FIELD_NUM },
 	{ "detect_ms", GSOCK_A_NODE_DETECT_MS, FIELD_NUM },
 	{ "addr_family", GSOCK_A_NODE_ADDR_FAMILY, FIELD_NUM },
@@ -88,10 +93,37 @@ static void show_quorum(const struct gsock_rec *node)
 		puts("standalone    on");
 }
 
+static void show_version(const struct gsock_rec *node)
+{
+	struct versions own = versions_of_node(node);
+	char text[VERSIONS_TEXT_MAX];
+
+	if (own.decided)
+		printf("version       %u", own.decided);
+	else
+		printf("version       none");
+	printf("; this node speaks %s\n", versions_text(own, text));
+}
+
+/* Add a cell with the versions of the node with incarnation @inc among @peers. */
+static void show_peer_versions(struct table *t, const struct gsock_rec *peers,
+			       uint64_t inc)
+{
+	char text[VERSIONS_TEXT_MAX];
+
+	while (peers && !(gsock_rec_num(peers, GSOCK_A_PEER_UP) &&
+			  gsock_rec_num(peers, GSOCK_A_PEER_INC) == inc))
+		peers = gsock_rec_next(peers);
+	table_cell(t, "%s",
+		   peers ? versions_text(versions_of_peer(peers), text) : "-");
+}
+
 /* Print the nodes of the view in rank order, and mark the local node with a star. */
-static void show_view(const struct gsock_rec *node, bool details)
+static void show_view(const struct gsock_rec *node,
+		      const struct gsock_rec *peers, bool details)
 {
 	struct gsock_rec *entry = gsock_rec_nested(node);
+	char text[VERSIONS_TEXT_MAX];
 	struct table *t;
 	int rank = 0;
 
@@ -100,13 +132,14 @@ static void show_view(const struct gsock_rec *node, bool details)
 		return;
 	}
 	puts("view");
-	t = table_new(5 + details);
+	t = table_new(6 + details);
 	table_cell(t, "  rank");
 	table_cell(t, "node");
 	table_cell(t, "host");
 	table_cell(t, "votes");
 	if (details)
 		table_cell(t, "incarnation");
+	table_cell(t, "speaks");
 	table_cell(t, "%s", "");
 	for (; entry; entry = gsock_rec_next(entry)) {
 		uint64_t id = gsock_rec_num(entry, GSOCK_A_NODE_ID);
@@ -121,6 +154,11 @@ static void show_view(const struct gsock_rec *node, bool details)
 			   gsock_rec_num(entry, GSOCK_A_NODE_VOTES));
 		if (details)
 			table_cell(t, "%" PRIu64, inc);
+		if (self)
+			table_cell(t, "%s",
+				   versions_text(versions_of_node(node), text));
+		else
+			show_peer_versions(t, peers, inc);
 		table_cell(t, "%s", self ? "* this node" : "");
 	}
 	table_print(t);
@@ -150,7 +188,8 @@ static void show_node_details(const struct gsock_rec *node)
 	       gsock_rec_num(node, GSOCK_A_NODE_ADDR_FAMILY));
 }
 
-static void show_node(const struct gsock_rec *node, bool details)
+static void show_node(const struct gsock_rec *node,
+		      const struct gsock_rec *peers, bool details)
 {
 	char text[NODE_TEXT_MAX], reason[REASON_TEXT_MAX];
 
@@ -168,33 +207,37 @@ static void show_node(const struct gsock_rec *node, bool details)
 	printf("heartbeat     %" PRIu64 " ms, detection after %" PRIu64 " ms\n",
 	       gsock_rec_num(node, GSOCK_A_NODE_HEARTBEAT_MS),
 	       gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS));
+	show_version(node);
 	printf("groups        %" PRIu64 "\n",
 	       gsock_rec_num(node, GSOCK_A_NODE_GROUPS));
 	if (details)
 		show_node_details(node);
-	show_view(node, details);
-}
-
-static int get_node(struct gsock_ctx *ctx, const struct cmd *cmd,
-		    struct gsock_rec **recs)
-{
-	(void)cmd;
-	return gsock_node_get(ctx, recs);
-}
-
-static void print_node(const struct cmd *cmd, const struct gsock_rec *node)
-{
-	if (cmd->json)
-		json_show(node_json(node));
-	else
-		show_node(node, cmd->details);
+	show_view(node, peers, details);
 }
 
 int node_show(struct cmd *cmd)
 {
+	struct gsock_rec *node = NULL, *peers = NULL;
 	int ret = args_count(cmd, 0, 0, "");
+	struct gsock_ctx *ctx;
 
-	return ret ? ret : show_records(cmd, get_node, print_node);
+	if (!ret)
+		ret = open_ctx(cmd, &ctx);
+	if (ret)
+		return ret;
+	ret = gsock_node_get(ctx, &node);
+	if (!ret && !cmd->json)
+		ret = gsock_peer_list(ctx, &peers);
+	if (ret)
+		ret = kernel_error(cmd, ctx, ret);
+	else if (cmd->json)
+		json_show(node_json(node));
+	else
+		show_node(node, peers, cmd->details);
+	gsock_rec_free(node);
+	gsock_rec_free(peers);
+	gsock_ctx_free(ctx);
+	return ret;
 }
 
 /* ---- forget ---- */
@@ -256,6 +299,7 @@ static const struct {
 	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, 60000, "1200" },
 	{ "standalone", GSOCK_A_NODE_STANDALONE, 0, 0, NULL },
 	{ "epoch-floor", GSOCK_A_NODE_EPOCH_FLOOR, 0, EPOCH_FLOOR_MAX, NULL },
+	{ "version", GSOCK_A_NODE_VERSION, 1, 255, "auto" },
 };
 
 #define N_SETTINGS (sizeof(settings) / sizeof(settings[0]))
@@ -294,7 +338,7 @@ static int fill_setting(const struct cmd *cmd, struct gsock_set *set, size_t i,
 			const char *value)
 {
 	char errbuf[PARSE_ERR_MAX];
-	const char *bad;
+	const char *bad = NULL;
 	uint64_t num = 0;
 	int ret;
 
@@ -302,9 +346,12 @@ static int fill_setting(const struct cmd *cmd, struct gsock_set *set, size_t i,
 		return fill_partition(cmd, set, value);
 	if (settings[i].attr == GSOCK_A_NODE_STANDALONE)
 		return fill_standalone(cmd, set, value);
-	bad = settings[i].max ? parse_num64(value, settings[i].min,
-					    settings[i].max, &num, errbuf) :
-				parse_cluster(value);
+	if (!settings[i].max)
+		bad = parse_cluster(value);
+	else if (settings[i].attr != GSOCK_A_NODE_VERSION ||
+		 strcmp(value, "auto"))
+		bad = parse_num64(value, settings[i].min, settings[i].max, &num,
+				  errbuf);
 	if (bad)
 		return usage_error(cmd, "%s: '%s' %s", settings[i].word, value,
 				   bad);
@@ -432,6 +479,22 @@ int node_parse_settings(const struct cmd *cmd, struct gsock_set *set)
 	return ret ? errno_error(cmd, ret) : 0;
 }
 
+/* Warn if the version was set too late to permit a rollback. */
+static void warn_version(struct gsock_ctx *ctx)
+{
+	struct gsock_rec *node = NULL;
+	struct versions own;
+
+	if (gsock_node_get(ctx, &node))
+		return;
+	own = versions_of_node(node);
+	if (own.set && own.set < own.decided &&
+	    !gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
+		fprintf(stderr, "gsockctl: warning: " VERSION_LATE_TEXT "\n",
+			own.set, own.decided);
+	gsock_rec_free(node);
+}
+
 int node_set(struct cmd *cmd)
 {
 	struct gsock_ctx *ctx = NULL;
@@ -448,6 +511,8 @@ int node_set(struct cmd *cmd)
 		ret = gsock_node_set(ctx, set);
 		if (ret)
 			ret = kernel_error(cmd, ctx, ret);
+		else
+			warn_version(ctx);
 	}
 	gsock_ctx_free(ctx);
 	gsock_set_free(set);

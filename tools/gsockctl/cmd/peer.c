@@ -137,6 +137,10 @@ const struct field peer_fields[] = {
 	{ "dup_id", GSOCK_A_PEER_DUP_ID, FIELD_NUM },
 	{ "expected_votes", GSOCK_A_PEER_EXPECTED_VOTES, FIELD_NUM },
 	{ "epoch", GSOCK_A_PEER_EPOCH, FIELD_ID },
+	{ "version", GSOCK_A_PEER_VERSION, FIELD_NUM },
+	{ "version_min", GSOCK_A_PEER_VERSION_MIN, FIELD_NUM },
+	{ "version_max", GSOCK_A_PEER_VERSION_MAX, FIELD_NUM },
+	{ "version_decided", GSOCK_A_PEER_VERSION_DECIDED, FIELD_NUM },
 	{ "damping_ms", GSOCK_A_PEER_DAMPING_MS, FIELD_NUM },
 	{ "last_seen_ms", GSOCK_A_PEER_LAST_SEEN_MS, FIELD_NUM },
 	{ "rtt_us", GSOCK_A_PEER_RTT_US, FIELD_NUM },
@@ -207,6 +211,9 @@ static void show_peer_notes(struct table *t, const struct gsock_rec *rec,
 		reason = "asymmetric link: does not receive from this node";
 	if (gsock_rec_num(rec, GSOCK_A_PEER_DUP_ID))
 		reason = "duplicate node id";
+	if (!gsock_rec_num(rec, GSOCK_A_PEER_UP) &&
+	    gsock_rec_num(rec, GSOCK_A_PEER_VERSION_MAX))
+		reason = "no protocol version in common";
 	rejected = find_addr(rejected, rec, gsock_rec_port(rec));
 	if (rejected && !gsock_rec_num(rec, GSOCK_A_PEER_UP) &&
 	    *key_rejection_text(rejected, what))

@@ -7,6 +7,7 @@
 #include "diagnose/node.h"
 #include "diagnose/peer.h"
 #include "diagnose/util.h"
+#include "diagnose/version.h"
 
 /*
  * Report the nodes that were lost. In the notes, omit those that left in an
@@ -66,6 +67,7 @@ void diagnose_run(struct report *r, const struct snapshot *now,
 	if (now->bearers) {
 		check_peers(r);
 		check_expected_votes(r, false);
+		check_upgrade(r);
 	} else {
 		check_no_bearer(r);
 	}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
  * The diagnosis behind "gsockctl status": derive problems and their remedies from
- * the kernel's records. node.c, peer.c, key.c and group.c contain the checks.
+ * the kernel's records. The other files of this folder contain the checks.
  */
 #ifndef GSOCKCTL_DIAGNOSE_DIAGNOSE_H
 #define GSOCKCTL_DIAGNOSE_DIAGNOSE_H
@@ -35,6 +35,7 @@ struct snapshot {
  * @tx_blocked: several nodes are up, but none of them receives from this node
  * @joining: a quorum is reachable, but this node is in no view yet
  * @dup_id: another node has the id of this node
+ * @bad_version: this node does not speak the version of a peer or of its view
  * @split_brain: this node and a peer are in different views that have a quorum
  * @needs_second: a group may be stalled; only a second snapshot can confirm it
  */
@@ -50,6 +51,7 @@ struct report {
 	bool tx_blocked;
 	bool joining;
 	bool dup_id;
+	bool bad_version;
 	bool split_brain;
 	bool needs_second;
 };

@@ -376,11 +376,13 @@ void check_joining(struct report *r)
 	uint64_t here = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
 
 	r->joining = !gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && !r->dup_id &&
+		     !r->bad_version &&
 		     !gsock_rec_num(node, GSOCK_A_NODE_EPOCH) &&
 		     2 * here > r->quorum_base && r->now->bearers &&
 		     (r->quorum_base != 1 ||
 		      gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES));
-	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH) && !r->dup_id)
+	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH) && !r->dup_id &&
+	    !r->bad_version)
 		check_other_view(r);
 	if (r->joining && here > gsock_rec_num(node, GSOCK_A_NODE_VOTES))
 		add_msg(r->notes,

@@ -7,6 +7,7 @@
 #include "diagnose/key.h"
 #include "diagnose/node.h"
 #include "diagnose/util.h"
+#include "diagnose/version.h"
 
 /* Return true if @peer is an address of this host, at a port where no node was seen. */
 static bool is_this_host(const struct report *r, const struct gsock_rec *peer)
@@ -264,6 +265,8 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 		return;
 	endpoint_text(peer, at);
 	check_alias(r, peer, at);
+	if (check_peer_version(r, peer, at))
+		return;
 	if (gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID))
 		report_dup_id(r, gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID), at);
 	else if (is_this_host(r, peer))
@@ -421,9 +424,12 @@ static void check_rejected(struct report *r, const struct gsock_rec *rec)
 						  GSOCK_A_REJECTED_CLUSTER));
 		break;
 	case GSOCK_REJECT_REASON_VERSION:
-		add_msg(list,
-			"different protocol version at %s: install the same version of gsock on all nodes",
-			at);
+		/* A peer that has stated its versions has a better report. */
+		if (!same || !gsock_rec_num(same, GSOCK_A_PEER_VERSION_MAX))
+			add_msg(list,
+				"%s uses a protocol version that this node "
+				"does not speak: upgrade the older of the two",
+				at);
 		break;
 	default:
 		if (!same)
@@ -468,6 +474,7 @@ void check_peers(struct report *r)
 		 */
 		up += gsock_rec_num(p, GSOCK_A_PEER_UP) ||
 		      gsock_rec_num(p, GSOCK_A_PEER_UNCONFIRMED) ||
+		      gsock_rec_num(p, GSOCK_A_PEER_VERSION_MAX) ||
 		      gsock_rec_num(p, GSOCK_A_PEER_REASON) ==
 			      GSOCK_PEER_REASON_UNREACHABLE;
 		r->dup_id |= gsock_rec_num(p, GSOCK_A_PEER_DUP_ID) ==

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Checks of protocol versions: nodes that are refused, and unfinished upgrades. */
+#include <sys/param.h>
+#include "diagnose/version.h"
+#include "diagnose/util.h"
+#include "versions.h"
+
+static bool lacks(struct versions v, unsigned int version)
+{
+	return version && (version < v.min || version > v.max);
+}
+
+static const char *peer_text(const struct gsock_rec *peer, char *buf)
+{
+	return node_text(gsock_rec_num(peer, GSOCK_A_PEER_NODE),
+			 gsock_rec_str(peer, GSOCK_A_PEER_HOST), buf);
+}
+
+/* Report that the node at @peer does not speak @version, which the view uses. */
+static void report_refused(struct report *r, const struct gsock_rec *peer,
+			   unsigned int version)
+{
+	struct versions its = versions_of_peer(peer);
+	char name[NODE_TEXT_MAX], range[VERSIONS_TEXT_MAX];
+
+	peer_text(peer, name);
+	range_text(its, range);
+	if (its.max < version)
+		add_msg(r->problems,
+			"node %s speaks version %s, but the cluster uses %u: "
+			"upgrade gsock there",
+			name, range, version);
+	else
+		add_msg(r->problems,
+			"node %s speaks version %s, but the cluster uses %u: "
+			"upgrade the nodes that do not speak %u, then gsockctl "
+			"node set version %u on all nodes of the view",
+			name, range, version, its.min, its.min);
+}
+
+/* Report that this node does not speak the version of the view at @peer. */
+static void report_not_admitted(struct report *r, const struct gsock_rec *peer)
+{
+	unsigned int version = versions_of_peer(peer).decided;
+	struct versions own = versions_of_node(r->now->node);
+	char name[NODE_TEXT_MAX], range[VERSIONS_TEXT_MAX];
+
+	add_msg(r->problems,
+		"this node speaks version %s, but the cluster uses %u on node "
+		"%s: %s",
+		range_text(own, range), version, peer_text(peer, name),
+		own.max < version ? "upgrade gsock here" :
+				    "see gsockctl status there");
+}
+
+bool check_peer_version(struct report *r, const struct gsock_rec *peer,
+			const char *at)
+{
+	struct versions own = versions_of_node(r->now->node);
+	struct versions its = versions_of_peer(peer);
+	char here[VERSIONS_TEXT_MAX], there[VERSIONS_TEXT_MAX];
+
+	if (!its.max)
+		return false;
+	if (its.max < own.min || its.min > own.max) {
+		add_msg(r->problems,
+			"%s speaks version %s, and this node %s: upgrade gsock "
+			"%s, or go back to an older release %s",
+			at, range_text(its, there), range_text(own, here),
+			its.max < own.min ? "there" : "here",
+			its.max < own.min ? "here" : "there");
+	} else if (gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE) &&
+		   lacks(its, own.decided)) {
+		report_refused(r, peer, own.decided);
+	} else if (gsock_rec_num(peer, GSOCK_A_PEER_EPOCH) &&
+		   lacks(own, its.decided)) {
+		if (!r->bad_version)
+			report_not_admitted(r, peer);
+		r->bad_version = true;
+	} else {
+		return false;
+	}
+	return true;
+}
+
+/**
+ * struct upgrade - what the nodes of the view speak
+ * @newest: the highest version that any of them speaks
+ * @common: the highest version that all of them speak
+ * @old: a node that speaks nothing above the view's version, or ""
+ * @holder: a node that has set the view's version or a lower one, or ""
+ */
+struct upgrade {
+	unsigned int newest;
+	unsigned int common;
+	char old[NODE_TEXT_MAX];
+	char holder[NODE_TEXT_MAX];
+};
+
+static void upgrade_add(struct upgrade *up, struct versions v,
+			unsigned int version, const struct gsock_rec *entry)
+{
+	uint64_t id = gsock_rec_num(entry, GSOCK_A_NODE_ID);
+	const char *host = gsock_rec_str(entry, GSOCK_A_NODE_HOST);
+
+	up->newest = MAX(up->newest, v.max);
+	up->common = MIN(up->common, v.max);
+	if (v.max <= version)
+		node_text(id, host, up->old);
+	if (v.set && v.set <= version)
+		node_text(id, host, up->holder);
+}
+
+void check_upgrade(struct report *r)
+{
+	const struct gsock_rec *node = r->now->node, *p, *entry;
+	struct versions own = versions_of_node(node);
+	struct upgrade up = { .common = own.max };
+
+	if (!gsock_rec_num(node, GSOCK_A_NODE_QUORATE))
+		return;
+	if (own.set && own.set < own.decided)
+		add_msg(r->notes, VERSION_LATE_TEXT, own.set, own.decided);
+	upgrade_add(&up, own, own.decided, node);
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
+		entry = find_in_view(node, gsock_rec_num(p, GSOCK_A_PEER_NODE));
+		if (entry && gsock_rec_num(p, GSOCK_A_PEER_UP) &&
+		    gsock_rec_num(p, GSOCK_A_PEER_INC) ==
+			    gsock_rec_num(entry, GSOCK_A_NODE_INC))
+			upgrade_add(&up, versions_of_peer(p), own.decided,
+				    entry);
+	}
+	if (up.newest <= own.decided)
+		return;
+	if (*up.old)
+		add_msg(r->notes,
+			"the cluster uses version %u, because node %s speaks "
+			"no later one: to finish the upgrade, upgrade gsock "
+			"there",
+			own.decided, up.old);
+	else if (*up.holder)
+		add_msg(r->notes,
+			"the cluster uses version %u, because of the setting "
+			"of node %s: when no rollback is needed any more, "
+			"gsockctl node set version auto on all nodes",
+			own.decided, up.holder);
+	else
+		add_msg(r->notes,
+			"the cluster uses version %u, because an absent node "
+			"may need it: to rise without waiting, gsockctl node "
+			"set version %u on all nodes of the view",
+			own.decided, up.common);
+}
