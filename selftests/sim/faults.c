@@ -465,6 +465,8 @@ static const struct {
 	{ &S.mix.restore, restore },
 	{ &S.mix.clone, clone },
 	{ &S.mix.snapshot, snapshot },
+	{ &S.mix.upgrade, sim_fault_upgrade },
+	{ &S.mix.set_version, sim_fault_set_version },
 };
 
 void sim_fault(void)

@@ -305,6 +305,7 @@ static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf,
 	int copies = 1;
 	u64 wait;
 
+	version_check_packet(from, path, buf);
 	if (!S.healed && attack_intercept(from->index, path, buf))
 		return;
 	if (!queued(from, buf->len, &wait) || S.cut[from->index][to] ||

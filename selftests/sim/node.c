@@ -274,6 +274,7 @@ static void observe(struct sim_node *n, const struct gpe_node_info *info)
 	sim_bound_observe(n, info);
 	primary_observe(n, info);
 	secure_observe(n, info->epoch);
+	version_observe(n, info);
 	/* Flush before vote: every node of a decided view holds the whole cut. */
 	if (info->state == GPE_ST_JOINING &&
 	    info->reason == GPE_NODE_REASON_CUT_INCOMPLETE)
@@ -284,9 +285,9 @@ static void observe(struct sim_node *n, const struct gpe_node_info *info)
 	if (!info->epoch || info->epoch == n->last_epoch)
 		return;
 	sim_trace("node %u (inc %llx) epoch %llu of %u nodes, %u votes "
-		  "expected, was %llu",
+		  "expected, version %u, was %llu",
 		  n->index, info->inc & 0xffff, info->epoch, info->n_nodes,
-		  info->expected_votes, n->last_epoch);
+		  info->expected_votes, info->version, n->last_epoch);
 	check_epoch(info);
 	n->last_epoch = info->epoch;
 }
@@ -608,6 +609,7 @@ static bool engine_new(struct sim_node *n)
 						    GPE_PARTITION_PRIMARY,
 			       .heartbeat_ns = S.heartbeat_ns,
 			       .detect_ns = S.detect_ns,
+			       .proto = n->proto,
 			       .expected_votes = configured && !S.policy_none ?
 							 S.n_votes :
 							 0 };
@@ -660,6 +662,7 @@ void sim_node_start(struct sim_node *n)
 	if (!n->starts++)
 		sim_node_init(n, &node_ops);
 	late = sim_delay_config(n);
+	version_start(n);
 	if (!engine_new(n)) {
 		sim_schedule(S.now + 10 * SIM_MS, SIM_EV_START, n->index, 0,
 			     NULL);

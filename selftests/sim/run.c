@@ -309,6 +309,7 @@ static void setup(const struct sim_case *c)
 		S.node[i].entropy = ~S.node[i].rng;
 	}
 	draw_votes(scenario);
+	sim_upgrade_setup(scenario);
 	primary_reset();
 }
 
@@ -335,7 +336,8 @@ static bool unconverged(struct sim_node *n, u32 up, struct gpe_node_info *info)
 {
 	gpe_node_info(n->host.engine, info);
 	return info->state != GPE_ST_NORMAL || info->n_nodes != up ||
-	       !votes_right(info) || sim_node_waiting(n);
+	       !votes_right(info) || !version_settled(info) ||
+	       sim_node_waiting(n);
 }
 
 static bool converged(void)
@@ -398,6 +400,7 @@ static void teardown(void)
 	validation_reset();
 	check_free();
 	xfer_reset();
+	version_reset();
 	free(S.epochs);
 	S.failed &= !S.voided;
 	if (!S.failed && (gpe_shim_allocs || gpe_shim_bufs))
@@ -439,8 +442,11 @@ static void drain(void)
 
 static void await_convergence(void)
 {
-	while (!S.failed && S.now < sim_bound_time() && !converged())
+	while (!S.failed && S.now < sim_bound_time() && !converged()) {
+		if (sim_upgrade_repair())
+			S.healed = S.now;
 		sim_run(S.now + 100 * SIM_MS);
+	}
 	if (!S.failed && !converged())
 		report_unconverged();
 	drain();

@@ -143,6 +143,7 @@ struct sim_node {
 	bool backlog;		/* the last step used up its work budget */
 	u32 starts;
 	u32 votes;
+	struct gpe_proto proto; /* its module's range, and its setting */
 	u32 work_rounds;
 	u32 flaps;		/* remaining changes of its link state */
 	u32 nomem;		/* allocation failures per 1000 */
@@ -191,6 +192,8 @@ struct sim_mix {
 	u32 goodbye;		/* share of crashes that send GOODBYE first */
 	u32 restart;		/* a node is stopped and started in good order */
 	u32 reboot;		/* a majority reboots, with other ids and clocks */
+	u32 upgrade; /* a node restarts with other protocol versions */
+	u32 set_version;
 	u32 kill_all;		/* all members of a group end at once */
 	u32 late_config;	/* a node's applications start before its bearer */
 	u32 forget;		/* the administrator gives up the absent nodes */
@@ -541,6 +544,26 @@ void sim_fault(void);
 bool sim_delay_config(struct sim_node *n);
 void sim_undo(struct sim_node *n, u32 what);
 void sim_heal(void);
+
+/* upgrade.c */
+void sim_upgrade_setup(bool plain);
+/* Restart @n with a module that speaks the versions @min to @max. */
+void sim_install(struct sim_node *n, u8 min, u8 max);
+void sim_set_version(struct sim_node *n, u8 version);
+void sim_fault_upgrade(struct sim_node *n);
+void sim_fault_set_version(struct sim_node *n);
+/* Intervene if versions keep running nodes apart. Return true if so. */
+bool sim_upgrade_repair(void);
+
+/* check/version.c */
+void version_reset(void);
+void version_start(const struct sim_node *n);
+void version_check_packet(const struct sim_node *from, u32 path,
+			  const struct gpe_shim_buf *buf);
+void version_observe(const struct sim_node *n,
+		     const struct gpe_node_info *info);
+/* Return false if the view of all running nodes has yet to raise its version. */
+bool version_settled(const struct gpe_node_info *info);
 
 /* check/bounds.c */
 void sim_bound_observe(struct sim_node *n, const struct gpe_node_info *info);
