@@ -323,6 +323,30 @@
 	  "a formation does not wait for a node that is heard")                \
 	X(FORMATION_BESIDE_VIEW, "No second cluster", "V10",                   \
 	  "a node accepts a formation although it hears a quorum")             \
+	X(RANGE_IGNORED, "Common version", "version",                          \
+	  "a node sends in its own version to all")                            \
+	X(VERSION_PER_NODE, "One version per epoch", "version",                \
+	  "each node uses its highest version in an epoch")                    \
+	X(ADMIT_ANY_VERSION, "Version of a newcomer", "disruption",            \
+	  "an old node is proposed as a newcomer")                             \
+	X(YIELD_TO_ANY_VERSION, "Version of a newcomer", "disruption",         \
+	  "a node yields to a component that cannot admit it")                 \
+	X(VERSION_FALLS, "No downgrade", "version",                            \
+	  "a setting lowers the version")                                      \
+	X(NO_UPGRADE, "Upgrade", "version",                                    \
+	  "the version never rises")                                           \
+	X(UPGRADE_WHILE_ABSENT, "Upgrade", "version",                          \
+	  "the version rises while a node is down")                            \
+	X(SETTING_IGNORED, "Upgrade", "version",                               \
+	  "the proposer ignores other nodes' settings")                        \
+	X(ONE_SETTING_FORCES, "Upgrade", "version",                            \
+	  "the proposer's setting alone gives up absent nodes")                \
+	X(TOO_NEW_IS_ABSENT, "Upgrade", "V11",                                 \
+	  "the upgrade waits for a node that waits for it")                    \
+	X(FORMATION_HIGHEST, "Version of a formation", "version",              \
+	  "an incomplete formation takes the highest version")                 \
+	X(FORMATION_LOWEST, "Version of a formation", "version",               \
+	  "a formation drops the version of suspended nodes")                  \
 	X(EPOCH_FLOOR_IGNORED, "Epoch numbers", "V1",                          \
 	  "the epoch floor is ignored")                                        \
 	X(FORMATION_BY_HALF, "Formation", "V10",                               \
