@@ -27,8 +27,8 @@ struct blob {
 /* Append the body of CHALLENGE or RESPONSE. With the key, nonces can be read. */
 static void forge_challenge(struct forger *f)
 {
-	struct gpe_pkt_challenge c = { .version_min = GPE_VERSION,
-				       .version_max = GPE_VERSION };
+	struct gpe_pkt_challenge c = { .version_min = GPE_VERSION_MIN,
+				       .version_max = GPE_VERSION_MIN };
 
 	c.nonce = about(f, forge_path(f)->proof.nonce ?: 1);
 	c.addr_hash = about(f, forge_path(f)->mh.addr_hash);
