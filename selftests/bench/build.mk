@@ -65,7 +65,7 @@ bench-socket:
 bench-keyed: $(addprefix selftests/bench/,keyed.sh rates.sh) $(B)/bench/bench_cpg \
 		$(B)/bench/bench_sniff $(corosync_files)
 	+@$(MAKE) -s vm VMTIMEOUT=900 VMNAME=bench-keyed VMMEM=3G VMFILES='$^' \
-		VMCPU=Haswell-noTSX,-erms,check=off VMMODULES='aesni-intel drbg' \
+		VMCPU=Haswell-noTSX,-erms,check=off VMMODULES=aesni-intel \
 		VMPROGRAMS='gsockctl bench_throughput' \
 		VMTESTS='$(B)/guest/gsockctl $(B)/bin/bench_throughput' \
 		RUN='SECONDS_EACH=$(or $(SECONDS_EACH),0.5) COUNTED=$(VMICOUNT) POLL_MS=200 \
