@@ -106,7 +106,7 @@ struct gsk_udp {
 	struct gsk_bearer *brr;
 	struct sock __rcu *sk;
 	atomic_t rx_pending;
-	struct work_struct rx_work;
+	struct delayed_work rx_work;
 	int rx_deferred;
 	struct gsk_rx_state rx;
 	unsigned long rx_budget_start;

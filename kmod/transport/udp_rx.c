@@ -28,6 +28,8 @@
  * no flow control, so they could fill the queue and displace all heartbeats.
  */
 #define GSK_UDP_CONGESTED (GSK_UDP_RCVBUF / 16)
+/* Backlog above which a flooded queue is discarded; see gsk_udp_shed(). */
+#define GSK_UDP_SHED (GSK_UDP_RCVBUF / 8 * 7)
 /* Maximum number of packets processed in one softirq call. */
 #define GSK_RX_BUDGET 64
 
@@ -144,10 +146,10 @@ static void gsk_udp_consume(struct gsk_udp *udp, struct sk_buff *skb)
 	consume_skb(skb);
 }
 
-/* Count a checksum error as the stack would. */
-static void gsk_udp_bad_csum(struct sock *sk)
+/* Count a dropped packet as the stack would. */
+static void gsk_udp_count_drop(struct sock *sk, int mib)
 {
-	__UDPX_INC_STATS(sk, UDP_MIB_CSUMERRORS);
+	__UDPX_INC_STATS(sk, mib);
 	__UDPX_INC_STATS(sk, UDP_MIB_INERRORS);
 	sk_drops_inc(sk);
 }
@@ -192,10 +194,55 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 			gsk_udp_consume(udp, skb);
 			continue;
 		}
-		gsk_udp_bad_csum(sk);
+		gsk_udp_count_drop(sk, UDP_MIB_CSUMERRORS);
 		consume_skb(skb);
 	}
 	return !sk && !udp->rx_skb;
+}
+
+/*
+ * Return true if the backlog is to be processed by the softirqs that add to it.
+ * A forgery is queued faster than it is refused, and no window limits its sender.
+ * The worker could not keep up, and the full queue would drop the heartbeats.
+ */
+static bool gsk_udp_flooded(const struct gsk_udp *udp)
+{
+	const struct sock *sk = rcu_dereference(udp->sk);
+
+	return jiffies - READ_ONCE(udp->rx.last_forged) < HZ && sk &&
+	       sk_rmem_alloc_get(sk) > GSK_UDP_CONGESTED;
+}
+
+/*
+ * Discard the backlog of a flooded socket if it is nearly full. A full queue drops
+ * packets without calling sk_data_ready(), so no softirq would take over, and
+ * the queue would stay full for as long as the flood lasts.
+ */
+static void gsk_udp_shed(struct gsk_udp *udp)
+{
+	struct sock *sk = rcu_dereference(udp->sk);
+	int left = GSK_UDP_RCVBUF / SKB_TRUESIZE(0), off = 0, err;
+	struct sk_buff *skb;
+
+	if (!sk || sk_rmem_alloc_get(sk) < GSK_UDP_SHED)
+		return;
+	while (left-- && (skb = __skb_recv_udp(sk, MSG_DONTWAIT, &off, &err))) {
+		gsk_udp_count_drop(sk, UDP_MIB_RCVBUFERRORS);
+		skb->dev = NULL;
+		kfree_skb(skb);
+	}
+}
+
+/* Leave the socket to the worker or, in a flood, to the next packet's softirq. */
+static void gsk_udp_defer(struct gsk_udp *udp)
+{
+	bool flooded = gsk_udp_flooded(udp);
+
+	if (flooded)
+		gsk_udp_shed(udp);
+	/* Pairs with xchg() in gsk_udp_rx_resume(). */
+	smp_store_release(&udp->rx_deferred, 1);
+	queue_delayed_work(gsk_wq, &udp->rx_work, flooded ? 1 : 0);
 }
 
 /*
@@ -214,9 +261,7 @@ static void gsk_udp_rx(struct gsk_udp *udp)
 	do {
 		seen = atomic_read(&udp->rx_pending);
 		if (!gsk_udp_drain(udp, &budget)) {
-			/* Pairs with xchg() in gsk_udp_rx_resume(). */
-			smp_store_release(&udp->rx_deferred, 1);
-			queue_work(gsk_wq, &udp->rx_work);
+			gsk_udp_defer(udp);
 			return;
 		}
 	} while (atomic_sub_return(seen, &udp->rx_pending));
@@ -233,25 +278,13 @@ static void gsk_udp_rx_resume(struct gsk_udp *udp)
 
 static void gsk_udp_rx_work(struct work_struct *work)
 {
-	struct gsk_udp *udp = container_of(work, struct gsk_udp, rx_work);
+	struct gsk_udp *udp = container_of(work, struct gsk_udp, rx_work.work);
 
 	local_bh_disable();
 	rcu_read_lock();
 	gsk_udp_rx_resume(udp);
 	rcu_read_unlock();
 	local_bh_enable();
-}
-
-/*
- * Return true if the backlog must not be left to the worker. A forgery is
- * queued faster than it is refused, and no window limits its sender. The worker
- * competes with that softirq for the CPU, so the queue would overflow and lose
- * the heartbeats.
- */
-static bool gsk_udp_flooded(const struct gsk_udp *udp, const struct sock *sk)
-{
-	return jiffies - READ_ONCE(udp->rx.last_forged) < HZ &&
-	       sk_rmem_alloc_get(sk) > GSK_UDP_CONGESTED;
 }
 
 static void gsk_udp_ready(struct sock *sk)
@@ -262,7 +295,7 @@ static void gsk_udp_ready(struct sock *sk)
 	udp = rcu_dereference_sk_user_data(sk);
 	if (udp && atomic_fetch_inc(&udp->rx_pending) == 0)
 		gsk_udp_rx(udp);
-	else if (udp && gsk_udp_flooded(udp, sk))
+	else if (udp && gsk_udp_flooded(udp))
 		gsk_udp_rx_resume(udp);
 	rcu_read_unlock();
 }
@@ -272,7 +305,7 @@ static void gsk_udp_ready(struct sock *sk)
 static void gsk_udp_init_one(struct gsk_udp *udp, struct gsk_bearer *brr)
 {
 	udp->brr = brr;
-	INIT_WORK(&udp->rx_work, gsk_udp_rx_work);
+	INIT_DELAYED_WORK(&udp->rx_work, gsk_udp_rx_work);
 }
 
 /* Initialise the socket slots of all bearers, once. */
@@ -288,7 +321,7 @@ void gsk_udp_init(struct gsk_bearers *b)
 
 static void gsk_udp_exit_one(struct gsk_udp *udp)
 {
-	cancel_work_sync(&udp->rx_work);
+	cancel_delayed_work_sync(&udp->rx_work);
 	kfree_skb(udp->rx_skb);
 	kvfree(udp->rx.buf);
 }
