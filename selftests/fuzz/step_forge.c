@@ -134,6 +134,7 @@ static struct gpe_props some_props(struct forger *f)
 		props.orders = draw(f, GPE_LEVELS + 1);
 		props.msg_max = draw(f, 2) * 100;
 		props.max_recipients = draw(f, 3);
+		props.secure = draw(f, 2);
 		props.type[draw(f, GPE_TYPE_LEN)] = draw(f, 2);
 		props.perm.mode &= draw(f, 01000);
 	}

@@ -87,6 +87,12 @@ static void forge_heartbeat(struct forger *f)
 	hb.response_ms = about(f, 0);
 	hb.state = draw(f, GPE_ST_STOPPED + 1);
 	hb.flags = draw(f, GPE_HBF_ALL + 1);
+	if (one_in(f, 4)) {
+		hb.keys.keys.id[draw(f, GPE_KEYS_MAX)] = draw(f, 3);
+		hb.keys.keys.no_plain = draw(f, 2);
+		hb.keys.secure = draw(f, 2);
+		hb.keys.step_op = draw(f, GPE_KEY_DEL + 1);
+	}
 	for (i = 0; i < world.n; i++) {
 		hb.heard[hb.n].id = world.host[i].engine->ctx.cfg.id;
 		hb.heard[hb.n].inc = world.host[i].engine->ctx.inc;
