@@ -500,6 +500,17 @@ SIM_SCENARIO(replica, restored_copy_is_detected)
 
 /* ---- R7 ---- */
 
+static uint64_t highest_index(void)
+{
+	uint64_t index = 0;
+	int i;
+
+	for (i = 0; i < bed->hosts; i++)
+		if (rsm_index(rsm_of(i)) > index)
+			index = rsm_index(rsm_of(i));
+	return index;
+}
+
 /* The client's node is cut off after its write was executed, for @more other writes. */
 static struct job *lose_reply(int more)
 {
@@ -514,11 +525,9 @@ static struct job *lose_reply(int more)
 		host_start(i);
 	}
 	writes(1);
-	/* Replica 0 tells when to cut, so it must not lag. */
-	sim_run(1000);
-	index = rsm_index(rsm_of(0));
+	index = highest_index();
 	job = start_write(0, -1);
-	SIM_AWAIT(rsm_index(rsm_of(0)) > index, 5000);
+	SIM_AWAIT(highest_index() > index, 5000);
 	sim_cut(sim_node(3));
 	sim_run(3000);
 	if (more)
