@@ -435,6 +435,10 @@ static void drain(void)
 
 	sim_run(S.now + (big() ? 1000 : 3000) * SIM_MS + trips * S.rtt_ns);
 	sim_run(max(S.now, S.healed + sim_bound_pacing()));
+	/* The programs of a paused node wait for the planned end of the pause. */
+	for (i = 0; i < S.n_nodes; i++)
+		if (S.node[i].chans && S.now < S.late_at + SIM_S)
+			sim_run(S.late_at + SIM_S);
 	for (i = 0; i < S.n_nodes; i++)
 		for (; S.node[i].payload && trips < 40; trips++)
 			sim_run(S.now + S.rtt_ns);
