@@ -387,11 +387,11 @@ static struct {
 enum { AT_VIEW_FLAGS = 21, AT_DATA_FLAGS = 25 };
 
 /* Return false for a negative PROMISE or an incomplete READY. */
-static bool is_positive(u8 type, u8 flags)
+static bool is_positive(u8 type, const u8 *body)
 {
 	if (type == GPE_PK_PROMISE)
-		return !(flags & GPE_VF_NAK);
-	return type != GPE_PK_READY || (flags & GPE_VF_DONE);
+		return !(body[AT_VIEW_FLAGS] & GPE_VF_NAK);
+	return type != GPE_PK_READY || (body[AT_VIEW_FLAGS] & GPE_VF_DONE);
 }
 
 static enum sim_tap tap_filter(u32 from, u32 to, const struct gpe_shim_buf *buf)
@@ -400,7 +400,7 @@ static enum sim_tap tap_filter(u32 from, u32 to, const struct gpe_shim_buf *buf)
 	u8 type = host_packet_type(buf);
 	bool log = type == GPE_PK_DATA && (body[AT_DATA_FLAGS] & 1);
 
-	if (is_positive(type, type == GPE_PK_DATA ? 0 : body[AT_VIEW_FLAGS]))
+	if (is_positive(type, body))
 		taps.n_sent[from][to][type]++;
 	if (type == GPE_PK_DATA && taps.region[from][to] &&
 	    (log || taps.region[from][to] != get_unaligned_be64(body)))
