@@ -533,6 +533,8 @@ static struct job *lose_reply(int more)
 	if (more)
 		bed_load(6);
 	SIM_AWAIT(rsm_index(rsm_of(0)) > index + more, 10 * RECOVERY_MS);
+	for (i = 0; i < 3 && more; i++)
+		SIM_AWAIT(rsm_first(rsm_of(i)) > index + 1, RECOVERY_MS);
 	sim_heal(sim_node(3));
 	return job;
 }
