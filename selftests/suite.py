@@ -235,6 +235,8 @@ def driver_tests():
                needs='build/linux/stamp'),
         driver('two-guests', 'selftests/vm/two.sh', 'two_guest.sh', single, ('6.1', '6.12'),
                'build/checker'),
+        driver('upgrade', 'selftests/vm/upgrade.sh', 'upgrade_guest.sh', single, (MAIN,),
+               'build/next/gsock.ko'),
         driver('newest/demo', 'make -s demo', 'toolkit_guest.sh demo_guest.sh', COUNTED,
                ('newest',), 'build/linux/stamp'),
         driver('bench', 'make -s bench PARTS=socket SECONDS_EACH=0.2',

@@ -130,6 +130,8 @@ step 'pyflakes' pyflakes
 [ "${1-}" = quick ] || step 'checkpatch --strict' patch
 step 'groff has no warning about the manual pages' manuals
 step 'packets.rst describes this version of the packets' packet_version
+step 'the patch of the upgrade test applies' \
+	command patch --dry-run -s -f -F0 -p1 -i selftests/vm/next_version.patch
 step 'gsockctl(8) documents every JSON key' json_names
 warn_long_files
 exit $failed

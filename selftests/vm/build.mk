@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # The test kernels, the module for each of them, and the targets that boot guests.
-.PHONY: module-tests module-others sparse vm demo play check-arm64 two-guests
+.PHONY: module-tests module-others sparse vm demo play check-arm64 two-guests upgrade-test
 
 # Debian's kernels; see kernel.sh.
 KERNELS := 6.1 6.12
@@ -88,6 +88,23 @@ vm: | $(test_deps) ## run RUN='command' in a QEMU guest that has the module load
 
 two-guests: module-tests lib selftests ### a cluster of two guests, one of which is paused
 	@selftests/vm/two.sh
+
+# The module of a fictitious next release, for 6.12. Unchanged files keep their times.
+$(B)/next/gsock.ko: $(kmod_files) selftests/vm/next_version.patch selftests/vm/pch.mk \
+		$(B)/kernels/6.12/release
+	@rm -rf $(@D).new && mkdir -p $(@D).new $(@D) && cp --parents $(kmod_files) $(@D).new
+	@patch -s -F0 -p1 -d $(@D).new --no-backup-if-mismatch <selftests/vm/next_version.patch
+	@cat selftests/vm/pch.mk >>$(@D).new/Kbuild
+	@for f in $(kmod_files); do \
+		cmp -s $(@D).new/$$f $(@D)/$$f || install -D -m 644 $(@D).new/$$f $(@D)/$$f; done
+	@cd $(@D) && find kmod -name '*.[ch]' | while read f; do [ -e ../next.new/$$f ] || rm $$f; done
+	+@$(call kbuild,6.12) M=$(abspath $(@D)) GSOCK_CFLAGS='-Werror $(KDEBUG)' modules \
+		>$(@D).log 2>&1 || { cat $(@D).log; exit 1; }
+	@touch $@
+
+upgrade_needs := $(addprefix $(B)/,6.12/gsock.ko next/gsock.ko bin/map bin/kit_history) lib tools
+upgrade-test: $(upgrade_needs) ### upgrade a running cluster to a module with a new version
+	@selftests/vm/upgrade.sh
 
 # The arm64 guest runs the API tests that need one node and no library.
 arm64_tests := $(addprefix api_,socket syscalls memcg dgram leave nomem filter identity \

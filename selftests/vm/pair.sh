@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck shell=bash disable=SC2154
+# Library for tests that drive two guests, a and b, on one link, and print TAP.
+# The caller sets $script, and may limit the guests to another $lifetime in seconds.
+tmp=$(mktemp -d)
+declare -A in=() out=()
+began=$SECONDS tests=0 fails=0
+
+# The network is a pair of UDP sockets on a loopback address that is unique to this
+# run. Datagrams to a paused guest are dropped when its buffer is full, as on a real
+# network.
+net=127.$(($$ >> 16)).$(($$ >> 8 & 255)).$(($$ & 255))
+
+# boot a|b KERNEL FROM TO ARGUMENT...: start a guest that runs ${script}_guest.sh with
+# these arguments, and sends from UDP port FROM to port TO. The script reads commands
+# from /dev/ttyS1, and ends the output of each with a line "= STATUS". The guest also
+# replies once when it is ready and once when it exits.
+boot() {
+	local g=$1 kernel=$2 from=$3 to=$4 fd
+	shift 4
+	mkfifo "$tmp/$g.in" "$tmp/$g.out"
+	exec {fd}<>"$tmp/$g.in"
+	in[$g]=$fd
+	exec {fd}<>"$tmp/$g.out"
+	out[$g]=$fd
+	{
+		RUN="bash /root/${script}_guest.sh $*" \
+			VMFILES="selftests/vm/${script}_guest.sh ${VMFILES-}" \
+			VMKERNEL=$kernel VMNAME="$script-$g" VMMEM=1G VMSMP=1 VMTIMEOUT=${lifetime-480} \
+			VMIN="$tmp/$g.in" VMPID="$tmp/$g.pid" \
+			VMNET="socket,localaddr=$net:$from,udp=$net:$to,model=virtio-net-pci,mac=52:54:00:00:${from::2}:${from:2}" \
+			selftests/vm/vmrun.sh 2>&1
+		echo "= $?" >"$tmp/$g.end"
+		cat "$tmp/$g.end"
+	} >"$tmp/$g.out" &
+}
+
+# request a|b COMMAND...: make the guest run a command.
+# reply a|b: print the command's output and return its status.
+# at: request, then reply. both: the same in both guests concurrently.
+request() {
+	local g=$1
+	shift
+	echo "$*" >&"${in[$g]}"
+}
+reply() {
+	local line timeout=150
+	[ ! -e "$tmp/$1.end" ] || timeout=1
+	while IFS= read -rt $timeout -u "${out[$1]}" line; do
+		[[ $line = '= '* ]] && return "${line#= }"
+		echo "$line"
+	done
+	echo "guest $1 does not reply"
+	return 1
+}
+at() {
+	request "$@"
+	reply "$1"
+}
+both() {
+	request a "$@"
+	request b "$@"
+	reply a
+	local status=$?
+	reply b && return $status
+}
+
+check() {
+	local name=$1 status=ok
+	shift
+	"$@" >"$tmp/output" 2>&1 || {
+		fails=$((fails + 1))
+		status='not ok'
+	}
+	sed 's/^/# /' "$tmp/output"
+	tests=$((tests + 1))
+	echo "$status $tests - $name ($((SECONDS - began)) s)"
+}
+
+end() {
+	local g
+	for g in a b; do
+		# A stopped process reacts only to SIGKILL.
+		[ ! -s "$tmp/$g.pid" ] || kill -9 "$(cat "$tmp/$g.pid")"
+	done
+	wait
+	rm -rf "$tmp"
+}
+trap end EXIT
