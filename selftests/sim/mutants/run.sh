@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # Runs the simulator with each mutant of mutants.h, or with the named ones. Each must
-# violate its listed property: in a scenario that targets it (scenarios/basic.c), in a
+# violate its listed property: in a scenario that targets it (scenarios/targets.c), in a
 # random run, or in any other scenario. The same run must pass without the mutant.
 #
 #	run.sh SIM SIM_WITH_MUTANTS [NAME...]	from the top directory
