@@ -3,7 +3,7 @@
  * Mutation of captured datagrams, shared by the guest test (fuzz_packets.c) and
  * the engine's unit test (selftests/unit/engine/test_attack.c).
  *
- * Datagrams are not authenticated, so a node accepts a well-formed forgery: an
+ * In a cluster without a key, a node accepts a well-formed forgery: an
  * acknowledgement of items that the peer lacks, different stream contents, or a
  * GOODBYE. The mutations therefore form two sets.
  *

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Packets of a running cluster are captured, corrupted after the common header,
- * and replayed. Nodes may accept them, since packets are not authenticated, but
+ * and replayed. Nodes may accept them, since the engine verifies no tag, but
  * must not crash, loop forever or leak memory.
  */
 #include "lib/packets.h"
