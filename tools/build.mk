@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0
-# gsockctl, gsock, the examples, and the files for systemd and modprobe.
+# gsockctl, gsock, gsock-decode, the examples, and the files for systemd and modprobe.
 .PHONY: tools examples install-tools
 
 JSON_CFLAGS = $(shell pkg-config --cflags json-c)
@@ -36,7 +36,8 @@ $(example_bin): $(B)/bin/%: $(B)/obj/examples/tools/examples/%.o $(archives)
 install-tools: tools
 	install -D -t $(dest)/bin $(B)/bin/gsockctl $(B)/bin/gsock
 	install -D -m 644 -t $(dest)/share/man/man1 tools/gsock/man/*.1
-	install -D -m 644 -t $(dest)/share/man/man8 tools/gsockctl/gsockctl.8
+	install -D tools/decode/gsock_decode.py $(dest)/bin/gsock-decode
+	install -D -m 644 -t $(dest)/share/man/man8 tools/*/*.8
 	for c in gsockctl gsock; do install -D -m 644 tools/$$c/completion.bash \
 		$(dest)/share/bash-completion/completions/$$c || exit; done
 	install -D -m 644 -t $(dest)/lib/systemd/system tools/packaging/*.service

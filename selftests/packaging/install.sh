@@ -24,6 +24,7 @@ for f in bin/gsockctl lib/libgsock.{so,so.1,a} lib/pkgconfig/gsock.pc \
 	include/gsock.h include/linux/group{,_netlink}.h share/ynl/specs/gsock.yaml \
 	lib/python3/dist-packages/gsock/__init__.py \
 	share/man/man{3/gsock.3,7/group.7,8/gsockctl.8} \
+	bin/gsock-decode share/man/man8/gsock-decode.8 \
 	bin/gsock lib/libgsock-{toolkit,store}.so{,.1} \
 	lib/pkgconfig/gsock-{toolkit,store}.pc \
 	include/gsock/{loop,lock,service,client,replica,kv,commit}.h \

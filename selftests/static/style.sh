@@ -21,7 +21,7 @@ step() {
 }
 
 c_files=(kmod/**/*.[ch] uapi/**/*.h libgsock/**/*.[ch] tools/**/*.[ch] selftests/**/*.[ch])
-py_files=(libgsock/python/*/*.py tools/examples/*.py selftests/**/*.py)
+py_files=(libgsock/python/*/*.py tools/*/*.py selftests/**/*.py)
 
 spdx() {
 	local f bad=0

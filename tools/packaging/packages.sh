@@ -28,7 +28,8 @@ test)
 	required='gcc-multilib libelf-dev bc flex bison kmod cpio xz-utils qemu-system-x86
 		busybox-static iproute2 tmux sparse shellcheck libcmocka-dev valgrind libbpf-dev
 		clang-format patch spin python3 pyflakes3 perl groff-base e2fsprogs
-		linux-headers-cloud-amd64 linux-source-6.1 clang libclang-rt-14-dev libb2-dev'
+		linux-headers-cloud-amd64 linux-source-6.1 clang libclang-rt-14-dev libb2-dev
+		libsodium-dev python3-nacl'
 	optional=linux-headers-6.12-cloud-amd64
 	;;
 ynl) required='linux-source-6.12 python3-yaml python3-jsonschema' ;;

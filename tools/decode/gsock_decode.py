@@ -1,0 +1,284 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0
+"""Decrypts and lists the AF_GROUP datagrams of a packet capture; see gsock-decode(8).
+
+This program is written from kmod/docs/packets.rst, and shares no code with the module.
+The tests use it to check the two against each other.
+"""
+import argparse
+import hashlib
+import ipaddress
+import re
+import signal
+import struct
+import sys
+from collections import Counter, namedtuple
+
+try:
+    from nacl import bindings as sodium
+    from nacl.exceptions import CryptoError
+except ImportError:
+    sys.exit('gsock-decode: PyNaCl is missing; install python3-nacl')
+
+VERSION = 20
+MAGIC = b'GS'
+PLAIN = bytes(4)
+CLEAR_LEN, HEADER_LEN, STREAM_LEN = 32, 64, 28
+TYPES = dict(enumerate('HB PROBE GOODBYE REFUSE HELLO CHALLENGE RESPONSE PREPARE PROMISE '
+                       'PROPOSE READY ACCEPT ACCEPTED INSTALL GET PART DATA ACK STATUS REPAIR '
+                       'CREDIT LOSSY REPORT'.split(), 1))
+ITEMS = dict(enumerate('multicast unicast chunk ORDER MARK OPEN LOG REQ REJECT CHAN'.split(), 1))
+SHORT_HEADER, CONTINUATION = 0x80, 0x81
+LEVELS = dict(enumerate('none fifo causal total safe'.split()))
+QUERY_KINDS = dict(enumerate('query reply decline'.split(), 1))
+# For each link type of pcap: the length of the link header. 1 is Ethernet.
+LINK_HEADERS = {1: 14, 101: 0, 113: 16, 276: 20}
+
+Packet = namedtuple('Packet', 'time source destination data')
+Datagram = namedtuple('Datagram', 'key_id incarnation number type node cluster epoch '
+                                  'items body payload')
+
+
+class Invalid(Exception):
+    """A datagram or a file cannot be decoded."""
+
+
+class Key:
+    """A cluster key."""
+
+    def __init__(self, secret):
+        def derive(label):
+            return hashlib.blake2s(label, key=secret).digest()
+        self.id = derive(b'gsock 1 id')[:4]
+        self.cipher_key = derive(b'gsock 1 datagram')
+        self.salt_key = derive(b'gsock 1 salt')[:16]
+
+    @classmethod
+    def from_file(cls, path):
+        with open(path, 'rb') as file:
+            match = re.fullmatch(rb'gsock-key-1:([0-9a-fA-F]{64})\s*', file.read(256))
+        if not match:
+            raise Invalid(f'{path} is not a key file')
+        return cls(bytes.fromhex(match[1].decode()))
+
+    def open(self, sealed):
+        """Returns the plain datagram. Unlike a node, this also verifies the salt."""
+        clear = sealed[:CLEAR_LEN]
+        try:
+            text = sodium.crypto_aead_xchacha20poly1305_ietf_decrypt(
+                sealed[CLEAR_LEN:], clear, clear[8:], self.cipher_key)
+        except (CryptoError, OverflowError, ValueError):
+            raise Invalid('wrong authentication tag') from None
+        plain = clear[:24] + bytes(8) + text
+        if sodium.crypto_shorthash_siphash24(plain, self.salt_key) != clear[24:]:
+            raise Invalid('wrong salt')
+        return plain
+
+
+def read_frames(file):
+    """Yields the time and the IP packet of each record of a pcap file."""
+    header = file.read(24).ljust(24)
+    units = {0xa1b2c3d4: 1e-6, 0xa1b23c4d: 1e-9}
+    order = '<' if header[3] == 0xa1 else '>'
+    magic, link = struct.unpack(order + 'I16xI', header)
+    if magic not in units or link not in LINK_HEADERS:
+        raise Invalid('the capture is not a pcap file of Ethernet, raw IP or cooked frames')
+    while len(record := file.read(16)) == 16:
+        seconds, fraction, length, _ = struct.unpack(order + '4I', record)
+        frame, start = file.read(length), LINK_HEADERS[link]
+        while link == 1 and frame[start - 2:start] in (b'\x81\x00', b'\x88\xa8'):
+            start += 4  # a VLAN tag
+        yield seconds + fraction * units[magic], frame[start:]
+
+
+def parse_ip(ip):
+    """Returns the addresses, the fragment's id, offset and flag MF, and the UDP bytes."""
+    if len(ip) >= 28 and ip[0] >> 4 == 4 and ip[9] == 17:
+        length, name, place = struct.unpack('!HHH', ip[2:8])
+        return (ip[12:16], ip[16:20], name, 8 * (place & 0x1fff), place & 0x2000,
+                ip[4 * (ip[0] & 15):length or None])
+    if len(ip) >= 48 and ip[0] >> 4 == 6:
+        rest = ip[40:40 + int.from_bytes(ip[4:6], 'big')]
+        if ip[6] == 17:
+            return ip[8:24], ip[24:40], 0, 0, 0, rest
+        if ip[6] == 44 and ip[40] == 17:
+            place, name = struct.unpack('!HI', ip[42:48])
+            return ip[8:24], ip[24:40], name, place & ~7, place & 1, rest[8:]
+    return None
+
+
+def reassemble(parts):
+    """Returns the whole of {offset: (more, bytes)}, or None while a fragment is missing."""
+    whole, more = b'', True
+    while more:
+        more, data = parts.get(len(whole), (False, None))
+        if not data:
+            return None
+        whole += data
+    return whole
+
+
+def split_gso(data):
+    """Returns the datagrams of a packet. Their headers show where the second begins."""
+    for match in re.finditer(MAGIC, data[1:]):
+        size = match.end() - 1
+        if size >= HEADER_LEN and (data[size:size + 8] == data[:8] or
+                                   data[size + 8:size + 16] == data[8:16]):
+            return [data[at:at + size] for at in range(0, len(data), size)]
+    return [data]
+
+
+def read_packets(file, port):
+    """Yields each UDP datagram of a pcap file that is from or to this port."""
+    fragments = {}
+    for time, ip in read_frames(file):
+        if not (fields := parse_ip(ip)):
+            continue
+        source, destination, name, offset, more, udp = fields
+        if offset or more:
+            parts = fragments.setdefault(fields[:3], {})
+            parts[offset] = more, udp
+            if not (udp := reassemble(parts)):
+                continue
+            del fragments[source, destination, name]
+        if len(udp) >= 8 and port in struct.unpack('!HH', udp[:4]):
+            for data in split_gso(udp[8:]):
+                yield Packet(time, ipaddress.ip_address(source),
+                             ipaddress.ip_address(destination), data)
+
+
+def parse_items(body):
+    """Returns a description of each item of a DATA packet."""
+    items, at = [], STREAM_LEN
+    for _ in range(body[26]):
+        kind, flags, extension = struct.unpack_from('!BBH', body, at)
+        if kind == SHORT_HEADER:
+            items.append('multicast/short')
+            at += 6
+            continue
+        words = [ITEMS[flags if kind == CONTINUATION else kind]]
+        if kind == CONTINUATION:
+            words.append('continued')
+            at += 14
+        elif kind > 3:
+            at += 4 + body[at + 2]
+        else:
+            at += 36 if kind == 1 else 40
+            if kind != 3:
+                words.append(LEVELS[flags & 7])
+            if flags & 0x08:
+                words.append(QUERY_KINDS[body[at]])
+                at += 5
+            if flags & 0x80:
+                words.append('fragment')
+                at += 8
+            at += extension
+        items.append('/'.join(words))
+    if at != len(body):
+        raise Invalid('the items do not fill the header part')
+    return items
+
+
+def parse(plain):
+    """Returns the Datagram for these bytes, which are not encrypted."""
+    if plain[2] != VERSION:
+        raise Invalid(f'version {plain[2]}, but this program knows only {VERSION}')
+    try:
+        key_id, incarnation, number, kind, length, node, cluster, epoch = struct.unpack_from(
+            '!4x4sQQ8xBxHI8s8xQ', plain)
+        if not HEADER_LEN <= length <= len(plain):
+            raise Invalid('wrong length of the header part')
+        body = plain[HEADER_LEN:length]
+        items = parse_items(body) if TYPES[kind] == 'DATA' else []
+    except (struct.error, IndexError, KeyError):
+        raise Invalid('malformed') from None
+    return Datagram(key_id, incarnation, number, TYPES[kind], node, cluster, epoch, items,
+                    body, plain[length:])
+
+
+class Decoder:
+    """Decodes the datagrams of one capture."""
+
+    def __init__(self, keys):
+        self.keys = {key.id: key for key in keys}
+        self.tags = {}  # by key id and nonce
+
+    def decode(self, data):
+        """Returns a Datagram, or raises Invalid."""
+        if len(data) < HEADER_LEN or data[:2] != MAGIC:
+            raise Invalid('not an AF_GROUP datagram')
+        key_id = data[4:8]
+        if key_id == PLAIN:
+            return parse(data)
+        if key_id not in self.keys:
+            raise Invalid(f'sealed with key {key_id.hex()}, which was not given')
+        plain = self.keys[key_id].open(data)
+        # The copies of one datagram, as for several receivers, are identical.
+        if self.tags.setdefault(data[4:CLEAR_LEN], data[-16:]) != data[-16:]:
+            raise Invalid('the nonce was used for another datagram')
+        return parse(plain)
+
+
+def describe(d):
+    key = 'plain' if d.key_id == PLAIN else f'key {d.key_id.hex()}'
+    return ' '.join([key, f'node {d.node} inc {d.incarnation} number {d.number}',
+                     f'epoch {d.epoch}', d.type, *d.items, f'length {len(d.payload)}'])
+
+
+def dump(name, data):
+    for at in range(0, len(data), 16):
+        line = data[at:at + 16]
+        text = re.sub(rb'[^ -~]', b'.', line).decode()
+        print(f'\t{name:7} {at:04x}  {line.hex(" ", -2):39}  {text}')
+
+
+def run(file, args):
+    """Prints the capture. Returns whether all datagrams are valid."""
+    decoder = Decoder(Key.from_file(path) for path in args.key)
+    counts, valid = Counter(), True
+    for packet in read_packets(file, args.port):
+        prefix = f'{packet.time:.6f} {packet.source} > {packet.destination}:'
+        try:
+            datagram = decoder.decode(packet.data)
+        except Invalid as error:
+            valid = False
+            counts[f'invalid: {error}'] += 1
+            if not args.summary:
+                print(prefix, 'invalid:', error)
+            continue
+        counts[datagram.type] += 1
+        if not args.summary:
+            print(prefix, describe(datagram))
+            if args.hex:
+                dump('body', datagram.body)
+                dump('payload', datagram.payload)
+    if args.summary:
+        for name, count in sorted(counts.items()):
+            print(f'{count:8} {name}')
+    if not counts:
+        raise Invalid(f'the capture has no datagram for port {args.port}; see --port')
+    return valid
+
+
+def main():
+    parser = argparse.ArgumentParser(prog='gsock-decode', description=__doc__.split(';')[0])
+    parser.add_argument('capture', help='a pcap file, or - for standard input')
+    parser.add_argument('-k', '--key', action='append', default=[], metavar='FILE',
+                        help='a key file; may be repeated')
+    parser.add_argument('-p', '--port', type=int, default=7018, help='the UDP port; 7018')
+    parser.add_argument('-s', '--summary', action='store_true',
+                        help='only count the datagrams of each type')
+    parser.add_argument('-x', '--hex', action='store_true', help='dump the decrypted bytes')
+    args = parser.parse_args()
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
+    try:
+        with sys.stdin.buffer if args.capture == '-' else open(args.capture, 'rb') as file:
+            return 0 if run(file, args) else 1
+    except (Invalid, OSError) as error:
+        print(f'gsock-decode: {error}', file=sys.stderr)
+        return 2
+
+
+if __name__ == '__main__':
+    sys.exit(main())
