@@ -126,6 +126,8 @@ def own_guests(kernel):
               {**COUNTED, 'VMFILES': 'build/ynl/tools/net/ynl uapi/specs/gsock.yaml '
                                      '/usr/lib/python3/dist-packages/yaml'},
               needs='build/ynl/stamp'),
+        guest(kernel, 'capture', 'POLL_MS=200 bash /selftests/net/capture.sh', COUNTED,
+              f'selftests/vm/vmrun.sh && selftests/lib/decode_capture.py build/vm/{kernel}-capture.out'),
         guest(kernel, 'stall', 'POLL_MS=200 bash /selftests/net/stall.sh 0', STALL),
         guest(kernel, 'stall-full', 'POLL_MS=200 bash /selftests/net/stall.sh 0 full', STALL,
               extended=True),
@@ -290,11 +292,14 @@ def tests():
     table += [smoke_tests(k, SMOKE) for k in OTHERS]
     table += host_tests() + toolkit_tests()
     table.append(guest(MAIN, 'full-volume',
-                       'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_fuzz.sh',
+                       'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_fuzz.sh test_outsider.sh',
                        COUNTED, extended=True))
     table.append(guest(MAIN, 'lock-mutants', 'POLL_MS=400 bash /selftests/net/lock_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/lock-mutants'},
                        needs='build/lock-mutants/list', extended=True))
+    table.append(guest(MAIN, 'outsider-mutants', 'POLL_MS=400 bash /selftests/net/outsider_mutants.sh',
+                       {**COUNTED, 'VMFILES': 'build/mutant-module/gsock.ko'},
+                       needs='build/mutant-module/gsock.ko', extended=True))
     table.append(guest(MAIN, 'operations-day',
                        'DAY_SECONDS=600 DAY_SEED=2 POLL_MS=400 bash /selftests/net/test_operations.sh',
                        COUNTED, extended=True))

@@ -19,6 +19,7 @@ $(api_bin): $(B)/bin/api_%: $(B)/obj/net/selftests/net/api/%.o
 $(helper_bin): $(B)/bin/%: $(B)/obj/net/selftests/net/helpers/%.o
 $(B)/bin/api_lsm: NET_LIBS := -lbpf
 $(B)/bin/discovery_race: NET_LIBS := -lb2
+$(B)/bin/outsider: NET_LIBS := -lsodium -lb2
 kit_bin := $(filter $(B)/bin/kit_% $(B)/bin/api_kit_%,$(api_bin) $(helper_bin))
 $(kit_bin): NET_EXTRA := $(KIT_CFLAGS)
 $(kit_bin): $(archives)
@@ -50,6 +51,18 @@ $(B)/lock-mutants/list: selftests/net/lock_mutants.py selftests/net/lock_mutants
 	@$< $(@D) '$(CC) $(KIT_CFLAGS) -Itools/common -Itools/gsock $(JSON_CFLAGS) $(NL_CFLAGS)' \
 		'$(gsock_obj) $(archives)' \
 		'$(shell pkg-config --static --libs libnl-genl-3.0 json-c sqlite3)'
+
+# A module for Linux 6.12 with all mutants of the simulator, of which a parameter selects one.
+$(B)/mutant-module/gsock.ko: $(kmod_files) $(B)/mutants/stamp selftests/sim/mutants/mutants.h \
+		selftests/net/mutants/select.c $(B)/kernels/6.12/release
+	@mkdir -p $(@D)
+	@cp -p --parents $(filter-out kmod/engine/%,$(kmod_files)) $(@D)
+	@rm -rf $(@D)/kmod/engine
+	@cp -r $(B)/mutants/engine selftests/net/mutants/select.c $(@D)/kmod
+	@cat Kbuild selftests/vm/pch.mk >$(@D)/Kbuild
+	+@$(call kbuild,6.12) M=$(abspath $(@D)) modules >$(@D).log 2>&1 \
+		GSOCK_CFLAGS='-g0 -DGPE_MUTANTS -include $(CURDIR)/selftests/sim/mutants/mutants.h' || \
+		{ cat $(@D).log; exit 1; }
 
 # Guests replay their own captures and check their own histories.
 $(B)/bin/sim $(B)/bin/checker: $(B)/bin/%: $(B)/%
