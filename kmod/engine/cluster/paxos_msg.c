@@ -102,6 +102,9 @@ static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	struct gpe_blob *blob;
 	u8 type;
 
+	/* Another node has taken over the path. Its promise has the same ballot. */
+	if (rx->inc != pkt->src_inc)
+		gpe_reasm_drop(rx);
 	if (!gpe_reasm_wanted(node, pkt->path, v->kind, v->closing,
 			      &v->ballot)) {
 		if (gpe_reasm_matches(rx, v))

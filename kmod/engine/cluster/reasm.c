@@ -5,6 +5,7 @@
 #include "cluster/reasm.h"
 #include "base/node.h"
 #include "wire/packet.h"
+#include "detect/path.h"
 #include "detect/timeout.h"
 #include "cluster/paxos.h"
 
@@ -77,6 +78,7 @@ bool gpe_reasm_begin(struct gpe_node *node, u8 path,
 	    gpe_reasm_is_redundant(node, path, v))
 		return false;
 	gpe_reasm_drop(rx);
+	rx->inc = node->path[path].inc;
 	rx->kind = v->kind;
 	rx->closing = v->closing;
 	rx->ballot = v->ballot;

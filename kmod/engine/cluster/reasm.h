@@ -17,6 +17,7 @@ struct gpe_reasm {
 	u8 received;		/* bit i: part @base + i has arrived */
 	u32 base;		/* all parts below this have arrived */
 	u32 requested;		/* all parts below this were requested */
+	u64 inc; /* the incarnation that sends the parts */
 	u64 closing;
 	struct gpe_ballot ballot;
 	struct gpe_blob *blob;

@@ -126,6 +126,57 @@ static void gpe_response_rx__relayed_response_displaces_nobody(void **state)
 	u_free(net);
 }
 
+/*
+ * Let node 0 receive part @nr of the promise of node @from on @path. The promise has
+ * two parts, and reports a vote in the ballot with the number @from.
+ */
+static void promise_part(struct u_net *net, u32 from, u32 path, u32 nr)
+{
+	static const u8 value[GPE_BLOB_PART];
+	const struct gpe_proposer *to = &engine(net, 0)->cluster->proposer;
+	struct gpe_promise pr = { .accepted = { from, 1 },
+				  .value = value,
+				  .value_len = sizeof(value) };
+	u8 blob[2 * GPE_BLOB_PART];
+	struct gpe_pkt_ballot v = { .closing = to->closing,
+				    .ballot = to->ballot,
+				    .kind = GPE_BK_PROMISE,
+				    .total = gpe_promise_len(&pr),
+				    .off = nr * GPE_BLOB_PART,
+				    .part = blob + nr * GPE_BLOB_PART };
+	struct datagram d;
+
+	gpe_promise_put(blob, &pr);
+	v.len = min_t(u32, v.total - v.off, GPE_BLOB_PART);
+	d.len = gpe_wire_open(&engine(net, from)->ctx, d.p,
+			      nr ? GPE_PK_PART : GPE_PK_PROMISE,
+			      engine(net, 0)->ctx.inc);
+	d.len += gpe_control_ballot(d.p + d.len, &v);
+	gpe_wire_close(d.p, d.len);
+	u_inject(net, 0, path, d.p, d.len);
+}
+
+/* One node is relayed to a path, and then another. Their promises must not mix. */
+static void gpe_response_rx__relayed_promises_stay_apart(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_path *p = add_path(net, 5);
+	struct gpe_node *node = engine(net, 0);
+
+	(void)state;
+	respond(net, 1, 5, node->ctx.inc, p->proof.nonce, 0);
+	u_wait(net, p->proof.nonce, 1000);
+	gpe_proposer_start(node, node->ctx.ep.epoch);
+	promise_part(net, 1, 5, 0);
+	respond(net, 2, 5, node->ctx.inc, p->proof.nonce, 0);
+	promise_part(net, 2, 5, 1);
+	promise_part(net, 2, 5, 0);
+	promise_part(net, 2, 5, 1);
+	assert_true(gpe_proposer_find_voter(node, 2)->promised);
+	assert_int_equal(node->cluster->proposer.top.accepted.nr, 2);
+	u_free(net);
+}
+
 /* Path 0 of node 0 leads to that node itself. */
 static void gpe_detect_check_sender__reflection_keeps_the_vote(void **state)
 {
@@ -275,6 +326,7 @@ int main(void)
 			gpe_response_rx__relayed_response_keeps_the_vote),
 		cmocka_unit_test(
 			gpe_response_rx__relayed_response_displaces_nobody),
+		cmocka_unit_test(gpe_response_rx__relayed_promises_stay_apart),
 		cmocka_unit_test(
 			gpe_detect_check_sender__reflection_keeps_the_vote),
 		cmocka_unit_test(gpe_detect_check_replay__old_session),
