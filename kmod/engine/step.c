@@ -335,7 +335,8 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	}
 	gpe_event(node, ev);
 	gpe_cluster_poll(node);
-	if (last) {
+	/* A path holds one challenge, which a copied one in the batch would replace. */
+	if (last || node->detect->due[GPE_TX_RESPONSE]) {
 		gpe_log_poll(node);
 		gpe_output(node, out, pool_full);
 	}

@@ -284,6 +284,34 @@ static void gpe_challenge_prompt__waits_for_no_heartbeat(void **state)
 	u_free(net);
 }
 
+/* GRO merges a challenge with copies of an old one, which have the same length. */
+static void gpe_validate_rx__responds_to_each_of_a_batch(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	u64 sent = net->sent;
+	u32 i;
+
+	(void)state;
+	for (i = 1; i <= 3; i++) {
+		struct gpe_pkt_challenge c = { .nonce = i,
+					       .inc = engine(net, 0)->ctx.inc };
+		struct gpe_shim_buf *buf =
+			gpe_shim_buf_new(GPE_WIRE_HDR + GPE_LEN(challenge));
+		struct gpe_event ev;
+
+		gpe_wire_open(&engine(net, 1)->ctx, buf->data, GPE_PK_CHALLENGE,
+			      0);
+		gpe_control_challenge(buf->data + GPE_WIRE_HDR, &c);
+		gpe_wire_close(buf->data, buf->len);
+		ev = host_packet_event(1, buf);
+		ev.packet.more = i < 3;
+		u_event(net, 0, &ev);
+		gpe_buf_put(buf);
+	}
+	assert_int_equal(net->sent - sent, 3);
+	u_free(net);
+}
+
 static void gpe_validate_rx__rollback(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -334,6 +362,7 @@ int main(void)
 		cmocka_unit_test(gpe_proof_accept__withheld_packets),
 		cmocka_unit_test(gpe_validate_tick__renewal_drops_nothing),
 		cmocka_unit_test(gpe_challenge_prompt__waits_for_no_heartbeat),
+		cmocka_unit_test(gpe_validate_rx__responds_to_each_of_a_batch),
 		cmocka_unit_test(gpe_validate_rx__rollback),
 		cmocka_unit_test(gpe_random64__clones_diverge),
 	};
