@@ -51,6 +51,8 @@ int gpe_keys_check_view(struct gpe_node *node)
 	int err = 0;
 	u32 rank;
 
+	if (gpe_keys_exposed(node))
+		return -ENOKEY;
 	if (!det->secure_ns)
 		det->secure_ns = node->ctx.now;
 	gpe_set_for_each(rank,

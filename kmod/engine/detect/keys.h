@@ -59,7 +59,7 @@ static inline bool gpe_keys_exposed(const struct gpe_node *node)
 }
 
 /*
- * Return 0 if a socket may join a secure group in this view; -ENOKEY if another
+ * Return 0 if a socket may join a secure group in this view; -ENOKEY if any
  * node accepts plain packets; or -EAGAIN while the nodes are being consulted.
  */
 int gpe_keys_check_view(struct gpe_node *node);

@@ -506,8 +506,11 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 	/* The request may have been cancelled since it was scheduled. */
 	if (loc->state == GPE_LS_JOINED && !gpe_local_has_request(loc))
 		return true;
-	if (loc->state == GPE_LS_JOIN_DUE && loc->wanted.secure)
+	if (loc->state == GPE_LS_JOIN_DUE && loc->wanted.secure) {
+		/* Not before there is a view: the socket would block the bearer. */
+		gpe_local_set_secure(&node->ctx, loc);
 		err = gpe_keys_check_view(node);
+	}
 	if (err == -ENOKEY) {
 		loc->error = err;
 		gpe_local_gone(&node->ctx, loc);

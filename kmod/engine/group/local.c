@@ -63,8 +63,14 @@ void gpe_local_link(struct gpe_ctx *ctx, struct gpe_local *loc)
 	rb_add(&loc->by_port, &ctx->locals.by_port, gpe_port_less);
 	list_add_tail(&loc->list, &ctx->locals.list);
 	ctx->locals.n++;
-	gpe_secure_get(ctx, loc->wanted.secure);
 	ctx->limits += loc->limit;
+}
+
+void gpe_local_set_secure(struct gpe_ctx *ctx, struct gpe_local *loc)
+{
+	gpe_secure_get(ctx, !loc->secure);
+	loc->secure = true;
+	loc->wanted.secure = true;
 }
 
 void gpe_local_free(struct gpe_ctx *ctx, struct gpe_local *loc)
@@ -82,7 +88,7 @@ void gpe_local_free(struct gpe_ctx *ctx, struct gpe_local *loc)
 		gpe_grant_update_all(ctx, loc->grp);
 	}
 	ctx->locals.n--;
-	gpe_secure_put(ctx, loc->wanted.secure);
+	gpe_secure_put(ctx, loc->secure);
 	ctx->limits -= loc->limit;
 	gpe_unread_put(ctx, loc->unread);
 	gpe_ident_put(loc->ident);
@@ -146,8 +152,8 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 			      &loc->cred);
 	loc->props = grp->props;
 	/* Its state must not reach a later group of this name that is not secure. */
-	gpe_secure_get(ctx, grp->props.secure && !loc->wanted.secure);
-	loc->wanted.secure |= grp->props.secure;
+	if (grp->props.secure)
+		gpe_local_set_secure(ctx, loc);
 	loc->inc = ctx->inc;
 	loc->awaits_view = true;
 	loc->rejected_ns = 0;

@@ -76,6 +76,7 @@ struct gpe_local {
 	u32 limit; /* receive limit: unread bytes at which senders block */
 	u16 reason; /* leave reason; see GPE_REASON() */
 	bool client; /* a client rather than a member */
+	bool secure; /* see gpe_local_set_secure() */
 	bool evicted; /* see gpe_is_evicted() */
 	/* Ranks at which unicasts may be in flight; see gpe_local_flushed(). */
 	struct gpe_set unicast_to;
@@ -98,6 +99,8 @@ struct gpe_local {
 	struct gpe_version version[]; /* one if @xfer_flags is set, else none */
 };
 
+/* Count @loc as secure data of this node from now on. */
+void gpe_local_set_secure(struct gpe_ctx *ctx, struct gpe_local *loc);
 /* Queue GPE_ACT_GONE for @loc, whatever its state. */
 void gpe_local_gone(struct gpe_ctx *ctx, struct gpe_local *loc);
 void gpe_local_free(struct gpe_ctx *ctx, struct gpe_local *loc);

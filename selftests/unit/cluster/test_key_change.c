@@ -215,6 +215,28 @@ static void gpe_keys_exposed__first_bearer_is_refused(void **state)
 	u_free(net);
 }
 
+/* Any user can bind such a socket while the node waits for its configuration. */
+static void gpe_keys_check_view__waiting_socket_blocks_nothing(void **state)
+{
+	struct gpe_event ev = { .type = GPE_EV_BEARERS };
+	struct u_net *net = sealed_cluster(3);
+	struct u_sock *s;
+
+	(void)state;
+	ev.bearers.wall_ns = net->now + net->node[2].host.engine->wall_off;
+	u_event(net, 2, &ev);
+	assert_int_equal(key(net, 2, GPE_KEY_ADD, NONE, false), 0);
+	assert_int_equal(u_try_join(net, 2, "g", &secure, GPE_MSG_MAX, &s), 0);
+	u_run(net, 1000 * U_MS);
+	ev.bearers.count = 1;
+	u_event(net, 2, &ev);
+	assert_int_equal(ev.bearers.ret, 0);
+	u_wait(net, s->error, 5000);
+	assert_int_equal(s->error, -ENOKEY);
+	u_wait(net, u_one_view(net, 7), 1000);
+	u_free(net);
+}
+
 /* A member that has not requested the property requires it when it rejoins. */
 static void gpe_keys_check_view__member_stays_secure(void **state)
 {
@@ -244,6 +266,8 @@ int main(void)
 		cmocka_unit_test(gpe_key_change__keys_survive_a_new_identity),
 		cmocka_unit_test(gpe_keys_check_view__plain_node_refuses),
 		cmocka_unit_test(gpe_keys_exposed__first_bearer_is_refused),
+		cmocka_unit_test(
+			gpe_keys_check_view__waiting_socket_blocks_nothing),
 		cmocka_unit_test(gpe_keys_check_view__member_stays_secure),
 	};
 
