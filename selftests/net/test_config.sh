@@ -59,6 +59,18 @@ check 'status says why' fails 2 '^no quorum: no bearer' ctl 3 status
 check 'a standalone node cannot have peers' \
 	fails 2 ':7: a standalone node has no' service_start 3 'node set standalone on'
 check 'the node can be made standalone again' eval 'ctl 3 node set standalone on && confirms 3'
+# boots_with TEXT: restore the standalone node 3 from an /etc/gsock.conf that has TEXT.
+boots_with() {
+	printf %s "$1" >/etc/gsock.conf
+	ctl 3 node set standalone on && ctl 3 restore
+	rm /etc/gsock.conf
+}
+for text in '' 'node set cluster office'; do
+	boots_with "$text" 2>/dev/null
+	check "a truncated /etc/gsock.conf suspends the node: '$text'" field_is 3 state suspended
+done
+boots_with 'node set standalone on'
+check 'that file can ask for a standalone node' confirms 3
 
 ip -n n3 addr del 10.0.0.3/24 dev eth0
 check 'the service fails while the address is missing' \

@@ -359,6 +359,30 @@ static int parse_text(struct cmd *cmd, char *text)
 }
 
 /*
+ * Suspend a standalone node whose configuration has failed, or is incomplete. It
+ * may be meant for a cluster, and must not confirm messages on its own.
+ */
+static void end_standalone(void)
+{
+	struct gsock_rec *node = NULL;
+	struct gsock_set *set;
+	struct gsock_ctx *ctx;
+
+	check_alloc(gsock_set_new(&set) ? NULL : set);
+	if (!gsock_ctx_new(&ctx) && !gsock_node_get(ctx, &node) &&
+	    gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) &&
+	    !gsock_set_num(set, GSOCK_A_NODE_STANDALONE, 0) &&
+	    !gsock_node_set(ctx, set))
+		fputs("gsockctl: this node is suspended until it is "
+		      "configured; to run it alone: gsockctl node set "
+		      "standalone on\n",
+		      stderr);
+	gsock_rec_free(node);
+	gsock_ctx_free(ctx);
+	gsock_set_free(set);
+}
+
+/*
  * Execute the commands in @text. With @restore, @text is the whole
  * configuration. Set *@applied to the number of changes made; it is not 0 on
  * entry for a rollback, which needs no quorum.
@@ -385,6 +409,10 @@ static int run_text(const char *file, struct gsock_ctx *ctx, char *text,
 		ret = parse_line(&b->cmd, (char[]){ "key use none" }, 1);
 	if (!ret)
 		ret = apply(b);
+	/* A power failure during "save" can leave the file empty, or without its end. */
+	if (!ret && restore && !strcmp(file, CONF_FILE) &&
+	    !b->conf.standalone_line)
+		end_standalone();
 	*applied = b->applied;
 	conf_free(&b->conf);
 	free(b);
@@ -481,30 +509,6 @@ bool batch_read_saved(struct gsock_ctx *ctx, struct conf *conf)
 	ret = read_text(&cmd, CONF_FILE, &text) ?: parse_text(&cmd, text);
 	free(text);
 	return !ret;
-}
-
-/*
- * Suspend a standalone node whose configuration has failed. It may be meant for
- * a cluster, and must not confirm messages on its own.
- */
-static void end_standalone(void)
-{
-	struct gsock_rec *node = NULL;
-	struct gsock_set *set;
-	struct gsock_ctx *ctx;
-
-	check_alloc(gsock_set_new(&set) ? NULL : set);
-	if (!gsock_ctx_new(&ctx) && !gsock_node_get(ctx, &node) &&
-	    gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) &&
-	    !gsock_set_num(set, GSOCK_A_NODE_STANDALONE, 0) &&
-	    !gsock_node_set(ctx, set))
-		fputs("gsockctl: this node is suspended until it is "
-		      "configured; to run it alone: gsockctl node set "
-		      "standalone on\n",
-		      stderr);
-	gsock_rec_free(node);
-	gsock_ctx_free(ctx);
-	gsock_set_free(set);
 }
 
 int restore_run(struct cmd *cmd)
