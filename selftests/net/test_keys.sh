@@ -214,12 +214,25 @@ check 'use: too' refuses 1 1 'node 3 on n3 at 10.0.0.3 is not in' ctl 1 key use 
 check 'del: can be forced' on '1 2' key del "$a" --force
 start 3 "key use $a"
 check 'status: the cluster names the wrong key' \
-	reports 1 1 "10.0.0.3 claims key $a, which this node lacks: .*key use $b there"
+	reports 1 1 "10.0.0.3 claims key $a, which this node lacks: .*replaced, .*key use $b there"
 check 'status: the node names the missing key' \
 	reports 3 2 "10.0.0.1 claims key $b, which this node lacks: .*copy it to $keys"
 check 'peer show: names it, too' says 0 "claims key $b" ctl 3 peer show
 check 'why: names it, too' says 0 "^10.0.0.3 claims key $a" ctl 1 why n3
 check 'the node joins when its file is corrected' eval "start 3 'key use $b' && formed"
+
+# This time the node has gone down after the first step.
+reboot 3
+start 3 "key use $a" "key add $b"
+check 'status: a node that reads the others suspects its key' \
+	reports 3 2 "10.0.0.1 sends, but does not reply: it may have deleted key $a"
+ctl 3 save | sed "s/^key use.*//; s/^key add/key use/" >$conf
+check 'status: does not only advise overwriting a corrected file' \
+	reports 3 2 'but if the file has the newer keys, gsockctl restore'
+rm $conf
+check 'the node joins when it uses the new key' eval "ctl 3 key use $b && formed"
+check 'status: all nodes note that it still accepts the old key' \
+	reports 1 0 "note: .*unfinished: key $a is accepted by node 3 on n3: .*key del $a there"
 
 # ---- plain and forged packets ----
 

@@ -12,11 +12,12 @@ bool check_key_rejected(struct report *r, const struct gsock_rec *rec,
 	char at[ENDPOINT_TEXT_MAX], what[REASON_TEXT_MAX], used[KEY_TEXT_MAX];
 	uint32_t claimed = gsock_rec_num(rec, GSOCK_A_REJECTED_KEY_ID);
 	int reason = gsock_rec_num(rec, GSOCK_A_REJECTED_REASON);
+	uint32_t own = r->now->keys.node[0].keys.used;
 
 	if (!*key_rejection_text(rec, what))
 		return false;
 	endpoint_text(rec, at);
-	key_text(r->now->keys.node[0].keys.used, used);
+	key_text(own, used);
 	if (reason == GSOCK_REJECT_REASON_TAG)
 		add_msg(list, "%s %s: they are damaged or forged", at, what);
 	else if (up)
@@ -24,18 +25,22 @@ bool check_key_rejected(struct report *r, const struct gsock_rec *rec,
 			"%s %s, although its node is up: they are forged, or "
 			"precede a change of keys",
 			at, what);
-	/* The side with a quorum has the right key. */
-	else if (reason == GSOCK_REJECT_REASON_PLAIN ||
-		 (gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE) &&
-		  !r->alone))
+	else if (reason == GSOCK_REJECT_REASON_PLAIN)
 		add_msg(list,
 			"%s %s: if it belongs here, gsockctl key use %s there",
 			at, what, used);
+	/* A quorum proves nothing: its nodes may have rebooted with outdated files. */
 	else
 		add_msg(list,
-			"%s %s: if the cluster uses that key, copy it "
-			"to " KEY_DIR ", and gsockctl key use %08x",
-			at, what, claimed);
+			"%s %s: if it belongs here, and %s, gsockctl key use "
+			"%s there; otherwise, if that key is the current one, "
+			"copy it to " KEY_DIR
+			", and gsockctl key use %08x here",
+			at, what,
+			own == GSOCK_KEY_NONE ?
+				"encryption was turned off on purpose" :
+				"that key was replaced",
+			used, claimed);
 	return true;
 }
 
@@ -60,6 +65,34 @@ static void check_plain(struct report *r)
 			"plain packets are still accepted by %s, so anybody "
 			"can forge them: gsockctl key del none there",
 			nodes);
+}
+
+/* Report a key that is accepted beside the one in use. It may be a leaked key. */
+static void check_unfinished(struct report *r)
+{
+	const struct keyring *ring = &r->now->keys;
+	uint32_t id, used = ring->node[0].keys.used;
+	const struct node_keys *node;
+	char nodes[NODES_TEXT_MAX];
+	int i;
+
+	for (node = ring->node; node < ring->node + ring->n; node++) {
+		for (i = 0; i < node->keys.n; i++) {
+			id = node->keys.id[i];
+			if (id == used || id == GSOCK_KEY_NONE)
+				continue;
+			add_msg(r->notes,
+				"a change of keys is unfinished: key %08x is "
+				"accepted by %s: if it is the old key, "
+				"gsockctl key del %08x there; see \"Keys\" in "
+				"gsockctl(8)",
+				id,
+				keyring_nodes_text(ring, 0, KEY_ACCEPTED, id,
+						   nodes),
+				id);
+			return;
+		}
+	}
 }
 
 /* Report the keys of @set that restore could not load, except those of @skip. */
@@ -88,16 +121,24 @@ static void check_saved(struct report *r, const struct conf *saved)
 	/* Otherwise the node may be configured in another way, as in a container. */
 	bool in_file = endpoint_count(&saved->bearers, ENDPOINT_KEPT);
 	struct json_object *list = in_file ? r->problems : r->notes;
+	/* Saving would overwrite a file that has been edited for the next step. */
+	const char *newer = in_file && saved->key_line ?
+				    "; but if the file has the newer keys, "
+				    "gsockctl restore" :
+				    "";
 
 	if (own->used != GSOCK_KEY_NONE &&
 	    (!in_file || own->used != boot->used))
 		add_msg(list,
 			"key %08x is in use but not saved: this node will not "
-			"come back after a reboot: gsockctl save >" CONF_FILE,
-			own->used);
+			"come back after a reboot: gsockctl save >" CONF_FILE
+			"%s",
+			own->used, newer);
 	else if (in_file && !keyset_equal(own, boot))
-		add_msg(list, "the keys differ from those that a reboot would "
-			      "restore: gsockctl save >" CONF_FILE);
+		add_msg(list,
+			"the keys differ from those that a reboot would "
+			"restore: gsockctl save >" CONF_FILE "%s",
+			newer);
 	check_files(r, list, own, NULL);
 	if (in_file)
 		check_files(r, list, boot, own);
@@ -108,8 +149,10 @@ void check_keys(struct report *r)
 	struct conf *saved = check_alloc(calloc(1, sizeof(*saved)));
 	bool known = batch_read_saved(r->now->ctx, saved);
 
-	if (r->now->bearers)
+	if (r->now->bearers) {
 		check_plain(r);
+		check_unfinished(r);
+	}
 	if (known && r->now->bearers)
 		check_saved(r, saved);
 	else if (known && !gsock_rec_num(r->now->node, GSOCK_A_NODE_STANDALONE))

@@ -123,6 +123,15 @@ static bool is_unverified(const struct report *r, const struct gsock_rec *peer)
 }
 
 /*
+ * Return true if the other nodes may have finished a change of keys without this
+ * node. It then reads their packets, while they drop its own.
+ */
+static bool may_lag_in_keys(const struct report *r)
+{
+	return r->now->keys.node[0].keys.n > 1;
+}
+
+/*
  * Explain a peer that is down. A discovered node that left in an orderly way is
  * a problem only if no other node remains.
  */
@@ -133,13 +142,21 @@ static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 	bool discovered = gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED);
 	char ago[AGO_TEXT_MAX], text[NODE_TEXT_MAX], other[ENDPOINT_TEXT_MAX];
 	const struct gsock_rec *up = discovered ? NULL : find_up(r, node);
+	char key[KEY_TEXT_MAX];
 
 	if (r->rx_blocked || explained_by_rejected(r, peer) ||
 	    (r->tx_blocked && is_unverified(r, peer)))
 		return;
 	node_text(node, gsock_rec_str(peer, GSOCK_A_PEER_HOST), text);
 	ago_text(gsock_rec_num(peer, GSOCK_A_PEER_LAST_SEEN_MS), ago);
-	if (!node && discovered)
+	if (may_lag_in_keys(r) && gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED))
+		add_msg(r->problems,
+			"%s sends, but does not reply: it may have deleted key "
+			"%s, with which this node sends: see gsockctl status "
+			"there. Otherwise check that UDP port %u is open there",
+			at, key_text(r->now->keys.node[0].keys.used, key),
+			gsock_rec_port(peer));
+	else if (!node && discovered)
 		add_msg(r->problems,
 			"%s was discovered, but does not reply: check that UDP port %u is open there",
 			at, gsock_rec_port(peer));
@@ -484,7 +501,7 @@ void check_peers(struct report *r)
 	if (!peers &&
 	    (r->alone || !gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE)))
 		check_alone(r);
-	r->tx_blocked = !r->dup_id && is_tx_blocked(r);
+	r->tx_blocked = !r->dup_id && !may_lag_in_keys(r) && is_tx_blocked(r);
 	if (r->tx_blocked)
 		add_msg(r->problems,
 			"other nodes send, but none of them receives from this "
