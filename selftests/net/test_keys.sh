@@ -106,6 +106,9 @@ check 'a file that others can read is refused' bad_file 'other users have access
 check 'so is that file as standard input' \
 	says 1 'standard input: other users' eval "ctl 1 key add - <$dir/bad"
 check 'a file of another user is refused' bad_file 'another user owns' chown 65534
+mkfifo -m 600 "$dir/fifo" && chown 65534 "$dir/fifo"
+cat "$dir/c" >"$dir/fifo" &
+check 'so is a named pipe' refuses 1 1 'another user owns' ctl 1 key add "$dir/fifo"
 for edit in 's/.$//' 's/$/0/' 's/.$/g/' 's/key-1/key-2/' p d; do
 	check "a malformed file is refused: $edit" bad_file 'not a key' sed -i "$edit"
 done

@@ -15,7 +15,9 @@
 #include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
+#include <linux/magic.h>
 #include "keyfile.h"
 
 #define PREFIX "gsock-key-1:"
@@ -60,15 +62,18 @@ static int derive_id(struct gsock_ctx *ctx, struct key *key, char *why)
 
 static int check_private(int fd, const char *path, char *why)
 {
+	struct statfs fs;
 	struct stat st;
 
-	if (fstat(fd, &st))
+	if (fstat(fd, &st) || fstatfs(fd, &fs))
 		return fail(why, path, errno, NULL);
 	if (isatty(fd))
 		return fail(why, path, EINVAL,
 			    "a terminal would display the key: use a file or "
 			    "a pipe");
-	if (!S_ISREG(st.st_mode))
+	/* Other users can open a named pipe like a file, but no anonymous one. */
+	if (S_ISFIFO(st.st_mode) ? fs.f_type == PIPEFS_MAGIC :
+				   !S_ISREG(st.st_mode))
 		return 0;
 	if (st.st_mode & 077)
 		return fail(why, path, EPERM,
