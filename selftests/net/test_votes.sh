@@ -117,5 +117,26 @@ discovery_races_removal() {
 check 'peers that are discovered while their bearer is deleted are removed' \
 	discovery_races_removal
 kill_bg hello
+
+# The steps of gsockctl(8) for changing the address of a node.
+epoch() { in_node 1 gsockctl -j node show | json_check epoch; }
+move_node() {
+	local before i
+	before=$(epoch)
+	ip -n n3 addr add 10.0.0.13/24 dev eth0 || return
+	for i in 1 2 3; do in_node $i gsockctl peer add 10.0.0.3 alias 10.0.0.13 || return; done
+	in_node 3 gsockctl bearer add 10.0.0.13 && in_node 3 gsockctl peer del 10.0.0.3 &&
+		in_node 3 gsockctl bearer del 10.0.0.3 || return
+	for i in 1 2; do
+		wait_for 10 prints '^10.0.0.13 .* up ' $i peer show &&
+			in_node $i gsockctl peer del 10.0.0.3 || return
+	done
+	for i in 1 2 3; do wait_for 10 prints ^healthy $i status || return; done
+	[ "$(epoch)" = "$before" ]
+}
+nodes_down
+nodes_up 3
+check 'a node changes its address without a view change' move_node
+
 check 'all nodes can be removed' nodes_down
 finish
