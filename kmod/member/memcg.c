@@ -56,6 +56,18 @@ struct sock *gsk_memcg_sock_alloc(struct net *net, int family)
 	return sk_alloc(net, family, GFP_KERNEL_ACCOUNT, &gsk_memory_proto, 1);
 }
 
+/* Add @delta bytes, in whole pages, to the charge of such an @sk: 0 or -ENOMEM. */
+int gsk_memcg_add(struct sock *sk, int delta)
+{
+	if (delta > 0 &&
+	    !__sk_mem_schedule(sk, max(delta, GSK_CHARGE_STEP), SK_MEM_RECV))
+		return -ENOMEM;
+	sk_mem_charge(sk, delta);
+	/* Return the surplus, such as the unused part of GSK_CHARGE_STEP. */
+	sk_mem_reclaim(sk);
+	return 0;
+}
+
 /*
  * Return the queue limit that the socket should have, in bytes: SO_RCVBUF, but
  * at least the largest message, and the group's limit during a state transfer.
@@ -78,22 +90,17 @@ u32 gsk_sock_rcvbuf_limit(const struct gsk_sock *gsk)
 static int gsk_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
 {
 	int delta = bytes - *charge, err;
-	struct sock *sk = gsk->charge.sk;
 
 	lockdep_assert_held(&gsk->charge.lock);
 	err = gsk_user_charge(gsk, delta);
 	if (err)
 		return err;
-	if (delta > 0 &&
-	    !__sk_mem_schedule(sk, max(delta, GSK_CHARGE_STEP), SK_MEM_RECV)) {
+	err = gsk_memcg_add(gsk->charge.sk, delta);
+	if (err)
 		gsk_user_charge(gsk, -delta);
-		return -ENOMEM;
-	}
-	sk_mem_charge(sk, delta);
-	/* Return the surplus, such as the unused part of GSK_CHARGE_STEP. */
-	sk_mem_reclaim(sk);
-	WRITE_ONCE(*charge, bytes);
-	return 0;
+	else
+		WRITE_ONCE(*charge, bytes);
+	return err;
 }
 
 /* Like gsk_charge(), for a *@charge whose changes the caller serialises. */

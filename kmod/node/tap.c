@@ -6,6 +6,7 @@
  */
 #include <linux/module.h>
 #include <linux/sizes.h>
+#include "member/memcg.h"
 #include "member/sockaddr.h"
 #include "member/user.h"
 #include "member/user_quota.h"
@@ -21,9 +22,10 @@
  * @cred: the credentials of its creator
  * @privileged: the creator may read all groups, and unicasts
  * @quota: the creator's, or NULL
+ * @charge_sk: charges the creator's memory cgroup; under the socket lock
+ * @limit: bytes of the queue, or 0; set under the socket lock while @node is unlinked
  * @node: in gn->taps once it is bound
  * @grp_id: the last group of that name, if the tap may read it, or 0
- * @kbytes: the limit of the receive queue, charged to @quota
  * @name: name of the group
  */
 struct gsk_tap {
@@ -32,9 +34,10 @@ struct gsk_tap {
 	const struct cred *cred;
 	bool privileged;
 	struct gsk_quota *quota;
+	struct sock *charge_sk;
+	int limit;
 	struct list_head node;
 	u64 grp_id;
-	long kbytes;
 	char name[GROUP_NAME_MAX + 1];
 };
 
@@ -136,7 +139,7 @@ static void gsk_tap_queue(struct gsk_net *gn, struct gsk_tap *tap,
 	struct sock *sk = &tap->sk;
 	struct sk_buff *skb = NULL;
 
-	if (sk_rmem_alloc_get(sk) < tap->kbytes * SZ_1K)
+	if (sk_rmem_alloc_get(sk) < tap->limit)
 		skb = alloc_skb(sizeof(*hdr) + len, GFP_NOWAIT | __GFP_NOWARN);
 	if (!skb) {
 		sk_drops_inc(sk);
@@ -187,24 +190,37 @@ static void gsk_tap_wake(struct work_struct *work)
 
 /* ---- system calls ---- */
 
+/* Charge for the queue, in whole pages, since delivery cannot. Lowering never fails. */
+static int gsk_tap_set_limit(struct gsk_tap *tap, int limit)
+{
+	int delta = limit - tap->limit;
+
+	if (gsk_quota_charge(tap->quota, delta / SZ_1K))
+		return -EDQUOT;
+	if (gsk_memcg_add(tap->charge_sk, delta)) {
+		gsk_quota_charge(tap->quota, -delta / SZ_1K);
+		return -ENOMEM;
+	}
+	tap->limit = limit;
+	return 0;
+}
+
 static int gsk_tap_link(struct gsk_net *gn, struct gsk_tap *tap,
 			const char *name)
 {
-	const struct list_head *pos;
-	u32 n = 0;
+	const struct gsk_tap *other;
+	u32 n = 0, own = 0;
 
 	lockdep_assert_held(&gn->lock);
-	if (!list_empty(&tap->node))
-		return -EINVAL;
-	list_for_each(pos, &gn->taps) n++;
-	if (n >= GSK_TAPS_MAX << tap->privileged)
+	list_for_each_entry(other, &gn->taps, node) {
+		n++;
+		own += !tap->privileged && other->quota == tap->quota;
+	}
+	if (n >= GSK_TAPS_MAX << tap->privileged || own >= GSK_TAPS_MAX / 2)
 		return -ENOSPC;
-	strscpy(tap->name, name, sizeof(tap->name));
+	strscpy_pad(tap->name, name, sizeof(tap->name));
 	if (!gsk_tap_open(gn, tap))
 		return -EACCES;
-	tap->kbytes = READ_ONCE(tap->sk.sk_rcvbuf) / SZ_1K;
-	if (gsk_quota_charge(tap->quota, tap->kbytes))
-		return -EDQUOT;
 	list_add_tail(&tap->node, &gn->taps);
 	return 0;
 }
@@ -213,14 +229,22 @@ static int gsk_tap_bind(struct socket *sock, struct sockaddr_unsized *uaddr,
 			int len)
 {
 	struct sockaddr_group *addr = (struct sockaddr_group *)uaddr;
+	int limit = PAGE_ALIGN(min(READ_ONCE(sock->sk->sk_rcvbuf), SZ_1G));
 	struct gsk_net *gn = gsk_net(sock_net(sock->sk));
+	struct gsk_tap *tap = gsk_tap_sk(sock->sk);
 	int err = gsk_sockaddr_check_kind(addr, len, GROUP_ADDR_NAME);
 
-	if (err)
-		return err;
-	spin_lock_bh(&gn->lock);
-	err = gsk_tap_link(gn, gsk_tap_sk(sock->sk), addr->sgr_name);
-	spin_unlock_bh(&gn->lock);
+	lock_sock(sock->sk);
+	if (!err)
+		err = tap->limit ? -EINVAL : gsk_tap_set_limit(tap, limit);
+	if (!err) {
+		spin_lock_bh(&gn->lock);
+		err = gsk_tap_link(gn, tap, addr->sgr_name);
+		spin_unlock_bh(&gn->lock);
+		if (err)
+			gsk_tap_set_limit(tap, 0);
+	}
+	release_sock(sock->sk);
 	return err;
 }
 
@@ -257,16 +281,18 @@ static int gsk_tap_recvmsg(struct socket *sock, struct msghdr *msg, size_t len,
 
 static int gsk_tap_release(struct socket *sock)
 {
-	struct gsk_net *gn = gsk_net(sock_net(sock->sk));
 	struct gsk_tap *tap = gsk_tap_sk(sock->sk);
 
-	spin_lock_bh(&gn->lock);
-	if (!list_empty(&tap->node))
-		gsk_quota_charge(tap->quota, -tap->kbytes);
+	/* accept() on a tap fails, and releases a socket with these calls. */
+	if (!sock->sk)
+		return 0;
+	spin_lock_bh(&gsk_net(sock_net(sock->sk))->lock);
 	list_del(&tap->node);
-	spin_unlock_bh(&gn->lock);
+	spin_unlock_bh(&gsk_net(sock_net(sock->sk))->lock);
 	cancel_work_sync(&tap->wake);
 	skb_queue_purge(&tap->sk.sk_receive_queue);
+	gsk_tap_set_limit(tap, 0);
+	sk_free(tap->charge_sk);
 	gsk_quota_put(tap->quota);
 	put_cred(tap->cred);
 	sock_orphan(&tap->sk);
@@ -302,21 +328,21 @@ static struct proto gsk_tap_proto = {
 /* Make @sock a tap with the caller's credentials. Return 0 or -ENOMEM. */
 int gsk_tap_create(struct net *net, struct socket *sock, int kern)
 {
+	struct sock *charge_sk = gsk_memcg_sock_alloc(net, gsk_family), *sk;
 	struct gsk_quota *quota = NULL;
 	struct gsk_tap *tap;
-	struct sock *sk;
 
+	if (!charge_sk)
+		return -ENOMEM;
 	if (!ns_capable_noaudit(&init_user_ns, CAP_NET_ADMIN)) {
 		quota = gsk_quota_get(current_user_ns(), current_euid());
 		if (!quota)
-			return -ENOMEM;
+			goto err_free;
 	}
 	sk = sk_alloc(net, gsk_family, GFP_KERNEL_ACCOUNT, &gsk_tap_proto,
 		      kern);
-	if (!sk) {
-		gsk_quota_put(quota);
-		return -ENOMEM;
-	}
+	if (!sk)
+		goto err_free;
 	sock_init_data(sock, sk);
 	sock->ops = &gsk_tap_ops;
 	tap = gsk_tap_sk(sk);
@@ -325,5 +351,11 @@ int gsk_tap_create(struct net *net, struct socket *sock, int kern)
 	tap->cred = get_current_cred();
 	tap->privileged = gsk_user_privileged(gsk_net(net));
 	tap->quota = quota;
+	tap->charge_sk = charge_sk;
 	return 0;
+
+err_free:
+	sk_free(charge_sk);
+	gsk_quota_put(quota);
+	return -ENOMEM;
 }

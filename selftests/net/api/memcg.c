@@ -120,6 +120,33 @@ TEST_F(charge, sender_is_not_charged_for_departed_members)
 	EXPECT_TRUE(wait_usage("b", 30 * MB, 40 * MB));
 }
 
+static int open_tap(int rcvbuf)
+{
+	int fd = socket(AF_GROUP, SOCK_RAW, 0);
+
+	rcvbuf /= 2;
+	setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &rcvbuf, sizeof(rcvbuf));
+	return fd;
+}
+
+/* A tap's copies are allocated in softirq context, so its limit is charged in advance. */
+TEST_F(charge, taps_are_charged)
+{
+	int first, second;
+
+	ASSERT_EQ(0, enter("a"));
+	ASSERT_EQ(0, put_file(path_of("a", "memory.max"), "24M"));
+	first = open_tap(16 * MB);
+	second = open_tap(16 * MB);
+	ASSERT_EQ(0, try_join(first, "tapped"));
+	EXPECT_EQ(-ENOMEM, try_join(second, "tapped"));
+	EXPECT_TRUE(wait_usage("a", 16 * MB, 20 * MB));
+	close(first);
+	EXPECT_EQ(0, try_join(second, "tapped"));
+	close(second);
+	EXPECT_TRUE(wait_usage("a", 0, 4 * MB));
+}
+
 static void *send_one(void *fd)
 {
 	return send(*(int *)fd, buf, MB, 0) == MB ? NULL : fd;

@@ -179,14 +179,25 @@ TEST(users_cannot_take_all_taps)
 	int fd[16], i;
 
 	for (i = 0; i < 16; i++) {
-		if (i == 8)
-			EXPECT_EQ(-ENOSPC, tap_as(USER, "many"));
-		fd[i] = tap_as(i < 8 ? USER : 0, "many");
+		if (i == 4 || i == 8)
+			EXPECT_EQ(-ENOSPC, tap_as(i == 4 ? USER : 99, "many"));
+		fd[i] = tap_as(i < 8 ? USER + i / 4 : 0, "many");
 		EXPECT_LE(0, fd[i]);
 	}
 	EXPECT_EQ(-ENOSPC, tap_as(0, "many"));
 	while (i--)
 		close(fd[i]);
+}
+
+/* The socket core then releases a socket that has no struct sock. */
+TEST(accept_fails)
+{
+	int tap = tap_as(USER, "accept");
+
+	ASSERT_LE(0, tap);
+	EXPECT_EQ(-1, accept(tap, NULL, NULL));
+	EXPECT_EQ(EOPNOTSUPP, errno);
+	close(tap);
 }
 
 TEST_HARNESS_MAIN

@@ -101,6 +101,8 @@ static bool call_join(void)
 		fd = any_socket();
 	if (tries == 4 && !one_in(4))
 		return false;
+	if (one_in(8))
+		type = SOCK_RAW;
 	if (!move_fd(socket(AF_GROUP, type | (one_in(4) ? 0 : SOCK_NONBLOCK), 0), fd))
 		return false;
 	prepare(fd, name);

@@ -349,6 +349,8 @@ int tap_run(struct cmd *cmd)
 		return refusal(cmd, "this user may not read group %s",
 			       cmd->argv[0]);
 	if (ret == -ENOSPC)
-		return refusal(cmd, "this node has too many taps: end one");
+		return refusal(
+			cmd,
+			"too many taps on this node, or of this user: end one");
 	return ret ? errno_error(cmd, ret) : EXIT_OK;
 }
