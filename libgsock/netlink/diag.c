@@ -57,6 +57,8 @@ int gsock_socket_dump(gsock_socket_fn *fn, void *arg)
 	sk = nl_socket_alloc();
 	if (!sk)
 		return -ENOMEM;
+	nl_socket_modify_cb(sk, NL_CB_MSG_IN, NL_CB_CUSTOM,
+			    gsock_nl_from_kernel, NULL);
 	nl_socket_modify_cb(sk, NL_CB_VALID, NL_CB_CUSTOM, on_socket, &dump);
 	ret = nl_connect(sk, NETLINK_SOCK_DIAG);
 	if (ret >= 0)

@@ -59,6 +59,8 @@ struct gsock_rec *gsock_recs_pop(struct gsock_recs *recs);
 
 /* Convert a libnl return value to 0 or -errno. */
 int gsock_nl_errno(int nle);
+/* The callback for NL_CB_MSG_IN of each socket: skip what the kernel has not sent. */
+int gsock_nl_from_kernel(struct nl_msg *msg, void *arg);
 /* Allocate a request without attributes. Return NULL if out of memory. */
 struct nl_msg *gsock_nl_msg(struct gsock_ctx *ctx, int cmd, int flags);
 /* Send @req, wait for the complete reply, and free @req. Retry an interrupted dump. */

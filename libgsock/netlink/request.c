@@ -50,6 +50,13 @@ int gsock_nl_errno(int nle)
 
 /* ---- the reply ---- */
 
+/* The owner of a network namespace can send to the netlink sockets of root in it. */
+int gsock_nl_from_kernel(struct nl_msg *msg, void *arg)
+{
+	(void)arg;
+	return nlmsg_get_src(msg)->nl_pid ? NL_SKIP : NL_OK;
+}
+
 static int attr_at(struct nl_msg *req, uint32_t off)
 {
 	struct nlmsghdr *nlh = req ? nlmsg_hdr(req) : NULL;
@@ -191,6 +198,11 @@ int gsock_nl_open(struct gsock_ctx *c)
 	c->cb = nl_cb_alloc(NL_CB_DEFAULT);
 	if (!c->sk || !c->cb)
 		return -ENOMEM;
+	nl_cb_set(c->cb, NL_CB_MSG_IN, NL_CB_CUSTOM, gsock_nl_from_kernel,
+		  NULL);
+	/* libnl resolves the family with the socket's own callbacks. */
+	nl_socket_modify_cb(c->sk, NL_CB_MSG_IN, NL_CB_CUSTOM,
+			    gsock_nl_from_kernel, NULL);
 	ret = gsock_nl_errno(genl_connect(c->sk));
 	if (ret)
 		return ret;

@@ -12,6 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+#include <sys/resource.h>
+#include <linux/netlink.h>
 #include <gsock.h>
 #include "harness.h"
 
@@ -454,6 +456,84 @@ TEST(monitor_reports_a_new_group)
 	} while (ret || cmd != GSOCK_CMD_GROUP_NTF);
 	gsock_mon_free(mon);
 	close(fd);
+}
+
+/*
+ * Send the netlink socket @fd a copy of its next message, as the owner of a network
+ * namespace can while root inspects it. Return true on success.
+ */
+static bool forge(int fd, int protocol)
+{
+	int from = socket(AF_NETLINK, SOCK_RAW, protocol);
+	socklen_t len = sizeof(struct sockaddr_nl);
+	static struct nlmsghdr msg[256];
+	struct sockaddr_nl to;
+	bool sent = recv(fd, msg, sizeof(msg), MSG_PEEK) > 0 &&
+		    !getsockname(fd, (void *)&to, &len);
+
+	to.nl_groups = 0;
+	sent = sent && sendto(from, msg, msg->nlmsg_len, MSG_DONTWAIT,
+			      (void *)&to, len) > 0;
+	close(from);
+	return sent;
+}
+
+TEST(monitor_ignores_other_processes)
+{
+	struct pollfd p = { .events = POLLIN };
+	struct sockaddr_nl from = {};
+	socklen_t len = sizeof(from);
+	struct gsock_mon *mon;
+	struct gsock_rec *rec;
+
+	ASSERT_EQ(unshare(CLONE_NEWNET), 0);
+	ASSERT_EQ(gsock_mon_new(&mon), 0);
+	p.fd = gsock_mon_fd(mon);
+	ASSERT_GE(member("forged"), 0);
+	ASSERT_EQ(poll(&p, 1, DEADLINE_MS), 1);
+	ASSERT_TRUE(forge(p.fd, NETLINK_GENERIC));
+	/* Discard the kernel's notifications up to the copy. */
+	while (!recvfrom(p.fd, NULL, 0, MSG_PEEK, (void *)&from, &len) &&
+	       !from.nl_pid)
+		recv(p.fd, NULL, 0, 0);
+	ASSERT_NE(from.nl_pid, 0);
+	EXPECT_EQ(gsock_mon_next(mon, &rec), -EAGAIN);
+	gsock_mon_free(mon);
+}
+
+struct forged_dump {
+	int fd;
+	int listed;
+	bool forged;
+};
+
+static void on_socket(const struct group_diag_msg *msg,
+		      const struct sockaddr_group *addr,
+		      const struct group_status *status, void *arg)
+{
+	struct forged_dump *dump = arg;
+
+	if (!dump->listed++)
+		dump->forged = forge(dump->fd, NETLINK_SOCK_DIAG);
+}
+
+/* The dump has several parts, so the copy arrives before its end. */
+TEST(socket_dump_ignores_other_processes)
+{
+	enum { N = 3000 };
+	struct forged_dump dump = {};
+	int i;
+
+	ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 4096, 4096 }), 0);
+	ASSERT_EQ(unshare(CLONE_NEWNET), 0);
+	for (i = 0; i < N; i++)
+		ASSERT_GE(socket(AF_GROUP, SOCK_SEQPACKET, 0), 0);
+	/* The dump's socket gets the lowest free descriptor. */
+	dump.fd = dup(1);
+	close(dump.fd);
+	EXPECT_EQ(gsock_socket_dump(on_socket, &dump), 0);
+	EXPECT_TRUE(dump.forged);
+	EXPECT_EQ(dump.listed, N);
 }
 
 TEST_HARNESS_MAIN
