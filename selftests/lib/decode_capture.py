@@ -112,6 +112,31 @@ def check_fragments():
           [p.data for p in decode.read_packets(io.BytesIO(capture), 7018)] == [udp[8:]] * 2)
 
 
+def check_hostile(directory):
+    """Packets that a host without the key can put into a capture."""
+    def fragments(name, udp, size):
+        return [struct.pack('!BxHHHxB10x', 0x45, 20 + len(udp[at:at + size]), name,
+                            (at + size < len(udp)) << 13 | at // 8, 17) + udp[at:at + size]
+                for at in range(0, len(udp), size)]
+
+    def run(frames, *arguments):
+        (directory / 'forged.pcap').unlink(missing_ok=True)
+        result = subprocess.run(
+            [Path(decode.__file__).resolve(), '-w', 'forged.pcap', *arguments, '-'], cwd=directory,
+            capture_output=True, input=struct.pack('>I16xI', 0xa1b2c3d4, 101) + b''.join(
+                struct.pack('>8xII', len(frame), len(frame)) + frame for frame in frames))
+        with open(directory / 'forged.pcap', 'rb') as file:
+            return result.returncode, len(list(decode.read_packets(file, 7018)))
+    goodbye = struct.pack('!4H2sB29xBxH28x', 7018, 7018, 72, 0, b'GS', decode.VERSION, 3, 64)
+    whole = fragments(1, goodbye, 72)
+    check('fragments beyond 64 KiB do not stop gsock-decode',
+          run(fragments(2, goodbye.ljust(100000), 60000) + whole) == (0, 1))
+    check('it gives up on a flood of tiny fragments, whose cost would be cubic',
+          run(fragments(2, goodbye.ljust(4000), 8) + whole) == (0, 1))
+    check('with a key, it does not pass a plain datagram off as a decrypted one',
+          run(whole, '-k', 'cluster.key') == (1, 0))
+
+
 def check_command(directory):
     def run(*arguments):
         return subprocess.run([Path(decode.__file__).resolve(), *arguments, 'sealed.pcap'],
@@ -135,6 +160,7 @@ def main(directory):
     seen = check_capture('with keys', directory / 'sealed.pcap', keys)
     check_secrecy(directory, seen, keys, [bytes.fromhex(f.read_text()[12:]) for f in files])
     check_command(directory)
+    check_hostile(directory)
     print(f'1..{len(results)}')
     return not all(results)
 

@@ -32,6 +32,8 @@ ITEMS = dict(enumerate('multicast unicast chunk ORDER MARK OPEN LOG REQ REJECT C
 SHORT_HEADER, CONTINUATION = 0x80, 0x81
 LEVELS = dict(enumerate('none fifo causal total safe'.split()))
 QUERY_KINDS = dict(enumerate('query reply decline'.split(), 1))
+# The largest UDP datagram in IPv4, and its fragments with an MTU of 576.
+UDP_MAX, FRAGMENTS_MAX = 65515, 119
 # For each link type of pcap: the length of the link header. 1 is Ethernet.
 LINK_HEADERS = {1: 14, 101: 0, 113: 16, 276: 20}
 
@@ -139,9 +141,11 @@ def read_packets(file, port):
         if offset or more:
             parts = fragments.setdefault(fields[:3], {})
             parts[offset] = more, udp
-            if not (udp := reassemble(parts)):
+            if len(parts) > FRAGMENTS_MAX or not (udp := reassemble(parts)):
                 continue
             del fragments[source, destination, name]
+            if len(udp) > UDP_MAX:
+                continue
         if len(udp) >= 8 and port in struct.unpack('!HH', udp[:4]):
             for data in split_gso(udp[8:]):
                 yield Packet(time, ipaddress.ip_address(source),
@@ -267,6 +271,9 @@ def run(file, args):
         prefix = f'{packet.time:.6f} {packet.source} > {packet.destination}:'
         try:
             datagram = decoder.decode(packet.data)
+            # In the new file, a forgery would look like a decrypted datagram.
+            if args.write and args.key and datagram.key_id == PLAIN:
+                raise Invalid('not encrypted')
         except Invalid as error:
             valid = False
             counts[f'invalid: {error}'] += 1
