@@ -132,6 +132,18 @@ stall() {
 	shows node 1 'gsock_group_stalled{group="slow"} == 0' && kill_bg sender slow
 }
 
+# idle GROUP [COMMAND...]: give a member on node 1 a message that it does not read.
+idle() {
+	start "$1" 1 "${@:2}" gsockctl cat -k "$1"
+	shows node 1 "gsock_group_members{group=\"$1\"} == 1" && kill -STOP "${pid[$1]}" &&
+		echo unread | on 1 gsockctl cat "$1" &&
+		shows node 1 "gsock_group_consumer_idle_seconds{group=\"$1\"} > 1"
+}
+decoy() {
+	idle decoy /usr/bin/setpriv --reuid 1000 --regid 1000 --clear-groups &&
+		idle service && node 1 -g 1 && has 'gsock_group_members{group="service"} == 1'
+}
+
 store_serves() {
 	local i
 	for i in 1 2 3; do start "r$i" "$i" gsock store serve conf "$dir/store/$i" --name "r$i"; done
@@ -185,6 +197,8 @@ check 'on a terminal, top clears the screen, and q quits' top_terminal
 kill_bg paced
 check 'a bad link shows as round trips and retransmissions' bad_link
 check 'a stopped consumer shows as a stall and as lag, also in top' stall
+check "a user's older group does not displace one of root" decoy
+kill_bg decoy service
 check 'a store has metrics' store_serves
 check 'a node that is cut off is lost by timeout, and its replica is missing' node_lost
 check 'that node has no quorum, and no store' minority

@@ -196,11 +196,9 @@ static const struct attr_metric group_metrics[] = {
 	{}
 };
 
-/* Return 0 for a group in trouble, 1 for another that this node uses, else 2. */
+/* Return 0 for a group in trouble, else 1. */
 static int group_priority(const struct gsock_rec *group)
 {
-	if (!group_is_used(group))
-		return 2;
 	return !gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE) &&
 	       !gsock_rec_num(group, GSOCK_A_GROUP_WAITING_NODE) &&
 	       !gsock_rec_num(group, GSOCK_A_GROUP_CONFLICT_NODE) &&
@@ -217,30 +215,43 @@ static bool has_name(const char **names, unsigned int n, const char *name)
 }
 
 /*
- * Any user can create groups, so at most @max have series: first those in trouble,
- * and then the oldest, so that the choice is stable.
+ * Groups in trouble come first. Then the lower user id does, so that users cannot hide
+ * the groups of system services. Then the older group does, so that the order is stable.
  */
+static int compare_groups(const void *left, const void *right)
+{
+	const struct gsock_rec *a = *(const struct gsock_rec **)left;
+	const struct gsock_rec *b = *(const struct gsock_rec **)right;
+	int attr = GSOCK_A_GROUP_UID;
+
+	if (group_priority(a) != group_priority(b))
+		return group_priority(a) - group_priority(b);
+	if (gsock_rec_num(a, attr) == gsock_rec_num(b, attr))
+		attr = GSOCK_A_GROUP_ID;
+	return gsock_rec_num(a, attr) < gsock_rec_num(b, attr) ? -1 : 1;
+}
+
+/* Any user can create groups, so at most @max have series. */
 static void put_groups(struct prom *p, const struct gsock_rec *groups,
 		       unsigned int max)
 {
+	unsigned int i, used = 0, n = 0, omitted = 0;
 	const struct gsock_rec **shown, *group;
-	unsigned int i, n = 0, omitted = 0;
 	const struct attr_metric *m;
 	const char **names;
-	int priority;
 
-	shown = check_alloc(calloc(max + 1, sizeof(*shown)));
+	shown = check_alloc(calloc(count_recs(groups) + 1, sizeof(*shown)));
 	names = check_alloc(calloc(max + 1, sizeof(*names)));
-	for (priority = 0; priority < 2; priority++) {
-		for (group = groups; group; group = gsock_rec_next(group)) {
-			names[n] = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
-			if (group_priority(group) != priority)
-				continue;
-			if (n == max)
-				omitted++;
-			else if (!has_name(names, n, names[n]))
-				shown[n++] = group;
-		}
+	for (group = groups; group; group = gsock_rec_next(group))
+		if (group_is_used(group))
+			shown[used++] = group;
+	qsort(shown, used, sizeof(*shown), compare_groups);
+	for (i = 0; i < used; i++) {
+		names[n] = gsock_rec_str(shown[i], GSOCK_A_GROUP_NAME);
+		if (n == max)
+			omitted++;
+		else if (!has_name(names, n, names[n]))
+			shown[n++] = shown[i];
 	}
 	prom_single(p, "gsock_groups_omitted",
 		    "Groups of this node that exceed the limit, and have no "
