@@ -122,7 +122,8 @@ static void gsk_net_notify_left(struct gsk_net *gn)
 static void gsk_net_work(struct work_struct *work)
 {
 	struct gsk_net *gn = container_of(work, struct gsk_net, work);
-	u64 peers;
+	DECLARE_BITMAP(peers, GPE_PATHS_MAX);
+	u32 path;
 	bool node;
 
 	gsk_run_pending(gn);
@@ -141,15 +142,15 @@ static void gsk_net_work(struct work_struct *work)
 		gsk_bearer_check_addrs(gn);
 	spin_lock_bh(&gn->lock);
 	node = gn->changed.node;
-	peers = gn->changed.peers;
+	bitmap_copy(peers, gn->changed.peers, GPE_PATHS_MAX);
 	gn->changed.node = false;
-	gn->changed.peers = 0;
+	bitmap_zero(gn->changed.peers, GPE_PATHS_MAX);
 	spin_unlock_bh(&gn->lock);
 	gsk_faultlog_update(gn, peers);
 	if (node)
 		gsk_netlink_notify_node(gn);
-	for (; peers; peers &= peers - 1)
-		gsk_netlink_notify_peer(gn, __ffs64(peers));
+	for_each_set_bit(path, peers, GPE_PATHS_MAX)
+		gsk_netlink_notify_peer(gn, path);
 }
 
 static int __net_init gsk_net_init(struct net *net)

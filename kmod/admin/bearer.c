@@ -54,8 +54,8 @@ void gsk_bearer_exit(struct gsk_net *gn)
 			gsk_bearer_close(&b->bearer[i]);
 		}
 	/* Free the peers, so that the timer and worker queue no more packets. */
-	for (i = 0; i < GPE_PATHS_MAX; i++)
-		gsk_peer_retire(gn, &b->peer[i]);
+	for (i = 0; i < b->n_peers; i++)
+		gsk_peer_retire(gn, b->peer[i]);
 	mutex_unlock(&gn->cfg_lock);
 }
 
@@ -145,9 +145,9 @@ static void gsk_bearer_mcast_start(struct gsk_bearer *brr)
 		    old->ifindex != brr->ifindex)
 			continue;
 		gsk_bearer_mcast_stop(old);
-		for (k = 0; k < GPE_PATHS_MAX; k++)
-			if (b->peer[k].brr == old)
-				WRITE_ONCE(b->peer[k].brr, brr);
+		for (k = 0; k < b->n_peers; k++)
+			if (b->peer[k]->brr == old)
+				WRITE_ONCE(b->peer[k]->brr, brr);
 	}
 	brr->discover = true;
 	gsk_mcast_addr(brr, &brr->mcast_peer.addr);

@@ -121,23 +121,25 @@ static void gsk_fault_check_renamed(struct gsk_net *gn, u32 path)
 		for (e = log; e < log + GSK_FAULTLOG_SIZE; e++)
 			if (e->f.node != peer.node && *host &&
 			    !strcmp(e->f.host, host) &&
-			    gsk_addr_equal(&e->addr, &gn->bearers->peer[path].addr))
+			    gsk_addr_equal(&e->addr,
+					   &gn->bearers->peer[path]->addr))
 				e->renamed = true;
 	}
 	spin_unlock_bh(&gn->lock);
 }
 
-void gsk_faultlog_update(struct gsk_net *gn, u64 paths)
+void gsk_faultlog_update(struct gsk_net *gn, const unsigned long *paths)
 {
 	struct gsk_bearers *b = gn->bearers;
 	struct gsk_fault e = {};
+	u32 path;
 
-	if (!paths && kfifo_is_empty(&b->faults))
+	if (bitmap_empty(paths, GPE_PATHS_MAX) && kfifo_is_empty(&b->faults))
 		return;
 	mutex_lock(&gn->cfg_lock);
 	for (; kfifo_get(&b->faults, &e.f); memset(&e, 0, sizeof(e))) {
 		if (e.f.type == GPE_FAULT_TYPE_SUSPECTED)
-			e.addr = gn->bearers->peer[e.f.path].addr;
+			e.addr = gn->bearers->peer[e.f.path]->addr;
 		if (e.f.type == GPE_FAULT_RESUMED)
 			pr_info_ratelimited("gsock: node %u: resumed\n", e.f.node);
 		else if (e.f.type == GPE_FAULT_FORGOTTEN)
@@ -148,8 +150,8 @@ void gsk_faultlog_update(struct gsk_net *gn, u64 paths)
 		else
 			gsk_fault_add(gn, &e);
 	}
-	for (; paths; paths &= paths - 1)
-		gsk_fault_check_renamed(gn, __ffs64(paths));
+	for_each_set_bit(path, paths, GPE_PATHS_MAX)
+		gsk_fault_check_renamed(gn, path);
 	mutex_unlock(&gn->cfg_lock);
 }
 

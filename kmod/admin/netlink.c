@@ -36,7 +36,7 @@ static const struct nla_policy gsk_node_policy[] = {
 	[GSOCK_A_NODE_CLUSTER] = { .type = NLA_NUL_STRING,
 				   .len = GROUP_NAME_MAX },
 	[GSOCK_A_NODE_VOTES] = NLA_POLICY_MAX(NLA_U32, 16),
-	[GSOCK_A_NODE_EXPECTED_VOTES] = NLA_POLICY_MAX(NLA_U32, 1024),
+	[GSOCK_A_NODE_EXPECTED_VOTES] = NLA_POLICY_MAX(NLA_U32, 4096),
 	[GSOCK_A_NODE_PARTITION] =
 		NLA_POLICY_MAX(NLA_U32, GSOCK_PARTITION_NONE),
 	[GSOCK_A_NODE_HEARTBEAT_MS] = NLA_POLICY_RANGE(NLA_U32, 10, 10000),
@@ -140,8 +140,8 @@ static int gsk_msg_send(struct gsk_net *gn, struct genl_info *req,
 
 /* ---- node ---- */
 
-/* Message size for a view of 64 nodes with long host names. */
-#define GSK_NODE_MSG_SIZE 8000
+/* Message size for the largest view with long host names. */
+#define GSK_NODE_MSG_SIZE (125 * GPE_NODES_MAX)
 
 static int gsk_node_send(struct gsk_net *gn, struct genl_info *req, u8 cmd)
 {

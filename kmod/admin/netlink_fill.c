@@ -155,13 +155,13 @@ static bool gsk_peer_unconfirmed(const struct gsk_peer *peer,
 
 int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 {
-	struct gsk_peer *peer = &gn->bearers->peer[path];
+	struct gsk_peer *peer = gn->bearers->peer[path];
 	char host[GPE_HOST_MAX + 1];
 	struct gpe_peer_info i = {};
 	struct gpe_addr self;
 	u64 now;
 
-	if (!peer->used)
+	if (!peer || !peer->used)
 		return -ENOENT;
 	spin_lock_bh(&gn->lock);
 	gpe_peer_info(gn->node, path, &i);

@@ -16,7 +16,7 @@ static void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
 {
 	struct gpe_event ev = { .type = type };
 
-	ev.peer.path = peer - gn->bearers->peer;
+	ev.peer.path = peer->path;
 	ev.peer.mtu = peer->mtu;
 	ev.peer.addr_hash = gsk_addr_hash(&peer->addr);
 	ev.peer.discovered = !peer->config_id;
@@ -57,45 +57,45 @@ static bool gsk_addr_is_local(struct gsk_net *gn, const struct gsk_addr *addr)
 	return local;
 }
 
-/* Return the mask of the peers with @config_id; 0 selects the discovered ones. */
-static u64 gsk_peers_with_id(const struct gsk_bearers *b, u32 config_id)
+/* Add to @paths the peers with @config_id, 0 for discovered; return their number. */
+static u32 gsk_peers_with_id(const struct gsk_bearers *b, u32 config_id,
+			     unsigned long *paths)
 {
-	u64 paths = 0;
-	int i;
+	const struct gsk_peer *peer;
+	u32 n = 0;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++)
-		if (b->peer[i].used && b->peer[i].config_id == config_id)
-			paths |= BIT_ULL(i);
-	return paths;
+	gsk_for_each_peer(peer, b) {
+		if (!peer->used || peer->config_id != config_id)
+			continue;
+		if (paths)
+			__set_bit(peer->path, paths);
+		n++;
+	}
+	return n;
 }
 
-/* Return the mask of @peer and of all peers that were configured together with it. */
-static u64 gsk_peer_aliases(const struct gsk_bearers *b,
-			    const struct gsk_peer *peer)
+/* Find out for each peer whether it, or one configured together with it, is local. */
+static void gsk_peers_find_local(struct gsk_net *gn, unsigned long *local)
 {
-	return peer->config_id ? gsk_peers_with_id(b, peer->config_id) :
-				 BIT_ULL(peer - b->peer);
-}
+	const struct gsk_peer *peer;
 
-/* Return true if @peer, or any address configured together with it, is local. */
-static bool gsk_peer_is_local(struct gsk_net *gn, const struct gsk_peer *peer)
-{
-	struct gsk_bearers *b = gn->bearers;
-	u64 paths;
-
-	for (paths = gsk_peer_aliases(b, peer); paths; paths &= paths - 1)
-		if (gsk_addr_is_local(gn, &b->peer[__ffs64(paths)].addr))
-			return true;
-	return false;
+	gsk_for_each_peer(peer, gn->bearers) {
+		if (!peer->used || !gsk_addr_is_local(gn, &peer->addr))
+			continue;
+		__set_bit(peer->path, local);
+		if (peer->config_id)
+			gsk_peers_with_id(gn->bearers, peer->config_id, local);
+	}
 }
 
 void gsk_peers_sync(struct gsk_net *gn)
 {
-	int i;
+	DECLARE_BITMAP(local, GPE_PATHS_MAX) = {};
+	struct gsk_peer *peer;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		struct gsk_peer *peer = &gn->bearers->peer[i];
-		bool is_local = peer->used && gsk_peer_is_local(gn, peer);
+	gsk_peers_find_local(gn, local);
+	gsk_for_each_peer(peer, gn->bearers) {
+		bool is_local = test_bit(peer->path, local);
 
 		if (!peer->used ||
 		    (is_local == peer->is_local && !peer->changed))
@@ -109,40 +109,29 @@ void gsk_peers_sync(struct gsk_net *gn)
 	}
 }
 
-static void gsk_peers_remove(struct gsk_net *gn, u64 paths)
+static void gsk_peer_remove(struct gsk_net *gn, struct gsk_peer *peer)
 {
-	struct gsk_bearers *b = gn->bearers;
-	u64 rest;
-
-	for (rest = paths; rest; rest &= rest - 1) {
-		struct gsk_peer *peer = &b->peer[__ffs64(rest)];
-
-		if (!peer->is_local)
-			gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_DEL);
-		gsk_peer_retire(gn, peer);
-	}
-	/* A pending expiry must not remove the next peer in one of these slots. */
+	if (!peer->is_local)
+		gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_DEL);
+	gsk_peer_retire(gn, peer);
+	/* A pending expiry must not remove the next peer in this slot. */
 	spin_lock_bh(&gn->lock);
-	gn->changed.peers_expired &= ~paths;
+	__clear_bit(peer->path, gn->changed.peers_expired);
 	spin_unlock_bh(&gn->lock);
 }
 
 void gsk_peers_del_discovered(struct gsk_net *gn, const struct gsk_bearer *brr)
 {
-	u64 paths = 0;
-	int i;
+	struct gsk_peer *peer;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		struct gsk_peer *peer = &gn->bearers->peer[i];
-
+	gsk_for_each_peer(peer, gn->bearers) {
 		if (peer->brr != brr)
 			continue;
 		if (!peer->config_id)
-			paths |= BIT_ULL(i);
+			gsk_peer_remove(gn, peer);
 		else
 			WRITE_ONCE(peer->brr, NULL);
 	}
-	gsk_peers_remove(gn, paths);
 }
 
 /* Return true if the node on @path is not currently in the cluster. */
@@ -158,26 +147,35 @@ static bool gsk_peer_idle(struct gsk_net *gn, u32 path)
 
 /*
  * Ensure that @n slots are free. If necessary, remove discovered peers that are
- * not in @keep, and whose node is not in the cluster. Return false, and remove
- * none, if that does not suffice.
+ * not in @keep, and whose node is not in the cluster. With @keep NULL, or if that does
+ * not suffice, remove none. Return 0, -ENOSPC or -ENOMEM.
  */
-static bool gsk_peers_make_room(struct gsk_net *gn, int n, u64 keep)
+static int gsk_peers_make_room(struct gsk_net *gn, int n,
+			       const unsigned long *keep)
 {
-	u64 paths = gsk_peers_with_id(gn->bearers, 0) & ~keep, idle = 0;
-	int i;
+	DECLARE_BITMAP(idle, GPE_PATHS_MAX) = {};
+	struct gsk_bearers *b = gn->bearers;
+	struct gsk_peer *peer;
+	u32 path;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++)
-		n -= !gn->bearers->peer[i].used;
-	for (; paths && n > 0; paths &= paths - 1) {
-		if (!gsk_peer_idle(gn, __ffs64(paths)))
+	gsk_for_each_peer(peer, b)
+		n -= !peer->used;
+	for (; n > 0 && b->n_peers < GPE_PATHS_MAX; n--)
+		if (!gsk_peer_alloc(gn))
+			return -ENOMEM;
+	gsk_for_each_peer(peer, b) {
+		if (n <= 0 || !keep || !peer->used || peer->config_id ||
+		    test_bit(peer->path, keep) ||
+		    !gsk_peer_idle(gn, peer->path))
 			continue;
-		idle |= BIT_ULL(__ffs64(paths));
+		__set_bit(peer->path, idle);
 		n--;
 	}
 	if (n > 0)
-		return false;
-	gsk_peers_remove(gn, idle);
-	return true;
+		return -ENOSPC;
+	for_each_set_bit(path, idle, GPE_PATHS_MAX)
+		gsk_peer_remove(gn, b->peer[path]);
+	return 0;
 }
 
 /*
@@ -192,7 +190,7 @@ static bool gsk_peer_new(struct gsk_bearers *b, const struct gsk_addr *addr,
 
 	if (gsk_peer_find(b, addr))
 		return false;
-	for (peer = b->peer; peer < b->peer + GPE_PATHS_MAX; peer++) {
+	gsk_for_each_peer(peer, b) {
 		if (peer->used)
 			continue;
 		peer->addr = *addr;
@@ -200,6 +198,7 @@ static bool gsk_peer_new(struct gsk_bearers *b, const struct gsk_addr *addr,
 		peer->config_id = config_id;
 		peer->brr = brr;
 		gsk_peer_reset(peer);
+		hash_add_rcu(b->peer_hash, &peer->hash, gsk_addr_key(addr));
 		return true;
 	}
 	return false;
@@ -211,34 +210,41 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 	struct gsk_bearers *b = gn->bearers;
 	u32 i, config_id, n_new = 0;
 	struct gsk_peer *peer = NULL;
-	u64 known = 0;
+	DECLARE_BITMAP(known, GPE_PATHS_MAX) = {};
+	int err;
 
 	lockdep_assert_held(&gn->cfg_lock);
 	gsk_reserve_set_memcg(gn);
 	for (i = 0; i < n; i++) {
 		peer = gsk_peer_find(b, &addr[i]);
-		if (peer)
-			known |= gsk_peer_aliases(b, peer);
-		else
+		if (!peer)
 			n_new++;
+		else if (peer->config_id)
+			gsk_peers_with_id(b, peer->config_id, known);
+		else
+			__set_bit(peer->path, known);
 	}
 	/* Nothing changes if all addresses are configured as one node. */
-	if (!n_new && peer->config_id && known == gsk_peer_aliases(b, peer)) {
+	if (!n_new && peer->config_id &&
+	    bitmap_weight(known, GPE_PATHS_MAX) ==
+		    gsk_peers_with_id(b, peer->config_id, NULL)) {
 		NL_SET_ERR_MSG(extack, "peer already exists");
 		return -EEXIST;
 	}
-	if (!gsk_peers_make_room(gn, n_new, known)) {
-		NL_SET_ERR_MSG(extack, "a node has at most 64 peers");
-		return -ENOSPC;
-	}
+	err = gsk_peers_make_room(gn, n_new, known);
+	if (err == -ENOSPC)
+		NL_SET_ERR_MSG(extack, "a node has at most 1024 peers");
+	if (err)
+		return err;
 	do {
 		config_id = gsk_id_next(&b->last_config_id, U32_MAX);
-	} while (gsk_peers_with_id(b, config_id));
+	} while (gsk_peers_with_id(b, config_id, NULL));
 	for (i = 0; i < n; i++)
 		gsk_peer_new(b, &addr[i], config_id, NULL);
 	/* A discovered peer becomes a configured one, which does not expire. */
-	for (; known; known &= known - 1) {
-		peer = &b->peer[__ffs64(known)];
+	for_each_set_bit(i, known, GPE_PATHS_MAX)
+	{
+		peer = b->peer[i];
 		peer->config_id = config_id;
 		peer->changed = true;
 	}
@@ -257,7 +263,7 @@ int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		NL_SET_ERR_MSG(extack, "no such peer");
 		return -ENOENT;
 	}
-	gsk_peers_remove(gn, BIT_ULL(peer - b->peer));
+	gsk_peer_remove(gn, peer);
 	return 0;
 }
 
@@ -274,6 +280,7 @@ static void gsk_peers_add_discovered(struct gsk_bearer *brr)
 	/* The slot of the bearer may have been reused since the announcement. */
 	for (i = 0; i < n; i++)
 		if (brr->discover && brr->addr.family == found[i].family &&
+		    !gsk_peers_make_room(gn, 1, NULL) &&
 		    gsk_peer_new(gn->bearers, &found[i], 0, brr))
 			gsk_peers_sync(gn);
 }
@@ -285,15 +292,18 @@ static void gsk_peers_add_discovered(struct gsk_bearer *brr)
 void gsk_peers_update(struct gsk_net *gn)
 {
 	struct gsk_bearers *b = gn->bearers;
-	u64 expired = 0;
+	DECLARE_BITMAP(expired, GPE_PATHS_MAX);
 	int i;
 
 	mutex_lock(&gn->cfg_lock);
 	spin_lock_bh(&gn->lock);
-	swap(expired, gn->changed.peers_expired);
+	bitmap_copy(expired, gn->changed.peers_expired, GPE_PATHS_MAX);
+	bitmap_zero(gn->changed.peers_expired, GPE_PATHS_MAX);
 	spin_unlock_bh(&gn->lock);
 	/* A peer that has been configured since it expired stays. */
-	gsk_peers_remove(gn, expired & gsk_peers_with_id(b, 0));
+	for_each_set_bit(i, expired, GPE_PATHS_MAX) if (b->peer[i]->used &&
+							!b->peer[i]->config_id)
+		gsk_peer_remove(gn, b->peer[i]);
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		gsk_peers_add_discovered(&b->bearer[i]);
 	mutex_unlock(&gn->cfg_lock);
@@ -305,8 +315,8 @@ void gsk_peers_update_mtu(struct gsk_net *gn)
 	int i;
 
 	mutex_lock(&gn->cfg_lock);
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		struct gsk_peer *peer = &b->peer[i];
+	for (i = 0; i < b->n_peers; i++) {
+		struct gsk_peer *peer = b->peer[i];
 		u32 mtu = READ_ONCE(peer->route_mtu);
 		bool unreachable = READ_ONCE(peer->unreachable);
 

@@ -69,15 +69,18 @@
 /* The version in HELLO, CHALLENGE and RESPONSE, whatever their sender speaks. */
 #define GPE_VERSION_FIRST 20
 
+/* Nodes per epoch, a multiple of 64. The engine is also tested with 1,024. */
+#ifndef GPE_NODES_MAX
+#define GPE_NODES_MAX 256
+#endif
+
 enum {
-	/* Nodes per epoch: the capacity of struct gpe_set. */
-	GPE_NODES_MAX = 64,
-	/* Remote addresses per node: a set of paths is a 64-bit mask. */
-	GPE_PATHS_MAX = 64,
+	/* Remote addresses per node: four for each of 256 nodes. */
+	GPE_PATHS_MAX = 1024,
 	/* Local addresses per node. */
 	GPE_BEARERS_MAX = 4,
 	/* Regions (node sets with their own multicast streams) per epoch. */
-	GPE_REGIONS_MAX = 1024,
+	GPE_REGIONS_MAX = 896 + 2 * GPE_NODES_MAX,
 	/*
 	 * Regions available for the node sets of groups. The rest is reserved
 	 * for the directory log, the set of all nodes, and pairs of nodes.
@@ -99,7 +102,8 @@ enum {
 	 */
 	GPE_QUOTA_FACTOR = 8,
 	GPE_CLUSTER_GROUPS_MAX = 9216,
-	GPE_CLUSTER_MEMBERS_MAX = 73728,
+	/* Enough for 8,192 groups on 64 nodes. */
+	GPE_CLUSTER_MEMBERS_MAX = 560000,
 	/* Members per group, on all nodes together. */
 	GPE_MEMBERS_MAX = 4096,
 	/* Clients per group, on all nodes together. */
@@ -213,7 +217,7 @@ enum {
 	GPE_LIMIT_SLACK = 4096,
 
 	/* Largest Paxos payload in bytes; a full directory snapshot fits. */
-	GPE_BLOB_MAX = 7 * 1048576,
+	GPE_BLOB_MAX = 32 * 1048576,
 };
 
 /* Tests lower these two limits, which few scenarios would otherwise reach. */

@@ -145,14 +145,12 @@ int gpe_settings_check(const struct gpe_node *node, const struct gpe_cfg *cfg)
 
 const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc)
 {
-	u32 i;
+	const struct gpe_path *p;
 
 	if (id == node->ctx.cfg.id && inc == node->ctx.inc)
 		return node->ctx.cfg.host;
-	for (i = 0; i < node->paths_end; i++)
-		if (node->path[i].used && node->path[i].id == id &&
-		    node->path[i].inc == inc)
-			return node->path[i].hb.host;
+	gpe_for_each_path_to(p, node, id, inc)
+		return p->hb.host;
 	return "";
 }
 
@@ -191,9 +189,10 @@ int gpe_idle_elsewhere(const struct gpe_local *loc)
 int gpe_peer_info(const struct gpe_node *node, u32 path,
 		  struct gpe_peer_info *info)
 {
+	struct gpe_paths aliases = {};
 	const struct gpe_path *p;
 
-	if (path >= GPE_PATHS_MAX || !node->path[path].used)
+	if (path >= node->paths_end || !node->path[path].used)
 		return -ENOENT;
 	p = &node->path[path];
 	memset(info, 0, sizeof(*info));
@@ -209,7 +208,8 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->mtu = p->pmtu.route;
 	info->in_view = p->view_rank < node->ctx.ep.n;
 	info->holddown_until = info->in_view ? 0 : p->flap.until;
-	info->first_path = __ffs64(gpe_multihome_aliases(node, path));
+	gpe_multihome_aliases(node, path, &aliases);
+	info->first_path = find_next_bit(aliases.bits, node->paths_end, 0);
 	info->dup_id = gpe_path_has_dup_id(node, p) ? p->dup_id : 0;
 	info->expected_votes = p->up ? p->hb.expected : 0;
 	info->epoch = p->up && p->hb.flags & GPE_HBF_QUORATE ? p->hb.epoch : 0;
@@ -248,8 +248,11 @@ int gpe_peer_keys(const struct gpe_node *node, u32 path,
 		  struct gpe_key_info *info)
 {
 	const struct gpe_key_step *step = &node->detect->key_step;
-	const struct gpe_path *p = &node->path[path];
+	const struct gpe_path *p;
 
+	if (path >= node->paths_end)
+		return -ENOENT;
+	p = &node->path[path];
 	if (!node->n_bearers || gpe_path_lookup(node, p->id, p->inc) != path ||
 	    !(p->up || p->view_rank < node->ctx.ep.n))
 		return -ENOENT;
@@ -258,7 +261,7 @@ int gpe_peer_keys(const struct gpe_node *node, u32 path,
 				       .keys = p->keys.report.keys,
 				       .key_id = p->keys.key_id };
 	info->awaited = node->ctx.now < step->until_ns &&
-			(step->awaited & BIT_ULL(path));
+			gpe_paths_has(&step->awaited, p);
 	return 0;
 }
 

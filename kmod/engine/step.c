@@ -105,7 +105,7 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		gpe_discovery_rx(node, ev);
 		return;
 	}
-	if (ev->path >= GPE_PATHS_MAX || !node->path[ev->path].used) {
+	if (ev->path >= node->paths_end || !node->path[ev->path].used) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
 		return;
 	}
@@ -164,6 +164,47 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		gpe_paxos_msg_rx(node, pkt);
 		break;
 	}
+}
+
+/* The table doubles, and has a struct gpe_paxos_peer for each path at its end. */
+static u32 gpe_paths_room(u32 path)
+{
+	return 1U << fls64(path | 7);
+}
+
+size_t gpe_paths_need(const struct gpe_node *node, u32 path)
+{
+	if (path < node->paths_room || path >= GPE_PATHS_MAX)
+		return 0;
+	return gpe_paths_room(path) *
+	       (sizeof(struct gpe_path) + sizeof(struct gpe_paxos_peer));
+}
+
+void gpe_paths_grow(struct gpe_node *node, u32 path, void *mem)
+{
+	u32 i, room = gpe_paths_room(path);
+	struct gpe_path *table = mem;
+	struct gpe_paxos_peer *peer = (void *)(table + room);
+
+	for (i = 0; i < node->paths_end; i++) {
+		table[i] = node->path[i];
+		peer[i] = node->cluster->peer[i];
+	}
+	for (; i < room; i++)
+		gpe_path_clear(&table[i], i);
+	gpe_free(node->path);
+	node->path = table;
+	node->cluster->peer = peer;
+	node->paths_room = room;
+}
+
+static void gpe_paths_provide(struct gpe_node *node, u32 path)
+{
+	size_t size = gpe_paths_need(node, path);
+	void *mem = size ? gpe_alloc(size) : NULL;
+
+	if (mem)
+		gpe_paths_grow(node, path, mem);
 }
 
 static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
@@ -227,6 +268,8 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		break;
 	case GPE_EV_PEER_ADD:
 	case GPE_EV_PEER_DEL:
+		if (ev->type == GPE_EV_PEER_ADD)
+			gpe_paths_provide(node, ev->peer.path);
 		configured = node->n_configured;
 		gpe_detect_update_peer(node, &ev->peer,
 				       ev->type == GPE_EV_PEER_ADD);
@@ -238,35 +281,39 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 	}
 }
 
+/* Emit the notifications for @p. Return false if the output is full. */
+static bool gpe_path_output(struct gpe_node *node, struct gpe_path *p)
+{
+	static const u8 types[] = { GPE_ACT_PEER, GPE_ACT_PEER_EXPIRED,
+				    GPE_ACT_PMTU_CLAMP };
+
+	for (; p->acts; p->acts &= p->acts - 1) {
+		struct gpe_act *act =
+			gpe_act_new(&node->ctx, types[__ffs64(p->acts)]);
+
+		if (!act)
+			return false;
+		if (act->type == GPE_ACT_PMTU_CLAMP) {
+			act->clamp.path = p->nr;
+			act->clamp.mtu = p->pmtu.clamp;
+		} else {
+			act->peer.path = p->nr;
+			act->peer.up = p->up;
+		}
+	}
+	return true;
+}
+
 /* Emit pending notifications; those that do not fit stay pending. */
 static void gpe_notify_output(struct gpe_node *node)
 {
-	struct gpe_act *act;
+	struct gpe_path *p;
 
-	while (node->act_peers) {
-		u32 path = __ffs64(node->act_peers);
-
-		act = gpe_act_new(&node->ctx, GPE_ACT_PEER);
-		if (!act)
-			return;
-		act->peer.path = path;
-		act->peer.up = node->path[path].up;
-		node->act_peers &= node->act_peers - 1;
-	}
-	while (node->act_expired) {
-		act = gpe_act_new(&node->ctx, GPE_ACT_PEER_EXPIRED);
-		if (!act)
-			return;
-		act->peer.path = __ffs64(node->act_expired);
-		node->act_expired &= node->act_expired - 1;
-	}
-	while (node->act_clamp) {
-		act = gpe_act_new(&node->ctx, GPE_ACT_PMTU_CLAMP);
-		if (!act)
-			return;
-		act->clamp.path = __ffs64(node->act_clamp);
-		act->clamp.mtu = node->path[act->clamp.path].pmtu.clamp;
-		node->act_clamp &= node->act_clamp - 1;
+	if (node->act_paths) {
+		gpe_for_each_path(p, node)
+			if (!gpe_path_output(node, p))
+				return;
+		node->act_paths = false;
 	}
 	if (node->detect->fault_due || node->detect->replaced.node ||
 	    node->detect->n_faults)
@@ -298,7 +345,7 @@ static void gpe_output(struct gpe_node *node, struct gpe_out *out,
 {
 	/* Suspend the members before any packet lets other nodes continue. */
 	gpe_cluster_check_lease(node);
-	if (node->cluster->due && gpe_quorum_recs_output(&node->ctx))
+	if (node->cluster->any_due && gpe_quorum_recs_output(&node->ctx))
 		gpe_paxos_msg_output(node);
 	if (node->ctx.opening.active) {
 		if (!gpe_epoch_output(node))
@@ -340,8 +387,11 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 		gpe_random_mix(&node->ctx, ev->random);
 	/* No time passes between the datagrams of a GRO packet. */
 	if (last || now_ns > node->ctx.now) {
-		node->ctx.now = max(node->ctx.now, now_ns);
-		gpe_detect_check_lag(node);
+		u64 gap = now_ns - min(now_ns, node->ctx.now);
+
+		node->ctx.now += gap;
+		if (gap > node->ctx.cfg.heartbeat_ns / 2)
+			gpe_detect_check_lag(node, gap);
 		gpe_cluster_check_lease(node);
 		if (node->ctx.now >= node->ctx.timers_from)
 			gpe_timers_run(node);
@@ -349,7 +399,7 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	gpe_event(node, ev);
 	gpe_cluster_poll(node);
 	/* A path holds one challenge, which a copied one in the batch would replace. */
-	if (last || node->detect->due[GPE_TX_RESPONSE]) {
+	if (last || (node->detect->due_types & BIT(GPE_TX_RESPONSE))) {
 		gpe_log_poll(node);
 		gpe_output(node, out, pool_full);
 	}
@@ -432,13 +482,10 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 	/* gpe_random() reveals its state, which must not be the secret. */
 	node->ctx.rng = gpe_random64(&node->ctx);
 	node->ctx.now = now_ns;
-	node->last_run = now_ns;
 	node->wall_off = wall_ns - now_ns;
 	node->ctx.frag_len = GPE_FRAG_MAX;
 	node->pkt = gpe_alloc(sizeof(*node->pkt));
-	node->ctx.pace = gpe_alloc(GPE_NODES_MAX * sizeof(node->ctx.pace[0]));
-	if (node->pkt && node->ctx.pace && !gpe_detect_init(node) &&
-	    !gpe_cluster_init(node, cfg))
+	if (node->pkt && !gpe_detect_init(node) && !gpe_cluster_init(node, cfg))
 		return node;
 	gpe_node_release(node);
 	return NULL;

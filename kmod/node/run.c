@@ -68,8 +68,8 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		gsk_net_schedule_locked(gn);
 		break;
 	case GPE_ACT_PEER:
-		gn->changed.peers |= BIT_ULL(act->peer.path);
-		WRITE_ONCE(gn->bearers->peer[act->peer.path].up, act->peer.up);
+		__set_bit(act->peer.path, gn->changed.peers);
+		WRITE_ONCE(gn->bearers->peer[act->peer.path]->up, act->peer.up);
 		gsk_net_schedule_locked(gn);
 		break;
 	case GPE_ACT_FAULT:
@@ -78,11 +78,11 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		gsk_net_schedule_locked(gn);
 		break;
 	case GPE_ACT_PMTU_CLAMP:
-		WRITE_ONCE(gn->bearers->peer[act->clamp.path].mtu_clamp,
+		WRITE_ONCE(gn->bearers->peer[act->clamp.path]->mtu_clamp,
 			   act->clamp.mtu);
 		break;
 	case GPE_ACT_PEER_EXPIRED:
-		gn->changed.peers_expired |= BIT_ULL(act->peer.path);
+		__set_bit(act->peer.path, gn->changed.peers_expired);
 		WRITE_ONCE(gn->changed.discovery, 1);
 		gsk_net_schedule_locked(gn);
 		break;

@@ -24,10 +24,11 @@
 #include "gpe_capture.h"
 
 /*
- * Memory of a node without members: 352 KiB with its preallocated pool, and a
- * dst_cache of 40 bytes per CPU for each of up to 64 peers and 4 bearers.
+ * Memory of a node without members: 544 KiB with its preallocated pool and 64
+ * peers, and a dst_cache of 40 bytes per CPU for each of those and of 4 bearers.
+ * Further peers are only charged to the memory cgroup.
  */
-#define GSK_NODE_KBYTES (352 + 3 * (long)num_possible_cpus())
+#define GSK_NODE_KBYTES (544 + 3 * (long)num_possible_cpus())
 
 static bool gsk_standalone = true;
 module_param_named(standalone, gsk_standalone, bool, 0444);

@@ -8,6 +8,7 @@
  */
 #include <linux/in6.h>
 #include <linux/inetdevice.h>
+#include <linux/jhash.h>
 #include <linux/notifier.h>
 #include <net/addrconf.h>
 #include <net/if_inet6.h>
@@ -135,17 +136,29 @@ struct gsk_bearer *gsk_bearer_find(struct gsk_bearers *b,
 	return NULL;
 }
 
-/* Return the peer with address @addr, or NULL. Under cfg_lock or in a softirq. */
+/* Return the key of @addr in gsk_bearers.peer_hash. */
+u32 gsk_addr_key(const struct gsk_addr *addr)
+{
+	return jhash2((__force const u32 *)addr->v6.s6_addr32,
+		      addr->family == AF_INET ? 1 : 4, (__force u32)addr->port);
+}
+
+/*
+ * Return the peer with address @addr, or NULL. Under cfg_lock or in a softirq. If
+ * another slot is reused meanwhile, a softirq may miss its peer and drop a packet.
+ */
 struct gsk_peer *gsk_peer_find(struct gsk_bearers *b,
 			       const struct gsk_addr *addr)
 {
-	int i;
+	struct gsk_peer *peer;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++)
+	/* Slots are never freed, so this needs no RCU read lock. */
+	hash_for_each_possible_rcu(b->peer_hash, peer, hash, gsk_addr_key(addr),
+				   true)
 		/* Pairs with smp_store_release() in gsk_peer_reset(). */
-		if (smp_load_acquire(&b->peer[i].used) &&
-		    gsk_addr_equal(&b->peer[i].addr, addr))
-			return &b->peer[i];
+		if (smp_load_acquire(&peer->used) &&
+		    gsk_addr_equal(&peer->addr, addr))
+			return peer;
 	return NULL;
 }
 

@@ -3,6 +3,7 @@
 #ifndef GSK_TRANSPORT_TRANSPORT_H
 #define GSK_TRANSPORT_TRANSPORT_H
 
+#include <linux/hashtable.h>
 #include <linux/if.h>
 #include <linux/in6.h>
 #include <linux/kfifo.h>
@@ -134,7 +135,9 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
 }
 
 /**
- * struct gsk_peer - a remote address; its index is the engine's path number
+ * struct gsk_peer - a slot for a remote address; freed only with its node
+ * @path: its index in gsk_bearers.peer, which is the engine's path number
+ * @hash: entry in gsk_bearers.peer_hash while @used; written under cfg_lock
  * @used: the slot is in use; read in softirq context. This field and those up
  *	to @brr are written under cfg_lock
  * @is_local: hidden from the engine, because the address belongs to this node
@@ -172,6 +175,8 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  * @rx_bytes: UDP payload received
  */
 struct gsk_peer {
+	u32 path;
+	struct hlist_node hash;
 	bool used;
 	bool is_local;
 	bool changed;
@@ -292,6 +297,8 @@ struct gsk_sealq {
  * struct gsk_bearers - the transport state of a node
  * @bearer: slots for the local addresses
  * @peer: slots for the remote addresses, indexed by path number
+ * @n_peers: slots that exist; only grows, under cfg_lock, see gsk_n_peers()
+ * @peer_hash: the peers by address, see gsk_peer_find()
  * @n_bearers: bearers in use; under cfg_lock
  * @last_config_id: the gsk_peer.config_id that was allocated last
  * @keys: the accepted keys
@@ -299,9 +306,9 @@ struct gsk_sealq {
  * @rejected_ratelimit: token bucket for @rejected; each sample adds 1 ms.
  *	Lockless: a race only admits another sample
  * @sealq: datagrams on their way from the engine to the transmit queues
- * @tx_pending: mask of peers with queued packets
+ * @tx_pending: peers with queued packets; bits are set under gn->lock only
  * @mcast_pending: multicast packets are queued; an int, for xchg()
- * @tx_deferred: mask of peers that were left to @tx_work
+ * @tx_deferred: peers that were left to @tx_work; atomic
  * @tx_work: sends the packets that exceeded a budget
  * @tx_rotor: the peer at which round-robin transmission resumes
  * @budget: the node's softirq transmit budget on each CPU
@@ -319,16 +326,18 @@ struct gsk_sealq {
  */
 struct gsk_bearers {
 	struct gsk_bearer bearer[GSK_BEARERS_MAX];
-	struct gsk_peer peer[GPE_PATHS_MAX];
+	struct gsk_peer *peer[GPE_PATHS_MAX];
+	u32 n_peers;
+	DECLARE_HASHTABLE(peer_hash, 8);
 	u32 n_bearers;
 	u32 last_config_id;
 	struct gsk_keys keys;
 	struct gsk_rejected rejected[GSK_REJECTED_MAX];
 	u64 rejected_ratelimit;
 	struct gsk_sealq sealq;
-	atomic64_t tx_pending;
+	DECLARE_BITMAP(tx_pending, GPE_PATHS_MAX);
 	int mcast_pending;
-	atomic64_t tx_deferred;
+	DECLARE_BITMAP(tx_deferred, GPE_PATHS_MAX);
 	struct work_struct tx_work;
 	u32 tx_rotor;
 	struct gsk_budget __percpu *budget;
@@ -344,5 +353,16 @@ struct gsk_bearers {
 	struct gsk_fault faultlog[GSK_FAULTLOG_SIZE];
 	u8 rx_hdr[GPE_HDR_MAX];
 };
+
+static inline u32 gsk_n_peers(const struct gsk_bearers *b)
+{
+	/* Pairs with smp_store_release() in gsk_peer_alloc(). */
+	return smp_load_acquire(&b->n_peers);
+}
+
+/* Iterate @p over the slots for peers, used or not. */
+#define gsk_for_each_peer(p, b) \
+	for (u32 p##_nr = 0;    \
+	     p##_nr < gsk_n_peers(b) && ((p) = (b)->peer[p##_nr]); p##_nr++)
 
 #endif /* GSK_TRANSPORT_TRANSPORT_H */

@@ -50,7 +50,7 @@
  * @lossy: see struct gsk_skb_cb
  * @probe: likewise
  * @mcast: see struct gpe_act_send
- * @paths: likewise
+ * @to: likewise; in the seal queue, the paths follow this structure
  * @link: entry in the seal queue
  * @peers_gen: gn->peers_gen when the datagram entered the seal queue
  * @n_frags: number of page fragments; 0 until the datagram has been copied
@@ -63,7 +63,7 @@ struct gsk_dgram {
 	bool lossy;
 	bool probe;
 	bool mcast;
-	u64 paths;
+	struct gpe_dests to;
 	struct list_head link;
 	u32 peers_gen;
 	u32 n_frags;
@@ -139,8 +139,9 @@ static void gsk_tx_new_round(void)
  */
 void gsk_tx_reserve_hb(struct gsk_net *gn)
 {
-	gsk_tx_budget(gn->bearers,
-		      gn->net->user_ns == &init_user_ns ? GPE_PATHS_MAX : 0);
+	gsk_tx_budget(gn->bearers, gn->net->user_ns == &init_user_ns ?
+					   max(64U, gsk_n_peers(gn->bearers)) :
+					   0);
 }
 
 static void gsk_peer_init(struct gsk_peer *peer)
@@ -170,8 +171,6 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 		kvfree(b);
 		return NULL;
 	}
-	for (i = 0; i < GPE_PATHS_MAX; i++)
-		gsk_peer_init(&b->peer[i]);
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
 		struct gsk_bearer *brr = &b->bearer[i];
 
@@ -185,6 +184,32 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 	INIT_WORK(&b->tx_work, gsk_tx_work);
 	INIT_KFIFO(b->faults);
 	return b;
+}
+
+/* Add a slot for a peer, here and in the engine. Return false if out of memory. */
+bool gsk_peer_alloc(struct gsk_net *gn)
+{
+	struct gsk_bearers *b = gn->bearers;
+	size_t size = gpe_paths_need(gn->node, b->n_peers);
+	struct gsk_peer *peer = kzalloc(sizeof(*peer), GFP_KERNEL_ACCOUNT);
+	void *table = peer && size ? gpe_alloc(size) : NULL;
+
+	lockdep_assert_held(&gn->cfg_lock);
+	if (!peer || (size && !table)) {
+		kfree(peer);
+		return false;
+	}
+	if (table) {
+		spin_lock_bh(&gn->lock);
+		gpe_paths_grow(gn->node, b->n_peers, table);
+		spin_unlock_bh(&gn->lock);
+	}
+	gsk_peer_init(peer);
+	peer->path = b->n_peers;
+	b->peer[peer->path] = peer;
+	/* Pairs with smp_load_acquire() in gsk_n_peers(). */
+	smp_store_release(&b->n_peers, peer->path + 1);
+	return true;
 }
 
 /* Wait for any CPU that is sealing. */
@@ -212,6 +237,7 @@ void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer)
 {
 	struct sk_buff_head list;
 
+	hash_del_rcu(&peer->hash);
 	spin_lock_bh(&gn->lock);
 	WRITE_ONCE(peer->used, false);
 	/* Pairs with smp_load_acquire() in gsk_udp_packet(). */
@@ -232,18 +258,20 @@ void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer)
 	WRITE_ONCE(peer->brr, NULL);
 }
 
-/* Apply gsk_peer_quiesce() to all peers. Return the mask of non-empty queues. */
-u64 gsk_peers_quiesce(struct gsk_bearers *b)
+/* Apply gsk_peer_quiesce() to all peers. Return true if any has packets, and defer those. */
+bool gsk_peers_quiesce(struct gsk_bearers *b)
 {
-	u64 paths = 0;
-	int i;
+	struct gsk_peer *peer;
+	bool any = false;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		gsk_peer_quiesce(&b->peer[i]);
-		if (READ_ONCE(b->peer[i].queue_bytes))
-			paths |= BIT_ULL(i);
+	gsk_for_each_peer(peer, b) {
+		gsk_peer_quiesce(peer);
+		if (!READ_ONCE(peer->queue_bytes))
+			continue;
+		set_bit(peer->path, b->tx_deferred);
+		any = true;
 	}
-	return paths;
+	return any;
 }
 
 /* Initialise and publish a peer slot whose address is already set. May sleep. */
@@ -279,6 +307,7 @@ void gsk_peer_reset(struct gsk_peer *peer)
 void gsk_bearers_free(struct gsk_bearers *b)
 {
 	struct gsk_dgram *dg, *next;
+	struct gsk_peer *peer;
 
 	if (!b)
 		return;
@@ -289,6 +318,8 @@ void gsk_bearers_free(struct gsk_bearers *b)
 	}
 	if (b->tx_frag.page)
 		put_page(b->tx_frag.page);
+	gsk_for_each_peer(peer, b)
+		kfree(peer);
 	gsk_keys_free(&b->keys);
 	free_percpu(b->budget);
 	kvfree(b);
@@ -477,31 +508,30 @@ static void gsk_tx_mcast(struct gsk_bearers *b, struct gsk_dgram *dg)
 			smp_store_release(&b->mcast_pending, 1);
 }
 
-/* Queue the datagram for each destination. Return the paths that have taken it. */
-static u64 gsk_dgram_enqueue(struct gsk_bearers *b, struct gsk_dgram *dg)
+/*
+ * Queue the datagram for each destination. Add the paths that have taken it
+ * to @paths, in which no other CPU sets bits.
+ */
+static void gsk_dgram_enqueue(struct gsk_bearers *b, struct gsk_dgram *dg,
+			      unsigned long *paths)
 {
-	u64 paths, queued = 0;
+	u32 i;
 
 	if (dg->mcast)
 		gsk_tx_mcast(b, dg);
-	for (paths = dg->paths; paths; paths &= paths - 1) {
-		u32 path = __ffs64(paths);
-		struct gsk_peer *peer = &b->peer[path];
+	for (i = 0; i < dg->to.n; i++) {
+		struct gsk_peer *peer = b->peer[dg->to.path[i]];
+		unsigned long *word = paths + BIT_WORD(peer->path);
 
+		/*
+		 * Pairs with xchg() in gsk_tx_flush(): the CPU that clears a bit
+		 * sees the packet. A race may set cleared bits again, which only
+		 * costs a check of an empty queue.
+		 */
 		if (READ_ONCE(peer->used) && gsk_peer_enqueue(b, peer, dg))
-			queued |= BIT_ULL(path);
+			smp_store_release(word, READ_ONCE(*word) |
+							BIT_MASK(peer->path));
 	}
-	return queued;
-}
-
-static u64 gsk_paths_of(const struct gpe_dests *to)
-{
-	u64 paths = 0;
-	u32 i;
-
-	for (i = 0; i < to->n; i++)
-		paths |= BIT_ULL(to->path[i]);
-	return paths;
 }
 
 static void gsk_dgram_init(struct gsk_dgram *dg,
@@ -513,16 +543,18 @@ static void gsk_dgram_init(struct gsk_dgram *dg,
 	dg->lossy = send->lossy;
 	dg->probe = send->pad && !send->n_segs;
 	dg->mcast = send->mcast;
-	dg->paths = gsk_paths_of(&send->to);
+	dg->to = send->to;
 	dg->n_frags = 0;
 }
 
 /* ---- the seal queue ---- */
 
-static void gsk_count_drops(struct gsk_bearers *b, u64 paths)
+static void gsk_count_drops(struct gsk_bearers *b, const struct gpe_dests *to)
 {
-	for (; paths; paths &= paths - 1)
-		atomic64_inc(&b->peer[__ffs64(paths)].tx_drops);
+	u32 i;
+
+	for (i = 0; i < to->n; i++)
+		atomic64_inc(&b->peer[to->path[i]]->tx_drops);
 }
 
 /* Copy a datagram to the seal queue. Return false if it is full or out of memory. */
@@ -534,7 +566,8 @@ static bool gsk_sealq_add(struct gsk_net *gn, const struct gpe_act_send *send,
 
 	if (READ_ONCE(q->bytes) > (send->lossy ? GSK_TXQ_LOSSY : GSK_TXQ_MAX))
 		return false;
-	dg = kmalloc(sizeof(*dg), GFP_ATOMIC | __GFP_NOWARN);
+	dg = kmalloc(sizeof(*dg) + send->to.n * sizeof(u16),
+		     GFP_ATOMIC | __GFP_NOWARN);
 	if (!dg)
 		return false;
 	gsk_dgram_init(dg, send);
@@ -546,6 +579,7 @@ static bool gsk_sealq_add(struct gsk_net *gn, const struct gpe_act_send *send,
 		return false;
 	}
 	dg->send = NULL;
+	dg->to.path = memcpy(dg + 1, send->to.path, send->to.n * sizeof(u16));
 	dg->peers_gen = gn->peers_gen;
 	spin_lock(&q->lock);
 	list_add_tail(&dg->link, &q->list);
@@ -579,9 +613,9 @@ static bool gsk_dgram_seal(struct gsk_keys *keys, const struct gsk_dgram *dg)
 
 /*
  * Move the oldest datagram, if any, to the transmit queues, and add their paths
- * to *@paths. Return its cost in terms of GSK_SEAL_BURST, or 0.
+ * to @paths. Return its cost in terms of GSK_SEAL_BURST, or 0.
  */
-static int gsk_sealq_next(struct gsk_net *gn, u64 *paths)
+static int gsk_sealq_next(struct gsk_net *gn, unsigned long *paths)
 {
 	struct gsk_bearers *b = gn->bearers;
 	struct gsk_sealq *q = &b->sealq;
@@ -598,9 +632,9 @@ static int gsk_sealq_next(struct gsk_net *gn, u64 *paths)
 	/* After the removal of a peer, a path may lead to another node. */
 	if (dg->peers_gen == READ_ONCE(gn->peers_gen) &&
 	    gsk_dgram_seal(&b->keys, dg))
-		*paths |= gsk_dgram_enqueue(b, dg);
+		gsk_dgram_enqueue(b, dg, paths);
 	else
-		gsk_count_drops(b, dg->paths);
+		gsk_count_drops(b, &dg->to);
 	spin_lock(&q->lock);
 	list_del(&dg->link);
 	WRITE_ONCE(q->bytes, q->bytes - sizeof(*dg) - len);
@@ -612,9 +646,9 @@ static int gsk_sealq_next(struct gsk_net *gn, u64 *paths)
 
 /*
  * Seal datagrams within @budget, and leave the rest to @tx_work. Add their paths
- * to *@paths, and return the budget used. Called under RCU, with softirqs off.
+ * to @paths, and return the budget used. Called under RCU, with softirqs off.
  */
-static int gsk_sealq_flush(struct gsk_net *gn, int budget, u64 *paths)
+static int gsk_sealq_flush(struct gsk_net *gn, int budget, unsigned long *paths)
 {
 	struct gsk_sealq *q = &gn->bearers->sealq;
 	int used = 0, cost;
@@ -650,25 +684,17 @@ void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send)
 	u32 key_id = gsk_dgram_key_id(send->hdr, send->hdr_len);
 	struct gsk_bearers *b = gn->bearers;
 	struct gsk_dgram dg;
-	u64 paths;
 
 	lockdep_assert_held(&gn->lock);
 	/* A plain datagram does not overtake those that are still to be sealed. */
 	if (key_id || READ_ONCE(b->sealq.bytes)) {
 		if (!gsk_sealq_add(gn, send, key_id))
-			gsk_count_drops(b, gsk_paths_of(&send->to));
+			gsk_count_drops(b, &send->to);
 		return;
 	}
 	gsk_dgram_init(&dg, send);
-	paths = gsk_dgram_enqueue(b, &dg);
+	gsk_dgram_enqueue(b, &dg, b->tx_pending);
 	gsk_dgram_put_pages(&dg);
-	/*
-	 * Pairs with atomic64_xchg() in gsk_tx_flush(): the CPU that clears a
-	 * bit sees the packet. A race may set cleared bits again, which only
-	 * costs a check of an empty queue.
-	 */
-	atomic64_set_release(&b->tx_pending,
-			     atomic64_read(&b->tx_pending) | paths);
 }
 
 static void gsk_peer_drop_list(struct gsk_peer *peer, struct sk_buff_head *list)
@@ -727,21 +753,34 @@ static void gsk_peer_flush(struct gsk_net *gn, struct gsk_peer *peer,
 	}
 }
 
-/* Flush @paths in round-robin order. Return those that may still have packets. */
-static u64 gsk_peers_flush(struct gsk_net *gn, u64 paths, int *budget)
+/* Flush @paths, of @n, in round-robin order; defer those that may still have packets. */
+static void gsk_peers_flush(struct gsk_net *gn, const unsigned long *paths,
+			    u32 n, int *budget)
 {
 	struct gsk_bearers *b = gn->bearers;
+	u32 path, start = READ_ONCE(b->tx_rotor);
 
-	while (paths && *budget > 0) {
-		u64 next = paths & (U64_MAX << READ_ONCE(b->tx_rotor));
-		u32 path = __ffs64(next ? next : paths);
-
-		gsk_peer_flush(gn, &b->peer[path], budget);
-		if (*budget > 0)
-			paths &= ~BIT_ULL(path);
-		WRITE_ONCE(b->tx_rotor, (path + 1) % GPE_PATHS_MAX);
+	for_each_set_bit_wrap(path, paths, n, start) {
+		if (*budget > 0) {
+			gsk_peer_flush(gn, b->peer[path], budget);
+			WRITE_ONCE(b->tx_rotor, path + 1 < n ? path + 1 : 0);
+		}
+		if (*budget <= 0) {
+			/* Ordered before the worker's xchg() by queue_work(). */
+			set_bit(path, b->tx_deferred);
+			queue_work(gsk_wq, &b->tx_work);
+		}
 	}
-	return paths;
+}
+
+static bool gsk_tx_idle(const struct gsk_bearers *b)
+{
+	u32 i;
+
+	for (i = 0; i < BITS_TO_LONGS(gsk_n_peers(b)); i++)
+		if (READ_ONCE(b->tx_pending[i]) || READ_ONCE(b->tx_deferred[i]))
+			return false;
+	return !READ_ONCE(b->mcast_pending) && !READ_ONCE(b->sealq.bytes);
 }
 
 /* Send queued packets, within the budget. The caller must not hold gn->lock. */
@@ -749,13 +788,13 @@ void gsk_tx_flush(struct gsk_net *gn)
 {
 	struct gsk_bearers *b = gn->bearers;
 	int budget = GSK_TX_BURST, sealed = 0, unlimited, i;
+	DECLARE_BITMAP(paths, GPE_PATHS_MAX);
 	bool in_bh = softirq_count();
-	u64 paths = 0;
+	u32 words;
 
 	if (!in_bh)
 		gsk_tx_new_round();
-	if (!atomic64_read(&b->tx_pending) && !READ_ONCE(b->mcast_pending) &&
-	    !atomic64_read(&b->tx_deferred) && !READ_ONCE(b->sealq.bytes))
+	if (gsk_tx_idle(b))
 		return;
 	if (in_bh)
 		budget = gsk_tx_budget(b, 0);
@@ -763,11 +802,12 @@ void gsk_tx_flush(struct gsk_net *gn)
 		queue_work(gsk_wq, &b->tx_work);
 		return;
 	}
+	bitmap_zero(paths, GPE_PATHS_MAX);
 	local_bh_disable();
 	rcu_read_lock();
 	if (READ_ONCE(b->sealq.bytes))
-		sealed = gsk_sealq_flush(gn, min(budget, GSK_SEAL_BURST),
-					 &paths);
+		sealed =
+			gsk_sealq_flush(gn, min(budget, GSK_SEAL_BURST), paths);
 	if (xchg(&b->mcast_pending, 0))
 		for (i = 0; i < GSK_BEARERS_MAX; i++) {
 			/* Discovery packets are rare: no budget applies. */
@@ -775,15 +815,13 @@ void gsk_tx_flush(struct gsk_net *gn)
 			gsk_peer_flush(gn, &b->bearer[i].mcast_peer,
 				       &unlimited);
 		}
-	paths |= atomic64_xchg(&b->tx_pending, 0) |
-		 atomic64_xchg(&b->tx_deferred, 0);
-	paths = gsk_peers_flush(gn, paths, &budget);
+	words = BITS_TO_LONGS(gsk_n_peers(b));
+	for (i = 0; i < words; i++)
+		paths[i] |= xchg(&b->tx_pending[i], 0) |
+			    xchg(&b->tx_deferred[i], 0);
+	gsk_peers_flush(gn, paths, words * BITS_PER_LONG, &budget);
 	if (in_bh)
 		gsk_tx_budget_set(b, budget - sealed);
-	if (paths) {
-		atomic64_or(paths, &b->tx_deferred);
-		queue_work(gsk_wq, &b->tx_work);
-	}
 	rcu_read_unlock();
 	local_bh_enable();
 }
@@ -798,16 +836,13 @@ void gsk_tx_drain(struct gsk_net *gn)
 	struct gsk_bearers *b = gn->bearers;
 	u32 unsealed;
 	int bursts;
-	u64 paths;
 
 	gsk_tx_flush(gn);
 	for (bursts = 0; bursts < GSK_DRAIN_BURSTS; bursts++) {
 		gsk_sealq_quiesce(&b->sealq);
 		unsealed = READ_ONCE(b->sealq.bytes);
-		paths = gsk_peers_quiesce(b);
-		if (!unsealed && !paths)
+		if (!gsk_peers_quiesce(b) && !unsealed)
 			return;
-		atomic64_or(paths, &b->tx_deferred);
 		gsk_tx_flush(gn);
 		cond_resched();
 	}

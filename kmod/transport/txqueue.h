@@ -12,7 +12,8 @@ void gsk_tx_flush(struct gsk_net *gn);
 
 void gsk_peer_reset(struct gsk_peer *peer);
 void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer);
-u64 gsk_peers_quiesce(struct gsk_bearers *b);
+bool gsk_peer_alloc(struct gsk_net *gn);
+bool gsk_peers_quiesce(struct gsk_bearers *b);
 void gsk_tx_drain(struct gsk_net *gn);
 
 #endif /* GSK_TRANSPORT_TXQUEUE_H */

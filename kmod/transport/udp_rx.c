@@ -85,7 +85,7 @@ static void gsk_udp_accepted(struct gsk_udp *udp, struct gsk_peer *peer,
 		WRITE_ONCE(peer->last_rx_down, jiffies);
 		gsk_auth_identify(gn, from, skb, rx, true);
 	}
-	gsk_run_rx(gn, peer - gn->bearers->peer, gen, skb, rx);
+	gsk_run_rx(gn, peer->path, gen, skb, rx);
 	if (!rx->fresh && rx->key_id)
 		WRITE_ONCE(rx->last_forged, jiffies);
 	/* A replayed datagram must not influence the choice of the source address. */

@@ -337,7 +337,7 @@ int gsock_get_nodes(int fd, struct group_nodes *view, struct group_node *nodes,
 {
 	struct {
 		struct group_nodes head;
-		struct group_node node[64];
+		struct group_node node[256]; /* the largest cluster */
 	} buf;
 	int ret = get_opt(fd, GROUP_NODES, &buf, sizeof(buf));
 	unsigned int n;

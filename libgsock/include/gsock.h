@@ -648,7 +648,7 @@ int gsock_bearer_del(struct gsock_ctx *ctx, int family, const void *addr,
  * Add a peer: an address of another node. The arguments are those of
  * gsock_bearer_add(). An address of this node is accepted and ignored, so that
  * all nodes can be given the same list. -EEXIST: the peer exists. -ENOSPC: the
- * node has 64 peers.
+ * node has 1024 peers.
  */
 int gsock_peer_add(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port);

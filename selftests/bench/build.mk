@@ -111,5 +111,10 @@ scale_src := $(wildcard selftests/bench/scale/*.c) $(host_src) $(engine_src) $(s
 $(B)/scale/scale: $(call objects,$(B)/obj/cost,$(scale_src))
 	@mkdir -p $(@D)
 	@$(CC) -Wl,--wrap=gpe_alloc $^ -o $@
+$(eval $(call compile_rule,$(B)/obj/scale-1024,@$$(CC) -O2 -g -DGPE_NODES_MAX=1024 $(POPCNT) \
+	$(WARN) $(UNIT_INC),$(test_deps)))
+$(B)/scale/scale-1024: $(call objects,$(B)/obj/scale-1024,$(scale_src))
+	@mkdir -p $(@D)
+	@$(CC) -Wl,--wrap=gpe_alloc $^ -o $@
 scale: $(B)/scale/scale ### large simulated clusters; fails 5 % off the baseline; ONLY= KEEP=1 RUN=
 	@ONLY='$(ONLY)' KEEP=$(KEEP) selftests/bench/scale/run.sh $(<D) $(RUN)

@@ -108,11 +108,14 @@ static void forge_heartbeat(struct forger *f)
 		hb.keys.secure = draw(f, 2);
 		hb.keys.step_op = draw(f, GPE_KEY_DEL + 1);
 	}
+	hb.heard_inc = one_in(f, 8) ? 0 : f->ctx->inc;
+	hb.echo = about(f, f->node->detect->lease.requested_ns >> 20);
+	hb.by_rank = one_in(f, 4);
+	hb.ranks = gpe_set_below(draw(f, f->ctx->ep.n + 2));
+	hb.last_id = U32_MAX;
 	for (i = 0; i < world.n; i++) {
 		hb.heard[hb.n].id = world.host[i].engine->ctx.cfg.id;
 		hb.heard[hb.n].inc = world.host[i].engine->ctx.inc;
-		hb.heard[hb.n].echo =
-			about(f, f->node->detect->lease.requested_ns >> 20);
 		hb.n += !one_in(f, 8);
 	}
 	f->len += gpe_control_hb(f->hdr + f->len, &hb);

@@ -201,11 +201,28 @@ static void deliver_one(struct host *h, struct host_sock *s,
 
 /* ---- steps ---- */
 
+/* The module does this where it may sleep, so no failure is injected. */
+static void grow_paths(struct gpe_node *engine, u32 path)
+{
+	size_t size = gpe_paths_need(engine, path);
+	bool (*fail)(void) = gpe_shim_fail;
+	long fail_in = gpe_shim_fail_in;
+
+	gpe_shim_fail = NULL;
+	gpe_shim_fail_in = 0;
+	if (size)
+		gpe_paths_grow(engine, path, gpe_alloc(size));
+	gpe_shim_fail = fail;
+	gpe_shim_fail_in = fail_in;
+}
+
 void host_step(struct host *h, u64 now, struct gpe_event *ev)
 {
 	const struct gpe_out *out = h->out;
 	u32 i;
 
+	if (ev->type == GPE_EV_PEER_ADD)
+		grow_paths(h->engine, ev->peer.path);
 	gpe_step(h->engine, now, ev, h->out);
 	GPE_ASSERT(out->n <= GPE_ACTS_MAX && out->used <= GPE_ARENA);
 	h->more = out->more;

@@ -151,10 +151,9 @@ node_config() {
 	[ "${KEYED:-0}" = 0 ] || in_node "$i" gsockctl key use "$(test_key)" || return
 	in_node "$i" gsockctl node set id "$i" cluster "${CLUSTER:-test}" \
 		expected-votes "$n" && set_detect_time "$i" || return
-	for j in $(seq "$n"); do
-		[ "$i" = "$j" ] || in_node "$i" gsockctl peer add "$(addr "$j")" ||
-			return
-	done
+	for ((j = 1; j <= n; j++)); do
+		[ "$i" = "$j" ] || { printf 'peer add ' && addr "$j"; }
+	done | in_node "$i" gsockctl -b - || return
 	# A script may have stored a key for a later step.
 	on_host "$i" gsockctl bearer add "$(addr "$i")" --force
 }

@@ -118,11 +118,11 @@ check 'only the bearer with discovery sends announcements' one_address
 # Fill the table of node 6, whose one discovered peer has left the view.
 fill_peers() {
 	link_cut 5 && wait_for 20 all_in_view 1 6 &&
-		printf 'peer add 192.0.2.%d\n' {1..63} | in_node 6 gsockctl -b -
+		printf 'peer add 192.0.2.1 port %d\n' {1..1023} | in_node 6 gsockctl -b -
 }
-check 'a node has 63 configured peers and a discovered one' fill_peers
+check 'a node has 1,023 configured peers and a discovered one' fill_peers
 check 'a discovered peer does not give up its slot to its own alias' \
-	prints 'at most 64 peers' 6 peer add fd00::5 alias fd00::55
+	prints 'at most 1024 peers' 6 peer add fd00::5 alias fd00::55
 check 'a refused request changes nothing' prints '^fd00::5 .* discovered$' 6 peer show
 check 'it gives up its slot to another node' in_node 6 gsockctl peer add fd00::55
 check 'all nodes can be removed' nodes_down

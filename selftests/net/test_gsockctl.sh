@@ -251,7 +251,7 @@ expect 2 "id: '0' is out of range: 1 to 2147483647" node set id 0
 expect 2 "id: '-1' is out of range" node set id -1
 expect 2 "id: '2147483648' is out of range" node set id 2147483648
 expect 2 "votes: '17' is out of range: 0 to 16" node set votes 17
-expect 2 'expected-votes: .* 0 to 1024' node set expected-votes 1025
+expect 2 'expected-votes: .* 0 to 4096' node set expected-votes 4097
 expect 2 'heartbeat: .* 10 to 10000' node set heartbeat 9
 expect 2 'detect: .* 30 to 60000' node set detect 60001
 expect 2 'not a whole number' node set votes 1x

@@ -134,6 +134,39 @@ GPE_UNALIGNED(16)
 GPE_UNALIGNED(32)
 GPE_UNALIGNED(64)
 
+/* ---- bitmaps ---- */
+
+#define BITS_PER_LONG (8 * sizeof(long))
+#define DECLARE_BITMAP(name, n) \
+	unsigned long name[DIV_ROUND_UP(n, BITS_PER_LONG)]
+
+static inline bool test_bit(u32 nr, const unsigned long *map)
+{
+	return map[nr / BITS_PER_LONG] & BIT(nr % BITS_PER_LONG);
+}
+
+static inline void __set_bit(u32 nr, unsigned long *map)
+{
+	map[nr / BITS_PER_LONG] |= BIT(nr % BITS_PER_LONG);
+}
+
+static inline void __clear_bit(u32 nr, unsigned long *map)
+{
+	map[nr / BITS_PER_LONG] &= ~BIT(nr % BITS_PER_LONG);
+}
+
+static inline u32 find_next_bit(const unsigned long *map, u32 n, u32 nr)
+{
+	for (; nr < n; nr = (nr | (BITS_PER_LONG - 1)) + 1) {
+		unsigned long rest = map[nr / BITS_PER_LONG] >>
+				     nr % BITS_PER_LONG;
+
+		if (rest)
+			return min(n, nr + __builtin_ctzl(rest));
+	}
+	return n;
+}
+
 /* ---- reference counts ---- */
 
 typedef struct {

@@ -49,7 +49,7 @@ struct sim_route attack_route(u32 from)
 
 static bool matches(const struct sim_route *r, const struct captured *c)
 {
-	return r->from == c->from && r->paths >> c->path & 1 &&
+	return r->from == c->from && r->paths >> c->path % 64 & 1 &&
 	       r->types >> host_packet_type(c->buf) & 1;
 }
 
@@ -124,7 +124,7 @@ void attack_reflect(u32 node, u32 path, bool diverts, u32 ms)
 {
 	struct sim_route r = attack_route(node);
 
-	r.paths = BIT_ULL(path);
+	r.paths = BIT_ULL(path % 64);
 	r.to = node;
 	r.source = path;
 	r.diverts = diverts;
@@ -135,12 +135,12 @@ void attack_relay(u32 node, u32 path, u32 via, bool diverts, u32 ms)
 {
 	struct sim_route r = attack_route(node);
 
-	r.paths = BIT_ULL(path);
+	r.paths = BIT_ULL(path % 64);
 	r.to = via;
 	r.diverts = diverts;
 	attack_forward(&r, ms);
 	r = attack_route(via);
-	r.paths = BIT_ULL(sim_path(node, sim_path_network(path)));
+	r.paths = BIT_ULL(sim_path(node, sim_path_network(path)) % 64);
 	r.source = path;
 	attack_forward(&r, ms);
 }
@@ -155,7 +155,9 @@ static u32 draw_path(void)
 /* Draw a source address. Some belong to no node. */
 static u32 draw_source(void)
 {
-	return sim_chance(800) ? draw_path() : sim_rand(GPE_PATHS_MAX);
+	return sim_chance(800) ?
+		       draw_path() :
+		       sim_rand(max(64U, S.n_nodes * S.n_networks + 8));
 }
 
 /* Draw a route for the datagrams of @n. Each of its parts may stay as it is. */
@@ -164,7 +166,7 @@ static struct sim_route draw_route(const struct sim_node *n)
 	struct sim_route r = attack_route(n->index);
 
 	if (sim_chance(500))
-		r.paths = BIT_ULL(draw_path());
+		r.paths = BIT_ULL(draw_path() % 64);
 	if (sim_chance(300))
 		r.types = sim_rand(U32_MAX);
 	if (sim_chance(500))

@@ -260,13 +260,13 @@ static void cut(u64 from, u64 to)
 
 	for (a = 0; a < S.n_nodes; a++)
 		for (b = 0; b < S.n_nodes; b++)
-			if ((from >> a & 1) && (to >> b & 1))
+			if ((from & sim_bit(a)) && (to & sim_bit(b)))
 				S.cut[a][b] = true;
 }
 
 static u64 random_nodes(void)
 {
-	u64 all = U64_MAX >> (64 - S.n_nodes);
+	u64 all = U64_MAX >> (64 - min(S.n_nodes, 64U));
 	u64 mask = (u64)sim_rand(U32_MAX) << 32 | sim_rand(U32_MAX);
 
 	return mask & all;
@@ -302,13 +302,13 @@ static void cut_link(struct sim_node *n)
 static void cut_rx(struct sim_node *n)
 {
 	sim_trace("node %u cannot receive", n->index);
-	cut(~BIT_ULL(n->index), BIT_ULL(n->index));
+	cut(~sim_bit(n->index), sim_bit(n->index));
 }
 
 static void cut_tx(struct sim_node *n)
 {
 	sim_trace("node %u cannot send", n->index);
-	cut(BIT_ULL(n->index), ~BIT_ULL(n->index));
+	cut(sim_bit(n->index), ~sim_bit(n->index));
 }
 
 static void flap(struct sim_node *n)
@@ -363,9 +363,9 @@ static void toggle_nic(struct sim_node *n)
 {
 	u32 network = sim_rand(S.n_networks);
 
-	S.nic_down[network] ^= BIT_ULL(n->index);
+	S.nic_down[network] ^= sim_bit(n->index);
 	sim_trace("node %u: interface %u %s", n->index, network,
-		  S.nic_down[network] >> n->index & 1 ? "down" : "up");
+		  S.nic_down[network] & sim_bit(n->index) ? "down" : "up");
 }
 
 /* Make a link drop some or all stream packets of certain types, but no heartbeats. */

@@ -310,7 +310,7 @@ static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf,
 	if (!S.healed && attack_intercept(from->index, path, buf))
 		return;
 	if (!queued(from, buf->len, &wait) || S.cut[from->index][to] ||
-	    (off & (BIT_ULL(from->index) | BIT_ULL(to))) ||
+	    (off & (sim_bit(from->index) | sim_bit(to))) ||
 	    (l->pmtu && min(buf->len, mtu) > l->pmtu) || policed(l, buf) ||
 	    !forwarded(&S.node[to].port, buf->len, &wait))
 		return;
@@ -336,7 +336,8 @@ void sim_send(struct sim_node *from, const struct gpe_act_send *send,
 	if (!from->bearer)
 		return;
 	buf->sent_ns = S.now;
-	for (i = 0; i < (send->mcast ? GPE_PATHS_MAX : send->to.n); i++) {
+	for (i = 0; i < (send->mcast ? S.n_nodes * S.n_networks : send->to.n);
+	     i++) {
 		u32 path = send->mcast ? i : send->to.path[i];
 
 		/* Multicast is not looped back. */

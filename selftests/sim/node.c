@@ -218,7 +218,7 @@ static void clamp_mtu(struct sim_node *n, u32 path, u32 mtu)
 {
 	struct sim_link *l = &S.link[n->index][sim_path_node(path)];
 
-	n->clamped |= BIT_ULL(path);
+	__set_bit(path, n->clamped.bits);
 	if (!l->unclamped)
 		l->unclamped = l->mtu;
 	l->mtu = mtu ? mtu : l->unclamped;
@@ -250,7 +250,7 @@ static void act(struct host *h, const struct gpe_act *a)
 		chan_wake(a->chan);
 		break;
 	case GPE_ACT_PEER_EXPIRED:
-		n->expired |= BIT_ULL(a->peer.path);
+		__set_bit(a->peer.path, n->expired.bits);
 		break;
 	case GPE_ACT_PMTU_CLAMP:
 		clamp_mtu(n, a->clamp.path, a->clamp.mtu);
@@ -308,10 +308,10 @@ static bool is_copy(const struct sim_node *n)
 	return n == &S.node[SIM_COPY];
 }
 
-/* Return the gpe_shim_holder for @n. The payload of a copy is not accounted. */
+/* Return the gpe_shim_holder for @n. Payload is not accounted for a copy, or beyond 64 nodes. */
 static u32 holder(const struct sim_node *n)
 {
-	return is_copy(n) ? 0 : n->index + 1;
+	return is_copy(n) || n->index >= 64 ? 0 : n->index + 1;
 }
 
 void sim_engine_step(struct sim_node *n, struct gpe_event *ev)
@@ -402,10 +402,23 @@ static void add_entropy(struct sim_node *n, struct gpe_event *ev)
 	ev->random |= sim_draw(&n->entropy, U32_MAX);
 }
 
+/* Move the lowest of @paths to *@path. Return false if there is none. */
+static bool take_path(const struct sim_node *n, struct gpe_paths *paths,
+		      u32 *path)
+{
+	u32 end = n->host.engine->paths_end;
+
+	*path = find_next_bit(paths->bits, end, 0);
+	if (*path == end || S.failed)
+		return false;
+	__clear_bit(*path, paths->bits);
+	return true;
+}
+
 void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 {
 	struct gpe_event tick = { .type = GPE_EV_TICK };
-	u32 rounds = 0;
+	u32 rounds = 0, path;
 
 	if (ev->type != GPE_EV_TICK)
 		n->ticks = 0;
@@ -423,18 +436,10 @@ void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 	}
 	S.at_group = 0;
 	arm(n);
-	while (n->expired && !S.failed) {
-		u32 path = __ffs64(n->expired);
-
-		n->expired &= n->expired - 1;
+	while (take_path(n, &n->expired, &path))
 		peer(n, path, false);
-	}
-	while (n->clamped && !S.failed) {
-		u32 path = __ffs64(n->clamped);
-
-		n->clamped &= n->clamped - 1;
+	while (take_path(n, &n->clamped, &path))
 		sim_node_peer(n, sim_path_node(path), true);
-	}
 }
 
 /* Detect a timer that keeps expiring immediately, which would hog a CPU. */
@@ -479,7 +484,7 @@ static void peer(struct sim_node *n, u32 path, bool add)
 					      GPE_EV_PEER_DEL };
 	u32 to = sim_path_node(path);
 
-	n->paths = add ? n->paths | BIT_ULL(path) : n->paths & ~BIT_ULL(path);
+	(add ? __set_bit : __clear_bit)(path, n->paths.bits);
 	ev.peer.path = path;
 	ev.peer.addr_hash = addr_hash(path);
 	ev.peer.mtu = S.link[n->index][to].mtu;
@@ -508,7 +513,7 @@ void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
 	struct gpe_event ev = host_packet_event(path, buf);
 
 	if (n->host.engine && n->bearer) {
-		if (S.discovery && !(n->paths & BIT_ULL(path)))
+		if (S.discovery && !test_bit(path, n->paths.bits))
 			ev.packet.path = GPE_PATHS_MAX;
 		ev.packet.src_hash = addr_hash(path);
 		ev.packet.local_hash =
@@ -536,7 +541,8 @@ void sim_node_peer(struct sim_node *n, u32 to, bool add)
 	if (S.node[to].absent || to == n->index)
 		return;
 	for (network = 0; network < S.n_networks && !S.failed; network++)
-		if (!S.discovery || (n->paths & BIT_ULL(sim_path(to, network))))
+		if (!S.discovery ||
+		    test_bit(sim_path(to, network), n->paths.bits))
 			peer(n, sim_path(to, network), add);
 }
 
@@ -652,9 +658,7 @@ static void node_reset(struct sim_node *n)
 	n->last_n = 0;
 	memset(n->n_left, 0, sizeof(n->n_left));
 	n->tick_at = 0;
-	n->paths = 0;
-	n->expired = 0;
-	n->clamped = 0;
+	n->paths = n->expired = n->clamped = (struct gpe_paths){};
 	for (i = 0; i < S.n_groups; i++)
 		n->groups[i].unread = 0;
 	free(n->validation);
@@ -716,7 +720,7 @@ void sim_node_crash(struct sim_node *n)
 	for (i = 0; i < S.n_socks; i++)
 		if (n->sock[i].base.bound)
 			sim_sock_free(&n->sock[i]);
-	gpe_shim_holder = n->index + 1;
+	gpe_shim_holder = holder(n);
 	host_stop(&n->host);
 	chan_crash(n);
 	gpe_shim_holder = 0;

@@ -90,21 +90,21 @@ static void draw_mix(void)
  */
 static u64 draw_group_nodes(void)
 {
-	u64 all = U64_MAX >> (64 - S.n_nodes);
+	u64 all = U64_MAX >> (64 - min(S.n_nodes, 64U));
 	u64 mask = (u64)sim_rand(U32_MAX) << 32 | sim_rand(U32_MAX);
 
 	if (sim_chance(400))
 		return all;
 	if (sim_chance(300))
-		mask = BIT_ULL(sim_rand(S.n_nodes));
-	return all & (mask | BIT_ULL(sim_rand(S.n_nodes)));
+		mask = sim_bit(sim_rand(S.n_nodes));
+	return all & (mask | sim_bit(sim_rand(S.n_nodes)));
 }
 
 static u32 draw_nodes(u32 nodes)
 {
 	u32 usual = 2 + sim_rand(SIM_NODES_TYPICAL - 1);
 	u32 many = SIM_NODES_TYPICAL + 1 +
-		   sim_rand(1 + sim_rand(SIM_NODES - SIM_NODES_TYPICAL));
+		   sim_rand(1 + sim_rand(SIM_NODES_DRAWN - SIM_NODES_TYPICAL));
 
 	if (nodes)
 		return nodes;
@@ -206,8 +206,7 @@ static void draw_multihoming(bool plain)
 
 	S.n_networks = 1;
 	if (!plain && sim_chance(300)) {
-		S.n_networks = min_t(u32, 2 + sim_rand(SIM_NETWORKS - 1),
-				     GPE_PATHS_MAX / S.n_nodes);
+		S.n_networks = 2 + sim_rand(SIM_NETWORKS - 1);
 		S.aliases = sim_chance(500);
 		S.mix.nic = S.n_networks > 1 ? sim_rand(400) : 0;
 	}
@@ -246,7 +245,7 @@ static void draw_attacks(bool plain)
 	}
 	/* A history must not end early, as a run with a snapshot may. */
 	if (!plain && sim_chance(150) && !sim_hist_enabled()) {
-		S.copied = U64_MAX << sim_rand(S.n_nodes);
+		S.copied = -sim_bit(sim_rand(S.n_nodes));
 		S.mix.snapshot = 200 + sim_rand(800);
 		S.mix.restore = 30 + sim_rand(300);
 		S.mix.clone = draw(200);

@@ -67,10 +67,11 @@ bool sim_enabled(enum sim_decision kind, u32 a, u32 b, u32 c)
 	return true;
 }
 
-/* Kill this process after HANG more seconds of CPU time. */
-void sim_watchdog(void)
+/* Kill this process after HANG more seconds of CPU time, or more for a run of @nodes. */
+void sim_watchdog(u32 nodes)
 {
-	struct itimerval limit = { .it_value.tv_sec = HANG };
+	u32 size = max(nodes / SIM_NODES_DRAWN, 1U);
+	struct itimerval limit = { .it_value.tv_sec = HANG * size * size };
 
 	setitimer(ITIMER_PROF, &limit, NULL);
 }
@@ -112,7 +113,7 @@ static void attempt(struct shrink *sh, enum sim_trace_level trace, u32 group)
 			(void)!freopen("/dev/null", "w", stderr);
 		gpe_shim_panic = NULL;
 		done = &out->done;
-		sim_watchdog();
+		sim_watchdog(sh->bad->nodes);
 		memset(&S, 0, sizeof(S));
 		S.trace = trace;
 		S.focus = group;

@@ -9,10 +9,13 @@
 #define SIM_H
 
 #include "gpe_info.h"
+#include "base/node.h"
 #include "host/host.h"
 
 enum {
 	SIM_NODES = GPE_NODES_MAX,
+	/* A seed chooses at most this many nodes by itself. */
+	SIM_NODES_DRAWN = 64,
 	/* Index in sim.node of the copy of a node; see snapshot.c. */
 	SIM_COPY = SIM_NODES,
 	/* 99 % of the seeds have at most this many nodes. */
@@ -138,9 +141,9 @@ struct sim_node {
 	bool drop_paused;	/* packets that arrive during the pause are lost */
 	bool bearer;
 	u32 id;			/* node id; 0 means @index + 1 */
-	u64 paths;		/* mask of the paths that the engine knows */
-	u64 expired;		/* paths that the engine has asked to remove */
-	u64 clamped;		/* paths whose MTU the engine has clamped */
+	struct gpe_paths paths; /* that the engine knows */
+	struct gpe_paths expired; /* that it has asked to remove */
+	struct gpe_paths clamped; /* whose MTU it has clamped */
 	bool absent;		/* removed while minimising a failing run */
 	bool backlog;		/* the last step used up its work budget */
 	u32 starts;
@@ -248,7 +251,7 @@ struct sim_mix {
 /**
  * struct sim_route - datagrams that the attacker selects, and where it sends them
  * @from: their sender
- * @paths: mask of the paths on which that node has sent them
+ * @paths: mask of the paths on which that node has sent them, modulo 64
  * @types: mask of their packet types, which an attacker can guess from the sizes
  * @to: the node that receives them, or SIM_SAME
  * @source: the path on which they arrive there, or SIM_SAME
@@ -368,6 +371,15 @@ static inline u32 sim_index(u32 id)
 	return (id - 1) % SIM_NODES;
 }
 
+/*
+ * Return the bit of node @i in a mask of nodes. In a cluster of more than 64,
+ * adjacent nodes share one.
+ */
+static inline u64 sim_bit(u32 i)
+{
+	return BIT_ULL(S.n_nodes > 64 ? i * 64 / S.n_nodes : i);
+}
+
 /* main.c */
 u32 sim_rand(u32 below);
 bool sim_chance(u32 per_mille);
@@ -415,7 +427,7 @@ struct sim_case {
 };
 
 /* shrink.c */
-void sim_watchdog(void);
+void sim_watchdog(u32 nodes);
 bool sim_enabled(enum sim_decision kind, u32 a, u32 b, u32 c);
 void sim_shrink(const struct sim_case *bad);
 

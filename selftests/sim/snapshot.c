@@ -42,7 +42,7 @@ static void copy_act(struct host *h, const struct gpe_act *act)
 {
 	(void)h;
 	if (act->type == GPE_ACT_PEER_EXPIRED)
-		COPY->expired |= BIT_ULL(act->peer.path);
+		__set_bit(act->peer.path, COPY->expired.bits);
 }
 
 static void copy_send(struct host *h, const struct gpe_act_send *send,
@@ -80,7 +80,7 @@ void snapshot_discard(void)
 
 struct sim_node *snapshot_begin(const struct sim_node *n)
 {
-	if (S.copy != SIM_COPY_NONE || !(S.copied >> n->index & 1))
+	if (S.copy != SIM_COPY_NONE || !(S.copied & sim_bit(n->index)))
 		return NULL;
 	S.copy = SIM_COPY_FOLLOWS;
 	COPY->index = n->index;
@@ -195,7 +195,7 @@ void snapshot_take(void)
 	COPY->id = n->id;
 	COPY->bearer = true;
 	COPY->paths = n->paths;
-	COPY->expired = 0;
+	COPY->expired = (struct gpe_paths){};
 	COPY->nomem = 0;
 	/* Random bits come from outside the machine. */
 	COPY->entropy = ~n->entropy;

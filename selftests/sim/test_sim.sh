@@ -19,9 +19,9 @@ refused() {
 	result $? "refused: $*"
 }
 
-refused '--nodes needs a number from 2 to 64, not "0"' --nodes 0
-refused '--nodes needs a number from 2 to 64, not "1"' --nodes 1
-refused '--nodes needs a number from 2 to 64, not "65"' --nodes 65
+refused '--nodes needs a number from 2 to 256, not "0"' --nodes 0
+refused '--nodes needs a number from 2 to 256, not "1"' --nodes 1
+refused '--nodes needs a number from 2 to 256, not "257"' --nodes 257
 refused '--groups needs a number from 1 to 200, not "0"' --groups 0
 refused '--groups needs a number from 1 to 200, not "201"' --groups 201
 refused '--procs needs a number from 1 to 64, not "65"' --procs 65

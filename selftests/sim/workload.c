@@ -8,13 +8,13 @@ static bool pick_group(struct sim_node *n, u32 *group)
 	u32 tries;
 
 	for (*group = 0; *group < S.n_groups; ++*group)
-		if (S.first_join[*group] >> n->index & 1) {
+		if (S.first_join[*group] & sim_bit(n->index)) {
 			S.first_join[*group] = 0;
 			return true;
 		}
 	for (tries = 0; tries < 8; tries++) {
 		*group = sim_rand(S.n_groups);
-		if (S.group_nodes[*group] >> n->index & 1)
+		if (S.group_nodes[*group] & sim_bit(n->index))
 			return true;
 	}
 	return false;
@@ -498,7 +498,7 @@ void sim_wake(struct sim_node *n)
 {
 	u32 i;
 
-	if (!n->host.engine || (S.stopped >> n->index & 1))
+	if (!n->host.engine || (S.stopped & sim_bit(n->index)))
 		return;
 	for (i = 0; i < S.n_socks && !S.failed; i++) {
 		struct sim_sock *s = &n->sock[i];
@@ -523,7 +523,7 @@ void sim_work(struct sim_node *n, u32 start)
 		return;
 	n->work_rounds++;
 	run_evictions(n);
-	if (!(S.stopped >> n->index & 1)) {
+	if (!(S.stopped & sim_bit(n->index))) {
 		all = draw_mass_change(n);
 		for (i = 0; S.working && i < S.n_socks && !S.failed; i++)
 			work_sock(n, i, all);

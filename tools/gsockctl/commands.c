@@ -69,7 +69,7 @@ static const struct verb node_verbs[] = {
 	  "                  ignored\n"
 	  "  votes           0 to 16: votes of this node in a quorum. More\n"
 	  "                  than 1 needs expected-votes\n"
-	  "  expected-votes  0 to 1024: votes of the whole cluster. 0: one\n"
+	  "  expected-votes  0 to 4096: votes of the whole cluster. 0: one\n"
 	  "                  for this node and one for each other node that\n"
 	  "                  is a peer; none if there is no such peer and\n"
 	  "                  discovery is on\n"

@@ -12,7 +12,7 @@
 
 /* Maximum numbers of bearers and peers of a node. */
 #define BEARERS_MAX 4
-#define PEERS_MAX 64
+#define PEERS_MAX 1024
 
 /* What the pending changes do to a bearer or peer. */
 enum endpoint_state {

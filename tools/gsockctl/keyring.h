@@ -9,7 +9,7 @@
 /* Maximum number of keys of a node, not counting GSOCK_KEY_NONE. */
 #define KEYS_MAX 4
 /* The nodes of a view, and as many others that are heard. */
-#define NODES_MAX 128
+#define NODES_MAX 512
 
 /**
  * struct keyset - the keys of one node

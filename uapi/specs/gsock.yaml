@@ -278,7 +278,7 @@ attribute-sets:
           peer. If there is no such peer and a bearer has discovery enabled,
           it expects no votes. Unless it is forced, a number below that count
           is raised to it.
-        checks: { max: 1024 }
+        checks: { max: 4096 }
       - name: partition
         type: u32
         enum: partition
@@ -966,7 +966,7 @@ operations:
         the others, together with the addresses it was configured with. An
         address of the local node is accepted and ignored, so that all nodes can
         be given the same list. Fails with EEXIST if nothing changes, ENOSPC if
-        there are 64 peers, or E2BIG.
+        there are 1024 peers, or E2BIG.
       attribute-set: peer
       flags: [ uns-admin-perm ]
       do:

@@ -59,6 +59,7 @@ struct gpe_lag {
  * @GPE_PENDING_CUT: a stream of the closing epoch has been received up to its
  *	agreed last item (the cut)
  * @GPE_PENDING_ROLLBACK: this node runs from a snapshot of its earlier state
+ * @GPE_PENDING_PATHS: gpe_ctx.stalled or gpe_node.path_changed has new ranks
  */
 enum gpe_node_pending {
 	GPE_PENDING_REFUSED = 1,
@@ -67,6 +68,7 @@ enum gpe_node_pending {
 	GPE_PENDING_CHANGE = 8,
 	GPE_PENDING_CUT = 0x10,
 	GPE_PENDING_ROLLBACK = 0x20,
+	GPE_PENDING_PATHS = 0x40,
 };
 
 /* The regions of the current epoch; owned by stream/region.c. */
@@ -228,7 +230,7 @@ struct gpe_ctx {
 	struct gpe_region_table regions;
 	struct gpe_set measured; /* nodes for which stream data is counted */
 	struct gpe_set paced; /* nodes with a rate limit */
-	struct gpe_pace *pace; /* array of GPE_NODES_MAX, by rank */
+	struct gpe_pace *pace; /* by rank; allocated with the epoch */
 	/* Regions for which this sequencer must send an order record. */
 	struct list_head seq_regions;
 	struct list_head mark_regions; /* regions that need a flush marker */

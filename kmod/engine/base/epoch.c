@@ -34,9 +34,8 @@ u32 gpe_votes(const struct gpe_epoch *ep, struct gpe_set mask)
 {
 	u32 i, votes = 0;
 
-	for (i = 0; i < ep->n; i++)
-		if (gpe_set_has(mask, i))
-			votes += ep->nodes[i].votes;
+	gpe_set_for_each(i, gpe_set_and(mask, gpe_all(ep)))
+		votes += ep->nodes[i].votes;
 	return votes;
 }
 

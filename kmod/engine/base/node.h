@@ -11,6 +11,11 @@ struct gpe_detect;
 struct gpe_path;
 struct gpe_pkt;
 
+/* A set of paths. A zeroed one is empty. See detect/path.h for its operations. */
+struct gpe_paths {
+	DECLARE_BITMAP(bits, GPE_PATHS_MAX);
+};
+
 /**
  * struct gpe_quotas - directory usage, counted by the coordinator
  * @members: members on all nodes
@@ -93,7 +98,8 @@ struct gpe_node {
 	bool act_node;		/* GPE_ACT_NODE is due */
 
 	/* paths and failure detector */
-	struct gpe_path *path;	/* array of GPE_PATHS_MAX paths */
+	struct gpe_path *path; /* see gpe_paths_need() */
+	u32 paths_room; /* entries of @path */
 	u32 paths_end;		/* highest path index ever used, plus 1 */
 	struct gpe_detect *detect;
 	u32 n_bearers;
@@ -102,14 +108,11 @@ struct gpe_node {
 	u32 n_configured;	/* other nodes configured as peers */
 	u64 hello_ns; /* when the last HELLO was sent */
 	struct gpe_set path_changed; /* nodes whose path has just changed */
-	u64 last_run;		/* time of the last step */
 	struct gpe_lag lag;
 	u64 response_max_ns;	/* largest RTO between any two nodes */
 	u64 response_own_ns;	/* largest RTO of this node's paths */
 	bool high_rtt; /* see gpe_path_high_rtt() */
-	u64 act_peers;		/* GPE_ACT_PEER is due for these paths */
-	u64 act_expired;	/* paths that need GPE_ACT_PEER_EXPIRED */
-	u64 act_clamp;		/* paths that need GPE_ACT_PMTU_CLAMP */
+	bool act_paths; /* some gpe_path.acts is not 0 */
 
 	struct gpe_dir_state dir;
 

@@ -51,7 +51,7 @@ static __always_inline bool gpe_set_next(struct gpe_set_iter *it, u32 *nr)
 	u64 *bits = it->left.bits;
 
 	for (; !bits[0]; it->base += 64) {
-		if (gpe_set_narrow(it->left))
+		if (likely(gpe_set_narrow(it->left)))
 			return false;
 		gpe_for_each_word(i)
 			bits[i] = i + 1 < GPE_SET_WORDS ? bits[i + 1] : 0;
@@ -66,27 +66,30 @@ static __always_inline bool gpe_set_next(struct gpe_set_iter *it, u32 *nr)
 	for (struct gpe_set_iter nr##_it = { (set), 0 }; \
 	     gpe_set_next(&nr##_it, &(nr));)
 
-/* Return the index of the word for @nr; a constant if there is only one. */
-static __always_inline u32 gpe_set_word(u32 nr)
-{
-	return GPE_SET_WORDS > 1 ? nr / 64 : 0;
-}
-
 static __always_inline void gpe_set_add(struct gpe_set *set, u32 nr)
 {
-	set->bits[gpe_set_word(nr)] |= BIT_ULL(nr % 64);
+	if (likely(nr < 64))
+		set->bits[0] |= BIT_ULL(nr);
+	else
+		set->bits[nr / 64] |= BIT_ULL(nr % 64);
 }
 
 static __always_inline void gpe_set_del(struct gpe_set *set, u32 nr)
 {
-	set->bits[gpe_set_word(nr)] &= ~BIT_ULL(nr % 64);
+	if (likely(nr < 64))
+		set->bits[0] &= ~BIT_ULL(nr);
+	else
+		set->bits[nr / 64] &= ~BIT_ULL(nr % 64);
 }
 
 static __always_inline struct gpe_set gpe_set_of(u32 nr)
 {
 	struct gpe_set set = GPE_SET_NONE;
 
-	gpe_set_add(&set, nr);
+	if (likely(nr < 64))
+		return (struct gpe_set){ { BIT_ULL(nr) } };
+	gpe_for_each_word(i)
+		set.bits[i] = nr / 64 == (u32)i ? BIT_ULL(nr % 64) : 0;
 	return set;
 }
 
@@ -105,17 +108,14 @@ static inline struct gpe_set gpe_set_below(u32 n)
 
 static __always_inline bool gpe_bits_has(const u64 *bits, u32 nr)
 {
-	return bits[gpe_set_word(nr)] >> nr % 64 & 1;
+	return likely(nr < 64) ? *bits >> nr & 1 : bits[nr / 64] >> nr % 64 & 1;
 }
 
 static __always_inline u32 gpe_bits_index(const u64 *bits, u32 nr)
 {
 	u32 i, n = 0;
 
-	/* Fast path: most sets are dense, and a population count is slower. */
-	if (!gpe_set_word(nr) && !(*bits & (*bits + 1)))
-		return nr;
-	for (i = 0; i != gpe_set_word(nr); i++)
+	for (i = 0; i < nr / 64; i++)
 		n += hweight64(bits[i]);
 	return n + hweight64(bits[i] & (BIT_ULL(nr % 64) - 1));
 }
@@ -127,6 +127,9 @@ static __always_inline u32 gpe_bits_index(const u64 *bits, u32 nr)
  * index of @nr in an array with one entry per element.
  */
 #define gpe_set_index(set, nr) gpe_bits_index((set).bits, nr)
+/* The same, and faster for most sets. @dense is gpe_set_dense(@set). */
+#define gpe_set_index_dense(set, dense, nr) \
+	(likely((nr) < (dense)) ? (nr) : gpe_set_index(set, nr))
 
 static __always_inline u32 gpe_set_count(struct gpe_set set)
 {
@@ -144,6 +147,15 @@ static __always_inline u32 gpe_set_first(struct gpe_set set)
 		if (set.bits[i])
 			return 64 * i + __ffs64(set.bits[i]);
 	return 0;
+}
+
+/* Return the lowest number that is not in @set. */
+static inline u32 gpe_set_dense(struct gpe_set set)
+{
+	gpe_for_each_word(i)
+		if (~set.bits[i])
+			return 64 * i + __ffs64(~set.bits[i]);
+	return GPE_NODES_MAX;
 }
 
 static __always_inline struct gpe_set gpe_set_or(struct gpe_set a,

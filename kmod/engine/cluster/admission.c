@@ -15,41 +15,44 @@
 #include "cluster/clique.h"
 
 /*
- * Remove from *@paths the nodes that expect too many votes: more than @floor,
+ * Remove from @paths the nodes that expect too many votes: more than @floor,
  * and so many that the rest, with @votes more, are no majority. The nodes are
  * considered together, since several may make up a number that none would alone.
  * Return the votes that remain, including @votes.
  */
-static u32 gpe_admission_fit(const struct gpe_node *node, u64 *paths, u32 votes,
-			     u32 floor)
+static u32 gpe_admission_fit(const struct gpe_node *node,
+			     struct gpe_paths *paths, u32 votes, u32 floor)
 {
 	const struct gpe_path *p;
-	u64 was;
+	bool removed;
 	u32 sum;
 
 	do {
-		was = *paths;
+		removed = false;
 		sum = votes;
-		gpe_for_each_path_in(p, node, was)
+		gpe_for_each_path_in(p, node, paths)
 			sum += p->hb.votes;
-		gpe_for_each_path_in(p, node, was)
-			if (p->hb.expected > floor &&
-			    !gpe_majority(sum, p->hb.expected, false))
-				*paths &= ~gpe_path_bit(node, p);
-	} while (*paths != was);
+		gpe_for_each_path_in(p, node, paths) {
+			if (p->hb.expected <= floor ||
+			    gpe_majority(sum, p->hb.expected, false))
+				continue;
+			gpe_paths_del(paths, p);
+			removed = true;
+		}
+	} while (removed);
 	return sum;
 }
 
-u64 gpe_admission_formation(const struct gpe_node *node)
+void gpe_admission_formation(const struct gpe_node *node,
+			     struct gpe_paths *paths)
 {
-	u64 paths = 0;
-	u32 i;
+	const struct gpe_path *p;
 
-	for (i = 0; i < node->paths_end; i++)
-		if (gpe_formation_candidate(node, i))
-			paths |= BIT_ULL(i);
-	gpe_admission_fit(node, &paths, node->ctx.cfg.votes, 0);
-	return paths;
+	*paths = (struct gpe_paths){};
+	gpe_for_each_path(p, node)
+		if (gpe_formation_candidate(node, p->nr))
+			gpe_paths_add(paths, p);
+	gpe_admission_fit(node, paths, node->ctx.cfg.votes, 0);
 }
 
 u32 gpe_admission_votes(const struct gpe_node *node, u32 rank)
@@ -59,44 +62,60 @@ u32 gpe_admission_votes(const struct gpe_node *node, u32 rank)
 	return node->path[node->ctx.ep.nodes[rank].path].hb.votes;
 }
 
-/* Return the joining nodes that extend the clique of @paths, one path per id. */
-static u64 gpe_newcomers(const struct gpe_node *node, u64 paths)
+/* Find the joining nodes that extend the clique of @paths, one path per id. */
+static void gpe_newcomers(const struct gpe_node *node,
+			  const struct gpe_paths *paths,
+			  struct gpe_paths *newcomers)
 {
-	u64 all = paths;
-	u32 i;
+	u32 n = 1 + gpe_paths_count(node, paths);
+	struct gpe_paths all = *paths;
+	const struct gpe_path *p;
 
-	for (i = 0; i < node->paths_end && hweight64(all) + 1 < GPE_NODES_MAX;
-	     i++)
-		if (gpe_newcomer_admissible(node, i) &&
-		    gpe_clique_can_add(node, i, all) &&
-		    !gpe_paths_have_id(node, all, node->path[i].id))
-			all |= BIT_ULL(i);
-	return all == paths || gpe_component_must_yield(node) ? 0 :
-								all & ~paths;
+	*newcomers = (struct gpe_paths){};
+	if (gpe_component_must_yield(node))
+		return;
+	gpe_for_each_path(p, node) {
+		if (n == GPE_NODES_MAX ||
+		    !gpe_newcomer_admissible(node, p->nr) ||
+		    !gpe_clique_can_add(node, p->nr, &all) ||
+		    gpe_paths_have_id(node, &all, p->id))
+			continue;
+		gpe_paths_add(&all, p);
+		gpe_paths_add(newcomers, p);
+		n++;
+	}
+}
+
+/* Raise @plan->expected to a node's number, unless @votes cannot afford that yet. */
+static void gpe_admission_expect(struct gpe_admission *plan, u32 expected,
+				 u32 agreed, u32 votes)
+{
+	if (agreed && !gpe_majority(votes, expected, false))
+		expected = min(expected, agreed);
+	plan->expected = max(plan->expected, expected);
 }
 
 /*
  * Complete @plan for survivors at @paths that have @votes together with this
  * node. Return true if the view has a majority of its expected votes.
  */
-static bool gpe_admission_try(const struct gpe_node *node, u64 paths, u32 votes,
+static bool gpe_admission_try(const struct gpe_node *node,
+			      const struct gpe_paths *paths, u32 votes,
 			      struct gpe_admission *plan)
 {
 	u32 agreed = node->ctx.ep.expected;
-	u32 expected = gpe_expected_votes(node);
+	const struct gpe_path *p;
 
-	plan->newcomers = gpe_newcomers(node, paths);
+	gpe_newcomers(node, paths, &plan->newcomers);
 	votes = gpe_admission_fit(node, &plan->newcomers, votes, agreed);
 	plan->expected = 0;
-	for (paths |= plan->newcomers;; paths &= paths - 1) {
-		/* A survivor's higher number waits until the view can afford it. */
-		if (agreed && !gpe_majority(votes, expected, false))
-			expected = min(expected, agreed);
-		plan->expected = max(plan->expected, expected);
-		if (!paths)
-			break;
-		expected = node->path[__ffs64(paths)].hb.expected;
-	}
+	plan->n_newcomers = gpe_paths_count(node, &plan->newcomers);
+	gpe_admission_expect(plan, gpe_expected_votes(node), agreed, votes);
+	gpe_for_each_path(p, node)
+		if (gpe_paths_has(paths, p) ||
+		    gpe_paths_has(&plan->newcomers, p))
+			gpe_admission_expect(plan, p->hb.expected, agreed,
+					     votes);
 	return gpe_majority(votes, plan->expected, plan->expected == 2);
 }
 
@@ -104,19 +123,20 @@ static bool gpe_admission_try(const struct gpe_node *node, u64 paths, u32 votes,
  * Return true if this node and those at @paths, which have @votes together, are
  * known to be the whole cluster.
  */
-static bool gpe_admission_complete(const struct gpe_node *node, u64 paths,
-				   u32 votes, u32 expected)
+static bool gpe_admission_complete(const struct gpe_node *node,
+				   const struct gpe_paths *paths, u32 votes,
+				   u32 expected)
 {
 	return (expected || node->n_configured) && votes >= expected &&
-	       hweight64(paths) >= node->n_configured;
+	       gpe_paths_count(node, paths) >= node->n_configured;
 }
 
 /*
  * Return the highest version that this node and those at @paths permit, or else the
  * lowest that they speak. Unless all have set a version, it is at most @limit.
  */
-static u8 gpe_admission_version(const struct gpe_node *node, u64 paths,
-				u8 limit)
+static u8 gpe_admission_version(const struct gpe_node *node,
+				const struct gpe_paths *paths, u8 limit)
 {
 	const struct gpe_proto *own = &node->ctx.cfg.proto;
 	u8 lowest = own->min, highest = own->set ?: own->max;
@@ -131,7 +151,8 @@ static u8 gpe_admission_version(const struct gpe_node *node, u64 paths,
 	return max(lowest, all_set ? highest : min(highest, limit));
 }
 
-u8 gpe_admission_first_version(const struct gpe_node *node, u64 paths,
+u8 gpe_admission_first_version(const struct gpe_node *node,
+			       const struct gpe_paths *paths,
 			       const struct gpe_epoch *next)
 {
 	u32 votes = gpe_votes(next, gpe_all(next));
@@ -148,22 +169,23 @@ u8 gpe_admission_first_version(const struct gpe_node *node, u64 paths,
 }
 
 /* Return the version for survivors at @paths that have @votes with this node. */
-static u8 gpe_admission_upgrade(const struct gpe_node *node, u64 paths,
-				u32 votes, u32 expected)
+static u8 gpe_admission_upgrade(const struct gpe_node *node,
+				const struct gpe_paths *paths, u32 votes,
+				u32 expected)
 {
 	u8 version = node->ctx.ep.version, limit = version;
 	const struct gpe_path *p;
-	u64 present = paths;
+	struct gpe_paths present = *paths;
 
 	/* A node that is too new to be admitted is not absent. */
 	gpe_for_each_path(p, node) {
 		if (!p->two_way || p->proto.min <= version ||
-		    gpe_paths_have_id(node, present, p->id))
+		    gpe_paths_have_id(node, &present, p->id))
 			continue;
-		present |= gpe_path_bit(node, p);
+		gpe_paths_add(&present, p);
 		votes += p->hb.votes;
 	}
-	if (gpe_admission_complete(node, present, votes, expected))
+	if (gpe_admission_complete(node, &present, votes, expected))
 		limit = U8_MAX;
 	return max(version, gpe_admission_version(node, paths, limit));
 }
@@ -172,16 +194,17 @@ void gpe_admission_plan(const struct gpe_node *node, struct gpe_set survivors,
 			struct gpe_admission *plan)
 {
 	u32 rank, votes = 0, old_votes = gpe_votes(&node->ctx.ep, survivors);
-	u64 paths = gpe_ranks_paths(node, survivors);
+	struct gpe_paths paths;
 
+	gpe_ranks_paths(node, survivors, &paths);
 	gpe_set_for_each(rank, survivors)
 		votes += gpe_admission_votes(node, rank);
-	plan->new_votes = gpe_admission_try(node, paths, votes, plan) ||
+	plan->new_votes = gpe_admission_try(node, &paths, votes, plan) ||
 			  votes >= old_votes;
 	if (!plan->new_votes)
-		gpe_admission_try(node, paths, old_votes, plan);
+		gpe_admission_try(node, &paths, old_votes, plan);
 	plan->version = node->ctx.ep.version;
-	if (!plan->newcomers)
-		plan->version = gpe_admission_upgrade(node, paths, votes,
+	if (!plan->n_newcomers)
+		plan->version = gpe_admission_upgrade(node, &paths, votes,
 						      plan->expected);
 }

@@ -3,18 +3,19 @@
 #ifndef GPE_CLUSTER_ADMISSION_H
 #define GPE_CLUSTER_ADMISSION_H
 
-#include "base/epoch.h"
+#include "base/node.h"
 
 /**
  * struct gpe_admission - the plan for the successor of the current epoch
- * @newcomers: one path to each node that is admitted
+ * @newcomers, @n_newcomers: one path to each node that is admitted
  * @expected: expected votes of the view, before gpe_expected_min()
  * @new_votes: the survivors get the votes that they advertise. Otherwise they
  *	keep those of the current epoch
  * @version: protocol version of the view
  */
 struct gpe_admission {
-	u64 newcomers;
+	struct gpe_paths newcomers;
+	u32 n_newcomers;
 	u32 expected;
 	bool new_votes;
 	u8 version;
@@ -26,9 +27,11 @@ void gpe_admission_plan(const struct gpe_node *node, struct gpe_set survivors,
 /* Return the votes that @rank advertises. It is this node, or a linked one. */
 u32 gpe_admission_votes(const struct gpe_node *node, u32 rank);
 /* Return one path to each node that this node would include in a formation. */
-u64 gpe_admission_formation(const struct gpe_node *node);
+void gpe_admission_formation(const struct gpe_node *node,
+			     struct gpe_paths *paths);
 /* Return the version of the formation @next of this node and those at @paths. */
-u8 gpe_admission_first_version(const struct gpe_node *node, u64 paths,
+u8 gpe_admission_first_version(const struct gpe_node *node,
+			       const struct gpe_paths *paths,
 			       const struct gpe_epoch *next);
 
 #endif /* GPE_CLUSTER_ADMISSION_H */

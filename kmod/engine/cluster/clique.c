@@ -18,7 +18,7 @@
 #include "cluster/paxos.h"
 
 /* Bound on gpe_clique_search(), which is exponential in the worst case. */
-#define GPE_CLIQUE_STEPS 1024
+#define GPE_CLIQUE_STEPS (896 + 2 * GPE_NODES_MAX)
 
 /* ---- links ---- */
 
@@ -55,32 +55,38 @@ struct gpe_set gpe_ranks_reachable(const struct gpe_node *node)
 	return reachable;
 }
 
-u64 gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask)
+void gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask,
+		     struct gpe_paths *paths)
 {
-	u64 paths = 0;
 	u32 i;
 
-	for (i = 0; i < node->ctx.ep.n; i++)
-		if (gpe_set_has(mask, i) &&
-		    node->ctx.ep.nodes[i].path < GPE_PATHS_MAX)
-			paths |= BIT_ULL(node->ctx.ep.nodes[i].path);
-	return paths;
+	*paths = (struct gpe_paths){};
+	gpe_set_for_each(i, gpe_set_and(mask, gpe_all(&node->ctx.ep)))
+		if (node->ctx.ep.nodes[i].path < GPE_PATHS_MAX)
+			gpe_paths_add(paths,
+				      &node->path[node->ctx.ep.nodes[i].path]);
 }
 
 /* Return true if the nodes at paths @a and @b list each other as reachable. */
 static bool gpe_paths_linked(const struct gpe_node *node, u32 a, u32 b)
 {
-	return a == b || ((node->path[a].reaches & BIT_ULL(b)) &&
-			  (node->path[b].reaches & BIT_ULL(a)));
+	return a == b || (test_bit(b, node->path[a].reaches.bits) &&
+			  test_bit(a, node->path[b].reaches.bits));
 }
 
-bool gpe_paths_are_clique(const struct gpe_node *node, u64 paths)
+bool gpe_paths_are_clique(const struct gpe_node *node,
+			  const struct gpe_paths *paths)
 {
 	const struct gpe_path *p;
+	u32 i;
 
 	gpe_for_each_path_in(p, node, paths)
-		if (paths & ~(p->reaches | gpe_path_bit(node, p)))
-			return false;
+		for (i = 0; i * BITS_PER_LONG < node->paths_end; i++)
+			if (paths->bits[i] & ~p->reaches.bits[i] &
+			    ~(i == p->nr / BITS_PER_LONG ?
+				      BIT(p->nr % BITS_PER_LONG) :
+				      0))
+				return false;
 	return true;
 }
 
@@ -94,10 +100,13 @@ bool gpe_formation_candidate(const struct gpe_node *node, u32 path)
 	       gpe_path_lookup(node, p->id, p->inc) == path;
 }
 
-bool gpe_clique_can_add(const struct gpe_node *node, u32 path, u64 paths)
+bool gpe_clique_can_add(const struct gpe_node *node, u32 path,
+			const struct gpe_paths *paths)
 {
-	for (; paths; paths &= paths - 1)
-		if (!gpe_paths_linked(node, path, __ffs64(paths)))
+	const struct gpe_path *p;
+
+	gpe_for_each_path_in(p, node, paths)
+		if (!gpe_paths_linked(node, path, p->nr))
 			return false;
 	return node->path[path].two_way;
 }
@@ -172,15 +181,18 @@ struct gpe_set gpe_clique_select(const struct gpe_node *node,
 {
 	struct gpe_set ranks = GPE_SET_NONE, set;
 	const struct gpe_path *p;
+	struct gpe_paths paths;
 
-	gpe_for_each_path_in(p, node, gpe_ranks_paths(node, cand))
+	gpe_ranks_paths(node, cand, &paths);
+	gpe_for_each_path_in(p, node, &paths)
 		if (p->two_way && p->view_rank < node->ctx.ep.n)
 			gpe_set_add(&ranks, p->view_rank);
 	set = ranks;
 	gpe_set_add(&set, node->ctx.ep.self);
 	if (!gpe_can_continue(&node->ctx.ep, set))
 		return GPE_SET_NONE;
-	if (gpe_paths_are_clique(node, gpe_ranks_paths(node, ranks)))
+	gpe_ranks_paths(node, ranks, &paths);
+	if (gpe_paths_are_clique(node, &paths))
 		return set;
 	gpe_clique_graph(node, ranks);
 	return gpe_clique_search(node, ranks);

@@ -10,6 +10,7 @@
 #include "base/set.h"
 
 struct gpe_path;
+struct gpe_paths;
 
 /*
  * Scratch space of gpe_clique_select(): the link graph by rank, and the search
@@ -24,7 +25,8 @@ struct gpe_clique {
 /* Return true if the joining node at @path may be admitted now. */
 bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path);
 /* Return true if the node at @path is linked to this node and to @paths. */
-bool gpe_clique_can_add(const struct gpe_node *node, u32 path, u64 paths);
+bool gpe_clique_can_add(const struct gpe_node *node, u32 path,
+			const struct gpe_paths *paths);
 /* Return the weight of @set for clique selection: votes, then node count. */
 u32 gpe_clique_weight(const struct gpe_node *node, struct gpe_set set);
 /*
@@ -44,10 +46,12 @@ bool gpe_formation_candidate(const struct gpe_node *node, u32 path);
 bool gpe_component_must_yield(const struct gpe_node *node);
 /* Return true if the node at @p is up and still in the current epoch. */
 bool gpe_path_in_epoch(const struct gpe_node *node, const struct gpe_path *p);
-/* Return the paths to the ranks in @mask, other than this node. */
-u64 gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask);
+/* Set @paths to the paths to the ranks in @mask, other than this node. */
+void gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask,
+		     struct gpe_paths *paths);
 /* Return true if the nodes at @paths are pairwise linked. */
-bool gpe_paths_are_clique(const struct gpe_node *node, u64 paths);
+bool gpe_paths_are_clique(const struct gpe_node *node,
+			  const struct gpe_paths *paths);
 /*
  * Detect a split brain: return true if the node at @p is in another quorate
  * component to which this node's component might have to yield.

@@ -26,11 +26,13 @@ static bool gpe_cluster_asymmetric(const struct gpe_node *node)
 {
 	struct gpe_set suspects = gpe_detect_suspects(node);
 	struct gpe_set reachable = gpe_ranks_reachable(node);
+	struct gpe_paths paths;
 
 	if (!gpe_set_subset(gpe_all(&node->ctx.ep),
 			    gpe_set_or(reachable, suspects)))
 		return true;
-	return !gpe_paths_are_clique(node, gpe_ranks_paths(node, reachable));
+	gpe_ranks_paths(node, reachable, &paths);
+	return !gpe_paths_are_clique(node, &paths);
 }
 
 /*
@@ -39,13 +41,21 @@ static bool gpe_cluster_asymmetric(const struct gpe_node *node)
  */
 static bool gpe_peer_reaches_none(const struct gpe_node *node)
 {
-	u64 paths = gpe_ranks_paths(node, gpe_all(&node->ctx.ep));
-	const struct gpe_path *p;
+	const struct gpe_path *p, *q;
+	struct gpe_paths paths;
 
-	gpe_for_each_path_in(p, node, paths)
-		if (gpe_path_in_epoch(node, p) && !p->two_way &&
-		    p->hb.epoch == node->ctx.ep.epoch && !(p->reaches & paths))
+	gpe_ranks_paths(node, gpe_all(&node->ctx.ep), &paths);
+	gpe_for_each_path_in(p, node, &paths) {
+		bool none = !p->two_way && gpe_path_in_epoch(node, p) &&
+			    p->hb.epoch == node->ctx.ep.epoch;
+
+		if (!none)
+			continue;
+		gpe_for_each_path_in(q, node, &p->reaches)
+			none &= !gpe_paths_has(&paths, q);
+		if (none)
 			return true;
+	}
 	return false;
 }
 
@@ -78,7 +88,7 @@ static bool gpe_admission_due(const struct gpe_node *node)
 	u32 i;
 
 	gpe_admission_plan(node, reachable, &plan);
-	if (plan.newcomers)
+	if (plan.n_newcomers)
 		return true;
 	for (i = 0; i < ep->n; i++) {
 		/* Wait until all nodes have advertised their settings. */
@@ -219,7 +229,7 @@ static bool gpe_unlinked_senior_leads(const struct gpe_node *node, u32 rank,
 	gpe_for_each_path(p, node) {
 		if (p->view_rank >= node->ctx.ep.n ||
 		    !gpe_set_has(reachable, p->view_rank) ||
-		    !(p->reaches & BIT_ULL(path)))
+		    !gpe_paths_has(&p->reaches, &node->path[path]))
 			continue;
 		gpe_set_add(&set, p->view_rank);
 		alive = true;
@@ -238,9 +248,9 @@ static struct gpe_set gpe_ranks_linked_to(const struct gpe_node *node,
 	const struct gpe_path *to;
 
 	gpe_set_add(&mask, node->ctx.ep.self);
-	gpe_for_each_path_in(to, node, p->reaches)
+	gpe_for_each_path_in(to, node, &p->reaches)
 		if (to->view_rank < node->ctx.ep.n &&
-		    (!to->up || (to->reaches & gpe_path_bit(node, p))))
+		    (!to->up || gpe_paths_has(&to->reaches, p)))
 			gpe_set_add(&mask, to->view_rank);
 	return gpe_set_minus(mask, node->detect->departed);
 }
@@ -379,15 +389,19 @@ static bool gpe_formation_precedes(const struct gpe_node *node,
 	return p->id < node->ctx.cfg.id;
 }
 
-static bool gpe_formation_preferred(const struct gpe_node *node, u64 paths)
+static bool gpe_formation_preferred(const struct gpe_node *node,
+				    const struct gpe_paths *paths)
 {
-	for (; paths; paths &= paths - 1)
-		if (gpe_formation_precedes(node, &node->path[__ffs64(paths)]))
+	const struct gpe_path *p;
+
+	gpe_for_each_path_in(p, node, paths)
+		if (gpe_formation_precedes(node, p))
 			return false;
 	return true;
 }
 
-static bool gpe_formation_quorate(const struct gpe_node *node, u64 paths)
+static bool gpe_formation_quorate(const struct gpe_node *node,
+				  const struct gpe_paths *paths)
 {
 	u32 votes = node->ctx.cfg.votes, expected = gpe_expected_votes(node);
 	const struct gpe_path *p;
@@ -429,21 +443,21 @@ static bool gpe_formation_waits(struct gpe_node *node)
 void gpe_election_check_formation(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	u64 paths;
+	struct gpe_paths paths;
 
 	if (node->ctx.now < cl->elect.form_after ||
 	    node->ctx.now < cl->elect.refused_until ||
 	    cl->proposer.phase != GPE_PH_IDLE)
 		return;
-	paths = gpe_admission_formation(node);
+	gpe_admission_formation(node, &paths);
 	if (gpe_primary_reachable(node) || gpe_join_pending(node) ||
-	    !gpe_formation_quorate(node, paths)) {
+	    !gpe_formation_quorate(node, &paths)) {
 		cl->elect.formable_ns = 0;
 		cl->elect.defer_until = 0;
 	} else if (gpe_formation_waits(node) || gpe_led_by_other(node, 0)) {
 		cl->elect.defer_until = 0;
 	} else if (gpe_may_lead_now(node,
-				    gpe_formation_preferred(node, paths))) {
+				    gpe_formation_preferred(node, &paths))) {
 		gpe_proposer_start(node, 0);
 	}
 }

@@ -48,7 +48,6 @@ static void gpe_cluster_reset(struct gpe_node *node)
 		gpe_reasm_drop(&cl->peer[i].reasm);
 		cl->peer[i].due = 0;
 	}
-	cl->due = 0;
 	gpe_acceptor_clear(&cl->acc[0]);
 	gpe_acceptor_clear(&cl->acc[1]);
 	memset(&cl->acc[1].promised, 0, sizeof(cl->acc[1].promised));
@@ -451,6 +450,9 @@ u64 gpe_cluster_prev_epoch(const struct gpe_node *node)
 
 /* ---- events and timers ---- */
 
+/* Minimum interval between two evaluations of changes, for each 16 paths. */
+#define GPE_ELECT_GAP_NS (100 * 1000ULL)
+
 /* Return true if this node is expelled, and leave its view when that begins. */
 static bool gpe_cluster_check_expelled(struct gpe_node *node)
 {
@@ -479,6 +481,20 @@ static void gpe_cluster_check_election(struct gpe_node *node)
 		gpe_election_check_formation(node);
 }
 
+/* An evaluation visits all paths, and all nodes may report a change at once. */
+static void gpe_cluster_changed(struct gpe_node *node)
+{
+	struct gpe_cluster *cl = node->cluster;
+
+	if (node->ctx.now < cl->elect_after) {
+		gpe_timer_reduce(&node->ctx, &cl->timer, cl->elect_after);
+		return;
+	}
+	cl->elect_after =
+		node->ctx.now + node->paths_end / 16 * GPE_ELECT_GAP_NS;
+	gpe_cluster_check_election(node);
+}
+
 void gpe_cluster_handle_pending(struct gpe_node *node)
 {
 	u8 pending;
@@ -500,7 +516,7 @@ void gpe_cluster_handle_pending(struct gpe_node *node)
 	if (pending & GPE_PENDING_HB)
 		gpe_cluster_rx_hb(node, node->pkt);
 	if (pending & GPE_PENDING_CHANGE)
-		gpe_cluster_check_election(node);
+		gpe_cluster_changed(node);
 	if (pending & GPE_PENDING_CUT) {
 		gpe_acceptor_check_ready(node);
 		gpe_timer_reduce(&node->ctx, &node->cluster->timer,
@@ -569,15 +585,23 @@ void gpe_cluster_timer(struct gpe_node *node)
  */
 static void gpe_goodbye_send(struct gpe_node *node)
 {
-	u64 left = node->n_bearers ? gpe_paths_up(node) : 0;
+	struct gpe_ctx *ctx = &node->ctx;
+	const struct gpe_path *p;
+	u32 version;
 
-	while (left) {
-		u64 paths = gpe_paths_same_version(node, left);
-		u8 *p = gpe_path_begin(node, paths, GPE_PK_GOODBYE, 0);
+	/* One datagram for each version, since the output has room for only some. */
+	for (version = ctx->cfg.proto.min;
+	     node->n_bearers && version <= ctx->cfg.proto.max; version++) {
+		struct gpe_dests to =
+			gpe_dests_begin(ctx, node->detect->n_by_id);
+		u8 *body;
 
-		if (p)
-			gpe_control_end(&node->ctx, p, 0);
-		left &= ~paths;
+		gpe_for_each_path(p, node)
+			if (p->up && gpe_path_version(node, p->nr) == version)
+				gpe_dests_add(ctx, &to, p->nr);
+		body = gpe_control_begin(ctx, to, GPE_PK_GOODBYE, 0, version);
+		if (body)
+			gpe_control_end(ctx, body, 0);
 	}
 }
 

@@ -42,8 +42,7 @@ void gpe_cluster_handle_pending(struct gpe_node *node);
 
 static inline void gpe_cluster_poll(struct gpe_node *node)
 {
-	if (node->ctx.pending || !gpe_set_empty(node->ctx.stalled) ||
-	    !gpe_set_empty(node->path_changed))
+	if (node->ctx.pending)
 		gpe_cluster_handle_pending(node);
 }
 

@@ -68,7 +68,7 @@ static int gpe_step_consult(struct gpe_node *node, struct gpe_key_step *step)
 	const struct gpe_path *p;
 
 	gpe_set_del(&missing, ep->self);
-	step->awaited = 0;
+	step->awaited = (struct gpe_paths){};
 	gpe_for_each_path(p, node) {
 		const struct gpe_path_keys *k;
 		int err;
@@ -82,9 +82,9 @@ static int gpe_step_consult(struct gpe_node *node, struct gpe_key_step *step)
 		if (err == -EBUSY)
 			return err;
 		if (err)
-			step->awaited |= gpe_path_bit(node, p);
+			gpe_paths_add(&step->awaited, p);
 	}
-	if (step->awaited || !gpe_set_empty(missing))
+	if (gpe_paths_count(node, &step->awaited) || !gpe_set_empty(missing))
 		return -EAGAIN;
 	if (step->op == GPE_KEY_ADD)
 		return gpe_log_current(&node->ctx) ? 0 : -EAGAIN;

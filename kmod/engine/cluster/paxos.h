@@ -46,6 +46,7 @@ struct gpe_decision {
  * @elect: timers that decide when this node starts a ballot
  * @decision: ring of recently decided node views
  * @next_decision: number of insertions into @decision
+ * @elect_after: changes are not evaluated before this time
  * @contact_ns: last sign of progress from the proposer that this node follows
  * @conflict_ns: when this node learned of a new cluster that includes it but
  *	conflicts with its vote, or 0; see gpe_formation_refuse()
@@ -55,9 +56,10 @@ struct gpe_decision {
  * @max_ballot_nr: highest ballot number seen
  * @install_pending: at the proposer: ranks not yet seen in the new epoch
  * @due: paths with queued packets
+ * @any_due: @due may have a path
  * @val: scratch space for a decoded Paxos value
  * @clique: scratch space of gpe_clique_select()
- * @peer: queued packets and blob reassembly of each path
+ * @peer: queued packets and blob reassembly of each path; part of gpe_node.path
  */
 struct gpe_cluster {
 	struct gpe_timer timer;
@@ -67,6 +69,7 @@ struct gpe_cluster {
 	struct gpe_election elect;
 	struct gpe_decision decision[GPE_DECISIONS];
 	u32 next_decision;
+	u64 elect_after;
 	u64 contact_ns;
 	u64 conflict_ns;
 	struct gpe_set flush_failed;
@@ -74,10 +77,11 @@ struct gpe_cluster {
 	u64 starved_progress;
 	u64 max_ballot_nr;
 	struct gpe_set install_pending;
-	u64 due;
+	struct gpe_paths due;
+	bool any_due;
 	struct gpe_value val;
 	struct gpe_clique clique;
-	struct gpe_paxos_peer peer[GPE_PATHS_MAX];
+	struct gpe_paxos_peer *peer;
 };
 
 static inline struct gpe_acceptor *gpe_acceptor(struct gpe_node *node,
@@ -92,7 +96,8 @@ static inline void gpe_paxos_queue(struct gpe_node *node, u16 path, u32 what)
 	if (path >= GPE_PATHS_MAX)
 		return;
 	node->cluster->peer[path].due |= what;
-	node->cluster->due |= BIT_ULL(path);
+	__set_bit(path, node->cluster->due.bits);
+	node->cluster->any_due = true;
 }
 
 /* Queue a packet again, unless it was sent within the last RTO. */

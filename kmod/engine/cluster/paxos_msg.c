@@ -277,7 +277,8 @@ static bool gpe_paxos_send(struct gpe_node *node, u32 path,
 			   enum gpe_pkt_type type,
 			   const struct gpe_pkt_ballot *v)
 {
-	u8 *p = gpe_path_begin(node, BIT_ULL(path), type, node->path[path].inc);
+	u8 *p = gpe_path_begin(node, &node->path[path], type,
+			       node->path[path].inc);
 
 	if (p)
 		gpe_control_end(&node->ctx, p, gpe_control_ballot(p, v));
@@ -470,9 +471,10 @@ static bool gpe_send_due(struct gpe_node *node, u32 path, u32 what)
 void gpe_paxos_msg_output(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
+	const struct gpe_path *p;
 
-	while (cl->due) {
-		u32 i = __ffs64(cl->due);
+	gpe_for_each_path_in(p, node, &cl->due) {
+		u32 i = p->nr;
 		struct gpe_paxos_peer *peer = &cl->peer[i];
 
 		if (!node->path[i].id || !node->n_bearers ||
@@ -486,6 +488,7 @@ void gpe_paxos_msg_output(struct gpe_node *node)
 			peer->due &= ~what;
 			peer->sent_ns[__ffs64(what)] = node->ctx.now;
 		}
-		cl->due &= cl->due - 1;
+		gpe_paths_del(&cl->due, p);
 	}
+	cl->any_due = false;
 }

@@ -65,7 +65,8 @@ static void gpe_newcomer_epoch(struct gpe_node *node, const struct gpe_path *p)
 		node->max_epoch = max(node->max_epoch, p->hb.max_epoch);
 }
 
-static void gpe_propose_newcomers(struct gpe_node *node, u64 paths)
+static void gpe_propose_newcomers(struct gpe_node *node,
+				  const struct gpe_paths *paths)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_epoch *next = &cl->val.next;
@@ -219,7 +220,7 @@ static int gpe_propose_formation(struct gpe_node *node)
 	struct gpe_proposer *proposer = &cl->proposer;
 	struct gpe_value *val = &cl->val;
 	struct gpe_voter *voter;
-	u64 paths = 0;
+	struct gpe_paths paths = {};
 
 	sort(proposer->voter, proposer->n, sizeof(*voter), gpe_voter_cmp, NULL);
 	gpe_for_each_voter(voter, proposer) {
@@ -228,11 +229,11 @@ static int gpe_propose_formation(struct gpe_node *node)
 		voter->included =
 			voter->self ||
 			(voter->promised &&
-			 gpe_clique_can_add(node, voter->path, paths));
+			 gpe_clique_can_add(node, voter->path, &paths));
 		if (!voter->included)
 			continue;
 		if (!voter->self)
-			paths |= BIT_ULL(voter->path);
+			gpe_paths_add(&paths, &node->path[voter->path]);
 		enode->id = voter->id;
 		enode->inc = voter->inc;
 		enode->votes = voter->votes;
@@ -244,7 +245,7 @@ static int gpe_propose_formation(struct gpe_node *node)
 		return -EAGAIN;
 	val->next.epoch = gpe_first_epoch(node);
 	val->next.version =
-		gpe_admission_first_version(node, paths, &val->next);
+		gpe_admission_first_version(node, &paths, &val->next);
 	return 0;
 }
 
@@ -262,7 +263,7 @@ static int gpe_propose_regular(struct gpe_node *node)
 	gpe_admission_plan(node, set, &plan);
 	gpe_set_for_each(rank, set)
 		gpe_propose_survivor(node, rank, plan.new_votes);
-	gpe_propose_newcomers(node, plan.newcomers);
+	gpe_propose_newcomers(node, &plan.newcomers);
 	cl->val.next.expected = plan.expected;
 	cl->val.next.version = plan.version;
 	cl->val.closing = node->ctx.ep.epoch;

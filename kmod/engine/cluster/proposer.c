@@ -100,17 +100,19 @@ static void gpe_voters_formation(struct gpe_node *node)
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_voter *voter = gpe_voter_add(proposer, node->ctx.cfg.id,
 						node->ctx.inc, GPE_NO_PATH);
-	u64 paths = gpe_admission_formation(node);
+	const struct gpe_path *p;
+	struct gpe_paths paths;
 
+	gpe_admission_formation(node, &paths);
 	voter->self = true;
 	voter->votes = node->ctx.cfg.votes;
 	voter->expected = gpe_expected_votes(node);
 	voter->epoch = node->ctx.ep.epoch;
 	voter->rank = node->ctx.ep.self;
-	for (; paths && proposer->n < GPE_NODES_MAX; paths &= paths - 1) {
-		const struct gpe_path *p = &node->path[__ffs64(paths)];
-
-		voter = gpe_voter_add(proposer, p->id, p->inc, __ffs64(paths));
+	gpe_for_each_path_in(p, node, &paths) {
+		if (proposer->n == GPE_NODES_MAX)
+			break;
+		voter = gpe_voter_add(proposer, p->id, p->inc, p->nr);
 		voter->votes = p->hb.votes;
 		voter->expected = p->hb.expected;
 		voter->epoch = p->hb.epoch;
@@ -200,7 +202,9 @@ static void gpe_vote_check(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_ballot ballot = cl->proposer.ballot;
-	u64 closing = cl->proposer.closing, paths = 0;
+	u64 closing = cl->proposer.closing;
+	struct gpe_paths paths = {};
+	const struct gpe_path *p;
 	const struct gpe_voter *voter;
 	struct gpe_blob *value;
 	const struct gpe_decision *dec;
@@ -210,7 +214,7 @@ static void gpe_vote_check(struct gpe_node *node)
 	value = gpe_blob_get(cl->proposer.value);
 	gpe_for_each_voter(voter, &cl->proposer)
 		if (voter->path < GPE_PATHS_MAX)
-			paths |= BIT_ULL(voter->path);
+			gpe_paths_add(&paths, &node->path[voter->path]);
 	gpe_proposer_abort(node);
 	gpe_cluster_decided(node, closing, &ballot, value);
 	gpe_blob_put(value);
@@ -226,8 +230,8 @@ static void gpe_vote_check(struct gpe_node *node)
 		 * could request; if these packets are lost, a later ballot decides
 		 * it again.
 		 */
-		for (; paths; paths &= paths - 1)
-			gpe_decision_send(node, __ffs64(paths), 0);
+		gpe_for_each_path_in(p, node, &paths)
+			gpe_decision_send(node, p->nr, 0);
 		gpe_proposer_back_off(node);
 	}
 }

@@ -46,7 +46,7 @@ static bool gpe_reasm_can_replace(const struct gpe_node *node, u16 path,
 
 /*
  * Return true if the decision in @v is already being fetched on other paths.
- * Every node of an epoch offers it, and it can be 7 MB. One more source is
+ * Every node of an epoch offers it, and it can be 32 MiB. One more source is
  * allowed whenever all current ones are slow.
  */
 static bool gpe_reasm_is_redundant(const struct gpe_node *node, u16 path,

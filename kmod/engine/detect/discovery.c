@@ -57,20 +57,20 @@ void gpe_discovery_tick(struct gpe_node *node)
 	     node->ctx.now - node->hello_ns < GPE_HELLO_NS))
 		return;
 	node->hello_ns = node->ctx.now;
-	node->detect->due[GPE_TX_HELLO] = 1;
+	node->detect->due_types |= BIT(GPE_TX_HELLO);
 }
 
 /* Return true if @p is the best path to a node of the view. */
 static bool gpe_discovery_needed(const struct gpe_node *node,
 				 const struct gpe_path *p)
 {
-	return p->view_rank != GPE_NO_PATH &&
+	return p->view_rank != GPE_NO_RANK &&
 	       gpe_path_lookup(node, p->id, p->inc) == p - node->path;
 }
 
 void gpe_discovery_expire(struct gpe_node *node)
 {
-	const struct gpe_path *p;
+	struct gpe_path *p;
 
 	gpe_for_each_path(p, node) {
 		u64 keep = p->id ? GPE_DISCOVERED_KEEP_NS :
@@ -78,7 +78,7 @@ void gpe_discovery_expire(struct gpe_node *node)
 
 		if (p->discovered && !gpe_discovery_needed(node, p) &&
 		    node->ctx.now - max(p->heard_ns, p->hello_ns) > keep)
-			node->act_expired |= gpe_path_bit(node, p);
+			gpe_path_notify(node, p, GPE_PATH_ACT_EXPIRED);
 	}
 }
 

@@ -52,7 +52,7 @@ bool gpe_expel_synced(const struct gpe_node *node, const struct gpe_path *p)
 void gpe_expel_sync(struct gpe_node *node, const struct gpe_path *p)
 {
 	if (p->up && !gpe_expel_synced(node, p))
-		node->detect->due[GPE_TX_EXPELLED] |= gpe_path_bit(node, p);
+		gpe_detect_queue(node, p, GPE_TX_EXPELLED);
 }
 
 /* Return the entry that @new replaces or fills, or NULL if it has no place. */
@@ -144,13 +144,12 @@ void gpe_expel_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	/* The lists cannot become equal then, and the replies would never end. */
 	if (!ignored &&
 	    pkt->refuse.digest != gpe_expel_digest(&node->detect->expulsions))
-		node->detect->due[GPE_TX_EXPELLED] |= BIT_ULL(pkt->path);
+		gpe_detect_queue(node, &node->path[pkt->path], GPE_TX_EXPELLED);
 }
 
 bool gpe_expel_send(struct gpe_node *node, const struct gpe_path *to)
 {
-	u8 *p = gpe_path_begin(node, gpe_path_bit(node, to), GPE_PK_REFUSE,
-			       to->inc);
+	u8 *p = gpe_path_begin(node, to, GPE_PK_REFUSE, to->inc);
 
 	if (p)
 		gpe_control_end(&node->ctx, p,

@@ -76,7 +76,7 @@ static bool gpe_path_has_backup(const struct gpe_node *node,
 {
 	const struct gpe_path *q;
 
-	gpe_for_each_path_in(q, node, gpe_paths_to(node, p->id, p->inc))
+	gpe_for_each_path_to(q, node, p->id, p->inc)
 		if (q != p && gpe_path_state(node, q) > GPE_PATH_BLACKHOLE)
 			return true;
 	return false;
@@ -102,19 +102,21 @@ static bool gpe_path_demote(struct gpe_node *node, struct gpe_path *p,
 
 bool gpe_failover_check_silent(struct gpe_node *node)
 {
-	u64 latest[GPE_NODES_MAX] = { 0 };
+	struct gpe_path *p, *q;
 	bool changed = false;
-	struct gpe_path *p;
 
-	gpe_for_each_path(p, node)
-		if (p->view_rank < node->ctx.ep.n && !p->departed)
-			latest[p->view_rank] =
-				max(latest[p->view_rank], p->heard_ns);
+	gpe_for_each_path(p, node) {
+		u64 latest = 0;
 
-	gpe_for_each_path(p, node)
-		if (p->view_rank < node->ctx.ep.n && p->up)
-			changed |=
-				gpe_path_demote(node, p, latest[p->view_rank]);
+		/* No path has been heard later than now. */
+		if (p->view_rank >= node->ctx.ep.n || !p->up ||
+		    node->ctx.now - p->heard_ns <= node->ctx.cfg.heartbeat_ns)
+			continue;
+		gpe_for_each_path_to(q, node, p->id, p->inc)
+			if (!q->departed)
+				latest = max(latest, q->heard_ns);
+		changed |= gpe_path_demote(node, p, latest);
+	}
 	return changed;
 }
 
@@ -137,7 +139,7 @@ static void gpe_path_set_blackhole(struct gpe_node *node, struct gpe_path *p,
 	gpe_data_probes_begin(node, p);
 	if (blackhole)
 		gpe_count(&node->ctx, GPE_CNT_BLACKHOLES);
-	node->act_peers |= gpe_path_bit(node, p);
+	gpe_path_notify(node, p, GPE_PATH_ACT_PEER);
 	/* Reselect paths, and advertise the change in reachability. */
 	gpe_path_update_ranks(node);
 	gpe_detect_restart(node);
@@ -228,7 +230,7 @@ void gpe_failover_tick(struct gpe_node *node)
 			p->fo.probes_sent /= 2;
 			p->fo.probes_acked /= 2;
 		}
-		node->detect->due[GPE_TX_DATA_PROBE] |= gpe_path_bit(node, p);
+		gpe_detect_queue(node, p, GPE_TX_DATA_PROBE);
 	}
 }
 
@@ -241,7 +243,7 @@ bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 		return false;
 	if (pkt->type == GPE_PK_DATA) {
 		p->fo.probe_nonce = pkt->data.base;
-		node->detect->due[GPE_TX_DATA_ACK] |= BIT_ULL(pkt->path);
+		gpe_detect_queue(node, p, GPE_TX_DATA_ACK);
 		return true;
 	}
 	sent = pkt->ack.cum ^ p->salt;
@@ -253,8 +255,8 @@ bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 
 bool gpe_data_probe_send(struct gpe_node *node, struct gpe_path *to, bool ack)
 {
-	u8 *p = gpe_path_begin(node, gpe_path_bit(node, to),
-			       ack ? GPE_PK_ACK : GPE_PK_DATA, to->inc);
+	u8 *p = gpe_path_begin(node, to, ack ? GPE_PK_ACK : GPE_PK_DATA,
+			       to->inc);
 	u64 nonce = ack ? to->fo.probe_nonce : node->ctx.now ^ to->salt;
 	u32 len;
 

@@ -47,8 +47,11 @@ static void gpe_fault_path_up(const struct gpe_node *node,
 static void gpe_fault_suspected(struct gpe_node *node, struct gpe_fault *f,
 				const char *host)
 {
-	if (gpe_paths_to(node, f->node, f->inc) & gpe_paths_up(node))
-		return;
+	const struct gpe_path *p;
+
+	gpe_for_each_path_to(p, node, f->node, f->inc)
+		if (p->up)
+			return;
 	f->type = GPE_FAULT_TYPE_SUSPECTED;
 	gpe_fault_queue(node, f, host);
 }
@@ -58,14 +61,17 @@ static void gpe_fault_flush_due(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 	struct gpe_fault f = det->replaced;
+	struct gpe_path *p;
 
 	f.reason = GPE_FAULT_REASON_REPLACED;
 	if (f.node)
 		gpe_fault_suspected(node, &f, det->replaced.host);
 	det->replaced.node = 0;
-	for (; det->fault_due; det->fault_due &= det->fault_due - 1) {
-		const struct gpe_path *p = &node->path[__ffs64(det->fault_due)];
-
+	det->fault_due = false;
+	gpe_for_each_path(p, node) {
+		if (!p->fault_due)
+			continue;
+		p->fault_due = false;
 		f = (struct gpe_fault){ .node = p->id, .inc = p->inc,
 					.path = p - node->path };
 		gpe_fault_path_down(node, p, &f);

@@ -28,6 +28,7 @@
 #include "detect/pmtu.h"
 #include "detect/negotiate.h"
 #include "detect/path.h"
+#include "detect/reach.h"
 #include "detect/timeout.h"
 #include "detect/failover.h"
 #include "detect/validate.h"
@@ -49,7 +50,9 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 	det->departed = GPE_SET_NONE;
 	det->silence_floor_ns = node->ctx.now;
 	det->secure_ns = 0;
+	det->lease.rtt_ns = 0;
 	gpe_path_update_ranks(node);
+	gpe_pmtu_update_frag_len(node);
 	/* These sets hold ranks of the previous epoch. */
 	node->path_changed = GPE_SET_NONE;
 	node->ctx.stalled = GPE_SET_NONE;
@@ -57,7 +60,7 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 	gpe_for_each_path(p, node) {
 		if (p->used && node->ctx.ep.epoch)
 			gpe_flap_account(node, p);
-		if (p->departed && p->view_rank != GPE_NO_PATH)
+		if (p->departed && p->view_rank != GPE_NO_RANK)
 			gpe_set_add(&det->departed, p->view_rank);
 	}
 	gpe_lease_new_epoch(node);
@@ -79,7 +82,11 @@ void gpe_detect_restart(struct gpe_node *node)
 
 void gpe_detect_announce(struct gpe_node *node)
 {
-	node->detect->due[GPE_TX_HB] |= gpe_paths_up(node);
+	const struct gpe_path *p;
+
+	gpe_for_each_path(p, node)
+		if (p->up)
+			gpe_detect_queue(node, p, GPE_TX_HB);
 }
 
 /* ---- receive ---- */
@@ -167,32 +174,6 @@ bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt)
 	return true;
 }
 
-/*
- * Record which nodes, including this one, the heartbeat lists as reachable.
- * Return its lease grant to this node, or 0.
- */
-static u32 gpe_hb_update_reach(struct gpe_node *node, struct gpe_path *p,
-			       const struct gpe_pkt_hb *hb)
-{
-	u32 i, echo = 0;
-
-	p->reaches = 0;
-	p->two_way = false;
-	for (i = 0; i < hb->n; i++) {
-		u32 id = hb->heard[i].id;
-		u64 inc = hb->heard[i].inc;
-
-		if (id == node->ctx.cfg.id && inc == node->ctx.inc) {
-			p->two_way = !p->fo.blackhole &&
-				     !gpe_keys_exclude(node, p) &&
-				     !gpe_expel_cuts(node, p);
-			echo = hb->heard[i].echo;
-		}
-		p->reaches |= gpe_paths_to(node, id, inc);
-	}
-	return echo;
-}
-
 static void gpe_probe_reply_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
@@ -246,10 +227,24 @@ static bool gpe_hb_is_newer(const struct gpe_path *p, const struct gpe_pkt *pkt)
 	return pkt->number > p->hb.number && (p->up || pkt->fresh);
 }
 
+/* Return true if the heartbeat @pkt has news that the election depends on. */
+static bool gpe_hb_differs(const struct gpe_path *p, const struct gpe_pkt *pkt)
+{
+	const struct gpe_pkt_hb *hb = &pkt->hb;
+
+	return !p->up || p->hb.epoch != pkt->epoch ||
+	       p->hb.state != hb->state ||
+	       ((p->hb.flags ^ hb->flags) &
+		~(GPE_HBF_PERIODIC | GPE_HBF_URGENT)) ||
+	       p->hb.votes != hb->votes || p->hb.expected != hb->expected ||
+	       p->proto.set != hb->version_set;
+}
+
 static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_hb *hb = &pkt->hb;
 	struct gpe_path *p = &node->path[pkt->path];
+	bool news = gpe_hb_differs(p, pkt);
 
 	if (!gpe_hb_is_newer(p, pkt)) {
 		if (hb->nonce && p->up)
@@ -260,7 +255,7 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	}
 	/* Tell a new node at once that it is reachable. */
 	if (!p->hb.number)
-		node->detect->due[GPE_TX_HB] |= BIT_ULL(pkt->path);
+		gpe_detect_queue(node, p, GPE_TX_HB);
 	p->hb.number = pkt->number;
 	p->hb.seq_ns = node->ctx.now;
 	p->hb.state = hb->state;
@@ -280,8 +275,9 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	gpe_note_max_epoch(node, p->hb.max_epoch);
 	gpe_keys_rx(node, pkt);
 	gpe_path_set_up(node, pkt->path, true);
-	gpe_path_update_ranks(node);
-	gpe_lease_rx(node, pkt, gpe_hb_update_reach(node, p, hb));
+	news |= gpe_reach_rx(node, p, pkt);
+	gpe_path_select(node, p->view_rank);
+	gpe_lease_rx(node, pkt, hb->heard_inc == node->ctx.inc ? hb->echo : 0);
 	if (p->hb.state != GPE_ST_JOINING || !p->two_way)
 		p->hb.joining_ns = 0;
 	else if (!p->hb.joining_ns)
@@ -290,9 +286,11 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		gpe_probe_reply_rx(node, pkt);
 	else if (hb->flags & GPE_HBF_PERIODIC)
 		gpe_hb_count_delay(node, p);
-	if (p->view_rank < node->ctx.ep.n)
+	if (p->view_rank < node->ctx.ep.n) {
+		news |= gpe_set_has(node->detect->silent, p->view_rank);
 		gpe_set_del(&node->detect->silent, p->view_rank);
-	node->ctx.pending |= GPE_PENDING_HB | GPE_PENDING_CHANGE;
+	}
+	node->ctx.pending |= GPE_PENDING_HB | (news ? GPE_PENDING_CHANGE : 0);
 }
 
 static void gpe_goodbye_rx(struct gpe_node *node, struct gpe_pkt *pkt)
@@ -319,7 +317,7 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		break;
 	case GPE_PK_PROBE:
 		p->hb.echo_nonce = pkt->hb.nonce;
-		node->detect->due[GPE_TX_ECHO] |= BIT_ULL(pkt->path);
+		gpe_detect_queue(node, p, GPE_TX_ECHO);
 		break;
 	case GPE_PK_GOODBYE:
 		gpe_goodbye_rx(node, pkt);
@@ -334,7 +332,7 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	case GPE_PK_CHALLENGE:
 		/* The challenger has dropped our heartbeats so far. */
 		if (pkt->challenge.inc != node->ctx.inc)
-			node->detect->due[GPE_TX_HB] |= BIT_ULL(pkt->path);
+			gpe_detect_queue(node, p, GPE_TX_HB);
 		break;
 	default:
 		break;
@@ -342,12 +340,6 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 }
 
 /* ---- suspicion and timers ---- */
-
-static u64 gpe_path_silence(const struct gpe_node *node,
-			    const struct gpe_path *p)
-{
-	return node->ctx.now - max(p->heard_ns, node->detect->silence_floor_ns);
-}
 
 static void gpe_update_suspects(struct gpe_node *node)
 {
@@ -389,7 +381,7 @@ static void gpe_detect_check(struct gpe_node *node)
 		if (2 * silence < 3 * node->ctx.cfg.heartbeat_ns ||
 		    silence > GPE_PROBE_ROUNDS * node->ctx.cfg.detect_ns)
 			continue;
-		det->due[GPE_TX_PROBE] |= gpe_path_bit(node, p);
+		gpe_detect_queue(node, p, GPE_TX_PROBE);
 		busy = true;
 	}
 	gpe_update_suspects(node);
@@ -425,29 +417,25 @@ void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
 	gpe_validate_tick(node);
 	gpe_pmtu_tick(node);
 	gpe_failover_tick(node);
-	/* Pair each PMTU probe with a small one, to detect loss by size. */
-	det->due[GPE_TX_PROBE] |= det->due[GPE_TX_PMTU_PROBE];
 	gpe_for_each_path(p, node) {
 		gpe_expel_sync(node, p);
 		if (p->used)
-			det->due[GPE_TX_HB] |= gpe_path_bit(node, p);
+			gpe_detect_queue(node, p, GPE_TX_HB);
 		if (p->up && (det->hb_count % GPE_RTT_EVERY == 0 ||
 			      gpe_rtt_unstable(node, p)))
-			det->due[GPE_TX_PROBE] |= gpe_path_bit(node, p);
+			gpe_detect_queue(node, p, GPE_TX_PROBE);
 	}
 }
 
 /* ---- pauses of this node ---- */
 
-void gpe_detect_check_lag(struct gpe_node *node)
+void gpe_detect_check_lag(struct gpe_node *node, u64 gap)
 {
 	u64 half = div_u64(node->ctx.cfg.detect_ns, 2);
-	u64 gap = node->ctx.now - node->last_run;
 	/* The check timer fires at least this often; any excess is lag. */
 	u64 idle = div_u64(node->ctx.cfg.heartbeat_ns, 2);
 
-	node->last_run = node->ctx.now;
-	if (gap <= idle || !node->n_bearers)
+	if (!node->n_bearers)
 		return;
 	gpe_lag_record(node, gap - idle);
 	/*
@@ -464,7 +452,6 @@ void gpe_detect_check_lag(struct gpe_node *node)
 static void gpe_hb_fill(struct gpe_node *node)
 {
 	struct gpe_pkt_hb *hb = &node->detect->hb;
-	const struct gpe_path *p;
 
 	hb->max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
 	hb->votes = node->ctx.cfg.votes;
@@ -487,26 +474,19 @@ static void gpe_hb_fill(struct gpe_node *node)
 	memcpy(hb->host, node->ctx.cfg.host, sizeof(hb->host));
 	gpe_keys_report(node, &hb->keys);
 	gpe_lease_request(node, hb);
-	hb->n = 0;
-	gpe_for_each_path(p, node) {
-		if (!p->up || p->fo.blackhole || gpe_keys_exclude(node, p) ||
-		    gpe_expel_cuts(node, p) ||
-		    gpe_path_silence(node, p) > gpe_suspect_timeout(node, p))
-			continue;
-		hb->heard[hb->n].id = p->id;
-		hb->heard[hb->n].echo = gpe_lease_echo(node, p);
-		hb->heard[hb->n++].inc = p->inc;
-	}
+	gpe_reach_collect(node);
 }
 
-static bool gpe_hb_send(struct gpe_node *node, u64 paths, u64 nonce)
+static bool gpe_hb_send(struct gpe_node *node, struct gpe_path *to, u64 nonce)
 {
 	struct gpe_pkt_hb *hb = &node->detect->hb;
-	u8 *p = gpe_path_begin(node, paths, GPE_PK_HB, 0);
+	u8 *p = gpe_path_begin(node, to, GPE_PK_HB, 0);
 
 	if (!p)
 		return false;
 	hb->nonce = nonce;
+	gpe_reach_fill(node, to);
+	to->hb.next_id = hb->last_id + 1;
 	gpe_control_end(&node->ctx, p, gpe_control_hb(p, hb));
 	return true;
 }
@@ -525,8 +505,7 @@ static bool gpe_refuse_send(struct gpe_node *node, const struct gpe_path *to)
 
 bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad)
 {
-	u8 *p = gpe_path_begin(node, gpe_path_bit(node, to), GPE_PK_PROBE,
-			       to->inc);
+	u8 *p = gpe_path_begin(node, to, GPE_PK_PROBE, to->inc);
 	u64 nonce = ((node->ctx.now & ~1ULL) + !!pad) ^ to->salt;
 
 	if (!p)
@@ -540,7 +519,7 @@ void gpe_detect_ping(struct gpe_node *node, u32 path)
 {
 	struct gpe_path *p = &node->path[path];
 
-	if (!p->used)
+	if (path >= node->paths_end || !p->used)
 		return;
 	p->rtt.ping_sent_ns = node->ctx.now & ~1ULL;
 	p->rtt.ping_ns = 0;
@@ -548,7 +527,7 @@ void gpe_detect_ping(struct gpe_node *node, u32 path)
 		gpe_probe_send(node, p, 0);
 }
 
-/* Send a packet other than GPE_TX_HB. Return false if the output is full. */
+/* Send the packet @what. Return false if the output is full. */
 static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 			    enum gpe_detect_tx what)
 {
@@ -557,17 +536,16 @@ static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 		return gpe_response_send(node, to);
 	case GPE_TX_CHALLENGE:
 		return gpe_challenge_send(node, to);
+	case GPE_TX_HB:
+		return gpe_hb_send(node, to, 0);
 	case GPE_TX_ECHO:
-		return gpe_hb_send(node, gpe_path_bit(node, to),
-				   to->hb.echo_nonce);
+		return gpe_hb_send(node, to, to->hb.echo_nonce);
 	case GPE_TX_PROBE:
 		return gpe_probe_send(node, to, 0);
 	case GPE_TX_REFUSE:
 		return gpe_refuse_send(node, to);
 	case GPE_TX_EXPELLED:
 		return gpe_expel_send(node, to);
-	case GPE_TX_HELLO:
-		return gpe_discovery_send(node);
 	case GPE_TX_PMTU_PROBE:
 		return gpe_pmtu_probe_send(node, to);
 	default:
@@ -577,35 +555,38 @@ static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 
 void gpe_detect_output(struct gpe_node *node)
 {
-	u64 *due = node->detect->due;
-	enum gpe_detect_tx what;
+	struct gpe_detect *det = node->detect;
 	struct gpe_path *p;
 
 	if (!node->n_bearers || node->ctx.state == GPE_ST_STOPPED) {
-		memset(due, 0, sizeof(node->detect->due));
-		return;
+		memset(det->due, 0, sizeof(det->due));
+		det->due_types = 0;
 	}
-	if (due[GPE_TX_HB] | due[GPE_TX_ECHO] | due[GPE_TX_PROBE] |
-	    due[GPE_TX_REFUSE])
+	if (det->due_types & (BIT(GPE_TX_HB) | BIT(GPE_TX_ECHO)))
 		gpe_hb_fill(node);
-	for (what = 0; what < GPE_TX_N; what++) {
-		/* One heartbeat serves all paths that have its version. */
-		while (what == GPE_TX_HB && due[what]) {
-			u64 paths = gpe_paths_same_version(node, due[what]);
+	while (det->due_types) {
+		enum gpe_detect_tx what = __ffs64(det->due_types);
 
-			if (!gpe_hb_send(node, paths, 0))
-				return;
-			due[what] &= ~paths;
-		}
-		gpe_for_each_path_in(p, node, due[what]) {
+		if (what == GPE_TX_HELLO && !gpe_discovery_send(node))
+			return;
+		gpe_for_each_path_in(p, node, &det->due[what]) {
 			if (!gpe_detect_send(node, p, what))
 				return;
-			due[what] &= ~gpe_path_bit(node, p);
+			gpe_paths_del(&det->due[what], p);
 		}
+		det->due_types &= ~BIT(what);
 	}
 }
 
 /* ---- configuration ---- */
+
+void gpe_path_clear(struct gpe_path *p, u32 nr)
+{
+	memset(p, 0, sizeof(*p));
+	p->nr = nr;
+	p->mh.sibling = nr;
+	p->view_rank = GPE_NO_RANK;
+}
 
 void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 			    bool add)
@@ -613,28 +594,24 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 	struct gpe_detect *det = node->detect;
 	struct gpe_path *p;
 
-	if (ev->path >= GPE_PATHS_MAX)
+	if (ev->path >= (add ? node->paths_room : node->paths_end))
 		return;
 	p = &node->path[ev->path];
 	if (!add && p->used) {
-		u64 keep = ~BIT_ULL(ev->path);
+		struct gpe_path *q;
 		u32 i;
 
 		/* Removing an address does not make its node a suspect. */
-		gpe_multihome_unlink(node, ev->path);
-		memset(p, 0, sizeof(*p));
+		gpe_multihome_configure(node, p, 0);
+		gpe_path_set_id(node, p, 0, 0);
 		for (i = 0; i < GPE_TX_N; i++)
-			det->due[i] &= keep;
-		node->act_peers &= keep;
-		node->act_expired &= keep;
-		node->act_clamp &= keep;
-		for (i = 0; i < node->paths_end; i++)
-			node->path[i].reaches &= keep;
+			gpe_paths_del(&det->due[i], p);
+		gpe_for_each_path(q, node)
+			gpe_paths_del(&q->reaches, p);
+		gpe_path_clear(p, ev->path);
 	}
 	if (add && !p->used) {
-		memset(p, 0, sizeof(*p));
 		p->used = true;
-		p->view_rank = GPE_NO_PATH;
 		p->salt = gpe_random64(&node->ctx);
 		p->added_ns = node->ctx.now;
 		p->hello_ns = node->ctx.now;
@@ -644,7 +621,7 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 		p->pmtu.route = ev->mtu;
 		p->discovered = ev->discovered;
 		p->mh.addr_hash = ev->addr_hash;
-		p->mh.config_id = ev->config_id;
+		gpe_multihome_configure(node, p, ev->config_id);
 		p->fo.unreachable = ev->unreachable;
 	}
 	gpe_pmtu_update_frag_len(node);
@@ -654,19 +631,15 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 	if (!ev->discovered)
 		gpe_detect_restart(node);
 	else if (add)
-		det->due[GPE_TX_CHALLENGE] |= BIT_ULL(ev->path);
+		gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
 }
 
 int gpe_detect_init(struct gpe_node *node)
 {
 	struct gpe_detect *det = gpe_alloc(sizeof(*det));
 
-	node->path = gpe_alloc(GPE_PATHS_MAX * sizeof(node->path[0]));
-	if (!det || !node->path) {
-		gpe_free(node->path);
-		gpe_free(det);
+	if (!det)
 		return -ENOMEM;
-	}
 	gpe_timer_init(&det->hb_timer, GPE_TM_HB);
 	gpe_timer_init(&det->check_timer, GPE_TM_CHECK);
 	det->lease.started_ns = node->ctx.now;

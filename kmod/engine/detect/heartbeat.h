@@ -12,7 +12,7 @@ struct gpe_timer;
 /* What the last heartbeat on a path reported about its sender. */
 struct gpe_path_hb {
 	u8 state;		/* enum gpe_state */
-	u8 rank;		/* the sender's rank in its own epoch */
+	u16 rank; /* the sender's rank in its own epoch */
 	u8 flags;		/* GPE_HBF_* */
 	u8 version; /* protocol version of @epoch */
 	u64 number; /* its packet number, or 0 */
@@ -28,10 +28,11 @@ struct gpe_path_hb {
 	u64 rx_ns; /* arrival of the last periodic heartbeat, or 0 */
 	u64 joining_ns; /* since when the sender is ready to join, or 0 */
 	u64 echo_nonce;		/* nonce of its last probe, for our reply */
+	u32 next_id; /* where the list in our next heartbeat begins */
 	char host[GPE_HOST_MAX + 1];
 };
 
-/* Allocate the failure detector and the path table. Return 0 or -ENOMEM. */
+/* Allocate the failure detector. Return 0 or -ENOMEM. */
 int gpe_detect_init(struct gpe_node *node);
 void gpe_detect_destroy(struct gpe_node *node);
 /*
@@ -53,8 +54,10 @@ bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad);
 void gpe_detect_ping(struct gpe_node *node, u32 path);
 /* Send the packets in gpe_detect.due, until the output is full. */
 void gpe_detect_output(struct gpe_node *node);
-/* Record this node's scheduling lag at the start of a step. */
-void gpe_detect_check_lag(struct gpe_node *node);
+/* Record this node's scheduling lag; @gap, since the last step, exceeds half a heartbeat. */
+void gpe_detect_check_lag(struct gpe_node *node, u64 gap);
+/* Make @p the unused entry @nr of the path table. */
+void gpe_path_clear(struct gpe_path *p, u32 nr);
 /* Add or update (@add) a configured or discovered path, or remove the path. */
 void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 			    bool add);

@@ -32,15 +32,15 @@ void gpe_keys_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 const struct gpe_path_keys *
 gpe_keys_fetch(struct gpe_node *node, const struct gpe_path *p, u64 since_ns)
 {
-	u64 paths = gpe_paths_to(node, p->id, p->inc);
 	const struct gpe_path *q, *best = p;
 
-	gpe_for_each_path_in(q, node, paths)
+	gpe_for_each_path_to(q, node, p->id, p->inc)
 		if (q->keys.probed_ns > best->keys.probed_ns)
 			best = q;
 	if (best->keys.probed_ns >= since_ns)
 		return &best->keys;
-	node->detect->due[GPE_TX_PROBE] |= paths;
+	gpe_for_each_path_to(q, node, p->id, p->inc)
+		gpe_detect_queue(node, q, GPE_TX_PROBE);
 	return NULL;
 }
 

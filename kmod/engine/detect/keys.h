@@ -31,7 +31,7 @@ struct gpe_key_step {
 	u32 id;
 	u64 since_ns;
 	u64 until_ns;
-	u64 awaited;
+	struct gpe_paths awaited;
 };
 
 /* Fill in this node's part of a heartbeat. */

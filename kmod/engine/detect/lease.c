@@ -25,10 +25,8 @@
 /* Return the length of the lease to request: at most 40 s. */
 static u64 gpe_lease_len(const struct gpe_node *node)
 {
-	const struct gpe_epoch *ep = &node->ctx.ep;
-
 	return max(div_u64(2 * node->ctx.cfg.detect_ns, 3),
-		   4 * gpe_ranks_rtt(ep, gpe_all(ep)));
+		   4 * node->detect->lease.rtt_ns);
 }
 
 /* Return the longest lease that this node grants, and assumes after a restart. */
@@ -57,13 +55,14 @@ static bool gpe_lease_resigned(const struct gpe_node *node)
 void gpe_lease_drop(struct gpe_node *node)
 {
 	node->ctx.lease_ns = 0;
+	node->detect->lease.missing = 0;
 	node->detect->lease.void_ns = node->detect->lease.requested_ns;
 }
 
 /* Extend the lease as far as the grants of a quorum reach. */
 static void gpe_lease_extend(struct gpe_node *node)
 {
-	const struct gpe_lease *lease = &node->detect->lease;
+	struct gpe_lease *lease = &node->detect->lease;
 	struct gpe_ctx *ctx = &node->ctx;
 
 	while (ctx->lease_ns != U64_MAX) {
@@ -78,8 +77,12 @@ static void gpe_lease_extend(struct gpe_node *node)
 			end = min(end, lease->peer[rank].held_ns);
 		}
 		if (!gpe_set_equal(mask, gpe_all(&ctx->ep)) &&
-		    !gpe_can_continue(&ctx->ep, mask))
+		    !gpe_can_continue(&ctx->ep, mask)) {
+			lease->missing =
+				gpe_votes(&ctx->ep, gpe_all(&ctx->ep)) / 2 -
+				gpe_votes(&ctx->ep, mask);
 			return;
+		}
 		ctx->lease_ns = end;
 	}
 }
@@ -110,22 +113,27 @@ void gpe_lease_request(struct gpe_node *node, struct gpe_pkt_hb *hb)
 static void gpe_lease_rx_grant(struct gpe_node *node,
 			       struct gpe_lease_peer *peer, u32 echo)
 {
-	u64 requested = node->detect->lease.requested_ns;
+	struct gpe_lease *lease = &node->detect->lease;
+	u64 requested = lease->requested_ns;
 	u32 behind = (requested >> GPE_LEASE_SHIFT) - echo;
 	u64 age = (u64)behind << GPE_LEASE_SHIFT;
 
 	if (!echo || age > requested || requested - age <= peer->held_ns)
 		return;
 	peer->held_ns = requested - age;
-	gpe_lease_extend(node);
+	lease->missing -= node->ctx.ep.nodes[peer - lease->peer].votes;
+	if (lease->missing <= 0)
+		gpe_lease_extend(node);
 }
 
 bool gpe_lease_renew(struct gpe_node *node)
 {
 	struct gpe_lease *lease = &node->detect->lease;
-	u64 low = node->ctx.now + div_u64(2 * gpe_lease_len(node), 3);
 	const struct gpe_path *p;
+	u64 low;
 
+	lease->rtt_ns = gpe_ranks_rtt(&node->ctx.ep, gpe_all(&node->ctx.ep));
+	low = node->ctx.now + div_u64(2 * gpe_lease_len(node), 3);
 	if (node->ctx.lease_ns > low || lease->voted ||
 	    gpe_lease_resigned(node))
 		return false;
@@ -133,7 +141,7 @@ bool gpe_lease_renew(struct gpe_node *node)
 	gpe_for_each_path(p, node)
 		if (p->view_rank < node->ctx.ep.n &&
 		    lease->peer[p->view_rank].held_ns <= low)
-			node->detect->due[GPE_TX_HB] |= gpe_path_bit(node, p);
+			gpe_detect_queue(node, p, GPE_TX_HB);
 	return true;
 }
 
@@ -178,7 +186,7 @@ void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
 	if (!peer->number && !gpe_has_lease(&node->ctx))
 		lease->urgent = true;
 	if (lease->urgent || (hb->flags & GPE_HBF_URGENT))
-		node->detect->due[GPE_TX_HB] |= BIT_ULL(pkt->path);
+		gpe_detect_queue(node, &node->path[pkt->path], GPE_TX_HB);
 	excess = len - min(len, gpe_lease_max(node));
 	peer->granted_ns =
 		max(peer->granted_ns, now + gpe_grant_len(len - excess));
@@ -242,6 +250,7 @@ void gpe_lease_new_epoch(struct gpe_node *node)
 	memset(lease->peer, 0, sizeof(lease->peer));
 	lease->omitted = GPE_SET_NONE;
 	lease->voted = false;
+	lease->missing = 0;
 	if (!node->ctx.ep.n || node->ctx.lease_ns == U64_MAX)
 		gpe_lease_drop(node);
 	/* Any node may bring a lease from the last epoch, with other grantors. */

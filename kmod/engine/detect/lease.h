@@ -33,6 +33,8 @@ struct gpe_lease_peer {
  * @past_ns: end of the grants given in earlier epochs and incarnations
  * @requested_ns: end of the lease last requested; never decreases
  * @void_ns: grants of leases that end by this time were released
+ * @rtt_ns: at least the longest RTT to a node of the epoch
+ * @missing: votes that must grant more before the lease can be extended, at least
  * @omitted: ranks that the last proposal omits; they get no further grants
  * @forming: that proposal is a formation, which earlier grants bind too
  * @voted: the node has voted, and grants nothing more in this epoch
@@ -44,6 +46,8 @@ struct gpe_lease {
 	u64 past_ns;
 	u64 requested_ns;
 	u64 void_ns;
+	u64 rtt_ns;
+	int missing;
 	struct gpe_set omitted;
 	bool forming;
 	bool voted;

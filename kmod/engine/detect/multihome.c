@@ -15,104 +15,113 @@
 #include "detect/path.h"
 #include "detect/timeout.h"
 
-/* Return @path and the paths directly known to lead to the same node. */
-static u64 gpe_direct_aliases(const struct gpe_node *node, u32 path)
+void gpe_multihome_configure(struct gpe_node *node, struct gpe_path *p, u32 id)
 {
-	u64 direct = node->path[path].mh.aliases | BIT_ULL(path);
-	u32 config_id = node->path[path].mh.config_id;
-	const struct gpe_path *p;
+	struct gpe_path *q = p;
 
-	gpe_for_each_path(p, node)
-		if (config_id && p->mh.config_id == config_id)
-			direct |= gpe_path_bit(node, p);
-	return direct;
+	while (q->mh.sibling != p->nr)
+		q = &node->path[q->mh.sibling];
+	q->mh.sibling = p->mh.sibling;
+	p->mh.sibling = p->nr;
+	p->mh.config_id = id;
+	gpe_for_each_path(q, node) {
+		if (id && q != p && q->mh.config_id == id) {
+			swap(p->mh.sibling, q->mh.sibling);
+			break;
+		}
+	}
 }
 
-u64 gpe_multihome_aliases(const struct gpe_node *node, u32 path)
+void gpe_multihome_aliases(const struct gpe_node *node, u32 path,
+			   struct gpe_paths *all)
 {
-	u64 rest = BIT_ULL(path), all = 0;
+	struct gpe_paths rest = {};
+	const struct gpe_path *p, *q;
 
-	while (rest) {
-		u32 i = __ffs64(rest);
-
-		all |= BIT_ULL(i);
-		rest = (rest | gpe_direct_aliases(node, i)) & ~all;
+	for (; path < node->paths_end;
+	     path = find_next_bit(rest.bits, node->paths_end, 0)) {
+		p = &node->path[path];
+		gpe_paths_add(all, p);
+		gpe_paths_del(&rest, p);
+		if (!gpe_paths_has(all, &node->path[p->mh.sibling]))
+			gpe_paths_add(&rest, &node->path[p->mh.sibling]);
+		gpe_for_each_path_by_id(q, node, p->id, p->id)
+			if (p->mh.alias && q->mh.alias == p->mh.alias &&
+			    !gpe_paths_has(all, q))
+				gpe_paths_add(&rest, q);
 	}
-	return all;
+}
+
+/* Return true if no other path is known to lead to the node at @p. */
+static bool gpe_path_alone(const struct gpe_path *p)
+{
+	return !p->mh.alias && p->mh.sibling == p->nr;
 }
 
 /*
- * Count the remote nodes behind @paths, which are believed to lead to one node
- * (aliases): normally 1, more if the configuration wrongly groups them.
+ * Count the remote nodes behind @path and its aliases: normally 1, more if the
+ * configuration wrongly groups them. Add these paths to @seen.
  */
-static u32 gpe_count_distinct(const struct gpe_node *node, u64 paths)
+static u32 gpe_count_distinct(const struct gpe_node *node, u32 path,
+			      struct gpe_paths *seen)
 {
+	struct gpe_paths paths = {}, counted = {};
 	const struct gpe_path *p;
-	u64 seen = 0;
 	u32 n = 0;
 
-	gpe_for_each_path_in(p, node, paths) {
-		if (!p->id)
-			continue;
-		n += !gpe_paths_have_id(node, seen, p->id);
-		seen |= gpe_path_bit(node, p);
+	gpe_multihome_aliases(node, path, &paths);
+	gpe_for_each_path_in(p, node, &paths) {
+		n += p->id && !gpe_paths_have_id(node, &counted, p->id);
+		gpe_paths_add(&counted, p);
+		gpe_paths_add(seen, p);
 	}
 	return n ? n : 1;
 }
 
 void gpe_multihome_count_nodes(struct gpe_node *node)
 {
-	u32 i, before = node->n_configured;
-	u64 seen = 0;
+	u32 before = node->n_configured;
+	struct gpe_paths seen = {};
+	const struct gpe_path *p;
 
 	node->n_configured = 0;
-	for (i = 0; i < node->paths_end; i++) {
-		u64 paths = BIT_ULL(i);
-
-		if (!node->path[i].used || node->path[i].discovered ||
-		    (seen & paths))
+	gpe_for_each_path(p, node) {
+		if (!p->used || p->discovered)
 			continue;
-		paths = gpe_multihome_aliases(node, i);
-		seen |= paths;
-		node->n_configured += gpe_count_distinct(node, paths);
+		if (gpe_path_alone(p))
+			node->n_configured++;
+		else if (!gpe_paths_has(&seen, p))
+			node->n_configured +=
+				gpe_count_distinct(node, p->nr, &seen);
 	}
 	/* Advertise the new expected votes before the next view is proposed. */
 	if (node->n_configured != before)
 		gpe_detect_announce(node);
 }
 
-void gpe_multihome_unlink(struct gpe_node *node, u32 path)
-{
-	struct gpe_path *p;
-
-	gpe_for_each_path_in(p, node, node->path[path].mh.aliases)
-		p->mh.aliases &= ~BIT_ULL(path);
-	node->path[path].mh.aliases = 0;
-}
-
 void gpe_multihome_reset(struct gpe_node *node, u32 path)
 {
-	struct gpe_path *p = &node->path[path];
-	u64 rest = p->mh.aliases & ~BIT_ULL(path);
-
-	/* Paths to one node share its id: unlink a path whose id changed. */
-	if (rest && node->path[__ffs64(rest)].id != p->id)
-		gpe_multihome_unlink(node, path);
-	p->mh.confirmed = false;
+	node->path[path].mh.confirmed = false;
 	gpe_multihome_count_nodes(node);
 }
 
 void gpe_multihome_confirm(struct gpe_node *node, u32 path)
 {
-	struct gpe_path *p = &node->path[path], *q;
-	u64 aliases = 0;
+	struct gpe_path *p = &node->path[path], *q, *r;
 
 	p->mh.confirmed = true;
-	gpe_for_each_path_in(q, node, gpe_paths_to(node, p->id, p->inc))
-		if (q->mh.confirmed)
-			aliases |= q->mh.aliases | gpe_path_bit(node, q);
-	gpe_for_each_path_in(q, node, aliases)
-		q->mh.aliases = aliases;
+	if (!gpe_path_has_twin(node, p))
+		return;
+	p->mh.alias = p->mh.alias ?: ++node->detect->last_alias;
+	gpe_for_each_path_to(q, node, p->id, p->inc) {
+		u64 old = q->mh.alias;
+
+		if (!q->mh.confirmed || old == p->mh.alias)
+			continue;
+		gpe_for_each_path_by_id(r, node, p->id, p->id)
+			if (r == q || (old && r->mh.alias == old))
+				r->mh.alias = p->mh.alias;
+	}
 	gpe_multihome_count_nodes(node);
 }
 
@@ -134,19 +143,20 @@ enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 					  const struct gpe_pkt *pkt)
 {
 	const struct gpe_path *here = &node->path[pkt->path], *p;
-	u64 aliases = gpe_multihome_aliases(node, pkt->path);
 	enum gpe_id_status status = GPE_ID_FREE;
+	struct gpe_paths aliases = {};
 
-	/* Behind NAT, the paths to one node are not known as aliases. */
-	aliases |= gpe_paths_to(node, here->id, here->inc);
-	if (node->ctx.now - here->claim_ns > gpe_suspect_timeout(node, here))
-		aliases = 0;
-	gpe_for_each_path(p, node) {
-		if (p == here || p->id != pkt->src || p->inc == pkt->src_inc ||
-		    p->departed ||
+	if (node->ctx.now - here->claim_ns <= gpe_suspect_timeout(node, here)) {
+		gpe_multihome_aliases(node, pkt->path, &aliases);
+		/* Behind NAT, the paths to one node are not known as aliases. */
+		gpe_for_each_path_to(p, node, here->id, here->inc)
+			gpe_paths_add(&aliases, p);
+	}
+	gpe_for_each_path_by_id(p, node, pkt->src, pkt->src) {
+		if (p == here || p->inc == pkt->src_inc || p->departed ||
 		    node->ctx.now - p->heard_ns > gpe_suspect_timeout(node, p))
 			continue;
-		if (!(aliases & gpe_path_bit(node, p)))
+		if (!gpe_paths_has(&aliases, p))
 			return GPE_ID_IN_USE;
 		if (!gpe_incarnation_ended(node, p, pkt))
 			status = GPE_ID_UNDECIDED;

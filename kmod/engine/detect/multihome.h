@@ -8,25 +8,29 @@
 
 #include "gpe.h"
 
+struct gpe_path;
+struct gpe_paths;
 struct gpe_pkt;
 
 /* How a path relates to the other addresses of its node. */
 struct gpe_path_multihome {
 	u64 addr_hash; /* see struct gpe_ev_peer */
-	u64 aliases; /* paths on which the same incarnation was confirmed */
+	u64 alias; /* if not 0, shared by paths that one incarnation has confirmed */
 	u64 looped_until; /* own packets have arrived lately; for display only */
 	u32 config_id; /* if not 0, shared by paths configured as one node */
+	u16 sibling; /* the next path in the ring of those with @config_id */
 	bool confirmed; /* the incarnation has named @addr_hash as its bearer */
 };
 
 enum gpe_id_status { GPE_ID_FREE, GPE_ID_UNDECIDED, GPE_ID_IN_USE };
 
-/* Return the mask of all paths to the same node as @path, including @path. */
-u64 gpe_multihome_aliases(const struct gpe_node *node, u32 path);
+/* Add @path and all other paths to the same node to the empty set @all. */
+void gpe_multihome_aliases(const struct gpe_node *node, u32 path,
+			   struct gpe_paths *all);
 /* Recompute node->n_configured, the number of distinct configured peers. */
 void gpe_multihome_count_nodes(struct gpe_node *node);
-/* Forget which paths lead to the same node as @path: that node is gone. */
-void gpe_multihome_unlink(struct gpe_node *node, u32 path);
+/* Set @p->mh.config_id, and link @p with the other paths that have it. */
+void gpe_multihome_configure(struct gpe_node *node, struct gpe_path *p, u32 id);
 /* Note that @path has a new incarnation, which has not confirmed the address. */
 void gpe_multihome_reset(struct gpe_node *node, u32 path);
 /* Link @path with all other paths that the same incarnation has confirmed. */

@@ -23,25 +23,9 @@ u8 gpe_path_version(const struct gpe_node *node, u32 path)
 	return gpe_common_version(&node->ctx, proto->min, proto->max);
 }
 
-u64 gpe_paths_same_version(const struct gpe_node *node, u64 paths)
+u8 *gpe_path_begin(struct gpe_node *node, const struct gpe_path *to,
+		   enum gpe_pkt_type type, u64 dst_inc)
 {
-	u8 version = gpe_path_version(node, __ffs64(paths));
-	const struct gpe_path *p;
-
-	gpe_for_each_path_in(p, node, paths)
-		if (gpe_path_version(node, p - node->path) != version)
-			paths &= ~gpe_path_bit(node, p);
-	return paths;
-}
-
-u8 *gpe_path_begin(struct gpe_node *node, u64 paths, enum gpe_pkt_type type,
-		   u64 dst_inc)
-{
-	struct gpe_dests to = gpe_dests_begin(&node->ctx, node->paths_end);
-	const struct gpe_path *p;
-
-	gpe_for_each_path_in(p, node, paths)
-		gpe_dests_add(&node->ctx, &to, p - node->path);
-	return gpe_control_begin(&node->ctx, to, type, dst_inc,
-				 gpe_path_version(node, __ffs64(paths)));
+	return gpe_control_begin(&node->ctx, gpe_dest_path(&node->ctx, to->nr),
+				 type, dst_inc, gpe_path_version(node, to->nr));
 }

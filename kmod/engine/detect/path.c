@@ -15,34 +15,75 @@
 
 /* ---- lookup ---- */
 
-u64 gpe_paths_up(const struct gpe_node *node)
+u32 gpe_paths_count(const struct gpe_node *node, const struct gpe_paths *set)
 {
 	const struct gpe_path *p;
-	u64 paths = 0;
+	u32 n = 0;
 
-	gpe_for_each_path(p, node)
-		if (p->up)
-			paths |= gpe_path_bit(node, p);
-	return paths;
+	gpe_for_each_path_in(p, node, set)
+		n += p->used;
+	return n;
 }
 
-u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc)
+u32 gpe_by_id_find(const struct gpe_node *node, u32 id)
 {
-	const struct gpe_path *p;
-	u64 paths = 0;
+	u32 lo = 0, hi = node->detect->n_by_id;
 
-	gpe_for_each_path_in(p, node, node->detect->by_id[id % GPE_PATHS_MAX])
-		if (p->used && p->id == id && p->inc == inc)
-			paths |= gpe_path_bit(node, p);
-	return paths;
+	while (lo < hi) {
+		u32 mid = (lo + hi) / 2;
+
+		if (node->path[node->detect->by_id[mid]].id < id)
+			lo = mid + 1;
+		else
+			hi = mid;
+	}
+	return lo;
 }
 
-bool gpe_paths_have_id(const struct gpe_node *node, u64 paths, u32 id)
+void gpe_path_set_id(struct gpe_node *node, struct gpe_path *p, u32 id, u64 inc)
+{
+	struct gpe_detect *det = node->detect;
+	u16 *at = det->by_id + gpe_by_id_find(node, p->id);
+	u16 *end = det->by_id + det->n_by_id;
+
+	if (p->id) {
+		while (*at != p->nr)
+			at++;
+		memmove(at, at + 1, (--end - at) * sizeof(*at));
+		det->n_by_id--;
+	}
+	/* The paths to one node share its id. */
+	if (p->id != id)
+		p->mh.alias = 0;
+	p->id = id;
+	p->inc = inc;
+	if (!id)
+		return;
+	at = det->by_id + gpe_by_id_find(node, id);
+	while (at < end && node->path[*at].id == id && *at < p->nr)
+		at++;
+	memmove(at + 1, at, (end - at) * sizeof(*at));
+	*at = p->nr;
+	det->n_by_id++;
+}
+
+bool gpe_path_has_twin(const struct gpe_node *node, const struct gpe_path *p)
+{
+	const struct gpe_path *q;
+
+	gpe_for_each_path_to(q, node, p->id, p->inc)
+		if (q != p)
+			return true;
+	return false;
+}
+
+bool gpe_paths_have_id(const struct gpe_node *node,
+		       const struct gpe_paths *paths, u32 id)
 {
 	const struct gpe_path *p;
 
-	gpe_for_each_path_in(p, node, paths)
-		if (p->id == id)
+	gpe_for_each_path_by_id(p, node, id, id)
+		if (gpe_paths_has(paths, p))
 			return true;
 	return false;
 }
@@ -51,10 +92,10 @@ u16 gpe_path_lookup(const struct gpe_node *node, u32 id, u64 inc)
 {
 	const struct gpe_path *p, *best = NULL;
 
-	gpe_for_each_path_in(p, node, gpe_paths_to(node, id, inc))
+	gpe_for_each_path_to(p, node, id, inc)
 		if (!best || gpe_failover_prefer(node, p, best))
 			best = p;
-	return best ? best - node->path : GPE_NO_PATH;
+	return best ? best->nr : GPE_NO_PATH;
 }
 
 struct gpe_set gpe_detect_suspects(const struct gpe_node *node)
@@ -65,28 +106,39 @@ struct gpe_set gpe_detect_suspects(const struct gpe_node *node)
 			  det->departed);
 }
 
+void gpe_path_select(struct gpe_node *node, u32 rank)
+{
+	struct gpe_epoch_node *enode;
+	u32 was;
+
+	if (rank >= node->ctx.ep.n)
+		return;
+	enode = &node->ctx.ep.nodes[rank];
+	was = enode->path;
+	enode->path = rank == node->ctx.ep.self ?
+			      GPE_NO_PATH :
+			      gpe_path_lookup(node, enode->id, enode->inc);
+	if (enode->path != was && was != GPE_NO_PATH &&
+	    enode->path != GPE_NO_PATH) {
+		gpe_set_add(&node->path_changed, rank);
+		node->ctx.pending |= GPE_PENDING_PATHS;
+	}
+	gpe_rtt_publish(node, rank);
+}
+
 void gpe_path_update_ranks(struct gpe_node *node)
 {
+	const struct gpe_epoch *ep = &node->ctx.ep;
 	struct gpe_path *p;
 	u32 i;
 
+	node->detect->ranks_gen++;
 	gpe_for_each_path(p, node)
-		p->view_rank = GPE_NO_PATH;
-	for (i = 0; i < node->ctx.ep.n; i++) {
-		struct gpe_epoch_node *enode = &node->ctx.ep.nodes[i];
-		u16 was = enode->path;
-
-		gpe_for_each_path_in(p, node,
-				     gpe_paths_to(node, enode->id, enode->inc))
+		p->view_rank = GPE_NO_RANK;
+	for (i = 0; i < ep->n; i++) {
+		gpe_for_each_path_to(p, node, ep->nodes[i].id, ep->nodes[i].inc)
 			p->view_rank = i;
-		enode->path =
-			i == node->ctx.ep.self ?
-				GPE_NO_PATH :
-				gpe_path_lookup(node, enode->id, enode->inc);
-		if (enode->path != was && was != GPE_NO_PATH &&
-		    enode->path != GPE_NO_PATH)
-			gpe_set_add(&node->path_changed, i);
-		gpe_rtt_publish(node, i);
+		gpe_path_select(node, i);
 	}
 }
 
@@ -98,8 +150,7 @@ void gpe_path_update_ranks(struct gpe_node *node)
  */
 static void gpe_path_evict(struct gpe_node *node, struct gpe_path *p)
 {
-	if (p->view_rank == GPE_NO_PATH ||
-	    gpe_paths_to(node, p->id, p->inc) != gpe_path_bit(node, p) ||
+	if (p->view_rank == GPE_NO_RANK || gpe_path_has_twin(node, p) ||
 	    gpe_set_has(node->detect->restarted, p->view_rank))
 		return;
 	gpe_set_add(&node->detect->restarted, p->view_rank);
@@ -139,18 +190,19 @@ static void gpe_refuse(struct gpe_node *node, struct gpe_pkt *pkt)
 		gpe_common_version(&node->ctx, pkt->challenge.version_min,
 				   pkt->challenge.version_max);
 	gpe_path_note_dup_id(node, pkt);
-	node->detect->due[GPE_TX_REFUSE] |= BIT_ULL(pkt->path);
+	gpe_detect_queue(node, &node->path[pkt->path], GPE_TX_REFUSE);
 }
 
 /* Forget the previous node. The rest of @p->hb comes with the first heartbeat. */
 static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 {
 	if (p->up)
-		node->act_peers |= gpe_path_bit(node, p);
+		gpe_path_notify(node, p, GPE_PATH_ACT_PEER);
 	p->up = false;
 	p->departed = false;
 	p->two_way = false;
-	p->reaches = 0;
+	p->reaches = (struct gpe_paths){};
+	p->ranks_gen = 0;
 	p->hb.joining_ns = 0;
 	p->foreign_ns = 0;
 	p->hb.rx_ns = 0;
@@ -184,8 +236,6 @@ static bool gpe_path_claim(struct gpe_node *node, struct gpe_path *p,
 bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
-	u64 *by_id = node->detect->by_id;
-	u32 i;
 
 	if (pkt->src == node->ctx.cfg.id) {
 		if (node->ctx.state == GPE_ST_JOINING)
@@ -209,17 +259,13 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	}
 	gpe_path_evict(node, p);
 	gpe_path_reset(node, p);
-	p->id = pkt->src;
-	p->inc = pkt->src_inc;
-	for (i = 0; i < GPE_PATHS_MAX; i++)
-		by_id[i] &= ~BIT_ULL(pkt->path);
-	by_id[p->id % GPE_PATHS_MAX] |= BIT_ULL(pkt->path);
+	gpe_path_set_id(node, p, pkt->src, pkt->src_inc);
 	gpe_multihome_reset(node, pkt->path);
 	gpe_path_update_ranks(node);
 	node->ctx.pending |= GPE_PENDING_CHANGE;
 	/* Only a challenge that names the incarnation can expose a clone of it. */
-	if (gpe_paths_to(node, p->id, p->inc) != BIT_ULL(pkt->path))
-		node->detect->due[GPE_TX_CHALLENGE] |= BIT_ULL(pkt->path);
+	if (gpe_path_has_twin(node, p))
+		gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
 	return true;
 }
 
@@ -240,14 +286,16 @@ void gpe_path_set_up(struct gpe_node *node, u32 path, bool up)
 		 */
 		if (p->view_rank < node->ctx.ep.n)
 			gpe_detect_announce(node);
-		node->detect->fault_due |= BIT_ULL(path);
+		node->detect->fault_due = true;
+		p->fault_due = true;
 		p->two_way = false;
-		p->reaches = 0;
+		p->reaches = (struct gpe_paths){};
+		p->ranks_gen = 0;
 		p->hb.rx_ns = 0;
 		p->hb.joining_ns = 0;
 		p->foreign_ns = 0;
 	}
-	node->act_peers |= BIT_ULL(path);
+	gpe_path_notify(node, p, GPE_PATH_ACT_PEER);
 }
 
 /* ---- flap damping (compare RFC 2439) ---- */
@@ -264,7 +312,7 @@ void gpe_flap_hold_off(struct gpe_node *node, struct gpe_path *p)
 
 void gpe_flap_account(struct gpe_node *node, struct gpe_path *p)
 {
-	bool in = p->view_rank != GPE_NO_PATH && !p->departed;
+	bool in = p->view_rank != GPE_NO_RANK && !p->departed;
 
 	if (in && !p->flap.in_view)
 		p->flap.joined_ns = node->ctx.now;

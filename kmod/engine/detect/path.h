@@ -22,6 +22,13 @@ struct gpe_path_flap {
 	u64 until; /* the node is not admitted before this time */
 };
 
+/* The notifications that are due for a path. */
+enum gpe_path_act {
+	GPE_PATH_ACT_PEER = 1,
+	GPE_PATH_ACT_EXPIRED = 2,
+	GPE_PATH_ACT_CLAMP = 4,
+};
+
 /*
  * A remote address, and the node that was last identified there. @two_way implies
  * @up, which implies @used and not @departed. An unused path has no id or rank.
@@ -31,13 +38,19 @@ struct gpe_path {
 	bool discovered;	/* added by a HELLO, not by configuration */
 	bool up;		/* the node is not suspected on this path */
 	bool departed;		/* the node has sent GOODBYE */
+	bool fault_due; /* went down, and is not classified yet */
 	bool two_way;		/* its heartbeats list this node as reachable */
-	u16 view_rank; /* rank in the current epoch, or GPE_NO_PATH */
+	u8 acts; /* enum gpe_path_act */
+	u16 nr; /* index in gpe_node.path */
+	u16 view_rank; /* rank in the current epoch, or GPE_NO_RANK */
 	u32 id;			/* node id; 0 until a node is identified */
 	u64 inc;		/* incarnation */
 	u64 heard_ns;		/* arrival of the node's last packet */
-	/* Mask of our paths to the nodes that the peer receives from. */
-	u64 reaches;
+	/* Our paths to the nodes that the peer receives from. */
+	struct gpe_paths reaches;
+	/* If @ranks_gen is current, @reaches has just the paths to these ranks. */
+	struct gpe_set reached_ranks;
+	u64 ranks_gen;
 	u64 salt;		/* makes the nonces of our probes unguessable */
 	u64 added_ns;		/* creation of the path */
 	u64 hello_ns;		/* creation, or the last renewal by a HELLO */
@@ -75,7 +88,7 @@ enum gpe_detect_tx {
 	GPE_TX_PROBE,
 	GPE_TX_REFUSE,
 	GPE_TX_EXPELLED, /* the REFUSE that carries the list of expulsions */
-	GPE_TX_HELLO, /* has no path; uses bit 0 */
+	GPE_TX_HELLO, /* has no path */
 	GPE_TX_PMTU_PROBE,
 	GPE_TX_DATA_ACK, /* the reply to a data probe */
 	GPE_TX_DATA_PROBE,
@@ -84,43 +97,54 @@ enum gpe_detect_tx {
 
 /**
  * struct gpe_detect - per-node state of the failure detector
+ * @due_types: the entries of @due that may have paths, one bit each
  * @due: for each enum gpe_detect_tx, the paths on which that packet is due
  * @silence_floor_ns: silence before this time (new epoch, pause) is ignored
  * @silent: ranks that have exceeded the suspicion timeout
  * @restarted: ranks that another incarnation has replaced
  * @departed: ranks that have sent GOODBYE
  * @suspension: the last reported reason for the ongoing suspension, or 0
- * @fault_due: paths that went down in this step, and are not classified yet
+ * @fault_due: some path has gone down in this step; see gpe_path.fault_due
  * @replaced: pending report of a node whose address now belongs to another node
  *	id; @replaced.node is 0 if there is none
  * @n_faults, @faults: reports that wait for GPE_ACT_FAULT
- * @by_id: path masks hashed by node id; may contain stale paths
+ * @by_id: the @n_by_id paths that have a node id, sorted by it, then by index
+ * @ranks_gen: counts the changes of gpe_path.view_rank
+ * @last_alias: the value of gpe_path_multihome.alias that was assigned last
  * @secure_ns: all heartbeats since this time of the epoch report secure data; 0
  *	until gpe_keys_check_view() needs it
  * @expulsions: see detect/expel.c
  * @expelled: this node has left its view because it is in that list
+ * @heard: the paths on which the outgoing heartbeat says that this node receives
+ * @heard_others: one of them leads to a node outside the epoch
  * @hb: the outgoing heartbeat, too large for the stack
  */
 struct gpe_detect {
 	struct gpe_timer hb_timer;
 	struct gpe_timer check_timer;
-	u64 due[GPE_TX_N];
+	u32 due_types;
+	struct gpe_paths due[GPE_TX_N];
 	u64 silence_floor_ns;
 	struct gpe_set silent;
 	struct gpe_set restarted;
 	struct gpe_set departed;
 	u64 hb_count;
 	enum gpe_node_reason suspension;
-	u64 fault_due;
+	bool fault_due;
 	struct gpe_fault replaced;
 	u32 n_faults;
 	struct gpe_fault faults[GPE_FAULTS_MAX];
-	u64 by_id[GPE_PATHS_MAX];
+	u32 n_by_id;
+	u16 by_id[GPE_PATHS_MAX];
+	u64 ranks_gen;
+	u64 last_alias;
 	struct gpe_lease lease;
 	struct gpe_key_step key_step;
 	u64 secure_ns;
 	struct gpe_expulsions expulsions;
 	bool expelled;
+	struct gpe_paths heard;
+	bool heard_others;
 	struct gpe_pkt_hb hb;
 };
 
@@ -128,38 +152,92 @@ struct gpe_detect {
 #define gpe_for_each_path(p, node) \
 	for ((p) = (node)->path; (p) < (node)->path + (node)->paths_end; (p)++)
 
-/* Iterate @p over a snapshot of the mask @paths. */
-#define gpe_for_each_path_in(p, node, paths)                             \
-	for (u64 p##_left = (paths);                                     \
-	     p##_left && ((p) = &(node)->path[__ffs64(p##_left)], true); \
-	     p##_left &= p##_left - 1)
+/* Iterate @p over the struct gpe_paths at @paths. The loop may remove @p from it. */
+#define gpe_for_each_path_in(p, node, paths)                           \
+	for (u32 p##_nr = 0;                                           \
+	     (p##_nr = find_next_bit((paths)->bits, (node)->paths_end, \
+				     p##_nr)) < (node)->paths_end &&   \
+	     ((p) = &(node)->path[p##_nr], true);                      \
+	     p##_nr++)
 
-static inline u64 gpe_path_bit(const struct gpe_node *node,
-			       const struct gpe_path *p)
+/* Return the first position in gpe_detect.by_id with a node id from @id on. */
+u32 gpe_by_id_find(const struct gpe_node *node, u32 id);
+
+/* Iterate @p over the paths with node ids from @first to @last, in that order. */
+#define gpe_for_each_path_by_id(p, node, first, last)                    \
+	for (u32 p##_at = gpe_by_id_find(node, first);                   \
+	     p##_at < (node)->detect->n_by_id &&                         \
+	     ((p) = &(node)->path[(node)->detect->by_id[p##_at]])->id <= \
+		     (last);                                             \
+	     p##_at++)
+
+/* Iterate @p over the paths to one incarnation of a node. */
+#define gpe_for_each_path_to(p, node, node_id, node_inc)   \
+	gpe_for_each_path_by_id(p, node, node_id, node_id) \
+		if ((p)->inc != (node_inc)) {              \
+		} else
+
+static inline void gpe_paths_add(struct gpe_paths *set,
+				 const struct gpe_path *p)
 {
-	return BIT_ULL(p - node->path);
+	__set_bit(p->nr, set->bits);
+}
+
+static inline void gpe_paths_del(struct gpe_paths *set,
+				 const struct gpe_path *p)
+{
+	__clear_bit(p->nr, set->bits);
+}
+
+static inline bool gpe_paths_has(const struct gpe_paths *set,
+				 const struct gpe_path *p)
+{
+	return test_bit(p->nr, set->bits);
+}
+
+u32 gpe_paths_count(const struct gpe_node *node, const struct gpe_paths *set);
+
+/* Have gpe_detect_output() send the packet @what on @p. */
+static inline void gpe_detect_queue(struct gpe_node *node,
+				    const struct gpe_path *p,
+				    enum gpe_detect_tx what)
+{
+	gpe_paths_add(&node->detect->due[what], p);
+	node->detect->due_types |= BIT(what);
 }
 
 /* Return true if gpe_detect_output() has packets to send. */
 static inline bool gpe_detect_pending(const struct gpe_node *node)
 {
-	u64 due = 0;
-	u32 i;
-
-	/* This runs in every step. */
-#pragma GCC unroll 16
-	for (i = 0; i < GPE_TX_N; i++)
-		due |= node->detect->due[i];
-	return due;
+	return node->detect->due_types;
 }
 
-u64 gpe_paths_up(const struct gpe_node *node);
+static inline void gpe_path_notify(struct gpe_node *node, struct gpe_path *p,
+				   enum gpe_path_act act)
+{
+	p->acts |= act;
+	node->act_paths = true;
+}
+
+static inline u64 gpe_path_silence(const struct gpe_node *node,
+				   const struct gpe_path *p)
+{
+	return node->ctx.now - max(p->heard_ns, node->detect->silence_floor_ns);
+}
+
+/* Set the node at @p, or none if @id is 0, and keep gpe_detect.by_id sorted. */
+void gpe_path_set_id(struct gpe_node *node, struct gpe_path *p, u32 id,
+		     u64 inc);
+/* Return true if another path leads to the incarnation at @p. */
+bool gpe_path_has_twin(const struct gpe_node *node, const struct gpe_path *p);
+/* Select the best path to @rank, which may be GPE_NO_RANK. */
+void gpe_path_select(struct gpe_node *node, u32 rank);
 /* Return the suspected nodes: silent, restarted, or departed by GOODBYE. */
 struct gpe_set gpe_detect_suspects(const struct gpe_node *node);
 /* Recompute the rank on each path, and the best path to each rank. */
 void gpe_path_update_ranks(struct gpe_node *node);
-u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc);
-bool gpe_paths_have_id(const struct gpe_node *node, u64 paths, u32 id);
+bool gpe_paths_have_id(const struct gpe_node *node,
+		       const struct gpe_paths *paths, u32 id);
 /* Return the best path to the given incarnation, or GPE_NO_PATH. */
 u16 gpe_path_lookup(const struct gpe_node *node, u32 id, u64 inc);
 /*

@@ -42,7 +42,7 @@ void gpe_pmtu_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent)
 	if (p->pmtu.clamp && (sent & 1) && sent == p->pmtu.raise_ns) {
 		p->pmtu.clamp = 0;
 		p->pmtu.raises++;
-		node->act_clamp |= gpe_path_bit(node, p);
+		gpe_path_notify(node, p, GPE_PATH_ACT_CLAMP);
 	}
 	if (sent & 1)
 		gpe_pmtu_confirm(node, p);
@@ -68,7 +68,7 @@ void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size)
 	/* The loss so far was due to size, not to rate. */
 	if (p->view_rank < node->ctx.ep.n)
 		gpe_set_del(&node->ctx.paced, p->view_rank);
-	node->act_clamp |= gpe_path_bit(node, p);
+	gpe_path_notify(node, p, GPE_PATH_ACT_CLAMP);
 }
 
 /* Return true if @p drops large datagrams; @stalled lowers the threshold. */
@@ -81,9 +81,15 @@ static bool gpe_pmtu_blackhole(const struct gpe_node *node,
 					 GPE_PMTU_HOLE_NS;
 }
 
+/* Pair each PMTU probe with a small one, to detect loss by size. */
+static void gpe_pmtu_queue(struct gpe_node *node, const struct gpe_path *p)
+{
+	gpe_detect_queue(node, p, GPE_TX_PMTU_PROBE);
+	gpe_detect_queue(node, p, GPE_TX_PROBE);
+}
+
 void gpe_pmtu_tick(struct gpe_node *node)
 {
-	u64 *due = &node->detect->due[GPE_TX_PMTU_PROBE];
 	struct gpe_path *p;
 
 	gpe_for_each_path(p, node) {
@@ -93,7 +99,7 @@ void gpe_pmtu_tick(struct gpe_node *node)
 				       2 * GPE_RTO_MAX_NS;
 
 		if (p->up && gpe_pmtu_raise_due(node, p))
-			*due |= gpe_path_bit(node, p);
+			gpe_pmtu_queue(node, p);
 		if (!p->up || size <= GPE_PMTU_MIN ||
 		    node->ctx.now - p->pmtu.probe_ns <
 			    gpe_path_rto(node, p - node->path))
@@ -111,7 +117,7 @@ void gpe_pmtu_tick(struct gpe_node *node)
 				       size > GPE_PMTU_BASE ? GPE_PMTU_BASE :
 							      GPE_PMTU_MIN);
 		else
-			*due |= gpe_path_bit(node, p);
+			gpe_pmtu_queue(node, p);
 	}
 }
 
@@ -137,7 +143,8 @@ bool gpe_pmtu_probe_send(struct gpe_node *node, struct gpe_path *to)
 
 void gpe_pmtu_update_frag_len(struct gpe_node *node)
 {
-	const u32 overhead = GPE_FRAG_HDR + GPE_AUTH_TAG_LEN;
+	const u32 overhead = GPE_FRAG_HDR + GPE_AUTH_TAG_LEN +
+			     gpe_wide_len(gpe_all(&node->ctx.ep));
 	u32 mtu = GPE_FRAG_MAX + overhead;
 	const struct gpe_path *p;
 

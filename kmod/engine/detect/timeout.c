@@ -97,6 +97,8 @@ void gpe_rtt_publish(struct gpe_node *node, u32 rank)
 	if (enode->path >= GPE_PATHS_MAX)
 		return;
 	enode->rtt_ns = node->path[enode->path].rtt.smoothed_ns;
+	node->detect->lease.rtt_ns =
+		max(node->detect->lease.rtt_ns, enode->rtt_ns);
 	enode->min_rtt_ns = node->path[enode->path].rtt.min_ns;
 }
 

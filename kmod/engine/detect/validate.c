@@ -51,8 +51,8 @@ static void gpe_proof_accept(struct gpe_node *node, struct gpe_path *p,
 				 max(p->window.top, pkt->number - 1));
 		proof->prompted = false;
 		/* Do not leave the path down until the next periodic heartbeat. */
-		node->detect->due[GPE_TX_PROBE] |= BIT_ULL(pkt->path);
-		node->detect->due[GPE_TX_HB] |= BIT_ULL(pkt->path);
+		gpe_detect_queue(node, p, GPE_TX_PROBE);
+		gpe_detect_queue(node, p, GPE_TX_HB);
 	}
 	proof->key_id = pkt->key_id;
 	proof->slack_ns = 2 * (now - proof->nonce_ns);
@@ -98,7 +98,7 @@ void gpe_validate_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	p->proof.reply_nonce = c->nonce;
 	p->proof.reply_inc = pkt->src_inc;
 	p->proof.reply_hash = pkt->local_hash;
-	node->detect->due[GPE_TX_RESPONSE] |= BIT_ULL(pkt->path);
+	gpe_detect_queue(node, p, GPE_TX_RESPONSE);
 }
 
 /* ---- transmit ---- */
@@ -106,7 +106,7 @@ void gpe_validate_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 void gpe_challenge_prompt(struct gpe_node *node, struct gpe_path *p)
 {
 	if (!p->proof.prompted)
-		node->detect->due[GPE_TX_CHALLENGE] |= gpe_path_bit(node, p);
+		gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
 	p->proof.prompted = true;
 }
 
@@ -120,8 +120,7 @@ void gpe_validate_tick(struct gpe_node *node)
 		if (p->used &&
 		    (p->proof.expires_ns < soon + p->proof.slack_ns ||
 		     p->proof.key_id != p->keys.key_id))
-			node->detect->due[GPE_TX_CHALLENGE] |=
-				gpe_path_bit(node, p);
+			gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
 	}
 }
 
@@ -162,7 +161,7 @@ static bool gpe_validate_send(struct gpe_node *node, const struct gpe_path *to,
 	 * All paths count, because a clone may have another address. GOODBYE uses
 	 * up all numbers: only a copy of that incarnation can still read this.
 	 */
-	gpe_for_each_path_in(p, node, gpe_paths_to(node, to->id, to->inc))
+	gpe_for_each_path_to(p, node, to->id, to->inc)
 		c->highest =
 			max(c->highest, p->departed ? U64_MAX : p->window.top);
 	c->version_min = node->ctx.cfg.proto.min;

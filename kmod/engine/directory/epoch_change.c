@@ -347,8 +347,9 @@ int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye)
 			i;
 	if (!node->ctx.groups.sets)
 		node->ctx.groups.sets = gpe_alloc(
-			GPE_REGIONS_MAX * sizeof(node->ctx.groups.sets[0]));
-	if (!node->ctx.groups.sets)
+			GPE_SETS_DEFAULT * sizeof(node->ctx.groups.sets[0]));
+	ctx->pace = gpe_alloc(ctx->ep.n * sizeof(ctx->pace[0]));
+	if (!node->ctx.groups.sets || !ctx->pace)
 		return -ENOMEM;
 	gpe_nodes_put(node->ctx.nodes);
 	node->ctx.nodes = gpe_nodes_new(&node->ctx.ep);

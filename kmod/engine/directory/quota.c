@@ -7,7 +7,7 @@
 /* A single node must be able to reach GPE_GROUPS_MAX and GPE_LOCALS_MAX. */
 static_assert(GPE_CLUSTER_GROUPS_MAX ==
 	      GPE_GROUPS_MAX + GPE_GROUPS_MAX / GPE_QUOTA_FACTOR);
-static_assert(GPE_CLUSTER_MEMBERS_MAX ==
+static_assert(GPE_CLUSTER_MEMBERS_MAX >=
 	      GPE_LOCALS_MAX + GPE_LOCALS_MAX / GPE_QUOTA_FACTOR);
 
 int gpe_quota_rank(const struct gpe_node *node, const struct gpe_view *view)
@@ -81,7 +81,8 @@ static bool gpe_quota_below(u32 held, u32 used, u32 max)
 
 bool gpe_quota_allows(const struct gpe_node *node, u32 rank, bool create)
 {
-	return gpe_quota_below(node->dir.quotas.node[rank].members,
+	return node->dir.quotas.node[rank].members < GPE_LOCALS_MAX &&
+	       gpe_quota_below(node->dir.quotas.node[rank].members,
 			       node->dir.quotas.members +
 				       node->dir.quotas.joining,
 			       GPE_CLUSTER_MEMBERS_MAX) &&

@@ -512,15 +512,15 @@ static int gpe_credit_check_all(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 int gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
-		     struct gpe_set mask, const struct gpe_ev_submit *ev)
+		     const struct gpe_set *mask, const struct gpe_ev_submit *ev)
 {
 	/* Most multicasts visit no entry of another node. */
 	if (gpe_cost(ev->len) <= grp->credit.room &&
-	    gpe_set_equal(mask, grp->member_nodes) &&
-	    (!gpe_set_has(mask, ctx->ep.self) ||
+	    mask == &grp->member_nodes &&
+	    (!gpe_set_has(*mask, ctx->ep.self) ||
 	     gpe_credit_own_fits(grp->credit.own, ev)))
 		return GPE_BLOCK_NONE;
-	return gpe_credit_check_all(ctx, grp, mask, ev);
+	return gpe_credit_check_all(ctx, grp, *mask, ev);
 }
 
 static void gpe_credit_use(struct gpe_credit *cr, const struct gpe_msg *msg)
@@ -541,20 +541,20 @@ static void gpe_credit_use(struct gpe_credit *cr, const struct gpe_msg *msg)
 }
 
 void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
-		       struct gpe_set mask, const struct gpe_msg *msg)
+		       const struct gpe_set *mask, const struct gpe_msg *msg)
 {
 	struct gpe_group_credit *gc = &grp->credit;
 	u32 cost = gpe_cost(msg->len), rank;
 
-	if (cost <= gc->room && gpe_set_equal(mask, grp->member_nodes)) {
+	if (cost <= gc->room && mask == &grp->member_nodes) {
 		gc->room -= cost;
 		gc->unsettled += cost;
-		if (gpe_set_has(mask, ctx->ep.self))
+		if (gpe_set_has(*mask, ctx->ep.self))
 			gpe_credit_use(gc->own, msg);
 		return;
 	}
 	gpe_credit_settle(grp);
-	gpe_set_for_each(rank, mask)
+	gpe_set_for_each(rank, *mask)
 		gpe_credit_use(gpe_credit_get(ctx, grp, rank), msg);
 }
 

@@ -116,15 +116,17 @@ struct gpe_credit *gpe_credit_get(struct gpe_ctx *ctx, struct gpe_group *grp,
 /*
  * Return GPE_BLOCK_NONE if there is credit for message @ev at every node of
  * @mask. Otherwise request credit, and return the enum gpe_block, or -ENOMEM.
+ * This and gpe_credit_charge() are fastest if @mask is &@grp->member_nodes.
  */
 int gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
-		     struct gpe_set mask, const struct gpe_ev_submit *ev);
+		     const struct gpe_set *mask,
+		     const struct gpe_ev_submit *ev);
 /* Return this node's credit at node @rank, in bytes. If it never had any, request some. */
 u64 gpe_credit_available_at(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    u32 rank);
 /* Consume the credit for @msg at each node of @mask, after gpe_credit_check(). */
 void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
-		       struct gpe_set mask, const struct gpe_msg *msg);
+		       const struct gpe_set *mask, const struct gpe_msg *msg);
 /* Bring gpe_credit.tx_bytes of all entries up to date. Must precede a view change. */
 void gpe_credit_settle(struct gpe_group *grp);
 /*

@@ -37,6 +37,8 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 	if (!sender)
 		return;
 	sender->delivered = gpe_msg_last_seq(msg);
+	if (st->has_safe)
+		gpe_set_add(&st->unheld, msg->rank);
 	/*
 	 * The vector clock covers totally ordered messages too: the sequencer's
 	 * order record does not prove that a message it lists will survive a
@@ -218,35 +220,39 @@ gpe_stable_wait(struct gpe_region *rgn, struct gpe_stage *st, u32 rank, u64 seq)
 static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 const struct gpe_msg *msg)
 {
-	const struct gpe_sender *sender;
+	struct gpe_sender *sender;
 	struct gpe_region *rgn;
-	u32 rank, i;
+	u32 rank;
 
 	if (st->epoch_ended)
 		return true;
 	rgn = gpe_region_find(ctx, st->region.mask, st->region.tag);
 	if (!rgn)
 		return false;
-	if (st->index && !gpe_set_subset(st->members, st->opens))
+	if (st->next_safe != msg && st->index &&
+	    !gpe_set_subset(st->members, st->opens))
 		return false;
 	/*
 	 * Record the deliveries that precede @msg: all nodes must have those too.
 	 * Later deliveries do not count, or causal messages could starve @msg.
 	 */
-	if (st->next_safe != msg)
-		for (i = gpe_set_count(st->mask); i--;)
-			st->sender[i].safe_seq = st->sender[i].delivered;
+	if (st->next_safe != msg) {
+		gpe_set_for_each(rank, st->unheld) {
+			sender = gpe_sender_of(st, rank);
+			sender->safe_seq = sender->delivered;
+		}
+	}
 	st->next_safe = msg;
 	if (!gpe_stable_wait(rgn, st, msg->rank, gpe_msg_last_seq(msg)))
 		return false;
 	if (!gpe_stable_wait(rgn, st, rgn->sequencer, msg->rec_seq))
 		return false;
-	sender = st->sender;
-	gpe_set_for_each(rank, st->mask) {
-		if (sender->safe_seq &&
-		    !gpe_stable_wait(rgn, st, rank, sender->safe_seq))
+	gpe_set_for_each(rank, st->unheld) {
+		sender = gpe_sender_of(st, rank);
+		if (!gpe_stable_wait(rgn, st, rank, sender->safe_seq))
 			return false;
-		sender++;
+		if (sender->safe_seq == sender->delivered)
+			gpe_set_del(&st->unheld, rank);
 	}
 	return true;
 }

@@ -21,8 +21,13 @@ static void gpe_dispatch_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			      struct gpe_stage *st, struct gpe_msg *msg)
 {
 	msg->urgent = true;
+	if (!st->has_safe) {
+		st->unheld = st->mask;
+		rgn->members_of = NULL;
+	}
 	st->has_safe = true;
-	if (!st->closing_index) {
+	if (!st->closing_index && rgn->members_of != st) {
+		rgn->members_of = st;
 		rgn->members = gpe_set_or(rgn->members, st->members);
 		rgn->optional = gpe_set_minus(rgn->mask, rgn->members);
 	}

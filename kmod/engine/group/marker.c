@@ -40,6 +40,7 @@ static bool gpe_marker_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	msg->inl_len = sizeof(__be64);
 	list_del_init(&rgn->mark_work);
 	rgn->members = GPE_SET_NONE;
+	rgn->members_of = NULL;
 	gpe_region_append(ctx, rgn, msg);
 	return true;
 }

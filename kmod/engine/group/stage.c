@@ -70,6 +70,7 @@ struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (st->has_members && view != grp->latest)
 		st->left_clients = view->n_left_clients;
 	st->mask = mask;
+	st->dense = gpe_set_dense(mask);
 	st->region = region;
 	INIT_LIST_HEAD(&st->list);
 	INIT_LIST_HEAD(&st->closing);
@@ -183,7 +184,7 @@ struct gpe_stage *gpe_stage_last(struct gpe_group *grp)
 
 void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg)
 {
-	u32 nr = gpe_set_index(st->mask, msg->rank);
+	u32 nr = gpe_set_index_dense(st->mask, st->dense, msg->rank);
 
 	gpe_msg_get(msg);
 	st->n_msgs++;

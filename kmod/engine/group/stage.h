@@ -44,6 +44,7 @@ struct gpe_stage {
 	u64 epoch;
 	u64 index; /* directory log index; 0: view began with the epoch */
 	struct gpe_set mask; /* nodes with members or clients in the view */
+	u32 dense; /* gpe_set_dense() of @mask */
 	struct gpe_set members; /* nodes with members in the view */
 	struct gpe_region_id region; /* the region that carries its messages */
 	struct gpe_set prev_mask; /* nodes of the previous view in this epoch */
@@ -70,6 +71,8 @@ struct gpe_stage {
 	u64 n_safe; /* number of safe messages among them */
 	struct gpe_set ready; /* indexes in sender[] with a non-empty queue */
 	struct gpe_set vclock_dirty; /* ranks whose vclock changed since our last send */
+	struct gpe_set
+		unheld; /* if @has_safe: ranks with deliveries that a node may lack */
 	u64 order_last; /* last order record for a message of this stage */
 	u64 order_delivered; /* last order record of a delivered message */
 	u64 order_end; /* if epoch_ended: last order record of the region */
@@ -90,7 +93,7 @@ struct gpe_stage {
 /* Return the state of node @rank, which must be in the view of @st. */
 static inline struct gpe_sender *gpe_sender_of(struct gpe_stage *st, u32 rank)
 {
-	return &st->sender[gpe_set_index(st->mask, rank)];
+	return &st->sender[gpe_set_index_dense(st->mask, st->dense, rank)];
 }
 
 /*

@@ -260,8 +260,8 @@ static u32 gpe_submit_frags(const struct gpe_ctx *ctx,
 
 /* Charge credit at the nodes @mask and append @msg, which has passed all checks. */
 static void gpe_submit_append(struct gpe_ctx *ctx, struct gpe_group *grp,
-			      struct gpe_region *rgn, struct gpe_set mask,
-			      struct gpe_msg *msg)
+			      struct gpe_region *rgn,
+			      const struct gpe_set *mask, struct gpe_msg *msg)
 {
 	gpe_credit_charge(ctx, grp, mask, msg);
 	grp->sent++;
@@ -279,15 +279,17 @@ static void gpe_submit_append(struct gpe_ctx *ctx, struct gpe_group *grp,
 static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     struct gpe_ev_submit *ev, int dst, bool no_credit)
 {
-	struct gpe_set mask = grp->member_nodes;
+	const struct gpe_set *mask = &grp->member_nodes;
 	struct gpe_stage *st = NULL;
 	struct gpe_region *rgn;
 	u32 n_frags, n_vec = 0, ahead = 0;
 	struct gpe_msg *msg;
+	struct gpe_set one;
 	int block;
 
 	if (ev->unicast) {
-		mask = no_credit ? GPE_SET_NONE : gpe_set_of(dst);
+		one = no_credit ? GPE_SET_NONE : gpe_set_of(dst);
+		mask = &one;
 		gpe_set_add(&(*ev->handle)->unicast_to, dst);
 		rgn = gpe_region_pair(ctx, dst);
 	} else {
@@ -423,7 +425,7 @@ static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 			return gpe_submit_blocked(ctx, grp, ev,
 						  GPE_BLOCK_WINDOW);
 	}
-	block = gpe_credit_check(ctx, grp, set->member_nodes, ev);
+	block = gpe_credit_check(ctx, grp, &set->member_nodes, ev);
 	if (block)
 		return block < 0 ? block :
 				   gpe_submit_blocked(ctx, grp, ev, block);
@@ -441,15 +443,14 @@ static void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 {
 	struct gpe_region *rgn = gpe_region_pair(ctx, set->rank[i]);
 	bool client = set->clients >> i & 1;
+	struct gpe_set mask = client ? GPE_SET_NONE : gpe_set_of(set->rank[i]);
 	struct gpe_msg *msg;
 
 	msg = gpe_submit_msg(ctx, grp, ev, gpe_submit_frags(ctx, rgn, ev, 0),
 			     gpe_submit_flags(ev, client));
 	gpe_set_add(&(*ev->handle)->unicast_to, set->rank[i]);
 	GPE_TRACE(send, (*ev->handle)->cookie, ev, msg->lamport);
-	gpe_submit_append(ctx, grp, rgn,
-			  client ? GPE_SET_NONE : gpe_set_of(set->rank[i]),
-			  msg);
+	gpe_submit_append(ctx, grp, rgn, &mask, msg);
 	ev->vid = grp->latest->id;
 }
 

@@ -17,19 +17,32 @@
 
 #define GPE_STALL_CHECK_NS (50 * GPE_MS)
 
-/* Return the nodes that have not ACKed all sent items and the stable mark. */
+/* Return true if @rank has not ACKed all sent items and the stable mark. */
+static __always_inline bool gpe_lags(struct gpe_region *rgn, u32 rank)
+{
+	const struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
+
+	return pa->cum < rgn->tx_next - 1 || pa->stable < rgn->own->stable;
+}
+
+static bool gpe_any_lags(struct gpe_region *rgn)
+{
+	u32 rank;
+
+	gpe_set_for_each(rank, rgn->receivers)
+		if (gpe_lags(rgn, rank))
+			return true;
+	return false;
+}
+
 static struct gpe_set gpe_lagging(struct gpe_region *rgn)
 {
 	struct gpe_set lag = GPE_SET_NONE;
-	u64 sent = rgn->tx_next - 1;
 	u32 rank;
 
-	gpe_set_for_each(rank, rgn->receivers) {
-		struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
-
-		if (pa->cum < sent || pa->stable < rgn->own->stable)
+	gpe_set_for_each(rank, rgn->receivers)
+		if (gpe_lags(rgn, rank))
 			gpe_set_add(&lag, rank);
-	}
 	return lag;
 }
 
@@ -96,19 +109,20 @@ static void gpe_held_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 }
 
 /*
- * Report since when each receiver in @lag has made no progress, at most once
+ * Report since when each lagging receiver has made no progress, at most once
  * per GPE_STALL_CHECK_NS. The failure detector then tests whether the path
  * carries data. A receiver that sends only NACKs is stalled, too.
  */
-static void gpe_stall_check(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			    struct gpe_set lag)
+static void gpe_stall_check(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
+	struct gpe_set lag;
 	u32 rank;
 
 	/* Through the tree, an ACK does not tell which node is stalled. */
 	if (ctx->now < rgn->rtx.stall_check_at || rgn->own->by_tree)
 		return;
 	rgn->rtx.stall_check_at = ctx->now + GPE_STALL_CHECK_NS;
+	lag = gpe_lagging(rgn);
 	gpe_set_for_each(rank, gpe_others(rgn)) {
 		struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 		struct gpe_epoch_node *en = &ctx->ep.nodes[rank];
@@ -121,6 +135,7 @@ static void gpe_stall_check(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			en->stalled_ns = since;
 	}
 	ctx->stalled = gpe_set_or(ctx->stalled, lag);
+	ctx->pending |= GPE_PENDING_PATHS;
 }
 
 void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
@@ -128,11 +143,10 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_pkt_ack *ack = &pkt->ack;
 	struct gpe_region *rgn;
 	struct gpe_peerack *pa;
-	struct gpe_set lag;
 	bool progress;
 	u32 rank;
 
-	rgn = gpe_rx_region(ctx, pkt, ack->region, false, &rank);
+	rgn = gpe_rx_region(ctx, pkt, &ack->region, false, &rank);
 	if (!rgn)
 		return;
 	if (ack->by_tree && ack->origin != rgn->self) {
@@ -160,19 +174,18 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	if (gpe_held_applies(rgn))
 		gpe_held_update(ctx, rgn);
 	gpe_rx_nacks(ctx, rgn, rank, ack);
-	lag = gpe_lagging(rgn);
 	/*
 	 * Only progress restarts the timer (as in RFC 6298, 5.3). Duplicate
 	 * ACKs must not postpone recovery from a tail loss.
 	 */
-	if (gpe_set_empty(lag))
+	if (!gpe_any_lags(rgn))
 		rgn->rtx.rto_at = U64_MAX;
 	else if (rgn->own->stable == rgn->tx_next - 1)
 		rgn->rtx.rto_at =
 			min(rgn->rtx.rto_at, ctx->now + GPE_ACK_DELAY_NS);
 	else if (progress || rgn->rtx.rto_at == U64_MAX)
 		rgn->rtx.rto_at = ctx->now + rgn->rtx.rto_ns;
-	gpe_stall_check(ctx, rgn, lag);
+	gpe_stall_check(ctx, rgn);
 	gpe_region_rearm(ctx, rgn);
 }
 
@@ -241,7 +254,7 @@ void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 						max_t(u64, GPE_RTO_MAX_NS,
 						      gpe_rto_base(rgn)));
 		}
-		gpe_stall_check(ctx, rgn, lag);
+		gpe_stall_check(ctx, rgn);
 		gpe_region_schedule(ctx, rgn);
 	}
 	if (ctx->now >= rgn->cork.expires)

@@ -169,7 +169,7 @@ static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_stream *s, u32 origin,
 }
 
 struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
-				 struct gpe_region_id id, bool repair,
+				 const struct gpe_region_id *id, bool repair,
 				 u32 *rank)
 {
 	struct gpe_region *rgn = NULL;
@@ -186,8 +186,8 @@ struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
 		gpe_count(ctx, GPE_CNT_DROP_WEDGED);
 		return NULL;
 	}
-	if (pkt->rank < ctx->ep.n && gpe_set_has(id.mask, pkt->rank))
-		rgn = gpe_region_get(ctx, id.mask, id.tag);
+	if (pkt->rank < ctx->ep.n && gpe_set_has(id->mask, pkt->rank))
+		rgn = gpe_region_get(ctx, id->mask, id->tag);
 	if (!rgn)
 		gpe_count(ctx, GPE_CNT_DROP_REGION);
 	*rank = pkt->rank;
@@ -265,7 +265,7 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_stream *s;
 	u32 rank, i;
 
-	rgn = gpe_rx_region(ctx, pkt, d->region, d->repair, &rank);
+	rgn = gpe_rx_region(ctx, pkt, &d->region, d->repair, &rank);
 	if (!rgn)
 		return;
 	if (!gpe_rx_source(rgn, d->origin, rank, d->by_tree, d->repair)) {
@@ -318,7 +318,7 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_stream *s;
 	u32 rank, origin;
 
-	rgn = gpe_rx_region(ctx, pkt, pkt->ack.region, false, &rank);
+	rgn = gpe_rx_region(ctx, pkt, &pkt->ack.region, false, &rank);
 	if (!rgn)
 		return;
 	origin = pkt->ack.by_tree ? pkt->ack.origin : rank;
@@ -350,7 +350,7 @@ void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_stream *s;
 	u32 rank;
 
-	rgn = gpe_rx_region(ctx, pkt, r->region, true, &rank);
+	rgn = gpe_rx_region(ctx, pkt, &r->region, true, &rank);
 	if (!rgn)
 		return;
 	if (!gpe_set_has(rgn->mask, r->origin)) {

@@ -18,7 +18,7 @@ void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
  * valid only while the epoch is closing, all others only while it is open.
  */
 struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
-				 struct gpe_region_id id, bool repair,
+				 const struct gpe_region_id *id, bool repair,
 				 u32 *rank);
 
 #endif /* GPE_STREAM_RECEIVE_H */

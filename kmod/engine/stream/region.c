@@ -44,6 +44,7 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 	rgn->sequencer = gpe_sequencer(gpe_region_id(rgn));
 	rgn->dir = tag == GPE_TAG_DIR;
 	rgn->n = gpe_set_count(mask);
+	rgn->dense = gpe_set_dense(mask);
 	rgn->tx_next = 1;
 	rgn->cc.cwnd = GPE_CWND_INIT;
 	rgn->resume_at = U64_MAX;
@@ -221,7 +222,8 @@ void gpe_region_free_all(struct gpe_ctx *ctx)
 	ctx->regions.last = NULL;
 	ctx->measured = GPE_SET_NONE;
 	ctx->paced = GPE_SET_NONE;
-	memset(ctx->pace, 0, GPE_NODES_MAX * sizeof(ctx->pace[0]));
+	gpe_free(ctx->pace);
+	ctx->pace = NULL;
 	while (!list_empty(&ctx->regions.list))
 		gpe_region_free(ctx, list_first_entry(&ctx->regions.list,
 						      struct gpe_region, all));

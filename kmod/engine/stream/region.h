@@ -180,6 +180,7 @@ struct gpe_tree {
  *	id has to be negotiated
  * @tag: see struct gpe_region_id
  * @dir: @tag is GPE_TAG_DIR
+ * @dense: gpe_set_dense() of @mask
  * @stream: one per node in @mask, indexed by gpe_set_index()
  * @ack: per node in @mask, its acknowledgement state for this node's stream
  * @receivers: the nodes that get this node's stream directly, and acknowledge it:
@@ -201,6 +202,7 @@ struct gpe_tree {
  *	stream
  * @closing: stages of ending views that wait for flush markers in this region,
  *	sorted by log index
+ * @members_of: the stage that was last added to @members; only for comparison
  * @members: nodes with members in the groups that have had safe messages since
  *	this node's last flush marker
  * @optional: the other nodes; set by group/. The held mark may omit these
@@ -221,6 +223,7 @@ struct gpe_region {
 	u16 sequencer; /* rank; see gpe_sequencer() */
 	bool dir;
 	u32 n;
+	u32 dense;
 	struct gpe_stream *stream;
 	struct gpe_stream *own;	/* this node's entry in @stream */
 	struct gpe_peerack *ack;
@@ -240,6 +243,7 @@ struct gpe_region {
 	struct list_head mark_work; /* in ctx->mark_regions */
 	struct list_head closing;
 	struct gpe_set members;
+	const struct gpe_stage *members_of;
 	struct gpe_set optional;
 
 	/* transmit state of this node's stream */
@@ -292,14 +296,14 @@ static inline u64 gpe_window_base(const struct gpe_region *rgn)
 static __always_inline struct gpe_stream *gpe_stream(struct gpe_region *rgn,
 						     u32 rank)
 {
-	return &rgn->stream[gpe_set_index(rgn->mask, rank)];
+	return &rgn->stream[gpe_set_index_dense(rgn->mask, rgn->dense, rank)];
 }
 
 /* Return the acknowledgement state of receiver @rank for this node's stream. */
 static __always_inline struct gpe_peerack *gpe_ack_of(struct gpe_region *rgn,
 						      u32 rank)
 {
-	return &rgn->ack[gpe_set_index(rgn->mask, rank)];
+	return &rgn->ack[gpe_set_index_dense(rgn->mask, rgn->dense, rank)];
 }
 
 static __always_inline struct gpe_set gpe_others(const struct gpe_region *rgn)

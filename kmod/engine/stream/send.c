@@ -419,6 +419,8 @@ static bool gpe_tx_control(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		if (gpe_stream(rgn, rank)->ack_due &&
 		    !gpe_tx_ack(ctx, rgn, gpe_stream(rgn, rank)))
 			return false;
+	if (gpe_set_empty(rgn->status_to))
+		return true;
 	if (!gpe_tx_status(ctx, rgn, rgn->own, rgn->tx_next - 1,
 			   rgn->status_to))
 		return false;

@@ -9,8 +9,8 @@
 #include "base/epoch.h"
 #include "wire/packet.h"
 
-static_assert(GPE_WIRE_HDR + GPE_HB_LEN + GPE_NODES_MAX * GPE_HB_NODE_LEN +
-		      GPE_HOST_MAX <=
+static_assert(GPE_WIRE_HDR + GPE_HB_LEN + GPE_HEARD_MAX * GPE_HB_NODE_LEN +
+		      sizeof(struct gpe_set) + GPE_HOST_MAX <=
 	      GPE_HDR_MAX);
 static_assert(GPE_WIRE_HDR + GPE_BALLOT_LEN + GPE_BLOB_PART +
 		      GPE_AUTH_TAG_LEN <=
@@ -83,6 +83,7 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 {
 	struct gpe_w_hb *w = (void *)p;
 	u32 i, host = strlen(hb->host);
+	u8 *end = (u8 *)(w->heard + hb->n);
 
 	w->max_epoch = cpu_to_be64(hb->max_epoch);
 	w->nonce = cpu_to_be64(hb->nonce);
@@ -90,7 +91,12 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 	w->expected = cpu_to_be16(hb->expected);
 	w->view_votes = cpu_to_be16(hb->view_votes);
 	w->state = hb->state;
-	w->rank = hb->rank;
+	w->rank = cpu_to_be16(hb->rank);
+	w->ranks_len = hb->by_rank ? gpe_set_wire_len(hb->ranks) : 0;
+	w->heard_inc = cpu_to_be64(hb->heard_inc);
+	w->echo = cpu_to_be32(hb->echo);
+	w->first_id = cpu_to_be32(hb->first_id);
+	w->last_id = cpu_to_be32(hb->last_id);
 	w->flags = hb->flags;
 	w->n = hb->n;
 	w->lag_ms = cpu_to_be16(hb->lag_ms);
@@ -102,12 +108,12 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 	w->host_len = host;
 	gpe_keys_encode(&w->keys, &hb->keys);
 	for (i = 0; i < hb->n; i++) {
-		w->heard[i].node.id = cpu_to_be32(hb->heard[i].id);
-		w->heard[i].node.inc = cpu_to_be64(hb->heard[i].inc);
-		w->heard[i].echo = cpu_to_be32(hb->heard[i].echo);
+		w->heard[i].id = cpu_to_be32(hb->heard[i].id);
+		w->heard[i].inc = cpu_to_be32(hb->heard[i].inc);
 	}
-	memcpy(w->heard + hb->n, hb->host, host);
-	return GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + host;
+	end += gpe_set_put(end, &hb->ranks, w->ranks_len);
+	memcpy(end, hb->host, host);
+	return end + host - p;
 }
 
 u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad)
@@ -176,10 +182,30 @@ static int gpe_refuse_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
 	return 0;
 }
 
+/* Decode whom the sender receives from; return false if that is malformed. */
+static bool gpe_heard_decode(struct gpe_pkt_hb *hb, const struct gpe_w_hb *w)
+{
+	u32 i, id;
+
+	hb->heard_inc = be64_to_cpu(w->heard_inc);
+	hb->echo = be32_to_cpu(w->echo);
+	hb->first_id = be32_to_cpu(w->first_id);
+	hb->last_id = be32_to_cpu(w->last_id);
+	for (i = 0, id = hb->first_id; i < hb->n; id = hb->heard[i++].id) {
+		hb->heard[i].id = be32_to_cpu(w->heard[i].id);
+		hb->heard[i].inc = be32_to_cpu(w->heard[i].inc);
+		if (!hb->heard[i].id || hb->heard[i].id < id)
+			return false;
+	}
+	hb->by_rank = gpe_set_get((const u8 *)(w->heard + hb->n), w->ranks_len,
+				  &hb->ranks);
+	return id <= hb->last_id && (hb->by_rank || !w->ranks_len);
+}
+
 static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 {
 	const struct gpe_w_hb *w = (const void *)p;
-	u32 i, host, full;
+	u32 host, full;
 
 	if (len < GPE_HB_LEN)
 		return GPE_BAD(SHORT);
@@ -189,7 +215,7 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	hb->expected = be16_to_cpu(w->expected);
 	hb->view_votes = be16_to_cpu(w->view_votes);
 	hb->state = w->state;
-	hb->rank = w->rank;
+	hb->rank = be16_to_cpu(w->rank);
 	hb->flags = w->flags;
 	hb->n = w->n;
 	hb->lag_ms = be16_to_cpu(w->lag_ms);
@@ -203,21 +229,16 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	    hb->expected > GPE_EXPECTED_MAX ||
 	    hb->view_votes > GPE_VOTES_MAX * GPE_NODES_MAX ||
 	    hb->state > GPE_ST_STOPPED || hb->rank >= GPE_NODES_MAX ||
-	    (hb->flags & ~GPE_HBF_ALL) || hb->n > GPE_NODES_MAX ||
+	    (hb->flags & ~GPE_HBF_ALL) || hb->n > GPE_HEARD_MAX ||
 	    host > GPE_HOST_MAX || !gpe_keys_decode(&hb->keys, &w->keys))
 		return GPE_BAD(MALFORMED);
-	full = GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + host;
+	full = GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + w->ranks_len + host;
 	if (len != full)
 		return len < full ? GPE_BAD(SHORT) : GPE_BAD(MALFORMED);
-	for (i = 0; i < hb->n; i++) {
-		hb->heard[i].id = be32_to_cpu(w->heard[i].node.id);
-		hb->heard[i].inc = be64_to_cpu(w->heard[i].node.inc);
-		hb->heard[i].echo = be32_to_cpu(w->heard[i].echo);
-		if (!hb->heard[i].id || !hb->heard[i].inc)
-			return GPE_BAD(MALFORMED);
-	}
+	if (!gpe_heard_decode(hb, w))
+		return GPE_BAD(MALFORMED);
 	memset(hb->host, 0, sizeof(hb->host));
-	memcpy(hb->host, w->heard + hb->n, host);
+	memcpy(hb->host, p + len - host, host);
 	if (strlen(hb->host) != host || !gpe_host_ok(hb->host))
 		return GPE_BAD(MALFORMED);
 	return 0;

@@ -46,8 +46,8 @@ struct gpe_w_head {
 } __packed;
 
 struct gpe_w_heard {
-	struct gpe_w_node node;
-	__be32 echo;
+	__be32 id;
+	__be32 inc; /* the low half */
 } __packed;
 
 #define GPE_W_KEYS_NO_PLAIN 1
@@ -60,7 +60,7 @@ struct gpe_w_keys {
 	u8 flags; /* GPE_W_KEYS_* */
 } __packed;
 
-/* Heartbeat; followed by the host name. */
+/* Heartbeat; @heard is followed by a set of @ranks_len bytes, and the host name. */
 struct gpe_w_hb {
 	__be64 max_epoch;
 	__be64 nonce;
@@ -68,7 +68,7 @@ struct gpe_w_hb {
 	__be16 expected;
 	__be16 view_votes;
 	u8 state;
-	u8 rank;
+	u8 ranks_len;
 	u8 flags;
 	u8 n;
 	__be16 lag_ms;
@@ -78,6 +78,11 @@ struct gpe_w_hb {
 	u8 version;
 	u8 version_set;
 	struct gpe_w_keys keys;
+	__be16 rank;
+	__be64 heard_inc;
+	__be32 echo;
+	__be32 first_id;
+	__be32 last_id;
 	u8 host_len;
 	struct gpe_w_heard heard[];
 } __packed;

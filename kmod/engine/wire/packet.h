@@ -211,7 +211,14 @@ struct gpe_key_report {
 	u32 step_id;
 };
 
-/* Body of a heartbeat; PROBE uses some of the fields. */
+/* Nodes that one heartbeat lists by id. */
+#define GPE_HEARD_MAX 108
+
+/*
+ * Body of a heartbeat; PROBE uses some of the fields. With @by_rank, @ranks has the
+ * nodes of the sender's epoch that the sender receives from. Of all other nodes with
+ * ids from @first_id to @last_id, it receives from the @n in @heard, sorted by id.
+ */
 struct gpe_pkt_hb {
 	u64 max_epoch;
 	u64 nonce; /* nonce of the probe replied to, or 0 */
@@ -221,7 +228,7 @@ struct gpe_pkt_hb {
 	u32 lag_ms;		/* sender's recent scheduling delay */
 	u32 response_ms;	/* largest RTO of the sender's paths */
 	u8 state;		/* enum gpe_state */
-	u8 rank;		/* sender's rank in its epoch */
+	u16 rank; /* sender's rank in its epoch */
 	u8 flags;
 	u32 lease_until; /* end of the requested lease; see detect/lease.c */
 	u32 lease_ms; /* its length; 0: the sender releases its grantors */
@@ -229,12 +236,17 @@ struct gpe_pkt_hb {
 	u8 version; /* of the sender's epoch; 0: none */
 	u8 version_set; /* the sender's gpe_proto.set */
 	u32 pad;		/* PROBE: bytes of padding */
+	u64 heard_inc; /* the destination, if the sender receives from it; else 0 */
+	u32 echo; /* end of the lease granted to that incarnation, or 0 */
+	bool by_rank;
+	struct gpe_set ranks;
+	u32 first_id;
+	u32 last_id;
 	u8 n;
 	struct {
 		u32 id;
-		u32 echo; /* end of the lease granted to the node, or 0 */
-		u64 inc;
-	} heard[GPE_NODES_MAX];
+		u32 inc; /* the low half */
+	} heard[GPE_HEARD_MAX];
 	char host[GPE_HOST_MAX + 1]; /* sender's host name, or "" */
 };
 

@@ -241,7 +241,7 @@ class Group:
     @property
     def nodes(self) -> Nodes:
         """The node view at the position up to which the socket has been read."""
-        view, entries = c.Nodes(), (c.Node * 64)()
+        view, entries = c.Nodes(), (c.Node * 256)()
         n = self._call(c.get_nodes, view, entries, len(entries))
         ids = tuple(entry.node for entry in entries[:n])
         return Nodes(view.epoch, ids, view.partition == c.MAJORITY)

@@ -50,8 +50,8 @@ static bool still_in(const struct gpe_node_entry *e,
 }
 
 /*
- * Return the memory that a quiescent node may hold: three times the measured
- * amount, plus four decisions. A decision has 24 bytes per stream of the closed
+ * Return the memory that a quiescent node may hold: its fixed tables, three times
+ * the measured rest, and four decisions. A decision has 24 bytes per stream of the closed
  * epoch, and there are streams for pairs of nodes and for groups.
  */
 static u64 quiescent_bytes(const struct sim_node *n,
@@ -60,7 +60,7 @@ static u64 quiescent_bytes(const struct sim_node *n,
 	u64 members = (u64)S.n_nodes * S.n_socks;
 	u64 streams = (u64)info->n_nodes * (info->n_nodes + info->groups);
 
-	return 288 * 1024 + 4 * 24 * streams +
+	return 256 * 1024 + 512 * GPE_NODES_MAX + 4 * 24 * streams +
 	       info->groups * (4096 + info->n_nodes * 512ULL) +
 	       n->host.engine->ctx.regions.n * info->n_nodes * 1024ULL +
 	       members * 1024;

@@ -17,7 +17,8 @@ void expel_observe(const struct sim_node *n, const struct gpe_node_info *info)
 				      "node %u is expelled, and in a view",
 				      n->index);
 	for (i = 0; i < info->n_nodes && info->epoch != n->last_epoch; i++)
-		if (n->bearer && S.expelled >> sim_index(info->nodes[i].id) & 1)
+		if (n->bearer &&
+		    (S.expelled & sim_bit(sim_index(info->nodes[i].id))))
 			sim_violation("expelled",
 				      "node %u enters a view with node %u",
 				      n->index, sim_index(info->nodes[i].id));

@@ -514,7 +514,7 @@ void check_suspended(struct sim_member *m)
 {
 	sim_trace_group(m->group, "%s suspended", m->name);
 	m->suspended = true;
-	S.suspended |= BIT_ULL(m->node->index);
+	S.suspended |= sim_bit(m->node->index);
 	note(m, "suspended", "%s", "");
 	checker_suspended(S.check->checker, m->m);
 }

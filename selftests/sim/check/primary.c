@@ -84,13 +84,13 @@ static bool is_in(const struct lineage_epoch *e, u32 rank)
  * survivors. This implements the rules of quorum independently of the engine.
  */
 static bool primary_quorum(const struct gpe_node_entry *node, u32 n,
-			   u32 expected, u64 mask)
+			   u32 expected, struct gpe_set mask)
 {
 	u32 i, votes = 0, here = 0;
 	int senior = -1;
 
 	for (i = 0; i < n; i++) {
-		bool in = mask >> i & 1;
+		bool in = gpe_set_has(mask, i);
 
 		votes += node[i].votes;
 		here += in ? node[i].votes : 0;
@@ -103,12 +103,12 @@ static bool primary_quorum(const struct gpe_node_entry *node, u32 n,
 
 static bool is_live(const struct lineage_epoch *e)
 {
-	u64 here = 0;
+	struct gpe_set here = GPE_SET_NONE;
 	u32 i;
 
 	for (i = 0; i < e->n; i++)
 		if (is_in(e, i))
-			here |= BIT_ULL(i);
+			gpe_set_add(&here, i);
 	return primary_quorum(e->node, e->n, e->expected, here);
 }
 

@@ -31,7 +31,7 @@ struct incarnation {
 /* 64 consecutive packet numbers of one incarnation on one path. */
 struct block {
 	u64 inc;
-	u64 key; /* first number + path */
+	u64 key; /* of the numbers and the path */
 	u64 accepted;
 };
 
@@ -124,7 +124,8 @@ struct sim_validation *validation_copy(const struct sim_validation *from)
 static bool note_accepted(struct sim_node *n, u32 path, u64 inc, u64 number)
 {
 	struct sim_validation *v = n->validation;
-	u64 key = number / 64 * 64 + path, bit = BIT_ULL(number % 64);
+	u64 key = number / 64 * GPE_PATHS_MAX + path,
+	    bit = BIT_ULL(number % 64);
 	struct block *b;
 
 	if (2 * v->n >= v->size) {
@@ -221,7 +222,7 @@ void validation_prepare(const struct sim_node *n, const struct gpe_event *ev)
 	const struct gpe_ev_packet *packet = &ev->packet;
 	const struct gpe_node *engine = n->host.engine;
 
-	if (ev->type != GPE_EV_PACKET || packet->path >= GPE_PATHS_MAX)
+	if (ev->type != GPE_EV_PACKET || packet->path >= engine->paths_end)
 		return;
 	before.refused = refused(n);
 	before.no_memory = gpe_counters(engine)[GPE_CNT_DROP_NOMEM];
@@ -287,23 +288,27 @@ void validation_discovered(const struct sim_node *n, u32 path,
 static void check_votes(const struct sim_node *n,
 			const struct gpe_node_info *info)
 {
-	u64 paths, nodes = BIT_ULL(n->index);
+	struct gpe_set nodes = gpe_set_of(n->index);
+	u32 path;
 
 	if (S.discovery || info->cfg.forced ||
 	    info->cfg.partition == GPE_PARTITION_NONE)
 		return;
-	for (paths = n->paths; paths; paths &= paths - 1)
-		nodes |= BIT_ULL(sim_path_node(__ffs64(paths)));
-	if (info->expected_local < hweight64(nodes))
+	for (path = 0; path < S.n_nodes * S.n_networks; path++)
+		if (test_bit(path, n->paths.bits))
+			gpe_set_add(&nodes, sim_path_node(path));
+	if (info->expected_local < gpe_set_count(nodes))
 		sim_violation("votes", "node %u expects %u votes of %u nodes",
-			      n->index, info->expected_local, hweight64(nodes));
+			      n->index, info->expected_local,
+			      gpe_set_count(nodes));
 }
 
 void validation_observe(struct sim_node *n, const struct gpe_event *ev,
 			const struct gpe_node_info *info)
 {
 	check_own(n, info->inc);
-	if (ev->type == GPE_EV_PACKET && ev->packet.path < GPE_PATHS_MAX)
+	if (ev->type == GPE_EV_PACKET &&
+	    ev->packet.path < n->host.engine->paths_end)
 		check_packet(n, &ev->packet);
 	if (ev->type == GPE_EV_PEER_ADD ||
 	    info->expected_local != n->validation->expected)

@@ -87,7 +87,7 @@ static u8 version_of(u64 epoch)
 }
 
 /* Return true if a node outside the mask @in might be locked out above @version. */
-static bool absent_matters(u64 in, u8 version)
+static bool absent_matters(struct gpe_set in, u8 version)
 {
 	u32 i;
 
@@ -97,7 +97,7 @@ static bool absent_matters(u64 in, u8 version)
 	if (S.policy_none && S.mix.peer)
 		return false;
 	for (i = 0; i < S.n_nodes; i++)
-		if (!(in >> i & 1) && !S.node[i].absent &&
+		if (!gpe_set_has(in, i) && !S.node[i].absent &&
 		    highest_min[i] <= version)
 			return true;
 	return false;
@@ -108,7 +108,7 @@ static void check_choice(const struct gpe_node_info *info, u8 before)
 {
 	u8 base = before, permitted = U8_MAX, used = 0;
 	bool all_set = true;
-	u64 in = 0;
+	struct gpe_set in = GPE_SET_NONE;
 	u32 i;
 
 	for (i = 0; i < info->n_nodes; i++) {
@@ -122,7 +122,7 @@ static void check_choice(const struct gpe_node_info *info, u8 before)
 			sim_violation("version",
 				      "node %u is in a view of version %u",
 				      n->index, info->version);
-		in |= BIT_ULL(n->index);
+		gpe_set_add(&in, n->index);
 		base = max(base, n->proto.min);
 		permitted = min(permitted, past[n->index].permitted);
 		all_set &= past[n->index].set;
@@ -137,8 +137,8 @@ static void check_choice(const struct gpe_node_info *info, u8 before)
 		return;
 	if (absent_matters(in, before ?: U8_MAX))
 		sim_violation("version",
-			      "version %u is chosen by only the nodes %llx",
-			      info->version, in);
+			      "version %u is chosen by only %u nodes",
+			      info->version, gpe_set_count(in));
 }
 
 static void check_new_epoch(const struct gpe_node_info *info)

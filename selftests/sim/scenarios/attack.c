@@ -302,7 +302,7 @@ static void hello_flood(void)
 	S.discovery = true;
 	form_cluster();
 	r.types = BIT(GPE_PK_HELLO);
-	for (r.source = 0; r.source < GPE_PATHS_MAX; r.source++)
+	for (r.source = 0; r.source < 64; r.source++)
 		attack_replay(&r, SIM_S, S.now, 0);
 	expect_progress(all(), 2000, "all should keep the view");
 }

@@ -208,7 +208,7 @@ static void gpe_cluster_config__ranges(void **state)
 	cfg.votes = 17;
 	assert_int_equal(config(net, &cfg), -EINVAL);
 	cfg = good;
-	cfg.expected_votes = 1025;
+	cfg.expected_votes = 4097;
 	assert_int_equal(config(net, &cfg), -EINVAL);
 	for (i = 0; i < 2; i++) {
 		cfg = good;

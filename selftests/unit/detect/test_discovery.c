@@ -143,16 +143,15 @@ static bool expires(struct u_net *net, u32 path, u32 ms)
 static void gpe_discovery_expire__silent_paths_are_dropped(void **state)
 {
 	struct u_net *net = singleton(1);
-	struct gpe_path *p = &net->node[0].host.engine->path[3];
+	struct gpe_node *node = net->node[0].host.engine;
 
 	(void)state;
 	add(net, 3, true);
 	assert_false(expires(net, 3, 9900));
 	assert_true(expires(net, 3, 500));
 	/* An identified path lasts longer; a configured one never expires. */
-	p->id = 77;
-	p->inc = 777;
-	p->heard_ns = net->now;
+	gpe_path_set_id(node, &node->path[3], 77, 777);
+	node->path[3].heard_ns = net->now;
 	assert_false(expires(net, 3, 29000));
 	assert_true(expires(net, 3, 2000));
 	add(net, 3, false);

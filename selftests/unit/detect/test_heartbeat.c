@@ -500,7 +500,7 @@ static void gpe_wall__far_in_the_future(void **state)
 	u_free(net);
 }
 
-static void gpe_paths_to__ids_in_one_bucket(void **state)
+static void gpe_path_lookup__ids_in_any_order(void **state)
 {
 	struct u_net *net = u_new(4);
 	struct gpe_node *e;
@@ -508,7 +508,7 @@ static void gpe_paths_to__ids_in_one_bucket(void **state)
 
 	(void)state;
 	for (i = 0; i < 4; i++) {
-		net->node[i].cfg.id = 1 + i * GPE_PATHS_MAX;
+		net->node[i].cfg.id = 1 + 3 * i % 4 * 1024;
 		u_start(net, i);
 	}
 	e = net->node[0].host.engine;
@@ -516,10 +516,10 @@ static void gpe_paths_to__ids_in_one_bucket(void **state)
 	for (i = 1; i < 4; i++) {
 		const struct gpe_ctx *ctx = &net->node[i].host.engine->ctx;
 
-		assert_int_equal(gpe_paths_to(e, ctx->cfg.id, ctx->inc),
-				 BIT(i));
-		assert_int_equal(gpe_paths_to(e, ctx->cfg.id, ctx->inc + 1), 0);
-		assert_int_equal(gpe_paths_to(e, 1, ctx->inc), 0);
+		assert_int_equal(gpe_path_lookup(e, ctx->cfg.id, ctx->inc), i);
+		assert_int_equal(gpe_path_lookup(e, ctx->cfg.id, ctx->inc + 1),
+				 GPE_NO_PATH);
+		assert_int_equal(gpe_path_lookup(e, 1, ctx->inc), GPE_NO_PATH);
 	}
 	u_free(net);
 }
@@ -527,7 +527,7 @@ static void gpe_paths_to__ids_in_one_bucket(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_paths_to__ids_in_one_bucket),
+		cmocka_unit_test(gpe_path_lookup__ids_in_any_order),
 		cmocka_unit_test(gpe_hb_is_newer__old_and_corrupt_numbers),
 		cmocka_unit_test(gpe_note_max_epoch__not_from_the_far_future),
 		cmocka_unit_test(gpe_wall__far_in_the_future),

@@ -39,9 +39,7 @@ static void learn(struct u_net *net, u32 path, u32 id, u64 inc)
 {
 	struct gpe_node *node = net->node[0].host.engine;
 
-	node->path[path].id = id;
-	node->path[path].inc = inc;
-	node->detect->by_id[id % GPE_PATHS_MAX] |= BIT_ULL(path);
+	gpe_path_set_id(node, &node->path[path], id, inc);
 	node->path[path].heard_ns = node->ctx.now;
 	gpe_multihome_reset(node, path);
 	gpe_multihome_confirm(node, path);
@@ -193,10 +191,10 @@ static void gpe_discovery_expire__second_address_of_a_node_in_view(void **state)
 	learn(net, 5, node->path[1].id, node->path[1].inc);
 	u_run(net, 29000 * U_MS);
 	gpe_discovery_expire(node);
-	assert_int_equal(node->act_expired, 0);
+	assert_false(node->path[5].acts & GPE_PATH_ACT_EXPIRED);
 	u_run(net, 2000 * U_MS);
 	gpe_discovery_expire(node);
-	assert_int_equal(node->act_expired, BIT_ULL(5));
+	assert_true(node->path[5].acts & GPE_PATH_ACT_EXPIRED);
 	u_free(net);
 }
 

@@ -32,6 +32,7 @@ static void transmit(struct host *h, const struct gpe_act_send *send,
 		net->network = send->to.path[i] / U_NODES;
 		net->sent++;
 		if (to >= net->n || net->cut[n->index][to] ||
+		    net->network >= 32 ||
 		    net->networks_down >> net->network & 1)
 			continue;
 		if (net->filter)

@@ -22,6 +22,12 @@ static void hb_fill(struct w_pkt *w, u32 n)
 				 .state = GPE_ST_WEDGED,
 				 .rank = 1,
 				 .flags = GPE_HBF_QUORATE,
+				 .heard_inc = 11,
+				 .echo = 12,
+				 .first_id = 1,
+				 .last_id = 500,
+				 .by_rank = n == 3,
+				 .ranks = gpe_set_of(GPE_NODES_MAX - 1),
 				 .n = n,
 				 .host = "db3.example" };
 	u32 i;
@@ -29,7 +35,6 @@ static void hb_fill(struct w_pkt *w, u32 n)
 	for (i = 0; i < n; i++) {
 		hb.heard[i].id = i + 1;
 		hb.heard[i].inc = 100 + i;
-		hb.heard[i].echo = 200 + i;
 	}
 	w_open(w, GPE_PK_HB, 0);
 	w_close(w, gpe_control_hb(w->p + BODY, &hb), 0);
@@ -87,7 +92,7 @@ static void gpe_control_hb__round_trip(void **state)
 	u32 n;
 
 	(void)state;
-	for (n = 0; n <= GPE_NODES_MAX; n++) {
+	for (n = 0; n <= GPE_HEARD_MAX; n++) {
 		hb_fill(&w, n);
 		assert_int_equal(w_decode(&w), 0);
 		assert_int_equal(b->max_epoch, 1000);
@@ -106,8 +111,11 @@ static void gpe_control_hb__round_trip(void **state)
 			assert_int_equal(b->heard[n - 1].id, n);
 		if (n)
 			assert_int_equal(b->heard[n - 1].inc, 99 + n);
-		if (n)
-			assert_int_equal(b->heard[n - 1].echo, 199 + n);
+		assert_true(b->heard_inc == 11 && b->echo == 12);
+		assert_true(b->first_id == 1 && b->last_id == 500);
+		assert_int_equal(b->by_rank, n == 3);
+		assert_int_equal(gpe_set_has(b->ranks, GPE_NODES_MAX - 1),
+				 n == 3);
 	}
 }
 
@@ -170,14 +178,16 @@ static void gpe_control_decode__heartbeat_ranges(void **state)
 		{ BODY + 16, 2, 17, 0 },
 		{ BODY + 18, 2, 0, 1 }, /* expected */
 		{ BODY + 18, 2, 1, 1 },
-		{ BODY + 18, 2, 1024, 1 },
-		{ BODY + 18, 2, 1025, 0 },
-		{ BODY + 20, 2, 1024, 1 }, /* view_votes */
-		{ BODY + 20, 2, 1025, 0 },
+		{ BODY + 18, 2, GPE_EXPECTED_MAX, 1 },
+		{ BODY + 18, 2, GPE_EXPECTED_MAX + 1, 0 },
+		{ BODY + 20, 2, GPE_EXPECTED_MAX, 1 }, /* view_votes */
+		{ BODY + 20, 2, GPE_EXPECTED_MAX + 1, 0 },
 		{ BODY + 22, 1, GPE_ST_STOPPED, 1 }, /* state */
 		{ BODY + 22, 1, GPE_ST_STOPPED + 1, 0 },
-		{ BODY + 23, 1, 63, 1 }, /* rank */
-		{ BODY + 23, 1, 64, 0 },
+		{ BODY + 23, 1, 8, 0 }, /* bytes of the set */
+		{ BODY + offsetof(struct gpe_w_hb, rank), 2, GPE_NODES_MAX - 1,
+		  1 },
+		{ BODY + offsetof(struct gpe_w_hb, rank), 2, GPE_NODES_MAX, 0 },
 		{ BODY + 24, 1, GPE_HBF_ALL, 1 }, /* flags */
 		{ BODY + 24, 1, GPE_HBF_ALL + 1, 0 },
 		{ BODY + 25, 1, 1, 0 }, /* n */
@@ -197,16 +207,17 @@ static void gpe_control_decode__heartbeat_ranges(void **state)
 		{ HEARD - 1, 1, 12, 0 },
 		{ HEARD - 1, 1, 255, 0 },
 		{ HEARD, 4, 0, 0 }, /* id */
-		{ HEARD + 4, 8, 0, 0 }, /* incarnation */
-		{ HEARD + 12, 4, 0, 1 }, /* echo */
-		{ HEARD + 16, 4, 0, 0 },
-		{ HEARD + 32, 1, '!', 1 }, /* host */
-		{ HEARD + 32, 1, '~', 1 },
-		{ HEARD + 32, 1, ' ', 0 },
-		{ HEARD + 32, 1, 0x7f, 0 },
-		{ HEARD + 32, 1, 0xc3, 0 },
-		{ HEARD + 32, 1, 0, 0 },
-		{ HEARD + 42, 1, 0, 0 },
+		{ HEARD, 4, 3, 0 }, /* not sorted */
+		{ HEARD + 4, 4, 0, 1 }, /* incarnation */
+		{ HEARD + 8, 4, 500, 1 },
+		{ HEARD + 8, 4, 501, 0 }, /* beyond the page */
+		{ HEARD + 16, 1, '!', 1 }, /* host */
+		{ HEARD + 16, 1, '~', 1 },
+		{ HEARD + 16, 1, ' ', 0 },
+		{ HEARD + 16, 1, 0x7f, 0 },
+		{ HEARD + 16, 1, 0xc3, 0 },
+		{ HEARD + 16, 1, 0, 0 },
+		{ HEARD + 26, 1, 0, 0 },
 	};
 	struct w_pkt w;
 

@@ -494,7 +494,7 @@ static void gpe_wire_decode__data_ranges(void **state)
 		{ BODY + 8, 8, U64_MAX - 2 * GPE_WINDOW_RX + 1, 0 },
 		{ BODY + 16, 8, U64_MAX, 1 }, /* stable */
 		{ BODY + 24, 1, 63, 1 }, /* origin */
-		{ BODY + 24, 1, 64, 0 },
+		{ BODY + 24, 1, 255, 1 }, /* checked against the region later */
 		{ BODY + 25, 1, 0, 1 }, /* flags */
 		{ BODY + 25, 1, 5, 1 },
 		{ BODY + 25, 1, 6, 0 },
@@ -826,7 +826,7 @@ static void gpe_wire_decode__repair_ranges(void **state)
 		{ BODY + 16, 8, 3, 0 },
 		{ BODY + 16, 8, U64_MAX, 1 },
 		{ BODY + 24, 1, 63, 1 },
-		{ BODY + 24, 1, 64, 0 },
+		{ BODY + 24, 1, 255, 1 },
 		{ BODY + 25, 1, 1, 1 },
 		{ BODY + 25, 1, 2, 0 },
 		{ BODY + 26, 1, 1, 0 },

@@ -293,7 +293,7 @@ static const struct {
 	{ "id", GSOCK_A_NODE_ID, 1, 2147483647, NULL },
 	{ "cluster", GSOCK_A_NODE_CLUSTER, 0, 0, "default" },
 	{ "votes", GSOCK_A_NODE_VOTES, 0, 16, "1" },
-	{ "expected-votes", GSOCK_A_NODE_EXPECTED_VOTES, 0, 1024, "0" },
+	{ "expected-votes", GSOCK_A_NODE_EXPECTED_VOTES, 0, 4096, "0" },
 	{ "partition", GSOCK_A_NODE_PARTITION, 0, 0, "primary" },
 	{ "heartbeat", GSOCK_A_NODE_HEARTBEAT_MS, 10, 10000, "100" },
 	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, 60000, "1200" },
