@@ -50,6 +50,7 @@ void version_check_packet(const struct sim_node *from, u32 path,
 {
 	const struct sim_node *to = &S.node[sim_path_node(path)];
 	u8 version = ((const struct gpe_w_clear *)buf->data)->version;
+	const struct gpe_w_head *head = (const void *)buf->data;
 	u8 type = host_packet_type(buf);
 	struct gpe_peer_info peer;
 
@@ -64,6 +65,10 @@ void version_check_packet(const struct sim_node *from, u32 path,
 	if (!gpe_speaks(&S.node[from->index].proto, version))
 		sim_violation("version", "node %u sends type %u in version %u",
 			      from->index, type, version);
+	/* REFUSE has the version of the refused incarnation, not that of the path. */
+	if (type == GPE_PK_REFUSE && to->host.engine &&
+	    be64_to_cpu(head->dst_inc) != to->host.engine->ctx.inc)
+		return;
 	/* A sender cannot know that its peer has just restarted. */
 	if (gpe_speaks(&to->proto, version) || !to->host.engine ||
 	    gpe_peer_info(from->host.engine, path, &peer) ||
