@@ -90,7 +90,7 @@ conflicts() {
 	start a 1 --value 10.0.0.1:80 a -- sleep 1000 && wait_for 5 queue 2 a holds &&
 		[ -z "$(lock 2 -n a -- echo ran 2>&1)" ] && exits 1 lock 2 -sn a -- true &&
 		exits 9 lock 2 -w 0.2 -E 9 a -- true &&
-		lock 2 -n --verbose a -- true 2>&1 | grep "held by process ${pid[a]} on node 1" &&
+		lock 2 -n --verbose a -- true 2>&1 | grep "held by process ${pid[a]} on node n1" &&
 		lock 3 show a | grep -x "holds  n1  pid ${pid[a]}  exclusive  10.0.0.1:80" &&
 		lock 3 show -j a | json_check && kill "${pid[a]}" && ends a 143 &&
 		lock 2 -n a -- true && lock 3 -n a -- true && queue 1 a free

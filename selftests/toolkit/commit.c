@@ -509,7 +509,7 @@ SIM_SCENARIO(commit, votes)
 	EXPECT(RUN, 0, -ECANCELED, "not running: n2");
 	settle();
 	sim_pause(role(2));
-	EXPECT(RUN, 0, -ETIMEDOUT, "on node 3 does not reply");
+	EXPECT(RUN, 0, -ETIMEDOUT, "on node n2 does not reply");
 	settle();
 	sim_node(2)->disk_fault = SIM_DISK_EIO;
 	EXPECT(RUN, 0, -ECANCELED, "aborted by n2");

@@ -204,7 +204,7 @@ static int accusers(const struct sim_node *node)
 {
 	char text[32];
 
-	sprintf(text, "on node %d, which", node->index + 1);
+	sprintf(text, "on node %s, which", node->name);
 	return saying(text);
 }
 
@@ -252,7 +252,7 @@ SIM_SCENARIO(round, two_hung)
 	sim_pause(m[3].proc);
 	round_set(&m[0], 1);
 	SIM_AWAIT(*m[0].why, 4000);
-	first = strstr(m[0].why, "on node 2,") ? 1 : 3;
+	first = strstr(m[0].why, "on node n1,") ? 1 : 3;
 	sim_resume(m[first].proc);
 	SIM_AWAIT(accusers(m[4 - first].proc->node) == 3, 8000);
 }

@@ -103,6 +103,7 @@ void flow_explain(const struct flow_round *round, struct kit_sock *sock,
 {
 	const struct kit_addr *hung = flow_round_hung(round);
 	const struct flow *stuck = flow_round_stuck(round);
+	char node[GROUP_HOST_MAX + 1];
 	struct group_identity id;
 
 	*why = 0;
@@ -111,10 +112,11 @@ void flow_explain(const struct flow_round *round, struct kit_sock *sock,
 	else if (hung && !kit_identity(sock, *hung, &id))
 		snprintf(
 			why, FLOW_TEXT_MAX,
-			"all rounds wait for process %u on node %u, which does "
+			"all rounds wait for process %u on node %s, which does "
 			"not respond: continue or end it, or run 'gsockctl "
 			"member evict %s %u/%u'",
-			id.pid, hung->node, group, hung->node, hung->port);
+			id.pid, kit_node_text(hung->node, id.host, node), group,
+			hung->node, hung->port);
 	else if (stuck)
 		snprintf(
 			why, FLOW_TEXT_MAX,
@@ -126,6 +128,7 @@ void flow_explain(const struct flow_round *round, struct kit_sock *sock,
 
 static void explain(struct gsock_flow *f)
 {
+	char node[GROUP_HOST_MAX + 1];
 	struct group_identity id;
 
 	flow_explain(f->round, f->sock, f->group, f->suspended, f->why);
@@ -134,10 +137,10 @@ static void explain(struct gsock_flow *f)
 		snprintf(
 			f->why, sizeof(f->why),
 			"ignoring an invalid message from process %u on node "
-			"%u: if rounds wait for it, run 'gsockctl member evict "
+			"%s: if rounds wait for it, run 'gsockctl member evict "
 			"%s %u/%u'",
-			id.pid, f->offender.node, f->group, f->offender.node,
-			f->offender.port);
+			id.pid, kit_node_text(f->offender.node, id.host, node),
+			f->group, f->offender.node, f->offender.port);
 }
 
 /* Run the callback if anything but the version differs from the last time. */

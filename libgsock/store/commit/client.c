@@ -191,6 +191,18 @@ static void record(struct gsock_commit_request *r, const struct kit_msg *msg,
 			  from->status.text);
 }
 
+static void report_silent(struct gsock_commit_request *r, struct kit_addr from)
+{
+	char node[GROUP_HOST_MAX + 1];
+	struct group_identity id;
+
+	if (kit_identity(r->sock, from, &id))
+		*id.host = 0;
+	set_error(r, -ETIMEDOUT,
+		  "the participant on node %s does not reply: restart it",
+		  kit_node_text(from.node, id.host, node));
+}
+
 static void on_reply(void *arg, const struct kit_msg *msg)
 {
 	struct gsock_commit_request *r = arg;
@@ -199,10 +211,7 @@ static void on_reply(void *arg, const struct kit_msg *msg)
 	if (commit_decode(&m, msg->data, msg->len) && m.type == COMMIT_STATUS)
 		record(r, msg, m.peer);
 	else if (r->round == 1 && msg->reply.reason == GROUP_REASON_TIMEOUT)
-		set_error(
-			r, -ETIMEDOUT,
-			"the participant on node %u does not reply: restart it",
-			msg->from.node);
+		report_silent(r, msg->from);
 	if (msg->reply.remaining)
 		return;
 	if (r->round == 1)

@@ -35,12 +35,15 @@ static void give_up(struct kit_timer *timer)
 	struct gsock_lock *lock =
 		container_of(timer, struct gsock_lock, deadline);
 	const struct lock_slot *slot = awaited(lock);
+	char node[GROUP_HOST_MAX + 1];
 	int err;
 
 	if (behind_holder(slot))
 		err = kit_fail(lock->loop, -EAGAIN,
-			       "%s is held by process %u on node %u",
-			       slot->group, slot->head.pid, slot->head.node);
+			       "%s is held by process %u on node %s",
+			       slot->group, slot->head.pid,
+			       kit_node_text(slot->head.node, slot->head.host,
+					     node));
 	else
 		err = kit_fail(lock->loop, -ETIMEDOUT,
 			       "timed out while the cluster was changing or "

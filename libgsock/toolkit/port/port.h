@@ -14,6 +14,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/queue.h>
 #include <sys/socket.h>
 #include <sys/types.h>
@@ -223,6 +225,16 @@ void kit_ignore_views(struct kit_sock *sock);
 /* Get the identity of a member of the last view, or of a client; see GROUP_IDENTITY. */
 int kit_identity(struct kit_sock *sock, struct kit_addr addr,
 		 struct group_identity *identity);
+/* Format a node for a message: by its @host, or by its id if that is "". Return @buf. */
+static inline const char *kit_node_text(uint32_t node, const char *host,
+					char buf[GROUP_HOST_MAX + 1])
+{
+	if (*host)
+		return strcpy(buf, host);
+	sprintf(buf, "%u", node);
+	return buf;
+}
+
 /*
  * Evict a member; the view without it follows. -EAGAIN: the cluster has not confirmed
  * the request, which may be lost; repeat it later. -EPERM: the caller is neither root
