@@ -21,7 +21,12 @@ static struct entry {
 } list[2 * MANY];
 static int n_listed;
 
-static int request(struct group_diag_req req, int flags, size_t len)
+static int diag_socket(void)
+{
+	return socket(AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG);
+}
+
+static int request(int nl, struct group_diag_req req, int flags, size_t len)
 {
 	struct {
 		struct nlmsghdr nlh;
@@ -29,7 +34,6 @@ static int request(struct group_diag_req req, int flags, size_t len)
 	} m = { { NLMSG_LENGTH(len), SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST | flags,
 		  0, 0 },
 		req };
-	int nl = socket(AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG);
 
 	n_listed = 0;
 	m.req.sdiag_family = AF_GROUP;
@@ -40,7 +44,7 @@ static int dump_begin(uint32_t states)
 {
 	struct group_diag_req req = { .gdiag_states = states };
 
-	return request(req, NLM_F_DUMP, sizeof(req));
+	return request(diag_socket(), req, NLM_F_DUMP, sizeof(req));
 }
 
 static void add_entry(struct nlmsghdr *nlh)
@@ -177,6 +181,21 @@ TEST_F(diag, hides_private_groups_from_other_users)
 	EXPECT_STREQ("own", entry_of(own)->addr.sgr_name);
 }
 
+/* A set-user-ID program can be made to write a request to another user's socket. */
+TEST_F(diag, shows_what_the_opener_of_the_socket_may_see)
+{
+	struct group_diag_req req = { .gdiag_states = ALL };
+	struct group_props private = { .mode = 0600 };
+	int secret = join_with("secret", &private, 0), nl;
+
+	ASSERT_EQ(0, setresgid(1000, 1000, 1000));
+	ASSERT_EQ(0, seteuid(1000));
+	nl = diag_socket();
+	ASSERT_EQ(0, seteuid(0));
+	ASSERT_EQ(1, dump_end(request(nl, req, NLM_F_DUMP, sizeof(req))));
+	EXPECT_EQ(0, entry_of(secret)->attrs);
+}
+
 TEST_F(diag, resumes_while_sockets_come_and_go)
 {
 	int fd[MANY], nl, i;
@@ -224,10 +243,13 @@ TEST_F(diag, refuses_bad_requests)
 {
 	struct group_diag_req req = { .gdiag_states = ALL };
 
-	EXPECT_EQ(-EOPNOTSUPP, dump_end(request(req, 0, sizeof(req))));
-	EXPECT_EQ(-EINVAL, dump_end(request(req, NLM_F_DUMP, 4)));
+	EXPECT_EQ(-EOPNOTSUPP,
+		  dump_end(request(diag_socket(), req, 0, sizeof(req))));
+	EXPECT_EQ(-EINVAL,
+		  dump_end(request(diag_socket(), req, NLM_F_DUMP, 4)));
 	req.pad = 1;
-	EXPECT_EQ(-EINVAL, dump_end(request(req, NLM_F_DUMP, sizeof(req))));
+	EXPECT_EQ(-EINVAL, dump_end(request(diag_socket(), req, NLM_F_DUMP,
+					    sizeof(req))));
 }
 
 static struct protocol {
