@@ -205,6 +205,8 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 				0) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_RTT_US,
 			div_u64(i.rtt_ns, NSEC_PER_USEC)) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_PROBES, i.probes) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_PROBES_LOST, i.probes_lost) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_MTU, i.mtu) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_PING_NS, i.ping_ns) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_EXPULSIONS_SYNCED, i.expel_synced) ||

@@ -139,6 +139,8 @@ struct gpe_peer_info {
 	u64 heard_ns;		/* time of the last packet received */
 	u64 rtt_ns;		/* smoothed RTT; 0: unknown */
 	u64 ping_ns; /* round trip of the last GPE_EV_PING; 0: no reply yet */
+	u32 probes; /* recent probes that sample the loss, 0 to 31 */
+	u32 probes_lost; /* those without a reply */
 	bool expel_synced; /* the peer has the same gpe_expulsions() */
 	u32 mtu;
 	bool in_view; /* the peer is in the node view */

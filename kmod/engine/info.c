@@ -205,6 +205,11 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->heard_ns = p->heard_ns;
 	info->rtt_ns = p->rtt.smoothed_ns;
 	info->ping_ns = p->rtt.ping_ns;
+	/* The last sample may be in flight. */
+	if (info->up && p->rtt.loss_samples) {
+		info->probes = p->rtt.loss_samples - 1;
+		info->probes_lost = hweight64((u64)p->rtt.loss_bits >> 1);
+	}
 	info->mtu = p->pmtu.route;
 	info->in_view = p->view_rank < node->ctx.ep.n;
 	info->holddown_until = info->in_view ? 0 : p->flap.until;

@@ -115,6 +115,16 @@ bad_link() {
 		tc qdisc del dev v2 root
 }
 
+# The groups are idle, so nothing is retransmitted.
+lossy_path() {
+	tc qdisc add dev v2 root netem loss 30% &&
+		wait_for 120 gives 0 'path to 10.0.0.2 loses packets' on 1 gsockctl status &&
+		shows node 1 "$(peer probes_lost 2) > 2" "$(peer probes_lost 3) < 3" \
+			"$(peer probes 3) > 3" &&
+		wait_for 60 gives 0 '10.0.0.2 .* probes were lost' on 1 gsockctl peer show &&
+		tc qdisc del dev v2 root
+}
+
 # With one series allowed, the stalled group displaces an older one.
 stall() {
 	start slow 2 paced_member read slow
@@ -202,6 +212,7 @@ kill_bg decoy service
 check 'a store has metrics' store_serves
 check 'a node that is cut off is lost by timeout, and its replica is missing' node_lost
 check 'that node has no quorum, and no store' minority
+check 'status and the metrics name a path that loses packets' lossy_path
 check 'a node that is stopped says so, and is lost by goodbye' stopped
 check 'packets with an unknown key are counted' wrong_key
 check 'without the module, gsock_up is 0' unloaded

@@ -91,6 +91,14 @@ groups:
       summary: >-
         A round trip from {{ $labels.instance }} to {{ $labels.peer }} takes
         {{ $value | humanizeDuration }}.
+  - alert: GsockPeerLossy
+    expr: gsock_peer_probes_lost > 2
+    for: 5m
+    labels: { severity: warning }
+    annotations:
+      summary: >-
+        The path from {{ $labels.instance }} to {{ $labels.peer }} at {{ $labels.address }}
+        loses packets.
   - alert: GsockRetransmissions
     expr: >
       rate(gsock_retransmitted_items_total[5m]) > 1

@@ -552,6 +552,14 @@ attribute-sets:
       - name: expulsions-synced
         type: u32
         doc: 1 if the node has last reported the same expulsions as this one has.
+      - name: probes
+        type: u32
+        doc: |
+          Number of recent probes that sample the loss, at most 31; 0 while the
+          peer is down. One is sent about every ten heartbeats.
+      - name: probes-lost
+        type: u32
+        doc: How many of these probes got no reply.
   -
     name: peer-addr
     subset-of: peer
@@ -992,7 +1000,7 @@ operations:
                         rtt-us, mtu, tx-packets, tx-bytes, tx-drops, rx-packets,
                         rx-bytes, epoch, version, version-min, version-max,
                         version-decided,
-                        ping-ns, expulsions-synced ]
+                        ping-ns, expulsions-synced, probes, probes-lost ]
     -
       name: group-get
       doc: |

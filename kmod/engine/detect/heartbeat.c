@@ -183,6 +183,8 @@ static void gpe_probe_reply_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		return;
 	if (sent == p->rtt.ping_sent_ns && !p->rtt.ping_ns)
 		p->rtt.ping_ns = max_t(u64, node->ctx.now - sent, 1);
+	if (sent == p->rtt.loss_sent_ns)
+		p->rtt.loss_bits &= ~1U;
 	/* Bit 0 is no part of the time. */
 	p->keys.probed_ns = max(p->keys.probed_ns, sent | 1);
 	gpe_pmtu_probe_acked(node, p, sent);
@@ -527,6 +529,21 @@ void gpe_detect_ping(struct gpe_node *node, u32 path)
 		gpe_probe_send(node, p, 0);
 }
 
+/*
+ * Use the probe that was just sent to measure the loss on @p, for the operator. A
+ * silent path gets probes in quick succession, of which only one counts.
+ */
+static void gpe_loss_sample(struct gpe_node *node, struct gpe_path *p)
+{
+	struct gpe_path_rtt *rtt = &p->rtt;
+
+	if (node->ctx.now - rtt->loss_sent_ns < node->ctx.cfg.detect_ns / 2)
+		return;
+	rtt->loss_sent_ns = node->ctx.now & ~1ULL;
+	rtt->loss_bits = rtt->loss_bits << 1 | 1;
+	rtt->loss_samples += rtt->loss_samples < 32;
+}
+
 /* Send the packet @what. Return false if the output is full. */
 static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 			    enum gpe_detect_tx what)
@@ -541,7 +558,10 @@ static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 	case GPE_TX_ECHO:
 		return gpe_hb_send(node, to, to->hb.echo_nonce);
 	case GPE_TX_PROBE:
-		return gpe_probe_send(node, to, 0);
+		if (!gpe_probe_send(node, to, 0))
+			return false;
+		gpe_loss_sample(node, to);
+		return true;
 	case GPE_TX_REFUSE:
 		return gpe_refuse_send(node, to);
 	case GPE_TX_EXPELLED:

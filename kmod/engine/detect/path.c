@@ -276,6 +276,8 @@ void gpe_path_set_up(struct gpe_node *node, u32 path, bool up)
 	if (p->up == up)
 		return;
 	p->up = up;
+	p->rtt.loss_bits = 0;
+	p->rtt.loss_samples = 0;
 	gpe_expel_sync(node, p);
 	gpe_pmtu_confirm(node, p);
 	if (!up) {

@@ -20,6 +20,9 @@ struct gpe_path_rtt {
 	u64 paused_ns;		/* when @pauses was last incremented */
 	u64 ping_sent_ns; /* send time of the probe of the last GPE_EV_PING */
 	u64 ping_ns; /* its round trip; 0: no reply yet */
+	u64 loss_sent_ns; /* send time of the last probe that samples loss */
+	u32 loss_bits; /* set for samples without a reply; bit 0 is the last */
+	u32 loss_samples; /* valid bits */
 	u32 pauses; /* successive long RTTs blamed on a node's pause */
 };
 

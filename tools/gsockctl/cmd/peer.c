@@ -152,6 +152,8 @@ const struct field peer_fields[] = {
 	{ "damping_ms", GSOCK_A_PEER_DAMPING_MS, FIELD_NUM },
 	{ "last_seen_ms", GSOCK_A_PEER_LAST_SEEN_MS, FIELD_NUM },
 	{ "rtt_us", GSOCK_A_PEER_RTT_US, FIELD_NUM },
+	{ "probes", GSOCK_A_PEER_PROBES, FIELD_NUM },
+	{ "probes_lost", GSOCK_A_PEER_PROBES_LOST, FIELD_NUM },
 	{ "mtu", GSOCK_A_PEER_MTU, FIELD_NUM },
 	{ "tx_packets", GSOCK_A_PEER_TX_PACKETS, FIELD_NUM },
 	{ "tx_bytes", GSOCK_A_PEER_TX_BYTES, FIELD_NUM },
@@ -220,6 +222,8 @@ static void show_peer_notes(struct table *t, const struct gsock_rec *rec,
 	if (!*reason && gsock_rec_num(rec, GSOCK_A_PEER_UP) &&
 	    !gsock_rec_num(rec, GSOCK_A_PEER_TWO_WAY))
 		reason = "asymmetric link: does not receive from this node";
+	if (!*reason)
+		reason = loss_text(rec, what);
 	if (gsock_rec_num(rec, GSOCK_A_PEER_DUP_ID))
 		reason = "duplicate node id";
 	if (!gsock_rec_num(rec, GSOCK_A_PEER_UP) &&

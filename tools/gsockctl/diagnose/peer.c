@@ -144,12 +144,12 @@ static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 	bool discovered = gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED);
 	char ago[AGO_TEXT_MAX], text[NODE_TEXT_MAX], other[ENDPOINT_TEXT_MAX];
 	const struct gsock_rec *up = discovered ? NULL : find_up(r, node);
-	const char *name = runstate_peer_name(peer);
-	char key[KEY_TEXT_MAX];
+	char key[KEY_TEXT_MAX], who[NAMED_PEER_MAX];
 
 	if (r->rx_blocked || explained_by_rejected(r, peer) ||
 	    (r->tx_blocked && is_unverified(r, peer)))
 		return;
+	named_peer_text(peer, who);
 	node_text(node, gsock_rec_str(peer, GSOCK_A_PEER_HOST), text);
 	ago_text(gsock_rec_num(peer, GSOCK_A_PEER_LAST_SEEN_MS), ago);
 	if (may_lag_in_keys(r) && gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED))
@@ -157,7 +157,7 @@ static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 			"%s sends, but does not reply: it may have deleted key "
 			"%s, with which this node sends: see gsockctl status "
 			"there. Otherwise check that UDP port %u is open there",
-			at, key_text(r->now->keys.node[0].keys.used, key),
+			who, key_text(r->now->keys.node[0].keys.used, key),
 			gsock_rec_port(peer));
 	else if (!node && discovered)
 		add_msg(r->problems,
@@ -165,13 +165,14 @@ static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 			at, gsock_rec_port(peer));
 	else if (gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED))
 		add_msg(r->problems,
-			"%s sends, but does not reply: check that UDP port %u is open there",
-			at, gsock_rec_port(peer));
+			"%s sends, but does not reply: check that UDP port %u "
+			"is open there",
+			who, gsock_rec_port(peer));
 	else if (!node)
 		add_msg(r->problems,
-			"%s%s%s was never seen: check that a node runs there "
+			"%s was never seen: check that a node runs there "
 			"with this one as a peer, and that UDP port %u is open",
-			name, *name ? " at " : "", at, gsock_rec_port(peer));
+			who, gsock_rec_port(peer));
 	else if (up && may_be_clone(peer, up))
 		add_msg(r->problems,
 			"%s is down, and its node id %u is now used at %s: if "
@@ -180,11 +181,15 @@ static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 			at, node, endpoint_text(up, other), at);
 	else if (up)
 		add_msg(r->problems,
-			"%s is down, but its node is up on another path: check this network. If the node has moved, gsockctl peer del %s",
-			at, at);
+			"%s is down, but its node is up on another path: check "
+			"this network. If the node has moved, gsockctl peer "
+			"del %s",
+			who, at);
 	else if (has_left(r, node))
 		add_msg(discovered && !r->alone ? r->notes : r->problems,
-			"node %s at %s left the cluster %s ago: if it is running again, check that UDP port %u is open on both hosts",
+			"node %s at %s left the cluster %s ago: if it is "
+			"running again, see gsockctl status there, and check "
+			"that UDP port %u is open on both hosts",
 			text, at, ago, gsock_rec_port(peer));
 	else
 		add_msg(r->problems,
@@ -282,7 +287,7 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 {
 	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
 	int reason = gsock_rec_num(peer, GSOCK_A_PEER_REASON);
-	char at[ENDPOINT_TEXT_MAX];
+	char at[ENDPOINT_TEXT_MAX], who[NAMED_PEER_MAX], loss[REASON_TEXT_MAX];
 	struct inaddr addr;
 
 	/* check_incomplete() reports a placeholder that has a name. */
@@ -292,6 +297,7 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 	     *runstate_peer_name(peer)))
 		return;
 	endpoint_text(peer, at);
+	named_peer_text(peer, who);
 	check_alias(r, peer, at);
 	if (check_peer_version(r, peer, at))
 		return;
@@ -302,18 +308,24 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 			"peer %s is this host at another port than its bearer, and counts as a vote: gsockctl peer del %s; or add a bearer at port %u, if other nodes expect it there",
 			at, at, gsock_rec_port(peer));
 	else if (reason)
-		add_msg(r->problems, "%s: %s", at,
+		add_msg(r->problems, "%s: %s", who,
 			gsock_peer_reason_text(reason));
 	else if (!gsock_rec_num(peer, GSOCK_A_PEER_UP))
 		check_peer_down(r, peer, at);
 	else if (!gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY) && !r->dup_id &&
 		 !r->tx_blocked)
 		add_msg(r->problems,
-			"asymmetric link: %s does not receive from this node: check that UDP port %u is open there",
-			at, gsock_rec_port(peer));
+			"asymmetric link: %s does not receive from this node: "
+			"check that UDP port %u is open there",
+			who, gsock_rec_port(peer));
 	else if (gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE) &&
 		 !find_in_view(r->now->node, node))
 		check_not_in_view(r, peer, at);
+	else if (*loss_text(peer, loss))
+		add_msg(r->notes,
+			"the path to %s loses packets: %s. If all paths of "
+			"one host do, check its link and its firewall",
+			who, loss);
 }
 
 /* ---- rejected senders ---- */

@@ -7,6 +7,7 @@
 #include <string.h>
 #include "diagnose/util.h"
 #include "args.h"
+#include "runstate.h"
 
 void add_msg(struct json_object *list, const char *fmt, ...)
 {
@@ -27,6 +28,29 @@ const char *endpoint_text(const struct gsock_rec *rec, char *buf)
 	addr_text(rec, buf);
 	if (gsock_rec_port(rec) != GSOCK_PORT_DEFAULT)
 		sprintf(buf + strlen(buf), " port %u", gsock_rec_port(rec));
+	return buf;
+}
+
+const char *named_peer_text(const struct gsock_rec *peer, char *buf)
+{
+	const char *name = runstate_peer_name(peer);
+	char at[ENDPOINT_TEXT_MAX];
+
+	snprintf(buf, NAMED_PEER_MAX, "%s%s%s", name, *name ? " at " : "",
+		 endpoint_text(peer, at));
+	return buf;
+}
+
+const char *loss_text(const struct gsock_rec *peer, char *buf)
+{
+	unsigned int lost = gsock_rec_num(peer, GSOCK_A_PEER_PROBES_LOST);
+	unsigned int sent = gsock_rec_num(peer, GSOCK_A_PEER_PROBES);
+
+	/* An outage that is too short for a suspicion costs up to two. */
+	if (lost < 3)
+		return "";
+	snprintf(buf, REASON_TEXT_MAX, "%u of the last %u probes were lost",
+		 lost, sent);
 	return buf;
 }
 

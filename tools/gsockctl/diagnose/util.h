@@ -19,5 +19,10 @@ const struct gsock_rec *find_addr(const struct gsock_rec *list,
 				  unsigned int port);
 /* Return true if the most recent fault of @node is that it left in an orderly way. */
 bool has_left(const struct report *r, unsigned int node);
+/* Format the endpoint of @peer, after its configured name if it has one. */
+#define NAMED_PEER_MAX (ADDR_NAME_MAX + ENDPOINT_TEXT_MAX + 8)
+const char *named_peer_text(const struct gsock_rec *peer, char *buf);
+/* Describe the loss on the path to @peer in REASON_TEXT_MAX bytes; "" if it is low. */
+const char *loss_text(const struct gsock_rec *peer, char *buf);
 
 #endif /* GSOCKCTL_DIAGNOSE_UTIL_H */
