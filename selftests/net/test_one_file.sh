@@ -50,6 +50,13 @@ check 'it is encrypted, and shows names' gives 0 'used +db[123] db[123] db[123] 
 check 'so does status' gives 0 'node db2, .*view db.( \*)?, db.( \*)?, db.' on 2 gsockctl status
 check 'save keeps the names, and prints no id' keeps_names 1
 id3=$(field 3 id)
+mistyped() {
+	sed -i 's/^peer add db2/pear add db2/' "$dir/1/etc/gsock.conf" &&
+		gives 1 "cannot start at boot: /etc/gsock.conf:[0-9]+: unknown noun 'pear'" \
+			on 1 gsockctl status
+}
+check 'status reports a mistyped line before a reboot does' mistyped
+sed -i 's/^pear/peer/' "$dir/1/etc/gsock.conf"
 
 # ---- names that fail ----
 

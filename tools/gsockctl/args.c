@@ -20,6 +20,8 @@ static void error_prefix(const struct cmd *cmd)
 __attribute__((format(printf, 2, 0))) static void
 print_error(const struct cmd *cmd, const char *fmt, va_list args)
 {
+	if (cmd->error)
+		vsnprintf(cmd->error, ERROR_MAX, fmt, args);
 	if (cmd->quiet)
 		return;
 	error_prefix(cmd);
@@ -56,7 +58,7 @@ int unknown_word(const struct cmd *cmd, const struct words *words,
 	size_t i;
 
 	if (cmd->quiet)
-		return EXIT_USAGE;
+		return usage_error(cmd, "unknown %s '%s'", what, word);
 	if (!several && near >= 0)
 		return usage_error(cmd, "unknown %s '%s'; did you mean '%s'?",
 				   what, word, words->at(words->table, near));

@@ -84,6 +84,7 @@ enum lookup { LOOKUP_ALL, LOOKUP_MISSING, LOOKUP_NONE };
  * @force: a line that adds or deletes a peer ends in --force
  * @restore: delete all bearers and peers that no line names, and reset the
  *	settings that no line names
+ * @error_line, @error: why batch_read_saved() has found a line invalid; else 0
  */
 struct conf {
 	struct endpoints bearers;
@@ -106,6 +107,8 @@ struct conf {
 	bool force_plain;
 	bool force;
 	bool restore;
+	int error_line;
+	char error[ERROR_MAX];
 };
 
 /* Read the kernel's bearers, peers and keys into @conf. Return 0 or -errno. */

@@ -27,6 +27,8 @@
 enum { EXIT_OK, EXIT_REFUSED, EXIT_USAGE };
 enum { STATUS_HEALTHY, STATUS_DEGRADED, STATUS_NO_QUORUM, STATUS_UNKNOWN };
 
+#define ERROR_MAX 256
+
 struct conf;
 
 /**
@@ -36,6 +38,7 @@ struct conf;
  * @argv: those arguments
  * @status: the command is status, so every error exits with STATUS_UNKNOWN
  * @quiet: print no usage errors
+ * @error: with @quiet, NULL or a buffer of ERROR_MAX bytes for the last such error
  * @json: -j was given
  * @details: -d was given
  * @watch: -w was given
@@ -55,6 +58,7 @@ struct cmd {
 	char **argv;
 	bool status;
 	bool quiet;
+	char *error;
 	bool json;
 	bool details;
 	bool watch;

@@ -638,7 +638,10 @@ int batch_retry(const struct cmd *cmd, struct gsock_ctx *ctx, bool *done)
 
 bool batch_read_saved(struct gsock_ctx *ctx, struct conf *conf)
 {
-	struct cmd cmd = { .file = CONF_FILE, .conf = conf, .quiet = true };
+	struct cmd cmd = { .file = CONF_FILE,
+			   .conf = conf,
+			   .quiet = true,
+			   .error = conf->error };
 	char *text;
 	int ret;
 
@@ -648,6 +651,8 @@ bool batch_read_saved(struct gsock_ctx *ctx, struct conf *conf)
 	if (access(CONF_FILE, F_OK))
 		return errno == ENOENT;
 	ret = read_text(&cmd, CONF_FILE, &text) ?: batch_parse(&cmd, text);
+	if (ret == EXIT_USAGE)
+		conf->error_line = cmd.line;
 	free(text);
 	return !ret;
 }

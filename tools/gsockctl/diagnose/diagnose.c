@@ -143,6 +143,7 @@ void diagnose_run(struct report *r, const struct snapshot *now,
 	    !gsock_rec_num(now->node, GSOCK_A_NODE_QUORUM_BASE))
 		report_lost(r, r->notes);
 	/* Last, because these problems explain no missing vote. */
+	check_file(r);
 	check_keys(r);
 }
 

@@ -224,6 +224,21 @@ static const struct gsock_rec *find_misgrouped(const struct report *r)
 	return NULL;
 }
 
+void check_file(struct report *r)
+{
+	struct conf *saved = check_alloc(calloc(1, sizeof(*saved)));
+
+	batch_read_saved(r->now->ctx, saved);
+	if (saved->error_line)
+		add_msg(r->problems,
+			"this node cannot start at boot: " CONF_FILE
+			":%d: %s. Correct the line, and run systemctl "
+			"reload-or-restart gsock",
+			saved->error_line, saved->error);
+	conf_free(saved);
+	free(saved);
+}
+
 static bool bearer_is_saved(struct gsock_ctx *ctx)
 {
 	struct conf *saved = check_alloc(calloc(1, sizeof(*saved)));
@@ -412,8 +427,8 @@ static void check_other_view(struct report *r)
 		add_msg(r->problems,
 			"node %s is in a view with a quorum, so this node "
 			"forms no other cluster: to be admitted, it must reach "
-			"every node of that view. Compare the peers in "
-			"gsockctl save here and there",
+			"every node of that view, and expect the same votes. "
+			"See gsockctl status there",
 			node_text(gsock_rec_num(p, GSOCK_A_PEER_NODE),
 				  gsock_rec_str(p, GSOCK_A_PEER_HOST), text));
 }

@@ -16,5 +16,7 @@ void check_no_bearer(struct report *r);
 void check_alone(struct report *r);
 void check_expected_votes(struct report *r, bool missing);
 void check_joining(struct report *r);
+/* Report a line of the configuration file on which restore would fail. */
+void check_file(struct report *r);
 
 #endif /* GSOCKCTL_DIAGNOSE_NODE_H */
