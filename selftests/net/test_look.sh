@@ -44,6 +44,7 @@ check 'three nodes form a cluster' wait_for 30 all_in_view 3 1 2 3
 
 start tap 1 gsockctl tap room
 start monitor 1 gsockctl monitor
+start other 1 /usr/bin/setpriv --reuid 65534 --regid 65534 --clear-groups gsockctl monitor
 check 'a tap founds no group' wait_for 10 has tap 'there is no group room'
 start a 1 gsockctl cat -k room
 wait_for 10 has a '1 member'
@@ -85,9 +86,12 @@ check 'why of an unknown node fails' gives 2 'no node is known' ctl 1 why 77
 nobody() { in_node 1 setpriv --reuid 65534 --regid 65534 --clear-groups gsockctl "$@"; }
 private() {
 	(umask 077 && ctl 1 cat vault </dev/null) && wait_for 10 gives 0 vault ctl 1 why n1 &&
-		gives 0 room nobody why n2 && ! gives 0 vault nobody why n1 && ! has monitor vault
+		gives 0 room nobody why n2 && ! gives 0 vault nobody why n1 &&
+		wait_for 10 has monitor 'group vault: .*left: ' && has other room && ! has other vault
 }
-check 'other users learn nothing of a private group' private
+check 'root sees who leaves a private group, and other users learn nothing of it' private
+check 'monitor prints each departure once' test "$(grep -Ec "$killed" "$dir/monitor.log")" = 1
+kill_bg other
 
 # ---- ping ----
 

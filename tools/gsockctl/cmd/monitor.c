@@ -54,6 +54,7 @@ static void show_json(const struct gsock_rec *rec)
 		json_object_object_add(obj, "group",
 				       rec_json(rec, group_fields));
 		break;
+	case GSOCK_CMD_LEFT_GET:
 	case GSOCK_CMD_LEFT_NTF:
 		obj = event_json("left");
 		json_object_object_add(obj, "left", left_json(rec));
@@ -130,6 +131,7 @@ static void show_text(const struct gsock_rec *rec, bool details)
 	case GSOCK_CMD_GROUP_NTF:
 		show_group(rec);
 		break;
+	case GSOCK_CMD_LEFT_GET:
 	case GSOCK_CMD_LEFT_NTF:
 		left_print(rec);
 		break;
@@ -153,8 +155,60 @@ static void show_lost(bool json)
 		       now_text(false, buf));
 }
 
+static void show(const struct cmd *cmd, const struct gsock_rec *rec)
+{
+	if (cmd->json)
+		show_json(rec);
+	else
+		show_text(rec, cmd->details);
+}
+
+/* Add the departure @rec to the set @seen. Return false if @old has it. */
+static bool is_new(struct json_object *old, struct json_object *seen,
+		   const struct gsock_rec *rec)
+{
+	char key[GROUP_NAME_MAX + 96];
+	bool known;
+
+	snprintf(key, sizeof(key),
+		 "%" PRIu64 ".%" PRIu64 " %" PRIu64 "/%" PRIu64 " %s",
+		 gsock_rec_num(rec, GSOCK_A_MEMBER_EPOCH),
+		 gsock_rec_num(rec, GSOCK_A_MEMBER_SEQ),
+		 gsock_rec_num(rec, GSOCK_A_MEMBER_NODE),
+		 gsock_rec_num(rec, GSOCK_A_MEMBER_PORT),
+		 gsock_rec_str(rec, GSOCK_A_MEMBER_GROUP_NAME));
+	known = !old || json_object_object_get_ex(old, key, NULL);
+	json_object_object_add(seen, key, NULL);
+	return !known;
+}
+
+/*
+ * Anybody can listen to notifications, so private groups have none. Fetch the
+ * departures that the caller may see instead, and print those that @old lacks; none
+ * if it is NULL. Return the set that replaces @old.
+ */
+static struct json_object *show_private(const struct cmd *cmd,
+					struct gsock_ctx *ctx,
+					struct json_object *old)
+{
+	struct json_object *seen = json_object_new_object();
+	struct gsock_rec *list = NULL, *rec;
+
+	if (gsock_left_list(ctx, &list) && old) {
+		json_object_put(seen);
+		return old;
+	}
+	for (rec = list; rec; rec = gsock_rec_next(rec))
+		if (is_new(old, seen, rec))
+			show(cmd, rec);
+	gsock_rec_free(list);
+	json_object_put(old);
+	return seen;
+}
+
 /* Print all pending notifications. Return 0 or -errno. */
-static int show_all(struct gsock_mon *mon, const struct cmd *cmd)
+static int show_all(struct gsock_mon *mon, const struct cmd *cmd,
+		    struct json_object *seen)
 {
 	struct gsock_rec *rec;
 	int ret;
@@ -164,10 +218,9 @@ static int show_all(struct gsock_mon *mon, const struct cmd *cmd)
 			show_lost(cmd->json);
 		else if (ret)
 			return ret;
-		else if (cmd->json)
-			show_json(rec);
-		else
-			show_text(rec, cmd->details);
+		else if (gsock_rec_cmd(rec) != GSOCK_CMD_LEFT_NTF ||
+			 is_new(seen, seen, rec))
+			show(cmd, rec);
 		gsock_rec_free(rec);
 		if (fflush(stdout))
 			return -errno;
@@ -175,25 +228,43 @@ static int show_all(struct gsock_mon *mon, const struct cmd *cmd)
 	return 0;
 }
 
+static int watch(const struct cmd *cmd, struct gsock_ctx *ctx,
+		 struct gsock_mon *mon, struct json_object **seen)
+{
+	struct pollfd fds[2] = { { gsock_mon_fd(mon), POLLIN, 0 },
+				 { stop_fd(), POLLIN, 0 } };
+	int ret = fds[1].fd < 0 ? fds[1].fd : 0;
+	time_t fetched = time(NULL);
+
+	while (!ret && !fds[1].revents) {
+		if (poll(fds, 2, 1000) < 0 && errno != EINTR)
+			return -errno;
+		ret = show_all(mon, cmd, *seen);
+		if (ret || fetched == time(NULL))
+			continue;
+		fetched = time(NULL);
+		*seen = show_private(cmd, ctx, *seen);
+		ret = fflush(stdout) ? -errno : 0;
+	}
+	return ret;
+}
+
 int monitor_run(struct cmd *cmd)
 {
-	struct pollfd fds[2] = { { .events = POLLIN }, { .events = POLLIN } };
+	struct json_object *seen;
+	struct gsock_ctx *ctx;
 	struct gsock_mon *mon;
-	int ret = args_count(cmd, 0, 0, "");
+	int ret = args_count(cmd, 0, 0, "") ?: open_ctx(cmd, &ctx);
 
 	if (ret)
 		return ret;
+	seen = show_private(cmd, ctx, NULL);
 	ret = gsock_mon_new(&mon);
-	if (ret)
-		return errno_error(cmd, ret);
-	fds[0].fd = gsock_mon_fd(mon);
-	fds[1].fd = stop_fd();
-	ret = fds[1].fd < 0 ? fds[1].fd : 0;
-	while (ret >= 0 && !fds[1].revents) {
-		ret = wait_any(fds, 2);
-		if (ret > 0 && fds[0].revents)
-			ret = show_all(mon, cmd);
+	if (!ret) {
+		ret = watch(cmd, ctx, mon, &seen);
+		gsock_mon_free(mon);
 	}
-	gsock_mon_free(mon);
-	return ret < 0 ? errno_error(cmd, ret) : EXIT_OK;
+	json_object_put(seen);
+	gsock_ctx_free(ctx);
+	return ret ? errno_error(cmd, ret) : EXIT_OK;
 }
