@@ -77,7 +77,8 @@ check 'a restart transfers only what was missed' missed_writes
 
 hung_replica() {
 	kill -STOP "${pid[a1]}"
-	kv put /k three && wait_for 10 gives 0 'a1 +voter +absent' store status conf
+	kv put /k three && wait_for 10 gives 0 'a1 +voter +absent.*a1 is absent, so' \
+		store status conf
 	local rc=$?
 	kill -CONT "${pid[a1]}"
 	[ $rc = 0 ] && wait_for 10 gives 0 'a1 +voter +serving' store status conf

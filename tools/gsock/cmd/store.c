@@ -189,6 +189,22 @@ static const char *field(struct json_object *obj, const char *key)
 	return json_object_get_string(json_object_object_get(obj, key));
 }
 
+/* A store that serves has no "why", although it may be one failure from stopping. */
+static void print_absent(const char *store, struct json_object *list)
+{
+	struct json_object *replica;
+	size_t i;
+
+	for (i = 0; i < json_object_array_length(list); i++) {
+		replica = json_object_array_get_idx(list, i);
+		if (!strcmp(field(replica, "state"), "absent"))
+			printf("%s is absent, so fewer failures are tolerated: "
+			       "see 'journalctl -u gsock-store@%s' and "
+			       "'gsockctl status' on its host\n",
+			       field(replica, "name"), store);
+	}
+}
+
 static void print_status(const char *store, struct json_object *status)
 {
 	struct json_object *list = json_object_object_get(status, "replicas");
@@ -220,6 +236,8 @@ static void print_status(const char *store, struct json_object *status)
 		table_cell(table, "%s", known ? field(replica, "index") : "-");
 	}
 	table_print(table);
+	if (!*why)
+		print_absent(store, list);
 	json_object_put(status);
 }
 
