@@ -255,7 +255,7 @@ static void gsk_group_log_xfer(struct gsk_net *gn, const struct gsk_group *grp,
 		"gsock: node %u: member %u of group %s %s%s\n",
 		xfer->recipient.node, xfer->recipient.port,
 		info.props.perm.mode & GPE_MAY_READ ? grp->name : "(private)",
-		what, xfer->forced ? ", forced while nodes are absent" : "");
+		what, xfer->forced ? ", not waiting for absent nodes" : "");
 }
 
 /*
