@@ -86,6 +86,11 @@ upgrade() {
 		invocations | diff "$tmp/before" - && intact 3
 }
 step 'an upgrade restarts neither the node nor its replica' upgrade
+stays_out() {
+	on 3 'systemctl stop gsock && systemctl restart gsock-store@conf &&
+		! systemctl is-active gsock && systemctl start gsock' && intact 3
+}
+step 'a replica does not start a node that was stopped' stays_out
 remove() {
 	on 3 'dpkg -r gsock-tools && ! pgrep -a "^gsock(ctl)?$" && [ -d /sys/module/gsock ]' &&
 		eventually on 1 'gsock store status conf | grep "n3.*absent"' && write 1
