@@ -190,13 +190,16 @@ reboot() {
 }
 
 poweroff() {
-	local n pids=()
+	local n pids=() end=$((SECONDS + 60))
 	for n; do if pid "$n" >/dev/null; then pids+=("$(pid "$n")"); fi; done
 	[ ${#pids[@]} = 0 ] || kill -KILL "${pids[@]}"
 	for n in "${pids[@]}"; do
 		# The last thread to exit releases the disk.
 		while grep -qs '^Threads:.\([2-9]\|1[0-9]\)' "/proc/$n/status" ||
-			grep -qs '^State:.[^Z]' "/proc/$n/status"; do sleep 0.1; done
+			grep -qs '^State:.[^Z]' "/proc/$n/status"; do
+			[ $SECONDS -lt $end ] || die "the emulator with the process ID $n does not exit"
+			sleep 0.1
+		done
 	done
 	for n; do disconnect "$n"; done
 }

@@ -65,11 +65,14 @@ start() {
 }
 
 stop() {
-	local file unit
+	local file unit end=$((SECONDS + 90))
 	[ ! -e "$state/$1.retry" ] || { kill "$(<"$state/$1.retry")"; rm "$state/$1.retry"; }
 	if [ -s "$state/$1" ]; then
 		kill "$(<"$state/$1")" 2>/dev/null
-		while is_active "$1"; do usleep 100000; done
+		while is_active "$1"; do
+			[ $SECONDS -lt $end ] || { echo "$1 does not stop" >&2 && exit 1; }
+			usleep 100000
+		done
 	elif [ -e "$state/$1" ]; then
 		for file in "$state"/*; do
 			unit=${file##*/}
