@@ -155,7 +155,12 @@ link_heal 1 2 4
 power_off 2 4
 check 'a lost quorum' works 'When most nodes are lost for good'
 kill_bg client
-power_off 1
+they_return() {
+	power_on 2 && on 2 systemctl boot && power_on 4 && on 4 systemctl boot &&
+		wait_for 60 gives 1 'a split brain is likely: 2 nodes' on 1 gsockctl status
+}
+check 'status warns when the lost nodes return' they_return
+power_off 1 2 4
 
 new_host 1 db1 && new_host 2 db2 && new_host 3 arbiter
 check 'two nodes and a tie-breaker' follow 'Two nodes and a tie-breaker'

@@ -147,8 +147,9 @@ static int fenced(struct rsm *r)
 {
 	return kit_fail(r->loop, -ESTALE,
 			"%s: store %s was forced without this disk: move its "
-			"directory away, start the replica again, and run "
-			"'gsock store add %s %s'",
+			"directory away, and keep it, since it may have the "
+			"only copy of some writes. Then start the replica "
+			"again, and run 'gsock store add %s %s'",
 			r->db.path, r->store, r->store, r->name);
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "diagnose/peer.h"
+#include "lookup.h"
 #include "resolve.h"
 #include "runstate.h"
 #include "diagnose/key.h"
@@ -478,6 +479,41 @@ static void check_rejected(struct report *r, const struct gsock_rec *rec)
 	}
 }
 
+/* Return true if @rec is the first record of a node of this cluster that is no peer. */
+static bool is_unknown_node(const struct report *r, const struct gsock_rec *rec)
+{
+	uint64_t id = gsock_rec_num(rec, GSOCK_A_REJECTED_NODE);
+
+	return gsock_rec_num(rec, GSOCK_A_REJECTED_REASON) ==
+		       GSOCK_REJECT_REASON_NOT_PEER &&
+	       find_num(r->now->rejected, GSOCK_A_REJECTED_NODE, id) == rec &&
+	       !find_num(r->now->peers, GSOCK_A_PEER_NODE, id) &&
+	       !find_addr(r->now->peers, rec, 0);
+}
+
+/*
+ * Detect nodes that were given up as lost, and have returned with their old files.
+ * Their packets are dropped unread, so only their number suggests a quorum.
+ */
+static void check_second_cluster(struct report *r)
+{
+	const struct gsock_rec *rec = r->now->rejected, *node = r->now->node;
+	unsigned int n = 0;
+
+	for (; rec; rec = gsock_rec_next(rec))
+		n += is_unknown_node(r, rec);
+	if (!gsock_rec_num(node, GSOCK_A_NODE_QUORATE) ||
+	    n <= gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES))
+		return;
+	r->split_brain = true;
+	add_msg(r->problems,
+		"a split brain is likely: %u nodes that are no peers take this "
+		"node for theirs, and are enough for a quorum. Stop their "
+		"programs and save their data before you change any peer: when "
+		"two clusters merge, only one state survives",
+		n);
+}
+
 /* Return true if several nodes send, and none of them receives from this node. */
 static bool is_tx_blocked(const struct report *r)
 {
@@ -538,6 +574,7 @@ void check_peers(struct report *r)
 		add_msg(r->problems,
 			"all %u peers are down: check that they are running with this node as a peer, and that UDP port %u is open on this host",
 			peers - here, r->port);
+	check_second_cluster(r);
 	for (p = r->now->rejected; p; p = gsock_rec_next(p))
 		check_rejected(r, p);
 	for (p = r->now->peers; p; p = gsock_rec_next(p))
