@@ -138,6 +138,7 @@ on 4 ip addr add 10.0.1.4/24 dev eth1 && on 4 ip addr add 10.0.2.4/24 dev eth1
 check 'they are added when their addresses appear' \
 	wait_for 20 eval 'on 4 gsockctl bearer show | grep -cE "^10.0.[012].4 " | grep -x 3'
 check 'a stop removes all' eval 'on 4 systemctl stop gsock && ! lines 4 | grep bearer'
+check 'save warns of that' gives 0 'warning: this node has no bearer' on 4 gsockctl save
 
 registers() {
 	for i in 1 2 3; do on $i systemctl start gsock-register@routes; done

@@ -692,6 +692,11 @@ int save_run(struct cmd *cmd)
 	gsock_ctx_free(ctx);
 	if (!text)
 		return EXIT_REFUSED;
+	if (!strstr(text, "bearer add ") && !strstr(text, "standalone on"))
+		fputs("gsockctl: warning: this node has no bearer, so this "
+		      "configuration leaves it suspended. If gsock.service is "
+		      "stopped, keep the old file\n",
+		      stderr);
 	fputs(text, stdout);
 	free(text);
 	return EXIT_OK;
