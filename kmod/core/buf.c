@@ -20,8 +20,6 @@
 /* At its memory cgroup's limit, a sender gets ENOMEM instead of the OOM killer. */
 #define GSK_GFP_USER (GFP_KERNEL | __GFP_NOWARN | __GFP_RETRY_MAYFAIL)
 #define GSK_GFP_RX (GFP_ATOMIC | __GFP_NOWARN)
-/* Pages of a large payload that are allocated together, if that needs no reclaim. */
-#define GSK_BUF_BATCH BIT(PAGE_ALLOC_COSTLY_ORDER)
 
 /**
  * struct gsk_buf - a payload buffer
@@ -31,7 +29,7 @@
  * @acct: the sender's account, charged until all nodes have the message
  * @copies: unacknowledged copies for GROUP_CMSG_TO, minus one; under gn->lock
  * @n_pages: number of pages; 0 if the payload is inline
- * @embedded: stored in its message's union gpe_store, and freed with the
+ * @embedded: stored in its message's struct gpe_store, and freed with the
  *	message
  * @data: inline payload, or page pointers, each NULL until first written
  */
@@ -210,31 +208,38 @@ static struct gsk_buf *gsk_buf_new(u32 len, gfp_t gfp)
  * Return the address of offset @at, and in *@n the number of contiguous bytes
  * from there up to offset @end. The pages are never in high memory.
  */
-static u8 *gsk_buf_at(struct gsk_buf *buf, u32 at, u32 end, u32 *n)
+static __always_inline u8 *gsk_buf_at(struct gsk_buf *buf, u32 at, u32 end,
+				      u32 *n)
 {
+	struct page *page;
+	u32 unit;
+
 	*n = end - at;
 	if (!buf->n_pages)
 		return buf->data + at;
-	*n = min_t(u32, *n, PAGE_SIZE - offset_in_page(at));
-	return page_address(gsk_buf_pages(buf)[at >> PAGE_SHIFT]) +
-	       offset_in_page(at);
+	page = gsk_buf_pages(buf)[at >> PAGE_SHIFT];
+	unit = page_size(compound_head(page));
+	*n = min(*n, unit - (at & (unit - 1)));
+	return page_address(page) + offset_in_page(at);
 }
 
 /*
- * Allocate page @nr of @buf; return false if out of memory. Try a compound page
- * for its whole batch first, which takes no longer than a single page.
+ * Allocate page @nr of @buf; return false if out of memory. Try a compound page for
+ * its whole batch first, which takes no longer than a single page. The batch is the
+ * largest aligned block of pages around @nr within the buffer, of at most 8.
  */
 static bool gsk_buf_alloc_page(struct gsk_buf *buf, u32 nr, gfp_t gfp)
 {
-	u32 first = round_down(nr, GSK_BUF_BATCH), i;
+	u32 order =
+		min_t(u32, __fls(nr ^ buf->n_pages), PAGE_ALLOC_COSTLY_ORDER);
 	struct page **pages = gsk_buf_pages(buf), *head = NULL;
+	u32 first = nr >> order << order, i;
 
-	if (first + GSK_BUF_BATCH <= buf->n_pages &&
-	    !memchr_inv(pages + first, 0, GSK_BUF_BATCH * sizeof(*pages)))
+	if (order && !memchr_inv(pages + first, 0, sizeof(*pages) << order))
 		head = alloc_pages((gfp & ~__GFP_RECLAIM) | __GFP_COMP |
 					   __GFP_NOMEMALLOC,
-				   PAGE_ALLOC_COSTLY_ORDER);
-	for (i = 0; head && i < GSK_BUF_BATCH; i++)
+				   order);
+	for (i = 0; head && i < BIT(order); i++)
 		pages[first + i] = head + i;
 	if (!head)
 		pages[nr] = alloc_page(gfp);
@@ -291,71 +296,94 @@ struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 }
 
 /*
- * Like skb_copy_bits(), but resume at the page fragment of the previous call,
- * which is faster as long as @off does not decrease. Return 0 or -EFAULT.
+ * Return the address of @len bytes at @off of a packet, or NULL if they are not in one
+ * page fragment. Resumes at the fragment of the previous call.
  */
-int gsk_skb_reader_copy(struct gsk_skb_reader *p, u32 off, void *to, u32 len)
+static __always_inline const void *gsk_skb_reader_at(struct gsk_skb_reader *p,
+						     u32 off, u32 len)
 {
 	const struct skb_shared_info *info;
 
-	if (p->copy) {
-		memcpy(to, p->copy + (off - p->start), len);
-		return 0;
-	}
+	if (p->copy)
+		return p->copy + (off - p->start);
 	info = skb_shinfo(p->skb);
 	for (; p->frag < info->nr_frags && off >= p->start; p->frag++) {
 		const skb_frag_t *frag = &info->frags[p->frag];
 		struct page *page = skb_frag_page(frag);
 		u32 in = off - p->start;
 
-		if (in + len <= skb_frag_size(frag) && page && !PageHighMem(page)) {
-			memcpy(to, skb_frag_address(frag) + in, len);
-			return 0;
-		}
+		if (in + len <= skb_frag_size(frag) && page &&
+		    !PageHighMem(page))
+			return skb_frag_address(frag) + in;
 		if (in < skb_frag_size(frag))
 			break;
 		p->start += skb_frag_size(frag);
 	}
-	return skb_copy_bits(p->skb, off, to, len);
+	return NULL;
 }
 
-/* Get or allocate the buffer for a received message of @len bytes, or return NULL. */
-static struct gsk_buf *gsk_buf_for_rx(union gpe_store *store, u32 len)
+/* Like skb_copy_bits(), but faster as long as @off does not decrease. */
+int gsk_skb_reader_copy(struct gsk_skb_reader *p, u32 off, void *to, u32 len)
 {
-	struct gsk_buf *buf = (struct gsk_buf *)store->data;
+	const void *from = gsk_skb_reader_at(p, off, len);
 
-	if (sizeof(*buf) + len <= sizeof(store->data)) {
-		*buf = (struct gsk_buf){ .len = len, .embedded = true };
-		return buf;
-	}
-	if (!store->buf)
-		return gsk_buf_new(len, GSK_GFP_RX);
-	gpe_buf_get(store->buf);
-	return store->buf;
+	if (!from)
+		return skb_copy_bits(p->skb, off, to, len);
+	memcpy(to, from, len);
+	return 0;
 }
 
-bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
-			 union gpe_store *store)
+/* Not inline: the compiler may clear @copy in every call. */
+static noinline bool gsk_skb_equal(const struct sk_buff *skb, u32 off,
+				   const void *p, u32 len)
 {
-	struct gsk_buf *buf = gsk_buf_for_rx(store, total);
+	u8 copy[GPE_CONT_HDR_MAX];
+
+	return len <= sizeof(copy) && !skb_copy_bits(skb, off, copy, len) &&
+	       !memcmp(copy, p, len);
+}
+
+bool gpe_buf_equal(const struct gpe_seg *seg, const void *p)
+{
+	struct gsk_skb_reader *packet = seg->buf;
+	const void *at = gsk_skb_reader_at(packet, seg->off, seg->len);
+
+	return at ? !memcmp(at, p, seg->len) :
+		    gsk_skb_equal(packet->skb, seg->off, p, seg->len);
+}
+
+bool gpe_buf_add(void *buf, u32 at, const struct gpe_seg *seg)
+{
 	u32 done, n;
 
-	if (!buf)
-		return false;
 	for (done = 0; done < seg->len; done += n) {
 		u8 *to = gsk_buf_at_alloc(buf, at + done, at + seg->len, &n,
 					  GSK_GFP_RX);
 
 		if (!to ||
-		    gsk_skb_reader_copy(seg->buf, seg->off + done, to, n)) {
-			gpe_buf_put(buf);
+		    gsk_skb_reader_copy(seg->buf, seg->off + done, to, n))
 			return false;
-		}
 	}
-	if (!buf->embedded)
-		store->buf = buf;
+	return true;
+}
+
+bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
+			 struct gpe_store *store)
+{
+	struct gsk_buf *buf = (struct gsk_buf *)store;
+
+	if (sizeof(*buf) + total <= sizeof(*store))
+		*buf = (struct gsk_buf){ .len = total, .embedded = true };
+	else
+		buf = gsk_buf_new(total, GSK_GFP_RX);
+	if (!buf)
+		return false;
+	if (!gpe_buf_add(buf, at, seg)) {
+		gpe_buf_put(buf);
+		return false;
+	}
 	seg->buf = buf;
-	seg->off = at;
+	seg->off = 0;
 	return true;
 }
 

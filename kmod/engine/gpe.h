@@ -279,9 +279,8 @@ struct gpe_msg;
 void gpe_msg_info(const struct gpe_rec *rec, struct gpe_msg_info *info);
 /* Return the payload length of a message, and its sender's port in *@port. */
 u32 gpe_msg_len(const struct gpe_rec *rec, u32 *port);
-/* Get payload segment @i, counted from 0. Return false past the last segment. */
-bool gpe_msg_seg(const struct gpe_rec *rec, u32 i, void **buf, u32 *off,
-		 u32 *len);
+/* Get the payload, *@len bytes at *@off in *@buf. Return false if it is empty. */
+bool gpe_msg_payload(const struct gpe_rec *rec, void **buf, u32 *off, u32 *len);
 
 /* ---- events: input of a step ---- */
 
@@ -328,12 +327,17 @@ enum gpe_ev_type {
  *	during the step
  * @len: datagram length, bytes
  * @buf: the caller's packet buffer, valid during the step. The engine only
- *	passes it to gpe_buf_from_packet()
+ *	passes it to the functions of gpe_env.h
  * @off: offset of the datagram in @buf
  * @local_hash: address hash of the bearer that has received the datagram
  * @src_hash: address hash of the source; needed only if that is not a known peer
  * @more: another event follows immediately, e.g. the next segment of a GRO
  *	packet. Delivery and transmission are deferred to that step
+ * @following: number of datagrams of @len bytes that follow back to back in @buf,
+ *	and that the engine may take too. Needs @more
+ * @ends: no event follows after the last of those
+ * @taken: out: how many of them it has taken. If that ends the packet, @more is
+ *	cleared
  * @discovered: out, for an unknown source: it is a node of this cluster, so the
  *	caller should add the address as a path
  * @fresh: out: set if the datagram shows that the peer is alive; never cleared.
@@ -348,6 +352,9 @@ struct gpe_ev_packet {
 	void *buf;
 	u64 local_hash;
 	u64 src_hash;
+	u32 following;
+	u32 taken;
+	bool ends;
 	bool more;
 	bool discovered;
 	bool fresh;

@@ -49,9 +49,8 @@ DECLARE_TRACEPOINT(group_ballot);
 struct gpe_ev_submit;
 struct gpe_seg;
 
-/* Payload storage of a received message: a buffer, or a few bytes inline. */
-union gpe_store {
-	void *buf;
+/* Room for the buffer of a small received message, within that message. */
+struct gpe_store {
 	u64 data[20];
 };
 
@@ -68,18 +67,21 @@ union gpe_store {
  * retransmission can follow: all nodes have acknowledged the message, or its
  * epoch has ended.
  *
- * gpe_buf_from_packet() copies received payload, and returns false if out of
- * memory. @seg is a non-empty range of gpe_ev_packet.buf that belongs at offset
- * @at of a message of @total bytes. On success @seg refers to the copy and
- * holds a reference to its buffer. All fragments of a message share @store; its
- * @buf is NULL at first, and it stays valid until the engine has put all these
- * references.
+ * gpe_buf_from_packet() creates the buffer of a received message of @total bytes,
+ * and copies @seg, a non-empty range of gpe_ev_packet.buf, to offset @at of the
+ * message. On success @seg has the buffer, with a reference, and the offset of the
+ * message in it. The buffer may be in @store, which outlasts that reference.
+ * gpe_buf_add() copies a further range to offset @at of such a buffer. Both return
+ * false if out of memory. gpe_buf_equal() compares a range of gpe_ev_packet.buf, of
+ * at most GPE_CONT_HDR_MAX bytes, with those at @p.
  */
 void *gpe_alloc(size_t size);
 void *gpe_alloc_shared(size_t size);
 void gpe_free(void *mem);
 bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
-			 union gpe_store *store);
+			 struct gpe_store *store);
+bool gpe_buf_add(void *buf, u32 at, const struct gpe_seg *seg);
+bool gpe_buf_equal(const struct gpe_seg *seg, const void *p);
 void gpe_buf_get(void *buf);
 void gpe_buf_put(void *buf);
 void gpe_buf_sent(void *buf);

@@ -181,6 +181,8 @@ enum {
 	 * an authentication tag it fits into GPE_PMTU_BASE.
 	 */
 	GPE_HDR_MAX = 1216,
+	/* The same for a datagram with one fragment other than the first. */
+	GPE_CONT_HDR_MAX = 128 + GPE_NODES_MAX / 8,
 	/* Whole datagram, including any authentication tag, bytes. */
 	GPE_DGRAM_MAX = 61440,
 	/* Items in one datagram. */
@@ -194,7 +196,7 @@ enum {
 
 	/*
 	 * Size of a pool cell in bytes, and the cells that one step may need: a
-	 * message and a fragment block per item of a datagram, or a message per
+	 * message and a bitmap of fragments per item of a datagram, or a message per
 	 * entry of a destination list, plus some for order records and flush
 	 * markers.
 	 */

@@ -92,12 +92,28 @@ static void gpe_timers_run(struct gpe_node *node)
 	node->ctx.out->more = true;
 }
 
+static void gpe_rx_data(struct gpe_node *node, struct gpe_ev_packet *ev)
+{
+	u32 i;
+
+	gpe_region_rx_data(&node->ctx, node->pkt, ev);
+	for (i = 1; i <= ev->taken; i++)
+		gpe_replay_update(&node->path[ev->path].window,
+				  node->pkt->number + i);
+	node->ctx.counters[GPE_CNT_RX_PACKETS] += ev->taken;
+	if (ev->ends && ev->taken == ev->following)
+		ev->more = false;
+	if (!ev->more)
+		gpe_log_poll(node);
+}
+
 static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 {
 	struct gpe_pkt *pkt = node->pkt;
 	bool accepted;
 	int reason;
 
+	ev->taken = 0;
 	gpe_count(&node->ctx, GPE_CNT_RX_PACKETS);
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
@@ -138,9 +154,7 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		gpe_cluster_poll(node);
 		break;
 	case GPE_PK_DATA:
-		gpe_region_rx_data(&node->ctx, pkt);
-		if (!ev->more)
-			gpe_log_poll(node);
+		gpe_rx_data(node, ev);
 		break;
 	case GPE_PK_ACK:
 		gpe_region_rx_ack(&node->ctx, pkt);
@@ -371,10 +385,14 @@ static void gpe_output(struct gpe_node *node, struct gpe_out *out,
 	gpe_pool_retry(node, pool_full);
 }
 
+static bool gpe_event_is_last(const struct gpe_event *ev)
+{
+	return ev->type != GPE_EV_PACKET || !ev->packet.more;
+}
+
 void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	      struct gpe_out *out)
 {
-	bool last = ev->type != GPE_EV_PACKET || !ev->packet.more;
 	bool pool_full = !gpe_cells_needed(&node->ctx);
 
 	out->n = 0;
@@ -386,7 +404,7 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	if (ev->random)
 		gpe_random_mix(&node->ctx, ev->random);
 	/* No time passes between the datagrams of a GRO packet. */
-	if (last || now_ns > node->ctx.now) {
+	if (gpe_event_is_last(ev) || now_ns > node->ctx.now) {
 		u64 gap = now_ns - min(now_ns, node->ctx.now);
 
 		node->ctx.now += gap;
@@ -399,7 +417,8 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	gpe_event(node, ev);
 	gpe_cluster_poll(node);
 	/* A path holds one challenge, which a copied one in the batch would replace. */
-	if (last || (node->detect->due_types & BIT(GPE_TX_RESPONSE))) {
+	if (gpe_event_is_last(ev) ||
+	    (node->detect->due_types & BIT(GPE_TX_RESPONSE))) {
 		gpe_log_poll(node);
 		gpe_output(node, out, pool_full);
 	}

@@ -49,7 +49,7 @@ static struct sk_buff *gsk_filter_load(struct gsk_net *gn, struct gpe_rec *rec)
 {
 	u32 len = gsk_rec_cb(rec)->cost - GPE_RECORD_COST;
 	u32 head = min_t(u32, len, GROUP_FILTER_MAX);
-	u32 at = 0, i, off, n;
+	u32 off, n;
 	struct sk_buff *skb = gn->filter.skb;
 	void *buf;
 
@@ -58,11 +58,8 @@ static struct sk_buff *gsk_filter_load(struct gsk_net *gn, struct gpe_rec *rec)
 		return skb;
 	skb->data_len = 0;
 	__skb_trim(skb, head);
-	for (i = 0; at < head && gpe_msg_seg(rec, i, &buf, &off, &n); i++) {
-		n = min(n, head - at);
-		gsk_buf_copy(buf, off, skb->data + at, n);
-		at += n;
-	}
+	if (gpe_msg_payload(rec, &buf, &off, &n))
+		gsk_buf_copy(buf, off, skb->data, head);
 	skb->len = len;
 	if (head) {
 		u8 *last = skb_frag_address(&skb_shinfo(skb)->frags[0]);

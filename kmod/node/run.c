@@ -29,15 +29,15 @@
 /* Number of bytes that usually covers the headers of a datagram with one item. */
 #define GSK_HDR_DEFAULT 176
 
-static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
+/* Execute @act. Return how many of the @n following actions were executed with it. */
+static u32 gsk_run_act(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 {
 	if (unlikely(!list_empty(&gn->taps)) &&
 	    (act->type == GPE_ACT_DELIVER || act->type == GPE_ACT_DELIVER_ONE))
 		gsk_tap_deliver(gn, act->deliver.host, act->deliver.rec);
 	switch (act->type) {
 	case GPE_ACT_SEND:
-		gsk_tx_queue(gn, &act->send);
-		break;
+		return gsk_tx_queue(gn, act, n);
 	case GPE_ACT_DELIVER:
 		gsk_group_deliver(gn, act->deliver.host, act->deliver.rec);
 		break;
@@ -87,6 +87,7 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		gsk_net_schedule_locked(gn);
 		break;
 	}
+	return 0;
 }
 
 /* ---- the engine's pool of preallocated fixed-size blocks (cells) ---- */
@@ -161,7 +162,8 @@ static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 		gsk_run_query_sent(&ev->submit);
 	gn->run.busy = gn->run.out->more;
 	for (i = 0; i < gn->run.out->n; i++)
-		gsk_run_act(gn, &gn->run.out->act[i]);
+		i += gsk_run_act(gn, &gn->run.out->act[i],
+				 gn->run.out->n - i - 1);
 	gn->cost += gn->run.out->work * GSK_COST_VISIT;
 }
 
@@ -367,16 +369,22 @@ static void gsk_run_datagrams(struct gsk_net *gn, struct gpe_event *ev, u32 end,
 	struct gpe_ev_packet *pkt = &ev->packet;
 	u64 now = ktime_get_boottime_ns();
 	u8 *hdr = gn->bearers->rx_hdr;
+	/* No sealed header is predictable, and a capture needs each one. */
+	bool runs = !rx->key_id && !gsk_capturing(gn);
 
 	pkt->hdr = hdr;
+	pkt->ends = runs && !((end - pkt->off) % seg);
 	for (; pkt->off < end && !gsk_lock_budget_exhausted(gn);
-	     pkt->off += seg) {
+	     pkt->off += (1 + pkt->taken) * seg) {
 		pkt->len = min(seg, end - pkt->off) - tag_len;
 		pkt->hdr_len = gsk_rx_header(pkt->buf, pkt->off, pkt->len, hdr);
 		/* A sealed datagram follows plain ones: it has to be opened first. */
 		if (unlikely(gsk_dgram_key_id(hdr, pkt->hdr_len) != rx->key_id))
 			break;
 		pkt->more = pkt->off + seg < end;
+		pkt->following =
+			runs && pkt->more ? (end - pkt->off) / seg - 1 : 0;
+		pkt->taken = 0;
 		if (unlikely(rx->congested) &&
 		    pkt->hdr_len >= GPE_PKT_ORIGIN_LEN && gpe_hdr_lossy(hdr))
 			gn->run.busy = true;

@@ -125,10 +125,9 @@ static void gsk_tap_copy(struct sk_buff *skb, const struct gpe_rec *rec,
 		skb_put_data(skb, &entry, n);
 		len -= n;
 	}
-	for (i = 0; len && gpe_msg_seg(rec, i, &buf, &off, &n); i++) {
+	if (len && gpe_msg_payload(rec, &buf, &off, &n)) {
 		n = min(n, len);
 		gsk_buf_copy(buf, off, skb_put(skb, n), n);
-		len -= n;
 	}
 }
 

@@ -369,17 +369,13 @@ static noinline int gsk_recv_event(struct gsk_sock *gsk, struct msghdr *msg,
 
 static int gsk_recv_payload(struct msghdr *msg, const struct gpe_rec *rec)
 {
-	u32 i, off, n;
+	u32 off, n;
 	void *buf;
 
-	for (i = 0; gpe_msg_seg(rec, i, &buf, &off, &n); i++) {
-		n = min_t(size_t, n, msg_data_left(msg));
-		if (!n)
-			break;
-		if (gsk_buf_to_user(buf, off, n, &msg->msg_iter))
-			return -EFAULT;
-	}
-	return 0;
+	if (!gpe_msg_payload(rec, &buf, &off, &n))
+		return 0;
+	return gsk_buf_to_user(buf, off, min_t(size_t, n, msg_data_left(msg)),
+			       &msg->msg_iter);
 }
 
 /*

@@ -47,6 +47,7 @@
  * struct gsk_dgram - a datagram that is being queued
  * @send: the engine's action; NULL once the datagram is in the seal queue
  * @len: length in bytes, including the authentication tag, if any
+ * @run: number of further datagrams of that length behind it in its only page
  * @lossy: see struct gsk_skb_cb
  * @probe: likewise
  * @mcast: see struct gpe_act_send
@@ -60,6 +61,7 @@
 struct gsk_dgram {
 	const struct gpe_act_send *send;
 	u32 len;
+	u32 run;
 	bool lossy;
 	bool probe;
 	bool mcast;
@@ -482,18 +484,46 @@ static bool __gsk_peer_enqueue(struct gsk_bearers *b, struct gsk_peer *peer,
 	return true;
 }
 
-/* Add the datagram to the peer's queue, or count a drop and return false. */
+/*
+ * The last packet of @peer ends with @dg. Extend it by up to @n datagrams of the run
+ * of @dg, and return their number.
+ */
+static u32 gsk_gso_extend(struct gsk_peer *peer, const struct gsk_dgram *dg,
+			  u32 n)
+{
+	struct sk_buff *skb = skb_peek_tail(&peer->queue);
+	struct gsk_skb_cb *cb = gsk_skb_cb(skb);
+
+	if (!n || !gsk_gso_can_append(peer, skb, dg))
+		return 0;
+	n = min3(n, GSK_GSO_MAX_SEGS - cb->gso_segs,
+		 (GSK_GSO_MAX_SIZE - skb->len) / dg->len);
+	skb_coalesce_rx_frag(skb, skb_shinfo(skb)->nr_frags - 1, n * dg->len,
+			     n * dg->len);
+	cb->gso_segs += n;
+	WRITE_ONCE(peer->queue_bytes, peer->queue_bytes + n * dg->len);
+	return n;
+}
+
+/* Add @dg and its run to the peer's queue. Count drops; false if all were dropped. */
 static bool gsk_peer_enqueue(struct gsk_bearers *b, struct gsk_peer *peer,
 			     struct gsk_dgram *dg)
 {
-	bool queued;
+	u32 done = 0, n;
 
 	spin_lock(&peer->queue.lock);
-	queued = __gsk_peer_enqueue(b, peer, dg);
+	while (done <= dg->run && __gsk_peer_enqueue(b, peer, dg)) {
+		n = 1 + gsk_gso_extend(peer, dg, dg->run - done);
+		done += n;
+		if (dg->run)
+			dg->off[0] += n * dg->len;
+	}
 	spin_unlock(&peer->queue.lock);
-	if (!queued)
-		atomic64_inc(&peer->tx_drops);
-	return queued;
+	if (dg->run)
+		dg->off[0] -= done * dg->len;
+	if (done <= dg->run)
+		atomic64_add(dg->run + 1 - done, &peer->tx_drops);
+	return done;
 }
 
 /* Queue the datagram for the multicast group of each discovering bearer. */
@@ -545,6 +575,7 @@ static void gsk_dgram_init(struct gsk_dgram *dg,
 	dg->mcast = send->mcast;
 	dg->to = send->to;
 	dg->n_frags = 0;
+	dg->run = 0;
 }
 
 /* ---- the seal queue ---- */
@@ -678,9 +709,43 @@ static int gsk_sealq_flush(struct gsk_net *gn, int budget, unsigned long *paths)
 
 /* ---- queueing and flushing ---- */
 
-/* Queue a datagram for each of its destinations. A full queue drops it. */
-void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send)
+/* Return true if @act sends a datagram that can be in one run with @send. */
+static bool gsk_act_continues(const struct gpe_act *act,
+			      const struct gpe_act_send *send)
 {
+	return act->type == GPE_ACT_SEND && act->send.len == send->len &&
+	       act->send.to.path == send->to.path &&
+	       act->send.to.n == send->to.n && act->send.n_segs &&
+	       !act->send.lossy &&
+	       !gsk_dgram_key_id(act->send.hdr, act->send.hdr_len);
+}
+
+/* Copy @dg, and behind it as many of the @n actions at @next as make a run. */
+static void gsk_dgram_gather(struct gsk_bearers *b, struct gsk_dgram *dg,
+			     const struct gpe_act *next, u32 n)
+{
+	struct page_frag *pf = &b->tx_frag;
+	u8 *base;
+
+	if (!n || dg->len <= GSK_LINEAR_MAX || dg->len > PAGE_SIZE ||
+	    dg->lossy || !dg->send->n_segs || !gsk_dgram_to_pages(b, dg))
+		return;
+	base = page_address(pf->page);
+	for (; dg->run < n && pf->offset + dg->len <= pf->size &&
+	       gsk_act_continues(next, dg->send);
+	     dg->run++, next++) {
+		gsk_dgram_copy(&next->send, 0, base + pf->offset, dg->len);
+		pf->offset += dg->len;
+	}
+}
+
+/*
+ * Queue the datagram of @act for each of its destinations. A full queue drops it. @n
+ * actions follow @act; return how many of them were queued with it.
+ */
+u32 gsk_tx_queue(struct gsk_net *gn, const struct gpe_act *act, u32 n)
+{
+	const struct gpe_act_send *send = &act->send;
 	u32 key_id = gsk_dgram_key_id(send->hdr, send->hdr_len);
 	struct gsk_bearers *b = gn->bearers;
 	struct gsk_dgram dg;
@@ -690,11 +755,13 @@ void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send)
 	if (key_id || READ_ONCE(b->sealq.bytes)) {
 		if (!gsk_sealq_add(gn, send, key_id))
 			gsk_count_drops(b, &send->to);
-		return;
+		return 0;
 	}
 	gsk_dgram_init(&dg, send);
+	gsk_dgram_gather(b, &dg, act + 1, n);
 	gsk_dgram_enqueue(b, &dg, b->tx_pending);
 	gsk_dgram_put_pages(&dg);
+	return dg.run;
 }
 
 static void gsk_peer_drop_list(struct gsk_peer *peer, struct sk_buff_head *list)

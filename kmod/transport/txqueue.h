@@ -6,7 +6,7 @@
 
 struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn);
 void gsk_bearers_free(struct gsk_bearers *b);
-void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send);
+u32 gsk_tx_queue(struct gsk_net *gn, const struct gpe_act *act, u32 n);
 void gsk_tx_reserve_hb(struct gsk_net *gn);
 void gsk_tx_flush(struct gsk_net *gn);
 

@@ -283,8 +283,7 @@ static int gsk_xfer_read_chunk(struct gsk_xfer_sock *xsk, struct msghdr *msg)
 
 	if (ret <= 0)
 		return ret;
-	/* gpe_buf_from_packet() has put all fragments into one buffer. */
-	gpe_msg_seg(xsk->chunk, 0, &buf, &off, &len);
+	gpe_msg_payload(xsk->chunk, &buf, &off, &len);
 	gsk_buf_to_user(buf, off + xsk->off,
 			min_t(size_t, xsk->len - xsk->off, n), &msg->msg_iter);
 	n -= msg_data_left(msg);

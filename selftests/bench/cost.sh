@@ -11,7 +11,7 @@
 # sum.
 #
 # Only gpe_step() and its callees are counted, not the rest of the module, UDP, or
-# payload copies. The engine is built for user space with -O2, and uses the trees and
+# payload copies other than reassembly. The engine is built for user space with -O2, and uses the trees and
 # lists of selftests/shim. The counts depend on the compiler.
 #
 # For a profile by function:

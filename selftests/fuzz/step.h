@@ -127,6 +127,9 @@ void fuzz_event(struct fuzz_host *h, struct gpe_event *ev);
 void fuzz_tick(struct fuzz_host *h);
 void fuzz_packet(struct fuzz_host *h, u32 path, struct gpe_shim_buf *buf,
 		 bool follows);
+/* Deliver the first of @n merged datagrams. Return how many the engine has taken. */
+u32 fuzz_run(struct fuzz_host *h, u32 path, struct gpe_shim_buf *const *bufs,
+	     u32 n);
 void fuzz_peer(struct fuzz_host *h, u32 path, bool add, bool unreachable);
 void fuzz_bearer(struct fuzz_host *h, bool add);
 void fuzz_join(struct fuzz_host *h, u32 sock, u32 group, struct gpe_event *ev);

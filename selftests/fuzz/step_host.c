@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <sys/time.h>
 #include "gpe_capture.h"
+#include "wire/packet.h"
 #include "stream/region.h"
 #include "cluster/paxos.h"
 #include "host/host.h"
@@ -110,10 +111,10 @@ static void check_nodes(const struct gpe_nodes *nodes)
 /* Check that the message or chunk @rec has @total accessible bytes. */
 void check_payload(const struct gpe_rec *rec, u32 total)
 {
-	u32 i, off, len, sum = 0;
+	u32 off, len, sum = 0;
 	void *buf;
 
-	for (i = 0; gpe_msg_seg(rec, i, &buf, &off, &len); i++) {
+	if (gpe_msg_payload(rec, &buf, &off, &len)) {
 		check_range(buf, off, len);
 		sum += len;
 	}
@@ -466,6 +467,33 @@ void fuzz_packet(struct fuzz_host *h, u32 path, struct gpe_shim_buf *buf,
 	free(hdr);
 	if (ev.packet.discovered)
 		fuzz_peer(h, path, true, false);
+}
+
+u32 fuzz_run(struct fuzz_host *h, u32 path, struct gpe_shim_buf *const *bufs,
+	     u32 n)
+{
+	struct gpe_shim_buf *buf = host_merge(bufs, n);
+	struct gpe_event ev = host_packet_event(path, buf);
+	static struct gpe_pkt first, pkt;
+	u32 i;
+
+	host_offer_run(&ev.packet, 0, bufs[0]->len);
+	step(h, &ev);
+	/* Each datagram that was taken must be valid alone, and be the next one. */
+	for (i = 0; ev.packet.taken && i <= ev.packet.taken; i++) {
+		struct gpe_event one = host_packet_event(path, bufs[i]);
+
+		CHECK(!gpe_wire_decode(&h->engine->ctx, &one.packet, &pkt));
+		if (!i)
+			first = pkt;
+		CHECK(pkt.type == GPE_PK_DATA && !pkt.data.repair &&
+		      pkt.number == first.number + i &&
+		      pkt.data.base == first.data.base + i && pkt.data.n == 1);
+	}
+	if (!ev.packet.more)
+		fuzz_event(h, &(struct gpe_event){ .type = GPE_EV_TICK });
+	gpe_buf_put(buf);
+	return 1 + ev.packet.taken;
 }
 
 /* ---- configuration and sockets ---- */

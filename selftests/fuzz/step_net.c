@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The step fuzzer's clock, and a network with the constant latency FUZZ_LATENCY_NS. */
 #include "wire/packet.h"
+#include "host/host.h"
 #include "step.h"
 
 struct datagram {
@@ -88,6 +89,33 @@ static struct datagram *first_in_flight(void)
 	return list_first_entry_or_null(&net.flight, struct datagram, link);
 }
 
+/* Deliver @d as the head of a run, and drop what the engine has taken with it. */
+static bool arrive_run(const struct datagram *d)
+{
+	struct gpe_shim_buf *bufs[HOST_GRO_MAX] = { d->buf };
+	struct datagram *run[HOST_GRO_MAX], *next;
+	u32 n = 1;
+
+	if (!(world.setup & FUZZ_GRO) || !host_may_merge(d->buf, d->buf))
+		return false;
+	list_for_each_entry(next, &net.flight, link) {
+		if (next->to != d->to || next->path != d->path)
+			continue;
+		if (n == HOST_GRO_MAX || next->at > world.now ||
+		    !host_may_merge(d->buf, next->buf))
+			break;
+		run[n] = next;
+		bufs[n++] = next->buf;
+	}
+	if (n == 1 || !(d->to->paths >> d->path & 1))
+		return false;
+	for (n = fuzz_run(d->to, d->path, bufs, n); --n;) {
+		list_del(&run[n]->link);
+		datagram_free(run[n]);
+	}
+	return true;
+}
+
 /* Deliver the first datagram in flight, and those that GRO would merge with it. */
 static void arrive(void)
 {
@@ -100,10 +128,11 @@ static void arrive(void)
 		next = first_in_flight();
 		follows = (world.setup & FUZZ_GRO) && next &&
 			  next->to == d->to && next->at <= world.now;
-		if (d->to->paused_until <= world.now)
+		if (d->to->paused_until <= world.now && !arrive_run(d))
 			fuzz_packet(d->to, d->path, d->buf, follows);
 		datagram_free(d);
-	} while (follows);
+	} while (follows && !list_empty(&net.flight) &&
+		 first_in_flight()->at <= world.now);
 }
 
 /* Return the node with the earliest timer before *@at and update *@at, or NULL. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The user space host of the engine; see host.h. */
 #include "host.h"
-#include "wire/format.h"
+#include "wire/packet.h"
 
 /* In larger views, sockets are looked up among the joins and leaves only. */
 enum { LARGE_VIEW = 512 };
@@ -49,6 +49,40 @@ struct gpe_event host_packet_event(u32 path, struct gpe_shim_buf *buf)
 	ev.packet.len = buf->len;
 	ev.packet.buf = buf;
 	return ev;
+}
+
+bool host_may_merge(const struct gpe_shim_buf *first,
+		    const struct gpe_shim_buf *next)
+{
+	return first->len == next->len && first->forked == next->forked &&
+	       first->len > GPE_FRAG_MIN - GPE_FRAG_VEC &&
+	       host_packet_type(first) == GPE_PK_DATA;
+}
+
+struct gpe_shim_buf *host_merge(struct gpe_shim_buf *const *bufs, u32 n)
+{
+	u32 len = bufs[0]->len, i;
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(n * len);
+
+	buf->sent_ns = bufs[0]->sent_ns;
+	buf->forked = bufs[0]->forked;
+	buf->merged = true;
+	for (i = 0; i < n; i++)
+		memcpy(buf->data + i * len, bufs[i]->data, len);
+	return buf;
+}
+
+void host_offer_run(struct gpe_ev_packet *ev, u32 off, u32 len)
+{
+	const struct gpe_shim_buf *buf = ev->buf;
+
+	ev->following = (buf->len - off) / len - 1;
+	ev->hdr = buf->data + off;
+	ev->off = off;
+	ev->len = len;
+	ev->hdr_len = min(ev->hdr_len, len);
+	ev->more = ev->following;
+	ev->ends = true;
 }
 
 u8 host_packet_type(const struct gpe_shim_buf *buf)

@@ -67,6 +67,15 @@ struct gpe_shim_buf *host_datagram(const struct gpe_out *out,
 				   const struct gpe_act_send *send);
 /* Return the event for the arrival of @buf on @path. */
 struct gpe_event host_packet_event(u32 path, struct gpe_shim_buf *buf);
+/* Datagrams in a GRO packet. */
+enum { HOST_GRO_MAX = 64 };
+/* Return true if GRO may merge @next behind @first, and it may continue a message. */
+bool host_may_merge(const struct gpe_shim_buf *first,
+		    const struct gpe_shim_buf *next);
+/* Return a new buffer with the @n @bufs, which host_may_merge(), back to back. */
+struct gpe_shim_buf *host_merge(struct gpe_shim_buf *const *bufs, u32 n);
+/* Point @ev at the datagram at @off of its merged buffer, and offer those behind it. */
+void host_offer_run(struct gpe_ev_packet *ev, u32 off, u32 len);
 /* Return the type of a datagram, an enum gpe_pkt_type. */
 u8 host_packet_type(const struct gpe_shim_buf *buf);
 /* Free the records in @log without returning their credit, as at a crash. */

@@ -461,6 +461,7 @@ struct gpe_shim_buf {
 	u64 sent_ns; /* time of transmission, for the simulator */
 	u32 n_sent; /* calls of gpe_buf_sent() */
 	bool forked; /* sent by the copy of a node, see sim/snapshot.c */
+	bool merged; /* a GRO packet, which no message may reference */
 	u16 held[GPE_SHIM_HOLDERS];
 	u8 data[];
 };

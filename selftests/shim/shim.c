@@ -81,6 +81,7 @@ struct gpe_shim_buf *gpe_shim_buf_new(u32 len)
 	buf->len = len;
 	buf->n_sent = 0;
 	buf->forked = false;
+	buf->merged = false;
 	memset(buf->held, 0, sizeof(buf->held));
 	gpe_shim_bufs++;
 	return buf;
@@ -99,28 +100,46 @@ void gpe_buf_get(void *buf)
 	gpe_shim_buf_hold(buf);
 }
 
-/*
- * Test packets are immutable, so a reference can stand in for a copy. Under
- * AddressSanitizer, copy the bytes as the module does, so that a use of payload
- * after its message was freed is detected.
- */
-bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
-			 union gpe_store *store)
+bool gpe_buf_equal(const struct gpe_seg *seg, const void *p)
 {
-	struct gpe_shim_buf *packet = seg->buf, *buf = packet;
+	const struct gpe_shim_buf *packet = seg->buf;
+
+	assert((u64)seg->off + seg->len <= packet->len);
+	return !memcmp(packet->data + seg->off, p, seg->len);
+}
+
+bool gpe_buf_add(void *buf, u32 at, const struct gpe_seg *seg)
+{
+	struct gpe_shim_buf *to = buf, *packet = seg->buf;
 
 	if (gpe_shim_fail_copy)
 		return false;
-	if (GPE_SHIM_ASAN) {
-		assert(seg->len && (u64)seg->off + seg->len <= packet->len);
-		assert((u64)at + seg->len <= total);
-		buf = store->buf ?: gpe_shim_buf_new(total);
+	assert(seg->len && (u64)seg->off + seg->len <= packet->len);
+	assert((u64)at + seg->len <= to->len);
+	memcpy(to->data + at, packet->data + seg->off, seg->len);
+	return true;
+}
+
+/*
+ * Test packets are immutable, so a reference can stand in for the copy of a whole
+ * message. Under AddressSanitizer, copy the bytes as the module does, so that a use
+ * of payload after its message was freed is detected.
+ */
+bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
+			 struct gpe_store *store)
+{
+	struct gpe_shim_buf *buf = seg->buf;
+
+	(void)store;
+	if (gpe_shim_fail_copy)
+		return false;
+	if (GPE_SHIM_ASAN || seg->len < total || buf->merged) {
+		buf = gpe_shim_buf_new(total);
+		gpe_buf_add(buf, at, seg);
 		/* The reference is taken below. */
-		buf->refs -= !store->buf;
-		memcpy(buf->data + at, packet->data + seg->off, seg->len);
-		store->buf = buf;
+		buf->refs = 0;
 		seg->buf = buf;
-		seg->off = at;
+		seg->off = 0;
 	}
 	gpe_shim_buf_hold(buf);
 	return true;

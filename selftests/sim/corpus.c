@@ -167,11 +167,13 @@ static struct fuzz_op send_op(const struct sim_node *n,
 		ev->anycast ? FUZZ_TO_ANY :
 		ev->unicast ? FUZZ_TO_ONE :
 			      FUZZ_TO_ALL;
+	/* Scripts are short, so they need more fragmented messages. */
+	u8 bits = ev->len % 4 ? min(fls64(ev->len), 13) : 13;
 
 	return (struct fuzz_op){ FUZZ_SEND,
 				 n->index,
 				 { sock_nr(n, ev->handle), ev->level, to,
-				   ev->rpc, min(fls64(ev->len), 13) } };
+				   ev->rpc, bits } };
 }
 
 static void add_event(const struct sim_node *n, const struct gpe_event *ev)

@@ -56,7 +56,7 @@ static void add_payload(const struct gpe_act *act)
 	     act->type != GPE_ACT_DELIVER_ONE) ||
 	    act->deliver.rec->type != GPE_REC_MSG)
 		return;
-	for (i = 0; gpe_msg_seg(act->deliver.rec, i, &buf, &off, &len); i++)
+	if (gpe_msg_payload(act->deliver.rec, &buf, &off, &len))
 		add_bytes(buf, off, len);
 }
 

@@ -46,6 +46,7 @@ static struct sim_case request;
  * @next: the next seed to run
  * @target: if not NULL, stop silently when this property is violated
  * @caught: the seed that violated @target
+ * @taken: datagrams that were received as part of a run
  * @rolled_back: runs in which a snapshot was resumed
  * @voided: those of them that ended early, see snapshot.c
  * @hash: sum of the seeds' hashes, which is independent of their order
@@ -61,6 +62,7 @@ struct tally {
 	u64 steps;
 	u64 failed;
 	u64 done;
+	u64 taken;
 	u64 rolled_back;
 	u64 voided;
 	bool hashed;
@@ -224,6 +226,7 @@ static void report(struct tally *t, u64 seed)
 	atomic_max(&t->max.regions, S.max.regions);
 	__atomic_add_fetch(&t->steps, S.steps, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->done, 1, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->taken, S.taken, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->rolled_back, S.rolled_back, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->voided, S.voided, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->hash, mixed(S.hash + seed), __ATOMIC_RELAXED);
@@ -514,6 +517,8 @@ static int run_range(struct tally *t, const struct sim_opts *o)
 		shrink_first(t);
 	if (t->hashed)
 		printf("sim: hash %016llx\n", t->hash);
+	if (t->taken)
+		printf("sim: %llu datagrams were received in runs\n", t->taken);
 	if (t->rolled_back)
 		printf("sim: %llu seeds resumed a snapshot; %llu of them ended "
 		       "because a node relied on it\n",

@@ -52,12 +52,36 @@ static void deliver(u64 at, u32 to, u32 path, struct gpe_shim_buf *buf)
 	sim_schedule(at, SIM_EV_PACKET, SIM_COPY, path, buf);
 }
 
+/* Pass the datagram of @ev to @n, with those that GRO merges behind it. */
+static void receive(struct sim_node *n, const struct host_event *ev)
+{
+	struct gpe_shim_buf *bufs[HOST_GRO_MAX] = { ev->buf }, *buf;
+	const struct host_event *next;
+	u32 count = 1, len = ev->buf->len, off;
+
+	while (S.gro && count < HOST_GRO_MAX &&
+	       (next = host_queue_peek(&events)) && next->at == ev->at &&
+	       next->type == ev->type && next->node == ev->node &&
+	       next->path == ev->path && host_may_merge(ev->buf, next->buf))
+		bufs[count++] = host_queue_pop(&events).buf;
+	if (count == 1) {
+		sim_node_packet(n, ev->path, ev->buf, 0, len);
+		return;
+	}
+	buf = host_merge(bufs, count);
+	while (--count)
+		gpe_buf_put(bufs[count]);
+	for (off = 0; off < buf->len && !S.failed;)
+		off += sim_node_packet(n, ev->path, buf, off, len);
+	gpe_buf_put(buf);
+}
+
 static void dispatch(struct sim_node *n, const struct host_event *ev)
 {
 	switch ((enum sim_ev_type)ev->type) {
 	case SIM_EV_PACKET:
 		if (ev->node != SIM_COPY || S.copy == SIM_COPY_RUNS)
-			sim_node_packet(n, ev->path, ev->buf);
+			receive(n, ev);
 		gpe_buf_put(ev->buf);
 		break;
 	case SIM_EV_TICK:
@@ -214,9 +238,17 @@ static void arrive(struct sim_node *from, u32 path, u64 wait,
 		   struct gpe_shim_buf *buf)
 {
 	u32 to = sim_path_node(path);
+	struct sim_link *l = &S.link[from->index][to];
+	u64 at = S.now + wait + latency(from, l);
 
-	deliver(S.now + wait + latency(from, &S.link[from->index][to]), to,
-		sim_path(from->index, sim_path_network(path)), buf);
+	/* A GSO packet travels as a whole, less the datagrams that are lost. */
+	if (S.gro && !wait && l->last_sent == S.now &&
+	    l->last_len == buf->len && host_may_merge(buf, buf))
+		at = l->last_at;
+	l->last_sent = S.now;
+	l->last_len = buf->len;
+	l->last_at = at;
+	deliver(at, to, sim_path(from->index, sim_path_network(path)), buf);
 }
 
 static void hold(u32 from, u32 path, struct gpe_shim_buf *buf)

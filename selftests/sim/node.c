@@ -27,11 +27,11 @@ static struct {
 static u64 payload(const struct gpe_rec *rec, u32 len)
 {
 	u8 head[8] = { 0 };
-	u32 i, k, off, n, at = 0;
+	u32 k, off, n, at = 0;
 	u64 id = 0;
 	void *buf;
 
-	for (i = 0; gpe_msg_seg(rec, i, &buf, &off, &n); i++) {
+	if (gpe_msg_payload(rec, &buf, &off, &n)) {
 		const u8 *p = ((struct gpe_shim_buf *)buf)->data + off;
 
 		for (k = 0; k < n && at < 8; k++, at++)
@@ -508,7 +508,12 @@ static void expect_segment(struct sim_node *n)
 	sim_schedule(at, SIM_EV_TICK, n - S.node, 0, NULL);
 }
 
-void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
+/*
+ * Receive the datagram of @len bytes at @off in @buf, which may be a merged packet.
+ * Return the number of bytes that the engine has taken.
+ */
+u32 sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf,
+		    u32 off, u32 len)
 {
 	struct gpe_event ev = host_packet_event(path, buf);
 
@@ -520,7 +525,10 @@ void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
 			own_hash(n, sim_path_network(path) % S.n_networks);
 		/* Pretend that a quarter of the datagrams are non-final GRO segments. */
 		ev.packet.more = (buf->sent_ns / 1000 + path) % 4 == 0;
+		if (buf->merged)
+			host_offer_run(&ev.packet, off, len);
 		sim_node_step(n, &ev);
+		S.taken += ev.packet.taken;
 		if (ev.packet.more)
 			expect_segment(n);
 		if (ev.packet.discovered)
@@ -528,6 +536,7 @@ void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
 		if (ev.packet.discovered && !S.failed)
 			peer(n, path, true);
 	}
+	return (1 + ev.packet.taken) * len;
 }
 
 /*

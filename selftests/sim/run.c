@@ -182,6 +182,7 @@ static void draw_features(bool plain)
 	gpe_shim_fanout =
 		S.seed % 2 ? 2 : 2 + S.seed / 2 % (GPE_FANOUT_DEFAULT - 1);
 	gpe_shim_vec_send = S.seed % 3 ? GPE_VEC_MAX : 1 + S.seed % 2;
+	S.gro = !plain && S.seed % 5 < 2;
 	S.mix.more = plain ? 0 : draw(1000);
 	S.dgrams = sim_chance(150);
 	gpe_shim_credit_unasked = sim_chance(600) ? GPE_CREDIT_UNASKED_DEFAULT :

@@ -186,6 +186,9 @@ struct sim_link {
 	u32 burst;	/* size of the policer's token bucket, bytes */
 	u64 full_at;	/* time at which that bucket is full again */
 	u32 policed;	/* packets dropped by the policer */
+	/* The last datagram that was not lost: its times and its length. */
+	u64 last_sent, last_at;
+	u32 last_len;
 };
 
 /* Probabilities of faults and application behaviour, per 1000; drawn per seed. */
@@ -358,6 +361,8 @@ struct sim {
 	bool captures; /* the attacker keeps all datagrams */
 	u64 copied; /* nodes of which a snapshot can be taken */
 	enum sim_copy_state copy;
+	bool gro; /* equal datagrams that are sent together arrive as one packet */
+	u64 taken; /* sum of gpe_ev_packet.taken */
 	bool rolled_back; /* a snapshot has been resumed */
 	bool detects_rollback; /* no node may rely on the copy */
 	bool voided; /* a node has, and that has ended the run */
@@ -527,7 +532,8 @@ void sim_node_crash(struct sim_node *n);
 void sim_node_step(struct sim_node *n, struct gpe_event *ev);
 void sim_node_tick(struct sim_node *n);
 void sim_node_rearm(struct sim_node *n);
-void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf);
+u32 sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf,
+		    u32 off, u32 len);
 void sim_node_bearer(struct sim_node *n, bool add);
 void sim_node_peer(struct sim_node *n, u32 to, bool add);
 const char *sim_node_waiting(const struct sim_node *n);

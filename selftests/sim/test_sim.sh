@@ -84,6 +84,9 @@ result $? 'the same seeds have the same hash'
 [ "$same" != "$(hash --mutant WRONG_VIEW_STAMP)" ]
 result $? 'a mutant changes the hash'
 
+"$sim" --seeds 20 --no-shrink | grep -qE '^sim: [0-9]{3,} datagrams were received in runs'
+result $? 'random seeds reach the runs of fragments'
+
 # ---- a failing seed ----
 
 # sum NAME: add up the numbers in the line "NAME: 4 nodes, 5 faults, ...".

@@ -5,7 +5,6 @@
 #include "base/ctx.h"
 
 static_assert(sizeof(struct gpe_msg) <= GPE_CELL_SIZE);
-static_assert(sizeof(struct gpe_fragblk) <= GPE_CELL_SIZE);
 static_assert(sizeof(struct gpe_vec) <= GPE_FRAG_VEC);
 
 struct gpe_msg *gpe_msg_new(struct gpe_ctx *ctx, u8 type)
@@ -17,7 +16,6 @@ struct gpe_msg *gpe_msg_new(struct gpe_ctx *ctx, u8 type)
 	msg->refs = 1;
 	msg->type = type;
 	msg->n_frags = 1;
-	msg->store.buf = NULL;
 	msg->rec.type = GPE_REC_MSG;
 	INIT_LIST_HEAD(&msg->q);
 	INIT_LIST_HEAD(&msg->tq);
@@ -26,9 +24,6 @@ struct gpe_msg *gpe_msg_new(struct gpe_ctx *ctx, u8 type)
 
 void gpe_msg_put(struct gpe_ctx *ctx, struct gpe_msg *msg)
 {
-	struct gpe_fragblk *blk, *next;
-	u32 i;
-
 	if (--msg->refs)
 		return;
 	gpe_msg_uncharge(ctx, msg);
@@ -38,39 +33,24 @@ void gpe_msg_put(struct gpe_ctx *ctx, struct gpe_msg *msg)
 		gpe_cell_put(ctx, msg->vec);
 	if (msg->ident)
 		gpe_ident_put(msg->ident);
-	for (blk = msg->blk; blk; blk = next) {
-		next = blk->next;
-		for (i = 0; i < GPE_BLK_FRAGS; i++)
-			if (blk->have & BIT(i))
-				gpe_buf_put(blk->frag[i].buf);
-		gpe_cell_put(ctx, blk);
-	}
+	if (msg->have)
+		gpe_cell_put(ctx, msg->have);
 	gpe_cell_put(ctx, msg);
 }
 
 bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx, struct gpe_seg *seg)
 {
-	const struct gpe_fragblk *blk;
-	u32 i = idx % GPE_BLK_FRAGS;
+	u32 off, end;
 
-	if (msg->buf || !msg->len) {
-		u32 off = gpe_frag_off(idx, msg->frag_len, msg->shift);
-		u32 end = idx + 1 < msg->n_frags ?
-				  (idx + 1) * msg->frag_len - msg->shift :
-				  msg->len;
-
-		*seg = (struct gpe_seg){ msg->buf, msg->off + off, end - off };
-		return true;
+	if (msg->n_frags == 1) {
+		*seg = (struct gpe_seg){ msg->buf, msg->off, msg->len };
+		return msg->n_received;
 	}
-	for (blk = msg->blk; blk; blk = blk->next) {
-		if (blk->nr != idx / GPE_BLK_FRAGS)
-			continue;
-		if (!(blk->have & BIT(i)))
-			return false;
-		*seg = blk->frag[i];
-		return true;
-	}
-	return false;
+	off = gpe_frag_off(idx, msg->frag_len, msg->shift);
+	end = idx + 1 < msg->n_frags ? (idx + 1) * msg->frag_len - msg->shift :
+				       msg->len;
+	*seg = (struct gpe_seg){ msg->buf, msg->off + off, end - off };
+	return gpe_msg_has(msg, idx);
 }
 
 static const struct gpe_msg *gpe_rec_msg(const struct gpe_rec *rec)
@@ -102,19 +82,14 @@ u32 gpe_msg_len(const struct gpe_rec *rec, u32 *port)
 	return gpe_rec_msg(rec)->len;
 }
 
-bool gpe_msg_seg(const struct gpe_rec *rec, u32 i, void **buf, u32 *off,
-		 u32 *len)
+bool gpe_msg_payload(const struct gpe_rec *rec, void **buf, u32 *off, u32 *len)
 {
 	const struct gpe_msg *msg = gpe_rec_msg(rec);
-	struct gpe_seg seg = { msg->buf, msg->off, msg->len };
 
-	if (!msg->len || i >= (msg->buf ? 1 : msg->n_frags) ||
-	    (!msg->buf && !gpe_msg_frag(msg, i, &seg)))
-		return false;
-	*buf = seg.buf;
-	*off = seg.off;
-	*len = seg.len;
-	return true;
+	*buf = msg->buf;
+	*off = msg->off;
+	*len = msg->len;
+	return msg->len;
 }
 
 struct gpe_view *gpe_view_get(struct gpe_view *view)

@@ -40,16 +40,6 @@ enum gpe_item_type {
 #define GPE_MSG_RPC 0x08 /* query or reply: has a query id */
 #define GPE_MSG_FLAGS	0x78
 
-/* Fragments per reassembly block, which must fit into GPE_CELL_SIZE. */
-#define GPE_BLK_FRAGS 26
-
-struct gpe_fragblk {
-	struct gpe_fragblk *next;
-	u32 have;		/* mask of the fragments received */
-	u32 nr;			/* index of frag[0], divided by GPE_BLK_FRAGS */
-	struct gpe_seg frag[GPE_BLK_FRAGS];
-};
-
 /**
  * struct gpe_msg - a message or control item of a stream
  * @rec: header with which the message is delivered
@@ -85,8 +75,9 @@ struct gpe_fragblk {
  *	items
  * @tq: link in gpe_stream.unordered, later in the stage's total order queue
  * @from: its sender in the stage that queues it; NULL if @q is in another list
- * @buf: payload, @len bytes at @off. NULL if it was received as several
- *	fragments, which are in @blk
+ * @buf: payload, @len bytes at @off; NULL if none has arrived
+ * @have: bitmap of the fragments received, a cell; NULL while those are the
+ *	first @n_received
  * @ident: after delivery: identity of the sending client, or NULL
  * @user_vid: after delivery: the view id that members see
  * @store: of a received message, see gpe_buf_from_packet()
@@ -128,14 +119,14 @@ struct gpe_msg {
 	struct list_head tq;
 	struct gpe_sender *from;
 	void *buf;
-	struct gpe_fragblk *blk;
+	u8 *have;
 	struct gpe_ident *ident;
 	union {
 		struct {
 			struct gpe_vid user_vid;
 			u64 credit;
 			u32 query_id; /* valid if GPE_MSG_RPC is set */
-			union gpe_store store;
+			struct gpe_store store;
 		};
 		u8 inl[GPE_INLINE_MAX];
 	};
@@ -189,6 +180,13 @@ static inline u64 gpe_msg_last_seq(const struct gpe_msg *msg)
 static inline u32 gpe_frag_off(u32 idx, u32 frag_len, u32 shift)
 {
 	return idx ? idx * frag_len - shift : 0;
+}
+
+/* Return true if fragment @idx of @msg has arrived. */
+static inline bool gpe_msg_has(const struct gpe_msg *msg, u32 idx)
+{
+	return msg->have ? msg->have[idx / 8] & BIT(idx % 8) :
+			   idx < msg->n_received;
 }
 
 /* Return the flow control credit that a payload of @len bytes consumes. */

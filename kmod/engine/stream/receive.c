@@ -80,22 +80,30 @@ static bool gpe_rx_first(struct gpe_ctx *ctx, struct gpe_msg *msg,
 	return true;
 }
 
-/* Find or allocate the block for fragment @idx of @msg; NULL if out of memory. */
-static struct gpe_fragblk *gpe_rx_blk(struct gpe_ctx *ctx, struct gpe_msg *msg,
-				      u32 idx)
-{
-	struct gpe_fragblk *blk;
+static_assert(GPE_MSG_MAX / (GPE_FRAG_MIN - GPE_FRAG_VEC) + 2 <=
+	      8 * GPE_CELL_SIZE);
 
-	for (blk = msg->blk; blk; blk = blk->next)
-		if (blk->nr == idx / GPE_BLK_FRAGS)
-			return blk;
-	blk = gpe_cell_get(ctx, sizeof(*blk));
-	if (!blk)
-		return NULL;
-	blk->nr = idx / GPE_BLK_FRAGS;
-	blk->next = msg->blk;
-	msg->blk = blk;
-	return blk;
+/* Give @msg a bitmap of its fragments. Return false if out of memory. */
+static bool gpe_rx_bitmap(struct gpe_ctx *ctx, struct gpe_msg *msg)
+{
+	msg->have = gpe_cell_get(ctx, DIV_ROUND_UP(msg->n_frags, 8));
+	if (!msg->have)
+		return false;
+	memset(msg->have, 0xff, msg->n_received / 8);
+	msg->have[msg->n_received / 8] = BIT(msg->n_received % 8) - 1;
+	return true;
+}
+
+/* Copy @seg to offset @at of @msg. Return false if out of memory. */
+static bool gpe_rx_payload(struct gpe_msg *msg, u32 at, struct gpe_seg *seg)
+{
+	if (msg->buf)
+		return gpe_buf_add(msg->buf, at, seg);
+	if (!gpe_buf_from_packet(seg, at, msg->len, &msg->store))
+		return false;
+	msg->buf = seg->buf;
+	msg->off = seg->off;
+	return true;
 }
 
 /* Add a fragment to @msg. Return false for a duplicate, or if out of memory. */
@@ -103,33 +111,21 @@ static bool gpe_rx_frag(struct gpe_ctx *ctx, struct gpe_msg *msg,
 			const struct gpe_item *it, void *packet)
 {
 	struct gpe_seg seg = { packet, it->off, it->len };
-	struct gpe_fragblk *blk = NULL;
-	u32 i = 0;
+	u32 at = gpe_frag_off(it->idx, it->frag_len, it->shift);
 
-	if (msg->n_frags > 1) {
-		i = it->idx % GPE_BLK_FRAGS;
-		blk = gpe_rx_blk(ctx, msg, it->idx);
-		if (!blk)
-			goto nomem;
-	}
-	if (blk ? blk->have & BIT(i) : msg->n_received) {
+	if (gpe_msg_has(msg, it->idx)) {
 		gpe_count(ctx, GPE_CNT_RX_DUPLICATES);
 		return false;
 	}
+	if (it->idx != msg->n_received && !msg->have &&
+	    !gpe_rx_bitmap(ctx, msg))
+		goto nomem;
 	if (!it->idx && !gpe_rx_first(ctx, msg, it))
 		goto nomem;
-	if (it->len &&
-	    !gpe_buf_from_packet(&seg,
-				 gpe_frag_off(it->idx, it->frag_len, it->shift),
-				 msg->len, &msg->store))
+	if (it->len && !gpe_rx_payload(msg, at, &seg))
 		goto nomem;
-	if (blk) {
-		blk->have |= BIT(i);
-		blk->frag[i] = seg;
-	} else if (it->len) {
-		msg->buf = seg.buf;
-		msg->off = seg.off;
-	}
+	if (msg->have)
+		msg->have[it->idx / 8] |= BIT(it->idx % 8);
 	msg->n_received++;
 	return true;
 
@@ -166,6 +162,56 @@ static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_stream *s, u32 origin,
 	s->unacked++;
 	s->top = max(s->top, seq);
 	s->cum += seq == s->cum + 1;
+}
+
+/*
+ * Take the datagrams behind @ev that continue the message of its only item, and return
+ * their number. A header that equals the predicted one needs no decoding and no further
+ * checks (compare TCP's header prediction). It is only compared, so it does not matter
+ * if a local sender changes it meanwhile.
+ */
+static u32 gpe_rx_run(struct gpe_ctx *ctx, struct gpe_region *rgn,
+		      struct gpe_stream *s, const struct gpe_pkt *pkt,
+		      const struct gpe_ev_packet *ev)
+{
+	struct gpe_seg head = { ev->buf, ev->off, 0 }, seg = head;
+	struct gpe_msg *msg = gpe_msg_last(s);
+	u32 n, max, idx, at, last;
+	u8 hdr[GPE_CONT_HDR_MAX];
+
+	/* The numbers that follow the highest one so far cannot be replays. */
+	if (!pkt->fresh || pkt->number > U64_MAX - ev->following ||
+	    s->cut != U64_MAX || s->cum != pkt->data.base || !msg ||
+	    msg->have || !msg->buf ||
+	    msg->first_seq + msg->n_received - 1 != s->cum ||
+	    msg->n_received == msg->n_frags)
+		return 0;
+	idx = msg->n_received;
+	head.len = gpe_wire_continue(hdr, ev->hdr, &rgn->mask, msg, idx);
+	if (!head.len || head.len + msg->frag_len != ev->len)
+		return 0;
+	/* Without padding, the last fragment has a shorter datagram. */
+	last = msg->n_frags - 1;
+	last -= msg->n_frags * msg->frag_len - msg->shift - msg->len !=
+		gpe_wire_pad(last, msg->n_frags, msg->frag_len,
+			     msg->len + msg->shift);
+	max = min(ev->following, last + 1 - idx);
+	at = gpe_frag_off(idx, msg->frag_len, msg->shift);
+	for (n = 0; n < max; n++, at += seg.len) {
+		head.off += ev->len;
+		seg.off = head.off + head.len;
+		seg.len = min(msg->frag_len, msg->len - at);
+		if (!gpe_buf_equal(&head, hdr) ||
+		    !gpe_buf_add(msg->buf, at, &seg))
+			break;
+		gpe_wire_advance(hdr, head.len);
+	}
+	msg->n_received += n;
+	s->unacked += n;
+	s->cum += n;
+	s->top = max(s->top, s->cum);
+	ctx->counters[GPE_CNT_RX_ITEMS] += n;
+	return n;
 }
 
 struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
@@ -258,7 +304,8 @@ static void gpe_rx_early(struct gpe_region *rgn, struct gpe_stream *s,
 	}
 }
 
-void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
+void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
+			struct gpe_ev_packet *ev)
 {
 	struct gpe_pkt_data *d = &pkt->data;
 	struct gpe_region *rgn;
@@ -284,6 +331,8 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 		}
 		gpe_rx_item(ctx, s, d->origin, seq, &d->item[i], pkt->buf);
 	}
+	if (ev->following && d->n == 1 && d->item[0].n_frags > 1 && !d->repair)
+		ev->taken = gpe_rx_run(ctx, rgn, s, pkt, ev);
 	/* The items may have closed a gap. */
 	if (s->top > s->cum)
 		gpe_stream_advance(s);
@@ -294,7 +343,7 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 			ctx->pending |= GPE_PENDING_CUT;
 		return;
 	}
-	ctx->pace[rank].rx_bytes += pkt->len;
+	ctx->pace[rank].rx_bytes += (1 + ev->taken) * pkt->len;
 	s->ack_due |= d->ack_now;
 	if (!gpe_item_is_ctl(d->item[d->n - 1].type))
 		rgn->cork.burst = 0;

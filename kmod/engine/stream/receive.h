@@ -8,7 +8,9 @@
 struct gpe_pkt;
 struct gpe_region;
 
-void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
+/* @pkt was decoded from @ev. The caller accounts for the datagrams in @ev->taken. */
+void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
+			struct gpe_ev_packet *ev);
 void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 /*

@@ -129,15 +129,28 @@ static bool gpe_tx_ack_now(struct gpe_region *rgn, const struct gpe_stream *s,
 	return rgn->cc.cwnd < GPE_ACK_EVERY && next > s->stable + rgn->cc.cwnd;
 }
 
+/* Count @n items of @s that were sent from the position @from. */
+static void gpe_tx_count(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			 struct gpe_stream *s, const u64 *from, u32 n)
+{
+	/* Callers pass these two positions for new items only. */
+	bool fresh =
+		from == &rgn->tx_next ||
+		(rgn->tree.forward && from == &gpe_forward_of(rgn, s)->next);
+
+	ctx->counters[fresh ? GPE_CNT_TX_ITEMS : GPE_CNT_TX_RETRANSMITS] += n;
+}
+
 /*
  * Send one datagram to @dests with as many items of the stream of @origin as
  * fit, from *@from to at most @to, and advance *@from. Skip items that this
  * node lacks: a peer may request more than it holds. Return the length of the
- * datagram, or -ENOSPC if the output is full.
+ * datagram, or -ENOSPC if the output is full. If it has only a fragment, and
+ * several more follow, set *@run to their message.
  */
 static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 			u64 *from, u64 to, struct gpe_dests dests, u64 dst_inc,
-			bool repair)
+			bool repair, struct gpe_msg **run)
 {
 	u32 len, n = 0, body, bytes = 0, pad = 0;
 	u32 max = ctx->frag_len + GPE_FRAG_HDR;
@@ -145,7 +158,6 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 	u64 base = *from;
 	u8 *p = gpe_send_begin(ctx, dests, GPE_HDR_MAX);
 	struct gpe_msg *msg = NULL, *prev;
-	bool fresh;
 
 	if (!p)
 		return -ENOSPC;
@@ -194,11 +206,47 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 		gpe_wire_ack_now(p + body);
 	gpe_wire_close(p, len);
 	gpe_send_end(ctx, n ? len : 0);
-	/* Callers pass these two positions for new items only. */
-	fresh = from == &rgn->tx_next ||
-		(rgn->tree.forward && from == &gpe_forward_of(rgn, s)->next);
-	ctx->counters[fresh ? GPE_CNT_TX_ITEMS : GPE_CNT_TX_RETRANSMITS] += n;
+	gpe_tx_count(ctx, rgn, s, from, n);
+	if (n == 1 && msg && msg->first_seq < *from &&
+	    *from < gpe_msg_last_seq(msg))
+		*run = msg;
 	return n ? len + bytes + pad : 0;
+}
+
+/*
+ * The last datagram had only a fragment of @msg. Send the next ones, from *@from to at
+ * most @to, with headers derived from it. Two are left to gpe_tx_items(): the last
+ * fragment may share its datagram, and item @to may ask for an ACK. Return the bytes
+ * sent.
+ */
+static u32 gpe_tx_run(struct gpe_ctx *ctx, struct gpe_region *rgn,
+		      const struct gpe_msg *msg, u64 *from, u64 to)
+{
+	const struct gpe_act_send *prev = &ctx->out->act[ctx->out->n - 1].send;
+	u32 idx = *from - msg->first_seq, len = 0, n, max;
+	const u8 *hdr = prev->hdr;
+	struct gpe_seg seg;
+	u8 *p;
+
+	if (msg->n_received < msg->n_frags || *from > to)
+		return 0;
+	max = min_t(u64, msg->n_frags - 1 - idx, to - *from);
+	gpe_msg_frag(msg, idx, &seg);
+	for (n = 0; n < max; n++, seg.off += seg.len, hdr = p) {
+		p = gpe_send_begin(ctx, prev->to, GPE_CONT_HDR_MAX);
+		if (!p)
+			break;
+		if (n)
+			gpe_wire_advance(memcpy(p, hdr, len), len);
+		else
+			len = gpe_wire_continue(p, hdr, &rgn->mask, msg, idx);
+		gpe_send_seg(ctx, &seg);
+		gpe_send_end(ctx, len);
+	}
+	ctx->tx_number += n;
+	gpe_tx_count(ctx, rgn, gpe_stream(rgn, msg->rank), from, n);
+	*from += n;
+	return n * (len + seg.len);
 }
 
 /* Like gpe_tx_items(), but send to @ranks all datagrams that pacing allows now. */
@@ -215,6 +263,8 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	int len = 0;
 
 	while (*from <= to && len >= 0) {
+		struct gpe_msg *run = NULL;
+
 		if (paced && !gpe_pace_due(ctx, rgn->pace_at)) {
 			rgn->resume_at = rgn->pace_at;
 			gpe_region_rearm(ctx, rgn);
@@ -225,11 +275,13 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 				      origin != rgn->self ||
 					      rgn->tx_next < rgn->own->top);
 		len = gpe_tx_items(ctx, rgn, origin, from, to, dests, dst_inc,
-				   repair);
+				   repair, &run);
 		if (len > 0 && paced)
 			rgn->pace_at = gpe_pace_sent(ctx, ranks, len);
 		else if (len > 0)
 			bytes += len;
+		if (run && !paced && dests.n)
+			bytes += gpe_tx_run(ctx, rgn, run, from, to);
 	}
 	if (bytes && gpe_set_intersects(ranks, ctx->measured))
 		gpe_pace_sent(ctx, ranks, bytes);

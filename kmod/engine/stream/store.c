@@ -141,7 +141,6 @@ bool gpe_msg_matches(const struct gpe_msg *msg, const struct gpe_item *it)
 void gpe_stream_advance(struct gpe_stream *s)
 {
 	struct gpe_msg *msg = gpe_msg_at(s, s->cum + 1);
-	struct gpe_seg seg;
 
 	while (msg && msg->n_received) {
 		u64 last = gpe_msg_last_seq(msg);
@@ -149,7 +148,7 @@ void gpe_stream_advance(struct gpe_stream *s)
 		if (msg->n_received == msg->n_frags)
 			s->cum = last;
 		while (s->cum < last &&
-		       gpe_msg_frag(msg, s->cum + 1 - msg->first_seq, &seg))
+		       gpe_msg_has(msg, s->cum + 1 - msg->first_seq))
 			s->cum++;
 		if (s->cum < last)
 			break;
@@ -162,7 +161,6 @@ void gpe_stream_advance(struct gpe_stream *s)
 u32 gpe_stream_gaps(struct gpe_stream *s, u64 seq, u64 to, struct gpe_range *r,
 		    u32 max)
 {
-	struct gpe_seg seg;
 	u32 n = 0;
 
 	while (seq <= to && n < max) {
@@ -173,8 +171,7 @@ u32 gpe_stream_gaps(struct gpe_stream *s, u64 seq, u64 to, struct gpe_range *r,
 			/* The gap extends to the next stored message. */
 			msg = msg ? gpe_msg_next(s, msg) : gpe_msg_first(s);
 			end = msg ? min(to, msg->first_seq - 1) : to;
-		} else if (msg->n_received &&
-			   gpe_msg_frag(msg, seq - msg->first_seq, &seg)) {
+		} else if (gpe_msg_has(msg, seq - msg->first_seq)) {
 			seq++;
 			continue;
 		}

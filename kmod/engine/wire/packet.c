@@ -160,6 +160,31 @@ static u32 gpe_cont_put(u8 *p, const struct gpe_msg *msg, u32 idx)
 	return sizeof(*w);
 }
 
+void gpe_wire_advance(u8 *p, u32 len)
+{
+	struct gpe_w_cont *cont = (void *)(p + len - sizeof(*cont));
+	struct gpe_w_head *w = (void *)p;
+	struct gpe_w_stream *body = (void *)(w + 1);
+
+	w->clear.number = cpu_to_be64(be64_to_cpu(w->clear.number) + 1);
+	body->seq = cpu_to_be64(be64_to_cpu(body->seq) + 1);
+	cont->frag.idx = cpu_to_be16(be16_to_cpu(cont->frag.idx) + 1);
+}
+
+u32 gpe_wire_continue(u8 *p, const u8 *prev, const struct gpe_set *region,
+		      const struct gpe_msg *msg, u32 idx)
+{
+	u32 len = GPE_WIRE_HDR + gpe_wire_body_len(*region);
+
+	if (GPE_ASSERT(len + GPE_LEN(cont) <= GPE_CONT_HDR_MAX))
+		return 0;
+	memcpy(p, prev, len);
+	len += gpe_cont_put(p + len, msg, idx - 1);
+	((struct gpe_w_head *)p)->hdr_len = cpu_to_be16(len);
+	gpe_wire_advance(p, len);
+	return len;
+}
+
 static u8 *gpe_ext_put(u8 *p, const struct gpe_msg *msg, u32 len)
 {
 	struct gpe_w_ext *w = (void *)p;

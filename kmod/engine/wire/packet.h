@@ -424,6 +424,14 @@ u32 gpe_wire_short(u8 *p, const struct gpe_msg *msg,
 		   const struct gpe_msg *prev);
 u32 gpe_wire_lossy(u8 *p, const struct gpe_lossy *l);
 u32 gpe_wire_report(u8 *p, const struct gpe_report *r);
+/*
+ * @prev is the header of a DATA packet for @region with one fragment of @msg. Write to
+ * @p the header of the packet that follows it with fragment @idx, and return its length.
+ */
+u32 gpe_wire_continue(u8 *p, const u8 *prev, const struct gpe_set *region,
+		      const struct gpe_msg *msg, u32 idx);
+/* Turn the @len bytes of such a header into the header for the next fragment. */
+void gpe_wire_advance(u8 *p, u32 len);
 /* Divide the complete @msg into its @n_frags fragments, for equal datagrams. */
 void gpe_wire_fragment(struct gpe_msg *msg);
 /* Return true if @msg may have a short header when it follows the item @prev. */

@@ -135,7 +135,7 @@ static void receive(struct member *m, const struct gpe_rec *rec)
 			container_of(rec, struct gpe_view_rec, rec)->view->n;
 	if (rec->type != GPE_REC_MSG)
 		return;
-	GPE_ASSERT(gpe_msg_seg(rec, 0, &buf, &off, &len));
+	GPE_ASSERT(gpe_msg_payload(rec, &buf, &off, &len));
 	tag = get_unaligned_be32(((struct gpe_shim_buf *)buf)->data + off);
 	m->messages++;
 	m->sum += (u64)tag * tag;

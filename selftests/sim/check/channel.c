@@ -163,7 +163,7 @@ static int read_chunk(struct sim_node *n, struct sim_chan *c)
 {
 	void *rec = NULL, *buf;
 	int ret = chan_op(n, c, GPE_CHAN_READ, &rec, 0);
-	u32 i, off, len;
+	u32 off, len;
 
 	if (!ret && (c->done < HEADER || c->done != len_of(c)))
 		sim_violation("V12",
@@ -172,7 +172,7 @@ static int read_chunk(struct sim_node *n, struct sim_chan *c)
 			      n->index + 1, c->id.port, c->done, len_of(c));
 	if (ret <= 0)
 		return ret;
-	for (i = 0; gpe_msg_seg(rec, i, &buf, &off, &len); i++)
+	if (gpe_msg_payload(rec, &buf, &off, &len))
 		check_bytes(n, c, ((struct gpe_shim_buf *)buf)->data + off,
 			    len);
 	sim_node_free_rec(n, rec);

@@ -243,6 +243,7 @@ static void check_packet(struct sim_node *n, const struct gpe_ev_packet *packet)
 	u64 *highest = &n->validation->highest[packet->path];
 	u64 number = be64_to_cpu(head->clear.number);
 	u64 inc = be64_to_cpu(head->clear.src_inc);
+	u32 i;
 
 	if (p->inc != before.inc) {
 		check_believed(n, p->inc, before.inc);
@@ -261,13 +262,19 @@ static void check_packet(struct sim_node *n, const struct gpe_ev_packet *packet)
 		snapshot_void(n);
 	if (gpe_counters(engine)[GPE_CNT_DROP_NOMEM] != before.no_memory)
 		return;
-	if (inc == p->inc)
-		*highest = max(*highest, number);
-	if (!note_accepted(n, packet->path, inc, number) && !find(inc)->resumed)
-		sim_violation("replay",
-			      "node %u accepts datagram %llu of type %u twice "
-			      "on path %u",
-			      n->index, number, head->type, packet->path);
+	for (i = 0; i <= packet->taken; i++) {
+		head = (const void *)(packet->hdr + i * packet->len);
+		number = be64_to_cpu(head->clear.number);
+		if (inc == p->inc)
+			*highest = max(*highest, number);
+		if (!note_accepted(n, packet->path, inc, number) &&
+		    !find(inc)->resumed)
+			sim_violation("replay",
+				      "node %u accepts datagram %llu of type "
+				      "%u twice on path %u",
+				      n->index, number, head->type,
+				      packet->path);
+	}
 }
 
 void validation_discovered(const struct sim_node *n, u32 path,

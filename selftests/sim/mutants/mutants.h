@@ -20,6 +20,10 @@
 	  "the first two fragments of a message are swapped")                  \
 	X(PARTIAL_MESSAGE, "Whole messages", "V3",                             \
 	  "a message is dispatched before all fragments have arrived")         \
+	X(RUN_UNCHECKED, "Runs", "V3",                                         \
+	  "the headers in a run of fragments are not compared")                \
+	X(RUN_REPLAYED, "Runs", "replay",                                      \
+	  "the numbers of a run do not enter the replay window")               \
 	X(SEND_WHILE_WEDGED, "No sends while wedged", "V9",                    \
 	  "a wedged node accepts messages from its members")                   \
 	X(CREDIT_LEAK, "Credit", "V11",                                        \

@@ -131,8 +131,12 @@ static void gpe_cell_get__pool(void **state)
 static void gpe_msg_frag__of_one_buffer(void **state)
 {
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(5001);
-	struct gpe_msg msg = { .n_frags = 3, .frag_len = 2000, .len = 5001,
-			       .off = 7, .buf = buf };
+	struct gpe_msg msg = { .n_frags = 3,
+			       .frag_len = 2000,
+			       .len = 5001,
+			       .off = 7,
+			       .buf = buf,
+			       .n_received = 3 };
 	struct gpe_seg seg;
 	u32 i;
 
@@ -146,27 +150,22 @@ static void gpe_msg_frag__of_one_buffer(void **state)
 	gpe_buf_put(buf);
 }
 
-static void gpe_msg_frag__of_blocks(void **state)
+static void gpe_msg_frag__of_an_incomplete_message(void **state)
 {
-	struct gpe_fragblk blk[2] = { { .nr = 1, .next = NULL }, { .nr = 0 } };
-	struct gpe_msg msg = { .n_frags = 30, .frag_len = 2000, .len = 59000,
-			       .blk = &blk[1] };
+	struct gpe_msg msg = {
+		.n_frags = 30, .frag_len = 2000, .len = 59000, .n_received = 2
+	};
+	u8 have[4] = { 2, 0, 0, 4 };
 	struct gpe_seg seg;
+	u32 i;
 
 	(void)state;
-	blk[1].next = &blk[0];
-	blk[1].have = 2;
-	blk[1].frag[1].len = 11;
-	blk[0].have = 1;
-	blk[0].frag[0].len = 22;
-	assert_false(gpe_msg_frag(&msg, 0, &seg));
-	assert_true(gpe_msg_frag(&msg, 1, &seg));
-	assert_int_equal(seg.len, 11);
-	assert_true(gpe_msg_frag(&msg, GPE_BLK_FRAGS, &seg));
-	assert_int_equal(seg.len, 22);
-	assert_false(gpe_msg_frag(&msg, GPE_BLK_FRAGS + 1, &seg));
-	msg.blk = &blk[0];
-	assert_false(gpe_msg_frag(&msg, 1, &seg));
+	for (i = 0; i < 30; i++)
+		assert_int_equal(gpe_msg_frag(&msg, i, &seg), i < 2);
+	msg.have = have;
+	for (i = 0; i < 30; i++)
+		assert_int_equal(gpe_msg_frag(&msg, i, &seg),
+				 i == 1 || i == 26);
 }
 
 static void gpe_counters__named_and_different(void **state)
@@ -271,7 +270,7 @@ int main(void)
 		cmocka_unit_test(gpe_timers_run__limit_per_step),
 		cmocka_unit_test(gpe_cell_get__pool),
 		cmocka_unit_test(gpe_msg_frag__of_one_buffer),
-		cmocka_unit_test(gpe_msg_frag__of_blocks),
+		cmocka_unit_test(gpe_msg_frag__of_an_incomplete_message),
 		cmocka_unit_test(gpe_counters__named_and_different),
 		cmocka_unit_test(gpe_step__time_never_goes_back),
 		cmocka_unit_test(gpe_cluster_config__ranges),

@@ -87,13 +87,13 @@ static void payload_read(struct member *m, const struct gpe_rec *rec)
 {
 	struct gpe_msg_info info;
 	u8 head[9] = { 0 };
-	u32 i, k, off, len, pos = 0;
+	u32 k, off, len, pos = 0;
 	bool intact = true;
 	void *buf;
 	u64 n = 0;
 
 	gpe_msg_info(rec, &info);
-	for (i = 0; gpe_msg_seg(rec, i, &buf, &off, &len); i++) {
+	if (gpe_msg_payload(rec, &buf, &off, &len)) {
 		const u8 *p = ((struct gpe_shim_buf *)buf)->data + off;
 
 		for (k = 0; k < len; k++, pos++) {

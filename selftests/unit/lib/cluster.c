@@ -65,10 +65,10 @@ u64 u_hash(u64 tag, u32 len)
 static void payload(const struct gpe_rec *rec, struct u_rec *r)
 {
 	u64 hash = 0xcbf29ce484222325ULL, tag = 0;
-	u32 i, k, off, len, at = 0;
+	u32 k, off, len, at = 0;
 	void *mem;
 
-	for (i = 0; gpe_msg_seg(rec, i, &mem, &off, &len); i++) {
+	if (gpe_msg_payload(rec, &mem, &off, &len)) {
 		const struct gpe_shim_buf *buf = mem;
 
 		assert_true(off + len <= buf->len);
@@ -282,6 +282,44 @@ static bool follows(const struct u_net *net, const struct host_event *pkt)
 	       next->path == pkt->path && next->buf->len <= pkt->buf->len;
 }
 
+void u_gro(struct u_net *net, u32 to, u32 path, struct gpe_shim_buf *buf,
+	   u32 seg)
+{
+	struct gpe_event ev = host_packet_event(path, buf);
+	struct gpe_ev_packet *p = &ev.packet;
+
+	p->ends = !(buf->len % seg);
+	for (; p->off < buf->len; p->off += (1 + p->taken) * seg) {
+		p->hdr = buf->data + p->off;
+		p->len = min(seg, buf->len - p->off);
+		p->hdr_len = min(p->len, GPE_HDR_MAX);
+		p->more = p->off + seg < buf->len;
+		p->following = p->more ? (buf->len - p->off) / seg - 1 : 0;
+		u_event(net, to, &ev);
+		net->taken += p->taken;
+	}
+}
+
+/* Merge @first with the datagrams that follow it, and pass them on together. */
+static void arrive_merged(struct u_net *net, struct host_event *first)
+{
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(U16_MAX);
+	u32 seg = first->buf->len;
+
+	memcpy(buf->data, first->buf->data, seg);
+	buf->len = seg;
+	while (!(buf->len % seg) && buf->len + seg <= U16_MAX &&
+	       follows(net, first)) {
+		struct host_event next = host_queue_pop(&net->packets);
+
+		memcpy(buf->data + buf->len, next.buf->data, next.buf->len);
+		buf->len += next.buf->len;
+		gpe_buf_put(next.buf);
+	}
+	u_gro(net, first->node, first->path, buf, seg);
+	gpe_buf_put(buf);
+}
+
 static void arrive(struct u_net *net)
 {
 	struct host_event pkt = host_queue_pop(&net->packets);
@@ -294,7 +332,10 @@ static void arrive(struct u_net *net)
 		return;
 	}
 	net->now = max(net->now, pkt.at);
-	if (n->host.engine) {
+	if (n->host.engine && pkt.buf->len > GPE_FRAG_MIN &&
+	    follows(net, &pkt) && host_packet_type(pkt.buf) == GPE_PK_DATA) {
+		arrive_merged(net, &pkt);
+	} else if (n->host.engine) {
 		ev.packet.more = follows(net, &pkt);
 		u_event(net, pkt.node, &ev);
 	}

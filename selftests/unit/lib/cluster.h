@@ -180,6 +180,7 @@ struct u_net {
 	u_filter *filter;
 	u64 filter_arg;
 	struct host_queue packets; /* in flight */
+	u64 taken; /* sum of gpe_ev_packet.taken */
 	u64 sent;
 };
 
@@ -215,6 +216,9 @@ void u_open_windows(struct u_net *net);
 void u_event(struct u_net *net, u32 i, struct gpe_event *ev);
 /* Deliver a datagram unchanged. */
 void u_replay(struct u_net *net, u32 to, u32 path, const u8 *p, u32 len);
+/* Deliver @buf, a GRO packet whose datagrams have @seg bytes. */
+void u_gro(struct u_net *net, u32 to, u32 path, struct gpe_shim_buf *buf,
+	   u32 seg);
 /* The same, but with a new packet number of the incarnation that it names. */
 void u_inject(struct u_net *net, u32 to, u32 path, const u8 *p, u32 len);
 /* Run the next event, if it is due by @until. Return false if there is none. */

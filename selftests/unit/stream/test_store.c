@@ -38,13 +38,9 @@ static struct gpe_msg *add(u64 first, u32 n_frags, u64 have)
 	msg->frag_len = 1024;
 	msg->n_received = hweight64(have);
 	if (n_frags > 1) {
-		msg->blk = gpe_cell_get(&w_node->ctx, GPE_CELL_SIZE);
-		for (i = 0; i < n_frags; i++) {
-			if (!(have >> i & 1))
-				continue;
-			msg->blk->have |= BIT(i);
-			msg->blk->frag[i].buf = gpe_shim_buf_new(1);
-		}
+		msg->have = gpe_cell_get(&w_node->ctx, GPE_CELL_SIZE);
+		for (i = 0; i < n_frags; i++)
+			msg->have[i / 8] |= (have >> i & 1) << i % 8;
 	}
 	gpe_msg_insert(&stream, gpe_msg_floor(&stream, first), msg);
 	return msg;

@@ -643,6 +643,7 @@ static void gpe_wire_fragment__equal_datagrams(void **state)
 		msg.n_frags = DIV_ROUND_UP(len, GPE_FRAG_MIN);
 		gpe_wire_fragment(&msg);
 		for (idx = 0, sum = 0, first = 0; idx < msg.n_frags; idx++) {
+			msg.n_received = idx + 1;
 			assert_true(gpe_msg_frag(&msg, idx, &seg));
 			assert_int_equal(seg.off, sum);
 			sum += seg.len;
