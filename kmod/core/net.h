@@ -63,6 +63,8 @@ struct gsk_net_run {
 	struct hrtimer timer; /* the engine's next deadline; schedules @tick */
 	struct tasklet_struct tick;
 	u32 cells_needed; /* blocks that the engine's pool last lacked */
+	pid_t sender; /* the task that sent last; a hint, without the lock */
+	u32 sender_sleeps; /* its voluntary context switches by then; likewise */
 	bool busy; /* the engine has work left, and needs another tick */
 };
 

@@ -398,6 +398,8 @@ enum gpe_block {
  * @other_user: the sending process has another uid than the member's struct
  *	gpe_ident
  * @more: another message is about to follow, so this one may wait for it (MSG_MORE)
+ * @slept: the sender has slept since the previous message, so it keeps up without
+ *	batching
  * @rpc: enum gpe_rpc_kind
  * @query_id: nonzero id of the query; used only if @rpc is set
  * @local_space: bytes free in the receive queue of every other local member, or
@@ -424,6 +426,7 @@ struct gpe_ev_submit {
 	bool own_copy;
 	bool other_user;
 	bool more;
+	bool slept;
 	u8 rpc;
 	u32 query_id;
 	u32 local_space;

@@ -374,6 +374,8 @@ enum {
 #define GPE_CORK_ITEMS 64
 #define GPE_CORK_NS (200 * 1000ULL)
 #define GPE_BURST 8
+/* After a message was corked in vain, so many spaced ones start no burst. */
+#define GPE_CORK_HOLDOFF 256
 /*
  * Messages form a burst if their average spacing is below this. Sending a
  * single GPE_SAFE message takes almost 200 us on a slow machine, so a lower

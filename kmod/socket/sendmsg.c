@@ -446,6 +446,7 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 	struct gsk_send send = { .ev = &ev.submit };
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
+	struct gsk_net_run *run = &gsk->gn->run;
 	int err;
 
 	if (msg->msg_flags & MSG_OOB)
@@ -460,6 +461,8 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 	ev.submit.own_copy = !gsk->client;
 	ev.submit.other_user = gsk_cred_changed(gsk);
 	ev.submit.more = msg->msg_flags & MSG_MORE;
+	ev.submit.slept = READ_ONCE(run->sender) == current->pid &&
+			  READ_ONCE(run->sender_sleeps) != (u32)current->nvcsw;
 	ev.submit.len = len;
 	/* setsockopt() may change the order concurrently. */
 	ev.submit.level = READ_ONCE(gsk->opt.order);
@@ -469,6 +472,8 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 		err = gsk_send_cmsg(msg, &send);
 	if (!err)
 		err = gsk_send_data(gsk, msg, &ev, &send);
+	WRITE_ONCE(run->sender, current->pid);
+	WRITE_ONCE(run->sender_sleeps, current->nvcsw);
 	kfree(ev.submit.dsts);
 	if (err == -EPIPE && !(msg->msg_flags & MSG_NOSIGNAL))
 		send_sig(SIGPIPE, current, 0);

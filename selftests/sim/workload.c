@@ -387,6 +387,7 @@ static void send_random(struct sim_sock *s)
 		s->submit.len = len = min_t(u32, len, GPE_LOSSY_MAX);
 	}
 	s->submit.more = sim_chance(S.mix.more);
+	s->submit.slept = id % 4 == 0;
 	s->submit.buf = content(id, len);
 	s->submit_id = id;
 	sim_retry(s);

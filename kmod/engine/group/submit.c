@@ -329,6 +329,8 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	}
 	if (ev->more)
 		gpe_tx_more(ctx, rgn, n_frags);
+	else if (ev->slept)
+		gpe_tx_single(rgn, n_frags);
 	GPE_TRACE(send, (*ev->handle)->cookie, ev, msg->lamport);
 	gpe_submit_append(ctx, grp, rgn, mask, msg);
 	return 0;

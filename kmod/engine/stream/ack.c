@@ -258,7 +258,7 @@ void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		gpe_region_schedule(ctx, rgn);
 	}
 	if (ctx->now >= rgn->cork.expires)
-		gpe_tx_uncork(ctx, rgn);
+		gpe_tx_cork_expired(ctx, rgn);
 	if (ctx->now >= min(rgn->fetch.next_at, rgn->resume_at)) {
 		rgn->resume_at = U64_MAX;
 		gpe_region_schedule(ctx, rgn);

@@ -121,6 +121,7 @@ struct gpe_cork {
 	u64 expires;		/* when delayed items are sent; U64_MAX: none */
 	u64 last_ns;		/* when the last message was queued */
 	u32 burst;		/* recent sends; reset by a received message */
+	u32 holdoff; /* spaced messages that do not count in @burst yet */
 };
 
 /* State for fetching missing items during a view change; owned by cut.c. */

@@ -34,6 +34,8 @@ static void gpe_tx_update_burst(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	else if (pause >= GPE_BURST_NS)
 		rgn->cork.burst -= min_t(u64, rgn->cork.burst,
 					 div_u64(pause, GPE_BURST_NS));
+	else if (rgn->cork.holdoff && pause >= GPE_CORK_NS / 2)
+		rgn->cork.holdoff--;
 	else if (rgn->cork.burst < 2 * GPE_BURST)
 		rgn->cork.burst++;
 	rgn->cork.last_ns = ctx->now;
@@ -81,6 +83,12 @@ void gpe_tx_more(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 n_frags)
 	rgn->cork.more_seq = top + n_frags;
 	rgn->cork.expires = ctx->now + GPE_CORK_NS;
 	gpe_region_rearm(ctx, rgn);
+}
+
+void gpe_tx_single(struct gpe_region *rgn, u32 n_frags)
+{
+	rgn->cork.push_seq = rgn->own->top + n_frags;
+	rgn->cork.burst -= min(rgn->cork.burst, 2U);
 }
 
 void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
@@ -512,6 +520,19 @@ void gpe_region_output(struct gpe_ctx *ctx)
 			return;
 		list_del_init(&rgn->work);
 	}
+}
+
+void gpe_tx_cork_expired(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	const struct gpe_msg *last = gpe_msg_last(rgn->own);
+
+	/* No message has followed the one that was corked: this is no burst. */
+	if (last && last->first_seq == rgn->tx_next &&
+	    rgn->cork.more_seq != rgn->own->top) {
+		rgn->cork.burst = 0;
+		rgn->cork.holdoff = GPE_CORK_HOLDOFF;
+	}
+	gpe_tx_uncork(ctx, rgn);
 }
 
 void gpe_tx_uncork(struct gpe_ctx *ctx, struct gpe_region *rgn)

@@ -19,6 +19,10 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 void gpe_region_output(struct gpe_ctx *ctx);
 /* Delay the message of @n_frags items that is appended next: more will follow. */
 void gpe_tx_more(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 n_frags);
+/* Do not delay the message of @n_frags items that is appended next. */
+void gpe_tx_single(struct gpe_region *rgn, u32 n_frags);
+/* The time for batching is over: uncork @rgn, and check whether it was of use. */
+void gpe_tx_cork_expired(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Uncork @rgn: transmit the messages that were delayed for batching. */
 void gpe_tx_uncork(struct gpe_ctx *ctx, struct gpe_region *rgn);
 

@@ -259,6 +259,9 @@ u32 u_at_rank(const struct u_net *net, u32 rank);
 void u_leave(struct u_net *net, struct u_sock *s);
 /* Submit a multicast once. Return 0 or -errno, and set @s->block and @s->vid. */
 int u_send(struct u_net *net, struct u_sock *s, u8 level, u32 len, u64 tag);
+/* Like u_send(), from a sender that has slept since its last message. */
+int u_send_slept(struct u_net *net, struct u_sock *s, u8 level, u32 len,
+		 u64 tag);
 /* Like u_send(), but announce another message. */
 int u_send_more(struct u_net *net, struct u_sock *s, u8 level, u32 len,
 		u64 tag);

@@ -496,11 +496,44 @@ static void gpe_tx_cork__bursts_and_pauses(void **state)
 		for (i = 0; i < 20; i++)
 			assert_false(is_corked(net, U_MS, sizes[k]));
 		for (i = 0; i < 2 * GPE_BURST; i++)
-			is_corked(net, GPE_CORK_NS + 1, sizes[k]);
+			is_corked(net, 0, sizes[k]);
 		/* A short pause does not end a burst; a long pause does. */
 		assert_true(is_corked(net, 2 * U_MS, sizes[k]));
 		assert_false(is_corked(net, 20 * U_MS, sizes[k]));
 	}
+	u_free(net);
+}
+
+static void gpe_tx_cork_expired__steady_rate(void **state)
+{
+	struct u_net *net = three();
+	u32 i, corked = 0;
+
+	(void)state;
+	for (i = 0; i < GPE_CORK_HOLDOFF; i++)
+		corked += is_corked(net, U_MS / 2, 64);
+	assert_int_equal(corked, 1);
+	/* A burst is still recognized at once. */
+	for (i = 0; i < GPE_BURST; i++)
+		is_corked(net, 0, 64);
+	assert_true(is_corked(net, 0, 64));
+	u_free(net);
+}
+
+static void gpe_tx_single__never_waits(void **state)
+{
+	struct u_net *net = three();
+	u64 was = u_count(net, 0, GPE_CNT_TX_ITEMS);
+	u32 i;
+
+	(void)state;
+	u_open_windows(net);
+	for (i = 0; i < 2 * GPE_BURST; i++)
+		is_corked(net, 0, 64);
+	assert_int_equal(u_send_slept(net, s[0], GPE_TOTAL, 64, 1), 0);
+	assert_int_equal(u_count(net, 0, GPE_CNT_TX_ITEMS) - was, i + 1);
+	/* The burst goes on. */
+	assert_true(is_corked(net, 0, 64));
 	u_free(net);
 }
 
@@ -570,6 +603,8 @@ int main(void)
 		cmocka_unit_test(gpe_region_timer__idle_streams_cost_nothing),
 		cmocka_unit_test(gpe_wire_pad__large_messages_share_a_packet),
 		cmocka_unit_test(gpe_tx_cork__bursts_and_pauses),
+		cmocka_unit_test(gpe_tx_cork_expired__steady_rate),
+		cmocka_unit_test(gpe_tx_single__never_waits),
 		cmocka_unit_test(gpe_tx_more__what_ends_a_batch),
 		cmocka_unit_test(gpe_tx_more__does_not_prolong_other_delays),
 		cmocka_unit_test(gpe_flush_expired__forged_ack),
