@@ -349,6 +349,8 @@ enum {
 #define GPE_REORDER_NS		(250 * 1000ULL)
 /* Received items that trigger an immediate ACK. */
 #define GPE_ACK_EVERY		32
+/* So does the end of a message of more bytes than this. */
+#define GPE_ACK_LARGE 65536
 
 /*
  * Congestion window in items: its initial value (RFC 6928), its minimum, and

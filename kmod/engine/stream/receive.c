@@ -345,6 +345,10 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 	}
 	ctx->pace[rank].rx_bytes += (1 + ev->taken) * pkt->len;
 	s->ack_due |= d->ack_now;
+	/* A large message may have filled the sender's buffer. */
+	if (d->item[0].total > GPE_ACK_LARGE &&
+	    d->item[0].idx + ev->taken + 1 == d->item[0].n_frags)
+		s->ack_due = true;
 	if (!gpe_item_is_ctl(d->item[d->n - 1].type))
 		rgn->cork.burst = 0;
 	if (s->nacks && s->unacked) {

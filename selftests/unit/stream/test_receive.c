@@ -140,6 +140,30 @@ static void gpe_rx_run__skips_repairs(void **state)
 	end(net);
 }
 
+static void gpe_region_rx_data__acks_large_message_at_once(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct gpe_region *rgn;
+	u32 i;
+
+	(void)state;
+	s[0] = u_member(net, 0, "g");
+	s[1] = u_member(net, 1, "g");
+	for (i = 1; i <= 4; i++) {
+		u_run(net, 100 * U_MS);
+		u_push(net, s[0], GPE_FIFO, GPE_ACK_LARGE + i * 3000, i);
+		while (!u_got(s[1], i))
+			u_run(net, U_MS / 20);
+		list_for_each_entry(
+			rgn, &net->node[1].host.engine->ctx.regions.list, all)
+			assert_int_equal(rgn->stream[0].unacked +
+						 rgn->stream[rgn->n - 1].unacked,
+					 0);
+	}
+	u_check(net);
+	u_free(net);
+}
+
 /* What a parent forwards in a run is no retransmission. */
 static void gpe_tx_run__forwarded_items_are_new(void **state)
 {
@@ -182,6 +206,8 @@ int main(void)
 		cmocka_unit_test(gpe_rx_run__needs_the_newest_number),
 		cmocka_unit_test(gpe_rx_run__ends_at_any_other_header),
 		cmocka_unit_test(gpe_rx_run__skips_repairs),
+		cmocka_unit_test(
+			gpe_region_rx_data__acks_large_message_at_once),
 		cmocka_unit_test(gpe_tx_run__forwarded_items_are_new),
 	};
 
