@@ -20,7 +20,7 @@
 	  "the first two fragments of a message are swapped")                  \
 	X(PARTIAL_MESSAGE, "Whole messages", "V3",                             \
 	  "a message is dispatched before all fragments have arrived")         \
-	X(RUN_UNCHECKED, "Runs", "V3",                                         \
+	X(RUN_UNCHECKED, "Runs", "replay",                                     \
 	  "the headers in a run of fragments are not compared")                \
 	X(RUN_REPLAYED, "Runs", "replay",                                      \
 	  "the numbers of a run do not enter the replay window")               \
