@@ -199,8 +199,8 @@ static void print_absent(const char *store, struct json_object *list)
 		replica = json_object_array_get_idx(list, i);
 		if (!strcmp(field(replica, "state"), "absent"))
 			printf("%s is absent, so fewer failures are tolerated: "
-			       "see 'journalctl -u gsock-store@%s' and "
-			       "'gsockctl status' on its host\n",
+			       "see 'gsockctl why HOST', and on that host "
+			       "'journalctl -u gsock-store@%s'\n",
 			       field(replica, "name"), store);
 	}
 }
@@ -267,9 +267,10 @@ static struct json_object *get_status(struct cmd *cmd)
 	if (err)
 		json_object_object_add(
 			status, "why",
-			json_object_new_string(*why ? why :
-						      "no majority replies; "
-						      "see 'gsockctl status'"));
+			json_object_new_string(
+				*why ? why :
+				       "no majority replies in time; "
+				       "see 'gsockctl status'"));
 	json_object_object_add(status, "serves",
 			       json_object_new_boolean(!*field(status, "why")));
 	gsock_client_free(client);

@@ -82,6 +82,18 @@ static void check_votes_waiting(struct report *r)
 			own, here, view);
 }
 
+/* The last resort is a note, so that it follows the causes. */
+static void report_no_quorum(struct report *r)
+{
+	add_msg(r->problems,
+		"groups are suspended until more nodes are reachable");
+	add_msg(r->notes,
+		"only if the missing nodes will never run again: stop "
+		"gsock.service on all remaining nodes, delete the lost nodes "
+		"from /etc/gsock.conf, and start it; see \"Recovering\" in "
+		"gsockctl(8)");
+}
+
 void check_node(struct report *r)
 {
 	const struct gsock_rec *node = r->now->node;
@@ -101,12 +113,7 @@ void check_node(struct report *r)
 		add_msg(r->problems,
 			"groups are suspended: the nodes disagree on the expected votes, and the highest value applies");
 	else if (!quorate)
-		add_msg(r->problems,
-			"groups are suspended until more nodes are reachable. "
-			"Only if those will never run again: stop "
-			"gsock.service on all remaining nodes, delete the lost "
-			"nodes from /etc/gsock.conf, and start it; see "
-			"\"Recovering\" in gsockctl(8)");
+		report_no_quorum(r);
 	else if (gsock_rec_num(node, GSOCK_A_NODE_REASON) ==
 		 GSOCK_NODE_REASON_NO_LEASE)
 		add_msg(r->problems,
@@ -119,7 +126,8 @@ void check_node(struct report *r)
 		 GSOCK_NODE_REASON_HIGH_RTT)
 		add_msg(r->problems,
 			"%s. If a majority restarts, a partitioned node may "
-			"be suspended too late: raise detect to six round "
+			"be suspended too late: find the slow links with "
+			"gsockctl peer show, or raise detect to six round "
 			"trips on all nodes",
 			reason);
 	else if (*reason)
