@@ -51,8 +51,7 @@ void gpe_pool_add(struct gpe_node *node, void *cell);
 /*
  * The table of paths grows with the highest path. Before GPE_EV_PEER_ADD for @path,
  * the caller supplies the zeroed bytes that gpe_paths_need() asks for, unless that
- * returns 0, from the allocator behind gpe_alloc(). Otherwise the step allocates
- * them, and ignores the event if that fails.
+ * returns 0, from the allocator behind gpe_alloc(). Otherwise the event is ignored.
  */
 size_t gpe_paths_need(const struct gpe_node *node, u32 path);
 void gpe_paths_grow(struct gpe_node *node, u32 path, void *mem);

@@ -212,15 +212,6 @@ void gpe_paths_grow(struct gpe_node *node, u32 path, void *mem)
 	node->paths_room = room;
 }
 
-static void gpe_paths_provide(struct gpe_node *node, u32 path)
-{
-	size_t size = gpe_paths_need(node, path);
-	void *mem = size ? gpe_alloc(size) : NULL;
-
-	if (mem)
-		gpe_paths_grow(node, path, mem);
-}
-
 static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 {
 	u32 configured;
@@ -282,8 +273,6 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		break;
 	case GPE_EV_PEER_ADD:
 	case GPE_EV_PEER_DEL:
-		if (ev->type == GPE_EV_PEER_ADD)
-			gpe_paths_provide(node, ev->peer.path);
 		configured = node->n_configured;
 		gpe_detect_update_peer(node, &ev->peer,
 				       ev->type == GPE_EV_PEER_ADD);

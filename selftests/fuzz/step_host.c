@@ -62,7 +62,7 @@ static void check_memory(const struct fuzz_host *h)
 
 	bound += node->ctx.regions.n * GPE_NODES_MAX *
 		 (sizeof(struct gpe_stream) + sizeof(struct gpe_peerack));
-	for (i = 0; i < FUZZ_PATHS; i++)
+	for (i = 0; i < node->paths_end; i++)
 		if (node->cluster->peer[i].reasm.blob)
 			bound += GPE_BLOB_MAX;
 	CHECK(h->bytes <= (long)bound);
@@ -611,6 +611,7 @@ void fuzz_start(struct fuzz_host *h)
 	INIT_LIST_HEAD(&h->log);
 	h->engine = gpe_node_create(&args.cfg, args.inc, args.inc, world.now,
 				    wall_clock());
+	host_grow_paths(h->engine, FUZZ_PATHS - 1);
 	h->bytes = gpe_shim_bytes - before;
 	fuzz_bearer(h, true);
 	for (path = 0; path < FUZZ_PATHS; path++)

@@ -236,7 +236,7 @@ static void deliver_one(struct host *h, struct host_sock *s,
 /* ---- steps ---- */
 
 /* The module does this where it may sleep, so no failure is injected. */
-static void grow_paths(struct gpe_node *engine, u32 path)
+void host_grow_paths(struct gpe_node *engine, u32 path)
 {
 	size_t size = gpe_paths_need(engine, path);
 	bool (*fail)(void) = gpe_shim_fail;
@@ -256,7 +256,7 @@ void host_step(struct host *h, u64 now, struct gpe_event *ev)
 	u32 i;
 
 	if (ev->type == GPE_EV_PEER_ADD)
-		grow_paths(h->engine, ev->peer.path);
+		host_grow_paths(h->engine, ev->peer.path);
 	gpe_step(h->engine, now, ev, h->out);
 	GPE_ASSERT(out->n <= GPE_ACTS_MAX && out->used <= GPE_ARENA);
 	h->more = out->more;

@@ -90,6 +90,8 @@ void host_add_sock(struct host *h, struct host_sock *s);
 void host_bind(struct host *h, struct host_sock *s, struct host_group *g,
 	       bool client, struct gpe_event *ev);
 
+/* Make room for @path before GPE_EV_PEER_ADD; host_step() does that itself. */
+void host_grow_paths(struct gpe_node *engine, u32 path);
 /* Run one step. Call host_refill() before it, and host_execute() after it. */
 void host_step(struct host *h, u64 now, struct gpe_event *ev);
 /* Execute the actions of the last step, in order. */

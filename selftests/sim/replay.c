@@ -281,6 +281,8 @@ static bool replay_step(const u8 *p, u32 len)
 	get_pointers(&step, &list, &buf, name);
 	R.scarce += !!step.need;
 	host_refill(R.engine);
+	if (ev->type == GPE_EV_PEER_ADD)
+		host_grow_paths(R.engine, ev->peer.path);
 	gpe_step(R.engine, step.now, ev, R.out);
 	if (ev->type == GPE_EV_JOIN)
 		gpe_ident_put(ev->join.ident);

@@ -210,8 +210,8 @@ static bool gpe_value_matches_epoch(const struct gpe_node *node,
 	u32 i;
 
 	gpe_set_for_each(i, val->survivors)
-		if (gpe_epoch_rank(ep, val->next.nodes[i].id,
-				   val->next.nodes[i].inc) != val->old_rank[i])
+		if (gpe_rank_of(&node->ctx, val->next.nodes[i].id,
+				val->next.nodes[i].inc) != val->old_rank[i])
 			return false;
 	for (i = 0; i < val->n_cut; i++)
 		if (!gpe_set_subset(val->cut[i].region.mask, all))

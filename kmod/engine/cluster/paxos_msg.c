@@ -6,7 +6,7 @@
  *
  *      receiver                          sender
  *         | <--- announcement, part 0 ----- |   retransmitted until replied to
- *         | ---- GET base, 8 bits --------> |   when the window advances,
+ *         | ---- GET base, 8 bits --------> |   when half the window is free,
  *         | <--- PART, PART, ... ---------- |   and after a timeout
  *
  * The sender keeps no transfer state: a GET names the blob, and is served if
@@ -94,6 +94,20 @@ static void gpe_reasm_done(struct gpe_node *node, const struct gpe_pkt *pkt,
 	}
 }
 
+/* Return the proposal that this node holds if @v announces it as decided, or NULL. */
+static struct gpe_blob *gpe_known_decision(struct gpe_node *node,
+					   const struct gpe_pkt_ballot *v)
+{
+	const struct gpe_proposal *prop = &node->cluster->prop;
+
+	if (v->kind != GPE_BK_DECISION || !prop->blob ||
+	    prop->closing != v->closing || prop->blob->len != v->total ||
+	    gpe_ballot_cmp(&prop->ballot, &v->ballot) ||
+	    memcmp(prop->blob->data + v->off, v->part, v->len))
+		return NULL;
+	return gpe_blob_get(prop->blob);
+}
+
 /* Store the blob fragment in @pkt, and pass on the blob once it is complete. */
 static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
@@ -112,6 +126,9 @@ static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 		gpe_count(&node->ctx, GPE_CNT_DROP_STATE);
 		return;
 	}
+	blob = gpe_known_decision(node, v);
+	if (blob)
+		goto done;
 	if (!gpe_reasm_matches(rx, v) &&
 	    (pkt->type == GPE_PK_PART || !gpe_reasm_begin(node, pkt->path, v)))
 		return;
@@ -130,11 +147,13 @@ static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 		/* Each part of a promise counts as progress of the ballot. */
 		if (v->kind == GPE_BK_PROMISE)
 			node->cluster->proposer.progress_ns = node->ctx.now;
-		gpe_paxos_queue(node, pkt->path, GPE_DUE_GET);
+		if (!v->off || rx->requested <= rx->base + GPE_BLOB_WINDOW / 2)
+			gpe_paxos_queue(node, pkt->path, GPE_DUE_GET);
 		gpe_paxos_arm_timer(node);
 		return;
 	}
 	blob = gpe_blob_get(rx->blob);
+done:
 	type = rx->type;
 	gpe_reasm_drop(rx);
 	gpe_reasm_done(node, pkt, type, blob);

@@ -57,10 +57,15 @@ enum gpe_phase gpe_proposer_runs(const struct gpe_node *node, u64 closing,
 
 struct gpe_voter *gpe_proposer_find_voter(struct gpe_node *node, u16 path)
 {
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 	bool self = path == GPE_NO_PATH;
-	struct gpe_voter *voter;
+	struct gpe_voter *voter = proposer->voter;
 
-	gpe_for_each_voter(voter, &node->cluster->proposer)
+	/* The nodes of the closing epoch come first, by rank. */
+	if (!self && proposer->closing &&
+	    node->path[path].view_rank < proposer->n)
+		voter += node->path[path].view_rank;
+	for (; voter < proposer->voter + proposer->n; voter++)
 		if (voter->self == self &&
 		    (self || (voter->id == node->path[path].id &&
 			      voter->inc == node->path[path].inc)))

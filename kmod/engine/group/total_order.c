@@ -131,13 +131,11 @@ static bool gpe_order_record_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	struct gpe_msg *rec = NULL;
 	u32 rank;
 
-	gpe_set_for_each(rank, rgn->mask) {
+	gpe_set_for_each(rank, rgn->to_order) {
 		struct gpe_stream *s = gpe_stream(rgn, rank);
 		u32 n = min_t(u32, s->n_to_order, 0xffff);
 		struct gpe_w_order *w;
 
-		if (!n)
-			continue;
 		if (rec && rec->inl_len + sizeof(*w) > GPE_INLINE_MAX) {
 			gpe_region_append(ctx, rgn, rec);
 			rec = NULL;
@@ -152,8 +150,10 @@ static bool gpe_order_record_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		rec->inl_len += sizeof(*w);
 		s->n_to_order -= n;
 		rec->urgent |= s->to_order_safe;
-		if (!s->n_to_order)
-			s->to_order_safe = false;
+		if (s->n_to_order)
+			continue;
+		s->to_order_safe = false;
+		gpe_set_del(&rgn->to_order, rank);
 	}
 	if (rec)
 		gpe_region_append(ctx, rgn, rec);
@@ -190,7 +190,8 @@ void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	s = gpe_stream(rgn, msg->rank);
 	list_add_tail(&msg->tq, &s->unordered);
 	if (ctx->ep.self == sequencer) {
-		s->n_to_order++;
+		if (!s->n_to_order++)
+			gpe_set_add(&rgn->to_order, msg->rank);
 		s->to_order_safe |= msg->level == GPE_SAFE;
 		if (list_empty(&rgn->seq_work))
 			list_add_tail(&rgn->seq_work, &ctx->seq_regions);

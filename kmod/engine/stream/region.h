@@ -186,6 +186,7 @@ struct gpe_tree {
  * @ack: per node in @mask, its acknowledgement state for this node's stream
  * @receivers: the nodes that get this node's stream directly, and acknowledge it:
  *	gpe_tree.first_hop, or all others
+ * @to_order: ranks whose streams have gpe_stream.n_to_order
  * @ack_streams: ranks whose streams may need an ACK, now or at @ack_at
  * @rtx_to: nodes whose retransmission queue may have entries
  * @pending: enum gpe_region_pending
@@ -231,6 +232,7 @@ struct gpe_region {
 	struct gpe_tree tree;
 	struct gpe_set receivers;
 	struct gpe_set ack_streams;
+	struct gpe_set to_order;
 	struct gpe_set rtx_to;
 
 	/* total order and flush markers: used by group/ only */

@@ -199,7 +199,8 @@ static bool gpe_heard_decode(struct gpe_pkt_hb *hb, const struct gpe_w_hb *w)
 	}
 	hb->by_rank = gpe_set_get((const u8 *)(w->heard + hb->n), w->ranks_len,
 				  &hb->ranks);
-	return id <= hb->last_id && (hb->by_rank || !w->ranks_len);
+	return id <= hb->last_id &&
+	       w->ranks_len == (hb->by_rank ? gpe_set_wire_len(hb->ranks) : 0);
 }
 
 static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)

@@ -167,6 +167,8 @@ static void one_step(struct node *n, struct gpe_event *ev)
 	u32 i;
 
 	host_refill(n->engine);
+	if (ev->type == GPE_EV_PEER_ADD)
+		host_grow_paths(n->engine, ev->peer.path);
 	gpe_step(n->engine, w.now, ev, n->out);
 	for (i = 0; i < n->out->n; i++)
 		act(n, &n->out->act[i]);
