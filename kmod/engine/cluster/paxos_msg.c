@@ -169,8 +169,12 @@ void gpe_paxos_msg_tick(struct gpe_node *node)
 
 		if (!rx->kind)
 			continue;
+		/* A dead source must not keep its place among the few. */
 		if (!gpe_reasm_wanted(node, i, rx->kind, rx->closing,
-				      &rx->ballot)) {
+				      &rx->ballot) ||
+		    (rx->kind == GPE_BK_DECISION && !node->path[i].up &&
+		     node->ctx.now - rx->progress_ns >
+			     node->ctx.cfg.detect_ns)) {
 			gpe_reasm_drop(rx);
 			continue;
 		}

@@ -45,7 +45,7 @@ static bool gpe_reasm_can_replace(const struct gpe_node *node, u16 path,
 }
 
 /*
- * Return true if the decision in @v is already being fetched on other paths.
+ * Return true if @v is a decision, and one is being fetched on other paths.
  * Every node of an epoch offers it, and it can be 32 MiB. One more source is
  * allowed whenever all current ones are slow.
  */
@@ -60,7 +60,7 @@ static bool gpe_reasm_is_redundant(const struct gpe_node *node, u16 path,
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_reasm *rx = &node->cluster->peer[i].reasm;
 
-		if (i == path || !gpe_reasm_matches(rx, v))
+		if (i == path || rx->kind != GPE_BK_DECISION)
 			continue;
 		sources++;
 		slow &= node->ctx.now - rx->start_ns >

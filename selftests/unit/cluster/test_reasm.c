@@ -117,7 +117,7 @@ static const struct gpe_reasm *reasm_from(struct u_net *net, u32 from)
 	return NULL;
 }
 
-/* All nodes offer a decision. Sources are added only while all are slow. */
+/* All nodes offer a decision, each by its ballot. Sources are added while all are slow. */
 static void gpe_reasm_is_redundant__bounded_sources(void **state)
 {
 	static const u8 bytes[GPE_BLOB_PART];
@@ -135,8 +135,10 @@ static void gpe_reasm_is_redundant__bounded_sources(void **state)
 
 	(void)state;
 	for (k = 1; k <= 5; k++) {
-		for (i = 1; i < 7; i++)
+		for (i = 1; i < 7; i++) {
+			v.ballot.id = i;
 			send_from(net, i, GPE_PK_INSTALL, v);
+		}
 		for (sources = 0, i = 1; i < 7; i++)
 			sources += reasm_from(net, i)->kind == GPE_BK_DECISION;
 		assert_int_equal(sources, min(k, 4U));
