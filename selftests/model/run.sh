@@ -103,6 +103,15 @@ not | lease | NO_RELEASE_DROPS | V15
 not | lease | NO_RELEASE_VOIDS | V15
 not | lease | NO_RELEASE_IN_ORDER | V15
 not | lease | NO_RELEASE_SAME_EPOCH | V15
+all | proxy | |
+see | proxy | SEE_PROXY_OUTLASTS |
+not | proxy | NO_PROXY_BINDS | V15
+not | proxy | NO_PROXY_VOTER_STOPS | V15
+not | proxy | NO_PROXY_BOUNDED | V15
+not | proxy | NO_PROXY_COVERED | V15
+not | proxy | NO_PROXY_OWN_GRANT | V15
+not | proxy | NO_PROXY_CONFIRMED | V15
+not | proxy | NO_RELEASE_SUSPENDS | V15
 all | credit | |
 all | credit | R=2 K=1 MOVES=1 |
 see | credit | R=2 K=1 MOVES=0 SEE_CROSSED |
