@@ -63,6 +63,12 @@
 #define GPE_FANOUT GPE_FANOUT_DEFAULT
 #endif
 
+/* Neighbors of a node in a large epoch: even, and equal on all nodes. Tests lower it. */
+#define GPE_NEIGHBORS_DEFAULT 8
+#ifndef GPE_NEIGHBORS
+#define GPE_NEIGHBORS GPE_NEIGHBORS_DEFAULT
+#endif
+
 /* The protocol versions that the engine speaks; CONTRIBUTING.md has the rules. */
 #define GPE_VERSION_MIN 20
 #define GPE_VERSION_MAX 20

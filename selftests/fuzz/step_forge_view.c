@@ -101,7 +101,7 @@ static void forge_heartbeat(struct forger *f)
 	hb.lag_ms = about(f, 0);
 	hb.response_ms = about(f, 0);
 	hb.state = draw(f, GPE_ST_STOPPED + 1);
-	hb.flags = draw(f, GPE_HBF_ALL + 1);
+	hb.flags = draw(f, U8_MAX + 1);
 	if (one_in(f, 4)) {
 		hb.keys.keys.id[draw(f, GPE_KEYS_MAX)] = draw(f, 3);
 		hb.keys.keys.no_plain = draw(f, 2);
@@ -110,6 +110,8 @@ static void forge_heartbeat(struct forger *f)
 	}
 	hb.heard_inc = one_in(f, 8) ? 0 : f->ctx->inc;
 	hb.echo = about(f, f->node->detect->lease.requested_ns >> 20);
+	hb.proxy = draw(f, 2) * about(f, hb.echo);
+	hb.late = gpe_set_below(draw(f, f->ctx->ep.n + 2));
 	hb.by_rank = one_in(f, 4);
 	hb.ranks = gpe_set_below(draw(f, f->ctx->ep.n + 2));
 	hb.last_id = U32_MAX;

@@ -431,6 +431,10 @@ extern u32 gpe_shim_credit_unasked;
 #define GPE_FANOUT gpe_shim_fanout
 extern u32 gpe_shim_fanout;
 
+/* Neighbors of a node in a large epoch; must be equal on all nodes. */
+#define GPE_NEIGHBORS gpe_shim_neighbors
+extern u32 gpe_shim_neighbors;
+
 /* Group size from which views are rate limited, and the delay. */
 #define GPE_LARGE_GROUP gpe_shim_large_group
 #define GPE_LARGE_GROUP_NS gpe_shim_large_group_ns

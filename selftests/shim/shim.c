@@ -22,6 +22,7 @@ u32 gpe_shim_sets_max = GPE_SETS_DEFAULT;
 u32 gpe_shim_marker_deps = GPE_MARKER_DEPS_DEFAULT;
 u32 gpe_shim_credit_unasked = GPE_CREDIT_UNASKED_DEFAULT;
 u32 gpe_shim_fanout = GPE_FANOUT_DEFAULT;
+u32 gpe_shim_neighbors = GPE_NEIGHBORS_DEFAULT;
 u32 gpe_shim_large_group = GPE_LARGE_GROUP_DEFAULT;
 u32 gpe_shim_large_group_ns = GPE_LARGE_GROUP_NS_DEFAULT;
 u32 gpe_shim_vec_send = GPE_VEC_MAX;

@@ -49,6 +49,7 @@ static struct sim_case request;
  * @taken: datagrams that were received as part of a run
  * @rolled_back: runs in which a snapshot was resumed
  * @voided: those of them that ended early, see snapshot.c
+ * @by_proxy: runs in which a lease was extended by proxy
  * @hash: sum of the seeds' hashes, which is independent of their order
  * @proc: per process: the current seed (0 when finished), and its first failed
  *	seed
@@ -65,6 +66,7 @@ struct tally {
 	u64 taken;
 	u64 rolled_back;
 	u64 voided;
+	u64 by_proxy;
 	bool hashed;
 	u64 hash;
 	struct sim_max max;
@@ -229,6 +231,7 @@ static void report(struct tally *t, u64 seed)
 	__atomic_add_fetch(&t->taken, S.taken, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->rolled_back, S.rolled_back, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->voided, S.voided, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->by_proxy, !!S.proxy_leases, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->hash, mixed(S.hash + seed), __ATOMIC_RELAXED);
 	if (!S.failed)
 		return;
@@ -523,6 +526,8 @@ static int run_range(struct tally *t, const struct sim_opts *o)
 		printf("sim: %llu seeds resumed a snapshot; %llu of them ended "
 		       "because a node relied on it\n",
 		       t->rolled_back, t->voided);
+	if (t->by_proxy)
+		printf("sim: %llu seeds had leases by proxy\n", t->by_proxy);
 	printf("sim: up to %u nodes, %u groups, %u regions per node\n",
 	       t->max.nodes, t->max.groups, t->max.regions);
 	printf("sim: %llu seeds, %llu steps, %llu violations\n", o->seeds,

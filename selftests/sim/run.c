@@ -292,6 +292,13 @@ static void setup(const struct sim_case *c)
 		S.heartbeat_ns = (20 + sim_rand(180)) * SIM_MS;
 		S.detect_ns = (300 + sim_rand(200)) * S.heartbeat_ns / 100;
 	}
+	gpe_shim_neighbors = GPE_NEIGHBORS_DEFAULT;
+	if (S.seed % 4 == 2)
+		gpe_shim_neighbors = S.seed % 16 == 14 ? 4 : 2;
+	/* With few heartbeats in a detection time, the alert would never end. */
+	if (!scenario && S.seed % 4 == 2 &&
+	    S.n_nodes > gpe_shim_neighbors + 1 && !big())
+		S.heartbeat_ns = max(S.detect_ns / 10, 10 * SIM_MS);
 	draw_mix();
 	draw_network(scenario);
 	if (scenario)

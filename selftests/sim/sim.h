@@ -171,6 +171,7 @@ struct sim_node {
 	/* For check/lease.c: index of its last epoch, and its incarnation. */
 	u32 lease_epoch;
 	u64 lease_inc;
+	u64 lease_end; /* gpe_ctx.lease_ns after the last step */
 };
 
 /* One direction of the link between two nodes. */
@@ -355,6 +356,7 @@ struct sim {
 	struct sim_check *check;
 	struct lease_epoch *epochs; /* for check/lease.c */
 	u32 n_epochs;
+	u64 proxy_leases; /* leases that only the coordinator has extended */
 	bool clock_fault; /* a monotonic clock has stopped or jumped */
 	u64 suspended; /* nodes that have suspended a member */
 	u64 expelled; /* nodes that must enter no view */

@@ -87,6 +87,13 @@ result $? 'a mutant changes the hash'
 "$sim" --seeds 20 --no-shrink | grep -qE '^sim: [0-9]{3,} datagrams were received in runs'
 result $? 'random seeds reach the runs of fragments'
 
+# ---- large epochs ----
+
+"$sim" --seeds 24 --nodes 6 --no-shrink >"$tmp/out"
+proxied=$(sed -n 's/^sim: \([0-9]*\) seeds had leases by proxy/\1/p' "$tmp/out")
+[ "${proxied:-0}" -ge 2 ]
+result $? "leases are extended by proxy in ${proxied:-0} of 24 seeds"
+
 # ---- a failing seed ----
 
 # sum NAME: add up the numbers in the line "NAME: 4 nodes, 5 faults, ...".

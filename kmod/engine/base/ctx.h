@@ -223,6 +223,7 @@ struct gpe_ctx {
 	struct gpe_opening opening;
 	bool draining;		/* the epoch is being closed */
 	struct gpe_set stalled;	/* nodes whose ACKs make no progress */
+	struct gpe_set awaited; /* nodes that owe a reply, and are to be polled */
 	struct gpe_set suspects; /* gpe_detect_suspects() at the last check */
 	u32 frag_len;		/* payload bytes of a fragment */
 

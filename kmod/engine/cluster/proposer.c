@@ -13,8 +13,9 @@
  *     '------------+ no quorum in time          | without the slow nodes
  *                  '----------------------------'
  *
- * The promise wait is GPE_PROMISE_WAIT_NS (100 ms), and the ballot timeout is
- * gpe_ballot_timeout() (1 s without progress); both grow with the largest RTO.
+ * The promise wait is GPE_PROMISE_WAIT_NS (100 ms), or the detection time in a large
+ * epoch. The ballot timeout is gpe_ballot_timeout() (1 s without progress); both grow
+ * with the largest RTO.
  * A formation creates the first epoch of a new cluster, and needs no flush.
  *
  * This is single-decree Paxos (Lamport, The part-time parliament, TOCS 1998),
@@ -451,6 +452,10 @@ static int gpe_adopt_value(struct gpe_node *node)
 static void gpe_prepare_check(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
+	/* Among many nodes, one is often late although it has not failed. */
+	u64 wait = proposer->closing && node->detect->watch.large ?
+			   node->ctx.cfg.detect_ns :
+			   GPE_PROMISE_WAIT_NS;
 	bool all, adopted;
 
 	if (!gpe_promise_quorum(node, &all))
@@ -463,9 +468,9 @@ static void gpe_prepare_check(struct gpe_node *node)
 	 */
 	if (!all &&
 	    node->ctx.now - max(proposer->quorum_ns, proposer->progress_ns) <
-		    GPE_PROMISE_WAIT_NS + node->response_max_ns &&
+		    wait + node->response_max_ns &&
 	    node->ctx.now - proposer->quorum_ns <
-		    GPE_PROMISE_WAIT_NS + 4 * node->response_max_ns)
+		    wait + 4 * node->response_max_ns)
 		return;
 	if (gpe_adopt_value(node))
 		return;

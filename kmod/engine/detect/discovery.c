@@ -77,7 +77,7 @@ void gpe_discovery_expire(struct gpe_node *node)
 				   GPE_DISCOVERED_UNCONFIRMED_NS;
 
 		if (p->discovered && !gpe_discovery_needed(node, p) &&
-		    node->ctx.now - max(p->heard_ns, p->hello_ns) > keep)
+		    node->ctx.now - max(gpe_path_heard(p), p->hello_ns) > keep)
 			gpe_path_notify(node, p, GPE_PATH_ACT_EXPIRED);
 	}
 }

@@ -93,7 +93,8 @@ static bool gpe_path_demote(struct gpe_node *node, struct gpe_path *p,
 {
 	bool was = node->ctx.now < p->fo.holddown_until;
 
-	if (2 * latest <= 2 * p->heard_ns + 3 * node->ctx.cfg.heartbeat_ns)
+	if (2 * latest <=
+	    2 * gpe_path_heard(p) + 3 * node->ctx.cfg.heartbeat_ns)
 		return false;
 	p->fo.holddown_until =
 		node->ctx.now + GPE_HOLDDOWN * node->ctx.cfg.detect_ns;
@@ -172,6 +173,8 @@ static void gpe_failover_escalate(struct gpe_node *node, u32 rank)
 	if (path >= GPE_PATHS_MAX)
 		return;
 	p = &node->path[path];
+	if (node->ctx.now - since > node->ctx.cfg.heartbeat_ns)
+		gpe_set_add(&node->ctx.awaited, rank);
 	if (!gpe_path_accepts_data(node, p))
 		p->fo.stall_floor_ns = node->ctx.now;
 	unit = gpe_stall_unit(node, p);

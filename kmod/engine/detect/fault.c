@@ -25,7 +25,7 @@ static void gpe_fault_path_down(const struct gpe_node *node,
 	}
 	f->reason = GPE_FAULT_REASON_TIMEOUT;
 	f->peer_reason = gpe_failover_reason(node, p);
-	f->silent_ms = div_u64(node->ctx.now - p->heard_ns, GPE_MS);
+	f->silent_ms = div_u64(node->ctx.now - gpe_path_heard(p), GPE_MS);
 	f->timeout_ms = div_u64(gpe_suspect_timeout(node, p), GPE_MS);
 }
 
@@ -36,7 +36,8 @@ static void gpe_fault_path_up(const struct gpe_node *node,
 	f->peer_reason = gpe_failover_reason(node, p);
 	if (f->peer_reason)
 		f->reason = GPE_FAULT_REASON_PATH;
-	else if (node->ctx.now - p->heard_ns > 3 * node->ctx.cfg.heartbeat_ns)
+	else if (node->ctx.now - gpe_path_heard(p) >
+		 3 * node->ctx.cfg.heartbeat_ns)
 		f->reason = GPE_FAULT_REASON_MISSED_HEARTBEATS;
 	else
 		f->reason = p->two_way ? GPE_FAULT_REASON_PARTIAL :

@@ -42,8 +42,10 @@
 
 void gpe_detect_new_epoch(struct gpe_node *node)
 {
+	const struct gpe_epoch *ep = &node->ctx.ep;
 	struct gpe_detect *det = node->detect;
 	struct gpe_path *p;
+	u64 phase;
 
 	det->silent = GPE_SET_NONE;
 	det->restarted = GPE_SET_NONE;
@@ -51,6 +53,9 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 	det->silence_floor_ns = node->ctx.now;
 	det->secure_ns = 0;
 	det->lease.rtt_ns = 0;
+	det->watch = (struct gpe_watch){ .turn = ep->self };
+	det->watch.large = ep->n > GPE_NEIGHBORS + 1;
+	det->watch.until_ns = det->watch.large ? 0 : U64_MAX;
 	gpe_path_update_ranks(node);
 	gpe_pmtu_update_frag_len(node);
 	/* These sets hold ranks of the previous epoch. */
@@ -65,6 +70,12 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 	}
 	gpe_lease_new_epoch(node);
 	gpe_detect_restart(node);
+	if (!det->watch.large)
+		return;
+	/* Heartbeats in step with the coordinator's would grant its lease late. */
+	gpe_detect_announce(node);
+	phase = div_u64(node->ctx.cfg.heartbeat_ns * ep->self, ep->n);
+	gpe_timer_set(&node->ctx, &det->hb_timer, node->ctx.now + phase);
 }
 
 void gpe_detect_restart(struct gpe_node *node)
@@ -76,6 +87,7 @@ void gpe_detect_restart(struct gpe_node *node)
 		gpe_timer_cancel(&node->ctx, &det->check_timer);
 		return;
 	}
+	gpe_watch_alert(node, true);
 	gpe_timer_set(&node->ctx, &det->hb_timer, node->ctx.now);
 	gpe_timer_reduce(&node->ctx, &det->check_timer, node->ctx.now);
 }
@@ -84,6 +96,7 @@ void gpe_detect_announce(struct gpe_node *node)
 {
 	const struct gpe_path *p;
 
+	gpe_watch_alert(node, true);
 	gpe_for_each_path(p, node)
 		if (p->up)
 			gpe_detect_queue(node, p, GPE_TX_HB);
@@ -246,6 +259,7 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_hb *hb = &pkt->hb;
 	struct gpe_path *p = &node->path[pkt->path];
+	struct gpe_set *late = &node->detect->watch.late;
 	bool news = gpe_hb_differs(p, pkt);
 
 	if (!gpe_hb_is_newer(p, pkt)) {
@@ -280,6 +294,11 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	news |= gpe_reach_rx(node, p, pkt);
 	gpe_path_select(node, p->view_rank);
 	gpe_lease_rx(node, pkt, hb->heard_inc == node->ctx.inc ? hb->echo : 0);
+	if ((hb->flags & GPE_HBF_ALERT) && p->view_rank != GPE_NO_RANK &&
+	    pkt->epoch == node->ctx.ep.epoch) {
+		gpe_watch_alert(node, !node->ctx.ep.self);
+		*late = gpe_set_or(*late, hb->late);
+	}
 	if (p->hb.state != GPE_ST_JOINING || !p->two_way)
 		p->hb.joining_ns = 0;
 	else if (!p->hb.joining_ns)
@@ -353,8 +372,10 @@ static void gpe_update_suspects(struct gpe_node *node)
 		if (p->view_rank < node->ctx.ep.n && !p->departed &&
 		    gpe_path_silence(node, p) <= gpe_suspect_timeout(node, p))
 			gpe_set_add(&alive, p->view_rank);
-	if (gpe_failover_check_silent(node))
+	if (gpe_failover_check_silent(node)) {
 		gpe_path_update_ranks(node);
+		gpe_watch_alert(node, true);
+	}
 	/* In a new epoch, allow one detection time to find each node's path. */
 	if (node->ctx.now - det->silence_floor_ns <= node->ctx.cfg.detect_ns)
 		alive = gpe_all(&node->ctx.ep);
@@ -372,6 +393,11 @@ static void gpe_detect_check(struct gpe_node *node)
 	struct gpe_path *p;
 	u64 next;
 
+	if (det->watch.large && gpe_watch_check(node)) {
+		if (node->ctx.now >= det->watch.tell_ns)
+			gpe_detect_announce(node);
+		gpe_watch_alert(node, true);
+	}
 	gpe_for_each_path(p, node) {
 		u64 silence = gpe_path_silence(node, p);
 
@@ -381,7 +407,8 @@ static void gpe_detect_check(struct gpe_node *node)
 		if (silence > gpe_suspect_timeout(node, p))
 			gpe_path_set_up(node, p - node->path, false);
 		if (2 * silence < 3 * node->ctx.cfg.heartbeat_ns ||
-		    silence > GPE_PROBE_ROUNDS * node->ctx.cfg.detect_ns)
+		    silence > GPE_PROBE_ROUNDS * node->ctx.cfg.detect_ns ||
+		    (p->quiet && !p->polled))
 			continue;
 		gpe_detect_queue(node, p, GPE_TX_PROBE);
 		busy = true;
@@ -415,16 +442,18 @@ void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
 	if (!node->n_bearers)
 		return;
 	det->hb_count++;
+	gpe_watch_tick(node);
 	gpe_discovery_tick(node);
 	gpe_validate_tick(node);
 	gpe_pmtu_tick(node);
 	gpe_failover_tick(node);
 	gpe_for_each_path(p, node) {
 		gpe_expel_sync(node, p);
-		if (p->used)
+		if (p->used && !p->quiet)
 			gpe_detect_queue(node, p, GPE_TX_HB);
-		if (p->up && (det->hb_count % GPE_RTT_EVERY == 0 ||
-			      gpe_rtt_unstable(node, p)))
+		if (p->polled || (p->up && !p->rests &&
+				  (det->hb_count % GPE_RTT_EVERY == 0 ||
+				   gpe_rtt_unstable(node, p))))
 			gpe_detect_queue(node, p, GPE_TX_PROBE);
 	}
 }
@@ -475,6 +504,7 @@ static void gpe_hb_fill(struct gpe_node *node)
 	hb->response_ms = div_u64(node->response_own_ns, GPE_MS);
 	memcpy(hb->host, node->ctx.cfg.host, sizeof(hb->host));
 	gpe_keys_report(node, &hb->keys);
+	gpe_watch_fill(node, hb);
 	gpe_lease_request(node, hb);
 	gpe_reach_collect(node);
 }
@@ -488,6 +518,7 @@ static bool gpe_hb_send(struct gpe_node *node, struct gpe_path *to, u64 nonce)
 		return false;
 	hb->nonce = nonce;
 	gpe_reach_fill(node, to);
+	hb->proxy = gpe_lease_proxy(node, to);
 	to->hb.next_id = hb->last_id + 1;
 	gpe_control_end(&node->ctx, p, gpe_control_hb(p, hb));
 	return true;

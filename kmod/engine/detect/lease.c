@@ -11,6 +11,7 @@
  * The lease lasts while the grants of a quorum do, the holder's own included.
  * Any quorum that decides a view without the holder contains a grantor, whose
  * grant outlasts the lease. Each node interprets only times of its own clock.
+ * In a large epoch, the coordinator collects the grants for all nodes, as their proxy.
  * See "Rules of the lease" in kmod/docs/protocol.rst.
  */
 #include "detect/lease.h"
@@ -40,6 +41,12 @@ static u64 gpe_grant_len(u64 len)
 	return 21 * len >> 4;
 }
 
+/* Return true if the coordinator's request @hb is also one for @rank. */
+static bool gpe_lease_covers(const struct gpe_pkt_hb *hb, u32 rank)
+{
+	return (hb->flags & GPE_HBF_PROXY) && !gpe_set_has(hb->late, rank);
+}
+
 /* ---- the holder ---- */
 
 /* Return true if the node has no use for a lease, and releases its grantors. */
@@ -56,6 +63,7 @@ void gpe_lease_drop(struct gpe_node *node)
 {
 	node->ctx.lease_ns = 0;
 	node->detect->lease.missing = 0;
+	node->detect->lease.confirmed = 0;
 	node->detect->lease.void_ns = node->detect->lease.requested_ns;
 }
 
@@ -91,6 +99,7 @@ void gpe_lease_request(struct gpe_node *node, struct gpe_pkt_hb *hb)
 {
 	struct gpe_lease *lease = &node->detect->lease;
 	u64 end;
+	u32 rank;
 
 	if (lease->urgent)
 		hb->flags |= GPE_HBF_URGENT;
@@ -107,20 +116,32 @@ void gpe_lease_request(struct gpe_node *node, struct gpe_pkt_hb *hb)
 	lease->requested_ns = end;
 	hb->lease_until = end >> GPE_LEASE_SHIFT;
 	hb->lease_ms = div_u64(end - node->ctx.now, GPE_MS) + 1;
+	for (rank = 0; !node->ctx.ep.self && rank < node->ctx.ep.n; rank++)
+		if (!gpe_lease_covers(hb, rank))
+			lease->peer[rank].uncovered_ns = end;
 }
 
-/* Take the grant @echo of @peer. No value exceeds what this node requested. */
+/* Return the time that @echo stands for, or 0. None exceeds what was requested. */
+static u64 gpe_lease_end(const struct gpe_lease *lease, u32 echo)
+{
+	u32 behind = (lease->requested_ns >> GPE_LEASE_SHIFT) - echo;
+	u64 age = (u64)behind << GPE_LEASE_SHIFT;
+
+	return echo && age < lease->requested_ns ? lease->requested_ns - age :
+						   0;
+}
+
 static void gpe_lease_rx_grant(struct gpe_node *node,
 			       struct gpe_lease_peer *peer, u32 echo)
 {
 	struct gpe_lease *lease = &node->detect->lease;
-	u64 requested = lease->requested_ns;
-	u32 behind = (requested >> GPE_LEASE_SHIFT) - echo;
-	u64 age = (u64)behind << GPE_LEASE_SHIFT;
+	u64 end = gpe_lease_end(lease, echo);
 
-	if (!echo || age > requested || requested - age <= peer->held_ns)
+	if (end <= peer->held_ns)
 		return;
-	peer->held_ns = requested - age;
+	if (peer->held_ns <= lease->void_ns && end > lease->void_ns)
+		lease->confirmed++;
+	peer->held_ns = end;
 	lease->missing -= node->ctx.ep.nodes[peer - lease->peer].votes;
 	if (lease->missing <= 0)
 		gpe_lease_extend(node);
@@ -130,6 +151,7 @@ bool gpe_lease_renew(struct gpe_node *node)
 {
 	struct gpe_lease *lease = &node->detect->lease;
 	const struct gpe_path *p;
+	bool by_proxy;
 	u64 low;
 
 	lease->rtt_ns = gpe_ranks_rtt(&node->ctx.ep, gpe_all(&node->ctx.ep));
@@ -138,9 +160,13 @@ bool gpe_lease_renew(struct gpe_node *node)
 	    gpe_lease_resigned(node))
 		return false;
 	lease->urgent = true;
+	by_proxy = node->ctx.now >= node->detect->watch.until_ns &&
+		   node->ctx.ep.self &&
+		   node->ctx.lease_ns > node->ctx.now + gpe_lease_len(node) / 2;
 	gpe_for_each_path(p, node)
 		if (p->view_rank < node->ctx.ep.n &&
-		    lease->peer[p->view_rank].held_ns <= low)
+		    (by_proxy ? !p->view_rank :
+				lease->peer[p->view_rank].held_ns <= low))
 			gpe_detect_queue(node, p, GPE_TX_HB);
 	return true;
 }
@@ -154,10 +180,28 @@ u32 gpe_lease_echo(const struct gpe_node *node, const struct gpe_path *p)
 		       0;
 }
 
+u32 gpe_lease_proxy(const struct gpe_node *node, const struct gpe_path *p)
+{
+	const struct gpe_pkt_hb *hb = &node->detect->hb;
+	u64 now = node->ctx.now, own = node->ctx.lease_ns, len;
+	const struct gpe_lease_peer *peer;
+
+	if (!(hb->flags & GPE_HBF_PROXY) || !hb->echo)
+		return 0;
+	peer = &node->detect->lease.peer[p->view_rank];
+	if (own <= max(now, peer->uncovered_ns))
+		return 0;
+	/* The holder's clock may be slower by a quarter. */
+	len = min(own - now, peer->len_ns) + (now - peer->rx_ns) / 4 * 3;
+	if (len >= peer->len_ns)
+		return hb->echo;
+	return hb->echo - ((peer->len_ns - len) >> GPE_LEASE_SHIFT) - 1;
+}
+
 void gpe_lease_release(struct gpe_node *node, const struct gpe_path *p)
 {
 	if (p->view_rank < node->ctx.ep.n)
-		node->detect->lease.peer[p->view_rank].granted_ns = 0;
+		node->detect->lease.peer[p->view_rank].released = true;
 }
 
 void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
@@ -166,7 +210,8 @@ void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
 	struct gpe_lease *lease = &node->detect->lease;
 	const struct gpe_pkt_hb *hb = &pkt->hb;
 	struct gpe_lease_peer *peer;
-	u64 now = node->ctx.now, len = hb->lease_ms * GPE_MS, excess;
+	u64 now = node->ctx.now, len = hb->lease_ms * GPE_MS, excess, end;
+	u32 rank;
 	bool newer;
 
 	if (p->view_rank >= node->ctx.ep.n || pkt->epoch != node->ctx.ep.epoch)
@@ -178,8 +223,14 @@ void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
 		gpe_lease_release(node, p);
 	if (lease->voted)
 		return;
-	if (!gpe_set_has(lease->omitted, node->ctx.ep.self))
+	if (echo && !gpe_set_has(lease->omitted, node->ctx.ep.self)) {
 		gpe_lease_rx_grant(node, peer, echo);
+		end = p->view_rank ? 0 : gpe_lease_end(lease, hb->proxy);
+		/* A node that has not granted since a release may yet act on it. */
+		if (end > lease->void_ns &&
+		    lease->confirmed == node->ctx.ep.n - 1)
+			node->ctx.lease_ns = max(node->ctx.lease_ns, end);
+	}
 	if (!hb->lease_ms || gpe_set_has(lease->omitted, p->view_rank))
 		return;
 	/* If the node has entered the epoch later, it has missed our request. */
@@ -188,9 +239,16 @@ void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
 	if (lease->urgent || (hb->flags & GPE_HBF_URGENT))
 		gpe_detect_queue(node, &node->path[pkt->path], GPE_TX_HB);
 	excess = len - min(len, gpe_lease_max(node));
-	peer->granted_ns =
-		max(peer->granted_ns, now + gpe_grant_len(len - excess));
+	end = now + gpe_grant_len(len - excess);
+	peer->granted_ns = max(peer->granted_ns, end);
+	peer->released = false;
+	for (rank = 1; !p->view_rank && rank < node->ctx.ep.n; rank++)
+		if (gpe_lease_covers(hb, rank) && rank != node->ctx.ep.self)
+			lease->peer[rank].granted_ns =
+				max(lease->peer[rank].granted_ns, end);
 	if (newer) {
+		peer->rx_ns = now;
+		peer->len_ns = len - excess;
 		peer->number = pkt->number;
 		peer->echo = hb->lease_until - (excess >> GPE_LEASE_SHIFT);
 	}
@@ -225,7 +283,8 @@ bool gpe_lease_binds(const struct gpe_node *node)
 	u32 rank;
 
 	gpe_set_for_each(rank, lease->omitted)
-		if (now < lease->peer[rank].granted_ns)
+		if (!lease->peer[rank].released &&
+		    now < lease->peer[rank].granted_ns)
 			return true;
 	return lease->forming &&
 	       (now < lease->past_ns ||
@@ -246,11 +305,14 @@ void gpe_lease_new_epoch(struct gpe_node *node)
 	u32 i;
 
 	for (i = 0; i < GPE_NODES_MAX; i++)
-		lease->past_ns = max(lease->past_ns, lease->peer[i].granted_ns);
+		if (!lease->peer[i].released)
+			lease->past_ns =
+				max(lease->past_ns, lease->peer[i].granted_ns);
 	memset(lease->peer, 0, sizeof(lease->peer));
 	lease->omitted = GPE_SET_NONE;
 	lease->voted = false;
 	lease->missing = 0;
+	lease->confirmed = 0;
 	if (!node->ctx.ep.n || node->ctx.lease_ns == U64_MAX)
 		gpe_lease_drop(node);
 	/* Any node may bring a lease from the last epoch, with other grantors. */
@@ -259,8 +321,11 @@ void gpe_lease_new_epoch(struct gpe_node *node)
 		u64 its = path < GPE_PATHS_MAX ? node->path[path].hb.lease_ns :
 						 0;
 
-		if (i != node->ctx.ep.self &&
-		    !gpe_set_has(node->detect->departed, i))
+		lease->peer[i].uncovered_ns =
+			max(lease->requested_ns, node->ctx.lease_ns);
+		lease->peer[i].released =
+			gpe_set_has(node->detect->departed, i);
+		if (i != node->ctx.ep.self)
 			lease->peer[i].granted_ns =
 				node->ctx.now + gpe_grant_len(max(len, its));
 	}

@@ -19,12 +19,17 @@ struct gpe_pkt_hb;
  * @granted_ns: end of this node's grant to it
  * @echo: end of its last granted lease, which our heartbeats repeat; 0: none
  * @number: packet number of its latest heartbeat with a granted request
+ * @rx_ns, @len_ns: when that request arrived, and the length that was granted
+ * @uncovered_ns: coordinator: end of its last request that did not cover the node
+ * @released: the node has released the grant, which binds again if it requests one
  */
 struct gpe_lease_peer {
 	u64 held_ns;
 	u64 granted_ns;
 	u64 number;
+	u64 rx_ns, len_ns, uncovered_ns;
 	u32 echo;
+	bool released;
 };
 
 /**
@@ -35,6 +40,7 @@ struct gpe_lease_peer {
  * @void_ns: grants of leases that end by this time were released
  * @rtt_ns: at least the longest RTT to a node of the epoch
  * @missing: votes that must grant more before the lease can be extended, at least
+ * @confirmed: nodes of the epoch that have granted a lease beyond @void_ns
  * @omitted: ranks that the last proposal omits; they get no further grants
  * @forming: that proposal is a formation, which earlier grants bind too
  * @voted: the node has voted, and grants nothing more in this epoch
@@ -48,6 +54,7 @@ struct gpe_lease {
 	u64 void_ns;
 	u64 rtt_ns;
 	int missing;
+	u32 confirmed;
 	struct gpe_set omitted;
 	bool forming;
 	bool voted;
@@ -63,6 +70,8 @@ void gpe_lease_new_epoch(struct gpe_node *node);
 void gpe_lease_request(struct gpe_node *node, struct gpe_pkt_hb *hb);
 /* Return the grant for the node at @p in outgoing heartbeats, or 0. */
 u32 gpe_lease_echo(const struct gpe_node *node, const struct gpe_path *p);
+/* Return the lease by proxy for the node at @p, in the outgoing heartbeat, or 0. */
+u32 gpe_lease_proxy(const struct gpe_node *node, const struct gpe_path *p);
 /* Handle the request or release in the heartbeat @pkt, and its grant @echo. */
 void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo);
 /* End the grant to the incarnation at @p, which no longer exists. */

@@ -134,8 +134,8 @@ static bool gpe_incarnation_ended(const struct gpe_node *node,
 				  const struct gpe_pkt *pkt)
 {
 	return (p->claim_id == pkt->src && p->claim_inc == pkt->src_inc &&
-		p->claim_ns >= p->heard_ns) ||
-	       2 * (node->ctx.now - p->heard_ns) >
+		p->claim_ns >= gpe_path_heard(p)) ||
+	       2 * (node->ctx.now - gpe_path_heard(p)) >
 		       3 * node->ctx.cfg.heartbeat_ns;
 }
 
@@ -154,7 +154,8 @@ enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 	}
 	gpe_for_each_path_by_id(p, node, pkt->src, pkt->src) {
 		if (p == here || p->inc == pkt->src_inc || p->departed ||
-		    node->ctx.now - p->heard_ns > gpe_suspect_timeout(node, p))
+		    node->ctx.now - gpe_path_heard(p) >
+			    gpe_suspect_timeout(node, p))
 			continue;
 		if (!gpe_paths_has(&aliases, p))
 			return GPE_ID_IN_USE;

@@ -14,6 +14,7 @@
 #include "detect/replay.h"
 #include "detect/timeout.h"
 #include "detect/validate.h"
+#include "detect/watch.h"
 
 struct gpe_path_flap {
 	bool in_view; /* the node was in the view when the epoch began */
@@ -40,12 +41,16 @@ struct gpe_path {
 	bool departed;		/* the node has sent GOODBYE */
 	bool fault_due; /* went down, and is not classified yet */
 	bool two_way;		/* its heartbeats list this node as reachable */
+	bool quiet; /* gets no periodic heartbeats; see detect/watch.c */
+	bool polled; /* is probed in this heartbeat interval */
+	bool rests; /* its RTT and MTU are not measured in this interval */
 	u8 acts; /* enum gpe_path_act */
 	u16 nr; /* index in gpe_node.path */
 	u16 view_rank; /* rank in the current epoch, or GPE_NO_RANK */
 	u32 id;			/* node id; 0 until a node is identified */
 	u64 inc;		/* incarnation */
 	u64 heard_ns;		/* arrival of the node's last packet */
+	u64 excused_ns; /* until then the path was not monitored */
 	/* Our paths to the nodes that the peer receives from. */
 	struct gpe_paths reaches;
 	/* If @ranks_gen is current, @reaches has just the paths to these ranks. */
@@ -138,6 +143,7 @@ struct gpe_detect {
 	u16 by_id[GPE_PATHS_MAX];
 	u64 ranks_gen;
 	u64 last_alias;
+	struct gpe_watch watch;
 	struct gpe_lease lease;
 	struct gpe_key_step key_step;
 	u64 secure_ns;
@@ -219,10 +225,14 @@ static inline void gpe_path_notify(struct gpe_node *node, struct gpe_path *p,
 	node->act_paths = true;
 }
 
+/* The time from which the silence on @p counts. */
+#define gpe_path_heard(p) max((p)->heard_ns, (p)->excused_ns)
+
 static inline u64 gpe_path_silence(const struct gpe_node *node,
 				   const struct gpe_path *p)
 {
-	return node->ctx.now - max(p->heard_ns, node->detect->silence_floor_ns);
+	return node->ctx.now -
+	       max(gpe_path_heard(p), node->detect->silence_floor_ns);
 }
 
 /* Set the node at @p, or none if @id is 0, and keep gpe_detect.by_id sorted. */

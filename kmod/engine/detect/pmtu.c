@@ -98,6 +98,8 @@ void gpe_pmtu_tick(struct gpe_node *node)
 			       node->ctx.now - p->fo.stall_seen_ns <
 				       2 * GPE_RTO_MAX_NS;
 
+		if (p->rests)
+			continue;
 		if (p->up && gpe_pmtu_raise_due(node, p))
 			gpe_pmtu_queue(node, p);
 		if (!p->up || size <= GPE_PMTU_MIN ||

@@ -178,12 +178,13 @@ u64 gpe_lag_max(const struct gpe_node *node)
 void gpe_queue_check(struct gpe_node *node, const struct gpe_path *p)
 {
 	u64 half = div_u64(node->ctx.cfg.detect_ns, 2);
+	u64 last = max(p->hb.seq_ns, p->excused_ns);
 	struct gpe_lag *l = &node->lag;
 
 	if (!p->up)
 		return;
-	if (node->ctx.now > p->hb.seq_ns + half &&
-	    2 * (p->heard_ns - p->hb.seq_ns) > 3 * node->ctx.cfg.heartbeat_ns)
+	if (node->ctx.now > last + half &&
+	    2 * p->heard_ns > 2 * last + 3 * node->ctx.cfg.heartbeat_ns)
 		l->own_queue_until =
 			max(l->own_queue_until, p->heard_ns + half);
 	if (p->hb.flags & GPE_HBF_QUEUE)

@@ -116,11 +116,14 @@ void gpe_validate_tick(struct gpe_node *node)
 	struct gpe_path *p;
 
 	gpe_for_each_path(p, node) {
+		bool due = p->proof.expires_ns < soon + p->proof.slack_ns;
+
 		p->proof.prompted = false;
-		if (p->used &&
-		    (p->proof.expires_ns < soon + p->proof.slack_ns ||
-		     p->proof.key_id != p->keys.key_id))
+		if (p->used && (!p->quiet || p->polled) &&
+		    (due || p->proof.key_id != p->keys.key_id))
 			gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
+		else if (due && p->up && node->ctx.now < p->proof.expires_ns)
+			p->proof.expires_ns = soon + p->proof.slack_ns;
 	}
 }
 

@@ -799,6 +799,8 @@ static void gpe_credit_request_output(struct gpe_ctx *ctx)
 			gpe_credit_put_request(ctx, cr,
 					       gpe_credit_slot(pkt + len, 0));
 			gpe_credit_pkt_end(ctx, pkt, len, 1);
+			if (cr->request_ns)
+				gpe_set_add(&ctx->awaited, cr->rank);
 			cr->request_ns = ctx->now;
 			cr->request_interval = min_t(u64,
 						     cr->request_interval * 2,

@@ -10,7 +10,7 @@
 #include "wire/packet.h"
 
 static_assert(GPE_WIRE_HDR + GPE_HB_LEN + GPE_HEARD_MAX * GPE_HB_NODE_LEN +
-		      sizeof(struct gpe_set) + GPE_HOST_MAX <=
+		      2 * sizeof(struct gpe_set) + GPE_HOST_MAX <=
 	      GPE_HDR_MAX);
 static_assert(GPE_WIRE_HDR + GPE_BALLOT_LEN + GPE_BLOB_PART +
 		      GPE_AUTH_TAG_LEN <=
@@ -79,6 +79,11 @@ static bool gpe_keys_decode(struct gpe_key_report *report,
 	       !(w->flags & ~(GPE_W_KEYS_NO_PLAIN | GPE_W_KEYS_SECURE));
 }
 
+static u32 gpe_late_len(const struct gpe_pkt_hb *hb)
+{
+	return gpe_set_empty(hb->late) ? 0 : gpe_set_wire_len(hb->late);
+}
+
 u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 {
 	struct gpe_w_hb *w = (void *)p;
@@ -97,6 +102,8 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 	w->echo = cpu_to_be32(hb->echo);
 	w->first_id = cpu_to_be32(hb->first_id);
 	w->last_id = cpu_to_be32(hb->last_id);
+	w->proxy = cpu_to_be32(hb->proxy);
+	w->late_len = gpe_late_len(hb);
 	w->flags = hb->flags;
 	w->n = hb->n;
 	w->lag_ms = cpu_to_be16(hb->lag_ms);
@@ -112,6 +119,7 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 		w->heard[i].inc = cpu_to_be32(hb->heard[i].inc);
 	}
 	end += gpe_set_put(end, &hb->ranks, w->ranks_len);
+	end += gpe_set_put(end, &hb->late, w->late_len);
 	memcpy(end, hb->host, host);
 	return end + host - p;
 }
@@ -185,8 +193,10 @@ static int gpe_refuse_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
 /* Decode whom the sender receives from; return false if that is malformed. */
 static bool gpe_heard_decode(struct gpe_pkt_hb *hb, const struct gpe_w_hb *w)
 {
+	const u8 *sets = (const u8 *)(w->heard + hb->n);
 	u32 i, id;
 
+	hb->proxy = be32_to_cpu(w->proxy);
 	hb->heard_inc = be64_to_cpu(w->heard_inc);
 	hb->echo = be32_to_cpu(w->echo);
 	hb->first_id = be32_to_cpu(w->first_id);
@@ -197,9 +207,9 @@ static bool gpe_heard_decode(struct gpe_pkt_hb *hb, const struct gpe_w_hb *w)
 		if (!hb->heard[i].id || hb->heard[i].id < id)
 			return false;
 	}
-	hb->by_rank = gpe_set_get((const u8 *)(w->heard + hb->n), w->ranks_len,
-				  &hb->ranks);
-	return id <= hb->last_id &&
+	hb->by_rank = gpe_set_get(sets, w->ranks_len, &hb->ranks);
+	gpe_set_get(sets + w->ranks_len, w->late_len, &hb->late);
+	return id <= hb->last_id && w->late_len == gpe_late_len(hb) &&
 	       w->ranks_len == (hb->by_rank ? gpe_set_wire_len(hb->ranks) : 0);
 }
 
@@ -230,10 +240,11 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	    hb->expected > GPE_EXPECTED_MAX ||
 	    hb->view_votes > GPE_VOTES_MAX * GPE_NODES_MAX ||
 	    hb->state > GPE_ST_STOPPED || hb->rank >= GPE_NODES_MAX ||
-	    (hb->flags & ~GPE_HBF_ALL) || hb->n > GPE_HEARD_MAX ||
-	    host > GPE_HOST_MAX || !gpe_keys_decode(&hb->keys, &w->keys))
+	    hb->n > GPE_HEARD_MAX || host > GPE_HOST_MAX ||
+	    !gpe_keys_decode(&hb->keys, &w->keys))
 		return GPE_BAD(MALFORMED);
-	full = GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + w->ranks_len + host;
+	full = GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + w->ranks_len +
+	       w->late_len + host;
 	if (len != full)
 		return len < full ? GPE_BAD(SHORT) : GPE_BAD(MALFORMED);
 	if (!gpe_heard_decode(hb, w))

@@ -83,6 +83,8 @@ struct gpe_w_hb {
 	__be32 echo;
 	__be32 first_id;
 	__be32 last_id;
+	__be32 proxy;
+	u8 late_len;
 	u8 host_len;
 	struct gpe_w_heard heard[];
 } __packed;

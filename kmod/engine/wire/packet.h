@@ -183,7 +183,9 @@ enum gpe_hb_flags {
 	GPE_HBF_DATA_PAUSED = 8, /* the sender accepts no stream data now */
 	GPE_HBF_PERIODIC = 16, /* sent by the heartbeat timer */
 	GPE_HBF_QUEUE = 32, /* it sees heartbeats queued behind data */
-	GPE_HBF_ALL = 63,
+	GPE_HBF_ALERT = 64, /* all nodes are to monitor each other */
+	GPE_HBF_PROXY =
+		128, /* the request covers all nodes that are not late */
 };
 
 /* The reason, with which the body of REFUSE begins. */
@@ -212,7 +214,7 @@ struct gpe_key_report {
 };
 
 /* Nodes that one heartbeat lists by id. */
-#define GPE_HEARD_MAX 108
+#define GPE_HEARD_MAX 90
 
 /*
  * Body of a heartbeat; PROBE uses some of the fields. With @by_rank, @ranks has the
@@ -238,6 +240,8 @@ struct gpe_pkt_hb {
 	u32 pad;		/* PROBE: bytes of padding */
 	u64 heard_inc; /* the destination, if the sender receives from it; else 0 */
 	u32 echo; /* end of the lease granted to that incarnation, or 0 */
+	u32 proxy; /* end of its lease by proxy, or 0 */
+	struct gpe_set late; /* ranks that the sender has not heard lately */
 	bool by_rank;
 	struct gpe_set ranks;
 	u32 first_id;

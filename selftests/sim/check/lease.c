@@ -3,8 +3,10 @@
  * Checks V15 of kmod/docs/protocol.rst. An epoch is "in use" once a node has
  * delivered or accepted something in it. From then on, each node that it leaves
  * behind must have suspended its members, and must deliver and accept nothing
- * until it is in a later epoch. The check knows nothing of leases.
+ * until it is in a later epoch. That check knows nothing of leases. Few runs exclude a
+ * node at the worst moment, so a lease by proxy is also compared with the grants.
  */
+#include "detect/path.h"
 #include "sim.h"
 
 /**
@@ -52,9 +54,51 @@ static void learn(const struct gpe_node_info *info)
 	S.n_epochs++;
 }
 
+/* Return true if the grant of @g lets it omit @rank within @left, less a quarter. */
+static bool is_free(const struct sim_node *g, u32 rank, u64 left)
+{
+	const struct gpe_lease_peer *peer =
+		&g->host.engine->detect->lease.peer[rank];
+
+	return peer->released || peer->granted_ns < sim_clock(g) + left * 5 / 4;
+}
+
+/* @n has a longer lease. Unless it is direct, no quorum may be free to omit @n. */
+static void check_proxy(const struct sim_node *n)
+{
+	const struct gpe_node *engine = n->host.engine;
+	const struct gpe_epoch *ep = &engine->ctx.ep;
+	struct gpe_set direct = gpe_set_of(ep->self), free = GPE_SET_NONE;
+	u64 end = engine->ctx.lease_ns, now = sim_clock(n);
+	const struct sim_node *g;
+	u32 rank;
+
+	for (rank = 0; rank < ep->n; rank++)
+		if (engine->detect->lease.peer[rank].held_ns >= end)
+			gpe_set_add(&direct, rank);
+	if (gpe_quorum(ep, direct) || end <= now || S.clock_fault)
+		return;
+	S.proxy_leases++;
+	for (g = S.node; g < S.node + S.n_nodes; g++)
+		if (g != n && g->host.engine &&
+		    g->host.engine->ctx.ep.epoch == ep->epoch &&
+		    is_free(g, ep->self, end - now))
+			gpe_set_add(&free, g->host.engine->ctx.ep.self);
+	if (gpe_quorum(ep, free))
+		sim_violation("V15",
+			      "node %u has a lease of %llu ms by proxy, but "
+			      "the grants of a quorum end too early",
+			      n->index, (end - now) / SIM_MS);
+}
+
 /* Record the epoch of @n after a step, before its actions are executed. */
 void lease_observe(struct sim_node *n, const struct gpe_node_info *info)
 {
+	u64 end = n->host.engine->ctx.lease_ns;
+
+	if (end > n->lease_end && info->epoch == n->last_epoch)
+		check_proxy(n);
+	n->lease_end = end;
 	n->lease_inc = info->inc;
 	if (!info->epoch || info->epoch == n->last_epoch)
 		return;

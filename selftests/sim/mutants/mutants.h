@@ -469,6 +469,26 @@
 	  "a node has a lease without the grants of a quorum")                 \
 	X(LEASE_IGNORES_RTT, "Lease", "V11",                                   \
 	  "the lease is shorter than a round trip")                            \
+	X(NEVER_CALM, "Neighbors", "monitoring",                               \
+	  "all nodes get heartbeats in a large epoch")                         \
+	X(NO_POLLING, "Polling", "monitoring",                                 \
+	  "nodes are not polled in turn")                                      \
+	X(STALL_NOT_POLLED, "Polling", "monitoring",                           \
+	  "a stalled stream waits for the turn of its node")                   \
+	X(ALERT_IGNORED, "Alert", "monitoring",                                \
+	  "only its own reasons make a node alert")                            \
+	X(LATE_EXCUSED, "Late nodes", "monitoring",                            \
+	  "all silence counts from the alert")                                 \
+	X(SHORT_PROMISE_WAIT, "Promise wait", "V11",                           \
+	  "a large epoch has the short wait for promises")                     \
+	X(PROXY_NOT_GRANTED, "Lease by proxy", "V15",                          \
+	  "grants to the coordinator cover no other node")                     \
+	X(PROXY_UNBOUNDED, "Lease by proxy", "V15",                            \
+	  "the coordinator passes on more than its own lease")                 \
+	X(PROXY_UNCOVERED, "Covered requests", "V15",                          \
+	  "a node that was late gets a lease by proxy at once")                \
+	X(RENEWAL_ONLY_BY_PROXY, "Renewal by proxy", "monitoring",             \
+	  "a calm node asks only the coordinator")                             \
 	X(NO_URGENT_RENEWAL, "Renewal", "disruption",                          \
 	  "only periodic heartbeats renew the lease")                          \
 	X(SUSPENSION_UNREPORTED, "Suspension", "V15",                          \

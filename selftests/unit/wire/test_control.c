@@ -188,8 +188,9 @@ static void gpe_control_decode__heartbeat_ranges(void **state)
 		{ BODY + offsetof(struct gpe_w_hb, rank), 2, GPE_NODES_MAX - 1,
 		  1 },
 		{ BODY + offsetof(struct gpe_w_hb, rank), 2, GPE_NODES_MAX, 0 },
-		{ BODY + 24, 1, GPE_HBF_ALL, 1 }, /* flags */
-		{ BODY + 24, 1, GPE_HBF_ALL + 1, 0 },
+		{ BODY + 24, 1, U8_MAX, 1 }, /* flags */
+		{ BODY + offsetof(struct gpe_w_hb, proxy), 4, U32_MAX, 1 },
+		{ BODY + offsetof(struct gpe_w_hb, late_len), 1, 8, 0 },
 		{ BODY + 25, 1, 1, 0 }, /* n */
 		{ BODY + 25, 1, 3, 0 },
 		{ BODY + 25, 1, 65, 0 },
