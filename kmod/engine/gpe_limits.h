@@ -382,7 +382,7 @@ enum {
 #define GPE_CORK_ITEMS 64
 #define GPE_CORK_NS (200 * 1000ULL)
 #define GPE_BURST 8
-/* After a message was corked in vain, so many spaced ones start no burst. */
+/* After a message was corked to no avail, so many spaced ones start no burst. */
 #define GPE_CORK_HOLDOFF 256
 /*
  * Messages form a burst if their average spacing is below this. Sending a

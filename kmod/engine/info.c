@@ -214,7 +214,7 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->in_view = p->view_rank < node->ctx.ep.n;
 	info->holddown_until = info->in_view ? 0 : p->flap.until;
 	gpe_multihome_aliases(node, path, &aliases);
-	info->first_path = find_next_bit(aliases.bits, node->paths_end, 0);
+	info->first_path = find_next_bit(aliases.map, node->paths_end, 0);
 	info->dup_id = gpe_path_has_dup_id(node, p) ? p->dup_id : 0;
 	info->expected_votes = p->up ? p->hb.expected : 0;
 	info->epoch = p->up && p->hb.flags & GPE_HBF_QUORATE ? p->hb.epoch : 0;

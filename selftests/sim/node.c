@@ -218,7 +218,7 @@ static void clamp_mtu(struct sim_node *n, u32 path, u32 mtu)
 {
 	struct sim_link *l = &S.link[n->index][sim_path_node(path)];
 
-	__set_bit(path, n->clamped.bits);
+	__set_bit(path, n->clamped.map);
 	if (!l->unclamped)
 		l->unclamped = l->mtu;
 	l->mtu = mtu ? mtu : l->unclamped;
@@ -250,7 +250,7 @@ static void act(struct host *h, const struct gpe_act *a)
 		chan_wake(a->chan);
 		break;
 	case GPE_ACT_PEER_EXPIRED:
-		__set_bit(a->peer.path, n->expired.bits);
+		__set_bit(a->peer.path, n->expired.map);
 		break;
 	case GPE_ACT_PMTU_CLAMP:
 		clamp_mtu(n, a->clamp.path, a->clamp.mtu);
@@ -408,10 +408,10 @@ static bool take_path(const struct sim_node *n, struct gpe_paths *paths,
 {
 	u32 end = n->host.engine->paths_end;
 
-	*path = find_next_bit(paths->bits, end, 0);
+	*path = find_next_bit(paths->map, end, 0);
 	if (*path == end || S.failed)
 		return false;
-	__clear_bit(*path, paths->bits);
+	__clear_bit(*path, paths->map);
 	return true;
 }
 
@@ -484,7 +484,7 @@ static void peer(struct sim_node *n, u32 path, bool add)
 					      GPE_EV_PEER_DEL };
 	u32 to = sim_path_node(path);
 
-	(add ? __set_bit : __clear_bit)(path, n->paths.bits);
+	(add ? __set_bit : __clear_bit)(path, n->paths.map);
 	ev.peer.path = path;
 	ev.peer.addr_hash = addr_hash(path);
 	ev.peer.mtu = S.link[n->index][to].mtu;
@@ -518,7 +518,7 @@ u32 sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf,
 	struct gpe_event ev = host_packet_event(path, buf);
 
 	if (n->host.engine && n->bearer) {
-		if (S.discovery && !test_bit(path, n->paths.bits))
+		if (S.discovery && !test_bit(path, n->paths.map))
 			ev.packet.path = GPE_PATHS_MAX;
 		ev.packet.src_hash = addr_hash(path);
 		ev.packet.local_hash =
@@ -551,7 +551,7 @@ void sim_node_peer(struct sim_node *n, u32 to, bool add)
 		return;
 	for (network = 0; network < S.n_networks && !S.failed; network++)
 		if (!S.discovery ||
-		    test_bit(sim_path(to, network), n->paths.bits))
+		    test_bit(sim_path(to, network), n->paths.map))
 			peer(n, sim_path(to, network), add);
 }
 

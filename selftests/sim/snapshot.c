@@ -42,7 +42,7 @@ static void copy_act(struct host *h, const struct gpe_act *act)
 {
 	(void)h;
 	if (act->type == GPE_ACT_PEER_EXPIRED)
-		__set_bit(act->peer.path, COPY->expired.bits);
+		__set_bit(act->peer.path, COPY->expired.map);
 }
 
 static void copy_send(struct host *h, const struct gpe_act_send *send,

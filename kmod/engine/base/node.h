@@ -13,7 +13,7 @@ struct gpe_pkt;
 
 /* A set of paths. A zeroed one is empty. See detect/path.h for its operations. */
 struct gpe_paths {
-	DECLARE_BITMAP(bits, GPE_PATHS_MAX);
+	DECLARE_BITMAP(map, GPE_PATHS_MAX);
 };
 
 /**

@@ -70,8 +70,8 @@ void gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask,
 /* Return true if the nodes at paths @a and @b list each other as reachable. */
 static bool gpe_paths_linked(const struct gpe_node *node, u32 a, u32 b)
 {
-	return a == b || (test_bit(b, node->path[a].reaches.bits) &&
-			  test_bit(a, node->path[b].reaches.bits));
+	return a == b || (test_bit(b, node->path[a].reaches.map) &&
+			  test_bit(a, node->path[b].reaches.map));
 }
 
 bool gpe_paths_are_clique(const struct gpe_node *node,
@@ -82,7 +82,7 @@ bool gpe_paths_are_clique(const struct gpe_node *node,
 
 	gpe_for_each_path_in(p, node, paths)
 		for (i = 0; i * BITS_PER_LONG < node->paths_end; i++)
-			if (paths->bits[i] & ~p->reaches.bits[i] &
+			if (paths->map[i] & ~p->reaches.map[i] &
 			    ~(i == p->nr / BITS_PER_LONG ?
 				      BIT(p->nr % BITS_PER_LONG) :
 				      0))

@@ -96,7 +96,7 @@ static inline void gpe_paxos_queue(struct gpe_node *node, u16 path, u32 what)
 	if (path >= GPE_PATHS_MAX)
 		return;
 	node->cluster->peer[path].due |= what;
-	__set_bit(path, node->cluster->due.bits);
+	__set_bit(path, node->cluster->due.map);
 	node->cluster->any_due = true;
 }
 

@@ -39,7 +39,7 @@ void gpe_multihome_aliases(const struct gpe_node *node, u32 path,
 	const struct gpe_path *p, *q;
 
 	for (; path < node->paths_end;
-	     path = find_next_bit(rest.bits, node->paths_end, 0)) {
+	     path = find_next_bit(rest.map, node->paths_end, 0)) {
 		p = &node->path[path];
 		gpe_paths_add(all, p);
 		gpe_paths_del(&rest, p);
@@ -110,7 +110,7 @@ void gpe_multihome_confirm(struct gpe_node *node, u32 path)
 	struct gpe_path *p = &node->path[path], *q, *r;
 
 	p->mh.confirmed = true;
-	if (!gpe_path_has_twin(node, p))
+	if (!gpe_path_has_other(node, p))
 		return;
 	p->mh.alias = p->mh.alias ?: ++node->detect->last_alias;
 	gpe_for_each_path_to(q, node, p->id, p->inc) {

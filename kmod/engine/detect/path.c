@@ -67,7 +67,7 @@ void gpe_path_set_id(struct gpe_node *node, struct gpe_path *p, u32 id, u64 inc)
 	det->n_by_id++;
 }
 
-bool gpe_path_has_twin(const struct gpe_node *node, const struct gpe_path *p)
+bool gpe_path_has_other(const struct gpe_node *node, const struct gpe_path *p)
 {
 	const struct gpe_path *q;
 
@@ -150,7 +150,7 @@ void gpe_path_update_ranks(struct gpe_node *node)
  */
 static void gpe_path_evict(struct gpe_node *node, struct gpe_path *p)
 {
-	if (p->view_rank == GPE_NO_RANK || gpe_path_has_twin(node, p) ||
+	if (p->view_rank == GPE_NO_RANK || gpe_path_has_other(node, p) ||
 	    gpe_set_has(node->detect->restarted, p->view_rank))
 		return;
 	gpe_set_add(&node->detect->restarted, p->view_rank);
@@ -264,7 +264,7 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	gpe_path_update_ranks(node);
 	node->ctx.pending |= GPE_PENDING_CHANGE;
 	/* Only a challenge that names the incarnation can expose a clone of it. */
-	if (gpe_path_has_twin(node, p))
+	if (gpe_path_has_other(node, p))
 		gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
 	return true;
 }

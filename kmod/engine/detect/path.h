@@ -159,11 +159,11 @@ struct gpe_detect {
 	for ((p) = (node)->path; (p) < (node)->path + (node)->paths_end; (p)++)
 
 /* Iterate @p over the struct gpe_paths at @paths. The loop may remove @p from it. */
-#define gpe_for_each_path_in(p, node, paths)                           \
-	for (u32 p##_nr = 0;                                           \
-	     (p##_nr = find_next_bit((paths)->bits, (node)->paths_end, \
-				     p##_nr)) < (node)->paths_end &&   \
-	     ((p) = &(node)->path[p##_nr], true);                      \
+#define gpe_for_each_path_in(p, node, paths)                          \
+	for (u32 p##_nr = 0;                                          \
+	     (p##_nr = find_next_bit((paths)->map, (node)->paths_end, \
+				     p##_nr)) < (node)->paths_end &&  \
+	     ((p) = &(node)->path[p##_nr], true);                     \
 	     p##_nr++)
 
 /* Return the first position in gpe_detect.by_id with a node id from @id on. */
@@ -186,19 +186,19 @@ u32 gpe_by_id_find(const struct gpe_node *node, u32 id);
 static inline void gpe_paths_add(struct gpe_paths *set,
 				 const struct gpe_path *p)
 {
-	__set_bit(p->nr, set->bits);
+	__set_bit(p->nr, set->map);
 }
 
 static inline void gpe_paths_del(struct gpe_paths *set,
 				 const struct gpe_path *p)
 {
-	__clear_bit(p->nr, set->bits);
+	__clear_bit(p->nr, set->map);
 }
 
 static inline bool gpe_paths_has(const struct gpe_paths *set,
 				 const struct gpe_path *p)
 {
-	return test_bit(p->nr, set->bits);
+	return test_bit(p->nr, set->map);
 }
 
 u32 gpe_paths_count(const struct gpe_node *node, const struct gpe_paths *set);
@@ -239,7 +239,7 @@ static inline u64 gpe_path_silence(const struct gpe_node *node,
 void gpe_path_set_id(struct gpe_node *node, struct gpe_path *p, u32 id,
 		     u64 inc);
 /* Return true if another path leads to the incarnation at @p. */
-bool gpe_path_has_twin(const struct gpe_node *node, const struct gpe_path *p);
+bool gpe_path_has_other(const struct gpe_node *node, const struct gpe_path *p);
 /* Select the best path to @rank, which may be GPE_NO_RANK. */
 void gpe_path_select(struct gpe_node *node, u32 rank);
 /* Return the suspected nodes: silent, restarted, or departed by GOODBYE. */

@@ -10,7 +10,7 @@
 #include "wire/packet.h"
 
 static_assert(GPE_WIRE_HDR + GPE_HB_LEN + GPE_HEARD_MAX * GPE_HB_NODE_LEN +
-		      2 * sizeof(struct gpe_set) + GPE_HOST_MAX <=
+		      2 * GPE_NODES_MAX / 8 + GPE_HOST_MAX <=
 	      GPE_HDR_MAX);
 static_assert(GPE_WIRE_HDR + GPE_BALLOT_LEN + GPE_BLOB_PART +
 		      GPE_AUTH_TAG_LEN <=

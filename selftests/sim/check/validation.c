@@ -302,7 +302,7 @@ static void check_votes(const struct sim_node *n,
 	    info->cfg.partition == GPE_PARTITION_NONE)
 		return;
 	for (path = 0; path < S.n_nodes * S.n_networks; path++)
-		if (test_bit(path, n->paths.bits))
+		if (test_bit(path, n->paths.map))
 			gpe_set_add(&nodes, sim_path_node(path));
 	if (info->expected_local < gpe_set_count(nodes))
 		sim_violation("votes", "node %u expects %u votes of %u nodes",
