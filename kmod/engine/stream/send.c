@@ -27,6 +27,8 @@ static void gpe_tx_update_burst(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		rgn->cork.push_seq = gpe_msg_last_seq(msg);
 		return;
 	}
+	if (rgn->cork.expires != U64_MAX)
+		rgn->cork.in_vain = false;
 	pause = ctx->now - rgn->cork.last_ns;
 	/* More chunks will follow, or else the END that uncorks the stream. */
 	if (msg->type == GPE_IT_CHUNK)
@@ -526,11 +528,17 @@ void gpe_tx_cork_expired(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	const struct gpe_msg *last = gpe_msg_last(rgn->own);
 
-	/* No message has followed the one that was corked: this is no burst. */
+	/*
+	 * No message has followed the one that was corked. That can happen once
+	 * to a busy sender, which also reads or is preempted, but not twice in a row.
+	 */
 	if (last && last->first_seq == rgn->tx_next &&
 	    rgn->cork.more_seq != rgn->own->top) {
-		rgn->cork.burst = 0;
-		rgn->cork.holdoff = GPE_CORK_HOLDOFF;
+		if (rgn->cork.in_vain) {
+			rgn->cork.burst = 0;
+			rgn->cork.holdoff = GPE_CORK_HOLDOFF;
+		}
+		rgn->cork.in_vain = true;
 	}
 	gpe_tx_uncork(ctx, rgn);
 }

@@ -512,11 +512,16 @@ static void gpe_tx_cork_expired__steady_rate(void **state)
 	(void)state;
 	for (i = 0; i < GPE_CORK_HOLDOFF; i++)
 		corked += is_corked(net, U_MS / 2, 64);
-	assert_int_equal(corked, 1);
+	assert_int_equal(corked, 2);
 	/* A burst is still recognized at once. */
 	for (i = 0; i < GPE_BURST; i++)
 		is_corked(net, 0, 64);
 	assert_true(is_corked(net, 0, 64));
+	/* It survives one message that stays alone. */
+	for (i = 0; i < GPE_BURST; i++)
+		is_corked(net, 0, 64);
+	assert_true(is_corked(net, U_MS / 2, 64));
+	assert_true(is_corked(net, U_MS / 2, 64));
 	u_free(net);
 }
 
