@@ -65,7 +65,7 @@ struct gpe_store {
  * references. The engine calls gpe_buf_sent() once for each message accepted by
  * GPE_EV_SUBMIT (with a destination list, once for each copy) when no
  * retransmission can follow: all nodes have acknowledged the message, or its
- * epoch has ended.
+ * epoch has ended. For a view that is not installed yet, it waits for delivery.
  *
  * gpe_buf_from_packet() creates the buffer of a received message of @total bytes,
  * and copies @seg, a non-empty range of gpe_ev_packet.buf, to offset @at of the

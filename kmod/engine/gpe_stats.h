@@ -20,6 +20,7 @@
 	X(RATE_CUTS, "rate_cuts", "reductions of the rate to a node")          \
 	X(TREE_FALLBACKS, "tree_fallbacks",                                    \
 	  "streams that left a stalled tree")                                  \
+	X(FLUSH_REPEATS, "flush_repeats", "flushes repeated: marker late")     \
 	X(RX_DUPLICATES, "rx_duplicates", "duplicate items received")          \
 	X(MSG_SENT, "msg_sent", "messages sent by local members")              \
 	X(MSG_DELIVERED, "msg_delivered", "messages delivered")                \

@@ -26,6 +26,7 @@
 #include "group/install.h"
 #include "group/local.h"
 #include "group/lossy.h"
+#include "group/marker.h"
 #include "group/submit.h"
 #include "group/unread.h"
 #include "directory/bootstrap.h"
@@ -57,6 +58,9 @@ static void gpe_timer_fire(struct gpe_node *node, struct gpe_timer *tm)
 		break;
 	case GPE_TM_CREDIT:
 		gpe_credit_timer(&node->ctx);
+		break;
+	case GPE_TM_MARK:
+		gpe_marker_timer(&node->ctx);
 		break;
 	case GPE_TM_DIR:
 		gpe_dir_timer(node);
@@ -167,6 +171,9 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		break;
 	case GPE_PK_CREDIT:
 		gpe_credit_rx(&node->ctx, pkt);
+		break;
+	case GPE_PK_FLUSHED:
+		gpe_flushed_rx(&node->ctx, pkt);
 		break;
 	case GPE_PK_LOSSY:
 		gpe_lossy_rx(&node->ctx, pkt);
@@ -445,6 +452,7 @@ static void gpe_node_lists(struct gpe_node *node)
 	INIT_LIST_HEAD(&node->ctx.regions.pending);
 	INIT_LIST_HEAD(&node->ctx.seq_regions);
 	INIT_LIST_HEAD(&node->ctx.mark_regions);
+	INIT_LIST_HEAD(&node->ctx.mark_waiting);
 	INIT_LIST_HEAD(&node->ctx.groups.work);
 	INIT_LIST_HEAD(&node->ctx.batches);
 	INIT_LIST_HEAD(&node->ctx.large_batches);
@@ -463,6 +471,7 @@ static void gpe_node_lists(struct gpe_node *node)
 	INIT_LIST_HEAD(&node->ctx.credit.requests);
 	INIT_LIST_HEAD(&node->ctx.credit.grants);
 	gpe_chans_init(&node->ctx);
+	gpe_timer_init(&node->ctx.mark_timer, GPE_TM_MARK);
 	gpe_timer_init(&node->dir.timer, GPE_TM_DIR);
 	gpe_timer_init(&node->ctx.credit.timer, GPE_TM_CREDIT);
 }

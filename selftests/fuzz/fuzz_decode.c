@@ -87,6 +87,7 @@ static u32 check_body(const struct gpe_pkt *pkt, const struct gpe_ev_packet *ev,
 		return 0;
 	case GPE_PK_ACK:
 	case GPE_PK_STATUS:
+	case GPE_PK_FLUSHED:
 		CHECK(pkt->ack.n <= GPE_NACKS_MAX);
 		return 0;
 	case GPE_PK_REPAIR:

@@ -2,6 +2,7 @@
 /* Forges packets of streams, groups and the directory. */
 #include "base/msg.h"
 #include "wire/item.h"
+#include "wire/value.h"
 #include "stream/region.h"
 #include "detect/path.h"
 #include "group/credit.h"
@@ -322,7 +323,7 @@ static void forge_chunk(struct forger *f, struct gpe_msg *msg)
 static void forge_control(struct forger *f, struct gpe_msg *msg)
 {
 	static const u8 types[] = { GPE_IT_ORDER, GPE_IT_MARK, GPE_IT_OPEN,
-				    GPE_IT_REJECT, GPE_IT_CHAN };
+				    GPE_IT_REJECT, GPE_IT_CHAN, GPE_IT_FLUSHED };
 	const struct gpe_group *grp = some_group(f);
 	struct gpe_w_order *order = (void *)msg->inl;
 	struct gpe_w_reject *reply = (void *)msg->inl;
@@ -340,6 +341,14 @@ static void forge_control(struct forger *f, struct gpe_msg *msg)
 		open->grp_id = cpu_to_be64(grp->grp_id);
 		open->index = cpu_to_be64(some_vid(f, grp).seq);
 		msg->inl_len = sizeof(*open);
+	} else if (msg->type == GPE_IT_FLUSHED) {
+		struct gpe_cut cut = { .region = grp->region,
+				       .rank = f->rank,
+				       .holder = f->rank };
+
+		cut.marked_index = about(f, f->ctx->last_index);
+		gpe_cuts_put(msg->inl, &cut, 1);
+		msg->inl_len = gpe_cuts_len(&cut, 1);
 	} else if (msg->type == GPE_IT_CHAN) {
 		forge_chan(f, msg);
 	} else {
@@ -480,6 +489,8 @@ static void forge_stream(struct forger *f)
 	u64 from = last - draw(f, min_t(u64, last, 4));
 	u32 n = draw(f, 2) * draw(f, GPE_NACKS_MAX + 1);
 
+	if (type == GPE_PK_ACK && one_in(f, 4))
+		type = GPE_PK_FLUSHED;
 	forge_begin(f, type);
 	if (type == GPE_PK_REPAIR) {
 		f->len += gpe_wire_body(f->hdr + f->len, region, from, last,

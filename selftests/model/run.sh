@@ -112,6 +112,17 @@ not | proxy | NO_PROXY_COVERED | V15
 not | proxy | NO_PROXY_OWN_GRANT | V15
 not | proxy | NO_PROXY_CONFIRMED | V15
 not | proxy | NO_RELEASE_SUSPENDS | V15
+all | flush | |
+all | flush | SAFE |
+see | flush | SEE_VOID |
+not | flush | NO_ALL_FLUSHED | V5
+not | flush | NO_SUBTREE | V5
+not | flush | NO_OWN_STABLE | V5
+not | flush | NO_RECORDS_FIRST | V2
+not | flush | NO_MARKER_STABLE | V2
+not | flush | NO_OPEN | V2
+not | flush | NO_LOST_MARKER | V5
+not | flush | SAFE NO_FIRST_CREDIT | V8
 all | credit | |
 all | credit | R=2 K=1 MOVES=1 |
 see | credit | R=2 K=1 MOVES=0 SEE_CROSSED |

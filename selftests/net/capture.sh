@@ -67,6 +67,13 @@ permissions() {
 	on 2 gsockctl group set SecretGroup mode 666 && ! on 2 gsockctl group set SecretNone mode 666
 }
 
+# The log reaches node 3 late, so that node 2 repeats FLUSHED as an item.
+late_marker() {
+	tc qdisc add dev v3 root netem delay 100ms &&
+		echo SecretLate | on 2 gsockctl cat SecretGroup >/dev/null &&
+		tc qdisc del dev v3 root && [ "$(counter 2 flush_repeats)" -ge 1 ]
+}
+
 duplicate_id() {
 	discover 4 2 && wait_for 10 refuses && stop 4
 }
@@ -92,7 +99,8 @@ run() {
 	local step
 	check "$1: the network is set up" network_up
 	check "$1: the capture begins" outsider_start 0 capture "$dir/$1.pcap"
-	for step in form messages query state permissions duplicate_id ${key:+rotate} repair; do
+	for step in form messages query state permissions late_marker duplicate_id \
+		${key:+rotate} repair; do
 		check "$1: $step" "$step"
 	done
 	stop 1 3

@@ -21,9 +21,10 @@ end
 
 local NAMES = {
 	type = enum [[HB PROBE GOODBYE REFUSE HELLO CHALLENGE RESPONSE PREPARE PROMISE PROPOSE
-		READY ACCEPT ACCEPTED INSTALL GET PART DATA ACK STATUS REPAIR CREDIT LOSSY REPORT]],
+		READY ACCEPT ACCEPTED INSTALL GET PART DATA ACK STATUS REPAIR CREDIT LOSSY REPORT
+		FLUSHED]],
 	['item.type'] = enum [[multicast unicast chunk ORDER MARK OPEN LOG REQ REJECT CHAN
-		128=short continuation]],
+		FLUSHED 128=short continuation]],
 	['msg.level'] = enum '0=none fifo causal total safe',
 	['query.kind'] = enum 'query reply decline',
 	['chan.op'] = enum 'CREDIT CANCEL END ABORT',
@@ -403,11 +404,12 @@ end
 
 ---- Paxos ----
 
-local function cut(count)
-	times(count, 'Cut entry', function()
-		wide(read('region cut.last log.index sender cut.holder cut.flags sequencer')['cut.flags'], {})
-	end)
+local function cut_entry()
+	wide(read('region cut.last log.index sender cut.holder cut.flags sequencer')['cut.flags'], {})
 end
+CONTROL.FLUSHED = cut_entry
+
+local function cut(count) times(count, 'Cut entry', cut_entry) end
 
 local function value()
 	local v = read [[value.closing value.epoch value.expected node.count value.minority_of
@@ -544,6 +546,7 @@ function BODIES.DATA()
 end
 
 function BODIES.REPAIR() stream('region nack.first nack.last sender') end
+function BODIES.FLUSHED() stream('region log.index stable ranges') end
 
 function BODIES.CREDIT()
 	times(read('count zero zero zero').count, 'Entry', [[group log.index credit.limit

@@ -27,8 +27,9 @@ PLAIN = bytes(4)
 CLEAR_LEN, HEADER_LEN, STREAM_LEN = 32, 64, 28
 TYPES = dict(enumerate('HB PROBE GOODBYE REFUSE HELLO CHALLENGE RESPONSE PREPARE PROMISE '
                        'PROPOSE READY ACCEPT ACCEPTED INSTALL GET PART DATA ACK STATUS REPAIR '
-                       'CREDIT LOSSY REPORT'.split(), 1))
-ITEMS = dict(enumerate('multicast unicast chunk ORDER MARK OPEN LOG REQ REJECT CHAN'.split(), 1))
+                       'CREDIT LOSSY REPORT FLUSHED'.split(), 1))
+ITEMS = dict(enumerate('multicast unicast chunk ORDER MARK OPEN LOG REQ REJECT CHAN '
+                       'FLUSHED'.split(), 1))
 SHORT_HEADER, CONTINUATION = 0x80, 0x81
 LEVELS = dict(enumerate('none fifo causal total safe'.split()))
 QUERY_KINDS = dict(enumerate('query reply decline'.split(), 1))

@@ -13,6 +13,7 @@
 enum gpe_timer_kind {
 	GPE_TM_REGION,		/* gpe_region.timer */
 	GPE_TM_CREDIT,		/* gpe_ctx.credit.timer */
+	GPE_TM_MARK,		/* gpe_ctx.mark_timer */
 	GPE_TM_DIR,		/* gpe_node.dir.timer */
 	GPE_TM_HB,		/* gpe_detect.hb_timer: next heartbeat */
 	GPE_TM_CHECK,		/* gpe_detect.check_timer: silent paths */
@@ -234,8 +235,10 @@ struct gpe_ctx {
 	struct gpe_pace *pace; /* by rank; allocated with the epoch */
 	/* Regions for which this sequencer must send an order record. */
 	struct list_head seq_regions;
-	struct list_head mark_regions; /* regions that need a flush marker */
-	bool mark_waited; /* a sender waits for a flush marker to go out */
+	struct list_head mark_regions; /* regions whose flush may advance */
+	/* Regions that repeat FLUSHED when @mark_timer expires. */
+	struct list_head mark_waiting;
+	struct gpe_timer mark_timer;
 	u32 n_early;
 	/* The cut's entries for messages delivered ahead of a gap. */
 	struct gpe_cut *early;

@@ -24,11 +24,12 @@ enum gpe_item_type {
 	GPE_IT_CHUNK, /* bytes of a state transfer, likewise */
 	GPE_IT_ORDER, /* sequencer's order record for total order */
 	GPE_IT_MARK, /* flush marker for a directory log entry */
-	GPE_IT_OPEN, /* sender has installed a group view */
+	GPE_IT_OPEN, /* sender has installed a view; to a new node */
 	GPE_IT_LOG, /* directory log entry */
 	GPE_IT_REQ, /* directory request to the coordinator */
 	GPE_IT_REJECT, /* rejection of a directory request */
 	GPE_IT_CHAN, /* credit, end or abort of a state transfer */
+	GPE_IT_FLUSHED, /* reliable GPE_PK_FLUSHED, for its sender alone */
 	GPE_IT_N
 };
 
@@ -55,6 +56,8 @@ enum gpe_item_type {
  * @ordered: has a position in the stage's total order queue
  * @urgent: other nodes wait for it to become stable, so the sender announces
  *	its stability immediately
+ * @tentative: sent by this node in a view that it has not installed, and not
+ *	delivered yet. A lost marker could void it, even if it is stable
  * @charged: counted in gpe_ctx.backlog
  * @flags: mask of GPE_MSG_*
  * @epoch: epoch of its stream
@@ -93,6 +96,7 @@ struct gpe_msg {
 	bool early;
 	bool ordered;
 	bool urgent;
+	bool tentative;
 	bool charged;
 	u8 flags;
 	u8 inl_len;

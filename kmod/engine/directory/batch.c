@@ -12,6 +12,9 @@
 #include "directory/log.h"
 #include "directory/request.h"
 
+/* Retransmission timeouts of the log after which no batch waits for its ACKs. */
+#define GPE_BATCH_TIMEOUTS 3
+
 bool gpe_log_busy(struct gpe_node *node)
 {
 	return node->dir.log_out != node->ctx.last_index ||
@@ -102,10 +105,17 @@ bool gpe_group_full(const struct gpe_group *grp, u8 op)
 	return grp->latest->n + batched >= GPE_MEMBERS_MAX;
 }
 
+/* Return true if @grp is on more nodes than a sender reaches in one hop. */
+static bool gpe_group_is_wide(const struct gpe_group *grp)
+{
+	return gpe_set_count(grp->mask) > GPE_FANOUT + 1;
+}
+
 bool gpe_batch_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
 		   const struct gpe_port_range *range, const u8 *ident)
 {
 	struct gpe_log_entry **entry = &grp->batch[op - 1];
+	bool large;
 
 	if (*entry && gpe_batch_put(*entry, *range, ident)) {
 		node->dir.quotas.joining += gpe_op_enters(op);
@@ -121,11 +131,12 @@ bool gpe_batch_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
 	(*entry)->grp_id = grp->grp_id;
 	gpe_batch_put(*entry, *range, ident);
 	node->dir.quotas.joining += gpe_op_enters(op);
+	large = gpe_participants(grp->latest) >= GPE_LARGE_GROUP ||
+		gpe_group_is_wide(grp);
 	if (list_empty(&grp->batch_link))
 		list_add_tail(&grp->batch_link,
-			      gpe_participants(grp->latest) < GPE_LARGE_GROUP ?
-				      &node->ctx.batches :
-				      &node->ctx.large_batches);
+			      large ? &node->ctx.large_batches :
+				      &node->ctx.batches);
 	return true;
 }
 
@@ -181,6 +192,20 @@ static struct gpe_group *gpe_batch_first(const struct list_head *list)
 	return list_first_entry(list, struct gpe_group, batch_link);
 }
 
+/*
+ * Return true if the batch of @grp waits until its last change is stable, so that
+ * concurrent requests share a view. An ACK or a timeout of the log ends the wait.
+ */
+static bool gpe_batch_waits(struct gpe_ctx *ctx, const struct gpe_group *grp)
+{
+	struct gpe_region *dir = gpe_region_find(ctx, gpe_all(&ctx->ep), true);
+
+	return dir && gpe_group_is_wide(grp) &&
+	       grp->latest->stamp.epoch == ctx->ep.epoch &&
+	       grp->latest->stamp.seq > dir->own->stable &&
+	       dir->cc.timeouts < GPE_BATCH_TIMEOUTS;
+}
+
 void gpe_batches_drop(struct gpe_node *node)
 {
 	list_splice_tail_init(&node->ctx.large_batches, &node->ctx.batches);
@@ -193,6 +218,7 @@ void gpe_batches_drop(struct gpe_node *node)
 
 void gpe_batches_output(struct gpe_node *node)
 {
+	struct list_head *large = &node->ctx.large_batches;
 	bool written = true;
 
 	if (node->dir.large_batch_ns)
@@ -200,13 +226,13 @@ void gpe_batches_output(struct gpe_node *node)
 	while (written && !list_empty(&node->ctx.batches))
 		written = gpe_batch_write(node,
 					  gpe_batch_first(&node->ctx.batches));
-	while (written && !list_empty(&node->ctx.large_batches) &&
-	       node->ctx.now >= node->dir.large_batch_at)
-		written = gpe_batch_write(
-			node, gpe_batch_first(&node->ctx.large_batches));
+	while (written && !list_empty(large) &&
+	       node->ctx.now >= node->dir.large_batch_at &&
+	       !gpe_batch_waits(&node->ctx, gpe_batch_first(large)))
+		written = gpe_batch_write(node, gpe_batch_first(large));
 	if (!written)
 		gpe_dir_retry(node);
-	else if (!list_empty(&node->ctx.large_batches))
+	else if (!list_empty(large) && node->ctx.now < node->dir.large_batch_at)
 		gpe_timer_reduce(&node->ctx, &node->dir.timer,
 				 node->dir.large_batch_at);
 }

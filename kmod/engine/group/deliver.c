@@ -229,9 +229,6 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 	rgn = gpe_region_find(ctx, st->region.mask, st->region.tag);
 	if (!rgn)
 		return false;
-	if (st->next_safe != msg && st->index &&
-	    !gpe_set_subset(st->members, st->opens))
-		return false;
 	/*
 	 * Record the deliveries that precede @msg: all nodes must have those too.
 	 * Later deliveries do not count, or causal messages could starve @msg.

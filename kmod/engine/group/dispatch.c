@@ -13,9 +13,8 @@
 #include "group/table.h"
 
 /*
- * Speed up the safe-delivery message @msg: ACK at once, and announce that we
- * have installed its view (OPEN item). Delivery waits until all nodes have done
- * both, and have acknowledged the message's order record.
+ * Speed up the safe-delivery message @msg: ACK at once. Delivery waits until
+ * all nodes have acknowledged the message and its order record.
  */
 static void gpe_dispatch_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			      struct gpe_stage *st, struct gpe_msg *msg)
@@ -31,7 +30,6 @@ static void gpe_dispatch_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		rgn->members = gpe_set_or(rgn->members, st->members);
 		rgn->optional = gpe_set_minus(rgn->mask, rgn->members);
 	}
-	gpe_stage_queue_open(ctx, st);
 	gpe_region_quickack(ctx, rgn, gpe_stream(rgn, msg->rank));
 }
 
@@ -75,6 +73,8 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 	else
 		return GPE_DEFERRED;
 	if (st) {
+		if (!st->installed && msg->rank == ctx->ep.self && msg->buf)
+			msg->tentative = true;
 		gpe_stage_add(st, msg);
 		if (msg->level == GPE_SAFE)
 			gpe_dispatch_safe(ctx, rgn, st, msg);
@@ -153,6 +153,7 @@ static enum gpe_verdict gpe_dispatch_marker(struct gpe_ctx *ctx,
 	if (index > ctx->last_index)
 		return GPE_DEFERRED;
 	s->marked_index = max(s->marked_index, index);
+	rgn->flush.repeat_at = 0;
 	gpe_region_quickack(ctx, rgn, s);
 	return GPE_DISPATCHED;
 }
@@ -169,8 +170,8 @@ static enum gpe_verdict gpe_dispatch_open(struct gpe_ctx *ctx,
 		return GPE_DEFERRED;
 	grp = gpe_group_by_id(ctx, be64_to_cpu(w->grp_id));
 	st = grp ? gpe_stage_find(ctx, grp, &vid) : NULL;
-	if (st) {
-		gpe_set_add(&st->opens, msg->rank);
+	if (st && gpe_set_has(st->prev_mask, msg->rank)) {
+		st->prev_done = true;
 		gpe_group_schedule(ctx, grp);
 	}
 	return GPE_DISPATCHED;
@@ -194,9 +195,14 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_order_queue(ctx, rgn, msg);
 		return GPE_DISPATCHED;
 	case GPE_IT_MARK:
+		if (msg->rank != rgn->sequencer)
+			break;
 		return gpe_dispatch_marker(ctx, rgn, msg);
 	case GPE_IT_OPEN:
 		return gpe_dispatch_open(ctx, msg);
+	case GPE_IT_FLUSHED:
+		return gpe_flushed_rx_item(ctx, msg) ? GPE_DISPATCHED :
+						       GPE_DEFERRED;
 	case GPE_IT_REQ:
 		/* Drop requests at the end of an epoch; their nodes will repeat them. */
 		if (gpe_is_coordinator(ctx) && ctx->state == GPE_ST_NORMAL &&

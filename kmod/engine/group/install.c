@@ -33,7 +33,6 @@
 static bool gpe_stage_done(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_region *rgn;
-	u32 rank;
 
 	if (list_is_last(&st->list, &st->grp->stages) || st->n_msgs ||
 	    !list_empty(&st->open_link))
@@ -41,19 +40,25 @@ static bool gpe_stage_done(struct gpe_ctx *ctx, struct gpe_stage *st)
 	if (st->epoch_ended)
 		return true;
 	rgn = gpe_region_find(ctx, st->region.mask, st->region.tag);
-	if (!rgn)
-		return false;
-	gpe_set_for_each(rank, gpe_marker_senders(st->mask, st->region))
-		if (gpe_stream(rgn, rank)->stable_index < st->closing_index)
-			return false;
-	return gpe_stream(rgn, rgn->sequencer)->stable >= st->order_last;
+	return rgn && gpe_stream(rgn, rgn->sequencer)->stable_index >=
+			      st->closing_index;
 }
 
 static bool gpe_may_install(const struct gpe_stage *st)
 {
-	if (st->prev_done || st->epoch_ended)
-		return true;
-	return gpe_set_subset(gpe_set_and(st->prev_mask, st->mask), st->opens);
+	return st->prev_done || st->epoch_ended ||
+	       !gpe_set_intersects(st->prev_mask, st->mask);
+}
+
+/* The lowest rank of the previous view tells the new nodes to install @st. */
+static void gpe_stage_queue_open(struct gpe_ctx *ctx, struct gpe_stage *st)
+{
+	if (st->epoch_ended || gpe_set_empty(st->prev_mask) ||
+	    gpe_set_first(st->prev_mask) != ctx->ep.self)
+		return;
+	st->open_to = gpe_set_minus(st->mask, st->prev_mask);
+	if (!gpe_set_empty(st->open_to))
+		list_add_tail(&st->open_link, &ctx->opens);
 }
 
 /*
@@ -166,10 +171,7 @@ static bool gpe_stage_install(struct gpe_ctx *ctx, struct gpe_stage *st)
 		gpe_credit_wake(ctx, grp);
 	}
 	gpe_stage_update_locals(ctx, st);
-	if (st->has_safe ||
-	    (st->prev_done && gpe_set_has(st->prev_mask, ctx->ep.self) &&
-	     !gpe_set_subset(st->mask, st->prev_mask)))
-		gpe_stage_queue_open(ctx, st);
+	gpe_stage_queue_open(ctx, st);
 	return true;
 }
 
@@ -329,10 +331,10 @@ void gpe_group_output(struct gpe_ctx *ctx)
 	if (!gpe_quorum_recs_output(ctx))
 		return;
 	if (gpe_data_enabled(ctx)) {
-		if (gpe_markers_pending(ctx))
-			gpe_markers_send(ctx);
 		if (!list_empty(&ctx->seq_regions))
 			gpe_sequencer_output(ctx);
+		if (gpe_markers_pending(ctx))
+			gpe_markers_send(ctx);
 		gpe_dispatch_poll(ctx);
 		while (!list_empty(&ctx->groups.work)) {
 			struct gpe_group *grp = list_first_entry(

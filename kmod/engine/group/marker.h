@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/* The flush protocol for group view changes: MARK and OPEN items. */
+/* The flush protocol for group view changes: FLUSHED, MARK and OPEN. */
 #ifndef GPE_GROUP_MARKER_H
 #define GPE_GROUP_MARKER_H
 
 #include "base/ctx.h"
 
 struct gpe_group;
+struct gpe_msg;
+struct gpe_pkt;
 struct gpe_stage;
 
 /* A view change: its log index, and the region and nodes of the view that it ended. */
@@ -28,20 +30,17 @@ struct gpe_marker_deps {
 void gpe_marker_deps_add(struct gpe_ctx *ctx, struct gpe_group *grp, u64 index);
 static inline bool gpe_markers_pending(const struct gpe_ctx *ctx)
 {
-	return !list_empty(&ctx->mark_regions) || !list_empty(&ctx->opens) ||
-	       ctx->mark_waited;
+	return !list_empty(&ctx->mark_regions) || !list_empty(&ctx->opens);
 }
 
-/* Send pending flush markers and OPENs. Return true if no marker remains. */
-bool gpe_markers_send(struct gpe_ctx *ctx);
-/*
- * Return the ranks that send flush markers for a group on the nodes @mask:
- * these nodes and the sequencer of @region. If @region is all nodes, the
- * sequencer may have no member in the group, but it still orders the group's
- * messages.
- */
-struct gpe_set gpe_marker_senders(struct gpe_set mask,
-				  struct gpe_region_id region);
+/* Have gpe_markers_send() look at @rgn, whose flush may be able to advance. */
+void gpe_marker_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn);
+/* Send the FLUSHED packets, flush markers and OPENs that are due. */
+void gpe_markers_send(struct gpe_ctx *ctx);
+void gpe_marker_timer(struct gpe_ctx *ctx);
+void gpe_flushed_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
+/* Handle the GPE_IT_FLUSHED item @msg. Return false to defer it. */
+bool gpe_flushed_rx_item(struct gpe_ctx *ctx, const struct gpe_msg *msg);
 /* Return the failed nodes whose messages in @st a lost flush marker voids. */
 struct gpe_set gpe_marker_void_senders(const struct gpe_stage *st,
 				       const struct gpe_opening *op);

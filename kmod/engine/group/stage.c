@@ -102,6 +102,11 @@ void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg)
 {
 	if (st->next_safe == msg)
 		st->next_safe = NULL;
+	if (unlikely(msg->tentative)) {
+		msg->tentative = false;
+		if (list_empty(&msg->seq))
+			gpe_buf_sent(msg->buf);
+	}
 	list_del_init(&msg->q);
 	if (msg->ordered)
 		list_del_init(&msg->tq);
@@ -200,15 +205,14 @@ void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg)
 void gpe_stages_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stage *st;
-	u64 index = 0;
-	u32 i;
+	u64 index = gpe_stream(rgn, rgn->sequencer)->stable_index;
 
-	for (i = 0; i < rgn->n; i++)
-		index = max(index, rgn->stream[i].stable_index);
+	if (rgn->flush.index > rgn->own->flushed_index)
+		gpe_marker_schedule(ctx, rgn);
 	/*
 	 * The list may have thousands of entries, but is sorted by
-	 * closing_index: stop at the first view whose flush markers cannot have
-	 * been acknowledged by all nodes yet.
+	 * closing_index: stop at the first view whose flush marker has not been
+	 * acknowledged by all nodes yet.
 	 */
 	list_for_each_entry(st, &rgn->closing, closing) {
 		if (st->closing_index > index)
@@ -216,12 +220,4 @@ void gpe_stages_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		gpe_group_schedule(ctx, st->grp);
 	}
 	gpe_stages_wake(ctx, rgn);
-}
-
-void gpe_stage_queue_open(struct gpe_ctx *ctx, struct gpe_stage *st)
-{
-	if (!st->index || !st->installed || st->epoch_ended || st->open_sent)
-		return;
-	st->open_sent = true;
-	list_add_tail(&st->open_link, &ctx->opens);
 }

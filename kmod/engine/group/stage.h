@@ -26,13 +26,12 @@ struct gpe_sender {
 /*
  * The hold-back queues and delivery state of one group view at this node. Ranks
  * are those of @epoch. An order record, in which the sequencer publishes the
- * total order, is named by its sequence number. A node sends an OPEN item to
- * announce that it has installed the view. A stage without @view is an end
+ * total order, is named by its sequence number. A stage without @view is an end
  * stage: it only reports that this node has left the group.
  */
 struct gpe_stage {
 	struct list_head list; /* on gpe_group.stages, oldest first */
-	/* On gpe_region.closing while the view waits for flush markers. */
+	/* On gpe_region.closing while the view waits for its flush marker. */
 	struct list_head closing;
 	struct gpe_group *grp;
 	struct gpe_view *view;
@@ -52,10 +51,8 @@ struct gpe_stage {
 	bool has_members; /* this node has members in the view, not just clients */
 	bool epoch_ended; /* the epoch is over: nothing more will arrive */
 	bool installed; /* the view is delivered, so its messages may follow */
-	bool prev_done; /* the previous view is fully delivered here */
-	bool open_sent; /* "view installed" (OPEN) is sent or queued */
-	/* A safe-delivery message arrived: all nodes must announce the view. */
-	bool has_safe;
+	bool prev_done; /* the previous view has ended here, or OPEN says so */
+	bool has_safe; /* a safe-delivery message has arrived */
 	/*
 	 * Rank whose stream all @members must have up to @wait_seq, or
 	 * GPE_NO_RANK.
@@ -66,14 +63,12 @@ struct gpe_stage {
 	u64 wait_order; /* awaited order record, or U64_MAX */
 	u64 wait_seq;
 	u64 closing_index; /* directory log index that ended the view, or 0 */
-	struct gpe_set opens; /* nodes known to have installed the view */
+	struct gpe_set open_to; /* new nodes to which OPEN is yet to be sent */
 	u64 position; /* number of multicasts delivered in the view */
 	u64 n_safe; /* number of safe messages among them */
 	struct gpe_set ready; /* indexes in sender[] with a non-empty queue */
-	struct gpe_set vclock_dirty; /* ranks whose vclock changed since our last send */
-	struct gpe_set
-		unheld; /* if @has_safe: ranks with deliveries that a node may lack */
-	u64 order_last; /* last order record for a message of this stage */
+	struct gpe_set vclock_dirty; /* vclocks changed since our last send */
+	struct gpe_set unheld; /* if @has_safe: ranks whose deliveries a node may lack */
 	u64 order_delivered; /* last order record of a delivered message */
 	u64 order_end; /* if epoch_ended: last order record of the region */
 	u64 credit_left; /* promised to the nodes that leave with this view */
@@ -105,8 +100,6 @@ void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg);
 /* Return the oldest, or the newest, stage of @grp; NULL if it has none. */
 struct gpe_stage *gpe_stage_first(const struct gpe_group *grp);
 struct gpe_stage *gpe_stage_last(struct gpe_group *grp);
-/* Announce once that this node has installed the view of @st (OPEN item). */
-void gpe_stage_queue_open(struct gpe_ctx *ctx, struct gpe_stage *st);
 /*
  * Schedule the stages whose awaited order record or ACKs in @rgn have arrived.
  */

@@ -15,7 +15,6 @@
 #include "group/deliver.h"
 #include "group/local.h"
 #include "group/lossy.h"
-#include "group/marker.h"
 #include "group/stage.h"
 #include "group/table.h"
 #include "group/unread.h"
@@ -230,19 +229,6 @@ static int gpe_submit_anycast(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return 0;
 }
 
-/*
- * Send the pending flush markers; return false if some remain. A message must
- * follow the marker that ended the previous view, or a node failure could leave
- * the message without that marker, and it would be discarded.
- */
-static bool gpe_submit_flush_markers(struct gpe_ctx *ctx)
-{
-	if (list_empty(&ctx->mark_regions) || gpe_markers_send(ctx))
-		return true;
-	ctx->mark_waited = true;
-	return false;
-}
-
 static u32 gpe_submit_frags(const struct gpe_ctx *ctx,
 			    const struct gpe_region *rgn,
 			    const struct gpe_ev_submit *ev, u32 n_vec)
@@ -410,8 +396,6 @@ static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 	int block;
 	u32 rank;
 
-	if (!gpe_submit_flush_markers(ctx))
-		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
 	gpe_set_for_each(rank, set->nodes)
 		if ((u64)set->n[rank] * ev->len > GPE_MSG_MAX)
 			return -EMSGSIZE;
@@ -538,8 +522,6 @@ int gpe_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 					ev->unicast ? gpe_set_of(dst) :
 						      grp->member_nodes,
 					gpe_submit_flags(ev, false));
-	if (!gpe_submit_flush_markers(ctx))
-		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
 	/* Clients exert no backpressure, and hosts queue no bare decline. */
 	return gpe_submit_stream(ctx, grp, ev, dst, client || bare_decline);
 }

@@ -24,7 +24,6 @@ static void gpe_order_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 	msg->rec_seq = seq;
 	if (st) {
-		st->order_last = max(st->order_last, seq);
 		msg->ordered = true;
 		list_add_tail(&msg->tq, &st->total_q);
 		gpe_group_schedule(ctx, st->grp);

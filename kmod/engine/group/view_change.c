@@ -108,8 +108,8 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_region *old = NULL;
 	struct gpe_region_id region = gpe_region_for(ctx, view, mask);
 
-	if (gpe_set_has(gpe_marker_senders(grp->mask, grp->region),
-			ctx->ep.self)) {
+	if (!gpe_set_empty(grp->mask) &&
+	    gpe_set_has(grp->region.mask, ctx->ep.self)) {
 		old = gpe_region_get(ctx, grp->region.mask, grp->region.tag);
 		if (!old || (was_in && GPE_ASSERT(last)))
 			return -ENOMEM;
@@ -138,11 +138,12 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 		last->closing_index = index;
 		list_move_tail(&last->closing, &old->closing);
 	}
-	/* Queue our flush marker, even if this node is only the old view's sequencer. */
+	/* All nodes of the old region flush, even if they are not in the group. */
 	if (old) {
 		old->mark_index = index;
-		if (list_empty(&old->mark_work))
-			list_add_tail(&old->mark_work, &ctx->mark_regions);
+		old->members = GPE_SET_NONE;
+		old->members_of = NULL;
+		gpe_marker_schedule(ctx, old);
 	}
 	gpe_view_commit(ctx, grp, view, mask, region, false);
 	return 0;

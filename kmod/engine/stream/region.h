@@ -22,6 +22,9 @@
  * @top: highest sequence number known to exist
  * @marked_index: highest directory log index in a dispatched flush marker
  * @stable_index: highest directory log index in a stable flush marker
+ * @flushed_index: log index up to which the sender has flushed the stream, or has
+ *	said so in an item. For the sequencer's own stream, its last flush marker
+ * @tree_index: log index that the sender has reported for its subtree
  * @unordered: dispatched totally ordered messages that the sequencer has not
  *	ordered yet, in sequence
  * @n_to_order: sequencer: how many of those still need an order record
@@ -49,6 +52,8 @@ struct gpe_stream {
 	u64 top;
 	u64 marked_index;
 	u64 stable_index;
+	u64 flushed_index;
+	u64 tree_index;
 	struct list_head unordered;
 	u32 n_to_order;
 	bool to_order_safe;
@@ -133,6 +138,14 @@ struct gpe_fetch {
 	u64 wait_ns;		/* longest reply timeout, 0: nothing missing */
 };
 
+/* This node's part in a group view change; owned by group/marker.c. */
+struct gpe_flush {
+	u64 index; /* log index that is flushed when item @seq is stable */
+	u64 seq;
+	u64 repeated; /* log index in the last GPE_IT_FLUSHED */
+	u64 repeat_at; /* when the next is due; 0: no marker is awaited yet */
+};
+
 /* Congestion window of a stream; owned by congestion.c. */
 struct gpe_cc {
 	u32 cwnd; /* items */
@@ -201,13 +214,12 @@ struct gpe_tree {
  * @rec_done: sequence number of the last fully applied order record
  * @waits: hold-back queues (stages) that wait for an order record, or for a
  *	message to reach all nodes
- * @mark_index: directory log index for the next flush marker in this node's
- *	stream
+ * @mark_index: the last directory log entry that has ended a view in this region
  * @closing: stages of ending views that wait for flush markers in this region,
  *	sorted by log index
  * @members_of: the stage that was last added to @members; only for comparison
  * @members: nodes with members in the groups that have had safe messages since
- *	this node's last flush marker
+ *	that entry
  * @optional: the other nodes; set by group/. The held mark may omit these
  * @secure_seq: items up to this one may be of secure groups that have ended
  */
@@ -244,7 +256,8 @@ struct gpe_region {
 	struct list_head waits;
 	struct list_head seq_work; /* in ctx->seq_regions */
 	u64 mark_index;
-	struct list_head mark_work; /* in ctx->mark_regions */
+	struct gpe_flush flush;
+	struct list_head mark_work; /* in ctx->mark_regions or mark_waiting */
 	struct list_head closing;
 	struct gpe_set members;
 	const struct gpe_stage *members_of;

@@ -65,7 +65,7 @@ void gpe_msg_unlink(struct gpe_ctx *ctx, struct gpe_stream *s,
 	list_del_init(&msg->seq);
 	if (msg->refs > 1 && list_empty(&msg->q) && list_empty(&msg->tq))
 		gpe_msg_uncharge(ctx, msg);
-	if (msg->buf && msg->rank == ctx->ep.self)
+	if (msg->buf && msg->rank == ctx->ep.self && !msg->tentative)
 		gpe_buf_sent(msg->buf);
 	gpe_msg_put(ctx, msg);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /* Encoding and validation of control items and CREDIT packets. */
 #include "wire/item.h"
+#include "wire/value.h"
 #include "base/epoch.h"
 #include "base/msg.h"
 #include "wire/packet.h"
@@ -366,7 +367,11 @@ static bool gpe_request_check(const u8 *p, u32 len)
 
 bool gpe_item_check(u8 type, const u8 *inl, u32 len)
 {
+	struct gpe_cut cut;
+
 	switch (type) {
+	case GPE_IT_FLUSHED:
+		return len && gpe_cut_get(inl, len, &cut) == len;
 	case GPE_IT_ORDER:
 		return len && !(len % GPE_LEN(order));
 	case GPE_IT_MARK:

@@ -691,6 +691,8 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 			return gpe_decode_data_probe(p, len);
 		}
 		return gpe_decode_ack(p, len, &pkt->ack, false);
+	case GPE_PK_FLUSHED:
+		return gpe_decode_ack(p, len, &pkt->ack, false);
 	case GPE_PK_STATUS:
 		return gpe_decode_ack(p, len, &pkt->ack, true);
 	case GPE_PK_REPAIR:

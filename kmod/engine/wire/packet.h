@@ -54,6 +54,7 @@ enum gpe_pkt_type {
 	GPE_PK_CREDIT,
 	GPE_PK_LOSSY, /* best-effort message */
 	GPE_PK_REPORT, /* measures loss and delay of data */
+	GPE_PK_FLUSHED, /* a subtree is ready for a flush marker */
 	GPE_PK_N
 };
 
@@ -100,7 +101,10 @@ struct gpe_range {
 	u64 to;
 };
 
-/* Body of ACK (sent by a stream's receiver) or STATUS (by its sender). */
+/*
+ * Body of ACK (sent by a stream's receiver), STATUS (by its sender) or FLUSHED,
+ * whose @cum is a directory log index.
+ */
 struct gpe_pkt_ack {
 	struct gpe_region_id region;
 	u64 cum;		/* cumulative ACK; STATUS: last item sent */

@@ -113,7 +113,7 @@
 	X(MARKERS_IGNORED, "Markers", "V2",                                    \
 	  "a view is installed without waiting for markers")                   \
 	X(MARKERS_UNSTABLE, "Markers", "V2",                                   \
-	  "a view is installed before the markers are stable")                 \
+	  "a view is installed before the marker is stable")                   \
 	X(CUT_TRUNCATED, "Cut", "V2",                                          \
 	  "some nodes drop the last item of the cut")                          \
 	X(UNSEQUENCED_ANY_ORDER, "Void", "V7",                                 \
@@ -177,10 +177,18 @@
 	  "a safe message waits only for its own stability")                   \
 	X(LOST_MARKER_IGNORED, "Lost markers", "V5",                           \
 	  "messages that follow a lost marker are delivered")                  \
-	X(NO_SEQUENCER_MARKER, "Regions", "V5",                                \
-	  "a sequencer without members sends no marker")                       \
+	X(FLUSHED_EARLY, "Flushed", "V2",                                      \
+	  "a node sends FLUSHED before its messages are stable")               \
+	X(FLUSHED_NOT_AWAITED, "Markers", "V2",                                \
+	  "the sequencer writes the marker at once")                           \
+	X(FLUSHED_NOT_REPEATED, "Late marker", "V11",                          \
+	  "FLUSHED is sent only once")                                         \
+	X(FLUSHED_FOR_ITSELF, "Flushed", "V2",                                 \
+	  "a parent reports before its children")                              \
+	X(JOINS_NOT_SHARED, "Shared views", "disruption",                      \
+	  "each join of a group on many nodes makes a view")                   \
 	X(LOST_MARKER_ONE_SENDER, "Lost markers", "V5",                        \
-	  "a lost marker voids only its own sender's messages")                \
+	  "a marker counts as lost only if its sequencer has failed")          \
 	X(SEND_AFTER_EVICTION, "Lost markers", "V5",                           \
 	  "a node sends although a pending log entry was evicted")             \
 	X(OPEN_IGNORED, "Open", "V2",                                          \

@@ -58,7 +58,7 @@ static void expect_prompt_delivery(u32 members, u32 sender, u32 ms)
 	}
 }
 
-/* The crash may be preceded by no safe message, so that no OPEN was sent yet. */
+/* The crash may be preceded by no safe message. */
 static void client_crash(void)
 {
 	u32 client = form_with_client(), members = all() & ~bit(client);

@@ -293,9 +293,9 @@ static void safe_lost(void)
 }
 
 /*
- * A node crashes. Its last messages of a view are lost, with its marker. Its
- * messages in later views, which span one more node, survive. No member may
- * deliver them.
+ * A node crashes. Its last messages of a view are lost, so no survivor has the
+ * marker. Its messages in later views, which span one more node, survive. No member
+ * may deliver them.
  */
 static void marker_lost(void)
 {

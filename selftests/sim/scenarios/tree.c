@@ -3,6 +3,10 @@
  * Scenarios of the tree of a region. The fan-out is 2, so the node at rank i > 2
  * has the parent at rank (i - 1) / 2.
  */
+#include "base/node.h"
+#include "group/local.h"
+#include "group/stage.h"
+#include "group/table.h"
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
@@ -73,8 +77,87 @@ static void tree_link_drops(void)
 	expect_at_most(&base, 0, 0, "a link of the tree has dropped data");
 }
 
+/* Return the log index of the view of @group that node @i has installed. */
+static u64 installed_index(u32 i, u32 group)
+{
+	struct gpe_ctx *ctx = &S.node[i].host.engine->ctx;
+	const struct gpe_local *loc = sock_of(i, group)->base.local;
+	const struct gpe_stage *st =
+		loc && loc->grp ? gpe_stage_current(ctx, loc->grp) : NULL;
+
+	return st ? st->index : 0;
+}
+
+/* All nodes must have installed the view of the last log entry. */
+static void expect_last_view(u32 group)
+{
+	u64 last = S.node[at_rank(0, 0)].host.engine->ctx.last_index;
+	u32 i;
+
+	for (i = 0; i < S.n_nodes; i++)
+		if (installed_index(i, group) != last)
+			sim_violation("V11", "node %u lacks the last view", i);
+}
+
+/* A link of the tree drops FLUSHED. That delays a join, but excludes no node. */
+static void tree_flush_lost(void)
+{
+	u32 root, parent, leaf, last;
+	struct baseline base;
+
+	form_tree();
+	root = at_rank(0, 0);
+	parent = at_rank((S.n_nodes - 3) / 2, 0);
+	leaf = at_rank(S.n_nodes - 2, 0);
+	last = at_rank(S.n_nodes - 1, 0);
+	join_group(all() & ~bit(last), 1, false);
+	base = take_baseline(all());
+	tap(leaf, parent, GPE_PK_FLUSHED, SIM_DROP);
+	join_group(bit(last), 1, false);
+	run_ms(500);
+	expect_last_view(1);
+	if (!n_sent(leaf, parent, GPE_PK_FLUSHED) ||
+	    n_sent(leaf, root, GPE_PK_FLUSHED))
+		sim_violation("tree", "FLUSHED bypasses the tree");
+	expect_at_most(&base, 0, 0, "a link of the tree has dropped FLUSHED");
+}
+
+/* Nodes join a group on four nodes within one round trip. They share views. */
+static void tree_joins(void)
+{
+	const struct gpe_ctx *ctx;
+	u32 rank, i;
+	u64 before;
+
+	form_tree();
+	ctx = &S.node[at_rank(0, 0)].host.engine->ctx;
+	for (rank = 0; rank < 4; rank++)
+		join_group(bit(at_rank(rank, 0)), 1, false);
+	before = ctx->last_index;
+	/* The first entry cannot become stable before all requests are there. */
+	tap(at_rank(1, 0), at_rank(0, 0), GPE_PK_ACK, SIM_DROP);
+	for (; rank < S.n_nodes; rank++) {
+		i = at_rank(rank, 0);
+		sim_join(&S.node[i], sock_of(i, 1), 1, false);
+	}
+	/* The wait must end although the log is not stable. */
+	run_ms(GPE_DETECT_NS / SIM_MS / 2);
+	if (sock_of(at_rank(0, 0), 1)->base.local->grp->latest->n != S.n_nodes)
+		sim_violation("V11", "joins wait for an ACK of the log");
+	tap_end();
+	run_ms(GPE_DETECT_NS / SIM_MS);
+	expect_last_view(1);
+	if (ctx->last_index > before + 2)
+		sim_violation("disruption", "concurrent joins make %llu views",
+			      ctx->last_index - before);
+}
+
 const struct sim_scenario sim_scenarios_tree[] = {
 	{ "tree-link-drops", "a parent's data does not reach its child", 4, 9,
 	  tree_link_drops },
+	{ "tree-flush-lost", "a child's FLUSHED does not reach its parent", 5,
+	  7, tree_flush_lost },
+	{ "tree-joins", "several nodes join a group at once", 7, 7,
+	  tree_joins },
 	{ 0 }
 };

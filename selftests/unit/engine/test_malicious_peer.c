@@ -328,7 +328,7 @@ static void gpe_marker_void_senders__many_stages_and_a_long_cut(void **state)
 	op.cut = calloc(op.n_cut, sizeof(*op.cut));
 	for (i = 0; i < op.n_cut; i++)
 		op.cut[i] = (struct gpe_cut){ .region.mask = U_SET(4 * i + 3),
-					      .rank = 1,
+					      .rank = 0,
 					      .marked_index = i % 2 };
 	for (i = 0; i < op.n_cut; i++) {
 		st.marker_deps.dep[0] =

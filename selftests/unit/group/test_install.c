@@ -31,7 +31,7 @@ static void one_to_three(struct u_net *n, u32 from, u32 to,
 }
 
 /*
- * Rank 3 has all markers, and a message that the others lack. If rank 3
+ * Rank 3 has a message that the others lack. If rank 3
  * installed the next view and then crashed with the sender, the others would
  * install the same view without that message.
  */
@@ -55,6 +55,80 @@ static void gpe_stage_done__markers_must_be_stable(void **state)
 		u_wait(net, u_members(s[r[i]]) == 4, 3000);
 	u_wait(net, more->base.attached, 1000);
 	u_check(net);
+	u_free(net);
+}
+
+static void drop_flushed(struct u_net *n, u32 from, u32 to,
+			 const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)n;
+	(void)from;
+	(void)to;
+	if (host_packet_type(buf) == GPE_PK_FLUSHED)
+		fate->copies = 0;
+}
+
+static u64 repeats(u32 rank)
+{
+	return gpe_counters(
+		net->node[r[rank]].host.engine)[GPE_CNT_FLUSH_REPEATS];
+}
+
+/* FLUSHED is repeated once, as an item, and only if the marker is late. */
+static void gpe_flushed_repeat__once_if_the_marker_is_late(void **state)
+{
+	struct u_sock *more;
+	u64 before;
+
+	(void)state;
+	members(3);
+	before = repeats(1) + repeats(2);
+	more = u_join(net, r[1], "g");
+	u_run(net, 100 * U_MS);
+	assert_true(more->base.attached);
+	assert_int_equal(repeats(1) + repeats(2), before);
+	net->filter = drop_flushed;
+	more = u_join(net, r[1], "g");
+	u_run(net, 10 * U_MS);
+	assert_false(more->base.attached);
+	u_wait(net, more->base.attached, 100);
+	u_run(net, 2000 * U_MS);
+	assert_int_equal(repeats(1) + repeats(2), before + 2);
+	u_check(net);
+	u_free(net);
+}
+
+static void drop_log_to_two(struct u_net *n, u32 from, u32 to,
+			    const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)n;
+	(void)from;
+	if (to == r[2] && host_packet_type(buf) == GPE_PK_DATA && !is_data(buf))
+		fate->copies = 0;
+}
+
+/*
+ * Only its credit shows that a new node has the log entry of a view. If it were the
+ * only survivor, it could not deliver a safe message without that entry.
+ */
+static void gpe_submit__waits_until_a_new_node_has_the_view(void **state)
+{
+	struct u_sock *sender;
+
+	(void)state;
+	members(3);
+	sender = u_join(net, r[0], "h");
+	u_join(net, r[1], "h");
+	u_run(net, 50 * U_MS);
+	net->filter = drop_log_to_two;
+	u_join(net, r[2], "h");
+	u_run(net, 50 * U_MS);
+	assert_int_equal(sender->base.local->grp->latest->n, 3);
+	assert_int_equal(u_send(net, sender, GPE_SAFE, 8, 1), -EAGAIN);
+	u_run(net, 50 * U_MS);
+	assert_int_equal(u_send(net, sender, GPE_SAFE, 8, 1), -EAGAIN);
+	net->filter = NULL;
+	u_wait(net, !u_send(net, sender, GPE_SAFE, 8, 1), 1000);
 	u_free(net);
 }
 
@@ -231,6 +305,10 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_stage_done__markers_must_be_stable),
+		cmocka_unit_test(
+			gpe_flushed_repeat__once_if_the_marker_is_late),
+		cmocka_unit_test(
+			gpe_submit__waits_until_a_new_node_has_the_view),
 		cmocka_unit_test(gpe_stage_done__earlier_messages_come_first),
 		cmocka_unit_test(
 			gpe_view_change__joins_and_leaves_amid_traffic),

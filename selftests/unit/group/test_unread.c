@@ -288,6 +288,49 @@ static void no_acks(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
+static void no_flushed(struct u_net *net, u32 from, u32 to,
+		       const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)net;
+	(void)from;
+	(void)to;
+	if (host_packet_type(buf) == GPE_PK_FLUSHED)
+		fate->copies = 0;
+}
+
+/* Until the marker is stable, the crash of the sender would void its stable message. */
+static void gpe_buf_sent__not_before_the_view_is_installed(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+	struct gpe_shim_buf *watched = content(1000);
+	struct u_sock *s[3];
+	struct gpe_region *rgn;
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++)
+		s[i] = u_member(net, i, "g");
+	u_run(net, 100 * U_MS);
+	net->filter = no_flushed;
+	u_join(net, 0, "g");
+	u_run(net, 3 * U_MS);
+	ev.submit.handle = &s[1]->base.local;
+	ev.submit.buf = watched;
+	ev.submit.len = 1000;
+	ev.submit.level = GPE_FIFO;
+	u_event(net, 1, &ev);
+	assert_int_equal(ev.submit.ret, 0);
+	u_run(net, 10 * U_MS);
+	rgn = gpe_region_find(&net->node[1].host.engine->ctx, U_SET(7), false);
+	assert_int_equal(rgn->own->stable, rgn->own->top);
+	assert_int_equal(watched->n_sent, 0);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(watched->n_sent, 1);
+	gpe_buf_put(watched);
+	u_free(net);
+}
+
 /* gpe_buf_sent() is called when the message is stable, whether or not it was read. */
 static void gpe_buf_sent__once_it_is_stable(void **state)
 {
@@ -387,6 +430,8 @@ int main(void)
 		cmocka_unit_test(
 			gpe_credit_own_copy_fits__in_flight_messages_count),
 		cmocka_unit_test(gpe_buf_sent__once_it_is_stable),
+		cmocka_unit_test(
+			gpe_buf_sent__not_before_the_view_is_installed),
 		cmocka_unit_test(gpe_buf_sent__for_each_copy),
 		cmocka_unit_test(gpe_buf_sent__when_epoch_is_dropped),
 	};

@@ -560,10 +560,15 @@ void u_open_windows(struct u_net *net)
 	struct gpe_region *rgn;
 	u32 i;
 
-	for (i = 0; i < net->n; i++)
-		list_for_each_entry(
-			rgn, &net->node[i].host.engine->ctx.regions.list, all)
+	for (i = 0; i < net->n; i++) {
+		struct gpe_ctx *ctx = &net->node[i].host.engine->ctx;
+		struct gpe_group *grp = gpe_group_after(ctx, 0);
+
+		for (; grp; grp = gpe_group_next_by_id(grp))
+			gpe_region_lookup(ctx, grp->region, true);
+		list_for_each_entry(rgn, &ctx->regions.list, all)
 			rgn->cc.cwnd = 64;
+	}
 }
 
 u64 u_count(const struct u_net *net, u32 i, enum gpe_counter c)

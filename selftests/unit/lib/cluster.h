@@ -210,7 +210,7 @@ void u_link(struct u_net *net, u32 a, u32 b, bool up);
 /* Cut (@off) or restore all links of node @i. */
 void u_isolate(struct u_net *net, u32 i, bool off);
 
-/* Let all existing streams send 64 items without waiting for an ACK. */
+/* Let the streams of all groups send 64 items without waiting for an ACK. */
 void u_open_windows(struct u_net *net);
 
 void u_event(struct u_net *net, u32 i, struct gpe_event *ev);

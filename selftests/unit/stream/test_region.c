@@ -216,40 +216,6 @@ static void gpe_region_has_window__full_window_blocks_and_wakes(void **state)
 	u_free(net);
 }
 
-/* A send waits for every pending marker, including one for another region. */
-static void gpe_region_has_window__marker_of_another_group(void **state)
-{
-	struct u_net *net = u_cluster(4);
-	struct gpe_region *all;
-	struct u_sock *m[4], *h = NULL;
-	u32 i, wakes;
-
-	(void)state;
-	for (i = 0; i < 4; i++) {
-		m[i] = u_member(net, i, "all");
-		if (i < 3)
-			h = u_member(net, 2 - i, "three");
-	}
-	u_run(net, 200 * U_MS);
-	all = gpe_region_find(&net->node[0].host.engine->ctx, U_SET(15), false);
-	assert_ptr_equal(h->node, &net->node[0]);
-	net->filter = no_acks;
-	u_push(net, m[0], GPE_FIFO, 8, 1);
-	/* Pretend that the control window is full of markers. */
-	all->inflight_ctl += GPE_WINDOW_CTL;
-	u_join(net, 1, "all");
-	u_run(net, 50 * U_MS);
-	assert_int_equal(u_send(net, h, GPE_FIFO, 8, 2), -EAGAIN);
-	assert_int_equal(h->block, GPE_BLOCK_WINDOW);
-	wakes = h->base.group->wakes;
-	all->inflight_ctl -= GPE_WINDOW_CTL;
-	net->filter = NULL;
-	u_wait(net, h->base.group->wakes > wakes, 1000);
-	assert_int_equal(u_send(net, h, GPE_FIFO, 8, 2), 0);
-	u_check(net);
-	u_free(net);
-}
-
 static void gpe_region_has_window__empty_window_fits_max_message(void **state)
 {
 	struct u_net *net = u_new(2);
@@ -595,8 +561,6 @@ int main(void)
 		cmocka_unit_test(gpe_region_append__all_sizes_reordered),
 		cmocka_unit_test(
 			gpe_region_has_window__full_window_blocks_and_wakes),
-		cmocka_unit_test(
-			gpe_region_has_window__marker_of_another_group),
 		cmocka_unit_test(
 			gpe_region_has_window__empty_window_fits_max_message),
 		cmocka_unit_test(gpe_region_rx_data__duplicates_are_counted),
