@@ -85,13 +85,15 @@ enum {
 	GPE_PATHS_MAX = 1024,
 	/* Local addresses per node. */
 	GPE_BEARERS_MAX = 4,
-	/* Regions (node sets with their own multicast streams) per epoch. */
-	GPE_REGIONS_MAX = 896 + 2 * GPE_NODES_MAX,
+	/* Regions that groups can have at a time. */
+	GPE_SETS_DEFAULT = 1536,
 	/*
-	 * Regions available for the node sets of groups. The rest is reserved
+	 * Regions at one node: those before and after the next floor, and a reserve
 	 * for the directory log, the set of all nodes, and pairs of nodes.
 	 */
-	GPE_SETS_DEFAULT = GPE_REGIONS_MAX - 2 * GPE_NODES_MAX,
+	GPE_REGIONS_MAX = 2 * GPE_SETS_DEFAULT + 2 * GPE_NODES_MAX,
+	/* The floor rises when views above it have ended in this many regions. */
+	GPE_FLOOR_REGIONS_DEFAULT = 16,
 	/*
 	 * How many different node sets a group's newer views may have while an
 	 * older view still waits for its flush markers. Beyond that, senders
@@ -228,10 +230,11 @@ enum {
 	GPE_BLOB_MAX = 32 * 1048576,
 };
 
-/* Tests lower these two limits, which few scenarios would otherwise reach. */
+/* Tests lower these limits, which few scenarios would otherwise reach. */
 #ifndef GPE_SETS_MAX
 #define GPE_SETS_MAX GPE_SETS_DEFAULT
 #define GPE_MARKER_DEPS GPE_MARKER_DEPS_DEFAULT
+#define GPE_FLOOR_REGIONS GPE_FLOOR_REGIONS_DEFAULT
 #endif
 
 /* The simulator lowers this, so that a few senders already fill a vector clock. */

@@ -481,8 +481,8 @@ static void gpe_node_release(struct gpe_node *node)
 	if (node->detect)
 		gpe_detect_destroy(node);
 	gpe_free(node->pkt);
+	gpe_free(node->ctx.regions.uses);
 	gpe_free(node->ctx.pace);
-	gpe_free(node->ctx.groups.sets);
 	gpe_free(node);
 }
 
@@ -502,7 +502,10 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 	node->wall_off = wall_ns - now_ns;
 	node->ctx.frag_len = GPE_FRAG_MAX;
 	node->pkt = gpe_alloc(sizeof(*node->pkt));
-	if (node->pkt && !gpe_detect_init(node) && !gpe_cluster_init(node, cfg))
+	node->ctx.regions.uses =
+		gpe_alloc(GPE_SETS_DEFAULT * sizeof(struct gpe_region_use));
+	if (node->pkt && node->ctx.regions.uses && !gpe_detect_init(node) &&
+	    !gpe_cluster_init(node, cfg))
 		return node;
 	gpe_node_release(node);
 	return NULL;

@@ -351,6 +351,7 @@ static void world_open(const struct fuzz_op *setup)
 	world = (struct world){ .now = 1000 * GPE_MS, .setup = setup->arg[0] };
 	world.n = world.setup & FUZZ_FOUR_NODES ? 4 : 3;
 	world.evil = &world.host[setup->node % world.n];
+	gpe_shim_floor_regions = small ? 1 : GPE_FLOOR_REGIONS_DEFAULT;
 	gpe_shim_sets_max = small ? 1 : GPE_SETS_DEFAULT;
 	gpe_shim_marker_deps = small ? 1 : GPE_MARKER_DEPS_DEFAULT;
 	gpe_shim_credit_unasked = small ? 0 : GPE_CREDIT_UNASKED_DEFAULT;

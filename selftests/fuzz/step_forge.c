@@ -210,13 +210,13 @@ static void make_bootstrap(struct forger *f, const struct gpe_group *grp,
 /* Encode a random log entry with the given @index at @p. Return its length. */
 u8 forge_log_entry(struct forger *f, u64 index, u8 *p)
 {
-	struct gpe_log_entry log = { .op = 1 + draw(f, GPE_OP_BARRIER),
+	struct gpe_log_entry log = { .op = 1 + draw(f, GPE_OP_FLOOR),
 				     .index = index };
 	const struct gpe_group *grp = some_group(f);
 	bool large = one_in(f, 12);
 	u32 i;
 
-	if (log.op == GPE_OP_BARRIER) {
+	if (log.op >= GPE_OP_BARRIER) {
 		log.grp_id = draw(f, GPE_BARRIER_FORCED + 1);
 		return gpe_log_encode(&log, p);
 	}
@@ -247,9 +247,9 @@ u8 forge_log_entry(struct forger *f, u64 index, u8 *p)
 
 static u8 forge_request(struct forger *f, u64 seq, u8 *p)
 {
-	struct gpe_request req = { .op = 1 + draw(f, GPE_OP_BARRIER) };
+	struct gpe_request req = { .op = 1 + draw(f, GPE_OP_FLOOR) };
 
-	if (req.op == GPE_OP_BARRIER) {
+	if (req.op >= GPE_OP_BARRIER) {
 		req.reason = draw(f, 2);
 		return gpe_request_encode(&req, p);
 	}
@@ -322,7 +322,7 @@ static void forge_chunk(struct forger *f, struct gpe_msg *msg)
 
 static void forge_control(struct forger *f, struct gpe_msg *msg)
 {
-	static const u8 types[] = { GPE_IT_ORDER, GPE_IT_MARK, GPE_IT_OPEN,
+	static const u8 types[] = { GPE_IT_ORDER,  GPE_IT_MARK, GPE_IT_OPEN,
 				    GPE_IT_REJECT, GPE_IT_CHAN, GPE_IT_FLUSHED };
 	const struct gpe_group *grp = some_group(f);
 	struct gpe_w_order *order = (void *)msg->inl;
@@ -395,7 +395,8 @@ static void forge_message(struct forger *f, const struct gpe_group *grp,
 }
 
 /* Return the sequence number that the receiver expects next from @origin. */
-static u64 next_seq(struct forger *f, struct gpe_set region, u8 tag, u32 origin)
+static u64 next_seq(struct forger *f, struct gpe_set region, u64 tag,
+		    u32 origin)
 {
 	struct gpe_region *rgn = gpe_region_find(f->ctx, region, tag);
 
@@ -457,7 +458,7 @@ static void forge_data(struct forger *f, u8 what)
 	bool repair = f->ctx->state != GPE_ST_NORMAL;
 	struct gpe_set region = one_in(f, 4) ? forge_region(f) :
 					       grp->region.mask;
-	u8 tag = dir ? GPE_TAG_DIR : grp->region.tag;
+	u64 tag = dir ? GPE_TAG_DIR : grp->region.tag;
 	u32 origin = repair ? some_rank(f) : f->rank, payload = 0, n;
 	u64 seq, stable;
 
@@ -468,7 +469,7 @@ static void forge_data(struct forger *f, u8 what)
 	stable = draw(f, 2) * U64_MAX;
 	n = one_in(f, 4) ? GPE_ITEMS_MAX : 1 + draw(f, 3);
 	forge_begin(f, GPE_PK_DATA);
-	f->len += gpe_wire_body_len(region);
+	f->len += gpe_wire_body_len(region, tag);
 	n = forge_items(f, what, grp, seq, n, &payload);
 	gpe_wire_body(f->hdr + GPE_WIRE_HDR, region, seq, stable, origin, tag,
 		      repair, n);

@@ -19,6 +19,10 @@
  *			nodes are void
  * FIRST_CREDIT		a sender needs credit from the new node, which that node
  *			gives only when it has applied the entry
+ * ALL_FINISHED		the log entry for the floor waits for all old nodes to
+ *			install the view. A node that applies it frees the old region
+ * BELOW_FLOOR		a marker below the floor of the cut is not lost, although
+ *			no promise lists it
  *
  * V2: survivors deliver what a node delivered before it installed the view, and what
  * another survivor has delivered. V5: no survivor of the old view delivers the
@@ -40,6 +44,7 @@ byte marker;
 byte installed;
 byte second;			/* A's message in the new view */
 byte delivered;			/* that message */
+byte floor;			/* the log entry for the floor */
 byte survivors;
 
 hidden byte V2;
@@ -87,10 +92,22 @@ hidden byte SEEN;
 #else
 #define HELD true
 #endif
+#ifdef NO_ALL_FINISHED
+#define FINISHED (installed & Q)
+#else
+#define FINISHED ((installed & OLD) == OLD)
+#endif
+/* The survivors that still have an item of the old region, and promise it. */
+#define PROMISED(item) (survivors & (item) & ~floor)
+#ifdef NO_BELOW_FLOOR
+#define LOST (!PROMISED(marker))
+#else
+#define LOST (!PROMISED(marker) && !(survivors & floor))
+#endif
 #ifdef NO_LOST_MARKER
 #define VOID false
 #else
-#define VOID (!(survivors & A) && (survivors & OLD) && !(survivors & marker))
+#define VOID (!(survivors & A) && (survivors & OLD) && LOST)
 #endif
 #define LACKS(set, n) (!((set) & (n)))
 
@@ -131,6 +148,8 @@ end:	do
 		(installed & second & n) && HELD && LACKS(delivered, n) ->
 		delivered = delivered | n
 	}
+	:: d_step { n == Q && FINISHED && !floor -> floor = Q }
+	:: d_step { floor && (applied & n) && LACKS(floor, n) -> floor = floor | n }
 	od
 }
 
@@ -138,8 +157,8 @@ active proctype cut()
 {
 	atomic {
 		select (survivors : 1 .. 15);
-		assert(V2 || !(installed & first) || !(survivors & OLD) ||
-		       ((survivors & first) && (survivors & record)));
+		assert(V2 || !(installed & first) || !(survivors & OLD & ~installed) ||
+		       (PROMISED(first) && PROMISED(record)));
 		assert(V2 || !(installed & OLD & ~first) || !(survivors & first & ~A) ||
 		       !first);
 		assert(V2 || !(delivered & survivors) || !VOID);

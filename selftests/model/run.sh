@@ -122,6 +122,8 @@ not | flush | NO_RECORDS_FIRST | V2
 not | flush | NO_MARKER_STABLE | V2
 not | flush | NO_OPEN | V2
 not | flush | NO_LOST_MARKER | V5
+not | flush | NO_ALL_FINISHED | V2
+not | flush | NO_BELOW_FLOOR | V2
 not | flush | SAFE NO_FIRST_CREDIT | V8
 all | credit | |
 all | credit | R=2 K=1 MOVES=1 |

@@ -419,6 +419,10 @@ u64 siphash(const void *data, size_t len, const siphash_key_t *key);
 #define GPE_SETS_MAX gpe_shim_sets_max
 extern u32 gpe_shim_sets_max;
 
+/* Regions with ended views that make the floor rise; must be equal on all nodes. */
+#define GPE_FLOOR_REGIONS gpe_shim_floor_regions
+extern u32 gpe_shim_floor_regions;
+
 /* Log entries that a stage records for lost markers, 1 to GPE_MARKER_DEPS_DEFAULT. */
 #define GPE_MARKER_DEPS gpe_shim_marker_deps
 extern u32 gpe_shim_marker_deps;

@@ -226,6 +226,7 @@ static void report(struct tally *t, u64 seed)
 	atomic_max(&t->max.nodes, S.max.nodes);
 	atomic_max(&t->max.groups, S.max.groups);
 	atomic_max(&t->max.regions, S.max.regions);
+	atomic_max(&t->max.floors, S.max.floors);
 	__atomic_add_fetch(&t->steps, S.steps, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->done, 1, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->taken, S.taken, __ATOMIC_RELAXED);
@@ -530,6 +531,7 @@ static int run_range(struct tally *t, const struct sim_opts *o)
 		printf("sim: %llu seeds had leases by proxy\n", t->by_proxy);
 	printf("sim: up to %u nodes, %u groups, %u regions per node\n",
 	       t->max.nodes, t->max.groups, t->max.regions);
+	printf("sim: up to %u floors per epoch\n", t->max.floors);
 	printf("sim: %llu seeds, %llu steps, %llu violations\n", o->seeds,
 	       t->steps, t->failed + died);
 	return t->failed || died || (!o->seconds && t->done != o->seeds);

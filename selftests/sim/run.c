@@ -181,6 +181,8 @@ static void draw_features(bool plain)
 				       1 + sim_rand(3);
 	gpe_shim_fanout =
 		S.seed % 2 ? 2 : 2 + S.seed / 2 % (GPE_FANOUT_DEFAULT - 1);
+	gpe_shim_floor_regions = S.seed % 5 ? 1 + S.seed / 5 % 3 :
+					      GPE_FLOOR_REGIONS_DEFAULT;
 	gpe_shim_vec_send = S.seed % 3 ? GPE_VEC_MAX : 1 + S.seed % 2;
 	S.gro = !plain && S.seed % 5 < 2;
 	S.mix.more = plain ? 0 : draw(1000);

@@ -284,6 +284,7 @@ struct sim_max {
 	u32 nodes;
 	u32 groups;
 	u32 regions;
+	u32 floors;
 };
 
 /* What a scenario's packet filter does with a packet. */

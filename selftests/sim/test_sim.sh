@@ -94,6 +94,11 @@ proxied=$(sed -n 's/^sim: \([0-9]*\) seeds had leases by proxy/\1/p' "$tmp/out")
 [ "${proxied:-0}" -ge 2 ]
 result $? "leases are extended by proxy in ${proxied:-0} of 24 seeds"
 
+# ---- the floor ----
+
+"$sim" --seeds 20 --no-shrink | grep -qE '^sim: up to [1-9][0-9]* floors'
+result $? 'random runs raise the floor'
+
 # ---- a failing seed ----
 
 # sum NAME: add up the numbers in the line "NAME: 4 nodes, 5 faults, ...".

@@ -28,7 +28,7 @@ local NAMES = {
 	['msg.level'] = enum '0=none fifo causal total safe',
 	['query.kind'] = enum 'query reply decline',
 	['chan.op'] = enum 'CREDIT CANCEL END ABORT',
-	['log.op'] = enum 'join connect leave transfer transferred permissions barrier',
+	['log.op'] = enum 'join connect leave transfer transferred permissions barrier floor',
 	['credit.kind'] = enum '0=update request grant recall',
 	['hb.state'] = enum '0=joining normal wedged suspended stopped',
 	['hb.key_step'] = enum '0=none add use delete',
@@ -89,7 +89,7 @@ nack.first u8 First missing item; nack.last u8 Last missing item
 held u8 Held mark; silent set Silent ranks
 wide.words u1 Further words of the region; wide.region set Further ranks of the region
 wide.sender u1 High byte of the sender; wide.sequencer u1 High byte of the sequencer
-wide.holder u1 High byte of the holder
+wide.holder u1 High byte of the holder; wide.generation u4 Generation of the region
 
 item.type u1 Item type; item.len u1 Length of the content
 msg.flags x1 Level and flags; msg.ext_len u2 Length of the ordering extension
@@ -397,8 +397,10 @@ end
 -- Reads the extension of a region, if the flags announce one, and adds its ranks.
 local function wide(flags, ranks)
 	if band(flags, 0x80) == 0 then return end
-	local words = read('wide.words wide.sender wide.sequencer wide.holder')['wide.words']
-	expect(words > 0, 'the extension of a region is empty')
+	local v = read('wide.words wide.sender wide.sequencer wide.holder wide.generation')
+	local words = v['wide.words']
+	expect(words > 0 or v['wide.generation'] > 0, 'the extension of a region is empty')
+	if words == 0 then return end
 	for _, rank in ipairs((take('wide.region', 8 * words))) do ranks[#ranks + 1] = rank end
 end
 

@@ -179,7 +179,7 @@ def parse_items(body):
     """Returns a description of each item of a DATA packet."""
     items, at = [], STREAM_LEN
     if body[25] & 0x80:
-        at += 4 + 8 * body[at]  # a region with ranks from 64 on
+        at += 8 + 8 * body[at]  # a region with a generation, or ranks from 64 on
     for _ in range(body[26]):
         kind, flags, extension = struct.unpack_from('!BBH', body, at)
         if kind == SHORT_HEADER:

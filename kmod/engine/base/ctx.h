@@ -11,13 +11,13 @@
 #include "base/epoch.h"
 
 enum gpe_timer_kind {
-	GPE_TM_REGION,		/* gpe_region.timer */
-	GPE_TM_CREDIT,		/* gpe_ctx.credit.timer */
-	GPE_TM_MARK,		/* gpe_ctx.mark_timer */
-	GPE_TM_DIR,		/* gpe_node.dir.timer */
-	GPE_TM_HB,		/* gpe_detect.hb_timer: next heartbeat */
-	GPE_TM_CHECK,		/* gpe_detect.check_timer: silent paths */
-	GPE_TM_VIEW,		/* gpe_cluster.timer: Paxos timeouts */
+	GPE_TM_REGION, /* gpe_region.timer */
+	GPE_TM_CREDIT, /* gpe_ctx.credit.timer */
+	GPE_TM_MARK, /* gpe_ctx.mark_timer */
+	GPE_TM_DIR, /* gpe_node.dir.timer */
+	GPE_TM_HB, /* gpe_detect.hb_timer: next heartbeat */
+	GPE_TM_CHECK, /* gpe_detect.check_timer: silent paths */
+	GPE_TM_VIEW, /* gpe_cluster.timer: Paxos timeouts */
 };
 
 struct gpe_region;
@@ -72,6 +72,13 @@ enum gpe_node_pending {
 	GPE_PENDING_PATHS = 0x40,
 };
 
+/* A region that the log has given to groups, whether or not this node is in it. */
+struct gpe_region_use {
+	struct gpe_region_id id;
+	u64 ended; /* last log entry that has ended a view in it */
+	u32 groups; /* groups whose latest view is in it */
+};
+
 /* The regions of the current epoch; owned by stream/region.c. */
 struct gpe_region_table {
 	struct rb_root tree;
@@ -80,6 +87,12 @@ struct gpe_region_table {
 	u32 n;
 	struct list_head work;	/* regions that have packets to send */
 	struct list_head pending; /* regions with gpe_region.pending set */
+	/* The rest follows from the log, and is the same on all nodes. */
+	struct gpe_region_use *uses; /* sorted by nodes and sequencer */
+	u32 n_uses;
+	u32 n_ended; /* those in which a view has ended above @floor */
+	u64 floor; /* all nodes have finished the views that ended up to here */
+	u32 generation; /* of new regions: how often @floor has risen */
 };
 
 /* The groups of the directory; owned by group/table.c. */
@@ -91,10 +104,7 @@ struct gpe_group_table {
 	struct list_head work;
 	struct rb_root dying;	/* dead groups that are not freed yet */
 	struct list_head blocked; /* groups with a blocked sender */
-	bool wake_due;		/* a blocked group needs a wake-up */
-	u32 n_sets;
-	/* The regions that groups may use, sorted. */
-	struct gpe_region_id *sets;
+	bool wake_due; /* a blocked group needs a wake-up */
 };
 
 /* The members and clients on this node; owned by group/local.c. */

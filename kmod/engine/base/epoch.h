@@ -61,22 +61,26 @@ enum {
 	GPE_TAG_DIR, /* the region of the directory log; has all nodes */
 };
 
+/* A tag has those values in its low half, and a generation in its high half. */
+#define GPE_GENERATION(tag) ((u32)((tag) >> 32))
+
 /* The name of a region: its nodes, and a tag that distinguishes regions on them. */
 struct gpe_region_id {
 	struct gpe_set mask;
-	u16 tag;
+	u64 tag;
 };
 
 static inline int gpe_region_id_cmp(struct gpe_region_id a,
 				    struct gpe_region_id b)
 {
-	return gpe_set_cmp(a.mask, b.mask) ?: a.tag - b.tag;
+	return gpe_set_cmp(a.mask, b.mask) ?: (a.tag > b.tag) - (a.tag < b.tag);
 }
 
 /* Return the rank that assigns the total order in region @id. */
 static inline u32 gpe_sequencer(struct gpe_region_id id)
 {
-	return id.tag > GPE_TAG_DIR ? id.tag - 1u : gpe_set_first(id.mask);
+	return (u32)id.tag > GPE_TAG_DIR ? (u32)id.tag - 1 :
+					   gpe_set_first(id.mask);
 }
 
 /**
@@ -88,6 +92,7 @@ static inline u32 gpe_sequencer(struct gpe_region_id id)
  * @port: cursor: local members up to this port have been moved
  * @survivors: ranks of the closing epoch that are in the new one
  * @cut: the last item of each stream of the closing epoch, @n_cut entries
+ * @floor: the floor of its log
  * @recs: last order record of each of its regions, @n_recs entries, sorted
  */
 struct gpe_opening {
@@ -99,6 +104,7 @@ struct gpe_opening {
 	u32 n_cut;
 	struct gpe_set survivors;
 	struct gpe_cut *cut;
+	u64 floor;
 	u32 n_recs;
 	struct gpe_order_end {
 		struct gpe_region_id region;

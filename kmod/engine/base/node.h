@@ -68,6 +68,13 @@ struct gpe_barrier {
 	bool forget;
 };
 
+/* The wait for all nodes to finish the views that the log has ended up to @next. */
+struct gpe_floor {
+	u64 next; /* 0: no such wait */
+	struct gpe_set missing; /* coordinator: nodes that have not reported */
+	bool report_due;
+};
+
 /* Pending work on the directory; owned by directory/. */
 struct gpe_dir_state {
 	u64 log_out;		/* coordinator: last log index written */
@@ -82,6 +89,7 @@ struct gpe_dir_state {
 	struct list_head
 		xfer_reqs; /* coordinator: groups for gpe_donor_output() */
 	struct gpe_barrier barrier;
+	struct gpe_floor floor;
 	bool xfer_reqs_due; /* @xfer_reqs needs gpe_donor_output() */
 	bool deferred_due; /* retry items that awaited a directory log entry */
 	struct gpe_timer timer;

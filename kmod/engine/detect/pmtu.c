@@ -145,8 +145,10 @@ bool gpe_pmtu_probe_send(struct gpe_node *node, struct gpe_path *to)
 
 void gpe_pmtu_update_frag_len(struct gpe_node *node)
 {
-	const u32 overhead = GPE_FRAG_HDR + GPE_AUTH_TAG_LEN +
-			     gpe_wide_len(gpe_all(&node->ctx.ep));
+	const u32 overhead =
+		GPE_FRAG_HDR + GPE_AUTH_TAG_LEN +
+		gpe_wide_len(gpe_all(&node->ctx.ep),
+			     (u64)node->ctx.regions.generation << 32);
 	u32 mtu = GPE_FRAG_MAX + overhead;
 	const struct gpe_path *p;
 

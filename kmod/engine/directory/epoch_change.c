@@ -54,7 +54,7 @@ static void gpe_epoch_clear(struct gpe_node *node)
 	memset(&node->dir.quotas, 0, sizeof(node->dir.quotas));
 	node->ctx.last_index = 0;
 	node->dir.log_out = 0;
-	node->ctx.groups.n_sets = 0;
+	memset(&node->dir.floor, 0, sizeof(node->dir.floor));
 	node->ctx.log_due = false;
 	node->dir.deferred_due = false;
 }
@@ -155,6 +155,7 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 	/* gpe_view_close_epoch() needs the cut to find lost flush markers. */
 	op->cut = val->cut;
 	op->n_cut = val->n_cut;
+	op->floor = node->ctx.regions.floor;
 	val->cut = NULL;
 	val->n_cut = 0;
 	for (i = 0; i < val->next.n; i++)
@@ -345,11 +346,8 @@ int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye)
 	for (i = 0; i < ctx->ep.n; i++)
 		ctx->rank_hint[ctx->ep.nodes[i].id % ARRAY_SIZE(ctx->rank_hint)] =
 			i;
-	if (!node->ctx.groups.sets)
-		node->ctx.groups.sets = gpe_alloc(
-			GPE_SETS_DEFAULT * sizeof(node->ctx.groups.sets[0]));
 	ctx->pace = gpe_alloc(ctx->ep.n * sizeof(ctx->pace[0]));
-	if (!node->ctx.groups.sets || !ctx->pace)
+	if (!ctx->pace)
 		return -ENOMEM;
 	gpe_nodes_put(node->ctx.nodes);
 	node->ctx.nodes = gpe_nodes_new(&node->ctx.ep);

@@ -15,6 +15,7 @@
 #include "wire/item.h"
 #include "stream/region.h"
 #include "stream/store.h"
+#include "detect/pmtu.h"
 #include "group/channel.h"
 #include "group/view_change.h"
 #include "group/xfer.h"
@@ -488,10 +489,10 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 	bool created;
 	int ret;
 
-	if (entry->op == GPE_OP_BARRIER) {
+	if (entry->op == GPE_OP_BARRIER)
 		gpe_barrier_apply(node, entry->grp_id);
+	if (entry->op >= GPE_OP_BARRIER)
 		return 0;
-	}
 	if (gpe_backlog_full(&node->ctx, true))
 		return -ENOMEM;
 	grp = gpe_log_group(node, entry, &ret);
@@ -527,6 +528,22 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 
 /* ---- sources of entries: the log stream and snapshots ---- */
 
+/* After an entry with @op: raise the floor, and begin the wait for the next one. */
+static void gpe_log_floor(struct gpe_node *node, u8 op)
+{
+	struct gpe_floor *floor = &node->dir.floor;
+	struct gpe_ctx *ctx = &node->ctx;
+
+	if (op == GPE_OP_FLOOR && floor->next && !floor->report_due) {
+		gpe_regions_set_floor(ctx, floor->next);
+		gpe_pmtu_update_frag_len(node);
+		floor->next = 0;
+	}
+	if (!floor->next && ctx->regions.n_ended >= GPE_FLOOR_REGIONS)
+		*floor = (struct gpe_floor){ ctx->last_index, gpe_all(&ctx->ep),
+					     true };
+}
+
 /* Apply one item of the directory region. Return GPE_DEFERRED if out of memory. */
 static enum gpe_verdict gpe_log_apply_item(struct gpe_node *node,
 					   struct gpe_msg *msg)
@@ -547,6 +564,7 @@ static enum gpe_verdict gpe_log_apply_item(struct gpe_node *node,
 		return GPE_DEFERRED;
 	}
 	node->ctx.last_index = entry.index;
+	gpe_log_floor(node, entry.op);
 	node->dir.deferred_due = true;
 	return GPE_DISPATCHED;
 }

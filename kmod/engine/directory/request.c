@@ -30,6 +30,7 @@
 #include "stream/send.h"
 #include "detect/keys.h"
 #include "group/local.h"
+#include "group/stage.h"
 #include "group/table.h"
 #include "group/dispatch.h"
 #include "group/timeline.h"
@@ -304,6 +305,17 @@ static int gpe_join_check(const struct gpe_node *node,
 	return gpe_quota_allows(node, rank, !grp) ? 0 : -ENOSPC;
 }
 
+/* Log the floor if node @rank is the last to report. Return false to retry later. */
+static bool gpe_floor_request(struct gpe_node *node, u32 rank)
+{
+	struct gpe_log_entry entry = { .op = GPE_OP_FLOOR };
+
+	gpe_set_del(&node->dir.floor.missing, rank);
+	return !node->dir.floor.next ||
+	       !gpe_set_empty(node->dir.floor.missing) ||
+	       gpe_log_write(node, &entry);
+}
+
 /* Handle a request from node @rank. Return false if it must be retried later. */
 static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 				   const struct gpe_request *req)
@@ -318,6 +330,8 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 		return false;
 	if (req->op == GPE_OP_BARRIER)
 		return gpe_barrier_request(node, rank, req->reason);
+	if (req->op == GPE_OP_FLOOR)
+		return gpe_floor_request(node, rank);
 	if (req->op == GPE_OP_XFER)
 		return gpe_donor_request(node, rank, req);
 	grp = gpe_group_by_name(&node->ctx, req->name);
@@ -589,6 +603,27 @@ static void gpe_locals_output(struct gpe_node *node)
 	}
 }
 
+/* Report if no view that has ended up to the next floor is left at this node. */
+static void gpe_floor_output(struct gpe_node *node)
+{
+	const struct gpe_request req = { .op = GPE_OP_FLOOR };
+	struct gpe_floor *floor = &node->dir.floor;
+	struct gpe_region *rgn;
+	struct gpe_stage *st;
+
+	gpe_dir_retry(node);
+	list_for_each_entry(rgn, &node->ctx.regions.list, all) {
+		st = list_first_entry_or_null(&rgn->closing, struct gpe_stage,
+					      closing);
+		if (st && st->closing_index <= floor->next)
+			return;
+	}
+	/* On the coordinator, the request may begin the next wait. */
+	floor->report_due = false;
+	if (!gpe_request_send(node, &req))
+		floor->report_due = true;
+}
+
 void gpe_dir_output(struct gpe_node *node)
 {
 	if (node->dir.deferred_due) {
@@ -608,6 +643,8 @@ void gpe_dir_output(struct gpe_node *node)
 	gpe_batches_output(node);
 	gpe_barrier_output(node);
 	gpe_donor_output(node);
+	if (node->dir.floor.report_due)
+		gpe_floor_output(node);
 	/* The coordinator may have just rejected a request of its own member. */
 	if (!list_empty(&node->dir.rejects)) {
 		gpe_reqs_output(node);

@@ -274,7 +274,7 @@ static int gpe_cut_search(const void *key, const void *cut)
 /*
  * Return true if no surviving node has received the flush marker of @region for
  * directory log entry @index. A stream is absent from the cut (@op->cut) if no
- * survivor has received any marker from it in this epoch.
+ * survivor has received a marker above the floor from it.
  */
 static bool gpe_marker_lost(const struct gpe_opening *op,
 			    struct gpe_region_id region, u64 index)
@@ -286,7 +286,7 @@ static bool gpe_marker_lost(const struct gpe_opening *op,
 							gpe_cut_search) :
 						NULL;
 
-	return !cut || cut->marked_index < index;
+	return index > op->floor && (!cut || cut->marked_index < index);
 }
 
 /*

@@ -68,7 +68,8 @@ struct gpe_stage {
 	u64 n_safe; /* number of safe messages among them */
 	struct gpe_set ready; /* indexes in sender[] with a non-empty queue */
 	struct gpe_set vclock_dirty; /* vclocks changed since our last send */
-	struct gpe_set unheld; /* if @has_safe: ranks whose deliveries a node may lack */
+	/* If @has_safe: ranks with deliveries that a node may lack. */
+	struct gpe_set unheld;
 	u64 order_delivered; /* last order record of a delivered message */
 	u64 order_end; /* if epoch_ended: last order record of the region */
 	u64 credit_left; /* promised to the nodes that leave with this view */

@@ -14,38 +14,25 @@
 
 /*
  * Return the region of a group with @view on the nodes @mask: these nodes, with
- * the first that has a member as sequencer. If that region is new and the epoch
- * already has GPE_SETS_MAX, return that of all nodes. The choice depends only
- * on the directory log, so all nodes agree on it.
+ * the first that has a member as sequencer. If that region is new and the table is
+ * full, return that of all nodes, which needs no entry. The choice depends only on
+ * the directory log, so all nodes agree on it.
  */
 static struct gpe_region_id gpe_region_for(struct gpe_ctx *ctx,
 					   const struct gpe_view *view,
 					   struct gpe_set mask)
 {
+	struct gpe_region_id id = { mask, 0 }, all = { gpe_all(&ctx->ep), 0 };
 	struct gpe_set members = gpe_view_member_mask(ctx, view);
-	struct gpe_region_id id = { .mask = mask };
-	u32 lo = 0, hi = ctx->groups.n_sets;
+	struct gpe_region_use *use = NULL;
 
-	if (!gpe_set_empty(members) && !gpe_set_has(members, gpe_sequencer(id)))
+	if (gpe_set_empty(members))
+		return id;
+	if (!gpe_set_has(members, gpe_sequencer(id)))
 		id.tag = 1 + gpe_set_first(members);
-	while (lo < hi) {
-		u32 mid = (lo + hi) / 2;
-		int c = gpe_region_id_cmp(ctx->groups.sets[mid], id);
-
-		if (!c)
-			return id;
-		if (c < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	if (ctx->groups.n_sets >= GPE_SETS_MAX)
-		return (struct gpe_region_id){ .mask = gpe_all(&ctx->ep) };
-	memmove(&ctx->groups.sets[lo + 1], &ctx->groups.sets[lo],
-		(ctx->groups.n_sets - lo) * sizeof(ctx->groups.sets[0]));
-	ctx->groups.sets[lo] = id;
-	ctx->groups.n_sets++;
-	return id;
+	if (gpe_region_id_cmp(id, all))
+		use = gpe_region_use(ctx, id, true);
+	return use ? use->id : all;
 }
 
 /* Commit a view change whose stage is allocated. @view is NULL if it is unchanged. */
@@ -53,6 +40,16 @@ static void gpe_view_commit(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    struct gpe_view *view, struct gpe_set mask,
 			    struct gpe_region_id region, bool new_epoch)
 {
+	struct gpe_region_use *use = gpe_region_use(ctx, region, false);
+
+	if (use)
+		use->groups++;
+	use = new_epoch ? NULL : gpe_region_use(ctx, grp->region, false);
+	if (use) {
+		ctx->regions.n_ended += use->ended <= ctx->regions.floor;
+		use->ended = view->stamp.seq;
+		use->groups--;
+	}
 	if (view) {
 		gpe_replicas_remove(grp, view->m + view->n, view->n_left);
 		view->prev = gpe_view_clients_only(view) ? grp->latest->prev :
@@ -155,11 +152,10 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_set mask = gpe_view_mask(ctx, view ?: grp->latest);
 	struct gpe_stage *last = gpe_stage_last(grp), *st;
 	bool event = view && !gpe_view_clients_only(view);
-	struct gpe_region_id region = { .mask = GPE_SET_NONE };
+	struct gpe_region_id region;
 	bool in = gpe_set_has(mask, ctx->ep.self);
 
-	if (!gpe_set_empty(mask))
-		region = gpe_region_for(ctx, view ?: grp->latest, mask);
+	region = gpe_region_for(ctx, view ?: grp->latest, mask);
 	grp->marker_deps.n = 0;
 	grp->evicted_dep = 0;
 	/* If no member remains, a last stage disconnects the local clients. */

@@ -30,7 +30,7 @@ static u64 gpe_highest_marker(struct gpe_stream *s)
 }
 
 /* Add the entries of the stream of @rank to the @n in @cut; return the new count. */
-static u32 gpe_report_stream(struct gpe_region *rgn, u32 rank,
+static u32 gpe_report_stream(struct gpe_region *rgn, u32 rank, u64 floor,
 			     struct gpe_cut *cut, u32 n, u32 max)
 {
 	struct gpe_cut entry = { .region = gpe_region_id(rgn),
@@ -54,7 +54,7 @@ static u32 gpe_report_stream(struct gpe_region *rgn, u32 rank,
 	 */
 	entry.marked_index = gpe_highest_marker(s);
 	entry.seq = s->cum;
-	if (s->cum <= s->stable && !entry.marked_index)
+	if (s->cum <= s->stable && entry.marked_index <= floor)
 		return n;
 	if (n < max)
 		cut[n] = entry;
@@ -68,7 +68,8 @@ u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max)
 
 	list_for_each_entry(rgn, &ctx->regions.list, all)
 		gpe_set_for_each(rank, rgn->mask)
-			n = gpe_report_stream(rgn, rank, cut, n, max);
+			n = gpe_report_stream(rgn, rank, ctx->regions.floor,
+					      cut, n, max);
 	return n;
 }
 
@@ -175,7 +176,8 @@ int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 		bool complete;
 
 		if (!gpe_set_has(cut[i].region.mask, ctx->ep.self) ||
-		    !gpe_set_has(cut[i].region.mask, cut[i].rank))
+		    !gpe_set_has(cut[i].region.mask, cut[i].rank) ||
+		    gpe_region_freed(ctx, cut[i].region))
 			continue;
 		rgn = gpe_region_find(ctx, cut[i].region.mask,
 				      cut[i].region.tag);

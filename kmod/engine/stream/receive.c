@@ -187,7 +187,8 @@ static u32 gpe_rx_run(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	    msg->n_received == msg->n_frags)
 		return 0;
 	idx = msg->n_received;
-	head.len = gpe_wire_continue(hdr, ev->hdr, &rgn->mask, msg, idx);
+	head.len = gpe_wire_continue(
+		hdr, ev->hdr, gpe_wire_body_len(rgn->mask, rgn->tag), msg, idx);
 	if (!head.len || head.len + msg->frag_len != ev->len)
 		return 0;
 	/* Without padding, the last fragment has a shorter datagram. */

@@ -35,7 +35,7 @@ static bool gpe_region_less(struct rb_node *a, const struct rb_node *b)
 }
 
 static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
-			    u16 tag, u32 self)
+			    u64 tag, u32 self)
 {
 	u32 rank;
 
@@ -75,6 +75,52 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 	}
 }
 
+/* The log, unicasts and groups without a region use these for the whole epoch. */
+static bool gpe_region_permanent(struct gpe_ctx *ctx, struct gpe_region_id id)
+{
+	return id.tag <= GPE_TAG_DIR &&
+	       (gpe_set_count(id.mask) <= 2 ||
+		gpe_set_equal(id.mask, gpe_all(&ctx->ep)));
+}
+
+struct gpe_region_use *gpe_region_use(struct gpe_ctx *ctx,
+				      struct gpe_region_id id, bool add)
+{
+	struct gpe_region_table *t = &ctx->regions;
+	u32 lo = 0, hi = t->n_uses;
+
+	while (lo < hi) {
+		u32 mid = (lo + hi) / 2;
+		int c = gpe_set_cmp(t->uses[mid].id.mask, id.mask) ?:
+				(u16)t->uses[mid].id.tag - (u16)id.tag;
+
+		if (!c)
+			return &t->uses[mid];
+		if (c < 0)
+			lo = mid + 1;
+		else
+			hi = mid;
+	}
+	if (!add || t->n_uses >= GPE_SETS_MAX)
+		return NULL;
+	memmove(&t->uses[lo + 1], &t->uses[lo],
+		(t->n_uses++ - lo) * sizeof(t->uses[0]));
+	if (!gpe_region_permanent(ctx, id))
+		id.tag |= (u64)t->generation << 32;
+	t->uses[lo] = (struct gpe_region_use){ .id = id };
+	return &t->uses[lo];
+}
+
+bool gpe_region_freed(struct gpe_ctx *ctx, struct gpe_region_id id)
+{
+	const struct gpe_region_use *use = gpe_region_use(ctx, id, false);
+
+	/* Other nodes can be ahead in the log, by at most one floor. */
+	return GPE_GENERATION(id.tag) - ctx->regions.generation > 1 &&
+	       !gpe_region_permanent(ctx, id) &&
+	       (!use || use->id.tag != id.tag);
+}
+
 struct gpe_region *gpe_region_lookup(struct gpe_ctx *ctx,
 				     struct gpe_region_id id, bool create)
 {
@@ -82,13 +128,14 @@ struct gpe_region *gpe_region_lookup(struct gpe_ctx *ctx,
 		rb_entry_safe(rb_find(&id, &ctx->regions.tree, gpe_region_cmp),
 			      struct gpe_region, rb);
 	struct gpe_set mask = id.mask;
-	u32 n, tag = id.tag;
+	u64 tag = id.tag;
+	u32 n;
 
 	ctx->regions.last = rgn;
 	if (rgn || !create)
 		return rgn;
 	if (!ctx->ep.n || !gpe_set_subset(mask, gpe_all(&ctx->ep)) ||
-	    !gpe_set_has(mask, ctx->ep.self) ||
+	    !gpe_set_has(mask, ctx->ep.self) || gpe_region_freed(ctx, id) ||
 	    (tag == GPE_TAG_DIR && !gpe_set_equal(mask, gpe_all(&ctx->ep))))
 		return NULL;
 	if (ctx->regions.n >= GPE_REGIONS_MAX) {
@@ -210,16 +257,43 @@ static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	list_del(&rgn->mark_work);
 	rb_erase(&rgn->rb, &ctx->regions.tree);
 	ctx->regions.n--;
+	ctx->regions.last = NULL;
 	gpe_free(rgn->tree.forward);
 	gpe_free(rgn->stream);
 	gpe_free(rgn->ack);
 	gpe_free(rgn);
 }
 
+void gpe_regions_set_floor(struct gpe_ctx *ctx, u64 floor)
+{
+	struct gpe_region_table *t = &ctx->regions;
+	struct gpe_region *rgn;
+	u32 i, n = t->n_uses;
+
+	t->floor = floor;
+	t->generation++;
+	t->n_uses = 0;
+	t->n_ended = 0;
+	for (i = 0; i < n; i++) {
+		const struct gpe_region_use *use = &t->uses[i];
+
+		t->n_ended += use->ended > floor;
+		if (use->groups || use->ended > floor) {
+			t->uses[t->n_uses++] = *use;
+			continue;
+		}
+		rgn = gpe_region_lookup(ctx, use->id, false);
+		if (rgn && !gpe_region_permanent(ctx, use->id))
+			gpe_region_free(ctx, rgn);
+	}
+}
+
 void gpe_region_free_all(struct gpe_ctx *ctx)
 {
 	gpe_cut_clear(ctx);
-	ctx->regions.last = NULL;
+	ctx->regions.n_uses = 0;
+	gpe_regions_set_floor(ctx, 0);
+	ctx->regions.generation = 0;
 	ctx->measured = GPE_SET_NONE;
 	ctx->paced = GPE_SET_NONE;
 	gpe_free(ctx->pace);

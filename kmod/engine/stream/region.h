@@ -233,8 +233,8 @@ struct gpe_region {
 	struct gpe_timer timer;
 	struct gpe_set mask;
 	struct gpe_set ready;
+	u64 tag;
 	u16 self; /* rank of this node */
-	u16 tag;
 	u16 sequencer; /* rank; see gpe_sequencer() */
 	bool dir;
 	u32 n;
@@ -330,14 +330,14 @@ static __always_inline struct gpe_set gpe_others(const struct gpe_region *rgn)
 
 /*
  * Find a region, or @create it. Return NULL if out of memory, if the table is
- * full, or if this node is not in the region.
+ * full, if the region is freed, or if this node is not in it.
  */
 struct gpe_region *gpe_region_lookup(struct gpe_ctx *ctx,
 				     struct gpe_region_id id, bool create);
 
 /* The region is usually the last one, and then @mask is not copied. */
 static __always_inline struct gpe_region *
-__gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask, u16 tag, bool create)
+__gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask, u64 tag, bool create)
 {
 	struct gpe_region *rgn = ctx->regions.last;
 
@@ -357,6 +357,13 @@ bool gpe_region_has_window(const struct gpe_region *rgn, u32 n, bool ctl);
 /* ACK @s at once: a view change or a GPE_SAFE message depends on the ACK. */
 void gpe_region_quickack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_stream *s);
+/* Return the use of the nodes and sequencer of @id. With @add, NULL means full. */
+struct gpe_region_use *gpe_region_use(struct gpe_ctx *ctx,
+				      struct gpe_region_id id, bool add);
+/* Return true if region @id was freed when the floor rose, or cannot exist. */
+bool gpe_region_freed(struct gpe_ctx *ctx, struct gpe_region_id id);
+/* Raise the floor, and free the regions that no group has used since then. */
+void gpe_regions_set_floor(struct gpe_ctx *ctx, u64 floor);
 /* Free all regions at the end of their epoch. */
 void gpe_region_free_all(struct gpe_ctx *ctx);
 /* Raise @flags (enum gpe_region_pending) for gpe_dispatch_poll(). */

@@ -172,7 +172,7 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 	if (!p)
 		return -ENOSPC;
 	body = gpe_wire_open(ctx, p, GPE_PK_DATA, dst_inc);
-	len = body + gpe_wire_body_len(rgn->mask);
+	len = body + gpe_wire_body_len(rgn->mask, rgn->tag);
 	while (*from <= to && n < GPE_ITEMS_MAX) {
 		struct gpe_seg seg = { NULL, 0, 0 };
 		u32 idx, item;
@@ -249,7 +249,9 @@ static u32 gpe_tx_run(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		if (n)
 			gpe_wire_advance(memcpy(p, hdr, len), len);
 		else
-			len = gpe_wire_continue(p, hdr, &rgn->mask, msg, idx);
+			len = gpe_wire_continue(
+				p, hdr, gpe_wire_body_len(rgn->mask, rgn->tag),
+				msg, idx);
 		gpe_send_seg(ctx, &seg);
 		gpe_send_end(ctx, len);
 	}

@@ -146,15 +146,16 @@ struct gpe_w_range {
 } __packed;
 
 /*
- * Follows a struct gpe_w_stream or gpe_w_cut whose region has ranks from 64 on: the
- * high bytes of its ranks, and the further words of the region. So a small cluster
- * does not pay for the size of a large one.
+ * Follows a struct gpe_w_stream or gpe_w_cut whose region has a generation or ranks
+ * from 64 on: the high bytes of its ranks, and the further words of the region. So a
+ * small cluster does not pay for the size of a large one.
  */
 struct gpe_w_wide {
 	u8 words;
 	u8 rank;
 	u8 sequencer;
 	u8 holder; /* gpe_w_cut only, else 0 */
+	__be32 generation;
 	__be64 word[];
 } __packed;
 

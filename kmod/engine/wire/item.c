@@ -326,7 +326,7 @@ static bool gpe_reason_ok(u8 op, u16 reason)
 }
 
 /*
- * Return true if the @len bytes at @p are GPE_OP_BARRIER followed by zeros,
+ * Return true if the @len bytes at @p are GPE_OP_BARRIER or GPE_OP_FLOOR and zeros,
  * except that the byte at offset @at may be as high as @max.
  */
 static bool gpe_is_barrier(const u8 *p, u32 len, u32 at, u8 max)
@@ -334,7 +334,7 @@ static bool gpe_is_barrier(const u8 *p, u32 len, u32 at, u8 max)
 	while (--len)
 		if (p[len] > (len == at ? max : 0))
 			return false;
-	return *p == GPE_OP_BARRIER;
+	return *p == GPE_OP_BARRIER || *p == GPE_OP_FLOOR;
 }
 
 static bool gpe_request_check(const u8 *p, u32 len)

@@ -117,12 +117,13 @@ struct gpe_request {
 
 enum gpe_dir_op {
 	GPE_OP_JOIN = 1,
-	GPE_OP_CONNECT,		/* clients connect */
-	GPE_OP_LEAVE,		/* members or clients leave */
-	GPE_OP_XFER,		/* state transfers start */
-	GPE_OP_XFER_END,	/* state transfer done, or state lost */
-	GPE_OP_PERM,		/* change of owner or mode, or an eviction */
-	GPE_OP_BARRIER,		/* the donors of the nodes have joined */
+	GPE_OP_CONNECT, /* clients connect */
+	GPE_OP_LEAVE, /* members or clients leave */
+	GPE_OP_XFER, /* state transfers start */
+	GPE_OP_XFER_END, /* state transfer done, or state lost */
+	GPE_OP_PERM, /* change of owner or mode, or an eviction */
+	GPE_OP_BARRIER, /* the donors of the nodes have joined */
+	GPE_OP_FLOOR, /* the nodes have finished the ended views */
 };
 
 /* Results of GPE_OP_BARRIER: for which absent donors bootstraps still wait. */

@@ -53,7 +53,7 @@ void gpe_wire_close(u8 *p, u32 hdr_len)
 }
 
 u32 __gpe_wire_body(u8 *p, const struct gpe_set *region, u64 seq, u64 upto,
-		    u32 nr, u32 tag, bool repair, u8 n)
+		    u32 nr, u64 tag, bool repair, u8 n)
 {
 	struct gpe_w_stream *w = (void *)p;
 
@@ -65,7 +65,7 @@ u32 __gpe_wire_body(u8 *p, const struct gpe_set *region, u64 seq, u64 upto,
 		   (repair ? GPE_FLAG_REPAIR : 0);
 	w->items = n;
 	w->sequencer = gpe_tag_to_wire(tag);
-	if (gpe_set_narrow(*region))
+	if (!gpe_wide_len(*region, tag))
 		return sizeof(*w);
 	w->flags |= GPE_FLAG_WIDE;
 	return sizeof(*w) + gpe_wide_put(p + sizeof(*w), region, tag, nr, 0);
@@ -171,10 +171,10 @@ void gpe_wire_advance(u8 *p, u32 len)
 	cont->frag.idx = cpu_to_be16(be16_to_cpu(cont->frag.idx) + 1);
 }
 
-u32 gpe_wire_continue(u8 *p, const u8 *prev, const struct gpe_set *region,
+u32 gpe_wire_continue(u8 *p, const u8 *prev, u32 body_len,
 		      const struct gpe_msg *msg, u32 idx)
 {
-	u32 len = GPE_WIRE_HDR + gpe_wire_body_len(*region);
+	u32 len = GPE_WIRE_HDR + body_len;
 
 	if (GPE_ASSERT(len + GPE_LEN(cont) <= GPE_CONT_HDR_MAX))
 		return 0;
@@ -485,9 +485,9 @@ gpe_decode_region(const u8 *p, u32 len, struct gpe_region_id *id)
 	u32 sequencer = w->sequencer;
 
 	id->mask = gpe_set_low_from_wire(w->region);
+	id->tag = 0;
 	if (unlikely(w->flags & GPE_FLAG_WIDE)) {
-		body.len +=
-			gpe_wide_get(p + body.len, len - body.len, &id->mask);
+		body.len += gpe_wide_get(p + body.len, len - body.len, id);
 		if (body.len == sizeof(*w) || wide->holder)
 			return (struct gpe_body){};
 		body.nr |= wide->rank << 8;

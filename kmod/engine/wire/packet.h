@@ -420,10 +420,10 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
  * gpe_wire_body() writes struct gpe_w_stream. @idx selects a fragment of @msg.
  */
 u32 __gpe_wire_body(u8 *p, const struct gpe_set *region, u64 seq, u64 upto,
-		    u32 nr, u32 tag, bool repair, u8 n);
+		    u32 nr, u64 tag, bool repair, u8 n);
 /* @region must be an lvalue, which is not copied. */
 #define gpe_wire_body(p, region, ...) __gpe_wire_body(p, &(region), __VA_ARGS__)
-#define gpe_wire_body_len(region) (GPE_LEN(stream) + gpe_wide_len(region))
+#define gpe_wire_body_len(...) (GPE_LEN(stream) + gpe_wide_len(__VA_ARGS__))
 u32 gpe_wire_range(u8 *p, u64 from, u64 to);
 u32 gpe_wire_held(u8 *p, u64 seq, struct gpe_set without);
 u32 gpe_wire_item_len(const struct gpe_msg *msg, u32 idx);
@@ -433,10 +433,10 @@ u32 gpe_wire_short(u8 *p, const struct gpe_msg *msg,
 u32 gpe_wire_lossy(u8 *p, const struct gpe_lossy *l);
 u32 gpe_wire_report(u8 *p, const struct gpe_report *r);
 /*
- * @prev is the header of a DATA packet for @region with one fragment of @msg. Write to
+ * @prev is the header of a DATA packet with @body_len and one fragment of @msg. Write to
  * @p the header of the packet that follows it with fragment @idx, and return its length.
  */
-u32 gpe_wire_continue(u8 *p, const u8 *prev, const struct gpe_set *region,
+u32 gpe_wire_continue(u8 *p, const u8 *prev, u32 body_len,
 		      const struct gpe_msg *msg, u32 idx);
 /* Turn the @len bytes of such a header into the header for the next fragment. */
 void gpe_wire_advance(u8 *p, u32 len);

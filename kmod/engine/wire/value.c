@@ -25,7 +25,7 @@ static u32 gpe_cut_put(u8 *p, const struct gpe_cut *cut)
 	w->flags = (cut->region.tag == GPE_TAG_DIR ? GPE_CUT_DIR : 0) |
 		   (cut->early ? GPE_CUT_EARLY : 0);
 	w->sequencer = gpe_tag_to_wire(cut->region.tag);
-	if (gpe_set_narrow(cut->region.mask))
+	if (!gpe_wide_len(cut->region.mask, cut->region.tag))
 		return sizeof(*w);
 	w->flags |= GPE_CUT_WIDE;
 	return sizeof(*w) + gpe_wide_put(p + sizeof(*w), &cut->region.mask,
@@ -38,7 +38,7 @@ u32 gpe_cuts_len(const struct gpe_cut *cut, u32 n)
 	u32 len = n * GPE_CUT_LEN;
 
 	while (n--)
-		len += gpe_wide_len(cut[n].region.mask);
+		len += gpe_wide_len(cut[n].region.mask, cut[n].region.tag);
 	return len;
 }
 
@@ -57,6 +57,7 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 	if (len < size)
 		return 0;
 	cut->region.mask = gpe_set_low_from_wire(w->region);
+	cut->region.tag = 0;
 	cut->seq = be64_to_cpu(w->seq);
 	cut->marked_index = be64_to_cpu(w->marked_index);
 	cut->rank = w->rank;
@@ -64,7 +65,7 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 	cut->early = w->flags & GPE_CUT_EARLY;
 	sequencer = w->sequencer;
 	if (w->flags & GPE_CUT_WIDE) {
-		size += gpe_wide_get(p + size, len - size, &cut->region.mask);
+		size += gpe_wide_get(p + size, len - size, &cut->region);
 		if (size == sizeof(*w))
 			return 0;
 		cut->rank |= wide->rank << 8;

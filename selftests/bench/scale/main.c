@@ -4,6 +4,8 @@
  * each. A phase fails unless all nodes agree on the node view, and all members get
  * the full view and every message, in one order if that was asked for.
  */
+#include "base/node.h"
+#include "group/table.h"
 #include "net.h"
 
 static const char usage[] =
@@ -294,6 +296,19 @@ static void join_at_once(u32 count)
 	report_joins(joins);
 }
 
+/* Fail if a group's region has more than twice its nodes. */
+static void check_regions(void)
+{
+	const struct gpe_group *grp =
+		gpe_group_after(&nodes[0].host.engine->ctx, 0);
+
+	for (; grp; grp = gpe_group_next_by_id(grp))
+		if (gpe_set_count(grp->region.mask) >
+		    2 * gpe_set_count(grp->mask))
+			fail("a region has more than twice the nodes of its "
+			     "group");
+}
+
 static void join_apart(u32 count, u32 percent)
 {
 	static u32 order[GPE_NODES_MAX];
@@ -317,6 +332,7 @@ static void join_apart(u32 count, u32 percent)
 		}
 	}
 	report_joins(joins);
+	check_regions();
 }
 
 static struct node *last_connected(void)

@@ -22,6 +22,7 @@
  * because a newcomer that does not become READY is held off too.
  */
 #include "base/node.h"
+#include "stream/region.h"
 #include "group/grant.h"
 #include "sim.h"
 
@@ -233,6 +234,21 @@ static void check_credit(const struct sim_node *n)
 	}
 }
 
+/* Check that the floor has risen, and that no region is left without a use. */
+static void check_regions(const struct sim_node *n)
+{
+	struct gpe_ctx *ctx = &n->host.engine->ctx;
+	struct gpe_region *rgn;
+
+	if (ctx->regions.n_ended >= GPE_FLOOR_REGIONS)
+		sim_violation("V11", "the floor of node %u does not rise",
+			      n->index);
+	list_for_each_entry(rgn, &ctx->regions.list, all)
+		if (gpe_region_freed(ctx, gpe_region_id(rgn)))
+			sim_violation("memory", "node %u keeps a freed region",
+				      n->index);
+}
+
 /* Check a node at the end of a run, when all messages are read and stable. */
 void sim_bound_quiescent(struct sim_node *n)
 {
@@ -244,6 +260,7 @@ void sim_bound_quiescent(struct sim_node *n)
 	check_perm_requests(n);
 	check_evictions(n);
 	check_credit(n);
+	check_regions(n);
 	departure_quiescent(n);
 	if (n->chans)
 		sim_violation("V11", "a state transfer on node %u never ends",
@@ -279,6 +296,8 @@ void sim_bound_observe(struct sim_node *n, const struct gpe_node_info *info)
 	S.max.nodes = max(S.max.nodes, info->n_nodes);
 	S.max.groups = max(S.max.groups, info->groups);
 	S.max.regions = max(S.max.regions, n->host.engine->ctx.regions.n);
+	S.max.floors =
+		max(S.max.floors, n->host.engine->ctx.regions.generation);
 	if (info->ballots != n->last_ballots) {
 		n->last_ballots = info->ballots;
 		for (i = 0; i < S.n_nodes; i++)

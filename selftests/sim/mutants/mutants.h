@@ -177,6 +177,14 @@
 	  "a safe message waits only for its own stability")                   \
 	X(LOST_MARKER_IGNORED, "Lost markers", "V5",                           \
 	  "messages that follow a lost marker are delivered")                  \
+	X(FLOOR_EARLY, "Floor", "V11",                                         \
+	  "a node reports before it has finished its views")                   \
+	X(LOST_BELOW_FLOOR, "Below the floor", "V5",                           \
+	  "a marker that promises omit counts as lost")                        \
+	X(FREED_REGION_IN_CUT, "Below the floor", "V11",                       \
+	  "a node waits for the cut of a region that it has freed")            \
+	X(GENERATION_IGNORED, "Generation", "V5",                              \
+	  "a new region has the name of a freed one")                          \
 	X(FLUSHED_EARLY, "Flushed", "V2",                                      \
 	  "a node sends FLUSHED before its messages are stable")               \
 	X(FLUSHED_NOT_AWAITED, "Markers", "V2",                                \

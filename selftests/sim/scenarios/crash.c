@@ -397,6 +397,28 @@ static void record_unstable(void)
 			  "the rest should continue without these records");
 }
 
+/*
+ * Only the sequencer has the last total messages of a node, and crashes together with
+ * it. Its order records survive, and so do its messages that depend on the lost ones.
+ */
+static void total_unstable(void)
+{
+	u32 a, b, i;
+
+	busy_group(2);
+	set_levels(0, 0, 0, 1, 0);
+	empty_cluster();
+	a = at_rank(0, 0);
+	b = at_rank(1 + sim_rand(4), 0);
+	join_on(all());
+	for (i = 0; i < S.n_nodes; i++)
+		if (i != a)
+			tap_region(b, i, BIT_ULL(5) - 1, SIM_DROP);
+	run_ms(between(50, 100));
+	crash_and_recover(bit(a) | bit(b),
+			  "the rest should continue without these messages");
+}
+
 /* ---- flow control ---- */
 
 /* No application reads for a while. */
@@ -511,6 +533,8 @@ const struct sim_scenario sim_scenarios_crash[] = {
 	  marker_unstable },
 	{ "record-unstable", "only crashed nodes had an order record", 7, 7,
 	  record_unstable },
+	{ "total-unstable", "only crashed nodes had an ordered message", 5, 5,
+	  total_unstable },
 	{ "slow-consumers", "no application reads", 2, 5, slow_consumers },
 	{ "stopped-consumer", "members join while one node does not read", 3, 5,
 	  stopped_consumer },

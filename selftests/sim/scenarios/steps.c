@@ -375,7 +375,7 @@ void heal(u32 ms)
 
 /* ---- packet filters ---- */
 
-enum { TAPS = 7 };
+enum { TAPS = 9 };
 
 static struct {
 	enum sim_tap what[TAPS][TAPS][GPE_PK_N];

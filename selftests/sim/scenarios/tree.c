@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Scenarios of the tree of a region. The fan-out is 2, so the node at rank i > 2
+ * Scenarios of regions and their trees. The fan-out is 2, so the node at rank i > 2
  * has the parent at rank (i - 1) / 2.
  */
 #include "base/node.h"
@@ -105,6 +105,7 @@ static void tree_flush_lost(void)
 	u32 root, parent, leaf, last;
 	struct baseline base;
 
+	gpe_shim_floor_regions = GPE_FLOOR_REGIONS_DEFAULT;
 	form_tree();
 	root = at_rank(0, 0);
 	parent = at_rank((S.n_nodes - 3) / 2, 0);
@@ -129,6 +130,7 @@ static void tree_joins(void)
 	u32 rank, i;
 	u64 before;
 
+	gpe_shim_floor_regions = GPE_FLOOR_REGIONS_DEFAULT;
 	form_tree();
 	ctx = &S.node[at_rank(0, 0)].host.engine->ctx;
 	for (rank = 0; rank < 4; rank++)
@@ -152,6 +154,83 @@ static void tree_joins(void)
 			      ctx->last_index - before);
 }
 
+/* Form a group on the first three ranks. Each view change will raise the floor. */
+static void form_subgroup(void)
+{
+	u32 rank;
+
+	gpe_shim_floor_regions = 1;
+	form_tree();
+	for (rank = 0; rank < 3; rank++)
+		join_group(bit(at_rank(rank, 0)), 1, false);
+	run_ms(100);
+}
+
+static void send_in_subgroup(u32 i, u32 n)
+{
+	while (n--) {
+		sim_multicast(sock_of(i, 1), GPE_FIFO, 64);
+		run_ms(GAP_MS);
+	}
+}
+
+/* A datagram of a freed region arrives when its nodes have a region again. */
+static void region_late_data(void)
+{
+	u32 a, b, d, read;
+
+	form_subgroup();
+	a = at_rank(1, 0);
+	b = at_rank(2, 0);
+	d = at_rank(3, 0);
+	send_in_subgroup(a, 2);
+	run_ms(100);
+	tap(a, b, GPE_PK_DATA, SIM_HOLD);
+	send_in_subgroup(a, 4);
+	run_ms(20);
+	tap_end();
+	run_ms(200);
+	join_group(bit(d), 1, false);
+	run_ms(200);
+	sim_leave(sock_of(d, 1));
+	run_ms(200);
+	sim_release();
+	sim_read(&S.node[b], true);
+	read = sock_of(b, 1)->n_read;
+	send_in_subgroup(a, 8);
+	run_ms(200);
+	sim_read(&S.node[b], true);
+	if (sock_of(b, 1)->n_read < read + 8)
+		sim_violation("V13", "a late datagram has displaced a message");
+}
+
+/* A node crashes when only some of the others have the floor that frees a region. */
+static void region_freed_in_cut(void)
+{
+	u32 root, b, d, victim, rest;
+	struct baseline base;
+
+	form_subgroup();
+	root = at_rank(0, 0);
+	b = at_rank(2, 0);
+	d = at_rank(3, 0);
+	victim = at_rank(S.n_nodes - 1, 0);
+	rest = all() & ~bit(victim);
+	/* The report of the victim delays the floor until the tap is set. */
+	tap(victim, root, GPE_PK_DATA, SIM_DROP);
+	join_group(bit(d), 1, false);
+	run_ms(100);
+	tap_end();
+	tap_log(root, b, SIM_DROP);
+	run_ms(300);
+	base = take_baseline(rest);
+	crash(bit(victim));
+	await_proposer();
+	tap_end();
+	expect_view(rest, BOUND_MS, "the rest should continue");
+	expect_at_most(&base, 1, 3, "the cut names a freed region");
+}
+
 const struct sim_scenario sim_scenarios_tree[] = {
 	{ "tree-link-drops", "a parent's data does not reach its child", 4, 9,
 	  tree_link_drops },
@@ -159,5 +238,9 @@ const struct sim_scenario sim_scenarios_tree[] = {
 	  7, tree_flush_lost },
 	{ "tree-joins", "several nodes join a group at once", 7, 7,
 	  tree_joins },
+	{ "region-late-data", "a datagram of a freed region arrives", 4, 7,
+	  region_late_data },
+	{ "region-freed-in-cut", "a promise names a region that others freed",
+	  5, 7, region_freed_in_cut },
 	{ 0 }
 };

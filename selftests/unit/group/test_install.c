@@ -248,6 +248,37 @@ static void gpe_region_for__subsets(void **state)
 	u_free(net);
 }
 
+/* A group passes through all 64 sets that have node 0. Few regions remain. */
+static void gpe_regions_set_floor__frees_regions(void **state)
+{
+	struct u_sock *x[7] = { NULL };
+	u32 i, k;
+
+	(void)state;
+	net = u_cluster(7);
+	x[0] = u_member(net, 0, "g");
+	for (i = 1; i < 64; i++) {
+		/* Gray code: each step changes one node. */
+		k = 1 + __builtin_ctz(i);
+		if (x[k])
+			u_leave(net, x[k]);
+		x[k] = x[k] ? NULL : u_member(net, k, "g");
+		u_push(net, x[0], GPE_TOTAL, 8, i);
+		u_run(net, 20 * U_MS);
+	}
+	for (i = 0; i < 7; i++) {
+		struct gpe_ctx *ctx = &net->node[i].host.engine->ctx;
+
+		assert_int_equal(ctx->regions.generation, 3);
+		/* The log, pairs, all nodes, and the regions above the floor. */
+		assert_in_range(ctx->regions.n, 2, 9 + GPE_FLOOR_REGIONS);
+		assert_in_range(gpe_cut_report(ctx, NULL, 0), 0,
+				GPE_FLOOR_REGIONS);
+	}
+	assert_int_equal(u_msgs(x[0]), 63);
+	u_free(net);
+}
+
 /* The work exceeds the output of one step. */
 static void gpe_group_output__work_exceeds_one_step(void **state)
 {
@@ -315,6 +346,7 @@ int main(void)
 		cmocka_unit_test(
 			gpe_view_change_epoch__unchanged_groups_keep_their_view),
 		cmocka_unit_test(gpe_region_for__subsets),
+		cmocka_unit_test(gpe_regions_set_floor__frees_regions),
 		cmocka_unit_test(gpe_group_output__work_exceeds_one_step),
 	};
 

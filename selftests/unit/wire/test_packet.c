@@ -842,6 +842,28 @@ static void gpe_wire_decode__repair_ranges(void **state)
 	w_cases(&w, cases, ARRAY_SIZE(cases));
 }
 
+/* A region with a generation has the extension, even if its ranks are low. */
+static void gpe_wide_get__generation(void **state)
+{
+	static const struct w_case cases[] = {
+		{ BODY, 8, 0, 0 }, /* no nodes */
+		{ BODY + 25, 1, 0x81, 0 }, /* the directory's region */
+		{ BODY + 28, 1, 1, 0 }, /* further words */
+		{ BODY + 32, 4, 0, 0 }, /* needs no extension */
+		{ BODY + 32, 4, U32_MAX, 1 },
+	};
+	const u64 tag = 5ULL << 32;
+	struct w_pkt w;
+
+	(void)state;
+	w_open(&w, GPE_PK_REPAIR, 0);
+	w_close(&w, gpe_wire_body(w.p + BODY, U_SET(7), 4, 9, 2, tag, false, 0),
+		0);
+	assert_int_equal(w_decode(&w), 0);
+	assert_int_equal(w_out.repair.region.tag, tag);
+	w_cases(&w, cases, ARRAY_SIZE(cases));
+}
+
 static void gpe_wire_decode__truncated(void **state)
 {
 	struct w_pkt w;
@@ -921,6 +943,7 @@ int main(void)
 		cmocka_unit_test(gpe_wire_decode__ack_ranges),
 		cmocka_unit_test(gpe_wire_decode__max_nack_ranges),
 		cmocka_unit_test(gpe_wire_decode__repair_ranges),
+		cmocka_unit_test(gpe_wide_get__generation),
 		cmocka_unit_test(gpe_wire_decode__truncated),
 		cmocka_unit_test(gpe_wire_decode__payload_to_control),
 		cmocka_unit_test(gpe_wire_decode__random_bytes),
