@@ -305,11 +305,14 @@ static void lossy_policer(void)
 	expect_utilisation(&load, 35);
 }
 
-/* Random loss is no congestion, and must not slow a stream down to a trickle. */
+/*
+ * Random loss is no congestion, and must not slow a stream down to a trickle. The
+ * run is long enough that one backoff after a few losses in a row does not decide.
+ */
 static void random_loss(void)
 {
 	struct load load = {
-		.senders = bit(0), .level = GPE_TOTAL, .gap_us = 20, .ms = 500
+		.senders = bit(0), .level = GPE_TOTAL, .gap_us = 20, .ms = 2000
 	};
 
 	sim_delays(SIM_MS / 10);
