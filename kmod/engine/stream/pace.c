@@ -27,7 +27,7 @@
  */
 #define GPE_PACE_SHIFT 7
 #define GPE_PACE_SHIFT_QUEUED 5
-/* A longer sample skips a step, so that a low limit ends within seconds. */
+/* A longer sample skips a step or two, so that a low limit ends within seconds. */
 #define GPE_PACE_LONG_NS (250 * GPE_MS)
 /* The limit ends after this time without a sample, or when it reaches U32_MAX. */
 #define GPE_PACE_KEEP_NS (5000 * GPE_MS)
@@ -193,7 +193,8 @@ static void gpe_pace_adjust(struct gpe_ctx *ctx, u32 rank,
 			p->random -= DIV_ROUND_UP(p->random, 8);
 		rate += rate >> p->shift;
 		p->shift = max_t(int,
-				 p->shift - (s->ns < GPE_PACE_LONG_NS ? 1 : 2),
+				 p->shift - 1 - (s->ns >= GPE_PACE_LONG_NS) -
+					 (s->ns >= 2 * GPE_PACE_LONG_NS),
 				 s->queued ? GPE_PACE_SHIFT_QUEUED : 1);
 	} else if (p->congested >= GPE_PACE_CUTS && !s->queued &&
 		   loss <= GPE_PACE_RANDOM_MAX) {
