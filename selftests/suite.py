@@ -142,6 +142,8 @@ def own_guests(kernel):
         # One slow processor under full load.
         guest(kernel, 'load', 'LOAD_SECONDS=20 LOAD_PAUSE_MS=100000 bash /selftests/net/long_load.sh',
               {**COUNTED, 'VMICOUNT': '6'}, extended=True),
+        guest(kernel, 'wide', 'POLL_MS=500 bash /selftests/net/long_wide.sh',
+              {**COUNTED, 'VMICOUNT': '0', 'VMMEM': '2G'}, extended=True),
         guest(kernel, 'many',
               'POLL_MS=200 bash /selftests/net/long_many_groups.sh && mass_exit 4000 1000 && api_lock_latency',
               COUNTED, extended=True),

@@ -116,5 +116,7 @@ $(eval $(call compile_rule,$(B)/obj/scale-1024,@$$(CC) -O2 -g -DGPE_NODES_MAX=10
 $(B)/scale/scale-1024: $(call objects,$(B)/obj/scale-1024,$(scale_src))
 	@mkdir -p $(@D)
 	@$(CC) -Wl,--wrap=gpe_alloc $^ -o $@
+# Above 256 nodes, a run needs the engine with wider sets.
+scale: $(if $(filter 1,$(shell expr 0$(firstword $(RUN)) \> 256)),$(B)/scale/scale-1024)
 scale: $(B)/scale/scale ### large simulated clusters; fails 5 % off the baseline; ONLY= KEEP=1 RUN=
 	@ONLY='$(ONLY)' KEEP=$(KEEP) selftests/bench/scale/run.sh $(<D) $(RUN)

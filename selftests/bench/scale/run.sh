@@ -45,6 +45,7 @@ add_instructions() {
 run() {
 	local arg prog=./scale
 
+	[ "$1" -le 256 ] || prog=./scale-1024
 	rm -f out.*
 	"$prog" "$@" >log || { cat log >&2; return 1; }
 	for arg; do
