@@ -239,12 +239,14 @@ static inline bool hostile_range(struct hostile_corpus *c,
 	case HOSTILE_HEARTBEAT:
 		if (hostile_rand(c, 2))
 			body[22] = 5 + hostile_rand(c, 251); /* state */
+		else if (hostile_rand(c, 2))
+			body[59] |= 4 << hostile_rand(c, 6); /* key flags */
 		else
-			body[24] |= 1 << (6 + hostile_rand(c, 2)); /* flags */
+			body[60] = 1 + hostile_rand(c, 255); /* rank */
 		return true;
 	case HOSTILE_DATA:
 		if (hostile_rand(c, 2))
-		body[24] = 64 + hostile_rand(c, 192); /* origin */
+			body[24] = 64 + hostile_rand(c, 192); /* origin */
 		else
 			body[27] = 64; /* sequencer */
 		return true;
