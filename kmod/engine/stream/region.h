@@ -127,7 +127,7 @@ struct gpe_cork {
 	u64 last_ns;		/* when the last message was queued */
 	u32 burst;		/* recent sends; reset by a received message */
 	u32 holdoff; /* spaced messages that do not count in @burst yet */
-	bool in_vain; /* the last message that was corked has stayed alone */
+	bool futile; /* the last message that was corked has stayed alone */
 };
 
 /* State for fetching missing items during a view change; owned by cut.c. */

@@ -28,7 +28,7 @@ static void gpe_tx_update_burst(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		return;
 	}
 	if (rgn->cork.expires != U64_MAX)
-		rgn->cork.in_vain = false;
+		rgn->cork.futile = false;
 	pause = ctx->now - rgn->cork.last_ns;
 	/* More chunks will follow, or else the END that uncorks the stream. */
 	if (msg->type == GPE_IT_CHUNK)
@@ -536,11 +536,11 @@ void gpe_tx_cork_expired(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	 */
 	if (last && last->first_seq == rgn->tx_next &&
 	    rgn->cork.more_seq != rgn->own->top) {
-		if (rgn->cork.in_vain) {
+		if (rgn->cork.futile) {
 			rgn->cork.burst = 0;
 			rgn->cork.holdoff = GPE_CORK_HOLDOFF;
 		}
-		rgn->cork.in_vain = true;
+		rgn->cork.futile = true;
 	}
 	gpe_tx_uncork(ctx, rgn);
 }
