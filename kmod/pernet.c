@@ -142,9 +142,9 @@ static void gsk_net_work(struct work_struct *work)
 		gsk_bearer_check_addrs(gn);
 	spin_lock_bh(&gn->lock);
 	node = gn->changed.node;
-	bitmap_copy(peers, gn->changed.peers, GPE_PATHS_MAX);
+	bitmap_copy(peers, gn->bearers->changed, GPE_PATHS_MAX);
 	gn->changed.node = false;
-	bitmap_zero(gn->changed.peers, GPE_PATHS_MAX);
+	bitmap_zero(gn->bearers->changed, GPE_PATHS_MAX);
 	spin_unlock_bh(&gn->lock);
 	gsk_faultlog_update(gn, peers);
 	if (node)

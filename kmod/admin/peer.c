@@ -116,7 +116,7 @@ static void gsk_peer_remove(struct gsk_net *gn, struct gsk_peer *peer)
 	gsk_peer_retire(gn, peer);
 	/* A pending expiry must not remove the next peer in this slot. */
 	spin_lock_bh(&gn->lock);
-	__clear_bit(peer->path, gn->changed.peers_expired);
+	__clear_bit(peer->path, gn->bearers->expired);
 	spin_unlock_bh(&gn->lock);
 }
 
@@ -297,8 +297,8 @@ void gsk_peers_update(struct gsk_net *gn)
 
 	mutex_lock(&gn->cfg_lock);
 	spin_lock_bh(&gn->lock);
-	bitmap_copy(expired, gn->changed.peers_expired, GPE_PATHS_MAX);
-	bitmap_zero(gn->changed.peers_expired, GPE_PATHS_MAX);
+	bitmap_copy(expired, b->expired, GPE_PATHS_MAX);
+	bitmap_zero(b->expired, GPE_PATHS_MAX);
 	spin_unlock_bh(&gn->lock);
 	/* A peer that has been configured since it expired stays. */
 	for_each_set_bit(i, expired, GPE_PATHS_MAX) if (b->peer[i]->used &&

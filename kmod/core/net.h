@@ -123,8 +123,6 @@ struct gsk_net_sysfs {
 /* pernet.c: changes that gsk_net.work has yet to process or announce. */
 struct gsk_net_changed {
 	struct list_head groups; /* groups with a new view, owner or mode */
-	DECLARE_BITMAP(peers, GPE_PATHS_MAX); /* their state has changed */
-	DECLARE_BITMAP(peers_expired, GPE_PATHS_MAX); /* to be removed */
 	int discovery; /* a peer was discovered or expired; cleared by xchg() */
 	int mtu; /* a path's MTU or reachability changed; cleared by xchg() */
 	int addrs; /* addresses or devices changed; cleared by xchg() */

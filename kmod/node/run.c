@@ -68,7 +68,7 @@ static u32 gsk_run_act(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 		gsk_net_schedule_locked(gn);
 		break;
 	case GPE_ACT_PEER:
-		__set_bit(act->peer.path, gn->changed.peers);
+		__set_bit(act->peer.path, gn->bearers->changed);
 		WRITE_ONCE(gn->bearers->peer[act->peer.path]->up, act->peer.up);
 		gsk_net_schedule_locked(gn);
 		break;
@@ -82,7 +82,7 @@ static u32 gsk_run_act(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 			   act->clamp.mtu);
 		break;
 	case GPE_ACT_PEER_EXPIRED:
-		__set_bit(act->peer.path, gn->changed.peers_expired);
+		__set_bit(act->peer.path, gn->bearers->expired);
 		WRITE_ONCE(gn->changed.discovery, 1);
 		gsk_net_schedule_locked(gn);
 		break;

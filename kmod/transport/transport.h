@@ -321,6 +321,8 @@ struct gsk_sealq {
  * @stats: storage of gsk_net.stats; here, to keep unused namespaces small
  * @left: likewise, of gsk_net.left
  * @faults: GPE_ACT_FAULT reports, for the worker; here for the same reason
+ * @changed: likewise, peers whose state has changed; under gn->lock
+ * @expired: likewise, discovered peers to be removed; under gn->lock
  * @faultlog: the most recent fault of each node; under cfg_lock
  * @rx_hdr: copy of the headers that the engine is parsing; under gn->lock
  */
@@ -350,6 +352,8 @@ struct gsk_bearers {
 	u64 stats[GSK_GLUE_COUNTERS];
 	struct gsk_net_left left;
 	DECLARE_KFIFO(faults, struct gpe_fault, GPE_FAULTS_MAX);
+	DECLARE_BITMAP(changed, GPE_PATHS_MAX);
+	DECLARE_BITMAP(expired, GPE_PATHS_MAX);
 	struct gsk_fault faultlog[GSK_FAULTLOG_SIZE];
 	u8 rx_hdr[GPE_HDR_MAX];
 };
