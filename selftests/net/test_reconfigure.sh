@@ -45,7 +45,7 @@ majority_lost() {
 		power_off 3 4 5 && link_heal 1
 }
 check 'three of five nodes are lost' majority_lost
-check 'status gives the recipe' wait_for 10 says 2 'suspended .* stop gsock.service on all'
+check 'status gives the recipe' wait_for 10 says 2 'never run again: stop gsock.service on all'
 check 'a suspended node refuses a new node' refused on 2 gsockctl peer add 10.0.0.6
 check 'it refuses to delete a node' refused on 2 gsockctl peer del 10.0.0.5
 check 'it refuses a file with other nodes' refused start 2 '1 2'
