@@ -265,6 +265,8 @@ static void check_packet(struct sim_node *n, const struct gpe_ev_packet *packet)
 	for (i = 0; i <= packet->taken; i++) {
 		head = (const void *)(packet->hdr + i * packet->len);
 		number = be64_to_cpu(head->clear.number);
+		/* note_accepted() may have moved the table. */
+		highest = &n->validation->highest[packet->path];
 		if (inc == p->inc)
 			*highest = max(*highest, number);
 		if (!note_accepted(n, packet->path, inc, number) &&
