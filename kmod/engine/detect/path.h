@@ -156,7 +156,8 @@ struct gpe_detect {
 
 /* Iterate @p over the path table, which may have unused entries. */
 #define gpe_for_each_path(p, node) \
-	for ((p) = (node)->path; (p) < (node)->path + (node)->paths_end; (p)++)
+	for ((p) = (node)->path;   \
+	     (p) && (p) < (node)->path + (node)->paths_end; (p)++)
 
 /* Iterate @p over the struct gpe_paths at @paths. The loop may remove @p from it. */
 #define gpe_for_each_path_in(p, node, paths)                          \
