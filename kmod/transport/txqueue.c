@@ -194,7 +194,7 @@ bool gsk_peer_alloc(struct gsk_net *gn)
 	struct gsk_bearers *b = gn->bearers;
 	size_t size = gpe_paths_need(gn->node, b->n_peers);
 	struct gsk_peer *peer = kzalloc(sizeof(*peer), GFP_KERNEL_ACCOUNT);
-	void *table = peer && size ? gpe_alloc(size) : NULL;
+	void *table = peer && size ? kvzalloc(size, GFP_KERNEL_ACCOUNT) : NULL;
 
 	lockdep_assert_held(&gn->cfg_lock);
 	if (!peer || (size && !table)) {
