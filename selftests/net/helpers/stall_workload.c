@@ -275,6 +275,8 @@ static void lossy(int n)
 {
 	join_members(n, NULL);
 	MUST(!set_int(remote, GROUP_ORDER, GROUP_ORDER_LOSSY));
+	/* A best-effort message is dropped unless both nodes are in one view. */
+	AWAIT((send_letter(remote, "n", 1), status(member[n - 1]).queued > 1));
 	send_letter(remote, "n", BURST);
 	AWAIT(status(member[n - 1]).queued >= BURST);
 }
