@@ -17,6 +17,7 @@
 #include "base/node.h"
 #include "base/ctx.h"
 #include "wire/item.h"
+#include "stream/region.h"
 #include "group/xfer.h"
 #include "group/table.h"
 #include "group/timeline.h"
@@ -80,6 +81,8 @@ bool gpe_donor_request(struct gpe_node *node, u32 rank,
 	xreq->addr = addr;
 	xreq->rank = rank;
 	xreq->can_donate = replica && replica->can_donate;
+	if (xreq->can_donate && grp->latest->stamp.epoch == node->ctx.ep.epoch)
+		xreq->index = grp->latest->stamp.seq;
 	xreq->reader = req->reason & GPE_REQ_READER;
 	xreq->flags = req->reason;
 	xreq->version = req->version;
@@ -131,6 +134,22 @@ bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 }
 
 /* ---- donor selection ---- */
+
+/*
+ * Return true if @xreq must wait because a later epoch might not know of its
+ * donor ("Known donors"). The next step looks again; an ACK causes one.
+ */
+static bool gpe_donor_unknown(struct gpe_node *node,
+			      const struct gpe_xfer_req *xreq)
+{
+	struct gpe_region *dir =
+		gpe_region_find(&node->ctx, gpe_all(&node->ctx.ep), true);
+
+	if (!dir || xreq->index <= dir->own->stable)
+		return false;
+	node->dir.xfer_reqs_due = true;
+	return true;
+}
 
 /* Recount each donor's recipients. Return true if any replica can donate. */
 static bool gpe_donors_count_recipients(struct gpe_xfer_group *xfer)
@@ -223,9 +242,10 @@ static void gpe_recipient_put(const struct gpe_node *node,
 /*
  * Add as many recipients to @entry as fit, in a group with a synced donor.
  * Return the time at which to try again if some are backing off, otherwise 0.
+ * Set *@held if a request waits for the log to become stable.
  */
 static u64 gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
-			    struct gpe_log_entry *entry)
+			    struct gpe_log_entry *entry, bool *held)
 {
 	const struct gpe_replica *donor;
 	struct gpe_xfer_req *xreq;
@@ -246,6 +266,10 @@ static u64 gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
 		}
 		if (xreq->flags & GPE_REQ_PASSIVE)
 			continue;
+		if (gpe_donor_unknown(node, xreq)) {
+			*held = true;
+			continue;
+		}
 		if (xreq->retry_ns > node->ctx.now) {
 			retry_ns = retry_ns ? min(retry_ns, xreq->retry_ns) :
 					      xreq->retry_ns;
@@ -286,7 +310,7 @@ static bool gpe_versions_known(const struct gpe_xfer_group *xfer)
  * requesters that must wait. Leave it empty while only requests are in flight.
  */
 static void gpe_donor_none(struct gpe_node *node, struct gpe_xfer_group *xfer,
-			   struct gpe_log_entry *entry)
+			   struct gpe_log_entry *entry, bool *held)
 {
 	const struct gpe_xfer_req *xreq = NULL;
 	u8 kind, flags;
@@ -296,6 +320,9 @@ static void gpe_donor_none(struct gpe_node *node, struct gpe_xfer_group *xfer,
 		return;
 	if (xfer->grp->state_pending)
 		xreq = gpe_bootstrap_choose(node, xfer->grp, entry, &flags);
+	*held = xreq && gpe_donor_unknown(node, xreq);
+	if (*held)
+		return;
 	if (xreq) {
 		kind = xreq->version.history[0].id ? GPE_XFER_KEEP :
 						     GPE_XFER_INITIAL;
@@ -341,18 +368,21 @@ static bool gpe_xfer_reqs_write(struct gpe_node *node,
 		struct gpe_log_entry entry = { .op = GPE_OP_XFER,
 					       .grp_id = xfer->grp->grp_id,
 					       .ident_len = GPE_HINT_LEN };
+		bool held = false;
 		u64 at = 0;
 
 		if (gpe_log_busy(node))
 			return false;
 		if (gpe_donors_count_recipients(xfer))
-			at = gpe_donor_assign(node, xfer, &entry);
+			at = gpe_donor_assign(node, xfer, &entry, &held);
 		else
-			gpe_donor_none(node, xfer, &entry);
+			gpe_donor_none(node, xfer, &entry, &held);
 		if (!entry.n && at) {
 			gpe_timer_reduce(&node->ctx, &node->dir.timer, at);
 			return true;
 		}
+		if (!entry.n && held)
+			return true;
 		/* Only another request or log entry can change the outcome. */
 		if (!entry.n)
 			break;
@@ -368,10 +398,11 @@ void gpe_donor_output(struct gpe_node *node)
 {
 	struct gpe_xfer_group *xfer, *next;
 
+	node->dir.xfer_reqs_due = false;
 	list_for_each_entry_safe(xfer, next, &node->dir.xfer_reqs, pending_link)
 		if (!gpe_xfer_reqs_write(node, xfer)) {
+			node->dir.xfer_reqs_due = true;
 			gpe_dir_retry(node);
 			return;
 		}
-	node->dir.xfer_reqs_due = false;
 }

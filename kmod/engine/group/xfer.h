@@ -41,6 +41,7 @@ struct gpe_xfer_req {
 	u8 flags; /* GPE_REQ_* */
 	u8 notified; /* 0, or the GPE_XFER_WAIT or GPE_XFER_CONFLICT logged last */
 	bool queued; /* counted in GPE_CNT_STATE_QUEUED: all donors busy */
+	u64 index; /* of a donor: a log index at or after its join; else 0 */
 	u64 retry_ns; /* end of the backoff after failed transfers */
 	u8 hint[GPE_HINT_LEN];
 	struct gpe_version version;
