@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * The engine's allocator. The engine allocates under gn->lock and cannot sleep.
- * Yet the directory snapshot for a joining node can take 4 MiB, which a
+ * Yet the directory snapshot for a joining node can take 32 MiB, which a
  * long-running machine no longer has contiguously. When a large atomic
  * allocation fails, a worker therefore allocates the block with kvzalloc() and
  * keeps it in reserve for the retry; the protocol retries every step that needs
