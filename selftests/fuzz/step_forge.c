@@ -550,7 +550,10 @@ static void forge_lossy(struct forger *f)
 
 static void forge_report(struct forger *f)
 {
-	const struct gpe_pace *pace = &f->ctx->pace[f->rank];
+	/* A node between two epochs has no counters. */
+	static const struct gpe_pace none;
+	const struct gpe_pace *pace = f->ctx->pace ? &f->ctx->pace[f->rank] :
+						     &none;
 	struct gpe_report report;
 
 	report.sent_ns = about(f, f->ctx->now - draw(f, 100 * GPE_MS));
