@@ -14,6 +14,7 @@ hostile='a"}{,x="#\'
 on() { /bin/nsenter "-n/run/netns/n$1" "${@:2}"; }
 # start NAME N COMMAND...: run COMMAND on node N in the background.
 start() {
+	: >"$dir/$1.log"
 	/bin/nsenter "-n/run/netns/n$2" "${@:3}" </dev/null >"$dir/$1.log" 2>&1 &
 	pid[$1]=$!
 }

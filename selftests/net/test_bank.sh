@@ -14,6 +14,7 @@ explain() { tail -n 5 "$logs"/*; }
 
 # replica NODE ACCOUNTS: start a replica, and wait until it has that many accounts.
 replica() {
+	: >"$logs/replica$1"
 	ip netns exec "n$1" bank.py bank >"$logs/replica$1" 2>&1 &
 	pid[replica$1]=$!
 	wait_for 60 grep -qx "serving $2 accounts" "$logs/replica$1"

@@ -22,6 +22,7 @@ configure() {
 serve() {
 	local i
 	for i; do
+		: >"$dir/map$i"
 		/bin/nsenter "-n/run/netns/n$i" map "$group" >"$dir/map$i" 2>&1 &
 		pid[map$i]=$!
 	done

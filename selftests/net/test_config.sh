@@ -23,6 +23,7 @@ power_off() {
 }
 # watch N: keep a member on node N that logs its events to $dir/N.
 watch() {
+	: >"$dir/$1"
 	/bin/nsenter "-n/run/netns/n$1" gsockctl cat -k room </dev/null >"$dir/$1" 2>&1 &
 	pid[m$1]=$!
 	wait_for 10 grep -q '^view' "$dir/$1"

@@ -37,6 +37,7 @@ last_id() { [[ $(commit -j show conf) =~ \"([0-9a-f]{16})\" ]] && echo "${BASH_R
 begin() {
 	mkfifo $T/1/hold
 	rm -f $T/*/decided
+	: >$T/out
 	commit run conf "${@:2}" <<<"$1" >$T/out 2>&1 &
 	pid[run]=$!
 	wait_for 5 shows 'n1 .* preparing.*n2 .* prepared.*n3 .* prepared'

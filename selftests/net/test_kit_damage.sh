@@ -15,6 +15,7 @@ store() { "${in_n1[@]}" gsock store "$@"; }
 kv() { "${in_n1[@]}" gsock kv conf "$@"; }
 start() {
 	for r; do
+		: >"$T/$r.log"
 		"${in_n1[@]}" gsock store serve conf "$T/$r" -n "$r" >"$T/$r.log" 2>&1 &
 		pid[$r]=$!
 	done

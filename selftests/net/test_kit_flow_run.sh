@@ -21,6 +21,7 @@ flow() { /bin/nsenter "-n/run/netns/n$1" gsock flow run "${@:2}"; }
 # start NAME NODE ARGUMENT...: run a member that reads NAME.in and writes NAME.out.
 start() {
 	[ -p "$1.in" ] || mkfifo "$1.in"
+	: >"$1.out"
 	/bin/nsenter "-n/run/netns/n$2" gsock flow run "${@:3}" <>"$1.in" >"$1.out" 2>&1 &
 	pid[$1]=$!
 }

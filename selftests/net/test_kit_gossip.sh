@@ -13,6 +13,7 @@ gossip() { /bin/nsenter "-n/run/netns/n$1" gsock gossip "${@:2}"; }
 # start NODE LOAD: run a member whose load is in a file like /proc/loadavg.
 start() {
 	echo "$2 0.50 0.25 1/99 1234" >"load$1"
+	: >"$1.out"
 	/bin/nsenter "-n/run/netns/n$1" gsock gossip run fleet "load=load$1" cpus=8 \
 		--round "$round" --offer "disk$1=rack $1" -o "$1.result" >"$1.out" 2>&1 &
 	pid[$1]=$!

@@ -40,6 +40,7 @@ contained=(/usr/bin/unshare --pid --kill-child "${escaped[@]}")
 lock() { /bin/nsenter "-n/run/netns/n$1" gsock lock "${@:2}"; }
 # start NAME NODE ARGUMENT...: run gsock lock in the background, in a session of its own.
 start() {
+	: >"$1.out"
 	setsid /bin/nsenter "-n/run/netns/n$2" gsock lock "${@:3}" >"$1.out" 2>&1 &
 	pid[$1]=$!
 }

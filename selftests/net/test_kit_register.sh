@@ -15,6 +15,7 @@ pause_max_us=$((50000 * scale))
 
 register() { /bin/nsenter "-n/run/netns/n$1" gsock register "${@:2}"; }
 serve() {
+	: >"server$1.out"
 	/bin/nsenter "-n/run/netns/n$1" gsock register serve routes >"server$1.out" 2>&1 &
 	pid[server$1]=$!
 }

@@ -12,6 +12,7 @@ explain() { tail -n 12 ./*.out; }
 service() { /bin/nsenter "-n/run/netns/n$1" gsock service "${@:2}"; }
 # start NAME NODE ARGUMENT...: run gsock service in the background.
 start() {
+	: >"$1.out"
 	/bin/nsenter "-n/run/netns/n$2" gsock service "${@:3}" >"$1.out" 2>&1 &
 	pid[$1]=$!
 }

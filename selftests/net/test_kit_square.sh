@@ -14,6 +14,7 @@ explain() {
 
 register() { /bin/nsenter "-n/run/netns/n$1" gsock register "${@:2}"; }
 serve() {
+	: >"server$1.out"
 	/bin/nsenter "-n/run/netns/n$1" gsock register serve --quorums square --capacity 2 \
 		flags >"server$1.out" 2>&1 &
 	pid[server$1]=$!

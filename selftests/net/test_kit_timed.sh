@@ -17,6 +17,7 @@ register() { /bin/nsenter "-n/run/netns/n$1" gsock register "${@:2}"; }
 serve() {
 	local i
 	for i; do
+		: >"s$i.out"
 		/bin/nsenter "-n/run/netns/n$((i % 3 + 1))" gsock register serve --quorums timed \
 			--miss 1e-6 --refresh 1h hints >"s$i.out" 2>&1 &
 		pid[s$i]=$!

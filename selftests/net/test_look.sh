@@ -22,6 +22,7 @@ exec_on() {
 ctl() { (exec_on "$1" gsockctl "${@:2}"); }
 # start NAME N COMMAND...: run COMMAND on node N in the background.
 start() {
+	: >"$dir/$1.log"
 	exec_on "${@:2}" </dev/null >"$dir/$1.log" 2>&1 &
 	pid[$1]=$!
 }

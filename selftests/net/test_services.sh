@@ -13,6 +13,7 @@ explain() { tail -n 5 "$dir"/*.log; }
 start_bg() {
 	local node=$1 name=$2
 	shift 2
+	: >"$dir/$name.log"
 	ip netns exec "n$node" "$@" >"$dir/$name.log" 2>&1 &
 	pid[$name]=$!
 }

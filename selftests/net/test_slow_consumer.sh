@@ -21,6 +21,7 @@ has_members() { in_node "${3:-1}" grep -qx "$1" "/sys/class/group/$2/members"; }
 start_member() {
 	local node=$1 name=$2
 	shift 2
+	: >"$logs/$name"
 	# in_node would run in a subshell, and kill_bg would kill only that subshell.
 	ip netns exec "n$node" flood_member "$@" >"$logs/$name" 2>&1 &
 	pid[$name]=$!

@@ -19,7 +19,9 @@ traced() { grep -qE " group_$1" $tracing/trace; }
 count() { grep -cE " group_$1" $tracing/trace; }
 
 # start NAME NODE COMMAND...
+# The output is emptied first, because the child may do so only after the caller has read it.
 start() {
+	: >"/tmp/$1.out"
 	ip netns exec "n$2" "${@:3}" >"/tmp/$1.out" 2>&1 &
 	pid[$1]=$!
 }

@@ -18,6 +18,7 @@ configure() {
 exchange() {
 	local i
 	for i in 1 2; do
+		: >"$dir/out"
 		/bin/nsenter "-n/run/netns/n$((3 - i))" gsockctl cat -k room </dev/null >"$dir/out" &
 		pid[reader]=$!
 		wait_for 10 grep -q '^view' "$dir/out" &&

@@ -14,6 +14,7 @@ explain() { tail -n 3 "$logs"/*; }
 start_member() {
 	local node=$1 name=$2
 	shift 2
+	: >"$logs/$name"
 	ip netns exec "n$node" state_member "$@" >"$logs/$name" 2>&1 &
 	pid[$name]=$!
 }
