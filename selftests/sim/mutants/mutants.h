@@ -209,6 +209,8 @@
 	  "donors on a node that sent GOODBYE are not recorded")               \
 	X(FORMATION_TRUSTED, "Absent donors", "V14",                           \
 	  "a new cluster does not wait for its missing nodes")                 \
+	X(DONOR_UNKNOWN, "Known donors", "V14",                                \
+	  "a donor gets a state before its join is stable")                    \
 	X(NO_BARRIER, "Barrier", "V14",                                        \
 	  "admitting a node clears its records")                               \
 	X(REPORT_BEFORE_JOIN, "Barrier", "V14",                                \

@@ -88,6 +88,24 @@ static void recipient_absent(void)
 	reunite();
 }
 
+/*
+ * The first donors of a group join just after their nodes, among them the
+ * coordinator, were cut off. The majority then starts the same group.
+ */
+static void donor_unknown(void)
+{
+	u32 minority, group;
+
+	form_with_state(0);
+	minority = bit(at_rank(0, 0)) | bit(at_rank(sim_rand(S.n_nodes), 0));
+	split(minority, true);
+	for (group = 0; group < S.n_groups; group++)
+		S.group_nodes[group] = all();
+	expect_view(all() & ~minority, BOUND_MS, "the others should continue");
+	run_ms(1000);
+	reunite();
+}
+
 /* A node leaves. The replicas on the others then drop messages that it has read. */
 static void queues_dropped(void)
 {
@@ -207,6 +225,8 @@ static void majority_reboots(void)
 const struct sim_scenario sim_scenarios_bootstrap[] = {
 	{ "donor-absent", "the only donors left are on an absent node", 3, 4,
 	  donor_absent },
+	{ "donor-unknown", "a donor joins beside a partitioned coordinator", 5,
+	  5, donor_unknown },
 	{ "recipient-absent", "the only state left is that of a recipient", 3,
 	  4, recipient_absent },
 	{ "queues-dropped", "the latest states are partial", 3, 4,

@@ -216,6 +216,7 @@ static const struct {
 	{ "ABSENT_ONLY_SYNCED", "recipient-absent" },
 	{ "GOODBYE_TRUSTED", "donor-absent" },
 	{ "FORMATION_TRUSTED", "stale-majority" },
+	{ "DONOR_UNKNOWN", "donor-unknown" },
 	{ "NO_BARRIER", "donor-absent" },
 	{ "REPORT_BEFORE_JOIN", "donor-absent" },
 	{ "VOTES_SUMMED", "id-changes" },
