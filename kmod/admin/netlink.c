@@ -18,7 +18,7 @@
 #include "admin/netlink.h"
 #include "admin/netlink_fill.h"
 #include "admin/peer.h"
-#include "member/sock.h"
+#include "member/sockaddr.h"
 #include "member/user.h"
 #include "node/run.h"
 #include "node/setup.h"
@@ -159,16 +159,6 @@ static int gsk_nl_node_get(struct sk_buff *req, struct genl_info *info)
 	return err ?: gsk_node_send(gn, info, GSOCK_CMD_NODE_GET);
 }
 
-static bool gsk_cluster_name_valid(const char *name)
-{
-	const char *p;
-
-	for (p = name; *p; p++)
-		if (*p < 0x21 || *p > 0x7e)
-			return false;
-	return p > name;
-}
-
 static u64 gsk_ms(const struct nlattr *attr)
 {
 	return (u64)nla_get_u32(attr) * NSEC_PER_MSEC;
@@ -286,10 +276,11 @@ static int gsk_node_check(struct gsk_net *gn, struct genl_info *info,
 static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 {
 	struct nlattr *cluster = info->attrs[GSOCK_A_NODE_CLUSTER];
+	const char *name = cluster ? nla_data(cluster) : NULL;
 	struct gpe_cfg cfg;
 	int err;
 
-	if (cluster && !gsk_cluster_name_valid(nla_data(cluster))) {
+	if (name && (!*name || gsk_name_check(name, strlen(name) + 1))) {
 		NL_SET_ERR_MSG_ATTR(info->extack, cluster,
 				    "cluster name must be 1 to 63 printable characters");
 		return -EINVAL;
@@ -298,16 +289,16 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 	err = gsk_node_parse(info, &cfg);
 	if (err)
 		return err;
-	if (cluster)
-		cfg.cluster = gsk_cluster_hash(nla_data(cluster));
+	if (name)
+		cfg.cluster = gsk_cluster_hash(name);
 	err = gsk_node_check(gn, info, &cfg);
 	if (err)
 		return err;
 	err = gsk_node_set_cfg(gn, &cfg);
 	if (err) {
 		NL_SET_ERR_MSG(info->extack, "invalid node settings");
-	} else if (cluster) {
-		strscpy(gn->cluster, nla_data(cluster), sizeof(gn->cluster));
+	} else if (name) {
+		strscpy(gn->cluster, name, sizeof(gn->cluster));
 		/* Forget the senders that were rejected under the old name. */
 		gsk_rejected_flush(gn);
 	}

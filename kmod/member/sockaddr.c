@@ -7,20 +7,26 @@ int gsk_family = AF_GROUP;
 module_param_named(family, gsk_family, int, 0444);
 MODULE_PARM_DESC(family, "address family number, 18 by default");
 
-static bool gsk_name_ok(const char *name, size_t len)
+/*
+ * Check that the @size bytes at @name are printable ASCII without spaces, padded
+ * with at least one NUL. Return 0, -ENAMETOOLONG or -EINVAL.
+ */
+int gsk_name_check(const char *name, size_t size)
 {
-	size_t i;
+	size_t i, n = strnlen(name, size);
 
-	for (i = 0; i < len; i++)
-		if (name[i] < 0x21 || name[i] > 0x7e || name[i] == '/')
-			return false;
-	return len > 0;
+	if (n == size)
+		return -ENAMETOOLONG;
+	for (i = 0; i < n; i++)
+		if (name[i] < 0x21 || name[i] > 0x7e)
+			return -EINVAL;
+	return memchr_inv(name + n, 0, size - n) ? -EINVAL : 0;
 }
 
 /* Validate @addr: return 0, -EINVAL, -ENAMETOOLONG or -EAFNOSUPPORT. */
 int gsk_sockaddr_check(const struct sockaddr_group *addr, int len)
 {
-	size_t n;
+	int err;
 
 	if (len < (int)sizeof(addr->sgr_family))
 		return -EINVAL;
@@ -29,12 +35,11 @@ int gsk_sockaddr_check(const struct sockaddr_group *addr, int len)
 	if (len != sizeof(*addr) || addr->sgr_pad || addr->sgr_pad2 ||
 	    addr->sgr_kind > GROUP_ADDR_ANY)
 		return -EINVAL;
-	n = strnlen(addr->sgr_name, sizeof(addr->sgr_name));
-	if (n == sizeof(addr->sgr_name))
-		return -ENAMETOOLONG;
-	if (!(n ? gsk_name_ok(addr->sgr_name, n) :
-		  addr->sgr_kind == GROUP_ADDR_ANY) ||
-	    memchr_inv(addr->sgr_name + n, 0, sizeof(addr->sgr_name) - n))
+	err = gsk_name_check(addr->sgr_name, sizeof(addr->sgr_name));
+	if (err)
+		return err;
+	if (strchr(addr->sgr_name, '/') ||
+	    (!addr->sgr_name[0] && addr->sgr_kind != GROUP_ADDR_ANY))
 		return -EINVAL;
 	if (addr->sgr_kind != GROUP_ADDR_MEMBER &&
 	    (addr->sgr_node || addr->sgr_inc || addr->sgr_port))

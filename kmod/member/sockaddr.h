@@ -4,6 +4,7 @@
 
 #include "member/sock.h"
 
+int gsk_name_check(const char *name, size_t size);
 int gsk_sockaddr_check(const struct sockaddr_group *addr, int len);
 int gsk_sockaddr_check_kind(const struct sockaddr_group *addr, int len,
 			    u8 kind);

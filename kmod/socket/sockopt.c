@@ -146,13 +146,10 @@ static int gsk_set_state(struct gsk_sock *gsk, const struct group_state *st)
 /* Set the label, which is zero-padded to the size of opt.label. */
 static int gsk_set_label(struct gsk_sock *gsk, const char *label)
 {
-	size_t i, n = strnlen(label, sizeof(gsk->opt.label));
+	int err = gsk_name_check(label, sizeof(gsk->opt.label));
 
-	if (n > GROUP_LABEL_MAX)
-		return -ENAMETOOLONG;
-	for (i = 0; i < sizeof(gsk->opt.label); i++)
-		if (i < n ? label[i] < 0x21 || label[i] > 0x7e : label[i])
-			return -EINVAL;
+	if (err)
+		return err;
 	if (gsk->bound)
 		return -EISCONN;
 	memcpy(gsk->opt.label, label, sizeof(gsk->opt.label));
