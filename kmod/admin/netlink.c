@@ -582,8 +582,11 @@ static int gsk_nl_table_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	mutex_lock(&gn->cfg_lock);
 	for (; cb->args[0] < table->size; cb->args[0]++) {
 		void *hdr = gsk_dump_put(skb, cb, cmd);
-		int err = hdr ? table->fill(skb, gn, cb->args[0]) : -EMSGSIZE;
+		int err;
 
+		spin_lock_bh(&gn->lock);
+		err = hdr ? table->fill(skb, gn, cb->args[0]) : -EMSGSIZE;
+		spin_unlock_bh(&gn->lock);
 		if (gsk_dump_end(skb, hdr, err) == -EMSGSIZE)
 			break;
 	}
@@ -781,7 +784,9 @@ void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path)
 		return;
 	skb = gsk_msg_new(NULL, GSOCK_CMD_PEER_NTF, NLMSG_DEFAULT_SIZE);
 	mutex_lock(&gn->cfg_lock);
+	spin_lock_bh(&gn->lock);
 	err = skb ? gsk_nl_fill_peer(skb, gn, path) : -ENOMEM;
+	spin_unlock_bh(&gn->lock);
 	mutex_unlock(&gn->cfg_lock);
 	gsk_msg_send(gn, NULL, skb, err);
 }

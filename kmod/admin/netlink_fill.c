@@ -156,32 +156,27 @@ static bool gsk_peer_unconfirmed(const struct gsk_peer *peer,
 int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 {
 	struct gsk_peer *peer = gn->bearers->peer[path];
-	char host[GPE_HOST_MAX + 1];
+	u64 now = ktime_get_boottime_ns();
 	struct gpe_peer_info i = {};
 	struct gpe_addr self;
-	u64 now;
 
 	if (!peer || !peer->used)
 		return -ENOENT;
-	spin_lock_bh(&gn->lock);
 	gpe_peer_info(gn->node, path, &i);
 	gpe_self(gn->node, &self);
-	/* Read the clock under the lock, so that @now is not before heard_ns. */
-	now = ktime_get_boottime_ns();
 	if (peer->is_local) {
 		i.node = self.node;
 		i.inc = self.inc;
 		i.first_path = path;
 	}
-	strscpy(host, gpe_host_of(gn->node, i.node, i.inc), sizeof(host));
-	spin_unlock_bh(&gn->lock);
 	if (gsk_put_addr(skb, &peer->addr) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_PATH, path) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_SELF, peer->is_local) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_FIRST_PATH, i.first_path) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_NODE, i.node) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_INC, i.inc) ||
-	    nla_put_string(skb, GSOCK_A_PEER_HOST, host) ||
+	    nla_put_string(skb, GSOCK_A_PEER_HOST,
+			   gpe_host_of(gn->node, i.node, i.inc)) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_UP, i.up) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_TWO_WAY, i.two_way) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_UNCONFIRMED,
@@ -239,23 +234,20 @@ static int gsk_put_cluster(struct sk_buff *skb, u64 cluster)
 
 int gsk_nl_fill_rejected(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
-	struct gsk_rejected s;
+	const struct gsk_rejected *s = &gn->bearers->rejected[i];
 
-	spin_lock_bh(&gn->lock);
-	s = gn->bearers->rejected[i];
-	spin_unlock_bh(&gn->lock);
-	if (!s.last_seen ||
-	    ktime_get_boottime_ns() - s.last_seen > GSK_REJECTED_KEEP)
+	if (!s->last_seen ||
+	    ktime_get_boottime_ns() - s->last_seen > GSK_REJECTED_KEEP)
 		return -ENOENT;
-	if (gsk_put_addr(skb, &s.addr) ||
-	    nla_put_u32(skb, GSOCK_A_REJECTED_REASON, s.reason) ||
-	    (s.reason == GSOCK_REJECT_REASON_NOT_PEER &&
-	     (nla_put_u32(skb, GSOCK_A_REJECTED_NODE, s.sender.node) ||
-	      gsk_put_u64(skb, GSOCK_A_REJECTED_INC, s.sender.inc))) ||
-	    (s.reason == GSOCK_REJECT_REASON_CLUSTER &&
-	     gsk_put_cluster(skb, s.cluster)) ||
-	    (s.reason == GSOCK_REJECT_REASON_KEY &&
-	     nla_put_u32(skb, GSOCK_A_REJECTED_KEY_ID, s.key_id)))
+	if (gsk_put_addr(skb, &s->addr) ||
+	    nla_put_u32(skb, GSOCK_A_REJECTED_REASON, s->reason) ||
+	    (s->reason == GSOCK_REJECT_REASON_NOT_PEER &&
+	     (nla_put_u32(skb, GSOCK_A_REJECTED_NODE, s->sender.node) ||
+	      gsk_put_u64(skb, GSOCK_A_REJECTED_INC, s->sender.inc))) ||
+	    (s->reason == GSOCK_REJECT_REASON_CLUSTER &&
+	     gsk_put_cluster(skb, s->cluster)) ||
+	    (s->reason == GSOCK_REJECT_REASON_KEY &&
+	     nla_put_u32(skb, GSOCK_A_REJECTED_KEY_ID, s->key_id)))
 		return -EMSGSIZE;
 	return 0;
 }
@@ -287,52 +279,38 @@ int gsk_nl_fill_fault(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 
 int gsk_nl_fill_expulsion(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
-	struct gpe_expulsion e;
+	const struct gpe_expulsion *e = &gpe_expulsions(gn->node)->entry[i];
 
-	spin_lock_bh(&gn->lock);
-	e = gpe_expulsions(gn->node)->entry[i];
-	spin_unlock_bh(&gn->lock);
-	if (!e.stamp)
+	if (!e->stamp)
 		return -ENOENT;
-	return nla_put_string(skb, GSOCK_A_EXPULSION_HOST, e.host) ?:
-		       nla_put_u32(skb, GSOCK_A_EXPULSION_EXPELLED, gpe_is_expelled(&e)) ?:
-		       gsk_put_u64(skb, GSOCK_A_EXPULSION_STAMP, e.stamp);
-}
-
-static int gsk_put_keys(struct sk_buff *skb, const struct gpe_key_info *info,
-			bool self)
-{
-	int i;
-
-	if (nla_put_u32(skb, GSOCK_A_KEY_ID, info->key_id) ||
-	    nla_put_u32(skb, GSOCK_A_KEY_NODE, info->node) ||
-	    nla_put_string(skb, GSOCK_A_KEY_HOST, info->host) ||
-	    nla_put_u32(skb, GSOCK_A_KEY_SELF, self) ||
-	    nla_put_u32(skb, GSOCK_A_KEY_AWAITED, info->awaited) ||
-	    (!info->keys.no_plain &&
-	     nla_put_u32(skb, GSOCK_A_KEY_ACCEPTED, GSOCK_KEY_NONE)))
-		return -EMSGSIZE;
-	for (i = 0; i < GPE_KEYS_MAX; i++)
-		if (info->keys.id[i] &&
-		    nla_put_u32(skb, GSOCK_A_KEY_ACCEPTED, info->keys.id[i]))
-			return -EMSGSIZE;
-	return 0;
+	return nla_put_string(skb, GSOCK_A_EXPULSION_HOST, e->host) ?:
+		       nla_put_u32(skb, GSOCK_A_EXPULSION_EXPELLED, gpe_is_expelled(e)) ?:
+		       gsk_put_u64(skb, GSOCK_A_EXPULSION_STAMP, e->stamp);
 }
 
 /* Entry 0 is this node, and entry @i the node at path @i - 1. */
 int gsk_nl_fill_keys(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
 	struct gpe_key_info info;
-	int err = 0;
+	int k;
 
-	spin_lock_bh(&gn->lock);
-	if (i)
-		err = gpe_peer_keys(gn->node, i - 1, &info);
-	else
+	if (!i)
 		gpe_own_keys(gn->node, &info);
-	err = err ?: gsk_put_keys(skb, &info, !i);
-	spin_unlock_bh(&gn->lock);
-	return err;
+	else if (gpe_peer_keys(gn->node, i - 1, &info))
+		return -ENOENT;
+	if (nla_put_u32(skb, GSOCK_A_KEY_ID, info.key_id) ||
+	    nla_put_u32(skb, GSOCK_A_KEY_NODE, info.node) ||
+	    nla_put_string(skb, GSOCK_A_KEY_HOST, info.host) ||
+	    nla_put_u32(skb, GSOCK_A_KEY_SELF, !i) ||
+	    nla_put_u32(skb, GSOCK_A_KEY_AWAITED, info.awaited) ||
+	    (!info.keys.no_plain &&
+	     nla_put_u32(skb, GSOCK_A_KEY_ACCEPTED, GSOCK_KEY_NONE)))
+		return -EMSGSIZE;
+	for (k = 0; k < GPE_KEYS_MAX; k++)
+		if (info.keys.id[k] &&
+		    nla_put_u32(skb, GSOCK_A_KEY_ACCEPTED, info.keys.id[k]))
+			return -EMSGSIZE;
+	return 0;
 }
 
 /*
@@ -453,13 +431,12 @@ int gsk_nl_put_left(struct sk_buff *skb, const struct gsk_left *e)
 /* Entry 0 is the oldest. */
 int gsk_nl_fill_left(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
-	struct gsk_left e;
+	const struct gsk_left *e =
+		&gn->left->entry[(gn->left->n + i) & (GSK_LEFT_MAX - 1)];
 
-	spin_lock_bh(&gn->lock);
-	e = gn->left->entry[(gn->left->n + i) & (GSK_LEFT_MAX - 1)];
-	spin_unlock_bh(&gn->lock);
-	return e.at && gsk_may_inspect(gn, &e.perm) ? gsk_nl_put_left(skb, &e) :
-						      -ENOENT;
+	if (!e->at || !gsk_may_inspect(gn, &e->perm))
+		return -ENOENT;
+	return gsk_nl_put_left(skb, e);
 }
 
 int gsk_nl_fill_counters(struct sk_buff *skb, struct gsk_net *gn)
