@@ -344,11 +344,14 @@ static int gsk_node_expel(struct gsk_net *gn, struct genl_info *info)
 
 /* ---- bearers and peers ---- */
 
-/* Parse address @a and port @p. @nest is the enclosing attribute, or NULL. */
+/* Parse the address and the port in @nest or, if that is NULL, in the request. */
 static int gsk_addr_parse(struct genl_info *info, const struct nlattr *nest,
-			 const struct nlattr *a, const struct nlattr *p,
-			 struct gsk_addr *addr)
+			  struct gsk_addr *addr)
 {
+	struct nlattr *a = nest ? nla_find_nested(nest, GSOCK_A_PEER_ADDR) :
+				  info->attrs[GSOCK_A_PEER_ADDR];
+	struct nlattr *p = nest ? nla_find_nested(nest, GSOCK_A_PEER_PORT) :
+				  info->attrs[GSOCK_A_PEER_PORT];
 	u32 port = p ? nla_get_u32(p) : GSOCK_PORT_DEFAULT;
 	bool mcast;
 
@@ -396,11 +399,7 @@ static int gsk_nl_peer_add(struct gsk_net *gn, struct genl_info *info,
 					    "at most 8 addresses per request");
 			return -E2BIG;
 		}
-		err = gsk_addr_parse(info, a,
-				    nla_find(nla_data(a), nla_len(a),
-					     GSOCK_A_PEER_ADDR),
-				    nla_find(nla_data(a), nla_len(a),
-					     GSOCK_A_PEER_PORT), &addr[n++]);
+		err = gsk_addr_parse(info, a, &addr[n++]);
 	}
 	return err ?: gsk_peer_add(gn, addr, n, info->extack);
 }
@@ -409,8 +408,7 @@ static int gsk_addr_change(struct gsk_net *gn, struct genl_info *info)
 {
 	struct gsk_addr addr[GSK_PEER_ADDRS_MAX];
 	struct nlattr **a = info->attrs, *dev;
-	int err = gsk_addr_parse(info, NULL, a[GSOCK_A_PEER_ADDR],
-				 a[GSOCK_A_PEER_PORT], addr);
+	int err = gsk_addr_parse(info, NULL, addr);
 
 	if (err)
 		return err;
@@ -637,7 +635,7 @@ static int gsk_nl_group_get(struct sk_buff *req, struct genl_info *info)
 	return gsk_msg_send(gn, info, skb, err);
 }
 
-/* The cursor is the id of the last group dumped. New groups get higher ids. */
+/* The cursor is the id of the last group visited. New groups get higher ids. */
 static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	const struct cred *old = gsk_user_as_opener(cb->skb);
@@ -646,14 +644,16 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	u64 grp_id = get_unaligned((u64 *)cb->ctx);
 
 	spin_lock_bh(&gn->lock);
-	while (!gsk_user_next_group(gn, grp_id, &info)) {
-		void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_GROUP_GET);
-		int err = hdr ? gsk_nl_fill_group(skb, gn, &info, false) :
-				-EMSGSIZE;
+	for (; gn->node && !gpe_group_next(gn->node, grp_id, &info);
+	     grp_id = info.grp_id) {
+		void *hdr;
 
-		if (gsk_dump_end(skb, hdr, err))
+		if (!gsk_may_inspect(gn, &info.props.perm))
+			continue;
+		hdr = gsk_dump_put(skb, cb, GSOCK_CMD_GROUP_GET);
+		if (!hdr || gsk_dump_end(skb, hdr,
+					 gsk_nl_fill_group(skb, gn, &info, false)))
 			break;
-		grp_id = info.grp_id;
 	}
 	spin_unlock_bh(&gn->lock);
 	revert_creds(old);

@@ -278,19 +278,6 @@ int gsk_user_find_group(const struct gsk_net *gn, const char *name,
 	return 0;
 }
 
-/* Find the next group after @grp_id that the caller may inspect: 0 or -ENOENT. */
-int gsk_user_next_group(const struct gsk_net *gn, u64 grp_id,
-			struct gpe_group_info *info)
-{
-	lockdep_assert_held(&gn->lock);
-	while (gn->node && !gpe_group_next(gn->node, grp_id, info)) {
-		if (gsk_may_inspect(gn, &info->props.perm))
-			return 0;
-		grp_id = info->grp_id;
-	}
-	return -ENOENT;
-}
-
 bool gsk_group_is_public(struct gsk_net *gn, const char *name)
 {
 	struct gpe_group_info info;
