@@ -82,13 +82,13 @@ static void gsk_net_stop(struct gsk_net *gn)
 static void gsk_net_notify_groups(struct gsk_net *gn)
 {
 	char name[GROUP_NAME_MAX + 1];
-	bool removed;
+	bool shown;
 	u32 n;
 
 	for (n = 0; n < GSK_WORK_QUANTUM; n++) {
-		if (!gsk_group_next_changed(gn, name, &removed))
+		if (!gsk_group_next_changed(gn, name, &shown))
 			return;
-		gsk_sysfs_update(gn, name, !removed);
+		gsk_sysfs_update(gn, name, shown);
 		gsk_netlink_notify_group(gn, name);
 		cond_resched();
 	}
@@ -103,7 +103,7 @@ static void gsk_net_notify_left(struct gsk_net *gn)
 	u64 pending;
 	u32 n;
 
-	for (n = 0; log && n < GSK_LEFT_MAX; n++) {
+	for (n = 0; n < GSK_LEFT_MAX; n++) {
 		spin_lock_bh(&gn->lock);
 		pending = log->n - log->notified;
 		log->notified = log->n - min_t(u64, pending, GSK_LEFT_MAX);
@@ -131,7 +131,7 @@ static void gsk_net_work(struct work_struct *work)
 	gsk_members_evict(gn);
 	gsk_declines_send(gn);
 	gsk_consume_work(gn);
-	gsk_sysfs_add_node(gn);
+	gsk_sysfs_update(gn, "", true);
 	gsk_net_notify_groups(gn);
 	gsk_net_notify_left(gn);
 	if (xchg(&gn->changed.discovery, 0))

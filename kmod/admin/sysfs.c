@@ -12,7 +12,6 @@
 #include <linux/slab.h>
 #include "admin/sysfs.h"
 #include "member/group.h"
-#include "member/user.h"
 #include "node/setup.h"
 
 #define GSK_SYSFS_MAX 1024
@@ -55,13 +54,13 @@ struct gsk_group_snapshot {
 static int gsk_group_snapshot(struct gsk_dev *gd, struct gsk_group_snapshot *s)
 {
 	struct gsk_net *gn = gd->gn;
-	int err = -ENOENT;
+	int err;
 
 	spin_lock_bh(&gn->lock);
-	if (!gpe_group_find(gn->node, gd->name, &s->info)) {
+	err = gpe_group_find(gn->node, gd->name, &s->info);
+	if (!err) {
 		gsk_group_stats(gn, s->info.host, &s->stats);
 		s->members = s->info.view->n;
-		err = 0;
 	}
 	spin_unlock_bh(&gn->lock);
 	return err;
@@ -127,13 +126,10 @@ static const struct attribute_group gsk_counter_group = {
 static ssize_t node_id_show(struct device *dev, struct device_attribute *attr,
 			    char *buf)
 {
-	struct gsk_net *gn = to_gsk_dev(dev)->gn;
-	struct gpe_addr self;
+	struct gpe_cfg cfg;
 
-	spin_lock_bh(&gn->lock);
-	gpe_self(gn->node, &self);
-	spin_unlock_bh(&gn->lock);
-	return sysfs_emit(buf, "%u\n", self.node);
+	gsk_node_get_cfg(to_gsk_dev(dev)->gn, &cfg);
+	return sysfs_emit(buf, "%u\n", cfg.id);
 }
 static DEVICE_ATTR_RO(node_id);
 
@@ -220,16 +216,8 @@ static void gsk_dev_del(struct gsk_net *gn, struct gsk_dev *gd)
 	device_unregister(&gd->dev);
 }
 
-void gsk_sysfs_add_node(struct gsk_net *gn)
+void gsk_sysfs_update(struct gsk_net *gn, const char *name, bool shown)
 {
-	/* The node's directory is the oldest, so the search is short. */
-	if (gsk_bearers(gn) && !gsk_dev_find(gn, ""))
-		gsk_dev_add(gn, "");
-}
-
-void gsk_sysfs_update(struct gsk_net *gn, const char *name, bool local)
-{
-	bool shown = local && gsk_group_is_public(gn, name);
 	struct gsk_dev *gd = gsk_dev_find(gn, name);
 
 	if (gd && !shown)

@@ -6,13 +6,8 @@
 
 int gsk_sysfs_init(void);
 void gsk_sysfs_exit(void);
-/* Worker: create the directory of the node, unless it exists. */
-void gsk_sysfs_add_node(struct gsk_net *gn);
-/*
- * Worker: create the directory of group @name if it has @local members and all
- * users may read it, else remove the directory.
- */
-void gsk_sysfs_update(struct gsk_net *gn, const char *name, bool local);
+/* Worker: create or remove the directory of group @name, or of the node for "". */
+void gsk_sysfs_update(struct gsk_net *gn, const char *name, bool shown);
 /* Remove all directories at namespace exit, after the worker has stopped. */
 void gsk_sysfs_net_exit(struct gsk_net *gn);
 

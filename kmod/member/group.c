@@ -464,13 +464,14 @@ void gsk_group_destroy_all(struct gsk_net *gn)
  * gsk_group_next_changed() - dequeue the next changed group, for the worker
  * @gn: the node; its lock is not held
  * @name: receives the group's name, GROUP_NAME_MAX + 1 bytes
- * @last: set if the group had no sockets left, and has been freed. The caller
- *	then removes it from sysfs; otherwise the caller adds it
+ * @shown: set if the group belongs in sysfs: it has sockets, and all users may
+ *	read it. A group without sockets is freed
  *
  * Return: false if no group has changed.
  */
-bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *last)
+bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *shown)
 {
+	struct gpe_group_info info;
 	struct gsk_group *grp;
 
 	spin_lock_bh(&gn->lock);
@@ -482,9 +483,10 @@ bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *last)
 	if (grp) {
 		list_del_init(&grp->changed_node);
 		strscpy(name, grp->name, sizeof(grp->name));
-		*last = list_empty(&grp->members);
-		grp->in_sysfs = !*last;
-		if (*last)
+		grp->in_sysfs = !list_empty(&grp->members);
+		*shown = grp->in_sysfs && !gpe_group_find(gn->node, name, &info) &&
+			 info.props.perm.mode & GPE_MAY_READ;
+		if (!grp->in_sysfs)
 			gsk_group_free(gn, grp);
 	}
 	spin_unlock_bh(&gn->lock);

@@ -103,7 +103,7 @@ void gsk_group_stats(struct gsk_net *gn, void *host,
 		     struct gsk_group_stats *stats);
 void gsk_sock_put_views(struct gsk_sock *gsk);
 void gsk_sock_unlink(struct gsk_sock *gsk);
-bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *last);
+bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *shown);
 void gsk_group_destroy_all(struct gsk_net *gn);
 
 #endif /* GSK_MEMBER_GROUP_H */

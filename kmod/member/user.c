@@ -278,18 +278,6 @@ int gsk_user_find_group(const struct gsk_net *gn, const char *name,
 	return 0;
 }
 
-bool gsk_group_is_public(struct gsk_net *gn, const char *name)
-{
-	struct gpe_group_info info;
-	bool readable;
-
-	spin_lock_bh(&gn->lock);
-	readable = gn->node && !gpe_group_find(gn->node, name, &info) &&
-		   info.props.perm.mode & GPE_MAY_READ;
-	spin_unlock_bh(&gn->lock);
-	return readable;
-}
-
 /*
  * Override the credentials with those of the task that opened the netlink
  * socket, until revert_creds(). The caller's own must not determine what is

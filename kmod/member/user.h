@@ -52,7 +52,6 @@ bool gsk_cred_may_read(const struct cred *cred, const struct gpe_perm *perm);
 bool gsk_may_inspect(const struct gsk_net *gn, const struct gpe_perm *perm);
 int gsk_user_find_group(const struct gsk_net *gn, const char *name,
 			struct gpe_group_info *info);
-bool gsk_group_is_public(struct gsk_net *gn, const char *name);
 const struct cred *gsk_user_as_opener(const struct sk_buff *req);
 
 #endif /* GSK_MEMBER_USER_H */
