@@ -40,7 +40,7 @@ void gsk_group_perm_changed(struct gsk_net *gn, void *host)
 
 	lockdep_assert_held(&gn->lock);
 	if (!gpe_group_find(gn->node, grp->name, &info))
-		grp->perm = info.props.perm;
+		grp->props.perm = info.props.perm;
 	list_for_each_entry(gsk, &grp->members, group_node) {
 		/* Wake tasks that wait in gsk_perm_request(). */
 		gsk_wake_sock(gsk, GSK_WAKE_STATE);
@@ -62,9 +62,7 @@ static void gsk_group_load_props(struct gsk_net *gn, struct gsk_group *grp)
 	if (gpe_group_find(gn->node, grp->name, &info))
 		memset(&info.props, 0, sizeof(info.props));
 	grp->slow_timeout = msecs_to_jiffies(info.props.slow_ms);
-	grp->resync = info.props.resync;
-	grp->perm = info.props.perm;
-	grp->state_bytes = info.props.state_bytes;
+	grp->props = info.props;
 }
 
 /*
@@ -124,7 +122,7 @@ static void gsk_group_log_left(struct gsk_net *gn, const struct gsk_group *grp,
 
 		*e = (struct gsk_left){ m->addr,
 					view->id,
-					grp->perm,
+					grp->props.perm,
 					gn->now,
 					m->ident ? m->ident->pid : 0,
 					m->reason };
@@ -230,7 +228,7 @@ static void gsk_group_raise_limit(struct gsk_net *gn, struct gsk_group *grp)
 {
 	u32 max_bytes = gsk_limit(gn, GSK_MAX_STATE_KBYTES) * SZ_1K;
 
-	WRITE_ONCE(grp->xfer_limit, min(grp->state_bytes, max_bytes));
+	WRITE_ONCE(grp->xfer_limit, min(grp->props.state_bytes, max_bytes));
 	grp->xfer_limit_max = max(grp->xfer_limit_max, grp->xfer_limit);
 }
 

@@ -24,16 +24,13 @@
  * @slow_timeout: jiffies for which a member may block senders; 0: no limit
  * @idle: sum of slow.idle over the local members
  * @idle_sent: jiffies when @idle was last announced to the other nodes
- * @resync: a slow consumer is resynchronised by state transfer, not evicted
- * @state_bytes: queue limit requested for state transfers, see struct
- *	group_props
  * @xfer_limit: minimum queue limit of the local members while a state transfer
  *	involves this node, else 0. Also read without the lock
  * @xfer_limit_max: maximum of @xfer_limit so far. Senders may still hold credit
  *	for that much, so a member is evicted only at twice this value
  * @xfer_checked: jiffies of the last check whether a transfer is in progress
  * @had_subscriber: a member has subscribed to GROUP_EV_CLIENT_LEFT
- * @perm: the group's last known owner and mode
+ * @props: the group's last known properties
  * @name: name of the group
  *
  * Protected by gn->lock. The first bind creates the group. It is freed when its
@@ -57,13 +54,11 @@ struct gsk_group {
 	unsigned long slow_timeout;
 	int idle;
 	unsigned long idle_sent;
-	bool resync;
-	u32 state_bytes;
 	u32 xfer_limit;
 	u32 xfer_limit_max;
 	unsigned long xfer_checked;
 	bool had_subscriber;
-	struct gpe_perm perm;
+	struct gpe_props props;
 	char name[GROUP_NAME_MAX + 1];
 };
 

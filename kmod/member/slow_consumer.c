@@ -91,7 +91,7 @@ void gsk_slow_discard_agreed(struct gsk_net *gn, void *host)
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
-	if (!grp->resync)
+	if (!grp->props.resync)
 		return;
 	list_for_each_entry(gsk, &grp->members, group_node)
 		if (gsk->local && !gsk->closed && !gsk->xfer.discarding &&
@@ -107,7 +107,7 @@ static void gsk_slow_apply_policy(struct gsk_sock *gsk)
 		gpe_xfer_status(gsk->gn->node, gsk->local,
 				GPE_XFER_HAS_STATE | GPE_XFER_HAS_OTHER_DONOR);
 
-	if (!gsk->grp->resync || !gsk->opt.xfer_flags) {
+	if (!gsk->grp->props.resync || !gsk->opt.xfer_flags) {
 		gsk_queue_overrun(gsk);
 	} else if (gsk->xfer.discarding) {
 		/* RPC replies survive the discard, and may block a sender. */

@@ -173,7 +173,7 @@ void gsk_tap_deliver(struct gsk_net *gn, const struct gsk_group *grp,
 			gsk_tap_open(gn, tap);
 		/* A tap cannot be evicted, so a change of the mode applies to it. */
 		else if (!tap->privileged && grp->view_gen &&
-			 !gsk_cred_may_read(tap->cred, &grp->perm))
+			 !gsk_cred_may_read(tap->cred, &grp->props.perm))
 			continue;
 		if (gsk_tap_header(tap, rec, &hdr))
 			gsk_tap_queue(gn, tap, rec, &hdr);
