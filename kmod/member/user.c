@@ -94,18 +94,16 @@ static int gsk_user_count(struct gsk_sock *gsk, struct gsk_user *user, int kbyte
 /**
  * gsk_user_join() - account a new member to its user
  * @gsk: the socket; gn->lock is held
- * @fresh: from gsk_user_new(); set to NULL if the entry is now in use
+ * @fresh: from gsk_user_new(); the caller frees it unless it becomes usage.user
  * @first: the socket is the first of its group on this node
  *
  * Return: 0, or -EDQUOT with nothing changed.
  */
-int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first)
+int gsk_user_join(struct gsk_sock *gsk, struct gsk_user *fresh, bool first)
 {
 	struct gsk_net *gn = gsk->gn;
-	struct rb_node *old =
-		rb_find_add(&(*fresh)->node, &gn->users, gsk_user_cmp);
-	struct gsk_user *user = old ? rb_entry(old, struct gsk_user, node) :
-				      *fresh;
+	struct rb_node *old = rb_find_add(&fresh->node, &gn->users, gsk_user_cmp);
+	struct gsk_user *user = old ? rb_entry(old, struct gsk_user, node) : fresh;
 	bool full = user->members >= gsk_limit(gn, GSK_MAX_USER_MEMBERS) ||
 		    (first && user->groups >= gsk_limit(gn, GSK_MAX_USER_GROUPS));
 
@@ -116,8 +114,6 @@ int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first)
 			rb_erase(&user->node, &gn->users);
 		return -EDQUOT;
 	}
-	if (!old)
-		*fresh = NULL;
 	user->members++;
 	user->groups += first;
 	gsk->usage.user = user;
@@ -190,12 +186,6 @@ bool gsk_user_privileged(const struct gsk_net *gn)
 
 /* ---- access control ---- */
 
-static void gsk_cred_add_gid(struct gpe_cred *cred, u32 gid)
-{
-	if (in_egroup_p(KGIDT_INIT(gid)))
-		cred->groups[cred->n_groups++] = gid;
-}
-
 /*
  * Fill @cred with the privilege and supplementary gids of a process that joins
  * the group @name. @cred may be too small for all gids, so if this node knows
@@ -212,8 +202,8 @@ void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *cred)
 	spin_lock_bh(&gn->lock);
 	err = gpe_group_find(gn->node, name, &info);
 	spin_unlock_bh(&gn->lock);
-	if (!err)
-		gsk_cred_add_gid(cred, info.props.perm.gid);
+	if (!err && in_egroup_p(KGIDT_INIT(info.props.perm.gid)))
+		cred->groups[cred->n_groups++] = info.props.perm.gid;
 	for (i = 0; i < in->ngroups && cred->n_groups < GPE_CRED_GROUPS_MAX;
 	     i++)
 		cred->groups[cred->n_groups++] =
@@ -227,13 +217,10 @@ void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *cred)
  */
 struct gpe_perm gsk_user_initial_perm(const struct gsk_sock *gsk)
 {
-	u16 mode = gsk->opt.props.perm.mode ? gsk->opt.props.perm.mode :
-					      GPE_MODES;
-
 	return (struct gpe_perm){
 		.uid = from_kuid(&init_user_ns, current_euid()),
 		.gid = from_kgid(&init_user_ns, current_egid()),
-		.mode = mode & ~current_umask(),
+		.mode = (gsk->opt.props.perm.mode ?: GPE_MODES) & ~current_umask(),
 	};
 }
 

@@ -40,7 +40,7 @@ struct gsk_sock_usage {
 };
 
 struct gsk_user *gsk_user_new(struct gsk_sock *gsk);
-int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first);
+int gsk_user_join(struct gsk_sock *gsk, struct gsk_user *fresh, bool first);
 int gsk_user_charge(struct gsk_sock *gsk, int bytes);
 bool gsk_user_hold(struct gsk_sock *gsk);
 void gsk_user_release(struct gsk_sock *gsk);

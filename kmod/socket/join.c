@@ -44,12 +44,12 @@ static int gsk_group_cmp(struct rb_node *a, const struct rb_node *b)
 }
 
 /*
- * Add the socket to the group named like @new_grp, and charge its user. *@user
- * is set to NULL if it was consumed. Return 0, -ENOSPC or -EDQUOT. From here on
- * the socket can be looked up by port; lookups and removal both hold gn->lock.
+ * Add the socket to the group named like @new_grp, and charge its user, for
+ * whom @user is a new entry. Return 0, -ENOSPC or -EDQUOT. From here on the
+ * socket can be looked up by port; lookups and removal both hold gn->lock.
  */
 static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp,
-			   struct gsk_user **user)
+			   struct gsk_user *user)
 {
 	struct gsk_net *gn = gsk->gn;
 	struct gsk_group *grp;
@@ -89,10 +89,11 @@ static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
 
 	if (new_grp && user) {
 		spin_lock_bh(&gsk->gn->lock);
-		err = gsk_member_link(gsk, new_grp, &user);
+		err = gsk_member_link(gsk, new_grp, user);
 		spin_unlock_bh(&gsk->gn->lock);
 	}
-	kfree(user);
+	if (gsk->usage.user != user)
+		kfree(user);
 	if (gsk->grp != new_grp)
 		kfree(new_grp);
 	return err;
