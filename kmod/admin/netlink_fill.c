@@ -5,9 +5,8 @@
  */
 #include <linux/slab.h>
 #include "admin/netlink_fill.h"
+#include "member/cred.h"
 #include "member/group.h"
-#include "member/sock.h"
-#include "member/user.h"
 #include "node/setup.h"
 #include "transport/addr.h"
 

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Credentials of members: recorded at the join, distributed in views, and
- * passed to readers as SCM_CREDENTIALS.
+ * passed to readers as SCM_CREDENTIALS. Access control (engine/gpe_access.h).
  */
+#include <linux/bsearch.h>
 #include <linux/cred.h>
+#include <linux/fs_struct.h>
+#include <linux/netlink.h>
 #include <linux/pid.h>
 #include <linux/sched.h>
 #include <linux/socket.h>
@@ -89,4 +92,98 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 	creds.uid = from_kuid_munged(ns, uid);
 	creds.gid = from_kgid_munged(ns, gid);
 	put_cmsg(msg, SOL_SOCKET, SCM_CREDENTIALS, sizeof(creds), &creds);
+}
+
+/* ---- access control ---- */
+
+/*
+ * Fill @cred with the privilege and supplementary gids of a process that joins
+ * the group @name. @cred may be too small for all gids, so if this node knows
+ * the group, put first the gid that owns it, provided the process has that gid.
+ */
+void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *cred)
+{
+	const struct group_info *in = current_cred()->group_info;
+	struct gpe_group_info info;
+	int err, i;
+
+	memset(cred, 0, sizeof(*cred));
+	cred->privileged = gsk_user_privileged(gn);
+	spin_lock_bh(&gn->lock);
+	err = gpe_group_find(gn->node, name, &info);
+	spin_unlock_bh(&gn->lock);
+	if (!err && in_egroup_p(KGIDT_INIT(info.props.perm.gid)))
+		cred->groups[cred->n_groups++] = info.props.perm.gid;
+	for (i = 0; i < in->ngroups && cred->n_groups < GPE_CRED_GROUPS_MAX;
+	     i++)
+		cred->groups[cred->n_groups++] =
+			from_kgid(&init_user_ns, in->gid[i]);
+	cred->truncated = i < in->ngroups;
+}
+
+/*
+ * Return owner and mode for a group that the caller creates: its euid and egid,
+ * and the requested mode (default 0666) less the umask. The socket is locked.
+ */
+struct gpe_perm gsk_user_initial_perm(const struct gsk_sock *gsk)
+{
+	return (struct gpe_perm){
+		.uid = from_kuid(&init_user_ns, current_euid()),
+		.gid = from_kgid(&init_user_ns, current_egid()),
+		.mode = (gsk->opt.props.perm.mode ?: GPE_MODES) & ~current_umask(),
+	};
+}
+
+static int gsk_gid_cmp(const void *key, const void *entry)
+{
+	kgid_t a = KGIDT_INIT(*(const u32 *)key), b = *(const kgid_t *)entry;
+
+	return gid_gt(a, b) - gid_lt(a, b);
+}
+
+/* Return true if @perm lets @cred read, without regard to privilege. */
+bool gsk_cred_may_read(const struct cred *cred, const struct gpe_perm *perm)
+{
+	const struct group_info *in = cred->group_info;
+	struct gpe_cred groups = { .groups = { perm->gid } };
+
+	groups.n_groups = !!bsearch(&perm->gid, in->gid, in->ngroups,
+				    sizeof(in->gid[0]), gsk_gid_cmp);
+	return gpe_may(perm, from_kuid(&init_user_ns, cred->euid),
+		       from_kgid(&init_user_ns, cred->egid), &groups) &
+	       GPE_MAY_READ;
+}
+
+/* Return true if the caller may inspect a group that has the permissions @perm. */
+bool gsk_may_inspect(const struct gsk_net *gn, const struct gpe_perm *perm)
+{
+	return gsk_cred_may_read(current_cred(), perm) ||
+	       gsk_user_privileged(gn);
+}
+
+/*
+ * Look up the group @name. Return 0, or -ENOENT if it does not exist or the
+ * caller may not inspect it.
+ */
+int gsk_user_find_group(const struct gsk_net *gn, const char *name,
+			struct gpe_group_info *info)
+{
+	lockdep_assert_held(&gn->lock);
+	if (!gn->node || gpe_group_find(gn->node, name, info) ||
+	    !gsk_may_inspect(gn, &info->props.perm))
+		return -ENOENT;
+	return 0;
+}
+
+/*
+ * Override the credentials with those of the task that opened the netlink
+ * socket, until revert_creds(). The caller's own must not determine what is
+ * visible: it may be a set-user-ID program that was given the socket as its
+ * standard output.
+ */
+const struct cred *gsk_user_as_opener(const struct sk_buff *req)
+{
+	const struct file *file = NETLINK_CB(req).sk->sk_socket->file;
+
+	return override_creds(file ? file->f_cred : current_cred());
 }

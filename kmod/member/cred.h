@@ -11,5 +11,12 @@ const struct gpe_member *gsk_view_find_member(const struct gpe_view *view,
 					      bool client);
 void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 		       const struct gpe_msg_info *info);
+void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *cred);
+struct gpe_perm gsk_user_initial_perm(const struct gsk_sock *gsk);
+bool gsk_cred_may_read(const struct cred *cred, const struct gpe_perm *perm);
+bool gsk_may_inspect(const struct gsk_net *gn, const struct gpe_perm *perm);
+int gsk_user_find_group(const struct gsk_net *gn, const char *name,
+			struct gpe_group_info *info);
+const struct cred *gsk_user_as_opener(const struct sk_buff *req);
 
 #endif /* GSK_MEMBER_CRED_H */

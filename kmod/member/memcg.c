@@ -17,7 +17,6 @@
 #include "member/memcg.h"
 #include "member/sock.h"
 #include "member/user.h"
-#include "member/user_quota.h"
 
 /*
  * Minimum size of a cgroup charge, and granularity of the charge for sent

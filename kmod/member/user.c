@@ -1,35 +1,111 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Per-user limits, and the credentials for access control
- * (engine/gpe_access.h).
+ * Per-user limits. The members, groups and queue memory of each user are limited
+ * per namespace, so that no user can starve the others. A group counts for the
+ * user of its oldest local socket: nobody can exhaust another user's limit by
+ * staying in the groups that this user has created.
  *
- * The members, groups and queue memory of each user are limited per namespace,
- * so that no user can starve the others. A group counts for the user of its
- * oldest local socket: nobody can exhaust another user's limit by staying in
- * the groups that this user has created.
+ * That is not enough: any user can create more namespaces, and is privileged in
+ * them. So max_user_kbytes of the initial namespace is also a quota for the
+ * memory of each user across all network namespaces.
  *
  * A socket bound by a privileged process is counted but never refused, since
- * that process could raise the limits. The limit across namespaces
- * (user_quota.c) still applies, unless it has CAP_NET_ADMIN in init_user_ns.
+ * that process could raise the limits. The quota still applies, unless it has
+ * CAP_NET_ADMIN in init_user_ns.
  */
-#include <linux/bsearch.h>
 #include <linux/capability.h>
 #include <linux/cred.h>
-#include <linux/fs_struct.h>
-#include <linux/netlink.h>
+#include <linux/hashtable.h>
 #include <linux/sizes.h>
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
 #include "core/sysctl.h"
 #include "member/sock.h"
 #include "member/user.h"
-#include "member/user_quota.h"
 
 /*
  * Fixed charge for a member: the socket, the engine's structures, and a group
  * of its own with a directory in sysfs.
  */
 #define GSK_MEMBER_KBYTES 16
+
+/**
+ * struct gsk_quota - the memory usage of one user on this machine
+ * @node: in gsk_quotas
+ * @refs: sockets and nodes that are accounted to the user
+ * @uid: the user
+ * @kbytes: their memory, in KiB
+ */
+struct gsk_quota {
+	struct hlist_node node;
+	refcount_t refs;
+	kuid_t uid;
+	atomic_long_t kbytes;
+};
+
+/* Protects gsk_quotas. Taken with softirqs off; nests inside gn->lock. */
+static DEFINE_SPINLOCK(gsk_quotas_lock);
+static DEFINE_HASHTABLE(gsk_quotas, 8);
+
+/*
+ * Find or create the quota for @uid in @ns, and take a reference. All users of
+ * a namespace count as its creator, unless that is root. May sleep; returns
+ * NULL without memory.
+ */
+struct gsk_quota *gsk_quota_get(const struct user_namespace *ns, kuid_t uid)
+{
+	struct gsk_quota *quota, *fresh = kzalloc(sizeof(*fresh), GFP_KERNEL);
+
+	if (!fresh)
+		return NULL;
+	for (; ns->parent; ns = ns->parent)
+		if (!uid_eq(ns->owner, GLOBAL_ROOT_UID))
+			uid = ns->owner;
+	spin_lock_bh(&gsk_quotas_lock);
+	hash_for_each_possible(gsk_quotas, quota, node, __kuid_val(uid))
+		if (uid_eq(quota->uid, uid))
+			break;
+	if (quota) {
+		refcount_inc(&quota->refs);
+	} else {
+		swap(quota, fresh);
+		quota->uid = uid;
+		refcount_set(&quota->refs, 1);
+		hash_add(gsk_quotas, &quota->node, __kuid_val(uid));
+	}
+	spin_unlock_bh(&gsk_quotas_lock);
+	kfree(fresh);
+	return quota;
+}
+
+void gsk_quota_put(struct gsk_quota *quota)
+{
+	if (!quota)
+		return;
+	spin_lock_bh(&gsk_quotas_lock);
+	if (refcount_dec_and_test(&quota->refs)) {
+		WARN_ON_ONCE(atomic_long_read(&quota->kbytes));
+		hash_del(&quota->node);
+		kfree(quota);
+	}
+	spin_unlock_bh(&gsk_quotas_lock);
+}
+
+/*
+ * Add @kbytes, which may be negative, to @quota; NULL (the machine's
+ * administrator) has no limit. Return 0, or -EDQUOT with nothing changed.
+ */
+int gsk_quota_charge(struct gsk_quota *quota, long kbytes)
+{
+	unsigned long limit =
+		gsk_limit(gsk_net(&init_net), GSK_MAX_USER_KBYTES);
+
+	if (!quota || atomic_long_add_return(kbytes, &quota->kbytes) <= limit ||
+	    kbytes <= 0)
+		return 0;
+	atomic_long_sub(kbytes, &quota->kbytes);
+	return -EDQUOT;
+}
 
 /*
  * Return the uid to which the caller is accounted. A user namespace can have
@@ -182,98 +258,4 @@ void gsk_user_leave(struct gsk_sock *gsk)
 bool gsk_user_privileged(const struct gsk_net *gn)
 {
 	return ns_capable_noaudit(gn->net->user_ns, CAP_NET_ADMIN);
-}
-
-/* ---- access control ---- */
-
-/*
- * Fill @cred with the privilege and supplementary gids of a process that joins
- * the group @name. @cred may be too small for all gids, so if this node knows
- * the group, put first the gid that owns it, provided the process has that gid.
- */
-void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *cred)
-{
-	const struct group_info *in = current_cred()->group_info;
-	struct gpe_group_info info;
-	int err, i;
-
-	memset(cred, 0, sizeof(*cred));
-	cred->privileged = gsk_user_privileged(gn);
-	spin_lock_bh(&gn->lock);
-	err = gpe_group_find(gn->node, name, &info);
-	spin_unlock_bh(&gn->lock);
-	if (!err && in_egroup_p(KGIDT_INIT(info.props.perm.gid)))
-		cred->groups[cred->n_groups++] = info.props.perm.gid;
-	for (i = 0; i < in->ngroups && cred->n_groups < GPE_CRED_GROUPS_MAX;
-	     i++)
-		cred->groups[cred->n_groups++] =
-			from_kgid(&init_user_ns, in->gid[i]);
-	cred->truncated = i < in->ngroups;
-}
-
-/*
- * Return owner and mode for a group that the caller creates: its euid and egid,
- * and the requested mode (default 0666) less the umask. The socket is locked.
- */
-struct gpe_perm gsk_user_initial_perm(const struct gsk_sock *gsk)
-{
-	return (struct gpe_perm){
-		.uid = from_kuid(&init_user_ns, current_euid()),
-		.gid = from_kgid(&init_user_ns, current_egid()),
-		.mode = (gsk->opt.props.perm.mode ?: GPE_MODES) & ~current_umask(),
-	};
-}
-
-static int gsk_gid_cmp(const void *key, const void *entry)
-{
-	kgid_t a = KGIDT_INIT(*(const u32 *)key), b = *(const kgid_t *)entry;
-
-	return gid_gt(a, b) - gid_lt(a, b);
-}
-
-/* Return true if @perm lets @cred read, without regard to privilege. */
-bool gsk_cred_may_read(const struct cred *cred, const struct gpe_perm *perm)
-{
-	const struct group_info *in = cred->group_info;
-	struct gpe_cred groups = { .groups = { perm->gid } };
-
-	groups.n_groups = !!bsearch(&perm->gid, in->gid, in->ngroups,
-				    sizeof(in->gid[0]), gsk_gid_cmp);
-	return gpe_may(perm, from_kuid(&init_user_ns, cred->euid),
-		       from_kgid(&init_user_ns, cred->egid), &groups) &
-	       GPE_MAY_READ;
-}
-
-/* Return true if the caller may inspect a group that has the permissions @perm. */
-bool gsk_may_inspect(const struct gsk_net *gn, const struct gpe_perm *perm)
-{
-	return gsk_cred_may_read(current_cred(), perm) ||
-	       gsk_user_privileged(gn);
-}
-
-/*
- * Look up the group @name. Return 0, or -ENOENT if it does not exist or the
- * caller may not inspect it.
- */
-int gsk_user_find_group(const struct gsk_net *gn, const char *name,
-			struct gpe_group_info *info)
-{
-	lockdep_assert_held(&gn->lock);
-	if (!gn->node || gpe_group_find(gn->node, name, info) ||
-	    !gsk_may_inspect(gn, &info->props.perm))
-		return -ENOENT;
-	return 0;
-}
-
-/*
- * Override the credentials with those of the task that opened the netlink
- * socket, until revert_creds(). The caller's own must not determine what is
- * visible: it may be a set-user-ID program that was given the socket as its
- * standard output.
- */
-const struct cred *gsk_user_as_opener(const struct sk_buff *req)
-{
-	const struct file *file = NETLINK_CB(req).sk->sk_socket->file;
-
-	return override_creds(file ? file->f_cred : current_cred());
 }

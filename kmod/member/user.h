@@ -39,6 +39,9 @@ struct gsk_sock_usage {
 	bool privileged;
 };
 
+struct gsk_quota *gsk_quota_get(const struct user_namespace *ns, kuid_t uid);
+void gsk_quota_put(struct gsk_quota *quota);
+int gsk_quota_charge(struct gsk_quota *quota, long kbytes);
 struct gsk_user *gsk_user_new(struct gsk_sock *gsk);
 int gsk_user_join(struct gsk_sock *gsk, struct gsk_user *fresh, bool first);
 int gsk_user_charge(struct gsk_sock *gsk, int bytes);
@@ -46,12 +49,5 @@ bool gsk_user_hold(struct gsk_sock *gsk);
 void gsk_user_release(struct gsk_sock *gsk);
 void gsk_user_leave(struct gsk_sock *gsk);
 bool gsk_user_privileged(const struct gsk_net *gn);
-void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *cred);
-struct gpe_perm gsk_user_initial_perm(const struct gsk_sock *gsk);
-bool gsk_cred_may_read(const struct cred *cred, const struct gpe_perm *perm);
-bool gsk_may_inspect(const struct gsk_net *gn, const struct gpe_perm *perm);
-int gsk_user_find_group(const struct gsk_net *gn, const char *name,
-			struct gpe_group_info *info);
-const struct cred *gsk_user_as_opener(const struct sk_buff *req);
 
 #endif /* GSK_MEMBER_USER_H */

@@ -13,8 +13,7 @@
 #include <linux/user_namespace.h>
 #include <linux/utsname.h>
 #include "member/filter.h"
-#include "member/sock.h"
-#include "member/user_quota.h"
+#include "member/user.h"
 #include "node/alloc.h"
 #include "node/debugfs.h"
 #include "node/run.h"

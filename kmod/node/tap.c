@@ -6,10 +6,10 @@
  */
 #include <linux/module.h>
 #include <linux/sizes.h>
+#include "member/cred.h"
 #include "member/memcg.h"
 #include "member/sockaddr.h"
 #include "member/user.h"
-#include "member/user_quota.h"
 #include "node/tap.h"
 
 /* Taps of a node, which bound the work for a record. Privilege doubles it. */

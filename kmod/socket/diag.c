@@ -7,7 +7,7 @@
 #include <linux/module.h>
 #include <linux/sock_diag.h>
 #include <linux/group_diag.h>
-#include "member/sock.h"
+#include "member/cred.h"
 #include "member/sockaddr.h"
 #include "member/user.h"
 #include "socket/diag.h"
