@@ -23,30 +23,6 @@ static bool gsk_perm_done(struct gsk_sock *gsk, int *err)
 	return *err != -EAGAIN;
 }
 
-/* Set @ev->to and @ev->mask from @owner. Return false if that is invalid. */
-static bool gsk_chown_parse(const struct group_owner *owner,
-			    struct gpe_ev_perm *ev)
-{
-	kuid_t uid = make_kuid(current_user_ns(), owner->uid);
-	kgid_t gid = make_kgid(current_user_ns(), owner->gid);
-
-	if (owner->uid != U32_MAX) {
-		ev->to.uid = from_kuid(&init_user_ns, uid);
-		ev->mask |= GPE_PERM_UID;
-	}
-	if (owner->gid != U32_MAX) {
-		ev->to.gid = from_kgid(&init_user_ns, gid);
-		ev->mask |= GPE_PERM_GID;
-	}
-	if (owner->mode != U32_MAX) {
-		ev->to.mode = owner->mode;
-		ev->mask |= GPE_PERM_MODE;
-	}
-	return (owner->uid == U32_MAX || uid_valid(uid)) &&
-	       (owner->gid == U32_MAX || gid_valid(gid)) &&
-	       (owner->mode == U32_MAX || !(owner->mode & ~GPE_MODES));
-}
-
 /*
  * Submit the request @ev of a bound socket, and wait up to SO_SNDTIMEO for the
  * result. Return 0 or a negative errno, see group(7). The socket is not locked.
@@ -75,10 +51,28 @@ static int gsk_perm_request(struct gsk_sock *gsk, struct gpe_event *ev)
 /* Set the fields of @owner that are not U32_MAX. Return as gsk_perm_request(). */
 int gsk_chown(struct gsk_sock *gsk, const struct group_owner *owner)
 {
+	kuid_t uid = make_kuid(current_user_ns(), owner->uid);
+	kgid_t gid = make_kgid(current_user_ns(), owner->gid);
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 
-	if (!gsk_chown_parse(owner, &ev.perm))
-		return -EINVAL;
+	if (owner->uid != U32_MAX) {
+		if (!uid_valid(uid))
+			return -EINVAL;
+		ev.perm.to.uid = from_kuid(&init_user_ns, uid);
+		ev.perm.mask |= GPE_PERM_UID;
+	}
+	if (owner->gid != U32_MAX) {
+		if (!gid_valid(gid))
+			return -EINVAL;
+		ev.perm.to.gid = from_kgid(&init_user_ns, gid);
+		ev.perm.mask |= GPE_PERM_GID;
+	}
+	if (owner->mode != U32_MAX) {
+		if (owner->mode & ~GPE_MODES)
+			return -EINVAL;
+		ev.perm.to.mode = owner->mode;
+		ev.perm.mask |= GPE_PERM_MODE;
+	}
 	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
 	if (in_egroup_p(KGIDT_INIT(ev.perm.to.gid)))

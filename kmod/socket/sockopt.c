@@ -17,11 +17,7 @@
 #include "socket/sol_socket.h"
 
 /* GROUP_EV_STATE is accepted in the mask, but is delivered regardless. */
-#define GSK_EVENTS_ALL                                                         \
-	(BIT(GROUP_EV_VIEW) | BIT(GROUP_EV_SUSPENDED) |                        \
-	 BIT(GROUP_EV_RESUMED) | BIT(GROUP_EV_EVICTED) | BIT(GROUP_EV_NODES) | \
-	 BIT(GROUP_EV_STATE) | BIT(GROUP_EV_STABLE) |                          \
-	 BIT(GROUP_EV_CLIENT_LEFT))
+#define GSK_EVENTS_ALL GENMASK(GROUP_EV_CLIENT_LEFT, GROUP_EV_VIEW)
 
 /* The value of an option that is not a list. */
 union gsk_optval {
@@ -35,16 +31,6 @@ union gsk_optval {
 };
 
 /* ---- setsockopt ---- */
-
-static int gsk_set_order(struct gsk_sock *gsk, int val)
-{
-	if (val < 0 || val > GROUP_ORDER_LOSSY ||
-	    (gsk_is_dgram(gsk) && val != GROUP_ORDER_LOSSY))
-		return -EINVAL;
-	/* sendmsg() reads the order without a lock. */
-	WRITE_ONCE(gsk->opt.order, val);
-	return 0;
-}
 
 static int gsk_set_bool(bool *option, int val)
 {
@@ -164,7 +150,12 @@ static int gsk_set_value(struct gsk_sock *gsk, int opt,
 
 	switch (opt) {
 	case GROUP_ORDER:
-		return gsk_set_order(gsk, v->num);
+		if (v->num < 0 || v->num > GROUP_ORDER_LOSSY ||
+		    (gsk_is_dgram(gsk) && v->num != GROUP_ORDER_LOSSY))
+			return -EINVAL;
+		/* sendmsg() reads the order without a lock. */
+		WRITE_ONCE(gsk->opt.order, v->num);
+		return 0;
 	case GROUP_INFO:
 		return gsk_set_bool(&gsk->opt.info, v->num);
 	case GROUP_PASSCRED:
@@ -302,57 +293,41 @@ static struct gpe_props gsk_group_props(const struct gsk_sock *gsk)
 	return props;
 }
 
-static struct group_props gsk_get_props(const struct gsk_sock *gsk)
+static struct group_props gsk_get_props(const struct gpe_props *props)
 {
-	struct gpe_props props = gsk_group_props(gsk);
 	struct group_props out = {
-		.order = props.order,
-		.orders = props.orders,
-		.msg_max = props.msg_max,
-		.mode = props.perm.mode,
-		.slow_ms = props.slow_ms,
-		.slow_policy = props.resync ? GROUP_SLOW_RESYNC :
-					      GROUP_SLOW_EVICT,
-		.state_bytes = props.state_bytes,
-		.max_recipients = props.max_recipients,
-		.flags = props.secure ? GROUP_SECURE : 0,
+		.order = props->order,
+		.orders = props->orders,
+		.msg_max = props->msg_max,
+		.mode = props->perm.mode,
+		.slow_ms = props->slow_ms,
+		.slow_policy = props->resync ? GROUP_SLOW_RESYNC :
+					       GROUP_SLOW_EVICT,
+		.state_bytes = props->state_bytes,
+		.max_recipients = props->max_recipients,
+		.flags = props->secure ? GROUP_SECURE : 0,
 	};
 
-	memcpy(out.type, props.type, sizeof(out.type));
+	memcpy(out.type, props->type, sizeof(out.type));
 	return out;
-}
-
-static struct group_owner gsk_get_owner(const struct gsk_sock *gsk)
-{
-	struct gpe_perm perm = gsk_group_props(gsk).perm;
-	struct user_namespace *ns = current_user_ns();
-
-	return (struct group_owner){
-		.uid = from_kuid_munged(ns, KUIDT_INIT(perm.uid)),
-		.gid = from_kgid_munged(ns, KGIDT_INIT(perm.gid)),
-		.mode = perm.mode,
-	};
-}
-
-static int gsk_get_order(const struct gsk_sock *gsk)
-{
-	struct gpe_props props = gsk_group_props(gsk);
-
-	return gsk->opt.order == GPE_LEVEL_DEFAULT ? gpe_props_level(&props) :
-						     gsk->opt.order;
 }
 
 /* Get an option that is not a list. Return its length or a negative errno. */
 static int gsk_get_value(const struct gsk_sock *gsk, int opt,
 			 union gsk_optval *v)
 {
+	struct gpe_props props = gsk_group_props(gsk);
+	struct user_namespace *ns = current_user_ns();
+
 	lockdep_assert_held(&gsk->gn->lock);
 	switch (opt) {
 	case GROUP_EVENTS:
 		v->num = gsk->opt.events;
 		return sizeof(v->num);
 	case GROUP_ORDER:
-		v->num = gsk_get_order(gsk);
+		v->num = gsk->opt.order == GPE_LEVEL_DEFAULT ?
+				 gpe_props_level(&props) :
+				 gsk->opt.order;
 		return sizeof(v->num);
 	case GROUP_LOOPBACK:
 		v->num = gsk->opt.loopback;
@@ -367,7 +342,7 @@ static int gsk_get_value(const struct gsk_sock *gsk, int opt,
 		v->num = READ_ONCE(gsk->opt.suspend_signal);
 		return sizeof(v->num);
 	case GROUP_PROPS:
-		v->props = gsk_get_props(gsk);
+		v->props = gsk_get_props(&props);
 		return sizeof(v->props);
 	case GROUP_STATUS:
 		v->status = gsk_get_status(gsk);
@@ -378,7 +353,11 @@ static int gsk_get_value(const struct gsk_sock *gsk, int opt,
 		if (gsk_state(gsk) != GROUP_ST_JOINED &&
 		    gsk_state(gsk) != GROUP_ST_CLIENT)
 			return -ENOTCONN;
-		v->owner = gsk_get_owner(gsk);
+		v->owner = (struct group_owner){
+			.uid = from_kuid_munged(ns, KUIDT_INIT(props.perm.uid)),
+			.gid = from_kgid_munged(ns, KGIDT_INIT(props.perm.gid)),
+			.mode = props.perm.mode,
+		};
 		return sizeof(v->owner);
 	}
 	return -ENOPROTOOPT;
