@@ -9,6 +9,7 @@
 #include "admin/key.h"
 #include "node/run.h"
 #include "transport/key.h"
+#include "transport/rejected.h"
 
 static_assert(GSK_KEYS_MAX == GPE_KEYS_MAX && GSK_SECRET_LEN == GSOCK_KEY_LEN);
 
@@ -47,11 +48,13 @@ int gsk_keys_add(struct gsk_net *gn, const u8 *secret, u32 *id,
 		 struct netlink_ext_ack *extack)
 {
 	/* The engine may refuse the key none, and the transport any other. */
-	if (!secret)
-		return gsk_keys_event(gn, GPE_KEY_ADD, 0, false, extack) ?:
-			       gsk_key_add(gn, NULL, id, extack);
-	return gsk_key_add(gn, secret, id, extack) ?:
-		       gsk_keys_event(gn, GPE_KEY_ADD, *id, false, extack);
+	int err = secret ? 0 : gsk_keys_event(gn, GPE_KEY_ADD, 0, false, extack);
+
+	err = err ?: gsk_key_add(gn, secret, id, extack);
+	if (err)
+		return err;
+	gsk_rejected_flush(gn);
+	return secret ? gsk_keys_event(gn, GPE_KEY_ADD, *id, false, extack) : 0;
 }
 
 int gsk_keys_del(struct gsk_net *gn, u32 id, bool force,

@@ -10,7 +10,7 @@
 #include <linux/netlink.h>
 #include <linux/slab.h>
 #include "transport/key.h"
-#include "transport/rejected.h"
+#include "transport/transport.h"
 #include "compat/blake2s.h"
 
 static void gsk_key_hash(const u8 *secret, const char *label, void *out)
@@ -87,13 +87,31 @@ static int gsk_key_slot(struct gsk_net *gn, const struct gsk_key *key,
 	return slot;
 }
 
-static int gsk_key_insert(struct gsk_net *gn, const u8 *secret, u32 *id,
-			  struct netlink_ext_ack *extack)
+/**
+ * gsk_key_add() - accept datagrams that are sealed with a key
+ * @gn: a node that has been started; the caller holds cfg_lock
+ * @secret: GSK_SECRET_LEN bytes, which the caller wipes; NULL to accept plain
+ *	datagrams
+ * @id: out: the id of the key; 0 for plain datagrams
+ * @extack: receives the cause of an error
+ *
+ * Return: 0, also if the key is present already; -ENOSPC if the table is full;
+ * -EKEYREJECTED if the id is 0; -EEXIST if a different key has the id;
+ * -EOPNOTSUPP in FIPS mode; -ENOMEM.
+ */
+int gsk_key_add(struct gsk_net *gn, const u8 *secret, u32 *id,
+		struct netlink_ext_ack *extack)
 {
 	struct gsk_keys *keys = &gn->bearers->keys;
 	struct gsk_key *key;
 	int slot;
 
+	lockdep_assert_held(&gn->cfg_lock);
+	*id = 0;
+	if (!secret) {
+		WRITE_ONCE(keys->refuse_plain, false);
+		return 0;
+	}
 	if (fips_enabled) {
 		NL_SET_ERR_MSG(extack, "XChaCha20-Poly1305 is not allowed in "
 				       "FIPS mode; use IPsec");
@@ -115,34 +133,6 @@ static int gsk_key_insert(struct gsk_net *gn, const u8 *secret, u32 *id,
 	}
 	rcu_assign_pointer(keys->slot[slot], key);
 	return 0;
-}
-
-/**
- * gsk_key_add() - accept datagrams that are sealed with a key
- * @gn: a node that has been started; the caller holds cfg_lock
- * @secret: GSK_SECRET_LEN bytes, which the caller wipes; NULL to accept plain
- *	datagrams
- * @id: out: the id of the key; 0 for plain datagrams
- * @extack: receives the cause of an error
- *
- * Return: 0, also if the key is present already; -ENOSPC if the table is full;
- * -EKEYREJECTED if the id is 0; -EEXIST if a different key has the id;
- * -EOPNOTSUPP in FIPS mode; -ENOMEM.
- */
-int gsk_key_add(struct gsk_net *gn, const u8 *secret, u32 *id,
-		struct netlink_ext_ack *extack)
-{
-	int err = 0;
-
-	lockdep_assert_held(&gn->cfg_lock);
-	*id = 0;
-	if (secret)
-		err = gsk_key_insert(gn, secret, id, extack);
-	else
-		WRITE_ONCE(gn->bearers->keys.refuse_plain, false);
-	if (!err)
-		gsk_rejected_flush(gn);
-	return err;
 }
 
 static void gsk_key_free_rcu(struct rcu_head *rcu)
