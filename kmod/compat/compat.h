@@ -58,17 +58,8 @@
 #define gsk_dump_attrs(di) ((di)->attrs)
 #endif
 
-/*
- * Register a namespace's sysctls. Newer kernels take the table size; older ones
- * need GSK_SYSCTL_END empty entries as a terminator.
- */
-#ifdef GSK_HAVE_SYSCTL_SZ
-#define GSK_SYSCTL_END 0
-#define gsk_register_sysctl(net, path, table, n) \
-	register_net_sysctl_sz(net, path, table, n)
-#else
-#define GSK_SYSCTL_END 1
-#define gsk_register_sysctl(net, path, table, n) \
+#ifndef GSK_HAVE_SYSCTL_SZ
+#define register_net_sysctl_sz(net, path, table, n) \
 	register_net_sysctl(net, path, table)
 #endif
 

@@ -50,8 +50,8 @@ int gsk_sysctl_init(struct gsk_net *gn)
 	/* Each file costs memory, even in namespaces that never use AF_GROUP. */
 	u32 n = gn == init_gn ? GSK_LIMITS : GSK_MAX_STATE_KBYTES, i;
 
-	table = kcalloc(n + GSK_SYSCTL_END, sizeof(*table),
-			GFP_KERNEL_ACCOUNT);
+	/* Older kernels need an empty entry as a terminator. */
+	table = kcalloc(n + 1, sizeof(*table), GFP_KERNEL_ACCOUNT);
 	if (!table)
 		return -ENOMEM;
 	/* One user's unread messages may occupy a quarter of the memory. */
@@ -76,7 +76,7 @@ int gsk_sysctl_init(struct gsk_net *gn)
 		table[i].extra2 = gn == init_gn ? &gsk_limits[i].max :
 						  &init_gn->limit[i];
 	}
-	gn->sysctl = gsk_register_sysctl(gn->net, "net/group", table, n);
+	gn->sysctl = register_net_sysctl_sz(gn->net, "net/group", table, n);
 	if (gn->sysctl)
 		return 0;
 	kfree(table);
