@@ -144,7 +144,8 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	accepted = gpe_detect_check_sender(node, pkt);
 	ev->fresh |= pkt->fresh;
 	gpe_cluster_poll(node);
-	if (!accepted || gpe_failover_rx(node, pkt))
+	if (!accepted ||
+	    (gpe_pkt_is_data_probe(pkt) && gpe_failover_rx(node, pkt)))
 		return;
 	pkt->rank = node->path[pkt->path].view_rank;
 	switch (pkt->type) {

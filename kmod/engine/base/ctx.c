@@ -82,20 +82,6 @@ void gpe_cell_put(struct gpe_ctx *ctx, void *cell)
 	gpe_cell_add(ctx, cell);
 }
 
-struct gpe_act *gpe_act_new(struct gpe_ctx *ctx, enum gpe_act_type type)
-{
-	struct gpe_out *out = ctx->out;
-	struct gpe_act *act;
-
-	if (out->n >= GPE_ACTS_MAX) {
-		out->more = true;
-		return NULL;
-	}
-	act = &out->act[out->n++];
-	act->type = type;
-	return act;
-}
-
 u8 *gpe_send_begin(struct gpe_ctx *ctx, struct gpe_dests to, u32 size)
 {
 	struct gpe_out *out = ctx->out;
@@ -118,16 +104,6 @@ u8 *gpe_send_begin(struct gpe_ctx *ctx, struct gpe_dests to, u32 size)
 	send->n_segs = 0;
 	send->len = 0;
 	return out->arena + out->used;
-}
-
-void gpe_send_seg(struct gpe_ctx *ctx, const struct gpe_seg *seg)
-{
-	struct gpe_act_send *send = &ctx->out->act[ctx->out->n - 1].send;
-
-	if (!seg->len || GPE_ASSERT(send->n_segs < GPE_SEGS_MAX))
-		return;
-	send->segs[send->n_segs++] = *seg;
-	send->len += seg->len;
 }
 
 void gpe_send_lossy(struct gpe_ctx *ctx)

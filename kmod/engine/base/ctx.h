@@ -367,7 +367,20 @@ void gpe_timer_cancel(struct gpe_ctx *ctx, struct gpe_timer *tm);
  */
 u32 gpe_random(struct gpe_ctx *ctx, u32 below);
 /* Append an action. If the output is full, set gpe_out.more and return NULL. */
-struct gpe_act *gpe_act_new(struct gpe_ctx *ctx, enum gpe_act_type type);
+static inline struct gpe_act *gpe_act_new(struct gpe_ctx *ctx,
+					  enum gpe_act_type type)
+{
+	struct gpe_out *out = ctx->out;
+	struct gpe_act *act;
+
+	if (out->n >= GPE_ACTS_MAX) {
+		out->more = true;
+		return NULL;
+	}
+	act = &out->act[out->n++];
+	act->type = type;
+	return act;
+}
 
 /*
  * Start a list of up to @max destinations, which is valid for the rest of the step.
@@ -426,7 +439,17 @@ static __always_inline struct gpe_dests gpe_dests_of(struct gpe_ctx *ctx,
  * 0 or it has no destination.
  */
 u8 *gpe_send_begin(struct gpe_ctx *ctx, struct gpe_dests to, u32 size);
-void gpe_send_seg(struct gpe_ctx *ctx, const struct gpe_seg *seg);
+
+static inline void gpe_send_seg(struct gpe_ctx *ctx, const struct gpe_seg *seg)
+{
+	struct gpe_act_send *send = &ctx->out->act[ctx->out->n - 1].send;
+
+	if (!seg->len || GPE_ASSERT(send->n_segs < GPE_SEGS_MAX))
+		return;
+	send->segs[send->n_segs++] = *seg;
+	send->len += seg->len;
+}
+
 /* Mark the current datagram as best effort, see gpe_act_send.lossy. */
 void gpe_send_lossy(struct gpe_ctx *ctx);
 /* Append @len zero bytes to the payload. */

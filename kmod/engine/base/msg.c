@@ -38,21 +38,6 @@ void gpe_msg_put(struct gpe_ctx *ctx, struct gpe_msg *msg)
 	gpe_cell_put(ctx, msg);
 }
 
-bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx, struct gpe_seg *seg)
-{
-	u32 off, end;
-
-	if (msg->n_frags == 1) {
-		*seg = (struct gpe_seg){ msg->buf, msg->off, msg->len };
-		return msg->n_received;
-	}
-	off = gpe_frag_off(idx, msg->frag_len, msg->shift);
-	end = idx + 1 < msg->n_frags ? (idx + 1) * msg->frag_len - msg->shift :
-				       msg->len;
-	*seg = (struct gpe_seg){ msg->buf, msg->off + off, end - off };
-	return gpe_msg_has(msg, idx);
-}
-
 static const struct gpe_msg *gpe_rec_msg(const struct gpe_rec *rec)
 {
 	return container_of(rec, const struct gpe_msg, rec);

@@ -223,7 +223,22 @@ static inline void gpe_msg_get(struct gpe_msg *msg)
 
 void gpe_msg_put(struct gpe_ctx *ctx, struct gpe_msg *msg);
 /* Get the payload of fragment @idx; return false if it has not arrived. */
-bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx, struct gpe_seg *seg);
+static inline bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx,
+				struct gpe_seg *seg)
+{
+	u32 off, end;
+
+	if (msg->n_frags == 1) {
+		*seg = (struct gpe_seg){ msg->buf, msg->off, msg->len };
+		return msg->n_received;
+	}
+	off = gpe_frag_off(idx, msg->frag_len, msg->shift);
+	end = idx + 1 < msg->n_frags ? (idx + 1) * msg->frag_len - msg->shift :
+				       msg->len;
+	*seg = (struct gpe_seg){ msg->buf, msg->off + off, end - off };
+	return gpe_msg_has(msg, idx);
+}
+
 /* Return a new struct gpe_nodes for @ep, with one reference, or NULL. */
 struct gpe_nodes *gpe_nodes_new(const struct gpe_epoch *ep);
 /* Allocate a view with one reference and zeroed entries, or return NULL. */

@@ -37,7 +37,8 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 	if (!sender)
 		return;
 	sender->delivered = gpe_msg_last_seq(msg);
-	if (st->has_safe)
+	/* The members have a safe message, and so the earlier ones of its sender. */
+	if (st->has_safe && msg->level != GPE_SAFE)
 		gpe_set_add(&st->unheld, msg->rank);
 	/*
 	 * The vector clock covers totally ordered messages too: the sequencer's
@@ -242,7 +243,9 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 	st->next_safe = msg;
 	if (!gpe_stable_wait(rgn, st, msg->rank, gpe_msg_last_seq(msg)))
 		return false;
-	if (!gpe_stable_wait(rgn, st, rgn->sequencer, msg->rec_seq))
+	/* A message of the sequencer is its own order record. */
+	if (msg->rank != rgn->sequencer &&
+	    !gpe_stable_wait(rgn, st, rgn->sequencer, msg->rec_seq))
 		return false;
 	gpe_set_for_each(rank, st->unheld) {
 		sender = gpe_sender_of(st, rank);

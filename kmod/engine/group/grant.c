@@ -386,7 +386,6 @@ void gpe_grant_consumed(struct gpe_ctx *ctx, struct list_head *recs)
 	struct gpe_rec *rec, *next;
 
 	list_for_each_entry_safe(rec, next, recs, link) {
-		list_del_init(&rec->link);
 		if (rec->holds_credit) {
 			last = gpe_grant_msg_read(ctx, rec, last);
 			gpe_msg_put(ctx,
@@ -395,6 +394,7 @@ void gpe_grant_consumed(struct gpe_ctx *ctx, struct list_head *recs)
 			gpe_rec_drop(ctx, rec);
 		}
 	}
+	INIT_LIST_HEAD(recs);
 	if (last)
 		gpe_grant_batch_read(ctx, last);
 }

@@ -14,19 +14,14 @@
 #include "stream/store.h"
 #include "stream/tree.h"
 
+/* Store a message that begins at item @first, behind @before. */
 static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
-				  u32 origin, u64 first,
+				  struct gpe_msg *before, u64 first,
 				  const struct gpe_item *it)
 {
-	struct gpe_msg *msg, *before = gpe_msg_last(s);
+	struct gpe_msg *msg;
+	u32 origin = s->rank;
 
-	/* The sequence ranges of messages must not overlap. */
-	if (!gpe_msg_beyond(s, first))
-		before = gpe_msg_floor(s, first + it->n_frags - 1);
-	if (before && gpe_msg_last_seq(before) >= first) {
-		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
-		return NULL;
-	}
 	/* Items needed to finish a view change may exceed the backlog limit. */
 	msg = gpe_backlog_full(ctx, s->cut != U64_MAX) ?
 		      NULL :
@@ -134,11 +129,12 @@ nomem:
 	return false;
 }
 
-static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_stream *s, u32 origin,
-			u64 seq, const struct gpe_item *it, void *buf)
+static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_stream *s, u64 seq,
+			const struct gpe_item *it, void *buf)
 {
+	struct gpe_msg *msg = gpe_msg_last(s);
 	u64 first = seq - it->idx;
-	struct gpe_msg *msg;
+	bool known = false;
 
 	if (seq <= s->cum) {
 		gpe_count(ctx, GPE_CNT_RX_DUPLICATES);
@@ -149,13 +145,18 @@ static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_stream *s, u32 origin,
 		gpe_count(ctx, GPE_CNT_DROP_WINDOW);
 		return;
 	}
-	msg = gpe_msg_at(s, seq);
-	if (msg ? msg->first_seq != first || !gpe_msg_matches(msg, it) :
-		  first <= s->cum) {
+	/* A stored message that overlaps that of the item must be the same. */
+	if (msg && gpe_msg_last_seq(msg) >= first) {
+		msg = gpe_msg_floor(s, first + it->n_frags - 1);
+		known = msg && gpe_msg_last_seq(msg) >= first;
+	}
+	if (known ? msg->first_seq != first || !gpe_msg_matches(msg, it) :
+		    first <= s->cum) {
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return;
 	}
-	msg = msg ?: gpe_rx_new(ctx, s, origin, first, it);
+	if (!known)
+		msg = gpe_rx_new(ctx, s, msg, first, it);
 	if (!msg || !gpe_rx_frag(ctx, msg, it, buf))
 		return;
 	gpe_count(ctx, GPE_CNT_RX_ITEMS);
@@ -268,6 +269,8 @@ static void gpe_rx_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 static void gpe_ack_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			     struct gpe_stream *s)
 {
+	u64 old = rgn->ack_at;
+
 	gpe_set_add(&rgn->ack_streams, s->rank);
 	if (gpe_nack_due(ctx, rgn, s) || s->unacked >= GPE_ACK_EVERY)
 		s->ack_due = true;
@@ -275,10 +278,10 @@ static void gpe_ack_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_region_schedule(ctx, rgn);
 		return;
 	}
-	if (s->unacked || s->top > s->cum) {
+	if (s->unacked || s->top > s->cum)
 		rgn->ack_at = min(rgn->ack_at, ctx->now + GPE_ACK_DELAY_NS);
+	if (rgn->ack_at != old || s->top > s->cum)
 		gpe_region_rearm(ctx, rgn);
-	}
 }
 
 /*
@@ -330,7 +333,7 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 			gpe_count(ctx, GPE_CNT_DROP_WEDGED);
 			break;
 		}
-		gpe_rx_item(ctx, s, d->origin, seq, &d->item[i], pkt->buf);
+		gpe_rx_item(ctx, s, seq, &d->item[i], pkt->buf);
 	}
 	if (ev->following && d->n == 1 && d->item[0].n_frags > 1 && !d->repair)
 		ev->taken = gpe_rx_run(ctx, rgn, s, pkt, ev);

@@ -175,20 +175,6 @@ struct gpe_region *gpe_region_pair(struct gpe_ctx *ctx, u32 rank)
 	return gpe_region_get(ctx, pair, false);
 }
 
-void gpe_region_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn)
-{
-	if (list_empty(&rgn->work))
-		list_add_tail(&rgn->work, &ctx->regions.work);
-}
-
-void gpe_region_set_pending(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			    u8 flags)
-{
-	rgn->pending |= flags;
-	if (list_empty(&rgn->pending_link))
-		list_add_tail(&rgn->pending_link, &ctx->regions.pending);
-}
-
 void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u64 at = min(min(rgn->rtx.rto_at, rgn->cork.expires),

@@ -367,10 +367,22 @@ void gpe_regions_set_floor(struct gpe_ctx *ctx, u64 floor);
 /* Free all regions at the end of their epoch. */
 void gpe_region_free_all(struct gpe_ctx *ctx);
 /* Raise @flags (enum gpe_region_pending) for gpe_dispatch_poll(). */
-void gpe_region_set_pending(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			    u8 flags);
+static inline void gpe_region_set_pending(struct gpe_ctx *ctx,
+					  struct gpe_region *rgn, u8 flags)
+{
+	rgn->pending |= flags;
+	if (list_empty(&rgn->pending_link))
+		list_add_tail(&rgn->pending_link, &ctx->regions.pending);
+}
+
 /* Queue @rgn for gpe_region_output(): it has packets to send. */
-void gpe_region_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn);
+static inline void gpe_region_schedule(struct gpe_ctx *ctx,
+				       struct gpe_region *rgn)
+{
+	if (list_empty(&rgn->work))
+		list_add_tail(&rgn->work, &ctx->regions.work);
+}
+
 /* Set the region's timer to the earliest of its timeouts. */
 void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn);
 

@@ -46,17 +46,6 @@ struct gpe_msg *gpe_msg_floor(struct gpe_stream *s, u64 seq)
 	return msg;
 }
 
-struct gpe_msg *gpe_msg_follow(struct gpe_stream *s, struct gpe_msg *msg,
-			       u64 seq)
-{
-	if (!msg)
-		return gpe_msg_at(s, seq);
-	if (gpe_msg_last_seq(msg) >= seq)
-		return msg;
-	msg = gpe_msg_next(s, msg);
-	return msg && msg->first_seq == seq ? msg : NULL;
-}
-
 void gpe_msg_unlink(struct gpe_ctx *ctx, struct gpe_stream *s,
 		    struct gpe_msg *msg)
 {

@@ -31,27 +31,29 @@ static inline struct gpe_msg *gpe_msg_next(const struct gpe_stream *s,
 		       list_entry(msg->seq.next, struct gpe_msg, seq);
 }
 
-/* Return true if no stored message reaches @seq, as when items arrive in order. */
-static inline bool gpe_msg_beyond(const struct gpe_stream *s, u64 seq)
-{
-	const struct gpe_msg *last = gpe_msg_last(s);
-
-	return !last || gpe_msg_last_seq(last) < seq;
-}
-
 /* Return the last message that starts at or before @seq, or NULL. */
 struct gpe_msg *gpe_msg_floor(struct gpe_stream *s, u64 seq);
 static inline struct gpe_msg *gpe_msg_at(struct gpe_stream *s, u64 seq)
 {
-	struct gpe_msg *msg = gpe_msg_beyond(s, seq) ? NULL :
-						       gpe_msg_floor(s, seq);
+	struct gpe_msg *msg = gpe_msg_last(s);
 
+	if (msg && msg->first_seq > seq)
+		msg = gpe_msg_floor(s, seq);
 	return msg && gpe_msg_last_seq(msg) >= seq ? msg : NULL;
 }
 
 /* Like gpe_msg_at(), for iteration: @msg contains the previous item, or is NULL. */
-struct gpe_msg *gpe_msg_follow(struct gpe_stream *s, struct gpe_msg *msg,
-			       u64 seq);
+static inline struct gpe_msg *gpe_msg_follow(struct gpe_stream *s,
+					     struct gpe_msg *msg, u64 seq)
+{
+	if (!msg)
+		return gpe_msg_at(s, seq);
+	if (gpe_msg_last_seq(msg) >= seq)
+		return msg;
+	msg = gpe_msg_next(s, msg);
+	return msg && msg->first_seq == seq ? msg : NULL;
+}
+
 /* Insert @msg after @before, or at the head if @before is NULL. */
 static inline void gpe_msg_insert(struct gpe_stream *s, struct gpe_msg *before,
 				  struct gpe_msg *msg)
