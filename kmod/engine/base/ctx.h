@@ -287,8 +287,7 @@ static inline int gpe_rank_of(const struct gpe_ctx *ctx, u32 id, u64 inc)
 {
 	u32 rank = ctx->rank_hint[id % ARRAY_SIZE(ctx->rank_hint)];
 
-	if (rank < ctx->ep.n && ctx->ep.nodes[rank].id == id &&
-	    ctx->ep.nodes[rank].inc == inc)
+	if (gpe_rank_is(&ctx->ep, rank, id, inc))
 		return rank;
 	return gpe_epoch_rank(&ctx->ep, id, inc);
 }

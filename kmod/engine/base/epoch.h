@@ -134,6 +134,14 @@ static inline struct gpe_set gpe_all(const struct gpe_epoch *ep)
 	return gpe_set_below(ep->n);
 }
 
+/* Return true if @rank, which may have any value, is node @id with incarnation @inc. */
+static inline bool gpe_rank_is(const struct gpe_epoch *ep, u32 rank, u32 id,
+			       u64 inc)
+{
+	return rank < ep->n && ep->nodes[rank].id == id &&
+	       ep->nodes[rank].inc == inc;
+}
+
 static inline int gpe_vid_cmp(const struct gpe_vid *a, const struct gpe_vid *b)
 {
 	if (a->epoch != b->epoch)

@@ -29,62 +29,18 @@
 #include "directory/request.h"
 #include "directory/quota.h"
 
-/* A sorted index of an entry's port ranges, to look up each member of a large view. */
-struct gpe_range_index {
-	const struct gpe_log_entry *entry;
-	struct gpe_rank_cache cache;
-	u8 at[GPE_PORT_RANGES_MAX]; /* indexes of the ranges, sorted by rank and port */
-};
-
-static bool gpe_range_above(const struct gpe_port_range *range, int rank,
-			    u32 port)
+/* Return the range of @entry that contains member @addr, or NULL. */
+static const struct gpe_port_range *
+gpe_range_of(const struct gpe_ctx *ctx, const struct gpe_log_entry *entry,
+	     const struct gpe_addr *addr)
 {
-	return range->rank != rank ? range->rank > rank : range->port > port;
-}
+	const struct gpe_port_range *range = entry->range;
 
-static void gpe_ranges_sort(struct gpe_range_index *ranges,
-			    const struct gpe_log_entry *entry)
-{
-	u32 i, j;
-
-	ranges->entry = entry;
-	ranges->cache = (struct gpe_rank_cache){ .rank = -ENOENT };
-	for (i = 0; entry && i < entry->n; i++) {
-		for (j = i;
-		     j && gpe_range_above(&entry->range[ranges->at[j - 1]],
-					  entry->range[i].rank,
-					  entry->range[i].port);
-		     j--)
-			ranges->at[j] = ranges->at[j - 1];
-		ranges->at[j] = i;
-	}
-}
-
-/* Return the range that contains member @addr, or NULL. */
-static const struct gpe_port_range *gpe_range_of(const struct gpe_ctx *ctx,
-						 struct gpe_range_index *ranges,
-						 const struct gpe_addr *addr)
-{
-	int rank = gpe_rank_cached(ctx, addr, &ranges->cache);
-	u32 lo = 0, hi = ranges->entry->n, port = addr->port;
-	const struct gpe_port_range *range = NULL;
-
-	while (lo < hi) {
-		u32 mid = (lo + hi) / 2;
-		const struct gpe_port_range *at =
-			&ranges->entry->range[ranges->at[mid]];
-
-		if (gpe_range_above(at, rank, port)) {
-			hi = mid;
-		} else {
-			range = at;
-			lo = mid + 1;
-		}
-	}
-	return range && range->rank == rank &&
-			       port - range->port <= range->extra ?
-		       range :
-		       NULL;
+	for (; range < entry->range + entry->n; range++)
+		if (addr->port - range->port <= range->extra &&
+		    gpe_rank_is(&ctx->ep, range->rank, addr->node, addr->inc))
+			return range;
+	return NULL;
 }
 
 static bool gpe_ranges_overlap(const struct gpe_port_range *a,
@@ -107,7 +63,6 @@ static u32 gpe_log_validate_joins(struct gpe_node *node,
 	bool client = entry->op == GPE_OP_CONNECT;
 	u32 left = client ? GPE_CLIENTS_MAX - old->n_clients :
 			    GPE_MEMBERS_MAX - old->n;
-	struct gpe_range_index ranges;
 	u32 i, j, n = 0;
 	u64 known = 0;
 
@@ -119,10 +74,9 @@ static u32 gpe_log_validate_joins(struct gpe_node *node,
 					       &entry->range[j]))
 				entry->range[i].rank = GPE_NO_RANK;
 	}
-	gpe_ranges_sort(&ranges, entry);
 	for (i = 0; i < gpe_participants(old); i++) {
 		const struct gpe_port_range *range = gpe_range_of(
-			&node->ctx, &ranges, &gpe_participant(old, i)->addr);
+			&node->ctx, entry, &gpe_participant(old, i)->addr);
 
 		if (range)
 			known |= BIT_ULL(range - entry->range);
@@ -220,22 +174,21 @@ static int gpe_view_with(struct gpe_node *node, const struct gpe_view *old,
 
 /* Return the reason for which @addr leaves in gpe_view_without(), or -1 if it stays. */
 static int gpe_leave_reason(const struct gpe_ctx *ctx,
-			    struct gpe_range_index *ranges,
-			    const struct gpe_addr *addr)
+			    const struct gpe_log_entry *entry,
+			    const struct gpe_addr *addr,
+			    struct gpe_rank_cache *cache)
 {
 	const struct gpe_port_range *range;
 	u32 rank;
 
-	if (ranges->entry) {
-		range = gpe_range_of(ctx, ranges, addr);
+	if (entry) {
+		range = gpe_range_of(ctx, entry, addr);
 		return range ? range->reason : -1;
 	}
-	if (gpe_rank_cached(ctx, addr, &ranges->cache) >= 0)
+	if (gpe_rank_cached(ctx, addr, cache) >= 0)
 		return -1;
-	gpe_set_for_each(rank,
-			 gpe_set_and(ctx->opening.bye, gpe_all(&ctx->closed)))
-		if (ctx->closed.nodes[rank].id == addr->node &&
-		    ctx->closed.nodes[rank].inc == addr->inc)
+	gpe_set_for_each(rank, ctx->opening.bye)
+		if (gpe_rank_is(&ctx->closed, rank, addr->node, addr->inc))
 			return GPE_REASON_NODE_LEFT;
 	return GPE_REASON_NODE_DOWN;
 }
@@ -245,12 +198,11 @@ int gpe_view_without(const struct gpe_ctx *ctx, const struct gpe_view *old,
 {
 	struct gpe_member *stayed, *left, *client, *left_client;
 	u32 i, n = old->n, clients = old->n_clients;
-	struct gpe_range_index ranges;
+	struct gpe_rank_cache cache = { .rank = -ENOENT };
 
-	gpe_ranges_sort(&ranges, entry);
 	for (i = 0; i < gpe_participants(old); i++)
-		if (gpe_leave_reason(ctx, &ranges,
-				     &gpe_participant(old, i)->addr) >= 0)
+		if (gpe_leave_reason(ctx, entry, &gpe_participant(old, i)->addr,
+				     &cache) >= 0)
 			*(i < old->n ? &n : &clients) -= 1;
 	if (n + clients == gpe_participants(old))
 		return 0;
@@ -265,7 +217,7 @@ int gpe_view_without(const struct gpe_ctx *ctx, const struct gpe_view *old,
 	left_client = client + (*view)->n_clients;
 	for (i = 0; i < (n ? gpe_participants(old) : old->n); i++) {
 		const struct gpe_member *m = gpe_participant(old, i);
-		int reason = gpe_leave_reason(ctx, &ranges, &m->addr);
+		int reason = gpe_leave_reason(ctx, entry, &m->addr, &cache);
 
 		if (reason < 0) {
 			gpe_member_copy(i < old->n ? stayed++ : client++, m);
@@ -406,13 +358,11 @@ static void gpe_log_cancel_xfer_reqs(struct gpe_node *node,
 				     const struct gpe_log_entry *entry)
 {
 	struct gpe_xfer_req *xreq, *next;
-	struct gpe_range_index ranges;
 
 	if (!grp->xfer)
 		return;
-	gpe_ranges_sort(&ranges, entry);
 	list_for_each_entry_safe(xreq, next, &grp->xfer->reqs, list)
-		if (gpe_range_of(&node->ctx, &ranges, &xreq->addr))
+		if (gpe_range_of(&node->ctx, entry, &xreq->addr))
 			gpe_xfer_req_free(&node->ctx, xreq);
 }
 
