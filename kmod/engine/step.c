@@ -234,7 +234,7 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		ev->submit.ret = gpe_submit(&node->ctx, &ev->submit);
 		break;
 	case GPE_EV_JOIN:
-		gpe_dir_join(node, &ev->join);
+		ev->join.ret = gpe_dir_join(node, &ev->join);
 		break;
 	case GPE_EV_LEAVE:
 		gpe_dir_leave(node, &ev->leave);
@@ -249,7 +249,7 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		gpe_chan_event(&node->ctx, &ev->chan);
 		break;
 	case GPE_EV_PERM:
-		gpe_perm_submit(node, &ev->perm);
+		ev->perm.ret = gpe_perm_submit(node, &ev->perm);
 		break;
 	case GPE_EV_CONSUMED:
 		gpe_grant_consumed(&node->ctx, ev->consumed);
@@ -519,13 +519,8 @@ void gpe_node_free(struct gpe_node *node)
 
 	gpe_chans_drop(&node->ctx, true);
 	gpe_epoch_drop(node);
-	list_for_each_entry_safe(loc, next, &node->ctx.locals.list, list) {
-		list_del(&loc->list);
-		gpe_unread_put(&node->ctx, loc->unread);
-		gpe_ident_put(loc->ident);
-		gpe_free(loc->perm_req);
-		gpe_free(loc);
-	}
+	list_for_each_entry_safe(loc, next, &node->ctx.locals.list, list)
+		gpe_local_free(&node->ctx, loc);
 	list_for_each_entry_safe(note, next_note, &node->ctx.quorum_recs,
 				 rec.link)
 		gpe_free(note);

@@ -49,7 +49,7 @@ static bool gpe_in_view(const struct gpe_ctx *ctx)
 /* Return true if no secure group can be hidden in a view change or in the log. */
 static bool gpe_log_current(struct gpe_ctx *ctx)
 {
-	struct gpe_region *dir = gpe_region_find(ctx, gpe_all(&ctx->ep), true);
+	struct gpe_region *dir = gpe_region_dir(ctx);
 
 	return gpe_data_enabled(ctx) &&
 	       (!dir || dir->stream[0].next > dir->stream[0].top);

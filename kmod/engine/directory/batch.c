@@ -198,7 +198,7 @@ static struct gpe_group *gpe_batch_first(const struct list_head *list)
  */
 static bool gpe_batch_waits(struct gpe_ctx *ctx, const struct gpe_group *grp)
 {
-	struct gpe_region *dir = gpe_region_find(ctx, gpe_all(&ctx->ep), true);
+	struct gpe_region *dir = gpe_region_dir(ctx);
 
 	return dir && gpe_group_is_wide(grp) &&
 	       grp->latest->stamp.epoch == ctx->ep.epoch &&

@@ -142,8 +142,7 @@ bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 static bool gpe_donor_unknown(struct gpe_node *node,
 			      const struct gpe_xfer_req *xreq)
 {
-	struct gpe_region *dir =
-		gpe_region_find(&node->ctx, gpe_all(&node->ctx.ep), true);
+	struct gpe_region *dir = gpe_region_dir(&node->ctx);
 
 	if (!dir || xreq->index <= dir->own->stable)
 		return false;

@@ -112,32 +112,23 @@ static void gpe_stream_drain(struct gpe_node *node, struct gpe_region *rgn,
  */
 static int gpe_region_drain(struct gpe_node *node)
 {
-	struct gpe_region *rgn;
-	u32 rank;
-	int dir;
+	struct gpe_region *rgn = gpe_region_dir(&node->ctx);
+	u32 i;
 
-	for (dir = 1; dir >= 0; dir--) {
-		list_for_each_entry(rgn, &node->ctx.regions.list, all) {
-			if (rgn->dir != dir)
-				continue;
-			gpe_set_for_each(rank, rgn->mask)
-				gpe_stream_drain(node, rgn,
-						 gpe_stream(rgn, rank));
-			/*
-			 * A log entry is deferred only if applying it ran out
-			 * of memory.
-			 */
-			if (rgn->dir && gpe_stream(rgn, 0)->deferred)
-				return -ENOMEM;
-		}
-	}
+	for (i = 0; rgn && i < rgn->n; i++)
+		gpe_stream_drain(node, rgn, &rgn->stream[i]);
+	/* A log entry is deferred only if applying it ran out of memory. */
+	if (rgn && rgn->stream[0].deferred)
+		return -ENOMEM;
+	list_for_each_entry(rgn, &node->ctx.regions.list, all)
+		for (i = 0; !rgn->dir && i < rgn->n; i++)
+			gpe_stream_drain(node, rgn, &rgn->stream[i]);
 	return 0;
 }
 
 int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 {
 	struct gpe_opening *op = &node->ctx.opening;
-	u32 i;
 
 	/* Empty the gpe_region.early lists, which hold no message references. */
 	gpe_dispatch_poll(&node->ctx);
@@ -158,9 +149,7 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 	op->floor = node->ctx.regions.floor;
 	val->cut = NULL;
 	val->n_cut = 0;
-	for (i = 0; i < val->next.n; i++)
-		if (gpe_set_has(val->survivors, i))
-			gpe_set_add(&op->survivors, val->old_rank[i]);
+	op->survivors = gpe_value_survivors(val);
 	gpe_region_free_all(&node->ctx);
 	gpe_epoch_clear(node);
 	node->ctx.draining = false;
@@ -250,8 +239,7 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 			gpe_absent_add(node, grp);
 	}
 	if (gpe_view_change_epoch(&node->ctx, grp, view)) {
-		if (view)
-			gpe_view_put(view);
+		gpe_view_put(view);
 		return -ENOMEM;
 	}
 	gpe_quota_add_group(node, grp);

@@ -300,28 +300,13 @@ static int gpe_log_view(struct gpe_node *node, const struct gpe_view *old,
 
 /* ---- applying an entry ---- */
 
-/*
- * Find or create the group of @entry. Return NULL with *@ret 0 if the entry is
- * invalid, or with *@ret -ENOMEM.
- */
-static struct gpe_group *gpe_log_group(struct gpe_node *node,
-				       const struct gpe_log_entry *entry,
-				       int *ret)
+/* Return true if @entry may create the group that it names. */
+static bool gpe_log_creates(const struct gpe_ctx *ctx,
+			    const struct gpe_log_entry *entry)
 {
-	struct gpe_group *grp = gpe_group_by_id(&node->ctx, entry->grp_id);
-
-	*ret = 0;
-	if (grp)
-		return grp->dead ? NULL : grp;
-	if (!*entry->name || entry->op != GPE_OP_JOIN ||
-	    !gpe_grp_id_available(&node->ctx, entry->grp_id) ||
-	    gpe_group_by_name(&node->ctx, entry->name))
-		return NULL;
-	grp = gpe_group_new(&node->ctx, entry->grp_id, entry->name,
-			    &entry->props);
-	if (!grp)
-		*ret = -ENOMEM;
-	return grp;
+	return *entry->name && entry->op == GPE_OP_JOIN &&
+	       gpe_grp_id_available(ctx, entry->grp_id) &&
+	       !gpe_group_by_name(ctx, entry->name);
 }
 
 static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
@@ -445,12 +430,16 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 		return 0;
 	if (gpe_backlog_full(&node->ctx, true))
 		return -ENOMEM;
-	grp = gpe_log_group(node, entry, &ret);
-	if (!grp) {
-		if (!ret)
-			gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
-		return ret;
+	grp = gpe_group_by_id(&node->ctx, entry->grp_id);
+	if (grp ? grp->dead : !gpe_log_creates(&node->ctx, entry)) {
+		gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
+		return 0;
 	}
+	if (!grp)
+		grp = gpe_group_new(&node->ctx, entry->grp_id, entry->name,
+				    &entry->props);
+	if (!grp)
+		return -ENOMEM;
 	created = !grp->latest->n;
 	gpe_work_add(&node->ctx,
 		     GPE_WORK_REQUEST + gpe_participants(grp->latest));
@@ -543,7 +532,7 @@ void gpe_log_apply_all(struct gpe_node *node)
 
 	while (node->ctx.log_due) {
 		node->ctx.log_due = false;
-		dir = gpe_region_find(&node->ctx, gpe_all(&node->ctx.ep), true);
+		dir = gpe_region_dir(&node->ctx);
 		for (i = 0; dir && i < dir->n; i++) {
 			gpe_log_apply_stream(node, &dir->stream[i]);
 			gpe_stream_trim(&node->ctx, dir, &dir->stream[i]);

@@ -10,38 +10,36 @@
 #include "directory/batch.h"
 #include "directory/request.h"
 
-void gpe_perm_submit(struct gpe_node *node, struct gpe_ev_perm *ev)
+int gpe_perm_submit(struct gpe_node *node, const struct gpe_ev_perm *ev)
 {
 	struct gpe_local *loc = *ev->handle;
-	struct gpe_perm_req *perm_req;
+	struct gpe_request *req;
 
-	ev->ret = 0;
+	if (!loc)
+		return ev->mask ? -ENOTCONN : 0;
 	if (!ev->mask) {
-		if (loc) {
-			gpe_free(loc->perm_req);
-			loc->perm_req = NULL;
-		}
-		return;
+		gpe_free(loc->perm_req);
+		loc->perm_req = NULL;
+		return 0;
 	}
-	ev->ret = -ENOTCONN;
-	if (!loc || loc->state != GPE_LS_JOINED)
-		return;
-	ev->ret = -EALREADY;
+	if (loc->state != GPE_LS_JOINED)
+		return -ENOTCONN;
 	if (loc->perm_req)
-		return;
-	ev->ret = -ENOMEM;
-	perm_req = gpe_alloc(sizeof(*perm_req));
-	if (!perm_req)
-		return;
-	perm_req->to = ev->to;
-	perm_req->victim = ev->victim;
-	perm_req->uid = ev->uid;
-	perm_req->cred = ev->cred;
-	perm_req->tag = GPE_PERM_REASON(ev->mask, ++loc->perm_serial);
-	perm_req->error = -EAGAIN;
-	loc->perm_req = perm_req;
+		return -EALREADY;
+	loc->perm_req = gpe_alloc(sizeof(*loc->perm_req));
+	if (!loc->perm_req)
+		return -ENOMEM;
+	req = &loc->perm_req->req;
+	req->op = GPE_OP_PERM;
+	req->reason = GPE_PERM_REASON(ev->mask, ++loc->perm_serial);
+	req->port = loc->port;
+	req->props.perm = ev->to;
+	req->victim = ev->victim;
+	req->uid = ev->uid;
+	req->cred = ev->cred;
+	loc->perm_req->error = -EAGAIN;
 	gpe_local_schedule(&node->ctx, loc);
-	ev->ret = 0;
+	return 0;
 }
 
 int gpe_perm_result(const struct gpe_local *loc)

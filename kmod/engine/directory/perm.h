@@ -21,7 +21,7 @@ struct gpe_log_entry;
 struct gpe_request;
 
 /* Handle GPE_EV_PERM: queue a request, or cancel it if @ev->mask is 0. */
-void gpe_perm_submit(struct gpe_node *node, struct gpe_ev_perm *ev);
+int gpe_perm_submit(struct gpe_node *node, const struct gpe_ev_perm *ev);
 bool gpe_perm_due(const struct gpe_local *loc);
 /* Coordinator: log or reject @req of node @rank. Return false to retry later. */
 bool gpe_perm_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,

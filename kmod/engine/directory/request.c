@@ -48,22 +48,19 @@
 
 /* ---- join, leave and state transfer events from the glue ---- */
 
-void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev)
+int gpe_dir_join(struct gpe_node *node, const struct gpe_ev_join *ev)
 {
 	struct gpe_local *loc;
 
-	ev->ret = -ENOSPC;
 	if (node->ctx.locals.n >= GPE_LOCALS_MAX ||
 	    node->ctx.state == GPE_ST_STOPPED)
-		return;
-	ev->ret = -ENOKEY;
+		return -ENOSPC;
 	if (ev->props.secure && gpe_keys_exposed(node))
-		return;
-	ev->ret = -ENOMEM;
+		return -ENOKEY;
 	loc = gpe_alloc(sizeof(*loc) +
 			(ev->xfer_flags ? sizeof(*loc->version) : 0));
 	if (!loc)
-		return;
+		return -ENOMEM;
 	INIT_LIST_HEAD(&loc->work);
 	INIT_LIST_HEAD(&loc->group_link);
 	INIT_LIST_HEAD(&loc->first_view_link);
@@ -83,13 +80,13 @@ void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev)
 	loc->unread = gpe_unread_get(&node->ctx, loc->name);
 	if (!loc->unread) {
 		gpe_free(loc);
-		return;
+		return -ENOMEM;
 	}
 	loc->ident = gpe_ident_get(ev->ident);
 	gpe_local_link(&node->ctx, loc);
 	gpe_local_schedule(&node->ctx, loc);
 	*ev->handle = loc;
-	ev->ret = 0;
+	return 0;
 }
 
 void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev)
@@ -451,12 +448,7 @@ static void gpe_local_next_request(struct gpe_local *loc,
 		req->reason = loc->reason;
 		loc->state = GPE_LS_LEAVE_SENT;
 	} else if (gpe_perm_due(loc)) {
-		req->op = GPE_OP_PERM;
-		req->reason = loc->perm_req->tag;
-		req->props.perm = loc->perm_req->to;
-		req->victim = loc->perm_req->victim;
-		req->uid = loc->perm_req->uid;
-		req->cred = loc->perm_req->cred;
+		*req = loc->perm_req->req;
 		loc->perm_req->sent = true;
 	} else if (loc->xfer_state != GPE_LX_REQ_DUE) {
 		bool done = loc->xfer_state == GPE_LX_DONE_DUE;

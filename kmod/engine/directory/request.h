@@ -11,7 +11,7 @@ struct gpe_request;
 /* Process the rejections received for requests of local members. */
 void gpe_dir_process_rejects(struct gpe_node *node);
 /* Handle GPE_EV_JOIN, GPE_EV_LEAVE and GPE_EV_XFER by queueing a request. */
-void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev);
+int gpe_dir_join(struct gpe_node *node, const struct gpe_ev_join *ev);
 void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev);
 int gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev);
 /* Coordinator: reject @req of node @rank with @err. Return false to retry later. */

@@ -186,7 +186,7 @@ static u32 gpe_snap_put_groups(struct gpe_snap_out *out,
 /* Serialize the unapplied log entries up to the cut, and return their number. */
 static u32 gpe_snap_put_entries(struct gpe_snap_out *out, struct gpe_ctx *ctx)
 {
-	struct gpe_region *rgn = gpe_region_find(ctx, gpe_all(&ctx->ep), true);
+	struct gpe_region *rgn = gpe_region_dir(ctx);
 	struct gpe_stream *s = rgn ? gpe_stream(rgn, 0) : NULL;
 	struct gpe_msg *msg = s ? gpe_msg_at(s, s->next) : NULL;
 	u32 n = 0;

@@ -270,7 +270,8 @@ void gpe_local_perm_changed(struct gpe_ctx *ctx, struct gpe_group *grp)
 void gpe_local_perm_done(struct gpe_ctx *ctx, struct gpe_local *loc, u16 tag,
 			 int error)
 {
-	if (!loc || !loc->grp || !loc->perm_req || loc->perm_req->tag != tag)
+	if (!loc || !loc->grp || !loc->perm_req ||
+	    loc->perm_req->req.reason != tag)
 		return;
 	loc->perm_req->error = error;
 	gpe_perm_notify(ctx, loc->grp);

@@ -36,11 +36,7 @@ enum gpe_local_xfer_state {
 
 /* A pending request to change the owner or mode of a group, or to evict. */
 struct gpe_perm_req {
-	struct gpe_perm to; /* new owner and mode */
-	struct gpe_addr victim;
-	u32 uid; /* user id of the requester */
-	struct gpe_cred cred;
-	u16 tag; /* GPE_PERM_* mask and serial number; see GPE_PERM_REASON() */
+	struct gpe_request req;
 	bool sent; /* sent in this epoch */
 	int error; /* see gpe_perm_result() */
 };

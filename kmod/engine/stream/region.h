@@ -350,6 +350,10 @@ __gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask, u64 tag, bool create)
 #define gpe_region_get(ctx, mask, tag) __gpe_region_get(ctx, mask, tag, true)
 #define gpe_region_find(ctx, mask, tag) __gpe_region_get(ctx, mask, tag, false)
 
+/* Return the region of the directory log, or NULL if it has not been used yet. */
+#define gpe_region_dir(ctx) \
+	gpe_region_find(ctx, gpe_all(&(ctx)->ep), GPE_TAG_DIR)
+
 /* Like gpe_region_get(), for the region of this node and node @rank. */
 struct gpe_region *gpe_region_pair(struct gpe_ctx *ctx, u32 rank);
 /* Return true if the send window admits @n more data items, or control items. */

@@ -135,8 +135,7 @@ void gpe_value_put(u8 *p, const struct gpe_value *val)
 	gpe_cuts_put(p, val->cut, val->n_cut);
 }
 
-/* Return the survivors of @val as ranks of the closing epoch. */
-static struct gpe_set gpe_value_survivors(const struct gpe_value *val)
+struct gpe_set gpe_value_survivors(const struct gpe_value *val)
 {
 	struct gpe_set survivors = GPE_SET_NONE;
 	u32 i;

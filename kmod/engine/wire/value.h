@@ -92,6 +92,8 @@ void gpe_value_put(u8 *p, const struct gpe_value *val);
  */
 int gpe_value_get(const u8 *p, u32 len, struct gpe_value *val);
 void gpe_value_free(struct gpe_value *val);
+/* Return the survivors of @val as ranks of the closing epoch. */
+struct gpe_set gpe_value_survivors(const struct gpe_value *val);
 /* Return the encoded size of @pr; reads only cuts_len and value_len. */
 u32 gpe_promise_len(const struct gpe_promise *pr);
 /*
