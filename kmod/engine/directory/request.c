@@ -476,20 +476,12 @@ static void gpe_local_next_request(struct gpe_local *loc,
 
 bool gpe_request_send(struct gpe_node *node, const struct gpe_request *req)
 {
-	struct gpe_region *rgn;
-	struct gpe_msg *msg;
+	u8 w[GPE_INLINE_MAX];
 
 	if (gpe_is_coordinator(&node->ctx))
 		return gpe_dir_handle_request(node, 0, req);
-	rgn = gpe_region_pair(&node->ctx, 0);
-	if (!rgn || !gpe_region_has_window(rgn, 1, true))
-		return false;
-	msg = gpe_msg_new(&node->ctx, GPE_IT_REQ);
-	if (!msg)
-		return false;
-	msg->inl_len = gpe_request_encode(req, msg->inl);
-	gpe_region_append(&node->ctx, rgn, msg);
-	return true;
+	return gpe_region_write(&node->ctx, gpe_region_pair(&node->ctx, 0),
+				GPE_IT_REQ, w, gpe_request_encode(req, w));
 }
 
 static bool gpe_local_must_wait(struct gpe_node *node, struct gpe_local *loc)

@@ -49,21 +49,17 @@ static u64 gpe_flushed_min(struct gpe_region *rgn, struct gpe_set ranks,
 static bool gpe_marker_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u64 index = rgn->mark_index;
-	struct gpe_msg *msg;
+	__be64 w;
 
 	index = max(gpe_flushed_min(rgn, rgn->tree.first_hop, true, index),
 		    gpe_flushed_min(rgn, gpe_others(rgn), false, index));
 	if (index <= rgn->own->flushed_index)
 		return true;
-	if (!list_empty(&rgn->seq_work) || !gpe_region_has_window(rgn, 1, true))
+	w = cpu_to_be64(index);
+	if (!list_empty(&rgn->seq_work) ||
+	    !gpe_region_write(ctx, rgn, GPE_IT_MARK, &w, sizeof(w)))
 		return false;
-	msg = gpe_msg_new(ctx, GPE_IT_MARK);
-	if (!msg)
-		return false;
-	put_unaligned_be64(index, msg->inl);
-	msg->inl_len = sizeof(__be64);
 	rgn->own->flushed_index = index;
-	gpe_region_append(ctx, rgn, msg);
 	return true;
 }
 
@@ -115,23 +111,6 @@ static bool gpe_flushed_send(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	return true;
 }
 
-/* Append a control item to the stream to node @rank. Return false to retry. */
-static bool gpe_pair_write(struct gpe_ctx *ctx, u32 rank, u8 type,
-			   const void *content, u32 len)
-{
-	struct gpe_region *pair = gpe_region_pair(ctx, rank);
-	struct gpe_msg *msg = NULL;
-
-	if (pair && gpe_region_has_window(pair, 1, true))
-		msg = gpe_msg_new(ctx, type);
-	if (!msg)
-		return false;
-	memcpy(msg->inl, content, len);
-	msg->inl_len = len;
-	gpe_region_append(ctx, pair, msg);
-	return true;
-}
-
 /* The marker is late: report to the sequencer reliably. Return false to retry. */
 static bool gpe_flushed_repeat(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
@@ -142,8 +121,8 @@ static bool gpe_flushed_repeat(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	u8 content[GPE_INLINE_MAX];
 
 	gpe_cuts_put(content, &cut, 1);
-	if (!gpe_pair_write(ctx, rgn->sequencer, GPE_IT_FLUSHED, content,
-			    gpe_cuts_len(&cut, 1)))
+	if (!gpe_region_write(ctx, gpe_region_pair(ctx, rgn->sequencer),
+			      GPE_IT_FLUSHED, content, gpe_cuts_len(&cut, 1)))
 		return false;
 	gpe_count(ctx, GPE_CNT_FLUSH_REPEATS);
 	rgn->flush.repeated = cut.marked_index;
@@ -217,7 +196,8 @@ static void gpe_opens_write(struct gpe_ctx *ctx, struct gpe_stage *st)
 	u32 rank;
 
 	gpe_set_for_each(rank, st->open_to)
-		if (gpe_pair_write(ctx, rank, GPE_IT_OPEN, &open, sizeof(open)))
+		if (gpe_region_write(ctx, gpe_region_pair(ctx, rank),
+				     GPE_IT_OPEN, &open, sizeof(open)))
 			gpe_set_del(&st->open_to, rank);
 	if (!gpe_set_empty(st->open_to))
 		return;

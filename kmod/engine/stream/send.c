@@ -129,6 +129,21 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_region_schedule(ctx, rgn);
 }
 
+bool gpe_region_write(struct gpe_ctx *ctx, struct gpe_region *rgn, u8 type,
+		      const void *content, u32 len)
+{
+	struct gpe_msg *msg = NULL;
+
+	if (rgn && gpe_region_has_window(rgn, 1, true))
+		msg = gpe_msg_new(ctx, type);
+	if (!msg)
+		return false;
+	memcpy(msg->inl, content, len);
+	msg->inl_len = len;
+	gpe_region_append(ctx, rgn, msg);
+	return true;
+}
+
 /* Return true if the datagram of @s that ends before item @next needs a prompt ACK. */
 static bool gpe_tx_ack_now(struct gpe_region *rgn, const struct gpe_stream *s,
 			   u64 next)

@@ -16,6 +16,12 @@ struct gpe_ctx;
  */
 void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		       struct gpe_msg *msg);
+/*
+ * Append a control item with the @len bytes at @content. Return false, to retry later,
+ * if @rgn is NULL, its window is full, or memory is short.
+ */
+bool gpe_region_write(struct gpe_ctx *ctx, struct gpe_region *rgn, u8 type,
+		      const void *content, u32 len);
 void gpe_region_output(struct gpe_ctx *ctx);
 /* Delay the message of @n_frags items that is appended next: more will follow. */
 void gpe_tx_more(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 n_frags);
