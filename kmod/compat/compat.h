@@ -11,6 +11,10 @@
 #ifndef GSK_COMPAT_H
 #define GSK_COMPAT_H
 
+#ifndef GSK_HAVE_CMP_INT
+#define cmp_int(l, r) (((l) > (r)) - ((l) < (r)))
+#endif
+
 #ifndef GSK_HAVE_TIMER_CONTAINER_OF
 #define timer_container_of from_timer
 #endif

@@ -17,6 +17,7 @@
 #include "group/table.h"
 #include "directory/bootstrap.h"
 #include "cluster/fsm.h"
+#include "cluster/paxos.h"
 #include "stream/region.h"
 #include "wire/packet.h"
 
@@ -44,13 +45,14 @@ static u32 gpe_total_votes(const struct gpe_node *node)
 
 void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 {
+	const struct gpe_decision *dec = gpe_decision_current(node);
 	const struct gpe_path *far = gpe_path_high_rtt(node);
 	u32 i;
 
 	info->cfg = node->ctx.cfg;
 	info->inc = node->ctx.inc;
 	info->epoch = node->ctx.ep.epoch;
-	info->prev_epoch = gpe_cluster_prev_epoch(node);
+	info->prev_epoch = dec ? dec->closing : 0;
 	info->version = node->ctx.ep.version;
 	info->state = node->ctx.state;
 	/* Without a bearer the node cannot look for a cluster. */

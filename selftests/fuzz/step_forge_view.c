@@ -159,11 +159,6 @@ void forge_detect(struct forger *f)
 
 /* ---- blobs ---- */
 
-static int cut_cmp(const void *a, const void *b)
-{
-	return gpe_cut_cmp(a, b);
-}
-
 /* Build a distorted copy of the receiver's cut, naming only @holders as holders. */
 static u32 forge_cuts(struct forger *f, struct gpe_set holders,
 		      struct gpe_cut *cut)
@@ -178,7 +173,7 @@ static u32 forge_cuts(struct forger *f, struct gpe_set holders,
 		cut[n].first = 1 + draw(f, 8);
 		cut[n].seq = cut[n].first + draw(f, 3);
 	}
-	qsort(cut, n, sizeof(*cut), cut_cmp);
+	qsort(cut, n, sizeof(*cut), gpe_cut_cmp);
 	for (i = 0; i < n; i++) {
 		cut[kept] = cut[i];
 		cut[kept].holder = one_in(f, 2) ? f->rank : f->ctx->ep.self;

@@ -73,7 +73,7 @@ struct gpe_region_id {
 static inline int gpe_region_id_cmp(struct gpe_region_id a,
 				    struct gpe_region_id b)
 {
-	return gpe_set_cmp(a.mask, b.mask) ?: (a.tag > b.tag) - (a.tag < b.tag);
+	return gpe_set_cmp(a.mask, b.mask) ?: cmp_int(a.tag, b.tag);
 }
 
 /* Return the rank that assigns the total order in region @id. */

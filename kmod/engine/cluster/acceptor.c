@@ -59,11 +59,6 @@ static bool gpe_instance_open(const struct gpe_node *node, u64 closing)
 	       node->ctx.state != GPE_ST_STOPPED;
 }
 
-static int gpe_cut_sort_cmp(const void *a, const void *b)
-{
-	return gpe_cut_cmp(a, b);
-}
-
 /*
  * Encode a promise: the stream positions of this node and its accepted value.
  * Return NULL if memory is short or the promise is too large.
@@ -95,7 +90,7 @@ static struct gpe_blob *gpe_promise_build(struct gpe_node *node,
 			gpe_free(cut);
 			return NULL;
 		}
-		sort(cut, pr.n_cut, sizeof(*cut), gpe_cut_sort_cmp, NULL);
+		sort(cut, pr.n_cut, sizeof(*cut), gpe_cut_cmp, NULL);
 	}
 	pr.cuts_len = gpe_cuts_len(cut, pr.n_cut);
 	blob = gpe_blob_new(gpe_promise_len(&pr));
@@ -311,12 +306,14 @@ u64 gpe_acceptor_progress(const struct gpe_node *node)
 {
 	const struct gpe_proposal *prop = &node->cluster->prop;
 	const struct gpe_region *rgn;
+	const struct gpe_reasm *rx;
 	u64 sum = 0;
 	u32 i;
 
-	if (prop->newcomer)
-		return gpe_reasm_progress(
-			&node->cluster->peer[prop->path].reasm);
+	if (prop->newcomer) {
+		rx = &node->cluster->peer[prop->path].reasm;
+		return rx->base + hweight64((u64)rx->received);
+	}
 	list_for_each_entry(rgn, &node->ctx.regions.list, all)
 		for (i = 0; i < rgn->n; i++)
 			if (rgn->stream[i].cut != U64_MAX)

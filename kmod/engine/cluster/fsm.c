@@ -441,13 +441,6 @@ static void gpe_cluster_rolled_back(struct gpe_node *node)
 	gpe_cluster_rejoin(node, GPE_NODE_REASON_ROLLBACK);
 }
 
-u64 gpe_cluster_prev_epoch(const struct gpe_node *node)
-{
-	const struct gpe_decision *dec = gpe_decision_current(node);
-
-	return dec ? dec->closing : 0;
-}
-
 /* ---- events and timers ---- */
 
 /* Minimum interval between two evaluations of changes, for each 16 paths. */

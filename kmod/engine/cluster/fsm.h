@@ -70,7 +70,5 @@ void gpe_cluster_goodbye(struct gpe_node *node);
  * the previous value of node->n_configured.
  */
 void gpe_cluster_peers_changed(struct gpe_node *node, u32 before);
-/* Return the previous epoch, or 0 in the first epoch of a new cluster. */
-u64 gpe_cluster_prev_epoch(const struct gpe_node *node);
 
 #endif /* GPE_CLUSTER_FSM_H */

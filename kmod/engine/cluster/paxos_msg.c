@@ -143,7 +143,7 @@ static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	}
 	if (!gpe_reasm_add(node, rx, v) && v->off)
 		return;
-	if (rx->base < gpe_blob_parts(v->total)) {
+	if (rx->base * GPE_BLOB_PART < v->total) {
 		/* Each part of a promise counts as progress of the ballot. */
 		if (v->kind == GPE_BK_PROMISE)
 			node->cluster->proposer.progress_ns = node->ctx.now;
@@ -308,13 +308,18 @@ static bool gpe_paxos_send(struct gpe_node *node, u32 path,
 	return p;
 }
 
-static void gpe_part_fill(struct gpe_pkt_ballot *v, const struct gpe_blob *blob,
-			  u32 nr)
+/* Send part @nr of @blob, which @v names. Do nothing if there is no such part. */
+static bool gpe_send_part(struct gpe_node *node, u32 path,
+			  enum gpe_pkt_type type, struct gpe_pkt_ballot *v,
+			  const struct gpe_blob *blob, u32 nr)
 {
+	if (!blob || nr * GPE_BLOB_PART >= blob->len)
+		return true;
 	v->off = nr * GPE_BLOB_PART;
 	v->total = blob->len;
 	v->len = min_t(u32, blob->len - v->off, GPE_BLOB_PART);
 	v->part = blob->data + v->off;
+	return gpe_paxos_send(node, path, type, v);
 }
 
 /* Return the blob that @get requests, or NULL if it no longer exists. */
@@ -348,15 +353,11 @@ static bool gpe_send_parts(struct gpe_node *node, u32 path)
 		.kind = get->kind,
 	};
 
-	while (blob && get->parts) {
+	for (; blob && get->parts; get->parts &= get->parts - 1) {
 		u32 nr = get->off / GPE_BLOB_PART + __ffs64(get->parts);
 
-		if (nr < gpe_blob_parts(blob->len)) {
-			gpe_part_fill(&v, blob, nr);
-			if (!gpe_paxos_send(node, path, GPE_PK_PART, &v))
-				return false;
-		}
-		get->parts &= get->parts - 1;
+		if (!gpe_send_part(node, path, GPE_PK_PART, &v, blob, nr))
+			return false;
 	}
 	return true;
 }
@@ -393,13 +394,11 @@ static bool gpe_send_proposer(struct gpe_node *node, u32 path, u32 what)
 	if (what == GPE_DUE_PREPARE)
 		return prop->phase != GPE_PH_PREPARE ||
 		       gpe_paxos_send(node, path, GPE_PK_PREPARE, &v);
-	if (!prop->value)
-		return true;
 	v.kind = GPE_BK_VALUE;
-	gpe_part_fill(&v, prop->value, 0);
-	return gpe_paxos_send(
-		node, path,
-		what == GPE_DUE_ACCEPT ? GPE_PK_ACCEPT : GPE_PK_PROPOSE, &v);
+	return gpe_send_part(node, path,
+			     what == GPE_DUE_ACCEPT ? GPE_PK_ACCEPT :
+						      GPE_PK_PROPOSE,
+			     &v, prop->value, 0);
 }
 
 static bool gpe_send_acceptor(struct gpe_node *node, u32 path, u32 what)
@@ -419,12 +418,9 @@ static bool gpe_send_acceptor(struct gpe_node *node, u32 path, u32 what)
 		return !v.ballot.id ||
 		       gpe_paxos_send(node, path, GPE_PK_ACCEPTED, &v);
 	}
-	if (!acc->report)
-		return true;
 	v.ballot = acc->promised;
 	v.kind = GPE_BK_PROMISE;
-	gpe_part_fill(&v, acc->report, 0);
-	return gpe_paxos_send(node, path, GPE_PK_PROMISE, &v);
+	return gpe_send_part(node, path, GPE_PK_PROMISE, &v, acc->report, 0);
 }
 
 static bool gpe_send_ready(struct gpe_node *node, u32 path)
@@ -465,8 +461,7 @@ static bool gpe_send_decision(struct gpe_node *node, u32 path, u32 what)
 		return true;
 	v.closing = dec->closing;
 	v.ballot = dec->ballot;
-	gpe_part_fill(&v, dec->blob, 0);
-	return gpe_paxos_send(node, path, GPE_PK_INSTALL, &v);
+	return gpe_send_part(node, path, GPE_PK_INSTALL, &v, dec->blob, 0);
 }
 
 static bool gpe_send_due(struct gpe_node *node, u32 path, u32 what)
@@ -497,16 +492,15 @@ void gpe_paxos_msg_output(struct gpe_node *node)
 	const struct gpe_path *p;
 
 	gpe_for_each_path_in(p, node, &cl->due) {
-		u32 i = p->nr;
-		struct gpe_paxos_peer *peer = &cl->peer[i];
+		struct gpe_paxos_peer *peer = &cl->peer[p->nr];
 
-		if (!node->path[i].id || !node->n_bearers ||
+		if (!p->id || !node->n_bearers ||
 		    node->ctx.state == GPE_ST_STOPPED)
 			peer->due = 0;
 		while (peer->due) {
 			u32 what = peer->due & -peer->due;
 
-			if (!gpe_send_due(node, i, what))
+			if (!gpe_send_due(node, p->nr, what))
 				return;
 			peer->due &= ~what;
 			peer->sent_ns[__ffs64(what)] = node->ctx.now;

@@ -211,7 +211,7 @@ static int gpe_voter_cmp(const void *left, const void *right)
 		return a->epoch > b->epoch ? -1 : 1;
 	if (a->epoch && a->rank != b->rank)
 		return a->rank - b->rank;
-	return (a->id > b->id) - (a->id < b->id);
+	return cmp_int(a->id, b->id);
 }
 
 static int gpe_propose_formation(struct gpe_node *node)
@@ -299,8 +299,6 @@ int gpe_proposal_build(struct gpe_node *node)
 	cl->val.next.expected =
 		gpe_expected_min(&cl->val.next, cl->val.next.expected);
 	cl->val.next.minority_of = gpe_minority_of(node, &cl->val);
-	if (!ret && gpe_value_len(&cl->val) > GPE_BLOB_MAX)
-		ret = -E2BIG;
 	if (!ret) {
 		proposer->expected = gpe_form_votes(&cl->val.next);
 		proposer->value = gpe_blob_new(gpe_value_len(&cl->val));

@@ -8,7 +8,7 @@
 struct gpe_voter;
 
 /*
- * Build the value for this node's ballot. Return 0, -ENOMEM, -E2BIG, or -EAGAIN
+ * Build the value for this node's ballot. Return 0, -ENOMEM, or -EAGAIN
  * if the nodes that have promised contain no quorate clique.
  */
 int gpe_proposal_build(struct gpe_node *node);

@@ -87,11 +87,6 @@ bool gpe_reasm_begin(struct gpe_node *node, u16 path,
 	return true;
 }
 
-u32 gpe_blob_parts(u32 total)
-{
-	return DIV_ROUND_UP(total, GPE_BLOB_PART);
-}
-
 bool gpe_reasm_add(struct gpe_node *node, struct gpe_reasm *rx,
 		   const struct gpe_pkt_ballot *v)
 {
@@ -124,9 +119,4 @@ void gpe_reasm_fetch_snapshot(struct gpe_node *node)
 	if (!gpe_reasm_matches(&node->cluster->peer[prop->path].reasm, &req) &&
 	    gpe_reasm_begin(node, prop->path, &req))
 		gpe_paxos_queue(node, prop->path, GPE_DUE_GET);
-}
-
-u64 gpe_reasm_progress(const struct gpe_reasm *rx)
-{
-	return rx->base + hweight64((u64)rx->received);
 }

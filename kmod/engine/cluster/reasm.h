@@ -27,7 +27,6 @@ struct gpe_reasm {
 
 /* As a newcomer, start fetching the snapshot, unless the proposer's path is busy. */
 void gpe_reasm_fetch_snapshot(struct gpe_node *node);
-u64 gpe_reasm_progress(const struct gpe_reasm *rx);
 void gpe_reasm_drop(struct gpe_reasm *rx);
 /* Return true if @v refers to the blob that @rx is reassembling. */
 bool gpe_reasm_matches(const struct gpe_reasm *rx,
@@ -35,7 +34,6 @@ bool gpe_reasm_matches(const struct gpe_reasm *rx,
 /* Start reassembling the blob of @v. Return false if that is not allowed now. */
 bool gpe_reasm_begin(struct gpe_node *node, u16 path,
 		     const struct gpe_pkt_ballot *v);
-u32 gpe_blob_parts(u32 total);
 /* Store a part. Return true if the receive window has advanced. */
 bool gpe_reasm_add(struct gpe_node *node, struct gpe_reasm *rx,
 		   const struct gpe_pkt_ballot *v);

@@ -246,11 +246,6 @@ void gpe_marker_deps_add(struct gpe_ctx *ctx, struct gpe_group *grp, u64 index)
 		(struct gpe_marker_dep){ index, grp->region, grp->mask };
 }
 
-static int gpe_cut_search(const void *key, const void *cut)
-{
-	return gpe_cut_cmp(key, cut);
-}
-
 /*
  * Return true if no surviving node has received the flush marker of @region for
  * directory log entry @index. A stream is absent from the cut (@op->cut) if no
@@ -261,10 +256,10 @@ static bool gpe_marker_lost(const struct gpe_opening *op,
 {
 	const struct gpe_cut key = { .region = region,
 				     .rank = gpe_sequencer(region) };
-	const struct gpe_cut *cut = op->n_cut ? bsearch(&key, op->cut,
-							op->n_cut, sizeof(key),
-							gpe_cut_search) :
-						NULL;
+	const struct gpe_cut *cut = op->n_cut ?
+					    bsearch(&key, op->cut, op->n_cut,
+						    sizeof(key), gpe_cut_cmp) :
+					    NULL;
 
 	return index > op->floor && (!cut || cut->marked_index < index);
 }

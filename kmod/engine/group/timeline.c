@@ -23,9 +23,7 @@
 static int gpe_position_cmp(const struct gpe_position *a,
 			    const struct gpe_position *b)
 {
-	int c = gpe_vid_cmp(&a->vid, &b->vid);
-
-	return c ? c : (a->n_safe > b->n_safe) - (a->n_safe < b->n_safe);
+	return gpe_vid_cmp(&a->vid, &b->vid) ?: cmp_int(a->n_safe, b->n_safe);
 }
 
 /*

@@ -74,9 +74,7 @@ static int gpe_replica_cmp(const void *addr, const struct rb_node *at)
 	const struct gpe_addr *a = addr;
 	const struct gpe_addr *b = &rb_entry(at, struct gpe_replica, rb)->addr;
 
-	if (a->port != b->port)
-		return a->port < b->port ? -1 : 1;
-	return memcmp(a, b, sizeof(*a));
+	return cmp_int(a->port, b->port) ?: memcmp(a, b, sizeof(*a));
 }
 
 static bool gpe_replica_less(struct rb_node *a, const struct rb_node *b)

@@ -359,11 +359,7 @@ struct gpe_pkt {
 static inline int gpe_ballot_cmp(const struct gpe_ballot *a,
 				 const struct gpe_ballot *b)
 {
-	if (a->nr != b->nr)
-		return a->nr < b->nr ? -1 : 1;
-	if (a->id != b->id)
-		return a->id < b->id ? -1 : 1;
-	return 0;
+	return cmp_int(a->nr, b->nr) ?: cmp_int(a->id, b->id);
 }
 
 /* Return the version of the epoch, or without one the highest permitted. */

@@ -85,22 +85,14 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 	return size;
 }
 
-int gpe_cut_cmp(const struct gpe_cut *a, const struct gpe_cut *b)
+int gpe_cut_cmp(const void *left, const void *right)
 {
-	bool dir = a->region.tag == GPE_TAG_DIR;
-	int c = gpe_region_id_cmp(a->region, b->region);
+	const struct gpe_cut *a = left, *b = right;
+	int c = (b->region.tag == GPE_TAG_DIR) - (a->region.tag == GPE_TAG_DIR);
 
-	if (dir != (b->region.tag == GPE_TAG_DIR))
-		return dir ? -1 : 1;
-	if (c)
-		return c;
-	if (a->rank != b->rank)
-		return (int)a->rank - (int)b->rank;
-	if (a->early != b->early)
-		return a->early ? 1 : -1;
-	if (!a->early || a->seq == b->seq)
-		return 0;
-	return a->seq < b->seq ? -1 : 1;
+	c = c ?: gpe_region_id_cmp(a->region, b->region);
+	c = c ?: cmp_int(a->rank, b->rank) ?: cmp_int(a->early, b->early);
+	return c || !a->early ? c : cmp_int(a->seq, b->seq);
 }
 
 u32 gpe_value_len(const struct gpe_value *val)

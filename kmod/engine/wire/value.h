@@ -81,7 +81,7 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut);
  * sender. Within a stream, the contiguous prefix precedes the messages that
  * were delivered ahead of a gap.
  */
-int gpe_cut_cmp(const struct gpe_cut *a, const struct gpe_cut *b);
+int gpe_cut_cmp(const void *left, const void *right);
 /* Return the encoded size of @val. Above GPE_BLOB_MAX it cannot be sent. */
 u32 gpe_value_len(const struct gpe_value *val);
 /* Encode @val into gpe_value_len() bytes. */
