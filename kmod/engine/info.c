@@ -28,18 +28,16 @@ const u64 *gpe_counters(const struct gpe_node *node)
 
 static u32 gpe_total_votes(const struct gpe_node *node)
 {
-	u32 i, votes = node->ctx.cfg.votes;
+	u32 votes = node->ctx.cfg.votes;
+	const struct gpe_path *p;
 
 	if (node->quorate)
 		return gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
-	for (i = 0; i < node->paths_end && node->n_bearers; i++) {
-		const struct gpe_path *p = &node->path[i];
-
-		/* Count a multihomed node once, at its best path. */
-		if (p->used && p->up && p->two_way &&
-		    gpe_path_lookup(node, p->id, p->inc) == i)
+	/* Count a multihomed node once, at its best path. */
+	gpe_for_each_path(p, node)
+		if (node->n_bearers && p->up && p->two_way &&
+		    gpe_path_lookup(node, p->id, p->inc) == p->nr)
 			votes += p->hb.votes;
-	}
 	return votes;
 }
 

@@ -370,7 +370,7 @@ static void gpe_output(struct gpe_node *node, struct gpe_out *out,
 	gpe_group_output(&node->ctx);
 	if (gpe_chans_pending(&node->ctx) && !gpe_chans_output(&node->ctx))
 		gpe_dir_retry(node);
-	if (gpe_detect_pending(node)) {
+	if (node->detect->due_types) {
 		gpe_secure_poll(&node->ctx);
 		gpe_detect_output(node);
 	}

@@ -156,6 +156,33 @@ static inline void __clear_bit(u32 nr, unsigned long *map)
 	map[nr / BITS_PER_LONG] &= ~BIT(nr % BITS_PER_LONG);
 }
 
+static inline void __assign_bit(u32 nr, unsigned long *map, bool value)
+{
+	(value ? __set_bit : __clear_bit)(nr, map);
+}
+
+/* The mask of the first @n bits within word @i. */
+#define bitmap_word_mask_(i, n) \
+	((i) < (n) / BITS_PER_LONG ? ~0UL : BIT((n) % BITS_PER_LONG) - 1)
+
+static inline u32 bitmap_weight(const unsigned long *map, u32 n)
+{
+	u32 weight = 0;
+
+	for (u32 i = 0; i * BITS_PER_LONG < n; i++)
+		weight += hweight64(map[i] & bitmap_word_mask_(i, n));
+	return weight;
+}
+
+static inline bool bitmap_intersects(const unsigned long *a,
+				     const unsigned long *b, u32 n)
+{
+	for (u32 i = 0; i * BITS_PER_LONG < n; i++)
+		if (a[i] & b[i] & bitmap_word_mask_(i, n))
+			return true;
+	return false;
+}
+
 static inline u32 find_next_bit(const unsigned long *map, u32 n, u32 nr)
 {
 	for (; nr < n; nr = (nr | (BITS_PER_LONG - 1)) + 1) {

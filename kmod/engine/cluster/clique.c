@@ -262,7 +262,7 @@ static bool gpe_reaches_component(const struct gpe_node *node,
 
 	gpe_for_each_path(q, node)
 		if (q->two_way && q->hb.epoch == p->hb.epoch &&
-		    gpe_path_lookup(node, q->id, q->inc) == q - node->path)
+		    gpe_path_lookup(node, q->id, q->inc) == q->nr)
 			votes += q->hb.votes;
 	return p->two_way && votes >= p->hb.view_votes &&
 	       gpe_speaks(&node->ctx.cfg.proto, p->hb.version);

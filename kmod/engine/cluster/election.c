@@ -41,21 +41,16 @@ static bool gpe_cluster_asymmetric(const struct gpe_node *node)
  */
 static bool gpe_peer_reaches_none(const struct gpe_node *node)
 {
-	const struct gpe_path *p, *q;
+	const struct gpe_path *p;
 	struct gpe_paths paths;
 
 	gpe_ranks_paths(node, gpe_all(&node->ctx.ep), &paths);
-	gpe_for_each_path_in(p, node, &paths) {
-		bool none = !p->two_way && gpe_path_in_epoch(node, p) &&
-			    p->hb.epoch == node->ctx.ep.epoch;
-
-		if (!none)
-			continue;
-		gpe_for_each_path_in(q, node, &p->reaches)
-			none &= !gpe_paths_has(&paths, q);
-		if (none)
+	gpe_for_each_path_in(p, node, &paths)
+		if (!p->two_way && gpe_path_in_epoch(node, p) &&
+		    p->hb.epoch == node->ctx.ep.epoch &&
+		    !bitmap_intersects(p->reaches.map, paths.map,
+				       node->paths_end))
 			return true;
-	}
 	return false;
 }
 

@@ -73,8 +73,8 @@ static void gpe_propose_newcomers(struct gpe_node *node,
 	const struct gpe_path *p;
 
 	gpe_for_each_path_in(p, node, paths) {
-		struct gpe_voter *voter = gpe_voter_add(&cl->proposer, p->id,
-							p->inc, p - node->path);
+		struct gpe_voter *voter =
+			gpe_voter_add(&cl->proposer, p->id, p->inc, p->nr);
 
 		voter->included = true;
 		next->nodes[next->n++] = (struct gpe_epoch_node){

@@ -73,8 +73,9 @@ static void gpe_fault_flush_due(struct gpe_node *node)
 		if (!p->fault_due)
 			continue;
 		p->fault_due = false;
-		f = (struct gpe_fault){ .node = p->id, .inc = p->inc,
-					.path = p - node->path };
+		f = (struct gpe_fault){ .node = p->id,
+					.inc = p->inc,
+					.path = p->nr };
 		gpe_fault_path_down(node, p, &f);
 		if (p->id)
 			gpe_fault_suspected(node, &f, p->hb.host);

@@ -664,7 +664,6 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 	if (add && !p->used) {
 		p->used = true;
 		p->salt = gpe_random64(&node->ctx);
-		p->added_ns = node->ctx.now;
 		p->hello_ns = node->ctx.now;
 		node->paths_end = max_t(u32, node->paths_end, ev->path + 1);
 	}

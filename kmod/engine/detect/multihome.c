@@ -99,12 +99,6 @@ void gpe_multihome_count_nodes(struct gpe_node *node)
 		gpe_detect_announce(node);
 }
 
-void gpe_multihome_reset(struct gpe_node *node, u32 path)
-{
-	node->path[path].mh.confirmed = false;
-	gpe_multihome_count_nodes(node);
-}
-
 void gpe_multihome_confirm(struct gpe_node *node, u32 path)
 {
 	struct gpe_path *p = &node->path[path], *q, *r;

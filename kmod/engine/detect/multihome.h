@@ -31,8 +31,6 @@ void gpe_multihome_aliases(const struct gpe_node *node, u32 path,
 void gpe_multihome_count_nodes(struct gpe_node *node);
 /* Set @p->mh.config_id, and link @p with the other paths that have it. */
 void gpe_multihome_configure(struct gpe_node *node, struct gpe_path *p, u32 id);
-/* Note that @path has a new incarnation, which has not confirmed the address. */
-void gpe_multihome_reset(struct gpe_node *node, u32 path);
 /* Link @path with all other paths that the same incarnation has confirmed. */
 void gpe_multihome_confirm(struct gpe_node *node, u32 path);
 /**

@@ -15,16 +15,6 @@
 
 /* ---- lookup ---- */
 
-u32 gpe_paths_count(const struct gpe_node *node, const struct gpe_paths *set)
-{
-	const struct gpe_path *p;
-	u32 n = 0;
-
-	gpe_for_each_path_in(p, node, set)
-		n += p->used;
-	return n;
-}
-
 u32 gpe_by_id_find(const struct gpe_node *node, u32 id)
 {
 	u32 lo = 0, hi = node->detect->n_by_id;
@@ -260,7 +250,8 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	gpe_path_evict(node, p);
 	gpe_path_reset(node, p);
 	gpe_path_set_id(node, p, pkt->src, pkt->src_inc);
-	gpe_multihome_reset(node, pkt->path);
+	p->mh.confirmed = false;
+	gpe_multihome_count_nodes(node);
 	gpe_path_update_ranks(node);
 	node->ctx.pending |= GPE_PENDING_CHANGE;
 	/* Only a challenge that names the incarnation can expose a clone of it. */

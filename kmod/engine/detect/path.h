@@ -56,8 +56,7 @@ struct gpe_path {
 	/* If @ranks_gen is current, @reaches has just the paths to these ranks. */
 	struct gpe_set reached_ranks;
 	u64 ranks_gen;
-	u64 salt;		/* makes the nonces of our probes unguessable */
-	u64 added_ns;		/* creation of the path */
+	u64 salt; /* makes the nonces of our probes unguessable */
 	u64 hello_ns;		/* creation, or the last renewal by a HELLO */
 	/* Since when the node is in another partition's cluster, or 0. */
 	u64 foreign_ns;
@@ -202,7 +201,11 @@ static inline bool gpe_paths_has(const struct gpe_paths *set,
 	return test_bit(p->nr, set->map);
 }
 
-u32 gpe_paths_count(const struct gpe_node *node, const struct gpe_paths *set);
+static inline u32 gpe_paths_count(const struct gpe_node *node,
+				  const struct gpe_paths *set)
+{
+	return bitmap_weight(set->map, node->paths_end);
+}
 
 /* Have gpe_detect_output() send the packet @what on @p. */
 static inline void gpe_detect_queue(struct gpe_node *node,
@@ -211,12 +214,6 @@ static inline void gpe_detect_queue(struct gpe_node *node,
 {
 	gpe_paths_add(&node->detect->due[what], p);
 	node->detect->due_types |= BIT(what);
-}
-
-/* Return true if gpe_detect_output() has packets to send. */
-static inline bool gpe_detect_pending(const struct gpe_node *node)
-{
-	return node->detect->due_types;
 }
 
 static inline void gpe_path_notify(struct gpe_node *node, struct gpe_path *p,

@@ -104,7 +104,7 @@ void gpe_pmtu_tick(struct gpe_node *node)
 			gpe_pmtu_queue(node, p);
 		if (!p->up || size <= GPE_PMTU_MIN ||
 		    node->ctx.now - p->pmtu.probe_ns <
-			    gpe_path_rto(node, p - node->path))
+			    gpe_path_rto(node, p->nr))
 			continue;
 		if (!stalled &&
 		    (size <= GPE_PMTU_BASE ||

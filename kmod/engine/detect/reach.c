@@ -106,10 +106,7 @@ static bool gpe_reaches_update(struct gpe_node *node, struct gpe_path *p,
 		else
 			continue;
 		changed |= heard != gpe_paths_has(&p->reaches, q);
-		if (heard)
-			gpe_paths_add(&p->reaches, q);
-		else
-			gpe_paths_del(&p->reaches, q);
+		__assign_bit(q->nr, p->reaches.map, heard);
 	}
 	return changed;
 }
