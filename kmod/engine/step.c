@@ -472,9 +472,9 @@ static void gpe_node_lists(struct gpe_node *node)
 	INIT_LIST_HEAD(&node->ctx.credit.requests);
 	INIT_LIST_HEAD(&node->ctx.credit.grants);
 	gpe_chans_init(&node->ctx);
-	gpe_timer_init(&node->ctx.mark_timer, GPE_TM_MARK);
-	gpe_timer_init(&node->dir.timer, GPE_TM_DIR);
-	gpe_timer_init(&node->ctx.credit.timer, GPE_TM_CREDIT);
+	node->ctx.mark_timer.kind = GPE_TM_MARK;
+	node->dir.timer.kind = GPE_TM_DIR;
+	node->ctx.credit.timer.kind = GPE_TM_CREDIT;
 }
 
 static void gpe_node_release(struct gpe_node *node)

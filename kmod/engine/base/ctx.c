@@ -13,12 +13,6 @@ u32 gpe_random(struct gpe_ctx *ctx, u32 below)
 	return (u32)((x * 0x2545f4914f6cdd1dULL) >> 32) % below;
 }
 
-void gpe_timer_init(struct gpe_timer *tm, enum gpe_timer_kind kind)
-{
-	tm->kind = kind;
-	tm->armed = false;
-}
-
 void gpe_timer_cancel(struct gpe_ctx *ctx, struct gpe_timer *tm)
 {
 	if (!tm->armed)

@@ -27,6 +27,7 @@ struct gpe_cell {
 	struct gpe_cell *next;
 };
 
+/* A timer is initialised by zeroing it and setting @kind. */
 struct gpe_timer {
 	struct rb_node rb;
 	u64 at;
@@ -354,7 +355,6 @@ static inline bool gpe_backlog_full(const struct gpe_ctx *ctx, bool reserve)
 	return ctx->backlog >= (GPE_BACKLOG + ctx->limits) << reserve;
 }
 
-void gpe_timer_init(struct gpe_timer *tm, enum gpe_timer_kind kind);
 /* Arm or rearm @tm. A time in the past fires in the next step. */
 void gpe_timer_set(struct gpe_ctx *ctx, struct gpe_timer *tm, u64 at);
 /* Arm @tm for @at, unless it is already armed for an earlier time. */

@@ -731,7 +731,7 @@ int gpe_cluster_init(struct gpe_node *node, const struct gpe_cfg *cfg)
 	node->cluster = gpe_alloc(sizeof(*node->cluster));
 	if (!node->cluster)
 		return -ENOMEM;
-	gpe_timer_init(&node->cluster->timer, GPE_TM_VIEW);
+	node->cluster->timer.kind = GPE_TM_VIEW;
 	node->cluster->prop.path = GPE_NO_PATH;
 	node->ctx.cfg.proto.min = cfg->proto.min ?: GPE_VERSION_MIN;
 	node->ctx.cfg.proto.max = cfg->proto.max ?: GPE_VERSION_MAX;

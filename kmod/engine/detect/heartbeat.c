@@ -690,8 +690,8 @@ int gpe_detect_init(struct gpe_node *node)
 
 	if (!det)
 		return -ENOMEM;
-	gpe_timer_init(&det->hb_timer, GPE_TM_HB);
-	gpe_timer_init(&det->check_timer, GPE_TM_CHECK);
+	det->hb_timer.kind = GPE_TM_HB;
+	det->check_timer.kind = GPE_TM_CHECK;
 	det->lease.started_ns = node->ctx.now;
 	node->detect = det;
 	return 0;

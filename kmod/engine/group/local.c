@@ -154,7 +154,6 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 	/* Its state must not reach a later group of this name that is not secure. */
 	if (grp->props.secure)
 		gpe_local_set_secure(ctx, loc);
-	loc->inc = ctx->inc;
 	loc->awaits_view = true;
 	loc->rejected_ns = 0;
 	loc->first_vid = grp->latest->stamp;

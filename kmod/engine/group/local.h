@@ -67,7 +67,6 @@ struct gpe_local {
 	struct gpe_cred cred;
 	u8 access; /* GPE_MAY_* rights in grp, fixed at join time */
 	enum gpe_local_state state;
-	u64 inc; /* this node's incarnation at join time */
 	u32 port;
 	u32 limit; /* receive limit: unread bytes at which senders block */
 	u16 reason; /* leave reason; see GPE_REASON() */

@@ -49,8 +49,7 @@ struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 			return NULL;
 		}
 		st->view_rec->rec.type = GPE_REC_VIEW;
-		st->view_rec->view = view;
-		gpe_view_get(view);
+		st->view_rec->view = gpe_view_get(view);
 		st->view_rec->nodes = gpe_nodes_get(ctx->nodes);
 		st->view_rec->clients_only = gpe_view_clients_only(view);
 	}
@@ -59,10 +58,8 @@ struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 	st->grp = grp;
 	st->vid = view->stamp;
 	st->visible_vid = view->id;
-	if (!gpe_set_empty(mask)) {
-		gpe_view_get(view);
-		st->view = view;
-	}
+	if (!gpe_set_empty(mask))
+		st->view = gpe_view_get(view);
 	st->epoch = ctx->ep.epoch;
 	st->members = gpe_view_member_mask(ctx, view);
 	st->has_members = gpe_set_has(st->members, ctx->ep.self);
@@ -144,8 +141,7 @@ void gpe_stage_free(struct gpe_ctx *ctx, struct gpe_stage *st)
 	gpe_xfer_recs_free(&st->xfer_recs);
 	if (st->nodes_rec)
 		gpe_rec_drop(ctx, &st->nodes_rec->rec);
-	if (st->view)
-		gpe_view_put(st->view);
+	gpe_view_put(st->view);
 	ctx->backlog -= st->backlog;
 	gpe_free(st);
 }

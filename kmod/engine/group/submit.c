@@ -114,7 +114,6 @@ static bool gpe_submit_deps_ahead(struct gpe_ctx *ctx, struct gpe_stage *st,
 	}
 	msg->level = GPE_CAUSAL;
 	msg->flags = GPE_MSG_NO_CREDIT;
-	msg->n_frags = 1;
 	msg->grp_id = st->grp->grp_id;
 	msg->vid = st->vid;
 	msg->sender = gpe_addr_at(ctx, ctx->ep.self, port);
@@ -309,10 +308,8 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 		return -ENOMEM;
 	}
 	ev->vid = grp->latest->id;
-	if (ev->rpc == GPE_RPC_QUERY && !ev->unicast) {
-		ev->view = grp->latest;
-		gpe_view_get(ev->view);
-	}
+	if (ev->rpc == GPE_RPC_QUERY && !ev->unicast)
+		ev->view = gpe_view_get(grp->latest);
 	if (ev->more)
 		gpe_tx_more(ctx, rgn, n_frags);
 	else if (ev->slept)

@@ -20,16 +20,14 @@ struct gpe_unread *gpe_unread_get(struct gpe_ctx *ctx, const char *name)
 	struct rb_node *at = rb_find(name, &ctx->unread, gpe_unread_cmp);
 	struct gpe_unread *u = rb_entry_safe(at, struct gpe_unread, rb);
 
-	if (u) {
-		u->refs++;
-		return u;
+	if (!u) {
+		u = gpe_alloc(sizeof(*u));
+		if (!u)
+			return NULL;
+		memcpy(u->name, name, strlen(name));
+		rb_add(&u->rb, &ctx->unread, gpe_unread_less);
 	}
-	u = gpe_alloc(sizeof(*u));
-	if (!u)
-		return NULL;
-	u->refs = 1;
-	memcpy(u->name, name, strlen(name));
-	rb_add(&u->rb, &ctx->unread, gpe_unread_less);
+	u->refs++;
 	return u;
 }
 

@@ -33,7 +33,6 @@ struct gpe_xfer_group *gpe_xfer_group_get(struct gpe_group *grp)
 		return NULL;
 	xfer->grp = grp;
 	INIT_LIST_HEAD(&xfer->replicas);
-	xfer->by_addr = RB_ROOT;
 	INIT_LIST_HEAD(&xfer->reqs);
 	INIT_LIST_HEAD(&xfer->pending_link);
 	grp->xfer = xfer;

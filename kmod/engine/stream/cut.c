@@ -179,20 +179,12 @@ int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 		    !gpe_set_has(cut[i].region.mask, cut[i].rank) ||
 		    gpe_region_freed(ctx, cut[i].region))
 			continue;
-		rgn = gpe_region_find(ctx, cut[i].region.mask,
-				      cut[i].region.tag);
-		if (!rgn) {
-			/*
-			 * Nothing was received in this region. Create it with
-			 * all streams empty; the entries of the cut then set
-			 * where each one ends.
-			 */
-			rgn = gpe_region_get(ctx, cut[i].region.mask,
-					     cut[i].region.tag);
-			if (!rgn)
-				return -ENOMEM;
+		rgn = gpe_region_lookup(ctx, cut[i].region, true);
+		if (!rgn)
+			return -ENOMEM;
+		/* The region is new if nothing was received in it. */
+		if (rgn->own->cut == U64_MAX)
 			gpe_cut_at_stable(rgn);
-		}
 		s = gpe_stream(rgn, cut[i].rank);
 		if (cut[i].early) {
 			complete = gpe_early_received(s, &cut[i]);
@@ -235,8 +227,7 @@ bool gpe_cut_complete(struct gpe_ctx *ctx)
 	for (i = 0; i < ctx->n_early; i++) {
 		const struct gpe_cut *entry = &ctx->early[i];
 
-		rgn = gpe_region_find(ctx, entry->region.mask,
-				      entry->region.tag);
+		rgn = gpe_region_lookup(ctx, entry->region, false);
 		if (!rgn ||
 		    !gpe_early_received(gpe_stream(rgn, entry->rank), entry))
 			return false;

@@ -61,7 +61,7 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 	INIT_LIST_HEAD(&rgn->mark_work);
 	INIT_LIST_HEAD(&rgn->closing);
 	INIT_LIST_HEAD(&rgn->waits);
-	gpe_timer_init(&rgn->timer, GPE_TM_REGION);
+	rgn->timer.kind = GPE_TM_REGION;
 	rgn->self = self;
 	rgn->own = gpe_stream(rgn, self);
 	gpe_set_for_each(rank, mask) {

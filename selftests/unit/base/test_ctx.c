@@ -17,14 +17,14 @@ static void gpe_timer_set__earliest_first(void **state)
 {
 	struct u_net *net = alone();
 	struct gpe_node *node = net->node[0].host.engine;
-	struct gpe_timer tm[50];
+	struct gpe_timer tm[50] = {};
 	u32 i;
 
 	(void)state;
 	while (gpe_next_deadline(node) != U64_MAX)
 		u_run(net, 100 * U_MS);
 	for (i = 0; i < 50; i++) {
-		gpe_timer_init(&tm[i], GPE_TM_CREDIT);
+		tm[i].kind = GPE_TM_CREDIT;
 		gpe_timer_set(&node->ctx, &tm[i],
 			      net->now + 1000 + i * 37 % 50);
 	}
@@ -51,12 +51,12 @@ static void gpe_timers_run__limit_per_step(void **state)
 	struct u_net *net = alone();
 	struct gpe_node *node = net->node[0].host.engine;
 	struct gpe_event ev = { .type = GPE_EV_TICK };
-	struct gpe_timer tm[100];
+	struct gpe_timer tm[100] = {};
 	u32 i, left = 0;
 
 	(void)state;
 	for (i = 0; i < 100; i++) {
-		gpe_timer_init(&tm[i], GPE_TM_CREDIT);
+		tm[i].kind = GPE_TM_CREDIT;
 		gpe_timer_set(&node->ctx, &tm[i], 1);
 	}
 	gpe_step(node, net->now, &ev, net->node[0].host.out);
