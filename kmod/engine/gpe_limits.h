@@ -26,7 +26,7 @@
  * Rate limit on view changes of large groups. After a view of a group with at
  * least GPE_LARGE_GROUP members and clients, the next batch of joins or leaves
  * of any large group is delayed by GPE_LARGE_GROUP_NS per member, several times
- * the view's cost on a node. Tests override both constants.
+ * the view's cost on a node.
  */
 #define GPE_LARGE_GROUP_DEFAULT 64
 #define GPE_LARGE_GROUP_NS_DEFAULT 2000
@@ -38,36 +38,20 @@
  */
 #define GPE_LARGE_GROUP_IDLE_FACTOR 4ULL
 #define GPE_LARGE_GROUP_DELAY_FACTOR 16ULL
-#ifndef GPE_LARGE_GROUP
-#define GPE_LARGE_GROUP GPE_LARGE_GROUP_DEFAULT
-#define GPE_LARGE_GROUP_NS GPE_LARGE_GROUP_NS_DEFAULT
-#endif
 
 /*
  * Bytes that the engine may buffer (see gpe_backlog_full()) beyond the sum of
  * the members' receive queue limits. Flow control keeps queued messages within
  * those limits; this allowance covers stream windows, a full directory, and a
- * window of log entries for the largest group. Tests override it.
+ * window of log entries for the largest group.
  */
 #define GPE_BACKLOG_DEFAULT (256 * 1048576)
-#ifndef GPE_BACKLOG
-#define GPE_BACKLOG GPE_BACKLOG_DEFAULT
-#endif
 
-/*
- * Children of a node in the tree of a region; all nodes must agree. Tests lower
- * it, so that a few nodes form a deep tree.
- */
+/* Children of a node in the tree of a region; all nodes must agree. */
 #define GPE_FANOUT_DEFAULT 8
-#ifndef GPE_FANOUT
-#define GPE_FANOUT GPE_FANOUT_DEFAULT
-#endif
 
-/* Neighbors of a node in a large epoch: even, and equal on all nodes. Tests lower it. */
+/* Neighbors of a node in a large epoch: even, and equal on all nodes. */
 #define GPE_NEIGHBORS_DEFAULT 8
-#ifndef GPE_NEIGHBORS
-#define GPE_NEIGHBORS GPE_NEIGHBORS_DEFAULT
-#endif
 
 /* The protocol versions that the engine speaks; CONTRIBUTING.md has the rules. */
 #define GPE_VERSION_MIN 20
@@ -230,15 +214,17 @@ enum {
 	GPE_BLOB_MAX = 32 * 1048576,
 };
 
-/* Tests lower these limits, which few scenarios would otherwise reach. */
-#ifndef GPE_SETS_MAX
-#define GPE_SETS_MAX GPE_SETS_DEFAULT
+/* Tests vary these values, to reach the limits with few nodes and messages. */
+#ifdef __KERNEL__
+#define GPE_LARGE_GROUP GPE_LARGE_GROUP_DEFAULT
+#define GPE_LARGE_GROUP_NS GPE_LARGE_GROUP_NS_DEFAULT
+#define GPE_BACKLOG GPE_BACKLOG_DEFAULT
+#define GPE_FANOUT GPE_FANOUT_DEFAULT
+#define GPE_NEIGHBORS GPE_NEIGHBORS_DEFAULT
 #define GPE_MARKER_DEPS GPE_MARKER_DEPS_DEFAULT
 #define GPE_FLOOR_REGIONS GPE_FLOOR_REGIONS_DEFAULT
-#endif
-
-/* The simulator lowers this, so that a few senders already fill a vector clock. */
-#ifndef GPE_VEC_SEND
+#define GPE_CREDIT_UNASKED GPE_CREDIT_UNASKED_DEFAULT
+#define GPE_SETS_MAX GPE_SETS_DEFAULT
 #define GPE_VEC_SEND GPE_VEC_MAX
 #endif
 
@@ -404,9 +390,6 @@ enum {
  * In a larger one, a node requests credit before its first message.
  */
 #define GPE_CREDIT_UNASKED_DEFAULT 9
-#ifndef GPE_CREDIT_UNASKED
-#define GPE_CREDIT_UNASKED GPE_CREDIT_UNASKED_DEFAULT
-#endif
 /* A sender gets a loan if it uses half its share in this time and a round trip. */
 #define GPE_CREDIT_BUSY_NS (100 * GPE_MS)
 /* An unused grant is returned after this time, and an unused loan may end. */
