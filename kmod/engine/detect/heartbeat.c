@@ -82,6 +82,7 @@ void gpe_detect_restart(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 
+	det->collect_after = 0;
 	if (!node->n_bearers && node->ctx.ep.n <= 1) {
 		gpe_timer_cancel(&node->ctx, &det->hb_timer);
 		gpe_timer_cancel(&node->ctx, &det->check_timer);
@@ -96,6 +97,7 @@ void gpe_detect_announce(struct gpe_node *node)
 {
 	const struct gpe_path *p;
 
+	node->detect->collect_after = 0;
 	gpe_watch_alert(node, true);
 	gpe_for_each_path(p, node)
 		if (p->up)
@@ -504,9 +506,9 @@ static void gpe_hb_fill(struct gpe_node *node)
 	hb->response_ms = div_u64(node->response_own_ns, GPE_MS);
 	memcpy(hb->host, node->ctx.cfg.host, sizeof(hb->host));
 	gpe_keys_report(node, &hb->keys);
+	gpe_reach_collect(node);
 	gpe_watch_fill(node, hb);
 	gpe_lease_request(node, hb);
-	gpe_reach_collect(node);
 }
 
 static bool gpe_hb_send(struct gpe_node *node, struct gpe_path *to, u64 nonce)

@@ -123,6 +123,7 @@ void gpe_path_update_ranks(struct gpe_node *node)
 	u32 i;
 
 	node->detect->ranks_gen++;
+	node->detect->collect_after = 0;
 	gpe_for_each_path(p, node)
 		p->view_rank = GPE_NO_RANK;
 	for (i = 0; i < ep->n; i++) {

@@ -121,6 +121,8 @@ enum gpe_detect_tx {
  * @expelled: this node has left its view because it is in that list
  * @heard: the paths on which the outgoing heartbeat says that this node receives
  * @heard_others: one of them leads to a node outside the epoch
+ * @late: the ranks that it may name as late
+ * @collect_after: until then, these three are reused; 0 after a change
  * @hb: the outgoing heartbeat, too large for the stack
  */
 struct gpe_detect {
@@ -150,6 +152,8 @@ struct gpe_detect {
 	bool expelled;
 	struct gpe_paths heard;
 	bool heard_others;
+	struct gpe_set late;
+	u64 collect_after;
 	struct gpe_pkt_hb hb;
 };
 

@@ -15,17 +15,32 @@ static bool gpe_link_refused(const struct gpe_node *node,
 	       gpe_expel_cuts(node, p);
 }
 
+static bool gpe_path_is_heard(const struct gpe_node *node,
+			      const struct gpe_path *p)
+{
+	return p->up && !gpe_link_refused(node, p) &&
+	       gpe_path_silence(node, p) <= gpe_suspect_timeout(node, p);
+}
+
 void gpe_reach_collect(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
+	const struct gpe_ctx *ctx = &node->ctx;
 	const struct gpe_path *p;
 
+	/* This visits all paths, and each of them may ask for a reply. */
+	if (ctx->now < det->collect_after)
+		return;
+	det->collect_after = ctx->now + node->paths_end / 16 * GPE_MS;
 	det->heard = (struct gpe_paths){};
 	det->heard_others = false;
 	det->hb.ranks = GPE_SET_NONE;
+	det->late = gpe_set_minus(gpe_all(&ctx->ep), gpe_set_of(ctx->ep.self));
 	gpe_for_each_path(p, node) {
-		if (!p->up || gpe_link_refused(node, p) ||
-		    gpe_path_silence(node, p) > gpe_suspect_timeout(node, p))
+		if (p->view_rank != GPE_NO_RANK &&
+		    5 * gpe_path_silence(node, p) < ctx->cfg.detect_ns)
+			gpe_set_del(&det->late, p->view_rank);
+		if (!gpe_path_is_heard(node, p))
 			continue;
 		gpe_paths_add(&det->heard, p);
 		if (p->view_rank != GPE_NO_RANK)
@@ -43,7 +58,7 @@ void gpe_reach_fill(struct gpe_node *node, const struct gpe_path *to)
 
 	hb->heard_inc = 0;
 	gpe_for_each_path_to(p, node, to->id, to->inc)
-		if (gpe_paths_has(&det->heard, p))
+		if (gpe_path_is_heard(node, p))
 			hb->heard_inc = to->inc;
 	hb->echo = hb->heard_inc ? gpe_lease_echo(node, to) : 0;
 	hb->by_rank = to->view_rank != GPE_NO_RANK &&

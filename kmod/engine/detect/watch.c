@@ -112,7 +112,6 @@ void gpe_watch_fill(const struct gpe_node *node, struct gpe_pkt_hb *hb)
 	const struct gpe_watch *w = &node->detect->watch;
 	const struct gpe_ctx *ctx = &node->ctx;
 	bool tell = ctx->now < w->tell_ns;
-	const struct gpe_path *p;
 
 	hb->late = GPE_SET_NONE;
 	if (!w->large || (ctx->ep.self && !tell))
@@ -121,9 +120,5 @@ void gpe_watch_fill(const struct gpe_node *node, struct gpe_pkt_hb *hb)
 	if (!ctx->ep.self && ctx->state == GPE_ST_NORMAL &&
 	    !(tell && gpe_watch_mutual(ctx, w)))
 		hb->flags |= GPE_HBF_PROXY;
-	hb->late = gpe_set_minus(gpe_all(&ctx->ep), gpe_set_of(ctx->ep.self));
-	gpe_for_each_path(p, node)
-		if (p->view_rank != GPE_NO_RANK &&
-		    5 * gpe_path_silence(node, p) < ctx->cfg.detect_ns)
-			gpe_set_del(&hb->late, p->view_rank);
+	hb->late = node->detect->late;
 }
