@@ -34,7 +34,10 @@ u32 gpe_votes(const struct gpe_epoch *ep, struct gpe_set mask)
 {
 	u32 i, votes = 0;
 
-	gpe_set_for_each(i, gpe_set_and(mask, gpe_all(ep)))
+	mask = gpe_set_and(mask, gpe_all(ep));
+	if (ep->uniform)
+		return gpe_set_count(mask) * ep->nodes[0].votes;
+	gpe_set_for_each(i, mask)
 		votes += ep->nodes[i].votes;
 	return votes;
 }

@@ -44,6 +44,7 @@ struct gpe_epoch_node {
  * @expected: expected votes of the cluster, agreed with the view
  * @minority_of: see struct gpe_nodes
  * @version: protocol version of its streams, log and cut
+ * @uniform: all nodes are known to have equal votes
  */
 struct gpe_epoch {
 	u64 epoch;
@@ -52,6 +53,7 @@ struct gpe_epoch {
 	u32 expected;
 	u32 minority_of;
 	u8 version;
+	bool uniform;
 	struct gpe_epoch_node nodes[GPE_NODES_MAX];
 };
 

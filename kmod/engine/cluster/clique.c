@@ -113,19 +113,24 @@ bool gpe_clique_can_add(const struct gpe_node *node, u32 path,
 
 /* ---- maximum-weight clique ---- */
 
-static void gpe_clique_graph(const struct gpe_node *node, struct gpe_set ranks)
+/* @paths lead to @ranks. Only the missing links are visited, which are few. */
+static void gpe_clique_graph(const struct gpe_node *node, struct gpe_set ranks,
+			     const struct gpe_paths *paths)
 {
-	struct gpe_clique *clique = &node->cluster->clique;
-	u32 rank, other;
+	struct gpe_set *adjacent = node->cluster->clique.adjacent;
+	const struct gpe_path *p, *q;
+	struct gpe_paths missing;
+	u32 i;
 
-	gpe_set_for_each(rank, ranks) {
-		u32 path = node->ctx.ep.nodes[rank].path;
-
-		clique->adjacent[rank] = GPE_SET_NONE;
-		gpe_set_for_each(other, ranks)
-			if (gpe_paths_linked(node, path,
-					     node->ctx.ep.nodes[other].path))
-				gpe_set_add(&clique->adjacent[rank], other);
+	gpe_set_for_each(i, ranks)
+		adjacent[i] = ranks;
+	gpe_for_each_path_in(p, node, paths) {
+		for (i = 0; i < ARRAY_SIZE(missing.map); i++)
+			missing.map[i] = paths->map[i] & ~p->reaches.map[i];
+		gpe_for_each_path_in(q, node, &missing) {
+			gpe_set_del(&adjacent[p->view_rank], q->view_rank);
+			gpe_set_del(&adjacent[q->view_rank], p->view_rank);
+		}
 	}
 }
 
@@ -194,7 +199,7 @@ struct gpe_set gpe_clique_select(const struct gpe_node *node,
 	gpe_ranks_paths(node, ranks, &paths);
 	if (gpe_paths_are_clique(node, &paths))
 		return set;
-	gpe_clique_graph(node, ranks);
+	gpe_clique_graph(node, ranks, &paths);
 	return gpe_clique_search(node, ranks);
 }
 

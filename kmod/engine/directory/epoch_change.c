@@ -331,9 +331,13 @@ int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye)
 	struct gpe_ctx *ctx = &node->ctx;
 	u32 i;
 
-	for (i = 0; i < ctx->ep.n; i++)
-		ctx->rank_hint[ctx->ep.nodes[i].id % ARRAY_SIZE(ctx->rank_hint)] =
-			i;
+	ctx->ep.uniform = true;
+	for (i = 0; i < ctx->ep.n; i++) {
+		const struct gpe_epoch_node *at = &ctx->ep.nodes[i];
+
+		ctx->rank_hint[at->id % ARRAY_SIZE(ctx->rank_hint)] = i;
+		ctx->ep.uniform &= at->votes == ctx->ep.nodes[0].votes;
+	}
 	ctx->pace = gpe_alloc(ctx->ep.n * sizeof(ctx->pace[0]));
 	if (!ctx->pace)
 		return -ENOMEM;
