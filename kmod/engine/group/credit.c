@@ -10,7 +10,7 @@
  *
  *	rx_bytes      cost of the sender's messages delivered so far
  *	window        an equal share of half the smallest receive limit, and a
- *	              loan if the sender is busy
+ *	              loan if the sender is busy; see gpe_grant_lend()
  *	grant         extra credit for one message larger than the window
  *	unread        the sender's messages that the slowest member has not read
  *	unattributed  an equal part of the unread messages that have no credit

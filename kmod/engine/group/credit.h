@@ -22,6 +22,7 @@ struct gpe_stage;
  * @share: credit window of a sending node without a loan
  * @loan_window: credit window of each node in @borrowers
  * @borrowers, @n_borrowers: the entries with a loan, least recently busy first
+ * @busy_ns: the latest gpe_credit.busy_ns
  * @waiters: entries whose node has requested credit, oldest request first
  * @holder: the entry with the grant, or NULL
  * @promised: credit that was advertised, and whose messages may still arrive
@@ -45,6 +46,7 @@ struct gpe_group_credit {
 	u32 loan_window;
 	u32 n_borrowers;
 	struct list_head borrowers;
+	u64 busy_ns;
 	struct list_head waiters;
 	struct gpe_credit *holder;
 	u64 promised;

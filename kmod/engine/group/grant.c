@@ -216,26 +216,32 @@ void gpe_grant_return(struct gpe_ctx *ctx, struct gpe_credit *cr, u64 sent)
 
 /*
  * Give the node of @cr a loan if its messages are read fast, and end the loans of
- * idle nodes. A loan whose node is alone never ends, so it needs no timer.
+ * all that are not. If nobody in a large group is busy, any sender gets one, which
+ * saves updates. So a loan ends only for another, and needs no timer.
  */
 static void gpe_grant_lend(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	struct gpe_group_credit *gc = &cr->grp->credit;
 	u64 elapsed = ctx->now - cr->sample_ns;
-	bool changed = list_empty(&cr->loan_link);
+	bool changed = list_empty(&cr->loan_link), busy;
 	struct gpe_credit *old, *next;
 
 	if (cr->rx_bytes - cr->sample_bytes < gc->share / 2)
 		return;
 	cr->sample_bytes = cr->rx_bytes;
 	cr->sample_ns = ctx->now;
-	if (elapsed >= GPE_CREDIT_BUSY_NS + ctx->ep.nodes[cr->rank].wait_ns)
+	busy = elapsed < GPE_CREDIT_BUSY_NS + ctx->ep.nodes[cr->rank].wait_ns;
+	if (busy) {
+		cr->busy_ns = ctx->now;
+		gc->busy_ns = ctx->now;
+	} else if (gpe_credit_unasked(cr->grp) ||
+		   ctx->now < gc->busy_ns + GPE_CREDIT_IDLE_NS) {
 		return;
-	cr->busy_ns = ctx->now;
+	}
 	gc->n_borrowers += changed;
 	list_move_tail(&cr->loan_link, &gc->borrowers);
 	list_for_each_entry_safe(old, next, &gc->borrowers, loan_link) {
-		if (ctx->now < old->busy_ns + GPE_CREDIT_IDLE_NS)
+		if (!busy || ctx->now < old->busy_ns + GPE_CREDIT_IDLE_NS)
 			break;
 		list_del_init(&old->loan_link);
 		gc->n_borrowers--;

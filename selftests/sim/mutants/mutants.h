@@ -161,6 +161,8 @@
 	  "a grant is released before its message has arrived")                \
 	X(NO_LOANS, "Loans", "credit",                                         \
 	  "a busy sender has only its share")                                  \
+	X(LOANS_ONLY_IF_BUSY, "Loans", "credit",                               \
+	  "a slow sender has only its share, although nobody is busy")         \
 	X(NO_CREDIT_BUDGET, "Budget", "V13",                                   \
 	  "each sender gets its window, whatever the others still have")       \
 	X(NO_RECALL, "Recall", "V11",                                          \

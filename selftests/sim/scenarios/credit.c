@@ -59,17 +59,37 @@ static void resume(void)
 		expect_sent(i);
 }
 
-/* A busy sender gets more than its share, which is a tenth of the limit or less. */
+/* Check that node @i has more than its share, which is a tenth of the limit or less. */
+static void expect_loan(u32 i)
+{
+	stop_programs(all() & ~bit(i));
+	if (fill(i) < SIM_LIMIT / 5 && !S.failed)
+		fail("credit", "the only sender has no more than its share");
+	resume();
+}
+
 static void lone_sender(void)
 {
 	u32 i = sim_rand(S.n_nodes);
 
 	form_group();
 	send_burst(i);
-	stop_programs(all() & ~bit(i));
-	if (fill(i) < SIM_LIMIT / 5 && !S.failed)
-		fail("credit", "the only sender has no more than its share");
-	resume();
+	expect_loan(i);
+}
+
+/* The only sender never counts as busy. */
+static void slow_sender(void)
+{
+	u32 i = sim_rand(S.n_nodes), k;
+
+	form_group();
+	for (k = 0; k < 12 && !S.failed; k++) {
+		run_ms(4 * GPE_CREDIT_BUSY_NS / SIM_MS);
+		sim_multicast(sock_of(i, 0), GPE_FIFO, LEN);
+		expect_sent(i);
+	}
+	run_ms(200);
+	expect_loan(i);
 }
 
 /*
@@ -108,6 +128,8 @@ static void grants_compete(void)
 
 const struct sim_scenario sim_scenarios_credit[] = {
 	{ "lone-sender", "one of many nodes sends", 5, 7, lone_sender },
+	{ "slow-sender", "one of many nodes sends now and then", 5, 7,
+	  slow_sender },
 	{ "loans-move", "one node after the other sends, and keeps its credit",
 	  7, 7, loans_move },
 	{ "grants-compete", "all nodes send a large message at once", 3, 4,

@@ -109,6 +109,7 @@ static const struct {
 	{ "HALF_OF_FOUR", "discovery-surplus" },
 	{ "GRANT_RELEASED_EARLY", "grant-sender-leaves" },
 	{ "NO_LOANS", "lone-sender" },
+	{ "LOANS_ONLY_IF_BUSY", "slow-sender" },
 	{ "NO_CREDIT_BUDGET", "loans-move" },
 	{ "NO_RECALL", "loans-move" },
 	{ "GRANTS_KEPT", "grants-compete" },
