@@ -129,6 +129,25 @@ struct gpe_credit *gpe_credit_get(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return cr;
 }
 
+/*
+ * Like gpe_credit_get(), in a loop over ranks whose last result was @prev, or NULL.
+ * Such a loop sorts the list of entries, so that the next one needs no search.
+ */
+static struct gpe_credit *gpe_credit_after(struct gpe_ctx *ctx,
+					   struct gpe_group *grp,
+					   struct gpe_credit *prev, u32 rank)
+{
+	struct gpe_credit *cr;
+
+	if (prev && prev->list.next != &grp->credit.entries &&
+	    list_next_entry(prev, list)->rank == rank)
+		return list_next_entry(prev, list);
+	cr = gpe_credit_get(ctx, grp, rank);
+	if (prev && cr)
+		list_move(&cr->list, &prev->list);
+	return cr;
+}
+
 void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 {
 	bool in = gpe_set_has(grp->mask, ctx->ep.self);
@@ -429,12 +448,13 @@ static int gpe_credit_survey(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     struct gpe_shortage *lack)
 {
 	u32 cost = gpe_cost(ev->len), rank;
+	struct gpe_credit *cr = NULL;
 
 	gpe_credit_settle(grp);
 	gpe_set_for_each(rank, mask) {
-		struct gpe_credit *cr = gpe_credit_get(ctx, grp, rank);
 		u64 available;
 
+		cr = gpe_credit_after(ctx, grp, cr, rank);
 		if (!cr)
 			return -ENOMEM;
 		/* A sender still waits: keep its grant from expiring. */
@@ -545,6 +565,7 @@ void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 {
 	struct gpe_group_credit *gc = &grp->credit;
 	u32 cost = gpe_cost(msg->len), rank;
+	struct gpe_credit *cr = NULL;
 
 	if (cost <= gc->room && mask == &grp->member_nodes) {
 		gc->room -= cost;
@@ -554,8 +575,10 @@ void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 		return;
 	}
 	gpe_credit_settle(grp);
-	gpe_set_for_each(rank, *mask)
-		gpe_credit_use(gpe_credit_get(ctx, grp, rank), msg);
+	gpe_set_for_each(rank, *mask) {
+		cr = gpe_credit_after(ctx, grp, cr, rank);
+		gpe_credit_use(cr, msg);
+	}
 }
 
 /* ---- receiving CREDIT packets ---- */
