@@ -65,6 +65,7 @@ struct gsk_net_run {
 	u32 cells_needed; /* blocks that the engine's pool last lacked */
 	pid_t sender; /* the task that sent last; a hint, without the lock */
 	u32 sender_sleeps; /* its voluntary context switches by then; likewise */
+	u32 sender_preemptions; /* its other ones before that message; likewise */
 	bool busy; /* the engine has work left, and needs another tick */
 };
 

@@ -400,6 +400,7 @@ enum gpe_block {
  * @more: another message is about to follow, so this one may wait for it (MSG_MORE)
  * @slept: the sender has slept since the previous message, so it keeps up without
  *	batching
+ * @preempted: it has been preempted since then, so the pause was not its own
  * @rpc: enum gpe_rpc_kind
  * @query_id: nonzero id of the query; used only if @rpc is set
  * @local_space: bytes free in the receive queue of every other local member, or
@@ -427,6 +428,7 @@ struct gpe_ev_submit {
 	bool other_user;
 	bool more;
 	bool slept;
+	bool preempted;
 	u8 rpc;
 	u32 query_id;
 	u32 local_space;

@@ -441,6 +441,20 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 	return 0;
 }
 
+/* Tell the engine why the sender has left the CPU since its previous message. */
+static void gsk_send_switches(struct gsk_net_run *run, struct gpe_ev_submit *ev)
+{
+	u32 preemptions = current->nivcsw;
+
+	if (READ_ONCE(run->sender) == current->pid) {
+		ev->slept = READ_ONCE(run->sender_sleeps) !=
+			    (u32)current->nvcsw;
+		ev->preempted = READ_ONCE(run->sender_preemptions) !=
+				preemptions;
+	}
+	WRITE_ONCE(run->sender_preemptions, preemptions);
+}
+
 int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
@@ -461,8 +475,7 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 	ev.submit.own_copy = !gsk->client;
 	ev.submit.other_user = gsk_cred_changed(gsk);
 	ev.submit.more = msg->msg_flags & MSG_MORE;
-	ev.submit.slept = READ_ONCE(run->sender) == current->pid &&
-			  READ_ONCE(run->sender_sleeps) != (u32)current->nvcsw;
+	gsk_send_switches(run, &ev.submit);
 	ev.submit.len = len;
 	/* setsockopt() may change the order concurrently. */
 	ev.submit.level = READ_ONCE(gsk->opt.order);

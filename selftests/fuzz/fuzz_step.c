@@ -110,6 +110,7 @@ static void op_send(struct fuzz_host *h, struct sock *s, const u8 *arg)
 	sub->local_space = arg[3] & 8 ? SOCK_LIMIT : 0;
 	sub->more = arg[3] & 16;
 	sub->slept = arg[3] & 32;
+	sub->preempted = arg[3] & 64;
 	sub->check_view = arg[3] >= 0xf0 && s->group->view;
 	if (sub->check_view)
 		sub->vid = s->group->view->id;

@@ -314,6 +314,8 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 		gpe_tx_more(ctx, rgn, n_frags);
 	else if (ev->slept)
 		gpe_tx_single(rgn, n_frags);
+	else if (ev->preempted)
+		rgn->cork.last_ns = ctx->now;
 	GPE_TRACE(send, (*ev->handle)->cookie, ev, msg->lamport);
 	gpe_submit_append(ctx, grp, rgn, mask, msg);
 	return 0;

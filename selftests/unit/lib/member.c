@@ -130,6 +130,15 @@ int u_send_slept(struct u_net *net, struct u_sock *s, u8 level, u32 len,
 	return submit(net, s, &ev, tag);
 }
 
+int u_send_preempted(struct u_net *net, struct u_sock *s, u8 level, u32 len,
+		     u64 tag)
+{
+	struct gpe_event ev = { .submit = { .len = len, .level = level } };
+
+	ev.submit.preempted = true;
+	return submit(net, s, &ev, tag);
+}
+
 int u_send_in(struct u_net *net, struct u_sock *s, const struct gpe_vid *vid)
 {
 	struct gpe_event ev = { .submit = { .len = 8, .level = GPE_FIFO } };

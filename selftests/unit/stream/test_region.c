@@ -508,6 +508,24 @@ static void gpe_tx_single__never_waits(void **state)
 	u_free(net);
 }
 
+static void gpe_tx_cork__preempted_sender(void **state)
+{
+	struct u_net *net = three();
+	u64 was = u_count(net, 0, GPE_CNT_TX_ITEMS);
+	u32 i;
+
+	(void)state;
+	u_open_windows(net);
+	for (i = 0; i < GPE_BURST; i++) {
+		u_run(net, 3 * U_MS);
+		assert_int_equal(u_send_preempted(net, s[0], GPE_TOTAL, 64, 1),
+				 0);
+	}
+	/* The last one waits, since the pauses have not counted. */
+	assert_int_equal(u_count(net, 0, GPE_CNT_TX_ITEMS) - was, i - 1);
+	u_free(net);
+}
+
 /* Announce more after @pause, and return the number of items sent meanwhile. */
 static u64 send_more(struct u_net *net, u64 pause)
 {
@@ -574,6 +592,7 @@ int main(void)
 		cmocka_unit_test(gpe_tx_cork__bursts_and_pauses),
 		cmocka_unit_test(gpe_tx_cork_expired__steady_rate),
 		cmocka_unit_test(gpe_tx_single__never_waits),
+		cmocka_unit_test(gpe_tx_cork__preempted_sender),
 		cmocka_unit_test(gpe_tx_more__what_ends_a_batch),
 		cmocka_unit_test(gpe_tx_more__does_not_prolong_other_delays),
 		cmocka_unit_test(gpe_flush_expired__forged_ack),
