@@ -73,7 +73,7 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_wake_flush(gn);
 	gsk_capture_end(gn->capture);
 	gsk_reserve_free(gn->reserves);
-	gsk_node_uncharge(gn->quota);
+	gsk_node_uncharge(gn->quota, gn->extra_peers);
 	kfree_skb(gn->filter.skb);
 	kvfree(gn->run.out);
 }

@@ -8,6 +8,7 @@
 #include "admin/peer.h"
 #include "node/alloc.h"
 #include "node/run.h"
+#include "node/setup.h"
 #include "transport/addr.h"
 #include "transport/txqueue.h"
 
@@ -148,7 +149,7 @@ static bool gsk_peer_idle(struct gsk_net *gn, u32 path)
 /*
  * Ensure that @n slots are free. If necessary, remove discovered peers that are
  * not in @keep, and whose node is not in the cluster. With @keep NULL, or if that does
- * not suffice, remove none. Return 0, -ENOSPC or -ENOMEM.
+ * not suffice, remove none. Return 0, -ENOSPC, -EDQUOT or -ENOMEM.
  */
 static int gsk_peers_make_room(struct gsk_net *gn, int n,
 			       const unsigned long *keep)
@@ -160,9 +161,12 @@ static int gsk_peers_make_room(struct gsk_net *gn, int n,
 
 	gsk_for_each_peer(peer, b)
 		n -= !peer->used;
-	for (; n > 0 && b->n_peers < GPE_PATHS_MAX; n--)
-		if (!gsk_peer_alloc(gn))
-			return -ENOMEM;
+	for (; n > 0 && b->n_peers < GPE_PATHS_MAX; n--) {
+		int err = gsk_node_add_slot(gn);
+
+		if (err)
+			return err;
+	}
 	gsk_for_each_peer(peer, b) {
 		if (n <= 0 || !keep || !peer->used || peer->config_id ||
 		    test_bit(peer->path, keep) ||

@@ -145,6 +145,7 @@ struct gsk_net_changed {
  * @reserves: memory reserved for the engine; allocated and freed with @node
  * @quota: the per-user memory quota that @node is charged to: that of the
  *	creator of @net's user namespace, or NULL if that is root
+ * @extra_peers: slots for peers that are charged to @quota singly; under @cfg_lock
  * @groups: struct gsk_group by name
  * @taps: the bound struct gsk_tap
  * @users: struct gsk_user by uid
@@ -190,6 +191,7 @@ struct gsk_net {
 	struct gsk_bearers *bearers;
 	struct gsk_reserves *reserves;
 	struct gsk_quota *quota;
+	u32 extra_peers;
 	struct rb_root groups;
 	struct list_head taps;
 	struct rb_root users;

@@ -25,9 +25,11 @@
 /*
  * Memory of a node without members: 544 KiB with its preallocated pool and 64
  * peers, and a dst_cache of 40 bytes per CPU for each of those and of 4 bearers.
- * Further peers are only charged to the memory cgroup.
+ * A further peer takes 4 KiB, since the engine's table doubles, and its dst_cache.
  */
 #define GSK_NODE_KBYTES (544 + 3 * (long)num_possible_cpus())
+#define GSK_NODE_PEERS 64
+#define GSK_PEER_KBYTES (4 + (long)num_possible_cpus() / 24)
 
 static bool gsk_standalone = true;
 module_param_named(standalone, gsk_standalone, bool, 0444);
@@ -177,10 +179,21 @@ err_free:
 	return err;
 }
 
-/* Uncharge a node's memory from its owner's @quota, if any, and put the quota. */
-void gsk_node_uncharge(struct gsk_quota *quota)
+/* Add a slot for a peer. Return 0, -ENOMEM, or -EDQUOT like gsk_node_start(). */
+int gsk_node_add_slot(struct gsk_net *gn)
 {
-	gsk_quota_charge(quota, -GSK_NODE_KBYTES);
+	if (gn->bearers->n_peers == GSK_NODE_PEERS + gn->extra_peers) {
+		if (gsk_quota_charge(gn->quota, GSK_PEER_KBYTES))
+			return -EDQUOT;
+		gn->extra_peers++;
+	}
+	return gsk_peer_alloc(gn) ? 0 : -ENOMEM;
+}
+
+/* Uncharge a node's memory from its owner's @quota, if any, and put the quota. */
+void gsk_node_uncharge(struct gsk_quota *quota, u32 n_extra)
+{
+	gsk_quota_charge(quota, -GSK_NODE_KBYTES - n_extra * GSK_PEER_KBYTES);
 	gsk_quota_put(quota);
 }
 
@@ -206,7 +219,7 @@ int gsk_node_start(struct gsk_net *gn)
 	}
 	err = gsk_node_new(gn, quota);
 	if (err)
-		gsk_node_uncharge(quota);
+		gsk_node_uncharge(quota, 0);
 	return err == -EEXIST ? 0 : err;
 }
 

@@ -5,7 +5,8 @@
 #include "core/net.h"
 
 int gsk_node_start(struct gsk_net *gn);
-void gsk_node_uncharge(struct gsk_quota *quota);
+int gsk_node_add_slot(struct gsk_net *gn);
+void gsk_node_uncharge(struct gsk_quota *quota, u32 n_extra);
 int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg);
 void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg);
 void gsk_node_update_hostname(struct gsk_net *gn);

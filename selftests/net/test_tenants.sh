@@ -153,6 +153,22 @@ tenant_is_charged() {
 	return 1
 }
 
+# add_peers COUNT: as the owner of a new user namespace, whose node counts about 550 KiB
+add_peers() {
+	seq "$1" | sed 's/^/peer add 10.0.1./' |
+		setpriv --reuid "$((2000 + $1))" --regid 65534 --clear-groups \
+			unshare -Urn gsockctl -b -
+}
+
+peers_are_charged() {
+	local limit=/proc/sys/net/group/max_user_kbytes was rc
+	was=$(cat $limit) && echo 1000 >$limit || return
+	add_peers 100 && gives 1 "reached a limit" add_peers 250
+	rc=$?
+	echo "$was" >$limit
+	return $rc
+}
+
 # ---- namespace exit while the module's worker is busy ----
 
 # A single kernel worker destroys all namespaces. If the module blocks it, no namespace
@@ -168,6 +184,7 @@ exit_with_backlog() {
 
 check 'a namespace is destroyed while credit for unread messages is being returned' \
 	exit_with_backlog
+check "a tenant's peers count towards max_user_kbytes" peers_are_charged
 check "a tenant's cgroup is charged for groups that other nodes create" tenant_is_charged
 nodes_down
 wait_for 10 rmdir $cgroup
