@@ -71,13 +71,14 @@ bench-kit: $(B)/bench/bench_kit | $(B)/deps-bench.stamp
 
 # In virtual time by default; VMICOUNT= VMSMP=2 measures in real time.
 bench-socket bench-store: VMSMP := 1
+bench-socket bench-store: VMTIMEOUT := 3000
 bench-socket: VMICOUNT := 0
 bench-socket: VMKERNEL := 6.12
 # Haswell has AVX2 and AES-NI. With ERMS, copies use REP MOVSB, for which QEMU counts an
 # instruction per byte.
 bench-socket: selftests/bench/fan/measure.sh $(B)/bench/bench_fan $(B)/bench/bench_sniff \
 		$(corosync_files)
-	+@$(MAKE) -s vm VMTIMEOUT=3000 VMNAME=bench VMMEM=3G VMFILES='$^ $(VMFILES)' \
+	+@$(MAKE) -s vm VMNAME=bench VMMEM=3G VMFILES='$^ $(VMFILES)' \
 		VMKERNEL=$(VMKERNEL) VMCPU=Haswell-noTSX,-erms,check=off VMMODULES=aesni-intel \
 		VMPROGRAMS='gsockctl member bench_latency' \
 		VMTESTS='$(addprefix $(B)/,guest/gsockctl bin/member bin/bench_latency)' \
@@ -86,7 +87,6 @@ bench-socket: selftests/bench/fan/measure.sh $(B)/bench/bench_fan $(B)/bench/ben
 	@selftests/bench/fan/report.py $(B)/vm/bench.out $(B) $(if $(ROWS),--merge)
 
 bench-store: VMICOUNT := 1
-bench-store: VMTIMEOUT := 3000
 bench-store: $(B)/bench/bench_store $(call with_etcd,$(etcd_bin)/etcd)
 	+@$(MAKE) -s vm VMNAME=bench-store VMMEM=6G VMPROGRAMS='gsockctl gsock bench_latency' \
 		VMTESTS='$(B)/guest/gsockctl $(B)/guest/gsock $(B)/bin/bench_latency' \

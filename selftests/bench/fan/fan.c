@@ -3,11 +3,12 @@
  * One sender and several receivers, each a process in the network namespace of its
  * node: n1, n2 and so on. kmod/docs/performance.rst describes the method.
  *
- *	bench_fan [-n NODES] [-g GROUPS] [-r RATE] [-t SECONDS] SYSTEM SIZE
+ *	bench_fan [-j] [-n NODES] [-g GROUPS] [-r RATE] [-t SECONDS] SYSTEM SIZE
  *
  * Prints the messages per second at the slowest receiver. With RATE, the sender offers
  * that many per second, and the highest median and 99th percentile of the receivers'
  * one-way latency follow, in microseconds. Fails if a message is lost or wrong.
+ * With -j, all join at once, and it prints the milliseconds until the last is connected.
  */
 #include <err.h>
 #include <fcntl.h>
@@ -50,6 +51,7 @@ static struct {
 struct run run = { .nodes = 3, .groups = 1 };
 static const struct system *sys;
 static double rate, seconds = 0.1;
+static bool join_only;
 static double latency[SAMPLES_MAX];
 static uint64_t n_sent, n_received;
 
@@ -137,11 +139,28 @@ static void enter_node(void)
 	alarm(TIMEOUT_S + 2 * seconds);
 }
 
+static void time_join(void)
+{
+	barrier();
+	if (run.node == 1)
+		shared->start = now() + 0.05;
+	barrier();
+	pace(shared->start);
+	sys->open(sys->arg);
+	if (sys->connect)
+		sys->connect();
+	shared->node[run.node].end = now();
+	barrier();
+	exit(0);
+}
+
 static void member(void)
 {
 	int phase;
 
 	enter_node();
+	if (join_only)
+		time_join();
 	/* Page faults are no part of the measurement. */
 	memset(buf, 0, run.size);
 	sys->open(sys->arg);
@@ -176,6 +195,11 @@ static void report(void)
 		median = MAX(median, shared->node[i].median);
 		tail = MAX(tail, shared->node[i].tail);
 	}
+	if (join_only) {
+		printf("%.1f\n",
+		       (MAX(end, shared->node[1].end) - shared->start) * 1000);
+		return;
+	}
 	printf("%.1f", (shared->end[TIMED] - shared->end[WARM_UP]) /
 			       (end - shared->start));
 	if (rate)
@@ -194,8 +218,10 @@ static void parse(int argc, char **argv)
 {
 	int c;
 
-	while ((c = getopt(argc, argv, "n:g:r:t:")) != -1) {
-		if (c == 'n')
+	while ((c = getopt(argc, argv, "jn:g:r:t:")) != -1) {
+		if (c == 'j')
+			join_only = true;
+		else if (c == 'n')
 			run.nodes = atoi(optarg);
 		else if (c == 'g')
 			run.groups = atoi(optarg);
@@ -207,7 +233,8 @@ static void parse(int argc, char **argv)
 			exit(2);
 	}
 	if (argc != optind + 2)
-		errx(2, "usage: [-n NODES] [-g GROUPS] [-r RATE] [-t SECONDS] SYSTEM SIZE");
+		errx(2, "usage: [-j] [-n NODES] [-g GROUPS] [-r RATE] [-t "
+			"SECONDS] SYSTEM SIZE");
 	sys = find(socket_systems, argv[optind]) ?: find(cpg_systems, argv[optind]);
 	if (!sys)
 		errx(2, "unknown system %s", argv[optind]);

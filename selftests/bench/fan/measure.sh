@@ -27,9 +27,26 @@ each_node() {
 # ---- the systems ----
 
 group_up() {
-	KEYED=$keyed each_node group_config && wait_for 30 each_node group_ready
+	if ((n > 9)); then
+		many_up
+	else
+		KEYED=$keyed each_node group_config && wait_for 10 each_node group_ready
+	fi
 }
 group_config() { node_config "$1" "$n"; }
+
+# The nodes share one processor, which could not carry the full mesh of an alert at the
+# default heartbeat interval. So that grows with their number. They meet all at once,
+# since each node view raises an alert, which lasts for 27 intervals at most.
+many_up() (
+	heartbeat=$((100 * n / 8))
+	set_detect_time() {
+		in_node "$1" gsockctl node set heartbeat $heartbeat detect $((12 * heartbeat))
+	}
+	ip link set br0 down && KEYED=$keyed each_node group_config && ip link set br0 up &&
+		wait_for 30 group_ready 1 && wait_for 10 each_node group_ready &&
+		sleep $((30 * heartbeat / 1000))
+)
 group_ready() { view_is "$1" "$n"; }
 
 # TIPC nodes discover each other on the bridge. The key is for AES-128-GCM: 16 bytes, and
@@ -114,6 +131,16 @@ check_cipher() {
 
 # ---- rows ----
 
+# All namespaces share one table of 1,024 neighbors, in which permanent ones do not count.
+neighbor() { printf 'neigh add 10.0.0.%d lladdr 2:0:0:0:0:%x dev eth0 nud permanent\n' "$1" "$1"; }
+node_up() {
+	link_up "$1" || return
+	{
+		printf 'link set eth0 address 2:0:0:0:0:%x\n' "$1"
+		each_node neighbor
+	} | ip -n "n$1" -batch -
+}
+
 link_set() {
 	ip -n "n$1" link set eth0 gso_max_segs "$segs" || return
 	[ -z "$loss" ] || tc qdisc replace dev "v$1" root netem limit 10000 loss "$loss%"
@@ -124,7 +151,7 @@ prepare() {
 	local system=group
 	[[ $1 != tipc && $1 != corosync ]] || system=$1
 	if [ "$have_nodes" != "$n $keyed $system ${loss:+netem}" ]; then
-		{ nodes_down && bridge_up && each_node link_up; } || fail "no $n nodes"
+		{ nodes_down && bridge_up && each_node node_up; } || fail "no $n nodes"
 		have_nodes="$n $keyed $system ${loss:+netem}" have_links='65535 ' have_system=''
 	fi
 	if [[ -z $have_system && $1 != tcp && $1 != udp ]]; then
@@ -222,7 +249,10 @@ by_size key tipc corosync
 
 keyed=0
 for n in ${NODES:-3 4 8 16}; do
-	for system in total safe tcp udp tipc; do row nodes $system "$n" 1000; done
+	row join total "$n" 1000 -j
+	# A run has about as many messages at any size.
+	each=$(awk "BEGIN { print $seconds * ($n > 8 ? $n / 8 : 1) }")
+	for system in total safe tcp udp tipc; do row nodes $system "$n" 1000 -t "$each"; done
 done
 n=4
 view_rows

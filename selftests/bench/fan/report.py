@@ -23,6 +23,7 @@ SERIES = {
     'keystate': ('state transfer with a key', 'bytes', 'writes/s'),
     'latency': ('latency at 64 B', 'offered/s', 'microseconds, median'),
     'nodes': ('1,000 B by nodes', 'nodes', RATE),
+    'join': ('until all that join at once have the full view', 'nodes', 'ms'),
     'groups': ('1,000 B by groups', 'groups', RATE),
     'loss': ('1,000 B by loss, without GSO', '% lost', RATE),
     'view': ('from a failure to the next view', 'failure', 'ms'),
@@ -43,6 +44,10 @@ TARGETS = (
      ('loss/total/1', 'loss/total/0', 0.8, 'more'),
      ('key/total/64', 'key/tipc/64', 1, 'more'),
      ('key/total/1000', 'key/tipc/1000', 0.8, 'more')] +
+    # At 64 nodes a message is 9 times as many deliveries as at 8.
+    [('nodes/total/64', 'nodes/total/8', round(0.7 / 9, 3), 'more'),
+     ('nodes/total/64', 'nodes/tipc/64', 1, 'more'),
+     ('nodes/total/64', 'nodes/udp/64', 1, 'more')] +
     [(f'key/total/{s}', f'key/corosync/{s}', bound, 'more')
      for s, bound in zip(SIZES, (3, 2, 2))])
 
