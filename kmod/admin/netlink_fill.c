@@ -182,6 +182,7 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 			gsk_peer_unconfirmed(peer, &i, now)) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_DISCOVERED, !peer->config_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_REASON, i.reason) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_RELAY, i.relay) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_DUP_ID, i.dup_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_CONFIG_ID, peer->config_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTED_VOTES, i.expected_votes) ||

@@ -326,8 +326,8 @@ enum gpe_ev_type {
  *	validates fields in place and rereads them, so the bytes must not change
  *	during the step
  * @len: datagram length, bytes
- * @buf: the caller's packet buffer, valid during the step. The engine only
- *	passes it to the functions of gpe_env.h
+ * @buf: the caller's packet buffer, valid during the step and its actions. The
+ *	engine only passes it to the functions of gpe_env.h, or in a send
  * @off: offset of the datagram in @buf
  * @local_hash: address hash of the bearer that has received the datagram
  * @src_hash: address hash of the source; needed only if that is not a known peer
@@ -779,9 +779,9 @@ struct gpe_seg {
 	u32 len;
 };
 
-/* The destinations of a datagram: @n distinct paths, in gpe_out.dest. */
+/* The destinations of a datagram: @n distinct paths. */
 struct gpe_dests {
-	const u16 *path;
+	u16 *path;
 	u32 n;
 };
 
@@ -791,6 +791,8 @@ struct gpe_dests {
  * @mcast: ignore @to and multicast on all bearers that use discovery
  * @lossy: best-effort message, neither retransmitted nor flow controlled. The
  *	caller must drop it rather than let it delay other datagrams
+ * @relayed: the payload is a range of the step's gpe_ev_packet.buf
+ * @no_detour: for the engine: use @to even if it has a detour
  * @hdr: @hdr_len bytes of header, in gpe_out.arena
  * @segs: @n_segs payload segments, which follow the header
  * @pad: number of zero bytes after the payload. Without segments the datagram is a
@@ -804,6 +806,8 @@ struct gpe_act_send {
 	struct gpe_dests to;
 	bool mcast;
 	bool lossy;
+	bool relayed;
+	bool no_detour;
 	const u8 *hdr;
 	u16 hdr_len;
 	u16 n_segs;

@@ -44,6 +44,7 @@ enum gpe_peer_reason {
 	GPE_PEER_REASON_SECURE,
 	GPE_PEER_REASON_LOOPED,
 	GPE_PEER_REASON_EXPELLED,
+	GPE_PEER_REASON_RELAYED,
 };
 
 enum gpe_fault_type {

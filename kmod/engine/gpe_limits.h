@@ -67,6 +67,8 @@
 enum {
 	/* Remote addresses per node: four for each of 256 nodes. */
 	GPE_PATHS_MAX = 1024,
+	/* Nodes that one node reaches through a third. */
+	GPE_DETOURS_MAX = 8,
 	/* Local addresses per node. */
 	GPE_BEARERS_MAX = 4,
 	/* Regions that groups can have at a time. */

@@ -39,6 +39,7 @@
 	X(SUSPICIONS, "suspicions", "nodes suspected")                         \
 	X(PMTU_CLAMPED, "pmtu_clamped", "path MTU reductions")                 \
 	X(BLACKHOLES, "blackholes", "paths that lost only stream data")        \
+	X(RELAYED, "relayed", "datagrams forwarded for other nodes")           \
 	X(LEASES_LOST, "leases_lost", "suspensions for lack of a lease")       \
 	X(HB_64US, "hb_late_64us", "heartbeats in bucket")                     \
 	X(HB_128US, "hb_late_128us", "heartbeats in bucket")                   \
@@ -78,6 +79,7 @@
 	X(DROP_PATH, "drop_path", "unknown source address")                    \
 	X(DROP_SELF, "drop_self", "sent by this node")                         \
 	X(DROP_DUP_ID, "drop_dup_id", "duplicate node id")                     \
+	X(DROP_RELAY, "drop_relay", "no link to relay it on")                  \
 	X(DROP_INC, "drop_inc", "wrong incarnation")                           \
 	X(DROP_EPOCH, "drop_epoch", "wrong epoch")                             \
 	X(DROP_WEDGED, "drop_wedged", "stream data while wedged")              \

@@ -189,6 +189,7 @@ int gpe_idle_elsewhere(const struct gpe_local *loc)
 int gpe_peer_info(const struct gpe_node *node, u32 path,
 		  struct gpe_peer_info *info)
 {
+	u32 detour = gpe_detour_find(&node->ctx, path);
 	struct gpe_paths aliases = {};
 	const struct gpe_path *p;
 
@@ -223,6 +224,10 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 			 !gpe_path_version(node, path)))
 		info->proto = p->proto;
 	info->reason = gpe_failover_reason(node, p);
+	if (detour < node->ctx.n_detours) {
+		info->relay = node->path[node->ctx.detour[detour].via].id;
+		info->reason = GPE_PEER_REASON_RELAYED;
+	}
 	if (info->up && gpe_keys_exclude(node, p))
 		info->reason = GPE_PEER_REASON_ACCEPTS_PLAIN;
 	if (info->up && !info->in_view && p->keys.report.secure &&

@@ -102,7 +102,7 @@ static void gpe_rx_data(struct gpe_node *node, struct gpe_ev_packet *ev)
 
 	gpe_region_rx_data(&node->ctx, node->pkt, ev);
 	for (i = 1; i <= ev->taken; i++)
-		gpe_replay_update(&node->path[ev->path].window,
+		gpe_replay_update(&node->path[node->pkt->path].window,
 				  node->pkt->number + i);
 	node->ctx.counters[GPE_CNT_RX_PACKETS] += ev->taken;
 	if (ev->ends && ev->taken == ev->following)
@@ -141,7 +141,8 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	/* Dispatch stream items left over from a GRO batch (packet.more). */
 	if (pkt->type != GPE_PK_DATA)
 		gpe_log_poll(node);
-	accepted = gpe_detect_check_sender(node, pkt);
+	accepted = unlikely(pkt->hop) ? gpe_relay_rx(node, ev, pkt) :
+					gpe_detect_check_sender(node, pkt);
 	ev->fresh |= pkt->fresh;
 	gpe_cluster_poll(node);
 	if (!accepted ||

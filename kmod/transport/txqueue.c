@@ -351,7 +351,10 @@ static void gsk_dgram_copy(const struct gpe_act_send *send, u32 at, u8 *dst,
 			continue;
 		}
 		n = min(len, seg->len - at);
-		gsk_buf_copy(seg->buf, seg->off + at, dst, n);
+		if (likely(!send->relayed))
+			gsk_buf_copy(seg->buf, seg->off + at, dst, n);
+		else if (gsk_skb_reader_copy(seg->buf, seg->off + at, dst, n))
+			break;
 		dst += n;
 		len -= n;
 		at = 0;

@@ -89,6 +89,7 @@ static const struct reason peer_reasons[] = {
 		"returns this node's own datagrams: if it is this node behind NAT, delete the peer" },
 	[GSOCK_PEER_REASON_EXPELLED] = { "expelled",
 		"expelled by the administrator, until gsockctl node readmit" },
+	[GSOCK_PEER_REASON_RELAYED] = { "relayed", "the direct link has failed" },
 };
 
 static const struct reason fault_reasons[] = {

@@ -33,11 +33,23 @@ static u64 next_number(struct forger *f)
 void forge_begin(struct forger *f, enum gpe_pkt_type type)
 {
 	struct gpe_w_head *head = (void *)f->hdr;
+	const struct gpe_epoch_node *other;
 
 	f->len = gpe_wire_open(f->ctx, f->hdr, type, 0);
 	head->src = cpu_to_be32(f->id);
 	head->clear.src_inc = cpu_to_be64(f->inc);
 	head->clear.number = cpu_to_be64(next_number(f));
+	if (!one_in(f, 32) || !f->ctx->ep.n)
+		return;
+	/* Ask the receiver to relay the packet, or pose as the relay of another node. */
+	other = &f->ctx->ep.nodes[draw(f, f->ctx->ep.n)];
+	head->hop = GPE_HOP_FIRST + draw(f, 2);
+	head->dst_inc = cpu_to_be64(other->inc);
+	if (head->hop == GPE_HOP_FIRST)
+		return;
+	head->dst_inc = cpu_to_be64(f->to->engine->ctx.inc);
+	head->src = cpu_to_be32(other->id);
+	head->clear.src_inc = cpu_to_be64(other->inc);
 }
 
 /* Deliver the forged packet immediately. @follows is gpe_ev_packet.more. */

@@ -41,6 +41,7 @@ CASES = [
     ('Degraded', {'problems': 1}, {'problems': STEP}),
     ('PeerDown', {'peer_up{peer="b"}': 1, 'peer_two_way{peer="b"}': 0},
      {'peer_two_way{peer="b"}': 1}),
+    ('PeerRelayed', {'peer_relayed{peer="b"}': 1}, {'peer_relayed{peer="b"}': '0x17 1 1 1'}),
     ('RoundTripHigh', {'peer_round_trip_seconds{peer="b",address="x"}': 0.2,
                        'peer_round_trip_seconds{peer="c",address="y"}': 0.001,
                        'detection_time_seconds': 1.2}, {'detection_time_seconds': 3}),

@@ -84,13 +84,15 @@ rotate() {
 		on_all gsockctl key del "$key"
 }
 
-# Node 3 misses the last message of node 2, and gets it from node 1 in the flush.
+# Node 3 misses the last message of node 2, and gets it from node 1 in the flush. Only
+# packets of 1 to 2 KiB are dropped, since a link that fails would get a detour.
 repair() {
-	local protocol=ip
-	[ "$IPV" = 4 ] || protocol=ipv6
+	local match=(ip u32 match ip dst "$(addr 3)" match u16 0x400 0xfc00 at 2)
+	[ "$IPV" = 4 ] || match=(ipv6 u32 match ip6 dst "$(addr 3)" match u16 0x400 0xfc00 at 4)
 	member 1 && member 2 && member 3 && wait_for 10 has 2.log ' 3 members' &&
-		tc filter add dev v2 ingress protocol $protocol flower dst_ip "$(addr 3)" action drop &&
-		say 2 SecretLast && wait_for 10 has 1.log SecretLast && stop 2 &&
+		tc filter add dev v2 ingress protocol "${match[@]}" action drop &&
+		say 2 "$(printf 'SecretLast%01000d' 0)" && wait_for 10 has 1.log SecretLast &&
+		stop 2 &&
 		wait_for 10 has 3.log SecretLast && tc filter del dev v2 ingress
 }
 

@@ -246,6 +246,22 @@ kill_bg() {
 link_cut() { printf 'link set v%s down\n' "$@" | ip -batch -; }
 link_heal() { printf 'link set v%s up\n' "$@" | ip -batch -; }
 
+# relays on|off NODE...: pass or drop the plain IPv4 datagrams that these nodes send to a
+# relay. Without relays, a failed link has no detour. The hop is byte 33 of the datagram.
+relays() {
+	local i
+	for i in "${@:2}"; do
+		if [ "$1" = on ]; then
+			echo 'qdisc del dev eth0 clsact'
+		else
+			echo 'qdisc add dev eth0 clsact'
+			echo 'filter add dev eth0 egress protocol ip u32 match u16 0x4753 0xffff' \
+				'at 28 match u32 0 0xffffffff at 32' \
+				'match u8 1 0xff at 61 action drop'
+		fi | tc -n "n$i" -batch - || return
+	done
+}
+
 # Kill all jobs, and delete all nodes and the bridge. Fail if a namespace remains.
 nodes_down() {
 	local i pids

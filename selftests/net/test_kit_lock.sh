@@ -115,7 +115,9 @@ watcher() {
 	clear && start watch 3 show -w --owner 1000 w && wait_for 5 lists free &&
 		start a 1 w -- sleep 1000 && wait_for 5 lists 'free holds' && queue 2 w holds &&
 		kill_bg a && wait_for 5 lists 'free holds free' &&
-		as_user 2 -n w -- sh -c 'until [ $(grep -c holds watch.out) = 2 ]; do usleep 50000; done'
+		as_user 2 -n w -- sh -c 'for i in $(seq "$0"); do
+			[ $(grep -c holds watch.out) != 2 ] || exit 0; usleep 50000
+		done; exit 1' $((200 * scale))
 }
 try "root's watch keeps no user out of a free lock, and prints only changes" watcher
 
@@ -275,8 +277,9 @@ try 'a frozen holder writes after its successor, and the token keeps it out' fro
 # Node 1 has rejoined last, so it is the one to be excluded. It learns that only a round
 # trip before the others go on.
 one_link() {
-	two_in_line escaped --stand-by && ip -n n1 route add blackhole "$(addr 3)" &&
-		passed 2 && ip -n n1 route del blackhole "$(addr 3)" && heal 1 &&
+	two_in_line escaped --stand-by && relays off 1 3 &&
+		ip -n n1 route add blackhole "$(addr 3)" && passed 2 &&
+		ip -n n1 route del blackhole "$(addr 3)" && relays on 1 3 && heal 1 &&
 		wait_for 5 queue 2 k 'holds waits' && kill_bg b && passed 3
 }
 try 'one link fails: the stand-by takes over, and the old primary queues again' one_link

@@ -164,6 +164,7 @@ scenario() {
 group=five
 check 'five nodes form a cluster' nodes_up 5
 check 'their members are in one view' members five 1 2 3 4 5
+check 'no failed link will have a detour' relays off 1 2 3 4 5
 
 others() {
 	local i

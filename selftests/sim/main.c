@@ -47,6 +47,7 @@ static struct sim_case request;
  * @target: if not NULL, stop silently when this property is violated
  * @caught: the seed that violated @target
  * @taken: datagrams that were received as part of a run
+ * @relayed: runs in which a third node has forwarded DATA
  * @rolled_back: runs in which a snapshot was resumed
  * @voided: those of them that ended early, see snapshot.c
  * @by_proxy: runs in which a lease was extended by proxy
@@ -64,6 +65,7 @@ struct tally {
 	u64 failed;
 	u64 done;
 	u64 taken;
+	u64 relayed;
 	u64 rolled_back;
 	u64 voided;
 	u64 by_proxy;
@@ -230,6 +232,7 @@ static void report(struct tally *t, u64 seed)
 	__atomic_add_fetch(&t->steps, S.steps, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->done, 1, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->taken, S.taken, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->relayed, S.relayed, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->rolled_back, S.rolled_back, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->voided, S.voided, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->by_proxy, !!S.proxy_leases, __ATOMIC_RELAXED);
@@ -523,6 +526,9 @@ static int run_range(struct tally *t, const struct sim_opts *o)
 		printf("sim: hash %016llx\n", t->hash);
 	if (t->taken)
 		printf("sim: %llu datagrams were received in runs\n", t->taken);
+	if (t->relayed)
+		printf("sim: in %llu seeds a third node has relayed data\n",
+		       t->relayed);
 	if (t->rolled_back)
 		printf("sim: %llu seeds resumed a snapshot; %llu of them ended "
 		       "because a node relied on it\n",

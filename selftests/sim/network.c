@@ -339,6 +339,8 @@ static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf,
 	u64 wait;
 
 	version_check_packet(from, path, buf);
+	if (S.no_relay && ((struct gpe_w_head *)buf->data)->hop)
+		return;
 	if (!S.healed && attack_intercept(from->index, path, buf))
 		return;
 	if (!queued(from, buf->len, &wait) || S.cut[from->index][to] ||

@@ -264,6 +264,7 @@ static void transmit(struct host *h, const struct gpe_act_send *send,
 		     struct gpe_shim_buf *buf)
 {
 	secure_check_send(container_of(h, struct sim_node, host), send);
+	detour_check_send(container_of(h, struct sim_node, host), send, buf);
 	sim_send(container_of(h, struct sim_node, host), send, buf);
 }
 
@@ -337,6 +338,7 @@ static void one_step(struct sim_node *n, struct gpe_event *ev)
 		sim_corpus(n, ev);
 	snapshot_follow(n, ev);
 	validation_prepare(n, ev);
+	detour_prepare(ev);
 	sim_engine_step(n, ev);
 	S.steps++;
 	if (S.hashed)

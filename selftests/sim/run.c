@@ -317,6 +317,8 @@ static void setup(const struct sim_case *c)
 	draw_restarts(scenario);
 	draw_attacks(scenario);
 	S.xfers = !scenario;
+	/* With relays, few failed links would lead to the search for a clique. */
+	S.no_relay = !scenario && S.seed % 5 == 0;
 	check_init();
 	for (i = 0; i < S.n_nodes; i++) {
 		S.node[i].index = i;
@@ -497,6 +499,9 @@ void sim_run_case(const struct sim_case *c)
 		S.healed = S.late_at;
 		await_convergence();
 	}
+	detour_check_ended();
+	if (!c->scenario && !big() && S.seed % 7 == 0)
+		detour_check_link();
 	for (i = 0; i < S.n_nodes && !S.failed; i++)
 		if (S.node[i].host.engine)
 			sim_read(&S.node[i], true);

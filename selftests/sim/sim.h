@@ -338,6 +338,8 @@ struct sim {
 	bool aliases; /* a peer's addresses are configured as one node */
 	bool nat; /* no node knows the addresses at which its peers see it */
 	u64 nic_down[SIM_NETWORKS]; /* per network: nodes whose NIC is down */
+	bool no_relay; /* the network drops the datagrams for relays */
+	bool relayed; /* a relay has forwarded DATA */
 	bool failed;
 	const char *property;
 	char message[200];
@@ -711,6 +713,17 @@ void state_work(struct sim_sock *s);
 void secure_check_send(const struct sim_node *n,
 		       const struct gpe_act_send *send);
 void secure_observe(const struct sim_node *n, u64 epoch);
+
+/* check/detour.c */
+void detour_prepare(const struct gpe_event *ev);
+void detour_check_send(const struct sim_node *n,
+		       const struct gpe_act_send *send,
+		       struct gpe_shim_buf *buf);
+/* Return the node through which the running node @from reaches @to, or SIM_NODES. */
+u32 detour_relay(u32 from, u32 to);
+/* In a cluster that has converged: wait for the end of all detours; cut one link. */
+void detour_check_ended(void);
+void detour_check_link(void);
 
 /* check/expel.c */
 void expel_observe(const struct sim_node *n, const struct gpe_node_info *info);

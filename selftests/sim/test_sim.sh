@@ -87,6 +87,11 @@ result $? 'a mutant changes the hash'
 "$sim" --seeds 20 --no-shrink | grep -qE '^sim: [0-9]{3,} datagrams were received in runs'
 result $? 'random seeds reach the runs of fragments'
 
+"$sim" --seeds 40 --nodes 4 --no-shrink >"$tmp/out"
+relayed=$(sed -n 's/^sim: in \([0-9]*\) seeds a third node has relayed.*/\1/p' "$tmp/out")
+[ "${relayed:-0}" -ge 3 ]
+result $? "a third node relays data in ${relayed:-0} of 40 seeds"
+
 # ---- large epochs ----
 
 "$sim" --seeds 24 --nodes 6 --no-shrink >"$tmp/out"

@@ -56,7 +56,7 @@ local ALIASES = { rank = 'u2', set = 'b' }
 local FIELDS = [[
 magic x2 Magic; version u1 Version; key_id x4 Key id; inc u8 Source incarnation
 number u8 Packet number; salt x8 Salt; ciphertext b Ciphertext; tag b16 Authentication tag
-type u1 Type; header_len u2 Length of the header part; src u4 Source node
+type u1 Type; hop u1 Hop; header_len u2 Length of the header part; src u4 Source node
 cluster b8 Cluster; dst_inc u8 Destination incarnation; epoch u8 Epoch
 payload b Payload; zero b1 Reserved; extension b Fields of a later version
 
@@ -570,11 +570,12 @@ local function datagram()
 		return
 	end
 	expect(clear.version == VERSION, 'version ' .. clear.version, UNKNOWN_VERSION)
-	local v = read('type zero header_len src')
+	local v = read('type hop header_len src')
 	local cluster, node = take('cluster')
 	if cluster:find('^[!-~]+\0*$') then node:append_text(' (' .. cluster:match('[!-~]+') .. ')') end
 	local name = expect(NAMES.type[v.type], 'unknown packet type')
 	say('%s node=%d epoch=%s', name, v.src, tostring(read('dst_inc epoch').epoch))
+	if v.hop ~= 0 then say('hop=%d', v.hop) end
 	within(start + v.header_len - at, function() dispatch(BODIES, name) end)
 	if at < limit then say('len=%d', limit - at) end
 	rest('payload')

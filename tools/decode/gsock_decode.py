@@ -251,7 +251,8 @@ class Decoder:
 
 def describe(d):
     key = 'plain' if d.key_id == PLAIN else f'key {d.key_id.hex()}'
-    return ' '.join([key, f'node {d.node} inc {d.incarnation} number {d.number}',
+    hop = [f'hop {d.plain[CLEAR_LEN + 1]}'] if d.plain[CLEAR_LEN + 1] else []
+    return ' '.join([key, *hop, f'node {d.node} inc {d.incarnation} number {d.number}',
                      f'epoch {d.epoch}', d.type, *d.items, f'length {len(d.payload)}'])
 
 

@@ -66,6 +66,20 @@ const char *node_text(uint64_t id, const char *host, char *buf)
 	return buf;
 }
 
+const char *path_reason_text(const struct gsock_rec *peer, char *buf)
+{
+	const char *text = gsock_peer_reason_text(
+		gsock_rec_num(peer, GSOCK_A_PEER_REASON));
+	uint64_t relay = gsock_rec_num(peer, GSOCK_A_PEER_RELAY);
+	char name[NODE_TEXT_MAX];
+
+	if (!relay)
+		return text;
+	snprintf(buf, PATH_TEXT_MAX, "%s, reached through node %s", text,
+		 node_text(relay, "", name));
+	return buf;
+}
+
 uint32_t node_by_name(const char *name)
 {
 	const char *suffix = strrchr(name, '#');

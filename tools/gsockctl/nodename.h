@@ -13,6 +13,11 @@
 #define NODE_TEXT_MAX 96
 const char *node_text(uint64_t id, const char *host, char *buf);
 
+/* Describe what is wrong with the path to @peer, and name its relay; or return "". */
+#define PATH_TEXT_MAX (NODE_TEXT_MAX + 160)
+struct gsock_rec;
+const char *path_reason_text(const struct gsock_rec *peer, char *buf);
+
 /* Return the id of the node that node_text() or the list of peers calls @name, or 0. */
 uint32_t node_by_name(const char *name);
 

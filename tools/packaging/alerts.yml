@@ -81,6 +81,14 @@ groups:
       summary: >-
         The path from {{ $labels.instance }} to {{ $labels.peer }} at {{ $labels.address }}
         is down.
+  - alert: GsockPeerRelayed
+    expr: gsock_peer_relayed == 1
+    for: 5m
+    labels: { severity: warning }
+    annotations:
+      summary: >-
+        The link between {{ $labels.instance }} and {{ $labels.peer }} has failed, and a
+        third node relays their traffic.
   - alert: GsockRoundTripHigh
     expr: >
       gsock_peer_round_trip_seconds

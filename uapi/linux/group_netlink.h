@@ -135,6 +135,8 @@ enum gsock_bearer_state {
  * @GSOCK_PEER_REASON_LOOPED: the node's own datagrams arrive from this address
  * @GSOCK_PEER_REASON_EXPELLED: the administrator has expelled the node at this
  *   address
+ * @GSOCK_PEER_REASON_RELAYED: the direct link has failed, and a third node
+ *   forwards the datagrams
  */
 enum gsock_peer_reason {
 	GSOCK_PEER_REASON_NONE,
@@ -146,6 +148,7 @@ enum gsock_peer_reason {
 	GSOCK_PEER_REASON_SECURE,
 	GSOCK_PEER_REASON_LOOPED,
 	GSOCK_PEER_REASON_EXPELLED,
+	GSOCK_PEER_REASON_RELAYED,
 };
 
 /**
@@ -335,6 +338,7 @@ enum {
 	GSOCK_A_PEER_EXPULSIONS_SYNCED,
 	GSOCK_A_PEER_PROBES,
 	GSOCK_A_PEER_PROBES_LOST,
+	GSOCK_A_PEER_RELAY,
 
 	__GSOCK_A_PEER_MAX,
 	GSOCK_A_PEER_MAX = (__GSOCK_A_PEER_MAX - 1)

@@ -160,6 +160,8 @@ definitions:
         doc: the node's own datagrams arrive from this address
       - name: expelled
         doc: the administrator has expelled the node at this address
+      - name: relayed
+        doc: the direct link has failed, and a third node forwards the datagrams
   -
     name: reject-reason
     type: enum
@@ -560,6 +562,9 @@ attribute-sets:
       - name: probes-lost
         type: u32
         doc: How many of these probes got no reply.
+      - name: relay
+        type: u32
+        doc: Id of the node through which the peer is reached; 0 if directly.
   -
     name: peer-addr
     subset-of: peer
@@ -1000,7 +1005,7 @@ operations:
                         rtt-us, mtu, tx-packets, tx-bytes, tx-drops, rx-packets,
                         rx-bytes, epoch, version, version-min, version-max,
                         version-decided,
-                        ping-ns, expulsions-synced, probes, probes-lost ]
+                        ping-ns, expulsions-synced, probes, probes-lost, relay ]
     -
       name: group-get
       doc: |

@@ -82,7 +82,11 @@ u8 *gpe_send_begin(struct gpe_ctx *ctx, struct gpe_dests to, u32 size)
 	struct gpe_act_send *send;
 	struct gpe_act *act;
 
-	if (out->used + size > GPE_ARENA) {
+	/* Each detour may need a copy. */
+	if (out->used + size > GPE_ARENA ||
+	    (unlikely(ctx->n_detours) &&
+	     (out->used + (ctx->n_detours + 1) * GPE_HDR_MAX > GPE_ARENA ||
+	      out->n + ctx->n_detours >= GPE_ACTS_MAX))) {
 		out->more = true;
 		return NULL;
 	}
@@ -93,6 +97,8 @@ u8 *gpe_send_begin(struct gpe_ctx *ctx, struct gpe_dests to, u32 size)
 	send->to = to;
 	send->mcast = false;
 	send->lossy = false;
+	send->relayed = false;
+	send->no_detour = false;
 	send->pad = 0;
 	send->hdr = out->arena + out->used;
 	send->n_segs = 0;
@@ -111,21 +117,6 @@ void gpe_send_pad(struct gpe_ctx *ctx, u32 len)
 
 	send->pad = len;
 	send->len += len;
-}
-
-void gpe_send_end(struct gpe_ctx *ctx, u32 hdr_len)
-{
-	struct gpe_out *out = ctx->out;
-	struct gpe_act_send *send = &out->act[out->n - 1].send;
-
-	if (!hdr_len || (!send->to.n && !send->mcast)) {
-		out->n--;
-		return;
-	}
-	send->hdr_len = hdr_len;
-	send->len += hdr_len;
-	out->used += ALIGN(hdr_len, 8);
-	ctx->counters[GPE_CNT_TX_PACKETS] += send->to.n;
 }
 
 /*

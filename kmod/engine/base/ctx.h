@@ -190,6 +190,14 @@ struct gpe_pace {
 	u64 lossy_window;
 };
 
+/* A path whose datagrams go through a third node; see detect/failover.c. */
+struct gpe_detour {
+	u16 path, via; /* to the other end, and to the third node */
+	u64 inc; /* of the node at @path */
+	u64 since, until; /* its start, and the end of the hold-down */
+	u64 alive_until; /* D/2 after the last packet through @via */
+};
+
 /* Preallocated cells; owned by ctx.c. */
 struct gpe_pool {
 	struct gpe_cell *free;
@@ -238,6 +246,8 @@ struct gpe_ctx {
 	struct gpe_set awaited; /* nodes that owe a reply, and are to be polled */
 	struct gpe_set suspects; /* gpe_detect_suspects() at the last check */
 	u32 frag_len;		/* payload bytes of a fragment */
+	u32 n_detours;
+	struct gpe_detour detour[GPE_DETOURS_MAX];
 
 	/* regions and their streams */
 	struct gpe_region_table regions;
@@ -395,6 +405,16 @@ static inline struct gpe_dests gpe_dests_begin(struct gpe_ctx *ctx, u32 max)
 	return (struct gpe_dests){};
 }
 
+/* Return the index of the detour of @path, or @ctx->n_detours. */
+static inline u32 gpe_detour_find(const struct gpe_ctx *ctx, u32 path)
+{
+	u32 i = 0;
+
+	while (i < ctx->n_detours && ctx->detour[i].path != path)
+		i++;
+	return i;
+}
+
 /* Add @path, unless it is GPE_NO_PATH, to the list that was started last. */
 static inline void gpe_dests_add(struct gpe_ctx *ctx, struct gpe_dests *to,
 				 u32 path)
@@ -434,8 +454,7 @@ static __always_inline struct gpe_dests gpe_dests_of(struct gpe_ctx *ctx,
 /*
  * Start a datagram to @to and return a header buffer of @size bytes. If the
  * output is full, set gpe_out.more and return NULL. gpe_send_seg() appends
- * payload. gpe_send_end() completes the datagram, or cancels it if @hdr_len is
- * 0 or it has no destination.
+ * payload, and gpe_send_end() completes the datagram.
  */
 u8 *gpe_send_begin(struct gpe_ctx *ctx, struct gpe_dests to, u32 size);
 
@@ -453,7 +472,6 @@ static inline void gpe_send_seg(struct gpe_ctx *ctx, const struct gpe_seg *seg)
 void gpe_send_lossy(struct gpe_ctx *ctx);
 /* Append @len zero bytes to the payload. */
 void gpe_send_pad(struct gpe_ctx *ctx, u32 len);
-void gpe_send_end(struct gpe_ctx *ctx, u32 hdr_len);
 /* Take a cell from the pool and zero @size bytes of it; NULL if none is left. */
 void *gpe_cell_get(struct gpe_ctx *ctx, size_t size);
 void gpe_cell_put(struct gpe_ctx *ctx, void *cell);

@@ -289,3 +289,153 @@ enum gpe_peer_reason gpe_failover_reason(const struct gpe_node *node,
 		return GPE_PEER_REASON_PMTU_CLAMPED;
 	return GPE_PEER_REASON_NONE;
 }
+
+/* ---- detours through a third node; see "Rules of detours" in protocol.rst ---- */
+
+/* Return true if @path is a direct two-way link to a node of the view. */
+static bool gpe_relay_link(const struct gpe_node *node, u32 path)
+{
+	return path != GPE_NO_PATH && node->path[path].two_way &&
+	       node->path[path].view_rank != GPE_NO_RANK &&
+	       gpe_detour_find(&node->ctx, path) == node->ctx.n_detours;
+}
+
+/* Return true if the node at @p has replied to a direct probe within D/2. */
+static bool gpe_direct_works(struct gpe_node *node, const struct gpe_path *p)
+{
+	const struct gpe_path *q;
+
+	gpe_for_each_path_to(q, node, p->id, p->inc)
+		if (node->ctx.now < q->fo.direct_until)
+			return true;
+	return false;
+}
+
+static void gpe_relay_forward(struct gpe_ctx *ctx, struct gpe_ev_packet *ev,
+			      struct gpe_dests to)
+{
+	u32 len = be16_to_cpu(((struct gpe_w_head *)ev->hdr)->hdr_len);
+	struct gpe_seg seg = { ev->buf, ev->off + len, ev->len - len };
+	struct gpe_w_head *w = (void *)gpe_send_begin(ctx, to, len);
+
+	if (!w)
+		return;
+	memcpy(w, ev->hdr, len);
+	w->clear.salt = 0;
+	w->hop = GPE_HOP_SECOND;
+	ctx->out->act[ctx->out->n - 1].send.relayed = true;
+	ctx->out->act[ctx->out->n - 1].send.lossy = w->type == GPE_PK_LOSSY;
+	gpe_send_seg(ctx, &seg);
+	gpe_send_end(ctx, len);
+	gpe_count(ctx, GPE_CNT_RELAYED);
+}
+
+/* Check the sender of @pkt, and follow its relay. Of two, the lower id wins. */
+static bool gpe_detour_rx(struct gpe_node *node, struct gpe_pkt *pkt)
+{
+	struct gpe_ctx *ctx = &node->ctx;
+	struct gpe_path *p = &node->path[pkt->path];
+	struct gpe_detour *d = &ctx->detour[gpe_detour_find(ctx, p->nr)];
+	u64 now = ctx->now;
+
+	if (!gpe_detect_check_sender(node, pkt))
+		return false;
+	if (d == ctx->detour + ctx->n_detours) {
+		if (pkt->type == GPE_PK_PROBE || gpe_direct_works(node, p))
+			return true;
+		*d = (struct gpe_detour){ p->nr, pkt->via, p->inc, now, 0, 0 };
+		ctx->n_detours++;
+		gpe_detect_queue(node, p, GPE_TX_HB);
+		gpe_set_add(&node->path_changed, p->view_rank);
+		ctx->pending |= GPE_PENDING_PATHS;
+	}
+	if (node->path[pkt->via].id <= node->path[d->via].id) {
+		d->via = pkt->via;
+		d->alive_until = now + ctx->cfg.detect_ns / 2;
+	}
+	return true;
+}
+
+bool gpe_relay_rx(struct gpe_node *node, struct gpe_ev_packet *ev,
+		  struct gpe_pkt *pkt)
+{
+	bool forward = pkt->hop == GPE_HOP_FIRST;
+	u64 inc = forward ? pkt->dst_inc : pkt->src_inc;
+	struct gpe_path *from = &node->path[ev->path];
+	struct gpe_ctx *ctx = &node->ctx;
+	u32 rank, far = GPE_NO_PATH;
+
+	for (rank = 0; rank < ctx->ep.n && inc != from->inc; rank++)
+		if (ctx->ep.nodes[rank].inc == inc &&
+		    (forward || ctx->ep.nodes[rank].id == pkt->src))
+			far = ctx->ep.nodes[rank].path;
+	if (far == GPE_NO_PATH || !gpe_relay_link(node, from->nr) ||
+	    (forward ? !gpe_relay_link(node, far) :
+		       gpe_detour_find(ctx, far) == GPE_DETOURS_MAX)) {
+		gpe_count(ctx, GPE_CNT_DROP_RELAY);
+		return false;
+	}
+	pkt->via = from->nr;
+	if (!forward) {
+		pkt->path = far;
+		return gpe_detour_rx(node, pkt);
+	}
+	/* The content is for another node: check only the sender. */
+	pkt->type = GPE_PK_PROBE;
+	pkt->dst_inc = 0;
+	if (gpe_detect_check_sender(node, pkt))
+		gpe_relay_forward(ctx, ev, gpe_dest_path(ctx, far));
+	return false;
+}
+
+void gpe_detours_check(struct gpe_node *node)
+{
+	struct gpe_ctx *ctx = &node->ctx;
+	struct gpe_detour *d = ctx->detour;
+
+	while (d < ctx->detour + ctx->n_detours) {
+		struct gpe_path *p = &node->path[d->path], *q;
+		s64 age = ctx->now - d->since - ctx->cfg.heartbeat_ns;
+
+		age = clamp_t(s64, age, 1, ctx->cfg.detect_ns);
+		if (!gpe_direct_works(node, p))
+			d->until = ctx->now + GPE_HOLDDOWN * age;
+		if (p->inc != d->inc || p->view_rank == GPE_NO_RANK ||
+		    ctx->now >= min(d->alive_until, d->until)) {
+			/* Do not follow the other end, which takes D/2 to notice. */
+			p->fo.direct_until += ctx->cfg.detect_ns / 4;
+			*d = ctx->detour[--ctx->n_detours];
+			continue;
+		}
+		gpe_for_each_path_to(q, node, p->id, p->inc) {
+			q->fo.via = q->nr;
+			gpe_detect_queue(node, q, GPE_TX_TRIAL);
+		}
+		gpe_set_add(&ctx->awaited, p->view_rank); /* neighbor or not */
+		d++;
+	}
+}
+
+void gpe_relay_search(struct gpe_node *node, struct gpe_path *p)
+{
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	u64 half = node->ctx.cfg.detect_ns / 2;
+	u32 i, via, first = ep->self + p->view_rank;
+	const struct gpe_path *q;
+
+	gpe_for_each_path_to(q, node, p->id, p->inc)
+		if (q->view_rank == GPE_NO_RANK ||
+		    gpe_path_silence(node, q) < half)
+			return;
+	/* The bound spares a partition a scan of all nodes for each silent one. */
+	for (i = 0; i < 2 * GPE_DETOURS_MAX; i++) {
+		via = ep->nodes[(first + p->fo.trials++) % ep->n].path;
+		if (gpe_relay_link(node, via) &&
+		    gpe_path_silence(node, &node->path[via]) < half &&
+		    gpe_paths_has(&node->path[via].reaches, p)) {
+			p->fo.via = via;
+			gpe_detect_queue(node, p, GPE_TX_TRIAL);
+			return;
+		}
+	}
+}

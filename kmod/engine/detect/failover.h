@@ -22,6 +22,9 @@ struct gpe_path_failover {
 	u32 probes_acked;
 	u64 probe_start_ns;
 	u64 probe_nonce;	/* nonce to echo in the ACK of a data probe */
+	u64 direct_until; /* D/2 after the last reply to a direct probe */
+	u16 via; /* the path for GPE_TX_TRIAL: this one, or a relay's */
+	u16 trials; /* selects the next relay to try */
 };
 
 /*
@@ -53,5 +56,12 @@ bool gpe_data_probe_send(struct gpe_node *node, struct gpe_path *to, bool ack);
 /* Return the reason for which @p is degraded, if any. */
 enum gpe_peer_reason gpe_failover_reason(const struct gpe_node *node,
 					 const struct gpe_path *p);
+/* Like gpe_detect_check_sender(), for a packet with a hop. Forward it if it asks. */
+bool gpe_relay_rx(struct gpe_node *node, struct gpe_ev_packet *ev,
+		  struct gpe_pkt *pkt);
+/* End the detours that are broken or needless, and try the direct paths. */
+void gpe_detours_check(struct gpe_node *node);
+/* If the node at @p is silent on all paths, probe it through the next relay. */
+void gpe_relay_search(struct gpe_node *node, struct gpe_path *p);
 
 #endif /* GPE_DETECT_FAILOVER_H */

@@ -200,6 +200,9 @@ static void gpe_probe_reply_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		p->rtt.ping_ns = max_t(u64, node->ctx.now - sent, 1);
 	if (sent == p->rtt.loss_sent_ns)
 		p->rtt.loss_bits &= ~1U;
+	if (!pkt->hop)
+		p->fo.direct_until =
+			node->ctx.now + node->ctx.cfg.detect_ns / 2;
 	/* Bit 0 is no part of the time. */
 	p->keys.probed_ns = max(p->keys.probed_ns, sent | 1);
 	gpe_pmtu_probe_acked(node, p, sent);
@@ -340,6 +343,10 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		break;
 	case GPE_PK_PROBE:
 		p->hb.echo_nonce = pkt->hb.nonce;
+		p->hb.echo_via = pkt->hop ? pkt->via : pkt->path;
+		/* It has not waited behind data, even if heartbeats are lost. */
+		if (!(p->hb.flags & GPE_HBF_QUEUE))
+			p->hb.seq_ns = node->ctx.now;
 		gpe_detect_queue(node, p, GPE_TX_ECHO);
 		break;
 	case GPE_PK_GOODBYE:
@@ -395,6 +402,7 @@ static void gpe_detect_check(struct gpe_node *node)
 	struct gpe_path *p;
 	u64 next;
 
+	gpe_detours_check(node);
 	if (det->watch.large && gpe_watch_check(node)) {
 		if (node->ctx.now >= det->watch.tell_ns)
 			gpe_detect_announce(node);
@@ -413,6 +421,8 @@ static void gpe_detect_check(struct gpe_node *node)
 		    (p->quiet && !p->polled))
 			continue;
 		gpe_detect_queue(node, p, GPE_TX_PROBE);
+		if (node->ctx.n_detours < GPE_DETOURS_MAX)
+			gpe_relay_search(node, p);
 		busy = true;
 	}
 	gpe_update_suspects(node);
@@ -511,10 +521,26 @@ static void gpe_hb_fill(struct gpe_node *node)
 	gpe_lease_request(node, hb);
 }
 
+/* Start a packet for the node at @to on the path @via, which is @to or a relay's. */
+static u8 *gpe_via_begin(struct gpe_node *node, const struct gpe_path *to,
+			 u32 via, enum gpe_pkt_type type)
+{
+	struct gpe_ctx *ctx = &node->ctx;
+	u8 *p = gpe_control_begin(ctx, gpe_dest_path(ctx, via), type, to->inc,
+				  gpe_path_version(node, to->nr));
+
+	if (p)
+		ctx->out->act[ctx->out->n - 1].send.no_detour = true;
+	if (p && via != to->nr)
+		((struct gpe_w_head *)p - 1)->hop = GPE_HOP_FIRST;
+	return p;
+}
+
 static bool gpe_hb_send(struct gpe_node *node, struct gpe_path *to, u64 nonce)
 {
 	struct gpe_pkt_hb *hb = &node->detect->hb;
-	u8 *p = gpe_path_begin(node, to, GPE_PK_HB, 0);
+	u8 *p = nonce ? gpe_via_begin(node, to, to->hb.echo_via, GPE_PK_HB) :
+			gpe_path_begin(node, to, GPE_PK_HB, 0);
 
 	if (!p)
 		return false;
@@ -538,9 +564,11 @@ static bool gpe_refuse_send(struct gpe_node *node, const struct gpe_path *to)
 	return p;
 }
 
-bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad)
+bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad,
+		    bool trial)
 {
-	u8 *p = gpe_path_begin(node, to, GPE_PK_PROBE, to->inc);
+	u8 *p = trial ? gpe_via_begin(node, to, to->fo.via, GPE_PK_PROBE) :
+			gpe_path_begin(node, to, GPE_PK_PROBE, to->inc);
 	u64 nonce = ((node->ctx.now & ~1ULL) + !!pad) ^ to->salt;
 
 	if (!p)
@@ -559,7 +587,7 @@ void gpe_detect_ping(struct gpe_node *node, u32 path)
 	p->rtt.ping_sent_ns = node->ctx.now & ~1ULL;
 	p->rtt.ping_ns = 0;
 	if (node->n_bearers && node->ctx.state != GPE_ST_STOPPED)
-		gpe_probe_send(node, p, 0);
+		gpe_probe_send(node, p, 0, false);
 }
 
 /*
@@ -591,10 +619,12 @@ static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 	case GPE_TX_ECHO:
 		return gpe_hb_send(node, to, to->hb.echo_nonce);
 	case GPE_TX_PROBE:
-		if (!gpe_probe_send(node, to, 0))
+		if (!gpe_probe_send(node, to, 0, false))
 			return false;
 		gpe_loss_sample(node, to);
 		return true;
+	case GPE_TX_TRIAL:
+		return gpe_probe_send(node, to, 0, true);
 	case GPE_TX_REFUSE:
 		return gpe_refuse_send(node, to);
 	case GPE_TX_EXPELLED:

@@ -16,7 +16,7 @@ struct gpe_path_hb {
 	u8 flags;		/* GPE_HBF_* */
 	u8 version; /* protocol version of @epoch */
 	u64 number; /* its packet number, or 0 */
-	u64 seq_ns; /* arrival of that heartbeat, or 0 */
+	u64 seq_ns; /* arrival of that heartbeat or a later probe, or 0 */
 	u32 votes;
 	u32 expected;		/* expected votes */
 	u32 view_votes;		/* total votes of the sender's node view */
@@ -28,6 +28,7 @@ struct gpe_path_hb {
 	u64 rx_ns; /* arrival of the last periodic heartbeat, or 0 */
 	u64 joining_ns; /* since when the sender is ready to join, or 0 */
 	u64 echo_nonce;		/* nonce of its last probe, for our reply */
+	u16 echo_via; /* the path on which that probe has arrived */
 	u32 next_id; /* where the list in our next heartbeat begins */
 	char host[GPE_HOST_MAX + 1];
 };
@@ -46,10 +47,11 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Handle the expiry of the heartbeat timer or of the check timer. */
 void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm);
 /*
- * Probe the node at @to. Padding of @pad bytes makes this a PMTU probe.
- * Return false if the output is full.
+ * Probe the node at @to. Padding of @pad bytes makes this a PMTU probe. A @trial
+ * is a GPE_TX_TRIAL. Return false if the output is full.
  */
-bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad);
+bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad,
+		    bool trial);
 /* Probe @path, which is below GPE_PATHS_MAX, and time the reply to that probe. */
 void gpe_detect_ping(struct gpe_node *node, u32 path);
 /* Send the packets in gpe_detect.due, until the output is full. */

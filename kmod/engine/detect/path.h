@@ -90,6 +90,7 @@ enum gpe_detect_tx {
 	GPE_TX_HB,
 	GPE_TX_ECHO, /* the heartbeat that replies to a probe */
 	GPE_TX_PROBE,
+	GPE_TX_TRIAL, /* a probe on another way than the one in use */
 	GPE_TX_REFUSE,
 	GPE_TX_EXPELLED, /* the REFUSE that carries the list of expulsions */
 	GPE_TX_HELLO, /* has no path */

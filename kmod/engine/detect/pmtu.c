@@ -134,7 +134,8 @@ bool gpe_pmtu_probe_send(struct gpe_node *node, struct gpe_path *to)
 	bool raise = gpe_pmtu_raise_due(node, to);
 	u32 size = raise ? to->pmtu.unclamped : gpe_pmtu_size(to);
 
-	if (!gpe_probe_send(node, to, gpe_pmtu_pad(node, size, GPE_PROBE_LEN)))
+	if (!gpe_probe_send(node, to, gpe_pmtu_pad(node, size, GPE_PROBE_LEN),
+			    false))
 		return false;
 	if (raise)
 		to->pmtu.raise_ns = node->ctx.now | 1;

@@ -73,8 +73,8 @@ static void gpe_response_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	    pkt->challenge.nonce != p->proof.nonce ||
 	    !gpe_nonce_outstanding(node, &p->proof))
 		return;
-	/* A relayed response cannot displace the node that has this address. */
-	if (!direct && p->up && p->mh.confirmed)
+	/* A redirected response cannot displace the node that has this address. */
+	if (!direct && !pkt->hop && p->up && p->mh.confirmed)
 		return;
 	if (!gpe_path_identify(node, pkt))
 		return;

@@ -307,7 +307,7 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			rgn->pace_at = gpe_pace_sent(ctx, ranks, len);
 		else if (len > 0)
 			bytes += len;
-		if (run && !paced && dests.n)
+		if (run && !paced && dests.n && !ctx->n_detours)
 			bytes += gpe_tx_run(ctx, rgn, run, from, to);
 	}
 	if (bytes && gpe_set_intersects(ranks, ctx->measured))

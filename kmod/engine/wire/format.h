@@ -33,11 +33,14 @@ struct gpe_w_node {
 	__be64 inc;
 } __packed;
 
+/* A relayed datagram makes its first hop to the relay, and its second from it. */
+enum gpe_hop { GPE_HOP_DIRECT, GPE_HOP_FIRST, GPE_HOP_SECOND };
+
 /* Common header. With the body it makes @hdr_len bytes; the payload follows. */
 struct gpe_w_head {
 	struct gpe_w_clear clear;
 	u8 type;
-	u8 zero;
+	u8 hop; /* enum gpe_hop */
 	__be16 hdr_len;
 	__be32 src;
 	__be64 cluster;

@@ -37,7 +37,7 @@ u32 gpe_wire_open(struct gpe_ctx *ctx, u8 *p, enum gpe_pkt_type type,
 	w->clear.number = cpu_to_be64(++ctx->tx_number);
 	w->clear.salt = 0;
 	w->type = type;
-	w->zero = 0;
+	w->hop = GPE_HOP_DIRECT;
 	w->src = cpu_to_be32(ctx->cfg.id);
 	w->cluster = cpu_to_be64(ctx->cfg.cluster);
 	w->dst_inc = cpu_to_be64(dst_inc);
@@ -50,6 +50,53 @@ void gpe_wire_close(u8 *p, u32 hdr_len)
 	struct gpe_w_head *w = (void *)p;
 
 	w->hdr_len = cpu_to_be16(hdr_len);
+}
+
+/* Turn each destination with a detour into a datagram that precedes the others. */
+static noinline void gpe_send_detours(struct gpe_ctx *ctx, struct gpe_out *out)
+{
+	struct gpe_act_send *send = &out->act[out->n - 1].send, *first;
+	u32 i = send->to.n, nr;
+	struct gpe_w_head *w;
+
+	while (i--) {
+		nr = gpe_detour_find(ctx, send->to.path[i]);
+		if (nr == ctx->n_detours)
+			continue;
+		/* Datagrams may share the list; only the first one reorders it. */
+		send->to.n--;
+		swap(send->to.path[i], send->to.path[send->to.n]);
+		first = send;
+		if (send->to.n) {
+			out->act[out->n] = out->act[out->n - 1];
+			send = &out->act[out->n++].send;
+			w = (void *)out->arena + out->used;
+			send->hdr = memcpy(w, first->hdr, first->hdr_len);
+			out->used += ALIGN(send->hdr_len, 8);
+			w->clear.number = cpu_to_be64(++ctx->tx_number);
+		}
+		w = (void *)first->hdr;
+		w->hop = GPE_HOP_FIRST;
+		w->dst_inc = w->dst_inc ?: cpu_to_be64(ctx->detour[nr].inc);
+		first->to = (struct gpe_dests){ &ctx->detour[nr].via, 1 };
+	}
+}
+
+void gpe_send_end(struct gpe_ctx *ctx, u32 hdr_len)
+{
+	struct gpe_out *out = ctx->out;
+	struct gpe_act_send *send = &out->act[out->n - 1].send;
+
+	if (!hdr_len || (!send->to.n && !send->mcast)) {
+		out->n--;
+		return;
+	}
+	send->hdr_len = hdr_len;
+	send->len += hdr_len;
+	out->used += ALIGN(hdr_len, 8);
+	ctx->counters[GPE_CNT_TX_PACKETS] += send->to.n;
+	if (unlikely(ctx->n_detours) && !send->no_detour)
+		gpe_send_detours(ctx, out);
 }
 
 u32 __gpe_wire_body(u8 *p, const struct gpe_set *region, u64 seq, u64 upto,
@@ -708,8 +755,7 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 	const struct gpe_w_head *w = (const void *)ev->hdr;
 	u32 hdr_len;
 
-	if (ev->len < GPE_WIRE_HDR || ev->hdr_len < GPE_WIRE_HDR ||
-	    ev->hdr_len > ev->len)
+	if (ev->hdr_len < GPE_WIRE_HDR || ev->hdr_len > ev->len)
 		return GPE_BAD(SHORT);
 	if (be16_to_cpu(w->clear.magic) != GPE_MAGIC ||
 	    !gpe_wire_readable(ctx, w))
@@ -722,10 +768,14 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 	if (hdr_len < GPE_WIRE_HDR || hdr_len > GPE_HDR_MAX ||
 	    hdr_len > ev->hdr_len)
 		return GPE_BAD(SHORT);
-	if (w->clear.zero || w->zero)
+	if (w->clear.zero ||
+	    (unlikely(w->hop) &&
+	     (w->hop > GPE_HOP_SECOND || !w->dst_inc ||
+	      ev->len > GPE_DGRAM_MAX - !!w->clear.key_id * GPE_AUTH_TAG_LEN)))
 		return GPE_BAD(MALFORMED);
 	pkt->type = w->type;
 	pkt->version = w->clear.version;
+	pkt->hop = w->hop;
 	pkt->path = ev->path;
 	pkt->src = be32_to_cpu(w->src);
 	pkt->src_inc = be64_to_cpu(w->clear.src_inc);

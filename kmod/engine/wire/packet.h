@@ -329,6 +329,8 @@ struct gpe_pkt_ballot {
 struct gpe_pkt {
 	enum gpe_pkt_type type;
 	u8 version;
+	u8 hop; /* enum gpe_hop */
+	u16 via; /* if it has a hop: the path on which it has arrived */
 	u32 path;
 	u32 rank; /* the sender's in this node's epoch, or GPE_NO_RANK */
 	u32 src;
@@ -405,6 +407,8 @@ static inline u32 gpe_wire_pad(u32 idx, u32 n_frags, u32 frag_len, u32 len)
 u32 gpe_wire_open(struct gpe_ctx *ctx, u8 *p, enum gpe_pkt_type type,
 		  u64 dst_inc);
 void gpe_wire_close(u8 *p, u32 hdr_len);
+/* Complete the datagram, or cancel it if @hdr_len is 0 or it has no destination. */
+void gpe_send_end(struct gpe_ctx *ctx, u32 hdr_len);
 /*
  * Decode and validate a packet; of the node, only settings and key ids are read.
  * Return 0, or the drop reason: its enum gpe_counter plus 1.

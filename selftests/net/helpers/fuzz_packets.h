@@ -48,7 +48,7 @@ enum {
 	HOSTILE_AT_SRC_INC = 8,
 	HOSTILE_AT_NUMBER = 16,
 	HOSTILE_AT_TYPE = 32,
-	HOSTILE_AT_ZERO2 = 33,
+	HOSTILE_AT_HOP = 33,
 	HOSTILE_AT_HDR_LEN = 34,
 	HOSTILE_AT_SRC = 36,
 	HOSTILE_AT_CLUSTER = 40,
@@ -88,7 +88,7 @@ enum {
 	X(CLUSTER, "another cluster")                 \
 	X(TYPE, "unknown type")                       \
 	X(HDR_LEN, "another header length")           \
-	X(ZERO, "a reserved byte set")                \
+	X(ZERO, "a reserved byte or hop")             \
 	X(DST_INC, "for another incarnation")         \
 	X(SRC, "from another node or incarnation")    \
 	X(EPOCH, "of another epoch")                  \
@@ -312,11 +312,10 @@ static inline bool hostile_mutate_header(struct hostile_corpus *c,
 		hostile_change(c, p->data + HOSTILE_AT_HDR_LEN, 2);
 		return true;
 	case HOSTILE_ZERO:
-		hostile_change(c,
-			       p->data + (hostile_rand(c, 2) ?
-						  HOSTILE_AT_ZERO :
-						  HOSTILE_AT_ZERO2),
-			       1);
+		if (hostile_rand(c, 2))
+			hostile_change(c, p->data + HOSTILE_AT_ZERO, 1);
+		else
+			p->data[HOSTILE_AT_HOP] = 3 + hostile_rand(c, 253);
 		return true;
 	case HOSTILE_DST_INC:
 		hostile_noise(c, p->data + HOSTILE_AT_DST_INC, 8);

@@ -61,6 +61,7 @@ static u32 n_incarnations;
 static struct {
 	u64 refused;
 	u64 no_memory;
+	u32 path;
 	u64 inc;
 	u64 heard_ns;
 	bool newest;
@@ -217,45 +218,69 @@ static const struct gpe_w_head *head_of(const struct gpe_ev_packet *packet)
 	return (const void *)packet->hdr;
 }
 
+/* Return the path on which @packet counts: if it was relayed, that to its source. */
+static u32 path_of(const struct sim_node *n, const struct gpe_ev_packet *packet)
+{
+	const struct gpe_ctx *ctx = &n->host.engine->ctx;
+	const struct gpe_w_head *head = head_of(packet);
+	int rank;
+
+	if (head->hop != GPE_HOP_SECOND)
+		return packet->path;
+	rank = gpe_rank_of(ctx, be32_to_cpu(head->src),
+			   be64_to_cpu(head->clear.src_inc));
+	return rank < 0 || ctx->ep.nodes[rank].path == GPE_NO_PATH ?
+		       packet->path :
+		       ctx->ep.nodes[rank].path;
+}
+
 void validation_prepare(const struct sim_node *n, const struct gpe_event *ev)
 {
 	const struct gpe_ev_packet *packet = &ev->packet;
 	const struct gpe_node *engine = n->host.engine;
+	u32 path;
 
 	if (ev->type != GPE_EV_PACKET || packet->path >= engine->paths_end)
 		return;
+	path = path_of(n, packet);
+	before.path = path;
 	before.refused = refused(n);
 	before.no_memory = gpe_counters(engine)[GPE_CNT_DROP_NOMEM];
-	before.inc = engine->path[packet->path].inc;
-	before.heard_ns = engine->path[packet->path].heard_ns;
+	before.inc = engine->path[path].inc;
+	before.heard_ns = engine->path[path].heard_ns;
 	before.newest = be64_to_cpu(head_of(packet)->clear.src_inc) !=
 				before.inc ||
 			be64_to_cpu(head_of(packet)->clear.number) >
-				n->validation->highest[packet->path];
+				n->validation->highest[path];
 	before.relies = snapshot_relied_on(n, packet->buf, before.newest);
 }
 
 static void check_packet(struct sim_node *n, const struct gpe_ev_packet *packet)
 {
 	const struct gpe_node *engine = n->host.engine;
-	const struct gpe_path *p = &engine->path[packet->path];
 	const struct gpe_w_head *head = head_of(packet);
-	u64 *highest = &n->validation->highest[packet->path];
+	/* A timer of the same step may have selected another path to the source. */
+	bool decoded = refused(n) == before.refused &&
+		       engine->pkt->number == be64_to_cpu(head->clear.number);
+	u32 path = decoded && head->hop ? engine->pkt->path : before.path;
+	const struct gpe_path *p = &engine->path[path];
+	u64 *highest = &n->validation->highest[path];
 	u64 number = be64_to_cpu(head->clear.number);
 	u64 inc = be64_to_cpu(head->clear.src_inc);
 	u32 i;
 
-	if (p->inc != before.inc) {
+	if (path == before.path && p->inc != before.inc) {
 		check_believed(n, p->inc, before.inc);
 		*highest = 0;
 	}
 	if (head->type == GPE_PK_HELLO)
 		return;
-	if (p->heard_ns > before.heard_ns && !before.newest)
+	if (path == before.path && p->heard_ns > before.heard_ns &&
+	    !before.newest)
 		sim_violation("replay",
 			      "node %u takes the old datagram %llu on path %u "
 			      "for a sign of life",
-			      n->index, number, packet->path);
+			      n->index, number, path);
 	if (refused(n) != before.refused || engine->ctx.state == GPE_ST_STOPPED)
 		return;
 	if (before.relies)
@@ -266,16 +291,14 @@ static void check_packet(struct sim_node *n, const struct gpe_ev_packet *packet)
 		head = (const void *)(packet->hdr + i * packet->len);
 		number = be64_to_cpu(head->clear.number);
 		/* note_accepted() may have moved the table. */
-		highest = &n->validation->highest[packet->path];
+		highest = &n->validation->highest[path];
 		if (inc == p->inc)
 			*highest = max(*highest, number);
-		if (!note_accepted(n, packet->path, inc, number) &&
-		    !find(inc)->resumed)
+		if (!note_accepted(n, path, inc, number) && !find(inc)->resumed)
 			sim_violation("replay",
 				      "node %u accepts datagram %llu of type "
 				      "%u twice on path %u",
-				      n->index, number, head->type,
-				      packet->path);
+				      n->index, number, head->type, path);
 	}
 }
 

@@ -445,6 +445,28 @@
 	  "a parent acknowledges items that its children lack")                \
 	X(TREE_NO_FALLBACK, "Fallback", "tree",                                \
 	  "a stalled stream stays in the tree")                                \
+	X(DETOUR_NO_SEARCH, "Search", "detour",                                \
+	  "a silent node is not probed through others")                        \
+	X(DETOUR_NOT_FOLLOWED, "Following", "detour",                          \
+	  "only the end that has searched uses the relay")                     \
+	X(DETOUR_SAME_NUMBER, "Relaying", "detour",                            \
+	  "the copy for a relay keeps its packet number")                      \
+	X(RELAY_REPEATS, "Relaying", "replay",                                 \
+	  "a relay forwards each copy of a datagram")                          \
+	X(RELAY_OWN_KEY, "Relaying", "detour",                                 \
+	  "a relay seals with the key that it uses itself")                    \
+	X(DETOUR_KEEPS_RELAY, "Failed relay", "detour",                        \
+	  "a detour outlasts its relay")                                       \
+	X(DETOUR_NEVER_ENDS, "Return", "detour",                               \
+	  "a repaired link is not used again")                                 \
+	X(DETOUR_NO_HOLDDOWN, "Return", "detour",                              \
+	  "a detour ends with the first direct reply")                         \
+	X(DETOUR_FULL_HOLDDOWN, "Return", "detour",                            \
+	  "a brief failure has the longest hold-down")                         \
+	X(DETOUR_UNWATCHED, "Return", "detour",                                \
+	  "the ends of a detour are not made neighbors")                       \
+	X(PROBE_MEANS_QUEUE, "Queued heartbeats", "detour",                    \
+	  "probes without heartbeats are taken for a queue")                   \
 	X(LOSSY_NOT_PACED, "Pacing", "congestion",                             \
 	  "best-effort messages ignore the rate limit")                        \
 	X(NO_LOSSY_WINDOW, "Best-effort window", "congestion",                 \

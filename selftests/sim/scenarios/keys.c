@@ -82,7 +82,7 @@ static void rotate(u32 from, u32 to)
 	}
 }
 
-static void key_rotation(void)
+static void rotate_all(bool bad_cable)
 {
 	struct baseline b;
 	u64 drops;
@@ -94,7 +94,8 @@ static void key_rotation(void)
 	form_cluster();
 	b = take_baseline(all());
 	drops = key_drops();
-	S.mix.loss = 50;
+	S.cut[0][1] = S.cut[1][0] = bad_cable;
+	S.mix.loss = bad_cable ? 0 : 50;
 	S.mix.reorder = 50;
 	rotate(NONE, OLD);
 	rotate(OLD, NEW);
@@ -102,6 +103,16 @@ static void key_rotation(void)
 	expect_undisturbed(&b, drops);
 	S.mix.loss = 0;
 	heal(0);
+}
+
+static void key_rotation(void)
+{
+	rotate_all(false);
+}
+
+static void key_rotation_relayed(void)
+{
+	rotate_all(true);
 }
 
 /* Form an idle cluster that refuses plain packets, and whose groups are secure. */
@@ -367,6 +378,8 @@ static void secure_chaos(void)
 }
 
 const struct sim_scenario sim_scenarios_keys[] = {
+	{ "key-rotation-relayed", "keys are replaced while a link has a detour",
+	  3, 5, key_rotation_relayed },
 	{ "key-rotation", "encryption is turned on, rotated and turned off", 2,
 	  5, key_rotation },
 	{ "key-race", "a key is used on one node and deleted on another", 2, 3,

@@ -37,6 +37,7 @@ extern const struct sim_scenario sim_scenarios_client[];
 extern const struct sim_scenario sim_scenarios_credit[];
 extern const struct sim_scenario sim_scenarios_tree[];
 extern const struct sim_scenario sim_scenarios_watch[];
+extern const struct sim_scenario sim_scenarios_detour[];
 extern const struct sim_scenario sim_scenarios_dgram[];
 extern const struct sim_scenario sim_scenarios_congestion[];
 extern const struct sim_scenario sim_scenarios_high_latency[];

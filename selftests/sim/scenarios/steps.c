@@ -279,8 +279,7 @@ void pause_nodes(u32 mask, u32 ms)
 			S.node[i].paused_until = S.now + ms * SIM_MS;
 }
 
-/* Cut (@off) or restore the links from each node of @from to each of @to. */
-void cut(u32 from, u32 to, bool off)
+static void set_links(u32 from, u32 to, bool off)
 {
 	u32 a, b;
 
@@ -291,10 +290,20 @@ void cut(u32 from, u32 to, bool off)
 				S.cut[a][b] = off;
 }
 
+/*
+ * Cut (@off) or restore the links from each node of @from to each of @to. No detour
+ * bridges them, so that the script decides who reaches whom.
+ */
+void cut(u32 from, u32 to, bool off)
+{
+	S.no_relay = true;
+	set_links(from, to, off);
+}
+
 void split(u32 side, bool off)
 {
-	cut(side, all() & ~side, off);
-	cut(all() & ~side, side, off);
+	set_links(side, all() & ~side, off);
+	set_links(all() & ~side, side, off);
 }
 
 void cfg_set(u32 i, const struct gpe_cfg *cfg)

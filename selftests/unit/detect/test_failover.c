@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Path failover and black hole detection. */
 #include "lib/cluster.h"
+#include "wire/control.h"
 
 /* Create @n nodes on two networks, each with one member. */
 static struct u_net *two_networks(u32 n, struct u_sock **s)
@@ -240,6 +241,118 @@ static void gpe_pmtu_clamp__to_the_minimum(void **state)
 	u_free(net);
 }
 
+/*
+ * Give node 2 a probe of @len bytes with @hop, from the address of node 0. Expect
+ * that @counter counts it.
+ */
+static void relay_probe(struct u_net *net, u8 hop, u32 src, u64 dst_inc,
+			u32 len, enum gpe_counter counter)
+{
+	static u8 p[U16_MAX];
+	struct gpe_w_head *head = (void *)p;
+	u32 hdr_len = GPE_WIRE_HDR + GPE_PROBE_LEN;
+	u64 was = u_count(net, 2, counter);
+
+	gpe_wire_open(&net->node[0].host.engine->ctx, p, GPE_PK_PROBE, dst_inc);
+	gpe_control_probe(p + GPE_WIRE_HDR, 1, len - hdr_len);
+	gpe_wire_close(p, hdr_len);
+	head->hop = hop;
+	if (hop == GPE_HOP_SECOND)
+		head->clear.src_inc =
+			cpu_to_be64(net->node[1].host.engine->ctx.inc);
+	head->src = cpu_to_be32(src);
+	u_replay(net, 2, 0, p, len);
+	assert_int_equal(u_count(net, 2, counter), was + 1);
+}
+
+static void gpe_relay_rx__hostile_packets(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u64 inc[3];
+	u32 i;
+
+	(void)state;
+	u_run(net, 500 * U_MS);
+	for (i = 0; i < 3; i++)
+		inc[i] = net->node[i].host.engine->ctx.inc;
+	relay_probe(net, GPE_HOP_FIRST, 1, inc[1], 1000, GPE_CNT_RELAYED);
+	relay_probe(net, 3, 1, inc[1], 1000, GPE_CNT_DROP_MALFORMED);
+	relay_probe(net, GPE_HOP_FIRST, 1, 0, 1000, GPE_CNT_DROP_MALFORMED);
+	relay_probe(net, GPE_HOP_FIRST, 1, inc[1], GPE_DGRAM_MAX + 1,
+		    GPE_CNT_DROP_MALFORMED);
+	/* Back to its source, to the relay itself, and to an unknown node. */
+	relay_probe(net, GPE_HOP_FIRST, 1, inc[0], 1000, GPE_CNT_DROP_RELAY);
+	relay_probe(net, GPE_HOP_FIRST, 1, inc[2], 1000, GPE_CNT_DROP_RELAY);
+	relay_probe(net, GPE_HOP_FIRST, 1, 7, 1000, GPE_CNT_DROP_RELAY);
+	relay_probe(net, GPE_HOP_FIRST, 9, inc[1], 1000,
+		    GPE_CNT_DROP_UNVERIFIED);
+	/* A second hop is not forwarded, and must name a node of the view. */
+	relay_probe(net, GPE_HOP_SECOND, 2, inc[0], 1000, GPE_CNT_DROP_INC);
+	relay_probe(net, GPE_HOP_SECOND, 9, inc[2], 1000, GPE_CNT_DROP_RELAY);
+	assert_int_equal(u_count(net, 2, GPE_CNT_RELAYED), 1);
+	u_free(net);
+}
+
+/* A probe does not renew the report of a queue in its sender's last heartbeat. */
+static void gpe_detect_rx__probe_after_queue(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_node *node = net->node[2].host.engine;
+	struct gpe_path *p;
+
+	(void)state;
+	u_run(net, 500 * U_MS);
+	p = &node->path[gpe_path_lookup(node, 1,
+					net->node[0].host.engine->ctx.inc)];
+	u_link(net, 0, 2, false);
+	u_run(net, U_DETECT_NS / 4);
+	p->hb.flags |= GPE_HBF_QUEUE;
+	relay_probe(net, GPE_HOP_DIRECT, 1, node->ctx.inc, 1000,
+		    GPE_CNT_RX_PACKETS);
+	assert_int_equal(p->heard_ns, node->ctx.now);
+	u_run(net, U_DETECT_NS / 4);
+	assert_in_range(node->lag.queue_until, 1,
+			p->heard_ns + U_DETECT_NS / 4);
+	u_free(net);
+}
+
+/* The link keeps its detour through a view change that its two ends must vote in. */
+static void gpe_detours_check__across_epochs(void **state)
+{
+	struct u_sock *s[4];
+	struct u_net *net = u_group(4, s);
+
+	(void)state;
+	net->relays = true;
+	u_link(net, 0, 1, false);
+	exchange(net, s, 100, U_DETECT_NS / U_MS);
+	assert_int_equal(path_reason(net, 0, 1), GPE_PEER_REASON_RELAYED);
+	u_goodbye(net, u_count(net, 2, GPE_CNT_RELAYED) >
+				       u_count(net, 3, GPE_CNT_RELAYED) ?
+			       3 :
+			       2);
+	u_wait(net, u_members(s[0]) == 3 && u_members(s[1]) == 3, 100);
+	exchange(net, s, 200, 50);
+	u_check(net);
+	u_free(net);
+}
+
+/* The relay forwards a GOODBYE before it gets its own, which ends the link. */
+static void gpe_send_end__goodbye_on_detour(void **state)
+{
+	struct u_sock *s[3];
+	struct u_net *net = u_group(3, s);
+
+	(void)state;
+	net->relays = true;
+	u_link(net, 0, 1, false);
+	exchange(net, s, 100, U_DETECT_NS / U_MS);
+	u_goodbye(net, 1);
+	u_wait(net, u_members(s[0]) == 2, 20);
+	u_check(net);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -253,6 +366,10 @@ int main(void)
 		cmocka_unit_test(
 			gpe_failover_check_stalled__not_while_peer_pauses_data),
 		cmocka_unit_test(gpe_pmtu_clamp__to_the_minimum),
+		cmocka_unit_test(gpe_relay_rx__hostile_packets),
+		cmocka_unit_test(gpe_detect_rx__probe_after_queue),
+		cmocka_unit_test(gpe_detours_check__across_epochs),
+		cmocka_unit_test(gpe_send_end__goodbye_on_detour),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -33,6 +33,7 @@ static void transmit(struct host *h, const struct gpe_act_send *send,
 		net->sent++;
 		if (to >= net->n || net->cut[n->index][to] ||
 		    net->network >= 32 ||
+		    (buf->data[W_AT(hop)] && !net->relays) ||
 		    net->networks_down >> net->network & 1)
 			continue;
 		if (net->filter)

@@ -175,6 +175,7 @@ struct u_net {
 	u64 rng;
 	struct u_node node[U_NODES];
 	bool cut[U_NODES][U_NODES];
+	bool relays; /* pass datagrams for relays, which bridge cuts */
 	u32 networks_down;	/* mask of networks that drop all packets */
 	u32 network;		/* for the filter: the network of the packet */
 	u_filter *filter;

@@ -118,6 +118,17 @@ static void show_peer_versions(struct table *t, const struct gsock_rec *peers,
 		   peers ? versions_text(versions_of_peer(peers), text) : "-");
 }
 
+static void show_peer_relay(struct table *t, const struct gsock_rec *peers,
+			    uint64_t inc)
+{
+	char text[PATH_TEXT_MAX];
+
+	while (peers && !(gsock_rec_num(peers, GSOCK_A_PEER_RELAY) &&
+			  gsock_rec_num(peers, GSOCK_A_PEER_INC) == inc))
+		peers = gsock_rec_next(peers);
+	table_cell(t, "%s", peers ? path_reason_text(peers, text) : "");
+}
+
 /* Print the nodes of the view in rank order, and mark the local node with a star. */
 static void show_view(const struct gsock_rec *node,
 		      const struct gsock_rec *peers, bool details)
@@ -159,7 +170,10 @@ static void show_view(const struct gsock_rec *node,
 				   versions_text(versions_of_node(node), text));
 		else
 			show_peer_versions(t, peers, inc);
-		table_cell(t, "%s", self ? "* this node" : "");
+		if (self)
+			table_cell(t, "* this node");
+		else
+			show_peer_relay(t, peers, inc);
 	}
 	table_print(t);
 }

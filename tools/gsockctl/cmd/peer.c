@@ -142,6 +142,7 @@ const struct field peer_fields[] = {
 	{ "first_path", GSOCK_A_PEER_FIRST_PATH, FIELD_NUM },
 	{ "reason", GSOCK_A_PEER_REASON, FIELD_PEER_REASON },
 	{ "reason_text", GSOCK_A_PEER_REASON, FIELD_PEER_TEXT },
+	{ "relay", GSOCK_A_PEER_RELAY, FIELD_NUM },
 	{ "dup_id", GSOCK_A_PEER_DUP_ID, FIELD_NUM },
 	{ "expected_votes", GSOCK_A_PEER_EXPECTED_VOTES, FIELD_NUM },
 	{ "epoch", GSOCK_A_PEER_EPOCH, FIELD_ID },
@@ -205,8 +206,8 @@ static void show_peer_notes(struct table *t, const struct gsock_rec *rec,
 			    const struct gsock_rec *rejected)
 {
 	uint64_t first = gsock_rec_num(rec, GSOCK_A_PEER_FIRST_PATH);
-	const char *reason =
-		gsock_peer_reason_text(gsock_rec_num(rec, GSOCK_A_PEER_REASON));
+	char text[PATH_TEXT_MAX];
+	const char *reason = path_reason_text(rec, text);
 	const char *with = "", *found = "";
 	char buf[ADDR_TEXT_MAX] = "", what[REASON_TEXT_MAX];
 	struct inaddr addr;

@@ -210,8 +210,8 @@ static void show_reply(const struct ping *ping, struct target *t,
 		       const struct gsock_rec *peer)
 {
 	uint64_t ns = gsock_rec_num(peer, GSOCK_A_PEER_PING_NS);
-	int reason = gsock_rec_num(peer, GSOCK_A_PEER_REASON);
-	char text[NODE_TEXT_MAX];
+	char text[NODE_TEXT_MAX], buf[PATH_TEXT_MAX];
+	const char *reason = path_reason_text(peer, buf);
 	struct json_object *obj;
 	double ms = ns / 1e6;
 
@@ -222,14 +222,16 @@ static void show_reply(const struct ping *ping, struct target *t,
 	if (ping->cmd->json) {
 		obj = event_json("reply", t);
 		json_object_object_add(obj, "rtt_ns", json_num(ns));
+		json_object_object_add(
+			obj, "relay",
+			json_num(gsock_rec_num(peer, GSOCK_A_PEER_RELAY)));
 		json_line(obj);
 		return;
 	}
 	printf("reply from %s at %s: seq=%u time=%.3f ms%s%s\n",
 	       node_text(gsock_rec_num(peer, GSOCK_A_PEER_NODE),
 			 gsock_rec_str(peer, GSOCK_A_PEER_HOST), text),
-	       t->at, t->sent, ms, reason ? ", " : "",
-	       gsock_peer_reason_text(reason));
+	       t->at, t->sent, ms, *reason ? ", " : "", reason);
 }
 
 static void show_timeout(const struct ping *ping, const struct target *t,

@@ -27,6 +27,7 @@ static void show_paths(const struct known *k, uint32_t id)
 {
 	char addr[ADDR_TEXT_MAX], ago[AGO_TEXT_MAX], what[REASON_TEXT_MAX];
 	const struct gsock_rec *peers = k->peers, *rejected;
+	char text[PATH_TEXT_MAX];
 
 	for (; peers; peers = gsock_rec_next(peers)) {
 		if (gsock_rec_num(peers, GSOCK_A_PEER_NODE) != id ||
@@ -36,6 +37,8 @@ static void show_paths(const struct known *k, uint32_t id)
 		printf("last seen at %s %s ago: %s\n", addr_text(peers, addr),
 		       ago,
 		       gsock_rec_num(peers, GSOCK_A_PEER_UP) ? "up" : "down");
+		if (gsock_rec_num(peers, GSOCK_A_PEER_RELAY))
+			printf("%s: %s\n", addr, path_reason_text(peers, text));
 		rejected = find_addr(k->rejected, peers, gsock_rec_port(peers));
 		if (rejected && *key_rejection_text(rejected, what))
 			printf("%s %s\n", addr, what);

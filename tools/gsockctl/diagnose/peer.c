@@ -289,6 +289,7 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
 	int reason = gsock_rec_num(peer, GSOCK_A_PEER_REASON);
 	char at[ENDPOINT_TEXT_MAX], who[NAMED_PEER_MAX], loss[REASON_TEXT_MAX];
+	char text[PATH_TEXT_MAX];
 	struct inaddr addr;
 
 	/* check_incomplete() reports a placeholder that has a name. */
@@ -308,6 +309,11 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 		add_msg(r->problems,
 			"peer %s is this host at another port than its bearer, and counts as a vote: gsockctl peer del %s; or add a bearer at port %u, if other nodes expect it there",
 			at, at, gsock_rec_port(peer));
+	else if (reason == GSOCK_PEER_REASON_RELAYED)
+		add_msg(r->problems,
+			"%s: %s: repair the link, route or firewall before "
+			"either node restarts",
+			who, path_reason_text(peer, text));
 	else if (reason)
 		add_msg(r->problems, "%s: %s", who,
 			gsock_peer_reason_text(reason));

@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Scenarios of detours: a link fails, and its two nodes stay in the view. */
+#include "scenarios/steps.h"
+#include "scenarios/scenario.h"
+
+enum { GAP_MS = 10, D_MS = GPE_DETECT_NS / SIM_MS };
+/* The hold-down of a direct path, and the time until both ends have noticed. */
+enum { RETURN_MS = 12 * D_MS };
+
+static void form(u32 *a, u32 *b)
+{
+	S.n_networks = 1 + sim_rand(2);
+	S.aliases = true;
+	S.gro = S.seed % 2;
+	form_quiet_cluster();
+	join_group(all(), 0, false);
+	*a = sim_rand(S.n_nodes);
+	*b = (*a + 1 + sim_rand(S.n_nodes - 1)) % S.n_nodes;
+}
+
+/*
+ * Let @a and @b send safe messages for @ms, which need the link in both directions.
+ * No member in @mask may wait longer than @pause_ms for the next one.
+ */
+static void expect_flow(u32 a, u32 b, u32 mask, u32 ms, u32 pause_ms)
+{
+	u32 read[SIM_NODES] = { 0 }, at[SIM_NODES] = { 0 }, t, i;
+
+	for (t = 0; t < ms && !S.failed; t += GAP_MS) {
+		struct sim_sock *s = sock_of(t / GAP_MS % 2 ? a : b, 0);
+
+		if (!s->pending)
+			sim_multicast(s, GPE_SAFE, sim_chance(100) ? 5000 : 64);
+		run_ms(GAP_MS);
+		for (i = 0; i < S.n_nodes; i++) {
+			if (!(mask & bit(i)))
+				continue;
+			sim_read(&S.node[i], true);
+			if (sock_of(i, 0)->n_read != read[i])
+				at[i] = t;
+			read[i] = sock_of(i, 0)->n_read;
+			if (t - at[i] > pause_ms)
+				sim_violation("detour",
+					      "node %u has waited for %u ms", i,
+					      t - at[i]);
+		}
+	}
+}
+
+static void expect_relayed(u32 a, u32 b, bool relayed)
+{
+	if ((detour_relay(a, b) != SIM_NODES) != relayed ||
+	    (detour_relay(b, a) != SIM_NODES) != relayed)
+		fail("detour", relayed ? "both ends should use a relay" :
+					 "both ends should send directly");
+}
+
+static void expect_undisturbed(const struct baseline *base)
+{
+	if (!S.failed && (counter_sum(all(), GPE_CNT_SUSPICIONS) ||
+			  counter_sum(all(), GPE_CNT_BLACKHOLES)))
+		fail("detour", "no node should be suspected");
+	expect_at_most(base, 0, 0, "a link that has a detour");
+}
+
+/* The fault outlasts the proofs of the path, and is then repaired. */
+static void bad_cable(bool both_ways)
+{
+	struct baseline base;
+	u64 relayed, replays;
+	u32 a, b;
+
+	form(&a, &b);
+	base = take_baseline(all());
+	replays = counter_sum(all(), GPE_CNT_DROP_REPLAY);
+	expect_flow(a, b, all(), between(100, 1200), 100);
+	S.cut[a][b] = true;
+	S.cut[b][a] = both_ways;
+	expect_flow(a, b, all(), 2 * D_MS, D_MS);
+	expect_flow(a, b, all(), 11 * D_MS, 100);
+	expect_relayed(a, b, true);
+	/* Later, a second path starts a new window, and drops what is in flight. */
+	if (!S.failed && counter_sum(all(), GPE_CNT_DROP_REPLAY) != replays)
+		fail("detour", "no datagram should be taken for a replay");
+	S.cut[a][b] = S.cut[b][a] = false;
+	expect_flow(a, b, all(), RETURN_MS, 400);
+	expect_relayed(a, b, false);
+	relayed = counter_sum(all(), GPE_CNT_RELAYED);
+	expect_flow(a, b, all(), D_MS, 100);
+	if (!S.failed && counter_sum(all(), GPE_CNT_RELAYED) != relayed)
+		fail("detour", "nothing should be relayed after the repair");
+	expect_undisturbed(&base);
+}
+
+static void cable_down(void)
+{
+	bad_cable(true);
+}
+
+static void cable_one_way(void)
+{
+	bad_cable(false);
+}
+
+/* The two ends are not neighbors, and keep their detour although they are idle. */
+static void cable_far(void)
+{
+	struct baseline base;
+	u32 a, b, ms;
+
+	form(&a, &b);
+	run_ms(3 * D_MS);
+	a = at_rank(1, 0);
+	b = at_rank(1 + S.n_nodes / 2, 0);
+	base = take_baseline(all());
+	S.cut[a][b] = true;
+	S.cut[b][a] = sim_chance(500);
+	expect_flow(a, b, all(), 2 * D_MS, D_MS);
+	for (ms = 0; ms < 6 * D_MS && !S.failed; ms += GAP_MS) {
+		run_ms(GAP_MS);
+		expect_relayed(a, b, true);
+	}
+	expect_undisturbed(&base);
+}
+
+/* Only the first of the failures costs a pause. */
+static void cable_flaps(void)
+{
+	struct baseline base;
+	u32 a, b, i;
+
+	form(&a, &b);
+	base = take_baseline(all());
+	for (i = 0; i < 8; i++) {
+		S.cut[a][b] = S.cut[b][a] = i % 2 == 0;
+		expect_flow(a, b, all(), between(D_MS, 2 * D_MS),
+			    i ? 100 : D_MS);
+	}
+	expect_undisturbed(&base);
+}
+
+/* The link works again as soon as it has a detour, which then ends early. */
+static void cable_glitch(void)
+{
+	struct baseline base;
+	u32 a, b, ms;
+
+	form(&a, &b);
+	base = take_baseline(all());
+	S.cut[a][b] = S.cut[b][a] = true;
+	for (ms = 0; ms < D_MS && detour_relay(a, b) == SIM_NODES; ms += GAP_MS)
+		run_ms(GAP_MS);
+	run_ms(GAP_MS);
+	expect_relayed(a, b, true);
+	S.cut[a][b] = S.cut[b][a] = false;
+	expect_flow(a, b, all(), 3 * D_MS, 400);
+	expect_relayed(a, b, false);
+	expect_undisturbed(&base);
+}
+
+/* An attacker sends what one end and the relay have sent again, to all nodes. */
+static void cable_replayed(void)
+{
+	struct baseline base;
+	u32 a, b, i;
+
+	form(&a, &b);
+	base = take_baseline(all());
+	S.cut[a][b] = S.cut[b][a] = true;
+	expect_flow(a, b, all(), D_MS, D_MS);
+	for (i = 0; i < 2 * S.n_nodes && !S.failed; i++) {
+		struct sim_route r =
+			attack_route(i % 2 ? a : detour_relay(a, b));
+
+		r.to = i / 2;
+		r.delay_ns = 5 * SIM_MS;
+		/* The copies must not bridge the link. */
+		if (r.from != a || r.to != b)
+			attack_forward(&r, D_MS);
+	}
+	expect_flow(a, b, all(), 2 * D_MS, 100);
+	expect_undisturbed(&base);
+}
+
+/* The relay crashes, or loses its link to one end. Another node takes over. */
+static void relay_fails(void)
+{
+	u32 a, b, relay, rest = all();
+	struct baseline base;
+
+	form(&a, &b);
+	S.cut[a][b] = true;
+	S.cut[b][a] = sim_chance(500);
+	expect_flow(a, b, all(), between(D_MS, 2 * D_MS), D_MS);
+	expect_relayed(a, b, true);
+	if (S.failed)
+		return;
+	relay = detour_relay(a, b);
+	if (sim_chance(500)) {
+		rest &= ~bit(relay);
+		crash(bit(relay));
+	} else {
+		S.cut[b][relay] = S.cut[relay][b] = true;
+	}
+	base = take_baseline(rest);
+	/* A crash stops safe messages until the next view, with or without a detour. */
+	expect_flow(a, b, rest, 4 * D_MS, rest == all() ? D_MS : D_MS + 300);
+	expect_relayed(a, b, true);
+	if (!S.failed && !one_view(rest))
+		fail("detour", "both ends should stay in the view");
+	expect_at_most(&base, rest != all(), 2, "the failure of a relay");
+}
+
+/*
+ * A node has as many detours as it may. With two more failed links, it is excluded. If
+ * those led to its relays, the ends compete for the detours. The two that get none may
+ * then fall silent at different times, and be excluded one by one instead.
+ */
+static void detours_full(void)
+{
+	struct baseline base;
+	u32 a, b, i, cuts = 0, relays = 0, rest = 0;
+
+	form(&a, &b);
+	base = take_baseline(all());
+	for (i = 1; i <= GPE_DETOURS_MAX + 2; i++) {
+		b = (a + i) % S.n_nodes;
+		S.cut[a][b] = S.cut[b][a] = true;
+		cuts |= bit(b);
+		if (i != GPE_DETOURS_MAX)
+			continue;
+		expect_flow(a, b, all(), 3 * D_MS, D_MS);
+		expect_undisturbed(&base);
+	}
+	for (i = 0; i < S.n_nodes; i++)
+		if (detour_relay(a, i) != SIM_NODES)
+			relays |= bit(detour_relay(a, i));
+	run_ms(5 * D_MS);
+	b = (b + 1) % S.n_nodes;
+	for (i = 0; i < S.n_nodes; i++)
+		if (S.node[i].last_epoch == S.node[b].last_epoch)
+			rest |= bit(i);
+	if (!(relays & cuts) || __builtin_popcount(all() & ~rest) != 2)
+		rest = all() & ~bit(a);
+	expect_view(rest, D_MS,
+		    "a node with too many failed links should be excluded");
+	expect_at_most(&base, __builtin_popcount(all() & ~rest), 4,
+		       "too many failed links");
+}
+
+const struct sim_scenario sim_scenarios_detour[] = {
+	{ "cable-down", "a link fails, and a third node relays", 3, 6,
+	  cable_down },
+	{ "cable-one-way", "one direction fails, and a third node relays", 3, 6,
+	  cable_one_way },
+	{ "cable-far", "a link fails between nodes that are not neighbors", 12,
+	  13, cable_far },
+	{ "cable-flaps", "a link fails again and again", 3, 5, cable_flaps },
+	{ "cable-glitch", "a link fails briefly", 3, 5, cable_glitch },
+	{ "cable-replayed", "an attacker repeats relayed datagrams", 3, 5,
+	  cable_replayed },
+	{ "relay-fails", "the relay of a failed link fails too", 4, 6,
+	  relay_fails },
+	{ "detours-full", "a node loses more links than it may have detours",
+	  12, 13, detours_full },
+	{ 0 }
+};
