@@ -283,7 +283,6 @@ static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 {
 	bool larger = cost > cr->tx_needed;
 
-	cr->needed_ns = ctx->now;
 	cr->tx_joint |= joint;
 	if (larger)
 		cr->tx_needed = cost;
@@ -340,6 +339,23 @@ static void gpe_credit_withdraw(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	gpe_credit_request_end(cr);
 	gpe_credit_return(ctx, cr);
+}
+
+/*
+ * Return true if the unused grant at @cr's node has expired ("Renewal"). The engine
+ * does not learn when a sender gives up, so it wakes the senders at half time.
+ */
+static bool gpe_credit_expired(struct gpe_ctx *ctx, struct gpe_credit *cr,
+			       bool granted)
+{
+	u64 half;
+
+	if (!granted)
+		cr->renewed_ns = ctx->now;
+	half = cr->renewed_ns + GPE_CREDIT_IDLE_NS / 2;
+	if (ctx->now > half && cr->grp->woken_ns <= half)
+		gpe_credit_wake(ctx, cr->grp);
+	return ctx->now > cr->renewed_ns + GPE_CREDIT_IDLE_NS;
 }
 
 /* Return true if a message of @cost needs a grant from @cr's node, or has one. */
@@ -449,6 +465,7 @@ static int gpe_credit_survey(struct gpe_ctx *ctx, struct gpe_group *grp,
 {
 	u32 cost = gpe_cost(ev->len), rank;
 	struct gpe_credit *cr = NULL;
+	bool joint = gpe_set_count(mask) > 1;
 
 	gpe_credit_settle(grp);
 	gpe_set_for_each(rank, mask) {
@@ -457,11 +474,9 @@ static int gpe_credit_survey(struct gpe_ctx *ctx, struct gpe_group *grp,
 		cr = gpe_credit_after(ctx, grp, cr, rank);
 		if (!cr)
 			return -ENOMEM;
-		/* A sender still waits: keep its grant from expiring. */
-		if (cr->tx_needed) {
-			cr->needed_ns = ctx->now;
-			lack->requested = true;
-		}
+		lack->requested |= !!cr->tx_needed;
+		if (cost >= cr->tx_needed && (cr->tx_joint || !joint))
+			cr->renewed_ns = ctx->now;
 		lack->large |= gpe_credit_is_large(cr, cost);
 		if (gpe_credit_is_self(cr)) {
 			if (!gpe_credit_own_fits(cr, ev))
@@ -503,7 +518,10 @@ static void gpe_credit_ask(struct gpe_ctx *ctx, struct gpe_group *grp,
 		if (self && gpe_credit_available(cr) >= cost) {
 			gpe_set_del(&lack->nodes, rank);
 		} else if (self || cr->tx_refused) {
-			gpe_credit_wait_at(ctx, cr);
+			/* Only a peer's update withdraws, or senders wake each other. */
+			if (self)
+				gpe_credit_wait_at(ctx, cr);
+			cr->awaited = true;
 			if (lack->large)
 				break;
 		}
@@ -609,18 +627,23 @@ static void gpe_credit_rx_update(struct gpe_ctx *ctx, struct gpe_credit *cr,
 	if (!cr->tx_window && in->need && gpe_credit_unasked(cr->grp))
 		gpe_credit_queue_update(ctx, cr);
 	cr->tx_window = in->need;
+	if (gpe_credit_expired(ctx, cr, cr->tx_granted))
+		gpe_credit_request_end(cr);
 	cr->tx_granted = in->kind == GPE_CREDIT_HELD;
 	if (in->kind == GPE_CREDIT_RECALL ||
 	    (cr->tx_granted && !cr->tx_needed)) {
 		gpe_credit_return(ctx, cr);
 		return;
 	}
-	if (!cr->tx_needed)
-		list_del_init(&cr->request_link);
 	if (in->limit > cr->tx_limit) {
 		cr->tx_limit = in->limit;
 		gpe_credit_wake_for(ctx, cr);
 	}
+	/* A request that is met is not repeated, and remembered only for its grant. */
+	if (gpe_credit_available(cr) >= cr->tx_needed)
+		list_del_init(&cr->request_link);
+	if (list_empty(&cr->request_link) && !cr->tx_granted)
+		gpe_credit_request_end(cr);
 	cr->tx_refused = (in->flags & GPE_CREDIT_WAIT) &&
 			 gpe_credit_available(cr) < cr->tx_needed;
 	if (cr->tx_refused)
@@ -795,15 +818,15 @@ static void gpe_credit_request_output(struct gpe_ctx *ctx)
 
 	list_for_each_entry_safe(cr, next, &ctx->credit.requests,
 				 request_link) {
-		/* Give back a credit grant that stays unused after the wake-up. */
+		/* No sender has tried again since the last wake-up. */
 		if (cr->tx_needed && list_empty(&cr->grp->blocked_link) &&
-		    ctx->now > max(cr->needed_ns, cr->grp->woken_ns) +
-				       GPE_CREDIT_IDLE_NS)
+		    ctx->now > cr->grp->woken_ns + GPE_CREDIT_IDLE_NS)
 			gpe_credit_withdraw(ctx, cr);
+		/* Credit from this node needs no packet, only timers. */
 		if (gpe_credit_is_self(cr)) {
-			/*
-			 * Credit from this node needs no packet, only timers.
-			 */
+			if (gpe_credit_expired(ctx, cr,
+					       cr->grant && !cr->grant_used))
+				gpe_credit_withdraw(ctx, cr);
 			gpe_credit_report_slow(ctx, cr);
 			if (!cr->tx_needed)
 				list_del_init(&cr->request_link);

@@ -90,7 +90,7 @@ struct gpe_credit {
 	bool tx_refused; /* the peer cannot meet our request yet */
 	bool awaited; /* wake the senders when tx_limit rises */
 	u64 request_ns; /* time of the last credit request */
-	u64 needed_ns; /* time when a local sender last needed the credit */
+	u64 renewed_ns; /* when a sender last needed the grant, or there was none */
 	u64 request_interval; /* current retransmission backoff, ns */
 	u64 rx_bytes; /* cumulative bytes delivered from the peer */
 	u64 unread; /* cost of the peer's messages not yet read here */

@@ -169,6 +169,8 @@
 	  "idle senders keep the whole budget")                                \
 	X(GRANTS_KEPT, "Grants", "V11",                                        \
 	  "a waiting sender keeps the grants of higher ranks")                 \
+	X(ANY_SENDER_RENEWS, "Renewal", "V11",                                 \
+	  "any message keeps an unused grant from expiring")                   \
 	X(CREDIT_OF_ONE_EPOCH, "Credit across epochs", "credit",               \
 	  "messages of a closed epoch do not count against the limit")         \
 	X(UNATTRIBUTED_IGNORED, "Unattributed messages", "V13",                \

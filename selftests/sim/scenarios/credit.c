@@ -126,6 +126,30 @@ static void grants_compete(void)
 	resume();
 }
 
+/*
+ * A sender gives up a large message when its requests are out, and goes on with small
+ * ones. Another node needs the grants.
+ */
+static void grant_abandoned(void)
+{
+	u32 i = sim_rand(S.n_nodes), other = (i + 1) % S.n_nodes, ms;
+
+	form_group();
+	sim_multicast(sock_of(i, 0), GPE_FIFO, GPE_MSG_MAX);
+	if (sock_of(i, 0)->pending)
+		gpe_buf_put(sock_of(i, 0)->submit.buf);
+	sock_of(i, 0)->pending = false;
+	run_ms(50);
+	sim_multicast(sock_of(other, 0), GPE_FIFO, GPE_MSG_MAX);
+	for (ms = 0; ms < 3000 && sock_of(other, 0)->pending; ms += 50) {
+		if (!sock_of(i, 0)->pending)
+			sim_multicast(sock_of(i, 0), GPE_FIFO, 10);
+		run_ms(50);
+	}
+	if (!S.failed && sock_of(other, 0)->pending)
+		fail("V11", "an abandoned grant blocks another node");
+}
+
 const struct sim_scenario sim_scenarios_credit[] = {
 	{ "lone-sender", "one of many nodes sends", 5, 7, lone_sender },
 	{ "slow-sender", "one of many nodes sends now and then", 5, 7,
@@ -134,5 +158,7 @@ const struct sim_scenario sim_scenarios_credit[] = {
 	  7, 7, loans_move },
 	{ "grants-compete", "all nodes send a large message at once", 3, 4,
 	  grants_compete },
+	{ "grant-abandoned", "a sender gives up a large message", 2, 4,
+	  grant_abandoned },
 	{ 0 }
 };

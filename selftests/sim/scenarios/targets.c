@@ -124,6 +124,7 @@ static const struct {
 	{ "NO_CREDIT_BUDGET", "loans-move" },
 	{ "NO_RECALL", "loans-move" },
 	{ "GRANTS_KEPT", "grants-compete" },
+	{ "ANY_SENDER_RENEWS", "grant-abandoned" },
 	{ "NO_RETRANSMIT_BACKOFF", "pmtu-black-hole" },
 	{ "EXPECTED_TOO_LOW", "discovery-surplus" },
 	{ "HELLO_ONCE", "discovery-merge" },
