@@ -285,7 +285,7 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	u64 dst_inc = gpe_set_count(ranks) == 1 ?
 			      ctx->ep.nodes[gpe_set_first(ranks)].inc :
 			      0;
-	struct gpe_dests dests = gpe_dests_of(ctx, ranks);
+	struct gpe_dests dests = {};
 	u32 bytes = 0;
 	int len = 0;
 
@@ -297,6 +297,9 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			gpe_region_rearm(ctx, rgn);
 			break;
 		}
+		/* Only now: hundreds of streams may be waiting for pacing. */
+		if (!dests.path)
+			dests = gpe_dests_of(ctx, ranks);
 		if (paced)
 			gpe_pace_poll(ctx, gpe_set_and(ranks, ctx->paced),
 				      origin != rgn->self ||
@@ -535,8 +538,11 @@ void gpe_region_output(struct gpe_ctx *ctx)
 	if (ctx->state == GPE_ST_NORMAL && ctx->opening.active)
 		return;
 	list_for_each_entry_safe(rgn, next, &ctx->regions.work, work) {
-		if (!gpe_region_tx(ctx, rgn))
+		/* A region that fills the output must not starve the others. */
+		if (!gpe_region_tx(ctx, rgn)) {
+			list_move_tail(&rgn->work, &ctx->regions.work);
 			return;
+		}
 		list_del_init(&rgn->work);
 	}
 }
