@@ -268,7 +268,7 @@ struct gpe_ctx {
 	u64 lamport;		/* Lamport clock, shared by all groups */
 	struct gpe_group_table groups;
 	u64 last_index; /* last directory log entry applied in this epoch */
-	bool log_due;		/* directory log entries may have arrived */
+	bool log_due;		/* log entries may have arrived, or become stable */
 	/* Coordinator: groups with changes to write to the directory log. */
 	struct list_head batches;
 	/* Like @batches, for large groups, whose changes are rate-limited. */

@@ -137,17 +137,14 @@ bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 
 /*
  * Return true if @xreq must wait because a later epoch might not know of its
- * donor ("Known donors"). The next step looks again; an ACK causes one.
+ * donor ("Known donors"). gpe_log_apply_all() ends the wait.
  */
 static bool gpe_donor_unknown(struct gpe_node *node,
 			      const struct gpe_xfer_req *xreq)
 {
 	struct gpe_region *dir = gpe_region_dir(&node->ctx);
 
-	if (!dir || xreq->index <= dir->own->stable)
-		return false;
-	node->dir.xfer_reqs_due = true;
-	return true;
+	return dir && xreq->index > dir->own->stable;
 }
 
 /* Recount each donor's recipients. Return true if any replica can donate. */

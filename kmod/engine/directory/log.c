@@ -532,6 +532,7 @@ void gpe_log_apply_all(struct gpe_node *node)
 
 	while (node->ctx.log_due) {
 		node->ctx.log_due = false;
+		node->dir.xfer_reqs_due = !list_empty(&node->dir.xfer_reqs);
 		dir = gpe_region_dir(&node->ctx);
 		for (i = 0; dir && i < dir->n; i++) {
 			gpe_log_apply_stream(node, &dir->stream[i]);

@@ -595,7 +595,6 @@ static void gpe_floor_output(struct gpe_node *node)
 	struct gpe_region *rgn;
 	struct gpe_stage *st;
 
-	gpe_dir_retry(node);
 	list_for_each_entry(rgn, &node->ctx.regions.list, all) {
 		st = list_first_entry_or_null(&rgn->closing, struct gpe_stage,
 					      closing);
@@ -610,7 +609,10 @@ static void gpe_floor_output(struct gpe_node *node)
 
 void gpe_dir_output(struct gpe_node *node)
 {
-	if (node->dir.deferred_due) {
+	/* The timer has expired, or a log entry has been applied. */
+	bool retry = node->dir.deferred_due;
+
+	if (retry) {
 		node->dir.deferred_due = false;
 		node->ctx.log_due = true;
 		gpe_log_poll(node);
@@ -627,7 +629,7 @@ void gpe_dir_output(struct gpe_node *node)
 	gpe_batches_output(node);
 	gpe_barrier_output(node);
 	gpe_donor_output(node);
-	if (node->dir.floor.report_due)
+	if (retry && node->dir.floor.report_due)
 		gpe_floor_output(node);
 	/* The coordinator may have just rejected a request of its own member. */
 	if (!list_empty(&node->dir.rejects)) {
@@ -637,6 +639,6 @@ void gpe_dir_output(struct gpe_node *node)
 	}
 	/* Retry from the timer: a lone node gets no packet to cause a step. */
 	if (!list_empty(&node->ctx.reqs) || !list_empty(&node->dir.rejects) ||
-	    !list_empty(&node->ctx.locals.work))
+	    !list_empty(&node->ctx.locals.work) || node->dir.floor.report_due)
 		gpe_dir_retry(node);
 }

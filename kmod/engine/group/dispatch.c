@@ -247,6 +247,8 @@ void gpe_dispatch_stream(struct gpe_ctx *ctx, struct gpe_region *rgn,
 				      GPE_DEFERRED &&
 			      !ctx->draining;
 	}
+	if (s->deferred)
+		gpe_set_add(&rgn->deferred, s->rank);
 	/* Stages may be waiting for an order record that was just applied. */
 	if (rgn->rec_done != rec && !list_empty(&rgn->waits))
 		gpe_stages_wake(ctx, rgn);
@@ -255,14 +257,16 @@ void gpe_dispatch_stream(struct gpe_ctx *ctx, struct gpe_region *rgn,
 void gpe_dispatch_deferred(struct gpe_ctx *ctx)
 {
 	struct gpe_region *rgn;
-	u32 i;
+	u32 rank;
 
 	list_for_each_entry(rgn, &ctx->regions.list, all) {
-		for (i = 0; i < rgn->n && !rgn->dir; i++) {
-			if (!rgn->stream[i].deferred)
-				continue;
-			gpe_dispatch_stream(ctx, rgn, &rgn->stream[i]);
-			gpe_stream_trim(ctx, rgn, &rgn->stream[i]);
+		gpe_set_for_each(rank, rgn->deferred) {
+			struct gpe_stream *s = gpe_stream(rgn, rank);
+
+			gpe_dispatch_stream(ctx, rgn, s);
+			if (!s->deferred)
+				gpe_set_del(&rgn->deferred, rank);
+			gpe_stream_trim(ctx, rgn, s);
 		}
 	}
 }
@@ -295,7 +299,7 @@ void gpe_dispatch_pending(struct gpe_ctx *ctx)
 
 		rgn->pending = 0;
 		list_del_init(&rgn->pending_link);
-		if ((pending & GPE_PENDING_ITEMS) && rgn->dir)
+		if (rgn->dir)
 			ctx->log_due = true;
 		else if (pending & GPE_PENDING_ITEMS)
 			gpe_dispatch_streams(ctx, rgn);

@@ -205,6 +205,7 @@ struct gpe_tree {
  * @rtx_to: nodes whose retransmission queue may have entries
  * @pending: enum gpe_region_pending
  * @ready: ranks whose streams have in-order items to dispatch
+ * @deferred: ranks whose streams may have gpe_stream.deferred set
  * @early: complete unordered (GPE_NONE) messages behind a gap, linked by
  *	gpe_msg.q
  * @recs: unapplied items of the total order, in sequence: the sequencer's order
@@ -233,6 +234,7 @@ struct gpe_region {
 	struct gpe_timer timer;
 	struct gpe_set mask;
 	struct gpe_set ready;
+	struct gpe_set deferred;
 	u64 tag;
 	u16 self; /* rank of this node */
 	u16 sequencer; /* rank; see gpe_sequencer() */
