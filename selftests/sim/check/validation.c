@@ -204,11 +204,12 @@ static void check_believed(const struct sim_node *n, u64 inc, u64 was)
 static u64 refused(const struct sim_node *n)
 {
 	const u64 *counters = gpe_counters(n->host.engine);
-	u64 sum = counters[GPE_CNT_DROP_REPLAY] +
-		  counters[GPE_CNT_DROP_UNVERIFIED];
+	u64 sum = 0;
 	u32 i;
 
 	for (i = GPE_CNT_DROP_SHORT; i <= GPE_CNT_DROP_EPOCH; i++)
+		sum += counters[i];
+	for (i = GPE_CNT_DROP_KEY; i <= GPE_CNT_DROP_UNVERIFIED; i++)
 		sum += counters[i];
 	return sum;
 }

@@ -290,7 +290,9 @@ static void secure_suspended(void)
 	form_sealed_cluster();
 	first = at_rank(0, 0);
 	last = at_rank(S.n_nodes - 1, 0);
-	tap_log(first, last, SIM_DROP);
+	/* The log may come along the tree. */
+	for (i = 0; i < S.n_nodes; i++)
+		tap_log(i, last, SIM_DROP);
 	join_group(bit(first), 0, false);
 	for (i = 0; i < S.n_nodes; i++)
 		split(bit(i), true);
