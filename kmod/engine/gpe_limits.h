@@ -156,7 +156,7 @@ enum {
 	GPE_WINDOW_CTL = 512,
 	GPE_WINDOW_CHUNK = 256,
 	/* Receive window: items beyond the cumulative acknowledgement. */
-	GPE_WINDOW_RX = 2048,
+	GPE_WINDOW_RX = 3072,
 	/*
 	 * Unordered (GPE_NONE) messages per stream that may be delivered ahead
 	 * of a gap. Bounded because a view change must list each in its Paxos

@@ -27,7 +27,7 @@ bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *entry)
 		gpe_region_get(&node->ctx, gpe_all(&node->ctx.ep), true);
 	struct gpe_msg *msg;
 
-	if (!dir || !gpe_region_has_window(dir, 1, true) || gpe_log_busy(node))
+	if (!dir || !gpe_region_has_window(dir, true) || gpe_log_busy(node))
 		return false;
 	msg = gpe_msg_new(&node->ctx, GPE_IT_LOG);
 	if (!msg)

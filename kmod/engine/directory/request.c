@@ -557,7 +557,7 @@ static void gpe_reqs_output(struct gpe_node *node)
 	}
 	list_for_each_entry_safe(msg, next, &node->dir.rejects, q) {
 		rgn = gpe_region_pair(&node->ctx, msg->rank);
-		if (!rgn || !gpe_region_has_window(rgn, 1, true))
+		if (!rgn || !gpe_region_has_window(rgn, true))
 			break;
 		list_del_init(&msg->q);
 		gpe_region_append(&node->ctx, rgn, msg);

@@ -44,10 +44,6 @@ struct gpe_chan {
 	bool secure; /* of a secure group, which the channel may outlive */
 };
 
-static_assert(GPE_WINDOW_RX >= GPE_WINDOW_DATA + GPE_DSTS_MAX + GPE_WINDOW_CTL +
-				       GPE_WINDOW_CHUNK +
-				       GPE_CHUNK_MAX / GPE_FRAG_MIN);
-
 #define gpe_chan_of(node) rb_entry_safe(node, struct gpe_chan, rb)
 #define gpe_blocks(len) DIV_ROUND_UP(len, GPE_CHAN_BLOCK)
 
@@ -450,7 +446,7 @@ static struct gpe_msg *gpe_chan_next_ctl(struct gpe_ctx *ctx,
 					 struct gpe_region *rgn,
 					 struct gpe_chan *chan)
 {
-	struct gpe_msg *msg = gpe_region_has_window(rgn, 1, true) ?
+	struct gpe_msg *msg = gpe_region_has_window(rgn, true) ?
 				      gpe_msg_new(ctx, GPE_IT_CHAN) :
 				      NULL;
 	struct gpe_w_chan w = { .vid = gpe_vid_to_wire(chan->id.vid),

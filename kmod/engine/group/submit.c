@@ -290,7 +290,7 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 			ahead++;
 	}
 	n_frags = gpe_submit_frags(ctx, rgn, ev, n_vec);
-	if (!gpe_region_has_window(rgn, ahead + n_frags, false))
+	if (!gpe_region_has_window(rgn, false))
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
 	block = gpe_credit_check(ctx, grp, mask, ev);
 	if (block)
@@ -336,8 +336,6 @@ struct gpe_dsts {
 };
 
 static_assert(GPE_DSTS_MAX <= 64);
-/* All copies for one node must fit into the receive window of its stream. */
-static_assert(GPE_WINDOW_RX >= GPE_WINDOW_DATA + GPE_DSTS_MAX + GPE_WINDOW_CTL);
 
 /* Return the hash slot of @addr, or the free slot in which it belongs. */
 static u8 *gpe_dsts_slot(const struct gpe_ev_submit *ev, struct gpe_dsts *set,
@@ -403,10 +401,7 @@ static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 		if (!rgn)
 			return -ENOMEM;
-		if (!gpe_region_has_window(
-			    rgn,
-			    set->n[rank] * gpe_submit_frags(ctx, rgn, ev, 0),
-			    false))
+		if (!gpe_region_has_window(rgn, false))
 			return gpe_submit_blocked(ctx, grp, ev,
 						  GPE_BLOCK_WINDOW);
 	}

@@ -139,7 +139,7 @@ static bool gpe_order_record_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 			gpe_region_append(ctx, rgn, rec);
 			rec = NULL;
 		}
-		if (!rec && gpe_region_has_window(rgn, 1, true))
+		if (!rec && gpe_region_has_window(rgn, true))
 			rec = gpe_msg_new(ctx, GPE_IT_ORDER);
 		if (!rec)
 			return false;

@@ -17,7 +17,10 @@
 #include "stream/tree.h"
 
 static_assert(GPE_FRAG_MIN * GPE_WINDOW_DATA >= GPE_MSG_MAX);
-static_assert(GPE_WINDOW_RX >= GPE_WINDOW_DATA + GPE_WINDOW_CTL);
+/* The last message, in all its copies, and the last chunk may exceed their windows. */
+static_assert(GPE_WINDOW_RX >= 2 * GPE_WINDOW_DATA + GPE_DSTS_MAX +
+				       GPE_WINDOW_CTL + GPE_WINDOW_CHUNK +
+				       GPE_CHUNK_MAX / GPE_FRAG_MIN);
 
 static int gpe_region_cmp(const void *id, const struct rb_node *at)
 {
@@ -187,13 +190,12 @@ void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		gpe_timer_set(ctx, &rgn->timer, at);
 }
 
-bool gpe_region_has_window(const struct gpe_region *rgn, u32 n, bool ctl)
+bool gpe_region_has_window(const struct gpe_region *rgn, bool ctl)
 {
 	if (rgn->n == 1)
 		return true;
-	if (ctl)
-		return rgn->inflight_ctl + n <= GPE_WINDOW_CTL;
-	return !rgn->inflight_data || rgn->inflight_data + n <= GPE_WINDOW_DATA;
+	return ctl ? rgn->inflight_ctl < GPE_WINDOW_CTL :
+		     rgn->inflight_data < GPE_WINDOW_DATA;
 }
 
 void gpe_region_quickack(struct gpe_ctx *ctx, struct gpe_region *rgn,

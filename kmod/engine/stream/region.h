@@ -358,8 +358,11 @@ __gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask, u64 tag, bool create)
 
 /* Like gpe_region_get(), for the region of this node and node @rank. */
 struct gpe_region *gpe_region_pair(struct gpe_ctx *ctx, u32 rank);
-/* Return true if the send window admits @n more data items, or control items. */
-bool gpe_region_has_window(const struct gpe_region *rgn, u32 n, bool ctl);
+/*
+ * Return true if the send window admits a message, or with @ctl a control item. The
+ * size does not matter, or small messages could starve a large one.
+ */
+bool gpe_region_has_window(const struct gpe_region *rgn, bool ctl);
 /* ACK @s at once: a view change or a GPE_SAFE message depends on the ACK. */
 void gpe_region_quickack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_stream *s);

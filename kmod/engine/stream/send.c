@@ -134,7 +134,7 @@ bool gpe_region_write(struct gpe_ctx *ctx, struct gpe_region *rgn, u8 type,
 {
 	struct gpe_msg *msg = NULL;
 
-	if (rgn && gpe_region_has_window(rgn, 1, true))
+	if (rgn && gpe_region_has_window(rgn, true))
 		msg = gpe_msg_new(ctx, type);
 	if (!msg)
 		return false;

@@ -216,6 +216,24 @@ static void gpe_region_has_window__full_window_blocks_and_wakes(void **state)
 	u_free(net);
 }
 
+/* A large message needs no more room than a small one. */
+static void gpe_region_has_window__last_slot_admits_any_size(void **state)
+{
+	struct u_net *net = three();
+	u32 n;
+
+	(void)state;
+	net->filter = no_acks;
+	for (n = 1; n < GPE_WINDOW_DATA; n++)
+		assert_int_equal(u_send(net, s[0], GPE_FIFO, 8, n), 0);
+	assert_int_equal(u_send(net, s[0], GPE_FIFO, 20000, n), 0);
+	assert_int_equal(u_send(net, s[0], GPE_FIFO, 8, n + 1), -EAGAIN);
+	net->filter = NULL;
+	u_wait(net, u_msgs(s[2]) == n, 2000);
+	u_check(net);
+	u_free(net);
+}
+
 static void gpe_region_has_window__empty_window_fits_max_message(void **state)
 {
 	struct u_net *net = u_new(2);
@@ -579,6 +597,8 @@ int main(void)
 		cmocka_unit_test(gpe_region_append__all_sizes_reordered),
 		cmocka_unit_test(
 			gpe_region_has_window__full_window_blocks_and_wakes),
+		cmocka_unit_test(
+			gpe_region_has_window__last_slot_admits_any_size),
 		cmocka_unit_test(
 			gpe_region_has_window__empty_window_fits_max_message),
 		cmocka_unit_test(gpe_region_rx_data__duplicates_are_counted),
