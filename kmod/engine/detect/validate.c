@@ -160,6 +160,10 @@ static bool gpe_validate_send(struct gpe_node *node, const struct gpe_path *to,
 	if (!body)
 		return false;
 	c->inc = to->inc;
+	/* Its clone has displaced this incarnation, which stays suspected. */
+	if (to->view_rank < node->ctx.ep.n &&
+	    gpe_set_has(node->detect->restarted, to->view_rank))
+		c->highest = U64_MAX;
 	/*
 	 * All paths count, because a clone may have another address. GOODBYE uses
 	 * up all numbers: only a copy of that incarnation can still read this.

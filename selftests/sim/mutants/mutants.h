@@ -327,6 +327,8 @@
 	  "a node ignores that its future numbers were accepted")              \
 	X(REPLAY_NOT_CHALLENGED, "Rollback", "rollback",                       \
 	  "a packet that the window drops prompts no challenge")               \
+	X(REPLACED_NOT_STATED, "Rollback", "V11",                              \
+	  "challenges do not tell an incarnation that it was replaced")        \
 	X(GOODBYE_NOT_STATED, "Rollback", "rollback",                          \
 	  "challenges do not tell an incarnation that it has left")            \
 	X(RANDOM_BITS_IGNORED, "Fresh randomness", "rollback",                 \

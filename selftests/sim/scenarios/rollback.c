@@ -132,6 +132,26 @@ static void clones_rejoin(void)
 }
 
 /*
+ * A clone takes a new incarnation and its original's address, and is stopped. The
+ * peer has no quorum without the original, which has noticed nothing.
+ */
+static void clone_outlived(void)
+{
+	u64 end;
+
+	S.copied = bit(0);
+	S.detects_rollback = true;
+	form_quiet_cluster();
+	snapshot_take();
+	run_ms(1000);
+	snapshot_resume(true);
+	end = S.now + BOUND_MS * SIM_MS;
+	while (!S.failed && info_of(1).state == GPE_ST_NORMAL && S.now < end)
+		run_ms(1);
+	snapshot_discard();
+}
+
+/*
  * The original collects the responses that its snapshot will need, if that draws the
  * same nonces. The peer dies, and they are replayed to the restored node.
  */
@@ -176,6 +196,8 @@ const struct sim_scenario sim_scenarios_rollback[] = {
 	  restored_departed },
 	{ "clones-rejoin", "a node and its clone take new incarnations", 2, 3,
 	  clones_rejoin },
+	{ "clone-outlived", "a node returns after its clone has replaced it", 2,
+	  2, clone_outlived },
 	{ "predicted-nonces",
 	  "a restored node gets the responses to its original", 2, 2,
 	  predicted_nonces },

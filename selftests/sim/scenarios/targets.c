@@ -154,6 +154,7 @@ static const struct {
 	{ "HELLO_ANY_SOURCE", "hello-flood" },
 	{ "ROLLBACK_IGNORED", "restored-recent" },
 	{ "REPLAY_NOT_CHALLENGED", "restored-voter" },
+	{ "REPLACED_NOT_STATED", "clone-outlived" },
 	{ "GOODBYE_NOT_STATED", "restored-departed" },
 	{ "RANDOM_BITS_IGNORED", "clones-rejoin" },
 	{ "NONCE_PREDICTABLE", "predicted-nonces" },
