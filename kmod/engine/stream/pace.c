@@ -204,7 +204,7 @@ static void gpe_pace_adjust(struct gpe_ctx *ctx, u32 rank,
 	} else if (p->congested++ || limited) {
 		rate = limited ? clamp(arrived, rate / 2, rate) : arrived;
 		/* Let a queue drain, or TCP flows would find no room in it. */
-		rate -= rate / (s->queued ? 4 : 32);
+		rate -= s->queued ? rate / 4 : rate / 32;
 		p->shift = GPE_PACE_SHIFT;
 		p->cut_ns = ctx->now;
 		gpe_set_add(&ctx->paced, rank);
