@@ -56,9 +56,10 @@ static void gsk_fault_print(struct gsk_net *gn, const struct gsk_fault *e)
 	gpe_self(gn->node, &self);
 	spin_unlock_bh(&gn->lock);
 	if (f->type == GPE_FAULT_TYPE_LOST)
-		pr_info_ratelimited("gsock: node %u: lost node %u on host %s: %s\n",
-				    self.node, f->node, *f->host ? f->host : "?",
-				    gsk_lost_reasons[f->reason]);
+		pr_info_ratelimited(
+			"gsock: node %u: lost node %u on host %s: %s\n",
+			self.node, f->node, *f->host ? f->host : "?",
+			gsk_lost_reasons[f->reason]);
 	else if (f->type == GPE_FAULT_TYPE_SUSPENDED && f->pause_ms)
 		pr_info_ratelimited("gsock: node %u: suspended: %s, after a "
 				    "pause of %u ms\n",
@@ -68,7 +69,8 @@ static void gsk_fault_print(struct gsk_net *gn, const struct gsk_fault *e)
 		pr_info_ratelimited("gsock: node %u: suspended: %s\n", f->node,
 				    gsk_suspend_reason(f->node_reason));
 	else if (f->type == GPE_FAULT_TYPE_EVICTED)
-		pr_info_ratelimited("gsock: node %u: evicted: member %u of group %s is a slow consumer\n",
+		pr_info_ratelimited("gsock: node %u: evicted: member %u of "
+				    "group %s is a slow consumer\n",
 				    f->node, e->member_port,
 				    *e->group ? e->group : "(private)");
 }
@@ -141,7 +143,8 @@ void gsk_faultlog_update(struct gsk_net *gn, const unsigned long *paths)
 		if (e.f.type == GPE_FAULT_TYPE_SUSPECTED)
 			e.addr = gn->bearers->peer[e.f.path]->addr;
 		if (e.f.type == GPE_FAULT_RESUMED)
-			pr_info_ratelimited("gsock: node %u: resumed\n", e.f.node);
+			pr_info_ratelimited("gsock: node %u: resumed\n",
+					    e.f.node);
 		else if (e.f.type == GPE_FAULT_FORGOTTEN)
 			pr_info_ratelimited(
 				"gsock: node %u: forced: groups no longer wait "

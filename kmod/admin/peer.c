@@ -246,8 +246,7 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 	for (i = 0; i < n; i++)
 		gsk_peer_new(b, &addr[i], config_id, NULL);
 	/* A discovered peer becomes a configured one, which does not expire. */
-	for_each_set_bit(i, known, GPE_PATHS_MAX)
-	{
+	for_each_set_bit(i, known, GPE_PATHS_MAX) {
 		peer = b->peer[i];
 		peer->config_id = config_id;
 		peer->changed = true;
@@ -305,9 +304,9 @@ void gsk_peers_update(struct gsk_net *gn)
 	bitmap_zero(b->expired, GPE_PATHS_MAX);
 	spin_unlock_bh(&gn->lock);
 	/* A peer that has been configured since it expired stays. */
-	for_each_set_bit(i, expired, GPE_PATHS_MAX) if (b->peer[i]->used &&
-							!b->peer[i]->config_id)
-		gsk_peer_remove(gn, b->peer[i]);
+	for_each_set_bit(i, expired, GPE_PATHS_MAX)
+		if (b->peer[i]->used && !b->peer[i]->config_id)
+			gsk_peer_remove(gn, b->peer[i]);
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		gsk_peers_add_discovered(&b->bearer[i]);
 	mutex_unlock(&gn->cfg_lock);

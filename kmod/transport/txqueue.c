@@ -556,14 +556,15 @@ static void gsk_dgram_enqueue(struct gsk_bearers *b, struct gsk_dgram *dg,
 		struct gsk_peer *peer = b->peer[dg->to.path[i]];
 		unsigned long *word = paths + BIT_WORD(peer->path);
 
+		if (!READ_ONCE(peer->used) || !gsk_peer_enqueue(b, peer, dg))
+			continue;
 		/*
 		 * Pairs with xchg() in gsk_tx_flush(): the CPU that clears a bit
 		 * sees the packet. A race may set cleared bits again, which only
 		 * costs a check of an empty queue.
 		 */
-		if (READ_ONCE(peer->used) && gsk_peer_enqueue(b, peer, dg))
-			smp_store_release(word, READ_ONCE(*word) |
-							BIT_MASK(peer->path));
+		smp_store_release(word,
+				  READ_ONCE(*word) | BIT_MASK(peer->path));
 	}
 }
 

@@ -12,7 +12,7 @@ channel() { /bin/nsenter "-n/run/netns/n$1" timeout $((60 * scale)) gsock channe
 # start NAME NODE ARGUMENT...: run a member that stays. Its input is the file or pipe NAME.in.
 start() {
 	[ -e "$1.in" ] || : >"$1.in"
-	: >"$1.out" >"$1.err"
+	: >"$1.out" 2>"$1.err"
 	/bin/nsenter "-n/run/netns/n$2" gsock channel -k "${@:3}" <"$1.in" >"$1.out" 2>"$1.err" &
 	pid[$1]=$!
 }

@@ -18,7 +18,7 @@ serve() {
 kv() { gsock kv conf "$@"; }
 # start NAME ARGUMENT...: run gsock kv in the background.
 start() {
-	: >"$T/$1.out" >"$T/$1.log"
+	: >"$T/$1.out" 2>"$T/$1.log"
 	gsock kv conf "${@:2}" >"$T/$1.out" 2>"$T/$1.log" &
 	pid[$1]=$!
 }

@@ -185,8 +185,7 @@ u32 gpe_by_id_find(const struct gpe_node *node, u32 id);
 /* Iterate @p over the paths to one incarnation of a node. */
 #define gpe_for_each_path_to(p, node, node_id, node_inc)   \
 	gpe_for_each_path_by_id(p, node, node_id, node_id) \
-		if ((p)->inc != (node_inc)) {              \
-		} else
+		if ((p)->inc == (node_inc))
 
 static inline void gpe_paths_add(struct gpe_paths *set,
 				 const struct gpe_path *p)
