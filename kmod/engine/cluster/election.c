@@ -427,7 +427,7 @@ static bool gpe_formation_waits(struct gpe_node *node)
 	if (node->ctx.now - elect->formable_ns >= 3 * node->ctx.cfg.detect_ns)
 		return false;
 	gpe_for_each_path(p, node)
-		if (node->ctx.now < p->proof.in_view_until ||
+		if ((!p->up && node->ctx.now < p->proof.in_view_until) ||
 		    (p->up && p->hb.epoch &&
 		     !gpe_formation_candidate(node, gpe_path_lookup(node, p->id,
 								    p->inc))))

@@ -59,7 +59,6 @@ static void gpe_proof_accept(struct gpe_node *node, struct gpe_path *p,
 	proof->expires_ns = now + proof->slack_ns +
 			    GPE_PROOF_LIFETIME * node->ctx.cfg.detect_ns;
 	proof->nonce = 0;
-	proof->in_view_until = 0;
 	p->proto.min = pkt->challenge.version_min;
 	p->proto.max = pkt->challenge.version_max;
 }
