@@ -37,8 +37,6 @@ enum gsk_obj {
 /* Initial value of generation counters: they wrap early, to expose bugs. */
 #define GSK_GEN_INITIAL U32_MAX
 
-#define GSK_GLUE_COUNTERS (GPE_CNT_SLOW_RESYNCED + 1 - GPE_CNT_LIMIT_MEMBERS)
-
 /* The sysctls in /proc/sys/net/group, and what they limit. */
 enum gsk_limit {
 	GSK_MAX_MEMBERS, /* gsk_net.n_members */
@@ -90,7 +88,6 @@ struct gsk_net_charge {
 struct gsk_net_filter {
 	struct sk_buff *skb; /* allocated and freed with the engine */
 	struct gpe_rec *rec; /* the message that was last copied into @skb */
-	u64 dropped; /* messages that filters have dropped */
 };
 
 #define GSK_LEFT_MAX 32
@@ -168,7 +165,7 @@ struct gsk_net_changed {
  * @orphans: closed sockets that the engine has not released, oldest first
  * @orphan_work: drops the orphans' references to @net when they expire
  * @capture: capture of the engine's input, or NULL; set with @node
- * @stats: GSK_GLUE_COUNTERS counters, see gsk_inc_stat(); set with @node
+ * @stats: GPE_CNT_N counters that add to those of the engine; set with @node
  * @left: members that have left; set with @node
  * @run: execution of the engine
  * @consumed: flow-control credit to be returned to senders
@@ -211,7 +208,7 @@ struct gsk_net {
 	struct list_head orphans;
 	struct delayed_work orphan_work;
 	struct gsk_capture *capture;
-	u64 *stats;
+	atomic64_t *stats;
 	struct gsk_net_left *left;
 	struct gsk_net_run run;
 	struct gsk_net_consumed consumed;
@@ -291,11 +288,10 @@ void gsk_net_schedule_flag(struct gsk_net *gn, int *flag);
  */
 #define GSK_WORK_QUANTUM 32
 
-/* Count an event in GPE_CNT_LIMIT_MEMBERS..GPE_CNT_SLOW_RESYNCED. */
+/* Count an event that the engine does not see. Needs a node, but no lock. */
 static inline void gsk_inc_stat(struct gsk_net *gn, enum gpe_counter nr)
 {
-	lockdep_assert_held(&gn->lock);
-	gn->stats[nr - GPE_CNT_LIMIT_MEMBERS]++;
+	atomic64_inc(&gn->stats[nr]);
 }
 
 #endif /* GSK_CORE_NET_H */

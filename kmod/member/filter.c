@@ -101,7 +101,7 @@ bool gsk_filter_run(struct gsk_sock *gsk, struct gpe_rec *rec)
 	rcu_read_unlock();
 	if (!accept) {
 		gsk->filter.dropped++;
-		gn->filter.dropped++;
+		gsk_inc_stat(gn, GPE_CNT_MSG_FILTERED);
 	}
 	return accept;
 }

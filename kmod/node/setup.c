@@ -36,37 +36,22 @@ module_param_named(standalone, gsk_standalone, bool, 0444);
 MODULE_PARM_DESC(standalone, "0: the node of the initial namespace is "
 			     "suspended until it is configured");
 
-/* Add datagrams that were dropped before the engine saw them to the counters. */
-static void gsk_add_drops(u64 *val, enum gpe_counter nr,
-			  const atomic64_t *drops)
-{
-	u64 n = atomic64_read(drops);
-
-	val[GPE_CNT_RX_PACKETS] += n;
-	val[nr] += n;
-}
-
 /* Store all GPE_CNT_N counters of the node in @val; zeros without a node. */
 void gsk_node_counters(struct gsk_net *gn, u64 *val)
 {
-	const struct gsk_bearers *b = gsk_bearers(gn);
 	u32 i;
 
 	memset(val, 0, GPE_CNT_N * sizeof(*val));
 	spin_lock_bh(&gn->lock);
-	if (gn->node)
-		memcpy(val, gpe_counters(gn->node), GPE_CNT_N * sizeof(*val));
-	val[GPE_CNT_MSG_FILTERED] = gn->filter.dropped;
-	for (i = 0; gn->stats && i < GSK_GLUE_COUNTERS; i++)
-		val[GPE_CNT_LIMIT_MEMBERS + i] = gn->stats[i];
+	for (i = 0; gn->node && i < GPE_CNT_N; i++) {
+		u64 n = atomic64_read(&gn->stats[i]);
+
+		val[i] += gpe_counters(gn->node)[i] + n;
+		/* These datagrams were dropped before the engine counted them. */
+		if (i >= GPE_CNT_DROP_SHORT)
+			val[GPE_CNT_RX_PACKETS] += n;
+	}
 	spin_unlock_bh(&gn->lock);
-	if (!b)
-		return;
-	gsk_add_drops(val, GPE_CNT_DROP_PATH, &b->rx_unknown);
-	gsk_add_drops(val, GPE_CNT_DROP_SHORT, &b->rx_empty);
-	gsk_add_drops(val, GPE_CNT_DROP_KEY, &b->rx_no_key);
-	gsk_add_drops(val, GPE_CNT_DROP_PLAIN, &b->rx_plain);
-	gsk_add_drops(val, GPE_CNT_DROP_TAG, &b->rx_bad_tag);
 }
 
 /*

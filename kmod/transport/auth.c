@@ -110,11 +110,11 @@ bool gsk_auth_next(struct gsk_net *gn, const struct gsk_addr *from,
 		if (likely(!reason))
 			return true;
 		if (reason == GSOCK_REJECT_REASON_TAG)
-			atomic64_inc(&b->rx_bad_tag);
+			gsk_inc_stat(gn, GPE_CNT_DROP_TAG);
 		else if (reason == GSOCK_REJECT_REASON_KEY)
-			atomic64_inc(&b->rx_no_key);
+			gsk_inc_stat(gn, GPE_CNT_DROP_KEY);
 		else
-			atomic64_inc(&b->rx_plain);
+			gsk_inc_stat(gn, GPE_CNT_DROP_PLAIN);
 		WRITE_ONCE(rx->last_forged, jiffies);
 		if (gsk_rejected_sample(b))
 			gsk_auth_record(gn, from, skb, rx, reason, true);

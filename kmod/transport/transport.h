@@ -313,11 +313,6 @@ struct gsk_sealq {
  * @tx_rotor: the peer at which round-robin transmission resumes
  * @budget: the node's softirq transmit budget on each CPU
  * @tx_frag: page fragment for outgoing datagrams; under gn->lock
- * @rx_unknown: datagrams from addresses that are not peers
- * @rx_empty: datagrams of length 0
- * @rx_no_key: datagrams that name a key which is not in @keys
- * @rx_plain: plain datagrams that were refused
- * @rx_bad_tag: datagrams that failed authentication
  * @stats: storage of gsk_net.stats; here, to keep unused namespaces small
  * @left: likewise, of gsk_net.left
  * @faults: GPE_ACT_FAULT reports, for the worker; here for the same reason
@@ -344,12 +339,7 @@ struct gsk_bearers {
 	u32 tx_rotor;
 	struct gsk_budget __percpu *budget;
 	struct page_frag tx_frag;
-	atomic64_t rx_unknown;
-	atomic64_t rx_empty;
-	atomic64_t rx_no_key;
-	atomic64_t rx_plain;
-	atomic64_t rx_bad_tag;
-	u64 stats[GSK_GLUE_COUNTERS];
+	atomic64_t stats[GPE_CNT_N];
 	struct gsk_net_left left;
 	DECLARE_KFIFO(faults, struct gpe_fault, GPE_FAULTS_MAX);
 	DECLARE_BITMAP(changed, GPE_PATHS_MAX);

@@ -61,7 +61,7 @@ static void gsk_udp_rejected(struct gsk_udp *udp, const struct gsk_addr *from,
 	gsk_auth_identify(gn, from, skb, rx, false);
 	if (udp != &udp->brr->mcast_sock || skb_is_gso(skb) ||
 	    skb->len > GSK_AUTH_CONTROL_MAX) {
-		atomic64_inc(&gn->bearers->rx_unknown);
+		gsk_inc_stat(gn, GPE_CNT_DROP_PATH);
 		return;
 	}
 	if (!gsk_auth_next(gn, from, skb, rx))
@@ -104,7 +104,7 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 	u32 gen;
 
 	if (!skb->len) {
-		atomic64_inc(&gn->bearers->rx_empty);
+		gsk_inc_stat(gn, GPE_CNT_DROP_SHORT);
 		return false;
 	}
 	rx->seg = skb->len;

@@ -201,20 +201,12 @@ static void gsk_xfer_put_chunk(struct gsk_xfer_sock *xsk)
 	xsk->off = 0;
 }
 
-static void gsk_xfer_count(struct gsk_xfer_sock *xsk)
-{
-	enum gpe_counter done = xsk->id.donor ? GPE_CNT_STATE_SENT :
-						GPE_CNT_STATE_RECEIVED;
-	struct gsk_net *gn = xsk->gsk->gn;
-
-	spin_lock_bh(&gn->lock);
-	gsk_inc_stat(gn, xsk->confirmed ? done : GPE_CNT_STATE_FAILED);
-	spin_unlock_bh(&gn->lock);
-}
-
 /* End the transfer, once. Return 0 if it is confirmed, else -ECONNRESET. */
 static int gsk_xfer_close(struct gsk_xfer_sock *xsk, bool confirm)
 {
+	enum gpe_counter done = xsk->id.donor ? GPE_CNT_STATE_SENT :
+						GPE_CNT_STATE_RECEIVED;
+
 	if (!xsk->closed) {
 		xsk->closed = true;
 		gsk_xfer_timer_stop(xsk);
@@ -225,7 +217,8 @@ static int gsk_xfer_close(struct gsk_xfer_sock *xsk, bool confirm)
 		trace_group_transfer(xsk->gsk->gn, xsk->name, &xsk->id,
 				     xsk->bytes,
 				     xsk->confirmed ? "confirmed" : "failed");
-		gsk_xfer_count(xsk);
+		gsk_inc_stat(xsk->gsk->gn,
+			     xsk->confirmed ? done : GPE_CNT_STATE_FAILED);
 		xsk->sk.sk_state_change(&xsk->sk);
 	}
 	return xsk->confirmed ? 0 : -ECONNRESET;
