@@ -5,7 +5,7 @@
  * costs only struct gsk_net and its sysctls.
  *
  * A node stops at namespace exit or module unload. Open sockets hold both the
- * namespace and the module, so only orphans remain by then (socket/orphan.c).
+ * namespace and the module, so only orphans remain by then (socket/join.c).
  *
  * The kernel cleans up all namespaces serially in one worker, so nothing here
  * waits for a grace period. The kernel itself waits for one between pre_exit
@@ -34,7 +34,6 @@
 #include "socket/consume.h"
 #include "socket/decline.h"
 #include "socket/join.h"
-#include "socket/orphan.h"
 #include "transport/txqueue.h"
 #include "transport/udp_rx.h"
 
@@ -56,7 +55,6 @@ static void gsk_net_stop(struct gsk_net *gn)
 	spin_unlock_bh(&gn->lock);
 	gsk_run_timer_exit(gn);
 	cancel_work_sync(&gn->work);
-	cancel_delayed_work_sync(&gn->orphan_work);
 	cancel_delayed_work_sync(&gn->charge.work);
 	gsk_sysfs_net_exit(gn);
 
@@ -170,7 +168,6 @@ static int __net_init gsk_net_init(struct net *net)
 	INIT_LIST_HEAD(&gn->evict_list);
 	INIT_LIST_HEAD(&gn->deferred);
 	INIT_LIST_HEAD(&gn->declines);
-	gsk_orphan_init(gn);
 	gsk_view_charge_init(gn);
 	init_llist_head(&gn->wake_list);
 	xa_init_flags(&gn->socks, XA_FLAGS_LOCK_BH | XA_FLAGS_ACCOUNT);

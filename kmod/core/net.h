@@ -162,8 +162,6 @@ struct gsk_net_changed {
  *	reference, since close removes the socket
  * @declines: sockets for which @work has negative RPC replies to send
  * @dead: the namespace is exiting: the engine takes no step, no work is queued
- * @orphans: closed sockets that the engine has not released, oldest first
- * @orphan_work: drops the orphans' references to @net when they expire
  * @capture: capture of the engine's input, or NULL; set with @node
  * @stats: GPE_CNT_N counters that add to those of the engine; set with @node
  * @left: members that have left; set with @node
@@ -205,8 +203,6 @@ struct gsk_net {
 	struct list_head deferred;
 	struct list_head declines;
 	bool dead;
-	struct list_head orphans;
-	struct delayed_work orphan_work;
 	struct gsk_capture *capture;
 	atomic64_t *stats;
 	struct gsk_net_left *left;

@@ -126,7 +126,7 @@ struct gsk_sock_xfer {
  * @uid: effective user id of the process that called bind()
  * @gid: effective group id of that process
  * @task: the process that last used the socket, referenced. This field and
- *	those up to @orphan_expires are written under gn->lock
+ *	those up to @orphan_timer are written under gn->lock
  * @grp: the group, from bind until gsk_sock_unlink()
  * @group_node: in @grp->members
  * @local: the engine's handle; NULL before bind and after GPE_ACT_GONE
@@ -143,8 +143,8 @@ struct gsk_sock_xfer {
  * @error: negative errno for calls after @gone; 0 after a regular leave
  * @perm_result: after @gone, the result of a pending GROUP_OWNER or GROUP_EVICT
  * @evict_node: in gn->evict_list; holds @sk. Close removes it
- * @orphan_node: in gn->orphans while closed but not gone; holds the namespace
- * @orphan_expires: jiffies at which the orphan releases the namespace
+ * @holds_net: the socket is closed but not gone, and holds the namespace
+ * @orphan_timer: limits the time of @holds_net; holds @sk
  * @opt: socket options
  * @snd: send state
  * @rxq: receive queue
@@ -190,8 +190,8 @@ struct gsk_sock {
 	int error;
 	int perm_result;
 	struct list_head evict_node;
-	struct list_head orphan_node;
-	unsigned long orphan_expires;
+	bool holds_net;
+	struct timer_list orphan_timer;
 	struct gsk_sock_opt opt;
 	struct gsk_sock_snd snd;
 	struct gsk_rxq rxq;
@@ -269,14 +269,15 @@ static inline bool gsk_queue_held(const struct gsk_sock *gsk)
 
 /*
  * Drop the namespace reference that a closed socket holds until the engine has
- * released the socket (socket/orphan.c), if it still holds one.
+ * released the socket (socket/join.c), if it still holds one.
  */
 static inline void gsk_orphan_del(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (list_empty(&gsk->orphan_node))
+	if (!gsk->holds_net)
 		return;
-	list_del_init(&gsk->orphan_node);
+	gsk->holds_net = false;
+	sk_stop_timer(&gsk->sk, &gsk->orphan_timer);
 	put_net(gsk->gn->net);
 }
 

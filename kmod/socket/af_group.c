@@ -334,7 +334,7 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	/*
 	 * Allocate a kernel socket, since a user socket would pin the namespace
 	 * until it is freed, which without a quorum may never happen. Instead,
-	 * the namespace is held until close, and briefly after (orphan.c).
+	 * the namespace is held until close, and briefly after (join.c).
 	 */
 	sk = sk_alloc(net, gsk_family, GFP_KERNEL, &gsk_sock_proto, 1);
 	if (!sk)
@@ -362,7 +362,6 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	gsk->wake.gen = GSK_GEN_INITIAL;
 	INIT_LIST_HEAD(&gsk->group_node);
 	INIT_LIST_HEAD(&gsk->evict_node);
-	INIT_LIST_HEAD(&gsk->orphan_node);
 	gsk_queue_init(gsk);
 	INIT_LIST_HEAD(&gsk->xfer.pending);
 	INIT_LIST_HEAD(&gsk->query.list);

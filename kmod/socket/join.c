@@ -18,7 +18,6 @@
 #include "node/run.h"
 #include "node/setup.h"
 #include "socket/join.h"
-#include "socket/orphan.h"
 
 /* ---- joining ---- */
 
@@ -197,6 +196,41 @@ err_uncharge:
 }
 
 /* ---- leaving ---- */
+
+static void gsk_orphan_timer(struct timer_list *t)
+{
+	struct gsk_sock *gsk = timer_container_of(gsk, t, orphan_timer);
+
+	/* The namespace is freed only a grace period after its last reference. */
+	spin_lock_bh(&gsk->gn->lock);
+	gsk_orphan_del(gsk);
+	spin_unlock_bh(&gsk->gn->lock);
+	sock_put(&gsk->sk);
+}
+
+/*
+ * Make a closed socket an orphan, unless the engine has already released it.
+ * Delivering its messages and agreeing on its leave needs the namespace and its
+ * devices, so an orphan holds the namespace. The hold expires after one second
+ * plus two round trips, because without a quorum the engine may never release
+ * the socket. That then remains until it is released or the namespace exits.
+ */
+static void gsk_orphan_add(struct gsk_sock *gsk)
+{
+	struct gsk_net *gn = gsk->gn;
+	unsigned long hold;
+
+	spin_lock_bh(&gn->lock);
+	if (gsk->local && !gn->dead) {
+		hold = HZ +
+		       nsecs_to_jiffies(2 * gpe_response_time_max(gn->node));
+		gsk->holds_net = true;
+		get_net(gn->net);
+		timer_setup(&gsk->orphan_timer, gsk_orphan_timer, 0);
+		sk_reset_timer(&gsk->sk, &gsk->orphan_timer, jiffies + hold);
+	}
+	spin_unlock_bh(&gn->lock);
+}
 
 /* Empty a closed socket's receive queue in batches, then try to unlink it. */
 static void gsk_member_purge(struct gsk_sock *gsk)
