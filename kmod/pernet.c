@@ -161,7 +161,6 @@ static int __net_init gsk_net_init(struct net *net)
 	INIT_LIST_HEAD(&gn->sysfs.devs);
 	strscpy(gn->cluster, "default", sizeof(gn->cluster));
 	gn->groups = RB_ROOT;
-	gn->users = RB_ROOT;
 	gn->peers_gen = GSK_GEN_INITIAL;
 	INIT_LIST_HEAD(&gn->changed.groups);
 	INIT_LIST_HEAD(&gn->taps);

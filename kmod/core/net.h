@@ -40,9 +40,9 @@ enum gsk_obj {
 /* The sysctls in /proc/sys/net/group, and what they limit. */
 enum gsk_limit {
 	GSK_MAX_MEMBERS, /* gsk_net.n_members */
-	GSK_MAX_USER_MEMBERS, /* gsk_user.members */
-	GSK_MAX_USER_GROUPS, /* gsk_user.groups */
-	GSK_MAX_USER_KBYTES, /* gsk_user.kbytes */
+	GSK_MAX_USER_MEMBERS, /* gsk_quota.members */
+	GSK_MAX_USER_GROUPS, /* gsk_quota.groups */
+	GSK_MAX_USER_KBYTES, /* gsk_quota.kbytes */
 	GSK_MAX_STATE_KBYTES, /* gsk_group.xfer_limit */
 	GSK_MAX_STATE_IDLE_MS, /* time for which a state transfer may stall */
 	GSK_USERNS_BEARERS, /* allow bearers in user namespaces: 0 or 1 */
@@ -145,7 +145,6 @@ struct gsk_net_changed {
  * @extra_peers: slots for peers that are charged to @quota singly; under @cfg_lock
  * @groups: struct gsk_group by name
  * @taps: the bound struct gsk_tap
- * @users: struct gsk_user by uid
  * @socks: members by port; a port may be reserved without @lock
  * @open: the sockets that have a file, for sock_diag; under its own lock
  * @last_port: the port that was allocated last
@@ -189,7 +188,6 @@ struct gsk_net {
 	u32 extra_peers;
 	struct rb_root groups;
 	struct list_head taps;
-	struct rb_root users;
 	struct xarray socks;
 	struct xarray open;
 	u32 last_port;

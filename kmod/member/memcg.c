@@ -219,5 +219,6 @@ void gsk_memcg_destruct(struct gsk_sock *gsk)
 {
 	sk_mem_uncharge(gsk->charge.sk, gsk->charge.own);
 	sk_free(gsk->charge.sk);
+	gsk_quota_put(gsk->usage.user);
 	gsk_quota_put(gsk->usage.quota);
 }

@@ -15,7 +15,7 @@
  */
 #include <linux/capability.h>
 #include <linux/cred.h>
-#include <linux/hashtable.h>
+#include <linux/rbtree.h>
 #include <linux/sizes.h>
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
@@ -30,52 +30,71 @@
 #define GSK_MEMBER_KBYTES 16
 
 /**
- * struct gsk_quota - the memory usage of one user on this machine
+ * struct gsk_quota - the usage of one user, in one network namespace or in all
  * @node: in gsk_quotas
- * @refs: sockets and nodes that are accounted to the user
+ * @refs: sockets and nodes that refer to it
+ * @gn: the namespace, or NULL for all; only compared, since it may have exited
  * @uid: the user
- * @kbytes: their memory, in KiB
+ * @kbytes: memory, in KiB
+ * @members: the user's members and clients in @gn; under its lock
+ * @groups: groups of @gn whose oldest local socket is the user's; likewise
  */
 struct gsk_quota {
-	struct hlist_node node;
+	struct rb_node node;
 	refcount_t refs;
+	const struct gsk_net *gn;
 	kuid_t uid;
 	atomic_long_t kbytes;
+	u32 members;
+	u32 groups;
 };
 
 /* Protects gsk_quotas. Taken with softirqs off; nests inside gn->lock. */
 static DEFINE_SPINLOCK(gsk_quotas_lock);
-static DEFINE_HASHTABLE(gsk_quotas, 8);
+static struct rb_root gsk_quotas = RB_ROOT;
+
+static int gsk_quota_cmp(struct rb_node *a, const struct rb_node *b)
+{
+	const struct gsk_quota *x = rb_entry(a, struct gsk_quota, node);
+	const struct gsk_quota *y = rb_entry(b, struct gsk_quota, node);
+
+	if (x->gn != y->gn)
+		return x->gn < y->gn ? -1 : 1;
+	return uid_gt(x->uid, y->uid) - uid_lt(x->uid, y->uid);
+}
+
+/* Find or create an entry, and take a reference. May sleep; NULL without memory. */
+static struct gsk_quota *gsk_quota_lookup(const struct gsk_net *gn, kuid_t uid)
+{
+	struct gsk_quota *quota = kzalloc(sizeof(*quota), GFP_KERNEL_ACCOUNT);
+	struct rb_node *old;
+
+	if (!quota)
+		return NULL;
+	quota->gn = gn;
+	quota->uid = uid;
+	refcount_set(&quota->refs, 1);
+	spin_lock_bh(&gsk_quotas_lock);
+	old = rb_find_add(&quota->node, &gsk_quotas, gsk_quota_cmp);
+	if (old) {
+		kfree(quota);
+		quota = rb_entry(old, struct gsk_quota, node);
+		refcount_inc(&quota->refs);
+	}
+	spin_unlock_bh(&gsk_quotas_lock);
+	return quota;
+}
 
 /*
- * Find or create the quota for @uid in @ns, and take a reference. All users of
- * a namespace count as its creator, unless that is root. May sleep; returns
- * NULL without memory.
+ * Like gsk_quota_lookup(), for the usage of @uid in all network namespaces. All
+ * users of the user namespace @ns count as its creator, unless that is root.
  */
 struct gsk_quota *gsk_quota_get(const struct user_namespace *ns, kuid_t uid)
 {
-	struct gsk_quota *quota, *fresh = kzalloc(sizeof(*fresh), GFP_KERNEL);
-
-	if (!fresh)
-		return NULL;
 	for (; ns->parent; ns = ns->parent)
 		if (!uid_eq(ns->owner, GLOBAL_ROOT_UID))
 			uid = ns->owner;
-	spin_lock_bh(&gsk_quotas_lock);
-	hash_for_each_possible(gsk_quotas, quota, node, __kuid_val(uid))
-		if (uid_eq(quota->uid, uid))
-			break;
-	if (quota) {
-		refcount_inc(&quota->refs);
-	} else {
-		swap(quota, fresh);
-		quota->uid = uid;
-		refcount_set(&quota->refs, 1);
-		hash_add(gsk_quotas, &quota->node, __kuid_val(uid));
-	}
-	spin_unlock_bh(&gsk_quotas_lock);
-	kfree(fresh);
-	return quota;
+	return gsk_quota_lookup(NULL, uid);
 }
 
 void gsk_quota_put(struct gsk_quota *quota)
@@ -85,7 +104,7 @@ void gsk_quota_put(struct gsk_quota *quota)
 	spin_lock_bh(&gsk_quotas_lock);
 	if (refcount_dec_and_test(&quota->refs)) {
 		WARN_ON_ONCE(atomic_long_read(&quota->kbytes));
-		hash_del(&quota->node);
+		rb_erase(&quota->node, &gsk_quotas);
 		kfree(quota);
 	}
 	spin_unlock_bh(&gsk_quotas_lock);
@@ -123,76 +142,60 @@ static kuid_t gsk_user_uid(const struct gsk_net *gn)
 }
 
 /*
- * Record the caller's quota and privileges in the locked socket that it binds.
+ * Record the caller's quotas and privileges in the locked socket that it binds.
  * They apply for the socket's lifetime, even if a set-user-ID program inherits
- * the descriptor. Return an entry for gsk_user_join(), or NULL without memory.
+ * the descriptor. Return 0 or -ENOMEM.
  */
-struct gsk_user *gsk_user_new(struct gsk_sock *gsk)
+int gsk_user_set(struct gsk_sock *gsk)
 {
-	struct gsk_user *user;
+	bool admin = ns_capable_noaudit(&init_user_ns, CAP_NET_ADMIN);
+	struct gsk_sock_usage *usage = &gsk->usage;
 
-	gsk->usage.privileged = gsk_user_privileged(gsk->gn);
-	gsk_quota_put(gsk->usage.quota);
-	gsk->usage.quota = NULL;
-	if (!ns_capable_noaudit(&init_user_ns, CAP_NET_ADMIN)) {
-		gsk->usage.quota =
-			gsk_quota_get(current_user_ns(), current_euid());
-		if (!gsk->usage.quota)
-			return NULL;
-	}
-	user = kzalloc(sizeof(*user), GFP_KERNEL_ACCOUNT);
-	if (user)
-		user->uid = gsk_user_uid(gsk->gn);
-	return user;
-}
-
-static int gsk_user_cmp(struct rb_node *a, const struct rb_node *b)
-{
-	kuid_t x = rb_entry(a, struct gsk_user, node)->uid;
-	kuid_t y = rb_entry(b, struct gsk_user, node)->uid;
-
-	return uid_gt(x, y) - uid_lt(x, y);
+	/* An earlier bind may have failed. */
+	gsk_quota_put(usage->user);
+	gsk_quota_put(usage->quota);
+	usage->privileged = gsk_user_privileged(gsk->gn);
+	usage->user = gsk_quota_lookup(gsk->gn, gsk_user_uid(gsk->gn));
+	usage->quota = admin ? NULL :
+			       gsk_quota_get(current_user_ns(), current_euid());
+	return usage->user && (admin || usage->quota) ? 0 : -ENOMEM;
 }
 
 /* Add @kbytes, which may be negative, to the usage. Return 0 or -EDQUOT. */
-static int gsk_user_count(struct gsk_sock *gsk, struct gsk_user *user, int kbytes)
+static int gsk_user_count(struct gsk_sock *gsk, int kbytes)
 {
+	struct gsk_quota *user = gsk->usage.user;
+	u64 total = (u64)atomic_long_read(&user->kbytes) + kbytes;
+
 	lockdep_assert_held(&gsk->gn->lock);
 	if ((kbytes > 0 && !gsk->usage.privileged &&
-	     user->kbytes + kbytes > gsk_limit(gsk->gn, GSK_MAX_USER_KBYTES)) ||
+	     total > gsk_limit(gsk->gn, GSK_MAX_USER_KBYTES)) ||
 	    gsk_quota_charge(gsk->usage.quota, kbytes))
 		return -EDQUOT;
 	gsk->usage.kbytes += kbytes;
-	user->kbytes += kbytes;
+	atomic_long_set(&user->kbytes, total);
 	return 0;
 }
 
 /**
- * gsk_user_join() - account a new member to its user
+ * gsk_user_join() - account a new member to the user of gsk_user_set()
  * @gsk: the socket; gn->lock is held
- * @fresh: from gsk_user_new(); the caller frees it unless it becomes usage.user
  * @first: the socket is the first of its group on this node
  *
  * Return: 0, or -EDQUOT with nothing changed.
  */
-int gsk_user_join(struct gsk_sock *gsk, struct gsk_user *fresh, bool first)
+int gsk_user_join(struct gsk_sock *gsk, bool first)
 {
+	struct gsk_quota *user = gsk->usage.user;
 	struct gsk_net *gn = gsk->gn;
-	struct rb_node *old = rb_find_add(&fresh->node, &gn->users, gsk_user_cmp);
-	struct gsk_user *user = old ? rb_entry(old, struct gsk_user, node) : fresh;
 	bool full = user->members >= gsk_limit(gn, GSK_MAX_USER_MEMBERS) ||
 		    (first && user->groups >= gsk_limit(gn, GSK_MAX_USER_GROUPS));
 
 	if ((full && !gsk->usage.privileged) ||
-	    gsk_user_count(gsk, user,
-			   GSK_MEMBER_KBYTES + gsk->charge.rcvbuf / SZ_1K)) {
-		if (!old)
-			rb_erase(&user->node, &gn->users);
+	    gsk_user_count(gsk, GSK_MEMBER_KBYTES + gsk->charge.rcvbuf / SZ_1K))
 		return -EDQUOT;
-	}
 	user->members++;
 	user->groups += first;
-	gsk->usage.user = user;
 	gsk->usage.holds = 1;
 	return 0;
 }
@@ -206,9 +209,7 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 	int err;
 
 	spin_lock_bh(&gsk->gn->lock);
-	err = gsk->usage.user ?
-		      gsk_user_count(gsk, gsk->usage.user, bytes / SZ_1K) :
-		      0;
+	err = gsk->usage.holds ? gsk_user_count(gsk, bytes / SZ_1K) : 0;
 	if (err)
 		gsk_inc_stat(gsk->gn, GPE_CNT_LIMIT_USER);
 	spin_unlock_bh(&gsk->gn->lock);
@@ -221,33 +222,26 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes)
  */
 bool gsk_user_hold(struct gsk_sock *gsk)
 {
-	gsk->usage.holds += !!gsk->usage.user;
-	return gsk->usage.user;
+	gsk->usage.holds += !!gsk->usage.holds;
+	return gsk->usage.holds;
 }
 
 /* Drop a hold, and unaccount the socket with the last one. Under gn->lock. */
 void gsk_user_release(struct gsk_sock *gsk)
 {
-	struct gsk_user *user = gsk->usage.user;
-
 	if (--gsk->usage.holds)
 		return;
-	gsk_user_count(gsk, user, -gsk->usage.kbytes);
-	gsk->usage.user = NULL;
-	if (--user->members)
-		return;
-	rb_erase(&user->node, &gsk->gn->users);
-	kfree(user);
+	gsk_user_count(gsk, -gsk->usage.kbytes);
+	gsk->usage.user->members--;
 }
 
 /* Unaccount a socket that is about to be unlinked. Under gn->lock. */
 void gsk_user_leave(struct gsk_sock *gsk)
 {
 	struct list_head *members = &gsk->grp->members;
-	struct gsk_user *user = gsk->usage.user;
 
 	if (members->next == &gsk->group_node) {
-		user->groups--;
+		gsk->usage.user->groups--;
 		if (!list_is_last(&gsk->group_node, members))
 			list_next_entry(gsk, group_node)->usage.user->groups++;
 	}

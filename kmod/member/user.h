@@ -5,34 +5,17 @@
 #include "core/net.h"
 
 /**
- * struct gsk_user - resource usage of one user in one network namespace
- * @node: in gn->users
- * @uid: the user
- * @members: number of the user's members and clients
- * @groups: number of groups whose oldest local socket is the user's
- * @kbytes: sum of usage.kbytes over the user's sockets
- *
- * Protected by gn->lock. Freed with the user's last member.
- */
-struct gsk_user {
-	struct rb_node node;
-	kuid_t uid;
-	u32 members;
-	u32 groups;
-	u64 kbytes;
-};
-
-/**
  * struct gsk_sock_usage - the user to whom a socket is accounted, from bind on
- * @user: usage in this namespace; NULL while @holds is 0. Under gn->lock
+ * @user: usage in this namespace; referenced like @quota, until the socket is freed
  * @quota: usage in all namespaces; NULL for the machine's administrator
  * @kbytes: the socket's part of both; under gn->lock
  * @holds: one for the membership, and one for each open transfer descriptor,
- *	which pins the socket and its buffers; under gn->lock
+ *	which pins the socket and its buffers. The socket is accounted while this
+ *	is not 0; under gn->lock
  * @privileged: the limits of this namespace are not enforced for the socket
  */
 struct gsk_sock_usage {
-	struct gsk_user *user;
+	struct gsk_quota *user;
 	struct gsk_quota *quota;
 	int kbytes;
 	u32 holds;
@@ -42,8 +25,8 @@ struct gsk_sock_usage {
 struct gsk_quota *gsk_quota_get(const struct user_namespace *ns, kuid_t uid);
 void gsk_quota_put(struct gsk_quota *quota);
 int gsk_quota_charge(struct gsk_quota *quota, long kbytes);
-struct gsk_user *gsk_user_new(struct gsk_sock *gsk);
-int gsk_user_join(struct gsk_sock *gsk, struct gsk_user *fresh, bool first);
+int gsk_user_set(struct gsk_sock *gsk);
+int gsk_user_join(struct gsk_sock *gsk, bool first);
 int gsk_user_charge(struct gsk_sock *gsk, int bytes);
 bool gsk_user_hold(struct gsk_sock *gsk);
 void gsk_user_release(struct gsk_sock *gsk);

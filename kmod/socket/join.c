@@ -43,12 +43,11 @@ static int gsk_group_cmp(struct rb_node *a, const struct rb_node *b)
 }
 
 /*
- * Add the socket to the group named like @new_grp, and charge its user, for
- * whom @user is a new entry. Return 0, -ENOSPC or -EDQUOT. From here on the
- * socket can be looked up by port; lookups and removal both hold gn->lock.
+ * Add the socket to the group named like @new_grp, and charge its user. Return 0,
+ * -ENOSPC or -EDQUOT. From here on the socket can be looked up by port; lookups
+ * and removal both hold gn->lock.
  */
-static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp,
-			   struct gsk_user *user)
+static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp)
 {
 	struct gsk_net *gn = gsk->gn;
 	struct gsk_group *grp;
@@ -61,7 +60,7 @@ static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp,
 	}
 	old = rb_find_add(&new_grp->node, &gn->groups, gsk_group_cmp);
 	grp = old ? rb_entry(old, struct gsk_group, node) : new_grp;
-	if (gsk_user_join(gsk, user, list_empty(&grp->members))) {
+	if (gsk_user_join(gsk, list_empty(&grp->members))) {
 		if (!old)
 			rb_erase(&grp->node, &gn->groups);
 		gsk_inc_stat(gn, GPE_CNT_LIMIT_USER);
@@ -82,17 +81,14 @@ static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp,
 
 static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
 {
-	struct gsk_user *user = gsk_user_new(gsk);
 	struct gsk_group *new_grp = gsk_group_new(name);
-	int err = -ENOMEM;
+	int err;
 
-	if (new_grp && user) {
-		spin_lock_bh(&gsk->gn->lock);
-		err = gsk_member_link(gsk, new_grp, user);
-		spin_unlock_bh(&gsk->gn->lock);
-	}
-	if (gsk->usage.user != user)
-		kfree(user);
+	if (!new_grp)
+		return -ENOMEM;
+	spin_lock_bh(&gsk->gn->lock);
+	err = gsk_member_link(gsk, new_grp);
+	spin_unlock_bh(&gsk->gn->lock);
 	if (gsk->grp != new_grp)
 		kfree(new_grp);
 	return err;
@@ -174,7 +170,7 @@ int gsk_member_join(struct gsk_sock *gsk, const char *name)
 	err = gsk_node_start(gn) ?: gsk_port_new(gn, gsk);
 	if (err)
 		goto err_uncharge;
-	err = gsk_member_admit(gsk, name);
+	err = gsk_user_set(gsk) ?: gsk_member_admit(gsk, name);
 	if (err) {
 		xa_erase_bh(&gn->socks, gsk->port);
 		goto err_uncharge;
