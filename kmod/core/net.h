@@ -21,6 +21,7 @@
 
 struct ctl_table_header;
 struct gsk_bearers;
+struct gsk_group;
 struct gsk_quota;
 struct gsk_reserves;
 struct gsk_sock;

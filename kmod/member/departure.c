@@ -61,10 +61,9 @@ static void gsk_departure_push(struct gsk_sock_departures *unread,
 }
 
 /* Handle GPE_ACT_CLIENT_LEFT. */
-void gsk_departure_add(struct gsk_net *gn, void *host,
+void gsk_departure_add(struct gsk_net *gn, struct gsk_group *grp,
 		       const struct gpe_addr *addr, u16 reason)
 {
-	struct gsk_group *grp = host;
 	struct gsk_departure entry = { grp->next_pos, *addr, reason };
 	struct gsk_sock *gsk;
 

@@ -33,7 +33,7 @@ gsk_departure_first(const struct gsk_sock_departures *unread)
 
 int gsk_departure_subscribe(struct gsk_sock *gsk, u32 events);
 void gsk_departure_free(struct gsk_sock *gsk);
-void gsk_departure_add(struct gsk_net *gn, void *host,
+void gsk_departure_add(struct gsk_net *gn, struct gsk_group *grp,
 		       const struct gpe_addr *addr, u16 reason);
 bool gsk_departure_readable(struct gsk_sock *gsk);
 

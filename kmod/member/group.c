@@ -2,8 +2,8 @@
 /*
  * Local delivery: applies the engine's actions to the members of a group on
  * this node. A group has one delivery log, and each member has a cursor into it
- * (queue.c). In an action, @host is the struct gsk_group and @cookie the struct
- * gsk_sock.
+ * (queue.c). The host of an action is the struct gsk_group, and its cookie the
+ * struct gsk_sock.
  */
 #include <linux/sched.h>
 #include <linux/sizes.h>
@@ -32,9 +32,8 @@ static void gsk_group_changed(struct gsk_net *gn, struct gsk_group *grp)
  * Handle a change of the group's owner or mode, or an eviction. GPE_ACT_WAKE
  * reports these after all GPE_ACT_GONE of its step, so gsk->local is not stale.
  */
-void gsk_group_perm_changed(struct gsk_net *gn, void *host)
+void gsk_group_perm_changed(struct gsk_net *gn, struct gsk_group *grp)
 {
-	struct gsk_group *grp = host;
 	struct gpe_group_info info;
 	struct gsk_sock *gsk;
 
@@ -274,9 +273,9 @@ static void gsk_group_check_queries(struct gsk_sock *gsk,
 }
 
 /* Handle GPE_ACT_DELIVER: take over @rec and queue it for all local members. */
-void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
+void gsk_group_deliver(struct gsk_net *gn, struct gsk_group *grp,
+		       struct gpe_rec *rec)
 {
-	struct gsk_group *grp = host;
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
@@ -315,12 +314,9 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 }
 
 /* Handle GPE_ACT_DELIVER_ONE: take over @rec and queue it for one socket. */
-void gsk_group_deliver_unicast(struct gsk_net *gn, void *host, void *cookie,
-			       struct gpe_rec *rec)
+void gsk_group_deliver_unicast(struct gsk_net *gn, struct gsk_group *grp,
+			       struct gsk_sock *gsk, struct gpe_rec *rec)
 {
-	struct gsk_group *grp = host;
-	struct gsk_sock *gsk = cookie;
-
 	lockdep_assert_held(&gn->lock);
 	if (trace_group_deliver_enabled())
 		gsk_trace_deliver(gn, grp, rec);
@@ -399,11 +395,9 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
  * Handle GPE_ACT_GONE, and drop the engine's reference to the socket. @error is
  * 0 after a regular leave, else a negative errno; for @reason see GPE_REASON().
  */
-void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error,
+void gsk_group_member_gone(struct gsk_net *gn, struct gsk_sock *gsk, int error,
 			   u16 reason, int perm_result)
 {
-	struct gsk_sock *gsk = cookie;
-
 	lockdep_assert_held(&gn->lock);
 	gsk->local = NULL;
 	gsk->error = error;
@@ -492,13 +486,12 @@ bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *shown)
 }
 
 /*
- * Fill @stats. @host is NULL if the group has no local sockets, and is never
+ * Fill @stats. @grp is NULL if the group has no local sockets, and is never
  * stale: the engine clears it before the group is freed.
  */
-void gsk_group_stats(struct gsk_net *gn, void *host,
+void gsk_group_stats(struct gsk_net *gn, struct gsk_group *grp,
 		     struct gsk_group_stats *stats)
 {
-	struct gsk_group *grp = host;
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);

@@ -88,13 +88,14 @@ static inline unsigned long gsk_slow_period(const struct gsk_group *grp)
 	return max(grp->slow_timeout / 4, HZ / 10UL);
 }
 
-void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec);
-void gsk_group_deliver_unicast(struct gsk_net *gn, void *host, void *cookie,
-			       struct gpe_rec *rec);
-void gsk_group_perm_changed(struct gsk_net *gn, void *host);
-void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error,
+void gsk_group_deliver(struct gsk_net *gn, struct gsk_group *grp,
+		       struct gpe_rec *rec);
+void gsk_group_deliver_unicast(struct gsk_net *gn, struct gsk_group *grp,
+			       struct gsk_sock *gsk, struct gpe_rec *rec);
+void gsk_group_perm_changed(struct gsk_net *gn, struct gsk_group *grp);
+void gsk_group_member_gone(struct gsk_net *gn, struct gsk_sock *gsk, int error,
 			   u16 reason, int perm_result);
-void gsk_group_stats(struct gsk_net *gn, void *host,
+void gsk_group_stats(struct gsk_net *gn, struct gsk_group *grp,
 		     struct gsk_group_stats *stats);
 void gsk_sock_put_views(struct gsk_sock *gsk);
 void gsk_sock_unlink(struct gsk_sock *gsk);

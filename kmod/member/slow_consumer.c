@@ -85,9 +85,8 @@ static void gsk_slow_discard(struct gsk_sock *gsk)
  * for GPE_ACT_WAKE, which follows all GPE_ACT_GONE of the same engine step, so
  * gsk->local is not stale.
  */
-void gsk_slow_discard_agreed(struct gsk_net *gn, void *host)
+void gsk_slow_discard_agreed(struct gsk_net *gn, struct gsk_group *grp)
 {
-	struct gsk_group *grp = host;
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);

@@ -103,9 +103,8 @@ void gsk_wake_declines(struct gsk_sock *gsk)
 }
 
 /* Handle GPE_ACT_WAKE: sends that the engine refused in this group may succeed. */
-void gsk_wake_group(struct gsk_net *gn, void *host)
+void gsk_wake_group(struct gsk_net *gn, struct gsk_group *grp)
 {
-	struct gsk_group *grp = host;
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);

@@ -27,7 +27,7 @@ struct gsk_sock_wake {
 	struct file *signal_file;
 };
 
-void gsk_wake_group(struct gsk_net *gn, void *host);
+void gsk_wake_group(struct gsk_net *gn, struct gsk_group *grp);
 void gsk_wake_flush(struct gsk_net *gn);
 void gsk_wake(struct gsk_net *gn, struct gsk_sock_wake *wake, int what);
 void gsk_wake_sock(struct gsk_sock *gsk, int what);
