@@ -288,7 +288,17 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 	return true;
 }
 
-/* Like gsk_queue_skip(), but within the remaining lock budget. */
+/**
+ * gsk_queue_seek() - skip the records that options or the filter exclude
+ * @gsk: the socket; gn->lock is held, and the remaining lock budget applies
+ *
+ * Runs after each move of the cursor and each change of options, so a readable
+ * record at the cursor has always passed the filter. Stops at a record that a
+ * reader is copying.
+ *
+ * Return: true if the cursor is at a readable record or at the end. Otherwise
+ * nothing can be read yet: the caller yields the lock and calls again.
+ */
 bool gsk_queue_seek(struct gsk_sock *gsk)
 {
 	bool skipped = gsk->rxq.skipping;
@@ -310,23 +320,6 @@ bool gsk_queue_seek(struct gsk_sock *gsk)
 	return !gsk->rxq.skipping;
 }
 
-/**
- * gsk_queue_skip() - skip the records that options or the filter exclude
- * @gsk: the socket; gn->lock has just been taken
- *
- * Runs after each move of the cursor and each change of options, so a readable
- * record at the cursor has always passed the filter. Stops at a record that a
- * reader is copying.
- *
- * Return: true if the cursor is at a readable record or at the end. Otherwise
- * nothing can be read yet: the caller yields the lock and calls again.
- */
-bool gsk_queue_skip(struct gsk_sock *gsk)
-{
-	gsk_lock_budget_reset(gsk->gn);
-	return gsk_queue_seek(gsk);
-}
-
 /*
  * Skip the records that changed socket options now exclude, and have the worker
  * return their flow-control credit. Return false if more are left: the caller
@@ -339,7 +332,8 @@ bool gsk_queue_apply_options(struct gsk_sock *gsk)
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!gsk->grp)
 		return true;
-	done = gsk_queue_skip(gsk);
+	gsk_lock_budget_reset(gsk->gn);
+	done = gsk_queue_seek(gsk);
 	gsk_queue_progress(gsk);
 	if (gsk->gn->consumed.n)
 		gsk_net_schedule_locked(gsk->gn);
@@ -458,7 +452,7 @@ void gsk_queue_progress(struct gsk_sock *gsk)
 
 /*
  * Unpin the record that was copied, and dequeue it if @pass (no MSG_PEEK). The
- * caller holds rd_lock and has just taken gn->lock. Return as gsk_queue_skip().
+ * caller holds rd_lock and has just taken gn->lock. Return as gsk_queue_seek().
  */
 bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass)
 {

@@ -116,7 +116,6 @@ void gsk_queue_rec_done(struct gsk_net *gn, struct gsk_group *grp,
 void gsk_queue_coalesce_view(struct gsk_sock *gsk, struct gpe_rec *old);
 void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec);
 void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec);
-bool gsk_queue_skip(struct gsk_sock *gsk);
 bool gsk_queue_release_begin(struct gsk_sock *gsk);
 bool gsk_queue_release(struct gsk_sock *gsk);
 void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec);

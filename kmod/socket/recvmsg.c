@@ -534,7 +534,7 @@ static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 		gsk_net_schedule_locked(gn);
 	while (!done) {
 		gsk_lock_yield(gn);
-		done = gsk_queue_skip(gsk);
+		done = gsk_queue_seek(gsk);
 	}
 	if (unlikely(gsk->grp->xfer_limit))
 		gsk_recv_check_xfer_limit(gsk);
