@@ -102,13 +102,17 @@ static int gsk_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
 	return err;
 }
 
-/* Like gsk_charge(), for a *@charge whose changes the caller serialises. */
+/*
+ * Like gsk_charge(), for a *@charge whose changes the caller serialises. Nothing
+ * is added to a closed socket, which has been uncharged. May sleep in reclaim.
+ */
 int gsk_memcg_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
 {
-	int err;
+	int err = 0;
 
 	mutex_lock(&gsk->charge.lock);
-	err = gsk_charge(gsk, charge, bytes);
+	if (bytes < *charge || !sock_flag(&gsk->sk, SOCK_DEAD))
+		err = gsk_charge(gsk, charge, bytes);
 	mutex_unlock(&gsk->charge.lock);
 	return err;
 }
@@ -180,18 +184,6 @@ void gsk_memcg_uncharge_own(struct gsk_sock *gsk)
 {
 	if (gsk_own_charge_needed(gsk) < READ_ONCE(gsk->charge.own))
 		gsk_own_recharge(gsk);
-}
-
-/* Set charge.excess to @bytes. May sleep in reclaim. Return as gsk_charge(). */
-int gsk_memcg_charge_excess(struct gsk_sock *gsk, u32 bytes)
-{
-	int err = 0;
-
-	mutex_lock(&gsk->charge.lock);
-	if (!sock_flag(&gsk->sk, SOCK_DEAD))
-		err = gsk_charge(gsk, &gsk->charge.excess, bytes);
-	mutex_unlock(&gsk->charge.lock);
-	return err;
 }
 
 /*

@@ -215,7 +215,7 @@ static bool gsk_view_charge_purge(struct gsk_sock *gsk)
 /* Set charge.excess to @bytes. If that fails, evict or purge the socket. */
 static void gsk_view_charge_apply(struct gsk_sock *gsk, u32 bytes)
 {
-	bool done = !gsk_memcg_charge_excess(gsk, bytes);
+	bool done = !gsk_memcg_charge(gsk, &gsk->charge.excess, bytes);
 	struct gsk_net *gn = gsk->gn;
 
 	while (!done) {
