@@ -13,18 +13,51 @@
 #include "member/cred.h"
 
 /*
- * Record the caller's credentials in the locked socket that is about to join.
- * Return its identity with one reference, or NULL without memory. The pid is
- * that of the caller's own pid namespace; other processes only display it.
+ * Fill the zeroed @cred with the privilege and supplementary gids of a process that
+ * joins the group @name. @cred may be too small for all gids, so if this node knows
+ * the group, put first the gid that owns it, provided the process has that gid.
  */
-struct gpe_ident *gsk_cred_new_ident(struct gsk_sock *gsk)
+static void gsk_cred_fill(struct gsk_net *gn, const char *name,
+			  struct gpe_cred *cred)
 {
+	const struct group_info *in = current_cred()->group_info;
+	struct gpe_group_info info;
+	int err, i;
+
+	cred->privileged = gsk_user_privileged(gn);
+	spin_lock_bh(&gn->lock);
+	err = gpe_group_find(gn->node, name, &info);
+	spin_unlock_bh(&gn->lock);
+	if (!err && in_egroup_p(KGIDT_INIT(info.props.perm.gid)))
+		cred->groups[cred->n_groups++] = info.props.perm.gid;
+	for (i = 0; i < in->ngroups && cred->n_groups < GPE_CRED_GROUPS_MAX;
+	     i++)
+		cred->groups[cred->n_groups++] =
+			from_kgid(&init_user_ns, in->gid[i]);
+	cred->truncated = i < in->ngroups;
+}
+
+/*
+ * Record the caller's credentials in the locked socket, and in its request @join,
+ * whose name and properties are set. The pid is that of the caller's own pid
+ * namespace; other processes only display it. Return 0 with a reference to
+ * @join->ident, or -ENOMEM.
+ */
+int gsk_cred_join(struct gsk_sock *gsk, struct gpe_ev_join *join)
+{
+	struct gpe_perm *perm = &join->props.perm;
+
 	gsk->uid = current_euid();
 	gsk->gid = current_egid();
-	return gpe_ident_new(task_tgid_vnr(current),
-			     from_kuid(&init_user_ns, gsk->uid),
-			     from_kgid(&init_user_ns, gsk->gid), gsk->opt.label,
-			     strlen(gsk->opt.label));
+	/* Owner and mode of the group, in case this join creates it. */
+	perm->uid = from_kuid(&init_user_ns, gsk->uid);
+	perm->gid = from_kgid(&init_user_ns, gsk->gid);
+	perm->mode = (perm->mode ?: GPE_MODES) & ~current_umask();
+	gsk_cred_fill(gsk->gn, join->name, &join->cred);
+	join->ident = gpe_ident_new(task_tgid_vnr(current), perm->uid,
+				    perm->gid, gsk->opt.label,
+				    strlen(gsk->opt.label));
+	return join->ident ? 0 : -ENOMEM;
 }
 
 /*
@@ -95,44 +128,6 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 }
 
 /* ---- access control ---- */
-
-/*
- * Fill @cred with the privilege and supplementary gids of a process that joins
- * the group @name. @cred may be too small for all gids, so if this node knows
- * the group, put first the gid that owns it, provided the process has that gid.
- */
-void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *cred)
-{
-	const struct group_info *in = current_cred()->group_info;
-	struct gpe_group_info info;
-	int err, i;
-
-	memset(cred, 0, sizeof(*cred));
-	cred->privileged = gsk_user_privileged(gn);
-	spin_lock_bh(&gn->lock);
-	err = gpe_group_find(gn->node, name, &info);
-	spin_unlock_bh(&gn->lock);
-	if (!err && in_egroup_p(KGIDT_INIT(info.props.perm.gid)))
-		cred->groups[cred->n_groups++] = info.props.perm.gid;
-	for (i = 0; i < in->ngroups && cred->n_groups < GPE_CRED_GROUPS_MAX;
-	     i++)
-		cred->groups[cred->n_groups++] =
-			from_kgid(&init_user_ns, in->gid[i]);
-	cred->truncated = i < in->ngroups;
-}
-
-/*
- * Return owner and mode for a group that the caller creates: its euid and egid,
- * and the requested mode (default 0666) less the umask. The socket is locked.
- */
-struct gpe_perm gsk_user_initial_perm(const struct gsk_sock *gsk)
-{
-	return (struct gpe_perm){
-		.uid = from_kuid(&init_user_ns, current_euid()),
-		.gid = from_kgid(&init_user_ns, current_egid()),
-		.mode = (gsk->opt.props.perm.mode ?: GPE_MODES) & ~current_umask(),
-	};
-}
 
 static int gsk_gid_cmp(const void *key, const void *entry)
 {

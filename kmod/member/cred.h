@@ -4,15 +4,13 @@
 
 #include "member/sock.h"
 
-struct gpe_ident *gsk_cred_new_ident(struct gsk_sock *gsk);
+int gsk_cred_join(struct gsk_sock *gsk, struct gpe_ev_join *join);
 bool gsk_cred_changed(const struct gsk_sock *gsk);
 const struct gpe_member *gsk_view_find_member(const struct gpe_view *view,
 					      const struct gpe_addr *addr,
 					      bool client);
 void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 		       const struct gpe_msg_info *info);
-void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *cred);
-struct gpe_perm gsk_user_initial_perm(const struct gsk_sock *gsk);
 bool gsk_cred_may_read(const struct cred *cred, const struct gpe_perm *perm);
 bool gsk_may_inspect(const struct gsk_net *gn, const struct gpe_perm *perm);
 int gsk_user_find_group(const struct gsk_net *gn, const char *name,

@@ -98,15 +98,10 @@ static int gsk_member_submit_join(struct gsk_sock *gsk, const char *name)
 {
 	struct gpe_event ev = { .type = GPE_EV_JOIN };
 
-	ev.join.ident = gsk_cred_new_ident(gsk);
-	if (!ev.join.ident)
-		return -ENOMEM;
 	ev.join.host = gsk->grp;
 	ev.join.cookie = gsk;
 	ev.join.name = name;
 	ev.join.props = gsk->opt.props;
-	ev.join.props.perm = gsk_user_initial_perm(gsk);
-	gsk_user_cred(gsk->gn, name, &ev.join.cred);
 	ev.join.client = gsk->client;
 	ev.join.xfer_flags = gsk->opt.xfer_flags;
 	memcpy(ev.join.hint, gsk->opt.hint, sizeof(ev.join.hint));
@@ -114,6 +109,8 @@ static int gsk_member_submit_join(struct gsk_sock *gsk, const char *name)
 	ev.join.limit = gsk->rxq.limit;
 	ev.join.handle = &gsk->local;
 	ev.join.ret = -ESHUTDOWN;
+	if (gsk_cred_join(gsk, &ev.join))
+		return -ENOMEM;
 	gsk_run_task(gsk->gn, &ev);
 	gpe_ident_put(ev.join.ident);
 	return ev.join.ret;
