@@ -146,6 +146,19 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  * @config_id: shared by the addresses configured for one node; 0 if discovered
  * @brr: the bearer that discovered the peer and sends to it, or NULL to use
  *	@src
+ * @addr: remote address
+ * @queue: transmit queue, under its own lock; the tail packet may still grow
+ * @queue_bytes: truesize of @queue; written under its lock, read without it
+ * @tx_lock: held by the CPU that transmits to the peer. The data path only uses
+ *	trylock; configuration changes wait for it
+ * @dst_cache: the route; allocated only while the slot is in use; under @tx_lock
+ * @dst_bearer: the bearer whose route is in @dst_cache
+ * @mtu: the value of @route_mtu that was last reported to the engine
+ * @route_mtu: maximum UDP payload that the path carries without fragmentation
+ * @no_gso: GSO packets must not be used on this path. This field and the following
+ *	ones are cleared when the slot is reused
+ * @mtu_clamp: upper bound of @route_mtu after a PMTU black hole, or 0; written
+ *	under gn->lock
  * @src: result of source address selection; under @tx_lock
  * @src_expires: jiffies at which @src is selected again
  * @rx_bearers: atomic mask of the bearers that have received a fresh datagram
@@ -156,18 +169,6 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  *	or 0; lockless, since it is only displayed
  * @unreachable: there is no route, or no carrier; written under @tx_lock
  * @unreachable_reported: @unreachable as known to the engine; under cfg_lock
- * @addr: remote address
- * @queue: transmit queue, under its own lock; the tail packet may still grow
- * @queue_bytes: truesize of @queue; written under its lock, read without it
- * @tx_lock: held by the CPU that transmits to the peer. The data path only uses
- *	trylock; configuration changes wait for it
- * @dst_cache: the route; allocated only while the slot is in use; under @tx_lock
- * @dst_bearer: the bearer whose route is in @dst_cache
- * @mtu: the value of @route_mtu that was last reported to the engine
- * @route_mtu: maximum UDP payload that the path carries without fragmentation
- * @no_gso: GSO packets must not be used on this path
- * @mtu_clamp: upper bound of @route_mtu after a PMTU black hole, or 0; written
- *	under gn->lock
  * @tx_packets: datagrams sent
  * @tx_bytes: UDP payload sent
  * @tx_drops: datagrams dropped before they were sent
@@ -182,14 +183,6 @@ struct gsk_peer {
 	bool changed;
 	u32 config_id;
 	struct gsk_bearer *brr;
-	struct gsk_bearer *src;
-	u64 src_expires;
-	unsigned long rx_bearers;
-	u32 src_rotor;
-	bool up;
-	unsigned long last_rx_down;
-	bool unreachable;
-	bool unreachable_reported;
 	struct gsk_addr addr;
 	struct sk_buff_head queue;
 	u32 queue_bytes;
@@ -200,6 +193,14 @@ struct gsk_peer {
 	u32 route_mtu;
 	bool no_gso;
 	u32 mtu_clamp;
+	struct gsk_bearer *src;
+	u64 src_expires;
+	unsigned long rx_bearers;
+	u32 src_rotor;
+	bool up;
+	unsigned long last_rx_down;
+	bool unreachable;
+	bool unreachable_reported;
 	atomic64_t tx_packets;
 	atomic64_t tx_bytes;
 	atomic64_t tx_drops;

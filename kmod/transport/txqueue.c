@@ -283,20 +283,7 @@ void gsk_peer_reset(struct gsk_peer *peer)
 	dst_cache_init(&peer->dst_cache, GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 	peer->mtu = GSK_MTU_INIT;
 	peer->route_mtu = GSK_MTU_INIT;
-	peer->no_gso = false;
-	peer->mtu_clamp = 0;
-	peer->src = NULL;
-	peer->src_rotor = 0;
-	peer->rx_bearers = 0;
-	peer->up = false;
-	peer->last_rx_down = 0;
-	peer->unreachable = false;
-	peer->unreachable_reported = false;
-	atomic64_set(&peer->tx_packets, 0);
-	atomic64_set(&peer->tx_bytes, 0);
-	atomic64_set(&peer->tx_drops, 0);
-	atomic64_set(&peer->rx_packets, 0);
-	atomic64_set(&peer->rx_bytes, 0);
+	memset_startat(peer, 0, no_gso);
 	/* Pairs with smp_load_acquire() in gsk_peer_find(). */
 	smp_store_release(&peer->used, true);
 }
