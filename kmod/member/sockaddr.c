@@ -58,20 +58,20 @@ int gsk_sockaddr_check_kind(const struct sockaddr_group *addr, int len, u8 kind)
 /*
  * Fill all of @addr with the address of @member in the group @name, which is
  * zero-padded to GROUP_NAME_MAX + 1 bytes. Without @member it addresses the
- * group, and without @name it has only the family.
+ * group, and without @name it has only the family. Return the size of @addr.
  */
-void gsk_sockaddr_fill(struct sockaddr_group *addr, const char *name,
-		       const struct gpe_addr *member)
+int gsk_sockaddr_fill(struct sockaddr_group *addr, const char *name,
+		      const struct gpe_addr *member)
 {
 	memset(addr, 0, sizeof(*addr));
 	addr->sgr_family = gsk_family;
-	if (!name)
-		return;
-	memcpy(addr->sgr_name, name, sizeof(addr->sgr_name));
-	if (!member)
-		return;
-	addr->sgr_kind = GROUP_ADDR_MEMBER;
-	addr->sgr_node = member->node;
-	addr->sgr_inc = member->inc;
-	addr->sgr_port = member->port;
+	if (name)
+		memcpy(addr->sgr_name, name, sizeof(addr->sgr_name));
+	if (member) {
+		addr->sgr_kind = GROUP_ADDR_MEMBER;
+		addr->sgr_node = member->node;
+		addr->sgr_inc = member->inc;
+		addr->sgr_port = member->port;
+	}
+	return sizeof(*addr);
 }

@@ -8,8 +8,8 @@ int gsk_name_check(const char *name, size_t size);
 int gsk_sockaddr_check(const struct sockaddr_group *addr, int len);
 int gsk_sockaddr_check_kind(const struct sockaddr_group *addr, int len,
 			    u8 kind);
-void gsk_sockaddr_fill(struct sockaddr_group *addr, const char *name,
-		       const struct gpe_addr *member);
+int gsk_sockaddr_fill(struct sockaddr_group *addr, const char *name,
+		      const struct gpe_addr *member);
 
 static inline struct gpe_addr
 gsk_sockaddr_member(const struct sockaddr_group *addr)

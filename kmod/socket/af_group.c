@@ -119,10 +119,9 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
 	bound = gsk_is_bound(gsk);
 	if (peer && !(bound && gsk->client))
 		return -ENOTCONN;
-	if (peer || !bound) {
-		gsk_sockaddr_fill(addr, bound ? gsk->grp->name : NULL, NULL);
-		return sizeof(*addr);
-	}
+	if (peer || !bound)
+		return gsk_sockaddr_fill(addr, bound ? gsk->grp->name : NULL,
+					 NULL);
 	spin_lock_bh(&gsk->gn->lock);
 	self = gsk->self;
 	/* Until a view lists the socket, use the node's current address. */
@@ -130,8 +129,7 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
 		gpe_self(gsk->gn->node, &self);
 	self.port = gsk->port;
 	spin_unlock_bh(&gsk->gn->lock);
-	gsk_sockaddr_fill(addr, gsk->grp->name, &self);
-	return sizeof(*addr);
+	return gsk_sockaddr_fill(addr, gsk->grp->name, &self);
 }
 
 static int gsk_accept(gsk_accept_args)

@@ -428,11 +428,10 @@ static int gsk_recv_failure(struct gsk_sock *gsk, struct msghdr *msg,
 		gsk_queue_progress(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
 	msg->msg_flags |= MSG_EOR;
-	if (msg->msg_name) {
-		gsk_sockaddr_fill(msg->msg_name, gsk->grp->name,
-				  from.port ? &from : NULL);
-		msg->msg_namelen = sizeof(struct sockaddr_group);
-	}
+	if (msg->msg_name)
+		msg->msg_namelen = gsk_sockaddr_fill(msg->msg_name,
+						     gsk->grp->name,
+						     from.port ? &from : NULL);
 	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_REPLY, sizeof(reply), &reply);
 	return 0;
 }
@@ -462,10 +461,9 @@ static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	msg->msg_flags |= MSG_EOR;
 	if (info.len > len)
 		msg->msg_flags |= MSG_TRUNC;
-	if (msg->msg_name) {
-		gsk_sockaddr_fill(msg->msg_name, gsk->grp->name, &info.sender);
-		msg->msg_namelen = sizeof(struct sockaddr_group);
-	}
+	if (msg->msg_name)
+		msg->msg_namelen = gsk_sockaddr_fill(
+			msg->msg_name, gsk->grp->name, &info.sender);
 	/* setsockopt() may change the option concurrently. */
 	if (READ_ONCE(gsk->opt.info)) {
 		struct group_msg_info out = {

@@ -375,9 +375,8 @@ static int gsk_xfer_getname(struct socket *sock, struct sockaddr *uaddr,
 {
 	struct gsk_xfer_sock *xsk = gsk_xfer_sk(sock->sk);
 
-	gsk_sockaddr_fill((struct sockaddr_group *)uaddr, xsk->name,
-			  peer ? &xsk->id.peer : NULL);
-	return sizeof(struct sockaddr_group);
+	return gsk_sockaddr_fill((struct sockaddr_group *)uaddr, xsk->name,
+				 peer ? &xsk->id.peer : NULL);
 }
 
 static int gsk_xfer_release(struct socket *sock)
