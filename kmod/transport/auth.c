@@ -116,7 +116,7 @@ bool gsk_auth_next(struct gsk_net *gn, const struct gsk_addr *from,
 		else
 			gsk_inc_stat(gn, GPE_CNT_DROP_PLAIN);
 		WRITE_ONCE(rx->last_forged, jiffies);
-		if (gsk_rejected_sample(b))
+		if (__ratelimit(&b->rejected_ratelimit))
 			gsk_auth_record(gn, from, skb, rx, reason, true);
 	}
 	return false;
@@ -133,7 +133,8 @@ void gsk_auth_identify(struct gsk_net *gn, const struct gsk_addr *from,
 {
 	u32 reason = 0;
 
-	if (rx->seg > GSK_AUTH_CONTROL_MAX || !gsk_rejected_sample(gn->bearers))
+	if (rx->seg > GSK_AUTH_CONTROL_MAX ||
+	    !__ratelimit(&gn->bearers->rejected_ratelimit))
 		return;
 	if (!is_peer)
 		reason = gsk_auth_check(&gn->bearers->keys, skb, rx,

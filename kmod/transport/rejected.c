@@ -29,22 +29,6 @@ static struct gsk_rejected *gsk_rejected_entry(struct gsk_bearers *b,
 	return oldest;
 }
 
-/*
- * Return true if a rejected datagram is to be recorded. Anybody can flood us
- * with them, so sample one per millisecond. Allow a burst, since the heartbeats
- * of a cluster arrive together.
- */
-bool gsk_rejected_sample(struct gsk_bearers *b)
-{
-	u64 now = ktime_get_boottime_ns();
-	u64 next = READ_ONCE(b->rejected_ratelimit);
-
-	if (now + GSK_REJECTED_MAX * NSEC_PER_MSEC < next)
-		return false;
-	WRITE_ONCE(b->rejected_ratelimit, max(next, now) + NSEC_PER_MSEC);
-	return true;
-}
-
 /**
  * gsk_rejected_record() - record the sender of a sampled datagram
  * @gn: the node

@@ -5,7 +5,6 @@
 #include "transport/transport.h"
 
 void gsk_rejected_flush(struct gsk_net *gn);
-bool gsk_rejected_sample(struct gsk_bearers *b);
 void gsk_rejected_record(struct gsk_net *gn, const struct gsk_addr *from,
 			 const u8 *hdr, u32 reason, bool is_peer);
 

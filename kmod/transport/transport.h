@@ -7,6 +7,7 @@
 #include <linux/if.h>
 #include <linux/in6.h>
 #include <linux/kfifo.h>
+#include <linux/ratelimit.h>
 #include <linux/socket.h>
 #include <linux/group_netlink.h>
 #include <net/dst_cache.h>
@@ -304,8 +305,8 @@ struct gsk_sealq {
  * @last_config_id: the gsk_peer.config_id that was allocated last
  * @keys: the accepted keys
  * @rejected: recently rejected senders; under gn->lock
- * @rejected_ratelimit: token bucket for @rejected; each sample adds 1 ms.
- *	Lockless: a race only admits another sample
+ * @rejected_ratelimit: samples about one datagram per ms for @rejected, since anybody
+ *	can flood us. Allows a burst, as the heartbeats of a cluster arrive together
  * @sealq: datagrams on their way from the engine to the transmit queues
  * @tx_pending: peers with queued packets; bits are set under gn->lock only
  * @mcast_pending: multicast packets are queued; an int, for xchg()
@@ -331,7 +332,7 @@ struct gsk_bearers {
 	u32 last_config_id;
 	struct gsk_keys keys;
 	struct gsk_rejected rejected[GSK_REJECTED_MAX];
-	u64 rejected_ratelimit;
+	struct ratelimit_state rejected_ratelimit;
 	struct gsk_sealq sealq;
 	DECLARE_BITMAP(tx_pending, GPE_PATHS_MAX);
 	int mcast_pending;

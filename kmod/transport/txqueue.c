@@ -185,6 +185,8 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 	INIT_LIST_HEAD(&b->sealq.list);
 	INIT_WORK(&b->tx_work, gsk_tx_work);
 	INIT_KFIFO(b->faults);
+	ratelimit_state_init(&b->rejected_ratelimit, msecs_to_jiffies(20), 20);
+	ratelimit_set_flags(&b->rejected_ratelimit, RATELIMIT_MSG_ON_RELEASE);
 	return b;
 }
 
