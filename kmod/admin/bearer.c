@@ -34,13 +34,6 @@ static void gsk_bearer_close(struct gsk_bearer *brr)
 	gsk_peers_quiesce(brr->gn->bearers);
 }
 
-/* Stop discovery on @brr: send no more announcements, and add no more peers. */
-static void gsk_bearer_mcast_stop(struct gsk_bearer *brr)
-{
-	brr->discover = false;
-	WRITE_ONCE(brr->mcast_peer.used, false);
-}
-
 void gsk_bearer_exit(struct gsk_net *gn)
 {
 	struct gsk_bearers *b = gn->bearers;
@@ -49,10 +42,8 @@ void gsk_bearer_exit(struct gsk_net *gn)
 	mutex_lock(&gn->cfg_lock);
 	gsk_tx_drain(gn);
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
-		if (gsk_bearer_used(&b->bearer[i])) {
-			gsk_bearer_mcast_stop(&b->bearer[i]);
+		if (gsk_bearer_used(&b->bearer[i]))
 			gsk_bearer_close(&b->bearer[i]);
-		}
 	/* Free the peers, so that the timer and worker queue no more packets. */
 	for (i = 0; i < b->n_peers; i++)
 		gsk_peer_retire(gn, b->peer[i]);
@@ -68,7 +59,7 @@ static int gsk_bearers_notify_engine(struct gsk_net *gn)
 
 	ev.bearers.count = gn->bearers->n_bearers;
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
-		if (gn->bearers->bearer[i].discover)
+		if (gn->bearers->bearer[i].mcast_peer.used)
 			ev.bearers.addr_hash[ev.bearers.discovering++] =
 				gsk_addr_hash(&gn->bearers->bearer[i].addr);
 	ev.bearers.wall_ns = ktime_get_real_ns();
@@ -103,7 +94,7 @@ static void gsk_bearer_follow(struct gsk_bearer *brr)
 	}
 	state = gsk_addr_state(net, &brr->addr, brr->bound);
 	WRITE_ONCE(brr->state, state);
-	if (!brr->discover)
+	if (!brr->mcast_peer.used)
 		return;
 	ifindex = state == GSOCK_BEARER_STATE_REMOVED ? 0 :
 							gsk_addr_ifindex(brr);
@@ -138,18 +129,17 @@ static void gsk_bearer_mcast_start(struct gsk_bearer *brr)
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
 		struct gsk_bearer *old = &b->bearer[i];
 
-		if (!old->discover ||
+		if (!old->mcast_peer.used ||
 		    READ_ONCE(old->state) != GSOCK_BEARER_STATE_REMOVED ||
 		    old->addr.family != brr->addr.family ||
 		    old->addr.port != brr->addr.port ||
 		    old->ifindex != brr->ifindex)
 			continue;
-		gsk_bearer_mcast_stop(old);
+		WRITE_ONCE(old->mcast_peer.used, false);
 		for (k = 0; k < b->n_peers; k++)
 			if (b->peer[k]->brr == old)
 				WRITE_ONCE(b->peer[k]->brr, brr);
 	}
-	brr->discover = true;
 	gsk_mcast_addr(brr, &brr->mcast_peer.addr);
 	WRITE_ONCE(brr->mcast_peer.brr, brr);
 	gsk_peer_reset(&brr->mcast_peer);
@@ -232,7 +222,7 @@ int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 	 * the engine before the bearer is closed.
 	 */
 	b->n_bearers--;
-	gsk_bearer_mcast_stop(brr);
+	WRITE_ONCE(brr->mcast_peer.used, false);
 	gsk_bearers_notify_engine(gn);
 	if (!b->n_bearers)
 		gsk_tx_drain(gn);

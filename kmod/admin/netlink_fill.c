@@ -131,7 +131,7 @@ int gsk_nl_fill_bearer(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	if (!gsk_bearer_used(brr))
 		return -ENOENT;
 	return gsk_put_addr(skb, &brr->addr) ?:
-		       nla_put_u32(skb, GSOCK_A_BEARER_DISCOVER, brr->discover) ?:
+		       nla_put_u32(skb, GSOCK_A_BEARER_DISCOVER, brr->mcast_peer.used) ?:
 		       nla_put_u32(skb, GSOCK_A_BEARER_STATE,
 				   gsk_addr_state(gn->net, &brr->addr, brr->bound)) ?:
 		       nla_put_string(skb, GSOCK_A_BEARER_DEV, brr->dev_name);

@@ -282,7 +282,8 @@ static void gsk_peers_add_discovered(struct gsk_bearer *brr)
 	spin_unlock_bh(&gn->lock);
 	/* The slot of the bearer may have been reused since the announcement. */
 	for (i = 0; i < n; i++)
-		if (brr->discover && brr->addr.family == found[i].family &&
+		if (brr->mcast_peer.used &&
+		    brr->addr.family == found[i].family &&
 		    !gsk_peers_make_room(gn, 1, NULL) &&
 		    gsk_peer_new(gn->bearers, &found[i], 0, brr))
 			gsk_peers_sync(gn);

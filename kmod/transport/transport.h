@@ -219,9 +219,8 @@ struct gsk_peer {
  * @bound: index of that device, or 0; written under cfg_lock, read without it
  * @state: enum gsock_bearer_state; only a ready bearer sends. Written by the
  *	worker and by gsk_addr_ready()
- * @discover: multicast discovery is on; @mcast_peer is in use
- * @ifindex: the device that has or last had @addr, if @discover; written under
- *	cfg_lock, read without it
+ * @ifindex: the device that has or last had @addr, if discovery is on, which is
+ *	while @mcast_peer is in use; written under cfg_lock, read without it
  * @mcast_sock: receives the announcements of other nodes; closed while @addr is
  *	removed
  * @mcast_peer: the multicast group, as destination of this node's announcements
@@ -235,7 +234,6 @@ struct gsk_bearer {
 	char dev_name[IFNAMSIZ];
 	int bound;
 	u32 state;
-	bool discover;
 	int ifindex;
 	struct gsk_udp mcast_sock;
 	struct gsk_peer mcast_peer;
