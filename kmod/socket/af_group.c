@@ -132,13 +132,6 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
 	return gsk_sockaddr_fill(addr, gsk->grp->name, &self);
 }
 
-static int gsk_accept(gsk_accept_args)
-{
-	struct gsk_sock *gsk = gsk_sk(sock->sk);
-
-	return gsk_is_bound(gsk) ? gsk_xfer_accept(gsk, newsock) : -EINVAL;
-}
-
 /* ---- poll ---- */
 
 /*
@@ -296,7 +289,7 @@ static struct proto_ops gsk_ops __ro_after_init = {
 	.bind = gsk_bind,
 	.connect = gsk_connect,
 	.socketpair = sock_no_socketpair,
-	.accept = gsk_accept,
+	.accept = gsk_xfer_accept,
 	.getname = gsk_getname,
 	.poll = gsk_poll,
 	.ioctl = gsk_ioctl,
