@@ -225,35 +225,10 @@ static void gsk_orphan_add(struct gsk_sock *gsk)
 	spin_unlock_bh(&gn->lock);
 }
 
-/* Empty a closed socket's receive queue in batches, then try to unlink it. */
-static void gsk_member_purge(struct gsk_sock *gsk)
-{
-	struct gsk_net *gn = gsk->gn;
-	bool done;
-
-	do {
-		spin_lock_bh(&gn->lock);
-		/* The socket may have been unlinked while the lock was dropped. */
-		done = !gsk->grp || gsk_queue_purge(gsk, GSK_BATCH);
-		if (done) {
-			/* Freeing views is too slow for GPE_ACT_GONE. */
-			gsk_sock_put_views(gsk);
-			gsk_sock_unlink(gsk);
-		}
-		spin_unlock_bh(&gn->lock);
-		cond_resched();
-	} while (!done);
-}
-
-/* Shut down sending and, if @close, also receiving. */
-static void gsk_member_leave_begin(struct gsk_sock *gsk, bool close)
+/* Shut down receiving, empty the queue, and try to unlink the socket. Yields gn->lock. */
+static void gsk_member_close(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	/* gsk_send_error() reads @leaving without the lock. */
-	WRITE_ONCE(gsk->leaving, true);
-	gsk_wake_senders(gsk);
-	if (!close)
-		return;
 	gsk->closed = true;
 	gsk_queue_detach(gsk, gsk->grp->next_pos);
 	list_del_init(&gsk->rxq.deferred_node);
@@ -263,6 +238,12 @@ static void gsk_member_leave_begin(struct gsk_sock *gsk, bool close)
 	}
 	/* The worker returns the flow-control credit of unread messages. */
 	gsk_net_schedule_locked(gsk->gn);
+	/* The socket may be unlinked while the lock is dropped. */
+	while (gsk->grp && !gsk_queue_purge(gsk, GSK_BATCH))
+		gsk_lock_yield(gsk->gn);
+	/* Freeing views is too slow for GPE_ACT_GONE. */
+	gsk_sock_put_views(gsk);
+	gsk_sock_unlink(gsk);
 }
 
 /*
@@ -277,10 +258,12 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 	ev.leave.handle = &gsk->local;
 	ev.leave.reason = close ? gsk_task_leave_reason(gsk) : GPE_REASON_LEAVE;
 	spin_lock_bh(&gn->lock);
-	gsk_member_leave_begin(gsk, close);
-	spin_unlock_bh(&gn->lock);
+	/* gsk_send_error() reads @leaving without the lock. */
+	WRITE_ONCE(gsk->leaving, true);
+	gsk_wake_senders(gsk);
 	if (close)
-		gsk_member_purge(gsk);
+		gsk_member_close(gsk);
+	spin_unlock_bh(&gn->lock);
 	gsk_run_task(gn, &ev);
 	if (close)
 		gsk_orphan_add(gsk);
