@@ -19,7 +19,6 @@
 #include "node/run.h"
 #include "node/setup.h"
 #include "transport/txqueue.h"
-#include "transport/udp_rx.h"
 #include "gpe_capture.h"
 
 /*
@@ -127,7 +126,6 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 	out = kvmalloc(sizeof(*out), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 	if (!out || !b || !reserves || !filter_skb)
 		goto err_free;
-	gsk_udp_init(b);
 	node = gsk_node_create(gn, &cap);
 	if (!node)
 		goto err_free;

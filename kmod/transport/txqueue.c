@@ -159,7 +159,7 @@ static void gsk_tx_work(struct work_struct *work)
 	gsk_tx_flush(b->bearer[0].gn);
 }
 
-/* Allocate the bearer and peer tables. The caller calls gsk_udp_init() next. */
+/* Allocate the bearer and peer tables. */
 struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 {
 	struct gsk_bearers *b = kvzalloc(sizeof(*b),
@@ -177,6 +177,8 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 		struct gsk_bearer *brr = &b->bearer[i];
 
 		brr->gn = gn;
+		brr->ucast_sock.brr = brr;
+		brr->mcast_sock.brr = brr;
 		INIT_KFIFO(brr->discovered);
 		gsk_peer_init(&brr->mcast_peer);
 	}

@@ -302,25 +302,10 @@ static void gsk_udp_ready(struct sock *sk)
 
 /* ---- open and close, under cfg_lock ---- */
 
-static void gsk_udp_init_one(struct gsk_udp *udp, struct gsk_bearer *brr)
-{
-	udp->brr = brr;
-	INIT_DELAYED_WORK(&udp->rx_work, gsk_udp_rx_work);
-}
-
-/* Initialise the socket slots of all bearers, once. */
-void gsk_udp_init(struct gsk_bearers *b)
-{
-	int i;
-
-	for (i = 0; i < GSK_BEARERS_MAX; i++) {
-		gsk_udp_init_one(&b->bearer[i].ucast_sock, &b->bearer[i]);
-		gsk_udp_init_one(&b->bearer[i].mcast_sock, &b->bearer[i]);
-	}
-}
-
 static void gsk_udp_exit_one(struct gsk_udp *udp)
 {
+	if (!udp->rx.buf)
+		return;
 	cancel_delayed_work_sync(&udp->rx_work);
 	kfree_skb(udp->rx_skb);
 	kvfree(udp->rx.buf);
@@ -470,10 +455,13 @@ int gsk_udp_open(struct gsk_udp *udp, const struct gsk_addr *addr, int ifindex,
 	struct socket *sock;
 	int err;
 
-	if (!udp->rx.buf)
+	/* The first socket of a slot sets up what lasts until gsk_udp_exit(). */
+	if (!udp->rx.buf) {
 		udp->rx.buf = kvmalloc(GSK_AUTH_BUF, GFP_KERNEL_ACCOUNT);
-	if (!udp->rx.buf)
-		return -ENOMEM;
+		if (!udp->rx.buf)
+			return -ENOMEM;
+		INIT_DELAYED_WORK(&udp->rx_work, gsk_udp_rx_work);
+	}
 	err = gsk_udp_guard(udp->brr) ?:
 		      gsk_udp_socket(udp->brr, addr, ifindex, &sock);
 	if (err) {

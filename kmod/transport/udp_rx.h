@@ -4,7 +4,6 @@
 
 #include "transport/transport.h"
 
-void gsk_udp_init(struct gsk_bearers *b);
 void gsk_udp_exit(struct gsk_bearers *b);
 int gsk_udp_open(struct gsk_udp *udp, const struct gsk_addr *addr, int ifindex,
 		 struct netlink_ext_ack *extack);
