@@ -116,9 +116,7 @@ static void gsk_peer_remove(struct gsk_net *gn, struct gsk_peer *peer)
 		gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_DEL);
 	gsk_peer_retire(gn, peer);
 	/* A pending expiry must not remove the next peer in this slot. */
-	spin_lock_bh(&gn->lock);
-	__clear_bit(peer->path, gn->bearers->expired);
-	spin_unlock_bh(&gn->lock);
+	clear_bit(peer->path, gn->bearers->expired);
 }
 
 void gsk_peers_del_discovered(struct gsk_net *gn, const struct gsk_bearer *brr)
@@ -296,18 +294,15 @@ static void gsk_peers_add_discovered(struct gsk_bearer *brr)
 void gsk_peers_update(struct gsk_net *gn)
 {
 	struct gsk_bearers *b = gn->bearers;
-	DECLARE_BITMAP(expired, GPE_PATHS_MAX);
+	struct gsk_peer *peer;
 	int i;
 
 	mutex_lock(&gn->cfg_lock);
-	spin_lock_bh(&gn->lock);
-	bitmap_copy(expired, b->expired, GPE_PATHS_MAX);
-	bitmap_zero(b->expired, GPE_PATHS_MAX);
-	spin_unlock_bh(&gn->lock);
 	/* A peer that has been configured since it expired stays. */
-	for_each_set_bit(i, expired, GPE_PATHS_MAX)
-		if (b->peer[i]->used && !b->peer[i]->config_id)
-			gsk_peer_remove(gn, b->peer[i]);
+	gsk_for_each_peer(peer, b)
+		if (test_and_clear_bit(peer->path, b->expired) && peer->used &&
+		    !peer->config_id)
+			gsk_peer_remove(gn, peer);
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		gsk_peers_add_discovered(&b->bearer[i]);
 	mutex_unlock(&gn->cfg_lock);
@@ -315,12 +310,10 @@ void gsk_peers_update(struct gsk_net *gn)
 
 void gsk_peers_update_mtu(struct gsk_net *gn)
 {
-	struct gsk_bearers *b = gn->bearers;
-	int i;
+	struct gsk_peer *peer;
 
 	mutex_lock(&gn->cfg_lock);
-	for (i = 0; i < b->n_peers; i++) {
-		struct gsk_peer *peer = b->peer[i];
+	gsk_for_each_peer(peer, gn->bearers) {
 		u32 mtu = READ_ONCE(peer->route_mtu);
 		bool unreachable = READ_ONCE(peer->unreachable);
 

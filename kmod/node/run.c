@@ -82,8 +82,9 @@ static u32 gsk_run_act(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 			   act->clamp.mtu);
 		break;
 	case GPE_ACT_PEER_EXPIRED:
-		__set_bit(act->peer.path, gn->bearers->expired);
-		WRITE_ONCE(gn->changed.discovery, 1);
+		set_bit(act->peer.path, gn->bearers->expired);
+		/* Pairs with xchg() in gsk_net_work(), which then sees the bit. */
+		smp_store_release(&gn->changed.discovery, 1);
 		gsk_net_schedule_locked(gn);
 		break;
 	}

@@ -317,7 +317,7 @@ struct gsk_sealq {
  * @left: likewise, of gsk_net.left
  * @faults: GPE_ACT_FAULT reports, for the worker; here for the same reason
  * @changed: likewise, peers whose state has changed; under gn->lock
- * @expired: likewise, discovered peers to be removed; under gn->lock
+ * @expired: likewise, discovered peers to be removed; atomic
  * @faultlog: the most recent fault of each node; under cfg_lock
  * @rx_hdr: copy of the headers that the engine is parsing; under gn->lock
  */
