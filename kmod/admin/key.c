@@ -57,23 +57,16 @@ int gsk_keys_add(struct gsk_net *gn, const u8 *secret, u32 *id,
 	return secret ? gsk_keys_event(gn, GPE_KEY_ADD, *id, false, extack) : 0;
 }
 
-int gsk_keys_del(struct gsk_net *gn, u32 id, bool force,
-		 struct netlink_ext_ack *extack)
+/* Use or delete the key @id, as @op says. */
+int gsk_keys_change(struct gsk_net *gn, enum gpe_key_op op, u32 id, bool force,
+		    struct netlink_ext_ack *extack)
 {
-	int err = gsk_keys_event(gn, GPE_KEY_DEL, id, force, extack);
-
-	if (!err)
-		gsk_key_del(gn, id);
-	return err;
-}
-
-int gsk_keys_use(struct gsk_net *gn, u32 id, bool force,
-		 struct netlink_ext_ack *extack)
-{
-	int err = gsk_keys_event(gn, GPE_KEY_USE, id, force, extack);
+	int err = gsk_keys_event(gn, op, id, force, extack);
 
 	/* A node that gets its key before its bearers never accepts plain packets. */
-	if (!err && id && !gn->bearers->n_bearers)
-		err = gsk_keys_del(gn, 0, true, extack);
+	if (!err && op == GPE_KEY_USE && id && !gn->bearers->n_bearers)
+		return gsk_keys_change(gn, GPE_KEY_DEL, 0, true, extack);
+	if (!err && op == GPE_KEY_DEL)
+		gsk_key_del(gn, id);
 	return err;
 }

@@ -453,9 +453,10 @@ static int gsk_key_id_reply(struct genl_info *info, u32 id)
 static int gsk_key_change(struct gsk_net *gn, struct genl_info *info)
 {
 	struct nlattr **a = info->attrs;
+	u8 cmd = info->genlhdr->cmd;
 	u32 id;
 
-	if (info->genlhdr->cmd == GSOCK_CMD_KEY_ADD) {
+	if (cmd == GSOCK_CMD_KEY_ADD) {
 		struct nlattr *secret = a[GSOCK_A_KEY_SECRET];
 
 		return gsk_keys_add(gn, secret ? nla_data(secret) : NULL, &id,
@@ -466,12 +467,10 @@ static int gsk_key_change(struct gsk_net *gn, struct genl_info *info)
 		NL_SET_ERR_MSG(info->extack, "missing attribute ID");
 		return -EINVAL;
 	}
-	id = nla_get_u32(a[GSOCK_A_KEY_ID]);
-	if (info->genlhdr->cmd == GSOCK_CMD_KEY_USE)
-		return gsk_keys_use(gn, id, gsk_flag(a[GSOCK_A_KEY_FORCE]),
-				    info->extack);
-	return gsk_keys_del(gn, id, gsk_flag(a[GSOCK_A_KEY_FORCE]),
-			    info->extack);
+	return gsk_keys_change(
+		gn, cmd == GSOCK_CMD_KEY_USE ? GPE_KEY_USE : GPE_KEY_DEL,
+		nla_get_u32(a[GSOCK_A_KEY_ID]), gsk_flag(a[GSOCK_A_KEY_FORCE]),
+		info->extack);
 }
 
 /* ---- changes and dumps of the configuration ---- */
