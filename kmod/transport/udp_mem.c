@@ -11,7 +11,6 @@
  * that differs only in the limit.
  */
 #include <net/sock.h>
-#include "transport/transport.h"
 #include "transport/udp_mem.h"
 
 #ifdef GSK_HAVE_BYPASS_PROT_MEM

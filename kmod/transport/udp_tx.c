@@ -6,7 +6,6 @@
  * sent alone and without DF, for the local IP stack or a router to fragment.
  */
 #include <linux/udp.h>
-#include <net/addrconf.h>
 #include <net/dst.h>
 #include <net/ip.h>
 #include <net/ip6_checksum.h>
@@ -84,25 +83,21 @@ static u32 gsk_udp_init_flow(const struct gsk_bearer *brr,
 	struct flowi6 *fl6 = &out->fl.u.ip6;
 	struct flowi4 *fl4 = &out->fl.u.ip4;
 
+	out->fl.flowi_oif = out->peer == &brr->mcast_peer ?
+				    READ_ONCE(brr->ifindex) :
+				    READ_ONCE(brr->bound);
+	out->fl.flowi_proto = IPPROTO_UDP;
 	if (to->family == AF_INET) {
 		fl4->daddr = to->v6.s6_addr32[0];
 		fl4->saddr = brr->addr.v6.s6_addr32[0];
-		fl4->flowi4_oif = ipv4_is_multicast(fl4->daddr) ?
-					  READ_ONCE(brr->ifindex) :
-					  READ_ONCE(brr->bound);
-		fl4->flowi4_proto = IPPROTO_UDP;
 		fl4->fl4_sport = brr->addr.port;
 		fl4->fl4_dport = to->port;
 		return GSK_UDP_HDRS_V4;
 	}
 	fl6->daddr = to->v6;
 	fl6->saddr = brr->addr.v6;
-	fl6->flowi6_proto = IPPROTO_UDP;
 	fl6->fl6_sport = brr->addr.port;
 	fl6->fl6_dport = to->port;
-	fl6->flowi6_oif = ipv6_addr_is_multicast(&to->v6) ?
-				  READ_ONCE(brr->ifindex) :
-				  READ_ONCE(brr->bound);
 	return GSK_UDP_HDRS_V6;
 }
 
