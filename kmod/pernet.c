@@ -132,10 +132,8 @@ static void gsk_net_work(struct work_struct *work)
 	gsk_sysfs_update(gn, "", true);
 	gsk_net_notify_groups(gn);
 	gsk_net_notify_left(gn);
-	if (xchg(&gn->changed.discovery, 0))
+	if (xchg(&gn->changed.peers, 0))
 		gsk_peers_update(gn);
-	if (xchg(&gn->changed.mtu, 0))
-		gsk_peers_update_mtu(gn);
 	if (xchg(&gn->changed.addrs, 0))
 		gsk_bearer_check_addrs(gn);
 	spin_lock_bh(&gn->lock);

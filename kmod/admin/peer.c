@@ -287,6 +287,19 @@ static void gsk_peers_add_discovered(struct gsk_bearer *brr)
 			gsk_peers_sync(gn);
 }
 
+/* Report a change of the path MTU or of the reachability of @peer to the engine. */
+static void gsk_peer_update_mtu(struct gsk_net *gn, struct gsk_peer *peer)
+{
+	bool unreachable = READ_ONCE(peer->unreachable);
+	u32 mtu = READ_ONCE(peer->route_mtu);
+
+	if (peer->mtu == mtu && peer->unreachable_reported == unreachable)
+		return;
+	peer->mtu = mtu;
+	peer->unreachable_reported = unreachable;
+	gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_ADD);
+}
+
 /*
  * Take the lists of discovered and of expired peers under cfg_lock, so that no
  * bearer or peer slot is reused before the lists are processed.
@@ -298,32 +311,15 @@ void gsk_peers_update(struct gsk_net *gn)
 	int i;
 
 	mutex_lock(&gn->cfg_lock);
-	/* A peer that has been configured since it expired stays. */
-	gsk_for_each_peer(peer, b)
+	gsk_for_each_peer(peer, b) {
+		/* A peer that has been configured since it expired stays. */
 		if (test_and_clear_bit(peer->path, b->expired) && peer->used &&
 		    !peer->config_id)
 			gsk_peer_remove(gn, peer);
+		else if (peer->used && !peer->is_local)
+			gsk_peer_update_mtu(gn, peer);
+	}
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		gsk_peers_add_discovered(&b->bearer[i]);
-	mutex_unlock(&gn->cfg_lock);
-}
-
-void gsk_peers_update_mtu(struct gsk_net *gn)
-{
-	struct gsk_peer *peer;
-
-	mutex_lock(&gn->cfg_lock);
-	gsk_for_each_peer(peer, gn->bearers) {
-		u32 mtu = READ_ONCE(peer->route_mtu);
-		bool unreachable = READ_ONCE(peer->unreachable);
-
-		if (!peer->used || peer->is_local ||
-		    (peer->mtu == mtu &&
-		     peer->unreachable_reported == unreachable))
-			continue;
-		peer->mtu = mtu;
-		peer->unreachable_reported = unreachable;
-		gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_ADD);
-	}
 	mutex_unlock(&gn->cfg_lock);
 }

@@ -4,10 +4,8 @@
 
 #include "transport/transport.h"
 
-/* Worker: add the peers that were discovered, and remove those that have expired. */
+/* Worker: add discovered peers, remove expired ones, and report changed routes. */
 void gsk_peers_update(struct gsk_net *gn);
-/* Worker: report changes of path MTU and of reachability to the engine. */
-void gsk_peers_update_mtu(struct gsk_net *gn);
 
 /* All functions below need a node and cfg_lock. Add @n addresses of one remote node. */
 int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,

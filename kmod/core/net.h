@@ -122,8 +122,7 @@ struct gsk_net_sysfs {
 /* pernet.c: changes that gsk_net.work has yet to process or announce. */
 struct gsk_net_changed {
 	struct list_head groups; /* groups with a new view, owner or mode */
-	int discovery; /* a peer was discovered or expired; cleared by xchg() */
-	int mtu; /* a path's MTU or reachability changed; cleared by xchg() */
+	int peers; /* see gsk_peers_update(); cleared by xchg() */
 	int addrs; /* addresses or devices changed; cleared by xchg() */
 	bool node; /* the node's state or the cluster membership changed */
 };

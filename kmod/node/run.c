@@ -84,7 +84,7 @@ static u32 gsk_run_act(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 	case GPE_ACT_PEER_EXPIRED:
 		set_bit(act->peer.path, gn->bearers->expired);
 		/* Pairs with xchg() in gsk_net_work(), which then sees the bit. */
-		smp_store_release(&gn->changed.discovery, 1);
+		smp_store_release(&gn->changed.peers, 1);
 		gsk_net_schedule_locked(gn);
 		break;
 	}

@@ -60,7 +60,7 @@ void gsk_mcast_add_discovered(struct gsk_bearer *brr,
 
 	spin_lock_bh(&gn->lock);
 	kfifo_put(&brr->discovered, *from);
-	WRITE_ONCE(gn->changed.discovery, 1);
+	WRITE_ONCE(gn->changed.peers, 1);
 	gsk_net_schedule_locked(gn);
 	spin_unlock_bh(&gn->lock);
 }

@@ -72,7 +72,7 @@ static void gsk_udp_update_mtu(struct gsk_bearer *brr, struct gsk_udp_out *out,
 	if (READ_ONCE(out->peer->route_mtu) == mtu)
 		return;
 	WRITE_ONCE(out->peer->route_mtu, mtu);
-	gsk_net_schedule_flag(brr->gn, &brr->gn->changed.mtu);
+	gsk_net_schedule_flag(brr->gn, &brr->gn->changed.peers);
 }
 
 /* Fill in the flow key. Return the length of the IP and UDP headers. */
@@ -157,7 +157,7 @@ static void gsk_udp_set_unreachable(struct gsk_net *gn, struct gsk_peer *peer,
 		return;
 	WRITE_ONCE(peer->unreachable, unreachable);
 	peer->src_expires = 0;
-	gsk_net_schedule_flag(gn, &gn->changed.mtu);
+	gsk_net_schedule_flag(gn, &gn->changed.peers);
 }
 
 /* Return the peer's cached route or look it up, with a reference; NULL if none. */
