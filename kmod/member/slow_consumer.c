@@ -221,9 +221,3 @@ bool gsk_slow_check(struct gsk_sock *gsk)
 	gsk->grp->idle_sent = jiffies;
 	return true;
 }
-
-void gsk_slow_abort_xfer(struct gsk_sock *gsk)
-{
-	gsk_inc_stat(gsk->gn, GPE_CNT_STATE_STALLED);
-	gsk_queue_lose_state(gsk, &gsk->xfer.rx_vid);
-}

@@ -43,6 +43,5 @@ void gsk_slow_discard_agreed(struct gsk_net *gn, struct gsk_group *grp);
 void gsk_slow_wait_begin(struct gsk_sock *gsk);
 bool gsk_slow_charge_reader(struct gsk_sock *gsk);
 bool gsk_slow_check(struct gsk_sock *gsk);
-void gsk_slow_abort_xfer(struct gsk_sock *gsk);
 
 #endif /* GSK_MEMBER_SLOW_CONSUMER_H */

@@ -97,8 +97,10 @@ void gsk_xfer_accept_timer(struct timer_list *t)
 	    time_before(jiffies, since + GSK_XFER_ACCEPT_TIMEOUT))
 		sk_reset_timer(&gsk->sk, t, since + GSK_XFER_ACCEPT_TIMEOUT);
 	expired = !timer_pending(t);
-	if (expired && gsk->xfer.rx_state == GSK_XFER_RX_OFFERED)
-		gsk_slow_abort_xfer(gsk);
+	if (expired && gsk->xfer.rx_state == GSK_XFER_RX_OFFERED) {
+		gsk_inc_stat(gsk->gn, GPE_CNT_STATE_STALLED);
+		gsk_queue_lose_state(gsk, &gsk->xfer.rx_vid);
+	}
 	ev.chan.id.port = gsk->port;
 	ev.chan.id.vid = gsk->xfer.offer_vid;
 	spin_unlock_bh(&gsk->gn->lock);

@@ -175,12 +175,11 @@ static void gsk_xfer_timer(struct timer_list *t)
 	} else {
 		xsk->active = false;
 		atomic_dec(&gsk->xfer.n_active);
+		gsk_inc_stat(gsk->gn, GPE_CNT_STATE_STALLED);
 		spin_lock_bh(&gsk->gn->lock);
 		if (gsk_xfer_rx_state_at(gsk, &xsk->id.vid) ==
 		    GSK_XFER_RX_ACTIVE)
-			gsk_slow_abort_xfer(gsk);
-		else
-			gsk_inc_stat(gsk->gn, GPE_CNT_STATE_STALLED);
+			gsk_queue_lose_state(gsk, &xsk->id.vid);
 		spin_unlock_bh(&gsk->gn->lock);
 		gsk_run(gsk->gn, &ev);
 		xsk->sk.sk_state_change(&xsk->sk);
