@@ -283,8 +283,8 @@ struct gpe_ctx {
 	struct gpe_credit_state credit;
 	struct gpe_chan_table chans;
 
-	/* By node id, modulo the size: the likely rank. See gpe_rank_of(). */
-	u16 rank_hint[4 * GPE_NODES_MAX];
+	/* Hash table by node id, with linear probing: 1 + rank, or 0 if free. */
+	u16 ranks[4 * GPE_NODES_MAX];
 };
 
 /* Return true on the coordinator, the node that writes the directory log. */
@@ -296,12 +296,16 @@ static inline bool gpe_is_coordinator(const struct gpe_ctx *ctx)
 /* Return the rank of a node in the current epoch, or -ENOENT. */
 static inline int gpe_rank_of(const struct gpe_ctx *ctx, u32 id, u64 inc)
 {
-	u32 rank = ctx->rank_hint[id % ARRAY_SIZE(ctx->rank_hint)];
+	u32 at = id, rank;
 
-	if (gpe_rank_is(&ctx->ep, rank, id, inc))
-		return rank;
-	return gpe_epoch_rank(&ctx->ep, id, inc);
+	do {
+		rank = ctx->ranks[at++ % ARRAY_SIZE(ctx->ranks)] - 1;
+	} while (rank < ctx->ep.n && ctx->ep.nodes[rank].id != id);
+	return gpe_rank_is(&ctx->ep, rank, id, inc) ? (int)rank : -ENOENT;
 }
+
+/* Likewise for the node of @addr. */
+#define gpe_addr_rank(ctx, addr) gpe_rank_of(ctx, (addr)->node, (addr)->inc)
 
 static inline void gpe_count(struct gpe_ctx *ctx, enum gpe_counter c)
 {

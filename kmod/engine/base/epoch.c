@@ -74,27 +74,14 @@ u32 gpe_expected_min(const struct gpe_epoch *ep, u32 expected)
 	return expected ? max(expected, gpe_votes(ep, gpe_all(ep))) : expected;
 }
 
-int gpe_rank_cached(const struct gpe_ctx *ctx, const struct gpe_addr *addr,
-		    struct gpe_rank_cache *cache)
-{
-	if (addr->node != cache->node || addr->inc != cache->inc) {
-		cache->node = addr->node;
-		cache->inc = addr->inc;
-		cache->rank = gpe_rank_of(ctx, addr->node, addr->inc);
-	}
-	return cache->rank;
-}
-
 static struct gpe_set gpe_participants_mask(const struct gpe_ctx *ctx,
 					    const struct gpe_view *view, u32 n)
 {
-	struct gpe_rank_cache cache = { .rank = -ENOENT };
 	struct gpe_set mask = GPE_SET_NONE;
 	u32 i;
 
 	for (i = 0; i < n; i++) {
-		int rank = gpe_rank_cached(ctx, &gpe_participant(view, i)->addr,
-					   &cache);
+		int rank = gpe_addr_rank(ctx, &gpe_participant(view, i)->addr);
 
 		if (rank >= 0)
 			gpe_set_add(&mask, rank);

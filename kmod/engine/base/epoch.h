@@ -114,13 +114,6 @@ struct gpe_opening {
 	} *recs;
 };
 
-/* Last result of gpe_rank_cached(); adjacent members often share a node. */
-struct gpe_rank_cache {
-	u32 node;
-	u64 inc;
-	int rank;
-};
-
 /* Epoch and ballot numbers stay below this, so increments cannot overflow. */
 #define GPE_EPOCH_LIMIT BIT_ULL(62)
 /* Nine years in ns. An epoch further ahead of the wall clock is implausible. */
@@ -191,12 +184,6 @@ bool gpe_quorum(const struct gpe_epoch *ep, struct gpe_set mask);
 bool gpe_survivors_quorate(const struct gpe_epoch *ep, struct gpe_set mask);
 /* Return true if @mask can both decide the next view and be its survivors. */
 bool gpe_can_continue(const struct gpe_epoch *ep, struct gpe_set mask);
-/*
- * Return the rank of the node of @addr in the current epoch, or -ENOENT.
- * Initialise @cache to { .rank = -ENOENT }.
- */
-int gpe_rank_cached(const struct gpe_ctx *ctx, const struct gpe_addr *addr,
-		    struct gpe_rank_cache *cache);
 /* Return the longest RTT to any of @ranks in ns, or 0 if unknown. */
 u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks);
 /* Feed the sample @rtt into *@srtt, 0 at first, and *@rttvar (RFC 6298). */

@@ -51,14 +51,13 @@ void gpe_absent_add(struct gpe_node *node, const struct gpe_group *grp)
 {
 	struct gpe_absent_donor new = { .uid = grp->props.perm.uid,
 					.name_hash = gpe_name_hash(grp->name) };
-	struct gpe_rank_cache cache = { .rank = -ENOENT };
 	struct gpe_absent *absent = &node->dir.absent;
 	const struct gpe_replica *replica;
 	u32 i;
 
 	list_for_each_entry(replica, &grp->xfer->replicas, list) {
 		if (!replica->can_donate ||
-		    gpe_rank_cached(&node->ctx, &replica->addr, &cache) >= 0)
+		    gpe_addr_rank(&node->ctx, &replica->addr) >= 0)
 			continue;
 		new.node = replica->addr.node;
 		/* Search backwards: a duplicate is usually the latest record. */

@@ -230,7 +230,7 @@ static void gpe_recipient_put(const struct gpe_node *node,
 	pair[1].reason = 0;
 	if (donor) {
 		pair[1].port = donor->port;
-		pair[1].rank = gpe_rank_of(&node->ctx, donor->node, donor->inc);
+		pair[1].rank = gpe_addr_rank(&node->ctx, donor);
 	}
 	entry->n += 2;
 }

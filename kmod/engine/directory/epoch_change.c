@@ -329,14 +329,17 @@ bool gpe_epoch_output(struct gpe_node *node)
 int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye)
 {
 	struct gpe_ctx *ctx = &node->ctx;
-	u32 i;
+	u32 i, at;
 
 	ctx->ep.uniform = true;
+	memset(ctx->ranks, 0, sizeof(ctx->ranks));
 	for (i = 0; i < ctx->ep.n; i++) {
-		const struct gpe_epoch_node *at = &ctx->ep.nodes[i];
-
-		ctx->rank_hint[at->id % ARRAY_SIZE(ctx->rank_hint)] = i;
-		ctx->ep.uniform &= at->votes == ctx->ep.nodes[0].votes;
+		at = ctx->ep.nodes[i].id;
+		while (ctx->ranks[at % ARRAY_SIZE(ctx->ranks)])
+			at++;
+		ctx->ranks[at % ARRAY_SIZE(ctx->ranks)] = 1 + i;
+		ctx->ep.uniform &= ctx->ep.nodes[i].votes ==
+				   ctx->ep.nodes[0].votes;
 	}
 	ctx->pace = gpe_alloc(ctx->ep.n * sizeof(ctx->pace[0]));
 	if (!ctx->pace)

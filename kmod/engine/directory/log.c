@@ -175,8 +175,7 @@ static int gpe_view_with(struct gpe_node *node, const struct gpe_view *old,
 /* Return the reason for which @addr leaves in gpe_view_without(), or -1 if it stays. */
 static int gpe_leave_reason(const struct gpe_ctx *ctx,
 			    const struct gpe_log_entry *entry,
-			    const struct gpe_addr *addr,
-			    struct gpe_rank_cache *cache)
+			    const struct gpe_addr *addr)
 {
 	const struct gpe_port_range *range;
 	u32 rank;
@@ -185,7 +184,7 @@ static int gpe_leave_reason(const struct gpe_ctx *ctx,
 		range = gpe_range_of(ctx, entry, addr);
 		return range ? range->reason : -1;
 	}
-	if (gpe_rank_cached(ctx, addr, cache) >= 0)
+	if (gpe_addr_rank(ctx, addr) >= 0)
 		return -1;
 	gpe_set_for_each(rank, ctx->opening.bye)
 		if (gpe_rank_is(&ctx->closed, rank, addr->node, addr->inc))
@@ -198,11 +197,10 @@ int gpe_view_without(const struct gpe_ctx *ctx, const struct gpe_view *old,
 {
 	struct gpe_member *stayed, *left, *client, *left_client;
 	u32 i, n = old->n, clients = old->n_clients;
-	struct gpe_rank_cache cache = { .rank = -ENOENT };
 
 	for (i = 0; i < gpe_participants(old); i++)
-		if (gpe_leave_reason(ctx, entry, &gpe_participant(old, i)->addr,
-				     &cache) >= 0)
+		if (gpe_leave_reason(ctx, entry,
+				     &gpe_participant(old, i)->addr) >= 0)
 			*(i < old->n ? &n : &clients) -= 1;
 	if (n + clients == gpe_participants(old))
 		return 0;
@@ -217,7 +215,7 @@ int gpe_view_without(const struct gpe_ctx *ctx, const struct gpe_view *old,
 	left_client = client + (*view)->n_clients;
 	for (i = 0; i < (n ? gpe_participants(old) : old->n); i++) {
 		const struct gpe_member *m = gpe_participant(old, i);
-		int reason = gpe_leave_reason(ctx, entry, &m->addr, &cache);
+		int reason = gpe_leave_reason(ctx, entry, &m->addr);
 
 		if (reason < 0) {
 			gpe_member_copy(i < old->n ? stayed++ : client++, m);

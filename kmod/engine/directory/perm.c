@@ -73,8 +73,7 @@ bool gpe_perm_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 			      .rank = rank },
 		.range[1] = { .port = req->victim.port,
 			      .reason = GPE_PERM_EVICT,
-			      .rank = gpe_rank_of(&node->ctx, req->victim.node,
-						  req->victim.inc) },
+			      .rank = gpe_addr_rank(&node->ctx, &req->victim) },
 	};
 	struct gpe_addr addr = gpe_addr_at(&node->ctx, rank, req->port);
 	u32 n = gpe_participants(grp->latest);

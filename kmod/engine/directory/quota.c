@@ -12,20 +12,15 @@ static_assert(GPE_CLUSTER_MEMBERS_MAX >=
 
 int gpe_quota_rank(const struct gpe_node *node, const struct gpe_view *view)
 {
-	return view->n ? gpe_rank_of(&node->ctx, view->m[0].addr.node,
-				     view->m[0].addr.inc) :
-			 -ENOENT;
+	return view->n ? gpe_addr_rank(&node->ctx, &view->m[0].addr) : -ENOENT;
 }
 
 /* Add @by to the usage of the nodes of @view->m[@from] to @view->m[@to - 1]. */
 static void gpe_quota_count(struct gpe_node *node, const struct gpe_view *view,
 			    u32 from, u32 to, int by)
 {
-	struct gpe_rank_cache cache = { .rank = -ENOENT };
-
 	for (; from < to; from++) {
-		int rank = gpe_rank_cached(&node->ctx, &view->m[from].addr,
-					   &cache);
+		int rank = gpe_addr_rank(&node->ctx, &view->m[from].addr);
 
 		if (rank < 0)
 			continue;

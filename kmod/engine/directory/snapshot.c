@@ -100,7 +100,6 @@ static void gpe_snap_put_members(struct gpe_snap_out *out,
 				 const struct gpe_ctx *ctx,
 				 const struct gpe_view *view)
 {
-	struct gpe_rank_cache cache = { .rank = -ENOENT };
 	const struct gpe_ident *last = NULL;
 	u8 ident[GPE_IDENT_LEN];
 	u32 i;
@@ -108,8 +107,7 @@ static void gpe_snap_put_members(struct gpe_snap_out *out,
 	for (i = 0; i < gpe_participants(view); i++) {
 		const struct gpe_member *m = gpe_participant(view, i);
 		struct gpe_w_member w = {
-			.rank = cpu_to_be16(
-				gpe_rank_cached(ctx, &m->addr, &cache)),
+			.rank = cpu_to_be16(gpe_addr_rank(ctx, &m->addr)),
 			.port = cpu_to_be32(m->addr.port),
 		};
 		u32 len = 1;

@@ -95,7 +95,7 @@ static bool gpe_chan_item_due(const struct gpe_chan *chan)
 /* Queue @chan for sending if an item is due. Free it if nothing is left to do. */
 static void gpe_chan_update(struct gpe_ctx *ctx, struct gpe_chan *chan)
 {
-	int rank = gpe_rank_of(ctx, chan->id.peer.node, chan->id.peer.inc);
+	int rank = gpe_addr_rank(ctx, &chan->id.peer);
 
 	if (rank >= 0 && gpe_chan_item_due(chan)) {
 		if (list_empty(&chan->send_link))
@@ -230,8 +230,7 @@ void gpe_chans_check(struct gpe_ctx *ctx, struct gpe_set suspects)
 		return;
 	ctx->chans.checked = suspects;
 	while ((chan = next)) {
-		int rank =
-			gpe_rank_of(ctx, chan->id.peer.node, chan->id.peer.inc);
+		int rank = gpe_addr_rank(ctx, &chan->id.peer);
 
 		next = gpe_chan_of(rb_next(&chan->rb));
 		/* The rank may have changed. */

@@ -260,7 +260,6 @@ static bool gpe_dgram_anycast(struct gpe_ctx *ctx, struct gpe_lossy_state *ls,
 			      struct gpe_ev_submit *ev,
 			      const struct gpe_addr *self)
 {
-	struct gpe_rank_cache cache = { .rank = -ENOENT };
 	bool remote = !(*ev->handle)->awaits_view;
 	u32 n;
 
@@ -273,7 +272,7 @@ static bool gpe_dgram_anycast(struct gpe_ctx *ctx, struct gpe_lossy_state *ls,
 			continue;
 		ev->dst = ls->view->m[ls->anycast_last].addr;
 		ev->unicast = true;
-		rank = gpe_rank_cached(ctx, &ev->dst, &cache);
+		rank = gpe_addr_rank(ctx, &ev->dst);
 		if (gpe_dgram_is_local(ls, &ev->dst) ||
 		    (remote && rank >= 0 && !gpe_set_has(ctx->suspects, rank)))
 			break;
@@ -289,7 +288,7 @@ static struct gpe_set gpe_dgram_nodes(struct gpe_ctx *ctx,
 				      const struct gpe_addr *dst)
 {
 	if (dst) {
-		int rank = gpe_rank_of(ctx, dst->node, dst->inc);
+		int rank = gpe_addr_rank(ctx, dst);
 
 		return rank < 0 ? GPE_SET_NONE : gpe_set_of(rank);
 	}
@@ -358,7 +357,7 @@ gpe_lossy_peer(const struct gpe_ctx *ctx, struct gpe_lossy_state *ls, u32 rank)
 		return NULL;
 	for (i = 0; i < ls->n_peers; i++) {
 		const struct gpe_addr *addr = &ls->peer[i].sender;
-		int now = gpe_rank_of(ctx, addr->node, addr->inc);
+		int now = gpe_addr_rank(ctx, addr);
 
 		if (now >= 0)
 			peer[now] = ls->peer[i];

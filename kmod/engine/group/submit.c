@@ -77,7 +77,7 @@ static int gpe_submit_dst(const struct gpe_ctx *ctx, struct gpe_group *grp,
 			continue;
 		grp->dst_hint = i;
 		*client = i >= view->n;
-		rank = gpe_rank_of(ctx, dst->node, dst->inc);
+		rank = gpe_addr_rank(ctx, dst);
 		return rank < 0 ? -EHOSTUNREACH : rank;
 	}
 	return -EHOSTUNREACH;
@@ -199,7 +199,7 @@ static int gpe_submit_anycast(struct gpe_ctx *ctx, struct gpe_group *grp,
 		const struct gpe_addr *addr = &view->m[++i % view->n].addr;
 		const struct gpe_replica *replica =
 			grp->xfer ? gpe_replica_find(grp->xfer, addr) : NULL;
-		int rank = gpe_rank_of(ctx, addr->node, addr->inc);
+		int rank = gpe_addr_rank(ctx, addr);
 		u64 score;
 
 		if (best && n >= GPE_ANYCAST_CANDIDATES)
@@ -366,7 +366,7 @@ static int gpe_dsts_resolve(const struct gpe_ctx *ctx, struct gpe_group *grp,
 
 		/* A forged snapshot can list a member twice. */
 		if (at >= 0 && !(found & BIT_ULL(at)))
-			rank = gpe_rank_of(ctx, addr->node, addr->inc);
+			rank = gpe_addr_rank(ctx, addr);
 		if (rank < 0)
 			continue;
 		found |= BIT_ULL(at);
