@@ -74,31 +74,18 @@ u32 gpe_expected_min(const struct gpe_epoch *ep, u32 expected)
 	return expected ? max(expected, gpe_votes(ep, gpe_all(ep))) : expected;
 }
 
-static struct gpe_set gpe_participants_mask(const struct gpe_ctx *ctx,
-					    const struct gpe_view *view, u32 n)
+struct gpe_set gpe_members_mask(const struct gpe_ctx *ctx,
+				const struct gpe_member *m, u32 n)
 {
 	struct gpe_set mask = GPE_SET_NONE;
-	u32 i;
 
-	for (i = 0; i < n; i++) {
-		int rank = gpe_addr_rank(ctx, &gpe_participant(view, i)->addr);
+	for (; n; n--, m++) {
+		int rank = gpe_addr_rank(ctx, &m->addr);
 
 		if (rank >= 0)
 			gpe_set_add(&mask, rank);
 	}
 	return mask;
-}
-
-struct gpe_set gpe_view_mask(const struct gpe_ctx *ctx,
-			     const struct gpe_view *view)
-{
-	return gpe_participants_mask(ctx, view, gpe_participants(view));
-}
-
-struct gpe_set gpe_view_member_mask(const struct gpe_ctx *ctx,
-				    const struct gpe_view *view)
-{
-	return gpe_participants_mask(ctx, view, view->n);
 }
 
 u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks)

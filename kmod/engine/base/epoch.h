@@ -156,14 +156,9 @@ u32 gpe_form_votes(const struct gpe_epoch *next);
  * forms a second cluster (split brain).
  */
 u32 gpe_expected_min(const struct gpe_epoch *ep, u32 expected);
-/*
- * Return the nodes of the current epoch that have members or clients in @view
- * (gpe_view_mask()), or that have members (gpe_view_member_mask()).
- */
-struct gpe_set gpe_view_mask(const struct gpe_ctx *ctx,
-			     const struct gpe_view *view);
-struct gpe_set gpe_view_member_mask(const struct gpe_ctx *ctx,
-				    const struct gpe_view *view);
+/* Return the nodes of the current epoch that have any of the @n entries at @m. */
+struct gpe_set gpe_members_mask(const struct gpe_ctx *ctx,
+				const struct gpe_member *m, u32 n);
 /* Return the rank of a node in @ep, or -ENOENT. */
 int gpe_epoch_rank(const struct gpe_epoch *ep, u32 id, u64 inc);
 /* Return the ranks of @ep that are not in @next. */

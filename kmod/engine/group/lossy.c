@@ -295,7 +295,7 @@ static struct gpe_set gpe_dgram_nodes(struct gpe_ctx *ctx,
 	if (view == grp->latest && !ctx->opening.active)
 		return grp->member_nodes;
 	gpe_work_add(ctx, view->n / GPE_WORK_ENTRIES);
-	return gpe_view_member_mask(ctx, view);
+	return gpe_members_mask(ctx, view->m, view->n);
 }
 
 /* Send @l to @dst or, if that is NULL, to all members. */

@@ -32,9 +32,11 @@ void gpe_stages_wake(struct gpe_ctx *ctx, struct gpe_region *rgn)
 }
 
 struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
-				struct gpe_view *view, struct gpe_set mask,
-				struct gpe_region_id region, bool event)
+				struct gpe_view *view,
+				const struct gpe_place *place, bool event)
 {
+	bool in = gpe_set_has(place->mask, ctx->ep.self);
+	struct gpe_set mask = in ? place->mask : GPE_SET_NONE;
 	u32 i, n = gpe_set_count(mask);
 	u32 size = sizeof(struct gpe_stage) + n * sizeof(struct gpe_sender);
 	struct gpe_stage *st = gpe_backlog_full(ctx, true) ? NULL :
@@ -58,17 +60,17 @@ struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 	st->grp = grp;
 	st->vid = view->stamp;
 	st->visible_vid = view->id;
-	if (!gpe_set_empty(mask))
+	if (in)
 		st->view = gpe_view_get(view);
 	st->epoch = ctx->ep.epoch;
-	st->members = gpe_view_member_mask(ctx, view);
+	st->members = place->members;
 	st->has_members = gpe_set_has(st->members, ctx->ep.self);
 	/* A view that only continues in a new epoch has been reported. */
 	if (st->has_members && view != grp->latest)
 		st->left_clients = view->n_left_clients;
 	st->mask = mask;
 	st->dense = gpe_set_dense(mask);
-	st->region = region;
+	st->region = place->region;
 	INIT_LIST_HEAD(&st->list);
 	INIT_LIST_HEAD(&st->closing);
 	INIT_LIST_HEAD(&st->open_link);

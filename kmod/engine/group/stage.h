@@ -10,6 +10,13 @@
 #include "base/set.h"
 #include "group/marker.h"
 
+/* Where a view is in the current epoch. */
+struct gpe_place {
+	struct gpe_set mask; /* nodes with members or clients */
+	struct gpe_set members; /* nodes with members */
+	struct gpe_region_id region; /* the region that carries its messages */
+};
+
 /* Per-sender state of a stage. Positions are sequence numbers in the sender's stream. */
 struct gpe_sender {
 	struct gpe_stage *stage;
@@ -108,13 +115,13 @@ void gpe_stages_wake(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Stop @st waiting for the sequencer's order record or for acknowledgements. */
 void gpe_stage_wait_cancel(struct gpe_stage *st);
 /*
- * Allocate hold-back queues for @view; if @mask is empty, this node leaves the
+ * Allocate hold-back queues for @view; if this node is not in @place, it leaves the
  * group and the stage has none. With @event, the view is delivered to local
  * members on installation. Return NULL if out of memory.
  */
 struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
-				struct gpe_view *view, struct gpe_set mask,
-				struct gpe_region_id region, bool event);
+				struct gpe_view *view,
+				const struct gpe_place *place, bool event);
 /* Make @st begin by delivering the current node view. Return false if out of memory. */
 bool gpe_stage_add_nodes_rec(struct gpe_ctx *ctx, struct gpe_stage *st);
 void gpe_stage_free(struct gpe_ctx *ctx, struct gpe_stage *st);

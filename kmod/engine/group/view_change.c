@@ -13,17 +13,15 @@
 #include "group/table.h"
 
 /*
- * Return the region of a group with @view on the nodes @mask: these nodes, with
- * the first that has a member as sequencer. If that region is new and the table is
+ * Return the region of a group on the nodes @mask: these nodes, with the first
+ * of @members as sequencer. If that region is new and the table is
  * full, return that of all nodes, which needs no entry. The choice depends only on
  * the directory log, so all nodes agree on it.
  */
-static struct gpe_region_id gpe_region_for(struct gpe_ctx *ctx,
-					   const struct gpe_view *view,
-					   struct gpe_set mask)
+static struct gpe_region_id
+gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask, struct gpe_set members)
 {
 	struct gpe_region_id id = { mask, 0 }, all = { gpe_all(&ctx->ep), 0 };
-	struct gpe_set members = gpe_view_member_mask(ctx, view);
 	struct gpe_region_use *use = NULL;
 
 	if (gpe_set_empty(members))
@@ -35,12 +33,21 @@ static struct gpe_region_id gpe_region_for(struct gpe_ctx *ctx,
 	return use ? use->id : all;
 }
 
+static void gpe_view_place(struct gpe_ctx *ctx, const struct gpe_view *view,
+			   struct gpe_place *place)
+{
+	place->members = gpe_members_mask(ctx, view->m, view->n);
+	place->mask = gpe_members_mask(ctx, gpe_clients(view), view->n_clients);
+	place->mask = gpe_set_or(place->mask, place->members);
+	place->region = gpe_region_for(ctx, place->mask, place->members);
+}
+
 /* Commit a view change whose stage is allocated. @view is NULL if it is unchanged. */
 static void gpe_view_commit(struct gpe_ctx *ctx, struct gpe_group *grp,
-			    struct gpe_view *view, struct gpe_set mask,
-			    struct gpe_region_id region, bool new_epoch)
+			    struct gpe_view *view,
+			    const struct gpe_place *place, bool new_epoch)
 {
-	struct gpe_region_use *use = gpe_region_use(ctx, region, false);
+	struct gpe_region_use *use = gpe_region_use(ctx, place->region, false);
 
 	if (use)
 		use->groups++;
@@ -57,9 +64,9 @@ static void gpe_view_commit(struct gpe_ctx *ctx, struct gpe_group *grp,
 		gpe_group_set_view(ctx, grp, view);
 	}
 	gpe_credit_settle(grp);
-	grp->mask = mask;
-	grp->member_nodes = gpe_view_member_mask(ctx, grp->latest);
-	grp->region = region;
+	grp->mask = place->mask;
+	grp->member_nodes = place->members;
+	grp->region = place->region;
 	gpe_credit_sync(ctx, grp, new_epoch);
 	gpe_group_schedule(ctx, grp);
 }
@@ -97,28 +104,27 @@ static void gpe_stage_set_since(struct gpe_stage *st, struct gpe_stage *last)
 int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 		    struct gpe_view *view, u64 index)
 {
-	struct gpe_set mask = gpe_view_mask(ctx, view);
 	bool was_in = gpe_set_has(grp->mask, ctx->ep.self);
-	bool is_in = gpe_set_has(mask, ctx->ep.self);
 	struct gpe_stage *last = was_in ? gpe_stage_last(grp) : NULL;
 	struct gpe_stage *st = NULL;
 	struct gpe_region *old = NULL;
-	struct gpe_region_id region = gpe_region_for(ctx, view, mask);
+	struct gpe_place place;
 
+	gpe_view_place(ctx, view, &place);
 	if (!gpe_set_empty(grp->mask) &&
 	    gpe_set_has(grp->region.mask, ctx->ep.self)) {
 		old = gpe_region_get(ctx, grp->region.mask, grp->region.tag);
 		if (!old || (was_in && GPE_ASSERT(last)))
 			return -ENOMEM;
 	}
-	if (was_in || is_in) {
+	if (was_in || gpe_set_has(place.mask, ctx->ep.self)) {
 		/*
 		 * If this node leaves the group, create an end stage without
 		 * queues, so that its last member still receives the view that
 		 * excludes it.
 		 */
-		st = gpe_stage_new(ctx, grp, view, is_in ? mask : GPE_SET_NONE,
-				   region, gpe_view_is_reported(ctx, view));
+		st = gpe_stage_new(ctx, grp, view, &place,
+				   gpe_view_is_reported(ctx, view));
 		if (!st)
 			return -ENOMEM;
 	}
@@ -142,34 +148,31 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 		old->members_of = NULL;
 		gpe_marker_schedule(ctx, old);
 	}
-	gpe_view_commit(ctx, grp, view, mask, region, false);
+	gpe_view_commit(ctx, grp, view, &place, false);
 	return 0;
 }
 
 int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_view *view)
 {
-	struct gpe_set mask = gpe_view_mask(ctx, view ?: grp->latest);
 	struct gpe_stage *last = gpe_stage_last(grp), *st;
 	bool event = view && !gpe_view_clients_only(view);
-	struct gpe_region_id region;
-	bool in = gpe_set_has(mask, ctx->ep.self);
+	struct gpe_place place;
 
-	region = gpe_region_for(ctx, view ?: grp->latest, mask);
+	gpe_view_place(ctx, view ?: grp->latest, &place);
 	grp->marker_deps.n = 0;
 	grp->evicted_dep = 0;
 	/* If no member remains, a last stage disconnects the local clients. */
 	if (last && last->view) {
-		st = gpe_stage_new(ctx, grp, view ?: last->view,
-				   in ? mask : GPE_SET_NONE, region, event);
+		st = gpe_stage_new(ctx, grp, view ?: last->view, &place, event);
 		if (!st)
 			return -ENOMEM;
 		st->silent = !event;
 		list_add_tail(&st->list, &grp->stages);
-		if (in && !gpe_stage_add_nodes_rec(ctx, st))
+		if (st->view && !gpe_stage_add_nodes_rec(ctx, st))
 			return -ENOMEM;
 	}
-	gpe_view_commit(ctx, grp, view, mask, region, true);
+	gpe_view_commit(ctx, grp, view, &place, true);
 	return 0;
 }
 
