@@ -242,7 +242,7 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 		gpe_view_put(view);
 		return -ENOMEM;
 	}
-	gpe_quota_add_group(node, grp);
+	gpe_quota_count(node, grp->latest, 1);
 	if (grp->xfer) {
 		/* The members will repeat their state requests. */
 		gpe_xfer_reqs_free(&node->ctx, grp->xfer);

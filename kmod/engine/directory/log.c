@@ -389,7 +389,6 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 			       const struct gpe_log_entry *entry,
 			       struct gpe_view *view)
 {
-	struct gpe_view *old = grp->latest;
 	struct list_head recs;
 	int ret = -ENOMEM;
 
@@ -399,7 +398,7 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 		gpe_group_set_view(&node->ctx, grp, view);
 		return 0;
 	}
-	gpe_view_get(old);
+	gpe_quota_count(node, grp->latest, -1);
 	INIT_LIST_HEAD(&recs);
 	if (gpe_log_alloc_quorum_recs(node, grp, entry) &&
 	    !gpe_xfer_recs_alloc(&node->ctx, grp, entry, &view->id, &recs) &&
@@ -407,10 +406,8 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 		ret = gpe_view_change(&node->ctx, grp, view, entry->index);
 	if (!ret && gpe_stage_last(grp))
 		list_splice_tail_init(&recs, &gpe_stage_last(grp)->xfer_recs);
-	if (!ret)
-		gpe_quota_view_change(node, old, view);
+	gpe_quota_count(node, grp->latest, 1);
 	gpe_xfer_recs_free(&recs);
-	gpe_view_put(old);
 	return ret;
 }
 

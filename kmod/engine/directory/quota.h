@@ -9,19 +9,12 @@
 
 #include "base/node.h"
 
-struct gpe_group;
-
-/* Count @grp and its members when the group enters a new epoch. */
-void gpe_quota_add_group(struct gpe_node *node, const struct gpe_group *grp);
 /*
- * Return the rank that is charged for a group: the node of the most senior
- * member of @view, which every node can determine. Negative if there is no such
- * node.
+ * Add @view to the usage counts (@by is 1), or take it out of them (-1). The group
+ * is charged to the node of its most senior member.
  */
-int gpe_quota_rank(const struct gpe_node *node, const struct gpe_view *view);
-/* Update the usage counts for a group's view change from @old to @view. */
-void gpe_quota_view_change(struct gpe_node *node, const struct gpe_view *old,
-			   const struct gpe_view *view);
+void gpe_quota_count(struct gpe_node *node, const struct gpe_view *view,
+		     int by);
 /* Return true if node @rank may add a member and, with @create, a group. */
 bool gpe_quota_allows(const struct gpe_node *node, u32 rank, bool create);
 

@@ -473,7 +473,8 @@ static void check_quotas(const struct gpe_node *node)
 
 		grp_id = grp->grp_id;
 		if (view->n)
-			s.node[gpe_quota_rank(node, view)].groups++;
+			s.node[gpe_addr_rank(&node->ctx, &view->m[0].addr)]
+				.groups++;
 		for (i = 0; i < gpe_participants(view); i++, s.members++) {
 			const struct gpe_addr *addr =
 				&gpe_participant(view, i)->addr;
