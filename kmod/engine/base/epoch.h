@@ -88,10 +88,9 @@ static inline u32 gpe_sequencer(struct gpe_region_id id)
 /**
  * struct gpe_opening - progress of the incremental switch to a new epoch
  * @active: groups or local members remain to be moved; all streams are paused
- * @groups_done: all groups have been moved; the local members are next
  * @bye: ranks of the closing epoch that sent GOODBYE
  * @grp_id: cursor: groups up to this id have been moved
- * @port: cursor: local members up to this port have been moved
+ * @port: cursor: local members up to this port have been moved, after all groups
  * @survivors: ranks of the closing epoch that are in the new one
  * @cut: the last item of each stream of the closing epoch, @n_cut entries
  * @floor: the floor of its log
@@ -99,7 +98,6 @@ static inline u32 gpe_sequencer(struct gpe_region_id id)
  */
 struct gpe_opening {
 	bool active;
-	bool groups_done;
 	struct gpe_set bye;
 	u64 grp_id;
 	u32 port;

@@ -159,12 +159,13 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 
 /* ---- dropping an epoch ---- */
 
-/* Make the local members rejoin after all groups were freed, unless they are leaving. */
+/* Make the local members rejoin before all groups are freed, unless they are leaving. */
 static void gpe_locals_reset(struct gpe_node *node)
 {
 	struct gpe_local *loc;
 
 	list_for_each_entry(loc, &node->ctx.locals.list, list) {
+		gpe_version_freeze(loc);
 		loc->grp = NULL;
 		list_del_init(&loc->group_link);
 		list_del_init(&loc->first_view_link);
@@ -192,22 +193,14 @@ static void gpe_locals_reset(struct gpe_node *node)
 void gpe_epoch_drop(struct gpe_node *node)
 {
 	struct gpe_group *grp;
-	struct gpe_local *loc;
 
-	list_for_each_entry(loc, &node->ctx.locals.list, list)
-		gpe_version_freeze(loc);
 	/* A snapshot replaces this; after a formation it stays. */
 	node->dir.absent.donor[0] =
 		(struct gpe_absent_donor){ GPE_ANY_NODE, GPE_NOBODY, 0 };
 	node->dir.absent.n = 1;
-	while ((grp = gpe_group_after(&node->ctx, 0))) {
-		list_del_init(&grp->locals);
-		list_del_init(&grp->clients);
-		list_del_init(&grp->joining);
-		list_del_init(&grp->leaving);
-		gpe_group_free(&node->ctx, grp);
-	}
 	gpe_locals_reset(node);
+	while ((grp = gpe_group_after(&node->ctx, 0)))
+		gpe_group_free(&node->ctx, grp);
 	gpe_chans_drop(&node->ctx, false);
 	gpe_region_free_all(&node->ctx);
 	gpe_epoch_clear(node);
@@ -299,12 +292,8 @@ bool gpe_epoch_output(struct gpe_node *node)
 
 	if (!op->active || node->ctx.state == GPE_ST_STOPPED)
 		return true;
-	for (; !op->groups_done && left; left--) {
-		grp = gpe_group_after(&node->ctx, op->grp_id);
-		if (!grp) {
-			op->groups_done = true;
-			break;
-		}
+	for (; left && (grp = gpe_group_after(&node->ctx, op->grp_id));
+	     left--) {
 		op->grp_id = grp->grp_id;
 		/* Charge a large group as several against the step's budget. */
 		left -= min(left - 1, gpe_participants(grp->latest) /
@@ -312,7 +301,7 @@ bool gpe_epoch_output(struct gpe_node *node)
 		if (gpe_open_group(node, grp))
 			return false;
 	}
-	for (; op->groups_done && left; left--) {
+	for (; left; left--) {
 		loc = gpe_local_after(&node->ctx, op->port);
 		if (!loc) {
 			gpe_opening_end(node);
