@@ -64,7 +64,6 @@ static u32 gpe_log_validate_joins(struct gpe_node *node,
 	u32 left = client ? GPE_CLIENTS_MAX - old->n_clients :
 			    GPE_MEMBERS_MAX - old->n;
 	u32 i, j, n = 0;
-	u64 known = 0;
 
 	for (i = 0; i < entry->n; i++) {
 		if (entry->range[i].rank >= node->ctx.ep.n)
@@ -79,12 +78,12 @@ static u32 gpe_log_validate_joins(struct gpe_node *node,
 			&node->ctx, entry, &gpe_participant(old, i)->addr);
 
 		if (range)
-			known |= BIT_ULL(range - entry->range);
+			entry->range[range - entry->range].rank = GPE_NO_RANK;
 	}
 	for (i = 0; i < entry->n; i++) {
 		struct gpe_port_range *range = &entry->range[i];
 
-		if ((known & BIT_ULL(i)) || n + range->extra + 1 > left)
+		if (n + range->extra + 1 > left)
 			range->rank = GPE_NO_RANK;
 		if (range->rank == GPE_NO_RANK)
 			gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
@@ -237,8 +236,10 @@ static bool gpe_range_is_member(const struct gpe_ctx *ctx,
 {
 	struct gpe_addr addr;
 
-	return gpe_port_range_addr(&ctx->ep, range, &addr) &&
-	       gpe_participant_find(view, &addr) < view->n;
+	if (range->rank >= ctx->ep.n)
+		return false;
+	addr = gpe_addr_at(ctx, range->rank, range->port);
+	return gpe_participant_find(view, &addr) < view->n;
 }
 
 /*

@@ -133,8 +133,9 @@ int gpe_xfer_prepare_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     range->reason & GPE_JOIN_DONOR;
 
 		if ((!donor && (entry->op != GPE_OP_XFER || i % 2)) ||
-		    !gpe_port_range_addr(&ctx->ep, range, &addr))
+		    range->rank >= ctx->ep.n)
 			continue;
+		addr = gpe_addr_at(ctx, range->rank, range->port);
 		if (!gpe_xfer_group_get(grp))
 			return -ENOMEM;
 		for (k = 0; k <= range->extra; k++, addr.port++) {
@@ -185,11 +186,13 @@ void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 	for (i = 0; i < entry->n; i += step) {
 		const struct gpe_port_range *range = &entry->range[i];
 		u8 kind = GPE_XFER_KIND(range->reason);
-		struct gpe_replica *replica = NULL;
+		struct gpe_replica *replica;
 		struct gpe_addr addr;
 
-		if (gpe_port_range_addr(&ctx->ep, range, &addr))
-			replica = gpe_replica_find(grp->xfer, &addr);
+		if (range->rank >= ctx->ep.n)
+			continue;
+		addr = gpe_addr_at(ctx, range->rank, range->port);
+		replica = gpe_replica_find(grp->xfer, &addr);
 		if (!replica)
 			continue;
 		if (entry->op == GPE_OP_XFER_END) {
@@ -215,7 +218,8 @@ void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 				  GPE_TRANSFER_READER;
 		replica->discarded = false;
 		replica->assigned_ns = ctx->now;
-		gpe_port_range_addr(&ctx->ep, range + 1, &replica->donor);
+		/* A pair is valid or cancelled as a whole. */
+		replica->donor = gpe_addr_at(ctx, range[1].rank, range[1].port);
 	}
 }
 

@@ -543,15 +543,3 @@ bool gpe_log_check(const u8 *p, u32 len)
 	}
 	return true;
 }
-
-bool gpe_port_range_addr(const struct gpe_epoch *ep,
-			 const struct gpe_port_range *range,
-			 struct gpe_addr *addr)
-{
-	if (range->rank >= ep->n)
-		return false;
-	addr->node = ep->nodes[range->rank].id;
-	addr->inc = ep->nodes[range->rank].inc;
-	addr->port = range->port;
-	return true;
-}

@@ -245,10 +245,6 @@ void gpe_log_decode(struct gpe_log_entry *log, const u8 *p);
 u8 gpe_branch_encode(u8 *p, u64 id, const struct gpe_timeline *ancestors);
 /* Decode struct gpe_w_branch, in which any value is valid. Return the id. */
 u64 gpe_branch_decode(struct gpe_timeline *ancestors, const u8 *p);
-/* Get the first member of @range; return false if its rank is not in @ep. */
-bool gpe_port_range_addr(const struct gpe_epoch *ep,
-			 const struct gpe_port_range *range,
-			 struct gpe_addr *addr);
 /*
  * Encode an identity as length byte, pid, uid, gid and label, or NULL as a
  * single 0. Return the bytes written, at most GPE_IDENT_LEN.
