@@ -11,7 +11,7 @@
 #include "wire/packet.h"
 #include "wire/value.h"
 #include "directory/epoch_change.h"
-#include "directory/snapshot.h"
+#include "host/snapshot.h"
 #include "fuzz.h"
 
 static struct gpe_node *node;
@@ -152,7 +152,7 @@ static void decode_promise(const u8 *data, u32 len)
 static void decode_directory(const u8 *data, u32 len)
 {
 	if (!gpe_snapshot_load(node, data, len, 1))
-		gpe_free(gpe_snapshot_create(node, &len));
+		gpe_free(host_snapshot(node, &len));
 	gpe_epoch_drop(node);
 }
 

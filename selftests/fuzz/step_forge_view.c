@@ -4,7 +4,7 @@
 #include "wire/value.h"
 #include "stream/cut.h"
 #include "detect/path.h"
-#include "directory/snapshot.h"
+#include "host/snapshot.h"
 #include "cluster/paxos.h"
 #include "step_forge.h"
 
@@ -269,7 +269,7 @@ static void forge_promise(struct forger *f, u64 closing, struct blob *blob)
 /* Build the malicious node's snapshot, with extra log entries and wrong fields. */
 static void forge_directory(struct forger *f, struct blob *blob)
 {
-	u8 *dir = gpe_snapshot_create(world.evil->engine, &blob->len);
+	u8 *dir = host_snapshot(world.evil->engine, &blob->len);
 	u8 *p = blob->data, how;
 	u32 n, off;
 

@@ -59,15 +59,6 @@ struct gpe_blob *gpe_blob_new(u32 len)
 	return blob;
 }
 
-struct gpe_blob *gpe_blob_dup(const u8 *data, u32 len)
-{
-	struct gpe_blob *blob = gpe_blob_new(len);
-
-	if (blob)
-		memcpy(blob->data, data, len);
-	return blob;
-}
-
 struct gpe_blob *gpe_blob_get(struct gpe_blob *blob)
 {
 	if (blob)

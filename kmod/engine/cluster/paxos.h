@@ -112,8 +112,6 @@ static inline void gpe_paxos_retransmit(struct gpe_node *node, u16 path,
 
 /* Allocate a blob. Return NULL if @len is 0 or too large, or without memory. */
 struct gpe_blob *gpe_blob_new(u32 len);
-/* Likewise, with a copy of @data. */
-struct gpe_blob *gpe_blob_dup(const u8 *data, u32 len);
 /* Take a reference to @blob, which may be NULL, and return it. */
 struct gpe_blob *gpe_blob_get(struct gpe_blob *blob);
 /* Drop a reference to @blob, which may be NULL. */

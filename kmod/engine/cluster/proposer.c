@@ -298,14 +298,14 @@ static void gpe_proposer_snapshot(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	const struct gpe_voter *voter;
-	u32 len = 0;
-	u8 *p = gpe_snapshot_create(node, &len);
 
-	proposer->snapshot = p ? gpe_blob_dup(p, len) : NULL;
-	gpe_free(p);
+	proposer->snapshot = gpe_blob_new(gpe_snapshot_put(node, NULL));
+	if (!proposer->snapshot)
+		return;
+	gpe_snapshot_put(node, proposer->snapshot->data);
 	/* Serve the newcomers' earlier GETs now, to save a round trip. */
 	gpe_for_each_voter(voter, proposer)
-		if (proposer->snapshot && !voter->incumbent)
+		if (!voter->incumbent)
 			gpe_paxos_queue(node, voter->path, GPE_DUE_PART);
 }
 
@@ -445,7 +445,9 @@ static int gpe_adopt_value(struct gpe_node *node)
 	gpe_value_free(&cl->val);
 	if (!binds)
 		return 0;
-	proposer->value = gpe_blob_dup(top->value, top->value_len);
+	proposer->value = gpe_blob_new(top->value_len);
+	if (proposer->value)
+		memcpy(proposer->value->data, top->value, top->value_len);
 	return proposer->value ? 0 : -ENOMEM;
 }
 

@@ -197,7 +197,7 @@ static u32 gpe_snap_put_entries(struct gpe_snap_out *out, struct gpe_ctx *ctx)
 	return n;
 }
 
-static void gpe_snap_put_all(struct gpe_snap_out *out, struct gpe_node *node)
+u32 gpe_snapshot_put(struct gpe_node *node, u8 *p)
 {
 	const struct gpe_absent *absent = &node->dir.absent;
 	struct gpe_ctx *ctx = &node->ctx;
@@ -207,15 +207,15 @@ static void gpe_snap_put_all(struct gpe_snap_out *out, struct gpe_node *node)
 		.n_absent = cpu_to_be16(absent->n),
 		.n_nodes = cpu_to_be16(ctx->ep.n),
 	};
+	struct gpe_snap_out out = { p, sizeof(head) };
 	u32 i;
 
-	out->len = sizeof(head);
 	for (i = 0; i < ctx->ep.n; i++) {
 		struct gpe_w_node w = { .id = cpu_to_be32(ctx->ep.nodes[i].id),
 					.inc = cpu_to_be64(
 						ctx->ep.nodes[i].inc) };
 
-		gpe_snap_put(out, &w, sizeof(w));
+		gpe_snap_put(&out, &w, sizeof(w));
 	}
 	for (i = 0; i < absent->n; i++) {
 		const struct gpe_absent_donor *rec = &absent->donor[i];
@@ -223,25 +223,13 @@ static void gpe_snap_put_all(struct gpe_snap_out *out, struct gpe_node *node)
 					  cpu_to_be32(rec->uid),
 					  cpu_to_be64(rec->name_hash) };
 
-		gpe_snap_put(out, &w, sizeof(w));
+		gpe_snap_put(&out, &w, sizeof(w));
 	}
-	head.n_groups = cpu_to_be32(gpe_snap_put_groups(out, ctx));
-	head.n_entries = cpu_to_be32(gpe_snap_put_entries(out, ctx));
-	if (out->p)
-		memcpy(out->p, &head, sizeof(head));
-}
-
-u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len)
-{
-	struct gpe_snap_out out = {};
-
-	gpe_snap_put_all(&out, node);
-	out.p = out.len <= GPE_BLOB_MAX ? gpe_alloc(out.len) : NULL;
-	if (!out.p)
-		return NULL;
-	gpe_snap_put_all(&out, node);
-	*len = out.len;
-	return out.p;
+	head.n_groups = cpu_to_be32(gpe_snap_put_groups(&out, ctx));
+	head.n_entries = cpu_to_be32(gpe_snap_put_entries(&out, ctx));
+	if (p)
+		memcpy(p, &head, sizeof(head));
+	return out.len;
 }
 
 /* ---- loading: each parser returns 0, -EINVAL or -ENOMEM ---- */

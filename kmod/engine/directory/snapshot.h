@@ -11,10 +11,7 @@
  * epoch.
  */
 int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing);
-/*
- * Serialize the directory as of the cut into *@len bytes, to be freed with
- * gpe_free(). Return NULL if out of memory or if the size exceeds GPE_BLOB_MAX.
- */
-u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len);
+/* Serialize the directory as of the cut to @p, unless that is NULL. Return the size. */
+u32 gpe_snapshot_put(struct gpe_node *node, u8 *p);
 
 #endif /* GPE_DIRECTORY_SNAPSHOT_H */

@@ -41,7 +41,7 @@ static struct u_net *filled(u32 groups, u8 **p, u32 *len)
 		if (i & 1)
 			u_join(net, 0, name);
 	}
-	*p = gpe_snapshot_create(net->node[0].host.engine, len);
+	*p = host_snapshot(net->node[0].host.engine, len);
 	assert_non_null(*p);
 	return net;
 }
@@ -286,7 +286,7 @@ static void drop_third(struct u_net *net, u32 from, u32 to,
 }
 
 /* A snapshot larger than a packet is fetched in parts, despite packet loss. */
-static void gpe_snapshot_create__large_snapshot_is_fetched(void **state)
+static void gpe_snapshot_put__large_snapshot_is_fetched(void **state)
 {
 	struct u_net *net;
 	struct u_sock *s;
@@ -316,7 +316,7 @@ static void gpe_snapshot_create__large_snapshot_is_fetched(void **state)
 }
 
 /* Members join and leave while a node joins; its snapshot is as of the cut. */
-static void gpe_snapshot_create__as_of_the_cut(void **state)
+static void gpe_snapshot_put__as_of_the_cut(void **state)
 {
 	struct u_net *net;
 	struct u_sock *s[200];
@@ -362,9 +362,8 @@ int main(void)
 		cmocka_unit_test(gpe_log_replay__unapplied_entries),
 		cmocka_unit_test(gpe_snapshot_load__random_bytes),
 		cmocka_unit_test(gpe_snapshot_load__no_memory),
-		cmocka_unit_test(
-			gpe_snapshot_create__large_snapshot_is_fetched),
-		cmocka_unit_test(gpe_snapshot_create__as_of_the_cut),
+		cmocka_unit_test(gpe_snapshot_put__large_snapshot_is_fetched),
+		cmocka_unit_test(gpe_snapshot_put__as_of_the_cut),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

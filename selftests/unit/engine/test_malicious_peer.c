@@ -273,7 +273,7 @@ static void gpe_snapshot_load__names_the_newcomer(void **state)
 	(void)state;
 	begin(0, 1);
 	node = net->node[victim].host.engine;
-	dir = gpe_snapshot_create(net->node[evil].host.engine, &len);
+	dir = host_snapshot(net->node[evil].host.engine, &len);
 	gpe_epoch_drop(node);
 	assert_int_equal(gpe_snapshot_load(node, dir, len, 1), -EINVAL);
 	gpe_free(dir);

@@ -64,7 +64,7 @@
 #include "directory/epoch_change.h"
 #include "directory/request.h"
 #include "directory/quota.h"
-#include "directory/snapshot.h"
+#include "host/snapshot.h"
 #include "directory/donor.h"
 #include "cluster/acceptor.h"
 #include "cluster/proposer.h"
