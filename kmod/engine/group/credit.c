@@ -38,8 +38,8 @@
 #include "base/epoch.h"
 #include "base/msg.h"
 #include "base/ctx.h"
+#include "wire/control.h"
 #include "wire/item.h"
-#include "wire/packet.h"
 #include "group/grant.h"
 #include "group/stage.h"
 #include "group/table.h"
@@ -735,29 +735,11 @@ static void gpe_credit_put_update(const struct gpe_ctx *ctx,
 		w->flags |= GPE_CREDIT_SLOW;
 }
 
-static struct gpe_w_credit *gpe_credit_slot(u8 *body, u32 i)
+/* Complete the packet @w, which has @n entries. */
+static void gpe_credits_end(struct gpe_ctx *ctx, struct gpe_w_credits *w, u32 n)
 {
-	return &((struct gpe_w_credits *)body)->entry[i];
-}
-
-/* Start a CREDIT packet to the node of @cr. Return NULL if the output is full. */
-static u8 *gpe_credit_pkt_begin(struct gpe_ctx *ctx,
-				const struct gpe_credit *cr, u32 *len)
-{
-	const struct gpe_epoch_node *node = &ctx->ep.nodes[cr->rank];
-	u8 *pkt = gpe_send_begin(ctx, gpe_dest_of(ctx, cr->rank), GPE_HDR_MAX);
-
-	if (pkt)
-		*len = gpe_wire_open(ctx, pkt, GPE_PK_CREDIT, node->inc);
-	return pkt;
-}
-
-static void gpe_credit_pkt_end(struct gpe_ctx *ctx, u8 *pkt, u32 len, u32 n)
-{
-	*(struct gpe_w_credits *)(pkt + len) = (struct gpe_w_credits){ .n = n };
-	len += GPE_LEN(credits) + n * GPE_CREDIT_LEN;
-	gpe_wire_close(pkt, len);
-	gpe_send_end(ctx, len);
+	*w = (struct gpe_w_credits){ .n = n };
+	gpe_control_end(ctx, (u8 *)w, sizeof(*w) + n * sizeof(w->entry[0]));
 }
 
 static bool gpe_credit_reachable(const struct gpe_ctx *ctx,
@@ -775,16 +757,16 @@ static bool gpe_credit_update_output(struct gpe_ctx *ctx)
 	while (!list_empty(&ctx->credit.updates)) {
 		struct gpe_credit *cr = list_first_entry(
 			&ctx->credit.updates, struct gpe_credit, update_link);
-		u32 rank = cr->rank, n = 0, len;
-		u8 *pkt;
+		u32 rank = cr->rank, n = 0;
+		struct gpe_w_credits *w;
 
 		/* No path to the peer yet; it will request credit when needed. */
 		if (!gpe_credit_reachable(ctx, cr)) {
 			list_del_init(&cr->update_link);
 			continue;
 		}
-		pkt = gpe_credit_pkt_begin(ctx, cr, &len);
-		if (!pkt)
+		w = (void *)gpe_rank_begin(ctx, cr->rank, GPE_PK_CREDIT);
+		if (!w)
 			return false;
 		while (n < GPE_CREDITS_MAX &&
 		       !list_empty(&ctx->credit.updates)) {
@@ -792,12 +774,10 @@ static bool gpe_credit_update_output(struct gpe_ctx *ctx)
 					      struct gpe_credit, update_link);
 			if (cr->rank != rank)
 				break;
-			gpe_credit_put_update(ctx, cr,
-					      gpe_credit_slot(pkt + len, n));
+			gpe_credit_put_update(ctx, cr, &w->entry[n++]);
 			list_del_init(&cr->update_link);
-			n++;
 		}
-		gpe_credit_pkt_end(ctx, pkt, len, n);
+		gpe_credits_end(ctx, w, n);
 	}
 	return true;
 }
@@ -813,8 +793,7 @@ static void gpe_credit_request_output(struct gpe_ctx *ctx)
 {
 	struct gpe_credit *cr, *next;
 	u64 at = U64_MAX;
-	u32 len;
-	u8 *pkt;
+	struct gpe_w_credits *w;
 
 	list_for_each_entry_safe(cr, next, &ctx->credit.requests,
 				 request_link) {
@@ -839,12 +818,12 @@ static void gpe_credit_request_output(struct gpe_ctx *ctx)
 		if (cr->request_ns + gpe_credit_rtx_interval(ctx, cr) <=
 			    ctx->now &&
 		    gpe_credit_reachable(ctx, cr)) {
-			pkt = gpe_credit_pkt_begin(ctx, cr, &len);
-			if (!pkt)
+			w = (void *)gpe_rank_begin(ctx, cr->rank,
+						   GPE_PK_CREDIT);
+			if (!w)
 				return;
-			gpe_credit_put_request(ctx, cr,
-					       gpe_credit_slot(pkt + len, 0));
-			gpe_credit_pkt_end(ctx, pkt, len, 1);
+			gpe_credit_put_request(ctx, cr, w->entry);
+			gpe_credits_end(ctx, w, 1);
 			if (cr->request_ns)
 				gpe_set_add(&ctx->awaited, cr->rank);
 			cr->request_ns = ctx->now;

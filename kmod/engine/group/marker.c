@@ -17,7 +17,7 @@
 #include "base/epoch.h"
 #include "base/msg.h"
 #include "base/ctx.h"
-#include "wire/packet.h"
+#include "wire/control.h"
 #include "wire/value.h"
 #include "stream/congestion.h"
 #include "stream/receive.h"
@@ -91,7 +91,7 @@ static void gpe_flush_advance(struct gpe_ctx *ctx, struct gpe_region *rgn)
 /* Report up the tree if the subtree has advanced. Return false if the output is full. */
 static bool gpe_flushed_send(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	u32 len, parent = rgn->tree.parent;
+	u32 parent = rgn->tree.parent;
 	u32 to = parent == GPE_NO_RANK ? rgn->sequencer : parent;
 	u64 index = gpe_flushed_min(rgn, rgn->tree.children, true,
 				    rgn->own->flushed_index);
@@ -99,14 +99,12 @@ static bool gpe_flushed_send(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 	if (index <= rgn->own->tree_index)
 		return true;
-	p = gpe_send_begin(ctx, gpe_dest_of(ctx, to), GPE_HDR_MAX);
+	p = gpe_rank_begin(ctx, to, GPE_PK_FLUSHED);
 	if (!p)
 		return false;
-	len = gpe_wire_open(ctx, p, GPE_PK_FLUSHED, ctx->ep.nodes[to].inc);
-	len += gpe_wire_body(p + len, rgn->mask, index, 0, 0, rgn->tag, false,
-			     0);
-	gpe_wire_close(p, len);
-	gpe_send_end(ctx, len);
+	gpe_control_end(ctx, p,
+			gpe_wire_body(p, rgn->mask, index, 0, 0, rgn->tag,
+				      false, 0));
 	rgn->own->tree_index = index;
 	return true;
 }

@@ -9,7 +9,7 @@
 #include "base/epoch.h"
 #include "base/msg.h"
 #include "base/ctx.h"
-#include "wire/packet.h"
+#include "wire/control.h"
 #include "wire/value.h"
 #include "stream/region.h"
 #include "stream/store.h"
@@ -247,18 +247,13 @@ static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		max(rgn->fetch.wait_ns, ctx->ep.nodes[holder].wait_ns);
 	n = gpe_stream_gaps(gpe_stream(rgn, rank), from, to, r, ARRAY_SIZE(r));
 	for (i = 0; i < n; i++) {
-		u8 *p = gpe_send_begin(ctx, gpe_dest_of(ctx, holder),
-				       GPE_HDR_MAX);
-		u32 body, len;
+		u8 *p = gpe_rank_begin(ctx, holder, GPE_PK_REPAIR);
 
 		if (!p)
 			return false;
-		body = gpe_wire_open(ctx, p, GPE_PK_REPAIR,
-				     ctx->ep.nodes[holder].inc);
-		len = body + gpe_wire_body(p + body, rgn->mask, r[i].from,
-					   r[i].to, rank, rgn->tag, false, 0);
-		gpe_wire_close(p, len);
-		gpe_send_end(ctx, len);
+		gpe_control_end(ctx, p,
+				gpe_wire_body(p, rgn->mask, r[i].from, r[i].to,
+					      rank, rgn->tag, false, 0));
 	}
 	return true;
 }

@@ -32,6 +32,12 @@ u8 *gpe_control_begin(struct gpe_ctx *ctx, struct gpe_dests to,
 	return p + GPE_WIRE_HDR;
 }
 
+u8 *gpe_rank_begin(struct gpe_ctx *ctx, u32 rank, enum gpe_pkt_type type)
+{
+	return gpe_control_begin(ctx, gpe_dest_of(ctx, rank), type,
+				 ctx->ep.nodes[rank].inc, ctx->ep.version);
+}
+
 void gpe_control_end(struct gpe_ctx *ctx, u8 *body, u32 len)
 {
 	const struct gpe_w_clear *w = (const void *)(body - GPE_WIRE_HDR);

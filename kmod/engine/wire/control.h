@@ -28,6 +28,8 @@ int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt);
  */
 u8 *gpe_control_begin(struct gpe_ctx *ctx, struct gpe_dests to,
 		      enum gpe_pkt_type type, u64 dst_inc, u8 version);
+/* Likewise to the node @rank, in the version of the epoch. */
+u8 *gpe_rank_begin(struct gpe_ctx *ctx, u32 rank, enum gpe_pkt_type type);
 /* Complete that packet, whose @body has @len bytes. */
 void gpe_control_end(struct gpe_ctx *ctx, u8 *body, u32 len);
 /* The encoders write a body at @p and return its length. */

@@ -20,8 +20,6 @@ enum gpe_credit_kind {
 #define GPE_CREDIT_SLOW 1 /* a local member is a slow consumer */
 #define GPE_CREDIT_WAIT 2 /* the limit does not meet the last request */
 
-#define GPE_CREDIT_LEN	GPE_LEN(credit)
-
 /* Size of an identity without length byte and label; maximum total size. */
 #define GPE_IDENT_FIXED	(GPE_LEN(ident) - 1)
 #define GPE_IDENT_LEN	(1 + GPE_IDENT_FIXED + GPE_LABEL_MAX)
