@@ -128,7 +128,7 @@ struct gpe_node {
 	struct gpe_cluster *cluster;
 	bool quorate;
 	bool left_cluster;	/* has voted to found a new cluster */
-	u64 max_epoch;		/* highest epoch number seen */
+	u64 max_epoch; /* highest epoch number seen or entered */
 	u32 primary_votes; /* votes of the last majority node view */
 };
 

@@ -71,7 +71,7 @@ static struct gpe_blob *gpe_promise_build(struct gpe_node *node,
 	struct gpe_cut *cut = NULL;
 	struct gpe_blob *blob;
 
-	pr.max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
+	pr.max_epoch = node->max_epoch;
 	pr.accepted = acc->accepted;
 	if (acc->value) {
 		pr.value = acc->value->data;

@@ -350,14 +350,8 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u16 path, u64 closing)
 static void gpe_cluster_catch_up(struct gpe_node *node,
 				 const struct gpe_pkt *pkt)
 {
-	struct gpe_paxos_peer *peer = &node->cluster->peer[pkt->path];
-
-	if (!node->ctx.ep.epoch || node->ctx.state == GPE_ST_JOINING ||
-	    node->ctx.now - peer->decision_req_ns <
-		    gpe_path_rto(node, pkt->path))
-		return;
-	peer->decision_req_ns = node->ctx.now;
-	gpe_paxos_queue(node, pkt->path, GPE_DUE_DECISION_REQ);
+	if (node->ctx.ep.epoch && node->ctx.state != GPE_ST_JOINING)
+		gpe_paxos_retransmit(node, pkt->path, GPE_DUE_DECISION_REQ);
 }
 
 /*

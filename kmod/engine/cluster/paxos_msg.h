@@ -31,7 +31,6 @@ struct gpe_paxos_peer {
 	struct gpe_ballot nack;	/* rejected ballot, for GPE_DUE_NACK */
 	u64 decision;		/* instance to send, for GPE_DUE_DECISION */
 	u64 gone; /* forgotten instance, for GPE_DUE_GONE */
-	u64 decision_req_ns;	/* when a decision was last requested */
 	struct gpe_pkt_ballot get; /* last GET; @get.parts are yet to be sent */
 	u64 sent_ns[GPE_DUE_N];	/* last transmission, by bit of @due */
 	struct gpe_reasm reasm;

@@ -194,7 +194,7 @@ static void gpe_next_epoch_number(struct gpe_node *node)
 {
 	struct gpe_epoch *next = &node->cluster->val.next;
 
-	next->epoch = max(node->max_epoch, node->ctx.ep.epoch) + 1;
+	next->epoch = node->max_epoch + 1;
 	if (!next->expected || node->max_epoch > node->ctx.ep.epoch)
 		next->epoch += gpe_random(&node->ctx, GPE_EPOCH_SPREAD);
 }

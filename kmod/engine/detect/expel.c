@@ -96,12 +96,6 @@ static bool gpe_expel_merge(struct gpe_node *node,
 	return true;
 }
 
-/* Return the highest known epoch. It survives a reboot with a wrong clock. */
-static u64 gpe_expel_epoch(const struct gpe_node *node)
-{
-	return max(node->max_epoch, node->ctx.ep.epoch);
-}
-
 int gpe_expel_change(struct gpe_node *node, const struct gpe_ev_expel *ev,
 		     struct gpe_set reachable)
 {
@@ -116,7 +110,7 @@ int gpe_expel_change(struct gpe_node *node, const struct gpe_ev_expel *ev,
 			return 0;
 		/* The other nodes would ignore the time of a clock far ahead. */
 		new.stamp = min(gpe_wall(node),
-				gpe_expel_epoch(node) + GPE_EPOCH_AHEAD / 2);
+				node->max_epoch + GPE_EPOCH_AHEAD / 2);
 		if (i < list->n)
 			new.stamp = max(new.stamp, list->entry[i].stamp);
 		new.stamp += 2 + gpe_random(&node->ctx, GPE_EPOCH_SPREAD);
@@ -138,7 +132,8 @@ int gpe_expel_change(struct gpe_node *node, const struct gpe_ev_expel *ev,
 void gpe_expel_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_expulsions *list = &pkt->refuse.list;
-	u64 now = max(gpe_wall(node), gpe_expel_epoch(node));
+	/* The highest known epoch survives a reboot with a wrong clock. */
+	u64 now = max(gpe_wall(node), node->max_epoch);
 	bool ignored = false;
 	u32 i;
 

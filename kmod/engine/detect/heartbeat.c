@@ -496,7 +496,7 @@ static void gpe_hb_fill(struct gpe_node *node)
 {
 	struct gpe_pkt_hb *hb = &node->detect->hb;
 
-	hb->max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
+	hb->max_epoch = node->max_epoch;
 	hb->votes = node->ctx.cfg.votes;
 	hb->expected = gpe_expected_votes(node);
 	hb->view_votes = gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
