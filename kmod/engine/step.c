@@ -480,8 +480,9 @@ static void gpe_node_lists(struct gpe_node *node)
 
 static void gpe_node_release(struct gpe_node *node)
 {
-	if (node->detect)
-		gpe_detect_destroy(node);
+	gpe_free(node->cluster);
+	gpe_free(node->detect);
+	gpe_free(node->path);
 	gpe_free(node->pkt);
 	gpe_free(node->ctx.regions.uses);
 	gpe_free(node->ctx.pace);
@@ -506,9 +507,14 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 	node->pkt = gpe_alloc(sizeof(*node->pkt));
 	node->ctx.regions.uses =
 		gpe_alloc(GPE_SETS_DEFAULT * sizeof(struct gpe_region_use));
-	if (node->pkt && node->ctx.regions.uses && !gpe_detect_init(node) &&
-	    !gpe_cluster_init(node, cfg))
-		return node;
+	node->detect = gpe_alloc(sizeof(*node->detect));
+	node->cluster = gpe_alloc(sizeof(*node->cluster));
+	if (node->pkt && node->ctx.regions.uses && node->detect &&
+	    node->cluster) {
+		gpe_detect_init(node);
+		if (!gpe_cluster_init(node, cfg))
+			return node;
+	}
 	gpe_node_release(node);
 	return NULL;
 }

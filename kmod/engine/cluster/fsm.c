@@ -720,33 +720,22 @@ void gpe_cluster_goodbye(struct gpe_node *node)
 
 int gpe_cluster_init(struct gpe_node *node, const struct gpe_cfg *cfg)
 {
-	int ret = 0;
-
-	node->cluster = gpe_alloc(sizeof(*node->cluster));
-	if (!node->cluster)
-		return -ENOMEM;
 	node->cluster->timer.kind = GPE_TM_VIEW;
 	node->cluster->prop.path = GPE_NO_PATH;
 	node->ctx.cfg.proto.min = cfg->proto.min ?: GPE_VERSION_MIN;
 	node->ctx.cfg.proto.max = cfg->proto.max ?: GPE_VERSION_MAX;
 	gpe_cfg_apply(node, cfg);
-	if (node->ctx.cfg.clustered)
-		gpe_cluster_rejoin(node, GPE_NODE_REASON_NO_BEARER);
-	else
-		ret = gpe_form_singleton(node);
-	if (ret)
-		gpe_cluster_destroy(node);
-	return ret;
+	if (!node->ctx.cfg.clustered)
+		return gpe_form_singleton(node);
+	gpe_cluster_rejoin(node, GPE_NODE_REASON_NO_BEARER);
+	return 0;
 }
 
 void gpe_cluster_destroy(struct gpe_node *node)
 {
-	struct gpe_cluster *cl = node->cluster;
 	u32 i;
 
-	gpe_timer_cancel(&node->ctx, &cl->timer);
 	gpe_cluster_reset(node);
 	for (i = 0; i < GPE_DECISIONS; i++)
-		gpe_blob_put(cl->decision[i].blob);
-	gpe_free(cl);
+		gpe_blob_put(node->cluster->decision[i].blob);
 }

@@ -28,7 +28,7 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u16 path, u64 closing);
 void gpe_cluster_suspend(struct gpe_node *node, enum gpe_node_reason reason);
 /* On the proposer: send the decided view to the nodes that still lack it. */
 void gpe_cluster_send_install(struct gpe_node *node);
-/* Allocate the Paxos state and apply @cfg. Return 0 or -ENOMEM. */
+/* Start the new node with @cfg. Return 0 or -ENOMEM. */
 int gpe_cluster_init(struct gpe_node *node, const struct gpe_cfg *cfg);
 void gpe_cluster_destroy(struct gpe_node *node);
 /* Run the retransmissions and timeouts of the membership protocol. */

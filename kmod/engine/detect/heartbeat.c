@@ -716,23 +716,9 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 		gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
 }
 
-int gpe_detect_init(struct gpe_node *node)
+void gpe_detect_init(struct gpe_node *node)
 {
-	struct gpe_detect *det = gpe_alloc(sizeof(*det));
-
-	if (!det)
-		return -ENOMEM;
-	det->hb_timer.kind = GPE_TM_HB;
-	det->check_timer.kind = GPE_TM_CHECK;
-	det->lease.started_ns = node->ctx.now;
-	node->detect = det;
-	return 0;
-}
-
-void gpe_detect_destroy(struct gpe_node *node)
-{
-	gpe_timer_cancel(&node->ctx, &node->detect->hb_timer);
-	gpe_timer_cancel(&node->ctx, &node->detect->check_timer);
-	gpe_free(node->path);
-	gpe_free(node->detect);
+	node->detect->hb_timer.kind = GPE_TM_HB;
+	node->detect->check_timer.kind = GPE_TM_CHECK;
+	node->detect->lease.started_ns = node->ctx.now;
 }

@@ -33,9 +33,7 @@ struct gpe_path_hb {
 	char host[GPE_HOST_MAX + 1];
 };
 
-/* Allocate the failure detector. Return 0 or -ENOMEM. */
-int gpe_detect_init(struct gpe_node *node);
-void gpe_detect_destroy(struct gpe_node *node);
+void gpe_detect_init(struct gpe_node *node);
 /*
  * Check that a decoded packet is from a verified sender and is no replay. If it
  * is a sign of life, record that and set @pkt->fresh. Handle path validation.
