@@ -40,7 +40,9 @@ static void check_group(const struct gpe_ctx *ctx, struct gpe_group *grp)
 	const struct gpe_credit *cr;
 
 	CHECK(gpe_set_subset(grp->mask, gpe_all(&ctx->ep)));
-	CHECK(!grp->host == gpe_group_no_locals(grp));
+	CHECK(!grp->host ==
+	      (list_empty(&grp->locals) && list_empty(&grp->clients)));
+	CHECK(!grp->host == !grp->n_local);
 	if (!gpe_set_has(grp->mask, ctx->ep.self))
 		return;
 	CHECK(last && last->view && gpe_set_equal(last->mask, grp->mask));

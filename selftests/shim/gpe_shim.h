@@ -84,6 +84,10 @@ static inline void sort(void *base, size_t n, size_t size,
 	qsort(base, n, size, cmp);
 }
 
+/* Unlike that of the C library, the kernel's accepts NULL for an empty array. */
+#define bsearch(key, base, n, size, cmp) \
+	((n) ? (bsearch)(key, base, n, size, cmp) : NULL)
+
 static inline u32 hweight64(u64 x)
 {
 	return __builtin_popcountll(x);
@@ -277,6 +281,11 @@ static inline void list_move(struct list_head *n, struct list_head *l)
 {
 	list_del(n);
 	list_add(n, l);
+}
+
+static inline bool list_is_singular(const struct list_head *l)
+{
+	return l->next != l && l->next == l->prev;
 }
 
 static inline bool list_is_last(const struct list_head *n,

@@ -405,7 +405,7 @@ static bool gpe_credit_blocked_by_unread(const struct gpe_group *grp,
 /* Return true if no local member but the sender reads a message with @own_copy. */
 static bool gpe_credit_own_copy_only(const struct gpe_group *grp, bool own_copy)
 {
-	return own_copy && gpe_group_one_local(grp);
+	return own_copy && list_is_singular(&grp->locals);
 }
 
 /*

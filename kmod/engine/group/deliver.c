@@ -60,7 +60,7 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 static bool gpe_sole_member_sent(const struct gpe_group *grp,
 				 const struct gpe_msg *msg)
 {
-	return msg->rec.own_copy && gpe_group_one_local(grp) &&
+	return msg->rec.own_copy && list_is_singular(&grp->locals) &&
 	       list_first_entry(&grp->locals, struct gpe_local, group_link)
 			       ->port == msg->sender.port;
 }

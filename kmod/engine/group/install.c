@@ -227,7 +227,7 @@ static void gpe_gone_output(struct gpe_ctx *ctx)
 		if (loc->perm_req && loc->perm_req->error != -EAGAIN)
 			act->gone.perm_result = loc->perm_req->error;
 		gpe_local_free(ctx, loc);
-		if (grp && gpe_group_no_locals(grp)) {
+		if (grp && !grp->n_local) {
 			gpe_group_schedule_successors(ctx, grp);
 			grp->host = NULL;
 			list_del_init(&grp->blocked_link);

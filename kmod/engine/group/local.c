@@ -165,7 +165,7 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 	if (!loc->client)
 		gpe_local_limit_add(loc);
 	gpe_unread_attach(ctx, grp, loc->unread);
-	if (!loc->client && gpe_group_one_local(grp))
+	if (!loc->client && list_is_singular(&grp->locals))
 		gpe_grant_update_all(ctx, grp);
 	/* Report a request that failed, or an eviction, from before a rejoin. */
 	if (loc->perm_req || loc->evicted)

@@ -254,10 +254,8 @@ static bool gpe_marker_lost(const struct gpe_opening *op,
 {
 	const struct gpe_cut key = { .region = region,
 				     .rank = gpe_sequencer(region) };
-	const struct gpe_cut *cut = op->n_cut ?
-					    bsearch(&key, op->cut, op->n_cut,
-						    sizeof(key), gpe_cut_cmp) :
-					    NULL;
+	const struct gpe_cut *cut =
+		bsearch(&key, op->cut, op->n_cut, sizeof(key), gpe_cut_cmp);
 
 	return index > op->floor && (!cut || cut->marked_index < index);
 }

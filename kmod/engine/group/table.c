@@ -167,7 +167,7 @@ void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 
 void gpe_group_reap(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	if (grp->dead && list_empty(&grp->stages) && gpe_group_no_locals(grp))
+	if (grp->dead && list_empty(&grp->stages) && !grp->n_local)
 		gpe_group_free(ctx, grp);
 }
 

@@ -78,17 +78,6 @@ static inline struct gpe_addr gpe_addr_at(const struct gpe_ctx *ctx, u32 rank,
 	return (struct gpe_addr){ node->inc, node->id, port };
 }
 
-static inline bool gpe_group_one_local(const struct gpe_group *grp)
-{
-	return !list_empty(&grp->locals) &&
-	       list_is_last(grp->locals.next, &grp->locals);
-}
-
-static inline bool gpe_group_no_locals(const struct gpe_group *grp)
-{
-	return list_empty(&grp->locals) && list_empty(&grp->clients);
-}
-
 static inline void gpe_group_schedule(struct gpe_ctx *ctx,
 				      struct gpe_group *grp)
 {

@@ -192,9 +192,8 @@ void gpe_view_close_epoch(struct gpe_ctx *ctx, struct gpe_group *grp)
 		if (st->epoch != ctx->closed.epoch)
 			continue;
 		st->epoch_ended = true;
-		end = op->n_recs ? bsearch(&st->region, op->recs, op->n_recs,
-					   sizeof(*end), gpe_order_end_cmp) :
-				   NULL;
+		end = bsearch(&st->region, op->recs, op->n_recs, sizeof(*end),
+			      gpe_order_end_cmp);
 		st->order_end = end ? end->seq : 0;
 		list_del_init(&st->open_link);
 		list_del_init(&st->closing);

@@ -121,7 +121,7 @@ const struct gpe_cut *gpe_cut_find_early(const struct gpe_ctx *ctx,
 			       .rank = rank,
 			       .seq = seq };
 
-	if (!ctx->n_early || rgn->dir)
+	if (rgn->dir)
 		return NULL;
 	return bsearch(&key, ctx->early, ctx->n_early, sizeof(key),
 		       gpe_early_cmp);
