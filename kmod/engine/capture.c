@@ -121,24 +121,16 @@ static u64 gpe_hash(u64 h, u64 val)
 	return gpe_hash_bytes(h, &val, sizeof(val));
 }
 
-static u64 gpe_hash_vid(u64 h, const struct gpe_vid *vid)
-{
-	return gpe_hash(gpe_hash(h, vid->epoch), vid->seq);
-}
-
-static u64 gpe_hash_addr(u64 h, const struct gpe_addr *addr)
-{
-	return gpe_hash(gpe_hash(gpe_hash(h, addr->inc), addr->node),
-			addr->port);
-}
+/* Hash the structure at @p, which has no padding. */
+#define gpe_hash_all(h, p) gpe_hash_bytes(h, p, sizeof(*(p)))
 
 static u64 gpe_hash_msg(u64 h, const struct gpe_rec *rec)
 {
 	struct gpe_msg_info info;
 
 	gpe_msg_info(rec, &info);
-	h = gpe_hash_vid(h, &info.vid);
-	h = gpe_hash_addr(h, &info.sender);
+	h = gpe_hash_all(h, &info.vid);
+	h = gpe_hash_all(h, &info.sender);
 	h = gpe_hash(h, info.position);
 	h = gpe_hash(h, info.lamport);
 	h = gpe_hash(gpe_hash(h, rec->rpc), info.query_id);
@@ -155,11 +147,11 @@ static u64 gpe_hash_view(u64 h, const struct gpe_view_rec *rec)
 	u32 i;
 
 	h = gpe_hash(h, rec->first | rec->clients_only << 1);
-	h = gpe_hash_vid(h, &view->id);
-	h = gpe_hash_vid(h, &view->prev);
+	h = gpe_hash_all(h, &view->id);
+	h = gpe_hash_all(h, &view->prev);
 	h = gpe_hash(gpe_hash(h, view->n), view->n_left);
 	for (i = 0; i < gpe_view_len(view); i++) {
-		h = gpe_hash_addr(h, &view->m[i].addr);
+		h = gpe_hash_all(h, &view->m[i].addr);
 		h = gpe_hash(h, view->m[i].change);
 		h = gpe_hash(h, view->m[i].reason);
 		h = gpe_hash_bytes(h, ident,
@@ -170,9 +162,9 @@ static u64 gpe_hash_view(u64 h, const struct gpe_view_rec *rec)
 
 static u64 gpe_hash_xfer(u64 h, const struct gpe_xfer_rec *rec)
 {
-	h = gpe_hash_vid(gpe_hash(h, rec->kind), &rec->vid);
+	h = gpe_hash_all(gpe_hash(h, rec->kind), &rec->vid);
 	h = gpe_hash_bytes(gpe_hash(h, rec->forced), rec->hint, GPE_HINT_LEN);
-	return gpe_hash_addr(gpe_hash_addr(h, &rec->recipient), &rec->donor);
+	return gpe_hash_all(gpe_hash_all(h, &rec->recipient), &rec->donor);
 }
 
 static u64 gpe_hash_nodes(u64 h, const struct gpe_nodes *nodes)
@@ -204,7 +196,7 @@ static u64 gpe_hash_rec(u64 h, const struct gpe_rec *rec)
 		break;
 	}
 	note = container_of(rec, struct gpe_quorum_rec, rec);
-	return gpe_hash_vid(gpe_hash(h, note->new_view), &note->vid);
+	return gpe_hash_all(gpe_hash(h, note->new_view), &note->vid);
 }
 
 static u64 gpe_hash_name(u64 h, const struct gpe_capture_names *names,
@@ -240,7 +232,7 @@ static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
 	case GPE_ACT_WAKE:
 		return gpe_hash_name(h, names, act->wake.host);
 	case GPE_ACT_CLIENT_LEFT:
-		h = gpe_hash_addr(h, &act->client.addr);
+		h = gpe_hash_all(h, &act->client.addr);
 		return gpe_hash(h, act->client.reason);
 	case GPE_ACT_PMTU_CLAMP:
 		return gpe_hash(gpe_hash(h, act->clamp.path), act->clamp.mtu);

@@ -327,11 +327,13 @@ static void gpe_group_fill_xfer(const struct gpe_node *node,
 	}
 }
 
-static void gpe_group_fill(const struct gpe_node *node, struct gpe_group *grp,
-			   struct gpe_group_info *info)
+static int gpe_group_fill(const struct gpe_node *node, struct gpe_group *grp,
+			  struct gpe_group_info *info)
 {
 	struct gpe_stage *st;
 
+	if (!grp)
+		return -ENOENT;
 	memset(info, 0, sizeof(*info));
 	info->grp_id = grp->grp_id;
 	memcpy(info->name, grp->name, sizeof(info->name));
@@ -350,17 +352,13 @@ static void gpe_group_fill(const struct gpe_node *node, struct gpe_group *grp,
 	}
 	gpe_group_fill_credit(node, grp, info);
 	gpe_group_fill_xfer(node, grp, info);
+	return 0;
 }
 
 int gpe_group_find(const struct gpe_node *node, const char *name,
 		   struct gpe_group_info *info)
 {
-	struct gpe_group *grp = gpe_group_by_name(&node->ctx, name);
-
-	if (!grp)
-		return -ENOENT;
-	gpe_group_fill(node, grp, info);
-	return 0;
+	return gpe_group_fill(node, gpe_group_by_name(&node->ctx, name), info);
 }
 
 int gpe_group_next(const struct gpe_node *node, u64 after_grp_id,
@@ -369,11 +367,8 @@ int gpe_group_next(const struct gpe_node *node, u64 after_grp_id,
 	struct gpe_group *grp = gpe_group_after(&node->ctx, after_grp_id);
 
 	while (grp && grp->dead)
-		grp = gpe_group_after(&node->ctx, grp->grp_id);
-	if (!grp)
-		return -ENOENT;
-	gpe_group_fill(node, grp, info);
-	return 0;
+		grp = gpe_group_next_by_id(grp);
+	return gpe_group_fill(node, grp, info);
 }
 
 /* Return the node that has acknowledged the fewest multicasts of @grp, or 0. */

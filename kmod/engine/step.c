@@ -521,16 +521,13 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 
 void gpe_node_free(struct gpe_node *node)
 {
-	struct gpe_quorum_rec *note, *next_note;
 	struct gpe_local *loc, *next;
 
 	gpe_chans_drop(&node->ctx, true);
 	gpe_epoch_drop(node);
 	list_for_each_entry_safe(loc, next, &node->ctx.locals.list, list)
 		gpe_local_free(&node->ctx, loc);
-	list_for_each_entry_safe(note, next_note, &node->ctx.quorum_recs,
-				 rec.link)
-		gpe_free(note);
+	gpe_recs_drop(&node->ctx, &node->ctx.quorum_recs);
 	GPE_ASSERT(!node->ctx.backlog);
 	gpe_cluster_destroy(node);
 	while (node->ctx.pool.n)

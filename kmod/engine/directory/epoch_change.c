@@ -306,7 +306,7 @@ bool gpe_epoch_output(struct gpe_node *node)
 		if (!loc) {
 			gpe_opening_end(node);
 			gpe_barrier_start(node);
-			gpe_group_wake_all(&node->ctx);
+			gpe_group_wake_region(&node->ctx, NULL);
 			break;
 		}
 		op->port = loc->port;

@@ -23,6 +23,7 @@
 #include "group/stage.h"
 #include "group/table.h"
 #include "group/dispatch.h"
+#include "group/unread.h"
 #include "directory/bootstrap.h"
 #include "directory/donor.h"
 #include "directory/perm.h"
@@ -408,7 +409,7 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 	if (!ret && gpe_stage_last(grp))
 		list_splice_tail_init(&recs, &gpe_stage_last(grp)->xfer_recs);
 	gpe_quota_count(node, grp->latest, 1);
-	gpe_xfer_recs_free(&recs);
+	gpe_recs_drop(&node->ctx, &recs);
 	return ret;
 }
 

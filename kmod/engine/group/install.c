@@ -410,6 +410,6 @@ bool gpe_groups_resume(struct gpe_ctx *ctx)
 		grp->suspended = false;
 	}
 	ctx->suspended = false;
-	gpe_group_wake_all(ctx);
+	gpe_group_wake_region(ctx, NULL);
 	return true;
 }

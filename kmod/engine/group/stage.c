@@ -5,7 +5,6 @@
 #include "base/msg.h"
 #include "base/ctx.h"
 #include "stream/region.h"
-#include "group/xfer.h"
 #include "group/table.h"
 #include "group/unread.h"
 
@@ -140,7 +139,7 @@ void gpe_stage_free(struct gpe_ctx *ctx, struct gpe_stage *st)
 	list_del(&st->wait);
 	if (st->view_rec)
 		gpe_rec_drop(ctx, &st->view_rec->rec);
-	gpe_xfer_recs_free(&st->xfer_recs);
+	gpe_recs_drop(ctx, &st->xfer_recs);
 	if (st->nodes_rec)
 		gpe_rec_drop(ctx, &st->nodes_rec->rec);
 	gpe_view_put(st->view);

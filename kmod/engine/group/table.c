@@ -185,15 +185,6 @@ void gpe_group_wake(struct gpe_ctx *ctx, struct gpe_group *grp)
 		list_add_tail(&grp->blocked_link, &ctx->groups.blocked);
 }
 
-void gpe_group_wake_all(struct gpe_ctx *ctx)
-{
-	struct gpe_group *grp;
-
-	ctx->groups.wake_due = true;
-	list_for_each_entry(grp, &ctx->groups.blocked, blocked_link)
-		grp->wake_due = true;
-}
-
 void gpe_group_wake_region(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_group *grp;
@@ -201,7 +192,8 @@ void gpe_group_wake_region(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	/* Unicasts use two-node regions, so any group may be blocked on such a region. */
 	ctx->groups.wake_due = true;
 	list_for_each_entry(grp, &ctx->groups.blocked, blocked_link)
-		if (gpe_set_equal(grp->region.mask, rgn->mask) || rgn->n <= 2)
+		if (!rgn || rgn->n <= 2 ||
+		    gpe_set_equal(grp->region.mask, rgn->mask))
 			grp->wake_due = true;
 }
 

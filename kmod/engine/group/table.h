@@ -85,9 +85,7 @@ static inline void gpe_group_schedule(struct gpe_ctx *ctx,
 		list_add_tail(&grp->work, &ctx->groups.work);
 }
 
-/* Wake the blocked senders of all groups. */
-void gpe_group_wake_all(struct gpe_ctx *ctx);
-/* Wake the senders that may be blocked on the send window of @rgn, which has opened. */
+/* Wake the senders that may be blocked on the send window of @rgn; NULL: all senders. */
 void gpe_group_wake_region(struct gpe_ctx *ctx, struct gpe_region *rgn);
 struct gpe_group *gpe_group_by_id(const struct gpe_ctx *ctx, u64 grp_id);
 struct gpe_group *gpe_group_by_name(const struct gpe_ctx *ctx,

@@ -118,3 +118,11 @@ void gpe_rec_drop(struct gpe_ctx *ctx, struct gpe_rec *rec)
 		break;
 	}
 }
+
+void gpe_recs_drop(struct gpe_ctx *ctx, struct list_head *recs)
+{
+	struct gpe_rec *rec, *next;
+
+	list_for_each_entry_safe(rec, next, recs, link)
+		gpe_rec_drop(ctx, rec);
+}

@@ -39,5 +39,6 @@ void gpe_unread_sub(struct gpe_ctx *ctx, struct gpe_msg *msg);
 
 /* Free a delivered record without returning its credit; compare gpe_grant_consumed(). */
 void gpe_rec_drop(struct gpe_ctx *ctx, struct gpe_rec *rec);
+void gpe_recs_drop(struct gpe_ctx *ctx, struct list_head *recs);
 
 #endif /* GPE_GROUP_UNREAD_H */

@@ -288,14 +288,6 @@ static bool gpe_has_local_replica(const struct gpe_ctx *ctx,
 	return false;
 }
 
-void gpe_xfer_recs_free(struct list_head *recs)
-{
-	struct gpe_xfer_rec *rec, *next;
-
-	list_for_each_entry_safe(rec, next, recs, rec.link)
-		gpe_free(rec);
-}
-
 int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
 			const struct gpe_log_entry *entry,
 			const struct gpe_vid *vid, struct list_head *recs)

@@ -97,6 +97,5 @@ void gpe_bootstrap_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
 			const struct gpe_log_entry *entry,
 			const struct gpe_vid *vid, struct list_head *recs);
-void gpe_xfer_recs_free(struct list_head *recs);
 
 #endif /* GPE_GROUP_XFER_H */
