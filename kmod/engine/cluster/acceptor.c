@@ -79,7 +79,7 @@ static struct gpe_blob *gpe_promise_build(struct gpe_node *node,
 	}
 	if (closing)
 		pr.n_cut = gpe_cut_report(&node->ctx, NULL, 0);
-	if (pr.n_cut > (GPE_BLOB_MAX - pr.value_len) / GPE_CUT_LEN - 2)
+	if (pr.n_cut > (GPE_BLOB_MAX - pr.value_len) / GPE_LEN(cut) - 2)
 		return NULL;
 	if (pr.n_cut) {
 		cut = gpe_alloc((size_t)pr.n_cut * sizeof(*cut));

@@ -72,7 +72,7 @@ static bool gpe_batch_put(struct gpe_log_entry *entry,
 			return true;
 		}
 	}
-	if (GPE_LOG_HEAD + (entry->n + 1) * GPE_PORT_RANGE_LEN + new_len >
+	if (GPE_LEN(log) + (entry->n + 1) * GPE_LEN(port_range) + new_len >
 	    GPE_INLINE_MAX)
 		return false;
 	if (new_len > entry->ident_len)

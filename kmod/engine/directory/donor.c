@@ -27,8 +27,8 @@
 
 /* Maximum number of transfers in one log entry; each needs two port ranges. */
 #define GPE_RECIPIENTS_PER_ENTRY                          \
-	((GPE_INLINE_MAX - GPE_LOG_HEAD - GPE_HINT_LEN) / \
-	 (2 * GPE_PORT_RANGE_LEN))
+	((GPE_INLINE_MAX - GPE_LEN(log) - GPE_HINT_LEN) / \
+	 (2 * GPE_LEN(port_range)))
 
 static_assert(sizeof(struct gpe_xfer_req) <= GPE_CELL_SIZE);
 

@@ -211,7 +211,7 @@ bool gpe_dir_reject(struct gpe_node *node, u32 rank,
 	w->port = cpu_to_be32(req->port);
 	w->error = cpu_to_be32(-err);
 	w->reason = cpu_to_be32(req->op == GPE_OP_PERM ? req->reason : 0);
-	msg->inl_len = GPE_REJECT_LEN;
+	msg->inl_len = GPE_LEN(reject);
 	gpe_msg_charge(&node->ctx, msg);
 	list_add_tail(&msg->q, &node->dir.rejects);
 	return true;

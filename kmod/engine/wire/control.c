@@ -9,10 +9,10 @@
 #include "base/epoch.h"
 #include "wire/packet.h"
 
-static_assert(GPE_WIRE_HDR + GPE_HB_LEN + GPE_HEARD_MAX * GPE_HB_NODE_LEN +
+static_assert(GPE_WIRE_HDR + GPE_LEN(hb) + GPE_HEARD_MAX * GPE_LEN(heard) +
 		      2 * GPE_NODES_MAX / 8 + GPE_HOST_MAX <=
 	      GPE_HDR_MAX);
-static_assert(GPE_WIRE_HDR + GPE_BALLOT_LEN + GPE_BLOB_PART +
+static_assert(GPE_WIRE_HDR + GPE_LEN(ballot) + GPE_BLOB_PART +
 		      GPE_AUTH_TAG_LEN <=
 	      GPE_FRAG_MIN);
 static_assert(GPE_WIRE_HDR + GPE_LEN(expelled) +
@@ -224,7 +224,7 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	const struct gpe_w_hb *w = (const void *)p;
 	u32 host, full;
 
-	if (len < GPE_HB_LEN)
+	if (len < GPE_LEN(hb))
 		return GPE_BAD(SHORT);
 	hb->max_epoch = be64_to_cpu(w->max_epoch);
 	hb->nonce = be64_to_cpu(w->nonce);
@@ -249,7 +249,7 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	    hb->n > GPE_HEARD_MAX || host > GPE_HOST_MAX ||
 	    !gpe_keys_decode(&hb->keys, &w->keys))
 		return GPE_BAD(MALFORMED);
-	full = GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + w->ranks_len +
+	full = GPE_LEN(hb) + hb->n * GPE_LEN(heard) + w->ranks_len +
 	       w->late_len + host;
 	if (len != full)
 		return len < full ? GPE_BAD(SHORT) : GPE_BAD(MALFORMED);
@@ -338,7 +338,7 @@ u32 gpe_control_ballot(u8 *p, const struct gpe_pkt_ballot *v)
 	w->nonce = cpu_to_be64(v->nonce);
 	if (v->len)
 		memcpy(w->part, v->part, v->len);
-	return GPE_BALLOT_LEN + v->len;
+	return GPE_LEN(ballot) + v->len;
 }
 
 /* Return true if @v carries a valid part of a multi-packet Paxos payload. */
@@ -387,7 +387,7 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	const struct gpe_w_ballot *w = (const void *)p;
 	struct gpe_pkt_ballot *v = &pkt->view;
 
-	if (len < GPE_BALLOT_LEN)
+	if (len < GPE_LEN(ballot))
 		return GPE_BAD(SHORT);
 	v->closing = be64_to_cpu(w->closing);
 	v->ballot.nr = be64_to_cpu(w->nr);
@@ -400,9 +400,9 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	v->off = be32_to_cpu(w->off);
 	v->nonce = be64_to_cpu(w->nonce);
 	v->part = w->part;
-	if (v->len > len - GPE_BALLOT_LEN)
+	if (v->len > len - GPE_LEN(ballot))
 		return GPE_BAD(SHORT);
-	if (v->len != len - GPE_BALLOT_LEN)
+	if (v->len != len - GPE_LEN(ballot))
 		return GPE_BAD(MALFORMED);
 	if (v->closing >= GPE_EPOCH_LIMIT || v->ballot.nr >= GPE_EPOCH_LIMIT ||
 	    w->zero || w->zero2 || !gpe_ballot_ok(pkt->type, v))

@@ -5,10 +5,6 @@
 
 #include "wire/packet.h"
 
-/* Sizes of a heartbeat, of each node that it lists, and of a Paxos message. */
-#define GPE_HB_LEN GPE_LEN(hb)
-#define GPE_HB_NODE_LEN GPE_LEN(heard)
-#define GPE_BALLOT_LEN	GPE_LEN(ballot)
 bool gpe_host_ok(const char *host);
 bool gpe_expulsion_ok(const struct gpe_expulsion *e);
 

@@ -9,14 +9,14 @@
 /* The highest signal number that fits into a wait status. */
 #define GPE_SIGNAL_MAX		127
 
-static_assert(GPE_LOG_HEAD + GPE_PROPS_LEN + GPE_NAME_MAX + GPE_PORT_RANGE_LEN +
-		      GPE_IDENT_LEN <=
+static_assert(GPE_LEN(log) + GPE_LEN(props) + GPE_NAME_MAX +
+		      GPE_LEN(port_range) + GPE_IDENT_LEN <=
 	      GPE_INLINE_MAX);
 static_assert(sizeof(struct gpe_log_entry) <= GPE_CELL_SIZE);
 static_assert(GPE_LEN(xfer_request) <= GPE_INLINE_MAX);
-static_assert(GPE_LOG_HEAD + 2 * GPE_PORT_RANGE_LEN + GPE_LEN(branch) <=
+static_assert(GPE_LEN(log) + 2 * GPE_LEN(port_range) + GPE_LEN(branch) <=
 	      GPE_INLINE_MAX);
-static_assert(GPE_REQ_FIXED + GPE_NAME_MAX + GPE_IDENT_LEN +
+static_assert(GPE_LEN(request) + GPE_NAME_MAX + GPE_IDENT_LEN +
 		      4 * GPE_CRED_GROUPS_MAX <=
 	      GPE_INLINE_MAX);
 
@@ -168,7 +168,7 @@ static void gpe_xfer_request_decode(struct gpe_request *req,
 /* Return the offset of the group name in a request for @op. */
 static u32 gpe_req_name(u8 op)
 {
-	return GPE_REQ_FIXED + (op == GPE_OP_PERM ? GPE_LEN(perm) : 0);
+	return GPE_LEN(request) + (op == GPE_OP_PERM ? GPE_LEN(perm) : 0);
 }
 
 static u32 gpe_req_ident(const struct gpe_w_request *w)
@@ -238,7 +238,8 @@ void gpe_request_decode(struct gpe_request *req, const u8 *p)
 		req->victim.port = be32_to_cpu(perm->port);
 	}
 	memcpy(req->name, p + gpe_req_name(req->op), w->name_len);
-	memcpy(req->ident, p + GPE_REQ_FIXED + w->name_len, gpe_req_ident(w));
+	memcpy(req->ident, p + GPE_LEN(request) + w->name_len,
+	       gpe_req_ident(w));
 }
 
 u32 gpe_ident_encode(u8 *p, const struct gpe_ident *ident)
@@ -343,8 +344,8 @@ static bool gpe_request_check(const u8 *p, u32 len)
 	const struct gpe_w_xfer_request *xfer = (const void *)p;
 	u32 ident, groups, at;
 
-	if (len <= GPE_REQ_FIXED)
-		return len == GPE_REQ_FIXED &&
+	if (len <= GPE_LEN(request))
+		return len == GPE_LEN(request) &&
 		       gpe_is_barrier(
 			       p, len,
 			       offsetof(struct gpe_w_request, reason) + 1, 1);
@@ -383,7 +384,7 @@ bool gpe_item_check(u8 type, const u8 *inl, u32 len)
 	case GPE_IT_REQ:
 		return gpe_request_check(inl, len);
 	case GPE_IT_REJECT:
-		return len == GPE_REJECT_LEN;
+		return len == GPE_LEN(reject);
 	case GPE_IT_CHAN:
 		return len == GPE_LEN(chan) && *inl && *inl <= GPE_W_CHAN_ABORT;
 	}
@@ -394,7 +395,7 @@ u8 gpe_log_encode(const struct gpe_log_entry *log, u8 *p)
 {
 	struct gpe_w_log *w = (void *)p;
 	u32 name_len = strlen(log->name), i;
-	u8 *at = p + GPE_LOG_HEAD;
+	u8 *at = p + GPE_LEN(log);
 
 	w->op = log->op;
 	w->name_len = name_len;
@@ -404,10 +405,10 @@ u8 gpe_log_encode(const struct gpe_log_entry *log, u8 *p)
 	w->grp_id = cpu_to_be64(log->grp_id);
 	if (name_len) {
 		gpe_props_encode(&log->props, (void *)at);
-		memcpy(at + GPE_PROPS_LEN, log->name, name_len);
-		at += GPE_PROPS_LEN + name_len;
+		memcpy(at + GPE_LEN(props), log->name, name_len);
+		at += GPE_LEN(props) + name_len;
 	}
-	for (i = 0; i < log->n; i++, at += GPE_PORT_RANGE_LEN) {
+	for (i = 0; i < log->n; i++, at += GPE_LEN(port_range)) {
 		struct gpe_w_port_range *range = (void *)at;
 
 		range->port = cpu_to_be32(log->range[i].port);
@@ -422,7 +423,7 @@ u8 gpe_log_encode(const struct gpe_log_entry *log, u8 *p)
 void gpe_log_decode(struct gpe_log_entry *log, const u8 *p)
 {
 	const struct gpe_w_log *w = (const void *)p;
-	const u8 *at = p + GPE_LOG_HEAD;
+	const u8 *at = p + GPE_LEN(log);
 	u32 i;
 
 	memset(log, 0, sizeof(*log));
@@ -433,10 +434,10 @@ void gpe_log_decode(struct gpe_log_entry *log, const u8 *p)
 	log->grp_id = be64_to_cpu(w->grp_id);
 	if (w->name_len) {
 		gpe_props_decode(&log->props, (const void *)at);
-		memcpy(log->name, at + GPE_PROPS_LEN, w->name_len);
-		at += GPE_PROPS_LEN + w->name_len;
+		memcpy(log->name, at + GPE_LEN(props), w->name_len);
+		at += GPE_LEN(props) + w->name_len;
 	}
-	for (i = 0; i < log->n; i++, at += GPE_PORT_RANGE_LEN) {
+	for (i = 0; i < log->n; i++, at += GPE_LEN(port_range)) {
 		const struct gpe_w_port_range *range = (const void *)at;
 
 		log->range[i].port = be32_to_cpu(range->port);
@@ -505,26 +506,26 @@ static bool gpe_op_ok(const struct gpe_w_log *w)
 bool gpe_log_check(const u8 *p, u32 len)
 {
 	const struct gpe_w_log *w = (const void *)p;
-	u32 at = GPE_LOG_HEAD, i;
+	u32 at = GPE_LEN(log), i;
 
-	if (len == GPE_LOG_HEAD)
+	if (len == GPE_LEN(log))
 		return gpe_is_barrier(p, offsetof(struct gpe_w_log, index), 0,
 				      0) &&
 		       be64_to_cpu(w->grp_id) <= GPE_BARRIER_FORCED;
-	if (len < GPE_LOG_HEAD || len > GPE_INLINE_MAX || !w->n ||
+	if (len < GPE_LEN(log) || len > GPE_INLINE_MAX || !w->n ||
 	    w->n > GPE_PORT_RANGES_MAX)
 		return false;
 	if (!gpe_op_ok(w))
 		return false;
 	if (w->name_len) {
-		at += GPE_PROPS_LEN + w->name_len;
+		at += GPE_LEN(props) + w->name_len;
 		if (len < at || !gpe_props_ok((const void *)(w + 1)) ||
 		    !gpe_name_ok(p + at - w->name_len, w->name_len))
 			return false;
 	}
-	if (len != at + w->n * GPE_PORT_RANGE_LEN + w->ident_len)
+	if (len != at + w->n * GPE_LEN(port_range) + w->ident_len)
 		return false;
-	for (i = 0; i < w->n; i++, at += GPE_PORT_RANGE_LEN) {
+	for (i = 0; i < w->n; i++, at += GPE_LEN(port_range)) {
 		const struct gpe_w_port_range *range = (const void *)(p + at);
 		u32 port = be32_to_cpu(range->port);
 		u16 reason = be16_to_cpu(range->reason);

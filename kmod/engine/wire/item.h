@@ -107,12 +107,6 @@ struct gpe_request {
 	};
 };
 
-#define GPE_PROPS_LEN	GPE_LEN(props)
-
-/* Fixed size of a request. */
-#define GPE_REQ_FIXED	GPE_LEN(request)
-#define GPE_REJECT_LEN GPE_LEN(reject)
-
 enum gpe_dir_op {
 	GPE_OP_JOIN = 1,
 	GPE_OP_CONNECT, /* clients connect */
@@ -145,11 +139,8 @@ static inline bool gpe_op_enters(u8 op)
 	return op == GPE_OP_JOIN || op == GPE_OP_CONNECT;
 }
 
-/* Sizes of a log entry's header and of one port range. */
-#define GPE_LOG_HEAD	GPE_LEN(log)
-#define GPE_PORT_RANGE_LEN GPE_LEN(port_range)
 #define GPE_PORT_RANGES_MAX \
-	((GPE_INLINE_MAX - GPE_LOG_HEAD) / GPE_PORT_RANGE_LEN)
+	((GPE_INLINE_MAX - GPE_LEN(log)) / GPE_LEN(port_range))
 
 /* gpe_port_range.reason in GPE_OP_PERM: mask of GPE_PERM_* and a serial number. */
 #define GPE_PERM_REASON(mask, nr) ((u16)((mask) | (nr) << 4))
@@ -207,7 +198,7 @@ struct gpe_log_entry {
 	struct gpe_props props;
 	char name[GPE_NAME_MAX + 1];
 	struct gpe_port_range range[GPE_PORT_RANGES_MAX];
-	u8 ident[GPE_INLINE_MAX - GPE_LOG_HEAD - GPE_PORT_RANGE_LEN];
+	u8 ident[GPE_INLINE_MAX - GPE_LEN(log) - GPE_LEN(port_range)];
 };
 
 /*

@@ -19,7 +19,6 @@
 	(GPE_FRAG_HDR - GPE_LEN(head) - GPE_LEN(stream) - GPE_LEN(cont))
 /* Additional header bytes of a query or reply. */
 #define GPE_ITEM_RPC GPE_LEN(rpc)
-#define GPE_ITEM_SHORT GPE_LEN(short)
 /*
  * A DATA packet with an empty region is a data probe: it belongs to no stream
  * and tests whether a path carries DATA. An ACK with an empty region confirms

@@ -35,7 +35,7 @@ static u32 gpe_cut_put(u8 *p, const struct gpe_cut *cut)
 
 u32 gpe_cuts_len(const struct gpe_cut *cut, u32 n)
 {
-	u32 len = n * GPE_CUT_LEN;
+	u32 len = n * GPE_LEN(cut);
 
 	while (n--)
 		len += gpe_wide_len(cut[n].region.mask, cut[n].region.tag);
@@ -205,7 +205,7 @@ static u32 gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 	    val->next.epoch >= GPE_EPOCH_LIMIT ||
 	    val->next.expected > GPE_EXPECTED_MAX || survivors > val->next.n ||
 	    len < bye + w->bye_len ||
-	    val->n_cut > (len - bye - w->bye_len) / GPE_CUT_LEN ||
+	    val->n_cut > (len - bye - w->bye_len) / GPE_LEN(cut) ||
 	    !gpe_set_get(p + bye, w->bye_len, &val->bye))
 		return 0;
 	val->survivors = gpe_set_below(survivors);

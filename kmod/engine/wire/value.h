@@ -67,9 +67,6 @@ struct gpe_promise {
 	const u8 *value;
 };
 
-/* The smallest size of an encoded cut entry. */
-#define GPE_CUT_LEN GPE_LEN(cut)
-
 /* Return the encoded size of the @n entries at @cut. */
 u32 gpe_cuts_len(const struct gpe_cut *cut, u32 n);
 /* Encode the @n entries at @cut. */

@@ -36,16 +36,16 @@ static u32 apply_entry(u64 k, u8 op, const char *name,
 {
 	u8 p[GPE_INLINE_MAX] = { op, strlen(name), n };
 	struct gpe_group *grp;
-	u8 *at = p + GPE_LOG_HEAD;
+	u8 *at = p + GPE_LEN(log);
 	u64 was = k - 1;
 
 	put_unaligned_be64(k, p + 4);
 	put_unaligned_be64(7, p + 12);
 	if (*name) {
-		memcpy(at + GPE_PROPS_LEN, name, strlen(name));
-		at += GPE_PROPS_LEN + strlen(name);
+		memcpy(at + GPE_LEN(props), name, strlen(name));
+		at += GPE_LEN(props) + strlen(name);
 	}
-	for (; n; n--, ranges++, at += GPE_PORT_RANGE_LEN) {
+	for (; n; n--, ranges++, at += GPE_LEN(port_range)) {
 		put_unaligned_be32(ranges->port, at);
 		put_unaligned_be16(ranges->rank, at + 4);
 		at[6] = ranges->extra;

@@ -724,20 +724,21 @@ static void gpe_item_check__state_requests(void **state)
 /* All unused fields of a barrier entry and of its request must be zero. */
 static void gpe_is_barrier__only_zeros(void **state)
 {
-	u8 p[GPE_REQ_FIXED] = { GPE_OP_BARRIER };
+	u8 p[GPE_LEN(request)] = { GPE_OP_BARRIER };
 	u32 i;
 
 	(void)state;
-	assert_true(gpe_item_check(GPE_IT_REQ, p, GPE_REQ_FIXED));
-	assert_true(gpe_item_check(GPE_IT_LOG, p, GPE_LOG_HEAD));
-	for (i = 0; i < GPE_REQ_FIXED; i++) {
+	assert_true(gpe_item_check(GPE_IT_REQ, p, GPE_LEN(request)));
+	assert_true(gpe_item_check(GPE_IT_LOG, p, GPE_LEN(log)));
+	for (i = 0; i < GPE_LEN(request); i++) {
 		p[i] ^= 1;
 		/* Byte 3 requests to forget the absent nodes. */
-		assert_int_equal(gpe_item_check(GPE_IT_REQ, p, GPE_REQ_FIXED),
+		assert_int_equal(gpe_item_check(GPE_IT_REQ, p,
+						GPE_LEN(request)),
 				 i == 3);
 		/* Bytes 4 to 11 are the log index, and the last is the result. */
-		assert_int_equal(gpe_item_check(GPE_IT_LOG, p, GPE_LOG_HEAD),
-				 (i >= 4 && i < 12) || i >= GPE_LOG_HEAD - 1);
+		assert_int_equal(gpe_item_check(GPE_IT_LOG, p, GPE_LEN(log)),
+				 (i >= 4 && i < 12) || i >= GPE_LEN(log) - 1);
 		p[i] ^= 1;
 	}
 }

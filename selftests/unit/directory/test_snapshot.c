@@ -178,16 +178,17 @@ static u32 put_entry(u8 *p, u64 k, u64 grp_id, const char *name)
 {
 	u32 n = strlen(name);
 
-	memset(p, 0, 1 + GPE_LOG_HEAD + GPE_PROPS_LEN + n + GPE_PORT_RANGE_LEN);
+	memset(p, 0,
+	       1 + GPE_LEN(log) + GPE_LEN(props) + n + GPE_LEN(port_range));
 	p[1] = GPE_OP_JOIN;
 	p[2] = n;
 	p[3] = 1;
 	put_unaligned_be64(k, p + 5);
 	put_unaligned_be64(grp_id, p + 13);
-	p[0] = GPE_LOG_HEAD + (n ? GPE_PROPS_LEN + n : 0);
+	p[0] = GPE_LEN(log) + (n ? GPE_LEN(props) + n : 0);
 	memcpy(p + 1 + p[0] - n, name, n);
 	put_unaligned_be32(700, p + 1 + p[0]);
-	p[0] += GPE_PORT_RANGE_LEN;
+	p[0] += GPE_LEN(port_range);
 	return 1 + p[0];
 }
 

@@ -319,7 +319,7 @@ static void gpe_proposer_rx_promise__voter_had_no_path(void **state)
 static void gpe_marker_void_senders__many_stages_and_a_long_cut(void **state)
 {
 	struct gpe_opening op = { .survivors = U_SET(1),
-				  .n_cut = GPE_BLOB_MAX / GPE_CUT_LEN };
+				  .n_cut = GPE_BLOB_MAX / GPE_LEN(cut) };
 	struct gpe_stage st = { .mask = U_SET(3), .marker_deps.n = 1 };
 	clock_t start = clock();
 	u32 i;

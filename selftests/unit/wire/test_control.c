@@ -6,7 +6,7 @@
 #include "lib/packets.h"
 
 #define BODY GPE_WIRE_HDR
-#define HEARD (BODY + GPE_HB_LEN)
+#define HEARD (BODY + GPE_LEN(hb))
 #define KEYS(field) (BODY + offsetof(struct gpe_w_hb, keys.field))
 #define NODES 32 /* offset of the nodes in a value */
 
@@ -703,7 +703,7 @@ static void gpe_value_get__malformed_nodes(void **state)
 
 static void gpe_value_get__malformed_cuts(void **state)
 {
-	enum { CUT = NODES + 3 * 16 + 8, LEN = GPE_CUT_LEN };
+	enum { CUT = NODES + 3 * 16 + 8, LEN = GPE_LEN(cut) };
 	static const struct w_case cases[] = {
 		{ CUT, 8, 0, 0 }, /* region without sender */
 		{ CUT, 8, 6, 0 },
@@ -819,7 +819,7 @@ static u32 promise_fill(u8 *p)
 				  .max_epoch = 60,
 				  .accepted = { 7, 3 },
 				  .n_cut = 2,
-				  .cuts_len = 2 * GPE_CUT_LEN,
+				  .cuts_len = 2 * GPE_LEN(cut),
 				  .value_len = 5,
 				  .value = (const u8 *)"hello" };
 	u8 *at = gpe_promise_put(p, &pr);
@@ -855,7 +855,7 @@ static void gpe_promise_get__round_trip(void **state)
 	assert_int_equal(pr.n_cut, 2);
 	assert_int_equal(pr.value_len, 5);
 	assert_memory_equal(pr.value, "hello", 5);
-	assert_true(gpe_cut_get(pr.cuts + GPE_CUT_LEN, GPE_CUT_LEN, &cut));
+	assert_true(gpe_cut_get(pr.cuts + GPE_LEN(cut), GPE_LEN(cut), &cut));
 	assert_int_equal(gpe_cut_cmp(&cut, &cuts[1]), 0);
 }
 
