@@ -48,12 +48,9 @@ void gpe_control_end(struct gpe_ctx *ctx, u8 *body, u32 len)
 
 bool gpe_host_ok(const char *host)
 {
-	u32 i;
+	u32 len = strnlen(host, GPE_HOST_MAX + 1);
 
-	for (i = 0; i <= GPE_HOST_MAX && host[i]; i++)
-		if (host[i] < 0x21 || host[i] > 0x7e)
-			return false;
-	return i <= GPE_HOST_MAX;
+	return len <= GPE_HOST_MAX && gpe_printable((const u8 *)host, len);
 }
 
 static void gpe_keys_encode(struct gpe_w_keys *w,

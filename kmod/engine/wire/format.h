@@ -13,6 +13,14 @@
 /* Size of struct gpe_w_@name, as an int so that sums are not widened to size_t. */
 #define GPE_LEN(name) ((int)sizeof(struct gpe_w_##name))
 
+/* Return true if the @len bytes at @p are printable ASCII without spaces. */
+static inline bool gpe_printable(const u8 *p, u32 len)
+{
+	while (len && p[len - 1] >= 0x21 && p[len - 1] <= 0x7e)
+		len--;
+	return !len;
+}
+
 struct gpe_w_vid {
 	__be64 epoch;
 	__be64 seq;

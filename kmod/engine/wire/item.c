@@ -259,14 +259,11 @@ u32 gpe_ident_encode(u8 *p, const struct gpe_ident *ident)
 
 u32 gpe_ident_check(const u8 *p, u32 len)
 {
-	u32 i;
-
 	if (!len || *p >= len || *p < GPE_IDENT_FIXED || *p >= GPE_IDENT_LEN)
 		return 0;
-	for (i = 1 + GPE_IDENT_FIXED; i <= *p; i++)
-		if (p[i] < 0x21 || p[i] > 0x7e)
-			return 0;
-	return 1 + *p;
+	return gpe_printable(p + GPE_LEN(ident), *p - GPE_IDENT_FIXED) ?
+		       1 + *p :
+		       0;
 }
 
 struct gpe_ident *gpe_ident_decode(const u8 *p, struct gpe_ident *last)
@@ -283,14 +280,8 @@ struct gpe_ident *gpe_ident_decode(const u8 *p, struct gpe_ident *last)
 
 bool gpe_name_ok(const u8 *p, u32 len)
 {
-	u32 i;
-
-	if (!len || len > GPE_NAME_MAX)
-		return false;
-	for (i = 0; i < len; i++)
-		if (p[i] < 0x21 || p[i] > 0x7e || p[i] == '/')
-			return false;
-	return true;
+	return len && len <= GPE_NAME_MAX && gpe_printable(p, len) &&
+	       !memchr(p, '/', len);
 }
 
 bool gpe_props_ok(const struct gpe_w_props *w)
