@@ -159,7 +159,7 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 
 /* ---- dropping an epoch ---- */
 
-/* Make the local members rejoin before all groups are freed, unless they are leaving. */
+/* All groups are about to be freed: local members rejoin, unless they are leaving. */
 static void gpe_locals_reset(struct gpe_node *node)
 {
 	struct gpe_local *loc;

@@ -197,9 +197,7 @@ int gpe_chans_open(struct gpe_ctx *ctx, const struct list_head *recs,
 
 /* ---- aborting ---- */
 
-/* Abort the unaccepted ends of @port up to view @vid. NULL: see gpe_chans_leave(). */
-static void gpe_chans_decline(struct gpe_ctx *ctx, u32 port,
-			      const struct gpe_vid *vid)
+void gpe_chans_decline(struct gpe_ctx *ctx, u32 port, const struct gpe_vid *vid)
 {
 	struct gpe_chan *chan,
 		*next = gpe_chan_of(rb_find_first(&port, &ctx->chans.tree,
@@ -213,11 +211,6 @@ static void gpe_chans_decline(struct gpe_ctx *ctx, u32 port,
 			gpe_chan_kill(ctx, chan, true);
 		gpe_chan_update(ctx, chan);
 	}
-}
-
-void gpe_chans_leave(struct gpe_ctx *ctx, u32 port)
-{
-	gpe_chans_decline(ctx, port, NULL);
 }
 
 void gpe_chans_check(struct gpe_ctx *ctx, struct gpe_set suspects)

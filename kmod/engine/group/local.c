@@ -75,7 +75,7 @@ void gpe_local_set_secure(struct gpe_ctx *ctx, struct gpe_local *loc)
 
 void gpe_local_free(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
-	gpe_chans_leave(ctx, loc->port);
+	gpe_chans_decline(ctx, loc->port, NULL);
 	rb_erase(&loc->by_port, &ctx->locals.by_port);
 	list_del(&loc->list);
 	list_del(&loc->work);

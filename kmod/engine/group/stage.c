@@ -86,16 +86,6 @@ struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return st;
 }
 
-bool gpe_stage_add_nodes_rec(struct gpe_ctx *ctx, struct gpe_stage *st)
-{
-	st->nodes_rec = gpe_alloc(sizeof(*st->nodes_rec));
-	if (!st->nodes_rec)
-		return false;
-	st->nodes_rec->rec.type = GPE_REC_NODES;
-	st->nodes_rec->nodes = gpe_nodes_get(ctx->nodes);
-	return true;
-}
-
 void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg)
 {
 	if (st->next_safe == msg)

@@ -122,8 +122,6 @@ void gpe_stage_wait_cancel(struct gpe_stage *st);
 struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 				struct gpe_view *view,
 				const struct gpe_place *place, bool event);
-/* Make @st begin by delivering the current node view. Return false if out of memory. */
-bool gpe_stage_add_nodes_rec(struct gpe_ctx *ctx, struct gpe_stage *st);
 void gpe_stage_free(struct gpe_ctx *ctx, struct gpe_stage *st);
 /* Return the stage of this epoch for messages sent in view @vid, or NULL. */
 struct gpe_stage *gpe_stage_find(const struct gpe_ctx *ctx,

@@ -14,9 +14,9 @@
 
 /*
  * Return the region of a group on the nodes @mask: these nodes, with the first
- * of @members as sequencer. If that region is new and the table is
- * full, return that of all nodes, which needs no entry. The choice depends only on
- * the directory log, so all nodes agree on it.
+ * of @members as sequencer. If that region is new and the table is full, return
+ * that of all nodes, which needs no entry. The choice depends only on the
+ * directory log, so all nodes agree on it.
  */
 static struct gpe_region_id
 gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask, struct gpe_set members)
@@ -169,8 +169,14 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 			return -ENOMEM;
 		st->silent = !event;
 		list_add_tail(&st->list, &grp->stages);
-		if (st->view && !gpe_stage_add_nodes_rec(ctx, st))
-			return -ENOMEM;
+		/* The stage begins by delivering the new node view. */
+		if (st->view) {
+			st->nodes_rec = gpe_alloc(sizeof(*st->nodes_rec));
+			if (!st->nodes_rec)
+				return -ENOMEM;
+			st->nodes_rec->rec.type = GPE_REC_NODES;
+			st->nodes_rec->nodes = gpe_nodes_get(ctx->nodes);
+		}
 	}
 	gpe_view_commit(ctx, grp, view, &place, true);
 	return 0;
