@@ -109,7 +109,6 @@ static bool gpe_admission_try(const struct gpe_node *node,
 	gpe_newcomers(node, paths, &plan->newcomers);
 	votes = gpe_admission_fit(node, &plan->newcomers, votes, agreed);
 	plan->expected = 0;
-	plan->n_newcomers = gpe_paths_count(node, &plan->newcomers);
 	gpe_admission_expect(plan, gpe_expected_votes(node), agreed, votes);
 	gpe_for_each_path(p, node)
 		if (gpe_paths_has(paths, p) ||
@@ -204,7 +203,7 @@ void gpe_admission_plan(const struct gpe_node *node, struct gpe_set survivors,
 	if (!plan->new_votes)
 		gpe_admission_try(node, &paths, old_votes, plan);
 	plan->version = node->ctx.ep.version;
-	if (!plan->n_newcomers)
+	if (!gpe_paths_count(node, &plan->newcomers))
 		plan->version = gpe_admission_upgrade(node, &paths, votes,
 						      plan->expected);
 }

@@ -7,7 +7,7 @@
 
 /**
  * struct gpe_admission - the plan for the successor of the current epoch
- * @newcomers, @n_newcomers: one path to each node that is admitted
+ * @newcomers: one path to each node that is admitted
  * @expected: expected votes of the view, before gpe_expected_min()
  * @new_votes: the survivors get the votes that they advertise. Otherwise they
  *	keep those of the current epoch
@@ -15,7 +15,6 @@
  */
 struct gpe_admission {
 	struct gpe_paths newcomers;
-	u32 n_newcomers;
 	u32 expected;
 	bool new_votes;
 	u8 version;

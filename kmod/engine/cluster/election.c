@@ -83,7 +83,7 @@ static bool gpe_admission_due(const struct gpe_node *node)
 	u32 i;
 
 	gpe_admission_plan(node, reachable, &plan);
-	if (plan.n_newcomers)
+	if (gpe_paths_count(node, &plan.newcomers))
 		return true;
 	for (i = 0; i < ep->n; i++) {
 		/* Wait until all nodes have advertised their settings. */

@@ -246,7 +246,6 @@ static void gpe_vote_check(struct gpe_node *node)
 static void gpe_vote_own(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
-	struct gpe_ballot ballot = proposer->ballot;
 	struct gpe_voter *voter = gpe_proposer_find_voter(node, GPE_NO_PATH);
 
 	if (voter->accepted)
@@ -255,14 +254,14 @@ static void gpe_vote_own(struct gpe_node *node)
 	if (proposer->closing)
 		proposer->progress_ns = node->ctx.now;
 	if (!gpe_acceptor_rx_proposal(node, GPE_NO_PATH, proposer->closing,
-				      &ballot, proposer->value)) {
+				      &proposer->ballot, proposer->value)) {
 		gpe_proposer_back_off(node);
 		return;
 	}
 	if (gpe_lease_binds(node))
 		return;
-	voter->accepted = gpe_acceptor_accept(node, proposer->closing, &ballot,
-					      proposer->value);
+	voter->accepted = gpe_acceptor_accept(
+		node, proposer->closing, &proposer->ballot, proposer->value);
 	if (voter->accepted)
 		gpe_vote_check(node);
 	else
@@ -334,10 +333,9 @@ static void gpe_flush_check(struct gpe_node *node)
 static void gpe_flush_begin(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
-	struct gpe_ballot ballot = proposer->ballot;
 
 	if (!gpe_acceptor_rx_proposal(node, GPE_NO_PATH, proposer->closing,
-				      &ballot, proposer->value)) {
+				      &proposer->ballot, proposer->value)) {
 		gpe_proposer_back_off(node);
 		return;
 	}
