@@ -355,28 +355,15 @@ static bool gpe_drain_all(struct gpe_ctx *ctx, struct gpe_stage *st)
 
 /* ---- emptying the hold-back queues when an epoch ends (steps 1 to 4) ---- */
 
-static void gpe_void_list(struct gpe_ctx *ctx, struct gpe_stage *st,
-			  struct list_head *list, struct gpe_set ranks)
-{
-	struct gpe_msg *msg, *next;
-
-	list_for_each_entry_safe(msg, next, list, q) {
-		if (!gpe_set_has(ranks, msg->rank))
-			continue;
-		gpe_stage_del(st, msg);
-		gpe_count(ctx, GPE_CNT_MSG_VOID);
-		gpe_msg_put(ctx, msg);
-	}
-}
-
 void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 struct gpe_set ranks)
 {
-	u32 rank;
+	u32 rank, held = st->n_msgs;
 
 	gpe_set_for_each(rank, gpe_set_and(ranks, st->mask))
-		gpe_void_list(ctx, st, &gpe_sender_of(st, rank)->q, ranks);
-	gpe_void_list(ctx, st, &st->unordered_q, ranks);
+		gpe_stage_purge(ctx, st, &gpe_sender_of(st, rank)->q, &ranks);
+	gpe_stage_purge(ctx, st, &st->unordered_q, &ranks);
+	ctx->counters[GPE_CNT_MSG_VOID] += held - st->n_msgs;
 }
 
 /*

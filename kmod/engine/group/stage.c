@@ -104,12 +104,14 @@ void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg)
 	st->n_msgs--;
 }
 
-static void gpe_stage_purge(struct gpe_ctx *ctx, struct gpe_stage *st,
-			    struct list_head *list)
+void gpe_stage_purge(struct gpe_ctx *ctx, struct gpe_stage *st,
+		     struct list_head *list, const struct gpe_set *ranks)
 {
 	struct gpe_msg *msg, *next;
 
 	list_for_each_entry_safe(msg, next, list, q) {
+		if (ranks && !gpe_set_has(*ranks, msg->rank))
+			continue;
 		gpe_stage_del(st, msg);
 		gpe_msg_put(ctx, msg);
 	}
@@ -120,9 +122,9 @@ void gpe_stage_free(struct gpe_ctx *ctx, struct gpe_stage *st)
 	u32 i;
 
 	for (i = 0; i < gpe_set_count(st->mask); i++)
-		gpe_stage_purge(ctx, st, &st->sender[i].q);
-	gpe_stage_purge(ctx, st, &st->unicast_q);
-	gpe_stage_purge(ctx, st, &st->unordered_q);
+		gpe_stage_purge(ctx, st, &st->sender[i].q, NULL);
+	gpe_stage_purge(ctx, st, &st->unicast_q, NULL);
+	gpe_stage_purge(ctx, st, &st->unordered_q, NULL);
 	list_del(&st->list);
 	list_del(&st->closing);
 	list_del(&st->open_link);

@@ -105,6 +105,9 @@ static inline struct gpe_sender *gpe_sender_of(struct gpe_stage *st, u32 rank)
 void gpe_stages_stable(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Dequeue @msg from @st. The stage's reference passes to the caller. */
 void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg);
+/* Drop the messages from @ranks, or all if NULL, in the queue @list of @st. */
+void gpe_stage_purge(struct gpe_ctx *ctx, struct gpe_stage *st,
+		     struct list_head *list, const struct gpe_set *ranks);
 /* Return the oldest, or the newest, stage of @grp; NULL if it has none. */
 struct gpe_stage *gpe_stage_first(const struct gpe_group *grp);
 struct gpe_stage *gpe_stage_last(struct gpe_group *grp);
