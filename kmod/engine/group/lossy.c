@@ -50,12 +50,6 @@ void gpe_lossy_installed(struct gpe_ctx *ctx, const struct gpe_stage *st)
 	ls->sent = 0;
 }
 
-void gpe_lossy_free(struct gpe_lossy_state *ls)
-{
-	gpe_view_put(ls->view);
-	gpe_free(ls->peer);
-}
-
 static bool gpe_view_lists(struct gpe_ctx *ctx, const struct gpe_view *view,
 			   const struct gpe_addr *addr)
 {

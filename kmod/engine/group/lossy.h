@@ -50,6 +50,5 @@ int gpe_dgram_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev, u8 flags);
 void gpe_lossy_rx(struct gpe_ctx *ctx, const struct gpe_pkt *pkt);
 /* Record that @st has been installed in a group with local sockets. */
 void gpe_lossy_installed(struct gpe_ctx *ctx, const struct gpe_stage *st);
-void gpe_lossy_free(struct gpe_lossy_state *ls);
 
 #endif /* GPE_GROUP_LOSSY_H */

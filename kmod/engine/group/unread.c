@@ -36,7 +36,8 @@ void gpe_unread_put(struct gpe_ctx *ctx, struct gpe_unread *u)
 	if (--u->refs)
 		return;
 	rb_erase(&u->rb, &ctx->unread);
-	gpe_lossy_free(&u->lossy);
+	gpe_view_put(u->lossy.view);
+	gpe_free(u->lossy.peer);
 	gpe_free(u);
 }
 
