@@ -160,12 +160,11 @@ void gpe_flushed_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 {
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
-	u32 rank;
 
-	rgn = gpe_rx_region(ctx, pkt, &pkt->ack.region, false, &rank);
+	rgn = gpe_rx_region(ctx, pkt, &pkt->ack.region, false);
 	if (!rgn)
 		return;
-	s = gpe_stream(rgn, rank);
+	s = gpe_stream(rgn, pkt->rank);
 	s->tree_index = max(s->tree_index, pkt->ack.cum);
 	gpe_marker_schedule(ctx, rgn);
 }

@@ -144,9 +144,9 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_region *rgn;
 	struct gpe_peerack *pa;
 	bool progress;
-	u32 rank;
+	u32 rank = pkt->rank;
 
-	rgn = gpe_rx_region(ctx, pkt, &ack->region, false, &rank);
+	rgn = gpe_rx_region(ctx, pkt, &ack->region, false);
 	if (!rgn)
 		return;
 	if (ack->by_tree && ack->origin != rgn->self) {

@@ -217,8 +217,7 @@ static u32 gpe_rx_run(struct gpe_ctx *ctx, struct gpe_region *rgn,
 }
 
 struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
-				 const struct gpe_region_id *id, bool repair,
-				 u32 *rank)
+				 const struct gpe_region_id *id, bool repair)
 {
 	struct gpe_region *rgn = NULL;
 
@@ -238,7 +237,6 @@ struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
 		rgn = gpe_region_get(ctx, id->mask, id->tag);
 	if (!rgn)
 		gpe_count(ctx, GPE_CNT_DROP_REGION);
-	*rank = pkt->rank;
 	return rgn;
 }
 
@@ -314,9 +312,9 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 	struct gpe_pkt_data *d = &pkt->data;
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
-	u32 rank, i;
+	u32 rank = pkt->rank, i;
 
-	rgn = gpe_rx_region(ctx, pkt, &d->region, d->repair, &rank);
+	rgn = gpe_rx_region(ctx, pkt, &d->region, d->repair);
 	if (!rgn)
 		return;
 	if (!gpe_rx_source(rgn, d->origin, rank, d->by_tree, d->repair)) {
@@ -373,9 +371,9 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 {
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
-	u32 rank, origin;
+	u32 rank = pkt->rank, origin;
 
-	rgn = gpe_rx_region(ctx, pkt, &pkt->ack.region, false, &rank);
+	rgn = gpe_rx_region(ctx, pkt, &pkt->ack.region, false);
 	if (!rgn)
 		return;
 	origin = pkt->ack.by_tree ? pkt->ack.origin : rank;
@@ -405,9 +403,8 @@ void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_pkt_repair *r = &pkt->repair;
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
-	u32 rank;
 
-	rgn = gpe_rx_region(ctx, pkt, &r->region, true, &rank);
+	rgn = gpe_rx_region(ctx, pkt, &r->region, true);
 	if (!rgn)
 		return;
 	if (!gpe_set_has(rgn->mask, r->origin)) {
@@ -418,7 +415,7 @@ void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	if (!gpe_msg_at(s, r->from))
 		r->to = min(r->to, s->cum);
 	if (r->from <= r->to && r->to - r->from < GPE_WINDOW_RX) {
-		gpe_rtx_add(rgn, rank, r->from, r->to, r->origin);
+		gpe_rtx_add(rgn, pkt->rank, r->from, r->to, r->origin);
 		gpe_region_schedule(ctx, rgn);
 	}
 }

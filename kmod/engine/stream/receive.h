@@ -14,13 +14,12 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 /*
- * Find or create the region of @pkt, and store the sender's rank in *@rank.
- * Return NULL, and count the packet as dropped, if the sender or this node is not
- * in the region, or if the packet may not change streams now: @repair packets are
- * valid only while the epoch is closing, all others only while it is open.
+ * Find or create the region of @pkt. Return NULL, and count the packet as dropped,
+ * if the sender or this node is not in the region, or if the packet may not change
+ * streams now: @repair packets are valid only while the epoch is closing, all
+ * others only while it is open.
  */
 struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
-				 const struct gpe_region_id *id, bool repair,
-				 u32 *rank);
+				 const struct gpe_region_id *id, bool repair);
 
 #endif /* GPE_STREAM_RECEIVE_H */
