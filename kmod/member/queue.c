@@ -79,7 +79,7 @@ bool gsk_queue_rejoined(const struct gsk_sock *gsk, const struct gpe_rec *rec)
  * Move the cursor to the socket's next record in the delivery log. If the lock
  * budget runs out first, stop at a record to skip, and set rxq.parked.
  */
-static void gsk_cursor_advance(struct gsk_sock *gsk)
+static __always_inline void gsk_cursor_advance(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec = gsk->rxq.cursor;
 
@@ -139,7 +139,8 @@ static __always_inline void gsk_queue_count(struct gsk_sock *gsk,
 }
 
 /* Drop the queue's reference to @rec, and its credit reference if @credit. */
-void gsk_queue_put(struct gsk_sock *gsk, struct gpe_rec *rec, bool credit)
+__always_inline void gsk_queue_put(struct gsk_sock *gsk, struct gpe_rec *rec,
+				   bool credit)
 {
 	gsk_queue_count(gsk, rec, -1);
 	gsk_rec_put(gsk->gn, gsk->grp, rec, credit);
@@ -180,19 +181,10 @@ static void gsk_queue_xfer_passed(struct gsk_sock *gsk,
 		gsk_queue_lose_state(gsk, &xfer->vid);
 }
 
-/* Move the cursor past its record, which may free the record. */
-static void gsk_queue_step(struct gsk_sock *gsk)
+/* Apply the event @rec, which the cursor has passed, to the socket. */
+static noinline void gsk_queue_event_passed(struct gsk_sock *gsk,
+					    const struct gpe_rec *rec)
 {
-	struct gpe_rec *rec = gsk->rxq.cursor;
-	bool holds_credit = gsk_rec_holds_credit(gsk, rec);
-	bool parked = gsk->rxq.parked;
-
-	lockdep_assert_held(&gsk->gn->lock);
-	gsk_cursor_advance(gsk);
-	if (parked) {
-		gsk_rec_put(gsk->gn, gsk->grp, rec, false);
-		return;
-	}
 	if (rec->type == GPE_REC_VIEW) {
 		gsk_queue_set_view(gsk, rec);
 		gsk->rxq.rejoined = gsk_queue_rejoined(gsk, rec);
@@ -206,6 +198,23 @@ static void gsk_queue_step(struct gsk_sock *gsk)
 	} else if (rec->type == GPE_REC_NODES) {
 		gsk_queue_set_nodes(gsk, rec);
 	}
+}
+
+/* Move the cursor past its record, which may free the record. */
+static __always_inline void gsk_queue_step(struct gsk_sock *gsk)
+{
+	struct gpe_rec *rec = gsk->rxq.cursor;
+	bool holds_credit = gsk_rec_holds_credit(gsk, rec);
+	bool parked = gsk->rxq.parked;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	gsk_cursor_advance(gsk);
+	if (parked) {
+		gsk_rec_put(gsk->gn, gsk->grp, rec, false);
+		return;
+	}
+	if (rec->type != GPE_REC_MSG)
+		gsk_queue_event_passed(gsk, rec);
 	gsk_queue_put(gsk, rec, holds_credit);
 }
 
@@ -286,6 +295,16 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 		gsk_queue_step(gsk);
 	}
 	return true;
+}
+
+/* Return true in the usual case, in which gsk_queue_seek() has nothing to do. */
+static bool gsk_cursor_at_msg(const struct gsk_sock *gsk)
+{
+	const struct gpe_rec *rec = gsk->rxq.cursor;
+
+	return rec && rec->type == GPE_REC_MSG && !gsk->rxq.parked &&
+	       !gsk->rxq.skipping && rec != gsk->filter.unfiltered &&
+	       !gsk_rec_excluded(gsk, rec);
 }
 
 /**
@@ -423,7 +442,7 @@ void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec)
 }
 
 /* Wake the senders that were waiting for this queue to shrink. */
-void gsk_queue_space_freed(struct gsk_sock *gsk)
+__always_inline void gsk_queue_space_freed(struct gsk_sock *gsk)
 {
 	if (unlikely(gsk->grp->has_excess))
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
@@ -437,7 +456,7 @@ void gsk_queue_space_freed(struct gsk_sock *gsk)
 }
 
 /* Record that the application is reading, and wake the unblocked senders. */
-void gsk_queue_progress(struct gsk_sock *gsk)
+__always_inline void gsk_queue_progress(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk->rxq.last_read = get_jiffies_64();
@@ -472,7 +491,7 @@ bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass)
 	gsk_rec_put(gsk->gn, gsk->grp, rec, false);
 	if (pass)
 		gsk_queue_progress(gsk);
-	return gsk_queue_seek(gsk);
+	return gsk_cursor_at_msg(gsk) || gsk_queue_seek(gsk);
 }
 
 /* Return the minimum free queue space of the other local members, in bytes. */
@@ -649,8 +668,8 @@ static void gsk_queue_check_access(struct gsk_sock *gsk, struct gpe_rec *rec)
 }
 
 /* Add @rec to the queue's counters; evict the member if they are too high. */
-static void gsk_queue_account_add(struct gsk_sock *gsk,
-				  const struct gpe_rec *rec)
+static __always_inline void gsk_queue_account_add(struct gsk_sock *gsk,
+						  const struct gpe_rec *rec)
 {
 	struct gsk_rxq *rxq = &gsk->rxq;
 
@@ -749,7 +768,9 @@ static void gsk_queue_add(struct gsk_sock *gsk, struct gpe_rec *rec,
 		if (!gsk_queue_seek(gsk))
 			gsk_queue_defer(gsk);
 	}
-	if (gsk_queue_peek(gsk))
+	/* A pending wake-up will do: the reader then waits for gn->lock. */
+	if (!(atomic_read(&gsk->wake.flags) & GSK_WAKE_READ) &&
+	    gsk_queue_peek(gsk))
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
 

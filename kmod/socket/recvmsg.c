@@ -36,8 +36,8 @@ enum gsk_recv_kind {
 };
 
 /* Classify the next read. @rec is the next readable record of the queue, or NULL. */
-static enum gsk_recv_kind gsk_recv_classify(struct gsk_sock *gsk,
-					    const struct gpe_rec *rec)
+static __always_inline enum gsk_recv_kind
+gsk_recv_classify(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	/* Query failures must not overtake a record that is not yet readable. */
 	const struct gpe_rec *first = rec || gsk->rxq.purged ? rec :
@@ -74,8 +74,8 @@ bool gsk_recv_ready(struct gsk_sock *gsk)
  * Classify the next read and get its record. If @pin, the caller holds rd_lock,
  * and must call gsk_recv_done() unless the result is GSK_RECV_NONE.
  */
-static enum gsk_recv_kind gsk_recv_peek(struct gsk_sock *gsk,
-					struct gpe_rec **rec, bool pin)
+static __always_inline enum gsk_recv_kind
+gsk_recv_peek(struct gsk_sock *gsk, struct gpe_rec **rec, bool pin)
 {
 	enum gsk_recv_kind kind;
 
@@ -367,17 +367,6 @@ static noinline int gsk_recv_event(struct gsk_sock *gsk, struct msghdr *msg,
 
 /* ---- messages ---- */
 
-static int gsk_recv_payload(struct msghdr *msg, const struct gpe_rec *rec)
-{
-	u32 off, n;
-	void *buf;
-
-	if (!gpe_msg_payload(rec, &buf, &off, &n))
-		return 0;
-	return gsk_buf_to_user(buf, off, min_t(size_t, n, msg_data_left(msg)),
-			       &msg->msg_iter);
-}
-
 /*
  * Add the delivery timestamp in the format that the socket's options select.
  * sock_recv_timestamp() knows all formats, but needs an skb.
@@ -448,19 +437,13 @@ static void gsk_recv_missed(struct gsk_sock *gsk, struct msghdr *msg)
 		put_cmsg(msg, SOL_SOCKET, SO_RXQ_OVFL, sizeof(missed), &missed);
 }
 
-static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			int flags, const struct gpe_rec *rec)
+/* Add the sender's address and the control messages that describe @rec. */
+static noinline void gsk_recv_info(struct gsk_sock *gsk, struct msghdr *msg,
+				   int flags, const struct gpe_rec *rec)
 {
 	struct gpe_msg_info info;
-	int err;
 
 	gpe_msg_info(rec, &info);
-	err = gsk_recv_payload(msg, rec);
-	if (err)
-		return err;
-	msg->msg_flags |= MSG_EOR;
-	if (info.len > len)
-		msg->msg_flags |= MSG_TRUNC;
 	if (msg->msg_name)
 		msg->msg_namelen = gsk_sockaddr_fill(
 			msg->msg_name, gsk->grp->name, &info.sender);
@@ -479,16 +462,30 @@ static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	if (unlikely(rec->rpc))
 		gsk_recv_rpc(gsk, msg, !(flags & MSG_PEEK), rec->rpc,
 			     info.query_id);
+	if (READ_ONCE(gsk->opt.passcred))
+		gsk_cred_put_cmsg(gsk, msg, &info);
+}
+
+static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			int flags, const struct gpe_rec *rec)
+{
+	u32 off, n;
+	void *buf;
+
+	if (gpe_msg_payload(rec, &buf, &off, &n) &&
+	    gsk_buf_to_user(buf, off, min_t(size_t, n, msg_data_left(msg)),
+			    &msg->msg_iter))
+		return -EFAULT;
+	msg->msg_flags |= n > len ? MSG_EOR | MSG_TRUNC : MSG_EOR;
+	if (msg->msg_name || rec->rpc || READ_ONCE(gsk->opt.info) ||
+	    READ_ONCE(gsk->opt.passcred))
+		gsk_recv_info(gsk, msg, flags, rec);
 	if (unlikely(sock_flag(&gsk->sk, SOCK_RCVTSTAMP) ||
 		     READ_ONCE(gsk->sk.sk_tsflags)))
 		gsk_recv_timestamp(gsk, msg, rec);
 	if (unlikely(sock_flag(&gsk->sk, SOCK_RXQ_OVFL)))
 		gsk_recv_missed(gsk, msg);
-	if (READ_ONCE(gsk->opt.passcred))
-		gsk_cred_put_cmsg(gsk, msg, &info);
-	if (flags & MSG_TRUNC)
-		return info.len;
-	return min_t(size_t, info.len, len);
+	return flags & MSG_TRUNC ? n : min_t(size_t, n, len);
 }
 
 /* ---- system calls ---- */
@@ -508,8 +505,10 @@ static void gsk_recv_check_xfer_limit(struct gsk_sock *gsk)
 }
 
 /* End what gsk_recv_peek() began. If @consume, the next read returns what follows. */
-static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind kind,
-			  const struct gpe_rec *rec, bool consume)
+static __always_inline void gsk_recv_done(struct gsk_sock *gsk,
+					  enum gsk_recv_kind kind,
+					  const struct gpe_rec *rec,
+					  bool consume)
 {
 	struct gsk_net *gn = gsk->gn;
 	bool done;

@@ -845,19 +845,13 @@ static bool gsk_tx_idle(const struct gsk_bearers *b)
 	return !READ_ONCE(b->mcast_pending) && !READ_ONCE(b->sealq.bytes);
 }
 
-/* Send queued packets, within the budget. The caller must not hold gn->lock. */
-void gsk_tx_flush(struct gsk_net *gn)
+static noinline void __gsk_tx_flush(struct gsk_net *gn, bool in_bh)
 {
 	struct gsk_bearers *b = gn->bearers;
 	int budget = GSK_TX_BURST, sealed = 0, unlimited, i;
 	DECLARE_BITMAP(paths, GPE_PATHS_MAX);
-	bool in_bh = softirq_count();
 	u32 words;
 
-	if (!in_bh)
-		gsk_tx_new_round();
-	if (gsk_tx_idle(b))
-		return;
 	if (in_bh)
 		budget = gsk_tx_budget(b, 0);
 	if (budget <= 0) {
@@ -886,6 +880,17 @@ void gsk_tx_flush(struct gsk_net *gn)
 		gsk_tx_budget_set(b, budget - sealed);
 	rcu_read_unlock();
 	local_bh_enable();
+}
+
+/* Send queued packets, within the budget. The caller must not hold gn->lock. */
+void gsk_tx_flush(struct gsk_net *gn)
+{
+	bool in_bh = softirq_count();
+
+	if (!in_bh)
+		gsk_tx_new_round();
+	if (!gsk_tx_idle(gn->bearers))
+		__gsk_tx_flush(gn, in_bh);
 }
 
 /*
