@@ -235,7 +235,9 @@ static bool gsk_buf_alloc_page(struct gsk_buf *buf, u32 nr, gfp_t gfp)
 	struct page **pages = gsk_buf_pages(buf), *head = NULL;
 	u32 first = nr >> order << order, i;
 
-	if (order && !memchr_inv(pages + first, 0, sizeof(*pages) << order))
+	for (i = 0; i < BIT(order) && !pages[first + i];)
+		i++;
+	if (order && i == BIT(order))
 		head = alloc_pages((gfp & ~__GFP_RECLAIM) | __GFP_COMP |
 					   __GFP_NOMEMALLOC,
 				   order);
@@ -295,35 +297,36 @@ struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 	return buf;
 }
 
-/*
- * Return the address of @len bytes at @off of a packet, or NULL if they are not in one
- * page fragment. Resumes at the fragment of the previous call.
- */
+/* Move @p forward to the page fragment that has offset @off. */
+static noinline void gsk_skb_reader_seek(struct gsk_skb_reader *p, u32 off)
+{
+	const struct skb_shared_info *info = skb_shinfo(p->skb);
+
+	while (off >= p->end && p->frag < info->nr_frags) {
+		const skb_frag_t *frag = &info->frags[p->frag++];
+		struct page *page = skb_frag_page(frag);
+
+		p->data = page && !PageHighMem(page) ? skb_frag_address(frag) :
+						       NULL;
+		p->start = p->end;
+		p->end += skb_frag_size(frag);
+	}
+}
+
+/* Return the address of @len bytes at @off of a packet; NULL if they are not contiguous. */
 static __always_inline const void *gsk_skb_reader_at(struct gsk_skb_reader *p,
 						     u32 off, u32 len)
 {
-	const struct skb_shared_info *info;
-
-	if (p->copy)
-		return p->copy + (off - p->start);
-	info = skb_shinfo(p->skb);
-	for (; p->frag < info->nr_frags && off >= p->start; p->frag++) {
-		const skb_frag_t *frag = &info->frags[p->frag];
-		struct page *page = skb_frag_page(frag);
-		u32 in = off - p->start;
-
-		if (in + len <= skb_frag_size(frag) && page &&
-		    !PageHighMem(page))
-			return skb_frag_address(frag) + in;
-		if (in < skb_frag_size(frag))
-			break;
-		p->start += skb_frag_size(frag);
-	}
-	return NULL;
+	if (unlikely(off >= p->end))
+		gsk_skb_reader_seek(p, off);
+	if (unlikely(!p->data || off < p->start || off + len > p->end))
+		return NULL;
+	return p->data + (off - p->start);
 }
 
 /* Like skb_copy_bits(), but faster as long as @off does not decrease. */
-int gsk_skb_reader_copy(struct gsk_skb_reader *p, u32 off, void *to, u32 len)
+inline int gsk_skb_reader_copy(struct gsk_skb_reader *p, u32 off, void *to,
+			       u32 len)
 {
 	const void *from = gsk_skb_reader_at(p, off, len);
 
@@ -337,19 +340,32 @@ int gsk_skb_reader_copy(struct gsk_skb_reader *p, u32 off, void *to, u32 len)
 static noinline bool gsk_skb_equal(const struct sk_buff *skb, u32 off,
 				   const void *p, u32 len)
 {
-	u8 copy[GPE_CONT_HDR_MAX];
+	u8 copy[GPE_RUN_HDR_MAX];
 
 	return len <= sizeof(copy) && !skb_copy_bits(skb, off, copy, len) &&
 	       !memcmp(copy, p, len);
 }
 
+static __always_inline u64 gsk_diff16(const u64 *a, const u64 *b)
+{
+	return (get_unaligned(a) ^ get_unaligned(b)) |
+	       (get_unaligned(a + 1) ^ get_unaligned(b + 1));
+}
+
+/* Unlike memcmp(), this needs no order, and so no branch for each word. */
 bool gpe_buf_equal(const struct gpe_seg *seg, const void *p)
 {
 	struct gsk_skb_reader *packet = seg->buf;
 	const void *at = gsk_skb_reader_at(packet, seg->off, seg->len);
+	u64 diff;
+	long i;
 
-	return at ? !memcmp(at, p, seg->len) :
-		    gsk_skb_equal(packet->skb, seg->off, p, seg->len);
+	if (!at)
+		return gsk_skb_equal(packet->skb, seg->off, p, seg->len);
+	diff = gsk_diff16(at, p);
+	for (i = seg->len - 16; i > 0; i -= 16)
+		diff |= gsk_diff16(at + i, p + i);
+	return !diff;
 }
 
 bool gpe_buf_add(void *buf, u32 at, const struct gpe_seg *seg)

@@ -38,15 +38,16 @@ struct gsk_acct {
 /**
  * struct gsk_skb_reader - cursor for sequential reads from a received packet
  * @skb: the packet
- * @copy: if not NULL, read this instead: the packet from offset @start on
- * @frag: index of the page fragment that was read last; initially 0
- * @start: offset of that fragment in the packet; initially skb_headlen()
+ * @data: its bytes from offset @start to @end; NULL if they are not mapped
+ * @start: see @data
+ * @end: likewise
+ * @frag: index of the page fragment that begins at @end
  */
 struct gsk_skb_reader {
 	const struct sk_buff *skb;
-	const u8 *copy;
+	const u8 *data;
+	u32 start, end;
 	u32 frag;
-	u32 start;
 };
 
 int gsk_skb_reader_copy(struct gsk_skb_reader *p, u32 off, void *to, u32 len);

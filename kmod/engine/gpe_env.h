@@ -72,7 +72,7 @@ struct gpe_store {
  * message in it. The buffer may be in @store, which outlasts that reference.
  * gpe_buf_add() copies a further range to offset @at of such a buffer. Both return
  * false if out of memory. gpe_buf_equal() compares a range of gpe_ev_packet.buf, of
- * at most GPE_CONT_HDR_MAX bytes, with those at @p.
+ * 16 to GPE_RUN_HDR_MAX bytes, with those at @p.
  */
 void *gpe_alloc(size_t size);
 void *gpe_alloc_shared(size_t size);

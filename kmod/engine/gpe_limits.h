@@ -175,8 +175,8 @@ enum {
 	 * an authentication tag it fits into GPE_PMTU_BASE.
 	 */
 	GPE_HDR_MAX = 1216,
-	/* The same for a datagram with one fragment other than the first. */
-	GPE_CONT_HDR_MAX = 128 + GPE_NODES_MAX / 8,
+	/* The same for a datagram whose header a receiver predicts. */
+	GPE_RUN_HDR_MAX = 160 + GPE_NODES_MAX / 8,
 	/* Whole datagram, including any authentication tag, bytes. */
 	GPE_DGRAM_MAX = 61440,
 	/* Items in one datagram. */
@@ -346,7 +346,9 @@ enum {
 #define GPE_REORDER_NS		(250 * 1000ULL)
 /* Received items that trigger an immediate ACK. */
 #define GPE_ACK_EVERY		32
-/* So does the end of a message of more bytes than this. */
+/* The same while the rest of a message is on its way; see gpe_ack_held(). */
+#define GPE_ACK_HELD 128
+/* The end of a message of more bytes than this triggers one too. */
 #define GPE_ACK_LARGE 65536
 
 /*

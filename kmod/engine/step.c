@@ -98,12 +98,9 @@ static void gpe_timers_run(struct gpe_node *node)
 
 static void gpe_rx_data(struct gpe_node *node, struct gpe_ev_packet *ev)
 {
-	u32 i;
-
 	gpe_region_rx_data(&node->ctx, node->pkt, ev);
-	for (i = 1; i <= ev->taken; i++)
-		gpe_replay_update(&node->path[node->pkt->path].window,
-				  node->pkt->number + i);
+	gpe_replay_advance(&node->path[node->pkt->path].window,
+			   node->pkt->number, ev->taken);
 	node->ctx.counters[GPE_CNT_RX_PACKETS] += ev->taken;
 	if (ev->ends && ev->taken == ev->following)
 		ev->more = false;

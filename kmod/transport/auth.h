@@ -20,9 +20,9 @@ static inline struct gsk_skb_reader
 gsk_auth_reader(const struct gsk_rx_state *rx, const struct sk_buff *skb)
 {
 	if (rx->off < rx->opened)
-		return (struct gsk_skb_reader){ .copy = rx->buf,
-						.start = rx->base };
-	return (struct gsk_skb_reader){ .skb = skb, .start = skb_headlen(skb) };
+		return (struct gsk_skb_reader){ NULL, rx->buf, rx->base,
+						U32_MAX };
+	return (struct gsk_skb_reader){ skb, skb->data, 0, skb_headlen(skb) };
 }
 
 bool gsk_auth_next(struct gsk_net *gn, const struct gsk_addr *from,

@@ -47,6 +47,7 @@ static struct sim_case request;
  * @target: if not NULL, stop silently when this property is violated
  * @caught: the seed that violated @target
  * @taken: datagrams that were received as part of a run
+ * @taken_msgs: those of them with a whole message
  * @relayed: runs in which a third node has forwarded DATA
  * @rolled_back: runs in which a snapshot was resumed
  * @voided: those of them that ended early, see snapshot.c
@@ -65,6 +66,7 @@ struct tally {
 	u64 failed;
 	u64 done;
 	u64 taken;
+	u64 taken_msgs;
 	u64 relayed;
 	u64 rolled_back;
 	u64 voided;
@@ -232,6 +234,7 @@ static void report(struct tally *t, u64 seed)
 	__atomic_add_fetch(&t->steps, S.steps, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->done, 1, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->taken, S.taken, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->taken_msgs, S.taken_msgs, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->relayed, S.relayed, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->rolled_back, S.rolled_back, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->voided, S.voided, __ATOMIC_RELAXED);
@@ -525,7 +528,9 @@ static int run_range(struct tally *t, const struct sim_opts *o)
 	if (t->hashed)
 		printf("sim: hash %016llx\n", t->hash);
 	if (t->taken)
-		printf("sim: %llu datagrams were received in runs\n", t->taken);
+		printf("sim: %llu datagrams were received in runs, %llu with a "
+		       "whole message\n",
+		       t->taken, t->taken_msgs);
 	if (t->relayed)
 		printf("sim: in %llu seeds a third node has relayed data\n",
 		       t->relayed);

@@ -4,6 +4,7 @@
  * engine's actions. selftests/host does the bookkeeping of records and sockets.
  */
 #include "sim.h"
+#include "wire/packet.h"
 
 /*
  * All nodes share @out, since its actions are executed before the next step of
@@ -531,6 +532,9 @@ u32 sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf,
 			host_offer_run(&ev.packet, off, len);
 		sim_node_step(n, &ev);
 		S.taken += ev.packet.taken;
+		if (ev.packet.taken && n->host.engine &&
+		    n->host.engine->pkt->data.n > 1)
+			S.taken_msgs += ev.packet.taken;
 		if (ev.packet.more)
 			expect_segment(n);
 		if (ev.packet.discovered)

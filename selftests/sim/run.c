@@ -185,6 +185,7 @@ static void draw_features(bool plain)
 					      GPE_FLOOR_REGIONS_DEFAULT;
 	gpe_shim_vec_send = S.seed % 3 ? GPE_VEC_MAX : 1 + S.seed % 2;
 	S.gro = !plain && S.seed % 5 < 2;
+	S.uniform = S.gro && S.seed % 10 == 6;
 	S.mix.more = plain ? 0 : draw(1000);
 	S.dgrams = sim_chance(150);
 	gpe_shim_credit_unasked = sim_chance(600) ? GPE_CREDIT_UNASKED_DEFAULT :

@@ -366,8 +366,10 @@ struct sim {
 	bool captures; /* the attacker keeps all datagrams */
 	u64 copied; /* nodes of which a snapshot can be taken */
 	enum sim_copy_state copy;
+	bool uniform; /* sockets also send bursts of one size and order */
 	bool gro; /* equal datagrams that are sent together arrive as one packet */
 	u64 taken; /* sum of gpe_ev_packet.taken */
+	u64 taken_msgs; /* of those, datagrams with a whole message */
 	bool rolled_back; /* a snapshot has been resumed */
 	bool detects_rollback; /* no node may rely on the copy */
 	bool voided; /* a node has, and that has ended the run */

@@ -84,8 +84,9 @@ result $? 'the same seeds have the same hash'
 [ "$same" != "$(hash --mutant WRONG_VIEW_STAMP)" ]
 result $? 'a mutant changes the hash'
 
-"$sim" --seeds 20 --no-shrink | grep -qE '^sim: [0-9]{3,} datagrams were received in runs'
-result $? 'random seeds reach the runs of fragments'
+"$sim" --seeds 100 --no-shrink |
+	grep -qE '^sim: [0-9]{4,} datagrams were received in runs, [0-9]{2,} with a whole message'
+result $? 'random seeds reach the runs of fragments and of messages'
 
 "$sim" --seeds 40 --nodes 4 --no-shrink >"$tmp/out"
 relayed=$(sed -n 's/^sim: in \([0-9]*\) seeds a third node has relayed.*/\1/p' "$tmp/out")

@@ -458,6 +458,16 @@ static bool draw_mass_change(struct sim_node *n)
 	       sim_enabled(SIM_LEAVE, n->index, n->work_rounds, SIM_SOCKS);
 }
 
+/* Send messages that have a datagram each, of one size, unless the MTU is large. */
+static void send_uniform(struct sim_sock *s)
+{
+	u32 len = 800 + sim_rand(200), n = 1 + sim_rand(40);
+	u8 level = draw_level();
+
+	while (n-- && s->base.bound && !s->pending)
+		sim_multicast(s, level, len);
+}
+
 /* Run socket @i for one round. With @all it joins or leaves unconditionally. */
 static void work_sock(struct sim_node *n, u32 i, bool all)
 {
@@ -485,6 +495,11 @@ static void work_sock(struct sim_node *n, u32 i, bool all)
 	sim_rng_select(SIM_CHOWN, n->index, n->work_rounds, i);
 	if (sim_chance(2))
 		change_owner(s);
+	sim_rng_select(SIM_SEND, n->index, n->work_rounds, i << 8);
+	if (S.uniform && !dgram_enabled(s->group) &&
+	    sim_chance(S.mix.send / 10) &&
+	    sim_enabled(SIM_SEND, n->index, n->work_rounds, i << 8))
+		send_uniform(s);
 	for (burst = sim_rand(4) + 1; burst && s->base.bound && !s->pending;
 	     burst--) {
 		sim_rng_select(SIM_SEND, n->index, n->work_rounds,

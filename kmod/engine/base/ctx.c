@@ -53,20 +53,6 @@ void gpe_cell_add(struct gpe_ctx *ctx, void *cell)
 	ctx->pool.n++;
 }
 
-void *gpe_cell_get(struct gpe_ctx *ctx, size_t size)
-{
-	struct gpe_cell *cell = ctx->pool.free;
-
-	if (!cell) {
-		ctx->pool.exhausted = true;
-		return NULL;
-	}
-	ctx->pool.free = cell->next;
-	ctx->pool.n--;
-	memset(cell, 0, size);
-	return cell;
-}
-
 void gpe_cell_put(struct gpe_ctx *ctx, void *cell)
 {
 	if (ctx->pool.n >= GPE_POOL_MAX) {

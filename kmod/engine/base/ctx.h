@@ -477,7 +477,20 @@ void gpe_send_lossy(struct gpe_ctx *ctx);
 /* Append @len zero bytes to the payload. */
 void gpe_send_pad(struct gpe_ctx *ctx, u32 len);
 /* Take a cell from the pool and zero @size bytes of it; NULL if none is left. */
-void *gpe_cell_get(struct gpe_ctx *ctx, size_t size);
+static inline void *gpe_cell_get(struct gpe_ctx *ctx, size_t size)
+{
+	struct gpe_cell *cell = ctx->pool.free;
+
+	if (!cell) {
+		ctx->pool.exhausted = true;
+		return NULL;
+	}
+	ctx->pool.free = cell->next;
+	ctx->pool.n--;
+	memset(cell, 0, size);
+	return cell;
+}
+
 void gpe_cell_put(struct gpe_ctx *ctx, void *cell);
 /* Add a cell to the pool, ignoring GPE_POOL_MAX. */
 void gpe_cell_add(struct gpe_ctx *ctx, void *cell);

@@ -22,10 +22,8 @@ struct gpe_msg *gpe_msg_new(struct gpe_ctx *ctx, u8 type)
 	return msg;
 }
 
-void gpe_msg_put(struct gpe_ctx *ctx, struct gpe_msg *msg)
+void gpe_msg_free(struct gpe_ctx *ctx, struct gpe_msg *msg)
 {
-	if (--msg->refs)
-		return;
 	gpe_msg_uncharge(ctx, msg);
 	if (msg->buf)
 		gpe_buf_put(msg->buf);

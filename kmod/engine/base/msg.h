@@ -221,7 +221,13 @@ static inline void gpe_msg_get(struct gpe_msg *msg)
 	msg->refs++;
 }
 
-void gpe_msg_put(struct gpe_ctx *ctx, struct gpe_msg *msg);
+void gpe_msg_free(struct gpe_ctx *ctx, struct gpe_msg *msg);
+static inline void gpe_msg_put(struct gpe_ctx *ctx, struct gpe_msg *msg)
+{
+	if (!--msg->refs)
+		gpe_msg_free(ctx, msg);
+}
+
 /* Get the payload of fragment @idx; return false if it has not arrived. */
 static inline bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx,
 				struct gpe_seg *seg)

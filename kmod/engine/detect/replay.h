@@ -54,4 +54,18 @@ static inline enum gpe_replay_result gpe_replay_update(struct gpe_replay *w,
 	return GPE_REPLAY_LATE;
 }
 
+/* Count the @n numbers behind @number, the highest so far, as seen. */
+static inline void gpe_replay_advance(struct gpe_replay *w, u64 number, u32 n)
+{
+	while (n) {
+		u32 bit = (number + 1) % 64, k = min(n, 64 - bit);
+
+		number += k;
+		n -= k;
+		gpe_replay_update(w, number);
+		w->seen[number / 64 % GPE_REPLAY_WORDS] |= U64_MAX >>
+							   (64 - k) << bit;
+	}
+}
+
 #endif /* GPE_DETECT_REPLAY_H */

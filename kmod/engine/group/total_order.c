@@ -17,8 +17,9 @@
 #include "group/table.h"
 
 /* Append @msg to the total order, as assigned by the sequencer's item @seq. */
-static void gpe_order_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			     struct gpe_msg *msg, u64 seq)
+static __always_inline void gpe_order_append(struct gpe_ctx *ctx,
+					     struct gpe_region *rgn,
+					     struct gpe_msg *msg, u64 seq)
 {
 	struct gpe_stage *st = msg->from ? msg->from->stage : NULL;
 

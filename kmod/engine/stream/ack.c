@@ -200,6 +200,7 @@ static void gpe_ack_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 		if (s->unacked || s->top > s->cum)
 			s->ack_due = true;
+		s->ack_held = false;
 	}
 	gpe_region_schedule(ctx, rgn);
 }

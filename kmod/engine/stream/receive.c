@@ -178,12 +178,9 @@ static u32 gpe_rx_run(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	struct gpe_seg head = { ev->buf, ev->off, 0 }, seg = head;
 	struct gpe_msg *msg = gpe_msg_last(s);
 	u32 n, max, idx, at, last;
-	u8 hdr[GPE_CONT_HDR_MAX];
+	u8 hdr[GPE_RUN_HDR_MAX];
 
-	/* The numbers that follow the highest one so far cannot be replays. */
-	if (!pkt->fresh || pkt->number > U64_MAX - ev->following ||
-	    s->cut != U64_MAX || s->cum != pkt->data.base || !msg ||
-	    msg->have || !msg->buf ||
+	if (s->cum != pkt->data.base || !msg || msg->have || !msg->buf ||
 	    msg->first_seq + msg->n_received - 1 != s->cum ||
 	    msg->n_received == msg->n_frags)
 		return 0;
@@ -263,6 +260,21 @@ static void gpe_rx_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	}
 }
 
+/*
+ * Return true if the ACK for @s can wait. A long GRO packet that ends within a message
+ * was cut by the size limit of GSO, so the next one is right behind it.
+ */
+static bool gpe_ack_held(const struct gpe_stream *s,
+			 const struct gpe_pkt_data *d,
+			 const struct gpe_ev_packet *ev)
+{
+	return s->unacked >= GPE_ACK_EVERY && s->unacked < GPE_ACK_HELD &&
+	       d->item[d->n - 1].idx + ev->taken + 1 <
+		       d->item[d->n - 1].n_frags &&
+	       ev->off + ev->taken * ev->len >= GPE_ACK_EVERY * ev->len &&
+	       s->top == s->cum && !d->ack_now;
+}
+
 /* Schedule an immediate or a delayed ACK for the items received. */
 static void gpe_ack_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			     struct gpe_stream *s)
@@ -272,7 +284,7 @@ static void gpe_ack_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	gpe_set_add(&rgn->ack_streams, s->rank);
 	if (gpe_nack_due(ctx, rgn, s) || s->unacked >= GPE_ACK_EVERY)
 		s->ack_due = true;
-	if (s->ack_due) {
+	if (s->ack_due && !s->ack_held) {
 		gpe_region_schedule(ctx, rgn);
 		return;
 	}
@@ -313,6 +325,7 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
 	u32 rank = pkt->rank, i;
+	bool run;
 
 	rgn = gpe_rx_region(ctx, pkt, &d->region, d->repair);
 	if (!rgn)
@@ -322,6 +335,12 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 		return;
 	}
 	s = gpe_stream(rgn, d->origin);
+	/* The numbers that follow the highest one so far cannot be replays. */
+	run = ev->following && d->n == 1 && !d->repair && s->cut == U64_MAX &&
+	      pkt->fresh && pkt->number <= U64_MAX - ev->following;
+	if (run && d->item[0].n_frags == 1 && d->base == s->cum + 1 &&
+	    gpe_msg_last(s))
+		ev->taken = gpe_wire_decode_run(d, ev, gpe_msg_last(s));
 	for (i = 0; i < d->n; i++) {
 		u64 seq = d->base + i;
 
@@ -333,7 +352,7 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 		}
 		gpe_rx_item(ctx, s, seq, &d->item[i], pkt->buf);
 	}
-	if (ev->following && d->n == 1 && d->item[0].n_frags > 1 && !d->repair)
+	if (run && d->item[0].n_frags > 1)
 		ev->taken = gpe_rx_run(ctx, rgn, s, pkt, ev);
 	/* The items may have closed a gap. */
 	if (s->top > s->cum)
@@ -347,6 +366,7 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 	}
 	ctx->pace[rank].rx_bytes += (1 + ev->taken) * pkt->len;
 	s->ack_due |= d->ack_now;
+	s->ack_held = gpe_ack_held(s, d, ev);
 	/* A large message may have filled the sender's buffer. */
 	if (d->item[0].total > GPE_ACK_LARGE &&
 	    d->item[0].idx + ev->taken + 1 == d->item[0].n_frags)
@@ -372,6 +392,7 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
 	u32 rank = pkt->rank, origin;
+	bool busy;
 
 	rgn = gpe_rx_region(ctx, pkt, &pkt->ack.region, false);
 	if (!rgn)
@@ -387,6 +408,9 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 		return;
 	}
 	s->top = max(s->top, pkt->ack.cum);
+	busy = pkt->ack.stable == s->top && s->top == s->cum &&
+	       s->top > s->stable + 1 && !pkt->ack.by_tree &&
+	       gpe_msg_last(s) && gpe_msg_last(s)->urgent;
 	gpe_rx_stable(ctx, rgn, s, pkt->ack.stable);
 	if (pkt->ack.held && pkt->ack.held >= s->held) {
 		s->held = pkt->ack.held;
@@ -395,6 +419,10 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	}
 	if (rgn->tree.depth > 1)
 		gpe_tree_rx(ctx, rgn, s, pkt->ack.by_tree, false, true);
+	/* The ACK of the next DATA confirms the mark, or the sender repeats it. */
+	if (busy)
+		return;
+	s->ack_held = false;
 	gpe_region_quickack(ctx, rgn, s);
 }
 

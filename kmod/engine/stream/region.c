@@ -198,16 +198,6 @@ bool gpe_region_has_window(const struct gpe_region *rgn, bool ctl)
 		     rgn->inflight_data < GPE_WINDOW_DATA;
 }
 
-void gpe_region_quickack(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			 struct gpe_stream *s)
-{
-	if (s == rgn->own)
-		return;
-	s->ack_due = true;
-	gpe_set_add(&rgn->ack_streams, s->rank);
-	gpe_region_schedule(ctx, rgn);
-}
-
 /* Release a list of messages that wait for the total order. */
 static void gpe_list_put(struct gpe_ctx *ctx, struct list_head *list)
 {

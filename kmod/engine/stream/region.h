@@ -37,6 +37,7 @@
  * @holder: closing epoch: rank of a node that has all items up to @cut
  * @ack_due: send an ACK now
  * @deferred: the next item waits for a directory log entry or for memory
+ * @ack_held: even a due ACK waits for the next DATA or STATUS, or for the timer
  * @unacked: items received since the last ACK
  * @nack_high, @nack_at: NACK the gaps up to @nack_high at time @nack_at
  * @nacks: NACKs sent since the last new item arrived
@@ -64,6 +65,7 @@ struct gpe_stream {
 	u16 holder;
 	/* The rest is used only for the streams of other nodes. */
 	bool ack_due;
+	bool ack_held;
 	bool deferred;
 	u32 unacked;
 	u32 nacks;
@@ -363,9 +365,6 @@ struct gpe_region *gpe_region_pair(struct gpe_ctx *ctx, u32 rank);
  * size does not matter, or small messages could starve a large one.
  */
 bool gpe_region_has_window(const struct gpe_region *rgn, bool ctl);
-/* ACK @s at once: a view change or a GPE_SAFE message depends on the ACK. */
-void gpe_region_quickack(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			 struct gpe_stream *s);
 /* Return the use of the nodes and sequencer of @id. With @add, NULL means full. */
 struct gpe_region_use *gpe_region_use(struct gpe_ctx *ctx,
 				      struct gpe_region_id id, bool add);
@@ -390,6 +389,18 @@ static inline void gpe_region_schedule(struct gpe_ctx *ctx,
 {
 	if (list_empty(&rgn->work))
 		list_add_tail(&rgn->work, &ctx->regions.work);
+}
+
+/* ACK @s at once: a view change or a GPE_SAFE message depends on the ACK. */
+static inline void gpe_region_quickack(struct gpe_ctx *ctx,
+				       struct gpe_region *rgn,
+				       struct gpe_stream *s)
+{
+	if (s == rgn->own)
+		return;
+	s->ack_due = true;
+	gpe_set_add(&rgn->ack_streams, s->rank);
+	gpe_region_schedule(ctx, rgn);
 }
 
 /* Set the region's timer to the earliest of its timeouts. */

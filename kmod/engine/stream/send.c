@@ -144,14 +144,17 @@ bool gpe_region_write(struct gpe_ctx *ctx, struct gpe_region *rgn, u8 type,
 	return true;
 }
 
-/* Return true if the datagram of @s that ends before item @next needs a prompt ACK. */
+/* Return true if a datagram of @s that ends in @msg, before item @next, needs a prompt ACK. */
 static bool gpe_tx_ack_now(struct gpe_region *rgn, const struct gpe_stream *s,
-			   u64 next)
+			   const struct gpe_msg *msg, u64 next)
 {
 	if (s != rgn->own)
 		return gpe_forward_of(rgn, s)->ack_now && next > s->cum;
 	/* A small window never reaches the receiver's threshold for an ACK. */
-	return rgn->cc.cwnd < GPE_ACK_EVERY && next > s->stable + rgn->cc.cwnd;
+	return next > s->stable + rgn->cc.cwnd &&
+	       rgn->cc.cwnd < (msg && next <= gpe_msg_last_seq(msg) ?
+				       GPE_ACK_HELD :
+				       GPE_ACK_EVERY);
 }
 
 /* Count @n items of @s that were sent from the position @from. */
@@ -227,7 +230,7 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 		      repair, n);
 	if (!repair && (s->by_tree || s != rgn->own))
 		gpe_wire_by_tree(p + body, 0);
-	if (!repair && gpe_tx_ack_now(rgn, s, *from))
+	if (!repair && gpe_tx_ack_now(rgn, s, msg, *from))
 		gpe_wire_ack_now(p + body);
 	gpe_wire_close(p, len);
 	gpe_send_end(ctx, n ? len : 0);
@@ -258,7 +261,7 @@ static u32 gpe_tx_run(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	max = min_t(u64, msg->n_frags - 1 - idx, to - *from);
 	gpe_msg_frag(msg, idx, &seg);
 	for (n = 0; n < max; n++, seg.off += seg.len, hdr = p) {
-		p = gpe_send_begin(ctx, prev->to, GPE_CONT_HDR_MAX);
+		p = gpe_send_begin(ctx, prev->to, GPE_RUN_HDR_MAX);
 		if (!p)
 			break;
 		if (n)
@@ -333,6 +336,9 @@ static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	ranks = gpe_set_minus(rgn->receivers, own->held_without);
 	done = gpe_tx_range(ctx, rgn, ctx->ep.self, &rgn->tx_next,
 			    min(own->top, base + rgn->cc.cwnd), ranks, false);
+	/* If the output is full, the next step sends the rest of the batch. */
+	if (!done)
+		rgn->cork.push_seq = own->top;
 	/* No ACK will come, so let the timer advance the held mark. */
 	if (gpe_set_empty(ranks))
 		rgn->resume_at = ctx->now;
@@ -499,6 +505,7 @@ static bool gpe_tx_control(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 	gpe_set_for_each(rank, rgn->ack_streams)
 		if (gpe_stream(rgn, rank)->ack_due &&
+		    !gpe_stream(rgn, rank)->ack_held &&
 		    !gpe_tx_ack(ctx, rgn, gpe_stream(rgn, rank)))
 			return false;
 	if (gpe_set_empty(rgn->status_to))

@@ -93,29 +93,6 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	}
 }
 
-struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *done)
-{
-	u64 end = min(s->cum, s->cut);
-	struct gpe_msg *msg = done;
-
-	for (;;) {
-		if (msg) {
-			msg->dispatched = true;
-			s->next = gpe_msg_last_seq(msg) + 1;
-			msg = gpe_msg_next(s, msg);
-		} else {
-			msg = gpe_msg_at(s, s->next);
-		}
-		if (!msg || gpe_msg_last_seq(msg) > end)
-			return NULL;
-		if (!msg->early)
-			return msg;
-		/* Skip a message that was already dispatched out of sequence. */
-		msg->early = false;
-		s->n_early--;
-	}
-}
-
 bool gpe_msg_matches(const struct gpe_msg *msg, const struct gpe_item *it)
 {
 	if (msg->type != it->type || msg->n_frags != it->n_frags ||

@@ -70,7 +70,30 @@ void gpe_msg_unlink(struct gpe_ctx *ctx, struct gpe_stream *s,
  * Mark @done as dispatched, and return the next complete in-order message, or
  * NULL. @done is the result of the previous call, or NULL to start.
  */
-struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *done);
+static inline struct gpe_msg *gpe_stream_next(struct gpe_stream *s,
+					      struct gpe_msg *done)
+{
+	u64 end = min(s->cum, s->cut);
+	struct gpe_msg *msg = done;
+
+	for (;;) {
+		if (msg) {
+			msg->dispatched = true;
+			s->next = gpe_msg_last_seq(msg) + 1;
+			msg = gpe_msg_next(s, msg);
+		} else {
+			msg = gpe_msg_at(s, s->next);
+		}
+		if (!msg || gpe_msg_last_seq(msg) > end)
+			return NULL;
+		if (!msg->early)
+			return msg;
+		/* Skip a message that was already dispatched out of sequence. */
+		msg->early = false;
+		s->n_early--;
+	}
+}
+
 void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s);
 

@@ -207,14 +207,21 @@ static u32 gpe_cont_put(u8 *p, const struct gpe_msg *msg, u32 idx)
 	return sizeof(*w);
 }
 
-void gpe_wire_advance(u8 *p, u32 len)
+/* Advance the packet number and the sequence number in the DATA header at @p. */
+static void gpe_head_advance(u8 *p)
 {
-	struct gpe_w_cont *cont = (void *)(p + len - sizeof(*cont));
 	struct gpe_w_head *w = (void *)p;
 	struct gpe_w_stream *body = (void *)(w + 1);
 
 	w->clear.number = cpu_to_be64(be64_to_cpu(w->clear.number) + 1);
 	body->seq = cpu_to_be64(be64_to_cpu(body->seq) + 1);
+}
+
+void gpe_wire_advance(u8 *p, u32 len)
+{
+	struct gpe_w_cont *cont = (void *)(p + len - sizeof(*cont));
+
+	gpe_head_advance(p);
 	cont->frag.idx = cpu_to_be16(be16_to_cpu(cont->frag.idx) + 1);
 }
 
@@ -223,7 +230,7 @@ u32 gpe_wire_continue(u8 *p, const u8 *prev, u32 body_len,
 {
 	u32 len = GPE_WIRE_HDR + body_len;
 
-	if (GPE_ASSERT(len + GPE_LEN(cont) <= GPE_CONT_HDR_MAX))
+	if (GPE_ASSERT(len + GPE_LEN(cont) <= GPE_RUN_HDR_MAX))
 		return 0;
 	memcpy(p, prev, len);
 	len += gpe_cont_put(p + len, msg, idx - 1);
@@ -586,6 +593,41 @@ static int gpe_decode_data(const u8 *p, u32 len, u32 payload, u32 off,
 				    data->item[0].frag_len,
 				    data->item[0].total + data->item[0].shift);
 	return used == len && sum == payload ? 0 : GPE_BAD(SHORT);
+}
+
+u32 gpe_wire_decode_run(struct gpe_pkt_data *data,
+			const struct gpe_ev_packet *ev,
+			const struct gpe_msg *prev)
+{
+	struct gpe_item *it = data->item;
+	struct gpe_seg head = { ev->buf, ev->off, ev->len - it->len };
+	bool ordered = gpe_ordered_level(it->type, it->level);
+	u64 step = ordered ? it->rec - prev->dep_rec : 0;
+	u8 hdr[GPE_RUN_HDR_MAX];
+	struct gpe_w_ext *ext;
+
+	if (gpe_item_is_ctl(it->type) || it->n_vec || head.len > sizeof(hdr) ||
+	    it->grp_id != prev->grp_id || it->lamport != prev->lamport + 1 ||
+	    it->lamport + GPE_ITEMS_MAX > GPE_EPOCH_LIMIT)
+		return 0;
+	memcpy(hdr, ev->hdr, head.len);
+	ext = (void *)(hdr + head.len -
+		       (ordered ? GPE_EXT_REC : GPE_EXT_LAMPORT));
+	for (; data->n <= ev->following && data->n < GPE_ITEMS_MAX; data->n++) {
+		gpe_head_advance(hdr);
+		ext->lamport = cpu_to_be64(it->lamport + 1);
+		if (step)
+			ext->rec = cpu_to_be64(it->rec + step);
+		head.off += ev->len;
+		if (!gpe_buf_equal(&head, hdr))
+			break;
+		it[1] = it[0];
+		it++;
+		it->off += ev->len;
+		it->lamport++;
+		it->rec += step;
+	}
+	return data->n - 1;
 }
 
 /* Decode ACK, or STATUS if @status is set. */

@@ -439,6 +439,14 @@ u32 gpe_wire_continue(u8 *p, const u8 *prev, u32 body_len,
 		      const struct gpe_msg *msg, u32 idx);
 /* Turn the @len bytes of such a header into the header for the next fragment. */
 void gpe_wire_advance(u8 *p, u32 len);
+/*
+ * @data is the datagram of @ev, and has one whole message, which follows @prev. Append
+ * the messages of the following datagrams, as long as each header differs from the last
+ * one as that does from @prev. Return their number.
+ */
+u32 gpe_wire_decode_run(struct gpe_pkt_data *data,
+			const struct gpe_ev_packet *ev,
+			const struct gpe_msg *prev);
 /* Divide the complete @msg into its @n_frags fragments, for equal datagrams. */
 void gpe_wire_fragment(struct gpe_msg *msg);
 /* Return true if @msg may have a short header when it follows the item @prev. */

@@ -22,6 +22,8 @@
 	  "a message is dispatched before all fragments have arrived")         \
 	X(RUN_UNCHECKED, "Runs", "replay",                                     \
 	  "the headers in a run of fragments are not compared")                \
+	X(RUN_MSGS_UNCHECKED, "Runs", "replay",                                \
+	  "the headers in a run of whole messages are not compared")           \
 	X(RUN_REPLAYED, "Runs", "replay",                                      \
 	  "the numbers of a run do not enter the replay window")               \
 	X(SEND_WHILE_WEDGED, "No sends while wedged", "V9",                    \

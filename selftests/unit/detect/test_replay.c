@@ -70,12 +70,31 @@ static void gpe_replay_update__like_a_set(void **state)
 	u_free(net);
 }
 
+static void gpe_replay_advance__like_single_updates(void **state)
+{
+	struct gpe_replay single;
+	u32 top, n, i;
+
+	(void)state;
+	for (top = 5000; top < 5064; top++)
+		for (n = 0; n < 200; n++) {
+			gpe_replay_reset(&w, top - 100);
+			assert_update(top, NEWEST);
+			single = w;
+			for (i = 1; i <= n; i++)
+				gpe_replay_update(&single, top + i);
+			gpe_replay_advance(&w, top, n);
+			assert_memory_equal(&w, &single, sizeof(w));
+		}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_replay_reset__lower_numbers_are_seen),
 		cmocka_unit_test(gpe_replay_update__edges),
 		cmocka_unit_test(gpe_replay_update__like_a_set),
+		cmocka_unit_test(gpe_replay_advance__like_single_updates),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

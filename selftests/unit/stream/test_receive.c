@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Runs of fragments in a GRO packet. */
+/* Runs of fragments and of messages in a GRO packet, and their ACKs. */
 #include "lib/packets.h"
 
 #define LEN 20000
@@ -23,7 +23,8 @@ static void collect(struct u_net *net, u32 from, u32 to,
 	memcpy(packet->data + n++ * seg, buf->data, seg);
 }
 
-static struct u_net *begin(void)
+/* Return a cluster whose first node sends its DATA into @packet. */
+static struct u_net *begin_collecting(void)
 {
 	struct u_net *net = u_cluster(2);
 
@@ -31,16 +32,36 @@ static struct u_net *begin(void)
 	s[1] = u_member(net, 1, "g");
 	u_run(net, 100 * U_MS);
 	u_open_windows(net);
-	packet = gpe_shim_buf_new(2 * LEN);
+	packet = gpe_shim_buf_new(2 * U16_MAX);
 	seg = 0;
 	n = 0;
 	net->filter = collect;
-	u_push(net, s[0], GPE_FIFO, LEN, 1);
+	return net;
+}
+
+static struct u_net *collected(struct u_net *net)
+{
 	net->filter = NULL;
 	assert_true(n > 8);
 	packet->len = n * seg;
 	net->taken = 0;
 	return net;
+}
+
+static struct u_net *begin_with(u8 level, u32 len, u32 count)
+{
+	struct u_net *net = begin_collecting();
+	u32 tag;
+
+	for (tag = 1; tag <= count; tag++)
+		u_push(net, s[0], level, len, tag);
+	u_run(net, GPE_CORK_NS);
+	return collected(net);
+}
+
+static struct u_net *begin(void)
+{
+	return begin_with(GPE_FIFO, LEN, 1);
 }
 
 /* The cluster checks the content of the message on delivery. */
@@ -140,6 +161,150 @@ static void gpe_rx_run__skips_repairs(void **state)
 	end(net);
 }
 
+enum { MSGS = GPE_ITEMS_MAX + 6, MSG_LEN = 1000 };
+
+static void gpe_wire_decode_run__takes_equal_messages(void **state)
+{
+	u32 level, i;
+
+	(void)state;
+	for (level = GPE_NONE; level <= GPE_SAFE; level++) {
+		struct u_net *net = begin_with(level, MSG_LEN, MSGS);
+
+		u_gro(net, 1, 0, packet, seg);
+		/* Two begin a run. One has no predecessor, or order record. */
+		assert_int_equal(net->taken, MSGS - 3 - (level == GPE_TOTAL));
+		u_wait(net, u_msgs(s[0]) == MSGS && u_msgs(s[1]) == MSGS, 1);
+		for (i = 0; i < MSGS; i++) {
+			assert_int_equal(u_msg(s[1], i)->tag, i + 1);
+			assert_int_equal(u_msg(s[1], i)->lamport,
+					 u_msg(s[0], i)->lamport);
+		}
+		u_gro(net, 1, 0, packet, seg);
+		assert_int_equal(u_count(net, 1, GPE_CNT_DROP_REPLAY), MSGS);
+		end(net);
+	}
+}
+
+/* The items of a run must be those that the decoder gets from each datagram. */
+static void gpe_wire_decode_run__equals_decoding(void **state)
+{
+	struct u_net *net = begin_with(GPE_TOTAL, MSG_LEN, MSGS);
+	struct gpe_ctx *ctx = &net->node[1].host.engine->ctx;
+	struct gpe_event ev = host_packet_event(0, packet);
+	static struct gpe_pkt run, one;
+	struct gpe_msg prev = {};
+	u32 i;
+
+	(void)state;
+	host_offer_run(&ev.packet, seg, seg);
+	assert_int_equal(gpe_wire_decode(ctx, &ev.packet, &one), 0);
+	prev.grp_id = one.data.item[0].grp_id;
+	prev.lamport = one.data.item[0].lamport;
+	prev.dep_rec = one.data.item[0].rec;
+	host_offer_run(&ev.packet, 2 * seg, seg);
+	/* A run ends before any changed byte of a header, but not of a payload. */
+	for (i = 0; i <= seg - MSG_LEN; i++) {
+		packet->data[5 * seg + i] ^= 1;
+		assert_int_equal(gpe_wire_decode(ctx, &ev.packet, &run), 0);
+		assert_int_equal(gpe_wire_decode_run(&run.data, &ev.packet,
+						     &prev),
+				 i < seg - MSG_LEN ? 2 : GPE_ITEMS_MAX - 1);
+		packet->data[5 * seg + i] ^= 1;
+	}
+	for (i = 0; i < run.data.n; i++) {
+		host_offer_run(&ev.packet, (2 + i) * seg, seg);
+		assert_int_equal(gpe_wire_decode(ctx, &ev.packet, &one), 0);
+		assert_memory_equal(&run.data.item[i], &one.data.item[0],
+				    sizeof(one.data.item[0]));
+	}
+	end(net);
+}
+
+static u32 acks;
+
+static void count_acks(struct u_net *net, u32 from, u32 to,
+		       const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)net;
+	(void)to;
+	(void)fate;
+	acks += from && host_packet_type(buf) == GPE_PK_ACK;
+}
+
+/* Pass @count datagrams of @packet from number @first on to node 1, as one packet. */
+static void part(struct u_net *net, u32 first, u32 count)
+{
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(count * seg);
+
+	memcpy(buf->data, packet->data + first * seg, buf->len);
+	net->filter = count_acks;
+	acks = 0;
+	u_gro(net, 1, 0, buf, seg);
+	gpe_buf_put(buf);
+}
+
+static void gpe_ack_held__until_the_next_packet(void **state)
+{
+	struct u_net *net = begin_with(GPE_SAFE, 3 * LEN, 1);
+
+	(void)state;
+	part(net, 0, n - 1);
+	assert_int_equal(acks, 0);
+	part(net, n - 1, 1);
+	assert_int_equal(acks, 1);
+	end(net);
+}
+
+static void gpe_ack_held__until_the_timer(void **state)
+{
+	struct u_net *net = begin_with(GPE_FIFO, 3 * LEN, 1);
+
+	(void)state;
+	part(net, 0, n - 1);
+	assert_int_equal(acks, 0);
+	u_run(net, GPE_ACK_DELAY_NS);
+	assert_int_equal(acks, 1);
+	end(net);
+}
+
+static void gpe_ack_held__not_for_short_packets(void **state)
+{
+	struct u_net *net = begin_with(GPE_FIFO, 3 * LEN, 1);
+
+	(void)state;
+	part(net, 0, GPE_ACK_EVERY / 2);
+	part(net, GPE_ACK_EVERY / 2, GPE_ACK_EVERY / 2);
+	assert_int_equal(acks, 1);
+	end(net);
+}
+
+static void gpe_ack_held__not_at_the_end_of_the_window(void **state)
+{
+	struct u_net *net = begin_with(GPE_FIFO, 6 * LEN, 1);
+
+	(void)state;
+	assert_true(n * seg < 6 * LEN);
+	part(net, 0, n);
+	assert_int_equal(acks, 1);
+	end(net);
+}
+
+/* The second ACK comes only when the sender repeats its STATUS. */
+static void gpe_region_rx_status__no_ack_in_busy_stream(void **state)
+{
+	struct u_net *net = begin_with(GPE_SAFE, LEN, 1);
+
+	(void)state;
+	part(net, 0, n);
+	while (!u_got(s[1], 1))
+		u_run(net, U_MS / 20);
+	assert_int_equal(acks, 1);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(acks, 2);
+	end(net);
+}
+
 static void gpe_region_rx_data__acks_large_message_at_once(void **state)
 {
 	struct u_net *net = u_cluster(2);
@@ -207,6 +372,13 @@ int main(void)
 		cmocka_unit_test(gpe_rx_run__needs_the_newest_number),
 		cmocka_unit_test(gpe_rx_run__ends_at_any_other_header),
 		cmocka_unit_test(gpe_rx_run__skips_repairs),
+		cmocka_unit_test(gpe_wire_decode_run__takes_equal_messages),
+		cmocka_unit_test(gpe_wire_decode_run__equals_decoding),
+		cmocka_unit_test(gpe_ack_held__until_the_next_packet),
+		cmocka_unit_test(gpe_ack_held__until_the_timer),
+		cmocka_unit_test(gpe_ack_held__not_for_short_packets),
+		cmocka_unit_test(gpe_ack_held__not_at_the_end_of_the_window),
+		cmocka_unit_test(gpe_region_rx_status__no_ack_in_busy_stream),
 		cmocka_unit_test(
 			gpe_region_rx_data__acks_large_message_at_once),
 		cmocka_unit_test(gpe_tx_run__forwarded_items_are_new),
