@@ -118,12 +118,11 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	gpe_count(&node->ctx, GPE_CNT_RX_PACKETS);
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
-	if (ev->path >= GPE_PATHS_MAX && node->n_discovering) {
-		gpe_discovery_rx(node, ev);
-		return;
-	}
 	if (ev->path >= node->paths_end || !node->path[ev->path].used) {
-		gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
+		if (ev->path >= GPE_PATHS_MAX && node->n_discovering)
+			gpe_discovery_rx(node, ev);
+		else
+			gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
 		return;
 	}
 	if (gpe_cells_needed(&node->ctx)) {

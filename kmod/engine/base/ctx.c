@@ -62,36 +62,6 @@ void gpe_cell_put(struct gpe_ctx *ctx, void *cell)
 	gpe_cell_add(ctx, cell);
 }
 
-u8 *gpe_send_begin(struct gpe_ctx *ctx, struct gpe_dests to, u32 size)
-{
-	struct gpe_out *out = ctx->out;
-	struct gpe_act_send *send;
-	struct gpe_act *act;
-
-	/* Each detour may need a copy. */
-	if (out->used + size > GPE_ARENA ||
-	    (unlikely(ctx->n_detours) &&
-	     (out->used + (ctx->n_detours + 1) * GPE_HDR_MAX > GPE_ARENA ||
-	      out->n + ctx->n_detours >= GPE_ACTS_MAX))) {
-		out->more = true;
-		return NULL;
-	}
-	act = gpe_act_new(ctx, GPE_ACT_SEND);
-	if (!act)
-		return NULL;
-	send = &act->send;
-	send->to = to;
-	send->mcast = false;
-	send->lossy = false;
-	send->relayed = false;
-	send->no_detour = false;
-	send->pad = 0;
-	send->hdr = out->arena + out->used;
-	send->n_segs = 0;
-	send->len = 0;
-	return out->arena + out->used;
-}
-
 void gpe_send_lossy(struct gpe_ctx *ctx)
 {
 	ctx->out->act[ctx->out->n - 1].send.lossy = true;
