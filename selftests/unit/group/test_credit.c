@@ -557,6 +557,37 @@ static void set_limit(struct u_net *net, struct u_sock *sock, u32 limit)
 	u_event(net, sock->node->index, &ev);
 }
 
+/* The sender of the larger message gives back the grant that the other one waits with. */
+static void gpe_credit_return__blocked_senders_stay_asleep(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 wakes, i;
+
+	(void)state;
+	open_three(net, 100000);
+	set_limit(net, s[0], 600000);
+	net->node[0].hold = true;
+	u_push(net, s[2], GPE_FIFO, 400000, 1);
+	u_wait(net, u_got(s[1], 1), 2000);
+	net->node[1].hold = true;
+	fill(net, s[1], 1000, 100);
+	u_run(net, 10 * U_MS);
+	set_limit(net, s[1], 60000);
+	assert_int_equal(u_send(net, s[1], GPE_FIFO, 200000, 2), -EAGAIN);
+	u_run(net, 10 * U_MS);
+	wakes = s[1]->base.group->wakes;
+	for (i = 0; i < 3; i++) {
+		assert_int_equal(u_send(net, s[1], GPE_FIFO, 12000, 3),
+				 -EAGAIN);
+		assert_int_equal(u_send(net, s[1], GPE_FIFO, 200000, 2),
+				 -EAGAIN);
+	}
+	assert_int_equal(s[1]->base.group->wakes, wakes);
+	u_read(net, 0, U32_MAX);
+	u_wait(net, s[1]->base.group->wakes > wakes, 1000);
+	u_free(net);
+}
+
 static void gpe_grant_set_limit__increase_wakes_senders(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -739,6 +770,8 @@ int main(void)
 		cmocka_unit_test(
 			gpe_credit_blocked_by_unread__message_in_flight),
 		cmocka_unit_test(gpe_grant_next__wakes_the_next_sender),
+		cmocka_unit_test(
+			gpe_credit_return__blocked_senders_stay_asleep),
 		cmocka_unit_test(gpe_grant_set_limit__increase_wakes_senders),
 		cmocka_unit_test(gpe_grant_set_limit__of_a_member_that_left),
 		cmocka_unit_test(
