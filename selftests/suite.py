@@ -312,7 +312,7 @@ def tests():
     table += host_tests() + toolkit_tests()
     table.append(guest(MAIN, 'full-volume',
                        'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_congestion.sh '
-                       'test_fuzz.sh test_outsider.sh',
+                       'test_fuzz.sh test_outsider.sh test_tree.sh',
                        COUNTED, extended=True))
     table.append(guest(MAIN, 'lock-mutants', 'POLL_MS=400 bash /selftests/net/lock_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/lock-mutants'},

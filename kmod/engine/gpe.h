@@ -788,7 +788,8 @@ struct gpe_dests {
 /**
  * struct gpe_act_send - a datagram to transmit
  * @to: its paths; each gets the same bytes
- * @mcast: ignore @to and multicast on all bearers that use discovery
+ * @mcast: ignore @to and multicast on all bearers that use discovery; on only one
+ *	if the header has GPE_CLEAR_MCAST
  * @lossy: best-effort message, neither retransmitted nor flow controlled. The
  *	caller must drop it rather than let it delay other datagrams
  * @relayed: the payload is a range of the step's gpe_ev_packet.buf

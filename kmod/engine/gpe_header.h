@@ -7,6 +7,8 @@
 
 /* The first two bytes of every packet. */
 #define GPE_MAGIC 0x4753
+/* In gpe_w_clear.flags: the datagram has items of a stream, for IP multicast. */
+#define GPE_CLEAR_MCAST 1
 
 /*
  * The start of every datagram, in all versions. It is never encrypted, and is the
@@ -15,7 +17,7 @@
 struct gpe_w_clear {
 	__be16 magic;
 	u8 version;
-	u8 zero;
+	u8 flags;
 	__be32 key_id; /* 0: plain */
 	__be64 src_inc;
 	__be64 number; /* packet number, from 1 */

@@ -21,6 +21,10 @@
 	X(TREE_FALLBACKS, "tree_fallbacks",                                    \
 	  "streams that left a stalled tree")                                  \
 	X(FLUSH_REPEATS, "flush_repeats", "flushes repeated: marker late")     \
+	X(TX_IP_MULTICAST, "tx_ip_multicast", "stream datagrams multicast")    \
+	X(RX_IP_MULTICAST, "rx_ip_multicast", "and those received")            \
+	X(IP_MULTICAST_LOST, "ip_multicast_lost",                              \
+	  "streams received by unicast again")                                 \
 	X(RX_DUPLICATES, "rx_duplicates", "duplicate items received")          \
 	X(MSG_SENT, "msg_sent", "messages sent by local members")              \
 	X(MSG_DELIVERED, "msg_delivered", "messages delivered")                \

@@ -138,7 +138,7 @@ int gpe_settings_check(const struct gpe_node *node, const struct gpe_cfg *cfg)
 		return -EDEADLK;
 	/* With all peers in the view and no discovery, no vote can be absent. */
 	if (new_expected && expected > max(votes, ep->expected) &&
-	    ep->n > node->n_configured && !node->n_discovering)
+	    ep->n > node->n_configured && !node->ctx.n_discovering)
 		return -EOVERFLOW;
 	return 0;
 }

@@ -119,7 +119,7 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
 	if (ev->path >= node->paths_end || !node->path[ev->path].used) {
-		if (ev->path >= GPE_PATHS_MAX && node->n_discovering)
+		if (ev->path >= GPE_PATHS_MAX && node->ctx.n_discovering)
 			gpe_discovery_rx(node, ev);
 		else
 			gpe_count(&node->ctx, GPE_CNT_DROP_PATH);

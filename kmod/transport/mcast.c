@@ -4,7 +4,8 @@
  * socket, which joins a multicast group, and sends the engine's announcements
  * to that group. For a datagram from an unknown address, the engine checks
  * whether the sender belongs to this cluster. If so, the worker adds the
- * address as a peer, which is then treated like a configured one.
+ * address as a peer, which is then treated like a configured one. The streams of
+ * large regions use the same group.
  */
 #include <linux/igmp.h>
 #include <linux/in.h>

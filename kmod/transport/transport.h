@@ -221,9 +221,9 @@ struct gsk_peer {
  *	worker and by gsk_addr_ready()
  * @ifindex: the device that has or last had @addr, if discovery is on, which is
  *	while @mcast_peer is in use; written under cfg_lock, read without it
- * @mcast_sock: receives the announcements of other nodes; closed while @addr is
- *	removed
- * @mcast_peer: the multicast group, as destination of this node's announcements
+ * @mcast_sock: receives the announcements and streams of other nodes; closed
+ *	while @addr is removed
+ * @mcast_peer: the multicast group, as destination of this node's multicasts
  * @discovered: nodes for the worker to add as peers; under gn->lock
  */
 struct gsk_bearer {

@@ -50,6 +50,7 @@
  * @run: number of further datagrams of that length behind it in its only page
  * @lossy: see struct gsk_skb_cb
  * @probe: likewise
+ * @stream: it has GPE_CLEAR_MCAST
  * @mcast: see struct gpe_act_send
  * @to: likewise; in the seal queue, the paths follow this structure
  * @link: entry in the seal queue
@@ -64,6 +65,7 @@ struct gsk_dgram {
 	u32 run;
 	bool lossy;
 	bool probe;
+	bool stream;
 	bool mcast;
 	struct gpe_dests to;
 	struct list_head link;
@@ -520,16 +522,26 @@ static bool gsk_peer_enqueue(struct gsk_bearers *b, struct gsk_peer *peer,
 	return done;
 }
 
-/* Queue the datagram for the multicast group of each discovering bearer. */
+/*
+ * Queue the datagram for the multicast group of each discovering bearer. Items of a
+ * stream take only the first one that can send.
+ */
 static void gsk_tx_mcast(struct gsk_bearers *b, struct gsk_dgram *dg)
 {
 	int i;
 
-	for (i = 0; i < GSK_BEARERS_MAX; i++)
-		if (READ_ONCE(b->bearer[i].mcast_peer.used) &&
-		    gsk_peer_enqueue(b, &b->bearer[i].mcast_peer, dg))
+	for (i = 0; i < GSK_BEARERS_MAX; i++) {
+		struct gsk_peer *group = &b->bearer[i].mcast_peer;
+
+		if (!READ_ONCE(group->used))
+			continue;
+		if (gsk_peer_enqueue(b, group, dg))
 			/* Pairs with xchg() of mcast_pending. */
 			smp_store_release(&b->mcast_pending, 1);
+		if (dg->stream && !READ_ONCE(group->unreachable) &&
+		    READ_ONCE(b->bearer[i].state) == GSOCK_BEARER_STATE_READY)
+			return;
+	}
 }
 
 /*
@@ -567,6 +579,7 @@ static void gsk_dgram_init(struct gsk_dgram *dg,
 	dg->len = send->len;
 	dg->lossy = send->lossy;
 	dg->probe = send->pad && !send->n_segs;
+	dg->stream = ((const struct gpe_w_clear *)send->hdr)->flags;
 	dg->mcast = send->mcast;
 	dg->to = send->to;
 	dg->n_frags = 0;
@@ -835,6 +848,22 @@ static void gsk_peers_flush(struct gsk_net *gn, const unsigned long *paths,
 	}
 }
 
+/* Flush the multicast queues. Half of *@budget is left for heartbeats and ACKs. */
+static void gsk_mcast_flush(struct gsk_net *gn, int *budget)
+{
+	struct gsk_bearers *b = gn->bearers;
+	int kept = *budget / 2, i;
+
+	*budget -= kept;
+	for (i = 0; i < GSK_BEARERS_MAX; i++)
+		gsk_peer_flush(gn, &b->bearer[i].mcast_peer, budget);
+	if (*budget <= 0) {
+		WRITE_ONCE(b->mcast_pending, 1);
+		queue_work(gsk_wq, &b->tx_work);
+	}
+	*budget += kept;
+}
+
 static bool gsk_tx_idle(const struct gsk_bearers *b)
 {
 	u32 i;
@@ -848,7 +877,7 @@ static bool gsk_tx_idle(const struct gsk_bearers *b)
 static noinline void __gsk_tx_flush(struct gsk_net *gn, bool in_bh)
 {
 	struct gsk_bearers *b = gn->bearers;
-	int budget = GSK_TX_BURST, sealed = 0, unlimited, i;
+	int budget = GSK_TX_BURST, sealed = 0, i;
 	DECLARE_BITMAP(paths, GPE_PATHS_MAX);
 	u32 words;
 
@@ -865,12 +894,7 @@ static noinline void __gsk_tx_flush(struct gsk_net *gn, bool in_bh)
 		sealed =
 			gsk_sealq_flush(gn, min(budget, GSK_SEAL_BURST), paths);
 	if (xchg(&b->mcast_pending, 0))
-		for (i = 0; i < GSK_BEARERS_MAX; i++) {
-			/* Discovery packets are rare: no budget applies. */
-			unlimited = INT_MAX;
-			gsk_peer_flush(gn, &b->bearer[i].mcast_peer,
-				       &unlimited);
-		}
+		gsk_mcast_flush(gn, &budget);
 	words = BITS_TO_LONGS(gsk_n_peers(b));
 	for (i = 0; i < words; i++)
 		paths[i] |= xchg(&b->tx_pending[i], 0) |

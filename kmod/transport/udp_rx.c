@@ -47,6 +47,19 @@ static void gsk_udp_source(const struct sk_buff *skb, struct gsk_addr *from)
 	}
 }
 
+/* Return true if the datagram at @off claims to be the IP multicast of a stream. */
+static bool gsk_udp_stream_mcast(const struct gsk_udp *udp,
+				 const struct sk_buff *skb, u32 off)
+{
+	const struct gpe_w_clear *clear;
+	struct gpe_w_clear copy;
+
+	if (udp != &udp->brr->mcast_sock)
+		return false;
+	clear = skb_header_pointer(skb, off, sizeof(copy), &copy);
+	return clear && clear->flags & GPE_CLEAR_MCAST;
+}
+
 /*
  * Handle a packet whose source is not a peer. Only link-local multicast is
  * passed to the engine, for discovery; a unicast packet could come from
@@ -59,8 +72,8 @@ static void gsk_udp_rejected(struct gsk_udp *udp, const struct gsk_addr *from,
 	struct gsk_rx_state *rx = &udp->rx;
 
 	gsk_auth_identify(gn, from, skb, rx, false);
-	if (udp != &udp->brr->mcast_sock || skb_is_gso(skb) ||
-	    skb->len > GSK_AUTH_CONTROL_MAX) {
+	if (udp != &udp->brr->mcast_sock ||
+	    skb->len - rx->off > GSK_AUTH_CONTROL_MAX) {
 		gsk_inc_stat(gn, GPE_CNT_DROP_PATH);
 		return;
 	}
@@ -86,7 +99,8 @@ static void gsk_udp_accepted(struct gsk_udp *udp, struct gsk_peer *peer,
 		gsk_auth_identify(gn, from, skb, rx, true);
 	}
 	gsk_run_rx(gn, peer->path, gen, skb, rx);
-	if (!rx->fresh && rx->key_id)
+	/* The multicast of a stream is never fresh. */
+	if (!rx->fresh && rx->key_id && !gsk_udp_stream_mcast(udp, skb, 0))
 		WRITE_ONCE(rx->last_forged, jiffies);
 	/* A replayed datagram must not influence the choice of the source address. */
 	if (rx->fresh && udp == &udp->brr->ucast_sock &&
@@ -115,13 +129,22 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 	/* Read before the peer lookup; pairs with gsk_peer_retire(). */
 	gen = smp_load_acquire(&gn->peers_gen);
 	peer = gsk_peer_find(gn->bearers, &from);
+	/*
+	 * By multicast, take only streams from peers that are up, and only a HELLO
+	 * from others. That may be the last datagram behind those of a stream.
+	 */
+	if (udp == &udp->brr->mcast_sock) {
+		bool up = peer && READ_ONCE(peer->up);
+
+		if (!up)
+			rx->off = rounddown(skb->len - 1, rx->seg);
+		if (gsk_udp_stream_mcast(udp, skb, rx->off) != up)
+			return false;
+	}
 	if (!peer) {
 		gsk_udp_rejected(udp, &from, skb);
 		return false;
 	}
-	/* Ignore discovery multicasts from a peer that is already up. */
-	if (udp == &udp->brr->mcast_sock && READ_ONCE(peer->up))
-		return false;
 	if (!rx->off) {
 		atomic64_add(DIV_ROUND_UP(skb->len, rx->seg),
 			     &peer->rx_packets);

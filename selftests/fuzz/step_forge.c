@@ -485,6 +485,11 @@ static void forge_data(struct forger *f, u8 what)
 	n = forge_items(f, what, grp, seq, n, &payload);
 	gpe_wire_body(f->hdr + GPE_WIRE_HDR, region, seq, stable, origin, tag,
 		      repair, n);
+	if (one_in(f, 8)) {
+		gpe_wire_by_tree(f->hdr + GPE_WIRE_HDR, 0);
+		((struct gpe_w_clear *)f->hdr)->flags =
+			draw(f, 2) * GPE_CLEAR_MCAST;
+	}
 	forge_send(f, payload, one_in(f, 4));
 }
 
@@ -501,6 +506,7 @@ static void forge_stream(struct forger *f)
 	u64 last = about(f, next_seq(f, region, dir, rank) - 1);
 	u64 from = last - draw(f, min_t(u64, last, 4));
 	u32 n = draw(f, 2) * draw(f, GPE_NACKS_MAX + 1);
+	bool by_tree = one_in(f, 8);
 
 	if (type == GPE_PK_ACK && one_in(f, 4))
 		type = GPE_PK_FLUSHED;
@@ -511,7 +517,13 @@ static void forge_stream(struct forger *f)
 	} else {
 		last = n ? from : last;
 		f->len += gpe_wire_body(f->hdr + f->len, region, last,
-					draw(f, 2) * last, n, dir, false, 0);
+					draw(f, 2) * last, by_tree ? rank : n,
+					dir, false, 0);
+		if (by_tree) {
+			gpe_wire_by_tree(f->hdr + GPE_WIRE_HDR, n);
+			gpe_wire_listeners(f->hdr + GPE_WIRE_HDR, one_in(f, 4),
+					   one_in(f, 2));
+		}
 		if (type == GPE_PK_STATUS && !n && one_in(f, 2))
 			f->len += gpe_wire_held(f->hdr + f->len, about(f, last),
 						forge_region(f));

@@ -126,4 +126,14 @@ check 'a discovered peer does not give up its slot to its own alias' \
 check 'a refused request changes nothing' prints '^fd00::5 .* discovered$' 6 peer show
 check 'it gives up its slot to another node' in_node 6 gsockctl peer add fd00::55
 check 'all nodes can be removed' nodes_down
+
+# GSO and GRO append a short datagram to the longer ones before it.
+hello_behind_stream() {
+	IPV=4 start_discovering 1 && link_up 2 || return
+	ip netns exec n2 discovery_race behind &
+	pid[hello]=$!
+	wait_for 20 prints '^10.0.0.2 .* discovered$' 1 peer show
+}
+check 'a node is discovered by a HELLO behind the datagrams of a stream' hello_behind_stream
+kill_bg hello
 finish

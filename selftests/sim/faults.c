@@ -384,6 +384,15 @@ static void type_loss(struct sim_node *n)
 		  n->index, to, l->drop_rate, l->drop_types);
 }
 
+static void toggle_mcast(struct sim_node *n)
+{
+	if (sim_chance(500))
+		S.mcast_cut ^= BIT_ULL(n->index);
+	else
+		S.mcast_cut = S.mcast_cut ? 0 : U64_MAX;
+	sim_trace("IP multicast does not reach %llx", S.mcast_cut);
+}
+
 static void bearer(struct sim_node *n)
 {
 	if (!runs(n) || !n->bearer)
@@ -467,6 +476,7 @@ static const struct {
 	{ &S.mix.snapshot, snapshot },
 	{ &S.mix.upgrade, sim_fault_upgrade },
 	{ &S.mix.set_version, sim_fault_set_version },
+	{ &S.mix.mcast, toggle_mcast },
 };
 
 void sim_fault(void)

@@ -52,6 +52,7 @@ static struct sim_case request;
  * @rolled_back: runs in which a snapshot was resumed
  * @voided: those of them that ended early, see snapshot.c
  * @by_proxy: runs in which a lease was extended by proxy
+ * @mcast_used, @mcast_lost: runs with that field of struct sim set
  * @hash: sum of the seeds' hashes, which is independent of their order
  * @proc: per process: the current seed (0 when finished), and its first failed
  *	seed
@@ -71,6 +72,8 @@ struct tally {
 	u64 rolled_back;
 	u64 voided;
 	u64 by_proxy;
+	u64 mcast_used;
+	u64 mcast_lost;
 	bool hashed;
 	u64 hash;
 	struct sim_max max;
@@ -239,6 +242,8 @@ static void report(struct tally *t, u64 seed)
 	__atomic_add_fetch(&t->rolled_back, S.rolled_back, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->voided, S.voided, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->by_proxy, !!S.proxy_leases, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->mcast_used, S.mcast_used, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->mcast_lost, S.mcast_lost, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->hash, mixed(S.hash + seed), __ATOMIC_RELAXED);
 	if (!S.failed)
 		return;
@@ -505,6 +510,19 @@ static int run_scenarios(struct tally *t, const struct sim_opts *o)
 	return !!bad;
 }
 
+/* Return false if many random runs have hardly tested IP multicast. */
+static bool report_multicast(const struct tally *t)
+{
+	if (request.scenario || request.nodes || t->done < 400)
+		return true;
+	printf("sim: %llu seeds used IP multicast; in %llu a node gave it up\n",
+	       t->mcast_used, t->mcast_lost);
+	if (t->mcast_used >= t->done / 20 && t->mcast_lost >= t->done / 50)
+		return true;
+	printf("sim: those are too few\n");
+	return false;
+}
+
 static int run_range(struct tally *t, const struct sim_opts *o)
 {
 	double began = real_time();
@@ -540,6 +558,7 @@ static int run_range(struct tally *t, const struct sim_opts *o)
 		       t->rolled_back, t->voided);
 	if (t->by_proxy)
 		printf("sim: %llu seeds had leases by proxy\n", t->by_proxy);
+	died += !report_multicast(t);
 	printf("sim: up to %u nodes, %u groups, %u regions per node\n",
 	       t->max.nodes, t->max.groups, t->max.regions);
 	printf("sim: up to %u floors per epoch\n", t->max.floors);

@@ -362,6 +362,20 @@ static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf,
 		arrive(from, path, wait, buf);
 }
 
+/* Like the module, multicast a stream on the first network that has a link. */
+static void multicast_stream(struct sim_node *from, struct gpe_shim_buf *buf)
+{
+	u32 network = 0, to;
+
+	while (network + 1 < S.n_networks &&
+	       S.nic_down[network] >> from->index & 1)
+		network++;
+	for (to = 0; to < S.n_nodes; to++)
+		if (to != from->index && !(S.mcast_cut >> to & 1) &&
+		    !sim_node_chance(from, S.mcast_loss))
+			send_to(from, sim_path(to, network), buf, false);
+}
+
 void sim_send(struct sim_node *from, const struct gpe_act_send *send,
 	      struct gpe_shim_buf *buf)
 {
@@ -370,6 +384,10 @@ void sim_send(struct sim_node *from, const struct gpe_act_send *send,
 	if (!from->bearer)
 		return;
 	buf->sent_ns = S.now;
+	if (send->mcast && host_packet_type(buf) == GPE_PK_DATA) {
+		multicast_stream(from, buf);
+		return;
+	}
 	for (i = 0; i < (send->mcast ? S.n_nodes * S.n_networks : send->to.n);
 	     i++) {
 		u32 path = send->mcast ? i : send->to.path[i];

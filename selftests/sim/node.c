@@ -519,6 +519,7 @@ u32 sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf,
 		    u32 off, u32 len)
 {
 	struct gpe_event ev = host_packet_event(path, buf);
+	const u64 *counters;
 
 	if (n->host.engine && n->bearer) {
 		if (S.discovery && !test_bit(path, n->paths.map))
@@ -537,6 +538,9 @@ u32 sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf,
 			S.taken_msgs += ev.packet.taken;
 		if (ev.packet.more)
 			expect_segment(n);
+		counters = gpe_counters(n->host.engine);
+		S.mcast_used |= !!counters[GPE_CNT_RX_IP_MULTICAST];
+		S.mcast_lost |= !!counters[GPE_CNT_IP_MULTICAST_LOST];
 		if (ev.packet.discovered)
 			validation_discovered(n, path, buf);
 		if (ev.packet.discovered && !S.failed)
@@ -561,7 +565,7 @@ void sim_node_peer(struct sim_node *n, u32 to, bool add)
 			peer(n, sim_path(to, network), add);
 }
 
-void sim_node_bearer(struct sim_node *n, bool add)
+static void set_bearers(struct sim_node *n, bool add, bool discover)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
 	u32 i;
@@ -569,12 +573,17 @@ void sim_node_bearer(struct sim_node *n, bool add)
 	/* Let the engine send its GOODBYE before the bearer is removed. */
 	n->bearer = true;
 	ev.bearers.count = add * S.n_networks;
-	ev.bearers.discovering = S.discovery * ev.bearers.count;
+	ev.bearers.discovering = discover * ev.bearers.count;
 	for (i = 0; i < ev.bearers.discovering; i++)
 		ev.bearers.addr_hash[i] = own_hash(n, i);
 	ev.bearers.wall_ns = sim_wall(n);
 	sim_node_step(n, &ev);
 	n->bearer = add;
+}
+
+void sim_node_bearer(struct sim_node *n, bool add)
+{
+	set_bearers(n, add, S.discovery);
 }
 
 void sim_node_init(struct sim_node *n, const struct host_ops *ops)
@@ -660,6 +669,9 @@ void sim_node_configure(struct sim_node *n)
 	sim_node_bearer(n, true);
 	for (i = 0; i < S.n_nodes; i++)
 		sim_node_peer(n, i, true);
+	/* Last, since a node with discovery and no peers expects no votes. */
+	if (S.multicast && !S.discovery)
+		set_bearers(n, true, true);
 }
 
 /* Forget what was observed of the node's previous engine. */

@@ -235,6 +235,21 @@ static void draw_restarts(bool plain)
 	S.rng = was;
 }
 
+/* Draw IP multicast for streams. Its faults outlast all others. */
+static void draw_multicast(bool plain)
+{
+	u64 was = sim_rng_select(SIM_SETUP, 31, 0, 0);
+
+	if (!plain && (S.discovery || sim_chance(500))) {
+		S.multicast = true;
+		S.mix.mcast = draw(400);
+		S.mcast_loss = rare(500);
+		if (sim_chance(200))
+			S.mcast_cut = BIT_ULL(sim_rand(S.n_nodes));
+	}
+	S.rng = was;
+}
+
 /* Draw the attacker, and the nodes of which snapshots are taken. */
 static void draw_attacks(bool plain)
 {
@@ -316,6 +331,7 @@ static void setup(const struct sim_case *c)
 	draw_features(scenario);
 	draw_multihoming(scenario);
 	draw_restarts(scenario);
+	draw_multicast(scenario);
 	draw_attacks(scenario);
 	S.xfers = !scenario;
 	/* With relays, few failed links would lead to the search for a clique. */

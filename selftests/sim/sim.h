@@ -226,6 +226,7 @@ struct sim_mix {
 	u32 black_hole;
 	u32 nic;		/* a node's interface to one network fails */
 	u32 type_loss;		/* a link drops packets of certain types */
+	u32 mcast; /* IP multicast fails or recovers, for one node or for all */
 	u32 stale;		/* a packet is delayed by seconds */
 	u32 leave;
 	u32 client;		/* a socket connects as a client */
@@ -334,6 +335,11 @@ struct sim {
 	u32 failed_installs; /* further complete states that are not confirmed */
 	u32 chans_aborted; /* ends that the engine has aborted */
 	bool discovery;		/* multicast discovery, no configured peers */
+	bool multicast; /* bearers have discovery on, beside configured peers */
+	u64 mcast_cut; /* nodes that no IP multicast of a stream reaches */
+	u32 mcast_loss; /* further loss per 1000 of such multicasts */
+	bool mcast_used; /* a node has received a stream by IP multicast */
+	bool mcast_lost; /* and a node has given that up */
 	u32 n_networks;		/* networks; every node is attached to all */
 	bool aliases; /* a peer's addresses are configured as one node */
 	bool nat; /* no node knows the addresses at which its peers see it */

@@ -41,7 +41,8 @@ NAMES['frag.type'], NAMES['props.level'] = NAMES['item.type'], NAMES['msg.level'
 local BITS = {
 	['hb.flags'] = enum 'quorum formation 4=lease_low 8=closed 16=timer 32=queued',
 	['hb.key_flags'] = enum 'no_plain secure',
-	['stream.flags'] = enum 'directory repair 4=ack_now 8=tree 128=wide',
+	['stream.flags'] = enum 'directory repair 4=ack_now 8=tree 16=listener 32=listeners 128=wide',
+	['clear.flags'] = enum 'ip_multicast',
 	['msg.flags'] = enum '7=level query 16=uncontrolled 32=client 64=other_user 128=fragment',
 	['paxos.flags'] = enum 'nack flushed 4=unknown_epoch',
 	['props.flags'] = enum 'resync assigned 4=secure',
@@ -54,7 +55,7 @@ local BITS = {
 -- the caller of take() gives one.
 local ALIASES = { rank = 'u2', set = 'b' }
 local FIELDS = [[
-magic x2 Magic; version u1 Version; key_id x4 Key id; inc u8 Source incarnation
+magic x2 Magic; version u1 Version; clear.flags x1 Flags; key_id x4 Key id; inc u8 Source incarnation
 number u8 Packet number; salt x8 Salt; ciphertext b Ciphertext; tag b16 Authentication tag
 type u1 Type; hop u1 Hop; header_len u2 Length of the header part; src u4 Source node
 cluster b8 Cluster; dst_inc u8 Destination incarnation; epoch u8 Epoch
@@ -561,7 +562,7 @@ local function datagram()
 	local start = at
 
 	expect(take('magic') == 0x4753, 'wrong magic')
-	local clear = read('version zero key_id inc number salt')
+	local clear = read('version clear.flags key_id inc number salt')
 	if clear.key_id ~= 0 then
 		say('Sealed key=%s number=%s', bit.tohex(clear.key_id), tostring(clear.number))
 		expect(limit - start >= HEADER_LEN + TAG_LEN, 'too short for a sealed datagram')

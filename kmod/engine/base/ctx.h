@@ -245,6 +245,7 @@ struct gpe_ctx {
 	struct gpe_set stalled;	/* nodes whose ACKs make no progress */
 	struct gpe_set awaited; /* nodes that owe a reply, and are to be polled */
 	struct gpe_set suspects; /* gpe_detect_suspects() at the last check */
+	u32 n_discovering; /* bearers that use discovery */
 	u32 frag_len;		/* payload bytes of a fragment */
 	u32 n_detours;
 	struct gpe_detour detour[GPE_DETOURS_MAX];

@@ -111,8 +111,7 @@ struct gpe_node {
 	u32 paths_end;		/* highest path index ever used, plus 1 */
 	struct gpe_detect *detect;
 	u32 n_bearers;
-	u32 n_discovering;	/* bearers that use discovery */
-	u64 bearer_hash[GPE_BEARERS_MAX]; /* their address hashes */
+	u64 bearer_hash[GPE_BEARERS_MAX]; /* of the discovering ones */
 	u32 n_configured;	/* other nodes configured as peers */
 	u64 hello_ns; /* when the last HELLO was sent */
 	struct gpe_set path_changed; /* nodes whose path has just changed */

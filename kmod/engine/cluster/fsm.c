@@ -629,7 +629,7 @@ void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 	if (was && !ev->count)
 		gpe_goodbye_send(node);
 	node->n_bearers = ev->count;
-	node->n_discovering = ev->discovering;
+	node->ctx.n_discovering = ev->discovering;
 	memcpy(node->bearer_hash, ev->addr_hash, sizeof(node->bearer_hash));
 	node->ctx.cfg.clustered |= ev->count > 0;
 	if (node->ctx.state == GPE_ST_STOPPED)

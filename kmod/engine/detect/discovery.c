@@ -52,7 +52,7 @@ void gpe_discovery_refresh(struct gpe_node *node, const struct gpe_pkt *pkt)
 
 void gpe_discovery_tick(struct gpe_node *node)
 {
-	if (!node->n_discovering ||
+	if (!node->ctx.n_discovering ||
 	    (node->ctx.state != GPE_ST_JOINING &&
 	     node->ctx.now - node->hello_ns < GPE_HELLO_NS))
 		return;
@@ -92,7 +92,7 @@ bool gpe_discovery_send(struct gpe_node *node)
 	node->ctx.out->act[node->ctx.out->n - 1].send.mcast = true;
 	gpe_control_end(&node->ctx, p,
 			gpe_control_hello(p, node->bearer_hash,
-					  node->n_discovering));
+					  node->ctx.n_discovering));
 	gpe_count(&node->ctx, GPE_CNT_TX_PACKETS);
 	return true;
 }

@@ -116,7 +116,7 @@ static bool gpe_drop(struct gpe_node *node, enum gpe_counter c)
 static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 				    struct gpe_pkt *pkt)
 {
-	enum gpe_replay_result result;
+	enum gpe_replay_result result = GPE_REPLAY_SEEN;
 
 	if (p->inc != pkt->src_inc || p->id != pkt->src ||
 	    node->ctx.now >= p->proof.expires_ns) {
@@ -128,13 +128,19 @@ static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 	}
 	if (p->departed)
 		return gpe_drop(node, GPE_CNT_DROP_INC);
-	result = gpe_replay_update(&p->window, pkt->number);
+	if (likely(!pkt->mcast))
+		result = gpe_replay_update(&p->window, pkt->number);
+	else if (gpe_other_epoch(&node->ctx, pkt))
+		return gpe_drop(node, GPE_CNT_DROP_EPOCH);
+	else if (pkt->number > p->proof.mcast_floor)
+		result = gpe_replay_update(&p->mcast_window, pkt->number);
 	if (result == GPE_REPLAY_SEEN) {
 		/* If the sender was rolled back, the challenge tells it so. */
 		gpe_challenge_prompt(node, p);
 		return gpe_drop(node, GPE_CNT_DROP_REPLAY);
 	}
-	if (result == GPE_REPLAY_NEWEST) {
+	/* A multicast does not prove that unicast packets arrive. */
+	if (result == GPE_REPLAY_NEWEST && !pkt->mcast) {
 		pkt->fresh = true;
 		p->heard_ns = node->ctx.now;
 	}

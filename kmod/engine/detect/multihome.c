@@ -164,7 +164,7 @@ u32 gpe_expected_by(const struct gpe_node *node, const struct gpe_cfg *cfg)
 	if (cfg->partition == GPE_PARTITION_NONE)
 		return 0;
 	if ((cfg->expected_votes && cfg->forced) ||
-	    (node->n_discovering && !node->n_configured))
+	    (node->ctx.n_discovering && !node->n_configured))
 		return cfg->expected_votes;
 	return max(cfg->expected_votes, 1 + node->n_configured);
 }

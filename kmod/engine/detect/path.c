@@ -201,6 +201,9 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 	p->hb.number = 0;
 	p->proof.expires_ns = 0;
 	p->window.top = 0;
+	p->mcast_window.top = 0;
+	p->proof.mcast_floor = 0;
+	p->proof.tick_top = 0;
 	p->expel_digest = 0;
 	memset(&p->rtt, 0, sizeof(p->rtt));
 	memset(&p->keys, 0, sizeof(p->keys));

@@ -74,6 +74,7 @@ struct gpe_path {
 	struct gpe_proto proto; /* of the node; all 0 until it is identified */
 	struct gpe_path_proof proof;
 	struct gpe_replay window;
+	struct gpe_replay mcast_window; /* for packets with GPE_CLEAR_MCAST */
 	struct gpe_path_hb hb;
 	struct gpe_path_rtt rtt;
 	struct gpe_path_multihome mh;

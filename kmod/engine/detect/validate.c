@@ -49,6 +49,8 @@ static void gpe_proof_accept(struct gpe_node *node, struct gpe_path *p,
 	if (now >= proof->expires_ns) {
 		gpe_replay_reset(&p->window,
 				 max(p->window.top, pkt->number - 1));
+		gpe_replay_reset(&p->mcast_window,
+				 max(p->mcast_window.top, p->window.top));
 		proof->prompted = false;
 		/* Do not leave the path down until the next periodic heartbeat. */
 		gpe_detect_queue(node, p, GPE_TX_PROBE);
@@ -118,6 +120,8 @@ void gpe_validate_tick(struct gpe_node *node)
 		bool due = p->proof.expires_ns < soon + p->proof.slack_ns;
 
 		p->proof.prompted = false;
+		p->proof.mcast_floor = p->proof.tick_top;
+		p->proof.tick_top = p->window.top;
 		if (p->used && (!p->quiet || p->polled) &&
 		    (due || p->proof.key_id != p->keys.key_id))
 			gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
@@ -168,8 +172,8 @@ static bool gpe_validate_send(struct gpe_node *node, const struct gpe_path *to,
 	 * up all numbers: only a copy of that incarnation can still read this.
 	 */
 	gpe_for_each_path_to(p, node, to->id, to->inc)
-		c->highest =
-			max(c->highest, p->departed ? U64_MAX : p->window.top);
+		c->highest = max3(c->highest, p->mcast_window.top,
+				  p->departed ? U64_MAX : p->window.top);
 	c->version_min = node->ctx.cfg.proto.min;
 	c->version_max = node->ctx.cfg.proto.max;
 	gpe_control_end(&node->ctx, body, gpe_control_challenge(body, c));

@@ -15,6 +15,7 @@ struct gpe_pkt;
  * @nonce: of the outstanding challenge; 0: none
  * @nonce_ns: when @nonce was first sent
  * @in_view_until: until then, an unverified sender claims to be in a view
+ * @tick_top, @mcast_floor: the highest unicast one and two heartbeat ticks ago
  * @key_id: the key of the response
  * @prompted: a packet has prompted a challenge in this heartbeat interval
  * @reply_nonce: nonce of the last challenge received, for the response
@@ -27,6 +28,8 @@ struct gpe_path_proof {
 	u64 nonce;
 	u64 nonce_ns;
 	u64 in_view_until;
+	u64 tick_top;
+	u64 mcast_floor;
 	u32 key_id;
 	bool prompted;
 	u64 reply_nonce;

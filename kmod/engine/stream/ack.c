@@ -160,6 +160,8 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 		gpe_count(ctx, GPE_CNT_DROP_MALFORMED);
 		return;
 	}
+	if (ack->by_tree)
+		gpe_mcast_rx_ack(&rgn->tree.listeners, rank, ack);
 	pa = gpe_ack_of(rgn, rank);
 	pa->heard_ns = ctx->now;
 	progress = ack->stable > pa->stable || ack->cum > pa->cum;

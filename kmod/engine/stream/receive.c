@@ -335,6 +335,8 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 		return;
 	}
 	s = gpe_stream(rgn, d->origin);
+	if (d->by_tree && !gpe_mcast_rx(ctx, s, pkt))
+		return;
 	/* The numbers that follow the highest one so far cannot be replays. */
 	run = ev->following && d->n == 1 && !d->repair && s->cut == U64_MAX &&
 	      pkt->fresh && pkt->number <= U64_MAX - ev->following;
@@ -364,7 +366,8 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 			ctx->pending |= GPE_PENDING_CUT;
 		return;
 	}
-	ctx->pace[rank].rx_bytes += (1 + ev->taken) * pkt->len;
+	if (!pkt->mcast)
+		ctx->pace[rank].rx_bytes += (1 + ev->taken) * pkt->len;
 	s->ack_due |= d->ack_now;
 	s->ack_held = gpe_ack_held(s, d, ev);
 	/* A large message may have filled the sender's buffer. */

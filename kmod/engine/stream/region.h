@@ -41,6 +41,8 @@
  * @unacked: items received since the last ACK
  * @nack_high, @nack_at: NACK the gaps up to @nack_high at time @nack_at
  * @nacks: NACKs sent since the last new item arrived
+ * @mcast_score: not 0 while this node is a listener; see tree.c
+ * @mcast_first, @mcast_holddown: the item that made it one; when it may be one again
  */
 struct gpe_stream {
 	struct list_head msgs;
@@ -67,10 +69,13 @@ struct gpe_stream {
 	bool ack_due;
 	bool ack_held;
 	bool deferred;
+	u8 mcast_score;
 	u32 unacked;
 	u32 nacks;
 	u64 nack_high;
 	u64 nack_at;
+	u64 mcast_first;
+	u64 mcast_holddown;
 };
 
 /**
@@ -169,6 +174,12 @@ struct gpe_rtx_timer {
 	u64 stall_check_at;	/* next check for stalled receivers */
 };
 
+/* Who gets a stream by IP multicast, among the nodes that ACK it to this one. */
+struct gpe_listeners {
+	struct gpe_set nodes;
+	struct gpe_set subtrees; /* the node does, or any below it */
+};
+
 /**
  * struct gpe_tree - this node's place in the tree of a region; owned by tree.c
  * @first_hop: the nodes to which this node sends its own stream
@@ -179,6 +190,9 @@ struct gpe_rtx_timer {
  * @since_ns: when this node's stream last made progress along the tree, left it, or
  *	could not return to it
  * @forward: one per stream; NULL if @children is empty
+ * @listeners: of this node's stream, among @first_hop
+ * @trial_seq, @trial_at: first item of the last trial of IP multicast; time of the next
+ * @mcast_next, @mcast_end: the items that are yet to be multicast; the end is exclusive
  */
 struct gpe_tree {
 	struct gpe_set first_hop;
@@ -188,6 +202,11 @@ struct gpe_tree {
 	u16 depth;
 	u64 since_ns;
 	struct gpe_forward *forward;
+	struct gpe_listeners listeners;
+	u64 trial_seq;
+	u64 trial_at;
+	u64 mcast_next;
+	u64 mcast_end;
 };
 
 /**

@@ -161,9 +161,9 @@ static bool gpe_tx_ack_now(struct gpe_region *rgn, const struct gpe_stream *s,
 static void gpe_tx_count(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_stream *s, const u64 *from, u32 n)
 {
-	/* Callers pass these two positions for new items only. */
+	/* Callers pass these positions for new items only. */
 	bool fresh =
-		from == &rgn->tx_next ||
+		from == &rgn->tx_next || from == &rgn->tree.mcast_next ||
 		(rgn->tree.forward && from == &gpe_forward_of(rgn, s)->next);
 
 	ctx->counters[fresh ? GPE_CNT_TX_ITEMS : GPE_CNT_TX_RETRANSMITS] += n;
@@ -232,6 +232,12 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 		gpe_wire_by_tree(p + body, 0);
 	if (!repair && gpe_tx_ack_now(rgn, s, msg, *from))
 		gpe_wire_ack_now(p + body);
+	if (from == &rgn->tree.mcast_next) {
+		((struct gpe_w_clear *)p)->flags = GPE_CLEAR_MCAST;
+		ctx->out->act[ctx->out->n - 1].send.mcast = true;
+		gpe_count(ctx, GPE_CNT_TX_IP_MULTICAST);
+		gpe_count(ctx, GPE_CNT_TX_PACKETS);
+	}
 	gpe_wire_close(p, len);
 	gpe_send_end(ctx, n ? len : 0);
 	gpe_tx_count(ctx, rgn, s, from, n);
@@ -321,11 +327,30 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	return len >= 0;
 }
 
-/* Multicast new items, as far as the congestion window and pacing allow. */
+/* Send new items up to @to to those of @ranks that need them, and queue their multicast. */
+static bool gpe_tx_with_mcast(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			      u64 to, struct gpe_set ranks)
+{
+	struct gpe_tree *t = &rgn->tree;
+	bool done = true;
+
+	if (t->mcast_next >= t->mcast_end)
+		t->mcast_next = rgn->tx_next;
+	ranks = gpe_set_minus(ranks, t->listeners.nodes);
+	if (gpe_set_empty(ranks))
+		rgn->tx_next = to + 1;
+	else
+		done = gpe_tx_range(ctx, rgn, rgn->self, &rgn->tx_next, to,
+				    ranks, false);
+	t->mcast_end = rgn->tx_next;
+	return done;
+}
+
+/* Send new items, as far as the congestion window and pacing allow. */
 static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stream *own = rgn->own;
-	u64 first = rgn->tx_next, base = gpe_window_base(rgn);
+	u64 first = rgn->tx_next, base = gpe_window_base(rgn), to;
 	struct gpe_set ranks;
 	bool done;
 
@@ -334,8 +359,12 @@ static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		return true;
 	/* The window does not protect a silent node. It will NACK these items. */
 	ranks = gpe_set_minus(rgn->receivers, own->held_without);
-	done = gpe_tx_range(ctx, rgn, ctx->ep.self, &rgn->tx_next,
-			    min(own->top, base + rgn->cc.cwnd), ranks, false);
+	to = min(own->top, base + rgn->cc.cwnd);
+	if (own->by_tree && gpe_mcast_use(ctx, rgn))
+		done = gpe_tx_with_mcast(ctx, rgn, to, ranks);
+	else
+		done = gpe_tx_range(ctx, rgn, ctx->ep.self, &rgn->tx_next, to,
+				    ranks, false);
 	/* If the output is full, the next step sends the rest of the batch. */
 	if (!done)
 		rgn->cork.push_seq = own->top;
@@ -400,14 +429,15 @@ static bool gpe_tx_retransmit(struct gpe_ctx *ctx, struct gpe_region *rgn,
 }
 
 /*
- * Lower *@pos to the position of this node's subtree in @s. Return false if an
- * ACK can wait for the children, because it would say nothing new.
+ * Lower *@pos to the position of this node's subtree in @s, and tell in *@below whether
+ * that has listeners. Return false if an ACK would say nothing new, and can wait.
  */
 static bool gpe_tx_ack_subtree(struct gpe_region *rgn, struct gpe_stream *s,
-			       struct gpe_position *pos)
+			       struct gpe_position *pos, bool *below)
 {
 	struct gpe_forward *f = gpe_forward_of(rgn, s);
 
+	*below = !gpe_set_empty(f->listeners.subtrees);
 	if (!gpe_set_empty(gpe_tree_position(rgn, s, pos)) &&
 	    pos->cum <= f->acked.cum)
 		return false;
@@ -422,20 +452,22 @@ static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	u32 n, i, len, body, to = gpe_tree_upstream(rgn, s);
 	u8 *p = gpe_send_begin(ctx, gpe_dest_of(ctx, to), GPE_HDR_MAX);
 	struct gpe_range r[GPE_NACKS_MAX];
-	bool news;
+	bool news = true, below = false;
 
 	if (!p)
 		return false;
-	news = !s->by_tree || !rgn->tree.forward ||
-	       gpe_tx_ack_subtree(rgn, s, &pos);
+	if (s->by_tree && rgn->tree.forward)
+		news = gpe_tx_ack_subtree(rgn, s, &pos, &below);
 	n = gpe_nack_list(ctx, rgn, s->rank, r);
 	gpe_region_rearm(ctx, rgn);
 	body = gpe_wire_open(ctx, p, GPE_PK_ACK, ctx->ep.nodes[to].inc);
 	len = body + gpe_wire_body(p + body, rgn->mask, pos.cum, pos.stable,
 				   s->by_tree ? s->rank : n, rgn->tag, false,
 				   0);
-	if (s->by_tree)
+	if (s->by_tree) {
 		gpe_wire_by_tree(p + body, n);
+		gpe_wire_listeners(p + body, s->mcast_score, below);
+	}
 	for (i = 0; i < n; i++)
 		len += gpe_wire_range(p + len, r[i].from, r[i].to);
 	gpe_wire_close(p, len);
@@ -481,9 +513,11 @@ static bool gpe_tx_forward(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	struct gpe_forward *f = gpe_forward_of(rgn, s);
 	struct gpe_position pos = {};
 
-	if (s->by_tree && !gpe_set_empty(to)) {
-		if (!gpe_tx_range(ctx, rgn, s->rank, &f->next, s->cum, to,
-				  false))
+	if (s->by_tree) {
+		if (gpe_set_empty(to))
+			f->next = s->cum + 1;
+		else if (!gpe_tx_range(ctx, rgn, s->rank, &f->next, s->cum, to,
+				       false))
 			return false;
 		if (f->poll && !gpe_tx_status(ctx, rgn, s, f->next - 1,
 					      gpe_tree_position(rgn, s, &pos)))
@@ -530,6 +564,10 @@ static bool gpe_region_tx(struct gpe_ctx *ctx, struct gpe_region *rgn)
 			return false;
 	if (closing || !gpe_tx_new(ctx, rgn))
 		return closing;
+	if (rgn->tree.mcast_next < rgn->tree.mcast_end &&
+	    !gpe_tx_range(ctx, rgn, rgn->self, &rgn->tree.mcast_next,
+			  rgn->tree.mcast_end - 1, GPE_SET_NONE, false))
+		return false;
 	/* Last, since only a forwarded stream has a fallback if pacing starves it. */
 	gpe_set_for_each(rank, rgn->tree.due)
 		if (!gpe_tx_forward(ctx, rgn, gpe_stream(rgn, rank)))

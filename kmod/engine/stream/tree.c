@@ -7,6 +7,7 @@
  *
  * The sequencer has index 0, and the other nodes follow by rank. A sender sends
  * to the indices up to GPE_FANOUT, and to its own children.
+ * IP multicast is a shortcut for new items only; see "Rules of IP multicast".
  */
 #include "stream/tree.h"
 #include "base/ctx.h"
@@ -64,9 +65,14 @@ void gpe_tree_rx(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	struct gpe_forward *f;
 
 	s->by_tree = by_tree;
+	/* The tree may have stalled because IP multicast has failed. */
+	if (!by_tree)
+		s->mcast_score = 0;
 	if (!rgn->tree.forward)
 		return;
 	f = gpe_forward_of(rgn, s);
+	if (!by_tree)
+		f->listeners = (struct gpe_listeners){};
 	f->next = max(f->next, (by_tree ? s->stable : s->cum) + 1);
 	f->ack_now |= by_tree && ack_now;
 	f->poll |= by_tree && poll;
@@ -131,6 +137,7 @@ void gpe_tree_rx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	}
 	s = gpe_stream(rgn, ack->origin);
 	f = gpe_forward_of(rgn, s);
+	gpe_mcast_rx_ack(&f->listeners, rank, ack);
 	child = &f->child[gpe_set_index(rgn->tree.children, rank)];
 	child->cum = max(child->cum, ack->cum);
 	child->stable = max(child->stable, ack->stable);
@@ -162,6 +169,8 @@ static void gpe_tree_switch(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		pa->stable = 0;
 		pa->progress_ns = ctx->now;
 	}
+	rgn->tree.listeners = (struct gpe_listeners){};
+	rgn->tree.mcast_end = 0;
 	rgn->tree.since_ns = ctx->now;
 	rgn->status_to = rgn->receivers;
 	gpe_region_schedule(ctx, rgn);
@@ -190,4 +199,71 @@ void gpe_tree_progress(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	if (!rgn->own->by_tree && gpe_set_empty(rgn->own->held_without) &&
 	    gpe_tree_is_fast(ctx, rgn))
 		gpe_tree_switch(ctx, rgn, true);
+}
+
+/* ---- IP multicast ---- */
+
+#define GPE_MCAST_TRIAL_NS (1000 * GPE_MS)
+/* A multicast adds 1 to gpe_stream.mcast_score, and a retransmission costs this. */
+#define GPE_MCAST_COST 8
+#define GPE_MCAST_SCORE_INIT (4 * GPE_MCAST_COST)
+#define GPE_MCAST_SCORE_MAX (16 * GPE_MCAST_COST)
+
+bool gpe_mcast_use(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	struct gpe_tree *t = &rgn->tree;
+
+	/* A node outside the region could not slow the stream down. */
+	if (!ctx->n_discovering || rgn->n < ctx->ep.n)
+		return false;
+	if (!gpe_set_empty(t->listeners.subtrees))
+		return true;
+	/* Rate limits do not apply to multicast. */
+	if (ctx->now >= t->trial_at &&
+	    !gpe_set_intersects(rgn->receivers, ctx->paced)) {
+		t->trial_at = ctx->now + GPE_MCAST_TRIAL_NS;
+		t->trial_seq = rgn->tx_next;
+	}
+	/* Parents stop forwarding before the sender learns of the listeners. */
+	return rgn->own->stable < t->trial_seq;
+}
+
+void gpe_mcast_rx_ack(struct gpe_listeners *l, u32 rank,
+		      const struct gpe_pkt_ack *ack)
+{
+	gpe_set_del(&l->nodes, rank);
+	gpe_set_del(&l->subtrees, rank);
+	if (ack->listener)
+		gpe_set_add(&l->nodes, rank);
+	if (ack->listeners)
+		gpe_set_add(&l->subtrees, rank);
+}
+
+bool gpe_mcast_rx(struct gpe_ctx *ctx, struct gpe_stream *s,
+		  const struct gpe_pkt *pkt)
+{
+	u64 seq = pkt->data.base;
+
+	if (pkt->mcast) {
+		if (ctx->now < s->mcast_holddown)
+			return false;
+		if (!s->mcast_score) {
+			s->mcast_score = GPE_MCAST_SCORE_INIT;
+			s->mcast_first = seq;
+		} else if (s->mcast_score < GPE_MCAST_SCORE_MAX) {
+			s->mcast_score++;
+		}
+		gpe_count(ctx, GPE_CNT_RX_IP_MULTICAST);
+		return true;
+	}
+	/* Only a datagram that fills a gap in the multicasts shows a loss. */
+	if (!s->mcast_score || seq <= max(s->cum, s->mcast_first) ||
+	    seq > s->top)
+		return true;
+	s->mcast_score -= min_t(u8, s->mcast_score, GPE_MCAST_COST);
+	if (!s->mcast_score) {
+		s->mcast_holddown = ctx->now + 2 * ctx->cfg.detect_ns;
+		gpe_count(ctx, GPE_CNT_IP_MULTICAST_LOST);
+	}
+	return true;
 }

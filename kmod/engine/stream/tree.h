@@ -5,6 +5,7 @@
 
 #include "stream/region.h"
 
+struct gpe_pkt;
 struct gpe_pkt_ack;
 
 /**
@@ -22,6 +23,7 @@ struct gpe_position {
  * @next: first item not yet forwarded
  * @ack_now: the last item to forward has requested an immediate ACK
  * @poll: forward a STATUS to the children that lag
+ * @listeners: among the children
  * @acked: the position of this node's subtree in its last ACK
  * @child: the subtree of each of gpe_tree.children, by gpe_set_index()
  */
@@ -29,6 +31,7 @@ struct gpe_forward {
 	u64 next;
 	bool ack_now;
 	bool poll;
+	struct gpe_listeners listeners;
 	struct gpe_position acked;
 	struct gpe_position child[GPE_FANOUT_DEFAULT];
 };
@@ -41,10 +44,12 @@ static inline struct gpe_forward *gpe_forward_of(struct gpe_region *rgn,
 }
 
 /* Return the children to which this node forwards @s. */
-static inline struct gpe_set gpe_tree_children(const struct gpe_region *rgn,
+static inline struct gpe_set gpe_tree_children(struct gpe_region *rgn,
 					       const struct gpe_stream *s)
 {
-	return gpe_set_minus(rgn->tree.children, gpe_set_of(s->rank));
+	return gpe_set_minus(gpe_set_minus(rgn->tree.children,
+					   gpe_set_of(s->rank)),
+			     gpe_forward_of(rgn, s)->listeners.nodes);
 }
 
 /* Return the rank of the node to which ACKs for @s go. */
@@ -74,5 +79,13 @@ struct gpe_set gpe_tree_position(struct gpe_region *rgn, struct gpe_stream *s,
 void gpe_tree_timeout(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* The stable mark of this node's stream has advanced: return to the tree if due. */
 void gpe_tree_progress(struct gpe_ctx *ctx, struct gpe_region *rgn);
+/* Return true if the next items of this node's stream are to go by IP multicast. */
+bool gpe_mcast_use(struct gpe_ctx *ctx, struct gpe_region *rgn);
+/* Update @l from the ACK of node @rank. */
+void gpe_mcast_rx_ack(struct gpe_listeners *l, u32 rank,
+		      const struct gpe_pkt_ack *ack);
+/* Learn from the DATA @pkt whether IP multicast of @s works. False: ignore @pkt. */
+bool gpe_mcast_rx(struct gpe_ctx *ctx, struct gpe_stream *s,
+		  const struct gpe_pkt *pkt);
 
 #endif /* GPE_STREAM_TREE_H */

@@ -15,6 +15,8 @@
 #define GPE_FLAG_REPAIR	2
 #define GPE_FLAG_ACK_NOW 4
 #define GPE_FLAG_TREE 8
+#define GPE_FLAG_LISTENER 0x10
+#define GPE_FLAG_LISTENERS 0x20
 #define GPE_FLAG_WIDE 0x80 /* struct gpe_w_wide follows */
 #define GPE_ITEM_DST 4
 #define GPE_LEVEL_FRAG	0x80
@@ -31,7 +33,7 @@ u32 gpe_wire_open(struct gpe_ctx *ctx, u8 *p, enum gpe_pkt_type type,
 
 	w->clear.magic = cpu_to_be16(GPE_MAGIC);
 	w->clear.version = gpe_own_version(ctx);
-	w->clear.zero = 0;
+	w->clear.flags = 0;
 	w->clear.key_id = cpu_to_be32(ctx->key_id);
 	w->clear.src_inc = cpu_to_be64(ctx->inc);
 	w->clear.number = cpu_to_be64(++ctx->tx_number);
@@ -129,6 +131,12 @@ void gpe_wire_by_tree(u8 *p, u32 ranges)
 
 	w->flags |= GPE_FLAG_TREE;
 	w->items |= ranges;
+}
+
+void gpe_wire_listeners(u8 *p, bool self, bool below)
+{
+	((struct gpe_w_stream *)p)->flags |=
+		self * GPE_FLAG_LISTENER | (self || below) * GPE_FLAG_LISTENERS;
 }
 
 u32 gpe_wire_range(u8 *p, u64 from, u64 to)
@@ -646,6 +654,12 @@ static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack,
 	ack->origin = ack->by_tree ? body.nr : 0;
 	ack->n = ack->by_tree ? w->items : body.nr;
 	ack->held = 0;
+	if (ack->by_tree) {
+		ack->listener = w->flags & GPE_FLAG_LISTENER;
+		ack->listeners = w->flags & GPE_FLAG_LISTENERS;
+		if (ack->listeners && !status)
+			body.flags &= ~(GPE_FLAG_LISTENER | GPE_FLAG_LISTENERS);
+	}
 	if (!body.len || (body.flags & ~GPE_FLAG_TREE) > GPE_FLAG_DIR ||
 	    (ack->by_tree ? body.nr >= GPE_NODES_MAX || ack->n > GPE_NACKS_MAX :
 			    w->items || body.nr > GPE_NACKS_MAX) ||
@@ -791,6 +805,16 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 	}
 }
 
+/* Only DATA of a stream in the tree may be multicast, and it is never relayed. */
+static bool gpe_mcast_valid(const struct gpe_w_head *w, u32 hdr_len)
+{
+	const struct gpe_w_stream *body = (const void *)(w + 1);
+
+	return w->clear.flags == GPE_CLEAR_MCAST && w->type == GPE_PK_DATA &&
+	       !w->hop && hdr_len >= sizeof(*w) + sizeof(*body) &&
+	       body->flags & GPE_FLAG_TREE;
+}
+
 int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 		    struct gpe_pkt *pkt)
 {
@@ -810,7 +834,8 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 	if (hdr_len < GPE_WIRE_HDR || hdr_len > GPE_HDR_MAX ||
 	    hdr_len > ev->hdr_len)
 		return GPE_BAD(SHORT);
-	if (w->clear.zero ||
+	pkt->mcast = w->clear.flags;
+	if ((unlikely(pkt->mcast) && !gpe_mcast_valid(w, hdr_len)) ||
 	    (unlikely(w->hop) &&
 	     (w->hop > GPE_HOP_SECOND || !w->dst_inc ||
 	      ev->len > GPE_DGRAM_MAX - !!w->clear.key_id * GPE_AUTH_TAG_LEN)))

@@ -111,6 +111,8 @@ struct gpe_pkt_ack {
 	u64 held; /* STATUS: see struct gpe_stream; 0: none */
 	struct gpe_set held_without;
 	bool by_tree; /* ACK: speaks for a subtree; STATUS: is forwarded */
+	bool listener; /* if @by_tree: the source gets the stream by IP multicast */
+	bool listeners; /* if @by_tree: any node of its subtree does */
 	u16 origin; /* if @by_tree: rank of the stream's sender */
 	u8 n;
 	struct gpe_range nack[GPE_NACKS_MAX];
@@ -339,6 +341,7 @@ struct gpe_pkt {
 	u64 dst_inc;		/* destination incarnation; 0: any */
 	u64 epoch;		/* sender's current epoch, 0: none */
 	u64 local_hash; /* see struct gpe_ev_packet */
+	bool mcast; /* has GPE_CLEAR_MCAST, however it has arrived */
 	bool fresh; /* verified, and with the highest number so far on its path */
 	u32 len;
 	void *buf;
@@ -456,6 +459,8 @@ bool gpe_wire_can_shorten(const struct gpe_msg *msg,
 void gpe_wire_ack_now(u8 *p);
 /* Mark the body at @p as travelling along the tree; an ACK has @ranges NACK ranges. */
 void gpe_wire_by_tree(u8 *p, u32 ranges);
+/* State in the ACK body at @p whether this node, or any below it, is a listener. */
+void gpe_wire_listeners(u8 *p, bool self, bool below);
 
 /* Return true if @pkt belongs to another epoch; such stream packets are ignored. */
 static inline bool gpe_other_epoch(const struct gpe_ctx *ctx,

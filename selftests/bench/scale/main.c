@@ -22,12 +22,16 @@ static const char usage[] =
 	"  crash[:K]   the last node stops, or the last K\n"
 	"  split:K     the last K nodes are cut off, and stop after the next "
 	"view\n"
+	"  block:A:B   IP multicast stops reaching the nodes A to B\n"
 	"  wait:MS     time passes\n"
 	"Settings, with their defaults:\n"
 	"  heartbeat=100 detect=1200   ms\n"
 	"  mbit=0 queue=0   each node's outgoing link, and its queue in KiB; "
 	"0: no limit\n"
 	"  loss=0           datagrams lost, of a million\n"
+	"  mcast=0          1, before cold: the network has IP multicast\n"
+	"  rcvbuf=0         receive queue limit of later joins, KiB; 0: "
+	"default\n"
 	"  count=1024 size=64 order=3   messages; order: 1 FIFO, 2 causal, 3 "
 	"total, 4 safe\n"
 	"  gap=10           mean us between messages; from 10000 on, each is "
@@ -194,6 +198,7 @@ static const char *type_name(u32 type)
 		NAME(ACCEPT),  NAME(ACCEPTED), NAME(INSTALL),	NAME(GET),
 		NAME(PART),    NAME(DATA),     NAME(ACK),	NAME(STATUS),
 		NAME(REPAIR),  NAME(CREDIT),   NAME(REPORT),	NAME(FLUSHED),
+		NAME(HELLO),
 	};
 
 	return names[type] ?: "other";
@@ -408,6 +413,8 @@ static void send(void)
 		net_run(set.gap * US);
 	}
 	wait_for(settled, 20 * US, "a message is missing");
+	if (traffic.ballot_at)
+		fail("the node view has changed");
 	printf("%s:", phase);
 	if (set.gap < TIMED_GAP)
 		figure("rate", set.count * 1000 / elapsed_ms(began));
@@ -454,9 +461,9 @@ static bool apply_setting(const char *arg)
 		u64 *value;
 	} known[] = {
 #define S(name) { #name, &set.name }
-		S(heartbeat), S(detect), S(mbit), S(queue),
-		S(loss),      S(seed),	 S(size), S(order),
-		S(count),     S(gap),	 S(from), S(senders),
+		S(heartbeat), S(detect),  S(mbit),  S(queue),  S(loss),
+		S(seed),      S(size),	  S(order), S(count),  S(gap),
+		S(from),      S(senders), S(mcast), S(rcvbuf),
 	};
 	char name[32];
 	u64 value;
@@ -499,6 +506,9 @@ static bool run_phase(const char *arg)
 		lose(a, true);
 	else if (sscanf(arg, "split:%u", &a) == 1)
 		lose(a, false);
+	else if (sscanf(arg, "block:%u:%u", &a, &b) == 2)
+		while (a <= b && a < n_nodes)
+			nodes[a++].no_mcast = true;
 	else if (sscanf(arg, "wait:%u", &a) == 1)
 		net_run(a * MS);
 	else

@@ -20,13 +20,13 @@ struct input {
 	u32 len;
 	union {
 		struct {
-			u32 id, n_nodes, heartbeat, detect;
+			u32 id, n_nodes, heartbeat, detect, mcast;
 		} start;
 		struct {
 			u32 path, more;
 		} packet;
 		struct {
-			u32 group, tag, size, order;
+			u32 group, tag, size, order, limit;
 		} msg;
 		struct {
 			u64 sent;
@@ -89,14 +89,19 @@ static void inspect(const struct gpe_shim_buf *buf, u8 type)
 			max(traffic.promise_max, be32_to_cpu(ballot->total));
 }
 
-static void unicast(struct node *from, u32 to, struct gpe_shim_buf *buf)
+/* Count a datagram, and return its departure(). */
+static u64 depart(struct node *from, const struct gpe_shim_buf *buf)
 {
-	u64 at = departure(from, buf->len);
 	u8 type = host_packet_type(buf);
 
 	traffic.datagrams[type]++;
 	traffic.bytes[type] += buf->len;
 	traffic.by_node[from - nodes] += net_counts(type);
+	return departure(from, buf->len);
+}
+
+static void carry(struct node *from, u32 to, u64 at, struct gpe_shim_buf *buf)
+{
 	if (!at || (set.loss && net_random(1000000) < set.loss)) {
 		traffic.dropped++;
 		return;
@@ -110,17 +115,29 @@ static void unicast(struct node *from, u32 to, struct gpe_shim_buf *buf)
 						    .buf = buf });
 }
 
+/* The datagram takes the sender's link once, and each copy is lost by itself. */
+static void multicast(struct node *from, struct gpe_shim_buf *buf)
+{
+	u64 at = depart(from, buf);
+
+	for_each_running(nd)
+		if (nd != from && !nd->no_mcast)
+			carry(from, nd - nodes, at, buf);
+}
+
 static void transmit(struct host *h, const struct gpe_act_send *send,
 		     struct gpe_shim_buf *buf)
 {
+	struct node *from = container_of(h, struct node, host);
 	u32 i;
 
 	if (replaying)
 		return;
 	inspect(buf, host_packet_type(buf));
+	if (send->mcast)
+		multicast(from, buf);
 	for (i = 0; i < send->to.n; i++)
-		unicast(container_of(h, struct node, host), send->to.path[i],
-			buf);
+		carry(from, send->to.path[i], depart(from, buf), buf);
 }
 
 /* ---- a node ---- */
@@ -211,11 +228,12 @@ static void start(struct node *nd, const struct input *in)
 	}
 	ev = (struct gpe_event){ .type = GPE_EV_BEARERS };
 	ev.bearers.count = 1;
+	ev.bearers.discovering = in->start.mcast;
 	ev.bearers.wall_ns = WALL + now;
 	steps(nd, &ev);
 }
 
-static void join(struct node *nd, u32 group)
+static void join(struct node *nd, u32 group, u32 limit)
 {
 	struct member *m = calloc(1, sizeof(*m));
 	struct gpe_event ev = { .type = GPE_EV_JOIN };
@@ -225,7 +243,7 @@ static void join(struct node *nd, u32 group)
 	snprintf(name, sizeof(name), "g%u", group);
 	host_add_group(&nd->host, &m->group, name);
 	host_bind(&nd->host, &m->sock, &m->group, false, &ev);
-	ev.join.limit = GPE_MSG_MAX + GPE_LIMIT_SLACK;
+	ev.join.limit = limit;
 	ev.join.props.perm.mode = GPE_MODES;
 	ev.join.ident = gpe_ident_new(1, 0, 0, "scale", 5);
 	steps(nd, &ev);
@@ -299,7 +317,7 @@ static int input(struct node *nd, struct input in, struct gpe_shim_buf *buf)
 		steps(nd, &ev);
 		break;
 	case JOIN:
-		join(nd, in.msg.group);
+		join(nd, in.msg.group, in.msg.limit);
 		break;
 	case SEND:
 		ret = submit(nd, &in);
@@ -319,13 +337,16 @@ void node_start(struct node *nd)
 	input(nd,
 	      (struct input){ .type = START,
 			      .start = { nd - nodes + 1, n_nodes, set.heartbeat,
-					 set.detect } },
+					 set.detect, !!set.mcast } },
 	      NULL);
 }
 
 void node_join(struct node *nd, u32 group)
 {
-	input(nd, (struct input){ .type = JOIN, .msg.group = group }, NULL);
+	struct input in = { .type = JOIN, .msg.group = group };
+
+	in.msg.limit = max(set.rcvbuf << 10, GPE_MSG_MAX + GPE_LIMIT_SLACK);
+	input(nd, in, NULL);
 }
 
 int node_send(struct node *nd, u32 group, u32 tag)

@@ -15,7 +15,7 @@
 
 /* Given as NAME=VALUE; main.c describes them. */
 struct settings {
-	u64 heartbeat, detect, mbit, queue, loss, seed;
+	u64 heartbeat, detect, mbit, queue, loss, seed, mcast, rcvbuf;
 	u64 size, order, count, gap, from, senders;
 };
 
@@ -36,6 +36,7 @@ struct node {
 	u64 timer_at; /* of its earliest timer event in the queue */
 	u64 link_free_at; /* when its outgoing link has sent all it holds */
 	bool cut_off; /* hears, and is heard by, only nodes that are cut off */
+	bool no_mcast; /* IP multicast does not reach it */
 	long memory; /* bytes that its engine has allocated */
 	FILE *trace; /* receives all its inputs */
 };

@@ -7,6 +7,9 @@
  * discovery_race hello: wait on eth0 for a node's multicast HELLO. Then resend
  * it until killed, each time with a new node ID and from a new port.
  *
+ * discovery_race behind: the same, but slowly, and with each HELLO at the end of a
+ * GSO packet whose other datagrams claim to be the IP multicast of a stream.
+ *
  * discovery_race swap V4 V6 ROUNDS: run in the namespace of that node, whose
  * only bearer has the address V4. Delete that bearer and add one for V6 in a
  * single netlink send, so that only packets that are already queued can be
@@ -15,8 +18,10 @@
 #include <arpa/inet.h>
 #include <blake2.h>
 #include <net/if.h>
+#include <netinet/udp.h>
 #include <netlink/genl/ctrl.h>
 #include <netlink/genl/genl.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +30,7 @@
 #include "gsock.h"
 
 enum { HELLO_LEN = 73, OFFSET_ID = 36, OFFSET_INC = 8, OFFSET_HASH = 65 };
+enum { OFFSET_FLAGS = 3, FLAG_MCAST = 1 };
 
 static void die(const char *what)
 {
@@ -47,7 +53,21 @@ static void put_addr_hash(char *to, int fd)
 	memcpy(to, out, 8);
 }
 
-static void forge_hellos(void)
+static void send_behind_stream(int fd, const char *hello)
+{
+	static char dgram[4][1400];
+	int size = sizeof(dgram[0]), i;
+
+	for (i = 0; i < 4; i++) {
+		memcpy(dgram[i], hello, HELLO_LEN);
+		dgram[i][OFFSET_FLAGS] = i < 3 ? FLAG_MCAST : 0;
+	}
+	if (setsockopt(fd, SOL_UDP, UDP_SEGMENT, &size, sizeof(size)) ||
+	    send(fd, dgram, 3 * size + HELLO_LEN, 0) < 0)
+		die("discovery_race: GSO");
+}
+
+static void forge_hellos(bool behind)
 {
 	struct sockaddr_in all = { .sin_family = AF_INET,
 				   .sin_port = htons(GSOCK_PORT_DEFAULT) };
@@ -74,9 +94,12 @@ static void forge_hellos(void)
 		if (connect(fd, (struct sockaddr *)&all, sizeof(all)))
 			die("discovery_race: connect");
 		put_addr_hash(buf + OFFSET_HASH, fd);
-		send(fd, buf, HELLO_LEN, 0);
+		if (behind)
+			send_behind_stream(fd, buf);
+		else
+			send(fd, buf, HELLO_LEN, 0);
 		close(fd);
-		usleep(500);
+		usleep(behind ? 200000 : 500);
 	}
 }
 
@@ -159,7 +182,9 @@ static int run_rounds(int left)
 int main(int argc, char **argv)
 {
 	if (argc == 2 && !strcmp(argv[1], "hello"))
-		forge_hellos();
+		forge_hellos(false);
+	if (argc == 2 && !strcmp(argv[1], "behind"))
+		forge_hellos(true);
 	if (argc != 5 || strcmp(argv[1], "swap") ||
 	    inet_pton(AF_INET, argv[2], v4) != 1 ||
 	    inet_pton(AF_INET6, argv[3], v6) != 1 || gsock_ctx_new(&ctx))

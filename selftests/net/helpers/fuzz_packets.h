@@ -44,7 +44,7 @@ enum {
 
 /* Offsets in the common header. */
 enum {
-	HOSTILE_AT_ZERO = 3,
+	HOSTILE_AT_FLAGS = 3,
 	HOSTILE_AT_SRC_INC = 8,
 	HOSTILE_AT_NUMBER = 16,
 	HOSTILE_AT_TYPE = 32,
@@ -313,7 +313,7 @@ static inline bool hostile_mutate_header(struct hostile_corpus *c,
 		return true;
 	case HOSTILE_ZERO:
 		if (hostile_rand(c, 2))
-			hostile_change(c, p->data + HOSTILE_AT_ZERO, 1);
+			p->data[HOSTILE_AT_FLAGS] = 2 + hostile_rand(c, 254);
 		else
 			p->data[HOSTILE_AT_HOP] = 3 + hostile_rand(c, 253);
 		return true;

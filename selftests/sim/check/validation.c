@@ -40,7 +40,7 @@ struct block {
  * @created: when the engine was created
  * @own: index + 1 of its incarnation, or 0
  * @expected: its expected votes at the last check
- * @highest: per path: the highest number accepted from the incarnation there
+ * @highest: per path: the highest unicast accepted from the incarnation there
  * @size: entries of the hash table @block, a power of two
  * @n: entries in use
  */
@@ -282,6 +282,10 @@ static void check_packet(struct sim_node *n, const struct gpe_ev_packet *packet)
 			      "node %u takes the old datagram %llu on path %u "
 			      "for a sign of life",
 			      n->index, number, path);
+	if (p->heard_ns > before.heard_ns && head->clear.flags)
+		sim_violation("replay",
+			      "node %u takes a multicast for a sign of life",
+			      n->index);
 	if (refused(n) != before.refused || engine->ctx.state == GPE_ST_STOPPED)
 		return;
 	if (before.relies)
@@ -293,7 +297,7 @@ static void check_packet(struct sim_node *n, const struct gpe_ev_packet *packet)
 		number = be64_to_cpu(head->clear.number);
 		/* note_accepted() may have moved the table. */
 		highest = &n->validation->highest[path];
-		if (inc == p->inc)
+		if (inc == p->inc && !head->clear.flags)
 			*highest = max(*highest, number);
 		if (!note_accepted(n, path, inc, number) && !find(inc)->resumed)
 			sim_violation("replay",

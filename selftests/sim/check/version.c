@@ -69,6 +69,9 @@ void version_check_packet(const struct sim_node *from, u32 path,
 	if (type == GPE_PK_REFUSE && to->host.engine &&
 	    be64_to_cpu(head->dst_inc) != to->host.engine->ctx.inc)
 		return;
+	/* IP multicast also reaches the nodes outside the epoch. */
+	if (head->clear.flags & GPE_CLEAR_MCAST)
+		return;
 	/* A sender cannot know that its peer has just restarted. */
 	if (gpe_speaks(&to->proto, version) || !to->host.engine ||
 	    gpe_peer_info(from->host.engine, path, &peer) ||

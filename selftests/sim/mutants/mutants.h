@@ -473,6 +473,22 @@
 	  "the ends of a detour are not made neighbors")                       \
 	X(PROBE_MEANS_QUEUE, "Queued heartbeats", "detour",                    \
 	  "probes without heartbeats are taken for a queue")                   \
+	X(MCAST_ANY_REGION, "Only to all", "congestion",                       \
+	  "IP multicast floods the nodes outside the region")                  \
+	X(MCAST_ALSO_FORWARDED, "Listeners", "multicast",                      \
+	  "a parent forwards items to a listener")                             \
+	X(MCAST_ONE_TRIAL, "Trial", "multicast",                               \
+	  "a stream never returns to IP multicast")                            \
+	X(MCAST_NEVER_GIVEN_UP, "Giving up", "multicast",                      \
+	  "a node remains a listener although it gets no multicast")           \
+	X(MCAST_NO_WINDOW, "Multicast window", "replay",                       \
+	  "the copy of a multicast is accepted")                               \
+	X(MCAST_SHARES_WINDOW, "Multicast window", "multicast",                \
+	  "multicasts and unicasts have one replay window")                    \
+	X(MCAST_NO_FLOOR, "Multicast window", "replay",                        \
+	  "a multicast may be arbitrarily older than the unicasts")            \
+	X(MCAST_SIGN_OF_LIFE, "No proof by multicast", "replay",               \
+	  "a multicast counts as a sign of life")                              \
 	X(LOSSY_NOT_PACED, "Pacing", "congestion",                             \
 	  "best-effort messages ignore the rate limit")                        \
 	X(NO_LOSSY_WINDOW, "Best-effort window", "congestion",                 \

@@ -323,6 +323,56 @@ static void random_loss(void)
 	at_least(load.bytes_per_s, 7000000, "bytes delivered per second");
 }
 
+/* Let node 0 send in a group on @members, with a tree and IP multicast. */
+static void form_multicast(u32 members)
+{
+	struct load load = {
+		.senders = bit(0), .level = GPE_FIFO, .gap_us = 500, .ms = 100
+	};
+
+	S.multicast = true;
+	gpe_shim_sets_max = GPE_SETS_DEFAULT;
+	gpe_shim_fanout = 2;
+	form_quiet_cluster();
+	join_group(members, BULK, false);
+	run_ms(2 * GPE_DETECT_NS / SIM_MS);
+	offer(&load);
+}
+
+/* A listener's port overflows, while the others get all multicasts. */
+static void multicast_short_queue(void)
+{
+	struct load load = {
+		.senders = bit(0), .level = GPE_FIFO, .gap_us = 500, .ms = 2000
+	};
+
+	form_multicast(all());
+	at_least(counter_sum(bit(slow_node()), GPE_CNT_RX_IP_MULTICAST), 100,
+		 "multicasts received");
+	*slow_port() = (struct sim_port){ .rate = 2 * MBIT,
+					  .queue = between(4, 10) * 1500 };
+	load.may_suspend = true;
+	offer(&load);
+	load.ms = 6000;
+	load.may_suspend = false;
+	offer(&load);
+	at_most(load.retransmits, load.items / 2, "retransmissions");
+	expect_utilisation(&load, 15);
+}
+
+/* No ACK of a node outside the group could slow the stream down. */
+static void multicast_bystander(void)
+{
+	struct load load = {
+		.senders = bit(0), .level = GPE_FIFO, .gap_us = 200, .ms = 1000
+	};
+
+	form_multicast(all() & ~bit(slow_node()));
+	*slow_port() = (struct sim_port){ .rate = 2 * MBIT, .queue = 15000 };
+	offer(&load);
+	at_most(slow_port()->dropped, 0, "packets dropped at the slow port");
+}
+
 const struct sim_scenario sim_scenarios_congestion[] = {
 	{ "deep-queue", "senders saturate 2 Mbit/s with a queue of seconds", 2,
 	  4, deep_queue },
@@ -344,5 +394,9 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  lossy_policer },
 	{ "random-loss", "a fast network loses a tenth of all packets", 3, 3,
 	  random_loss },
+	{ "multicast-short-queue", "IP multicast overflows a listener's port",
+	  4, 6, multicast_short_queue },
+	{ "multicast-bystander", "a node with a slow port is outside the group",
+	  5, 6, multicast_bystander },
 	{ 0 }
 };

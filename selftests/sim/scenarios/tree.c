@@ -27,6 +27,8 @@ static void expect_delivery(u32 sender, u32 ms, u32 late_ms)
 {
 	u32 read[SIM_NODES], n = 0, i;
 
+	if (S.failed)
+		return;
 	for (i = 0; i < S.n_nodes; i++)
 		read[i] = sock_of(i, 0)->n_read;
 	for (i = 0; i < ms / GAP_MS; i++) {
@@ -231,6 +233,128 @@ static void region_freed_in_cut(void)
 	expect_at_most(&base, 1, 3, "the cut names a freed region");
 }
 
+/* ---- IP multicast ---- */
+
+static u64 multicasts(u32 node)
+{
+	return counter_sum(bit(node), GPE_CNT_RX_IP_MULTICAST);
+}
+
+/* The nodes in @listeners must get each message by IP multicast, and only so. */
+static void expect_listeners(u32 sender, u32 listeners)
+{
+	u64 before[SIM_NODES], repairs, twice;
+	u32 i;
+
+	repairs = counter_sum(all(), GPE_CNT_TX_RETRANSMITS);
+	twice = counter_sum(all(), GPE_CNT_RX_DUPLICATES);
+	for (i = 0; i < S.n_nodes; i++)
+		before[i] = multicasts(i);
+	expect_delivery(sender, 20 * GAP_MS, 50);
+	for (i = 0; i < S.n_nodes; i++)
+		if (i != sender &&
+		    (multicasts(i) >= before[i] + 20) != (listeners >> i & 1))
+			sim_violation("multicast", "node %u has %llu of 20", i,
+				      multicasts(i) - before[i]);
+	if (counter_sum(all(), GPE_CNT_TX_RETRANSMITS) != repairs)
+		fail("multicast", "messages need repairs");
+	if (counter_sum(all(), GPE_CNT_RX_DUPLICATES) != twice)
+		fail("multicast", "messages arrive twice");
+}
+
+/* Form a tree whose sequencer uses IP multicast, and return that node. */
+static u32 form_listeners(void)
+{
+	u32 sender;
+
+	S.multicast = true;
+	form_tree();
+	sender = at_rank(0, 0);
+	expect_delivery(sender, 100, 100);
+	expect_listeners(sender, all());
+	return sender;
+}
+
+/* IP multicast stops reaching one node, then all, and then works again. */
+static void multicast_cut(void)
+{
+	u32 sender = form_listeners();
+	struct baseline base = take_baseline(all());
+
+	S.mcast_cut = bit(at_rank(between(1, S.n_nodes - 1), 0));
+	expect_delivery(sender, 700, 100);
+	expect_listeners(sender, all() & ~S.mcast_cut);
+	S.mcast_cut = all();
+	expect_delivery(sender, 700, 100);
+	expect_listeners(sender, 0);
+	S.mcast_cut = 0;
+	expect_delivery(sender, 4000, 100);
+	expect_listeners(sender, all());
+	expect_at_most(&base, 0, 0, "IP multicast has failed");
+}
+
+/*
+ * The link between the sender and a parent fails. The parent gets the stream through
+ * a relay, unless only its ACKs need one. Its children remain listeners.
+ */
+static void multicast_detour(void)
+{
+	u32 sender = form_listeners(), parent = at_rank(1, 0);
+	struct baseline base = take_baseline(all());
+
+	S.cut[sender][parent] = S.seed % 3 != 0;
+	S.cut[parent][sender] = S.seed % 3 != 1;
+	expect_delivery(sender, 8000, 100);
+	if (detour_relay(sender, parent) == SIM_NODES)
+		fail("detour", "the sender should use a relay");
+	expect_listeners(sender, all() & ~(S.cut[sender][parent] << parent));
+	expect_at_most(&base, 0, 0, "a link that has a detour");
+}
+
+/*
+ * Let a multicast be late by @ms, and be overtaken by a heartbeat with a much higher
+ * number. Return true if @leaf accepts it.
+ */
+static bool accepts_late(u32 sender, u32 leaf, u32 ms)
+{
+	struct gpe_event ping = { .type = GPE_EV_PING };
+	u64 before = multicasts(leaf);
+
+	if (S.failed)
+		return false;
+	tap(sender, leaf, GPE_PK_DATA, SIM_HOLD);
+	sim_multicast(sock_of(sender, 0), GPE_FIFO, 64);
+	run_ms(1);
+	S.node[sender].host.engine->ctx.tx_number += 4096;
+	ping.peer.path = sim_path(leaf, 0);
+	sim_node_step(&S.node[sender], &ping);
+	run_ms(ms);
+	tap_end();
+	sim_release();
+	run_ms(100);
+	return multicasts(leaf) > before;
+}
+
+/* An attacker copies, reflects and delays multicasts. */
+static void multicast_replay(void)
+{
+	u32 sender = form_listeners(), leaf = at_rank(S.n_nodes - 1, 0);
+	struct sim_route copy = attack_route(sender);
+	struct baseline base = take_baseline(all());
+
+	copy.types = BIT(GPE_PK_DATA);
+	copy.delay_ns = SIM_MS;
+	attack_forward(&copy, 200);
+	attack_reflect(sender, sim_path(leaf, 0), false, 200);
+	expect_listeners(sender, all());
+	run_ms(200);
+	if (!accepts_late(sender, leaf, 2))
+		fail("multicast", "a unicast makes a multicast look replayed");
+	if (accepts_late(sender, leaf, 3 * GPE_HEARTBEAT_NS / SIM_MS))
+		fail("replay", "an old multicast is accepted");
+	expect_at_most(&base, 0, 0, "multicasts were replayed");
+}
+
 const struct sim_scenario sim_scenarios_tree[] = {
 	{ "tree-link-drops", "a parent's data does not reach its child", 4, 9,
 	  tree_link_drops },
@@ -242,5 +366,11 @@ const struct sim_scenario sim_scenarios_tree[] = {
 	  region_late_data },
 	{ "region-freed-in-cut", "a promise names a region that others freed",
 	  5, 7, region_freed_in_cut },
+	{ "multicast-cut", "IP multicast fails for one node, then for all", 4,
+	  9, multicast_cut },
+	{ "multicast-detour", "a listener's link to the sender fails", 4, 9,
+	  multicast_detour },
+	{ "multicast-replay", "IP multicasts are copied, reflected and delayed",
+	  4, 9, multicast_replay },
 	{ 0 }
 };

@@ -201,7 +201,7 @@ static void gpe_expected_votes__none_with_discovery(void **state)
 	assert_int_equal(gpe_expected_votes(node), 2);
 	node->ctx.ep.n = 0;
 	node->ctx.state = GPE_ST_NORMAL;
-	node->n_discovering = 0;
+	node->ctx.n_discovering = 0;
 	add(net, 4, true);
 	assert_int_equal(gpe_expected_votes(node), 1);
 	u_free(net);

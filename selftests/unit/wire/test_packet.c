@@ -786,6 +786,42 @@ static void gpe_wire_decode__ack_ranges(void **state)
 	w_cases(&w, cases, ARRAY_SIZE(cases));
 }
 
+static void gpe_wire_decode__ip_multicast(void **state)
+{
+	static const struct w_case data[] = {
+		{ W_AT(clear.flags), 1, 0, 1 },
+		{ W_AT(clear.flags), 1, 3, 0 },
+		{ BODY + 25, 1, 1, 0 }, /* not along the tree */
+	};
+	static const struct w_case ack[] = {
+		{ W_AT(clear.flags), 1, GPE_CLEAR_MCAST, 0 },
+		{ BODY + 25, 1, 0x28, 1 },
+		{ BODY + 25, 1, 0x18, 0 }, /* a listener in a subtree without */
+	};
+	struct w_pkt w;
+
+	(void)state;
+	data_fill(&w);
+	w.p[BODY + 25] = 9;
+	w.p[W_AT(clear.flags)] = GPE_CLEAR_MCAST;
+	assert_int_equal(w_decode(&w), 0);
+	assert_true(w_out.mcast);
+	w_cases(&w, data, ARRAY_SIZE(data));
+	put_unaligned_be64(1, w.p + W_AT(dst_inc));
+	w.p[W_AT(hop)] = GPE_HOP_FIRST;
+	assert_int_equal(w_decode(&w), GPE_BAD(MALFORMED));
+	w.p[W_AT(clear.flags)] = 0;
+	assert_int_equal(w_decode(&w), 0);
+	ack_fill(&w, GPE_PK_ACK);
+	gpe_wire_by_tree(w.p + BODY, 2);
+	gpe_wire_listeners(w.p + BODY, true, true);
+	assert_int_equal(w_decode(&w), 0);
+	assert_true(w_out.ack.listener && w_out.ack.listeners);
+	w_cases(&w, ack, ARRAY_SIZE(ack));
+	w.p[W_AT(type)] = GPE_PK_STATUS;
+	assert_int_equal(w_decode(&w), GPE_BAD(MALFORMED));
+}
+
 static void gpe_wire_decode__max_nack_ranges(void **state)
 {
 	struct w_pkt w;
@@ -941,6 +977,7 @@ int main(void)
 		cmocka_unit_test(gpe_wire_fragment__equal_datagrams),
 		cmocka_unit_test(gpe_wire_decode__control_items),
 		cmocka_unit_test(gpe_wire_decode__ack_ranges),
+		cmocka_unit_test(gpe_wire_decode__ip_multicast),
 		cmocka_unit_test(gpe_wire_decode__max_nack_ranges),
 		cmocka_unit_test(gpe_wire_decode__repair_ranges),
 		cmocka_unit_test(gpe_wide_get__generation),
