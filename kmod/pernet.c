@@ -168,7 +168,9 @@ static int __net_init gsk_net_init(struct net *net)
 	gsk_view_charge_init(gn);
 	init_llist_head(&gn->wake_list);
 	xa_init_flags(&gn->socks, XA_FLAGS_LOCK_BH | XA_FLAGS_ACCOUNT);
-	xa_init_flags(&gn->open, XA_FLAGS_ALLOC | XA_FLAGS_ACCOUNT);
+	/* The two locks have one lockdep class, so both are taken with BHs off. */
+	xa_init_flags(&gn->open,
+		      XA_FLAGS_LOCK_BH | XA_FLAGS_ALLOC | XA_FLAGS_ACCOUNT);
 	INIT_WORK(&gn->work, gsk_net_work);
 	gsk_run_timer_init(gn);
 	return gsk_sysctl_init(gn);

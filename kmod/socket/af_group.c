@@ -261,7 +261,7 @@ static int gsk_release(struct socket *sock)
 		return 0;
 	net = sock_net(sk);
 	/* If gsk_create() has failed, the index may belong to another socket. */
-	xa_cmpxchg(&gsk_sk(sk)->gn->open, gsk_sk(sk)->index, sk, NULL, 0);
+	xa_cmpxchg_bh(&gsk_sk(sk)->gn->open, gsk_sk(sk)->index, sk, NULL, 0);
 	sock_prot_inuse_add(net, &gsk_proto, -1);
 	gsk_acct_set_sock(gsk_sk(sk)->acct, NULL);
 	sock_orphan(sk);
@@ -363,7 +363,8 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	timer_setup(&gsk->xfer.accept_timer, gsk_xfer_accept_timer, 0);
 	gsk_obj_created(GSK_OBJ_SOCK);
 	sock_prot_inuse_add(net, &gsk_proto, 1);
-	if (!xa_alloc(&gsk->gn->open, &gsk->index, gsk, xa_limit_31b, GFP_KERNEL))
+	if (!xa_alloc_bh(&gsk->gn->open, &gsk->index, gsk, xa_limit_31b,
+			 GFP_KERNEL))
 		return 0;
 	gsk_release(sock);
 	return -ENOMEM;

@@ -85,11 +85,11 @@ static int gsk_diag_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	int err = 0;
 
 	while (!err) {
-		xa_lock(&gn->open);
+		xa_lock_bh(&gn->open);
 		gsk = xa_find(&gn->open, &index, ULONG_MAX, XA_PRESENT);
 		if (gsk)
 			sock_hold(&gsk->sk);
-		xa_unlock(&gn->open);
+		xa_unlock_bh(&gn->open);
 		if (!gsk)
 			break;
 		err = gsk_diag_fill(skb, cb, gsk);
