@@ -137,18 +137,26 @@ static void clones_rejoin(void)
  */
 static void clone_outlived(void)
 {
+	struct sim_node *clone = &S.node[SIM_COPY];
 	u64 end;
 
 	S.copied = bit(0);
-	S.detects_rollback = true;
 	form_quiet_cluster();
+	crash(bit(2));
+	expect_view(bit(0) | bit(1), BOUND_MS, "the others should continue");
+	/* The peer receives nothing of the clone's first incarnation. */
+	split(bit(0), true);
 	snapshot_take();
-	run_ms(1000);
-	snapshot_resume(true);
+	snapshot_resume(false);
+	sim_node_bearer(clone, false);
+	split(bit(0), false);
+	sim_node_bearer(clone, true);
 	end = S.now + BOUND_MS * SIM_MS;
-	while (!S.failed && info_of(1).state == GPE_ST_NORMAL && S.now < end)
-		run_ms(1);
+	while (!S.failed && state_is(1, GPE_ST_NORMAL) && S.now < end)
+		run_steps(1);
 	snapshot_discard();
+	expect_view(bit(0) | bit(1), 2 * BOUND_MS,
+		    "the original should rejoin");
 }
 
 /*
@@ -196,8 +204,8 @@ const struct sim_scenario sim_scenarios_rollback[] = {
 	  restored_departed },
 	{ "clones-rejoin", "a node and its clone take new incarnations", 2, 3,
 	  clones_rejoin },
-	{ "clone-outlived", "a node returns after its clone has replaced it", 2,
-	  2, clone_outlived },
+	{ "clone-outlived", "a node returns after its clone has replaced it", 3,
+	  3, clone_outlived },
 	{ "predicted-nonces",
 	  "a restored node gets the responses to its original", 2, 2,
 	  predicted_nonces },
