@@ -43,7 +43,7 @@ static inline u32 gpe_wide_put(u8 *p, const struct gpe_set *mask, u64 tag,
 	w->sequencer = gpe_tag_to_wire(tag) >> 8;
 	w->holder = holder >> 8;
 	for (i = 1; i < GPE_SET_WORDS && i <= w->words; i++)
-		w->word[i - 1] = cpu_to_be64(mask->bits[i]);
+		w->word[i - 1] = gpe_set_word_to_wire(mask, i);
 	return len;
 }
 
@@ -61,7 +61,7 @@ static inline u32 gpe_wide_get(const u8 *p, u32 len, struct gpe_region_id *id)
 	id->tag = (u64)be32_to_cpu(w->generation) << 32;
 	size = sizeof(*w) + w->words * sizeof(__be64);
 	for (i = 1; size <= len && i < GPE_SET_WORDS && i <= w->words; i++)
-		id->mask.bits[i] = be64_to_cpu(w->word[i - 1]);
+		gpe_set_word_from_wire(&id->mask, i, w->word[i - 1]);
 	return size == gpe_wide_len(id->mask, id->tag) ? size : 0;
 }
 

@@ -42,6 +42,17 @@ static inline bool gpe_set_get(const u8 *p, u32 len, struct gpe_set *set)
 	return true;
 }
 
+/* Word @i of @set; @i is below GPE_SET_WORDS. */
+static inline __be64 gpe_set_word_to_wire(const struct gpe_set *set, u32 i)
+{
+	return cpu_to_be64(set->bits[i]);
+}
+
+static inline void gpe_set_word_from_wire(struct gpe_set *set, u32 i, __be64 w)
+{
+	set->bits[i] = be64_to_cpu(w);
+}
+
 /* A set of ranks below 64, in a field of fixed size. */
 static __always_inline __be64 gpe_set_low_to_wire(struct gpe_set set)
 {
