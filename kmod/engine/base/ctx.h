@@ -294,10 +294,19 @@ static inline bool gpe_is_coordinator(const struct gpe_ctx *ctx)
 	return !ctx->ep.self;
 }
 
-/* Return the rank of a node in the current epoch, or -ENOENT. */
+/* Return the first slot of @id in gpe_ctx.ranks. Ids may follow a pattern. */
+static inline u32 gpe_rank_slot(u32 id)
+{
+	return (u64)(id * 0x61C88647U) * 4 * GPE_NODES_MAX >> 32;
+}
+
+/*
+ * Return the rank of a node in the current epoch, or -ENOENT. Until gpe_epoch_open()
+ * has filled the table, use gpe_epoch_rank().
+ */
 static inline int gpe_rank_of(const struct gpe_ctx *ctx, u32 id, u64 inc)
 {
-	u32 at = id, rank;
+	u32 at = gpe_rank_slot(id), rank;
 
 	do {
 		rank = ctx->ranks[at++ % ARRAY_SIZE(ctx->ranks)] - 1;

@@ -323,7 +323,7 @@ int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye)
 	ctx->ep.uniform = true;
 	memset(ctx->ranks, 0, sizeof(ctx->ranks));
 	for (i = 0; i < ctx->ep.n; i++) {
-		at = ctx->ep.nodes[i].id;
+		at = gpe_rank_slot(ctx->ep.nodes[i].id);
 		while (ctx->ranks[at % ARRAY_SIZE(ctx->ranks)])
 			at++;
 		ctx->ranks[at % ARRAY_SIZE(ctx->ranks)] = 1 + i;
