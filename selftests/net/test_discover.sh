@@ -129,7 +129,7 @@ check 'all nodes can be removed' nodes_down
 
 # GSO and GRO append a short datagram to the longer ones before it.
 hello_behind_stream() {
-	IPV=4 start_discovering 1 && link_up 2 || return
+	bridge_up && IPV=4 start_discovering 1 && link_up 2 || return
 	ip netns exec n2 discovery_race behind &
 	pid[hello]=$!
 	wait_for 20 prints '^10.0.0.2 .* discovered$' 1 peer show
