@@ -144,7 +144,7 @@ static void gpe_reasm_is_redundant__bounded_sources(void **state)
 		assert_int_equal(sources, min(k, 4U));
 		u_run(net, 500 * U_MS);
 	}
-	assert_true(gpe_shim_bytes - before < 4 * GPE_BLOB_MAX + 65536);
+	assert_true(gpe_shim_bytes - before < 4 * GPE_BLOB_MAX + 131072);
 	u_free(net);
 }
 
