@@ -207,7 +207,6 @@ def host_tests():
         make('checkpatch', 'static', 'build/linux/stamp'),
         make('cost', 'cost', 'build/cost/cost'),
         make('scale/all', 'scale', 'build/scale/scale'),
-        make('scale/256', 'scale ONLY=long-nodes-256', 'build/scale/scale'),
         make('coverage', 'coverage', ''),
         make('6.1/sparse', 'sparse KERNELS=6.1', 'build/6.1/gsock.ko'),
         make('sim/more-scenarios', 'sim-scenarios SCENARIO_SEEDS=7 FIRST=4', 'build/sim'),

@@ -6,8 +6,7 @@
 #	run.sh DIR [NODES ARGUMENT...]		DIR holds the program, see main.c
 #
 # With arguments, makes that one run and compares nothing. ONLY=REGEX selects runs by
-# their line in figures.txt, and KEEP=1 records their figures. Without ONLY, the runs
-# named long-* are left out: each takes minutes, or up to 10 GB.
+# their line in figures.txt, and KEEP=1 records their figures.
 #
 # In figures.txt, "= NAME NODES ARGUMENT..." starts a run, and its output follows. Less is
 # better, except for "rate". What follows "#" is not compared.
@@ -69,7 +68,6 @@ while read -ra word; do
 	selected=
 	echo "${word[*]}" >>figures
 	[[ ${word[*]} =~ ${ONLY:-.} ]] || continue
-	[[ -n ${ONLY:-} || ${word[1]} != long-* ]] || continue
 	selected=1
 	echo "${word[*]}"
 	run "${word[@]:2}" | tee -a figures
