@@ -335,6 +335,7 @@ enum gpe_ev_type {
  *	packet. Delivery and transmission are deferred to that step
  * @following: number of datagrams of @len bytes that follow back to back in @buf,
  *	and that the engine may take too. Needs @more
+ * @by_mcast: the datagram was sent to a multicast address
  * @ends: no event follows after the last of those
  * @taken: out: how many of them it has taken. If that ends the packet, @more is
  *	cleared
@@ -354,6 +355,7 @@ struct gpe_ev_packet {
 	u64 src_hash;
 	u32 following;
 	u32 taken;
+	bool by_mcast;
 	bool ends;
 	bool more;
 	bool discovered;

@@ -134,6 +134,12 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		gpe_count(&node->ctx, reason - 1);
 		return;
 	}
+	/* All nodes would reply to, or relay, any other packet. */
+	if (unlikely(ev->by_mcast) && !pkt->mcast &&
+	    (pkt->type != GPE_PK_HELLO || pkt->hop)) {
+		gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
+		return;
+	}
 	/* Dispatch stream items left over from a GRO batch (packet.more). */
 	if (pkt->type != GPE_PK_DATA)
 		gpe_log_poll(node);

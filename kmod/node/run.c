@@ -423,6 +423,7 @@ void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 	ev.packet.off = rx->off;
 	ev.packet.local_hash = READ_ONCE(rx->local_hash);
 	ev.packet.src_hash = rx->src_hash;
+	ev.packet.by_mcast = rx->by_mcast;
 	rx->off = end;
 	rx->discovered = false;
 	spin_lock_bh(&gn->lock);

@@ -65,6 +65,7 @@ static inline bool gsk_addr_equal(const struct gsk_addr *a,
  *	replayed; other CPUs read it
  * @local_hash: gsk_addr_hash() of the bearer
  * @src_hash: gsk_addr_hash() of the current source, if that is not a peer
+ * @by_mcast: the socket is bound to a multicast address
  * @congested: the socket has a backlog, so best-effort datagrams are dropped
  * @fresh: result of gsk_run_rx(), see struct gpe_ev_packet
  * @discovered: likewise
@@ -81,6 +82,7 @@ struct gsk_rx_state {
 	unsigned long last_forged;
 	u64 local_hash;
 	u64 src_hash;
+	bool by_mcast;
 	bool congested;
 	bool fresh;
 	bool discovered;

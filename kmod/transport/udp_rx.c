@@ -133,7 +133,8 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 	 * By multicast, take only streams from peers that are up, and only a HELLO
 	 * from others. That may be the last datagram behind those of a stream.
 	 */
-	if (udp == &udp->brr->mcast_sock) {
+	rx->by_mcast = udp == &udp->brr->mcast_sock;
+	if (rx->by_mcast) {
 		bool up = peer && READ_ONCE(peer->up);
 
 		if (!up)

@@ -123,7 +123,8 @@ static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 		if (pkt->epoch && !p->up)
 			p->proof.in_view_until =
 				node->ctx.now + node->ctx.cfg.detect_ns;
-		gpe_challenge_prompt(node, p);
+		if (!pkt->mcast)
+			gpe_challenge_prompt(node, p);
 		return gpe_drop(node, GPE_CNT_DROP_UNVERIFIED);
 	}
 	if (p->departed)

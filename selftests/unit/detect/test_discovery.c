@@ -120,6 +120,33 @@ static void gpe_discovery_rx__hello_of_a_known_path(void **state)
 	u_free(net);
 }
 
+/* By unicast, a PROBE prompts a challenge. By multicast, all nodes would send one. */
+static void gpe_rx__no_reply_to_a_multicast(void **state)
+{
+	struct u_net *net = singleton(1);
+	struct datagram w = make_datagram(net, GPE_PK_PROBE);
+	struct gpe_node *node = net->node[0].host.engine;
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(w.len);
+	struct gpe_event ev = { .type = GPE_EV_PACKET,
+				.packet = { .path = 5,
+					    .hdr_len = w.len,
+					    .hdr = buf->data,
+					    .len = w.len,
+					    .buf = buf,
+					    .by_mcast = true } };
+
+	(void)state;
+	memcpy(buf->data, w.p, w.len);
+	add(net, 5, true);
+	u_event(net, 0, &ev);
+	assert_int_equal(gpe_counters(node)[GPE_CNT_DROP_PATH], 1);
+	assert_false(node->path[5].proof.prompted);
+	u_inject(net, 0, 5, w.p, w.len);
+	assert_true(node->path[5].proof.prompted);
+	gpe_buf_put(buf);
+	u_free(net);
+}
+
 /* Return true if the engine expires @path within @ms. */
 static bool expires(struct u_net *net, u32 path, u32 ms)
 {
@@ -213,6 +240,7 @@ int main(void)
 		cmocka_unit_test(gpe_discovery_rx__own_cluster_only),
 		cmocka_unit_test(gpe_discovery_rx__bearer_without_discovery),
 		cmocka_unit_test(gpe_discovery_rx__hello_of_a_known_path),
+		cmocka_unit_test(gpe_rx__no_reply_to_a_multicast),
 		cmocka_unit_test(
 			gpe_discovery_expire__silent_paths_are_dropped),
 		cmocka_unit_test(
