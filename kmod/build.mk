@@ -58,6 +58,6 @@ dkms-install: | $(B)/deps-build.stamp ## install the module with DKMS, also for 
 install-docs:
 	$(call install_man,kmod/docs/group.7)
 	install -D -m 644 -t $(dest)/share/doc/gsock README.md CHANGELOG.md SECURITY.md \
-		kmod/docs/*.rst
+		kmod/docs/*.rst kmod/docs/*.svg
 	install -D -m 644 -t $(dest)/share/doc/gsock/ABI/testing kmod/docs/ABI/testing/*
 	install -D -m 644 -t $(dest)/share/doc/gsock/examples tools/examples/*.*
