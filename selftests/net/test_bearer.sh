@@ -233,6 +233,18 @@ pin_neighbours() {
 	done
 }
 
+# detects_corruption: exchange messages until node 2 has counted a checksum error.
+# One exchange takes only about 80 packets, and netem may spare them all.
+detects_corruption() {
+	local before round
+	before=$(udp_stat 2 InCsumErrors)
+	for ((round = 0; round < 20; round++)); do
+		exchange 8000 300 || return
+		[ "$(udp_stat 2 InCsumErrors)" -gt "$before" ] && return
+	done
+	return 1
+}
+
 test_link() {
 	local n
 	net_up
@@ -248,10 +260,9 @@ test_link() {
 	exchange 8000 200 && exchange 1048576 3
 	result $? 'messages arrive with 10 % loss of GSO packets'
 	netem corrupt 5%
-	n=$(udp_stat 2 InCsumErrors)
 	exchange 64 1000 && exchange 8000 100 && exchange 100000 20
 	result $? 'messages arrive intact with 5 % packet corruption'
-	[ "$(udp_stat 2 InCsumErrors)" -gt "$n" ]
+	detects_corruption
 	result $? 'corrupt datagrams are counted in InCsumErrors'
 	netem limit 100000
 	for n in $nodes; do
@@ -261,7 +272,7 @@ test_link() {
 	exchange_all_sizes && [ "$(udp_stat 2 InCsumErrors)" = "$n" ]
 	result $? 'without checksum offload, all checksums are valid'
 	netem corrupt 5%
-	exchange 8000 300 && [ "$(udp_stat 2 InCsumErrors)" -gt "$n" ]
+	detects_corruption
 	result $? 'without checksum offload, corrupt datagrams are detected'
 	net_down
 }
