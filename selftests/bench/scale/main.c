@@ -25,7 +25,7 @@ static const char usage[] =
 	"  block:A:B   IP multicast stops reaching the nodes A to B\n"
 	"  wait:MS     time passes\n"
 	"Settings, with their defaults:\n"
-	"  heartbeat=100 detect=1200   ms\n"
+	"  heartbeat=100 detect=1200   ms; before cold\n"
 	"  mbit=0 queue=0   each node's outgoing link, and its queue in KiB; "
 	"0: no limit\n"
 	"  loss=0           datagrams lost, of a million\n"
@@ -40,6 +40,13 @@ static const char usage[] =
 	"  seed=1\n"
 	"  trace=NODE       write the node's inputs to the file trace.NODE, "
 	"for replay\n"
+	"Figures:\n"
+	"  ms, rate         duration, or a timed message's latency; "
+	"messages/s\n"
+	"  datagrams, bytes sent by all nodes; after #, datagrams by type\n"
+	"  busiest, KiB     most datagrams that one node sent; most memory of "
+	"one\n"
+	"  repairs          retransmissions\n"
 	"Only cold and idle count heartbeats and probes.\n";
 
 /* From this gap in us on, the latency of each message is measured. */
@@ -377,7 +384,7 @@ static void send_one(struct node *nd)
 		m = member_of(nd, group);
 	}
 	if (!m)
-		fail("a sender is in no group");
+		fail("a sender is in no group; put groups:1 before send");
 	tag++;
 	do {
 		wakes = m->group.wakes;
@@ -397,9 +404,6 @@ static void send(void)
 	double latency_ms = 0;
 	u64 i, at;
 
-	if (set.size < sizeof(u32) || !set.count || !set.senders)
-		fail("size must be at least 4, and count and senders at least "
-		     "1");
 	begin(false);
 	for (i = 0; i < set.count; i++) {
 		at = now;
@@ -438,7 +442,7 @@ static void lose(u32 count, bool crash)
 	if (crash)
 		stop_cut_off();
 	begin(false);
-	wait_for(ballot_began, 100 * US, "no ballot");
+	wait_for(ballot_began, 100 * US, "no ballot; is a majority left?");
 	wait_for(recovered, 100 * US, "no next view");
 	printf("%s:", phase);
 	figure("ms", elapsed_ms(began));
@@ -454,66 +458,143 @@ static void lose(u32 count, bool crash)
 
 /* ---- arguments ---- */
 
-static bool apply_setting(const char *arg)
-{
-	static const struct {
-		const char *name;
-		u64 *value;
-	} known[] = {
-#define S(name) { #name, &set.name }
-		S(heartbeat), S(detect),  S(mbit),  S(queue),  S(loss),
-		S(seed),      S(size),	  S(order), S(count),  S(gap),
-		S(from),      S(senders), S(mcast), S(rcvbuf),
-	};
-	char name[32];
-	u64 value;
-	u32 i;
+/* The arguments are read twice, so that a mistake in the last one costs no run. */
+static bool checking;
+static bool started; /* "cold" has been read */
 
-	if (sscanf(arg, "%15[a-z]=%llu", name, &value) != 2)
-		return false;
-	if (!strcmp(name, "trace") && value < n_nodes) {
-		snprintf(name, sizeof(name), "trace.%llu", value);
-		nodes[value].trace = fopen(name, "w");
-		return nodes[value].trace;
-	}
-	for (i = 0; i < ARRAY_SIZE(known); i++) {
-		if (!strcmp(name, known[i].name)) {
-			*known[i].value = value;
-			return true;
-		}
-	}
-	return false;
+static __attribute__((noreturn)) void refuse(const char *arg, const char *why)
+{
+	fprintf(stderr, "scale: %s: %s\n%s", arg, why, usage);
+	exit(2);
 }
 
-static bool run_phase(const char *arg)
+static void start_trace(u64 node)
 {
-	u32 a = 1, b;
+	char name[32];
 
-	phase = arg;
-	if (!strcmp(arg, "cold"))
-		cold();
-	else if (!strcmp(arg, "idle"))
-		idle();
-	else if (sscanf(arg, "groups:%u", &a) == 1)
-		join_at_once(a);
-	else if (sscanf(arg, "apart:%u:%u", &a, &b) == 2)
-		join_apart(a, b);
-	else if (!strcmp(arg, "join"))
-		join_one();
-	else if (!strcmp(arg, "send"))
-		send();
-	else if (!strcmp(arg, "crash") || sscanf(arg, "crash:%u", &a) == 1)
-		lose(a, true);
-	else if (sscanf(arg, "split:%u", &a) == 1)
-		lose(a, false);
-	else if (sscanf(arg, "block:%u:%u", &a, &b) == 2)
-		while (a <= b && a < n_nodes)
-			nodes[a++].no_mcast = true;
-	else if (sscanf(arg, "wait:%u", &a) == 1)
-		net_run(a * MS);
+	snprintf(name, sizeof(name), "trace.%llu", node);
+	nodes[node].trace = fopen(name, "w");
+	if (!nodes[node].trace) {
+		perror(name);
+		exit(2);
+	}
+}
+
+static void apply_setting(const char *arg)
+{
+	const struct {
+		const char *name;
+		u64 *value;
+		u64 min, max;
+		bool at_start; /* only a node that starts reads it */
+	} known[] = {
+#define S(name, ...) { #name "=", &set.name, __VA_ARGS__ }
+		S(heartbeat, 10, 10000, true),
+		S(detect, 30, 60000, true),
+		S(mcast, 0, 1, true),
+		{ "trace=", NULL, 0, n_nodes - 1, true },
+		S(mbit, 0, U32_MAX, false),
+		S(queue, 0, U32_MAX, false),
+		S(loss, 0, 1000000, false),
+		S(rcvbuf, 0, 1 << 20, false),
+		S(seed, 0, U32_MAX, false),
+		S(size, sizeof(u32), GPE_MSG_MAX, false),
+		S(order, 0, GPE_SAFE, false),
+		S(count, 1, U32_MAX, false),
+		S(gap, 0, 1000000, false),
+		S(from, 0, n_nodes - 1, false),
+		S(senders, 1, n_nodes, false),
+	}, *s = known;
+	const char *digits = strchr(arg, '=') + 1;
+	u64 value = strtoull(digits, NULL, 10);
+	char why[80];
+
+	while (strncmp(arg, s->name, digits - arg))
+		if (++s == known + ARRAY_SIZE(known))
+			refuse(arg, "no such setting");
+	snprintf(why, sizeof(why), "not a whole number from %llu to %llu",
+		 s->min, s->max);
+	if (!*digits || digits[strspn(digits, "0123456789")] ||
+	    value < s->min || value > s->max)
+		refuse(arg, why);
+	if (s->at_start && started)
+		refuse(arg, "must precede cold");
+	if (checking)
+		return;
+	if (s->value)
+		*s->value = value;
 	else
-		return false;
-	return true;
+		start_trace(value);
+}
+
+enum phase { COLD, IDLE, GROUPS, APART, JOIN, SEND, CRASH, SPLIT, BLOCK, WAIT };
+
+/* Return the phase that @arg names, and store its numbers in @n. */
+static enum phase parse_phase(const char *arg, u32 n[2])
+{
+	static const char *const forms[] = {
+		[COLD] = "cold",	 [IDLE] = "idle",
+		[GROUPS] = "groups:%u",	 [APART] = "apart:%u:%u",
+		[JOIN] = "join",	 [SEND] = "send",
+		[CRASH] = "crash:%u",	 [SPLIT] = "split:%u",
+		[BLOCK] = "block:%u:%u", [WAIT] = "wait:%u",
+	};
+	const char *full = strcmp(arg, "crash") ? arg : "crash:1";
+	char text[32];
+	u32 i;
+
+	for (i = 0; i < ARRAY_SIZE(forms); i++) {
+		sscanf(full, forms[i], &n[0], &n[1]);
+		snprintf(text, sizeof(text), forms[i], n[0], n[1]);
+		if (!strcmp(full, text))
+			return i;
+	}
+	refuse(arg, "no such phase");
+}
+
+static void run_phase(const char *arg)
+{
+	u32 n[2] = {};
+	enum phase p = parse_phase(arg, n);
+
+	if (started == (p == COLD))
+		refuse(arg, started ? "only the first phase can be cold" :
+				      "the first phase must be cold");
+	started = true;
+	if (checking)
+		return;
+	phase = arg;
+	switch (p) {
+	case COLD:
+		return cold();
+	case IDLE:
+		return idle();
+	case GROUPS:
+		return join_at_once(n[0]);
+	case APART:
+		return join_apart(n[0], n[1]);
+	case JOIN:
+		return join_one();
+	case SEND:
+		return send();
+	case CRASH:
+	case SPLIT:
+		return lose(n[0], p == CRASH);
+	case BLOCK:
+		while (n[0] <= n[1] && n[0] < n_nodes)
+			nodes[n[0]++].no_mcast = true;
+		return;
+	case WAIT:
+		return net_run(n[0] * MS);
+	}
+}
+
+static void read_arguments(char **arg, bool only_check)
+{
+	checking = only_check;
+	started = false;
+	for (; *arg; arg++)
+		(strchr(*arg, '=') ? apply_setting : run_phase)(*arg);
 }
 
 int main(int argc, char **argv)
@@ -534,12 +615,7 @@ int main(int argc, char **argv)
 		fprintf(stderr, "%sNODES is 2 to %d.\n", usage, GPE_NODES_MAX);
 		return 2;
 	}
-	for (argv += 2; *argv; argv++) {
-		if (!apply_setting(*argv) && !run_phase(*argv)) {
-			fprintf(stderr, "scale: bad argument: %s\n%s", *argv,
-				usage);
-			return 2;
-		}
-	}
+	read_arguments(argv + 2, true);
+	read_arguments(argv + 2, false);
 	return 0;
 }

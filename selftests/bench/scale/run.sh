@@ -59,6 +59,11 @@ if (($#)); then
 	exit
 fi
 
+if ! grep '^=' "$kept" | grep -E -e "${ONLY:-.}" >/dev/null; then
+	echo "scale: ONLY matches no run; the runs are:" >&2
+	grep '^=' "$kept" >&2
+	exit 2
+fi
 : >figures
 while read -ra word; do
 	if [ "${word[0]}" != = ]; then
