@@ -189,6 +189,7 @@ def host_tests():
         make('sim/scenarios', 'sim-scenarios SCENARIO_SEEDS=3', 'build/sim'),
         make('sim/seeds', 'sim SEEDS=500 FIRST=1', 'build/sim'),
         make('scale/small', 'scale ONLY=small', 'build/scale/scale'),
+        Test('bench-usage', 'selftests/bench/test_usage.sh', 'build/scale/scale'),
         Test('fuzz', f'{fuzz} fuzz', 'fuzz-programs'),
         make('sim/asan', 'sim-asan', 'build/sim-asan'),
         make('layers', 'layers', 'build/unit/engine.a build/6.1/gsock.ko'),

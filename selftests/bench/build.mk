@@ -52,12 +52,15 @@ $(B)/bench/bench_kit: $(call objects,$(B)/obj/simnet,$(wildcard selftests/bench/
 
 # The figures of a system that is left out are those of its last run.
 kit_parts := flow channel gossip register
-PARTS := socket $(if $(ROWS),,rate memory lock pause restart $(kit_parts))
+all_parts := socket rate memory lock pause restart $(kit_parts)
+PARTS := $(if $(ROWS),socket,$(all_parts))
 SYSTEMS := gsock etcd
 store_parts = $(filter-out socket $(kit_parts),$(PARTS))
 with_etcd = $(if $(filter etcd,$(SYSTEMS)),$(1))
 
-bench: ### compare with TCP, UDP, TIPC, Corosync and etcd; PARTS= ROWS= SYSTEMS=
+bench: ## compare with TCP, TIPC, Corosync, etcd; see kmod/docs/performance.rst
+	@PARTS='$(PARTS)' SYSTEMS='$(SYSTEMS)' ROWS='$(ROWS)' NODES='$(NODES)' \
+		SECONDS_EACH='$(SECONDS_EACH)' selftests/bench/check_args.sh $(all_parts)
 	+@$(if $(filter socket,$(PARTS)),$(MAKE) -s bench-socket)
 	+@$(if $(store_parts),$(MAKE) -s bench-store)
 	+@$(if $(filter $(kit_parts),$(PARTS)),$(MAKE) -s bench-kit)

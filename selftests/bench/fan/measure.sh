@@ -3,9 +3,12 @@
 # The guest side of `make bench PARTS=socket`; see kmod/docs/performance.rst. It measures
 # the rows whose names $ROWS matches, and writes each name and its figures to /dev/ttyS3.
 # A name is SERIES/SYSTEM/X. Nodes and daemons are set up only for rows that need them.
-. /selftests/net/lib.sh
+# With LIST=1 it only prints the names, and needs no guest.
 dir=/tmp/bench
-mkdir -p $dir
+if [ -z "${LIST-}" ]; then
+	. /selftests/net/lib.sh
+	mkdir -p $dir
+fi
 seconds=${SECONDS_EACH:-0.1}
 sizes='64 1000 8000 65000 1048576'
 rows="^(${ROWS:-.*})\$"
@@ -168,6 +171,7 @@ row() {
 	local figures
 	[[ $1/$2/$3 =~ $rows ]] || return 0
 	[[ $4 -lt 65536 || ($2 != tipc && $2 != udp) ]] || return 0
+	[ -z "${LIST-}" ] || { echo "$1/$2/$3" && return; }
 	prepare "$2"
 	# shellcheck disable=SC2086 # WRAP is a command with its arguments.
 	figures=$(${WRAP-} bench_fan -n "$n" -t "$seconds" "${@:5}" "$2" "$4") ||
@@ -207,6 +211,7 @@ view_row() {
 view_rows() {
 	local i
 	[[ view/total/kill =~ $rows || view/total/cut =~ $rows ]] || return 0
+	[ -z "${LIST-}" ] || { printf 'view/total/%s\n' kill cut && return; }
 	prepare total
 	for i in 1 2 3 4; do
 		ip netns exec "n$i" member -g fail -l "$dir/m$i" -t "$dir/t$i" -s &
@@ -221,7 +226,7 @@ view_rows() {
 
 time='real time'
 [ -z "${COUNTED:-}" ] || time="$((1 << COUNTED)) ns per instruction"
-echo "# Linux $(uname -r), $(nproc) CPU, $time" >/dev/ttyS3
+[ -n "${LIST-}" ] || echo "# Linux $(uname -r), $(nproc) CPU, $time" >/dev/ttyS3
 
 # shellcheck disable=SC2086
 by_size size $orders tcp udp
@@ -256,4 +261,4 @@ for n in ${NODES:-3 4 8 16}; do
 done
 n=4
 view_rows
-nodes_down || fail "a namespace is left over"
+[ -n "${LIST-}" ] || nodes_down || fail "a namespace is left over"

@@ -121,7 +121,7 @@ def main():
     guest, new = parse(Path(sys.argv[1]))
     result, plots = Path(sys.argv[2], 'bench.json'), Path(sys.argv[2], 'bench/plots')
     if not new:
-        sys.exit('bench: no row matches ROWS; a name is SERIES/SYSTEM/X, e.g. size/total/64')
+        sys.exit('bench: the guest has measured nothing')
     old = json.loads(result.read_text()) if '--merge' in sys.argv and result.exists() else {}
     rows = {**(old['rows'] if old.get('guest') == guest else {}), **new}
     print(guest + ('; some figures are from earlier runs' if len(rows) > len(new) else ''))

@@ -1,0 +1,50 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Refuses bad variables of `make bench`, before a guest is booted for them.
+#
+#	check_args.sh PART...		the parts that exist
+fail() {
+	echo "bench: $*" >&2
+	exit 2
+}
+
+# among VARIABLE WORD...
+among() {
+	local word
+	[ -n "${!1}" ] || fail "$1 is empty; choose from: ${*:2}"
+	for word in ${!1}; do
+		[[ " ${*:2} " == *" $word "* ]] || fail "$1 has '$word'; choose from: ${*:2}"
+	done
+}
+
+# Prints a line for each series, with its systems and its values of X.
+summary() {
+	awk -F/ '
+		!($1 in systems) { series[n++] = $1 }
+		!seen[$1, 2, $2]++ { systems[$1] = systems[$1] "|" $2 }
+		!seen[$1, 3, $3]++ { xs[$1] = xs[$1] "|" $3 }
+		END {
+			for (i = 0; i < n; i++)
+				printf "  %s/(%s)/(%s)\n", series[i],
+					substr(systems[series[i]], 2), substr(xs[series[i]], 2)
+		}'
+}
+
+among PARTS "$@"
+among SYSTEMS gsock etcd
+# The nodes are the hosts of one /24 network.
+for n in $NODES; do
+	[[ $n =~ ^[1-9][0-9]{0,2}$ && $n -ge 2 && $n -le 254 ]] ||
+		fail "NODES has '$n'; give numbers from 2 to 254, as in NODES='8 32'"
+done
+[[ -z $SECONDS_EACH || ($SECONDS_EACH =~ ^[0-9]*\.?[0-9]+$ && $SECONDS_EACH == *[1-9]*) ]] ||
+	fail "SECONDS_EACH is '$SECONDS_EACH'; give a number above 0, such as 0.5"
+
+[ -n "$ROWS" ] || exit 0
+[[ " $PARTS " == *' socket '* ]] || fail "ROWS selects rows of the part socket, which PARTS lacks"
+grep -qE -e "$ROWS" /dev/null 2>/dev/null
+[ $? = 1 ] || fail "ROWS is no extended regular expression: $ROWS"
+measure=$(dirname "$0")/fan/measure.sh
+[ -n "$(LIST=1 bash "$measure")" ] ||
+	fail "ROWS matches no whole name SERIES/SYSTEM/X; NODES sets the X of join and nodes:
+$(LIST=1 ROWS='' bash "$measure" | summary)"
