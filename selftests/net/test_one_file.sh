@@ -29,6 +29,7 @@ check 'two names of one host' gives 1 'alias has the address of an earlier' init
 check 'two addresses of this host' gives 1 'two peers are this host' init 10.0.0.1 fd00::1
 check 'a list without this host' gives 1 'no peer has an address of this host' init db2 db3
 check 'hosts without a common IP version' gives 1 'six and this host' init db1 db2 six
+check 'more hosts than a view can have' gives 2 '257 hosts.* at most 256' init 10.0.0.1 10.0.{1,2}.{1..128}
 check 'nothing was written' eval "cmp /root/packaging/gsock.conf $dir/1/etc/gsock.conf &&
 	[ ! -e $dir/1/etc/gsock ]"
 copy() { (umask 077 && init db1 db2 db3) >"$dir/steps" && grep ssh "$dir/steps" | on 1 sh -e; }
@@ -139,6 +140,17 @@ check 'they are added when their addresses appear' \
 	wait_for 20 eval 'on 4 gsockctl bearer show | grep -cE "^10.0.[012].4 " | grep -x 3'
 check 'a stop removes all' eval 'on 4 systemctl stop gsock && ! lines 4 | grep bearer'
 check 'save warns of that' gives 0 'warning: this node has no bearer' on 4 gsockctl save
+
+{
+	printf '%s\n' 'key use none' 'bearer add 10.0.0.4' 'peer add 10.0.0.4'
+	printf 'peer add 192.0.2.1:%d\n' {1..254}
+	echo 'peer add 192.0.2.2 alias 192.0.2.3'
+} >"$dir/full"
+check 'a file can name 256 nodes' on 4 gsockctl restore "$dir/full"
+check 'status does not object' eval '! on 4 gsockctl | grep "a view has at most"'
+on 4 gsockctl peer add 192.0.2.4 --force
+check 'it reports one more' gives 2 '257 nodes are .* at most 256' on 4 gsockctl
+on 4 gsockctl restore /dev/null 2>/dev/null
 
 registers() {
 	for i in 1 2 3; do on $i systemctl start gsock-register@routes; done

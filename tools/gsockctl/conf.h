@@ -13,6 +13,8 @@
 /* Maximum numbers of bearers and peers of a node. */
 #define BEARERS_MAX 4
 #define PEERS_MAX 1024
+/* Maximum number of nodes in a view. */
+#define VIEW_NODES_MAX 256
 
 /* What the pending changes do to a bearer or peer. */
 enum endpoint_state {

@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
@@ -160,11 +161,14 @@ static void print_steps(const struct conf *conf, const char *key_file)
 int cluster_init(struct cmd *cmd)
 {
 	char why[KEY_WHY_MAX], key_file[KEY_PATH_MAX], *lines;
-	int ret = args_count(cmd, 2, PEERS_MAX, "a second host");
+	int ret = args_count(cmd, 2, INT_MAX, "a second host");
 	struct gsock_ctx *ctx = NULL;
 	struct conf *conf;
 	uint32_t key;
 
+	if (!ret && cmd->argc > VIEW_NODES_MAX)
+		ret = usage_error(cmd, "%d hosts, but a cluster has at most %d",
+				  cmd->argc, VIEW_NODES_MAX);
 	if (!ret && cmd->json)
 		ret = usage_error(cmd, "prints text, not JSON");
 	ret = ret ?: check_no_file(cmd) ?: open_module(cmd, &ctx);

@@ -123,6 +123,7 @@ void diagnose_run(struct report *r, const struct snapshot *now,
 	for (rec = now->bearers; rec; rec = gsock_rec_next(rec))
 		check_bearer(r, rec);
 	if (now->bearers) {
+		check_size(r);
 		check_incomplete(r);
 		check_peers(r);
 		check_expected_votes(r, false);

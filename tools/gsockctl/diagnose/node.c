@@ -304,6 +304,23 @@ void check_no_bearer(struct report *r)
 			"on");
 }
 
+void check_size(struct report *r)
+{
+	const struct gsock_rec *p = r->now->peers;
+	unsigned int n = 1;
+
+	for (; p; p = gsock_rec_next(p))
+		n += !gsock_rec_num(p, GSOCK_A_PEER_SELF) &&
+		     gsock_rec_num(p, GSOCK_A_PEER_PATH) ==
+			     gsock_rec_num(p, GSOCK_A_PEER_FIRST_PATH);
+	if (n > VIEW_NODES_MAX)
+		add_msg(r->problems,
+			"%u nodes are configured or discovered, but a view has "
+			"at most %d, and no more are admitted: remove nodes, "
+			"or name the addresses of one node with alias",
+			n, VIEW_NODES_MAX);
+}
+
 /* Explain why the node is alone when it has no peer that could be the cause. */
 void check_alone(struct report *r)
 {

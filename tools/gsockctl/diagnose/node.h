@@ -13,6 +13,8 @@ void check_bearer(struct report *r, const struct gsock_rec *bearer);
 /* Report the names that have no address, and the late bearers. */
 void check_incomplete(struct report *r);
 void check_no_bearer(struct report *r);
+/* Report more nodes than a view can have. */
+void check_size(struct report *r);
 void check_alone(struct report *r);
 void check_expected_votes(struct report *r, bool missing);
 void check_joining(struct report *r);
