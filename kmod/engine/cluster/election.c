@@ -140,6 +140,17 @@ static bool gpe_decision_pending(const struct gpe_node *node)
 	return false;
 }
 
+/* Return true while more links may come up after an outage that took the quorum. */
+static bool gpe_outage_ending(const struct gpe_node *node)
+{
+	const struct gpe_detect *det = node->detect;
+
+	return node->ctx.now < node->cluster->elect.outage_until &&
+	       (!gpe_set_subset(det->silent,
+				gpe_set_or(det->departed, det->restarted)) ||
+		gpe_cluster_asymmetric(node));
+}
+
 /* Return true if the epoch needs a successor and no other node proposes one. */
 static bool gpe_ballot_needed(struct gpe_node *node)
 {
@@ -148,7 +159,7 @@ static bool gpe_ballot_needed(struct gpe_node *node)
 			 GPE_REJOIN_NS + node->response_max_ns;
 
 	/* No ballot while the groups are still entering the new epoch. */
-	if (node->ctx.opening.active)
+	if (node->ctx.opening.active || gpe_outage_ending(node))
 		return false;
 	if (node->ctx.state != GPE_ST_NORMAL)
 		return !gpe_led_by_other(node, node->ctx.ep.epoch) &&
@@ -310,6 +321,8 @@ static void gpe_quorum_lost(struct gpe_node *node)
 
 	if (!cl->elect.quorum_lost_ns)
 		cl->elect.quorum_lost_ns = node->ctx.now;
+	cl->elect.outage_until = node->ctx.now + node->ctx.cfg.detect_ns / 2 +
+				 node->response_max_ns;
 	if (node->ctx.state == GPE_ST_SUSPENDED ||
 	    (node->ctx.now - cl->elect.quorum_lost_ns < wait &&
 	     !gpe_quorum_gone(node)))
@@ -426,6 +439,10 @@ static bool gpe_formation_waits(struct gpe_node *node)
 		elect->formable_ns = node->ctx.now;
 	if (node->ctx.now - elect->formable_ns >= 3 * node->ctx.cfg.detect_ns)
 		return false;
+	/* The view will continue when these nodes have all heard each other. */
+	if (node->ctx.state == GPE_ST_SUSPENDED && !node->left_cluster &&
+	    gpe_can_continue(&node->ctx.ep, gpe_ranks_reachable(node)))
+		return true;
 	gpe_for_each_path(p, node)
 		if ((!p->up && node->ctx.now < p->proof.in_view_until) ||
 		    (p->up && p->hb.epoch &&

@@ -59,6 +59,7 @@ static void gpe_cluster_reset(struct gpe_node *node)
 	cl->contact_ns = 0;
 	cl->conflict_ns = 0;
 	cl->elect.quorum_lost_ns = 0;
+	cl->elect.outage_until = 0;
 	cl->elect.asymmetric_ns = 0;
 	cl->elect.backoff_ns = 0;
 	cl->flush_failed = GPE_SET_NONE;

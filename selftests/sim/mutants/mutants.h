@@ -361,6 +361,10 @@
 	  "each newcomer must make a majority by itself")                      \
 	X(GOODBYE_FLAPS, "Flap damping", "V11",                                \
 	  "a node is held off after a GOODBYE")                                \
+	X(OUTAGE_HASTY, "End of an outage", "disruption",                      \
+	  "the first quorum after an outage excludes the other nodes")         \
+	X(OUTAGE_FORMS, "Waiting for a formation", "disruption",               \
+	  "a node forms a cluster with nodes that could continue its view")    \
 	X(SUSPENDED_LATE, "Final loss of quorum", "V11",                       \
 	  "a node waits for nodes that have sent GOODBYE")                     \
 	X(FORMATION_HASTY, "Waiting for a formation", "disruption",            \

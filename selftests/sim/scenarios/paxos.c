@@ -310,6 +310,44 @@ static void late_heartbeats(void)
 	expect_progress(all(), 2000, "late heartbeats should change nothing");
 }
 
+/* A switch restarts, and its ports come up one by one. One may stay down. */
+static void outage_ends(void)
+{
+	u32 up = 0, rest = all(), detect_ms = GPE_DETECT_NS / SIM_MS, i;
+	u64 inc[SIM_NODES];
+	struct baseline b;
+
+	form_quiet_cluster();
+	join_group(all(), 0, false);
+	run_ms(between(detect_ms, 4 * detect_ms));
+	if (S.n_nodes > 3 && sim_chance(300))
+		rest &= ~bit(sim_rand(S.n_nodes));
+	for (i = 0; i < S.n_nodes; i++)
+		inc[i] = S.node[i].host.engine->ctx.inc;
+	b = take_baseline(rest);
+	cut(all(), all(), true);
+	run_ms(between(3 * detect_ms / 2, 5 * detect_ms));
+	/* Outlast the proofs of the paths. */
+	if (sim_chance(200))
+		run_ms(12 * detect_ms);
+	while (up != rest) {
+		i = sim_rand(S.n_nodes);
+		if (!(rest & ~up & bit(i)))
+			continue;
+		up |= bit(i);
+		cut(up, up, false);
+		run_ms(sim_rand(100 / S.n_nodes));
+	}
+	run_ms(detect_ms);
+	expect_view(rest, BOUND_MS, "the connected nodes should share a view");
+	for (i = 0; i < S.n_nodes && !S.failed; i++)
+		if ((rest & bit(i)) && S.node[i].host.engine->ctx.inc != inc[i])
+			fail("disruption", "a node that returns should stay");
+	expect_at_most(&b, 1, U32_MAX, "an outage ends");
+	cut(all(), all(), false);
+	expect_view(all(), BOUND_MS + 5 * detect_ms, "all should share a view");
+}
+
 const struct sim_scenario sim_scenarios_paxos[] = {
 	{ "stale-prepare", "PREPARE arrives after a higher promise", 3, 3,
 	  stale_prepare },
@@ -330,6 +368,8 @@ const struct sim_scenario sim_scenarios_paxos[] = {
 	  stale_heartbeats },
 	{ "late-heartbeats", "heartbeats of an outage arrive after it", 3, 5,
 	  late_heartbeats },
+	{ "outage-ends", "all links fail, and return one by one", 3, 14,
+	  outage_ends },
 	{ "bearer-removed", "a node has no bearer for a while", 3, 7,
 	  bearer_removed },
 	{ "clocks-back", "wall clocks go back before a formation", 3, 5,

@@ -176,6 +176,8 @@ static const struct {
 	{ "VOTES_NEVER_WAIT", "typo-in-view" },
 	{ "NEWCOMERS_SINGLY", "growth" },
 	{ "GOODBYE_FLAPS", "orderly-restarts" },
+	{ "OUTAGE_HASTY", "outage-ends" },
+	{ "OUTAGE_FORMS", "outage-ends" },
 	{ "SUSPENDED_LATE", "orderly-restarts" },
 	{ "FORMATION_HASTY", "formation-waits" },
 	{ "FORMATION_BESIDE_VIEW", "outdated-peers" },
