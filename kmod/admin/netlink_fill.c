@@ -158,9 +158,11 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	u64 now = ktime_get_boottime_ns();
 	struct gpe_peer_info i = {};
 	struct gpe_addr self;
+	unsigned long mcast;
 
 	if (!peer || !peer->used)
 		return -ENOENT;
+	mcast = READ_ONCE(peer->last_rx_mcast);
 	gpe_peer_info(gn->node, path, &i);
 	gpe_self(gn->node, &self);
 	if (peer->is_local) {
@@ -183,6 +185,10 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	    nla_put_u32(skb, GSOCK_A_PEER_DISCOVERED, !peer->config_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_REASON, i.reason) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_RELAY, i.relay) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_DETOURS, i.detours) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_RELAYING, i.relaying) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_LAST_MULTICAST_MS,
+			mcast ? jiffies64_to_msecs(jiffies - mcast) : 0) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_DUP_ID, i.dup_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_CONFIG_ID, peer->config_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTED_VOTES, i.expected_votes) ||

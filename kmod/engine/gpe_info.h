@@ -145,6 +145,8 @@ struct gpe_peer_info {
 	u32 mtu;
 	bool in_view; /* the peer is in the node view */
 	u32 relay; /* id of the node through which the peer is reached, or 0 */
+	u32 detours; /* times that the peer came to be reached so */
+	bool relaying; /* this node relays a detour of the peer */
 	u32 first_path;		/* lowest path to the same node */
 	u32 dup_id;		/* node id that the peer shares with another node */
 	u32 expected_votes; /* as the peer advertises; 0: none, or peer down */

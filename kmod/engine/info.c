@@ -223,6 +223,8 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	if (info->up || (node->ctx.now < p->proof.expires_ns &&
 			 !gpe_path_version(node, path)))
 		info->proto = p->proto;
+	info->detours = p->fo.detours;
+	info->relaying = info->up && node->ctx.now < p->fo.relaying_until;
 	info->reason = gpe_failover_reason(node, p);
 	if (detour < node->ctx.n_detours) {
 		info->relay = node->path[node->ctx.detour[detour].via].id;

@@ -170,6 +170,7 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  * @up: the engine receives heartbeats on this path; written under gn->lock
  * @last_rx_down: jiffies of the last authentic datagram received while down,
  *	or 0; lockless, since it is only displayed
+ * @last_rx_mcast: jiffies of the last IP multicast, unchecked, or 0; likewise
  * @unreachable: there is no route, or no carrier; written under @tx_lock
  * @unreachable_reported: @unreachable as known to the engine; under cfg_lock
  * @tx_packets: datagrams sent
@@ -202,6 +203,7 @@ struct gsk_peer {
 	u32 src_rotor;
 	bool up;
 	unsigned long last_rx_down;
+	unsigned long last_rx_mcast;
 	bool unreachable;
 	bool unreachable_reported;
 	atomic64_t tx_packets;

@@ -137,6 +137,8 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 	if (rx->by_mcast) {
 		bool up = peer && READ_ONCE(peer->up);
 
+		if (peer)
+			WRITE_ONCE(peer->last_rx_mcast, jiffies);
 		if (!up)
 			rx->off = rounddown(skb->len - 1, rx->seg);
 		if (gsk_udp_stream_mcast(udp, skb, rx->off) != up)

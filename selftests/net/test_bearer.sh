@@ -383,6 +383,8 @@ test_black_hole() {
 	result $? "IPv$1: all messages arrive when a switch port drops large datagrams"
 	wait_for 10 pmtu_clamped
 	result $? "IPv$1: the node behind that port clamps its path MTU"
+	in_node 2 gsockctl status | grep 'path MTU clamped: .* same MTU' >/dev/null
+	result $? "IPv$1: its status names the remedy"
 	exchange 64 1000 && exchange 1048576 4
 	result $? "IPv$1: messages of all sizes arrive with the clamped path MTU"
 	routes_untouched "$1"

@@ -20,7 +20,7 @@ explain() {
 says() { in_node "$1" gsockctl "${@:3}" | tee "$dir/out" | grep -qE -- "$2"; }
 epoch() { in_node "$1" gsockctl -d node show | awk '$1 == "epoch" { print $2 }'; }
 relayed() { says 1 'through node n3' peer show && says 2 'through node n3' peer show; }
-healthy() { says 1 ^healthy status && says 2 ^healthy status; }
+healthy() { says 1 ^healthy status && says 2 ^healthy status && says 3 ^healthy status; }
 received() { [ "$(cat "$dir"/[123] | grep -c '^message')" = 36 ]; }
 
 # Nodes 1 and 2 send safe messages of many sizes. All members must read the same.
@@ -50,6 +50,17 @@ reported() {
 		! in_node 1 gsockctl status >/dev/null
 }
 
+# An operator who is about to stop the relay asks only that node.
+relay_warns() {
+	says 3 'relays for 10.0.0.[12], 10.0.0.[12], .*before this node stops' status &&
+		! in_node 3 gsockctl status >/dev/null
+}
+
+remembered() {
+	says 1 '^10.0.0.2: detours around the direct link: [1-9]' why n2 &&
+		says 1 '^gsock_peer_detours_total\{peer="n2",.*\} [1-9]' metrics
+}
+
 undisturbed() {
 	local i
 	for i in 1 2 3; do
@@ -68,8 +79,10 @@ run() {
 	check "$1: messages of all sizes arrive" exchange
 	check "$1: the third node has forwarded them" test "$(counter 3 relayed)" -gt 1500
 	check "$1: gsockctl reports the detour" reported
+	check "$1: the relay warns against stopping it" wait_for 10 relay_warns
 	$3
 	check "$1: after the repair, the direct path is used again" wait_for 40 healthy
+	check "$1: the past detour is still counted" remembered
 	check "$1: the view has never changed" undisturbed
 	nodes_down
 }

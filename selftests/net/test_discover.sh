@@ -69,6 +69,16 @@ check 'the partitions merge when the link is restored' wait_for 40 all_in_view 3
 for i in 1 2 3; do in_node $i gsockctl node set expected-votes 3; done
 quorum() { prints '^quorum +yes' 1 node show; }
 check 'with expected-votes, the nodes have a quorum' wait_for 20 quorum
+
+# The switch stops passing multicast to node 3, but for neighbor discovery.
+tc qdisc add dev v3 clsact
+tc filter add dev v3 egress protocol ipv6 flower dst_ip ff12::4753:1b6a action drop
+check 'a node reports that multicast no longer arrives' wait_for 20 \
+	prints '^  multicast from fd00::[12], fd00::[12] no longer arrives.* querier' 3 status
+tc qdisc del dev v3 clsact
+no_multicast_report() { ! prints multicast 3 status; }
+check 'the report ends when multicast arrives again' wait_for 20 no_multicast_report
+
 link_cut 3
 check 'with expected-votes, a disconnected node is suspended' wait_for 20 suspended 3
 check 'the other two nodes continue with a quorum' wait_for 20 all_in_view 2 1 2

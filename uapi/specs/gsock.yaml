@@ -565,6 +565,15 @@ attribute-sets:
       - name: relay
         type: u32
         doc: Id of the node through which the peer is reached; 0 if directly.
+      - name: detours
+        type: u32
+        doc: How often a relay has replaced the direct link to the peer.
+      - name: relaying
+        type: u32
+        doc: 1 if the peer reaches some node through this one.
+      - name: last-multicast-ms
+        type: u64
+        doc: Time since the last IP multicast from this address; 0 if there was none.
   -
     name: peer-addr
     subset-of: peer
@@ -1005,7 +1014,8 @@ operations:
                         rtt-us, mtu, tx-packets, tx-bytes, tx-drops, rx-packets,
                         rx-bytes, epoch, version, version-min, version-max,
                         version-decided,
-                        ping-ns, expulsions-synced, probes, probes-lost, relay ]
+                        ping-ns, expulsions-synced, probes, probes-lost, relay,
+                        detours, relaying, last-multicast-ms ]
     -
       name: group-get
       doc: |

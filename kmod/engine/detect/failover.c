@@ -345,6 +345,7 @@ static bool gpe_detour_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 			return true;
 		*d = (struct gpe_detour){ p->nr, pkt->via, p->inc, now, 0, 0 };
 		ctx->n_detours++;
+		p->fo.detours++;
 		gpe_detect_queue(node, p, GPE_TX_HB);
 		gpe_set_add(&node->path_changed, p->view_rank);
 		ctx->pending |= GPE_PENDING_PATHS;
@@ -360,6 +361,7 @@ bool gpe_relay_rx(struct gpe_node *node, struct gpe_ev_packet *ev,
 		  struct gpe_pkt *pkt)
 {
 	bool forward = pkt->hop == GPE_HOP_FIRST;
+	bool search = pkt->type == GPE_PK_PROBE;
 	u64 inc = forward ? pkt->dst_inc : pkt->src_inc;
 	struct gpe_path *from = &node->path[ev->path];
 	struct gpe_ctx *ctx = &node->ctx;
@@ -383,8 +385,11 @@ bool gpe_relay_rx(struct gpe_node *node, struct gpe_ev_packet *ev,
 	/* The content is for another node: check only the sender. */
 	pkt->type = GPE_PK_PROBE;
 	pkt->dst_inc = 0;
-	if (gpe_detect_check_sender(node, pkt))
-		gpe_relay_forward(ctx, ev, gpe_dest_path(ctx, far));
+	if (!gpe_detect_check_sender(node, pkt))
+		return false;
+	if (!search)
+		from->fo.relaying_until = ctx->now + ctx->cfg.detect_ns / 2;
+	gpe_relay_forward(ctx, ev, gpe_dest_path(ctx, far));
 	return false;
 }
 

@@ -110,6 +110,8 @@ static const struct attr_metric peer_metrics[] = {
 	  "1 if the peer receives the heartbeats of this node." },
 	{ "gsock_peer_relayed", GSOCK_A_PEER_RELAY, IS_SET,
 	  "1 if the peer is reached through a third node." },
+	{ "gsock_peer_detours_total", GSOCK_A_PEER_DETOURS, 1,
+	  "Times that a third node has replaced the direct link." },
 	{ "gsock_peer_round_trip_seconds", GSOCK_A_PEER_RTT_US, 1e-6,
 	  "Smoothed round-trip time; absent while it is unknown." },
 	{ "gsock_peer_probes", GSOCK_A_PEER_PROBES, 1,

@@ -67,7 +67,8 @@ static void print_list(const struct json_object *list, const char *before)
 		print_item(before, json_object_get_string(
 					   json_object_array_get_idx(list, i)));
 	if (n > PROBLEMS_MAX)
-		printf("  %s%zu more\n", before, n - PROBLEMS_MAX);
+		printf("  %sand %zu more: gsockctl -j status lists all\n",
+		       before, n - PROBLEMS_MAX);
 }
 
 static void print_groups(const struct gsock_rec *group)

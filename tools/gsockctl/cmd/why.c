@@ -39,6 +39,11 @@ static void show_paths(const struct known *k, uint32_t id)
 		       gsock_rec_num(peers, GSOCK_A_PEER_UP) ? "up" : "down");
 		if (gsock_rec_num(peers, GSOCK_A_PEER_RELAY))
 			printf("%s: %s\n", addr, path_reason_text(peers, text));
+		if (gsock_rec_num(peers, GSOCK_A_PEER_DETOURS))
+			printf("%s: detours around the direct link: %" PRIu64
+			       "\n",
+			       addr,
+			       gsock_rec_num(peers, GSOCK_A_PEER_DETOURS));
 		rejected = find_addr(k->rejected, peers, gsock_rec_port(peers));
 		if (rejected && *key_rejection_text(rejected, what))
 			printf("%s %s\n", addr, what);

@@ -324,24 +324,20 @@ void check_size(struct report *r)
 /* Explain why the node is alone when it has no peer that could be the cause. */
 void check_alone(struct report *r)
 {
-	const struct gsock_rec *b = r->now->bearers,
-			       *misgrouped = find_misgrouped(r);
+	const struct gsock_rec *misgrouped = find_misgrouped(r);
 	const struct gsock_rec *node = r->now->node;
 	uint64_t expected = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES);
-	bool discovers = false;
 	char at[ENDPOINT_TEXT_MAX];
 
 	/* A cluster of one by configuration. */
 	if (expected && expected <= gsock_rec_num(node, GSOCK_A_NODE_VOTES) &&
 	    !misgrouped)
 		return;
-	for (; b; b = gsock_rec_next(b))
-		discovers |= gsock_rec_num(b, GSOCK_A_BEARER_DISCOVER);
-	if (!discovers && misgrouped)
+	if (!discovers(r) && misgrouped)
 		add_msg(r->problems,
 			"alone: %s counts as an address of this node, because it was added together with one: if that is wrong, delete the peers and run one gsockctl peer add per node",
 			endpoint_text(misgrouped, at));
-	else if (!discovers)
+	else if (!discovers(r))
 		add_msg(r->problems,
 			"alone: no other node is a peer and discovery is off: "
 			"run gsockctl peer add ADDRESS on both nodes; or add "
@@ -350,8 +346,9 @@ void check_alone(struct report *r)
 	else
 		add_msg(r->problems,
 			"alone: no other node of cluster %s was discovered: "
-			"check that all nodes have discovery on, and that UDP "
-			"port %u is used and open on all hosts",
+			"check that all nodes have discovery on, that UDP "
+			"port %u is used and open on all hosts, and that the "
+			"network passes multicast",
 			gsock_rec_str(node, GSOCK_A_NODE_CLUSTER), r->port);
 }
 

@@ -12,6 +12,10 @@
 #include "diagnose/util.h"
 #include "diagnose/version.h"
 
+#define MULTICAST_REMEDY                                                    \
+	"check that discovery is on there, and that a switch with IGMP or " \
+	"MLD snooping has a querier"
+
 /* Return true if @peer is an address of this host, at a port where no node was seen. */
 static bool is_this_host(const struct report *r, const struct gsock_rec *peer)
 {
@@ -314,7 +318,7 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 			"%s: %s: repair the link, route or firewall before "
 			"either node restarts",
 			who, path_reason_text(peer, text));
-	else if (reason)
+	else if (reason && reason != GSOCK_PEER_REASON_PMTU_CLAMPED)
 		add_msg(r->problems, "%s: %s", who,
 			gsock_peer_reason_text(reason));
 	else if (!gsock_rec_num(peer, GSOCK_A_PEER_UP))
@@ -333,6 +337,81 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 			"the path to %s loses packets: %s. If all paths of "
 			"one host do, check its link and its firewall",
 			who, loss);
+}
+
+/* ---- conditions that many peers have at once ---- */
+
+#define LISTED_MAX 3
+#define PEER_LIST_MAX (LISTED_MAX * (NAMED_PEER_MAX + 2) + 32)
+
+typedef bool peer_test(const struct gsock_rec *peer);
+
+/* Name the first peers that are up and pass @test. Return false if there is none. */
+static bool list_peers(const struct report *r, peer_test *test, char *buf)
+{
+	const struct gsock_rec *p = r->now->peers;
+	char who[NAMED_PEER_MAX];
+	unsigned int n = 0;
+
+	for (; p; p = gsock_rec_next(p))
+		if (gsock_rec_num(p, GSOCK_A_PEER_UP) && test(p) &&
+		    n++ < LISTED_MAX)
+			buf += sprintf(buf, "%s%s", n > 1 ? ", " : "",
+				       named_peer_text(p, who));
+	if (n > LISTED_MAX)
+		sprintf(buf, " and %u more", n - LISTED_MAX);
+	return n;
+}
+
+static bool is_clamped(const struct gsock_rec *peer)
+{
+	return gsock_rec_num(peer, GSOCK_A_PEER_REASON) ==
+	       GSOCK_PEER_REASON_PMTU_CLAMPED;
+}
+
+static bool is_relayed_here(const struct gsock_rec *peer)
+{
+	return gsock_rec_num(peer, GSOCK_A_PEER_RELAYING);
+}
+
+/* A node announces itself each second, but only with a heartbeat. */
+static bool lost_multicast(const struct gsock_rec *peer)
+{
+	return gsock_rec_num(peer, GSOCK_A_PEER_LAST_MULTICAST_MS) > 5000;
+}
+
+static bool lost_discovery(const struct gsock_rec *peer)
+{
+	return !is_configured(peer) && lost_multicast(peer);
+}
+
+static void check_paths(struct report *r)
+{
+	char list[PEER_LIST_MAX];
+
+	if (list_peers(r, is_relayed_here, list))
+		add_msg(r->problems,
+			"this node relays for %s, whose direct link has "
+			"failed: repair the link before this node stops",
+			list);
+	if (list_peers(r, is_clamped, list))
+		add_msg(r->problems,
+			"path MTU clamped: large datagrams to %s are lost: "
+			"give the hosts and the switch ports the same MTU",
+			list);
+	if (!discovers(r) ||
+	    gsock_rec_num(r->now->node, GSOCK_A_NODE_HEARTBEAT_MS) > 1000)
+		return;
+	if (list_peers(r, lost_discovery, list))
+		add_msg(r->problems,
+			"multicast from %s no longer arrives, so a node that "
+			"restarts may not be discovered: " MULTICAST_REMEDY,
+			list);
+	else if (list_peers(r, lost_multicast, list))
+		add_msg(r->notes,
+			"multicast from %s no longer arrives, which slows a "
+			"large cluster down: " MULTICAST_REMEDY,
+			list);
 }
 
 /* ---- rejected senders ---- */
@@ -395,6 +474,15 @@ static void check_unknown_sender(struct report *r, const struct gsock_rec *rec,
 	const struct gsock_rec *old = find_down_node(r);
 	char was[ENDPOINT_TEXT_MAX], merge[MERGE_MAX];
 
+	if (!old && discovers(r)) {
+		add_msg(r->problems,
+			"a node of this cluster sends from %s, which is not a "
+			"peer, and was not discovered: if it was removed, "
+			"disable gsock.service there. "
+			"Otherwise " MULTICAST_REMEDY,
+			at);
+		return;
+	}
 	if (!old) {
 		add_msg(r->problems,
 			"a node of this cluster sends from %s, which is not a "
@@ -581,6 +669,7 @@ void check_peers(struct report *r)
 			"all %u peers are down: check that they are running with this node as a peer, and that UDP port %u is open on this host",
 			peers - here, r->port);
 	check_second_cluster(r);
+	check_paths(r);
 	for (p = r->now->rejected; p; p = gsock_rec_next(p))
 		check_rejected(r, p);
 	for (p = r->now->peers; p; p = gsock_rec_next(p))

@@ -7,6 +7,7 @@
 #include <string.h>
 #include "diagnose/util.h"
 #include "args.h"
+#include "lookup.h"
 #include "runstate.h"
 
 void add_msg(struct json_object *list, const char *fmt, ...)
@@ -69,6 +70,11 @@ const struct gsock_rec *find_addr(const struct gsock_rec *list,
 			return list;
 	}
 	return NULL;
+}
+
+bool discovers(const struct report *r)
+{
+	return find_num(r->now->bearers, GSOCK_A_BEARER_DISCOVER, 1);
 }
 
 bool has_left(const struct report *r, unsigned int node)

@@ -24,5 +24,7 @@ bool has_left(const struct report *r, unsigned int node);
 const char *named_peer_text(const struct gsock_rec *peer, char *buf);
 /* Describe the loss on the path to @peer in REASON_TEXT_MAX bytes; "" if it is low. */
 const char *loss_text(const struct gsock_rec *peer, char *buf);
+/* Return true if a bearer has discovery on. */
+bool discovers(const struct report *r);
 
 #endif /* GSOCKCTL_DIAGNOSE_UTIL_H */
