@@ -126,7 +126,7 @@
 	  "a node does not pass on a decision")                                \
 	X(NO_SUSPICION, "Suspicion timeout", "V11",                            \
 	  "a silent node is never suspected")                                  \
-	X(NO_CLIQUE, "Asymmetric links", "V11",                                \
+	X(NO_CLIQUE, "Asymmetric links", "disruption",                         \
 	  "a view includes nodes without two-way links")                       \
 	X(NO_EPOCH_OFFSET, "Policy none", "V10",                               \
 	  "two partitions use the same epoch numbers")                         \
@@ -185,7 +185,7 @@
 	  "messages that follow a lost marker are delivered")                  \
 	X(FLOOR_EARLY, "Floor", "V11",                                         \
 	  "a node reports before it has finished its views")                   \
-	X(LOST_BELOW_FLOOR, "Below the floor", "V5",                           \
+	X(LOST_BELOW_FLOOR, "Below the floor", "node-view",                    \
 	  "a marker that promises omit counts as lost")                        \
 	X(FREED_REGION_IN_CUT, "Below the floor", "V11",                       \
 	  "a node waits for the cut of a region that it has freed")            \
@@ -289,7 +289,7 @@
 	  "a restarted node is mistaken for its previous incarnation")         \
 	X(DUPLICATE_ID_ACCEPTED, "Incarnations", "disruption",                 \
 	  "two nodes with the same id are both accepted")                      \
-	X(INCARNATION_UNPROBED, "Incarnations", "disruption",                  \
+	X(INCARNATION_UNPROBED, "Incarnations", "replay",                      \
 	  "an incarnation is believed without a response to a challenge")      \
 	X(FIRST_INCARNATION_TRUSTED, "Proof of liveness", "replay",            \
 	  "the first incarnation on a path needs no proof")                    \

@@ -208,15 +208,24 @@ static void forgotten_returns(void)
 	reunite();
 }
 
-/* A majority reboots under load, so the others stop at different messages. */
+/*
+ * A majority reboots under load, so the others stop at different messages. The
+ * senior, who would win a tie, stops first. It is behind unless it is the sequencer.
+ */
 static void majority_reboots(void)
 {
+	u32 rank = sim_rand(S.n_nodes - 1), senior, junior;
+
 	form_with_state(all());
+	senior = at_rank(rank, 0);
+	junior = at_rank(between(rank + 1, S.n_nodes - 1), 0);
 	sim_delays(5 * SIM_MS);
 	run_ms(between(300, 400));
-	cut(all(), bit(sim_rand(2)), true);
-	run_ms(sim_rand(20));
-	crash(all() & ~3);
+	cut(all(), bit(senior), true);
+	run_ms(between(20, 40));
+	crash(all() & ~bit(senior) & ~bit(junior));
+	expect_state(senior, GPE_ST_SUSPENDED, 2 * BOUND_MS,
+		     "one of five should not be a quorum");
 	memset(S.cut, 0, sizeof(S.cut));
 	start(all());
 	reunite();

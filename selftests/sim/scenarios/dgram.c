@@ -7,6 +7,8 @@ enum {
 	GAP_MS = 10,
 	/* Longer than it takes a node without a quorum to become SUSPENDED. */
 	LONG_MS = 4500,
+	/* Long enough to fill the best-effort window three times. */
+	WINDOWS_MS = 3000,
 	REJOIN_MS = 4 * BOUND_MS,
 };
 
@@ -106,6 +108,20 @@ static void dgram_split(void)
 	split(side, true);
 	expect_exchange(side, all() & ~side, LONG_MS);
 	expect_anycasts(side);
+	split(side, false);
+	expect_reunion();
+}
+
+/* Two suspended nodes exchange more than their best-effort windows hold. */
+static void dgram_suspended(void)
+{
+	u32 i = sim_rand(S.n_nodes - 1), side = bit(i) | bit(i + 1);
+
+	form_dgram_group();
+	split(side, true);
+	expect_state(i, GPE_ST_SUSPENDED, 2 * LONG_MS,
+		     "two nodes should not be a quorum");
+	expect_exchange(side, 0, WINDOWS_MS);
 	split(side, false);
 	expect_reunion();
 }
@@ -239,6 +255,8 @@ static void dgram_late(void)
 const struct sim_scenario sim_scenarios_dgram[] = {
 	{ "dgram-split", "a datagram group goes on in both partitions", 2, 5,
 	  dgram_split },
+	{ "dgram-suspended", "suspended nodes keep their windows open", 4, 5,
+	  dgram_suspended },
 	{ "dgram-crash", "a datagram group does not pause at a crash", 2, 5,
 	  dgram_crash },
 	{ "dgram-churn", "a datagram group does not pause at joins and leaves",

@@ -211,9 +211,10 @@ static void duplicate_vote(void)
 	set_votes(a, 1);
 	await_sent(c, a, GPE_PK_ACCEPTED, BOUND_MS);
 	await_sent(c, a, GPE_PK_ACCEPTED, BOUND_MS);
+	/* Split first, or the rest would learn a wrong decision and follow it. */
+	split(bit(a) | bit(c), true);
 	sim_release();
 	await_epoch(a, epoch, 200);
-	split(bit(a) | bit(c), true);
 	expect_view(rest, 2 * BOUND_MS, "three of five should continue");
 	recover();
 }

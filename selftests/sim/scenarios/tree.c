@@ -233,6 +233,27 @@ static void region_freed_in_cut(void)
 	expect_at_most(&base, 1, 3, "the cut names a freed region");
 }
 
+/*
+ * A sender crashes when all markers of its group are below the floor, and one
+ * survivor lacks its last messages. The other has delivered them, so they are not void.
+ */
+static void marker_below_floor(void)
+{
+	u32 a, b;
+
+	form_subgroup();
+	a = at_rank(1, 0);
+	b = at_rank(2, 0);
+	run_ms(200);
+	tap(a, b, GPE_PK_DATA, SIM_DROP);
+	tap(at_rank(0, 0), b, GPE_PK_DATA, SIM_DROP);
+	send_in_subgroup(a, 4);
+	crash(bit(a));
+	await_proposer();
+	tap_end();
+	expect_view(all() & ~bit(a), BOUND_MS, "the rest should continue");
+}
+
 /* ---- IP multicast ---- */
 
 static u64 multicasts(u32 node)
@@ -366,6 +387,8 @@ const struct sim_scenario sim_scenarios_tree[] = {
 	  region_late_data },
 	{ "region-freed-in-cut", "a promise names a region that others freed",
 	  5, 7, region_freed_in_cut },
+	{ "marker-below-floor", "a sender crashes after the floor has risen", 4,
+	  7, marker_below_floor },
 	{ "multicast-cut", "IP multicast fails for one node, then for all", 4,
 	  9, multicast_cut },
 	{ "multicast-detour", "a listener's link to the sender fails", 4, 9,
