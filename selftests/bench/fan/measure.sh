@@ -137,6 +137,8 @@ check_cipher() {
 # All namespaces share one table of 1,024 neighbors, in which permanent ones do not count.
 neighbor() { printf 'neigh add 10.0.0.%d lladdr 2:0:0:0:0:%x dev eth0 nud permanent\n' "$1" "$1"; }
 node_up() {
+	# A TCP connection that has lost its FIN keeps an old namespace, and its link, alive.
+	ip link del "v$1" 2>/dev/null
 	link_up "$1" || return
 	{
 		printf 'link set eth0 address 2:0:0:0:0:%x\n' "$1"
