@@ -5,7 +5,8 @@
  *
  *   --seeds N --first K	run the seeds K to K + N - 1
  *   --procs N		number of processes; 2 by default
- *   --nodes N --groups N	fix these numbers instead of drawing them
+ *   --nodes N --groups N	fix these numbers instead of drawing them; with
+ *			more than 7 nodes, odd seeds reach them before any fault
  *   --seconds S		start no seed after S seconds or after a failure,
  *			and print how many consecutive seeds passed
  *   --no-shrink		do not shrink the first failing seed (shrink.c)

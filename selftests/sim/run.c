@@ -449,13 +449,55 @@ void sim_run(u64 until)
 		;
 }
 
+/* Run until *@seen has reached @size, but for at most ten seconds. */
+static void await_size(const u32 *seen, u32 size)
+{
+	u64 end = S.now + 10 * SIM_S;
+
+	while (!S.failed && *seen < size && S.now < end) {
+		sim_upgrade_repair();
+		sim_run(S.now + 100 * SIM_MS);
+	}
+}
+
+/*
+ * Form the whole cluster and @groups groups before faults and programs begin, which
+ * would otherwise keep a large run below its size.
+ */
+static void grow_to_size(u32 groups)
+{
+	u32 i;
+
+	/* A resumed snapshot could end the run before its checks. */
+	S.mix.snapshot = S.mix.restore = S.mix.clone = 0;
+	S.faults = false;
+	S.working = false;
+	await_size(&S.max.nodes, sim_present());
+	for (i = 0; i < groups; i++) {
+		struct sim_node *n = &S.node[i % S.n_nodes];
+		u32 sock = i / S.n_nodes;
+
+		if (!n->host.engine ||
+		    !sim_enabled(SIM_JOIN, n->index, 0, sock))
+			continue;
+		S.first_join[i] = 0;
+		sim_join(n, &n->sock[sock], i, false);
+	}
+	await_size(&S.max.groups, groups);
+	S.faults = true;
+	S.working = true;
+}
+
 /* Start all nodes, and inject random faults for some seconds. */
-static void run_random_faults(void)
+static void run_random_faults(const struct sim_case *c)
 {
 	u32 i;
 
 	for (i = 0; i < S.n_nodes; i++)
 		sim_node_start(&S.node[i]);
+	/* The other seeds test the formation under faults. */
+	if (c->nodes && big() && S.seed % 2)
+		grow_to_size(c->groups);
 	sim_schedule(S.now + 500 * SIM_MS, SIM_EV_FAULT, 0, 0, NULL);
 	sim_run(S.now + (2000 + sim_rand(big() ? 1500 : 6000)) * SIM_MS);
 }
@@ -507,7 +549,7 @@ void sim_run_case(const struct sim_case *c)
 	if (c->scenario)
 		sim_scenario_run(c->scenario);
 	else
-		run_random_faults();
+		run_random_faults(c);
 	sim_heal();
 	await_convergence();
 	/*
