@@ -47,6 +47,8 @@ static struct sim_case request;
  * @next: the next seed to run
  * @target: if not NULL, stop silently when this property is violated
  * @caught: the seed that violated @target
+ * @other: the first violation of another property, and its run
+ * @died: processes that died, as by a failed assertion
  * @taken: datagrams that were received as part of a run
  * @taken_msgs: those of them with a whole message
  * @relayed: runs in which a third node has forwarded DATA
@@ -64,6 +66,8 @@ struct tally {
 	u64 next;
 	const char *target;
 	u64 caught;
+	char other[96];
+	u32 died;
 	u64 steps;
 	u64 failed;
 	u64 done;
@@ -231,6 +235,8 @@ static void atomic_max(u32 *max, u32 n)
 
 static void report(struct tally *t, u64 seed)
 {
+	bool first;
+
 	atomic_max(&t->max.nodes, S.max.nodes);
 	atomic_max(&t->max.groups, S.max.groups);
 	atomic_max(&t->max.regions, S.max.regions);
@@ -248,10 +254,16 @@ static void report(struct tally *t, u64 seed)
 	__atomic_add_fetch(&t->hash, mixed(S.hash + seed), __ATOMIC_RELAXED);
 	if (!S.failed)
 		return;
-	__atomic_add_fetch(&t->failed, 1, __ATOMIC_RELAXED);
+	first = !__atomic_fetch_add(&t->failed, 1, __ATOMIC_RELAXED);
 	if (t->target) {
 		if (!strcmp(S.property, t->target))
 			t->caught = seed;
+		else if (first)
+			snprintf(t->other, sizeof(t->other),
+				 "%s in %s%s%sseed %llu", S.property,
+				 request.scenario ? "scenario " : "",
+				 request.scenario ? request.scenario->name : "",
+				 request.scenario ? ", " : "", seed);
 		return;
 	}
 	printf("seed %llu: %s violated: %s; %s\n", seed, S.property, S.message,
@@ -399,7 +411,8 @@ static void select_mutant(const char *opt, const char *name)
 static void catch_in_seeds(struct tally *t, u64 first, u64 seeds, u64 all)
 {
 	if (!t->caught && t->done < all)
-		run_seeds(t, first, first + min(seeds, all - t->done), false);
+		t->died += run_seeds(t, first,
+				     first + min(seeds, all - t->done), false);
 }
 
 /* Run the scenarios that target the mutant or, if @targeted is false, all others. */
@@ -415,6 +428,18 @@ static void catch_in_scenarios(struct tally *t, bool targeted, u64 each,
 		if (t->caught)
 			return;
 	}
+}
+
+/* End the line of a mutant that was not caught with what happened instead. */
+static void report_missed(const struct tally *t)
+{
+	printf("%s not violated in %llu runs", t->target, t->done);
+	if (t->failed)
+		printf("; %llu violated another property, first %s", t->failed,
+		       t->other);
+	if (t->died)
+		printf("; %u more crashed or timed out", t->died);
+	putchar('\n');
 }
 
 /* Make up to @seeds runs with mutant @nr. Return true if one violates its property. */
@@ -436,7 +461,7 @@ static bool catch_mutant(struct tally *t, u32 nr, u64 seeds, u64 first)
 		       request.scenario ? request.scenario->name : "",
 		       request.scenario ? ", " : "", t->caught);
 	else
-		printf("%s not violated in %llu runs\n", t->target, seeds);
+		report_missed(t);
 	return t->caught;
 }
 
