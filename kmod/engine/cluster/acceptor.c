@@ -316,8 +316,8 @@ u64 gpe_acceptor_progress(const struct gpe_node *node)
 	}
 	list_for_each_entry(rgn, &node->ctx.regions.list, all)
 		for (i = 0; i < rgn->n; i++)
-			if (rgn->stream[i].cut != U64_MAX)
-				sum += rgn->stream[i].cum;
+			if (rgn->stream[i]->cut != U64_MAX)
+				sum += rgn->stream[i]->cum;
 	return sum % GPE_EPOCH_LIMIT;
 }
 

@@ -52,7 +52,7 @@ static bool gpe_log_current(struct gpe_ctx *ctx)
 	struct gpe_region *dir = gpe_region_dir(ctx);
 
 	return gpe_data_enabled(ctx) &&
-	       (!dir || dir->stream[0].next > dir->stream[0].top);
+	       (!dir || dir->stream[0]->next > dir->stream[0]->top);
 }
 
 /*

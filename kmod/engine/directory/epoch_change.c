@@ -116,13 +116,13 @@ static int gpe_region_drain(struct gpe_node *node)
 	u32 i;
 
 	for (i = 0; rgn && i < rgn->n; i++)
-		gpe_stream_drain(node, rgn, &rgn->stream[i]);
+		gpe_stream_drain(node, rgn, rgn->stream[i]);
 	/* A log entry is deferred only if applying it ran out of memory. */
-	if (rgn && rgn->stream[0].deferred)
+	if (rgn && rgn->stream[0]->deferred)
 		return -ENOMEM;
 	list_for_each_entry(rgn, &node->ctx.regions.list, all)
 		for (i = 0; !rgn->dir && i < rgn->n; i++)
-			gpe_stream_drain(node, rgn, &rgn->stream[i]);
+			gpe_stream_drain(node, rgn, rgn->stream[i]);
 	return 0;
 }
 

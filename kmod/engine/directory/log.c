@@ -532,8 +532,8 @@ void gpe_log_apply_all(struct gpe_node *node)
 		node->dir.xfer_reqs_due = !list_empty(&node->dir.xfer_reqs);
 		dir = gpe_region_dir(&node->ctx);
 		for (i = 0; dir && i < dir->n; i++) {
-			gpe_log_apply_stream(node, &dir->stream[i]);
-			gpe_stream_trim(&node->ctx, dir, &dir->stream[i]);
+			gpe_log_apply_stream(node, dir->stream[i]);
+			gpe_stream_trim(&node->ctx, dir, dir->stream[i]);
 		}
 		gpe_dispatch_poll(&node->ctx);
 	}

@@ -37,11 +37,11 @@ static u64 gpe_flushed_min(struct gpe_region *rgn, struct gpe_set ranks,
 {
 	u32 rank;
 
-	gpe_set_for_each(rank, ranks) {
-		const struct gpe_stream *s = gpe_stream(rgn, rank);
-
-		index = min(index, subtree ? s->tree_index : s->flushed_index);
-	}
+	gpe_set_for_each(rank, ranks)
+		index = min(
+			index,
+			subtree ? gpe_stream(rgn, rank)->tree_index :
+				  rgn->flushed[gpe_set_index(rgn->mask, rank)]);
 	return index;
 }
 
@@ -162,9 +162,9 @@ void gpe_flushed_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_stream *s;
 
 	rgn = gpe_rx_region(ctx, pkt, &pkt->ack.region, false);
-	if (!rgn)
+	s = rgn ? gpe_stream_get(rgn, pkt->rank) : NULL;
+	if (!s)
 		return;
-	s = gpe_stream(rgn, pkt->rank);
 	s->tree_index = max(s->tree_index, pkt->ack.cum);
 	gpe_marker_schedule(ctx, rgn);
 }
@@ -180,7 +180,8 @@ bool gpe_flushed_rx_item(struct gpe_ctx *ctx, const struct gpe_msg *msg)
 	rgn = gpe_region_lookup(ctx, cut.region, false);
 	if (rgn && msg->rank != rgn->self &&
 	    gpe_set_has(rgn->mask, msg->rank)) {
-		gpe_stream(rgn, msg->rank)->flushed_index = cut.marked_index;
+		rgn->flushed[gpe_set_index(rgn->mask, msg->rank)] =
+			cut.marked_index;
 		gpe_marker_schedule(ctx, rgn);
 	}
 	return true;

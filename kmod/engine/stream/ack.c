@@ -147,7 +147,7 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	u32 rank = pkt->rank;
 
 	rgn = gpe_rx_region(ctx, pkt, &ack->region, false);
-	if (!rgn)
+	if (!rgn || !gpe_stream_get(rgn, rank))
 		return;
 	if (ack->by_tree && ack->origin != rgn->self) {
 		gpe_tree_rx_ack(ctx, rgn, rank, ack);
@@ -218,7 +218,7 @@ void gpe_region_path_changed(struct gpe_ctx *ctx, struct gpe_set ranks)
 		if (!gpe_set_intersects(rgn->mask, ranks) ||
 		    rgn->rtx.rto_at == U64_MAX)
 			continue;
-		gpe_set_for_each(rank, gpe_set_and(rgn->mask, ranks))
+		gpe_set_for_each(rank, gpe_set_and(rgn->receivers, ranks))
 			gpe_ack_of(rgn, rank)->rtx_at = ctx->now;
 		rgn->rtx.rto_ns = gpe_rto_base(rgn);
 		rgn->rtx.rto_at = ctx->now;

@@ -159,7 +159,7 @@ static void gpe_cut_at_stable(struct gpe_region *rgn)
 
 	gpe_round_begin(rgn);
 	for (i = 0; i < rgn->n; i++)
-		rgn->stream[i].cut = rgn->stream[i].stable;
+		rgn->stream[i]->cut = rgn->stream[i]->stable;
 }
 
 int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
@@ -180,12 +180,12 @@ int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 		    gpe_region_freed(ctx, cut[i].region))
 			continue;
 		rgn = gpe_region_lookup(ctx, cut[i].region, true);
-		if (!rgn)
+		s = rgn ? gpe_stream_get(rgn, cut[i].rank) : NULL;
+		if (!s)
 			return -ENOMEM;
 		/* The region is new if nothing was received in it. */
 		if (rgn->own->cut == U64_MAX)
 			gpe_cut_at_stable(rgn);
-		s = gpe_stream(rgn, cut[i].rank);
 		if (cut[i].early) {
 			complete = gpe_early_received(s, &cut[i]);
 		} else {
@@ -210,7 +210,7 @@ void gpe_cut_clear(struct gpe_ctx *ctx)
 	list_for_each_entry(rgn, &ctx->regions.list, all) {
 		rgn->fetch.next_at = U64_MAX;
 		for (i = 0; i < rgn->n; i++)
-			rgn->stream[i].cut = U64_MAX;
+			rgn->stream[i]->cut = U64_MAX;
 	}
 }
 
@@ -221,8 +221,8 @@ bool gpe_cut_complete(struct gpe_ctx *ctx)
 
 	list_for_each_entry(rgn, &ctx->regions.list, all)
 		for (i = 0; i < rgn->n; i++)
-			if (rgn->stream[i].cut != U64_MAX &&
-			    rgn->stream[i].cum < rgn->stream[i].cut)
+			if (rgn->stream[i]->cut != U64_MAX &&
+			    rgn->stream[i]->cum < rgn->stream[i]->cut)
 				return false;
 	for (i = 0; i < ctx->n_early; i++) {
 		const struct gpe_cut *entry = &ctx->early[i];

@@ -237,14 +237,16 @@ struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
 	return rgn;
 }
 
-/* Return true if this node may get the stream of @origin from node @rank. */
-static bool gpe_rx_source(const struct gpe_region *rgn, u32 origin, u32 rank,
-			  bool by_tree, bool repair)
+/* Return the stream of @origin; NULL if node @rank may not send it, or out of memory. */
+static inline struct gpe_stream *gpe_rx_stream(struct gpe_region *rgn,
+					       u32 origin, u32 rank,
+					       bool by_tree, bool repair)
 {
-	if (origin == rank)
-		return true;
-	return origin != rgn->self && gpe_set_has(rgn->mask, origin) &&
-	       (repair || (by_tree && rank == rgn->tree.parent));
+	if (origin != rank &&
+	    (origin == rgn->self || !gpe_set_has(rgn->mask, origin) ||
+	     !(repair || (by_tree && rank == rgn->tree.parent))))
+		return NULL;
+	return gpe_stream_get(rgn, origin);
 }
 
 /* Record that all nodes have @s up to item @stable, as its sender reports. */
@@ -330,11 +332,11 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 	rgn = gpe_rx_region(ctx, pkt, &d->region, d->repair);
 	if (!rgn)
 		return;
-	if (!gpe_rx_source(rgn, d->origin, rank, d->by_tree, d->repair)) {
+	s = gpe_rx_stream(rgn, d->origin, rank, d->by_tree, d->repair);
+	if (!s) {
 		gpe_count(ctx, GPE_CNT_DROP_REGION);
 		return;
 	}
-	s = gpe_stream(rgn, d->origin);
 	if (d->by_tree && !gpe_mcast_rx(ctx, s, pkt))
 		return;
 	/* The numbers that follow the highest one so far cannot be replays. */
@@ -401,11 +403,11 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	if (!rgn)
 		return;
 	origin = pkt->ack.by_tree ? pkt->ack.origin : rank;
-	if (!gpe_rx_source(rgn, origin, rank, pkt->ack.by_tree, false)) {
+	s = gpe_rx_stream(rgn, origin, rank, pkt->ack.by_tree, false);
+	if (!s) {
 		gpe_count(ctx, GPE_CNT_DROP_REGION);
 		return;
 	}
-	s = gpe_stream(rgn, origin);
 	if (pkt->ack.cum > s->cum + GPE_WINDOW_RX) {
 		gpe_count(ctx, GPE_CNT_DROP_WINDOW);
 		return;
@@ -436,7 +438,7 @@ void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_stream *s;
 
 	rgn = gpe_rx_region(ctx, pkt, &r->region, true);
-	if (!rgn)
+	if (!rgn || !gpe_stream_get(rgn, pkt->rank))
 		return;
 	if (!gpe_set_has(rgn->mask, r->origin)) {
 		gpe_count(ctx, GPE_CNT_DROP_REGION);

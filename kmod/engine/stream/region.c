@@ -37,11 +37,24 @@ static bool gpe_region_less(struct rb_node *a, const struct rb_node *b)
 	return gpe_region_cmp(&key, b) < 0;
 }
 
+struct gpe_stream *gpe_stream_new(struct gpe_region *rgn, u32 rank)
+{
+	struct gpe_stream *s = gpe_alloc(
+		sizeof(*s) + rgn->tree.forwards * sizeof(struct gpe_forward));
+
+	if (!s)
+		return NULL;
+	*s = rgn->unused;
+	s->rank = rank;
+	INIT_LIST_HEAD(&s->msgs);
+	INIT_LIST_HEAD(&s->unordered);
+	rgn->stream[gpe_set_index(rgn->mask, rank)] = s;
+	return s;
+}
+
 static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 			    u64 tag, u32 self)
 {
-	u32 rank;
-
 	rgn->mask = mask;
 	rgn->tag = tag;
 	rgn->sequencer = gpe_sequencer(gpe_region_id(rgn));
@@ -66,16 +79,56 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 	INIT_LIST_HEAD(&rgn->waits);
 	rgn->timer.kind = GPE_TM_REGION;
 	rgn->self = self;
-	rgn->own = gpe_stream(rgn, self);
-	gpe_set_for_each(rank, mask) {
-		struct gpe_stream *s = gpe_stream(rgn, rank);
+	INIT_LIST_HEAD(&rgn->unused.msgs);
+	INIT_LIST_HEAD(&rgn->unused.unordered);
+	rgn->unused.next = 1;
+	rgn->unused.cut = U64_MAX;
+	for (u32 i = 0; i < rgn->n; i++)
+		rgn->stream[i] = &rgn->unused;
+}
 
-		s->rank = rank;
-		INIT_LIST_HEAD(&s->msgs);
-		s->next = 1;
-		s->cut = U64_MAX;
-		INIT_LIST_HEAD(&s->unordered);
+/* Release a list of messages that wait for the total order. */
+static void gpe_list_put(struct gpe_ctx *ctx, struct list_head *list)
+{
+	struct gpe_msg *msg, *next;
+
+	list_for_each_entry_safe(msg, next, list, tq) {
+		list_del_init(&msg->tq);
+		gpe_msg_put(ctx, msg);
 	}
+}
+
+static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	struct gpe_msg *msg;
+	u32 i;
+
+	gpe_timer_cancel(ctx, &rgn->timer);
+	/* Unlink the waiting stages; the epoch change completes them. */
+	while (!list_empty(&rgn->closing))
+		list_del_init(rgn->closing.next);
+	while (!list_empty(&rgn->waits))
+		list_del_init(rgn->waits.next);
+	gpe_list_put(ctx, &rgn->recs);
+	for (i = 0; i < rgn->n; i++) {
+		struct gpe_stream *s = rgn->stream[i];
+
+		gpe_list_put(ctx, &s->unordered);
+		while ((msg = gpe_msg_first(s)))
+			gpe_msg_unlink(ctx, s, msg);
+		if (s != &rgn->unused)
+			gpe_free(s);
+	}
+	list_del(&rgn->all);
+	list_del(&rgn->work);
+	list_del(&rgn->pending_link);
+	list_del(&rgn->seq_work);
+	list_del(&rgn->mark_work);
+	rb_erase(&rgn->rb, &ctx->regions.tree);
+	ctx->regions.n--;
+	ctx->regions.last = NULL;
+	gpe_free(rgn->flushed);
+	gpe_free(rgn);
 }
 
 /* The log, unicasts and groups without a region use these for the whole epoch. */
@@ -130,44 +183,36 @@ struct gpe_region *gpe_region_lookup(struct gpe_ctx *ctx,
 	struct gpe_region *rgn =
 		rb_entry_safe(rb_find(&id, &ctx->regions.tree, gpe_region_cmp),
 			      struct gpe_region, rb);
-	struct gpe_set mask = id.mask;
-	u64 tag = id.tag;
-	u32 n;
 
 	ctx->regions.last = rgn;
 	if (rgn || !create)
 		return rgn;
-	if (!ctx->ep.n || !gpe_set_subset(mask, gpe_all(&ctx->ep)) ||
-	    !gpe_set_has(mask, ctx->ep.self) || gpe_region_freed(ctx, id) ||
-	    (tag == GPE_TAG_DIR && !gpe_set_equal(mask, gpe_all(&ctx->ep))))
+	if (!ctx->ep.n || !gpe_set_subset(id.mask, gpe_all(&ctx->ep)) ||
+	    !gpe_set_has(id.mask, ctx->ep.self) || gpe_region_freed(ctx, id) ||
+	    (id.tag == GPE_TAG_DIR &&
+	     !gpe_set_equal(id.mask, gpe_all(&ctx->ep))))
 		return NULL;
 	if (ctx->regions.n >= GPE_REGIONS_MAX) {
 		gpe_count(ctx, GPE_CNT_DROP_LIMIT);
 		return NULL;
 	}
-	rgn = gpe_alloc(sizeof(*rgn));
+	rgn = gpe_alloc(sizeof(*rgn) +
+			gpe_set_count(id.mask) * sizeof(rgn->own));
 	if (!rgn)
 		return NULL;
-	n = gpe_set_count(mask);
-	rgn->stream = gpe_alloc(n * sizeof(rgn->stream[0]));
-	rgn->ack = gpe_alloc(n * sizeof(rgn->ack[0]));
-	if (!rgn->stream || !rgn->ack)
-		goto free;
-	gpe_region_init(rgn, mask, tag, ctx->ep.self);
-	if (!gpe_tree_init(ctx, rgn))
-		goto free;
-	rgn->rtx.srtt_ns = gpe_tree_hops(rgn) * gpe_ranks_rtt(&ctx->ep, mask);
-	rgn->rtx.rto_ns = max_t(u64, GPE_RTO_INIT_NS, gpe_rto_base(rgn));
+	gpe_region_init(rgn, id.mask, id.tag, ctx->ep.self);
 	rb_add(&rgn->rb, &ctx->regions.tree, gpe_region_less);
 	list_add_tail(&rgn->all, &ctx->regions.list);
 	ctx->regions.n++;
+	rgn->flushed = gpe_alloc(rgn->n * sizeof(rgn->flushed[0]));
+	if (!rgn->flushed || !gpe_tree_init(ctx, rgn)) {
+		gpe_region_free(ctx, rgn);
+		return NULL;
+	}
+	rgn->rtx.srtt_ns =
+		gpe_tree_hops(rgn) * gpe_ranks_rtt(&ctx->ep, id.mask);
+	rgn->rtx.rto_ns = max_t(u64, GPE_RTO_INIT_NS, gpe_rto_base(rgn));
 	return rgn;
-
-free:
-	gpe_free(rgn->stream);
-	gpe_free(rgn->ack);
-	gpe_free(rgn);
-	return NULL;
 }
 
 struct gpe_region *gpe_region_pair(struct gpe_ctx *ctx, u32 rank)
@@ -196,50 +241,6 @@ bool gpe_region_has_window(const struct gpe_region *rgn, bool ctl)
 		return true;
 	return ctl ? rgn->inflight_ctl < GPE_WINDOW_CTL :
 		     rgn->inflight_data < GPE_WINDOW_DATA;
-}
-
-/* Release a list of messages that wait for the total order. */
-static void gpe_list_put(struct gpe_ctx *ctx, struct list_head *list)
-{
-	struct gpe_msg *msg, *next;
-
-	list_for_each_entry_safe(msg, next, list, tq) {
-		list_del_init(&msg->tq);
-		gpe_msg_put(ctx, msg);
-	}
-}
-
-static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
-{
-	struct gpe_msg *msg;
-	u32 i;
-
-	gpe_timer_cancel(ctx, &rgn->timer);
-	/* Unlink the waiting stages; the epoch change completes them. */
-	while (!list_empty(&rgn->closing))
-		list_del_init(rgn->closing.next);
-	while (!list_empty(&rgn->waits))
-		list_del_init(rgn->waits.next);
-	gpe_list_put(ctx, &rgn->recs);
-	for (i = 0; i < rgn->n; i++) {
-		struct gpe_stream *s = &rgn->stream[i];
-
-		gpe_list_put(ctx, &s->unordered);
-		while ((msg = gpe_msg_first(s)))
-			gpe_msg_unlink(ctx, s, msg);
-	}
-	list_del(&rgn->all);
-	list_del(&rgn->work);
-	list_del(&rgn->pending_link);
-	list_del(&rgn->seq_work);
-	list_del(&rgn->mark_work);
-	rb_erase(&rgn->rb, &ctx->regions.tree);
-	ctx->regions.n--;
-	ctx->regions.last = NULL;
-	gpe_free(rgn->tree.forward);
-	gpe_free(rgn->stream);
-	gpe_free(rgn->ack);
-	gpe_free(rgn);
 }
 
 void gpe_regions_set_floor(struct gpe_ctx *ctx, u64 floor)

@@ -10,6 +10,39 @@
 #include "base/ctx.h"
 
 /**
+ * struct gpe_peerack - the sender's state for one receiver of its stream
+ * @cum: the receiver's cumulative ACK
+ * @stable: the stable mark that the receiver has acknowledged
+ * @progress_ns: when @cum or @stable last advanced, or nothing was outstanding
+ * @heard_ns: when its last ACK arrived
+ * @nack_high: highest item that the receiver has NACKed
+ * @rtx_cum, @rtx_missing: @cum and the count of missing items at the last
+ *	retransmission
+ * @backoff: consecutive retransmissions that have neither advanced @cum nor
+ *	reduced the missing items
+ * @rtx_at: earliest time for retransmitting an item again
+ * @rtx: retransmission queue, @n_rtx ranges. In a closing epoch a range may be
+ *	of any stream; @rtx.origin is the rank of its sender
+ */
+struct gpe_peerack {
+	u64 cum;
+	u64 stable;
+	u64 progress_ns;
+	u64 heard_ns;
+	u64 nack_high;
+	u64 rtx_cum;
+	u64 rtx_missing;
+	u32 backoff;
+	u64 rtx_at;
+	u32 n_rtx;
+	struct {
+		u64 from;
+		u64 to;
+		u16 origin;
+	} rtx[GPE_NACKS_MAX];
+};
+
+/**
  * struct gpe_stream - the items of one sender in one region
  * @msgs: messages in sequence order, kept until both stable and dispatched
  * @hint: the message that was looked up last
@@ -22,8 +55,7 @@
  * @top: highest sequence number known to exist
  * @marked_index: highest directory log index in a dispatched flush marker
  * @stable_index: highest directory log index in a stable flush marker
- * @flushed_index: log index up to which the sender has flushed the stream, or has
- *	said so in an item. For the sequencer's own stream, its last flush marker
+ * @flushed_index: own stream: log index that is flushed, or has this node's marker
  * @tree_index: log index that the sender has reported for its subtree
  * @unordered: dispatched totally ordered messages that the sequencer has not
  *	ordered yet, in sequence
@@ -43,6 +75,7 @@
  * @nacks: NACKs sent since the last new item arrived
  * @mcast_score: not 0 while this node is a listener; see tree.c
  * @mcast_first, @mcast_holddown: the item that made it one; when it may be one again
+ * @ack: what the sender has acknowledged of this node's stream
  */
 struct gpe_stream {
 	struct list_head msgs;
@@ -76,39 +109,7 @@ struct gpe_stream {
 	u64 nack_at;
 	u64 mcast_first;
 	u64 mcast_holddown;
-};
-
-/**
- * struct gpe_peerack - the sender's state for one receiver of its stream
- * @cum: the receiver's cumulative ACK
- * @stable: the stable mark that the receiver has acknowledged
- * @progress_ns: when @cum or @stable last advanced, or nothing was outstanding
- * @heard_ns: when its last ACK arrived
- * @nack_high: highest item that the receiver has NACKed
- * @rtx_cum, @rtx_missing: @cum and the count of missing items at the last
- *	retransmission
- * @backoff: consecutive retransmissions that have neither advanced @cum nor
- *	reduced the missing items
- * @rtx_at: earliest time for retransmitting an item again
- * @rtx: retransmission queue, @n_rtx ranges. In a closing epoch a range may be
- *	of any stream; @rtx.origin is the rank of its sender
- */
-struct gpe_peerack {
-	u64 cum;
-	u64 stable;
-	u64 progress_ns;
-	u64 heard_ns;
-	u64 nack_high;
-	u64 rtx_cum;
-	u64 rtx_missing;
-	u32 backoff;
-	u64 rtx_at;
-	u32 n_rtx;
-	struct {
-		u64 from;
-		u64 to;
-		u16 origin;
-	} rtx[GPE_NACKS_MAX];
+	struct gpe_peerack ack;
 };
 
 /**
@@ -189,7 +190,7 @@ struct gpe_listeners {
  * @depth: hops to the farthest node; 1: the region is too small for a tree
  * @since_ns: when this node's stream last made progress along the tree, left it, or
  *	could not return to it
- * @forward: one per stream; NULL if @children is empty
+ * @forwards: @children is not empty, and a struct gpe_forward follows each stream
  * @listeners: of this node's stream, among @first_hop
  * @trial_seq, @trial_at: first item of the last trial of IP multicast; time of the next
  * @mcast_next, @mcast_end: the items that are yet to be multicast; the end is exclusive
@@ -201,7 +202,7 @@ struct gpe_tree {
 	u16 parent;
 	u16 depth;
 	u64 since_ns;
-	struct gpe_forward *forward;
+	bool forwards;
 	struct gpe_listeners listeners;
 	u64 trial_seq;
 	u64 trial_at;
@@ -218,7 +219,9 @@ struct gpe_tree {
  * @dir: @tag is GPE_TAG_DIR
  * @dense: gpe_set_dense() of @mask
  * @stream: one per node in @mask, indexed by gpe_set_index()
- * @ack: per node in @mask, its acknowledgement state for this node's stream
+ * @unused: stands for all streams that gpe_stream_get() has not allocated, and may
+ *	only be read and cut. This node and @receivers always have streams
+ * @flushed: indexed like @stream: log index in the node's last GPE_IT_FLUSHED
  * @receivers: the nodes that get this node's stream directly, and acknowledge it:
  *	gpe_tree.first_hop, or all others
  * @to_order: ranks whose streams have gpe_stream.n_to_order
@@ -262,9 +265,8 @@ struct gpe_region {
 	bool dir;
 	u32 n;
 	u32 dense;
-	struct gpe_stream *stream;
 	struct gpe_stream *own;	/* this node's entry in @stream */
-	struct gpe_peerack *ack;
+	u64 *flushed;
 	struct gpe_tree tree;
 	struct gpe_set receivers;
 	struct gpe_set ack_streams;
@@ -300,6 +302,8 @@ struct gpe_region {
 	u64 ack_at;		/* delayed ACK timeout, U64_MAX: none */
 	struct gpe_fetch fetch;
 	u64 secure_seq;
+	struct gpe_stream unused;
+	struct gpe_stream *stream[];
 };
 
 static inline struct gpe_region_id gpe_region_id(const struct gpe_region *rgn)
@@ -336,14 +340,24 @@ static inline u64 gpe_window_base(const struct gpe_region *rgn)
 static __always_inline struct gpe_stream *gpe_stream(struct gpe_region *rgn,
 						     u32 rank)
 {
-	return &rgn->stream[gpe_set_index_dense(rgn->mask, rgn->dense, rank)];
+	return rgn->stream[gpe_set_index_dense(rgn->mask, rgn->dense, rank)];
+}
+
+struct gpe_stream *gpe_stream_new(struct gpe_region *rgn, u32 rank);
+/* Like gpe_stream(), in order to change the stream. Return NULL if out of memory. */
+static __always_inline struct gpe_stream *gpe_stream_get(struct gpe_region *rgn,
+							 u32 rank)
+{
+	struct gpe_stream *s = gpe_stream(rgn, rank);
+
+	return likely(s != &rgn->unused) ? s : gpe_stream_new(rgn, rank);
 }
 
 /* Return the acknowledgement state of receiver @rank for this node's stream. */
 static __always_inline struct gpe_peerack *gpe_ack_of(struct gpe_region *rgn,
 						      u32 rank)
 {
-	return &rgn->ack[gpe_set_index_dense(rgn->mask, rgn->dense, rank)];
+	return &gpe_stream(rgn, rank)->ack;
 }
 
 static __always_inline struct gpe_set gpe_others(const struct gpe_region *rgn)

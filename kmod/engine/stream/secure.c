@@ -10,7 +10,7 @@
 /* Return the log in the directory's region, and this node's stream in any other. */
 static const struct gpe_stream *gpe_secure_stream(const struct gpe_region *rgn)
 {
-	return rgn->dir ? &rgn->stream[0] : rgn->own;
+	return rgn->dir ? rgn->stream[0] : rgn->own;
 }
 
 void gpe_secure_put(struct gpe_ctx *ctx, bool secure)

@@ -149,7 +149,7 @@ static bool gpe_tx_ack_now(struct gpe_region *rgn, const struct gpe_stream *s,
 			   const struct gpe_msg *msg, u64 next)
 {
 	if (s != rgn->own)
-		return gpe_forward_of(rgn, s)->ack_now && next > s->cum;
+		return gpe_forward_of(s)->ack_now && next > s->cum;
 	/* A small window never reaches the receiver's threshold for an ACK. */
 	return next > s->stable + rgn->cc.cwnd &&
 	       rgn->cc.cwnd < (msg && next <= gpe_msg_last_seq(msg) ?
@@ -162,9 +162,8 @@ static void gpe_tx_count(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_stream *s, const u64 *from, u32 n)
 {
 	/* Callers pass these positions for new items only. */
-	bool fresh =
-		from == &rgn->tx_next || from == &rgn->tree.mcast_next ||
-		(rgn->tree.forward && from == &gpe_forward_of(rgn, s)->next);
+	bool fresh = from == &rgn->tx_next || from == &rgn->tree.mcast_next ||
+		     (rgn->tree.forwards && from == &gpe_forward_of(s)->next);
 
 	ctx->counters[fresh ? GPE_CNT_TX_ITEMS : GPE_CNT_TX_RETRANSMITS] += n;
 }
@@ -435,7 +434,7 @@ static bool gpe_tx_retransmit(struct gpe_ctx *ctx, struct gpe_region *rgn,
 static bool gpe_tx_ack_subtree(struct gpe_region *rgn, struct gpe_stream *s,
 			       struct gpe_position *pos, bool *below)
 {
-	struct gpe_forward *f = gpe_forward_of(rgn, s);
+	struct gpe_forward *f = gpe_forward_of(s);
 
 	*below = !gpe_set_empty(f->listeners.subtrees);
 	if (!gpe_set_empty(gpe_tree_position(rgn, s, pos)) &&
@@ -456,7 +455,7 @@ static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 	if (!p)
 		return false;
-	if (s->by_tree && rgn->tree.forward)
+	if (s->by_tree && rgn->tree.forwards)
 		news = gpe_tx_ack_subtree(rgn, s, &pos, &below);
 	n = gpe_nack_list(ctx, rgn, s->rank, r);
 	gpe_region_rearm(ctx, rgn);
@@ -510,7 +509,7 @@ static bool gpe_tx_forward(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			   struct gpe_stream *s)
 {
 	struct gpe_set to = gpe_tree_children(rgn, s);
-	struct gpe_forward *f = gpe_forward_of(rgn, s);
+	struct gpe_forward *f = gpe_forward_of(s);
 	struct gpe_position pos = {};
 
 	if (s->by_tree) {

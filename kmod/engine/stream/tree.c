@@ -33,6 +33,17 @@ static bool gpe_tree_is_fast(const struct gpe_ctx *ctx,
 	       ctx->cfg.detect_ns / GPE_QUEUE_SHARE;
 }
 
+/* Allocate the streams of @ranks. Return false if out of memory. */
+static bool gpe_streams_get(struct gpe_region *rgn, struct gpe_set ranks)
+{
+	u32 rank;
+
+	gpe_set_for_each(rank, ranks)
+		if (!gpe_stream_get(rgn, rank))
+			return false;
+	return true;
+}
+
 bool gpe_tree_init(const struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u32 self = gpe_tree_index(rgn, rgn->self), rank, i;
@@ -51,12 +62,13 @@ bool gpe_tree_init(const struct gpe_ctx *ctx, struct gpe_region *rgn)
 	t->first_hop = gpe_set_or(t->first_hop, t->children);
 	for (t->depth = 1, i = rgn->n - 1; i > GPE_FANOUT; t->depth++)
 		i = (i - 1) / GPE_FANOUT;
+	t->forwards = !gpe_set_empty(t->children);
+	rgn->own = gpe_stream_get(rgn, rgn->self);
+	if (!rgn->own)
+		return false;
 	rgn->own->by_tree = t->depth > 1 && gpe_tree_is_fast(ctx, rgn);
 	rgn->receivers = rgn->own->by_tree ? t->first_hop : gpe_others(rgn);
-	if (gpe_set_empty(t->children))
-		return true;
-	t->forward = gpe_alloc(rgn->n * sizeof(t->forward[0]));
-	return t->forward;
+	return gpe_streams_get(rgn, rgn->receivers);
 }
 
 void gpe_tree_rx(struct gpe_ctx *ctx, struct gpe_region *rgn,
@@ -68,9 +80,9 @@ void gpe_tree_rx(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	/* The tree may have stalled because IP multicast has failed. */
 	if (!by_tree)
 		s->mcast_score = 0;
-	if (!rgn->tree.forward)
+	if (!rgn->tree.forwards)
 		return;
-	f = gpe_forward_of(rgn, s);
+	f = gpe_forward_of(s);
 	if (!by_tree)
 		f->listeners = (struct gpe_listeners){};
 	f->next = max(f->next, (by_tree ? s->stable : s->cum) + 1);
@@ -85,7 +97,7 @@ void gpe_tree_rx(struct gpe_ctx *ctx, struct gpe_region *rgn,
 struct gpe_set gpe_tree_position(struct gpe_region *rgn, struct gpe_stream *s,
 				 struct gpe_position *pos)
 {
-	const struct gpe_position *child = gpe_forward_of(rgn, s)->child;
+	const struct gpe_position *child = gpe_forward_of(s)->child;
 	struct gpe_set behind = GPE_SET_NONE;
 	u32 rank;
 
@@ -107,7 +119,7 @@ static void gpe_tree_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			      u32 rank, struct gpe_stream *s,
 			      const struct gpe_pkt_ack *ack)
 {
-	u64 next = gpe_forward_of(rgn, s)->next, quota = GPE_CWND_LOSS_MIN;
+	u64 next = gpe_forward_of(s)->next, quota = GPE_CWND_LOSS_MIN;
 	u32 i;
 
 	for (i = 0; i < ack->n && quota; i++) {
@@ -131,12 +143,13 @@ void gpe_tree_rx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	bool complete;
 
 	if (!gpe_set_has(rgn->tree.children, rank) || ack->origin == rank ||
-	    !gpe_set_has(rgn->mask, ack->origin)) {
+	    !gpe_set_has(rgn->mask, ack->origin) ||
+	    !gpe_stream_get(rgn, ack->origin)) {
 		gpe_count(ctx, GPE_CNT_DROP_REGION);
 		return;
 	}
 	s = gpe_stream(rgn, ack->origin);
-	f = gpe_forward_of(rgn, s);
+	f = gpe_forward_of(s);
 	gpe_mcast_rx_ack(&f->listeners, rank, ack);
 	child = &f->child[gpe_set_index(rgn->tree.children, rank)];
 	child->cum = max(child->cum, ack->cum);
@@ -183,7 +196,8 @@ void gpe_tree_timeout(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	/* Only direct ACKs show that safe messages wait for a client's node. */
 	if (gpe_set_empty(rgn->optional))
 		wait = max(2 * wait, ctx->cfg.detect_ns / GPE_TREE_STALL_SHARE);
-	if (ctx->now < max(rgn->tree.since_ns, rgn->rtx.busy_ns) + wait)
+	if (ctx->now < max(rgn->tree.since_ns, rgn->rtx.busy_ns) + wait ||
+	    !gpe_streams_get(rgn, rgn->mask))
 		return;
 	gpe_count(ctx, GPE_CNT_TREE_FALLBACKS);
 	gpe_tree_switch(ctx, rgn, false);

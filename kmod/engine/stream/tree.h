@@ -37,10 +37,9 @@ struct gpe_forward {
 };
 
 /* Return the state for forwarding @s. This node must have children. */
-static inline struct gpe_forward *gpe_forward_of(struct gpe_region *rgn,
-						 const struct gpe_stream *s)
+static inline struct gpe_forward *gpe_forward_of(const struct gpe_stream *s)
 {
-	return &rgn->tree.forward[s - rgn->stream];
+	return (struct gpe_forward *)(s + 1);
 }
 
 /* Return the children to which this node forwards @s. */
@@ -49,7 +48,7 @@ static inline struct gpe_set gpe_tree_children(struct gpe_region *rgn,
 {
 	return gpe_set_minus(gpe_set_minus(rgn->tree.children,
 					   gpe_set_of(s->rank)),
-			     gpe_forward_of(rgn, s)->listeners.nodes);
+			     gpe_forward_of(s)->listeners.nodes);
 }
 
 /* Return the rank of the node to which ACKs for @s go. */
@@ -61,7 +60,7 @@ static inline u32 gpe_tree_upstream(const struct gpe_region *rgn,
 		       s->rank;
 }
 
-/* Find this node's place in the tree of the new @rgn. False if out of memory. */
+/* Place this node in the new @rgn, and allocate streams. False if out of memory. */
 bool gpe_tree_init(const struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* A packet of @s has arrived, with the tree flag or without. */
 void gpe_tree_rx(struct gpe_ctx *ctx, struct gpe_region *rgn,

@@ -234,6 +234,22 @@ static void check_credit(const struct sim_node *n)
 	}
 }
 
+/* All unused streams of @rgn are one object, so only a cut may change it. */
+static void check_unused_stream(const struct sim_node *n,
+				struct gpe_region *rgn)
+{
+	struct gpe_stream *s = &rgn->unused, empty;
+
+	memset(&empty, 0, sizeof(empty));
+	empty.msgs.next = empty.msgs.prev = &s->msgs;
+	empty.unordered.next = empty.unordered.prev = &s->unordered;
+	empty.next = 1;
+	empty.cut = s->cut;
+	if (memcmp(s, &empty, sizeof(empty)))
+		sim_violation("memory", "node %u has changed an unused stream",
+			      n->index);
+}
+
 /* Check that the floor has risen, and that no region is left without a use. */
 static void check_regions(const struct sim_node *n)
 {
@@ -243,10 +259,12 @@ static void check_regions(const struct sim_node *n)
 	if (ctx->regions.n_ended >= GPE_FLOOR_REGIONS)
 		sim_violation("V11", "the floor of node %u does not rise",
 			      n->index);
-	list_for_each_entry(rgn, &ctx->regions.list, all)
+	list_for_each_entry(rgn, &ctx->regions.list, all) {
 		if (gpe_region_freed(ctx, gpe_region_id(rgn)))
 			sim_violation("memory", "node %u keeps a freed region",
 				      n->index);
+		check_unused_stream(n, rgn);
+	}
 }
 
 /* Check a node at the end of a run, when all messages are read and stable. */

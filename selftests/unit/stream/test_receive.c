@@ -322,8 +322,8 @@ static void gpe_region_rx_data__acks_large_message_at_once(void **state)
 		list_for_each_entry(
 			rgn, &net->node[1].host.engine->ctx.regions.list, all)
 			assert_int_equal(
-				rgn->stream[0].unacked +
-					rgn->stream[rgn->n - 1].unacked,
+				rgn->stream[0]->unacked +
+					rgn->stream[rgn->n - 1]->unacked,
 				0);
 	}
 	u_check(net);

@@ -287,6 +287,86 @@ static void gpe_region_timer__idle_streams_cost_nothing(void **state)
 	u_free(net);
 }
 
+/* ---- streams that are allocated on first use ---- */
+
+enum { TREE_NODES = 7, LEAF = TREE_NODES - 1 };
+
+static struct u_sock *m[TREE_NODES];
+
+/* Node 0 sends to nodes 1 and 2, and node 2 forwards to nodes 5 and 6. */
+static struct u_net *tree(void)
+{
+	struct u_net *net;
+	u32 i;
+
+	gpe_shim_fanout = 2;
+	net = u_cluster(TREE_NODES);
+	for (i = 0; i < TREE_NODES; i++)
+		m[i] = u_member(net, i, "g");
+	/* The first message creates the region at all nodes. */
+	u_push(net, m[0], GPE_FIFO, 8, 1);
+	u_run(net, 3000 * U_MS);
+	return net;
+}
+
+static void tree_free(struct u_net *net)
+{
+	u_check(net);
+	u_free(net);
+	gpe_shim_fanout = GPE_FANOUT_DEFAULT;
+}
+
+/* Return true if @node has allocated the stream of @rank in the group's region. */
+static bool has_stream(struct u_net *net, u32 node, u32 rank)
+{
+	struct gpe_region *rgn =
+		gpe_region_find(&net->node[node].host.engine->ctx,
+				gpe_set_below(TREE_NODES), 0);
+
+	return gpe_stream(rgn, rank) != &rgn->unused;
+}
+
+static void gpe_stream_get__first_item_waits_for_memory(void **state)
+{
+	struct u_net *net = tree();
+
+	(void)state;
+	assert_false(has_stream(net, LEAF, 3));
+	net->node[LEAF].nomem_to = net->now + 20 * U_MS;
+	u_push(net, m[3], GPE_FIFO, 8, 2);
+	u_run(net, 15 * U_MS);
+	assert_true(u_got(m[5], 2));
+	assert_false(u_got(m[LEAF], 2));
+	u_wait(net, u_got(m[LEAF], 2), 1000);
+	assert_true(has_stream(net, LEAF, 3));
+	assert_false(has_stream(net, LEAF, 4));
+	tree_free(net);
+}
+
+static void no_data_to_leaf(struct u_net *net, u32 from, u32 to,
+			    const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)net;
+	if (from == 2 && to == LEAF && type_of(buf) == GPE_PK_DATA)
+		fate->copies = 0;
+}
+
+static void gpe_tree_timeout__fallback_waits_for_memory(void **state)
+{
+	struct u_net *net = tree();
+
+	(void)state;
+	net->filter = no_data_to_leaf;
+	u_push(net, m[0], GPE_FIFO, 8, 2);
+	net->node[0].nomem_to = net->now + 1000 * U_MS;
+	u_run(net, 900 * U_MS);
+	assert_false(has_stream(net, 0, LEAF));
+	assert_false(u_got(m[LEAF], 2));
+	u_wait(net, u_got(m[LEAF], 2), 2000);
+	assert_int_equal(u_count(net, 0, GPE_CNT_TREE_FALLBACKS), 1);
+	tree_free(net);
+}
+
 /* ---- invalid stream packets from a cluster node ---- */
 
 static void w_as(struct u_net *net, u32 i)
@@ -608,6 +688,8 @@ int main(void)
 		cmocka_unit_test(gpe_region_rx_ack__items_that_were_not_sent),
 		cmocka_unit_test(gpe_region_timer__tail_loss),
 		cmocka_unit_test(gpe_region_timer__idle_streams_cost_nothing),
+		cmocka_unit_test(gpe_stream_get__first_item_waits_for_memory),
+		cmocka_unit_test(gpe_tree_timeout__fallback_waits_for_memory),
 		cmocka_unit_test(gpe_wire_pad__large_messages_share_a_packet),
 		cmocka_unit_test(gpe_tx_cork__bursts_and_pauses),
 		cmocka_unit_test(gpe_tx_cork_expired__steady_rate),

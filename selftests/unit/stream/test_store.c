@@ -22,7 +22,6 @@ static void begin(void)
 	INIT_LIST_HEAD(&stream.msgs);
 	stream.next = 1;
 	stream.cut = U64_MAX;
-	rgn.stream = &stream;
 	rgn.own = &stream;
 }
 
