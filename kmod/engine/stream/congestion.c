@@ -58,7 +58,10 @@ void gpe_cc_acked(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 from, u64 to)
 		cc->slow_until = ctx->now + GPE_CC_SLOW_NS;
 	if (round_over) {
 		t->rtt_seq = 0;
-		if (!t->rtt_polled)
+		/* Behind a queue every item is polled, until the RTO has grown. */
+		if (t->rtt_polled)
+			rtt = min(rtt, 2 * gpe_rto_base(rgn));
+		if (!t->rtt_polled || queued)
 			gpe_rtt_smooth(&t->srtt_ns, &t->rttvar_ns, rtt);
 		if (queued)
 			cc->cwnd = max_t(u32, cc->cwnd / 2, GPE_CWND_MIN);

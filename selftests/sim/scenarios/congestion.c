@@ -153,6 +153,26 @@ static void deep_queue(void)
 	expect_utilisation(&load, 60);
 }
 
+/* The senders' own paths are fast, so only the streams' round trips show the queue. */
+static void tree_deep_queue(void)
+{
+	struct load load = { .senders = bit(0) | bit(2),
+			     .level = GPE_FIFO,
+			     .gap_us = 500,
+			     .ms = 3000 };
+
+	gpe_shim_fanout = 2;
+	form_groups();
+	*slow_port() = (struct sim_port){ .rate = 2 * MBIT, .queue = 1500000 };
+	offer(&load);
+	slow_port()->passed = 0;
+	load.ms = 5000;
+	offer(&load);
+	/* Polls must not take the place of data. */
+	at_most(slow_port()->passed * 1000 / load.ms,
+		load.bytes_per_s / MSG_LEN * 7 / 4, "packets per second");
+}
+
 /* A stream that has been sending slowly for long must not have a large window. */
 static void idle_then_burst(void)
 {
@@ -376,6 +396,8 @@ static void multicast_bystander(void)
 const struct sim_scenario sim_scenarios_congestion[] = {
 	{ "deep-queue", "senders saturate 2 Mbit/s with a queue of seconds", 2,
 	  4, deep_queue },
+	{ "tree-deep-queue", "the same queue lies below a parent in the tree",
+	  4, 4, tree_deep_queue },
 	{ "idle-then-burst", "a slow sender suddenly saturates 2 Mbit/s", 2, 3,
 	  idle_then_burst },
 	{ "downlink-slows", "a receiver's link drops to 1 Mbit/s under load", 2,
