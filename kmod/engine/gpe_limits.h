@@ -386,7 +386,7 @@ enum {
 
 /* ---- flow control ---- */
 
-/* A blocked sender requests credit after this time, then with backoff. */
+/* A blocked sender repeats its credit request after this time, later with backoff. */
 #define GPE_CREDIT_REQUEST_NS (20 * GPE_MS)
 #define GPE_CREDIT_REQUEST_MAX_NS (200 * GPE_MS)
 /*

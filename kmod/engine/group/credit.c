@@ -267,13 +267,22 @@ static void gpe_credit_report_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 
 /* ---- requesting and using credit ---- */
 
-/* Send a credit request to the node of @cr at once, and restart the backoff. */
+/* Return the least time between requests to @rank, in ns: they must leave room for data. */
+static u64 gpe_credit_gap(const struct gpe_ctx *ctx, u32 rank)
+{
+	if (!gpe_set_has(ctx->paced, rank))
+		return 0;
+	return div_u64(2048 * 1000 * GPE_MS, ctx->pace[rank].rate);
+}
+
+/* Request credit from @cr's node. The backoff begins after three response times. */
 static void gpe_credit_request_now(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	if (list_empty(&cr->request_link))
 		list_add_tail(&cr->request_link, &ctx->credit.requests);
-	cr->request_interval = GPE_CREDIT_REQUEST_NS;
-	cr->request_ns = 0;
+	cr->request_interval = GPE_CREDIT_REQUEST_NS / 8;
+	if (ctx->now >= cr->request_ns + gpe_credit_gap(ctx, cr->rank))
+		cr->request_ns = 0;
 	ctx->credit.request_ns = 0;
 }
 
@@ -786,7 +795,8 @@ static bool gpe_credit_update_output(struct gpe_ctx *ctx)
 static u64 gpe_credit_rtx_interval(const struct gpe_ctx *ctx,
 				   const struct gpe_credit *cr)
 {
-	return max(cr->request_interval, ctx->ep.nodes[cr->rank].wait_ns);
+	return max3(cr->request_interval, gpe_credit_gap(ctx, cr->rank),
+		    ctx->ep.nodes[cr->rank].wait_ns);
 }
 
 static void gpe_credit_request_output(struct gpe_ctx *ctx)
