@@ -88,10 +88,22 @@ drain beside
 # take half of its rate, and the minimum rate of pacing carries 7 items a second.
 policer() { port tbf rate 200kbit burst 4k limit 1500; }
 
-policer && offer policed $total 1000 200 20
+is_limited() { [ "$(counter 1 rate_cuts)" -gt "$cuts" ]; }
+forwarded() { tc -s qdisc show dev v3 | awk '$1 == "Sent" { print $2; exit }'; }
+
+policer
+cuts=$(counter 1 rate_cuts)
+offer policed $total 1000 200 20 &
+pid[offer]=$!
+check '200 kbit/s, no queue: the rate is limited' wait_for 10 is_limited
+early=$(($(counter 1 tx_retransmits) - retransmits))
+bytes=$(forwarded) began=${EPOCHREALTIME/./}
+wait "${pid[offer]}"
+bytes=$(($(forwarded) - bytes)) us=$((${EPOCHREALTIME/./} - began))
 check '200 kbit/s, no queue: no node is suspected or suspended' undisturbed policed
 check '200 kbit/s, no queue: few items are retransmitted' efficient 100 500
-sed 's/^/# /' "$logs/figures"
+sed "s/.*/# &, $early of them before the limit; $((bytes * 4000 / us)) % of the rate/" \
+	"$logs/figures"
 
 # The two fragments of a message form one GSO packet, which never fits into that queue.
 gso_is_dropped() {

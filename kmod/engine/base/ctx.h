@@ -161,10 +161,9 @@ struct gpe_report {
  * @sample, @sample_ns: the reply that ended the last loss sample; its arrival
  * @backlog: data has waited for a window or for the limit since @sample_ns
  * @random: the loss rate that does not depend on the rate of sending, in 1/256
- * @shift: the next sample without congestion adds @rate >> @shift
- * @congested: consecutive samples with more loss than that
+ * @congested: the last sample has lost too much
  * @rate: if the node is in gpe_ctx.paced: its rate limit, bytes/s
- * @cut_ns: when @rate was last reduced
+ * @cut_ns, @cut_rx: when @rate was last reduced; gpe_report.rx_bytes at that time
  * @busy_until: when all bytes so far will have been sent at @rate
  * @lossy_at: when the next best-effort datagram is due
  * @lossy_bytes: the best-effort part of @tx_bytes
@@ -179,10 +178,10 @@ struct gpe_pace {
 	u64 sample_ns;
 	bool backlog;
 	u8 random;
-	u8 shift;
-	u32 congested;
+	bool congested;
 	u32 rate;
 	u64 cut_ns;
+	u64 cut_rx;
 	u64 busy_until;
 	u64 lossy_at;
 	u64 lossy_bytes;

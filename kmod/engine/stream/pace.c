@@ -19,16 +19,10 @@
 /* Loss rates in 1/256: what a saturated path may lose, and the most that is random. */
 #define GPE_PACE_LOSS_OK 8
 #define GPE_PACE_RANDOM_MAX 64
-/* Loss is random if it outlasts the reductions of this many congested samples. */
-#define GPE_PACE_CUTS 3
-/*
- * After a reduction, the rate grows by 2^-7 per sample, then by 2^-6 and so on,
- * up to a half, or up to 2^-5 while the path has a queue.
- */
-#define GPE_PACE_SHIFT 7
-#define GPE_PACE_SHIFT_QUEUED 5
-/* A longer sample skips a step or two, so that a low limit ends within seconds. */
-#define GPE_PACE_LONG_NS (250 * GPE_MS)
+/* A gain per sample, in 1/512, that hardly changes the rate. */
+#define GPE_PACE_GAIN_LOW 16
+/* Limits above this, in bytes/s, do not grow any sooner. */
+#define GPE_PACE_FAST 2000000
 /* The limit ends after this time without a sample, or when it reaches U32_MAX. */
 #define GPE_PACE_KEEP_NS (5000 * GPE_MS)
 /* Minimum rate, bytes/s. */
@@ -91,17 +85,19 @@ static void gpe_report_request(struct gpe_ctx *ctx, u32 rank)
 	gpe_report_send(ctx, rank, &p->asked);
 }
 
-void gpe_pace_poll(struct gpe_ctx *ctx, struct gpe_set ranks, bool backlog)
+void gpe_pace_poll(struct gpe_ctx *ctx, struct gpe_set ranks, bool backlog,
+		   bool lost)
 {
 	u32 rank;
 
 	ctx->measured = gpe_set_or(ctx->measured, ranks);
 	gpe_set_for_each(rank, ranks) {
 		struct gpe_pace *p = &ctx->pace[rank];
+		u32 gap = lost && gpe_set_has(ctx->paced, rank) ? 0 : 4;
 
 		p->backlog |= backlog;
 		if (ctx->now >= p->asked.sent_ns + GPE_PACE_SAMPLE_NS &&
-		    p->tx_bytes >= p->asked.tx_bytes + 4 * ctx->frag_len)
+		    p->tx_bytes > p->asked.tx_bytes + gap * ctx->frag_len)
 			gpe_report_request(ctx, rank);
 	}
 }
@@ -112,7 +108,7 @@ struct gpe_set gpe_pace_lossy(struct gpe_ctx *ctx, struct gpe_set ranks,
 	struct gpe_set admitted = GPE_SET_NONE;
 	u32 rank;
 
-	gpe_pace_poll(ctx, ranks, false);
+	gpe_pace_poll(ctx, ranks, false, false);
 	gpe_set_for_each(rank, ranks) {
 		struct gpe_pace *p = &ctx->pace[rank];
 		bool full;
@@ -151,65 +147,71 @@ static void gpe_lossy_acked(struct gpe_pace *p, u64 upto, bool queued)
 
 /**
  * struct gpe_pace_sample - the traffic to one node between two reports
- * @sent: bytes
- * @lost: the part of @sent that has not arrived
- * @ns: duration, not 0
+ * @sent: bytes, but at least those of a complete sample
+ * @lost: bytes that have not arrived
  * @queued: the path has a queue, so its loss is unlikely to be random
  */
 struct gpe_pace_sample {
 	u64 sent;
 	u64 lost;
-	u64 ns;
 	bool queued;
 };
 
-/* Return the bytes that sample @s may lose without counting as congested. */
-static u64 gpe_pace_tolerated(const struct gpe_ctx *ctx,
-			      const struct gpe_pace *p,
-			      const struct gpe_pace_sample *s, bool limited)
+static bool gpe_pace_congested(const struct gpe_ctx *ctx,
+			       const struct gpe_pace *p,
+			       const struct gpe_pace_sample *s, bool limited)
 {
-	u32 random = s->queued ? 0 : 2 * p->random;
+	u32 random = s->queued ? 0 : 3 * p->random;
 	u64 bytes = div_u64(s->sent, 3);
 
 	/* The rate of a sender that is partly idle says little about the path. */
 	if (p->backlog)
 		bytes = min(bytes, s->sent * (GPE_PACE_LOSS_OK + random) / 256);
 	/* The margin keeps random loss in a small sample from starting a limit. */
-	return limited ? bytes : bytes + 4 * ctx->frag_len;
+	return s->lost > (limited ? bytes : bytes + 4 * ctx->frag_len);
+}
+
+/* Return the gain in 1/512 at time @at: a half once seconds^2 * rate is about 69,000. */
+static u32 gpe_pace_gain(const struct gpe_pace *p, u64 at, bool queued)
+{
+	u64 ms = min_t(u64, div_u64(at - p->cut_ns, GPE_MS), U16_MAX);
+	u64 x = (ms * ms * min_t(u32, p->rate, GPE_PACE_FAST)) >> 28;
+
+	return min_t(u64, x * x / 256, queued ? GPE_PACE_GAIN_LOW / 2 : 256);
 }
 
 static void gpe_pace_adjust(struct gpe_ctx *ctx, u32 rank,
-			    const struct gpe_pace_sample *s)
+			    const struct gpe_pace_sample *s, u64 rx_bytes)
 {
 	struct gpe_pace *p = &ctx->pace[rank];
 	bool limited = gpe_pace_limited(ctx, rank);
-	u64 arrived = div64_u64((s->sent - s->lost) * 1000 * GPE_MS, s->ns);
+	bool congested = gpe_pace_congested(ctx, p, s, limited);
 	u32 loss = div64_u64(256 * s->lost, s->sent);
-	u64 rate = p->rate;
+	/* A policer's bucket distorts a small sample, but not a cycle from cut to cut. */
+	bool cycle = limited && s->sent < 64 * ctx->frag_len;
+	u64 got = rx_bytes - (cycle ? p->cut_rx : p->sample.rx_bytes);
+	u64 ns = ctx->now - (cycle ? p->cut_ns : p->sample_ns);
+	u64 arrived = div64_u64(got * 1000 * GPE_MS, ns);
+	u64 rate = limited ? p->rate : arrived;
 
-	if (s->lost <= gpe_pace_tolerated(ctx, p, s, limited)) {
-		p->congested = 0;
-		if (loss < p->random / 2)
-			p->random -= DIV_ROUND_UP(p->random, 8);
-		rate += rate >> p->shift;
-		p->shift = max_t(int,
-				 p->shift - 1 - (s->ns >= GPE_PACE_LONG_NS) -
-					 (s->ns >= 2 * GPE_PACE_LONG_NS),
-				 s->queued ? GPE_PACE_SHIFT_QUEUED : 1);
-	} else if (p->congested >= GPE_PACE_CUTS && !s->queued &&
-		   loss <= GPE_PACE_RANDOM_MAX) {
-		p->congested = 0;
-		p->random = loss;
-		rate = U32_MAX;
-	} else if (p->congested++ || limited) {
-		rate = limited ? clamp(arrived, rate / 2, rate) : arrived;
+	if (limited && !s->queued && loss > p->random &&
+	    loss <= GPE_PACE_RANDOM_MAX &&
+	    gpe_pace_gain(p, p->sample_ns, false) < GPE_PACE_GAIN_LOW)
+		p->random += (loss - p->random) / 4;
+	else if (loss < p->random / 2)
+		p->random -= DIV_ROUND_UP(p->random, 16);
+	if (!congested) {
+		rate += rate * gpe_pace_gain(p, ctx->now, s->queued) / 512;
+	} else if (p->congested || limited || s->queued) {
+		rate = clamp(arrived, rate / 2, rate - rate / 32);
 		/* Let a queue drain, or TCP flows would find no room in it. */
-		rate -= s->queued ? rate / 4 : rate / 32;
-		p->shift = GPE_PACE_SHIFT;
+		rate -= s->queued ? rate / 8 : 0;
 		p->cut_ns = ctx->now;
+		p->cut_rx = rx_bytes;
 		gpe_set_add(&ctx->paced, rank);
 		gpe_count(ctx, GPE_CNT_RATE_CUTS);
 	}
+	p->congested = congested;
 	p->rate = clamp_t(u64, rate, GPE_PACE_MIN, U32_MAX);
 }
 
@@ -232,15 +234,17 @@ static void gpe_report_reply(struct gpe_ctx *ctx, u32 rank,
 		gpe_lossy_acked(p, r->lossy_bytes, queued);
 	/* Discard a sample that spans an outage, idle time or a reduction. */
 	if (!gpe_set_has(ctx->paced, rank) && ns > GPE_PACE_STALE_NS + rtt) {
-		p->congested = 0;
+		p->congested = false;
 	} else if (p->sample.sent_ns >= p->cut_ns) {
-		struct gpe_pace_sample s = { sent, sent - min(got, sent), ns,
-					     queued };
+		struct gpe_pace_sample s = { max(sent, 8ULL * ctx->frag_len),
+					     sent - min(got, sent), queued };
+		bool limited = gpe_pace_limited(ctx, rank);
+		bool early = limited && gpe_pace_congested(ctx, p, &s, true);
 
-		if (sent < 8 * ctx->frag_len || got < 2 * ctx->frag_len ||
-		    ns < max_t(u64, rtt, GPE_PACE_SAMPLE_NS))
+		if (ns < max_t(u64, rtt, GPE_PACE_SAMPLE_NS) ||
+		    (!early && (sent < s.sent || got < 2 * ctx->frag_len)))
 			return;
-		gpe_pace_adjust(ctx, rank, &s);
+		gpe_pace_adjust(ctx, rank, &s, r->rx_bytes);
 	}
 	p->backlog = false;
 	p->sample = *r;

@@ -311,7 +311,8 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		if (paced)
 			gpe_pace_poll(ctx, gpe_set_and(ranks, ctx->paced),
 				      origin != rgn->self ||
-					      rgn->tx_next < rgn->own->top);
+					      rgn->tx_next < rgn->own->top,
+				      false);
 		len = gpe_tx_items(ctx, rgn, origin, from, to, dests, dst_inc,
 				   repair, &run);
 		if (len > 0 && paced)
@@ -398,7 +399,8 @@ static bool gpe_tx_retransmit(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	if (!closing)
 		gpe_pace_poll(ctx, gpe_set_of(rank),
 			      rgn->tx_next <= rgn->own->top ||
-				      pa->rtx[0].origin != rgn->self);
+				      pa->rtx[0].origin != rgn->self,
+			      true);
 	while (pa->n_rtx) {
 		bool room;
 		u64 from;

@@ -449,6 +449,14 @@
 	  "random loss reduces the window to its minimum")                     \
 	X(NO_PACING, "Pacing", "congestion",                                   \
 	  "heavy loss does not limit the rate")                                \
+	X(GAIN_IGNORES_TIME, "Pacing", "congestion",                           \
+	  "a limit grows at full speed right after a reduction")               \
+	X(CREDIT_EARLY_BACKOFF, "Credit", "congestion",                        \
+	  "credit requests back off from the first repetition")                \
+	X(CREDIT_NOT_PACED, "Credit", "congestion",                            \
+	  "credit requests ignore the rate limit")                             \
+	X(POLLED_RTT_IGNORED, "Stability", "congestion",                       \
+	  "the timeout does not adapt to a queue in the tree")                 \
 	X(RANDOM_LOSS_PACED, "Random loss", "congestion",                      \
 	  "loss that does not depend on the rate keeps reducing it")           \
 	X(TREE_ACKS_FOR_ITSELF, "Aggregation", "tree",                         \

@@ -343,6 +343,27 @@ static void random_loss(void)
 	at_least(load.bytes_per_s, 7000000, "bytes delivered per second");
 }
 
+/* A low limit must end although the network now loses packets at random. */
+static void policer_then_loss(void)
+{
+	struct load load = {
+		.senders = bit(0), .level = GPE_TOTAL, .gap_us = 500, .ms = 5000
+	};
+
+	sim_delays(SIM_MS / 10);
+	form_groups();
+	*slow_port() = (struct sim_port){ .rate = MBIT, .burst = 15000 };
+	offer(&load);
+	slow_port()->rate = 0;
+	S.faults = true;
+	S.mix.loss = 100;
+	load.ms = 7000;
+	offer(&load);
+	load.ms = 3000;
+	offer(&load);
+	at_least(load.bytes_per_s, 1000000, "bytes delivered per second");
+}
+
 /* Let node 0 send in a group on @members, with a tree and IP multicast. */
 static void form_multicast(u32 members)
 {
@@ -416,6 +437,8 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  lossy_policer },
 	{ "random-loss", "a fast network loses a tenth of all packets", 3, 3,
 	  random_loss },
+	{ "policer-then-loss", "random loss follows a policer", 2, 3,
+	  policer_then_loss },
 	{ "multicast-short-queue", "IP multicast overflows a listener's port",
 	  4, 6, multicast_short_queue },
 	{ "multicast-bystander", "a node with a slow port is outside the group",
