@@ -341,8 +341,8 @@ enum gpe_ev_type {
  *	cleared
  * @discovered: out, for an unknown source: it is a node of this cluster, so the
  *	caller should add the address as a path
- * @fresh: out: set if the datagram shows that the peer is alive; never cleared.
- *	Only such a datagram may influence how the caller sends
+ * @fresh: out: set if the datagram shows that the peer is alive, or with @by_mcast that
+ *	its multicasts arrive; never cleared. No other may influence how the caller sends
  */
 struct gpe_ev_packet {
 	u32 path;

@@ -108,6 +108,22 @@ static void gpe_rx_data(struct gpe_node *node, struct gpe_ev_packet *ev)
 		gpe_log_poll(node);
 }
 
+/* Check @pkt, which was sent to a multicast address. Return true to process it. */
+static bool gpe_rx_mcast(struct gpe_node *node, struct gpe_ev_packet *ev,
+			 const struct gpe_pkt *pkt)
+{
+	const struct gpe_path *p = &node->path[pkt->path];
+
+	/* All nodes would reply to, or relay, any other packet. */
+	if (!pkt->mcast && (pkt->type != GPE_PK_HELLO || pkt->hop)) {
+		gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
+		return false;
+	}
+	ev->fresh |= pkt->src_inc == p->inc &&
+		     pkt->number > p->proof.mcast_floor;
+	return pkt->mcast || !p->up;
+}
+
 static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 {
 	struct gpe_pkt *pkt = node->pkt;
@@ -134,12 +150,8 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		gpe_count(&node->ctx, reason - 1);
 		return;
 	}
-	/* All nodes would reply to, or relay, any other packet. */
-	if (unlikely(ev->by_mcast) && !pkt->mcast &&
-	    (pkt->type != GPE_PK_HELLO || pkt->hop)) {
-		gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
+	if (unlikely(ev->by_mcast) && !gpe_rx_mcast(node, ev, pkt))
 		return;
-	}
 	/* Dispatch stream items left over from a GRO batch (packet.more). */
 	if (pkt->type != GPE_PK_DATA)
 		gpe_log_poll(node);

@@ -170,7 +170,7 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  * @up: the engine receives heartbeats on this path; written under gn->lock
  * @last_rx_down: jiffies of the last authentic datagram received while down,
  *	or 0; lockless, since it is only displayed
- * @last_rx_mcast: jiffies of the last IP multicast, unchecked, or 0; likewise
+ * @last_rx_mcast: jiffies of the last fresh IP multicast, or 0; likewise
  * @unreachable: there is no route, or no carrier; written under @tx_lock
  * @unreachable_reported: @unreachable as known to the engine; under cfg_lock
  * @tx_packets: datagrams sent

@@ -47,19 +47,6 @@ static void gsk_udp_source(const struct sk_buff *skb, struct gsk_addr *from)
 	}
 }
 
-/* Return true if the datagram at @off claims to be the IP multicast of a stream. */
-static bool gsk_udp_stream_mcast(const struct gsk_udp *udp,
-				 const struct sk_buff *skb, u32 off)
-{
-	const struct gpe_w_clear *clear;
-	struct gpe_w_clear copy;
-
-	if (udp != &udp->brr->mcast_sock)
-		return false;
-	clear = skb_header_pointer(skb, off, sizeof(copy), &copy);
-	return clear && clear->flags & GPE_CLEAR_MCAST;
-}
-
 /*
  * Handle a packet whose source is not a peer. Only link-local multicast is
  * passed to the engine, for discovery; a unicast packet could come from
@@ -99,9 +86,10 @@ static void gsk_udp_accepted(struct gsk_udp *udp, struct gsk_peer *peer,
 		gsk_auth_identify(gn, from, skb, rx, true);
 	}
 	gsk_run_rx(gn, peer->path, gen, skb, rx);
-	/* The multicast of a stream is never fresh. */
-	if (!rx->fresh && rx->key_id && !gsk_udp_stream_mcast(udp, skb, 0))
+	if (!rx->fresh && rx->key_id)
 		WRITE_ONCE(rx->last_forged, jiffies);
+	if (rx->fresh && rx->by_mcast)
+		WRITE_ONCE(peer->last_rx_mcast, jiffies);
 	/* A replayed datagram must not influence the choice of the source address. */
 	if (rx->fresh && udp == &udp->brr->ucast_sock &&
 	    !test_bit(nr, &peer->rx_bearers))
@@ -113,6 +101,7 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 {
 	struct gsk_net *gn = udp->brr->gn;
 	struct gsk_rx_state *rx = &udp->rx;
+	struct gpe_w_clear clear;
 	struct gsk_addr from;
 	struct gsk_peer *peer;
 	u32 gen;
@@ -130,18 +119,14 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 	gen = smp_load_acquire(&gn->peers_gen);
 	peer = gsk_peer_find(gn->bearers, &from);
 	/*
-	 * By multicast, take only streams from peers that are up, and only a HELLO
-	 * from others. That may be the last datagram behind those of a stream.
+	 * By multicast, take streams only from peers that are up. From others take a
+	 * HELLO, which may be the last datagram behind those of a stream.
 	 */
 	rx->by_mcast = udp == &udp->brr->mcast_sock;
-	if (rx->by_mcast) {
-		bool up = peer && READ_ONCE(peer->up);
-
-		if (peer)
-			WRITE_ONCE(peer->last_rx_mcast, jiffies);
-		if (!up)
-			rx->off = rounddown(skb->len - 1, rx->seg);
-		if (gsk_udp_stream_mcast(udp, skb, rx->off) != up)
+	if (rx->by_mcast && !(peer && READ_ONCE(peer->up))) {
+		rx->off = rounddown(skb->len - 1, rx->seg);
+		if (!skb_copy_bits(skb, rx->off, &clear, sizeof(clear)) &&
+		    clear.flags & GPE_CLEAR_MCAST)
 			return false;
 	}
 	if (!peer) {

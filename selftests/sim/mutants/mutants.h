@@ -501,6 +501,8 @@
 	  "a multicast may be arbitrarily older than the unicasts")            \
 	X(MCAST_SIGN_OF_LIFE, "No proof by multicast", "replay",               \
 	  "a multicast counts as a sign of life")                              \
+	X(MCAST_ANY_TYPE, "No proof by multicast", "multicast",                \
+	  "any packet is accepted from a multicast address")                   \
 	X(LOSSY_NOT_PACED, "Pacing", "congestion",                             \
 	  "best-effort messages ignore the rate limit")                        \
 	X(NO_LOSSY_WINDOW, "Best-effort window", "congestion",                 \

@@ -51,6 +51,7 @@ static const struct {
 	{ "MCAST_SHARES_WINDOW", "multicast-replay" },
 	{ "MCAST_NO_FLOOR", "multicast-replay" },
 	{ "MCAST_SIGN_OF_LIFE", "multicast-replay" },
+	{ "MCAST_ANY_TYPE", "multicast-challenge" },
 	{ "RANDOM_LOSS_PACED", "random-loss" },
 	{ "NO_WEDGE", "data-after-promise" },
 	{ "CUT_SHORTEST", "uneven-prefixes" },

@@ -376,6 +376,61 @@ static void multicast_replay(void)
 	expect_at_most(&base, 0, 0, "multicasts were replayed");
 }
 
+static struct {
+	struct gpe_shim_buf *challenge;
+	u32 from;
+	u32 responses;
+} copied;
+
+static enum sim_tap copy_challenge(u32 from, u32 to,
+				   const struct gpe_shim_buf *buf)
+{
+	(void)to;
+	if (!copied.challenge && host_packet_type(buf) == GPE_PK_CHALLENGE) {
+		copied.challenge = gpe_shim_buf_new(buf->len);
+		memcpy(copied.challenge->data, buf->data, buf->len);
+		copied.from = from;
+	}
+	copied.responses += host_packet_type(buf) == GPE_PK_RESPONSE;
+	return SIM_PASS;
+}
+
+/* Give all other nodes the copied challenge. Return the number of responses. */
+static u32 responses(bool by_mcast)
+{
+	u32 i;
+
+	copied.responses = 0;
+	for (i = 0; i < S.n_nodes; i++) {
+		struct gpe_event ev = host_packet_event(
+			sim_path(copied.from, 0), copied.challenge);
+
+		ev.packet.by_mcast = by_mcast;
+		if (i != copied.from)
+			sim_node_step(&S.node[i], &ev);
+	}
+	return copied.responses;
+}
+
+/* An attacker sends the copy of a challenge to the multicast address. */
+static void multicast_challenge(void)
+{
+	form_listeners();
+	copied.challenge = NULL;
+	S.tap = copy_challenge;
+	run_ms(3 * GPE_DETECT_NS / SIM_MS);
+	if (!copied.challenge) {
+		fail("multicast", "no node renews a proof");
+		return;
+	}
+	if (responses(true))
+		fail("multicast", "nodes reply to a multicast");
+	if (!responses(false))
+		fail("multicast", "no node replies to a unicast");
+	tap_end();
+	gpe_buf_put(copied.challenge);
+}
+
 const struct sim_scenario sim_scenarios_tree[] = {
 	{ "tree-link-drops", "a parent's data does not reach its child", 4, 9,
 	  tree_link_drops },
@@ -395,5 +450,7 @@ const struct sim_scenario sim_scenarios_tree[] = {
 	  multicast_detour },
 	{ "multicast-replay", "IP multicasts are copied, reflected and delayed",
 	  4, 9, multicast_replay },
+	{ "multicast-challenge", "a challenge is copied to all nodes at once",
+	  4, 9, multicast_challenge },
 	{ 0 }
 };
