@@ -75,6 +75,7 @@ struct gpe_peerack {
  * @nacks: NACKs sent since the last new item arrived
  * @mcast_score: not 0 while this node is a listener; see tree.c
  * @mcast_first, @mcast_holddown: the item that made it one; when it may be one again
+ * @mcast_repaired: the highest item whose repair has lowered @mcast_score
  * @ack: what the sender has acknowledged of this node's stream
  */
 struct gpe_stream {
@@ -108,6 +109,7 @@ struct gpe_stream {
 	u64 nack_high;
 	u64 nack_at;
 	u64 mcast_first;
+	u64 mcast_repaired;
 	u64 mcast_holddown;
 	struct gpe_peerack ack;
 };

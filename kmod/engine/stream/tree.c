@@ -259,14 +259,20 @@ bool gpe_mcast_rx(struct gpe_ctx *ctx, struct gpe_stream *s,
 	u64 seq = pkt->data.base;
 
 	if (pkt->mcast) {
+		u32 score = s->mcast_score + 1;
+
+		/* It was not lost, but overtaken by a repair (compare RFC 3708). */
+		if (seq <= s->mcast_repaired) {
+			s->mcast_holddown = 0;
+			score += GPE_MCAST_COST;
+		}
+		if (!s->mcast_score) {
+			score = GPE_MCAST_SCORE_INIT;
+			s->mcast_first = max(s->mcast_first, seq);
+		}
 		if (ctx->now < s->mcast_holddown)
 			return false;
-		if (!s->mcast_score) {
-			s->mcast_score = GPE_MCAST_SCORE_INIT;
-			s->mcast_first = seq;
-		} else if (s->mcast_score < GPE_MCAST_SCORE_MAX) {
-			s->mcast_score++;
-		}
+		s->mcast_score = min_t(u32, score, GPE_MCAST_SCORE_MAX);
 		gpe_count(ctx, GPE_CNT_RX_IP_MULTICAST);
 		return true;
 	}
@@ -274,6 +280,7 @@ bool gpe_mcast_rx(struct gpe_ctx *ctx, struct gpe_stream *s,
 	if (!s->mcast_score || seq <= max(s->cum, s->mcast_first) ||
 	    seq > s->top)
 		return true;
+	s->mcast_repaired = max(s->mcast_repaired, seq);
 	s->mcast_score -= min_t(u8, s->mcast_score, GPE_MCAST_COST);
 	if (!s->mcast_score) {
 		s->mcast_holddown = ctx->now + 2 * ctx->cfg.detect_ns;

@@ -493,6 +493,8 @@
 	  "a stream never returns to IP multicast")                            \
 	X(MCAST_NEVER_GIVEN_UP, "Giving up", "multicast",                      \
 	  "a node remains a listener although it gets no multicast")           \
+	X(MCAST_LATE_IS_LOST, "Giving up", "multicast",                        \
+	  "a multicast that arrives after its repair still counts as lost")    \
 	X(MCAST_NO_WINDOW, "Multicast window", "replay",                       \
 	  "the copy of a multicast is accepted")                               \
 	X(MCAST_SHARES_WINDOW, "Multicast window", "multicast",                \

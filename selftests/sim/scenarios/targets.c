@@ -47,6 +47,7 @@ static const struct {
 	{ "MCAST_ALSO_FORWARDED", "multicast-cut" },
 	{ "MCAST_ONE_TRIAL", "multicast-cut" },
 	{ "MCAST_NEVER_GIVEN_UP", "multicast-cut" },
+	{ "MCAST_LATE_IS_LOST", "multicast-late" },
 	{ "MCAST_NO_WINDOW", "multicast-replay" },
 	{ "MCAST_SHARES_WINDOW", "multicast-replay" },
 	{ "MCAST_NO_FLOOR", "multicast-replay" },

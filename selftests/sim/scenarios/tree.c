@@ -356,6 +356,31 @@ static bool accepts_late(u32 sender, u32 leaf, u32 ms)
 	return multicasts(leaf) > before;
 }
 
+/* The multicasts of a large message wait in a queue, and repairs overtake them. */
+static void multicast_late(void)
+{
+	u32 sender = form_listeners(), leaf = at_rank(S.n_nodes - 1, 0), i;
+	u64 lost = counter_sum(all(), GPE_CNT_IP_MULTICAST_LOST);
+
+	/* Open the congestion window. */
+	for (i = 0; i < 8 && !S.failed; i++) {
+		if (!sock_of(sender, 0)->pending)
+			sim_multicast(sock_of(sender, 0), GPE_FIFO, 40000);
+		expect_delivery(sender, 100, 100);
+	}
+	if (S.failed)
+		return;
+	tap(sender, leaf, GPE_PK_DATA, SIM_HOLD);
+	sim_multicast(sock_of(sender, 0), GPE_FIFO, 40000);
+	run_ms(60);
+	tap_end();
+	sim_release();
+	run_ms(100);
+	if (counter_sum(all(), GPE_CNT_IP_MULTICAST_LOST) == lost)
+		fail("multicast", "the repairs should have used up the score");
+	expect_listeners(sender, all());
+}
+
 /* An attacker copies, reflects and delays multicasts. */
 static void multicast_replay(void)
 {
@@ -450,6 +475,8 @@ const struct sim_scenario sim_scenarios_tree[] = {
 	  multicast_detour },
 	{ "multicast-replay", "IP multicasts are copied, reflected and delayed",
 	  4, 9, multicast_replay },
+	{ "multicast-late", "unicasts overtake the multicasts of a message", 4,
+	  9, multicast_late },
 	{ "multicast-challenge", "a challenge is copied to all nodes at once",
 	  4, 9, multicast_challenge },
 	{ 0 }
