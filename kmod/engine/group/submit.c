@@ -243,6 +243,23 @@ static u32 gpe_submit_frags(const struct gpe_ctx *ctx,
 				  GPE_FRAG_MAX));
 }
 
+/* Return true if the sender of @ev may use the send window of @rgn; see "Turns". */
+static bool gpe_submit_window(struct gpe_region *rgn,
+			      const struct gpe_ev_submit *ev)
+{
+	u32 uid = (*ev->handle)->ident ? (*ev->handle)->ident->uid : 0;
+
+	if (!gpe_region_has_window(rgn, false) ||
+	    (unlikely(rgn->other_waits) && uid == rgn->last_uid &&
+	     rgn->inflight_data && rgn->own->stable < rgn->own->top)) {
+		rgn->other_waits |= uid != rgn->last_uid;
+		return false;
+	}
+	rgn->other_waits = false;
+	rgn->last_uid = uid;
+	return true;
+}
+
 /* Charge credit at the nodes @mask and append @msg, which has passed all checks. */
 static void gpe_submit_append(struct gpe_ctx *ctx, struct gpe_group *grp,
 			      struct gpe_region *rgn,
@@ -290,7 +307,7 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 			ahead++;
 	}
 	n_frags = gpe_submit_frags(ctx, rgn, ev, n_vec);
-	if (!gpe_region_has_window(rgn, false))
+	if (!gpe_submit_window(rgn, ev))
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
 	block = gpe_credit_check(ctx, grp, mask, ev);
 	if (block)
@@ -401,7 +418,7 @@ static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 		if (!rgn)
 			return -ENOMEM;
-		if (!gpe_region_has_window(rgn, false))
+		if (!gpe_submit_window(rgn, ev))
 			return gpe_submit_blocked(ctx, grp, ev,
 						  GPE_BLOCK_WINDOW);
 	}

@@ -296,6 +296,8 @@ struct gpe_region {
 	u32 inflight_data;	/* message fragments not yet ACKed by all */
 	u32 inflight_ctl;
 	u32 inflight_chunk; /* fragments of state transfers */
+	u32 last_uid; /* the last user that was admitted to the send window */
+	bool other_waits; /* another user has been refused since */
 	struct gpe_cc cc;
 	u64 pace_at; /* see gpe_pace_due() */
 	u64 resume_at; /* @pace_at if items wait for it, else U64_MAX */

@@ -485,6 +485,8 @@
 	  "the ends of a detour are not made neighbors")                       \
 	X(PROBE_MEANS_QUEUE, "Queued heartbeats", "detour",                    \
 	  "probes without heartbeats are taken for a queue")                   \
+	X(WINDOW_NO_TURNS, "Turns", "congestion",                              \
+	  "the fastest sender takes each opening of the send window")          \
 	X(MCAST_ANY_REGION, "Only to all", "congestion",                       \
 	  "IP multicast floods the nodes outside the region")                  \
 	X(MCAST_ALSO_FORWARDED, "Listeners", "multicast",                      \

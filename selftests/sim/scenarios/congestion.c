@@ -3,6 +3,7 @@
  * Scenarios of congestion control. Senders offer more than the switch port
  * towards one node forwards, or the network loses packets at random.
  */
+#include "group/local.h"
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
@@ -414,6 +415,45 @@ static void multicast_bystander(void)
 	at_most(slow_port()->dropped, 0, "packets dropped at the slow port");
 }
 
+/* Send on @s, or try its refused message again. Return true if it is sent. */
+static bool try_send(struct sim_sock *s)
+{
+	if (s->pending)
+		sim_retry(s);
+	else
+		sim_multicast(s, GPE_FIFO, 64);
+	return !s->pending && !S.failed && S.n_msgs < SIM_MSGS;
+}
+
+/* One user keeps the send window full, and always gets to an opening first. */
+static void window_hog(void)
+{
+	u32 ms, sent = 0;
+
+	form_groups();
+	if (S.failed)
+		return;
+	*slow_port() = (struct sim_port){ .rate = 10 * MBIT, .queue = 200000 };
+	/* The simulator has one user on each node. Views have a copy of this. */
+	sock_of(0, OTHER)->base.local->ident->uid++;
+	/* No wake-up retries a message. */
+	stop_programs(bit(0));
+	for (ms = 0; ms < 1000 && !S.failed; ms++) {
+		while (try_send(sock_of(0, BULK)))
+			;
+		sent += try_send(sock_of(0, OTHER)) &&
+			sock_of(0, BULK)->submit.block == GPE_BLOCK_WINDOW;
+		run_ms(1);
+		sim_read(&S.node[0], true);
+		sim_read(&S.node[slow_node()], true);
+	}
+	sim_trace("-- %u messages of the other user, of %u", sent,
+		  (u32)S.n_msgs);
+	stop_programs(0);
+	sock_of(0, OTHER)->base.local->ident->uid--;
+	at_least(sent, 20, "messages of another user while the first waits");
+}
+
 const struct sim_scenario sim_scenarios_congestion[] = {
 	{ "deep-queue", "senders saturate 2 Mbit/s with a queue of seconds", 2,
 	  4, deep_queue },
@@ -439,6 +479,8 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  random_loss },
 	{ "policer-then-loss", "random loss follows a policer", 2, 3,
 	  policer_then_loss },
+	{ "window-hog", "one user keeps the send window full", 2, 2,
+	  window_hog },
 	{ "multicast-short-queue", "IP multicast overflows a listener's port",
 	  4, 6, multicast_short_queue },
 	{ "multicast-bystander", "a node with a slow port is outside the group",

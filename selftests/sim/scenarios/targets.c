@@ -43,6 +43,7 @@ static const struct {
 	{ "DETOUR_FULL_HOLDDOWN", "cable-glitch" },
 	{ "DETOUR_UNWATCHED", "cable-far" },
 	{ "PROBE_MEANS_QUEUE", "relay-fails" },
+	{ "WINDOW_NO_TURNS", "window-hog" },
 	{ "MCAST_ANY_REGION", "multicast-bystander" },
 	{ "MCAST_ALSO_FORWARDED", "multicast-cut" },
 	{ "MCAST_ONE_TRIAL", "multicast-cut" },
