@@ -12,7 +12,7 @@ set -u
 . "$(dirname "$0")/lib/outsider.sh"
 
 # Without a key, the last three disturb the cluster.
-forging=(read read_state forge gso alter_state join goodbye cut_state)
+forging=(read read_state forge gso alter_state hide_multicast join goodbye cut_state)
 copying=(hello replay reflect relay old_session)
 
 without_key() {

@@ -254,6 +254,25 @@ static void cut_state(const struct datagram *d)
 	forge(d, &text);
 }
 
+/* Drop the multicasts of SOURCE. With each heartbeat, forge its first HELLO, and repeat it. */
+static void hide_multicast(const struct datagram *d)
+{
+	static struct datagram first;
+	struct bytes text = first.plain;
+
+	if (d->from != SOURCE)
+		return;
+	if (d->to != EVERYONE)
+		forward(d);
+	else if (!first.from)
+		first = *d;
+	if (!text.len || d->to != VICTIM || type_of(d) != HB)
+		return;
+	memcpy(text.at + AT_NUMBER, d->plain.at + AT_NUMBER, 8);
+	forge(&first, &text);
+	forward(&first);
+}
+
 /* ---- copying: these attacks send only genuine datagrams ---- */
 
 /* Record what SOURCE sends until SIGUSR1 arrives. Then send it again and again. */
@@ -302,6 +321,134 @@ static void hello(const struct datagram *d)
 	puts("copied");
 }
 
+/* ---- large clusters: the tree, IP multicast and relays ---- */
+
+/* The nodes are 1 to LAST, but for HOME. */
+#define LAST 12
+#define for_each_node(i) for (int i = 1; i <= LAST; i += 1 + (i + 1 == HOME))
+
+static double seconds(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec + now.tv_nsec / 1e9;
+}
+
+/* Name the way by which @d travels. */
+static const char *way_of(const struct datagram *d)
+{
+	static const char *const hops[] = { "direct", "to-relay",
+					    "from-relay" };
+
+	return d->to == EVERYONE ? "multicast" : hops[d->plain.at[AT_HOP]];
+}
+
+/* Return true for the first @n datagrams of each source, type and way. */
+static bool sampled(const struct datagram *d, int n)
+{
+	static uint8_t seen[LAST + 1][32][4];
+	uint8_t *count = &seen[d->from][type_of(d)]
+			      [d->to == EVERYONE ? 3 : d->plain.at[AT_HOP]];
+
+	return *count < n && ++*count;
+}
+
+/* Copy datagrams to all other destinations, and from all other sources. */
+static void scatter(const struct datagram *d)
+{
+	if (!sampled(d, type_of(d) == DATA || type_of(d) == LOSSY ? 12 : 2))
+		return;
+	send_as(d->from, EVERYONE, &d->sent);
+	for_each_node(i)
+	{
+		send_as(d->from, i, &d->sent);
+		send_as(i, d->to, &d->sent);
+	}
+	printf("copied %s %d\n", way_of(d), type_of(d));
+}
+
+/* Forge the hop, and the flag of a multicast, and send the result to VICTIM. */
+static void forge_way(const struct datagram *d)
+{
+	static struct datagram to_victim;
+
+	if (d->from != SOURCE || !sampled(d, 2))
+		return;
+	to_victim = *d;
+	to_victim.to = VICTIM;
+	for (int i = 1; i <= 3; i++) {
+		struct bytes text = d->plain;
+
+		if (i == 3)
+			text.at[AT_FLAGS] ^= 1;
+		else
+			text.at[AT_HOP] = (text.at[AT_HOP] + i) % 3;
+		forge(&to_victim, &text);
+	}
+	printf("altered %s\n", way_of(d));
+}
+
+/*
+ * amplify WAY TYPE: repeat such a datagram of SOURCE to the multicast address, 100 times in
+ * a second. Print the number of challenges and responses meanwhile, and exit.
+ */
+static void amplify(void)
+{
+	static struct datagram copy, d;
+	double start, next;
+	int n = 0;
+
+	while (!next_datagram(&copy) || copy.from != SOURCE ||
+	       strcmp(way_of(&copy), args[0]) ||
+	       type_of(&copy) != atoi(args[1]))
+		;
+	start = next = seconds();
+	while (next_datagram(&d) && seconds() < start + 1) {
+		n += type_of(&d) == CHALLENGE || type_of(&d) == RESPONSE;
+		for (; next < seconds(); next += 0.01)
+			send_as(SOURCE, EVERYONE, &copy.sent);
+	}
+	printf("%d validations\n", n);
+}
+
+/* Send one datagram for a relay to each node, 20 times, and exit. */
+static void all_relays(void)
+{
+	struct datagram d;
+
+	while (!next_datagram(&d) || d.plain.at[AT_HOP] != 1)
+		;
+	for (int n = 0; n < 20; n++)
+		for_each_node(i) send_as(d.from, i, &d.sent);
+	puts("copied");
+}
+
+/* drip NODE: from SIGUSR1 on, record its heartbeats, and give one to all nodes every 200 ms. */
+static void drip(void)
+{
+	static struct datagram tape[300];
+	int n = 0, used = 0, from = atoi(args[0]);
+	struct datagram d;
+	double next = 0;
+
+	while (!signalled)
+		next_datagram(&d);
+	for (;;) {
+		/* Only a new highest number is a sign of life. */
+		if (next_datagram(&d) && d.from == from && type_of(&d) == HB &&
+		    n < 300 && sodium_is_zero(d.plain.at + AT_DESTINATION, 8) &&
+		    (!n || memcmp(d.sent.at + AT_NUMBER,
+				  tape[n - 1].sent.at + AT_NUMBER, 8) > 0))
+			tape[n++] = d;
+		if (used == n || seconds() < next)
+			continue;
+		for_each_node(i) send_as(from, i, &tape[used].sent);
+		used++;
+		next = seconds() + 0.2;
+	}
+}
+
 /* ---- flooding ---- */
 
 #define BURST 64
@@ -316,6 +463,8 @@ static void flood_template(struct datagram *d)
 {
 	if (strstr(args[0], "hello")) {
 		await(d, EVERYONE, HELLO);
+	} else if (flooding("multicast")) {
+		await(d, EVERYONE, DATA);
 	} else if (flooding("challenge")) {
 		/* A replayed datagram makes its receiver send a CHALLENGE. */
 		while (!next_datagram(d) || d->from != SOURCE ||
@@ -333,14 +482,6 @@ static void flood_template(struct datagram *d)
 		d->sent = disguised(d, &d->plain, STRIPPED);
 }
 
-static double seconds(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return now.tv_sec + now.tv_nsec / 1e9;
-}
-
 /*
  * flood KIND MS DATAGRAMS: send to VICTIM from the address of SOURCE as fast as possible,
  * with that many datagrams in each packet. Then print the rate and exit. The kinds are:
@@ -350,6 +491,7 @@ static double seconds(void)
  *	plain		a plain heartbeat
  *	replay		a genuine heartbeat
  *	challenge	a genuine CHALLENGE
+ *	multicast	a genuine multicast of a stream, to all nodes
  *	hello		a genuine HELLO, to all nodes from ever new addresses
  *	forged-hello	the same with a wrong tag
  */
@@ -377,7 +519,9 @@ static void flood(void)
 			off = append(data[i], off, &d.sent);
 	for (start = seconds(); seconds() < start + atoi(args[1]) / 1e3;) {
 		for (int i = 0; i < BURST; i++) {
-			int from = d.to ? SOURCE : NOBODY + packets % 60000;
+			int from = type_of(&d) == HELLO ?
+					   NOBODY + packets % 60000 :
+					   SOURCE;
 
 			packets++;
 			for (size_t off = 0; vary && off < len;
@@ -409,10 +553,16 @@ static const struct attack {
 		{ "gso", 2, .each = gso },
 		{ "alter-state", 0, .each = alter_state },
 		{ "cut-state", 0, .each = cut_state },
+		{ "hide-multicast", 0, .each = hide_multicast },
 		{ "replay", 0, .run = replay },
 		{ "reflect", 0, .each = reflect },
 		{ "relay", 0, .each = relay },
 		{ "hello", 0, .each = hello },
+		{ "scatter", 0, .each = scatter },
+		{ "forge-way", 0, .each = forge_way },
+		{ "amplify", 2, .run = amplify },
+		{ "all-relays", 0, .run = all_relays },
+		{ "drip", 1, .run = drip },
 		{ "flood", 3, .run = flood },
 		{} };
 

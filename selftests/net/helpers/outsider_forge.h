@@ -9,12 +9,15 @@
 
 /* Offsets in a datagram. */
 enum {
+	AT_FLAGS = 3,
 	AT_KEY_ID = 4,
 	AT_NONCE = 8,
 	AT_NUMBER = 16,
 	AT_SALT = 24,
 	AT_TYPE = 32,
+	AT_HOP = 33,
 	AT_HEADER_LEN = 34,
+	AT_DESTINATION = 48,
 	AT_BODY = 64,
 	AT_ITEM_COUNT = AT_BODY + 26,
 	AT_ITEM = AT_BODY + 28,
@@ -23,7 +26,15 @@ enum {
 #define CLEAR_LEN AT_TYPE
 #define TAG_LEN 16
 
-enum { HB = 1, GOODBYE = 3, HELLO = 5, CHALLENGE = 6, DATA = 17 };
+enum {
+	HB = 1,
+	GOODBYE = 3,
+	HELLO = 5,
+	CHALLENGE = 6,
+	RESPONSE = 7,
+	DATA = 17,
+	LOSSY = 22,
+};
 
 struct key {
 	uint8_t id[32]; /* the first four bytes count */
@@ -129,13 +140,13 @@ static int disguises(const struct datagram *d)
 
 /*
  * Return the length of the datagram at @p->data + @off. In a GSO packet, the next one
- * begins with the same magic, version, key id and incarnation.
+ * begins with the same magic, version and key id. From a relay, its incarnation may differ.
  */
 static size_t segment_len(const struct packet *p, size_t off)
 {
 	const uint8_t *first = p->data + off;
 	const uint8_t *next =
-		memmem(first + 1, p->len - off - 1, first, AT_NUMBER);
+		memmem(first + 1, p->len - off - 1, first, AT_NONCE);
 
 	return next ? next - first : p->len - off;
 }

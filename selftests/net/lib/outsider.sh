@@ -219,6 +219,14 @@ attack_join() {
 	refused 0
 }
 
+# Keep node 3 from reporting that the multicasts of node 2 no longer arrive.
+reports_multicast() { in_node 3 gsockctl status | grep "multicast from $(addr 2) no longer"; }
+attack_hide_multicast() {
+	outsider_start 2 hide-multicast && wait_for 10 has outsider.log forged || return 2
+	wait_for 10 reports_multicast || return 0
+	grows 3 drop_tag
+}
+
 # ---- attacks that only copy; each leaves the cluster in need of cluster_up ----
 
 # grows N COUNTER: return 1 once this counter of node N has grown by 10, else 2.
