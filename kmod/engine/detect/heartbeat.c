@@ -716,11 +716,15 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 	gpe_pmtu_update_frag_len(node);
 	gpe_multihome_count_nodes(node);
 	gpe_path_update_ranks(node);
-	/* Discovery triggers a challenge on the new path only, not on all. */
-	if (!ev->discovered)
-		gpe_detect_restart(node);
-	else if (add)
+	/* Send on this path only: a new bearer or route updates every peer. */
+	if (add && (ev->discovered || node->ctx.now >= p->proof.expires_ns))
 		gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
+	else if (add)
+		gpe_detect_queue(node, p, GPE_TX_HB);
+	if (!ev->discovered && node->n_bearers) {
+		gpe_watch_alert(node, true);
+		gpe_timer_reduce(&node->ctx, &det->check_timer, node->ctx.now);
+	}
 }
 
 void gpe_detect_init(struct gpe_node *node)

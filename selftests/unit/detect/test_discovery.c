@@ -147,6 +147,27 @@ static void gpe_rx__no_reply_to_a_multicast(void **state)
 	u_free(net);
 }
 
+/* The host reports a new bearer or route once for each peer. */
+static void gpe_detect_update_peer__sends_only_to_that_peer(void **state)
+{
+	struct u_net *net = singleton(0);
+	const u64 *counters = gpe_counters(net->node[0].host.engine);
+	u64 before;
+	u32 path;
+
+	(void)state;
+	for (path = 1; path <= 20; path++)
+		add(net, path, false);
+	u_run(net, U_MS);
+	before = counters[GPE_CNT_TX_PACKETS];
+	for (path = 1; path <= 20; path++) {
+		add(net, path, false);
+		u_run(net, U_MS);
+	}
+	assert_int_equal(counters[GPE_CNT_TX_PACKETS] - before, 20);
+	u_free(net);
+}
+
 /* Return true if the engine expires @path within @ms. */
 static bool expires(struct u_net *net, u32 path, u32 ms)
 {
@@ -241,6 +262,8 @@ int main(void)
 		cmocka_unit_test(gpe_discovery_rx__bearer_without_discovery),
 		cmocka_unit_test(gpe_discovery_rx__hello_of_a_known_path),
 		cmocka_unit_test(gpe_rx__no_reply_to_a_multicast),
+		cmocka_unit_test(
+			gpe_detect_update_peer__sends_only_to_that_peer),
 		cmocka_unit_test(
 			gpe_discovery_expire__silent_paths_are_dropped),
 		cmocka_unit_test(
