@@ -77,14 +77,14 @@
 	} while (0)
 #endif
 
-/* Parameters of proto_ops.accept(). */
+/* Parameters of proto_ops.accept(), with the names of the two sockets. */
 #ifdef GSK_HAVE_ACCEPT_ARG
-#define gsk_accept_args                              \
-	struct socket *sock, struct socket *newsock, \
+#define gsk_accept_args(listener, child)               \
+	struct socket *listener, struct socket *child, \
 		struct proto_accept_arg *arg
 #else
-#define gsk_accept_args \
-	struct socket *sock, struct socket *newsock, int flags, bool kern
+#define gsk_accept_args(listener, child) \
+	struct socket *listener, struct socket *child, int flags, bool kern
 #endif
 
 #endif /* GSK_COMPAT_H */

@@ -5,7 +5,7 @@
 #include "member/sock.h"
 
 int gsk_xfer_read(struct gsk_sock *gsk, const struct gpe_xfer_rec *rec);
-int gsk_xfer_accept(gsk_accept_args);
+int gsk_xfer_accept(gsk_accept_args(sock, newsock));
 void gsk_xfer_accept_timer(struct timer_list *t);
 void gsk_xfers_drop(struct gsk_sock *gsk);
 

@@ -209,7 +209,7 @@ static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
 		if (n && len + bytes + seg.len > max)
 			break;
 		shorten = n && gpe_wire_can_shorten(msg, prev);
-		item = shorten ? GPE_LEN(short) : gpe_wire_item_len(msg, idx);
+		item = !shorten ? gpe_wire_item_len(msg, idx) : GPE_LEN(short);
 		if (len + item > GPE_HDR_MAX ||
 		    (n && len + bytes + item + seg.len > max))
 			break;
