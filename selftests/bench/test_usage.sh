@@ -3,27 +3,15 @@
 # Mistakes in the variables of `make bench` and `make scale` are refused with their cause,
 # before anything is measured. Prints TAP.
 cd "$(dirname "$0")/../.." || exit
-n=0 failed=0
-
-# result NAME PATTERN TEXT: pass if TEXT matches the glob PATTERN.
-result() {
-	n=$((n + 1))
-	# shellcheck disable=SC2053
-	if [[ $3 == $2 ]]; then
-		echo "ok $n - $1"
-	else
-		failed=1
-		echo "# ${3//$'\n'/ }"
-		echo "not ok $n - $1"
-	fi
-}
+# shellcheck source=selftests/lib/tap.sh
+. selftests/lib/tap.sh
 
 # refuses START ARGUMENT...: make fails, and its output begins with START. MAKE=false
 # keeps a mistake that is accepted from starting the whole benchmark.
 refuses() {
 	local text
 	text=$(MAKEFLAGS='' make -s MAKE=false "${@:2}" 2>&1)
-	result "make ${*:2}" "2 $1*" "$? $text"
+	matches "make ${*:2}" "2 $1*" "$? $text"
 }
 
 refuses "bench: PARTS has 'sockets'; choose from: socket " bench PARTS=sockets
@@ -37,7 +25,7 @@ refuses 'bench: ROWS matches no*nodes/*/(5|6)' bench ROWS=nodes/total/12 NODES='
 refuses 'bench: ROWS selects' bench ROWS=size/total/64 PARTS=lock
 text=$(PARTS=socket SYSTEMS=gsock NODES=12 SECONDS_EACH=.5 ROWS='nodes/(total|tcp)/12' \
 	selftests/bench/check_args.sh socket 2>&1)
-result 'good variables are accepted' '0 ' "$? $text"
+matches 'good variables are accepted' '0 ' "$? $text"
 
 refuses 'scale: ONLY matches no run' scale ONLY=nothing
 refuses 'scale: sned: no such phase' scale RUN='4 cold sned'
@@ -49,5 +37,4 @@ refuses 'scale: from=4: not a whole number from 0 to 3' scale RUN='4 cold from=4
 refuses 'scale: mcast=1: must precede cold' scale RUN='4 cold mcast=1'
 refuses 'scale: groups:1: the first phase must be cold' scale RUN='4 groups:1'
 refuses 'scale: cold: only the first' scale RUN='4 cold cold'
-echo "1..$n"
-exit $failed
+finish

@@ -7,33 +7,21 @@ PATH=${BIN:-$PWD/build/bin}:$PATH
 export LD_LIBRARY_PATH=$PWD/build/lib LC_ALL=C
 # shellcheck source=tools/gsock/completion.bash
 . tools/gsock/completion.bash
-n=0 failed=0
-
-# result NAME PATTERN TEXT: pass if TEXT matches the glob PATTERN.
-result() {
-	n=$((n + 1))
-	# shellcheck disable=SC2053
-	if [[ $3 == $2 ]]; then
-		echo "ok $n - $1"
-	else
-		failed=1
-		echo "# ${3//$'\n'/ }"
-		echo "not ok $n - $1"
-	fi
-}
+# shellcheck source=selftests/lib/tap.sh
+. selftests/lib/tap.sh
 
 # says STATUS PATTERN ARGUMENT...: check the exit status, and a part of the output.
 says() {
 	local text
 	text=$(gsock "${@:3}" 2>&1 </dev/null)
-	result "gsock ${*:3}" "$1 *$2*" "$? $text"
+	matches "gsock ${*:3}" "$1 *$2*" "$? $text"
 }
 
 # offers WORDS ARGUMENT...: check the completions of the last argument.
 offers() {
 	COMP_WORDS=(gsock "${@:2}") COMP_CWORD=$(($# - 1)) COMPREPLY=()
 	_gsock gsock
-	result "gsock ${*:2}<tab>" "$1" "${COMPREPLY[*]}"
+	matches "gsock ${*:2}<tab>" "$1" "${COMPREPLY[*]}"
 }
 
 says 2 'Nouns:'
@@ -76,5 +64,4 @@ offers '' lock backup s
 offers '--stand-by' lock backup --sta
 offers '*mkdir*' lock backup -- mkdi
 offers '' lock backup -- ls --j
-echo "1..$n"
-exit $failed
+finish

@@ -18,6 +18,14 @@ result() {
 	echo "not ok $n - $2"
 }
 
+# matches NAME PATTERN TEXT: pass if TEXT matches the glob PATTERN.
+matches() {
+	echo "$3" >"$tmp/out"
+	# shellcheck disable=SC2053
+	[[ $3 == $2 ]]
+	result $? "$1"
+}
+
 # step NAME COMMAND...: a test that takes long. Its output is in $tmp/out meanwhile, and
 # the end of that is printed on failure.
 step() {
