@@ -56,9 +56,14 @@ retry() {
 }
 
 in_node() {
-	local i=$1
+	local i=$1 words
 	shift
-	if [[ " $* " = *" gsockctl "* ]]; then
+	if [ "$*" = 'gsockctl -b -' ]; then
+		# A second attempt could not read the batch again.
+		while read -ra words; do
+			in_node "$i" gsockctl "${words[@]}" || return
+		done
+	elif [[ " $* " = *" gsockctl "* ]]; then
 		retry /bin/nsenter "-n/run/netns/n$i" "$@"
 	else
 		ip netns exec "n$i" "$@"
