@@ -153,8 +153,10 @@ void gsk_faultlog_update(struct gsk_net *gn, const unsigned long *paths)
 		else
 			gsk_fault_add(gn, &e);
 	}
-	for_each_set_bit(path, paths, GPE_PATHS_MAX)
+	for_each_set_bit(path, paths, GPE_PATHS_MAX) {
 		gsk_fault_check_renamed(gn, path);
+		cond_resched();
+	}
 	mutex_unlock(&gn->cfg_lock);
 }
 
