@@ -96,6 +96,7 @@ void gpe_validate_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		gpe_response_rx(node, pkt);
 		return;
 	}
+	p->proof.reply_direct = !pkt->hop;
 	p->proof.reply_nonce = c->nonce;
 	p->proof.reply_inc = pkt->src_inc;
 	p->proof.reply_hash = pkt->local_hash;
@@ -162,6 +163,9 @@ static bool gpe_validate_send(struct gpe_node *node, const struct gpe_path *to,
 
 	if (!body)
 		return false;
+	/* A relayed response would count for the challenger's selected path. */
+	node->ctx.out->act[node->ctx.out->n - 1].send.no_detour =
+		type == GPE_PK_RESPONSE && to->proof.reply_direct;
 	c->inc = to->inc;
 	/* Its clone has displaced this incarnation, which stays suspected. */
 	if (to->view_rank < node->ctx.ep.n &&

@@ -481,6 +481,8 @@
 	  "a detour ends with the first direct reply")                         \
 	X(DETOUR_FULL_HOLDDOWN, "Return", "detour",                            \
 	  "a brief failure has the longest hold-down")                         \
+	X(RESPONSE_RELAYED, "Direct response", "detour",                       \
+	  "the response to a direct challenge is relayed")                     \
 	X(DETOUR_UNWATCHED, "Return", "detour",                                \
 	  "the ends of a detour are not made neighbors")                       \
 	X(PROBE_MEANS_QUEUE, "Queued heartbeats", "detour",                    \

@@ -7,15 +7,20 @@ enum { GAP_MS = 10, D_MS = GPE_DETECT_NS / SIM_MS };
 /* The hold-down of a direct path, and the time until both ends have noticed. */
 enum { RETURN_MS = 12 * D_MS };
 
-static void form(u32 *a, u32 *b)
+static void form_on(u32 networks, u32 *a, u32 *b)
 {
-	S.n_networks = 1 + sim_rand(2);
+	S.n_networks = networks;
 	S.aliases = true;
 	S.gro = S.seed % 2;
 	form_quiet_cluster();
 	join_group(all(), 0, false);
 	*a = sim_rand(S.n_nodes);
 	*b = (*a + 1 + sim_rand(S.n_nodes - 1)) % S.n_nodes;
+}
+
+static void form(u32 *a, u32 *b)
+{
+	form_on(1 + sim_rand(2), a, b);
 }
 
 /*
@@ -100,6 +105,27 @@ static void cable_down(void)
 static void cable_one_way(void)
 {
 	bad_cable(false);
+}
+
+/*
+ * Only one end sees the first network fail, so the two detours replace paths on
+ * different networks. The proofs of the other two paths expire during the fault.
+ */
+static void cable_crossed(void)
+{
+	u32 a, b;
+
+	form_on(2, &a, &b);
+	S.cut[a][b] = true;
+	S.nic_down[0] = bit(a);
+	run_ms(2 * D_MS);
+	S.cut[b][a] = true;
+	S.nic_down[0] = 0;
+	run_ms(11 * D_MS);
+	expect_relayed(a, b, true);
+	S.cut[a][b] = S.cut[b][a] = false;
+	expect_flow(a, b, all(), RETURN_MS, 400);
+	expect_relayed(a, b, false);
 }
 
 /* The two ends are not neighbors, and keep their detour although they are idle. */
@@ -253,6 +279,8 @@ const struct sim_scenario sim_scenarios_detour[] = {
 	  cable_down },
 	{ "cable-one-way", "one direction fails, and a third node relays", 3, 6,
 	  cable_one_way },
+	{ "cable-crossed", "the ends of a detour prefer different networks", 3,
+	  5, cable_crossed },
 	{ "cable-far", "a link fails between nodes that are not neighbors", 12,
 	  13, cable_far },
 	{ "cable-flaps", "a link fails again and again", 3, 5, cable_flaps },

@@ -41,6 +41,7 @@ static const struct {
 	{ "DETOUR_NEVER_ENDS", "cable-down" },
 	{ "DETOUR_NO_HOLDDOWN", "cable-flaps" },
 	{ "DETOUR_FULL_HOLDDOWN", "cable-glitch" },
+	{ "RESPONSE_RELAYED", "cable-crossed" },
 	{ "DETOUR_UNWATCHED", "cable-far" },
 	{ "PROBE_MEANS_QUEUE", "relay-fails" },
 	{ "WINDOW_NO_TURNS", "window-hog" },
