@@ -373,7 +373,7 @@ int gpe_group_next(const struct gpe_node *node, u64 after_grp_id,
 	return gpe_group_fill(node, grp, info);
 }
 
-/* Return the node that has acknowledged the fewest multicasts of @grp, or 0. */
+/* Return the node, or root of a subtree, that lags most in @grp; 0 if none. */
 static u32 gpe_slowest_receiver(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_region *rgn =
@@ -381,7 +381,7 @@ static u32 gpe_slowest_receiver(struct gpe_ctx *ctx, struct gpe_group *grp)
 	u64 acked = rgn ? rgn->own->top : 0;
 	u32 rank, id = 0;
 
-	gpe_set_for_each(rank, rgn ? gpe_others(rgn) : GPE_SET_NONE) {
+	gpe_set_for_each(rank, rgn ? rgn->receivers : GPE_SET_NONE) {
 		if (gpe_ack_of(rgn, rank)->cum >= acked)
 			continue;
 		acked = gpe_ack_of(rgn, rank)->cum;

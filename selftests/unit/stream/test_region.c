@@ -367,6 +367,24 @@ static void gpe_tree_timeout__fallback_waits_for_memory(void **state)
 	tree_free(net);
 }
 
+/* Nodes further down do not acknowledge to the sender, and must not be blamed. */
+static void gpe_blocker__root_of_the_lagging_subtree(void **state)
+{
+	struct u_net *net = tree();
+	struct gpe_ev_submit ev = { .handle = &m[0]->base.local,
+				    .block = GPE_BLOCK_WINDOW };
+
+	(void)state;
+	net->filter = no_data_to_leaf;
+	u_push(net, m[0], GPE_FIFO, 8, 2);
+	u_wait(net, u_got(m[5], 2), 100);
+	u_run(net, 2 * GPE_ACK_DELAY_NS);
+	assert_int_equal(gpe_blocker(net->node[0].host.engine, &ev),
+			 net->node[2].host.engine->ctx.cfg.id);
+	u_wait(net, u_got(m[LEAF], 2), 2000);
+	tree_free(net);
+}
+
 /* ---- invalid stream packets from a cluster node ---- */
 
 static void w_as(struct u_net *net, u32 i)
@@ -690,6 +708,7 @@ int main(void)
 		cmocka_unit_test(gpe_region_timer__idle_streams_cost_nothing),
 		cmocka_unit_test(gpe_stream_get__first_item_waits_for_memory),
 		cmocka_unit_test(gpe_tree_timeout__fallback_waits_for_memory),
+		cmocka_unit_test(gpe_blocker__root_of_the_lagging_subtree),
 		cmocka_unit_test(gpe_wire_pad__large_messages_share_a_packet),
 		cmocka_unit_test(gpe_tx_cork__bursts_and_pauses),
 		cmocka_unit_test(gpe_tx_cork_expired__steady_rate),
