@@ -438,9 +438,6 @@ static void gpe_cluster_rolled_back(struct gpe_node *node)
 
 /* ---- events and timers ---- */
 
-/* Minimum interval between two evaluations of changes, for each 16 paths. */
-#define GPE_ELECT_GAP_NS (100 * 1000ULL)
-
 /* Return true if this node is expelled, and leave its view when that begins. */
 static bool gpe_cluster_check_expelled(struct gpe_node *node)
 {
@@ -472,14 +469,14 @@ static void gpe_cluster_check_election(struct gpe_node *node)
 /* An evaluation visits all paths, and all nodes may report a change at once. */
 static void gpe_cluster_changed(struct gpe_node *node)
 {
+	u64 gap = div_u64(node->ctx.cfg.heartbeat_ns, 1000); /* per 16 paths */
 	struct gpe_cluster *cl = node->cluster;
 
 	if (node->ctx.now < cl->elect_after) {
 		gpe_timer_reduce(&node->ctx, &cl->timer, cl->elect_after);
 		return;
 	}
-	cl->elect_after =
-		node->ctx.now + node->paths_end / 16 * GPE_ELECT_GAP_NS;
+	cl->elect_after = node->ctx.now + node->paths_end / 16 * gap;
 	gpe_cluster_check_election(node);
 }
 

@@ -153,6 +153,10 @@ u64 gpe_first_epoch(struct gpe_node *node)
 
 void gpe_paxos_arm_timer(struct gpe_node *node)
 {
+	/* Each run visits all paths. A slow host has a long heartbeat interval. */
+	u64 delay = clamp_t(u64, node->ctx.cfg.heartbeat_ns / 16,
+			    GPE_CTL_RTX_NS, GPE_READY_WAIT_NS / 4);
+
 	gpe_timer_reduce(&node->ctx, &node->cluster->timer,
-			 node->ctx.now + GPE_CTL_RTX_NS);
+			 node->ctx.now + delay);
 }

@@ -136,7 +136,7 @@ struct gpe_decision *gpe_decision(const struct gpe_node *node, u64 closing);
  * known epochs, by a random offset, since two nodes may read equal clocks.
  */
 u64 gpe_first_epoch(struct gpe_node *node);
-/* Run gpe_cluster_timer() within GPE_CTL_RTX_NS. */
+/* Run gpe_cluster_timer() soon: by default, within GPE_CTL_RTX_NS. */
 void gpe_paxos_arm_timer(struct gpe_node *node);
 /* Return the decision that opened the current epoch, or NULL. */
 const struct gpe_decision *gpe_decision_current(const struct gpe_node *node);
