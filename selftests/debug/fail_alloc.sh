@@ -173,6 +173,15 @@ flood() {
 		-z 20000 -r 1000000 >/dev/null 2>&1 &
 }
 
+# Tap the flood. The first attempts may end when one of their allocations fails.
+tap_flood() {
+	flood
+	for _ in 1 2 3 4 5; do
+		quietly ip netns exec n1 timeout 1 gsockctl tap flood
+	done
+	kill $!
+}
+
 # Let an unordered message overtake one that exceeds the link MTU, then disconnect the
 # sender. The cut of the view change must list such a message individually, which
 # allocates memory only if the sender has left.
@@ -223,6 +232,7 @@ scenarios() {
 	done
 	! never_failed gpe_cut_set || out_of_order_cut
 	! never_failed gsk_udp_send || { vary_mtu; pmtu_black_hole; }
+	! never_failed 'gsk_tap_.*' || tap_flood
 	! never_failed gsk_reserve_work || api_tour large
 }
 
