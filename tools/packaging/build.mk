@@ -10,8 +10,9 @@ install-module-source:
 # Before a release, the version sorts below it and grows with each commit.
 DEB_VERSION ?= $(VERSION)$(if $(shell grep -F ' $(VERSION) (unreleased)' CHANGELOG.md),~$(shell \
 	date -u -d @$(SOURCE_DATE_EPOCH) +%Y%m%d.%H%M%S))
+# A plain `tools` would name the phony target, and the packages would never be up to date.
 deb_inputs := Makefile Kbuild COPYING $(wildcard *.md) \
-	$(shell find kmod libgsock tools uapi ! -name '*.pyc' ! -name __pycache__)
+	$(shell find kmod libgsock tools/. uapi ! -name '*.pyc' ! -name __pycache__)
 
 deb: $(B)/deb/build.log ## build the Debian packages in build/deb
 $(B)/deb/build.log: $(deb_inputs) | $(B)/deps-build.stamp $(B)/deps-deb.stamp
