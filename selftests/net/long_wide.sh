@@ -5,11 +5,17 @@
 #
 # All nodes share one processor, so their heartbeat is WIDE_HEARTBEAT ms. They are
 # connected through a router: on a bridge, each of their ARP requests would reach all.
+#
+# With WIDE_STEP, the cluster grows by that many nodes at a time, and the first ones have
+# a majority of the votes. If hundreds of nodes on one processor form a cluster at once,
+# their datagrams wait for seconds, and their competing ballots time out.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 n=${WIDE_NODES:-66}
 heartbeat=${WIDE_HEARTBEAT:-2000}
+step=${WIDE_STEP:-$n}
+weight=$((n / step + 1))
 # In seconds.
 deadline=$((20 + heartbeat / 25))
 dir=$(mktemp -d)
@@ -40,6 +46,8 @@ connect() {
 configure() {
 	{
 		echo "node set id $1 cluster wide heartbeat $heartbeat detect $((5 * heartbeat))"
+		((step == n)) || echo "node set votes $(($1 <= step ? weight : 1))" \
+			"expected-votes $((step * weight + n - step))"
 		cat peers
 	} | in_node "$1" gsockctl -b -
 }
@@ -53,8 +61,8 @@ form() {
 	for ((i = 1; i <= n; i++)); do configure $i || return; done
 	for ((i = 1; i <= n; i++)); do
 		on_host $i gsockctl bearer add "10.1.$((i / 100)).$((i % 100))" --force || return
+		((i % step && i < n)) || wait_for $deadline all_in_view $i 1 $i || return
 	done
-	wait_for $deadline all_in_view "$n" 1 "$n"
 }
 
 # logged COUNT PATTERN FILE...: succeed if each FILE has COUNT lines that match.
