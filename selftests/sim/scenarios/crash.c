@@ -477,6 +477,8 @@ static void grant_sender_leaves(void)
 	S.link[0][1].pmtu = GPE_PMTU_BASE;
 	run_ms(3000);
 	S.mix.slow_consumer = 0;
+	/* The black hole remains, and may only just have stalled a stream. */
+	run_ms(GPE_PMTU_HOLE_NS / SIM_MS);
 	heal(0);
 }
 
