@@ -266,6 +266,8 @@ def driver_tests():
         driver('vm/watchdog', 'selftests/vm/test_watchdog.sh', '', PARALLEL),
         guest(MAIN, 'static-keys', 'bash /root/static_keys.sh',
               {**PARALLEL, 'VMFILES': 'selftests/vm/static_keys.sh'}),
+        guest(MAIN, 'unseeded', 'bash /root/unseeded.sh',
+              {**COUNTED, 'VMCPU': 'Nehalem', 'VMFILES': 'selftests/vm/unseeded.sh'}),
         make('arm64/tests', 'check-arm64',
              'build/kernels/arm64/release build/arm64/gsock.ko build/linux/stamp lib tools'),
     ])

@@ -481,11 +481,11 @@ static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 	struct gsk_net *gn = gsk_net(genl_info_net(info));
 	int err = gsk_node_start(gn);
 
-	if (err) {
+	if (err && err != -EINTR)
 		NL_SET_ERR_MSG(info->extack,
 			       "cannot start the node: out of memory or quota");
+	if (err)
 		return err;
-	}
 	mutex_lock(&gn->cfg_lock);
 	switch (info->genlhdr->cmd) {
 	case GSOCK_CMD_NODE_SET:

@@ -181,8 +181,8 @@ void gsk_node_uncharge(struct gsk_quota *quota, u32 n_extra)
 }
 
 /*
- * Create the node unless it exists. Return 0, -ENOMEM, or -EDQUOT if the owner
- * of the user namespace has reached max_user_kbytes.
+ * Create the node unless it exists. Return 0, -ENOMEM, -EINTR, or -EDQUOT if the
+ * owner of the user namespace has reached max_user_kbytes.
  */
 int gsk_node_start(struct gsk_net *gn)
 {
@@ -192,6 +192,9 @@ int gsk_node_start(struct gsk_net *gn)
 
 	if (gsk_bearers(gn))
 		return 0;
+	/* An incarnation must not repeat, nor a challenge be predictable. */
+	if (wait_for_random_bytes())
+		return -EINTR;
 	if (!uid_eq(ns->owner, GLOBAL_ROOT_UID)) {
 		quota = gsk_quota_get(ns, ns->owner);
 		err = quota ? gsk_quota_charge(quota, GSK_NODE_KBYTES) : -ENOMEM;

@@ -314,6 +314,9 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 		return -ESOCKTNOSUPPORT;
 	if (protocol)
 		return -EPROTONOSUPPORT;
+	/* Not in gsk_node_start(): an interrupted bind() must have begun its join. */
+	if (wait_for_random_bytes())
+		return -ERESTARTSYS;
 	if (sock->type == SOCK_RAW)
 		return gsk_tap_create(net, sock, kern);
 	acct = gsk_acct_new();

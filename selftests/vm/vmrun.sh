@@ -258,7 +258,7 @@ if [ "$ver" = arm64 ]; then
 	qemu=(qemu-system-aarch64 -machine virt -cpu cortex-a72
 		-device 'pci-serial-4x,chardev1=kmsg,chardev2=tty,chardev3=status,chardev4=out')
 else
-	qemu=(qemu-system-x86_64 -cpu "${VMCPU:-Nehalem}" -serial chardev:kmsg
+	qemu=(qemu-system-x86_64 -cpu "${VMCPU:-Nehalem,+rdrand}" -serial chardev:kmsg
 		-serial chardev:tty -serial chardev:status -serial chardev:out)
 fi
 
