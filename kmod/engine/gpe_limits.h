@@ -247,7 +247,7 @@ enum {
 
 /* Time that a proposer waits for further promises once it has a quorum. */
 #define GPE_PROMISE_WAIT_NS	(100 * GPE_MS)
-/* A ballot fails after this time without progress. */
+/* A ballot fails after this time without progress, or 5/6 of the detection time. */
 #define GPE_READY_WAIT_NS	(1000 * GPE_MS)
 /* Backoff before the next ballot; grows with each failed ballot. */
 #define GPE_BACKOFF_MIN_NS	(50 * GPE_MS)

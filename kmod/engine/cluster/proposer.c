@@ -14,8 +14,7 @@
  *                  '----------------------------'
  *
  * The promise wait is GPE_PROMISE_WAIT_NS (100 ms), or the detection time in a large
- * epoch. The ballot timeout is gpe_ballot_timeout() (1 s without progress); both grow
- * with the largest RTO.
+ * epoch. The ballot timeout is gpe_ballot_timeout(). Both grow with the largest RTO.
  * A formation creates the first epoch of a new cluster, and needs no flush.
  *
  * This is single-decree Paxos (Lamport, The part-time parliament, TOCS 1998),
@@ -247,13 +246,15 @@ static void gpe_vote_own(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_voter *voter = gpe_proposer_find_voter(node, GPE_NO_PATH);
+	u64 limit = GPE_READY_WAIT_NS + 2 * node->response_max_ns;
 
 	if (voter->accepted)
 		return;
-	/* A formation may time out: with more nodes, it may not have to wait. */
+	/* A formation times out early: with more nodes, it may not have to wait. */
 	if (proposer->closing)
 		proposer->progress_ns = node->ctx.now;
-	if (!gpe_acceptor_rx_proposal(node, GPE_NO_PATH, proposer->closing,
+	if (node->ctx.now - proposer->progress_ns > limit ||
+	    !gpe_acceptor_rx_proposal(node, GPE_NO_PATH, proposer->closing,
 				      &proposer->ballot, proposer->value)) {
 		gpe_proposer_back_off(node);
 		return;

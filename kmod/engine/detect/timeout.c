@@ -145,7 +145,8 @@ u64 gpe_response_time_max(const struct gpe_node *node)
 
 u64 gpe_ballot_timeout(const struct gpe_node *node)
 {
-	return GPE_READY_WAIT_NS + 2 * node->response_max_ns;
+	return max(GPE_READY_WAIT_NS, div_u64(5 * node->ctx.cfg.detect_ns, 6)) +
+	       2 * node->response_max_ns;
 }
 
 /* ---- lag and suspicion timeout ---- */

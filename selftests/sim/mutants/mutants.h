@@ -255,6 +255,10 @@
 	  "messages of the cut are dispatched before its log entries")         \
 	X(NO_FLUSH_TIMEOUT, "Flush before vote", "V11",                        \
 	  "the proposer waits forever for a node to be READY")                 \
+	X(SHORT_BALLOT_TIMEOUT, "Ballot timeout", "disruption",                \
+	  "the ballot timeout does not follow the detection time")             \
+	X(FORMATION_NOT_RENEWED, "Ballot timeout", "V11",                      \
+	  "a formation waits for leases although all nodes have started")      \
 	X(READY_WITHOUT_CUT, "Flush before vote", "V11",                       \
 	  "a survivor is READY without the whole cut")                         \
 	X(CHAN_BEFORE_ENTRY, "Entry first", "V11",                             \

@@ -298,6 +298,42 @@ static void lease_slow_flush(void)
 	heal_and_wait();
 }
 
+/* A node is late in the flush by seconds, but by less than the detection time. */
+static void lease_late_ready(void)
+{
+	u32 late, leaver, rest;
+	u64 inc;
+
+	busy_cluster(5 * DETECT_MS);
+	late = at_rank(1, 0);
+	leaver = at_rank(S.n_nodes - 1, 0);
+	rest = all() & ~bit(leaver);
+	inc = S.node[late].host.engine->ctx.inc;
+	tap(late, at_rank(0, 0), GPE_PK_READY, SIM_DROP);
+	sim_node_bearer(&S.node[leaver], false);
+	run_ms(2 * DETECT_MS);
+	tap_end();
+	expect_view(rest, BOUND_MS, "the others should continue");
+	if (!S.failed && S.node[late].host.engine->ctx.inc != inc)
+		fail("disruption", "the late node should stay");
+	sim_node_bearer(&S.node[leaver], true);
+	heal_and_wait();
+}
+
+/* A majority waits for forgotten grants, until the last node makes that needless. */
+static void lease_last_starts(void)
+{
+	u32 last = S.n_nodes - 1;
+
+	set_workload(10 * DETECT_MS);
+	start(all() & ~bit(last));
+	await_proposer();
+	run_ms(between(100, 1500));
+	start(bit(last));
+	expect_view(all(), BOUND_MS, "all nodes should not wait for leases");
+	heal_and_wait();
+}
+
 /* A fifth of all packets is lost, also while a node fails and returns. */
 static void lease_lossy(void)
 {
@@ -361,6 +397,10 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	  lease_no_receive },
 	{ "lease-slow-flush", "a view change outlasts the lease", 3, 3,
 	  lease_slow_flush },
+	{ "lease-late-ready", "a slow flush, with a long detection time", 4, 5,
+	  lease_late_ready },
+	{ "lease-last-starts", "the last node starts during a formation", 3, 5,
+	  lease_last_starts },
 	{ "lease-lossy", "a fifth of all packets is lost", 3, 5, lease_lossy },
 	{ "lease-far", "the round trip exceeds the detection time", 3, 3,
 	  lease_far },

@@ -60,6 +60,8 @@ static const struct {
 	{ "CUT_SHORTEST", "uneven-prefixes" },
 	{ "READY_WITHOUT_CUT", "uneven-prefixes" },
 	{ "NO_FLUSH_TIMEOUT", "never-ready" },
+	{ "SHORT_BALLOT_TIMEOUT", "lease-late-ready" },
+	{ "FORMATION_NOT_RENEWED", "lease-last-starts" },
 	{ "CHAN_BEFORE_ENTRY", "xfer-abort-before-entry" },
 	{ "CHUNK_NO_WINDOW", "xfer-delays-messages" },
 	{ "CHAN_UNCONFIRMED", "xfer-not-confirmed" },
