@@ -308,7 +308,7 @@ enum {
 /* UDP payload that every IPv4 path carries: 576 bytes less the headers. */
 #define GPE_PMTU_MIN 548
 /*
- * Interval of full-size PMTU probes (compare RFC 8899); an unacknowledged probe
+ * Least interval of full-size PMTU probes (compare RFC 8899); an unacknowledged one
  * is repeated with each heartbeat. A path is a PMTU black hole when the last
  * acknowledgement is GPE_PMTU_HOLE_NS old and GPE_PMTU_HOLE_PROBES probes were
  * lost while small probes succeeded.

@@ -469,14 +469,13 @@ static void gpe_cluster_check_election(struct gpe_node *node)
 /* An evaluation visits all paths, and all nodes may report a change at once. */
 static void gpe_cluster_changed(struct gpe_node *node)
 {
-	u64 gap = div_u64(node->ctx.cfg.heartbeat_ns, 1000); /* per 16 paths */
 	struct gpe_cluster *cl = node->cluster;
 
 	if (node->ctx.now < cl->elect_after) {
 		gpe_timer_reduce(&node->ctx, &cl->timer, cl->elect_after);
 		return;
 	}
-	cl->elect_after = node->ctx.now + node->paths_end / 16 * gap;
+	cl->elect_after = node->ctx.now + gpe_scan_gap(node);
 	gpe_cluster_check_election(node);
 }
 

@@ -228,6 +228,12 @@ static inline void gpe_path_notify(struct gpe_node *node, struct gpe_path *p,
 	node->act_paths = true;
 }
 
+/* Return the least time between two scans of all paths that packets prompt. */
+static inline u64 gpe_scan_gap(const struct gpe_node *node)
+{
+	return node->paths_end / 16 * div_u64(node->ctx.cfg.heartbeat_ns, 1000);
+}
+
 /* The time from which the silence on @p counts. */
 #define gpe_path_heard(p) max((p)->heard_ns, (p)->excused_ns)
 

@@ -90,6 +90,7 @@ static void gpe_pmtu_queue(struct gpe_node *node, const struct gpe_path *p)
 
 void gpe_pmtu_tick(struct gpe_node *node)
 {
+	u64 every = max(GPE_PMTU_PROBE_NS, 10 * node->ctx.cfg.heartbeat_ns);
 	struct gpe_path *p;
 
 	gpe_for_each_path(p, node) {
@@ -108,7 +109,7 @@ void gpe_pmtu_tick(struct gpe_node *node)
 			continue;
 		if (!stalled &&
 		    (size <= GPE_PMTU_BASE ||
-		     node->ctx.now - p->pmtu.confirmed_ns < GPE_PMTU_PROBE_NS))
+		     node->ctx.now - p->pmtu.confirmed_ns < every))
 			continue;
 		/* A policer drops large packets first, like a PMTU black hole. */
 		if (!stalled && p->view_rank < node->ctx.ep.n &&

@@ -31,7 +31,7 @@ void gpe_reach_collect(struct gpe_node *node)
 	/* This visits all paths, and each of them may ask for a reply. */
 	if (ctx->now < det->collect_after)
 		return;
-	det->collect_after = ctx->now + node->paths_end / 16 * GPE_MS;
+	det->collect_after = ctx->now + 10 * gpe_scan_gap(node);
 	det->heard = (struct gpe_paths){};
 	det->heard_others = false;
 	det->hb.ranks = GPE_SET_NONE;
