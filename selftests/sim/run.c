@@ -514,7 +514,9 @@ static void drain(void)
 	sim_run(max(S.now, S.healed + sim_bound_pacing()));
 	/* What was queued on a slow link still leaves at that link's rate. */
 	for (i = 0; i < S.n_nodes; i++)
-		sim_run(max(S.now, S.node[i].busy_until + SIM_S));
+		sim_run(max(S.now,
+			    max(S.node[i].busy_until, S.node[i].port.full_at) +
+				    SIM_S));
 	/* The programs of a paused node wait for the planned end of the pause. */
 	for (i = 0; i < S.n_nodes; i++)
 		if (S.node[i].chans && S.now < S.late_at + SIM_S)
