@@ -113,6 +113,9 @@ gso_is_dropped() {
 		[ "$(result fragments max_ms)" -le $((500 * scale)) ]
 }
 
+# Without a limit from earlier traffic, retransmissions fill the queue at first.
+policer_is_found() { policer && offer "start$1" $total 1000 200 3 && undisturbed "start$1"; }
+
 # A TCP flow from node 2 shares a port of 10 Mbit/s for 4 s, and must get a fifth.
 listening() { in_node 3 grep -q ':1389 ' /proc/net/tcp /proc/net/tcp6; }
 beside_tcp() {
@@ -133,6 +136,11 @@ if [ "${VOLUME_DIV:-1}" = 1 ]; then
 	nodes_down && cluster
 	check 'a queue that drops every GSO packet: messages arrive in time' gso_is_dropped
 	drain fragments
+	for round in 1 2 3; do
+		nodes_down && cluster
+		check "200 kbit/s from the start: no node is suspended ($round)" policer_is_found $round
+		drain "start$round"
+	done
 	nodes_down && cluster
 	check '10 Mbit/s, short queue: a TCP flow gets its share' beside_tcp
 	sed 's/^/# /' "$logs/figures"

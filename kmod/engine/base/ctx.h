@@ -162,6 +162,7 @@ struct gpe_report {
  * @backlog: data has waited for a window or for the limit since @sample_ns
  * @random: the loss rate that does not depend on the rate of sending, in 1/256
  * @congested: the last sample has lost too much
+ * @no_feedback: requests sent with retransmissions since the last reply
  * @rate: if the node is in gpe_ctx.paced: its rate limit, bytes/s
  * @cut_ns, @cut_rx: when @rate was last reduced; gpe_report.rx_bytes at that time
  * @busy_until: when all bytes so far will have been sent at @rate
@@ -179,6 +180,7 @@ struct gpe_pace {
 	bool backlog;
 	u8 random;
 	bool congested;
+	u8 no_feedback;
 	u32 rate;
 	u64 cut_ns;
 	u64 cut_rx;

@@ -25,6 +25,8 @@
 #define GPE_PACE_FAST 2000000
 /* The limit ends after this time without a sample, or when it reaches U32_MAX. */
 #define GPE_PACE_KEEP_NS (5000 * GPE_MS)
+/* This many requests in a row are hardly lost at random. */
+#define GPE_PACE_NO_FEEDBACK 6
 /* Minimum rate, bytes/s. */
 #define GPE_PACE_MIN 8000
 /* Initial and minimum window of best-effort messages, bytes. */
@@ -85,6 +87,31 @@ static void gpe_report_request(struct gpe_ctx *ctx, u32 rank)
 	gpe_report_send(ctx, rank, &p->asked);
 }
 
+static void gpe_pace_cut(struct gpe_ctx *ctx, u32 rank, u64 rx_bytes)
+{
+	ctx->pace[rank].cut_ns = ctx->now;
+	ctx->pace[rank].cut_rx = rx_bytes;
+	gpe_set_add(&ctx->paced, rank);
+	gpe_count(ctx, GPE_CNT_RATE_CUTS);
+}
+
+/* Halve the rate if NACKs arrive, but no reports (compare RFC 5348, 4.4). */
+static void gpe_pace_check_feedback(struct gpe_ctx *ctx, u32 rank)
+{
+	u64 in_flight = div_u64(ctx->ep.nodes[rank].wait_ns, GPE_PACE_SAMPLE_NS);
+	struct gpe_pace *p = &ctx->pace[rank];
+	u64 rate = div64_u64((p->tx_bytes - p->asked.tx_bytes) * 1000 * GPE_MS,
+			     ctx->now - p->asked.sent_ns);
+
+	p->no_feedback += p->no_feedback < U8_MAX;
+	if (p->no_feedback <= GPE_PACE_NO_FEEDBACK + in_flight)
+		return;
+	rate = gpe_pace_limited(ctx, rank) ? p->rate : rate;
+	p->rate = clamp_t(u64, rate / 2, GPE_PACE_MIN, U32_MAX);
+	p->sample_ns = ctx->now;
+	gpe_pace_cut(ctx, rank, p->sample.rx_bytes);
+}
+
 void gpe_pace_poll(struct gpe_ctx *ctx, struct gpe_set ranks, bool backlog,
 		   bool lost)
 {
@@ -96,9 +123,12 @@ void gpe_pace_poll(struct gpe_ctx *ctx, struct gpe_set ranks, bool backlog,
 		u32 gap = lost && gpe_set_has(ctx->paced, rank) ? 0 : 4;
 
 		p->backlog |= backlog;
-		if (ctx->now >= p->asked.sent_ns + GPE_PACE_SAMPLE_NS &&
-		    p->tx_bytes > p->asked.tx_bytes + gap * ctx->frag_len)
-			gpe_report_request(ctx, rank);
+		if (ctx->now < p->asked.sent_ns + GPE_PACE_SAMPLE_NS ||
+		    p->tx_bytes <= p->asked.tx_bytes + gap * ctx->frag_len)
+			continue;
+		if (lost)
+			gpe_pace_check_feedback(ctx, rank);
+		gpe_report_request(ctx, rank);
 	}
 }
 
@@ -206,10 +236,7 @@ static void gpe_pace_adjust(struct gpe_ctx *ctx, u32 rank,
 		rate = clamp(arrived, rate / 2, rate - rate / 32);
 		/* Let a queue drain, or TCP flows would find no room in it. */
 		rate -= s->queued ? rate / 8 : 0;
-		p->cut_ns = ctx->now;
-		p->cut_rx = rx_bytes;
-		gpe_set_add(&ctx->paced, rank);
-		gpe_count(ctx, GPE_CNT_RATE_CUTS);
+		gpe_pace_cut(ctx, rank, rx_bytes);
 	}
 	p->congested = congested;
 	p->rate = clamp_t(u64, rate, GPE_PACE_MIN, U32_MAX);
@@ -230,6 +257,7 @@ static void gpe_report_reply(struct gpe_ctx *ctx, u32 rank,
 	    r->tx_bytes > p->tx_bytes || r->lossy_bytes < p->lossy_acked ||
 	    r->lossy_bytes > p->lossy_bytes)
 		return;
+	p->no_feedback = 0;
 	if (r->lossy_bytes > p->lossy_acked)
 		gpe_lossy_acked(p, r->lossy_bytes, queued);
 	/* Discard a sample that spans an outage, idle time or a reduction. */

@@ -453,6 +453,8 @@
 	  "random loss reduces the window to its minimum")                     \
 	X(NO_PACING, "Pacing", "congestion",                                   \
 	  "heavy loss does not limit the rate")                                \
+	X(PACING_NEEDS_REPORTS, "No feedback", "congestion",                   \
+	  "a sender does not slow down while all its requests are lost")       \
 	X(GAIN_IGNORES_TIME, "Pacing", "congestion",                           \
 	  "a limit grows at full speed right after a reduction")               \
 	X(CREDIT_EARLY_BACKOFF, "Credit", "congestion",                        \

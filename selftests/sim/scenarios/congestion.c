@@ -273,6 +273,28 @@ static void slow_policer(void)
 	expect_utilisation(&load, 35);
 }
 
+/* Retransmissions can take each token of a policer just before a request arrives. */
+static void policer_no_reports(void)
+{
+	struct load load = {
+		.senders = bit(0), .level = GPE_TOTAL, .gap_us = 5000, .ms = 1000
+	};
+
+	sim_delays(SIM_MS / 10);
+	form_groups();
+	*slow_port() = (struct sim_port){ .rate = 200 * KBIT, .burst = 4500 };
+	tap(0, slow_node(), GPE_PK_REPORT, SIM_DROP);
+	offer(&load);
+	load.ms = 3000;
+	offer(&load);
+	at_most(load.retransmits, 60, "retransmissions");
+	tap_end();
+	offer(&load);
+	load.ms = 10000;
+	offer(&load);
+	expect_utilisation(&load, 35);
+}
+
 /* A policer whose bucket holds some milliseconds of its rate. */
 static void fast_policer(void)
 {
@@ -469,6 +491,8 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  short_queue },
 	{ "slow-policer", "a sender saturates a policer of 200 kbit/s", 2, 3,
 	  slow_policer },
+	{ "policer-no-reports", "a policer drops every request for a report", 2,
+	  3, policer_no_reports },
 	{ "fast-policer", "a sender saturates a policer of up to 20 Mbit/s", 2,
 	  3, fast_policer },
 	{ "lossy-flood", "best-effort messages flood 2 Mbit/s", 2, 4,

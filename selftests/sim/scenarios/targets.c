@@ -112,6 +112,7 @@ static const struct {
 	{ "CWND_GROWS_UNUSED", "idle-then-burst" },
 	{ "CWND_NO_LOSS_FLOOR", "random-loss" },
 	{ "NO_PACING", "slow-policer" },
+	{ "PACING_NEEDS_REPORTS", "policer-no-reports" },
 	{ "GAIN_IGNORES_TIME", "short-queue" },
 	{ "CREDIT_NOT_PACED", "slow-policer" },
 	{ "CREDIT_EARLY_BACKOFF", "random-loss" },
