@@ -792,41 +792,29 @@ void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path)
 
 /* ---- the family ---- */
 
+#define GSK_CHANGE_OP(command, attrs)                                      \
+	{ .cmd = (command), GSK_POLICY(attrs), .doit = gsk_nl_change,      \
+	  .flags = GENL_UNS_ADMIN_PERM }
+
 static const struct genl_ops gsk_genl_ops[] = {
+	GSK_CHANGE_OP(GSOCK_CMD_NODE_SET, gsk_node_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_BEARER_ADD, gsk_bearer_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_BEARER_DEL, gsk_addr_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_PEER_ADD, gsk_peer_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_PEER_DEL, gsk_addr_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_KEY_USE, gsk_key_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_KEY_DEL, gsk_key_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_EXPULSION_SET, gsk_expulsion_policy),
+	{ .cmd = GSOCK_CMD_BEARER_GET, .dumpit = gsk_nl_table_dump },
+	{ .cmd = GSOCK_CMD_PEER_GET, .dumpit = gsk_nl_table_dump },
+	{ .cmd = GSOCK_CMD_REJECTED_GET, .dumpit = gsk_nl_table_dump },
+	{ .cmd = GSOCK_CMD_FAULT_GET, .dumpit = gsk_nl_table_dump },
+	{ .cmd = GSOCK_CMD_KEY_GET, .dumpit = gsk_nl_table_dump },
+	{ .cmd = GSOCK_CMD_EXPULSION_GET, .dumpit = gsk_nl_table_dump },
+	{ .cmd = GSOCK_CMD_LEFT_GET, .dumpit = gsk_nl_table_dump },
 	{
 		.cmd = GSOCK_CMD_NODE_GET,
 		.doit = gsk_nl_node_get,
-	}, {
-		.cmd = GSOCK_CMD_NODE_SET,
-		GSK_POLICY(gsk_node_policy),
-		.doit = gsk_nl_change,
-		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
-		.cmd = GSOCK_CMD_BEARER_ADD,
-		GSK_POLICY(gsk_bearer_policy),
-		.doit = gsk_nl_change,
-		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
-		.cmd = GSOCK_CMD_BEARER_DEL,
-		GSK_POLICY(gsk_addr_policy),
-		.doit = gsk_nl_change,
-		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
-		.cmd = GSOCK_CMD_BEARER_GET,
-		.dumpit = gsk_nl_table_dump,
-	}, {
-		.cmd = GSOCK_CMD_PEER_ADD,
-		GSK_POLICY(gsk_peer_policy),
-		.doit = gsk_nl_change,
-		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
-		.cmd = GSOCK_CMD_PEER_DEL,
-		GSK_POLICY(gsk_addr_policy),
-		.doit = gsk_nl_change,
-		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
-		.cmd = GSOCK_CMD_PEER_GET,
-		.dumpit = gsk_nl_table_dump,
 	}, {
 		.cmd = GSOCK_CMD_GROUP_GET,
 		GSK_POLICY(gsk_group_policy),
@@ -841,12 +829,6 @@ static const struct genl_ops gsk_genl_ops[] = {
 		.cmd = GSOCK_CMD_COUNTERS_GET,
 		.doit = gsk_nl_counters,
 	}, {
-		.cmd = GSOCK_CMD_REJECTED_GET,
-		.dumpit = gsk_nl_table_dump,
-	}, {
-		.cmd = GSOCK_CMD_FAULT_GET,
-		.dumpit = gsk_nl_table_dump,
-	}, {
 		.cmd = GSOCK_CMD_NODE_FORGET,
 		.doit = gsk_nl_change,
 		.flags = GENL_UNS_ADMIN_PERM,
@@ -856,19 +838,6 @@ static const struct genl_ops gsk_genl_ops[] = {
 		.doit = gsk_nl_secret,
 		.flags = GENL_UNS_ADMIN_PERM,
 	}, {
-		.cmd = GSOCK_CMD_KEY_USE,
-		GSK_POLICY(gsk_key_policy),
-		.doit = gsk_nl_change,
-		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
-		.cmd = GSOCK_CMD_KEY_DEL,
-		GSK_POLICY(gsk_key_policy),
-		.doit = gsk_nl_change,
-		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
-		.cmd = GSOCK_CMD_KEY_GET,
-		.dumpit = gsk_nl_table_dump,
-	}, {
 		.cmd = GSOCK_CMD_KEY_DERIVE,
 		GSK_POLICY(gsk_key_add_policy),
 		.doit = gsk_nl_secret,
@@ -877,17 +846,6 @@ static const struct genl_ops gsk_genl_ops[] = {
 		GSK_POLICY(gsk_ping_policy),
 		.doit = gsk_nl_peer_ping,
 		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
-		.cmd = GSOCK_CMD_EXPULSION_SET,
-		GSK_POLICY(gsk_expulsion_policy),
-		.doit = gsk_nl_change,
-		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
-		.cmd = GSOCK_CMD_EXPULSION_GET,
-		.dumpit = gsk_nl_table_dump,
-	}, {
-		.cmd = GSOCK_CMD_LEFT_GET,
-		.dumpit = gsk_nl_table_dump,
 	},
 };
 
