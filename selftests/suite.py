@@ -325,6 +325,9 @@ def tests():
     table.append(guest(MAIN, 'bpftrace', 'POLL_MS=400 bash /selftests/net/bpftrace.sh',
                        {**COUNTED, 'VMFILES': '/usr/bin/bpftrace tools/bpftrace/latency.bt '
                                               'tools/bpftrace/stalls.bt'}, extended=True))
+    table.append(guest(MAIN, 'widest',
+                       'WIDE_NODES=256 WIDE_HEARTBEAT=7500 POLL_MS=2000 bash /selftests/net/long_wide.sh',
+                       {**COUNTED, 'VMICOUNT': '0', 'VMMEM': '4G'}, extended=True))
     table.append(guest(MAIN, 'operations-day',
                        'DAY_SECONDS=600 DAY_SEED=2 POLL_MS=400 bash /selftests/net/test_operations.sh',
                        COUNTED, extended=True))

@@ -45,6 +45,8 @@ check() {
 	shift
 	"$@" >$out 2>&1
 	rc=$?
+	# A missing tool or option leaves results empty, which can look like success.
+	[ ! -s $out ] || ! grep -q '^BusyBox v\|: command not found$' $out || rc=1
 	[ $rc = 0 ] || { cat $out; explain; } | sed 's/^/# /'
 	rm -f $out
 	ok "$name" $rc

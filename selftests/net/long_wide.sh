@@ -3,19 +3,14 @@
 # A cluster of WIDE_NODES nodes, by default more than fit into one word of a set. It
 # forms, all nodes join one group at once, several send, and the coordinator crashes.
 #
-# All nodes share one processor, so their heartbeat is WIDE_HEARTBEAT ms. They are
+# All nodes share one processor, so their heartbeat is WIDE_HEARTBEAT ms. The detection
+# time is the shortest with which they monitor only their neighbors. The nodes are
 # connected through a router: on a bridge, each of their ARP requests would reach all.
-#
-# With WIDE_STEP, the cluster grows by that many nodes at a time, and the first ones have
-# a majority of the votes. If hundreds of nodes on one processor form a cluster at once,
-# their datagrams wait for seconds, and their competing ballots time out.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 n=${WIDE_NODES:-66}
 heartbeat=${WIDE_HEARTBEAT:-2000}
-step=${WIDE_STEP:-$n}
-weight=$((n / step + 1))
 # In seconds.
 deadline=$((20 + heartbeat / 25))
 dir=$(mktemp -d)
@@ -45,9 +40,7 @@ connect() {
 # The list of peers includes the node's own address, which it ignores.
 configure() {
 	{
-		echo "node set id $1 cluster wide heartbeat $heartbeat detect $((5 * heartbeat))"
-		((step == n)) || echo "node set votes $(($1 <= step ? weight : 1))" \
-			"expected-votes $((step * weight + n - step))"
+		echo "node set id $1 cluster wide heartbeat $heartbeat detect $((8 * heartbeat))"
 		cat peers
 	} | in_node "$1" gsockctl -b -
 }
@@ -61,12 +54,12 @@ form() {
 	for ((i = 1; i <= n; i++)); do configure $i || return; done
 	for ((i = 1; i <= n; i++)); do
 		on_host $i gsockctl bearer add "10.1.$((i / 100)).$((i % 100))" --force || return
-		((i % step && i < n)) || wait_for $deadline all_in_view $i 1 $i || return
 	done
+	wait_for $deadline all_in_view "$n" 1 "$n"
 }
 
 # logged COUNT PATTERN FILE...: succeed if each FILE has COUNT lines that match.
-logged() { [ "$(grep -c "$2" "${@:3}" | grep -c ":$1\$")" = $(($# - 2)) ]; }
+logged() { (($# > 3)) && [ "$(grep -c "$2" "${@:3}" | grep -c ":$1\$")" = $(($# - 2)) ]; }
 
 started() { [ "$(find . -name '*.times' | wc -l)" = "$n" ]; }
 
@@ -88,8 +81,8 @@ join() {
 
 # deliver BEGIN COUNT FIRST: nodes FIRST to N have the same COUNT messages in one order.
 deliver() {
-	local logs
-	mapfile -t logs < <(seq -f %g.log "$3" "$n")
+	local i logs=()
+	for ((i = $3; i <= n; i++)); do logs+=("$i.log"); done
 	touch "$1"
 	wait_for $deadline logged "$2" '^message' "${logs[@]}" || return
 	awk '/^message/ { if (!(++line[FILENAME] in text)) text[line[FILENAME]] = $0
@@ -115,5 +108,7 @@ check 'all deliver in one order' deliver first 20 1
 check 'no node was suspected' unsuspected
 check 'the others exclude a coordinator that has crashed' crash
 check 'they deliver safe messages in one order' deliver second 40 2
+# Otherwise the remaining nodes would change their view for each node that leaves.
+echo 0 >/proc/sys/net/ipv4/ip_forward
 check 'all nodes can be removed' nodes_down
 finish
