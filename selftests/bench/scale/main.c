@@ -29,6 +29,8 @@ static const char usage[] =
 	"  mbit=0 queue=0   each node's outgoing link, and its queue in KiB; "
 	"0: no limit\n"
 	"  loss=0           datagrams lost, of a million\n"
+	"  cpu=0            us for each datagram, of one processor for all "
+	"nodes\n"
 	"  mcast=0          1, before cold: the network has IP multicast\n"
 	"  rcvbuf=0         receive queue limit of later joins, KiB; 0: "
 	"default\n"
@@ -496,6 +498,7 @@ static void apply_setting(const char *arg)
 		S(mbit, 0, U32_MAX, false),
 		S(queue, 0, U32_MAX, false),
 		S(loss, 0, 1000000, false),
+		S(cpu, 0, 1000000, false),
 		S(rcvbuf, 0, 1 << 20, false),
 		S(seed, 0, U32_MAX, false),
 		S(size, sizeof(u32), GPE_MSG_MAX, false),

@@ -97,6 +97,7 @@ static u64 depart(struct node *from, const struct gpe_shim_buf *buf)
 	traffic.datagrams[type]++;
 	traffic.bytes[type] += buf->len;
 	traffic.by_node[from - nodes] += net_counts(type);
+	now += set.cpu * US / 2;
 	return departure(from, buf->len);
 }
 
@@ -365,10 +366,11 @@ static void arrive(struct node *nd, const struct host_event *ev)
 	struct input in = { .type = PACKET, .packet.path = ev->path };
 
 	/* Datagrams of one step and one size arrive as one packet (GRO). */
-	in.packet.more = next && next->buf && next->at == now &&
+	in.packet.more = next && next->buf && next->at == ev->at &&
 			 next->node == ev->node && next->path == ev->path &&
 			 next->buf->len <= ev->buf->len;
 	input(nd, in, ev->buf);
+	now += set.cpu * US / 2;
 }
 
 static void expire(struct node *nd)
@@ -389,7 +391,7 @@ void net_run(u64 ns)
 		struct host_event ev = host_queue_pop(&queue);
 		struct node *nd = &nodes[ev.node];
 
-		now = ev.at;
+		now = max(now, ev.at);
 		if (nd->host.engine && ev.buf)
 			arrive(nd, &ev);
 		else if (nd->host.engine && ev.at == nd->timer_at)
@@ -397,7 +399,7 @@ void net_run(u64 ns)
 		if (ev.buf)
 			gpe_buf_put(ev.buf);
 	}
-	now = end;
+	now = max(now, end);
 }
 
 /* ---- phases and traces ---- */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
  * Many engines on one simulated network and clock. Processors are infinitely
- * fast, a datagram takes 100 us, and applications read at once. Node i has the
- * id i + 1, and every node reaches it by path i.
+ * fast unless cpu= is set, a datagram takes 100 us, and applications read at once.
+ * Node i has the id i + 1, and every node reaches it by path i.
  */
 #ifndef SCALE_NET_H
 #define SCALE_NET_H
@@ -15,7 +15,7 @@
 
 /* Given as NAME=VALUE; main.c describes them. */
 struct settings {
-	u64 heartbeat, detect, mbit, queue, loss, seed, mcast, rcvbuf;
+	u64 heartbeat, detect, mbit, queue, loss, seed, mcast, rcvbuf, cpu;
 	u64 size, order, count, gap, from, senders;
 };
 
