@@ -293,9 +293,13 @@ def debug_guest(kernel, name, run, limit, files='', check_history=False, **setti
 def debug_tests():
     run = '/selftests/net/run.sh'
     scripts = [p.name for p in sorted(NET.glob('test_*.sh')) if p.name != 'test_bearer.sh']
+    # Together they take over two hours.
+    parts = [scripts[i:i + 15] for i in range(0, len(scripts), 15)]
     return [
-        debug_guest('kasan', 'scripts', ' '.join([run] + scripts), 5400,
-                    'build/kasan/failsite/nolockdep.ko', check_history=True),
+        debug_guest('kasan', f'scripts-{i}', ' '.join([run] + part), 5400,
+                    'build/kasan/failsite/nolockdep.ko', check_history='test_chaos.sh' in part)
+        for i, part in enumerate(parts, 1)
+    ] + [
         # Each allocation of the module fails once.
         debug_guest('kasan', 'fail-alloc',
                     'bash /root/debug/fail_alloc.sh /lib/gsock.ko /root/failsite.ko /root/sites', 3600,

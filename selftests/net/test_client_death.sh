@@ -29,12 +29,12 @@ pause_at_death() {
 	wait_for 10 in_node "$reader" grep -qx 1 /sys/class/group/g/members || return
 	ip netns exec "n$client" paced_member connect g >"$logs/client" 2>&1 &
 	wait_for 10 grep -q ready "$logs/client" || return
-	ip netns exec "n$sender" paced_member send g 2 $safe 64 200 $((4000 * scale)) \
-		>"$logs/sender" 2>&1 &
+	ip netns exec "n$sender" paced_member send g 2 $safe 64 $((200 / scale)) \
+		$((4000 * scale)) >"$logs/sender" 2>&1 &
 	pid[sender]=$!
 	wait_for 10 grep -q ready "$logs/sender" && link_cut "$client" &&
 		wait "${pid[sender]}" && view_is "$sender" 2 &&
-		[ "$(result delivered)" -ge $((790 * scale)) ] &&
+		[ "$(result delivered)" -ge 790 ] &&
 		[ "$(result max_ms)" -le $((50 * scale)) ]
 }
 
