@@ -15,6 +15,7 @@ so that short ones fill the processors at the end.
 import re
 import shlex
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 
 from check import Test
@@ -273,14 +274,21 @@ def driver_tests():
     ])
 
 
+@cache
+def script_files():
+    """The files that any test of selftests/net needs in its guest."""
+    return {f for p in net_files() for f in net_test(MAIN, p).env.get('VMFILES', '').split()}
+
+
 def debug_guest(kernel, name, run, limit, files='', check_history=False, **settings):
     """A guest with a debug kernel. vmrun.sh knows how to emulate these."""
     poll = 2000 if kernel == 'kasan' else 500
     command = 'selftests/vm/vmrun.sh'
     if check_history:
         command += f' && selftests/checker/guest_histories.sh build/checker build/vm/{kernel}-{name}.out'
+    files = ' '.join(sorted(script_files() | {'build/readme.py', *files.split()}))
     env = {'VMKERNEL': kernel, 'VMUNLOAD': '0', 'VMTIMEOUT': str(limit), 'VMPYTHON': '1',
-           'VMFILES': f'selftests/debug build/readme.py {files}', **settings,
+           'VMFILES': f'selftests/debug {files}', **settings,
            'RUN': f'export TIMESCALE=5 POLL_MS={poll} CHAOS_KEEP=1; '
                   f'bash /root/debug/guest.sh {run}'}
     needs = f'build/{kernel}/gsock.ko lib tools selftests build/checker'
