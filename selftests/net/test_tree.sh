@@ -11,6 +11,8 @@ size=11
 logs=$(mktemp -d)
 # A burst has 150 messages in at least 200 datagrams.
 messages=150 datagrams=200
+# On a debug kernel, the heartbeats of eleven nodes after a crash would take all of its time.
+slow=$((scale > 1 ? 4 * scale : 1))
 explain() { wc -l "$logs"/*.log; cat "$logs/errors"; }
 
 # sample: read the counters of all nodes. grown N NAME: print the increase between the
@@ -48,7 +50,7 @@ cluster() {
 	for i in "${nodes[@]}"; do
 		{
 			echo "node set id $i cluster tree expected-votes $size"
-			echo "node set heartbeat $((100 * scale)) detect $((1200 * scale))"
+			echo "node set heartbeat $((100 * slow)) detect $((1200 * slow))"
 			[ "$KEYED" = 0 ] || echo "key use $(test_key)"
 			for j in "${nodes[@]}"; do
 				[ "$1" = on ] || [ "$i" = "$j" ] || echo "peer add $(addr "$j")"
