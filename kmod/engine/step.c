@@ -428,9 +428,9 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	}
 	gpe_event(node, ev);
 	gpe_cluster_poll(node);
-	/* A path holds one challenge, which a copied one in the batch would replace. */
+	/* A path holds one challenge and one probe, which the next would replace. */
 	if (gpe_event_is_last(ev) ||
-	    (node->detect->due_types & BIT(GPE_TX_RESPONSE))) {
+	    (node->detect->due_types & (BIT(GPE_TX_RESPONSE) | BIT(GPE_TX_ECHO)))) {
 		gpe_log_poll(node);
 		gpe_output(node, out, pool_full);
 	}
