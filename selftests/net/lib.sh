@@ -24,9 +24,21 @@ volume_div=${VOLUME_DIV:-1}
 userns_bearers() { echo "$1" >/proc/sys/net/group/userns_bearers; }
 [ ! -w /proc/sys/net/group/userns_bearers ] || userns_bearers 1
 
+# A missing command leaves results empty, which can look like success. Bash calls this
+# function in a subshell, whose output may be discarded, so leave a record for ok().
+missing=/tmp/missing.$$
+command_not_found_handle() {
+	echo "# $1: command not found" >>$missing
+	return 127
+}
+
 # ok NAME STATUS: print one TAP result; STATUS 0 is a pass.
 ok() {
 	tests=$((tests + 1))
+	if [ -e $missing ]; then
+		sort -u $missing && rm $missing
+		set -- "$1" 127
+	fi
 	if [ "$2" = 0 ]; then
 		echo "ok $tests - $1"
 	else
@@ -45,8 +57,8 @@ check() {
 	shift
 	"$@" >$out 2>&1
 	rc=$?
-	# A missing tool or option leaves results empty, which can look like success.
-	[ ! -s $out ] || ! grep -q '^BusyBox v\|: command not found$' $out || rc=1
+	# An option that BusyBox lacks is like a missing command.
+	[ ! -s $out ] || ! grep -q '^BusyBox v' $out || rc=1
 	[ $rc = 0 ] || { cat $out; explain; } | sed 's/^/# /'
 	rm -f $out
 	ok "$name" $rc

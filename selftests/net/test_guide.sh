@@ -117,8 +117,12 @@ new_host() {
 
 for i in 1 2 3; do new_host $i db$i; done
 check 'forming a cluster' follow 'Forming a cluster'
-check 'the guide shows the file' diff <(grep -v '^#' "$dir/2/etc/gsock.conf") \
-	<(sed -n "/^    key use/,/^$/{/^$/q; s/^ *//; s/52eb32ea/${key_id[52eb32ea]-}/; p}" $guide)
+shows_file() {
+	grep -v '^#' "$dir/2/etc/gsock.conf" >"$dir/settings" &&
+		sed -n "/^    key use/,/^$/{/^$/q; s/^ *//; s/52eb32ea/${key_id[52eb32ea]-}/; p}" $guide |
+		diff "$dir/settings" -
+}
+check 'the guide shows the file' shows_file
 start_client
 new_host 4 db4
 check 'adding a node' works 'Adding a node'
@@ -167,6 +171,8 @@ check 'two nodes and a tie-breaker' follow 'Two nodes and a tie-breaker'
 start_client
 check 'either of the two may fail' eval 'intact 1 && power_off 1 && intact 2 &&
 	power_on 1 && on 1 systemctl boot && wait_for 60 healthy 1 && power_off 2 && intact 1'
+echo '/lost x' >>"$dir/confirmed"
+check 'the comparison detects a lost write' gives 1 '^/lost x$' intact 1
 
 ip link del br1
 check 'all nodes can be removed' nodes_down

@@ -57,7 +57,7 @@ put_tools() {
 		return
 	fi
 	cp "$(command -v busybox)" "$root/bin/"
-	for p in ip tc tipc bash flock; do
+	for p in ip tc tipc bash flock comm; do
 		put "$(command -v $p)" "$root"
 	done
 	# Tools for tests of privileges and priorities, if the host has them.
