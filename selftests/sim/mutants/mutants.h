@@ -149,7 +149,7 @@
 	  "vector clocks omit total messages that are not stable")             \
 	X(VCLOCK_TRUNCATED, "Short vectors", "V6",                             \
 	  "entries that do not fit into a message are not sent ahead")         \
-	X(PROMISE_OMITS_EARLY, "Promise contents", "V2",                       \
+	X(PROMISE_OMITS_EARLY, "Promise contents", "node-view",                \
 	  "promises omit messages that were delivered early")                  \
 	X(NO_VOID, "Void", "V6",                                               \
 	  "messages that depend on lost messages are delivered")               \
