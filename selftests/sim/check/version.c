@@ -77,6 +77,9 @@ void version_check_packet(const struct sim_node *from, u32 path,
 	    gpe_peer_info(from->host.engine, path, &peer) ||
 	    peer.inc != to->host.engine->ctx.inc)
 		return;
+	/* A relayed packet is for the far end, and a restarted relay drops it anyway. */
+	if (head->hop == GPE_HOP_FIRST && !peer.in_view)
+		return;
 	sim_violation("version",
 		      "node %u sends type %u in version %u to node %u, which "
 		      "speaks %u to %u",
