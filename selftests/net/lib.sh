@@ -57,8 +57,8 @@ check() {
 	shift
 	"$@" >$out 2>&1
 	rc=$?
-	# An option that BusyBox lacks is like a missing command.
-	[ ! -s $out ] || ! grep -q '^BusyBox v' $out || rc=1
+	# An option that BusyBox lacks, or an error of a negated grep, looks like success.
+	[ ! -s $out ] || ! grep -q '^BusyBox v\|^grep: ' $out || rc=1
 	[ $rc = 0 ] || { cat $out; explain; } | sed 's/^/# /'
 	rm -f $out
 	ok "$name" $rc
