@@ -13,8 +13,14 @@ set -u
 nodes=(1 2 3 4 5 6 7 8 10 11 12)
 key=$(gsockctl key generate)
 sent=0
+# On a debug kernel, the heartbeats of eleven nodes would take all of its time.
+[ "$scale" = 1 ] || scale=$((4 * scale))
 
-explain() { tail -n 5 "$dir/outsider.log"; wc -l "$dir"/*.log; }
+explain() {
+	tail -n 8 "$dir"/{outsider,2}.log
+	grep -c ^message "$dir"/*.log
+	in_node 2 gsockctl status
+}
 
 # sum NAME [NODE...]: print the sum of a counter, by default over all nodes.
 sum() {
