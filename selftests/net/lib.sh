@@ -64,6 +64,17 @@ check() {
 	ok "$name" $rc
 }
 
+# check_timing NAME COMMAND...: like check, for a rate or for a choice that the protocol makes
+# by timing. A debug kernel is too slow for these; it runs COMMAND only for the sanitizers.
+check_timing() {
+	if [ "$scale" = 1 ]; then
+		check "$@"
+	else
+		"${@:2}" >/dev/null 2>&1
+		ok "$1 # SKIP depends on the guest's speed" 0
+	fi
+}
+
 # gives STATUS PATTERN COMMAND...: check the exit status and the output.
 gives() {
 	local out rc

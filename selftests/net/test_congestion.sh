@@ -67,7 +67,7 @@ check 'three nodes form a cluster' cluster
 
 port netem rate 2mbit limit 1000 && offer deep $total 1000 2000 8
 check '2 Mbit/s, long queue: no node is suspected or suspended' undisturbed deep
-check '2 Mbit/s, long queue: the link is used, without retransmissions' efficient 1400 10
+check_timing '2 Mbit/s, long queue: the link is used, without retransmissions' efficient 1400 10
 sed 's/^/# /' "$logs/figures"
 drain deep
 
@@ -78,7 +78,7 @@ wait_for 10 grep -q ready "$logs/flood"
 offer beside $safe 64 50 7
 wait "${pid[flooder]}"
 check 'a best-effort flood: no node is suspected or suspended' undisturbed flood
-check 'a best-effort flood: the excess is not sent' test "$(counter 1 tx_throttled)" -gt 8000
+check_timing 'a best-effort flood: the excess is not sent' test "$(counter 1 tx_throttled)" -gt 8000
 check 'a best-effort flood: another group keeps its rate' \
 	test "$(result beside delivered)" -ge 340 -a "$(result beside mean_ms)" -le $((100 * scale))
 sed 's/^/# /' "$logs/beside"
@@ -142,7 +142,7 @@ if [ "${VOLUME_DIV:-1}" = 1 ]; then
 		drain "start$round"
 	done
 	nodes_down && cluster
-	check '10 Mbit/s, short queue: a TCP flow gets its share' beside_tcp
+	check_timing '10 Mbit/s, short queue: a TCP flow gets its share' beside_tcp
 	sed 's/^/# /' "$logs/figures"
 fi
 

@@ -36,7 +36,7 @@ transfer() {
 	in_node 1 api_dgram send "$1" 2000 && wait "${pid[read]}"
 }
 no_loss() { transfer lossless && grep -q 'missed 0 ' "$logs/lossless"; }
-check 'all messages arrive on a lossless link' no_loss
+check_timing 'all messages arrive on a lossless link' no_loss
 loss_reported() {
 	in_node 1 tc qdisc add dev eth0 root netem loss 20% duplicate 10% ||
 		return

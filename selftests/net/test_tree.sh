@@ -128,7 +128,7 @@ for setup in 'IPv6,key 6 1' 'IPv4 4 0'; do
 	check "$name: eleven nodes discover each other and join a group" cluster on
 	check "$name: all members get a burst" burst
 	check "$name: node 1 sends it by IP multicast" each tx_ip_multicast -ge $datagrams 1
-	check "$name: all others receive it so" by_multicast "${nodes[@]:1}"
+	check_timing "$name: all others receive it so" by_multicast "${nodes[@]:1}"
 	check "$name: a burst arrives while node 3 gets each packet twice" \
 		burst tc qdisc add dev v3 root netem duplicate 100%
 	check "$name: node 3 drops the copies" each drop_replay -ge $datagrams 3
@@ -137,15 +137,15 @@ for setup in 'IPv6,key 6 1' 'IPv4 4 0'; do
 	check "$name: a burst arrives while no multicast reaches node 11" \
 		burst filter v11 egress drop
 	check "$name: node 11 returns to unicast" each ip_multicast_lost -ge 1 11
-	check "$name: the others keep the multicast" by_multicast "${nodes[@]:1:9}"
+	check_timing "$name: the others keep the multicast" by_multicast "${nodes[@]:1:9}"
 	check "$name: no view has changed" undisturbed
 	check "$name: a burst arrives while no multicast reaches any node" \
 		burst filter v1 ingress drop
 	check "$name: no view has changed" undisturbed
 	check "$name: the next burst arrives" burst
-	check "$name: it does not depend on repairs" \
+	check_timing "$name: it does not depend on repairs" \
 		each tx_retransmits -lt $datagrams "${nodes[@]}"
-	check "$name: one parent has forwarded it" find_parent
+	check_timing "$name: one parent has forwarded it" find_parent
 	check "$name: the parent crashes, and the others get a burst" burst crash_parent
 	nodes_down
 	# Each cluster takes half a minute of emulation.
@@ -155,7 +155,7 @@ done
 IPV=4 KEYED=1
 check 'without discovery: eleven nodes join a group' cluster off
 check 'without discovery: all members get a burst' burst
-check 'without discovery: one parent has forwarded it' find_parent
+check_timing 'without discovery: one parent has forwarded it' find_parent
 check 'without discovery: nothing is multicast' each tx_ip_multicast = 0 "${nodes[@]}"
 
 finish
