@@ -316,7 +316,11 @@ def debug_tests():
         debug_guest('kasan', 'bearer', f'{run} api_socket test_bearer.sh test_mem_fragmented.sh', 3600),
         make('kasan/random', 'check-random', 'build/kasan/gsock.ko build/bin/fuzz_syscalls lib tools',
              limit=13000),
-        debug_guest('kcsan', 'scripts', run, 5400, check_history=True),
+        debug_guest('kcsan', 'bearer', f'{run} api_socket test_bearer.sh', 3600),
+    ] + [
+        debug_guest('kcsan', f'scripts-{i}', ' '.join([run] + part), 5400,
+                    check_history='test_chaos.sh' in part)
+        for i, part in enumerate(parts, 1)
     ]
 
 
