@@ -130,11 +130,16 @@ fill_peers() {
 	link_cut 5 && wait_for 20 all_in_view 1 6 &&
 		printf 'peer add 192.0.2.1 port %d\n' {1..1023} | in_node 6 gsockctl -b -
 }
+cut_at=$SECONDS
 check 'a node has 1,023 configured peers and a discovered one' fill_peers
 check 'a discovered peer does not give up its slot to its own alias' \
 	prints 'at most 1024 peers' 6 peer add fd00::5 alias fd00::55
 # A discovered peer expires after 30 s, which a debug kernel may need for the above.
-check_timing 'a refused request changes nothing' prints '^fd00::5 .* discovered$' 6 peer show
+if ((scale > 1 && SECONDS - cut_at > 25)); then
+	ok "a refused request changes nothing # SKIP $((SECONDS - cut_at)) s have passed" 0
+else
+	check 'a refused request changes nothing' prints '^fd00::5 .* discovered$' 6 peer show
+fi
 check 'it gives up its slot to another node' in_node 6 gsockctl peer add fd00::55
 check 'all nodes can be removed' nodes_down
 
