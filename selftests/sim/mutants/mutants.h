@@ -431,6 +431,8 @@
 	  "the path MTU is not probed")                                        \
 	X(PMTU_NEVER_RAISED, "Raising the path MTU", "disruption",             \
 	  "a clamp is never lifted")                                           \
+	X(ONE_ECHO_PER_BATCH, "Raising the path MTU", "disruption",            \
+	  "only the last probe of a batch gets a reply")                       \
 	X(NO_STALL_DETECTION, "Black holes", "V11",                            \
 	  "a path that drops data but not heartbeats is not detected")         \
 	X(STABLE_NOT_ANNOUNCED, "Stability", "memory",                         \

@@ -108,6 +108,7 @@ static const struct {
 	{ "PAUSE_COUNTS_AS_RTT", "pause-in-probe" },
 	{ "NO_PMTU_PROBES", "pmtu-black-hole" },
 	{ "PMTU_NEVER_RAISED", "pmtu-raise" },
+	{ "ONE_ECHO_PER_BATCH", "pmtu-raise" },
 	{ "CWND_IGNORES_DELAY", "deep-queue" },
 	{ "CWND_GROWS_UNUSED", "idle-then-burst" },
 	{ "CWND_NO_LOSS_FLOOR", "random-loss" },
