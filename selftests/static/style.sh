@@ -84,7 +84,8 @@ pyflakes() {
 # kernel-doc of their structure (UNCOMMENTED_DEFINITION). BRACKET_SPACE and
 # CONSTANT_COMPARISON misparse X-macros and static_assert.
 patch() {
-	perl build/linux/scripts/checkpatch.pl --no-tree --strict --terse -q \
+	# In a Git tree, checkpatch leaves a cache file in the current directory.
+	GIT_DIR=build/no-git perl build/linux/scripts/checkpatch.pl --no-tree --strict --terse -q \
 		--show-types --no-summary --ignore \
 		FILE_PATH_CHANGES,LINUX_VERSION_CODE,OPEN_ENDED_LINE,PARENTHESIS_ALIGNMENT,COMPLEX_MACRO,MACRO_ARG_REUSE,MULTISTATEMENT_MACRO_USE_DO_WHILE,TRAILING_STATEMENTS,SPDX_LICENSE_TAG,CAMELCASE,MACRO_ARG_PRECEDENCE,PREFER_KERNEL_TYPES,CONST_STRUCT,SPLIT_STRING,LONG_LINE_COMMENT,UNCOMMENTED_DEFINITION,UNNECESSARY_PARENTHESES,TYPO_SPELLING,BRACKET_SPACE,CONSTANT_COMPARISON \
 		-f kmod/**/*.[ch]
