@@ -143,11 +143,8 @@ static bool gpe_decision_pending(const struct gpe_node *node)
 /* Return true while more links may come up after an outage that took the quorum. */
 static bool gpe_outage_ending(const struct gpe_node *node)
 {
-	const struct gpe_detect *det = node->detect;
-
 	return node->ctx.now < node->cluster->elect.outage_until &&
-	       (!gpe_set_subset(det->silent,
-				gpe_set_or(det->departed, det->restarted)) ||
+	       (!gpe_set_subset(node->detect->silent, gpe_detect_gone(node)) ||
 		gpe_cluster_asymmetric(node));
 }
 
@@ -300,9 +297,7 @@ static bool gpe_is_preferred_leader(const struct gpe_node *node)
 static bool gpe_quorum_gone(const struct gpe_node *node)
 {
 	const struct gpe_epoch *ep = &node->ctx.ep;
-	struct gpe_set rest =
-		gpe_set_minus(gpe_all(ep), gpe_set_or(node->detect->departed,
-						      node->detect->restarted));
+	struct gpe_set rest = gpe_set_minus(gpe_all(ep), gpe_detect_gone(node));
 
 	return !gpe_can_continue(ep, rest);
 }

@@ -557,11 +557,8 @@ static void gpe_flush_expired(struct gpe_node *node)
 		gpe_proposer_start(node, proposer->closing);
 }
 
-/*
- * Restart the ballot at once if a proposed newcomer has restarted or joined
- * elsewhere. The other nodes have not timed out, and are not marked as failed.
- */
-static void gpe_flush_check_newcomers(struct gpe_node *node)
+/* Restart the ballot if a proposed node has left, restarted or joined elsewhere. */
+static void gpe_flush_check_gone(struct gpe_node *node)
 {
 	const struct gpe_proposer *proposer = &node->cluster->proposer;
 	const struct gpe_voter *voter;
@@ -570,11 +567,13 @@ static void gpe_flush_check_newcomers(struct gpe_node *node)
 	gpe_for_each_voter(voter, proposer) {
 		struct gpe_path *p;
 
+		if (voter->included && voter->incumbent)
+			gone |= gpe_set_has(gpe_detect_gone(node), voter->rank);
 		if (!voter->included || voter->incumbent || voter->ready)
 			continue;
 		p = &node->path[voter->path];
 		if (p->id == voter->id && p->inc == voter->inc &&
-		    p->hb.state == GPE_ST_JOINING)
+		    !p->departed && p->hb.state == GPE_ST_JOINING)
 			continue;
 		gpe_flap_hold_off(node, p);
 		gone = true;
@@ -623,7 +622,7 @@ void gpe_proposer_tick(struct gpe_node *node)
 		if (idle > gpe_ballot_timeout(node))
 			gpe_flush_expired(node);
 		else
-			gpe_flush_check_newcomers(node);
+			gpe_flush_check_gone(node);
 	} else if (idle > gpe_ballot_timeout(node)) {
 		gpe_proposer_back_off(node);
 	} else {

@@ -88,12 +88,14 @@ u16 gpe_path_lookup(const struct gpe_node *node, u32 id, u64 inc)
 	return best ? best->nr : GPE_NO_PATH;
 }
 
+struct gpe_set gpe_detect_gone(const struct gpe_node *node)
+{
+	return gpe_set_or(node->detect->restarted, node->detect->departed);
+}
+
 struct gpe_set gpe_detect_suspects(const struct gpe_node *node)
 {
-	const struct gpe_detect *det = node->detect;
-
-	return gpe_set_or(gpe_set_or(det->silent, det->restarted),
-			  det->departed);
+	return gpe_set_or(node->detect->silent, gpe_detect_gone(node));
 }
 
 void gpe_path_select(struct gpe_node *node, u32 rank)

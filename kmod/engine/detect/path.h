@@ -251,7 +251,9 @@ void gpe_path_set_id(struct gpe_node *node, struct gpe_path *p, u32 id,
 bool gpe_path_has_other(const struct gpe_node *node, const struct gpe_path *p);
 /* Select the best path to @rank, which may be GPE_NO_RANK. */
 void gpe_path_select(struct gpe_node *node, u32 rank);
-/* Return the suspected nodes: silent, restarted, or departed by GOODBYE. */
+/* Return the nodes that cannot come back: restarted, or departed by GOODBYE. */
+struct gpe_set gpe_detect_gone(const struct gpe_node *node);
+/* Return the suspected nodes: silent or gone. */
 struct gpe_set gpe_detect_suspects(const struct gpe_node *node);
 /* Recompute the rank on each path, and the best path to each rank. */
 void gpe_path_update_ranks(struct gpe_node *node);

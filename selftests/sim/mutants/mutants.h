@@ -259,6 +259,8 @@
 	  "the ballot timeout does not follow the detection time")             \
 	X(FORMATION_NOT_RENEWED, "Ballot timeout", "V11",                      \
 	  "a formation waits for leases although all nodes have started")      \
+	X(FLUSH_AWAITS_DEPARTED, "Ballot timeout", "V11",                      \
+	  "the flush waits for a node that has left")                          \
 	X(READY_WITHOUT_CUT, "Flush before vote", "V11",                       \
 	  "a survivor is READY without the whole cut")                         \
 	X(CHAN_BEFORE_ENTRY, "Entry first", "V11",                             \

@@ -320,6 +320,27 @@ static void lease_late_ready(void)
 	heal_and_wait();
 }
 
+/* A second node leaves in the flush. Its GOODBYE must spare the ballot timeout. */
+static void lease_leave_in_flush(void)
+{
+	u32 first, second;
+
+	sim_delays(SIM_MS / 2);
+	busy_cluster(10 * DETECT_MS);
+	first = at_rank(4, 0);
+	second = at_rank(3, 0);
+	tap(second, at_rank(0, 0), GPE_PK_READY, SIM_DROP);
+	sim_node_bearer(&S.node[first], false);
+	await_sent(second, at_rank(0, 0), GPE_PK_READY, DETECT_MS);
+	sim_node_bearer(&S.node[second], false);
+	expect_view(all() & ~bit(first) & ~bit(second), DETECT_MS,
+		    "the others should not wait for a node that has left");
+	tap_end();
+	sim_node_bearer(&S.node[first], true);
+	sim_node_bearer(&S.node[second], true);
+	heal_and_wait();
+}
+
 /* A majority waits for forgotten grants, until the last node makes that needless. */
 static void lease_last_starts(void)
 {
@@ -399,6 +420,8 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	  lease_slow_flush },
 	{ "lease-late-ready", "a slow flush, with a long detection time", 4, 5,
 	  lease_late_ready },
+	{ "lease-leave-in-flush", "a second node leaves during the flush", 5, 5,
+	  lease_leave_in_flush },
 	{ "lease-last-starts", "the last node starts during a formation", 3, 5,
 	  lease_last_starts },
 	{ "lease-lossy", "a fifth of all packets is lost", 3, 5, lease_lossy },

@@ -62,6 +62,7 @@ static const struct {
 	{ "NO_FLUSH_TIMEOUT", "never-ready" },
 	{ "SHORT_BALLOT_TIMEOUT", "lease-late-ready" },
 	{ "FORMATION_NOT_RENEWED", "lease-last-starts" },
+	{ "FLUSH_AWAITS_DEPARTED", "lease-leave-in-flush" },
 	{ "CHAN_BEFORE_ENTRY", "xfer-abort-before-entry" },
 	{ "CHUNK_NO_WINDOW", "xfer-delays-messages" },
 	{ "CHAN_UNCONFIRMED", "xfer-not-confirmed" },

@@ -859,7 +859,7 @@ static void drop_ready(struct u_net *n, u32 from, u32 to,
 }
 
 /* A ballot whose newcomer has restarted is retried without a flush timeout. */
-static void gpe_flush_check_newcomers__restart_retries_ballot(void **state)
+static void gpe_flush_check_gone__restart_retries_ballot(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u64 at;
@@ -931,7 +931,7 @@ int main(void)
 			gpe_election_check_formation__not_before_its_time),
 		cmocka_unit_test(gpe_flap_account__hold_off_doubles),
 		cmocka_unit_test(
-			gpe_flush_check_newcomers__restart_retries_ballot),
+			gpe_flush_check_gone__restart_retries_ballot),
 		cmocka_unit_test(gpe_resolve_split_brain__fewer_votes_yield),
 		cmocka_unit_test(gpe_component_reformed__wall_clock_is_slow),
 		cmocka_unit_test(
