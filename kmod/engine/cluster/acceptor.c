@@ -236,6 +236,7 @@ static bool gpe_proposal_enter(struct gpe_node *node,
 		return false;
 	if (!prop->included)
 		return true;
+	node->cluster->starved_cuts++;
 	prop->cut_set = gpe_set_has(val->survivors, rank) &&
 			!gpe_cut_set(&node->ctx, val->cut, val->n_cut);
 	return prop->cut_set;
@@ -336,8 +337,10 @@ bool gpe_acceptor_flush_stalled(struct gpe_node *node)
 	if (prop->ready || !cl->starved_ns || at != cl->starved_progress) {
 		cl->starved_ns = prop->ready ? 0 : node->ctx.now;
 		cl->starved_progress = at;
+		cl->starved_cuts = 0;
 	}
-	return cl->starved_ns &&
+	/* The proposer's timeout may be far longer, so count its ballots too. */
+	return cl->starved_ns && cl->starved_cuts >= 3 &&
 	       node->ctx.now - cl->starved_ns > 4 * gpe_ballot_timeout(node);
 }
 

@@ -53,6 +53,7 @@ struct gpe_decision {
  * @flush_failed: ranks that did not become READY in time
  * @starved_ns: since when the local flush has made no progress, or 0
  * @starved_progress: gpe_acceptor_progress() at that time
+ * @starved_cuts: number of cuts proposed since that time
  * @max_ballot_nr: highest ballot number seen
  * @install_pending: at the proposer: ranks not yet seen in the new epoch
  * @due: paths with queued packets
@@ -75,6 +76,7 @@ struct gpe_cluster {
 	struct gpe_set flush_failed;
 	u64 starved_ns;
 	u64 starved_progress;
+	u32 starved_cuts;
 	u64 max_ballot_nr;
 	struct gpe_set install_pending;
 	struct gpe_paths due;

@@ -527,9 +527,7 @@ void gpe_proposer_rx_nack(struct gpe_node *node, u64 closing,
 
 /* ---- timeouts ---- */
 
-/*
- * Restart the ballot without the nodes that did not finish the flush in time.
- */
+/* Restart the ballot without the nodes that did not finish the flush in time. */
 static void gpe_flush_expired(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;

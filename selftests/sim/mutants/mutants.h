@@ -261,6 +261,10 @@
 	  "a formation waits for leases although all nodes have started")      \
 	X(FLUSH_AWAITS_DEPARTED, "Ballot timeout", "V11",                      \
 	  "the flush waits for a node that has left")                          \
+	X(STARVED_NODE_STAYS, "Lost cut", "disruption",                        \
+	  "a node that never gets the cut does not rejoin")                    \
+	X(STARVED_IN_ONE_BALLOT, "Lost cut", "disruption",                     \
+	  "a node rejoins before the proposer has tried another cut")          \
 	X(READY_WITHOUT_CUT, "Flush before vote", "V11",                       \
 	  "a survivor is READY without the whole cut")                         \
 	X(CHAN_BEFORE_ENTRY, "Entry first", "V11",                             \

@@ -341,6 +341,71 @@ static void lease_leave_in_flush(void)
 	heal_and_wait();
 }
 
+/*
+ * The only holder of a part of the cut crashes. The proposer has a far longer
+ * detection time than the others, which must wait for its next ballot.
+ */
+static void lease_patient_proposer(void)
+{
+	u32 leaver, holder, rest, i;
+	struct gpe_cfg cfg;
+	u64 inc[5];
+
+	sim_delays(SIM_MS / 2);
+	busy_cluster(DETECT_MS);
+	leaver = at_rank(4, 0);
+	holder = at_rank(3, 0);
+	rest = all() & ~bit(leaver) & ~bit(holder);
+	cfg = info_of(at_rank(0, 0)).cfg;
+	cfg.detect_ns *= 5;
+	cfg_set(at_rank(0, 0), &cfg);
+	run_ms(1000);
+	for (i = 0; i < S.n_nodes; i++) {
+		inc[i] = S.node[i].host.engine->ctx.inc;
+		if (i != holder)
+			tap(holder, i, GPE_PK_DATA, SIM_DROP);
+	}
+	run_ms(150);
+	sim_node_bearer(&S.node[leaver], false);
+	await_sent(holder, at_rank(0, 0), GPE_PK_PROMISE, DETECT_MS);
+	run_ms(1);
+	crash(bit(holder));
+	tap_end();
+	expect_view(rest, 5 * BOUND_MS, "the others should continue");
+	for (i = 0; i < S.n_nodes; i++)
+		if (!S.failed && (rest & bit(i)) &&
+		    S.node[i].host.engine->ctx.inc != inc[i])
+			fail("disruption", "a healthy node should not rejoin");
+	sim_node_bearer(&S.node[leaver], true);
+	start(bit(holder));
+	S.detect_ns = cfg.detect_ns;
+	heal_and_wait();
+}
+
+/* A node that the quorum needs never gets the cut. It must rejoin, to end the flush. */
+static void lease_starved_flush(void)
+{
+	u32 starved, leaver;
+	u64 inc, began;
+
+	sim_delays(SIM_MS / 2);
+	busy_cluster(DETECT_MS);
+	starved = at_rank(1, 0);
+	leaver = at_rank(2, 0);
+	inc = S.node[starved].host.engine->ctx.inc;
+	tap(at_rank(0, 0), starved, GPE_PK_DATA, SIM_DROP);
+	run_ms(150);
+	sim_node_bearer(&S.node[leaver], false);
+	began = S.now;
+	while (!S.failed && S.node[starved].host.engine->ctx.inc == inc &&
+	       ms_since(began) <= 5 * DETECT_MS)
+		run_ms(5);
+	expect_within(began, 5 * DETECT_MS, "the node should rejoin");
+	tap_end();
+	sim_node_bearer(&S.node[leaver], true);
+	heal_and_wait();
+}
+
 /* A majority waits for forgotten grants, until the last node makes that needless. */
 static void lease_last_starts(void)
 {
@@ -422,6 +487,11 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	  lease_late_ready },
 	{ "lease-leave-in-flush", "a second node leaves during the flush", 5, 5,
 	  lease_leave_in_flush },
+	{ "lease-patient-proposer",
+	  "a flush stalls, and detection times differ", 5, 5,
+	  lease_patient_proposer },
+	{ "lease-starved-flush", "a node that is needed never gets the cut", 3,
+	  3, lease_starved_flush },
 	{ "lease-last-starts", "the last node starts during a formation", 3, 5,
 	  lease_last_starts },
 	{ "lease-lossy", "a fifth of all packets is lost", 3, 5, lease_lossy },

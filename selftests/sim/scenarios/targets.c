@@ -63,6 +63,8 @@ static const struct {
 	{ "SHORT_BALLOT_TIMEOUT", "lease-late-ready" },
 	{ "FORMATION_NOT_RENEWED", "lease-last-starts" },
 	{ "FLUSH_AWAITS_DEPARTED", "lease-leave-in-flush" },
+	{ "STARVED_NODE_STAYS", "lease-starved-flush" },
+	{ "STARVED_IN_ONE_BALLOT", "lease-patient-proposer" },
 	{ "CHAN_BEFORE_ENTRY", "xfer-abort-before-entry" },
 	{ "CHUNK_NO_WINDOW", "xfer-delays-messages" },
 	{ "CHAN_UNCONFIRMED", "xfer-not-confirmed" },
