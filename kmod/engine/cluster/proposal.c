@@ -34,7 +34,7 @@ static struct gpe_set gpe_survivors(struct gpe_node *node)
 	gpe_for_each_voter(voter, &cl->proposer)
 		if (voter->promised)
 			gpe_set_add(&cand, voter->rank);
-	cand = gpe_set_minus(cand, node->detect->departed);
+	cand = gpe_set_minus(cand, gpe_detect_gone(node));
 	set = gpe_clique_select(node, gpe_set_minus(cand, cl->flush_failed));
 	return gpe_set_empty(set) ? gpe_clique_select(node, cand) : set;
 }
