@@ -533,6 +533,8 @@ SIM_RANDOM(square, single_faults)
 		memory_rush(30);
 		SIM_AWAIT(zones() >= 2, 2 * REPAIR_MS);
 		sim_recover();
+		/* Until the node is back, a second fault could take the quorum. */
+		SIM_AWAIT(p->node->in_view, REPAIR_MS);
 	}
 	sim->loss = 0;
 	sim_run(REPAIR_MS);
