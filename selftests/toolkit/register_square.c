@@ -435,6 +435,27 @@ SIM_SCENARIO(square, column_stops)
 	retrieve();
 }
 
+/* RG8: the only server is replaced again and again, and a client stays connected. */
+SIM_SCENARIO(square, successors)
+{
+	struct memory_user *last;
+
+	begin(4, 2, 2, 1000);
+	store();
+	sim_stop(memory->users[0].proc);
+	SIM_AWAIT(!memory->users[0].proc->alive, REPAIR_MS);
+	last = &memory->users[1];
+	for (int i = 0; i < 20; i++) {
+		struct sim_proc *p = last->proc;
+
+		sim_stop(p);
+		sim_run(10);
+		last = memory_serve(i % 2);
+		SIM_AWAIT(!p->alive, REPAIR_MS);
+		SIM_CHECK(memory_get(reader, "s0") > 0);
+	}
+}
+
 /* A server proposes an empty table as the successor of the previous one. */
 static void propose_late(struct sim_proc *p)
 {

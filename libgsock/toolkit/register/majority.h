@@ -66,7 +66,6 @@ struct majority_peer {
  * @parts: for each replica in @config.cur, the first part of its vote that is missing
  * @donors: mask of the replicas in @config.cur whose votes and registers have arrived
  * @copied: mask of the replicas in @config.next that have a majority of those
- * @reachable: the server has joined the datagram group
  * @leaving: the server hands over
  * @suspended: its node has no lease
  * @settled: all members have said hello, or have had the time
@@ -90,7 +89,6 @@ struct majority {
 	unsigned int parts[GSOCK_REGISTER_REPLICAS_MAX];
 	unsigned int donors;
 	unsigned int copied;
-	bool reachable;
 	bool leaving;
 	bool suspended;
 	bool settled;

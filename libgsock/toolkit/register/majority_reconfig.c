@@ -119,9 +119,6 @@ static void hello(struct majority *m)
 	struct state s = own_state(m, (has_copied(m) ? COPIED : 0) |
 					      (m->leaving ? LEAVING : 0));
 
-	/* A server that requests cannot reach must not become a replica. */
-	if (!m->reachable)
-		return;
 	m->failed = false;
 	m->greeting = send_state(m, &s, GROUP_ORDER_SAFE);
 	vote(m);
@@ -408,18 +405,6 @@ static void on_view(void *arg, const struct group_event *ev,
 	begin_hellos(m);
 }
 
-static void on_datagram_view(struct gsock_register *r,
-			     const struct group_event *ev,
-			     const struct group_member *members)
-{
-	struct majority *m = r->state;
-
-	kit_ignore_views(r->dgram);
-	m->reachable = true;
-	if (m->npeers)
-		hello(m);
-}
-
 static void on_event(void *arg, const struct group_event *ev,
 		     const uint8_t *hint)
 {
@@ -468,7 +453,7 @@ static void majority_leave(struct gsock_register *r)
 {
 	struct majority *m = r->state;
 
-	if (!m->npeers || !m->reachable) {
+	if (!m->npeers) {
 		register_closed(r, -ESHUTDOWN);
 	} else if (!m->leaving) {
 		m->leaving = true;
@@ -527,7 +512,6 @@ const struct register_quorums majority_quorums = {
 	.ordered = &ordered_ops,
 	.start = majority_start,
 	.stop = majority_stop,
-	.view = on_datagram_view,
 	.send = majority_send,
 	.datagram = majority_datagram,
 	.init = majority_init,

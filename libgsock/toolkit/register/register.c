@@ -161,6 +161,30 @@ static void on_connected(void *arg)
 	register_restart_all(arg);
 }
 
+/* Other users can only be clients, and so cannot change who the replicas are. */
+static struct kit_sock_config sock_config(const struct gsock_register *r,
+					  const char *group)
+{
+	return (struct kit_sock_config){
+		.group = group,
+		.type = r->server ? r->quorums->type : NULL,
+		.client = !r->server,
+		.owner_joins = true,
+	};
+}
+
+static void open_ordered(struct gsock_register *r)
+{
+	struct kit_sock_config config = sock_config(r, r->ordered_name);
+	int err;
+
+	config.props.slow_ms = SLOW_MS;
+	config.props.slow_policy = GROUP_SLOW_EVICT;
+	err = kit_open(r->loop, &config, r->quorums->ordered, r, &r->ordered);
+	if (err)
+		register_closed(r, err);
+}
+
 static void on_view(void *arg, const struct group_event *ev,
 		    const struct group_member *members)
 {
@@ -170,6 +194,9 @@ static void on_view(void *arg, const struct group_event *ev,
 		r->quorums->view(r, ev, members);
 	else
 		kit_ignore_views(r->dgram);
+	/* RG8 */
+	if (r->server && !r->error && r->quorums->ordered && !r->ordered)
+		open_ordered(r);
 }
 
 static void stop(struct gsock_register *r)
@@ -196,31 +223,21 @@ void register_closed(void *arg, int err)
 	register_expire_all(r);
 }
 
-/* Other users can only be clients, and so cannot change who the replicas are. */
-static int open_sockets(struct gsock_register *r, const char *name)
+static int open_dgram(struct gsock_register *r, const char *name)
 {
 	static const struct kit_sock_ops ops = { .connected = on_connected,
 						 .view = on_view,
 						 .message = on_datagram,
 						 .closed = register_closed };
 	char group[GROUP_NAME_MAX + 1];
-	struct kit_sock_config config = {
-		.group = group,
-		.type = r->server ? r->quorums->type : NULL,
-		.client = !r->server,
-		.owner_joins = true,
-		.dgram = true,
-	};
+	struct kit_sock_config config = sock_config(r, group);
 	int err = lock_group_name(r->loop, "register", name, group);
 
-	err = err ?: kit_open(r->loop, &config, &ops, r, &r->dgram);
-	if (err || !r->server || !r->quorums->ordered)
+	if (err)
 		return err;
-	lock_group_name(r->loop, "register-config", name, group);
-	config.dgram = false;
-	config.props.slow_ms = SLOW_MS;
-	config.props.slow_policy = GROUP_SLOW_EVICT;
-	return kit_open(r->loop, &config, r->quorums->ordered, r, &r->ordered);
+	lock_group_name(r->loop, "register-config", name, r->ordered_name);
+	config.dgram = true;
+	return kit_open(r->loop, &config, &ops, r, &r->dgram);
 }
 
 /* Create a server of @quorums, or else a client. */
@@ -245,7 +262,7 @@ static int create(struct gsock_loop *loop, const char *name,
 	TAILQ_INIT(&r->ops);
 	if (quorums && quorums->start)
 		err = quorums->start(r, options);
-	err = err ?: open_sockets(r, name);
+	err = err ?: open_dgram(r, name);
 	if (err)
 		gsock_register_free(r);
 	else

@@ -205,7 +205,8 @@ struct register_info {
  *	client has any server carry out each phase for it.
  * @resend_ms: the initial gsock_register.resend_ms
  * @ordered: if not NULL, servers also join an ordinary group with these callbacks, whose
- *	argument is the handle. Use register_closed() for kit_sock_ops.closed.
+ *	argument is the handle. Use register_closed() for kit_sock_ops.closed. That join
+ *	begins after the first view of the datagram group.
  * @start: prepare a server, before its sockets open. Return 0 or kit_fail().
  * @stop: stop the timers of a server, and free its memory; also runs if @start has
  *	failed. The state stays allocated, but no other callback follows.
@@ -263,6 +264,7 @@ extern const struct register_quorums timed_quorums;
  * @table: the registers of a server
  * @quorums: the quorum system; NULL until a client has heard from a server
  * @reported: the life that a server has last reported to a client
+ * @ordered_name: the name of the ordinary group
  * @error: see gsock_register_state()
  * @reason: describes @error
  * @counter: the highest counter that this handle has put into a tag
@@ -283,6 +285,7 @@ struct gsock_register {
 	struct register_table table;
 	const struct register_quorums *quorums;
 	uint64_t reported;
+	char ordered_name[GROUP_NAME_MAX + 1];
 	int error;
 	char reason[256];
 	uint64_t counter;
