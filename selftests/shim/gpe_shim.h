@@ -52,6 +52,7 @@ typedef u64 __le64;
 #define max_t(t, a, b) ((t)(a) > (t)(b) ? (t)(a) : (t)(b))
 #define cmp_int(l, r) (((l) > (r)) - ((l) < (r)))
 #define max3(a, b, c) max(max(a, b), c)
+#define min3(a, b, c) min(min(a, b), c)
 #define clamp(v, lo, hi) min(max(v, lo), hi)
 #define clamp_t(t, v, lo, hi) min_t(t, max_t(t, v, lo), hi)
 #define swap(a, b)                                                             \

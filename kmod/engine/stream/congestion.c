@@ -58,9 +58,9 @@ void gpe_cc_acked(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 from, u64 to)
 		cc->slow_until = ctx->now + GPE_CC_SLOW_NS;
 	if (round_over) {
 		t->rtt_seq = 0;
-		/* Behind a queue every item is polled, until the RTO has grown. */
+		/* This may be a queue, or the RTO itself if a parent has repaired. */
 		if (t->rtt_polled)
-			rtt = min(rtt, 2 * gpe_rto_base(rgn));
+			rtt = min3(rtt, 2 * gpe_rto_base(rgn), ctx->cfg.detect_ns / 4);
 		if (!t->rtt_polled || queued)
 			gpe_rtt_smooth(&t->srtt_ns, &t->rttvar_ns, rtt);
 		if (queued)

@@ -471,6 +471,8 @@
 	  "credit requests ignore the rate limit")                             \
 	X(POLLED_RTT_IGNORED, "Stability", "congestion",                       \
 	  "the timeout does not adapt to a queue in the tree")                 \
+	X(POLLED_RTT_UNBOUNDED, "Stability", "multicast",                      \
+	  "each repair by a parent lengthens the timeout")                     \
 	X(RANDOM_LOSS_PACED, "Random loss", "congestion",                      \
 	  "loss that does not depend on the rate keeps reducing it")           \
 	X(TREE_ACKS_FOR_ITSELF, "Aggregation", "tree",                         \

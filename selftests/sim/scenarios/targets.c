@@ -120,6 +120,7 @@ static const struct {
 	{ "GAIN_IGNORES_TIME", "short-queue" },
 	{ "CREDIT_NOT_PACED", "slow-policer" },
 	{ "CREDIT_EARLY_BACKOFF", "random-loss" },
+	{ "POLLED_RTT_UNBOUNDED", "multicast-cut-sparse" },
 	{ "POLLED_RTT_IGNORED", "tree-deep-queue" },
 	{ "LOSSY_NOT_PACED", "lossy-policer" },
 	{ "NO_LOSSY_WINDOW", "lossy-flood" },

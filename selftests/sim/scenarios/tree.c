@@ -314,6 +314,44 @@ static void multicast_cut(void)
 	expect_at_most(&base, 0, 0, "IP multicast has failed");
 }
 
+/* Send one message, which @leaf must read within the detection time. */
+static void expect_prompt(u32 sender, u32 leaf)
+{
+	u32 read = sock_of(leaf, 0)->n_read, ms = 0;
+
+	if (S.failed)
+		return;
+	sim_multicast(sock_of(sender, 0), GPE_FIFO, 64);
+	while (!S.failed && sock_of(leaf, 0)->n_read == read) {
+		run_ms(GAP_MS);
+		sim_read(&S.node[leaf], true);
+		ms += GAP_MS;
+		if (ms > GPE_DETECT_NS / SIM_MS)
+			fail("multicast", "the timeout of the stream has run away");
+	}
+	sim_trace("-- delivered after %u ms", ms);
+	run_ms(20);
+}
+
+/*
+ * Pauses lengthen the timeout of a stream, and then a leaf loses its multicasts. Each
+ * single message needs a poll, but only the parent sees the NACK.
+ */
+static void multicast_cut_sparse(void)
+{
+	u32 sender = form_listeners(), leaf = at_rank(S.n_nodes - 1, 0), i;
+
+	expect_delivery(sender, 500, 100);
+	for (i = 0; i < 8; i++) {
+		pause_nodes(bit(leaf), 100);
+		expect_prompt(sender, leaf);
+	}
+	S.mcast_cut = bit(leaf);
+	for (i = 0; i < 20; i++)
+		expect_prompt(sender, leaf);
+	S.mcast_cut = 0;
+}
+
 /*
  * The link between the sender and a parent fails. The parent gets the stream through
  * a relay, unless only its ACKs need one. Its children remain listeners.
@@ -471,6 +509,8 @@ const struct sim_scenario sim_scenarios_tree[] = {
 	  7, marker_below_floor },
 	{ "multicast-cut", "IP multicast fails for one node, then for all", 4,
 	  9, multicast_cut },
+	{ "multicast-cut-sparse", "IP multicast fails under a light load", 4, 9,
+	  multicast_cut_sparse },
 	{ "multicast-detour", "a listener's link to the sender fails", 4, 9,
 	  multicast_detour },
 	{ "multicast-replay", "IP multicasts are copied, reflected and delayed",
