@@ -508,6 +508,11 @@ static void flood(void)
 
 	flood_template(&d);
 	close(wire.tap);
+	/*
+	 * Before Linux 6.5, a busy ksoftirqd lets a whole send buffer pile up in the
+	 * backlog of the processor. In a guest, the heartbeats of all nodes wait there.
+	 */
+	set_option(wire.out, SOL_SOCKET, SO_SNDBUF, 16384);
 	if (flooding("key"))
 		vary = AT_KEY_ID;
 	else if (flooding("small") || flooding("large") ||
