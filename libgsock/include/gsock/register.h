@@ -185,7 +185,9 @@ void gsock_register_leave(struct gsock_register *reg);
  * Return: 0, or a final error, which also sets gsock_loop_error(). -ESHUTDOWN: the
  * handle has left in order. -ECONNREFUSED: a client has found no server. -ECONNRESET: a
  * client has lost all servers, or a server was evicted. -EPROTOTYPE: the servers have
- * another quorum system. -EACCES, -EPERM: see <gsock/loop.h>.
+ * another quorum system. -EACCES, -EPERM: see <gsock/loop.h>. A server opens its second
+ * socket in a step of the loop, with the credentials and network namespace of that moment.
+ * So errors of socket(2) and bind(2), such as -EMFILE, can appear here too.
  */
 int gsock_register_state(struct gsock_register *reg);
 
