@@ -63,7 +63,7 @@ void gpe_acceptor_check_ready(struct gpe_node *node);
  * received at a newcomer, stream items received at a survivor.
  */
 u64 gpe_acceptor_progress(const struct gpe_node *node);
-/* Return true if the flush has made no progress for four timeouts and four cuts. */
+/* Return true if the flush has made no progress for four timeouts and three cuts. */
 bool gpe_acceptor_flush_stalled(struct gpe_node *node);
 
 #endif /* GPE_CLUSTER_ACCEPTOR_H */
