@@ -76,9 +76,8 @@ static bool gpe_held_applies(const struct gpe_region *rgn)
 }
 
 /*
- * Find the optional receivers that have not replied for a timeout, and advance
- * the held mark to the lowest cumulative ACK of all others. See the rule "Held"
- * in kmod/docs/protocol.rst.
+ * Rule "Held": find the optional receivers that have not replied for a timeout,
+ * and advance the held mark to the lowest cumulative ACK of all others.
  */
 static void gpe_held_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
@@ -98,6 +97,9 @@ static void gpe_held_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		else
 			held = min(held, pa->cum);
 	}
+	/* The item being timed has waited for the timeout itself. */
+	if (!gpe_set_subset(silent, own->held_without))
+		rgn->rtx.rtt_seq = 0;
 	own->held_without = silent;
 	own->held = gpe_set_empty(silent) ? 0 : held;
 	if (own->held <= base)
@@ -176,10 +178,7 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	if (gpe_held_applies(rgn))
 		gpe_held_update(ctx, rgn);
 	gpe_rx_nacks(ctx, rgn, rank, ack);
-	/*
-	 * Only progress restarts the timer (as in RFC 6298, 5.3). Duplicate
-	 * ACKs must not postpone recovery from a tail loss.
-	 */
+	/* Duplicate ACKs must not postpone recovery from a tail loss (RFC 6298, 5.3). */
 	if (!gpe_any_lags(rgn))
 		rgn->rtx.rto_at = U64_MAX;
 	else if (rgn->own->stable == rgn->tx_next - 1)

@@ -553,6 +553,8 @@
 	  "a socket sends to those that have rejoined before it")              \
 	X(NO_HELD_MARK, "Held", "latency",                                     \
 	  "safe messages wait for a silent node without members")              \
+	X(HELD_COUNTS_AS_RTT, "Held", "disruption",                            \
+	  "the wait for a silent node lengthens the timeout")                  \
 	X(HELD_OMITS_MEMBERS, "Held", "V8",                                    \
 	  "safe messages do not wait for a silent node with members")          \
 	X(CLIENT_IS_SEQUENCER, "Sequencer with members", "latency",            \

@@ -121,7 +121,32 @@ static void client_leaves(void)
 		     "the unicast should arrive, and the client leave");
 }
 
+/* Each first transmission to the client's node is lost. The delay must not grow. */
+static void client_lossy(void)
+{
+	u32 client = form_with_client();
+	u32 sender = at_rank(rank_of(client) ? 0 : 1, 0), i, read;
+
+	sim_delays(10 * SIM_MS);
+	run_ms(3000);
+	for (i = 0; i < 60 && !S.failed; i++) {
+		read = sock_of(sender, 0)->n_read;
+		/* At first, the stream learns the round trip. */
+		if (i >= 30)
+			tap(sender, client, GPE_PK_DATA, SIM_DROP);
+		sim_multicast(sock_of(sender, 0), GPE_SAFE, 64);
+		run_ms(1);
+		tap_end();
+		run_ms(300);
+		sim_read(&S.node[sender], true);
+		if (sock_of(sender, 0)->n_read == read)
+			fail("disruption", "a safe message waits too long");
+	}
+}
+
 const struct sim_scenario sim_scenarios_client[] = {
+	{ "client-lossy", "a node with an idle client loses each message once",
+	  3, 3, client_lossy },
 	{ "client-crash", "a node with an idle client crashes", 2, 5,
 	  client_crash },
 	{ "client-returns", "a node with an idle client is briefly cut off", 3,

@@ -136,6 +136,7 @@ static const struct {
 	{ "DGRAM_REJOIN_BLOCKS", "dgram-excluded" },
 	{ "DGRAM_UNLISTED_SENDS", "dgram-rejoin" },
 	{ "NO_HELD_MARK", "client-crash" },
+	{ "HELD_COUNTS_AS_RTT", "client-lossy" },
 	{ "HELD_OMITS_MEMBERS", "member-silent" },
 	{ "CLIENT_IS_SEQUENCER", "client-crash" },
 	{ "LEAVE_BEFORE_UNICASTS", "client-leaves" },
