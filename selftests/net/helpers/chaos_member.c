@@ -22,7 +22,7 @@
  *	quiesce	Stop joining, leaving and sending. Create idle.NAME when all
  *		members are in a view.
  *	fence	Send a last message at each order level, and again in each new
- *		view. Create done.NAME when those of all members have arrived.
+ *		view. done.NAME exists while those of all members have arrived.
  *	end	Complete the logs, and create ended.NAME.
  *
  * With -k, complete the logs of the killed process NAME with a crash event.
@@ -193,6 +193,15 @@ static void report_phase(const char *what)
 	if (fd < 0)
 		die(path, -errno);
 	close(fd);
+}
+
+static void revoke_phase(const char *what)
+{
+	char path[512];
+
+	snprintf(path, sizeof(path), "%s/%s.%s", me.dir, what, me.name);
+	if (unlink(path))
+		die(path, -errno);
 }
 
 /* ---- the log ---- */
@@ -790,9 +799,10 @@ static void update_phase(void)
 		me.reported_idle = true;
 		report_phase("idle");
 	}
-	if (me.fence && !me.reported_done && all_slots(slot_done)) {
-		me.reported_done = true;
-		report_phase("done");
+	/* After a late view, the logs must not end amid the new fence messages. */
+	if (me.fence && me.reported_done != all_slots(slot_done)) {
+		me.reported_done = !me.reported_done;
+		(me.reported_done ? report_phase : revoke_phase)("done");
 	}
 }
 
