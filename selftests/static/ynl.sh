@@ -8,22 +8,8 @@ set -u
 cd "$(dirname "$0")/../.." || exit
 linux=build/ynl
 header=uapi/linux/group_netlink.h
-tmp=$(mktemp -d)
-trap 'rm -r "$tmp"' EXIT
-n=0 failed=0
-
-step() {
-	local name=$1 out
-	shift
-	n=$((n + 1))
-	if out=$("$@" 2>&1); then
-		echo "ok $n - $name"
-	else
-		failed=1
-		printf '%s\n' "$out" | tail -n 20 | sed 's/^/# /'
-		echo "not ok $n - $name"
-	fi
-}
+# shellcheck source=selftests/lib/tap.sh
+. selftests/lib/tap.sh
 
 # The generator expects a kernel tree: MAINTAINERS at its top, and the schemas in the
 # parent directory of the specs. It validates the spec against the schema.
@@ -58,10 +44,9 @@ library_names() {
 		libgsock/netlink/reason.c | sort)
 }
 
-step 'the spec is valid against the schema' generate --mode uapi --header -o "$tmp/uapi.h"
-step "$header is generated from the spec" diff -u "$header" "$tmp/uapi.h"
-step 'a C client can be generated from the spec' generate --mode user --source -o "$tmp/user.c"
-step 'the engine has the reason codes of the spec' engine_codes
-step 'libgsock names the reason codes as the spec does' library_names
-echo "1..$n"
-exit $failed
+check 'the spec is valid against the schema' generate --mode uapi --header -o "$tmp/uapi.h"
+check "$header is generated from the spec" diff -u "$header" "$tmp/uapi.h"
+check 'a C client can be generated from the spec' generate --mode user --source -o "$tmp/user.c"
+check 'the engine has the reason codes of the spec' engine_codes
+check 'libgsock names the reason codes as the spec does' library_names
+finish
