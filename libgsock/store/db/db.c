@@ -167,11 +167,13 @@ static int verify(struct db *db, int id, uint64_t *tables)
 	err = db_use_checksums(db);
 	if (err)
 		return err;
-	/* This reads all pages that are in use. */
+
+	/*
+	 * This reads all pages that are in use. The first row is "ok" or the first fault.
+	 * The function gets no argument: since SQLite 3.46, a number names a table there.
+	 */
 	err = db_num(db, &intact,
-		     "SELECT quick_check = 'ok' FROM "
-		     "pragma_quick_check(1)",
-		     "");
+		     "SELECT quick_check = 'ok' FROM pragma_quick_check", "");
 	if (!err && !intact)
 		return kit_fail(db->loop, -EUCLEAN, "%s: the file is corrupt",
 				db->path);
