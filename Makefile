@@ -16,11 +16,25 @@ VERSION := $(shell sed -n 's/^MODULE_VERSION("\(.*\)");$$/\1/p' kmod/main.c)
 # The time of the last commit; a release archive has the time of its change log.
 SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null || date -r CHANGELOG.md +%s)
 PREFIX ?= /usr
-LIBDIR ?= $(PREFIX)/lib$(addprefix /,$(shell $(CC) -print-multiarch 2>/dev/null))
-PYTHONDIR ?= $(PREFIX)/lib/python3/dist-packages
+# Not every shell expands the tilde of PREFIX=~/.local.
+override PREFIX := $(patsubst ~/%,$(HOME)/%,$(PREFIX))
+# An installation in the home directory, or by a user who cannot write /etc, is private. It
+# omits what only root can use: the files in /etc, the systemd units, and the linker's cache.
+in_home := $(filter $(or $(HOME:%/=%),/nonexistent)/%,$(PREFIX)/)
+unprivileged := $(if $(DESTDIR),,$(shell [ -w /etc ] || echo yes))
+private_install := $(in_home)$(unprivileged)
+ifneq ($(private_install),)
+LIBDIR ?= $(PREFIX)/lib
+else ifneq ($(wildcard /etc/debian_version),)
+LIBDIR ?= $(PREFIX)/lib/$(shell $(CC) -print-multiarch)
+else
+LIBDIR ?= $(abspath $(PREFIX)/lib/$(shell $(CC) -print-multi-os-directory))
+endif
+PYTHONDIR ?= $(shell tools/packaging/pythondir.sh $(PREFIX))
 CFLAGS ?= -O2 -g
-WERROR ?= -Werror
-WARN := -Wall -Wextra $(WERROR) -std=gnu11
+# WERROR=1 is for developers: a warning of a newer compiler must not stop a user's build.
+werror := $(if $(WERROR),-Werror)
+WARN := -Wall -Wextra $(werror) -std=gnu11
 # The output directory, and the root of the installation.
 B := build
 dest = $(DESTDIR)$(PREFIX)
@@ -35,14 +49,16 @@ install_man = for f in $(1); do \
 all: module lib tools ## build the module, the libraries, gsockctl and gsock
 
 install: install-lib install-tools install-docs ## install all but the module; PREFIX= LIBDIR= DESTDIR=
-	[ -n '$(DESTDIR)' ] || ldconfig
+ifeq ($(DESTDIR)$(private_install),)
+	ldconfig
+endif
 
 # A scratch installation yields the list of files. Modified files in /etc are kept.
 uninstall: scratch := $(abspath $(B))/uninstall
 uninstall: ## undo install and dkms-install
 	@rm -rf $(scratch)
-	+@$(MAKE) -s install DESTDIR=$(scratch)
-	@[ -n '$(DESTDIR)' ] || { tools/packaging/dkms.sh remove && \
+	+@$(MAKE) -s install DESTDIR=$(scratch) private_install='$(private_install)'
+	@[ -n '$(DESTDIR)$(private_install)' ] || { tools/packaging/dkms.sh remove && \
 		{ ! command -v systemctl >/dev/null || systemctl -q disable gsock; }; }
 	@cd $(scratch) && find . ! -type d | while read -r f; do \
 		[[ $$f != ./etc/* ]] || cmp -s $$f "$(abspath $(DESTDIR))/$$f" || continue; \
@@ -56,22 +72,43 @@ uninstall: ## undo install and dkms-install
 
 # ---- packages ----
 
-# Only these goals install packages. Any other goal fails and names the missing ones.
-INSTALLING_GOALS := deps deps-build demo play check check-% bench bench-socket bench-kit \
-	bench-store dkms-install deb machines
-packages := tools/packaging/packages.sh \
-	$(if $(filter $(INSTALLING_GOALS),$(MAKECMDGOALS)),install,check)
+# Only these goals install packages, each those of one set of packages.sh. Any other goal
+# fails and names the missing ones.
+packages-deps-build := build headers
+packages-dkms-install := dkms
+packages-demo := guest
+packages-play := play
+packages-deps := test
+packages-check := test
+packages-check-long := test
+packages-check-random := test
+packages-check-debug := test
+packages-check-all := test-all
+packages-check-arm64 := arm64
+packages-check-distros := chroot
+packages-check-dkms := chroot
+packages-check-deb := lint
+packages-check-machines := machines
+packages-machines := machines
+packages-deb := deb
+$(foreach goal,bench bench-socket bench-kit bench-store,$(eval packages-$(goal) := bench))
+goal_packages := $(strip $(foreach goal,$(MAKECMDGOALS),$(packages-$(goal))))
+
+# One step installs all that the goals need, so the user sees one command. It runs even on
+# a built tree, since a package may have been removed.
+.PHONY: goal-packages
+goal-packages:
+	@$(if $(goal_packages),tools/packaging/packages.sh install $(goal_packages))
 
 # The packages of a set are present. Use as an order-only prerequisite.
-$(B)/deps-%.stamp: tools/packaging/packages.sh
+$(B)/deps-%.stamp: tools/packaging/packages.sh | $(if $(goal_packages),goal-packages)
 	@mkdir -p $(@D)
-	@$(packages) $* $(B)
+	@tools/packaging/packages.sh check $*
 	@touch $@
 .PRECIOUS: $(B)/deps-%.stamp
 
-deps-build: $(B)/deps-build.stamp ## install the Debian packages that `make` needs
-	@$(packages) headers $(B)
-deps: deps-build $(B)/deps-test.stamp $(B)/deps-ynl.stamp ### also those that the tests need
+deps-build: goal-packages ## install the Debian packages that `make` needs
+deps: goal-packages ### also those that the tests need
 
 # ---- user-space objects ----
 

@@ -17,7 +17,8 @@ kdir = $$(readlink -e $(B)/kernels/$(1)/build || \
 kbuild = $(or $(kbuild-$(1)),$(MAKE) -C $(call kdir,$(1))) --no-print-directory
 
 # $(eval $(call module_rule,KERNEL,ARGUMENTS,FRAGMENT)): build with these arguments for
-# kbuild, and with FRAGMENT appended to Kbuild. With ARGUMENTS, a warning is an error.
+# kbuild, and with FRAGMENT appended to Kbuild. With ARGUMENTS and WERROR=1, a warning of
+# any tool is an error.
 define module_rule
 $(B)/$(1)/gsock.ko: $$(kmod_files) $(3) $(B)/kernels/$(1)/release
 	@for f in $$(filter-out Kbuild,$$(kmod_files)); do \
@@ -27,7 +28,7 @@ $(B)/$(1)/gsock.ko: $$(kmod_files) $(3) $(B)/kernels/$(1)/release
 		while read f; do [ -e $(CURDIR)/$$$$f ] || rm $$$$f; done
 	+@$$(call kbuild,$(1)) M=$$(abspath $$(@D)) $(2) modules >$$(@D).log 2>&1 || \
 		{ cat $$(@D).log; exit 1; }
-	@$(if $(2),! grep -i warning $$(@D).log)
+	@$(if $(and $(2),$(werror)),! grep -i warning $$(@D).log)
 	@touch $$@
 endef
 
@@ -40,10 +41,10 @@ $(INSTALLED:%=$(B)/kernels/%/release): | $(B)/deps-build.stamp
 module: | $(B)/deps-build.stamp ### build the module for the running kernel; CONFIG_GSOCK_DEBUG=y
 	+@release=$(HOST); \
 	if [ ! -e $(MODULES_DIR)/$$release/build/Makefile ]; then \
-		echo 'Missing package (Debian name): linux-headers-$(HOST)' >&2; \
+		echo 'The headers of the running kernel are missing (on Debian: linux-headers-$(HOST)).' >&2; \
 		release=$$(printf '%s\n' $(INSTALLED) | sort -V | tail -n 1); \
 		[ -n "$$release" ] || { \
-			echo 'Install it, or on Debian run `make deps-build` as root.' >&2; exit 1; }; \
+			echo 'Install them, or build without the module: make lib tools' >&2; exit 1; }; \
 		echo "Building the module for $$release instead of the running kernel." >&2; \
 	fi; \
 	echo $(CONFIG_GSOCK_DEBUG) | cmp -s - $(B)/$$release.debug || rm -f $(B)/$$release/gsock.ko; \
@@ -51,8 +52,7 @@ module: | $(B)/deps-build.stamp ### build the module for the running kernel; CON
 	$(MAKE) --no-print-directory $(B)/$$release/gsock.ko
 
 # DKMS runs make with its own -j, which would warn about our jobserver.
-dkms-install: | $(B)/deps-build.stamp ## install the module with DKMS, also for future kernels
-	@$(packages) dkms $(B)
+dkms-install: | $(B)/deps-dkms.stamp ## install the module with DKMS, also for future kernels
 	@MAKEFLAGS= tools/packaging/dkms.sh install $(VERSION) $(kmod_files)
 
 install-docs:

@@ -29,7 +29,7 @@ $(eval $(call compile_rule,$(B)/obj/kit, \
 
 # The parser of the flow language includes its lexer and the standard library.
 $(flow_gen)/parser.c: libgsock/flow/lang/parser.y $(flow_gen)/lexer.inc $(flow_gen)/std.inc
-	bison -Wall -Werror -o $@ $<
+	bison -Wall $(werror) -o $@ $<
 $(flow_gen)/lexer.inc: libgsock/flow/lang/lexer.l | $(B)/deps-build.stamp
 	@mkdir -p $(@D)
 	flex -o $@ $<
@@ -57,11 +57,17 @@ $(libraries:%=$(B)/lib/lib%.so): $(B)/lib/lib%.so:
 		-Wl,--version-script=$(filter %.sym,$^) $(filter %.o,$^) $(filter %.so,$^) $(libs-$*)
 	ln -sf $(@F).1 $@
 
+# The dynamic linker does not search a private LIBDIR. Programs get it as DT_RPATH, which
+# unlike DT_RUNPATH also applies to the libraries' own dependencies.
+private_libdir := $(if $(private_install),$(LIBDIR))
+rpath_flag := -Wl,--disable-new-dtags,-rpath,$${libdir}
+
 install-lib: lib
 	install -d $(DESTDIR)$(LIBDIR)/pkgconfig
 	cp -a $(libraries:%=$(B)/lib/lib%.*) $(DESTDIR)$(LIBDIR)
 	for l in $(libraries); do \
 		sed -e 's,@PREFIX@,$(PREFIX),; s,@VERSION@,$(VERSION),' \
+			-e 's| @RPATH@|$(if $(private_libdir), $(rpath_flag))|' \
 			-e 's,@LIBDIR@,$(LIBDIR:$(PREFIX)/%=$${prefix}/%),' libgsock/$$l.pc.in | \
 		install -m 644 /dev/stdin $(DESTDIR)$(LIBDIR)/pkgconfig/$$l.pc || exit; done
 	install -D -m 644 -t $(dest)/include/gsock libgsock/include/gsock/*.h
@@ -71,5 +77,6 @@ install-lib: lib
 	$(call install_man,libgsock/man/*.[37])
 	install -D -m 644 -t $(dest)/share/gsock/flow $(flow_std)
 	install -D -m 644 -t $(DESTDIR)$(PYTHONDIR)/gsock libgsock/python/gsock/*.py
+	sed -i 's,^LIBDIR = "",LIBDIR = "$(private_libdir)",' $(DESTDIR)$(PYTHONDIR)/gsock/_native.py
 	printf 'Metadata-Version: 2.1\nName: gsock\nVersion: $(VERSION)\n' | \
 		install -m 644 /dev/stdin $(DESTDIR)$(PYTHONDIR)/gsock.egg-info

@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0
 # The tests. suite.py lists them; kmod/docs/testing.rst explains them.
 .PHONY: check check-all check-list check-long check-debug check-dkms check-deb \
-	check-machines machines static layers model
+	check-distros check-machines machines static layers model
 
 test_deps := $(B)/deps-test.stamp
-check_deps := $(test_deps) $(B)/deps-ynl.stamp
-$(check_deps): | $(B)/deps-build.stamp
+guest_deps := $(B)/deps-guest.stamp
 
 # The engine in user space, on top of the shim.
 ENGINE_INC := -Iselftests -Iselftests/shim -Ikmod/engine -Iuapi
@@ -17,11 +16,11 @@ SAN := -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all
 POPCNT := $(if $(filter x86_64,$(shell uname -m)),-mpopcnt)
 
 # T counts only on the command line: a T in the environment is unrelated.
-check check-all check-list: export CHECK_PATTERN := \
+check check-all check-list check-distros: export CHECK_PATTERN := \
 	$(if $(filter command,$(origin T)),$(value T))
-check: $(check_deps) ## run the tests, under QEMU where needed; T=REGEX selects some
+check: $(test_deps) ## run the tests, under QEMU where needed; T=REGEX selects some
 	@selftests/check.py -- "$$CHECK_PATTERN"
-check-all: $(check_deps) ## add all kernels, long tests and debug kernels; takes hours
+check-all: $(B)/deps-test-all.stamp ## add all kernels, long tests and debug kernels; takes hours
 	@selftests/check.py --all -- "$$CHECK_PATTERN"
 check-list: ## list the names of the tests
 	@selftests/check.py --list -- "$$CHECK_PATTERN"
@@ -31,11 +30,13 @@ include $(addprefix selftests/,$(addsuffix /build.mk,checker unit sim fuzz toolk
 check-long: export KERNELS := $(KERNELS)
 check-long: $(test_deps) $(B)/checker ### chaos and load tests; SEED= CHAOS_SECONDS= LOAD_SECONDS=
 	@selftests/run_long.sh
-check-debug: $(check_deps) ### the guest tests under KASAN and KCSAN; builds two kernels
+check-debug: $(test_deps) ### the guest tests under KASAN and KCSAN; builds two kernels
 	@selftests/check.py --all '^(kasan|kcsan)/'
+check-distros: $(B)/deps-chroot.stamp ### README's commands in a fresh Debian 12 and 13; SUITES= T=
+	@SUITES='$(SUITES)' selftests/packaging/distros.sh "$$CHECK_PATTERN"
 check-dkms: $(B)/deps-chroot.stamp ### install and uninstall in a fresh Debian chroot
 	@selftests/packaging/dkms.sh
-check-deb: deb $(B)/deps-chroot.stamp ### lint the packages; install, upgrade and purge them
+check-deb: deb $(B)/deps-lint.stamp ### lint the packages; install, upgrade and purge them
 	@selftests/packaging/deb.sh
 machines: deb $(B)/deps-machines.stamp ### a disk image with the packages, for QEMU machines
 	@selftests/packaging/machines.sh update
@@ -49,24 +50,48 @@ layers: $(unit_obj) $(B)/6.1/gsock.ko ### check that no layer uses a higher one
 model: $(test_deps) ### verify the Promela models; MODEL_ONLY=word
 	@MODEL_ONLY='$(MODEL_ONLY)' selftests/model/run.sh $(B)/model
 
-# $(call extract,VERSION,PATHS): unpack parts of Debian's kernel source beside the target.
-extract = mkdir -p $(@D) && tar -I 'xz -T0' -xf /usr/src/linux-source-$(1).tar.xz -C $(@D) \
+# Packages that are unpacked, and not installed; see archive.sh. They come from Debian 12,
+# whose programs also run on later systems.
+archive := selftests/vm/archive.sh
+unpack_packages := $(archive) bookworm unpack
+
+# Debian's kernel source.
+$(B)/source/linux-source-%.tar.xz: | $(guest_deps)
+	@$(unpack_packages) $@.new linux-source-$*
+	@mv $@.new/usr/src/$(@F) $@
+	@rm -r $@.new
+.PRECIOUS: $(B)/source/linux-source-%.tar.xz
+
+# $(call extract,VERSION,PATHS): unpack parts of the kernel source beside the target.
+extract = mkdir -p $(@D) && tar -I 'xz -T0' -xf $(B)/source/linux-source-$(1).tar.xz -C $(@D) \
 	--strip-components=1 $(addprefix linux-source-$(1)/,$(2)) && touch $@
 
-# checkpatch, the kselftest harness, and the texts that the demo sends.
-$(B)/linux/stamp: | $(test_deps)
-	@$(call extract,6.1,LICENSES \
+# checkpatch and the kselftest harness.
+$(B)/linux/stamp: | $(B)/source/linux-source-6.1.tar.xz $(test_deps)
+	@$(call extract,6.1, \
 		$(addprefix scripts/,checkpatch.pl const_structs.checkpatch spelling.txt) \
-		$(addprefix tools/testing/selftests/,kselftest.h kselftest_harness.h) \
-		$(addprefix Documentation/,admin-guide/kernel-parameters.txt \
-			admin-guide/cgroup-v2.rst virt/kvm/api.rst networking/ip-sysctl.rst))
+		$(addprefix tools/testing/selftests/,kselftest.h kselftest_harness.h))
 
-# Prometheus is only unpacked: installing its package would start a server on this machine.
+# Installing Prometheus would start a server on this machine.
 $(B)/prometheus/promtool: | $(test_deps)
-	@mkdir -p $(@D)
-	@cd $(@D) && apt-get download -qq prometheus && dpkg-deb --fsys-tarfile ./*.deb | \
-		tar -xm --strip-components=3 ./usr/bin/promtool && rm ./*.deb
+	@$(unpack_packages) $(@D)/package prometheus
+	@mv $(@D)/package/usr/bin/promtool $@
+	@rm -r $(@D)/package
+
+# The newest SQLite that Debian has, with the C library that it needs. As for the newest
+# kernel, the file `unavailable` has the reason if the download fails.
+$(B)/sqlite/release: | $(test_deps)
+	@rm -rf $(@D) && mkdir -p $(@D)/newest
+	@$(archive) sid unpack $(@D)/packages libsqlite3-0 libc6 2>$(@D)/log || \
+		{ tail -n 1 $(@D)/log | tee $(@D)/unavailable >&2; exit 1; }
+	@cp -L $(addprefix $(@D)/packages/usr/lib/x86_64-linux-gnu/, \
+		libsqlite3.so.0 libc.so.6 libm.so.6 libpthread.so.0 ld-linux-x86-64.so.2) $(@D)/newest
+	@rm -r $(@D)/packages
+	@$(archive) sid apt-cache show --no-all-versions libsqlite3-0 | \
+		sed -n 's/^Version: //p' | tee $(@D)/newest/version >$@
+$(B)/sqlite/newest/gsock: $(B)/bin/gsock $(B)/sqlite/release
+	@cp $< $@
 
 # The kernel's YNL client and generator, and the schemas of netlink specs.
-$(B)/ynl/stamp: | $(B)/deps-ynl.stamp
+$(B)/ynl/stamp: | $(B)/source/linux-source-6.12.tar.xz $(test_deps)
 	@$(call extract,6.12,tools/net/ynl Documentation/netlink)

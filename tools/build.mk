@@ -48,12 +48,14 @@ install-tools: tools
 	$(call install_man,tools/gsock/man/*.1 tools/*/*.8)
 	for c in gsockctl gsock; do install -D -m 644 tools/$$c/completion.bash \
 		$(dest)/share/bash-completion/completions/$$c || exit; done
-	install -D -m 644 -t $(dest)/lib/systemd/system tools/packaging/*.{service,timer}
 	install -D -m 644 -t $(dest)/share/gsock tools/packaging/alerts.yml
 	install -D -t $(dest)/share/gsock/bpftrace tools/bpftrace/*.bt
+ifeq ($(private_install),)
+	install -D -m 644 -t $(dest)/lib/systemd/system tools/packaging/*.{service,timer}
 	mkdir -p $(DESTDIR)/etc/gsock
 	install -d -m 700 $(DESTDIR)/etc/gsock/keys
 	[ -e $(DESTDIR)/etc/modprobe.d/gsock.conf ] || \
 		install -D -m 644 tools/packaging/modprobe.conf $(DESTDIR)/etc/modprobe.d/gsock.conf
 	[ -e $(DESTDIR)/etc/gsock.conf ] || \
 		install -D -m 644 tools/packaging/gsock.conf $(DESTDIR)/etc/gsock.conf
+endif

@@ -20,9 +20,7 @@ $(B)/bench/bench_store: $(call objects,$(B)/obj/bench,$(wildcard selftests/bench
 # etcd is only unpacked: installing its package would start a server on this machine.
 etcd_bin := $(B)/bench/etcd/usr/bin
 $(etcd_bin)/etcd: | $(B)/deps-bench.stamp
-	@mkdir -p $(B)/bench/etcd
-	@cd $(B)/bench/etcd && apt-get download -qq etcd-server etcd-client && \
-		for p in *.deb; do dpkg-deb -x $$p . && rm $$p || exit; done
+	@$(unpack_packages) $(B)/bench/etcd etcd-server etcd-client
 
 $(B)/bench/bench_sniff: $(B)/obj/net/selftests/bench/sniff.o $(bench_payload)
 	@mkdir -p $(@D)
@@ -32,14 +30,13 @@ $(B)/bench/bench_fan: $(call objects,$(B)/obj/bench,$(wildcard selftests/bench/f
 	@mkdir -p $(@D)
 	@$(CC) $^ -o $@ -lcpg -lcorosync_common
 
-# So is Corosync. It loads two libraries at run time. Their copies are executable, so
-# that the guest also gets the libraries that they need.
+# So is Corosync, which must match this machine's libraries. It loads two of them at run
+# time. Their copies are executable, so that the guest also gets what they need.
 corosync_libs := crypto_openssl.so libgcc_s.so.1
 corosync_files := $(addprefix $(B)/bench/corosync/,usr/sbin/corosync $(corosync_libs))
 $(corosync_files) &: | $(B)/deps-bench.stamp
-	@mkdir -p $(B)/bench/corosync
-	@cd $(B)/bench/corosync && apt-get download -qq corosync && dpkg-deb -x ./*.deb . && \
-		rm ./*.deb && l=/usr/lib/x86_64-linux-gnu && \
+	@. /etc/os-release && $(archive) $$VERSION_CODENAME unpack $(B)/bench/corosync corosync
+	@cd $(B)/bench/corosync && l=/usr/lib/x86_64-linux-gnu && \
 		install $$l/kronosnet/crypto_openssl.so $$l/libgcc_s.so.1 .
 
 # The library's objects run on simnet.c, which takes the place of the port's.

@@ -3,8 +3,8 @@
 .PHONY: check-random
 
 # Always runs: the script detects a change of the configuration or the source.
-$(DEBUG_KERNELS:%=$(B)/kernels/%/release): FORCE | $(test_deps)
-	@selftests/debug/kernel.sh $(notdir $(@D)) $(@D)
+$(DEBUG_KERNELS:%=$(B)/kernels/%/release): $(B)/source/linux-source-6.1.tar.xz FORCE | $(test_deps)
+	@selftests/debug/kernel.sh $(notdir $(@D)) $(@D) $<
 
 # A module that fails selected allocations, and the list of gsock's allocation sites.
 $(B)/kasan/failsite/failsite.ko: $(wildcard selftests/debug/failsite/*) $(B)/kernels/kasan/release

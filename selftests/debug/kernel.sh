@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# kernel.sh kasan|kcsan DIR: builds a debug kernel from Debian's linux-source-6.1.
+# kernel.sh kasan|kcsan DIR TARBALL: builds a debug kernel from Debian's linux-source-6.1.
 # Creates DIR/vmlinuz, DIR/release and DIR/build, against which modules are built. The
 # kernel is rebuilt when the configuration, the source or the compiler changes. An
 # interrupted build resumes.
@@ -8,8 +8,8 @@ set -euo pipefail
 
 variant=$1
 dir=$2
+tarball=$3
 here=$(cd "$(dirname "$0")" && pwd)
-tarball=/usr/src/linux-source-6.1.tar.xz
 
 case $variant in
 kasan | kcsan) ;;
@@ -26,7 +26,7 @@ flags=()
 [ "$variant" != kcsan ] || flags=(KCSAN_SANITIZE=n
 	'KCSAN_INSTRUMENT_BARRIERS=$(if $(filter kernel% mm% net% lib% fs%,$(obj)),y)')
 options=$(grep -hE '^CONFIG_' "$here/base.config" "$here/$variant.config")
-version=$(dpkg-query -W -f '${Version}' linux-source-6.1)
+version=$(cksum <"$tarball" | cut -d ' ' -f 1)
 key=$({
 	echo "$options"
 	echo "$version $(gcc -dumpfullversion)${flags[*]:+ ${flags[*]}}"

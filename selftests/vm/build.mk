@@ -4,7 +4,7 @@
 
 # Debian's kernels; see kernel.sh.
 KERNELS := 6.1 6.12
-# Other configurations; see headers.sh. Only 6.1-rt is booted.
+# Other configurations; see kernel.sh. Only 6.1-rt is booted.
 BUILD_KERNELS := 6.1-rt 6.12-rt 6.1-i386 6.1-noipv6
 # The newest kernel of Debian's backports; see newest.sh.
 NEWEST_KERNELS := newest newest-rt arm64
@@ -13,16 +13,22 @@ DEBUG_KERNELS := kasan kcsan
 VMKERNEL ?= 6.1
 
 # Kernels are unpacked below $(B), once, and are not installed.
-$(KERNELS:%=$(B)/kernels/%/release): | $(test_deps)
+$(patsubst %,$(B)/kernels/%/release,$(KERNELS) $(BUILD_KERNELS)): | $(guest_deps)
 	@selftests/vm/kernel.sh $(notdir $(@D)) $(@D)
-$(BUILD_KERNELS:%=$(B)/kernels/%/release): | $(test_deps)
-	@[ $(notdir $(@D)) != 6.1-rt ] || selftests/vm/kernel.sh 6.1-rt $(@D)
-	@selftests/vm/headers.sh $(notdir $(@D)) $(@D)
 # If the download fails, the file `unavailable` beside the target has the reason.
-$(NEWEST_KERNELS:%=$(B)/kernels/%/release): | $(test_deps)
+$(NEWEST_KERNELS:%=$(B)/kernels/%/release): | $(guest_deps)
 	@selftests/vm/newest.sh fetch $(notdir $(@D)) $(@D)
 $(foreach k,$(NEWEST_KERNELS), \
 	$(eval kbuild-$(k) := selftests/vm/newest.sh run $(B)/kernels/$(k) make -C /kernel))
+
+# Installing busybox-static would replace the machine's BusyBox, also in its initramfs.
+$(B)/guest/busybox: | $(guest_deps)
+	@$(unpack_packages) $@.package busybox-static
+	@mv $@.package/bin/busybox $@
+	@rm -r $@.package
+# No guest boots without it.
+$(patsubst %,$(B)/kernels/%/release,$(KERNELS) 6.1-rt $(NEWEST_KERNELS) $(DEBUG_KERNELS)): \
+	| $(B)/guest/busybox
 
 # Debug information takes 40 % of the build time. KDEBUG=-g includes it.
 KDEBUG ?= -g0
@@ -33,7 +39,7 @@ cflags-kasan := -fno-optimize-sibling-calls
 NODEBUG_KERNELS := 6.1-rt 6.1-noipv6
 # Three kernels use precompiled headers; the others use Kbuild as it is shipped.
 $(foreach k,$(KERNELS) $(BUILD_KERNELS) $(NEWEST_KERNELS) $(DEBUG_KERNELS), \
-	$(eval $(call module_rule,$(k),W=1 GSOCK_CFLAGS='$(strip -Werror $(KDEBUG) $(cflags-$(k)))' \
+	$(eval $(call module_rule,$(k),W=1 GSOCK_CFLAGS='$(strip $(werror) $(KDEBUG) $(cflags-$(k)))' \
 		CONFIG_GSOCK_DEBUG=$(if $(filter $(NODEBUG_KERNELS),$(k)),n,y), \
 		$(if $(filter $(KERNELS) newest,$(k)),selftests/vm/pch.mk))))
 
@@ -43,7 +49,7 @@ module-others: $(BUILD_KERNELS:%=$(B)/%/gsock.ko) ### for PREEMPT_RT, i386 and w
 sparse: module-tests ### run sparse on the module
 	@for k in $(KERNELS); do \
 		$(MAKE) --no-print-directory -C $(call kdir,$$k) M=$(abspath $(B))/$$k W=1 \
-			GSOCK_CFLAGS='-Werror $(KDEBUG)' CONFIG_GSOCK_DEBUG=y \
+			GSOCK_CFLAGS='$(werror) $(KDEBUG)' CONFIG_GSOCK_DEBUG=y \
 			C=2 CF=-D__CHECK_ENDIAN__ modules \
 			>$(B)/sparse-$$k.log 2>&1 || { cat $(B)/sparse-$$k.log; exit 1; }; \
 		if grep -E 'kmod/.*(warning|error):' $(B)/sparse-$$k.log; then exit 1; fi; \
@@ -52,22 +58,16 @@ sparse: module-tests ### run sparse on the module
 
 # $(call helper_module,KERNEL): build the prerequisites under selftests/ as a module.
 helper_module = mkdir -p $(@D) && cp $(filter selftests/%,$^) $(@D) && \
-	{ $(call kbuild,$(1)) M=$(abspath $(@D)) W=1 KCFLAGS=-Werror modules >$(@D).log 2>&1 || \
+	{ $(call kbuild,$(1)) M=$(abspath $(@D)) W=1 KCFLAGS=$(werror) modules >$(@D).log 2>&1 || \
 	{ cat $(@D).log; exit 1; }; }
 
 # Works around a QEMU bug in guests whose CPUs run in parallel.
 $(B)/%/int3/stale_int3.ko: $(wildcard selftests/vm/int3/*) $(B)/kernels/%/release
 	+@$(call helper_module,$*)
 
-# These targets print no commands, and the first build is long.
-ifneq ($(filter demo play,$(MAKECMDGOALS)),)
-ifeq ($(wildcard $(B)/$(VMKERNEL)/gsock.ko),)
-$(info Building the module, the tools and a guest first; this takes a few minutes.)
-endif
-endif
-demo: $(B)/linux/stamp | $(test_deps) ## watch three nodes in a QEMU guest survive a crash
+demo: | $(guest_deps) ## watch three nodes in a QEMU guest survive a crash
 	+@selftests/demo/demo.sh
-play: | $(test_deps) ## get a shell on each of three nodes in a QEMU guest
+play: | $(B)/deps-play.stamp ## get a shell on each of three nodes in a QEMU guest
 	@selftests/demo/play.sh
 
 # VMTESTS: the targets that the guest needs besides the library and the tools.
@@ -81,7 +81,7 @@ VMDEPS += $(B)/$(VMKERNEL)/int3/stale_int3.ko
 endif
 export RUN VMKERNEL VMFILES VMTIMEOUT VMMEM VMSMP VMNAME VMVERBOSE VMLOAD VMCPU VMMODULES \
 	VMUNLOAD VMPYTHON VMPARAM VMAPPEND VMSCARCE VMICOUNT VMNET VMIN VMPID VMPROGRAMS VMDISKS
-vm: | $(test_deps) ## run RUN='command' in a QEMU guest that has the module loaded
+vm: | $(guest_deps) ## run RUN='command' in a QEMU guest that has the module loaded
 	+@$(MAKE) --no-print-directory -s $(VMDEPS) >$(B)/vm-build.log 2>&1 || \
 		{ cat $(B)/vm-build.log; exit 1; }
 	@selftests/vm/vmrun.sh
@@ -98,7 +98,7 @@ $(B)/next/gsock.ko: $(kmod_files) selftests/vm/next_version.patch selftests/vm/p
 	@for f in $(kmod_files); do \
 		cmp -s $(@D).new/$$f $(@D)/$$f || install -D -m 644 $(@D).new/$$f $(@D)/$$f; done
 	@cd $(@D) && find kmod -name '*.[ch]' | while read f; do [ -e ../next.new/$$f ] || rm $$f; done
-	+@$(call kbuild,6.12) M=$(abspath $(@D)) GSOCK_CFLAGS='-Werror $(KDEBUG)' modules \
+	+@$(call kbuild,6.12) M=$(abspath $(@D)) GSOCK_CFLAGS='$(werror) $(KDEBUG)' modules \
 		>$(@D).log 2>&1 || { cat $(@D).log; exit 1; }
 	@touch $@
 
@@ -113,7 +113,7 @@ $(B)/arm64/bin/api_%: selftests/net/api/%.c $(wildcard uapi/linux/*.h selftests/
 		$(B)/linux/stamp $(B)/kernels/arm64/release
 	@mkdir -p $(@D)
 	@selftests/vm/newest.sh run $(B)/kernels/arm64 cc -static -s $(NET_CFLAGS) $< -o $@
-check-arm64: $(test_deps) $(B)/deps-arm64.stamp ### the single-node tests on arm64
+check-arm64: $(B)/deps-arm64.stamp ### the single-node tests on arm64
 	+@$(MAKE) -s vm VMKERNEL=arm64 VMICOUNT=2 VMSMP=1 VMTIMEOUT=600 \
 		VMTESTS='$(arm64_tests:%=$(B)/arm64/bin/%)' \
 		RUN='uname -mr; /selftests/net/run.sh $(arm64_tests)'

@@ -15,10 +15,10 @@
 # root to DIR/root. This source tree is visible there under its usual path, the
 # headers are in /kernel, and cc compiles for the kernel's architecture.
 set -euo pipefail
+PATH+=:/usr/sbin:/sbin
 
-suite=trixie
+suite=trixie-backports
 compiler=gcc-14
-keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 top=$(cd "$(dirname "$0")/../.." && pwd -P)
 
 # run ROOT COMMAND...: the mounts are private, and end with the command.
@@ -47,64 +47,21 @@ unavailable() {
 required() {
 	local what=$1
 	shift
-	"$@" 2>"$apt/errors" ||
-		unavailable "cannot $what: $(grep -v '^W:' "$apt/errors" | head -n 1)"
+	"$@" 2>"$dir/errors" || unavailable "cannot $what: $(tail -n 1 "$dir/errors")"
 }
 
-# Give apt private package lists, from the host's mirror.
-configure_apt() {
-	local mirror
-	# shellcheck disable=SC2016
-	mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p) ||
-		true
-	[ -n "$mirror" ] || unavailable 'apt knows no Debian mirror; run apt-get update'
-	mkdir -p "$apt"/{lists/partial,archives/partial,empty,debs}
-	touch "$apt/status"
-	cat >"$apt/sources.list" <<-END
-		deb [signed-by=$keyring arch=$arches] $mirror $suite main
-		deb [signed-by=$keyring arch=$arches] $mirror $suite-backports main
-	END
-	cat >"$apt/conf" <<-END
-		Dir::Etc::SourceList "$apt/sources.list";
-		Dir::Etc::SourceParts "$apt/empty";
-		Dir::State::Lists "$apt/lists";
-		Dir::State::Status "$apt/status";
-		Dir::Cache "$apt";
-		Dir::Cache::pkgcache "pkgcache.bin";
-		Acquire::GzipIndexes "false";
-		Acquire::Languages "none";
-		Acquire::Retries "2";
-		APT::Architectures "$arches";
-		APT::Default-Release "$suite-backports";
-		APT::Install-Recommends "false";
-		APT::Update::Error-Mode "any";
-	END
-}
-
-apt_get() { apt-get -c "$apt/conf" -qq "$@"; }
+archive() { required 'get the kernel' "$top/selftests/vm/archive.sh" $suite "$@"; }
 
 # The meta packages lag behind, since they wait for the signed image.
 newest_release() {
-	apt-cache -c "$apt/conf" pkgnames linux-headers- |
+	archive apt-cache pkgnames linux-headers- |
 		sed -n "s/^linux-headers-\([0-9][^-]*-$flavour\)\$/\1/p" | sort -V | tail -n 1
 }
 
 # with_dependencies PACKAGE...: prints their names and those of their dependencies,
 # without the large ones that neither kbuild nor the tests use.
 with_dependencies() {
-	apt_get install --print-uris "$@" | awk '{ sub(/_.*/, "", $2); print $2 }' |
-		grep -vE '^(lib(a|hwa|l|t|ub)san[0-9]|libgprofng|binutils-common)'
-}
-
-# unpack DIRECTORY PACKAGE...
-unpack() {
-	local into=$1
-	shift
-	mkdir -p "$into"
-	(cd "$apt/debs" && required "download Linux $release" apt_get download "$@")
-	find "$apt/debs" -name '*.deb' -print0 |
-		xargs -0 -P "$(nproc)" -I {} dpkg-deb -x {} "$into"
-	rm "$apt"/debs/*.deb
+	archive closure "$@" | grep -vE '^(lib(a|hwa|l|t|ub)san[0-9]|libgprofng|binutils-common)'
 }
 
 fetch_toolchain() {
@@ -112,7 +69,7 @@ fetch_toolchain() {
 	names=$(with_dependencies bash coreutils dash diffutils findutils grep make mawk \
 		sed "${toolchain[@]}" "linux-kbuild-$version" "linux-headers-$version-common")
 	# shellcheck disable=SC2086
-	unpack "$root" $names "linux-headers-$release:$arch"
+	archive unpack "$root" $names "linux-headers-$release:$arch"
 	mkdir -p "$root"/{dev,proc,tmp}
 	for d in bin lib lib64; do ln -sfn "usr/$d" "$root/$d"; done
 	ln -s "$cc" "$root/usr/bin/cc"
@@ -123,8 +80,9 @@ fetch_toolchain() {
 
 fetch_image() {
 	local modules=$dir/lib/modules/$release
-	unpack "$apt/image" linux-{base,binary-unsigned,modules}-"$release:$arch"
-	mv "$apt/image/usr/lib" "$dir/lib"
+	archive unpack "$dir/image" linux-{base,binary-unsigned,modules}-"$release:$arch"
+	mv "$dir/image/usr/lib" "$dir/lib"
+	rm -r "$dir/image"
 	mv "$modules/vmlinuz.unsigned" "$dir/vmlinuz"
 	# depmod decompresses every module, and the guests use only those for networking.
 	find "$modules/kernel" -type f -regextype egrep \
@@ -133,12 +91,13 @@ fetch_image() {
 }
 
 fetch() {
-	arch=amd64 arches=amd64 toolchain=("$compiler") cc=$compiler
+	arch=amd64 toolchain=("$compiler") cc=$compiler
 	case $1 in
 	newest) flavour=cloud-amd64 ;;
 	newest-rt) flavour=rt-amd64 ;;
 	arm64)
-		flavour=cloud-arm64 arch=arm64 arches=amd64,arm64
+		flavour=cloud-arm64 arch=arm64
+		export FOREIGN=arm64
 		toolchain=("$compiler-aarch64-linux-gnu" libc6-dev-arm64-cross)
 		cc=aarch64-linux-gnu-$compiler
 		;;
@@ -151,16 +110,12 @@ fetch() {
 	rm -rf "$2"
 	mkdir -p "$2"
 	dir=$(cd "$2" && pwd -P)
-	apt=$dir/apt
-	trap 'rm -rf "$apt"' EXIT
-	configure_apt
-	required "read the package lists of $suite-backports" apt_get update
 	release=$(newest_release)
-	[ -n "$release" ] || unavailable "$suite-backports has no kernel for $flavour"
+	[ -n "$release" ] || unavailable "$suite has no kernel for $flavour"
 	fetch_toolchain
 	fetch_image
 	# For the guest: the host's programs do not run on another architecture.
-	[ $arch = amd64 ] || unpack "$dir/guest" {bash,busybox}-static:$arch
+	[ $arch = amd64 ] || archive unpack "$dir/guest" {bash,busybox}-static:$arch
 	echo "$release" >"$dir/release"
 	echo "$1: Linux $release"
 }

@@ -7,6 +7,7 @@
 #
 # Guests are always emulated (TCG): on some machines /dev/kvm exists but guests hang.
 set -euo pipefail
+PATH+=:/usr/sbin:/sbin
 
 top=$(cd "$(dirname "$0")/../.." && pwd)
 ver=${VMKERNEL:-6.1}
@@ -56,7 +57,7 @@ put_tools() {
 		install -D "$kdir/guest/usr/bin/bash-static" "$root/usr/bin/bash"
 		return
 	fi
-	cp "$(command -v busybox)" "$root/bin/"
+	cp "$build/guest/busybox" "$root/bin/"
 	for p in ip tc tipc bash flock comm; do
 		put "$(command -v $p)" "$root"
 	done

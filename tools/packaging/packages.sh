@@ -1,119 +1,281 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# The Debian packages that building and testing need.
+# The programs and libraries that building and testing need.
 #
-#	packages.sh check SET		name the missing packages, and fail; never runs apt
-#	packages.sh install SET DIR	install the missing packages; log to DIR/deps.log
+#	packages.sh check SET...	name what is missing, and fail; never runs apt
+#	packages.sh install SET...	install what is missing, if this system has apt
+#	packages.sh list SET...		print the Debian packages of the sets
+#
+# This is the only script that changes the machine, and the only one that may ask for
+# root. Kernels, their headers and other people's daemons do not belong here:
+# selftests/vm/archive.sh unpacks them below build.
 set -u
-mode=$1 set=$2 dir=${3:-.}
+mode=${1-} sets=("${@:2}")
+PATH+=:/usr/sbin:/sbin
 release=$(uname -r)
-# Optional packages are installed if apt knows them, and never reported as missing.
-required='' optional='' remedy='make deps'
 
-case $set in
-build)
-	required='gcc make libc6-dev pkg-config libnl-3-dev libnl-genl-3-dev libjson-c-dev
-		libsqlite3-dev flex bison'
-	remedy='make deps-build'
-	;;
-headers) optional=linux-headers-$release ;;
-dkms)
-	required='dkms openssl'
-	# The metapackage, such as linux-headers-amd64 for 6.1.0-50-amd64, brings the
-	# headers of future kernels.
-	optional="linux-headers-$release
-		linux-headers-$(sed -E 's/^[0-9.]+([+][a-z0-9]+)?(-[0-9]+)?-//' <<<"$release")"
-	;;
-test)
-	required='gcc-multilib libelf-dev bc kmod cpio xz-utils qemu-system-x86
-		busybox-static iproute2 tmux sparse shellcheck libcmocka-dev valgrind libbpf-dev
-		clang-format patch spin python3 pyflakes3 perl groff-base e2fsprogs
-		linux-headers-cloud-amd64 linux-source-6.1 clang libclang-rt-14-dev libb2-dev
-		bpftrace strace libsodium-dev python3-nacl tshark'
-	optional=linux-headers-6.12-cloud-amd64
-	;;
-ynl) required='linux-source-6.12 python3-yaml python3-jsonschema' ;;
-# etcd-server, etcd-client and corosync are unpacked, not installed; see
-# selftests/bench/build.mk.
-bench)
-	required='libnghttp2-dev libcpg-dev libknet1 libnozzle1 libstatgrab10 gnuplot-nox'
-	remedy='make bench'
-	;;
-arm64) required=qemu-system-arm remedy='make check-arm64' ;;
-deb) required='build-essential debhelper dh-dkms dh-python python3' remedy='make deb' ;;
-chroot) required='debootstrap lintian blhc' remedy='make check-deb' ;;
-machines)
-	required='debootstrap e2fsprogs openssh-client qemu-system-x86 qemu-utils'
-	remedy='make machines'
-	;;
-*)
-	echo "packages.sh: unknown package set: $set" >&2
-	exit 2
-	;;
-esac
+# Installing or upgrading one of these packages changes how the machine boots.
+boot_packages='(linux|kernel)-(image|binary|modules|signed)-.*|(proxmox|pve)-kernel-.*'
+boot_packages+='|grub.*|shim-.*|systemd-boot.*|u-boot.*|(ext|sys)linux.*|lilo|refind'
+boot_packages+='|(tiny-)?initramfs.*|dracut.*'
 
-# present PACKAGE: the build set is probed by function, so that the check works on any
-# distribution. Without dpkg, the other packages are assumed to be present.
+# requirements SET: print a line for each requirement: the Debian package, and the kind
+# and the name of what it provides. Only the latter is looked for, on any distribution.
+requirements() {
+	case $1 in
+	build)
+		cat <<-END
+			gcc			program ${CC:-cc}
+			make			program make
+			libc6-dev		header stdio.h
+			pkg-config		program pkg-config
+			libnl-3-dev		library libnl-3.0
+			libnl-genl-3-dev	library libnl-genl-3.0
+			libjson-c-dev		library json-c
+			libsqlite3-dev		library sqlite3
+			flex			program flex
+			bison			program bison
+		END
+		;;
+	guest)
+		requirements build
+		cat <<-END
+			qemu-system-x86		program qemu-system-x86_64
+			iproute2		program tc
+			kmod			program depmod
+			cpio			program cpio
+			xz-utils		program xz
+			libelf-dev		library libelf
+			apt			program apt-get
+			dpkg			program dpkg-deb
+			debian-archive-keyring	file /usr/share/keyrings/debian-archive-keyring.gpg
+		END
+		;;
+	play)
+		requirements guest
+		echo tmux program tmux
+		;;
+	test)
+		requirements play
+		cat <<-END
+			bc			program bc
+			clang			program clang
+			clang-format		program clang-format
+			groff-base		program groff
+			patch			program patch
+			pyflakes3		program pyflakes3
+			shellcheck		program shellcheck
+			sparse			program sparse
+			spin			program spin
+			strace			program strace
+			tshark			program tshark
+			valgrind		program valgrind
+			bsdutils		program script
+			gcc-multilib		libc -m32
+			libclang-rt-dev		sanitizer address
+			libb2-dev		library libb2
+			libbpf-dev		library libbpf
+			libcmocka-dev		library cmocka
+			libsodium-dev		library libsodium
+			zlib1g-dev		library zlib
+			perl			perl Term::ANSIColor
+			python3			python ctypes
+			python3-jsonschema	python jsonschema
+			python3-nacl		python nacl
+			python3-yaml		python yaml
+		END
+		;;
+	test-all)
+		requirements test
+		cat <<-END
+			bpftrace		program bpftrace
+			e2fsprogs		program mke2fs
+		END
+		;;
+	bench)
+		requirements test
+		cat <<-END
+			gnuplot-nox		program gnuplot
+			libcpg-dev		library libcpg
+			libnghttp2-dev		library libnghttp2
+			libknet1		shared-object libknet.so
+			libnozzle1		shared-object libnozzle.so
+			libstatgrab10		shared-object libstatgrab.so
+		END
+		;;
+	arm64)
+		requirements test
+		echo qemu-system-arm program qemu-system-aarch64
+		;;
+	headers)
+		# A container runs on the kernel of its host, for which apt has no headers.
+		if can_install && apt-cache show "linux-headers-$release" >/dev/null 2>&1; then
+			echo "linux-headers-$release file /lib/modules/$release/build"
+		fi
+		;;
+	dkms)
+		requirements build
+		requirements headers
+		cat <<-END
+			dkms			program dkms
+			openssl			program openssl
+		END
+		;;
+	deb)
+		requirements build
+		cat <<-END
+			build-essential		file /usr/share/build-essential
+			debhelper		program dh
+			dh-dkms			program dh_dkms
+			dh-python		program dh_python3
+		END
+		;;
+	chroot) echo debootstrap program debootstrap ;;
+	lint)
+		requirements deb
+		requirements chroot
+		cat <<-END
+			blhc			program blhc
+			lintian			program lintian
+		END
+		;;
+	machines)
+		requirements deb
+		requirements chroot
+		cat <<-END
+			e2fsprogs		program mkfs.ext4
+			openssh-client		program ssh
+			qemu-system-x86		program qemu-system-x86_64
+			qemu-utils		program qemu-img
+		END
+		;;
+	*)
+		echo "packages.sh: unknown set: $1" >&2
+		return 2
+		;;
+	esac
+}
+
+# links COMPILER OPTION...: succeed if a program can be linked with these options.
+links() {
+	"$@" -x c - -o /dev/null <<-END
+		#include <errno.h>
+		int main(void) { return errno; }
+	END
+}
+
+# present KIND NAME
 present() {
 	case $1 in
-	gcc) ${CC:-cc} --version ;;
-	make | pkg-config | flex | bison) command -v "$1" ;;
-	libc6-dev) ${CC:-cc} -E - <<<'#include <stdio.h>' ;;
-	libnl-3-dev) pkg-config --exists libnl-3.0 ;;
-	libnl-genl-3-dev) pkg-config --exists libnl-genl-3.0 ;;
-	libjson-c-dev) pkg-config --exists json-c ;;
-	libsqlite3-dev) pkg-config --exists sqlite3 ;;
-	"linux-headers-$release") [ -e "/lib/modules/$release/build" ] ;;
-	*)
-		! command -v dpkg-query ||
-			dpkg-query -W -f '${Status}\n' "$1" | grep '^install ok installed'
-		;;
+	program) command -v "${2%% *}" ;;
+	file) [ -e "$2" ] ;;
+	library) pkg-config --exists "$2" ;;
+	header) ${CC:-cc} -E - <<<"#include <$2>" ;;
+	shared-object) ldconfig -p | grep -F "$2" ;;
+	libc) links cc "$2" ;;
+	sanitizer) links clang "-fsanitize=$2" ;;
+	perl) perl "-M$2" -e '' ;;
+	python) /usr/bin/python3 -c "import $2" ;;
 	esac >/dev/null 2>&1
 }
 
-# absent PACKAGE...: print those that are not present.
-absent() {
-	local p
-	for p; do present "$p" || echo "$p"; done
+# describe KIND NAME
+describe() {
+	case $1 in
+	libc) echo "the C library for \`cc $2\`" ;;
+	sanitizer) echo "the runtime of \`clang -fsanitize=$2\`" ;;
+	library) echo "the library $2, with its headers" ;;
+	shared-object) echo "the library $2" ;;
+	perl | python) echo "the ${1^} module $2" ;;
+	*) echo "the $1 $2" ;;
+	esac
 }
 
-apt_get() {
-	DEBIAN_FRONTEND=noninteractive apt-get -q "$@" >>"$dir/deps.log" 2>&1 9>&- && return
-	tail "$dir/deps.log" >&2
+# Fill the arrays $packages and $descriptions with what is missing.
+find_missing() {
+	local package kind name
+	packages=() descriptions=()
+	while read -r package kind name; do
+		present "$kind" "$name" && continue
+		packages+=("$package")
+		descriptions+=("$(describe "$kind" "$name")")
+	done <<<"$required"
+}
+
+# The names of the packages are those of Debian, and of the distributions derived from it.
+has_debian_packages() { grep -qsE '^ID(_LIKE)?=.*(debian|ubuntu)' "${OS_RELEASE:-/etc/os-release}"; }
+can_install() { [ "$mode" = install ] && has_debian_packages; }
+
+# Name what is missing, in the terms of this distribution.
+report_missing() {
+	if has_debian_packages; then
+		local sudo='sudo '
+		[ "$(id -u)" != 0 ] || sudo=
+		echo 'Packages are missing. This command installs them:'
+		echo "    ${sudo}apt install --no-install-recommends ${packages[*]}"
+		return
+	fi
+	echo 'These are missing; install them with the package manager of this system:'
+	printf '    %s\n' "${descriptions[@]}"
+}
+
+stop() {
+	printf '%s\n' "$@" >&2
 	exit 1
 }
 
-# shellcheck disable=SC2046,SC2086 # The lists are split into words.
-install_missing() {
-	local p missing
-	# apt-get fails instead of waiting for another instance.
-	exec 9>"$dir/deps.lock"
-	flock 9
-	mapfile -t missing < <(absent $required)
-	if [ ${#missing[@]} -gt 0 ]; then
-		echo "installing: ${missing[*]}"
-		apt_get update
-		apt_get install -y --no-install-recommends "${missing[@]}"
-	elif [ -n "$(absent $optional)" ]; then
-		apt-get -q update >>"$dir/deps.log" 2>&1 9>&-
-	fi
-	for p in $(absent $optional); do
-		if apt-cache show "$p" >/dev/null 2>&1; then
-			echo "installing: $p"
-			apt_get install -y --no-install-recommends "$p"
-		else
-			echo "skipping $p: apt has no such package" >&2
-		fi
-	done
+# Set $as_root to the prefix of a privileged command. sudo may ask for a password.
+become_root() {
+	as_root=(env)
+	[ "$(id -u)" != 0 ] || return 0
+	as_root=(sudo)
+	command -v sudo >/dev/null || return
+	sudo -n true 2>/dev/null || sudo true
 }
 
-if [ "$mode" = install ] && command -v apt-get >/dev/null; then
-	install_missing
+# Stop if the installation would change how the machine boots, or would remove a package.
+check_plan() {
+	local plan unwanted
+	plan=$(LC_ALL=C apt-get -s install --no-install-recommends "${packages[@]}" 2>&1) ||
+		stop "$(tail -n 10 <<<"$plan")" 'apt cannot install these packages; nothing was changed.'
+
+	unwanted=$(sed -nE "s/^Inst ($boot_packages) .*/\1/p" <<<"$plan" | cut -d ' ' -f 1 | xargs)
+	[ -z "$unwanted" ] ||
+		stop "That would also install $unwanted, and so change how this machine boots." \
+			'Nothing was installed. Run the command yourself only if you want that.'
+
+	unwanted=$(awk '$1 == "Remv" { print $2 }' <<<"$plan" | xargs)
+	[ -z "$unwanted" ] ||
+		stop "That would also remove $unwanted." \
+			'Nothing was installed. Run the command yourself only if you want that.'
+}
+
+install_missing() {
+	become_root || stop 'Run it as root, and then repeat the make command.'
+
+	# A source of packages that we do not need may be unreachable; the plan will tell.
+	"${as_root[@]}" apt-get -qq update
+	check_plan
+	"${as_root[@]}" DEBIAN_FRONTEND=noninteractive \
+		apt-get -q install -y --no-install-recommends --no-remove "${packages[@]}" || exit 1
+
+	find_missing
+	[ ${#packages[@]} = 0 ] || stop 'These are still missing after the installation:' \
+		"${descriptions[@]/#/    }"
+}
+
+[[ $mode =~ ^(check|install|list)$ ]] || stop 'usage: packages.sh check|install|list SET...'
+required=$(for set in "${sets[@]}"; do requirements "$set" || exit; done) || exit
+required=$(awk 'NF && !seen[$1]++' <<<"$required")
+[ -n "$required" ] || exit 0
+
+if [ "$mode" = list ]; then
+	awk '{ print $1 }' <<<"$required"
 	exit
 fi
-# shellcheck disable=SC2086
-mapfile -t missing < <(absent $required)
-[ ${#missing[@]} -gt 0 ] || exit 0
-echo "Missing packages (Debian names): ${missing[*]}" >&2
-echo "Install them, or on Debian run \`$remedy\` as root." >&2
-exit 1
+
+find_missing
+[ ${#packages[@]} -gt 0 ] || exit 0
+report_missing >&2
+can_install || exit 1
+install_missing

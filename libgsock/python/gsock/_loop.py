@@ -21,7 +21,7 @@ from typing import Any, Callable, Dict, Optional
 from . import _native as c
 from ._wait import Steps, Wait, Waiters, deadline_of, milliseconds
 
-toolkit = functools.partial(c.declare, ctypes.CDLL("libgsock-toolkit.so.1"))
+toolkit = functools.partial(c.declare, c.load("gsock-toolkit"))
 HANDLE = POINTER(c_void_p)
 
 # The key of Wait that is notified after each step of the loop.

@@ -173,7 +173,16 @@ class Identity(ctypes.Structure):
     ]
 
 
-_lib = ctypes.CDLL("libgsock.so.1")
+# `make install` sets this if the libraries are where the dynamic linker does not look.
+LIBDIR = ""
+
+
+def load(name: str) -> ctypes.CDLL:
+    """Load one of the C libraries. Those that it depends on must have been loaded."""
+    return ctypes.CDLL(os.path.join(LIBDIR, f"lib{name}.so.1"))
+
+
+_lib = load("gsock")
 _libc = ctypes.CDLL(None, use_errno=True)
 
 

@@ -16,7 +16,7 @@ from . import _native as c
 from ._loop import HANDLE, Loop, Object, decode, encode
 from ._wait import Steps
 
-store = functools.partial(c.declare, ctypes.CDLL("libgsock-store.so.1"))
+store = functools.partial(c.declare, c.load("gsock-store"))
 
 REPLICA_WAIT_ALL, REPLICA_FORCE_REPLAY = 1, 2
 # The deepest nesting in a request. Python's own limit may differ between replicas.
