@@ -1,23 +1,25 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # make demo: three nodes in one guest. A lock and a store survive the death of a node
-# (toolkit_guest.sh); then three files are sent at once (demo_guest.sh).
+# (toolkit_guest.sh), a late joiner receives a group's state (state_guest.sh), and three
+# files are sent at once, through a crash and a partition (demo_guest.sh).
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+# shellcheck source=selftests/demo/prepare.sh
+. selftests/demo/prepare.sh
 texts=build/demo
-mkdir -p $texts
-linux=build/linux
+
+prepare gsock gsockctl map member
 
 # Three files of real text, of some 10,000 lines each.
-find /usr/share/common-licenses $linux/LICENSES -type f -print0 | sort -z |
-	xargs -0 cat >$texts/licences.txt
-cat $linux/Documentation/admin-guide/{kernel-parameters.txt,cgroup-v2.rst} \
-	>$texts/kernel.txt
-cat $linux/Documentation/{virt/kvm/api.rst,networking/ip-sysctl.rst} \
-	>$texts/kvm.txt
+awk 'NR <= 10000' kmod/docs/*.rst kmod/docs/*.7 >$texts/manual.txt
+awk 'NR <= 10000' kmod/engine/*/*.c >$texts/engine.txt
+awk 'NR <= 10000' libgsock/*/*/*.c >$texts/library.txt
 
+printf 'Booting the guest. Its three nodes are network namespaces.\n\n'
 # The guest runs in virtual time (VMICOUNT), so load on the host causes no timeouts.
-exec make -s vm VMTESTS='build/bin/member build/guest/gsock build/guest/gsockctl' \
-	RUN='POLL_MS=100 bash /root/toolkit_guest.sh && echo && bash /root/demo_guest.sh' \
-	VMTIMEOUT="${VMTIMEOUT:-900}" VMICOUNT=2 VMSMP=1 VMNAME=demo \
-	VMFILES="$(echo selftests/demo/{toolkit,demo}_guest.sh $texts/{licences,kernel,kvm}.txt)"
+exec make -s vm VMTIMEOUT="${VMTIMEOUT:-900}" VMICOUNT=2 VMSMP=1 VMNAME=demo \
+	RUN='export POLL_MS=100
+		bash toolkit_guest.sh && echo && bash state_guest.sh && echo && bash demo_guest.sh' \
+	VMFILES="$(echo selftests/demo/{toolkit_guest,state_guest,demo_guest,show}.sh \
+		$texts/{manual,engine,library}.txt)"

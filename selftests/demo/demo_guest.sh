@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# The guest side of `make demo`. Five members of one group on three nodes log all that
+# The last part of `make demo`. Five members of one group on three nodes log all that
 # they read. bert on node 2 sends a file in total order while dora joins on node 1 and
 # emil on node 2. Then anna on node 1 and cleo on node 3 send their files too. emil is
 # killed, and node 3 is disconnected. The logs of the survivors (anna, bert and dora)
@@ -36,13 +36,14 @@ received() {
 }
 saw_view() { grep -q "^view .*$2" $log/"$1".log; }
 
+echo 'Five members send three files at once; one is killed, and a node is cut off.'
 start=$(now)
 KEYED=1 nodes_up 3 || fail "three nodes do not form a cluster"
 note 'three nodes are one cluster'
-member 1 anna -f /root/licences.txt -m /tmp/all-sent -b /tmp/all-joined
+member 1 anna -f /root/manual.txt -m /tmp/all-sent -b /tmp/all-joined
 wait_for 20 saw_view anna members || fail "anna has no view"
-member 2 bert -f /root/kernel.txt
-member 3 cleo -f /root/kvm.txt -b /tmp/all-joined
+member 2 bert -f /root/engine.txt
+member 3 cleo -f /root/library.txt -b /tmp/all-joined
 wait_for 20 received anna 2 200 || fail "no messages arrive"
 member 1 dora
 wait_for 20 received anna 2 500 || fail "no messages arrive while dora joins"
@@ -59,7 +60,7 @@ note 'node 3 is cut off: its link is down'
 link_cut 3
 wait_for 20 saw_view anna 'left 3/' || fail "no view without node 3"
 wait_for 20 grep -q '^suspended' $log/cleo.log || fail "node 3 is not suspended"
-n1=$(wc -l </root/licences.txt) n2=$(wc -l </root/kernel.txt)
+n1=$(wc -l </root/manual.txt) n2=$(wc -l </root/engine.txt)
 wait_for 60 received anna 1 "$n1" || fail "the file of node 1 has not arrived"
 wait_for 60 received anna 2 "$n2" || fail "the file of node 2 has not arrived"
 touch /tmp/all-sent
@@ -112,10 +113,10 @@ same=$(cmp $log/cleo.before <(from_view_of cleo) 2>&1 |
 same=$((${same:-$(($(wc -l <$log/cleo.before) + 1))} - 1))
 [ "$same" -gt 4000 ] || fail "cleo differs at line $same"
 echo "cleo, who was cut off: $same of $(wc -l <$log/cleo.before) lines identical; the others never saw the rest"
-cmp <(text anna 1) /root/licences.txt || fail "the file of node 1 is corrupt"
-cmp <(text anna 2) /root/kernel.txt || fail "the file of node 2 is corrupt"
+cmp <(text anna 1) /root/manual.txt || fail "the file of node 1 is corrupt"
+cmp <(text anna 2) /root/engine.txt || fail "the file of node 2 is corrupt"
 n3=$(text anna 3 | wc -l)
-cmp <(text anna 3) <(head -n "$n3" /root/kvm.txt) ||
+cmp <(text anna 3) <(head -n "$n3" /root/library.txt) ||
 	fail "the file of node 3 is corrupt"
 echo "files: all $n1 and $n2 lines of nodes 1 and 2, $n3 lines of node 3 before it was cut off"
 

@@ -3,23 +3,9 @@
 # The first part of `make demo`, which README shows: a lock and a store on three nodes
 # survive the death of the node that holds the lock.
 . /selftests/net/lib.sh
+# shellcheck source=selftests/demo/show.sh
+. "$(dirname "$0")/show.sh"
 cd /tmp || exit
-
-fail() {
-	echo "demo: FAILED: $*"
-	tail -n 5 /tmp/n?.log
-	exit 1
-}
-
-# show NODE COMMAND...: print a command as if it were typed on NODE, and run it.
-show() {
-	echo "n$1\$ ${*:2}"
-	on_host "$@" | awk 1 | tee /tmp/output
-	[ "${PIPESTATUS[0]}" = 0 ] || fail "the command has failed"
-}
-
-# start NODE COMMAND...: run a command in the background.
-start() { on_host "$@" >>"/tmp/n$1.log" 2>&1 & }
 
 queued() { [ "$(in_node 1 gsock lock show primary | grep -c ' pid ')" = "$1" ]; }
 now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
@@ -47,11 +33,8 @@ show 1 gsock kv conf put /app/mode fast
 show 1 gsock lock show primary
 [[ -e serving.n1 && ! -e serving.n2 ]] || fail 'n1 is not the only primary'
 
-echo '                        ... n1 dies ...'
 died=$(now_ms)
-link_cut 1
-# shellcheck disable=SC2046 # One word for each process.
-{ kill -9 $(ip netns pids n1) && wait_for 20 test -s serving.n2; } 2>/dev/null ||
+{ dies 1 && wait_for 20 test -s serving.n2; } 2>/dev/null ||
 	fail 'n2 does not take over'
 show 2 gsock lock show primary
 show 2 gsock kv conf get /app/mode
