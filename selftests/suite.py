@@ -198,7 +198,8 @@ def host_tests():
         Test('gsock-usage', 'selftests/lib/gsock_usage.sh', 'lib tools'),
         Test('gsock-flow', 'selftests/lib/gsock_flow.sh', 'lib tools'),
         Test('python-abi', 'selftests/lib/python_abi.py', 'lib'),
-        Test('no-apt', 'selftests/packaging/no_apt.sh'),
+        Test('apt', 'selftests/packaging/apt.sh'),
+        Test('install-private', 'selftests/packaging/private.sh', 'lib tools'),
         Test('runner', 'selftests/test_check.py'),
     ] + [
         Test(name, f'build/{name}', f'build/{name}')
@@ -222,6 +223,7 @@ def host_tests():
         Test('fuzz/coverage', f'{fuzz} fuzz-coverage', 'fuzz-programs'),
         make('model', 'model', '', limit=7200),
         make('dkms', 'check-dkms', '', limit=3600),
+        make('distros', 'check-distros', '', limit=14400),
         make('deb', 'check-deb', 'deb', limit=3600),
         make('machines', 'check-machines', 'deb', limit=3600, realtime=True),
     ])
@@ -252,14 +254,13 @@ def driver_tests():
     return [
         driver('play', 'selftests/demo/test_play.sh', 'play_guest.sh', PARALLEL),
     ] + extended([
-        driver('demo', 'make -s demo', 'toolkit_guest.sh demo_guest.sh', COUNTED,
-               needs='build/linux/stamp'),
+        driver('demo', 'make -s demo', 'toolkit_guest.sh state_guest.sh demo_guest.sh', COUNTED),
         driver('two-guests', 'selftests/vm/two.sh', 'two_guest.sh', single, ('6.1', '6.12'),
                'build/checker'),
         driver('upgrade', 'selftests/vm/upgrade.sh', 'upgrade_guest.sh', single, (MAIN,),
                'build/next/gsock.ko'),
-        driver('newest/demo', 'make -s demo', 'toolkit_guest.sh demo_guest.sh', COUNTED,
-               ('newest',), 'build/linux/stamp'),
+        driver('newest/demo', 'make -s demo', 'toolkit_guest.sh state_guest.sh demo_guest.sh', COUNTED,
+               ('newest',)),
         driver('bench', 'make -s bench PARTS=socket SECONDS_EACH=0.02 NODES=4',
                Path('selftests/bench/fan/measure.sh').read_text(), COUNTED, (MAIN,),
                limit=3000),
@@ -332,6 +333,10 @@ def tests():
                        'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_congestion.sh '
                        'test_fuzz.sh test_outsider.sh test_tree.sh',
                        COUNTED, extended=True))
+    table.append(guest(MAIN, 'newest-sqlite',
+                       'POLL_MS=400 bash /selftests/net/newest_sqlite.sh /root/newest',
+                       {**COUNTED, 'VMFILES': 'build/sqlite/newest'},
+                       needs='build/sqlite/release build/sqlite/newest/gsock'))
     table.append(guest(MAIN, 'lock-mutants', 'POLL_MS=400 bash /selftests/net/lock_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/lock-mutants'},
                        needs='build/lock-mutants/list', extended=True))

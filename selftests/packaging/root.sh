@@ -1,39 +1,46 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash
-# A fresh Debian 12 in the directory $root, for scripts that run as root in the top
-# directory. debootstrap runs once, and its result stays in build/debian. MIRROR selects
-# the Debian mirror.
-: "${root:?}"
+# A fresh Debian in the directory $root, for scripts that run as root in the top directory.
+# $suite is its release, by default Debian 12. debootstrap runs once, and its result stays
+# in build/debian. MIRROR selects the Debian mirror.
+: "${root:?}" "${suite:=bookworm}"
 cache=$PWD/build/debian
 mirror=${MIRROR:-http://deb.debian.org}
 # The kernel of the roots in which the packages are installed.
 flavour=6.12-cloud-amd64
 
 bootstrap() {
-	local new=$cache/new
+	local new=$cache/$suite.new
 	rm -rf "$new"
 	mkdir -p "$new"/etc/{dpkg/dpkg.cfg.d,apt/apt.conf.d}
 	echo force-unsafe-io >"$new/etc/dpkg/dpkg.cfg.d/unsafe-io"
-	debootstrap --variant=minbase --include=make bookworm "$new" "$mirror/debian" || return
-	echo "deb $mirror/debian bookworm-updates main
-deb $mirror/debian-security bookworm-security main" >>"$new/etc/apt/sources.list"
+	debootstrap --variant=minbase --include=make "$suite" "$new" "$mirror/debian" || return
+	echo "deb $mirror/debian $suite-updates main
+deb $mirror/debian-security $suite-security main" >>"$new/etc/apt/sources.list"
 	{
 		apt-config dump Acquire::http Acquire::Check-Valid-Until Acquire::Check-Date
 		echo 'Acquire::Languages "none";'
 	} >"$new/etc/apt/apt.conf.d/host"
 	rm -f "$new"/var/cache/apt/archives/*.deb
-	mv "$new" "$cache/base"
+	mv "$new" "$cache/$suite"
 }
 
 # in_root COMMAND...: DKMS uses ccache if the root has it. All roots share that cache.
+# The root is entered with pivot_root, since a chroot cannot have user namespaces. Its
+# processes end with the command.
 in_root() {
 	# shellcheck disable=SC2016
-	unshare -m --propagation private sh -ec '
-		mount -t proc proc "$1/proc"
-		mount --bind "$2" "$1/var/cache/ccache"
-		root=$1
+	unshare --mount --propagation private --pid --kill-child sh -ec '
+		mount --bind "$1" "$1"
+		cd "$1"
+		mount -t proc proc proc
+		mount -t devpts -o ptmxmode=666 devpts dev/pts
+		mount -t tmpfs shm dev/shm
+		mount --bind "$2" var/cache/ccache
+		pivot_root . mnt
+		umount -l /mnt
 		shift 2
-		exec chroot "$root" "$@"' - "$root" "$cache/ccache" \
+		"$@"' - "$root" "$cache/ccache" \
 		env -i PATH=/usr/lib/ccache:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root \
 		DEBIAN_FRONTEND=noninteractive CCACHE_DIR=/var/cache/ccache "$@"
 }
@@ -46,9 +53,9 @@ add() {
 
 fresh_root() {
 	mkdir -p "$cache/ccache" "$(dirname "$root")"
-	(flock 9 && { [ -d "$cache/base" ] || bootstrap; }) 9>"$cache/lock" || return
+	(flock 9 && { [ -d "$cache/$suite" ] || bootstrap; }) 9>"$cache/lock" || return
 	rm -rf "$root"
-	cp -a "$cache/base" "$root" && cp /etc/resolv.conf "$root/etc/" &&
+	cp -a "$cache/$suite" "$root" && cp /etc/resolv.conf "$root/etc/" &&
 		mkdir "$root/var/cache/ccache" && in_root apt-get update -q
 }
 

@@ -1,0 +1,101 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# distros.sh [PATTERN]: runs README's commands as an ordinary user, in a fresh Debian 12 and
+# in a fresh Debian 13. SUITES selects the releases, and PATTERN the tests of `make check`.
+# Needs root and a Debian mirror. The logs are in build/distros, where the root of a release
+# that failed stays too. Prints TAP.
+set -u
+cd "$(dirname "$0")/../.." || exit
+pattern=${1-}
+top=$PWD/build/distros
+root=$top/root
+# shellcheck source=selftests/packaging/root.sh
+. selftests/packaging/root.sh
+# shellcheck source=selftests/lib/tap.sh
+. selftests/lib/tap.sh
+
+readonly DOWNLOAD_MAX_MB=400
+
+# A machine that can boot and has a compiler, with a user who has a copy of the sources.
+fresh_machine() {
+	fresh_root &&
+		add linux-image-cloud-amd64 initramfs-tools busybox systemd sudo gcc libc6-dev &&
+		in_root useradd --create-home reader &&
+		mkdir "$root/home/reader/gsock" || return
+	tar -c --exclude=./build --exclude=./.git . | tar -x -C "$root/home/reader/gsock" &&
+		in_root chown -R reader: /home/reader
+}
+
+# as_user LOG COMMAND...: run a command in the sources, with the PATH of an ordinary user.
+as_user() {
+	local log=$top/$suite-$1.log status=0
+	shift
+	in_root setpriv --reuid reader --regid reader --init-groups \
+		env -i -C /home/reader/gsock HOME=/home/reader PATH=/usr/local/bin:/usr/bin:/bin \
+		LANG=C.UTF-8 ${MIRROR:+"MIRROR=$MIRROR"} "$@" </dev/null >"$log" 2>&1 || status=$?
+	cat "$log"
+	return $status
+}
+
+installed_packages() { in_root dpkg-query -W; }
+
+# Print what decides how the machine boots, and which services it then starts.
+boot_state() {
+	(cd "$root" && find boot -type f -exec cksum {} + && find . boot -maxdepth 1 -type l -printf '%p %l\n' &&
+		find etc/systemd etc/rc?.d -type l) | sort
+}
+
+stops_without_sudo() {
+	installed_packages >"$tmp/packages"
+	! as_user no-sudo make demo &&
+		[ "$(grep -c 'sudo apt install .*qemu-system-x86' "$top/$suite-no-sudo.log")" = 1 ] &&
+		installed_packages | diff "$tmp/packages" -
+}
+
+# The user may run apt-get as root, and nothing else.
+allow_apt() {
+	echo 'reader ALL = NOPASSWD: SETENV: /usr/bin/apt-get' >"$root/etc/sudoers.d/reader"
+}
+
+# Print the megabytes that the apt commands of the demo have reported.
+demo_download() {
+	cat "$top/$suite-demo.log" "$root/home/reader/gsock/build/demo/prepare.log" | awk '
+		BEGIN { unit["B"] = 1e-6; unit["kB"] = 1e-3; unit["MB"] = 1; unit["GB"] = 1e3 }
+		$1 == "Fetched" { gsub(/,/, "", $2); sum += $2 * unit[$3] }
+		END { printf "%d\n", sum }'
+}
+
+install_privately() {
+	# shellcheck disable=SC2016 # The user's shell expands this.
+	as_user install bash -ec 'make -s install PREFIX=~/.local
+		~/.local/bin/gsock --version
+		export PKG_CONFIG_PATH=~/.local/lib/pkgconfig
+		cc tools/examples/tickets.c -o ~/tickets $(pkg-config --cflags --libs gsock-store)
+		! ldd ~/tickets | grep "not found"'
+}
+
+check_release() {
+	local megabytes
+	step "$suite: there is a fresh machine" fresh_machine || return
+	boot_state >"$tmp/boot"
+
+	step "$suite: without sudo, make demo shows one apt command and stops" stops_without_sudo
+	allow_apt
+	step "$suite: make demo" as_user demo make demo || return
+	megabytes=$(demo_download)
+	step "$suite: the demo has downloaded $megabytes MB" \
+		test "$megabytes" -gt 0 -a "$megabytes" -le $DOWNLOAD_MAX_MB
+	step "$suite: make install PREFIX=~/.local" install_privately
+
+	step "$suite: make check${pattern:+ T=$pattern}" as_user check make check "T=$pattern"
+	grep -E '^(# [0-9]+ s;|# [0-9]+ skipped|[0-9]+ passed)' "$top/$suite-check.log" | sed 's/^[# ]*/# /'
+	step "$suite: /boot and the enabled services are as before" diff "$tmp/boot" <(boot_state)
+}
+
+mkdir -p "$top"
+for suite in ${SUITES:-bookworm trixie}; do
+	root=$top/$suite
+	check_release
+	[ "$fails" != 0 ] || rm -rf "$root"
+done
+finish
