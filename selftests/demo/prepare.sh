@@ -2,16 +2,17 @@
 # shellcheck shell=bash
 # The set-up of `make demo` and `make play`, with a report of its progress.
 kernel=${VMKERNEL:-6.1}
+log=build/demo/prepare.log
 
 # stage TITLE TARGET...: make the targets, and print a dot every few seconds meanwhile.
 # The output of make is shown only if it fails.
 stage() {
-	local title=$1 log=build/demo/prepare.log began=$SECONDS
+	local title=$1 began=$SECONDS
 	shift
 	make -s -q "$@" 2>/dev/null && return
 
 	printf '%s ' "$title"
-	if make -s "$@" 2>&1 | tee "$log" | dots; then
+	if make -s "$@" 2>&1 | tee -a "$log" | dots; then
 		echo " $((SECONDS - began)) s"
 		return
 	fi
@@ -30,6 +31,7 @@ dots() {
 # prepare PROGRAM...: get a guest's kernel, and build the module and these programs of build/bin.
 prepare() {
 	mkdir -p build/demo
+	: >"$log"
 	stage "Downloading Debian's Linux $kernel for the guest into build/" \
 		"build/kernels/$kernel/release"
 	stage 'Building the module' "build/$kernel/gsock.ko"
