@@ -57,7 +57,7 @@ stub sudo 'exit 1'
 stops() { says 2 '^ +sudo apt install .*libnl-genl-3-dev' run demo && apt_was_idle; }
 check 'a user who may not use sudo is shown the command' stops
 
-stub sudo "echo sudo >>$tmp/calls; [ \"\$1\" = -n ] || exec env \"\$@\""
+stub sudo "echo sudo >>$tmp/calls; exec env \"\$@\""
 through_sudo() { installs_once demo && grep -B 1 -- '^-q install' "$tmp/calls" | grep -x sudo; }
 check 'a user who may use sudo installs through it' through_sudo
 

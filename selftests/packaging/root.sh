@@ -55,7 +55,7 @@ fresh_root() {
 	mkdir -p "$cache/ccache" "$(dirname "$root")"
 	(flock 9 && { [ -d "$cache/$suite" ] || bootstrap; }) 9>"$cache/lock" || return
 	rm -rf "$root"
-	cp -a "$cache/$suite" "$root" && cp /etc/resolv.conf "$root/etc/" &&
+	cp -a "$cache/$suite" "$root" && cp /etc/{resolv.conf,hosts} "$root/etc/" &&
 		mkdir "$root/var/cache/ccache" && in_root apt-get update -q
 }
 

@@ -224,13 +224,13 @@ stop() {
 	exit 1
 }
 
-# Set $as_root to the prefix of a privileged command. sudo may ask for a password.
+# Set $as_root to the prefix of a privileged command. sudo may ask for a password, and may
+# permit nothing but apt-get.
 become_root() {
 	as_root=(env)
 	[ "$(id -u)" != 0 ] || return 0
 	as_root=(sudo)
-	command -v sudo >/dev/null || return
-	sudo -n true 2>/dev/null || sudo true
+	command -v sudo >/dev/null && sudo apt-get --version >/dev/null
 }
 
 # Stop if the installation would change how the machine boots, or would remove a package.
