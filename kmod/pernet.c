@@ -28,6 +28,7 @@
 #include "member/wake.h"
 #include "node/alloc.h"
 #include "node/debugfs.h"
+#include "node/host.h"
 #include "node/run.h"
 #include "node/setup.h"
 #include "pernet.h"
@@ -173,6 +174,7 @@ static int __net_init gsk_net_init(struct net *net)
 		      XA_FLAGS_LOCK_BH | XA_FLAGS_ALLOC | XA_FLAGS_ACCOUNT);
 	INIT_WORK(&gn->work, gsk_net_work);
 	gsk_run_timer_init(gn);
+	gsk_host_net_init(gn);
 	return gsk_sysctl_init(gn);
 }
 
@@ -219,9 +221,12 @@ int gsk_pernet_init(void)
 	if (!gsk_wq)
 		return -ENOMEM;
 	err = register_pernet_device(&gsk_net_ops);
-	if (err)
+	if (err) {
 		destroy_workqueue(gsk_wq);
-	return err;
+		return err;
+	}
+	gsk_host_init();
+	return 0;
 }
 
 void gsk_pernet_exit(void)

@@ -20,6 +20,7 @@
 #include "admin/peer.h"
 #include "member/cred.h"
 #include "member/sockaddr.h"
+#include "node/host.h"
 #include "node/run.h"
 #include "node/setup.h"
 #include "transport/key.h"
@@ -41,7 +42,8 @@ static const struct nla_policy gsk_node_policy[] = {
 		NLA_POLICY_MAX(NLA_U32, GSOCK_PARTITION_NONE),
 	[GSOCK_A_NODE_HEARTBEAT_MS] = NLA_POLICY_RANGE(NLA_U32, 10, 10000),
 	[GSOCK_A_NODE_DETECT_MS] = { .type = NLA_U32 },
-	[GSOCK_A_NODE_STANDALONE] = NLA_POLICY_MAX(NLA_U32, 1),
+	[GSOCK_A_NODE_STANDALONE] =
+		NLA_POLICY_MAX(NLA_U32, GSOCK_STANDALONE_AUTO),
 	[GSOCK_A_NODE_FORCE] = NLA_POLICY_MAX(NLA_U32, 1),
 	[GSOCK_A_NODE_EPOCH_FLOOR] = { .type = NLA_U64 },
 	[GSOCK_A_NODE_VERSION] = NLA_POLICY_MAX(NLA_U32, U8_MAX),
@@ -276,7 +278,10 @@ static int gsk_node_check(struct gsk_net *gn, struct genl_info *info,
 static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 {
 	struct nlattr *cluster = info->attrs[GSOCK_A_NODE_CLUSTER];
+	struct nlattr *standalone = info->attrs[GSOCK_A_NODE_STANDALONE];
 	const char *name = cluster ? nla_data(cluster) : NULL;
+	bool automatic = standalone &&
+			 nla_get_u32(standalone) == GSOCK_STANDALONE_AUTO;
 	struct gpe_cfg cfg;
 	int err;
 
@@ -285,6 +290,12 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 				    "cluster name must be 1 to 63 printable characters");
 		return -EINVAL;
 	}
+	if (automatic && net_eq(gn->net, &init_net)) {
+		NL_SET_ERR_MSG_ATTR(info->extack, standalone,
+				    "auto follows the host, and this is the host; choose on or off");
+		return -EINVAL;
+	}
+
 	gsk_node_get_cfg(gn, &cfg);
 	err = gsk_node_parse(info, &cfg);
 	if (err)
@@ -294,15 +305,24 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 	err = gsk_node_check(gn, info, &cfg);
 	if (err)
 		return err;
+
+	/* The request was checked as "on", since the host may leave its cluster. */
+	if (automatic)
+		cfg.clustered = gsk_host_clustered(gn);
 	err = gsk_node_set_cfg(gn, &cfg);
 	if (err) {
 		NL_SET_ERR_MSG(info->extack, "invalid node settings");
-	} else if (name) {
+		return err;
+	}
+
+	if (standalone)
+		WRITE_ONCE(gn->standalone_auto, automatic);
+	if (name) {
 		strscpy(gn->cluster, name, sizeof(gn->cluster));
 		/* Forget the senders that were rejected under the old name. */
 		gsk_rejected_flush(gn);
 	}
-	return err;
+	return 0;
 }
 
 static int gsk_node_forget(struct gsk_net *gn, struct genl_info *info)
@@ -480,6 +500,7 @@ static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 {
 	struct gsk_net *gn = gsk_net(genl_info_net(info));
 	int err = gsk_node_start(gn);
+	bool host_changed;
 
 	if (err && err != -EINTR)
 		NL_SET_ERR_MSG(info->extack,
@@ -505,7 +526,12 @@ static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 	default:
 		err = gsk_addr_change(gn, info);
 	}
+	/* A request that has failed may still have added a peer. */
+	host_changed = gsk_node_config_changed(gn);
 	mutex_unlock(&gn->cfg_lock);
+
+	if (host_changed)
+		gsk_nodes_follow_host();
 	return err;
 }
 

@@ -76,6 +76,8 @@ static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_NODE_DETECT_MS,
 			div_u64(i->cfg.detect_ns, NSEC_PER_MSEC)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE, !i->cfg.clustered) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE_AUTO,
+			gn->standalone_auto) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_FORCE, i->cfg.forced) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_FLOOR, i->cfg.epoch_floor) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_VERSION, i->cfg.proto.set) ||

@@ -137,6 +137,10 @@ struct gsk_net_changed {
  * @cost: work done in the current critical section, see GSK_LOCK_BUDGET
  * @cfg_lock: protects bearers, peers and node settings; taken before @lock
  * @cluster: name of the cluster; under @cfg_lock
+ * @standalone_auto: nobody has configured the node, so it is standalone only while
+ *	its host is; see node/host.c. Written under @cfg_lock
+ * @creator_clustered: a container that belonged to a cluster has created the
+ *	namespace, directly or not; constant
  * @bearers: bearers, peers and transmit queues; allocated with @node and freed
  *	after it. See gsk_bearers()
  * @reserves: memory reserved for the engine; allocated and freed with @node
@@ -182,6 +186,8 @@ struct gsk_net {
 	u64 cost;
 	struct mutex cfg_lock;
 	char cluster[GROUP_NAME_MAX + 1];
+	bool standalone_auto;
+	bool creator_clustered;
 	struct gsk_bearers *bearers;
 	struct gsk_reserves *reserves;
 	struct gsk_quota *quota;

@@ -6,7 +6,6 @@
  */
 #include <linux/ctype.h>
 #include <linux/mm.h>
-#include <linux/module.h>
 #include <linux/random.h>
 #include <linux/siphash.h>
 #include <linux/slab.h>
@@ -16,6 +15,7 @@
 #include "member/user.h"
 #include "node/alloc.h"
 #include "node/debugfs.h"
+#include "node/host.h"
 #include "node/run.h"
 #include "node/setup.h"
 #include "transport/txqueue.h"
@@ -29,11 +29,6 @@
 #define GSK_NODE_KBYTES (544 + 3 * (long)num_possible_cpus())
 #define GSK_NODE_PEERS 64
 #define GSK_PEER_KBYTES (4 + (long)num_possible_cpus() / 24)
-
-static bool gsk_standalone = true;
-module_param_named(standalone, gsk_standalone, bool, 0444);
-MODULE_PARM_DESC(standalone, "0: the node of the initial namespace is "
-			     "suspended until it is configured");
 
 /* Store all GPE_CNT_N counters of the node in @val; zeros without a node. */
 void gsk_node_counters(struct gsk_net *gn, u64 *val)
@@ -93,7 +88,7 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 			.id = get_random_u32() % S32_MAX + 1,
 			.cluster = gsk_cluster_hash(gn->cluster),
 			.votes = 1,
-			.clustered = !gsk_standalone && net_eq(gn->net, &init_net),
+			.clustered = gsk_host_clustered(gn),
 			.heartbeat_ns = GPE_HEARTBEAT_NS,
 			.detect_ns = GPE_DETECT_NS,
 		},
@@ -110,8 +105,9 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 }
 
 /*
- * Create the node, which takes over @quota. Return 0, -ENOMEM, or -EEXIST if
- * another task has won the race.
+ * Create the node, which takes over @quota. Return 0, -ENOMEM, -EEXIST if
+ * another task has won the race, or -EAGAIN if the host has joined or left a
+ * cluster meanwhile.
  */
 static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 {
@@ -130,10 +126,12 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 	if (!node)
 		goto err_free;
 	spin_lock_bh(&gn->lock);
-	if (gn->bearers) {
+	/* gsk_node_follow_host() passes over a node that is not published yet. */
+	if (gn->bearers ||
+	    gpe_settings(node)->clustered != gsk_host_clustered(gn)) {
+		err = gn->bearers ? -EEXIST : -EAGAIN;
 		spin_unlock_bh(&gn->lock);
 		gpe_node_free(node);
-		err = -EEXIST;
 		goto err_free;
 	}
 	gn->run.out = out;
@@ -203,7 +201,9 @@ int gsk_node_start(struct gsk_net *gn)
 			return err;
 		}
 	}
-	err = gsk_node_new(gn, quota);
+	do {
+		err = gsk_node_new(gn, quota);
+	} while (err == -EAGAIN);
 	if (err)
 		gsk_node_uncharge(quota, 0);
 	return err == -EEXIST ? 0 : err;
@@ -241,4 +241,99 @@ void gsk_node_update_hostname(struct gsk_net *gn)
 	gsk_node_get_cfg(gn, &cfg);
 	gsk_host_name(cfg.host);
 	gsk_node_set_cfg(gn, &cfg);
+}
+
+/* Return true if the node has a bearer, a peer or expected votes. */
+static bool gsk_node_configured(struct gsk_net *gn)
+{
+	struct gpe_cfg cfg;
+	int err;
+
+	spin_lock_bh(&gn->lock);
+	cfg = *gpe_settings(gn->node);
+	cfg.clustered = false;
+	err = gpe_settings_check(gn->node, &cfg);
+	spin_unlock_bh(&gn->lock);
+	return err == -EBUSY;
+}
+
+/* With GSOCK_STANDALONE_AUTO, suspend or resume the node as its host requires. */
+static void gsk_node_follow_host(struct gsk_net *gn)
+{
+	struct gpe_cfg cfg;
+	bool differs;
+
+	lockdep_assert_held(&gn->cfg_lock);
+	if (!gn->standalone_auto)
+		return;
+
+	/* The lock orders this against the publication in gsk_node_new(). */
+	spin_lock_bh(&gn->lock);
+	differs = gn->node &&
+		  gpe_settings(gn->node)->clustered != gsk_host_clustered(gn);
+	spin_unlock_bh(&gn->lock);
+	if (!differs)
+		return;
+
+	gsk_node_get_cfg(gn, &cfg);
+	cfg.clustered = !cfg.clustered;
+	gsk_node_set_cfg(gn, &cfg);
+}
+
+/**
+ * gsk_node_config_changed() - update the relation between a node and its host
+ * @gn: a node whose configuration may have changed; its cfg_lock is held
+ *
+ * Return: true if @gn is the host, and has joined or left a cluster. The caller
+ * must then call gsk_nodes_follow_host() after it has dropped the lock.
+ */
+bool gsk_node_config_changed(struct gsk_net *gn)
+{
+	struct gpe_cfg cfg;
+
+	lockdep_assert_held(&gn->cfg_lock);
+	if (net_eq(gn->net, &init_net)) {
+		gsk_node_get_cfg(gn, &cfg);
+		if (cfg.clustered == gsk_host_clustered(gn))
+			return false;
+		gsk_host_set_clustered(cfg.clustered);
+		return true;
+	}
+
+	if (gsk_node_configured(gn))
+		WRITE_ONCE(gn->standalone_auto, false);
+	gsk_node_follow_host(gn);
+	return false;
+}
+
+/**
+ * gsk_nodes_follow_host() - apply the state of the host to all unconfigured nodes
+ *
+ * Context: Takes the cfg_lock of each namespace in turn, so none may be held.
+ * Concurrent calls agree, because each reads the host's state under that lock.
+ */
+void gsk_nodes_follow_host(void)
+{
+	struct net *net;
+
+	/* net_rwsem nests inside rtnl_mutex, so cfg_lock cannot be taken under it. */
+	rcu_read_lock();
+	for_each_net_rcu(net) {
+		struct gsk_net *gn;
+
+		/* The reference keeps @net on the list while this task sleeps. */
+		if (!maybe_get_net(net))
+			continue;
+		rcu_read_unlock();
+
+		gn = gsk_net(net);
+		mutex_lock(&gn->cfg_lock);
+		gsk_node_follow_host(gn);
+		mutex_unlock(&gn->cfg_lock);
+		cond_resched();
+
+		rcu_read_lock();
+		put_net(net);
+	}
+	rcu_read_unlock();
 }

@@ -224,7 +224,7 @@ standalone_is() { "${@:2}" gsockctl -j node show | grep -q "\"standalone\": *$1"
 ok 'the module can be loaded with standalone=0' insmod $ko standalone=0
 ok 'the node of the host is then not standalone' standalone_is false env
 ok 'a member there gets no view' test -z "$(echo | timeout 2 gsockctl cat x 2>/dev/null)"
-ok 'the node of a container is standalone' standalone_is true unshare -n
+ok 'nor is the node of a container' standalone_is false unshare -n
 ok 'the module can be unloaded' rmmod gsock
 ok 'the module can be loaded with the default family' insmod $ko
 ok 'the interface works with the default family' nested api_abi_layout

@@ -61,7 +61,7 @@ kill_leader() {
 }
 
 # Start the programs before or after the service. "standalone off" stands for the module
-# parameter, which applies to the initial namespace only; a map may even precede that.
+# parameter, which would apply to all nodes at once; a map may even precede that.
 boot() {
 	local when=$((RANDOM % 3))
 	link_up "$1" || return

@@ -12,7 +12,7 @@ cat >"$dir/bin/ssh" <<-END
 	#!/bin/sh
 	read -r pid <$dir/\$1.pid && shift && exec /bin/nsenter -t \$pid -m -u -n sh -c "\$*"
 END
-# All hosts share the module. Its parameter applies to the initial network namespace only.
+# All hosts share the module. Its parameter would apply to all of them at once.
 cat >"$dir/bin/modprobe" <<-'END'
 	#!/bin/sh
 	[ "$*" = 'gsock standalone=0' ] || exit
