@@ -204,7 +204,7 @@ check 'the service can be stopped nevertheless' service_stop 1
 rm -r /var/lib/gsock
 
 defaults() {
-	ctl 1 node set standalone on &&
+	ctl 1 node set standalone auto &&
 		diff <(ctl 1 save | grep -v ' id ') <(unshare -n gsockctl save | grep -v ' id ')
 }
 check 'an empty file gives the settings of a new node' defaults

@@ -268,7 +268,7 @@ expect 0 '^partition +none' node show
 json partition none node show
 expect 0 '' node set partition primary
 expect 1 'standalone: .*expected votes; remove them first$' node set standalone on
-expect 2 "standalone: 'yes' is not on or off" node set standalone yes
+expect 2 "standalone: 'yes' is not on, off or auto" node set standalone yes
 expect 2 'epoch-floor: .* out of range' node set epoch-floor 99999999999999999999
 expect 1 'version: this module speaks only versions' node set version 19
 expect 2 "version: 'new'" node set version new

@@ -301,6 +301,17 @@ void conf_print_endpoints(const struct conf *conf, FILE *f)
 	}
 }
 
+/* A rollback applies this word, so it must not turn the default into a choice. */
+static const char *standalone_word(const struct conf *conf,
+				   const struct gsock_rec *node)
+{
+	if (conf->peers.n)
+		return "off";
+	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE_AUTO))
+		return "auto";
+	return gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) ? "on" : "off";
+}
+
 void conf_print(const struct conf *conf, const struct gsock_rec *node, FILE *f)
 {
 	bool shared = false;
@@ -336,10 +347,7 @@ void conf_print(const struct conf *conf, const struct gsock_rec *node, FILE *f)
 		print_keys(&conf->keys.to, f);
 	if (!conf->bearers.n)
 		fprintf(f, "node set standalone %s\n",
-			gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) &&
-					!conf->peers.n ?
-				"on" :
-				"off");
+			standalone_word(conf, node));
 	conf_print_endpoints(conf, f);
 }
 

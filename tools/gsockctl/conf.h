@@ -88,7 +88,7 @@ struct setting {
  * @set: the node settings to change
  * @settings: the numbers in @set, indexed by attribute
  * @set_line: the last line with a node setting, or 0
- * @standalone_line: the line that sets "standalone on", or 0
+ * @standalone_line: the line that sets standalone to on or auto, or 0
  * @keys: the keys
  * @key_line: the last line with a key command, or 0
  * @use_line: the line with "key use", or 0

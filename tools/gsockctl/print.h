@@ -74,6 +74,8 @@ const char *process_text(unsigned int pid, char *buf);
 const struct gsock_rec *find_in_view(const struct gsock_rec *node, uint64_t id);
 /* Return the host name in attribute @attr, or "-" if it is unknown. */
 const char *host_text(const struct gsock_rec *rec, int attr);
+/* Return true if @node is not configured, and its host belongs to a cluster. */
+bool suspended_by_host(const struct gsock_rec *node);
 /* Format the votes, for example "2 of 3 votes present, 2 needed" if @of is 3. */
 #define VOTES_TEXT_MAX 80
 const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf);

@@ -18,6 +18,7 @@
 #include "conf.h"
 #include "confname.h"
 #include "main.h"
+#include "print.h"
 #include "resolve.h"
 #include "runstate.h"
 #include "cmd/bearer.h"
@@ -443,7 +444,8 @@ static int check_consistent(struct cmd *cmd)
 
 /*
  * Suspend a standalone node whose configuration has failed, or is incomplete. It
- * may be meant for a cluster, and must not confirm messages on its own.
+ * may be meant for a cluster, and must not confirm messages on its own, even if
+ * its host leaves a cluster later.
  */
 static void end_standalone(void)
 {
@@ -453,8 +455,10 @@ static void end_standalone(void)
 
 	check_alloc(gsock_set_new(&set) ? NULL : set);
 	if (!gsock_ctx_new(&ctx) && !gsock_node_get(ctx, &node) &&
-	    gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) &&
-	    !gsock_set_num(set, GSOCK_A_NODE_STANDALONE, 0) &&
+	    (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) ||
+	     suspended_by_host(node)) &&
+	    !gsock_set_num(set, GSOCK_A_NODE_STANDALONE,
+			   GSOCK_STANDALONE_OFF) &&
 	    !gsock_node_set(ctx, set))
 		fputs("gsockctl: this node is suspended until it is "
 		      "configured; to run it alone: gsockctl node set "
@@ -714,7 +718,7 @@ int save_run(struct cmd *cmd)
 	gsock_ctx_free(ctx);
 	if (!text)
 		return EXIT_REFUSED;
-	if (!strstr(text, "bearer add ") && !strstr(text, "standalone on"))
+	if (!strstr(text, "bearer add ") && strstr(text, "standalone off"))
 		fputs("gsockctl: warning: this node has no bearer, so this "
 		      "configuration leaves it suspended. If gsock.service is "
 		      "stopped, keep the old file\n",

@@ -32,6 +32,7 @@ static const struct field node_fields[] = {
 	{ "expected_local", GSOCK_A_NODE_EXPECTED_LOCAL, FIELD_NUM },
 	{ "partition", GSOCK_A_NODE_PARTITION, FIELD_PARTITION },
 	{ "standalone", GSOCK_A_NODE_STANDALONE, FIELD_BOOL },
+	{ "standalone_auto", GSOCK_A_NODE_STANDALONE_AUTO, FIELD_BOOL },
 	{ "forced", GSOCK_A_NODE_FORCE, FIELD_BOOL },
 	{ "epoch_floor", GSOCK_A_NODE_EPOCH_FLOOR, FIELD_ID },
 	{ "version", GSOCK_A_NODE_VERSION, FIELD_NUM },
@@ -92,6 +93,8 @@ static void show_quorum(const struct gsock_rec *node)
 							 "");
 	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
 		puts("standalone    on");
+	else if (suspended_by_host(node))
+		puts("standalone    off, because the host belongs to a cluster");
 }
 
 static void show_version(const struct gsock_rec *node)
@@ -345,14 +348,22 @@ static int fill_partition(const struct cmd *cmd, struct gsock_set *set,
 static int fill_standalone(const struct cmd *cmd, struct gsock_set *set,
 			   const char *value)
 {
-	bool on;
-	int ret = args_bool(cmd, "standalone", value, &on);
+	enum gsock_standalone mode;
 
-	if (ret)
-		return ret;
+	if (!strcmp(value, "on"))
+		mode = GSOCK_STANDALONE_ON;
+	else if (!strcmp(value, "off"))
+		mode = GSOCK_STANDALONE_OFF;
+	else if (!strcmp(value, "auto"))
+		mode = GSOCK_STANDALONE_AUTO;
+	else
+		return usage_error(
+			cmd, "standalone: '%s' is not on, off or auto", value);
+
 	if (cmd->conf)
-		cmd->conf->standalone_line = on ? cmd->line : 0;
-	return fill_num(cmd, set, GSOCK_A_NODE_STANDALONE, on);
+		cmd->conf->standalone_line =
+			mode == GSOCK_STANDALONE_OFF ? 0 : cmd->line;
+	return fill_num(cmd, set, GSOCK_A_NODE_STANDALONE, mode);
 }
 
 static int fill_setting(const struct cmd *cmd, struct gsock_set *set, size_t i,

@@ -306,6 +306,14 @@ void check_no_bearer(struct report *r)
 	else if (standalone)
 		add_msg(r->notes,
 			"single-node cluster: to join other nodes, run gsockctl peer add ADDRESS for each node, then gsockctl bearer add ADDRESS");
+	else if (suspended_by_host(r->now->node))
+		add_msg(r->problems,
+			"the host belongs to a cluster, but this network "
+			"namespace is not configured, so its groups are "
+			"suspended: use the host's network, or join the "
+			"cluster with gsockctl restore. For groups that are "
+			"separate from the cluster's: gsockctl node set "
+			"standalone on");
 	else
 		add_msg(r->problems,
 			"no bearer: groups are suspended: gsockctl restore, or "
