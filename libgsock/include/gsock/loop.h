@@ -11,6 +11,9 @@
  * A loop and its objects must be used by one thread at a time, and not in a child
  * after fork(2). Callbacks run only from gsock_loop_step(). They may start operations,
  * but must not call a function that blocks, or free the object that calls them.
+ *
+ * In a network namespace that is not configured, on a host that belongs to a cluster,
+ * every object fails with -ENOLINK, and gsock_loop_error() gives the remedy.
  */
 #ifndef GSOCK_LOOP_H
 #define GSOCK_LOOP_H

@@ -103,11 +103,42 @@ bool kit_lacks_quorum(struct gsock_loop *loop)
 	return lacks;
 }
 
+/* Fail with -ENOLINK if the kernel has suspended @node because of its host. */
+static int check_host(struct gsock_loop *loop, const struct gsock_rec *node)
+{
+	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE_AUTO) &&
+	    !gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
+		return kit_fail(
+			loop, -ENOLINK,
+			"the host belongs to a cluster, but this network "
+			"namespace is not configured: use the host's network; "
+			"or, for locks and stores that are separate from the "
+			"cluster's, run 'gsockctl node set standalone on' here");
+
+	loop->host_checked = true;
+	return 0;
+}
+
+int kit_check_host(struct gsock_loop *loop)
+{
+	struct gsock_rec *node;
+	int err;
+
+	/* The kernel enforces the rule. This only explains it, so once is enough. */
+	if (loop->host_checked || get_node(loop, &node))
+		return 0;
+
+	err = check_host(loop, node);
+	gsock_rec_free(node);
+	return err;
+}
+
 /*
  * Return true if /etc/gsock.conf has a bearer or a peer, or may have one that this user
- * cannot read. No other command begins with their letters.
+ * cannot read. No other command begins with their letters. The kernel cannot know of a
+ * file that was written after the module was loaded, and has not been applied.
  */
-static bool host_has_cluster(void)
+static bool file_describes_cluster(void)
 {
 	FILE *f = fopen("/etc/gsock.conf", "re");
 	bool found = false;
@@ -140,8 +171,11 @@ int kit_check_quorum(struct gsock_loop *loop)
 		 !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_LOCAL) &&
 		 !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED))
 		remedy = "expected-votes N";
+	err = check_host(loop, node);
 	gsock_rec_free(node);
-	if (standalone && host_has_cluster())
+	if (err)
+		return err;
+	if (standalone && file_describes_cluster())
 		return kit_fail(
 			loop, -ENOLINK,
 			"this node is a cluster of its own, but "

@@ -37,6 +37,7 @@ struct kit_watch {
  * @stepping: gsock_loop_step() is running
  * @single_threaded: the process has one thread, so the port may change the umask for
  *	an instant; set by the owner
+ * @host_checked: kit_check_host() has nothing more to check
  * @rx: the receive buffer of all sockets
  * @error: the text of gsock_loop_error()
  */
@@ -52,10 +53,16 @@ struct gsock_loop {
 	uint64_t serial;
 	bool stepping;
 	bool single_threaded;
+	bool host_checked;
 	struct gsock_rx *rx;
 	char error[KIT_ERROR_MAX];
 };
 
+/*
+ * Fail with -ENOLINK if this network namespace is not configured, and its host belongs to
+ * a cluster: a socket would then wait for ever. After one success, this costs nothing.
+ */
+int kit_check_host(struct gsock_loop *loop);
 /* Poll @watch for the EPOLL* @events. Pass 0 before closing the descriptor. */
 int kit_watch(struct gsock_loop *loop, struct kit_watch *watch,
 	      uint32_t events);

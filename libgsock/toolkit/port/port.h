@@ -197,7 +197,8 @@ struct kit_dest {
 
 /*
  * Join or connect. @ops must outlive the socket. Errors that the group reports arrive
- * through @ops->closed, and -EPERM if the owner of the group is not trusted.
+ * through @ops->closed, and -EPERM if the owner of the group is not trusted. Fails
+ * with -ENOLINK in an unconfigured network namespace on a host of a cluster.
  */
 int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 	     const struct kit_sock_ops *ops, void *arg, struct kit_sock **sock);

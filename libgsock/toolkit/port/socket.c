@@ -439,9 +439,13 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 	     const struct kit_sock_ops *ops, void *arg, struct kit_sock **sock)
 {
 	int type = config->dgram ? SOCK_DGRAM : SOCK_SEQPACKET;
-	struct kit_sock *s = malloc(sizeof(*s));
-	int err;
+	int err = kit_check_host(loop);
+	struct kit_sock *s;
 
+	if (err)
+		return err;
+
+	s = malloc(sizeof(*s));
 	if (!s)
 		return kit_fail(loop, -ENOMEM, "out of memory");
 	*s = (struct kit_sock){
