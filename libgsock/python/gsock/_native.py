@@ -157,7 +157,12 @@ class Status(ctypes.Structure):
         ("error", c_int),
         ("queued", c_uint32),
         ("own_bytes", c_uint32),
-        ("counters", c_uint64 * 6),
+        ("queued_bytes", c_uint64),
+        ("limit_bytes", c_uint64),
+        ("sent", c_uint64),
+        ("received", c_uint64),
+        ("filtered", c_uint64),
+        ("missed", c_uint64),
     ]
 
 
