@@ -303,5 +303,6 @@ if [ "$n" = 0 ]; then
 	echo "model: no case has '$only' in it" >&2
 	exit 2
 fi
+echo "1..$n"
 echo "model: $checked checked, $refuted mutants refuted, $failed failed"
 [ "$failed" = 0 ] && [ $((checked + refuted)) = "$n" ]

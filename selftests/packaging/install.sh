@@ -21,7 +21,7 @@ ok() { # ok NAME COMMAND...
 }
 
 ok 'make install succeeds' make -s install DESTDIR="$to" PREFIX=/usr
-for f in bin/gsockctl "$lib"/libgsock.{so,so.1,a} "$lib"/pkgconfig/gsock.pc \
+installed=(bin/gsockctl "$lib"/libgsock.{so,so.1,a} "$lib"/pkgconfig/gsock.pc \
 	include/gsock.h include/linux/group{,_netlink}.h share/ynl/specs/gsock.yaml \
 	lib/python3/dist-packages/gsock/__init__.py \
 	share/man/man{3/gsock.3,7/group.7,8/gsockctl.8} \
@@ -37,9 +37,15 @@ for f in bin/gsockctl "$lib"/libgsock.{so,so.1,a} "$lib"/pkgconfig/gsock.pc \
 	include/gsock/channel.h share/man/man1/gsock-channel.1 share/gsock/flow/atomic.flow \
 	share/bash-completion/completions/gsock{,ctl} share/doc/gsock/admin-guide.rst \
 	share/gsock/alerts.yml lib/systemd/system/gsock-{metrics,store-metrics@}.{service,timer} \
-	lib/systemd/system/gsock{,-epoch,-retry,-store@,-register@}.service; do
-	ok "$f is installed" test -s "$to/usr/$f"
-done
+	lib/systemd/system/gsock{,-epoch,-retry,-store@,-register@}.service)
+all_installed() {
+	local f status=0
+	for f in "${installed[@]}"; do
+		[ -s "$to/usr/$f" ] || { echo "# $f is missing"; status=1; }
+	done
+	return $status
+}
+ok 'programs, libraries, headers, manual pages and units are installed' all_installed
 ok 'the dissector is where Wireshark looks for it' \
 	test -s "$to$(tshark -G folders 2>/dev/null | sed -n 's/^Global Lua Plugins:\s*//p')/gsock.lua"
 ok 'etc/modprobe.d/gsock.conf is installed' \
@@ -113,4 +119,5 @@ uninstall() {
 		[ "$(cd "$to" && find etc usr ! -type d)" = etc/gsock.conf ]
 }
 ok 'make uninstall removes everything else' uninstall
+echo "1..$n"
 exit $failed

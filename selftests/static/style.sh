@@ -150,4 +150,5 @@ step 'the patch of the upgrade test applies' \
 step 'gsockctl(8) documents every JSON key' json_names
 step 'gsockctl(8) documents every counter' counter_names
 warn_long_files
+echo "1..$n"
 exit $failed

@@ -98,6 +98,18 @@ def catch(mutant, args, tmp):
     raise ValueError(f'it survives {first - 1} seeds')
 
 
+def all_apply(mutants):
+    """Print the mutants that no longer apply. This runs none of them, so it reports no case."""
+    stale = 0
+    for mutant in mutants:
+        try:
+            mutant.source()
+        except (OSError, ValueError) as error:
+            print(f'{mutant.part}: {mutant.name}: {error}')
+            stale += 1
+    return not stale
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -111,14 +123,16 @@ def main():
     if unknown := set(args.names) - {word for m in mutants for word in (m.name, m.part)}:
         sys.exit(f'there is no mutant or part {" ".join(sorted(unknown))}')
     mutants = [m for m in mutants if not args.names or {m.name, m.part} & set(args.names)]
+    if args.apply:
+        return not all_apply(mutants)
+
     failed = False
     print(f'1..{len(mutants)}')
     for n, mutant in enumerate(mutants, 1):
         title = f'{n} - {mutant.part}: {mutant.name}'
         try:
             with tempfile.TemporaryDirectory() as tmp:
-                mutant.source()
-                how = 'applies' if args.apply else catch(mutant, args, Path(tmp))
+                how = catch(mutant, args, Path(tmp))
             print(f'ok {title} # {how}', flush=True)
         except (OSError, ValueError) as error:
             print(f'not ok {title}: ' + str(error).replace('\n', '\n# '), flush=True)
