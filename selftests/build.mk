@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # The tests. suite.py lists them; kmod/docs/testing.rst explains them.
-.PHONY: check check-all check-list check-long check-debug check-dkms check-deb \
+.PHONY: quick check check-all check-list check-long check-debug check-dkms check-deb \
 	check-distros check-machines machines static layers model
 
 test_deps := $(B)/deps-test.stamp
@@ -16,14 +16,16 @@ SAN := -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all
 POPCNT := $(if $(filter x86_64,$(shell uname -m)),-mpopcnt)
 
 # T counts only on the command line: a T in the environment is unrelated.
-check check-all check-list check-distros: export CHECK_PATTERN := \
+quick check check-all check-list check-distros: export CHECK_PATTERN := \
 	$(if $(filter command,$(origin T)),$(value T))
 check: $(test_deps) ## run the tests, under QEMU where needed; T=REGEX selects some
 	@selftests/check.py -- "$$CHECK_PATTERN"
-check-all: $(B)/deps-test-all.stamp ## add all kernels, long tests and debug kernels; takes hours
-	@selftests/check.py --all -- "$$CHECK_PATTERN"
-check-list: ## list the names of the tests
+check-all: $(B)/deps-test-all.stamp ## add all kernels and long tests; takes hours, or MINUTES=n
+	@selftests/check.py --all $(if $(MINUTES),--minutes='$(MINUTES)') -- "$$CHECK_PATTERN"
+check-list: ## list the names of the tests, and when each last passed
 	@selftests/check.py --list -- "$$CHECK_PATTERN"
+quick: $(test_deps) ## run the short tests that need no guest
+	@selftests/check.py --quick -- "$$CHECK_PATTERN"
 
 include $(addprefix selftests/,$(addsuffix /build.mk,checker unit sim fuzz toolkit net bench vm debug))
 

@@ -1,19 +1,21 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0
-"""Builds and runs the tests of suite.py, for `make check` and `make check-all`.
+"""Builds and runs the tests of suite.py, for `make quick`, `check` and `check-all`.
 
 One make at a time builds the prerequisites, in the order of the table, and a test
 starts as soon as its own are there. The last line is "N passed, N failed". It counts
 the cases that the tests report as TAP or through cmocka; a test that reports none is
-one case.
+one case. A skipped case is neither passed nor failed.
 """
 import argparse
-import hashlib
+import contextlib
 import json
+import math
 import os
 import re
 import shutil
 import signal
+import subprocess
 import sys
 import time
 from collections import Counter
@@ -27,9 +29,16 @@ BUILD_LIMIT = 7200
 # Lists of what a guest contains. A shared guest gets what any of its tests asks for.
 CONTENTS = ('VMPROGRAMS', 'VMFILES', 'VMPYTHON')
 
+# The exit status with which a kselftest skips itself.
+KSFT_SKIP = 4
+
+# Lines of TAP, and their counterparts in the output of cmocka.
+PLAN = re.compile(r' *1\.\.(\d+) *(?:#|$)|\[=+\] .*Running (\d+) test')
 PASSED = re.compile(r' *(ok \d|\[       OK \])')
-SKIPPED = re.compile(r' *ok \d.*# SKIP')
 FAILED = re.compile(r' *(not ok \d|\[  FAILED  \] \w+$)')
+SKIPPED = re.compile(r' *ok \d.*# (?i:SKIP)|\[  SKIPPED \] \w+$')
+SKIPPED_ALL = re.compile(r' *1\.\.0 *# (?i:SKIP)')
+SKIP_REASON = re.compile(r' *(?:ok \d.*|1\.\.0 *)# (?i:SKIP) +(.+)')
 
 
 @dataclass
@@ -51,6 +60,8 @@ class Test:
     # Tests with the same `shared` name and the same `env`, but for CONTENTS, can run in
     # one guest.
     shared: str = ''
+    # `make quick` runs the test too. It needs no guest, and takes a few seconds.
+    quick: bool = False
 
 
 class Job:
@@ -91,63 +102,120 @@ def make_jobs(tests):
     return jobs
 
 
-def count(lines, status):
-    """The cases of one test, from its output and its exit status."""
-    cases = Counter()
+def results_of(lines):
+    """The lines that report a case. cmocka repeats some in its summary; those count once."""
+    results = []
     for line in lines:
+        repeated = line.startswith(('[  FAILED', '[  SKIPPED')) and line in results
+        if not repeated and any(kind.match(line) for kind in (PASSED, FAILED, SKIPPED)):
+            results.append(line)
+    return results
+
+
+def missed_plan(lines):
+    """Describes how the results of a test differ from its plan, or returns None.
+
+    A test may run several programs, whose plans add up. TAP without any plan is an
+    error, because that is the output of a script that has exited before its end.
+    """
+    plans = [int(plan[1] or plan[2]) for plan in map(PLAN.match, lines) if plan]
+    results = results_of(lines)
+    if not plans:
+        has_tap = any(not line.lstrip().startswith('[') for line in results)
+        return 'it printed no plan ("1..N")' if has_tap else None
+    if sum(plans) != len(results):
+        return f'it planned {sum(plans)} cases and reported {len(results)}'
+    if not results and not any(map(SKIPPED_ALL.match, lines)):
+        return 'it planned no case, and did not skip itself'
+    return None
+
+
+def count(lines, status):
+    """The numbers of passed, failed and skipped cases, from a test's output and exit status."""
+    cases = Counter()
+    for line in results_of(lines):
         if SKIPPED.match(line):
             cases['skipped'] += 1
-        elif PASSED.match(line):
-            cases['passed'] += 1
         elif FAILED.match(line):
             cases['failed'] += 1
-    if status and not cases['failed']:
+        # An indented line is a subtest, whose parent reports the pass again.
+        elif not line.startswith(' '):
+            cases['passed'] += 1
+    cases.update('skipped' for line in lines if SKIPPED_ALL.match(line))
+
+    if cases['failed']:
+        return cases
+    if status not in (0, KSFT_SKIP) or missed_plan(lines):
         cases['failed'] = 1
+    elif status == KSFT_SKIP and not cases['skipped']:
+        cases['skipped'] = 1
     return cases or Counter(passed=1)
 
 
-def count_shared(lines, test):
-    """The same for a test of a shared guest, between the marks of net/run.sh."""
+def shared_output(lines, test):
+    """The output and exit status of a test in a shared guest, from the marks of net/run.sh."""
     start = None
     for i, line in enumerate(lines):
         if line == f'# begin {test.command}':
             start = i
         end = re.search(rf'# end {re.escape(test.command)}: status (\d+)', line)
         if end and start is not None:
-            return count(lines[start:i], int(end[1]))
-    return Counter(failed=1)
+            return lines[start:i], int(end[1])
+    # The guest has ended before the test did.
+    return [], 1
 
 
-def tree_digest():
-    """Identifies the contents of the source tree."""
-    digest = hashlib.sha256()
-    for top, dirs, files in os.walk('.'):
-        ignored = ('.git', '__pycache__') + (('build',) if top == '.' else ())
-        dirs[:] = sorted(d for d in dirs if d not in ignored)
-        for path in (Path(top, f) for f in sorted(files)):
-            if path.is_file():
-                digest.update(f'{path} {os.access(path, os.X_OK)}\0'.encode())
-                digest.update(hashlib.sha256(path.read_bytes()).digest())
-    return digest.hexdigest()
+def current_commit():
+    """The abbreviated commit of the tree, with "-dirty" if a tracked file is modified."""
+    command = 'git describe --always --dirty --exclude="*"'
+    status, output = subprocess.getstatusoutput(command)
+    return 'an unknown commit' if status else output
 
 
 class Journal:
-    """The tests that have passed on this tree, so that a later run can omit them."""
+    """When and on which commit each test last passed. No edit of the tree removes an entry.
+
+    The file is a JSON object: {NAME: {"passed": RUN, "skipped": RUN}}. Either RUN may be
+    absent, and is {"time": seconds since 1970, "commit": text}.
+    """
 
     def __init__(self, path):
-        self.path, self.tree, self.passed = path, tree_digest(), {}
-        if path.exists():
-            old = json.loads(path.read_text())
-            if old['tree'] == self.tree:
-                self.passed = old['passed']
+        self.path, self.commit = path, current_commit()
+        self.entries = self.read()
 
-    def add(self, results):
-        if tree_digest() != self.tree:
-            return
-        self.passed.update(results)
-        new = self.path.with_suffix('.new')
-        new.write_text(json.dumps({'tree': self.tree, 'passed': self.passed}))
+    def read(self):
+        try:
+            return json.loads(self.path.read_text())
+        except (FileNotFoundError, ValueError):
+            return {}
+
+    def add(self, name, outcome):
+        """Records that the test has now 'passed' or 'skipped'."""
+        # Another run in this tree may have added entries meanwhile.
+        self.entries = self.read()
+        self.entries.setdefault(name, {})[outcome] = {'time': time.time(), 'commit': self.commit}
+        new = self.path.with_suffix(f'.{os.getpid()}')
+        new.write_text(json.dumps(self.entries, indent=1))
         new.replace(self.path)
+
+    def waiting_since(self, job):
+        """The oldest of the times at which the job's tests last passed; 0 for never.
+
+        A skip counts as a turn too. Otherwise a test that always skips itself would put
+        its whole guest first in every run.
+        """
+        def last_turn(test):
+            return max((run['time'] for run in self.entries.get(test.name, {}).values()),
+                       default=0)
+
+        return min(map(last_turn, job.tests))
+
+    def last_pass(self, name):
+        run = self.entries.get(name, {}).get('passed')
+        if not run:
+            return 'last pass: never'
+        date = time.strftime('%Y-%m-%d %H:%M', time.localtime(run['time']))
+        return f'last pass: {date} on {run["commit"]}'
 
 
 def summary(cases):
@@ -169,7 +237,7 @@ def explain(lines, log):
 class Runner:
     """Schedules the builds and the jobs, and adds up the results."""
 
-    def __init__(self, jobs, logs, journal):
+    def __init__(self, jobs, logs, journal, minutes):
         self.jobs, self.unbuilt, self.ready = jobs, list(jobs), []
         self.logs, self.journal = logs, journal
         self.built = set()
@@ -178,6 +246,9 @@ class Runner:
         self.niceness = 10 if any(job.realtime for job in jobs) else 0
         self.total, self.cpu = Counter(), Counter()
         self.failed, self.skipped = [], []
+        # No job starts after the deadline, except the first. Running jobs may finish.
+        self.deadline = time.monotonic() + 60 * minutes
+        self.any_started = False
 
     def spawn(self, lane, job, command, limit, env):
         suffix = '.build.log' if lane == 'build' else '.log'
@@ -193,6 +264,14 @@ class Runner:
     def busy(self, lane):
         return sum(entry[0] == lane for entry in self.running.values())
 
+    def out_of_time(self):
+        return self.any_started and time.monotonic() > self.deadline
+
+    def may_build(self):
+        # With a deadline, a build far ahead of the tests would probably be wasted.
+        far_ahead = self.deadline < math.inf and len(self.ready) >= PROCESSORS
+        return not (self.busy('build') or far_ahead or self.out_of_time())
+
     def start(self):
         """Starts whatever has its prerequisites and a free lane."""
         for job in list(self.unbuilt):
@@ -200,13 +279,18 @@ class Runner:
             if not missing:
                 self.unbuilt.remove(job)
                 self.ready.append(job)
-            elif not self.busy('build'):
+            elif self.may_build():
                 self.unbuilt.remove(job)
                 self.spawn('build', job, ['make', '-s', *missing], BUILD_LIMIT, {})
+            elif self.deadline < math.inf:
+                # Later jobs must not use up the time merely because they need no build.
+                break
+
         for job in sorted(self.ready, key=self.jobs.index):
             lane, width = ('realtime', 1) if job.realtime else ('batch', PROCESSORS)
-            if self.busy(lane) < width:
+            if self.busy(lane) < width and not self.out_of_time():
                 self.ready.remove(job)
+                self.any_started = True
                 self.spawn(lane, job, ['bash', '-c', job.command], job.limit, job.env)
 
     def build_ended(self, job, status, lines, log):
@@ -235,26 +319,47 @@ class Runner:
         for name in tests:
             print(f'ok - {name} # SKIP {reason}')
 
+    def test_ended(self, name, lines, status):
+        """Counts the cases of one test, and notes what it skipped."""
+        cases = count(lines, status)
+        if cases['skipped']:
+            reasons = dict.fromkeys(m[1] for m in map(SKIP_REASON.match, lines) if m)
+            self.skipped.append(f'# skipped in {name}: {"; ".join(reasons) or "no reason given"}')
+        return cases
+
     def job_ended(self, job, status, lines, log, times):
-        results = {t.name: count_shared(lines, t) if job.shared else count(lines, status)
+        outputs = {t.name: shared_output(lines, t) if job.shared else (lines, status)
                    for t in job.tests}
+        results = {name: self.test_ended(name, *output) for name, output in outputs.items()}
         bad = [name for name, cases in results.items() if cases['failed']]
         cases = sum(results.values(), Counter())
-        if status and not bad:
+        if status not in (0, KSFT_SKIP) and not bad:
             # The guest failed as a whole, for example with a warning of the kernel.
             cases['failed'] += 1
             bad = list(results)
         self.total += cases
         self.failed += bad
-        print(f'{"not ok" if bad else "ok"} - {job.name}: {summary(cases)} ({times})')
+
         if bad:
+            print(f'not ok - {job.name}: {summary(cases)} ({times})')
+            for name in bad:
+                if problem := missed_plan(outputs[name][0]):
+                    print(f'    {name}: {problem}')
+                print(f'    {name}: {self.journal.last_pass(name)}')
             explain(lines, log)
-        elif self.journal:
-            self.journal.add(results)
+            return
+
+        if cases['passed']:
+            print(f'ok - {job.name}: {summary(cases)} ({times})')
+        else:
+            print(f'ok - {job.name} # SKIP ({times})')
+        for name, cases in results.items():
+            self.journal.add(name, 'passed' if cases['passed'] else 'skipped')
 
     def reap(self):
         pid, status, usage = os.wait4(-1, 0)
         lane, job, log, began = self.running.pop(pid)
+        status = os.waitstatus_to_exitcode(status)
         cpu = usage.ru_utime + usage.ru_stime
         self.cpu['builds' if lane == 'build' else 'tests'] += cpu
         times = f'{time.monotonic() - began:.0f} s, CPU {cpu:.0f} s'
@@ -280,6 +385,9 @@ class Runner:
                 os.waitpid(pid, 0)
         print(f'# {time.monotonic() - began:.0f} s; CPU: builds {self.cpu["builds"]:.0f} s,',
               f'tests {self.cpu["tests"]:.0f} s')
+        left = sum(len(job.tests) for job in self.unbuilt + self.ready)
+        if left:
+            print(f'# The time is over; {left} tests were not started.')
         for line in self.skipped:
             print(line)
         if self.failed:
@@ -294,6 +402,10 @@ def select(tests, args):
         sys.exit(f'T={args.pattern} is not a regular expression: {error}')
     if not matching:
         sys.exit(f'No test matches T={args.pattern}. `make check-list` prints the names.')
+    if args.quick:
+        matching = [t for t in matching if t.quick]
+        if not matching:
+            sys.exit(f'No test of `make quick` matches T={args.pattern}. Use `make check T=...`.')
     chosen = [t for t in matching if args.all or args.list or not t.extended]
     if not chosen:
         sys.exit(f'Only tests of check-all match T={args.pattern}. Run them with '
@@ -301,33 +413,50 @@ def select(tests, args):
     return chosen
 
 
+def first_goal(test):
+    """The smallest goal of make that runs the test."""
+    if test.extended:
+        return 'check-all'
+    return 'quick' if test.quick else 'check'
+
+
+def duration(text):
+    """Parses the value of MINUTES."""
+    with contextlib.suppress(ValueError):
+        if float(text) > 0:
+            return float(text)
+    sys.exit(f'MINUTES={text} is not a positive number.')
+
+
 def main(tests, logs, argv=None):
     """Runs the tests that the arguments select; returns the exit status."""
     parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument('--quick', action='store_true', help='only the tests of `make quick`')
     parser.add_argument('--all', action='store_true',
-                        help='add the extended tests, omit those that have passed on this tree')
+                        help='add the extended tests; begin with the longest without a pass')
+    parser.add_argument('--minutes', type=duration, default=math.inf,
+                        help='start no test after this time')
     parser.add_argument('--list', action='store_true', help='only print the names')
     parser.add_argument('pattern', nargs='?', default='', help='regular expression for names')
     args = parser.parse_args(argv)
     tests = select(tests, args)
+    journal = Journal(Path(logs).with_name('journal.json'))
     if args.list:
         for t in tests:
-            print(f'{t.name:40} {"check-all" if t.extended else "check"}')
+            print(f'{t.name:40} {first_goal(t):10} {journal.last_pass(t.name)}')
         return 0
 
-    logs, journal, earlier = Path(logs + ('-all' if args.all else '')), None, {}
+    jobs = make_jobs(tests)
     if args.all:
-        journal = Journal(logs / 'passed.json')
-        earlier = {t.name: journal.passed[t.name] for t in tests if t.name in journal.passed}
-    if earlier:
-        print(f'# {len(earlier)} of {len(tests)} tests have passed on this tree already;',
-              f'remove {logs} to run them again')
-    elif not args.pattern and not (journal and journal.passed):
+        jobs.sort(key=journal.waiting_since)
+        logs += '-all'
+    elif not args.pattern and not args.quick:
         shutil.rmtree(logs, ignore_errors=True)
-    logs.mkdir(parents=True, exist_ok=True)
-    runner = Runner(make_jobs([t for t in tests if t.name not in earlier]), logs, journal)
+    Path(logs).mkdir(parents=True, exist_ok=True)
+
+    runner = Runner(jobs, Path(logs), journal, args.minutes)
     runner.run()
-    total = sum(map(Counter, earlier.values()), runner.total)
+    total = runner.total
     if total['skipped']:
         print(f'# {total["skipped"]} skipped')
     print(f'{total["passed"]} passed, {total["failed"]} failed')
@@ -339,7 +468,7 @@ if __name__ == '__main__':
     sys.dont_write_bytecode = True
     sys.stdout.reconfigure(line_buffering=True)
     # The makes of the tests inherit neither the caller's options nor its variables.
-    for variable in ('MAKEFLAGS', 'MAKELEVEL', 'MFLAGS', 'MAKEOVERRIDES', 'T'):
+    for variable in ('MAKEFLAGS', 'MAKELEVEL', 'MFLAGS', 'MAKEOVERRIDES', 'T', 'MINUTES'):
         os.environ.pop(variable, None)
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda number, _: sys.exit(128 + number))
