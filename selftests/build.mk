@@ -11,7 +11,10 @@ ENGINE_INC := -Iselftests -Iselftests/shim -Ikmod/engine -Iuapi
 engine_src := $(wildcard kmod/engine/*.c kmod/engine/*/*.c)
 shim_src := $(wildcard selftests/shim/*.c)
 host_src := $(wildcard selftests/host/*.c)
-SAN := -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all
+# Line tables are enough for stack traces. Full debug information would add a third to the
+# time of the compiler; TEST_DEBUG=-g includes it.
+TEST_DEBUG ?= -g1
+SAN := -O1 $(TEST_DEBUG) -fsanitize=address,undefined -fno-sanitize-recover=all
 # Use the population count instruction for node sets, as the kernel does.
 POPCNT := $(if $(filter x86_64,$(shell uname -m)),-mpopcnt)
 
@@ -47,7 +50,7 @@ check-machines: machines ### run a cluster under systemd on three machines, and 
 
 static: $(B)/linux/stamp ### checkpatch, shellcheck and the other source checks
 	@selftests/static/style.sh
-layers: $(unit_obj) $(B)/6.1/gsock.ko ### check that no layer uses a higher one
+layers: $(unit_obj) $(B)/6.12/gsock.ko ### check that no layer uses a higher one
 	@selftests/static/layers.sh $(B)
 model: $(test_deps) ### verify the Promela models; MODEL_ONLY=word
 	@MODEL_ONLY='$(MODEL_ONLY)' selftests/model/run.sh $(B)/model

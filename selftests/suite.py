@@ -7,7 +7,8 @@ These files are tests without an entry here:
   net/api/*.c     a program for the guest, unless a script or an entry runs it
 A guest has one CPU and runs in virtual time. To change that, put a line such as
 "check: VMICOUNT=0" or "check: VMICOUNT= VMSMP=2" into the file's first comment.
-"check: extended" leaves the test to `make check-all`.
+"check: extended" leaves the test to `make check-all`, and "check: debug" says that it
+needs a module with CONFIG_GSOCK_DEBUG.
 
 The order of the table is the order of building and starting: long tests come first,
 so that short ones fill the processors at the end.
@@ -24,6 +25,8 @@ from check import Test
 MAIN = '6.12'
 OTHERS = ('6.1', 'newest')
 SMOKE = ('api_socket', 'test_rmmod')
+# The module for this kernel is built as it is shipped; see NODEBUG_KERNELS in vm/build.mk.
+SHIPPED = '6.1'
 REALTIME_KERNELS = ('6.1-rt', 'newest-rt')
 # The module is only built for these.
 CONFIGURATIONS = ('6.12-rt', '6.1-i386', '6.1-noipv6')
@@ -99,11 +102,17 @@ def driver(name, command, script, settings, kernels=('6.1',), needs='', **more):
                 realtime=not settings['VMICOUNT'], **more)
 
 
+def check_options(path):
+    """The words of the "check:" line of a file."""
+    line = re.search(r'(?m)^[#/* ]+check: (.*?)[ */]*$', path.read_text()[:2000])
+    return shlex.split(line[1]) if line else []
+
+
 def net_test(kernel, path):
     """A file of selftests/net, which shares a guest with others."""
-    line = re.search(r'(?m)^[#/* ]+check: (.*?)[ */]*$', path.read_text()[:2000])
-    options = shlex.split(line[1]) if line else []
-    settings = {**COUNTED, **dict(o.split('=', 1) for o in options if o != 'extended')}
+    options = check_options(path)
+    variables = [o.split('=', 1) for o in options if o not in ('extended', 'debug')]
+    settings = {**COUNTED, **dict(variables)}
     realtime = not settings['VMICOUNT']
     command = path.name if path.suffix == '.sh' else test_name(path)
     needs, env = guest_needs(kernel, command, settings)
@@ -165,14 +174,19 @@ def extended(tests):
 
 
 def kernel_tests(kernel):
-    shared = [net_test(kernel, p) for p in net_files()]
+    files = [p for p in net_files() if kernel != SHIPPED or 'debug' not in check_options(p)]
+    shared = [net_test(kernel, p) for p in files]
     return sorted(shared + own_guests(kernel), key=lambda t: not t.realtime)
 
 
 def smoke_tests(kernel, names):
     """Tests in virtual time, whatever their files specify."""
     files = [f'{n}.sh' if n.startswith('test_') else n for n in names]
-    return guest(kernel, 'smoke', f'POLL_MS=200 /selftests/net/run.sh {" ".join(files)}', COUNTED)
+    run = f'POLL_MS=200 /selftests/net/run.sh {" ".join(files)}'
+    if kernel == SHIPPED:
+        # Only a module with CONFIG_GSOCK_DEBUG creates this directory.
+        run = f'! ls -d /sys/kernel/debug/gsock 2>/dev/null && {run}'
+    return guest(kernel, 'smoke', run, COUNTED)
 
 
 def make(name, arguments, needs, **more):
@@ -184,25 +198,25 @@ def host_tests():
     # Runs of the fuzzers share their directories.
     fuzz = 'flock build/fuzz.lock make -s'
     return [
-        Test('static', 'selftests/static/style.sh quick'),
+        Test('static', 'selftests/static/style.sh quick', quick=True),
         Test('ynl', 'selftests/static/ynl.sh', 'build/ynl/stamp'),
         make(f'{MAIN}/sparse', f'sparse KERNELS={MAIN}', f'build/{MAIN}/gsock.ko'),
-        make('sim/scenarios', 'sim-scenarios SCENARIO_SEEDS=3', 'build/sim'),
-        make('sim/seeds', 'sim SEEDS=500 FIRST=1', 'build/sim'),
+        make('sim/scenarios', 'sim-scenarios SCENARIO_SEEDS=1', 'build/sim'),
+        make('sim/seeds', 'sim SEEDS=500 FIRST=1', 'build/sim', quick=True),
         make('scale/small', 'scale ONLY=small', 'build/scale/scale'),
         Test('bench-usage', 'selftests/bench/test_usage.sh', 'build/scale/scale'),
         Test('fuzz', f'{fuzz} fuzz', 'fuzz-programs'),
         make('sim/asan', 'sim-asan', 'build/sim-asan'),
-        make('layers', 'layers', 'build/unit/engine.a build/6.1/gsock.ko'),
+        make('layers', 'layers', 'build/unit/engine.a build/6.12/gsock.ko'),
         Test('install', 'selftests/packaging/install.sh', 'lib tools'),
-        Test('gsock-usage', 'selftests/lib/gsock_usage.sh', 'lib tools'),
+        Test('gsock-usage', 'selftests/lib/gsock_usage.sh', 'lib tools', quick=True),
         Test('gsock-flow', 'selftests/lib/gsock_flow.sh', 'lib tools'),
-        Test('python-abi', 'selftests/lib/python_abi.py', 'lib'),
+        Test('python-abi', 'selftests/lib/python_abi.py', 'lib', quick=True),
         Test('apt', 'selftests/packaging/apt.sh'),
         Test('install-private', 'selftests/packaging/private.sh', 'lib tools'),
-        Test('runner', 'selftests/test_check.py'),
+        Test('runner', 'selftests/test_check.py', quick=True),
     ] + [
-        Test(name, f'build/{name}', f'build/{name}')
+        Test(name, f'build/{name}', f'build/{name}', quick=True)
         for name in sorted(f'unit/{p.parent.name}/{p.stem}'
                            for pattern in ('unit/*/test_*.c', 'checker/test_*.c')
                            for p in Path('selftests').glob(pattern))
@@ -212,7 +226,7 @@ def host_tests():
         make('scale/all', 'scale', 'build/scale/scale'),
         make('coverage', 'coverage', ''),
         make('6.1/sparse', 'sparse KERNELS=6.1', 'build/6.1/gsock.ko'),
-        make('sim/more-scenarios', 'sim-scenarios SCENARIO_SEEDS=7 FIRST=4', 'build/sim'),
+        make('sim/more-scenarios', 'sim-scenarios SCENARIO_SEEDS=9 FIRST=2', 'build/sim'),
         make('sim/slices', 'sim-slices SEEDS=300 FIRST=20001', 'build/sim-slices'),
         make('sim/big', 'sim-big', 'build/sim'),
         # These test the checkers, with deliberate faults in the engine or in histories.
@@ -233,17 +247,18 @@ def toolkit_tests():
     """The toolkit's simulator has a test for each part that defines scripts."""
     sources = ''.join(p.read_text() for p in Path('selftests/toolkit').glob('*.c'))
     parts = sorted(set(re.findall(r'(?m)^SIM_(?:SCENARIO|RANDOM)\((\w+),', sources)))
-    return [Test(f'kit/sim/{part}', f'build/kit-sim ^{part}/', 'build/kit-sim')
+    return [Test(f'kit/sim/{part}', f'build/kit-sim ^{part}/', 'build/kit-sim', quick=True)
             for part in parts] + [
         Test('kit/harness', 'selftests/toolkit/test_harness.sh', 'build/kit-sim'),
         Test('kit/figures', 'build/bench/bench_kit -q', 'build/bench/bench_kit'),
-        Test('kit/linear', 'build/kit/test_linear', 'build/kit/test_linear'),
+        Test('kit/linear', 'build/kit/test_linear', 'build/kit/test_linear', quick=True),
         make('kit/fuzz', 'kit-fuzz', 'build/kit-fuzz'),
         Test('kit/mutants-apply', 'selftests/toolkit/mutants.py --apply && '
-             'selftests/toolkit/mutants.py --apply --dir selftests/net'),
+             'selftests/toolkit/mutants.py --apply --dir selftests/net', quick=True),
     ] + extended([
         make('kit/mutants', 'kit-mutants', 'build/kit-sim', limit=3600),
         Test('kit/figures-full', 'build/bench/bench_kit', 'build/bench/bench_kit', limit=3600),
+        make('kit/more-fuzz', 'kit-fuzz FUZZ_SECONDS=5', 'build/kit-fuzz'),
         make('kit/more-seeds', 'kit-sim KIT_SEEDS=100 FIRST=1001', 'build/kit-sim', limit=7200),
     ])
 

@@ -6,7 +6,7 @@
 #
 #	layers.sh [BUILD]
 #
-# BUILD (build) holds the engine's objects of the unit tests and the module for 6.1.
+# BUILD (build) holds the engine's objects of the unit tests and the module for 6.12.
 set -u
 cd "$(dirname "$0")/../.." || exit
 build=${1:-build}
@@ -39,7 +39,7 @@ handover='kmod/transport/udp_rx.c kmod/node/run'
 uses() {
 	local f dir
 	for f in kmod/*.c kmod/*/*.c kmod/engine/*/*.c; do
-		dir=$build/6.1
+		dir=$build/6.12
 		[[ $f != kmod/engine/* ]] || dir=$build/unit/obj
 		nm -g "$dir/${f%.c}.o" >"$tmp/nm" || return 1
 		sed "s,^,$f ," "$tmp/nm"

@@ -36,7 +36,7 @@ cflags-6.1-noipv6 := -include $(CURDIR)/selftests/vm/noipv6.h
 # Without tail calls, a stack trace shows the function that allocates.
 cflags-kasan := -fno-optimize-sibling-calls
 # These are built like the shipped module, without captures and test hooks.
-NODEBUG_KERNELS := 6.1-rt 6.1-noipv6
+NODEBUG_KERNELS := 6.1 6.1-rt 6.1-noipv6
 # Three kernels use precompiled headers; the others use Kbuild as it is shipped.
 $(foreach k,$(KERNELS) $(BUILD_KERNELS) $(NEWEST_KERNELS) $(DEBUG_KERNELS), \
 	$(eval $(call module_rule,$(k),W=1 GSOCK_CFLAGS='$(strip $(werror) $(KDEBUG) $(cflags-$(k)))' \
@@ -48,8 +48,9 @@ module-others: $(BUILD_KERNELS:%=$(B)/%/gsock.ko) ### for PREEMPT_RT, i386 and w
 
 sparse: module-tests ### run sparse on the module
 	@for k in $(KERNELS); do \
+		case ' $(NODEBUG_KERNELS) ' in *" $$k "*) debug=n ;; *) debug=y ;; esac; \
 		$(MAKE) --no-print-directory -C $(call kdir,$$k) M=$(abspath $(B))/$$k W=1 \
-			GSOCK_CFLAGS='$(werror) $(KDEBUG)' CONFIG_GSOCK_DEBUG=y \
+			GSOCK_CFLAGS='$(werror) $(KDEBUG)' CONFIG_GSOCK_DEBUG=$$debug \
 			C=2 CF=-D__CHECK_ENDIAN__ modules \
 			>$(B)/sparse-$$k.log 2>&1 || { cat $(B)/sparse-$$k.log; exit 1; }; \
 		if grep -E 'kmod/.*(warning|error):' $(B)/sparse-$$k.log; then exit 1; fi; \
