@@ -99,21 +99,22 @@ bench-store: $(B)/bench/bench_store $(call with_etcd,$(etcd_bin)/etcd)
 	@$(if $(word 2,$(SYSTEMS)),,echo 'only $(SYSTEMS) was measured; other figures are from earlier runs')
 	@awk -v parts='$(store_parts)' -f selftests/bench/store/table.awk $(B)/bench/figures
 
-$(eval $(call compile_rule,$(B)/obj/cost,@$$(CC) -O2 -g $(POPCNT) $(WARN) $(UNIT_INC),$(test_deps)))
-$(B)/cost/cost: $(call objects,$(B)/obj/cost, \
-		selftests/bench/cost.c $(unit_lib_src) $(engine_src) $(shim_src))
+$(eval $(call compile_rule,$(B)/obj/cost,@$$(CC) $(SIM_CFLAGS) $(WARN) $(UNIT_INC),$(test_deps)))
+optimized_engine := $(call objects,$(B)/obj/sim,$(engine_src) $(shim_src))
+$(B)/cost/cost: $(call objects,$(B)/obj/cost,selftests/bench/cost.c $(unit_lib_src)) \
+		$(optimized_engine)
 	@mkdir -p $(@D)
 	@$(CC) -Wl,--wrap=gpe_step $^ -o $@ -lcmocka
 cost: $(B)/cost/cost ### instructions per message; fails 5 % above the baseline; COST_KEEP=1
 	@COST_KEEP=$(COST_KEEP) selftests/bench/cost.sh $<
 
-scale_src := $(wildcard selftests/bench/scale/*.c) $(host_src) $(engine_src) $(shim_src)
-$(B)/scale/scale: $(call objects,$(B)/obj/cost,$(scale_src))
+scale_src := $(wildcard selftests/bench/scale/*.c) $(host_src)
+$(B)/scale/scale: $(call objects,$(B)/obj/cost,$(scale_src)) $(optimized_engine)
 	@mkdir -p $(@D)
 	@$(CC) -Wl,--wrap=gpe_alloc $^ -o $@
 $(eval $(call compile_rule,$(B)/obj/scale-1024,@$$(CC) -O2 -g -DGPE_NODES_MAX=1024 $(POPCNT) \
 	$(WARN) $(UNIT_INC),$(test_deps)))
-$(B)/scale/scale-1024: $(call objects,$(B)/obj/scale-1024,$(scale_src))
+$(B)/scale/scale-1024: $(call objects,$(B)/obj/scale-1024,$(scale_src) $(engine_src) $(shim_src))
 	@mkdir -p $(@D)
 	@$(CC) -Wl,--wrap=gpe_alloc $^ -o $@
 # Above 256 nodes, a run needs the engine with wider sets.

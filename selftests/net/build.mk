@@ -4,7 +4,7 @@
 .PHONY: selftests
 
 NET_CFLAGS := $(WARN) -Wno-unused-parameter -Wno-sign-compare $(LIB_INC) -Iselftests/net/lib \
-	-I$(B)/linux/tools/testing/selftests
+	$(TEST_DEBUG) -I$(B)/linux/tools/testing/selftests
 api_bin := $(patsubst selftests/net/api/%.c,$(B)/bin/api_%,$(wildcard selftests/net/api/*.c))
 helper_bin := $(patsubst selftests/net/helpers/%.c,$(B)/bin/%, \
 	$(wildcard selftests/net/helpers/*.c))

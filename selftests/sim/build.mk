@@ -15,9 +15,11 @@ $(B)/$(1): $(call objects,$(B)/obj/$(1),$(3)) $(4)
 	@$$(CC) $(2) $$^ -o $$@
 endef
 
-# Link-time optimization saves a quarter of the hours that sim-long takes.
-SIM_CFLAGS := -O2 -g -flto=auto $(POPCNT)
+# The programs of `make cost` and `make scale` link these objects of the engine too.
+SIM_CFLAGS := -O2 $(TEST_DEBUG) $(POPCNT)
 $(eval $(call sim_rule,sim,$(SIM_CFLAGS),$(sim_src) $(sim_lib_src)))
+# Link-time optimization saves a quarter of the hours that sim-long takes.
+$(eval $(call sim_rule,sim-lto,$(SIM_CFLAGS) -flto=auto,$(sim_src) $(sim_lib_src)))
 
 # These variants open one group of a new epoch per step, so that any event can occur
 # between two groups.
@@ -62,7 +64,7 @@ sim-big: $(B)/sim ### random runs with up to 80 nodes, 200 groups
 sim-pauses: $(B)/sim ### false suspicions and detection latency for several timeouts
 	@$< --pauses
 # $(B)/sim-long.FIRST records the progress.
-sim-long: $(B)/sim ### 300,000 seeds, resumable; FIRST= LONG=seeds JOBS= PIECES=minutes
+sim-long: $(B)/sim-lto ### 300,000 seeds, resumable; FIRST= LONG=seeds JOBS= PIECES=minutes
 	@FIRST=$(FIRST) SEEDS=$(LONG) selftests/sim/long.sh $< $(B)/sim-long.$(FIRST)
 sim-self: $(B)/sim $(B)/sim-mutants ### test the simulator's options and failure reports
 	@selftests/sim/test_sim.sh $^

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# style.sh [quick]: static checks of the sources. Prints TAP. "quick" omits checkpatch,
-# which takes twice as long as the rest.
+# style.sh [quick]: static checks of the sources. Prints TAP. "quick" omits the two
+# slowest: checkpatch, and the analysis of each script together with the files that it sources.
 set -u
 cd "$(dirname "$0")/../.." || exit
 n=0 failed=0
@@ -69,9 +69,18 @@ unit_test_names() {
 	return "$bad"
 }
 
+# scripts [quick]
 scripts() {
-	shellcheck -x -e SC2317,SC2001 selftests/**/*.sh tools/*/*.sh .ci/run \
-		tools/packaging/debian/*.{postinst,prerm,postrm}
+	local ignored=SC2317,SC2001
+	local files=(selftests/**/*.sh tools/*/*.sh .ci/run
+		tools/packaging/debian/*.{postinst,prerm,postrm})
+
+	if [ "${1-}" != quick ]; then
+		shellcheck -x -e $ignored "${files[@]}"
+		return
+	fi
+	# A file on its own seems to have variables that are unused or never assigned.
+	printf '%s\n' "${files[@]}" | xargs -n 1 shellcheck -e $ignored,SC1091,SC2034,SC2153,SC2154
 }
 
 pyflakes() {
@@ -140,7 +149,7 @@ step 'each unit test is named after the file that it tests' unit_test_names
 step 'files include and call only what they may' selftests/static/includes.sh
 step 'no retired word is used' selftests/static/words.sh
 step 'the documents name only identifiers and files that exist' selftests/static/references.sh
-step 'shellcheck' scripts
+step 'shellcheck' scripts "${1-}"
 step 'pyflakes' pyflakes
 [ "${1-}" = quick ] || step 'checkpatch --strict' patch
 step 'groff has no warning about the manual pages' manuals

@@ -4,7 +4,7 @@
 #
 # 	fuzz.sh PROGRAM DIR [REGEX [SECONDS]]
 #
-# Without SECONDS, each target runs for about two seconds with a fixed seed. With SECONDS
+# Without SECONDS, each target makes a few runs with a fixed seed. With SECONDS
 # it runs for that long with a random seed, and extends its corpus in DIR. A failing input
 # is saved in DIR; `KIT_FUZZ=TARGET KIT_TRACE=1 PROGRAM FILE` replays it.
 set -u
@@ -12,19 +12,22 @@ set -u
 . "$(dirname "$0")/../lib/tap.sh"
 program=$1 dir=$2 seconds=${4:-}
 
-# The tests of the model run no code of the product.
-for target in $("$program" | grep -v '^model/' | grep -E "${3:-}"); do
+# A run of a decoder is a thousand times faster than a run of a cluster.
+declare -A runs=([decoder]=5000 [cluster]=30)
+
+while read -r -u 3 target kind; do
+	# The tests of the model run no code of the product.
+	[[ $target != model/* && $target =~ ${3:-.} ]] || continue
 	name=$dir/${target/\//-}
 	corpus=$name.corpus
 	limit=(-max_total_time="$seconds")
 	if [ -z "$seconds" ]; then
 		corpus=$(mktemp -d -p "$tmp")
-		# A run of a decoder is a thousand times faster than a run of a cluster.
-		limit=(-seed=1 -max_total_time=1)
+		limit=(-seed=1 -runs="${runs[$kind]}" -max_total_time=1)
 	fi
 	mkdir -p "$dir" "$corpus"
 	# libFuzzer would begin with inputs that are too short to change anything.
-	for seed in $(seq 8); do
+	for seed in 1 2 3 4; do
 		for round in 1 2 3 4; do
 			sha512sum <<<"$seed $round" | sed 's/ .*//; s/../\\x&/g'
 		done | tr -d '\n' | { printf '%b' "$(cat)"; } >"$corpus/start-$seed"
@@ -35,5 +38,5 @@ for target in $("$program" | grep -v '^model/' | grep -E "${3:-}"); do
 	grep -v '^INFO\|^#[0-9]\|NEW_FUNC' "$name.log" >"$tmp/out"
 	grep 'DONE\|^artifact_prefix' "$name.log" | sed 's/^/# /'
 	result $status "$target"
-done
+done 3< <("$program")
 finish

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * The libFuzzer target. KIT_FUZZ names the test to fuzz; without it, the program lists
- * the names. KIT_TRACE=1 prints the trace. The first byte of an input is the seed.
+ * the names and kinds. KIT_TRACE=1 prints the trace. An input's first byte is the seed.
  */
 #include "internal.h"
 
@@ -16,7 +16,8 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 		if (t->kind == SIM_KIND_SCENARIO)
 			continue;
 		if (!name)
-			puts(t->name);
+			printf("%s %s\n", t->name,
+			       t->kind == SIM_KIND_FUZZER ? "decoder" : "cluster");
 		else if (!strcmp(t->name, name))
 			target = t;
 	}

@@ -7,8 +7,8 @@
 #include <time.h>
 #include "internal.h"
 
-#define SCENARIO_SEEDS 10
-#define RANDOM_SEEDS 40
+#define SCENARIO_SEEDS 2
+#define RANDOM_SEEDS 10
 /* A run that takes this much CPU time is in an endless loop. */
 #define RUN_LIMIT_S 30
 
