@@ -26,9 +26,14 @@ $(B)/guest/busybox: | $(guest_deps)
 	@$(unpack_packages) $@.package busybox-static
 	@mv $@.package/bin/busybox $@
 	@rm -r $@.package
-# No guest boots without it.
+# Scripts fork thousands of times, which under emulation costs less with a static shell.
+$(B)/guest/bash: | $(guest_deps)
+	@$(unpack_packages) $@.package bash-static
+	@mv $@.package/bin/bash-static $@
+	@rm -r $@.package
+# No guest boots without them.
 $(patsubst %,$(B)/kernels/%/release,$(KERNELS) 6.1-rt $(NEWEST_KERNELS) $(DEBUG_KERNELS)): \
-	| $(B)/guest/busybox
+	| $(B)/guest/busybox $(B)/guest/bash
 
 # Debug information takes 40 % of the build time. KDEBUG=-g includes it.
 KDEBUG ?= -g0

@@ -58,7 +58,8 @@ put_tools() {
 		return
 	fi
 	cp "$build/guest/busybox" "$root/bin/"
-	for p in ip tc tipc bash flock comm; do
+	install -D "$build/guest/bash" "$root/usr/bin/bash"
+	for p in ip tc tipc flock comm; do
 		put "$(command -v $p)" "$root"
 	done
 	# Tools for tests of privileges and priorities, if the host has them.
