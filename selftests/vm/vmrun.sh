@@ -150,9 +150,13 @@ put_python() {
 	put /lib/x86_64-linux-gnu/libgcc_s.so.1 "$root" lib/x86_64-linux-gnu
 	lib=$(/usr/bin/python3 -c 'import os; print(os.path.dirname(os.__file__))')
 	mkdir -p "$root$lib"
-	cp -r "$lib"/*.py "$lib"/{collections,encodings,json,re,importlib,ctypes} \
-		"$lib"/{asyncio,concurrent,logging} \
+	# Compiling these modules takes ten seconds under emulation. The host's bytecode is
+	# valid only if the sources keep their times.
+	cp -r --preserve=timestamps "$lib"/*.py "$lib"/{asyncio,concurrent,logging} \
+		"$lib"/{collections,encodings,json,re,importlib,ctypes} \
 		"$top/libgsock/python/gsock" "$root$lib/"
+	[ ! -d "$lib/__pycache__" ] || cp -r "$lib/__pycache__" "$root$lib/"
+	/usr/bin/python3 -m compileall -q "$root$lib/gsock"
 	cp "$top"/tools/examples/*.py "$root/usr/bin/"
 	mkdir -p "$root$lib/lib-dynload"
 	for f in "$lib"/lib-dynload/{_ctypes,_contextvars,_json,_struct,_socket,select,array,math}*; do
