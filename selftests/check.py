@@ -24,7 +24,7 @@ from pathlib import Path
 
 PROCESSORS = len(os.sched_getaffinity(0))
 # A boot takes some seconds, so this many tests share a guest.
-TESTS_PER_GUEST = 10
+TESTS_PER_GUEST = 15
 BUILD_LIMIT = 7200
 # Lists of what a guest contains. A shared guest gets what any of its tests asks for.
 CONTENTS = ('VMPROGRAMS', 'VMFILES', 'VMPYTHON')

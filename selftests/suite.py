@@ -10,6 +10,9 @@ A guest has one CPU and runs in virtual time. To change that, put a line such as
 "check: extended" leaves the test to `make check-all`, and "check: debug" says that it
 needs a module with CONFIG_GSOCK_DEBUG.
 
+`make check` has each kind of fault at least once. Further seeds, larger volumes, and the
+same faults on other kernels or against other programs are extended.
+
 The order of the table is the order of building and starting: long tests come first,
 so that short ones fill the processors at the end.
 """
@@ -21,7 +24,8 @@ from pathlib import Path
 
 from check import Test
 
-# `make check` runs the guest's tests on MAIN, and only SMOKE on the OTHERS.
+# `make check` runs the guest's tests on MAIN, and SMOKE on SHIPPED. `make check-all` runs
+# them all on the OTHERS too.
 MAIN = '6.12'
 OTHERS = ('6.1', 'newest')
 SMOKE = ('api_socket', 'test_rmmod')
@@ -129,8 +133,9 @@ def own_guests(kernel):
     """The tests that do not share a guest."""
     out = f'build/vm/{kernel}-test_chaos.out'
     return [
+        # The script goes on until it has injected every kind of fault.
         guest(kernel, 'test_chaos',
-              'CHAOS_KEEP=1 CHAOS_SECONDS=30 bash /selftests/net/test_chaos.sh',
+              'CHAOS_KEEP=1 CHAOS_SECONDS=10 bash /selftests/net/test_chaos.sh',
               PARALLEL, f'selftests/vm/vmrun.sh && selftests/checker/guest_histories.sh build/checker {out}',
               'build/checker'),
         guest(kernel, 'ynl', 'python3 /selftests/net/helpers/ynl_client.py',
@@ -201,7 +206,7 @@ def host_tests():
         Test('static', 'selftests/static/style.sh quick', quick=True),
         Test('ynl', 'selftests/static/ynl.sh', 'build/ynl/stamp'),
         make(f'{MAIN}/sparse', f'sparse KERNELS={MAIN}', f'build/{MAIN}/gsock.ko'),
-        make('sim/scenarios', 'sim-scenarios SCENARIO_SEEDS=1', 'build/sim'),
+        make('sim/scenarios', 'sim-scenarios SCENARIO_SEEDS=1', 'build/sim', quick=True),
         make('sim/seeds', 'sim SEEDS=500 FIRST=1', 'build/sim', quick=True),
         make('scale/small', 'scale ONLY=small', 'build/scale/scale'),
         Test('bench-usage', 'selftests/bench/test_usage.sh', 'build/scale/scale'),
@@ -249,13 +254,13 @@ def toolkit_tests():
     parts = sorted(set(re.findall(r'(?m)^SIM_(?:SCENARIO|RANDOM)\((\w+),', sources)))
     return [Test(f'kit/sim/{part}', f'build/kit-sim ^{part}/', 'build/kit-sim', quick=True)
             for part in parts] + [
-        Test('kit/harness', 'selftests/toolkit/test_harness.sh', 'build/kit-sim'),
-        Test('kit/figures', 'build/bench/bench_kit -q', 'build/bench/bench_kit'),
         Test('kit/linear', 'build/kit/test_linear', 'build/kit/test_linear', quick=True),
         make('kit/fuzz', 'kit-fuzz', 'build/kit-fuzz'),
         Test('kit/mutants-apply', 'selftests/toolkit/mutants.py --apply && '
              'selftests/toolkit/mutants.py --apply --dir selftests/net', quick=True),
     ] + extended([
+        Test('kit/harness', 'selftests/toolkit/test_harness.sh', 'build/kit-sim'),
+        Test('kit/figures', 'build/bench/bench_kit -q', 'build/bench/bench_kit'),
         make('kit/mutants', 'kit-mutants', 'build/kit-sim', limit=3600),
         Test('kit/figures-full', 'build/bench/bench_kit', 'build/bench/bench_kit', limit=3600),
         make('kit/more-fuzz', 'kit-fuzz FUZZ_SECONDS=5', 'build/kit-fuzz'),
@@ -266,9 +271,8 @@ def toolkit_tests():
 def driver_tests():
     """Tests of the commands that start guests themselves."""
     single = {**PARALLEL, 'VMSMP': '1'}
-    return [
+    return extended([
         driver('play', 'selftests/demo/test_play.sh', 'play_guest.sh', PARALLEL),
-    ] + extended([
         driver('demo', 'make -s demo', 'toolkit_guest.sh state_guest.sh demo_guest.sh', COUNTED),
         driver('two-guests', 'selftests/vm/two.sh', 'two_guest.sh', single, ('6.1', '6.12'),
                'build/checker'),
@@ -342,7 +346,7 @@ def debug_tests():
 
 def tests():
     table = kernel_tests(MAIN) + driver_tests()
-    table += [smoke_tests(k, SMOKE) for k in OTHERS]
+    table += [replace(smoke_tests(k, SMOKE), extended=k != SHIPPED) for k in OTHERS]
     table += host_tests() + toolkit_tests()
     table.append(guest(MAIN, 'full-volume',
                        'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_congestion.sh '

@@ -9,7 +9,7 @@ set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 tmp=$(mktemp -d)
-ms=${ATTACK_MS:-2000}
+ms=${ATTACK_MS:-$((2000 / volume_div))}
 
 as() { setpriv --reuid "$1" --regid "$1" --clear-groups "${@:2}"; }
 message_rate() { as 1001 pingpong "$1" "$ms"; }

@@ -56,9 +56,12 @@ start_servers() {
 }
 check 'three members replicate a map' start_servers
 
-# start_client NODE NAME: start a client that reads and writes the map for 12 seconds.
+# start_client NODE NAME: start a client that reads and writes the map for 12 seconds,
+# or for 5 with a reduced volume.
 start_client() {
-	ip netns exec "n$1" map_member use map $((12 * scale)) \
+	local seconds=12
+	[ "$volume_div" = 1 ] || seconds=5
+	ip netns exec "n$1" map_member use map $((seconds * scale)) \
 		>"$logs/$2" 2>"$logs/$2.err" &
 	pid[$2]=$!
 }

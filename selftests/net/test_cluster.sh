@@ -268,7 +268,7 @@ clock_jump() {
 check 'jumps of the wall clock have no effect' clock_jump
 kill_bg a b c
 realtime_hogs() { # the module's worker runs only during real-time throttling
-	local h n=$((2000 / scale))
+	local h n=$((2000 / scale / volume_div))
 	three_join hogs -s
 	member 2 s hogs -s -z '100 1000' -r $n
 	# Under PREEMPT_RT the hogs also starve the kernel's timer and RCU threads, so this

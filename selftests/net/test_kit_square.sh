@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
+# check: extended
 # gsock register with SQUARE: the zones follow the load, the history is linearizable under
 # kills, joins and cuts, and a memory that has lost a column returns no value.
 set -u

@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
+# check: extended
 # A day of operations on three nodes, at random: rolling restarts at any pace, stopped
 # services, crashes, partitions, and programs that start before their node. Clients use
 # tools/examples/map.c throughout, and their history must be linearizable. The members of
