@@ -53,13 +53,13 @@ def printing(*lines, status=0):
     return [Test('one', ''.join(f'echo "{line}"; ' for line in lines) + f'exit {status}')]
 
 
-def recording(names, then='true', **more):
+def sequential(names, then='true', **more):
     """Tests that append their names to build/runs. They run one at a time."""
     return [Test(n, f'echo {n} >>build/runs; {then}', realtime=True, **more) for n in names]
 
 
 def take_runs():
-    """The names of the recording tests that have run since the last call, in order."""
+    """The names of the sequential tests that have run since the last call, in order."""
     names = ''.join(Path('build/runs').read_text().split())
     Path('build/runs').unlink()
     return names
@@ -131,7 +131,7 @@ def test_subtests_count_as_their_parent():
 
 
 def test_quick_runs_only_its_tests():
-    run(recording('a', quick=True) + recording('b'), '--quick')
+    run(sequential('a', quick=True) + sequential('b'), '--quick')
     assert take_runs() == 'a'
 
 
@@ -169,7 +169,7 @@ def test_guest_that_ends_early_or_badly_fails():
 
 
 def test_check_all_begins_with_the_longest_without_a_pass():
-    tests = recording('abc') + recording('d', 'false')
+    tests = sequential('abc') + sequential('d', 'false')
     for name in 'cad':
         run(tests, name)
     take_runs()
@@ -178,7 +178,7 @@ def test_check_all_begins_with_the_longest_without_a_pass():
 
 
 def test_minutes_rotate_through_the_tests_in_spite_of_edits():
-    tests = recording('abc', extended=True)
+    tests = sequential('abc', extended=True)
     for name in 'abca':
         Path('README').write_text(name)
         status, lines = run(tests, '--all', '--minutes=1e-9')

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # style.sh [quick]: static checks of the sources. Prints TAP. "quick" omits the two
-# slowest: checkpatch, and the analysis of each script together with the files that it sources.
+# slowest: checkpatch, and the analysis of each script together with the files that it sources,
+# which ShellCheck needs for its hints.
 set -u
 cd "$(dirname "$0")/../.." || exit
 n=0 failed=0
@@ -79,8 +80,9 @@ scripts() {
 		shellcheck -x -e $ignored "${files[@]}"
 		return
 	fi
-	# A file on its own seems to have variables that are unused or never assigned.
-	printf '%s\n' "${files[@]}" | xargs -n 1 shellcheck -e $ignored,SC1091,SC2034,SC2153,SC2154
+	# A file on its own seems to have variables that are unused or never assigned, and the
+	# hints on quoting and style are wrong for the variables of a library.
+	printf '%s\n' "${files[@]}" | xargs -n 1 shellcheck -S warning -e $ignored,SC2034,SC2154
 }
 
 pyflakes() {
