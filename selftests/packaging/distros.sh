@@ -34,7 +34,7 @@ as_user() {
 		env -i -C /home/reader/gsock HOME=/home/reader PATH=/usr/local/bin:/usr/bin:/bin \
 		LANG=C.UTF-8 ${MIRROR:+"MIRROR=$MIRROR"} "$@" </dev/null >"$log" 2>&1 || status=$?
 	cat "$log"
-	return $status
+	return "$status"
 }
 
 installed_packages() { in_root dpkg-query -W; }

@@ -72,7 +72,8 @@ unit_test_names() {
 
 # scripts [quick]
 scripts() {
-	local ignored=SC2317,SC2001
+	# SC2319: `[ CONDITION ]; result $? NAME` does mean the status of the condition.
+	local ignored=SC2317,SC2001,SC2319
 	local files=(selftests/**/*.sh tools/*/*.sh .ci/run
 		tools/packaging/debian/*.{postinst,prerm,postrm})
 
