@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it traces the kernel'
 
 report=/tmp/bpftrace.out
 # start NAME NODE COMMAND...

@@ -8,11 +8,11 @@ set -u
 # shellcheck disable=SC2317
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it sends its results to the host of the guest'
 # shellcheck source=selftests/net/lib/outsider.sh
 . "$(dirname "$0")/lib/outsider.sh"
 next_key=$(gsockctl key generate)
 
-on() { /bin/nsenter "-n/run/netns/n$1" "${@:2}"; }
 on_all() { on 1 "$@" && on 2 "$@" && on 3 "$@"; }
 
 # discover N ID: start node N with this id, and without peers.

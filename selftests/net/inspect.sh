@@ -5,10 +5,9 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it expects no other group socket'
 
 class=/sys/class/group
-# shows PATTERN COMMAND...
-shows() { "${@:2}" 2>&1 | tee /dev/stderr | grep -E "$1" >/dev/null; }
 
 check 'two nodes form a cluster' nodes_up 2
 check 'sysfs has the node before it has a group' \

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash
-# Library for the test scripts: TAP output, and clusters whose nodes are the network
-# namespaces n1, n2, ... on one bridge. No function sleeps for a fixed time; each polls
+# Library for the test scripts: ../lib/tap.sh, and clusters whose nodes are the network
+# namespaces n1, n2, ... on one bridge. Tests do not sleep for a fixed time; they poll
 # for a condition until a deadline.
 #
 #          n1 eth0      n2 eth0      n3 eth0        10.0.0.N, fd00::N
@@ -9,8 +9,42 @@
 #            v1           v2           v3
 #             '------ bridge br0 ------'
 
-tests=0
-fails=0
+# ---- where a script may run ----
+
+# in_guest: succeed if the machine exists only for tests. ../vm/init creates the file.
+in_guest() { [ -e /gsock-test-guest ]; }
+
+# On any other machine, the script starts again in a sandbox, which has its own names for
+# namespaces, devices and files. So a script must source this file before it does anything.
+if ! in_guest && [ ! -e /gsock-test-sandbox ]; then
+	if [ "$0" -ef "${BASH_SOURCE[0]%lib.sh}${0##*/}" ]; then
+		exec bash "${BASH_SOURCE[0]%lib.sh}sandbox.sh" "${0##*/}" "$@"
+	fi
+	echo '1..0 # SKIP outside a test guest, only the scripts of selftests/net can run'
+	[[ $- != *i* ]] || return 4
+	exit 4
+fi
+
+# shellcheck source=selftests/lib/tap.sh
+. "${BASH_SOURCE[0]%lib.sh}../lib/tap.sh"
+
+# needs_guest REASON: skip the rest of the script, unless it has a machine of its own.
+# This is for all that the sandbox cannot contain: unloading the module, global settings,
+# the clock, debugfs, tracing, cgroups, real-time priority, fuzzing, and exhausting or
+# measuring the machine's memory. REASON says which, as in "it unloads the module".
+needs_guest() { in_guest || skip_all "needs a machine of its own: $1"; }
+
+# check_in_guest NAME COMMAND...: like check, for a single check that needs a guest.
+check_in_guest() {
+	if in_guest; then
+		check "$@"
+	else
+		skip "$1" 'needs a machine of its own'
+	fi
+}
+
+# ---- checks and waiting ----
+
 # TIMESCALE is the slowdown of the guest relative to a stock kernel, e.g. 5 for a debug
 # kernel. Deadlines, the detection time and the heartbeat interval are multiplied by it,
 # so that results do not depend on the guest's speed.
@@ -20,68 +54,27 @@ scale=${TIMESCALE:-1}
 volume_div=${VOLUME_DIV:-1}
 
 # Allow bearers in user namespaces. This is repeated for every script, because an
-# earlier test may have reloaded the module.
+# earlier test may have reloaded the module. The sandbox has no such file.
 userns_bearers() { echo "$1" >/proc/sys/net/group/userns_bearers; }
 [ ! -w /proc/sys/net/group/userns_bearers ] || userns_bearers 1
 
 # A missing command leaves results empty, which can look like success. Bash calls this
 # function in a subshell, whose output may be discarded, so leave a record for ok().
-missing=/tmp/missing.$$
 command_not_found_handle() {
-	echo "# $1: command not found" >>$missing
+	echo "# $1: command not found" >>"$tap_dir/errors"
 	return 127
 }
 
-# ok NAME STATUS: print one TAP result; STATUS 0 is a pass.
-ok() {
-	tests=$((tests + 1))
-	if [ -e $missing ]; then
-		sort -u $missing && rm $missing
-		set -- "$1" 127
-	fi
-	if [ "$2" = 0 ]; then
-		echo "ok $tests - $1"
-	else
-		fails=$((fails + 1))
-		echo "not ok $tests - $1"
-	fi
-}
-
-# Print diagnostics after a failed check. Scripts override this hook.
-explain() { :; }
-
-# check NAME COMMAND...: report a pass if COMMAND succeeds, else print its output.
-# COMMAND runs in the current shell, so the script can wait for its background jobs.
-check() {
-	local name=$1 rc out=/tmp/check.$$
-	shift
-	"$@" >$out 2>&1
-	rc=$?
-	# An option that BusyBox lacks, or an error of a negated grep, looks like success.
-	[ ! -s $out ] || ! grep -q '^BusyBox v\|^grep: ' $out || rc=1
-	[ $rc = 0 ] || { cat $out; explain; } | sed 's/^/# /'
-	rm -f $out
-	ok "$name" $rc
-}
-
 # check_timing NAME COMMAND...: like check, for a rate or for a choice that the protocol makes
-# by timing. A debug kernel is too slow for these; it runs COMMAND only for the sanitizers.
+# by timing. A debug kernel is too slow for these, and a real host may be busy. There, COMMAND
+# runs only for the sanitizers and for its effects.
 check_timing() {
-	if [ "$scale" = 1 ]; then
+	if [ "$scale" = 1 ] && in_guest; then
 		check "$@"
 	else
 		"${@:2}" >/dev/null 2>&1
-		ok "$1 # SKIP depends on the guest's speed" 0
+		skip "$1" "depends on the machine's speed"
 	fi
-}
-
-# gives STATUS PATTERN COMMAND...: check the exit status and the output.
-gives() {
-	local out rc
-	out=$("${@:3}" 2>&1)
-	rc=$?
-	echo "status $rc: ${out::1000}"
-	[ $rc = "$1" ] && [[ $out =~ $2 ]]
 }
 
 # wait_for SECONDS COMMAND...: retry COMMAND until it succeeds; fail on timeout. A slow
@@ -102,6 +95,13 @@ wait_for() {
 	done
 }
 
+# pause SECONDS: set the pace of an operator or a fault. No check may depend on it.
+pause() { read -rt "$1" _ <>/tmp/sleep.fifo || true; }
+
+kernel_log_clean() { ! dmesg | grep -E 'WARNING:|BUG:|Oops|UBSAN:|refcount_t:'; }
+
+# ---- nodes ----
+
 # in_node N COMMAND...: run COMMAND in the network namespace of node N.
 in_node() {
 	local n=$1
@@ -114,6 +114,18 @@ in_node() {
 	fi
 }
 
+# on N COMMAND...: like in_node, but faster, because /sys does not show the node.
+on() { /bin/nsenter "-n/run/netns/n$1" "${@:2}"; }
+
+# ctl N ARGUMENT...: run gsockctl on node N.
+ctl() { in_node "$1" gsockctl "${@:2}"; }
+
+# prints PATTERN N ARGUMENT...: succeed if gsockctl on node N prints a matching line.
+prints() { shows "$1" in_node "$2" gsockctl "${@:3}"; }
+
+# epoch N: print the number of the current epoch of node N.
+epoch() { in_node "$1" gsockctl -d node show | awk '$1 == "epoch" { print $2 }'; }
+
 # on_host N COMMAND...: like in_node, with the host name set to nN.
 on_host() {
 	# shellcheck disable=SC2016 # The inner shell has the arguments.
@@ -122,6 +134,15 @@ on_host() {
 }
 
 no_link() { ! ip link show "$1"; }
+
+# make_standalone NAME: let the node of a new network namespace work on its own, as it does
+# in a guest. On a host that belongs to a cluster, that node would be suspended.
+make_standalone() {
+	if in_guest || [ "$(</sys/module/gsock/parameters/standalone)" = Y ]; then
+		return 0
+	fi
+	/bin/nsenter "-n/run/netns/$1" gsockctl node set standalone on
+}
 
 # link_up N [MTU]: create namespace nN and attach it to the bridge, without a bearer.
 # The kernel destroys namespaces asynchronously, so first wait until any previous veth
@@ -136,6 +157,7 @@ link_up() {
 		link add v$i mtu $mtu type veth peer name eth0 mtu $mtu netns n$i
 		link set v$i master br0 up
 	END
+	make_standalone "n$i" || return
 	ip -n "n$i" -batch - <<-END
 		link set lo up
 		addr add 10.0.0.$i/24 dev eth0
@@ -244,8 +266,10 @@ restore_rcu_stall_timeout() {
 	echo "$saved_stall_timeout" >/sys/module/rcupdate/parameters/rcu_cpu_stall_timeout
 }
 
-# cgroup_up DIRECTORY: create a memory cgroup. DIRECTORY must be in /tmp/cg2.
+# cgroup_up DIRECTORY: create a memory cgroup. DIRECTORY must be in /tmp/cg2. The
+# hierarchy is that of the whole machine, so this needs a guest.
 cgroup_up() {
+	in_guest || return
 	mkdir -p /tmp/cg2
 	[ -e /tmp/cg2/cgroup.procs ] || mount -t cgroup2 none /tmp/cg2
 	echo +memory >/tmp/cg2/cgroup.subtree_control && mkdir "$1"
@@ -253,6 +277,10 @@ cgroup_up() {
 
 # PIDs of the script's background processes, by name.
 declare -A pid=()
+
+# gone PID, exited NAME: succeed if the process has ended.
+gone() { ! kill -0 "$1"; }
+exited() { ! kill -0 "${pid[$1]}"; }
 
 # kill_bg NAME...: send SIGKILL to these background processes, and reap them.
 kill_bg() {
@@ -287,27 +315,40 @@ relays() {
 	done
 }
 
-# Kill all jobs, and delete all nodes and the bridge. Fail if a namespace remains.
+# ---- cleaning up ----
+
+# Scripts share a guest with whatever its user has set up, which has to survive them.
+foreign_namespaces=(/run/netns/*)
+foreign_bridge=false
+[ ! -e /sys/class/net/br0 ] || foreign_bridge=true
+
+# Set the array $namespaces to the names of the namespaces that this script has created.
+find_own_namespaces() {
+	local path
+	namespaces=()
+	for path in /run/netns/*; do
+		[[ -e $path && " ${foreign_namespaces[*]} " != *" $path "* ]] || continue
+		namespaces+=("${path##*/}")
+	done
+}
+
+# Kill all jobs, and delete the script's nodes and bridge. Fail if a node remains.
 nodes_down() {
-	local i pids
+	local name namespaces pids
+
+	find_own_namespaces
 	pids=$(jobs -p)
 	# Include the children of jobs, which would outlive their parents.
-	for i in $(ip netns list | awk '{print $1}'); do
-		pids+=" $(ip netns pids "$i")"
-	done
+	for name in "${namespaces[@]}"; do pids+=" $(ip netns pids "$name")"; done
 	# shellcheck disable=SC2086
 	kill -9 $pids 2>/dev/null
 	wait 2>/dev/null
-	for i in $(ip netns list | awk '{print $1}'); do ip netns del "$i"; done
-	ip link del br0 2>/dev/null
-	[ -z "$(ip netns list)" ]
+
+	for name in "${namespaces[@]}"; do ip netns del "$name"; done
+	$foreign_bridge || ip link del br0 2>/dev/null
+	find_own_namespaces
+	[ ${#namespaces[@]} = 0 ]
 }
 
 # Clean up for the next script on every exit path.
-trap 'nodes_down >/dev/null 2>&1' EXIT
-
-# Print the TAP plan and return the overall result. Every test script ends with this.
-finish() {
-	echo "1..$tests"
-	[ $fails = 0 ]
-}
+trap 'nodes_down >/dev/null 2>&1; rm -rf "$tap_dir"' EXIT

@@ -4,6 +4,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it needs files that only its guest has'
 mutants=/root/lock-mutants
 
 # run REGEX [DIRECTORY]: run these checks with the gsock in DIRECTORY.

@@ -12,6 +12,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it overloads all processors'
 seconds=${LOAD_SECONDS:-60}
 nodes=3
 senders=8
@@ -96,7 +97,7 @@ cat "$dir/watch"
 histogram
 echo "# suspicions $(counter_delta suspicions), leases_lost $(counter_delta leases_lost)"
 if [ "$paused" = 1 ] && ! no_suspicion; then
-	ok 'no node was suspected # SKIP the host paused the guest' 0
+	skip 'no node was suspected' 'the host paused the guest'
 else
 	check 'no node was suspected, and the epoch is unchanged' no_suspicion
 	check 'at least 90 % of the heartbeats arrived' heartbeats_arrived

@@ -6,6 +6,7 @@
 # (timeout 3 s).
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it changes the RCU stall detector'
 
 groups=${1:-8192}
 limit=${MANYLIMIT:-120}

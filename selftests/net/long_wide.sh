@@ -9,6 +9,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it changes global settings'
 n=${WIDE_NODES:-66}
 heartbeat=${WIDE_HEARTBEAT:-2000}
 # In seconds.

@@ -5,13 +5,13 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it unloads the module'
 
 dir=/tmp/metrics
 mkdir -p $dir/export $dir/store
 # shellcheck disable=SC1003 # The name ends with a backslash.
 hostile='a"}{,x="#\'
 
-on() { /bin/nsenter "-n/run/netns/n$1" "${@:2}"; }
 # start NAME N COMMAND...: run COMMAND on node N in the background.
 start() {
 	: >"$dir/$1.log"

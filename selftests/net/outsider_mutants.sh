@@ -6,6 +6,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it replaces the module'
 rmmod gsock && insmod /root/gsock.ko || exit
 # shellcheck source=selftests/net/lib/outsider.sh
 . "$(dirname "$0")/lib/outsider.sh"

@@ -3,8 +3,12 @@
 # run.sh [NAME...]: run tests sequentially inside the guest; by default api_socket and
 # all test scripts. The TAP output of each test is enclosed in "# begin" and "# end"
 # lines, which selftests/check.py parses. Fails if any test fails.
+if [ ! -e /gsock-test-guest ]; then
+	echo '1..0 # SKIP this is not a test guest; use make -C selftests run_tests'
+	exit 4
+fi
 status=0
-cd /selftests/net || exit
+cd "$(dirname "$0")" || exit
 
 # Set $ticks to the non-idle CPU time so far, in units of 10 ms. It measures what a test
 # costs under emulation.
@@ -22,9 +26,11 @@ for t in "$@"; do
 	# With a key of the previous test, gsockctl would refuse plain bearers.
 	rm -rf /etc/gsock/keys /tmp/test_key
 	case $t in
-	*.sh) bash "/selftests/net/$t" ;;
+	*.sh) bash "$PWD/$t" ;;
 	*) "$t" ;;
-	esac || rc=$? status=1
+	esac || rc=$?
+	# A test that skips itself exits with 4.
+	[[ $rc = 0 || $rc = 4 ]] || status=1
 	read_cpu_ticks
 	echo "# end $t: status $rc, $((SECONDS - start)) s, busy for $(((ticks - before) / 100)) s"
 done

@@ -8,6 +8,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it uses real-time priority'
 export ICOUNT=$1 SENDER=n2 THEN='gsockctl group show >/dev/null'
 shift
 

@@ -8,6 +8,7 @@ set -u
 # shellcheck disable=SC2317
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it exhausts the limits of a user'
 tmp=$(mktemp -d)
 ms=${ATTACK_MS:-$((2000 / volume_div))}
 

@@ -4,11 +4,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
-if ! command -v python3 >/dev/null; then
-	ok 'bank.py # SKIP this guest has no Python' 0
-	finish
-	exit
-fi
+command -v python3 >/dev/null || skip_all 'needs Python'
 logs=$(mktemp -d)
 explain() { tail -n 5 "$logs"/*; }
 

@@ -11,33 +11,23 @@
 set -u
 # Functions that are only called through wait_for look unreachable.
 # shellcheck disable=SC2317
-cd "$(dirname "$0")" || exit
 # shellcheck source=selftests/net/lib.sh
-. ./lib.sh
-nr=0 failed=0
+. "$(dirname "$0")/lib.sh"
 nodes='1 2 3'
-tmp=$(mktemp -d)
 
-# result STATUS NAME: print one TAP result, with the state of all nodes on failure.
-result() {
+explain() {
 	local i
-	nr=$((nr + 1))
-	if [ "$1" = 0 ]; then
-		echo "ok $nr - $2"
-		return
-	fi
-	failed=1
-	echo "not ok $nr - $2"
-	{
-		cat "$tmp"/recv* "$tmp"/send 2>/dev/null
-		for i in $nodes; do
-			echo "node $i:"
-			in_node "$i" gsockctl node show
-			in_node "$i" gsockctl peer show
-			in_node "$i" gsockctl counters show
-		done
-	} | sed 's/^/# /'
+	cat "$tmp"/recv* "$tmp"/send 2>/dev/null
+	for i in $nodes; do
+		echo "node $i:"
+		in_node "$i" gsockctl node show
+		in_node "$i" gsockctl peer show
+		in_node "$i" gsockctl counters show
+	done
 }
+
+# result STATUS NAME: print one result, with the state of all nodes on failure.
+result() { check "$2" test "$1" = 0; }
 
 addr() {
 	if [ "$1" = 4 ]; then echo "10.0.0.$2"; else echo "fd00::$2"; fi
@@ -78,10 +68,6 @@ net_down() {
 		ip netns del "n$i" 2>/dev/null
 	done
 	ip link del br0 2>/dev/null
-}
-
-not() {
-	if "$@" >/dev/null; then return 1; fi
 }
 
 # configure_nodes FAMILY: give every node an ID, a bearer and its peers.
@@ -279,6 +265,7 @@ test_link() {
 
 test_busy_poll() {
 	local old
+	needs_guest 'it changes global settings'
 	old=$(sysctl -n net.core.busy_read)
 	sysctl -qw net.core.busy_read=50 net.core.busy_poll=50
 	net_up
@@ -356,16 +343,16 @@ pmtu_clamped() { [ "$(peer_stat 2 mtu)" = 1232 ]; }
 routes_untouched() {
 	local i
 	for i in 1 3; do
-		not grep mtu < <(ip -n n2 route get "$(addr "$1" $i)") || return
+		no grep -q mtu < <(ip -n n2 route get "$(addr "$1" $i)") || return
 	done
 }
 
 # The node tries its former MTU once a minute, with a probe that must not be fragmented.
 test_raise() {
 	local poll=5
-	not wait_for 70 not pmtu_clamped
+	no wait_for 70 no pmtu_clamped
 	result $? "the clamp stays while the switch port drops large datagrams"
-	ip link set v2 mtu 1500 && wait_for 70 not pmtu_clamped && exchange 8000 100
+	ip link set v2 mtu 1500 && wait_for 70 no pmtu_clamped && exchange 8000 100
 	result $? "the clamp is lifted when the port is repaired"
 }
 
@@ -431,11 +418,12 @@ module_unused() {
 }
 
 test_unload() {
+	needs_guest 'it unloads the module'
 	net_up
 	configure_nodes 4
 	ip netns exec n2 bench_throughput recv idle >"$tmp/err" 2>&1 &
 	wait_for 10 module_in_use
-	not rmmod gsock 2>"$tmp/err"
+	no rmmod gsock 2>"$tmp/err"
 	result $? 'the module cannot be unloaded while a socket is open'
 	kill $!
 	wait_for 10 module_unused
@@ -460,10 +448,8 @@ else
 	test_black_hole 4
 	test_black_hole 6
 	test_link
-	test_busy_poll
 	test_cycle_bearers
+	test_busy_poll
 	test_unload
 fi
-echo "1..$nr"
-rm -rf "$tmp"
-exit $failed
+finish

@@ -13,7 +13,6 @@ explain() {
 	dmesg | grep gsock: | tail -n 12
 }
 
-on() { /bin/nsenter "-n/run/netns/n$1" "${@:2}"; }
 configure() {
 	printf '%s\n' "node set id $1 cluster test heartbeat $((100 * scale))" \
 		"node set detect $((600 * scale))" 'peer add 10.0.0.'{1,2,3} \
@@ -37,7 +36,11 @@ synced() {
 	[ "$(in_node "$1" gsockctl member show "$group" | grep -c 'synced donor')" = "$2" ]
 }
 status_says() { in_node "$1" gsockctl | grep -q -- "$2"; }
-logged() { wait_for 5 eval "dmesg | grep -q 'gsock: .*$1'"; }
+# logged PATTERN: wait for a message of the module that is later than the last forget_log.
+forgotten=none
+forget_log() { forgotten=$(dmesg | grep gsock:); }
+new_messages() { dmesg | grep gsock: | grep -vxF -- "$forgotten"; }
+logged() { wait_for 5 shows "$1" new_messages; }
 healthy() { wait_for 10 in_node "$1" gsockctl; }
 # waits NODE WHAT: succeed once the status of NODE is degraded, and names WHAT.
 waits() {
@@ -160,7 +163,7 @@ resolved() { kill_bg map3; serve 3; wait_for 10 synced 1 3 && healthy 1; }
 check 'restarting that member resolves the conflict' resolved
 
 peer_deleted() {
-	cut_off 3 1 && last_donor_ends && dmesg -c >/dev/null || return
+	cut_off 3 1 && last_donor_ends && forget_log || return
 	for i in 1 2; do in_node $i gsockctl peer del 10.0.0.3 || return; done
 	wait_for 20 synced 1 2 && logged 'node 1: forced: groups no longer wait'
 }

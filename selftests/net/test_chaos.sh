@@ -12,6 +12,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it exhausts the memory'
 # shellcheck source=selftests/net/lib/chaos.sh
 . "$(dirname "$0")/lib/chaos.sh"
 total=${CHAOS_SECONDS:-60}

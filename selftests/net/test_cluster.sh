@@ -256,7 +256,6 @@ kill_bg a b c
 
 # ---- clock jumps, CPU starvation and packet loss ----
 
-epoch() { in_node "$1" gsockctl -d node show | awk '$1 == "epoch" { print $2 }'; }
 clock_jump() {
 	local was now
 	was=$(epoch 1)
@@ -265,7 +264,7 @@ clock_jump() {
 	date -s "@$((now + 86400))" && date -s "@$((now - 86400))" || return
 	all_logs_match 60 && [ "$(epoch 1)" = "$was" ] && date -s "@$now"
 }
-check 'jumps of the wall clock have no effect' clock_jump
+check_in_guest 'jumps of the wall clock have no effect' clock_jump
 kill_bg a b c
 realtime_hogs() { # the module's worker runs only during real-time throttling
 	local h n=$((2000 / scale / volume_div))
@@ -282,7 +281,8 @@ realtime_hogs() { # the module's worker runs only during real-time throttling
 	wait_for 30 all_in_view 3 1 2 3 && wait_for 60 received a $((2 * n)) &&
 		wait_for 20 same_last_line a b c s && logs_match a b && logs_match a c
 }
-check 'real-time processes on all CPUs do not affect the delivery order' realtime_hogs
+check_in_guest 'real-time processes on all CPUs do not affect the delivery order' \
+	realtime_hogs
 kill_bg a b c s
 
 # netem_on ARGS...: apply these netem options to every link, in both directions.

@@ -4,10 +4,9 @@
 # and typos. No mistake on one host may yield a second cluster, or stop the other hosts.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
 dir=$(mktemp -d)
 
-ctl() { in_node "$1" gsockctl "${@:2}"; }
 # service_start N [LINE...]: configure node N of three, with these further lines.
 service_start() {
 	printf '%s\n' "node set id $1 cluster office" "bearer add 10.0.0.$1" \
@@ -33,17 +32,8 @@ confirms() {
 	echo write | /bin/nsenter "-n/run/netns/n$1" timeout $((2 * scale)) \
 		gsockctl cat -o safe room | grep ': write$'
 }
-no() { ! "$@"; }
 field() { ctl "$1" -j node show | json_check "$2"; }
 field_is() { [ "$(field "$1" "$2")" = "$3" ]; }
-# fails STATUS PATTERN COMMAND...: succeed if COMMAND exits with STATUS and prints PATTERN.
-fails() {
-	local out status
-	out=$("${@:3}" 2>&1)
-	status=$?
-	echo "status $status: $out"
-	[ $status = "$1" ] && grep -qE -- "$2" <<<"$out"
-}
 undisturbed() { ! grep suspended "$dir/1" "$dir/2"; }
 explain() { tail -n 4 "$dir"/[0-9]; }
 
@@ -54,11 +44,11 @@ for i in 1 2 3; do link_up $i; done
 check 'a new node is a cluster of its own' confirms 3
 check 'an empty file leaves it so' eval 'service_stop 3 && confirms 3'
 check 'a file with a typo is rejected' \
-	fails 2 'suspended until it is configured' service_start 3 'baerer add 10.0.0.3'
+	says 2 'suspended until it is configured' service_start 3 'baerer add 10.0.0.3'
 check 'the node then confirms nothing' no confirms 3
-check 'status says why' fails 2 '^no quorum: no bearer' ctl 3 status
+check 'status says why' says 2 '^no quorum: no bearer' ctl 3 status
 check 'a standalone node cannot have peers' \
-	fails 2 ':7: a standalone node has no' service_start 3 'node set standalone on'
+	says 2 ':7: a standalone node has no' service_start 3 'node set standalone on'
 check 'the node can be made standalone again' eval 'ctl 3 node set standalone on && confirms 3'
 # boots_with TEXT: restore the standalone node 3 from an /etc/gsock.conf that has TEXT.
 boots_with() {
@@ -75,7 +65,7 @@ check 'that file can ask for a standalone node' confirms 3
 
 ip -n n3 addr del 10.0.0.3/24 dev eth0
 check 'the service fails while the address is missing' \
-	fails 1 ':2: bearer add: 10.0.0.3: not an address of this node' service_start 3
+	says 1 ':2: bearer add: 10.0.0.3: not an address of this node' service_start 3
 check 'the rest of the file is kept' field_is 3 cluster office
 check 'the node confirms nothing meanwhile' no confirms 3
 ip -n n3 addr add 10.0.0.3/24 dev eth0
@@ -108,20 +98,20 @@ check 'the other nodes were never suspended' undisturbed
 # ---- mistyped votes ----
 
 check 'too many expected votes are refused' \
-	fails 1 'no majority of the expected votes' ctl 3 node set expected-votes 33
+	says 1 'no majority of the expected votes' ctl 3 node set expected-votes 33
 check 'the same in a file that is reloaded' \
-	fails 1 'no majority' service_start 3 'node set expected-votes 33'
+	says 1 'no majority' service_start 3 'node set expected-votes 33'
 check 'too few expected votes are refused' \
-	fails 1 'expected-votes: .*split brain' ctl 3 node set expected-votes 1
+	says 1 'expected-votes: .*split brain' ctl 3 node set expected-votes 1
 check 'more votes than the three nodes have are refused' \
-	fails 1 'expected-votes: more votes than the' ctl 3 node set expected-votes 5
+	says 1 'expected-votes: more votes than the' ctl 3 node set expected-votes 5
 check 'a weight without the total is refused' \
-	fails 1 'votes: more than one vote needs expected-votes' ctl 3 node set votes 3 --force
+	says 1 'votes: more than one vote needs expected-votes' ctl 3 node set votes 3 --force
 check 'the number can be forced' ctl 3 node set expected-votes 33 --force
-check 'status reports it on another node' wait_for 10 fails 1 'expects 33 votes' ctl 1 status
+check 'status reports it on another node' wait_for 10 says 1 'expects 33 votes' ctl 1 status
 check 'the view keeps its number' field_is 1 expected_decided 3
 check 'status warns that absent nodes could form a cluster' \
-	fails 1 'split brain is possible: .* 33 votes, .* only 3 and still expects 3,' ctl 3 status
+	says 1 'split brain is possible: .* 33 votes, .* only 3 and still expects 3,' ctl 3 status
 forced_is_saved() {
 	ctl 3 save >"$dir/saved" && ctl 3 restore "$dir/saved" && field_is 3 forced true
 }
@@ -131,7 +121,7 @@ power_off 3
 link_up 3
 service_start 3 'node set expected-votes 33'
 check 'a node that boots with too many votes is not admitted' \
-	wait_for 20 fails 1 '10.0.0.3 is not admitted' ctl 1 status
+	wait_for 20 says 1 '10.0.0.3 is not admitted' ctl 1 status
 check 'the other nodes confirm messages' confirms 1
 check 'the other nodes were never suspended' undisturbed
 service_start 3
@@ -140,13 +130,13 @@ check 'the node joins when the line is deleted' wait_for 20 all_in_view 3 1 2 3
 power_off 3
 link_up 3 && link_cut 3
 check 'a weight without the total is refused at boot' \
-	fails 2 'more than one vote needs' service_start 3 'node set votes 3'
+	says 2 'more than one vote needs' service_start 3 'node set votes 3'
 check 'so is a total that leaves no votes for the peers' \
-	fails 1 'at least 5 votes' service_start 3 'node set votes 3 expected-votes 3'
+	says 1 'at least 5 votes' service_start 3 'node set votes 3 expected-votes 3'
 check 'the node then has no bearer' field_is 3 reason no-bearer
 service_stop 3
 check 'too few votes in a file get a warning' \
-	fails 0 'expected-votes is 1, but 3 nodes' service_start 3 'node set expected-votes 1'
+	says 0 'expected-votes is 1, but 3 nodes' service_start 3 'node set expected-votes 1'
 check 'that node forms no cluster of its own' no confirms 3
 ctl 3 node set partition none
 check 'with the policy none it does' wait_for 10 confirms 3
@@ -158,7 +148,7 @@ check 'the node joins when its link is up' wait_for 40 all_in_view 3 1 2 3
 
 ctl 1 peer add 10.0.0.2 alias 10.0.0.3
 check 'status reports two nodes that were added as one' \
-	fails 1 '10.0.0.3 is an alias of 10.0.0.2, but another node' ctl 1 status
+	says 1 '10.0.0.3 is an alias of 10.0.0.2, but another node' ctl 1 status
 service_start 1
 check 'restore separates them again' wait_for 20 ctl 1 status
 
@@ -197,9 +187,9 @@ service_start 1
 floor_above() { [ "$(field 1 epoch_floor)" -gt "$1" ]; }
 check 'the floor exceeds an epoch from any clock' floor_above "$(cat /var/lib/gsock/epoch)"
 echo $((29 << 57)) >/var/lib/gsock/epoch
-check 'a floor at its limit gets a warning' fails 0 'view ids may decrease' service_start 1
+check 'a floor at its limit gets a warning' says 0 'view ids may decrease' service_start 1
 echo garbage >/var/lib/gsock/epoch
-check 'a damaged epoch file is reported' fails 1 'contains no epoch' service_start 1
+check 'a damaged epoch file is reported' says 1 'contains no epoch' service_start 1
 check 'the service can be stopped nevertheless' service_stop 1
 rm -r /var/lib/gsock
 

@@ -14,16 +14,15 @@ check 'three nodes form a cluster' nodes_up 3
 
 # as UID ARGUMENT...: run gsockctl on node 3 as UID.
 as() { in_node 3 setpriv --reuid "$1" --regid "$1" --clear-groups gsockctl "${@:2}" 2>&1; }
-says() { "${@:2}" | grep -- "$1"; }
 (umask 0 && exec ip netns exec n2 setpriv --reuid 1001 --regid 1001 --clear-groups \
 	gsockctl cat -k hung </dev/null >"$log") &
 pid[victim]=$!
-check 'a member joins' wait_for 20 says ' n2 ' as 1002 member show hung
+check 'a member joins' wait_for 20 shows ' n2 ' as 1002 member show hung
 port=$(as 1002 member show hung | awk '$3 == "n2" { print $4 }')
 kill -STOP "${pid[victim]}"
 check 'another user cannot evict it' \
-	says 'belongs to another user' as 1002 member evict hung "2/$port"
-check 'an unknown member is reported' says 'names no member' as 1001 member evict hung "1/$port"
+	shows 'belongs to another user' as 1002 member evict hung "2/$port"
+check 'an unknown member is reported' shows 'names no member' as 1001 member evict hung "1/$port"
 check 'the owner evicts the stopped member from another node' as 1001 member evict hung "n2/$port"
 check 'the group has ended' wait_for 10 eval '! as 0 member show hung'
 kill -CONT "${pid[victim]}"

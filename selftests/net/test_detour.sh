@@ -16,11 +16,8 @@ explain() {
 	tail -n 3 "$dir"/* | cut -c 1-120
 }
 
-# says NODE PATTERN ARGUMENT...: succeed if the output of gsockctl matches PATTERN.
-says() { in_node "$1" gsockctl "${@:3}" | tee "$dir/out" | grep -qE -- "$2"; }
-epoch() { in_node "$1" gsockctl -d node show | awk '$1 == "epoch" { print $2 }'; }
-relayed() { says 1 'through node n3' peer show && says 2 'through node n3' peer show; }
-healthy() { says 1 ^healthy status && says 2 ^healthy status && says 3 ^healthy status; }
+relayed() { prints 'through node n3' 1 peer show && prints 'through node n3' 2 peer show; }
+healthy() { prints ^healthy 1 status && prints ^healthy 2 status && prints ^healthy 3 status; }
 received() { [ "$(cat "$dir"/[123] | grep -c '^message')" = 36 ]; }
 
 # Nodes 1 and 2 send safe messages of many sizes. All members must read the same.
@@ -40,25 +37,25 @@ exchange() {
 }
 
 reported() {
-	says 1 '^ +[0-9]+ +2 +n2 .* through node n3' node show &&
-		says 1 '^10.0.0.2.*direct link has failed.* through node n3' why n2 &&
-		says 1 '^reply from n2 .* through node n3' ping -c 1 n2 &&
-		says 1 '"relay": *3' -j peer show &&
-		says 1 '^gsock_peer_relayed\{peer="n2",.*\} 1$' metrics &&
-		says 1 '^gsock_peer_relayed\{peer="n3",.*\} 0$' metrics &&
-		says 1 '10.0.0.2.*direct link has failed.* through node n3' status &&
+	prints '^ +[0-9]+ +2 +n2 .* through node n3' 1 node show &&
+		prints '^10.0.0.2.*direct link has failed.* through node n3' 1 why n2 &&
+		prints '^reply from n2 .* through node n3' 1 ping -c 1 n2 &&
+		prints '"relay": *3' 1 -j peer show &&
+		prints '^gsock_peer_relayed\{peer="n2",.*\} 1$' 1 metrics &&
+		prints '^gsock_peer_relayed\{peer="n3",.*\} 0$' 1 metrics &&
+		prints '10.0.0.2.*direct link has failed.* through node n3' 1 status &&
 		! in_node 1 gsockctl status >/dev/null
 }
 
 # An operator who is about to stop the relay asks only that node.
 relay_warns() {
-	says 3 'relays for 10.0.0.[12], 10.0.0.[12], .*before this node stops' status &&
+	prints 'relays for 10.0.0.[12], 10.0.0.[12], .*before this node stops' 3 status &&
 		! in_node 3 gsockctl status >/dev/null
 }
 
 remembered() {
-	says 1 '^10.0.0.2: detours around the direct link: [1-9]' why n2 &&
-		says 1 '^gsock_peer_detours_total\{peer="n2",.*\} [1-9]' metrics
+	prints '^10.0.0.2: detours around the direct link: [1-9]' 1 why n2 &&
+		prints '^gsock_peer_detours_total\{peer="n2",.*\} [1-9]' 1 metrics
 }
 
 undisturbed() {

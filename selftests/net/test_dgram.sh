@@ -9,8 +9,7 @@ set -u
 logs=$(mktemp -d)
 explain() { tail -n 3 "$logs"/*; }
 
-api_dgram
-ok 'senders never block, and receivers learn how many messages they missed' $?
+subtest 'senders never block, and receivers learn how many messages they missed' api_dgram
 
 check 'two nodes form a cluster' nodes_up 2
 

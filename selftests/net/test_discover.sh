@@ -3,7 +3,7 @@
 # Discovery: nodes find each other by multicast, without configured peers.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
 
 # start_discovering N...: start these nodes with only a cluster name and a bearer that
 # has discovery enabled.
@@ -15,15 +15,6 @@ start_discovering() {
 			in_node "$i" gsockctl bearer add "$(addr "$i")" \
 				discover on || return
 	done
-}
-
-# prints PATTERN N ARGS...: succeed if gsockctl ARGS on node N prints a line that
-# matches PATTERN.
-prints() {
-	local pattern=$1
-	shift
-	in_node "$1" gsockctl "${@:2}" 2>&1 | tee /dev/stderr |
-		grep -qE -- "$pattern"
 }
 
 no_spurious_drops() {
@@ -136,7 +127,7 @@ check 'a discovered peer does not give up its slot to its own alias' \
 	prints 'at most 1024 peers' 6 peer add fd00::5 alias fd00::55
 # A discovered peer expires after 30 s, which a debug kernel may need for the above.
 if ((scale > 1 && SECONDS - cut_at > 25)); then
-	ok "a refused request changes nothing # SKIP $((SECONDS - cut_at)) s have passed" 0
+	skip "a refused request changes nothing" "$((SECONDS - cut_at)) s have passed"
 else
 	check 'a refused request changes nothing' prints '^fd00::5 .* discovered$' 6 peer show
 fi

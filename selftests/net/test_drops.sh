@@ -5,13 +5,11 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it traces the kernel'
 trace=/sys/kernel/tracing
 
 mount -t tracefs tracefs $trace 2>/dev/null
-if [ ! -e $trace/events/skb ]; then
-	echo '1..0 # SKIP this kernel has no tracepoints'
-	exit 0
-fi
+[ -e $trace/events/skb ] || skip_all 'this kernel has no tracepoints'
 check 'two nodes form a cluster' nodes_up 2
 ip netns exec n2 gsockctl cat -k drops </dev/null >/tmp/drops.out &
 in_node 1 sh -c 'seq 1 | gsockctl cat drops' >/dev/null

@@ -9,9 +9,8 @@
 set -u
 # Functions that are only called through wait_for look unreachable.
 # shellcheck disable=SC2317
-cd "$(dirname "$0")" || exit
 # shellcheck source=selftests/net/lib.sh
-. ./lib.sh
+. "$(dirname "$0")/lib.sh"
 dir=$(mktemp -d)
 
 explain() {
@@ -60,11 +59,9 @@ epoch_is() { # epoch_is EPOCH: succeed if node 1 is still in EPOCH
 	[ "$(in_node 1 gsockctl -d node show | awk '$1 == "epoch" {print $2}')" = "$1" ]
 }
 
-epoch() { in_node 1 gsockctl -d node show | awk '$1 == "epoch" {print $2}'; }
-
 works_without_udp_mem() {
 	local epoch_before i
-	epoch_before=$(epoch)
+	epoch_before=$(epoch 1)
 	for i in 1 2 3; do
 		message_arrives 1 2 udpmem && message_arrives 2 1 udpmem || return
 	done
@@ -74,6 +71,7 @@ works_without_udp_mem() {
 # Another program exhausts net.ipv4.udp_mem, which all UDP sockets share.
 test_udp_mem() {
 	local old
+	needs_guest 'it exhausts the memory of all UDP sockets'
 	old=$(sysctl -n net.ipv4.udp_mem)
 	nodes_up 3 && start_receivers udpmem 1 2 3
 	ok 'three nodes form a cluster, with a member on each' $?
@@ -135,7 +133,7 @@ path_down() { in_node 1 gsockctl peer show | grep -q ' down '; }
 fails_over() {
 	local epoch_before
 	wait_for 10 all_paths_up || return
-	epoch_before=$(epoch)
+	epoch_before=$(epoch 1)
 	"$@" && message_arrives 1 2 two && wait_for 10 path_down && message_arrives 2 1 two &&
 		epoch_is "$epoch_before"
 }
@@ -217,7 +215,7 @@ test_rate_limit() {
 	nodes_up 3 && start_receivers rate 1 3 &&
 		tc qdisc add dev v3 root tbf rate 5mbit burst 3k limit 3k
 	ok 'rate limit: three nodes form a cluster' $?
-	epoch_before=$(epoch)
+	epoch_before=$(epoch 1)
 	printf '%50000d\n' $(seq 20) >"$dir/line"
 	in_node 2 timeout $((60 * scale)) gsockctl cat rate <"$dir/line" >"$dir/cat" 2>&1 &
 	check 'rate limit: all messages arrive' wait_for 60 received 3 20
@@ -230,13 +228,13 @@ test_rate_limit() {
 if [ $# -gt 0 ]; then
 	"test_$1" "${@:2}"
 else
-	test_udp_mem
 	test_source_address
 	test_multihomed 10.1.0.
 	test_multihomed fd01::
 	test_black_hole data 17 2
 	test_black_hole acknowledgements 18 3
 	test_rate_limit
+	test_udp_mem
 fi
 rm -rf "$dir"
 finish

@@ -9,6 +9,7 @@ set -u
 # shellcheck disable=SC2317
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it floods and measures the kernel'
 # shellcheck source=selftests/net/lib/outsider.sh
 . "$(dirname "$0")/lib/outsider.sh"
 key=$(gsockctl key generate)

@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it fuzzes the kernel'
 
 check 'three nodes form a cluster' nodes_up 3
 while read -r word rest; do
@@ -14,7 +15,7 @@ while read -r word rest; do
 	*) echo "$word $rest" ;;
 	esac
 done < <(fuzz_packets "${1:-1}" "$volume_div"; echo "$([ $? -lt 2 ] && echo pass || echo fail) fuzz_packets ran to completion")
-kernel_log_clean() { ! dmesg | grep -E 'WARNING:|BUG:|Oops|stall|refcount_t:'; }
 check 'the kernel log is clean' kernel_log_clean
+check 'the kernel log reports no stall' no shows stall dmesg
 check 'all nodes can be removed' nodes_down
 finish

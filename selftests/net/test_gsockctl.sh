@@ -3,32 +3,24 @@
 # Run the libgsock tests, then every gsockctl command with valid and invalid arguments,
 # in network namespaces of their own.
 set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
 
-if [ "${1:-}" != inside ] && [ "${1:-}" != cut ]; then
-	ip netns add ctl || exit 1
-	ip netns exec ctl ip link set lo up
-	ip netns exec ctl api_libgsock
-	status=$?
-	ip netns exec ctl bash "$0" inside || status=1
+if [ $# = 0 ]; then
+	ip netns add ctl && make_standalone ctl && ip -n ctl link set lo up || exit
+	subtest libgsock ip netns exec ctl api_libgsock
+	subtest 'gsockctl on one node' ip netns exec ctl bash "$0" inside
 	ip netns del ctl
-	bash "$0" cut || status=1
-	exit $status
+	subtest 'gsockctl in a partition' bash "$0" cut
+	finish
 fi
 
-tmp=$(mktemp -d)
-n=0 failed=0
 out='' rc=0
 
 # report NAME STATUS: print one TAP result, with the output of gsockctl on failure.
 report() {
-	n=$((n + 1))
-	if [ "$2" = 0 ]; then
-		echo "ok $n - gsockctl: $1"
-	else
-		echo "not ok $n - gsockctl: $1"
-		printf '%s\n' "status $rc: $out" | sed 's/^/# /'
-		failed=1
-	fi
+	[ "$2" = 0 ] || printf '%s\n' "status $rc: $out" | sed 's/^/# /'
+	ok "gsockctl: $1" "$2"
 }
 
 # expect STATUS PATTERN ARGS...: check that gsockctl ARGS exits with STATUS, and prints
@@ -55,22 +47,8 @@ json() {
 	report "-j $*: $path is '$expected'" $?
 }
 
-# within SECONDS COMMAND...: retry COMMAND until it succeeds; fail on timeout.
-within() {
-	local end=$((SECONDS + $1 * ${TIMESCALE:-1}))
-	shift
-	until "$@"; do
-		[ $SECONDS -ge $end ] && return 1
-		usleep 20000
-	done
-}
-
 file_has() {
 	grep -qE -- "$2" "$1"
-}
-
-exited() {
-	! kill -0 "$1" 2>/dev/null
 }
 
 # ---- three nodes, one of which is disconnected ----
@@ -113,7 +91,7 @@ partition_test() {
 	local i c1 c3 mon
 	three_nodes
 	for i in 1 2 3; do
-		within 20 node_field_is $i nodes.2.votes 1
+		wait_for 20 node_field_is $i nodes.2.votes 1
 		report "node $i is in a view of three" $?
 	done
 	out=$(in_cut_node 1 gsockctl node show)
@@ -128,18 +106,18 @@ partition_test() {
 	in_cut_node 1 gsockctl cat chat <"$tmp/in1" >"$tmp/c1" 2>&1 &
 	c1=$!
 	exec 3>"$tmp/in1"
-	within 10 file_has "$tmp/c1" '1 member:'
+	wait_for 10 file_has "$tmp/c1" '1 member:'
 	in_cut_node 3 gsockctl cat chat <"$tmp/in3" >"$tmp/c3" 2>&1 &
 	c3=$!
 	exec 4>"$tmp/in3"
-	within 10 file_has "$tmp/c1" '2 members: n1/[0-9]+\* n3/[0-9]+ joined n3/'
+	wait_for 10 file_has "$tmp/c1" '2 members: n1/[0-9]+\* n3/[0-9]+ joined n3/'
 	out=$(cat "$tmp/c1")
 	report 'cat: shows a member of another node' $?
 	out=$(in_cut_node 2 gsockctl member show chat)
 	grep -qE '^1 +3 +n3 +[0-9]+ +[0-9]+ +0$' <<<"$out"
 	report 'member show: works on a node without members' $?
 	echo before >&4
-	within 10 file_has "$tmp/c1" '^n3/[0-9]+: before$'
+	wait_for 10 file_has "$tmp/c1" '^n3/[0-9]+: before$'
 	out=$(cat "$tmp/c1")
 	report 'cat: shows a line from another node' $?
 	out=$(in_cut_node 2 gsockctl -j cat chat </dev/null | head -n 1 | tee "$tmp/c2" |
@@ -150,30 +128,30 @@ partition_test() {
 	ip link set cutv3 down
 	# This line is sent before node 3 detects the partition.
 	echo lost >&4
-	within 10 file_has "$tmp/c1" '1 member: n1/[0-9]+\* left n3/[0-9]+ \(node down\)'
+	wait_for 10 file_has "$tmp/c1" '1 member: n1/[0-9]+\* left n3/[0-9]+ \(node down\)'
 	out=$(cat "$tmp/c1")
 	report 'cat: shows the view without the node that is down' $?
-	within 10 file_has "$tmp/c3" '^suspended: no quorum$'
+	wait_for 10 file_has "$tmp/c3" '^suspended: no quorum$'
 	out=$(cat "$tmp/c3")
 	report 'cat: reports the suspension' $?
-	within 10 file_has "$tmp/mon" 'peer 10.7.0.3 port 7018: down, node n3'
+	wait_for 10 file_has "$tmp/mon" 'peer 10.7.0.3 port 7018: down, node n3'
 	out=$(cat "$tmp/mon")
 	report 'monitor: reports that a peer is down' $?
 	file_has "$tmp/mon" ' node n1: normal, quorum yes, nodes n1, n2$' ||
 		file_has "$tmp/mon" ' nodes n2, n1$'
 	report 'monitor: shows the new node view' $?
-	node_field_is 3 state suspended && within 10 node_field_is 3 quorate false
+	node_field_is 3 state suspended && wait_for 10 node_field_is 3 quorate false
 	report 'node show: reports the suspension' $?
 
 	ip link set cutv3 up
-	within 20 file_has "$tmp/c3" '^gsockctl: cat: 1 line was lost'
+	wait_for 20 file_has "$tmp/c3" '^gsockctl: cat: 1 line was lost'
 	out=$(cat "$tmp/c3")
 	report 'cat: reports how many lines were lost' $?
 	tr '\n' ' ' <"$tmp/c3" | grep -qE 'suspended: no quorum resumed: rejoined view [0-9.]+: 2 members: .* left .*n3/[0-9]+ \(node down\)'
 	report 'cat: reports the resumption, then shows the view' $?
 	echo after >&4
 	exec 4>&-
-	within 10 file_has "$tmp/c1" '^n3/[0-9]+: after$'
+	wait_for 10 file_has "$tmp/c1" '^n3/[0-9]+: after$'
 	out=$(cat "$tmp/c1")
 	report 'cat: sends lines again after its node rejoins' $?
 	wait $c3
@@ -195,9 +173,7 @@ partition_test() {
 
 if [ "$1" = cut ]; then
 	partition_test
-	rm -r "$tmp"
-	echo "1..$n"
-	exit $failed
+	finish
 fi
 
 # ---- command-line parsing ----
@@ -279,7 +255,7 @@ expect 0 '' node set version auto
 json version 0 node show
 json standalone false node show
 expect 0 '' node set expected-votes 0 votes 1 standalone on
-within 10 sh -c 'gsockctl node show | grep -q "^state  *normal"'
+wait_for 10 sh -c 'gsockctl node show | grep -q "^state  *normal"'
 report 'node show: the state is normal if the local vote is a quorum' $?
 
 # ---- bearers and peers ----
@@ -392,29 +368,29 @@ monitors_ready() {
 	gsockctl node set heartbeat 40 && gsockctl node set heartbeat 50
 	[ -s "$tmp/mon" ] && [ -s "$tmp/mon.json" ]
 }
-within 10 monitors_ready
+wait_for 10 monitors_ready
 report 'monitor: shows changes of the node' $?
 
 mkfifo "$tmp/in.a" "$tmp/in.b"
 gsockctl cat room <"$tmp/in.a" >"$tmp/a" 2>&1 &
 a=$!
 exec 3>"$tmp/in.a"
-within 10 file_has "$tmp/a" '^view [0-9]+[.][0-9]+: 1 member: 7/[0-9]+\* joined 7/[0-9]+$'
+wait_for 10 file_has "$tmp/a" '^view [0-9]+[.][0-9]+: 1 member: 7/[0-9]+\* joined 7/[0-9]+$'
 out=$(cat "$tmp/a")
 report 'cat: shows the first view' $?
 gsockctl -j cat -o fifo room <"$tmp/in.b" >"$tmp/b" 2>&1 &
 b=$!
 exec 4>"$tmp/in.b"
-within 10 file_has "$tmp/a" '^view .*: 2 members: .* joined 7/[0-9]+$'
+wait_for 10 file_has "$tmp/a" '^view .*: 2 members: .* joined 7/[0-9]+$'
 out=$(cat "$tmp/a")
 report 'cat: shows the view with a second member' $?
 
 printf 'one\n\ntw\too\n\033[31m\n' >&3
 printf 'caf\303\251 "\\\\"\n\377\n' >&4
-within 10 file_has "$tmp/a" '^7/[0-9]+: \\xff$'
+wait_for 10 file_has "$tmp/a" '^7/[0-9]+: \\xff$'
 out=$(cat "$tmp/a")
 report 'cat: escapes bytes that are not UTF-8' $?
-within 10 file_has "$tmp/b" '"hex":"ff"'
+wait_for 10 file_has "$tmp/b" '"hex":"ff"'
 out=$(cat "$tmp/b")
 report 'cat -j: prints bytes that are not UTF-8 in hexadecimal' $?
 file_has "$tmp/a" '^7/[0-9]+: one$' && file_has "$tmp/a" '^7/[0-9]+: $' &&
@@ -440,10 +416,10 @@ json 1.user 0 member show room
 json 1.label '' member show room
 expect 0 '^1 +7 +[^ ]+ +[0-9]+ +[1-9][0-9]* +0 +\* this node$' member show room
 
-within 10 file_has "$tmp/mon" '^[0-9-]+ [0-9:.]+ group room: view [0-9]+[.][0-9]+, 2 members'
+wait_for 10 file_has "$tmp/mon" '^[0-9-]+ [0-9:.]+ group room: view [0-9]+[.][0-9]+, 2 members'
 out=$(cat "$tmp/mon")
 report 'monitor: shows each new view of a group' $?
-within 10 file_has "$tmp/mon.json" '"event":"group".*"name":"room"'
+wait_for 10 file_has "$tmp/mon.json" '"event":"group".*"name":"room"'
 out=$(json_check event <"$tmp/mon.json" 2>&1)
 report 'monitor -j: prints one JSON value per line' $?
 
@@ -457,7 +433,7 @@ out=$(tail -n 3 "$tmp/b")
 [ $rc = 0 ] && [ "$(json_check text <"$tmp/b" | tail -n 2001 | md5sum)" = \
 	"$( (seq 1 2000; echo last) | md5sum)" ]
 report 'cat: leaves after all its lines were delivered' $?
-within 10 file_has "$tmp/a" '^view .*: 1 member: 7/[0-9]+\* left 7/[0-9]+ \(leave\)$'
+wait_for 10 file_has "$tmp/a" '^view .*: 1 member: 7/[0-9]+\* left 7/[0-9]+ \(leave\)$'
 out=$(grep -v '^7/' "$tmp/a")
 report 'cat: shows the view without the member that has left' $?
 
@@ -469,9 +445,9 @@ report 'cat: joins and leaves when there is nothing to send' $?
 
 gsockctl cat -k room </dev/null >"$tmp/k" 2>&1 &
 k=$!
-within 10 file_has "$tmp/k" '2 members'
+wait_for 10 file_has "$tmp/k" '2 members'
 printf 'kept\n' >&3
-within 10 file_has "$tmp/k" 'kept'
+wait_for 10 file_has "$tmp/k" 'kept'
 out=$(cat "$tmp/k")
 report 'cat -k: remains a member after the end of its input' $?
 kill -TERM $k
@@ -501,7 +477,7 @@ report 'cat: exits with status 0 as the last member' $rc
 
 kill -INT $mon
 kill -TERM $monj
-within 10 exited $mon && within 10 exited $monj
+wait_for 10 gone $mon && wait_for 10 gone $monj
 report 'monitor: exits on SIGINT and on SIGTERM' $?
 wait $mon
 rc=$?
@@ -513,6 +489,4 @@ expect 0 ' 0$' counters show -a
 out=$(gsockctl -j -a counters show | json_check 2>&1)
 report '-j -a counters show: prints JSON' $?
 
-rm -r "$tmp"
-echo "1..$n"
-exit $failed
+finish

@@ -6,6 +6,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it changes global settings'
 # shellcheck source=selftests/net/lib/hosts.sh
 . "$(dirname "$0")/lib/hosts.sh"
 guide=/root/admin-guide.rst

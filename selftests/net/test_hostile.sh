@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it exhausts the limits of a user'
 
 cluster_up() {
 	local i
@@ -22,8 +23,7 @@ cluster_up() {
 
 check 'eleven nodes form a cluster' cluster_up
 views=$(counter 1 view_changes)
-api_hostile
-ok "no user disturbs another's messages" $?
+subtest "no user disturbs another's messages" api_hostile
 check 'the node view has never changed' test "$(counter 1 view_changes)" = "$views"
 check 'all nodes can be removed' nodes_down
 finish

@@ -5,7 +5,7 @@
 # change, and no message may be lost.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
 dir=$(mktemp -d)
 rotations=${ROTATIONS:-2}
 state_bytes=1000000

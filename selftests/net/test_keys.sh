@@ -4,12 +4,11 @@
 # status reports. No mistake may lock a node out, or start one in plain text.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
 dir=$(mktemp -d)
 keys=/etc/gsock/keys
 conf=/etc/gsock.conf
 
-ctl() { in_node "$1" gsockctl "${@:2}"; }
 # on NODES ARGS...: run gsockctl on each node of the list NODES.
 on() {
 	local i

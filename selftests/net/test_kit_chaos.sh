@@ -9,6 +9,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it sets the clock'
 # shellcheck source=selftests/net/lib/store.sh
 . "$(dirname "$0")/lib/store.sh"
 

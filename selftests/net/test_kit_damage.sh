@@ -9,7 +9,7 @@ T=$(mktemp -d)
 explain() { tail -n 4 "$T"/*.log; }
 
 # All replicas run on one standalone node.
-ip netns add n1
+ip netns add n1 && make_standalone n1
 in_n1=(nsenter -n/run/netns/n1)
 store() { "${in_n1[@]}" gsock store "$@"; }
 kv() { "${in_n1[@]}" gsock kv conf "$@"; }

@@ -46,16 +46,10 @@ start() {
 }
 child() { awk '{ print $1 }' "/proc/$1/task/$1/children"; }
 supervisor() { child "${pid[$1]}"; }
-gone() { ! kill -0 "$1"; }
 # ends NAME STATUS: wait for a background gsock, and compare its exit status.
 ends() {
 	wait_for 10 gone "${pid[$1]}" || return
 	exits "$2" wait "${pid[$1]}"
-}
-exits() {
-	"${@:2}"
-	local status=$?
-	[ $status = "$1" ] || { echo "exit status $status instead of $1: ${*:2}"; return 1; }
 }
 # queue NODE LOCK STATES: succeed if "lock show" lists exactly these states.
 queue() { [ "$(lock "$1" show "$2" | awk '{ printf "%s ", $1 }')" = "$3 " ]; }
@@ -272,7 +266,8 @@ frozen() {
 		! no_overlap spans && fence >accepted && no_overlap accepted &&
 		[ "$(uniq accepted | wc -l)" = 2 ]
 }
-try 'a frozen holder writes after its successor, and the token keeps it out' frozen
+name='a frozen holder writes after its successor, and the token keeps it out'
+if in_guest; then try "$name" frozen; else skip "$name" 'needs a machine of its own'; fi
 
 # Node 1 has rejoined last, so it is the one to be excluded. It learns that only a round
 # trip before the others go on.

@@ -7,6 +7,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it sets the clock'
 dir=$(mktemp -d)
 declare -A init=()
 boots=0

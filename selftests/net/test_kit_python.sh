@@ -3,17 +3,13 @@
 # Run the tests of the toolkit's Python classes on one node of three.
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
-if ! command -v python3 >/dev/null; then
-	ok 'the Python classes # SKIP this guest has no Python' 0
-	finish
-	exit
-fi
+command -v python3 >/dev/null || skip_all 'needs Python'
+
 nodes_up 3 || exit
 mkdir /tmp/kit_python
 on_host 3 gsock store serve conf /tmp/kit_python/conf >/dev/null &
 on_host 3 gsock store create conf n3 >/dev/null || exit
-on_host 2 python3 /selftests/net/api/kit_python.py
-status=$?
+subtest 'the Python classes' on_host 2 python3 "$(dirname "$0")/api/kit_python.py"
 nodes_down 2>/dev/null
 rm -r /tmp/kit_python
-exit $status
+finish

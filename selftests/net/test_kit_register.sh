@@ -22,7 +22,6 @@ serve() {
 	/bin/nsenter "-n/run/netns/n$1" gsock register serve routes >"server$1.out" 2>&1 &
 	pid[server$1]=$!
 }
-gone() { ! kill -0 "$1"; }
 # stop NAME: send SIGTERM, and return the exit status.
 stop() {
 	local p=${pid[$1]}
@@ -92,7 +91,7 @@ pause_when_full() {
 		gives 0 limit in_node 1 kit_registers routes && pause_at_cut 0
 }
 if kcsan; then
-	ok 'a full memory # SKIP a server would be evicted as a slow consumer' 0
+	skip 'a full memory' 'a server would be evicted as a slow consumer'
 else
 	check 'nor when a full memory has to be copied' pause_when_full
 fi

@@ -22,10 +22,6 @@ found() { [ "$(service 3 find web "${@:2}" | awk '{ print $1 }' | sort | xargs)"
 watched() {
 	[ "$(tail -n 1 watch.out | grep -o '"host":"n."' | cut -d '"' -f 4 | sort | xargs)" = "$1" ]
 }
-exits() {
-	"${@:2}"
-	[ $? = "$1" ]
-}
 
 listing() {
 	nodes_up 3 && exits 1 service 3 find web && start watch 3 find -w -j web &&
@@ -71,7 +67,6 @@ other_user() {
 }
 check "root's search keeps no user from adding the first instance" other_user
 
-gone() { ! kill -0 "$1"; }
 daemon_ends() {
 	start b 2 add --ttl 0.3 --check 'sleep 999' other -- sh -c 'sleep 1 &'
 	wait_for 5 gone "${pid[b]}" && wait "${pid[b]}"

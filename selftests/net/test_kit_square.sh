@@ -20,7 +20,6 @@ serve() {
 		flags >"server$1.out" 2>&1 &
 	pid[server$1]=$!
 }
-gone() { ! kill -0 "$1"; }
 # reap NAME: return the exit status of a process that has been told to stop.
 reap() {
 	local p=${pid[$1]}

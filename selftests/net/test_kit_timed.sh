@@ -23,7 +23,6 @@ serve() {
 		pid[s$i]=$!
 	done
 }
-gone() { ! kill -0 "$1"; }
 # ended NAME: wait until a server has exited, and return its status.
 ended() {
 	local p=${pid[$1]}

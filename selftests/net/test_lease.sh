@@ -73,15 +73,14 @@ check 'the lock moves again after the first holder has rejoined' second_handover
 cat "$dir/margins"
 
 # With a detection time of 9 s, the lease ends 3 s before any node is suspected.
-epoch() { in_node 1 gsockctl -j node show | grep '"epoch"'; }
 no_lease() { in_node 3 gsockctl node show | grep -q '^state *suspended: no lease'; }
 short_outage() {
 	local was
-	set_detect_times 9000 && was=$(epoch) && link_cut 3 && wait_for 10 no_lease || return
+	set_detect_times 9000 && was=$(epoch 1) && link_cut 3 && wait_for 10 no_lease || return
 	in_node 3 gsockctl status >"$dir/status.log"
 	link_heal 3 && logged status 'groups are suspended: no lease' &&
 		wait_for 10 logged lock3 '^resumed: same view' &&
-		wait_for 10 lines lock3 '^acquired' 2 && [ "$(epoch)" = "$was" ]
+		wait_for 10 lines lock3 '^acquired' 2 && [ "$(epoch 1)" = "$was" ]
 }
 check 'after a short outage, status names the lease, and the holder resumes in its view' \
 	short_outage

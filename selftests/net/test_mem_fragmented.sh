@@ -6,12 +6,10 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it makes allocations fail'
 
 fail=/sys/kernel/debug/fail_page_alloc
-if [ ! -e $fail ]; then
-	echo '1..0 # SKIP this kernel has no fail_page_alloc'
-	exit
-fi
+[ -e $fail ] || skip_all 'this kernel has no fail_page_alloc'
 
 # fail_high_order PERCENT: set the failure rate of atomic multi-page allocations.
 fail_high_order() {

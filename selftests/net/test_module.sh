@@ -7,23 +7,8 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
-n=0 failed=0
 ko=/lib/gsock.ko
 class=/sys/class/group
-
-ok() { # ok NAME COMMAND...
-	local name=$1
-	shift
-	n=$((n + 1))
-	if "$@"; then
-		echo "ok $n - $name"
-	else
-		failed=1
-		echo "not ok $n - $name"
-	fi
-}
-
-no() { ! "$@"; }
 
 logged() { # logged TEXT: succeed if the kernel log has TEXT after the last mark
 	dmesg | sed -n "/test_module-mark-$mark/,\$p" | grep -qF "$1"
@@ -35,27 +20,23 @@ set_mark() {
 	echo "test_module-mark-$mark" >/dev/kmsg
 }
 
-# nested COMMAND...: run a test program, and indent its TAP output as a subtest.
-nested() {
-	"$@" | sed 's/^/    /'
-	return "${PIPESTATUS[0]}"
-}
-
 # ---- API test programs ----
 
-ok 'flow control: limits are enforced, and blocked senders are woken' nested api_flow_control
-ok 'views report why a member left' nested api_leave
-ok 'generic socket options work or are rejected' nested api_sockopt
-ok 'the joins and leaves of each view yield its member list' nested api_view_diff
-ok 'invalid netlink requests are rejected' nested api_netlink
-ok 'bind and send have no effect when an allocation fails' nested api_nomem
-ok 'a 64-bit program can use the interface' nested api_abi_layout
-ok 'a 32-bit program can use the interface' nested api_abi_layout32
+subtest 'flow control: limits are enforced, and blocked senders are woken' api_flow_control
+subtest 'views report why a member left' api_leave
+subtest 'generic socket options work or are rejected' api_sockopt
+subtest 'the joins and leaves of each view yield its member list' api_view_diff
+subtest 'invalid netlink requests are rejected' api_netlink
+subtest 'bind and send have no effect when an allocation fails' api_nomem
+subtest 'a 64-bit program can use the interface' api_abi_layout
+subtest 'a 32-bit program can use the interface' api_abi_layout32
+
+needs_guest 'it changes global settings, and unloads the module'
 
 # A group socket has no NAPI context to busy-poll, but must work nevertheless.
 echo 50 >/proc/sys/net/core/busy_read
 echo 50 >/proc/sys/net/core/busy_poll
-ok 'the interface works with busy_read and busy_poll' nested api_abi_layout
+subtest 'the interface works with busy_read and busy_poll' api_abi_layout
 echo 0 >/proc/sys/net/core/busy_read
 echo 0 >/proc/sys/net/core/busy_poll
 
@@ -81,27 +62,27 @@ stop_member() {
 ip netns add one
 ip netns add two
 start_member alpha one
-ok 'sysfs shows a group in its own namespace' ip netns exec one test -d $class/alpha
-ok 'sysfs hides the group in another namespace' \
+check 'sysfs shows a group in its own namespace' ip netns exec one test -d $class/alpha
+check 'sysfs hides the group in another namespace' \
 	no ip netns exec two test -e $class/alpha
-ok 'sysfs hides the group in the initial namespace' no test -e $class/alpha
-ok 'file members: 1' ip netns exec one grep -qx 1 $class/alpha/members
-ok 'file local_members: 1' \
+check 'sysfs hides the group in the initial namespace' no test -e $class/alpha
+check 'file members: 1' ip netns exec one grep -qx 1 $class/alpha/members
+check 'file local_members: 1' \
 	ip netns exec one grep -qx 1 $class/alpha/local_members
-ok 'file order: total' ip netns exec one grep -qx total $class/alpha/order
-ok 'file msg_max: 1 MiB' ip netns exec one grep -qx 1048576 $class/alpha/msg_max
-ok 'file view_id: two numbers' \
+check 'file order: total' ip netns exec one grep -qx total $class/alpha/order
+check 'file msg_max: 1 MiB' ip netns exec one grep -qx 1048576 $class/alpha/msg_max
+check 'file view_id: two numbers' \
 	ip netns exec one grep -qxE '[0-9]+\.[0-9]+' $class/alpha/view_id
-ok 'file counters/drop_short: 0' \
+check 'file counters/drop_short: 0' \
 	ip netns exec one grep -qx 0 "$class/%node/counters/drop_short"
-ok 'the sysfs files are read-only' \
-	no ip netns exec one sh -c "echo 1 >$class/alpha/members" 2>/dev/null
+check 'the sysfs files are read-only' \
+	no ip netns exec one sh -c "echo 1 >$class/alpha/members"
 ip netns del one
-ok 'a member survives the deletion of its namespace' kill -0 "$member_pid"
+check 'a member survives the deletion of its namespace' kill -0 "$member_pid"
 ip netns add three
 first_member_pid=$member_pid
 start_member beta three
-ok 'a new namespace can be used meanwhile' \
+check 'a new namespace can be used meanwhile' \
 	ip netns exec three test -d $class/beta
 stop_member
 member_pid=$first_member_pid
@@ -116,10 +97,10 @@ for name in '.' '..' 'a!b' '%41' "$(printf 'x%.0s' {1..63})"; do
 	case $name in .) esc=%2E ;; ..) esc=%2E%2E ;; esac
 	set_mark
 	start_member "$name"
-	ok "group '$name' has a directory" wait_for 10 test -d "$class/$esc"
+	check "group '$name' has a directory" wait_for 10 test -d "$class/$esc"
 	stop_member
-	ok 'the directory is removed with the group' wait_for 10 no test -d "$class/$esc"
-	ok 'sysfs logs no error' no logged sysfs
+	check 'the directory is removed with the group' wait_for 10 no test -d "$class/$esc"
+	check 'sysfs logs no error' no logged sysfs
 done
 
 # Without a quorum, a closed socket (an orphan) can never complete its leave. Its
@@ -142,102 +123,100 @@ ip -n near addr add 10.9.0.1/24 dev v0
 ip -n far addr add 10.9.0.2/24 dev v1
 ip -n near link set v0 up
 ip -n far link set v1 up
-ok 'the first node is configured' configure_node near 1 1 10.9.0.1 10.9.0.2
-ok 'the second node is configured' configure_node far 2 2 10.9.0.2 10.9.0.1
-ok 'both nodes are in one view' wait_for 10 node_shows near '^ +[01] +2 '
+check 'the first node is configured' configure_node near 1 1 10.9.0.1 10.9.0.2
+check 'the second node is configured' configure_node far 2 2 10.9.0.2 10.9.0.1
+check 'both nodes are in one view' wait_for 10 node_shows near '^ +[01] +2 '
 start_member orphan near
 ip -n far link set v1 down
-ok 'the minority node is suspended when the link is down' \
+check 'the minority node is suspended when the link is down' \
 	wait_for 10 node_shows near 'suspended'
 stop_member
 ip netns del near
-ok 'its namespace is destroyed although a member cannot leave' \
-	wait_for 10 no ip -n far link show v1 2>/dev/null
+check 'its namespace is destroyed although a member cannot leave' \
+	wait_for 10 no ip -n far link show v1
 ip netns del far
 
 # ---- user namespaces ----
 
-ok 'the interface works in a user namespace' nested unshare -Urn api_abi_layout
-ok 'the interface works in a user namespace of user nobody' \
-	nested setpriv --reuid 65534 --regid 65534 --clear-groups \
+subtest 'the interface works in a user namespace' unshare -Urn api_abi_layout
+subtest 'the interface works in a user namespace of user nobody' \
+	setpriv --reuid 65534 --regid 65534 --clear-groups \
 	unshare -Urn api_abi_layout
-ok 'a user namespace cannot raise max_members above the initial namespace' \
+check 'a user namespace cannot raise max_members above the initial namespace' \
 	no unshare -Urn \
-	sh -c 'echo 65537 >/proc/sys/net/group/max_members' 2>/dev/null
+	sh -c 'echo 65537 >/proc/sys/net/group/max_members'
 echo 100 >/proc/sys/net/group/max_members
-ok 'that ceiling follows max_members of the initial namespace' no unshare -Urn \
-	sh -c 'echo 101 >/proc/sys/net/group/max_members' 2>/dev/null
-ok 'a user namespace can lower its own max_members' unshare -Urn \
+check 'that ceiling follows max_members of the initial namespace' no unshare -Urn \
+	sh -c 'echo 101 >/proc/sys/net/group/max_members'
+check 'a user namespace can lower its own max_members' unshare -Urn \
 	sh -c 'echo 99 >/proc/sys/net/group/max_members'
 echo 65536 >/proc/sys/net/group/max_members
 
 # ---- many members ----
 
-ok '2,000 members of a killed program leave in few views' mass_exit 2000
+check '2,000 members of a killed program leave in few views' mass_exit 2000
 
 # ---- many groups ----
 
 # vmrun.sh checks the log for RCU stalls; it can recognize those that the emulator
 # causes.
 set_rcu_stall_timeout 3
-ok 'a program can be in 8,192 groups' many_groups 8192
+check 'a program can be in 8,192 groups' many_groups 8192
 count_dirs() { find "$class" -mindepth 1 -maxdepth 1 ! -name %node | wc -l; }
 no_dirs() { [ "$(count_dirs)" = 0 ]; }
-ok 'their sysfs directories are removed' wait_for 10 no_dirs
+check 'their sysfs directories are removed' wait_for 10 no_dirs
 last_refused() { [ "$(many_groups 8193)" = '# group 8192: No space left on device' ]; }
-ok 'one more group is refused' last_refused
-ok 'groups can be created again afterwards' many_groups $((8192 / volume_div))
+check 'one more group is refused' last_refused
+check 'groups can be created again afterwards' many_groups $((8192 / volume_div))
 many_groups 3000 hold >/tmp/member.out &
 member_pid=$!
 wait_for 10 grep -q joined /tmp/member.out
 dirs_at_limit() { [ "$(count_dirs)" = 1024 ]; }
-ok 'only 1,024 of 3,000 groups get a sysfs directory' wait_for 10 dirs_at_limit
+check 'only 1,024 of 3,000 groups get a sysfs directory' wait_for 10 dirs_at_limit
 stop_member
 restore_rcu_stall_timeout
 
 # ---- unloading and loading ----
 
 module_refcount() { awk '$1 == "gsock" { print $3 }' /proc/modules; }
-ok 'no earlier test has left the module in use' test "$(module_refcount)" = 0
+check 'no earlier test has left the module in use' test "$(module_refcount)" = 0
 start_member gamma
-ok 'the module cannot be unloaded while a socket is open' \
-	no rmmod gsock 2>/tmp/rmmod.err
+check 'the module cannot be unloaded while a socket is open' no rmmod gsock
 stop_member
-ok 'the module can be unloaded after the socket is closed' \
-	wait_for 10 rmmod gsock 2>/tmp/rmmod.err
+check 'the module can be unloaded after the socket is closed' \
+	wait_for 10 rmmod gsock
 
 set_mark
-ok 'loading fails with an address family that is in use' \
-	no insmod $ko family=2 2>/tmp/insmod.err
-ok 'the kernel log names the address family' logged 'address family 2 is in use'
-ok 'the error is not EEXIST, which means "already loaded"' \
+check 'loading fails with an address family that is in use' \
+	eval "no insmod $ko family=2 2>/tmp/insmod.err"
+check 'the kernel log names the address family' logged 'address family 2 is in use'
+check 'the error is not EEXIST, which means "already loaded"' \
 	no grep -q 'File exists' /tmp/insmod.err
 for f in 0 -1 -5 46 1000; do
 	set_mark
-	ok "loading fails with address family $f" no insmod $ko family=$f 2>/dev/null
-	ok 'the kernel log names the address family' logged "address family $f is out of range"
+	check "loading fails with address family $f" no insmod $ko family=$f
+	check 'the kernel log names the address family' logged "address family $f is out of range"
 done
-ok 'loading succeeds with an unused address family' insmod $ko family=27
-ok 'the default address family is then unavailable' no timeout 10 idle_member x
-ok 'the module can be unloaded' rmmod gsock
+check 'loading succeeds with an unused address family' insmod $ko family=27
+check 'the default address family is then unavailable' no timeout 10 idle_member x
+check 'the module can be unloaded' rmmod gsock
 standalone_is() { "${@:2}" gsockctl -j node show | grep -q "\"standalone\": *$1"; }
-ok 'the module can be loaded with standalone=0' insmod $ko standalone=0
-ok 'the node of the host is then not standalone' standalone_is false env
-ok 'a member there gets no view' test -z "$(echo | timeout 2 gsockctl cat x 2>/dev/null)"
-ok 'nor is the node of a container' standalone_is false unshare -n
-ok 'the module can be unloaded' rmmod gsock
-ok 'the module can be loaded with the default family' insmod $ko
-ok 'the interface works with the default family' nested api_abi_layout
+check 'the module can be loaded with standalone=0' insmod $ko standalone=0
+check 'the node of the host is then not standalone' standalone_is false env
+check 'a member there gets no view' test -z "$(echo | timeout 2 gsockctl cat x 2>/dev/null)"
+check 'nor is the node of a container' standalone_is false unshare -n
+check 'the module can be unloaded' rmmod gsock
+check 'the module can be loaded with the default family' insmod $ko
+subtest 'the interface works with the default family' api_abi_layout
 
 # Race the deletion of a namespace that has used the module against rmmod.
 ip netns add four
 start_member delta four
 stop_member
 ip netns del four &
-ok 'the module can be unloaded while a namespace is being destroyed' \
-	wait_for 10 rmmod gsock 2>/tmp/rmmod.err
+check 'the module can be unloaded while a namespace is being destroyed' \
+	wait_for 10 rmmod gsock
 wait
-ok 'the module can be loaded after that race' insmod $ko
+check 'the module can be loaded after that race' insmod $ko
 
-echo "1..$n"
-exit $failed
+finish

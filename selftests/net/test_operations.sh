@@ -12,6 +12,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it uses real-time priority'
 
 dir=$(mktemp -d)
 RANDOM=${DAY_SEED:-1}
@@ -30,10 +31,7 @@ explain() {
 	dmesg | grep gsock: | tail -n 30
 }
 
-on() { /bin/nsenter "-n/run/netns/n$1" "${@:2}"; }
 note() { echo "${EPOCHREALTIME/./} $*" >>"$dir/diary"; }
-# pause SECONDS: set the pace of the operator and the clients. No check depends on it.
-pause() { read -rt "$1" _ <>/tmp/sleep.fifo || true; }
 paces=(0.001 0.001 0.05 0.2 0.5 1 1.5 2 3 5)
 any_pause() { pause "${paces[RANDOM % ${#paces[@]}]}"; }
 

@@ -58,7 +58,6 @@ states() {
 	shift
 	for i in "$@"; do state "$i" "$s" || return; done
 }
-epoch() { in_node "$1" gsockctl -d node show | awk '$1 == "epoch" { print $2 }'; }
 ballots() {
 	local i sum=0
 	for i in "$@"; do

@@ -83,6 +83,5 @@ set_without_quorum() {
 }
 check 'without a quorum, group set fails with a hint instead of blocking' set_without_quorum
 check 'all nodes can be removed' nodes_down
-api_lsm
-ok 'a security module can deny each call' $?
+subtest 'a security module can deny each call' api_lsm
 finish

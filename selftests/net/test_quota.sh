@@ -5,13 +5,13 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it changes global settings'
 limit=/proc/sys/net/group/max_user_kbytes
 old=$(cat $limit)
 
 check 'two nodes form a cluster' nodes_up 2
 echo 12288 >$limit
-api_quota
-ok 'no user pins more memory than its limit' $?
+subtest 'no user pins more memory than its limit' api_quota
 
 as_user() { in_node 1 setpriv --reuid 1000 --regid 1000 --clear-groups "$@" 2>&1; }
 join_refused() {
@@ -20,8 +20,7 @@ join_refused() {
 }
 check 'gsockctl names the limits when a join is refused' join_refused
 echo "$old" >$limit
-api_fairness
-ok 'no user starves the others of a node' $?
+subtest 'no user starves the others of a node' api_fairness
 
 # Without a quorum, gsockctl cat cannot send its input.
 cat_interrupted() {

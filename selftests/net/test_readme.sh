@@ -32,6 +32,6 @@ python_program() {
 if [ -e /root/readme.py ]; then
 	check 'the Python program of the README works' python_program
 else
-	ok 'the Python program of the README # SKIP this guest has no Python' 0
+	skip 'the Python program of the README' 'this guest has no Python'
 fi
 finish

@@ -4,10 +4,9 @@
 # replacement, and what happens if a step is omitted or the time is wrong.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
 
 explain() { in_node 1 gsockctl; in_node 2 gsockctl; }
-on() { /bin/nsenter "-n/run/netns/n$1" "${@:2}"; }
 # start N PEERS [LINE...]: configure node N as gsock.service does. PEERS lists nodes.
 start() {
 	# shellcheck disable=SC2086
@@ -31,7 +30,6 @@ serve() {
 synced() { [ "$(on 1 gsockctl member show atlas | grep -c 'synced donor')" = "$1" ]; }
 set_value() { [ "$(on "$1" map atlas set key "$2")" = 'done' ]; }
 value_is() { [ "$(on "$1" map atlas get key)" = "$2" ]; }
-says() { on "$1" gsockctl | grep -E -- "$2"; }
 refused() { "$@" 2>&1 | grep 'split brain.*force'; }
 
 # ---- three of five nodes are lost, and node 1 has missed an update ----
@@ -45,7 +43,7 @@ majority_lost() {
 		power_off 3 4 5 && link_heal 1
 }
 check 'three of five nodes are lost' majority_lost
-check 'status gives the recipe' wait_for 10 says 2 'never run again: stop gsock.service on all'
+check 'status gives the recipe' wait_for 10 prints 'never run again: stop gsock.service on all' 2
 check 'a suspended node refuses a new node' refused on 2 gsockctl peer add 10.0.0.6
 check 'it refuses to delete a node' refused on 2 gsockctl peer del 10.0.0.5
 check 'it refuses a file with other nodes' refused start 2 '1 2'
@@ -64,7 +62,7 @@ check 'the recipe resumes the newest state' recover
 stopped_members() {
 	kill -STOP "${pid[map1]}"
 	set_value 2 newer &&
-		wait_for 10 says 1 "note: group atlas: process ${pid[map1]} .map. here has unread"
+		wait_for 10 prints "note: group atlas: process ${pid[map1]} .map. here has unread" 1
 }
 check 'status notes a member that does not read' stopped_members
 kill -CONT "${pid[map1]}"
@@ -78,14 +76,14 @@ outdated_files() {
 }
 check 'two nodes boot with outdated files' outdated_files
 check 'the node that hears the cluster says why it waits' \
-	wait_for 10 says 2 'node 1 .*is in a view with a quorum, so this node forms no other'
+	wait_for 10 prints 'node 1 .*is in a view with a quorum, so this node forms no other' 2
 stays_out() { ! wait_for 3 view_is 2 2; }
 check 'the two form no second cluster' stays_out
 # The long detection time delays the moment at which node 1 yields.
 second_cluster() {
 	ip -n n1 route add blackhole 10.0.0.2 && wait_for 20 all_in_view 2 2 3 &&
 		on 1 gsockctl node set detect 4000 && ip -n n1 route del 10.0.0.2 &&
-		wait_for 20 says 2 'split brain: node 1 .*is in another view'
+		wait_for 20 prints 'split brain: node 1 .*is in another view' 2
 }
 check 'if they form one while the link is down, status names the split brain' second_cluster
 corrected() {
@@ -103,13 +101,13 @@ new_id() {
 	boot 5 "$five" && boot 6 "$five" && wait_for 40 all_in_view 5 1 2 4 5 6 &&
 		wait_for 20 synced 1 && power_off 6 && wait_for 10 view_is 2 4 &&
 		power_off 1 && wait_for 10 view_is 2 3 && boot 1 "$five" 'node set id 11' &&
-		serve 2 && wait_for 20 says 2 'node 1, .* no peer has that id now.* all 5 expected' &&
+		serve 2 && wait_for 20 prints 'node 1, .* no peer has that id now.* all 5 expected' 2 &&
 		wait_for 10 view_is 2 4
 }
 check 'status says what a group waits for if a machine returns with a new id' new_id
 cloned_id() {
-	power_off 5 && wait_for 10 says 2 'node 5 .*silent' && boot 6 "$five" 'node set id 5' &&
-		wait_for 20 says 2 '10.0.0.5 is down, and its node id 5 is now used at 10.0.0.6'
+	power_off 5 && wait_for 10 prints 'node 5 .*silent' 2 && boot 6 "$five" 'node set id 5' &&
+		wait_for 20 prints '10.0.0.5 is down, and its node id 5 is now used at 10.0.0.6' 2
 }
 check 'status reports the id of an absent node on another machine' cloned_id
 
@@ -117,7 +115,7 @@ check 'status reports the id of an absent node on another machine' cloned_id
 
 single() {
 	power_off 1 4 6
-	stop 2 && start 2 2 'node set expected-votes 1' && wait_for 20 says 2 '^healthy: 1 of 1'
+	stop 2 && start 2 2 'node set expected-votes 1' && wait_for 20 prints '^healthy: 1 of 1' 2
 }
 check 'a cluster of one by configuration is healthy' single
 check 'all nodes can be removed' nodes_down

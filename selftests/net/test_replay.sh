@@ -7,6 +7,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it uses debugfs'
 
 dir=/sys/kernel/debug/gsock
 tmp=$(mktemp -d)

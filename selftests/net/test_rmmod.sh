@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it unloads the module'
 
 # socket_listed PATTERN: succeed if a line of "gsockctl socket show" matches PATTERN.
 socket_listed() { gsockctl socket show | tee /dev/stderr | grep -qE "$1"; }

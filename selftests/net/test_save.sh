@@ -20,9 +20,6 @@ write_conf() { printf '%s\n' "$@" >$conf; }
 # same_conf N: succeed if the configuration of node N equals /tmp/before.
 same_conf() { ctl "$1" save | diff /tmp/before -; }
 
-# epoch N: print the epoch of node N, which changes with every node view.
-epoch() { ctl "$1" node show | awk '$1 == "epoch" { print $2 }'; }
-
 # refuses STATUS TEXT COMMAND...: succeed if COMMAND exits with STATUS, its output
 # begins with TEXT, and the configuration and epoch of node 1 are unchanged.
 refuses() {

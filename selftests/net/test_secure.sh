@@ -9,14 +9,13 @@ set -u
 
 log=$(mktemp)
 explain() { cat "$log"; }
-shows() { in_node "$2" gsockctl "${@:3}" | grep -- "$1"; }
 
 KEYED=1 check 'three nodes with a key form a cluster' nodes_up 3
 check 'GROUP_SECURE' api_secure
 
 ip netns exec n1 gsockctl cat -k --secure vault </dev/null >"$log" 2>&1 &
 pid[member]=$!
-check 'a secure group is shown' wait_for 10 shows 'vault.*secure' 2 group show
+check 'a secure group is shown' wait_for 10 prints 'vault.*secure' 2 group show
 check 'no node accepts the key none' gives 1 'secure group' in_node 2 gsockctl key add none
 
 expose() {
@@ -25,8 +24,8 @@ expose() {
 }
 check 'a node leaves, and returns with the key none' expose
 check 'the cluster says why it is not admitted' \
-	wait_for 10 shows 'accepts plain packets, but a secure group' 1 status
-check 'so does the node' wait_for 10 shows 'has a secure group' 3 status
+	wait_for 10 prints 'accepts plain packets, but a secure group' 1 status
+check 'so does the node' wait_for 10 prints 'has a secure group' 3 status
 check 'the view has two nodes' all_in_view 2 1 2
 check 'the node deletes the key none' in_node 3 gsockctl key del none
 check 'and is admitted' wait_for 20 all_in_view 3 1 2 3

@@ -121,7 +121,6 @@ cat >"$dir/work" <<-'END'
 END
 chmod +x "$dir/work"
 jobs_done() { [ "$(grep -c 'times 2 is' "$dir/client.log")" -ge "$1" ]; }
-exited() { ! kill -0 "${pid[$1]}"; }
 all_jobs_complete() {
 	start_bg 1 w1 jobs double "$dir/work" && start_bg 2 w2 jobs double "$dir/work" &&
 		start_bg 3 w3 jobs double "$dir/work" || return

@@ -9,10 +9,8 @@ set -u
 logs=$(mktemp -d)
 explain() { tail -n 3 "$logs"/*; }
 
-api_slow_consumer
-ok 'backpressure on one node blocks only the right senders' $?
-api_memcg
-ok 'each socket is charged for exactly the memory that it holds' $?
+subtest 'backpressure on one node blocks only the right senders' api_slow_consumer
+subtest 'each socket is charged for exactly the memory that it holds' api_memcg
 
 # has_members COUNT GROUP [NODE]: succeed if NODE (default 1) sees COUNT members in
 # GROUP.
@@ -27,7 +25,6 @@ start_member() {
 	pid[$name]=$!
 }
 # succeeds_within NAME SECONDS: wait until the process exits, and return its status.
-exited() { ! kill -0 "${pid[$1]}"; }
 succeeds_within() {
 	wait_for "$2" exited "$1" && wait "${pid[$1]}"
 }

@@ -6,7 +6,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it needs bearers in user namespaces'
 
-api_splice
-ok 'a local sender cannot change what the module has received' $?
+subtest 'a local sender cannot change what the module has received' api_splice
 finish

@@ -4,7 +4,7 @@
 # on the faulty node and on another node.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
 dir=$(mktemp -d)
 
 # status N: run gsockctl status on node N, save its output in $dir/N, and return its
@@ -18,12 +18,6 @@ status_is() {
 	[ $? = "$2" ] && sed '/^$/q' "$dir/$1" | grep -qE -- "$3"
 }
 explain() { tail -n 20 "$dir"/[0-9]*; }
-# prints PATTERN N ARGS...: succeed if gsockctl ARGS on node N prints a line that
-# matches PATTERN.
-prints() {
-	in_node "$2" gsockctl "${@:3}" 2>&1 | tee /dev/stderr |
-		grep -qE -- "$1"
-}
 
 # await_status N EXIT PATTERN: wait until status_is succeeds.
 await_status() { wait_for 20 status_is "$@"; }

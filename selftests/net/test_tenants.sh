@@ -8,6 +8,7 @@ set -u
 # shellcheck disable=SC2317
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it traces the kernel, and unloads the module'
 trace=/sys/kernel/tracing
 tmp=$(mktemp -d)
 nobody='setpriv --reuid 65534 --regid 65534 --clear-groups unshare -Urn'

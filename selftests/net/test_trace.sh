@@ -4,6 +4,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it traces the kernel'
 
 tracing=/tmp/tracing
 mkdir -p $tracing

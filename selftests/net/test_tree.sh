@@ -156,7 +156,7 @@ for setup in 'IPv6,key 6 1' 'IPv4 4 0'; do
 	check "$name: status notes a heartbeat that is too slow for the tree" slow_heartbeat
 	nodes_down
 	# Each cluster takes half a minute of emulation.
-	[ "$volume_div" = 1 ] || { finish; exit; }
+	[ "$volume_div" = 1 ] || finish
 done
 
 IPV=4 KEYED=1

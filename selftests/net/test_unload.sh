@@ -7,6 +7,7 @@ set -u
 # shellcheck disable=SC2317
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it unloads the module'
 
 queued() { in_node 1 tc -s qdisc show dev eth0 | grep -q 'backlog .* [0-9]\{2,\}p'; }
 has_members() { in_node 1 grep -qx "$1" /sys/class/group/late/members; }

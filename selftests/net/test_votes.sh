@@ -4,16 +4,7 @@
 # also while its addresses change.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
-
-# prints PATTERN N ARGS...: succeed if gsockctl ARGS on node N prints a line that
-# matches PATTERN.
-prints() {
-	local pattern=$1
-	shift
-	in_node "$1" gsockctl "${@:2}" 2>&1 | tee /dev/stderr |
-		grep -qE -- "$pattern"
-}
+. "$(dirname "$0")/lib.sh"
 
 # expects_votes COUNT NODE...: succeed if each NODE expects COUNT votes.
 expects_votes() {
@@ -119,10 +110,9 @@ check 'peers that are discovered while their bearer is deleted are removed' \
 kill_bg hello
 
 # The steps of gsockctl(8) for changing the address of a node.
-epoch() { in_node 1 gsockctl -j node show | json_check epoch; }
 move_node() {
 	local before i
-	before=$(epoch)
+	before=$(epoch 1)
 	ip -n n3 addr add 10.0.0.13/24 dev eth0 || return
 	for i in 1 2 3; do in_node $i gsockctl peer add 10.0.0.3 alias 10.0.0.13 || return; done
 	in_node 3 gsockctl bearer add 10.0.0.13 && in_node 3 gsockctl peer del 10.0.0.3 &&
@@ -132,7 +122,7 @@ move_node() {
 			in_node $i gsockctl peer del 10.0.0.3 || return
 	done
 	for i in 1 2 3; do wait_for 10 prints ^healthy $i status || return; done
-	[ "$(epoch)" = "$before" ]
+	[ "$(epoch 1)" = "$before" ]
 }
 nodes_down
 nodes_up 3

@@ -3,11 +3,9 @@
 # Bearers that are bound to a VRF or to a device.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
 dir=$(mktemp -d)
 
-ctl() { in_node "$1" gsockctl "${@:2}"; }
-prints() { ctl "${@:2}" 2>&1 | tee /dev/stderr | grep -E -- "$1"; }
 # configure N OPTIONS: give node N of two its peers, and a bearer with OPTIONS.
 configure() {
 	printf '%s\n' "node set id $1 heartbeat $((100 * scale)) detect $((600 * scale))" \
@@ -35,10 +33,7 @@ explain() { for i in 1 2; do ctl $i status; done; }
 bridge_up
 link_up 1
 link_up 2
-if ! ip -n n2 link add blue up type vrf table 10; then
-	echo '1..0 # SKIP the kernel has no VRF'
-	exit
-fi
+ip -n n2 link add blue up type vrf table 10 || skip_all 'the kernel has no VRF'
 # Outside the VRF, node 2 has the address of node 1 itself. As usual with VRFs, the rule
 # for local addresses is moved behind that of the VRF.
 for family in -4 -6; do

@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it uses debugfs'
 
 check 'ports and query numbers wrap, and skip those in use' api_wraparound
 

@@ -19,7 +19,6 @@ start_member() {
 	pid[$name]=$!
 }
 printed() { grep -q "$2" "$logs/$1"; }
-exited() { ! kill -0 "${pid[$1]}"; }
 # same_state NAME...: wait until these members exit, and compare their checksums.
 same_state() {
 	local name
@@ -130,12 +129,11 @@ under_load() {
 }
 check 'a transfer completes while the same streams are saturated' under_load
 
-epoch() { in_node 1 gsockctl -d node show | awk '$1 == "epoch" {print $2}'; }
 # in_one_epoch COMMAND...: succeed if COMMAND does, and no node was suspected meanwhile.
 in_one_epoch() {
 	local before
-	before=$(epoch)
-	"$@" && [ "$(epoch)" = "$before" ]
+	before=$(epoch 1)
+	"$@" && [ "$(epoch 1)" = "$before" ]
 }
 # The congestion window is still open, and netem counts a GSO packet as one. So the
 # first flight waits in its queue for longer than the detection time.

@@ -4,10 +4,10 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it changes global settings'
 
 IPV=6 check 'three nodes form a cluster' nodes_up 3
-api_xfer
-ok 'transfer descriptors, limits and slow consumers' $?
+subtest 'transfer descriptors, limits and slow consumers' api_xfer
 for name in state_stalled slow_evicted slow_resynced; do
 	check "$name is counted" [ "$(counter 2 $name)" -gt 0 ]
 done

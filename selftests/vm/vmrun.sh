@@ -131,6 +131,7 @@ make_overlay() {
 	if [ -d "$top/selftests/net" ]; then
 		mkdir -p "$root/selftests"
 		cp -r "$top/selftests/net" "$root/selftests/"
+		install -D -m 644 "$top/selftests/lib/tap.sh" "$root/selftests/lib/tap.sh"
 	fi
 	for f in ${VMFILES:-}; do
 		cp -rL "$f" "$root/root/"

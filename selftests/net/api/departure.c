@@ -303,6 +303,7 @@ TEST(node_fails)
 	char name[16];
 	long kbytes;
 
+	SKIP_UNLESS_GUEST("it measures the machine's memory");
 	ASSERT_EQ(0, seteuid(ALICE));
 	squatter = member_on(1, "ending", 0);
 	ASSERT_EQ(0, seteuid(0));

@@ -8,6 +8,7 @@
 #include <linux/sock_diag.h>
 #include <linux/group_diag.h>
 #include "harness.h"
+#include "netns.h"
 #include "sockets.h"
 
 #define MANY 600
@@ -111,7 +112,7 @@ FIXTURE(diag){};
 
 FIXTURE_SETUP(diag)
 {
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, enter_new_netns());
 }
 
 FIXTURE_TEARDOWN(diag)
@@ -156,7 +157,7 @@ TEST_F(diag, describes_sockets_as_they_describe_themselves)
 				  (uint64_t)e->msg.gdiag_cookie[1] << 32);
 	close(a);
 	EXPECT_EQ(2, dump(ALL));
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, enter_new_netns());
 	EXPECT_EQ(0, dump(ALL));
 }
 
@@ -229,6 +230,7 @@ TEST_F(diag, an_unfinished_dump_holds_the_module)
 {
 	int fd[MANY], before = module_refs(), nl, i;
 
+	SKIP_UNLESS_GUEST("it counts the module's users");
 	for (i = 0; i < MANY; i++)
 		fd[i] = group_socket();
 	nl = dump_begin(ALL);

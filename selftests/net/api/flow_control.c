@@ -18,6 +18,7 @@
 #include <linux/sockios.h>
 #include "sockets.h"
 #include "harness.h"
+#include "netns.h"
 
 /* A send() that runs in its own thread, and its result. */
 struct sender {
@@ -568,7 +569,7 @@ TEST(number_of_members_has_a_limit)
 {
 	int fd[4], i;
 
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, enter_new_netns());
 	EXPECT_EQ(-EINVAL, sysctl_write("0"));
 	EXPECT_EQ(-EINVAL, sysctl_write("65537"));
 	ASSERT_EQ(0, sysctl_write("3"));

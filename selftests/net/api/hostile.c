@@ -17,6 +17,8 @@
 #include "sockets.h"
 #include "harness.h"
 
+NEEDS_GUEST("it exhausts the limits of a user")
+
 enum { NODES = 11, VICTIM = 1001, ATTACKER = 1002, BATCH = 8 };
 #define PAGE 4096
 #define AREA (GROUP_MSG_MAX + PAGE)

@@ -16,6 +16,7 @@
 #include <linux/netlink.h>
 #include <gsock.h>
 #include "harness.h"
+#include "netns.h"
 
 #define ALL_EVENTS 15
 
@@ -401,7 +402,7 @@ TEST(fault_log_names_an_evicted_member)
 	static char buf[10000];
 
 	/* A new node, since other tests leave their evictions in the log. */
-	ASSERT_EQ(unshare(CLONE_NEWNET), 0);
+	ASSERT_EQ(enter_new_netns(), 0);
 	slow = gsock_open(0);
 	sender = gsock_open(0);
 	ASSERT_EQ(gsock_ctx_new(&ctx), 0);
@@ -486,7 +487,7 @@ TEST(monitor_ignores_other_processes)
 	struct gsock_mon *mon;
 	struct gsock_rec *rec;
 
-	ASSERT_EQ(unshare(CLONE_NEWNET), 0);
+	ASSERT_EQ(enter_new_netns(), 0);
 	ASSERT_EQ(gsock_mon_new(&mon), 0);
 	p.fd = gsock_mon_fd(mon);
 	ASSERT_GE(member("forged"), 0);
@@ -525,7 +526,7 @@ TEST(socket_dump_ignores_other_processes)
 	int i;
 
 	ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 4096, 4096 }), 0);
-	ASSERT_EQ(unshare(CLONE_NEWNET), 0);
+	ASSERT_EQ(enter_new_netns(), 0);
 	for (i = 0; i < N; i++)
 		ASSERT_GE(socket(AF_GROUP, SOCK_SEQPACKET, 0), 0);
 	/* The dump's socket gets the lowest free descriptor. */

@@ -13,6 +13,8 @@
 #include "sockets.h"
 #include "harness.h"
 
+NEEDS_GUEST("it uses real-time priority")
+
 /* Permitted latency increase over an idle node, in microseconds. */
 enum { MEAN_US = 1000, WORST_US = 10000 };
 

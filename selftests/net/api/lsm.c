@@ -10,6 +10,8 @@
 #include "harness.h"
 #include "sockets.h"
 
+NEEDS_GUEST("it attaches to security hooks")
+
 /* An errno that AF_GROUP never returns by itself. */
 #define REFUSED EKEYREJECTED
 

@@ -15,6 +15,7 @@
 #include <linux/netlink.h>
 #include "userns.h"
 #include "harness.h"
+#include "netns.h"
 
 #ifndef NLMSGERR_ATTR_MISS_TYPE
 #define NLMSGERR_ATTR_MISS_TYPE 5
@@ -196,7 +197,7 @@ FIXTURE_SETUP(nl)
 {
 	family = resolve();
 	ASSERT_LT(0, family);
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, enter_new_netns());
 }
 
 FIXTURE_TEARDOWN(nl)
@@ -577,7 +578,7 @@ TEST_F(nl, notification_has_the_user_ids_of_the_container)
 	int fd, group;
 
 	ASSERT_EQ(0, become_tenant(1234));
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, enter_new_netns());
 	ASSERT_LE(0, fd = nl_open());
 	/* Subscribe to all low multicast group ids, which include the family's. */
 	for (group = 1; group < 64; group++)
@@ -593,6 +594,7 @@ TEST_F(nl, bearer_in_a_user_namespace_needs_the_sysctl)
 	struct req r;
 	int sysctl;
 
+	SKIP_UNLESS_GUEST("it changes global settings");
 	ASSERT_EQ(0, setns(open("/proc/1/ns/net", O_RDONLY), CLONE_NEWNET));
 	ASSERT_LE(0, sysctl = open("/proc/sys/net/group/userns_bearers", O_WRONLY));
 	begin(&r, family, GSOCK_CMD_BEARER_ADD, 0);

@@ -14,6 +14,8 @@
 #include "sockets.h"
 #include "harness.h"
 
+NEEDS_GUEST("it creates cgroups")
+
 #define ROOT "/tmp/cg2"
 #define GROUP_DIR ROOT "/api_nomem"
 

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <grp.h>
 #include "harness.h"
+#include "netns.h"
 #include "sockets.h"
 
 #define ALICE	1001
@@ -53,7 +54,7 @@ FIXTURE(limit) { int unused; };
 
 FIXTURE_SETUP(limit)
 {
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, enter_new_netns());
 }
 
 FIXTURE_TEARDOWN(limit)
@@ -360,7 +361,7 @@ FIXTURE(mode) { mode_t umask; };
 
 FIXTURE_SETUP(mode)
 {
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, enter_new_netns());
 	self->umask = umask(0);
 }
 

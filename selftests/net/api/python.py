@@ -18,6 +18,11 @@ from contextlib import redirect_stdout
 
 import gsock
 
+# These tests change the node and its links; see ../lib/confined.h.
+if not any(map(os.path.exists, ("/gsock-test-guest", "/gsock-test-sandbox"))):
+    print("1..0 # SKIP this is neither a test guest nor the sandbox")
+    sys.exit(4)
+
 
 def view_of(group, n):
     """Read up to a view with n members, and return that view."""

@@ -12,6 +12,8 @@
 #include "userns.h"
 #include "harness.h"
 
+NEEDS_GUEST("it measures the machine's memory")
+
 /* SLACK allows for allocator caches. A KASAN kernel needs far more. */
 enum { ALICE = 1001, LIMIT = 12 << 10, SLACK = 4 << 10 };
 

@@ -6,6 +6,7 @@
 #define _GNU_SOURCE
 #include <sys/wait.h>
 #include "harness.h"
+#include "netns.h"
 #include "nodes.h"
 #include "sockets.h"
 
@@ -98,7 +99,7 @@ TEST(standalone_group_needs_a_key_before_a_bearer)
 {
 	int fd;
 
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, enter_new_netns());
 	ASSERT_TRUE(run("ip link set lo up"));
 	fd = member("d", GROUP_SECURE);
 	ASSERT_LE(0, fd);

@@ -217,6 +217,7 @@ TEST(departed_member_pins_no_later_views)
 	int gone, i, fd[MEMBERS];
 	long before;
 
+	SKIP_UNLESS_GUEST("it measures the machine's memory");
 	setrlimit(RLIMIT_NOFILE, &lim);
 	gone = join_small("pin", 1);
 	for (i = 0; i < MEMBERS; i++)

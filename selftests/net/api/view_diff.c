@@ -16,6 +16,7 @@
 #include "view_tracker.h"
 #include "sockets.h"
 #include "harness.h"
+#include "netns.h"
 
 /* A member's reconstructed member list, last event and event counts. */
 struct reader {
@@ -32,7 +33,7 @@ struct reader {
 /* Enter a new network namespace, so that the node of other tests is not disturbed. */
 static int new_node(void)
 {
-	return unshare(CLONE_NEWNET);
+	return enter_new_netns();
 }
 
 static int force_rejoin(void)

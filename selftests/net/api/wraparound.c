@@ -10,6 +10,8 @@
 #include "harness.h"
 #include "sockets.h"
 
+NEEDS_GUEST("it uses debugfs")
+
 /* Make the module allocate the identifier after @id next. */
 static int continue_from(uint32_t id)
 {

@@ -25,6 +25,8 @@
 #include "nodes.h"
 #include "sockets.h"
 
+NEEDS_GUEST("it changes global settings")
+
 #define SYSCTL "/proc/sys/net/group/"
 #define MIB (1 << 20)
 

@@ -28,6 +28,9 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+#include "confined.h"
+
+NEEDS_GUEST("it exhausts memory or processors")
 
 #define CHUNK (1 << 20)
 

@@ -33,6 +33,9 @@
 #include "deadline.h"
 #include "fuzz_packets.h"
 #include "fuzz_traffic.h"
+#include "confined.h"
+
+NEEDS_GUEST("it fuzzes the kernel")
 
 enum {
 	PORT = 7018,

@@ -29,6 +29,9 @@
 #pragma GCC diagnostic ignored "-Wmissing-field-initializers"
 #include "fuzz_network.h"
 #include "fuzz_socket.h"
+#include "confined.h"
+
+NEEDS_GUEST("it fuzzes the kernel")
 
 #define THREADS 4
 #define NOBODY	65534

@@ -10,6 +10,9 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "confined.h"
+
+NEEDS_GUEST("it exhausts the memory of all UDP sockets")
 
 static char bytes[8192];
 

@@ -19,6 +19,10 @@ import sys
 import threading
 import time
 
+if not os.path.exists('/gsock-test-guest'):
+    print('1..0 # SKIP needs a machine of its own: it configures the node of the host')
+    sys.exit(4)
+
 sys.path[:0] = ['/root/ynl', '/root']
 import gsock
 import yaml

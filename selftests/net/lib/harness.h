@@ -7,9 +7,17 @@
 #define HARNESS_H
 
 #include "kselftest_harness.h"
+#include "confined.h"
 #include "deadline.h"
 
 #undef TEST_TIMEOUT_DEFAULT
 #define TEST_TIMEOUT_DEFAULT 600
+
+/* Skip one test in the sandbox; see NEEDS_GUEST() in confined.h. */
+#define SKIP_UNLESS_GUEST(reason)						\
+	do {									\
+		if (!in_guest())						\
+			SKIP(return, "needs a machine of its own: " reason);	\
+	} while (0)
 
 #endif /* HARNESS_H */

@@ -7,7 +7,7 @@
 dir=$(mktemp -d)
 names=('' db1 db2 db3 db4)
 mkdir -p "$dir/bin" /etc /var/lib /run/gsock
-cp /selftests/net/lib/systemctl.sh "$dir/bin/systemctl"
+cp "${BASH_SOURCE[0]%/*}/systemctl.sh" "$dir/bin/systemctl"
 cat >"$dir/bin/ssh" <<-END
 	#!/bin/sh
 	read -r pid <$dir/\$1.pid && shift && exec /bin/nsenter -t \$pid -m -u -n sh -c "\$*"

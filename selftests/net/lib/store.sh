@@ -10,10 +10,7 @@ explain() {
 	for i in 1 2 3; do on $i gsock store status conf -t 1; done
 }
 
-on() { /bin/nsenter "-n/run/netns/n$1" "${@:2}"; }
 note() { echo "$*" >>"$dir/diary"; }
-# pause SECONDS: set the pace of an operator. No check depends on it.
-pause() { read -rt "$1" _ <>/tmp/sleep.fifo || true; }
 
 # These two run the commands of gsock.service.
 start_service() {

@@ -6,6 +6,7 @@
 #	systemctl start|stop|reload|is-active|enable --now|disable --now UNIT
 #	systemctl boot|halt
 set -u
+[[ -e /gsock-test-guest || -e /gsock-test-sandbox ]] || exit 4
 state=/run/gsock/units enabled=/etc/enabled
 
 # setting UNIT KEY: print the values of KEY, one a line.
