@@ -42,6 +42,11 @@ COUNTED = {'VMICOUNT': '2', 'VMSMP': '1'}
 PARALLEL = {'VMICOUNT': '', 'VMSMP': '2'}
 # A user may have a quarter of the memory, and 4,096 members need that much.
 STALL = {**COUNTED, 'VMICOUNT': '0', 'VMAPPEND': 'preempt=full', 'VMMEM': '3G'}
+# A guest that plays a host of a cluster, on which someone has built this tree.
+REAL_HOST = {**COUNTED, 'VMPARAM': 'standalone=0', 'VMUNLOAD': '0',
+             'VMFILES': '/usr/bin/make /usr/bin/timeout selftests/Makefile '
+                        'selftests/settings selftests/run_kselftest.sh '
+                        'libgsock/python tools/examples'}
 
 NET = Path('selftests/net')
 PROGRAMS = {p.stem for d in (NET / 'helpers', 'tools/examples') for p in Path(d).glob('*.c')}
@@ -49,9 +54,10 @@ PROGRAMS |= {f'api_{p.stem}' for p in NET.glob('api/*.c')}
 PROGRAMS |= {'gsock', 'gsockctl.bash'}
 PROGRAMS |= {'api_abi_layout32', 'bench_latency', 'bench_throughput', 'checker', 'readme', 'sim'}
 PROGRAMS |= {'linearizable'}
-# Scripts that a guest may run. Those named run.sh cannot be told apart by name.
+# Scripts that a guest may run. Those named run.sh cannot be told apart by name, and
+# lib.sh does not run sandbox.sh in a guest.
 SCRIPTS = [p for pattern in ('*/*.sh', 'net/*/*.sh') for p in Path('selftests').glob(pattern)
-           if p.name != 'run.sh']
+           if p.name not in ('run.sh', 'sandbox.sh')]
 
 
 def test_name(path):
@@ -151,6 +157,7 @@ def own_guests(kernel):
               {**COUNTED, 'VMFILES': '/usr/bin/script'},
               'selftests/vm/vmrun.sh && selftests/lib/alerts.py build/prometheus/promtool '
               f'build/vm/{kernel}-metrics.out', 'build/prometheus/promtool'),
+        guest(kernel, 'real-host', 'POLL_MS=400 bash /selftests/net/real_host.sh', REAL_HOST),
         guest(kernel, 'stall', 'POLL_MS=200 bash /selftests/net/stall.sh 0', STALL),
         guest(kernel, 'stall-full', 'POLL_MS=200 bash /selftests/net/stall.sh 0 full', STALL,
               extended=True),
@@ -300,6 +307,15 @@ def script_files():
     return {f for p in net_files() for f in net_test(MAIN, p).env.get('VMFILES', '').split()}
 
 
+def all_kselftests():
+    """All of `make -C selftests run_tests`, in a guest that has every program."""
+    files = ' '.join([REAL_HOST['VMFILES'], 'build/readme.py', *sorted(script_files())])
+    env = {**REAL_HOST, 'VMKERNEL': MAIN, 'VMTIMEOUT': '7200', 'VMPYTHON': '1', 'VMFILES': files,
+           'RUN': 'VOLUME_DIV=4 POLL_MS=400 bash /selftests/net/real_host.sh all'}
+    return Test(f'{MAIN}/real-host-all', 'selftests/vm/vmrun.sh',
+                f'build/{MAIN}/gsock.ko lib tools selftests', env, extended=True, limit=7300)
+
+
 def debug_guest(kernel, name, run, limit, files='', check_history=False, **settings):
     """A guest with a debug kernel. vmrun.sh knows how to emulate these."""
     poll = 2000 if kernel == 'kasan' else 500
@@ -356,6 +372,7 @@ def tests():
                        'POLL_MS=400 bash /selftests/net/newest_sqlite.sh /root/newest',
                        {**COUNTED, 'VMFILES': 'build/sqlite/newest'},
                        needs='build/sqlite/release build/sqlite/newest/gsock'))
+    table.append(all_kselftests())
     table.append(guest(MAIN, 'lock-mutants', 'POLL_MS=400 bash /selftests/net/lock_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/lock-mutants'},
                        needs='build/lock-mutants/list', extended=True))
