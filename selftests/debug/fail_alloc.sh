@@ -14,7 +14,7 @@
 # its fifth use, after initialization. In the last round nothing fails.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. /selftests/net/lib.sh || exit 4
 # shellcheck source=selftests/net/lib/chaos.sh
 . /selftests/net/lib/chaos.sh
 module=$1 failsite=$2 sites=$3

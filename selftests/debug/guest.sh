@@ -5,7 +5,7 @@
 # and one at the end suffices, because leaked memory stays leaked.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. /selftests/net/lib.sh || exit 4
 leaks=/sys/kernel/debug/kmemleak
 status=0
 

@@ -5,7 +5,7 @@
 # emil on node 2. Then anna on node 1 and cleo on node 3 send their files too. emil is
 # killed, and node 3 is disconnected. The logs of the survivors (anna, bert and dora)
 # must be identical.
-. /selftests/net/lib.sh
+. /selftests/net/lib.sh || exit 4
 cd /tmp || exit
 log=/tmp/logs
 mkdir -p $log

@@ -4,7 +4,7 @@
 # each node. Exits when the user detaches or the last shell exits.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. /selftests/net/lib.sh || exit 4
 
 # pane N: the shell on node N. "gsockctl cat chat" is pre-typed at the prompt.
 cat >/root/pane <<'EOF'

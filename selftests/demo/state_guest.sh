@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # The second part of `make demo`: a member that joins late receives the group's state, and
 # serves it after the only other member has died. The program is tools/examples/map.c.
-. /selftests/net/lib.sh
+. /selftests/net/lib.sh || exit 4
 # shellcheck source=selftests/demo/show.sh
 . "$(dirname "$0")/show.sh"
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # The first part of `make demo`, which README shows: a lock and a store on three nodes
 # survive the death of the node that holds the lock.
-. /selftests/net/lib.sh
+. /selftests/net/lib.sh || exit 4
 # shellcheck source=selftests/demo/show.sh
 . "$(dirname "$0")/show.sh"
 cd /tmp || exit

@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: GPL-2.0
 # newest_sqlite.sh DIR: runs test_kit_damage.sh with the newest SQLite, in a guest. DIR has
 # that library, the C library that it needs, and a dynamically linked gsock.
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+needs_guest 'it needs files that only its guest has'
 libraries=$1
-[ -e /vm.conf ] || { echo '1..0 # SKIP this test needs a guest'; exit 4; }
 
 mkdir -p /opt/newest
 cat >/opt/newest/gsock <<END
@@ -19,4 +21,4 @@ if ! LD_DEBUG=libs gsock --version 2>&1 | grep -q "calling init: $libraries/libs
 	exit 1
 fi
 echo "# SQLite $(cat "$libraries/version")"
-exec bash "$(dirname "$0")/test_kit_damage.sh"
+bash "$(dirname "$0")/test_kit_damage.sh"

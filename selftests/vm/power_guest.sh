@@ -4,7 +4,7 @@
 # then writes until QEMU is killed; with the argument "last", it exits instead.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. /selftests/net/lib.sh || exit 4
 # shellcheck source=selftests/net/lib/store.sh
 . /selftests/net/lib/store.sh
 

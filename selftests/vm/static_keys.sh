@@ -5,19 +5,21 @@
 # until QEMU keeps a stale translation. Without the workaround, the kernel then dies
 # with "Oops: int3". Prints TAP.
 set -u
+# shellcheck source=selftests/net/lib.sh
+. /selftests/net/lib.sh || exit 4
 name='the kernel survives a stale translation'
 mount -t tracefs tracefs /sys/kernel/tracing || exit
 cd /sys/kernel/tracing && echo 0 >tracing_on || exit
 taskset -c 1 bash -c 'while :; do (:); done' &
 taskset -p 1 $$ >/dev/null || exit
-echo 1..1
 for ((n = 1; SECONDS < ${1:-120}; n++)); do
 	echo $((n % 2)) >events/kmem/enable || exit
 	dmesg | grep 'stale translation' || continue
 	# The other processor has to get past that instruction, and end the loop.
 	kill $! && wait
-	echo "ok 1 - $name"
-	exit
+	ok "$name" 0
+	finish
 done
 kill $!
-echo "ok 1 - $name # SKIP none has occurred in $n rounds"
+skip "$name" "none has occurred in $n rounds"
+finish

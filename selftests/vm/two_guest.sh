@@ -4,7 +4,7 @@
 # from the host is a command, whose output ends with a line "= STATUS".
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. /selftests/net/lib.sh || exit 4
 # shellcheck source=selftests/net/lib/chaos.sh
 . /selftests/net/lib/chaos.sh
 dir=$(mktemp -d)

@@ -3,7 +3,7 @@
 # In a guest without RDRAND: the first node waits for the random number generator.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. /selftests/net/lib.sh || exit 4
 
 seeded() { dmesg | grep -q 'crng init done'; }
 unseeded() { ! seeded; }

@@ -4,7 +4,7 @@
 # bytes of the addresses of the two guests. The disk of node N is $dir/diskN.
 set -u
 # shellcheck source=selftests/net/lib.sh
-POLL_MS=300 . /selftests/net/lib.sh
+POLL_MS=300 . /selftests/net/lib.sh || exit 4
 # shellcheck source=selftests/net/lib/store.sh
 . /selftests/net/lib/store.sh
 here=10.0.0.$1 there=10.0.0.$2

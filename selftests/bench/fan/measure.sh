@@ -6,7 +6,7 @@
 # With LIST=1 it only prints the names, and needs no guest.
 dir=/tmp/bench
 if [ -z "${LIST-}" ]; then
-	. /selftests/net/lib.sh
+	. /selftests/net/lib.sh || exit 4
 	mkdir -p $dir
 fi
 seconds=${SECONDS_EACH:-0.1}

@@ -7,7 +7,7 @@
 # and lock holders on node 5. Each part begins with an empty store in /tmp. All settings
 # are the defaults, except that etcd logs less. A node fails by the loss of its link.
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. /selftests/net/lib.sh || exit 4
 dir=/tmp/bench
 seconds=${SECONDS_EACH:-2}
 # The module's default.
