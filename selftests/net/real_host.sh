@@ -109,7 +109,7 @@ host_state >"$tmp/before"
 # ---- as a guest ----
 
 check 'in a guest, a script that cannot run exits with 4' \
-	gives 4 '^1\.\.0 # SKIP' bash $net/test_mem_fragmented.sh
+	gives 4 '^1\.\.0 # SKIP' bash "$net/test_mem_fragmented.sh"
 userns_bearers 0
 check 'it removes nothing that it has not created' unchanged
 
@@ -134,26 +134,26 @@ check 'run_tests reports a failure' \
 	gives 2 '# not ok 1 - failure.*not ok 1 .*exit=1' run_tests TEST_PROGS=failing.sh
 
 two_at_once() {
-	bash $net/test_nodes.sh &
-	(cd $net && bash test_nodes.sh) && wait $!
+	bash "$net/test_nodes.sh" &
+	(cd "$net" && bash test_nodes.sh) && wait $!
 }
 check 'a script can be started directly, and twice at once' two_at_once
-check 'a careless script runs to its end' bash $net/careless.sh
+check 'a careless script runs to its end' bash "$net/careless.sh"
 check 'the host is unchanged' unchanged
 
 killed() {
-	bash $net/endless.sh >"$tmp/endless" &
+	bash "$net/endless.sh" >"$tmp/endless" &
 	pid[endless]=$!
 	wait_for 30 grep ready "$tmp/endless" && kill_bg endless && wait_for 10 unchanged
 }
 check 'a script that is killed leaves nothing behind' killed
 
 check 'a program refuses to run outside the sandbox' gives 4 'SKIP.*sandbox' api_socket
-check 'so does the runner of guests' gives 4 SKIP $net/run.sh
+check 'so does the runner of guests' gives 4 SKIP "$net/run.sh"
 echo ". $net/lib.sh; ip link del br0" >"$tmp/foreign.sh"
 check 'so does a script in another directory' gives 4 SKIP bash "$tmp/foreign.sh"
 check 'without root, a script skips itself' gives 4 'SKIP needs root' \
-	setpriv --reuid 65534 --regid 65534 --clear-groups bash $net/test_nodes.sh
+	setpriv --reuid 65534 --regid 65534 --clear-groups bash "$net/test_nodes.sh"
 check 'the host is unchanged' unchanged
 
 # This also shows that no script does anything before it has sourced the library.

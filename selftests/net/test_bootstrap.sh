@@ -95,8 +95,8 @@ check 'member show tells when the next node may restart' in_turn
 
 # Start from scratch, since the restarts have earned the nodes long hold-offs.
 recreate() {
-	for i in 1 2 3; do reboot $i; done
-	for i in 1 2 3; do configure $i; done
+	for i in 1 2 3; do reboot "$i"; done
+	for i in 1 2 3; do configure "$i"; done
 	fresh "$1"
 }
 
@@ -164,12 +164,12 @@ check 'restarting that member resolves the conflict' resolved
 
 peer_deleted() {
 	cut_off 3 1 && last_donor_ends && forget_log || return
-	for i in 1 2; do in_node $i gsockctl peer del 10.0.0.3 || return; done
+	for i in 1 2; do in_node "$i" gsockctl peer del 10.0.0.3 || return; done
 	wait_for 20 synced 1 2 && logged 'node 1: forced: groups no longer wait'
 }
 check 'deleting the absent peer counts as forcing' peer_deleted
 no_votes() {
-	for i in 1 2; do in_node $i gsockctl node set partition none || return; done
+	for i in 1 2; do in_node "$i" gsockctl node set partition none || return; done
 	wait_for 20 status_says 1 "note: no votes are expected, so group $group may continue"
 }
 check 'without expected votes, the status says that groups do not wait' no_votes
