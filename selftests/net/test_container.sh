@@ -6,6 +6,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_guest 'it configures the node of the host'
 
 dir=$(mktemp -d)
 cause='host belongs to a cluster.*node set standalone on'
@@ -32,8 +33,6 @@ grants() { gives 0 granted "$@" gsock lock -n probe -- echo granted; }
 refuses() { gives 71 "$cause" "$@" gsock lock -n probe -- echo granted; }
 # state_is CONTAINER STATE
 state_is() { inside "$1" gsockctl node show | grep "^state *$2"; }
-has_ended() { ! kill -0 "$1"; }
-not() { ! "$@"; }
 
 # join_cluster PREFIX...: make a node the only member of a cluster.
 join_cluster() {
@@ -70,7 +69,7 @@ check 'a container restores what it has saved' inside copied gsockctl restore "$
 
 check 'the host is configured' join_cluster env
 check 'a running container is suspended when that command returns' state_is early suspended
-check 'the holder of its lock is stopped' wait_for 10 has_ended "$(cat "$dir/job")"
+check 'the holder of its lock is stopped' wait_for 10 gone "$(cat "$dir/job")"
 check 'it grants no further lock' refuses inside early
 check 'nor does a container that had not used groups' refuses inside idle
 check 'nor the one that was rolled back' refuses inside mistyped
@@ -173,7 +172,7 @@ check 'a change of the host resumes no container' refuses inside idle
 gsockctl restore /dev/null
 check 'nor does stopping its service' refuses inside idle
 check 'a new container is still suspended' refuses unshare -n
-check "README's program has not become the leader" not test -s "$dir/leader"
+check "README's program has not become the leader" no test -s "$dir/leader"
 
 # ---- ways out ----
 
