@@ -242,6 +242,8 @@ TEST_F(quota, many_namespaces)
 	int i, fd = 0;
 
 	ASSERT_EQ(0, seteuid(0));
+	/* Namespaces that node 1 creates are suspended, since it belongs to a cluster. */
+	ASSERT_EQ(0, setns(open("/proc/1/ns/net", O_RDONLY), CLONE_NEWNET));
 	ASSERT_EQ(0, become_tenant(uid));
 	for (i = 0; i < 4 && fd >= 0; i++) {
 		ASSERT_EQ(0, unshare(CLONE_NEWNET));
