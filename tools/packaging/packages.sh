@@ -61,6 +61,7 @@ requirements() {
 			bc			program bc
 			clang			program clang
 			clang-format		program clang-format
+			git			program git
 			groff-base		program groff
 			patch			program patch
 			pyflakes3		program pyflakes3
