@@ -469,8 +469,7 @@ void sim_node_tick(struct sim_node *n)
 		arm(n);
 }
 
-/* Return the hash of the address to which @path leads. */
-static u64 addr_hash(u32 path)
+u64 sim_addr_hash(u32 path)
 {
 	return path + 1;
 }
@@ -478,7 +477,8 @@ static u64 addr_hash(u32 path)
 /* Return the hash of the address that @n believes it has in @network. */
 static u64 own_hash(const struct sim_node *n, u32 network)
 {
-	return addr_hash(sim_path(n->index, network) + S.nat * GPE_PATHS_MAX);
+	return sim_addr_hash(sim_path(n->index, network) +
+			     S.nat * GPE_PATHS_MAX);
 }
 
 static void peer(struct sim_node *n, u32 path, bool add)
@@ -489,7 +489,7 @@ static void peer(struct sim_node *n, u32 path, bool add)
 
 	(add ? __set_bit : __clear_bit)(path, n->paths.map);
 	ev.peer.path = path;
-	ev.peer.addr_hash = addr_hash(path);
+	ev.peer.addr_hash = sim_addr_hash(path);
 	ev.peer.mtu = S.link[n->index][to].mtu;
 	ev.peer.discovered = S.discovery;
 	ev.peer.config_id = S.aliases && !S.discovery ? to + 1 : 0;
@@ -524,7 +524,7 @@ u32 sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf,
 	if (n->host.engine && n->bearer) {
 		if (S.discovery && !test_bit(path, n->paths.map))
 			ev.packet.path = GPE_PATHS_MAX;
-		ev.packet.src_hash = addr_hash(path);
+		ev.packet.src_hash = sim_addr_hash(path);
 		ev.packet.local_hash =
 			own_hash(n, sim_path_network(path) % S.n_networks);
 		/* Pretend that a quarter of the datagrams are non-final GRO segments. */

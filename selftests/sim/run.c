@@ -372,7 +372,7 @@ static bool unconverged(struct sim_node *n, u32 up, struct gpe_node_info *info)
 	gpe_node_info(n->host.engine, info);
 	return info->state != GPE_ST_NORMAL || info->n_nodes != up ||
 	       !votes_right(info) || !version_settled(info) ||
-	       sim_node_waiting(n);
+	       sim_node_waiting(n) || validation_stray_path(n) != GPE_NO_PATH;
 }
 
 static bool converged(void)
@@ -405,6 +405,10 @@ static void report_unconverged(void)
 
 		if (!n->host.engine || !unconverged(n, up, &info))
 			continue;
+		if (validation_stray_path(n) != GPE_NO_PATH)
+			sim_violation("residue",
+				      "node %u keeps a wrong node on path %u",
+				      i, validation_stray_path(n));
 		at += snprintf(text + at, sizeof(text) - at,
 			       " %u:%u/%u of %u votes %s(reason %u)", i,
 			       info.state, info.n_nodes, info.expected_votes,
@@ -531,7 +535,7 @@ static void await_convergence(void)
 	const struct sim_sock *unheard;
 
 	while (!S.failed && S.now < sim_bound_time() && !converged()) {
-		if (sim_upgrade_repair())
+		if (sim_upgrade_repair() || validation_repair())
 			S.healed = S.now;
 		sim_run(S.now + 100 * SIM_MS);
 	}

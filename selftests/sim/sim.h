@@ -547,6 +547,8 @@ void sim_node_tick(struct sim_node *n);
 void sim_node_rearm(struct sim_node *n);
 u32 sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf,
 		    u32 off, u32 len);
+/* Return the hash of the address to which @path leads. */
+u64 sim_addr_hash(u32 path);
 void sim_node_bearer(struct sim_node *n, bool add);
 void sim_node_peer(struct sim_node *n, u32 to, bool add);
 const char *sim_node_waiting(const struct sim_node *n);
@@ -636,6 +638,13 @@ void validation_observe(struct sim_node *n, const struct gpe_event *ev,
 			const struct gpe_node_info *info);
 void validation_discovered(const struct sim_node *n, u32 path,
 			   const struct gpe_shim_buf *buf);
+/* Return a path that the running node @n attributes to a wrong node, or GPE_NO_PATH. */
+u32 validation_stray_path(const struct sim_node *n);
+/*
+ * Intervene where "Redirected nodes" in protocol.rst leaves such a path to the
+ * administrator. Return true if so.
+ */
+bool validation_repair(void);
 
 /* check/lease.c */
 void lease_observe(struct sim_node *n, const struct gpe_node_info *info);

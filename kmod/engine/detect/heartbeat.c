@@ -416,10 +416,12 @@ static void gpe_detect_check(struct gpe_node *node)
 		gpe_watch_alert(node, true);
 	}
 	gpe_for_each_path(p, node) {
-		u64 silence = gpe_path_silence(node, p);
+		u64 silence;
 
+		gpe_path_check_redirected(node, p);
 		if (!p->id || p->departed)
 			continue;
+		silence = gpe_path_silence(node, p);
 		gpe_queue_check(node, p);
 		if (silence > gpe_suspect_timeout(node, p))
 			gpe_path_set_up(node, p - node->path, false);
@@ -670,14 +672,6 @@ void gpe_detect_output(struct gpe_node *node)
 
 /* ---- configuration ---- */
 
-void gpe_path_clear(struct gpe_path *p, u32 nr)
-{
-	memset(p, 0, sizeof(*p));
-	p->nr = nr;
-	p->mh.sibling = nr;
-	p->view_rank = GPE_NO_RANK;
-}
-
 void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 			    bool add)
 {
@@ -688,16 +682,9 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 		return;
 	p = &node->path[ev->path];
 	if (!add && p->used) {
-		struct gpe_path *q;
-		u32 i;
-
 		/* Removing an address does not make its node a suspect. */
-		gpe_multihome_configure(node, p, 0);
-		gpe_path_set_id(node, p, 0, 0);
-		for (i = 0; i < GPE_TX_N; i++)
-			gpe_paths_del(&det->due[i], p);
-		gpe_for_each_path(q, node)
-			gpe_paths_del(&q->reaches, p);
+		gpe_multihome_unlink(node, p);
+		gpe_path_detach(node, p);
 		gpe_path_clear(p, ev->path);
 	}
 	if (add && !p->used) {

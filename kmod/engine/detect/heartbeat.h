@@ -56,8 +56,6 @@ void gpe_detect_ping(struct gpe_node *node, u32 path);
 void gpe_detect_output(struct gpe_node *node);
 /* Record this node's scheduling lag; @gap, since the last step, exceeds half a heartbeat. */
 void gpe_detect_check_lag(struct gpe_node *node, u64 gap);
-/* Make @p the unused entry @nr of the path table. */
-void gpe_path_clear(struct gpe_path *p, u32 nr);
 /* Add or update (@add) a configured or discovered path, or remove the path. */
 void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 			    bool add);

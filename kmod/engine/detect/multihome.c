@@ -4,9 +4,12 @@
  * make two paths aliases: a node may restart at another node's address, and that
  * node would no longer be counted.
  *
- * An unconfirmed address counts as a node. The count can thus be too high for
- * a while, which at worst costs the quorum. It is never too low, which could
- * cause a split brain.
+ * An address that is no known alias counts as a node. The count can thus be too
+ * high for a while, which at worst costs the quorum. It is never too low, which
+ * could cause a split brain.
+ *
+ * An attacker can make any node respond at any address, but cannot make it confirm
+ * that address. So only a confirmation makes or ends an alias.
  */
 #include "detect/multihome.h"
 #include "base/node.h"
@@ -15,47 +18,107 @@
 #include "detect/path.h"
 #include "detect/timeout.h"
 
+/* ---- aliases ---- */
+
+static void gpe_ring_leave(struct gpe_node *node, struct gpe_path *p,
+			   enum gpe_alias_ring ring)
+{
+	struct gpe_path *prev = p;
+
+	while (prev->mh.next[ring] != p->nr)
+		prev = &node->path[prev->mh.next[ring]];
+	prev->mh.next[ring] = p->mh.next[ring];
+	p->mh.next[ring] = p->nr;
+}
+
+/* Make one ring of those of @p and @q. */
+static void gpe_ring_merge(struct gpe_node *node, struct gpe_path *p,
+			   struct gpe_path *q, enum gpe_alias_ring ring)
+{
+	const struct gpe_path *member = p;
+
+	/* The swap would split a ring that has both. */
+	do {
+		if (member == q)
+			return;
+		member = &node->path[member->mh.next[ring]];
+	} while (member != p);
+
+	swap(p->mh.next[ring], q->mh.next[ring]);
+}
+
 void gpe_multihome_configure(struct gpe_node *node, struct gpe_path *p, u32 id)
 {
-	struct gpe_path *q = p;
+	struct gpe_path *q;
 
-	while (q->mh.sibling != p->nr)
-		q = &node->path[q->mh.sibling];
-	q->mh.sibling = p->mh.sibling;
-	p->mh.sibling = p->nr;
+	gpe_ring_leave(node, p, GPE_RING_CONFIGURED);
 	p->mh.config_id = id;
 	gpe_for_each_path(q, node) {
 		if (id && q != p && q->mh.config_id == id) {
-			swap(p->mh.sibling, q->mh.sibling);
+			gpe_ring_merge(node, p, q, GPE_RING_CONFIGURED);
 			break;
 		}
 	}
+}
+
+void gpe_multihome_unlink(struct gpe_node *node, struct gpe_path *p)
+{
+	gpe_ring_leave(node, p, GPE_RING_CONFIGURED);
+	gpe_ring_leave(node, p, GPE_RING_LEARNED);
 }
 
 void gpe_multihome_aliases(const struct gpe_node *node, u32 path,
 			   struct gpe_paths *all)
 {
 	struct gpe_paths rest = {};
-	const struct gpe_path *p, *q;
+	const struct gpe_path *p, *next;
+	u32 ring;
 
 	for (; path < node->paths_end;
 	     path = find_next_bit(rest.map, node->paths_end, 0)) {
 		p = &node->path[path];
 		gpe_paths_add(all, p);
 		gpe_paths_del(&rest, p);
-		if (!gpe_paths_has(all, &node->path[p->mh.sibling]))
-			gpe_paths_add(&rest, &node->path[p->mh.sibling]);
-		gpe_for_each_path_by_id(q, node, p->id, p->id)
-			if (p->mh.alias && q->mh.alias == p->mh.alias &&
-			    !gpe_paths_has(all, q))
-				gpe_paths_add(&rest, q);
+		for (ring = 0; ring < GPE_RINGS; ring++) {
+			next = &node->path[p->mh.next[ring]];
+			if (!gpe_paths_has(all, next))
+				gpe_paths_add(&rest, next);
+		}
 	}
 }
+
+/* ---- the number of nodes ---- */
 
 /* Return true if no other path is known to lead to the node at @p. */
 static bool gpe_path_alone(const struct gpe_path *p)
 {
-	return !p->mh.alias && p->mh.sibling == p->nr;
+	return p->mh.next[GPE_RING_CONFIGURED] == p->nr &&
+	       p->mh.next[GPE_RING_LEARNED] == p->nr;
+}
+
+/*
+ * Return true if the node @id counts at @p. The owner does even while another node
+ * responds there. That other node may be behind NAT, so it counts as well, unless
+ * it is known to have a different address.
+ */
+static bool gpe_counts_at(const struct gpe_path *p, u32 id)
+{
+	return id == p->mh.owner || (id == p->id && !p->mh.redirected);
+}
+
+/* Return true if @id is a node that counts at @p, and at none of @earlier. */
+static bool gpe_counts_first_at(const struct gpe_node *node,
+				const struct gpe_path *p,
+				const struct gpe_paths *earlier, u32 id)
+{
+	const struct gpe_path *q;
+
+	if (!id || !gpe_counts_at(p, id))
+		return false;
+	gpe_for_each_path_in(q, node, earlier)
+		if (gpe_counts_at(q, id))
+			return false;
+	return true;
 }
 
 /*
@@ -71,8 +134,15 @@ static u32 gpe_count_distinct(const struct gpe_node *node, u32 path,
 
 	gpe_multihome_aliases(node, path, &paths);
 	gpe_for_each_path_in(p, node, &paths) {
-		n += p->id && !gpe_paths_have_id(node, &counted, p->id);
-		gpe_paths_add(&counted, p);
+		u32 before = n;
+
+		if (gpe_counts_first_at(node, p, &counted, p->mh.owner))
+			n++;
+		if (p->id != p->mh.owner &&
+		    gpe_counts_first_at(node, p, &counted, p->id))
+			n++;
+		if (n > before)
+			gpe_paths_add(&counted, p);
 		gpe_paths_add(seen, p);
 	}
 	return n ? n : 1;
@@ -99,24 +169,84 @@ void gpe_multihome_count_nodes(struct gpe_node *node)
 		gpe_detect_announce(node);
 }
 
-void gpe_multihome_confirm(struct gpe_node *node, u32 path)
+/* ---- the address of a node ---- */
+
+/* Link @p with all other paths that the same incarnation has confirmed. */
+static void gpe_path_confirm(struct gpe_node *node, struct gpe_path *p)
 {
-	struct gpe_path *p = &node->path[path], *q, *r;
+	struct gpe_path *q;
 
+	if (p->mh.owner != p->id)
+		gpe_ring_leave(node, p, GPE_RING_LEARNED);
+	p->mh.owner = p->id;
 	p->mh.confirmed = true;
-	if (!gpe_path_has_other(node, p))
-		return;
-	p->mh.alias = p->mh.alias ?: ++node->detect->last_alias;
-	gpe_for_each_path_to(q, node, p->id, p->inc) {
-		u64 old = q->mh.alias;
+	p->mh.redirected = false;
+	gpe_for_each_path_to(q, node, p->id, p->inc)
+		if (q->mh.confirmed)
+			gpe_ring_merge(node, p, q, GPE_RING_LEARNED);
+}
 
-		if (!q->mh.confirmed || old == p->mh.alias)
-			continue;
-		gpe_for_each_path_by_id(r, node, p->id, p->id)
-			if (r == q || (old && r->mh.alias == old))
-				r->mh.alias = p->mh.alias;
+/*
+ * Return true if the node that has responded on the unconfirmed path @p is known
+ * at another address. Its response names that address, unless NAT hides it. Then
+ * the first address at which the node is up counts as its own.
+ */
+static bool gpe_known_elsewhere(const struct gpe_node *node,
+				const struct gpe_path *p,
+				const struct gpe_paths *aliases,
+				u64 bearer_hash)
+{
+	const struct gpe_path *q;
+
+	gpe_for_each_path(q, node) {
+		if (q->used && q->mh.addr_hash == bearer_hash)
+			return true;
+		if (q->id == p->id && q->up && !q->mh.redirected &&
+		    !gpe_paths_has(aliases, q))
+			return true;
 	}
-	gpe_multihome_count_nodes(node);
+	return false;
+}
+
+/*
+ * The node at @p has that address, so its unconfirmed paths other than @aliases
+ * are redirected. Return true if that is news.
+ */
+static bool gpe_mark_others_redirected(struct gpe_node *node,
+				       const struct gpe_path *p,
+				       const struct gpe_paths *aliases)
+{
+	bool changed = false;
+	struct gpe_path *q;
+
+	gpe_for_each_path_by_id(q, node, p->id, p->id) {
+		if (q->mh.confirmed || q->mh.redirected ||
+		    gpe_paths_has(aliases, q))
+			continue;
+		q->mh.redirected = true;
+		changed = true;
+	}
+	return changed;
+}
+
+void gpe_multihome_locate(struct gpe_node *node, struct gpe_path *p,
+			  u64 bearer_hash)
+{
+	bool recount = !p->mh.confirmed;
+	struct gpe_paths aliases = {};
+
+	if (!p->mh.confirmed && bearer_hash == p->mh.addr_hash)
+		gpe_path_confirm(node, p);
+
+	gpe_multihome_aliases(node, p->nr, &aliases);
+	if (!p->mh.confirmed)
+		p->mh.redirected =
+			gpe_known_elsewhere(node, p, &aliases, bearer_hash);
+	if (!p->mh.redirected)
+		recount |= gpe_mark_others_redirected(node, p, &aliases);
+
+	if (recount)
+		gpe_multihome_count_nodes(node);
 }
 
 /*

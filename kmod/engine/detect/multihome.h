@@ -12,14 +12,32 @@ struct gpe_path;
 struct gpe_paths;
 struct gpe_pkt;
 
-/* How a path relates to the other addresses of its node. */
+/* The two ways in which paths become aliases. Each links them in a ring. */
+enum gpe_alias_ring {
+	GPE_RING_CONFIGURED, /* they have the same gpe_path_multihome.config_id */
+	GPE_RING_LEARNED, /* one incarnation has confirmed them */
+	GPE_RINGS
+};
+
+/**
+ * struct gpe_path_multihome - how a path relates to the other addresses of its node
+ * @addr_hash: see struct gpe_ev_peer
+ * @looped_until: own packets have arrived lately; for display only
+ * @config_id: if not 0, shared by the paths that are configured as one node
+ * @owner: id of the last node that has confirmed the address, or 0. Only another
+ *	confirmation changes it, so an attacker cannot
+ * @next: the next path in each ring; the path itself if it is alone there
+ * @confirmed: the incarnation at the path has named @addr_hash as its bearer
+ * @redirected: it has not, and its node is known at another address
+ */
 struct gpe_path_multihome {
-	u64 addr_hash; /* see struct gpe_ev_peer */
-	u64 alias; /* if not 0, shared by paths that one incarnation has confirmed */
-	u64 looped_until; /* own packets have arrived lately; for display only */
-	u32 config_id; /* if not 0, shared by paths configured as one node */
-	u16 sibling; /* the next path in the ring of those with @config_id */
-	bool confirmed; /* the incarnation has named @addr_hash as its bearer */
+	u64 addr_hash;
+	u64 looped_until;
+	u32 config_id;
+	u32 owner;
+	u16 next[GPE_RINGS];
+	bool confirmed;
+	bool redirected;
 };
 
 enum gpe_id_status { GPE_ID_FREE, GPE_ID_UNDECIDED, GPE_ID_IN_USE };
@@ -31,8 +49,19 @@ void gpe_multihome_aliases(const struct gpe_node *node, u32 path,
 void gpe_multihome_count_nodes(struct gpe_node *node);
 /* Set @p->mh.config_id, and link @p with the other paths that have it. */
 void gpe_multihome_configure(struct gpe_node *node, struct gpe_path *p, u32 id);
-/* Link @path with all other paths that the same incarnation has confirmed. */
-void gpe_multihome_confirm(struct gpe_node *node, u32 path);
+/* Take @p out of all rings, before it is removed. */
+void gpe_multihome_unlink(struct gpe_node *node, struct gpe_path *p);
+/**
+ * gpe_multihome_locate() - learn from a RESPONSE where its sender is
+ * @node: the receiving node
+ * @p: the path on which the sender has been identified
+ * @bearer_hash: the address hash that the response names
+ *
+ * Confirms @p if that is its address. Otherwise decides whether @p is redirected.
+ * Updates the sender's other paths, and the count of nodes.
+ */
+void gpe_multihome_locate(struct gpe_node *node, struct gpe_path *p,
+			  u64 bearer_hash);
 /**
  * gpe_multihome_check_id() - check a new incarnation for a duplicate node id
  * @node: the receiving node

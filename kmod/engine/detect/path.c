@@ -42,9 +42,6 @@ void gpe_path_set_id(struct gpe_node *node, struct gpe_path *p, u32 id, u64 inc)
 		memmove(at, at + 1, (--end - at) * sizeof(*at));
 		det->n_by_id--;
 	}
-	/* The paths to one node share its id. */
-	if (p->id != id)
-		p->mh.alias = 0;
 	p->id = id;
 	p->inc = inc;
 	if (!id)
@@ -212,6 +209,19 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 	p->salt = gpe_random64(&node->ctx);
 }
 
+/* Remember the node at @p, in case the next one turns out to be redirected. */
+static void gpe_path_save_former(struct gpe_path *p)
+{
+	if (p->mh.redirected)
+		return;
+	p->former = (struct gpe_path_former){ .id = p->id,
+					      .confirmed = p->mh.confirmed,
+					      .departed = p->departed,
+					      .inc = p->inc,
+					      .heard_ns = p->heard_ns };
+	memcpy(p->former.host, p->hb.host, sizeof(p->former.host));
+}
+
 /* Return true if @pkt's sender may take over @p; refuse a duplicate id. */
 static bool gpe_path_claim(struct gpe_node *node, struct gpe_path *p,
 			   struct gpe_pkt *pkt)
@@ -253,11 +263,13 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 					 .path = pkt->path };
 		memcpy(f->host, p->hb.host, sizeof(f->host));
 	}
-	gpe_path_evict(node, p);
+	/* Another node proves the end of this one only by owning the address. */
+	if (p->id == pkt->src || pkt->challenge.addr_hash == p->mh.addr_hash)
+		gpe_path_evict(node, p);
+	gpe_path_save_former(p);
 	gpe_path_reset(node, p);
 	gpe_path_set_id(node, p, pkt->src, pkt->src_inc);
 	p->mh.confirmed = false;
-	gpe_multihome_count_nodes(node);
 	gpe_path_update_ranks(node);
 	node->ctx.pending |= GPE_PENDING_CHANGE;
 	/* Only a challenge that names the incarnation can expose a clone of it. */
@@ -295,6 +307,87 @@ void gpe_path_set_up(struct gpe_node *node, u32 path, bool up)
 		p->foreign_ns = 0;
 	}
 	gpe_path_notify(node, p, GPE_PATH_ACT_PEER);
+}
+
+/* ---- forgetting a node ---- */
+
+/* Silence after which a redirected node is forgotten, in detection times. */
+#define GPE_REDIRECTED_SILENCE 4
+
+void gpe_path_clear(struct gpe_path *p, u32 nr)
+{
+	memset(p, 0, sizeof(*p));
+	p->nr = nr;
+	p->mh.next[GPE_RING_CONFIGURED] = nr;
+	p->mh.next[GPE_RING_LEARNED] = nr;
+	p->view_rank = GPE_NO_RANK;
+}
+
+void gpe_path_detach(struct gpe_node *node, struct gpe_path *p)
+{
+	struct gpe_path *q;
+	u32 i;
+
+	gpe_path_set_id(node, p, 0, 0);
+	for (i = 0; i < GPE_TX_N; i++)
+		gpe_paths_del(&node->detect->due[i], p);
+	gpe_for_each_path(q, node)
+		gpe_paths_del(&q->reaches, p);
+}
+
+/*
+ * Clear @p but for what describes its address. This lists what stays, so that a
+ * field that is added to the path later cannot carry an attack's effect.
+ */
+static void gpe_path_forget(struct gpe_node *node, struct gpe_path *p)
+{
+	const struct gpe_path_multihome mh = p->mh;
+	bool discovered = p->discovered, unreachable = p->fo.unreachable;
+	u32 mtu = p->pmtu.route, detours = p->fo.detours;
+	bool clamped = p->pmtu.clamp;
+	u64 hello_ns = p->hello_ns;
+	u8 acts = p->acts;
+
+	gpe_path_detach(node, p);
+	gpe_path_clear(p, p->nr);
+
+	p->used = true;
+	p->discovered = discovered;
+	p->acts = acts;
+	p->hello_ns = hello_ns;
+	p->salt = gpe_random64(&node->ctx);
+	p->mh = mh;
+	p->mh.redirected = false;
+	p->fo.unreachable = unreachable;
+	p->fo.detours = detours;
+	p->pmtu.route = mtu;
+	if (clamped)
+		gpe_path_notify(node, p, GPE_PATH_ACT_CLAMP);
+}
+
+/* Give @p back to its former node, which is down until it responds again. */
+static void gpe_path_restore(struct gpe_node *node, struct gpe_path *p)
+{
+	const struct gpe_path_former former = p->former;
+
+	gpe_path_forget(node, p);
+	gpe_path_set_id(node, p, former.id, former.inc);
+	p->mh.confirmed = former.confirmed;
+	p->departed = former.departed;
+	p->heard_ns = former.heard_ns;
+	memcpy(p->hb.host, former.host, sizeof(p->hb.host));
+
+	gpe_multihome_count_nodes(node);
+	gpe_path_update_ranks(node);
+}
+
+void gpe_path_check_redirected(struct gpe_node *node, struct gpe_path *p)
+{
+	u64 limit = GPE_REDIRECTED_SILENCE * node->ctx.cfg.detect_ns;
+
+	if (p->mh.redirected && !p->up &&
+	    node->ctx.now - gpe_path_heard(p) > limit)
+		gpe_path_restore(node, p);
 }
 
 /* ---- flap damping (compare RFC 2439) ---- */

@@ -23,6 +23,19 @@ struct gpe_path_flap {
 	u64 until; /* the node is not admitted before this time */
 };
 
+/*
+ * The node that a path had before its present one; see gpe_path_restore(). The
+ * fields are copies of those with the same names in struct gpe_path.
+ */
+struct gpe_path_former {
+	u32 id;
+	bool confirmed;
+	bool departed;
+	u64 inc;
+	u64 heard_ns;
+	char host[GPE_HOST_MAX + 1];
+};
+
 /* The notifications that are due for a path. */
 enum gpe_path_act {
 	GPE_PATH_ACT_PEER = 1,
@@ -82,6 +95,7 @@ struct gpe_path {
 	struct gpe_path_pmtu pmtu;
 	struct gpe_path_flap flap;
 	struct gpe_path_keys keys;
+	struct gpe_path_former former;
 };
 
 /* Packets that can be due on a path, in order of transmission. */
@@ -116,7 +130,6 @@ enum gpe_detect_tx {
  * @n_faults, @faults: reports that wait for GPE_ACT_FAULT
  * @by_id: the @n_by_id paths that have a node id, sorted by it, then by index
  * @ranks_gen: counts the changes of gpe_path.view_rank
- * @last_alias: the value of gpe_path_multihome.alias that was assigned last
  * @secure_ns: all heartbeats since this time of the epoch report secure data; 0
  *	until gpe_keys_check_view() needs it
  * @expulsions: see detect/expel.c
@@ -145,7 +158,6 @@ struct gpe_detect {
 	u32 n_by_id;
 	u16 by_id[GPE_PATHS_MAX];
 	u64 ranks_gen;
-	u64 last_alias;
 	struct gpe_watch watch;
 	struct gpe_lease lease;
 	struct gpe_key_step key_step;
@@ -268,9 +280,19 @@ u16 gpe_path_lookup(const struct gpe_node *node, u32 id, u64 inc);
 bool gpe_path_has_dup_id(const struct gpe_node *node, const struct gpe_path *p);
 /*
  * Identify the node on a path from its valid RESPONSE. Return false to ignore
- * the response: its sender has left, or may have a duplicate node id.
+ * the response: its sender has left, or may have a duplicate node id. Otherwise
+ * the caller must go on to gpe_multihome_locate().
  */
 bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt);
+/* Make @p the unused entry @nr of the path table. */
+void gpe_path_clear(struct gpe_path *p, u32 nr);
+/* Remove the node from @p, and @p from the sets that refer to that node. */
+void gpe_path_detach(struct gpe_node *node, struct gpe_path *p);
+/*
+ * If @p is redirected and has fallen silent, forget all that it has learned from
+ * that node, and give it back to the former one, if any.
+ */
+void gpe_path_check_redirected(struct gpe_node *node, struct gpe_path *p);
 /* Mark @path as up or down, and schedule GPE_ACT_PEER if that is a change. */
 void gpe_path_set_up(struct gpe_node *node, u32 path, bool up);
 /*

@@ -80,8 +80,7 @@ static void gpe_response_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	if (!gpe_path_identify(node, pkt))
 		return;
 	gpe_proof_accept(node, p, pkt);
-	if (direct && !p->mh.confirmed)
-		gpe_multihome_confirm(node, pkt->path);
+	gpe_multihome_locate(node, p, pkt->challenge.addr_hash);
 }
 
 void gpe_validate_rx(struct gpe_node *node, struct gpe_pkt *pkt)

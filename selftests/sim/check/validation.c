@@ -6,7 +6,9 @@
  * replay	No datagram is accepted twice on a path. Only a datagram that is newer
  *		than all before it is a sign of life. A node believes an incarnation
  *		only if that has run recently, and not after its successor.
- * votes	A node expects a vote for each other node that it has as a peer.
+ * votes	A node expects a vote for each other node that it has as a peer, and
+ *		no further one because an attacker has redirected a response.
+ * residue	After an attack, no address is taken for that of another node.
  * rollback	No incarnation is drawn twice.
  * limits	Discovery adds no address but that of the HELLO's sender.
  *
@@ -40,7 +42,7 @@ struct block {
  * @created: when the engine was created
  * @own: index + 1 of its incarnation, or 0
  * @expected: its expected votes at the last check
- * @highest: per path: the highest unicast accepted from the incarnation there
+ * @highest: per path: the highest unicast accepted from the incarnation @highest_inc
  * @size: entries of the hash table @block, a power of two
  * @n: entries in use
  */
@@ -49,6 +51,7 @@ struct sim_validation {
 	u32 own;
 	u32 expected;
 	u64 highest[GPE_PATHS_MAX];
+	u64 highest_inc[GPE_PATHS_MAX];
 	u32 size;
 	u32 n;
 	struct block block[];
@@ -64,6 +67,7 @@ static struct {
 	u32 path;
 	u64 inc;
 	u64 heard_ns;
+	u32 n_configured;
 	bool newest;
 	bool relies;
 } before;
@@ -249,6 +253,12 @@ void validation_prepare(const struct sim_node *n, const struct gpe_event *ev)
 	before.no_memory = gpe_counters(engine)[GPE_CNT_DROP_NOMEM];
 	before.inc = engine->path[path].inc;
 	before.heard_ns = engine->path[path].heard_ns;
+	before.n_configured = engine->n_configured;
+	/* A timer may have given the path back to its former node. */
+	if (n->validation->highest_inc[path] != before.inc) {
+		n->validation->highest_inc[path] = before.inc;
+		n->validation->highest[path] = 0;
+	}
 	before.newest = be64_to_cpu(head_of(packet)->clear.src_inc) !=
 				before.inc ||
 			be64_to_cpu(head_of(packet)->clear.number) >
@@ -270,9 +280,10 @@ static void check_packet(struct sim_node *n, const struct gpe_ev_packet *packet)
 	u64 inc = be64_to_cpu(head->clear.src_inc);
 	u32 i;
 
-	if (path == before.path && p->inc != before.inc) {
+	if (path == before.path && p->inc != before.inc && p->inc == inc) {
 		check_believed(n, p->inc, before.inc);
 		*highest = 0;
+		n->validation->highest_inc[path] = inc;
 	}
 	if (head->type == GPE_PK_HELLO)
 		return;
@@ -320,7 +331,77 @@ void validation_discovered(const struct sim_node *n, u32 path,
 			      n->index, path, from);
 }
 
+/* ---- redirected nodes ---- */
+
+/* Return true if a node may be unable to tell a redirected response from NAT. */
+static bool addresses_hidden(void)
+{
+	return S.nat || S.mix.peer || S.discovery;
+}
+
+/* Return true if @n takes @path for an address of a node that does not have it. */
+static bool is_stray(const struct sim_node *n, u32 path)
+{
+	u32 id = n->host.engine->path[path].id;
+
+	return id && sim_index(id) != sim_path_node(path);
+}
+
+u32 validation_stray_path(const struct sim_node *n)
+{
+	u32 path;
+
+	for (path = 0; path < n->host.engine->paths_end; path++)
+		if (is_stray(n, path))
+			return path;
+	return GPE_NO_PATH;
+}
+
+/* Return true if no node runs that could correct the stray path @p. */
+static bool stays_stray(const struct gpe_path *p)
+{
+	const struct gpe_node *stray = S.node[sim_index(p->id)].host.engine;
+
+	return !p->mh.redirected && !S.node[sim_path_node(p->nr)].host.engine &&
+	       (!stray || stray->ctx.cfg.id != p->id);
+}
+
+bool validation_repair(void)
+{
+	bool acted = false;
+	struct sim_node *n;
+	u32 path;
+
+	if (!addresses_hidden())
+		return false;
+	for (n = S.node; n < S.node + S.n_nodes; n++) {
+		const struct gpe_node *engine = n->host.engine;
+
+		for (path = 0; engine && path < engine->paths_end; path++) {
+			if (!is_stray(n, path) ||
+			    !stays_stray(&engine->path[path]))
+				continue;
+			sim_trace("node %u: path %u is deleted and added again",
+				  n->index, path);
+			sim_node_peer(n, sim_path_node(path), false);
+			sim_node_peer(n, sim_path_node(path), true);
+			acted = true;
+		}
+	}
+	return acted;
+}
+
 /* ---- votes ---- */
+
+static void check_redirected_vote(const struct sim_node *n,
+				  const struct gpe_ev_packet *packet)
+{
+	if (!addresses_hidden() && is_stray(n, packet->path) &&
+	    n->host.engine->n_configured > before.n_configured)
+		sim_violation("votes",
+			      "node %u counts a relayed node on path %u",
+			      n->index, packet->path);
+}
 
 static void check_votes(const struct sim_node *n,
 			const struct gpe_node_info *info)
@@ -345,8 +426,10 @@ void validation_observe(struct sim_node *n, const struct gpe_event *ev,
 {
 	check_own(n, info->inc);
 	if (ev->type == GPE_EV_PACKET &&
-	    ev->packet.path < n->host.engine->paths_end)
+	    ev->packet.path < n->host.engine->paths_end) {
 		check_packet(n, &ev->packet);
+		check_redirected_vote(n, &ev->packet);
+	}
 	if (ev->type == GPE_EV_PEER_ADD ||
 	    info->expected_local != n->validation->expected)
 		check_votes(n, info);

@@ -335,6 +335,22 @@
 	  "any two paths to one incarnation are aliases")                      \
 	X(RELAY_DISPLACES, "Address hashes", "disruption",                     \
 	  "a relayed node displaces a confirmed one")                          \
+	X(REDIRECTED_KEPT, "Redirected nodes", "residue",                      \
+	  "a relayed node stays at the address")                               \
+	X(FORMER_FORGOTTEN, "Redirected nodes", "residue",                     \
+	  "the path does not return to its former node")                       \
+	X(FIRST_ADDRESS_STAYS, "Redirected nodes", "residue",                  \
+	  "behind NAT, the first address of a node stays its own")             \
+	X(REDIRECTED_EVICTS, "Address hashes", "residue",                      \
+	  "a relayed node ends the incarnation that it displaces")             \
+	X(REDIRECTED_COUNTS, "Owner of an address", "votes",                   \
+	  "a relayed node counts at the address")                              \
+	X(REDIRECTED_ENDS_ALIAS, "Owner of an address", "votes",               \
+	  "a relayed node ends an alias that was learned")                     \
+	X(OWNER_NOT_COUNTED, "Owner of an address", "votes",                   \
+	  "a relayed node hides the vote of the owner")                        \
+	X(NAT_NOT_COUNTED, "Owner of an address", "votes",                     \
+	  "nodes behind NAT do not correct a wrong alias")                     \
 	X(NAT_REFUSED, "Address hashes", "V11",                                \
 	  "a response that names another address is ignored")                  \
 	X(HELLO_ANY_SOURCE, "Address hashes", "limits",                        \

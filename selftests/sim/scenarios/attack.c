@@ -279,6 +279,162 @@ static void relay_displaces(void)
 	expect_progress(all(), 3000, "a relay should displace no node");
 }
 
+static struct gpe_peer_info peer_of(u32 node, u32 path)
+{
+	struct gpe_peer_info info = {};
+
+	gpe_peer_info(S.node[node].host.engine, path, &info);
+	return info;
+}
+
+/* Make the node @via respond to @node on @path for @ms, and check that it does. */
+static void redirect_path(u32 node, u32 path, u32 via, u32 ms)
+{
+	attack_relay(node, path, via, true, ms);
+	run_ms(ms);
+	if (!S.failed && sim_index(peer_of(node, path).node) != via)
+		fail("V11", "a relayed path should work, as with NAT");
+}
+
+/*
+ * A multihomed node is down, and another node is relayed to one of its addresses.
+ * Afterwards all must be as before, so that five nodes survive a second crash.
+ */
+static void relay_to_dead_node(void)
+{
+	u32 i = sim_rand(S.n_nodes), via = next_node(i), dead = next_node(via);
+	u32 rest = all() & ~bit(dead), path;
+	struct gpe_peer_info was, is;
+
+	S.n_networks = 2;
+	path = sim_path(dead, sim_rand(S.n_networks));
+	form_cluster();
+	crash(bit(dead));
+	expect_view(rest, BOUND_MS, "the others should continue");
+	run_ms(500);
+	was = peer_of(i, path);
+
+	redirect_path(i, path, via, 2000);
+	run_ms(BOUND_MS);
+	if (S.failed)
+		return;
+	is = peer_of(i, path);
+	if (info_of(i).expected_local != S.n_nodes ||
+	    info_of(i).expected_votes != S.n_nodes)
+		fail("votes", "the expected votes should be as before");
+	if (is.node != was.node || is.inc != was.inc ||
+	    is.heard_ns != was.heard_ns || is.first_path != was.first_path)
+		fail("residue", "the path should be as before");
+
+	if (S.n_nodes < 5)
+		return;
+	crash(bit(via));
+	expect_view(rest & ~bit(via), BOUND_MS, "a majority should continue");
+}
+
+static void relay_dead_alias(void)
+{
+	S.aliases = true;
+	relay_to_dead_node();
+}
+
+static void relay_dead_nat(void)
+{
+	S.nat = true;
+	relay_dead_alias();
+}
+
+/* Behind NAT, a node is first seen at a wrong address, and only then at its own. */
+static void relay_comes_first(void)
+{
+	u32 i = sim_rand(S.n_nodes), via = next_node(i), dead = next_node(via);
+	u32 rest = all() & ~bit(dead), path;
+
+	S.nat = true;
+	S.aliases = true;
+	S.n_networks = 2;
+	path = sim_path(dead, 1);
+	cut(bit(via), bit(i), true);
+	start(all());
+	run_ms(500);
+	crash(bit(dead));
+	redirect_path(i, path, via, 2000);
+
+	cut(bit(via), bit(i), false);
+	run_ms(BOUND_MS);
+	if (!S.failed && peer_of(i, path).node != dead + 1)
+		fail("residue", "the path should have its former node");
+	expect_view(rest, REJOIN_MS, "the others should share a view");
+}
+
+/* Three of five nodes are left, and one appears at the address of another. */
+static void relay_during_outage(void)
+{
+	u32 i = sim_rand(S.n_nodes), via = next_node(i),
+	    victim = next_node(via);
+	u32 rest = bit(i) | bit(via) | bit(victim);
+	u64 inc;
+
+	form_cluster();
+	crash(all() & ~rest);
+	expect_view(rest, BOUND_MS, "a majority should continue");
+	run_ms(500);
+	inc = info_of(victim).inc;
+
+	split(bit(victim), true);
+	redirect_path(i, sim_path(victim, 0), via, 2000);
+	/* The first link returns early, which is no quorum yet. */
+	cut(bit(i), bit(victim), false);
+	cut(bit(victim), bit(i), false);
+	run_ms(1000);
+	split(bit(victim), false);
+	run_ms(BOUND_MS);
+	if (!S.failed && (!one_view(rest) || info_of(victim).inc != inc))
+		fail("residue", "an outage should end no incarnation");
+}
+
+/* Configure the addresses of @a and @b at @node as aliases, which they are not. */
+static void add_wrong_alias(u32 node, u32 a, u32 b)
+{
+	const u32 nodes[] = { a, b };
+	u32 k;
+
+	for (k = 0; k < ARRAY_SIZE(nodes); k++) {
+		struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
+		u32 path = sim_path(nodes[k], 0);
+
+		ev.peer.path = path;
+		ev.peer.addr_hash = sim_addr_hash(path);
+		ev.peer.mtu = S.link[node][nodes[k]].mtu;
+		ev.peer.config_id = 1;
+		sim_node_step(&S.node[node], &ev);
+	}
+}
+
+/* Two nodes are configured as one. The attacker must not make that seem true. */
+static void relay_wrong_alias(void)
+{
+	u32 i = sim_rand(S.n_nodes), via = next_node(i), dead = next_node(via);
+
+	form_cluster();
+	add_wrong_alias(i, via, dead);
+	crash(bit(dead));
+	redirect_path(i, sim_path(dead, 0), via, 2000);
+	run_ms(BOUND_MS);
+}
+
+/* Behind NAT, such nodes keep their two votes as well, even when one is down. */
+static void nat_wrong_alias(void)
+{
+	u32 i = sim_rand(S.n_nodes), k = next_node(i), dead = next_node(k);
+
+	S.nat = true;
+	form_cluster();
+	add_wrong_alias(i, k, dead);
+	crash(bit(dead));
+	run_ms(BOUND_MS);
+}
+
 /* With NAT every path looks relayed, and must work nevertheless. */
 static void behind_nat(void)
 {
@@ -385,6 +541,19 @@ const struct sim_scenario sim_scenarios_attack[] = {
 	{ "relay-displaces",
 	  "a node is relayed to the address of a healthy one", 3, 4,
 	  relay_displaces },
+	{ "relay-dead-alias", "a node is relayed to an alias of a dead one", 3,
+	  5, relay_dead_alias },
+	{ "relay-dead-learned", "likewise, with an alias that was learned", 3,
+	  5, relay_to_dead_node },
+	{ "relay-dead-nat", "likewise, behind NAT", 3, 5, relay_dead_nat },
+	{ "relay-comes-first", "behind NAT, a node is first seen by a relay", 3,
+	  5, relay_comes_first },
+	{ "relay-during-outage", "a node is relayed to one that is cut off", 5,
+	  5, relay_during_outage },
+	{ "relay-wrong-alias", "a node is relayed to its wrong alias", 3, 5,
+	  relay_wrong_alias },
+	{ "nat-wrong-alias", "two nodes behind NAT are configured as one", 3, 5,
+	  nat_wrong_alias },
 	{ "behind-nat", "no node knows its own addresses", 3, 4, behind_nat },
 	{ "hello-flood", "a HELLO is replayed from forged addresses", 2, 4,
 	  hello_flood },

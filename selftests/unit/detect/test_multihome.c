@@ -41,8 +41,9 @@ static void learn(struct u_net *net, u32 path, u32 id, u64 inc)
 
 	gpe_path_set_id(node, &node->path[path], id, inc);
 	node->path[path].heard_ns = node->ctx.now;
-	gpe_multihome_count_nodes(node);
-	gpe_multihome_confirm(node, path);
+	node->path[path].mh.confirmed = false;
+	gpe_multihome_locate(node, &node->path[path],
+			     node->path[path].mh.addr_hash);
 }
 
 static u32 expected(struct u_net *net)
