@@ -214,6 +214,23 @@ static int gpe_voter_cmp(const void *left, const void *right)
 	return cmp_int(a->id, b->id);
 }
 
+/*
+ * Return true if @voter has promised, and is linked to all nodes at @paths. Its
+ * links and versions are read from its path, which another node may have taken
+ * over since the ballot began. So find the path again.
+ */
+static bool gpe_formation_takes(const struct gpe_node *node,
+				struct gpe_voter *voter,
+				const struct gpe_paths *paths)
+{
+	u16 path = gpe_path_lookup(node, voter->id, voter->inc);
+
+	if (!voter->promised || path == GPE_NO_PATH)
+		return false;
+	voter->path = path;
+	return gpe_clique_can_add(node, path, paths);
+}
+
 static int gpe_propose_formation(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
@@ -226,10 +243,8 @@ static int gpe_propose_formation(struct gpe_node *node)
 	gpe_for_each_voter(voter, proposer) {
 		struct gpe_epoch_node *enode = &val->next.nodes[val->next.n];
 
-		voter->included =
-			voter->self ||
-			(voter->promised &&
-			 gpe_clique_can_add(node, voter->path, &paths));
+		voter->included = voter->self ||
+				  gpe_formation_takes(node, voter, &paths);
 		if (!voter->included)
 			continue;
 		if (!voter->self)

@@ -423,6 +423,8 @@
 	  "the upgrade waits for a node that waits for it")                    \
 	X(FORMATION_HIGHEST, "Version of a formation", "version",              \
 	  "an incomplete formation takes the highest version")                 \
+	X(FORMATION_STALE_PATH, "Version of a formation", "version",           \
+	  "a voter gets the versions of the node that took its path")          \
 	X(FORMATION_LOWEST, "Version of a formation", "version",               \
 	  "a formation drops the version of suspended nodes")                  \
 	X(EPOCH_FLOOR_IGNORED, "Epoch numbers", "V1",                          \

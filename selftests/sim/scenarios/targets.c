@@ -220,6 +220,7 @@ static const struct {
 	{ "ONE_SETTING_FORCES", "upgrade-forced" },
 	{ "TOO_NEW_IS_ABSENT", "upgrade-skipped" },
 	{ "FORMATION_HIGHEST", "upgrade-formation" },
+	{ "FORMATION_STALE_PATH", "upgrade-relayed" },
 	{ "FORMATION_LOWEST", "upgrade-formation" },
 	{ "EPOCH_FLOOR_IGNORED", "epoch-floor" },
 	{ "FORMATION_BY_HALF", "total-failure" },

@@ -188,6 +188,37 @@ static void upgrade_merge(void)
 	heal(0);
 }
 
+/*
+ * A node that speaks no old version has promised a formation. Before the other
+ * promises arrive, an attacker relays a node that does to its address.
+ */
+static void upgrade_relayed(void)
+{
+	const u32 proposer = 0, newer = 2, relayed = 3;
+	u32 i;
+
+	S.nat = true;
+	for (i = 0; i < S.n_nodes; i++) {
+		S.node[i].proto.min = i == newer ? NEW : OLD;
+		S.node[i].proto.max = NEW;
+		tap(i, proposer, GPE_PK_PROMISE,
+		    i == newer ? SIM_PASS : SIM_DROP);
+	}
+	for (i = 0; i < S.n_nodes; i++)
+		sim_node_start(&S.node[i]);
+	await_sent(newer, proposer, GPE_PK_PROMISE, FORM_MS + BOUND_MS);
+	run_ms(10);
+
+	attack_relay(proposer, sim_path(newer, 0), relayed, true, 1000);
+	cut(bit(newer), bit(proposer), true);
+	run_ms(400);
+	tap_end();
+	expect_state(proposer, GPE_ST_NORMAL, BOUND_MS,
+		     "a cluster should form");
+	run_ms(1000);
+	heal(REJOIN_MS);
+}
+
 const struct sim_scenario sim_scenarios_upgrade[] = {
 	{ "upgrade-rolling", "all nodes are upgraded, and one goes back", 3, 5,
 	  upgrade_rolling },
@@ -205,5 +236,7 @@ const struct sim_scenario sim_scenarios_upgrade[] = {
 	  upgrade_disjoint },
 	{ "upgrade-merge", "components with different versions meet", 3, 3,
 	  upgrade_merge },
+	{ "upgrade-relayed", "a path changes its node during a formation", 5, 5,
+	  upgrade_relayed },
 	{ 0 }
 };
