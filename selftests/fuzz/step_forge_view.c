@@ -110,6 +110,7 @@ static void forge_heartbeat(struct forger *f)
 	}
 	hb.heard_inc = one_in(f, 8) ? 0 : f->ctx->inc;
 	hb.echo = about(f, f->node->detect->lease.requested_ns >> 20);
+	hb.excess = about(f, 0);
 	hb.proxy = draw(f, 2) * about(f, hb.echo);
 	hb.late = gpe_set_below(draw(f, f->ctx->ep.n + 2));
 	hb.by_rank = one_in(f, 4);

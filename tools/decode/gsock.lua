@@ -78,7 +78,8 @@ hb.ranks_len u1 Length of the set; hb.ranks set Receives from ranks
 hb.heard_inc u8 Incarnation of the destination; hb.inc_low u4 Incarnation, low half
 hb.first_id u4 First node of the list; hb.last_id u4 Last node of the list
 hb.proxy u4 End of the lease by proxy; hb.late_len u1 Length of the set; hb.late set Late ranks
-hb.granted u4 End of the granted lease; probe.len u4 Length of the padding
+hb.granted u4 End of the granted request; hb.excess u2 Part not granted
+probe.len u4 Length of the padding
 refuse.reason u1 Reason; addr_hash x8 Address hash; expel.digest x8 Digest
 expel.stamp u8 Stamp; expel.host s Host name
 challenge.inc u8 Verified incarnation; challenge.number u8 Highest packet number
@@ -523,7 +524,8 @@ function BODIES.HB()
 	local v = read [[max_epoch nonce hb.votes hb.expected hb.view_votes hb.state hb.ranks_len hb.flags
 		count hb.lag hb.response hb.lease_end hb.lease hb.version hb.version_set
 		hb.key hb.key hb.key hb.key hb.step_key hb.key_step hb.key_flags rank
-		hb.heard_inc hb.granted hb.first_id hb.last_id hb.proxy hb.late_len hb.host_len]]
+		hb.heard_inc hb.granted hb.excess hb.first_id hb.last_id hb.proxy hb.late_len
+		hb.host_len]]
 	times(v.count, 'Receives from', 'node.id hb.inc_low')
 	take('hb.ranks', v['hb.ranks_len'])
 	take('hb.late', v['hb.late_len'])

@@ -305,7 +305,7 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	gpe_path_set_up(node, pkt->path, true);
 	news |= gpe_reach_rx(node, p, pkt);
 	gpe_path_select(node, p->view_rank);
-	gpe_lease_rx(node, pkt, hb->heard_inc == node->ctx.inc ? hb->echo : 0);
+	gpe_lease_rx(node, pkt);
 	if ((hb->flags & GPE_HBF_ALERT) && p->view_rank != GPE_NO_RANK &&
 	    pkt->epoch == node->ctx.ep.epoch) {
 		gpe_watch_alert(node, !node->ctx.ep.self);
@@ -555,7 +555,7 @@ static bool gpe_hb_send(struct gpe_node *node, struct gpe_path *to, u64 nonce)
 		return false;
 	hb->nonce = nonce;
 	gpe_reach_fill(node, to);
-	hb->proxy = gpe_lease_proxy(node, to);
+	gpe_lease_grant(node, to, hb);
 	to->hb.next_id = hb->last_id + 1;
 	gpe_control_end(&node->ctx, p, gpe_control_hb(p, hb));
 	return true;

@@ -61,10 +61,15 @@ static bool gpe_lease_resigned(const struct gpe_node *node)
 
 void gpe_lease_drop(struct gpe_node *node)
 {
+	struct gpe_lease *lease = &node->detect->lease;
+	u32 rank;
+
+	for (rank = 0; rank < node->ctx.ep.n; rank++)
+		lease->peer[rank].held_ns = 0;
 	node->ctx.lease_ns = 0;
-	node->detect->lease.missing = 0;
-	node->detect->lease.confirmed = 0;
-	node->detect->lease.void_ns = node->detect->lease.requested_ns;
+	lease->missing = 0;
+	lease->confirmed = 0;
+	lease->void_ns = lease->requested_ns;
 }
 
 /* Extend the lease as far as the grants of a quorum reach. */
@@ -74,12 +79,12 @@ static void gpe_lease_extend(struct gpe_node *node)
 	struct gpe_ctx *ctx = &node->ctx;
 
 	while (ctx->lease_ns != U64_MAX) {
-		u64 beyond = max(ctx->lease_ns, lease->void_ns), end = U64_MAX;
 		struct gpe_set mask = gpe_set_of(ctx->ep.self);
+		u64 end = U64_MAX;
 		u32 rank;
 
 		for (rank = 0; rank < ctx->ep.n; rank++) {
-			if (lease->peer[rank].held_ns <= beyond)
+			if (lease->peer[rank].held_ns <= ctx->lease_ns)
 				continue;
 			gpe_set_add(&mask, rank);
 			end = min(end, lease->peer[rank].held_ns);
@@ -131,20 +136,41 @@ static u64 gpe_lease_end(const struct gpe_lease *lease, u32 echo)
 						   0;
 }
 
-static void gpe_lease_rx_grant(struct gpe_node *node,
-			       struct gpe_lease_peer *peer, u32 echo)
+static void gpe_lease_hold(struct gpe_node *node, u32 rank, u64 end)
 {
 	struct gpe_lease *lease = &node->detect->lease;
-	u64 end = gpe_lease_end(lease, echo);
+	struct gpe_lease_peer *peer = &lease->peer[rank];
 
 	if (end <= peer->held_ns)
 		return;
-	if (peer->held_ns <= lease->void_ns && end > lease->void_ns)
+	if (!peer->held_ns)
 		lease->confirmed++;
 	peer->held_ns = end;
-	lease->missing -= node->ctx.ep.nodes[peer - lease->peer].votes;
+	lease->missing -= node->ctx.ep.nodes[rank].votes;
 	if (lease->missing <= 0)
 		gpe_lease_extend(node);
+}
+
+/* Take the grant, and the lease by proxy, in the heartbeat @hb of @rank. */
+static void gpe_lease_rx_grant(struct gpe_node *node, u32 rank,
+			       const struct gpe_pkt_hb *hb)
+{
+	const struct gpe_lease *lease = &node->detect->lease;
+	u64 excess = (u64)hb->excess << GPE_LEASE_SHIFT;
+	u64 request = gpe_lease_end(lease, hb->echo);
+
+	/*
+	 * The request tells whether a release has voided the grant. The end of the
+	 * grant does not: it may be far earlier than that of a released request.
+	 */
+	if (request <= lease->void_ns || request <= excess)
+		return;
+	gpe_lease_hold(node, rank, request - excess);
+
+	/* A node that has not granted since a release may yet act on it. */
+	if (!rank && lease->confirmed == node->ctx.ep.n - 1)
+		node->ctx.lease_ns = max(node->ctx.lease_ns,
+					 gpe_lease_end(lease, hb->proxy));
 }
 
 bool gpe_lease_renew(struct gpe_node *node)
@@ -173,29 +199,38 @@ bool gpe_lease_renew(struct gpe_node *node)
 
 /* ---- the grantor ---- */
 
-u32 gpe_lease_echo(const struct gpe_node *node, const struct gpe_path *p)
+/* Return the lease by proxy for @peer, which has a grant, or 0. */
+static u32 gpe_lease_proxy(const struct gpe_node *node,
+			   const struct gpe_lease_peer *peer)
 {
-	return p->view_rank < node->ctx.ep.n ?
-		       node->detect->lease.peer[p->view_rank].echo :
-		       0;
-}
-
-u32 gpe_lease_proxy(const struct gpe_node *node, const struct gpe_path *p)
-{
-	const struct gpe_pkt_hb *hb = &node->detect->hb;
 	u64 now = node->ctx.now, own = node->ctx.lease_ns, len;
-	const struct gpe_lease_peer *peer;
+	u32 granted = peer->echo - peer->excess;
 
-	if (!(hb->flags & GPE_HBF_PROXY) || !hb->echo)
-		return 0;
-	peer = &node->detect->lease.peer[p->view_rank];
 	if (own <= max(now, peer->uncovered_ns))
 		return 0;
 	/* The holder's clock may be slower by a quarter. */
 	len = min(own - now, peer->len_ns) + (now - peer->rx_ns) / 4 * 3;
 	if (len >= peer->len_ns)
-		return hb->echo;
-	return hb->echo - ((peer->len_ns - len) >> GPE_LEASE_SHIFT) - 1;
+		return granted;
+	return granted - ((peer->len_ns - len) >> GPE_LEASE_SHIFT) - 1;
+}
+
+void gpe_lease_grant(const struct gpe_node *node, const struct gpe_path *to,
+		     struct gpe_pkt_hb *hb)
+{
+	const struct gpe_lease_peer *peer;
+
+	hb->echo = 0;
+	hb->excess = 0;
+	hb->proxy = 0;
+	if (!hb->heard_inc || to->view_rank >= node->ctx.ep.n)
+		return;
+
+	peer = &node->detect->lease.peer[to->view_rank];
+	hb->echo = peer->echo;
+	hb->excess = peer->excess;
+	if (hb->echo && (hb->flags & GPE_HBF_PROXY))
+		hb->proxy = gpe_lease_proxy(node, peer);
 }
 
 void gpe_lease_release(struct gpe_node *node, const struct gpe_path *p)
@@ -204,7 +239,7 @@ void gpe_lease_release(struct gpe_node *node, const struct gpe_path *p)
 		node->detect->lease.peer[p->view_rank].released = true;
 }
 
-void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
+void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_path *p = &node->path[pkt->path];
 	struct gpe_lease *lease = &node->detect->lease;
@@ -223,14 +258,9 @@ void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
 		gpe_lease_release(node, p);
 	if (lease->voted)
 		return;
-	if (echo && !gpe_set_has(lease->omitted, node->ctx.ep.self)) {
-		gpe_lease_rx_grant(node, peer, echo);
-		end = p->view_rank ? 0 : gpe_lease_end(lease, hb->proxy);
-		/* A node that has not granted since a release may yet act on it. */
-		if (end > lease->void_ns &&
-		    lease->confirmed == node->ctx.ep.n - 1)
-			node->ctx.lease_ns = max(node->ctx.lease_ns, end);
-	}
+	if (hb->heard_inc == node->ctx.inc &&
+	    !gpe_set_has(lease->omitted, node->ctx.ep.self))
+		gpe_lease_rx_grant(node, p->view_rank, hb);
 	if (!hb->lease_ms || gpe_set_has(lease->omitted, p->view_rank))
 		return;
 	/* If the node has entered the epoch later, it has missed our request. */
@@ -250,7 +280,8 @@ void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo)
 		peer->rx_ns = now;
 		peer->len_ns = len - excess;
 		peer->number = pkt->number;
-		peer->echo = hb->lease_until - (excess >> GPE_LEASE_SHIFT);
+		peer->echo = hb->lease_until;
+		peer->excess = excess >> GPE_LEASE_SHIFT;
 	}
 }
 

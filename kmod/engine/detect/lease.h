@@ -15,9 +15,11 @@ struct gpe_pkt_hb;
 
 /**
  * struct gpe_lease_peer - the grants exchanged with one node of the epoch
- * @held_ns: end of the lease that the node has granted to this one
+ * @held_ns: end of the lease that the node has granted to this one since its last
+ *	release, or 0
  * @granted_ns: end of this node's grant to it
- * @echo: end of its last granted lease, which our heartbeats repeat; 0: none
+ * @echo: end of its last granted request, which our heartbeats repeat; 0: none
+ * @excess: by how much the grant is shorter, in the units of @echo
  * @number: packet number of its latest heartbeat with a granted request
  * @rx_ns, @len_ns: when that request arrived, and the length that was granted
  * @uncovered_ns: coordinator: end of its last request that did not cover the node
@@ -29,6 +31,7 @@ struct gpe_lease_peer {
 	u64 number;
 	u64 rx_ns, len_ns, uncovered_ns;
 	u32 echo;
+	u16 excess;
 	bool released;
 };
 
@@ -37,10 +40,10 @@ struct gpe_lease_peer {
  * @started_ns: when the node started, and so forgot its earlier grants
  * @past_ns: end of the grants given in earlier epochs and incarnations
  * @requested_ns: end of the lease last requested; never decreases
- * @void_ns: grants of leases that end by this time were released
+ * @void_ns: the requests that end by this time were released
  * @rtt_ns: at least the longest RTT to a node of the epoch
  * @missing: votes that must grant more before the lease can be extended, at least
- * @confirmed: nodes of the epoch that have granted a lease beyond @void_ns
+ * @confirmed: nodes of the epoch that have granted a request beyond @void_ns
  * @omitted: ranks that the last proposal omits; they get no further grants
  * @forming: that proposal is a formation, which earlier grants bind too
  * @voted: the node has voted, and grants nothing more in this epoch
@@ -68,12 +71,11 @@ void gpe_lease_drop(struct gpe_node *node);
 void gpe_lease_new_epoch(struct gpe_node *node);
 /* Write the request, or the release, into the outgoing heartbeat @hb. */
 void gpe_lease_request(struct gpe_node *node, struct gpe_pkt_hb *hb);
-/* Return the grant for the node at @p in outgoing heartbeats, or 0. */
-u32 gpe_lease_echo(const struct gpe_node *node, const struct gpe_path *p);
-/* Return the lease by proxy for the node at @p, in the outgoing heartbeat, or 0. */
-u32 gpe_lease_proxy(const struct gpe_node *node, const struct gpe_path *p);
-/* Handle the request or release in the heartbeat @pkt, and its grant @echo. */
-void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt, u32 echo);
+/* Write the grant for the node at @to into @hb, whose @heard_inc must be set. */
+void gpe_lease_grant(const struct gpe_node *node, const struct gpe_path *to,
+		     struct gpe_pkt_hb *hb);
+/* Handle the request or release in the heartbeat @pkt, and its grant. */
+void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt);
 /* End the grant to the incarnation at @p, which no longer exists. */
 void gpe_lease_release(struct gpe_node *node, const struct gpe_path *p);
 /* If the lease runs low, queue urgent heartbeats and return true. */

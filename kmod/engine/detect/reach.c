@@ -60,7 +60,6 @@ void gpe_reach_fill(struct gpe_node *node, const struct gpe_path *to)
 	gpe_for_each_path_to(p, node, to->id, to->inc)
 		if (gpe_path_is_heard(node, p))
 			hb->heard_inc = to->inc;
-	hb->echo = hb->heard_inc ? gpe_lease_echo(node, to) : 0;
 	hb->by_rank = to->view_rank != GPE_NO_RANK &&
 		      to->hb.epoch == node->ctx.ep.epoch;
 	hb->first_id = to->hb.next_id;

@@ -103,6 +103,7 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 	w->ranks_len = hb->by_rank ? gpe_set_wire_len(hb->ranks) : 0;
 	w->heard_inc = cpu_to_be64(hb->heard_inc);
 	w->echo = cpu_to_be32(hb->echo);
+	w->excess = cpu_to_be16(hb->excess);
 	w->first_id = cpu_to_be32(hb->first_id);
 	w->last_id = cpu_to_be32(hb->last_id);
 	w->proxy = cpu_to_be32(hb->proxy);
@@ -202,6 +203,7 @@ static bool gpe_heard_decode(struct gpe_pkt_hb *hb, const struct gpe_w_hb *w)
 	hb->proxy = be32_to_cpu(w->proxy);
 	hb->heard_inc = be64_to_cpu(w->heard_inc);
 	hb->echo = be32_to_cpu(w->echo);
+	hb->excess = be16_to_cpu(w->excess);
 	hb->first_id = be32_to_cpu(w->first_id);
 	hb->last_id = be32_to_cpu(w->last_id);
 	for (i = 0, id = hb->first_id; i < hb->n; id = hb->heard[i++].id) {

@@ -92,6 +92,7 @@ struct gpe_w_hb {
 	__be16 rank;
 	__be64 heard_inc;
 	__be32 echo;
+	__be16 excess;
 	__be32 first_id;
 	__be32 last_id;
 	__be32 proxy;

@@ -244,7 +244,8 @@ struct gpe_pkt_hb {
 	u8 version_set; /* the sender's gpe_proto.set */
 	u32 pad;		/* PROBE: bytes of padding */
 	u64 heard_inc; /* the destination, if the sender receives from it; else 0 */
-	u32 echo; /* end of the lease granted to that incarnation, or 0 */
+	u32 echo; /* @lease_until of its last granted request, or 0 */
+	u16 excess; /* the part of that request that was not granted, in its units */
 	u32 proxy; /* end of its lease by proxy, or 0 */
 	struct gpe_set late; /* ranks that the sender has not heard lately */
 	bool by_rank;

@@ -633,6 +633,8 @@
 	  "a node enters an epoch without any grants")                         \
 	X(RESTART_FREES_VOTE, "Grants bind formations", "V15",                 \
 	  "a node that has just started votes for a formation")                \
+	X(SHORT_GRANT_VOID, "Longest grant", "V11",                            \
+	  "a grant that ends before a released request is ignored")            \
 	X(GRANT_UNLIMITED, "Longest grant", "V15",                             \
 	  "a grant outlasts the wait after a restart")                         \
 	X(REJOIN_FREES_VOTE, "Grants bind formations", "V15",                  \

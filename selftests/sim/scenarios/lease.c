@@ -505,6 +505,31 @@ static void lease_far(void)
 	memset(S.cut, 0, sizeof(S.cut));
 }
 
+/*
+ * Only the probes of one node are delayed, so it requests a far longer lease than
+ * the others grant. It releases that request, and then needs a lease again.
+ */
+static void lease_long_request(void)
+{
+	u32 i = sim_rand(S.n_nodes);
+	struct sim_route r = attack_route(i);
+
+	S.working = false;
+	form_cluster();
+	r.types = BIT(GPE_PK_PROBE);
+	r.delay_ns = 5 * SIM_S;
+	r.diverts = true;
+	attack_forward(&r, 10000);
+	run_ms(13000);
+
+	split(bit(i), true);
+	run_ms(1000);
+	split(bit(i), false);
+	run_ms(BOUND_MS + GPE_FLAP_MIN_NS / SIM_MS);
+	if (!S.failed && (!one_view(all()) || info_of(i).no_lease))
+		fail("V11", "the node should have a lease again");
+}
+
 const struct sim_scenario sim_scenarios_lease[] = {
 	{ "lease-cut-off", "a node is partitioned", 3, 7, lease_cut_off },
 	{ "lease-not-told", "a node is excluded while it has a lease", 5, 7,
@@ -546,5 +571,7 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	{ "lease-lossy", "a fifth of all packets is lost", 3, 5, lease_lossy },
 	{ "lease-far", "the round trip exceeds the detection time", 3, 3,
 	  lease_far },
+	{ "lease-long-request", "a node releases a request that was shortened",
+	  3, 5, lease_long_request },
 	{ 0 }
 };

@@ -244,6 +244,7 @@ static const struct {
 	{ "VOTER_GRANTS", "lease-voters" },
 	{ "NO_GRANT_ON_ENTRY", "lease-next-epoch" },
 	{ "RESTART_FREES_VOTE", "lease-restart" },
+	{ "SHORT_GRANT_VOID", "lease-long-request" },
 	{ "GRANT_UNLIMITED", "lease-longer" },
 	{ "REJOIN_FREES_VOTE", "lease-rejoin" },
 	{ "WEDGED_IS_RELEASE", "lease-not-told" },

@@ -24,6 +24,7 @@ static void hb_fill(struct w_pkt *w, u32 n)
 				 .flags = GPE_HBF_QUORATE,
 				 .heard_inc = 11,
 				 .echo = 12,
+				 .excess = 13,
 				 .first_id = 1,
 				 .last_id = 500,
 				 .by_rank = n == 3,
@@ -112,6 +113,7 @@ static void gpe_control_hb__round_trip(void **state)
 		if (n)
 			assert_int_equal(b->heard[n - 1].inc, 99 + n);
 		assert_true(b->heard_inc == 11 && b->echo == 12);
+		assert_int_equal(b->excess, 13);
 		assert_true(b->first_id == 1 && b->last_id == 500);
 		assert_int_equal(b->by_rank, n == 3);
 		assert_int_equal(gpe_set_has(b->ranks, GPE_NODES_MAX - 1),
