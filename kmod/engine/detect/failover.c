@@ -300,15 +300,35 @@ static bool gpe_relay_link(const struct gpe_node *node, u32 path)
 	       gpe_detour_find(&node->ctx, path) == node->ctx.n_detours;
 }
 
-/* Return true if the node at @p has replied to a direct probe within D/2. */
-static bool gpe_direct_works(struct gpe_node *node, const struct gpe_path *p)
+/* Return true if the node at @p has replied to a direct probe within D/2 + @slack. */
+static bool gpe_direct_works(const struct gpe_node *node,
+			     const struct gpe_path *p, u64 slack)
 {
 	const struct gpe_path *q;
 
 	gpe_for_each_path_to(q, node, p->id, p->inc)
-		if (node->ctx.now < q->fo.direct_until)
+		if (q->fo.direct_until &&
+		    node->ctx.now < q->fo.direct_until + slack)
 			return true;
 	return false;
+}
+
+/*
+ * Return true if a packet for @p that has come through the relay at @via starts a
+ * detour. After a detour has ended here, the other end keeps relaying for D/2, and
+ * its packets arrive a round trip through the relay later. They show no new fault.
+ */
+static bool gpe_detour_follows(const struct gpe_node *node,
+			       const struct gpe_path *p,
+			       const struct gpe_path *via)
+{
+	u64 round_trip = gpe_rtt_rto(via) + via->hb.response_ns;
+	u64 detect = node->ctx.cfg.detect_ns, slack = 0;
+
+	if (p->fo.detour_end_ns &&
+	    node->ctx.now - p->fo.detour_end_ns < detect + round_trip)
+		slack = detect / 4 + round_trip;
+	return !gpe_direct_works(node, p, slack);
 }
 
 static void gpe_relay_forward(struct gpe_ctx *ctx, struct gpe_ev_packet *ev,
@@ -341,7 +361,8 @@ static bool gpe_detour_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	if (!gpe_detect_check_sender(node, pkt))
 		return false;
 	if (d == ctx->detour + ctx->n_detours) {
-		if (pkt->type == GPE_PK_PROBE || gpe_direct_works(node, p))
+		if (pkt->type == GPE_PK_PROBE ||
+		    !gpe_detour_follows(node, p, &node->path[pkt->via]))
 			return true;
 		*d = (struct gpe_detour){ p->nr, pkt->via, p->inc, now, 0, 0 };
 		ctx->n_detours++;
@@ -403,12 +424,11 @@ void gpe_detours_check(struct gpe_node *node)
 		s64 age = ctx->now - d->since - ctx->cfg.heartbeat_ns;
 
 		age = clamp_t(s64, age, 1, ctx->cfg.detect_ns);
-		if (!gpe_direct_works(node, p))
+		if (!gpe_direct_works(node, p, 0))
 			d->until = ctx->now + GPE_HOLDDOWN * age;
 		if (p->inc != d->inc || p->view_rank == GPE_NO_RANK ||
 		    ctx->now >= min(d->alive_until, d->until)) {
-			/* Do not follow the other end, which takes D/2 to notice. */
-			p->fo.direct_until += ctx->cfg.detect_ns / 4;
+			p->fo.detour_end_ns = ctx->now;
 			*d = ctx->detour[--ctx->n_detours];
 			continue;
 		}

@@ -23,6 +23,7 @@ struct gpe_path_failover {
 	u64 probe_start_ns;
 	u64 probe_nonce;	/* nonce to echo in the ACK of a data probe */
 	u64 direct_until; /* D/2 after the last reply to a direct probe */
+	u64 detour_end_ns; /* when the last detour on this path ended, or 0 */
 	u64 relaying_until; /* D/2 after a detour from here through this node */
 	u32 detours; /* those that have begun on this path */
 	u16 via; /* the path for GPE_TX_TRIAL: this one, or a relay's */

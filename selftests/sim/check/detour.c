@@ -6,6 +6,7 @@
  */
 #include "base/node.h"
 #include "wire/packet.h"
+#include "detect/path.h"
 #include "sim.h"
 
 /* The datagram of the current step, until it is forwarded. */
@@ -50,14 +51,29 @@ u32 detour_relay(u32 from, u32 to)
 	return SIM_NODES;
 }
 
-/* Return a running node that has a detour, or SIM_NODES. */
+/* Return true if the running node @i has a detour, or has had one within @ns. */
+static bool had_detour(u32 i, u64 ns)
+{
+	const struct gpe_node *engine = S.node[i].host.engine;
+	const struct gpe_path *p;
+
+	gpe_for_each_path(p, engine)
+		if (p->fo.detour_end_ns &&
+		    engine->ctx.now - p->fo.detour_end_ns < ns)
+			return true;
+	return engine->ctx.n_detours;
+}
+
+/*
+ * Return a running node that has a detour, or SIM_NODES. A detour counts for as long
+ * as its last packets could start another.
+ */
 static u32 with_detour(void)
 {
 	u32 i;
 
 	for (i = 0; i < S.n_nodes; i++)
-		if (S.node[i].host.engine &&
-		    S.node[i].host.engine->ctx.n_detours)
+		if (S.node[i].host.engine && had_detour(i, S.rtt_ns))
 			return i;
 	return SIM_NODES;
 }
@@ -73,7 +89,7 @@ static u32 draw_running(u32 except)
 
 void detour_check_ended(void)
 {
-	u64 end = S.now + 12 * S.detect_ns + 2 * S.rtt_ns;
+	u64 end = S.now + 12 * S.detect_ns + 3 * S.rtt_ns;
 
 	while (!S.failed && S.now < end && with_detour() != SIM_NODES)
 		sim_run(S.now + S.detect_ns);

@@ -505,6 +505,8 @@
 	  "a silent node is not probed through others")                        \
 	X(DETOUR_NOT_FOLLOWED, "Following", "detour",                          \
 	  "only the end that has searched uses the relay")                     \
+	X(DETOUR_ECHOES, "Following", "detour",                                \
+	  "the end of a detour does not allow for the round trip")             \
 	X(DETOUR_SAME_NUMBER, "Relaying", "detour",                            \
 	  "the copy for a relay keeps its packet number")                      \
 	X(RELAY_REPEATS, "Relaying", "replay",                                 \

@@ -274,6 +274,43 @@ static void detours_full(void)
 		       "too many failed links");
 }
 
+/* Return the number of detours that have begun at any node. */
+static u32 detours_begun(void)
+{
+	struct gpe_peer_info peer;
+	u32 i, k, n = 0;
+
+	for (i = 0; i < S.n_nodes; i++)
+		for (k = 0; k < S.n_nodes; k++)
+			if (!gpe_peer_info(S.node[i].host.engine,
+					   sim_path(k, 0), &peer))
+				n += peer.detours;
+	return n;
+}
+
+/* A link fails briefly, and a detour ends before its first packet has arrived. */
+static void cable_slow(void)
+{
+	u32 a = sim_rand(S.n_nodes), b = (a + 1) % S.n_nodes, begun, rtt_ms;
+
+	S.working = false;
+	sim_delays(between(200, 1000) * SIM_MS);
+	rtt_ms = S.rtt_ns / SIM_MS;
+	start(all());
+	expect_view(all(), FORM_MS + BOUND_MS + 12 * rtt_ms,
+		    "a slow cluster should form");
+	run_ms(4 * rtt_ms);
+
+	S.cut[a][b] = true;
+	run_ms(3 * S.detect_ns / 4 / SIM_MS);
+	S.cut[a][b] = false;
+	run_ms(BOUND_MS + 8 * rtt_ms);
+	begun = detours_begun();
+	run_ms(8 * rtt_ms);
+	if (!S.failed && detours_begun() != begun)
+		fail("detour", "no detour should begin without a fault");
+}
+
 const struct sim_scenario sim_scenarios_detour[] = {
 	{ "cable-down", "a link fails, and a third node relays", 3, 6,
 	  cable_down },
@@ -285,6 +322,8 @@ const struct sim_scenario sim_scenarios_detour[] = {
 	  13, cable_far },
 	{ "cable-flaps", "a link fails again and again", 3, 5, cable_flaps },
 	{ "cable-glitch", "a link fails briefly", 3, 5, cable_glitch },
+	{ "cable-slow", "a link of a slow network fails briefly", 3, 5,
+	  cable_slow },
 	{ "cable-replayed", "an attacker repeats relayed datagrams", 3, 5,
 	  cable_replayed },
 	{ "relay-fails", "the relay of a failed link fails too", 4, 6,

@@ -34,6 +34,7 @@ static const struct {
 	{ "RENEWAL_ONLY_BY_PROXY", "watch-split" },
 	{ "DETOUR_NO_SEARCH", "cable-down" },
 	{ "DETOUR_NOT_FOLLOWED", "cable-one-way" },
+	{ "DETOUR_ECHOES", "cable-slow" },
 	{ "DETOUR_SAME_NUMBER", "cable-down" },
 	{ "RELAY_REPEATS", "cable-replayed" },
 	{ "RELAY_OWN_KEY", "key-rotation-relayed" },
