@@ -232,6 +232,17 @@ static bool gpe_component_reformed(const struct gpe_node *node,
 }
 
 /*
+ * Return true if a node in @state takes part in the merging of components. Without
+ * expected votes, it also does during a view change: those of components that
+ * compete for a newcomer may follow each other without a gap.
+ */
+static bool gpe_state_merges(const struct gpe_node *node, enum gpe_state state)
+{
+	return state == GPE_ST_NORMAL ||
+	       (state == GPE_ST_WEDGED && !node->ctx.ep.expected);
+}
+
+/*
  * Return true if this node's side of a partition may have to yield to a rival
  * side. That is so if the node is quorate and has a lease; or if it is
  * suspended in a cluster without expected votes, since the nodes that could
@@ -241,7 +252,7 @@ static bool gpe_in_component(const struct gpe_node *node)
 {
 	if (node->ctx.state == GPE_ST_SUSPENDED)
 		return !node->ctx.ep.expected;
-	return node->ctx.state == GPE_ST_NORMAL && node->quorate &&
+	return gpe_state_merges(node, node->ctx.state) && node->quorate &&
 	       gpe_has_lease(&node->ctx);
 }
 
@@ -249,7 +260,8 @@ bool gpe_component_is_foreign(const struct gpe_node *node,
 			      const struct gpe_path *p)
 {
 	return (gpe_in_component(node) || gpe_component_reformed(node, p)) &&
-	       p->view_rank >= node->ctx.ep.n && p->hb.state == GPE_ST_NORMAL &&
+	       p->view_rank >= node->ctx.ep.n &&
+	       gpe_state_merges(node, p->hb.state) &&
 	       (p->hb.flags & GPE_HBF_QUORATE) && p->hb.epoch &&
 	       p->hb.epoch != node->ctx.ep.epoch &&
 	       !gpe_decision(node, p->hb.epoch);

@@ -358,10 +358,13 @@ static void gpe_cluster_catch_up(struct gpe_node *node,
 /*
  * Resolve a split brain: if the node at @p has been in another quorate cluster
  * for three detection times and our side loses, leave our side and rejoin.
+ *
+ * That time counts from the first RTT sample. The new incarnation waits for two
+ * round trips before it forms a cluster, so without one it would not wait at all.
  */
 static void gpe_resolve_split_brain(struct gpe_node *node, struct gpe_path *p)
 {
-	if (!gpe_component_is_foreign(node, p)) {
+	if (!gpe_component_is_foreign(node, p) || !p->rtt.smoothed_ns) {
 		p->foreign_ns = 0;
 		return;
 	}

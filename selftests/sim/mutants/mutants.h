@@ -134,6 +134,10 @@
 	  "a node sends HELLO only once")                                      \
 	X(NEVER_YIELD, "Policy none", "V11",                                   \
 	  "neither of two components yields when they meet")                   \
+	X(YIELD_BEFORE_RTT, "Policy none", "V11",                              \
+	  "a node yields before it knows the round trip")                      \
+	X(WEDGED_NO_RIVAL, "Policy none", "disruption",                        \
+	  "a component does not count during a view change")                   \
 	X(YIELD_UNREACHABLE, "Policy none", "disruption",                      \
 	  "a node yields to a component that it reaches only in part")         \
 	X(NO_QUORUM, "Quorum", "V10",                                          \

@@ -101,6 +101,65 @@ void none_merge(void)
 	heal(FORM_MS + (GPE_FLAP_MIN_NS + GPE_HELLO_NS) / SIM_MS);
 }
 
+/*
+ * Two nodes meet on a slow network, and their first probes are lost. So heartbeats
+ * arrive long before either knows the round trip.
+ */
+void none_slow_pair(void)
+{
+	u32 i, rtt_ms;
+
+	S.policy_none = true;
+	S.working = false;
+	sim_delays(between(1500, 2000) * SIM_MS);
+	rtt_ms = S.rtt_ns / SIM_MS;
+	cut(all(), all(), true);
+	start(all());
+	for (i = 0; i < S.n_nodes; i++)
+		expect_view(bit(i), FORM_MS + BOUND_MS,
+			    "each node should be a cluster of its own");
+
+	tap(0, 1, GPE_PK_PROBE, SIM_DROP);
+	tap(1, 0, GPE_PK_PROBE, SIM_DROP);
+	cut(all(), all(), false);
+	run_ms(3 * rtt_ms);
+	tap_end();
+	expect_view(all(), BOUND_MS + 12 * rtt_ms, "the two should merge");
+}
+
+/*
+ * A single node meets a component that is stuck in the admission of a newcomer. It
+ * must yield, and not take the newcomer for itself.
+ */
+void none_rival_admits(void)
+{
+	const u32 single = 3, newcomer = 4, large = bit(0) | bit(1) | bit(2);
+	struct baseline b;
+	u32 i;
+
+	S.policy_none = true;
+	split(bit(single), true);
+	start(large | bit(single));
+	expect_view(large, FORM_MS + 2 * BOUND_MS, "three nodes should merge");
+	expect_view(bit(single), BOUND_MS, "one node should be alone");
+	run_ms(1000);
+
+	for (i = 0; i < single; i++)
+		tap(newcomer, i, GPE_PK_READY, SIM_DROP);
+	start(bit(newcomer));
+	expect_state(0, GPE_ST_WEDGED, BOUND_MS, "a view change should begin");
+
+	/* The single node hears the others first, and then the newcomer. */
+	b = take_baseline(bit(single));
+	cut(large, bit(single), false);
+	cut(bit(single), large, false);
+	run_ms(300);
+	split(bit(single), false);
+	run_ms(400);
+	expect_at_most(&b, 0, 0, "a component that must yield");
+	heal(FORM_MS + 4 * GPE_FLAP_MIN_NS / SIM_MS);
+}
+
 /* Return true if all nodes of the view of node @i are in that view themselves. */
 static bool view_consistent(u32 i)
 {

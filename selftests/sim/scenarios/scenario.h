@@ -57,6 +57,8 @@ void none_split(void);
 void none_clocks(void);
 void none_bridge(void);
 void none_merge(void);
+void none_slow_pair(void);
+void none_rival_admits(void);
 void none_formation(void);
 
 /* ---- scenarios/discovery.c ---- */

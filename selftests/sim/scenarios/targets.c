@@ -105,6 +105,8 @@ static const struct {
 	{ "EXPULSION_OVERWRITTEN", "expel-power-failure" },
 	{ "EXPULSION_UNCHECKED", "expel-quorum" },
 	{ "NEVER_YIELD", "none-merge" },
+	{ "YIELD_BEFORE_RTT", "none-slow-pair" },
+	{ "WEDGED_NO_RIVAL", "none-rival-admits" },
 	{ "YIELD_UNREACHABLE", "none-bridge" },
 	{ "DUPLICATE_ID_ACCEPTED", "duplicate-id" },
 	{ "QUEUE_IGNORED", "downlink-slows" },
