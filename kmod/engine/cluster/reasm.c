@@ -37,6 +37,9 @@ static bool gpe_reasm_can_replace(const struct gpe_node *node, u16 path,
 {
 	const struct gpe_reasm *rx = &node->cluster->peer[path].reasm;
 
+	/* The snapshot of an epoch that has ended will never arrive. */
+	if (rx->kind == GPE_BK_DIR && v->closing > rx->closing)
+		return true;
 	return !rx->kind || v->kind == GPE_BK_DECISION ||
 	       node->ctx.now - rx->progress_ns >
 		       GPE_REASM_STALL * gpe_path_rto(node, path) ||

@@ -695,6 +695,8 @@
 	  "a formation is adopted by too few nodes to decide it")              \
 	X(FORMATION_NOT_REFUSED, "Formation", "V11",                           \
 	  "a node stays included in a formation that it must not enter")       \
+	X(OLD_SNAPSHOT_AWAITED, "Flush before vote", "V11",                    \
+	  "a newcomer keeps fetching the snapshot of an ended epoch")          \
 	X(FETCH_RESTARTS, "Flush before vote", "livelock",                     \
 	  "each step requests the missing items from the first again")         \
 	X(PROMISE_FORGOTTEN, "Kept promises", "V10",                           \

@@ -76,6 +76,29 @@ static void latency_join(void)
 }
 
 /*
+ * The snapshot for a newcomer is lost, and the view changes without it. The proposer
+ * has a quorum by itself, so its next ballot follows at once.
+ */
+static void latency_join_again(void)
+{
+	const u32 proposer = 0, newcomer = 1;
+
+	S.working = false;
+	S.node[proposer].votes++;
+	S.n_votes++;
+	sim_delays(2 * SIM_S);
+	form_slowly(bit(proposer));
+	tap(proposer, newcomer, GPE_PK_PART, SIM_DROP);
+	start(bit(newcomer));
+	await_sent(proposer, newcomer, GPE_PK_PART, BOUND_MS + rtts_ms(10));
+	await_epoch(proposer, info_of(proposer).epoch, BOUND_MS + rtts_ms(10));
+
+	tap_end();
+	expect_view(all(), BOUND_MS + rtts_ms(3),
+		    "the next ballot should admit the newcomer");
+}
+
+/*
  * All nodes pause before they have formed a cluster. At first they cannot tell
  * whether the pause or the network has delayed the replies.
  */
@@ -191,6 +214,8 @@ const struct sim_scenario sim_scenarios_high_latency[] = {
 	{ "latency-crash", "high latency: a node crashes", 3, 7,
 	  latency_crash },
 	{ "latency-join", "high latency: a node joins", 3, 7, latency_join },
+	{ "latency-join-again", "high latency: the first admission fails", 2, 2,
+	  latency_join_again },
 	{ "latency-pause", "high latency: all nodes pause at the start", 2, 7,
 	  latency_pause },
 	{ "bufferbloat", "a node crashes while queues are full", 3, 5,

@@ -233,6 +233,7 @@ static const struct {
 	{ "FORMATION_KEEPS_QUORUM", "formation-crash" },
 	{ "FORMATION_UNDECIDABLE", "formation-oversized" },
 	{ "FORMATION_NOT_REFUSED", "two-formations" },
+	{ "OLD_SNAPSHOT_AWAITED", "latency-join-again" },
 	{ "FETCH_RESTARTS", "large-repair" },
 	{ "LATE_HEARTBEAT_COUNTS", "late-heartbeats" },
 	{ "LEASE_WITHOUT_QUORUM", "lease-cut-off" },
