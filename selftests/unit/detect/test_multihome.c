@@ -136,6 +136,45 @@ static void gpe_multihome_count_nodes__configured_together(void **state)
 	u_free(net);
 }
 
+/* A node names the address of one path in a response on another, and falls silent. */
+static void gpe_path_check_redirected__forgets_what_was_learned(void **state)
+{
+	struct u_net *net = singleton();
+	struct gpe_node *node = net->node[0].host.engine;
+	struct gpe_path *p;
+
+	(void)state;
+	add(net, 1, 0);
+	add(net, 2, 0);
+	p = &node->path[2];
+	node->path[1].mh.addr_hash = 11;
+	p->mh.addr_hash = 22;
+	gpe_path_set_id(node, p, 7, 70);
+	gpe_multihome_locate(node, p, 11);
+	p->heard_ns = node->ctx.now;
+	p->proto.max = GPE_VERSION_MAX;
+	p->fo.blackhole = true;
+	gpe_flap_hold_off(node, p);
+	gpe_pmtu_clamp(node, p, GPE_PMTU_MIN);
+	p->acts = 0;
+
+	node->ctx.now += 3 * node->ctx.cfg.detect_ns;
+	gpe_path_check_redirected(node, p);
+	assert_int_equal(p->id, 7);
+
+	node->ctx.now += 2 * node->ctx.cfg.detect_ns;
+	gpe_path_check_redirected(node, p);
+	assert_int_equal(p->id, 0);
+	assert_int_equal(p->proto.max, 0);
+	assert_false(p->fo.blackhole);
+	assert_int_equal(p->flap.until, 0);
+	assert_int_equal(gpe_pmtu_size(p), 1472);
+	assert_true(p->acts & GPE_PATH_ACT_CLAMP);
+	assert_int_equal(p->mh.addr_hash, 22);
+	assert_int_equal(expected(net), 3);
+	u_free(net);
+}
+
 static enum gpe_id_status claim(struct u_net *net, u32 path, u32 id, u64 inc)
 {
 	struct gpe_node *node = net->node[0].host.engine;
@@ -208,6 +247,8 @@ int main(void)
 			gpe_multihome_count_nodes__old_address_of_a_node_that_moved),
 		cmocka_unit_test(
 			gpe_multihome_count_nodes__configured_together),
+		cmocka_unit_test(
+			gpe_path_check_redirected__forgets_what_was_learned),
 		cmocka_unit_test(
 			gpe_multihome_check_id__multihomed_node_restarts),
 		cmocka_unit_test(
