@@ -431,6 +431,8 @@ rb_find_first(const void *key, const struct rb_root *root, rb_key_cmp *cmp)
  * and aborts. The simulator uses the hook to print the seed.
  */
 extern void (*gpe_shim_panic)(void);
+/* The text of the assertion that has failed, for gpe_shim_panic(). */
+extern const char *gpe_shim_assertion;
 bool gpe_shim_assert_failed(const char *what, const char *file, int line);
 #define GPE_ASSERT(c) \
 	((c) ? false : gpe_shim_assert_failed(#c, __FILE__, __LINE__))

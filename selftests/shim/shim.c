@@ -12,6 +12,7 @@
 #endif
 
 void (*gpe_shim_panic)(void);
+const char *gpe_shim_assertion;
 long gpe_shim_allocs;
 long gpe_shim_bytes;
 bool (*gpe_shim_fail)(void);
@@ -38,6 +39,7 @@ int gpe_mutant;
 bool gpe_shim_assert_failed(const char *what, const char *file, int line)
 {
 	fprintf(stderr, "assertion failed: %s at %s:%d\n", what, file, line);
+	gpe_shim_assertion = what;
 	if (gpe_shim_panic)
 		gpe_shim_panic();
 	abort();

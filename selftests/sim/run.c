@@ -394,6 +394,40 @@ static bool converged(void)
 	return true;
 }
 
+/*
+ * Name the most basic condition of convergence that a node lacks. The shrinker
+ * tells failures apart by this text.
+ */
+static const char *unconverged_cause(void)
+{
+	bool votes = false, state = false, apart = false, version = false;
+	const char *waiting = NULL;
+	struct gpe_node_info info;
+	const struct sim_node *n;
+
+	for (n = S.node; n < S.node + S.n_nodes; n++) {
+		if (!n->host.engine)
+			continue;
+		gpe_node_info(n->host.engine, &info);
+		votes |= info.n_nodes && !votes_right(&info);
+		state |= info.state != GPE_ST_NORMAL;
+		apart |= info.n_nodes != sim_alive();
+		version |= info.n_nodes && !version_settled(&info);
+		if (!waiting)
+			waiting = sim_node_waiting(n);
+	}
+
+	if (votes)
+		return "a view expects the wrong number of votes";
+	if (state)
+		return "a node is joining, wedged or suspended";
+	if (apart)
+		return "a view does not consist of the running nodes";
+	if (version)
+		return "the version does not rise";
+	return waiting ?: "the nodes are in two views";
+}
+
 static void report_unconverged(void)
 {
 	struct gpe_node_info info;
@@ -419,8 +453,8 @@ static void report_unconverged(void)
 			      "the copy of node %u keeps its incarnation",
 			      S.node[SIM_COPY].index);
 	state_check_waiting();
-	sim_violation("V11", "not converged, %u up (node:state/nodes)%s", up,
-		      at ? text : " two views");
+	sim_violation("V11", "not converged, %u up: %s (node:state/nodes)%s",
+		      up, unconverged_cause(), text);
 	check_unsettled();
 }
 

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Shrinking of a failing run. Nodes, probabilities, faults, sockets and
- * messages are omitted as long as the run still violates the same property:
+ * messages are omitted as long as the run still has the same failure:
  * first halves, then quarters and so on (delta debugging, Zeller and
  * Hildebrandt 2002). Each attempt runs in a child process, since it may crash.
+ *
+ * Many checks report the same property, so a failure is identified by its
+ * signature, which also has the wording of the message.
  */
 #include <signal.h>
 #include <sys/mman.h>
@@ -13,7 +16,7 @@
 #include <unistd.h>
 #include "sim.h"
 
-enum { KEYS = 1 << 18, TRIES = 3000, SECONDS = 120, HANG = 60 };
+enum { KEYS = 1 << 18, TRIES = 3000, SECONDS = 120, HANG = 60, SIGNATURE_SIZE = 256 };
 
 struct keys {
 	u32 n;
@@ -88,15 +91,47 @@ static struct keys *keys_new(void)
 
 struct shrink {
 	const struct sim_case *bad;
-	char property[16];
+	char signature[SIGNATURE_SIZE]; /* of the original failure */
 	struct outcome *out;
 	u32 tries;
 	time_t until;
 };
 
 /*
+ * Store the signature of the failure @out in @signature, of SIGNATURE_SIZE bytes.
+ * It consists of the property and the words of the message. Words with a digit
+ * are left out, since they name nodes, sockets and amounts that shrinking changes.
+ * So are the details, which begin at the first word in parentheses.
+ */
+static void signature_of(const struct outcome *out, char *signature)
+{
+	char message[sizeof(out->message)];
+	const char *word;
+
+	strcpy(signature, out->property);
+	strcpy(message, out->message);
+	for (word = strtok(message, " "); word; word = strtok(NULL, " ")) {
+		if (*word == '(')
+			break;
+		if (strpbrk(word, "0123456789"))
+			continue;
+		strcat(signature, " ");
+		strcat(signature, word);
+	}
+}
+
+/* The result of the attempt that this child process runs. */
+static struct outcome *own_outcome;
+
+static void record_assertion(void)
+{
+	snprintf(own_outcome->message, sizeof(own_outcome->message), "%s",
+		 gpe_shim_assertion);
+}
+
+/*
  * Run the seed in a child process. If the child stores no result, it has failed
- * an assertion or has hung.
+ * an assertion, has crashed or has hung.
  */
 static void attempt(struct shrink *sh, enum sim_trace_level trace, u32 group)
 {
@@ -107,11 +142,13 @@ static void attempt(struct shrink *sh, enum sim_trace_level trace, u32 group)
 	out->group = 0;
 	out->done.n = 0;
 	strcpy(out->property, "assertion");
+	out->message[0] = 0;
 	fflush(stdout);
 	if (!fork()) {
 		if (!trace)
 			(void)!freopen("/dev/null", "w", stderr);
-		gpe_shim_panic = NULL;
+		own_outcome = out;
+		gpe_shim_panic = record_assertion;
 		done = &out->done;
 		sim_watchdog(sh->bad->nodes);
 		memset(&S, 0, sizeof(S));
@@ -127,13 +164,21 @@ static void attempt(struct shrink *sh, enum sim_trace_level trace, u32 group)
 		_exit(0);
 	}
 	wait(&status);
+	if (WIFSIGNALED(status) && !out->message[0])
+		snprintf(out->message, sizeof(out->message), "%s",
+			 strsignal(WTERMSIG(status)));
 	sh->tries++;
 }
 
 static bool still_fails(struct shrink *sh)
 {
+	char signature[SIGNATURE_SIZE];
+
 	attempt(sh, SIM_TRACE_NONE, 0);
-	return sh->out->failed && !strcmp(sh->out->property, sh->property);
+	if (!sh->out->failed)
+		return false;
+	signature_of(sh->out, signature);
+	return !strcmp(signature, sh->signature);
 }
 
 static void omit(const u64 *key, u32 n, bool out)
@@ -243,7 +288,7 @@ void sim_shrink(const struct sim_case *bad)
 		printf("the failure is not reproducible\n");
 		return;
 	}
-	strcpy(sh.property, sh.out->property);
+	signature_of(sh.out, sh.signature);
 	print_size("original", &sh.out->done);
 	while (progress) {
 		progress = false;
@@ -254,7 +299,7 @@ void sim_shrink(const struct sim_case *bad)
 		}
 	}
 	print_size("shrunk", &sh.out->done);
-	printf("after %u runs: %s violated: %s\n", sh.tries, sh.property,
+	printf("after %u runs: %s violated: %s\n", sh.tries, sh.out->property,
 	       sh.out->message);
 	attempt(&sh, SIM_TRACE_FOCUS, sh.out->group);
 	munmap(sh.out, sizeof(*sh.out));

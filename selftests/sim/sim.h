@@ -348,7 +348,7 @@ struct sim {
 	bool relayed; /* a relay has forwarded DATA */
 	bool failed;
 	const char *property;
-	char message[200];
+	char message[240];
 	struct sim_mix mix;
 	struct sim_max max;
 	struct sim_node node[SIM_COPY + 1];

@@ -131,6 +131,12 @@ result $? 'its trace is printed, up to the failure'
 [ $? = 1 ] && ! grep -q '^shrinking' "$tmp/out"
 result $? 'with --no-shrink no seed is shrunk'
 
+# A scenario that loses a node violates V11 too, because its cluster never forms.
+"$mutants" --mutant FORMATION_NO_SUSPENDED --scenario senior-restart --seeds 1 >"$tmp/out"
+began=$(sed -n 's/^seed 1: \(V11 violated: [^(]*\)(.*/\1/p' "$tmp/out")
+[ -n "$began" ] && grep '^after [0-9]* runs: ' "$tmp/out" | grep -qF "$began"
+result $? 'shrinking keeps the failure, and not only the property'
+
 # ---- long.sh ----
 
 # long SEEDS ARGUMENT...: run SEEDS seeds with long.sh, passing the arguments to sim.
