@@ -23,7 +23,9 @@
  */
 #include "base/node.h"
 #include "stream/region.h"
+#include "detect/path.h"
 #include "group/grant.h"
+#include "cluster/paxos.h"
 #include "sim.h"
 
 static void note_flap(struct sim_node *n, u32 id)
@@ -51,17 +53,34 @@ static bool still_in(const struct gpe_node_entry *e,
 }
 
 /*
- * Return the memory that a quiescent node may hold: its fixed tables, three times
- * the measured rest, and four decisions. A decision has 24 bytes per stream of the closed
- * epoch, and there are streams for pairs of nodes and for groups.
+ * Return the size of a node's table of paths. It has an entry for each address of
+ * the cluster, and doubles from 8 entries.
+ */
+static u64 path_table_bytes(void)
+{
+	u64 entries = 8;
+
+	while (entries < S.n_nodes * S.n_networks)
+		entries *= 2;
+	return entries *
+	       (sizeof(struct gpe_path) + sizeof(struct gpe_paxos_peer));
+}
+
+/*
+ * Return the memory that a quiescent node may hold: its fixed tables, a full cell
+ * pool, the table of paths, three times the measured rest, and four decisions. A
+ * decision has 24 bytes per stream of the closed epoch, and there are streams for
+ * pairs of nodes and for groups.
  */
 static u64 quiescent_bytes(const struct sim_node *n,
 			   const struct gpe_node_info *info)
 {
 	u64 members = (u64)S.n_nodes * S.n_socks;
 	u64 streams = (u64)info->n_nodes * (info->n_nodes + info->groups);
+	u64 fixed = 112 * 1024 + 512 * GPE_NODES_MAX;
+	u64 pool = GPE_POOL_MAX * GPE_CELL_SIZE;
 
-	return 256 * 1024 + 512 * GPE_NODES_MAX + 4 * 24 * streams +
+	return fixed + pool + path_table_bytes() + 4 * 24 * streams +
 	       info->groups * (4096 + info->n_nodes * 512ULL) +
 	       n->host.engine->ctx.regions.n * info->n_nodes * 1024ULL +
 	       members * 1024;

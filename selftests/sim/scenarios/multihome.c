@@ -83,3 +83,66 @@ void multihome_restart(void)
 			     "a restart is mistaken for a duplicate id");
 	restart_and_heal(0);
 }
+
+/* Send more messages at once than the cell pool of a node keeps, and let all be read. */
+static void fill_cell_pools(void)
+{
+	struct sim_sock *s = sock_of(0, 0);
+	u32 i;
+
+	stop_programs(all());
+	for (i = 0; i < 2 * GPE_POOL_MAX && !s->pending && !S.failed; i++) {
+		sim_multicast(s, GPE_TOTAL, 8);
+		if (i % 64 == 0)
+			run_ms(5);
+	}
+	run_ms(100);
+	stop_programs(0);
+	run_ms(1000);
+}
+
+/* Check that all nodes are quiescent, and return their memory without the cell pools. */
+static u64 bytes_beside_pools(void)
+{
+	struct sim_node *n;
+	u64 bytes = 0;
+
+	for (n = S.node; n < S.node + S.n_nodes && !S.failed; n++) {
+		sim_read(n, true);
+		sim_bound_quiescent(n);
+		bytes += n->bytes - n->host.engine->ctx.pool.n * GPE_CELL_SIZE;
+	}
+	sim_trace("-- %llu bytes beside the pools", bytes);
+	return bytes;
+}
+
+/*
+ * The table of paths is large, the cell pools are full, and the nodes have few
+ * groups. Their memory must not grow with repeated failures.
+ */
+void multihome_memory(void)
+{
+	enum { WARM_UP_ROUNDS = 4, ROUNDS = 10, TOLERANCE_PER_NODE = 1024 };
+	u32 victim = S.n_nodes - 1, round;
+	u64 warm = 0;
+
+	S.n_networks = SIM_NETWORKS;
+	form_quiet_cluster();
+	join_group(all() & ~bit(victim), 0, false);
+
+	for (round = 0; round < ROUNDS && !S.failed; round++) {
+		u64 bytes;
+
+		crash(bit(victim));
+		start(bit(victim));
+		expect_view(all(), BOUND_MS + GPE_FLAP_MAX_NS / SIM_MS,
+			    "all should share a view again");
+		fill_cell_pools();
+
+		bytes = bytes_beside_pools();
+		if (round < WARM_UP_ROUNDS)
+			warm = max(warm, bytes);
+		else if (bytes > warm + S.n_nodes * TOLERANCE_PER_NODE)
+			fail("memory", "memory grows with each failure");
+	}
+}
