@@ -628,6 +628,8 @@ static inline bool gpe_speaks(const struct gpe_proto *proto, u32 version)
  *	standalone: a cluster of its own. The engine sets this whenever the node
  *	has a bearer, a peer or @expected_votes; only the caller clears it
  * @epoch_floor: later epochs exceed this number; at most GPE_EPOCH_FLOOR_MAX
+ * @epoch_limit: the host guarantees that @epoch_floor will be far above this number
+ *	after a restart. 0: it stores no epochs. See "Stored epochs" in protocol.rst
  * @partition: enum gpe_partition; with GPE_PARTITION_NONE no votes are expected
  * @heartbeat_ns: heartbeat interval, 10 ms to 10 s
  * @detect_ns: silence after which a node is suspected, at least 3 heartbeats
@@ -643,6 +645,7 @@ struct gpe_cfg {
 	bool forced;
 	bool clustered;
 	u64 epoch_floor;
+	u64 epoch_limit;
 	u32 partition;
 	u64 heartbeat_ns;
 	u64 detect_ns;

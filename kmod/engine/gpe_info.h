@@ -11,6 +11,7 @@
 /**
  * struct gpe_node_info - state and node view of this node
  * @prev_epoch: the predecessor of @epoch; 0 if @epoch began a new cluster
+ * @max_epoch: highest epoch that the node knows of, which the host should store
  * @no_lease: members are suspended, although @state is normal or wedged
  * @total_votes: votes of the node view; without quorum, the votes of this node
  *	and of all nodes with a two-way link to it
@@ -25,6 +26,7 @@ struct gpe_node_info {
 	u64 inc;
 	u64 epoch;
 	u64 prev_epoch;
+	u64 max_epoch;
 	u8 version; /* protocol version of @epoch */
 	enum gpe_state state;
 	bool no_lease;

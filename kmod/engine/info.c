@@ -51,6 +51,7 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->inc = node->ctx.inc;
 	info->epoch = node->ctx.ep.epoch;
 	info->prev_epoch = dec ? dec->closing : 0;
+	info->max_epoch = gpe_known_epoch(node);
 	info->version = node->ctx.ep.version;
 	info->state = node->ctx.state;
 	/* Without a bearer the node cannot look for a cluster. */

@@ -26,6 +26,13 @@ u64 sim_wall(const struct sim_node *n)
 	return S.now + WALL_EPOCH + n->clock.wall;
 }
 
+void sim_wall_set(struct sim_node *n, s64 error_ns)
+{
+	n->clock.wall = error_ns;
+	if (error_ns)
+		S.wall_fault = true;
+}
+
 /* Return the earliest simulated time, from now on, at which the clock reads @value. */
 u64 sim_clock_when(const struct sim_node *n, u64 value)
 {
@@ -56,6 +63,7 @@ void sim_clock_start(struct sim_node *n)
 void sim_clock_jump(struct sim_node *n, u64 ns)
 {
 	S.clock_fault = true;
+	S.wall_fault = true;
 	set(n, sim_clock(n) + ns, max(S.now, n->clock.at));
 }
 

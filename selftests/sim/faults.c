@@ -100,7 +100,7 @@ static void reboot_majority(struct sim_node *n)
 		if (sim_chance(300))
 			m->id = (m->id ? m->id : m->index + 1) + SIM_NODES;
 		if (S.mix.wall)
-			m->clock.wall = -(s64)sim_rand(86400) * (s64)SIM_S;
+			sim_wall_set(m, -(s64)sim_rand(86400) * (s64)SIM_S);
 		sim_node_start(m);
 	}
 }
@@ -187,7 +187,7 @@ static void wall(struct sim_node *n)
 
 	if (sim_chance(500))
 		s *= 20000;
-	n->clock.wall = s * (s64)SIM_S;
+	sim_wall_set(n, s * (s64)SIM_S);
 	sim_trace("node %u: wall clock off by %lld s", n->index, s);
 	if (!runs(n))
 		return;
@@ -477,6 +477,7 @@ static const struct {
 	{ &S.mix.upgrade, sim_fault_upgrade },
 	{ &S.mix.set_version, sim_fault_set_version },
 	{ &S.mix.mcast, toggle_mcast },
+	{ &S.mix.disk, disk_toggle_stall },
 };
 
 void sim_fault(void)
@@ -538,6 +539,7 @@ static void heal_node(struct sim_node *n)
 
 	n->flaps = 0;
 	n->nomem = 0;
+	n->disk.stalled = false;
 	if (n->paused_until > S.now) {
 		S.late_at = max(S.late_at, n->paused_until);
 		n->paused_until = S.now;

@@ -98,6 +98,9 @@ static void dispatch(struct sim_node *n, const struct host_event *ev)
 		if (!n->host.engine)
 			sim_node_start(n);
 		break;
+	case SIM_EV_DISK:
+		disk_finish_write(n, ev->path);
+		break;
 	case SIM_EV_FAULT:
 		sim_fault();
 		break;

@@ -277,6 +277,7 @@ static void observe(struct sim_node *n, const struct gpe_node_info *info)
 {
 	sim_bound_observe(n, info);
 	primary_observe(n, info);
+	disk_observe(n, info);
 	secure_observe(n, info->epoch);
 	expel_observe(n, info);
 	version_observe(n, info);
@@ -642,6 +643,7 @@ static bool engine_new(struct sim_node *n)
 	struct gpe_cfg cfg = { .id = n->id ? n->id : n->index + 1,
 			       .cluster = 7,
 			       .votes = n->votes,
+			       .clustered = S.never_standalone,
 			       .partition = S.policy_none && !S.discovery ?
 						    GPE_PARTITION_NONE :
 						    GPE_PARTITION_PRIMARY,
@@ -654,6 +656,7 @@ static bool engine_new(struct sim_node *n)
 	struct sim_node *copy = snapshot_begin(n);
 
 	snprintf(cfg.host, sizeof(cfg.host), "host%u", n->index);
+	disk_restore(n, &cfg);
 	engine_create(n, &cfg, n->starts);
 	if (copy)
 		engine_create(copy, &cfg, n->starts);

@@ -272,6 +272,19 @@ static void draw_attacks(bool plain)
 	S.rng = was;
 }
 
+/* Draw whether the nodes store their epochs. A snapshot would roll a disk back. */
+static void draw_disks(bool plain)
+{
+	u64 was = sim_rng_select(SIM_SETUP, 32, 0, 0);
+
+	if (!plain && !S.copied && sim_chance(300)) {
+		S.stores_epochs = true;
+		S.never_standalone = sim_chance(700);
+		S.mix.disk = draw(500);
+	}
+	S.rng = was;
+}
+
 /* Apply --groups, with enough sockets for two members per group if possible. */
 static void set_groups(u32 groups)
 {
@@ -333,6 +346,7 @@ static void setup(const struct sim_case *c)
 	draw_restarts(scenario);
 	draw_multicast(scenario);
 	draw_attacks(scenario);
+	draw_disks(scenario);
 	S.xfers = !scenario;
 	/* With relays, few failed links would lead to the search for a clique. */
 	S.no_relay = !scenario && S.seed % 5 == 0;

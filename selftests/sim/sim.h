@@ -126,8 +126,16 @@ struct sim_port {
 	u32 dropped;
 };
 
+/* The disk of a node, which outlasts its crashes; see disk.c. */
+struct sim_disk {
+	u64 epoch; /* stored durably, or 0 */
+	u64 writing; /* the epoch of the write in progress, or 0 */
+	bool stalled; /* no write ends */
+};
+
 struct sim_node {
 	struct host host;
+	struct sim_disk disk;
 	struct sim_port port;
 	u32 index;
 	u64 inc;
@@ -212,6 +220,7 @@ struct sim_mix {
 	u32 freeze;		/* a pause during which the clock stops */
 	u32 jump;
 	u32 wall;
+	u32 disk;		/* a disk stalls, or works again */
 	u32 partition;
 	u32 oneway;
 	u32 link;
@@ -367,6 +376,9 @@ struct sim {
 	u32 n_epochs;
 	u64 proxy_leases; /* leases that only the coordinator has extended */
 	bool clock_fault; /* a monotonic clock has stopped or jumped */
+	bool wall_fault; /* a wall clock was wrong, or a clock has jumped */
+	bool never_standalone; /* as with the module parameter standalone=0 */
+	bool stores_epochs; /* the nodes are installed hosts; see disk.c */
 	u64 suspended; /* nodes that have suspended a member */
 	u64 expelled; /* nodes that must enter no view */
 	bool captures; /* the attacker keeps all datagrams */
@@ -460,6 +472,7 @@ enum sim_ev_type {
 	SIM_EV_WORK,
 	SIM_EV_WAKE,
 	SIM_EV_START,
+	SIM_EV_DISK,
 	SIM_EV_FAULT,
 	SIM_EV_UNDO,
 	SIM_EV_INJECT, /* a packet from the attacker */
@@ -525,11 +538,22 @@ void snapshot_void(const struct sim_node *n);
 /* clock.c */
 u64 sim_clock(const struct sim_node *n);
 u64 sim_wall(const struct sim_node *n);
+/* Make the wall clock wrong by @error_ns. The engine is not told. */
+void sim_wall_set(struct sim_node *n, s64 error_ns);
 u64 sim_clock_when(const struct sim_node *n, u64 value);
 void sim_clock_start(struct sim_node *n);
 void sim_clock_jump(struct sim_node *n, u64 ns);
 void sim_clock_stop(struct sim_node *n, u64 until);
 void sim_clock_resume(struct sim_node *n);
+
+/* disk.c */
+/* Give the settings @cfg of the starting node @n their epoch floor and limit. */
+void disk_restore(struct sim_node *n, struct gpe_cfg *cfg);
+/* Begin to store a new epoch, after a step. */
+void disk_observe(struct sim_node *n, const struct gpe_node_info *info);
+/* End the write that @n has begun when sim_node.starts was @start. */
+void disk_finish_write(struct sim_node *n, u32 start);
+void disk_toggle_stall(struct sim_node *n);
 
 /* node.c */
 /* Allocate the node's groups and sockets, before its first start. */

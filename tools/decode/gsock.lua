@@ -127,6 +127,7 @@ paxos.closing u8 Closing epoch; paxos.flags x1 Flags; ballot u8 Ballot; proposer
 blob.kind u1 Kind of blob; blob.len u2 Length of the part; blob.parts x1 Requested parts
 blob.total u4 Length of the blob; blob.offset u4 Offset; blob.part b Part of the blob
 promise.epoch u8 Acceptor's epoch; promise.ballot u8 Accepted ballot
+promise.epoch_limit u8 Epoch limit
 promise.proposer u4 Accepted proposer; promise.value_len u4 Length of the accepted value
 value.closing u8 Closing epoch; value.epoch u8 Next epoch; value.expected u4 Expected votes
 value.version u1 Version of the next epoch; value.minority_of u2 Votes of the whole cluster
@@ -426,7 +427,7 @@ end
 
 local function promise()
 	local v = read [[promise.epoch max_epoch promise.ballot promise.proposer
-		promise.value_len cut.count]]
+		promise.value_len cut.count promise.epoch_limit]]
 	cut(v['cut.count'])
 	if v['promise.value_len'] > 0 then subtree('Accepted value', value) end
 end

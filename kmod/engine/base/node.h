@@ -128,6 +128,11 @@ struct gpe_node {
 	bool quorate;
 	bool left_cluster;	/* has voted to found a new cluster */
 	u64 max_epoch; /* highest epoch number seen or entered */
+	/*
+	 * The epoch floor, or the highest epoch that was proposed to this node as a
+	 * successor. Other nodes may have used it, so a formation must exceed it.
+	 */
+	u64 formation_floor;
 	u32 primary_votes; /* votes of the last majority node view */
 };
 
@@ -136,6 +141,34 @@ static inline u64 gpe_wall(const struct gpe_node *node)
 {
 	return min_t(u64, node->ctx.now + node->wall_off,
 		     GPE_EPOCH_LIMIT - 2 * GPE_EPOCH_AHEAD);
+}
+
+/* Return the highest epoch that this node knows to have been used or proposed. */
+static inline u64 gpe_known_epoch(const struct gpe_node *node)
+{
+	return max(node->max_epoch, node->formation_floor);
+}
+
+/* Return true if the gpe_cfg.epoch_limit @limit permits a cluster to use @epoch. */
+static inline bool gpe_limit_permits(u64 limit, u64 epoch)
+{
+	return !limit || epoch <= limit;
+}
+
+/* Return true if @limit permits each number that a successor of @epoch may get. */
+static inline bool gpe_limit_permits_next(u64 limit, u64 epoch)
+{
+	return gpe_limit_permits(limit, epoch + GPE_EPOCH_SPREAD);
+}
+
+/* Record that @epoch exists, and notify the host if it has to raise its limit. */
+static inline void gpe_learn_epoch(struct gpe_node *node, u64 epoch)
+{
+	if (epoch <= node->max_epoch)
+		return;
+	node->max_epoch = epoch;
+	if (!gpe_limit_permits_next(node->ctx.cfg.epoch_limit, epoch))
+		node->act_node = true;
 }
 
 #endif /* GPE_BASE_NODE_H */

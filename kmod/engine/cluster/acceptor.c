@@ -67,11 +67,16 @@ static struct gpe_blob *gpe_promise_build(struct gpe_node *node,
 					  const struct gpe_acceptor *acc,
 					  u64 closing)
 {
-	struct gpe_promise pr = { .epoch = node->ctx.ep.epoch };
+	struct gpe_promise pr = { .epoch_limit = node->ctx.cfg.epoch_limit };
 	struct gpe_cut *cut = NULL;
 	struct gpe_blob *blob;
 
+	pr.epoch = max(node->ctx.ep.epoch, node->formation_floor);
 	pr.max_epoch = node->max_epoch;
+	/* If this node has restarted, its clock stands for what it has forgotten. */
+	if (!closing)
+		pr.max_epoch = max(gpe_known_epoch(node), gpe_wall(node));
+
 	pr.accepted = acc->accepted;
 	if (acc->value) {
 		pr.value = acc->value->data;
@@ -226,7 +231,7 @@ static bool gpe_proposal_enter(struct gpe_node *node,
 
 	prop->included = rank >= 0;
 	if (!val->closing)
-		return true;
+		return val->next.epoch > node->formation_floor;
 	if (node->ctx.state == GPE_ST_JOINING) {
 		prop->newcomer = rank >= 0 &&
 				 !gpe_set_has(val->survivors, rank);
@@ -240,6 +245,24 @@ static bool gpe_proposal_enter(struct gpe_node *node,
 	prop->cut_set = gpe_set_has(val->survivors, rank) &&
 			!gpe_cut_set(&node->ctx, val->cut, val->n_cut);
 	return prop->cut_set;
+}
+
+/*
+ * Remember the number that @val proposes. Other nodes may enter that epoch and
+ * use it, although this node never learns the decision.
+ */
+static void gpe_proposal_note_epoch(struct gpe_node *node,
+				    const struct gpe_value *val)
+{
+	u64 epoch = val->next.epoch;
+
+	if (val->closing) {
+		node->formation_floor = max(node->formation_floor, epoch);
+		return;
+	}
+	gpe_learn_epoch(node, epoch);
+	if (val->next.expected)
+		node->cluster->prop.needs_limit = epoch;
 }
 
 bool gpe_acceptor_rx_proposal(struct gpe_node *node, u16 path, u64 closing,
@@ -270,6 +293,7 @@ bool gpe_acceptor_rx_proposal(struct gpe_node *node, u16 path, u64 closing,
 		prop->blob = gpe_blob_get(blob);
 		prop->snapshot = snapshot;
 		prop->path = path;
+		gpe_proposal_note_epoch(node, &cl->val);
 		gpe_lease_proposed(node, &cl->val.next, !closing);
 		cl->contact_ns = node->ctx.now;
 		gpe_paxos_arm_timer(node);
@@ -346,6 +370,13 @@ bool gpe_acceptor_flush_stalled(struct gpe_node *node)
 
 /* ---- votes ---- */
 
+bool gpe_acceptor_must_wait(const struct gpe_node *node)
+{
+	return gpe_lease_binds(node) ||
+	       !gpe_limit_permits(node->ctx.cfg.epoch_limit,
+				  node->cluster->prop.needs_limit);
+}
+
 bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 			 const struct gpe_ballot *ballot, struct gpe_blob *blob)
 {
@@ -353,7 +384,7 @@ bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 	struct gpe_acceptor *acc = gpe_acceptor(node, closing);
 
 	if (!gpe_instance_open(node, closing) ||
-	    gpe_acceptor_preempted(acc, ballot) || gpe_lease_binds(node))
+	    gpe_acceptor_preempted(acc, ballot) || gpe_acceptor_must_wait(node))
 		return false;
 	gpe_lease_voted(node);
 	acc->closing = closing;

@@ -19,6 +19,7 @@ struct gpe_acceptor {
 /* The proposal that this node takes part in, and the state of its flush. */
 struct gpe_proposal {
 	u64 closing;
+	u64 needs_limit;		/* epoch limit that a vote requires, or 0 */
 	struct gpe_ballot ballot;
 	struct gpe_blob *blob;		/* the value; NULL if there is none */
 	struct gpe_blob *snapshot;	/* newcomer: directory as of the cut */
@@ -52,7 +53,12 @@ bool gpe_acceptor_can_use(const struct gpe_node *node, u64 closing,
 bool gpe_acceptor_rx_proposal(struct gpe_node *node, u16 path, u64 closing,
 			      const struct gpe_ballot *ballot,
 			      struct gpe_blob *blob);
-/* Accept @blob. Return false if a promise or a lease grant forbids it. */
+/*
+ * Return true while a vote for the current proposal must wait: for a lease grant
+ * to end, or for the host to store the epoch of a formation.
+ */
+bool gpe_acceptor_must_wait(const struct gpe_node *node);
+/* Accept @blob. Return false if a promise forbids it, or if the vote must wait. */
 bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 			 const struct gpe_ballot *ballot,
 			 struct gpe_blob *blob);

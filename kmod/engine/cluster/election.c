@@ -83,8 +83,11 @@ static bool gpe_admission_due(const struct gpe_node *node)
 	u32 i;
 
 	gpe_admission_plan(node, reachable, &plan);
+	/* While the host stores the newcomers' epochs, another node may lead. */
 	if (gpe_paths_count(node, &plan.newcomers))
-		return true;
+		return !ep->expected ||
+		       gpe_limit_permits_next(node->ctx.cfg.epoch_limit,
+					      node->max_epoch);
 	for (i = 0; i < ep->n; i++) {
 		/* Wait until all nodes have advertised their settings. */
 		if (!gpe_set_has(reachable, i) ||

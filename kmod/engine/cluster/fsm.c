@@ -679,6 +679,7 @@ static void gpe_cfg_apply(struct gpe_node *node, const struct gpe_cfg *cfg)
 	node->ctx.cfg.proto = proto;
 	node->ctx.cfg.clustered |= gpe_cluster_configured(node, cfg);
 	node->max_epoch = max(node->max_epoch, cfg->epoch_floor);
+	node->formation_floor = max(node->formation_floor, cfg->epoch_floor);
 }
 
 int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev)

@@ -147,7 +147,7 @@ bool gpe_decision_send(struct gpe_node *node, u16 path, u64 closing)
 
 u64 gpe_first_epoch(struct gpe_node *node)
 {
-	return max(node->max_epoch + 1, gpe_wall(node)) +
+	return max(node->max_epoch + GPE_EPOCH_SPREAD, gpe_wall(node)) +
 	       gpe_random(&node->ctx, GPE_EPOCH_SPREAD);
 }
 

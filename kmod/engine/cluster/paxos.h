@@ -135,7 +135,8 @@ void gpe_proposer_back_off(struct gpe_node *node);
 struct gpe_decision *gpe_decision(const struct gpe_node *node, u64 closing);
 /*
  * Return the first epoch number of a new component: above the wall clock and all
- * known epochs, by a random offset, since two nodes may read equal clocks.
+ * known epochs, by a random offset, since two nodes may read equal clocks. It leaves
+ * a gap for the successors of a known epoch that this node has missed.
  */
 u64 gpe_first_epoch(struct gpe_node *node);
 /* Run gpe_cluster_timer() soon: by default, within GPE_CTL_RTX_NS. */

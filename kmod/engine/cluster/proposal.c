@@ -55,14 +55,36 @@ static void gpe_propose_survivor(struct gpe_node *node, u32 rank,
 }
 
 /*
- * Keep the next epoch above a joining node's last epoch, even if a wrong clock
- * made that so large that gpe_note_max_epoch() ignores it. Joining nodes send
- * no promise, so use the heartbeat, unless it is beyond gpe_wall()'s range.
+ * Return true if the next epoch may skip to a number above all known ones. The
+ * @survivors whose epoch limits permit that must include a node of each later
+ * formation, so they need half of the expected votes.
  */
-static void gpe_newcomer_epoch(struct gpe_node *node, const struct gpe_path *p)
+static bool gpe_may_skip_epochs(const struct gpe_node *node,
+				struct gpe_set survivors)
 {
-	if (p->hb.max_epoch < GPE_EPOCH_LIMIT - GPE_EPOCH_AHEAD)
-		node->max_epoch = max(node->max_epoch, p->hb.max_epoch);
+	const struct gpe_proposer *proposer = &node->cluster->proposer;
+	struct gpe_set permitting = GPE_SET_NONE;
+	u32 rank;
+
+	if (!node->ctx.ep.expected)
+		return true;
+	gpe_set_for_each(rank, survivors)
+		if (gpe_limit_permits_next(proposer->voter[rank].epoch_limit,
+					   node->max_epoch))
+			gpe_set_add(&permitting, rank);
+	return gpe_majority(gpe_votes(&node->ctx.ep, permitting),
+			    node->ctx.ep.expected, true);
+}
+
+/* Postpone the admission of the nodes that know a later epoch than the closing one. */
+static void gpe_hold_off_later_epochs(struct gpe_node *node)
+{
+	const struct gpe_path *p;
+
+	gpe_for_each_path(p, node)
+		if (p->hb.max_epoch > node->ctx.ep.epoch &&
+		    gpe_newcomer_admissible(node, p->nr))
+			gpe_flap_hold_off(node, &node->path[p->nr]);
 }
 
 static void gpe_propose_newcomers(struct gpe_node *node,
@@ -80,7 +102,6 @@ static void gpe_propose_newcomers(struct gpe_node *node,
 		next->nodes[next->n++] = (struct gpe_epoch_node){
 			.id = p->id, .inc = p->inc, .votes = p->hb.votes
 		};
-		gpe_newcomer_epoch(node, p);
 	}
 }
 
@@ -269,12 +290,18 @@ static int gpe_propose_regular(struct gpe_node *node)
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_admission plan;
 	struct gpe_set set;
+	bool may_skip;
 	u32 rank;
 
 	gpe_newcomers_forget(node);
 	set = gpe_survivors(node);
 	if (gpe_set_empty(set))
 		return -EAGAIN;
+
+	may_skip = gpe_may_skip_epochs(node, set);
+	if (!may_skip)
+		gpe_hold_off_later_epochs(node);
+
 	gpe_admission_plan(node, set, &plan);
 	gpe_set_for_each(rank, set)
 		gpe_propose_survivor(node, rank, plan.new_votes);
@@ -282,7 +309,10 @@ static int gpe_propose_regular(struct gpe_node *node)
 	cl->val.next.expected = plan.expected;
 	cl->val.next.version = plan.version;
 	cl->val.closing = node->ctx.ep.epoch;
-	gpe_next_epoch_number(node);
+	if (may_skip)
+		gpe_next_epoch_number(node);
+	else
+		cl->val.next.epoch = node->ctx.ep.epoch + 1;
 	cl->val.bye = node->detect->departed;
 	return gpe_cut_make(node, set);
 }

@@ -33,7 +33,6 @@
 #include "base/ctx.h"
 #include "wire/packet.h"
 #include "wire/value.h"
-#include "detect/lease.h"
 #include "detect/multihome.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
@@ -241,7 +240,7 @@ static void gpe_vote_check(struct gpe_node *node)
 	}
 }
 
-/* Cast this node's own vote, unless a lease grant still forbids it. */
+/* Cast this node's own vote, unless it still has to wait. */
 static void gpe_vote_own(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
@@ -259,7 +258,7 @@ static void gpe_vote_own(struct gpe_node *node)
 		gpe_proposer_back_off(node);
 		return;
 	}
-	if (gpe_lease_binds(node))
+	if (gpe_acceptor_must_wait(node))
 		return;
 	voter->accepted = gpe_acceptor_accept(
 		node, proposer->closing, &proposer->ballot, proposer->value);
@@ -403,10 +402,10 @@ static bool gpe_promise_quorum(const struct gpe_node *node, bool *all)
 
 /*
  * Return true if the accepted formation @next binds this ballot. It does not if a
- * promising node is already in its epoch or a later one, if it lists no promising
- * node, or if they lack a majority of its expected votes. This is safe: a majority
- * of the expected votes accepts the new value and never enters the old, which thus
- * gets no quorum.
+ * promising node is already in its epoch or a later one or would refuse its number,
+ * if it lists no promising node, or if they lack a majority of its expected votes.
+ * This is safe: a majority of the expected votes accepts the new value and never
+ * enters the old, which thus gets no quorum.
  */
 static bool gpe_formation_binds(const struct gpe_proposer *proposer,
 				const struct gpe_epoch *next)
@@ -495,11 +494,12 @@ void gpe_proposer_rx_promise(struct gpe_node *node, u16 path,
 		gpe_count(&node->ctx, GPE_CNT_DROP_MALFORMED);
 		return;
 	}
-	node->max_epoch = max(node->max_epoch, pr.max_epoch);
+	gpe_learn_epoch(node, pr.max_epoch);
 	/* The node may have had no path when the ballot started. */
 	if (voter->path == GPE_NO_PATH)
 		voter->path = path;
 	voter->promised = true;
+	voter->epoch_limit = pr.epoch_limit;
 	voter->promise = gpe_blob_get(blob);
 	voter->cuts = pr.cuts;
 	voter->n_cut = pr.n_cut;

@@ -21,6 +21,7 @@ struct gpe_voter {
 	u32 expected;
 	u64 inc;
 	u64 epoch;	/* new cluster only: the node's last epoch */
+	u64 epoch_limit; /* from its promise */
 	u64 progress;	/* flush progress in the node's last READY */
 	struct gpe_blob *promise;
 	const u8 *cuts; /* the @n_cut cut entries in @promise */
@@ -50,7 +51,7 @@ struct gpe_proposer {
 	struct gpe_set merged; /* ranks whose promises make up @cut */
 	struct gpe_cut *cut; /* @n_cut entries, sorted */
 	u32 n_cut;
-	u64 epoch; /* latest epoch of a promising node */
+	u64 epoch; /* highest gpe_promise.epoch */
 	u32 expected;			/* new cluster: votes expected */
 	u32 n;				/* entries of @voter */
 	struct gpe_voter voter[GPE_VOTERS_MAX];

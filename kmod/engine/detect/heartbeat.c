@@ -220,12 +220,17 @@ static void gpe_probe_reply_rx(struct gpe_node *node, struct gpe_pkt *pkt)
  * Track the highest known epoch. Epoch numbers follow the wall clock, so one
  * from the far future is corrupt or forged; it would spread to all nodes and
  * exhaust the number space. If clocks really are years off, the proposer learns
- * the highest number from promises and from joining nodes instead.
+ * the highest number from promises instead. Joining nodes send no promise, and
+ * their admission must exceed their epochs, so any that a clock can cause counts.
  */
-static void gpe_note_max_epoch(struct gpe_node *node, u64 epoch)
+static void gpe_note_max_epoch(struct gpe_node *node, const struct gpe_path *p)
 {
-	if (epoch <= gpe_wall(node) + GPE_EPOCH_AHEAD)
-		node->max_epoch = max(node->max_epoch, epoch);
+	u64 plausible = gpe_wall(node) + GPE_EPOCH_AHEAD;
+
+	if (p->hb.state == GPE_ST_JOINING)
+		plausible = GPE_EPOCH_LIMIT - GPE_EPOCH_AHEAD - 1;
+	if (p->hb.max_epoch <= plausible)
+		gpe_learn_epoch(node, p->hb.max_epoch);
 }
 
 /* Add the delay of a periodic heartbeat to the histogram (log2, from 64 us). */
@@ -300,7 +305,7 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	memcpy(p->hb.host, hb->host, sizeof(p->hb.host));
 	p->hb.epoch = pkt->epoch;
 	p->hb.max_epoch = max(hb->max_epoch, pkt->epoch);
-	gpe_note_max_epoch(node, p->hb.max_epoch);
+	gpe_note_max_epoch(node, p);
 	gpe_keys_rx(node, pkt);
 	gpe_path_set_up(node, pkt->path, true);
 	news |= gpe_reach_rx(node, p, pkt);

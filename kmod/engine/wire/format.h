@@ -457,6 +457,7 @@ struct gpe_w_promise {
 	__be32 accepted_id;
 	__be32 value_len;
 	__be32 n_cut;
+	__be64 epoch_limit;
 } __packed;
 
 #endif /* GPE_WIRE_FORMAT_H */

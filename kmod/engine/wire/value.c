@@ -253,6 +253,7 @@ u8 *gpe_promise_put(u8 *p, const struct gpe_promise *pr)
 
 	w->epoch = cpu_to_be64(pr->epoch);
 	w->max_epoch = cpu_to_be64(pr->max_epoch);
+	w->epoch_limit = cpu_to_be64(pr->epoch_limit);
 	w->accepted_nr = cpu_to_be64(pr->accepted.nr);
 	w->accepted_id = cpu_to_be32(pr->accepted.id);
 	w->value_len = cpu_to_be32(pr->value_len);
@@ -273,6 +274,7 @@ int gpe_promise_get(const u8 *p, u32 len, struct gpe_promise *pr)
 		return -EINVAL;
 	pr->epoch = be64_to_cpu(w->epoch);
 	pr->max_epoch = be64_to_cpu(w->max_epoch);
+	pr->epoch_limit = be64_to_cpu(w->epoch_limit);
 	pr->accepted.nr = be64_to_cpu(w->accepted_nr);
 	pr->accepted.id = be32_to_cpu(w->accepted_id);
 	pr->value_len = be32_to_cpu(w->value_len);

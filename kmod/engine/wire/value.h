@@ -57,8 +57,9 @@ struct gpe_value {
 
 /* Decoded promise (Paxos phase 1b). */
 struct gpe_promise {
-	u64 epoch;		/* acceptor's current epoch, 0: none */
-	u64 max_epoch;
+	u64 epoch;		/* the acceptor refuses formations up to this */
+	u64 max_epoch;		/* a new value must exceed this */
+	u64 epoch_limit;	/* see struct gpe_cfg */
 	struct gpe_ballot accepted;
 	u32 n_cut;
 	u32 cuts_len; /* bytes of these entries */

@@ -9,6 +9,9 @@
  * Two lineages must never be live at the same time, and a lineage must not
  * become live again after another one has been.
  *
+ * Fencing tokens are view ids, so the epochs of a live lineage must also exceed
+ * those of all earlier ones, unless "Order of lineages" in protocol.rst exempts the run.
+ *
  * A history does not show what nodes could do. This check is therefore disabled
  * while a history is written, so that the run continues until the split brain
  * has visible effects.
@@ -133,6 +136,27 @@ static void end_lineage(u64 root)
 	ended[n_ended++] = root;
 }
 
+/* Return true if the nodes have either stored epochs or correct wall clocks. */
+static bool order_is_guaranteed(void)
+{
+	return !S.rolled_back && (S.stores_epochs || !S.wall_fault);
+}
+
+/* Check that no earlier lineage has reached the numbers of the live one. */
+static void check_order(void)
+{
+	const struct lineage_epoch *e;
+
+	if (!order_is_guaranteed())
+		return;
+	for (e = epochs; e < epochs + n_epochs; e++)
+		if (e->number >= live_root && has_ended(e->root))
+			sim_violation("V10",
+				      "view ids fall: a lineage begins with epoch "
+				      "%llu, but an earlier one has epoch %llu",
+				      live_root, e->number);
+}
+
 static void check(void)
 {
 	const struct lineage_epoch *one = NULL;
@@ -183,4 +207,5 @@ void primary_observe(struct sim_node *n, const struct gpe_node_info *info)
 	if (epoch && !find(epoch))
 		learn(info);
 	check();
+	check_order();
 }

@@ -433,6 +433,16 @@
 	  "a formation drops the version of suspended nodes")                  \
 	X(EPOCH_FLOOR_IGNORED, "Epoch numbers", "V1",                          \
 	  "the epoch floor is ignored")                                        \
+	X(PROPOSER_CLOCK_ONLY, "Order of lineages", "V10",                     \
+	  "a formation is numbered by its proposer's clock alone")             \
+	X(PROPOSED_EPOCH_FORGOTTEN, "Order of lineages", "V10",                \
+	  "a voter remembers only the epochs that it enters")                  \
+	X(FORMATION_UNSTORED, "Stored epochs", "V10",                          \
+	  "a node votes for a formation beyond its limit")                     \
+	X(ADMISSION_UNSTORED, "Stored epochs", "V10",                          \
+	  "a successor skips numbers beyond the limits")                       \
+	X(ALL_DISKS_AWAITED, "Stored epochs", "V11",                           \
+	  "an admission waits for the disks of all survivors")                 \
 	X(FORMATION_BY_HALF, "Formation", "V10",                               \
 	  "half of the expected votes suffice for a formation")                \
 	X(FORMATION_NO_SUSPENDED, "Formation", "V11",                          \

@@ -765,6 +765,7 @@ static const struct sim_scenario scenarios[] = {
 static const struct sim_scenario *const tables[] = { scenarios,
 						     sim_scenarios_paxos,
 						     sim_scenarios_config,
+						     sim_scenarios_lineage,
 						     sim_scenarios_upgrade,
 						     sim_scenarios_crash,
 						     sim_scenarios_client,

@@ -321,7 +321,7 @@ void wall_set(u32 i, s64 ms)
 	struct sim_node *n = &S.node[i];
 
 	sim_trace("-- node %u: wall clock off by %lld ms", i, ms);
-	n->clock.wall = ms * (s64)SIM_MS;
+	sim_wall_set(n, ms * (s64)SIM_MS);
 	if (!n->host.engine)
 		return;
 	ev.config.cfg = info_of(i).cfg;

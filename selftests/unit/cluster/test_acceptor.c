@@ -93,12 +93,55 @@ static void gpe_acceptor_rx_prepare__not_from_the_proposer(void **state)
 	u_free(net);
 }
 
+/* Ask node 0 to accept a formation with the number @epoch. Return true if it does. */
+static bool accepts_formation(struct u_net *net, u64 epoch, u64 ballot_nr)
+{
+	struct gpe_node *e = net->node[0].host.engine;
+	struct gpe_value val = { .next = e->ctx.ep };
+	struct gpe_pkt_ballot v = { .kind = GPE_BK_VALUE,
+				    .ballot = { ballot_nr, 2 } };
+	u8 p[256];
+
+	val.next.epoch = epoch;
+	gpe_value_put(p, &val);
+	v.total = gpe_value_len(&val);
+	v.len = v.total;
+	v.part = p;
+	send_view(net, GPE_PK_ACCEPT, v);
+	return e->cluster->acc[0].accepted.nr == ballot_nr;
+}
+
+/* A formation may have been numbered before the node saw a later proposal. */
+static void gpe_acceptor_accept__formation_between_floor_and_limit(void **state)
+{
+	struct u_net *net = u_cluster(5);
+	struct gpe_node *e = net->node[0].host.engine;
+	u64 floor = e->ctx.ep.epoch + 1000, limit = floor + 1000;
+	u32 i;
+
+	(void)state;
+	for (i = 2; i < 5; i++)
+		u_kill(net, i);
+	u_run(net, 5000 * GPE_MS);
+	assert_true(u_state_is(net, 0, GPE_ST_SUSPENDED));
+	e->formation_floor = floor;
+	e->ctx.cfg.epoch_limit = limit;
+
+	assert_false(accepts_formation(net, floor, 10 << 20));
+	assert_false(accepts_formation(net, limit + 1, 11 << 20));
+	assert_int_equal(gpe_known_epoch(e), limit + 1);
+	assert_true(accepts_formation(net, limit, 12 << 20));
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_acceptor_rx_proposal__inconsistent_value),
 		cmocka_unit_test(
 			gpe_acceptor_rx_prepare__not_from_the_proposer),
+		cmocka_unit_test(
+			gpe_acceptor_accept__formation_between_floor_and_limit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

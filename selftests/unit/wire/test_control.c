@@ -819,6 +819,7 @@ static u32 promise_fill(u8 *p)
 {
 	struct gpe_promise pr = { .epoch = 50,
 				  .max_epoch = 60,
+				  .epoch_limit = 70,
 				  .accepted = { 7, 3 },
 				  .n_cut = 2,
 				  .cuts_len = 2 * GPE_LEN(cut),
@@ -848,10 +849,11 @@ static void gpe_promise_get__round_trip(void **state)
 	u32 len = promise_fill(p);
 
 	(void)state;
-	assert_int_equal(len, 36 + 2 * 28 + 5);
+	assert_int_equal(len, 44 + 2 * 28 + 5);
 	assert_int_equal(gpe_promise_get(p, len, &pr), 0);
 	assert_int_equal(pr.epoch, 50);
 	assert_int_equal(pr.max_epoch, 60);
+	assert_int_equal(pr.epoch_limit, 70);
 	assert_int_equal(pr.accepted.nr, 7);
 	assert_int_equal(pr.accepted.id, 3);
 	assert_int_equal(pr.n_cut, 2);
@@ -879,9 +881,10 @@ static void gpe_promise_get__malformed(void **state)
 		{ 32, 4, 3, 0 },
 		{ 32, 4, U32_MAX, 0 },
 		{ 32, 4, 0x24924925, 0 }, /* times 28 is 12 mod 2^32 */
-		{ 36, 8, 0, 0 }, /* a cut */
-		{ 36 + 27, 1, 1, 0 },
-		{ 36 + 26, 1, 0, 0 }, /* not sorted */
+		{ 36, 8, U64_MAX, 1 }, /* epoch_limit */
+		{ 44, 8, 0, 0 }, /* a cut */
+		{ 44 + 27, 1, 1, 0 },
+		{ 44 + 26, 1, 0, 0 }, /* not sorted */
 	};
 	u8 base[256], p[256];
 	u32 len = promise_fill(base), i;
