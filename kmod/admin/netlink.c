@@ -47,6 +47,7 @@ static const struct nla_policy gsk_node_policy[] = {
 	[GSOCK_A_NODE_FORCE] = NLA_POLICY_MAX(NLA_U32, 1),
 	[GSOCK_A_NODE_EPOCH_FLOOR] = { .type = NLA_U64 },
 	[GSOCK_A_NODE_VERSION] = NLA_POLICY_MAX(NLA_U32, U8_MAX),
+	[GSOCK_A_NODE_EPOCH_LIMIT] = { .type = NLA_U64 },
 };
 
 /* Bearers and peers share this policy, and the code that parses addresses. */
@@ -193,6 +194,8 @@ static int gsk_node_parse(struct genl_info *info, struct gpe_cfg *cfg)
 		cfg->clustered = !gsk_flag(a[GSOCK_A_NODE_STANDALONE]);
 	if (a[GSOCK_A_NODE_EPOCH_FLOOR])
 		cfg->epoch_floor = nla_get_u64(a[GSOCK_A_NODE_EPOCH_FLOOR]);
+	if (a[GSOCK_A_NODE_EPOCH_LIMIT])
+		cfg->epoch_limit = nla_get_u64(a[GSOCK_A_NODE_EPOCH_LIMIT]);
 	if (a[GSOCK_A_NODE_PARTITION])
 		cfg->partition = nla_get_u32(a[GSOCK_A_NODE_PARTITION]);
 	if (a[GSOCK_A_NODE_HEARTBEAT_MS])

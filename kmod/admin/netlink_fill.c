@@ -80,6 +80,8 @@ static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 			gn->standalone_auto) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_FORCE, i->cfg.forced) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_FLOOR, i->cfg.epoch_floor) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_LIMIT, i->cfg.epoch_limit) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_MAX_EPOCH, i->max_epoch) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_VERSION, i->cfg.proto.set) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_VERSION_MIN, i->cfg.proto.min) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_VERSION_MAX, i->cfg.proto.max) ||

@@ -5,6 +5,7 @@
  * is not loaded.
  */
 #include <errno.h>
+#include <stdbool.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
@@ -67,12 +68,18 @@ static int set_add(struct gsock_set *set, int attr, uint64_t num, char *str)
 	return 0;
 }
 
+static bool setting_is_u64(int attr)
+{
+	return attr == GSOCK_A_NODE_EPOCH_FLOOR ||
+	       attr == GSOCK_A_NODE_EPOCH_LIMIT;
+}
+
 /*
  * gsock_set_num() - add or replace an integer setting
  */
 int gsock_set_num(struct gsock_set *set, int attr, uint64_t value)
 {
-	if (value > UINT32_MAX && attr != GSOCK_A_NODE_EPOCH_FLOOR)
+	if (value > UINT32_MAX && !setting_is_u64(attr))
 		return -ERANGE;
 	return set_add(set, attr, value, NULL);
 }
@@ -116,7 +123,7 @@ int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set)
 		if (set->item[i].str)
 			ret = nla_put_string(msg, set->item[i].attr,
 					     set->item[i].str);
-		else if (set->item[i].attr == GSOCK_A_NODE_EPOCH_FLOOR)
+		else if (setting_is_u64(set->item[i].attr))
 			ret = nla_put_u64(msg, set->item[i].attr,
 					  set->item[i].num);
 		else

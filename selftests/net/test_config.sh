@@ -181,6 +181,26 @@ kill_bg track
 power_off 1 2 3
 for i in 1 2; do link_up $i && service_start $i; done
 check 'view ids grow after all nodes have rebooted' wait_for 20 epoch_above "$last"
+
+# The service sets the lowest limit. Node 1 then tracks its epochs, and node 2 cannot.
+power_off 1 2
+for i in 1 2; do link_up $i && ctl $i node set epoch-limit 1 && service_start $i; done
+/bin/nsenter -n/run/netns/n1 gsockctl node track &
+pid[track]=$!
+floor=$(field 2 epoch_floor)
+proposed() { [ "$(field 2 max_epoch)" -gt "$floor" ]; }
+limit_raised() { [ "$(field 1 epoch_limit)" -gt "$(field 1 max_epoch)" ]; }
+awaits_disk() { ctl "$1" status | grep 'has not stored the latest epoch.*epoch-limit 0'; }
+check 'node track raises the limit' wait_for 10 limit_raised
+check 'a formation is proposed' wait_for 20 proposed
+check 'it waits until a majority has stored its epoch' no wait_for 3 epoch_above 0
+check 'status names the node that has not' awaits_disk 2
+check 'status does not blame the other node' wait_for 10 no awaits_disk 1
+ctl 2 node set epoch-limit 0
+check 'the administrator can force it' wait_for 20 all_in_view 2 1 2
+kill_bg track
+ctl 1 node set epoch-limit 0
+
 # The highest epoch that a wrong clock can cause.
 echo $(((7 << 59) + 5)) >/var/lib/gsock/epoch
 service_start 1

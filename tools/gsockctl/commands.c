@@ -62,7 +62,7 @@ static const struct verb node_verbs[] = {
 	  "                         [partition primary|none] [heartbeat MS] "
 	  "[detect MS]\n"
 	  "                         [standalone on|off|auto] [epoch-floor N]\n"
-	  "                         [version N|auto] [-f]",
+	  "                         [epoch-limit N] [version N|auto] [-f]",
 	  "Change settings of this node. If one is rejected, none changes.\n"
 	  "  id              1 to 2147483647, unique in the cluster\n"
 	  "  cluster         1 to 63 bytes. Nodes of other clusters are\n"
@@ -89,6 +89,8 @@ static const struct verb node_verbs[] = {
 	  "                  host belongs to a cluster\n"
 	  "  epoch-floor     later epochs, and so view ids, exceed this "
 	  "number\n"
+	  "  epoch-limit     highest epoch that is safe on disk; node track\n"
+	  "                  raises it. 0: do not wait for the disk\n"
 	  "  version         protocol version that the cluster must not rise\n"
 	  "                  above, so that nodes can be rolled back. auto:\n"
 	  "                  the highest that all nodes speak, once all are\n"
@@ -366,8 +368,7 @@ static const struct verb restore_verbs[] = {
 	  "commands, and delete the bearers and peers that it does not list.\n"
 	  "Existing ones that it lists are not disturbed. Settings that it "
 	  "omits\n"
-	  "get their defaults, except the id, standalone and epoch-floor. A "
-	  "file\n"
+	  "get their defaults, except the id, standalone and epoch-*. A file\n"
 	  "without key lines leaves the keys unchanged. If a line is invalid "
 	  "or\n"
 	  "rejected, a node with a bearer is unchanged. Any other node keeps "

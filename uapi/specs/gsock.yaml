@@ -416,6 +416,18 @@ attribute-sets:
           standalone is 0, the node is suspended because its host belongs to a
           cluster. The host is the initial network namespace, and also the
           namespace that created this one, as it was at that time.
+      - name: max-epoch
+        type: u64
+        doc: |
+          Highest epoch that the node knows to have been used or proposed, and at
+          least epoch-floor. A node notification is sent when it comes within 2^24
+          of epoch-limit.
+      - name: epoch-limit
+        type: u64
+        doc: |
+          A promise that, after a reboot, epoch-floor will be far above this number;
+          0 (default) if the host stores no epochs. A cluster that expects votes
+          forms, or skips epoch numbers, only within the limits of a majority.
   -
     name: view-node
     subset-of: node
@@ -946,7 +958,8 @@ operations:
                         expected-decided, addr-family, groups, ballots,
                         view-changes, view, awaits-donors, standalone, force,
                         epoch-floor, view-age-ms, version, version-min,
-                        version-max, version-decided, standalone-auto ]
+                        version-max, version-decided, standalone-auto,
+                        max-epoch, epoch-limit ]
     -
       name: node-set
       doc: |
@@ -971,7 +984,7 @@ operations:
         request:
           attributes: [ id, cluster, votes, expected-votes, partition,
                         heartbeat-ms, detect-ms, standalone, force,
-                        epoch-floor, version ]
+                        epoch-floor, version, epoch-limit ]
     -
       name: bearer-add
       doc: |

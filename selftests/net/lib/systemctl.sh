@@ -19,12 +19,18 @@ setting() {
 	done <"/root/packaging/$file.service"
 }
 
-# run UNIT KEY: replace this process with the command KEY.
+# run UNIT KEY: run the commands KEY, and replace this process with the last one.
 run() {
-	local command
-	command=$(setting "$1" "$2")
+	local commands command
+	commands=$(setting "$1" "$2")
+	commands=${commands//%S//var/lib}
 	eval "$(setting "$1" Environment)"
-	eval "exec ${command//%S//var/lib}"
+	while [[ $commands == *$'\n'* ]]; do
+		command=${commands%%$'\n'*}
+		commands=${commands#*$'\n'}
+		eval "$command" || exit
+	done
+	eval "exec $commands"
 }
 
 configure() {

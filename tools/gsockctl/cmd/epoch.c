@@ -2,7 +2,9 @@
 /*
  * The stored epoch. A cluster whose nodes have all rebooted numbers its first
  * epoch by the wall clock, which may have been set back. "node track" therefore
- * stores each epoch, and "restore" passes the last one on as the epoch floor.
+ * stores the highest epoch that the node knows, and "restore" derives the epoch
+ * floor from it. Only when a number is on disk does "node track" raise the epoch
+ * limit, for which the cluster waits. See "Stored epochs" in protocol.rst.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -19,10 +21,11 @@
 
 #define EPOCH_FILE STATE_DIR "/epoch"
 /*
- * Covers epochs that were not stored in time. A view change adds at most 2^24,
- * unless it admits a node with a higher floor or clock.
+ * The floor and the limit exceed the stored epoch by these margins. Their difference
+ * covers the view changes that add only 1 to the epoch, which never wait for a disk.
  */
-#define EPOCH_MARGIN (1ULL << 40)
+#define FLOOR_MARGIN (1ULL << 40)
+#define LIMIT_MARGIN (1ULL << 39)
 
 static int file_error(const struct cmd *cmd, const char *what)
 {
@@ -81,56 +84,90 @@ static int epoch_store(const struct cmd *cmd, uint64_t epoch)
 	return state_store(cmd, EPOCH_FILE, text);
 }
 
-/* Get the node's current epoch, 0 if it has none. Return 0 or the exit status. */
-static int epoch_get(const struct cmd *cmd, struct gsock_ctx *ctx,
-		     uint64_t *epoch)
+/* Get the number @attr of the node. Return 0 or the exit status. */
+static int node_num_get(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
+			uint64_t *value)
 {
 	struct gsock_rec *node;
 	int err = gsock_node_get(ctx, &node);
 
-	*epoch = err ? 0 : gsock_rec_num(node, GSOCK_A_NODE_EPOCH);
+	*value = err ? 0 : gsock_rec_num(node, attr);
 	gsock_rec_free(node);
+	return err ? kernel_error(cmd, ctx, err) : 0;
+}
+
+/* Change the setting @attr of the node. Return 0 or the exit status. */
+static int node_num_set(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
+			uint64_t value)
+{
+	struct gsock_set *set;
+	int err;
+
+	check_alloc(gsock_set_new(&set) ? NULL : set);
+	err = gsock_set_num(set, attr, value);
+	if (!err)
+		err = gsock_node_set(ctx, set);
+	gsock_set_free(set);
 	return err ? kernel_error(cmd, ctx, err) : 0;
 }
 
 int epoch_restore(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
-	uint64_t stored, epoch = 0;
-	struct gsock_set *set;
+	uint64_t stored, known;
 	int ret = epoch_load(cmd, &stored);
 
-	if (!ret && stored)
-		ret = epoch_get(cmd, ctx, &epoch);
-	/* A node that is still in the stored epoch has forgotten nothing. */
-	if (ret || stored == epoch)
+	if (ret || !stored)
 		return ret;
-	if (stored > EPOCH_FLOOR_MAX - EPOCH_MARGIN)
+
+	/* A node that knows exactly the stored epoch has forgotten nothing. */
+	ret = node_num_get(cmd, ctx, GSOCK_A_NODE_MAX_EPOCH, &known);
+	if (ret || known == stored)
+		return ret;
+
+	if (stored > EPOCH_FLOOR_MAX - FLOOR_MARGIN)
 		fputs("gsockctl: warning: the epoch in " EPOCH_FILE
 		      " is at the limit of epoch-floor; view ids may "
 		      "decrease\n",
 		      stderr);
-	check_alloc(gsock_set_new(&set) ? NULL : set);
-	ret = gsock_set_num(set, GSOCK_A_NODE_EPOCH_FLOOR,
-			    MIN(stored + EPOCH_MARGIN, EPOCH_FLOOR_MAX));
-	if (!ret)
-		ret = gsock_node_set(ctx, set);
-	gsock_set_free(set);
-	return ret ? kernel_error(cmd, ctx, ret) : 0;
+	return node_num_set(cmd, ctx, GSOCK_A_NODE_EPOCH_FLOOR,
+			    MIN(stored + FLOOR_MARGIN, EPOCH_FLOOR_MAX));
 }
 
-/* Raise *@epoch to the epochs of all pending notifications. Return 0 or -errno. */
-static int epoch_drain(struct gsock_mon *mon, uint64_t *epoch)
+/*
+ * Store the highest epoch that the node knows, and then raise its limit. *@stored is
+ * the number that this process has written last, or 0. Return 0 or the exit status.
+ */
+static int epoch_update(const struct cmd *cmd, struct gsock_ctx *ctx,
+			uint64_t *stored)
+{
+	uint64_t known, limit;
+	int ret = node_num_get(cmd, ctx, GSOCK_A_NODE_MAX_EPOCH, &known);
+
+	if (ret || !known)
+		return ret;
+	if (known > *stored) {
+		ret = epoch_store(cmd, known);
+		if (ret)
+			return ret;
+		*stored = known;
+	}
+
+	/* A new setting alerts the failure detector, so most epochs do without one. */
+	ret = node_num_get(cmd, ctx, GSOCK_A_NODE_EPOCH_LIMIT, &limit);
+	if (ret || limit >= *stored + LIMIT_MARGIN / 2)
+		return ret;
+	return node_num_set(cmd, ctx, GSOCK_A_NODE_EPOCH_LIMIT,
+			    *stored + LIMIT_MARGIN);
+}
+
+/* Discard all pending notifications, which only wake the caller. Return 0 or -errno. */
+static int drain(struct gsock_mon *mon)
 {
 	struct gsock_rec *rec;
 	int err;
 
-	while (!(err = gsock_mon_next(mon, &rec))) {
-		if (gsock_rec_cmd(rec) == GSOCK_CMD_NODE_NTF)
-			*epoch = MAX(*epoch,
-				     gsock_rec_num(rec, GSOCK_A_NODE_EPOCH));
+	while (!(err = gsock_mon_next(mon, &rec)))
 		gsock_rec_free(rec);
-	}
-	/* After an overrun, the next request for the node makes up for the loss. */
 	return err == -EAGAIN || err == -ENOBUFS ? 0 : err;
 }
 
@@ -140,20 +177,13 @@ static int track(const struct cmd *cmd, struct gsock_ctx *ctx,
 	struct pollfd fds[2] = { { gsock_mon_fd(mon), POLLIN, 0 },
 				 { stop_fd(), POLLIN, 0 } };
 	int err = MIN(fds[1].fd, 0), ret;
-	uint64_t stored, epoch;
+	uint64_t stored = 0;
 
-	/* The stored expulsions must not be replaced by a list that lacks them. */
-	ret = epoch_load(cmd, &stored) ?: expel_restore(cmd, ctx);
+	/* The files must not be replaced before the node has learned their contents. */
+	ret = epoch_restore(cmd, ctx) ?: expel_restore(cmd, ctx);
 	while (!ret && err >= 0) {
-		uint64_t announced = 0;
-
-		err = epoch_drain(mon, &announced);
-		ret = epoch_get(cmd, ctx, &epoch);
-		if (!ret && MAX(epoch, announced) > stored) {
-			stored = MAX(epoch, announced);
-			ret = epoch_store(cmd, stored);
-		}
-		ret = ret ?: expel_store(cmd, ctx);
+		err = drain(mon);
+		ret = epoch_update(cmd, ctx, &stored) ?: expel_store(cmd, ctx);
 		if (ret || err || fds[1].revents)
 			break;
 		err = wait_any(fds, 2);

@@ -35,6 +35,8 @@ static const struct field node_fields[] = {
 	{ "standalone_auto", GSOCK_A_NODE_STANDALONE_AUTO, FIELD_BOOL },
 	{ "forced", GSOCK_A_NODE_FORCE, FIELD_BOOL },
 	{ "epoch_floor", GSOCK_A_NODE_EPOCH_FLOOR, FIELD_ID },
+	{ "epoch_limit", GSOCK_A_NODE_EPOCH_LIMIT, FIELD_ID },
+	{ "max_epoch", GSOCK_A_NODE_MAX_EPOCH, FIELD_ID },
 	{ "version", GSOCK_A_NODE_VERSION, FIELD_NUM },
 	{ "version_min", GSOCK_A_NODE_VERSION_MIN, FIELD_NUM },
 	{ "version_max", GSOCK_A_NODE_VERSION_MAX, FIELD_NUM },
@@ -317,6 +319,7 @@ static const struct {
 	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, 60000, "1200" },
 	{ "standalone", GSOCK_A_NODE_STANDALONE, 0, 0, NULL },
 	{ "epoch-floor", GSOCK_A_NODE_EPOCH_FLOOR, 0, EPOCH_FLOOR_MAX, NULL },
+	{ "epoch-limit", GSOCK_A_NODE_EPOCH_LIMIT, 0, INT64_MAX, NULL },
 	{ "version", GSOCK_A_NODE_VERSION, 1, 255, "auto" },
 };
 

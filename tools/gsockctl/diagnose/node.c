@@ -83,6 +83,25 @@ static void check_votes_waiting(struct report *r)
 			own, here, view);
 }
 
+/* Report that this node holds back a formation or an admission for its disk. */
+static void check_epoch_stored(struct report *r)
+{
+	/* The largest random offset that the kernel adds to an epoch. */
+	const uint64_t spread = 1 << 24;
+	const struct gsock_rec *node = r->now->node;
+	uint64_t limit = gsock_rec_num(node, GSOCK_A_NODE_EPOCH_LIMIT);
+	uint64_t known = gsock_rec_num(node, GSOCK_A_NODE_MAX_EPOCH);
+
+	if (!limit || !known || known + spread <= limit)
+		return;
+	add_msg(r->problems,
+		"this node has not stored the latest epoch. While a majority "
+		"has not, no cluster forms and no rebooted node joins: check "
+		"gsock-epoch.service and the disk of /var/lib/gsock. To go on, "
+		"although fencing tokens could then fall after a reboot: "
+		"gsockctl node set epoch-limit 0");
+}
+
 /* The last resort is a note, so that it follows the causes. */
 static void report_no_quorum(struct report *r)
 {
@@ -135,6 +154,7 @@ void check_node(struct report *r)
 		add_msg(r->problems, "%s", reason);
 	if (quorate)
 		check_votes_waiting(r);
+	check_epoch_stored(r);
 	if (node_votes_raised(node))
 		add_msg(r->problems,
 			"expected-votes is %u, but %u nodes are configured, "
