@@ -586,7 +586,8 @@ SIM_SCENARIO(replica, concurrent_changes)
 	a = start_admin(STORE_ADD, "n3", 5000);
 	b = start_admin(STORE_REMOVE, "n0", 5000);
 	SIM_CHECK(!await(a) && !await(b));
-	SIM_CHECK(!strcmp(rsm_of(1)->disk.roster.text, "n1,n2,n3"));
+	/* The changes are durable, but replica 1 need not be part of that majority. */
+	SIM_AWAIT(!strcmp(rsm_of(1)->disk.roster.text, "n1,n2,n3"), 5000);
 	bed_finish();
 }
 
