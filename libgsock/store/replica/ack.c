@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * Acknowledgments between replicas (R9 in toolkit.rst), and what follows from them: the
- * durable index, the senior replica, the compaction of the log, and the eviction of a
- * replica that hangs. Calls do not wait for any of this.
+ * durable index, the senior replica, the replacement of disks, the compaction of the log,
+ * and the eviction of a replica that hangs. Calls do not wait for any of this.
  */
 #include "replica/replica.h"
 
@@ -24,7 +24,8 @@ bool rsm_senior(const struct rsm *r)
 	const struct peer *p;
 
 	for_each_peer(p, r)
-		if (peer_live(p) && roster_find(&r->disk.roster, p->name) >= 0)
+		if (peer_live(p) &&
+		    roster_lists(&r->disk.roster, p->name, p->disk_id))
 			return p == &r->peers[r->rank] && rsm_serving(r);
 	return false;
 }
@@ -46,6 +47,7 @@ static int send_ack(struct rsm *r)
 	struct wbuf b = {};
 
 	put_num(&b, STORE_ACK, 1);
+	put_num(&b, r->disk.disk_id, 8);
 	put_num(&b, r->disk.term, 8);
 	put_num(&b, r->disk.index, 8);
 	put_num(&b, r->disk.durable, 8);
@@ -58,17 +60,19 @@ static int send_ack(struct rsm *r)
 	return rsm_multicast(r, &b);
 }
 
-void ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
+int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 {
+	uint64_t disk_id = get_num(&msg, 8);
 	uint64_t term = get_num(&msg, 8), index = get_num(&msg, 8);
 	uint64_t durable = get_num(&msg, 8);
 	bool polled = get_num(&msg, 1);
 
 	if (!rbuf_done(&msg) || r->phase != SERVING || term != r->disk.term ||
-	    index > r->disk.index || durable > index)
-		return;
+	    index > r->disk.index || durable > index || !disk_id)
+		return 0;
 	if (durable > r->disk.durable)
 		r->disk.durable = durable;
+	p->disk_id = disk_id;
 	p->serving = true;
 	p->acked = index;
 	p->silent = 0;
@@ -78,20 +82,44 @@ void ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 		r->ack_pending = false;
 		r->heard_self = true;
 	}
+	/*
+	 * The sender may have been taken for a voter because of its name. An ACK also
+	 * follows each change of the roster, whose voters may have left meanwhile.
+	 */
+	return recover_check_quorum(r);
 }
 
-/* R9: the highest index that a majority has acknowledged in this term. */
+/* Return whether a replica of each name in the roster has the current term. */
+static bool all_names_serve(const struct rsm *r)
+{
+	const struct peer *p;
+	int i;
+
+	for (i = 0; i < r->disk.roster.size; i++) {
+		p = roster_peer(r, r->disk.roster.name[i]);
+		if (!p || !p->serving)
+			return false;
+	}
+	return true;
+}
+
+/* R9: the highest index that a majority of the disks has acknowledged in this term. */
 static void advance(struct rsm *r)
 {
 	const struct roster *roster = &r->disk.roster;
+	int i, j, n, needed = roster_quorum(roster);
 	uint64_t acked[GSOCK_REPLICAS_MAX];
 	const struct peer *p;
-	int i, j, n;
-	/* R6: until all founders have a term, the store could be founded again. */
-	int needed = r->disk.durable ? roster->size / 2 + 1 : roster->size;
+
+	/*
+	 * Until all founders have a term, the store could be founded again (R6). Any disk
+	 * with a term prevents that, so a founder may have lost its first one.
+	 */
+	if (!r->disk.durable && !all_names_serve(r))
+		return;
 
 	for (i = 0; i < roster->size; i++) {
-		p = roster_peer(r, roster->name[i]);
+		p = roster_voter(r, roster, i);
 		acked[i] = p && p->serving ? p->acked : 0;
 	}
 	for (i = 0; i < roster->size; i++) {
@@ -100,6 +128,18 @@ static void advance(struct rsm *r)
 		if (n >= needed && acked[i] > r->disk.durable)
 			r->disk.durable = acked[i];
 	}
+}
+
+/* R11: move the vote of a name to the disk with which its replica now serves. */
+static int propose_replacement(struct rsm *r)
+{
+	struct roster next;
+
+	if (r->replacing || !rsm_senior(r) || !roster_settled(r) ||
+	    !roster_next_replacement(r, &next))
+		return 0;
+	r->replacing = true;
+	return rsm_propose_roster(r, &next);
 }
 
 /* Compaction is logged, because it decides which repeated calls have expired (R7). */
@@ -148,7 +188,7 @@ int ack_settle(struct rsm *r)
 	}
 	if (!r->saved_durable && r->disk.durable)
 		err = err ?: log_begin(r) ?: log_save(r);
-	return err ?: propose_compaction(r);
+	return err ?: propose_replacement(r) ?: propose_compaction(r);
 }
 
 void ack_timer(struct kit_timer *timer)
@@ -162,8 +202,7 @@ void ack_timer(struct kit_timer *timer)
 int ack_tick(struct rsm *r)
 {
 	/* It is better to wait for a slow replica than to lose the majority. */
-	bool evicts = rsm_senior(r) &&
-		      roster_majority(r, &r->disk.roster, true);
+	bool evicts = rsm_senior(r) && roster_quorum_live(r, &r->disk.roster);
 	struct peer *p;
 
 	if (!rsm_serving(r))
@@ -176,6 +215,7 @@ int ack_tick(struct rsm *r)
 	r->heard_self = false;
 	r->must_ack = true;
 	r->compacting = false;
+	r->replacing = false;
 	r->polled -= !!r->polled;
 	r->eager -= !!r->eager;
 	if (r->saved_durable == r->disk.durable)

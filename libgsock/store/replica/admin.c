@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* What the operator sees and asks for: the status, and rule R8 of toolkit.rst. */
+#include <inttypes.h>
 #include <stdio.h>
 #include "replica/replica.h"
 
@@ -41,22 +42,74 @@ static const char *state_of(const struct rsm *r, const struct peer *p)
 		return "copied";
 	if (p->disk.term)
 		return p->disk.id == best->id ? "waiting" : "foreign";
-	if (!best->term || disk_is_empty(&p->disk, best))
-		return "empty";
-	return "waiting";
+	/* A founder may have only its promise. */
+	if (best->term && roster_lists(&best->roster, p->name, p->disk_id))
+		return "waiting";
+	return "empty";
+}
+
+/* Return whether the replica at @position runs, but not with the disk listed there. */
+static bool has_other_disk(const struct rsm *r, const struct roster *roster,
+			   int position)
+{
+	const struct peer *p = roster_peer(r, roster->name[position]);
+
+	return p && p->disk_id && !roster_voter(r, roster, position);
+}
+
+static bool is_ready(const char *state)
+{
+	return !strcmp(state, "waiting") || !strcmp(state, "serving");
+}
+
+/* Say what keeps each listed disk from voting. Return the number that can vote. */
+static int explain_voters(const struct rsm *r, const struct roster *roster,
+			  char *why)
+{
+	const char *name, *state;
+	int i, ready = 0;
+
+	for (i = 0; i < roster->size; i++) {
+		if (!roster->disk_id[i])
+			continue;
+		name = roster->name[i];
+		state = state_of(r, roster_peer(r, name));
+		if (!is_ready(state))
+			append(why, "%s is %s; ", name, state);
+		else if (has_other_disk(r, roster, i))
+			append(why, "%s has another disk; ", name);
+		else
+			ready++;
+	}
+	return ready;
+}
+
+/* Name the listed disks that no member is known to have. */
+static void name_missing_disks(const struct rsm *r, const struct roster *roster,
+			       char *why)
+{
+	const char *separator = "";
+	int i;
+
+	for (i = 0; i < roster->size; i++) {
+		if (!roster->disk_id[i] ||
+		    is_ready(state_of(r, roster_voter(r, roster, i))))
+			continue;
+		append(why, "%s%s with disk %016" PRIx64, separator,
+		       roster->name[i], roster->disk_id[i]);
+		separator = ", ";
+	}
 }
 
 /* Describe why the store does not serve, if that is so. */
 static void why_store(const struct rsm *r, char *why)
 {
 	const struct roster *roster = &newest_disk(r)->roster;
+	int ready, voters = roster_voters(roster);
 	const struct peer *best = newest(r);
-	const char *state;
-	int i, n = 0;
 
 	*why = 0;
-	if (r->phase == SERVING && r->disk.durable >= r->disk.roster_index &&
-	    roster_majority(r, roster, true))
+	if (roster_settled(r))
 		return;
 	if (!roster->size) {
 		append(why,
@@ -66,30 +119,27 @@ static void why_store(const struct rsm *r, char *why)
 		       r->store);
 		return;
 	}
-	for (i = 0; i < roster->size; i++) {
-		state = state_of(r, roster_peer(r, roster->name[i]));
-		if (!strcmp(state, "waiting") || !strcmp(state, "serving"))
-			n++;
-		else
-			append(why, "%s is %s; ", roster->name[i], state);
-	}
-	if (best && n <= roster->size / 2)
+
+	ready = explain_voters(r, roster, why);
+	if (best && ready < roster_quorum(roster)) {
+		append(why, "%d of %d disks can vote, and %d must: start ",
+		       ready, voters, roster_quorum(roster));
+		name_missing_disks(r, roster, why);
 		append(why,
-		       "%d of %d disks can vote, and %d must: start the "
-		       "replicas that have a disk (if they run, see 'gsockctl "
-		       "status'). Only if those disks are gone, and at the "
-		       "risk of losing acknowledged writes, run "
-		       "'gsock store force %s %s'",
-		       n, roster->size, roster->size / 2 + 1, r->store,
-		       best->name);
-	else if (best && n < roster->size && r->flags & GSOCK_REPLICA_WAIT_ALL)
-		append(why,
-		       "the store is set to wait for all replicas: "
-		       "start them, or restart the others without --wait-all");
-	else if (r->phase == SERVING && n <= roster->size / 2)
+		       " (if they run, see 'gsockctl status'). Only if those "
+		       "disks are gone, and at the risk of losing acknowledged "
+		       "writes, run 'gsock store force %s %s'",
+		       r->store, best->name);
+	} else if (best && ready < voters &&
+		   r->flags & GSOCK_REPLICA_WAIT_ALL) {
+		append(why, "the store is set to wait for all disks: start ");
+		name_missing_disks(r, roster, why);
+		append(why, ", or restart the others without --wait-all");
+	} else if (r->phase == SERVING && ready < roster_quorum(roster)) {
 		append(why, "no majority has confirmed the last writes yet");
-	else
+	} else {
 		append(why, "the store is recovering");
+	}
 }
 
 void admin_why(const struct rsm *r, char why[WHY_MAX])
@@ -105,16 +155,23 @@ void admin_why(const struct rsm *r, char why[WHY_MAX])
 		       r->name);
 	else
 		why_store(r, why);
-	if (!*why && roster_find(&r->disk.roster, r->name) < 0)
+	if (*why || rsm_votes(r))
+		return;
+
+	if (roster_find(&r->disk.roster, r->name) >= 0)
+		append(why, "%s has a new disk, which is about to get its vote",
+		       r->name);
+	else
 		append(why,
 		       "%s is a spare: run 'gsock store add %s %s' to let "
 		       "it vote",
 		       r->name, r->store, r->name);
 }
 
-static void put_replica(struct rsm *r, const char *name, bool spare)
+/* Append a row of the status. @p is the member that has the disk, or NULL. */
+static void put_replica(struct rsm *r, const struct peer *p, const char *name,
+			bool spare, const char *state, uint64_t disk_id)
 {
-	const struct peer *p = roster_peer(r, name);
 	uint64_t term = 0, index = 0;
 
 	if (p && r->phase == SERVING && p->serving) {
@@ -126,9 +183,22 @@ static void put_replica(struct rsm *r, const char *name, bool spare)
 	}
 	put_text(&r->result, name);
 	put_num(&r->result, spare, 1);
-	put_text(&r->result, state_of(r, p));
+	put_text(&r->result, state);
 	put_num(&r->result, term >> 32, 4);
 	put_num(&r->result, index, 8);
+	put_num(&r->result, disk_id, 8);
+}
+
+static void put_voter(struct rsm *r, const struct roster *roster, int position)
+{
+	const char *name = roster->name[position];
+	uint64_t disk_id = roster->disk_id[position];
+	const struct peer *p = roster_peer(r, name);
+
+	if (has_other_disk(r, roster, position))
+		put_replica(r, NULL, name, false, "missing", disk_id);
+	else
+		put_replica(r, p, name, false, state_of(r, p), disk_id);
 }
 
 static void put_status(struct rsm *r)
@@ -136,7 +206,7 @@ static void put_status(struct rsm *r)
 	const struct disk *disk = newest_disk(r);
 	const struct peer *p;
 	char why[WHY_MAX];
-	int i;
+	int i, position;
 
 	why_store(r, why);
 	put_text(&r->result, why);
@@ -144,19 +214,26 @@ static void put_status(struct rsm *r)
 	put_num(&r->result, disk->term >> 32, 4);
 	put_num(&r->result, disk->index, 8);
 	for (i = 0; i < disk->roster.size; i++)
-		put_replica(r, disk->roster.name[i], false);
-	for_each_peer(p, r)
-		if (roster_find(&disk->roster, p->name) < 0)
-			put_replica(r, p->name, true);
+		put_voter(r, &disk->roster, i);
+	for_each_peer(p, r) {
+		position = roster_find(&disk->roster, p->name);
+		if (position < 0 || has_other_disk(r, &disk->roster, position))
+			put_replica(r, p, p->name, true, state_of(r, p),
+				    p->disk_id);
+	}
 }
 
-/* Set @roster to the result of adding or removing @name. Return NULL, or a refusal. */
+/*
+ * Set @roster to the result of adding or removing @name. Return NULL, or a refusal. An
+ * added position is vacant if the disk of its replica is not known yet.
+ */
 static const char *edit_roster(const struct rsm *r, const char *name, bool add,
 			       struct roster *roster)
 {
 	const struct roster *old = &r->disk.roster;
+	const struct peer *added = roster_peer(r, name);
 	char text[WHY_MAX] = "";
-	int i;
+	int i, position;
 
 	if (add)
 		append(text, "%s", name);
@@ -165,7 +242,15 @@ static const char *edit_roster(const struct rsm *r, const char *name, bool add,
 			append(text, "%s%s", *text ? "," : "", old->name[i]);
 	if (!roster_parse(roster, text) || !roster->size)
 		return "a store has 1 to 7 replicas";
-	if (!add && !roster_majority(r, roster, false))
+
+	for (i = 0; i < roster->size; i++) {
+		position = roster_find(old, roster->name[i]);
+		if (position >= 0)
+			roster->disk_id[i] = old->disk_id[position];
+		else if (added)
+			roster->disk_id[i] = added->disk_id;
+	}
+	if (!add && !roster_quorum_present(r, roster))
 		return "the replicas that remain and run would be no majority";
 	return NULL;
 }
@@ -204,7 +289,7 @@ static int reconfigure(struct rsm *r, const struct request *rq,
 			name);
 		return 0;
 	}
-	if (!roster_majority(r, &roster, true) ||
+	if (!roster_quorum_live(r, &roster) ||
 	    (add && !peer_live(roster_peer(r, name)))) {
 		calls_explain(r, rq, STORE_WAIT,
 			      "the replicas %s do not all have the state yet",
@@ -213,10 +298,9 @@ static int reconfigure(struct rsm *r, const struct request *rq,
 	}
 	calls_reply(r, rq, STORE_UNCOUNTED, 0);
 	/* A spare cannot tell whether the only voter refuses because of its list. */
-	if (roster_find(&r->disk.roster, r->name) < 0)
+	if (!rsm_votes(r))
 		return 0;
-	return rsm_propose(r, ENTRY_ROSTER, roster.text,
-			   strlen(roster.text) + 1);
+	return rsm_propose_roster(r, &roster);
 }
 
 /* If this closed replica has yet to hear of a member's disk, say so and return true. */

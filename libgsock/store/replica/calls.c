@@ -47,7 +47,7 @@ void calls_reply(struct rsm *r, const struct request *rq,
 	put_bytes(b, &head, sizeof(head));
 	put_num(b, status, 1);
 	put_num(b, position < 0 ? 0 : position, 1);
-	put_num(b, r->disk.roster.size, 1);
+	put_num(b, roster_voters(&r->disk.roster), 1);
 	put_num(b, r->disk.id, 8);
 	put_num(b, r->disk.term, 8);
 	put_num(b, index, 8);
@@ -212,7 +212,7 @@ static void vote(struct rsm *r, const struct request *rq,
 		 enum store_status status, uint64_t index)
 {
 	/* R6: a new store counts once all its founders have a term. */
-	if (!r->saved_durable || roster_find(&r->disk.roster, r->name) < 0)
+	if (!r->saved_durable || !rsm_votes(r))
 		status = STORE_UNCOUNTED;
 	calls_reply(r, rq, status, index);
 }

@@ -247,6 +247,7 @@ static int commit(struct rsm *r, struct install *in)
 		return err;
 	if (in->from && r->disk.index != in->disk.index)
 		return REJOIN;
+	in->disk.disk_id = r->disk.disk_id;
 	r->disk = in->disk;
 	if (r->disk.durable < durable)
 		r->disk.durable = durable;

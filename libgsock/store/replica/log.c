@@ -2,13 +2,13 @@
 /* The replica's database: its summary, its log, and the application of entries. */
 #include "replica/replica.h"
 
-/* "gsr2" */
-#define APPLICATION_ID 0x67737232
+/* "gsr3" */
+#define APPLICATION_ID 0x67737233
 #define STAMP_FILE "replica.stamp"
 
 static const char schema[] =
 	"CREATE TABLE replica (type, store, name, fenced, id, parent, promised,"
-	" durable, roster_index, roster, copied);"
+	" durable, roster_index, roster, copied, disk_id);"
 	"CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind, client, seq,"
 	" changes, result, data);";
 
@@ -22,6 +22,7 @@ static const char *const statements[SQL_COUNT] = {
 
 void disk_put(struct wbuf *b, const struct disk *disk)
 {
+	put_num(b, disk->disk_id, 8);
 	put_num(b, disk->id, 8);
 	put_num(b, disk->parent, 8);
 	put_num(b, disk->promised, 8);
@@ -30,11 +31,12 @@ void disk_put(struct wbuf *b, const struct disk *disk)
 	put_num(b, disk->durable, 8);
 	put_num(b, disk->roster_index, 8);
 	put_num(b, disk->copied, 1);
-	put_text(b, disk->roster.text);
+	roster_put(b, &disk->roster);
 }
 
 void disk_get(struct rbuf *b, struct disk *disk)
 {
+	disk->disk_id = get_num(b, 8);
 	disk->id = get_num(b, 8);
 	disk->parent = get_num(b, 8);
 	disk->promised = get_num(b, 8);
@@ -43,22 +45,14 @@ void disk_get(struct rbuf *b, struct disk *disk)
 	disk->durable = get_num(b, 8);
 	disk->roster_index = get_num(b, 8);
 	disk->copied = get_num(b, 1);
-	if (!roster_parse(&disk->roster, get_text(b, ROSTER_TEXT_MAX)))
+	roster_get(b, &disk->roster);
+	if (!disk->disk_id)
 		b->failed = true;
 }
 
 bool disk_newer(const struct disk *a, const struct disk *b)
 {
 	return a->term != b->term ? a->term > b->term : a->index > b->index;
-}
-
-/*
- * A founder may have only its promise. But once an entry is durable, all founders have
- * had a term, so such a promise was made after a wipe, to another store.
- */
-bool disk_is_empty(const struct disk *disk, const struct disk *best)
-{
-	return !disk->term && (!disk->promised || best->durable);
 }
 
 int log_callback(struct rsm *r, int err)
@@ -117,16 +111,27 @@ int log_commit(struct rsm *r)
 int log_save(struct rsm *r)
 {
 	const struct disk *d = &r->disk;
+	struct wbuf roster = {};
+	int err;
+
+	roster_put(&roster, &d->roster);
+	if (roster.failed) {
+		free(roster.data);
+		return rsm_nomem(r);
+	}
 
 	r->saved_durable = d->durable;
-	return db_exec(&r->db,
-		       "REPLACE INTO replica (rowid, type, store, name, fenced,"
-		       " id, parent, promised, durable, roster_index, roster,"
-		       " copied)"
-		       " VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?)",
-		       "tttnnnnntn", r->ops->type, r->store, r->name, d->id,
-		       d->parent, d->promised, d->durable, d->roster_index,
-		       d->roster.text, (uint64_t)d->copied);
+	err = db_exec(&r->db,
+		      "REPLACE INTO replica (rowid, type, store, name, fenced,"
+		      " id, parent, promised, durable, roster_index, roster,"
+		      " copied, disk_id)"
+		      " VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?, ?)",
+		      "tttnnnnnbnn", r->ops->type, r->store, r->name, d->id,
+		      d->parent, d->promised, d->durable, d->roster_index,
+		      rbuf_of(roster.data, roster.len), (uint64_t)d->copied,
+		      d->disk_id);
+	free(roster.data);
+	return err;
 }
 
 int log_term(struct rsm *r, uint64_t index, uint64_t *term)
@@ -168,12 +173,13 @@ static int set_roster(struct rsm *r, struct rbuf data)
 	struct disk *d = &r->disk;
 	struct roster roster;
 
-	if (!data.len || data.data[data.len - 1] ||
-	    !roster_parse(&roster, (const char *)data.data) || !roster.size)
+	roster_get(&data, &roster);
+	if (!rbuf_done(&data) || !roster_voters(&roster))
 		return corrupt(r);
 	d->roster = roster;
 	d->roster_index = d->index;
 	r->must_ack = true;
+	r->replacing = false;
 	return log_save(r);
 }
 
@@ -239,14 +245,18 @@ static int read_summary(struct rsm *r, sqlite3_stmt *row)
 {
 	const char *type = column_text(row, 0), *store = column_text(row, 1);
 	const char *name = column_text(row, 2);
+	struct rbuf roster = db_blob(row, 9);
 	struct disk *d = &r->disk;
 
+	if (roster.failed)
+		return rsm_nomem(r);
 	d->id = sqlite3_column_int64(row, 4);
 	d->parent = sqlite3_column_int64(row, 5);
 	d->promised = sqlite3_column_int64(row, 6);
 	d->durable = sqlite3_column_int64(row, 7);
 	d->roster_index = sqlite3_column_int64(row, 8);
 	d->copied = sqlite3_column_int64(row, 10);
+	d->disk_id = sqlite3_column_int64(row, 11);
 	/* An unused disk may change its names, which may have been mistyped. */
 	if (strcmp(type, r->ops->type) ||
 	    (d->promised && (strcmp(store, r->store) || strcmp(name, r->name))))
@@ -257,7 +267,8 @@ static int read_summary(struct rsm *r, sqlite3_stmt *row)
 				r->ops->type, r->store);
 	if (sqlite3_column_int64(row, 3))
 		return fenced(r);
-	return roster_parse(&d->roster, column_text(row, 9)) ? 0 : corrupt(r);
+	roster_get(&roster, &d->roster);
+	return rbuf_done(&roster) && d->disk_id ? 0 : corrupt(r);
 }
 
 int log_load(struct rsm *r)
@@ -280,7 +291,7 @@ int log_load(struct rsm *r)
 		return err;
 	if (!d->term != !d->index || !d->term != !d->id ||
 	    d->term > d->promised || d->durable > d->index ||
-	    (d->term && !d->roster.size))
+	    (d->term && !roster_voters(&d->roster)))
 		return corrupt(r);
 	if (!d->term)
 		d->roster = (struct roster){};
@@ -294,6 +305,7 @@ static int check_stamp(struct rsm *r, const char *dir)
 {
 	struct disk *d = &r->disk, last;
 	uint64_t identity;
+	bool is_copy;
 
 	r->stamp_fd = db_stamp_open(r->loop, dir, STAMP_FILE, &r->stamp,
 				    sizeof(r->stamp), &identity);
@@ -309,7 +321,16 @@ static int check_stamp(struct rsm *r, const char *dir)
 				"directory away; or to keep what is left, "
 				"delete " STAMP_FILE,
 				r->db.path);
-	d->copied |= d->promised && r->stamp.identity != htole64(identity);
+
+	/*
+	 * A copy lacks what its original has acknowledged since, so it is another disk.
+	 * An unused database gets a new id too, because it may be part of a machine image
+	 * from which a voter is installed again (R11).
+	 */
+	is_copy = d->promised && r->stamp.identity != htole64(identity);
+	if (is_copy || !d->promised)
+		d->disk_id = kit_random(r->loop) | 1;
+	d->copied |= is_copy;
 	r->stamp.identity = htole64(identity);
 	return 0;
 }

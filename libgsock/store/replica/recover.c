@@ -40,19 +40,9 @@ int recover_close(struct rsm *r)
 	return calls_flush(r) ?: send_vote(r, 0);
 }
 
-int recover_view(struct rsm *r)
+int recover_check_quorum(struct rsm *r)
 {
-	bool majority = roster_majority(r, &r->disk.roster, false);
-
-	/* R6: a request to create the store holds for one view. */
-	if (!r->disk.term)
-		r->disk.roster = (struct roster){};
-	if (r->phase == CLOSED) {
-		r->waited &= majority;
-		return recover_close(r);
-	}
-	r->must_ack = true;
-	if (r->phase == JOINING || majority)
+	if (r->phase != SERVING || roster_quorum_present(r, &r->disk.roster))
 		return 0;
 	/* R3. At the start of a term, the losers leave only to join again. */
 	if (r->disk.durable >= r->disk.roster_index)
@@ -62,29 +52,40 @@ int recover_view(struct rsm *r)
 	return 0;
 }
 
-/* Return the bit of a replica in the roster of @best, or 0 if its disk has no vote. */
-static unsigned int ballot(const struct disk *best, const char *name,
-			   const struct disk *disk)
+int recover_view(struct rsm *r)
 {
-	int position = roster_find(&best->roster, name);
+	/* R6: a request to create the store holds for one view. */
+	if (!r->disk.term)
+		r->disk.roster = (struct roster){};
+	if (r->phase == CLOSED) {
+		r->waited &= roster_quorum_present(r, &r->disk.roster);
+		return recover_close(r);
+	}
+	r->must_ack = true;
+	return recover_check_quorum(r);
+}
 
-	/* R6 */
-	if (position < 0 || (disk->term && disk->id != best->id))
-		return 0;
-	if (!best->term && strcmp(disk->roster.text, best->roster.text))
-		return 0;
-	if (best->term && disk_is_empty(disk, best))
-		return 0;
-	/* R10 */
-	if (best->term && disk->copied)
-		return 0;
-	return 1 << position;
+/* Return whether @disk, in the hands of the replica @name, can vote for @best. */
+static bool may_vote(const struct disk *best, const char *name,
+		     const struct disk *disk)
+{
+	/* Any other disk of this name may lack calls that the listed one has (R11). */
+	if (!roster_lists(&best->roster, name, disk->disk_id))
+		return false;
+
+	/* A disk keeps its id when it is forced, or founds another store (R6). */
+	if (disk->term && disk->id != best->id)
+		return false;
+
+	/* All founders must have been given the same list of replicas (R6). */
+	return best->term || roster_equal(&disk->roster, &best->roster);
 }
 
 /* Return whether @best wins with the promises for @term, or with all hellos for 0. */
 static bool wins(const struct rsm *r, const struct disk *best, uint64_t term)
 {
-	int size = best->roster.size;
+	const struct roster *roster = &best->roster;
+	int needed = best->term ? roster_quorum(roster) : roster->size;
 	unsigned int votes = 0;
 	const struct peer *p;
 
@@ -97,11 +98,11 @@ static bool wins(const struct rsm *r, const struct disk *best, uint64_t term)
 		/* R5 */
 		if (p->disk.id == best->id && disk_newer(&p->disk, best))
 			return false;
-		if (!term || p->vote == term)
-			votes |= ballot(best, p->name, &p->disk);
+		if ((!term || p->vote == term) &&
+		    may_vote(best, p->name, &p->disk))
+			votes |= 1 << roster_find(roster, p->name);
 	}
-	return votes &&
-	       __builtin_popcount(votes) >= (best->term ? size / 2 + 1 : size);
+	return votes && __builtin_popcount(votes) >= needed;
 }
 
 static const struct disk *winner(const struct rsm *r, uint64_t term)
@@ -123,11 +124,12 @@ static int promise(struct rsm *r)
 	bool all = true;
 	int i, err;
 
-	if (!best || !ballot(best, r->name, &r->disk))
+	if (!best || !may_vote(best, r->name, &r->disk))
 		return 0;
 	for (i = 0; i < best->roster.size; i++) {
-		p = roster_peer(r, best->roster.name[i]);
-		all &= p && p->hello;
+		p = roster_voter(r, &best->roster, i);
+		if (best->roster.disk_id[i] && !(p && p->hello))
+			all = false;
 	}
 	for_each_peer(p, r) {
 		if (p->hello && p->disk.promised > promised)
@@ -150,14 +152,22 @@ static int promise(struct rsm *r)
 	return err ?: send_vote(r, term);
 }
 
-static int begin_term(struct rsm *r, uint64_t term, const char *roster)
+static int begin_term(struct rsm *r, uint64_t term, const struct roster *roster)
 {
-	struct entry entry = { term, ENTRY_ROSTER,
-			       .data = rbuf_of(roster, strlen(roster) + 1) };
+	struct entry entry = { term, ENTRY_ROSTER };
+	struct wbuf b = {};
+	int err;
 
+	roster_put(&b, roster);
+	entry.data = rbuf_of(b.data, b.len);
 	r->disk.promised = term;
 	r->disk.copied = false;
-	return log_begin(r) ?: log_append(r, &entry) ?: log_commit(r);
+	if (b.failed)
+		err = rsm_nomem(r);
+	else
+		err = log_begin(r) ?: log_append(r, &entry) ?: log_commit(r);
+	free(b.data);
+	return err;
 }
 
 /* R5: each disk that equals the winner begins the term. */
@@ -172,7 +182,7 @@ static int decide(struct rsm *r, const struct disk *best, uint64_t term)
 	d->id = d->id ?: r->nonce;
 	kit_timer_stop(r->loop, &r->patient);
 	ack_serve(r);
-	return begin_term(r, term, best->roster.text);
+	return begin_term(r, term, &best->roster);
 }
 
 int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
@@ -201,6 +211,7 @@ int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 	p->hello = true;
 	p->vote = term;
 	p->disk = disk;
+	p->disk_id = disk.disk_id;
 	best = term ? winner(r, term) : NULL;
 	return best ? decide(r, best, term) : promise(r);
 }
@@ -213,7 +224,7 @@ void recover_timer(struct kit_timer *timer)
 	r->waited = true;
 	if (r->phase == CLOSED)
 		err = promise(r);
-	else if (!roster_majority(r, &r->disk.roster, false))
+	else if (!roster_quorum_present(r, &r->disk.roster))
 		err = recover_close(r);
 	rsm_settle(r, err);
 }
@@ -225,16 +236,26 @@ bool recover_possible(const struct rsm *r)
 
 int recover_found(struct rsm *r, const struct roster *founders)
 {
+	struct roster *roster = &r->disk.roster;
+	int i;
+
 	/* Of several requests in one view, the first applies. */
-	if (r->disk.roster.size || roster_find(founders, r->name) < 0)
+	if (roster->size || roster_find(founders, r->name) < 0)
 		return 0;
-	r->disk.roster = *founders;
+
+	*roster = *founders;
+	for (i = 0; i < roster->size; i++)
+		roster->disk_id[i] = roster_peer(r, roster->name[i])->disk_id;
 	return recover_close(r);
 }
 
 int recover_force(struct rsm *r)
 {
+	struct roster roster;
+
+	roster_parse(&roster, r->name);
+	roster.disk_id[0] = r->disk.disk_id;
 	r->disk.parent = r->disk.id;
 	r->disk.id = kit_random(r->loop) | 1;
-	return begin_term(r, next_term(r->disk.promised, r->disk.id), r->name);
+	return begin_term(r, next_term(r->disk.promised, r->disk.id), &roster);
 }

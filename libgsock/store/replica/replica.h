@@ -27,7 +27,7 @@
 #define ROSTER_TEXT_MAX (GSOCK_REPLICAS_MAX * (REPLICA_NAME_MAX + 1))
 /* Replicas and spares in one group. */
 #define PEERS_MAX 16
-#define WHY_MAX 400
+#define WHY_MAX STORE_WHY_MAX
 
 /* The interval of heartbeats. Timeouts count ticks, so that a pause causes none. */
 #define TICK_MS 1000
@@ -36,19 +36,23 @@
 #define EVICT_TICKS 6
 
 /**
- * struct roster - the names of the replicas that count for a majority
+ * struct roster - the disks that count for a majority, and the replicas that have them
  * @size: the number of names
  * @name: the names, sorted
+ * @disk_id: for each name, the disk that votes. It is 0 while the position is vacant:
+ *	the old disk has been removed, and its successor has yet to be added.
  * @text: the names, separated by commas
  */
 struct roster {
 	int size;
 	char name[GSOCK_REPLICAS_MAX][REPLICA_NAME_MAX + 1];
+	uint64_t disk_id[GSOCK_REPLICAS_MAX];
 	char text[ROSTER_TEXT_MAX];
 };
 
 /**
- * struct disk - the summary of a database; all numbers are 0 for an empty one
+ * struct disk - the summary of a database; an empty one has only @disk_id
+ * @disk_id: the random id of this database, which is never 0; a transfer keeps it
  * @id: the random id of the store
  * @parent: the id from which this one was forced
  * @promised: the highest term that the replica has promised. A term has a counter in
@@ -57,11 +61,13 @@ struct roster {
  * @index: the index of the last entry
  * @durable: the entries up to this index are on the disks of a majority
  * @roster_index: the index of the last ENTRY_ROSTER
- * @copied: the files are a copy, and have not taken part in a term since
+ * @copied: the files are a copy, and have not taken part in a term since. This only
+ *	tells the operator why @disk_id is new.
  * @roster: the roster of that entry; without an entry, the founders that the operator
  *	has named in this view
  */
 struct disk {
+	uint64_t disk_id;
 	uint64_t id;
 	uint64_t parent;
 	uint64_t promised;
@@ -90,7 +96,7 @@ struct stamp {
 enum entry_kind {
 	ENTRY_CALL, /* a client's command */
 	ENTRY_SUBMITTED, /* a command of rsm_submit() */
-	ENTRY_ROSTER, /* the text of a roster; also the first entry of each term */
+	ENTRY_ROSTER, /* a roster; also the first entry of each term */
 	ENTRY_COMPACT, /* the index of the first entry to keep */
 };
 
@@ -107,6 +113,7 @@ struct entry {
  * struct peer - a member of the view, which may be this replica
  * @addr: its address
  * @name: its label
+ * @disk_id: the id of its disk, or 0 until it has sent an ACK or a VOTE
  * @serving: it has sent an ACK in the current term
  * @acked: the index in its last ACK
  * @silent: ticks since that ACK
@@ -117,6 +124,7 @@ struct entry {
 struct peer {
 	struct kit_addr addr;
 	char name[REPLICA_NAME_MAX + 1];
+	uint64_t disk_id;
 	bool serving;
 	uint64_t acked;
 	unsigned int silent;
@@ -194,6 +202,7 @@ struct rsm {
 	unsigned int polled; /* ticks for which ACKs ask for speed */
 	unsigned int eager; /* ticks for which ACKs are not delayed */
 	bool compacting; /* an ENTRY_COMPACT was proposed since the last tick */
+	bool replacing; /* likewise, a step of the replacement of a disk */
 
 	/* calls.c */
 	struct wbuf replies;
@@ -227,19 +236,52 @@ int rsm_multicast(struct rsm *r, struct wbuf *msg);
 /* Ask all replicas to log an entry. */
 int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,
 		size_t len);
+int rsm_propose_roster(struct rsm *r, const struct roster *roster);
 
 /* ---- roster.c; these functions describe no errors ---- */
 
 bool roster_valid_name(const char *name, size_t len);
-/* Return false unless @text has up to GSOCK_REPLICAS_MAX valid, different names. */
+/*
+ * Make a roster whose positions are all vacant. Return false unless @text has up to
+ * GSOCK_REPLICAS_MAX valid, different names.
+ */
 bool roster_parse(struct roster *roster, const char *text);
-/* Return the position of @name, or -1. */
+void roster_put(struct wbuf *b, const struct roster *roster);
+void roster_get(struct rbuf *b, struct roster *roster);
+bool roster_equal(const struct roster *a, const struct roster *b);
+/* Return the position of @name, or -1. The name alone gives no vote. */
 int roster_find(const struct roster *roster, const char *name);
+/* Return whether the replica @name has a vote if it runs with the disk @disk_id. */
+bool roster_lists(const struct roster *roster, const char *name,
+		  uint64_t disk_id);
+/* Return the number of listed disks, and the number that is a majority of them. */
+int roster_voters(const struct roster *roster);
+int roster_quorum(const struct roster *roster);
 /* Return the oldest member of the view that has @name, or NULL. */
 const struct peer *roster_peer(const struct rsm *r, const char *name);
-/* Return whether a majority of @roster is in the view, and with @live, is serving. */
-bool roster_majority(const struct rsm *r, const struct roster *roster,
-		     bool live);
+/* Return the member that is known to have the disk at @position, or NULL. */
+const struct peer *roster_voter(const struct rsm *r,
+				const struct roster *roster, int position);
+/*
+ * Return whether a majority of the listed disks may be in the view. A member counts
+ * until it has named another disk, so this must not decide a vote.
+ */
+bool roster_quorum_present(const struct rsm *r, const struct roster *roster);
+/* Return whether a majority of the listed disks is serving. */
+bool roster_quorum_live(const struct rsm *r, const struct roster *roster);
+/* Return whether the current roster may change: it is durable, and a majority serves. */
+bool roster_settled(const struct rsm *r);
+/*
+ * If a replica of the current roster serves with a disk that is not listed, set @next
+ * to the roster after the next step of its replacement, and return true.
+ */
+bool roster_next_replacement(const struct rsm *r, struct roster *next);
+
+/* Return whether this replica's own disk is a voter. */
+static inline bool rsm_votes(const struct rsm *r)
+{
+	return roster_lists(&r->disk.roster, r->name, r->disk.disk_id);
+}
 
 static inline bool peer_live(const struct peer *p)
 {
@@ -252,8 +294,6 @@ void disk_put(struct wbuf *b, const struct disk *disk);
 void disk_get(struct rbuf *b, struct disk *disk);
 /* Return whether the log of @a is more recent than that of @b. */
 bool disk_newer(const struct disk *a, const struct disk *b);
-/* Return whether @disk has had no part in the store of @best, which has a term. */
-bool disk_is_empty(const struct disk *disk, const struct disk *best);
 /* Describe @err, the result of a callback of the state machine, if it is negative. */
 int log_callback(struct rsm *r, int err);
 int log_open(struct rsm *r, const char *dir);
@@ -277,13 +317,18 @@ int log_fence(struct rsm *r);
 
 /* Close the term if it is open, and say hello. */
 int recover_close(struct rsm *r);
+/* Close an open term if the view lacks a majority of the listed disks. */
+int recover_check_quorum(struct rsm *r);
 /* React to a new view, or to having received the state. */
 int recover_view(struct rsm *r);
 int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg);
 void recover_timer(struct kit_timer *timer);
 /* Return whether the disks that have said hello suffice for a term. */
 bool recover_possible(const struct rsm *r);
-/* Offer this empty disk, until the next view, to found a store of @founders. */
+/*
+ * Offer this empty disk, until the next view, to found a store. The replicas that
+ * @founders names must have said hello; their disks become the voters.
+ */
 int recover_found(struct rsm *r, const struct roster *founders);
 /* Begin a new store from this disk. */
 int recover_force(struct rsm *r);
@@ -292,8 +337,8 @@ int recover_force(struct rsm *r);
 
 /* Begin to serve in the term of the disk. */
 void ack_serve(struct rsm *r);
-void ack_receive(struct rsm *r, struct peer *p, struct rbuf msg);
-/* After a commit, advance the durable index, acknowledge and compact. */
+int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg);
+/* After a commit, acknowledge, advance the durable index, replace disks and compact. */
 int ack_settle(struct rsm *r);
 int ack_tick(struct rsm *r);
 void ack_timer(struct kit_timer *timer);

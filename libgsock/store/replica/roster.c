@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The list of a store's replicas, and majorities of it. */
+/* The list of a store's voters, each a name and a disk, and majorities of it. */
 #include "replica/replica.h"
 
 bool roster_valid_name(const char *name, size_t len)
@@ -37,6 +37,33 @@ bool roster_parse(struct roster *roster, const char *text)
 	return true;
 }
 
+void roster_put(struct wbuf *b, const struct roster *roster)
+{
+	int i;
+
+	put_text(b, roster->text);
+	for (i = 0; i < roster->size; i++)
+		put_num(b, roster->disk_id[i], 8);
+}
+
+void roster_get(struct rbuf *b, struct roster *roster)
+{
+	const char *text = get_text(b, ROSTER_TEXT_MAX);
+	int i;
+
+	/* Names in another order would be paired with the wrong disks. */
+	if (!roster_parse(roster, text) || strcmp(text, roster->text))
+		b->failed = true;
+	for (i = 0; i < roster->size; i++)
+		roster->disk_id[i] = get_num(b, 8);
+}
+
+bool roster_equal(const struct roster *a, const struct roster *b)
+{
+	return !strcmp(a->text, b->text) &&
+	       !memcmp(a->disk_id, b->disk_id, sizeof(a->disk_id));
+}
+
 int roster_find(const struct roster *roster, const char *name)
 {
 	int i;
@@ -45,6 +72,29 @@ int roster_find(const struct roster *roster, const char *name)
 		if (!strcmp(roster->name[i], name))
 			return i;
 	return -1;
+}
+
+bool roster_lists(const struct roster *roster, const char *name,
+		  uint64_t disk_id)
+{
+	int position = roster_find(roster, name);
+
+	return position >= 0 && disk_id && roster->disk_id[position] == disk_id;
+}
+
+int roster_voters(const struct roster *roster)
+{
+	int i, voters = 0;
+
+	for (i = 0; i < roster->size; i++)
+		if (roster->disk_id[i])
+			voters++;
+	return voters;
+}
+
+int roster_quorum(const struct roster *roster)
+{
+	return roster_voters(roster) / 2 + 1;
 }
 
 const struct peer *roster_peer(const struct rsm *r, const char *name)
@@ -57,15 +107,70 @@ const struct peer *roster_peer(const struct rsm *r, const char *name)
 	return NULL;
 }
 
-bool roster_majority(const struct rsm *r, const struct roster *roster,
-		     bool live)
+const struct peer *roster_voter(const struct rsm *r,
+				const struct roster *roster, int position)
+{
+	const struct peer *p = roster_peer(r, roster->name[position]);
+
+	return p && roster_lists(roster, p->name, p->disk_id) ? p : NULL;
+}
+
+bool roster_quorum_present(const struct rsm *r, const struct roster *roster)
 {
 	const struct peer *p;
-	int i, n = 0;
+	int i, present = 0;
 
 	for (i = 0; i < roster->size; i++) {
 		p = roster_peer(r, roster->name[i]);
-		n += live ? peer_live(p) : !!p;
+		if (!p || !roster->disk_id[i])
+			continue;
+		if (!p->disk_id || roster_voter(r, roster, i))
+			present++;
 	}
-	return n > roster->size / 2;
+	return present >= roster_quorum(roster);
+}
+
+bool roster_quorum_live(const struct rsm *r, const struct roster *roster)
+{
+	int i, live = 0;
+
+	for (i = 0; i < roster->size; i++)
+		if (peer_live(roster_voter(r, roster, i)))
+			live++;
+	return live >= roster_quorum(roster);
+}
+
+bool roster_settled(const struct rsm *r)
+{
+	return r->phase == SERVING && r->disk.durable >= r->disk.roster_index &&
+	       roster_quorum_live(r, &r->disk.roster);
+}
+
+bool roster_next_replacement(const struct rsm *r, struct roster *next)
+{
+	const struct roster *roster = &r->disk.roster;
+	const struct peer *p;
+	int i, replaced = -1;
+
+	*next = *roster;
+	for (i = 0; i < roster->size; i++) {
+		p = roster_peer(r, roster->name[i]);
+		if (!peer_live(p) || roster_voter(r, roster, i))
+			continue;
+		/* Finish one replacement before the next shrinks the roster. */
+		if (!roster->disk_id[i]) {
+			next->disk_id[i] = p->disk_id;
+			return true;
+		}
+		replaced = i;
+	}
+	if (replaced < 0)
+		return false;
+
+	/*
+	 * One entry must not swap the disks: a majority with the old disk and a majority
+	 * with the new one need have no disk in common (R11).
+	 */
+	next->disk_id[replaced] = 0;
+	return true;
 }

@@ -96,6 +96,18 @@ int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,
 	return rsm_multicast(r, &b);
 }
 
+int rsm_propose_roster(struct rsm *r, const struct roster *roster)
+{
+	struct wbuf b = {};
+	int err = REJOIN;
+
+	roster_put(&b, roster);
+	if (!b.failed)
+		err = rsm_propose(r, ENTRY_ROSTER, b.data, b.len);
+	free(b.data);
+	return err;
+}
+
 /* ---- the socket ---- */
 
 static int take_proposal(struct rsm *r, struct rbuf b)
@@ -139,7 +151,7 @@ static void on_message(void *arg, const struct kit_msg *msg)
 		return;
 	r->dirty = true;
 	if (type == STORE_ACK)
-		ack_receive(r, p, b);
+		rsm_check(r, ack_receive(r, p, b));
 	else if (type == STORE_VOTE)
 		rsm_check(r, recover_vote(r, p, b));
 	else if (type == STORE_PROPOSE)

@@ -10,7 +10,7 @@
 
 /* The pause before an attempt grows in these steps, up to ten of them. */
 #define PAUSE_MS 20
-#define WHY_MAX 400
+#define WHY_MAX STORE_WHY_MAX
 #define NO_REPLICA \
 	"no replica is running: start the replicas, or check the store's name"
 

@@ -19,7 +19,7 @@
 #define CHANGE_TIMEOUT_MS 30000
 /* A replica that waits for less than this does not log the reason. */
 #define QUIET_MS 300
-#define TEXT_MAX 400
+#define TEXT_MAX STORE_WHY_MAX
 
 /* ---- serve ---- */
 
@@ -152,16 +152,23 @@ static int request(struct cmd *cmd, struct gsock_client *client,
 	return err;
 }
 
+/* Return the id of a store or a disk as a string, since it may exceed 2^53. */
+static struct json_object *decode_id(struct rbuf *b)
+{
+	char id[17];
+
+	snprintf(id, sizeof(id), "%016" PRIx64, get_num(b, 8));
+	return json_object_new_string(id);
+}
+
 static struct json_object *decode_status(struct rbuf b)
 {
 	struct json_object *status = json_object_new_object(), *replica;
 	struct json_object *replicas = json_object_new_array();
-	char id[17];
 
 	json_object_object_add(status, "why",
 			       json_object_new_string(get_text(&b, TEXT_MAX)));
-	snprintf(id, sizeof(id), "%016" PRIx64, get_num(&b, 8));
-	json_object_object_add(status, "id", json_object_new_string(id));
+	json_object_object_add(status, "id", decode_id(&b));
 	json_object_object_add(status, "term", json_num(get_num(&b, 4)));
 	json_object_object_add(status, "index", json_num(get_num(&b, 8)));
 	json_object_object_add(status, "replicas", replicas);
@@ -179,6 +186,7 @@ static struct json_object *decode_status(struct rbuf b)
 				       json_num(get_num(&b, 4)));
 		json_object_object_add(replica, "index",
 				       json_num(get_num(&b, 8)));
+		json_object_object_add(replica, "disk", decode_id(&b));
 		json_object_array_add(replicas, replica);
 	}
 	return status;
@@ -207,10 +215,13 @@ static void print_absent(const char *store, struct json_object *list)
 
 static void print_status(const char *store, struct json_object *status)
 {
+	static const char *const titles[] = { "REPLICA", "ROLE",  "STATE",
+					      "TERM",	 "INDEX", "DISK" };
+	const size_t columns = sizeof(titles) / sizeof(*titles);
 	struct json_object *list = json_object_object_get(status, "replicas");
-	const char *why = field(status, "why");
+	const char *why = field(status, "why"), *disk;
 	size_t i, n = json_object_array_length(list);
-	struct table *table = table_new(5);
+	struct table *table = table_new(columns);
 	struct json_object *replica;
 	bool known;
 
@@ -220,10 +231,8 @@ static void print_status(const char *store, struct json_object *status)
 		printf("%s serves: id %s, term %s, index %s\n", store,
 		       field(status, "id"), field(status, "term"),
 		       field(status, "index"));
-	for (i = 0; i < 5 && n; i++)
-		table_cell(table, "%s",
-			   (const char *[]){ "REPLICA", "ROLE", "STATE", "TERM",
-					     "INDEX" }[i]);
+	for (i = 0; i < columns && n; i++)
+		table_cell(table, "%s", titles[i]);
 	for (i = 0; i < n; i++) {
 		replica = json_object_array_get_idx(list, i);
 		table_cell(table, "%s", field(replica, "name"));
@@ -234,6 +243,8 @@ static void print_status(const char *store, struct json_object *status)
 		known = strcmp(field(replica, "term"), "0");
 		table_cell(table, "%s", known ? field(replica, "term") : "-");
 		table_cell(table, "%s", known ? field(replica, "index") : "-");
+		disk = field(replica, "disk");
+		table_cell(table, "%s", strtoull(disk, NULL, 16) ? disk : "-");
 	}
 	table_print(table);
 	if (!*why)
