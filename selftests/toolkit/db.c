@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The simulator's substitute for libgsock/store/db/os.c. */
+#include <stdarg.h>
+#include <stdio.h>
 #include "db/db.h"
 #include "sim.h"
 
@@ -8,11 +10,17 @@ int db_create(struct gsock_loop *loop, const char *dir, const char *path)
 	return 0;
 }
 
-/* No stamp is kept, so a restored disk is like the snapshot of a virtual machine. */
+/*
+ * No stamp is kept, so a restored disk is like the snapshot of a virtual machine, unless
+ * the script has set sim_node.files_copied.
+ */
 int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 		  void *data, size_t len, uint64_t *identity)
 {
-	*identity = 0;
+	struct sim_node *node = sim_self()->node;
+
+	*identity = node->files_copied ? 1 : 0;
+	node->files_copied = false;
 	return 0;
 }
 
@@ -23,6 +31,18 @@ int db_stamp_write(int fd, const void *data, size_t len, bool sync)
 
 void db_stamp_close(int fd)
 {
+}
+
+void db_warn(const char *fmt, ...)
+{
+	struct sim_node *node = sim_self()->node;
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(node->warning, sizeof(node->warning), fmt, args);
+	va_end(args);
+	sim_trace("%s", node->warning);
+	sim_count("warnings");
 }
 
 void db_host_name(char name[DB_HOST_MAX + 1])

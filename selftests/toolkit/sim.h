@@ -36,6 +36,8 @@
 #include "port/port.h"
 
 #define SIM_NODES_MAX 16
+/* The disks of a node, of which one is mounted. */
+#define SIM_DISKS 3
 /* The detection time. A node that is cut off is suspended within two thirds of it. */
 #define SIM_DETECT_MS 1200
 #define SIM_FOREVER (UINT64_MAX / 4000)
@@ -183,9 +185,12 @@ struct sim_disk;
  * @suspended: the node has no lease
  * @in_view: the node view contains the node, or its incarnation before a crash
  * @disk: the files that SQLite opens in the node's processes; any path is valid
+ * @mounted: the number of that disk, from 0; see sim_disk_mount()
+ * @warning: the last line that the toolkit has written to standard error
  * @disk_fault: how the disk fails
  * @sync_us: the usual duration of a sync, during which other processes run
  * @sync_min_ms: is added to the duration of each sync
+ * @files_copied: the next replica that starts finds that its directory is a copy
  * @votes: 1; 0 suits a node that has only clients
  */
 struct sim_node {
@@ -197,9 +202,12 @@ struct sim_node {
 	bool suspended;
 	bool in_view;
 	struct sim_disk *disk;
+	int mounted;
+	char warning[512];
 	enum sim_disk_fault disk_fault;
 	uint32_t sync_us;
 	uint32_t sync_min_ms;
+	bool files_copied;
 	int votes;
 };
 
@@ -221,6 +229,11 @@ void sim_boot(struct sim_node *node);
 struct sim_disk *sim_disk_copy(struct sim_node *node);
 /* Put a copy of @disk, or an empty disk for NULL, into @node. No file may be open. */
 void sim_disk_replace(struct sim_node *node, const struct sim_disk *disk);
+/*
+ * Mount the disk with this @number, below SIM_DISKS, in place of the current one. Each is
+ * empty at first, and keeps its files while it is away. No file may be open.
+ */
+void sim_disk_mount(struct sim_node *node, int number);
 /* Return the bytes of a file, which the caller may corrupt, or NULL. */
 uint8_t *sim_file(struct sim_node *node, const char *path, size_t *len);
 /* Create or replace a file that is not open. */
@@ -336,6 +349,8 @@ enum sim_fault {
 	SIM_NOMEM = 1 << 11, /* one allocation of a process fails */
 	SIM_LOSS =
 		1 << 12, /* up to half of the best-effort messages are lost */
+	/* A node crashes, and returns with a new disk or an earlier one. */
+	SIM_REMOUNT = 1 << 13,
 };
 
 /*

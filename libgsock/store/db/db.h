@@ -42,6 +42,11 @@ int db_open_shared(struct db *db, struct gsock_loop *loop, const char *dir,
 		   const char *file, int id, const char *schema);
 /* Open @copy as a view of what @db has committed until now. Call db_close() anyway. */
 int db_snapshot(struct db *copy, const struct db *db);
+/*
+ * Copy what @db has committed to @dir/@file, durably and atomically. @db may have a
+ * transaction open, and has the application id @id.
+ */
+int db_copy(const struct db *db, const char *dir, const char *file, int id);
 /* Roll back and close. Statements may be finalized later. */
 void db_close(struct db *db);
 /* Describe the last error of SQLite. Return -ENOSPC, -EUCLEAN, -EIO and so on. */
@@ -86,6 +91,8 @@ int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 /* Overwrite the file, and with @sync, wait for the disk. Return 0 or -errno. */
 int db_stamp_write(int fd, const void *data, size_t len, bool sync);
 void db_stamp_close(int fd);
+/* Write a line to standard error, so that it appears whatever callbacks a program has. */
+void db_warn(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* Get the host name, up to its first dot. */
 void db_host_name(char name[DB_HOST_MAX + 1]);
 

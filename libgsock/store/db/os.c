@@ -2,6 +2,8 @@
 /* What a database needs from the operating system besides SQLite; see db.h. */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "db/db.h"
@@ -77,6 +79,19 @@ int db_stamp_write(int fd, const void *data, size_t len, bool sync)
 void db_stamp_close(int fd)
 {
 	close(fd);
+}
+
+void db_warn(const char *fmt, ...)
+{
+	va_list args;
+
+	flockfile(stderr);
+	fprintf(stderr, "%s: ", program_invocation_short_name);
+	va_start(args, fmt);
+	vfprintf(stderr, fmt, args);
+	va_end(args);
+	fputc('\n', stderr);
+	funlockfile(stderr);
 }
 
 void db_host_name(char name[DB_HOST_MAX + 1])

@@ -97,7 +97,7 @@ static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 	/* R5 */
 	if (own->promised > disk->term || disk_newer(own, disk))
 		return 0;
-	err = log_term(r, own->durable, &in->durable_term);
+	err = log_past_term(r, own->durable, &in->durable_term);
 	err = err ?: db_exec(&r->db, "BEGIN", "");
 	in->accepted = !err;
 	if (err || in->from)
@@ -220,15 +220,39 @@ static int take_frames(struct rsm *r, struct install *in)
 	return rest.len > FRAME_MAX && !err ? REJOIN : err;
 }
 
-/* R9: only a disk that was restored from a copy can make a store forget. */
-static int check_durable(struct rsm *r, struct install *in)
+/* Tell whether the state that was received includes the entry at @index, of @term. */
+static int state_includes(struct rsm *r, const struct install *in,
+			  uint64_t index, uint64_t term, bool *includes)
 {
-	uint64_t durable = r->disk.durable, term;
-	int err = log_term(r, durable, &term);
+	uint64_t found;
+	int err = log_past_term(r, index, &found);
 
-	if (err || (durable <= in->disk.index &&
-		    (!term || !in->durable_term || term == in->durable_term)))
+	*includes = index <= in->disk.index && found == term;
+	return err;
+}
+
+/*
+ * R12: a full transfer is about to replace this disk, which @r->disk still describes.
+ * Logs that share an entry agree up to it, so it suffices to look for the last one.
+ */
+static int protect_entries(struct rsm *r, const struct install *in)
+{
+	const struct disk *own = &r->disk;
+	bool included;
+	int err;
+
+	err = state_includes(r, in, own->index, own->term, &included);
+	if (err || included)
 		return err;
+
+	/* A crash can leave entries that no majority had, and needs no operator. */
+	err = state_includes(r, in, own->durable, in->durable_term, &included);
+	if (err)
+		return err;
+	if (included)
+		return log_preserve(r);
+
+	/* Only a disk that was rolled back can make a store forget a durable entry. */
 	return kit_fail(r->loop, -ESTALE,
 			"%s has acknowledged calls that the running store "
 			"lacks; was a disk restored from a copy? Move this "
@@ -241,7 +265,7 @@ static int check_durable(struct rsm *r, struct install *in)
 static int commit(struct rsm *r, struct install *in)
 {
 	uint64_t durable = r->disk.durable;
-	int err = check_durable(r, in);
+	int err = in->from ? 0 : protect_entries(r, in);
 
 	if (err)
 		return err;

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* The replica's database: its summary, its log, and the application of entries. */
+#include <inttypes.h>
 #include "replica/replica.h"
 
 /* "gsr3" */
 #define APPLICATION_ID 0x67737233
+#define DB_FILE "replica.db"
 #define STAMP_FILE "replica.stamp"
 
+/* The table "terms" has the first index of each term, and is never compacted. */
 static const char schema[] =
 	"CREATE TABLE replica (type, store, name, fenced, id, parent, promised,"
 	" durable, roster_index, roster, copied, disk_id);"
 	"CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind, client, seq,"
-	" changes, result, data);";
+	" changes, result, data);"
+	"CREATE TABLE terms (idx INTEGER PRIMARY KEY, term);";
 
 static const char *const statements[SQL_COUNT] = {
 	[SQL_BEGIN] = "BEGIN",
@@ -140,6 +144,37 @@ int log_term(struct rsm *r, uint64_t index, uint64_t *term)
 		      index);
 }
 
+int log_past_term(struct rsm *r, uint64_t index, uint64_t *term)
+{
+	return db_num(&r->db, term,
+		      "SELECT term FROM terms WHERE idx <= ? ORDER BY idx DESC",
+		      "n", index);
+}
+
+int log_preserve(struct rsm *r)
+{
+	int parent_len = strlen(r->db.path) - strlen(DB_FILE);
+	char *dir;
+	int err;
+
+	/* The name identifies the contents, so a repeated attempt reuses it. */
+	dir = sqlite3_mprintf("%.*ssaved-%016llx-%llu", parent_len, r->db.path,
+			      (unsigned long long)r->disk.term,
+			      (unsigned long long)r->disk.index);
+	if (!dir)
+		return rsm_nomem(r);
+
+	err = db_copy(&r->db, dir, DB_FILE, APPLICATION_ID);
+	if (!err)
+		db_warn("%s has log entries that store %s lacks, up to index "
+			"%" PRIu64 ", and is being replaced. A copy is in %s. "
+			"Unless a disk was rolled back, these entries were "
+			"never acknowledged, and the copy can be deleted",
+			r->db.path, r->store, r->disk.index, dir);
+	sqlite3_free(dir);
+	return err;
+}
+
 static int count_bytes(struct rsm *r, uint64_t before, uint64_t *bytes)
 {
 	return db_num(&r->db, bytes,
@@ -211,6 +246,13 @@ int log_append(struct rsm *r, const struct entry *e)
 	uint64_t index = ++r->disk.index;
 	struct wbuf *result = &r->result;
 	int err;
+
+	if (e->term != r->disk.term) {
+		err = db_exec(&r->db, "INSERT INTO terms VALUES (?, ?)", "nn",
+			      index, e->term);
+		if (err)
+			return err;
+	}
 
 	r->disk.term = e->term;
 	result->len = 0;
@@ -342,7 +384,7 @@ int log_open(struct rsm *r, const char *dir)
 
 	if (!sql)
 		return rsm_nomem(r);
-	err = db_open(&r->db, r->loop, dir, "replica.db", APPLICATION_ID, sql);
+	err = db_open(&r->db, r->loop, dir, DB_FILE, APPLICATION_ID, sql);
 	sqlite3_free(sql);
 	for (i = 0; i < SQL_COUNT && !err; i++)
 		err = db_prepare(&r->db, statements[i], &r->sql[i]);

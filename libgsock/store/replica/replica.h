@@ -310,6 +310,10 @@ int log_save(struct rsm *r);
 int log_append(struct rsm *r, const struct entry *entry);
 /* Get the term of the entry at @index, or 0 if the log has none. */
 int log_term(struct rsm *r, uint64_t index, uint64_t *term);
+/* Likewise for an @index up to the last, even if that entry has been compacted. */
+int log_past_term(struct rsm *r, uint64_t index, uint64_t *term);
+/* Copy what this disk has committed to a new subdirectory, and tell the operator. */
+int log_preserve(struct rsm *r);
 /* Mark the disk as superseded by a forced store. This always returns an error. */
 int log_fence(struct rsm *r);
 
@@ -368,7 +372,11 @@ void calls_expire(struct rsm *r, bool all);
 /* Return the name of the table with the number @n in a transfer, or NULL. */
 static inline const char *rsm_table(const struct rsm *r, unsigned int n)
 {
-	return n ? r->ops->tables[n - 1] : "log";
+	if (n == 0)
+		return "log";
+	if (n == 1)
+		return "terms";
+	return r->ops->tables[n - 2];
 }
 
 int donate_start(struct rsm *r, const uint8_t *hint);

@@ -18,7 +18,7 @@ struct rsm;
 /**
  * struct rsm_ops - a state machine; @poll, @durable and @compact are optional
  * @type: up to 8 characters, such as "kv"; recorded in the database and the group
- * @schema: SQL that creates the tables. The names "replica" and "log" are taken.
+ * @schema: SQL that creates the tables. The names "replica", "log" and "terms" are taken.
  * @tables: the tables, null-terminated. A full transfer copies the declared columns of
  *	each row, so tables must not rely on triggers or on an implicit rowid.
  * @load: the tables were opened, replaced or rolled back: reload all caches. It runs

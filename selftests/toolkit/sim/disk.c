@@ -191,14 +191,30 @@ struct sim_disk *sim_disk_copy(struct sim_node *node)
 	return copy_disk(node->disk, false);
 }
 
-void sim_disk_replace(struct sim_node *node, const struct sim_disk *disk)
+static void check_no_open_file(const struct sim_node *node)
 {
 	struct handle *h;
 
-	TRACE("%s DISK of %s", disk ? "RESTORE" : "WIPE", node->name);
 	LIST_FOREACH(h, &handles, link)
 		SIM_CHECK(!h->proc || h->proc->pub.node != node);
+}
+
+void sim_disk_replace(struct sim_node *node, const struct sim_disk *disk)
+{
+	TRACE("%s DISK of %s", disk ? "RESTORE" : "WIPE", node->name);
+	check_no_open_file(node);
 	node->disk = copy_disk(disk, false);
+}
+
+void sim_disk_mount(struct sim_node *node, int number)
+{
+	struct sim_disk **disks = node_of(node)->disks;
+
+	TRACE("MOUNT DISK %d of %s", number, node->name);
+	check_no_open_file(node);
+	disks[node->mounted] = node->disk;
+	node->disk = disks[number] ?: disk_new();
+	node->mounted = number;
 }
 
 uint8_t *sim_file(struct sim_node *node, const char *path, size_t *len)

@@ -87,6 +87,7 @@ void *heap_keep(size_t size);
  * @clock_us: its monotonic clock, less sim->now_us
  * @lease: suspends the node
  * @exclude_at: from when the others may go on without the node, or NEVER
+ * @disks: those that have been mounted before; @pub.disk is the current one
  */
 struct node {
 	struct sim_node pub;
@@ -98,6 +99,7 @@ struct node {
 	uint64_t clock_us;
 	struct event lease;
 	uint64_t exclude_at;
+	struct sim_disk *disks[SIM_DISKS];
 };
 
 /**

@@ -209,6 +209,9 @@ static void inject(unsigned int fault)
 			crash(node);
 			sim_disk_replace(node, NULL);
 		}
+	} else if (fault == SIM_REMOUNT) {
+		crash(node);
+		sim_disk_mount(node, sim_random(SIM_DISKS));
 	} else if (fault == SIM_CUT && (!victim || sim_one_in(2))) {
 		do {
 			struct sim_node *next =
