@@ -6,11 +6,12 @@
  * - No state contains a write twice, or a write that has failed with "no effect".
  * - The state has a hash of all its commands. Once an index is acknowledged or reported
  *   as durable, every such report must have the same hash for it.
- * - Each change of the roster adds or removes one replica.
+ * - Each change of the roster adds or removes one disk.
  * - After the faults have ended, calls succeed and all replicas catch up.
  */
 #include <sqlite3.h>
 #include "replica.h"
+#include "replica/replica.h"
 
 #define KEYS 3
 #define WRITES_MAX 16384
@@ -454,34 +455,39 @@ void bed_start(int hosts, int founders)
 	SIM_AWAIT(bed->creation->done, 5000);
 }
 
-/* Return a bit for each name in @roster. */
-static unsigned int roster_bits(const char *roster)
+/* Return the number of disks that @a lists, and @b does not. */
+static int disks_only_in(const struct roster *a, const struct roster *b)
 {
-	unsigned int bits = 0;
+	int i, n = 0;
 
-	for (; *roster; roster++)
-		if (*roster == 'n')
-			bits |= 1 << (roster[1] - '0');
-	return bits;
+	for (i = 0; i < a->size; i++)
+		if (a->disk_id[i] &&
+		    !roster_lists(b, a->name[i], a->disk_id[i]))
+			n++;
+	return n;
 }
 
 static void check_rosters(void)
 {
 	sqlite3 *db = sim_db_inspect(sim_node(0), DB_PATH);
-	unsigned int old = 0, new;
+	struct roster old = {}, new;
 	int64_t term = 0;
 	sqlite3_stmt *row;
+	struct rbuf data;
+	int changes;
 
 	SIM_CHECK(!sqlite3_prepare_v2(
 		db, "SELECT data, term FROM log WHERE kind = 2", -1, &row,
 		NULL));
 	for (; sqlite3_step(row) == SQLITE_ROW; old = new) {
-		new = roster_bits(sqlite3_column_blob(row, 0));
+		data = db_blob(row, 0);
+		roster_get(&data, &new);
+		SIM_CHECK(rbuf_done(&data));
+		changes = disks_only_in(&old, &new) + disks_only_in(&new, &old);
 		/* A forced store begins a term with a roster of one. */
-		if (term == sqlite3_column_int64(row, 1) &&
-		    __builtin_popcount(old ^ new) > 1)
-			sim_fail("the roster has changed from %x to %x", old,
-				 new);
+		if (term == sqlite3_column_int64(row, 1) && changes > 1)
+			sim_fail("from %s to %s, %d disks have changed at once",
+				 old.text, new.text, changes);
 		term = sqlite3_column_int64(row, 1);
 	}
 	sqlite3_finalize(row);
@@ -509,28 +515,61 @@ void bed_finish(void)
 
 /* ---- random tests ---- */
 
-static bool has_log(struct sim_node *node)
-{
-	sqlite3 *db = sim_db_inspect(node, DB_PATH);
-	sqlite3_stmt *row = NULL;
-	bool has =
-		db &&
-		!sqlite3_prepare_v2(db, "SELECT 1 FROM log", -1, &row, NULL) &&
-		sqlite3_step(row) == SQLITE_ROW;
+/**
+ * struct summary - what the mounted disk of a host has synchronized
+ * @disk_id: its id, or 0 if it has no database
+ * @has_log: it has an entry
+ * @roster: its roster
+ */
+struct summary {
+	uint64_t disk_id;
+	bool has_log;
+	struct roster roster;
+};
 
+static struct summary inspect(int host)
+{
+	static const char sql[] = "SELECT disk_id, roster, EXISTS (SELECT 1 "
+				  "FROM log) FROM replica";
+	sqlite3 *db = sim_db_inspect(sim_node(host), DB_PATH);
+	struct summary summary = {};
+	sqlite3_stmt *row = NULL;
+	struct rbuf roster;
+
+	if (db && !sqlite3_prepare_v2(db, sql, -1, &row, NULL) &&
+	    sqlite3_step(row) == SQLITE_ROW) {
+		summary.disk_id = sqlite3_column_int64(row, 0);
+		roster = db_blob(row, 1);
+		roster_get(&roster, &summary.roster);
+		summary.has_log = sqlite3_column_int(row, 2);
+	}
 	sqlite3_finalize(row);
 	sqlite3_close(db);
-	return has;
+	return summary;
 }
 
-/* More wipes would be safe too, but the store would rightly wait for ever. */
+/*
+ * Wipe a disk only if all others have the state and a vote. More wipes would be safe
+ * too, but the store would rightly wait for ever.
+ */
 static bool may_wipe(struct sim_node *node)
 {
-	int i;
+	struct summary disks[HOSTS_MAX];
+	int i, j;
 
 	for (i = 0; i < bed->hosts; i++)
-		if (i != node->index && !has_log(sim_node(i)))
+		disks[i] = inspect(i);
+	for (i = 0; i < bed->hosts; i++) {
+		if (i == node->index)
+			continue;
+		if (!disks[i].has_log)
 			return false;
+		for (j = 0; j < bed->hosts; j++)
+			if (j != node->index &&
+			    !roster_lists(&disks[i].roster, sim_node(j)->name,
+					  disks[j].disk_id))
+				return false;
+	}
 	return true;
 }
 
@@ -552,7 +591,7 @@ static void chaos(int hosts, int founders, unsigned int faults,
 		bed->host[i].proc->restart = true;
 	}
 	/* A request that outlasted all disks would create the store again. */
-	if (wipes == any_disk)
+	if (wipes == any_disk || faults & SIM_REMOUNT)
 		SIM_AWAIT(bed->creation->done, 5000);
 	sim->may_wipe = wipes;
 	bed_load(3);
@@ -584,6 +623,66 @@ SIM_RANDOM(replica, wipes)
 	      SIM_WIPE | SIM_KILL | SIM_PAUSE | SIM_CUT | SIM_XFER, any_disk);
 	sim_recover();
 	sim_run(5000);
+}
+
+/* If @why asks for one of the disks of @host, mount that. Otherwise change nothing. */
+static void mount_wanted_disk(int host, const char *why)
+{
+	struct sim_node *node = sim_node(host);
+	char wanted[64];
+	int i;
+
+	snprintf(wanted, sizeof(wanted), "%s with disk", node->name);
+	if (!strstr(why, wanted))
+		return;
+
+	/* The crash leaves only what inspect() can see. */
+	sim_crash(node);
+	for (i = 0; i < SIM_DISKS; i++) {
+		sim_disk_mount(node, (node->mounted + 1) % SIM_DISKS);
+		snprintf(wanted, sizeof(wanted), "%s with disk %016lx",
+			 node->name, inspect(host).disk_id);
+		if (strstr(why, wanted))
+			break;
+	}
+	sim_boot(node);
+}
+
+/* Do what a waiting store asks of its operator, short of force, until it serves. */
+static void return_disks(void)
+{
+	struct job *job;
+	int round, i;
+
+	for (round = 0; round < 20; round++) {
+		SIM_AWAIT(bed->client->alive, 5000);
+		job = start_read(8000);
+		if (!await(job))
+			return;
+		sim_count("waits for a disk");
+		for (i = 0; i < bed->hosts; i++) {
+			mount_wanted_disk(i, job->text);
+			if (!strstr(job->text, "have no data"))
+				continue;
+			sim_crash(sim_node(i));
+			sim_disk_mount(sim_node(i), 0);
+			sim_boot(sim_node(i));
+		}
+	}
+	sim_fail("the store still waits: %s", job->text);
+}
+
+/* Hosts return with new disks and with earlier ones. No disk is destroyed. */
+SIM_RANDOM(replica, returning_disks)
+{
+	int hosts = sim_one_in(4) ? 5 : 3;
+	int founders = sim_one_in(4) ? 1 + (int)sim_random(hosts) : hosts;
+
+	chaos(hosts, founders, SIM_REMOUNT | SIM_KILL | SIM_CUT | SIM_CRASH,
+	      NULL);
+	sim_recover();
+	return_disks();
+	bed_finish();
 }
 
 /* Start a replica on a database in which the input has changed bytes. */

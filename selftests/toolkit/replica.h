@@ -33,7 +33,7 @@ struct host {
 	struct gsock_replica *replica;
 	bool serves;
 	int error;
-	char why[512];
+	char why[STORE_WHY_MAX];
 	uint64_t durable;
 	int loads;
 	unsigned int stream_ms;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Scripted failures of gsock_replica. The checkers of replica.c apply to all. */
+#include <stdio.h>
 #include "replica.h"
 #include "replica/replica.h"
 
@@ -75,7 +76,9 @@ static void send_forgeries(struct sim_proc *p)
 	put_num(&b, STORE_VOTE, 1);
 	for (i = 0; i < 4; i++)
 		put_num(&b, 0, 8);
-	disk_put(&b, &(struct disk){ .id = 1, .parent = *(uint64_t *)p->arg });
+	disk_put(&b, &(struct disk){ .disk_id = 1,
+				     .id = 1,
+				     .parent = *(uint64_t *)p->arg });
 	dest = (struct kit_dest){ .order = GROUP_ORDER_SAFE };
 	SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
 	sim_run(1000);
@@ -335,6 +338,21 @@ SIM_SCENARIO(replica, founder_without_term)
 	bed_finish();
 }
 
+/* A founder loses its disk before it has the first term. */
+SIM_SCENARIO(replica, founder_is_replaced)
+{
+	int i;
+
+	bed_create(3, 3);
+	for (i = 0; i < 3; i++)
+		host_start(i);
+	SIM_AWAIT(rsm_of(0) && rsm_of(0)->disk.roster.size, 5000);
+	sim_break(P(0), SIM_AT_SYNC, 2);
+	SIM_AWAIT(rsm_serving(rsm_of(1)) && rsm_serving(rsm_of(2)), 5000);
+	host_wipe(0);
+	bed_finish();
+}
+
 /* A replica fails or hangs at one of the steps of a recovery, and never returns. */
 static void fail_in_recovery(bool founding)
 {
@@ -454,6 +472,30 @@ SIM_SCENARIO(replica, foreign_disk)
 	SIM_AWAIT(H(2)->error == -EMEDIUMTYPE, RECOVERY_MS);
 	host_wipe(2);
 	bed_finish();
+}
+
+/* Replica 2 keeps its disk, which the first store lists, through two forced stores. */
+SIM_SCENARIO(replica, foreign_disk_is_listed)
+{
+	int i;
+
+	leave_old_disk();
+	bed->may_forget = true;
+	host_start(2);
+	for (i = 0; i < 2; i++) {
+		expect_wait("force s n2");
+		SIM_CHECK(!await(start_admin(STORE_FORCE, "n2", 5000)));
+		host_wipe(1);
+		host_start(1);
+		SIM_CHECK(!await(start_admin(STORE_ADD, "n1", 5000)));
+		sim_kill(P(1));
+	}
+	sim_kill(P(2));
+	host_start(0);
+	sim_run(100);
+	host_start(2);
+	expect_wait("disks can vote");
+	SIM_CHECK(strstr(H(0)->why, "n2 is foreign; 1 of 3"));
 }
 
 /* Replica 1 is restored from a copy, and replica 2 is out of date. */
@@ -591,6 +633,26 @@ SIM_SCENARIO(replica, concurrent_changes)
 	bed_finish();
 }
 
+/* A voter leaves after a change was proposed, and the new roster has no majority. */
+SIM_SCENARIO(replica, voter_leaves_before_change)
+{
+	int i;
+
+	bed_start(3, 3);
+	sim_run(200);
+	for (i = 0; i < 3; i++)
+		sim_pause(P(i));
+	start_admin(STORE_REMOVE, "n1", 300);
+	sim_run(400);
+	sim_kill(P(2));
+	sim_run(200);
+	sim_resume(P(0));
+	sim_resume(P(1));
+	SIM_AWAIT(rsm_of(0)->disk.roster.size == 2, 5000);
+	expect_wait("n2 is absent; 1 of 2 disks can vote");
+	bed_finish();
+}
+
 /* A change that only one disk has must not be followed by another. */
 SIM_SCENARIO(replica, change_waits_for_last)
 {
@@ -720,6 +782,326 @@ SIM_SCENARIO(replica, majority_of_disks_is_full)
 	for (i = 0; i < 3; i++)
 		SIM_CHECK(await(start_write(20000, 3000)));
 	bed_finish();
+}
+
+/* ---- R11 ---- */
+
+static void restart_with_disk(int i, int number)
+{
+	sim_kill(P(i));
+	sim_disk_mount(sim_node(i), number);
+	host_start(i);
+}
+
+/* The store must wait, and ask for the disk with @disk_id of replica @i. */
+static void expect_wait_for_disk(int i, uint64_t disk_id)
+{
+	char reason[64];
+
+	snprintf(reason, sizeof(reason), "n%d with disk %016lx", i, disk_id);
+	expect_wait(reason);
+}
+
+/* Only replica 0 and the second disk of replica 1 have the last writes. */
+SIM_SCENARIO(replica, earlier_disk_returns)
+{
+	uint64_t second;
+
+	bed_start(3, 3);
+	writes(2);
+	restart_with_disk(1, 1);
+	SIM_AWAIT(H(1)->serves, 5000);
+	second = rsm_of(1)->disk.disk_id;
+	sim_kill(P(2));
+	writes(2);
+
+	kill_all();
+	restart_with_disk(1, 0);
+	host_start(2);
+	expect_wait("n0 is absent; n1 has another disk; 1 of 3");
+	expect_wait_for_disk(1, second);
+
+	/* Either disk ends the wait. With replica 0, the first disk regains its vote. */
+	if (sim->seed % 2)
+		restart_with_disk(1, 1);
+	else
+		host_start(0);
+	SIM_AWAIT(H(1)->serves, RECOVERY_MS);
+	sim_kill(P(0));
+	writes(1);
+	bed_finish();
+}
+
+/*
+ * Replica 2 hangs, so the old disk of replica 1 cannot be removed durably. Together
+ * with replica 2, that disk is still a majority, and must not miss a write.
+ */
+SIM_SCENARIO(replica, new_disk_waits_for_removal)
+{
+	uint64_t durable;
+
+	bed_start(3, 3);
+	writes(2);
+	sim_run(200);
+	durable = rsm_durable(rsm_of(0));
+	sim_node(2)->sync_min_ms = RECOVERY_MS;
+	restart_with_disk(1, 1);
+	SIM_AWAIT(roster_voters(&rsm_of(0)->disk.roster) == 2, RECOVERY_MS);
+	SIM_CHECK(await(start_write(0, 2000)) == -ETIMEDOUT);
+	SIM_CHECK(rsm_durable(rsm_of(0)) == durable);
+
+	kill_all();
+	sim_node(2)->sync_min_ms = 0;
+	sim_crash(sim_node(2));
+	sim_boot(sim_node(2));
+	restart_with_disk(1, 0);
+	host_start(2);
+	writes(1);
+	bed_finish();
+}
+
+/* The other voter hangs, so replica 0 fills the new disk, but cannot give it a vote. */
+SIM_SCENARIO(replica, unlisted_disk_does_not_count)
+{
+	uint64_t durable;
+
+	bed_start(3, 3);
+	writes(2);
+	sim_run(200);
+	durable = rsm_durable(rsm_of(0));
+	sim_pause(P(2));
+	sim_kill(P(1));
+	sim_run(2 * SILENT_TICKS * TICK_MS);
+	restart_with_disk(1, 1);
+	SIM_AWAIT(rsm_of(1) && rsm_serving(rsm_of(1)), RECOVERY_MS);
+	SIM_CHECK(await(start_write(0, 2000)) == -ETIMEDOUT);
+	SIM_CHECK(rsm_durable(rsm_of(0)) == durable);
+
+	/* The view now has two of the names, but only one of the disks. */
+	sim_kill(P(2));
+	expect_wait("n1 has another disk; n2 is absent; 1 of 3");
+	bed->may_fail = true;
+	SIM_CHECK(!await(start_admin(STORE_FORCE, "n0", 5000)));
+	writes(1);
+}
+
+/* The new disk is known only from its first ACK, after the view that lacks a majority. */
+SIM_SCENARIO(replica, unlisted_disk_closes_term)
+{
+	bed_start(3, 3);
+	writes(2);
+	sim_run(200);
+	restart_with_disk(1, 1);
+	SIM_AWAIT(rsm_of(1) && rsm_of(1)->install, 5000);
+	sim_pause(P(1));
+	sim_kill(P(2));
+	sim_run(200);
+	sim_resume(P(1));
+	expect_wait("force s");
+	bed_finish();
+}
+
+/* All hosts lose power at one of the steps of a replacement. */
+SIM_SCENARIO(replica, replacement_is_interrupted)
+{
+	int victim = sim_random(3), i;
+
+	bed_start(3, 3);
+	bed_load(1);
+	restart_with_disk(1, 1);
+	SIM_AWAIT(rsm_of(1) && rsm_serving(rsm_of(1)), 5000);
+	sim_break(P(victim), SIM_AT_SEND | SIM_AT_SYNC, 1 + sim_random(8));
+	SIM_AWAIT(P(victim)->paused, 5000);
+	for (i = 0; i < 3; i++)
+		sim_crash(sim_node(i));
+	sim_disk_mount(sim_node(1), sim_random(SIM_DISKS));
+	bed_finish();
+
+	SIM_AWAIT(H(1)->serves, RECOVERY_MS);
+	sim_kill(P(0));
+	writes(1);
+}
+
+SIM_SCENARIO(replica, two_of_five_disks_are_replaced)
+{
+	bed_start(5, 5);
+	restart_with_disk(0, 1);
+	restart_with_disk(3, 1);
+	SIM_AWAIT(H(0)->serves && H(3)->serves, RECOVERY_MS);
+	sim_kill(P(1));
+	sim_kill(P(2));
+	writes(1);
+	bed_finish();
+}
+
+/* With one or two replicas, no majority remains that could replace a disk. */
+SIM_SCENARIO(replica, small_store_waits_for_its_disk)
+{
+	int voters = 1 + sim->seed % 2;
+	uint64_t first;
+
+	/* With one voter, replica 1 is a spare. */
+	bed_start(2, voters);
+	writes(2);
+	SIM_AWAIT(rsm_of(1) && rsm_serving(rsm_of(1)), 5000);
+	first = rsm_of(0)->disk.disk_id;
+	restart_with_disk(0, 1);
+	expect_wait_for_disk(0, first);
+	expect_wait("force s n1");
+	restart_with_disk(0, 0);
+	bed_finish();
+}
+
+/* Replica 1 returns from a copy of its files, which lacks writes, as does replica 2. */
+SIM_SCENARIO(replica, copy_is_another_disk)
+{
+	struct sim_disk *copy;
+
+	bed_start(3, 3);
+	copy = sim_disk_copy(sim_node(1));
+	sim_kill(P(2));
+	writes(2);
+	kill_all();
+	sim_disk_replace(sim_node(1), copy);
+	sim_node(1)->files_copied = true;
+	host_start(1);
+	host_start(2);
+	expect_wait("n0 is absent; n1 is copied; 1 of 3");
+	bed_finish();
+}
+
+/* Replica 1 is installed again from an image that was made before the store existed. */
+SIM_SCENARIO(replica, image_has_unused_database)
+{
+	struct sim_disk *image;
+	int i;
+
+	bed_create(3, 3);
+	host_start(1);
+	expect_wait("have no data");
+	image = sim_disk_copy(sim_node(1));
+	for (i = 0; i < 3; i++)
+		host_start(i);
+	writes(1);
+	sim_kill(P(2));
+	writes(2);
+	kill_all();
+	sim_disk_replace(sim_node(1), image);
+	host_start(1);
+	host_start(2);
+	expect_wait("n0 is absent; n1 is empty; 1 of 3");
+	bed_finish();
+}
+
+/* A rolled-back disk is only noticed if the store waits for each listed disk. */
+SIM_SCENARIO(replica, wait_all_counts_disks)
+{
+	restore_copy(GSOCK_REPLICA_WAIT_ALL);
+	restart_with_disk(0, 1);
+	expect_wait("wait for all disks: start n0 with disk");
+	restart_with_disk(0, 0);
+	bed_finish();
+}
+
+/* ---- R12 ---- */
+
+/* Write until the log of replica @i no longer has the entries up to @index. */
+static void compact_beyond(int i, uint64_t index)
+{
+	while (rsm_first(rsm_of(i)) <= index)
+		writes(1);
+}
+
+static void start_with_short_logs(void)
+{
+	int i;
+
+	bed_create(3, 3);
+	for (i = 0; i < 3; i++) {
+		H(i)->config.retain = 8;
+		host_start(i);
+	}
+	writes(2);
+	SIM_AWAIT(H(0)->serves && H(1)->serves && H(2)->serves, 5000);
+}
+
+/* The last warning of replica @i must name a copy whose log ends at @index. */
+static void expect_copy(int i, uint64_t index)
+{
+	const char *dir = strstr(sim_node(i)->warning, "/data/saved-");
+	sqlite3_stmt *row;
+	char path[128];
+	sqlite3 *db;
+
+	SIM_CHECK(dir);
+	snprintf(path, sizeof(path), "%.*s/replica.db", (int)strcspn(dir, "."),
+		 dir);
+	db = sim_db_inspect(sim_node(i), path);
+	SIM_CHECK(db && !sqlite3_prepare_v2(db, "SELECT max(idx) FROM log", -1,
+					    &row, NULL));
+	SIM_CHECK(sqlite3_step(row) == SQLITE_ROW);
+	SIM_CHECK((uint64_t)sqlite3_column_int64(row, 0) == index);
+	sqlite3_finalize(row);
+	sqlite3_close(db);
+}
+
+/* Only replica 0 has logged a write. It may lose power while it makes the copy. */
+SIM_SCENARIO(replica, lacking_entries_are_copied)
+{
+	uint64_t index;
+
+	start_with_short_logs();
+	sim_pause(P(1));
+	sim_pause(P(2));
+	SIM_CHECK(await(start_write(0, 500)) == -ETIMEDOUT);
+	index = rsm_index(rsm_of(0));
+	kill_all();
+	host_start(1);
+	host_start(2);
+	writes(1);
+	if (sim->seed % 2)
+		compact_beyond(1, index);
+
+	host_start(0);
+	SIM_AWAIT(rsm_of(0) && rsm_of(0)->install, 5000);
+	sim_break(P(0), SIM_AT_SYNC | SIM_AT_SYNCED, 1 + sim_random(30));
+	SIM_AWAIT(P(0)->paused || H(0)->serves, 5000);
+	sim_crash(sim_node(0));
+	bed_finish();
+	expect_copy(0, index);
+}
+
+/* A full transfer to a disk that is merely old loses nothing. */
+SIM_SCENARIO(replica, old_disk_is_not_copied)
+{
+	uint64_t index;
+
+	start_with_short_logs();
+	index = rsm_index(rsm_of(2));
+	sim_kill(P(2));
+	compact_beyond(0, index);
+	compact_beyond(1, index);
+	bed_finish();
+	SIM_CHECK(!*sim_node(2)->warning);
+}
+
+/* Like restored_copy_is_detected, but no log reaches back to the forgotten writes. */
+SIM_SCENARIO(replica, forgotten_entries_are_compacted)
+{
+	int i;
+
+	restore_copy(0);
+	bed->may_fail = bed->may_forget = true;
+	kill_all();
+	for (i = 1; i < 3; i++) {
+		H(i)->config.retain = 8;
+		host_start(i);
+	}
+	writes(1);
+	compact_beyond(1, 20);
+	compact_beyond(2, 20);
+	host_start(0);
+	SIM_AWAIT(H(0)->error == -ESTALE, RECOVERY_MS);
 }
 
 /* ---- transfers ---- */
