@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * Rules R3 to R6 of kmod/docs/toolkit.rst, for three replicas.
+ * Rules R3 to R6 and R11 of kmod/docs/toolkit.rst, for three replicas.
  *
  * The group is reduced to its guarantees. All members see one sequence of views, hellos
  * and promises, so these are variables of the group. The calls of a term are a sequence
- * too, of which each replica has committed a prefix. Writes are numbered in the order in
- * which they are sent, so a log is a set of bits. A replica that is cut off is modelled
- * as one that crashes: it returns with a new socket, and has only its disk.
+ * too, of which each replica has committed a prefix. Writes and changes of the roster are
+ * numbered in the order in which they are sent, so a log is a set of bits. So is a roster,
+ * with a bit for each disk. A replica that is cut off is modelled as one that crashes: it
+ * returns with a new socket, and has only its disk.
  *
  * NO_LOSS: a majority that serves in one term has every acknowledged write. A read or
  * write succeeds only then, so no call is lost and no older state is served.
@@ -14,11 +15,13 @@
  * Replicas crash any number of times. The random half of a term is left out: the rules
  * must not depend on it.
  *
- * Options: WIPES, WRITES and TERMS bound the run. FOUNDED starts with a store
- * that exists. FORK lets replicas move between two clusters that each have the group,
- * which is more than the kernel allows; a move takes longer than the second for which a
- * new term waits for its majority. Each NO_* removes a rule. The refusal of an older
- * state matters only within that second, for which NO_CLOSE_IN_MINORITY stands.
+ * Options: WIPES, WRITES, CHANGES (of the roster) and TERMS bound the run. FOUNDED starts
+ * with a store that exists. RETURNS gives replica 1 a second disk, and lets it start with
+ * either, any number of times. FORK lets replicas move between two clusters that each
+ * have the group, which is more than the kernel allows; a move takes longer than the
+ * second for which a new term waits for its majority. Each NO_* removes a rule. The
+ * refusal of an older state matters only within that second, for which
+ * NO_CLOSE_IN_MINORITY stands. With CHANGES, only one replica may have a second disk.
  */
 #ifndef WIPES
 #define WIPES 1
@@ -26,6 +29,10 @@
 #ifndef WRITES
 #define WRITES 2
 #endif
+#ifndef CHANGES
+#define CHANGES 0
+#endif
+#define ENTRIES (WRITES + CHANGES) /* at most 5 */
 #ifndef TERMS
 #define TERMS 3
 #endif
@@ -42,9 +49,11 @@ hidden byte NO_LOSS, SEEN;
 
 typedef Replica {
 	byte phase;
+	byte id; /* of the disk, as a bit */
 	byte promised;
 	byte term;
 	byte log;
+	byte roster;
 	byte vote; /* in this view */
 	bool hello; /* in this view */
 	bit group;
@@ -52,45 +61,63 @@ typedef Replica {
 typedef Group {
 	byte term; /* 0 if closed */
 	byte log;
-	byte voters[WRITES]; /* the replicas that have replied to each write */
+	byte roster; /* at the end of the log; if closed, of the most recent hello */
+	byte confirmed; /* the disks that have the last roster entry of this term */
+	byte voters[ENTRIES]; /* the disks that have replied to each write */
 	bool established;
 }
 
 Replica r[3];
 Group g[2];
-byte acked, writes, wipes;
+#ifdef RETURNS
+Replica away; /* the disk of replica 1 that is not mounted */
+#endif
+byte roster_at[ENTRIES]; /* the roster that is in force after each entry */
+byte changes; /* the entries that change the roster */
+byte acked, entries, wipes;
 bool founded; /* all founders have had a term */
 hidden byte j, k, best, top;
 
 #define G g[r[i].group]
 #define MATE(x) (r[x].phase != DOWN && r[x].group == r[i].group)
 #define COUNT(f) (f(0) + f(1) + f(2))
+#define DISKS(f) (f(0) * r[0].id | f(1) * r[1].id | f(2) * r[2].id)
+#define ANY(x) 1
 #define SYNCED(x) (MATE(x) && r[x].phase >= CLOSED)
 #define SERVES(x) (MATE(x) && r[x].phase == SERVING)
 #define HELLO(x) (MATE(x) && r[x].hello)
 #define HAS_TERM(x) (HELLO(x) && r[x].term > 0)
 #define UNHEARD(x) (MATE(x) && !r[x].hello)
 #define SAME_VOTE(x) (HELLO(x) && r[x].vote == r[i].vote)
-#define SIZE(log) ((log & 1) + (log >> 1 & 1) + (log >> 2 & 1))
+#define SIZE(set) (((set) & 1) + ((set) >> 1 & 1) + ((set) >> 2 & 1) + ((set) >> 3 & 1) + \
+		   ((set) >> 4 & 1))
+#define MAJORITY(disks, roster) (2 * SIZE((disks) & (roster)) > SIZE(roster))
 #define FOUNDING (!HAS_TERM(0) && !HAS_TERM(1) && !HAS_TERM(2))
 
 #ifdef NO_TERM_FIRST
 #define RANK(log, term) (SIZE(log) * 16 + term)
 #else
-#define RANK(log, term) (term * 4 + SIZE(log))
+#define RANK(log, term) (term * 8 + SIZE(log))
 #endif
 #define DISK(x) RANK(r[x].log, r[x].term)
 
-#ifdef NO_EMPTY_ABSTAINS
-#define VOTER(x) HELLO(x)
+/* R11. NO_DISK_ID makes a voter of each name whose disk is not empty. */
+#ifdef NO_DISK_ID
+#define NEW_ID(x, n) (1 << x)
 #else
-#define VOTER(x) (HELLO(x) && (r[x].promised > 0 || FOUNDING))
+#define NEW_ID(x, n) (8 << n)
+#endif
+#if defined(NO_DISK_ID) && !defined(NO_EMPTY_ABSTAINS)
+#define VOTER(x) (HELLO(x) && (FOUNDING || r[x].promised > 0))
+#else
+#define VOTER(x) (HELLO(x) && (FOUNDING || (r[x].id & G.roster) != 0))
 #endif
 #ifdef NO_ALL_FOUND
-#define NEEDED 2
+#define FOUNDERS 2
 #else
-#define NEEDED (FOUNDING -> 3 : 2)
+#define FOUNDERS 3
 #endif
+#define ENOUGH(f) (FOUNDING -> COUNT(f) >= FOUNDERS : MAJORITY(DISKS(f), G.roster))
 
 /* The replicas that stay read all calls before they read why the term ends. */
 inline close() {
@@ -100,14 +127,17 @@ inline close() {
 			r[j].phase = CLOSED;
 			r[j].promised = G.term;
 			r[j].term = G.term;
-			r[j].log = G.log
+			r[j].log = G.log;
+			r[j].roster = G.roster
 		:: else
 		fi
 	}
 	G.term = 0;
 	G.log = 0;
+	G.roster = 0;
+	G.confirmed = 0;
 	G.established = false;
-	for (j : 0 .. WRITES - 1) {
+	for (j : 0 .. ENTRIES - 1) {
 		G.voters[j] = 0
 	}
 	skip
@@ -120,9 +150,10 @@ inline new_view() {
 		:: else
 		fi
 	}
-	skip
+	G.roster = (G.term -> G.roster : 0)
 }
 
+/* A view with two names may lack a majority too, but that is known only later. */
 inline close_minority(at_once) {
 	if
 #ifdef NO_CLOSE_IN_MINORITY
@@ -136,10 +167,14 @@ inline close_minority(at_once) {
 
 inline served() {
 	founded = founded || COUNT(SERVES) == 3;
-	G.established = G.established || COUNT(SERVES) >= 2;
-	PROPERTY(NO_LOSS, COUNT(SERVES) < 2 || !founded || (acked & ~G.log) == 0);
+	G.established = G.established || MAJORITY(DISKS(SERVES), G.roster);
+	PROPERTY(NO_LOSS, !MAJORITY(DISKS(SERVES), G.roster) || !founded ||
+			  (acked & ~G.log) == 0);
 #ifdef SEE_RECOVERED
 	PROPERTY(SEEN, !(COUNT(SERVES) == 2 && acked && wipes && G.term == 3))
+#endif
+#ifdef SEE_REPLACED
+	PROPERTY(SEEN, !(DISKS(SERVES) == 9 && G.roster == 13 && acked && G.term == 2))
 #endif
 }
 
@@ -156,17 +191,31 @@ inline promise(term_) {
 #define V(x) (HELLO(x) -> r[x].vote : 0)
 #define TOP_PROMISE TOP2(TOP2(P(0), P(1)), P(2))
 #define TOP_VOTE TOP2(TOP2(V(0), V(1)), V(2))
-#define MAY_VOTE (r[i].phase == CLOSED && VOTER(i) && COUNT(VOTER) >= NEEDED && \
+#define MAY_VOTE (r[i].phase == CLOSED && VOTER(i) && ENOUGH(VOTER) && \
 		  !(FOUNDING && COUNT(UNHEARD) > 0))
 
-/* R5 */
-inline decide() {
+inline find_best() {
 	best = i;
-#ifndef NO_NEWEST_WINS
 	for (j : 0 .. 2) {
 		best = (HELLO(j) && DISK(j) > DISK(best) -> j : best)
 	}
+	skip
+}
+
+inline say_hello() {
+	r[i].hello = true;
+	find_best();
+	G.roster = r[best].roster
+}
+
+/* R5 */
+inline decide() {
+#ifdef NO_NEWEST_WINS
+	best = i;
+#else
+	find_best();
 #endif
+	G.roster = (FOUNDING -> DISKS(ANY) : r[best].roster);
 	founded = founded && !(FOUNDING && acked == 0);
 	G.term = r[i].vote;
 	G.log = r[best].log;
@@ -183,11 +232,21 @@ inline decide() {
 	close_minority(false)
 }
 
+/* Which majority has the last roster entry does not matter; that saves states. */
+inline confirm(disk) {
+	G.confirmed = G.confirmed | disk;
+	G.confirmed = (MAJORITY(G.confirmed, G.roster) -> G.roster : G.confirmed & G.roster)
+}
+
 inline adopt() {
 	r[i].phase = SERVING;
 	r[i].promised = G.term;
 	r[i].term = G.term;
 	r[i].log = G.log;
+	r[i].roster = G.roster;
+#if CHANGES
+	confirm(r[i].id);
+#endif
 #if defined(NO_ALL_BEGIN) || defined(NO_ALL_FOUND)
 	founded = true;
 #endif
@@ -200,12 +259,13 @@ inline served_elsewhere() {
 		k = (j + 1) % 3;
 		PROPERTY(NO_LOSS, r[j].phase != SERVING || r[k].phase != SERVING ||
 				  r[j].group != r[k].group ||
+				  !MAJORITY(r[j].id | r[k].id, g[r[j].group].roster) ||
 				  (acked & ~g[r[j].group].log) == 0)
 	}
 	skip
 }
 
-/* R1 and R2: commit the next write, and reply. */
+/* R1 and R2: commit the next entry, and reply or acknowledge. */
 inline commit() {
 	k = 0;
 	do
@@ -213,10 +273,52 @@ inline commit() {
 	:: else -> k++
 	od;
 	r[i].log = r[i].log | 1 << k;
-	G.voters[k] = G.voters[k] | (founded -> 1 << i : 0);
-	acked = acked | (SIZE(G.voters[k]) >= 2 -> 1 << k : 0);
+	r[i].roster = roster_at[k];
+	if
+#if CHANGES
+	:: changes >> k & 1 ->
+		confirm((changes & G.log & ~r[i].log -> 0 : r[i].id))
+#endif
+	:: (changes >> k & 1) == 0 ->
+		G.voters[k] = G.voters[k] | (founded -> r[i].id : 0);
+		acked = acked | (MAJORITY(G.voters[k], roster_at[k]) -> 1 << k : 0);
+		G.voters[k] = (acked >> k & 1 -> 0 : G.voters[k])
+	fi;
 	served_elsewhere()
 }
+
+inline send_entry() {
+	G.log = G.log | 1 << entries;
+	roster_at[entries] = G.roster;
+	entries++
+}
+
+/*
+ * R11: replica i serves with a disk that is not listed. Add it if its position is
+ * vacant, and otherwise remove the old disk of its name.
+ */
+#define OTHER(x) (x != i)
+#define OLD_DISK (G.roster & ~DISKS(OTHER))
+#ifdef NO_DURABLE_REMOVAL
+#define SETTLED (G.established)
+#else
+#define SETTLED MAJORITY(G.confirmed, G.roster)
+#endif
+#define MAY_REPLACE (r[i].phase == SERVING && (r[i].id & G.roster) == 0 && founded && \
+		     SETTLED && SIZE(changes) < CHANGES)
+
+inline replace() {
+#ifdef NO_TWO_ENTRIES
+	G.roster = G.roster & ~OLD_DISK | r[i].id;
+#else
+	G.roster = (OLD_DISK -> G.roster & ~OLD_DISK : G.roster | r[i].id);
+#endif
+	G.confirmed = 0;
+	changes = changes | 1 << entries;
+	send_entry()
+}
+
+#define EXCHANGE(field) top = r[i].field; r[i].field = away.field; away.field = top
 
 proctype replica(byte i)
 {
@@ -229,10 +331,21 @@ end:	do
 	}
 #if WIPES
 	:: d_step { r[i].phase == DOWN && r[i].promised && wipes < WIPES ->
+		r[i].id = NEW_ID(i, wipes);
 		wipes++;
 		r[i].promised = 0;
 		r[i].term = 0;
-		r[i].log = 0
+		r[i].log = 0;
+		r[i].roster = 0
+	}
+#endif
+#ifdef RETURNS
+	:: d_step { r[i].phase == DOWN && i == 1 ->
+		EXCHANGE(id);
+		EXCHANGE(promised);
+		EXCHANGE(term);
+		EXCHANGE(log);
+		EXCHANGE(roster)
 	}
 #endif
 #ifdef FORK
@@ -247,6 +360,7 @@ end:	do
 #ifdef NO_CLOSE_AT_BOOTSTRAP
 		G.term = r[i].term;
 		G.log = r[i].log;
+		G.roster = r[i].roster;
 		r[i].phase = (r[i].term -> SERVING : CLOSED)
 #endif
 	}
@@ -264,9 +378,11 @@ end:	do
 		:: else -> adopt()
 		fi
 	}
-	/* The wait of a new term for its majority ends. */
-	:: d_step { r[i].phase == SERVING && COUNT(MATE) < 2 -> close_minority(true) }
-	:: d_step { r[i].phase == CLOSED && !r[i].hello -> r[i].hello = true }
+	/* The wait of a new term for its majority ends, or an ACK names another disk. */
+#ifndef NO_CLOSE_IN_MINORITY
+	:: d_step { r[i].phase == SERVING && !MAJORITY(DISKS(MATE), G.roster) -> close() }
+#endif
+	:: d_step { r[i].phase == CLOSED && !r[i].hello -> say_hello() }
 	:: d_step { MAY_VOTE && (TOP_VOTE == 0 || TOP_VOTE < TOP_PROMISE) &&
 		    TOP_PROMISE < TERMS ->
 		top = TOP_PROMISE + 1;
@@ -277,25 +393,36 @@ end:	do
 		top = TOP_VOTE;
 		promise(top)
 	}
-	:: d_step { r[i].vote && COUNT(SAME_VOTE) >= NEEDED -> decide() }
+	:: d_step { r[i].vote && ENOUGH(SAME_VOTE) -> decide() }
 	:: d_step { r[i].phase == WON -> adopt() }
-	:: d_step { r[i].phase == SERVING && writes < WRITES ->
-		G.log = G.log | 1 << writes;
-		writes++
+	:: d_step { r[i].phase == SERVING && entries - SIZE(changes) < WRITES ->
+		send_entry()
 	}
+#if CHANGES
+	:: d_step { MAY_REPLACE -> replace() }
+#endif
 	:: d_step { r[i].phase == SERVING && r[i].log != G.log -> commit() }
 	od
 }
 
 init {
 	atomic {
+		r[0].id = 1;
+		r[1].id = 2;
+		r[2].id = 4;
+#ifdef RETURNS
+		away.id = NEW_ID(1, WIPES);
+#endif
 #ifdef FOUNDED
 		for (j : 0 .. 2) {
 			r[j].phase = SERVING;
 			r[j].promised = 1;
-			r[j].term = 1
+			r[j].term = 1;
+			r[j].roster = 7
 		}
 		g[0].term = 1;
+		g[0].roster = 7;
+		g[0].confirmed = (CHANGES -> 7 : 0);
 		g[0].established = true;
 		founded = true;
 #endif
