@@ -1,0 +1,104 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# A host of gsock store starts with one disk, then with another, and then with the first
+# again. No acknowledged write may be lost, and no entry may be overwritten in silence.
+set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=selftests/net/lib/store.sh
+. "$(dirname "$0")/lib/store.sh"
+
+kv() { on 3 gsock kv conf "$@"; }
+status() { on 3 gsock store status conf -t 1; }
+# shellcheck disable=SC2016 # The command expands the variable.
+token() { on 3 gsock lock --store conf job -- sh -c 'echo $GSOCK_TOKEN'; }
+
+# disk_of HOST: print the id of the disk that votes for this host.
+disk_of() { status | awk -v name="r$1" '$1 == name && $2 == "voter" { print $6 }'; }
+
+# swap_disks: stop replica 2, and exchange its directory with the one that is put aside.
+swap_disks() {
+	kill_bg replica2
+	mv "$dir/disk2" "$dir/moving" && mv "$dir/aside" "$dir/disk2" &&
+		mv "$dir/moving" "$dir/aside"
+}
+
+setup() {
+	mkdir "$dir/aside" && boot 1 2 3 && create_store && wait_for 30 serving 1 2 3 &&
+		kv put /k old
+}
+check 'three hosts found a store' setup
+
+# ---- an earlier disk returns ----
+
+first_disk=$(disk_of 2)
+second_disk='' last_token=''
+new_disk_votes() {
+	swap_disks && : >"$dir/replica2" && start_replica 2 &&
+		wait_for 30 grep 'serves at' "$dir/replica2" || return
+	second_disk=$(disk_of 2)
+	kill_bg replica3
+	kv put /k new && last_token=$(token)
+}
+check 'an empty disk is filled, and votes without an operator' new_disk_votes
+check 'it has another id' test "$second_disk" != "$first_disk"
+
+# Neither replica 3 nor the first disk has the last write.
+earlier_disk_returns() {
+	kill_bg replica1
+	swap_disks && start_replica 2 && start_replica 3 &&
+		gives 1 'r2 has another disk' kv get /k -t 5
+}
+check 'the first disk returns, and the store does not serve the old value' earlier_disk_returns
+check 'status names the missing disks, and the command to force' \
+	gives 1 "start r1 with disk [0-9a-f]{16}, r2 with disk $second_disk.*store force conf r3" status
+check 'it shows the first disk as a spare' \
+	gives 1 "r2 +voter +missing +- +- +$second_disk.*r2 +spare +waiting .* $first_disk" status
+
+nothing_is_lost() {
+	start_replica 1 && wait_for 30 serving 1 2 3 && gives 0 new kv get /k &&
+		[ "$(token)" -gt "$last_token" ]
+}
+check 'with replica 1, the store has the write, and issues a higher token' nothing_is_lost
+check 'the first disk has its vote again' test "$(disk_of 2)" = "$first_disk"
+
+# ---- a disk has an entry that the store lacks ----
+
+# The other replicas are stopped, and then killed before they read the write.
+write_to_one_disk() {
+	kill -STOP "${pid[replica2]}" "${pid[replica3]}"
+	gives 4 'may or may not' kv put /k unconfirmed -t 1 || return
+	kill_bg replica1 replica2 replica3
+}
+check 'only replica 1 logs a write' write_to_one_disk
+
+compact_log() {
+	local i index retain=4
+	start_replica 2 && start_replica 3 && wait_for 30 serving 2 3 || return
+	index=$(status | awk 'NR == 1 { print $NF }')
+	for i in {1..12}; do kv put /filler "$i" || return; done
+	# Status 5 means that the entries after this index are no longer all in the log.
+	wait_for 10 gives 5 '' on 3 timeout 2 gsock kv conf watch --after "$index"
+}
+check 'the others continue until their logs are compacted' compact_log
+
+copy=''
+saves_a_copy() {
+	start_replica 1 && wait_for 30 serving 1 2 3 || return
+	[[ $(<"$dir/replica1") =~ 'store conf lacks'.*'A copy is in '([^ ]*)\. ]] &&
+		copy=${BASH_REMATCH[1]} && gives 0 new kv get /k
+}
+check 'replica 1 reports that it is overwritten, and names a copy' saves_a_copy
+
+copy_has_the_write() {
+	kill_bg replica1 replica2 replica3
+	[ -d "$copy" ] && mv "$copy" "$dir/copy" && rm -r "$dir/disk1/conf" &&
+		mv "$dir/copy" "$dir/disk1/conf" && start_replica 1 &&
+		wait_for 30 gives 1 'r1 is copied' status &&
+		on 3 gsock store force conf r1 && gives 0 unconfirmed kv get /k
+}
+check 'the copy can be forced, and has the write' copy_has_the_write
+
+check 'all nodes can be removed' nodes_down
+rm -r "$dir"
+finish
