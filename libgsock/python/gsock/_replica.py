@@ -174,7 +174,7 @@ class Replica(Object):
     "gsock" tells what a replica waits for or why it has stopped. `gsock store` manages
     the replicas.
     replica_name: instead of the host name. retain: log entries to keep. wait_all: after
-    an outage, wait for all replicas.
+    an outage, wait for the disks of all voters.
 
     obj is the initial state, and must be the same everywhere. Do not use it afterwards:
     its methods run in a background thread, and a copy replaces it when the state is
