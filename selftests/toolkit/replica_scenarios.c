@@ -832,6 +832,15 @@ SIM_SCENARIO(replica, earlier_disk_returns)
 	bed_finish();
 }
 
+static void pause_at_proposal(struct sim_proc *p, const struct kit_dest *dest,
+			      const void *data, size_t len)
+{
+	bool is_reply = dest->to;
+
+	if (!is_reply && *(const uint8_t *)data == STORE_PROPOSE)
+		sim_break(P(2), SIM_AT_RECV, 1);
+}
+
 /*
  * Replica 2 hangs, so the old disk of replica 1 cannot be removed durably. Together
  * with replica 2, that disk is still a majority, and must not miss a write.
@@ -844,16 +853,14 @@ SIM_SCENARIO(replica, new_disk_waits_for_removal)
 	writes(2);
 	sim_run(200);
 	durable = rsm_durable(rsm_of(0));
-	sim_node(2)->sync_min_ms = RECOVERY_MS;
+	sim->on_send = pause_at_proposal;
 	restart_with_disk(1, 1);
 	SIM_AWAIT(roster_voters(&rsm_of(0)->disk.roster) == 2, RECOVERY_MS);
 	SIM_CHECK(await(start_write(0, 2000)) == -ETIMEDOUT);
 	SIM_CHECK(rsm_durable(rsm_of(0)) == durable);
 
 	kill_all();
-	sim_node(2)->sync_min_ms = 0;
-	sim_crash(sim_node(2));
-	sim_boot(sim_node(2));
+	sim->on_send = NULL;
 	restart_with_disk(1, 0);
 	host_start(2);
 	writes(1);
