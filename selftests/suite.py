@@ -218,7 +218,6 @@ def host_tests():
         make('scale/small', 'scale ONLY=small', 'build/scale/scale'),
         Test('bench-usage', 'selftests/bench/test_usage.sh', 'build/scale/scale'),
         Test('fuzz', f'{fuzz} fuzz', 'fuzz-programs'),
-        make('sim/asan', 'sim-asan', 'build/sim-asan'),
         make('layers', 'layers', 'build/unit/engine.a build/6.12/gsock.ko'),
         Test('install', 'selftests/packaging/install.sh', 'lib tools'),
         Test('gsock-usage', 'selftests/lib/gsock_usage.sh', 'lib tools', quick=True),
@@ -239,6 +238,7 @@ def host_tests():
         make('coverage', 'coverage', ''),
         make('6.1/sparse', 'sparse KERNELS=6.1', 'build/6.1/gsock.ko'),
         make('sim/more-scenarios', 'sim-scenarios SCENARIO_SEEDS=9 FIRST=2', 'build/sim'),
+        make('sim/asan', 'sim-asan', 'build/sim-asan'),
         make('sim/slices', 'sim-slices SEEDS=300 FIRST=20001', 'build/sim-slices'),
         make('sim/big', 'sim-big', 'build/sim'),
         # These test the checkers, with deliberate faults in the engine or in histories.

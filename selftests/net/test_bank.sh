@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
+# check: extended
 # Run the asyncio service tools/examples/bank.py on three nodes, if the guest has Python.
 set -u
 # shellcheck source=selftests/net/lib.sh
