@@ -39,6 +39,14 @@ WARN := -Wall -Wextra $(werror) -std=gnu11
 B := build
 dest = $(DESTDIR)$(PREFIX)
 
+# Neither kbuild nor these rules quote paths. The shell would split one that has a blank,
+# and `make uninstall` would then remove another directory.
+special_characters := ; & | * ? ' " ` $$ < > [ :
+is_unsafe = $(strip $(word 2,x$(1)x) $(foreach c,$(special_characters),$(findstring $(c),$(1))))
+$(foreach path,CURDIR B PREFIX DESTDIR LIBDIR,$(if $(call is_unsafe,$($(path))), \
+	$(error The path "$($(path))" has a blank or a character that is special to the shell; \
+	use another directory)))
+
 # $(call install_man,PAGES): install manual pages, with the date and the release.
 install_man = for f in $(1); do \
 	sed -E 's/^\.TH [^ ]+ [0-9]/& $(shell date -u -d @$(SOURCE_DATE_EPOCH) +%F) "gsock $(VERSION)"/' $$f | \
@@ -60,6 +68,7 @@ uninstall: ## undo install and dkms-install
 	+@$(MAKE) -s install DESTDIR=$(scratch) private_install='$(private_install)'
 	@[ -n '$(DESTDIR)$(private_install)' ] || { tools/packaging/dkms.sh remove && \
 		{ ! command -v systemctl >/dev/null || systemctl -q disable gsock; }; }
+	@[ -e $(dest)/bin/gsockctl ] || echo 'gsockctl is not installed in $(dest); is PREFIX right?' >&2
 	@cd $(scratch) && find . ! -type d | while read -r f; do \
 		[[ $$f != ./etc/* ]] || cmp -s $$f "$(abspath $(DESTDIR))/$$f" || continue; \
 		rm -f "$(abspath $(DESTDIR))/$$f"; \
@@ -67,7 +76,7 @@ uninstall: ## undo install and dkms-install
 	@cd $(scratch) && find . -depth -type d -path '*/gsock*' | while read -r d; do \
 		rmdir "$(abspath $(DESTDIR))/$$d" 2>/dev/null || true; \
 	done
-	@rm -rf $(DESTDIR)$(PYTHONDIR)/gsock
+	@$(if $(PYTHONDIR),rm -rf "$(DESTDIR)$(PYTHONDIR)/gsock")
 	@rm -r $(scratch)
 
 # ---- packages ----

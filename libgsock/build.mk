@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # libgsock, the two libraries of the toolkit, the Python module, and the uapi headers.
-.PHONY: lib install-lib
+.PHONY: lib install-lib install-python
 
 LIB_INC := -Iuapi -Ilibgsock/include
 NL_CFLAGS = $(shell pkg-config --cflags libnl-genl-3.0)
@@ -76,6 +76,10 @@ install-lib: lib
 	install -D -m 644 -t $(dest)/share/ynl/specs uapi/specs/gsock.yaml
 	$(call install_man,libgsock/man/*.[37])
 	install -D -m 644 -t $(dest)/share/gsock/flow $(flow_std)
+	+@$(if $(PYTHONDIR),$(MAKE) --no-print-directory install-python, \
+		echo 'Python is missing, so its module was not installed.' >&2)
+
+install-python:
 	install -D -m 644 -t $(DESTDIR)$(PYTHONDIR)/gsock libgsock/python/gsock/*.py
 	sed -i 's,^LIBDIR = "",LIBDIR = "$(private_libdir)",' $(DESTDIR)$(PYTHONDIR)/gsock/_native.py
 	printf 'Metadata-Version: 2.1\nName: gsock\nVersion: $(VERSION)\n' | \

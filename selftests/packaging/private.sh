@@ -30,6 +30,13 @@ check 'a C program finds the three libraries' example
 check 'Python finds the module, and the module its libraries' \
 	python3 -c 'import gsock; gsock.join, gsock.KV, gsock.Replica'
 
+refuses_blank() {
+	mkdir -p "$tmp/my/data" "$tmp/my src" && cp Makefile "$tmp/my src" &&
+		says 2 'has a blank' make -C "$tmp/my src" uninstall &&
+		says 2 'has a blank' make -n uninstall PREFIX="$tmp/my prefix" && [ -d "$tmp/my/data" ]
+}
+check 'a path with a blank is refused before anything is removed' refuses_blank
+
 uninstall() { private_make uninstall && no grep . <(find "$HOME" ! -type d); }
 check 'make uninstall removes every file' uninstall
 finish
