@@ -118,6 +118,8 @@ $(B)/scale/scale-1024: $(call objects,$(B)/obj/scale-1024,$(scale_src) $(engine_
 	@mkdir -p $(@D)
 	@$(CC) -Wl,--wrap=gpe_alloc $^ -o $@
 # Above 256 nodes, a run needs the engine with wider sets.
+ifneq ($(filter scale,$(MAKECMDGOALS)),)
 scale: $(if $(filter 1,$(shell expr 0$(firstword $(RUN)) \> 256)),$(B)/scale/scale-1024)
+endif
 scale: $(B)/scale/scale ### large simulated clusters; fails 5 % off the baseline; ONLY= KEEP=1 RUN=
 	@ONLY='$(ONLY)' KEEP=$(KEEP) selftests/bench/scale/run.sh $(<D) $(RUN)

@@ -34,6 +34,7 @@ member() {
 received() {
 	[ "$(grep -c "^message [^ ]* [0-9]* total $2/" $log/"$1".log)" -ge "$3" ]
 }
+progress() { echo "  $(grep -c '^message' $log/anna.log) messages so far"; }
 saw_view() { grep -q "^view .*$2" $log/"$1".log; }
 
 echo 'Five members send three files at once; one is killed, and a node is cut off.'
@@ -55,14 +56,19 @@ note 'emil is killed (SIGKILL)'
 # shellcheck disable=SC2154
 kill -9 "$pid_emil"
 wait "$pid_emil" 2>/dev/null
-wait_for 20 received anna 3 4000 || fail "node 3 is too slow"
+for lines in 1000 2000 3000 4000; do
+	wait_for 20 received anna 3 $lines || fail "node 3 is too slow"
+	progress
+done
 note 'node 3 is cut off: its link is down'
 link_cut 3
 wait_for 20 saw_view anna 'left 3/' || fail "no view without node 3"
 wait_for 20 grep -q '^suspended' $log/cleo.log || fail "node 3 is not suspended"
 n1=$(wc -l </root/manual.txt) n2=$(wc -l </root/engine.txt)
+progress
 wait_for 60 received anna 1 "$n1" || fail "the file of node 1 has not arrived"
 wait_for 60 received anna 2 "$n2" || fail "the file of node 2 has not arrived"
+progress
 touch /tmp/all-sent
 for name in anna bert dora; do
 	p=pid_$name

@@ -46,6 +46,7 @@ requirements() {
 			cpio			program cpio
 			xz-utils		program xz
 			libelf-dev		library libelf
+			perl			perl Pod::Usage
 			apt			program apt-get
 			dpkg			program dpkg-deb
 			debian-archive-keyring	file /usr/share/keyrings/debian-archive-keyring.gpg
@@ -79,7 +80,6 @@ requirements() {
 			libcmocka-dev		library cmocka
 			libsodium-dev		library libsodium
 			zlib1g-dev		library zlib
-			perl			perl Term::ANSIColor
 			python3			python ctypes
 			python3-jsonschema	python jsonschema
 			python3-nacl		python nacl
