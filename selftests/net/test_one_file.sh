@@ -186,6 +186,70 @@ registers() {
 }
 check 'the unit of a register server works' registers
 
+# ---- hosts that cannot store epochs ----
+
+read_only() {
+	on "$1" mount --bind /var/lib/gsock /var/lib/gsock &&
+		on "$1" mount -o remount,bind,ro /var/lib/gsock
+}
+reports() { wait_for 30 gives "$2" "$3" on "$1" gsockctl status; }
+force='.*epoch-limit 0'
+
+on 1 systemctl stop gsock-epoch
+check 'status reports that nothing stores epochs' reports 1 1 'gsock-epoch.service is not running'
+on 1 systemctl stop gsock 2>/dev/null
+check 'after a stop, it advises starting the service' reports 1 2 'no bearer.*systemctl start gsock'
+
+power_off 1 2 3
+for i in 1 2 3; do dns $i "${all[@]}"; done
+power_on 1 && on 1 systemctl boot
+power_on 2 && read_only 2 && on 2 systemctl boot
+check 'a host with a read-only disk says so' reports 2 2 "has not stored the latest epoch$force"
+check 'the host that waits for it names that cause' reports 1 2 "waiting for another one to store$force"
+power_on 3 && on 3 systemctl boot
+check 'two working disks form a cluster' wait_for 40 all_in_view 3 1 2 3
+reboot 3 && on 3 systemctl boot
+check 'the view says why a rebooted host stays out' reports 1 1 "db3 .* have stored its epoch$force"
+check 'so does that host' reports 3 2 "waiting for another one to store$force"
+on 2 gsockctl node set epoch-limit 0
+check 'the advised command admits it' wait_for 60 healthy 1 2 3
+
+# A stored epoch in the future has the same effect as a clock that was set back.
+epoch_file=$dir/4/lib/gsock/epoch
+echo 'node set standalone on' >"$dir/4/etc/gsock.conf"
+echo $((($(date +%s) + 86400) * 10 ** 9)) >"$epoch_file"
+power_off 4 && power_on 4 && read_only 4
+check 'a standalone host does not start on a read-only disk' \
+	gives 1 'epoch: Read-only' on 4 systemctl boot
+check 'it grants no lock' gives 71 . on 4 gsock lock -n a -- true
+check 'status says how to force it' reports 4 2 'stored an epoch.*standalone on'
+forced() {
+	on 4 gsockctl node set standalone on && on 4 systemctl start gsock &&
+		on 4 gsock lock -w 10 a -- true
+}
+check 'that command outlasts the next start of the service' forced
+check 'status then warns of falling tokens' reports 4 1 'Fencing tokens could fall'
+
+# Without the tracker, the file is as after a power failure right at the start.
+unstored_start() {
+	power_off 4 && power_on 4 && on 4 gsockctl node set standalone off epoch-limit 1 &&
+		on 4 gsockctl restore && epoch=$(field 4 epoch)
+}
+grows() {
+	local earlier epoch i
+	unstored_start || return
+	for i in 1 2 3; do
+		earlier=$epoch
+		unstored_start && ((epoch > earlier + 2 ** 39)) || return
+	done
+	on 4 systemctl start gsock-epoch && wait_for 10 healthy 4 && [ "$(field 4 epoch)" = "$epoch" ]
+}
+check 'a standalone host stores each epoch before its use, and keeps it' grows
+
+power_off 4 && : >"$epoch_file" && power_on 4 && on 4 systemctl boot 2>/dev/null
+check 'status names an empty epoch file' reports 4 2 '/var/lib/gsock/epoch: contains no epoch'
+on 4 systemctl stop gsock
+
 check 'all nodes can be removed' nodes_down
 rm -r "$dir"
 finish

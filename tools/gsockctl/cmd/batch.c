@@ -371,6 +371,8 @@ static int apply(struct batch *b)
 	if (!ret && b->conf.restore && (has_bearer || b->conf.standalone_line))
 		ret = epoch_restore(&b->cmd, b->ctx) ?:
 			      expel_restore(&b->cmd, b->ctx);
+	if (!ret && b->conf.restore && b->conf.standalone_line)
+		ret = epoch_reserve(&b->cmd, b->ctx);
 	if (!ret)
 		ret = endpoint_count(bearers, ENDPOINT_NEW) == bearers->n ?
 			      apply_offline(b) :

@@ -9,46 +9,59 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
+#include <time.h>
 #include <unistd.h>
 #include "cmd/epoch.h"
 #include "args.h"
 #include "wait.h"
 #include "cmd/expel.h"
 
-#define EPOCH_FILE STATE_DIR "/epoch"
 /*
  * The floor and the limit exceed the stored epoch by these margins. Their difference
  * covers the view changes that add only 1 to the epoch, which never wait for a disk.
  */
 #define FLOOR_MARGIN (1ULL << 40)
 #define LIMIT_MARGIN (1ULL << 39)
+/* The kernel counts later wall clocks as this one. */
+#define WALL_CLOCK_MAX (7ULL << 59)
 
-static int file_error(const struct cmd *cmd, const char *what)
-{
-	return refusal(cmd, EPOCH_FILE ": %s", what);
-}
+/*
+ * "node track" binds this abstract address as a sign of life. Like the node, it belongs
+ * to the network namespace, and it needs no writable file system. Only "status" relies
+ * on it, since any user could bind it.
+ */
+#define TRACKER_NAME "\0gsockctl-node-track"
+#define TRACKER_ADDR_LEN \
+	(offsetof(struct sockaddr_un, sun_path) + sizeof(TRACKER_NAME) - 1)
+static const struct sockaddr_un tracker_addr = { AF_UNIX, TRACKER_NAME };
 
-/* Set *@epoch to the stored epoch, or to 0 if none is. Return 0 or the exit status. */
-static int epoch_load(const struct cmd *cmd, uint64_t *epoch)
+int epoch_read(uint64_t *epoch)
 {
 	char text[32] = "", errbuf[PARSE_ERR_MAX];
 	FILE *f = fopen(EPOCH_FILE, "re");
 
 	*epoch = 0;
 	if (!f)
-		return errno == ENOENT ? 0 : file_error(cmd, strerror(errno));
+		return errno == ENOENT ? 0 : -errno;
 	if (!fgets(text, sizeof(text), f))
 		*text = 0;
 	fclose(f);
 	text[strcspn(text, "\n")] = 0;
-	if (parse_num64(text, 0, INT64_MAX, epoch, errbuf))
-		return file_error(cmd, "contains no epoch; copy it from "
-				       "another node, or delete it");
-	return 0;
+	return parse_num64(text, 0, INT64_MAX, epoch, errbuf) ? -EBADMSG : 0;
+}
+
+const char *epoch_read_error(int err)
+{
+	if (err == -EBADMSG)
+		return "contains no epoch; copy it from another node, or delete it";
+	return strerror(-err);
 }
 
 /* Flush and close @fd, which may be the result of a failed open(). */
@@ -113,15 +126,19 @@ static int node_num_set(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
 
 int epoch_restore(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
-	uint64_t stored, known;
-	int ret = epoch_load(cmd, &stored);
+	uint64_t stored, known, floor;
+	int ret = epoch_read(&stored);
 
-	if (ret || !stored)
-		return ret;
+	if (ret)
+		return refusal(cmd, EPOCH_FILE ": %s", epoch_read_error(ret));
+	if (!stored)
+		return 0;
 
-	/* A node that knows exactly the stored epoch has forgotten nothing. */
+	/* A node whose highest epoch or floor is the stored one has forgotten nothing. */
 	ret = node_num_get(cmd, ctx, GSOCK_A_NODE_MAX_EPOCH, &known);
-	if (ret || known == stored)
+	if (!ret)
+		ret = node_num_get(cmd, ctx, GSOCK_A_NODE_EPOCH_FLOOR, &floor);
+	if (ret || known == stored || floor == stored)
 		return ret;
 
 	if (stored > EPOCH_FLOOR_MAX - FLOOR_MARGIN)
@@ -131,6 +148,31 @@ int epoch_restore(const struct cmd *cmd, struct gsock_ctx *ctx)
 		      stderr);
 	return node_num_set(cmd, ctx, GSOCK_A_NODE_EPOCH_FLOOR,
 			    MIN(stored + FLOOR_MARGIN, EPOCH_FLOOR_MAX));
+}
+
+int epoch_reserve(const struct cmd *cmd, struct gsock_ctx *ctx)
+{
+	uint64_t limit, standalone, known, wall, floor;
+	struct timespec now;
+	int ret = node_num_get(cmd, ctx, GSOCK_A_NODE_EPOCH_LIMIT, &limit);
+
+	if (!ret)
+		ret = node_num_get(cmd, ctx, GSOCK_A_NODE_STANDALONE,
+				   &standalone);
+	if (!ret)
+		ret = node_num_get(cmd, ctx, GSOCK_A_NODE_MAX_EPOCH, &known);
+	if (ret || !limit || standalone)
+		return ret;
+
+	/* The node will number its epoch just above both of these. */
+	clock_gettime(CLOCK_REALTIME, &now);
+	wall = MIN(now.tv_sec * 1000000000ULL + now.tv_nsec, WALL_CLOCK_MAX);
+	floor = MIN(MAX(known, wall), EPOCH_FLOOR_MAX);
+
+	ret = epoch_store(cmd, floor);
+	if (ret)
+		return ret;
+	return node_num_set(cmd, ctx, GSOCK_A_NODE_EPOCH_FLOOR, floor);
 }
 
 /*
@@ -191,6 +233,30 @@ static int track(const struct cmd *cmd, struct gsock_ctx *ctx,
 	return !ret && err < 0 ? errno_error(cmd, err) : ret;
 }
 
+bool epoch_tracker_is_absent(void)
+{
+	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	bool absent;
+
+	if (fd < 0)
+		return false;
+	absent = connect(fd, (const struct sockaddr *)&tracker_addr,
+			 TRACKER_ADDR_LEN) &&
+		 errno == ECONNREFUSED;
+	close(fd);
+	return absent;
+}
+
+/* Bind the tracker's address until this process exits. Tracking works without it. */
+static void announce_tracker(void)
+{
+	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	if (fd >= 0 &&
+	    bind(fd, (const struct sockaddr *)&tracker_addr, TRACKER_ADDR_LEN))
+		close(fd);
+}
+
 int epoch_track(struct cmd *cmd)
 {
 	struct gsock_ctx *ctx;
@@ -205,6 +271,7 @@ int epoch_track(struct cmd *cmd)
 	if (ret) {
 		ret = errno_error(cmd, ret);
 	} else {
+		announce_tracker();
 		ret = track(cmd, ctx, mon);
 		gsock_mon_free(mon);
 	}

@@ -12,9 +12,22 @@
 int epoch_track(struct cmd *cmd);
 /* Set the epoch floor from the stored epoch, if any. Return 0 or the exit status. */
 int epoch_restore(const struct cmd *cmd, struct gsock_ctx *ctx);
+/*
+ * Store the first epoch of a node that is about to become standalone, because such a
+ * node does not wait for its epoch limit. Do nothing if it has no limit, or is already
+ * standalone. Call epoch_restore() first. Return 0 or the exit status.
+ */
+int epoch_reserve(const struct cmd *cmd, struct gsock_ctx *ctx);
+/* Return true if "node track" is known not to run in this network namespace. */
+bool epoch_tracker_is_absent(void);
 
 #define STATE_DIR "/var/lib/gsock"
-/* Replace @path in that directory atomically and durably. Return 0 or the exit status. */
+#define EPOCH_FILE STATE_DIR "/epoch"
+/* Set *@epoch to the stored epoch, or to 0 if none is. Return 0 or -errno. */
+int epoch_read(uint64_t *epoch);
+/* Describe the error @err of epoch_read(). */
+const char *epoch_read_error(int err);
+/* Replace @path in STATE_DIR atomically and durably. Return 0 or the exit status. */
 int state_store(const struct cmd *cmd, const char *path, const char *text);
 
 #endif /* GSOCKCTL_CMD_EPOCH_H */

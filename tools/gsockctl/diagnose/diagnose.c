@@ -2,6 +2,7 @@
 /* Run all checks of "gsockctl status", and explain missing votes that none of them does. */
 #include <string.h>
 #include "diagnose/diagnose.h"
+#include "diagnose/epoch.h"
 #include "diagnose/group.h"
 #include "diagnose/key.h"
 #include "diagnose/node.h"
@@ -145,6 +146,7 @@ void diagnose_run(struct report *r, const struct snapshot *now,
 	    !gsock_rec_num(now->node, GSOCK_A_NODE_QUORUM_BASE))
 		report_lost(r, r->notes);
 	/* Last, because these problems explain no missing vote. */
+	check_stored_epoch(r);
 	check_file(r);
 	check_keys(r);
 }

@@ -10,6 +10,7 @@
 #include "resolve.h"
 #include "versions.h"
 #include "cmd/batch.h"
+#include "cmd/epoch.h"
 #include "cmd/node.h"
 
 #define RETRY_TEXT                                                           \
@@ -83,25 +84,6 @@ static void check_votes_waiting(struct report *r)
 			own, here, view);
 }
 
-/* Report that this node holds back a formation or an admission for its disk. */
-static void check_epoch_stored(struct report *r)
-{
-	/* The largest random offset that the kernel adds to an epoch. */
-	const uint64_t spread = 1 << 24;
-	const struct gsock_rec *node = r->now->node;
-	uint64_t limit = gsock_rec_num(node, GSOCK_A_NODE_EPOCH_LIMIT);
-	uint64_t known = gsock_rec_num(node, GSOCK_A_NODE_MAX_EPOCH);
-
-	if (!limit || !known || known + spread <= limit)
-		return;
-	add_msg(r->problems,
-		"this node has not stored the latest epoch. While a majority "
-		"has not, no cluster forms and no rebooted node joins: check "
-		"gsock-epoch.service and the disk of /var/lib/gsock. To go on, "
-		"although fencing tokens could then fall after a reboot: "
-		"gsockctl node set epoch-limit 0");
-}
-
 /* The last resort is a note, so that it follows the causes. */
 static void report_no_quorum(struct report *r)
 {
@@ -154,7 +136,6 @@ void check_node(struct report *r)
 		add_msg(r->problems, "%s", reason);
 	if (quorate)
 		check_votes_waiting(r);
-	check_epoch_stored(r);
 	if (node_votes_raised(node))
 		add_msg(r->problems,
 			"expected-votes is %u, but %u nodes are configured, "
@@ -313,6 +294,32 @@ void check_incomplete(struct report *r)
 	free(conf);
 }
 
+/*
+ * Advise starting the service on a node that it has configured before. Its epoch limit
+ * remains, and after a mere "gsockctl restore" nothing would raise that.
+ */
+static void report_service_down(struct report *r)
+{
+	struct conf *saved = check_alloc(calloc(1, sizeof(*saved)));
+
+	batch_read_saved(r->now->ctx, saved);
+	if (saved->standalone_line)
+		add_msg(r->problems,
+			"groups are suspended until gsock.service has started "
+			"and stored an epoch: systemctl start gsock, and check "
+			"the disk of " STATE_DIR ". To go on, although fencing "
+			"tokens could then fall after a reboot: gsockctl node "
+			"set standalone on");
+	else
+		add_msg(r->problems,
+			"no bearer: groups are suspended, because gsock.service "
+			"is stopped or has failed: systemctl start gsock. Only "
+			"if this node belongs to no cluster: gsockctl node set "
+			"standalone on");
+	conf_free(saved);
+	free(saved);
+}
+
 void check_no_bearer(struct report *r)
 {
 	bool standalone = gsock_rec_num(r->now->node, GSOCK_A_NODE_STANDALONE);
@@ -334,6 +341,8 @@ void check_no_bearer(struct report *r)
 			"cluster with gsockctl restore. For groups that are "
 			"separate from the cluster's: gsockctl node set "
 			"standalone on");
+	else if (gsock_rec_num(r->now->node, GSOCK_A_NODE_EPOCH_LIMIT))
+		report_service_down(r);
 	else
 		add_msg(r->problems,
 			"no bearer: groups are suspended: gsockctl restore, or "

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "diagnose/peer.h"
+#include "diagnose/epoch.h"
 #include "lookup.h"
 #include "resolve.h"
 #include "runstate.h"
@@ -246,6 +247,15 @@ static void check_not_in_view(struct report *r, const struct gsock_rec *peer,
 		add_msg(r->problems,
 			"node %s at %s is not admitted: with it, the view "
 			"would have no majority of the votes that it expects",
+			text, at);
+		return;
+	}
+	if (admission_may_await_disks(r)) {
+		add_msg(r->problems,
+			"node %s at %s is up, but not in the view. Unless it is "
+			"flapping or misconfigured, it waits until nodes with "
+			"half of the expected votes have stored its "
+			"epoch: " OTHER_DISK_TEXT,
 			text, at);
 		return;
 	}
