@@ -9,6 +9,9 @@
 %param {struct flow_compiler *c} {void *scanner}
 %parse-param {struct flow_syntax **result}
 
+/* Bison counts errors in a variable that nothing reads, of which Clang warns. */
+%initial-action { (void)yynerrs; }
+
 %code top {
 #include "lang/compiler.h"
 
