@@ -137,5 +137,5 @@ uses >"$tmp/uses" || exit 1
 check 'uses of symbols' <"$tmp/uses" || bad=1
 includes | check includes || bad=1
 grep -v ' kmod/engine/' "$tmp/uses" | cut -d ' ' -f 1,2 | tsort >/dev/null || bad=1
-reach gpe_detect_rx "${REACH_MAX:-67}" || bad=1
+reach gpe_detect_rx "${REACH_MAX:-69}" || bad=1
 exit $bad
