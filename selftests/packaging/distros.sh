@@ -41,8 +41,11 @@ installed_packages() { in_root dpkg-query -W; }
 
 # Print what decides how the machine boots, and which services it then starts.
 boot_state() {
-	(cd "$root" && find boot -type f -exec cksum {} + && find . boot -maxdepth 1 -type l -printf '%p %l\n' &&
-		find etc/systemd etc/rc?.d -type l) | sort
+	(
+		cd "$root" || exit
+		find boot -type f -exec cksum {} +
+		find vmlinuz* initrd* boot etc/systemd etc/rc?.d -type l -printf '%p %l\n'
+	) | sort
 }
 
 stops_without_sudo() {
