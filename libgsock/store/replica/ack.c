@@ -179,16 +179,29 @@ int ack_settle(struct rsm *r)
 				r->eager ? EAGER_MS : LAZY_MS);
 	if (err || !r->dirty)
 		return err;
+
 	advance(r);
 	if (r->reported < r->disk.durable) {
 		r->reported = r->disk.durable;
 		if (r->ops->durable)
 			r->ops->durable(r->arg, r->reported);
 		err = calls_poll(r);
+		if (err)
+			return err;
 	}
-	if (!r->saved_durable && r->disk.durable)
-		err = err ?: log_begin(r) ?: log_save(r);
-	return err ?: propose_replacement(r) ?: propose_compaction(r);
+
+	if (!r->saved_durable && r->disk.durable) {
+		err = log_begin(r);
+		if (!err)
+			err = log_save(r);
+		if (err)
+			return err;
+	}
+
+	err = propose_replacement(r);
+	if (err)
+		return err;
+	return propose_compaction(r);
 }
 
 void ack_timer(struct kit_timer *timer)

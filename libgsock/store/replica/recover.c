@@ -162,10 +162,12 @@ static int begin_term(struct rsm *r, uint64_t term, const struct roster *roster)
 	entry.data = rbuf_of(b.data, b.len);
 	r->disk.promised = term;
 	r->disk.copied = false;
-	if (b.failed)
-		err = rsm_nomem(r);
-	else
-		err = log_begin(r) ?: log_append(r, &entry) ?: log_commit(r);
+
+	err = b.failed ? rsm_nomem(r) : log_begin(r);
+	if (!err)
+		err = log_append(r, &entry);
+	if (!err)
+		err = log_commit(r);
 	free(b.data);
 	return err;
 }
