@@ -322,8 +322,8 @@ SIM_SCENARIO(replica, sole_founder_is_wiped)
 	bed_finish();
 }
 
-/* If the other two disks were lost now, the store could be created again. */
-SIM_SCENARIO(replica, founder_without_term)
+/* Create a store of three, whose first founder stops before it has the first term. */
+static void create_with_stuck_founder(void)
 {
 	int i;
 
@@ -334,6 +334,12 @@ SIM_SCENARIO(replica, founder_without_term)
 	/* The first commit is the promise, and the second the term. */
 	sim_break(P(0), SIM_AT_SYNC, 2);
 	SIM_AWAIT(rsm_serving(rsm_of(1)) && rsm_serving(rsm_of(2)), 5000);
+}
+
+/* If the other two disks were lost now, the store could be created again. */
+SIM_SCENARIO(replica, founder_without_term)
+{
+	create_with_stuck_founder();
 	SIM_CHECK(await(start_write(0, 3000)) == -ETIMEDOUT);
 	bed_finish();
 }
@@ -341,14 +347,7 @@ SIM_SCENARIO(replica, founder_without_term)
 /* A founder loses its disk before it has the first term. */
 SIM_SCENARIO(replica, founder_is_replaced)
 {
-	int i;
-
-	bed_create(3, 3);
-	for (i = 0; i < 3; i++)
-		host_start(i);
-	SIM_AWAIT(rsm_of(0) && rsm_of(0)->disk.roster.size, 5000);
-	sim_break(P(0), SIM_AT_SYNC, 2);
-	SIM_AWAIT(rsm_serving(rsm_of(1)) && rsm_serving(rsm_of(2)), 5000);
+	create_with_stuck_founder();
 	host_wipe(0);
 	bed_finish();
 }
