@@ -31,7 +31,7 @@ static struct {
 	[GSK_MAX_STATE_KBYTES] = { "max_state_kbytes", SZ_1G / SZ_1K,
 				   SZ_64M / SZ_1K },
 	[GSK_MAX_STATE_IDLE_MS] = { "max_state_idle_ms", INT_MAX,
-				    3 * GROUP_XFER_ACCEPT_MS },
+				    3 * GROUP_ACCEPT_MS },
 	[GSK_USERNS_BEARERS] = { "userns_bearers", 1, 0 },
 };
 

@@ -21,7 +21,7 @@
 /* A blocked send gets EDEADLK if its own socket stays unread for this long. */
 #define GSK_DEADLOCK_TIME (GROUP_DEADLOCK_MS * HZ / 1000)
 
-#define GSK_XFER_ACCEPT_TIMEOUT (GROUP_XFER_ACCEPT_MS * HZ / 1000)
+#define GSK_XFER_ACCEPT_TIMEOUT (GROUP_ACCEPT_MS * HZ / 1000)
 
 /**
  * struct gsk_sock_opt - socket options, written by socket/sockopt.c
@@ -33,7 +33,7 @@
  * @passcred: add SCM_CREDENTIALS to received messages
  * @xfer_flags: see gpe_ev_join.xfer_flags. This field and the following ones
  *	are constant after bind
- * @hint: group_state.hint
+ * @hint: group_xfer.hint
  * @props: the group properties that bind requests
  * @label: the member's label, from GROUP_LABEL
  *

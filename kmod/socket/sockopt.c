@@ -25,7 +25,7 @@ union gsk_optval {
 	char label[GROUP_LABEL_MAX + 1];
 	struct group_owner owner;
 	struct group_props props;
-	struct group_state state;
+	struct group_xfer state;
 	struct group_status status;
 	struct sockaddr_group addr;
 };
@@ -103,7 +103,7 @@ static_assert(GSK_XFER_ROLES >> 8 == (GPE_XFER_RECEIVE | GPE_XFER_DONATE) &&
 static_assert(GROUP_TYPE_LEN == GPE_TYPE_LEN);
 
 /* Set the role in state transfer or, after bind, its options. The socket is locked. */
-static int gsk_set_state(struct gsk_sock *gsk, const struct group_state *st)
+static int gsk_set_xfer(struct gsk_sock *gsk, const struct group_xfer *st)
 {
 	struct gpe_event ev = { .type = GPE_EV_XFER };
 
@@ -187,8 +187,8 @@ static int gsk_check_optlen(int opt, unsigned int len)
 		return len == sizeof(int) ? 0 : -EINVAL;
 	case GROUP_PROPS:
 		return len == sizeof(struct group_props) ? 0 : -EINVAL;
-	case GROUP_STATE:
-		return len == sizeof(struct group_state) ? 0 : -EINVAL;
+	case GROUP_XFER:
+		return len == sizeof(struct group_xfer) ? 0 : -EINVAL;
 	case GROUP_OWNER:
 		return len == sizeof(struct group_owner) ? 0 : -EINVAL;
 	case GROUP_EVICT:
@@ -224,8 +224,8 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 	lock_sock(sock->sk);
 	if (opt == GROUP_EVENTS)
 		err = gsk_prepare_events(gsk, v.num);
-	if (opt == GROUP_STATE) {
-		err = gsk_set_state(gsk, &v.state);
+	if (opt == GROUP_XFER) {
+		err = gsk_set_xfer(gsk, &v.state);
 	} else if (opt == GROUP_SUSPEND_SIGNAL) {
 		err = gsk_signal_set(gsk, v.num);
 	} else if (!err) {
@@ -243,17 +243,17 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 static u32 gsk_state(const struct gsk_sock *gsk)
 {
 	if (!gsk_is_bound(gsk))
-		return GROUP_ST_UNBOUND;
+		return GROUP_STATUS_UNBOUND;
 	if (gsk->gone)
-		return gpe_is_eviction(gsk->reason) ? GROUP_ST_EVICTED :
-						      GROUP_ST_LEFT;
+		return gpe_is_eviction(gsk->reason) ? GROUP_STATUS_EVICTED :
+						      GROUP_STATUS_LEFT;
 	if (gsk->leaving)
-		return GROUP_ST_LEAVING;
+		return GROUP_STATUS_LEAVING;
 	if (gsk->suspended)
-		return GROUP_ST_SUSPENDED;
+		return GROUP_STATUS_SUSPENDED;
 	if (!gsk->joined)
-		return GROUP_ST_JOINING;
-	return gsk->client ? GROUP_ST_CLIENT : GROUP_ST_JOINED;
+		return GROUP_STATUS_JOINING;
+	return gsk->client ? GROUP_STATUS_CLIENT : GROUP_STATUS_JOINED;
 }
 
 /* Return the value of GROUP_STATUS. Under gn->lock. */
@@ -350,8 +350,8 @@ static int gsk_get_value(const struct gsk_sock *gsk, int opt,
 	case GROUP_LABEL:
 		return strscpy(v->label, gsk->opt.label, sizeof(v->label)) + 1;
 	case GROUP_OWNER:
-		if (gsk_state(gsk) != GROUP_ST_JOINED &&
-		    gsk_state(gsk) != GROUP_ST_CLIENT)
+		if (gsk_state(gsk) != GROUP_STATUS_JOINED &&
+		    gsk_state(gsk) != GROUP_STATUS_CLIENT)
 			return -ENOTCONN;
 		v->owner = (struct group_owner){
 			.uid = from_kuid_munged(ns, KUIDT_INIT(props.perm.uid)),

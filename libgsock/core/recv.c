@@ -300,10 +300,10 @@ static const char *const states[] = {
 };
 
 static const char *const statuses[] = {
-	[GROUP_ST_UNBOUND] = "unbound", [GROUP_ST_JOINING] = "joining",
-	[GROUP_ST_JOINED] = "joined",	[GROUP_ST_SUSPENDED] = "suspended",
-	[GROUP_ST_LEAVING] = "leaving", [GROUP_ST_LEFT] = "left",
-	[GROUP_ST_EVICTED] = "evicted", [GROUP_ST_CLIENT] = "client",
+	[GROUP_STATUS_UNBOUND] = "unbound", [GROUP_STATUS_JOINING] = "joining",
+	[GROUP_STATUS_JOINED] = "joined",	[GROUP_STATUS_SUSPENDED] = "suspended",
+	[GROUP_STATUS_LEAVING] = "leaving", [GROUP_STATUS_LEFT] = "left",
+	[GROUP_STATUS_EVICTED] = "evicted", [GROUP_STATUS_CLIENT] = "client",
 };
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
@@ -359,7 +359,7 @@ const char *gsock_state_name(int state)
 }
 
 /*
- * gsock_status_name() - map GROUP_ST_* to its name
+ * gsock_status_name() - map GROUP_STATUS_* to its name
  */
 const char *gsock_status_name(int status)
 {

@@ -366,13 +366,13 @@ static int join_state(int fd)
 	if (st.error)
 		return -st.error;
 	switch (st.state) {
-	case GROUP_ST_UNBOUND:
+	case GROUP_STATUS_UNBOUND:
 		return -ENOTCONN;
-	case GROUP_ST_JOINING:
+	case GROUP_STATUS_JOINING:
 		return 1;
-	case GROUP_ST_JOINED:
-	case GROUP_ST_CLIENT:
-	case GROUP_ST_SUSPENDED:
+	case GROUP_STATUS_JOINED:
+	case GROUP_STATUS_CLIENT:
+	case GROUP_STATUS_SUSPENDED:
 		return 0;
 	default:
 		return -EPIPE;

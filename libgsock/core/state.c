@@ -36,13 +36,13 @@ static int check_transfer(int fd)
 }
 
 /*
- * gsock_set_state() - set GROUP_STATE
+ * gsock_set_xfer() - set GROUP_XFER
  */
-int gsock_set_state(int fd, const struct group_state *state)
+int gsock_set_xfer(int fd, const struct group_xfer *state)
 {
 	int saved = errno;
 
-	return result(setsockopt(fd, SOL_GROUP, GROUP_STATE, state,
+	return result(setsockopt(fd, SOL_GROUP, GROUP_XFER, state,
 				 sizeof(*state)),
 		      saved);
 }

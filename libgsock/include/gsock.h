@@ -369,7 +369,7 @@ const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
  * the role is missing. -EISCONN: the socket has joined without this role.
  * -EOPNOTSUPP: the socket has the type SOCK_DGRAM.
  */
-int gsock_set_state(int fd, const struct group_state *state);
+int gsock_set_xfer(int fd, const struct group_xfer *state);
 /*
  * Accept the transfer that the oldest GROUP_STATE_DONOR or GROUP_STATE_RECIPIENT
  * event has announced. Never blocks. Return the transfer's descriptor, which is
@@ -384,7 +384,7 @@ int gsock_state_accept(int fd);
  * As the donor, write len bytes as the whole snapshot to the descriptor xfer, and
  * mark the snapshot as complete. Blocks until the recipient has read all but the
  * last MiB. If the recipient does not accept the transfer, even a short snapshot
- * blocks until its deadline: GROUP_XFER_ACCEPT_MS after it has read its event. To
+ * blocks until its deadline: GROUP_ACCEPT_MS after it has read its event. To
  * keep serving meanwhile, call this in a thread or child. -ECONNRESET: the transfer
  * has failed. -EINTR: a signal arrived; close xfer. -EINVAL, also from the next two
  * functions: xfer is a socket that gsock_state_accept() has not returned.
@@ -426,7 +426,7 @@ const char *gsock_reason_name(int reason);
 const char *gsock_resumed_name(int resumed);
 /* Return the name of a GROUP_STATE_* value as a static string, or "unknown". */
 const char *gsock_state_name(int state);
-/* Return the name of a GROUP_ST_* value as a static string, or "unknown". */
+/* Return the name of a GROUP_STATUS_* value as a static string, or "unknown". */
 const char *gsock_status_name(int status);
 /* Return the name of an enum gsock_node_state value as a static string, or "unknown". */
 const char *gsock_node_state_name(int state);

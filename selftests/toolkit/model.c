@@ -251,10 +251,10 @@ static void query(struct sim_proc *p)
 static void discard(struct sim_proc *p)
 {
 	struct user *u = p->arg;
-	struct group_state state = u->config.state;
+	struct group_xfer state = u->config.state;
 
 	state.flags |= GROUP_XFER_DISCARD;
-	if (!kit_set_state(u->sock, &state))
+	if (!kit_set_xfer(u->sock, &state))
 		u->counter = (struct counter){};
 	u->state = 0;
 }

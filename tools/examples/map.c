@@ -114,7 +114,7 @@ static void serve(int fd)
 int main(int argc, char **argv)
 {
 	struct sockaddr_group group = { .sgr_family = AF_GROUP };
-	struct group_state state = { .flags = GROUP_XFER_DONATE };
+	struct group_xfer state = { .flags = GROUP_XFER_DONATE };
 	struct timeval timeout = { .tv_sec = 15 };
 	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0), safe = GROUP_ORDER_SAFE;
 
@@ -122,7 +122,7 @@ int main(int argc, char **argv)
 		errx(2, "usage: map NAME [set KEY VALUE | get KEY]");
 	strncpy(group.sgr_name, argv[1], GROUP_NAME_MAX);
 	if (argc == 2) {
-		if (fd < 0 || gsock_set_state(fd, &state) ||
+		if (fd < 0 || gsock_set_xfer(fd, &state) ||
 		    bind(fd, (void *)&group, sizeof(group)))
 			err(1, "%s", argv[1]);
 		signal(SIGCHLD, SIG_IGN);

@@ -37,11 +37,11 @@
 #define GROUP_TO_MAX		64	 /* entries in GROUP_CMSG_TO */
 #define GROUP_QUERIES_MAX	64	 /* outstanding queries of a socket */
 #define GROUP_RECIPIENTS_MAX	64	 /* concurrent state transfers of a donor */
-#define GROUP_HINT_LEN		24	 /* bytes in group_state.hint */
+#define GROUP_HINT_LEN		24	 /* bytes in group_xfer.hint */
 #define GROUP_TYPE_LEN		16	 /* bytes in group_props.type */
 #define GROUP_DEPARTURES_MAX	1024	 /* unread GROUP_EV_CLIENT_LEFT that are kept */
 #define GROUP_DEADLOCK_MS	2000	 /* time until a send fails with EDEADLK */
-#define GROUP_XFER_ACCEPT_MS	10000	 /* time to accept() a state transfer */
+#define GROUP_ACCEPT_MS	10000	 /* time to accept() a state transfer */
 
 /* sockaddr_group.sgr_kind */
 #define GROUP_ADDR_NAME		0	/* a group; only the name is set */
@@ -70,7 +70,7 @@ struct sockaddr_group {
 #define GROUP_LABEL	8	/* string; set before bind() */
 #define GROUP_IDENTITY	9	/* get: struct group_identity */
 #define GROUP_NODES	10	/* get: struct group_nodes, struct group_node[] */
-#define GROUP_STATE	11	/* set: struct group_state */
+#define GROUP_XFER	11	/* set: struct group_xfer */
 #define GROUP_FLUSH	12	/* set: wait for stability; int: timeout in ms, or -1 */
 #define GROUP_OWNER	13	/* struct group_owner */
 #define GROUP_PASSCRED	14	/* int: receive SCM_CREDENTIALS */
@@ -254,7 +254,7 @@ struct group_event {
 };
 
 /*
- * group_state.flags. These share no bit with any GROUP_STATE_* value, so that
+ * group_xfer.flags. These share no bit with any GROUP_STATE_* value, so that
  * passing such a value by mistake fails with EINVAL.
  */
 #define GROUP_XFER_RECEIVE	0x100	/* request the state after joining */
@@ -267,7 +267,7 @@ struct group_event {
  * Participation in state transfer. After bind(), GROUP_XFER_RECEIVE and
  * GROUP_XFER_DONATE are fixed; the other flags and the hint can be changed.
  */
-struct group_state {
+struct group_xfer {
 	__u32 flags; /* GROUP_XFER_*; 0: no state transfer */
 	__u32	pad;
 	__u8 hint[GROUP_HINT_LEN]; /* opaque; passed on to this member's donor */
@@ -302,17 +302,17 @@ struct group_owner {
 };
 
 /* group_status.state */
-#define GROUP_ST_UNBOUND	0
-#define GROUP_ST_JOINING	1	/* waiting for the first view */
-#define GROUP_ST_JOINED		2
-#define GROUP_ST_SUSPENDED	3	/* the node has no quorum */
-#define GROUP_ST_LEAVING	4	/* shut down, waiting for the final view */
-#define GROUP_ST_LEFT		5	/* the queue can still be read */
-#define GROUP_ST_EVICTED	6	/* the queue can still be read */
-#define GROUP_ST_CLIENT		7	/* connected */
+#define GROUP_STATUS_UNBOUND	0
+#define GROUP_STATUS_JOINING	1	/* waiting for the first view */
+#define GROUP_STATUS_JOINED		2
+#define GROUP_STATUS_SUSPENDED	3	/* the node has no quorum */
+#define GROUP_STATUS_LEAVING	4	/* shut down, waiting for the final view */
+#define GROUP_STATUS_LEFT		5	/* the queue can still be read */
+#define GROUP_STATUS_EVICTED	6	/* the queue can still be read */
+#define GROUP_STATUS_CLIENT		7	/* connected */
 
 struct group_status {
-	__u32	state;			/* GROUP_ST_* */
+	__u32	state;			/* GROUP_STATUS_* */
 	__s32	error;			/* errno with which later calls fail, or 0 */
 	__u32	queued;			/* unread records */
 	__u32	own_bytes;		/* unread own messages, against GROUP_OWN_MAX */

@@ -9,13 +9,13 @@ struct group_diag_req {
 	__u8	sdiag_family;
 	__u8	sdiag_protocol;		/* must be 0 */
 	__u16	pad;			/* must be 0 */
-	__u32	gdiag_states;		/* mask of 1 << GROUP_ST_* */
+	__u32	gdiag_states;		/* mask of 1 << GROUP_STATUS_* */
 };
 
 struct group_diag_msg {
 	__u8	gdiag_family;
 	__u8	gdiag_type;		/* SOCK_SEQPACKET or SOCK_DGRAM */
-	__u8	gdiag_state;		/* GROUP_ST_* */
+	__u8	gdiag_state;		/* GROUP_STATUS_* */
 	__u8	pad;
 	__u32	gdiag_uid;
 	__u32	gdiag_rqueue;		/* group_status.queued_bytes + own_bytes */

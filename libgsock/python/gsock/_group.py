@@ -135,7 +135,7 @@ class Group:
         self._taken_at = 0.0  # when recv() last returned a record
         self._pending: Dict[int, _Pending] = {}  # by query id
         self._query_id = 0
-        self._state = c.State()  # the last value of GROUP_STATE
+        self._state = c.Xfer()  # the last value of GROUP_XFER
 
     def __repr__(self) -> str:
         return f"<gsock.Group {self.name!r} fd={self._io.fd}>"
@@ -150,7 +150,7 @@ class Group:
         """Return the text for ECONNRESET or EPIPE, which each have several causes."""
         status = c.Status()
         c.get_status(self._io.fd, status)
-        if status.state == c.ST_EVICTED:
+        if status.state == c.STATUS_EVICTED:
             return "this socket was evicted as too slow or too large, or by the owner: join again"
         if status.error == errno.ECONNRESET:
             return "the last member has left the group: connect again"
@@ -285,7 +285,7 @@ class Group:
         """
         if not self._state.flags:
             raise ValueError("force, existing, hint and discard require join(state=)")
-        option = c.State.from_buffer_copy(self._state)
+        option = c.Xfer.from_buffer_copy(self._state)
         for flag, on in ((c.XFER_FORCE, force), (c.XFER_EXISTING, existing)):
             if on is not None:
                 option.flags = option.flags | flag if on else option.flags & ~flag
@@ -295,7 +295,7 @@ class Group:
                 raise ValueError(f"the hint has {len(hint)} bytes: use up to {c.HINT_LEN}")
             option.hint[:] = hint.ljust(c.HINT_LEN, b"\0")
         option.flags |= c.XFER_DISCARD if discard else 0
-        self._call(c.set_state, option)
+        self._call(c.set_xfer, option)
         option.flags &= ~c.XFER_DISCARD
         self._state = option
 

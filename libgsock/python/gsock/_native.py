@@ -18,7 +18,7 @@ EV_CLIENT_LEFT = 7
 ALL_EVENTS = 31
 MAJORITY = 1
 JOINED = 1
-ST_EVICTED = 6
+STATUS_EVICTED = 6
 ADDR_ANY = 2
 GAP = 1
 TO_MAX = 64
@@ -117,7 +117,7 @@ class Owner(ctypes.Structure):
     _fields_ = [("uid", c_uint32), ("gid", c_uint32), ("mode", c_uint32)]
 
 
-class State(ctypes.Structure):
+class Xfer(ctypes.Structure):
     _fields_ = [
         ("flags", c_uint32),
         ("pad", c_uint32),
@@ -238,7 +238,7 @@ set_label = _function("set_label", c_int, c_int, c_char_p)
 set_loopback = _function("set_loopback", c_int, c_int, c_int)
 set_suspend_signal = _function("set_suspend_signal", c_int, c_int, c_int)
 set_props = _function("set_props", c_int, c_int, POINTER(Props))
-set_state = _function("set_state", c_int, c_int, POINTER(State))
+set_xfer = _function("set_xfer", c_int, c_int, POINTER(Xfer))
 state_accept = _function("state_accept", c_int, c_int)
 evict = _function("evict", c_int, c_int, POINTER(Address))
 get_identity = _function("get_identity", c_int, c_int, POINTER(Address), POINTER(Identity))
@@ -291,7 +291,7 @@ _TEXTS: Dict[Any, str] = {
     ("gsock_connect", errno.EINVAL): f"invalid group name: {_NAME_RULE}",
     ("gsock_connect", errno.ENAMETOOLONG): f"the group name is too long: {_NAME_RULE}",
     ("gsock_evict", errno.EPERM): "only the owner of the group may evict a member",
-    ("gsock_set_state", errno.EBUSY): "this member has the current state: keep it",
+    ("gsock_set_xfer", errno.EBUSY): "this member has the current state: keep it",
     ("gsock_set_label", errno.EINVAL): f"invalid label: {_LABEL_RULE}",
     ("gsock_set_label", errno.ENAMETOOLONG): f"the label is too long: {_LABEL_RULE}",
     ("gsock_set_props", errno.EINVAL):

@@ -162,7 +162,7 @@ struct kit_sock_ops {
  *	because a member that cannot send would hold the others up
  * @linger: when evicted, stay in the view until kit_close(), for up to a second
  * @props: GROUP_PROPS, without the mode and the type
- * @state: GROUP_STATE, if its flags are not 0
+ * @state: GROUP_XFER, if its flags are not 0
  */
 struct kit_sock_config {
 	const char *group;
@@ -174,7 +174,7 @@ struct kit_sock_config {
 	bool members_write;
 	bool linger;
 	struct group_props props;
-	struct group_state state;
+	struct group_xfer state;
 };
 
 /**
@@ -242,8 +242,8 @@ static inline const char *kit_node_text(uint32_t node, const char *host,
  * nor the owner of the group. -EHOSTUNREACH: there is no such member.
  */
 int kit_evict(struct kit_sock *sock, struct kit_addr member);
-/* Change the flags or the hint of GROUP_STATE. */
-int kit_set_state(struct kit_sock *sock, const struct group_state *state);
+/* Change the flags or the hint of GROUP_XFER. */
+int kit_set_xfer(struct kit_sock *sock, const struct group_xfer *state);
 
 /* Reply to query @id of @to. With @declined, @data may explain why. */
 static inline int kit_reply(struct kit_sock *sock, struct kit_addr to,

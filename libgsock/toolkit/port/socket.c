@@ -416,7 +416,7 @@ static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 	if (!err && config->label)
 		err = gsock_set_label(fd, config->label);
 	if (!err && config->state.flags)
-		err = gsock_set_state(fd, &config->state);
+		err = gsock_set_xfer(fd, &config->state);
 	if (!err)
 		err = s->client ? gsock_connect(fd, config->group) :
 				  join(s, config->group);
@@ -525,7 +525,7 @@ int kit_evict(struct kit_sock *s, struct kit_addr member)
 	return !err || err == -EPERM || err == -EHOSTUNREACH ? err : -EAGAIN;
 }
 
-int kit_set_state(struct kit_sock *s, const struct group_state *state)
+int kit_set_xfer(struct kit_sock *s, const struct group_xfer *state)
 {
-	return gsock_set_state(s->watch.fd, state);
+	return gsock_set_xfer(s->watch.fd, state);
 }

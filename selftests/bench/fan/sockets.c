@@ -130,12 +130,12 @@ static int state_fd;
 
 static void state_join(int flags, unsigned int event)
 {
-	struct group_state state = { .flags = flags };
+	struct group_xfer state = { .flags = flags };
 
 	state_fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
 	set_int(state_fd, SOL_GROUP, GROUP_EVENTS, 0);
-	if (setsockopt(state_fd, SOL_GROUP, GROUP_STATE, &state, sizeof(state)))
-		err(2, "GROUP_STATE");
+	if (setsockopt(state_fd, SOL_GROUP, GROUP_XFER, &state, sizeof(state)))
+		err(2, "GROUP_XFER");
 	group_bind(state_fd, 0);
 	while (group_event(state_fd)->state != event)
 		;

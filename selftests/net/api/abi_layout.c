@@ -53,7 +53,7 @@ SIZE(group_nodes, 16);
 SIZE(group_props, 52);
 AT(group_props, type, 36);
 SIZE(group_owner, 12);
-SIZE(group_state, 32);
+SIZE(group_xfer, 32);
 SIZE(group_query, 16);
 SIZE(group_reply, 16);
 SIZE(group_status, 64);

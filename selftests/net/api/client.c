@@ -119,15 +119,15 @@ TEST(nonblocking_connect)
 
 TEST(client_is_not_a_member)
 {
-	struct group_state state = { .flags = GROUP_XFER_RECEIVE };
+	struct group_xfer state = { .flags = GROUP_XFER_RECEIVE };
 	int member = join("strict"), fd = group_socket();
 
 	EXPECT_EQ(-EISCONN, try_connect(member, "strict"));
-	ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_STATE, &state,
+	ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_XFER, &state,
 				sizeof(state)));
 	EXPECT_EQ(-EINVAL, try_connect(fd, "strict"));
 	state.flags = 0;
-	ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_STATE, &state,
+	ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_XFER, &state,
 				sizeof(state)));
 	ASSERT_EQ(0, try_connect(fd, "strict"));
 	EXPECT_EQ(-EINVAL, try_join(fd, "strict"));

@@ -144,7 +144,7 @@ TEST(victim_is_signalled_before_the_view)
 	EXPECT_EQ(GROUP_REASON_EVICTED, ev.head.reason);
 	EXPECT_EQ(-ECONNRESET, next(victim, &ev, sizeof(ev), NULL));
 	ASSERT_EQ(0, status_of(victim, &st));
-	EXPECT_EQ(GROUP_ST_EVICTED, st.state);
+	EXPECT_EQ(GROUP_STATUS_EVICTED, st.state);
 	EXPECT_EQ(-EHOSTUNREACH, evict(admin, a));
 	EXPECT_EQ(-ENOTCONN, evict(victim, self(heir)));
 	/* The request succeeds although it ends the group, and so the client. */

@@ -87,7 +87,7 @@ TEST(slow_consumer_drops_messages)
 	ASSERT_EQ(0, status_of(b, &st));
 	EXPECT_EQ(18000, read + (int)st.missed);
 	EXPECT_EQ(0, st.queued);
-	EXPECT_EQ(GROUP_ST_JOINED, st.state);
+	EXPECT_EQ(GROUP_STATUS_JOINED, st.state);
 	close(a);
 	close(b);
 }
@@ -121,7 +121,7 @@ static int refused(int type, const char *name)
 
 TEST(unsupported_operations_are_rejected)
 {
-	struct group_state state = { .flags = GROUP_XFER_RECEIVE };
+	struct group_xfer state = { .flags = GROUP_XFER_RECEIVE };
 	int fd = socket(AF_GROUP, SOCK_DGRAM, 0), order = GROUP_ORDER_TOTAL;
 	struct group_props p = { .order = GROUP_ORDER_FIFO }, got;
 	static char text[GROUP_LOSSY_MAX + 1];
@@ -132,7 +132,7 @@ TEST(unsupported_operations_are_rejected)
 	EXPECT_EQ(EINVAL, errno);
 	EXPECT_EQ(-EINVAL, set_int(fd, GROUP_ORDER, order));
 	EXPECT_EQ(-EOPNOTSUPP, set_int(fd, GROUP_EVENTS, stable));
-	EXPECT_EQ(-1, setsockopt(fd, SOL_GROUP, GROUP_STATE, &state,
+	EXPECT_EQ(-1, setsockopt(fd, SOL_GROUP, GROUP_XFER, &state,
 				 sizeof(state)));
 	EXPECT_EQ(EOPNOTSUPP, errno);
 	close(fd);
@@ -169,7 +169,7 @@ TEST(lossy_order_in_a_seqpacket_group)
 	for (i = 0; i < 3000; i++)
 		ASSERT_EQ(1000, send(a, text, 1000, 0));
 	ASSERT_EQ(0, status_of(b, &st));
-	EXPECT_EQ(GROUP_ST_JOINED, st.state);
+	EXPECT_EQ(GROUP_STATUS_JOINED, st.state);
 	EXPECT_EQ(3000, st.missed);
 	EXPECT_EQ(n, drain(b));
 	ASSERT_EQ(1000, send(a, text, 1000, 0));

@@ -132,7 +132,7 @@ TEST_F(diag, describes_sockets_as_they_describe_themselves)
 	ASSERT_EQ(1, dump(ALL));
 	ASSERT_NE(NULL, entry_of(unbound));
 	EXPECT_EQ(SOCK_DGRAM, list[0].msg.gdiag_type);
-	EXPECT_EQ(GROUP_ST_UNBOUND, list[0].msg.gdiag_state);
+	EXPECT_EQ(GROUP_STATUS_UNBOUND, list[0].msg.gdiag_state);
 	EXPECT_EQ(0, list[0].attrs);
 	a = join("diag");
 	b = join("diag");
@@ -140,7 +140,7 @@ TEST_F(diag, describes_sockets_as_they_describe_themselves)
 	drain(b);
 	ASSERT_EQ(5, send(a, "hello", 5, 0));
 	ASSERT_TRUE(wait_for(b, POLLIN));
-	ASSERT_EQ(2, dump(1 << GROUP_ST_JOINED));
+	ASSERT_EQ(2, dump(1 << GROUP_STATUS_JOINED));
 	e = entry_of(b);
 	ASSERT_NE(NULL, e);
 	EXPECT_EQ(AF_GROUP, e->msg.gdiag_family);

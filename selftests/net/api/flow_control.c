@@ -388,7 +388,7 @@ TEST(receive_buffer_can_be_changed_later)
 	ASSERT_EQ(1, next(fd, &c, 1, NULL));
 	ASSERT_EQ(0, status_of(fd, &st));
 	EXPECT_EQ(GROUP_MSG_MAX + 4096, st.limit_bytes);
-	EXPECT_EQ(GROUP_ST_JOINED, st.state);
+	EXPECT_EQ(GROUP_STATUS_JOINED, st.state);
 	EXPECT_EQ(after - 1, drain(fd));
 	ASSERT_TRUE(wait_for(from, POLLOUT) & POLLOUT);
 	EXPECT_GT(2 * before, fill(from, 1));
@@ -432,7 +432,7 @@ TEST(options_can_change_while_a_thread_reads)
 	pthread_join(t, NULL);
 	drain(fd);
 	ASSERT_EQ(0, status_of(fd, &st));
-	EXPECT_EQ(GROUP_ST_JOINED, st.state);
+	EXPECT_EQ(GROUP_STATUS_JOINED, st.state);
 	EXPECT_GT(3, st.queued);
 	close(fd);
 }
@@ -618,12 +618,12 @@ TEST_F(many, member_with_too_many_unread_views_is_evicted)
 		close(one);
 		if (i == 300) {
 			ASSERT_EQ(0, status_of(slow, &st));
-			EXPECT_EQ(GROUP_ST_JOINED, st.state);
+			EXPECT_EQ(GROUP_STATUS_JOINED, st.state);
 		}
 	}
 	EXPECT_TRUE(wait_for(slow, POLLHUP) & POLLERR);
 	ASSERT_EQ(0, status_of(slow, &st));
-	EXPECT_EQ(GROUP_ST_EVICTED, st.state);
+	EXPECT_EQ(GROUP_STATUS_EVICTED, st.state);
 	EXPECT_EQ(ECONNRESET, st.error);
 	/* The queued records are read first, then GROUP_EV_EVICTED, then the error. */
 	EXPECT_LT(800, drain(slow));

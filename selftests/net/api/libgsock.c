@@ -246,7 +246,7 @@ TEST_F(two, options_status_and_leave)
 	ASSERT_EQ(next(self->b, self->rx), GSOCK_MESSAGE);
 	EXPECT_EQ(gsock_recv(self->a, self->rx, MSG_DONTWAIT), -EAGAIN);
 	ASSERT_EQ(gsock_get_status(self->a, &st), 0);
-	EXPECT_EQ(st.state, GROUP_ST_JOINED);
+	EXPECT_EQ(st.state, GROUP_STATUS_JOINED);
 	EXPECT_EQ(st.sent, 1);
 	errno = 0;
 	EXPECT_EQ(gsock_join(self->a, "other"), -EINVAL);
@@ -319,7 +319,7 @@ TEST(constants_have_names)
 	EXPECT_STREQ(gsock_order_name(6), "unknown");
 	EXPECT_STREQ(gsock_order_name(-1), "unknown");
 	EXPECT_STREQ(gsock_reason_name(GROUP_REASON_NODE_DOWN), "node down");
-	EXPECT_STREQ(gsock_status_name(GROUP_ST_EVICTED), "evicted");
+	EXPECT_STREQ(gsock_status_name(GROUP_STATUS_EVICTED), "evicted");
 	EXPECT_STREQ(gsock_state_name(GROUP_STATE_RECIPIENT), "recipient");
 	EXPECT_STREQ(gsock_state_name(GROUP_STATE_CONFLICT), "conflict");
 	EXPECT_STREQ(gsock_state_name(0), "unknown");

@@ -58,7 +58,7 @@ static int refuse(const char *hook)
 
 TEST(each_hook_can_deny)
 {
-	struct group_state st = { .flags = GROUP_XFER_DONATE };
+	struct group_xfer st = { .flags = GROUP_XFER_DONATE };
 	struct sockaddr_group addr = addr_of("lsm");
 	int a, b = group_socket(), client = group_socket(), conn;
 	socklen_t len = sizeof(addr);
@@ -71,7 +71,7 @@ TEST(each_hook_can_deny)
 	ASSERT_NE(NULL, btf);
 	HOOKED("create", a = group_socket());
 	HOOKED("setsockopt",
-	       setsockopt(a, SOL_GROUP, GROUP_STATE, &st, sizeof(st)));
+	       setsockopt(a, SOL_GROUP, GROUP_XFER, &st, sizeof(st)));
 	HOOKED("getsockopt", status_of(a, &status));
 	HOOKED("bind", try_join(a, "lsm"));
 	HOOKED("recvmsg", recv(a, &ev, sizeof(ev), 0));
@@ -83,7 +83,7 @@ TEST(each_hook_can_deny)
 	EXPECT_EQ(0, drain(a));
 
 	/* The sockets of a state transfer are subject to the hooks as well. */
-	setsockopt(b, SOL_GROUP, GROUP_STATE, &st, sizeof(st));
+	setsockopt(b, SOL_GROUP, GROUP_XFER, &st, sizeof(st));
 	ASSERT_EQ(0, try_join(b, "lsm"));
 	ASSERT_LT(0, next(b, &ev, sizeof(ev), NULL));
 	HOOKED("accept", conn = accept(b, NULL, NULL));

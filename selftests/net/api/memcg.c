@@ -176,7 +176,7 @@ TEST_F(charge, blocked_senders_are_charged)
 /* Members are charged for the state_bytes buffer. A client must not get that buffer. */
 TEST_F(charge, client_queue_is_limited_to_twice_rcvbuf)
 {
-	struct group_state state = { .flags = GROUP_XFER_DONATE };
+	struct group_xfer state = { .flags = GROUP_XFER_DONATE };
 	struct group_props p = { .state_bytes = 64 * MB };
 	struct sockaddr_group to = addr_of("client");
 	int fd = group_socket(), client = group_socket(), i;
@@ -184,7 +184,7 @@ TEST_F(charge, client_queue_is_limited_to_twice_rcvbuf)
 	struct group_status st;
 
 	ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p)));
-	ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_STATE, &state,
+	ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_XFER, &state,
 				sizeof(state)));
 	ASSERT_EQ(0, try_join(fd, "client"));
 	ASSERT_TRUE(wait_for(fd, POLLIN) & POLLIN);
@@ -315,13 +315,13 @@ TEST_F(charge, member_in_a_full_cgroup_is_evicted_and_not_killed)
 	ASSERT_EQ(0, enter(NULL));
 	snprintf(max, sizeof(max), "%ld", used("a") + MB / 8);
 	ASSERT_EQ(0, put_file(path_of("a", "memory.max"), max));
-	for (i = 0; i < 70 && st.state != GROUP_ST_EVICTED; i++) {
+	for (i = 0; i < 70 && st.state != GROUP_STATUS_EVICTED; i++) {
 		churn("full", 1);
 		/* Keep each charge small: the worker recomputes charges after 100 ms. */
 		poll(&(struct pollfd){ .fd = fd }, 1, 150);
 		status_of(fd, &st);
 	}
-	EXPECT_EQ(GROUP_ST_EVICTED, st.state);
+	EXPECT_EQ(GROUP_STATUS_EVICTED, st.state);
 	EXPECT_EQ(0, read_stat("a", "memory.events",
 			       "low %*d high %*d max %*d oom %ld"));
 }

@@ -95,7 +95,7 @@ TEST_F(cg, bind_without_memory_changes_nothing)
 	EXPECT_EQ(-ENOMEM, try_join(fd[n], "bind0"));
 	/* The failed bind() left no address, member or group behind. */
 	ASSERT_EQ(0, status_of(fd[n], &st));
-	EXPECT_EQ(GROUP_ST_UNBOUND, st.state);
+	EXPECT_EQ(GROUP_STATUS_UNBOUND, st.state);
 	EXPECT_EQ(-1, send(fd[n], "x", 1, 0));
 	EXPECT_EQ(ENOTCONN, errno);
 	/* Other members are unaffected, and the bind() succeeds once memory is freed. */

@@ -159,10 +159,10 @@ static bool evicted_soon(int fd)
 	uint64_t end = now_ms() + DEADLINE_MS;
 	struct group_status st;
 
-	while (!status_of(fd, &st) && (st.state != GROUP_ST_EVICTED || st.queued) &&
+	while (!status_of(fd, &st) && (st.state != GROUP_STATUS_EVICTED || st.queued) &&
 	       now_ms() < end)
 		poll(NULL, 0, 20);
-	return st.state == GROUP_ST_EVICTED && !st.queued;
+	return st.state == GROUP_STATUS_EVICTED && !st.queued;
 }
 
 /* Alice leaves 500 member lists of Bob's group unread, which take 4 MB. */

@@ -87,9 +87,9 @@ TEST(evicted_member_does_not_block_senders)
 	int a = join_small("evicted", 1000), b = join_small("evicted", 1000), i;
 
 	ASSERT_EQ(0, set_int(a, GROUP_EVENTS, 15));
-	for (i = 0; i < 500 && state_of(a) != GROUP_ST_EVICTED; i++)
+	for (i = 0; i < 500 && state_of(a) != GROUP_STATUS_EVICTED; i++)
 		close(join_small("evicted", 1000));
-	ASSERT_EQ(GROUP_ST_EVICTED, state_of(a));
+	ASSERT_EQ(GROUP_STATUS_EVICTED, state_of(a));
 	EXPECT_EQ(100, send_and_drain(b, 100, 1000));
 	close(a);
 	close(b);
@@ -132,7 +132,7 @@ TEST(unsubscribed_views_are_coalesced)
 		}
 	}
 	ASSERT_EQ(0, status_of(a, &st));
-	EXPECT_NE(GROUP_ST_EVICTED, st.state);
+	EXPECT_NE(GROUP_STATUS_EVICTED, st.state);
 	EXPECT_EQ(RUNS + (RUNS + 1) / 2, st.queued);
 	for (i = 0; i < RUNS; i++) {
 		EXPECT_TRUE(i % 2 || seq[i] == view_seq(a));
@@ -157,12 +157,12 @@ TEST(member_that_only_peeks_is_evicted)
 	int a = join_slow_ms("peek"), b = join_slow_ms("peek");
 	uint64_t end = now_ms() + DEADLINE_MS;
 
-	while (state_of(a) != GROUP_ST_EVICTED && now_ms() < end) {
+	while (state_of(a) != GROUP_STATUS_EVICTED && now_ms() < end) {
 		fill(b, 10000);
 		drain(b);
 		ASSERT_EQ(10000, recv(a, buf, sizeof(buf), MSG_PEEK));
 	}
-	ASSERT_EQ(GROUP_ST_EVICTED, state_of(a));
+	ASSERT_EQ(GROUP_STATUS_EVICTED, state_of(a));
 	EXPECT_EQ(10000, recv(a, buf, sizeof(buf), MSG_PEEK));
 	EXPECT_EQ(300, send_and_drain(b, 300, 10000));
 	close(a);
@@ -188,7 +188,7 @@ TEST(member_with_descriptor_in_flight_is_evicted)
 	EXPECT_EQ(300, send_and_drain(b, 300, 10000));
 	ASSERT_EQ(1, recvmsg(pair[1], &m, 0));
 	memcpy(&a, CMSG_DATA(&c.align), sizeof(a));
-	EXPECT_EQ(GROUP_ST_EVICTED, state_of(a));
+	EXPECT_EQ(GROUP_STATUS_EVICTED, state_of(a));
 	close(pair[0]);
 	close(pair[1]);
 	close(a);

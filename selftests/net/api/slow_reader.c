@@ -83,13 +83,13 @@ static bool is_evicted(const struct consumer *c)
 	struct group_status st = {};
 
 	status_of(c->fd, &st);
-	return st.state == GROUP_ST_EVICTED;
+	return st.state == GROUP_STATUS_EVICTED;
 }
 
 /* Join with a receive buffer in which the client's node gets credit for 60 messages. */
 static int start(struct consumer *c, const char *name)
 {
-	struct group_state state = { .flags = GROUP_XFER_DONATE };
+	struct group_xfer state = { .flags = GROUP_XFER_DONATE };
 	struct group_props props = { .msg_max = 1, .slow_ms = SLOW_MS };
 	struct group_event ev;
 	int rcvbuf = 32000;
@@ -100,7 +100,7 @@ static int start(struct consumer *c, const char *name)
 	setsockopt(c->fd, SOL_SOCKET, SO_RCVBUF, &rcvbuf, sizeof(rcvbuf));
 	setsockopt(c->fd, SOL_GROUP, GROUP_PROPS, &props, sizeof(props));
 	if (c->replica)
-		setsockopt(c->fd, SOL_GROUP, GROUP_STATE, &state,
+		setsockopt(c->fd, SOL_GROUP, GROUP_XFER, &state,
 			   sizeof(state));
 	if (try_join(c->fd, name) || !wait_for(c->fd, POLLOUT) ||
 	    (c->replica && next(c->fd, &ev, sizeof(ev), NULL) < 0))

@@ -159,7 +159,7 @@ TEST(calls_before_bind_fail)
 	EXPECT_EQ(-1, shutdown(fd, SHUT_WR));
 	EXPECT_EQ(ENOTCONN, errno);
 	EXPECT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_STATUS, &st, &len));
-	EXPECT_EQ(GROUP_ST_UNBOUND, st.state);
+	EXPECT_EQ(GROUP_STATUS_UNBOUND, st.state);
 	len = sizeof(view);
 	EXPECT_EQ(-1, getsockopt(fd, SOL_GROUP, GROUP_VIEW, view, &len));
 	EXPECT_EQ(ENOTCONN, errno);
@@ -200,9 +200,9 @@ TEST(options_reject_invalid_values)
 
 static int set_xfer_flags(int fd, unsigned int flags)
 {
-	struct group_state st = { .flags = flags };
+	struct group_xfer st = { .flags = flags };
 
-	return setsockopt(fd, SOL_GROUP, GROUP_STATE, &st, sizeof(st)) ? -errno : 0;
+	return setsockopt(fd, SOL_GROUP, GROUP_XFER, &st, sizeof(st)) ? -errno : 0;
 }
 
 /* A GROUP_STATE_* value that is mistaken for a flag must not select a role. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The option GROUP_STATE and the events of a bootstrap, on one node.
+ * The option GROUP_XFER and the events of a bootstrap, on one node.
  * test_bootstrap.sh covers partitions and restarts.
  */
 #define _GNU_SOURCE
@@ -19,10 +19,10 @@ static struct {
 
 static int set_state(int fd, unsigned int flags, const char *hint)
 {
-	struct group_state st = { .flags = flags };
+	struct group_xfer st = { .flags = flags };
 
 	memcpy(st.hint, hint, strlen(hint));
-	return setsockopt(fd, SOL_GROUP, GROUP_STATE, &st, sizeof(st)) ?
+	return setsockopt(fd, SOL_GROUP, GROUP_XFER, &st, sizeof(st)) ?
 		       -errno :
 		       0;
 }
@@ -223,7 +223,7 @@ TEST(reader_that_does_not_read_blocks_nobody)
 		}
 		ASSERT_TRUE(wait_for(r, POLLHUP));
 		status_of(r, &st);
-		EXPECT_EQ(GROUP_ST_EVICTED, st.state);
+		EXPECT_EQ(GROUP_STATUS_EVICTED, st.state);
 		/* The queue has stopped growing at twice its limit. */
 		EXPECT_GE(2 * st.limit_bytes / sizeof(block) + 2, drain(r));
 		close(r);

@@ -102,7 +102,7 @@ TEST(negative_reply_precedes_econnreset)
 	ASSERT_EQ(1, recv(member, &a, sizeof(a), 0));
 	close(member);
 	ASSERT_TRUE(wait_for(fd, 0) & POLLHUP);
-	ASSERT_EQ(GROUP_ST_LEFT, state_of(fd));
+	ASSERT_EQ(GROUP_STATUS_LEFT, state_of(fd));
 	ASSERT_EQ(1, recvmmsg(fd, &m, 1, MSG_DONTWAIT, NULL));
 	EXPECT_EQ(0, m.msg_len);
 	EXPECT_TRUE(m.msg_hdr.msg_flags & MSG_EOR);
@@ -147,8 +147,8 @@ TEST(slow_consumer_is_evicted)
 	ASSERT_EQ(1, recv(fd, text, sizeof(text), 0));
 	for (i = 0; i < 100; i++)
 		ASSERT_EQ(10000, send(fd, text, sizeof(text), 0));
-	EXPECT_EQ(GROUP_ST_EVICTED, state_of(slow));
-	EXPECT_EQ(GROUP_ST_JOINED, state_of(fd));
+	EXPECT_EQ(GROUP_STATUS_EVICTED, state_of(slow));
+	EXPECT_EQ(GROUP_STATUS_JOINED, state_of(fd));
 	close(slow);
 	close(fd);
 }
@@ -209,9 +209,9 @@ TEST(queue_is_read_before_the_error)
 	int i, err = -1, fd = small_member();
 
 	ASSERT_LE(0, fd);
-	for (i = 0; i < 500 && state_of(fd) != GROUP_ST_EVICTED; i++)
+	for (i = 0; i < 500 && state_of(fd) != GROUP_STATUS_EVICTED; i++)
 		close(small_member());
-	ASSERT_EQ(GROUP_ST_EVICTED, state_of(fd));
+	ASSERT_EQ(GROUP_STATUS_EVICTED, state_of(fd));
 	ASSERT_EQ(0, get_sol(fd, SO_ERROR, &err));
 	EXPECT_EQ(0, err);
 	for (i = 0; recvmmsg(fd, &m, 1, 0, NULL) == 1; i++)

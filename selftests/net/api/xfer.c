@@ -32,7 +32,7 @@ NEEDS_GUEST("it changes global settings")
 
 static char block[65536], name[32];
 static struct group_props props;
-static struct group_state state = { .flags = GROUP_XFER_DONATE };
+static struct group_xfer state = { .flags = GROUP_XFER_DONATE };
 static struct group_event event;
 static uid_t uid;
 static int home;
@@ -68,7 +68,7 @@ static int xfer_member(int node)
 		abort();
 	fd = socket(AF_GROUP, SOCK_SEQPACKET | SOCK_NONBLOCK, 0);
 	if (setsockopt(fd, SOL_GROUP, GROUP_PROPS, &props, sizeof(props)) ||
-	    setsockopt(fd, SOL_GROUP, GROUP_STATE, &state, sizeof(state)) ||
+	    setsockopt(fd, SOL_GROUP, GROUP_XFER, &state, sizeof(state)) ||
 	    try_join(fd, name) || (uid && seteuid(0)))
 		abort();
 	return fd;
@@ -407,7 +407,7 @@ TEST_F(xfer, library_refuses_the_group_socket)
 	EXPECT_EQ(-EINVAL, gsock_state_confirm(self->b));
 	EXPECT_EQ(-EINVAL,
 		  gsock_state_confirm(socket(AF_UNIX, SOCK_STREAM, 0)));
-	EXPECT_EQ(GROUP_ST_JOINED, status(self->a).state);
+	EXPECT_EQ(GROUP_STATUS_JOINED, status(self->a).state);
 	EXPECT_EQ(0, status(self->a).sent);
 }
 
@@ -560,11 +560,11 @@ TEST_F(xfer, no_eviction_while_a_transfer_progresses)
 		ASSERT_EQ(1, write(self->to, "x", 1));
 		ASSERT_EQ(1, read(self->from, block, 1));
 	}
-	EXPECT_EQ(GROUP_ST_JOINED, status(self->a).state);
-	EXPECT_EQ(GROUP_ST_JOINED, status(self->b).state);
+	EXPECT_EQ(GROUP_STATUS_JOINED, status(self->a).state);
+	EXPECT_EQ(GROUP_STATUS_JOINED, status(self->b).state);
 	ASSERT_TRUE(finish(self->to, self->from));
 	EXPECT_EQ(3 * MIB, flood(c, -1, 3 * MIB, 5000));
-	EXPECT_EQ(GROUP_ST_EVICTED, status(self->b).state);
+	EXPECT_EQ(GROUP_STATUS_EVICTED, status(self->b).state);
 }
 
 TEST_F(xfer, slow_consumer_is_resynchronized)
@@ -767,7 +767,7 @@ TEST_F(remote, descriptor_outlives_its_member_but_not_its_charge)
 		int fd = socket(AF_GROUP, SOCK_SEQPACKET | SOCK_NONBLOCK, 0);
 
 		ASSERT_EQ(0, seteuid(uid));
-		ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_STATE, &state,
+		ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_XFER, &state,
 					sizeof(state)));
 		conn = try_join(fd, name);
 		ASSERT_EQ(0, seteuid(0));

@@ -60,12 +60,12 @@ static int large_group(void)
 /* Without a donor's join, the coordinator first learns of a replica by its request. */
 static void replica_without_donor(void)
 {
-	struct group_state state = { .flags = GROUP_XFER_RECEIVE };
+	struct group_xfer state = { .flags = GROUP_XFER_RECEIVE };
 	struct group_event ev;
 	int fd;
 
 	MUST(fd = group_socket());
-	MUST(setsockopt(fd, SOL_GROUP, GROUP_STATE, &state, sizeof(state)));
+	MUST(setsockopt(fd, SOL_GROUP, GROUP_XFER, &state, sizeof(state)));
 	MUST(try_join(fd, "replica"));
 	set_timeo(fd, SO_RCVTIMEO, 3 * DEADLINE_MS);
 	MUST(recv(fd, &ev, sizeof(ev), 0));

@@ -84,7 +84,7 @@ static int await_eviction(void)
 	wait_for(fd, POLLHUP);
 	status_of(fd, &st);
 	printf("state %u\n", st.state);
-	return st.state != GROUP_ST_EVICTED;
+	return st.state != GROUP_STATUS_EVICTED;
 }
 
 int main(int argc, char **argv)

@@ -50,7 +50,7 @@ static void prepare(int fd, const char *name)
 	struct group_props small = {
 		.msg_max = 2000, .mode = 0664, .slow_ms = 20, .type = "small"
 	};
-	struct group_state state = { ONE_OF(GROUP_XFER_RECEIVE,
+	struct group_xfer state = { ONE_OF(GROUP_XFER_RECEIVE,
 					    GROUP_XFER_DONATE) };
 	char label[GROUP_LABEL_MAX + 8] = "label";
 
@@ -60,7 +60,7 @@ static void prepare(int fd, const char *name)
 		set_option(fd, SOL_GROUP, GROUP_PROPS, *name == 'b' ? &shared : &small,
 			   sizeof(small));
 	if (*name == 'b' || one_in(30))
-		set_option(fd, SOL_GROUP, GROUP_STATE, &state, sizeof(state));
+		set_option(fd, SOL_GROUP, GROUP_XFER, &state, sizeof(state));
 	if (one_in(4))
 		set_option(fd, SOL_GROUP, GROUP_LABEL, label, 5);
 	if (*name == 'c' || one_in(4))
@@ -84,8 +84,8 @@ static bool is_unusable(int fd)
 {
 	struct group_status status;
 
-	return status_of(fd, &status) || status.error || status.state == GROUP_ST_UNBOUND ||
-	       status.state == GROUP_ST_LEFT;
+	return status_of(fd, &status) || status.error || status.state == GROUP_STATUS_UNBOUND ||
+	       status.state == GROUP_STATUS_LEFT;
 }
 
 /*

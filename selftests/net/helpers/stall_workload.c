@@ -75,7 +75,7 @@ static int make_small(int fd)
 
 static void await_join(int fd)
 {
-	AWAIT(status(fd).state != GROUP_ST_JOINING);
+	AWAIT(status(fd).state != GROUP_STATUS_JOINING);
 	MUST(!status(fd).error);
 }
 
@@ -376,14 +376,14 @@ static void churn(int n)
 
 static void request_state(int fd)
 {
-	struct group_state st = { .flags = GROUP_XFER_RECEIVE };
+	struct group_xfer st = { .flags = GROUP_XFER_RECEIVE };
 	static int n;
 
 	/* Unread view events pin their views, which count towards the user's limit. */
 	for (int i = 0; n % 128 == 0 && i < n; i++)
 		drain(member[i]);
 	n++;
-	MUST(!setsockopt(fd, SOL_GROUP, GROUP_STATE, &st, sizeof(st)));
+	MUST(!setsockopt(fd, SOL_GROUP, GROUP_XFER, &st, sizeof(st)));
 }
 
 /* There is no donor, so all members wait for the state. */

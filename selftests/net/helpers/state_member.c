@@ -164,7 +164,7 @@ static void handle_event(const struct group_event *ev)
 
 static void join(const char *name)
 {
-	struct group_state st = { .flags = GROUP_XFER_DONATE };
+	struct group_xfer st = { .flags = GROUP_XFER_DONATE };
 	struct sockaddr_group addr = { .sgr_family = AF_GROUP };
 
 	snprintf(addr.sgr_name, sizeof(addr.sgr_name), "%s", name);
@@ -178,7 +178,7 @@ static void join(const char *name)
 	} while (sock < 0 && errno == ENOMEM);
 	if (sock < 0 ||
 	    (strcmp(mode, "stop") &&
-	     setsockopt(sock, SOL_GROUP, GROUP_STATE, &st, sizeof(st))))
+	     setsockopt(sock, SOL_GROUP, GROUP_XFER, &st, sizeof(st))))
 		die("socket");
 	while (bind(sock, (struct sockaddr *)&addr, sizeof(addr)))
 		if (errno != ENOMEM)

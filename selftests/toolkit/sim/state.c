@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * GROUP_STATE: who founds, keeps, donates and receives the state. The versions are those
+ * GROUP_XFER: who founds, keeps, donates and receives the state. The versions are those
  * of "Rules of bootstrap" in kmod/docs/protocol.rst.
  */
 #include "internal.h"
@@ -192,7 +192,7 @@ bool state_work(struct group *g)
 	return false;
 }
 
-int kit_set_state(struct kit_sock *s, const struct group_state *state)
+int kit_set_xfer(struct kit_sock *s, const struct group_xfer *state)
 {
 	sock_check(s);
 	if ((state->flags ^ s->config.state.flags) & ROLES)

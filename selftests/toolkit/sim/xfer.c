@@ -2,7 +2,7 @@
 /* State transfers: the byte stream, its failures, and the recipient's held queue. */
 #include "internal.h"
 
-#define ACCEPT_US (GROUP_XFER_ACCEPT_MS * MS)
+#define ACCEPT_US (GROUP_ACCEPT_MS * MS)
 #define IDLE_US (30000 * MS)
 #define RETRY_US (20 * MS)
 
