@@ -19,7 +19,7 @@ int gsk_departure_subscribe(struct gsk_sock *gsk, u32 events)
 	struct gsk_departure *ring;
 	int err;
 
-	if (!(events & BIT(GROUP_EV_CLIENT_LEFT)) || gsk->client ||
+	if (!(events & GROUP_EV_CLIENT_LEFT) || gsk->client ||
 	    gsk->departures.ring)
 		return 0;
 	ring = kvmalloc(size, GFP_KERNEL);

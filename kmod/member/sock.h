@@ -227,7 +227,7 @@ static inline bool gsk_is_dgram(const struct gsk_sock *gsk)
 
 static inline bool gsk_wants(const struct gsk_sock *gsk, u32 event)
 {
-	return READ_ONCE(gsk->opt.events) & BIT(event);
+	return READ_ONCE(gsk->opt.events) & event;
 }
 
 /* Return true if the member has never had write access. Under gn->lock. */

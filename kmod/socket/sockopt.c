@@ -17,7 +17,10 @@
 #include "socket/sol_socket.h"
 
 /* GROUP_EV_STATE is accepted in the mask, but is delivered regardless. */
-#define GSK_EVENTS_ALL GENMASK(GROUP_EV_CLIENT_LEFT, GROUP_EV_VIEW)
+#define GSK_EVENTS_ALL                                           \
+	(GROUP_EV_VIEW | GROUP_EV_SUSPENDED | GROUP_EV_RESUMED | \
+	 GROUP_EV_EVICTED | GROUP_EV_NODES | GROUP_EV_STATE |    \
+	 GROUP_EV_STABLE | GROUP_EV_CLIENT_LEFT)
 
 /* The value of an option that is not a list. */
 union gsk_optval {
@@ -46,7 +49,7 @@ static int gsk_prepare_events(struct gsk_sock *gsk, int val)
 {
 	if (val & ~GSK_EVENTS_ALL)
 		return -EINVAL;
-	if (gsk_is_dgram(gsk) && val & BIT(GROUP_EV_STABLE))
+	if (gsk_is_dgram(gsk) && val & GROUP_EV_STABLE)
 		return -EOPNOTSUPP;
 	return gsk->bound ? gsk_departure_subscribe(gsk, val) : 0;
 }

@@ -97,8 +97,7 @@ int gsock_member_addr(int fd, const struct group_member *member,
 #define GSOCK_ORDER_DEFAULT	(-1)
 
 /*
- * Subscribe to events. mask has the bit 1 << GROUP_EV_* set for each event type.
- * The GROUP_EV_* values are bit numbers: without the shift, they select other events.
+ * Subscribe to events. mask is a combination of GROUP_EV_* values.
  * By default a socket receives only messages. -EINVAL: unknown event type.
  * -ENOMEM, -EDQUOT: a member cannot be charged for GROUP_EV_CLIENT_LEFT.
  */

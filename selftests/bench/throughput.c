@@ -51,7 +51,7 @@ static int join(const char *name, int loopback)
 {
 	struct sockaddr_group a = { .sgr_family = AF_GROUP };
 	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
-	int events = 1 << GROUP_EV_VIEW | 1 << GROUP_EV_EVICTED;
+	int events = GROUP_EV_VIEW | GROUP_EV_EVICTED;
 
 	strncpy(a.sgr_name, name, GROUP_NAME_MAX);
 	if (fd < 0 ||

@@ -32,7 +32,6 @@ SOCKET_STRUCTS = {"Address": "sockaddr_group", "Info": "group_msg_info",
 SOCKET_CONSTANTS = {
     "MESSAGE": "GSOCK_MESSAGE", "EVENT": "GSOCK_EVENT", "GAP": "GROUP_MSG_GAP",
     "MAJORITY": "GROUP_PARTITION_MAJORITY", "DEADLOCK_SECONDS": "GROUP_DEADLOCK_MS / 1000",
-    "ALL_EVENTS": "(2 << GROUP_EV_NODES) - 1",
     # The headers do not state this limit.
     "MEMBERS_MAX": None,
 }

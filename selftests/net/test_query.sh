@@ -108,7 +108,7 @@ flush_waits() {
 	members+=($!)
 	wait_for 30 flush_log_ends ready && link_cut 2 && echo stef >&"$to" &&
 		wait_for 30 flush_log_ends \
-		'flush 50: Resource temporarily unavailable' 'event 6' 'flush -1: stable'
+		'flush 50: Resource temporarily unavailable' 'event stable' 'flush -1: stable'
 }
 check 'GROUP_FLUSH waits until a message is stable' flush_waits
 
@@ -121,11 +121,11 @@ stable_survives() {
 	link_heal 2 && wait_node_view 1 2 3 && echo sf >&"$to" &&
 		wait_for 30 flush_log_ends 'flush -1: stable' 'flush -1: stable' &&
 		exclude_sender '' && echo fse >&"$to" && wait_for 30 flush_log_ends \
-		'flush -1: stable' 'flush -1: stable' 'flush -1: stable' 'event 6'
+		'flush -1: stable' 'flush -1: stable' 'flush -1: stable' 'event stable'
 }
 check 'GROUP_FLUSH reports no loss after a rejoin if all messages were stable' stable_survives
 loss_reported_once() {
-	exclude_sender s && echo seff >&"$to" && wait_for 30 flush_log_ends 'event 6' \
+	exclude_sender s && echo seff >&"$to" && wait_for 30 flush_log_ends 'event stable' \
 		'flush -1: Connection reset by peer' 'flush -1: stable'
 }
 check 'GROUP_FLUSH reports possible loss once, and then succeeds again' loss_reported_once

@@ -76,7 +76,7 @@ static int show(void)
 
 int main(int argc, char **argv)
 {
-	int events = 1 << GROUP_EV_VIEW | 1 << GROUP_EV_SUSPENDED | 1 << GROUP_EV_RESUMED;
+	int events = GROUP_EV_VIEW | GROUP_EV_SUSPENDED | GROUP_EV_RESUMED;
 	struct pollfd p[2] = { { .fd = 0, .events = POLLIN }, { .events = POLLIN } };
 	char line[1000];
 

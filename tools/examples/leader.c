@@ -63,8 +63,8 @@ int main(int argc, char **argv)
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	snprintf(block.name, sizeof(block.name), "%s", argv[2]);
 	if (fd < 0 || gsock_rx_new(&rx, 0) ||
-	    gsock_set_events(fd, 1 << GROUP_EV_VIEW | 1 << GROUP_EV_SUSPENDED |
-					 1 << GROUP_EV_RESUMED) ||
+	    gsock_set_events(fd, GROUP_EV_VIEW | GROUP_EV_SUSPENDED |
+					 GROUP_EV_RESUMED) ||
 	    gsock_join(fd, argv[1]))
 		return perror("leader"), 1;
 	for (;;) {

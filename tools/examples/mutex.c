@@ -213,7 +213,7 @@ int main(int argc, char **argv)
 		err(1, "%s", argv[5]);
 	fd = gsock_open(0);
 	if (fd < 0 || gsock_rx_new(&rx, 0) ||
-	    gsock_set_events(fd, 1 << GROUP_EV_VIEW) || gsock_join(fd, argv[2]))
+	    gsock_set_events(fd, GROUP_EV_VIEW) || gsock_join(fd, argv[2]))
 		errx(1, "cannot join");
 	gather(rx);
 	run(a->run, rx);

@@ -60,7 +60,7 @@ struct sockaddr_group {
 };
 
 /* Socket options, level SOL_GROUP */
-#define GROUP_EVENTS	1	/* int: mask of 1 << GROUP_EV_* to receive */
+#define GROUP_EVENTS	1	/* int: mask of GROUP_EV_* to receive */
 #define GROUP_ORDER	2	/* int: GROUP_ORDER_* for sent messages */
 #define GROUP_LOOPBACK	3	/* int: receive own messages (default 1) */
 #define GROUP_INFO	4	/* int: receive GROUP_CMSG_INFO */
@@ -201,15 +201,15 @@ struct group_nodes {
 	__u32	partition;	/* GROUP_PARTITION_* */
 };
 
-/* group_event.type */
-#define GROUP_EV_VIEW		0	/* new view */
-#define GROUP_EV_SUSPENDED	1	/* the node may be cut off from the quorum */
-#define GROUP_EV_RESUMED	2	/* the node has a quorum again */
-#define GROUP_EV_EVICTED	3	/* this member was evicted; last event */
-#define GROUP_EV_NODES		4	/* new node view */
-#define GROUP_EV_STATE		5	/* state transfer */
-#define GROUP_EV_STABLE		6	/* all messages that were sent are stable */
-#define GROUP_EV_CLIENT_LEFT	7	/* a client has left */
+/* group_event.type. Each is one bit, so that they combine into a mask for GROUP_EVENTS. */
+#define GROUP_EV_VIEW		0x01	/* new view */
+#define GROUP_EV_SUSPENDED	0x02	/* the node may be cut off from the quorum */
+#define GROUP_EV_RESUMED	0x04	/* the node has a quorum again */
+#define GROUP_EV_EVICTED	0x08	/* this member was evicted; last event */
+#define GROUP_EV_NODES		0x10	/* new node view */
+#define GROUP_EV_STATE		0x20	/* state transfer */
+#define GROUP_EV_STABLE		0x40	/* all messages that were sent are stable */
+#define GROUP_EV_CLIENT_LEFT	0x80	/* a client has left */
 
 /* group_event.resumed */
 #define GROUP_RESUMED_SAME	1	/* same view; nothing was missed */

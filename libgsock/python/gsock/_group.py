@@ -764,7 +764,9 @@ def _open(
     tag = c.to_bytes(props.type)
     if len(tag) > c.TYPE_LEN:
         raise ValueError(f"the type has {len(tag)} bytes: use up to {c.TYPE_LEN}")
-    mask = (c.ALL_EVENTS if events else 0) | bool(departures) << c.EV_CLIENT_LEFT
+    mask = c.EV_CLIENT_LEFT if departures else 0
+    if events:
+        mask |= c.EV_VIEW | c.EV_SUSPENDED | c.EV_RESUMED | c.EV_EVICTED | c.EV_NODES
     group = Group(name)
     group._call(c.set_info, 1)
     group._call(c.set_events, mask)

@@ -13,9 +13,8 @@ from typing import Any, Dict, Optional, Union
 Data = Union[bytes, bytearray, memoryview]
 
 MESSAGE, EVENT = 1, 2  # return values of gsock_recv()
-EV_VIEW, EV_SUSPENDED, EV_RESUMED, EV_NODES, EV_STATE = 0, 1, 2, 4, 5
-EV_CLIENT_LEFT = 7
-ALL_EVENTS = 31
+EV_VIEW, EV_SUSPENDED, EV_RESUMED, EV_EVICTED = 0x01, 0x02, 0x04, 0x08
+EV_NODES, EV_STATE, EV_CLIENT_LEFT = 0x10, 0x20, 0x80
 MAJORITY = 1
 JOINED = 1
 STATUS_EVICTED = 6

@@ -391,14 +391,14 @@ static int join(struct kit_sock *s, const char *group)
 
 static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 {
-	unsigned int events = 1 << GROUP_EV_SUSPENDED | 1 << GROUP_EV_RESUMED;
+	unsigned int events = GROUP_EV_SUSPENDED | GROUP_EV_RESUMED;
 	const struct timeval tick = { .tv_usec = 1 };
 	const struct linger linger = { .l_onoff = 1, .l_linger = 1 };
 	struct group_props props = config->props;
 	int fd = s->watch.fd, err;
 
 	if (s->ops->view)
-		events |= 1 << GROUP_EV_VIEW;
+		events |= GROUP_EV_VIEW;
 	if (config->type)
 		memcpy(props.type, config->type,
 		       strnlen(config->type, sizeof(props.type)));
@@ -501,7 +501,7 @@ bool kit_pending(struct kit_sock *s)
 void kit_ignore_views(struct kit_sock *s)
 {
 	gsock_set_events(s->watch.fd,
-			 1 << GROUP_EV_SUSPENDED | 1 << GROUP_EV_RESUMED);
+			 GROUP_EV_SUSPENDED | GROUP_EV_RESUMED);
 }
 
 int kit_identity(struct kit_sock *s, struct kit_addr addr,

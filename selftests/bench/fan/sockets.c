@@ -107,7 +107,7 @@ static void group_open(int order)
 	while (n_fds < run.groups) {
 		int fd = add_fd(socket(AF_GROUP, SOCK_SEQPACKET, 0));
 
-		set_int(fd, SOL_GROUP, GROUP_EVENTS, 1 << GROUP_EV_VIEW);
+		set_int(fd, SOL_GROUP, GROUP_EVENTS, GROUP_EV_VIEW);
 		set_int(fd, SOL_GROUP, GROUP_ORDER, order);
 		group_bind(fd, n_fds);
 	}

@@ -15,8 +15,8 @@
 
 #define ALICE 1001
 #define BOB 1002
-#define DEPARTURES (1 << GROUP_EV_CLIENT_LEFT)
-#define SUSPENSIONS (1 << GROUP_EV_SUSPENDED)
+#define DEPARTURES GROUP_EV_CLIENT_LEFT
+#define SUSPENSIONS GROUP_EV_SUSPENDED
 #define ORPHANS 100
 #define RING_KBYTES 32 /* for the unread departures of a member */
 #define SMALL 1000 /* msg_max, for small receive buffers */
@@ -118,8 +118,8 @@ static int next_departure(int fd, struct sockaddr_group a)
 
 TEST(victim_is_signalled_before_the_view)
 {
-	int victim = member_on(2, "lock", 1 << GROUP_EV_EVICTED);
-	int heir = member_on(1, "lock", 1 << GROUP_EV_VIEW);
+	int victim = member_on(2, "lock", GROUP_EV_EVICTED);
+	int heir = member_on(1, "lock", GROUP_EV_VIEW);
 	int admin = client_on(3, "lock");
 	struct sockaddr_group a = self(victim);
 	struct group_status st;

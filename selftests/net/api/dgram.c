@@ -126,7 +126,7 @@ TEST(unsupported_operations_are_rejected)
 	struct group_props p = { .order = GROUP_ORDER_FIFO }, got;
 	static char text[GROUP_LOSSY_MAX + 1];
 	socklen_t len = sizeof(got);
-	int stream, ms = -1, stable = 1 << GROUP_EV_STABLE;
+	int stream, ms = -1, stable = GROUP_EV_STABLE;
 
 	EXPECT_EQ(-1, setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p)));
 	EXPECT_EQ(EINVAL, errno);
@@ -287,8 +287,8 @@ static int pulse(int fd, long ms)
 
 	setlinebuf(stdout);
 	set_int(fd, GROUP_EVENTS,
-		1 << GROUP_EV_VIEW | 1 << GROUP_EV_SUSPENDED |
-			1 << GROUP_EV_RESUMED);
+		GROUP_EV_VIEW | GROUP_EV_SUSPENDED |
+			GROUP_EV_RESUMED);
 	for (nr = 0;; nr++) {
 		struct pollfd out = { .fd = fd, .events = POLLOUT };
 

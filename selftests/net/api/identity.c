@@ -145,7 +145,7 @@ TEST(identity_is_that_of_the_other_process)
 	EXPECT_EQ(0, strcmp(id.label, "web-3"));
 	EXPECT_EQ('\0', id.label[GROUP_LABEL_MAX]);
 	/* The identity is still available after the member has left. */
-	ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW));
+	ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, GROUP_EV_VIEW));
 	kill(child, SIGKILL);
 	ASSERT_EQ(child, waitpid(child, &status, 0));
 	ASSERT_EQ(0, next_view(fd, &ev));

@@ -218,7 +218,7 @@ static int join_views(const char *name)
 {
 	int fd = join_small(name, 200000);
 
-	return set_int(fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW) ?: fd;
+	return set_int(fd, GROUP_EVENTS, GROUP_EV_VIEW) ?: fd;
 }
 
 /*
@@ -272,7 +272,7 @@ TEST_F(charge, views_of_another_cgroup_do_not_raise_the_charge)
 	ASSERT_EQ(0, enter("a"));
 	for (i = 0; i < 10; i++) {
 		ASSERT_LE(0, fd = join_small("other", 20000));
-		ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW));
+		ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, GROUP_EV_VIEW));
 	}
 	ASSERT_EQ(0, enter(NULL));
 	ASSERT_EQ(50, churn("other", 50));
@@ -293,7 +293,7 @@ TEST_F(charge, disjoint_views_are_charged_to_each_holder)
 	for (i = 0; i < 5; i++) {
 		ASSERT_LE(0, fd[i] = join_small("thin", 100000));
 		ASSERT_EQ(1, send(fd[i], "x", 1, 0));
-		ASSERT_EQ(0, set_int(fd[i], GROUP_EVENTS, 1 << GROUP_EV_VIEW));
+		ASSERT_EQ(0, set_int(fd[i], GROUP_EVENTS, GROUP_EV_VIEW));
 		ASSERT_EQ(100, churn("thin", 100));
 		ASSERT_EQ(0, set_int(fd[i], GROUP_EVENTS, 0));
 	}
@@ -311,7 +311,7 @@ TEST_F(charge, member_in_a_full_cgroup_is_evicted_and_not_killed)
 		;
 	ASSERT_EQ(0, enter("a"));
 	ASSERT_LE(0, fd = join_small("full", 20000));
-	ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW));
+	ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, GROUP_EV_VIEW));
 	ASSERT_EQ(0, enter(NULL));
 	snprintf(max, sizeof(max), "%ld", used("a") + MB / 8);
 	ASSERT_EQ(0, put_file(path_of("a", "memory.max"), max));

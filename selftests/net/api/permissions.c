@@ -190,7 +190,7 @@ TEST_F(limit, member_lists_of_a_user)
  */
 TEST_F(limit, failed_charge_discards_the_queue)
 {
-	int i, alice, older, events = 1 << GROUP_EV_VIEW | 1 << GROUP_EV_EVICTED;
+	int i, alice, older, events = GROUP_EV_VIEW | GROUP_EV_EVICTED;
 	struct group_event ev;
 
 	for (i = 0; i < 200; i++)

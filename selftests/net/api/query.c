@@ -173,7 +173,7 @@ TEST(requester_that_leaves_ends_its_queries_and_replies_are_dropped)
 
 	ASSERT_EQ(0, query(fd, NULL, 1, 0));
 	request = next_query(server);
-	ASSERT_EQ(0, gsock_set_events(server, 1 << GROUP_EV_VIEW) ||
+	ASSERT_EQ(0, gsock_set_events(server, GROUP_EV_VIEW) ||
 			     gsock_leave(fd));
 	EXPECT_EQ(1, count_replies(fd, 1, GROUP_REASON_MISSED));
 	EXPECT_EQ(GSOCK_END, next_record(fd));
@@ -193,7 +193,7 @@ TEST(negative_reply_follows_the_view_that_caused_it)
 
 	ASSERT_EQ(0, gsock_self(leaver, &to) || query(fd, &to, 1, 0));
 	ASSERT_EQ(0, gsock_self(silent, &to) || query(fd, &to, 2, 0));
-	ASSERT_EQ(0, gsock_set_events(fd, 1 << GROUP_EV_VIEW));
+	ASSERT_EQ(0, gsock_set_events(fd, GROUP_EV_VIEW));
 	close(leaver);
 	ASSERT_EQ(POLLIN, wait_for(fd, POLLIN));
 	ASSERT_EQ(0, gsock_cancel(fd, 2));

@@ -138,7 +138,7 @@ TEST_F(quota, shared_views_count_once)
 
 	for (i = 0; i < 100; i++) {
 		ASSERT_LE(0, fd[i].fd = join_with("views", &p, 10000));
-		ASSERT_EQ(0, set_int(fd[i].fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW));
+		ASSERT_EQ(0, set_int(fd[i].fd, GROUP_EVENTS, GROUP_EV_VIEW));
 	}
 	/* An eviction would happen within 100 ms, and cause POLLHUP. */
 	EXPECT_EQ(0, poll(fd, 100, 300));
@@ -166,7 +166,7 @@ TEST_F(quota, all_holders_of_uncharged_views_are_evicted)
 		;
 	ASSERT_EQ(EDQUOT, errno);
 	for (i = 0; i < 30; i++)
-		ASSERT_EQ(0, set_int(fd[i].fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW));
+		ASSERT_EQ(0, set_int(fd[i].fd, GROUP_EVENTS, GROUP_EV_VIEW));
 	ASSERT_EQ(0, seteuid(0));
 	for (i = 0; i < 130; i++)
 		ASSERT_LE(0, join_with("unpaid", &p, 1));

@@ -575,7 +575,7 @@ TEST_F(xfer, slow_consumer_is_resynchronized)
 	props.slow_policy = GROUP_SLOW_RESYNC;
 	BEGIN();
 	ASSERT_TRUE(finish(self->to, self->from));
-	set_int(self->b, GROUP_EVENTS, 1 << GROUP_EV_VIEW);
+	set_int(self->b, GROUP_EVENTS, GROUP_EV_VIEW);
 	c = sender(3);
 	EXPECT_EQ(3 * MIB, flood(c, self->a, 3 * MIB, 5000));
 	EXPECT_EQ(0, status(self->b).queued);
@@ -867,7 +867,7 @@ TEST_F(remote, next_transfer_replaces_an_unfinished_one)
 	ASSERT_EQ(3, send(self->a, "old", 3, 0));
 	ASSERT_EQ(3, next(self->a, block, 9, NULL));
 	ASSERT_EQ(0, gsock_flush(self->a, DEADLINE_MS));
-	set_int(self->a, GROUP_EVENTS, 1 << GROUP_EV_VIEW);
+	set_int(self->a, GROUP_EVENTS, GROUP_EV_VIEW);
 	ASSERT_EQ(0, shell("/usr/bin/ip link set v2 down"));
 	EXPECT_EQ(0, next_view(self->a, &event));
 	ASSERT_EQ(0, shell("/usr/bin/ip link set v2 up"));
@@ -885,7 +885,7 @@ TEST_F(remote, state_is_transferred_once_after_a_rejoin)
 	state.flags = GROUP_XFER_RECEIVE;
 	c = xfer_member(3);
 	ASSERT_TRUE(transfer(self->a, c));
-	set_int(self->a, GROUP_EVENTS, 1 << GROUP_EV_VIEW);
+	set_int(self->a, GROUP_EVENTS, GROUP_EV_VIEW);
 	ASSERT_EQ(0, shell("/usr/bin/ip link set v3 down"));
 	EXPECT_EQ(0, next_view(self->a, &event));
 	/* A transfer between the two other nodes is not affected. */

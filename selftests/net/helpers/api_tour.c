@@ -119,7 +119,7 @@ static int tour(void)
 		MUST(recv(a, &byte, 1, 0));
 		MUST(send_with(a, 0, GROUP_CMSG_ORDER, &lossy, sizeof(lossy)));
 	}
-	MUST(set_int(a, GROUP_EVENTS, 1 << GROUP_EV_CLIENT_LEFT));
+	MUST(set_int(a, GROUP_EVENTS, GROUP_EV_CLIENT_LEFT));
 	replica_without_donor();
 	unprivileged_large_message();
 	return 0;

@@ -294,8 +294,8 @@ static void vacate(struct slot *s, const char *event)
 
 static int open_socket(void)
 {
-	unsigned int all = 1 << GROUP_EV_VIEW | 1 << GROUP_EV_SUSPENDED |
-			   1 << GROUP_EV_RESUMED | 1 << GROUP_EV_EVICTED;
+	unsigned int all = GROUP_EV_VIEW | GROUP_EV_SUSPENDED |
+			   GROUP_EV_RESUMED | GROUP_EV_EVICTED;
 	struct timeval timeout = { .tv_usec = 200000 };
 	int fd = gsock_open(SOCK_CLOEXEC), err;
 

@@ -71,8 +71,8 @@ static uint64_t now_ms(void)
 
 static void traffic_join(struct traffic_member *t)
 {
-	unsigned int all = 1 << GROUP_EV_VIEW | 1 << GROUP_EV_SUSPENDED |
-			   1 << GROUP_EV_RESUMED | 1 << GROUP_EV_EVICTED;
+	unsigned int all = GROUP_EV_VIEW | GROUP_EV_SUSPENDED |
+			   GROUP_EV_RESUMED | GROUP_EV_EVICTED;
 
 	if (gsock_set_events(t->fd, all) || gsock_set_info(t->fd, 1) ||
 	    gsock_join(t->fd, TRAFFIC_GROUP))

@@ -63,7 +63,7 @@ int main(int argc, char **argv)
 	if (gsock_rx_new(&rx, 0) ||
 	    (argc == 4 && fcntl(fd, F_SETOWN, atoi(argv[2]))) ||
 	    gsock_set_suspend_signal(fd, argc == 4 ? SIGKILL : SIGUSR1) ||
-	    gsock_set_events(fd, 1 << GROUP_EV_VIEW | 1 << GROUP_EV_RESUMED) ||
+	    gsock_set_events(fd, GROUP_EV_VIEW | GROUP_EV_RESUMED) ||
 	    gsock_join(fd, argv[1])) {
 		perror("lock_holder");
 		return 1;

@@ -98,7 +98,7 @@ int main(int argc, char **argv)
 {
 	struct sockaddr_group a = { .sgr_family = AF_GROUP };
 	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0), safe = GROUP_ORDER_SAFE;
-	int ret, resumed = 1 << GROUP_EV_RESUMED;
+	int ret, resumed = GROUP_EV_RESUMED;
 
 	if (argc < 3 || setsockopt(fd, SOL_GROUP, GROUP_ORDER, &safe,
 				   sizeof(safe)))

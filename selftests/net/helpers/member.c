@@ -419,8 +419,8 @@ static void parse_options(int argc, char **argv)
 
 static void join(void)
 {
-	unsigned int all = 1 << GROUP_EV_VIEW | 1 << GROUP_EV_SUSPENDED |
-			   1 << GROUP_EV_RESUMED | 1 << GROUP_EV_EVICTED;
+	unsigned int all = GROUP_EV_VIEW | GROUP_EV_SUSPENDED |
+			   GROUP_EV_RESUMED | GROUP_EV_EVICTED;
 	int err;
 
 	do {

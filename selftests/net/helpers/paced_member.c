@@ -116,7 +116,7 @@ int main(int argc, char **argv)
 		return pause();
 	}
 	if (set_int(fd, GROUP_EVENTS,
-		    1 << GROUP_EV_VIEW | 1 << GROUP_EV_SUSPENDED) ||
+		    GROUP_EV_VIEW | GROUP_EV_SUSPENDED) ||
 	    bind(fd, (struct sockaddr *)&addr, sizeof(addr)))
 		err(1, "bind");
 	if (argc == 3) {

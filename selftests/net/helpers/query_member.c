@@ -146,7 +146,7 @@ static void report_event(void)
 	struct group_event ev = {};
 
 	if (poll(&p, 1, 10000) == 1 && recv(sock, &ev, sizeof(ev), 0) > 0)
-		printf("event %u\n", ev.type);
+		printf("event %s\n", ev.type == GROUP_EV_STABLE ? "stable" : "other");
 	else
 		printf("no event\n");
 }
@@ -154,7 +154,7 @@ static void report_event(void)
 /* Execute one command per input character, and print the results. */
 static void run_flush_commands(void)
 {
-	int c, events = 1 << GROUP_EV_STABLE, off = 0;
+	int c, events = GROUP_EV_STABLE, off = 0;
 
 	setsockopt(sock, SOL_GROUP, GROUP_LOOPBACK, &off, sizeof(off));
 	setsockopt(sock, SOL_GROUP, GROUP_EVENTS, &events, sizeof(events));

@@ -323,7 +323,8 @@ static void read_record(struct member *m, bool unicast)
 	const struct record *r = unicast ? m->inbox : *m->log;
 	const struct group_member *list = (const void *)r->data;
 	struct kit_msg msg = { r->from, r->data, r->len, !unicast };
-	struct group_event ev = { .view = { 1, r->view },
+	struct group_event ev = { .type = GROUP_EV_VIEW,
+				  .view = { 1, r->view },
 				  .members = r->len / sizeof(*list) };
 	uint64_t version = flow_round_version(m->round).number;
 

@@ -596,9 +596,9 @@ static int start(struct cat *cat, struct pollfd *fds)
 	ret = gsock_rx_new(&cat->rx, 0);
 	if (!ret)
 		ret = gsock_set_events(
-			cat->fd, 1 << GROUP_EV_VIEW | 1 << GROUP_EV_SUSPENDED |
-					 1 << GROUP_EV_RESUMED |
-					 1 << GROUP_EV_EVICTED);
+			cat->fd, GROUP_EV_VIEW | GROUP_EV_SUSPENDED |
+					 GROUP_EV_RESUMED |
+					 GROUP_EV_EVICTED);
 	if (!ret)
 		ret = gsock_set_info(cat->fd, 1);
 	if (!ret && cat->cmd->secure)
