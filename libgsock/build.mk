@@ -1,23 +1,26 @@
 # SPDX-License-Identifier: GPL-2.0
-# libgsock, the two libraries of the toolkit, the Python module, and the uapi headers.
+# The four libraries, each with its own folder, the Python module, and the uapi headers.
 .PHONY: lib install-lib install-python
 
 LIB_INC := -Iuapi -Ilibgsock/include
 NL_CFLAGS = $(shell pkg-config --cflags libnl-genl-3.0)
 NL_LIBS = $(shell pkg-config --libs libnl-genl-3.0)
-lib_obj := $(call objects,$(B)/obj/lib,$(wildcard libgsock/*/*.c))
+lib_obj := $(call objects,$(B)/obj/lib,$(wildcard libgsock/core/*.c libgsock/core/*/*.c))
 
 KIT_CFLAGS := -D_GNU_SOURCE -Wno-unused-parameter -Wno-missing-field-initializers $(LIB_INC) \
-	-Ilibgsock/toolkit -Ilibgsock/flow -Ilibgsock/store
+	-Ilibgsock/toolkit -Ilibgsock/store -Ilibgsock/experimental -Ilibgsock/experimental/flow
 SQLITE_LIBS = $(shell pkg-config --libs sqlite3)
 flow_gen := $(B)/gen/flow
-flow_std := $(sort $(wildcard libgsock/flow/std/*.flow))
-toolkit_src := $(wildcard libgsock/toolkit/*/*.c libgsock/flow/*/*.c) $(flow_gen)/parser.c
+flow_std := $(sort $(wildcard libgsock/experimental/flow/std/*.flow))
+toolkit_src := $(wildcard libgsock/toolkit/*/*.c)
 store_src := $(wildcard libgsock/store/*/*.c)
+experimental_src := $(wildcard libgsock/experimental/*/*.c libgsock/experimental/flow/*/*.c) \
+	$(flow_gen)/parser.c
 toolkit_obj := $(call objects,$(B)/obj/kit,$(toolkit_src))
 store_obj := $(call objects,$(B)/obj/kit,$(store_src))
+experimental_obj := $(call objects,$(B)/obj/kit,$(experimental_src))
 # In the order of linking.
-libraries := gsock-store gsock-toolkit gsock
+libraries := gsock-experimental gsock-store gsock-toolkit gsock
 archives := $(libraries:%=$(B)/lib/lib%.a)
 
 lib: $(libraries:%=$(B)/lib/lib%.so) $(archives) ### build the libraries
@@ -28,21 +31,27 @@ $(eval $(call compile_rule,$(B)/obj/kit, \
 	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) -fPIC $(KIT_CFLAGS),$(B)/deps-build.stamp))
 
 # The parser of the flow language includes its lexer and the standard library.
-$(flow_gen)/parser.c: libgsock/flow/lang/parser.y $(flow_gen)/lexer.inc $(flow_gen)/std.inc
+$(flow_gen)/parser.c: libgsock/experimental/flow/lang/parser.y $(flow_gen)/lexer.inc \
+		$(flow_gen)/std.inc
 	bison -Wall $(werror) -o $@ $<
-$(flow_gen)/lexer.inc: libgsock/flow/lang/lexer.l | $(B)/deps-build.stamp
+$(flow_gen)/lexer.inc: libgsock/experimental/flow/lang/lexer.l | $(B)/deps-build.stamp
 	@mkdir -p $(@D)
 	flex -o $@ $<
-$(flow_gen)/std.inc: $(flow_std) libgsock/flow/std
+$(flow_gen)/std.inc: $(flow_std) libgsock/experimental/flow/std
 	@mkdir -p $(@D)
 	sed 's/#.*//' $(flow_std) | od -An -v -tu1 | sed 's/[0-9][0-9]*/&,/g' >$@
 
 $(B)/lib/libgsock.a $(B)/lib/libgsock.so: $(lib_obj)
 $(B)/lib/libgsock-toolkit.a $(B)/lib/libgsock-toolkit.so: $(toolkit_obj)
 $(B)/lib/libgsock-store.a $(B)/lib/libgsock-store.so: $(store_obj)
-$(B)/lib/libgsock.so: libgsock/gsock.sym
-$(B)/lib/libgsock-toolkit.so: libgsock/toolkit.sym $(B)/lib/libgsock.so
-$(B)/lib/libgsock-store.so: libgsock/toolkit.sym $(B)/lib/libgsock-toolkit.so
+$(B)/lib/libgsock-experimental.a $(B)/lib/libgsock-experimental.so: $(experimental_obj)
+$(B)/lib/libgsock.so: libgsock/core/gsock.sym
+$(B)/lib/libgsock-toolkit.so: libgsock/toolkit/gsock-toolkit.sym $(B)/lib/libgsock.so
+$(B)/lib/libgsock-store.so: libgsock/store/gsock-store.sym $(B)/lib/libgsock-toolkit.so
+$(B)/lib/libgsock-experimental.so: libgsock/experimental/gsock-experimental.sym \
+	$(B)/lib/libgsock-toolkit.so
+# The number 0 in a soname says that the library promises no ABI.
+soname = $(@F).$(if $(findstring experimental,$(@F)),0,1)
 libs-gsock = $(NL_LIBS)
 libs-gsock-store = $(SQLITE_LIBS)
 
@@ -53,9 +62,9 @@ $(archives):
 
 $(libraries:%=$(B)/lib/lib%.so): $(B)/lib/lib%.so:
 	@mkdir -p $(@D)
-	$(CC) $(CFLAGS) $(LDFLAGS) -shared -Wl,-z,defs -Wl,-soname,$(@F).1 -o $@.1 \
+	$(CC) $(CFLAGS) $(LDFLAGS) -shared -Wl,-z,defs -Wl,-soname,$(soname) -o $(@D)/$(soname) \
 		-Wl,--version-script=$(filter %.sym,$^) $(filter %.o,$^) $(filter %.so,$^) $(libs-$*)
-	ln -sf $(@F).1 $@
+	ln -sf $(soname) $@
 
 # The dynamic linker does not search a private LIBDIR. Programs get it as DT_RPATH, which
 # unlike DT_RUNPATH also applies to the libraries' own dependencies.
@@ -68,7 +77,7 @@ install-lib: lib
 	for l in $(libraries); do \
 		sed -e 's,@PREFIX@,$(PREFIX),; s,@VERSION@,$(VERSION),' \
 			-e 's| @RPATH@|$(if $(private_libdir), $(rpath_flag))|' \
-			-e 's,@LIBDIR@,$(LIBDIR:$(PREFIX)/%=$${prefix}/%),' libgsock/$$l.pc.in | \
+			-e 's,@LIBDIR@,$(LIBDIR:$(PREFIX)/%=$${prefix}/%),' libgsock/*/$$l.pc.in | \
 		install -m 644 /dev/stdin $(DESTDIR)$(LIBDIR)/pkgconfig/$$l.pc || exit; done
 	install -D -m 644 -t $(dest)/include/gsock libgsock/include/gsock/*.h
 	install -D -m 644 -t $(dest)/include libgsock/include/gsock.h

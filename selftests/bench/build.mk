@@ -43,7 +43,7 @@ $(corosync_files) &: | $(B)/deps-bench.stamp
 $(eval $(call compile_rule,$(B)/obj/simnet,@$$(CC) $$(CFLAGS) $(WARN) $(KIT_CFLAGS) \
 	-Iselftests/toolkit,$(test_deps)))
 $(B)/bench/bench_kit: $(call objects,$(B)/obj/simnet,$(wildcard selftests/bench/kit/*.c) \
-		selftests/toolkit/linear/linear.c) $(B)/lib/libgsock-toolkit.a
+		selftests/toolkit/linear/linear.c) $(archives)
 	@mkdir -p $(@D)
 	@$(CC) $^ -o $@ -lm
 

@@ -19,8 +19,8 @@ block() {
 # compile NAME: builds build/bin/NAME from build/NAME.c.
 compile() {
 	${CC:-cc} -O2 -Wall -Wextra ${WERROR:+-Werror} -Iuapi -Ilibgsock/include "build/$1.c" \
-		-o "build/bin/$1" -Lbuild/lib -Wl,--as-needed -lgsock-store -lgsock-toolkit -lgsock \
-		-Wl,-rpath-link,build/lib
+		-o "build/bin/$1" -Lbuild/lib -Wl,--as-needed -lgsock-experimental -lgsock-store \
+		-lgsock-toolkit -lgsock -Wl,-rpath-link,build/lib
 }
 
 for page in kmod/docs/group.7 libgsock/man/*.3; do

@@ -29,7 +29,7 @@ acts() {
 	result $((!seed)) "$1"
 }
 
-for file in "$top"/libgsock/flow/std/*.flow; do
+for file in "$top"/libgsock/experimental/flow/std/*.flow; do
 	says "${file##*/} keeps its promises" 0 'no violation' simulate -r 200 "$file"
 done
 cat >p.flow <<'END'

@@ -127,8 +127,8 @@ def count_field_lists(path):
 
 def check(package):
     """Check the package in this directory, and exit with an error if it differs from C."""
-    for library in ("gsock", "gsock-toolkit", "gsock-store"):
-        ctypes.CDLL(TOP / f"build/lib/lib{library}.so.1")
+    for library in ("gsock", "gsock-toolkit", "gsock-store", "gsock-experimental"):
+        ctypes.CDLL(TOP / f"build/lib/lib{library}.so")
     sys.path.insert(0, str(package.parent))
     files = sorted(package.glob("*.py"))
     modules = [import_module(f"gsock.{f.stem}") for f in files if f.stem != "__init__"]

@@ -75,5 +75,5 @@ $(copied_bin):
 	@cp $^ $@
 
 $(B)/bin/readme: README.md kmod/docs/group.7 $(wildcard libgsock/man/*.3) \
-		$(B)/lib/libgsock-store.so selftests/lib/extract_examples.sh
+		$(libraries:%=$(B)/lib/lib%.so) selftests/lib/extract_examples.sh
 	@selftests/lib/extract_examples.sh

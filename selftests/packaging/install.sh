@@ -27,7 +27,7 @@ installed=(bin/gsockctl "$lib"/libgsock.{so,so.1,a} "$lib"/pkgconfig/gsock.pc \
 	share/man/man{3/gsock.3,7/group.7,8/gsockctl.8} \
 	bin/gsock-decode share/man/man8/gsock-decode.8 \
 	bin/gsock "$lib"/libgsock-{toolkit,store}.so{,.1} \
-	"$lib"/pkgconfig/gsock-{toolkit,store}.pc \
+	"$lib"/libgsock-experimental.so{,.0} "$lib"/pkgconfig/gsock-{toolkit,store,experimental}.pc \
 	include/gsock/{loop,lock,service,client,replica,kv,commit}.h \
 	lib/python3/dist-packages/gsock/_{loop,lock,kv,client,replica,commit}.py \
 	share/man/man1/gsock{,-lock,-service,-store,-kv,-commit,-backup}.1 \

@@ -36,7 +36,7 @@ for f in "${glue[@]}"; do
 	case $f in kmod/transport/udp_*) ;; *) not_udp+=("$f") ;; esac
 done
 commands=(tools/{common,gsock,gsockctl}/{,*/}*.[ch])
-outside=(uapi/linux/*.h libgsock/*/{,*/}*.[ch] "${commands[@]}")
+outside=(uapi/linux/*.h libgsock/*/{,*/,*/*/}*.[ch] "${commands[@]}")
 
 hits=$(grep -nE '^#include' "${engine_inner[@]}" |
 	grep -vE "\"(gpe[a-z_]*|($parts)/[a-z_]*)\.h\"")

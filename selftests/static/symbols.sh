@@ -20,7 +20,7 @@ same() {
 	fi
 }
 
-sed -n 's/^\t\(gsock_[a-z_]*\);$/\1/p' libgsock/gsock.sym | sort >"$tmp/sym"
+sed -n 's/^\t\(gsock_[a-z_]*\);$/\1/p' libgsock/core/gsock.sym | sort >"$tmp/sym"
 [ -s "$tmp/sym" ] || exit 1
 nm -D --defined-only "$lib" | sed -n 's/^[0-9a-f]* T \(.*\)@@GSOCK_0\.1$/\1/p' |
 	sort >"$tmp/so"
@@ -30,7 +30,7 @@ nm -D --defined-only "$lib" | awk '$2 != "A" { sub(/@.*/, "", $3); print $3 }' |
 same "$lib, all versions" "$tmp/all"
 sed -n 's/^[a-z].*[ *]\(gsock_[a-z_]*\)(.*/\1/p' libgsock/include/gsock.h | sort >"$tmp/h"
 same gsock.h "$tmp/h"
-sed -n 's/^ \* \(gsock_[a-z_]*\)() - .*/\1/p' libgsock/*/*.c | sort >"$tmp/doc"
+sed -n 's/^ \* \(gsock_[a-z_]*\)() - .*/\1/p' libgsock/core/{,*/}*.c | sort >"$tmp/doc"
 same 'the comments' "$tmp/doc"
 awk -f selftests/static/functions.awk libgsock/include/gsock.h >"$tmp/functions"
 sed -n 's/^\.B .*[ *]\(gsock_[a-z_]*\)(.*/\1/p' "$tmp/functions" | sort >"$tmp/man"

@@ -41,7 +41,7 @@ library_names() {
 		name=${name//_/-}
 		echo "$code ${name,,}"
 	done | sort) <(sed -nE 's/^\t\[GSOCK_(\w+)\] = \{ (\.name = )?"([^"]*)".*/\1 \3/p' \
-		libgsock/netlink/reason.c | sort)
+		libgsock/core/netlink/reason.c | sort)
 }
 
 check 'the spec is valid against the schema' generate --mode uapi --header -o "$tmp/uapi.h"

@@ -5,6 +5,8 @@
  *
  * A channel has no callback. After each gsock_loop_step(), call gsock_channel_recv()
  * until it fails, and repeat a gsock_channel_send() that has failed with -EAGAIN.
+ *
+ * Experimental: any release may change this interface. Link with libgsock-experimental.
  */
 #ifndef GSOCK_CHANNEL_H
 #define GSOCK_CHANNEL_H

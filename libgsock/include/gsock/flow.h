@@ -2,6 +2,8 @@
 /*
  * Protocols in the data-flow language of gsock-flow(7); see gsock-flow(3), and
  * <gsock/loop.h> for conventions.
+ *
+ * Experimental: any release may change this interface. Link with libgsock-experimental.
  */
 #ifndef GSOCK_FLOW_H
 #define GSOCK_FLOW_H

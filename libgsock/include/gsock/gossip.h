@@ -2,6 +2,8 @@
 /*
  * Gossip: aggregation, overlays and lookup; see gsock-gossip(3), and <gsock/loop.h>
  * for conventions.
+ *
+ * Experimental: any release may change this interface. Link with libgsock-experimental.
  */
 #ifndef GSOCK_GOSSIP_H
 #define GSOCK_GOSSIP_H

@@ -4,6 +4,8 @@
  *
  * A *memory* is a named set of registers, which its servers keep in RAM. A register has
  * a key and a value, and can be read and written. It cannot be deleted.
+ *
+ * Experimental: any release may change this interface. Link with libgsock-experimental.
  */
 #ifndef GSOCK_REGISTER_H
 #define GSOCK_REGISTER_H

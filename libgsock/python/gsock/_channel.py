@@ -8,7 +8,8 @@ from ctypes import POINTER, c_char_p, c_int, c_size_t, c_uint, c_uint32, c_uint6
 from typing import Any, NamedTuple, Optional
 
 from ._flow import _aggregation, compile_program
-from ._loop import HANDLE, Object, Receiver, decode, encode, operation, timeout_ms, toolkit
+from ._experimental import experimental
+from ._loop import HANDLE, Object, Receiver, decode, encode, operation, timeout_ms
 from ._wait import Steps
 
 CHANNEL_MSG_MAX = 1000
@@ -24,15 +25,15 @@ class _ChannelEvent(ctypes.Structure):
                 ("port", c_uint32), ("len", c_uint32), ("data", ctypes.c_uint8 * CHANNEL_MSG_MAX)]
 
 
-_open = toolkit("channel_open", c_int, c_void_p, c_char_p, c_void_p, POINTER(ChannelOptions),
-                HANDLE)
-_members = toolkit("channel_members", c_int, c_void_p)
-_send = toolkit("channel_send", c_int, c_void_p, c_char_p, c_size_t)
-_pending = toolkit("channel_pending", c_uint, c_void_p)
-_recv = toolkit("channel_recv", c_int, c_void_p, POINTER(_ChannelEvent))
-_vote = toolkit("channel_vote", c_int, c_void_p, c_uint64, c_int)
-_why = toolkit("channel_why", c_char_p, c_void_p)
-_free = toolkit("channel_free", None, c_void_p)
+_open = experimental("channel_open", c_int, c_void_p, c_char_p, c_void_p, POINTER(ChannelOptions),
+                     HANDLE)
+_members = experimental("channel_members", c_int, c_void_p)
+_send = experimental("channel_send", c_int, c_void_p, c_char_p, c_size_t)
+_pending = experimental("channel_pending", c_uint, c_void_p)
+_recv = experimental("channel_recv", c_int, c_void_p, POINTER(_ChannelEvent))
+_vote = experimental("channel_vote", c_int, c_void_p, c_uint64, c_int)
+_why = experimental("channel_why", c_char_p, c_void_p)
+_free = experimental("channel_free", None, c_void_p)
 
 
 class ChannelEvent(NamedTuple):

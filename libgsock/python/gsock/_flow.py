@@ -8,7 +8,8 @@ import operator
 from ctypes import POINTER, c_char, c_char_p, c_int, c_int64, c_uint, c_uint32, c_uint64, c_void_p
 from typing import Any, Callable, Dict, Mapping, Optional, Tuple
 
-from ._loop import HANDLE, Loop, Object, Receiver, decode, encode, operation, toolkit
+from ._experimental import experimental
+from ._loop import HANDLE, Loop, Object, Receiver, decode, encode, operation
 from ._wait import Steps
 
 _BOOL, _INT, _SET = 1, 2, 3
@@ -33,17 +34,18 @@ class FlowVersion(ctypes.Structure):
     _fields_ = [("epoch", c_uint64), ("seq", c_uint64), ("number", c_uint64)]
 
 
-_compile = toolkit("flow_compile", c_int, c_char_p, c_char_p, HANDLE, POINTER(FlowError))
-_port = toolkit("flow_program_port", POINTER(FlowPort), c_void_p, c_uint)
-_program_free = toolkit("flow_program_free", None, c_void_p)
-_aggregation = toolkit("flow_aggregation_parse", c_int, c_char_p)
-_run = toolkit("flow_run", c_int, c_void_p, c_char_p, c_void_p, c_int, c_void_p, c_void_p, HANDLE)
-_set = toolkit("flow_set", c_int, c_void_p, c_char_p, POINTER(FlowValue))
-_get = toolkit("flow_get", POINTER(FlowValue), c_void_p, c_char_p)
-_state = toolkit("flow_state", c_int, c_void_p)
-_version = toolkit("flow_version", FlowVersion, c_void_p)
-_why = toolkit("flow_why", c_char_p, c_void_p)
-_free = toolkit("flow_free", None, c_void_p)
+_compile = experimental("flow_compile", c_int, c_char_p, c_char_p, HANDLE, POINTER(FlowError))
+_port = experimental("flow_program_port", POINTER(FlowPort), c_void_p, c_uint)
+_program_free = experimental("flow_program_free", None, c_void_p)
+_aggregation = experimental("flow_aggregation_parse", c_int, c_char_p)
+_run = experimental("flow_run", c_int, c_void_p, c_char_p, c_void_p, c_int, c_void_p, c_void_p,
+                    HANDLE)
+_set = experimental("flow_set", c_int, c_void_p, c_char_p, POINTER(FlowValue))
+_get = experimental("flow_get", POINTER(FlowValue), c_void_p, c_char_p)
+_state = experimental("flow_state", c_int, c_void_p)
+_version = experimental("flow_version", FlowVersion, c_void_p)
+_why = experimental("flow_why", c_char_p, c_void_p)
+_free = experimental("flow_free", None, c_void_p)
 
 
 def _int64(num: int) -> int:

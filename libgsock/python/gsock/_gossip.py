@@ -8,7 +8,8 @@ import math
 from ctypes import POINTER, c_char, c_char_p, c_double, c_int, c_size_t, c_uint, c_uint32, c_void_p
 from typing import Any, Dict, List, NamedTuple, Optional, Tuple
 
-from ._loop import HANDLE, Object, decode, encode, operation, timeout_ms, toolkit
+from ._experimental import experimental
+from ._loop import HANDLE, Object, decode, encode, operation, timeout_ms
 from ._wait import Steps
 
 GOSSIP_VALUES_MAX = 16
@@ -58,16 +59,16 @@ class GossipItem(ctypes.Structure):
 
 _DONE = ctypes.CFUNCTYPE(c_int, c_void_p, POINTER(GossipItem))
 
-_join = toolkit("gossip_join", c_int, c_void_p, c_char_p, c_uint32, HANDLE)
-_connect = toolkit("gossip_connect", c_int, c_void_p, c_char_p, HANDLE)
-_state = toolkit("gossip_state", c_int, c_void_p)
-_set = toolkit("gossip_set", c_int, c_void_p, c_char_p, c_double)
-_get = toolkit("gossip_get", c_int, c_void_p, POINTER(GossipResult))
-_peers = toolkit("gossip_peers", c_uint, c_void_p, c_uint, POINTER(GossipPeer))
-_offer = toolkit("gossip_offer", c_int, c_void_p, c_char_p, c_char_p, c_size_t)
-_find = toolkit("gossip_find", c_int, c_void_p, c_char_p, c_uint32, _DONE, c_void_p)
-_cancel = toolkit("gossip_cancel", None, c_void_p, c_void_p)
-_free = toolkit("gossip_free", None, c_void_p)
+_join = experimental("gossip_join", c_int, c_void_p, c_char_p, c_uint32, HANDLE)
+_connect = experimental("gossip_connect", c_int, c_void_p, c_char_p, HANDLE)
+_state = experimental("gossip_state", c_int, c_void_p)
+_set = experimental("gossip_set", c_int, c_void_p, c_char_p, c_double)
+_get = experimental("gossip_get", c_int, c_void_p, POINTER(GossipResult))
+_peers = experimental("gossip_peers", c_uint, c_void_p, c_uint, POINTER(GossipPeer))
+_offer = experimental("gossip_offer", c_int, c_void_p, c_char_p, c_char_p, c_size_t)
+_find = experimental("gossip_find", c_int, c_void_p, c_char_p, c_uint32, _DONE, c_void_p)
+_cancel = experimental("gossip_cancel", None, c_void_p, c_void_p)
+_free = experimental("gossip_free", None, c_void_p)
 
 
 class Gossip(Object):

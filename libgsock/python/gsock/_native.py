@@ -181,9 +181,9 @@ class Identity(ctypes.Structure):
 LIBDIR = ""
 
 
-def load(name: str) -> ctypes.CDLL:
+def load(name: str, abi: int = 1) -> ctypes.CDLL:
     """Load one of the C libraries. Those that it depends on must have been loaded."""
-    return ctypes.CDLL(os.path.join(LIBDIR, f"lib{name}.so.1"))
+    return ctypes.CDLL(os.path.join(LIBDIR, f"lib{name}.so.{abi}"))
 
 
 _lib = load("gsock")

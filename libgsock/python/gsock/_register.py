@@ -8,7 +8,8 @@ import errno
 from ctypes import CFUNCTYPE, POINTER, c_char_p, c_double, c_int, c_size_t, c_uint, c_void_p
 from typing import Any, Optional
 
-from ._loop import HANDLE, Object, encode, operation, timeout_ms, toolkit
+from ._experimental import experimental
+from ._loop import HANDLE, Object, encode, operation, timeout_ms
 from ._native import Data
 from ._wait import Steps
 
@@ -25,14 +26,14 @@ class RegisterResult(ctypes.Structure):
 _DONE = CFUNCTYPE(c_int, c_void_p, POINTER(RegisterResult))
 _CALL = (c_int, _DONE, c_void_p)  # timeout_ms, done, arg
 
-_open = toolkit("register_open", c_int, c_void_p, c_char_p, HANDLE)
-_serve = toolkit("register_serve", c_int, c_void_p, c_char_p, POINTER(RegisterOptions), HANDLE)
-_start = toolkit("register_start", c_int, c_void_p, c_char_p, c_char_p, c_size_t, *_CALL)
-_start_init = toolkit("register_start_init", c_int, c_void_p, c_uint, c_int, *_CALL)
-_cancel = toolkit("register_cancel", None, c_void_p, c_void_p)
-_leave = toolkit("register_leave", None, c_void_p)
-_state = toolkit("register_state", c_int, c_void_p)
-_free = toolkit("register_free", None, c_void_p)
+_open = experimental("register_open", c_int, c_void_p, c_char_p, HANDLE)
+_serve = experimental("register_serve", c_int, c_void_p, c_char_p, POINTER(RegisterOptions), HANDLE)
+_start = experimental("register_start", c_int, c_void_p, c_char_p, c_char_p, c_size_t, *_CALL)
+_start_init = experimental("register_start_init", c_int, c_void_p, c_uint, c_int, *_CALL)
+_cancel = experimental("register_cancel", None, c_void_p, c_void_p)
+_leave = experimental("register_leave", None, c_void_p)
+_state = experimental("register_state", c_int, c_void_p)
+_free = experimental("register_free", None, c_void_p)
 
 
 class Registers(Object):

@@ -72,8 +72,8 @@ struct gsock_lock {
 };
 
 /* Store "@kind:@name" in @group; hash a name that a group cannot have. 0 or -EINVAL. */
-int lock_group_name(struct gsock_loop *loop, const char *kind, const char *name,
-		    char group[GROUP_NAME_MAX + 1]);
+int kit_group_name(struct gsock_loop *loop, const char *kind, const char *name,
+		   char group[GROUP_NAME_MAX + 1]);
 /* Allocate an object with @n slots that are not open. Return NULL without memory. */
 struct gsock_lock *lock_new(struct gsock_loop *loop, unsigned int n,
 			    void (*changed)(void *arg), void *arg);

@@ -7,8 +7,8 @@
 #include <string.h>
 #include "lock/lock.h"
 
-int lock_group_name(struct gsock_loop *loop, const char *kind, const char *name,
-		    char group[GROUP_NAME_MAX + 1])
+int kit_group_name(struct gsock_loop *loop, const char *kind, const char *name,
+		   char group[GROUP_NAME_MAX + 1])
 {
 	int len = snprintf(group, GROUP_NAME_MAX + 1, "%s:%s", kind, name);
 	uint64_t hash = 0xcbf29ce484222325; /* FNV-1a */

@@ -178,7 +178,7 @@ static int set_spec(struct lock_slot *slot, const struct gsock_lock_spec *spec)
 		return kit_fail(loop, -EINVAL, "a count is from 1 to %d",
 				GSOCK_LOCK_SHARED);
 	snprintf(slot->label, sizeof(slot->label), "%u:%s", spec->count, value);
-	return lock_group_name(loop, "lock", spec->name, slot->group);
+	return kit_group_name(loop, "lock", spec->name, slot->group);
 }
 
 static int by_group(const void *a, const void *b)

@@ -139,7 +139,7 @@ static int start(struct gsock_loop *loop, const char *name,
 	lock->observer = (struct observer){ loop, watch_join, watch_report,
 					    lock->slots->group, lock->slots };
 	strcpy(lock->slots->label, LOCK_WATCH_LABEL);
-	err = lock_group_name(loop, "lock", name, lock->slots->group);
+	err = kit_group_name(loop, "lock", name, lock->slots->group);
 	if (!err && ops)
 		err = lock_open(lock->slots, ops);
 	else if (!err)

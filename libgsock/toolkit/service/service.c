@@ -400,7 +400,7 @@ static int start(struct gsock_service *init, const char *name,
 	TAILQ_INIT(&s->peers);
 	s->observer = (struct observer){ s->loop, search_join, search_absent,
 					 s->group, s };
-	err = lock_group_name(s->loop, "service", name, s->group);
+	err = kit_group_name(s->loop, "service", name, s->group);
 	if (!err && ops)
 		err = join(s, INSTANCE_LABEL, ops);
 	else if (!err)

@@ -2,7 +2,7 @@
 /*
  * A simulated network for experiments with thousands of members; see testing.rst.
  *
- * This implementation of port.h runs the objects of libgsock-toolkit as they are built
+ * This implementation of port.h runs the objects of the libraries as they are built
  * for users. It measures protocols, and leaves the search for faults to the toolkit's
  * simulator: hosts have no processes, computing takes no time, buffers never fill, and
  * all members get each view and each reliable multicast at the same instant. Queries

@@ -219,7 +219,7 @@ static void collect_silent(const struct cmd *cmd, struct gsock_register *r)
 	char group[GROUP_NAME_MAX + 1];
 	struct gsock_ctx *ctx = NULL;
 
-	lock_group_name(cmd->loop, "register", cmd->argv[0], group);
+	kit_group_name(cmd->loop, "register", cmd->argv[0], group);
 	if (!gsock_ctx_new(&ctx))
 		gsock_member_list(ctx, group, &members);
 	for (m = members; m; m = gsock_rec_next(m)) {

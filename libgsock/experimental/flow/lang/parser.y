@@ -207,7 +207,7 @@ integer	: NUMBER			{ integer(c, $1, $1); }
 
 #include "lexer.inc"
 
-/* The files of libgsock/flow/std. */
+/* The files of libgsock/experimental/flow/std. */
 static const unsigned char library[] = {
 #include "std.inc"
 };

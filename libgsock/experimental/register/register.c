@@ -231,11 +231,11 @@ static int open_dgram(struct gsock_register *r, const char *name)
 						 .closed = register_closed };
 	char group[GROUP_NAME_MAX + 1];
 	struct kit_sock_config config = sock_config(r, group);
-	int err = lock_group_name(r->loop, "register", name, group);
+	int err = kit_group_name(r->loop, "register", name, group);
 
 	if (err)
 		return err;
-	lock_group_name(r->loop, "register-config", name, r->ordered_name);
+	kit_group_name(r->loop, "register-config", name, r->ordered_name);
 	config.dgram = true;
 	return kit_open(r->loop, &config, &ops, r, &r->dgram);
 }

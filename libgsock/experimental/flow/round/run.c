@@ -367,7 +367,7 @@ int gsock_flow_run(struct gsock_loop *loop, const char *name,
 		.guard.fn = guard_expired,
 		.tick.fn = tick,
 	};
-	err = f->round ? lock_group_name(loop, "flow", name, f->group) :
+	err = f->round ? kit_group_name(loop, "flow", name, f->group) :
 			 kit_fail(loop, -ENOMEM, "out of memory");
 	err = err ?: kit_check_quorum(loop);
 	err = err ?: join(f, aggregation);

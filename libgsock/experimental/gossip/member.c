@@ -137,7 +137,7 @@ static int start(struct gsock_loop *loop, const char *name, uint32_t round_ms,
 		return kit_fail(loop, -ENOMEM, "out of memory");
 	/* A member with shorter rounds would end the epochs before the others converge. */
 	sprintf(type, "gossip-1 %u", round_ms);
-	err = lock_group_name(loop, "gossip", name, group) ?:
+	err = kit_group_name(loop, "gossip", name, group) ?:
 		      kit_open(loop, &config,
 			       round_ms ? &member_ops : &reader_ops, m, &sock);
 	if (err) {

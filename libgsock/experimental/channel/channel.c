@@ -261,7 +261,7 @@ static int join(struct gsock_channel *ch, const char *name, const char *object,
 	snprintf(type, sizeof(type), "c1%u%012" PRIx64, aggregation % 10,
 		 ch->program->hash >> 16);
 	snprintf(ch->label, sizeof(ch->label), "%s:%s", way, object);
-	return lock_group_name(ch->loop, "channel", name, ch->group) ?:
+	return kit_group_name(ch->loop, "channel", name, ch->group) ?:
 		       kit_open(ch->loop, &config, &ops, ch, &ch->sock);
 }
 
