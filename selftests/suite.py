@@ -211,6 +211,9 @@ def host_tests():
     fuzz = 'flock build/fuzz.lock make -s'
     return [
         Test('static', 'selftests/static/style.sh quick', quick=True),
+        Test('mutants/apply', 'selftests/lib/mutate.py', quick=True),
+        Test('mutants/format', 'selftests/lib/test_mutate.sh', quick=True),
+        make('mutants/syntax', 'mutants-syntax', 'build/mutants/stamp'),
         Test('ynl', 'selftests/static/ynl.sh', 'build/ynl/stamp'),
         make(f'{MAIN}/sparse', f'sparse KERNELS={MAIN}', f'build/{MAIN}/gsock.ko'),
         make('sim/scenarios', 'sim-scenarios SCENARIO_SEEDS=1', 'build/sim', quick=True),
@@ -263,8 +266,6 @@ def toolkit_tests():
             for part in parts] + [
         Test('kit/linear', 'build/kit/test_linear', 'build/kit/test_linear', quick=True),
         make('kit/fuzz', 'kit-fuzz', 'build/kit-fuzz'),
-        Test('kit/mutants-apply', 'selftests/toolkit/mutants.py --apply && '
-             'selftests/toolkit/mutants.py --apply --dir selftests/net', quick=True),
     ] + extended([
         Test('kit/harness', 'selftests/toolkit/test_harness.sh', 'build/kit-sim'),
         Test('kit/figures', 'build/bench/bench_kit -q', 'build/bench/bench_kit'),

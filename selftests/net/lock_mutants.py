@@ -10,8 +10,8 @@ import sys
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, 'selftests/toolkit')
-from mutants import parse
+sys.path.insert(0, 'selftests/lib')
+from mutate import parse
 
 top, compiler, objects, libs = Path(sys.argv[1]), *map(shlex.split, sys.argv[2:])
 mutants = parse(Path(__file__).with_suffix('.txt'))

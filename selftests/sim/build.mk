@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # The simulator and its variants.
 .PHONY: sim sim-scenarios sim-slices sim-asan sim-big sim-pauses sim-long sim-self \
-	sim-common-mutants sim-mutants
+	sim-common-mutants sim-mutants mutants-apply mutants-syntax
 
 SIM_INC := $(ENGINE_INC) -Iselftests/sim -Iselftests/checker
 sim_src := $(wildcard selftests/sim/*.c selftests/sim/*/*.c)
@@ -32,13 +32,14 @@ $(eval $(call sim_rule,sim-asan,$(SAN) -DGPE_OPEN_SLICE=1,$(sort $(slice_src) $(
 # sim-mutants is built from a copy of the engine to which the mutants are applied.
 mutant_src := $(engine_src:kmod/engine/%=$(B)/mutants/engine/%)
 $(B)/mutants/stamp: $(wildcard kmod/engine/*.[ch] kmod/engine/*/*.[ch] \
-		selftests/sim/mutants/*.patch) selftests/sim/mutants/patch.sh
-	@selftests/sim/mutants/patch.sh make $(@D)
+		selftests/sim/mutants/*.txt) selftests/lib/mutate.py
+	@selftests/lib/mutate.py --engine $(@D)
 	@touch $@
 $(mutant_src): $(B)/mutants/stamp ;
 $(call objects,$(B)/obj/sim-mutants,$(sim_src) $(shim_src) $(host_src)): $(B)/mutants/stamp
-$(eval $(call sim_rule,sim-mutants,-O2 -g -DGPE_MUTANTS -include selftests/sim/mutants/mutants.h \
-	-I$(B)/mutants/engine,$(sim_src) $(mutant_src) $(shim_src) $(host_src) $(checker_src)))
+MUTANT_CFLAGS := -DGPE_MUTANTS -include selftests/sim/mutants/mutants.h -I$(B)/mutants/engine
+$(eval $(call sim_rule,sim-mutants,-O2 -g $(MUTANT_CFLAGS), \
+	$(sim_src) $(mutant_src) $(shim_src) $(host_src) $(checker_src)))
 
 SEEDS ?= 500
 FIRST ?= 1
@@ -72,3 +73,7 @@ sim-common-mutants: $(B)/sim-mutants ### check that the common mutants are caugh
 	@$< --mutants --seeds 1500
 sim-mutants: $(B)/sim $(B)/sim-mutants ### check that each mutant is caught; MUTANTS="NAME ..."
 	@selftests/sim/mutants/run.sh $^ $(MUTANTS)
+mutants-apply: ### check that all mutants, also the toolkit's, still apply
+	@selftests/lib/mutate.py
+mutants-syntax: $(B)/mutants/stamp ### check that the engine still compiles with its mutants
+	@$(CC) -fsyntax-only $(MUTANT_CFLAGS) $(WARN) $(SIM_INC) $(mutant_src)

@@ -2,16 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0
 """Check that the toolkit's simulator catches each mutant of mutants/PART.txt. Prints TAP.
 
-A mutant replaces lines of one C file, and names the tests of which one must then fail:
-
-    # Why the rule is needed.
-    mutant NAME FILE REGEX
-    -if (term < r->promised)
-    +if (false)
-
-The "-" lines must occur once in FILE; their first and last may be parts of lines, and
-the amount of white space does not matter. Further "-" and "+" lines make further
-replacements. `make kit-mutants` passes the commands that build the simulator.
+lib/mutate.py describes the format. A mutant changes one .c file, and its TESTS is a regular
+expression for the simulator. `make kit-mutants` passes the commands that build it.
 """
 import argparse
 import re
@@ -19,50 +11,14 @@ import shlex
 import subprocess
 import sys
 import tempfile
-from dataclasses import dataclass, field
 from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).parent.parent / 'lib'))
+from mutate import apply_errors, parse
 
 # Most mutants fail at once, so all tests get a few seeds before any gets many.
 SEEDS = (10, 100, 2000)
-
-
-@dataclass
-class Mutant:
-    part: str
-    name: str
-    file: Path
-    tests: str
-    edits: list[tuple[list[str], list[str]]] = field(default_factory=list)
-
-    def source(self):
-        """The mutated text of the file."""
-        text = self.file.read_text()
-        if not self.edits or self.file.suffix != '.c':
-            raise ValueError('a mutant must change a .c file')
-        for old, new in self.edits:
-            pattern = r'\s+'.join(map(re.escape, ' '.join(old).split()))
-            text, n = re.subn(pattern, lambda _: '\n'.join(new), text)
-            if n != 1:
-                raise ValueError(f'"{old[0].strip()}" occurs {n} times in {self.file}')
-        return text
-
-
-def parse(path):
-    mutants = []
-    for number, line in enumerate(path.read_text().splitlines(), 1):
-        words = line.split()
-        edits = mutants[-1].edits if mutants else None
-        if len(words) == 4 and words[0] == 'mutant':
-            mutants.append(Mutant(path.stem, words[1], Path(words[2]), words[3]))
-        elif line.startswith('-') and mutants:
-            if not edits or edits[-1][1]:
-                edits.append(([], []))
-            edits[-1][0].append(line[1:])
-        elif line.startswith('+') and edits:
-            edits[-1][1].append(line[1:])
-        elif words and not line.startswith('#'):
-            sys.exit(f'{path}:{number}: expected "mutant NAME FILE REGEX", "-" or "+"')
-    return mutants
 
 
 def run(*command):
@@ -72,6 +28,8 @@ def run(*command):
 
 def build(mutant, args, tmp):
     """Compile the mutated file, and link it in place of the original."""
+    if mutant.file.suffix != '.c' or not mutant.tests:
+        raise ValueError('a mutant of the toolkit must change a .c file, and name its tests')
     (tmp / 'mutant.c').write_text(mutant.source())
     others = [o for o in args.objects.split()
               if not o.endswith(f'/{mutant.file.with_suffix(".o")}')]
@@ -98,18 +56,6 @@ def catch(mutant, args, tmp):
     raise ValueError(f'it survives {first - 1} seeds')
 
 
-def all_apply(mutants):
-    """Print the mutants that no longer apply. This runs none of them, so it reports no case."""
-    stale = 0
-    for mutant in mutants:
-        try:
-            mutant.source()
-        except (OSError, ValueError) as error:
-            print(f'{mutant.part}: {mutant.name}: {error}')
-            stale += 1
-    return not stale
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -124,7 +70,7 @@ def main():
         sys.exit(f'there is no mutant or part {" ".join(sorted(unknown))}')
     mutants = [m for m in mutants if not args.names or {m.name, m.part} & set(args.names)]
     if args.apply:
-        return not all_apply(mutants)
+        return '\n'.join(apply_errors([mutant] for mutant in mutants)) or None
 
     failed = False
     print(f'1..{len(mutants)}')

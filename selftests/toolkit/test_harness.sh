@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Tests of the toolkit's simulator as a program, and of the mutant runner. Prints TAP.
+# Tests of the toolkit's simulator as a program. Prints TAP.
 set -u
 cd "$(dirname "$0")/../.." || exit
 # shellcheck source=selftests/lib/tap.sh
@@ -19,9 +19,4 @@ done < <(grep -hoP '^SIM_RANDOM\(\K\w+, \w+' selftests/toolkit/*.c | sed 's|, |/
 
 ! build/kit-sim no-such-test 2>"$tmp/out" && ! build/kit-sim --seeds x 2>"$tmp/out"
 result $? 'a wrong name or number is an error'
-
-printf '%s\n' 'mutant stale selftests/toolkit/model.c model' '-no such text' >"$tmp/a.txt"
-! selftests/toolkit/mutants.py --apply --dir "$tmp" >"$tmp/out" &&
-	grep -q 'occurs 0 times' "$tmp/out"
-result $? 'a mutant that no longer applies is an error'
 finish

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
  * Mutants: deliberate bugs, each of which removes one rule of the protocol. Their
- * code is in the patches beside this file, guarded by GPE_BROKEN().
+ * code is in the .txt files beside this file, guarded by GPE_BROKEN().
  *
  *	X(name, rule, property, defect)
  *
@@ -729,6 +729,8 @@ enum gpe_mutant_nr {
 
 /* With GPE_MUTANTS all mutants are compiled in, and gpe_mutant selects one. */
 #ifdef GPE_MUTANTS
+/* The code of the mutants is inserted without regard to the indentation around it. */
+#pragma GCC diagnostic ignored "-Wmisleading-indentation"
 extern int gpe_mutant;
 #define GPE_BROKEN(nr) (gpe_mutant == (nr))
 #else
