@@ -22,9 +22,6 @@ struct gsock_rx {
 	char *buf;
 };
 
-/*
- * gsock_rx_new() - allocate a receive buffer that holds at least an event header
- */
 int gsock_rx_new(struct gsock_rx **rx, size_t size)
 {
 	if (!size)
@@ -44,9 +41,6 @@ int gsock_rx_new(struct gsock_rx **rx, size_t size)
 	return 0;
 }
 
-/*
- * gsock_rx_free() - free a receive buffer
- */
 void gsock_rx_free(struct gsock_rx *rx)
 {
 	if (!rx)
@@ -80,9 +74,6 @@ static void get_cmsgs(struct gsock_rx *rx, struct msghdr *msg)
 	rx->request.id = query.id;
 }
 
-/*
- * gsock_recv() - call recvmsg(2), classify the record and parse its control messages
- */
 int gsock_recv(int fd, struct gsock_rx *rx, int flags)
 {
 	union {
@@ -130,58 +121,37 @@ int gsock_recv(int fd, struct gsock_rx *rx, int flags)
 	return rx->kind;
 }
 
-/*
- * gsock_rx_truncated() - return whether recvmsg(2) set MSG_TRUNC
- */
 int gsock_rx_truncated(const struct gsock_rx *rx)
 {
 	return rx->truncated;
 }
 
-/*
- * gsock_rx_data() - return the payload of a message
- */
 const void *gsock_rx_data(const struct gsock_rx *rx, size_t *len)
 {
 	*len = rx->kind == GSOCK_MESSAGE ? rx->len : 0;
 	return rx->kind == GSOCK_MESSAGE ? rx->buf : NULL;
 }
 
-/*
- * gsock_rx_sender() - return the source address of a message
- */
 const struct sockaddr_group *gsock_rx_sender(const struct gsock_rx *rx)
 {
 	return rx->kind == GSOCK_MESSAGE ? &rx->sender : NULL;
 }
 
-/*
- * gsock_rx_info() - return GROUP_CMSG_INFO of a message
- */
 const struct group_msg_info *gsock_rx_info(const struct gsock_rx *rx)
 {
 	return rx->kind == GSOCK_MESSAGE && rx->has_info ? &rx->info : NULL;
 }
 
-/*
- * gsock_rx_query() - return the sender and GROUP_CMSG_QUERY; valid ids are nonzero
- */
 const struct gsock_request *gsock_rx_query(const struct gsock_rx *rx)
 {
 	return rx->request.id ? &rx->request : NULL;
 }
 
-/*
- * gsock_rx_reply() - return GROUP_CMSG_REPLY; valid ids are nonzero
- */
 const struct group_reply *gsock_rx_reply(const struct gsock_rx *rx)
 {
 	return rx->reply.id ? &rx->reply : NULL;
 }
 
-/*
- * gsock_rx_event() - return the header of an event
- */
 const struct group_event *gsock_rx_event(const struct gsock_rx *rx)
 {
 	return rx->kind == GSOCK_EVENT ? &rx->event : NULL;
@@ -207,18 +177,12 @@ static const struct group_member *rx_list(const struct gsock_rx *rx,
 	return (const struct group_member *)list + from;
 }
 
-/*
- * gsock_rx_members() - return the first part of a view event's list: the members
- */
 const struct group_member *gsock_rx_members(const struct gsock_rx *rx,
 					    unsigned int *n)
 {
 	return rx_list(rx, GROUP_EV_VIEW, 0, rx->event.members, n);
 }
 
-/*
- * gsock_rx_left() - return the last part of an event's list: those that left
- */
 const struct group_member *gsock_rx_left(const struct gsock_rx *rx,
 					 unsigned int *n)
 {
@@ -229,9 +193,6 @@ const struct group_member *gsock_rx_left(const struct gsock_rx *rx,
 	return rx_list(rx, GROUP_EV_VIEW, members, members + rx->event.left, n);
 }
 
-/*
- * gsock_rx_nodes() - return the list of a GROUP_EV_NODES event
- */
 const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
 					unsigned int *n)
 {
@@ -242,9 +203,6 @@ const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
 	return (const struct group_node *)(rx->buf + sizeof(rx->event));
 }
 
-/*
- * gsock_rx_hint() - return the bytes that follow the peer in a donor's event
- */
 const void *gsock_rx_hint(const struct gsock_rx *rx)
 {
 	size_t at = sizeof(rx->event) + sizeof(struct group_member);
@@ -313,17 +271,11 @@ static const char *lookup(const char *const *names, size_t n, int i)
 	return i >= 0 && (size_t)i < n ? names[i] : "unknown";
 }
 
-/*
- * gsock_order_name() - map GROUP_ORDER_* to its name
- */
 const char *gsock_order_name(int order)
 {
 	return lookup(orders, COUNT(orders), order);
 }
 
-/*
- * gsock_order_from_name() - map a name to GROUP_ORDER_*
- */
 int gsock_order_from_name(const char *name)
 {
 	size_t i;
@@ -334,33 +286,21 @@ int gsock_order_from_name(const char *name)
 	return -EINVAL;
 }
 
-/*
- * gsock_reason_name() - map GROUP_REASON_* to its name
- */
 const char *gsock_reason_name(int reason)
 {
 	return lookup(reasons, COUNT(reasons), reason);
 }
 
-/*
- * gsock_resumed_name() - map GROUP_RESUMED_* to its name; 0 has no name
- */
 const char *gsock_resumed_name(int resumed)
 {
 	return resumed ? lookup(resumes, COUNT(resumes), resumed) : "unknown";
 }
 
-/*
- * gsock_state_name() - map GROUP_STATE_* to its name; 0 has no name
- */
 const char *gsock_state_name(int state)
 {
 	return state ? lookup(states, COUNT(states), state) : "unknown";
 }
 
-/*
- * gsock_status_name() - map GROUP_STATUS_* to its name
- */
 const char *gsock_status_name(int status)
 {
 	return lookup(statuses, COUNT(statuses), status);

@@ -22,9 +22,7 @@
 #define JOIN_POLL_MS 100
 
 /*
- * gsock_family() - read the address family number from sysfs
- *
- * The value is not cached, because the module may be reloaded with another number.
+ * The number is not cached, because the module may be reloaded with another number.
  * In a container without sysfs, gsock_node_get() also reports the number.
  */
 int gsock_family(void)
@@ -50,9 +48,6 @@ int gsock_family(void)
 	return num > 0 && num < 256 ? num : AF_GROUP;
 }
 
-/*
- * gsock_open() - call socket(2); the type defaults to SOCK_SEQPACKET
- */
 int gsock_open(int flags)
 {
 	int family = gsock_family(), saved = errno, fd;
@@ -99,25 +94,16 @@ out:
 	return ret;
 }
 
-/*
- * gsock_join() - bind(2) to the group name
- */
 int gsock_join(int fd, const char *name)
 {
 	return call_with_name(fd, name, bind);
 }
 
-/*
- * gsock_connect() - connect(2) to the group name
- */
 int gsock_connect(int fd, const char *name)
 {
 	return call_with_name(fd, name, connect);
 }
 
-/*
- * gsock_leave() - call shutdown(2) with SHUT_WR
- */
 int gsock_leave(int fd)
 {
 	int saved = errno, ret = shutdown(fd, SHUT_WR) ? -errno : 0;
@@ -126,9 +112,6 @@ int gsock_leave(int fd)
 	return ret;
 }
 
-/*
- * gsock_self() - call getsockname(2)
- */
 int gsock_self(int fd, struct sockaddr_group *addr)
 {
 	socklen_t len = sizeof(*addr);
@@ -140,9 +123,6 @@ int gsock_self(int fd, struct sockaddr_group *addr)
 	return ret;
 }
 
-/*
- * gsock_member_addr() - combine a view entry with the socket's family and group name
- */
 int gsock_member_addr(int fd, const struct group_member *member,
 		      struct sockaddr_group *addr)
 {
@@ -180,17 +160,11 @@ static int get_opt(int fd, int opt, void *val, socklen_t len)
 	return ret;
 }
 
-/*
- * gsock_set_events() - set the option GROUP_EVENTS
- */
 int gsock_set_events(int fd, unsigned int mask)
 {
 	return set_opt(fd, GROUP_EVENTS, &mask, sizeof(mask));
 }
 
-/*
- * gsock_set_suspend_signal() - set the option GROUP_SUSPEND_SIGNAL
- */
 int gsock_set_suspend_signal(int fd, int sig)
 {
 	/* A failure here makes the option fail too. */
@@ -199,41 +173,26 @@ int gsock_set_suspend_signal(int fd, int sig)
 	return set_opt(fd, GROUP_SUSPEND_SIGNAL, &sig, sizeof(sig));
 }
 
-/*
- * gsock_set_order() - set the option GROUP_ORDER
- */
 int gsock_set_order(int fd, int order)
 {
 	return set_opt(fd, GROUP_ORDER, &order, sizeof(order));
 }
 
-/*
- * gsock_set_loopback() - set the option GROUP_LOOPBACK
- */
 int gsock_set_loopback(int fd, int on)
 {
 	return set_opt(fd, GROUP_LOOPBACK, &on, sizeof(on));
 }
 
-/*
- * gsock_set_info() - set the option GROUP_INFO
- */
 int gsock_set_info(int fd, int on)
 {
 	return set_opt(fd, GROUP_INFO, &on, sizeof(on));
 }
 
-/*
- * gsock_set_props() - set the option GROUP_PROPS
- */
 int gsock_set_props(int fd, const struct group_props *props)
 {
 	return set_opt(fd, GROUP_PROPS, props, sizeof(*props));
 }
 
-/*
- * gsock_get_props() - get the option GROUP_PROPS
- */
 int gsock_get_props(int fd, struct group_props *props)
 {
 	int ret = get_opt(fd, GROUP_PROPS, props, sizeof(*props));
@@ -241,9 +200,6 @@ int gsock_get_props(int fd, struct group_props *props)
 	return ret < 0 ? ret : 0;
 }
 
-/*
- * gsock_get_status() - get the option GROUP_STATUS
- */
 int gsock_get_status(int fd, struct group_status *status)
 {
 	int ret = get_opt(fd, GROUP_STATUS, status, sizeof(*status));
@@ -251,9 +207,6 @@ int gsock_get_status(int fd, struct group_status *status)
 	return ret < 0 ? ret : 0;
 }
 
-/*
- * gsock_get_view() - get the option GROUP_VIEW, and split it into header and entries
- */
 int gsock_get_view(int fd, struct group_view *view,
 		   struct group_member *members, unsigned int max)
 {
@@ -280,9 +233,6 @@ int gsock_get_view(int fd, struct group_view *view,
 	return ret;
 }
 
-/*
- * gsock_get_owner() - get the option GROUP_OWNER
- */
 int gsock_get_owner(int fd, struct group_owner *owner)
 {
 	int ret = get_opt(fd, GROUP_OWNER, owner, sizeof(*owner));
@@ -290,33 +240,21 @@ int gsock_get_owner(int fd, struct group_owner *owner)
 	return ret < 0 ? ret : 0;
 }
 
-/*
- * gsock_set_owner() - set the option GROUP_OWNER
- */
 int gsock_set_owner(int fd, const struct group_owner *owner)
 {
 	return set_opt(fd, GROUP_OWNER, owner, sizeof(*owner));
 }
 
-/*
- * gsock_evict() - set the option GROUP_EVICT
- */
 int gsock_evict(int fd, const struct sockaddr_group *member)
 {
 	return set_opt(fd, GROUP_EVICT, member, sizeof(*member));
 }
 
-/*
- * gsock_set_label() - set the option GROUP_LABEL
- */
 int gsock_set_label(int fd, const char *label)
 {
 	return set_opt(fd, GROUP_LABEL, label, strlen(label));
 }
 
-/*
- * gsock_get_identity() - get the option GROUP_IDENTITY; @member may alias @identity
- */
 int gsock_get_identity(int fd, const struct sockaddr_group *member,
 		       struct group_identity *identity)
 {
@@ -329,9 +267,6 @@ int gsock_get_identity(int fd, const struct sockaddr_group *member,
 	return 0;
 }
 
-/*
- * gsock_get_nodes() - get the option GROUP_NODES, and split it into header and entries
- */
 int gsock_get_nodes(int fd, struct group_nodes *view, struct group_node *nodes,
 		    unsigned int max)
 {
@@ -406,9 +341,6 @@ static int poll_one(int fd, int events, int timeout_ms)
 	return ret;
 }
 
-/*
- * gsock_poll() - call poll(2), and continue with the remaining time after a signal
- */
 int gsock_poll(int fd, int events, int timeout_ms)
 {
 	int64_t deadline = now_ms() + timeout_ms;
@@ -419,9 +351,6 @@ int gsock_poll(int fd, int events, int timeout_ms)
 	return ret ? ret : -ETIMEDOUT;
 }
 
-/*
- * gsock_join_wait() - poll until GROUP_STATUS shows that the join has completed or failed
- */
 int gsock_join_wait(int fd, int timeout_ms)
 {
 	int64_t deadline = now_ms() + timeout_ms;
@@ -490,26 +419,17 @@ static int send_msg(int fd, const struct sockaddr_group *to, struct extra extra,
 	return ret;
 }
 
-/*
- * gsock_send() - call sendmsg(2) without a destination address
- */
 int gsock_send(int fd, const void *data, size_t len, int order, int flags)
 {
 	return send_msg(fd, NULL, (struct extra){}, data, len, order, flags);
 }
 
-/*
- * gsock_send_to() - call sendmsg(2) with a member's address
- */
 int gsock_send_to(int fd, const struct sockaddr_group *member,
 		  const void *data, size_t len, int order, int flags)
 {
 	return send_msg(fd, member, (struct extra){}, data, len, order, flags);
 }
 
-/*
- * gsock_send_subset() - call sendmsg(2) with GROUP_CMSG_TO
- */
 int gsock_send_subset(int fd, const struct group_member *to, unsigned int n,
 		      const void *data, size_t len, int order, int flags)
 {
@@ -520,9 +440,6 @@ int gsock_send_subset(int fd, const struct group_member *to, unsigned int n,
 	return send_msg(fd, NULL, extra, data, len, order, flags);
 }
 
-/*
- * gsock_send_in_view() - call sendmsg(2) with GROUP_CMSG_VIEW
- */
 int gsock_send_in_view(int fd, const struct group_view_id *view,
 		       const void *data, size_t len, int order, int flags)
 {
@@ -531,9 +448,6 @@ int gsock_send_in_view(int fd, const struct group_view_id *view,
 	return send_msg(fd, NULL, extra, data, len, order, flags);
 }
 
-/*
- * gsock_flush() - set the option GROUP_FLUSH
- */
 int gsock_flush(int fd, int timeout_ms)
 {
 	int64_t deadline = now_ms() + timeout_ms;
@@ -548,9 +462,6 @@ int gsock_flush(int fd, int timeout_ms)
 
 /* ---- queries and replies ---- */
 
-/*
- * gsock_query() - call sendmsg(2) with GROUP_CMSG_QUERY
- */
 int gsock_query(int fd, const struct sockaddr_group *to,
 		const struct group_query *query, const void *data, size_t len,
 		int order, int flags)
@@ -560,17 +471,11 @@ int gsock_query(int fd, const struct sockaddr_group *to,
 	return send_msg(fd, to, extra, data, len, order, flags);
 }
 
-/*
- * gsock_cancel() - set the option GROUP_CANCEL
- */
 int gsock_cancel(int fd, uint32_t id)
 {
 	return set_opt(fd, GROUP_CANCEL, &id, sizeof(id));
 }
 
-/*
- * gsock_reply() - call sendmsg(2) with GROUP_CMSG_REPLY, addressed to the requester
- */
 int gsock_reply(int fd, const struct gsock_request *request, const void *data,
 		size_t len, int flags)
 {

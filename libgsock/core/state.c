@@ -35,9 +35,6 @@ static int check_transfer(int fd)
 	return type == SOCK_STREAM && family == gsock_family() ? 0 : -EINVAL;
 }
 
-/*
- * gsock_set_xfer() - set GROUP_XFER
- */
 int gsock_set_xfer(int fd, const struct group_xfer *state)
 {
 	int saved = errno;
@@ -47,9 +44,6 @@ int gsock_set_xfer(int fd, const struct group_xfer *state)
 		      saved);
 }
 
-/*
- * gsock_state_accept() - call accept4(2)
- */
 int gsock_state_accept(int fd)
 {
 	int saved = errno;
@@ -57,9 +51,6 @@ int gsock_state_accept(int fd)
 	return result(accept4(fd, NULL, NULL, SOCK_CLOEXEC), saved);
 }
 
-/*
- * gsock_state_send() - write a whole snapshot, and mark it as complete
- */
 int gsock_state_send(int xfer, const void *data, size_t len)
 {
 	int saved = errno;
@@ -90,9 +81,6 @@ static int grow(char **buf, size_t *size, size_t max)
 	return 0;
 }
 
-/*
- * gsock_state_recv() - read a whole snapshot into a buffer that grows
- */
 int gsock_state_recv(int xfer, size_t max, void **data, size_t *len)
 {
 	size_t size = 0, done = 0;
@@ -124,9 +112,6 @@ int gsock_state_recv(int xfer, size_t max, void **data, size_t *len)
 	return n;
 }
 
-/*
- * gsock_state_confirm() - call shutdown(2) with SHUT_RD
- */
 int gsock_state_confirm(int xfer)
 {
 	int saved = errno, err = check_transfer(xfer);

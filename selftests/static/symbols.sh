@@ -1,8 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Checks that the version script, the shared object, gsock.h, the kernel-doc comments
-# and gsock(3) list the same functions, and that header and manual page have the same
-# text.
+# Checks that the version script, the shared object, gsock.h and gsock(3) list the same
+# functions, and that header and manual page have the same text.
 set -u
 cd "$(dirname "$0")/../.." || exit
 lib=${1:-build/lib/libgsock.so}
@@ -30,8 +29,6 @@ nm -D --defined-only "$lib" | awk '$2 != "A" { sub(/@.*/, "", $3); print $3 }' |
 same "$lib, all versions" "$tmp/all"
 sed -n 's/^[a-z].*[ *]\(gsock_[a-z_]*\)(.*/\1/p' libgsock/include/gsock.h | sort >"$tmp/h"
 same gsock.h "$tmp/h"
-sed -n 's/^ \* \(gsock_[a-z_]*\)() - .*/\1/p' libgsock/core/{,*/}*.c | sort >"$tmp/doc"
-same 'the comments' "$tmp/doc"
 awk -f selftests/static/functions.awk libgsock/include/gsock.h >"$tmp/functions"
 sed -n 's/^\.B .*[ *]\(gsock_[a-z_]*\)(.*/\1/p' "$tmp/functions" | sort >"$tmp/man"
 same 'what functions.awk writes' "$tmp/man"

@@ -25,18 +25,12 @@ struct gsock_set {
 	} item[SET_MAX];
 };
 
-/*
- * gsock_set_new() - allocate an empty set of settings
- */
 int gsock_set_new(struct gsock_set **set)
 {
 	*set = calloc(1, sizeof(**set));
 	return *set ? 0 : -ENOMEM;
 }
 
-/*
- * gsock_set_free() - free a set of settings and its strings
- */
 void gsock_set_free(struct gsock_set *set)
 {
 	int i;
@@ -74,9 +68,6 @@ static bool setting_is_u64(int attr)
 	       attr == GSOCK_A_NODE_EPOCH_LIMIT;
 }
 
-/*
- * gsock_set_num() - add or replace an integer setting
- */
 int gsock_set_num(struct gsock_set *set, int attr, uint64_t value)
 {
 	if (value > UINT32_MAX && !setting_is_u64(attr))
@@ -84,9 +75,6 @@ int gsock_set_num(struct gsock_set *set, int attr, uint64_t value)
 	return set_add(set, attr, value, NULL);
 }
 
-/*
- * gsock_set_str() - add or replace a string setting
- */
 int gsock_set_str(struct gsock_set *set, int attr, const char *value)
 {
 	char *str = strdup(value);
@@ -103,17 +91,11 @@ static int get(struct gsock_ctx *ctx, int cmd, int flags,
 	return gsock_nl_request(ctx, gsock_nl_msg(ctx, cmd, flags), out);
 }
 
-/*
- * gsock_node_get() - send node-get
- */
 int gsock_node_get(struct gsock_ctx *ctx, struct gsock_rec **node)
 {
 	return get(ctx, GSOCK_CMD_NODE_GET, 0, node);
 }
 
-/*
- * gsock_node_set() - send node-set with all settings in one request
- */
 int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set)
 {
 	struct nl_msg *msg = gsock_nl_msg(ctx, GSOCK_CMD_NODE_SET, 0);
@@ -137,9 +119,6 @@ int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set)
 	return gsock_nl_request(ctx, msg, NULL);
 }
 
-/*
- * gsock_node_forget() - send node-forget
- */
 int gsock_node_forget(struct gsock_ctx *ctx)
 {
 	return gsock_nl_request(
@@ -174,27 +153,18 @@ static int addr_do(struct gsock_ctx *ctx, int cmd, int family, const void *addr,
 	return gsock_nl_request(ctx, msg, NULL);
 }
 
-/*
- * gsock_bearer_add() - send bearer-add
- */
 int gsock_bearer_add(struct gsock_ctx *ctx, int family, const void *addr,
 		     uint16_t port)
 {
 	return addr_do(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port, NULL, 0);
 }
 
-/*
- * gsock_bearer_discover() - send bearer-add with discovery enabled
- */
 int gsock_bearer_discover(struct gsock_ctx *ctx, int family, const void *addr,
 			  uint16_t port)
 {
 	return addr_do(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port, NULL, 1);
 }
 
-/*
- * gsock_bearer_add_dev() - send bearer-add with a device
- */
 int gsock_bearer_add_dev(struct gsock_ctx *ctx, int family, const void *addr,
 			 uint16_t port, const char *dev, int discover)
 {
@@ -202,26 +172,17 @@ int gsock_bearer_add_dev(struct gsock_ctx *ctx, int family, const void *addr,
 		       discover);
 }
 
-/*
- * gsock_bearer_del() - send bearer-del
- */
 int gsock_bearer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		     uint16_t port)
 {
 	return addr_do(ctx, GSOCK_CMD_BEARER_DEL, family, addr, port, NULL, 0);
 }
 
-/*
- * gsock_bearer_list() - dump bearer-get
- */
 int gsock_bearer_list(struct gsock_ctx *ctx, struct gsock_rec **bearers)
 {
 	return get(ctx, GSOCK_CMD_BEARER_GET, NLM_F_DUMP, bearers);
 }
 
-/*
- * gsock_peer_add() - send peer-add with one address
- */
 int gsock_peer_add(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port)
 {
@@ -252,9 +213,6 @@ static int put_sockaddr(struct nl_msg *msg, const struct sockaddr *addr)
 	return gsock_nl_errno(ret);
 }
 
-/*
- * gsock_peer_add_node() - send peer-add, with all addresses but the first in alt-addr nests
- */
 int gsock_peer_add_node(struct gsock_ctx *ctx,
 			const struct sockaddr *const addrs[], size_t n)
 {
@@ -281,18 +239,12 @@ int gsock_peer_add_node(struct gsock_ctx *ctx,
 	return gsock_nl_request(ctx, msg, NULL);
 }
 
-/*
- * gsock_peer_del() - send peer-del
- */
 int gsock_peer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port)
 {
 	return addr_do(ctx, GSOCK_CMD_PEER_DEL, family, addr, port, NULL, 0);
 }
 
-/*
- * gsock_peer_list() - dump peer-get
- */
 int gsock_peer_list(struct gsock_ctx *ctx, struct gsock_rec **peers)
 {
 	return get(ctx, GSOCK_CMD_PEER_GET, NLM_F_DUMP, peers);
@@ -320,9 +272,6 @@ static int secret_do(struct gsock_ctx *ctx, int cmd, const void *secret,
 	return gsock_nl_request(ctx, msg, out);
 }
 
-/*
- * gsock_key_derive() - send key-derive
- */
 int gsock_key_derive(struct gsock_ctx *ctx, const void *secret, uint32_t *id)
 {
 	struct gsock_rec *rec = NULL;
@@ -335,9 +284,6 @@ int gsock_key_derive(struct gsock_ctx *ctx, const void *secret, uint32_t *id)
 	return 0;
 }
 
-/*
- * gsock_key_add() - send key-add
- */
 int gsock_key_add(struct gsock_ctx *ctx, const void *secret)
 {
 	return secret_do(ctx, GSOCK_CMD_KEY_ADD, secret, NULL);
@@ -355,25 +301,16 @@ static int key_do(struct gsock_ctx *ctx, int cmd, uint32_t id, int force)
 	return gsock_nl_request(ctx, msg, NULL);
 }
 
-/*
- * gsock_key_use() - send key-use
- */
 int gsock_key_use(struct gsock_ctx *ctx, uint32_t id, int force)
 {
 	return key_do(ctx, GSOCK_CMD_KEY_USE, id, force);
 }
 
-/*
- * gsock_key_del() - send key-del
- */
 int gsock_key_del(struct gsock_ctx *ctx, uint32_t id, int force)
 {
 	return key_do(ctx, GSOCK_CMD_KEY_DEL, id, force);
 }
 
-/*
- * gsock_key_list() - dump key-get
- */
 int gsock_key_list(struct gsock_ctx *ctx, struct gsock_rec **nodes)
 {
 	return get(ctx, GSOCK_CMD_KEY_GET, NLM_F_DUMP, nodes);
@@ -396,9 +333,6 @@ static int get_by_name(struct gsock_ctx *ctx, int cmd, int flags, int attr,
 	return gsock_nl_request(ctx, msg, out);
 }
 
-/*
- * gsock_group_get() - send group-get
- */
 int gsock_group_get(struct gsock_ctx *ctx, const char *name,
 		    struct gsock_rec **group)
 {
@@ -406,17 +340,11 @@ int gsock_group_get(struct gsock_ctx *ctx, const char *name,
 			   name, group);
 }
 
-/*
- * gsock_group_list() - dump group-get
- */
 int gsock_group_list(struct gsock_ctx *ctx, struct gsock_rec **groups)
 {
 	return get(ctx, GSOCK_CMD_GROUP_GET, NLM_F_DUMP, groups);
 }
 
-/*
- * gsock_member_list() - dump member-get
- */
 int gsock_member_list(struct gsock_ctx *ctx, const char *group,
 		      struct gsock_rec **members)
 {
@@ -424,33 +352,21 @@ int gsock_member_list(struct gsock_ctx *ctx, const char *group,
 			   GSOCK_A_MEMBER_GROUP_NAME, group, members);
 }
 
-/*
- * gsock_counters_get() - send counters-get
- */
 int gsock_counters_get(struct gsock_ctx *ctx, struct gsock_rec **counters)
 {
 	return get(ctx, GSOCK_CMD_COUNTERS_GET, 0, counters);
 }
 
-/*
- * gsock_rejected_list() - dump rejected-get
- */
 int gsock_rejected_list(struct gsock_ctx *ctx, struct gsock_rec **rejected)
 {
 	return get(ctx, GSOCK_CMD_REJECTED_GET, NLM_F_DUMP, rejected);
 }
 
-/*
- * gsock_fault_list() - dump fault-get
- */
 int gsock_fault_list(struct gsock_ctx *ctx, struct gsock_rec **faults)
 {
 	return get(ctx, GSOCK_CMD_FAULT_GET, NLM_F_DUMP, faults);
 }
 
-/*
- * gsock_peer_ping() - send peer-ping
- */
 int gsock_peer_ping(struct gsock_ctx *ctx, uint32_t path)
 {
 	struct nl_msg *msg = gsock_nl_msg(ctx, GSOCK_CMD_PEER_PING, 0);
@@ -480,42 +396,27 @@ static int expulsion_do(struct gsock_ctx *ctx, const char *host, int expel,
 	return gsock_nl_request(ctx, msg, NULL);
 }
 
-/*
- * gsock_node_expel() - send expulsion-set with a new expulsion
- */
 int gsock_node_expel(struct gsock_ctx *ctx, const char *host, int force)
 {
 	return expulsion_do(ctx, host, 1, force, 0);
 }
 
-/*
- * gsock_node_readmit() - send expulsion-set with a new readmission
- */
 int gsock_node_readmit(struct gsock_ctx *ctx, const char *host)
 {
 	return expulsion_do(ctx, host, 0, 0, 0);
 }
 
-/*
- * gsock_expulsion_restore() - send expulsion-set with a stored decision
- */
 int gsock_expulsion_restore(struct gsock_ctx *ctx, const char *host,
 			    uint64_t stamp)
 {
 	return stamp ? expulsion_do(ctx, host, 0, 0, stamp) : -EINVAL;
 }
 
-/*
- * gsock_expulsion_list() - dump expulsion-get
- */
 int gsock_expulsion_list(struct gsock_ctx *ctx, struct gsock_rec **expulsions)
 {
 	return get(ctx, GSOCK_CMD_EXPULSION_GET, NLM_F_DUMP, expulsions);
 }
 
-/*
- * gsock_left_list() - dump left-get
- */
 int gsock_left_list(struct gsock_ctx *ctx, struct gsock_rec **members)
 {
 	return get(ctx, GSOCK_CMD_LEFT_GET, NLM_F_DUMP, members);

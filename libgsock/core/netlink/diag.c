@@ -41,9 +41,6 @@ static int on_socket(struct nl_msg *reply, void *arg)
 	return NL_OK;
 }
 
-/*
- * gsock_socket_dump() - dump the sockets in all states, on a connection of its own
- */
 int gsock_socket_dump(gsock_socket_fn *fn, void *arg)
 {
 	int family = gsock_family(), saved = errno, ret;

@@ -63,9 +63,6 @@ static int mon_join(struct gsock_mon *mon)
 		     gsock_nl_errno(nl_socket_set_nonblocking(sk));
 }
 
-/*
- * gsock_mon_new() - open a nonblocking socket and join the events group
- */
 int gsock_mon_new(struct gsock_mon **mon)
 {
 	struct gsock_mon *m = calloc(1, sizeof(*m));
@@ -83,9 +80,6 @@ int gsock_mon_new(struct gsock_mon **mon)
 	return 0;
 }
 
-/*
- * gsock_mon_free() - close the socket and drop unread records
- */
 void gsock_mon_free(struct gsock_mon *mon)
 {
 	if (!mon)
@@ -96,17 +90,11 @@ void gsock_mon_free(struct gsock_mon *mon)
 	free(mon);
 }
 
-/*
- * gsock_mon_fd() - return the netlink socket
- */
 int gsock_mon_fd(const struct gsock_mon *mon)
 {
 	return nl_socket_get_fd(mon->ctx.sk);
 }
 
-/*
- * gsock_mon_next() - return a queued record, or receive without blocking
- */
 int gsock_mon_next(struct gsock_mon *mon, struct gsock_rec **rec)
 {
 	struct gsock_recs *recs = &mon->ctx.recs;

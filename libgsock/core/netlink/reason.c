@@ -127,57 +127,36 @@ static const struct reason unknown = { "unknown", "unknown reason" };
 #define LOOKUP(table, code) \
 	((size_t)(code) < sizeof(table) / sizeof((table)[0]) ? (table)[code] : unknown)
 
-/*
- * gsock_node_reason_name() - name an enum gsock_node_reason value
- */
 const char *gsock_node_reason_name(int reason)
 {
 	return LOOKUP(node_reasons, reason).name;
 }
 
-/*
- * gsock_node_reason_text() - describe an enum gsock_node_reason value
- */
 const char *gsock_node_reason_text(int reason)
 {
 	return LOOKUP(node_reasons, reason).text;
 }
 
-/*
- * gsock_peer_reason_name() - name an enum gsock_peer_reason value
- */
 const char *gsock_peer_reason_name(int reason)
 {
 	return LOOKUP(peer_reasons, reason).name;
 }
 
-/*
- * gsock_peer_reason_text() - describe an enum gsock_peer_reason value
- */
 const char *gsock_peer_reason_text(int reason)
 {
 	return LOOKUP(peer_reasons, reason).text;
 }
 
-/*
- * gsock_fault_reason_name() - name an enum gsock_fault_reason value
- */
 const char *gsock_fault_reason_name(int reason)
 {
 	return LOOKUP(fault_reasons, reason).name;
 }
 
-/*
- * gsock_fault_reason_text() - describe an enum gsock_fault_reason value
- */
 const char *gsock_fault_reason_text(int reason)
 {
 	return LOOKUP(fault_reasons, reason).text;
 }
 
-/*
- * gsock_fault_type_name() - name an enum gsock_fault_type value
- */
 const char *gsock_fault_type_name(int type)
 {
 	return LOOKUP(fault_types, type).name;

@@ -88,9 +88,6 @@ struct gsock_rec *gsock_recs_pop(struct gsock_recs *recs)
 	return rec;
 }
 
-/*
- * gsock_rec_free() - free a list of records and their nested records
- */
 void gsock_rec_free(struct gsock_rec *rec)
 {
 	struct gsock_rec *next, *kid;
@@ -106,25 +103,16 @@ void gsock_rec_free(struct gsock_rec *rec)
 	}
 }
 
-/*
- * gsock_rec_next() - return the next record of the list
- */
 struct gsock_rec *gsock_rec_next(const struct gsock_rec *rec)
 {
 	return rec->next;
 }
 
-/*
- * gsock_rec_nested() - return the first nested record
- */
 struct gsock_rec *gsock_rec_nested(const struct gsock_rec *rec)
 {
 	return rec->kids.head;
 }
 
-/*
- * gsock_rec_cmd() - return the command of the message
- */
 int gsock_rec_cmd(const struct gsock_rec *rec)
 {
 	return rec->cmd;
@@ -135,17 +123,11 @@ static const struct nlattr *rec_find(const struct gsock_rec *rec, int attr)
 	return nla_find((const struct nlattr *)rec->data, rec->len, attr);
 }
 
-/*
- * gsock_rec_has() - test for an attribute
- */
 int gsock_rec_has(const struct gsock_rec *rec, int attr)
 {
 	return !!rec_find(rec, attr);
 }
 
-/*
- * gsock_rec_num() - return a u32 or u64 attribute
- */
 uint64_t gsock_rec_num(const struct gsock_rec *rec, int attr)
 {
 	const struct nlattr *a = rec_find(rec, attr);
@@ -157,9 +139,6 @@ uint64_t gsock_rec_num(const struct gsock_rec *rec, int attr)
 	return 0;
 }
 
-/*
- * gsock_rec_nums() - collect the values of a repeated u32 attribute
- */
 int gsock_rec_nums(const struct gsock_rec *rec, int attr, uint32_t *values,
 		   unsigned int max)
 {
@@ -174,9 +153,6 @@ int gsock_rec_nums(const struct gsock_rec *rec, int attr, uint32_t *values,
 	return n;
 }
 
-/*
- * gsock_rec_str() - return a string attribute, if it is terminated
- */
 const char *gsock_rec_str(const struct gsock_rec *rec, int attr)
 {
 	const struct nlattr *a = rec_find(rec, attr);
@@ -186,9 +162,6 @@ const char *gsock_rec_str(const struct gsock_rec *rec, int attr)
 	return nla_data(a);
 }
 
-/*
- * gsock_rec_bytes() - return a binary attribute, if it has the expected length
- */
 const void *gsock_rec_bytes(const struct gsock_rec *rec, int attr, size_t len)
 {
 	const struct nlattr *a = rec_find(rec, attr);
@@ -204,17 +177,11 @@ static int has_addr(const struct gsock_rec *rec)
 	       rec->cmd == GSOCK_CMD_REJECTED_GET;
 }
 
-/*
- * gsock_rec_port() - return the UDP port of a bearer, peer or rejected sender
- */
 unsigned int gsock_rec_port(const struct gsock_rec *rec)
 {
 	return has_addr(rec) ? gsock_rec_num(rec, GSOCK_A_PEER_PORT) : 0;
 }
 
-/*
- * gsock_rec_addr() - return the IP address; its length determines the family
- */
 const void *gsock_rec_addr(const struct gsock_rec *rec, int *family)
 {
 	const struct nlattr *a = rec_find(rec, GSOCK_A_PEER_ADDR);
@@ -225,9 +192,6 @@ const void *gsock_rec_addr(const struct gsock_rec *rec, int *family)
 	return nla_data(a);
 }
 
-/*
- * gsock_node_state_name() - name an enum gsock_node_state value
- */
 const char *gsock_node_state_name(int state)
 {
 	switch (state) {

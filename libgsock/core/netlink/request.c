@@ -164,9 +164,6 @@ static int on_interrupt(struct nl_msg *msg, void *arg)
 
 /* ---- the context ---- */
 
-/*
- * gsock_ctx_new() - open the socket; the first request resolves the family
- */
 int gsock_ctx_new(struct gsock_ctx **ctx)
 {
 	struct gsock_ctx *c = calloc(1, sizeof(*c));
@@ -215,9 +212,6 @@ int gsock_nl_open(struct gsock_ctx *c)
 	return 0;
 }
 
-/*
- * gsock_ctx_free() - close the socket
- */
 void gsock_ctx_free(struct gsock_ctx *ctx)
 {
 	if (!ctx)
@@ -228,25 +222,16 @@ void gsock_ctx_free(struct gsock_ctx *ctx)
 	free(ctx);
 }
 
-/*
- * gsock_error_text() - return the extended ACK message of the last request
- */
 const char *gsock_error_text(const struct gsock_ctx *ctx)
 {
 	return ctx->text;
 }
 
-/*
- * gsock_error_attr() - return the attribute that the extended ACK refers to
- */
 int gsock_error_attr(const struct gsock_ctx *ctx)
 {
 	return ctx->attr;
 }
 
-/*
- * gsock_error_attr_name() - name the attribute that caused the last error
- */
 const char *gsock_error_attr_name(const struct gsock_ctx *ctx)
 {
 	static const struct {
