@@ -574,28 +574,31 @@ unsigned int gsock_rec_port(const struct gsock_rec *rec);
 
 /* ---- Configuring the node ---- */
 
-struct gsock_set;
+struct gsock_settings;
 
-/* Allocate an empty set of settings. Free it with gsock_set_free(). */
-int gsock_set_new(struct gsock_set **set);
-/* Free a set of settings. set may be NULL. */
-void gsock_set_free(struct gsock_set *set);
+/* Allocate an empty list of settings. Free it with gsock_settings_free(). */
+int gsock_settings_new(struct gsock_settings **settings);
+/* Free a list of settings. settings may be NULL. */
+void gsock_settings_free(struct gsock_settings *settings);
 /*
- * Add the integer attribute attr, one of GSOCK_A_NODE_*, to the set, or replace
- * its value. -ENOSPC: the set already has 16 settings. -ERANGE: the value is too
+ * Add the integer attribute attr, one of GSOCK_A_NODE_*, to the list, or replace
+ * its value. -ENOSPC: the list already has 16 settings. -ERANGE: the value is too
  * large for the type of the attribute.
  */
-int gsock_set_num(struct gsock_set *set, int attr, uint64_t value);
-/* Like gsock_set_num(), for a string attribute. The string is copied. */
-int gsock_set_str(struct gsock_set *set, int attr, const char *value);
+int gsock_settings_put_num(struct gsock_settings *settings, int attr,
+			   uint64_t value);
+/* Like gsock_settings_put_num(), for a string attribute. The string is copied. */
+int gsock_settings_put_str(struct gsock_settings *settings, int attr,
+			   const char *value);
 /*
- * Apply all settings in the set, or none. The caller still owns the set.
+ * Apply all settings in the list, or none. The caller still owns the list.
  * -ERANGE, -EOVERFLOW, -EINVAL, -EBUSY: gsock_error_attr() returns the offending
  * setting. -EDEADLK: the node view would lose its quorum. -ENOLINK: the node has no
  * quorum, and the change could give it a second one. -EPERM, also from the
  * following functions: the caller lacks CAP_NET_ADMIN.
  */
-int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set);
+int gsock_node_set(struct gsock_ctx *ctx,
+		   const struct gsock_settings *settings);
 /*
  * Stop all groups from waiting for the state of the nodes that are absent now.
  * This has taken effect when GSOCK_A_NODE_AWAITS_DONORS is 0. -ENOLINK: the node

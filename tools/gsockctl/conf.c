@@ -200,7 +200,7 @@ int conf_read(struct conf *conf, struct gsock_ctx *ctx, bool restore)
 	if (!err)
 		err = keychange_init(&conf->keys, ctx);
 	if (!err)
-		err = gsock_set_new(&conf->set);
+		err = gsock_settings_new(&conf->set);
 	if (!err) {
 		read_endpoints(conf, &conf->bearers, bearers);
 		read_endpoints(conf, &conf->peers, peers);
@@ -214,7 +214,7 @@ int conf_read(struct conf *conf, struct gsock_ctx *ctx, bool restore)
 void conf_free(struct conf *conf)
 {
 	keychange_end(&conf->keys);
-	gsock_set_free(conf->set);
+	gsock_settings_free(conf->set);
 }
 
 /* ---- printing ---- */

@@ -110,7 +110,7 @@ struct conf {
 	int id_line;
 	int order;
 	uint32_t node;
-	struct gsock_set *set;
+	struct gsock_settings *set;
 	struct setting settings[GSOCK_A_NODE_MAX + 1];
 	int set_line;
 	int standalone_line;

@@ -13,52 +13,53 @@
 #include "netlink.h"
 
 /* More than the number of settings that a node has. */
-#define SET_MAX 16
+#define SETTINGS_MAX 16
 
 /* Settings that are changed atomically. @str is NULL for a numeric setting. */
-struct gsock_set {
+struct gsock_settings {
 	int n;
 	struct {
 		int attr;
 		uint64_t num;
 		char *str;
-	} item[SET_MAX];
+	} item[SETTINGS_MAX];
 };
 
-int gsock_set_new(struct gsock_set **set)
+int gsock_settings_new(struct gsock_settings **settings)
 {
-	*set = calloc(1, sizeof(**set));
-	return *set ? 0 : -ENOMEM;
+	*settings = calloc(1, sizeof(**settings));
+	return *settings ? 0 : -ENOMEM;
 }
 
-void gsock_set_free(struct gsock_set *set)
+void gsock_settings_free(struct gsock_settings *settings)
 {
 	int i;
 
-	if (!set)
+	if (!settings)
 		return;
-	for (i = 0; i < set->n; i++)
-		free(set->item[i].str);
-	free(set);
+	for (i = 0; i < settings->n; i++)
+		free(settings->item[i].str);
+	free(settings);
 }
 
-static int set_add(struct gsock_set *set, int attr, uint64_t num, char *str)
+static int settings_put(struct gsock_settings *settings, int attr, uint64_t num,
+			char *str)
 {
 	int i;
 
-	for (i = 0; i < set->n; i++)
-		if (set->item[i].attr == attr)
+	for (i = 0; i < settings->n; i++)
+		if (settings->item[i].attr == attr)
 			break;
-	if (i == SET_MAX) {
+	if (i == SETTINGS_MAX) {
 		free(str);
 		return -ENOSPC;
 	}
-	if (i == set->n)
-		set->n++;
-	free(set->item[i].str);
-	set->item[i].attr = attr;
-	set->item[i].num = num;
-	set->item[i].str = str;
+	if (i == settings->n)
+		settings->n++;
+	free(settings->item[i].str);
+	settings->item[i].attr = attr;
+	settings->item[i].num = num;
+	settings->item[i].str = str;
 	return 0;
 }
 
@@ -68,18 +69,20 @@ static bool setting_is_u64(int attr)
 	       attr == GSOCK_A_NODE_EPOCH_LIMIT;
 }
 
-int gsock_set_num(struct gsock_set *set, int attr, uint64_t value)
+int gsock_settings_put_num(struct gsock_settings *settings, int attr,
+			   uint64_t value)
 {
 	if (value > UINT32_MAX && !setting_is_u64(attr))
 		return -ERANGE;
-	return set_add(set, attr, value, NULL);
+	return settings_put(settings, attr, value, NULL);
 }
 
-int gsock_set_str(struct gsock_set *set, int attr, const char *value)
+int gsock_settings_put_str(struct gsock_settings *settings, int attr,
+			   const char *value)
 {
 	char *str = strdup(value);
 
-	return str ? set_add(set, attr, 0, str) : -ENOMEM;
+	return str ? settings_put(settings, attr, 0, str) : -ENOMEM;
 }
 
 /* ---- the node ---- */
@@ -96,21 +99,21 @@ int gsock_node_get(struct gsock_ctx *ctx, struct gsock_rec **node)
 	return get(ctx, GSOCK_CMD_NODE_GET, 0, node);
 }
 
-int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set)
+int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_settings *settings)
 {
 	struct nl_msg *msg = gsock_nl_msg(ctx, GSOCK_CMD_NODE_SET, 0);
 	int i, ret = 0;
 
-	for (i = 0; msg && i < set->n; i++) {
-		if (set->item[i].str)
-			ret = nla_put_string(msg, set->item[i].attr,
-					     set->item[i].str);
-		else if (setting_is_u64(set->item[i].attr))
-			ret = nla_put_u64(msg, set->item[i].attr,
-					  set->item[i].num);
+	for (i = 0; msg && i < settings->n; i++) {
+		if (settings->item[i].str)
+			ret = nla_put_string(msg, settings->item[i].attr,
+					     settings->item[i].str);
+		else if (setting_is_u64(settings->item[i].attr))
+			ret = nla_put_u64(msg, settings->item[i].attr,
+					  settings->item[i].num);
 		else
-			ret = nla_put_u32(msg, set->item[i].attr,
-					  set->item[i].num);
+			ret = nla_put_u32(msg, settings->item[i].attr,
+					  settings->item[i].num);
 		if (ret) {
 			nlmsg_free(msg);
 			return gsock_nl_errno(ret);

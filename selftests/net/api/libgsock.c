@@ -333,7 +333,7 @@ TEST(refusals_keep_errno_text_and_attribute)
 	struct gsock_rec *rec = NULL;
 	struct in_addr lo = { htonl(INADDR_LOOPBACK) }, any = { 0 };
 	struct gsock_ctx *ctx;
-	struct gsock_set *set;
+	struct gsock_settings *set;
 	int family;
 
 	ASSERT_EQ(gsock_ctx_new(&ctx), 0);
@@ -354,12 +354,12 @@ TEST(refusals_keep_errno_text_and_attribute)
 	EXPECT_EQ(gsock_group_get(ctx, "nobody", &rec), -ENOENT);
 	EXPECT_EQ(gsock_error_attr(ctx), GSOCK_A_GROUP_NAME);
 
-	ASSERT_EQ(gsock_set_new(&set), 0);
-	EXPECT_EQ(gsock_set_num(set, GSOCK_A_NODE_VOTES, 1), 0);
-	EXPECT_EQ(gsock_set_num(set, GSOCK_A_NODE_VOTES, 17), 0);
+	ASSERT_EQ(gsock_settings_new(&set), 0);
+	EXPECT_EQ(gsock_settings_put_num(set, GSOCK_A_NODE_VOTES, 1), 0);
+	EXPECT_EQ(gsock_settings_put_num(set, GSOCK_A_NODE_VOTES, 17), 0);
 	EXPECT_EQ(gsock_node_set(ctx, set), -ERANGE);
 	EXPECT_EQ(gsock_error_attr(ctx), GSOCK_A_NODE_VOTES);
-	gsock_set_free(set);
+	gsock_settings_free(set);
 
 	/* A successful request clears the error in the context. */
 	ASSERT_EQ(gsock_node_get(ctx, &rec), 0);

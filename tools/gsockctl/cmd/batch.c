@@ -293,8 +293,8 @@ static int set_self_id(struct batch *b)
 	int err = 0;
 
 	if (b->conf.restore && b->conf.self_id)
-		err = gsock_set_num(b->conf.set, GSOCK_A_NODE_ID,
-				    b->conf.self_id);
+		err = gsock_settings_put_num(b->conf.set, GSOCK_A_NODE_ID,
+					     b->conf.self_id);
 	return err ? errno_error(&b->cmd, err) : 0;
 }
 
@@ -452,15 +452,15 @@ static int check_consistent(struct cmd *cmd)
 static void end_standalone(void)
 {
 	struct gsock_rec *node = NULL;
-	struct gsock_set *set;
+	struct gsock_settings *set;
 	struct gsock_ctx *ctx;
 
-	check_alloc(gsock_set_new(&set) ? NULL : set);
+	check_alloc(gsock_settings_new(&set) ? NULL : set);
 	if (!gsock_ctx_new(&ctx) && !gsock_node_get(ctx, &node) &&
 	    (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) ||
 	     suspended_by_host(node)) &&
-	    !gsock_set_num(set, GSOCK_A_NODE_STANDALONE,
-			   GSOCK_STANDALONE_OFF) &&
+	    !gsock_settings_put_num(set, GSOCK_A_NODE_STANDALONE,
+				    GSOCK_STANDALONE_OFF) &&
 	    !gsock_node_set(ctx, set))
 		fputs("gsockctl: this node is suspended until it is "
 		      "configured; to run it alone: gsockctl node set "
@@ -468,7 +468,7 @@ static void end_standalone(void)
 		      stderr);
 	gsock_rec_free(node);
 	gsock_ctx_free(ctx);
-	gsock_set_free(set);
+	gsock_settings_free(set);
 }
 
 /*

@@ -113,14 +113,14 @@ static int node_num_get(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
 static int node_num_set(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
 			uint64_t value)
 {
-	struct gsock_set *set;
+	struct gsock_settings *set;
 	int err;
 
-	check_alloc(gsock_set_new(&set) ? NULL : set);
-	err = gsock_set_num(set, attr, value);
+	check_alloc(gsock_settings_new(&set) ? NULL : set);
+	err = gsock_settings_put_num(set, attr, value);
 	if (!err)
 		err = gsock_node_set(ctx, set);
-	gsock_set_free(set);
+	gsock_settings_free(set);
 	return err ? kernel_error(cmd, ctx, err) : 0;
 }
 

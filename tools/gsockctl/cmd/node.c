@@ -325,10 +325,10 @@ static const struct {
 
 #define N_SETTINGS (sizeof(settings) / sizeof(settings[0]))
 
-static int fill_num(const struct cmd *cmd, struct gsock_set *set, int attr,
+static int fill_num(const struct cmd *cmd, struct gsock_settings *set, int attr,
 		    uint64_t value)
 {
-	int err = gsock_set_num(set, attr, value);
+	int err = gsock_settings_put_num(set, attr, value);
 
 	if (cmd->conf)
 		cmd->conf->settings[attr] =
@@ -336,7 +336,7 @@ static int fill_num(const struct cmd *cmd, struct gsock_set *set, int attr,
 	return err ? errno_error(cmd, err) : 0;
 }
 
-static int fill_partition(const struct cmd *cmd, struct gsock_set *set,
+static int fill_partition(const struct cmd *cmd, struct gsock_settings *set,
 			  const char *value)
 {
 	uint32_t i;
@@ -348,7 +348,7 @@ static int fill_partition(const struct cmd *cmd, struct gsock_set *set,
 			   value);
 }
 
-static int fill_standalone(const struct cmd *cmd, struct gsock_set *set,
+static int fill_standalone(const struct cmd *cmd, struct gsock_settings *set,
 			   const char *value)
 {
 	enum gsock_standalone mode;
@@ -369,8 +369,8 @@ static int fill_standalone(const struct cmd *cmd, struct gsock_set *set,
 	return fill_num(cmd, set, GSOCK_A_NODE_STANDALONE, mode);
 }
 
-static int fill_setting(const struct cmd *cmd, struct gsock_set *set, size_t i,
-			const char *value)
+static int fill_setting(const struct cmd *cmd, struct gsock_settings *set,
+			size_t i, const char *value)
 {
 	char errbuf[PARSE_ERR_MAX];
 	const char *bad = NULL;
@@ -394,11 +394,11 @@ static int fill_setting(const struct cmd *cmd, struct gsock_set *set, size_t i,
 				   bad);
 	if (settings[i].max)
 		return fill_num(cmd, set, settings[i].attr, num);
-	ret = gsock_set_str(set, settings[i].attr, value);
+	ret = gsock_settings_put_str(set, settings[i].attr, value);
 	return ret ? errno_error(cmd, ret) : 0;
 }
 
-int node_default_settings(const struct cmd *cmd, struct gsock_set *set)
+int node_default_settings(const struct cmd *cmd, struct gsock_settings *set)
 {
 	int ret = 0;
 	size_t i;
@@ -545,7 +545,7 @@ int node_check_quorum(const struct cmd *cmd, struct gsock_ctx *ctx)
 		     "gsockctl(8), or use --force");
 }
 
-int node_parse_settings(const struct cmd *cmd, struct gsock_set *set)
+int node_parse_settings(const struct cmd *cmd, struct gsock_settings *set)
 {
 	struct keyword words[N_SETTINGS] = {};
 	size_t i;
@@ -581,12 +581,12 @@ static void warn_version(struct gsock_ctx *ctx)
 int node_set(struct cmd *cmd)
 {
 	struct gsock_ctx *ctx = NULL;
-	struct gsock_set *set;
+	struct gsock_settings *set;
 	int ret;
 
 	if (!cmd->argc)
 		return usage_error(cmd, "no setting is given");
-	check_alloc(gsock_set_new(&set) ? NULL : set);
+	check_alloc(gsock_settings_new(&set) ? NULL : set);
 	ret = node_parse_settings(cmd, set);
 	if (!ret)
 		ret = open_ctx(cmd, &ctx);
@@ -598,6 +598,6 @@ int node_set(struct cmd *cmd)
 			warn_version(ctx);
 	}
 	gsock_ctx_free(ctx);
-	gsock_set_free(set);
+	gsock_settings_free(set);
 	return ret;
 }

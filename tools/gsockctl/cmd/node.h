@@ -11,9 +11,9 @@ int node_set(struct cmd *cmd);
 int node_forget(struct cmd *cmd);
 
 /* Parse the arguments of "node set" into @set. Return 0 or the exit status. */
-int node_parse_settings(const struct cmd *cmd, struct gsock_set *set);
+int node_parse_settings(const struct cmd *cmd, struct gsock_settings *set);
 /* Add the default of each setting that a configuration file determines. */
-int node_default_settings(const struct cmd *cmd, struct gsock_set *set);
+int node_default_settings(const struct cmd *cmd, struct gsock_settings *set);
 /*
  * Check the settings of a whole file, @cmd->conf, against each other, as the kernel
  * would at boot. Return 0 or the exit status, and set @cmd->line to the error's line.
