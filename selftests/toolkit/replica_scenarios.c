@@ -226,6 +226,22 @@ SIM_SCENARIO(replica, two_wiped_disks_wait)
 	bed_finish();
 }
 
+/* The loser of a recovery leaves to fetch the state, and never returns. */
+SIM_SCENARIO(replica, loser_never_returns)
+{
+	leave_old_disk();
+	host_start(0);
+	host_start(2);
+	SIM_AWAIT(rsm_of(0) && rsm_serving(rsm_of(0)), 5000);
+	sim_kill(P(2));
+
+	/* The winner tolerates the minority for a while, and must then close its term. */
+	SIM_AWAIT(!rsm_serving(rsm_of(0)), 5000);
+	expect_wait("n1 is absent; n2 is absent; 1 of 3");
+	SIM_CHECK(!await(start_admin(STORE_FORCE, "n0", 5000)));
+	writes(1);
+}
+
 SIM_SCENARIO(replica, creation)
 {
 	struct job *job;
@@ -266,6 +282,28 @@ SIM_SCENARIO(replica, concurrent_creations)
 	b = start_admin(STORE_CREATE, "n1,n2", 5000);
 	SIM_CHECK(await(a) + await(b) == -EINVAL);
 	bed_finish();
+}
+
+/* Replica 1 has accepted one list of founders, so it must not complete another. */
+SIM_SCENARIO(replica, founders_have_different_lists)
+{
+	int i;
+
+	/* Replica 2 gets the lowest rank, so its list is the first candidate. */
+	bed_create(3, 0);
+	for (i = 2; i >= 0; i--) {
+		host_start(i);
+		expect_wait("gsock store create s");
+	}
+	sim_pause(P(0));
+	SIM_CHECK(await(start_admin(STORE_CREATE, "n0,n1", 500)));
+	SIM_CHECK(await(start_admin(STORE_CREATE, "n1,n2", 500)));
+	SIM_CHECK(!strcmp(rsm_of(2)->disk.roster.text, "n1,n2"));
+	SIM_CHECK(!rsm_of(1)->disk.term && !rsm_of(2)->disk.term);
+
+	sim_resume(P(0));
+	bed_finish();
+	SIM_CHECK(!strcmp(rsm_of(2)->disk.roster.text, "n0,n1"));
 }
 
 /* All hosts start without their file systems, and then with them. */
