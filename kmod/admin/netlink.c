@@ -20,7 +20,6 @@
 #include "admin/peer.h"
 #include "member/cred.h"
 #include "member/sockaddr.h"
-#include "node/host.h"
 #include "node/run.h"
 #include "node/setup.h"
 #include "transport/key.h"
@@ -309,17 +308,14 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 	if (err)
 		return err;
 
-	/* The request was checked as "on", since the host may leave its cluster. */
-	if (automatic)
-		cfg.clustered = gsk_host_clustered(gn);
-	err = gsk_node_set_cfg(gn, &cfg);
+	/* "auto" was checked as "on", since the host may leave its cluster. */
+	err = gsk_node_set_cfg(gn, &cfg,
+			       standalone ? automatic : gn->standalone_auto);
 	if (err) {
 		NL_SET_ERR_MSG(info->extack, "invalid node settings");
 		return err;
 	}
 
-	if (standalone)
-		WRITE_ONCE(gn->standalone_auto, automatic);
 	if (name) {
 		strscpy(gn->cluster, name, sizeof(gn->cluster));
 		/* Forget the senders that were rejected under the old name. */
@@ -503,14 +499,14 @@ static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 {
 	struct gsk_net *gn = gsk_net(genl_info_net(info));
 	int err = gsk_node_start(gn);
-	bool host_changed;
 
 	if (err && err != -EINTR)
 		NL_SET_ERR_MSG(info->extack,
 			       "cannot start the node: out of memory or quota");
 	if (err)
 		return err;
-	mutex_lock(&gn->cfg_lock);
+	if (mutex_lock_killable(&gn->cfg_lock))
+		return -EINTR;
 	switch (info->genlhdr->cmd) {
 	case GSOCK_CMD_NODE_SET:
 		err = gsk_node_change(gn, info);
@@ -530,11 +526,8 @@ static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 		err = gsk_addr_change(gn, info);
 	}
 	/* A request that has failed may still have added a peer. */
-	host_changed = gsk_node_config_changed(gn);
+	gsk_node_config_changed(gn);
 	mutex_unlock(&gn->cfg_lock);
-
-	if (host_changed)
-		gsk_nodes_follow_host();
 	return err;
 }
 
@@ -604,8 +597,9 @@ static int gsk_nl_table_dump(struct sk_buff *skb, struct netlink_callback *cb)
 
 	if (!gsk_bearers(gn))
 		return 0;
+	if (mutex_lock_killable(&gn->cfg_lock))
+		return -EINTR;
 	old = gsk_user_as_opener(cb->skb);
-	mutex_lock(&gn->cfg_lock);
 	for (; cb->args[0] < table->size; cb->args[0]++) {
 		void *hdr = gsk_dump_put(skb, cb, cmd);
 		int err;

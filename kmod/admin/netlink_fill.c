@@ -111,7 +111,10 @@ int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn)
 	if (!info)
 		return -ENOMEM;
 	/* cfg_lock keeps gn->cluster consistent with the engine's settings. */
-	mutex_lock(&gn->cfg_lock);
+	if (mutex_lock_killable(&gn->cfg_lock)) {
+		kfree(info);
+		return -EINTR;
+	}
 	spin_lock_bh(&gn->lock);
 	gpe_node_info(gn->node, info);
 	err = gsk_put_node(skb, gn, info);

@@ -254,7 +254,7 @@ static void gsk_run_finish(struct gsk_net *gn, u64 latest)
 }
 
 /* Wake sockets and transmit, after gn->lock has been dropped. */
-static void gsk_run_flush(struct gsk_net *gn)
+void gsk_run_flush(struct gsk_net *gn)
 {
 	if (!llist_empty(&gn->wake_list))
 		gsk_wake_flush(gn);
@@ -311,6 +311,23 @@ void gsk_run(struct gsk_net *gn, struct gpe_event *ev)
 	LIST_HEAD(none);
 
 	__gsk_run(gn, ev, &none);
+}
+
+/*
+ * Like gsk_run(), for a task that has built @ev in the same critical section. It
+ * must call gsk_run_flush() after it has dropped gn->lock.
+ */
+void gsk_run_locked(struct gsk_net *gn, struct gpe_event *ev)
+{
+	lockdep_assert_held(&gn->lock);
+	if (!gn->node || gn->dead)
+		return;
+
+	gsk_lock_budget_reset(gn);
+	gsk_reserve_enter(gn);
+	gsk_run_event(gn, ktime_get_boottime_ns(), ev);
+	gsk_run_finish(gn, U64_MAX);
+	gsk_reserve_exit();
 }
 
 /*

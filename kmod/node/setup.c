@@ -216,21 +216,50 @@ void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg)
 	spin_unlock_bh(&gn->lock);
 }
 
-/*
- * Configure an existing node. Return 0, or -EINVAL if a setting is out of
- * range. cfg_lock makes the caller's read-modify-write of @cfg atomic.
- */
-int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg)
+/* Like gsk_node_set_cfg(), under gn->lock. gsk_run_flush() must follow. */
+static int gsk_node_apply_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg,
+			      bool follow_host)
 {
 	struct gpe_event ev = { .type = GPE_EV_CONFIG,
 				.random = get_random_u64() };
 
-	lockdep_assert_held(&gn->cfg_lock);
 	ev.config.cfg = *cfg;
 	ev.config.wall_ns = ktime_get_real_ns();
 	ev.config.ret = -ESHUTDOWN;
-	gsk_run_task(gn, &ev);
-	return ev.config.ret;
+
+	/* The host may have joined a cluster since the caller read @cfg. */
+	if (follow_host)
+		ev.config.cfg.clustered = gsk_host_clustered(gn);
+
+	gsk_run_locked(gn, &ev);
+	if (ev.config.ret)
+		return ev.config.ret;
+
+	WRITE_ONCE(gn->standalone_auto, follow_host);
+	return 0;
+}
+
+/**
+ * gsk_node_set_cfg() - change the settings of an existing node
+ * @gn: the node; its cfg_lock makes the caller's read-modify-write of @cfg atomic
+ * @cfg: the new settings
+ * @follow_host: ignore @cfg->clustered, and be standalone only while the host is
+ *
+ * Return: 0, or -EINVAL if a setting is out of range.
+ */
+int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg,
+		     bool follow_host)
+{
+	int err;
+
+	lockdep_assert_held(&gn->cfg_lock);
+
+	spin_lock_bh(&gn->lock);
+	err = gsk_node_apply_cfg(gn, cfg, follow_host);
+	spin_unlock_bh(&gn->lock);
+
+	gsk_run_flush(gn);
+	return err;
 }
 
 /* Advertise the caller's host name to the other nodes. The caller holds cfg_lock. */
@@ -240,100 +269,97 @@ void gsk_node_update_hostname(struct gsk_net *gn)
 
 	gsk_node_get_cfg(gn, &cfg);
 	gsk_host_name(cfg.host);
-	gsk_node_set_cfg(gn, &cfg);
+	gsk_node_set_cfg(gn, &cfg, gn->standalone_auto);
 }
 
 /* Return true if the node has a bearer, a peer or expected votes. */
 static bool gsk_node_configured(struct gsk_net *gn)
 {
 	struct gpe_cfg cfg;
-	int err;
 
-	spin_lock_bh(&gn->lock);
+	lockdep_assert_held(&gn->lock);
+
+	/* Those are the conditions under which the engine refuses to be standalone. */
 	cfg = *gpe_settings(gn->node);
 	cfg.clustered = false;
-	err = gpe_settings_check(gn->node, &cfg);
-	spin_unlock_bh(&gn->lock);
-	return err == -EBUSY;
+	return gpe_settings_check(gn->node, &cfg) == -EBUSY;
 }
 
-/* With GSOCK_STANDALONE_AUTO, suspend or resume the node as its host requires. */
+/*
+ * With GSOCK_STANDALONE_AUTO, suspend or resume the node as its host requires.
+ *
+ * This must not wait for the node's cfg_lock. A task of the container can be
+ * stalled while it holds that lock, and meanwhile this node, and all that the
+ * host has yet to visit, would go on electing leaders of their own. The node lock
+ * suffices, because the settings are read and written in one critical section.
+ * It also orders this against the publication in gsk_node_new().
+ */
 static void gsk_node_follow_host(struct gsk_net *gn)
 {
-	struct gpe_cfg cfg;
-	bool differs;
+	bool outdated;
 
-	lockdep_assert_held(&gn->cfg_lock);
-	if (!gn->standalone_auto)
-		return;
-
-	/* The lock orders this against the publication in gsk_node_new(). */
 	spin_lock_bh(&gn->lock);
-	differs = gn->node &&
-		  gpe_settings(gn->node)->clustered != gsk_host_clustered(gn);
+	outdated = gn->node && gn->standalone_auto &&
+		   gpe_settings(gn->node)->clustered != gsk_host_clustered(gn);
+	if (outdated)
+		gsk_node_apply_cfg(gn, gpe_settings(gn->node), true);
 	spin_unlock_bh(&gn->lock);
-	if (!differs)
-		return;
 
-	gsk_node_get_cfg(gn, &cfg);
-	cfg.clustered = !cfg.clustered;
-	gsk_node_set_cfg(gn, &cfg);
+	if (outdated)
+		gsk_run_flush(gn);
 }
 
-/**
- * gsk_node_config_changed() - update the relation between a node and its host
- * @gn: a node whose configuration may have changed; its cfg_lock is held
- *
- * Return: true if @gn is the host, and has joined or left a cluster. The caller
- * must then call gsk_nodes_follow_host() after it has dropped the lock.
- */
-bool gsk_node_config_changed(struct gsk_net *gn)
-{
-	struct gpe_cfg cfg;
-
-	lockdep_assert_held(&gn->cfg_lock);
-	if (net_eq(gn->net, &init_net)) {
-		gsk_node_get_cfg(gn, &cfg);
-		if (cfg.clustered == gsk_host_clustered(gn))
-			return false;
-		gsk_host_set_clustered(cfg.clustered);
-		return true;
-	}
-
-	if (gsk_node_configured(gn))
-		WRITE_ONCE(gn->standalone_auto, false);
-	gsk_node_follow_host(gn);
-	return false;
-}
-
-/**
- * gsk_nodes_follow_host() - apply the state of the host to all unconfigured nodes
- *
- * Context: Takes the cfg_lock of each namespace in turn, so none may be held.
- * Concurrent calls agree, because each reads the host's state under that lock.
- */
-void gsk_nodes_follow_host(void)
+/* Apply the state of the host to all unconfigured nodes. */
+static void gsk_nodes_follow_host(void)
 {
 	struct net *net;
 
-	/* net_rwsem nests inside rtnl_mutex, so cfg_lock cannot be taken under it. */
+	/* Holding net_rwsem instead would delay the creation of namespaces. */
 	rcu_read_lock();
 	for_each_net_rcu(net) {
-		struct gsk_net *gn;
-
 		/* The reference keeps @net on the list while this task sleeps. */
 		if (!maybe_get_net(net))
 			continue;
 		rcu_read_unlock();
 
-		gn = gsk_net(net);
-		mutex_lock(&gn->cfg_lock);
-		gsk_node_follow_host(gn);
-		mutex_unlock(&gn->cfg_lock);
+		gsk_node_follow_host(gsk_net(net));
 		cond_resched();
 
 		rcu_read_lock();
 		put_net(net);
 	}
 	rcu_read_unlock();
+}
+
+/**
+ * gsk_node_config_changed() - update the relation between a node and its host
+ * @gn: a node whose configuration may have changed; its cfg_lock is held
+ *
+ * If @gn is the host, and has joined or left a cluster, all unconfigured nodes
+ * have followed it on return. Any other node stops following the host once it
+ * has a configuration of its own.
+ */
+void gsk_node_config_changed(struct gsk_net *gn)
+{
+	struct gpe_cfg cfg;
+
+	lockdep_assert_held(&gn->cfg_lock);
+
+	if (net_eq(gn->net, &init_net)) {
+		gsk_node_get_cfg(gn, &cfg);
+		if (cfg.clustered == gsk_host_clustered(gn))
+			return;
+
+		gsk_host_set_clustered(cfg.clustered);
+		gsk_nodes_follow_host();
+		return;
+	}
+
+	spin_lock_bh(&gn->lock);
+	if (gsk_node_configured(gn))
+		WRITE_ONCE(gn->standalone_auto, false);
+	spin_unlock_bh(&gn->lock);
+
+	/* A request that was rolled back has left the node suspended. */
+	gsk_node_follow_host(gn);
 }

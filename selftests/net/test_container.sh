@@ -200,6 +200,40 @@ check 'so does a new one' grants unshare -n
 check 'one that has been in a cluster stays suspended' state_is copied suspended
 check 'so does one whose configuration has failed' state_is mistyped suspended
 
+# ---- a container whose request is stalled ----
+
+# The request holds the container's cfg_lock while it waits for rtnl_mutex.
+stalled_container() {
+	spawn stalled_holder stalled gsock lock primary -- "${job[@]}" "$dir/stalled_job"
+	check 'another container holds a lock' wait_for 10 test -s "$dir/stalled_job"
+	inside stalled ip link set lo up
+	spawn rtnl stalled hold_rtnl
+	wait_for 10 test -s "$dir/rtnl"
+	if ! grep -qx held "$dir/rtnl"; then
+		skip 'a stalled request' "$(cat "$dir/rtnl")"
+		return
+	fi
+
+	spawn request stalled gsockctl bearer add 127.0.0.1 discover on
+	check 'its request is stalled in the module' \
+		wait_for 10 grep gsk_ "/proc/${pid[request]}/stack"
+	gsockctl node set standalone off &
+	pid[host]=$!
+	check 'the host does not wait for it' wait_for 10 exited host
+	check "and stops the holder of the container's lock" \
+		wait_for 10 gone "$(cat "$dir/stalled_job")"
+
+	spawn show stalled gsockctl node show
+	check 'a second request waits' wait_for 10 grep gsk_ "/proc/${pid[show]}/stack"
+	kill -9 "${pid[show]}"
+	check 'until it is killed' wait_for 10 exited show
+
+	kill_bg rtnl
+	check 'the stalled request completes' wait_for 10 exited request
+	gsockctl node set standalone on
+}
+container stalled && stalled_container
+
 # ---- a container as a host ----
 
 check 'a container joins a cluster on an unconfigured machine' join_cluster inside early
