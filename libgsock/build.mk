@@ -8,7 +8,8 @@ NL_LIBS = $(shell pkg-config --libs libnl-genl-3.0)
 lib_obj := $(call objects,$(B)/obj/lib,$(wildcard libgsock/core/*.c libgsock/core/*/*.c))
 
 KIT_CFLAGS := -D_GNU_SOURCE -Wno-unused-parameter -Wno-missing-field-initializers $(LIB_INC) \
-	-Ilibgsock/toolkit -Ilibgsock/store -Ilibgsock/experimental -Ilibgsock/experimental/flow
+	-Ilibgsock -Ilibgsock/toolkit -Ilibgsock/store -Ilibgsock/experimental \
+	-Ilibgsock/experimental/flow
 SQLITE_LIBS = $(shell pkg-config --libs sqlite3)
 flow_gen := $(B)/gen/flow
 flow_std := $(sort $(wildcard libgsock/experimental/flow/std/*.flow))
@@ -26,7 +27,8 @@ archives := $(libraries:%=$(B)/lib/lib%.a)
 lib: $(libraries:%=$(B)/lib/lib%.so) $(archives) ### build the libraries
 
 $(eval $(call compile_rule,$(B)/obj/lib, \
-	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) -fPIC $(LIB_INC) $$(NL_CFLAGS),$(B)/deps-build.stamp))
+	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) -fPIC $(LIB_INC) -Ilibgsock $$(NL_CFLAGS), \
+	$(B)/deps-build.stamp))
 $(eval $(call compile_rule,$(B)/obj/kit, \
 	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) -fPIC $(KIT_CFLAGS),$(B)/deps-build.stamp))
 

@@ -30,6 +30,7 @@
 #include <linux/group.h>
 #include <linux/group_diag.h>
 #include <linux/group_netlink.h>
+#include <gsock/init.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -576,6 +577,18 @@ unsigned int gsock_rec_port(const struct gsock_rec *rec);
 
 struct gsock_settings;
 
+/**
+ * struct gsock_bearer_options - optional settings of a bearer; 0 is the default
+ * @size: bytes in this structure; see GSOCK_INIT()
+ * @discover: 1 to discover the nodes of this cluster on the link by multicast
+ * @dev: the device or VRF to bind the bearer to; NULL or "" for none
+ */
+struct gsock_bearer_options {
+	uint32_t size;
+	uint32_t discover;
+	const char *dev;
+};
+
 /* Allocate an empty list of settings. Free it with gsock_settings_free(). */
 int gsock_settings_new(struct gsock_settings **settings);
 /* Free a list of settings. settings may be NULL. */
@@ -623,31 +636,20 @@ int gsock_peer_ping(struct gsock_ctx *ctx, uint32_t path);
 /*
  * Add a bearer: a local address at which the node sends and receives. family is
  * AF_INET or AF_INET6, and addr has 4 or 16 bytes in network byte order. port
- * is in host byte order; 0 selects GSOCK_PORT_DEFAULT. -EEXIST: the bearer
- * exists. -EADDRNOTAVAIL: the address is not local. -EADDRINUSE: the port is in
- * use. -ENOSPC: the node has 4 bearers.
+ * is in host byte order; 0 selects GSOCK_PORT_DEFAULT. options may be NULL. If its
+ * field discover is 1, the bearer discovers the nodes of this cluster on the link by
+ * multicast. Its field dev names a device or VRF to bind the bearer to.
+ * -EEXIST: the bearer exists. -EADDRNOTAVAIL: the address is not local.
+ * -EADDRINUSE: the port is in use, or another bearer runs discovery on this link and
+ * port. -ENODEV: no such device. -ENOSPC: the node has 4 bearers.
  */
 int gsock_bearer_add(struct gsock_ctx *ctx, int family, const void *addr,
-		     uint16_t port);
-/*
- * Like gsock_bearer_add(), and also discover the nodes of this cluster on the
- * link by multicast. -EADDRINUSE: another bearer runs discovery on this link
- * and port.
- */
-int gsock_bearer_discover(struct gsock_ctx *ctx, int family, const void *addr,
-			  uint16_t port);
-/*
- * Like gsock_bearer_add(), or gsock_bearer_discover() if discover is not 0, and
- * bind the bearer to the device or VRF called dev. NULL or "" selects none.
- * -ENODEV: no such device.
- */
-int gsock_bearer_add_dev(struct gsock_ctx *ctx, int family, const void *addr,
-			 uint16_t port, const char *dev, int discover);
+		     uint16_t port, const struct gsock_bearer_options *options);
 /* Delete a bearer. -ENOENT: no such bearer. */
 int gsock_bearer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		     uint16_t port);
 /*
- * Add a peer: an address of another node. The arguments are those of
+ * Add a peer: an address of another node, which is given as for
  * gsock_bearer_add(). An address of this node is accepted and ignored, so that
  * all nodes can be given the same list. -EEXIST: the peer exists. -ENOSPC: the
  * node has 1024 peers.

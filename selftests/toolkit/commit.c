@@ -167,7 +167,15 @@ static void serve(struct sim_proc *proc)
 	struct participant *p = proc->arg;
 	char list[] = "n0,n1,n2,n3,n4,n5,n6";
 	struct gsock_commit_config config = {
-		"g", "/d", proc->node->name, list, TIMEOUT_MS, hook, cancel, p,
+		.size = sizeof(config),
+		.timeout_ms = TIMEOUT_MS,
+		.group = "g",
+		.dir = "/d",
+		.name = proc->node->name,
+		.participants = list,
+		.hook = hook,
+		.cancel = cancel,
+		.arg = p,
 	};
 
 	list[3 * w->listed - 1] = 0;
@@ -562,8 +570,14 @@ static void serve_minimal(struct sim_proc *proc)
 	struct minimal *p = proc->arg;
 	char list[4 * FULL + 1];
 	struct gsock_commit_config config = {
-		"g",	    p->name, p->name, list, 10 * TIMEOUT_MS,
-		count_hook, NULL,    p,
+		.size = sizeof(config),
+		.timeout_ms = 10 * TIMEOUT_MS,
+		.group = "g",
+		.dir = p->name,
+		.name = p->name,
+		.participants = list,
+		.hook = count_hook,
+		.arg = p,
 	};
 	int i;
 

@@ -16,6 +16,7 @@ static void replica_changed(void *failed, int error)
 static void replica_main(struct sim_proc *p)
 {
 	struct gsock_replica_config config = {
+		.size = sizeof(config),
 		.store = "s",
 		.dir = "/s",
 		.name = p->node->name,

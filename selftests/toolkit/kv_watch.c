@@ -339,6 +339,7 @@ static struct mirror *mirror(int node, struct gsock_kv_bounds bounds,
 {
 	struct mirror *m = sim_alloc(sizeof(*m));
 
+	bounds.size = sizeof(bounds);
 	*m = (struct mirror){ bounds, .read_ms = read_ms };
 	m->proc = kvt_client(node, mirror_main, m)->proc;
 	return m;

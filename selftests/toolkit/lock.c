@@ -163,7 +163,8 @@ static void take(struct user *u, uint64_t ms)
 static void want(struct user *u, int lock, uint32_t count)
 {
 	u->count[lock] = count;
-	u->specs[u->n++] = (struct gsock_lock_spec){ names[lock], "v", count };
+	u->specs[u->n++] = (struct gsock_lock_spec)GSOCK_INIT(
+		*u->specs, .count = count, .name = names[lock], .value = "v");
 }
 
 static void holder(struct sim_proc *p)

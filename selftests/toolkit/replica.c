@@ -152,8 +152,9 @@ static void changed(void *arg, int error)
 
 static void replica_main(struct sim_proc *p)
 {
-	static const struct gsock_replica_ops ops = { apply, query,   save,
-						      load,  durable, changed };
+	static const struct gsock_replica_ops ops = {
+		sizeof(ops), apply, query, save, load, durable, changed,
+	};
 	struct machine *m = calloc(1, sizeof(*m));
 	struct host *h = p->arg;
 	int err;
@@ -432,8 +433,8 @@ void bed_create(int hosts, int founders)
 	sim_cluster(hosts + 1);
 	sim_node(hosts)->votes = 0;
 	for (i = 0; i < hosts; i++)
-		bed->host[i].config =
-			(struct gsock_replica_config){ "s", "/data" };
+		bed->host[i].config = (struct gsock_replica_config)GSOCK_INIT(
+			bed->host[i].config, .store = "s", .dir = "/data");
 	if (founders)
 		bed->creation =
 			create_store(sim_node(hosts), "s", lists[founders - 1]);

@@ -173,7 +173,7 @@ static void observed(void *arg, const struct gsock_kv_result *result)
 static void check_watches(struct gsock_kv *kv)
 {
 	struct outcome narrow = {}, wide = {}, copy = {};
-	struct gsock_kv_bounds bounds = { 500 };
+	struct gsock_kv_bounds bounds = GSOCK_INIT(bounds, .delay_ms = 500);
 	struct gsock_kv_watch *one, *all;
 	struct gsock_kv_mirror *mirror;
 	int i;

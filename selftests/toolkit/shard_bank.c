@@ -23,10 +23,11 @@ static void replica(struct sim_proc *p)
 {
 	const char *store = p->arg;
 	struct gsock_replica_config config = {
-		store,
-		store,
-		p->node->name,
-		bank.retain,
+		.size = sizeof(config),
+		.store = store,
+		.dir = store,
+		.name = p->node->name,
+		.retain = bank.retain,
 	};
 	bool failed = false;
 	struct kv *kv;

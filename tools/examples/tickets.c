@@ -71,11 +71,13 @@ static void changed(void *arg, int error)
 static int serve(const char *dir, const char *name)
 {
 	const struct gsock_replica_config config = {
+		.size = sizeof(config),
 		.store = "tickets",
 		.dir = dir,
 		.name = name,
 	};
 	const struct gsock_replica_ops ops = {
+		.size = sizeof(ops),
 		.apply = apply,
 		.query = query,
 		.save = save,

@@ -210,6 +210,7 @@ static int open_loop(struct cmd *cmd)
 {
 	const char *mode = cmd_opt(cmd, "mode"), *owner = cmd_opt(cmd, "owner");
 	struct gsock_loop_options options = {
+		.size = sizeof(options),
 		.flags = cmd_opt(cmd, "unsafe") ? GSOCK_LOOP_UNSAFE : 0,
 	};
 	const struct passwd *user = owner ? getpwnam(owner) : NULL;

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <netlink/attr.h>
+#include "core/sized.h"
 #include "netlink.h"
 
 /* More than the number of settings that a node has. */
@@ -157,22 +158,17 @@ static int addr_do(struct gsock_ctx *ctx, int cmd, int family, const void *addr,
 }
 
 int gsock_bearer_add(struct gsock_ctx *ctx, int family, const void *addr,
-		     uint16_t port)
+		     uint16_t port, const struct gsock_bearer_options *given)
 {
-	return addr_do(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port, NULL, 0);
-}
+	struct gsock_bearer_options options;
+	int ret;
 
-int gsock_bearer_discover(struct gsock_ctx *ctx, int family, const void *addr,
-			  uint16_t port)
-{
-	return addr_do(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port, NULL, 1);
-}
+	ret = copy_sized(&options, sizeof(options), given);
+	if (ret)
+		return ret;
 
-int gsock_bearer_add_dev(struct gsock_ctx *ctx, int family, const void *addr,
-			 uint16_t port, const char *dev, int discover)
-{
-	return addr_do(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port, dev,
-		       discover);
+	return addr_do(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port,
+		       options.dev, options.discover);
 }
 
 int gsock_bearer_del(struct gsock_ctx *ctx, int family, const void *addr,

@@ -36,12 +36,13 @@ struct gsock_commit;
 
 /**
  * struct gsock_commit_config - a participant; the strings are copied
+ * @size: bytes in this structure; see GSOCK_INIT()
+ * @timeout_ms: time limit for the votes; 0 selects 30 s
  * @group: what the participants have in common, such as "nginx"
  * @dir: directory of the participant's database; created if it is missing
  * @name: name of this participant, or NULL for the host name
  * @participants: the comma-separated names of all participants, including this one. It
  *	votes no unless exactly these are running.
- * @timeout_ms: time limit for the votes; 0 selects 30 s
  * @hook: starts the work that @state names, which is GSOCK_COMMIT_PREPARING,
  *	GSOCK_COMMIT_COMMITTING or GSOCK_COMMIT_ABORTING, for transaction @id. The work
  *	ends with gsock_commit_done(); until then @data is valid, and no other hook
@@ -52,11 +53,12 @@ struct gsock_commit;
  * @arg: first argument of the callbacks
  */
 struct gsock_commit_config {
+	uint32_t size;
+	int timeout_ms;
 	const char *group;
 	const char *dir;
 	const char *name;
 	const char *participants;
-	int timeout_ms;
 	void (*hook)(void *arg, int state, uint64_t id, const void *data,
 		     size_t len);
 	void (*cancel)(void *arg);
@@ -117,6 +119,7 @@ enum gsock_commit_op {
  * @name: the participant
  * @text: what the participant waits for, why it has aborted, why its hook fails, which
  *	participant has another outcome, or ""
+ * @reserved: 0; room for later fields
  */
 struct gsock_commit_status {
 	uint64_t id;
@@ -124,6 +127,7 @@ struct gsock_commit_status {
 	uint32_t blocked;
 	char name[GSOCK_COMMIT_NAME_MAX + 1];
 	char text[GSOCK_COMMIT_TEXT_MAX + 1];
+	uint64_t reserved[4];
 };
 
 /**

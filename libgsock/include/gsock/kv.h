@@ -75,6 +75,7 @@ enum gsock_kv_type {
  * @len: bytes in @value
  * @num: a version, limit, addend or time to live
  * @lease: the ID of a lease
+ * @reserved: must be 0; room for a later field
  */
 struct gsock_kv_op {
 	uint32_t type;
@@ -84,6 +85,7 @@ struct gsock_kv_op {
 	size_t len;
 	uint64_t num;
 	uint64_t lease;
+	uint64_t reserved;
 };
 
 /**
@@ -95,6 +97,7 @@ struct gsock_kv_op {
  * @len: bytes in @value
  * @version: the index of the write or deletion; for a lease, its remaining ms
  * @lease: the ID of the lease, or 0
+ * @reserved: 0; room for later fields
  */
 struct gsock_kv_item {
 	uint32_t op;
@@ -104,6 +107,7 @@ struct gsock_kv_item {
 	size_t len;
 	uint64_t version;
 	uint64_t lease;
+	uint64_t reserved;
 };
 
 /**
@@ -245,6 +249,7 @@ void gsock_kv_watch_free(struct gsock_kv_watch *watch);
 
 /**
  * struct gsock_kv_bounds - how far a mirror may diverge; 0 omits a condition
+ * @size: bytes in this structure; see GSOCK_INIT()
  * @delay_ms: reads fail unless the copy met the conditions at some instant of this
  *	many past ms. The default is 10,000.
  * @period_ms: condition: the copy was exact at most this many ms ago
@@ -255,6 +260,7 @@ void gsock_kv_watch_free(struct gsock_kv_watch *watch);
  * Without any condition, the copy must be exact.
  */
 struct gsock_kv_bounds {
+	uint32_t size;
 	uint32_t delay_ms;
 	uint32_t period_ms;
 	uint32_t versions;

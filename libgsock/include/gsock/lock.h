@@ -23,16 +23,18 @@ struct gsock_lock;
 
 /**
  * struct gsock_lock_spec - a lock to request
+ * @size: bytes in this structure; see GSOCK_INIT()
+ * @count: how many may hold the lock together, from 1 (exclusive) to GSOCK_LOCK_SHARED.
+ *	Requests with different counts exclude each other.
  * @name: any string but ""
  * @value: shown to watchers, such as the leader's address: up to GSOCK_LOCK_VALUE_MAX
  *	printable ASCII characters without spaces, or NULL
- * @count: how many may hold the lock together, from 1 (exclusive) to GSOCK_LOCK_SHARED.
- *	Requests with different counts exclude each other.
  */
 struct gsock_lock_spec {
+	uint32_t size;
+	uint32_t count;
 	const char *name;
 	const char *value;
-	uint32_t count;
 };
 
 /**
@@ -44,6 +46,7 @@ struct gsock_lock_spec {
  * @uid: user ID
  * @host: host name; "" if unknown
  * @value: the value of the request, or ""
+ * @reserved: 0; room for later fields
  */
 struct gsock_lock_entry {
 	uint32_t holds;
@@ -53,6 +56,7 @@ struct gsock_lock_entry {
 	uint32_t uid;
 	char host[68];
 	char value[32];
+	uint64_t reserved[4];
 };
 
 /**

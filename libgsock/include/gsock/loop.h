@@ -12,6 +12,10 @@
  * after fork(2). Callbacks run only from gsock_loop_step(). They may start operations,
  * but must not call a function that blocks, or free the object that calls them.
  *
+ * Options and operations begin with their size; <gsock/init.h> has the rules and the
+ * errors. A later release may append fields to the results that the library owns, and may
+ * give a meaning to the reserved fields of array elements.
+ *
  * In a network namespace that is not configured, on a host that belongs to a cluster,
  * every object fails with -ENOLINK, and gsock_loop_error() gives the remedy.
  */
@@ -19,6 +23,7 @@
 #define GSOCK_LOOP_H
 
 #include <stdint.h>
+#include <gsock/init.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -31,6 +36,7 @@ struct gsock_loop;
 
 /**
  * struct gsock_loop_options - settings for all objects of a loop; 0 is the default
+ * @size: bytes in this structure; see GSOCK_INIT()
  * @mode: permissions of the groups that the objects create, a subset of 0666 that
  *	the umask does not reduce. The default is 0600. If the umask has bits of @mode,
  *	a new group refuses other users until its creator's next gsock_loop_step().
@@ -44,6 +50,7 @@ struct gsock_loop;
  * or a gossip group, a user must have write permission too. The owner has both.
  */
 struct gsock_loop_options {
+	uint32_t size;
 	uint32_t mode;
 	uint32_t owner;
 	uint32_t flags;
@@ -54,7 +61,7 @@ struct gsock_loop_options {
  * @loop: receives the loop, which the caller frees with gsock_loop_free()
  * @options: the settings, or NULL for the defaults
  *
- * Return: 0; -EINVAL for an invalid mode or flag; -EMFILE or -ENOMEM.
+ * Return: 0; -EINVAL for an invalid size, mode or flag; -E2BIG; -EMFILE or -ENOMEM.
  */
 int gsock_loop_new(struct gsock_loop **loop,
 		   const struct gsock_loop_options *options);

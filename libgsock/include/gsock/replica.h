@@ -25,6 +25,7 @@ struct gsock_replica;
 
 /**
  * struct gsock_replica_ops - the program's state machine
+ * @size: bytes in this structure; see GSOCK_INIT()
  * @apply: executes the command with the log index @index. It must be deterministic,
  *	and must have no effect outside the state: it runs again after @load, and also
  *	for commands that are never acknowledged. Indexes increase, with gaps.
@@ -42,6 +43,7 @@ struct gsock_replica;
  * and the command is not logged here. @save and @load must not close the stream.
  */
 struct gsock_replica_ops {
+	uint32_t size;
 	int (*apply)(void *arg, uint64_t index, const void *data, size_t len,
 		     const void **result, size_t *result_len);
 	int (*query)(void *arg, const void *data, size_t len,
@@ -54,19 +56,21 @@ struct gsock_replica_ops {
 
 /**
  * struct gsock_replica_config - the settings of a replica; the strings are copied
+ * @size: bytes in this structure; see GSOCK_INIT()
+ * @flags: GSOCK_REPLICA_*
  * @store: the name of the store, as for gsock_client_new()
  * @dir: the directory of this replica's database; it is created if it is missing
  * @name: the name of this replica: up to 31 letters, digits and characters of "._-".
  *	NULL selects the host name up to its first dot.
  * @retain: the number of log entries to keep; 0 selects 100,000
- * @flags: GSOCK_REPLICA_*
  */
 struct gsock_replica_config {
+	uint32_t size;
+	uint32_t flags;
 	const char *store;
 	const char *dir;
 	const char *name;
 	uint64_t retain;
-	uint32_t flags;
 };
 
 /**

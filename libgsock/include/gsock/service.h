@@ -28,6 +28,7 @@ struct gsock_service;
  * @uid: user ID
  * @host: host name; "" if unknown
  * @attrs: the attributes
+ * @reserved: 0; room for later fields
  */
 struct gsock_service_entry {
 	uint32_t node;
@@ -35,6 +36,7 @@ struct gsock_service_entry {
 	uint32_t uid;
 	char host[68];
 	char attrs[GSOCK_SERVICE_ATTRS_MAX + 1];
+	uint64_t reserved[4];
 };
 
 /**

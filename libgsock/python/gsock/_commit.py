@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import inspect
-from ctypes import POINTER, c_char_p, c_int, c_size_t, c_uint64, c_void_p
+from ctypes import POINTER, c_char_p, c_int, c_size_t, c_uint32, c_uint64, c_void_p
 from typing import Any, Iterable, Iterator, Optional, Union
 
 from . import _native as c
@@ -20,9 +20,9 @@ COMMIT_RUN, COMMIT_RUN_TWO_PHASE = 1, 2
 _HOOK = ctypes.CFUNCTYPE(None, c_void_p, c_int, c_uint64, c_void_p, c_size_t)
 
 
-class CommitConfig(ctypes.Structure):
-    _fields_ = [("group", c_char_p), ("dir", c_char_p), ("name", c_char_p),
-                ("participants", c_char_p), ("timeout_ms", c_int), ("hook", _HOOK),
+class CommitConfig(c.Sized):
+    _fields_ = [("size", c_uint32), ("timeout_ms", c_int), ("group", c_char_p), ("dir", c_char_p),
+                ("name", c_char_p), ("participants", c_char_p), ("hook", _HOOK),
                 ("cancel", c_void_p), ("arg", c_void_p)]
 
 
@@ -67,9 +67,8 @@ class Participant(Object):
             work.append((hooks[state], txn, ctypes.string_at(data, size)))
 
         loop = self._loop
-        config = CommitConfig(encode(group), encode(directory), encode(name),
-                              encode_list(participants), timeout_ms(timeout),
-                              _HOOK(loop.guard(hook)))
+        config = CommitConfig(timeout_ms(timeout), encode(group), encode(directory), encode(name),
+                              encode_list(participants), _HOOK(loop.guard(hook)))
         loop.own(config)
         self._handle = loop.own(c_void_p(), _free)
         loop.call(_serve, self._handle, loop.handle, config)

@@ -24,12 +24,14 @@ KV_NOW = 2**64 - 1
 
 class KvOp(ctypes.Structure):
     _fields_ = [("type", c_uint32), ("flags", c_uint32), ("key", c_char_p), ("value", c_char_p),
-                ("len", c_size_t), ("num", c_uint64), ("lease", c_uint64)]
+                ("len", c_size_t), ("num", c_uint64), ("lease", c_uint64),
+                ("reserved", c_uint64)]
 
 
 class KvItem(ctypes.Structure):
     _fields_ = [("op", c_uint32), ("flags", c_uint32), ("key", c_char_p), ("value", c_void_p),
-                ("len", c_size_t), ("version", c_uint64), ("lease", c_uint64)]
+                ("len", c_size_t), ("version", c_uint64), ("lease", c_uint64),
+                ("reserved", c_uint64)]
 
 
 class KvResult(ctypes.Structure):
@@ -38,9 +40,9 @@ class KvResult(ctypes.Structure):
                 ("store", c_uint64)]
 
 
-class KvBounds(ctypes.Structure):
-    _fields_ = [("delay_ms", c_uint32), ("period_ms", c_uint32), ("versions", c_uint32),
-                ("any", c_uint32), ("diff", c_double)]
+class KvBounds(c.Sized):
+    _fields_ = [("size", c_uint32), ("delay_ms", c_uint32), ("period_ms", c_uint32),
+                ("versions", c_uint32), ("any", c_uint32), ("diff", c_double)]
 
 
 _FN = ctypes.CFUNCTYPE(None, c_void_p, POINTER(KvResult))

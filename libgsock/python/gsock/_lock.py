@@ -6,7 +6,7 @@ import ctypes
 import errno
 import re
 import threading
-from ctypes import POINTER, c_char, c_char_p, c_int, c_uint, c_uint32, c_void_p
+from ctypes import POINTER, c_char, c_char_p, c_int, c_uint, c_uint32, c_uint64, c_void_p
 from signal import SIGTERM
 from typing import Any, Dict, Iterable, List, Mapping, NamedTuple, Optional, Union
 
@@ -18,19 +18,21 @@ LOCK_SHARED = 4096
 SERVICE_ATTRS_MAX = 1023
 
 
-class LockSpec(ctypes.Structure):
-    _fields_ = [("name", c_char_p), ("value", c_char_p), ("count", c_uint32)]
+class LockSpec(c.Sized):
+    _fields_ = [("size", c_uint32), ("count", c_uint32), ("name", c_char_p), ("value", c_char_p)]
 
 
 _PROCESS = [("node", c_uint32), ("pid", c_uint32), ("uid", c_uint32), ("host", c_char * 68)]
 
 
 class LockEntry(ctypes.Structure):
-    _fields_ = [("holds", c_uint32), ("count", c_uint32), *_PROCESS, ("value", c_char * 32)]
+    _fields_ = [("holds", c_uint32), ("count", c_uint32), *_PROCESS, ("value", c_char * 32),
+                ("reserved", c_uint64 * 4)]
 
 
 class ServiceEntry(ctypes.Structure):
-    _fields_ = [*_PROCESS, ("attrs", c_char * (SERVICE_ATTRS_MAX + 1))]
+    _fields_ = [*_PROCESS, ("attrs", c_char * (SERVICE_ATTRS_MAX + 1)),
+                ("reserved", c_uint64 * 4)]
 
 
 _NEW = (c_void_p, c_void_p, HANDLE)  # changed, arg, the new object
@@ -77,7 +79,7 @@ class Lock(_Polled):
 
     def __init__(self, counts: Dict[str, int], value: Optional[str],
                  timeout: Optional[float], signal: int, **options: Any):
-        specs = [LockSpec(encode(name), encode(value), n) for name, n in counts.items()]
+        specs = [LockSpec(n, encode(name), encode(value)) for name, n in counts.items()]
         self._request = (LockSpec * len(specs))(*specs), len(specs), timeout_ms(timeout)
         self._signal, self._entered = signal, threading.Lock()
         self.tokens = dict.fromkeys(counts, "")

@@ -28,8 +28,8 @@ HANDLE = POINTER(c_void_p)
 _STEP = "step"
 
 
-class LoopOptions(ctypes.Structure):
-    _fields_ = [("mode", c_uint32), ("owner", c_uint32), ("flags", c_uint32)]
+class LoopOptions(c.Sized):
+    _fields_ = [("size", c_uint32), ("mode", c_uint32), ("owner", c_uint32), ("flags", c_uint32)]
 
 
 _new = toolkit("loop_new", c_int, HANDLE, POINTER(LoopOptions))

@@ -34,6 +34,13 @@ MSG_DONTWAIT, MSG_NOSIGNAL = 0x40, 0x4000
 SHUT_RD, SHUT_WR = 0, 1
 
 
+class Sized(ctypes.Structure):
+    """A structure that begins with its size; see <gsock/init.h>."""
+
+    def __init__(self, *fields: Any, **named: Any):
+        super().__init__(ctypes.sizeof(self), *fields, **named)
+
+
 class ViewId(ctypes.Structure):
     _fields_ = [("epoch", c_uint64), ("seq", c_uint64)]
 

@@ -29,8 +29,9 @@ _PROTOCOL = 4
 _REQUEST = (c_void_p, c_size_t, POINTER(c_char_p), POINTER(c_size_t))  # data, len, the result
 
 
-class ReplicaOps(ctypes.Structure):
+class ReplicaOps(c.Sized):
     _fields_ = [
+        ("size", c_uint32),
         ("apply", CFUNCTYPE(c_int, c_void_p, c_uint64, *_REQUEST)),
         ("query", CFUNCTYPE(c_int, c_void_p, *_REQUEST)),
         ("save", CFUNCTYPE(c_int, c_void_p, c_void_p)),
@@ -40,9 +41,9 @@ class ReplicaOps(ctypes.Structure):
     ]
 
 
-class ReplicaConfig(ctypes.Structure):
-    _fields_ = [("store", c_char_p), ("dir", c_char_p), ("name", c_char_p),
-                ("retain", c_uint64), ("flags", c_uint32)]
+class ReplicaConfig(c.Sized):
+    _fields_ = [("size", c_uint32), ("flags", c_uint32), ("store", c_char_p), ("dir", c_char_p),
+                ("name", c_char_p), ("retain", c_uint64)]
 
 
 _new = store("replica_new", c_int, c_void_p, POINTER(ReplicaConfig), POINTER(ReplicaOps),
@@ -98,7 +99,8 @@ class _Machine:
     def start(self, loop: Loop) -> None:
         self._loop = loop
         self._ops = ReplicaOps(**{name: prototype(loop.guard(getattr(self, "_" + name)))
-                                  for name, prototype in ReplicaOps._fields_ if name != "durable"})
+                                  for name, prototype in ReplicaOps._fields_
+                                  if name not in ("size", "durable")})
         if ret := _new(loop.handle, self._config, self._ops, None, loop.own(self._handle, _close)):
             raise loop.error(ret)
         self.restored = True
@@ -201,8 +203,7 @@ class Replica(Object):
         if isinstance(obj, type):
             raise TypeError(f"obj must be an instance, not a class: write {obj.__name__}()")
         flags = REPLICA_WAIT_ALL * bool(wait_all) | REPLICA_FORCE_REPLAY * bool(force_replay)
-        config = ReplicaConfig(encode(name), encode(directory), encode(replica_name),
-                               retain, flags)
+        config = ReplicaConfig(flags, encode(name), encode(directory), encode(replica_name), retain)
         self._machine = _Machine(obj, config)
         super().__init__(name, self._machine.start, **options)
 

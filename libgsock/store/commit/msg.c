@@ -19,6 +19,7 @@ static void get_peer(struct rbuf *b, struct commit_peer *p)
 	p->addr.inc = get_num(b, 8);
 	p->disk = get_num(b, 8);
 	p->serial = get_num(b, 8);
+	memset(&p->status, 0, sizeof(p->status));
 	p->status.id = get_num(b, 8);
 	p->status.state = get_num(b, 1);
 	p->status.blocked = get_num(b, 1);

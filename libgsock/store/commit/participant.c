@@ -13,6 +13,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include "commit/disk.h"
+#include "port/sized.h"
 
 #define TIMEOUT_MS 30000
 /* The pause before a hook that has failed is repeated. */
@@ -655,31 +656,36 @@ static int load(struct gsock_commit *c)
 }
 
 int gsock_commit_serve(struct gsock_commit **commit, struct gsock_loop *loop,
-		       const struct gsock_commit_config *config)
+		       const struct gsock_commit_config *given)
 {
 	static const struct kit_sock_ops ops = { .view = on_view,
 						 .event = on_event,
 						 .message = on_message,
 						 .closed = stop };
+	struct gsock_commit_config config;
 	struct gsock_commit *c;
 	int err;
 
-	if (!config->group || !config->dir || !config->participants ||
-	    !config->hook || config->timeout_ms < 0)
+	err = kit_copy_sized(loop, "gsock_commit_config", &config,
+			     sizeof(config), given);
+	if (err)
+		return err;
+	if (!config.group || !config.dir || !config.participants ||
+	    !config.hook || config.timeout_ms < 0)
 		return kit_fail(loop, -EINVAL,
 				"a setting is missing or invalid");
 	c = calloc(1, sizeof(*c));
 	if (!c)
 		return kit_fail(loop, -ENOMEM, "out of memory");
 	c->loop = loop;
-	c->config = *config;
+	c->config = config;
 	c->work.fn = on_work;
 	c->deadline.fn = on_deadline;
 	err = parse_names(c);
-	err = err ?: commit_check_name(loop, config->group, COMMIT_GROUP_MAX);
+	err = err ?: commit_check_name(loop, config.group, COMMIT_GROUP_MAX);
 	err = err ?: kit_check_quorum(loop);
 	err = err ?: load(c);
-	err = err ?: commit_open(loop, config->group, &ops, c, &c->sock);
+	err = err ?: commit_open(loop, config.group, &ops, c, &c->sock);
 	if (err) {
 		gsock_commit_free(c);
 		return err;

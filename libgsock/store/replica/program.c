@@ -3,6 +3,7 @@
  * gsock_replica: a state machine in the memory of a program. Its table is a snapshot of
  * that memory, and the log after the snapshot has the rest.
  */
+#include "port/sized.h"
 #include "replica/replica.h"
 
 /* Bytes in a row of the snapshot, at most. */
@@ -239,21 +240,31 @@ static const struct rsm_ops program_ops = {
 };
 
 int gsock_replica_new(struct gsock_loop *loop,
-		      const struct gsock_replica_config *config,
-		      const struct gsock_replica_ops *ops, void *arg,
+		      const struct gsock_replica_config *given_config,
+		      const struct gsock_replica_ops *given_ops, void *arg,
 		      struct gsock_replica **replica)
 {
+	struct gsock_replica_config config;
+	struct gsock_replica_ops ops;
 	struct gsock_replica *g;
 	int err;
 
-	if (!ops->apply || !ops->save || !ops->load)
+	err = kit_copy_sized(loop, "gsock_replica_config", &config,
+			     sizeof(config), given_config);
+	if (err)
+		return err;
+	err = kit_copy_sized(loop, "gsock_replica_ops", &ops, sizeof(ops),
+			     given_ops);
+	if (err)
+		return err;
+	if (!ops.apply || !ops.save || !ops.load)
 		return kit_fail(loop, -EINVAL,
 				"a replica needs apply, save and load");
 	g = malloc(sizeof(*g));
 	if (!g)
 		return kit_fail(loop, -ENOMEM, "out of memory");
-	*g = (struct gsock_replica){ .ops = *ops, .arg = arg };
-	err = rsm_new(loop, config, &program_ops, g, &g->rsm);
+	*g = (struct gsock_replica){ .ops = ops, .arg = arg };
+	err = rsm_new(loop, &config, &program_ops, g, &g->rsm);
 	if (err)
 		free(g);
 	else

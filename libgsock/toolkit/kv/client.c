@@ -209,6 +209,8 @@ int gsock_kv_start(struct gsock_kv *kv, const struct gsock_kv_op *ops,
 	for (i = 0; i < count && request.len <= KV_RECORDS_MAX + 1; i++) {
 		if ((ops[i].type | ops[i].flags) > UINT8_MAX)
 			bad = "an operation has an unknown type or flag";
+		if (ops[i].reserved)
+			bad = "an operation sets its reserved field";
 		kit_kv_put(&request, &ops[i]);
 	}
 	if (!bad && !request.failed)

@@ -49,6 +49,7 @@ bool kit_kv_get(struct rbuf *b, struct gsock_kv_op *op)
 		b->failed = true;
 	op->num = get_num(b, 8);
 	op->lease = get_num(b, 8);
+	op->reserved = 0;
 	return !b->failed;
 }
 

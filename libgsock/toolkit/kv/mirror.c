@@ -11,6 +11,7 @@
 #include <math.h>
 #include <search.h>
 #include "kv/client.h"
+#include "port/sized.h"
 
 #define DELAY_DEFAULT_MS 10000
 
@@ -341,21 +342,25 @@ static void page_read(void *arg, const struct gsock_kv_result *result)
 }
 
 int gsock_kv_mirror_new(struct gsock_kv *kv, const char *prefix,
-			const struct gsock_kv_bounds *bounds, gsock_kv_fn *fn,
+			const struct gsock_kv_bounds *given, gsock_kv_fn *fn,
 			void *arg, struct gsock_kv_mirror **mirror)
 {
+	struct gsock_kv_bounds bounds;
 	struct gsock_kv_mirror *m;
 	int err;
 
-	if (bounds && !(bounds->diff >= 0))
+	err = kit_copy_sized(kv->loop, "gsock_kv_bounds", &bounds,
+			     sizeof(bounds), given);
+	if (err)
+		return err;
+	if (!(bounds.diff >= 0))
 		return kit_fail(kv->loop, -EINVAL,
 				"the difference bound must not be negative");
 	m = malloc(sizeof(*m) + strlen(prefix) + 1);
 	if (!m)
 		return kv_no_memory(kv->loop);
 	*m = (struct gsock_kv_mirror){ kv, fn, arg };
-	if (bounds)
-		m->bounds = *bounds;
+	m->bounds = bounds;
 	m->bounds.delay_ms = m->bounds.delay_ms ?: DELAY_DEFAULT_MS;
 	m->round.fn = round_due;
 	m->expiry.fn = expired;

@@ -49,7 +49,8 @@ int gsock_kv_txn(struct gsock_kv *kv, const struct gsock_kv_op *ops,
 int gsock_kv_list(struct gsock_kv *kv, const char *prefix, int timeout_ms,
 		  struct gsock_kv_result **result)
 {
-	struct gsock_kv_bounds bounds = { .delay_ms = UINT32_MAX };
+	struct gsock_kv_bounds bounds =
+		GSOCK_INIT(bounds, .delay_ms = UINT32_MAX);
 	int64_t end = kit_now(kv->loop) + timeout_ms, left = timeout_ms;
 	struct gsock_kv_mirror *mirror = NULL;
 	struct waiter w = { kv->loop, result };

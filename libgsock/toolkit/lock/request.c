@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "lock/lock.h"
+#include "port/sized.h"
 
 /* How long a request that does not wait for holders waits for the cluster. */
 #define NO_WAIT_MS 3000
@@ -205,17 +206,41 @@ static int set_specs(struct gsock_lock *lock,
 	return err;
 }
 
+/* Copy the caller's array, whose elements may have the size of another release. */
+static int copy_specs(struct gsock_loop *loop, struct gsock_lock_spec *specs,
+		      const struct gsock_lock_spec *given, unsigned int n)
+{
+	const char *next = (const char *)given;
+	unsigned int i;
+	int err;
+
+	for (i = 0; i < n; i++) {
+		err = kit_copy_sized(loop, "gsock_lock_spec", &specs[i],
+				     sizeof(specs[i]), next);
+		if (err)
+			return err;
+		if (!specs[i].name)
+			return kit_fail(loop, -EINVAL, "a lock has no name");
+		next += specs[i].size;
+	}
+	return 0;
+}
+
 int gsock_lock_request(struct gsock_loop *loop,
-		       const struct gsock_lock_spec *specs, unsigned int n,
+		       const struct gsock_lock_spec *given, unsigned int n,
 		       int timeout_ms, void (*changed)(void *arg), void *arg,
 		       struct gsock_lock **out)
 {
+	struct gsock_lock_spec specs[GSOCK_LOCK_MAX];
 	struct gsock_lock *lock;
 	int err;
 
 	if (!n || n > GSOCK_LOCK_MAX)
 		return kit_fail(loop, -EINVAL, "name 1 to %d locks",
 				GSOCK_LOCK_MAX);
+	err = copy_specs(loop, specs, given, n);
+	if (err)
+		return err;
 	lock = lock_new(loop, n, changed, arg);
 	if (!lock)
 		return kit_fail(loop, -ENOMEM, "out of memory");

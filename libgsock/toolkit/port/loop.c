@@ -9,6 +9,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 #include <gsock.h>
+#include "core/sized.h"
 #include "port/loop.h"
 
 int kit_fail(struct gsock_loop *loop, int err, const char *fmt, ...)
@@ -314,19 +315,22 @@ int kit_wait(struct gsock_loop *loop, bool (*done)(void *arg), void *arg,
 }
 
 int gsock_loop_new(struct gsock_loop **out,
-		   const struct gsock_loop_options *options)
+		   const struct gsock_loop_options *given)
 {
+	struct gsock_loop_options options;
 	struct gsock_loop *loop;
 	int err;
 
-	if (options &&
-	    (options->mode & ~0666 || options->flags & ~GSOCK_LOOP_UNSAFE))
+	err = copy_sized(&options, sizeof(options), given);
+	if (err)
+		return err;
+	if (options.mode & ~0666 || options.flags & ~GSOCK_LOOP_UNSAFE)
 		return -EINVAL;
+
 	loop = calloc(1, sizeof(*loop));
 	if (!loop)
 		return -ENOMEM;
-	if (options)
-		loop->options = *options;
+	loop->options = options;
 	loop->options.mode = loop->options.mode ?: 0600;
 	TAILQ_INIT(&loop->timers);
 	loop->armed = UINT64_MAX;

@@ -77,7 +77,7 @@ TEST(eviction_does_not_wait_for_the_cluster)
 
 TEST(widening_the_mode_does_not_wait_for_the_cluster)
 {
-	struct gsock_loop_options options = { .mode = 0666 };
+	struct gsock_loop_options options = GSOCK_INIT(options, .mode = 0666);
 	struct kit_sock_config config = { .group = "widen" };
 	struct group_owner owner = {};
 	struct gsock_loop *loop;

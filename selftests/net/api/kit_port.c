@@ -183,8 +183,8 @@ TEST(a_socket_can_be_closed_while_its_event_waits)
 
 TEST(the_group_of_another_user_is_refused)
 {
-	struct gsock_loop_options shared = { .mode = 0666 };
-	struct gsock_loop_options trusting = { .owner = NOBODY };
+	struct gsock_loop_options shared = GSOCK_INIT(shared, .mode = 0666);
+	struct gsock_loop_options trusting = GSOCK_INIT(trusting, .owner = NOBODY);
 	struct probe squatter = {}, member = {}, client = {}, friend = {};
 	struct gsock_loop *theirs, *ours, *other;
 	struct group_owner owner = {};
@@ -222,7 +222,7 @@ static void on_result(void *arg, const struct gsock_result *result)
 TEST(a_wide_mode_does_not_trust_the_store_of_another_user)
 {
 	struct kit_sock_config config = { "store:s", "store1:custom" };
-	struct gsock_loop_options shared = { .mode = 0666 };
+	struct gsock_loop_options shared = GSOCK_INIT(shared, .mode = 0666);
 	struct probe squatter = {};
 	struct gsock_client *client;
 	struct gsock_loop *loop;
@@ -256,7 +256,7 @@ TEST(a_group_of_another_type_is_refused)
 
 TEST(a_single_thread_creates_a_group_with_its_final_mode)
 {
-	struct gsock_loop_options shared = { .mode = 0666 };
+	struct gsock_loop_options shared = GSOCK_INIT(shared, .mode = 0666);
 	struct group_owner owner = {};
 	struct gsock_loop *loop;
 	struct probe p = {};

@@ -23,6 +23,7 @@
 static int hog(void)
 {
 	static const unsigned char addr[4] = { 127, 0, 0, 1 };
+	struct gsock_bearer_options discover = GSOCK_INIT(discover, .discover = 1);
 	struct gsock_ctx *ctx;
 	long n = 0;
 	int err;
@@ -30,7 +31,7 @@ static int hog(void)
 	if (gsock_ctx_new(&ctx))
 		return 1;
 	do {
-		err = gsock_bearer_discover(ctx, AF_INET, addr, 0);
+		err = gsock_bearer_add(ctx, AF_INET, addr, 0, &discover);
 		if (!err)
 			err = gsock_bearer_del(ctx, AF_INET, addr, 0);
 		if (!n++) {

@@ -91,6 +91,7 @@ static int serve(struct cmd *cmd)
 {
 	struct server s = { cmd };
 	struct gsock_commit_config config = {
+		.size = sizeof(config),
 		.group = cmd->argv[0],
 		.dir = cmd->argv[1],
 		.name = cmd_opt(cmd, "name"),

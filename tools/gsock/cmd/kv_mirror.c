@@ -152,6 +152,7 @@ static int claim(struct files *f, const char *path)
 int kv_verb_mirror(struct cmd *cmd)
 {
 	struct gsock_kv_bounds bounds = {
+		.size = sizeof(bounds),
 		.delay_ms = cmd_time(cmd, "delay", 0),
 		.period_ms = cmd_time(cmd, "every", 0),
 		.versions = cmd_num(cmd, "versions", 1, UINT32_MAX, 0),

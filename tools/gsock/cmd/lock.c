@@ -28,8 +28,12 @@ static int read_specs(const struct cmd *cmd, struct gsock_lock_spec *specs)
 	int i;
 
 	for (i = 0; i < cmd->argc; i++)
-		specs[i] = (struct gsock_lock_spec){ cmd->argv[i],
-						     cmd_opt(cmd, "value"), 1 };
+		specs[i] = (struct gsock_lock_spec){
+			.size = sizeof(*specs),
+			.count = 1,
+			.name = cmd->argv[i],
+			.value = cmd_opt(cmd, "value"),
+		};
 	for (g = cmd->given; g->opt; g++) {
 		if (!g->opt->letter || !strchr("xsc", g->opt->letter))
 			continue;

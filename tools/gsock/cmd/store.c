@@ -93,6 +93,7 @@ static int exit_status(int err)
 static int store_serve(struct cmd *cmd)
 {
 	struct gsock_replica_config config = {
+		.size = sizeof(config),
 		.store = cmd->argv[0],
 		.dir = cmd->argv[1],
 		.name = cmd_opt(cmd, "name"),

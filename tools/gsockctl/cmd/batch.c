@@ -156,13 +156,15 @@ static int set_node(struct batch *b)
 
 static int add_bearer(struct batch *b, const struct endpoint *p)
 {
+	struct gsock_bearer_options options = GSOCK_INIT(
+		options, .discover = p->opts.discover, .dev = p->opts.dev);
 	int err;
 
 	/* The lookup has reported the cause. */
 	if (is_placeholder(&p->addr))
 		return EXIT_REFUSED;
-	err = gsock_bearer_add_dev(b->ctx, p->addr.family, p->addr.bytes,
-				   p->addr.port, p->opts.dev, p->opts.discover);
+	err = gsock_bearer_add(b->ctx, p->addr.family, p->addr.bytes,
+			       p->addr.port, &options);
 	if (err && b->cmd.quiet)
 		return EXIT_REFUSED;
 	return record_result(b, "bearer add", p->line, &p->addr, err);

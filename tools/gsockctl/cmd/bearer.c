@@ -63,8 +63,11 @@ int bearer_add(struct cmd *cmd)
 	if (!cmd->force)
 		ret = bearer_check_plain(cmd, ctx);
 	if (!ret) {
-		err = gsock_bearer_add_dev(ctx, addr.family, addr.bytes,
-					   addr.port, opts.dev, opts.discover);
+		struct gsock_bearer_options options = GSOCK_INIT(
+			options, .discover = opts.discover, .dev = opts.dev);
+
+		err = gsock_bearer_add(ctx, addr.family, addr.bytes, addr.port,
+				       &options);
 		ret = err ? addr_error(cmd, ctx, &addr, err) : 0;
 	}
 	gsock_ctx_free(ctx);
