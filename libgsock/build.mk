@@ -3,6 +3,8 @@
 .PHONY: lib install-lib install-python
 
 LIB_INC := -Iuapi -Ilibgsock/include
+# objcopy cannot rename the symbols of code for link-time optimization.
+LIB_CODE := -fPIC -fno-lto
 NL_CFLAGS = $(shell pkg-config --cflags libnl-genl-3.0)
 NL_LIBS = $(shell pkg-config --libs libnl-genl-3.0)
 lib_obj := $(call objects,$(B)/obj/lib,$(wildcard libgsock/core/*.c libgsock/core/*/*.c))
@@ -22,15 +24,18 @@ store_obj := $(call objects,$(B)/obj/kit,$(store_src))
 experimental_obj := $(call objects,$(B)/obj/kit,$(experimental_src))
 # In the order of linking.
 libraries := gsock-experimental gsock-store gsock-toolkit gsock
-archives := $(libraries:%=$(B)/lib/lib%.a)
+static_libs := $(libraries:%=$(B)/lib/lib%.a)
+# All objects under their own names, for the command and the tests that use internal functions.
+archives := $(B)/obj/libgsock-internal.a
 
-lib: $(libraries:%=$(B)/lib/lib%.so) $(archives) ### build the libraries
+lib: $(libraries:%=$(B)/lib/lib%.so) $(static_libs) ### build the libraries
 
 $(eval $(call compile_rule,$(B)/obj/lib, \
-	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) -fPIC $(LIB_INC) -Ilibgsock $$(NL_CFLAGS), \
+	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(LIB_CODE) $(LIB_INC) -Ilibgsock $$(NL_CFLAGS), \
 	$(B)/deps-build.stamp))
 $(eval $(call compile_rule,$(B)/obj/kit, \
-	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) -fPIC $(KIT_CFLAGS),$(B)/deps-build.stamp))
+	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(LIB_CODE) $(KIT_CFLAGS), \
+	$(B)/deps-build.stamp))
 
 # The parser of the flow language includes its lexer and the standard library.
 $(flow_gen)/parser.c: libgsock/experimental/flow/lang/parser.y $(flow_gen)/lexer.inc \
@@ -57,15 +62,29 @@ soname = $(@F).$(if $(findstring experimental,$(@F)),0,1)
 libs-gsock = $(NL_LIBS)
 libs-gsock-store = $(SQLITE_LIBS)
 
-$(archives):
+$(archives): $(lib_obj) $(toolkit_obj) $(store_obj) $(experimental_obj)
+	@rm -f $@
+	$(AR) rcs $@ $^
+
+# An archive has no version script, so its internal names could collide with a program's.
+# They get the prefix "gsock__", both where they are defined and, for the toolkit's "kit_"
+# names, where another library uses them. Names with a leading "_" are the compiler's.
+NM ?= $(shell $(CC) -print-prog-name=nm)
+OBJCOPY ?= $(shell $(CC) -print-prog-name=objcopy)
+renaming := NF > 1 && $$1 !~ /^(gsock)?_/ && ($$2 != "U" || $$1 ~ /^kit_/) && !seen[$$1]++ \
+	{ print $$1, "gsock__" $$1 }
+$(static_libs):
 	@mkdir -p $(@D)
 	@rm -f $@
 	$(AR) rcs $@ $^
+	@set -o pipefail; $(NM) -gP $@ | awk '$(renaming)' >$(B)/obj/$(@F).names
+	$(OBJCOPY) --redefine-syms=$(B)/obj/$(@F).names $@
 
 $(libraries:%=$(B)/lib/lib%.so): $(B)/lib/lib%.so:
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(LDFLAGS) -shared -Wl,-z,defs -Wl,-soname,$(soname) -o $(@D)/$(soname) \
-		-Wl,--version-script=$(filter %.sym,$^) $(filter %.o,$^) $(filter %.so,$^) $(libs-$*)
+		-Wl,--no-undefined-version,--version-script=$(filter %.sym,$^) \
+		$(filter %.o,$^) $(filter %.so,$^) $(libs-$*)
 	ln -sf $(soname) $@
 
 # The dynamic linker does not search a private LIBDIR. Programs get it as DT_RPATH, which

@@ -36,7 +36,7 @@ $(B)/bin/gsockctl: $(gsockctl_obj) $(B)/lib/libgsock.a
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ $(NL_LIBS) $(JSON_LIBS)
 
-$(example_bin): $(B)/bin/%: $(B)/obj/examples/tools/examples/%.o $(archives)
+$(example_bin): $(B)/bin/%: $(B)/obj/examples/tools/examples/%.o $(static_libs)
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ -Wl,--as-needed $(NL_LIBS) $(SQLITE_LIBS)
 

@@ -62,8 +62,8 @@ LD_LIBRARY_PATH=$to/usr/$lib ok 'the help texts agree with the pages of gsock' \
 	selftests/static/help_gsock.sh "$to/usr/bin/gsock"
 ok 'the help texts agree with man gsockctl' \
 	selftests/static/help.sh "$to/usr/bin/gsockctl"
-ok 'library, header and man gsock list the same functions' \
-	selftests/static/symbols.sh "$to/usr/$lib/libgsock.so"
+ok 'libraries, headers and man gsock list the same functions' \
+	selftests/static/symbols.sh "$to/usr/$lib"
 ok 'etc/gsock.conf is installed' test -s "$to/etc/gsock.conf"
 
 # Print the release as each part states it.

@@ -1,10 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Checks that the version script, the shared object, gsock.h and gsock(3) list the same
-# functions, and that header and manual page have the same text.
+# Checks that the version script, the shared object and the headers of each library list
+# the same functions, and that gsock.h and gsock(3) have the same text.
+#
+#	symbols.sh [LIBDIR]
 set -u
 cd "$(dirname "$0")/../.." || exit
-lib=${1:-build/lib/libgsock.so}
+libdir=${1:-build/lib}
 tmp=$(mktemp -d)
 trap 'rm -r "$tmp"' EXIT
 bad=0
@@ -13,22 +15,36 @@ bad=0
 # WHAT describes the origin of FILE.
 same() {
 	if ! diff "$tmp/sym" "$2" >"$tmp/diff"; then
-		echo "symbols: gsock.sym (<) and $1 (>) differ:"
+		echo "symbols: $script (<) and $1 (>) differ:"
 		grep '^[<>]' "$tmp/diff"
 		bad=1
 	fi
 }
 
-sed -n 's/^\t\(gsock_[a-z_]*\);$/\1/p' libgsock/core/gsock.sym | sort >"$tmp/sym"
-[ -s "$tmp/sym" ] || exit 1
-nm -D --defined-only "$lib" | sed -n 's/^[0-9a-f]* T \(.*\)@@GSOCK_0\.1$/\1/p' |
-	sort >"$tmp/so"
-same "$lib" "$tmp/so"
-nm -D --defined-only "$lib" | awk '$2 != "A" { sub(/@.*/, "", $3); print $3 }' |
-	sort >"$tmp/all"
-same "$lib, all versions" "$tmp/all"
-sed -n 's/^[a-z].*[ *]\(gsock_[a-z_]*\)(.*/\1/p' libgsock/include/gsock.h | sort >"$tmp/h"
-same gsock.h "$tmp/h"
+# library FOLDER NAME HEADER...: a wildcard in the version script counts as a difference.
+library() {
+	local lib=$libdir/lib$2.so
+
+	script=libgsock/$1/$2.sym
+	sed -n 's/^\t\(\w.*\);$/\1/p' "$script" | sort >"$tmp/listed"
+	[ -s "$tmp/listed" ] || exit 1
+	cp "$tmp/listed" "$tmp/sym"
+	nm -D --defined-only "$lib" | awk '$2 != "A" { sub(/@.*/, "", $3); print $3 }' |
+		sort >"$tmp/so"
+	same "$lib" "$tmp/so"
+
+	# The private names of the toolkit are in no installed header.
+	grep -v '^kit_' "$tmp/listed" >"$tmp/sym"
+	(cd libgsock/include && cat "${@:3}") | grep -v '^typedef' |
+		grep -oP '^([a-z].*[ *])?\Kgsock_\w+(?=\()' | sort >"$tmp/h"
+	same "${*:3}" "$tmp/h"
+}
+
+library experimental gsock-experimental gsock/{flow,channel,gossip,register}.h
+library store gsock-store gsock/{replica,commit}.h
+library toolkit gsock-toolkit gsock/{loop,lock,service,client,kv}.h
+library core gsock gsock.h
+
 awk -f selftests/static/functions.awk libgsock/include/gsock.h >"$tmp/functions"
 sed -n 's/^\.B .*[ *]\(gsock_[a-z_]*\)(.*/\1/p' "$tmp/functions" | sort >"$tmp/man"
 same 'what functions.awk writes' "$tmp/man"
