@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # The tests. suite.py lists them; kmod/docs/testing.rst explains them.
 .PHONY: quick check check-all check-list check-long check-debug check-dkms check-deb \
-	check-distros check-machines machines static layers model
+	check-distros check-machines machines static layers abi-update model
 
 test_deps := $(B)/deps-test.stamp
 guest_deps := $(B)/deps-guest.stamp
@@ -52,6 +52,8 @@ static: $(B)/linux/stamp ### checkpatch, shellcheck and the other source checks
 	@selftests/static/style.sh
 layers: $(unit_obj) $(B)/6.12/gsock.ko ### check that no layer uses a higher one
 	@selftests/static/layers.sh $(B)
+abi-update: lib $(test_deps) ### record the ABI of the stable libraries after a deliberate change
+	@selftests/abi/abidiff.sh update
 model: $(test_deps) ### verify the Promela models; MODEL_ONLY=word
 	@MODEL_ONLY='$(MODEL_ONLY)' selftests/model/run.sh $(B)/model
 

@@ -59,6 +59,7 @@ requirements() {
 	test)
 		requirements play
 		cat <<-END
+			abigail-tools		program abidiff
 			bc			program bc
 			clang			program clang
 			clang-format		program clang-format
