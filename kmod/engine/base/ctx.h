@@ -86,7 +86,7 @@ struct gpe_region_table {
 	struct gpe_region *last; /* result of the last lookup, or NULL */
 	struct list_head list;
 	u32 n;
-	struct list_head work;	/* regions that have packets to send */
+	struct list_head work; /* regions that have packets to send */
 	struct list_head pending; /* regions with gpe_region.pending set */
 	/* The rest follows from the log, and is the same on all nodes. */
 	struct gpe_region_use *uses; /* sorted by nodes and sequencer */
@@ -103,7 +103,7 @@ struct gpe_group_table {
 	u32 n;
 	u64 next_grp_id;
 	struct list_head work;
-	struct rb_root dying;	/* dead groups that are not freed yet */
+	struct rb_root dying; /* dead groups that are not freed yet */
 	struct list_head blocked; /* groups with a blocked sender */
 	bool wake_due; /* a blocked group needs a wake-up */
 };
@@ -114,7 +114,7 @@ struct gpe_local_table {
 	struct rb_root by_port;
 	struct list_head work;
 	u32 n;
-	struct list_head gone;	/* local members whose GPE_ACT_GONE is due */
+	struct list_head gone; /* local members whose GPE_ACT_GONE is due */
 };
 
 /* The ends of state transfer channels; owned by group/channel.c. */
@@ -131,13 +131,13 @@ struct gpe_chan_table {
 struct gpe_credit_state {
 	struct list_head updates; /* credit entries that must send an update */
 	struct list_head requests; /* credit entries that must request credit */
-	u64 request_ns;		/* when the next request is due */
+	u64 request_ns; /* when the next request is due */
 	/* Credit entries with an unused grant, or whose credit is recalled. */
 	struct list_head grants;
-	u64 slow_ns;		/* start of the period that @n_slow counts */
-	u32 n_slow;		/* slow consumer reports sent in this period */
+	u64 slow_ns; /* start of the period that @n_slow counts */
+	u32 n_slow; /* slow consumer reports sent in this period */
 	struct gpe_timer timer;
-	u64 last_nr;		/* id of the newest struct gpe_credit */
+	u64 last_nr; /* id of the newest struct gpe_credit */
 };
 
 /**
@@ -203,7 +203,7 @@ struct gpe_detour {
 struct gpe_pool {
 	struct gpe_cell *free;
 	u32 n;
-	bool exhausted;		/* an allocation failed in this step */
+	bool exhausted; /* an allocation failed in this step */
 };
 
 /*
@@ -215,17 +215,17 @@ struct gpe_ctx {
 	/* step state */
 	u64 now;
 	struct gpe_out *out;
-	u32 work;		/* see gpe_out.work */
+	u32 work; /* see gpe_out.work */
 	struct rb_root timers;
 	u64 timers_from; /* no timer expires before this time */
 	u64 rng; /* state of gpe_random() */
 	siphash_key_t secret; /* key of gpe_random64() */
 	u64 draws; /* calls of gpe_random64() */
 	struct gpe_pool pool;
-	u64 backlog;		/* bytes, see gpe_backlog_full() */
-	u64 limits;		/* sum of the members' receive queue limits */
+	u64 backlog; /* bytes, see gpe_backlog_full() */
+	u64 limits; /* sum of the members' receive queue limits */
 	u64 counters[GPE_CNT_N];
-	u8 pending;		/* enum gpe_node_pending */
+	u8 pending; /* enum gpe_node_pending */
 
 	/* node and epoch; written by the layers above */
 	struct gpe_cfg cfg;
@@ -238,16 +238,16 @@ struct gpe_ctx {
 	enum gpe_state state;
 	bool suspended; /* members were told so; implied by a lack of lease */
 	u64 lease_ns; /* end of the lease; U64_MAX: this node is a quorum */
-	struct gpe_epoch ep;	/* current node view; ep.epoch 0: none */
+	struct gpe_epoch ep; /* current node view; ep.epoch 0: none */
 	struct gpe_nodes *nodes; /* @ep in the form that members see */
 	struct gpe_epoch closed; /* the previous epoch, for leave reasons */
 	struct gpe_opening opening;
-	bool draining;		/* the epoch is being closed */
-	struct gpe_set stalled;	/* nodes whose ACKs make no progress */
+	bool draining; /* the epoch is being closed */
+	struct gpe_set stalled; /* nodes whose ACKs make no progress */
 	struct gpe_set awaited; /* nodes that owe a reply, and are to be polled */
 	struct gpe_set suspects; /* gpe_detect_suspects() at the last check */
 	u32 n_discovering; /* bearers that use discovery */
-	u32 frag_len;		/* payload bytes of a fragment */
+	u32 frag_len; /* payload bytes of a fragment */
 	u32 n_detours;
 	struct gpe_detour detour[GPE_DETOURS_MAX];
 
@@ -267,18 +267,18 @@ struct gpe_ctx {
 	struct gpe_cut *early;
 
 	/* groups and local members */
-	u64 lamport;		/* Lamport clock, shared by all groups */
+	u64 lamport; /* Lamport clock, shared by all groups */
 	struct gpe_group_table groups;
 	u64 last_index; /* last directory log entry applied in this epoch */
-	bool log_due;		/* log entries may have arrived, or become stable */
+	bool log_due; /* log entries may have arrived, or become stable */
 	/* Coordinator: groups with changes to write to the directory log. */
 	struct list_head batches;
 	/* Like @batches, for large groups, whose changes are rate-limited. */
 	struct list_head large_batches;
 	struct gpe_local_table locals;
-	struct rb_root unread;	/* struct gpe_unread by name */
+	struct rb_root unread; /* struct gpe_unread by name */
 	struct list_head quorum_recs; /* struct gpe_quorum_rec to deliver */
-	struct list_head reqs;	/* coordinator: queued directory requests */
+	struct list_head reqs; /* coordinator: queued directory requests */
 	struct list_head rejected; /* received rejections of our requests */
 	/* Views (struct gpe_stage) whose GPE_IT_OPEN is yet to be sent. */
 	struct list_head opens;
@@ -292,7 +292,7 @@ struct gpe_ctx {
 /* Return true on the coordinator, the node that writes the directory log. */
 static inline bool gpe_is_coordinator(const struct gpe_ctx *ctx)
 {
-	return !ctx->ep.self;
+	return ctx->ep.self == GPE_COORDINATOR;
 }
 
 /* Return the first slot of @id in gpe_ctx.ranks. Ids may follow a pattern. */
@@ -502,12 +502,19 @@ static inline u8 *gpe_send_begin(struct gpe_ctx *ctx, struct gpe_dests to,
 	return out->arena + out->used;
 }
 
+/* Return the datagram that the last gpe_send_begin() has started. */
+static inline struct gpe_act_send *gpe_send_current(struct gpe_ctx *ctx)
+{
+	return &ctx->out->act[ctx->out->n - 1].send;
+}
+
 static inline void gpe_send_seg(struct gpe_ctx *ctx, const struct gpe_seg *seg)
 {
-	struct gpe_act_send *send = &ctx->out->act[ctx->out->n - 1].send;
+	struct gpe_act_send *send = gpe_send_current(ctx);
 
 	if (!seg->len || GPE_ASSERT(send->n_segs < GPE_SEGS_MAX))
 		return;
+
 	send->segs[send->n_segs++] = *seg;
 	send->len += seg->len;
 }

@@ -14,6 +14,8 @@ struct gpe_ctx;
 
 #define GPE_NO_PATH U16_MAX
 #define GPE_NO_RANK U16_MAX
+/* The rank of the coordinator, which is the most senior node. */
+#define GPE_COORDINATOR 0
 
 /**
  * struct gpe_epoch_node - a node of an epoch, indexed by rank

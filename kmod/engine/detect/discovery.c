@@ -45,18 +45,27 @@ void gpe_discovery_refresh(struct gpe_node *node, const struct gpe_pkt *pkt)
 	u32 i, used = 0;
 
 	for (i = 0; i < node->paths_end; i++)
-		used += node->path[i].used;
+		if (node->path[i].used)
+			used++;
+
+	/* A HELLO may be a replay, and must not keep the table full. */
 	if (used <= GPE_PATHS_MAX / 2 && gpe_hello_names(pkt, p->mh.addr_hash))
 		p->hello_ns = node->ctx.now;
 }
 
 void gpe_discovery_tick(struct gpe_node *node)
 {
-	if (!node->ctx.n_discovering ||
-	    (node->ctx.state != GPE_ST_JOINING &&
-	     node->ctx.now - node->hello_ns < GPE_HELLO_NS))
+	const struct gpe_ctx *ctx = &node->ctx;
+
+	if (!ctx->n_discovering)
 		return;
-	node->hello_ns = node->ctx.now;
+
+	/* After joining, go on at a lower rate, so that partitions still meet. */
+	if (ctx->state != GPE_ST_JOINING &&
+	    ctx->now - node->hello_ns < GPE_HELLO_NS)
+		return;
+
+	node->hello_ns = ctx->now;
 	node->detect->due_types |= BIT(GPE_TX_HELLO);
 }
 
@@ -73,26 +82,33 @@ void gpe_discovery_expire(struct gpe_node *node)
 	struct gpe_path *p;
 
 	gpe_for_each_path(p, node) {
-		u64 keep = p->id ? GPE_DISCOVERED_KEEP_NS :
-				   GPE_DISCOVERED_UNCONFIRMED_NS;
+		u64 silence, limit;
 
-		if (p->discovered && !gpe_discovery_needed(node, p) &&
-		    node->ctx.now - max(gpe_path_heard(p), p->hello_ns) > keep)
+		if (!p->discovered || gpe_discovery_needed(node, p))
+			continue;
+
+		silence = node->ctx.now - max(gpe_path_heard(p), p->hello_ns);
+		limit = p->id ? GPE_DISCOVERED_KEEP_NS :
+				GPE_DISCOVERED_UNCONFIRMED_NS;
+		if (silence > limit)
 			gpe_path_notify(node, p, GPE_PATH_ACT_EXPIRED);
 	}
 }
 
 bool gpe_discovery_send(struct gpe_node *node)
 {
-	u8 *p = gpe_control_begin(&node->ctx, (struct gpe_dests){},
-				  GPE_PK_HELLO, 0, GPE_VERSION_FIRST);
+	struct gpe_ctx *ctx = &node->ctx;
+	u8 *body;
+	u32 len;
 
-	if (!p)
+	body = gpe_control_begin(ctx, (struct gpe_dests){}, GPE_PK_HELLO, 0,
+				 GPE_VERSION_FIRST);
+	if (!body)
 		return false;
-	node->ctx.out->act[node->ctx.out->n - 1].send.mcast = true;
-	gpe_control_end(&node->ctx, p,
-			gpe_control_hello(p, node->bearer_hash,
-					  node->ctx.n_discovering));
-	gpe_count(&node->ctx, GPE_CNT_TX_PACKETS);
+
+	gpe_send_current(ctx)->mcast = true;
+	len = gpe_control_hello(body, node->bearer_hash, ctx->n_discovering);
+	gpe_control_end(ctx, body, len);
+	gpe_count(ctx, GPE_CNT_TX_PACKETS);
 	return true;
 }

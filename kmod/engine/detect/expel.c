@@ -59,19 +59,30 @@ void gpe_expel_sync(struct gpe_node *node, const struct gpe_path *p)
 static struct gpe_expulsion *gpe_expel_slot(struct gpe_expulsions *list,
 					    const struct gpe_expulsion *new)
 {
-	struct gpe_expulsion *e, *oldest = NULL;
+	struct gpe_expulsion *entry, *oldest = NULL;
 	u32 i = gpe_expel_find(list, new->host);
 
-	if (i < list->n)
-		return new->stamp > list->entry[i].stamp ? &list->entry[i] :
-							   NULL;
-	if (i < GPE_EXPELLED_MAX)
+	/* Of two decisions about a host, the one with the higher stamp wins. */
+	if (i < list->n) {
+		entry = &list->entry[i];
+		return new->stamp > entry->stamp ? entry : NULL;
+	}
+
+	if (list->n < GPE_EXPELLED_MAX)
 		return &list->entry[list->n++];
-	for (e = list->entry; e < list->entry + list->n; e++)
-		if (!gpe_is_expelled(e) &&
-		    (gpe_is_expelled(new) || e->stamp < new->stamp) &&
-		    (!oldest || e->stamp < oldest->stamp))
-			oldest = e;
+
+	/*
+	 * In a full list, replace the oldest readmission and never an expulsion.
+	 * A readmission replaces only one that is older than itself.
+	 */
+	for (entry = list->entry; entry < list->entry + list->n; entry++) {
+		if (gpe_is_expelled(entry))
+			continue;
+		if (!gpe_is_expelled(new) && entry->stamp >= new->stamp)
+			continue;
+		if (!oldest || entry->stamp < oldest->stamp)
+			oldest = entry;
+	}
 	return oldest;
 }
 
@@ -79,65 +90,101 @@ static struct gpe_expulsion *gpe_expel_slot(struct gpe_expulsions *list,
 static bool gpe_expel_merge(struct gpe_node *node,
 			    const struct gpe_expulsion *new)
 {
-	struct gpe_expulsion *e =
-		gpe_expel_slot(&node->detect->expulsions, new);
+	struct gpe_expulsion *entry;
 	struct gpe_path *p;
 
-	if (!e)
+	entry = gpe_expel_slot(&node->detect->expulsions, new);
+	if (!entry)
 		return false;
-	*e = *new;
+	*entry = *new;
+
+	/* Cut the links at once, and pass the list on. */
 	gpe_for_each_path(p, node) {
-		p->two_way &= !gpe_expel_cuts(node, p);
+		if (gpe_expel_cuts(node, p))
+			p->two_way = false;
 		gpe_expel_sync(node, p);
 	}
+
 	gpe_detect_announce(node);
 	node->ctx.pending |= GPE_PENDING_CHANGE;
 	node->act_node = true;
 	return true;
 }
 
+/*
+ * Return the stamp for a new decision about @host. It exceeds the previous one,
+ * and its lowest bit is the decision: set to @expel, and clear to readmit.
+ */
+static u64 gpe_expel_new_stamp(struct gpe_node *node, const char *host,
+			       bool expel)
+{
+	const struct gpe_expulsions *list = &node->detect->expulsions;
+	u32 i = gpe_expel_find(list, host);
+	u64 stamp;
+
+	/* The other nodes would ignore the time of a clock far ahead. */
+	stamp = min(gpe_wall(node), node->max_epoch + GPE_EPOCH_AHEAD / 2);
+	if (i < list->n)
+		stamp = max(stamp, list->entry[i].stamp);
+
+	/* Add at least 2, so that it is higher even without the lowest bit. */
+	stamp += 2 + gpe_random(&node->ctx, GPE_EPOCH_SPREAD);
+	return expel ? stamp | 1 : stamp & ~1ULL;
+}
+
+/* Return true if the nodes @reachable could continue without the one on @host. */
+static bool gpe_quorum_remains(const struct gpe_node *node, const char *host,
+			       struct gpe_set reachable)
+{
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	const struct gpe_path *p;
+
+	gpe_for_each_path(p, node)
+		if (p->view_rank < ep->n && !strcmp(p->hb.host, host))
+			gpe_set_del(&reachable, p->view_rank);
+	if (!strcmp(node->ctx.cfg.host, host))
+		gpe_set_del(&reachable, ep->self);
+
+	return node->quorate && gpe_can_continue(ep, reachable);
+}
+
 int gpe_expel_change(struct gpe_node *node, const struct gpe_ev_expel *ev,
 		     struct gpe_set reachable)
 {
-	const struct gpe_expulsions *list = &node->detect->expulsions;
-	const struct gpe_epoch *ep = &node->ctx.ep;
 	struct gpe_expulsion new = ev->entry;
-	u32 i = gpe_expel_find(list, new.host);
-	const struct gpe_path *p;
+	/* An entry with a stamp is one that the host has stored earlier. */
+	bool restored = new.stamp;
 
-	if (!new.stamp) {
+	if (!restored) {
 		if (gpe_host_expelled(node, new.host) == ev->expel)
 			return 0;
-		/* The other nodes would ignore the time of a clock far ahead. */
-		new.stamp = min(gpe_wall(node),
-				node->max_epoch + GPE_EPOCH_AHEAD / 2);
-		if (i < list->n)
-			new.stamp = max(new.stamp, list->entry[i].stamp);
-		new.stamp += 2 + gpe_random(&node->ctx, GPE_EPOCH_SPREAD);
-		new.stamp = (new.stamp & ~1ULL) | ev->expel;
+		new.stamp = gpe_expel_new_stamp(node, new.host, ev->expel);
 	}
 	if (!gpe_expulsion_ok(&new))
 		return -EINVAL;
-	gpe_for_each_path(p, node)
-		if (p->view_rank < ep->n && !strcmp(p->hb.host, new.host))
-			gpe_set_del(&reachable, p->view_rank);
-	if (!strcmp(node->ctx.cfg.host, new.host))
-		gpe_set_del(&reachable, ep->self);
+
+	/* One mistyped name must not suspend all groups. */
 	if (ev->expel && !ev->force &&
-	    !(node->quorate && gpe_can_continue(ep, reachable)))
+	    !gpe_quorum_remains(node, new.host, reachable))
 		return -EDEADLK;
-	return gpe_expel_merge(node, &new) || ev->entry.stamp ? 0 : -ENOSPC;
+
+	/* A restored entry may be outdated; a new one can only lack room. */
+	if (!gpe_expel_merge(node, &new) && !restored)
+		return -ENOSPC;
+	return 0;
 }
 
 void gpe_expel_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_expulsions *list = &pkt->refuse.list;
+	struct gpe_path *p = &node->path[pkt->path];
 	/* The highest known epoch survives a reboot with a wrong clock. */
 	u64 now = max(gpe_wall(node), node->max_epoch);
 	bool ignored = false;
 	u32 i;
 
-	node->path[pkt->path].expel_digest = gpe_expel_digest(list);
+	p->expel_digest = gpe_expel_digest(list);
+
 	for (i = 0; i < list->n; i++) {
 		/* No readmission could exceed a stamp from the far future. */
 		if (list->entry[i].stamp > now + GPE_EPOCH_AHEAD)
@@ -145,20 +192,26 @@ void gpe_expel_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 		else
 			gpe_expel_merge(node, &list->entry[i]);
 	}
+
 	/* The lists cannot become equal then, and the replies would never end. */
-	if (!ignored &&
-	    pkt->refuse.digest != gpe_expel_digest(&node->detect->expulsions))
-		gpe_detect_queue(node, &node->path[pkt->path], GPE_TX_EXPELLED);
+	if (ignored)
+		return;
+
+	/* Reply unless the sender already knows which list this node has. */
+	if (pkt->refuse.digest != gpe_expel_digest(&node->detect->expulsions))
+		gpe_detect_queue(node, p, GPE_TX_EXPELLED);
 }
 
 bool gpe_expel_send(struct gpe_node *node, const struct gpe_path *to)
 {
-	u8 *p = gpe_path_begin(node, to, GPE_PK_REFUSE, to->inc);
+	u8 *body = gpe_path_begin(node, to, GPE_PK_REFUSE, to->inc);
+	u32 len;
 
-	if (p)
-		gpe_control_end(&node->ctx, p,
-				gpe_control_expelled(p,
-						     &node->detect->expulsions,
-						     to->expel_digest));
-	return p;
+	if (!body)
+		return false;
+
+	len = gpe_control_expelled(body, &node->detect->expulsions,
+				   to->expel_digest);
+	gpe_control_end(&node->ctx, body, len);
+	return true;
 }

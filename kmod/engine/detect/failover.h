@@ -12,16 +12,16 @@ struct gpe_path;
 struct gpe_pkt;
 
 struct gpe_path_failover {
-	bool unreachable;	/* the local link or the route is down */
-	bool blackhole;		/* heartbeats arrive, but stream data is lost */
-	bool probing;		/* data probes are being sent */
-	u64 holddown_until;	/* other paths are preferred until this time */
-	u64 stall_floor_ns;	/* stall time before this is ignored */
+	bool unreachable; /* the local link or the route is down */
+	bool blackhole; /* heartbeats arrive, but stream data is lost */
+	bool probing; /* data probes are being sent */
+	u64 holddown_until; /* other paths are preferred until this time */
+	u64 stall_floor_ns; /* stall time before this is ignored */
 	u64 stall_seen_ns; /* when a stream on this path was last stalled */
-	u32 probes_sent;	/* data probes since @probe_start_ns */
+	u32 probes_sent; /* data probes since @probe_start_ns */
 	u32 probes_acked;
 	u64 probe_start_ns;
-	u64 probe_nonce;	/* nonce to echo in the ACK of a data probe */
+	u64 probe_nonce; /* nonce to echo in the ACK of a data probe */
 	u64 direct_until; /* D/2 after the last reply to a direct probe */
 	u64 detour_end_ns; /* when the last detour on this path ended, or 0 */
 	u64 relaying_until; /* D/2 after a detour from here through this node */
@@ -52,10 +52,11 @@ void gpe_failover_tick(struct gpe_node *node);
 /* Handle a data probe or its ACK. Return false if @pkt is neither. */
 bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt);
 /*
- * Send a data probe (a dummy DATA packet) or its ACK. Every second probe is padded
- * to the MTU. Return false if the output is full.
+ * Send a data probe (a dummy DATA packet), or the ACK for the last one received.
+ * Return false if the output is full.
  */
-bool gpe_data_probe_send(struct gpe_node *node, struct gpe_path *to, bool ack);
+bool gpe_data_probe_send(struct gpe_node *node, struct gpe_path *to);
+bool gpe_data_probe_ack_send(struct gpe_node *node, const struct gpe_path *to);
 /* Return the reason for which @p is degraded, if any. */
 enum gpe_peer_reason gpe_failover_reason(const struct gpe_node *node,
 					 const struct gpe_path *p);

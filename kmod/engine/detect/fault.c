@@ -16,6 +16,7 @@ static void gpe_fault_queue(struct gpe_node *node, struct gpe_fault *f,
 		det->faults[det->n_faults++] = *f;
 }
 
+/* Fill in the fault reason for a node whose path @p is down. */
 static void gpe_fault_path_down(const struct gpe_node *node,
 				const struct gpe_path *p, struct gpe_fault *f)
 {
@@ -23,6 +24,7 @@ static void gpe_fault_path_down(const struct gpe_node *node,
 		f->reason = GPE_FAULT_REASON_GOODBYE;
 		return;
 	}
+
 	f->reason = GPE_FAULT_REASON_TIMEOUT;
 	f->peer_reason = gpe_failover_reason(node, p);
 	f->silent_ms = div_u64(node->ctx.now - gpe_path_heard(p), GPE_MS);
@@ -33,15 +35,17 @@ static void gpe_fault_path_down(const struct gpe_node *node,
 static void gpe_fault_path_up(const struct gpe_node *node,
 			      const struct gpe_path *p, struct gpe_fault *f)
 {
+	u64 silence = node->ctx.now - gpe_path_heard(p);
+
 	f->peer_reason = gpe_failover_reason(node, p);
 	if (f->peer_reason)
 		f->reason = GPE_FAULT_REASON_PATH;
-	else if (node->ctx.now - gpe_path_heard(p) >
-		 3 * node->ctx.cfg.heartbeat_ns)
+	else if (silence > 3 * node->ctx.cfg.heartbeat_ns)
 		f->reason = GPE_FAULT_REASON_MISSED_HEARTBEATS;
+	else if (!p->two_way)
+		f->reason = GPE_FAULT_REASON_ONE_WAY;
 	else
-		f->reason = p->two_way ? GPE_FAULT_REASON_PARTIAL :
-					 GPE_FAULT_REASON_ONE_WAY;
+		f->reason = GPE_FAULT_REASON_PARTIAL;
 }
 
 /* Report the node of @f as suspected, unless a path to it is still up. */
@@ -61,24 +65,29 @@ static void gpe_fault_suspected(struct gpe_node *node, struct gpe_fault *f,
 static void gpe_fault_flush_due(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
-	struct gpe_fault f = det->replaced;
+	struct gpe_fault f;
 	struct gpe_path *p;
 
-	f.reason = GPE_FAULT_REASON_REPLACED;
-	if (f.node)
+	if (det->replaced.node) {
+		f = det->replaced;
+		f.reason = GPE_FAULT_REASON_REPLACED;
 		gpe_fault_suspected(node, &f, det->replaced.host);
-	det->replaced.node = 0;
+		det->replaced.node = 0;
+	}
+
 	det->fault_due = false;
 	gpe_for_each_path(p, node) {
 		if (!p->fault_due)
 			continue;
 		p->fault_due = false;
+		if (!p->id)
+			continue;
+
 		f = (struct gpe_fault){ .node = p->id,
 					.inc = p->inc,
 					.path = p->nr };
 		gpe_fault_path_down(node, p, &f);
-		if (p->id)
-			gpe_fault_suspected(node, &f, p->hb.host);
+		gpe_fault_suspected(node, &f, p->hb.host);
 	}
 }
 
@@ -101,30 +110,46 @@ static enum gpe_counter gpe_lost_counter(enum gpe_fault_reason reason)
 	}
 }
 
+/*
+ * Return the path that best explains the loss of an incarnation, or NULL: one on
+ * which the node has restarted, or else one that is up, or else any.
+ */
+static const struct gpe_path *gpe_fault_find_path(const struct gpe_node *node,
+						  u32 id, u64 inc)
+{
+	const struct gpe_path *p, *best = NULL;
+
+	gpe_for_each_path(p, node) {
+		if (p->id != id)
+			continue;
+		if (p->inc != inc)
+			return p;
+		if (!best || p->up)
+			best = p;
+	}
+	return best;
+}
+
 static void gpe_fault_lost_node(struct gpe_node *node, u32 id, u64 inc)
 {
+	const struct gpe_path *p = gpe_fault_find_path(node, id, inc);
 	struct gpe_fault f = { .type = GPE_FAULT_TYPE_LOST,
 			       .node = id,
 			       .inc = inc };
-	const struct gpe_path *p, *best = NULL;
 
-	/* Prefer a path that is up, or on which a new incarnation appeared. */
-	gpe_for_each_path(p, node)
-		if (p->id == id &&
-		    (!best || (best->inc == inc && (p->up || p->inc != inc))))
-			best = p;
-	if (!best)
+	if (!p)
 		f.reason = GPE_FAULT_REASON_REMOTE;
-	else if (gpe_host_expelled(node, best->hb.host))
+	else if (gpe_host_expelled(node, p->hb.host))
 		f.reason = GPE_FAULT_REASON_EXPELLED;
-	else if (best->inc != inc)
+	else if (p->inc != inc)
 		f.reason = GPE_FAULT_REASON_RESTARTED;
-	else if (best->up)
-		gpe_fault_path_up(node, best, &f);
+	else if (p->up)
+		gpe_fault_path_up(node, p, &f);
 	else
-		gpe_fault_path_down(node, best, &f);
+		gpe_fault_path_down(node, p, &f);
+
 	gpe_count(&node->ctx, gpe_lost_counter(f.reason));
-	gpe_fault_queue(node, &f, best ? best->hb.host : "");
+	gpe_fault_queue(node, &f, p ? p->hb.host : "");
 }
 
 void gpe_fault_lost(struct gpe_node *node, const struct gpe_epoch *next)
@@ -136,6 +161,8 @@ void gpe_fault_lost(struct gpe_node *node, const struct gpe_epoch *next)
 	gpe_fault_flush_due(node);
 	gpe_set_for_each(i, gpe_epoch_omits(next, ep))
 		gpe_fault_lost_node(node, ep->nodes[i].id, ep->nodes[i].inc);
+
+	/* Count the other nodes that are new in @next. */
 	gpe_set_for_each(i, gpe_epoch_omits(ep, next))
 		if (next->nodes[i].id != node->ctx.cfg.id)
 			gpe_count(&node->ctx, GPE_CNT_NODES_JOINED);
@@ -152,9 +179,11 @@ void gpe_fault_suspended(struct gpe_node *node, enum gpe_node_reason reason)
 	if (node->detect->suspension &&
 	    node->detect->suspension != GPE_NODE_REASON_NO_LEASE)
 		return;
+
 	if (!node->detect->suspension)
 		gpe_count(&node->ctx, GPE_CNT_SUSPENSIONS);
 	node->detect->suspension = reason;
+
 	/* A pause this long may be why the other nodes excluded this one. */
 	if (2 * gpe_lag_max(node) > node->ctx.cfg.detect_ns)
 		f.pause_ms = div_u64(gpe_lag_max(node), GPE_MS);
@@ -191,8 +220,10 @@ void gpe_fault_output(struct gpe_node *node)
 
 		if (!act)
 			return;
+
 		act->fault = det->faults[0];
+		det->n_faults--;
 		memmove(det->faults, det->faults + 1,
-			--det->n_faults * sizeof(det->faults[0]));
+			det->n_faults * sizeof(det->faults[0]));
 	}
 }

@@ -39,6 +39,12 @@
 #define GPE_PROBE_ROUNDS 20
 /* Heartbeat intervals between RTT probes on a stable path. */
 #define GPE_RTT_EVERY 10
+/* A reply to a probe that seems older than this has a nonce that we never sent. */
+#define GPE_PROBE_MAX_AGE_NS (60000 * GPE_MS)
+/* The first bucket of the histogram of heartbeat delays ends at 2^6 us. */
+#define GPE_HB_BUCKET_SHIFT 6
+/* The number of bits in gpe_path_rtt.loss_bits. */
+#define GPE_LOSS_SAMPLES 32
 
 void gpe_detect_new_epoch(struct gpe_node *node)
 {
@@ -47,32 +53,39 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 	struct gpe_path *p;
 	u64 phase;
 
+	/* These sets hold ranks of the previous epoch. */
 	det->silent = GPE_SET_NONE;
 	det->restarted = GPE_SET_NONE;
 	det->departed = GPE_SET_NONE;
+	node->ctx.stalled = GPE_SET_NONE;
+	node->ctx.suspects = GPE_SET_NONE;
+
 	det->silence_floor_ns = node->ctx.now;
 	det->secure_ns = 0;
 	det->lease.rtt_ns = 0;
-	det->watch = (struct gpe_watch){ .turn = ep->self };
-	det->watch.large = ep->n > GPE_NEIGHBORS + 1;
-	det->watch.until_ns = det->watch.large ? 0 : U64_MAX;
+	gpe_watch_new_epoch(node);
+
+	/* The first choice of a path for each rank is no failover. */
 	gpe_path_update_ranks(node);
-	gpe_pmtu_update_frag_len(node);
-	/* These sets hold ranks of the previous epoch. */
 	node->path_changed = GPE_SET_NONE;
-	node->ctx.stalled = GPE_SET_NONE;
-	node->ctx.suspects = GPE_SET_NONE;
+	gpe_pmtu_update_frag_len(node);
+
 	gpe_for_each_path(p, node) {
-		if (p->used && node->ctx.ep.epoch)
+		if (p->used && ep->epoch)
 			gpe_flap_account(node, p);
 		if (p->departed && p->view_rank != GPE_NO_RANK)
 			gpe_set_add(&det->departed, p->view_rank);
 	}
+
 	gpe_lease_new_epoch(node);
 	gpe_detect_restart(node);
 	if (!det->watch.large)
 		return;
-	/* Heartbeats in step with the coordinator's would grant its lease late. */
+
+	/*
+	 * Send one heartbeat now, and stagger the periodic ones by rank. In step
+	 * with the coordinator's, they would grant its lease an interval late.
+	 */
 	gpe_detect_announce(node);
 	phase = div_u64(node->ctx.cfg.heartbeat_ns * ep->self, ep->n);
 	gpe_timer_set(&node->ctx, &det->hb_timer, node->ctx.now + phase);
@@ -83,12 +96,15 @@ void gpe_detect_restart(struct gpe_node *node)
 	struct gpe_detect *det = node->detect;
 
 	det->collect_after = 0;
+
+	/* A node that is alone and has no network has nothing to monitor. */
 	if (!node->n_bearers && node->ctx.ep.n <= 1) {
 		gpe_timer_cancel(&node->ctx, &det->hb_timer);
 		gpe_timer_cancel(&node->ctx, &det->check_timer);
 		return;
 	}
-	gpe_watch_alert(node, true);
+
+	gpe_watch_alert(node);
 	gpe_timer_set(&node->ctx, &det->hb_timer, node->ctx.now);
 	gpe_timer_reduce(&node->ctx, &det->check_timer, node->ctx.now);
 }
@@ -98,7 +114,7 @@ void gpe_detect_announce(struct gpe_node *node)
 	const struct gpe_path *p;
 
 	node->detect->collect_after = 0;
-	gpe_watch_alert(node, true);
+	gpe_watch_alert(node);
 	gpe_for_each_path(p, node)
 		if (p->up)
 			gpe_detect_queue(node, p, GPE_TX_HB);
@@ -106,10 +122,20 @@ void gpe_detect_announce(struct gpe_node *node)
 
 /* ---- receive ---- */
 
+/* Count a dropped packet, and return false for the caller to pass on. */
 static bool gpe_drop(struct gpe_node *node, enum gpe_counter c)
 {
 	gpe_count(&node->ctx, c);
 	return false;
+}
+
+/* Return true if the sender of @pkt is the incarnation that has a proof on @p. */
+static bool gpe_sender_verified(const struct gpe_node *node,
+				const struct gpe_path *p,
+				const struct gpe_pkt *pkt)
+{
+	return p->inc == pkt->src_inc && p->id == pkt->src &&
+	       node->ctx.now < p->proof.expires_ns;
 }
 
 /* Return true if the sender of @pkt has a proof on @p, and @pkt is no replay. */
@@ -118,8 +144,7 @@ static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 {
 	enum gpe_replay_result result = GPE_REPLAY_SEEN;
 
-	if (p->inc != pkt->src_inc || p->id != pkt->src ||
-	    node->ctx.now >= p->proof.expires_ns) {
+	if (!gpe_sender_verified(node, p, pkt)) {
 		if (pkt->epoch && !p->up)
 			p->proof.in_view_until =
 				node->ctx.now + node->ctx.cfg.detect_ns;
@@ -129,18 +154,28 @@ static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 	}
 	if (p->departed)
 		return gpe_drop(node, GPE_CNT_DROP_INC);
+
+	/*
+	 * IP multicast may take another route, so it has a window of its own.
+	 * Numbers that unicast packets passed long ago count as seen.
+	 */
 	if (likely(!pkt->mcast))
 		result = gpe_replay_update(&p->window, pkt->number);
 	else if (gpe_other_epoch(&node->ctx, pkt))
 		return gpe_drop(node, GPE_CNT_DROP_EPOCH);
 	else if (pkt->number > p->proof.mcast_floor)
 		result = gpe_replay_update(&p->mcast_window, pkt->number);
+
 	if (result == GPE_REPLAY_SEEN) {
 		/* If the sender was rolled back, the challenge tells it so. */
 		gpe_challenge_prompt(node, p);
 		return gpe_drop(node, GPE_CNT_DROP_REPLAY);
 	}
-	/* A multicast does not prove that unicast packets arrive. */
+
+	/*
+	 * Only a new highest number is a sign of life, or copies could hide a
+	 * crash. A multicast does not prove that unicast packets arrive.
+	 */
 	if (result == GPE_REPLAY_NEWEST && !pkt->mcast) {
 		pkt->fresh = true;
 		p->heard_ns = node->ctx.now;
@@ -156,64 +191,79 @@ static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 static bool gpe_epoch_accepts(const struct gpe_ctx *ctx,
 			      const struct gpe_pkt *pkt)
 {
-	if (pkt->type == GPE_PK_LOSSY)
-		return pkt->epoch >= (ctx->closed.epoch ?: ctx->ep.epoch);
-	return !gpe_other_epoch(ctx, pkt);
+	if (pkt->type != GPE_PK_LOSSY)
+		return !gpe_other_epoch(ctx, pkt);
+	if (ctx->closed.epoch)
+		return pkt->epoch >= ctx->closed.epoch;
+	return pkt->epoch >= ctx->ep.epoch;
 }
 
 bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
+	struct gpe_ctx *ctx = &node->ctx;
+	bool in_stream;
 
-	if (pkt->src == node->ctx.cfg.id && pkt->src_inc == node->ctx.inc) {
-		p->mh.looped_until =
-			node->ctx.now + 4 * node->ctx.cfg.heartbeat_ns;
+	/* Our own packet proves nothing: an attacker may have reflected it. */
+	if (pkt->src == ctx->cfg.id && pkt->src_inc == ctx->inc) {
+		p->mh.looped_until = ctx->now + 4 * ctx->cfg.heartbeat_ns;
 		return gpe_drop(node, GPE_CNT_DROP_SELF);
 	}
+
 	if (pkt->epoch >= GPE_EPOCH_LIMIT)
 		return gpe_drop(node, GPE_CNT_DROP_MALFORMED);
-	if (pkt->dst_inc && pkt->dst_inc != node->ctx.inc)
+	if (pkt->dst_inc && pkt->dst_inc != ctx->inc)
 		return gpe_drop(node, GPE_CNT_DROP_INC);
 	if (!node->n_bearers)
 		return gpe_drop(node, GPE_CNT_DROP_STATE);
+
 	/* A multicast HELLO does not prove that unicast packets arrive. */
 	if (pkt->type == GPE_PK_HELLO) {
 		gpe_discovery_refresh(node, pkt);
 		return gpe_drop(node, GPE_CNT_DROP_STATE);
 	}
+
+	/* Path validation comes first, since it is what verifies a sender. */
 	if (pkt->type == GPE_PK_CHALLENGE || pkt->type == GPE_PK_RESPONSE)
 		gpe_validate_rx(node, pkt);
 	if (!gpe_detect_check_replay(node, p, pkt))
 		return false;
-	if (pkt->type < GPE_PK_DATA || gpe_pkt_is_data_probe(pkt))
+
+	in_stream = pkt->type >= GPE_PK_DATA && !gpe_pkt_is_data_probe(pkt);
+	if (!in_stream)
 		return true;
+
 	/* Accept a stream packet only from a node of the epoch, for that epoch. */
-	if (pkt->epoch > node->ctx.ep.epoch)
-		node->ctx.pending |= GPE_PENDING_LATER_EPOCH;
-	if (p->view_rank >= node->ctx.ep.n ||
-	    !gpe_epoch_accepts(&node->ctx, pkt))
+	if (pkt->epoch > ctx->ep.epoch)
+		ctx->pending |= GPE_PENDING_LATER_EPOCH;
+	if (p->view_rank >= ctx->ep.n || !gpe_epoch_accepts(ctx, pkt))
 		return gpe_drop(node, GPE_CNT_DROP_EPOCH);
 	return true;
 }
 
+/* Update all measurements that depend on the probe whose nonce @pkt echoes. */
 static void gpe_probe_reply_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
 	u64 sent = pkt->hb.nonce ^ p->salt;
+	u64 now = node->ctx.now;
 
-	if (sent > node->ctx.now || node->ctx.now - sent > 60000 * GPE_MS)
+	if (sent > now || now - sent > GPE_PROBE_MAX_AGE_NS)
 		return;
+
+	/* The round trip and the loss, for the operator. */
 	if (sent == p->rtt.ping_sent_ns && !p->rtt.ping_ns)
-		p->rtt.ping_ns = max_t(u64, node->ctx.now - sent, 1);
+		p->rtt.ping_ns = max_t(u64, now - sent, 1);
 	if (sent == p->rtt.loss_sent_ns)
 		p->rtt.loss_bits &= ~1U;
+
 	if (!pkt->hop)
-		p->fo.direct_until =
-			node->ctx.now + node->ctx.cfg.detect_ns / 2;
-	/* Bit 0 is no part of the time. */
-	p->keys.probed_ns = max(p->keys.probed_ns, sent | 1);
+		p->fo.direct_until = now + node->ctx.cfg.detect_ns / 2;
+
+	/* The timestamp lacks the lowest bit of the time, so round it up. */
+	p->keys.probed_ns = max(p->keys.probed_ns, sent | GPE_PROBE_PMTU);
 	gpe_pmtu_probe_acked(node, p, sent);
-	gpe_rtt_probe_acked(node, p, sent & ~1ULL);
+	gpe_rtt_probe_acked(node, p, gpe_probe_time(sent));
 }
 
 /*
@@ -236,18 +286,21 @@ static void gpe_note_max_epoch(struct gpe_node *node, const struct gpe_path *p)
 /* Add the delay of a periodic heartbeat to the histogram (log2, from 64 us). */
 static void gpe_hb_count_delay(struct gpe_node *node, struct gpe_path *p)
 {
-	u64 due = p->hb.rx_ns + node->ctx.cfg.heartbeat_ns;
-	u64 delay = node->ctx.now > due ? div_u64(node->ctx.now - due, 1000) :
-					  0;
-	u32 bucket = fls64(delay >> 6);
+	struct gpe_ctx *ctx = &node->ctx;
+	u64 previous = p->hb.rx_ns, due, delay_us = 0;
+	u32 bucket;
 
-	if (p->hb.rx_ns) {
-		gpe_count(&node->ctx,
-			  GPE_CNT_HB_64US +
-				  min_t(u32, bucket, GPE_HB_LATE_N - 1));
-		node->ctx.counters[GPE_CNT_HB_DELAY_US] += delay;
-	}
-	p->hb.rx_ns = node->ctx.now;
+	p->hb.rx_ns = ctx->now;
+	if (!previous)
+		return;
+
+	due = previous + ctx->cfg.heartbeat_ns;
+	if (ctx->now > due)
+		delay_us = div_u64(ctx->now - due, 1000);
+
+	bucket = fls64(delay_us >> GPE_HB_BUCKET_SHIFT);
+	gpe_count(ctx, GPE_CNT_HB_64US + min_t(u32, bucket, GPE_HB_LATE_N - 1));
+	ctx->counters[GPE_CNT_HB_DELAY_US] += delay_us;
 }
 
 /*
@@ -263,32 +316,25 @@ static bool gpe_hb_is_newer(const struct gpe_path *p, const struct gpe_pkt *pkt)
 static bool gpe_hb_differs(const struct gpe_path *p, const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_hb *hb = &pkt->hb;
+	u8 changed_flags = p->hb.flags ^ hb->flags;
 
-	return !p->up || p->hb.epoch != pkt->epoch ||
-	       p->hb.state != hb->state ||
-	       ((p->hb.flags ^ hb->flags) &
-		~(GPE_HBF_PERIODIC | GPE_HBF_URGENT)) ||
-	       p->hb.votes != hb->votes || p->hb.expected != hb->expected ||
+	if (!p->up || p->hb.epoch != pkt->epoch || p->hb.state != hb->state)
+		return true;
+
+	/* These two flags describe the packet, not its sender. */
+	if (changed_flags & ~(GPE_HBF_PERIODIC | GPE_HBF_URGENT))
+		return true;
+
+	return p->hb.votes != hb->votes || p->hb.expected != hb->expected ||
 	       p->proto.set != hb->version_set;
 }
 
-static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
+/* Store what the heartbeat @pkt, the latest on @p, says about its sender. */
+static void gpe_hb_record(struct gpe_node *node, struct gpe_path *p,
+			  const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_hb *hb = &pkt->hb;
-	struct gpe_path *p = &node->path[pkt->path];
-	struct gpe_set *late = &node->detect->watch.late;
-	bool news = gpe_hb_differs(p, pkt);
 
-	if (!gpe_hb_is_newer(p, pkt)) {
-		if (hb->nonce && p->up)
-			gpe_probe_reply_rx(node, pkt);
-		/* After a rollback, numbers can fall into gaps of the window. */
-		gpe_challenge_prompt(node, p);
-		return;
-	}
-	/* Tell a new node at once that it is reachable. */
-	if (!p->hb.number)
-		gpe_detect_queue(node, p, GPE_TX_HB);
 	p->hb.number = pkt->number;
 	p->hb.seq_ns = node->ctx.now;
 	p->hb.state = hb->state;
@@ -305,30 +351,90 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	memcpy(p->hb.host, hb->host, sizeof(p->hb.host));
 	p->hb.epoch = pkt->epoch;
 	p->hb.max_epoch = max(hb->max_epoch, pkt->epoch);
+
 	gpe_note_max_epoch(node, p);
 	gpe_keys_rx(node, pkt);
-	gpe_path_set_up(node, pkt->path, true);
-	news |= gpe_reach_rx(node, p, pkt);
-	gpe_path_select(node, p->view_rank);
-	gpe_lease_rx(node, pkt);
-	if ((hb->flags & GPE_HBF_ALERT) && p->view_rank != GPE_NO_RANK &&
-	    pkt->epoch == node->ctx.ep.epoch) {
-		gpe_watch_alert(node, !node->ctx.ep.self);
-		*late = gpe_set_or(*late, hb->late);
+}
+
+static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
+{
+	struct gpe_path *p = &node->path[pkt->path];
+	struct gpe_detect *det = node->detect;
+	const struct gpe_pkt_hb *hb = &pkt->hb;
+	bool changed;
+
+	/* An overtaken report, as from an outage, could exclude a healthy node. */
+	if (!gpe_hb_is_newer(p, pkt)) {
+		if (hb->nonce && p->up)
+			gpe_probe_reply_rx(node, pkt);
+		/* After a rollback, numbers can fall into gaps of the window. */
+		gpe_challenge_prompt(node, p);
+		return;
 	}
+
+	/* Tell a new node at once that it is reachable. */
+	if (!p->hb.number)
+		gpe_detect_queue(node, p, GPE_TX_HB);
+
+	changed = gpe_hb_differs(p, pkt);
+	gpe_hb_record(node, p, pkt);
+	gpe_path_set_up(node, pkt->path, true);
+	if (gpe_reach_rx(node, p, pkt))
+		changed = true;
+	gpe_path_select(node, p->view_rank);
+
+	gpe_lease_rx(node, pkt);
+	gpe_watch_rx(node, pkt);
+
+	/* A node is ready to join once its link works in both directions. */
 	if (p->hb.state != GPE_ST_JOINING || !p->two_way)
 		p->hb.joining_ns = 0;
 	else if (!p->hb.joining_ns)
 		p->hb.joining_ns = node->ctx.now;
+
 	if (hb->nonce)
 		gpe_probe_reply_rx(node, pkt);
 	else if (hb->flags & GPE_HBF_PERIODIC)
 		gpe_hb_count_delay(node, p);
-	if (p->view_rank < node->ctx.ep.n) {
-		news |= gpe_set_has(node->detect->silent, p->view_rank);
-		gpe_set_del(&node->detect->silent, p->view_rank);
+
+	if (p->view_rank < node->ctx.ep.n &&
+	    gpe_set_has(det->silent, p->view_rank)) {
+		gpe_set_del(&det->silent, p->view_rank);
+		changed = true;
 	}
-	node->ctx.pending |= GPE_PENDING_HB | (news ? GPE_PENDING_CHANGE : 0);
+
+	node->ctx.pending |= GPE_PENDING_HB;
+	if (changed)
+		node->ctx.pending |= GPE_PENDING_CHANGE;
+}
+
+static void gpe_probe_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
+{
+	struct gpe_path *p = &node->path[pkt->path];
+
+	/* The reply goes back the way that the probe has come. */
+	p->hb.echo_nonce = pkt->hb.nonce;
+	p->hb.echo_via = pkt->hop ? pkt->via : pkt->path;
+	gpe_detect_queue(node, p, GPE_TX_ECHO);
+
+	/*
+	 * The probe shows that missing heartbeats are lost, and not queued behind
+	 * data. But it must not prolong a queue that its sender has reported.
+	 */
+	if (!(p->hb.flags & GPE_HBF_QUEUE))
+		p->hb.seq_ns = node->ctx.now;
+}
+
+static void gpe_refuse_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
+{
+	if (pkt->refuse.reason == GPE_REFUSE_EXPELLED) {
+		gpe_expel_rx(node, pkt);
+		return;
+	}
+
+	/* Our node id is a duplicate, if the packet names this incarnation. */
+	if (pkt->dst_inc && node->ctx.state == GPE_ST_JOINING)
+		node->ctx.pending |= GPE_PENDING_REFUSED;
 }
 
 static void gpe_goodbye_rx(struct gpe_node *node, struct gpe_pkt *pkt)
@@ -337,8 +443,10 @@ static void gpe_goodbye_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 
 	p->departed = true;
 	gpe_lease_release(node, p);
+
 	/* An orderly departure is not a flap. */
 	p->flap.in_view = false;
+
 	gpe_path_set_up(node, pkt->path, false);
 	if (p->view_rank < node->ctx.ep.n)
 		gpe_set_add(&node->detect->departed, p->view_rank);
@@ -347,34 +455,24 @@ static void gpe_goodbye_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 
 void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
-	struct gpe_path *p = &node->path[pkt->path];
-
 	switch (pkt->type) {
 	case GPE_PK_HB:
 		gpe_hb_rx(node, pkt);
 		break;
 	case GPE_PK_PROBE:
-		p->hb.echo_nonce = pkt->hb.nonce;
-		p->hb.echo_via = pkt->hop ? pkt->via : pkt->path;
-		/* It has not waited behind data, even if heartbeats are lost. */
-		if (!(p->hb.flags & GPE_HBF_QUEUE))
-			p->hb.seq_ns = node->ctx.now;
-		gpe_detect_queue(node, p, GPE_TX_ECHO);
+		gpe_probe_rx(node, pkt);
 		break;
 	case GPE_PK_GOODBYE:
 		gpe_goodbye_rx(node, pkt);
 		break;
 	case GPE_PK_REFUSE:
-		if (pkt->refuse.reason == GPE_REFUSE_EXPELLED)
-			gpe_expel_rx(node, pkt);
-		/* Our node id is a duplicate, if the packet names this incarnation. */
-		else if (pkt->dst_inc && node->ctx.state == GPE_ST_JOINING)
-			node->ctx.pending |= GPE_PENDING_REFUSED;
+		gpe_refuse_rx(node, pkt);
 		break;
 	case GPE_PK_CHALLENGE:
 		/* The challenger has dropped our heartbeats so far. */
 		if (pkt->challenge.inc != node->ctx.inc)
-			gpe_detect_queue(node, p, GPE_TX_HB);
+			gpe_detect_queue(node, &node->path[pkt->path],
+					 GPE_TX_HB);
 		break;
 	default:
 		break;
@@ -383,23 +481,29 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 
 /* ---- suspicion and timers ---- */
 
+/* Suspect the nodes of the view that have exceeded the timeout on all paths. */
 static void gpe_update_suspects(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 	struct gpe_set alive = gpe_set_of(node->ctx.ep.self), silent;
 	const struct gpe_path *p;
 
-	gpe_for_each_path(p, node)
-		if (p->view_rank < node->ctx.ep.n && !p->departed &&
-		    gpe_path_silence(node, p) <= gpe_suspect_timeout(node, p))
+	gpe_for_each_path(p, node) {
+		if (p->view_rank >= node->ctx.ep.n || p->departed)
+			continue;
+		if (gpe_path_silence(node, p) <= gpe_suspect_timeout(node, p))
 			gpe_set_add(&alive, p->view_rank);
+	}
+
 	if (gpe_failover_check_silent(node)) {
 		gpe_path_update_ranks(node);
-		gpe_watch_alert(node, true);
+		gpe_watch_alert(node);
 	}
+
 	/* In a new epoch, allow one detection time to find each node's path. */
 	if (node->ctx.now - det->silence_floor_ns <= node->ctx.cfg.detect_ns)
 		alive = gpe_all(&node->ctx.ep);
+
 	silent = gpe_set_minus(gpe_all(&node->ctx.ep), alive);
 	node->ctx.counters[GPE_CNT_SUSPICIONS] +=
 		gpe_set_count(gpe_set_minus(silent, det->silent));
@@ -407,81 +511,125 @@ static void gpe_update_suspects(struct gpe_node *node)
 	node->ctx.suspects = gpe_detect_suspects(node);
 }
 
-static void gpe_detect_check(struct gpe_node *node)
+/* Probe @p or mark it as down if it is silent. Return true if it is probed. */
+static bool gpe_check_silence(struct gpe_node *node, struct gpe_path *p)
 {
-	struct gpe_detect *det = node->detect;
-	bool busy = gpe_lease_renew(node);
-	struct gpe_path *p;
+	const struct gpe_cfg *cfg = &node->ctx.cfg;
+	u64 silence = gpe_path_silence(node, p);
+
+	gpe_queue_check(node, p);
+	if (silence > gpe_suspect_timeout(node, p))
+		gpe_path_set_up(node, p - node->path, false);
+
+	/* Probe from 1.5 heartbeat intervals on, but not forever. */
+	if (2 * silence < 3 * cfg->heartbeat_ns ||
+	    silence > GPE_PROBE_ROUNDS * cfg->detect_ns)
+		return false;
+	if (!gpe_path_monitored(p))
+		return false;
+
+	gpe_detect_queue(node, p, GPE_TX_PROBE);
+	if (node->ctx.n_detours < GPE_DETOURS_MAX)
+		gpe_relay_search(node, p);
+	return true;
+}
+
+/* Arm the check timer. It runs faster while this node is @awaiting replies. */
+static void gpe_check_timer_arm(struct gpe_node *node, bool awaiting)
+{
+	struct gpe_ctx *ctx = &node->ctx;
 	u64 next;
 
-	gpe_detours_check(node);
-	if (det->watch.large && gpe_watch_check(node)) {
-		if (node->ctx.now >= det->watch.tell_ns)
-			gpe_detect_announce(node);
-		gpe_watch_alert(node, true);
-	}
-	gpe_for_each_path(p, node) {
-		u64 silence;
+	if (awaiting)
+		next = ctx->now + div_u64(ctx->cfg.detect_ns, GPE_PROBES);
+	else
+		next = ctx->now + div_u64(ctx->cfg.heartbeat_ns, 2);
 
+	/* Any step notices the end of the lease; make sure that there is one. */
+	if (gpe_has_lease(ctx))
+		next = min(next, ctx->lease_ns);
+	gpe_timer_reduce(ctx, &node->detect->check_timer, next);
+}
+
+/* Handle the check timer: act on everything that has not arrived in time. */
+static void gpe_detect_check(struct gpe_node *node)
+{
+	const struct gpe_watch *watch = &node->detect->watch;
+	struct gpe_path *p;
+	bool awaiting;
+
+	awaiting = gpe_lease_renew(node);
+	gpe_detours_check(node);
+
+	if (watch->large && gpe_watch_check(node)) {
+		/* A new alert does not wait for the periodic heartbeats. */
+		if (node->ctx.now >= watch->propagate_ns)
+			gpe_detect_announce(node);
+		gpe_watch_alert(node);
+	}
+
+	gpe_for_each_path(p, node) {
 		gpe_path_check_redirected(node, p);
 		if (!p->id || p->departed)
 			continue;
-		silence = gpe_path_silence(node, p);
-		gpe_queue_check(node, p);
-		if (silence > gpe_suspect_timeout(node, p))
-			gpe_path_set_up(node, p - node->path, false);
-		if (2 * silence < 3 * node->ctx.cfg.heartbeat_ns ||
-		    silence > GPE_PROBE_ROUNDS * node->ctx.cfg.detect_ns ||
-		    (p->quiet && !p->polled))
-			continue;
-		gpe_detect_queue(node, p, GPE_TX_PROBE);
-		if (node->ctx.n_detours < GPE_DETOURS_MAX)
-			gpe_relay_search(node, p);
-		busy = true;
+		if (gpe_check_silence(node, p))
+			awaiting = true;
 	}
+
 	gpe_update_suspects(node);
 	gpe_rtt_update_response_max(node);
 	gpe_discovery_expire(node);
 	node->ctx.pending |= GPE_PENDING_CHANGE;
-	next = node->ctx.now +
-	       (busy ? div_u64(node->ctx.cfg.detect_ns, GPE_PROBES) :
-		       div_u64(node->ctx.cfg.heartbeat_ns, 2));
-	/* Any step notices the end of the lease; make sure that there is one. */
-	if (gpe_has_lease(&node->ctx))
-		next = min(next, node->ctx.lease_ns);
-	gpe_timer_reduce(&node->ctx, &det->check_timer, next);
+
+	gpe_check_timer_arm(node, awaiting);
 }
 
-void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
+/* Return true if @p needs an RTT sample in this heartbeat interval. */
+static bool gpe_rtt_probe_due(const struct gpe_node *node,
+			      const struct gpe_path *p)
+{
+	if (!p->up || p->skip_probes)
+		return false;
+	return node->detect->hb_count % GPE_RTT_EVERY == 0 ||
+	       gpe_rtt_unstable(node, p);
+}
+
+/* Handle the heartbeat timer: queue all periodic packets. */
+static void gpe_detect_tick(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 	const struct gpe_path *p;
 
-	if (node->ctx.state == GPE_ST_STOPPED)
-		return;
-	if (tm->kind == GPE_TM_CHECK) {
-		gpe_detect_check(node);
-		return;
-	}
 	gpe_timer_set(&node->ctx, &det->hb_timer,
 		      node->ctx.now + node->ctx.cfg.heartbeat_ns);
 	if (!node->n_bearers)
 		return;
+
 	det->hb_count++;
 	gpe_watch_tick(node);
 	gpe_discovery_tick(node);
 	gpe_validate_tick(node);
 	gpe_pmtu_tick(node);
 	gpe_failover_tick(node);
+
 	gpe_for_each_path(p, node) {
 		gpe_expel_sync(node, p);
-		if (p->used && !p->quiet)
+		if (p->used && !p->skip_heartbeats)
 			gpe_detect_queue(node, p, GPE_TX_HB);
-		if (p->polled || (p->up && !p->rests &&
-				  (det->hb_count % GPE_RTT_EVERY == 0 ||
-				   gpe_rtt_unstable(node, p))))
+		if (p->polled || gpe_rtt_probe_due(node, p))
 			gpe_detect_queue(node, p, GPE_TX_PROBE);
 	}
+}
+
+void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
+{
+	if (node->ctx.state == GPE_ST_STOPPED)
+		return;
+
+	if (tm->kind == GPE_TM_CHECK)
+		gpe_detect_check(node);
+	else
+		gpe_detect_tick(node);
 }
 
 /* ---- pauses of this node ---- */
@@ -494,7 +642,9 @@ void gpe_detect_check_lag(struct gpe_node *node, u64 gap)
 
 	if (!node->n_bearers)
 		return;
+
 	gpe_lag_record(node, gap - idle);
+
 	/*
 	 * Packets from a pause are still queued, so every peer seems silent.
 	 * Allow half a detection time to process them.
@@ -506,30 +656,47 @@ void gpe_detect_check_lag(struct gpe_node *node, u64 gap)
 
 /* ---- transmit ---- */
 
+static u8 gpe_hb_flags(const struct gpe_node *node)
+{
+	const struct gpe_ctx *ctx = &node->ctx;
+	u8 flags = 0;
+
+	if (node->quorate)
+		flags |= GPE_HBF_QUORATE;
+	if (node->left_cluster)
+		flags |= GPE_HBF_LEFT_CLUSTER;
+	if (!gpe_data_enabled(ctx))
+		flags |= GPE_HBF_DATA_PAUSED;
+	if (ctx->now < node->lag.own_queue_until)
+		flags |= GPE_HBF_QUEUE;
+
+	/* The heartbeat is periodic if its timer has just been rearmed. */
+	if (node->detect->hb_timer.at == ctx->now + ctx->cfg.heartbeat_ns)
+		flags |= GPE_HBF_PERIODIC;
+	return flags;
+}
+
+/* Fill in the part of the outgoing heartbeat that is the same for all paths. */
 static void gpe_hb_fill(struct gpe_node *node)
 {
 	struct gpe_pkt_hb *hb = &node->detect->hb;
+	const struct gpe_ctx *ctx = &node->ctx;
 
 	hb->max_epoch = node->max_epoch;
-	hb->votes = node->ctx.cfg.votes;
+	hb->votes = ctx->cfg.votes;
 	hb->expected = gpe_expected_votes(node);
-	hb->view_votes = gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
-	hb->version = node->ctx.ep.version;
-	hb->version_set = node->ctx.cfg.proto.set;
-	hb->state = node->ctx.state;
-	hb->rank = node->ctx.ep.epoch ? node->ctx.ep.self : 0;
-	hb->flags = (node->quorate ? GPE_HBF_QUORATE : 0) |
-		    (node->left_cluster ? GPE_HBF_LEFT_CLUSTER : 0) |
-		    (gpe_data_enabled(&node->ctx) ? 0 : GPE_HBF_DATA_PAUSED);
-	if (node->detect->hb_timer.at ==
-	    node->ctx.now + node->ctx.cfg.heartbeat_ns)
-		hb->flags |= GPE_HBF_PERIODIC;
-	if (node->ctx.now < node->lag.own_queue_until)
-		hb->flags |= GPE_HBF_QUEUE;
+	hb->view_votes = gpe_votes(&ctx->ep, gpe_all(&ctx->ep));
+	hb->version = ctx->ep.version;
+	hb->version_set = ctx->cfg.proto.set;
+	hb->state = ctx->state;
+	hb->rank = ctx->ep.epoch ? ctx->ep.self : 0;
+	hb->flags = gpe_hb_flags(node);
 	hb->lag_ms = min_t(u64, div_u64(gpe_lag_max(node), GPE_MS), U16_MAX);
 	hb->response_ms = div_u64(node->response_own_ns, GPE_MS);
-	memcpy(hb->host, node->ctx.cfg.host, sizeof(hb->host));
+	memcpy(hb->host, ctx->cfg.host, sizeof(hb->host));
 	gpe_keys_report(node, &hb->keys);
+
+	/* The request covers the nodes that the first two calls find not late. */
 	gpe_reach_collect(node);
 	gpe_watch_fill(node, hb);
 	gpe_lease_request(node, hb);
@@ -540,55 +707,92 @@ static u8 *gpe_via_begin(struct gpe_node *node, const struct gpe_path *to,
 			 u32 via, enum gpe_pkt_type type)
 {
 	struct gpe_ctx *ctx = &node->ctx;
-	u8 *p = gpe_control_begin(ctx, gpe_dest_path(ctx, via), type, to->inc,
-				  gpe_path_version(node, to->nr));
+	struct gpe_w_head *head;
+	u8 *body;
 
-	if (p)
-		ctx->out->act[ctx->out->n - 1].send.no_detour = true;
-	if (p && via != to->nr)
-		((struct gpe_w_head *)p - 1)->hop = GPE_HOP_FIRST;
-	return p;
+	body = gpe_control_begin(ctx, gpe_dest_path(ctx, via), type, to->inc,
+				 gpe_path_version(node, to->nr));
+	if (!body)
+		return NULL;
+
+	gpe_send_current(ctx)->no_detour = true;
+	if (via != to->nr) {
+		head = (struct gpe_w_head *)body - 1;
+		head->hop = GPE_HOP_FIRST;
+	}
+	return body;
 }
 
+/* Send a heartbeat. With a @nonce, it is the reply to the last probe from @to. */
 static bool gpe_hb_send(struct gpe_node *node, struct gpe_path *to, u64 nonce)
 {
 	struct gpe_pkt_hb *hb = &node->detect->hb;
-	u8 *p = nonce ? gpe_via_begin(node, to, to->hb.echo_via, GPE_PK_HB) :
-			gpe_path_begin(node, to, GPE_PK_HB, 0);
+	u8 *body;
 
-	if (!p)
+	if (nonce)
+		body = gpe_via_begin(node, to, to->hb.echo_via, GPE_PK_HB);
+	else
+		body = gpe_path_begin(node, to, GPE_PK_HB, 0);
+	if (!body)
 		return false;
+
 	hb->nonce = nonce;
 	gpe_reach_fill(node, to);
 	gpe_lease_grant(node, to, hb);
 	to->hb.next_id = hb->last_id + 1;
-	gpe_control_end(&node->ctx, p, gpe_control_hb(p, hb));
+
+	gpe_control_end(&node->ctx, body, gpe_control_hb(body, hb));
 	return true;
 }
 
 static bool gpe_refuse_send(struct gpe_node *node, const struct gpe_path *to)
 {
-	u8 *p = gpe_control_begin(&node->ctx,
-				  gpe_dest_path(&node->ctx, to - node->path),
-				  GPE_PK_REFUSE, to->refuse_inc,
-				  to->refuse_version);
+	struct gpe_ctx *ctx = &node->ctx;
+	u8 *body;
 
-	if (p)
-		gpe_control_end(&node->ctx, p, gpe_control_refuse(p));
-	return p;
+	body = gpe_control_begin(ctx, gpe_dest_path(ctx, to - node->path),
+				 GPE_PK_REFUSE, to->refuse_inc,
+				 to->refuse_version);
+	if (!body)
+		return false;
+
+	gpe_control_end(ctx, body, gpe_control_refuse(body));
+	return true;
 }
 
-bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad,
-		    bool trial)
+/* Complete the probe for @to that has been started at @body. */
+static void gpe_probe_end(struct gpe_ctx *ctx, const struct gpe_path *to,
+			  u8 *body, u32 pad)
 {
-	u8 *p = trial ? gpe_via_begin(node, to, to->fo.via, GPE_PK_PROBE) :
-			gpe_path_begin(node, to, GPE_PK_PROBE, to->inc);
-	u64 nonce = ((node->ctx.now & ~1ULL) + !!pad) ^ to->salt;
+	u64 sent = gpe_probe_time(ctx->now);
 
-	if (!p)
+	if (pad)
+		sent |= GPE_PROBE_PMTU;
+	gpe_send_pad(ctx, pad);
+	gpe_control_end(ctx, body,
+			gpe_control_probe(body, sent ^ to->salt, pad));
+}
+
+bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad)
+{
+	u8 *body = gpe_path_begin(node, to, GPE_PK_PROBE, to->inc);
+
+	if (!body)
 		return false;
-	gpe_send_pad(&node->ctx, pad);
-	gpe_control_end(&node->ctx, p, gpe_control_probe(p, nonce, pad));
+
+	gpe_probe_end(&node->ctx, to, body, pad);
+	return true;
+}
+
+/* Probe the node at @to by way of @to->fo.via, whether or not it has a detour. */
+static bool gpe_trial_send(struct gpe_node *node, const struct gpe_path *to)
+{
+	u8 *body = gpe_via_begin(node, to, to->fo.via, GPE_PK_PROBE);
+
+	if (!body)
+		return false;
+
+	gpe_probe_end(&node->ctx, to, body, 0);
 	return true;
 }
 
@@ -598,10 +802,11 @@ void gpe_detect_ping(struct gpe_node *node, u32 path)
 
 	if (path >= node->paths_end || !p->used)
 		return;
-	p->rtt.ping_sent_ns = node->ctx.now & ~1ULL;
+
+	p->rtt.ping_sent_ns = gpe_probe_time(node->ctx.now);
 	p->rtt.ping_ns = 0;
 	if (node->n_bearers && node->ctx.state != GPE_ST_STOPPED)
-		gpe_probe_send(node, p, 0, false);
+		gpe_probe_send(node, p, 0);
 }
 
 /*
@@ -614,9 +819,12 @@ static void gpe_loss_sample(struct gpe_node *node, struct gpe_path *p)
 
 	if (node->ctx.now - rtt->loss_sent_ns < node->ctx.cfg.detect_ns / 2)
 		return;
-	rtt->loss_sent_ns = node->ctx.now & ~1ULL;
+
+	/* The probe counts as lost until its reply clears the bit. */
+	rtt->loss_sent_ns = gpe_probe_time(node->ctx.now);
 	rtt->loss_bits = rtt->loss_bits << 1 | 1;
-	rtt->loss_samples += rtt->loss_samples < 32;
+	if (rtt->loss_samples < GPE_LOSS_SAMPLES)
+		rtt->loss_samples++;
 }
 
 /* Send the packet @what. Return false if the output is full. */
@@ -633,20 +841,23 @@ static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 	case GPE_TX_ECHO:
 		return gpe_hb_send(node, to, to->hb.echo_nonce);
 	case GPE_TX_PROBE:
-		if (!gpe_probe_send(node, to, 0, false))
+		if (!gpe_probe_send(node, to, 0))
 			return false;
 		gpe_loss_sample(node, to);
 		return true;
 	case GPE_TX_TRIAL:
-		return gpe_probe_send(node, to, 0, true);
+		return gpe_trial_send(node, to);
 	case GPE_TX_REFUSE:
 		return gpe_refuse_send(node, to);
 	case GPE_TX_EXPELLED:
 		return gpe_expel_send(node, to);
 	case GPE_TX_PMTU_PROBE:
 		return gpe_pmtu_probe_send(node, to);
+	case GPE_TX_DATA_ACK:
+		return gpe_data_probe_ack_send(node, to);
+	case GPE_TX_DATA_PROBE:
 	default:
-		return gpe_data_probe_send(node, to, what == GPE_TX_DATA_ACK);
+		return gpe_data_probe_send(node, to);
 	}
 }
 
@@ -658,14 +869,19 @@ void gpe_detect_output(struct gpe_node *node)
 	if (!node->n_bearers || node->ctx.state == GPE_ST_STOPPED) {
 		memset(det->due, 0, sizeof(det->due));
 		det->due_types = 0;
+		return;
 	}
+
 	if (det->due_types & (BIT(GPE_TX_HB) | BIT(GPE_TX_ECHO)))
 		gpe_hb_fill(node);
+
+	/* What does not fit into the output stays due for the next step. */
 	while (det->due_types) {
 		enum gpe_detect_tx what = __ffs64(det->due_types);
 
 		if (what == GPE_TX_HELLO && !gpe_discovery_send(node))
 			return;
+
 		gpe_for_each_path_in(p, node, &det->due[what]) {
 			if (!gpe_detect_send(node, p, what))
 				return;
@@ -677,45 +893,61 @@ void gpe_detect_output(struct gpe_node *node)
 
 /* ---- configuration ---- */
 
-void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
-			    bool add)
+static void gpe_peer_add(struct gpe_node *node, struct gpe_path *p,
+			 const struct gpe_ev_peer *ev)
 {
-	struct gpe_detect *det = node->detect;
-	struct gpe_path *p;
-
-	if (ev->path >= (add ? node->paths_room : node->paths_end))
-		return;
-	p = &node->path[ev->path];
-	if (!add && p->used) {
-		/* Removing an address does not make its node a suspect. */
-		gpe_multihome_unlink(node, p);
-		gpe_path_detach(node, p);
-		gpe_path_clear(p, ev->path);
-	}
-	if (add && !p->used) {
+	if (!p->used) {
 		p->used = true;
 		p->salt = gpe_random64(&node->ctx);
 		p->hello_ns = node->ctx.now;
 		node->paths_end = max_t(u32, node->paths_end, ev->path + 1);
 	}
-	if (add) {
-		p->pmtu.route = ev->mtu;
-		p->discovered = ev->discovered;
-		p->mh.addr_hash = ev->addr_hash;
-		gpe_multihome_configure(node, p, ev->config_id);
-		p->fo.unreachable = ev->unreachable;
-	}
+
+	p->pmtu.route = ev->mtu;
+	p->discovered = ev->discovered;
+	p->mh.addr_hash = ev->addr_hash;
+	gpe_multihome_configure(node, p, ev->config_id);
+	p->fo.unreachable = ev->unreachable;
+
+	/* Send on this path only: a new bearer or route updates every peer. */
+	if (ev->discovered || node->ctx.now >= p->proof.expires_ns)
+		gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
+	else
+		gpe_detect_queue(node, p, GPE_TX_HB);
+}
+
+/* Removing an address neither makes its node a suspect nor ends our grant. */
+static void gpe_peer_remove(struct gpe_node *node, struct gpe_path *p)
+{
+	gpe_multihome_unlink(node, p);
+	gpe_path_detach(node, p);
+	gpe_path_clear(p, p->nr);
+}
+
+void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
+			    bool add)
+{
+	u32 limit = add ? node->paths_room : node->paths_end;
+	struct gpe_path *p;
+
+	if (ev->path >= limit)
+		return;
+
+	p = &node->path[ev->path];
+	if (add)
+		gpe_peer_add(node, p, ev);
+	else if (p->used)
+		gpe_peer_remove(node, p);
+
 	gpe_pmtu_update_frag_len(node);
 	gpe_multihome_count_nodes(node);
 	gpe_path_update_ranks(node);
-	/* Send on this path only: a new bearer or route updates every peer. */
-	if (add && (ev->discovered || node->ctx.now >= p->proof.expires_ns))
-		gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
-	else if (add)
-		gpe_detect_queue(node, p, GPE_TX_HB);
+
+	/* A change of configuration takes effect at once. */
 	if (!ev->discovered && node->n_bearers) {
-		gpe_watch_alert(node, true);
-		gpe_timer_reduce(&node->ctx, &det->check_timer, node->ctx.now);
+		gpe_watch_alert(node);
+		gpe_timer_reduce(&node->ctx, &node->detect->check_timer,
+				 node->ctx.now);
 	}
 }
 

@@ -11,27 +11,36 @@ struct gpe_timer;
 
 /* What the last heartbeat on a path reported about its sender. */
 struct gpe_path_hb {
-	u8 state;		/* enum gpe_state */
+	u8 state; /* enum gpe_state */
 	u16 rank; /* the sender's rank in its own epoch */
-	u8 flags;		/* GPE_HBF_* */
+	u8 flags; /* GPE_HBF_* */
 	u8 version; /* protocol version of @epoch */
 	u64 number; /* its packet number, or 0 */
 	u64 seq_ns; /* arrival of that heartbeat or a later probe, or 0 */
 	u32 votes;
-	u32 expected;		/* expected votes */
-	u32 view_votes;		/* total votes of the sender's node view */
+	u32 expected; /* expected votes */
+	u32 view_votes; /* total votes of the sender's node view */
 	u64 epoch;
-	u64 max_epoch;		/* highest epoch known to the sender */
-	u64 lag_ns;		/* the sender's recent scheduling lag */
-	u64 response_ns;	/* largest RTO of the sender's paths */
+	u64 max_epoch; /* highest epoch known to the sender */
+	u64 lag_ns; /* the sender's recent scheduling lag */
+	u64 response_ns; /* largest RTO of the sender's paths */
 	u64 lease_ns; /* length of the lease that it requests */
 	u64 rx_ns; /* arrival of the last periodic heartbeat, or 0 */
 	u64 joining_ns; /* since when the sender is ready to join, or 0 */
-	u64 echo_nonce;		/* nonce of its last probe, for our reply */
+	u64 echo_nonce; /* nonce of its last probe, for our reply */
 	u16 echo_via; /* the path on which that probe has arrived */
 	u32 next_id; /* where the list in our next heartbeat begins */
 	char host[GPE_HOST_MAX + 1];
 };
+
+/* The lowest bit of a probe's timestamp marks a PMTU probe. */
+#define GPE_PROBE_PMTU 1ULL
+
+/* Return the timestamp of a small probe that is sent at time @ns. */
+static inline u64 gpe_probe_time(u64 ns)
+{
+	return ns & ~GPE_PROBE_PMTU;
+}
 
 void gpe_detect_init(struct gpe_node *node);
 /*
@@ -45,16 +54,18 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Handle the expiry of the heartbeat timer or of the check timer. */
 void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm);
 /*
- * Probe the node at @to. Padding of @pad bytes makes this a PMTU probe. A @trial
- * is a GPE_TX_TRIAL. Return false if the output is full.
+ * Probe the node at @to. Padding of @pad bytes makes this a PMTU probe. Return
+ * false if the output is full.
  */
-bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad,
-		    bool trial);
+bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad);
 /* Probe @path, which is below GPE_PATHS_MAX, and time the reply to that probe. */
 void gpe_detect_ping(struct gpe_node *node, u32 path);
 /* Send the packets in gpe_detect.due, until the output is full. */
 void gpe_detect_output(struct gpe_node *node);
-/* Record this node's scheduling lag; @gap, since the last step, exceeds half a heartbeat. */
+/*
+ * Record this node's scheduling lag. @gap is the time since the last step, and
+ * exceeds half a heartbeat interval.
+ */
 void gpe_detect_check_lag(struct gpe_node *node, u64 gap);
 /* Add or update (@add) a configured or discovered path, or remove the path. */
 void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,

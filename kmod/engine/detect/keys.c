@@ -13,8 +13,11 @@ void gpe_keys_report(struct gpe_node *node, struct gpe_key_report *report)
 
 	report->keys = node->ctx.keys;
 	report->secure = gpe_secure_held(&node->ctx);
+
+	/* Replies to earlier probes no longer count for a secure join. */
 	if (!report->secure)
 		node->detect->secure_ns = 0;
+
 	report->step_op = active ? step->op : 0;
 	report->step_id = active ? step->id : 0;
 }
@@ -39,6 +42,7 @@ gpe_keys_fetch(struct gpe_node *node, const struct gpe_path *p, u64 since_ns)
 			best = q;
 	if (best->keys.probed_ns >= since_ns)
 		return &best->keys;
+
 	gpe_for_each_path_to(q, node, p->id, p->inc)
 		gpe_detect_queue(node, q, GPE_TX_PROBE);
 	return NULL;
@@ -48,31 +52,48 @@ int gpe_keys_check_view(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 	const struct gpe_epoch *ep = &node->ctx.ep;
-	int err = 0;
+	struct gpe_set others =
+		gpe_set_minus(gpe_all(ep), gpe_set_of(ep->self));
+	bool undecided = false;
 	u32 rank;
 
 	if (gpe_keys_exposed(node))
 		return -ENOKEY;
+
+	/*
+	 * Only a report from after our heartbeats announce secure data counts.
+	 * A node that adds the key "none" later will see that announcement.
+	 */
 	if (!det->secure_ns)
 		det->secure_ns = node->ctx.now;
-	gpe_set_for_each(rank,
-			 gpe_set_minus(gpe_all(ep), gpe_set_of(ep->self))) {
-		const struct gpe_path_keys *k = NULL;
+
+	gpe_set_for_each(rank, others) {
+		const struct gpe_path_keys *keys = NULL;
 		u16 path = ep->nodes[rank].path;
 
 		if (path != GPE_NO_PATH)
-			k = gpe_keys_fetch(node, &node->path[path],
-					   det->secure_ns);
-		if (k && !k->report.keys.no_plain)
+			keys = gpe_keys_fetch(node, &node->path[path],
+					      det->secure_ns);
+		if (!keys) {
+			undecided = true;
+			continue;
+		}
+
+		if (!keys->report.keys.no_plain)
 			return -ENOKEY;
-		if (!k || gpe_keys_announce(k, GPE_KEY_ADD, 0))
-			err = -EAGAIN;
+
+		/* The node is about to accept plain packets: key id 0. */
+		if (gpe_keys_announce(keys, GPE_KEY_ADD, 0))
+			undecided = true;
 	}
-	return err;
+	return undecided ? -EAGAIN : 0;
 }
 
 bool gpe_keys_exclude(const struct gpe_node *node, const struct gpe_path *p)
 {
-	return node->ctx.keys.no_plain && !p->keys.report.keys.no_plain &&
-	       p->view_rank >= node->ctx.ep.n && gpe_secure_held(&node->ctx);
+	if (!node->ctx.keys.no_plain || !gpe_secure_held(&node->ctx))
+		return false;
+
+	/* A node that accepts plain packets could leak the secure directory. */
+	return p->view_rank >= node->ctx.ep.n && !p->keys.report.keys.no_plain;
 }

@@ -22,23 +22,39 @@
 
 /* Unit of the 32-bit times in heartbeats: about 1 ms; they wrap in 52 days. */
 #define GPE_LEASE_SHIFT 20
+#define GPE_LEASE_UNIT_NS BIT_ULL(GPE_LEASE_SHIFT)
 
-/* Return the length of the lease to request: at most 40 s. */
+/*
+ * The safety margin: a grant lasts 21/16 as long as the lease. So it outlasts
+ * the lease even if the clock rates of holder and grantor differ by 25 %.
+ */
+#define GPE_GRANT_SIXTEENTHS 21
+
+/*
+ * Return the length of the lease to request, at most 40 s. With 2/3 of the
+ * detection time, a grant ends before its silent holder is suspected. A slow
+ * network needs four round trips, or no grant would arrive in time.
+ */
 static u64 gpe_lease_len(const struct gpe_node *node)
 {
 	return max(div_u64(2 * node->ctx.cfg.detect_ns, 3),
 		   4 * node->detect->lease.rtt_ns);
 }
 
-/* Return the longest lease that this node grants, and assumes after a restart. */
+/*
+ * Return the longest lease that this node grants, and so assumes to have granted
+ * before a restart. It is never below the default, so that the nodes can change
+ * to a shorter detection time one by one.
+ */
 static u64 gpe_lease_max(const struct gpe_node *node)
 {
 	return max(gpe_lease_len(node), 2 * GPE_DETECT_NS / 3);
 }
 
-static u64 gpe_grant_len(u64 len)
+/* Return for how long the grant of a lease of @lease_len binds its grantor. */
+static u64 gpe_grant_len(u64 lease_len)
 {
-	return 21 * len >> 4;
+	return lease_len * GPE_GRANT_SIXTEENTHS / 16;
 }
 
 /* Return true if the coordinator's request @hb is also one for @rank. */
@@ -49,14 +65,19 @@ static bool gpe_lease_covers(const struct gpe_pkt_hb *hb, u32 rank)
 
 /* ---- the holder ---- */
 
-/* Return true if the node has no use for a lease, and releases its grantors. */
-static bool gpe_lease_resigned(const struct gpe_node *node)
+/*
+ * Return true if the node has no use for a lease. It then releases its grantors,
+ * so that they can continue without waiting for their grants to end.
+ */
+static bool gpe_lease_unwanted(const struct gpe_node *node)
 {
 	const struct gpe_ctx *ctx = &node->ctx;
 
-	return (ctx->state != GPE_ST_NORMAL && ctx->state != GPE_ST_WEDGED) ||
-	       gpe_set_has(node->detect->lease.omitted, ctx->ep.self) ||
-	       (!node->quorate && !gpe_has_lease(ctx));
+	if (ctx->state != GPE_ST_NORMAL && ctx->state != GPE_ST_WEDGED)
+		return true;
+	if (gpe_set_has(node->detect->lease.omitted, ctx->ep.self))
+		return true;
+	return !node->quorate && !gpe_has_lease(ctx);
 }
 
 void gpe_lease_drop(struct gpe_node *node)
@@ -69,35 +90,56 @@ void gpe_lease_drop(struct gpe_node *node)
 	node->ctx.lease_ns = 0;
 	lease->missing = 0;
 	lease->confirmed = 0;
+
+	/* Grants that are still in flight must not revive the lease. */
 	lease->void_ns = lease->requested_ns;
 }
 
-/* Extend the lease as far as the grants of a quorum reach. */
+/*
+ * Extend the lease as far as the grants of a quorum reach. Each round moves its
+ * end to that of the next grant. A node that is a quorum by itself runs out of
+ * grants first, and so gets an endless lease.
+ */
 static void gpe_lease_extend(struct gpe_node *node)
 {
 	struct gpe_lease *lease = &node->detect->lease;
 	struct gpe_ctx *ctx = &node->ctx;
+	const struct gpe_epoch *ep = &ctx->ep;
 
 	while (ctx->lease_ns != U64_MAX) {
-		struct gpe_set mask = gpe_set_of(ctx->ep.self);
-		u64 end = U64_MAX;
+		struct gpe_set grantors = gpe_set_of(ep->self);
+		u64 first_end = U64_MAX;
 		u32 rank;
 
-		for (rank = 0; rank < ctx->ep.n; rank++) {
+		for (rank = 0; rank < ep->n; rank++) {
 			if (lease->peer[rank].held_ns <= ctx->lease_ns)
 				continue;
-			gpe_set_add(&mask, rank);
-			end = min(end, lease->peer[rank].held_ns);
+			gpe_set_add(&grantors, rank);
+			first_end = min(first_end, lease->peer[rank].held_ns);
 		}
-		if (!gpe_set_equal(mask, gpe_all(&ctx->ep)) &&
-		    !gpe_can_continue(&ctx->ep, mask)) {
-			lease->missing =
-				gpe_votes(&ctx->ep, gpe_all(&ctx->ep)) / 2 -
-				gpe_votes(&ctx->ep, mask);
+
+		if (!gpe_set_equal(grantors, gpe_all(ep)) &&
+		    !gpe_can_continue(ep, grantors)) {
+			lease->missing = gpe_votes(ep, gpe_all(ep)) / 2 -
+					 gpe_votes(ep, grantors);
 			return;
 		}
-		ctx->lease_ns = end;
+		ctx->lease_ns = first_end;
 	}
+}
+
+/*
+ * Return the end of the next request, in whole units. It is never before that of
+ * an earlier request, and is after all released ones, so that its grant counts.
+ */
+static u64 gpe_lease_request_end(const struct gpe_node *node)
+{
+	const struct gpe_lease *lease = &node->detect->lease;
+	u64 end = node->ctx.now + gpe_lease_len(node);
+
+	end = max(end, lease->void_ns + GPE_LEASE_UNIT_NS);
+	end &= ~(GPE_LEASE_UNIT_NS - 1);
+	return max(end, lease->requested_ns);
 }
 
 void gpe_lease_request(struct gpe_node *node, struct gpe_pkt_hb *hb)
@@ -109,33 +151,44 @@ void gpe_lease_request(struct gpe_node *node, struct gpe_pkt_hb *hb)
 	if (lease->urgent)
 		hb->flags |= GPE_HBF_URGENT;
 	lease->urgent = false;
-	hb->lease_until = 0;
-	hb->lease_ms = 0;
-	if (gpe_lease_resigned(node)) {
+
+	/* A request of length 0 is a release. */
+	if (gpe_lease_unwanted(node)) {
+		hb->lease_until = 0;
+		hb->lease_ms = 0;
 		gpe_lease_drop(node);
 		return;
 	}
-	end = max(node->ctx.now + gpe_lease_len(node),
-		  lease->void_ns + BIT_ULL(GPE_LEASE_SHIFT));
-	end = max(lease->requested_ns, end & -BIT_ULL(GPE_LEASE_SHIFT));
+
+	end = gpe_lease_request_end(node);
 	lease->requested_ns = end;
 	hb->lease_until = end >> GPE_LEASE_SHIFT;
 	hb->lease_ms = div_u64(end - node->ctx.now, GPE_MS) + 1;
-	for (rank = 0; !node->ctx.ep.self && rank < node->ctx.ep.n; rank++)
+
+	if (!gpe_is_coordinator(&node->ctx))
+		return;
+
+	/* Its grants will not protect the nodes that the request omits. */
+	for (rank = 0; rank < node->ctx.ep.n; rank++)
 		if (!gpe_lease_covers(hb, rank))
 			lease->peer[rank].uncovered_ns = end;
 }
 
-/* Return the time that @echo stands for, or 0. None exceeds what was requested. */
-static u64 gpe_lease_end(const struct gpe_lease *lease, u32 echo)
+/*
+ * Expand the 32-bit time @echo of a heartbeat to nanoseconds. The result is never
+ * after the last request, whatever the peer sends. Return 0 if there is none.
+ */
+static u64 gpe_lease_echo_time(const struct gpe_lease *lease, u32 echo)
 {
-	u32 behind = (lease->requested_ns >> GPE_LEASE_SHIFT) - echo;
-	u64 age = (u64)behind << GPE_LEASE_SHIFT;
+	u32 units_behind = (lease->requested_ns >> GPE_LEASE_SHIFT) - echo;
+	u64 behind = (u64)units_behind << GPE_LEASE_SHIFT;
 
-	return echo && age < lease->requested_ns ? lease->requested_ns - age :
-						   0;
+	if (!echo || behind >= lease->requested_ns)
+		return 0;
+	return lease->requested_ns - behind;
 }
 
+/* Record that @rank has granted this node a lease until @end. */
 static void gpe_lease_hold(struct gpe_node *node, u32 rank, u64 end)
 {
 	struct gpe_lease *lease = &node->detect->lease;
@@ -143,9 +196,12 @@ static void gpe_lease_hold(struct gpe_node *node, u32 rank, u64 end)
 
 	if (end <= peer->held_ns)
 		return;
+
 	if (!peer->held_ns)
 		lease->confirmed++;
 	peer->held_ns = end;
+
+	/* Count the grants only when they may have become a quorum. */
 	lease->missing -= node->ctx.ep.nodes[rank].votes;
 	if (lease->missing <= 0)
 		gpe_lease_extend(node);
@@ -157,61 +213,105 @@ static void gpe_lease_rx_grant(struct gpe_node *node, u32 rank,
 {
 	const struct gpe_lease *lease = &node->detect->lease;
 	u64 excess = (u64)hb->excess << GPE_LEASE_SHIFT;
-	u64 request = gpe_lease_end(lease, hb->echo);
+	u64 request = gpe_lease_echo_time(lease, hb->echo);
+	u64 proxy_end;
 
 	/*
-	 * The request tells whether a release has voided the grant. The end of the
-	 * grant does not: it may be far earlier than that of a released request.
+	 * The request shows whether a release has voided the grant. The end of
+	 * the grant does not: it may be far earlier than a released request.
 	 */
 	if (request <= lease->void_ns || request <= excess)
 		return;
 	gpe_lease_hold(node, rank, request - excess);
 
-	/* A node that has not granted since a release may yet act on it. */
-	if (!rank && lease->confirmed == node->ctx.ep.n - 1)
-		node->ctx.lease_ns = max(node->ctx.lease_ns,
-					 gpe_lease_end(lease, hb->proxy));
+	/*
+	 * A lease by proxy counts only if all other nodes have granted one since
+	 * our last release. Otherwise that release could still arrive, and end a
+	 * grant on which the lease depends.
+	 */
+	if (rank != GPE_COORDINATOR || lease->confirmed != node->ctx.ep.n - 1)
+		return;
+	proxy_end = gpe_lease_echo_time(lease, hb->proxy);
+	node->ctx.lease_ns = max(node->ctx.lease_ns, proxy_end);
+}
+
+/*
+ * Return true if only the coordinator is to be asked for a renewal. Once half of
+ * the lease has run out all nodes are asked, in case the coordinator has failed.
+ */
+static bool gpe_lease_renew_by_proxy(const struct gpe_node *node)
+{
+	const struct gpe_ctx *ctx = &node->ctx;
+
+	if (gpe_is_coordinator(ctx) ||
+	    gpe_watch_is_alert(&node->detect->watch, ctx->now))
+		return false;
+	return ctx->lease_ns > ctx->now + gpe_lease_len(node) / 2;
 }
 
 bool gpe_lease_renew(struct gpe_node *node)
 {
 	struct gpe_lease *lease = &node->detect->lease;
+	const struct gpe_ctx *ctx = &node->ctx;
 	const struct gpe_path *p;
+	u64 threshold;
 	bool by_proxy;
-	u64 low;
 
-	lease->rtt_ns = gpe_ranks_rtt(&node->ctx.ep, gpe_all(&node->ctx.ep));
-	low = node->ctx.now + div_u64(2 * gpe_lease_len(node), 3);
-	if (node->ctx.lease_ns > low || lease->voted ||
-	    gpe_lease_resigned(node))
+	lease->rtt_ns = gpe_ranks_rtt(&ctx->ep, gpe_all(&ctx->ep));
+
+	/* Periodic heartbeats suffice until a third of the lease has run out. */
+	threshold = ctx->now + div_u64(2 * gpe_lease_len(node), 3);
+	if (ctx->lease_ns > threshold)
 		return false;
+	if (lease->voted || gpe_lease_unwanted(node))
+		return false;
+
 	lease->urgent = true;
-	by_proxy = node->ctx.now >= node->detect->watch.until_ns &&
-		   node->ctx.ep.self &&
-		   node->ctx.lease_ns > node->ctx.now + gpe_lease_len(node) / 2;
-	gpe_for_each_path(p, node)
-		if (p->view_rank < node->ctx.ep.n &&
-		    (by_proxy ? !p->view_rank :
-				lease->peer[p->view_rank].held_ns <= low))
+	by_proxy = gpe_lease_renew_by_proxy(node);
+	gpe_for_each_path(p, node) {
+		bool ask;
+
+		if (p->view_rank >= ctx->ep.n)
+			continue;
+
+		if (by_proxy)
+			ask = p->view_rank == GPE_COORDINATOR;
+		else
+			ask = lease->peer[p->view_rank].held_ns <= threshold;
+		if (ask)
 			gpe_detect_queue(node, p, GPE_TX_HB);
+	}
 	return true;
 }
 
 /* ---- the grantor ---- */
 
-/* Return the lease by proxy for @peer, which has a grant, or 0. */
+/*
+ * Pass the coordinator's lease on to @peer, which has a grant. Return its end on
+ * the peer's clock, in the units of gpe_lease_peer.echo, or 0 for none. That is
+ * after neither the grant nor the coordinator's own lease.
+ */
 static u32 gpe_lease_proxy(const struct gpe_node *node,
 			   const struct gpe_lease_peer *peer)
 {
-	u64 now = node->ctx.now, own = node->ctx.lease_ns, len;
+	u64 now = node->ctx.now, own_end = node->ctx.lease_ns;
 	u32 granted = peer->echo - peer->excess;
+	u64 elapsed, len;
 
-	if (own <= max(now, peer->uncovered_ns))
+	/* The lease must come from requests that have covered the peer. */
+	if (own_end <= max(now, peer->uncovered_ns))
 		return 0;
-	/* The holder's clock may be slower by a quarter. */
-	len = min(own - now, peer->len_ns) + (now - peer->rx_ns) / 4 * 3;
+
+	/*
+	 * Measure our lease from the arrival of the peer's request. The peer's
+	 * clock may have been slower by a quarter since then.
+	 */
+	elapsed = (now - peer->rx_ns) / 4 * 3;
+	len = elapsed + min(own_end - now, peer->len_ns);
 	if (len >= peer->len_ns)
 		return granted;
+
+	/* Shorten the grant by the difference, rounded up. */
 	return granted - ((peer->len_ns - len) >> GPE_LEASE_SHIFT) - 1;
 }
 
@@ -239,68 +339,120 @@ void gpe_lease_release(struct gpe_node *node, const struct gpe_path *p)
 		node->detect->lease.peer[p->view_rank].released = true;
 }
 
-void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
+/*
+ * Extend the grant for the coordinator's request @hb, which ends at @end, to all
+ * nodes that it covers. A grant to the coordinator alone would end with its
+ * release or restart, while the leases that it has passed on still run.
+ */
+static void gpe_lease_grant_by_proxy(struct gpe_node *node,
+				     const struct gpe_pkt_hb *hb, u64 end)
+{
+	u32 rank;
+
+	for (rank = GPE_COORDINATOR + 1; rank < node->ctx.ep.n; rank++) {
+		struct gpe_lease_peer *peer = &node->detect->lease.peer[rank];
+
+		if (gpe_lease_covers(hb, rank) && rank != node->ctx.ep.self)
+			peer->granted_ns = max(peer->granted_ns, end);
+	}
+}
+
+/* Grant the request in the heartbeat @pkt, which is from a node of the epoch. */
+static void gpe_lease_rx_request(struct gpe_node *node,
+				 const struct gpe_pkt *pkt)
 {
 	const struct gpe_path *p = &node->path[pkt->path];
 	struct gpe_lease *lease = &node->detect->lease;
+	struct gpe_lease_peer *peer = &lease->peer[p->view_rank];
 	const struct gpe_pkt_hb *hb = &pkt->hb;
-	struct gpe_lease_peer *peer;
-	u64 now = node->ctx.now, len = hb->lease_ms * GPE_MS, excess, end;
-	u32 rank;
-	bool newer;
+	u64 requested = hb->lease_ms * GPE_MS;
+	u64 len, end;
 
-	if (p->view_rank >= node->ctx.ep.n || pkt->epoch != node->ctx.ep.epoch)
-		return;
-	peer = &lease->peer[p->view_rank];
-	/* A heartbeat on another path may have overtaken this one. */
-	newer = pkt->number > peer->number;
-	if (!hb->lease_ms && newer)
-		gpe_lease_release(node, p);
-	if (lease->voted)
-		return;
-	if (hb->heard_inc == node->ctx.inc &&
-	    !gpe_set_has(lease->omitted, node->ctx.ep.self))
-		gpe_lease_rx_grant(node, p->view_rank, hb);
-	if (!hb->lease_ms || gpe_set_has(lease->omitted, p->view_rank))
-		return;
 	/* If the node has entered the epoch later, it has missed our request. */
 	if (!peer->number && !gpe_has_lease(&node->ctx))
 		lease->urgent = true;
 	if (lease->urgent || (hb->flags & GPE_HBF_URGENT))
-		gpe_detect_queue(node, &node->path[pkt->path], GPE_TX_HB);
-	excess = len - min(len, gpe_lease_max(node));
-	end = now + gpe_grant_len(len - excess);
+		gpe_detect_queue(node, p, GPE_TX_HB);
+
+	/* Grant no more than this node would wait for after a restart. */
+	len = min(requested, gpe_lease_max(node));
+	end = node->ctx.now + gpe_grant_len(len);
 	peer->granted_ns = max(peer->granted_ns, end);
 	peer->released = false;
-	for (rank = 1; !p->view_rank && rank < node->ctx.ep.n; rank++)
-		if (gpe_lease_covers(hb, rank) && rank != node->ctx.ep.self)
-			lease->peer[rank].granted_ns =
-				max(lease->peer[rank].granted_ns, end);
-	if (newer) {
-		peer->rx_ns = now;
-		peer->len_ns = len - excess;
+	if (p->view_rank == GPE_COORDINATOR)
+		gpe_lease_grant_by_proxy(node, hb, end);
+
+	/* Our heartbeats echo the latest request. */
+	if (pkt->number > peer->number) {
+		peer->rx_ns = node->ctx.now;
+		peer->len_ns = len;
 		peer->number = pkt->number;
 		peer->echo = hb->lease_until;
-		peer->excess = excess >> GPE_LEASE_SHIFT;
+		peer->excess = (requested - len) >> GPE_LEASE_SHIFT;
 	}
 }
 
+void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
+{
+	const struct gpe_path *p = &node->path[pkt->path];
+	const struct gpe_lease *lease = &node->detect->lease;
+	const struct gpe_pkt_hb *hb = &pkt->hb;
+	bool release = !hb->lease_ms;
+	u32 rank = p->view_rank;
+
+	if (rank >= node->ctx.ep.n || pkt->epoch != node->ctx.ep.epoch)
+		return;
+
+	/* A release that a request on another path has overtaken is void. */
+	if (release && pkt->number > lease->peer[rank].number)
+		gpe_lease_release(node, p);
+
+	/*
+	 * After a vote, neither take nor give grants. Otherwise a quorum that
+	 * never learns the decision could keep its leases forever.
+	 */
+	if (lease->voted)
+		return;
+
+	if (hb->heard_inc == node->ctx.inc &&
+	    !gpe_set_has(lease->omitted, node->ctx.ep.self))
+		gpe_lease_rx_grant(node, rank, hb);
+
+	/* A node that kept getting grants could never be excluded. */
+	if (!release && !gpe_set_has(lease->omitted, rank))
+		gpe_lease_rx_request(node, pkt);
+}
+
 /* ---- view changes ---- */
+
+/*
+ * Return true if the formation @next has this incarnation, all configured peers
+ * and all expected votes. They all have promised, so none has a lease left.
+ */
+static bool gpe_formation_complete(const struct gpe_node *node,
+				   const struct gpe_epoch *next)
+{
+	return gpe_epoch_rank(next, node->ctx.cfg.id, node->ctx.inc) >= 0 &&
+	       next->n > node->n_configured &&
+	       gpe_votes(next, gpe_all(next)) >= next->expected;
+}
 
 void gpe_lease_proposed(struct gpe_node *node, const struct gpe_epoch *next,
 			bool formation)
 {
 	struct gpe_lease *lease = &node->detect->lease;
-	bool included = gpe_epoch_rank(next, node->ctx.cfg.id, node->ctx.inc) >=
-			0;
 
-	/* A formation continues without all members, even of its own nodes. */
-	lease->omitted = formation ? gpe_all(&node->ctx.ep) :
-				     gpe_epoch_omits(next, &node->ctx.ep);
-	/* If all nodes have promised this incarnation, none has a lease left. */
-	lease->forming = formation && next->expected &&
-			 !(included && next->n > node->n_configured &&
-			   gpe_votes(next, gpe_all(next)) >= next->expected);
+	if (formation) {
+		/* It continues without all members, even of its own nodes. */
+		lease->omitted = gpe_all(&node->ctx.ep);
+		lease->forming = next->expected &&
+				 !gpe_formation_complete(node, next);
+	} else {
+		lease->omitted = gpe_epoch_omits(next, &node->ctx.ep);
+		lease->forming = false;
+	}
+
+	/* Release the grantors at once, so that they can vote. */
 	if (gpe_set_has(lease->omitted, node->ctx.ep.self)) {
 		gpe_lease_drop(node);
 		gpe_detect_announce(node);
@@ -317,49 +469,84 @@ bool gpe_lease_binds(const struct gpe_node *node)
 		if (!lease->peer[rank].released &&
 		    now < lease->peer[rank].granted_ns)
 			return true;
-	return lease->forming &&
-	       (now < lease->past_ns ||
-		now - lease->started_ns < gpe_grant_len(gpe_lease_max(node)));
+
+	if (!lease->forming)
+		return false;
+
+	/* A formation must also wait for the grants of earlier epochs. */
+	if (now < lease->past_ns)
+		return true;
+
+	/* A node that has just started may have forgotten the longest grant. */
+	return now - lease->started_ns < gpe_grant_len(gpe_lease_max(node));
 }
 
 void gpe_lease_voted(struct gpe_node *node)
 {
+	struct gpe_ctx *ctx = &node->ctx;
+
 	node->detect->lease.voted = true;
-	node->ctx.lease_ns =
-		min(node->ctx.lease_ns, node->ctx.now + gpe_lease_len(node));
+
+	/* This also ends the endless lease of a node that is a quorum alone. */
+	ctx->lease_ns = min(ctx->lease_ns, ctx->now + gpe_lease_len(node));
 }
 
-void gpe_lease_new_epoch(struct gpe_node *node)
+/* Forget the grants of the last epoch, except for the time when they all end. */
+static void gpe_lease_close_epoch(struct gpe_lease *lease)
 {
-	struct gpe_lease *lease = &node->detect->lease;
-	u64 len = gpe_lease_len(node);
-	u32 i;
+	u32 rank;
 
-	for (i = 0; i < GPE_NODES_MAX; i++)
-		if (!lease->peer[i].released)
-			lease->past_ns =
-				max(lease->past_ns, lease->peer[i].granted_ns);
+	for (rank = 0; rank < GPE_NODES_MAX; rank++) {
+		const struct gpe_lease_peer *peer = &lease->peer[rank];
+
+		if (!peer->released)
+			lease->past_ns = max(lease->past_ns, peer->granted_ns);
+	}
+
 	memset(lease->peer, 0, sizeof(lease->peer));
 	lease->omitted = GPE_SET_NONE;
 	lease->voted = false;
 	lease->missing = 0;
 	lease->confirmed = 0;
-	if (!node->ctx.ep.n || node->ctx.lease_ns == U64_MAX)
-		gpe_lease_drop(node);
-	/* Any node may bring a lease from the last epoch, with other grantors. */
-	for (i = 0; i < node->ctx.ep.n; i++) {
-		u16 path = node->ctx.ep.nodes[i].path;
-		u64 its = path < GPE_PATHS_MAX ? node->path[path].hb.lease_ns :
-						 0;
+}
 
-		lease->peer[i].uncovered_ns =
-			max(lease->requested_ns, node->ctx.lease_ns);
-		lease->peer[i].released =
-			gpe_set_has(node->detect->departed, i);
-		if (i != node->ctx.ep.self)
-			lease->peer[i].granted_ns =
-				node->ctx.now + gpe_grant_len(max(len, its));
-	}
-	if (node->ctx.ep.n)
-		gpe_lease_extend(node);
+/* Set up the grant to @rank, on entering an epoch. */
+static void gpe_lease_open_peer(struct gpe_node *node, u32 rank)
+{
+	struct gpe_lease *lease = &node->detect->lease;
+	struct gpe_lease_peer *peer = &lease->peer[rank];
+	u16 path = node->ctx.ep.nodes[rank].path;
+	u64 len = gpe_lease_len(node);
+
+	/* A lease from an earlier epoch cannot be passed on by proxy. */
+	peer->uncovered_ns = max(lease->requested_ns, node->ctx.lease_ns);
+	peer->released = gpe_set_has(node->detect->departed, rank);
+	if (rank == node->ctx.ep.self)
+		return;
+
+	/*
+	 * The node may bring a lease from the last epoch. Grant it again, since
+	 * the quorums of this epoch need not contain any of its grantors.
+	 */
+	if (path < GPE_PATHS_MAX)
+		len = max(len, node->path[path].hb.lease_ns);
+	peer->granted_ns = node->ctx.now + gpe_grant_len(len);
+}
+
+void gpe_lease_new_epoch(struct gpe_node *node)
+{
+	const struct gpe_ctx *ctx = &node->ctx;
+	u32 rank;
+
+	gpe_lease_close_epoch(&node->detect->lease);
+
+	/* An endless lease was valid for the votes of the last epoch only. */
+	if (!ctx->ep.n || ctx->lease_ns == U64_MAX)
+		gpe_lease_drop(node);
+	if (!ctx->ep.n)
+		return;
+
+	for (rank = 0; rank < ctx->ep.n; rank++)
+		gpe_lease_open_peer(node, rank);
+	gpe_lease_extend(node);
 }

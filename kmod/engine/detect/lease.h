@@ -42,7 +42,8 @@ struct gpe_lease_peer {
  * @requested_ns: end of the lease last requested; never decreases
  * @void_ns: the requests that end by this time were released
  * @rtt_ns: at least the longest RTT to a node of the epoch
- * @missing: votes that must grant more before the lease can be extended, at least
+ * @missing: lower bound of the votes that must renew their grants before the
+ *	lease can be extended; saves counting them with each heartbeat
  * @confirmed: nodes of the epoch that have granted a request beyond @void_ns
  * @omitted: ranks that the last proposal omits; they get no further grants
  * @forming: that proposal is a formation, which earlier grants bind too

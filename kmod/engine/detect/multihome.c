@@ -53,8 +53,11 @@ void gpe_multihome_configure(struct gpe_node *node, struct gpe_path *p, u32 id)
 
 	gpe_ring_leave(node, p, GPE_RING_CONFIGURED);
 	p->mh.config_id = id;
+	if (!id)
+		return;
+
 	gpe_for_each_path(q, node) {
-		if (id && q != p && q->mh.config_id == id) {
+		if (q != p && q->mh.config_id == id) {
 			gpe_ring_merge(node, p, q, GPE_RING_CONFIGURED);
 			break;
 		}
@@ -70,20 +73,22 @@ void gpe_multihome_unlink(struct gpe_node *node, struct gpe_path *p)
 void gpe_multihome_aliases(const struct gpe_node *node, u32 path,
 			   struct gpe_paths *all)
 {
-	struct gpe_paths rest = {};
+	struct gpe_paths unvisited = {};
 	const struct gpe_path *p, *next;
 	u32 ring;
 
-	for (; path < node->paths_end;
-	     path = find_next_bit(rest.map, node->paths_end, 0)) {
+	/* An alias of an alias is one too, so search along both rings. */
+	while (path < node->paths_end) {
 		p = &node->path[path];
 		gpe_paths_add(all, p);
-		gpe_paths_del(&rest, p);
+		gpe_paths_del(&unvisited, p);
+
 		for (ring = 0; ring < GPE_RINGS; ring++) {
 			next = &node->path[p->mh.next[ring]];
 			if (!gpe_paths_has(all, next))
-				gpe_paths_add(&rest, next);
+				gpe_paths_add(&unvisited, next);
 		}
+		path = find_next_bit(unvisited.map, node->paths_end, 0);
 	}
 }
 
@@ -141,10 +146,13 @@ static u32 gpe_count_distinct(const struct gpe_node *node, u32 path,
 		if (p->id != p->mh.owner &&
 		    gpe_counts_first_at(node, p, &counted, p->id))
 			n++;
+
 		if (n > before)
 			gpe_paths_add(&counted, p);
 		gpe_paths_add(seen, p);
 	}
+
+	/* An address at which no node has responded yet counts as one. */
 	return n ? n : 1;
 }
 
@@ -164,6 +172,7 @@ void gpe_multihome_count_nodes(struct gpe_node *node)
 			node->n_configured +=
 				gpe_count_distinct(node, p->nr, &seen);
 	}
+
 	/* Advertise the new expected votes before the next view is proposed. */
 	if (node->n_configured != before)
 		gpe_detect_announce(node);
@@ -181,6 +190,7 @@ static void gpe_path_confirm(struct gpe_node *node, struct gpe_path *p)
 	p->mh.owner = p->id;
 	p->mh.confirmed = true;
 	p->mh.redirected = false;
+
 	gpe_for_each_path_to(q, node, p->id, p->inc)
 		if (q->mh.confirmed)
 			gpe_ring_merge(node, p, q, GPE_RING_LEARNED);
@@ -242,8 +252,8 @@ void gpe_multihome_locate(struct gpe_node *node, struct gpe_path *p,
 	if (!p->mh.confirmed)
 		p->mh.redirected =
 			gpe_known_elsewhere(node, p, &aliases, bearer_hash);
-	if (!p->mh.redirected)
-		recount |= gpe_mark_others_redirected(node, p, &aliases);
+	if (!p->mh.redirected && gpe_mark_others_redirected(node, p, &aliases))
+		recount = true;
 
 	if (recount)
 		gpe_multihome_count_nodes(node);
@@ -257,10 +267,11 @@ static bool gpe_incarnation_ended(const struct gpe_node *node,
 				  const struct gpe_path *p,
 				  const struct gpe_pkt *pkt)
 {
-	return (p->claim_id == pkt->src && p->claim_inc == pkt->src_inc &&
-		p->claim_ns >= gpe_path_heard(p)) ||
-	       2 * (node->ctx.now - gpe_path_heard(p)) >
-		       3 * node->ctx.cfg.heartbeat_ns;
+	bool claimed = p->claim_id == pkt->src && p->claim_inc == pkt->src_inc;
+
+	if (claimed && p->claim_ns >= gpe_path_heard(p))
+		return true;
+	return gpe_heartbeat_missed(node, gpe_path_heard(p), node->ctx.now);
 }
 
 enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
@@ -269,18 +280,27 @@ enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 	const struct gpe_path *here = &node->path[pkt->path], *p;
 	enum gpe_id_status status = GPE_ID_FREE;
 	struct gpe_paths aliases = {};
+	u64 now = node->ctx.now;
 
-	if (node->ctx.now - here->claim_ns <= gpe_suspect_timeout(node, here)) {
+	/*
+	 * For one suspicion timeout, an old incarnation that seems alive on an
+	 * alias may just be this node before its restart.
+	 */
+	if (now - here->claim_ns <= gpe_suspect_timeout(node, here)) {
 		gpe_multihome_aliases(node, pkt->path, &aliases);
 		/* Behind NAT, the paths to one node are not known as aliases. */
 		gpe_for_each_path_to(p, node, here->id, here->inc)
 			gpe_paths_add(&aliases, p);
 	}
+
+	/* Look for another live incarnation with the same id. */
 	gpe_for_each_path_by_id(p, node, pkt->src, pkt->src) {
-		if (p == here || p->inc == pkt->src_inc || p->departed ||
-		    node->ctx.now - gpe_path_heard(p) >
-			    gpe_suspect_timeout(node, p))
+		if (p == here || p->inc == pkt->src_inc)
 			continue;
+		if (p->departed ||
+		    now - gpe_path_heard(p) > gpe_suspect_timeout(node, p))
+			continue;
+
 		if (!gpe_paths_has(&aliases, p))
 			return GPE_ID_IN_USE;
 		if (!gpe_incarnation_ended(node, p, pkt))
@@ -293,20 +313,27 @@ u32 gpe_expected_by(const struct gpe_node *node, const struct gpe_cfg *cfg)
 {
 	if (cfg->partition == GPE_PARTITION_NONE)
 		return 0;
-	if ((cfg->expected_votes && cfg->forced) ||
-	    (node->ctx.n_discovering && !node->n_configured))
+
+	/* With discovery alone, the number of nodes is unknown. */
+	if (node->ctx.n_discovering && !node->n_configured)
+		return cfg->expected_votes;
+
+	/* Fewer votes than nodes permit a split brain, so that must be forced. */
+	if (cfg->expected_votes && cfg->forced)
 		return cfg->expected_votes;
 	return max(cfg->expected_votes, 1 + node->n_configured);
 }
 
 u32 gpe_expected_votes(const struct gpe_node *node)
 {
-	u32 own = gpe_expected_by(node, &node->ctx.cfg);
+	const struct gpe_ctx *ctx = &node->ctx;
+	u32 expected = gpe_expected_by(node, &ctx->cfg);
 
-	if (node->ctx.cfg.partition == GPE_PARTITION_NONE)
+	if (ctx->cfg.partition == GPE_PARTITION_NONE)
 		return 0;
-	if (node->ctx.state == GPE_ST_SUSPENDED && node->ctx.ep.expected)
-		own = max(own,
-			  gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep)));
-	return own;
+
+	/* The rest of a suspended node's view may still be running. */
+	if (ctx->state == GPE_ST_SUSPENDED && ctx->ep.expected)
+		return max(expected, gpe_votes(&ctx->ep, gpe_all(&ctx->ep)));
+	return expected;
 }

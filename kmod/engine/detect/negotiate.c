@@ -13,7 +13,11 @@ u8 gpe_common_version(const struct gpe_ctx *ctx, u8 lo, u8 hi)
 {
 	lo = max(lo, ctx->cfg.proto.min);
 	hi = min(hi, ctx->cfg.proto.max);
-	return lo <= hi ? clamp_t(u8, gpe_own_version(ctx), lo, hi) : 0;
+	if (lo > hi)
+		return 0;
+
+	/* Take the common version that is closest to this node's own. */
+	return clamp_t(u8, gpe_own_version(ctx), lo, hi);
 }
 
 u8 gpe_path_version(const struct gpe_node *node, u32 path)

@@ -30,28 +30,45 @@ u32 gpe_by_id_find(const struct gpe_node *node, u32 id)
 	return lo;
 }
 
-void gpe_path_set_id(struct gpe_node *node, struct gpe_path *p, u32 id, u64 inc)
+/* Take @p, which has a node id, out of gpe_detect.by_id. */
+static void gpe_by_id_remove(struct gpe_node *node, const struct gpe_path *p)
 {
 	struct gpe_detect *det = node->detect;
-	u16 *at = det->by_id + gpe_by_id_find(node, p->id);
-	u16 *end = det->by_id + det->n_by_id;
+	u32 at = gpe_by_id_find(node, p->id);
 
-	if (p->id) {
-		while (*at != p->nr)
-			at++;
-		memmove(at, at + 1, (--end - at) * sizeof(*at));
-		det->n_by_id--;
-	}
+	while (det->by_id[at] != p->nr)
+		at++;
+
+	det->n_by_id--;
+	memmove(det->by_id + at, det->by_id + at + 1,
+		(det->n_by_id - at) * sizeof(det->by_id[0]));
+}
+
+static void gpe_by_id_insert(struct gpe_node *node, const struct gpe_path *p)
+{
+	struct gpe_detect *det = node->detect;
+	u32 at = gpe_by_id_find(node, p->id);
+
+	/* Paths with the same id are sorted by their index. */
+	while (at < det->n_by_id && node->path[det->by_id[at]].id == p->id &&
+	       det->by_id[at] < p->nr)
+		at++;
+
+	memmove(det->by_id + at + 1, det->by_id + at,
+		(det->n_by_id - at) * sizeof(det->by_id[0]));
+	det->by_id[at] = p->nr;
+	det->n_by_id++;
+}
+
+void gpe_path_set_id(struct gpe_node *node, struct gpe_path *p, u32 id, u64 inc)
+{
+	if (p->id)
+		gpe_by_id_remove(node, p);
+
 	p->id = id;
 	p->inc = inc;
-	if (!id)
-		return;
-	at = det->by_id + gpe_by_id_find(node, id);
-	while (at < end && node->path[*at].id == id && *at < p->nr)
-		at++;
-	memmove(at + 1, at, (end - at) * sizeof(*at));
-	*at = p->nr;
-	det->n_by_id++;
+	if (id)
+		gpe_by_id_insert(node, p);
 }
 
 bool gpe_path_has_other(const struct gpe_node *node, const struct gpe_path *p)
@@ -98,17 +115,19 @@ struct gpe_set gpe_detect_suspects(const struct gpe_node *node)
 void gpe_path_select(struct gpe_node *node, u32 rank)
 {
 	struct gpe_epoch_node *enode;
-	u32 was;
+	u16 old, new = GPE_NO_PATH;
 
 	if (rank >= node->ctx.ep.n)
 		return;
+
 	enode = &node->ctx.ep.nodes[rank];
-	was = enode->path;
-	enode->path = rank == node->ctx.ep.self ?
-			      GPE_NO_PATH :
-			      gpe_path_lookup(node, enode->id, enode->inc);
-	if (enode->path != was && was != GPE_NO_PATH &&
-	    enode->path != GPE_NO_PATH) {
+	old = enode->path;
+	if (rank != node->ctx.ep.self)
+		new = gpe_path_lookup(node, enode->id, enode->inc);
+	enode->path = new;
+
+	/* After a failover, the streams must resend what the old path has lost. */
+	if (new != old && old != GPE_NO_PATH &&new != GPE_NO_PATH) {
 		gpe_set_add(&node->path_changed, rank);
 		node->ctx.pending |= GPE_PENDING_PATHS;
 	}
@@ -119,16 +138,21 @@ void gpe_path_update_ranks(struct gpe_node *node)
 {
 	const struct gpe_epoch *ep = &node->ctx.ep;
 	struct gpe_path *p;
-	u32 i;
+	u32 rank;
 
+	/* Invalidate the cached reports of reachability; see detect/reach.c. */
 	node->detect->ranks_gen++;
 	node->detect->collect_after = 0;
+
 	gpe_for_each_path(p, node)
 		p->view_rank = GPE_NO_RANK;
-	for (i = 0; i < ep->n; i++) {
-		gpe_for_each_path_to(p, node, ep->nodes[i].id, ep->nodes[i].inc)
-			p->view_rank = i;
-		gpe_path_select(node, i);
+
+	for (rank = 0; rank < ep->n; rank++) {
+		const struct gpe_epoch_node *enode = &ep->nodes[rank];
+
+		gpe_for_each_path_to(p, node, enode->id, enode->inc)
+			p->view_rank = rank;
+		gpe_path_select(node, rank);
 	}
 }
 
@@ -167,20 +191,38 @@ static void gpe_path_note_dup_id(struct gpe_node *node,
 
 bool gpe_path_has_dup_id(const struct gpe_node *node, const struct gpe_path *p)
 {
-	return p->dup_id && gpe_dup_id_seen(node, p) &&
-	       p->dup_last_ns - p->dup_first_ns >
-		       (GPE_SUSPECT_SLACK + 1) * node->ctx.cfg.detect_ns;
+	/* By then, an old incarnation of the same node would be suspected. */
+	u64 longest_timeout = (GPE_SUSPECT_SLACK + 1) * node->ctx.cfg.detect_ns;
+
+	if (!p->dup_id || !gpe_dup_id_seen(node, p))
+		return false;
+	return p->dup_last_ns - p->dup_first_ns > longest_timeout;
 }
 
+/* Queue a REFUSE for the sender of the RESPONSE @pkt, whose node id is in use. */
 static void gpe_refuse(struct gpe_node *node, struct gpe_pkt *pkt)
 {
+	struct gpe_path *p = &node->path[pkt->path];
+
 	gpe_count(&node->ctx, GPE_CNT_DROP_DUP_ID);
-	node->path[pkt->path].refuse_inc = pkt->src_inc;
-	node->path[pkt->path].refuse_version =
-		gpe_common_version(&node->ctx, pkt->challenge.version_min,
-				   pkt->challenge.version_max);
 	gpe_path_note_dup_id(node, pkt);
-	gpe_detect_queue(node, &node->path[pkt->path], GPE_TX_REFUSE);
+
+	p->refuse_inc = pkt->src_inc;
+	p->refuse_version = gpe_common_version(&node->ctx,
+					       pkt->challenge.version_min,
+					       pkt->challenge.version_max);
+	gpe_detect_queue(node, p, GPE_TX_REFUSE);
+}
+
+/* Forget what heartbeats on @p have said about the links and state of its node. */
+static void gpe_path_reset_reports(struct gpe_path *p)
+{
+	p->two_way = false;
+	p->reaches = (struct gpe_paths){};
+	p->ranks_gen = 0;
+	p->hb.rx_ns = 0;
+	p->hb.joining_ns = 0;
+	p->foreign_ns = 0;
 }
 
 /* Forget the previous node. The rest of @p->hb comes with the first heartbeat. */
@@ -190,22 +232,22 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 		gpe_path_notify(node, p, GPE_PATH_ACT_PEER);
 	p->up = false;
 	p->departed = false;
-	p->two_way = false;
-	p->reaches = (struct gpe_paths){};
-	p->ranks_gen = 0;
-	p->hb.joining_ns = 0;
-	p->foreign_ns = 0;
-	p->hb.rx_ns = 0;
+	gpe_path_reset_reports(p);
 	p->hb.seq_ns = 0;
+
+	/* The packet numbers of the next incarnation start over. */
 	p->hb.number = 0;
 	p->proof.expires_ns = 0;
 	p->window.top = 0;
 	p->mcast_window.top = 0;
 	p->proof.mcast_floor = 0;
 	p->proof.tick_top = 0;
+
 	p->expel_digest = 0;
 	memset(&p->rtt, 0, sizeof(p->rtt));
 	memset(&p->keys, 0, sizeof(p->keys));
+
+	/* Void the nonces of the probes that are in flight. */
 	p->salt = gpe_random64(&node->ctx);
 }
 
@@ -239,39 +281,60 @@ static bool gpe_path_claim(struct gpe_node *node, struct gpe_path *p,
 	return status == GPE_ID_FREE;
 }
 
+/* Account for the node at @p, which the sender of the RESPONSE @pkt displaces. */
+static void gpe_path_displace(struct gpe_node *node, struct gpe_path *p,
+			      const struct gpe_pkt *pkt)
+{
+	struct gpe_fault *fault = &node->detect->replaced;
+	bool restarted = p->id == pkt->src;
+	bool owns_address = pkt->challenge.addr_hash == p->mh.addr_hash;
+
+	/* A node with another id may still be running, and keeps its grant. */
+	if (restarted) {
+		gpe_lease_release(node, p);
+	} else if (p->up) {
+		*fault = (struct gpe_fault){ .node = p->id,
+					     .inc = p->inc,
+					     .path = pkt->path };
+		memcpy(fault->host, p->hb.host, sizeof(fault->host));
+	}
+
+	/*
+	 * An attacker can relay any node's response. So another node proves the
+	 * end of this one only by owning the address.
+	 */
+	if (restarted || owns_address)
+		gpe_path_evict(node, p);
+
+	gpe_path_save_former(p);
+	gpe_path_reset(node, p);
+}
+
 bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
 
+	/* Another node has our id. A node that is still joining gives way. */
 	if (pkt->src == node->ctx.cfg.id) {
 		if (node->ctx.state == GPE_ST_JOINING)
 			node->ctx.pending |= GPE_PENDING_REFUSED;
 		gpe_refuse(node, pkt);
 		return false;
 	}
+
+	/* The usual case: the known incarnation renews its proof. */
 	if (p->id == pkt->src && p->inc == pkt->src_inc)
 		return !p->departed;
+
 	if (!gpe_path_claim(node, p, pkt))
 		return false;
-	/* The node has restarted. One with another id may still be running. */
-	if (p->id == pkt->src)
-		gpe_lease_release(node, p);
-	if (p->up && p->id != pkt->src) {
-		struct gpe_fault *f = &node->detect->replaced;
 
-		*f = (struct gpe_fault){ .node = p->id, .inc = p->inc,
-					 .path = pkt->path };
-		memcpy(f->host, p->hb.host, sizeof(f->host));
-	}
-	/* Another node proves the end of this one only by owning the address. */
-	if (p->id == pkt->src || pkt->challenge.addr_hash == p->mh.addr_hash)
-		gpe_path_evict(node, p);
-	gpe_path_save_former(p);
-	gpe_path_reset(node, p);
+	gpe_path_displace(node, p, pkt);
 	gpe_path_set_id(node, p, pkt->src, pkt->src_inc);
 	p->mh.confirmed = false;
 	gpe_path_update_ranks(node);
 	node->ctx.pending |= GPE_PENDING_CHANGE;
+
 	/* Only a challenge that names the incarnation can expose a clone of it. */
 	if (gpe_path_has_other(node, p))
 		gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
@@ -284,29 +347,29 @@ void gpe_path_set_up(struct gpe_node *node, u32 path, bool up)
 
 	if (p->up == up)
 		return;
+
 	p->up = up;
+	gpe_path_notify(node, p, GPE_PATH_ACT_PEER);
+	gpe_expel_sync(node, p);
+
+	/* Probes that an outage has lost say nothing about loss rate or MTU. */
 	p->rtt.loss_bits = 0;
 	p->rtt.loss_samples = 0;
-	gpe_expel_sync(node, p);
 	gpe_pmtu_confirm(node, p);
-	if (!up) {
-		/*
-		 * Advertise at once that the node is unreachable: while any
-		 * heartbeat still lists a senior node as reachable, the others
-		 * wait for that node to start the view change.
-		 */
-		if (p->view_rank < node->ctx.ep.n)
-			gpe_detect_announce(node);
-		node->detect->fault_due = true;
-		p->fault_due = true;
-		p->two_way = false;
-		p->reaches = (struct gpe_paths){};
-		p->ranks_gen = 0;
-		p->hb.rx_ns = 0;
-		p->hb.joining_ns = 0;
-		p->foreign_ns = 0;
-	}
-	gpe_path_notify(node, p, GPE_PATH_ACT_PEER);
+	if (up)
+		return;
+
+	/*
+	 * Advertise at once that the node is unreachable: while any heartbeat
+	 * still lists a senior node as reachable, the others wait for that node
+	 * to start the view change.
+	 */
+	if (p->view_rank < node->ctx.ep.n)
+		gpe_detect_announce(node);
+
+	node->detect->fault_due = true;
+	p->fault_due = true;
+	gpe_path_reset_reports(p);
 }
 
 /* ---- forgetting a node ---- */
@@ -404,15 +467,16 @@ void gpe_flap_hold_off(struct gpe_node *node, struct gpe_path *p)
 
 void gpe_flap_account(struct gpe_node *node, struct gpe_path *p)
 {
-	bool in = p->view_rank != GPE_NO_RANK && !p->departed;
+	bool in_view = p->view_rank != GPE_NO_RANK && !p->departed;
 
-	if (in && !p->flap.in_view)
+	if (in_view == p->flap.in_view)
+		return;
+	p->flap.in_view = in_view;
+
+	if (in_view)
 		p->flap.joined_ns = node->ctx.now;
-	if (!in && p->flap.in_view) {
-		if (node->ctx.now - p->flap.joined_ns >= GPE_FLAP_RESET_NS)
-			p->flap.holdoff_ns = 0;
-		else
-			gpe_flap_hold_off(node, p);
-	}
-	p->flap.in_view = in;
+	else if (node->ctx.now - p->flap.joined_ns < GPE_FLAP_RESET_NS)
+		gpe_flap_hold_off(node, p);
+	else
+		p->flap.holdoff_ns = 0;
 }

@@ -49,36 +49,37 @@ enum gpe_path_act {
  */
 struct gpe_path {
 	bool used;
-	bool discovered;	/* added by a HELLO, not by configuration */
-	bool up;		/* the node is not suspected on this path */
-	bool departed;		/* the node has sent GOODBYE */
+	bool discovered; /* added by a HELLO, not by configuration */
+	bool up; /* the node is not suspected on this path */
+	bool departed; /* the node has sent GOODBYE */
 	bool fault_due; /* went down, and is not classified yet */
-	bool two_way;		/* its heartbeats list this node as reachable */
-	bool quiet; /* gets no periodic heartbeats; see detect/watch.c */
-	bool polled; /* is probed in this heartbeat interval */
-	bool rests; /* its RTT and MTU are not measured in this interval */
+	bool two_way; /* its heartbeats list this node as reachable */
+	/* The next three hold for one heartbeat interval; see detect/watch.c. */
+	bool skip_heartbeats; /* gets no periodic heartbeat */
+	bool skip_probes; /* its RTT and MTU are not measured */
+	bool polled; /* is probed, whether or not it gets heartbeats */
 	u8 acts; /* enum gpe_path_act */
 	u16 nr; /* index in gpe_node.path */
 	u16 view_rank; /* rank in the current epoch, or GPE_NO_RANK */
-	u32 id;			/* node id; 0 until a node is identified */
-	u64 inc;		/* incarnation */
-	u64 heard_ns;		/* arrival of the node's last packet */
-	u64 excused_ns; /* until then the path was not monitored */
+	u32 id; /* node id; 0 until a node is identified */
+	u64 inc; /* incarnation */
+	u64 heard_ns; /* arrival of the node's last packet */
+	u64 unmonitored_ns; /* until then the path was not monitored */
 	/* Our paths to the nodes that the peer receives from. */
 	struct gpe_paths reaches;
 	/* If @ranks_gen is current, @reaches has just the paths to these ranks. */
 	struct gpe_set reached_ranks;
 	u64 ranks_gen;
 	u64 salt; /* makes the nonces of our probes unguessable */
-	u64 hello_ns;		/* creation, or the last renewal by a HELLO */
+	u64 hello_ns; /* creation, or the last renewal by a HELLO */
 	/* Since when the node is in another partition's cluster, or 0. */
 	u64 foreign_ns;
 
 	u32 claim_id; /* a new node here whose id may be a duplicate */
 	u64 claim_inc;
 	u64 claim_ns; /* first RESPONSE of that node */
-	u32 dup_id;		/* duplicate node id seen on this path */
-	u64 dup_first_ns;	/* when the duplicate id was first seen */
+	u32 dup_id; /* duplicate node id seen on this path */
+	u64 dup_first_ns; /* when the duplicate id was first seen */
 	u64 dup_last_ns;
 	u64 refuse_inc; /* incarnation that the REFUSE is addressed to */
 	u8 refuse_version;
@@ -240,14 +241,33 @@ static inline void gpe_path_notify(struct gpe_node *node, struct gpe_path *p,
 	node->act_paths = true;
 }
 
-/* Return the least time between two scans of all paths that packets prompt. */
+/*
+ * Return the least time between two scans of all paths that packets prompt: a
+ * thousandth of the heartbeat interval for every 16 paths.
+ */
 static inline u64 gpe_scan_gap(const struct gpe_node *node)
 {
 	return node->paths_end / 16 * div_u64(node->ctx.cfg.heartbeat_ns, 1000);
 }
 
+/*
+ * Return true if a heartbeat is missing between the times @since and @until:
+ * they are over 1.5 heartbeat intervals apart, which allows for jitter.
+ */
+static inline bool gpe_heartbeat_missed(const struct gpe_node *node, u64 since,
+					u64 until)
+{
+	return 2 * until > 2 * since + 3 * node->ctx.cfg.heartbeat_ns;
+}
+
+/* Return true if @p gets a heartbeat or is polled in this heartbeat interval. */
+static inline bool gpe_path_monitored(const struct gpe_path *p)
+{
+	return !p->skip_heartbeats || p->polled;
+}
+
 /* The time from which the silence on @p counts. */
-#define gpe_path_heard(p) max((p)->heard_ns, (p)->excused_ns)
+#define gpe_path_heard(p) max((p)->heard_ns, (p)->unmonitored_ns)
 
 static inline u64 gpe_path_silence(const struct gpe_node *node,
 				   const struct gpe_path *p)

@@ -32,22 +32,28 @@ void gpe_pmtu_confirm(struct gpe_node *node, struct gpe_path *p)
 static bool gpe_pmtu_raise_due(const struct gpe_node *node,
 			       const struct gpe_path *p)
 {
-	return p->pmtu.clamp &&
-	       node->ctx.now >=
-		       p->pmtu.raise_ns + (GPE_PMTU_RAISE_NS << p->pmtu.raises);
+	if (!p->pmtu.clamp)
+		return false;
+	return node->ctx.now >=
+	       p->pmtu.raise_ns + (GPE_PMTU_RAISE_NS << p->pmtu.raises);
 }
 
 void gpe_pmtu_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent)
 {
-	if (p->pmtu.clamp && (sent & 1) && sent == p->pmtu.raise_ns) {
+	/* The large probe counts as lost until its own reply resets the count. */
+	if (!(sent & GPE_PROBE_PMTU)) {
+		if (sent == p->pmtu.probe_ns)
+			p->pmtu.probes_lost++;
+		return;
+	}
+
+	/* A probe of the size from before the clamp has got through. */
+	if (p->pmtu.clamp && sent == p->pmtu.raise_ns) {
 		p->pmtu.clamp = 0;
 		p->pmtu.raises++;
 		gpe_path_notify(node, p, GPE_PATH_ACT_CLAMP);
 	}
-	if (sent & 1)
-		gpe_pmtu_confirm(node, p);
-	else if (sent == p->pmtu.probe_ns)
-		p->pmtu.probes_lost++;
+	gpe_pmtu_confirm(node, p);
 }
 
 u32 gpe_pmtu_size(const struct gpe_path *p)
@@ -59,15 +65,18 @@ void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size)
 {
 	if (gpe_pmtu_size(p) <= size)
 		return;
+
 	if (!p->pmtu.clamp)
 		p->pmtu.unclamped = p->pmtu.route;
 	p->pmtu.clamp = size;
-	p->pmtu.raise_ns = node->ctx.now & ~1ULL;
+	p->pmtu.raise_ns = gpe_probe_time(node->ctx.now);
 	gpe_pmtu_confirm(node, p);
-	gpe_count(&node->ctx, GPE_CNT_PMTU_CLAMPED);
+
 	/* The loss so far was due to size, not to rate. */
 	if (p->view_rank < node->ctx.ep.n)
 		gpe_set_del(&node->ctx.paced, p->view_rank);
+
+	gpe_count(&node->ctx, GPE_CNT_PMTU_CLAMPED);
 	gpe_path_notify(node, p, GPE_PATH_ACT_CLAMP);
 }
 
@@ -75,10 +84,11 @@ void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size)
 static bool gpe_pmtu_blackhole(const struct gpe_node *node,
 			       const struct gpe_path *p, bool stalled)
 {
-	return stalled ? p->pmtu.probes_lost >= GPE_PMTU_HOLE_STALL :
-			 p->pmtu.probes_lost >= GPE_PMTU_HOLE_PROBES &&
-				 node->ctx.now - p->pmtu.confirmed_ns >
-					 GPE_PMTU_HOLE_NS;
+	if (stalled)
+		return p->pmtu.probes_lost >= GPE_PMTU_HOLE_STALL;
+
+	return p->pmtu.probes_lost >= GPE_PMTU_HOLE_PROBES &&
+	       node->ctx.now - p->pmtu.confirmed_ns > GPE_PMTU_HOLE_NS;
 }
 
 /* Pair each PMTU probe with a small one, to detect loss by size. */
@@ -88,46 +98,67 @@ static void gpe_pmtu_queue(struct gpe_node *node, const struct gpe_path *p)
 	gpe_detect_queue(node, p, GPE_TX_PROBE);
 }
 
+/* Return true if the MTU of @p must be checked. @stalled: a stream on it is. */
+static bool gpe_pmtu_check_due(const struct gpe_node *node,
+			       const struct gpe_path *p, bool stalled)
+{
+	const struct gpe_ctx *ctx = &node->ctx;
+	u64 interval = max(GPE_PMTU_PROBE_NS, 10 * ctx->cfg.heartbeat_ns);
+	u32 size = gpe_pmtu_size(p);
+
+	if (size <= GPE_PMTU_MIN)
+		return false;
+
+	/* The reply to the last probe may still come. */
+	if (ctx->now - p->pmtu.probe_ns < gpe_path_rto(node, p->nr))
+		return false;
+
+	if (stalled)
+		return true;
+
+	/* A policer drops large packets first, like a PMTU black hole. */
+	if (p->view_rank < ctx->ep.n && gpe_set_has(ctx->paced, p->view_rank))
+		return false;
+
+	return size > GPE_PMTU_BASE &&
+	       ctx->now - p->pmtu.confirmed_ns >= interval;
+}
+
 void gpe_pmtu_tick(struct gpe_node *node)
 {
-	u64 every = max(GPE_PMTU_PROBE_NS, 10 * node->ctx.cfg.heartbeat_ns);
 	struct gpe_path *p;
 
 	gpe_for_each_path(p, node) {
-		u32 size = gpe_pmtu_size(p);
-		bool stalled = p->fo.stall_seen_ns &&
-			       node->ctx.now - p->fo.stall_seen_ns <
-				       2 * GPE_RTO_MAX_NS;
+		u64 last_stall = p->fo.stall_seen_ns;
+		bool stalled;
 
-		if (p->rests)
+		if (!p->up || p->skip_probes)
 			continue;
-		if (p->up && gpe_pmtu_raise_due(node, p))
+
+		if (gpe_pmtu_raise_due(node, p))
 			gpe_pmtu_queue(node, p);
-		if (!p->up || size <= GPE_PMTU_MIN ||
-		    node->ctx.now - p->pmtu.probe_ns <
-			    gpe_path_rto(node, p->nr))
+
+		stalled = last_stall &&
+			  node->ctx.now - last_stall < 2 * GPE_RTO_MAX_NS;
+		if (!gpe_pmtu_check_due(node, p, stalled))
 			continue;
-		if (!stalled &&
-		    (size <= GPE_PMTU_BASE ||
-		     node->ctx.now - p->pmtu.confirmed_ns < every))
-			continue;
-		/* A policer drops large packets first, like a PMTU black hole. */
-		if (!stalled && p->view_rank < node->ctx.ep.n &&
-		    gpe_set_has(node->ctx.paced, p->view_rank))
-			continue;
-		if (gpe_pmtu_blackhole(node, p, stalled))
-			gpe_pmtu_clamp(node, p,
-				       size > GPE_PMTU_BASE ? GPE_PMTU_BASE :
-							      GPE_PMTU_MIN);
+
+		if (!gpe_pmtu_blackhole(node, p, stalled))
+			gpe_pmtu_queue(node, p);
+		else if (gpe_pmtu_size(p) > GPE_PMTU_BASE)
+			gpe_pmtu_clamp(node, p, GPE_PMTU_BASE);
 		else
-			gpe_pmtu_queue(node, p);
+			gpe_pmtu_clamp(node, p, GPE_PMTU_MIN);
 	}
 }
 
 u32 gpe_pmtu_pad(const struct gpe_node *node, u32 size, u32 body)
 {
-	return min_t(u32, size, GPE_DGRAM_MAX) - GPE_WIRE_HDR - body -
-	       (node->ctx.key_id ? GPE_AUTH_TAG_LEN : 0);
+	u32 used = GPE_WIRE_HDR + body;
+
+	if (node->ctx.key_id)
+		used += GPE_AUTH_TAG_LEN;
+	return min_t(u32, size, GPE_DGRAM_MAX) - used;
 }
 
 bool gpe_pmtu_probe_send(struct gpe_node *node, struct gpe_path *to)
@@ -135,22 +166,24 @@ bool gpe_pmtu_probe_send(struct gpe_node *node, struct gpe_path *to)
 	bool raise = gpe_pmtu_raise_due(node, to);
 	u32 size = raise ? to->pmtu.unclamped : gpe_pmtu_size(to);
 
-	if (!gpe_probe_send(node, to, gpe_pmtu_pad(node, size, GPE_PROBE_LEN),
-			    false))
+	if (!gpe_probe_send(node, to, gpe_pmtu_pad(node, size, GPE_PROBE_LEN)))
 		return false;
+
+	/* Note which reply would lift the clamp, or indicate loss by size. */
 	if (raise)
-		to->pmtu.raise_ns = node->ctx.now | 1;
+		to->pmtu.raise_ns = node->ctx.now | GPE_PROBE_PMTU;
 	else
-		to->pmtu.probe_ns = node->ctx.now & ~1ULL;
+		to->pmtu.probe_ns = gpe_probe_time(node->ctx.now);
 	return true;
 }
 
 void gpe_pmtu_update_frag_len(struct gpe_node *node)
 {
-	const u32 overhead =
-		GPE_FRAG_HDR + GPE_AUTH_TAG_LEN +
-		gpe_wide_len(gpe_all(&node->ctx.ep),
-			     (u64)node->ctx.regions.generation << 32);
+	struct gpe_ctx *ctx = &node->ctx;
+	/* A new region of all nodes has the longest header. */
+	u64 tag = (u64)ctx->regions.generation << 32;
+	u32 overhead = GPE_FRAG_HDR + GPE_AUTH_TAG_LEN +
+		       gpe_wide_len(gpe_all(&ctx->ep), tag);
 	u32 mtu = GPE_FRAG_MAX + overhead;
 	const struct gpe_path *p;
 
@@ -158,5 +191,7 @@ void gpe_pmtu_update_frag_len(struct gpe_node *node)
 		if (p->used)
 			mtu = min(mtu, p->pmtu.route);
 	mtu = max_t(u32, mtu, GPE_FRAG_MIN + overhead);
-	node->ctx.frag_len = (mtu - overhead) & ~7U;
+
+	/* Round down to a multiple of 8 bytes. */
+	ctx->frag_len = (mtu - overhead) & ~7U;
 }

@@ -9,14 +9,14 @@ struct gpe_path;
 
 /* Path MTU state. Sizes are datagram payloads in bytes. */
 struct gpe_path_pmtu {
-	u32 route;		/* MTU of the route, from gpe_ev_peer.mtu */
-	u32 clamp;		/* lower MTU found by probing, or 0 */
+	u32 route; /* MTU of the route, from gpe_ev_peer.mtu */
+	u32 clamp; /* lower MTU found by probing, or 0 */
 	u32 unclamped; /* @route before the clamp lowered it */
 	u32 raises; /* clamps that were lifted */
 	u64 raise_ns; /* last attempt to lift @clamp, or its start */
-	u32 probes_lost;	/* probes lost by size since @confirmed_ns */
-	u64 confirmed_ns;	/* last PMTU probe reply, or path up event */
-	u64 probe_ns;		/* send time of the last PMTU probe */
+	u32 probes_lost; /* probes lost by size since @confirmed_ns */
+	u64 confirmed_ns; /* last PMTU probe reply, or path up event */
+	u64 probe_ns; /* send time of the last PMTU probe */
 };
 
 /*

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Reports of reachability; see "Small heartbeats" in protocol.rst. Within an epoch
- * a node takes one bit. Others are listed by id, in pages that successive heartbeats
- * on a path take in turn.
+ * Reports of reachability; see "Small heartbeats" in protocol.rst. Between nodes
+ * of the same epoch, a heartbeat names that epoch's nodes by a set of ranks. It
+ * lists all others by id. If they do not fit, successive heartbeats on a path
+ * cover successive ranges of ids.
  */
 #include "detect/reach.h"
 #include "detect/expel.h"
@@ -28,67 +29,97 @@ void gpe_reach_collect(struct gpe_node *node)
 	const struct gpe_ctx *ctx = &node->ctx;
 	const struct gpe_path *p;
 
-	/* This visits all paths, and each of them may ask for a reply. */
+	/*
+	 * Reuse the result for a while. Otherwise each reply to a probe would
+	 * visit all paths, and a round of replies would have quadratic cost.
+	 */
 	if (ctx->now < det->collect_after)
 		return;
 	det->collect_after = ctx->now + 10 * gpe_scan_gap(node);
+
 	det->heard = (struct gpe_paths){};
 	det->heard_others = false;
 	det->hb.ranks = GPE_SET_NONE;
 	det->late = gpe_set_minus(gpe_all(&ctx->ep), gpe_set_of(ctx->ep.self));
+
 	gpe_for_each_path(p, node) {
-		if (p->view_rank != GPE_NO_RANK &&
+		bool in_view = p->view_rank != GPE_NO_RANK;
+
+		/* A node is late after a fifth of the detection time. */
+		if (in_view &&
 		    5 * gpe_path_silence(node, p) < ctx->cfg.detect_ns)
 			gpe_set_del(&det->late, p->view_rank);
+
 		if (!gpe_path_is_heard(node, p))
 			continue;
+
 		gpe_paths_add(&det->heard, p);
-		if (p->view_rank != GPE_NO_RANK)
+		if (in_view)
 			gpe_set_add(&det->hb.ranks, p->view_rank);
 		else
 			det->heard_others = true;
 	}
 }
 
-void gpe_reach_fill(struct gpe_node *node, const struct gpe_path *to)
+/* List the nodes that have no bit in the heartbeat, from @first_id on. */
+static void gpe_reach_fill_ids(struct gpe_node *node, u32 first_id)
 {
 	struct gpe_detect *det = node->detect;
 	const struct gpe_path *p, *last = NULL;
 	struct gpe_pkt_hb *hb = &det->hb;
 
-	hb->heard_inc = 0;
-	gpe_for_each_path_to(p, node, to->id, to->inc)
-		if (gpe_path_is_heard(node, p))
-			hb->heard_inc = to->inc;
-	hb->by_rank = to->view_rank != GPE_NO_RANK &&
-		      to->hb.epoch == node->ctx.ep.epoch;
-	hb->first_id = to->hb.next_id;
+	hb->first_id = first_id;
 	hb->last_id = U32_MAX;
 	hb->n = 0;
 	if (hb->by_rank && !det->heard_others)
 		return;
-	gpe_for_each_path_by_id(p, node, hb->first_id, U32_MAX) {
-		if ((hb->by_rank && p->view_rank != GPE_NO_RANK) ||
-		    !gpe_paths_has(&det->heard, p) ||
-		    (last && last->id == p->id && last->inc == p->inc))
+
+	gpe_for_each_path_by_id(p, node, first_id, U32_MAX) {
+		bool has_bit = hb->by_rank && p->view_rank != GPE_NO_RANK;
+		bool listed = last && last->id == p->id && last->inc == p->inc;
+
+		if (has_bit || listed || !gpe_paths_has(&det->heard, p))
 			continue;
+
 		if (hb->n == GPE_HEARD_MAX) {
 			hb->last_id = last->id;
-			break;
+			return;
 		}
+
 		hb->heard[hb->n].id = p->id;
-		hb->heard[hb->n++].inc = p->inc;
+		hb->heard[hb->n].inc = p->inc;
+		hb->n++;
 		last = p;
 	}
 }
 
-/* Return true if the entries of @hb from *@at on list a node; skip lower ids. */
+void gpe_reach_fill(struct gpe_node *node, const struct gpe_path *to)
+{
+	struct gpe_pkt_hb *hb = &node->detect->hb;
+	const struct gpe_path *p;
+
+	/* The destination is named in every heartbeat, whatever the range. */
+	hb->heard_inc = 0;
+	gpe_for_each_path_to(p, node, to->id, to->inc)
+		if (gpe_path_is_heard(node, p))
+			hb->heard_inc = to->inc;
+
+	hb->by_rank = to->view_rank != GPE_NO_RANK &&
+		      to->hb.epoch == node->ctx.ep.epoch;
+	gpe_reach_fill_ids(node, to->hb.next_id);
+}
+
+/*
+ * Return true if @hb lists the node @id with the low half of @inc. The list is
+ * sorted, and *@at is a cursor for a caller that asks for ascending ids.
+ */
 static bool gpe_hb_lists(const struct gpe_pkt_hb *hb, u32 *at, u32 id, u64 inc)
 {
 	u32 i;
 
 	while (*at < hb->n && hb->heard[*at].id < id)
 		++*at;
+
 	for (i = *at; i < hb->n && hb->heard[i].id == id; i++)
 		if (hb->heard[i].inc == (u32)inc)
 			return true;
@@ -99,10 +130,12 @@ static bool gpe_hb_lists(const struct gpe_pkt_hb *hb, u32 *at, u32 id, u64 inc)
 static bool gpe_reaches_update(struct gpe_node *node, struct gpe_path *p,
 			       const struct gpe_pkt_hb *hb)
 {
-	bool only_ranks = hb->by_rank && !hb->n && !hb->first_id &&
-			  hb->last_id == U32_MAX;
-	bool changed = false, heard;
+	bool all_ids = !hb->first_id && hb->last_id == U32_MAX;
+	bool only_ranks = hb->by_rank && all_ids && !hb->n;
+	u32 first = hb->by_rank ? 0 : hb->first_id;
+	u32 last = hb->by_rank ? U32_MAX : hb->last_id;
 	const struct gpe_path *q;
+	bool changed = false;
 	u32 at = 0;
 
 	/* The usual heartbeat repeats the last one. */
@@ -111,15 +144,20 @@ static bool gpe_reaches_update(struct gpe_node *node, struct gpe_path *p,
 		return false;
 	p->reached_ranks = hb->ranks;
 	p->ranks_gen = only_ranks ? node->detect->ranks_gen : 0;
-	gpe_for_each_path_by_id(q, node, hb->by_rank ? 0 : hb->first_id,
-				hb->by_rank ? U32_MAX : hb->last_id) {
+
+	/* For the nodes that the heartbeat does not cover, keep what we know. */
+	gpe_for_each_path_by_id(q, node, first, last) {
+		bool heard;
+
 		if (hb->by_rank && q->view_rank != GPE_NO_RANK)
 			heard = gpe_set_has(hb->ranks, q->view_rank);
 		else if (q->id >= hb->first_id && q->id <= hb->last_id)
 			heard = gpe_hb_lists(hb, &at, q->id, q->inc);
 		else
 			continue;
-		changed |= heard != gpe_paths_has(&p->reaches, q);
+
+		if (heard != gpe_paths_has(&p->reaches, q))
+			changed = true;
 		__assign_bit(q->nr, p->reaches.map, heard);
 	}
 	return changed;
@@ -130,16 +168,21 @@ bool gpe_reach_rx(struct gpe_node *node, struct gpe_path *p,
 {
 	const struct gpe_ctx *ctx = &node->ctx;
 	const struct gpe_pkt_hb *hb = &pkt->hb;
-	/* The ranks of another epoch mean nothing here. */
-	bool ranked = hb->by_rank && ctx->ep.n && pkt->epoch == ctx->ep.epoch;
-	bool changed = ranked == hb->by_rank && gpe_reaches_update(node, p, hb);
-	bool was = p->two_way;
+	bool ranks_valid = hb->by_rank && ctx->ep.n &&
+			   pkt->epoch == ctx->ep.epoch;
+	bool was_two_way = p->two_way;
+	bool changed = false, hears_us;
 	u32 at = 0;
 
+	/* The ranks of another epoch mean nothing here. */
+	if (!hb->by_rank || ranks_valid)
+		changed = gpe_reaches_update(node, p, hb);
+
 	/* The sender may know this node on another path only. */
-	p->two_way = (hb->heard_inc == ctx->inc ||
-		      (ranked && gpe_set_has(hb->ranks, ctx->ep.self)) ||
-		      gpe_hb_lists(hb, &at, ctx->cfg.id, ctx->inc)) &&
-		     !gpe_link_refused(node, p);
-	return changed || p->two_way != was;
+	hears_us = hb->heard_inc == ctx->inc ||
+		   (ranks_valid && gpe_set_has(hb->ranks, ctx->ep.self)) ||
+		   gpe_hb_lists(hb, &at, ctx->cfg.id, ctx->inc);
+	p->two_way = hears_us && !gpe_link_refused(node, p);
+
+	return changed || p->two_way != was_two_way;
 }

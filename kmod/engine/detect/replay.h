@@ -42,29 +42,34 @@ static inline enum gpe_replay_result gpe_replay_update(struct gpe_replay *w,
 	u32 i;
 
 	if (likely(number > w->top)) {
+		/* Slide the window: clear the words that the ring reuses. */
 		for (i = 0; top_word + i < word && i < GPE_REPLAY_WORDS; i++)
 			w->seen[(word - i) % GPE_REPLAY_WORDS] = 0;
 		w->top = number;
 		*seen |= bit;
 		return GPE_REPLAY_NEWEST;
 	}
+
 	if (top_word - word >= GPE_REPLAY_WORDS || (*seen & bit))
 		return GPE_REPLAY_SEEN;
+
 	*seen |= bit;
 	return GPE_REPLAY_LATE;
 }
 
-/* Count the @n numbers behind @number, the highest so far, as seen. */
+/* Count the @n numbers that follow @number, the highest so far, as seen. */
 static inline void gpe_replay_advance(struct gpe_replay *w, u64 number, u32 n)
 {
+	/* Each round sets the bits that fall into one word. */
 	while (n) {
-		u32 bit = (number + 1) % 64, k = min(n, 64 - bit);
+		u32 first = (number + 1) % 64;
+		u32 count = min(n, 64 - first);
+		u64 bits = U64_MAX >> (64 - count) << first;
 
-		number += k;
-		n -= k;
+		number += count;
+		n -= count;
 		gpe_replay_update(w, number);
-		w->seen[number / 64 % GPE_REPLAY_WORDS] |= U64_MAX >>
-							   (64 - k) << bit;
+		w->seen[number / 64 % GPE_REPLAY_WORDS] |= bits;
 	}
 }
 

@@ -24,28 +24,34 @@
 void gpe_rtt_update(struct gpe_path *p, u64 rtt)
 {
 	rtt = min_t(u64, rtt, GPE_RTT_MAX_NS);
+
 	/* The minimum creeps up by 4 ms a second, in case the route changes. */
 	p->rtt.min_ns += (p->rtt.sampled_ns - p->rtt.aged_ns) / 256;
 	p->rtt.aged_ns = p->rtt.sampled_ns;
 	if (!p->rtt.smoothed_ns || rtt < p->rtt.min_ns)
 		p->rtt.min_ns = rtt;
+
 	gpe_rtt_smooth(&p->rtt.smoothed_ns, &p->rtt.var_ns, rtt);
 }
 
 bool gpe_rtt_skewed_by_pause(const struct gpe_node *node, struct gpe_path *p,
 			     u64 rtt)
 {
+	const struct gpe_ctx *ctx = &node->ctx;
 	u64 lag = gpe_lag_max(node) + p->hb.lag_ns;
+	u64 rto = gpe_rtt_rto(p);
+	bool unusual = 2 * rtt > ctx->cfg.detect_ns && rtt > rto;
+	bool explained = rtt <= lag + rto + ctx->cfg.heartbeat_ns;
 
-	/* Keep samples that are short, or too long for a pause to explain. */
-	if (2 * rtt <= node->ctx.cfg.detect_ns || rtt <= gpe_rtt_rto(p) ||
-	    rtt > lag + gpe_rtt_rto(p) + node->ctx.cfg.heartbeat_ns) {
+	if (!unusual || !explained) {
 		p->rtt.pauses = 0;
 		return false;
 	}
-	if (node->ctx.now - rtt >= p->rtt.paused_ns) {
+
+	/* The probes that were in flight together count as one pause. */
+	if (ctx->now - rtt >= p->rtt.paused_ns) {
 		p->rtt.pauses++;
-		p->rtt.paused_ns = node->ctx.now;
+		p->rtt.paused_ns = ctx->now;
 	}
 	return p->rtt.pauses < GPE_PAUSES;
 }
@@ -58,6 +64,7 @@ void gpe_rtt_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent)
 	if (sent <= p->rtt.sampled_ns)
 		return;
 	p->rtt.sampled_ns = sent;
+
 	if (gpe_rtt_skewed_by_pause(node, p, rtt))
 		return;
 	gpe_rtt_update(p, rtt);
@@ -87,40 +94,55 @@ u64 gpe_path_rto(const struct gpe_node *node, u16 path)
 
 void gpe_rtt_publish(struct gpe_node *node, u32 rank)
 {
+	const struct gpe_path_rtt *rtt;
 	struct gpe_epoch_node *enode;
+	struct gpe_lease *lease;
 
 	if (rank >= node->ctx.ep.n)
 		return;
+
 	enode = &node->ctx.ep.nodes[rank];
 	enode->wait_ns = gpe_path_rto(node, enode->path);
 	enode->rtt_ns = 0;
 	if (enode->path >= GPE_PATHS_MAX)
 		return;
-	enode->rtt_ns = node->path[enode->path].rtt.smoothed_ns;
-	node->detect->lease.rtt_ns =
-		max(node->detect->lease.rtt_ns, enode->rtt_ns);
-	enode->min_rtt_ns = node->path[enode->path].rtt.min_ns;
+
+	rtt = &node->path[enode->path].rtt;
+	enode->rtt_ns = rtt->smoothed_ns;
+	enode->min_rtt_ns = rtt->min_ns;
+
+	lease = &node->detect->lease;
+	lease->rtt_ns = max(lease->rtt_ns, rtt->smoothed_ns);
 }
 
 const struct gpe_path *gpe_path_high_rtt(const struct gpe_node *node)
 {
+	const struct gpe_path *p, *slowest = NULL;
 	u64 detect = node->ctx.cfg.detect_ns;
-	/* Above a sixth, a lease outlasts the wait of a restarted grantor. */
-	u64 limit = min(detect, div_u64(max(detect, GPE_DETECT_NS), 6));
-	const struct gpe_path *p, *far = NULL;
+	u64 limit;
 
-	gpe_for_each_path(p, node)
-		if (p->up && p->view_rank < node->ctx.ep.n &&
-		    p->rtt.smoothed_ns > (far ? far->rtt.smoothed_ns : limit))
-			far = p;
-	return far;
+	/*
+	 * A lease lasts at least four round trips. If one takes over a sixth of
+	 * the detection time, the lease outlasts the wait of a restarted grantor.
+	 */
+	limit = min(detect, div_u64(max(detect, GPE_DETECT_NS), 6));
+
+	gpe_for_each_path(p, node) {
+		if (!p->up || p->view_rank >= node->ctx.ep.n)
+			continue;
+		if (p->rtt.smoothed_ns > limit) {
+			slowest = p;
+			limit = p->rtt.smoothed_ns;
+		}
+	}
+	return slowest;
 }
 
 void gpe_rtt_update_response_max(struct gpe_node *node)
 {
 	u64 own = 0, advertised = 0;
 	const struct gpe_path *p;
-	bool far;
+	bool high_rtt;
 
 	gpe_for_each_path(p, node) {
 		/* Skip silent nodes: nothing would correct a bad estimate. */
@@ -132,10 +154,12 @@ void gpe_rtt_update_response_max(struct gpe_node *node)
 	node->response_own_ns = own;
 	node->response_max_ns =
 		min_t(u64, max(own, advertised), GPE_RTT_MAX_NS);
-	far = !!gpe_path_high_rtt(node);
-	if (far != node->high_rtt)
+
+	/* Notify the host when the warning of a slow network begins or ends. */
+	high_rtt = gpe_path_high_rtt(node);
+	if (high_rtt != node->high_rtt)
 		node->act_node = true;
-	node->high_rtt = far;
+	node->high_rtt = high_rtt;
 }
 
 u64 gpe_response_time_max(const struct gpe_node *node)
@@ -166,40 +190,54 @@ void gpe_lag_record(struct gpe_node *node, u64 lag)
 
 u64 gpe_lag_max(const struct gpe_node *node)
 {
-	const struct gpe_lag *l = &node->lag;
-	u64 age = node->ctx.now - l->since_ns;
+	const struct gpe_lag *lag = &node->lag;
+	u64 age = node->ctx.now - lag->since_ns;
 
+	/* Only gpe_lag_record() starts a new period, so they may be outdated. */
 	if (age >= 2 * GPE_LAG_PERIOD_NS)
 		return 0;
-	return age < GPE_LAG_PERIOD_NS ? max(l->max_ns, l->prev_max_ns) :
-					 l->max_ns;
+	if (age >= GPE_LAG_PERIOD_NS)
+		return lag->max_ns;
+	return max(lag->max_ns, lag->prev_max_ns);
 }
 
-/* See the rule "Queued heartbeats" in kmod/docs/protocol.rst. */
+/*
+ * If a link suddenly becomes slow, a whole congestion window queues up in front
+ * of it, and heartbeats wait behind that data. Their absence must not cause
+ * suspicions; see "Queued heartbeats" in protocol.rst.
+ */
 void gpe_queue_check(struct gpe_node *node, const struct gpe_path *p)
 {
-	u64 half = div_u64(node->ctx.cfg.detect_ns, 2);
-	u64 last = max(p->hb.seq_ns, p->excused_ns);
-	struct gpe_lag *l = &node->lag;
+	u64 half_detect = div_u64(node->ctx.cfg.detect_ns, 2);
+	u64 last_hb = max(p->hb.seq_ns, p->unmonitored_ns);
+	struct gpe_lag *lag = &node->lag;
 
 	if (!p->up)
 		return;
-	if (node->ctx.now > last + half &&
-	    2 * p->heard_ns > 2 * last + 3 * node->ctx.cfg.heartbeat_ns)
-		l->own_queue_until =
-			max(l->own_queue_until, p->heard_ns + half);
+
+	/* Other packets have kept arriving, but no heartbeats or probes. */
+	if (node->ctx.now > last_hb + half_detect &&
+	    gpe_heartbeat_missed(node, last_hb, p->heard_ns))
+		lag->own_queue_until =
+			max(lag->own_queue_until, p->heard_ns + half_detect);
+
+	/* A queue that the peer sees may delay the sender's heartbeats to us. */
 	if (p->hb.flags & GPE_HBF_QUEUE)
-		l->queue_until = max(l->queue_until, p->hb.seq_ns + half);
-	l->queue_until = max(l->queue_until, l->own_queue_until);
+		lag->queue_until =
+			max(lag->queue_until, p->hb.seq_ns + half_detect);
+
+	lag->queue_until = max(lag->queue_until, lag->own_queue_until);
 }
 
 u64 gpe_suspect_timeout(const struct gpe_node *node, const struct gpe_path *p)
 {
 	u64 lag = gpe_lag_max(node) + p->hb.lag_ns + 4 * p->rtt.var_ns;
+	u64 detect = node->ctx.cfg.detect_ns;
 
-	/* A path that is down stays down. */
+	/* Queued heartbeats do not revive a path that is already down. */
 	if (p->up && node->ctx.now < node->lag.queue_until)
-		return GPE_SUSPECT_QUEUED * node->ctx.cfg.detect_ns;
-	return node->ctx.cfg.detect_ns +
-	       min(lag, GPE_SUSPECT_SLACK * node->ctx.cfg.detect_ns);
+		return GPE_SUSPECT_QUEUED * detect;
+
+	/* The extension has a limit, so that every crash is detected. */
+	return detect + min(lag, GPE_SUSPECT_SLACK * detect);
 }

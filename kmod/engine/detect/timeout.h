@@ -12,12 +12,12 @@ struct gpe_path;
 
 /* RTT estimator of a path (RFC 6298). */
 struct gpe_path_rtt {
-	u64 smoothed_ns;	/* SRTT; 0 before the first sample */
-	u64 var_ns;		/* RTTVAR */
+	u64 smoothed_ns; /* SRTT; 0 before the first sample */
+	u64 var_ns; /* RTTVAR */
 	u64 min_ns; /* recent minimum of the RTT */
 	u64 aged_ns; /* @sampled_ns at the last update of @min_ns */
-	u64 sampled_ns;		/* send time of the newest acknowledged probe */
-	u64 paused_ns;		/* when @pauses was last incremented */
+	u64 sampled_ns; /* send time of the newest acknowledged probe */
+	u64 paused_ns; /* when @pauses was last incremented */
 	u64 ping_sent_ns; /* send time of the probe of the last GPE_EV_PING */
 	u64 ping_ns; /* its round trip; 0: no reply yet */
 	u64 loss_sent_ns; /* send time of the last probe that samples loss */

@@ -52,15 +52,20 @@ static void gpe_proof_accept(struct gpe_node *node, struct gpe_path *p,
 		gpe_replay_reset(&p->mcast_window,
 				 max(p->mcast_window.top, p->window.top));
 		proof->prompted = false;
+
 		/* Do not leave the path down until the next periodic heartbeat. */
 		gpe_detect_queue(node, p, GPE_TX_PROBE);
 		gpe_detect_queue(node, p, GPE_TX_HB);
 	}
+
 	proof->key_id = pkt->key_id;
 	proof->slack_ns = 2 * (now - proof->nonce_ns);
 	proof->expires_ns = now + proof->slack_ns +
 			    GPE_PROOF_LIFETIME * node->ctx.cfg.detect_ns;
+
+	/* A nonce serves once, so that a copy of this response proves nothing. */
 	proof->nonce = 0;
+
 	p->proto.min = pkt->challenge.version_min;
 	p->proto.max = pkt->challenge.version_max;
 }
@@ -70,13 +75,16 @@ static void gpe_response_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	struct gpe_path *p = &node->path[pkt->path];
 	bool direct = pkt->challenge.addr_hash == p->mh.addr_hash;
 
+	/* It must be the response to this incarnation's outstanding challenge. */
 	if (pkt->dst_inc != node->ctx.inc ||
 	    pkt->challenge.nonce != p->proof.nonce ||
 	    !gpe_nonce_outstanding(node, &p->proof))
 		return;
+
 	/* A redirected response cannot displace the node that has this address. */
 	if (!direct && !pkt->hop && p->up && p->mh.confirmed)
 		return;
+
 	if (!gpe_path_identify(node, pkt))
 		return;
 	gpe_proof_accept(node, p, pkt);
@@ -88,13 +96,19 @@ void gpe_validate_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	const struct gpe_pkt_challenge *c = &pkt->challenge;
 	struct gpe_path *p = &node->path[pkt->path];
 
-	/* However old this statement is, only a rollback can make it true. */
+	/*
+	 * The peer has accepted a packet that this incarnation has not sent yet.
+	 * However old that statement is, only a rollback can make it true.
+	 */
 	if (c->inc == node->ctx.inc && c->highest > node->ctx.tx_number)
 		node->ctx.pending |= GPE_PENDING_ROLLBACK;
+
 	if (pkt->type == GPE_PK_RESPONSE) {
 		gpe_response_rx(node, pkt);
 		return;
 	}
+
+	/* Respond to every challenge, since neither side may have a proof yet. */
 	p->proof.reply_direct = !pkt->hop;
 	p->proof.reply_nonce = c->nonce;
 	p->proof.reply_inc = pkt->src_inc;
@@ -113,20 +127,28 @@ void gpe_challenge_prompt(struct gpe_node *node, struct gpe_path *p)
 
 void gpe_validate_tick(struct gpe_node *node)
 {
-	u64 soon = node->ctx.now + GPE_PROOF_RENEWAL * node->ctx.cfg.detect_ns;
+	u64 now = node->ctx.now;
+	u64 renewal = GPE_PROOF_RENEWAL * node->ctx.cfg.detect_ns;
 	struct gpe_path *p;
 
 	gpe_for_each_path(p, node) {
-		bool due = p->proof.expires_ns < soon + p->proof.slack_ns;
+		struct gpe_path_proof *proof = &p->proof;
+		u64 horizon = now + renewal + proof->slack_ns;
+		bool expiring = proof->expires_ns < horizon;
+		/* The deletion of its old key would revoke the proof. */
+		bool key_changed = proof->key_id != p->keys.key_id;
 
-		p->proof.prompted = false;
-		p->proof.mcast_floor = p->proof.tick_top;
-		p->proof.tick_top = p->window.top;
-		if (p->used && (!p->quiet || p->polled) &&
-		    (due || p->proof.key_id != p->keys.key_id))
-			gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
-		else if (due && p->up && node->ctx.now < p->proof.expires_ns)
-			p->proof.expires_ns = soon + p->proof.slack_ns;
+		proof->prompted = false;
+		proof->mcast_floor = proof->tick_top;
+		proof->tick_top = p->window.top;
+
+		if (p->used && gpe_path_monitored(p)) {
+			if (expiring || key_changed)
+				gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
+		} else if (expiring && p->up && now < proof->expires_ns) {
+			/* A proof does not run out while nobody renews it. */
+			proof->expires_ns = horizon;
+		}
 	}
 }
 
@@ -151,35 +173,53 @@ void gpe_validate_revoke(struct gpe_node *node, u32 id)
 	}
 }
 
+/*
+ * Return the highest packet number that this node has accepted from the
+ * incarnation at @to. A node that has not got that far was rolled back.
+ */
+static u64 gpe_highest_accepted(const struct gpe_node *node,
+				const struct gpe_path *to)
+{
+	const struct gpe_path *p;
+	u64 highest = 0;
+
+	/* Its clone has displaced this incarnation, which stays suspected. */
+	if (to->view_rank < node->ctx.ep.n &&
+	    gpe_set_has(node->detect->restarted, to->view_rank))
+		return U64_MAX;
+
+	/* All paths count, because a clone may have another address. */
+	gpe_for_each_path_to(p, node, to->id, to->inc) {
+		/* After GOODBYE, only a copy of that incarnation can read this. */
+		if (p->departed)
+			return U64_MAX;
+		highest = max3(highest, p->mcast_window.top, p->window.top);
+	}
+	return highest;
+}
+
+/* Fill in the part of @c that CHALLENGE and RESPONSE share, and send it. */
 static bool gpe_validate_send(struct gpe_node *node, const struct gpe_path *to,
 			      enum gpe_pkt_type type, u64 dst_inc,
 			      struct gpe_pkt_challenge *c)
 {
-	u8 *body = gpe_control_begin(&node->ctx,
-				     gpe_dest_path(&node->ctx, to - node->path),
-				     type, dst_inc, GPE_VERSION_FIRST);
-	const struct gpe_path *p;
+	struct gpe_ctx *ctx = &node->ctx;
+	u8 *body;
 
+	body = gpe_control_begin(ctx, gpe_dest_path(ctx, to - node->path), type,
+				 dst_inc, GPE_VERSION_FIRST);
 	if (!body)
 		return false;
+
 	/* A relayed response would count for the challenger's selected path. */
-	node->ctx.out->act[node->ctx.out->n - 1].send.no_detour =
-		type == GPE_PK_RESPONSE && to->proof.reply_direct;
+	if (type == GPE_PK_RESPONSE && to->proof.reply_direct)
+		gpe_send_current(ctx)->no_detour = true;
+
 	c->inc = to->inc;
-	/* Its clone has displaced this incarnation, which stays suspected. */
-	if (to->view_rank < node->ctx.ep.n &&
-	    gpe_set_has(node->detect->restarted, to->view_rank))
-		c->highest = U64_MAX;
-	/*
-	 * All paths count, because a clone may have another address. GOODBYE uses
-	 * up all numbers: only a copy of that incarnation can still read this.
-	 */
-	gpe_for_each_path_to(p, node, to->id, to->inc)
-		c->highest = max3(c->highest, p->mcast_window.top,
-				  p->departed ? U64_MAX : p->window.top);
-	c->version_min = node->ctx.cfg.proto.min;
-	c->version_max = node->ctx.cfg.proto.max;
-	gpe_control_end(&node->ctx, body, gpe_control_challenge(body, c));
+	c->highest = gpe_highest_accepted(node, to);
+	c->version_min = ctx->cfg.proto.min;
+	c->version_max = ctx->cfg.proto.max;
+	gpe_control_end(ctx, body, gpe_control_challenge(body, c));
 	return true;
 }
 

@@ -6,21 +6,43 @@
 #include "base/node.h"
 #include "wire/packet.h"
 
+/**
+ * struct gpe_watch - the extent to which this node monitors the others
+ * @large: the epoch has more nodes than a node has neighbors
+ * @turn: the rank that was last polled in turn
+ * @tick_ns: when that was
+ * @since_ns: start of the last alert, in which all nodes monitor each other
+ * @until_ns: its end; U64_MAX unless @large
+ * @propagate_ns: until then, our heartbeats raise the alert at other nodes
+ * @late: ranks that other nodes have reported as late during the alert
+ */
 struct gpe_watch {
-	bool large; /* the epoch has more nodes than a node has neighbors */
-	u32 turn; /* the rank that was last polled in turn */
-	u64 tick_ns; /* when that was */
-	u64 since_ns, until_ns; /* the last alert; endless unless @large */
-	u64 tell_ns; /* until then, heartbeats raise the alert at other nodes */
-	struct gpe_set late; /* ranks that were reported as late in the alert */
+	bool large;
+	u32 turn;
+	u64 tick_ns;
+	u64 since_ns, until_ns;
+	u64 propagate_ns;
+	struct gpe_set late;
 };
 
-/* Begin or prolong the alert. With @tell, the next heartbeats spread it. */
-void gpe_watch_alert(struct gpe_node *node, bool tell);
-/* Excuse the silence of unmonitored paths. Return true if an alert has a reason. */
+static inline bool gpe_watch_is_alert(const struct gpe_watch *watch, u64 now)
+{
+	return now < watch->until_ns;
+}
+
+void gpe_watch_new_epoch(struct gpe_node *node);
+/* Begin or prolong the alert, and have the next heartbeats propagate it. */
+void gpe_watch_alert(struct gpe_node *node);
+/* Join the alert that the heartbeat @pkt raises, if any. */
+void gpe_watch_rx(struct gpe_node *node, const struct gpe_pkt *pkt);
+/*
+ * Update gpe_path.unmonitored_ns, so that silence counts only on monitored
+ * paths. Return true if there is a reason for an alert.
+ */
 bool gpe_watch_check(struct gpe_node *node);
-/* Set gpe_path.quiet, .polled and .rests for this heartbeat interval. */
+/* Decide which paths get heartbeats and probes in this heartbeat interval. */
 void gpe_watch_tick(struct gpe_node *node);
+/* Write the alert and proxy flags, and the late nodes, into the heartbeat @hb. */
 void gpe_watch_fill(const struct gpe_node *node, struct gpe_pkt_hb *hb);
 
 #endif /* GPE_DETECT_WATCH_H */

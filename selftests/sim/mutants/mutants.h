@@ -609,7 +609,7 @@
 	  "a node has a lease without the grants of a quorum")                 \
 	X(LEASE_IGNORES_RTT, "Lease", "V11",                                   \
 	  "the lease is shorter than a round trip")                            \
-	X(NEVER_CALM, "Neighbors", "monitoring",                               \
+	X(MONITORS_ALL, "Neighbors", "monitoring",                             \
 	  "all nodes get heartbeats in a large epoch")                         \
 	X(NO_POLLING, "Polling", "monitoring",                                 \
 	  "nodes are not polled in turn")                                      \
@@ -617,7 +617,7 @@
 	  "a stalled stream waits for the turn of its node")                   \
 	X(ALERT_IGNORED, "Alert", "monitoring",                                \
 	  "only its own reasons make a node alert")                            \
-	X(LATE_EXCUSED, "Late nodes", "monitoring",                            \
+	X(LATE_IGNORED, "Late nodes", "monitoring",                            \
 	  "all silence counts from the alert")                                 \
 	X(SHORT_PROMISE_WAIT, "Promise wait", "V11",                           \
 	  "a large epoch has the short wait for promises")                     \
@@ -628,7 +628,7 @@
 	X(PROXY_UNCOVERED, "Covered requests", "V15",                          \
 	  "a node that was late gets a lease by proxy at once")                \
 	X(RENEWAL_ONLY_BY_PROXY, "Renewal by proxy", "monitoring",             \
-	  "a calm node asks only the coordinator")                             \
+	  "a node asks only the coordinator")                                  \
 	X(NO_URGENT_RENEWAL, "Renewal", "disruption",                          \
 	  "only periodic heartbeats renew the lease")                          \
 	X(SUSPENSION_UNREPORTED, "Suspension", "V15",                          \

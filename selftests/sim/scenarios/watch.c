@@ -19,7 +19,7 @@ static const struct gpe_node *engine(u32 i)
 	return S.node[i].host.engine;
 }
 
-static u32 calm_nodes(void)
+static u32 nodes_not_alert(void)
 {
 	u32 i, mask = 0;
 
@@ -30,34 +30,34 @@ static u32 calm_nodes(void)
 	return mask;
 }
 
-/* Wait up to @ms until the calm nodes are those in @mask. */
-static void expect_calm(u32 mask, u32 ms, const char *what)
+/* Wait up to @ms until exactly the nodes in @mask are not alert. */
+static void expect_not_alert(u32 mask, u32 ms, const char *what)
 {
 	u64 end = S.now + ms * SIM_MS;
 
-	while (!S.failed && calm_nodes() != mask && S.now < end)
+	while (!S.failed && nodes_not_alert() != mask && S.now < end)
 		run_ms(5);
-	if (!S.failed && calm_nodes() != mask)
+	if (!S.failed && nodes_not_alert() != mask)
 		fail("monitoring", what);
 }
 
-static void form_calm(void)
+static void form_and_settle(void)
 {
 	gpe_shim_neighbors = NEIGHBORS;
 	gpe_shim_fanout = GPE_FANOUT_DEFAULT;
 	gpe_shim_sets_max = GPE_SETS_DEFAULT;
 	form_quiet_cluster();
 	join_group(all(), 0, false);
-	expect_calm(all(), 4 * DETECT_MS, "the alert should end");
+	expect_not_alert(all(), 4 * DETECT_MS, "the alert should end");
 	run_ms(between(DETECT_MS, 2 * DETECT_MS));
 	S.suspended = 0;
 }
 
-static void heal_and_calm(void)
+static void heal_and_settle(void)
 {
 	memset(S.cut, 0, sizeof(S.cut));
 	expect_view(all(), BOUND_MS + 5 * DETECT_MS, "all should share a view");
-	expect_calm(all(), 4 * DETECT_MS, "the alert should end again");
+	expect_not_alert(all(), 4 * DETECT_MS, "the alert should end again");
 }
 
 static void expect_undisturbed(u32 mask)
@@ -73,7 +73,7 @@ static void watch_idle(void)
 	u64 sent[SIM_NODES], most = TICKS * (NEIGHBORS + 1 + 6 + 2);
 	u32 i, first;
 
-	form_calm();
+	form_and_settle();
 	first = at_rank(0, 0);
 	for (i = 0; i < S.n_nodes; i++)
 		sent[i] = counter_sum(bit(i), GPE_CNT_TX_PACKETS);
@@ -84,7 +84,7 @@ static void watch_idle(void)
 		if (sent[i] > most + (i == first ? TICKS * S.n_nodes : 0))
 			fail("monitoring", "an idle node should send little");
 	}
-	expect_calm(all(), 0, "no alert should begin");
+	expect_not_alert(all(), 0, "no alert should begin");
 	expect_undisturbed(all());
 }
 
@@ -120,12 +120,12 @@ static void watch_crash(void)
 {
 	u32 lost;
 
-	form_calm();
+	form_and_settle();
 	lost = bit(at_rank(sim_chance(250) ? 0 : sim_rand(S.n_nodes), 0));
 	crash(lost);
 	expect_prompt_view(lost);
 	start(lost);
-	heal_and_calm();
+	heal_and_settle();
 }
 
 /* Rank 1 has no neighbor on the other side, and its proxy is cut off with it. */
@@ -133,11 +133,11 @@ static void watch_split(void)
 {
 	u32 lost;
 
-	form_calm();
+	form_and_settle();
 	lost = bit(at_rank(0, 0)) | bit(at_rank(1, 0)) | bit(at_rank(2, 0));
 	split(lost, true);
 	expect_prompt_view(lost);
-	heal_and_calm();
+	heal_and_settle();
 }
 
 /* Break a link between two nodes that have just polled each other. */
@@ -145,7 +145,7 @@ static void break_far_link(bool with_data)
 {
 	u32 far = 1 + S.n_nodes / 2, a, b;
 
-	form_calm();
+	form_and_settle();
 	a = at_rank(1, 0);
 	b = at_rank(far, 0);
 	while (!S.failed &&
@@ -155,12 +155,12 @@ static void break_far_link(bool with_data)
 	cut(bit(b), bit(a), sim_chance(500));
 	if (with_data)
 		sim_multicast(sock_of(a, 0), GPE_FIFO, 64);
-	expect_calm(0,
-		    DETECT_MS / 2 +
-			    HEARTBEAT_MS * (with_data ? 6 : S.n_nodes + 3),
-		    "all nodes should be alert");
+	expect_not_alert(0,
+			 DETECT_MS / 2 +
+				 HEARTBEAT_MS * (with_data ? 6 : S.n_nodes + 3),
+			 "all nodes should be alert");
 	run_ms(2 * DETECT_MS);
-	heal_and_calm();
+	heal_and_settle();
 }
 
 static void watch_idle_link(void)
@@ -177,14 +177,14 @@ static void watch_late_promise(void)
 {
 	u32 leaver;
 
-	form_calm();
+	form_and_settle();
 	leaver = at_rank(2, 0);
 	pause_nodes(bit(at_rank(5, 0)), DETECT_MS / 3);
 	sim_node_bearer(&S.node[leaver], false);
 	expect_view(all() & ~bit(leaver), DETECT_MS / 2,
 		    "the late node should stay");
 	sim_node_bearer(&S.node[leaver], true);
-	heal_and_calm();
+	heal_and_settle();
 }
 
 /* The coordinator hears a node again, for which it has not collected grants. */
@@ -192,7 +192,7 @@ static void watch_uncovered(void)
 {
 	u32 first, node;
 
-	form_calm();
+	form_and_settle();
 	first = bit(at_rank(0, 0));
 	node = bit(at_rank(4, 0));
 	split(node, true);
@@ -200,7 +200,7 @@ static void watch_uncovered(void)
 	cut(node, first, false);
 	cut(first, node, false);
 	run_ms(HEARTBEAT_MS);
-	heal_and_calm();
+	heal_and_settle();
 }
 
 const struct sim_scenario sim_scenarios_watch[] = {
