@@ -1,12 +1,21 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What requests, watches and breaks of locks share. toolkit.rst has the rules L1 to L8. */
+/*
+ * What requests, watches and breaks of locks share.
+ *
+ * The queue of a lock is the view of the group "lock:NAME". A request joins the
+ * group, a release leaves it, and no message is ever sent. The label of each
+ * member says what it requests. "Locks" in toolkit.rst has the rules L1 to L8.
+ */
 #ifndef KIT_LOCK_H
 #define KIT_LOCK_H
 
 #include <gsock/lock.h>
 #include "lock/observer.h"
 
+/* The label of a member that is in the view, but not in the queue. */
 #define LOCK_WATCH_LABEL "watch"
+/* A fencing token is a view id in hexadecimal. */
+#define LOCK_TOKEN_LEN 32
 
 /**
  * struct lock_slot - a place in the queue of one lock
@@ -18,7 +27,7 @@
  * @head: the first request in the last view; @head.count is 0 before the first view
  * @turn: no earlier request of that view conflicts with this one
  * @suspended: the member is suspended, so that view may be obsolete
- * @token: id of that view
+ * @token: the fencing token, which is the id of that view
  */
 struct lock_slot {
 	struct gsock_lock *lock;
@@ -29,7 +38,7 @@ struct lock_slot {
 	struct gsock_lock_entry head;
 	bool turn;
 	bool suspended;
-	char token[33];
+	char token[LOCK_TOKEN_LEN + 1];
 };
 
 /**
@@ -81,14 +90,21 @@ struct gsock_lock *lock_new(struct gsock_loop *loop, unsigned int n,
 int lock_open(struct lock_slot *slot, const struct kit_sock_ops *ops);
 /* Leave all queues. */
 void lock_close(struct gsock_lock *lock);
-/* Enter @state and tell the caller. An error takes its text from gsock_loop_error(). */
+/* Return whether @state is an error. A request never leaves such a state. */
+bool lock_state_is_error(int state);
+/*
+ * Enter @state and run the caller's callback, which may free @lock. An error takes its
+ * text from gsock_loop_error().
+ */
 void lock_report(struct gsock_lock *lock, int state);
 /*
  * Return whether all requests among the first @n members of a view hold the lock. Set
- * @slot->head. With @keep, append the requests to the queue, which must have room.
+ * @slot->head. With @record, append the requests to the queue, which must have room.
  */
 bool lock_scan(struct lock_slot *slot, const struct group_member *members,
-	       unsigned int n, bool keep);
+	       unsigned int n, bool record);
+/* Return whether any socket of a request has an event that was not read yet. */
+bool lock_has_unread_events(const struct gsock_lock *lock);
 /* Return the slot for spec @index of a request that was granted, or NULL. */
 const struct lock_slot *lock_granted(const struct gsock_lock *lock,
 				     unsigned int index);

@@ -3,22 +3,27 @@
 #include <errno.h>
 #include "lock/observer.h"
 
+/* The pause between two probes of a group that does not exist. */
 #define PROBE_INTERVAL_MS 250
+/* After this time without a result, the user learns that the cluster is slow. */
 #define PROBE_OVERDUE_MS 2000
 
-/* After any other error, the join succeeds or describes the cause. */
 static void probe_closed(void *arg, int err)
 {
 	struct observer *o = arg;
-	bool known = o->absent;
+	bool absent = err == -ECONNREFUSED || err == -ECONNRESET;
+	bool already_reported = o->absent;
 
 	observer_stop(o);
-	if (err != -ECONNREFUSED && err != -ECONNRESET) {
+
+	/* After any other error, the join succeeds or describes the cause. */
+	if (!absent) {
 		o->join(o->arg);
 		return;
 	}
+
 	observer_start(o, true);
-	if (!known)
+	if (!already_reported)
 		o->report(o->arg, 0);
 }
 
@@ -27,7 +32,7 @@ static void probe_connected(void *arg)
 	probe_closed(arg, 0);
 }
 
-static void probe(struct kit_timer *timer)
+static void probe_timer(struct kit_timer *timer)
 {
 	static const struct kit_sock_ops ops = { .connected = probe_connected,
 						 .closed = probe_closed };
@@ -35,11 +40,14 @@ static void probe(struct kit_timer *timer)
 	struct kit_sock_config config = { .group = o->group, .client = true };
 	int err;
 
+	/* The last probe is overdue. It stays open, and may still succeed. */
 	if (o->probe) {
 		o->absent = false;
 		o->report(o->arg, -EINPROGRESS);
 		return;
 	}
+
+	/* Unlike a join, a client's connection does not create the group. */
 	kit_timer_start(o->loop, timer, PROBE_OVERDUE_MS);
 	err = kit_open(o->loop, &config, &ops, o, &o->probe);
 	if (err)
@@ -49,7 +57,7 @@ static void probe(struct kit_timer *timer)
 void observer_start(struct observer *o, bool absent)
 {
 	o->absent = absent;
-	o->timer.fn = probe;
+	o->timer.fn = probe_timer;
 	kit_timer_start(o->loop, &o->timer, absent ? PROBE_INTERVAL_MS : 0);
 }
 

@@ -17,7 +17,7 @@
  * @arg: the argument of the callbacks
  * @probe: a client that finds out whether the group exists, or NULL
  * @timer: opens @probe, or notices that it is overdue
- * @absent: the last report was 0
+ * @absent: the user knows that the group does not exist
  */
 struct observer {
 	struct gsock_loop *loop;

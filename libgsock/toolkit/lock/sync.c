@@ -5,29 +5,38 @@
 #include "lock/lock.h"
 #include "port/loop.h"
 
+/* How long gsock_lock_release() waits for the cluster, for all locks together. */
 #define RELEASE_MS 1000
 
-/* A holder must also have read any event that ends its lock. */
-static bool settled(void *arg)
+static bool state_is_settled(void *arg)
 {
 	struct gsock_lock *lock = arg;
-	unsigned int i;
+	bool held = lock->granted && !lock->state;
 
-	for (i = 0; i < lock->n && lock->granted && !lock->state; i++)
-		if (kit_pending(lock->slots[i].sock))
-			return false;
+	/* An unread event may end the lock. */
+	if (held && lock_has_unread_events(lock))
+		return false;
 	return lock->state != -EINPROGRESS;
 }
 
 int gsock_lock_wait(struct gsock_lock *lock, int timeout_ms)
 {
-	int err = 0;
+	int err;
 
-	if (!lock->granted)
-		err = kit_wait(lock->loop, settled, lock, timeout_ms);
-	if (!err && lock->granted)
-		err = kit_wait(lock->loop, settled, lock, -1);
-	return err ?: gsock_lock_state(lock);
+	if (!lock->granted) {
+		err = kit_wait(lock->loop, state_is_settled, lock, timeout_ms);
+		if (err)
+			return err;
+	}
+
+	/* A holder reads all its events, which are there already, in any case. */
+	if (lock->granted) {
+		err = kit_wait(lock->loop, state_is_settled, lock, -1);
+		if (err)
+			return err;
+	}
+
+	return gsock_lock_state(lock);
 }
 
 int gsock_lock_fd(const struct gsock_lock *lock, unsigned int i)
@@ -37,18 +46,30 @@ int gsock_lock_fd(const struct gsock_lock *lock, unsigned int i)
 	return slot ? kit_sock_fd(slot->sock) : -EBADF;
 }
 
-void gsock_lock_release(struct gsock_lock *lock)
+/* Leave the groups of a request that was granted, and wait for the cluster. */
+static void leave_groups(struct gsock_lock *lock)
 {
-	uint64_t now, end = lock ? kit_now(lock->loop) + RELEASE_MS : 0;
-	unsigned int i, n = lock && lock->granted ? lock->n : 0;
+	uint64_t now, deadline = kit_now(lock->loop) + RELEASE_MS;
+	unsigned int i;
 
-	for (i = 0; i < n; i++)
+	for (i = 0; i < lock->n; i++)
 		gsock_leave(gsock_lock_fd(lock, i));
-	/* Wait for POLLHUP, which a suspended member would not get. */
-	for (i = 0; i < n && !lock->state; i++) {
+
+	/* A holder that has lost its locks may be suspended, and get no POLLHUP. */
+	if (lock->state)
+		return;
+
+	/* POLLHUP reports that the leave is complete. */
+	for (i = 0; i < lock->n; i++) {
 		now = kit_now(lock->loop);
 		gsock_poll(gsock_lock_fd(lock, i), 0,
-			   now < end ? end - now : 0);
+			   now < deadline ? deadline - now : 0);
 	}
+}
+
+void gsock_lock_release(struct gsock_lock *lock)
+{
+	if (lock && lock->granted)
+		leave_groups(lock);
 	gsock_lock_free(lock);
 }

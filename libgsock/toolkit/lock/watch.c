@@ -1,34 +1,43 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Watching the queue of a lock, and breaking the lock. */
+/*
+ * Watching the queue of a lock, and breaking the lock. Both join the group with
+ * LOCK_WATCH_LABEL, so that they receive its views without being in the queue.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include "lock/lock.h"
 
+/* An eviction can be lost, so a break repeats it until its victims have left. */
 #define EVICT_RETRY_MS 50
 
-/* Return 1 if the requests in the view differ from the last ones, else 0 or -ENOMEM. */
+/*
+ * Replace the queue by the requests among the first @n of @members. Return 1 if it
+ * has changed or is the first, 0 if not, or -ENOMEM.
+ */
 static int read_queue(struct lock_slot *slot,
 		      const struct group_member *members, unsigned int n)
 {
 	struct gsock_lock *lock = slot->lock;
 	struct gsock_lock_entry *old = lock->queue;
-	unsigned int before = lock->queued;
-	int ret;
+	unsigned int old_len = lock->queued;
+	bool changed;
 
+	/* With the spare entry, NULL means a failure even if @n is 0. */
 	free(lock->addrs);
 	lock->queued = 0;
 	lock->queue = calloc(n + 1, sizeof(*lock->queue));
 	lock->addrs = calloc(n + 1, sizeof(*lock->addrs));
-	if (lock->queue && lock->addrs) {
-		lock_scan(slot, members, n, true);
-		ret = !old || lock->queued != before ||
-		      memcmp(old, lock->queue, before * sizeof(*old));
-	} else {
-		ret = kit_fail(lock->loop, -ENOMEM, "out of memory");
+	if (!lock->queue || !lock->addrs) {
+		free(old);
+		return kit_fail(lock->loop, -ENOMEM, "out of memory");
 	}
+
+	lock_scan(slot, members, n, true);
+	changed = !old || lock->queued != old_len ||
+		  memcmp(old, lock->queue, old_len * sizeof(*old));
 	free(old);
-	return ret;
+	return changed ? 1 : 0;
 }
 
 static void watch_report(void *arg, int state)
@@ -43,27 +52,38 @@ static void watch_view(void *arg, const struct group_event *ev,
 {
 	struct lock_slot *slot = arg;
 	struct gsock_lock *lock = slot->lock;
-	int ret = read_queue(slot, members, ev->members);
+	int changed = read_queue(slot, members, ev->members);
 
-	/* L8 */
+	/*
+	 * Leave a group without requests, and wait outside for the next one.
+	 * Otherwise the watcher would keep the group alive under its present
+	 * owner, and so keep the requests of other users out (L8).
+	 */
 	if (!lock->queued) {
 		lock_close(lock);
 		observer_start(&lock->observer, true);
 	}
-	if (ret || lock->state)
-		lock_report(lock, ret < 0 ? ret : 0);
+
+	if (changed < 0)
+		lock_report(lock, changed);
+	else if (changed || lock->state)
+		lock_report(lock, 0);
 }
 
-/* A view follows every other kind of resumption. */
 static void watch_event(void *arg, const struct group_event *ev,
 			const uint8_t *hint)
 {
 	struct lock_slot *slot = arg;
+	struct gsock_lock *lock = slot->lock;
 
-	if (ev->type == GROUP_EV_SUSPENDED)
-		lock_report(slot->lock, -EINPROGRESS);
-	else if (ev->resumed == GROUP_RESUMED_SAME && slot->lock->queued)
-		lock_report(slot->lock, 0);
+	if (ev->type == GROUP_EV_SUSPENDED) {
+		lock_report(lock, -EINPROGRESS);
+		return;
+	}
+
+	/* After any other kind of resumption, a view follows and is reported. */
+	if (ev->resumed == GROUP_RESUMED_SAME && lock->queued)
+		lock_report(lock, 0);
 }
 
 static void watch_join(void *slot)
@@ -77,95 +97,161 @@ static void watch_join(void *slot)
 		watch_report(slot, err);
 }
 
-/* Evict the victims, again if need be. Once they have left, end the break. */
+/* Evict the victims that are still in the view. If there is none, end the break. */
 static void break_timer(struct kit_timer *timer)
 {
 	struct gsock_lock *lock = container_of(timer, struct gsock_lock, guard);
+	struct lock_slot *slot = &lock->slots[0];
 	unsigned int i;
-	int err = 0;
+	int err;
 
-	for (i = 0; i < lock->victims && err != -EAGAIN && err != -EPERM; i++)
-		err = kit_evict(lock->slots->sock, lock->addrs[i]);
-	if (err == -EPERM) {
-		kit_fail(lock->loop, err,
-			 "cannot break %s: run as its owner, or as root",
-			 lock->slots->group);
-		lock_report(lock, err);
-	} else if (lock->victims) {
-		kit_timer_start(lock->loop, timer, EVICT_RETRY_MS);
-	} else {
+	if (!lock->victims) {
 		lock_close(lock);
 		lock_report(lock, 0);
+		return;
+	}
+
+	for (i = 0; i < lock->victims; i++) {
+		err = kit_evict(slot->sock, lock->addrs[i]);
+		if (err == -EPERM) {
+			kit_fail(
+				lock->loop, err,
+				"cannot break %s: run as its owner, or as root",
+				slot->group);
+			lock_report(lock, err);
+			return;
+		}
+		/* The cluster is slow, so leave the others for the next attempt. */
+		if (err == -EAGAIN)
+			break;
+	}
+
+	kit_timer_start(lock->loop, timer, EVICT_RETRY_MS);
+}
+
+/* Make the holders among the first @n of @members the victims. 0 or -ENOMEM. */
+static int choose_victims(struct lock_slot *slot,
+			  const struct group_member *members, unsigned int n)
+{
+	struct gsock_lock *lock = slot->lock;
+
+	if (read_queue(slot, members, n) < 0)
+		return -ENOMEM;
+
+	/* Drop the waiters, which follow the holders. */
+	while (lock->queued && !lock->queue[lock->queued - 1].holds)
+		lock->queued--;
+	lock->victims = lock->queued;
+	return 0;
+}
+
+static void forget_victim(struct gsock_lock *lock, struct kit_addr addr)
+{
+	unsigned int i;
+
+	for (i = 0; i < lock->victims; i++) {
+		if (kit_addr_equal(lock->addrs[i], addr)) {
+			lock->addrs[i] = lock->addrs[--lock->victims];
+			return;
+		}
 	}
 }
 
-/* The victims are the holders in the first view. */
 static void break_view(void *arg, const struct group_event *ev,
 		       const struct group_member *members)
 {
 	const struct group_member *left = members + ev->members;
 	struct lock_slot *slot = arg;
 	struct gsock_lock *lock = slot->lock;
-	unsigned int i, j;
+	bool first_view = !lock->queue;
+	unsigned int i;
+	int err;
 
-	if (!lock->queue) {
-		if (read_queue(slot, members, ev->rank) < 0) {
-			lock_report(lock, -ENOMEM);
+	/* A break evicts the holders of its first view, not their successors. */
+	if (first_view) {
+		err = choose_victims(slot, members, ev->rank);
+		if (err) {
+			lock_report(lock, err);
 			return;
 		}
-		while (lock->queued && !lock->queue[lock->queued - 1].holds)
-			lock->queued--;
-		lock->victims = lock->queued;
 		kit_timer_start(lock->loop, &lock->guard, 0);
 	}
+
 	for (i = 0; i < ev->left; i++)
-		for (j = lock->victims; j--;)
-			if (kit_addr_equal(kit_addr_of(&left[i]),
-					   lock->addrs[j]))
-				lock->addrs[j] = lock->addrs[--lock->victims];
+		forget_victim(lock, kit_addr_of(&left[i]));
 }
 
-/* Start a watch, or with @ops a break. */
-static int start(struct gsock_loop *loop, const char *name,
-		 const struct kit_sock_ops *ops, void (*changed)(void *arg),
-		 void *arg, struct gsock_lock **out)
+/* Allocate a watch or a break of the lock @name. It has not joined yet. */
+static int watcher_new(struct gsock_loop *loop, const char *name,
+		       void (*changed)(void *arg), void *arg,
+		       struct gsock_lock **out)
 {
 	struct gsock_lock *lock = lock_new(loop, 1, changed, arg);
+	struct lock_slot *slot;
 	int err;
 
 	if (!lock)
 		return kit_fail(loop, -ENOMEM, "out of memory");
-	lock->guard.fn = break_timer;
-	lock->observer = (struct observer){ loop, watch_join, watch_report,
-					    lock->slots->group, lock->slots };
-	strcpy(lock->slots->label, LOCK_WATCH_LABEL);
-	err = kit_group_name(loop, "lock", name, lock->slots->group);
-	if (!err && ops)
-		err = lock_open(lock->slots, ops);
-	else if (!err)
-		observer_start(&lock->observer, false);
-	if (err)
+
+	slot = &lock->slots[0];
+	strcpy(slot->label, LOCK_WATCH_LABEL);
+	err = kit_group_name(loop, "lock", name, slot->group);
+	if (err) {
 		gsock_lock_free(lock);
-	else
-		*out = lock;
-	return err;
+		return err;
+	}
+
+	*out = lock;
+	return 0;
 }
 
 int gsock_lock_watch(struct gsock_loop *loop, const char *name,
 		     void (*changed)(void *arg), void *arg,
-		     struct gsock_lock **lock)
+		     struct gsock_lock **out)
 {
-	return start(loop, name, NULL, changed, arg, lock);
+	struct gsock_lock *lock = NULL;
+	int err;
+
+	err = watcher_new(loop, name, changed, arg, &lock);
+	if (err)
+		return err;
+
+	/* A watch joins only once the group exists, so that it never owns it (L8). */
+	lock->observer = (struct observer){
+		.loop = loop,
+		.join = watch_join,
+		.report = watch_report,
+		.group = lock->slots[0].group,
+		.arg = &lock->slots[0],
+	};
+	observer_start(&lock->observer, false);
+
+	*out = lock;
+	return 0;
 }
 
 int gsock_lock_break(struct gsock_loop *loop, const char *name,
 		     void (*changed)(void *arg), void *arg,
-		     struct gsock_lock **lock)
+		     struct gsock_lock **out)
 {
 	static const struct kit_sock_ops ops = { .view = break_view,
 						 .closed = watch_report };
+	struct gsock_lock *lock = NULL;
+	int err;
 
-	return start(loop, name, &ops, changed, arg, lock);
+	err = watcher_new(loop, name, changed, arg, &lock);
+	if (err)
+		return err;
+
+	lock->guard.fn = break_timer;
+	err = lock_open(&lock->slots[0], &ops);
+	if (err) {
+		gsock_lock_free(lock);
+		return err;
+	}
+
+	*out = lock;
+	return 0;
 }
 
 unsigned int gsock_lock_queue(const struct gsock_lock *lock,
