@@ -4,29 +4,34 @@
  * durable index, the senior replica, the replacement of disks, the compaction of the log,
  * and the eviction of a replica that hangs. Calls do not wait for any of this.
  */
+#include <sys/param.h>
 #include "replica/replica.h"
 
 /* The delay of an ACK while nobody polls. */
-#define LAZY_MS 50
+#define ACK_DELAY_MS 50
 /*
  * The least time between two ACKs for polls. Without it, a write would cost one more
  * safe multicast for each replica, and these would fill the kernel's send window long
  * before the failure of a client's node is detected.
  */
-#define EAGER_MS 20
+#define FAST_ACK_MS 20
 /* The log is compacted when it exceeds this size, however few entries it has. */
 #define LOG_BYTES_MAX (256 << 20)
 /* Entries that one compaction deletes, at most; this bounds the pause. */
 #define COMPACT_MAX 2048
+/* A compaction deletes at least this fraction of the entries, so that it is rare. */
+#define COMPACT_DIVISOR 8
 
 bool rsm_senior(const struct rsm *r)
 {
 	const struct peer *p;
 
-	for_each_peer(p, r)
+	/* The senior replica is the oldest voter whose heartbeats arrive. */
+	for_each_peer(p, r) {
 		if (peer_live(p) &&
 		    roster_lists(&r->disk.roster, p->name, p->disk_id))
-			return p == &r->peers[r->rank] && rsm_serving(r);
+			return p == rsm_self(r) && rsm_serving(r);
+	}
 	return false;
 }
 
@@ -34,8 +39,10 @@ void ack_serve(struct rsm *r)
 {
 	struct peer *p;
 
+	/* The ACKs of earlier terms do not count in this one (R9). */
 	for_each_peer(p, r)
 		p->serving = false;
+
 	r->phase = SERVING;
 	r->must_ack = true;
 	r->ack_pending = false;
@@ -44,6 +51,7 @@ void ack_serve(struct rsm *r)
 
 static int send_ack(struct rsm *r)
 {
+	bool polled = r->poll_ticks > 0;
 	struct wbuf b = {};
 
 	put_num(&b, STORE_ACK, 1);
@@ -51,37 +59,50 @@ static int send_ack(struct rsm *r)
 	put_num(&b, r->disk.term, 8);
 	put_num(&b, r->disk.index, 8);
 	put_num(&b, r->disk.durable, 8);
-	put_num(&b, !!r->polled, 1);
+	put_num(&b, polled, 1);
+
 	r->acked = r->disk.index;
 	r->must_ack = false;
 	r->ack_pending = true;
-	if (r->eager)
-		kit_timer_start(r->loop, &r->lazy, EAGER_MS);
+	if (r->fast_ack_ticks)
+		kit_timer_start(r->loop, &r->ack_delay, FAST_ACK_MS);
+
 	return rsm_multicast(r, &b);
 }
 
 int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 {
 	uint64_t disk_id = get_num(&msg, 8);
-	uint64_t term = get_num(&msg, 8), index = get_num(&msg, 8);
+	uint64_t term = get_num(&msg, 8);
+	uint64_t index = get_num(&msg, 8);
 	uint64_t durable = get_num(&msg, 8);
 	bool polled = get_num(&msg, 1);
 
-	if (!rbuf_done(&msg) || r->phase != SERVING || term != r->disk.term ||
-	    index > r->disk.index || durable > index || !disk_id)
+	if (!rbuf_done(&msg) || !disk_id || durable > index)
 		return 0;
-	if (durable > r->disk.durable)
-		r->disk.durable = durable;
+	/* Only an ACK of the open term says that the sender has our entries (R9). */
+	if (r->phase != SERVING || term != r->disk.term)
+		return 0;
+	/* Those entries precede the ACK in the order of delivery. */
+	if (index > r->disk.index)
+		return 0;
+
 	p->disk_id = disk_id;
 	p->serving = true;
 	p->acked = index;
-	p->silent = 0;
-	if (polled)
-		r->eager = SILENT_TICKS;
-	if (p == &r->peers[r->rank]) {
+	p->silent_ticks = 0;
+	if (p == rsm_self(r)) {
 		r->ack_pending = false;
 		r->heard_self = true;
 	}
+
+	if (durable > r->disk.durable)
+		r->disk.durable = durable;
+
+	/* A poll at the sender waits for the ACKs of all replicas. */
+	if (polled)
+		r->fast_ack_ticks = SILENT_TICKS;
+
 	/*
 	 * The sender may have been taken for a voter because of its name. An ACK also
 	 * follows each change of the roster, whose voters may have left meanwhile.
@@ -103,11 +124,25 @@ static bool all_names_serve(const struct rsm *r)
 	return true;
 }
 
-/* R9: the highest index that a majority of the disks has acknowledged in this term. */
-static void advance(struct rsm *r)
+/* Return how many of the @n indexes in @acked have reached @index. */
+static int count_acks(const uint64_t *acked, int n, uint64_t index)
+{
+	int i, count = 0;
+
+	for (i = 0; i < n; i++)
+		if (acked[i] >= index)
+			count++;
+	return count;
+}
+
+/*
+ * Raise the durable index to the highest that a majority of the voters has
+ * acknowledged in this term. Every later majority includes one of them (R9).
+ */
+static void advance_durable(struct rsm *r)
 {
 	const struct roster *roster = &r->disk.roster;
-	int i, j, n, needed = roster_quorum(roster);
+	int i, needed = roster_quorum(roster);
 	uint64_t acked[GSOCK_REPLICAS_MAX];
 	const struct peer *p;
 
@@ -122,78 +157,129 @@ static void advance(struct rsm *r)
 		p = roster_voter(r, roster, i);
 		acked[i] = p && p->serving ? p->acked : 0;
 	}
-	for (i = 0; i < roster->size; i++) {
-		for (n = j = 0; j < roster->size; j++)
-			n += acked[j] >= acked[i];
-		if (n >= needed && acked[i] > r->disk.durable)
+
+	for (i = 0; i < roster->size; i++)
+		if (acked[i] > r->disk.durable &&
+		    count_acks(acked, roster->size, acked[i]) >= needed)
 			r->disk.durable = acked[i];
-	}
 }
 
-/* R11: move the vote of a name to the disk with which its replica now serves. */
+/* Pass a new durable index to the state machine, and try the polls that wait for it. */
+static int report_durable(struct rsm *r)
+{
+	if (r->reported >= r->disk.durable)
+		return 0;
+
+	r->reported = r->disk.durable;
+	if (r->ops->durable)
+		r->ops->durable(r->arg, r->reported);
+	return calls_poll(r);
+}
+
+/* Write the durable index to the disk with the commit of this batch. */
+static int save_durable(struct rsm *r)
+{
+	int err = log_begin(r);
+
+	if (err)
+		return err;
+	return log_save(r);
+}
+
+/* Move the vote of a name to the disk with which its replica now serves (R11). */
 static int propose_replacement(struct rsm *r)
 {
 	struct roster next;
 
-	if (r->replacing || !rsm_senior(r) || !roster_settled(r) ||
-	    !roster_next_replacement(r, &next))
+	if (r->replacing || !rsm_senior(r))
 		return 0;
+	/* Each step must be durable before the next is proposed (R8). */
+	if (!roster_settled(r))
+		return 0;
+	if (!roster_next_replacement(r, &next))
+		return 0;
+
 	r->replacing = true;
 	return rsm_propose_roster(r, &next);
 }
 
-/* Compaction is logged, because it decides which repeated calls have expired (R7). */
+/*
+ * Propose to delete the oldest entries, if the log has too many or is too large. The
+ * deletion is itself logged, because it decides which repeated calls have expired, and
+ * all replicas must agree on that (R7).
+ */
 static int propose_compaction(struct rsm *r)
 {
-	uint64_t entries = r->disk.index + 1 - r->first, step, first;
+	uint64_t entries = r->disk.index + 1 - r->first;
+	uint64_t count, first;
+	bool due;
 
-	step = (entries < r->retain ? entries : r->retain) / 8 + 1;
-	step = step < COMPACT_MAX ? step : COMPACT_MAX;
-	first = r->first + step;
-	if (r->compacting || first > r->disk.durable ||
-	    (entries - step < r->retain && r->log_bytes < LOG_BYTES_MAX) ||
-	    !rsm_senior(r))
+	count = MIN(entries, r->retain) / COMPACT_DIVISOR + 1;
+	count = MIN(count, COMPACT_MAX);
+	due = entries - count >= r->retain || r->log_bytes >= LOG_BYTES_MAX;
+	if (!due || r->compacting)
 		return 0;
+	/* Only durable entries are deleted. */
+	if (r->first + count > r->disk.durable || !rsm_senior(r))
+		return 0;
+
+	/* Catch up if the entries have come faster than they were deleted. */
+	if (entries - count > r->retain)
+		count = MIN(entries - r->retain, COMPACT_MAX);
+	first = MIN(r->first + count, r->disk.durable);
+
 	r->compacting = true;
-	/* Catch up if the entries have come faster. */
-	if (entries - step > r->retain)
-		first = r->disk.index + 1 - r->retain;
-	first = first < r->first + COMPACT_MAX ? first : r->first + COMPACT_MAX;
-	first = htobe64(first < r->disk.durable ? first : r->disk.durable);
+	first = htobe64(first);
 	return rsm_propose(r, ENTRY_COMPACT, &first, sizeof(first));
+}
+
+/* Send an ACK if one is due, or start the timer for the next. */
+static int schedule_ack(struct rsm *r)
+{
+	if (r->must_ack)
+		return send_ack(r);
+	if (r->acked == r->disk.index || r->ack_delay.pending)
+		return 0;
+
+	if (!r->fast_ack_ticks) {
+		kit_timer_start(r->loop, &r->ack_delay, ACK_DELAY_MS);
+		return 0;
+	}
+
+	/* Waiting for the last ACK to return combines those of a busy replica. */
+	if (r->ack_pending) {
+		kit_timer_start(r->loop, &r->ack_delay, FAST_ACK_MS);
+		return 0;
+	}
+	return send_ack(r);
 }
 
 int ack_settle(struct rsm *r)
 {
-	bool behind = r->acked != r->disk.index;
-	int err = 0;
+	int err;
 
 	if (r->phase != SERVING)
 		return 0;
-	/* Waiting for the last ACK to return combines those of a busy replica. */
-	if (r->must_ack ||
-	    (behind && r->eager && !r->ack_pending && !r->lazy.pending))
-		err = send_ack(r);
-	else if (behind && !r->lazy.pending)
-		kit_timer_start(r->loop, &r->lazy,
-				r->eager ? EAGER_MS : LAZY_MS);
-	if (err || !r->dirty)
+
+	err = schedule_ack(r);
+	if (err)
 		return err;
 
-	advance(r);
-	if (r->reported < r->disk.durable) {
-		r->reported = r->disk.durable;
-		if (r->ops->durable)
-			r->ops->durable(r->arg, r->reported);
-		err = calls_poll(r);
-		if (err)
-			return err;
-	}
+	/* A batch of nothing but calls has brought no ACK, and so no news. */
+	if (!r->dirty)
+		return 0;
 
+	advance_durable(r);
+	err = report_durable(r);
+	if (err)
+		return err;
+
+	/*
+	 * The replies of a new store count only once a durable index is on the
+	 * disk (R6), so the first one does not wait for the next tick.
+	 */
 	if (!r->saved_durable && r->disk.durable) {
-		err = log_begin(r);
-		if (!err)
-			err = log_save(r);
+		err = save_durable(r);
 		if (err)
 			return err;
 	}
@@ -206,32 +292,54 @@ int ack_settle(struct rsm *r)
 
 void ack_timer(struct kit_timer *timer)
 {
-	struct rsm *r = container_of(timer, struct rsm, lazy);
+	struct rsm *r = container_of(timer, struct rsm, ack_delay);
 
-	r->must_ack |= r->acked != r->disk.index && !r->suspended;
+	if (r->acked != r->disk.index && !r->suspended)
+		r->must_ack = true;
 	rsm_settle(r, 0);
+}
+
+/* Count a tick of silence for each other replica, and evict those that hang. */
+static void count_silence(struct rsm *r)
+{
+	/* It is better to wait for a slow replica than to lose the majority. */
+	bool may_evict = rsm_senior(r) &&
+			 roster_quorum_live(r, &r->disk.roster);
+	struct peer *p;
+
+	for_each_peer(p, r) {
+		if (!p->serving || p == rsm_self(r))
+			continue;
+
+		p->silent_ticks++;
+		if (may_evict && p->silent_ticks >= EVICT_TICKS)
+			kit_evict(r->sock, p->addr);
+	}
 }
 
 int ack_tick(struct rsm *r)
 {
-	/* It is better to wait for a slow replica than to lose the majority. */
-	bool evicts = rsm_senior(r) && roster_quorum_live(r, &r->disk.roster);
-	struct peer *p;
-
 	if (!rsm_serving(r))
 		return 0;
+
 	/* Silence counts only while this replica's own messages get through. */
-	for_each_peer(p, r)
-		if (r->heard_self && p->serving && p != &r->peers[r->rank] &&
-		    ++p->silent >= EVICT_TICKS && evicts)
-			kit_evict(r->sock, p->addr);
+	if (r->heard_self)
+		count_silence(r);
 	r->heard_self = false;
+
+	/* Send the heartbeat. */
 	r->must_ack = true;
+
+	/* A proposal may have been lost or ignored, so allow another. */
 	r->compacting = false;
 	r->replacing = false;
-	r->polled -= !!r->polled;
-	r->eager -= !!r->eager;
+
+	if (r->poll_ticks)
+		r->poll_ticks--;
+	if (r->fast_ack_ticks)
+		r->fast_ack_ticks--;
+
 	if (r->saved_durable == r->disk.durable)
 		return 0;
-	return log_begin(r) ?: log_save(r);
+	return save_durable(r);
 }

@@ -1,51 +1,113 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* What the operator sees and asks for: the status, and rule R8 of toolkit.rst. */
+/*
+ * What the operator sees and asks for: the status of the store, and the requests to
+ * create it, to add or remove a replica, and to force it (R6 and R8 in toolkit.rst).
+ * Each replica replies to a request, and the client repeats it until it has succeeded.
+ */
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include "replica/replica.h"
 
-#define append(text, ...) \
-	snprintf(strchr(text, 0), WHY_MAX - strlen(text), __VA_ARGS__)
+/* The state of a replica, as the operator sees it. */
+enum replica_state {
+	STATE_ABSENT, /* it is not in the view */
+	STATE_JOINING, /* it has sent no ACK or hello yet */
+	STATE_SERVING,
+	STATE_SILENT, /* it has served, but its heartbeats have stopped */
+	STATE_WAITING, /* it is closed, and has a disk of this store */
+	STATE_EMPTY, /* it is closed, and has no data */
+	STATE_COPIED, /* it is closed, and its disk is a copy */
+	STATE_FOREIGN, /* it is closed, and has a disk of another store */
+	STATE_MISSING, /* it runs, but not with the disk that the roster lists */
+};
 
-/* Return the replica with the most recent disk that this one knows of, or NULL. */
-static const struct peer *newest(const struct rsm *r)
+/* gsock-store(1) explains these words. */
+static const char *const state_names[] = {
+	[STATE_ABSENT] = "absent",   [STATE_JOINING] = "joining",
+	[STATE_SERVING] = "serving", [STATE_SILENT] = "silent",
+	[STATE_WAITING] = "waiting", [STATE_EMPTY] = "empty",
+	[STATE_COPIED] = "copied",   [STATE_FOREIGN] = "foreign",
+	[STATE_MISSING] = "missing",
+};
+
+/* A row of the status. @peer is the member that has the disk, or NULL. */
+struct status_row {
+	const char *name;
+	const struct peer *peer;
+	enum replica_state state;
+	uint64_t disk_id;
+	bool spare;
+};
+
+/* Append to @text, which has REASON_MAX bytes. */
+static void __attribute__((format(printf, 2, 3))) append(char *text,
+							 const char *fmt, ...)
+{
+	size_t len = strlen(text);
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(text + len, REASON_MAX - len, fmt, args);
+	va_end(args);
+}
+
+/* ---- the status ---- */
+
+/* In a recovery, return the member with the most recent disk of this store, or NULL. */
+static const struct peer *newest_peer(const struct rsm *r)
 {
 	const struct peer *p, *best = NULL;
 
-	for_each_peer(p, r)
-		if (r->phase == CLOSED && p->hello && p->disk.term &&
-		    (!r->disk.id || p->disk.id == r->disk.id) &&
-		    (!best || disk_newer(&p->disk, &best->disk)))
+	if (r->phase != CLOSED)
+		return NULL;
+
+	for_each_peer(p, r) {
+		bool has_data = p->hello && p->disk.term;
+		bool foreign = r->disk.id && p->disk.id != r->disk.id;
+
+		if (!has_data || foreign)
+			continue;
+		if (!best || disk_newer(&p->disk, &best->disk))
 			best = p;
+	}
 	return best;
 }
 
+/* Return the disk that describes the store best, which may be this replica's. */
 static const struct disk *newest_disk(const struct rsm *r)
 {
-	const struct peer *best = newest(r);
+	const struct peer *best = newest_peer(r);
 
 	return best ? &best->disk : &r->disk;
 }
 
-/* gsock-store(1) explains these words. */
-static const char *state_of(const struct rsm *r, const struct peer *p)
+static enum replica_state state_of(const struct rsm *r, const struct peer *p)
 {
 	const struct disk *best = newest_disk(r);
 
 	if (!p)
-		return "absent";
-	if (r->phase == SERVING && p->serving)
-		return peer_live(p) ? "serving" : "silent";
-	if (r->phase == SERVING || !p->hello)
-		return "joining";
+		return STATE_ABSENT;
+
+	/* In an open term, the state follows from the ACKs. */
+	if (r->phase == SERVING) {
+		if (!p->serving)
+			return STATE_JOINING;
+		return peer_live(p) ? STATE_SERVING : STATE_SILENT;
+	}
+
+	/* Otherwise it follows from the disk in the hello. */
+	if (!p->hello)
+		return STATE_JOINING;
 	if (p->disk.copied && best->term)
-		return "copied";
+		return STATE_COPIED;
 	if (p->disk.term)
-		return p->disk.id == best->id ? "waiting" : "foreign";
+		return p->disk.id == best->id ? STATE_WAITING : STATE_FOREIGN;
+
 	/* A founder may have only its promise. */
 	if (best->term && roster_lists(&best->roster, p->name, p->disk_id))
-		return "waiting";
-	return "empty";
+		return STATE_WAITING;
+	return STATE_EMPTY;
 }
 
 /* Return whether the replica at @position runs, but not with the disk listed there. */
@@ -57,27 +119,29 @@ static bool has_other_disk(const struct rsm *r, const struct roster *roster,
 	return p && p->disk_id && !roster_voter(r, roster, position);
 }
 
-static bool is_ready(const char *state)
+static bool is_ready(enum replica_state state)
 {
-	return !strcmp(state, "waiting") || !strcmp(state, "serving");
+	return state == STATE_WAITING || state == STATE_SERVING;
 }
 
 /* Say what keeps each listed disk from voting. Return the number that can vote. */
 static int explain_voters(const struct rsm *r, const struct roster *roster,
-			  char *why)
+			  char *reason)
 {
-	const char *name, *state;
+	enum replica_state state;
+	const char *name;
 	int i, ready = 0;
 
 	for (i = 0; i < roster->size; i++) {
 		if (!roster->disk_id[i])
 			continue;
+
 		name = roster->name[i];
 		state = state_of(r, roster_peer(r, name));
 		if (!is_ready(state))
-			append(why, "%s is %s; ", name, state);
+			append(reason, "%s is %s; ", name, state_names[state]);
 		else if (has_other_disk(r, roster, i))
-			append(why, "%s has another disk; ", name);
+			append(reason, "%s has another disk; ", name);
 		else
 			ready++;
 	}
@@ -86,7 +150,7 @@ static int explain_voters(const struct rsm *r, const struct roster *roster,
 
 /* Name the listed disks that no member is known to have. */
 static void name_missing_disks(const struct rsm *r, const struct roster *roster,
-			       char *why)
+			       char *reason)
 {
 	const char *separator = "";
 	int i;
@@ -95,24 +159,29 @@ static void name_missing_disks(const struct rsm *r, const struct roster *roster,
 		if (!roster->disk_id[i] ||
 		    is_ready(state_of(r, roster_voter(r, roster, i))))
 			continue;
-		append(why, "%s%s with disk %016" PRIx64, separator,
+
+		append(reason, "%s%s with disk %016" PRIx64, separator,
 		       roster->name[i], roster->disk_id[i]);
 		separator = ", ";
 	}
 }
 
-/* Describe why the store does not serve, if that is so. */
-static void why_store(const struct rsm *r, char *why)
+/* Write why the store does not serve to @reason, or "" if it does. */
+static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 {
 	const struct roster *roster = &newest_disk(r)->roster;
-	int ready, voters = roster_voters(roster);
-	const struct peer *best = newest(r);
+	bool wait_all = r->flags & GSOCK_REPLICA_WAIT_ALL;
+	const struct peer *best = newest_peer(r);
+	int voters = roster_voters(roster);
+	int quorum = roster_quorum(roster);
+	int ready;
 
-	*why = 0;
+	*reason = 0;
 	if (roster_settled(r))
 		return;
+
 	if (!roster->size) {
-		append(why,
+		append(reason,
 		       "the replicas that run have no data: start the others, "
 		       "and check the directories; or if the store is new, run "
 		       "'gsock store create %s REPLICA,...'",
@@ -120,60 +189,63 @@ static void why_store(const struct rsm *r, char *why)
 		return;
 	}
 
-	ready = explain_voters(r, roster, why);
-	if (best && ready < roster_quorum(roster)) {
-		append(why, "%d of %d disks can vote, and %d must: start ",
-		       ready, voters, roster_quorum(roster));
-		name_missing_disks(r, roster, why);
-		append(why,
+	/* First describe the voters, then what follows for the store. */
+	ready = explain_voters(r, roster, reason);
+	if (best && ready < quorum) {
+		append(reason, "%d of %d disks can vote, and %d must: start ",
+		       ready, voters, quorum);
+		name_missing_disks(r, roster, reason);
+		append(reason,
 		       " (if they run, see 'gsockctl status'). Only if those "
 		       "disks are gone, and at the risk of losing acknowledged "
 		       "writes, run 'gsock store force %s %s'",
 		       r->store, best->name);
-	} else if (best && ready < voters &&
-		   r->flags & GSOCK_REPLICA_WAIT_ALL) {
-		append(why, "the store is set to wait for all disks: start ");
-		name_missing_disks(r, roster, why);
-		append(why, ", or restart the others without --wait-all");
-	} else if (r->phase == SERVING && ready < roster_quorum(roster)) {
-		append(why, "no majority has confirmed the last writes yet");
+	} else if (best && wait_all && ready < voters) {
+		append(reason,
+		       "the store is set to wait for all disks: start ");
+		name_missing_disks(r, roster, reason);
+		append(reason, ", or restart the others without --wait-all");
+	} else if (r->phase == SERVING && ready < quorum) {
+		append(reason, "no majority has confirmed the last writes yet");
 	} else {
-		append(why, "the store is recovering");
+		append(reason, "the store is recovering");
 	}
 }
 
-void admin_why(const struct rsm *r, char why[WHY_MAX])
+void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 {
-	*why = 0;
+	*reason = 0;
 	if (r->suspended)
-		append(why, "the node has no quorum; see 'gsockctl status'");
+		append(reason, "the node has no quorum; see 'gsockctl status'");
 	else if (r->install)
-		append(why, "%s is receiving the state", r->name);
+		append(reason, "%s is receiving the state", r->name);
 	else if (r->phase == JOINING)
-		append(why,
+		append(reason,
 		       "%s is joining; if that lasts, see 'gsockctl status'",
 		       r->name);
 	else
-		why_store(r, why);
-	if (*why || rsm_votes(r))
+		explain_store(r, reason);
+	if (*reason || rsm_votes(r))
 		return;
 
+	/* The store serves, but this replica has no vote in it. */
 	if (roster_find(&r->disk.roster, r->name) >= 0)
-		append(why, "%s has a new disk, which is about to get its vote",
+		append(reason,
+		       "%s has a new disk, which is about to get its vote",
 		       r->name);
 	else
-		append(why,
+		append(reason,
 		       "%s is a spare: run 'gsock store add %s %s' to let "
 		       "it vote",
 		       r->name, r->store, r->name);
 }
 
-/* Append a row of the status. @p is the member that has the disk, or NULL. */
-static void put_replica(struct rsm *r, const struct peer *p, const char *name,
-			bool spare, const char *state, uint64_t disk_id)
+static void put_row(struct rsm *r, const struct status_row *row)
 {
+	const struct peer *p = row->peer;
 	uint64_t term = 0, index = 0;
 
+	/* The end of the member's log is in its last ACK, or in its hello. */
 	if (p && r->phase == SERVING && p->serving) {
 		term = r->disk.term;
 		index = p->acked;
@@ -181,47 +253,69 @@ static void put_replica(struct rsm *r, const struct peer *p, const char *name,
 		term = p->disk.term;
 		index = p->disk.index;
 	}
-	put_text(&r->result, name);
-	put_num(&r->result, spare, 1);
-	put_text(&r->result, state);
-	put_num(&r->result, term >> 32, 4);
+
+	put_text(&r->result, row->name);
+	put_num(&r->result, row->spare, 1);
+	put_text(&r->result, state_names[row->state]);
+	put_num(&r->result, term >> TERM_COUNTER_SHIFT, 4);
 	put_num(&r->result, index, 8);
-	put_num(&r->result, disk_id, 8);
+	put_num(&r->result, row->disk_id, 8);
 }
 
 static void put_voter(struct rsm *r, const struct roster *roster, int position)
 {
-	const char *name = roster->name[position];
-	uint64_t disk_id = roster->disk_id[position];
-	const struct peer *p = roster_peer(r, name);
+	struct status_row row = {
+		.name = roster->name[position],
+		.state = STATE_MISSING,
+		.disk_id = roster->disk_id[position],
+	};
 
-	if (has_other_disk(r, roster, position))
-		put_replica(r, NULL, name, false, "missing", disk_id);
-	else
-		put_replica(r, p, name, false, state_of(r, p), disk_id);
+	if (!has_other_disk(r, roster, position)) {
+		row.peer = roster_peer(r, row.name);
+		row.state = state_of(r, row.peer);
+	}
+	put_row(r, &row);
 }
 
+static void put_spare(struct rsm *r, const struct peer *p)
+{
+	struct status_row row = {
+		.name = p->name,
+		.peer = p,
+		.state = state_of(r, p),
+		.disk_id = p->disk_id,
+		.spare = true,
+	};
+
+	put_row(r, &row);
+}
+
+/* Write the summary of the store to @r->result, then its voters, then its spares. */
 static void put_status(struct rsm *r)
 {
 	const struct disk *disk = newest_disk(r);
+	char reason[REASON_MAX];
 	const struct peer *p;
-	char why[WHY_MAX];
 	int i, position;
 
-	why_store(r, why);
-	put_text(&r->result, why);
+	explain_store(r, reason);
+	put_text(&r->result, reason);
 	put_num(&r->result, disk->id, 8);
-	put_num(&r->result, disk->term >> 32, 4);
+	put_num(&r->result, disk->term >> TERM_COUNTER_SHIFT, 4);
 	put_num(&r->result, disk->index, 8);
+
 	for (i = 0; i < disk->roster.size; i++)
 		put_voter(r, &disk->roster, i);
+
+	/* A member with a listed name is a spare too, if it has another disk (R11). */
 	for_each_peer(p, r) {
 		position = roster_find(&disk->roster, p->name);
 		if (position < 0 || has_other_disk(r, &disk->roster, position))
-			put_replica(r, p, p->name, true, state_of(r, p),
-				    p->disk_id);
+			put_spare(r, p);
 	}
 }
+
+/* ---- requests ---- */
 
 /*
  * Set @roster to the result of adding or removing @name. Return NULL, or a refusal. An
@@ -232,17 +326,24 @@ static const char *edit_roster(const struct rsm *r, const char *name, bool add,
 {
 	const struct roster *old = &r->disk.roster;
 	const struct peer *added = roster_peer(r, name);
-	char text[WHY_MAX] = "";
+	bool listed = roster_find(old, name) >= 0;
+	char names[REASON_MAX] = "";
 	int i, position;
 
+	if (add && listed)
+		return "it is a replica already";
+	if (!add && !listed)
+		return "it is no replica";
+
 	if (add)
-		append(text, "%s", name);
+		append(names, "%s", name);
 	for (i = 0; i < old->size; i++)
 		if (strcmp(old->name[i], name))
-			append(text, "%s%s", *text ? "," : "", old->name[i]);
-	if (!roster_parse(roster, text) || !roster->size)
+			append(names, "%s%s", *names ? "," : "", old->name[i]);
+	if (!roster_parse(roster, names) || !roster->size)
 		return "a store has 1 to 7 replicas";
 
+	/* The names may have new positions, and take their disks along. */
 	for (i = 0; i < roster->size; i++) {
 		position = roster_find(old, roster->name[i]);
 		if (position >= 0)
@@ -250,53 +351,64 @@ static const char *edit_roster(const struct rsm *r, const char *name, bool add,
 		else if (added)
 			roster->disk_id[i] = added->disk_id;
 	}
+
 	if (!add && !roster_quorum_present(r, roster))
 		return "the replicas that remain and run would be no majority";
 	return NULL;
 }
 
-/* The client repeats the request until the change is durable. */
+/* Add or remove the replica @name. The client repeats this until it is durable. */
 static int reconfigure(struct rsm *r, const struct request *rq,
 		       const char *name, bool add)
 {
-	bool done = add == (roster_find(&r->disk.roster, name) >= 0);
-	const char *refusal = NULL;
-	char why[WHY_MAX];
+	bool listed = roster_find(&r->disk.roster, name) >= 0;
+	const struct peer *member = roster_peer(r, name);
+	bool retry = rq->flags & STORE_RETRY;
+	bool done = add ? listed : !listed;
+	char reason[REASON_MAX];
 	struct roster roster;
+	const char *refusal;
 
-	/* R8: the last change, and the first entry of the term, must be durable. */
-	why_store(r, why);
-	if (*why) {
-		calls_explain(r, rq, STORE_WAIT, "%s", why);
+	/*
+	 * The last change, or the first entry of the term, must be durable.
+	 * Otherwise two rosters could have disjoint majorities (R8).
+	 */
+	explain_store(r, reason);
+	if (*reason) {
+		calls_explain(r, rq, STORE_WAIT, "%s", reason);
 		return 0;
 	}
-	if (done && rq->flags & STORE_RETRY) {
+
+	/* An earlier attempt has made the change. */
+	if (done && retry) {
 		calls_explain(r, rq, STORE_OK, "%s", r->disk.roster.text);
 		return 0;
 	}
-	if (done)
-		refusal = add ? "it is a replica already" : "it is no replica";
-	refusal = refusal ?: edit_roster(r, name, add, &roster);
+
+	refusal = edit_roster(r, name, add, &roster);
 	if (refusal) {
 		calls_explain(r, rq, STORE_REFUSED, "cannot %s %s: %s",
 			      add ? "add" : "remove", name, refusal);
 		return 0;
 	}
-	if (add && !roster_peer(r, name)) {
+
+	/* The new roster takes effect at once, so it must be able to serve. */
+	if (add && !member) {
 		calls_explain(
 			r, rq, STORE_WAIT,
 			"%s is not running: start it, with an empty directory",
 			name);
 		return 0;
 	}
-	if (!roster_quorum_live(r, &roster) ||
-	    (add && !peer_live(roster_peer(r, name)))) {
+	if (!roster_quorum_live(r, &roster) || (add && !peer_live(member))) {
 		calls_explain(r, rq, STORE_WAIT,
 			      "the replicas %s do not all have the state yet",
 			      roster.text);
 		return 0;
 	}
+
 	calls_reply(r, rq, STORE_UNCOUNTED, 0);
+
 	/* A spare cannot tell whether the only voter refuses because of its list. */
 	if (!rsm_votes(r))
 		return 0;
@@ -308,8 +420,11 @@ static bool waits_for_hello(struct rsm *r, const struct request *rq)
 {
 	const struct peer *p;
 
+	if (r->phase != CLOSED)
+		return false;
+
 	for_each_peer(p, r) {
-		if (r->phase != CLOSED || p->hello)
+		if (p->hello)
 			continue;
 		calls_explain(
 			r, rq, STORE_WAIT,
@@ -320,106 +435,151 @@ static bool waits_for_hello(struct rsm *r, const struct request *rq)
 	return false;
 }
 
+/* Return why this replica must not be forced, or NULL. */
+static const char *force_refusal(const struct rsm *r)
+{
+	const struct peer *best = newest_peer(r);
+
+	if (r->phase == SERVING || recover_possible(r))
+		return "the store has a majority, and needs no force";
+	if (!r->disk.term)
+		return "its disk is empty";
+	if (best && disk_newer(&best->disk, &r->disk))
+		return "another replica has a more recent disk";
+	return NULL;
+}
+
+/* Have the replica @name go on alone, as a new store with the data of its disk (R8). */
 static int force(struct rsm *r, const struct request *rq, const char *name)
 {
-	const struct peer *best = newest(r);
-	const char *refusal = NULL;
+	bool is_target = !strcmp(name, r->name);
+	bool retry = rq->flags & STORE_RETRY;
+	bool done = r->disk.parent && !strcmp(name, r->disk.roster.text);
+	const char *refusal;
 	int err;
 
 	/* A forced replica leaves to join again, which may lose its reply. */
-	if (strcmp(name, r->name) &&
-	    (roster_peer(r, name) || rq->flags & STORE_RETRY)) {
+	if (!is_target && (roster_peer(r, name) || retry)) {
 		calls_explain(r, rq, STORE_WAIT, "%s does not reply", name);
 		return 0;
 	}
-	if (rq->flags & STORE_RETRY && r->disk.parent &&
-	    !strcmp(name, r->disk.roster.text)) {
+
+	/* An earlier attempt has forced the store. */
+	if (done && retry) {
 		calls_explain(r, rq, STORE_OK, "%s", name);
 		return 0;
 	}
-	if (strcmp(name, r->name))
-		refusal = "it is not running";
-	else if (r->phase == SERVING || recover_possible(r))
-		refusal = "the store has a majority, and needs no force";
-	else if (!r->disk.term)
-		refusal = "its disk is empty";
-	else if (best && disk_newer(&best->disk, &r->disk))
-		refusal = "another replica has a more recent disk";
+
+	refusal = is_target ? force_refusal(r) : "it is not running";
 	if (refusal) {
 		calls_explain(r, rq, STORE_REFUSED, "cannot force %s: %s", name,
 			      refusal);
 		return 0;
 	}
-	/* R8: each view voids the hellos, and the missing one may be the best. */
+
+	/*
+	 * A member that has not said hello in this view may complete a majority,
+	 * or have a more recent disk (R8).
+	 */
 	if (waits_for_hello(r, rq))
 		return 0;
+
 	err = recover_force(r);
+	if (err)
+		return err;
+
 	calls_explain(r, rq, STORE_OK, "%s", name);
-	return err ?: REJOIN;
+	return REJOIN;
 }
 
 /* Reply to a request to create a store that exists, perhaps because of this request. */
-static void created(struct rsm *r, const struct request *rq,
-		    const struct roster *founders)
+static void reply_store_exists(struct rsm *r, const struct request *rq,
+			       const struct roster *founders)
 {
 	const struct disk *disk = newest_disk(r);
+	bool same_replicas = !strcmp(founders->text, disk->roster.text);
 	bool retry = rq->flags & STORE_RETRY;
-	char why[WHY_MAX];
+	char reason[REASON_MAX];
 
-	why_store(r, why);
-	if (strcmp(founders->text, disk->roster.text) ||
-	    (disk->durable && !retry))
+	/* A first attempt cannot be what has created a store that has served. */
+	if (!same_replicas || (disk->durable && !retry)) {
 		calls_explain(r, rq, STORE_REFUSED,
 			      "store %s exists already, with the replicas %s",
 			      r->store, disk->roster.text);
-	else if (!retry)
+		return;
+	}
+
+	/* The creation is under way. The client's next attempt waits for its end. */
+	if (!retry) {
 		calls_reply(r, rq, STORE_UNCOUNTED, 0);
-	else if (*why)
-		calls_explain(r, rq, STORE_WAIT, "%s", why);
+		return;
+	}
+
+	explain_store(r, reason);
+	if (*reason)
+		calls_explain(r, rq, STORE_WAIT, "%s", reason);
 	else
 		calls_explain(r, rq, STORE_OK, "%s", founders->text);
 }
 
-/* R6. The client repeats the request until the store serves. */
+static void reply_founder_absent(struct rsm *r, const struct request *rq,
+				 const char *name)
+{
+	char running[REASON_MAX] = "";
+	const struct peer *p;
+
+	for_each_peer(p, r)
+		append(running, " %s", p->name);
+	calls_explain(r, rq, STORE_WAIT,
+		      "replica %s is not running: start it. Omit it only if "
+		      "it has never had a disk of this store. These run:%s",
+		      name, running);
+}
+
+/* Found a store on empty disks. The client repeats this until the store serves. */
 static int create(struct rsm *r, const struct request *rq,
 		  const struct roster *founders)
 {
-	char running[WHY_MAX] = "";
-	const struct peer *p;
-	const char *name;
 	int i;
 
 	if (newest_disk(r)->term) {
-		created(r, rq, founders);
+		reply_store_exists(r, rq, founders);
 		return 0;
 	}
+
+	/*
+	 * A founder that is absent, or any member that has not said hello, may
+	 * have the disk of an existing store (R6).
+	 */
 	for (i = 0; i < founders->size; i++) {
-		name = founders->name[i];
-		if (roster_peer(r, name))
-			continue;
-		for_each_peer(p, r)
-			append(running, " %s", p->name);
-		calls_explain(
-			r, rq, STORE_WAIT,
-			"replica %s is not running: start it. Omit it only if "
-			"it has never had a disk of this store. These run:%s",
-			name, running);
-		return 0;
+		if (!roster_peer(r, founders->name[i])) {
+			reply_founder_absent(r, rq, founders->name[i]);
+			return 0;
+		}
 	}
 	if (waits_for_hello(r, rq))
 		return 0;
+
 	calls_reply(r, rq, STORE_UNCOUNTED, 0);
 	return recover_found(r, founders);
 }
 
 /* Other users may be clients, but must not change the store. */
-static bool authorized(struct rsm *r, struct kit_addr client)
+static bool authorized(struct rsm *r, struct kit_addr addr)
 {
-	struct group_identity self, other;
+	struct group_identity client, self;
 
-	return !kit_identity(r->sock, client, &other) &&
-	       !kit_identity(r->sock, r->peers[r->rank].addr, &self) &&
-	       (!other.uid || other.uid == self.uid);
+	if (kit_identity(r->sock, addr, &client) ||
+	    kit_identity(r->sock, rsm_self(r)->addr, &self))
+		return false;
+	return client.uid == 0 || client.uid == self.uid;
+}
+
+/* Reply with @refusal. That is no error of this replica, so return 0. */
+static int refuse(struct rsm *r, const struct request *rq, const char *refusal)
+{
+	calls_explain(r, rq, STORE_REFUSED, "%s", refusal);
+	return 0;
 }
 
 int admin_request(struct rsm *r, const struct request *rq)
@@ -427,37 +587,50 @@ int admin_request(struct rsm *r, const struct request *rq)
 	struct rbuf b = rq->data;
 	unsigned int op = get_num(&b, 1);
 	const char *name = get_text(&b, GSOCK_CALL_MAX);
+	bool takes_name = op == STORE_ADD || op == STORE_REMOVE ||
+			  op == STORE_FORCE;
 	struct roster founders;
 
+	/* Every client may read the status. */
 	if (op == STORE_STATUS) {
 		put_status(r);
 		calls_reply(r, rq, STORE_OK, 0);
-	} else if (op > STORE_SUBMIT || (op < STORE_SUBMIT && !rbuf_done(&b))) {
-		calls_explain(r, rq, STORE_REFUSED, "the request is malformed");
-	} else if (op == STORE_CREATE &&
-		   (!roster_parse(&founders, name) || !founders.size)) {
+		return 0;
+	}
+
+	/* Only STORE_SUBMIT has more bytes after its text. */
+	if (op > STORE_SUBMIT || (op != STORE_SUBMIT && !rbuf_done(&b)))
+		return refuse(r, rq, "the request is malformed");
+	if (takes_name && !roster_valid_name(name, strlen(name)))
+		return refuse(r, rq, "that is not the name of a replica");
+	if (op == STORE_CREATE &&
+	    (!roster_parse(&founders, name) || !founders.size)) {
 		calls_explain(r, rq, STORE_REFUSED,
 			      "that is no list of replicas: give 1 to %d "
 			      "different names, separated by commas",
 			      GSOCK_REPLICAS_MAX);
-	} else if (op < STORE_CREATE &&
-		   !roster_valid_name(name, strlen(name))) {
-		calls_explain(r, rq, STORE_REFUSED,
-			      "that is not the name of a replica");
-	} else if (!authorized(r, rq->from)) {
-		calls_explain(r, rq, STORE_REFUSED,
+		return 0;
+	}
+
+	if (!authorized(r, rq->from))
+		return refuse(r, rq,
 			      "only root and the user who runs the replicas "
 			      "may change them");
-	} else if (op == STORE_SUBMIT) {
-		/* The identity is local knowledge, so it cannot be checked in the log. */
+
+	switch (op) {
+	case STORE_CREATE:
+		return create(r, rq, &founders);
+	case STORE_FORCE:
+		return force(r, rq, name);
+	case STORE_SUBMIT:
+		/*
+		 * Only this replica knows the client's identity, so it submits
+		 * the command as its own.
+		 */
 		rsm_submit(r, b.data, b.len);
 		calls_reply(r, rq, STORE_OK, 0);
-	} else if (op == STORE_CREATE) {
-		return create(r, rq, &founders);
-	} else if (op == STORE_FORCE) {
-		return force(r, rq, name);
-	} else {
+		return 0;
+	default:
 		return reconfigure(r, rq, name, op == STORE_ADD);
 	}
-	return 0;
 }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Executing the requests of clients: rules R1 and R7 of toolkit.rst, and long polls. */
+/*
+ * Executing the requests of clients: calls and long polls. The calls that a replica reads
+ * in one batch share a transaction, and their replies are queued until it is committed.
+ */
 #include <stdarg.h>
 #include <stdio.h>
 #include "replica/replica.h"
@@ -14,7 +17,7 @@
 #define POLL_CLIENT_BYTES_MAX (2 << 20)
 
 /* In rsm.replies, this precedes @len bytes of a reply. */
-struct queued {
+struct queued_reply {
 	struct kit_addr to;
 	uint32_t query;
 	uint32_t len;
@@ -31,19 +34,32 @@ struct poll {
 
 /* ---- replies ---- */
 
+/* Return the status to send in place of STORE_OK if @r->result is too large. */
+static enum store_status result_status(const struct rsm *r,
+				       const struct request *rq)
+{
+	bool brief = rq->flags & STORE_BRIEF;
+
+	if (r->result.len > GSOCK_CALL_MAX)
+		return STORE_TOO_BIG;
+	if (brief && r->result.len > BRIEF_MAX && !rsm_senior(r))
+		return STORE_OMITTED;
+	return STORE_OK;
+}
+
 void calls_reply(struct rsm *r, const struct request *rq,
 		 enum store_status status, uint64_t index)
 {
+	struct queued_reply head = { .to = rq->from, .query = rq->query };
 	int position = roster_find(&r->disk.roster, r->name);
-	struct queued head = { rq->from, rq->query };
 	struct wbuf *b = &r->replies;
-	size_t len = r->result.len, start = b->len;
+	size_t start = b->len;
+	bool has_text;
 
-	if (len > GSOCK_CALL_MAX && status == STORE_OK)
-		status = STORE_TOO_BIG;
-	if (status == STORE_OK && rq->flags & STORE_BRIEF && len > BRIEF_MAX &&
-	    !rsm_senior(r))
-		status = STORE_OMITTED;
+	if (status == STORE_OK)
+		status = result_status(r, rq);
+	has_text = status == STORE_REFUSED || status == STORE_WAIT;
+
 	put_bytes(b, &head, sizeof(head));
 	put_num(b, status, 1);
 	put_num(b, position < 0 ? 0 : position, 1);
@@ -52,23 +68,26 @@ void calls_reply(struct rsm *r, const struct request *rq,
 	put_num(b, r->disk.term, 8);
 	put_num(b, index, 8);
 	put_num(b, r->disk.durable, 8);
-	if (status == STORE_OK || status == STORE_REFUSED ||
-	    status == STORE_WAIT)
-		put_bytes(b, r->result.data, len);
+	if (status == STORE_OK || has_text)
+		put_bytes(b, r->result.data, r->result.len);
+	if (b->failed)
+		return;
+
+	/* Now that the length is known, write the head again. */
 	head.len = b->len - start - sizeof(head);
-	if (!b->failed)
-		memcpy(b->data + start, &head, sizeof(head));
+	memcpy(b->data + start, &head, sizeof(head));
 }
 
 void calls_explain(struct rsm *r, const struct request *rq,
 		   enum store_status status, const char *fmt, ...)
 {
-	char text[WHY_MAX];
+	char text[REASON_MAX];
 	va_list args;
 
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
+
 	r->result.len = 0;
 	put_text(&r->result, text);
 	calls_reply(r, rq, status, 0);
@@ -77,7 +96,7 @@ void calls_explain(struct rsm *r, const struct request *rq,
 /* Return whether a reply at offset @at or later goes to @node. */
 static bool queued_for(const struct rsm *r, size_t at, uint32_t node)
 {
-	struct queued head;
+	struct queued_reply head;
 
 	for (; at < r->replies.len; at += sizeof(head) + head.len) {
 		memcpy(&head, r->replies.data + at, sizeof(head));
@@ -90,80 +109,106 @@ static bool queued_for(const struct rsm *r, size_t at, uint32_t node)
 /* Send the reply at offset @at, and return the offset of the next one. */
 static size_t send_reply(struct rsm *r, size_t at)
 {
-	struct queued head;
+	struct queued_reply head;
 	const uint8_t *reply = r->replies.data + at + sizeof(head);
 	struct kit_dest dest = { .to = &head.to, .order = GROUP_ORDER_FIFO };
+	enum store_status status = reply[0];
+	size_t next;
 
 	memcpy(&head, r->replies.data + at, sizeof(head));
-	at += sizeof(head) + head.len;
-	dest.more = queued_for(r, at, head.to.node);
+	next = at + sizeof(head) + head.len;
+
+	/* The replies to one node can share a packet. */
+	dest.more = queued_for(r, next, head.to.node);
 	dest.reply.id = head.query;
-	dest.reply.reason = *reply >= STORE_WAIT ? GROUP_REASON_DECLINED : 0;
+	if (status >= STORE_WAIT)
+		dest.reply.reason = GROUP_REASON_DECLINED;
+
 	/* A client repeats its call if the reply cannot be sent. */
 	kit_send(r->sock, &dest, reply, head.len);
-	return at;
+	return next;
 }
 
 int calls_flush(struct rsm *r)
 {
 	size_t at = 0;
-	/* R1 */
-	int err = log_commit(r);
+	int err;
 
-	if (r->replies.failed || r->result.failed)
-		err = err ?: rsm_nomem(r);
-	while (at < r->replies.len && !err)
-		at = send_reply(r, at);
+	/*
+	 * Commit, then reply. A reply tells the client that its call is on this
+	 * disk, and will survive a power failure (R1).
+	 */
+	err = log_commit(r);
+	if (!err && (r->replies.failed || r->result.failed))
+		err = rsm_nomem(r);
+
+	if (!err) {
+		while (at < r->replies.len)
+			at = send_reply(r, at);
+	}
 	r->replies.len = 0;
 	return err;
 }
 
-static int limit_replies(struct rsm *r)
+static int flush_if_full(struct rsm *r)
 {
 	return r->replies.len > REPLIES_MAX ? calls_flush(r) : 0;
 }
 
+/* Reply that @rq was not executed, and what the replica waits for. */
 static void decline(struct rsm *r, const struct request *rq)
 {
-	char why[WHY_MAX];
+	char reason[REASON_MAX];
 
-	admin_why(r, why);
-	calls_explain(r, rq, STORE_WAIT, "%s", why);
+	admin_wait_reason(r, reason);
+	calls_explain(r, rq, STORE_WAIT, "%s", reason);
 }
 
 /* ---- polls ---- */
 
+static size_t poll_cost(const struct request *rq)
+{
+	return POLL_COST + rq->data.len;
+}
+
 static void drop_poll(struct rsm *r, struct poll *poll)
 {
-	r->poll_bytes -= POLL_COST + poll->request.data.len;
+	r->poll_bytes -= poll_cost(&poll->request);
 	LIST_REMOVE(poll, link);
 	free(poll);
 }
 
+/* If the state machine has a result for @poll, reply and drop it. */
 static int try_poll(struct rsm *r, struct poll *poll)
 {
-	int ret, err;
+	int ready, err;
 
 	r->result.len = 0;
-	ret = r->ops->poll(r->arg, poll->request.data, poll->memo, &r->result);
-	err = log_callback(r, ret);
-	if (err || !ret)
+	ready = r->ops->poll(r->arg, poll->request.data, poll->memo,
+			     &r->result);
+	err = log_callback(r, ready);
+	if (err)
 		return err;
+	if (!ready)
+		return 0;
+
 	calls_reply(r, &poll->request, STORE_OK, r->disk.durable);
 	drop_poll(r, poll);
-	return limit_replies(r);
+	return flush_if_full(r);
 }
 
 int calls_poll(struct rsm *r)
 {
 	struct poll *poll, *next;
-	int err = 0;
+	int err;
 
-	for (poll = LIST_FIRST(&r->polls); poll && !err; poll = next) {
+	for (poll = LIST_FIRST(&r->polls); poll; poll = next) {
 		next = LIST_NEXT(poll, link);
 		err = try_poll(r, poll);
+		if (err)
+			return err;
 	}
-	return err;
+	return 0;
 }
 
 void calls_expire(struct rsm *r, bool all)
@@ -172,133 +217,210 @@ void calls_expire(struct rsm *r, bool all)
 
 	for (poll = LIST_FIRST(&r->polls); poll; poll = next) {
 		next = LIST_NEXT(poll, link);
-		if (!all && poll->ticks++ < STORE_ATTEMPT_MS / TICK_MS)
+
+		/* Hold a poll until its client is due to repeat it. */
+		if (!all && poll->ticks < STORE_ATTEMPT_MS / TICK_MS) {
+			poll->ticks++;
 			continue;
+		}
+
 		decline(r, &poll->request);
 		drop_poll(r, poll);
 	}
 }
 
-static int hold_poll(struct rsm *r, const struct request *rq)
+/* Return whether the limits for its client and for all clients admit the poll @rq. */
+static bool has_room_for_poll(const struct rsm *r, const struct request *rq)
 {
-	size_t cost = POLL_COST + rq->data.len, own = cost;
-	struct poll *poll;
+	size_t client_bytes = poll_cost(rq);
+	const struct poll *poll;
 
 	LIST_FOREACH(poll, &r->polls, link)
 		if (kit_addr_equal(poll->request.from, rq->from))
-			own += POLL_COST + poll->request.data.len;
-	if (r->ops->poll && own <= POLL_CLIENT_BYTES_MAX &&
-	    r->poll_bytes + cost <= POLL_BYTES_MAX)
+			client_bytes += poll_cost(&poll->request);
+
+	return client_bytes <= POLL_CLIENT_BYTES_MAX &&
+	       r->poll_bytes + poll_cost(rq) <= POLL_BYTES_MAX;
+}
+
+static int hold_poll(struct rsm *r, const struct request *rq)
+{
+	struct poll *poll = NULL;
+
+	if (r->ops->poll && has_room_for_poll(r, rq))
 		poll = malloc(sizeof(*poll) + rq->data.len);
 	if (!poll) {
 		calls_explain(r, rq, STORE_WAIT, "%s has too many watchers",
 			      r->name);
 		return 0;
 	}
+
+	/* The poll outlives the message, so it needs a copy of the request. */
 	*poll = (struct poll){ .request = *rq };
-	poll->request.data.data =
-		memcpy(poll->data, rq->data.data, rq->data.len);
+	memcpy(poll->data, rq->data.data, rq->data.len);
+	poll->request.data.data = poll->data;
 	LIST_INSERT_HEAD(&r->polls, poll, link);
-	r->poll_bytes += cost;
-	r->must_ack |= !r->eager;
-	r->polled = r->eager = SILENT_TICKS;
+	r->poll_bytes += poll_cost(rq);
+
+	/*
+	 * A poll waits for the durable index, which grows with the ACKs of all
+	 * replicas. Ask them, by an ACK, not to delay theirs (R9).
+	 */
+	if (!r->fast_ack_ticks)
+		r->must_ack = true;
+	r->poll_ticks = SILENT_TICKS;
+	r->fast_ack_ticks = SILENT_TICKS;
+
 	return try_poll(r, poll);
 }
 
 /* ---- calls ---- */
 
-/* Reply to a call that needs a majority. */
-static void vote(struct rsm *r, const struct request *rq,
-		 enum store_status status, uint64_t index)
+/* Reply to a call whose client needs the replies of a majority of the voters (R2). */
+static void reply_as_voter(struct rsm *r, const struct request *rq,
+			   enum store_status status, uint64_t index)
 {
-	/* R6: a new store counts once all its founders have a term. */
-	if (!r->saved_durable || !rsm_votes(r))
+	/* Until all founders have a term, the store could be created again (R6). */
+	bool established = r->saved_durable != 0;
+
+	if (!established || !rsm_votes(r))
 		status = STORE_UNCOUNTED;
 	calls_reply(r, rq, status, index);
 }
 
-/* R7: the log is the record of the calls that were executed. */
+/* Reply with the result in @row, which SQL_FIND has found, and reset @row. */
+static int reply_from_log(struct rsm *r, const struct request *rq,
+			  sqlite3_stmt *row)
+{
+	struct rbuf result = db_blob(row, 1);
+
+	put_bytes(&r->result, result.data, result.len);
+	reply_as_voter(r, rq, STORE_OK, sqlite3_column_int64(row, 0));
+	sqlite3_reset(row);
+	return result.failed ? rsm_nomem(r) : 0;
+}
+
+/*
+ * Execute a write at most once (R7). If an earlier attempt was executed, its entry
+ * follows the index @since.
+ */
 static int write_call(struct rsm *r, const struct request *rq,
 		      const struct entry *entry, uint64_t since)
 {
 	sqlite3_stmt *find = r->sql[SQL_FIND];
-	struct rbuf result;
-	int ret = 0;
+	int found, err;
 
-	if (rq->flags & STORE_RETRY)
-		ret = db_step(&r->db, find, "nnn", since, entry->client,
-			      entry->seq);
-	if (ret > 0) {
-		result = db_blob(find, 1);
-		put_bytes(&r->result, result.data, result.len);
-		vote(r, rq, STORE_OK, sqlite3_column_int64(find, 0));
-		sqlite3_reset(find);
-		return result.failed ? rsm_nomem(r) : 0;
+	if (rq->flags & STORE_RETRY) {
+		found = db_step(&r->db, find, "nnn", since, entry->client,
+				entry->seq);
+		if (found < 0)
+			return found;
+		if (found)
+			return reply_from_log(r, rq, find);
+
+		/* The entry may have been deleted, so the outcome is unknown. */
+		if (since < r->first - 1) {
+			reply_as_voter(r, rq, STORE_EXPIRED, 0);
+			return 0;
+		}
 	}
-	if (!ret && rq->flags & STORE_RETRY && since < r->first - 1) {
-		vote(r, rq, STORE_EXPIRED, 0);
-		return 0;
-	}
-	ret = ret ?: log_begin(r) ?: log_append(r, entry);
-	vote(r, rq, STORE_OK, r->disk.index);
-	return ret;
+
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = log_append(r, entry);
+	if (err)
+		return err;
+
+	reply_as_voter(r, rq, STORE_OK, r->disk.index);
+	return 0;
 }
 
+/* Execute a STORE_READ, a STORE_STALE, or a STORE_PING, which reads nothing. */
 static int read_call(struct rsm *r, const struct request *rq, unsigned int type)
 {
-	/* One transaction for the batch is cheaper than one for each statement. */
-	int err = log_begin(r);
+	int err;
 
-	if (!err && type != STORE_PING)
-		err = log_callback(r,
-				   r->ops->query(r->arg, rq->data, &r->result));
+	/* One transaction for the batch is cheaper than one for each statement. */
+	err = log_begin(r);
+	if (err)
+		return err;
+
+	if (type != STORE_PING) {
+		err = r->ops->query(r->arg, rq->data, &r->result);
+		err = log_callback(r, err);
+		if (err)
+			return err;
+	}
+
+	/* Any one replica can answer a stale read, even a spare. */
 	if (type == STORE_STALE)
 		calls_reply(r, rq, STORE_OK, r->disk.index);
 	else
-		vote(r, rq, STORE_OK, r->disk.index);
-	return err;
+		reply_as_voter(r, rq, STORE_OK, r->disk.index);
+	return 0;
 }
 
 static bool can_execute(const struct rsm *r, unsigned int type, bool safe)
 {
-	if (type == STORE_STALE || type == STORE_ADMIN)
-		return r->phase != JOINING &&
-		       (r->disk.term || type == STORE_ADMIN);
-	/* R1: in another order, the logs of one term could differ. */
-	return r->phase == SERVING && (safe || type == STORE_POLL);
+	switch (type) {
+	case STORE_ADMIN:
+		return r->phase != JOINING;
+	case STORE_STALE:
+		return r->phase != JOINING && r->disk.term;
+	case STORE_POLL:
+		return r->phase == SERVING;
+	default:
+		/*
+		 * The client chooses the order. In any but safe order, a
+		 * partitioned replica could log another call at the same term
+		 * and index (R1).
+		 */
+		return r->phase == SERVING && safe;
+	}
 }
 
 int calls_receive(struct rsm *r, const struct kit_msg *msg, unsigned int type,
 		  struct rbuf b)
 {
-	struct request rq = { msg->from, msg->query, get_num(&b, 1) };
-	struct entry entry = { r->disk.term, ENTRY_CALL };
+	struct request rq = { .from = msg->from, .query = msg->query };
+	struct entry entry = { .term = r->disk.term, .kind = ENTRY_CALL };
+	bool known_type = type >= STORE_WRITE && type <= STORE_ADMIN;
+	bool needs_majority = type <= STORE_PING;
 	uint64_t store, since;
 	int err = 0;
 
+	rq.flags = get_num(&b, 1);
 	entry.client = get_num(&b, 8);
 	entry.seq = get_num(&b, 8);
 	store = get_num(&b, 8);
 	since = get_num(&b, 8);
-	entry.data = rq.data = b;
-	r->result.len = 0;
-	/* A reply to anycast has no second source for its result. */
-	if (type > STORE_PING)
+	rq.data = b;
+	entry.data = b;
+
+	/* An index of another store says nothing about this log. */
+	if (store != r->disk.id)
+		since = 0;
+	/* A client that takes a single reply has no second source for the result. */
+	if (!needs_majority)
 		rq.flags &= ~STORE_BRIEF;
-	if (b.failed || b.len > GSOCK_CALL_MAX || !type || type > STORE_ADMIN) {
+
+	r->result.len = 0;
+	if (!known_type || b.failed || b.len > GSOCK_CALL_MAX)
 		calls_explain(r, &rq, STORE_REFUSED,
 			      "the request is malformed");
-	} else if (!can_execute(r, type, msg->safe)) {
+	else if (!can_execute(r, type, msg->safe))
 		decline(r, &rq);
-	} else if (type == STORE_WRITE) {
-		err = write_call(r, &rq, &entry,
-				 store == r->disk.id ? since : 0);
-	} else if (type == STORE_POLL) {
+	else if (type == STORE_WRITE)
+		err = write_call(r, &rq, &entry, since);
+	else if (type == STORE_POLL)
 		err = hold_poll(r, &rq);
-	} else if (type == STORE_ADMIN) {
+	else if (type == STORE_ADMIN)
 		err = admin_request(r, &rq);
-	} else {
+	else
 		err = read_call(r, &rq, type);
-	}
-	return err ?: limit_replies(r);
+	if (err)
+		return err;
+
+	return flush_if_full(r);
 }

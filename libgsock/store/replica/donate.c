@@ -2,6 +2,9 @@
 /*
  * Sending the state to a replica that joins. A second connection keeps the database as
  * it was at the donor's event, so the replica goes on serving while the rows are sent.
+ *
+ * The stream is a sequence of frames, each a blob. The first has the summary of the
+ * donor's disk, and each other one row.
  */
 #include "replica/replica.h"
 
@@ -45,6 +48,7 @@ static void drop(struct donation *d)
 	free(d);
 }
 
+/* Move the frame that was encoded to the output. */
 static int end_frame(struct donation *d)
 {
 	put_blob(&d->out, d->frame.data, d->frame.len);
@@ -52,119 +56,193 @@ static int end_frame(struct donation *d)
 	return d->frame.failed || d->out.failed ? rsm_nomem(d->rsm) : 0;
 }
 
-static int put_row(struct donation *d)
+static void put_value(struct wbuf *frame, sqlite3_stmt *row, int column)
 {
+	int type = sqlite3_column_type(row, column);
 	struct rbuf blob;
 	uint64_t bits;
 	double real;
-	int i, type;
+
+	put_num(frame, type, 1);
+	switch (type) {
+	case SQLITE_INTEGER:
+		put_num(frame, sqlite3_column_int64(row, column), 8);
+		break;
+	case SQLITE_FLOAT:
+		real = sqlite3_column_double(row, column);
+		memcpy(&bits, &real, sizeof(bits));
+		put_num(frame, bits, 8);
+		break;
+	default:
+		blob = db_blob(row, column);
+		if (blob.failed)
+			frame->failed = true;
+		put_blob(frame, blob.data, blob.len);
+		break;
+	}
+}
+
+static int put_row(struct donation *d)
+{
+	int i;
 
 	put_num(&d->frame, d->table, 1);
-	for (i = 0; i < sqlite3_column_count(d->rows); i++) {
-		type = sqlite3_column_type(d->rows, i);
-		put_num(&d->frame, type, 1);
-		if (type == SQLITE_INTEGER) {
-			put_num(&d->frame, sqlite3_column_int64(d->rows, i), 8);
-		} else if (type == SQLITE_FLOAT) {
-			real = sqlite3_column_double(d->rows, i);
-			memcpy(&bits, &real, sizeof(bits));
-			put_num(&d->frame, bits, 8);
-		} else {
-			blob = db_blob(d->rows, i);
-			d->frame.failed |= blob.failed;
-			put_blob(&d->frame, blob.data, blob.len);
-		}
-	}
+	for (i = 0; i < sqlite3_column_count(d->rows); i++)
+		put_value(&d->frame, d->rows, i);
 	return end_frame(d);
 }
 
+/* Prepare @d->rows for the table @d->table, or set it to NULL if all has been sent. */
 static int select_table(struct donation *d)
 {
 	const char *table = rsm_table(d->rsm, d->table);
+	bool incremental = d->from != 0;
 	char *sql;
 	int err;
 
 	sqlite3_finalize(d->rows);
 	d->rows = NULL;
-	if (!table || (d->from && d->table))
+	if (!table || (incremental && d->table != TABLE_LOG))
 		return 0;
-	if (d->from)
+
+	/* The recipient applies these entries, and so computes their results. */
+	if (incremental)
 		sql = sqlite3_mprintf(
 			"SELECT idx, term, kind, client, seq, data"
 			" FROM log WHERE idx > %lld",
 			(long long)d->from);
 	else
 		sql = sqlite3_mprintf("SELECT * FROM %s", table);
+
 	err = db_prepare(&d->db, sql, &d->rows);
 	sqlite3_free(sql);
 	return err;
 }
 
-static int encode(struct donation *d)
+/* Refill the output with about CHUNK bytes. It stays empty after the last row. */
+static int encode_chunk(struct donation *d)
 {
-	int ret = 0;
+	int found, err;
 
-	d->out.len = d->written = 0;
-	while (d->rows && d->out.len < CHUNK && !ret) {
-		ret = db_step(&d->db, d->rows, "");
-		d->table += !ret;
-		if (ret >= 0)
-			ret = ret ? put_row(d) : select_table(d);
+	d->out.len = 0;
+	d->written = 0;
+
+	while (d->rows && d->out.len < CHUNK) {
+		found = db_step(&d->db, d->rows, "");
+		if (found < 0)
+			return found;
+
+		if (found) {
+			err = put_row(d);
+		} else {
+			d->table++;
+			err = select_table(d);
+		}
+		if (err)
+			return err;
 	}
-	return ret;
+	return 0;
 }
 
-static void writable(void *arg)
+static void on_writable(void *arg)
 {
 	struct donation *d = arg;
-	int err = d->written == d->out.len ? encode(d) : 0;
 	ssize_t n;
+	int err;
 
-	if (err) {
-		rsm_check(d->rsm, err);
-	} else if (!d->out.len) {
+	if (d->written == d->out.len) {
+		err = encode_chunk(d);
+		if (err) {
+			rsm_check(d->rsm, err);
+			return;
+		}
+	}
+
+	if (!d->out.len) {
 		kit_xfer_finish(d->xfer);
 		drop(d);
-	} else {
-		n = kit_xfer_io(d->xfer, d->out.data + d->written,
-				d->out.len - d->written);
-		if (n >= 0)
-			d->written += n;
-		else if (n != -EAGAIN)
-			drop(d);
+		return;
 	}
+
+	/* If the transfer has failed, the kernel finds the recipient another donor. */
+	n = kit_xfer_io(d->xfer, d->out.data + d->written,
+			d->out.len - d->written);
+	if (n >= 0)
+		d->written += n;
+	else if (n != -EAGAIN)
+		drop(d);
+}
+
+/*
+ * Find the index up to which the log of the joiner with @hint equals this one, or 0.
+ * Logs that have an entry of the same term and index agree up to that entry (R5).
+ */
+static int find_common_index(struct rsm *r, const uint8_t *hint,
+			     uint64_t *common)
+{
+	struct rbuf b = rbuf_of(hint, GROUP_HINT_LEN);
+	uint64_t id = get_num(&b, 8);
+	uint64_t term = get_num(&b, 8);
+	uint64_t index = get_num(&b, 8);
+	uint64_t own_term;
+	int err;
+
+	*common = 0;
+	err = log_term(r, index, &own_term);
+	if (err)
+		return err;
+
+	if (id == r->disk.id && term && term == own_term)
+		*common = index;
+	return 0;
 }
 
 int donate_start(struct rsm *r, const uint8_t *hint)
 {
-	struct rbuf b = rbuf_of(hint, GROUP_HINT_LEN);
-	uint64_t id = get_num(&b, 8), term = get_num(&b, 8);
-	uint64_t index = get_num(&b, 8), own_term;
+	bool serving = r->phase == SERVING;
 	struct donation *d;
-	int err = calls_flush(r) ?: log_term(r, index, &own_term);
+	uint64_t from;
+	int err;
 
+	/* The snapshot must include every call that precedes the joiner's view. */
+	err = calls_flush(r);
 	if (err)
 		return err;
+	err = find_common_index(r, hint, &from);
+	if (err)
+		return err;
+
 	d = calloc(1, sizeof(*d));
 	if (!d)
 		return rsm_nomem(r);
 	d->rsm = r;
+	d->from = from;
 	LIST_INSERT_HEAD(&r->donations, d, link);
-	if (kit_xfer_accept(r->loop, r->sock, true, writable, d, &d->xfer)) {
+
+	/* The transfer may have failed already, which does not harm this replica. */
+	if (kit_xfer_accept(r->loop, r->sock, true, on_writable, d, &d->xfer)) {
 		drop(d);
 		return 0;
 	}
-	/* Logs that have an entry of the same term and index agree up to that entry. */
-	if (id == r->disk.id && term && term == own_term)
-		d->from = index;
-	put_num(&d->frame, r->phase == SERVING, 1);
+
+	put_num(&d->frame, serving, 1);
 	put_num(&d->frame, d->from, 8);
 	disk_put(&d->frame, &r->disk);
 	err = end_frame(d);
-	/* R3: a closed group overwrites no disk. */
-	if (err || r->phase != SERVING)
+	if (err)
 		return err;
-	return db_snapshot(&d->db, &r->db) ?: select_table(d);
+
+	/*
+	 * A closed replica sends no rows. The joiner's disk may be the most recent
+	 * one, and must not be overwritten before the disks are compared (R3).
+	 */
+	if (!serving)
+		return 0;
+
+	err = db_snapshot(&d->db, &r->db);
+	if (err)
+		return err;
+	return select_table(d);
 }
 
 void donate_stop(struct rsm *r)

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include "replica/replica.h"
 
+/* Bytes that are read in one step. */
 #define CHUNK (64 << 10)
 /* How often the time that a donor gets is doubled, at most. */
 #define BACKOFF_MAX 4
@@ -11,11 +12,11 @@
  * struct install - a transfer to this replica
  * @xfer: the transfer
  * @donor: its other end
- * @bytes: counts the bytes
- * @in: what was read, from the start of a frame
+ * @bytes: the bytes read so far
+ * @input: what was read, from the start of a frame
  * @started: the first frame was read
  * @accepted: the transaction is open. Otherwise the rows are ignored.
- * @from: as in struct donation
+ * @from: only the log after this index arrives; 0 for all tables
  * @disk: the donor's disk
  * @durable_term: the term of this disk's entry at its durable index
  * @table: the number of the table for which @insert was prepared
@@ -25,7 +26,7 @@ struct install {
 	struct kit_xfer *xfer;
 	struct kit_addr donor;
 	uint64_t bytes;
-	struct wbuf in;
+	struct wbuf input;
 	bool started;
 	bool accepted;
 	uint64_t from;
@@ -35,44 +36,107 @@ struct install {
 	sqlite3_stmt *insert;
 };
 
+/* Undo an incomplete transfer, on the disk and in the state machine's memory. */
+static int roll_back(struct rsm *r)
+{
+	int err;
+
+	err = db_exec(&r->db, "ROLLBACK", "");
+	if (err)
+		return err;
+
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = log_load(r);
+	if (err)
+		return err;
+	return log_commit(r);
+}
+
 int install_stop(struct rsm *r, bool undo)
 {
 	struct install *in = r->install;
-	int err;
+	bool in_transaction;
 
 	if (!in)
 		return 0;
-	undo &= in->accepted;
+
+	in_transaction = in->accepted;
 	kit_xfer_close(in->xfer);
 	sqlite3_finalize(in->insert);
-	free(in->in.data);
+	free(in->input.data);
 	free(in);
 	r->install = NULL;
 	r->dirty = true;
-	if (!undo)
-		return 0;
-	err = db_exec(&r->db, "ROLLBACK", "") ?: log_begin(r);
-	return err ?: log_load(r) ?: log_commit(r);
+
+	return undo && in_transaction ? roll_back(r) : 0;
 }
 
 static int empty_tables(struct rsm *r)
 {
-	const char *table;
-	int n, err = 0;
+	unsigned int n;
 	char *sql;
+	int err;
 
-	for (n = 0; !err && (table = rsm_table(r, n)); n++) {
-		sql = sqlite3_mprintf("DELETE FROM %s", table);
+	for (n = 0; rsm_table(r, n); n++) {
+		sql = sqlite3_mprintf("DELETE FROM %s", rsm_table(r, n));
 		err = db_exec(&r->db, sql, "");
 		sqlite3_free(sql);
+		if (err)
+			return err;
 	}
-	return err;
+	return 0;
 }
 
-/* Decide from the donor's summary whether its state may replace this disk. */
+/* Stop the replica if it has data of another store than that of @donor. */
+static int check_same_store(struct rsm *r, const struct disk *donor)
+{
+	const struct disk *own = &r->disk;
+
+	if (!own->id)
+		return 0;
+
+	/* The store was forced without this disk, which must never vote again (R8). */
+	if (own->id == donor->parent)
+		return log_fence(r);
+
+	/* The disk of another store is not overwritten (R6). */
+	if (own->id != donor->id)
+		return kit_fail(r->loop, -EMEDIUMTYPE,
+				"%s belongs to store %016" PRIx64 ", but the "
+				"running store %s is %016" PRIx64 ". If that "
+				"was created by mistake, stop its replicas. "
+				"Otherwise move this directory away",
+				r->db.path, own->id, r->store, donor->id);
+	return 0;
+}
+
+/* Open the transaction that receives the rows. */
+static int accept_state(struct rsm *r, struct install *in)
+{
+	int err;
+
+	/* protect_entries() needs this term, and its table is about to be emptied. */
+	err = log_past_term(r, r->disk.durable, &in->durable_term);
+	if (err)
+		return err;
+
+	err = db_exec(&r->db, "BEGIN", "");
+	if (err)
+		return err;
+	in->accepted = true;
+
+	return in->from ? 0 : empty_tables(r);
+}
+
+/*
+ * Decide from the donor's summary whether its state may replace this disk. If not, the
+ * rows are ignored, and this replica says hello at the end of the transfer.
+ */
 static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 {
-	const struct disk *own = &r->disk, *disk = &in->disk;
+	const struct disk *own = &r->disk, *donor = &in->disk;
 	bool serving = get_num(&b, 1);
 	int err;
 
@@ -81,83 +145,97 @@ static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 	disk_get(&b, &in->disk);
 	if (!rbuf_done(&b) || (in->from && in->from != own->index))
 		return REJOIN;
-	/* R3. If this disk was forced from the donor's store, its hello ends that store. */
-	if (!serving || own->parent == disk->id)
+
+	/* A closed group overwrites no disk before the disks are compared (R3). */
+	if (!serving)
 		return 0;
-	/* R6, R8 */
-	if (own->id && own->id == disk->parent)
-		return log_fence(r);
-	if (own->id && own->id != disk->id)
-		return kit_fail(r->loop, -EMEDIUMTYPE,
-				"%s belongs to store %016" PRIx64 ", but the "
-				"running store %s is %016" PRIx64 ". If that "
-				"was created by mistake, stop its replicas. "
-				"Otherwise move this directory away",
-				r->db.path, own->id, r->store, disk->id);
-	/* R5 */
-	if (own->promised > disk->term || disk_newer(own, disk))
+	/* This disk was forced from the donor's store, which its hello ends (R8). */
+	if (own->parent == donor->id)
 		return 0;
-	err = log_past_term(r, own->durable, &in->durable_term);
-	err = err ?: db_exec(&r->db, "BEGIN", "");
-	in->accepted = !err;
-	if (err || in->from)
+
+	err = check_same_store(r, donor);
+	if (err)
 		return err;
-	return empty_tables(r);
+
+	/* A state that is older than this disk or its promise may lack calls (R5). */
+	if (own->promised > donor->term || disk_newer(own, donor))
+		return 0;
+
+	return accept_state(r, in);
 }
 
+/* Take a value of a row, which must be an integer. */
 static uint64_t get_integer(struct rbuf *b)
 {
-	b->failed |= get_num(b, 1) != SQLITE_INTEGER;
+	if (get_num(b, 1) != SQLITE_INTEGER)
+		b->failed = true;
 	return get_num(b, 8);
 }
 
+/* Log and apply the next entry of an incremental transfer. */
 static int take_entry(struct rsm *r, struct rbuf b)
 {
-	uint64_t table = get_num(&b, 1), index = get_integer(&b);
+	uint64_t table = get_num(&b, 1);
+	uint64_t index = get_integer(&b);
 	struct entry entry;
 
 	entry.term = get_integer(&b);
 	entry.kind = get_integer(&b);
 	entry.client = get_integer(&b);
 	entry.seq = get_integer(&b);
-	get_num(&b, 1);
+	get_num(&b, 1); /* the type of the data */
 	entry.data = get_blob(&b);
-	if (!rbuf_done(&b) || table || index != r->disk.index + 1)
+	if (!rbuf_done(&b) || table != TABLE_LOG || index != r->disk.index + 1)
 		return REJOIN;
+
 	return log_append(r, &entry);
 }
 
-/* Tables arrive in the order of their numbers, and may be empty. */
+/* Return the SQL that inserts a row, for sqlite3_free(), or NULL without memory. */
+static char *insert_statement(const char *table, uint64_t columns)
+{
+	sqlite3_str *sql = sqlite3_str_new(NULL);
+	uint64_t i;
+
+	sqlite3_str_appendf(sql, "INSERT INTO %s VALUES (?", table);
+	for (i = 1; i < columns; i++)
+		sqlite3_str_appendall(sql, ", ?");
+	sqlite3_str_appendall(sql, ")");
+	return sqlite3_str_finish(sql);
+}
+
 static int prepare_insert(struct rsm *r, struct install *in, unsigned int table)
 {
-	sqlite3_str *sql;
+	const char *name;
 	uint64_t columns;
-	char *text;
+	char *sql;
 	int err;
 
+	/*
+	 * Tables arrive in the order of their numbers, and may be empty. Count up
+	 * to @table, which is not to be trusted as an index.
+	 */
 	while (in->table < table && rsm_table(r, in->table + 1))
 		in->table++;
 	if (in->table != table)
 		return REJOIN;
+	name = rsm_table(r, table);
+
 	sqlite3_finalize(in->insert);
 	in->insert = NULL;
+
 	err = db_num(&r->db, &columns,
-		     "SELECT count(*) FROM pragma_table_info(?)", "t",
-		     rsm_table(r, table));
+		     "SELECT count(*) FROM pragma_table_info(?)", "t", name);
 	if (err)
 		return err;
-	sql = sqlite3_str_new(NULL);
-	sqlite3_str_appendf(sql, "INSERT INTO %s VALUES (?",
-			    rsm_table(r, table));
-	while (columns-- > 1)
-		sqlite3_str_appendall(sql, ", ?");
-	sqlite3_str_appendall(sql, ")");
-	text = sqlite3_str_finish(sql);
-	err = db_prepare(&r->db, text, &in->insert);
-	sqlite3_free(text);
+
+	sql = insert_statement(name, columns);
+	err = db_prepare(&r->db, sql, &in->insert);
+	sqlite3_free(sql);
 	return err;
 }
 
+/* Bind the next value in @b to parameter @i of @stmt. Return SQLite's result. */
 static int bind_value(sqlite3_stmt *stmt, int i, struct rbuf *b)
 {
 	int type = get_num(b, 1);
@@ -167,60 +245,81 @@ static int bind_value(sqlite3_stmt *stmt, int i, struct rbuf *b)
 
 	if (type == SQLITE_INTEGER)
 		return sqlite3_bind_int64(stmt, i, get_num(b, 8));
+
 	if (type == SQLITE_FLOAT) {
 		bits = get_num(b, 8);
 		memcpy(&real, &bits, sizeof(real));
 		return sqlite3_bind_double(stmt, i, real);
 	}
+
+	/* Any other value is sent as a blob, which for NULL is empty. */
 	blob = get_blob(b);
 	if (type == SQLITE_TEXT)
 		return sqlite3_bind_text(stmt, i, (const char *)blob.data,
 					 blob.len, SQLITE_STATIC);
-	return sqlite3_bind_blob(stmt, i,
-				 type == SQLITE_BLOB ? blob.data : NULL,
-				 blob.len, SQLITE_STATIC);
+	if (type == SQLITE_BLOB)
+		return sqlite3_bind_blob(stmt, i, blob.data, blob.len,
+					 SQLITE_STATIC);
+	return sqlite3_bind_null(stmt, i);
 }
 
+/* Insert the next row of a full transfer. */
 static int take_row(struct rsm *r, struct install *in, struct rbuf b)
 {
 	unsigned int table = get_num(&b, 1);
-	int i, err = 0;
+	int i, err;
 
-	if (!in->insert || table != in->table)
+	if (!in->insert || table != in->table) {
 		err = prepare_insert(r, in, table);
-	for (i = 1; !err && i <= sqlite3_bind_parameter_count(in->insert); i++)
-		if (bind_value(in->insert, i, &b))
-			err = db_fail(&r->db);
-	if (err)
-		return err;
-	return rbuf_done(&b) ? db_step(&r->db, in->insert, "") : REJOIN;
+		if (err)
+			return err;
+	}
+
+	for (i = 1; i <= sqlite3_bind_parameter_count(in->insert); i++)
+		if (bind_value(in->insert, i, &b) != SQLITE_OK)
+			return db_fail(&r->db);
+	if (!rbuf_done(&b))
+		return REJOIN;
+
+	return db_step(&r->db, in->insert, "");
 }
 
+static int take_frame(struct rsm *r, struct install *in, struct rbuf frame)
+{
+	if (!in->started)
+		return take_summary(r, in, frame);
+	if (!in->accepted)
+		return 0;
+	return in->from ? take_entry(r, frame) : take_row(r, in, frame);
+}
+
+/* Consume the complete frames of the input, and keep the rest. */
 static int take_frames(struct rsm *r, struct install *in)
 {
-	struct rbuf rest = rbuf_of(in->in.data, in->in.len), b, frame;
-	int err = 0;
+	struct rbuf rest = rbuf_of(in->input.data, in->input.len);
+	int err;
 
-	while (!err) {
-		b = rest;
-		frame = get_blob(&b);
-		if (b.failed)
+	for (;;) {
+		struct rbuf after = rest;
+		struct rbuf frame = get_blob(&after);
+
+		if (after.failed)
 			break;
-		rest = b;
-		if (!in->started)
-			err = take_summary(r, in, frame);
-		else if (in->accepted && in->from)
-			err = take_entry(r, frame);
-		else if (in->accepted)
-			err = take_row(r, in, frame);
+		rest = after;
+
+		err = take_frame(r, in, frame);
+		if (err)
+			return err;
 	}
-	if (rest.len < in->in.len)
-		memmove(in->in.data, rest.data, rest.len);
-	in->in.len = rest.len;
-	return rest.len > FRAME_MAX && !err ? REJOIN : err;
+
+	if (rest.len < in->input.len)
+		memmove(in->input.data, rest.data, rest.len);
+	in->input.len = rest.len;
+
+	return rest.len > FRAME_MAX ? REJOIN : 0;
 }
 
-/* Tell whether the state that was received includes the entry at @index, of @term. */
+/* Find out whether the state that was received includes the entry at @index, of @term. */
 static int state_includes(struct rsm *r, const struct install *in,
 			  uint64_t index, uint64_t term, bool *includes)
 {
@@ -232,8 +331,9 @@ static int state_includes(struct rsm *r, const struct install *in,
 }
 
 /*
- * R12: a full transfer is about to replace this disk, which @r->disk still describes.
- * Logs that share an entry agree up to it, so it suffices to look for the last one.
+ * A full transfer is about to replace this disk, which @r->disk still describes. No entry
+ * may be lost in silence (R12). Logs that share an entry agree up to it, so it suffices
+ * to look for the last one.
  */
 static int protect_entries(struct rsm *r, const struct install *in)
 {
@@ -262,75 +362,114 @@ static int protect_entries(struct rsm *r, const struct install *in)
 			r->db.path, r->store, r->name);
 }
 
-static int commit(struct rsm *r, struct install *in)
+/* Take over the donor's summary, and commit it with the rows that were received. */
+static int commit_state(struct rsm *r, struct install *in)
 {
-	uint64_t durable = r->disk.durable;
-	int err = in->from ? 0 : protect_entries(r, in);
+	uint64_t own_durable = r->disk.durable;
+	bool full = !in->from;
+	int err;
 
-	if (err)
-		return err;
-	if (in->from && r->disk.index != in->disk.index)
+	if (full) {
+		err = protect_entries(r, in);
+		if (err)
+			return err;
+	} else if (r->disk.index != in->disk.index) {
 		return REJOIN;
+	}
+
+	/* The disk keeps its own id (R11), and what it knows to be durable. */
 	in->disk.disk_id = r->disk.disk_id;
 	r->disk = in->disk;
-	if (r->disk.durable < durable)
-		r->disk.durable = durable;
+	if (r->disk.durable < own_durable)
+		r->disk.durable = own_durable;
 	err = log_save(r);
-	if (!err && !in->from)
+	if (err)
+		return err;
+
+	/* A full transfer has replaced the tables behind the state machine's back. */
+	if (full) {
 		err = log_load(r);
-	err = err ?: db_exec(&r->db, "COMMIT", "");
+		if (err)
+			return err;
+	}
+
+	err = db_exec(&r->db, "COMMIT", "");
+	if (err)
+		return err;
 	in->accepted = false;
 	r->received = in->bytes;
-	return err ?: log_stamp(r, false);
+
+	return log_stamp(r, false);
 }
 
-static int finish(struct rsm *r, struct install *in)
+/* The donor has sent everything. Serve its state, or if that was refused, say hello. */
+static int finish_transfer(struct rsm *r, struct install *in)
 {
+	bool truncated = !in->started || in->input.len;
 	bool accepted = in->accepted;
 	int err;
 
-	if (!in->started || in->in.len)
+	if (truncated)
 		return REJOIN;
-	err = accepted ? commit(r, in) : 0;
-	if (err)
-		return err;
-	/* The hint of this socket no longer describes the disk. */
+
+	if (accepted) {
+		err = commit_state(r, in);
+		if (err)
+			return err;
+	}
+
+	/*
+	 * After a failure, the kernel would start another transfer with the hint
+	 * of this socket, which no longer describes the disk.
+	 */
 	if (kit_xfer_finish(in->xfer))
 		return REJOIN;
 	install_stop(r, false);
+
 	if (!accepted)
 		return recover_close(r);
+
 	r->backoff = 0;
 	ack_serve(r);
 	return recover_view(r);
 }
 
-static void readable(void *arg)
+/* Read from the transfer, through the buffer @chunk of CHUNK bytes. */
+static int read_chunk(struct rsm *r, struct install *in, uint8_t *chunk)
 {
-	struct rsm *r = arg;
-	struct install *in = r->install;
-	uint8_t *chunk = malloc(CHUNK);
-	ssize_t n = chunk ? kit_xfer_io(in->xfer, chunk, CHUNK) : 0;
-	int err = 0;
+	ssize_t n = kit_xfer_io(in->xfer, chunk, CHUNK);
 
-	if (n > 0) {
-		put_bytes(&in->in, chunk, n);
-		in->bytes += n;
-		r->stalled = 0;
-	}
-	if (!chunk || in->in.failed)
-		err = rsm_nomem(r);
-	else if (n >= 0)
-		err = n ? take_frames(r, in) : finish(r, in);
-	else if (n != -EAGAIN)
-		err = install_stop(r, true);
+	if (n == -EAGAIN)
+		return 0;
+	/* The transfer has failed, and the kernel names another donor. */
+	if (n < 0)
+		return install_stop(r, true);
+	if (n == 0)
+		return finish_transfer(r, in);
+
+	in->bytes += n;
+	r->stalled_ticks = 0;
+	put_bytes(&in->input, chunk, n);
+	if (in->input.failed)
+		return rsm_nomem(r);
+
+	return take_frames(r, in);
+}
+
+static void on_readable(void *arg)
+{
+	uint8_t *chunk = malloc(CHUNK);
+	struct rsm *r = arg;
+	int err;
+
+	err = chunk ? read_chunk(r, r->install, chunk) : rsm_nomem(r);
 	free(chunk);
 	rsm_settle(r, err);
 }
 
 static bool donor_is_late(const struct rsm *r)
 {
-	return r->stalled >= EVICT_TICKS << r->backoff;
+	return r->stalled_ticks >= EVICT_TICKS << r->backoff;
 }
 
 int install_start(struct rsm *r, const struct group_member *donor)
@@ -339,25 +478,33 @@ int install_start(struct rsm *r, const struct group_member *donor)
 
 	if (!in)
 		return rsm_nomem(r);
-	/* The evicted donor may only have been slow, and may win the next term again. */
+
+	/*
+	 * The last donor was evicted. It may only have been slow, and may win the
+	 * next term again, so give this donor twice the time.
+	 */
 	if (donor_is_late(r)) {
-		r->backoff += r->backoff < BACKOFF_MAX;
-		r->stalled = 0;
+		if (r->backoff < BACKOFF_MAX)
+			r->backoff++;
+		r->stalled_ticks = 0;
 	}
+
 	r->install = in;
 	in->donor = kit_addr_of(donor);
+
 	/* After a failure, the kernel names another donor. */
-	if (kit_xfer_accept(r->loop, r->sock, false, readable, r, &in->xfer))
+	if (kit_xfer_accept(r->loop, r->sock, false, on_readable, r, &in->xfer))
 		return install_stop(r, false);
 	return 0;
 }
 
-/* If a donor that hangs is the only one, the kernel would choose it for ever. */
 void install_tick(struct rsm *r)
 {
 	if (!r->install)
 		return;
-	r->stalled++;
+
+	/* If a donor that hangs is the only one, the kernel would choose it for ever. */
+	r->stalled_ticks++;
 	if (donor_is_late(r))
 		kit_evict(r->sock, r->install->donor);
 }

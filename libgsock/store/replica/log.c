@@ -16,6 +16,23 @@ static const char schema[] =
 	" changes, result, data);"
 	"CREATE TABLE terms (idx INTEGER PRIMARY KEY, term);";
 
+/* The columns of the table "replica", which has one row. */
+enum {
+	COLUMN_TYPE,
+	COLUMN_STORE,
+	COLUMN_NAME,
+	COLUMN_FENCED,
+	COLUMN_ID,
+	COLUMN_PARENT,
+	COLUMN_PROMISED,
+	COLUMN_DURABLE,
+	COLUMN_ROSTER_INDEX,
+	COLUMN_ROSTER,
+	COLUMN_COPIED,
+	COLUMN_DISK_ID,
+};
+
+/* "kind = 0" selects ENTRY_CALL. */
 static const char *const statements[SQL_COUNT] = {
 	[SQL_BEGIN] = "BEGIN",
 	[SQL_COMMIT] = "COMMIT",
@@ -50,13 +67,17 @@ void disk_get(struct rbuf *b, struct disk *disk)
 	disk->roster_index = get_num(b, 8);
 	disk->copied = get_num(b, 1);
 	roster_get(b, &disk->roster);
+
 	if (!disk->disk_id)
 		b->failed = true;
 }
 
 bool disk_newer(const struct disk *a, const struct disk *b)
 {
-	return a->term != b->term ? a->term > b->term : a->index > b->index;
+	/* A longer log of an older term lacks the calls of the newer term (R5). */
+	if (a->term != b->term)
+		return a->term > b->term;
+	return a->index > b->index;
 }
 
 int log_callback(struct rsm *r, int err)
@@ -65,16 +86,21 @@ int log_callback(struct rsm *r, int err)
 
 	if (err >= 0)
 		return r->result.failed ? rsm_nomem(r) : 0;
+
+	/* The callback has described the error itself. */
 	if (r->stopped)
 		return err;
+
+	/* If a call of SQLite has failed, its error says more than @err. */
 	code = sqlite3_errcode(r->db.sql);
-	if (code && code != SQLITE_ROW && code != SQLITE_DONE)
+	if (code != SQLITE_OK && code != SQLITE_ROW && code != SQLITE_DONE)
 		return db_fail(&r->db);
+
 	return kit_fail(r->loop, err, "%s: the state machine has failed: %s",
 			r->db.path, strerror(-err));
 }
 
-static int corrupt(struct rsm *r)
+static int fail_corrupt(struct rsm *r)
 {
 	return kit_fail(r->loop, -EUCLEAN, "%s: the log is corrupt",
 			r->db.path);
@@ -90,12 +116,17 @@ int log_begin(struct rsm *r)
 
 int log_stamp(struct rsm *r, bool sync)
 {
-	struct stamp stamp = { r->stamp.identity, htole64(r->disk.promised),
-			       htole64(r->disk.term), htole64(r->disk.index) };
+	struct stamp stamp = {
+		.identity = r->stamp.identity,
+		.promised = htole64(r->disk.promised),
+		.term = htole64(r->disk.term),
+		.index = htole64(r->disk.index),
+	};
 	int err;
 
 	if (!sync && !memcmp(&stamp, &r->stamp, sizeof(stamp)))
 		return 0;
+
 	r->stamp = stamp;
 	err = db_stamp_write(r->stamp_fd, &stamp, sizeof(stamp), sync);
 	if (err)
@@ -106,10 +137,18 @@ int log_stamp(struct rsm *r, bool sync)
 
 int log_commit(struct rsm *r)
 {
+	int err;
+
 	if (!r->batch)
 		return 0;
+
 	r->batch = false;
-	return db_step(&r->db, r->sql[SQL_COMMIT], "") ?: log_stamp(r, false);
+	err = db_step(&r->db, r->sql[SQL_COMMIT], "");
+	if (err)
+		return err;
+
+	/* The stamp follows the commit, so a healthy database is never behind it. */
+	return log_stamp(r, false);
 }
 
 int log_save(struct rsm *r)
@@ -175,6 +214,7 @@ int log_preserve(struct rsm *r)
 	return err;
 }
 
+/* Get the size of the entries below the index @before. */
 static int count_bytes(struct rsm *r, uint64_t before, uint64_t *bytes)
 {
 	return db_num(&r->db, bytes,
@@ -183,7 +223,7 @@ static int count_bytes(struct rsm *r, uint64_t before, uint64_t *bytes)
 		      "n", before);
 }
 
-static int fenced(struct rsm *r)
+static int fail_fenced(struct rsm *r)
 {
 	return kit_fail(r->loop, -ESTALE,
 			"%s: store %s was forced without this disk: move its "
@@ -195,41 +235,64 @@ static int fenced(struct rsm *r)
 
 int log_fence(struct rsm *r)
 {
-	int err = log_begin(r);
+	int err;
 
-	err = err ?: db_exec(&r->db, "UPDATE replica SET fenced = 1", "");
-	return err ?: log_commit(r) ?: fenced(r);
+	/* The mark is on the disk, so that it holds after a restart (R8). */
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = db_exec(&r->db, "UPDATE replica SET fenced = 1", "");
+	if (err)
+		return err;
+	err = log_commit(r);
+	if (err)
+		return err;
+
+	return fail_fenced(r);
 }
 
 /* ---- applying entries ---- */
 
-static int set_roster(struct rsm *r, struct rbuf data)
+/* A roster takes effect as soon as it is logged (R8). */
+static int apply_roster(struct rsm *r, struct rbuf data)
 {
 	struct disk *d = &r->disk;
 	struct roster roster;
 
 	roster_get(&data, &roster);
 	if (!rbuf_done(&data) || !roster_voters(&roster))
-		return corrupt(r);
+		return fail_corrupt(r);
+
 	d->roster = roster;
 	d->roster_index = d->index;
+
+	/* The next change waits for this one to be durable, so acknowledge now. */
 	r->must_ack = true;
 	r->replacing = false;
 	return log_save(r);
 }
 
-static int compact(struct rsm *r, struct rbuf data)
+/* Delete the entries before the index in @data. */
+static int apply_compaction(struct rsm *r, struct rbuf data)
 {
-	uint64_t first = get_num(&data, 8), bytes;
-	int err = 0;
+	uint64_t first = get_num(&data, 8);
+	uint64_t bytes;
+	int err;
 
+	/* Another proposal may have deleted these entries already. */
 	if (first <= r->first || first >= r->disk.index)
 		return 0;
-	if (r->ops->compact)
+
+	if (r->ops->compact) {
 		err = log_callback(r, r->ops->compact(r->arg, first));
-	err = err ?: count_bytes(r, first, &bytes);
+		if (err)
+			return err;
+	}
+
+	err = count_bytes(r, first, &bytes);
 	if (err)
 		return err;
+
 	r->first = first;
 	r->log_bytes -= bytes;
 	r->compacting = false;
@@ -241,36 +304,47 @@ void rsm_keep(struct rsm *r, struct rbuf changes)
 	r->changes = changes;
 }
 
+static int apply_entry(struct rsm *r, uint64_t index, const struct entry *e)
+{
+	bool submitted = e->kind != ENTRY_CALL;
+	int err;
+
+	if (e->kind == ENTRY_ROSTER)
+		return apply_roster(r, e->data);
+	if (e->kind == ENTRY_COMPACT)
+		return apply_compaction(r, e->data);
+
+	err = r->ops->apply(r->arg, index, submitted, e->data, &r->result);
+	return log_callback(r, err);
+}
+
 int log_append(struct rsm *r, const struct entry *e)
 {
 	uint64_t index = ++r->disk.index;
 	struct wbuf *result = &r->result;
 	int err;
 
+	/* Record where each term begins, which outlasts compaction (R12). */
 	if (e->term != r->disk.term) {
 		err = db_exec(&r->db, "INSERT INTO terms VALUES (?, ?)", "nn",
 			      index, e->term);
 		if (err)
 			return err;
+		r->disk.term = e->term;
 	}
 
-	r->disk.term = e->term;
 	result->len = 0;
 	r->changes = rbuf_of(NULL, 0);
-	if (e->kind == ENTRY_ROSTER)
-		err = set_roster(r, e->data);
-	else if (e->kind == ENTRY_COMPACT)
-		err = compact(r, e->data);
-	else
-		err = log_callback(r, r->ops->apply(r->arg, index,
-						    e->kind != ENTRY_CALL,
-						    e->data, result));
+	err = apply_entry(r, index, e);
+	if (err)
+		return err;
+
 	/* One surplus byte suffices to remember that the result was too big. */
 	if (result->len > GSOCK_CALL_MAX)
 		result->len = GSOCK_CALL_MAX + 1;
+
+	/* The entry includes the result, for a client that repeats its call (R7). */
 	r->log_bytes += r->changes.len + result->len + e->data.len;
-	if (err)
-		return err;
 	return db_step(&r->db, r->sql[SQL_APPEND], "nnnnnbbb", index, e->term,
 		       e->kind, e->client, e->seq, r->changes,
 		       rbuf_of(result->data, result->len), e->data);
@@ -283,69 +357,148 @@ static const char *column_text(sqlite3_stmt *row, int column)
 	return (const char *)sqlite3_column_text(row, column) ?: "?";
 }
 
-static int read_summary(struct rsm *r, sqlite3_stmt *row)
+/* Check that the database whose summary is @row belongs to this replica. */
+static int check_owner(struct rsm *r, sqlite3_stmt *row)
 {
-	const char *type = column_text(row, 0), *store = column_text(row, 1);
-	const char *name = column_text(row, 2);
-	struct rbuf roster = db_blob(row, 9);
+	const char *type = column_text(row, COLUMN_TYPE);
+	const char *store = column_text(row, COLUMN_STORE);
+	const char *name = column_text(row, COLUMN_NAME);
+	bool same_type = !strcmp(type, r->ops->type);
+	bool same_names = !strcmp(store, r->store) && !strcmp(name, r->name);
+	bool unused = !r->disk.promised;
+
+	/* An unused disk may change its names, which may have been mistyped. */
+	if (same_type && (same_names || unused))
+		return 0;
+
+	return kit_fail(r->loop, -EMEDIUMTYPE,
+			"%s belongs to replica %s of the %s store %s, "
+			"not to replica %s of the %s store %s",
+			r->db.path, name, type, store, r->name, r->ops->type,
+			r->store);
+}
+
+static int parse_summary(struct rsm *r, sqlite3_stmt *row)
+{
+	struct rbuf roster = db_blob(row, COLUMN_ROSTER);
 	struct disk *d = &r->disk;
+	int err;
 
 	if (roster.failed)
 		return rsm_nomem(r);
-	d->id = sqlite3_column_int64(row, 4);
-	d->parent = sqlite3_column_int64(row, 5);
-	d->promised = sqlite3_column_int64(row, 6);
-	d->durable = sqlite3_column_int64(row, 7);
-	d->roster_index = sqlite3_column_int64(row, 8);
-	d->copied = sqlite3_column_int64(row, 10);
-	d->disk_id = sqlite3_column_int64(row, 11);
-	/* An unused disk may change its names, which may have been mistyped. */
-	if (strcmp(type, r->ops->type) ||
-	    (d->promised && (strcmp(store, r->store) || strcmp(name, r->name))))
-		return kit_fail(r->loop, -EMEDIUMTYPE,
-				"%s belongs to replica %s of the %s store %s, "
-				"not to replica %s of the %s store %s",
-				r->db.path, name, type, store, r->name,
-				r->ops->type, r->store);
-	if (sqlite3_column_int64(row, 3))
-		return fenced(r);
+
+	d->id = sqlite3_column_int64(row, COLUMN_ID);
+	d->parent = sqlite3_column_int64(row, COLUMN_PARENT);
+	d->promised = sqlite3_column_int64(row, COLUMN_PROMISED);
+	d->durable = sqlite3_column_int64(row, COLUMN_DURABLE);
+	d->roster_index = sqlite3_column_int64(row, COLUMN_ROSTER_INDEX);
+	d->copied = sqlite3_column_int64(row, COLUMN_COPIED);
+	d->disk_id = sqlite3_column_int64(row, COLUMN_DISK_ID);
+
+	err = check_owner(r, row);
+	if (err)
+		return err;
+	if (sqlite3_column_int64(row, COLUMN_FENCED))
+		return fail_fenced(r);
+
 	roster_get(&roster, &d->roster);
-	return rbuf_done(&roster) && d->disk_id ? 0 : corrupt(r);
+	if (!rbuf_done(&roster) || !d->disk_id)
+		return fail_corrupt(r);
+	return 0;
+}
+
+/* Read the table "replica" into @r->disk. A new database has no row there. */
+static int read_summary(struct rsm *r)
+{
+	sqlite3_stmt *row = NULL;
+	int ret;
+
+	ret = db_prepare(&r->db, "SELECT * FROM replica", &row);
+	if (ret)
+		return ret;
+
+	ret = db_step(&r->db, row, "");
+	if (ret > 0)
+		ret = parse_summary(r, row);
+	sqlite3_finalize(row);
+	return ret;
+}
+
+/* Find the first and the last entry of the log, and its size. */
+static int measure_log(struct rsm *r)
+{
+	struct disk *d = &r->disk;
+	int err;
+
+	err = db_num(&r->db, &d->index, "SELECT max(idx) FROM log", "");
+	if (err)
+		return err;
+	err = db_num(&r->db, &r->first, "SELECT min(idx) FROM log", "");
+	if (err)
+		return err;
+	err = log_term(r, d->index, &d->term);
+	if (err)
+		return err;
+	return count_bytes(r, INT64_MAX, &r->log_bytes);
+}
+
+static bool disk_is_consistent(const struct disk *d)
+{
+	if (d->term > d->promised || d->durable > d->index)
+		return false;
+
+	/* A disk gets its store id, its first entry and its roster in one commit. */
+	if (!d->term)
+		return !d->id && !d->index;
+	return d->id && d->index && roster_voters(&d->roster);
 }
 
 int log_load(struct rsm *r)
 {
 	struct disk *d = &r->disk;
-	sqlite3_stmt *row = NULL;
 	int err;
 
 	*d = (struct disk){};
-	err = db_prepare(&r->db, "SELECT * FROM replica", &row);
-	err = err ?: db_step(&r->db, row, "");
-	if (err == 1)
-		err = read_summary(r, row);
-	sqlite3_finalize(row);
-	err = err ?: db_num(&r->db, &d->index, "SELECT max(idx) FROM log", "");
-	err = err ?: db_num(&r->db, &r->first, "SELECT min(idx) FROM log", "");
-	err = err ?: log_term(r, d->index, &d->term);
-	err = err ?: count_bytes(r, INT64_MAX, &r->log_bytes);
+	err = read_summary(r);
 	if (err)
 		return err;
-	if (!d->term != !d->index || !d->term != !d->id ||
-	    d->term > d->promised || d->durable > d->index ||
-	    (d->term && !roster_voters(&d->roster)))
-		return corrupt(r);
+	err = measure_log(r);
+	if (err)
+		return err;
+	if (!disk_is_consistent(d))
+		return fail_corrupt(r);
+
+	/* A request to create the store has ended with its view (R6). */
 	if (!d->term)
 		d->roster = (struct roster){};
-	r->first = r->first ?: 1;
+	/* An empty log will begin at index 1. */
+	if (!r->first)
+		r->first = 1;
 	r->saved_durable = d->durable;
+
 	return log_callback(r, r->ops->load(r->arg, r->db.sql));
 }
 
-/* R10. SQLite takes a damaged write-ahead log for the result of a crash, and drops it. */
+/* Return whether the database lacks a commit that the stamp records. */
+static bool is_behind_stamp(const struct rsm *r)
+{
+	struct disk stamped = {
+		.promised = le64toh(r->stamp.promised),
+		.term = le64toh(r->stamp.term),
+		.index = le64toh(r->stamp.index),
+	};
+
+	return stamped.promised > r->disk.promised ||
+	       disk_newer(&stamped, &r->disk);
+}
+
+/*
+ * A disk that has forgotten a commit could form a majority that lacks an acknowledged
+ * call. Use the stamp to detect a database that was damaged or copied (R10).
+ */
 static int check_stamp(struct rsm *r, const char *dir)
 {
-	struct disk *d = &r->disk, last;
+	struct disk *d = &r->disk;
 	uint64_t identity;
 	bool is_copy;
 
@@ -353,10 +506,9 @@ static int check_stamp(struct rsm *r, const char *dir)
 				    sizeof(r->stamp), &identity);
 	if (r->stamp_fd < 0)
 		return r->stamp_fd;
-	last = (struct disk){ .promised = le64toh(r->stamp.promised),
-			      .term = le64toh(r->stamp.term),
-			      .index = le64toh(r->stamp.index) };
-	if (last.promised > d->promised || disk_newer(&last, d))
+
+	/* SQLite silently drops the damaged end of its write-ahead log. */
+	if (is_behind_stamp(r))
 		return kit_fail(r->loop, -EUCLEAN,
 				"%s has lost commits: it or its -wal file was "
 				"damaged, deleted or replaced. Move the "
@@ -372,12 +524,14 @@ static int check_stamp(struct rsm *r, const char *dir)
 	is_copy = d->promised && r->stamp.identity != htole64(identity);
 	if (is_copy || !d->promised)
 		d->disk_id = kit_random(r->loop) | 1;
-	d->copied |= is_copy;
+	if (is_copy)
+		d->copied = true;
+
 	r->stamp.identity = htole64(identity);
 	return 0;
 }
 
-int log_open(struct rsm *r, const char *dir)
+static int open_database(struct rsm *r, const char *dir)
 {
 	char *sql = sqlite3_mprintf("%s%s", schema, r->ops->schema);
 	int i, err;
@@ -386,9 +540,44 @@ int log_open(struct rsm *r, const char *dir)
 		return rsm_nomem(r);
 	err = db_open(&r->db, r->loop, dir, DB_FILE, APPLICATION_ID, sql);
 	sqlite3_free(sql);
-	for (i = 0; i < SQL_COUNT && !err; i++)
+	if (err)
+		return err;
+
+	for (i = 0; i < SQL_COUNT; i++) {
 		err = db_prepare(&r->db, statements[i], &r->sql[i]);
-	err = err ?: log_begin(r) ?: log_load(r);
-	err = err ?: check_stamp(r, dir) ?: log_save(r);
-	return err ?: log_commit(r) ?: log_stamp(r, true);
+		if (err)
+			return err;
+	}
+	return 0;
+}
+
+int log_open(struct rsm *r, const char *dir)
+{
+	int err;
+
+	err = open_database(r, dir);
+	if (err)
+		return err;
+
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = log_load(r);
+	if (err)
+		return err;
+	err = check_stamp(r, dir);
+	if (err)
+		return err;
+
+	/*
+	 * Commit the disk id, which may be new, before the stamp gets its new
+	 * identity. Otherwise a crash could let a copy pass for its original.
+	 */
+	err = log_save(r);
+	if (err)
+		return err;
+	err = log_commit(r);
+	if (err)
+		return err;
+	return log_stamp(r, true);
 }

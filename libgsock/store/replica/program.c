@@ -3,6 +3,7 @@
  * gsock_replica: a state machine in the memory of a program. Its table is a snapshot of
  * that memory, and the log after the snapshot has the rest.
  */
+#include <sys/param.h>
 #include "port/sized.h"
 #include "replica/replica.h"
 
@@ -31,73 +32,119 @@ struct gsock_replica {
 	int error;
 };
 
+/* ---- the snapshot, as a stream of fopencookie(3) ---- */
+
 static ssize_t write_snapshot(void *cookie, const char *data, size_t len)
 {
 	struct gsock_replica *g = cookie;
 	struct rbuf rest = rbuf_of(data, len);
 
+	if (g->error)
+		return 0;
+
+	/* Even a write of no bytes inserts a row. */
 	do {
-		g->piece =
-			get_bytes(&rest, rest.len < PIECE ? rest.len : PIECE);
-		if (!g->error)
-			g->error = db_step(&g->rsm->db, g->rows, "nb", g->saved,
-					   g->piece);
+		g->piece = get_bytes(&rest, MIN(rest.len, PIECE));
+		g->error =
+			db_step(&g->rsm->db, g->rows, "nb", g->saved, g->piece);
+		if (g->error)
+			return 0;
 	} while (rest.len);
-	return g->error ? 0 : len;
+	return len;
+}
+
+/* Move @g->piece to the next row, or set @g->at_end. */
+static void next_piece(struct gsock_replica *g)
+{
+	int found = db_step(&g->rsm->db, g->rows, "");
+
+	if (found <= 0) {
+		g->error = found;
+		g->at_end = true;
+		return;
+	}
+
+	g->piece = db_blob(g->rows, 0);
+	if (g->piece.failed) {
+		g->error = -ENOMEM;
+		g->at_end = true;
+	}
 }
 
 static ssize_t read_snapshot(void *cookie, char *data, size_t len)
 {
 	struct gsock_replica *g = cookie;
-	int ret;
 
-	while (!g->piece.len && !g->at_end) {
-		ret = db_step(&g->rsm->db, g->rows, "");
-		if (ret > 0)
-			g->piece = db_blob(g->rows, 0);
-		if (g->piece.failed)
-			ret = -ENOMEM;
-		g->error = ret < 0 ? ret : 0;
-		g->at_end = ret <= 0;
-	}
-	len = len < g->piece.len ? len : g->piece.len;
+	while (!g->piece.len && !g->at_end)
+		next_piece(g);
+	if (g->error)
+		return -1;
+
+	len = MIN(len, g->piece.len);
 	memcpy(data, get_bytes(&g->piece, len).data, len);
-	return g->error ? -1 : (ssize_t)len;
+	return len;
 }
 
-/* Have the program write the snapshot, or read it. */
-static int stream(struct gsock_replica *g, bool save)
+/* Prepare the rows of a stream, which run_stream() releases. */
+static int prepare_stream(struct gsock_replica *g, const char *sql)
 {
-	const cookie_io_functions_t io = { read_snapshot, write_snapshot };
-	const char *sql =
-		save ? "INSERT INTO snapshot (idx, data) VALUES (?, ?)" :
-		       "SELECT data FROM snapshot ORDER BY seq";
-	FILE *file;
-	int err = db_prepare(&g->rsm->db, sql, &g->rows);
-
-	if (err)
-		return err;
 	g->piece = rbuf_of(NULL, 0);
 	g->at_end = false;
 	g->error = 0;
-	/* An empty row records the index, even if the state is empty. */
-	if (save)
-		write_snapshot(g, NULL, 0);
-	file = fopencookie(g, save ? "w" : "r", io);
-	err = file ? (save ? g->ops.save : g->ops.load)(g->arg, file) : -ENOMEM;
-	if (file && fclose(file) && err >= 0)
-		err = -EIO;
+	return db_prepare(&g->rsm->db, sql, &g->rows);
+}
+
+/* Open the stream with @mode, and pass it to the program's @callback. */
+static int run_stream(struct gsock_replica *g, const char *mode,
+		      int (*callback)(void *arg, FILE *file))
+{
+	const cookie_io_functions_t io = { .read = read_snapshot,
+					   .write = write_snapshot };
+	FILE *file = fopencookie(g, mode, io);
+	int err = -ENOMEM;
+
+	if (file) {
+		err = callback(g->arg, file);
+		if (fclose(file) && err >= 0)
+			err = -EIO;
+	}
 	sqlite3_finalize(g->rows);
+
+	/* An error of the database is the cause of what the program has seen. */
 	return g->error ?: err;
 }
 
-static int save(struct gsock_replica *g)
+/* Replace the snapshot by the program's present state, in the open transaction. */
+static int save_snapshot(struct gsock_replica *g)
 {
-	int err = db_exec(&g->rsm->db, "DELETE FROM snapshot", "");
+	int err;
 
 	g->saved = rsm_index(g->rsm);
-	return err ?: stream(g, true);
+	err = db_exec(&g->rsm->db, "DELETE FROM snapshot", "");
+	if (err)
+		return err;
+
+	err = prepare_stream(g,
+			     "INSERT INTO snapshot (idx, data) VALUES (?, ?)");
+	if (err)
+		return err;
+
+	/* An empty row records the index, even if the state is empty. */
+	write_snapshot(g, NULL, 0);
+	return run_stream(g, "w", g->ops.save);
 }
+
+static int load_snapshot(struct gsock_replica *g)
+{
+	int err;
+
+	err = prepare_stream(g, "SELECT data FROM snapshot ORDER BY seq");
+	if (err)
+		return err;
+	return run_stream(g, "r", g->ops.load);
+}
+
+/* ---- the state machine ---- */
 
 static int apply(void *arg, uint64_t index, bool submitted, struct rbuf command,
 		 struct wbuf *result)
@@ -105,9 +152,10 @@ static int apply(void *arg, uint64_t index, bool submitted, struct rbuf command,
 	struct gsock_replica *g = arg;
 	const void *data = NULL;
 	size_t len = 0;
-	int err = g->ops.apply(g->arg, index, command.data, command.len, &data,
-			       &len);
+	int err;
 
+	err = g->ops.apply(g->arg, index, command.data, command.len, &data,
+			   &len);
 	if (err >= 0)
 		put_bytes(result, data, len);
 	return err;
@@ -116,21 +164,28 @@ static int apply(void *arg, uint64_t index, bool submitted, struct rbuf command,
 /* Apply the command in @row. Return 1 if the result differs from the logged one. */
 static int replay_row(struct gsock_replica *g, sqlite3_stmt *row)
 {
-	struct rbuf command = db_blob(row, 1), logged = db_blob(row, 2);
+	struct rbuf command = db_blob(row, 1);
+	struct rbuf logged = db_blob(row, 2);
 	const void *data = NULL;
 	size_t len = 0;
 	int err;
 
 	if (command.failed || logged.failed)
 		return -ENOMEM;
+
 	err = g->ops.apply(g->arg, sqlite3_column_int64(row, 0), command.data,
 			   command.len, &data, &len);
 	if (err < 0)
 		return err;
+
 	/* The log has only the beginning of a result that was too big. */
 	if (len > GSOCK_CALL_MAX)
 		len = GSOCK_CALL_MAX + 1;
-	return len != logged.len || (len && memcmp(data, logged.data, len));
+	if (len != logged.len)
+		return 1;
+	if (len && memcmp(data, logged.data, len))
+		return 1;
+	return 0;
 }
 
 static int program_changed(struct rsm *r, long long index)
@@ -144,49 +199,82 @@ static int program_changed(struct rsm *r, long long index)
 			r->db.path, index);
 }
 
-/* A changed program would silently build another state from the same log. */
-static int replay(struct gsock_replica *g)
+/*
+ * Apply the commands that @log yields. A changed program would silently build another
+ * state from them, so a different result is an error unless the replay is forced. Then
+ * it only sets *@differs.
+ */
+static int replay_rows(struct gsock_replica *g, sqlite3_stmt *log,
+		       bool *differs)
 {
 	struct rsm *r = g->rsm;
+	bool forced = r->flags & GSOCK_REPLICA_FORCE_REPLAY;
+	int found, ret;
+
+	found = db_step(&r->db, log, "n", g->saved);
+	while (found > 0) {
+		ret = replay_row(g, log);
+		if (ret < 0)
+			return ret;
+		if (ret && !forced)
+			return program_changed(r, sqlite3_column_int64(log, 0));
+		if (ret)
+			*differs = true;
+
+		found = db_step(&r->db, log, "");
+	}
+	return found;
+}
+
+/* Apply the calls that follow the snapshot. "kind = 0" selects ENTRY_CALL. */
+static int replay(struct gsock_replica *g)
+{
 	sqlite3_stmt *log = NULL;
 	bool differs = false;
-	int ret;
+	int err;
 
-	ret = db_prepare(&r->db,
+	err = db_prepare(&g->rsm->db,
 			 "SELECT idx, data, result FROM log"
 			 " WHERE idx > ? AND kind = 0",
 			 &log);
-	ret = ret ?: db_step(&r->db, log, "n", g->saved);
-	while (ret > 0) {
-		ret = replay_row(g, log);
-		differs |= ret > 0;
-		if (ret > 0 && !(r->flags & GSOCK_REPLICA_FORCE_REPLAY))
-			ret = program_changed(r, sqlite3_column_int64(log, 0));
-		if (ret >= 0)
-			ret = db_step(&r->db, log, "");
-	}
+	if (err)
+		return err;
+
+	err = replay_rows(g, log, &differs);
 	sqlite3_finalize(log);
-	/* The next start need not be forced. */
-	return !ret && differs ? save(g) : ret;
+	if (err)
+		return err;
+
+	/* With a new snapshot, the next start need not be forced. */
+	return differs ? save_snapshot(g) : 0;
 }
 
 static int load(void *arg, sqlite3 *sql)
 {
 	struct gsock_replica *g = arg;
-	uint64_t next;
-	int err =
-		db_num(&g->rsm->db, &next, "SELECT idx + 1 FROM snapshot", "");
+	uint64_t next; /* the first index after the snapshot; 0 without a snapshot */
+	int err;
 
+	err = db_num(&g->rsm->db, &next, "SELECT idx + 1 FROM snapshot", "");
 	if (err)
 		return err;
-	/* A log that has to be undone may begin at the initial state. */
+
+	/*
+	 * Save the initial state of a new database. If its first entries have to
+	 * be undone, the program is taken back to that state.
+	 */
 	if (!next && !rsm_index(g->rsm))
-		return save(g);
+		return save_snapshot(g);
+
+	/* The log must continue where the snapshot ends. */
 	if (next < rsm_first(g->rsm))
 		return -EUCLEAN;
+
 	g->saved = next - 1;
-	err = stream(g, false);
-	return err < 0 ? err : replay(g);
+	err = load_snapshot(g);
+	if (err < 0)
+		return err;
+	return replay(g);
 }
 
 static int query(void *arg, struct rbuf request, struct wbuf *result)
@@ -208,7 +296,10 @@ static int compact(void *arg, uint64_t index)
 {
 	struct gsock_replica *g = arg;
 
-	return g->saved + 1 < index ? save(g) : 0;
+	/* A snapshot is useless without all the entries that follow it. */
+	if (g->saved + 1 < index)
+		return save_snapshot(g);
+	return 0;
 }
 
 static void durable(void *arg, uint64_t index)
@@ -260,16 +351,20 @@ int gsock_replica_new(struct gsock_loop *loop,
 	if (!ops.apply || !ops.save || !ops.load)
 		return kit_fail(loop, -EINVAL,
 				"a replica needs apply, save and load");
+
 	g = malloc(sizeof(*g));
 	if (!g)
 		return kit_fail(loop, -ENOMEM, "out of memory");
 	*g = (struct gsock_replica){ .ops = ops, .arg = arg };
+
 	err = rsm_new(loop, &config, &program_ops, g, &g->rsm);
-	if (err)
+	if (err) {
 		free(g);
-	else
-		*replica = g;
-	return err;
+		return err;
+	}
+
+	*replica = g;
+	return 0;
 }
 
 void gsock_replica_free(struct gsock_replica *g)
@@ -279,14 +374,27 @@ void gsock_replica_free(struct gsock_replica *g)
 	free(g);
 }
 
-void gsock_replica_close(struct gsock_replica *g)
+/* Take a snapshot if one is due, so that the next start has no command to replay. */
+static void save_before_close(struct gsock_replica *g)
 {
-	struct rsm *r = g ? g->rsm : NULL;
+	struct rsm *r = g->rsm;
+
+	/* In these cases the program's memory need not match the log. */
+	if (r->stopped || r->install)
+		return;
+	if (g->saved >= rsm_index(r))
+		return;
 
 	/* After a failure, closing the database rolls the transaction back. */
-	if (r && !r->stopped && !r->install && g->saved < rsm_index(r) &&
-	    !log_begin(r) && save(g) >= 0)
-		log_commit(r);
+	if (log_begin(r) || save_snapshot(g) < 0)
+		return;
+	log_commit(r);
+}
+
+void gsock_replica_close(struct gsock_replica *g)
+{
+	if (g)
+		save_before_close(g);
 	gsock_replica_free(g);
 }
 

@@ -3,18 +3,40 @@
  * Closing a term and agreeing on the next: rules R3 to R6 of toolkit.rst, after the
  * recovery of Zab (Junqueira, Reed and Serafini, 2011). All replicas of a view read the
  * same VOTE messages in the same order, so all find the same winner without a leader.
+ *
+ * A recovery lies within one view, and has three steps:
+ *
+ *  1. Each closed replica says hello: it sends a VOTE with the summary of its disk.
+ *  2. Once the hellos suffice for a term, each voter writes a new term to its disk, and
+ *     promises it in a second VOTE.
+ *  3. Once a majority has promised the same term, the most recent disks begin it. The
+ *     other replicas join again, and receive the state.
  */
 #include "replica/replica.h"
 
 /* How long a majority waits for the other replicas, and a new term for a majority. */
 #define ABSENT_MS 1000
+/* In place of a promised term, this stands for a hello. */
+#define HELLO 0
 
+/*
+ * Return a term above @term. Its random half keeps two logs from sharing a term, even
+ * if a disk has forgotten its promise (R4).
+ */
 static uint64_t next_term(uint64_t term, uint64_t nonce)
 {
-	return ((term >> 32) + 1) << 32 | (uint32_t)nonce;
+	uint64_t counter = (term >> TERM_COUNTER_SHIFT) + 1;
+
+	return counter << TERM_COUNTER_SHIFT | (uint32_t)nonce;
 }
 
-/* With @term 0, this is a hello. */
+static void start_absence_timer(struct rsm *r)
+{
+	if (!r->absence.pending)
+		kit_timer_start(r->loop, &r->absence, ABSENT_MS);
+}
+
+/* Multicast the summary of the disk, with the promised @term or with HELLO. */
 static int send_vote(struct rsm *r, uint64_t term)
 {
 	struct wbuf b = {};
@@ -30,37 +52,59 @@ static int send_vote(struct rsm *r, uint64_t term)
 
 int recover_close(struct rsm *r)
 {
+	int err;
+
+	/* Each recovery waits anew for the replicas that are absent. */
 	if (r->phase != CLOSED) {
-		kit_timer_stop(r->loop, &r->patient);
-		r->waited = false;
+		kit_timer_stop(r->loop, &r->absence);
+		r->absence_expired = false;
 	}
 	r->phase = CLOSED;
 	r->dirty = true;
+
+	/* Commit first, so that the hello describes what is on the disk. */
 	calls_expire(r, true);
-	return calls_flush(r) ?: send_vote(r, 0);
+	err = calls_flush(r);
+	if (err)
+		return err;
+
+	return send_vote(r, HELLO);
 }
 
 int recover_check_quorum(struct rsm *r)
 {
 	if (r->phase != SERVING || roster_quorum_present(r, &r->disk.roster))
 		return 0;
-	/* R3. At the start of a term, the losers leave only to join again. */
-	if (r->disk.durable >= r->disk.roster_index)
+
+	/*
+	 * A minority closes its term, so that the store says what it waits for,
+	 * and can be forced (R3).
+	 */
+	if (disk_roster_is_durable(&r->disk))
 		return recover_close(r);
-	if (!r->patient.pending)
-		kit_timer_start(r->loop, &r->patient, ABSENT_MS);
+
+	/*
+	 * The term may just have begun. The replicas with older disks then leave
+	 * only to join again, so give them time to return.
+	 */
+	start_absence_timer(r);
 	return 0;
 }
 
 int recover_view(struct rsm *r)
 {
-	/* R6: a request to create the store holds for one view. */
+	/* A request to create the store holds for only one view (R6). */
 	if (!r->disk.term)
 		r->disk.roster = (struct roster){};
+
+	/* The recovery starts again, and so does its wait if the majority is gone. */
 	if (r->phase == CLOSED) {
-		r->waited &= roster_quorum_present(r, &r->disk.roster);
+		if (!roster_quorum_present(r, &r->disk.roster))
+			r->absence_expired = false;
 		return recover_close(r);
 	}
+
+	/* A new member has yet to learn of this replica's disk and index. */
 	r->must_ack = true;
 	return recover_check_quorum(r);
 }
@@ -69,42 +113,70 @@ int recover_view(struct rsm *r)
 static bool may_vote(const struct disk *best, const char *name,
 		     const struct disk *disk)
 {
-	/* Any other disk of this name may lack calls that the listed one has (R11). */
+	bool creating_store = !best->term;
+
+	/*
+	 * Only the listed disk votes. Any other disk of this name, such as an
+	 * empty one or a copy, may lack calls that the listed one has
+	 * acknowledged, and so could complete a majority without them (R11).
+	 */
 	if (!roster_lists(&best->roster, name, disk->disk_id))
 		return false;
 
-	/* A disk keeps its id when it is forced, or founds another store (R6). */
+	/*
+	 * A disk keeps its disk id when it is forced or founds another store,
+	 * but has promised nothing in this store since (R6).
+	 */
 	if (disk->term && disk->id != best->id)
 		return false;
 
 	/* All founders must have been given the same list of replicas (R6). */
-	return best->term || roster_equal(&disk->roster, &best->roster);
+	if (creating_store)
+		return roster_equal(&disk->roster, &best->roster);
+	return true;
 }
 
-/* Return whether @best wins with the promises for @term, or with all hellos for 0. */
+/*
+ * Return whether @best wins with the promises for @term. With HELLO, return whether it
+ * would win if all that have said hello promised the same term.
+ */
 static bool wins(const struct rsm *r, const struct disk *best, uint64_t term)
 {
 	const struct roster *roster = &best->roster;
-	int needed = best->term ? roster_quorum(roster) : roster->size;
-	unsigned int votes = 0;
+	bool creating_store = !best->term;
+	unsigned int positions =
+		0; /* a bit for each voter that supports @best */
 	const struct peer *p;
+	int votes;
 
 	for_each_peer(p, r) {
-		/* R6: found a store only if no member can have one. */
-		if (!best->term && (!p->hello || p->disk.term))
+		bool promised = term == HELLO || p->vote == term;
+
+		/* Create a store only if no member can have one already (R6). */
+		if (creating_store && (!p->hello || p->disk.term))
 			return false;
 		if (!p->hello)
 			continue;
-		/* R5 */
+
+		/*
+		 * Only the most recent disk of a majority is sure to have all
+		 * acknowledged calls (R5).
+		 */
 		if (p->disk.id == best->id && disk_newer(&p->disk, best))
 			return false;
-		if ((!term || p->vote == term) &&
-		    may_vote(best, p->name, &p->disk))
-			votes |= 1 << roster_find(roster, p->name);
+
+		if (promised && may_vote(best, p->name, &p->disk))
+			positions |= 1 << roster_find(roster, p->name);
 	}
-	return votes && __builtin_popcount(votes) >= needed;
+
+	/* A new store needs all its founders (R6), any other term a majority (R5). */
+	votes = __builtin_popcount(positions);
+	if (creating_store)
+		return votes > 0 && votes >= roster->size;
+	return votes >= roster_quorum(roster);
 }
 
+/* Return the disk that wins(), or NULL if there is none yet. */
 static const struct disk *winner(const struct rsm *r, uint64_t term)
 {
 	const struct peer *p;
@@ -115,125 +187,226 @@ static const struct disk *winner(const struct rsm *r, uint64_t term)
 	return NULL;
 }
 
-/* R4: promise a term that exceeds all earlier ones, once a term could begin. */
+static bool all_voters_said_hello(const struct rsm *r,
+				  const struct roster *roster)
+{
+	const struct peer *p;
+	int i;
+
+	for (i = 0; i < roster->size; i++) {
+		if (!roster->disk_id[i])
+			continue;
+		p = roster_voter(r, roster, i);
+		if (!p || !p->hello)
+			return false;
+	}
+	return true;
+}
+
+/* Return the highest term that a member has promised in this view, or 0. */
+static uint64_t highest_vote(const struct rsm *r)
+{
+	const struct peer *p;
+	uint64_t term = 0;
+
+	for_each_peer(p, r)
+		if (p->vote > term)
+			term = p->vote;
+	return term;
+}
+
+/*
+ * Return the term to promise. No disk in the view may have promised a higher one.
+ * Otherwise a term that one replica had begun alone could outrank this term and
+ * its acknowledged calls (R4).
+ */
+static uint64_t choose_term(const struct rsm *r)
+{
+	uint64_t proposed = highest_vote(r), promised = 0;
+	const struct peer *p;
+
+	for_each_peer(p, r)
+		if (p->hello && p->disk.promised > promised)
+			promised = p->disk.promised;
+
+	/* Support the term of the others if possible, so that it gets a majority. */
+	if (proposed && proposed >= promised)
+		return proposed;
+	return next_term(promised, r->nonce);
+}
+
+/* A promise must survive a power failure before anybody relies on it (R4). */
+static int save_promise(struct rsm *r)
+{
+	int err;
+
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = log_save(r);
+	if (err)
+		return err;
+	return log_commit(r);
+}
+
+/* Promise a new term, if the hellos suffice for one and this disk has a vote in it. */
 static int promise(struct rsm *r)
 {
-	const struct disk *best = winner(r, 0);
-	uint64_t term = 0, promised = 0;
-	const struct peer *p;
-	bool all = true;
-	int i, err;
+	const struct disk *best = winner(r, HELLO);
+	uint64_t term;
+	int err;
 
 	if (!best || !may_vote(best, r->name, &r->disk))
 		return 0;
-	for (i = 0; i < best->roster.size; i++) {
-		p = roster_voter(r, &best->roster, i);
-		if (best->roster.disk_id[i] && !(p && p->hello))
-			all = false;
+
+	/*
+	 * A majority gives the absent voters some time, unless another replica
+	 * has stopped waiting and promised already (R4).
+	 */
+	if (!all_voters_said_hello(r, &best->roster)) {
+		if (r->flags & GSOCK_REPLICA_WAIT_ALL)
+			return 0;
+		if (!highest_vote(r) && !r->absence_expired) {
+			start_absence_timer(r);
+			return 0;
+		}
 	}
-	for_each_peer(p, r) {
-		if (p->hello && p->disk.promised > promised)
-			promised = p->disk.promised;
-		term = p->vote > term ? p->vote : term;
-	}
-	if (!all && r->flags & GSOCK_REPLICA_WAIT_ALL)
-		return 0;
-	if (!all && !term && !r->waited) {
-		if (!r->patient.pending)
-			kit_timer_start(r->loop, &r->patient, ABSENT_MS);
-		return 0;
-	}
-	if (!term || term < promised)
-		term = next_term(promised, r->nonce);
+
+	term = choose_term(r);
 	if (term <= r->disk.promised)
 		return 0;
+
 	r->disk.promised = term;
-	err = log_begin(r) ?: log_save(r) ?: log_commit(r);
-	return err ?: send_vote(r, term);
+	err = save_promise(r);
+	if (err)
+		return err;
+	return send_vote(r, term);
 }
 
+/* Log @roster as the first entry of @term, and commit it. */
 static int begin_term(struct rsm *r, uint64_t term, const struct roster *roster)
 {
-	struct entry entry = { term, ENTRY_ROSTER };
+	struct entry entry = { .term = term, .kind = ENTRY_ROSTER };
 	struct wbuf b = {};
 	int err;
 
-	roster_put(&b, roster);
-	entry.data = rbuf_of(b.data, b.len);
 	r->disk.promised = term;
 	r->disk.copied = false;
 
-	err = b.failed ? rsm_nomem(r) : log_begin(r);
-	if (!err)
-		err = log_append(r, &entry);
-	if (!err)
-		err = log_commit(r);
+	roster_put(&b, roster);
+	if (b.failed) {
+		err = rsm_nomem(r);
+		goto out;
+	}
+	entry.data = rbuf_of(b.data, b.len);
+
+	err = log_begin(r);
+	if (err)
+		goto out;
+	err = log_append(r, &entry);
+	if (err)
+		goto out;
+	err = log_commit(r);
+out:
 	free(b.data);
 	return err;
 }
 
-/* R5: each disk that equals the winner begins the term. */
+/*
+ * @best has won @term. Each disk that equals it begins the term. The others join
+ * again, and receive the state (R5).
+ */
 static int decide(struct rsm *r, const struct disk *best, uint64_t term)
 {
-	struct disk *d = &r->disk;
+	struct disk *own = &r->disk;
+	bool same_log = own->id == best->id && !disk_newer(best, own) &&
+			!disk_newer(own, best);
 
-	if (d->id != best->id || disk_newer(best, d) || disk_newer(d, best) ||
-	    d->promised > term)
+	if (!same_log || own->promised > term)
 		return REJOIN;
+
+	/* All founders have read the same nonce, which becomes the store's id. */
+	if (!own->id)
+		own->id = r->nonce;
+
 	r->decided = true;
-	d->id = d->id ?: r->nonce;
-	kit_timer_stop(r->loop, &r->patient);
+	kit_timer_stop(r->loop, &r->absence);
 	ack_serve(r);
 	return begin_term(r, term, &best->roster);
 }
 
 int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 {
-	uint64_t epoch = get_num(&msg, 8), seq = get_num(&msg, 8);
-	uint64_t nonce = get_num(&msg, 8), term = get_num(&msg, 8);
+	uint64_t epoch, seq, nonce, term;
 	const struct disk *best;
 	struct disk disk;
-	int err = 0;
+	bool same_view;
+	int err;
 
+	epoch = get_num(&msg, 8);
+	seq = get_num(&msg, 8);
+	nonce = get_num(&msg, 8);
+	term = get_num(&msg, 8);
 	disk_get(&msg, &disk);
 	if (!rbuf_done(&msg))
 		return 0;
-	/* R8 */
+
+	/*
+	 * The sender's store was forced from this one, and has gone on without
+	 * this disk. So this disk must never vote again (R8).
+	 */
 	if (disk.parent && disk.parent == r->disk.id)
 		return log_fence(r);
-	/* The sender will read the next view or the decision, too. */
-	if (epoch != r->view.epoch || seq != r->view.seq || r->decided)
+
+	/* Ignore a late VOTE: its sender reads the next view or the decision too. */
+	same_view = epoch == r->view.epoch && seq == r->view.seq;
+	if (!same_view || r->decided)
 		return 0;
-	/* R3: the sender could not take part in this term. */
-	if (r->phase == SERVING)
+
+	/* The sender could not take part in the open term, so begin another (R3). */
+	if (r->phase == SERVING) {
 		err = recover_close(r);
-	if (err)
-		return err;
-	r->nonce = r->nonce ?: nonce | 1;
+		if (err)
+			return err;
+	}
+
+	/* The first VOTE of the view gives all replicas the same number, never 0. */
+	if (!r->nonce)
+		r->nonce = nonce | 1;
 	p->hello = true;
 	p->vote = term;
 	p->disk = disk;
 	p->disk_id = disk.disk_id;
-	best = term ? winner(r, term) : NULL;
-	return best ? decide(r, best, term) : promise(r);
+
+	if (term != HELLO) {
+		best = winner(r, term);
+		if (best)
+			return decide(r, best, term);
+	}
+	return promise(r);
 }
 
 void recover_timer(struct kit_timer *timer)
 {
-	struct rsm *r = container_of(timer, struct rsm, patient);
+	struct rsm *r = container_of(timer, struct rsm, absence);
 	int err = 0;
 
-	r->waited = true;
+	/*
+	 * A closed replica now goes on without the absent voters (R4). One that
+	 * serves closes its term if the majority has not returned (R3).
+	 */
+	r->absence_expired = true;
 	if (r->phase == CLOSED)
 		err = promise(r);
 	else if (!roster_quorum_present(r, &r->disk.roster))
 		err = recover_close(r);
+
 	rsm_settle(r, err);
 }
 
 bool recover_possible(const struct rsm *r)
 {
-	return winner(r, 0);
+	return winner(r, HELLO) != NULL;
 }
 
 int recover_found(struct rsm *r, const struct roster *founders)
@@ -248,6 +421,8 @@ int recover_found(struct rsm *r, const struct roster *founders)
 	*roster = *founders;
 	for (i = 0; i < roster->size; i++)
 		roster->disk_id[i] = roster_peer(r, roster->name[i])->disk_id;
+
+	/* Say hello again, now with the list of founders. */
 	return recover_close(r);
 }
 
@@ -255,9 +430,13 @@ int recover_force(struct rsm *r)
 {
 	struct roster roster;
 
+	/* This disk is the only voter of the new store. */
 	roster_parse(&roster, r->name);
 	roster.disk_id[0] = r->disk.disk_id;
+
+	/* The other disks will find their store id as the parent, and stop (R8). */
 	r->disk.parent = r->disk.id;
 	r->disk.id = kit_random(r->loop) | 1;
+
 	return begin_term(r, next_term(r->disk.promised, r->disk.id), &roster);
 }

@@ -1,11 +1,17 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the files of the replica share. "Durable replicas" in toolkit.rst has the rules.
+ * What the files of the replica share. "Durable replicas" in toolkit.rst has the rules
+ * R1 to R12.
+ *
+ * All replicas read the same calls in the same order, and each logs them on its own disk,
+ * so there is no leader. A term is a period in which one sequence of calls is logged.
+ * When the voters are no majority, or cannot tell whose disk is current, the term is
+ * closed, and they compare their disks in order to begin the next one.
  *
  *	         no donor, or one that does not serve
  *	JOINING ---------------------------------------> CLOSED
  *	   |                                              |  ^
- *	   | the state of a term       this disk has won  v  | R3
+ *	   | the state of a term       this disk has won  v  | no majority, or a hello
  *	   '--------------------------------------------> SERVING
  *
  * A replica returns to JOINING with a new socket, for example if another disk has won.
@@ -21,19 +27,24 @@
 #include "db/db.h"
 #include "replica/rsm.h"
 
+/* A result that is no error: close the socket, and join again with a new one. */
 #define REJOIN 1
 
 #define REPLICA_NAME_MAX GROUP_LABEL_MAX
 #define ROSTER_TEXT_MAX (GSOCK_REPLICAS_MAX * (REPLICA_NAME_MAX + 1))
 /* Replicas and spares in one group. */
 #define PEERS_MAX 16
-#define WHY_MAX STORE_WHY_MAX
+/* The size of a text that says what the replica waits for. */
+#define REASON_MAX STORE_WHY_MAX
 
 /* The interval of heartbeats. Timeouts count ticks, so that a pause causes none. */
 #define TICK_MS 1000
 /* A replica that has been silent for so many ticks is not senior, and is evicted. */
 #define SILENT_TICKS 3
 #define EVICT_TICKS 6
+
+/* A term is a counter, shifted by this many bits, plus a random number. */
+#define TERM_COUNTER_SHIFT 32
 
 /**
  * struct roster - the disks that count for a majority, and the replicas that have them
@@ -80,7 +91,7 @@ struct disk {
 };
 
 /**
- * struct stamp - the file beside the database that reveals a rollback; see R10
+ * struct stamp - the file beside the database that reveals a rollback (R10)
  * @identity: of this file, from db_stamp_open()
  * @promised: as in struct disk, after a commit
  * @term: likewise
@@ -116,7 +127,7 @@ struct entry {
  * @disk_id: the id of its disk, or 0 until it has sent an ACK or a VOTE
  * @serving: it has sent an ACK in the current term
  * @acked: the index in its last ACK
- * @silent: ticks since that ACK
+ * @silent_ticks: ticks since that ACK
  * @hello: it has sent a VOTE in this view
  * @vote: the term that it has promised in this view, or 0
  * @disk: the disk in its last VOTE
@@ -127,7 +138,7 @@ struct peer {
 	uint64_t disk_id;
 	bool serving;
 	uint64_t acked;
-	unsigned int silent;
+	unsigned int silent_ticks;
 	bool hello;
 	uint64_t vote;
 	struct disk disk;
@@ -141,11 +152,22 @@ struct request {
 	struct rbuf data;
 };
 
-enum phase { JOINING, CLOSED, SERVING };
+enum phase {
+	JOINING, /* waits for the state, or to learn that no member has one */
+	CLOSED, /* has no open term, and takes part in the recovery */
+	SERVING, /* logs and applies the calls of the term of its disk */
+};
+
+enum role {
+	ROLE_NONE,
+	ROLE_SERVING, /* see rsm_serving() */
+	ROLE_SENIOR, /* also see rsm_senior() */
+};
 
 /* The statements that are kept prepared; log.c has their text. */
 enum { SQL_BEGIN, SQL_COMMIT, SQL_APPEND, SQL_FIND, SQL_COUNT };
 
+/* A replica. Its fields are grouped by the file that maintains them. */
 struct rsm {
 	/* The settings. */
 	struct gsock_loop *loop;
@@ -183,38 +205,38 @@ struct rsm {
 	struct kit_timer rejoin;
 	struct kit_timer tick;
 	bool dirty; /* something besides calls has happened in this batch */
-	unsigned int role; /* rsm_serving() and rsm_senior(), as last reported */
-	char why[WHY_MAX];
+	enum role role; /* as last reported to ops->changed */
+	char wait_reason[REASON_MAX]; /* likewise */
 
 	/* recover.c */
-	struct kit_timer patient; /* ends the wait for absent replicas */
-	bool waited; /* that wait has ended */
+	struct kit_timer absence; /* ends the wait for absent replicas */
+	bool absence_expired; /* that wait has ended */
 	uint64_t nonce; /* from the first VOTE in this view, or 0 */
 	bool decided; /* a term has begun in this view */
 
 	/* ack.c */
-	struct kit_timer lazy;
+	struct kit_timer ack_delay; /* pending while the next ACK is held back */
 	uint64_t acked; /* the index in the last ACK that was sent */
-	uint64_t reported; /* to ops->durable */
-	bool must_ack;
-	bool ack_pending; /* that ACK has not been read back */
+	uint64_t reported; /* the last index passed to ops->durable */
+	bool must_ack; /* send an ACK at the end of this batch */
+	bool ack_pending; /* the last ACK has not been read back */
 	bool heard_self; /* an ACK was read back since the last tick */
-	unsigned int polled; /* ticks for which ACKs ask for speed */
-	unsigned int eager; /* ticks for which ACKs are not delayed */
+	unsigned int poll_ticks; /* not 0 after a poll at this replica */
+	unsigned int fast_ack_ticks; /* not 0 after a poll at any replica */
 	bool compacting; /* an ENTRY_COMPACT was proposed since the last tick */
 	bool replacing; /* likewise, a step of the replacement of a disk */
 
 	/* calls.c */
-	struct wbuf replies;
-	LIST_HEAD(, poll) polls;
-	size_t poll_bytes;
+	struct wbuf replies; /* wait for the commit of the batch */
+	LIST_HEAD(, poll) polls; /* wait for a result */
+	size_t poll_bytes; /* the cost of @polls */
 
 	/* donate.c and install.c */
 	LIST_HEAD(, donation) donations;
-	struct install *install;
-	int stalled; /* ticks of transfers since their last byte */
+	struct install *install; /* the transfer to this replica, or NULL */
+	int stalled_ticks; /* of such transfers, since their last byte */
 	int backoff; /* the limit for that has been doubled so many times */
-	uint64_t received;
+	uint64_t received; /* bytes in the last one that was installed */
 };
 
 #define for_each_peer(p, r) \
@@ -223,6 +245,18 @@ struct rsm {
 static inline int rsm_nomem(struct rsm *r)
 {
 	return kit_fail(r->loop, -ENOMEM, "out of memory");
+}
+
+/* Return this replica's own entry in the view. */
+static inline const struct peer *rsm_self(const struct rsm *r)
+{
+	return &r->peers[r->rank];
+}
+
+/* Return whether the last roster entry is on the disks of a majority. */
+static inline bool disk_roster_is_durable(const struct disk *disk)
+{
+	return disk->durable >= disk->roster_index;
 }
 
 /* ---- rsm.c ---- */
@@ -283,9 +317,10 @@ static inline bool rsm_votes(const struct rsm *r)
 	return roster_lists(&r->disk.roster, r->name, r->disk.disk_id);
 }
 
+/* Return whether @p, which may be NULL, serves and still sends heartbeats. */
 static inline bool peer_live(const struct peer *p)
 {
-	return p && p->serving && p->silent < SILENT_TICKS;
+	return p && p->serving && p->silent_ticks < SILENT_TICKS;
 }
 
 /* ---- log.c ---- */
@@ -296,6 +331,7 @@ void disk_get(struct rbuf *b, struct disk *disk);
 bool disk_newer(const struct disk *a, const struct disk *b);
 /* Describe @err, the result of a callback of the state machine, if it is negative. */
 int log_callback(struct rsm *r, int err);
+/* Open or create the database in @dir, check it, and load it. */
 int log_open(struct rsm *r, const char *dir);
 /* Read @r->disk, and have the state machine load its tables, in a transaction. */
 int log_load(struct rsm *r);
@@ -325,6 +361,7 @@ int recover_close(struct rsm *r);
 int recover_check_quorum(struct rsm *r);
 /* React to a new view, or to having received the state. */
 int recover_view(struct rsm *r);
+/* Handle the VOTE of @p, which is a hello or a promise. */
 int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg);
 void recover_timer(struct kit_timer *timer);
 /* Return whether the disks that have said hello suffice for a term. */
@@ -344,11 +381,13 @@ void ack_serve(struct rsm *r);
 int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg);
 /* After a commit, acknowledge, advance the durable index, replace disks and compact. */
 int ack_settle(struct rsm *r);
+/* Ask for a heartbeat, evict silent replicas, and save the durable index. */
 int ack_tick(struct rsm *r);
 void ack_timer(struct kit_timer *timer);
 
 /* ---- calls.c ---- */
 
+/* Execute or decline a query. @b is what follows its first byte, @type. */
 int calls_receive(struct rsm *r, const struct kit_msg *msg, unsigned int type,
 		  struct rbuf b);
 /* Queue a reply with @r->result, or with a text. */
@@ -369,16 +408,20 @@ void calls_expire(struct rsm *r, bool all);
 /* The types of the values in a row are those of SQLite. A frame has at most this size. */
 #define FRAME_MAX (8 << 20)
 
+/* The numbers of the tables in a transfer. Those of the state machine come last. */
+enum { TABLE_LOG, TABLE_TERMS, TABLE_STATE_MACHINE };
+
 /* Return the name of the table with the number @n in a transfer, or NULL. */
 static inline const char *rsm_table(const struct rsm *r, unsigned int n)
 {
-	if (n == 0)
+	if (n == TABLE_LOG)
 		return "log";
-	if (n == 1)
+	if (n == TABLE_TERMS)
 		return "terms";
-	return r->ops->tables[n - 2];
+	return r->ops->tables[n - TABLE_STATE_MACHINE];
 }
 
+/* Send the state to the joiner whose disk @hint describes. */
 int donate_start(struct rsm *r, const uint8_t *hint);
 void donate_stop(struct rsm *r);
 int install_start(struct rsm *r, const struct group_member *donor);
@@ -388,8 +431,8 @@ void install_tick(struct rsm *r);
 
 /* ---- admin.c ---- */
 
-/* Write what the replica waits for, or "", to @why. */
-void admin_why(const struct rsm *r, char why[WHY_MAX]);
+/* Write what the replica waits for, or "", to @reason. */
+void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX]);
 int admin_request(struct rsm *r, const struct request *rq);
 
 #endif /* STORE_REPLICA_H */

@@ -2,11 +2,16 @@
 /* The list of a store's voters, each a name and a disk, and majorities of it. */
 #include "replica/replica.h"
 
+#define NAME_CHARACTERS              \
+	"abcdefghijklmnopqrstuvwxyz" \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZ" \
+	"0123456789._-"
+
 bool roster_valid_name(const char *name, size_t len)
 {
-	return len && len <= REPLICA_NAME_MAX &&
-	       len <= strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789"
-				   "ABCDEFGHIJKLMNOPQRSTUVWXYZ._-");
+	if (!len || len > REPLICA_NAME_MAX)
+		return false;
+	return strspn(name, NAME_CHARACTERS) >= len;
 }
 
 static int compare_names(const void *a, const void *b)
@@ -14,25 +19,46 @@ static int compare_names(const void *a, const void *b)
 	return strcmp(a, b);
 }
 
-bool roster_parse(struct roster *roster, const char *text)
+/* Append the names in @text to @roster. Return false if the list is invalid. */
+static bool split_names(struct roster *roster, const char *text)
 {
-	char *end = roster->text;
 	size_t len;
-	int i;
 
-	*roster = (struct roster){};
-	for (; *text; text += len + (text[len] && text[len + 1])) {
+	if (!*text)
+		return true;
+
+	for (;;) {
 		len = strcspn(text, ",");
 		if (roster->size == GSOCK_REPLICAS_MAX ||
 		    !roster_valid_name(text, len))
 			return false;
 		memcpy(roster->name[roster->size++], text, len);
+
+		if (!text[len])
+			return true;
+		text += len + 1;
 	}
+}
+
+bool roster_parse(struct roster *roster, const char *text)
+{
+	char *end = roster->text;
+	int i;
+
+	*roster = (struct roster){};
+	if (!split_names(roster, text))
+		return false;
+
+	/* Sorted names give equal rosters the same text and the same positions. */
 	qsort(roster->name, roster->size, sizeof(*roster->name), compare_names);
 	for (i = 0; i < roster->size; i++) {
-		if (roster_find(roster, roster->name[i]) != i)
+		bool duplicate = roster_find(roster, roster->name[i]) != i;
+
+		if (duplicate)
 			return false;
-		end = stpcpy(stpcpy(end, i ? "," : ""), roster->name[i]);
+		if (i)
+			end = stpcpy(end, ",");
+		end = stpcpy(end, roster->name[i]);
 	}
 	return true;
 }
@@ -112,7 +138,9 @@ const struct peer *roster_voter(const struct rsm *r,
 {
 	const struct peer *p = roster_peer(r, roster->name[position]);
 
-	return p && roster_lists(roster, p->name, p->disk_id) ? p : NULL;
+	if (!p || !roster_lists(roster, p->name, p->disk_id))
+		return NULL;
+	return p;
 }
 
 bool roster_quorum_present(const struct rsm *r, const struct roster *roster)
@@ -124,6 +152,7 @@ bool roster_quorum_present(const struct rsm *r, const struct roster *roster)
 		p = roster_peer(r, roster->name[i]);
 		if (!p || !roster->disk_id[i])
 			continue;
+		/* A member that has named no disk yet may have the listed one. */
 		if (!p->disk_id || roster_voter(r, roster, i))
 			present++;
 	}
@@ -142,8 +171,17 @@ bool roster_quorum_live(const struct rsm *r, const struct roster *roster)
 
 bool roster_settled(const struct rsm *r)
 {
-	return r->phase == SERVING && r->disk.durable >= r->disk.roster_index &&
-	       roster_quorum_live(r, &r->disk.roster);
+	if (r->phase != SERVING)
+		return false;
+
+	/*
+	 * The majorities of two rosters intersect only if these differ by one
+	 * disk. So the last change must be durable before the next (R8).
+	 */
+	if (!disk_roster_is_durable(&r->disk))
+		return false;
+
+	return roster_quorum_live(r, &r->disk.roster);
 }
 
 bool roster_next_replacement(const struct rsm *r, struct roster *next)
@@ -157,7 +195,11 @@ bool roster_next_replacement(const struct rsm *r, struct roster *next)
 		p = roster_peer(r, roster->name[i]);
 		if (!peer_live(p) || roster_voter(r, roster, i))
 			continue;
-		/* Finish one replacement before the next shrinks the roster. */
+
+		/*
+		 * This replica serves with an unlisted disk. If its position is
+		 * vacant, fill that before another removal shrinks the roster.
+		 */
 		if (!roster->disk_id[i]) {
 			next->disk_id[i] = p->disk_id;
 			return true;
@@ -168,8 +210,9 @@ bool roster_next_replacement(const struct rsm *r, struct roster *next)
 		return false;
 
 	/*
-	 * One entry must not swap the disks: a majority with the old disk and a majority
-	 * with the new one need have no disk in common (R11).
+	 * Only remove the old disk. One entry must not swap the disks: a majority
+	 * with the old disk and a majority with the new one need have no disk in
+	 * common (R11).
 	 */
 	next->disk_id[replaced] = 0;
 	return true;

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The life of a replica: its settings, its socket, and the dispatch of what it reads. */
+/* A replica: its settings, its socket, and the dispatch of what it reads. */
 #include <stdio.h>
+#include <sys/param.h>
 #include "replica/replica.h"
 
+/* Entries that the log keeps, unless the settings say otherwise. */
 #define RETAIN_DEFAULT 100000
+/* The pause between closing a socket and joining with the next. */
 #define REJOIN_MS 20
 /* The former socket of this replica may still be in the view; try so many times. */
 #define CONFLICTS_MAX 100
@@ -11,76 +14,131 @@
 #define SLOW_MS 2000
 /* Calls that may queue up behind a state transfer before the clients block. */
 #define STATE_BYTES (64 << 20)
+#define VALID_FLAGS (GSOCK_REPLICA_WAIT_ALL | GSOCK_REPLICA_FORCE_REPLAY)
 
 /* Stop all activity. A transaction may remain open. */
 static void disconnect(struct rsm *r)
 {
 	install_stop(r, false);
 	donate_stop(r);
+
 	kit_close(r->sock);
 	r->sock = NULL;
 	r->phase = JOINING;
 	r->suspended = false;
 	r->npeers = 0;
+
+	/* There is no socket for the replies, so clients repeat their requests. */
 	calls_expire(r, true);
 	r->replies.len = 0;
+
 	kit_timer_stop(r->loop, &r->rejoin);
 	kit_timer_stop(r->loop, &r->tick);
-	kit_timer_stop(r->loop, &r->patient);
-	kit_timer_stop(r->loop, &r->lazy);
+	kit_timer_stop(r->loop, &r->absence);
+	kit_timer_stop(r->loop, &r->ack_delay);
 }
 
-static void report(struct rsm *r)
+static enum role current_role(const struct rsm *r)
 {
-	unsigned int role = rsm_serving(r) + rsm_senior(r);
-	char why[WHY_MAX];
+	if (rsm_senior(r))
+		return ROLE_SENIOR;
+	return rsm_serving(r) ? ROLE_SERVING : ROLE_NONE;
+}
+
+/* Notify the state machine if the role or the reason for waiting has changed. */
+static void report_changes(struct rsm *r)
+{
+	enum role role = current_role(r);
+	char reason[REASON_MAX];
 
 	r->dirty = false;
-	admin_why(r, why);
-	if (role == r->role && !strcmp(why, r->why))
+	admin_wait_reason(r, reason);
+	if (role == r->role && !strcmp(reason, r->wait_reason))
 		return;
+
 	r->role = role;
-	strcpy(r->why, why);
+	strcpy(r->wait_reason, reason);
 	r->ops->changed(r->arg, 0);
 }
 
-void rsm_check(struct rsm *r, int err)
+/*
+ * Leave the group for good after @err. A replica whose commit has failed cannot
+ * tell what its disk has, and must not vote with it (R1, R8).
+ */
+static void stop(struct rsm *r, int err)
 {
-	if (!err)
-		return;
-	if (err == REJOIN)
-		err = calls_flush(r) ?: install_stop(r, true);
 	disconnect(r);
-	if (!err) {
-		kit_timer_start(r->loop, &r->rejoin, REJOIN_MS);
-		report(r);
-		return;
-	}
-	/* R8: a replica that cannot write leaves the group. */
 	r->stopped = true;
-	snprintf(r->why, sizeof(r->why), "%s", gsock_loop_error(r->loop));
+	snprintf(r->wait_reason, sizeof(r->wait_reason), "%s",
+		 gsock_loop_error(r->loop));
 	sqlite3_exec(r->db.sql, "ROLLBACK", NULL, NULL, NULL);
 	r->ops->changed(r->arg, err);
 }
 
+/* Leave the group with no transaction open, and join again after a pause. */
+static int start_rejoin(struct rsm *r)
+{
+	int err;
+
+	err = calls_flush(r);
+	if (err)
+		return err;
+	err = install_stop(r, true);
+	if (err)
+		return err;
+
+	disconnect(r);
+	kit_timer_start(r->loop, &r->rejoin, REJOIN_MS);
+	report_changes(r);
+	return 0;
+}
+
+void rsm_check(struct rsm *r, int err)
+{
+	if (err == REJOIN)
+		err = start_rejoin(r);
+	if (err)
+		stop(r, err);
+}
+
+static int end_batch(struct rsm *r)
+{
+	int err;
+
+	/* An ACK says that entries are on the disk, so commit first. */
+	err = calls_flush(r);
+	if (err)
+		return err;
+	err = ack_settle(r);
+	if (err)
+		return err;
+
+	/* If the durable index has grown, polls may have results now. */
+	return calls_flush(r);
+}
+
 void rsm_settle(struct rsm *r, int err)
 {
-	/* The second flush sends the results of polls. */
-	err = err ?: calls_flush(r) ?: ack_settle(r) ?: calls_flush(r);
+	if (!err)
+		err = end_batch(r);
+
 	if (err)
 		rsm_check(r, err);
 	else if (r->dirty)
-		report(r);
+		report_changes(r);
 }
 
 int rsm_multicast(struct rsm *r, struct wbuf *msg)
 {
 	const struct kit_dest dest = { .order = GROUP_ORDER_SAFE };
-	bool failed = msg->failed ||
-		      kit_send(r->sock, &dest, msg->data, msg->len);
+	int err = -ENOMEM;
 
+	if (!msg->failed)
+		err = kit_send(r->sock, &dest, msg->data, msg->len);
 	free(msg->data);
-	return failed ? REJOIN : 0;
+
+	/* The others may wait for this message. A new view makes them start again. */
+	return err ? REJOIN : 0;
 }
 
 int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,
@@ -110,19 +168,34 @@ int rsm_propose_roster(struct rsm *r, const struct roster *roster)
 
 /* ---- the socket ---- */
 
+/* Log the entry that a replica has proposed, unless the proposal is out of date. */
 static int take_proposal(struct rsm *r, struct rbuf b)
 {
-	struct entry entry = { r->disk.term, get_num(&b, 1) };
-	uint64_t term = get_num(&b, 8), roster_index = get_num(&b, 8);
+	struct entry entry = { .term = r->disk.term };
+	uint64_t term, roster_index;
+	int err;
 
+	entry.kind = get_num(&b, 1);
+	term = get_num(&b, 8);
+	roster_index = get_num(&b, 8);
 	entry.data = b;
-	if (b.failed || r->phase != SERVING || term != r->disk.term ||
-	    entry.kind == ENTRY_CALL || entry.kind > ENTRY_COMPACT)
+	if (b.failed || entry.kind == ENTRY_CALL || entry.kind > ENTRY_COMPACT)
 		return 0;
-	/* R8: of the changes that were proposed for one roster, the first applies. */
+
+	if (r->phase != SERVING || term != r->disk.term)
+		return 0;
+
+	/*
+	 * Of several changes to one roster, only the first applies. The majorities
+	 * of two different successors need not intersect (R8).
+	 */
 	if (entry.kind == ENTRY_ROSTER && roster_index != r->disk.roster_index)
 		return 0;
-	return log_begin(r) ?: log_append(r, &entry);
+
+	err = log_begin(r);
+	if (err)
+		return err;
+	return log_append(r, &entry);
 }
 
 static struct peer *find_peer(struct rsm *r, struct kit_addr addr)
@@ -142,13 +215,17 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	struct rsm *r = arg;
 	struct peer *p;
 
+	/* The requests of clients are queries. */
 	if (msg->query) {
 		rsm_check(r, calls_receive(r, msg, type, b));
 		return;
 	}
+
+	/* Anything else must come from a replica, in the order that all share. */
 	p = find_peer(r, msg->from);
 	if (!p || !msg->safe || r->phase == JOINING)
 		return;
+
 	r->dirty = true;
 	if (type == STORE_ACK)
 		rsm_check(r, ack_receive(r, p, b));
@@ -158,58 +235,98 @@ static void on_message(void *arg, const struct kit_msg *msg)
 		rsm_check(r, take_proposal(r, b));
 }
 
-/* The members that have stayed keep their order, and precede those that have joined. */
+/*
+ * Make @r->peers follow a view. The members that have stayed keep their order, and
+ * precede those that have joined, so the table can be updated in place.
+ */
 static int update_peers(struct rsm *r, const struct group_event *ev,
 			const struct group_member *members)
 {
-	unsigned int i, n = ev->members < PEERS_MAX ? ev->members : PEERS_MAX;
+	unsigned int i, n = MIN(ev->members, PEERS_MAX);
 	struct group_identity id;
-	struct peer *p, *old;
 
-	for (i = 0, p = r->peers; i < n; i++, p++) {
-		old = find_peer(r, kit_addr_of(&members[i]));
+	for (i = 0; i < n; i++) {
+		struct kit_addr addr = kit_addr_of(&members[i]);
+		struct peer *old = find_peer(r, addr);
+		struct peer *p = &r->peers[i];
+
 		if (old) {
 			memmove(p, old, sizeof(*p));
-		} else if (kit_identity(r->sock, kit_addr_of(&members[i]),
-					&id)) {
-			return REJOIN;
 		} else {
-			*p = (struct peer){ kit_addr_of(&members[i]) };
+			if (kit_identity(r->sock, addr, &id))
+				return REJOIN;
+			*p = (struct peer){ .addr = addr };
 			memcpy(p->name, id.label, REPLICA_NAME_MAX);
 		}
+
+		/* A recovery lies within one view (R4). */
 		p->hello = false;
 		p->vote = 0;
 	}
+
 	r->npeers = n;
 	r->rank = ev->rank;
+
+	/* The view in which this member leaves does not include it. */
 	return r->rank < n ? 0 : REJOIN;
+}
+
+/* A lost node may be in another partition, so check that only one side goes on. */
+static int check_quorum_rule(struct rsm *r, const struct group_event *ev,
+			     const struct group_member *members)
+{
+	const struct group_member *left = members + ev->members;
+	unsigned int i;
+	int err;
+
+	for (i = 0; i < ev->left; i++) {
+		if (left[i].reason != GROUP_REASON_NODE_DOWN)
+			continue;
+		err = kit_check_quorum(r->loop);
+		if (err)
+			return err;
+	}
+	return 0;
+}
+
+/* Give way to an older member of the same name, and fail if it does not leave. */
+static int check_name_is_free(struct rsm *r)
+{
+	if (roster_peer(r, r->name) == rsm_self(r)) {
+		r->conflicts = 0;
+		return 0;
+	}
+
+	r->conflicts++;
+	if (r->conflicts < CONFLICTS_MAX)
+		return REJOIN;
+	return kit_fail(r->loop, -EEXIST,
+			"another process is running as replica %s of "
+			"store %s; see 'gsockctl member show %s'",
+			r->name, r->store, r->group.name);
 }
 
 static int take_view(struct rsm *r, const struct group_event *ev,
 		     const struct group_member *members)
 {
-	unsigned int i;
 	int err;
 
 	if (ev->rank >= PEERS_MAX)
 		return kit_fail(r->loop, -EUSERS,
 				"store %s has %d replicas and spares already",
 				r->store, PEERS_MAX);
+
 	err = update_peers(r, ev, members);
-	for (i = ev->members; i < ev->members + ev->left && !err; i++)
-		if (members[i].reason == GROUP_REASON_NODE_DOWN)
-			err = kit_check_quorum(r->loop);
 	if (err)
 		return err;
-	if (roster_peer(r, r->name) != &r->peers[r->rank]) {
-		if (++r->conflicts < CONFLICTS_MAX)
-			return REJOIN;
-		return kit_fail(r->loop, -EEXIST,
-				"another process is running as replica %s of "
-				"store %s; see 'gsockctl member show %s'",
-				r->name, r->store, r->group.name);
-	}
-	r->conflicts = 0;
+	err = check_quorum_rule(r, ev, members);
+	if (err)
+		return err;
+	err = check_name_is_free(r);
+	if (err)
+		return err;
+
+	/* Any recovery starts again in this view (R4). */
 	r->view = ev->view;
 	r->nonce = 0;
 	r->decided = false;
@@ -229,22 +346,39 @@ static int take_state_event(struct rsm *r, const struct group_event *ev,
 			    const uint8_t *hint)
 {
 	const struct group_member *peer = (const void *)(ev + 1);
+	int err;
 
+	/*
+	 * Only a replica that is joining receives a state, and only another one
+	 * gives its state. If the kernel sees that differently, start afresh.
+	 */
 	if (ev->state == GROUP_STATE_DONOR)
 		return r->phase == JOINING ? REJOIN : donate_start(r, hint);
 	if (r->phase != JOINING)
 		return REJOIN;
+
 	switch (ev->state) {
 	case GROUP_STATE_WAIT:
 		return 0;
 	case GROUP_STATE_RECIPIENT:
-		return install_stop(r, true) ?: install_start(r, peer);
+		err = install_stop(r, true);
+		if (err)
+			return err;
+		return install_start(r, peer);
 	case GROUP_STATE_NONE:
 	case GROUP_STATE_KEEP:
-		/* R3: the kernel knows nothing about the disks. */
-		return install_stop(r, true) ?: recover_close(r);
+		/*
+		 * No member has a state, and the kernel cannot tell which disk
+		 * is current. The first disk to return need not be the most
+		 * recent one, so the disks are compared before any serves (R3).
+		 */
+		err = install_stop(r, true);
+		if (err)
+			return err;
+		return recover_close(r);
+	default:
+		return REJOIN;
 	}
-	return REJOIN;
 }
 
 static void on_event(void *arg, const struct group_event *ev,
@@ -257,8 +391,13 @@ static void on_event(void *arg, const struct group_event *ev,
 		rsm_check(r, take_state_event(r, ev, hint));
 		return;
 	}
+
 	r->suspended = ev->type == GROUP_EV_SUSPENDED;
-	/* R3. A new socket has a current hint, and no state that the kernel would resume. */
+
+	/*
+	 * After a rejoin the replica has missed calls, so its term is over. A new
+	 * socket has a current hint, and no state that the kernel would resume (R3).
+	 */
 	if (!r->suspended && ev->resumed == GROUP_RESUMED_REJOINED)
 		rsm_check(r, REJOIN);
 }
@@ -270,7 +409,9 @@ static void on_flush(void *arg, bool empty)
 
 static void on_closed(void *arg, int err)
 {
-	rsm_check(arg, err == -ECONNRESET ? REJOIN : err);
+	bool evicted = err == -ECONNRESET;
+
+	rsm_check(arg, evicted ? REJOIN : err);
 }
 
 static const struct kit_sock_ops sock_ops = {
@@ -283,6 +424,7 @@ static const struct kit_sock_ops sock_ops = {
 
 static int join(struct rsm *r)
 {
+	/* From the hint, a donor learns which entries this disk lacks. */
 	const uint64_t hint[] = { htobe64(r->disk.id), htobe64(r->disk.term),
 				  htobe64(r->disk.index) };
 	struct kit_sock_config config = {
@@ -295,13 +437,18 @@ static int join(struct rsm *r)
 			   .state_bytes = STATE_BYTES },
 		.state.flags = GROUP_XFER_DONATE | GROUP_XFER_FORCE,
 	};
-	int err = kit_check_quorum(r->loop);
+	int err;
 
-	memcpy(config.state.hint, hint, sizeof(hint));
+	err = kit_check_quorum(r->loop);
+	if (err)
+		return err;
+
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
 	r->view = (struct group_view_id){};
 	r->dirty = true;
-	return err ?: kit_open(r->loop, &config, &sock_ops, r, &r->sock);
+
+	memcpy(config.state.hint, hint, sizeof(hint));
+	return kit_open(r->loop, &config, &sock_ops, r, &r->sock);
 }
 
 static void rejoin_timer(struct kit_timer *timer)
@@ -331,20 +478,22 @@ static int configure(struct rsm *r, const struct gsock_replica_config *config)
 	int err;
 
 	if (!config->store || !config->dir || !*config->dir ||
-	    config->flags &
-		    ~(GSOCK_REPLICA_WAIT_ALL | GSOCK_REPLICA_FORCE_REPLAY))
+	    config->flags & ~VALID_FLAGS)
 		return kit_fail(
 			r->loop, -EINVAL,
 			"a replica needs a store, a directory and valid flags");
+
 	err = kit_store_group(r->loop, config->store, r->ops->type, &r->group);
 	if (err)
 		return err;
+
 	db_host_name(host);
 	if (!roster_valid_name(name, strlen(name)))
 		return kit_fail(r->loop, -EINVAL,
 				"'%s' cannot name a replica: use 1 to %d "
 				"letters, digits and characters of '._-'",
 				name, REPLICA_NAME_MAX);
+
 	strcpy(r->name, name);
 	strcpy(r->store, config->store);
 	r->retain = config->retain ?: RETAIN_DEFAULT;
@@ -361,21 +510,32 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	*rsm = r;
 	if (!r)
 		return kit_fail(loop, -ENOMEM, "out of memory");
+
 	r->loop = loop;
 	r->ops = ops;
 	r->arg = arg;
 	r->stamp_fd = -1;
 	r->rejoin.fn = rejoin_timer;
 	r->tick.fn = tick_timer;
-	r->patient.fn = recover_timer;
-	r->lazy.fn = ack_timer;
-	err = configure(r, config) ?: log_open(r, config->dir) ?: join(r);
-	if (err) {
-		rsm_free(r);
-		*rsm = NULL;
-	} else {
-		admin_why(r, r->why);
-	}
+	r->absence.fn = recover_timer;
+	r->ack_delay.fn = ack_timer;
+
+	err = configure(r, config);
+	if (err)
+		goto free_replica;
+	err = log_open(r, config->dir);
+	if (err)
+		goto free_replica;
+	err = join(r);
+	if (err)
+		goto free_replica;
+
+	admin_wait_reason(r, r->wait_reason);
+	return 0;
+
+free_replica:
+	rsm_free(r);
+	*rsm = NULL;
 	return err;
 }
 
@@ -385,11 +545,14 @@ void rsm_free(struct rsm *r)
 
 	if (!r)
 		return;
+
 	disconnect(r);
+
 	for (i = 0; i < SQL_COUNT; i++)
 		sqlite3_finalize(r->sql[i]);
 	db_close(&r->db);
 	db_stamp_close(r->stamp_fd);
+
 	free(r->result.data);
 	free(r->replies.data);
 	free(r);
@@ -406,7 +569,7 @@ int rsm_submit(struct rsm *r, const void *data, size_t len)
 
 const char *rsm_why(const struct rsm *r)
 {
-	return r->why;
+	return r->wait_reason;
 }
 
 bool rsm_serving(const struct rsm *r)
