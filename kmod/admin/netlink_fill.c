@@ -7,6 +7,7 @@
 #include "admin/netlink_fill.h"
 #include "member/cred.h"
 #include "member/group.h"
+#include "member/order.h"
 #include "node/setup.h"
 #include "transport/addr.h"
 
@@ -346,7 +347,7 @@ int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_GROUP_MEMBERS, i->view->n) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_LOCAL_SOCKETS, stats.locals) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_CLIENTS, i->view->n_clients) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_ORDER, gpe_props_level(&i->props)) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_ORDER, gsk_props_order(&i->props)) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_MSG_MAX,
 			i->props.msg_max ? i->props.msg_max : GROUP_MSG_MAX) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_BACKLOG, i->backlog) ||

@@ -12,6 +12,7 @@
 #include <linux/slab.h>
 #include "admin/sysfs.h"
 #include "member/group.h"
+#include "member/order.h"
 #include "node/setup.h"
 
 #define GSK_SYSFS_MAX 1024
@@ -81,7 +82,7 @@ static int gsk_group_snapshot(struct gsk_dev *gd, struct gsk_group_snapshot *s)
 GSK_GROUP_ATTR(view_id, "%llu.%llu", s.info.installed.epoch,
 	       s.info.installed.seq);
 GSK_GROUP_ATTR(members, "%u", s.members);
-GSK_GROUP_ATTR(order, "%s", gsk_orders[gpe_props_level(&s.info.props)]);
+GSK_GROUP_ATTR(order, "%s", gsk_orders[gsk_props_order(&s.info.props)]);
 GSK_GROUP_ATTR(msg_max, "%u", s.info.props.msg_max ?: GROUP_MSG_MAX);
 GSK_GROUP_ATTR(local_members, "%u", s.stats.locals);
 GSK_GROUP_ATTR(backlog, "%u", s.info.backlog);

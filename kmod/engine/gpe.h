@@ -25,7 +25,7 @@
 struct gpe_node;
 struct gpe_local;
 
-/* Delivery order levels; same values as GROUP_ORDER_* in the uapi header. */
+/* Delivery order levels; member/order.h translates them to GROUP_ORDER_*. */
 enum gpe_level {
 	GPE_NONE,
 	GPE_FIFO,

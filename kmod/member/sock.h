@@ -25,7 +25,7 @@
 
 /**
  * struct gsk_sock_opt - socket options, written by socket/sockopt.c
- * @order: default GROUP_ORDER_* of messages
+ * @order: GROUP_ORDER_* of messages; GROUP_ORDER_DEFAULT selects the group's
  * @suspend_signal: GROUP_SUSPEND_SIGNAL
  * @events: mask of the GROUP_EV_* to be read
  * @loopback: the socket reads its own messages

@@ -8,6 +8,7 @@
 #include <linux/sizes.h>
 #include "member/cred.h"
 #include "member/memcg.h"
+#include "member/order.h"
 #include "member/sockaddr.h"
 #include "member/user.h"
 #include "node/tap.h"
@@ -83,7 +84,7 @@ static bool gsk_tap_header(const struct gsk_tap *tap, const struct gpe_rec *rec,
 		hdr->from = gsk_tap_member(&msg.sender);
 		hdr->to_port = msg.dst_port;
 		hdr->query_id = msg.query_id;
-		hdr->order = msg.level;
+		hdr->order = gsk_level_to_order(msg.level);
 	} else if (rec->type == GPE_REC_VIEW && !gsk_rec_clients_only(rec)) {
 		const struct gpe_view *view = gsk_rec_view(rec);
 

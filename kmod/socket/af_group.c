@@ -348,7 +348,6 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	acct->write_space_deferred = gsk_write_space_deferred;
 	gsk_acct_set_sock(acct, sk);
 	mutex_init(&gsk->rd_lock);
-	gsk->opt.order = GPE_LEVEL_DEFAULT;
 	if (sock->type == SOCK_DGRAM)
 		gsk->opt.props = gsk_dgram_props;
 	gsk->opt.loopback = true;

@@ -10,6 +10,7 @@
 #include "member/deferred.h"
 #include "member/filter.h"
 #include "member/memcg.h"
+#include "member/order.h"
 #include "member/query.h"
 #include "member/queue.h"
 #include "member/sockaddr.h"
@@ -453,7 +454,7 @@ static noinline void gsk_recv_info(struct gsk_sock *gsk, struct msghdr *msg,
 			.view = { info.vid.epoch, info.vid.seq },
 			.position = info.position,
 			.lamport = info.lamport,
-			.order = info.level,
+			.order = gsk_level_to_order(info.level),
 			.flags = gsk->rxq.after_gap ? GROUP_MSG_GAP : 0,
 		};
 

@@ -6,6 +6,7 @@
 #include <linux/uio.h>
 #include "member/cred.h"
 #include "member/memcg.h"
+#include "member/order.h"
 #include "member/query.h"
 #include "member/queue.h"
 #include "member/sockaddr.h"
@@ -105,7 +106,8 @@ static int gsk_cmsg_parse(const struct cmsghdr *cmsg, struct gsk_send *send)
 		if (cmsg->cmsg_len != CMSG_LEN(sizeof(*order)) ||
 		    *order > GROUP_ORDER_LOSSY)
 			return -EINVAL;
-		ev->level = *order;
+		if (*order != GROUP_ORDER_DEFAULT)
+			ev->level = gsk_order_to_level(*order);
 		return 0;
 	case GROUP_CMSG_VIEW:
 		if (cmsg->cmsg_len != CMSG_LEN(sizeof(id)))
@@ -478,7 +480,7 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 	gsk_send_switches(run, &ev.submit);
 	ev.submit.len = len;
 	/* setsockopt() may change the order concurrently. */
-	ev.submit.level = READ_ONCE(gsk->opt.order);
+	ev.submit.level = gsk_order_to_level(READ_ONCE(gsk->opt.order));
 	send.timeo = sock_sndtimeo(&gsk->sk, msg->msg_flags & MSG_DONTWAIT);
 	err = gsk_send_addr(gsk, msg, &ev.submit);
 	if (!err && msg->msg_controllen)

@@ -5,6 +5,7 @@
 #include <linux/uio.h>
 #include "member/cred.h"
 #include "member/dgram.h"
+#include "member/order.h"
 #include "member/queue.h"
 #include "member/sockaddr.h"
 #include "member/stable.h"
@@ -54,11 +55,61 @@ static int gsk_prepare_events(struct gsk_sock *gsk, int val)
 	return gsk->bound ? gsk_departure_subscribe(gsk, val) : 0;
 }
 
+static bool gsk_props_in_range(const struct group_props *p)
+{
+	return p->order <= GROUP_ORDER_LOSSY &&
+	       !(p->orders & ~gsk_levels_to_orders(GPE_LEVELS)) &&
+	       p->msg_max <= GROUP_MSG_MAX && !(p->mode & ~GPE_MODES) &&
+	       p->slow_ms <= S32_MAX && p->slow_policy <= GROUP_SLOW_RESYNC &&
+	       p->max_recipients <= GROUP_RECIPIENTS_MAX &&
+	       !(p->flags & ~GROUP_SECURE);
+}
+
+/* Set the orders in @props for a datagram group, which has only best-effort messages. */
+static int gsk_props_dgram_orders(const struct group_props *p,
+				  struct gpe_props *props)
+{
+	if (p->order != GROUP_ORDER_DEFAULT && p->order != GROUP_ORDER_LOSSY)
+		return -EINVAL;
+	if (p->orders & ~BIT(GROUP_ORDER_LOSSY) || p->msg_max > GROUP_LOSSY_MAX)
+		return -EINVAL;
+
+	props->order = gsk_dgram_props.order;
+	props->orders = gsk_dgram_props.orders;
+	return 0;
+}
+
+/* Set the orders in @props as @p requests them for a reliable group. */
+static int gsk_props_reliable_orders(const struct group_props *p,
+				     struct gpe_props *props)
+{
+	u32 order = p->order ?: GROUP_ORDER_TOTAL;
+
+	if (order == GROUP_ORDER_LOSSY)
+		return -EINVAL;
+	if (p->orders && !(p->orders & BIT(order)))
+		return -EINVAL;
+
+	props->orders = gsk_orders_to_levels(p->orders);
+	if (p->order != GROUP_ORDER_DEFAULT)
+		props->order = gsk_order_to_level(p->order);
+	if (p->order != GROUP_ORDER_NONE)
+		return 0;
+
+	/*
+	 * The level GPE_NONE is 0, which in gpe_props requests nothing. It is the
+	 * default of exactly those groups that do not permit total order.
+	 */
+	if (props->orders & BIT(GPE_TOTAL))
+		return -EINVAL;
+	if (!props->orders)
+		props->orders = GPE_LEVELS & ~BIT(GPE_TOTAL);
+	return 0;
+}
+
 static int gsk_set_props(struct gsk_sock *gsk, const struct group_props *p)
 {
 	struct gpe_props props = {
-		.order = p->order,
-		.orders = p->orders,
 		.msg_max = p->msg_max,
 		.slow_ms = p->slow_ms,
 		.resync = p->slow_policy == GROUP_SLOW_RESYNC,
@@ -67,31 +118,36 @@ static int gsk_set_props(struct gsk_sock *gsk, const struct group_props *p)
 		.max_recipients = p->max_recipients,
 		.perm.mode = p->mode,
 	};
+	int err;
 
-	if (p->flags & ~GROUP_SECURE || p->mode & ~GPE_MODES ||
-	    p->order > GROUP_ORDER_LOSSY || p->msg_max > GROUP_MSG_MAX ||
-	    p->slow_ms > S32_MAX || (p->orders & ~GPE_LEVELS) ||
-	    p->max_recipients > GROUP_RECIPIENTS_MAX ||
-	    p->slow_policy > GROUP_SLOW_RESYNC ||
-	    (p->slow_policy && !p->slow_ms))
+	if (!gsk_props_in_range(p) || (props.resync && !p->slow_ms))
 		return -EINVAL;
-	if (gsk_is_dgram(gsk)) {
-		/* These groups allow only best-effort messages. */
-		props.order = gsk_dgram_props.order;
-		props.orders = gsk_dgram_props.orders;
-		if ((p->order && p->order != props.order) ||
-		    p->orders & ~props.orders || p->msg_max > GROUP_LOSSY_MAX)
-			return -EINVAL;
-	} else if (p->order == GROUP_ORDER_LOSSY ||
-		   (p->orders && !(p->orders & BIT(gpe_props_level(&props))))) {
-		return -EINVAL;
-	}
+	if (gsk_is_dgram(gsk))
+		err = gsk_props_dgram_orders(p, &props);
+	else
+		err = gsk_props_reliable_orders(p, &props);
+	if (err)
+		return err;
 	if (gsk->bound)
 		return -EISCONN;
+
 	memcpy(props.type, p->type, sizeof(props.type));
 	gsk->opt.props = props;
-	if (p->order)
+	if (p->order != GROUP_ORDER_DEFAULT)
 		WRITE_ONCE(gsk->opt.order, p->order);
+	return 0;
+}
+
+static int gsk_set_order(struct gsk_sock *gsk, u32 order)
+{
+	bool reliable = order != GROUP_ORDER_DEFAULT &&
+			order != GROUP_ORDER_LOSSY;
+
+	if (order > GROUP_ORDER_LOSSY || (reliable && gsk_is_dgram(gsk)))
+		return -EINVAL;
+
+	/* sendmsg() reads the order without a lock. */
+	WRITE_ONCE(gsk->opt.order, order);
 	return 0;
 }
 
@@ -153,12 +209,7 @@ static int gsk_set_value(struct gsk_sock *gsk, int opt,
 
 	switch (opt) {
 	case GROUP_ORDER:
-		if (v->num < 0 || v->num > GROUP_ORDER_LOSSY ||
-		    (gsk_is_dgram(gsk) && v->num != GROUP_ORDER_LOSSY))
-			return -EINVAL;
-		/* sendmsg() reads the order without a lock. */
-		WRITE_ONCE(gsk->opt.order, v->num);
-		return 0;
+		return gsk_set_order(gsk, v->num);
 	case GROUP_INFO:
 		return gsk_set_bool(&gsk->opt.info, v->num);
 	case GROUP_PASSCRED:
@@ -287,7 +338,6 @@ static struct gpe_props gsk_group_props(const struct gsk_sock *gsk)
 	if (!gsk->joined || !gsk->local)
 		return gsk->opt.props;
 	props = *gpe_local_props(gsk->local);
-	props.order = gpe_props_level(&props);
 	props.orders = props.orders ?: GPE_LEVELS;
 	if (!props.msg_max)
 		props.msg_max = gsk_is_dgram(gsk) ? GROUP_LOSSY_MAX :
@@ -299,8 +349,7 @@ static struct gpe_props gsk_group_props(const struct gsk_sock *gsk)
 static struct group_props gsk_get_props(const struct gpe_props *props)
 {
 	struct group_props out = {
-		.order = props->order,
-		.orders = props->orders,
+		.orders = gsk_levels_to_orders(props->orders),
 		.msg_max = props->msg_max,
 		.mode = props->perm.mode,
 		.slow_ms = props->slow_ms,
@@ -311,6 +360,9 @@ static struct group_props gsk_get_props(const struct gpe_props *props)
 		.flags = props->secure ? GROUP_SECURE : 0,
 	};
 
+	/* A request for neither an order nor a set of orders reads as it was set. */
+	if (props->order || props->orders)
+		out.order = gsk_props_order(props);
 	memcpy(out.type, props->type, sizeof(out.type));
 	return out;
 }
@@ -328,9 +380,7 @@ static int gsk_get_value(const struct gsk_sock *gsk, int opt,
 		v->num = gsk->opt.events;
 		return sizeof(v->num);
 	case GROUP_ORDER:
-		v->num = gsk->opt.order == GPE_LEVEL_DEFAULT ?
-				 gpe_props_level(&props) :
-				 gsk->opt.order;
+		v->num = gsk->opt.order ?: gsk_props_order(&props);
 		return sizeof(v->num);
 	case GROUP_LOOPBACK:
 		v->num = gsk->opt.loopback;

@@ -217,11 +217,9 @@ const void *gsock_rx_hint(const struct gsock_rx *rx)
 /* ---- names of constants ---- */
 
 static const char *const orders[] = {
-	[GROUP_ORDER_NONE] = "none",
-	[GROUP_ORDER_FIFO] = "fifo",
-	[GROUP_ORDER_CAUSAL] = "causal",
-	[GROUP_ORDER_TOTAL] = "total",
-	[GROUP_ORDER_SAFE] = "safe",
+	[GROUP_ORDER_DEFAULT] = "default", [GROUP_ORDER_NONE] = "none",
+	[GROUP_ORDER_FIFO] = "fifo",	   [GROUP_ORDER_CAUSAL] = "causal",
+	[GROUP_ORDER_TOTAL] = "total",	   [GROUP_ORDER_SAFE] = "safe",
 	[GROUP_ORDER_LOSSY] = "lossy",
 };
 

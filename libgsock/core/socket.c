@@ -408,7 +408,7 @@ static int send_msg(int fd, const struct sockaddr_group *to, struct extra extra,
 	};
 	int saved = errno, ret;
 
-	if (order != GSOCK_ORDER_DEFAULT)
+	if (order != GROUP_ORDER_DEFAULT)
 		add_cmsg(&msg, GROUP_CMSG_ORDER, &order, sizeof(order));
 	if (extra.type)
 		add_cmsg(&msg, extra.type, extra.val, extra.len);
@@ -487,5 +487,5 @@ int gsock_reply(int fd, const struct gsock_request *request, const void *data,
 		return -EINVAL;
 	reply.id = request->id;
 	return send_msg(fd, &request->from, extra, data, data ? len : 0,
-			GSOCK_ORDER_DEFAULT, flags);
+			GROUP_ORDER_DEFAULT, flags);
 }

@@ -94,9 +94,6 @@ int gsock_member_addr(int fd, const struct group_member *member,
 
 /* ---- Options ---- */
 
-/* Value for an order argument: use the socket's default order. */
-#define GSOCK_ORDER_DEFAULT	(-1)
-
 /*
  * Subscribe to events. mask is a combination of GROUP_EV_* values.
  * By default a socket receives only messages. -EINVAL: unknown event type.
@@ -111,8 +108,8 @@ int gsock_set_events(int fd, unsigned int mask);
  */
 int gsock_set_suspend_signal(int fd, int sig);
 /*
- * Set the order, GROUP_ORDER_*, of the messages that the socket sends. By default
- * the group's order applies. -EINVAL: unknown order.
+ * Set the order, GROUP_ORDER_*, of the messages that the socket sends. With
+ * GROUP_ORDER_DEFAULT, the initial value, the group's order applies. -EINVAL: unknown order.
  */
 int gsock_set_order(int fd, int order);
 /* Enable (1, the default) or disable (0) delivery of the socket's own messages. */
@@ -194,8 +191,8 @@ int gsock_get_nodes(int fd, struct group_nodes *view, struct group_node *nodes,
 
 /*
  * Multicast len bytes as one message to all members, including the sender. order
- * is GROUP_ORDER_* or GSOCK_ORDER_DEFAULT. An order of 0 is not the default: it is
- * GROUP_ORDER_NONE, which sends unordered. flags is 0 or MSG_DONTWAIT. The call
+ * is a GROUP_ORDER_* value; 0, which is GROUP_ORDER_DEFAULT, selects the order of
+ * the socket. flags is 0 or MSG_DONTWAIT. The call
  * blocks until flow control admits the whole message, and for as long as the socket
  * is suspended. It never raises SIGPIPE.
  * The data is copied. -EAGAIN: the call would block; poll for POLLOUT. -EDEADLK:

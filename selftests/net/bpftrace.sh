@@ -38,8 +38,8 @@ latency() {
 	start safe 2 paced_member read safe
 	start fifo 2 paced_member read fifo
 	attach latency.bt && tc qdisc add dev v2 root netem delay 20ms &&
-		safe=$(in_node 1 paced_member send safe 2 4 100 10 3000) &&
-		in_node 1 paced_member send fifo 2 1 100 10 3000 &&
+		safe=$(in_node 1 paced_member send safe 2 safe 100 10 3000) &&
+		in_node 1 paced_member send fifo 2 fifo 100 10 3000 &&
 		tc qdisc del dev v2 root && detach || return
 	[[ $safe =~ sent\ ([0-9]+) ]] && [ "$(buckets safe)" = "16K ${BASH_REMATCH[1]}" ] &&
 		[ -n "$(buckets fifo)" ] && ! buckets fifo | grep '[KM]'
@@ -53,7 +53,7 @@ stalls() {
 	attach stalls.bt || return
 	start idle 2 idle_member jobs
 	start reader 3 paced_member read jobs
-	start sender 1 paced_member send jobs 3 3 60000 100 100000
+	start sender 1 paced_member send jobs 3 total 60000 100 100000
 	line="jobs: idle_member (pid ${pid[idle]}) on node 2 has [0-9]* bytes unread, and blocks node 1"
 	wait_for 20 grep "$line" $report || return
 	sleep 3

@@ -46,7 +46,7 @@ messages() {
 	printf 'SecretMessage %s\n' {1..100} | on 2 gsockctl cat SecretGroup >/dev/null || return
 	printf 'SecretLarge%.0s' {1..2000} | on 2 gsockctl cat SecretGroup >/dev/null &&
 		wait_for 10 has 3.log SecretLarge &&
-		on 2 paced_member send SecretGroup 4 5 512 100 200
+		on 2 paced_member send SecretGroup 4 lossy 512 100 200
 }
 
 query() {

@@ -91,7 +91,7 @@ bad_options() {
 # The sender offers 200 messages of 1000 bytes a second.
 top_rates() {
 	local rate='(1[5-9]|2[0-4])[0-9]'
-	start paced 1 paced_member send paced 1 3 1000 200 60000
+	start paced 1 paced_member send paced 1 total 1000 200 60000
 	wait_for 10 grep ready $dir/paced.log &&
 		gives 0 "GROUP. +1 +$rate +${rate}k +$rate +${rate}k .* paced.*GROUP" \
 			on 1 gsockctl top -n 2 -d 1 &&
@@ -110,7 +110,7 @@ top_terminal() {
 
 bad_link() {
 	tc qdisc add dev v2 root netem delay 20ms loss 5% &&
-		on 1 paced_member send chat 3 3 100 200 2000 &&
+		on 1 paced_member send chat 3 total 100 200 2000 &&
 		shows node 1 'gsock_retransmitted_items_total > 0' \
 			"$(peer round_trip_seconds 2) > 0.01" "$(peer round_trip_seconds 3) < 0.01" &&
 		tc qdisc del dev v2 root
@@ -130,7 +130,7 @@ lossy_path() {
 stall() {
 	start slow 2 paced_member read slow
 	shows node 2 'gsock_group_members{group="slow"} == 1' && kill -STOP "${pid[slow]}" || return
-	start sender 1 paced_member send slow 2 3 60000 100 60000
+	start sender 1 paced_member send slow 2 total 60000 100 60000
 	shows node 1 'gsock_group_stalled{group="slow"} == 1' \
 		'gsock_group_stalls_total{group="slow"} > 0' 'gsock_stalls_total{cause="credit"} > 0' \
 		'gsock_problems > 0' && keep stalled && node 1 -g 1 &&

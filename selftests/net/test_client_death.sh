@@ -8,7 +8,6 @@ set -u
 
 logs=$(mktemp -d)
 explain() { tail -n 3 "$logs"/*; }
-safe=4
 
 result() { sed -n "s/.*\\b$1 \\([0-9]*\\).*/\\1/p" "$logs/sender"; }
 
@@ -29,7 +28,7 @@ pause_at_death() {
 	wait_for 10 in_node "$reader" grep -qx 1 /sys/class/group/g/members || return
 	ip netns exec "n$client" paced_member connect g >"$logs/client" 2>&1 &
 	wait_for 10 grep -q ready "$logs/client" || return
-	ip netns exec "n$sender" paced_member send g 2 $safe 64 $((200 / scale)) \
+	ip netns exec "n$sender" paced_member send g 2 safe 64 $((200 / scale)) \
 		$((4000 * scale)) >"$logs/sender" 2>&1 &
 	pid[sender]=$!
 	wait_for 10 grep -q ready "$logs/sender" && link_cut "$client" &&

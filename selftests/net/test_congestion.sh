@@ -8,7 +8,6 @@ set -u
 
 logs=$(mktemp -d)
 explain() { tail -n 3 "$logs"/*; tc -s qdisc show dev v3; }
-total=3 safe=4 lossy=5
 
 # sum NAME: print the sum of a counter over all nodes.
 sum() { echo $(($(counter 1 "$1") + $(counter 2 "$1") + $(counter 3 "$1"))); }
@@ -65,17 +64,17 @@ cluster() {
 }
 check 'three nodes form a cluster' cluster
 
-port netem rate 2mbit limit 1000 && offer deep $total 1000 2000 8
+port netem rate 2mbit limit 1000 && offer deep total 1000 2000 8
 check '2 Mbit/s, long queue: no node is suspected or suspended' undisturbed deep
 check_timing '2 Mbit/s, long queue: the link is used, without retransmissions' efficient 1400 10
 sed 's/^/# /' "$logs/figures"
 drain deep
 
 port netem rate 2mbit delay 1ms limit 50
-offer flood $lossy 1000 2000 8 &
+offer flood lossy 1000 2000 8 &
 pid[flooder]=$!
 wait_for 10 grep -q ready "$logs/flood"
-offer beside $safe 64 50 7
+offer beside safe 64 50 7
 wait "${pid[flooder]}"
 check 'a best-effort flood: no node is suspected or suspended' undisturbed flood
 check_timing 'a best-effort flood: the excess is not sent' test "$(counter 1 tx_throttled)" -gt 8000
@@ -93,7 +92,7 @@ forwarded() { tc -s qdisc show dev v3 | awk '$1 == "Sent" { print $2; exit }'; }
 
 policer
 cuts=$(counter 1 rate_cuts)
-offer policed $total 1000 200 20 &
+offer policed total 1000 200 20 &
 pid[offer]=$!
 check '200 kbit/s, no queue: the rate is limited' wait_for 10 is_limited
 early=$(($(counter 1 tx_retransmits) - retransmits))
@@ -107,14 +106,14 @@ sed "s/.*/# &, $early of them before the limit; $((bytes * 4000 / us)) % of the 
 
 # The two fragments of a message form one GSO packet, which never fits into that queue.
 gso_is_dropped() {
-	policer && offer fragments $safe 2500 2 2
+	policer && offer fragments safe 2500 2 2
 	sed 's/^/# /' "$logs/fragments"
 	[ "$(result fragments delivered)" -ge 3 ] &&
 		[ "$(result fragments max_ms)" -le $((500 * scale)) ]
 }
 
 # Without a limit from earlier traffic, retransmissions fill the queue at first.
-policer_is_found() { policer && offer "start$1" $total 1000 200 3 && undisturbed "start$1"; }
+policer_is_found() { policer && offer "start$1" total 1000 200 3 && undisturbed "start$1"; }
 
 # A TCP flow from node 2 shares a port of 10 Mbit/s for 4 s, and must get a fifth.
 listening() { in_node 3 grep -q ':1389 ' /proc/net/tcp /proc/net/tcp6; }
@@ -124,7 +123,7 @@ beside_tcp() {
 	pid[sink]=$!
 	wait_for 10 listening || return
 	in_node 2 timeout 4 nc "$(addr 3)" 5001 </dev/zero &
-	offer shared $total 1000 2000 4
+	offer shared total 1000 2000 4
 	efficient 500 1000 && wait "${pid[sink]}" || return
 	echo "TCP: $(<"$logs/tcp") bytes" >>"$logs/figures"
 	[ "$(<"$logs/tcp")" -ge 1000000 ]

@@ -37,20 +37,20 @@ check 'ballot: a cluster forms' formation
 # ids PATTERN: print what follows the node in the matching events.
 ids() { sed -nE "s/.* group_$1 //p" $tracing/trace; }
 all_delivered() { [ "$(ids 'send: node=1')" = "$(ids "deliver: node=$1")" ]; }
-# messages NUMBER NAME: send with this order.
+# messages ORDER: send with this order, in a group of the same name.
 messages() {
 	trace send deliver view
-	start reader 2 paced_member read "$2"
-	in_node 1 paced_member send "$2" 2 "$1" 100 20 500 &&
-		traced "send: node=1 group=$2 sender_node=1 .* dst_port=0 len=100 order=$2 " &&
+	start reader 2 paced_member read "$1"
+	in_node 1 paced_member send "$1" 2 "$1" 100 20 500 &&
+		traced "send: node=1 group=$1 sender_node=1 .* dst_port=0 len=100 order=$1 " &&
 		wait_for 5 all_delivered 1 && wait_for 5 all_delivered 2 &&
 		[ "$(ids 'send: node=1' | sort -u | wc -l)" = "$(count send)" ] &&
-		wait_for 5 traced "view: node=2 group=$2 .* members=1 joined=0 left=1\$" &&
-		traced "view: node=[12] group=$2 .* members=2 joined=[12] left=0\$" &&
+		wait_for 5 traced "view: node=2 group=$1 .* members=1 joined=0 left=1\$" &&
+		traced "view: node=[12] group=$1 .* members=2 joined=[12] left=0\$" &&
 		kill_bg reader
 }
-check 'send, deliver, view: a message has the same identity on all nodes' messages 3 total
-check 'send, deliver, view: so has a best-effort message' messages 5 lossy
+check 'send, deliver, view: a message has the same identity on all nodes' messages total
+check 'send, deliver, view: so has a best-effort message' messages lossy
 
 retransmitted() {
 	awk -v n=$(($(counter 1 tx_retransmits) - $1)) -F 'items=' \
@@ -63,7 +63,7 @@ retransmit() {
 	before=$(counter 1 tx_retransmits)
 	trace retransmit
 	tc qdisc add dev v2 root netem loss 10% &&
-		in_node 1 paced_member send loss 2 1 1000 200 1000 &&
+		in_node 1 paced_member send loss 2 fifo 1000 200 1000 &&
 		tc qdisc del dev v2 root && wait_for 5 retransmitted "$before" && kill_bg reader
 }
 check 'retransmit: the items add up to the counter' retransmit
@@ -74,7 +74,7 @@ stall() {
 	trace stall_begin stall_end backpressure
 	start idle "$1" idle_member "stall$1"
 	start reader 3 paced_member read "stall$1"
-	start sender 1 paced_member send "stall$1" 3 3 60000 100 100000
+	start sender 1 paced_member send "stall$1" 3 total 60000 100 100000
 	wait_for 10 traced \
 		"backpressure: node=$1 group=stall$1 sender_node=1 .* pid=${pid[idle]} comm=idle_member unread=[1-9]" &&
 		wait_for 5 stalled 1 &&
@@ -105,7 +105,7 @@ silent_node() {
 	echo 8192 >$wmem
 	start reader 2 paced_member read cut
 	start far 3 paced_member read cut
-	start sender 1 paced_member send cut 3 3 1000 100 100000
+	start sender 1 paced_member send cut 3 total 1000 100 100000
 	wait_for 10 printed sender ready
 	echo "$saved" >$wmem
 	trace stall_begin suspect ballot view

@@ -249,7 +249,9 @@ static void forge(int type, uint32_t number, size_t len)
 	put_num(&b, number, 4);
 	while (b.len < len)
 		put_num(&b, 0xff, 1);
-	SIM_CHECK(!kit_send(ch->sock, &(struct kit_dest){}, b.data, len));
+	SIM_CHECK(!kit_send(ch->sock,
+			    &(struct kit_dest){ .order = GROUP_ORDER_NONE },
+			    b.data, len));
 	free(b.data);
 }
 

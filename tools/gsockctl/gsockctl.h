@@ -46,7 +46,7 @@ struct conf;
  * @keep: -k was given
  * @secure: -s was given
  * @force: -f was given
- * @order: argument of -o, or GSOCK_ORDER_DEFAULT
+ * @order: argument of -o, or GROUP_ORDER_DEFAULT
  * @count, @interval, @timeout: arguments of -c, -i and -W, or NULL
  * @file: batch file that contains the command, or NULL
  * @line: line number in @file, or 0

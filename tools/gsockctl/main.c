@@ -404,7 +404,7 @@ int run_words(struct cmd *cmd, char **words, int n)
 
 int main(int argc, char **argv)
 {
-	struct cmd cmd = { .order = GSOCK_ORDER_DEFAULT };
+	struct cmd cmd = { .order = GROUP_ORDER_DEFAULT };
 	struct cmdline line = {};
 	int ret;
 

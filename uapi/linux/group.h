@@ -87,12 +87,13 @@ struct sockaddr_group {
 #define GROUP_CMSG_TO		6	/* send: struct group_member[], the destinations */
 
 /* Delivery orders. Use GROUP_ORDER_SAFE for effects visible outside the group. */
-#define GROUP_ORDER_NONE	0	/* reliable, unordered */
-#define GROUP_ORDER_FIFO	1	/* in the order of each sender */
-#define GROUP_ORDER_CAUSAL	2	/* after all that the sender had received */
-#define GROUP_ORDER_TOTAL	3	/* in the same order at all members */
-#define GROUP_ORDER_SAFE	4	/* total order, once all nodes with members have it */
-#define GROUP_ORDER_LOSSY	5	/* best effort: never retransmitted */
+#define GROUP_ORDER_DEFAULT	0	/* of a message: its socket's; of a socket: its group's */
+#define GROUP_ORDER_NONE	1	/* reliable, unordered */
+#define GROUP_ORDER_FIFO	2	/* in the order of each sender */
+#define GROUP_ORDER_CAUSAL	3	/* after all that the sender had received */
+#define GROUP_ORDER_TOTAL	4	/* in the same order at all members */
+#define GROUP_ORDER_SAFE	5	/* total order, once all nodes with members have it */
+#define GROUP_ORDER_LOSSY	6	/* best effort: never retransmitted */
 
 /*
  * Compare epoch first, then seq. Ids increase at each socket, and in a cluster

@@ -106,7 +106,7 @@ def _payload(data: Data, order: Optional[Order]) -> Tuple[bytes, int, int]:
     data = c.to_bytes(data)
     if order is not None and not isinstance(order, int):
         raise TypeError(f"order must be an Order, such as Order.SAFE: {order!r}")
-    return data, len(data), -1 if order is None else int(order)
+    return data, len(data), int(Order.DEFAULT if order is None else order)
 
 
 def _cost(record: Record) -> int:
@@ -756,11 +756,6 @@ def _open(
     """Return an unbound socket with these options; see join()."""
     if state not in (None, Xfer.RECEIVE, Xfer.DONATE):
         raise ValueError(f"state must be Xfer.RECEIVE or Xfer.DONATE: {state!r}")
-    if props.order is Order.NONE and (not props.orders or props.orders >> Order.TOTAL & 1):
-        raise ValueError(
-            "Order.NONE is the default order only if Props.orders excludes Order.TOTAL: "
-            "set orders, or pass order=Order.NONE to each send()"
-        )
     tag = c.to_bytes(props.type)
     if len(tag) > c.TYPE_LEN:
         raise ValueError(f"the type has {len(tag)} bytes: use up to {c.TYPE_LEN}")

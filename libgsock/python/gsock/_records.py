@@ -27,6 +27,7 @@ class _Constant(enum.IntEnum):
 class Order(_Constant):
     """Delivery order of a message.
 
+    DEFAULT the order of the group
     NONE    reliable, unordered
     FIFO    in the order of each sender
     CAUSAL  after all messages that the sender had received
@@ -36,12 +37,13 @@ class Order(_Constant):
     """
 
     UNKNOWN = -1
-    NONE = 0
-    FIFO = 1
-    CAUSAL = 2
-    TOTAL = 3
-    SAFE = 4
-    LOSSY = 5
+    DEFAULT = 0
+    NONE = 1
+    FIFO = 2
+    CAUSAL = 3
+    TOTAL = 4
+    SAFE = 5
+    LOSSY = 6
 
 
 class Reason(_Constant):
@@ -266,8 +268,8 @@ class ClientLeft(NamedTuple):
 class Props(NamedTuple):
     """Properties of a group. In a request, 0 requests nothing.
 
-    order: the default order. Order.NONE is 0, and is the default only if orders
-    excludes Order.TOTAL.
+    order: the default order. A group whose default is Order.NONE does not permit
+    Order.TOTAL.
     orders: the mask of permitted orders, 1 << Order for each. msg_max: the maximum
     message size in bytes. mode: permission bits; read allows joining, and write
     allows sending. The mode applies only if the join creates the group, so check

@@ -178,7 +178,7 @@ struct kit_sock_config {
 };
 
 /**
- * struct kit_dest - where and how to send; zeroed, an unordered multicast
+ * struct kit_dest - where and how to send; zeroed, a multicast in the group's order
  * @to: the destination of a unicast, or NULL
  * @any: send to any one member (GROUP_ADDR_ANY)
  * @more: another message to the same nodes follows at once; see MSG_MORE in group(7)

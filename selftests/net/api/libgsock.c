@@ -142,7 +142,7 @@ TEST_F(two, fields_of_a_message_can_be_read)
 	EXPECT_EQ(info->position, 1);
 
 	/* An empty message is not end of file. */
-	ASSERT_EQ(gsock_send(self->a, NULL, 0, GSOCK_ORDER_DEFAULT, 0), 0);
+	ASSERT_EQ(gsock_send(self->a, NULL, 0, GROUP_ORDER_DEFAULT, 0), 0);
 	ASSERT_EQ(next(self->b, self->rx), GSOCK_MESSAGE);
 	EXPECT_NE(gsock_rx_data(self->rx, &len), NULL);
 	EXPECT_EQ(len, 0);
@@ -158,7 +158,7 @@ TEST_F(two, record_larger_than_the_buffer_is_truncated)
 
 	memset(big, 'x', sizeof(big));
 	ASSERT_EQ(gsock_rx_new(&rx, 100), 0);
-	ASSERT_EQ(gsock_send(self->a, big, sizeof(big), GSOCK_ORDER_DEFAULT,
+	ASSERT_EQ(gsock_send(self->a, big, sizeof(big), GROUP_ORDER_DEFAULT,
 			     0), 0);
 	ASSERT_EQ(next(self->b, rx), GSOCK_MESSAGE);
 	EXPECT_EQ(gsock_rx_truncated(rx), 1);
@@ -195,12 +195,12 @@ TEST_F(two, unicast_subset_and_send_in_view)
 				    gsock_rx_members(self->rx, &n) + 1, &addr),
 		  0);
 	EXPECT_EQ(memcmp(&addr, &b, sizeof(b)), 0);
-	ASSERT_EQ(gsock_send_to(self->a, &addr, "1", 1, GSOCK_ORDER_DEFAULT,
+	ASSERT_EQ(gsock_send_to(self->a, &addr, "1", 1, GROUP_ORDER_DEFAULT,
 				0), 0);
 	ASSERT_EQ(next(self->b, self->rx), GSOCK_MESSAGE);
 	EXPECT_EQ(gsock_rx_info(self->rx)->position, 0);
 	addr.sgr_port += 1000;
-	EXPECT_EQ(gsock_send_to(self->a, &addr, "1", 1, GSOCK_ORDER_DEFAULT,
+	EXPECT_EQ(gsock_send_to(self->a, &addr, "1", 1, GROUP_ORDER_DEFAULT,
 				0), -EHOSTUNREACH);
 	ASSERT_EQ(gsock_get_view(self->a, &view, some, 2), 2);
 	EXPECT_EQ(gsock_send_subset(self->a, some, 2, "12", 2, GROUP_ORDER_NONE,
@@ -221,7 +221,7 @@ TEST_F(two, unicast_subset_and_send_in_view)
 	ASSERT_EQ(view_of(self->a, self->rx, 1), 0);
 	EXPECT_EQ(gsock_rx_left(self->rx, &n)->reason, GROUP_REASON_LEAVE);
 	EXPECT_EQ(n, 1);
-	EXPECT_EQ(gsock_send_in_view(self->a, &id, "3", 1, GSOCK_ORDER_DEFAULT,
+	EXPECT_EQ(gsock_send_in_view(self->a, &id, "3", 1, GROUP_ORDER_DEFAULT,
 				     0),
 		  -ESTALE);
 }
@@ -242,7 +242,7 @@ TEST_F(two, options_status_and_leave)
 	EXPECT_EQ(gsock_set_loopback(self->a, 2), -EINVAL);
 	EXPECT_EQ(gsock_set_loopback(self->a, 0), 0);
 	EXPECT_EQ(gsock_set_events(self->a, 1 << 20), -EINVAL);
-	ASSERT_EQ(gsock_send(self->a, "x", 1, GSOCK_ORDER_DEFAULT, 0), 0);
+	ASSERT_EQ(gsock_send(self->a, "x", 1, GROUP_ORDER_DEFAULT, 0), 0);
 	ASSERT_EQ(next(self->b, self->rx), GSOCK_MESSAGE);
 	EXPECT_EQ(gsock_recv(self->a, self->rx, MSG_DONTWAIT), -EAGAIN);
 	ASSERT_EQ(gsock_get_status(self->a, &st), 0);
@@ -255,7 +255,7 @@ TEST_F(two, options_status_and_leave)
 	while ((kind = next(self->a, self->rx)) > 0)
 		;
 	EXPECT_EQ(kind, GSOCK_END);
-	EXPECT_EQ(gsock_send(self->a, "x", 1, GSOCK_ORDER_DEFAULT, 0), -EPIPE);
+	EXPECT_EQ(gsock_send(self->a, "x", 1, GROUP_ORDER_DEFAULT, 0), -EPIPE);
 }
 
 TEST(join_can_be_waited_for)
@@ -413,7 +413,7 @@ TEST(fault_log_names_an_evicted_member)
 	ASSERT_EQ(gsock_set_loopback(sender, 0), 0);
 	ASSERT_EQ(gsock_join(sender, "evicts") ?: gsock_join_wait(sender, DEADLINE_MS), 0);
 	for (i = 0; i < DEADLINE_MS / 50 && !fault; i++) {
-		while (!gsock_send(sender, buf, sizeof(buf), GSOCK_ORDER_DEFAULT, MSG_DONTWAIT) &&
+		while (!gsock_send(sender, buf, sizeof(buf), GROUP_ORDER_DEFAULT, MSG_DONTWAIT) &&
 		       !(fault = find_eviction(ctx)))
 			;
 		usleep(50000);

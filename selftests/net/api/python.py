@@ -625,8 +625,9 @@ def test_call_without_other_members_has_no_reply():
 
 def test_default_order_none_is_never_ignored():
     props = gsock.Props(order=gsock.Order.NONE)
-    assert "orders" in raises(ValueError, gsock.join, "py-order", props=props)
-    with gsock.join("py-order", props=props._replace(orders=1 << props.order)) as group:
+    both = props._replace(orders=1 << gsock.Order.NONE | 1 << gsock.Order.TOTAL)
+    says("orders", errno.EINVAL, gsock.join, "py-order", props=both)
+    with gsock.join("py-order", props=props) as group:
         assert group.props.order == gsock.Order.NONE
 
 

@@ -112,7 +112,7 @@ TEST(decline_does_not_wait_for_credit)
 
 	ASSERT_EQ(0, drop_all(filtered) || gsock_self(stalled, &to));
 	set_timeo(other, SO_SNDTIMEO, 500);
-	while (!gsock_send_to(other, &to, "", 0, GSOCK_ORDER_DEFAULT, 0))
+	while (!gsock_send_to(other, &to, "", 0, GROUP_ORDER_DEFAULT, 0))
 		;
 	ASSERT_EQ(0, gsock_self(filtered, &to) || query(fd, &to, 1, 0));
 	EXPECT_EQ(1, count_replies(fd, 1, GROUP_REASON_DECLINED));
@@ -180,7 +180,7 @@ TEST(requester_that_leaves_ends_its_queries_and_replies_are_dropped)
 	ASSERT_EQ(0, next_view(server, &ev));
 	EXPECT_EQ(0, gsock_reply(server, &request, "!", 1, 0));
 	EXPECT_EQ(-EHOSTUNREACH, gsock_send_to(server, &request.from, "!", 1,
-					       GSOCK_ORDER_DEFAULT, 0));
+					       GROUP_ORDER_DEFAULT, 0));
 }
 
 /* The failure of a later query is due first, and must not drag this one along. */

@@ -557,7 +557,7 @@ TEST(every_order_by_control_message)
 	for (order = GROUP_ORDER_NONE; order <= GROUP_ORDER_SAFE; order++) {
 		EXPECT_EQ(0, send_order(fd, order));
 		info = next_info(fd);
-		EXPECT_EQ(order + 1, info.position);
+		EXPECT_EQ(order - GROUP_ORDER_NONE + 1, info.position);
 		EXPECT_EQ(order, info.order);
 		EXPECT_LT(clock, info.lamport);
 		clock = info.lamport;

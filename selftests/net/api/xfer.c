@@ -486,7 +486,7 @@ static bool queue_two(int from, int fd)
 	struct sockaddr_group to;
 
 	if (gsock_self(fd, &to) || send(from, "all", 3, 0) != 3 ||
-	    gsock_send_to(from, &to, "u", 1, GSOCK_ORDER_DEFAULT, 0))
+	    gsock_send_to(from, &to, "u", 1, GROUP_ORDER_DEFAULT, 0))
 		return false;
 	while (status(fd).queued < 2 && now_ms() < end)
 		poll(NULL, 0, 1);

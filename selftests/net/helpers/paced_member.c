@@ -7,7 +7,7 @@
  *	paced_member connect GROUP
  *
  * The sender waits for MEMBERS members and prints "ready". For MS milliseconds
- * it then offers RATE messages a second, of order GROUP_ORDER_* ORDER. A message
+ * it then offers RATE messages a second, in the order that is named ORDER. A message
  * that is refused stays due, so the time that it is blocked counts as latency.
  * The result is one line of names and numbers.
  *
@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
+#include <gsock.h>
 #include "sockets.h"
 
 static union {
@@ -125,7 +126,7 @@ int main(int argc, char **argv)
 		errx(1, "suspended or evicted");
 	}
 	await_members(fd, atoi(argv[3]));
-	if (set_int(fd, GROUP_ORDER, atoi(argv[4])))
+	if (set_int(fd, GROUP_ORDER, gsock_order_from_name(argv[4])))
 		err(1, "order");
 	puts("ready");
 	offer(fd, atoi(argv[5]), atoi(argv[6]), atoi(argv[7]));

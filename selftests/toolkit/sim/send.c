@@ -98,6 +98,13 @@ void send_decline(struct kit_sock *s, const struct message *msg)
 		submit_reply(s, msg->query, GROUP_REASON_DECLINED, NULL, 0);
 }
 
+static int order_of(const struct kit_sock *s, const struct kit_dest *dest)
+{
+	if (dest->order != GROUP_ORDER_DEFAULT)
+		return dest->order;
+	return s->group->props.order ?: GROUP_ORDER_TOTAL;
+}
+
 static int check_message(const struct kit_sock *s, const struct kit_dest *dest,
 			 size_t len)
 {
@@ -106,7 +113,7 @@ static int check_message(const struct kit_sock *s, const struct kit_dest *dest,
 	bool ordered = len || !dest->reply.reason;
 
 	if (dest->order < 0 || dest->order > GROUP_ORDER_LOSSY ||
-	    (ordered && props->orders && !(props->orders & 1 << dest->order)) ||
+	    (ordered && props->orders && !(props->orders & 1 << order_of(s, dest))) ||
 	    (dest->reply.id && !dest->to))
 		return -EINVAL;
 	if (lossy && (dest->query.id || dest->reply.id))
@@ -140,7 +147,7 @@ int send_message(struct kit_sock *s, const struct kit_dest *dest,
 		return -EOPNOTSUPP;
 	if (dest->query.id && query_slot(s, dest->query.id))
 		return -EALREADY;
-	msg = submit(s, to, dest->order, data, len);
+	msg = submit(s, to, order_of(s, dest), data, len);
 	if (dest->query.id)
 		msg->query = query_new(s, &dest->query, to);
 	return 0;
