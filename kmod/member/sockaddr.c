@@ -23,7 +23,10 @@ int gsk_name_check(const char *name, size_t size)
 	return memchr_inv(name + n, 0, size - n) ? -EINVAL : 0;
 }
 
-/* Validate @addr: return 0, -EINVAL, -ENAMETOOLONG or -EAFNOSUPPORT. */
+/*
+ * Validate the @len bytes at @addr, which may be a struct sockaddr_storage whose
+ * rest is zero. Return 0, -EINVAL, -E2BIG, -ENAMETOOLONG or -EAFNOSUPPORT.
+ */
 int gsk_sockaddr_check(const struct sockaddr_group *addr, int len)
 {
 	int err;
@@ -32,8 +35,12 @@ int gsk_sockaddr_check(const struct sockaddr_group *addr, int len)
 		return -EINVAL;
 	if (addr->sgr_family != gsk_family)
 		return -EAFNOSUPPORT;
-	if (len != sizeof(*addr) || addr->sgr_pad || addr->sgr_pad2 ||
-	    addr->sgr_kind > GROUP_ADDR_ANY)
+	if (len < (int)sizeof(*addr))
+		return -EINVAL;
+	if (memchr_inv(addr + 1, 0, len - sizeof(*addr)))
+		return -E2BIG;
+
+	if (addr->sgr_pad || addr->sgr_pad2 || addr->sgr_kind > GROUP_ADDR_ANY)
 		return -EINVAL;
 	err = gsk_name_check(addr->sgr_name, sizeof(addr->sgr_name));
 	if (err)

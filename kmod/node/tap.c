@@ -91,6 +91,7 @@ static bool gsk_tap_header(const struct gsk_tap *tap, const struct gpe_rec *rec,
 		vid = view->id;
 		hdr->type = GROUP_TAP_VIEW;
 		hdr->len = (view->n + view->n_left) * sizeof(hdr->from);
+		hdr->entry_len = sizeof(struct group_member);
 		hdr->members = view->n;
 	} else if (rec->type == GPE_REC_SUSPENDED ||
 		   rec->type == GPE_REC_RESUMED) {
@@ -163,7 +164,7 @@ void gsk_tap_deliver(struct gsk_net *gn, const struct gsk_group *grp,
 
 	lockdep_assert_held(&gn->lock);
 	list_for_each_entry(tap, &gn->taps, node) {
-		struct group_tap hdr = {};
+		struct group_tap hdr = { .header_len = sizeof(hdr) };
 
 		if (strcmp(tap->name, grp->name))
 			continue;

@@ -8,6 +8,7 @@
 #include <linux/sock_diag.h>
 #include <linux/group_diag.h>
 #include "member/cred.h"
+#include "member/extensible.h"
 #include "member/sockaddr.h"
 #include "member/user.h"
 #include "socket/diag.h"
@@ -104,9 +105,14 @@ static int gsk_diag_dump(struct sk_buff *skb, struct netlink_callback *cb)
 static int gsk_diag_request(struct sk_buff *skb, struct nlmsghdr *nlh)
 {
 	struct netlink_dump_control control = { .dump = gsk_diag_dump };
-	const struct group_diag_req *req = nlmsg_data(nlh);
+	struct group_diag_req req;
+	int err;
 
-	if (nlmsg_len(nlh) != sizeof(*req) || req->sdiag_protocol || req->pad)
+	err = gsk_read_struct(&req, gdiag_states,
+			      KERNEL_SOCKPTR(nlmsg_data(nlh)), nlmsg_len(nlh));
+	if (err)
+		return err;
+	if (req.sdiag_protocol || req.pad)
 		return -EINVAL;
 	if (!(nlh->nlmsg_flags & NLM_F_DUMP))
 		return -EOPNOTSUPP;

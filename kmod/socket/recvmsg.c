@@ -94,11 +94,17 @@ gsk_recv_peek(struct gsk_sock *gsk, struct gpe_rec **rec, bool pin)
 /* ---- structures and lists, also for getsockopt() ---- */
 
 /* Copy all @size bytes or none. Return 0, -EMSGSIZE or -EFAULT. */
-int gsk_put(struct iov_iter *to, const void *from, size_t size)
+static int gsk_put(struct iov_iter *to, const void *from, size_t size)
 {
 	if (iov_iter_count(to) < size)
 		return -EMSGSIZE;
 	return copy_to_iter(from, size, to) == size ? 0 : -EFAULT;
+}
+
+/* Copy as many of the @size bytes of a structure as fit. Return 0 or -EFAULT. */
+int gsk_put_struct(struct iov_iter *to, const void *from, size_t size)
+{
+	return gsk_put(to, from, min(size, iov_iter_count(to)));
 }
 
 int gsk_put_member(struct iov_iter *to, const struct gpe_member *m, u32 rank)
@@ -244,6 +250,21 @@ static struct gpe_vid gsk_event_last_view(struct gsk_sock *gsk)
 	return vid;
 }
 
+/* Return group_event.entry_len for an event of this @type. */
+static u16 gsk_event_entry_len(u32 type)
+{
+	switch (type) {
+	case GROUP_EV_VIEW:
+	case GROUP_EV_STATE:
+	case GROUP_EV_CLIENT_LEFT:
+		return sizeof(struct group_member);
+	case GROUP_EV_NODES:
+		return sizeof(struct group_node);
+	default:
+		return 0;
+	}
+}
+
 /* Fill in the header of the next event. A view also initialises @diff. */
 static void gsk_event_init(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 			   const struct gpe_rec *rec, struct group_event *ev,
@@ -282,6 +303,8 @@ static void gsk_event_init(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 		vid = gsk_event_queued(gsk, rec, ev, diff);
 	}
 	ev->view = (struct group_view_id){ vid.epoch, vid.seq };
+	ev->header_len = sizeof(*ev);
+	ev->entry_len = gsk_event_entry_len(ev->type);
 }
 
 /* Copy what follows the header @ev of the record @rec. Return as gsk_put(). */
@@ -336,7 +359,10 @@ static void gsk_recv_lost(struct gsk_sock *gsk)
 	gsk_xfer_finish(gsk, &xfer_vid, false);
 }
 
-/* Copy out an event. The header must fit; a list is truncated between entries. */
+/*
+ * Copy out an event. The first version of the header must fit. Later fields are
+ * truncated anywhere, and a list is truncated between entries.
+ */
 static noinline int gsk_recv_event(struct gsk_sock *gsk, struct msghdr *msg,
 				   int flags, enum gsk_recv_kind kind,
 				   const struct gpe_rec *rec)
@@ -346,8 +372,11 @@ static noinline int gsk_recv_event(struct gsk_sock *gsk, struct msghdr *msg,
 	struct gpe_diff diff;
 	int err;
 
+	if (len < offsetofend(struct group_event, entry_len))
+		return -EMSGSIZE;
+
 	gsk_event_init(gsk, kind, rec, &ev, &diff);
-	err = gsk_put(&msg->msg_iter, &ev, sizeof(ev));
+	err = gsk_put_struct(&msg->msg_iter, &ev, sizeof(ev));
 	if (err)
 		return err;
 	if (ev.len > sizeof(ev) &&

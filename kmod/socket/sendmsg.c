@@ -5,6 +5,7 @@
 #include <linux/slab.h>
 #include <linux/uio.h>
 #include "member/cred.h"
+#include "member/extensible.h"
 #include "member/memcg.h"
 #include "member/order.h"
 #include "member/query.h"
@@ -20,7 +21,7 @@
 /**
  * struct gsk_send - the state of one sendmsg() call
  * @ev: the event for the engine, with its result
- * @query: the GROUP_CMSG_QUERY control message, if any
+ * @query: the GROUP_CMSG_QUERY control message; its id is 0 if there is none
  * @gen: the socket's wake.gen before the last attempt, to detect wake-ups
  * @timeo: remaining timeout in jiffies; 0 for a nonblocking send
  * @wait_start: jiffies of the first attempt to submit the message
@@ -30,7 +31,7 @@
  */
 struct gsk_send {
 	struct gpe_ev_submit *ev;
-	const struct group_query *query;
+	struct group_query query;
 	u32 gen;
 	long timeo;
 	unsigned long wait_start;
@@ -38,29 +39,83 @@ struct gsk_send {
 	bool queries_full;
 };
 
+static sockptr_t gsk_cmsg_data(const struct cmsghdr *cmsg)
+{
+	return KERNEL_SOCKPTR(CMSG_DATA(cmsg));
+}
+
+static size_t gsk_cmsg_size(const struct cmsghdr *cmsg)
+{
+	return cmsg->cmsg_len - CMSG_LEN(0);
+}
+
+static int gsk_cmsg_order(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
+{
+	u32 order;
+	int err;
+
+	err = gsk_copy_struct(&order, sizeof(order), sizeof(order),
+			      gsk_cmsg_data(cmsg), gsk_cmsg_size(cmsg));
+	if (err)
+		return err;
+	if (order > GROUP_ORDER_LOSSY)
+		return -EINVAL;
+
+	if (order != GROUP_ORDER_DEFAULT)
+		ev->level = gsk_order_to_level(order);
+	return 0;
+}
+
+static int gsk_cmsg_view(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
+{
+	struct group_view_id id;
+	int err;
+
+	err = gsk_read_struct(&id, seq, gsk_cmsg_data(cmsg),
+			      gsk_cmsg_size(cmsg));
+	if (err)
+		return err;
+
+	ev->check_view = true;
+	ev->vid = (struct gpe_vid){ id.epoch, id.seq };
+	return 0;
+}
+
 static int gsk_cmsg_query(const struct cmsghdr *cmsg, struct gsk_send *send)
 {
-	const struct group_query *query = CMSG_DATA(cmsg);
+	struct group_query *query = &send->query;
+	int err;
 
-	if (cmsg->cmsg_len != CMSG_LEN(sizeof(*query)) || !query->id ||
-	    query->timeout_ms > S32_MAX || query->pad || send->ev->rpc)
+	err = gsk_read_struct(query, pad, gsk_cmsg_data(cmsg),
+			      gsk_cmsg_size(cmsg));
+	if (err)
+		return err;
+	if (!query->id || query->timeout_ms > S32_MAX || query->pad ||
+	    send->ev->rpc)
 		return -EINVAL;
-	send->query = query;
+
 	send->ev->rpc = GPE_RPC_QUERY;
 	return 0;
 }
 
 static int gsk_cmsg_reply(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
 {
-	const struct group_reply *reply = CMSG_DATA(cmsg);
+	struct group_reply reply;
+	int err;
 
-	/* A reply must be addressed to the querier alone. */
-	if (cmsg->cmsg_len != CMSG_LEN(sizeof(*reply)) || !reply->id ||
-	    reply->remaining || reply->pad || ev->rpc || !ev->unicast ||
-	    (reply->reason && reply->reason != GROUP_REASON_DECLINED))
+	err = gsk_read_struct(&reply, pad, gsk_cmsg_data(cmsg),
+			      gsk_cmsg_size(cmsg));
+	if (err)
+		return err;
+	if (!reply.id || reply.remaining || reply.pad ||
+	    (reply.reason && reply.reason != GROUP_REASON_DECLINED))
 		return -EINVAL;
-	ev->rpc = reply->reason ? GPE_RPC_DECLINE : GPE_RPC_REPLY;
-	ev->query_id = reply->id;
+	/* A reply must be addressed to the querier alone. */
+	if (ev->rpc || !ev->unicast)
+		return -EINVAL;
+
+	ev->rpc = reply.reason ? GPE_RPC_DECLINE : GPE_RPC_REPLY;
+	ev->query_id = reply.id;
 	return 0;
 }
 
@@ -69,7 +124,7 @@ static_assert((int)GPE_DSTS_MAX == GROUP_TO_MAX);
 /* Parse the destination list of GROUP_CMSG_TO, dropping duplicates. */
 static int gsk_cmsg_to(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
 {
-	u32 n = (cmsg->cmsg_len - CMSG_LEN(0)) / sizeof(struct group_member);
+	u32 n = gsk_cmsg_size(cmsg) / sizeof(struct group_member);
 	struct gpe_addr *dsts;
 	u32 i, k;
 
@@ -97,25 +152,13 @@ static int gsk_cmsg_to(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
 
 static int gsk_cmsg_parse(const struct cmsghdr *cmsg, struct gsk_send *send)
 {
-	const u32 *order = CMSG_DATA(cmsg);
 	struct gpe_ev_submit *ev = send->ev;
-	struct group_view_id id;
 
 	switch (cmsg->cmsg_type) {
 	case GROUP_CMSG_ORDER:
-		if (cmsg->cmsg_len != CMSG_LEN(sizeof(*order)) ||
-		    *order > GROUP_ORDER_LOSSY)
-			return -EINVAL;
-		if (*order != GROUP_ORDER_DEFAULT)
-			ev->level = gsk_order_to_level(*order);
-		return 0;
+		return gsk_cmsg_order(cmsg, ev);
 	case GROUP_CMSG_VIEW:
-		if (cmsg->cmsg_len != CMSG_LEN(sizeof(id)))
-			return -EINVAL;
-		memcpy(&id, CMSG_DATA(cmsg), sizeof(id));
-		ev->check_view = true;
-		ev->vid = (struct gpe_vid){ id.epoch, id.seq };
-		return 0;
+		return gsk_cmsg_view(cmsg, ev);
 	case GROUP_CMSG_QUERY:
 		return gsk_cmsg_query(cmsg, send);
 	case GROUP_CMSG_REPLY:
@@ -316,8 +359,8 @@ static int gsk_send_try(struct gsk_sock *gsk, struct gpe_event *ev,
 {
 	int err = gsk_send_error(gsk);
 
-	if (!err && send->query && !ev->submit.query_id) {
-		err = gsk_query_new(gsk, send->query, &ev->submit);
+	if (!err && send->query.id && !ev->submit.query_id) {
+		err = gsk_query_new(gsk, &send->query, &ev->submit);
 		send->queries_full = err == -EAGAIN;
 	}
 	if (err)
@@ -347,7 +390,7 @@ static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 			break;
 		err = gsk_send_wait(gsk, send);
 	} while (!err);
-	if (err && send->query && ev->submit.query_id)
+	if (err && send->query.id && ev->submit.query_id)
 		gsk_query_abort(gsk, ev->submit.query_id);
 	return err;
 }

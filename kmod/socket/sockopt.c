@@ -5,6 +5,7 @@
 #include <linux/uio.h>
 #include "member/cred.h"
 #include "member/dgram.h"
+#include "member/extensible.h"
 #include "member/order.h"
 #include "member/queue.h"
 #include "member/sockaddr.h"
@@ -29,7 +30,7 @@ union gsk_optval {
 	char label[GROUP_LABEL_MAX + 1];
 	struct group_owner owner;
 	struct group_props props;
-	struct group_xfer state;
+	struct group_xfer xfer;
 	struct group_status status;
 	struct sockaddr_group addr;
 };
@@ -231,25 +232,34 @@ static int gsk_set_value(struct gsk_sock *gsk, int opt,
 	return err;
 }
 
-/* Return 0 if @opt can be set to a value of @len bytes, else an errno. */
-static int gsk_check_optlen(int opt, unsigned int len)
+/* Copy the value of @opt, which has @len bytes, into the zeroed @v. */
+static int gsk_read_optval(int opt, sockptr_t val, unsigned int len,
+			   union gsk_optval *v)
 {
 	switch (opt) {
-	case GROUP_EVENTS ... GROUP_INFO:
+	case GROUP_EVENTS:
+	case GROUP_ORDER:
+	case GROUP_LOOPBACK:
+	case GROUP_INFO:
 	case GROUP_FLUSH:
-	case GROUP_PASSCRED ... GROUP_CANCEL:
-		return len == sizeof(int) ? 0 : -EINVAL;
+	case GROUP_PASSCRED:
+	case GROUP_SUSPEND_SIGNAL:
+	case GROUP_CANCEL:
+		return gsk_copy_struct(&v->num, sizeof(int), sizeof(int), val,
+				       len);
 	case GROUP_PROPS:
-		return len == sizeof(struct group_props) ? 0 : -EINVAL;
+		return gsk_read_struct(&v->props, type, val, len);
 	case GROUP_XFER:
-		return len == sizeof(struct group_xfer) ? 0 : -EINVAL;
+		return gsk_read_struct(&v->xfer, hint, val, len);
 	case GROUP_OWNER:
-		return len == sizeof(struct group_owner) ? 0 : -EINVAL;
+		return gsk_read_struct(&v->owner, mode, val, len);
 	case GROUP_EVICT:
-		return len == sizeof(struct sockaddr_group) ? 0 : -EINVAL;
+		return gsk_read_struct(&v->addr, sgr_name, val, len);
 	case GROUP_LABEL:
 		/* The terminating NUL is optional. */
-		return len <= GROUP_LABEL_MAX + 1 ? 0 : -ENAMETOOLONG;
+		if (len > sizeof(v->label))
+			return -ENAMETOOLONG;
+		return copy_from_sockptr(v->label, val, len) ? -EFAULT : 0;
 	}
 	return -ENOPROTOOPT;
 }
@@ -263,11 +273,12 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 
 	if (level == SOL_SOCKET)
 		return gsk_set_sol_socket(sock, opt, val, len);
-	err = level == SOL_GROUP ? gsk_check_optlen(opt, len) : -ENOPROTOOPT;
+	if (level != SOL_GROUP)
+		return -ENOPROTOOPT;
+	err = gsk_read_optval(opt, val, len, &v);
 	if (err)
 		return err;
-	if (copy_from_sockptr(&v, val, len))
-		return -EFAULT;
+
 	/* These options may sleep long: skip the socket lock. */
 	if (opt == GROUP_FLUSH)
 		return gsk_stable_wait(gsk, v.num);
@@ -279,7 +290,7 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 	if (opt == GROUP_EVENTS)
 		err = gsk_prepare_events(gsk, v.num);
 	if (opt == GROUP_XFER) {
-		err = gsk_set_xfer(gsk, &v.state);
+		err = gsk_set_xfer(gsk, &v.xfer);
 	} else if (opt == GROUP_SUSPEND_SIGNAL) {
 		err = gsk_signal_set(gsk, v.num);
 	} else if (!err) {
@@ -432,8 +443,10 @@ static int gsk_get_view(struct gsk_sock *gsk, struct iov_iter *to)
 		return -ENOTCONN;
 	head = (struct group_view){ .id = { view->id.epoch, view->id.seq },
 				    .members = view->n,
-				    .rank = gsk_view_rank(view, &self) };
-	err = gsk_put(to, &head, sizeof(head));
+				    .rank = gsk_view_rank(view, &self),
+				    .header_len = sizeof(head),
+				    .entry_len = sizeof(struct group_member) };
+	err = gsk_put_struct(to, &head, sizeof(head));
 	for (i = 0; !err && i < view->n; i++)
 		err = gsk_put_member(to, &view->m[i], i);
 	gpe_view_put(view);
@@ -453,8 +466,12 @@ static int gsk_get_nodes(struct gsk_sock *gsk, struct iov_iter *to)
 		return -ENOTCONN;
 	head = (struct group_nodes){ .epoch = nodes->epoch,
 				     .nodes = nodes->n,
-				     .partition = gsk_nodes_partition(nodes) };
-	err = gsk_put(to, &head, sizeof(head)) ?: gsk_put_nodes(to, nodes);
+				     .partition = gsk_nodes_partition(nodes),
+				     .header_len = sizeof(head),
+				     .entry_len = sizeof(struct group_node) };
+	err = gsk_put_struct(to, &head, sizeof(head));
+	if (!err)
+		err = gsk_put_nodes(to, nodes);
 	gpe_nodes_put(nodes);
 	return err;
 }
@@ -496,7 +513,7 @@ static int gsk_get_identity(struct gsk_sock *gsk, const char __user *val,
 	struct gpe_group_info info;
 	int err;
 
-	if (iov_iter_count(to) < sizeof(id))
+	if (iov_iter_count(to) < sizeof(id.member))
 		return -EINVAL;
 	if (copy_from_user(&id.member, val, sizeof(id.member)))
 		return -EFAULT;
@@ -521,7 +538,7 @@ static int gsk_get_identity(struct gsk_sock *gsk, const char __user *val,
 	gpe_view_put(latest);
 	gpe_view_put(view);
 	gpe_view_put(prev);
-	return err ?: gsk_put(to, &id, sizeof(id));
+	return err ?: gsk_put_struct(to, &id, sizeof(id));
 }
 
 int gsk_getsockopt(struct socket *sock, int level, int opt, char __user *val,
@@ -551,11 +568,12 @@ int gsk_getsockopt(struct socket *sock, int level, int opt, char __user *val,
 		spin_lock_bh(&gsk->gn->lock);
 		ret = gsk_get_value(gsk, opt, &v);
 		spin_unlock_bh(&gsk->gn->lock);
-		ret = ret < 0 ? ret : gsk_put(&to, &v, ret);
+		if (ret >= 0)
+			ret = gsk_put_struct(&to, &v, ret);
 	}
-	len -= iov_iter_count(&to);
-	/* A list may be truncated, but not its header. */
-	if (ret == -EMSGSIZE)
-		ret = len ? 0 : -EINVAL;
-	return ret ?: put_user(len, optlen);
+
+	/* A list ends with the last entry that fits. */
+	if (ret && ret != -EMSGSIZE)
+		return ret;
+	return put_user(len - iov_iter_count(&to), optlen);
 }

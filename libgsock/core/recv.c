@@ -4,10 +4,33 @@
  * uapi constants. gsock.h specifies the arguments and results.
  */
 #include <errno.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include "gsock.h"
+#include "list.h"
 
+/* Room for the control messages of a record, including those of later kernels. */
+#define CONTROL_MAX 1024
+/* The first version of struct group_event, which every kernel fills. */
+#define EVENT_MIN (offsetof(struct group_event, entry_len) + sizeof(__u16))
+
+/**
+ * struct gsock_rx - a receive buffer, and the record that it holds
+ * @size: bytes in @buf
+ * @len: bytes that were received
+ * @kind: what was received
+ * @truncated: the record was longer than @size
+ * @has_info: @info is valid
+ * @sender: the source address of a message
+ * @info: GROUP_CMSG_INFO
+ * @request: the sender and id of a query; otherwise the id is 0
+ * @reply: GROUP_CMSG_REPLY; otherwise its id is 0
+ * @event: the header of an event
+ * @entries: number of the event's entries that were received
+ * @hint: the hint of a donor's event, in @buf, or NULL
+ * @buf: the payload of a message; for an event, the array of @entries and then @hint
+ */
 struct gsock_rx {
 	size_t size;
 	size_t len;
@@ -19,6 +42,8 @@ struct gsock_rx {
 	struct gsock_request request;
 	struct group_reply reply;
 	struct group_event event;
+	size_t entries;
+	const void *hint;
 	char *buf;
 };
 
@@ -49,13 +74,19 @@ void gsock_rx_free(struct gsock_rx *rx)
 	free(rx);
 }
 
-/* If @c is of @type, copy its payload to @to and return 1; otherwise return 0. */
-static int get_cmsg(const struct cmsghdr *c, int type, void *to, size_t len)
+/*
+ * If @c is of @type, copy its payload to the @size bytes at @to and return 1;
+ * otherwise return 0. Fields that the kernel lacks are set to 0.
+ */
+static int get_cmsg(const struct cmsghdr *c, int type, void *to, size_t size)
 {
-	if (c->cmsg_level != SOL_GROUP || c->cmsg_type != type ||
-	    c->cmsg_len < CMSG_LEN(len))
+	size_t len = c->cmsg_len - CMSG_LEN(0);
+
+	if (c->cmsg_level != SOL_GROUP || c->cmsg_type != type)
 		return 0;
-	memcpy(to, CMSG_DATA(c), len);
+
+	memset(to, 0, size);
+	memcpy(to, CMSG_DATA(c), len < size ? len : size);
 	return 1;
 }
 
@@ -74,11 +105,51 @@ static void get_cmsgs(struct gsock_rx *rx, struct msghdr *msg)
 	rx->request.id = query.id;
 }
 
+/* Return the size of the structure with which each entry of an event begins, or 0. */
+static size_t entry_size(uint32_t type)
+{
+	switch (type) {
+	case GROUP_EV_VIEW:
+	case GROUP_EV_STATE:
+	case GROUP_EV_CLIENT_LEFT:
+		return sizeof(struct group_member);
+	case GROUP_EV_NODES:
+		return sizeof(struct group_node);
+	default:
+		return 0;
+	}
+}
+
+/* Split the event in rx->buf into header, entries and hint. Return 0 or -EPROTO. */
+static int parse_event(struct gsock_rx *rx)
+{
+	struct group_event *ev = &rx->event;
+	struct list list = { .record = rx->buf, .len = rx->len };
+	size_t hint_at;
+
+	if (rx->len < EVENT_MIN)
+		return -EPROTO;
+	memcpy(ev, rx->buf, EVENT_MIN);
+	list.header_len = ev->header_len;
+	list.entry_len = ev->entry_len;
+	list.entries = (size_t)ev->members + ev->left;
+	list_header(&list, ev, sizeof(*ev));
+
+	/* Packing moves the entries toward the start, and so spares the hint. */
+	hint_at = GROUP_ENTRY_OFFSET(ev, list.entries);
+	rx->entries = list_pack(&list, rx->buf, entry_size(ev->type));
+	rx->hint = NULL;
+	if (ev->type == GROUP_EV_STATE && ev->state == GROUP_STATE_DONOR &&
+	    hint_at + GROUP_HINT_LEN <= rx->len)
+		rx->hint = rx->buf + hint_at;
+	return 0;
+}
+
 int gsock_recv(int fd, struct gsock_rx *rx, int flags)
 {
 	union {
 		struct cmsghdr align;
-		char buf[CMSG_SPACE(sizeof(struct group_msg_info)) + 128];
+		char buf[CONTROL_MAX];
 	} ctl;
 	struct iovec iov = { rx->buf, rx->size };
 	struct msghdr msg = {
@@ -114,9 +185,8 @@ int gsock_recv(int fd, struct gsock_rx *rx, int flags)
 		rx->kind = GSOCK_MESSAGE;
 		return rx->kind;
 	}
-	if (rx->len < sizeof(rx->event))
+	if (parse_event(rx))
 		return -EPROTO;
-	memcpy(&rx->event, rx->buf, sizeof(rx->event));
 	rx->kind = GSOCK_EVENT;
 	return rx->kind;
 }
@@ -162,19 +232,15 @@ static const struct group_member *rx_list(const struct gsock_rx *rx,
 					  uint32_t type, size_t from, size_t to,
 					  unsigned int *n)
 {
-	const char *list = rx->buf + sizeof(rx->event);
-	size_t have;
-
 	*n = 0;
 	if (rx->kind != GSOCK_EVENT || rx->event.type != type)
 		return NULL;
-	have = (rx->len - sizeof(rx->event)) / sizeof(struct group_member);
-	if (to > have)
-		to = have;
+	if (to > rx->entries)
+		to = rx->entries;
 	if (from > to)
 		from = to;
 	*n = to - from;
-	return (const struct group_member *)list + from;
+	return (const struct group_member *)rx->buf + from;
 }
 
 const struct group_member *gsock_rx_members(const struct gsock_rx *rx,
@@ -199,19 +265,13 @@ const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
 	*n = 0;
 	if (rx->kind != GSOCK_EVENT || rx->event.type != GROUP_EV_NODES)
 		return NULL;
-	*n = (rx->len - sizeof(rx->event)) / sizeof(struct group_node);
-	return (const struct group_node *)(rx->buf + sizeof(rx->event));
+	*n = rx->entries;
+	return (const struct group_node *)rx->buf;
 }
 
 const void *gsock_rx_hint(const struct gsock_rx *rx)
 {
-	size_t at = sizeof(rx->event) + sizeof(struct group_member);
-
-	if (rx->kind != GSOCK_EVENT || rx->event.type != GROUP_EV_STATE ||
-	    rx->event.state != GROUP_STATE_DONOR ||
-	    rx->len < at + GROUP_HINT_LEN)
-		return NULL;
-	return rx->buf + at;
+	return rx->kind == GSOCK_EVENT ? rx->hint : NULL;
 }
 
 /* ---- names of constants ---- */

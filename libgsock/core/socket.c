@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "gsock.h"
+#include "list.h"
 
 #define FAMILY_FILE "/sys/module/gsock/parameters/family"
 
@@ -20,6 +21,9 @@
  * writable while another member applies backpressure.
  */
 #define JOIN_POLL_MS 100
+
+/* Nodes in the largest cluster. */
+#define NODES_MAX 256
 
 /*
  * The number is not cached, because the module may be reloaded with another number.
@@ -160,6 +164,43 @@ static int get_opt(int fd, int opt, void *val, socklen_t len)
 	return ret;
 }
 
+/* Get a structure of @size bytes. Fields that the kernel lacks are set to 0. */
+static int get_struct(int fd, int opt, void *val, socklen_t size)
+{
+	int len = get_opt(fd, opt, val, size);
+
+	if (len < 0)
+		return len;
+
+	memset((char *)val + len, 0, size - len);
+	return 0;
+}
+
+/*
+ * Get a list option, whose lengths and highest number of entries are set in @list.
+ * On success, the caller frees @list->record.
+ */
+static int get_list(int fd, int opt, struct list *list)
+{
+	uint64_t size =
+		list->header_len + (uint64_t)list->entries * list->entry_len;
+	int len;
+
+	if (size > INT32_MAX)
+		return -EINVAL;
+	list->record = malloc(size);
+	if (!list->record)
+		return -ENOMEM;
+
+	len = get_opt(fd, opt, list->record, size);
+	if (len < 0) {
+		free(list->record);
+		return len;
+	}
+	list->len = len;
+	return 0;
+}
+
 int gsock_set_events(int fd, unsigned int mask)
 {
 	return set_opt(fd, GROUP_EVENTS, &mask, sizeof(mask));
@@ -195,49 +236,39 @@ int gsock_set_props(int fd, const struct group_props *props)
 
 int gsock_get_props(int fd, struct group_props *props)
 {
-	int ret = get_opt(fd, GROUP_PROPS, props, sizeof(*props));
-
-	return ret < 0 ? ret : 0;
+	return get_struct(fd, GROUP_PROPS, props, sizeof(*props));
 }
 
 int gsock_get_status(int fd, struct group_status *status)
 {
-	int ret = get_opt(fd, GROUP_STATUS, status, sizeof(*status));
-
-	return ret < 0 ? ret : 0;
+	return get_struct(fd, GROUP_STATUS, status, sizeof(*status));
 }
 
 int gsock_get_view(int fd, struct group_view *view,
 		   struct group_member *members, unsigned int max)
 {
-	size_t len = sizeof(*view);
-	char *buf;
+	struct list list = { .entries = max };
 	int ret;
 
-	if (members)
-		len += (size_t)max * sizeof(*members);
-	if (len > INT32_MAX)
-		return -EINVAL;
-	buf = malloc(len);
-	if (!buf)
-		return -ENOMEM;
-	ret = get_opt(fd, GROUP_VIEW, buf, len);
-	if (ret >= (int)sizeof(*view)) {
-		memcpy(view, buf, sizeof(*view));
-		ret -= sizeof(*view);
-		if (ret)
-			memcpy(members, buf + sizeof(*view), ret);
-		ret /= (int)sizeof(*members);
-	}
-	free(buf);
+	/* The header tells how large a buffer the entries need. */
+	ret = get_struct(fd, GROUP_VIEW, view, sizeof(*view));
+	if (ret || !members)
+		return ret;
+	list.header_len = view->header_len;
+	list.entry_len = view->entry_len;
+
+	ret = get_list(fd, GROUP_VIEW, &list);
+	if (ret)
+		return ret;
+	list_header(&list, view, sizeof(*view));
+	ret = list_pack(&list, members, sizeof(*members));
+	free(list.record);
 	return ret;
 }
 
 int gsock_get_owner(int fd, struct group_owner *owner)
 {
-	int ret = get_opt(fd, GROUP_OWNER, owner, sizeof(*owner));
-
-	return ret < 0 ? ret : 0;
+	return get_struct(fd, GROUP_OWNER, owner, sizeof(*owner));
 }
 
 int gsock_set_owner(int fd, const struct group_owner *owner)
@@ -270,22 +301,23 @@ int gsock_get_identity(int fd, const struct sockaddr_group *member,
 int gsock_get_nodes(int fd, struct group_nodes *view, struct group_node *nodes,
 		    unsigned int max)
 {
-	struct {
-		struct group_nodes head;
-		struct group_node node[256]; /* the largest cluster */
-	} buf;
-	int ret = get_opt(fd, GROUP_NODES, &buf, sizeof(buf));
-	unsigned int n;
+	struct list list = { .entries = max < NODES_MAX ? max : NODES_MAX };
+	int ret;
 
-	if (ret < 0)
+	/* The header tells how large a buffer the entries need. */
+	ret = get_struct(fd, GROUP_NODES, view, sizeof(*view));
+	if (ret || !nodes)
 		return ret;
-	*view = buf.head;
-	n = nodes ? (ret - sizeof(buf.head)) / sizeof(*nodes) : 0;
-	if (n > max)
-		n = max;
-	if (n)
-		memcpy(nodes, buf.node, n * sizeof(*nodes));
-	return n;
+	list.header_len = view->header_len;
+	list.entry_len = view->entry_len;
+
+	ret = get_list(fd, GROUP_NODES, &list);
+	if (ret)
+		return ret;
+	list_header(&list, view, sizeof(*view));
+	ret = list_pack(&list, nodes, sizeof(*nodes));
+	free(list.record);
+	return ret;
 }
 
 /* ---- waiting ---- */

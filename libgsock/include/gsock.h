@@ -330,7 +330,11 @@ const struct sockaddr_group *gsock_rx_sender(const struct gsock_rx *rx);
  * is not a message, or if gsock_set_info() has not enabled this metadata.
  */
 const struct group_msg_info *gsock_rx_info(const struct gsock_rx *rx);
-/* Return the event header, or NULL if the record is not an event. */
+/*
+ * Return the event header, or NULL if the record is not an event. Skip an event
+ * whose type the program does not know. Its list does not follow this header; the
+ * functions below return it as an array.
+ */
 const struct group_event *gsock_rx_event(const struct gsock_rx *rx);
 /*
  * Return the members of a view event in rank order, and store their number in n;

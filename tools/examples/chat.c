@@ -6,14 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <linux/group.h>
+#include <gsock.h>
 
-static const char *const reasons[16] = {
-	[GROUP_REASON_LEAVE] = "leave",
-	[GROUP_REASON_KILLED] = "killed",
-	[GROUP_REASON_EXIT] = "exit",
-	[GROUP_REASON_NODE_DOWN] = "node down",
-};
 static struct group_identity ident = { .member.sgr_family = AF_GROUP };
 static int fd, views;
 
@@ -30,19 +24,28 @@ static const char *name(__u32 node, __u64 inc, __u32 port)
 		       ident.label;
 }
 
-static void show_event(const struct group_event *ev, size_t len)
+static void show_view(const struct group_event *ev, size_t len)
 {
-	const struct group_member *list = (void *)(ev + 1), *m;
-
 	/* In reverse, so that a rejoining member is shown as leaving before joining. */
-	for (m = list + (len - sizeof(*ev)) / sizeof(*m); m-- > list;)
+	for (unsigned int i = ev->members + ev->left; i--;) {
+		const struct group_member *m = GROUP_ENTRY(ev, i);
+
+		if (!GROUP_ENTRY_OK(ev, i, len))
+			continue;
 		if (m->change == GROUP_LEFT)
 			printf("* %s has left: %s\n",
 			       name(m->node, m->inc, m->port),
-			       reasons[m->reason % 16] ?: "gone");
+			       gsock_reason_name(m->reason));
 		else if (m->change == GROUP_JOINED || !views)
 			printf("* %s is here\n", name(m->node, m->inc, m->port));
-	views += ev->type == GROUP_EV_VIEW;
+	}
+	views++;
+}
+
+static void show_event(const struct group_event *ev, size_t len)
+{
+	if (ev->type == GROUP_EV_VIEW)
+		show_view(ev, len);
 	if (ev->type == GROUP_EV_SUSPENDED)
 		puts("* cut off from the others: please wait");
 	if (ev->type == GROUP_EV_RESUMED)

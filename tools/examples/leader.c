@@ -22,6 +22,8 @@
 #include <unistd.h>
 #include <gsock.h>
 
+#define EVENTS (GROUP_EV_VIEW | GROUP_EV_SUSPENDED | GROUP_EV_RESUMED)
+
 /* The contents of the disk: the view and the name of the last writer. */
 struct block {
 	struct group_view_id view;
@@ -63,8 +65,7 @@ int main(int argc, char **argv)
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	snprintf(block.name, sizeof(block.name), "%s", argv[2]);
 	if (fd < 0 || gsock_rx_new(&rx, 0) ||
-	    gsock_set_events(fd, GROUP_EV_VIEW | GROUP_EV_SUSPENDED |
-					 GROUP_EV_RESUMED) ||
+	    gsock_set_events(fd, EVENTS) ||
 	    gsock_join(fd, argv[1]))
 		return perror("leader"), 1;
 	for (;;) {
@@ -85,7 +86,8 @@ int main(int argc, char **argv)
 		if (gsock_recv(fd, rx, 0) <= 0)
 			return 1;
 		ev = gsock_rx_event(rx);
-		if (!ev)
+		/* Skip messages, and events that this program does not know. */
+		if (!ev || !(ev->type & EVENTS))
 			continue;
 		if (ev->type == GROUP_EV_VIEW) {
 			block.view = ev->view;

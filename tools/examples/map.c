@@ -89,6 +89,16 @@ static void conflict(void)
 }
 
 /* On GROUP_STATE_NONE and GROUP_STATE_KEEP, the group continues with this map. */
+static void state_event(int fd, unsigned int state)
+{
+	if (state == GROUP_STATE_DONOR)
+		donate(fd);
+	else if (state == GROUP_STATE_RECIPIENT)
+		receive(fd);
+	else if (state == GROUP_STATE_CONFLICT)
+		conflict();
+}
+
 static void serve(int fd)
 {
 	struct sockaddr_group from;
@@ -102,12 +112,8 @@ static void serve(int fd)
 		response = apply(in.text);
 		sendto(fd, response, strlen(response), 0, (void *)&from,
 		       sizeof(from));
-	} else if (in.ev.state == GROUP_STATE_DONOR) {
-		donate(fd);
-	} else if (in.ev.state == GROUP_STATE_RECIPIENT) {
-		receive(fd);
-	} else if (in.ev.state == GROUP_STATE_CONFLICT) {
-		conflict();
+	} else if (in.ev.type == GROUP_EV_STATE) {
+		state_event(fd, in.ev.state);
 	}
 }
 

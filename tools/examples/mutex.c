@@ -154,10 +154,14 @@ static void gather(struct gsock_rx *rx)
 static struct message receive(struct gsock_rx *rx)
 {
 	struct message m;
+	unsigned int n;
 	size_t len;
 
-	if (gsock_recv(fd, rx, 0) != GSOCK_MESSAGE)
-		errx(1, "the membership has changed");
+	do {
+		if (gsock_recv(fd, rx, 0) <= 0 || gsock_rx_members(rx, &n))
+			errx(1, "the membership has changed");
+	} while (gsock_rx_event(rx));
+
 	memcpy(&m, gsock_rx_data(rx, &len), sizeof(m));
 	m = (struct message){ ntohl(m.type), ntohl(m.from), ntohl(m.num) };
 	if (len != sizeof(m) || m.type > DONE || m.from >= processes)

@@ -5,6 +5,12 @@
  *
  * All structures have the same layout for 32-bit and 64-bit programs, without
  * holes. Padding fields must be zero.
+ *
+ * Structures may grow at their end, and a new field that is 0 keeps the old
+ * behavior. The exceptions are sockaddr_group, group_view_id, group_member and
+ * group_node, which are parts of other structures and of arrays. Skip records of
+ * unknown types, and find the entries of a list with GROUP_ENTRY(). See
+ * "Compatibility" in group(7).
  */
 #ifndef _UAPI_LINUX_GROUP_H
 #define _UAPI_LINUX_GROUP_H
@@ -42,6 +48,19 @@
 #define GROUP_DEPARTURES_MAX	1024	 /* unread GROUP_EV_CLIENT_LEFT that are kept */
 #define GROUP_DEADLOCK_MS	2000	 /* time until a send fails with EDEADLK */
 #define GROUP_ACCEPT_MS	10000	 /* time to accept() a state transfer */
+
+/*
+ * The lists that follow a struct group_event, group_view, group_nodes or group_tap.
+ * A later kernel may have longer headers and entries, so their lengths are in the
+ * header @head; both are multiples of 8. GROUP_ENTRY() is the address of entry @i,
+ * and GROUP_ENTRY_OK() tells whether that lies within the @len bytes that were read.
+ */
+#define GROUP_ENTRY_OFFSET(head, i) \
+	((head)->header_len + (unsigned long)(i) * (head)->entry_len)
+#define GROUP_ENTRY(head, i) \
+	((const void *)((const char *)(head) + GROUP_ENTRY_OFFSET(head, i)))
+#define GROUP_ENTRY_OK(head, i, len) \
+	((head)->entry_len && GROUP_ENTRY_OFFSET(head, (i) + 1) <= (unsigned long)(len))
 
 /* sockaddr_group.sgr_kind */
 #define GROUP_ADDR_NAME		0	/* a group; only the name is set */
@@ -172,6 +191,9 @@ struct group_view {
 	struct group_view_id id;
 	__u32	members;	/* number of members */
 	__u32	rank;		/* rank of this member */
+	__u16	header_len;	/* bytes before the first entry */
+	__u16	entry_len;	/* bytes in an entry */
+	__u32	pad;
 };
 
 /* The process that bound a member. An unmapped uid or gid reads as 65534. */
@@ -200,6 +222,9 @@ struct group_nodes {
 	__aligned_u64 epoch;	/* number of the node view */
 	__u32	nodes;		/* number of nodes */
 	__u32	partition;	/* GROUP_PARTITION_* */
+	__u16	header_len;	/* bytes before the first entry */
+	__u16	entry_len;	/* bytes in an entry */
+	__u32	pad;
 };
 
 /* group_event.type. Each is one bit, so that they combine into a mask for GROUP_EVENTS. */
@@ -228,7 +253,7 @@ struct group_nodes {
 
 /*
  * Header of an event record. Fields that do not apply to the type are 0.
- * The header is followed by:
+ * The list begins at header_len, and each of its entries with the structure named here:
  *
  * GROUP_EV_VIEW	struct group_member[members + left]
  * GROUP_EV_NODES	struct group_node[members]
@@ -251,7 +276,8 @@ struct group_event {
 					 */
 	__u32	resumed;		/* RESUMED: GROUP_RESUMED_* */
 	__u32	state;			/* STATE: GROUP_STATE_* */
-	__u32	pad;
+	__u16	header_len;		/* bytes before the list */
+	__u16	entry_len;		/* bytes in an entry; 0 if the type has no list */
 };
 
 /*
@@ -352,7 +378,8 @@ struct group_tap {
 	__u32	order;			/* GROUP_ORDER_* */
 	__u32	members;		/* of a view */
 	__u32	dropped;		/* records that the socket has dropped so far */
-	__u32	pad;
+	__u16	header_len;		/* bytes before the data */
+	__u16	entry_len;		/* of a view: bytes in an entry */
 };
 
 #endif /* _UAPI_LINUX_GROUP_H */

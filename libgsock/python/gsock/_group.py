@@ -668,6 +668,8 @@ class Group:
             self._reply(reply.contents)
             return True
         record = self._message() if kind == c.MESSAGE else self._event()
+        if record is None:
+            return True
         self._backlog.append(record)
         self._backlog_bytes += _cost(record)
         self._io.notify(_RECORD)
@@ -696,7 +698,8 @@ class Group:
             return Query(*fields, self, c.Request.from_buffer_copy(request.contents))
         return Message(*fields)
 
-    def _event(self) -> Record:
+    def _event(self) -> Optional[Record]:
+        """Return the event that was read, or None if its type is unknown."""
         event = c.rx_event(self._rx).contents
         view = _view_id(event.view)
         if event.type == c.EV_VIEW:
@@ -714,7 +717,9 @@ class Group:
             for entry in self._list(c.rx_left):
                 return ClientLeft(_member(entry), Reason(entry.reason), entry.signal)
             return ClientLeft(None, Reason.MISSED, 0)
-        return Evicted(view, Reason(event.reason))
+        if event.type == c.EV_EVICTED:
+            return Evicted(view, Reason(event.reason))
+        return None
 
     def _state_event(self, kind: StateKind) -> State:
         hint = c.rx_hint(self._rx)

@@ -82,7 +82,8 @@ class Event(ctypes.Structure):
         ("reason", c_uint32),
         ("resumed", c_uint32),
         ("state", c_uint32),
-        ("pad", c_uint32),
+        ("header_len", c_uint16),
+        ("entry_len", c_uint16),
     ]
 
 
@@ -91,7 +92,14 @@ class Node(ctypes.Structure):
 
 
 class Nodes(ctypes.Structure):
-    _fields_ = [("epoch", c_uint64), ("nodes", c_uint32), ("partition", c_uint32)]
+    _fields_ = [
+        ("epoch", c_uint64),
+        ("nodes", c_uint32),
+        ("partition", c_uint32),
+        ("header_len", c_uint16),
+        ("entry_len", c_uint16),
+        ("pad", c_uint32),
+    ]
 
 
 class Info(ctypes.Structure):
@@ -154,7 +162,14 @@ class Request(ctypes.Structure):
 
 
 class View(ctypes.Structure):
-    _fields_ = [("id", ViewId), ("members", c_uint32), ("rank", c_uint32)]
+    _fields_ = [
+        ("id", ViewId),
+        ("members", c_uint32),
+        ("rank", c_uint32),
+        ("header_len", c_uint16),
+        ("entry_len", c_uint16),
+        ("pad", c_uint32),
+    ]
 
 
 class Status(ctypes.Structure):

@@ -264,11 +264,20 @@ static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
 	const struct group_event *ev = gsock_rx_event(rx);
 	unsigned int n;
 
-	if (ev->type == GROUP_EV_VIEW) {
+	switch (ev->type) {
+	case GROUP_EV_VIEW:
 		if (s->ops->view)
 			s->ops->view(s->arg, ev, gsock_rx_members(rx, &n));
-	} else if (s->ops->event) {
-		s->ops->event(s->arg, ev, gsock_rx_hint(rx));
+		break;
+	case GROUP_EV_SUSPENDED:
+	case GROUP_EV_RESUMED:
+	case GROUP_EV_STATE:
+		if (s->ops->event)
+			s->ops->event(s->arg, ev, gsock_rx_hint(rx));
+		break;
+	default:
+		/* The callbacks rely on getting only the types above. */
+		break;
 	}
 }
 

@@ -30,7 +30,7 @@ static int next_left(int fd, struct group_member *m)
 			return -1;
 		memcpy(&ev, buf, sizeof(ev));
 	} while (!ev.left);
-	memcpy(m, buf + sizeof(ev) + ev.members * sizeof(*m), sizeof(*m));
+	memcpy(m, buf + GROUP_ENTRY_OFFSET(&ev, ev.members), sizeof(*m));
 	return ev.left == 1 && m->change == GROUP_LEFT && !m->rank ? 0 : -1;
 }
 
@@ -237,7 +237,7 @@ TEST(last_member_reads_an_empty_view)
 	ASSERT_EQ((ssize_t)(sizeof(ev) + sizeof(m)),
 		  next(fd, buf, sizeof(buf), &flags));
 	memcpy(&ev, buf, sizeof(ev));
-	memcpy(&m, buf + sizeof(ev), sizeof(m));
+	memcpy(&m, buf + ev.header_len, sizeof(m));
 	EXPECT_EQ(GROUP_EV_VIEW, ev.type);
 	EXPECT_EQ(0, ev.members);
 	EXPECT_EQ(1, ev.left);

@@ -40,7 +40,8 @@ void queue_remove(struct kit_sock *s, struct record *rec)
 void queue_event(struct kit_sock *s, uint32_t type, uint32_t resumed)
 {
 	struct group_event ev = { type, sizeof(ev), s->view->id,
-				  .resumed = resumed };
+				  .resumed = resumed,
+				  .header_len = sizeof(ev) };
 
 	queue_push(s, &(struct record){ REC_EVENT, .ev = ev });
 }

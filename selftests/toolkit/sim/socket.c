@@ -242,6 +242,8 @@ static void read_view(struct kit_sock *s, const struct record *rec)
 		m++;
 		ev.left++;
 	}
+	ev.header_len = sizeof(ev);
+	ev.entry_len = sizeof(*m);
 	ev.len = sizeof(ev) + (m - list) * sizeof(*m);
 	s->read_before = old;
 	s->read_view = view;

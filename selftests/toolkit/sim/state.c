@@ -74,7 +74,10 @@ static bool announce(struct group *g, struct peer *peer, uint32_t state)
 
 	group_repeat_view(g);
 	rec.ev = (struct group_event){ GROUP_EV_STATE, sizeof(rec.ev),
-				       g->view->id, .state = state };
+				       g->view->id, .state = state,
+				       .header_len = sizeof(rec.ev),
+				       .entry_len =
+					       sizeof(struct group_member) };
 	if (state == GROUP_STATE_RECIPIENT)
 		rec.transfer = peer->transfer;
 	group_append(g, &rec);

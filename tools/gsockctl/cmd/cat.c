@@ -253,6 +253,7 @@ static void text_view(struct cat *cat, const struct group_event *ev)
 	putchar('\n');
 }
 
+/* Return the name of an event type, or NULL if cat does not know it. */
 static const char *event_name(unsigned int type)
 {
 	switch (type) {
@@ -265,7 +266,7 @@ static const char *event_name(unsigned int type)
 	case GROUP_EV_EVICTED:
 		return "evicted";
 	default:
-		return "unknown event";
+		return NULL;
 	}
 }
 
@@ -471,6 +472,8 @@ static void handle_event(struct cat *cat)
 {
 	const struct group_event *ev = gsock_rx_event(cat->rx);
 
+	if (!event_name(ev->type))
+		return;
 	if (ev->type == GROUP_EV_VIEW)
 		names_update(&cat->names, cat->rx);
 	if (cat->cmd->json)

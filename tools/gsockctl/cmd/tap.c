@@ -37,13 +37,10 @@ struct tap {
 	uint32_t limit;
 	uint32_t dropped;
 	size_t len;
-	struct {
+	union {
 		struct group_tap hdr;
-		union {
-			char bytes[GROUP_TAP_SNAPLEN];
-			struct group_member member[GROUP_TAP_SNAPLEN /
-						   sizeof(struct group_member)];
-		};
+		/* The header of a later kernel may have any length. */
+		char bytes[UINT16_MAX + GROUP_TAP_SNAPLEN];
 	} rec;
 };
 
@@ -69,9 +66,19 @@ static const char *host_of(struct tap *tap, uint32_t node)
 	return tap->k.node ? known_host(&tap->k, node) ?: "" : "";
 }
 
-static size_t n_entries(const struct tap *tap)
+static const char *data_of(const struct tap *tap)
 {
-	return tap->len / sizeof(struct group_member);
+	return tap->rec.bytes + tap->rec.hdr.header_len;
+}
+
+/* Return entry @i of a view, or NULL if it was not captured. */
+static const struct group_member *entry_of(const struct tap *tap, size_t i)
+{
+	const struct group_tap *hdr = &tap->rec.hdr;
+
+	if (!GROUP_ENTRY_OK(hdr, i, hdr->header_len + tap->len))
+		return NULL;
+	return GROUP_ENTRY(hdr, i);
 }
 
 /* ---- text ---- */
@@ -91,7 +98,7 @@ static void text_changes(struct tap *tap, const char *word, int change)
 {
 	const struct group_member *m;
 
-	for (m = tap->rec.member; m < tap->rec.member + n_entries(tap); m++) {
+	for (size_t i = 0; (m = entry_of(tap, i)); i++) {
 		if (m->change != change)
 			continue;
 		fputs(word, stdout);
@@ -107,15 +114,15 @@ static void text_changes(struct tap *tap, const char *word, int change)
 
 static void text_view(struct tap *tap, const struct group_tap *hdr)
 {
+	const struct group_member *m;
 	char view[VIEW_TEXT_MAX];
-	size_t i;
 
 	printf(" view %s: %u member%s:",
 	       view_text(hdr->view.epoch, hdr->view.seq, view), hdr->members,
 	       hdr->members == 1 ? "" : "s");
-	for (i = 0; i < n_entries(tap); i++)
-		if (tap->rec.member[i].change != GROUP_LEFT)
-			text_member(tap, &tap->rec.member[i]);
+	for (size_t i = 0; (m = entry_of(tap, i)); i++)
+		if (m->change != GROUP_LEFT)
+			text_member(tap, m);
 	if (tap->len < hdr->len)
 		fputs(" ...", stdout);
 	text_changes(tap, " joined", GROUP_JOINED);
@@ -130,7 +137,7 @@ static void text_message(struct tap *tap, const struct group_tap *hdr)
 	if (hdr->type != GROUP_TAP_MESSAGE)
 		printf(" %s %u", type_name(hdr->type), hdr->query_id);
 	fputs(": ", stdout);
-	print_safe(tap->rec.bytes, tap->len);
+	print_safe(data_of(tap), tap->len);
 	if (tap->len < hdr->len)
 		printf(" ... (%u bytes)", hdr->len);
 }
@@ -175,7 +182,7 @@ static void add_view(struct tap *tap, struct json_object *obj)
 	struct json_object *left = json_object_new_array();
 	const struct group_member *m;
 
-	for (m = tap->rec.member; m < tap->rec.member + n_entries(tap); m++) {
+	for (size_t i = 0; (m = entry_of(tap, i)); i++) {
 		struct json_object *entry = json_object_new_object();
 
 		add_member(tap, entry, m);
@@ -209,7 +216,7 @@ static void show_json(struct tap *tap, const struct group_tap *hdr)
 		json_object_object_add(obj, "query", json_num(hdr->query_id));
 		add_str(obj, "order", gsock_order_name(hdr->order));
 		json_object_object_add(obj, "length", json_num(hdr->len));
-		json_bytes(obj, tap->rec.bytes, tap->len);
+		json_bytes(obj, data_of(tap), tap->len);
 	}
 	json_line(obj);
 }
@@ -267,7 +274,10 @@ static int receive(struct tap *tap)
 		show_drops(tap, n < 0 ? drops : hdr->dropped);
 		if (n < 0 || i == TAP_BATCH)
 			break;
-		tap->len = n - sizeof(*hdr);
+		/* Skip the types that a later kernel has added. */
+		if (hdr->type > GROUP_TAP_DECLINE)
+			continue;
+		tap->len = n - hdr->header_len;
 		tap->shown++;
 		(tap->cmd->json ? show_json : show_text)(tap, hdr);
 	}
