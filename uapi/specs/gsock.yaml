@@ -22,6 +22,12 @@ doc: |
   notification, user ids are mapped to the user namespace that owns the network
   namespace, and process ids are 0.
 
+  An attribute or attribute set whose description begins with "Unstable" serves
+  diagnosis, and shows details of the implementation. A later release may omit
+  it, or change its meaning or the values of its enum, but does not reuse its
+  number. The same holds for an operation that returns nothing else. All others
+  are stable. Ignore unknown attributes and enum values.
+
   Integers, including ports, are in host byte order. Addresses are in network
   byte order: 4 bytes for IPv4, 16 for IPv6.
 
@@ -318,18 +324,24 @@ attribute-sets:
       - name: reason
         type: u32
         enum: node-reason
+        doc: Unstable.
       - name: max-rtt-node
         type: u32
-        doc: Only with reason high-rtt, the node with the longest round trip.
+        doc: |
+          Unstable. Only with reason high-rtt, the node with the longest round
+          trip.
       - name: max-rtt-us
         type: u64
-        doc: Only with reason high-rtt, the round-trip time to that node.
+        doc: |
+          Unstable. Only with reason high-rtt, the round-trip time to that node.
       - name: epoch
         type: u64
         doc: Epoch of the node view; 0 if the node is in no view.
       - name: prev-epoch
         type: u64
-        doc: Epoch that the current one succeeds; 0 in a newly formed cluster.
+        doc: |
+          Unstable. Epoch that the current one succeeds; 0 in a newly formed
+          cluster.
       - name: quorate
         type: u32
         doc: 1 if the node has a quorum, else 0.
@@ -340,27 +352,31 @@ attribute-sets:
           of all nodes with which it has two-way connectivity.
       - name: quorum-base
         type: u32
-        doc: Votes of which total-votes must be a majority; 0 if none are expected.
+        doc: |
+          Unstable. Votes of which total-votes must be a majority; 0 if none are
+          expected.
       - name: expected-local
         type: u32
         doc: |
-          Votes that this node expects, as configured or as counted from its
-          peers; 0 if none. The highest value among all nodes applies.
+          Unstable. Votes that this node expects, as configured or as counted
+          from its peers; 0 if none. The highest value among all nodes applies.
       - name: expected-decided
         type: u32
-        doc: Expected votes agreed with the view; 0 if none, or without a view.
+        doc: |
+          Unstable. Expected votes agreed with the view; 0 if none, or without a
+          view.
       - name: addr-family
         type: u32
         doc: Number of the address family AF_GROUP.
       - name: groups
         type: u32
-        doc: Number of groups in the directory.
+        doc: Unstable. Number of groups in the directory.
       - name: ballots
         type: u64
-        doc: Paxos ballots started by this node.
+        doc: Unstable. Paxos ballots started by this node.
       - name: view-changes
         type: u64
-        doc: Node views installed.
+        doc: Unstable. Node views installed.
       - name: view
         type: nest
         nested-attributes: view-node
@@ -369,8 +385,8 @@ attribute-sets:
       - name: awaits-donors
         type: u32
         doc: |
-          1 if nodes outside the view may have donors, so that a group without
-          a synced donor may have to wait for them; else 0.
+          Unstable. 1 if nodes outside the view may have donors, so that a group
+          without a synced donor may have to wait for them; else 0.
       - name: standalone
         type: u32
         doc: |
@@ -391,7 +407,9 @@ attribute-sets:
         doc: Later epochs exceed this number, which is at most 29 * 2^57.
       - name: view-age-ms
         type: u64
-        doc: Time since this node installed its node view; meaningless without one.
+        doc: |
+          Unstable. Time since this node installed its node view; meaningless
+          without one.
       - name: version
         type: u32
         doc: |
@@ -491,12 +509,12 @@ attribute-sets:
         doc: Further addresses of the same multihomed node, at most 7.
       - name: path
         type: u32
-        doc: Index of the path.
+        doc: Unstable. Index of the path.
       - name: first-path
         type: u32
         doc: |
-          Lowest index among the paths to the same node. Peers with the same
-          value count as one node in a quorum.
+          Unstable. Lowest index among the paths to the same node. Peers with
+          the same value count as one node in a quorum.
       - name: config-id
         type: u32
         doc: |
@@ -522,90 +540,113 @@ attribute-sets:
         doc: 1 if heartbeats are arriving, else 0.
       - name: two-way
         type: u32
-        doc: 1 if the node reports that it receives our heartbeats, else 0.
+        doc: |
+          Unstable. 1 if the node reports that it receives our heartbeats, else
+          0.
       - name: unconfirmed
         type: u32
         doc: |
-          1 if datagrams keep arriving although the peer is not up, else 0. A
-          restarted node is up only after it has replied to a probe.
+          Unstable. 1 if datagrams keep arriving although the peer is not up,
+          else 0. A restarted node is up only after it has replied to a probe.
       - name: reason
         type: u32
         enum: peer-reason
+        doc: Unstable.
       - name: dup-id
         type: u32
         doc: |
-          Id of a node at this address that is not admitted because another
-          node has the same id; 0 if there is none.
+          Unstable. Id of a node at this address that is not admitted because
+          another node has the same id; 0 if there is none.
       - name: expected-votes
         type: u32
-        doc: The node's own expected-local, if the peer is up; else 0.
+        doc: Unstable. The node's own expected-local, if the peer is up; else 0.
       - name: damping-ms
         type: u64
-        doc: Time until flap damping admits the node to the view; 0 if none.
+        doc: |
+          Unstable. Time until flap damping admits the node to the view; 0 if
+          none.
       - name: last-seen-ms
         type: u64
-        doc: Time since the last packet from the node.
+        doc: Unstable. Time since the last packet from the node.
       - name: rtt-us
         type: u64
-        doc: Smoothed round-trip time; 0 if unknown.
+        doc: Unstable. Smoothed round-trip time; 0 if unknown.
       - name: mtu
         type: u32
-        doc: Largest datagram, in bytes.
+        doc: Unstable. Largest datagram, in bytes.
       - name: tx-packets
         type: u64
+        doc: Unstable.
       - name: tx-bytes
         type: u64
+        doc: Unstable.
       - name: tx-drops
         type: u64
-        doc: Datagrams dropped because the queue was full or there was no route.
+        doc: |
+          Unstable. Datagrams dropped because the queue was full or there was no
+          route.
       - name: rx-packets
         type: u64
+        doc: Unstable.
       - name: rx-bytes
         type: u64
+        doc: Unstable.
       - name: epoch
         type: u64
-        doc: Epoch of the node's view, if the peer is up and has a quorum; else 0.
+        doc: |
+          Unstable. Epoch of the node's view, if the peer is up and has a
+          quorum; else 0.
       - name: version
         type: u32
-        doc: The node's own setting version, if the peer is up; else 0.
+        doc: |
+          Unstable. The node's own setting version, if the peer is up; else 0.
       - name: version-min
         type: u32
         doc: |
-          Lowest protocol version that the node speaks. This and version-max
-          are known while the peer is up, and also while it replies but has no
-          version in common with this node; else they are 0.
+          Unstable. Lowest protocol version that the node speaks. This and
+          version-max are known while the peer is up, and also while it replies
+          but has no version in common with this node; else they are 0.
       - name: version-max
         type: u32
-        doc: Highest protocol version that the node speaks.
+        doc: Unstable. Highest protocol version that the node speaks.
       - name: version-decided
         type: u32
-        doc: The node's own version-decided, if the peer is up; else 0.
+        doc: |
+          Unstable. The node's own version-decided, if the peer is up; else 0.
       - name: ping-ns
         type: u64
-        doc: Round trip of the last peer-ping; 0 while that has no reply.
+        doc: |
+          Unstable. Round trip of the last peer-ping; 0 while that has no reply.
       - name: expulsions-synced
         type: u32
-        doc: 1 if the node has last reported the same expulsions as this one has.
+        doc: |
+          Unstable. 1 if the node has last reported the same expulsions as this
+          one has.
       - name: probes
         type: u32
         doc: |
-          Number of recent probes that sample the loss, at most 31; 0 while the
-          peer is down. One is sent about every ten heartbeats.
+          Unstable. Number of recent probes that sample the loss, at most 31; 0
+          while the peer is down. One is sent about every ten heartbeats.
       - name: probes-lost
         type: u32
-        doc: How many of these probes got no reply.
+        doc: Unstable. How many of these probes got no reply.
       - name: relay
         type: u32
-        doc: Id of the node through which the peer is reached; 0 if directly.
+        doc: |
+          Unstable. Id of the node through which the peer is reached; 0 if
+          directly.
       - name: detours
         type: u32
-        doc: How often a relay has replaced the direct link to the peer.
+        doc: |
+          Unstable. How often a relay has replaced the direct link to the peer.
       - name: relaying
         type: u32
-        doc: 1 if the peer reaches some node through this one.
+        doc: Unstable. 1 if the peer reaches some node through this one.
       - name: last-multicast-ms
         type: u64
-        doc: Time since the last IP multicast from this address; 0 if there was none.
+        doc: |
+          Unstable. Time since the last IP multicast from this address; 0 if
+          there was none.
   -
     name: peer-addr
     subset-of: peer
@@ -635,7 +676,7 @@ attribute-sets:
         type: u32
       - name: local-sockets
         type: u32
-        doc: Sockets of this node in the group.
+        doc: Unstable. Sockets of this node in the group.
       - name: order
         type: u32
         doc: Default delivery order, GROUP_ORDER_* of <linux/group.h>.
@@ -653,72 +694,81 @@ attribute-sets:
         doc: Group id of the owner.
       - name: sent
         type: u64
-        doc: Messages sent by local members.
+        doc: Unstable. Messages sent by local members.
       - name: delivered
         type: u64
-        doc: Messages delivered on this node.
+        doc: Unstable. Messages delivered on this node.
       - name: backlog
         type: u32
-        doc: Messages held back for ordering or for a later view.
+        doc: Unstable. Messages held back for ordering or for a later view.
       - name: queued
         type: u32
-        doc: Records that the slowest local consumer has not read.
+        doc: Unstable. Records that the slowest local consumer has not read.
       - name: queued-bytes
         type: u64
-        doc: Size of those records.
+        doc: Unstable. Size of those records.
       - name: slowest-pid
         type: u32
-        doc: Process id of the slowest local consumer; 0 if nothing is unread.
+        doc: |
+          Unstable. Process id of the slowest local consumer; 0 if nothing is
+          unread.
       - name: slowest-idle-ms
         type: u64
-        doc: Time since that consumer last read.
+        doc: Unstable. Time since that consumer last read.
       - name: blocked-by
         type: u32
-        doc: Node for whose flow control credit local senders wait; 0 if none.
+        doc: |
+          Unstable. Node for whose flow control credit local senders wait; 0 if
+          none.
       - name: blocking
         type: u32
-        doc: Node whose senders wait for credit from this node; 0 if none.
+        doc: |
+          Unstable. Node whose senders wait for credit from this node; 0 if
+          none.
       - name: slow-node
         type: u32
         doc: |
-          Node with a slow consumer that has blocked a sender, on any node, for
-          at least a second; 0 if none.
+          Unstable. Node with a slow consumer that has blocked a sender, on any
+          node, for at least a second; 0 if none.
       - name: xfer-tries
         type: u32
         doc: |
-          Number of donors tried for a recipient that still lacks the state; 0
-          if there is none, or its transfer has been running for 20 seconds.
+          Unstable. Number of donors tried for a recipient that still lacks the
+          state; 0 if there is none, or its transfer has been running for 20
+          seconds.
       - name: xfer-recipient
         type: u32
-        doc: Node of that recipient.
+        doc: Unstable. Node of that recipient.
       - name: xfer-donor
         type: u32
         doc: |
-          Node of its most recent donor; 0 if that transfer has failed, and none
-          has started for 20 seconds.
+          Unstable. Node of its most recent donor; 0 if that transfer has
+          failed, and none has started for 20 seconds.
       - name: state-discarded
         type: u32
         doc: |
-          Node of a slow consumer whose queue and state were discarded, and
-          which has not read since; 0 if none.
+          Unstable. Node of a slow consumer whose queue and state were
+          discarded, and which has not read since; 0 if none.
       - name: donors
         type: u32
-        doc: Members that can donate the state once they have it.
+        doc: Unstable. Members that can donate the state once they have it.
       - name: synced-donors
         type: u32
-        doc: Donors that have the current state.
+        doc: Unstable. Donors that have the current state.
       - name: awaited-node
         type: u32
         doc: |
-          If no donor has the state, an absent node that may have it; 0 if none.
-          0xffffffff stands for all nodes that are missing from the expected
-          votes.
+          Unstable. If no donor has the state, an absent node that may have it;
+          0 if none. 0xffffffff stands for all nodes that are missing from the
+          expected votes.
       - name: waiting-node
         type: u32
-        doc: Node of a member in the replica state "waiting"; 0 if none.
+        doc: |
+          Unstable. Node of a member in the replica state "waiting"; 0 if none.
       - name: conflict-node
         type: u32
-        doc: Node of a member in the replica state "conflict"; 0 if none.
+        doc: |
+          Unstable. Node of a member in the replica state "conflict"; 0 if none.
       - name: type
         type: binary
         doc: The 16 bytes of the type tag, see group(7); all zero if there is none.
@@ -727,13 +777,14 @@ attribute-sets:
         doc: 1 if the group has the property GROUP_SECURE, else 0.
       - name: sent-bytes
         type: u64
-        doc: Size of the messages that "sent" counts.
+        doc: Unstable. Size of the messages that "sent" counts.
       - name: delivered-bytes
         type: u64
-        doc: Size of the messages that "delivered" counts.
+        doc: Unstable. Size of the messages that "delivered" counts.
       - name: stalls
         type: u64
-        doc: Attempts to send on this node that flow control has blocked.
+        doc: |
+          Unstable. Attempts to send on this node that flow control has blocked.
   -
     name: member
     doc: A member or client of a group.
@@ -778,6 +829,7 @@ attribute-sets:
       - name: replica
         type: u32
         enum: replica-state
+        doc: Unstable.
       - name: donor
         type: u32
         doc: 1 if the member donates the state once it has it, else 0.
@@ -797,7 +849,7 @@ attribute-sets:
         doc: Time since it has left.
   -
     name: counters
-    doc: The statistics of the node.
+    doc: Unstable. The statistics of the node.
     attributes:
       - name: counter
         type: nest
@@ -812,9 +864,11 @@ attribute-sets:
         type: string
       - name: value
         type: u64
+    doc: Unstable.
   -
     name: rejected
-    doc: A sender whose datagrams are rejected. All values may be forged.
+    doc: |
+      Unstable. A sender whose datagrams are rejected. All values may be forged.
     attributes:
       - name: pad
         type: pad
@@ -843,7 +897,7 @@ attribute-sets:
         doc: Only with reason key, the id of the key.
   -
     name: fault
-    doc: The most recent fault of a node.
+    doc: Unstable. The most recent fault of a node.
     attributes:
       - name: pad
         type: pad
