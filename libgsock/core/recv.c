@@ -269,6 +269,14 @@ const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
 	return (const struct group_node *)rx->buf;
 }
 
+const struct group_member *gsock_rx_peer(const struct gsock_rx *rx)
+{
+	unsigned int n;
+	const struct group_member *peer = rx_list(rx, GROUP_EV_STATE, 0, 1, &n);
+
+	return n ? peer : NULL;
+}
+
 const void *gsock_rx_hint(const struct gsock_rx *rx)
 {
 	return rx->kind == GSOCK_EVENT ? rx->hint : NULL;

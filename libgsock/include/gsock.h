@@ -414,6 +414,11 @@ int gsock_state_confirm(int xfer);
  * event. Return NULL for any other record, and if the event was truncated.
  */
 const void *gsock_rx_hint(const struct gsock_rx *rx);
+/*
+ * Return the other end of the transfer that a GROUP_STATE_DONOR or
+ * GROUP_STATE_RECIPIENT event announces. Return NULL for any other record.
+ */
+const struct group_member *gsock_rx_peer(const struct gsock_rx *rx);
 
 /* ---- Names of constants ---- */
 

@@ -345,7 +345,7 @@ static void on_view(void *arg, const struct group_event *ev,
 static int take_state_event(struct rsm *r, const struct group_event *ev,
 			    const uint8_t *hint)
 {
-	const struct group_member *peer = (const void *)(ev + 1);
+	const struct group_member *peer = kit_event_peer(ev);
 	int err;
 
 	/*

@@ -122,6 +122,19 @@ struct kit_msg {
 	struct group_reply reply;
 };
 
+/* What the header that kit_sock_ops.event gets is part of. */
+struct kit_event {
+	struct group_event head;
+	struct group_member peer;
+};
+
+/* Return the other end of the transfer of a DONOR or RECIPIENT event. */
+static inline const struct group_member *
+kit_event_peer(const struct group_event *ev)
+{
+	return &((const struct kit_event *)ev)->peer;
+}
+
 /**
  * struct kit_sock_ops - callbacks of a socket; all but @closed are optional
  * @connected: a client has connected

@@ -262,6 +262,8 @@ static void deliver_message(struct kit_sock *s, const struct gsock_rx *rx)
 static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
 {
 	const struct group_event *ev = gsock_rx_event(rx);
+	const struct group_member *peer = gsock_rx_peer(rx);
+	struct kit_event event = { .head = *ev };
 	unsigned int n;
 
 	switch (ev->type) {
@@ -272,8 +274,10 @@ static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
 	case GROUP_EV_SUSPENDED:
 	case GROUP_EV_RESUMED:
 	case GROUP_EV_STATE:
+		if (peer)
+			event.peer = *peer;
 		if (s->ops->event)
-			s->ops->event(s->arg, ev, gsock_rx_hint(rx));
+			s->ops->event(s->arg, &event.head, gsock_rx_hint(rx));
 		break;
 	default:
 		/* The callbacks rely on getting only the types above. */
