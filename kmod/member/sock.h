@@ -54,6 +54,27 @@ struct gsk_sock_opt {
 };
 
 /**
+ * struct gsk_sock_request - the last GROUP_OWNER or GROUP_EVICT; see socket/chown.c
+ * @result: 0 or a negative errno; while it is -EINPROGRESS, the engine may know
+ *	more. Under gn->lock. The other fields are under the socket lock
+ * @waiters: calls that have yet to return @result
+ * @mask: GPE_PERM_* to change
+ * @privileged: the caller had CAP_NET_ADMIN
+ * @uid: the caller's user ID
+ * @to: the new owner and mode
+ * @victim: the member or client to evict
+ */
+struct gsk_sock_request {
+	int result;
+	u32 waiters;
+	u8 mask;
+	bool privileged;
+	u32 uid;
+	struct gpe_perm to;
+	struct gpe_addr victim;
+};
+
+/**
  * struct gsk_sock_snd - send state, written by socket/sendmsg.c
  * @sent: number of messages sent
  * @needed: size of the last send that had to wait, else 0; poll reports POLLOUT
@@ -156,6 +177,7 @@ struct gsk_sock_xfer {
  * @departures: clients that have left
  * @slow: slow-consumer detection
  * @xfer: state transfer
+ * @request: the last change of the owner, or eviction
  * @usage: per-user accounting
  * @charge: memory charges
  * @view_charge: input for @charge.excess
@@ -203,6 +225,7 @@ struct gsk_sock {
 	struct gsk_sock_departures departures;
 	struct gsk_sock_slow slow;
 	struct gsk_sock_xfer xfer;
+	struct gsk_sock_request request;
 	struct gsk_sock_usage usage;
 	struct gsk_sock_charge charge;
 	struct gsk_view_charge view_charge;

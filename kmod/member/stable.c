@@ -79,10 +79,10 @@ static bool gsk_stable_wait_done(struct gsk_sock *gsk, int *err)
 
 /*
  * Implement GROUP_FLUSH: wait up to @ms (-1: forever) until all sent messages
- * are stable. The socket is not locked. Return 0 or an error listed in
- * group(7).
+ * are stable, or with @nonblock only test that. The socket is not locked. Return
+ * 0 or an error listed in group(7).
  */
-int gsk_stable_wait(struct gsk_sock *gsk, int ms)
+int gsk_stable_wait(struct gsk_sock *gsk, int ms, bool nonblock)
 {
 	long timeo = ms < 0 ? MAX_SCHEDULE_TIMEOUT : msecs_to_jiffies(ms);
 	long left;
@@ -94,6 +94,9 @@ int gsk_stable_wait(struct gsk_sock *gsk, int ms)
 		return -EOPNOTSUPP;
 	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
+
+	if (nonblock)
+		timeo = 0;
 	left = wait_event_interruptible_timeout(
 		*sk_sleep(&gsk->sk), gsk_stable_wait_done(gsk, &err), timeo);
 	return left < 0 ? sock_intr_errno(timeo) : err;

@@ -16,6 +16,6 @@ struct gsk_sock_stable {
 
 bool gsk_stable_event_pending(struct gsk_sock *gsk, bool pass);
 void gsk_stable_lost(struct gsk_sock *gsk);
-int gsk_stable_wait(struct gsk_sock *gsk, int ms);
+int gsk_stable_wait(struct gsk_sock *gsk, int ms, bool nonblock);
 
 #endif /* GSK_MEMBER_STABLE_H */

@@ -16,6 +16,7 @@
 #include "member/wake.h"
 #include "node/tap.h"
 #include "socket/af_group.h"
+#include "socket/chown.h"
 #include "socket/consume.h"
 #include "socket/join.h"
 #include "socket/recvmsg.h"
@@ -201,6 +202,8 @@ static __poll_t gsk_poll(struct file *file, struct socket *sock,
 		}
 		if (writable)
 			mask |= EPOLLOUT | EPOLLWRNORM;
+		if (gsk->joined && gsk_request_result(gsk) != -EINPROGRESS)
+			mask |= EPOLLWRBAND;
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	return mask;

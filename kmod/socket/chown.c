@@ -3,6 +3,9 @@
  * GROUP_OWNER: change the owner or mode of a group, like chown(2) and chmod(2).
  * GROUP_EVICT: evict a member, which is likewise reserved for the owner.
  * Any member or client may request these; the caller's credentials decide.
+ *
+ * The coordinator decides on a request. As with connect(2), the request goes on
+ * if its caller does not wait, and a socket has only one at a time.
  */
 #include <linux/sched/signal.h>
 #include "member/sockaddr.h"
@@ -10,46 +13,126 @@
 #include "node/run.h"
 #include "socket/chown.h"
 
-/* Return true if the request has completed, with its result in *@err. */
-static bool gsk_perm_done(struct gsk_sock *gsk, int *err)
+/*
+ * Return the result of the socket's last request: 0, also if there was none,
+ * -EINPROGRESS, or another negative errno. Under gn->lock.
+ */
+int gsk_request_result(const struct gsk_sock *gsk)
 {
-	spin_lock_bh(&gsk->gn->lock);
-	/* The eviction of the last member also ends the requesting socket. */
+	int err = gsk->request.result;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	if (err != -EINPROGRESS)
+		return err;
+
+	/* A socket that leaves before the decision never learns it. */
 	if (!gsk->local)
-		*err = gsk->perm_result;
-	else
-		*err = gsk->leaving ? -ENOTCONN : gpe_perm_result(gsk->local);
+		return gsk->perm_result == -ENOTCONN ? -ECONNRESET :
+						       gsk->perm_result;
+	err = gpe_perm_result(gsk->local);
+	if (err != -EAGAIN)
+		return err;
+	return gsk->leaving ? -ECONNRESET : -EINPROGRESS;
+}
+
+/* Like gsk_request_result(), and keep a final result. Takes gn->lock. */
+static int gsk_request_update(struct gsk_sock *gsk)
+{
+	int err;
+
+	spin_lock_bh(&gsk->gn->lock);
+	err = gsk_request_result(gsk);
+	gsk->request.result = err;
 	spin_unlock_bh(&gsk->gn->lock);
-	return *err != -EAGAIN;
+	return err;
+}
+
+/* Return true if @ev asks for the same as @request, with the same credentials. */
+static bool gsk_request_equal(const struct gsk_sock_request *request,
+			      const struct gpe_ev_perm *ev)
+{
+	return request->mask == ev->mask && request->to.uid == ev->to.uid &&
+	       request->to.gid == ev->to.gid &&
+	       request->to.mode == ev->to.mode &&
+	       gpe_addr_equal(&request->victim, &ev->victim) &&
+	       request->uid == ev->uid &&
+	       request->privileged == ev->cred.privileged;
 }
 
 /*
- * Submit the request @ev of a bound socket, and wait up to SO_SNDTIMEO for the
- * result. Return 0 or a negative errno, see group(7). The socket is not locked.
+ * Make @ev the request of the locked socket. Return 0, -EALREADY if another request
+ * is in its way, or the engine's error.
  */
-static int gsk_perm_request(struct gsk_sock *gsk, struct gpe_event *ev)
+static int gsk_request_submit(struct gsk_sock *gsk, struct gpe_event *ev)
 {
-	long timeo = sock_sndtimeo(&gsk->sk, 0), left;
-	struct gsk_net *gn = gsk->gn;
+	struct gpe_event close = { .type = GPE_EV_PERM,
+				   .perm.handle = &gsk->local };
+	struct gsk_sock_request *request = &gsk->request;
+
+	/*
+	 * A request keeps its place until those who wait for it have its result.
+	 * A call that repeats it, as after a signal, shares that result.
+	 */
+	if (gsk_request_update(gsk) == -EINPROGRESS || request->waiters)
+		return gsk_request_equal(request, &ev->perm) ? 0 : -EALREADY;
+
+	gsk_run_task(gsk->gn, &close);
+	ev->perm.ret = -ENOTCONN;
+	gsk_run_task(gsk->gn, ev);
+	if (ev->perm.ret)
+		return ev->perm.ret;
+
+	request->mask = ev->perm.mask;
+	request->to = ev->perm.to;
+	request->victim = ev->perm.victim;
+	request->uid = ev->perm.uid;
+	request->privileged = ev->perm.cred.privileged;
+	spin_lock_bh(&gsk->gn->lock);
+	request->result = -EINPROGRESS;
+	spin_unlock_bh(&gsk->gn->lock);
+	return 0;
+}
+
+/*
+ * Submit the request @ev of a bound socket and, unless @nonblock, wait up to
+ * SO_SNDTIMEO for the result. Return 0 or a negative errno, see group(7). The socket
+ * is not locked.
+ */
+static int gsk_perm_request(struct gsk_sock *gsk, struct gpe_event *ev,
+			    bool nonblock)
+{
+	long timeo = sock_sndtimeo(&gsk->sk, nonblock);
+	struct sock *sk = &gsk->sk;
 	int err;
 
 	ev->perm.handle = &gsk->local;
 	ev->perm.uid = from_kuid(&init_user_ns, current_euid());
-	ev->perm.cred.privileged = gsk_user_privileged(gn);
-	ev->perm.ret = -ENOTCONN;
-	gsk_run_task(gn, ev);
-	if (ev->perm.ret)
-		return ev->perm.ret;
-	left = wait_event_interruptible_timeout(
-		*sk_sleep(&gsk->sk), gsk_perm_done(gsk, &err), timeo);
-	/* Stop awaiting the result; a request already sent stays in effect. */
-	ev->perm.mask = 0;
-	gsk_run_task(gn, ev);
-	return left < 0 ? sock_intr_errno(timeo) : err;
+	ev->perm.cred.privileged = gsk_user_privileged(gsk->gn);
+
+	lock_sock(sk);
+	err = gsk_request_submit(gsk, ev);
+	if (err)
+		goto out;
+
+	gsk->request.waiters++;
+	release_sock(sk);
+	if (wait_event_interruptible_timeout(
+		    *sk_sleep(sk), gsk_request_update(gsk) != -EINPROGRESS,
+		    timeo) < 0)
+		err = sock_intr_errno(timeo);
+	lock_sock(sk);
+	gsk->request.waiters--;
+
+	if (!err)
+		err = gsk_request_update(gsk);
+out:
+	release_sock(sk);
+	return err;
 }
 
 /* Set the fields of @owner that are not U32_MAX. Return as gsk_perm_request(). */
-int gsk_chown(struct gsk_sock *gsk, const struct group_owner *owner)
+int gsk_chown(struct gsk_sock *gsk, const struct group_owner *owner,
+	      bool nonblock)
 {
 	kuid_t uid = make_kuid(current_user_ns(), owner->uid);
 	kgid_t gid = make_kgid(current_user_ns(), owner->gid);
@@ -77,11 +160,12 @@ int gsk_chown(struct gsk_sock *gsk, const struct group_owner *owner)
 		return -ENOTCONN;
 	if (in_egroup_p(KGIDT_INIT(ev.perm.to.gid)))
 		ev.perm.cred.groups[ev.perm.cred.n_groups++] = ev.perm.to.gid;
-	return ev.perm.mask ? gsk_perm_request(gsk, &ev) : 0;
+	return ev.perm.mask ? gsk_perm_request(gsk, &ev, nonblock) : 0;
 }
 
 /* Evict the member or client @victim. Return as gsk_perm_request(). */
-int gsk_evict(struct gsk_sock *gsk, const struct sockaddr_group *victim)
+int gsk_evict(struct gsk_sock *gsk, const struct sockaddr_group *victim,
+	      bool nonblock)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 	int err = gsk_sockaddr_check_kind(victim, sizeof(*victim),
@@ -95,5 +179,5 @@ int gsk_evict(struct gsk_sock *gsk, const struct sockaddr_group *victim)
 		return -EISCONN;
 	ev.perm.mask = GPE_PERM_EVICT;
 	ev.perm.victim = gsk_sockaddr_member(victim);
-	return gsk_perm_request(gsk, &ev);
+	return gsk_perm_request(gsk, &ev, nonblock);
 }

@@ -267,6 +267,7 @@ static int gsk_read_optval(int opt, sockptr_t val, unsigned int len,
 int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 		   unsigned int len)
 {
+	bool nonblock = sock->file && sock->file->f_flags & O_NONBLOCK;
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
 	union gsk_optval v = { .label = "" };
 	int err;
@@ -281,11 +282,11 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 
 	/* These options may sleep long: skip the socket lock. */
 	if (opt == GROUP_FLUSH)
-		return gsk_stable_wait(gsk, v.num);
+		return gsk_stable_wait(gsk, v.num, nonblock);
 	if (opt == GROUP_OWNER)
-		return gsk_chown(gsk, &v.owner);
+		return gsk_chown(gsk, &v.owner, nonblock);
 	if (opt == GROUP_EVICT)
-		return gsk_evict(gsk, &v.addr);
+		return gsk_evict(gsk, &v.addr, nonblock);
 	lock_sock(sock->sk);
 	if (opt == GROUP_EVENTS)
 		err = gsk_prepare_events(gsk, v.num);
@@ -335,6 +336,7 @@ struct group_status gsk_get_status(const struct gsk_sock *gsk)
 		.received = gsk->rxq.received,
 		.filtered = gsk->filter.dropped,
 		.missed = gsk->dgram.missed,
+		.request_error = -gsk_request_result(gsk),
 	};
 }
 

@@ -139,16 +139,19 @@ int gsock_get_owner(int fd, struct group_owner *owner);
  * wait for the change. A field of -1 is left unchanged. Existing members and
  * clients keep their rights. -EPERM: without CAP_NET_ADMIN, only the owner may
  * change the mode, or the user group to another that the owner belongs to.
- * -EINVAL: invalid user or mode. -EAGAIN, -EINTR: SO_SNDTIMEO expired or a signal
- * arrived; the change may still take effect.
+ * -EINVAL: invalid user or mode. -EINPROGRESS: the socket is nonblocking, or
+ * SO_SNDTIMEO has expired; poll for POLLWRBAND, and then take the result from the
+ * field request_error of gsock_get_status(). -EINTR: a signal arrived; the request
+ * goes on likewise. -EALREADY: nothing was requested, because another request of
+ * this socket is in progress.
  */
 int gsock_set_owner(int fd, const struct group_owner *owner);
 /*
  * Evict a member or client from the socket's group, even if its process hangs. Wait
  * until the cluster has accepted the request; the view without the member follows.
  * -EPERM: the caller is not the group's owner, and lacks CAP_NET_ADMIN.
- * -EHOSTUNREACH: the group has no such member or client. -EAGAIN, -EINTR: as for
- * gsock_set_owner().
+ * -EHOSTUNREACH: the group has no such member or client. -EINPROGRESS, -EINTR,
+ * -EALREADY: as for gsock_set_owner().
  */
 int gsock_evict(int fd, const struct sockaddr_group *member);
 /* Get the state and statistics of the socket; <linux/group.h> gives the units. */
@@ -225,8 +228,9 @@ int gsock_send_in_view(int fd, const struct group_view_id *view,
 /*
  * Wait until all messages that the socket has sent are stable: every node of the
  * group has them, so they survive a crash of the local node. timeout_ms is -1 to
- * wait indefinitely. -EAGAIN: the timeout expired. -ECONNRESET: the node was
- * partitioned and excluded, so messages may be lost.
+ * wait indefinitely; on a nonblocking socket the call never waits. -EAGAIN: some
+ * messages are not yet stable. -ECONNRESET: the node was partitioned and excluded,
+ * so messages may be lost.
  */
 int gsock_flush(int fd, int timeout_ms);
 

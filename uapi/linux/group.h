@@ -349,6 +349,10 @@ struct group_status {
 	__aligned_u64 received;		/* messages read */
 	__aligned_u64 filtered;		/* messages dropped by the socket filter */
 	__aligned_u64 missed;		/* best-effort messages lost or dropped */
+	__s32	request_error;		/* of the last GROUP_OWNER or GROUP_EVICT that was
+					 * submitted: 0, EINPROGRESS or another errno
+					 */
+	__u32	pad;
 };
 
 /* group_tap.type */

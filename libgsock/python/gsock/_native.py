@@ -184,6 +184,8 @@ class Status(ctypes.Structure):
         ("received", c_uint64),
         ("filtered", c_uint64),
         ("missed", c_uint64),
+        ("request_error", c_int),
+        ("pad", c_uint32),
     ]
 
 

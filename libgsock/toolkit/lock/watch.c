@@ -97,6 +97,19 @@ static void watch_join(void *slot)
 		watch_report(slot, err);
 }
 
+/*
+ * A socket has one request at a time, and a victim can linger for a second. Begin
+ * each attempt with another victim, so that they all linger at the same time.
+ */
+static void rotate_victims(struct gsock_lock *lock)
+{
+	struct kit_addr first = lock->addrs[0];
+
+	memmove(lock->addrs, lock->addrs + 1,
+		(lock->victims - 1) * sizeof(first));
+	lock->addrs[lock->victims - 1] = first;
+}
+
 /* Evict the victims that are still in the view. If there is none, end the break. */
 static void break_timer(struct kit_timer *timer)
 {
@@ -121,9 +134,11 @@ static void break_timer(struct kit_timer *timer)
 			lock_report(lock, err);
 			return;
 		}
-		/* The cluster is slow, so leave the others for the next attempt. */
-		if (err == -EAGAIN)
+		/* The cluster has yet to decide, so leave the others for later. */
+		if (err == -EAGAIN) {
+			rotate_victims(lock);
 			break;
+		}
 	}
 
 	kit_timer_start(lock->loop, timer, EVICT_RETRY_MS);

@@ -7,14 +7,13 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/stat.h>
-#include <sys/time.h>
 #include <unistd.h>
 #include <gsock.h>
 #include "port/loop.h"
 
 /* Records that one step reads from a socket. */
 #define BATCH_MAX 256
-/* How often a new socket tries to read the group's owner, and to set its mode. */
+/* How often a new socket tries to read the group's owner. */
 #define OWNER_RETRY_MS 50
 /* EPOLLRDHUP announces an eviction before the other members go on. */
 #define READ_EVENTS (EPOLLIN | EPOLLRDHUP)
@@ -42,6 +41,8 @@ struct queued {
  * @trusted: the owner of the group has been checked; nothing is sent or read before
  * @ended: the socket has failed or was closed, so no callback may run
  * @busy: a callback may be running, so kit_close() must not free the socket
+ * @evicting: the result of the request to evict @victim has yet to be read
+ * @victim: the last member whose eviction was requested
  * @backlog: the messages that wait for POLLOUT
  * @backlog_bytes: their size, including struct queued
  */
@@ -58,6 +59,8 @@ struct kit_sock {
 	bool trusted;
 	bool ended;
 	bool busy;
+	bool evicting;
+	struct kit_addr victim;
 	TAILQ_HEAD(, queued) backlog;
 	size_t backlog_bytes;
 };
@@ -319,21 +322,43 @@ static bool trusts(const struct kit_sock *s, const struct group_owner *owner)
 	       (s->mode & 0040 && owner->gid == getegid());
 }
 
+/* Return the result of the socket's last GROUP_OWNER or GROUP_EVICT. */
+static int request_result(const struct kit_sock *s)
+{
+	struct group_status status;
+	int err = gsock_get_status(s->watch.fd, &status);
+
+	return err ? err : -status.request_error;
+}
+
+/* Return whether the socket's first view, which is unread, has no other member. */
+static bool created_group(struct kit_sock *s)
+{
+	const struct group_event *ev;
+
+	if (gsock_recv(s->watch.fd, s->loop->rx, MSG_PEEK) != GSOCK_EVENT)
+		return false;
+
+	ev = gsock_rx_event(s->loop->rx);
+	return ev->type == GROUP_EV_VIEW && ev->members == 1;
+}
+
 /*
- * The umask has reduced the mode of a group that this socket has created. Return
- * false if the attempt to correct that must be repeated.
+ * The umask has reduced the mode of a group that this socket has created. Correct
+ * that, if the cluster permits it. Return 0, -EINPROGRESS or another error.
  */
-static bool widen_mode(struct kit_sock *s, const struct group_owner *owner)
+static int widen_mode(struct kit_sock *s, const struct group_owner *owner)
 {
 	struct group_owner change = { -1, -1, s->mode };
-	struct gsock_rx *rx = s->loop->rx;
-	int err = 0;
+	int err;
 
-	if (!s->client && owner->uid == geteuid() && owner->mode != s->mode &&
-	    gsock_recv(s->watch.fd, rx, MSG_PEEK) == GSOCK_EVENT &&
-	    gsock_rx_event(rx)->members == 1)
-		err = gsock_set_owner(s->watch.fd, &change);
-	return !err || err == -EPERM;
+	if (s->client || owner->uid != geteuid() || owner->mode == s->mode)
+		return 0;
+	if (!created_group(s) || request_result(s) == -EPERM)
+		return 0;
+
+	err = gsock_set_owner(s->watch.fd, &change);
+	return err == -EPERM ? 0 : err;
 }
 
 static void check_owner(struct kit_sock *s)
@@ -341,13 +366,24 @@ static void check_owner(struct kit_sock *s)
 	struct group_owner owner;
 	int err = gsock_join_wait(s->watch.fd, 0);
 
-	err = err ?: gsock_get_owner(s->watch.fd, &owner);
-	if (err == -ENOTCONN || err == -ETIMEDOUT ||
-	    (!err && !widen_mode(s, &owner))) {
+	if (!err)
+		err = gsock_get_owner(s->watch.fd, &owner);
+	if (!err)
+		err = widen_mode(s, &owner);
+
+	/* Come back when the cluster has decided on the mode. */
+	if (err == -EINPROGRESS) {
+		err = kit_watch(s->loop, &s->watch, EPOLLWRBAND);
+		if (!err)
+			return;
+	}
+	/* The socket is joining, suspended or rejoining. */
+	if (err == -ENOTCONN || err == -ETIMEDOUT) {
 		kit_watch(s->loop, &s->watch, 0);
 		kit_timer_start(s->loop, &s->retry, OWNER_RETRY_MS);
 		return;
 	}
+
 	if (!err && !trusts(s, &owner)) {
 		end(s, kit_fail(s->loop, -EPERM,
 				"group %s belongs to user %u: if you trust "
@@ -405,7 +441,6 @@ static int join(struct kit_sock *s, const char *group)
 static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 {
 	unsigned int events = GROUP_EV_SUSPENDED | GROUP_EV_RESUMED;
-	const struct timeval tick = { .tv_usec = 1 };
 	const struct linger linger = { .l_onoff = 1, .l_linger = 1 };
 	struct group_props props = config->props;
 	int fd = s->watch.fd, err;
@@ -417,9 +452,6 @@ static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 		       strnlen(config->type, sizeof(props.type)));
 	if (!s->client)
 		props.mode = s->mode;
-	/* GROUP_OWNER and GROUP_EVICT block even on a nonblocking socket. */
-	if (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &tick, sizeof(tick)))
-		return -errno;
 	err = gsock_set_events(fd, events) ?: gsock_set_props(fd, &props);
 	if (!err && !s->client)
 		err = gsock_set_info(fd, 1);
@@ -525,17 +557,33 @@ int kit_identity(struct kit_sock *s, struct kit_addr addr,
 	return gsock_get_identity(s->watch.fd, &sa, identity);
 }
 
+/* Return whether the result @err of GROUP_EVICT is the cluster's decision. */
+static bool is_decision(int err)
+{
+	return !err || err == -EPERM || err == -EHOSTUNREACH;
+}
+
 int kit_evict(struct kit_sock *s, struct kit_addr member)
 {
 	struct sockaddr_group sa = address(s, member);
-	struct group_owner owner;
-	int err = gsock_get_owner(s->watch.fd, &owner);
+	int err;
 
-	/* On a slow network, the cluster's refusal would never come in time. */
-	if (!err && geteuid() && geteuid() != owner.uid)
-		return -EPERM;
-	err = err ?: gsock_evict(s->watch.fd, &sa);
-	return !err || err == -EPERM || err == -EHOSTUNREACH ? err : -EAGAIN;
+	/* The previous request decides this one if it was the same, or was refused. */
+	if (s->evicting) {
+		err = request_result(s);
+		if (err == -EINPROGRESS)
+			return -EAGAIN;
+		s->evicting = false;
+		if (err == -EPERM)
+			return err;
+		if (is_decision(err) && kit_addr_equal(member, s->victim))
+			return err;
+	}
+
+	err = gsock_evict(s->watch.fd, &sa);
+	s->evicting = err == -EINPROGRESS;
+	s->victim = member;
+	return is_decision(err) ? err : -EAGAIN;
 }
 
 int kit_set_xfer(struct kit_sock *s, const struct group_xfer *state)

@@ -62,11 +62,12 @@ TEST(eviction_does_not_wait_for_the_cluster)
 	ASSERT_EQ(1, send(client, "x", 1, 0));
 	ASSERT_TRUE(RUN_UNTIL(loop, seen.from.port));
 
+	EXPECT_EQ(0, seteuid(NOBODY));
+	EXPECT_TRUE(RUN_UNTIL(loop, kit_evict(sock, seen.from) == -EPERM));
+	EXPECT_EQ(0, seteuid(0));
+
 	ASSERT_EQ(0, system("ip link set eth0 down"));
 	start = now_ms();
-	EXPECT_EQ(0, seteuid(NOBODY));
-	EXPECT_EQ(-EPERM, kit_evict(sock, seen.from));
-	EXPECT_EQ(0, seteuid(0));
 	EXPECT_EQ(-EAGAIN, kit_evict(sock, seen.from));
 	EXPECT_GT(start + PROMPT_MS, now_ms());
 	ASSERT_EQ(0, system("ip link set eth0 up"));
