@@ -222,6 +222,7 @@ extern unsigned int gsk_net_id;
 extern struct workqueue_struct *gsk_wq;
 /* The address family number; a module parameter. */
 extern int gsk_family;
+extern int gsk_sol_group;
 
 static inline struct gsk_net *gsk_net(const struct net *net)
 {

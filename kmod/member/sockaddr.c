@@ -7,6 +7,11 @@ int gsk_family = AF_GROUP;
 module_param_named(family, gsk_family, int, 0444);
 MODULE_PARM_DESC(family, "address family number, 18 by default");
 
+int gsk_sol_group = SOL_GROUP;
+module_param_named(level, gsk_sol_group, int, 0444);
+MODULE_PARM_DESC(
+	level, "level of socket options and control messages, 318 by default");
+
 /*
  * Check that the @size bytes at @name are printable ASCII without spaces, padded
  * with at least one NUL. Return 0, -ENAMETOOLONG or -EINVAL.

@@ -397,6 +397,11 @@ int gsk_proto_init(void)
 		       gsk_family, AF_MAX - 1);
 		return -EINVAL;
 	}
+	if (gsk_sol_group <= 0 || gsk_sol_group == SOL_SOCKET) {
+		pr_err("gsock: level %d is invalid; load with level=%d\n",
+		       gsk_sol_group, SOL_GROUP);
+		return -EINVAL;
+	}
 	gsk_memcg_proto_init(&gsk_proto);
 	err = proto_register(&gsk_proto, 1);
 	gsk_sock_proto = gsk_proto;

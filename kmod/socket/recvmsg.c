@@ -422,7 +422,7 @@ static void gsk_recv_rpc(struct gsk_sock *gsk, struct msghdr *msg, bool consume,
 	struct group_reply reply = {};
 
 	if (rpc == GPE_RPC_QUERY) {
-		put_cmsg(msg, SOL_GROUP, GROUP_CMSG_QUERY, sizeof(query),
+		put_cmsg(msg, gsk_sol_group, GROUP_CMSG_QUERY, sizeof(query),
 			 &query);
 		return;
 	}
@@ -431,7 +431,7 @@ static void gsk_recv_rpc(struct gsk_sock *gsk, struct msghdr *msg, bool consume,
 	spin_lock_bh(&gsk->gn->lock);
 	gsk_query_reply_read(gsk, id, consume, &reply);
 	spin_unlock_bh(&gsk->gn->lock);
-	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_REPLY, sizeof(reply), &reply);
+	put_cmsg(msg, gsk_sol_group, GROUP_CMSG_REPLY, sizeof(reply), &reply);
 }
 
 /* Return an empty message, with a reason, in place of a missing RPC reply. */
@@ -451,7 +451,7 @@ static int gsk_recv_failure(struct gsk_sock *gsk, struct msghdr *msg,
 		msg->msg_namelen = gsk_sockaddr_fill(msg->msg_name,
 						     gsk->grp->name,
 						     from.port ? &from : NULL);
-	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_REPLY, sizeof(reply), &reply);
+	put_cmsg(msg, gsk_sol_group, GROUP_CMSG_REPLY, sizeof(reply), &reply);
 	return 0;
 }
 
@@ -487,7 +487,8 @@ static noinline void gsk_recv_info(struct gsk_sock *gsk, struct msghdr *msg,
 			.flags = gsk->rxq.after_gap ? GROUP_MSG_GAP : 0,
 		};
 
-		put_cmsg(msg, SOL_GROUP, GROUP_CMSG_INFO, sizeof(out), &out);
+		put_cmsg(msg, gsk_sol_group, GROUP_CMSG_INFO, sizeof(out),
+			 &out);
 	}
 	if (unlikely(rec->rpc))
 		gsk_recv_rpc(gsk, msg, !(flags & MSG_PEEK), rec->rpc,

@@ -182,7 +182,7 @@ static int gsk_send_cmsg(struct msghdr *msg, struct gsk_send *send)
 		    cmsg->cmsg_type == SCM_RIGHTS)
 			return -EOPNOTSUPP;
 		/* Reject other levels' messages, such as SCM_CREDENTIALS. */
-		if (cmsg->cmsg_level != SOL_GROUP)
+		if (cmsg->cmsg_level != gsk_sol_group)
 			return -EINVAL;
 		err = gsk_cmsg_parse(cmsg, send);
 		if (err)

@@ -274,7 +274,7 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 
 	if (level == SOL_SOCKET)
 		return gsk_set_sol_socket(sock, opt, val, len);
-	if (level != SOL_GROUP)
+	if (level != gsk_sol_group)
 		return -ENOPROTOOPT;
 	err = gsk_read_optval(opt, val, len, &v);
 	if (err)
@@ -551,7 +551,7 @@ int gsk_getsockopt(struct socket *sock, int level, int opt, char __user *val,
 	struct iov_iter to;
 	int len, ret;
 
-	if (level != SOL_GROUP)
+	if (level != gsk_sol_group)
 		return -ENOPROTOOPT;
 	if (get_user(len, optlen))
 		return -EFAULT;

@@ -82,7 +82,7 @@ static int get_cmsg(const struct cmsghdr *c, int type, void *to, size_t size)
 {
 	size_t len = c->cmsg_len - CMSG_LEN(0);
 
-	if (c->cmsg_level != SOL_GROUP || c->cmsg_type != type)
+	if (c->cmsg_level != gsock_level() || c->cmsg_type != type)
 		return 0;
 
 	memset(to, 0, size);

@@ -13,7 +13,7 @@
 #include "gsock.h"
 #include "list.h"
 
-#define FAMILY_FILE "/sys/module/gsock/parameters/family"
+#define PARAMETERS "/sys/module/gsock/parameters/"
 
 /*
  * Interval at which gsock_join_wait() rechecks the socket state. poll() alone is not
@@ -26,30 +26,50 @@
 #define NODES_MAX 256
 
 /*
+ * Return the module parameter in the file @path, or @fallback if sysfs is not
+ * available. -EAFNOSUPPORT: the module is not loaded.
+ */
+static int read_parameter(const char *path, int fallback)
+{
+	int saved = errno, fd = open(path, O_RDONLY | O_CLOEXEC);
+	char text[16] = "";
+	int num = fallback;
+
+	if (fd >= 0) {
+		if (read(fd, text, sizeof(text) - 1) > 0 && atoi(text) > 0)
+			num = atoi(text);
+		close(fd);
+	} else if (!access("/sys/module", F_OK)) {
+		num = -EAFNOSUPPORT;
+	}
+
+	errno = saved;
+	return num;
+}
+
+/*
  * The number is not cached, because the module may be reloaded with another number.
  * In a container without sysfs, gsock_node_get() also reports the number.
  */
 int gsock_family(void)
 {
-	char buf[16];
-	ssize_t n;
-	int saved = errno, fd = open(FAMILY_FILE, O_RDONLY | O_CLOEXEC);
-	long num;
+	return read_parameter(PARAMETERS "family", AF_GROUP);
+}
 
-	if (fd < 0) {
-		/* Distinguish an unloaded module from a missing sysfs. */
-		num = access("/sys/module", F_OK) ? AF_GROUP : -EAFNOSUPPORT;
-		errno = saved;
-		return num;
-	}
-	n = read(fd, buf, sizeof(buf) - 1);
-	close(fd);
-	errno = saved;
-	if (n <= 0)
-		return AF_GROUP;
-	buf[n] = 0;
-	num = strtol(buf, NULL, 10);
-	return num > 0 && num < 256 ? num : AF_GROUP;
+/* The number is cached, because every control message needs it. */
+int gsock_level(void)
+{
+	static int cached;
+	int level = __atomic_load_n(&cached, __ATOMIC_RELAXED);
+
+	if (level)
+		return level;
+
+	level = read_parameter(PARAMETERS "level", SOL_GROUP);
+	if (level < 0)
+		return SOL_GROUP;
+	__atomic_store_n(&cached, level, __ATOMIC_RELAXED);
+	return level;
 }
 
 int gsock_open(int flags)
@@ -148,7 +168,7 @@ int gsock_member_addr(int fd, const struct group_member *member,
 static int set_opt(int fd, int opt, const void *val, socklen_t len)
 {
 	int saved = errno;
-	int ret = setsockopt(fd, SOL_GROUP, opt, val, len) ? -errno : 0;
+	int ret = setsockopt(fd, gsock_level(), opt, val, len) ? -errno : 0;
 
 	errno = saved;
 	return ret;
@@ -157,8 +177,8 @@ static int set_opt(int fd, int opt, const void *val, socklen_t len)
 static int get_opt(int fd, int opt, void *val, socklen_t len)
 {
 	int saved = errno;
-	int ret = getsockopt(fd, SOL_GROUP, opt, val, &len) ? -errno :
-							      (int)len;
+	int ret = getsockopt(fd, gsock_level(), opt, val, &len) ? -errno :
+								  (int)len;
 
 	errno = saved;
 	return ret;
@@ -408,7 +428,7 @@ static void add_cmsg(struct msghdr *msg, int type, const void *val,
 	struct cmsghdr *c = (struct cmsghdr *)((char *)msg->msg_control +
 					       msg->msg_controllen);
 
-	c->cmsg_level = SOL_GROUP;
+	c->cmsg_level = gsock_level();
 	c->cmsg_type = type;
 	c->cmsg_len = CMSG_LEN(len);
 	memcpy(CMSG_DATA(c), val, len);

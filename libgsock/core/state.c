@@ -39,7 +39,7 @@ int gsock_set_xfer(int fd, const struct group_xfer *state)
 {
 	int saved = errno;
 
-	return result(setsockopt(fd, SOL_GROUP, GROUP_XFER, state,
+	return result(setsockopt(fd, gsock_level(), GROUP_XFER, state,
 				 sizeof(*state)),
 		      saved);
 }

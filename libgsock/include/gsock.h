@@ -44,6 +44,11 @@ extern "C" {
  */
 int gsock_family(void);
 /*
+ * Return the level of the module's socket options and control messages, or SOL_GROUP
+ * if sysfs or the module is not available. A process reads the number only once.
+ */
+int gsock_level(void);
+/*
  * Create an unbound group socket and return its descriptor, which the caller
  * closes. flags is a mask of SOCK_CLOEXEC, SOCK_NONBLOCK and, for a best-effort
  * group, SOCK_DGRAM. -EAFNOSUPPORT: the module is not loaded.

@@ -197,7 +197,10 @@ for f in 0 -1 -5 46 1000; do
 	check "loading fails with address family $f" no insmod $ko family=$f
 	check 'the kernel log names the address family' logged "address family $f is out of range"
 done
-check 'loading succeeds with an unused address family' insmod $ko family=27
+check 'loading fails with the level of SOL_SOCKET' no insmod $ko level=1
+check 'loading succeeds with an unused address family' insmod $ko family=27 level=400
+check "README's program asks for the family and the level" shows 'leader of 1' timeout 3 readme
+check 'so does libgsock' shows hello eval 'echo hello | timeout 10 gsockctl cat x'
 check 'the default address family is then unavailable' no timeout 10 idle_member x
 check 'the module can be unloaded' rmmod gsock
 standalone_is() { "${@:2}" gsockctl -j node show | grep -q "\"standalone\": *$1"; }

@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <gsock.h>
 
-static struct group_identity ident = { .member.sgr_family = AF_GROUP };
+static struct group_identity ident;
 static int fd, views;
 
 static const char *name(__u32 node, __u64 inc, __u32 port)
@@ -19,7 +19,7 @@ static const char *name(__u32 node, __u64 inc, __u32 port)
 	ident.member.sgr_node = node;
 	ident.member.sgr_inc = inc;
 	ident.member.sgr_port = port;
-	return getsockopt(fd, SOL_GROUP, GROUP_IDENTITY, &ident, &len) ?
+	return getsockopt(fd, gsock_level(), GROUP_IDENTITY, &ident, &len) ?
 		       "?" :
 		       ident.label;
 }
@@ -85,11 +85,12 @@ int main(int argc, char **argv)
 
 	if (argc != 3)
 		errx(2, "usage: chat GROUP NAME");
+	ident.member.sgr_family = gsock_family();
 	strncpy(ident.member.sgr_name, argv[1], GROUP_NAME_MAX);
-	p[1].fd = fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
+	p[1].fd = fd = socket(gsock_family(), SOCK_SEQPACKET, 0);
 	if (fd < 0 ||
-	    setsockopt(fd, SOL_GROUP, GROUP_LABEL, argv[2], strlen(argv[2])) ||
-	    setsockopt(fd, SOL_GROUP, GROUP_EVENTS, &events, sizeof(events)) ||
+	    setsockopt(fd, gsock_level(), GROUP_LABEL, argv[2], strlen(argv[2])) ||
+	    setsockopt(fd, gsock_level(), GROUP_EVENTS, &events, sizeof(events)) ||
 	    bind(fd, (void *)&ident.member, sizeof(ident.member)))
 		err(1, "%s", argv[1]);
 	/* Unbuffered, so that poll() sees every unread line. */

@@ -11,11 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <linux/group.h>
+#include <gsock.h>
 
 #define WINDOW 16
 static char text[256], job[WINDOW + 1][256]; /* indexed by query id */
-static struct sockaddr_group peer = { .sgr_family = AF_GROUP };
+static struct sockaddr_group peer;
 /* struct group_query has the same size as group_reply, and also begins with the id. */
 struct rpc {
 	struct cmsghdr head;
@@ -26,7 +26,7 @@ static int fd;
 /* Send @line to @peer. @type selects a query or a reply. */
 static int rpc_send(int type, unsigned int id, char *line)
 {
-	struct rpc rpc = { { sizeof(rpc), SOL_GROUP, type }, { .id = id } };
+	struct rpc rpc = { { sizeof(rpc), gsock_level(), type }, { .id = id } };
 	struct iovec iov = { line, strcspn(line, "\n") };
 	struct msghdr msg = {
 		&peer, sizeof(peer), &iov, 1, &rpc, sizeof(rpc), 0
@@ -74,7 +74,8 @@ static int submit(unsigned int id, int retry)
 		return 0;
 	if (strcspn(job[id], "\n") == sizeof(job[0]) - 1)
 		errx(1, "a line is too long");
-	peer = (struct sockaddr_group){ .sgr_family = AF_GROUP, .sgr_kind = GROUP_ADDR_ANY };
+	peer = (struct sockaddr_group){ .sgr_family = gsock_family(),
+					.sgr_kind = GROUP_ADDR_ANY };
 	if (rpc_send(GROUP_CMSG_QUERY, id, job[id]) < 0)
 		err(1, "%s", job[id]);
 	return 1;
@@ -86,8 +87,9 @@ int main(int argc, char **argv)
 
 	if (argc != 2 && argc != 3)
 		errx(2, "usage: ./jobs QUEUE COMMAND, or ./jobs QUEUE <FILE");
+	peer.sgr_family = gsock_family();
 	strncpy(peer.sgr_name, argv[1], GROUP_NAME_MAX);
-	fd = socket(AF_GROUP, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+	fd = socket(gsock_family(), SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 	if (fd < 0 || (argc == 3 ? bind : connect)(fd, (void *)&peer, sizeof(peer)))
 		err(1, "%s", argv[1]);
 	while (argc == 3)

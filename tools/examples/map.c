@@ -119,10 +119,10 @@ static void serve(int fd)
 
 int main(int argc, char **argv)
 {
-	struct sockaddr_group group = { .sgr_family = AF_GROUP };
+	struct sockaddr_group group = { .sgr_family = gsock_family() };
 	struct group_xfer state = { .flags = GROUP_XFER_DONATE };
 	struct timeval timeout = { .tv_sec = 15 };
-	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0), safe = GROUP_ORDER_SAFE;
+	int fd = socket(gsock_family(), SOCK_SEQPACKET, 0), safe = GROUP_ORDER_SAFE;
 
 	if (argc != 2 && argc != 4 && argc != 5)
 		errx(2, "usage: map NAME [set KEY VALUE | get KEY]");
@@ -137,7 +137,7 @@ int main(int argc, char **argv)
 	}
 	/* Client: all members respond once the command is stable. Use the first response. */
 	if (fd < 0 ||
-	    setsockopt(fd, SOL_GROUP, GROUP_ORDER, &safe, sizeof(safe)) ||
+	    setsockopt(fd, gsock_level(), GROUP_ORDER, &safe, sizeof(safe)) ||
 	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout,
 		       sizeof(timeout)) ||
 	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout,

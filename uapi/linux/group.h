@@ -18,7 +18,12 @@
 #include <linux/types.h>
 #include <linux/socket.h>
 
-/* Not a reserved number: the module parameter "family" can override it. */
+/*
+ * These two numbers are not reserved, so they are not part of the stable interface.
+ * They are the defaults of the module parameters "family" and "level". Ask for those
+ * at run time, with gsock_family() and gsock_level() of gsock(3), or in
+ * /sys/module/gsock/parameters.
+ */
 #ifndef AF_GROUP
 #define AF_GROUP	18
 #define PF_GROUP	AF_GROUP

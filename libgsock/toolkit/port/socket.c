@@ -129,9 +129,10 @@ static int transmit(struct kit_sock *s, const struct kit_dest *dest,
 			struct group_reply reply;
 		};
 	} ctl = {
-		{ CMSG_LEN(sizeof(int)), SOL_GROUP, GROUP_CMSG_ORDER },
+		{ CMSG_LEN(sizeof(int)), gsock_level(), GROUP_CMSG_ORDER },
 		s->dgram ? GROUP_ORDER_LOSSY : dest->order,
-		{ CMSG_LEN(sizeof(dest->query)), SOL_GROUP, GROUP_CMSG_QUERY },
+		{ CMSG_LEN(sizeof(dest->query)), gsock_level(),
+		  GROUP_CMSG_QUERY },
 		{ dest->query },
 	};
 	struct msghdr msg = { NULL, 0, &iov, 1, &ctl, sizeof(ctl), 0 };
