@@ -29,6 +29,7 @@ kill -CONT "${pid[victim]}"
 check 'the victim learns the reason' wait_for 10 grep -q 'evicted: evicted' "$log"
 
 check 'the port of the toolkit does not block in a partition' in_node 3 api_kit_evict
+check 'a nonblocking socket does not block in a partition' api_nonblock
 check 'GROUP_EVICT and GROUP_EV_CLIENT_LEFT' api_departure
 check 'all nodes can be removed' nodes_down
 rm "$log"

@@ -359,6 +359,9 @@ static int widen_mode(struct kit_sock *s, const struct group_owner *owner)
 		return 0;
 
 	err = gsock_set_owner(s->watch.fd, &change);
+	/* The socket is rejoining; unlike an eviction, that is no reason to end. */
+	if (err == -ECONNRESET)
+		return -ENOTCONN;
 	return err == -EPERM ? 0 : err;
 }
 

@@ -316,7 +316,7 @@ TEST(constants_have_names)
 	for (i = GROUP_ORDER_NONE; i <= GROUP_ORDER_LOSSY; i++)
 		EXPECT_EQ(gsock_order_from_name(gsock_order_name(i)), i);
 	EXPECT_EQ(gsock_order_from_name("tota"), -EINVAL);
-	EXPECT_STREQ(gsock_order_name(6), "unknown");
+	EXPECT_STREQ(gsock_order_name(GROUP_ORDER_LOSSY + 1), "unknown");
 	EXPECT_STREQ(gsock_order_name(-1), "unknown");
 	EXPECT_STREQ(gsock_reason_name(GROUP_REASON_NODE_DOWN), "node down");
 	EXPECT_STREQ(gsock_status_name(GROUP_STATUS_EVICTED), "evicted");

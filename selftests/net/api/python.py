@@ -623,6 +623,24 @@ def test_call_without_other_members_has_no_reply():
             assert error.reply.reason == gsock.Reason.NO_MEMBERS
 
 
+def test_unknown_events_are_skipped():
+    native = gsock._native
+    rx_event = native.rx_event
+
+    def unknown_event(rx):
+        event = rx_event(rx)
+        event.contents.type = 0x40000000
+        return event
+
+    native.rx_event = unknown_event
+    try:
+        with gsock.join("py-unknown", timeout=10) as group:
+            group.send(b"after the view")
+            assert isinstance(group.recv(timeout=10), gsock.Message)
+    finally:
+        native.rx_event = rx_event
+
+
 def test_default_order_none_is_never_ignored():
     props = gsock.Props(order=gsock.Order.NONE)
     both = props._replace(orders=1 << gsock.Order.NONE | 1 << gsock.Order.TOTAL)
