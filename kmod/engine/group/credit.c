@@ -45,6 +45,24 @@
 #include "group/table.h"
 #include "group/unread.h"
 
+/* Under a rate limit, requests are at least the time of so many bytes apart. */
+#define GPE_CREDIT_GAP_BYTES 2048
+/*
+ * The interval of a request starts here and doubles with each transmission. It
+ * takes effect only above the response time, so backoff begins after about
+ * three repetitions. Otherwise random loss would stall a sender for long.
+ */
+#define GPE_CREDIT_FIRST_INTERVAL_NS (GPE_CREDIT_REQUEST_NS / 8)
+/* The timer for requests is set at least so far ahead. */
+#define GPE_CREDIT_TIMER_MIN_NS (GPE_CREDIT_REQUEST_NS / 2)
+
+/* After a slow-consumer report, this node flags its updates for so long. */
+#define GPE_SLOW_FLAG_NS (2 * GPE_CREDIT_SLOW_NS)
+/* A peer's report expires after this time, unless it is repeated. */
+#define GPE_SLOW_EXPIRY_NS (3 * GPE_CREDIT_SLOW_NS)
+/* A node makes at most GPE_CREDIT_SLOW_MAX reports in this time. */
+#define GPE_SLOW_PERIOD_NS (GPE_CREDIT_SLOW_NS / 5)
+
 /* ---- credit entries ---- */
 
 void gpe_credit_init(struct gpe_group *grp)
@@ -59,14 +77,18 @@ static void gpe_credit_del(struct gpe_credit *cr)
 {
 	struct gpe_group *grp = cr->grp;
 
+	/* The node's unread messages become unattributed. */
 	if (grp->unread && grp->unread->grp == grp)
 		grp->unread->attributed -= cr->unread;
+
 	if (grp->credit.holder == cr)
 		grp->credit.holder = NULL;
 	if (grp->credit.own == cr)
 		grp->credit.own = NULL;
-	grp->credit.n_borrowers -= !list_empty(&cr->loan_link);
+	if (gpe_credit_has_loan(cr))
+		grp->credit.n_borrowers--;
 	grp->credit.n--;
+
 	rb_erase(&cr->by_id, &grp->credit.by_id);
 	list_del(&cr->list);
 	list_del(&cr->update_link);
@@ -87,8 +109,9 @@ void gpe_credit_free(struct gpe_group *grp)
 
 static bool gpe_credit_less(struct rb_node *a, const struct rb_node *b)
 {
-	return gpe_credit_cmp(&rb_entry(a, struct gpe_credit, by_id)->id, b) <
-	       0;
+	const struct gpe_credit *cr = rb_entry(a, struct gpe_credit, by_id);
+
+	return gpe_credit_cmp(&cr->id, b) < 0;
 }
 
 /* Return the log index since which this node and node @rank are both in @grp, or 0. */
@@ -105,9 +128,11 @@ struct gpe_credit *gpe_credit_get(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	if (cr)
 		return cr;
+
 	cr = gpe_alloc(sizeof(*cr));
 	if (!cr)
 		return NULL;
+
 	INIT_LIST_HEAD(&cr->update_link);
 	INIT_LIST_HEAD(&cr->request_link);
 	INIT_LIST_HEAD(&cr->grant_link);
@@ -120,18 +145,22 @@ struct gpe_credit *gpe_credit_get(struct gpe_ctx *ctx, struct gpe_group *grp,
 	cr->since.epoch = ctx->ep.epoch;
 	cr->since.seq = gpe_credit_since(grp, rank);
 	cr->nr = ++ctx->credit.last_nr;
+
 	list_add_tail(&cr->list, &grp->credit.entries);
 	rb_add(&cr->by_id, &grp->credit.by_id, gpe_credit_less);
 	grp->credit.n++;
 	if (rank == ctx->ep.self)
 		grp->credit.own = cr;
+
+	/* The new entry uses a share, which leaves less for loans. */
 	gpe_grant_set_window(grp);
 	return cr;
 }
 
 /*
- * Like gpe_credit_get(), in a loop over ranks whose last result was @prev, or NULL.
- * Such a loop sorts the list of entries, so that the next one needs no search.
+ * Like gpe_credit_get(), in a loop over ranks. @prev is the result of the last
+ * iteration, or NULL. The loop leaves the list of entries in rank order, so
+ * that the next such loop finds each entry without a search.
  */
 static struct gpe_credit *gpe_credit_after(struct gpe_ctx *ctx,
 					   struct gpe_group *grp,
@@ -139,9 +168,12 @@ static struct gpe_credit *gpe_credit_after(struct gpe_ctx *ctx,
 {
 	struct gpe_credit *cr;
 
-	if (prev && prev->list.next != &grp->credit.entries &&
-	    list_next_entry(prev, list)->rank == rank)
-		return list_next_entry(prev, list);
+	if (prev && !list_is_last(&prev->list, &grp->credit.entries)) {
+		cr = list_next_entry(prev, list);
+		if (cr->rank == rank)
+			return cr;
+	}
+
 	cr = gpe_credit_get(ctx, grp, rank);
 	if (prev && cr)
 		list_move(&cr->list, &prev->list);
@@ -150,30 +182,39 @@ static struct gpe_credit *gpe_credit_after(struct gpe_ctx *ctx,
 
 void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 {
-	bool in = gpe_set_has(grp->mask, ctx->ep.self);
+	bool in_group = gpe_set_has(grp->mask, ctx->ep.self);
 	struct gpe_credit *cr, *next;
 	u32 node;
 
+	/* An entry lasts for as long as both nodes are in the group. */
 	list_for_each_entry_safe(cr, next, &grp->credit.entries, list) {
-		int rank = new_epoch ? gpe_rank_of(ctx, cr->id, cr->inc) :
-				       (int)cr->rank;
+		int rank = cr->rank;
 
-		if (in && rank >= 0 && gpe_set_has(grp->mask, rank)) {
+		if (new_epoch)
+			rank = gpe_rank_of(ctx, cr->id, cr->inc);
+		if (in_group && rank >= 0 && gpe_set_has(grp->mask, rank)) {
 			cr->rank = rank;
 			continue;
 		}
-		/* Its messages of earlier views may still be delivered. */
+
+		/*
+		 * The node's messages of earlier views may still be delivered,
+		 * so its credit counts until the new view is installed.
+		 */
 		gpe_stage_last(grp)->credit_left += gpe_credit_promised(cr);
 		gpe_credit_del(cr);
 	}
 	gpe_grant_set_window(grp);
-	/* Credit outlasts the epoch, and gpe_epoch_output() wakes all senders. */
+
+	/* Credit outlasts the epoch. gpe_epoch_output() wakes all senders. */
 	if (new_epoch)
 		return;
+
 	/* Without memory for an entry, the peer has to request its credit. */
-	if (in && gpe_credit_unasked(grp))
+	if (in_group && gpe_credit_unsolicited(grp)) {
 		gpe_set_for_each(node, grp->mask)
 			gpe_credit_get(ctx, grp, node);
+	}
 	gpe_grant_update_all(ctx, grp);
 	gpe_credit_wake(ctx, grp);
 }
@@ -182,8 +223,10 @@ void gpe_credit_installed(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	if (!st->credit_left)
 		return;
+
 	st->grp->credit.promised -= st->credit_left;
 	gpe_grant_next(ctx, st->grp);
+
 	/* gpe_credit_own_copy_fits() may now admit a local sender. */
 	gpe_credit_wake(ctx, st->grp);
 }
@@ -193,15 +236,21 @@ void gpe_credit_settle(struct gpe_group *grp)
 	struct gpe_group_credit *gc = &grp->credit;
 	struct gpe_credit *cr;
 
+	/* Disable the fast path until the next survey of all entries. */
 	gc->room = 0;
 	if (!gc->unsettled)
 		return;
+
 	list_for_each_entry(cr, &gc->entries, list)
 		if (cr != gc->own && gpe_set_has(grp->member_nodes, cr->rank))
 			cr->tx_bytes += gc->unsettled;
 	gc->unsettled = 0;
 }
 
+/*
+ * Return this node's unused credit at the node of @cr. A node sends itself no
+ * updates, so it computes its own limit on demand.
+ */
 static u64 gpe_credit_available(const struct gpe_credit *cr)
 {
 	u64 limit = gpe_credit_is_self(cr) ? gpe_credit_rx_limit(cr) :
@@ -222,11 +271,12 @@ bool gpe_credit_peer_blocked(const struct gpe_credit *cr)
 static bool gpe_credit_local_slow(const struct gpe_ctx *ctx,
 				  const struct gpe_group *grp)
 {
+	u64 reported_ns = grp->credit.slow_ns;
 	const struct gpe_credit *cr;
 
-	if (!grp->credit.slow_ns ||
-	    ctx->now >= grp->credit.slow_ns + 2 * GPE_CREDIT_SLOW_NS)
+	if (!reported_ns || ctx->now >= reported_ns + GPE_SLOW_FLAG_NS)
 		return false;
+
 	list_for_each_entry(cr, &grp->credit.waiters, wait_link)
 		if (gpe_credit_peer_blocked(cr))
 			return true;
@@ -237,12 +287,13 @@ bool gpe_credit_is_slow(const struct gpe_ctx *ctx, const struct gpe_credit *cr)
 {
 	if (gpe_credit_is_self(cr))
 		return gpe_credit_local_slow(ctx, cr->grp);
-	return cr->slow_ns && ctx->now < cr->slow_ns + 3 * GPE_CREDIT_SLOW_NS;
+	return cr->slow_ns && ctx->now < cr->slow_ns + GPE_SLOW_EXPIRY_NS;
 }
 
 /*
- * Report a slow consumer to the group if the node of @cr has been blocked for
- * GPE_CREDIT_SLOW_NS. Reports are rate-limited per group and per node.
+ * Report a slow consumer to the whole group if the node of @cr has been blocked
+ * for GPE_CREDIT_SLOW_NS. Otherwise a node that sends nothing could not know
+ * why the group has stalled ("Slow consumers").
  */
 static void gpe_credit_report_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
@@ -251,15 +302,19 @@ static void gpe_credit_report_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	if (!gpe_credit_peer_blocked(cr))
 		return;
 	GPE_TRACE(backpressure, grp->host, cr->id);
-	if (ctx->now < cr->rx_blocked_ns + GPE_CREDIT_SLOW_NS ||
-	    ctx->now < grp->credit.slow_ns + GPE_CREDIT_SLOW_NS)
+	if (ctx->now < cr->rx_blocked_ns + GPE_CREDIT_SLOW_NS)
 		return;
-	if (ctx->now >= ctx->credit.slow_ns + GPE_CREDIT_SLOW_NS / 5) {
+
+	/* Limit the rate of reports for this group, and for all together. */
+	if (ctx->now < grp->credit.slow_ns + GPE_CREDIT_SLOW_NS)
+		return;
+	if (ctx->now >= ctx->credit.slow_ns + GPE_SLOW_PERIOD_NS) {
 		ctx->credit.slow_ns = ctx->now;
 		ctx->credit.n_slow = 0;
 	}
 	if (ctx->credit.n_slow == GPE_CREDIT_SLOW_MAX)
 		return;
+
 	ctx->credit.n_slow++;
 	grp->credit.slow_ns = ctx->now;
 	gpe_grant_announce(ctx, grp, grp->mask);
@@ -267,43 +322,58 @@ static void gpe_credit_report_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 
 /* ---- requesting and using credit ---- */
 
-/* Return the least time between requests to @rank, in ns: they must leave room for data. */
+/*
+ * Return the least time between requests to @rank, in ns. Without it, requests
+ * would take much of a slow link.
+ */
 static u64 gpe_credit_gap(const struct gpe_ctx *ctx, u32 rank)
 {
 	if (!gpe_set_has(ctx->paced, rank))
 		return 0;
-	return div_u64(2048 * 1000 * GPE_MS, ctx->pace[rank].rate);
+	return div_u64(GPE_CREDIT_GAP_BYTES * 1000 * GPE_MS,
+		       ctx->pace[rank].rate);
 }
 
-/* Request credit from @cr's node. The backoff begins after three response times. */
+/* Queue a request to the node of @cr, and restart its backoff. */
 static void gpe_credit_request_now(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	if (list_empty(&cr->request_link))
 		list_add_tail(&cr->request_link, &ctx->credit.requests);
-	cr->request_interval = GPE_CREDIT_REQUEST_NS / 8;
+	cr->request_interval = GPE_CREDIT_FIRST_INTERVAL_NS;
+
+	/* The request is due in this step, unless the rate limit forbids it. */
 	if (ctx->now >= cr->request_ns + gpe_credit_gap(ctx, cr->rank))
 		cr->request_ns = 0;
 	ctx->credit.request_ns = 0;
 }
 
-/* Request credit for a message of @cost. With @joint, it has other receivers too. */
+/*
+ * Request credit for a message of @cost from the node of @cr. With @joint, the
+ * message goes to other nodes too.
+ */
 static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 			       u32 cost, bool joint)
 {
 	bool larger = cost > cr->tx_needed;
 
-	cr->tx_joint |= joint;
+	if (joint)
+		cr->tx_joint = true;
 	if (larger)
 		cr->tx_needed = cost;
+
+	/*
+	 * This node handles its own request at once. The caller checks the
+	 * credit again, so suppress the wake-up of the senders.
+	 */
 	if (gpe_credit_is_self(cr)) {
-		/* No wake-up: the caller rechecks the credit. */
 		bool awaited = cr->awaited;
 
 		cr->awaited = false;
 		gpe_grant_request(ctx, cr, cr->tx_bytes, cr->tx_needed);
 		cr->awaited = awaited;
 	}
-	/* With a request outstanding, only a larger message restarts the backoff. */
+
+	/* Only a larger message restarts the backoff of an open request. */
 	if (list_empty(&cr->request_link) || larger)
 		gpe_credit_request_now(ctx, cr);
 }
@@ -319,23 +389,28 @@ u64 gpe_credit_available_at(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    u32 rank)
 {
 	struct gpe_credit *cr = gpe_credit_get(ctx, grp, rank);
+	bool never_had_credit;
 
 	if (!cr)
 		return 0;
 	gpe_credit_settle(grp);
-	if (!cr->tx_window && !gpe_credit_is_self(cr) &&
-	    list_empty(&cr->request_link))
+
+	never_had_credit = !cr->tx_window && !gpe_credit_is_self(cr);
+	if (never_had_credit && list_empty(&cr->request_link))
 		gpe_credit_request_now(ctx, cr);
+
 	return gpe_credit_available(cr);
 }
 
-/* Give back all unused credit at @cr's node; resent until a peer replies. */
+/* Give back all unused credit at the node of @cr. */
 static void gpe_credit_return(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	if (gpe_credit_is_self(cr)) {
 		gpe_grant_return(ctx, cr, cr->tx_bytes);
 		return;
 	}
+
+	/* Requests carry the new serial number until the peer replies. */
 	gpe_credit_settle(cr->grp);
 	cr->tx_serial++;
 	cr->tx_limit = cr->tx_bytes;
@@ -351,103 +426,126 @@ static void gpe_credit_withdraw(struct gpe_ctx *ctx, struct gpe_credit *cr)
 }
 
 /*
- * Return true if the unused grant at @cr's node has expired ("Renewal"). The engine
- * does not learn when a sender gives up, so it wakes the senders at half time.
+ * Return true if the unused grant at the node of @cr has expired, because no
+ * sender has tried for GPE_CREDIT_IDLE_NS to send a message that needs it.
+ * Otherwise a sender that has given up could block the large messages of all
+ * nodes ("Renewal"). @granted says whether there is such a grant.
  */
 static bool gpe_credit_expired(struct gpe_ctx *ctx, struct gpe_credit *cr,
 			       bool granted)
 {
-	u64 half;
+	u64 half_time;
 
 	if (!granted)
 		cr->renewed_ns = ctx->now;
-	half = cr->renewed_ns + GPE_CREDIT_IDLE_NS / 2;
-	if (ctx->now > half && cr->grp->woken_ns <= half)
+
+	/*
+	 * The engine does not learn when a sender gives up. So wake the senders
+	 * once: any that still waits will try again, which renews the grant.
+	 */
+	half_time = cr->renewed_ns + GPE_CREDIT_IDLE_NS / 2;
+	if (ctx->now > half_time && cr->grp->woken_ns <= half_time)
 		gpe_credit_wake(ctx, cr->grp);
+
 	return ctx->now > cr->renewed_ns + GPE_CREDIT_IDLE_NS;
 }
 
-/* Return true if a message of @cost needs a grant from @cr's node, or has one. */
+/* Return true if a message of @cost needs or has a grant at the node of @cr. */
 static bool gpe_credit_is_large(const struct gpe_credit *cr, u32 cost)
 {
 	if (gpe_credit_is_self(cr))
-		return cost > gpe_grant_window(cr) ||
-		       (cr->grant && !cr->grant_used);
+		return cost > gpe_grant_window(cr) || gpe_grant_unused(cr);
 	return cost > cr->tx_window || cr->tx_granted;
 }
 
 /*
- * A sender must wait for the node of @at. Give back the grants of higher ranks:
- * holding them could deadlock.
+ * A sender must wait for the node of @at. If its message has several receivers,
+ * give back the grants of higher ranks. Otherwise two senders could each hold a
+ * grant for which the other waits ("Grants").
  */
 static void gpe_credit_wait_at(struct gpe_ctx *ctx, struct gpe_credit *at)
 {
 	struct gpe_credit *cr;
 
-	if (at->tx_joint)
+	if (at->tx_joint) {
 		list_for_each_entry(cr, &at->grp->credit.entries, list)
 			if (cr->rank > at->rank && cr->tx_joint &&
 			    gpe_credit_is_large(cr, cr->tx_needed))
 				gpe_credit_withdraw(ctx, cr);
+	}
 	at->awaited = true;
 }
 
-/*
- * Return true if local members would unblock a local sender just by reading
- * what was delivered to them. @cr is this node's own entry, and lacks @cost of
- * credit.
- */
-static bool gpe_credit_blocked_by_unread(const struct gpe_group *grp,
-					 const struct gpe_credit *cr, u32 cost)
+/* Return the cost of this node's messages to itself that await delivery. */
+static u64 gpe_credit_own_in_flight(const struct gpe_credit *own)
 {
-	const struct gpe_credit *holder = grp->credit.holder;
-	u64 in_flight =
-		cr->tx_bytes > cr->rx_bytes ? cr->tx_bytes - cr->rx_bytes : 0;
-
-	if (in_flight + cost <= (u64)gpe_grant_window(cr) + cr->grant)
-		return true;
-	/* The grant is needed; reading frees it only once its message is here. */
-	return (!holder || holder->grant_used) &&
-	       grp->credit.promised <= gpe_grant_budget(grp);
+	if (own->tx_bytes <= own->rx_bytes)
+		return 0;
+	return own->tx_bytes - own->rx_bytes;
 }
 
-/* Return true if no local member but the sender reads a message with @own_copy. */
+/*
+ * This node has no credit at itself for a message of @cost. Return true if the
+ * local members would unblock it just by reading what was delivered to them.
+ */
+static bool gpe_credit_blocked_by_unread(const struct gpe_group *grp, u32 cost)
+{
+	const struct gpe_credit *holder = grp->credit.holder;
+	const struct gpe_credit *own = grp->credit.own;
+	u64 window = (u64)gpe_grant_window(own) + own->grant;
+
+	if (gpe_credit_own_in_flight(own) + cost <= window)
+		return true;
+
+	/* The grant is needed. Reading frees it only if its message is here. */
+	if (holder && !holder->grant_used)
+		return false;
+	return grp->credit.promised <= gpe_grant_budget(grp);
+}
+
+/*
+ * Return true if the sender is the only local member, and the glue limits its
+ * loopback copy (@own_copy). The message then needs no credit at this node.
+ */
 static bool gpe_credit_own_copy_only(const struct gpe_group *grp, bool own_copy)
 {
 	return own_copy && list_is_singular(&grp->locals);
 }
 
 /*
- * Return true if a send may proceed although this node's own entry @cr lacks
+ * Return true if a send may proceed although this node's entry @own lacks
  * credit, because only the sender's loopback copies are unread, which the glue
  * limits separately (gpe_ev_submit.own_copy). @ev->local_space is the free
- * queue space of the other local members. A small message must leave half of
- * their limit for a large message. A large message uses that half, so no other
- * node may hold an unused grant.
+ * queue space of the other local members.
  */
 static bool gpe_credit_own_copy_fits(const struct gpe_group *grp,
-				     const struct gpe_credit *cr,
+				     const struct gpe_credit *own,
 				     const struct gpe_ev_submit *ev)
 {
 	u64 need = gpe_cost(ev->len);
 
-	if (!ev->own_copy || grp->credit.promised + need >
-				     ev->local_space + gpe_grant_budget(grp))
+	if (!ev->own_copy)
 		return false;
-	if (need <= gpe_grant_window(cr))
+
+	/* Credit beyond the budget, such as a grant, competes for the space. */
+	if (grp->credit.promised + need >
+	    ev->local_space + gpe_grant_budget(grp))
+		return false;
+
+	/* A small message must leave half of the limit for a large message. */
+	if (need <= gpe_grant_window(own))
 		need += grp->credit.limit / 2;
-	if (cr->tx_bytes > cr->rx_bytes)
-		need += cr->tx_bytes - cr->rx_bytes;
-	return need <= ev->local_space;
+
+	return need + gpe_credit_own_in_flight(own) <= ev->local_space;
 }
 
-/* Return true if this node, whose entry is @cr, has room for its own message @ev. */
-static bool gpe_credit_own_fits(const struct gpe_credit *cr,
+/* Return true if this node, with the entry @own, has room for its own @ev. */
+static bool gpe_credit_own_fits(const struct gpe_credit *own,
 				const struct gpe_ev_submit *ev)
 {
-	return gpe_credit_own_copy_only(cr->grp, ev->own_copy) ||
-	       gpe_credit_available(cr) >= gpe_cost(ev->len) ||
-	       gpe_credit_own_copy_fits(cr->grp, cr, ev);
+	return gpe_credit_own_copy_only(own->grp, ev->own_copy) ||
+	       gpe_credit_available(own) >= gpe_cost(ev->len) ||
+	       gpe_credit_own_copy_fits(own->grp, own, ev);
 }
 
 /**
@@ -466,120 +564,172 @@ struct gpe_shortage {
 	bool requested;
 };
 
-/* Fill in @lack for message @ev to the nodes @mask. Return 0 or -ENOMEM. */
+/*
+ * Examine the credit for message @ev at each node of @mask, and fill in
+ * @shortage. Return 0 or -ENOMEM.
+ */
 static int gpe_credit_survey(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     struct gpe_set mask,
 			     const struct gpe_ev_submit *ev,
-			     struct gpe_shortage *lack)
+			     struct gpe_shortage *shortage)
 {
+	bool joint = gpe_set_count(mask) > 1;
 	u32 cost = gpe_cost(ev->len), rank;
 	struct gpe_credit *cr = NULL;
-	bool joint = gpe_set_count(mask) > 1;
 
 	gpe_credit_settle(grp);
+
 	gpe_set_for_each(rank, mask) {
 		u64 available;
 
 		cr = gpe_credit_after(ctx, grp, cr, rank);
 		if (!cr)
 			return -ENOMEM;
-		lack->requested |= !!cr->tx_needed;
+
+		/*
+		 * This attempt renews a grant unless its message is smaller
+		 * than the requested one. Nor may a multicast renew the grant
+		 * of a unicast, which gpe_credit_wait_at() would not give back.
+		 */
 		if (cost >= cr->tx_needed && (cr->tx_joint || !joint))
 			cr->renewed_ns = ctx->now;
-		lack->large |= gpe_credit_is_large(cr, cost);
+
+		if (cr->tx_needed)
+			shortage->requested = true;
+		if (gpe_credit_is_large(cr, cost))
+			shortage->large = true;
+
 		if (gpe_credit_is_self(cr)) {
 			if (!gpe_credit_own_fits(cr, ev))
-				gpe_set_add(&lack->nodes, rank);
+				gpe_set_add(&shortage->nodes, rank);
 			continue;
 		}
+
 		available = gpe_credit_available(cr);
 		if (available < cost)
-			gpe_set_add(&lack->nodes, rank);
-		if (available <= lack->least) {
-			lack->least = available;
-			lack->scarcest = cr;
+			gpe_set_add(&shortage->nodes, rank);
+		if (available <= shortage->least) {
+			shortage->least = available;
+			shortage->scarcest = cr;
 		}
 	}
 	return 0;
 }
 
 /*
- * Request credit of @cost from the nodes in @lack, and remove this node if that
- * has helped. Nodes refill a window unasked, so one request suffices to recover
- * a lost update or to report a slow consumer. Senders are woken for that node only,
- * since each wake-up costs a survey of all nodes.
+ * Request credit for a message of @cost from the nodes in @shortage. If this
+ * node meets its own request at once, remove it from @shortage.
  */
 static void gpe_credit_ask(struct gpe_ctx *ctx, struct gpe_group *grp,
-			   struct gpe_shortage *lack, u32 cost, bool joint)
+			   struct gpe_shortage *shortage, u32 cost, bool joint)
 {
 	u32 rank;
 
-	if (lack->least < cost)
-		lack->scarcest->awaited = true;
-	gpe_set_for_each(rank, lack->nodes) {
+	/* Wait for one peer only: each wake-up costs a survey of all nodes. */
+	if (shortage->least < cost)
+		shortage->scarcest->awaited = true;
+
+	gpe_set_for_each(rank, shortage->nodes) {
 		bool self = rank == ctx->ep.self;
 		struct gpe_credit *cr;
 
-		if (!lack->large && !self && rank != lack->scarcest->rank)
+		/*
+		 * Peers refill a window without a request. So a small message
+		 * asks one peer only, which suffices to recover a lost update
+		 * or to have a slow consumer reported.
+		 */
+		if (!shortage->large && !self &&
+		    rank != shortage->scarcest->rank)
 			continue;
+
 		cr = gpe_credit_get(ctx, grp, rank);
 		gpe_credit_request(ctx, cr, cost, joint);
 		if (self && gpe_credit_available(cr) >= cost) {
-			gpe_set_del(&lack->nodes, rank);
-		} else if (self || cr->tx_refused) {
-			/* Only a peer's update withdraws, or senders wake each other. */
-			if (self)
-				gpe_credit_wait_at(ctx, cr);
-			cr->awaited = true;
-			if (lack->large)
-				break;
+			gpe_set_del(&shortage->nodes, rank);
+			continue;
 		}
+		if (!self && !cr->tx_refused)
+			continue;
+
+		/*
+		 * This rank makes the sender wait, so request no grant above
+		 * it. For a peer, gpe_credit_rx_update() gives those back;
+		 * doing so here would make the senders wake each other.
+		 */
+		if (self)
+			gpe_credit_wait_at(ctx, cr);
+		cr->awaited = true;
+		if (shortage->large)
+			break;
 	}
 }
 
+/* The slow path of gpe_credit_check(), which visits the entry of each node. */
 static int gpe_credit_check_all(struct gpe_ctx *ctx, struct gpe_group *grp,
 				struct gpe_set mask,
 				const struct gpe_ev_submit *ev)
 {
-	struct gpe_shortage lack = { .least = U64_MAX };
+	struct gpe_shortage shortage = { .least = U64_MAX };
 	u32 cost = gpe_cost(ev->len);
 
-	if (gpe_credit_survey(ctx, grp, mask, ev, &lack))
+	if (gpe_credit_survey(ctx, grp, mask, ev, &shortage))
 		return -ENOMEM;
-	if (!gpe_set_empty(lack.nodes))
-		gpe_credit_ask(ctx, grp, &lack, cost, gpe_set_count(mask) > 1);
-	else if (!lack.requested && gpe_set_equal(mask, grp->member_nodes))
-		grp->credit.room = lack.least;
-	if (gpe_set_empty(lack.nodes))
+
+	if (gpe_set_empty(shortage.nodes)) {
+		/* Enable the fast path, which cannot end open requests. */
+		if (!shortage.requested &&
+		    gpe_set_equal(mask, grp->member_nodes))
+			grp->credit.room = shortage.least;
 		return GPE_BLOCK_NONE;
-	return lack.least >= cost && gpe_credit_blocked_by_unread(
-					     grp, grp->credit.own, cost) ?
-		       GPE_BLOCK_SELF :
-		       GPE_BLOCK_CREDIT;
+	}
+
+	gpe_credit_ask(ctx, grp, &shortage, cost, gpe_set_count(mask) > 1);
+	if (gpe_set_empty(shortage.nodes))
+		return GPE_BLOCK_NONE;
+
+	/* If all peers have given enough credit, this node is the obstacle. */
+	if (shortage.least >= cost && gpe_credit_blocked_by_unread(grp, cost))
+		return GPE_BLOCK_SELF;
+	return GPE_BLOCK_CREDIT;
+}
+
+/*
+ * The fast path: return true if a message of @cost to @mask is a multicast for
+ * which all peers are known to have given credit. Most messages are, and visit
+ * no entry of a peer. Comparing addresses is cheaper than comparing the sets.
+ */
+static bool gpe_credit_fits_room(const struct gpe_group *grp,
+				 const struct gpe_set *mask, u32 cost)
+{
+	return cost <= grp->credit.room && mask == &grp->member_nodes;
 }
 
 int gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 		     const struct gpe_set *mask, const struct gpe_ev_submit *ev)
 {
-	/* Most multicasts visit no entry of another node. */
-	if (gpe_cost(ev->len) <= grp->credit.room &&
-	    mask == &grp->member_nodes &&
-	    (!gpe_set_has(*mask, ctx->ep.self) ||
-	     gpe_credit_own_fits(grp->credit.own, ev)))
-		return GPE_BLOCK_NONE;
+	if (gpe_credit_fits_room(grp, mask, gpe_cost(ev->len))) {
+		bool to_self = gpe_set_has(*mask, ctx->ep.self);
+
+		if (!to_self || gpe_credit_own_fits(grp->credit.own, ev))
+			return GPE_BLOCK_NONE;
+	}
+
 	return gpe_credit_check_all(ctx, grp, *mask, ev);
 }
 
+/* Consume the credit for @msg at the node of @cr. */
 static void gpe_credit_use(struct gpe_credit *cr, const struct gpe_msg *msg)
 {
 	u32 cost = gpe_cost(msg->len);
 
 	cr->tx_bytes += cost;
-	/* This node promises itself no credit before it uses it. */
+
+	/* This node advertises credit to itself only as it uses it. */
 	if (gpe_credit_is_self(cr) &&
 	    !gpe_credit_own_copy_only(cr->grp, msg->rec.own_copy))
 		gpe_grant_advertise(cr, cr->tx_bytes);
-	/* Keep a request that was made for a larger message. */
+
+	/* End the request, unless it was made for a larger message. */
 	if (cr->tx_needed && cost >= cr->tx_needed) {
 		gpe_credit_request_end(cr);
 		cr->tx_granted = false;
@@ -594,13 +744,15 @@ void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 	u32 cost = gpe_cost(msg->len), rank;
 	struct gpe_credit *cr = NULL;
 
-	if (cost <= gc->room && mask == &grp->member_nodes) {
+	/* On the fast path, gpe_credit_settle() charges the peers later. */
+	if (gpe_credit_fits_room(grp, mask, cost)) {
 		gc->room -= cost;
 		gc->unsettled += cost;
 		if (gpe_set_has(*mask, ctx->ep.self))
 			gpe_credit_use(gc->own, msg);
 		return;
 	}
+
 	gpe_credit_settle(grp);
 	gpe_set_for_each(rank, *mask) {
 		cr = gpe_credit_after(ctx, grp, cr, rank);
@@ -610,68 +762,103 @@ void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 /* ---- receiving CREDIT packets ---- */
 
-/* Handle a credit request. A new serial number gives back the peer's unused credit. */
+/*
+ * Handle a request of a sender. @in->limit is the cost of all that it has sent,
+ * and @in->need that of its blocked message.
+ */
 static void gpe_credit_rx_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 				  const struct gpe_credit_info *in)
 {
 	/* Serial numbers only grow: ignore a stale request. */
 	if ((s32)(in->serial - cr->rx_serial) < 0)
 		return;
+
+	/* With a new serial number, the sender gives back its unused credit. */
 	if (in->serial != cr->rx_serial) {
 		cr->rx_serial = in->serial;
 		gpe_grant_return(ctx, cr, in->limit);
 	}
+
 	gpe_grant_request(ctx, cr, in->limit, in->need);
 	gpe_credit_report_slow(ctx, cr);
 	gpe_credit_queue_update(ctx, cr);
 }
 
+/* Handle an update of a receiver. @in->need is this node's window there. */
 static void gpe_credit_rx_update(struct gpe_ctx *ctx, struct gpe_credit *cr,
 				 const struct gpe_credit_info *in)
 {
+	bool first_update = !cr->tx_window && in->need;
+	bool grant_unwanted;
+
 	cr->slow_ns = in->flags & GPE_CREDIT_SLOW ? ctx->now : 0;
+
+	/* An update with an older serial is about credit that we gave back. */
 	if (in->serial != cr->tx_serial)
 		return;
-	/* The peer has dropped our first update if it applied the join after us. */
-	if (!cr->tx_window && in->need && gpe_credit_unasked(cr->grp))
+
+	/*
+	 * Repeat our own first update. The peer has dropped it if it applied
+	 * the join later than we did.
+	 */
+	if (first_update && gpe_credit_unsolicited(cr->grp))
 		gpe_credit_queue_update(ctx, cr);
 	cr->tx_window = in->need;
+
+	/* Give back recalled credit, and a grant that no sender needs. */
 	if (gpe_credit_expired(ctx, cr, cr->tx_granted))
 		gpe_credit_request_end(cr);
 	cr->tx_granted = in->kind == GPE_CREDIT_HELD;
-	if (in->kind == GPE_CREDIT_RECALL ||
-	    (cr->tx_granted && !cr->tx_needed)) {
+	grant_unwanted = cr->tx_granted && !cr->tx_needed;
+	if (in->kind == GPE_CREDIT_RECALL || grant_unwanted) {
 		gpe_credit_return(ctx, cr);
 		return;
 	}
+
 	if (in->limit > cr->tx_limit) {
 		cr->tx_limit = in->limit;
 		gpe_credit_wake_for(ctx, cr);
 	}
-	/* A request that is met is not repeated, and remembered only for its grant. */
+
+	/*
+	 * Stop repeating a request that is met. If it has brought a grant,
+	 * remember it, or the next update would find that grant unwanted.
+	 */
 	if (gpe_credit_available(cr) >= cr->tx_needed)
 		list_del_init(&cr->request_link);
 	if (list_empty(&cr->request_link) && !cr->tx_granted)
 		gpe_credit_request_end(cr);
+
 	cr->tx_refused = (in->flags & GPE_CREDIT_WAIT) &&
 			 gpe_credit_available(cr) < cr->tx_needed;
 	if (cr->tx_refused)
 		gpe_credit_wait_at(ctx, cr);
 }
 
-/* Return the entry for @in from node @rank, or NULL if @in is to be ignored. */
+/*
+ * Return the entry for @in from node @rank, or NULL if @in is to be ignored.
+ * That is harmless, because a blocked sender repeats its request.
+ */
 static struct gpe_credit *gpe_credit_rx_entry(struct gpe_ctx *ctx, u32 rank,
 					      const struct gpe_credit_info *in)
 {
 	struct gpe_group *grp = gpe_group_by_id(ctx, in->grp_id);
 
-	/* An unopened group has the ranks of the last epoch. Peers repeat requests. */
-	if (!grp || (ctx->opening.active && grp->grp_id > ctx->opening.grp_id))
+	if (!grp)
 		return NULL;
+
+	/* A group that is not opened yet has the ranks of the last epoch. */
+	if (ctx->opening.active && grp->grp_id > ctx->opening.grp_id)
+		return NULL;
+
 	if (!gpe_set_has(grp->mask, ctx->ep.self) ||
-	    !gpe_set_has(grp->mask, rank) ||
-	    gpe_credit_since(grp, rank) != in->since_index)
+	    !gpe_set_has(grp->mask, rank))
 		return NULL;
+
+	/* The counts restart when either node leaves the group and returns. */
+	if (gpe_credit_since(grp, rank) != in->since_index)
+		return NULL;
+
 	return gpe_credit_get(ctx, grp, rank);
 }
 
@@ -685,12 +872,14 @@ void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	}
 	if (pkt->rank >= ctx->ep.n || pkt->rank == ctx->ep.self)
 		return;
+
 	for (i = 0; i < pkt->credit.n; i++) {
 		const struct gpe_credit_info *in = &pkt->credit.c[i];
 		struct gpe_credit *cr = gpe_credit_rx_entry(ctx, pkt->rank, in);
 
 		if (!cr)
 			continue;
+
 		cr->idle = in->idle;
 		if (in->kind == GPE_CREDIT_REQUEST)
 			gpe_credit_rx_request(ctx, cr, in);
@@ -705,9 +894,10 @@ void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 static void gpe_credit_put(const struct gpe_ctx *ctx,
 			   const struct gpe_credit *cr, struct gpe_w_credit *w)
 {
+	u64 since_index = cr->since.epoch == ctx->ep.epoch ? cr->since.seq : 0;
+
 	w->grp_id = cpu_to_be64(cr->grp->grp_id);
-	w->since_index = cpu_to_be64(
-		cr->since.epoch == ctx->ep.epoch ? cr->since.seq : 0);
+	w->since_index = cpu_to_be64(since_index);
 	w->flags = 0;
 	w->idle = cpu_to_be16(cr->grp->credit.idle);
 }
@@ -724,6 +914,7 @@ static void gpe_credit_put_request(const struct gpe_ctx *ctx,
 	w->kind = GPE_CREDIT_REQUEST;
 }
 
+/* Advertise all credit that the node of @cr can have now, and write it to @w. */
 static void gpe_credit_put_update(const struct gpe_ctx *ctx,
 				  struct gpe_credit *cr, struct gpe_w_credit *w)
 {
@@ -732,12 +923,18 @@ static void gpe_credit_put_update(const struct gpe_ctx *ctx,
 	w->limit = cpu_to_be64(cr->rx_advertised);
 	w->serial = cpu_to_be32(cr->rx_serial);
 	w->need = cpu_to_be32(min(gpe_grant_window(cr), gpe_cost(GPE_MSG_MAX)));
+
+	/* A recall ends when the node's credit is within its window again. */
 	if (!cr->grant && gpe_credit_promised(cr) <= gpe_grant_window(cr))
 		list_del_init(&cr->grant_link);
+
 	if (list_empty(&cr->grant_link))
 		w->kind = GPE_CREDIT_UPDATE;
+	else if (cr->grant)
+		w->kind = GPE_CREDIT_HELD;
 	else
-		w->kind = cr->grant ? GPE_CREDIT_HELD : GPE_CREDIT_RECALL;
+		w->kind = GPE_CREDIT_RECALL;
+
 	if (cr->rx_needed && cr->rx_advertised < gpe_credit_wanted(cr))
 		w->flags |= GPE_CREDIT_WAIT;
 	if (gpe_credit_local_slow(ctx, cr->grp))
@@ -763,24 +960,29 @@ static bool gpe_credit_reachable(const struct gpe_ctx *ctx,
  */
 static bool gpe_credit_update_output(struct gpe_ctx *ctx)
 {
-	while (!list_empty(&ctx->credit.updates)) {
-		struct gpe_credit *cr = list_first_entry(
-			&ctx->credit.updates, struct gpe_credit, update_link);
-		u32 rank = cr->rank, n = 0;
-		struct gpe_w_credits *w;
+	struct list_head *updates = &ctx->credit.updates;
 
-		/* No path to the peer yet; it will request credit when needed. */
+	while (!list_empty(updates)) {
+		struct gpe_w_credits *w;
+		struct gpe_credit *cr;
+		u32 rank, n = 0;
+
+		cr = list_first_entry(updates, struct gpe_credit, update_link);
+		rank = cr->rank;
+
+		/* An unreachable peer will request credit when it needs any. */
 		if (!gpe_credit_reachable(ctx, cr)) {
 			list_del_init(&cr->update_link);
 			continue;
 		}
-		w = (void *)gpe_rank_begin(ctx, cr->rank, GPE_PK_CREDIT);
+
+		w = (void *)gpe_rank_begin(ctx, rank, GPE_PK_CREDIT);
 		if (!w)
 			return false;
-		while (n < GPE_CREDITS_MAX &&
-		       !list_empty(&ctx->credit.updates)) {
-			cr = list_first_entry(&ctx->credit.updates,
-					      struct gpe_credit, update_link);
+
+		while (n < GPE_CREDITS_MAX && !list_empty(updates)) {
+			cr = list_first_entry(updates, struct gpe_credit,
+					      update_link);
 			if (cr->rank != rank)
 				break;
 			gpe_credit_put_update(ctx, cr, &w->entry[n++]);
@@ -791,64 +993,97 @@ static bool gpe_credit_update_output(struct gpe_ctx *ctx)
 	return true;
 }
 
-/* Return the retransmission interval of a request, in ns: at least the response time. */
-static u64 gpe_credit_rtx_interval(const struct gpe_ctx *ctx,
-				   const struct gpe_credit *cr)
+/*
+ * Return the time at which the request of @cr is to be sent next. The interval
+ * is at least the peer's response time.
+ */
+static u64 gpe_credit_request_due(const struct gpe_ctx *ctx,
+				  const struct gpe_credit *cr)
 {
-	return max3(cr->request_interval, gpe_credit_gap(ctx, cr->rank),
-		    ctx->ep.nodes[cr->rank].wait_ns);
+	u64 interval = max3(cr->request_interval, gpe_credit_gap(ctx, cr->rank),
+			    ctx->ep.nodes[cr->rank].wait_ns);
+
+	return cr->request_ns + interval;
 }
 
+/* Return true if no sender has tried again since a wake-up long ago. */
+static bool gpe_credit_abandoned(const struct gpe_ctx *ctx,
+				 const struct gpe_credit *cr)
+{
+	return cr->tx_needed && list_empty(&cr->grp->blocked_link) &&
+	       ctx->now > cr->grp->woken_ns + GPE_CREDIT_IDLE_NS;
+}
+
+/*
+ * A request of this node to itself needs no packet, only its timeouts. Return
+ * the time at which to check them again, or U64_MAX if the request has ended.
+ */
+static u64 gpe_credit_poll_own(struct gpe_ctx *ctx, struct gpe_credit *own)
+{
+	if (gpe_credit_expired(ctx, own, gpe_grant_unused(own)))
+		gpe_credit_withdraw(ctx, own);
+	gpe_credit_report_slow(ctx, own);
+
+	if (!own->tx_needed) {
+		list_del_init(&own->request_link);
+		return U64_MAX;
+	}
+	return ctx->now + GPE_CREDIT_REQUEST_MAX_NS;
+}
+
+/* Send the request of @cr, and back off. Return false if the output is full. */
+static bool gpe_credit_request_send(struct gpe_ctx *ctx, struct gpe_credit *cr)
+{
+	struct gpe_w_credits *w;
+
+	w = (void *)gpe_rank_begin(ctx, cr->rank, GPE_PK_CREDIT);
+	if (!w)
+		return false;
+	gpe_credit_put_request(ctx, cr, w->entry);
+	gpe_credits_end(ctx, w, 1);
+
+	/* On a retransmission, have the failure detector watch the peer. */
+	if (cr->request_ns)
+		gpe_set_add(&ctx->awaited, cr->rank);
+
+	cr->request_ns = ctx->now;
+	cr->request_interval =
+		min_t(u64, cr->request_interval * 2, GPE_CREDIT_REQUEST_MAX_NS);
+	return true;
+}
+
+/* Send the requests that are due, and set the timer for the others. */
 static void gpe_credit_request_output(struct gpe_ctx *ctx)
 {
 	struct gpe_credit *cr, *next;
-	u64 at = U64_MAX;
-	struct gpe_w_credits *w;
+	u64 next_due = U64_MAX;
 
 	list_for_each_entry_safe(cr, next, &ctx->credit.requests,
 				 request_link) {
-		/* No sender has tried again since the last wake-up. */
-		if (cr->tx_needed && list_empty(&cr->grp->blocked_link) &&
-		    ctx->now > cr->grp->woken_ns + GPE_CREDIT_IDLE_NS)
+		u64 due;
+
+		if (gpe_credit_abandoned(ctx, cr))
 			gpe_credit_withdraw(ctx, cr);
-		/* Credit from this node needs no packet, only timers. */
+
 		if (gpe_credit_is_self(cr)) {
-			if (gpe_credit_expired(ctx, cr,
-					       cr->grant && !cr->grant_used))
-				gpe_credit_withdraw(ctx, cr);
-			gpe_credit_report_slow(ctx, cr);
-			if (!cr->tx_needed)
-				list_del_init(&cr->request_link);
-			else
-				at = min_t(u64, at,
-					   ctx->now +
-						   GPE_CREDIT_REQUEST_MAX_NS);
-			continue;
+			due = gpe_credit_poll_own(ctx, cr);
+		} else {
+			due = gpe_credit_request_due(ctx, cr);
+			if (due <= ctx->now && gpe_credit_reachable(ctx, cr)) {
+				if (!gpe_credit_request_send(ctx, cr))
+					return;
+				due = gpe_credit_request_due(ctx, cr);
+			}
 		}
-		if (cr->request_ns + gpe_credit_rtx_interval(ctx, cr) <=
-			    ctx->now &&
-		    gpe_credit_reachable(ctx, cr)) {
-			w = (void *)gpe_rank_begin(ctx, cr->rank,
-						   GPE_PK_CREDIT);
-			if (!w)
-				return;
-			gpe_credit_put_request(ctx, cr, w->entry);
-			gpe_credits_end(ctx, w, 1);
-			if (cr->request_ns)
-				gpe_set_add(&ctx->awaited, cr->rank);
-			cr->request_ns = ctx->now;
-			cr->request_interval = min_t(u64,
-						     cr->request_interval * 2,
-						     GPE_CREDIT_REQUEST_MAX_NS);
-		}
-		at = min_t(u64, at,
-			   cr->request_ns + gpe_credit_rtx_interval(ctx, cr));
+		next_due = min(next_due, due);
 	}
-	ctx->credit.request_ns = at;
-	if (at != U64_MAX)
-		gpe_timer_set(ctx, &ctx->credit.timer,
-			      max_t(u64, at,
-				    ctx->now + GPE_CREDIT_REQUEST_NS / 2));
+
+	ctx->credit.request_ns = next_due;
+	if (next_due == U64_MAX)
+		return;
+
+	next_due = max_t(u64, next_due, ctx->now + GPE_CREDIT_TIMER_MIN_NS);
+	gpe_timer_set(ctx, &ctx->credit.timer, next_due);
 }
 
 void gpe_credit_timer(struct gpe_ctx *ctx)
@@ -865,17 +1100,23 @@ void gpe_credit_timer(struct gpe_ctx *ctx)
 
 void gpe_credit_output(struct gpe_ctx *ctx)
 {
+	bool output_full;
+
 	if (!gpe_data_enabled(ctx))
 		return;
-	if (gpe_credit_update_output(ctx) &&
-	    !list_empty(&ctx->credit.requests)) {
-		/* Avoid a scan in every step: thousands of groups may be blocked. */
+
+	output_full = !gpe_credit_update_output(ctx);
+
+	/* Scan only if a request is due: thousands of groups may be blocked. */
+	if (!output_full && !list_empty(&ctx->credit.requests)) {
 		if (ctx->now >= ctx->credit.request_ns)
 			gpe_credit_request_output(ctx);
 		else
 			gpe_timer_reduce(ctx, &ctx->credit.timer,
 					 ctx->credit.request_ns);
 	}
+
+	/* gpe_credit_timer() repeats unused grants and open recalls. */
 	if (!list_empty(&ctx->credit.grants))
 		gpe_timer_reduce(ctx, &ctx->credit.timer,
 				 ctx->now + GPE_CREDIT_REQUEST_MAX_NS);

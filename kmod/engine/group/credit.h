@@ -66,13 +66,13 @@ struct gpe_group_credit {
 struct gpe_credit {
 	struct list_head list; /* on gpe_group_credit.entries */
 	struct rb_node by_id;
-	struct list_head update_link; /* on ctx->credit.updates: update pending */
-	struct list_head request_link; /* on ctx->credit.requests: request outstanding */
-	/* On ctx->credit.grants while the peer has an unused grant, or must return credit. */
+	struct list_head update_link; /* on ctx->credit.updates, if one is due */
+	struct list_head request_link; /* on ctx->credit.requests, until met */
+	/* On ctx->credit.grants during an unused grant, or a recall. */
 	struct list_head grant_link;
 	struct list_head loan_link; /* on gpe_group_credit.borrowers */
-	struct list_head
-		wait_link; /* on gpe_group_credit.waiters, if rx_needed */
+	struct list_head wait_link; /* on gpe_group_credit.waiters */
+
 	struct gpe_group *grp;
 	u32 id; /* node id of the peer */
 	u32 rank; /* rank of the peer in the current epoch */
@@ -80,6 +80,8 @@ struct gpe_credit {
 	u64 inc; /* incarnation of the peer */
 	/* Epoch and log index from which messages count; index 0: the whole epoch. */
 	struct gpe_vid since;
+
+	/* This node as a sender. */
 	u64 tx_bytes; /* cumulative bytes sent; see gpe_credit_settle() */
 	u64 tx_limit; /* limit on tx_bytes, advertised by the peer */
 	u32 tx_window; /* our credit window in the peer's last update */
@@ -92,6 +94,8 @@ struct gpe_credit {
 	u64 request_ns; /* time of the last credit request */
 	u64 renewed_ns; /* when a sender last needed the grant, or there was none */
 	u64 request_interval; /* current retransmission backoff, ns */
+
+	/* This node as a receiver. */
 	u64 rx_bytes; /* cumulative bytes delivered from the peer */
 	u64 unread; /* cost of the peer's messages not yet read here */
 	u64 rx_advertised; /* limit that the peer may rely on; at least rx_bytes */
@@ -104,11 +108,15 @@ struct gpe_credit {
 	u64 busy_ns; /* time when that rate last earned a loan */
 	u32 grant; /* credit beyond the window, for one large message */
 	bool grant_used; /* the granted message was delivered, or will not be sent */
+
+	/* What the peer reports about its members. */
 	s16 idle; /* gpe_ev_idle.balance of the peer */
 	u64 slow_ns; /* time of the peer's slow-consumer report; 0 once withdrawn */
 };
 
 void gpe_credit_init(struct gpe_group *grp);
+void gpe_credit_free(struct gpe_group *grp);
+
 /*
  * Find or create the entry for node @rank. Both nodes must be in the latest view,
  * and @grp must be in the current epoch. Return NULL if out of memory.
@@ -139,14 +147,18 @@ void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp,
 		     bool new_epoch);
 /* Release the credit of the nodes that left with @st: their messages are delivered. */
 void gpe_credit_installed(struct gpe_ctx *ctx, struct gpe_stage *st);
-void gpe_credit_free(struct gpe_group *grp);
+
 void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 void gpe_credit_timer(struct gpe_ctx *ctx);
+/* Send the updates and requests that are due, until the output is full. */
 void gpe_credit_output(struct gpe_ctx *ctx);
+
 /* Return true if the node of @cr is known to have a slow consumer. */
 bool gpe_credit_is_slow(const struct gpe_ctx *ctx, const struct gpe_credit *cr);
 /* Return true if the node of @cr (possibly this node) is waiting for our credit. */
 bool gpe_credit_peer_blocked(const struct gpe_credit *cr);
+
+/* Return true if gpe_credit_output() may have work. */
 static inline bool gpe_credit_pending(const struct gpe_ctx *ctx)
 {
 	return !list_empty(&ctx->credit.updates) ||

@@ -20,19 +20,39 @@
 /* Value of gpe_msg.credit if the sender has no credit entry. */
 #define GPE_CREDIT_NO_ENTRY 0
 
+/* An update is sent when this fraction of the sender's window has been freed. */
+#define GPE_UPDATE_DIVISOR_SHARE 4
+#define GPE_UPDATE_DIVISOR_LOAN 2
+
 void gpe_grant_set_window(struct gpe_group *grp)
 {
 	struct gpe_group_credit *gc = &grp->credit;
-	const struct gpe_local *first = rb_entry_safe(
-		rb_first(&gc->limits), struct gpe_local, by_limit);
-	u32 n = max(gpe_set_count(grp->mask), 1U), pool;
+	u32 n_nodes = max(gpe_set_count(grp->mask), 1U);
+	const struct gpe_local *smallest;
+	u32 loan = 0;
 
-	gc->limit = first ? gpe_local_limit(first) : U32_MAX;
-	gc->share = first ? gc->limit / 2 / n : GPE_LIMIT_SLACK;
-	/* A node without an entry uses no share. */
-	pool = first ? gpe_grant_budget(grp) - gc->n * gc->share : 0;
-	gc->loan_window =
-		min(gc->share + pool / max(gc->n_borrowers, 1U), gc->limit / 2);
+	smallest = rb_entry_safe(rb_first(&gc->limits), struct gpe_local,
+				 by_limit);
+	if (smallest) {
+		u32 spare;
+
+		/* All nodes share half of the smallest limit ("Credit"). */
+		gc->limit = gpe_local_limit(smallest);
+		gc->share = gc->limit / 2 / n_nodes;
+
+		/*
+		 * The busy senders divide the rest of the budget ("Loans"). A
+		 * node without an entry uses no share.
+		 */
+		spare = gpe_grant_budget(grp) - gc->n * gc->share;
+		loan = spare / max(gc->n_borrowers, 1U);
+	} else {
+		/* Without a local member, nothing is queued here. */
+		gc->limit = U32_MAX;
+		gc->share = GPE_LIMIT_SLACK;
+	}
+
+	gc->loan_window = min(gc->share + loan, gc->limit / 2);
 	gc->recall_due = true;
 }
 
@@ -42,21 +62,30 @@ void gpe_grant_set_window(struct gpe_group *grp)
 static u64 gpe_grant_unattributed(const struct gpe_group *grp)
 {
 	const struct gpe_unread *u = grp->unread;
-	u32 n;
+	u32 n_nodes;
 
 	if (!u || u->bytes <= u->attributed)
 		return 0;
-	n = gpe_set_count(grp->mask);
-	return div_u64(u->bytes - u->attributed, n ? n : 1) + 1;
+
+	n_nodes = max(gpe_set_count(grp->mask), 1U);
+	return div_u64(u->bytes - u->attributed, n_nodes) + 1;
 }
 
-/* Return what is left of the budget and the grant; negative if they are exceeded. */
+/* Return the cost of all messages that local members of @grp have not read. */
+static u64 gpe_grant_unread(const struct gpe_group *grp)
+{
+	return grp->unread ? grp->unread->bytes : 0;
+}
+
+/* Return what is left of the budget and the grant; negative if exceeded. */
 static s64 gpe_grant_free(const struct gpe_group *grp)
 {
 	const struct gpe_credit *holder = grp->credit.holder;
+	u64 allowed = gpe_grant_budget(grp);
 
-	return gpe_grant_budget(grp) + (holder ? holder->grant : 0) -
-	       grp->credit.promised - (grp->unread ? grp->unread->bytes : 0);
+	if (holder)
+		allowed += holder->grant;
+	return allowed - grp->credit.promised - gpe_grant_unread(grp);
 }
 
 u64 gpe_credit_rx_limit(const struct gpe_credit *cr)
@@ -64,6 +93,7 @@ u64 gpe_credit_rx_limit(const struct gpe_credit *cr)
 	s64 more = (s64)gpe_grant_window(cr) + cr->grant - cr->unread -
 		   gpe_grant_unattributed(cr->grp) - gpe_credit_promised(cr);
 
+	/* The budget caps the increase, and an advertised limit never falls. */
 	more = min(more, gpe_grant_free(cr->grp));
 	return cr->rx_advertised + max_t(s64, more, 0);
 }
@@ -99,36 +129,53 @@ void gpe_credit_wake_for(struct gpe_ctx *ctx, struct gpe_credit *cr)
 
 /* ---- requests, grants and recalls ---- */
 
-/* Ask the nodes that have more credit than their window to give it back. */
+/*
+ * Ask the peers that have more credit than their window to give it back.
+ * Otherwise idle senders could keep the budget from the others ("Recall").
+ */
 static void gpe_grant_recall(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_credit *cr;
 
 	grp->credit.recall_due = false;
+
 	list_for_each_entry(cr, &grp->credit.entries, list) {
-		if (cr->grant || gpe_credit_is_self(cr) ||
-		    gpe_credit_promised(cr) <= gpe_grant_window(cr))
+		if (cr->grant || gpe_credit_is_self(cr))
 			continue;
+		if (gpe_credit_promised(cr) <= gpe_grant_window(cr))
+			continue;
+
 		list_move_tail(&cr->grant_link, &ctx->credit.grants);
 		gpe_credit_queue_update(ctx, cr);
 	}
 }
 
-/* Give the grant to @cr if it needs it and the grant is free, or enlarge its own. */
+/* Return true if the group's only grant can go to the node of @cr now. */
+static bool gpe_grant_available(const struct gpe_credit *cr)
+{
+	const struct gpe_group *grp = cr->grp;
+
+	/* The holder may enlarge its grant until it has used it. */
+	if (grp->credit.holder)
+		return grp->credit.holder == cr && !cr->grant_used;
+
+	/* The queues must have room for a large message. */
+	return gpe_grant_free(grp) >= 0 &&
+	       gpe_grant_unread(grp) <= grp->credit.limit / 2;
+}
+
+/* Give the grant to the node of @cr, if its blocked message needs it. */
 static void gpe_grant_assign(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
-	struct gpe_group *grp = cr->grp;
-
 	if (cr->rx_needed <= max(gpe_grant_window(cr), cr->grant))
 		return;
-	if (grp->credit.holder ?
-		    grp->credit.holder != cr || cr->grant_used :
-		    gpe_grant_free(grp) < 0 ||
-			    (grp->unread &&
-			     grp->unread->bytes > grp->credit.limit / 2))
+	if (!gpe_grant_available(cr))
 		return;
-	grp->credit.holder = cr;
+
+	cr->grp->credit.holder = cr;
 	cr->grant = cr->rx_needed;
+
+	/* Remind a peer of its grant until it uses it or gives it back. */
 	if (!gpe_credit_is_self(cr))
 		list_move_tail(&cr->grant_link, &ctx->credit.grants);
 }
@@ -140,10 +187,15 @@ void gpe_grant_next(struct gpe_ctx *ctx, struct gpe_group *grp)
 	list_for_each_entry(cr, &grp->credit.waiters, wait_link) {
 		if (cr->rx_advertised >= gpe_credit_wanted(cr))
 			continue;
+
 		gpe_grant_assign(ctx, cr);
 		if (gpe_credit_rx_limit(cr) >= gpe_credit_wanted(cr))
 			gpe_credit_queue_update(ctx, cr);
-		/* Even a request that is met may get less than a window. */
+
+		/*
+		 * Recall credit if the budget cannot cover a whole window, even
+		 * if it has covered this request.
+		 */
 		if (grp->credit.recall_due &&
 		    gpe_grant_free(grp) < (s64)gpe_grant_window(cr) + cr->grant)
 			gpe_grant_recall(ctx, grp);
@@ -159,10 +211,14 @@ static void gpe_grant_request_end(struct gpe_credit *cr)
 void gpe_grant_request(struct gpe_ctx *ctx, struct gpe_credit *cr, u64 sent,
 		       u32 needed)
 {
-	/* Ignore a request that a later one, or its own message, has overtaken. */
-	if (needed && sent >= cr->rx_sent && sent + needed > cr->rx_bytes) {
-		/* A node that has sent its message queues again. */
-		if (!cr->rx_needed || sent >= cr->rx_sent + cr->rx_needed) {
+	/* A later request, or the message itself, may have arrived first. */
+	bool overtaken = sent < cr->rx_sent || sent + needed <= cr->rx_bytes;
+
+	if (needed && !overtaken) {
+		bool previous_sent = sent >= cr->rx_sent + cr->rx_needed;
+
+		/* The request for a new message goes to the end of the queue. */
+		if (!cr->rx_needed || previous_sent) {
 			cr->rx_needed = 0;
 			cr->rx_blocked_ns = ctx->now;
 			list_move_tail(&cr->wait_link,
@@ -171,16 +227,26 @@ void gpe_grant_request(struct gpe_ctx *ctx, struct gpe_credit *cr, u64 sent,
 		cr->rx_needed = max(cr->rx_needed, needed);
 		cr->rx_sent = sent;
 	}
+
 	gpe_grant_next(ctx, cr->grp);
 }
 
-/* End the grant of @cr if the message that used it was read. */
+/*
+ * End the used grant of @cr once the node's messages fit into its window again,
+ * which means that the large message was read. If the grant ended earlier, two
+ * messages of maximum size could be queued at once ("Grants").
+ */
 static void gpe_grant_check(struct gpe_credit *cr)
 {
-	if (!cr->grant_used ||
-	    max(cr->rx_sent, cr->rx_bytes) - cr->rx_bytes + cr->unread >
-		    gpe_grant_window(cr))
+	u64 in_flight;
+
+	if (!cr->grant_used)
 		return;
+
+	in_flight = max(cr->rx_sent, cr->rx_bytes) - cr->rx_bytes;
+	if (in_flight + cr->unread > gpe_grant_window(cr))
+		return;
+
 	cr->grant = 0;
 	cr->grant_used = false;
 	cr->grp->credit.holder = NULL;
@@ -201,52 +267,84 @@ void gpe_grant_return(struct gpe_ctx *ctx, struct gpe_credit *cr, u64 sent)
 {
 	u64 limit = clamp(sent, cr->rx_bytes, cr->rx_advertised);
 
+	/* The messages in flight keep their part of the budget. */
 	cr->grp->credit.promised -= cr->rx_advertised - limit;
 	cr->rx_advertised = limit;
 	cr->rx_sent = limit;
+
+	/* This ends a recall, a request and a grant of the node. */
 	list_del_init(&cr->grant_link);
 	gpe_grant_request_end(cr);
 	if (cr->grant)
 		gpe_grant_set_used(ctx, cr);
 	gpe_grant_check(cr);
+
 	gpe_grant_next(ctx, cr->grp);
 }
 
 /* ---- loans ---- */
 
+/* End the loans of the nodes that are no longer busy. Return true if any. */
+static bool gpe_grant_end_idle_loans(const struct gpe_ctx *ctx,
+				     struct gpe_group_credit *gc)
+{
+	struct gpe_credit *cr, *next;
+	bool ended = false;
+
+	list_for_each_entry_safe(cr, next, &gc->borrowers, loan_link) {
+		if (ctx->now < cr->busy_ns + GPE_CREDIT_IDLE_NS)
+			break;
+
+		list_del_init(&cr->loan_link);
+		gc->n_borrowers--;
+		ended = true;
+	}
+	return ended;
+}
+
 /*
- * Give the node of @cr a loan if its messages are read fast, and end the loans of
- * all that are not. If nobody in a large group is busy, any sender gets one, which
- * saves updates. So a loan ends only for another, and needs no timer.
+ * Give the node of @cr a loan if it is busy, that is, if its messages are read
+ * fast. Otherwise the rate of a single sender would fall with the number of
+ * nodes ("Loans").
  */
 static void gpe_grant_lend(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	struct gpe_group_credit *gc = &cr->grp->credit;
-	u64 elapsed = ctx->now - cr->sample_ns;
-	bool changed = list_empty(&cr->loan_link), busy;
-	struct gpe_credit *old, *next;
+	bool busy, changed = false;
+	u64 elapsed;
 
+	/* Measure how long the node takes to use half of its share. */
 	if (cr->rx_bytes - cr->sample_bytes < gc->share / 2)
 		return;
+	elapsed = ctx->now - cr->sample_ns;
 	cr->sample_bytes = cr->rx_bytes;
 	cr->sample_ns = ctx->now;
 	busy = elapsed < GPE_CREDIT_BUSY_NS + ctx->ep.nodes[cr->rank].wait_ns;
+
 	if (busy) {
 		cr->busy_ns = ctx->now;
 		gc->busy_ns = ctx->now;
-	} else if (gpe_credit_unasked(cr->grp) ||
-		   ctx->now < gc->busy_ns + GPE_CREDIT_IDLE_NS) {
-		return;
+	} else {
+		/*
+		 * A slower sender gets a loan only in a large group in which
+		 * nobody is busy. That saves updates from all the nodes.
+		 */
+		if (gpe_credit_unsolicited(cr->grp))
+			return;
+		if (ctx->now < gc->busy_ns + GPE_CREDIT_IDLE_NS)
+			return;
 	}
-	gc->n_borrowers += changed;
-	list_move_tail(&cr->loan_link, &gc->borrowers);
-	list_for_each_entry_safe(old, next, &gc->borrowers, loan_link) {
-		if (!busy || ctx->now < old->busy_ns + GPE_CREDIT_IDLE_NS)
-			break;
-		list_del_init(&old->loan_link);
-		gc->n_borrowers--;
+
+	if (!gpe_credit_has_loan(cr)) {
+		gc->n_borrowers++;
 		changed = true;
 	}
+	list_move_tail(&cr->loan_link, &gc->borrowers);
+
+	/* A loan ends only in favour of a busy sender, so it needs no timer. */
+	if (busy && gpe_grant_end_idle_loans(ctx, gc))
+		changed = true;
+
 	if (changed)
 		gpe_grant_set_window(cr->grp);
 }
@@ -254,26 +352,33 @@ static void gpe_grant_lend(struct gpe_ctx *ctx, struct gpe_credit *cr)
 /* ---- returning credit ---- */
 
 /*
- * Advertise new credit to the node of @cr once a quarter of its share, or half of
- * its window with a loan, has been freed. Local senders are woken at once.
+ * Advertise new credit to the node of @cr once enough has been freed to be
+ * worth a packet. Local senders are woken at once.
  */
 static void gpe_grant_update(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
-	u32 step = gpe_grant_window(cr) / (list_empty(&cr->loan_link) ? 4 : 2);
+	u32 threshold = gpe_grant_window(cr);
+
+	if (gpe_credit_has_loan(cr))
+		threshold /= GPE_UPDATE_DIVISOR_LOAN;
+	else
+		threshold /= GPE_UPDATE_DIVISOR_SHARE;
 
 	if (gpe_credit_is_self(cr) ||
-	    gpe_credit_rx_limit(cr) > cr->rx_advertised + step)
+	    gpe_credit_rx_limit(cr) > cr->rx_advertised + threshold)
 		gpe_credit_queue_update(ctx, cr);
 }
 
 void gpe_grant_update_all(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	bool unasked = gpe_credit_unasked(grp);
+	bool unsolicited = gpe_credit_unsolicited(grp);
 	struct gpe_credit *cr;
 
 	gpe_grant_next(ctx, grp);
+
+	/* In a large group, a peer that never had credit must request it. */
 	list_for_each_entry(cr, &grp->credit.entries, list)
-		if (unasked || cr->rx_advertised || gpe_credit_is_self(cr))
+		if (unsolicited || cr->rx_advertised || gpe_credit_is_self(cr))
 			gpe_grant_update(ctx, cr);
 }
 
@@ -301,16 +406,19 @@ static void gpe_grant_credit_freed(struct gpe_ctx *ctx, struct gpe_credit *cr)
 }
 
 /*
- * Return true if the sender of @msg has counted it in the entry that matches @cr.
- * It has not if one of the two nodes has left the group since.
+ * Return true if the sender of @msg has counted it in the entry that matches
+ * @cr. It has not if one of the two nodes has left the group since.
  */
 static bool gpe_grant_counts(const struct gpe_credit *cr,
 			     const struct gpe_msg *msg)
 {
 	if (msg->epoch != cr->since.epoch)
 		return msg->epoch > cr->since.epoch;
-	return !cr->since.seq ||
-	       (msg->vid.epoch == msg->epoch && msg->vid.seq >= cr->since.seq);
+
+	/* The entry covers its whole first epoch, or starts at a view in it. */
+	if (!cr->since.seq)
+		return true;
+	return msg->vid.epoch == msg->epoch && msg->vid.seq >= cr->since.seq;
 }
 
 void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
@@ -320,6 +428,7 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 		gpe_credit_find(grp, msg->sender.node, msg->sender.inc);
 	u32 cost = gpe_cost(msg->len);
 
+	/* An unread message without an entry counts as unattributed. */
 	if (cr && !gpe_grant_counts(cr, msg))
 		cr = NULL;
 	if (!read) {
@@ -328,19 +437,32 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 	}
 	if (!cr)
 		return;
+
+	/*
+	 * The cost is no longer promised. Some messages, such as loopback
+	 * copies, were sent without a promise, so make up for that first.
+	 */
 	cr->rx_bytes += cost;
 	gpe_grant_advertise(cr, cr->rx_bytes);
 	grp->credit.promised -= cost;
-	/* The window may have grown beyond the granted message's size. */
+
+	/*
+	 * Recognize the message of a grant by its size. The window may have
+	 * grown beyond that size since the grant was given.
+	 */
 	if (cr->grant && (cost > gpe_grant_window(cr) || cost >= cr->grant))
 		gpe_grant_set_used(ctx, cr);
+
+	/* A large enough message that was sent after a request ends it. */
 	if (cr->rx_needed && cost >= cr->rx_needed &&
 	    cr->rx_bytes > cr->rx_sent)
 		gpe_grant_request_end(cr);
+
 	if (read) {
 		gpe_grant_credit_freed(ctx, cr);
 		return;
 	}
+
 	cr->unread += cost;
 	if (grp->unread->grp == grp)
 		grp->unread->attributed += cost;
@@ -355,32 +477,36 @@ static void gpe_grant_batch_read(struct gpe_ctx *ctx, struct gpe_credit *cr)
 
 /*
  * Return the credit of @rec, which all members have read, to its sender's
- * entry. Pass the result as @last for the next message of the batch; initially
- * NULL.
+ * entry. Consecutive messages of one sender form a batch, whose credit is
+ * handed out together. @batch is the entry of the current batch, initially
+ * NULL. Return the value of @batch for the next message; after the last one,
+ * the caller passes it to gpe_grant_batch_read().
  */
 static struct gpe_credit *gpe_grant_msg_read(struct gpe_ctx *ctx,
 					     struct gpe_rec *rec,
-					     struct gpe_credit *last)
+					     struct gpe_credit *batch)
 {
 	struct gpe_msg *msg = container_of(rec, struct gpe_msg, rec);
 	struct gpe_group *grp = msg->unread->grp;
-	struct gpe_credit *cr = last;
+	struct gpe_credit *cr = batch;
 	u32 cost = gpe_cost(msg->len);
 
 	gpe_unread_sub(ctx, msg);
 	if (!grp)
-		return last;
+		return batch;
+
 	if (!cr || cr->nr != msg->credit)
 		cr = gpe_credit_find(grp, msg->sender.node, msg->sender.inc);
+
+	/* If the message was unattributed, all senders gain credit. */
 	if (!cr || cr->nr != msg->credit) {
-		/*
-		 * No entry held this message's cost: all senders gain credit.
-		 */
 		gpe_grant_update_all(ctx, grp);
-		return last;
+		return batch;
 	}
-	if (last && cr != last)
-		gpe_grant_batch_read(ctx, last);
+
+	if (batch && cr != batch)
+		gpe_grant_batch_read(ctx, batch);
+
 	cr->unread -= cost;
 	grp->unread->attributed -= cost;
 	return cr;
@@ -388,57 +514,67 @@ static struct gpe_credit *gpe_grant_msg_read(struct gpe_ctx *ctx,
 
 void gpe_grant_consumed(struct gpe_ctx *ctx, struct list_head *recs)
 {
-	struct gpe_credit *last = NULL;
+	struct gpe_credit *batch = NULL;
 	struct gpe_rec *rec, *next;
 
 	list_for_each_entry_safe(rec, next, recs, link) {
-		if (rec->holds_credit) {
-			last = gpe_grant_msg_read(ctx, rec, last);
-			gpe_msg_put(ctx,
-				    container_of(rec, struct gpe_msg, rec));
-		} else {
+		if (!rec->holds_credit) {
 			gpe_rec_drop(ctx, rec);
+			continue;
 		}
+
+		batch = gpe_grant_msg_read(ctx, rec, batch);
+		gpe_msg_put(ctx, container_of(rec, struct gpe_msg, rec));
 	}
 	INIT_LIST_HEAD(recs);
-	if (last)
-		gpe_grant_batch_read(ctx, last);
+
+	if (batch)
+		gpe_grant_batch_read(ctx, batch);
 }
 
 void gpe_grant_read(struct gpe_ctx *ctx, const struct gpe_ev_read *ev)
 {
-	struct gpe_credit *last = NULL;
+	struct gpe_credit *batch = NULL;
 	u32 i;
 
 	for (i = 0; i < ev->n; i++)
 		if (ev->recs[i]->holds_credit)
-			last = gpe_grant_msg_read(ctx, ev->recs[i], last);
-	if (last)
-		gpe_grant_batch_read(ctx, last);
+			batch = gpe_grant_msg_read(ctx, ev->recs[i], batch);
+
+	if (batch)
+		gpe_grant_batch_read(ctx, batch);
 }
 
 void gpe_grant_set_limit(struct gpe_ctx *ctx, struct gpe_ev_limit *ev)
 {
 	struct gpe_local *loc = *ev->handle;
+	bool is_member;
 
 	if (!loc)
 		return;
-	if (loc->grp && !loc->client)
+
+	/* The limit is a member's key in the group's tree of limits. */
+	is_member = loc->grp && !loc->client;
+	if (is_member)
 		gpe_local_limit_del(loc);
+
 	ctx->limits += (s64)ev->limit - loc->limit;
 	loc->limit = ev->limit;
-	if (!loc->grp || loc->client)
-		return;
-	gpe_local_limit_add(loc);
-	gpe_grant_update_all(ctx, loc->grp);
+
+	if (is_member) {
+		gpe_local_limit_add(loc);
+		gpe_grant_update_all(ctx, loc->grp);
+	}
 }
 
 void gpe_grant_set_idle(struct gpe_ctx *ctx, const struct gpe_ev_idle *ev)
 {
-	struct gpe_group *grp = *ev->handle ? (*ev->handle)->grp : NULL;
+	const struct gpe_local *loc = *ev->handle;
+	struct gpe_group *grp = loc ? loc->grp : NULL;
 
 	if (!grp)
 		return;
+
 	grp->credit.idle = ev->balance;
 	if (gpe_data_enabled(ctx) && gpe_set_has(grp->mask, ctx->ep.self))
 		gpe_grant_announce(ctx, grp, grp->member_nodes);

@@ -35,6 +35,7 @@ void gpe_grant_set_window(struct gpe_group *grp);
 u64 gpe_credit_rx_limit(const struct gpe_credit *cr);
 /* Let the node of @cr send up to @limit, if that is more than it may already. */
 void gpe_grant_advertise(struct gpe_credit *cr, u64 limit);
+/* Send an update to the node of @cr or, if that is this node, wake its senders. */
 void gpe_credit_queue_update(struct gpe_ctx *ctx, struct gpe_credit *cr);
 /* Wake the blocked senders of @grp, if there are any. */
 void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp);
@@ -48,12 +49,14 @@ void gpe_grant_next(struct gpe_ctx *ctx, struct gpe_group *grp);
 /* The node of @cr gives back its credit, after messages that cost @sent in all. */
 void gpe_grant_return(struct gpe_ctx *ctx, struct gpe_credit *cr, u64 sent);
 
-static inline int gpe_credit_cmp(const void *id, const struct rb_node *at)
+static inline int gpe_credit_cmp(const void *key, const struct rb_node *at)
 {
-	u32 a = *(const u32 *)id,
-	    b = rb_entry(at, struct gpe_credit, by_id)->id;
+	const struct gpe_credit *cr = rb_entry(at, struct gpe_credit, by_id);
+	u32 id = *(const u32 *)key;
 
-	return a < b ? -1 : a > b;
+	if (id == cr->id)
+		return 0;
+	return id < cr->id ? -1 : 1;
 }
 
 /* Return the credit entry of node @id with incarnation @inc, or NULL. */
@@ -74,7 +77,7 @@ static inline bool gpe_credit_is_self(const struct gpe_credit *cr)
 }
 
 /* Return true if the nodes of @grp get their first credit without a request. */
-static inline bool gpe_credit_unasked(const struct gpe_group *grp)
+static inline bool gpe_credit_unsolicited(const struct gpe_group *grp)
 {
 	return gpe_set_count(grp->mask) <= GPE_CREDIT_UNASKED;
 }
@@ -91,10 +94,23 @@ static inline u64 gpe_credit_wanted(const struct gpe_credit *cr)
 	return max(cr->rx_sent, cr->rx_bytes) + cr->rx_needed;
 }
 
+static inline bool gpe_credit_has_loan(const struct gpe_credit *cr)
+{
+	return !list_empty(&cr->loan_link);
+}
+
+/* Return true if the node of @cr has our grant, and may still use it. */
+static inline bool gpe_grant_unused(const struct gpe_credit *cr)
+{
+	return cr->grant && !cr->grant_used;
+}
+
+/* Return the credit window of the node of @cr at this node. */
 static inline u32 gpe_grant_window(const struct gpe_credit *cr)
 {
-	return list_empty(&cr->loan_link) ? cr->grp->credit.share :
-					    cr->grp->credit.loan_window;
+	const struct gpe_group_credit *gc = &cr->grp->credit;
+
+	return gpe_credit_has_loan(cr) ? gc->loan_window : gc->share;
 }
 
 /* Return what may be unread or promised in @grp, apart from a grant. */
