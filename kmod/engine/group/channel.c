@@ -21,6 +21,7 @@
 #include "stream/secure.h"
 #include "stream/send.h"
 #include "group/dispatch.h"
+#include "group/table.h"
 
 /*
  * One end of a channel. It counts towards the backlog. So do the unsent chunks of
@@ -29,15 +30,13 @@
 struct gpe_chan {
 	struct rb_node rb; /* in gpe_chan_table.tree */
 	struct gpe_chan_id id;
-	struct list_head
-		send_link; /* on gpe_chan_table.send while an item is due */
+	struct list_head send_link; /* on gpe_chan_table.send: an item is due */
 	struct list_head wake_link; /* on gpe_chan_table.wake */
-	struct list_head
-		chunks; /* not yet sent, or not yet read; by gpe_rec.link */
+	struct list_head chunks; /* unsent, or unread; by gpe_rec.link */
 	void *cookie; /* see gpe_ev_chan.ptr; NULL unless the caller holds the end */
 	u32 credit; /* blocks that the donor may still add */
 	u32 freed; /* recipient: blocks for the next CREDIT */
-	bool accepted;
+	bool accepted; /* the program has taken the end */
 	bool ended; /* no chunk follows those in @chunks */
 	bool dead; /* freed once it is on no list */
 	bool notify; /* @dead, and ABORT or CANCEL is yet to be sent */
@@ -77,10 +76,15 @@ static struct gpe_chan *gpe_chan_find(const struct gpe_ctx *ctx,
 
 static struct gpe_msg *gpe_chan_first(const struct gpe_chan *chan)
 {
-	return list_empty(&chan->chunks) ?
-		       NULL :
-		       list_first_entry(&chan->chunks, struct gpe_msg,
-					rec.link);
+	if (list_empty(&chan->chunks))
+		return NULL;
+	return list_first_entry(&chan->chunks, struct gpe_msg, rec.link);
+}
+
+/* Return true if @chan still depends on its peer: END has not reached it. */
+static bool gpe_chan_needs_peer(const struct gpe_chan *chan)
+{
+	return chan->id.donor || !chan->ended;
 }
 
 static bool gpe_chan_item_due(const struct gpe_chan *chan)
@@ -89,6 +93,8 @@ static bool gpe_chan_item_due(const struct gpe_chan *chan)
 		return chan->notify;
 	if (chan->id.donor)
 		return chan->ended || gpe_chan_first(chan);
+
+	/* The recipient returns credit whenever half of it has been read. */
 	return !chan->ended && chan->freed >= GPE_CHAN_BLOCKS / 2;
 }
 
@@ -104,8 +110,11 @@ static void gpe_chan_update(struct gpe_ctx *ctx, struct gpe_chan *chan)
 		return;
 	}
 	list_del_init(&chan->send_link);
+
+	/* A dead end must stay until its holder has been woken. */
 	if (!chan->dead || !list_empty(&chan->wake_link))
 		return;
+
 	rb_erase(&chan->rb, &ctx->chans.tree);
 	ctx->chans.n_dead--;
 	gpe_secure_put(ctx, chan->secure);
@@ -126,18 +135,23 @@ static void gpe_chan_detach(struct gpe_chan *chan)
 	list_del_init(&chan->wake_link);
 }
 
-/* Discard the chunks of @chan, and abort the peer's end if @notify. Update it next. */
+/*
+ * Close @chan and discard its chunks. With @notify, abort the peer's end too.
+ * The caller must then call gpe_chan_update().
+ */
 static void gpe_chan_kill(struct gpe_ctx *ctx, struct gpe_chan *chan,
 			  bool notify)
 {
-	struct gpe_msg *msg;
+	struct gpe_msg *msg, *next;
 
-	while ((msg = gpe_chan_first(chan))) {
+	list_for_each_entry_safe(msg, next, &chan->chunks, rec.link) {
 		list_del(&msg->rec.link);
 		gpe_work_add(ctx, gpe_blocks(msg->len));
 		gpe_msg_put(ctx, msg);
 	}
-	ctx->chans.n_dead += !chan->dead;
+
+	if (!chan->dead)
+		ctx->chans.n_dead++;
 	chan->dead = true;
 	chan->notify = notify;
 	gpe_chan_wake(ctx, chan);
@@ -152,23 +166,33 @@ void gpe_chans_init(struct gpe_ctx *ctx)
 		INIT_LIST_HEAD(&ctx->chans.send[rank]);
 }
 
-/* Create the @donor or recipient end of @rec if it is local; false: retry later. */
+/*
+ * Create the @donor or recipient end of @rec, if it is local and does not exist
+ * yet. Return false if the log entry must be retried later.
+ */
 static bool gpe_chan_new(struct gpe_ctx *ctx, const struct gpe_xfer_rec *rec,
 			 bool donor, bool secure)
 {
-	const struct gpe_addr *self = donor ? &rec->donor : &rec->recipient;
+	const struct gpe_addr *owner = donor ? &rec->donor : &rec->recipient;
 	struct gpe_chan_id id = gpe_chan_id_of(rec, donor);
 	struct gpe_chan *chan;
 
-	if (self->node != ctx->cfg.id || self->inc != ctx->inc ||
-	    rb_find(&id, &ctx->chans.tree, gpe_chan_cmp))
+	if (owner->node != ctx->cfg.id || owner->inc != ctx->inc)
 		return true;
-	/* Wait for the dead ends to drain. The last entries of an epoch cannot. */
+	if (rb_find(&id, &ctx->chans.tree, gpe_chan_cmp))
+		return true;
+
+	/*
+	 * Bound the dead ends that have yet to notify their peers, by waiting
+	 * for them. The last log entries of an epoch cannot wait.
+	 */
 	if (ctx->chans.n_dead >= GPE_CHANS_DEAD_MAX && !ctx->draining)
 		return false;
+
 	chan = gpe_alloc(sizeof(*chan));
 	if (!chan)
 		return false;
+
 	chan->id = id;
 	chan->secure = secure;
 	gpe_secure_get(ctx, secure);
@@ -185,64 +209,102 @@ int gpe_chans_open(struct gpe_ctx *ctx, const struct list_head *recs,
 {
 	const struct gpe_xfer_rec *rec;
 
+	/* The peer of a new end may be suspected already. */
 	if (!list_empty(recs))
 		ctx->chans.checked = GPE_SET_NONE;
-	list_for_each_entry(rec, recs, rec.link)
-		if (rec->kind == GPE_XFER_FROM_DONOR &&
-		    !(gpe_chan_new(ctx, rec, true, secure) &&
-		      gpe_chan_new(ctx, rec, false, secure)))
+
+	list_for_each_entry(rec, recs, rec.link) {
+		if (rec->kind != GPE_XFER_FROM_DONOR)
+			continue;
+
+		if (!gpe_chan_new(ctx, rec, true, secure))
 			return -ENOMEM;
+		if (!gpe_chan_new(ctx, rec, false, secure))
+			return -ENOMEM;
+	}
 	return 0;
 }
 
 /* ---- aborting ---- */
 
-void gpe_chans_decline(struct gpe_ctx *ctx, u32 port, const struct gpe_vid *vid)
+/* Return the first end of the member at @port, or NULL. */
+static struct gpe_chan *gpe_chans_of_port(const struct gpe_ctx *ctx, u32 port)
 {
-	struct gpe_chan *chan,
-		*next = gpe_chan_of(rb_find_first(&port, &ctx->chans.tree,
-						  gpe_chan_cmp_port));
+	return gpe_chan_of(
+		rb_find_first(&port, &ctx->chans.tree, gpe_chan_cmp_port));
+}
 
-	while ((chan = next) && chan->id.port == port) {
-		next = gpe_chan_of(rb_next(&chan->rb));
-		if (vid ? !chan->accepted &&
-				    gpe_vid_cmp(&chan->id.vid, vid) <= 0 :
-			  !chan->accepted || !chan->id.donor)
+/* Abort the unaccepted ends of the member at @port, up to view @vid. */
+static void gpe_chans_decline(struct gpe_ctx *ctx, u32 port,
+			      const struct gpe_vid *vid)
+{
+	struct gpe_chan *chan = gpe_chans_of_port(ctx, port);
+
+	while (chan && chan->id.port == port) {
+		struct gpe_chan *next = gpe_chan_of(rb_next(&chan->rb));
+
+		if (!chan->accepted && gpe_vid_cmp(&chan->id.vid, vid) <= 0)
 			gpe_chan_kill(ctx, chan, true);
 		gpe_chan_update(ctx, chan);
+		chan = next;
+	}
+}
+
+void gpe_chans_leave(struct gpe_ctx *ctx, u32 port)
+{
+	struct gpe_chan *chan = gpe_chans_of_port(ctx, port);
+
+	while (chan && chan->id.port == port) {
+		struct gpe_chan *next = gpe_chan_of(rb_next(&chan->rb));
+
+		/* A child process of a donor may still be writing the state. */
+		if (!chan->accepted || !chan->id.donor)
+			gpe_chan_kill(ctx, chan, true);
+		gpe_chan_update(ctx, chan);
+		chan = next;
 	}
 }
 
 void gpe_chans_check(struct gpe_ctx *ctx, struct gpe_set suspects)
 {
-	struct gpe_chan *chan, *next = gpe_chan_of(rb_first(&ctx->chans.tree));
+	struct gpe_chan *chan, *next;
 
 	/* A suspicion can last, so do not walk all ends at every timer tick. */
 	if (!gpe_set_empty(suspects) &&
 	    gpe_set_subset(suspects, ctx->chans.checked))
 		return;
 	ctx->chans.checked = suspects;
-	while ((chan = next)) {
+
+	for (chan = gpe_chan_of(rb_first(&ctx->chans.tree)); chan;
+	     chan = next) {
 		int rank = gpe_addr_rank(ctx, &chan->id.peer);
+		bool peer_lost = rank < 0 || gpe_set_has(suspects, rank);
 
 		next = gpe_chan_of(rb_next(&chan->rb));
-		/* The rank may have changed. */
-		list_del_init(&chan->send_link);
-		/* An entry that ran out of memory would create the end again. */
-		if ((rank < 0 || gpe_set_has(suspects, rank)) && !chan->dead &&
-		    (chan->id.donor || !chan->ended) &&
+
+		/*
+		 * Do not wait for a view change: without a quorum none comes
+		 * ("Lost peer"). But spare an end whose log entry has run out
+		 * of memory, since the retry would create the end again.
+		 */
+		if (peer_lost && !chan->dead && gpe_chan_needs_peer(chan) &&
 		    !gpe_ahead_of_log(ctx, &chan->id.vid))
 			gpe_chan_kill(ctx, chan, true);
+
+		/* Queue the end again, because its peer's rank may be new. */
+		list_del_init(&chan->send_link);
 		gpe_chan_update(ctx, chan);
 	}
 }
 
 void gpe_chans_drop(struct gpe_ctx *ctx, bool free)
 {
-	struct gpe_chan *chan, *next = gpe_chan_of(rb_first(&ctx->chans.tree));
+	struct gpe_chan *chan, *next;
 
-	while ((chan = next)) {
+	for (chan = gpe_chan_of(rb_first(&ctx->chans.tree)); chan;
+	     chan = next) {
 		next = gpe_chan_of(rb_next(&chan->rb));
+
 		if (free)
 			gpe_chan_detach(chan);
 		gpe_chan_kill(ctx, chan, false);
@@ -258,9 +320,13 @@ int gpe_chan_avail(const struct gpe_ctx *ctx, const struct gpe_chan_id *id)
 
 	if (!chan)
 		return -ECONNRESET;
-	return id->donor ? min_t(u32, chan->credit * GPE_CHAN_BLOCK,
-				 GPE_CHUNK_MAX) :
-			   chan->ended || gpe_chan_first(chan);
+
+	/* A donor learns how much it may write. */
+	if (id->donor)
+		return min_t(u32, chan->credit * GPE_CHAN_BLOCK, GPE_CHUNK_MAX);
+
+	/* A recipient learns only whether a read would succeed. */
+	return chan->ended || gpe_chan_first(chan);
 }
 
 static struct gpe_msg *gpe_chunk_new(struct gpe_ctx *ctx, void *buf, u32 off,
@@ -270,6 +336,7 @@ static struct gpe_msg *gpe_chunk_new(struct gpe_ctx *ctx, void *buf, u32 off,
 
 	if (!msg)
 		return NULL;
+
 	gpe_buf_get(buf);
 	msg->buf = buf;
 	msg->off = off;
@@ -286,21 +353,27 @@ static int gpe_chan_write(struct gpe_ctx *ctx, struct gpe_chan *chan,
 		return -EINVAL;
 	if (gpe_blocks(ev->len) > chan->credit)
 		return -EAGAIN;
+
 	msg = gpe_chunk_new(ctx, ev->ptr, 0, ev->len);
 	if (!msg)
 		return -ENOMEM;
+
 	chan->credit -= gpe_blocks(ev->len);
 	list_add_tail(&msg->rec.link, &chan->chunks);
 	return ev->len;
 }
 
+/* The donor has written the whole state, and gives up its end. */
 static void gpe_chan_end(struct gpe_ctx *ctx, struct gpe_chan *chan)
 {
 	struct gpe_msg *msg;
 
-	if (!chan->ended)
-		list_for_each_entry(msg, &chan->chunks, rec.link)
-			gpe_msg_charge(ctx, msg);
+	if (chan->ended)
+		return;
+
+	/* The caller no longer accounts for the unsent chunks. */
+	list_for_each_entry(msg, &chan->chunks, rec.link)
+		gpe_msg_charge(ctx, msg);
 	chan->ended = true;
 }
 
@@ -310,122 +383,201 @@ static int gpe_chan_read(struct gpe_chan *chan, struct gpe_ev_chan *ev)
 
 	if (!msg)
 		return chan->ended ? 0 : -EAGAIN;
+
 	list_del(&msg->rec.link);
 	chan->freed += gpe_blocks(msg->len);
 	ev->ptr = &msg->rec;
 	return msg->len;
 }
 
+/* Perform @ev on the live end @chan. Return the value for gpe_ev_chan.ret. */
 static int gpe_chan_op(struct gpe_ctx *ctx, struct gpe_chan *chan,
 		       struct gpe_ev_chan *ev)
 {
-	if (ev->op == GPE_CHAN_WRITE && chan->id.donor)
-		return gpe_chan_write(ctx, chan, ev);
-	if (ev->op == GPE_CHAN_READ && !chan->id.donor)
-		return gpe_chan_read(chan, ev);
-	if (ev->op == GPE_CHAN_ACCEPT && !chan->accepted) {
+	bool donor = chan->id.donor;
+
+	switch (ev->op) {
+	case GPE_CHAN_WRITE:
+		return donor ? gpe_chan_write(ctx, chan, ev) : -EINVAL;
+	case GPE_CHAN_READ:
+		return donor ? -EINVAL : gpe_chan_read(chan, ev);
+	case GPE_CHAN_ACCEPT:
+		if (chan->accepted)
+			return -EINVAL;
 		chan->accepted = true;
 		chan->cookie = ev->ptr;
+		/* This makes a recipient send its first CREDIT. */
 		chan->freed = GPE_CHAN_BLOCKS;
-	} else if (ev->op == GPE_CHAN_END && chan->id.donor) {
+		return 0;
+	case GPE_CHAN_END:
+		if (!donor)
+			return -EINVAL;
 		gpe_chan_end(ctx, chan);
-	} else if (ev->op == GPE_CHAN_CLOSE) {
-		gpe_chan_kill(ctx, chan, chan->id.donor || !chan->ended);
-	} else {
+		return 0;
+	case GPE_CHAN_CLOSE:
+		gpe_chan_kill(ctx, chan, gpe_chan_needs_peer(chan));
+		return 0;
+	default:
 		return -EINVAL;
 	}
-	return 0;
 }
 
 void gpe_chan_event(struct gpe_ctx *ctx, struct gpe_ev_chan *ev)
 {
 	struct gpe_chan *chan =
 		gpe_chan_of(rb_find(&ev->id, &ctx->chans.tree, gpe_chan_cmp));
+	bool alive = chan && !chan->dead;
 
-	ev->ret = chan && !chan->dead ? 0 : -ECONNRESET;
+	ev->ret = alive ? 0 : -ECONNRESET;
+
+	/* A decline covers all earlier ends of the member too. */
 	if (ev->op == GPE_CHAN_DECLINE) {
 		gpe_chans_decline(ctx, ev->id.port, &ev->id.vid);
 		return;
 	}
 	if (!chan)
 		return;
+
+	/* Even a dead end must forget its holder, whose cookie goes away. */
 	if (ev->op == GPE_CHAN_END || ev->op == GPE_CHAN_CLOSE)
 		gpe_chan_detach(chan);
-	if (!chan->dead)
+
+	if (alive)
 		ev->ret = gpe_chan_op(ctx, chan, ev);
 	gpe_chan_update(ctx, chan);
 }
 
 /* ---- items ---- */
 
+/* Return the id of the local end to which the item @msg is addressed. */
+static struct gpe_chan_id gpe_chan_rx_id(const struct gpe_ctx *ctx,
+					 const struct gpe_msg *msg)
+{
+	const struct gpe_w_chan *w = (const void *)msg->inl;
+
+	/* Chunks always go to the recipient. */
+	if (msg->type != GPE_IT_CHAN) {
+		return (struct gpe_chan_id){
+			.port = msg->dst_port,
+			.donor = false,
+			.vid = msg->vid,
+			.peer = gpe_addr_at(ctx, msg->rank, msg->sender.port),
+		};
+	}
+
+	return (struct gpe_chan_id){
+		.port = be32_to_cpu(w->dst_port),
+		.donor = w->op == GPE_W_CHAN_CREDIT ||
+			 w->op == GPE_W_CHAN_CANCEL,
+		.vid = gpe_vid_from_wire(w->vid),
+		.peer = gpe_addr_at(ctx, msg->rank, be32_to_cpu(w->port)),
+	};
+}
+
+static void gpe_chan_rx_ctl(struct gpe_ctx *ctx, struct gpe_chan *chan,
+			    const struct gpe_w_chan *w)
+{
+	switch (w->op) {
+	case GPE_W_CHAN_CREDIT:
+		chan->credit = min_t(u32, chan->credit + be16_to_cpu(w->blocks),
+				     GPE_CHAN_BLOCKS);
+		break;
+	case GPE_W_CHAN_END:
+		chan->ended = true;
+		break;
+	case GPE_W_CHAN_ABORT:
+	case GPE_W_CHAN_CANCEL:
+		gpe_chan_kill(ctx, chan, false);
+		break;
+	}
+}
+
+static void gpe_chan_rx_chunk(struct gpe_ctx *ctx, struct gpe_chan *chan,
+			      struct gpe_msg *msg)
+{
+	/* Only a faulty donor sends after END, or without credit. */
+	if (chan->ended || gpe_blocks(msg->len) > chan->credit) {
+		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
+		gpe_chan_kill(ctx, chan, true);
+		return;
+	}
+
+	chan->credit -= gpe_blocks(msg->len);
+	gpe_msg_get(msg);
+	list_add_tail(&msg->rec.link, &chan->chunks);
+}
+
 bool gpe_chan_rx(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		 struct gpe_msg *msg)
 {
-	const struct gpe_epoch_node *from = &ctx->ep.nodes[msg->rank];
-	const struct gpe_w_chan *w = (const void *)msg->inl;
-	u8 op = msg->type == GPE_IT_CHAN ? w->op : 0;
-	struct gpe_chan_id id = {
-		.port = op ? be32_to_cpu(w->dst_port) : msg->dst_port,
-		.donor = op == GPE_W_CHAN_CREDIT || op == GPE_W_CHAN_CANCEL,
-		.vid = op ? gpe_vid_from_wire(w->vid) : msg->vid,
-		.peer = { from->inc, from->id,
-			  op ? be32_to_cpu(w->port) : msg->sender.port },
-	};
+	struct gpe_chan_id id = gpe_chan_rx_id(ctx, msg);
 	struct gpe_chan *chan;
 
+	/* Skip our own item to another node. */
 	if (msg->rank == ctx->ep.self && rgn->n > 1)
 		return true;
+
+	/*
+	 * Wait for the log entry that creates the end. If an abort were dropped
+	 * before that, the program would wait forever ("Entry first").
+	 */
 	if (gpe_ahead_of_log(ctx, &id.vid))
 		return false;
+
 	chan = gpe_chan_find(ctx, &id);
 	if (!chan)
 		return true;
+
 	gpe_chan_wake(ctx, chan);
-	if (op == GPE_W_CHAN_CREDIT) {
-		chan->credit = min_t(u32, chan->credit + be16_to_cpu(w->blocks),
-				     GPE_CHAN_BLOCKS);
-	} else if (op == GPE_W_CHAN_END) {
-		chan->ended = true;
-	} else if (op) {
-		gpe_chan_kill(ctx, chan, false);
-	} else if (chan->ended || gpe_blocks(msg->len) > chan->credit) {
-		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
-		gpe_chan_kill(ctx, chan, true);
-	} else {
-		chan->credit -= gpe_blocks(msg->len);
-		gpe_msg_get(msg);
-		list_add_tail(&msg->rec.link, &chan->chunks);
-	}
+	if (msg->type == GPE_IT_CHAN)
+		gpe_chan_rx_ctl(ctx, chan, (const void *)msg->inl);
+	else
+		gpe_chan_rx_chunk(ctx, chan, msg);
 	gpe_chan_update(ctx, chan);
 	return true;
 }
 
 /*
- * Take the next chunk of a donor, or return NULL. Limit it to half of the
- * congestion window, since later messages of the stream wait behind it.
+ * Return the most bytes in a chunk to another node: half of the congestion
+ * window, in whole blocks, since later messages of the stream wait behind it.
  */
+static u32 gpe_chunk_limit(const struct gpe_ctx *ctx,
+			   const struct gpe_region *rgn)
+{
+	u32 blocks = rgn->cc.cwnd / 2 * ctx->frag_len / GPE_CHAN_BLOCK;
+
+	return max(blocks, 1U) * GPE_CHAN_BLOCK;
+}
+
+/* Take the next chunk of a donor. Return NULL if it cannot be sent now. */
 static struct gpe_msg *gpe_chan_next_chunk(struct gpe_ctx *ctx,
 					   struct gpe_region *rgn,
 					   struct gpe_chan *chan)
 {
-	u32 blocks = max_t(
-		u32, rgn->cc.cwnd / 2 * ctx->frag_len / GPE_CHAN_BLOCK, 1);
 	struct gpe_msg *first = gpe_chan_first(chan), *msg;
-	u32 len = rgn->n > 1 ? min(first->len, blocks * GPE_CHAN_BLOCK) :
-			       first->len;
+	bool remote = rgn->n > 1;
+	u32 len = first->len;
 
+	/* Chunks have their own window, so that messages cannot starve them. */
 	if (rgn->inflight_chunk >= min_t(u32, rgn->cc.cwnd, GPE_WINDOW_CHUNK))
 		return NULL;
+
+	if (remote)
+		len = min(len, gpe_chunk_limit(ctx, rgn));
 	msg = gpe_chunk_new(ctx, first->buf, first->off, len);
 	if (!msg)
 		return NULL;
-	msg->n_frags = rgn->n > 1 ? DIV_ROUND_UP(len, ctx->frag_len) : 1;
+
+	msg->n_frags = remote ? DIV_ROUND_UP(len, ctx->frag_len) : 1;
 	msg->vid = chan->id.vid;
 	msg->sender.port = chan->id.port;
 	msg->dst_port = chan->id.peer.port;
+
+	/* Remove these bytes from the chunk that the program has written. */
 	first->off += len;
 	first->len -= len;
-	ctx->backlog -= first->charged ? len : 0;
+	if (first->charged)
+		ctx->backlog -= len;
 	if (!first->len) {
 		list_del(&first->rec.link);
 		gpe_msg_put(ctx, first);
@@ -438,19 +590,22 @@ static struct gpe_msg *gpe_chan_next_ctl(struct gpe_ctx *ctx,
 					 struct gpe_region *rgn,
 					 struct gpe_chan *chan)
 {
-	struct gpe_msg *msg = gpe_region_has_window(rgn, true) ?
-				      gpe_msg_new(ctx, GPE_IT_CHAN) :
-				      NULL;
 	struct gpe_w_chan w = { .vid = gpe_vid_to_wire(chan->id.vid),
 				.port = cpu_to_be32(chan->id.port),
 				.dst_port = cpu_to_be32(chan->id.peer.port) };
+	struct gpe_msg *msg;
 
+	if (!gpe_region_has_window(rgn, true))
+		return NULL;
+	msg = gpe_msg_new(ctx, GPE_IT_CHAN);
 	if (!msg)
 		return NULL;
+
 	if (chan->dead) {
 		w.op = chan->id.donor ? GPE_W_CHAN_ABORT : GPE_W_CHAN_CANCEL;
 		chan->notify = false;
 	} else if (chan->id.donor) {
+		/* All chunks are sent, so the donor's end has done its work. */
 		w.op = GPE_W_CHAN_END;
 		gpe_chan_kill(ctx, chan, false);
 	} else {
@@ -459,6 +614,7 @@ static struct gpe_msg *gpe_chan_next_ctl(struct gpe_ctx *ctx,
 		chan->credit += chan->freed;
 		chan->freed = 0;
 	}
+
 	memcpy(msg->inl, &w, sizeof(w));
 	msg->inl_len = sizeof(w);
 	return msg;
@@ -477,31 +633,41 @@ static bool gpe_chans_send(struct gpe_ctx *ctx, u32 rank)
 
 		if (!rgn)
 			return false;
-		msg = gpe_chan_first(chan) && chan->id.donor ?
-			      gpe_chan_next_chunk(ctx, rgn, chan) :
-			      gpe_chan_next_ctl(ctx, rgn, chan);
+
+		if (chan->id.donor && gpe_chan_first(chan))
+			msg = gpe_chan_next_chunk(ctx, rgn, chan);
+		else
+			msg = gpe_chan_next_ctl(ctx, rgn, chan);
+
 		/* An ACK or the refilled cell pool causes another step. */
 		if (!msg)
 			return true;
 		gpe_region_append(ctx, rgn, msg);
+
+		/* If it has more to send, it goes to the end of the queue. */
 		list_del_init(&chan->send_link);
 		gpe_chan_update(ctx, chan);
 	}
+
 	gpe_set_del(&ctx->chans.ranks, rank);
 	return true;
 }
 
 bool gpe_chans_output(struct gpe_ctx *ctx)
 {
-	struct gpe_set ranks = gpe_data_enabled(ctx) ? ctx->chans.ranks :
-						       GPE_SET_NONE;
 	struct gpe_chan *chan, *next;
 	bool ok = true;
 	u32 rank;
 
-	gpe_set_for_each(rank, ranks)
-		ok &= gpe_chans_send(ctx, rank);
+	if (gpe_data_enabled(ctx)) {
+		gpe_set_for_each(rank, ctx->chans.ranks)
+			if (!gpe_chans_send(ctx, rank))
+				ok = false;
+	}
+
+	/* If both ends are on this node, the items arrive at once. */
 	gpe_dispatch_poll(ctx);
+
 	list_for_each_entry_safe(chan, next, &ctx->chans.wake, wake_link) {
 		struct gpe_act *act = gpe_act_new(ctx, GPE_ACT_CHAN);
 

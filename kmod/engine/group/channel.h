@@ -18,12 +18,8 @@ int gpe_chan_avail(const struct gpe_ctx *ctx, const struct gpe_chan_id *id);
 /* Handle the GPE_IT_CHUNK or GPE_IT_CHAN item @msg. Return false to defer it. */
 bool gpe_chan_rx(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		 struct gpe_msg *msg);
-/*
- * Abort the unaccepted ends of the member at @port up to view @vid. If @vid is
- * NULL, the member leaves: abort all its ends, except the accepted ends of a donor.
- */
-void gpe_chans_decline(struct gpe_ctx *ctx, u32 port,
-		       const struct gpe_vid *vid);
+/* The member at @port leaves: abort its ends, except accepted ones as donor. */
+void gpe_chans_leave(struct gpe_ctx *ctx, u32 port);
 /* Abort the ends whose peer is in @suspects, or is not in the current epoch. */
 void gpe_chans_check(struct gpe_ctx *ctx, struct gpe_set suspects);
 /* Abort all ends, since their streams are lost. If @free, also skip the wake-ups. */

@@ -34,12 +34,19 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 	struct gpe_sender *sender = msg->from;
 
 	ctx->lamport = max(ctx->lamport, msg->lamport);
+
+	/* Unicasts and unordered messages are in no sender's queue. */
 	if (!sender)
 		return;
 	sender->delivered = gpe_msg_last_seq(msg);
-	/* The members have a safe message, and so the earlier ones of its sender. */
+
+	/*
+	 * A later safe message must wait until all members have this one. If
+	 * it is itself safe, they have it, and all earlier ones of its sender.
+	 */
 	if (st->has_safe && msg->level != GPE_SAFE)
 		gpe_set_add(&st->unheld, msg->rank);
+
 	/*
 	 * The vector clock covers totally ordered messages too: the sequencer's
 	 * order record does not prove that a message it lists will survive a
@@ -60,21 +67,39 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 static bool gpe_sole_member_sent(const struct gpe_group *grp,
 				 const struct gpe_msg *msg)
 {
-	return msg->rec.own_copy && list_is_singular(&grp->locals) &&
-	       list_first_entry(&grp->locals, struct gpe_local, group_link)
-			       ->port == msg->sender.port;
+	const struct gpe_local *loc;
+
+	if (!msg->rec.own_copy || !list_is_singular(&grp->locals))
+		return false;
+
+	loc = list_first_entry(&grp->locals, struct gpe_local, group_link);
+	return loc->port == msg->sender.port;
+}
+
+/*
+ * Return true if the sender of @msg has used credit for it at this node.
+ * Unicasts to a client and empty declines use none, nor do multicasts at a node
+ * that has only clients.
+ */
+static bool gpe_msg_used_credit(const struct gpe_stage *st,
+				const struct gpe_msg *msg)
+{
+	if (msg->flags & GPE_MSG_NO_CREDIT)
+		return false;
+	return msg->type == GPE_IT_UNICAST || st->has_members;
 }
 
 void gpe_deliver_set_client(const struct gpe_view *view, struct gpe_msg *msg)
 {
-	const struct gpe_member *m = gpe_clients(view);
+	const struct gpe_member *clients = gpe_clients(view);
 	u32 i;
 
-	for (i = 0; i < view->n_clients; i++, m++)
-		if (gpe_addr_equal(&m->addr, &msg->sender)) {
-			msg->ident = gpe_ident_get(m->ident);
-			break;
+	for (i = 0; i < view->n_clients; i++) {
+		if (gpe_addr_equal(&clients[i].addr, &msg->sender)) {
+			msg->ident = gpe_ident_get(clients[i].ident);
+			return;
 		}
+	}
 }
 
 u32 gpe_deliver_work(const struct gpe_view *view, u32 n_local,
@@ -96,56 +121,75 @@ bool gpe_deliver_rec(struct gpe_ctx *ctx, void *host,
 
 	if (!act)
 		return false;
+
 	act->deliver.host = host;
 	act->deliver.cookie = loc ? loc->cookie : NULL;
 	act->deliver.rec = rec;
 	return true;
 }
 
+/* Fill in what programs learn about the delivery of @msg in @st. */
+static void gpe_deliver_annotate(struct gpe_stage *st, struct gpe_msg *msg)
+{
+	/* Report the view id that members see, not the internal one. */
+	msg->user_vid = st->visible_vid;
+	if (msg->flags & GPE_MSG_CLIENT)
+		gpe_deliver_set_client(st->view, msg);
+
+	/* Only the multicasts that members see have a position in the view. */
+	if (msg->type == GPE_IT_DATA && !gpe_msg_only_deps(msg)) {
+		msg->position = ++st->position;
+		if (msg->level == GPE_SAFE)
+			st->n_safe++;
+	}
+}
+
 /*
  * Pass @msg to the glue, or free it if no local socket is to read it. Return
- * false if the step's output is full.
+ * false, with @msg still queued, if the step's output is full.
  */
 static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 			struct gpe_msg *msg)
 {
 	struct gpe_group *grp = st->grp;
 	struct gpe_local *loc = NULL;
-	bool read = !grp->host || !st->has_members || gpe_msg_only_deps(msg);
+	bool no_reader;
 
 	if (gpe_work_exhausted(ctx))
 		return false;
 	gpe_work_add(ctx, gpe_deliver_work(st->view, grp->n_local, msg));
+
 	if (msg->type == GPE_IT_UNICAST) {
 		loc = gpe_local_by_port(ctx, msg->dst_port);
-		read = !loc || loc->grp != grp || loc->awaits_view;
+		no_reader = !loc || loc->grp != grp || loc->awaits_view;
+	} else {
+		no_reader = !grp->host || !st->has_members ||
+			    gpe_msg_only_deps(msg);
 	}
-	if (!read && !gpe_deliver_rec(ctx, grp->host, loc, &msg->rec))
+	if (!no_reader && !gpe_deliver_rec(ctx, grp->host, loc, &msg->rec))
 		return false;
+
+	/* Even a message without a reader counts as delivered from here on. */
 	gpe_deliver_advance_clocks(ctx, st, msg);
 	gpe_stage_del(st, msg);
+
+	/* It leaves the backlog, unless its stream still keeps it. */
 	if (list_empty(&msg->seq))
 		gpe_msg_uncharge(ctx, msg);
-	/* Report the view id that members see, not the internal one. */
-	msg->user_vid = st->visible_vid;
-	if (msg->flags & GPE_MSG_CLIENT)
-		gpe_deliver_set_client(st->view, msg);
-	if (msg->type == GPE_IT_DATA && !gpe_msg_only_deps(msg)) {
-		msg->position = ++st->position;
-		st->n_safe += msg->level == GPE_SAFE;
+
+	gpe_deliver_annotate(st, msg);
+
+	if (gpe_msg_used_credit(st, msg)) {
+		bool credit_free = no_reader || gpe_sole_member_sent(grp, msg);
+
+		gpe_grant_delivered(ctx, grp, msg, credit_free);
 	}
-	/*
-	 * Unicasts to a client and empty declines use no credit, nor do
-	 * multicasts at a node that has only clients.
-	 */
-	if (!(msg->flags & GPE_MSG_NO_CREDIT) &&
-	    (msg->type == GPE_IT_UNICAST || st->has_members))
-		gpe_grant_delivered(ctx, grp, msg,
-				    read || gpe_sole_member_sent(grp, msg));
-	if (read) {
+
+	if (no_reader) {
 		gpe_msg_put(ctx, msg);
 		return true;
 	}
+
 	grp->delivered++;
 	grp->delivered_bytes += msg->len;
 	gpe_count(ctx, GPE_CNT_MSG_DELIVERED);
@@ -164,11 +208,18 @@ static bool gpe_vclock_met(struct gpe_stage *st, const struct gpe_vec *vec)
 		u32 rank = GPE_VEC_RANK(entry);
 
 		/* Only a faulty sender lists a node outside the view. */
-		if (!gpe_set_has(st->mask, rank) ||
-		    gpe_sender_of(st, rank)->delivered < GPE_VEC_SEQ(entry))
+		if (!gpe_set_has(st->mask, rank))
+			return false;
+		if (gpe_sender_of(st, rank)->delivered < GPE_VEC_SEQ(entry))
 			return false;
 	}
 	return true;
+}
+
+/* Return the next message in the total order of @st, which must have one. */
+static struct gpe_msg *gpe_total_first(const struct gpe_stage *st)
+{
+	return list_first_entry(&st->total_q, struct gpe_msg, tq);
 }
 
 /*
@@ -182,14 +233,20 @@ static bool gpe_order_met(struct gpe_ctx *ctx, struct gpe_stage *st, u64 rec)
 
 	if (!rec)
 		return true;
-	if (!list_empty(&st->total_q) &&
-	    list_first_entry(&st->total_q, struct gpe_msg, tq)->rec_seq <= rec)
+	if (!list_empty(&st->total_q) && gpe_total_first(st)->rec_seq <= rec)
 		return false;
+
+	/* No such message is queued, but the record may not be applied yet. */
 	if (st->epoch_ended)
 		return st->order_end >= rec;
+
 	rgn = gpe_region_find(ctx, st->region.mask, st->region.tag);
-	if (!rgn || rgn->rec_done >= rec)
-		return rgn;
+	if (!rgn)
+		return false;
+	if (rgn->rec_done >= rec)
+		return true;
+
+	/* gpe_stages_wake() schedules the group when it has been applied. */
 	st->wait_order = min(st->wait_order, rec);
 	list_move_tail(&st->wait, &rgn->waits);
 	return false;
@@ -199,8 +256,9 @@ static bool gpe_order_met(struct gpe_ctx *ctx, struct gpe_stage *st, u64 rec)
 static bool gpe_deps_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 const struct gpe_msg *msg)
 {
-	return (!msg->vec || gpe_vclock_met(st, msg->vec)) &&
-	       gpe_order_met(ctx, st, msg->dep_rec);
+	if (msg->vec && !gpe_vclock_met(st, msg->vec))
+		return false;
+	return gpe_order_met(ctx, st, msg->dep_rec);
 }
 
 /*
@@ -212,12 +270,19 @@ gpe_stable_wait(struct gpe_region *rgn, struct gpe_stage *st, u32 rank, u64 seq)
 {
 	if (!seq || gpe_stream_held(gpe_stream(rgn, rank), seq, st->members))
 		return true;
+
 	st->wait_rank = rank;
 	st->wait_seq = seq;
 	list_move_tail(&st->wait, &rgn->waits);
 	return false;
 }
 
+/*
+ * Return true if the safe message @msg, which is next in the total order, may
+ * be delivered. Every node with members must have the message, its order
+ * record, and all that this node has delivered before it. The survivors of any
+ * failure can then deliver the same ("Safe").
+ */
 static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 const struct gpe_msg *msg)
 {
@@ -225,14 +290,17 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 	struct gpe_region *rgn;
 	u32 rank;
 
+	/* All survivors have everything up to the cut. */
 	if (st->epoch_ended)
 		return true;
+
 	rgn = gpe_region_find(ctx, st->region.mask, st->region.tag);
 	if (!rgn)
 		return false;
+
 	/*
-	 * Record the deliveries that precede @msg: all nodes must have those too.
-	 * Later deliveries do not count, or causal messages could starve @msg.
+	 * Record the deliveries that precede @msg only once. If later ones
+	 * counted, a flow of causal messages could starve @msg.
 	 */
 	if (st->next_safe != msg) {
 		gpe_set_for_each(rank, st->unheld) {
@@ -241,12 +309,17 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 		}
 	}
 	st->next_safe = msg;
+
+	/* Wait for the message. */
 	if (!gpe_stable_wait(rgn, st, msg->rank, gpe_msg_last_seq(msg)))
 		return false;
-	/* A message of the sequencer is its own order record. */
+
+	/* Wait for its order record. A message of the sequencer has none. */
 	if (msg->rank != rgn->sequencer &&
 	    !gpe_stable_wait(rgn, st, rgn->sequencer, msg->rec_seq))
 		return false;
+
+	/* Wait for the earlier deliveries. */
 	gpe_set_for_each(rank, st->unheld) {
 		sender = gpe_sender_of(st, rank);
 		if (!gpe_stable_wait(rgn, st, rank, sender->safe_seq))
@@ -289,6 +362,7 @@ static bool gpe_drain_sender(struct gpe_ctx *ctx, struct gpe_stage *st,
 	return true;
 }
 
+/* Deliver all of @list, which has no order. False if the output is full. */
 static bool gpe_drain_list(struct gpe_ctx *ctx, struct gpe_stage *st,
 			   struct list_head *list)
 {
@@ -308,9 +382,12 @@ static bool gpe_drain_list(struct gpe_ctx *ctx, struct gpe_stage *st,
 static bool gpe_total_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 			  const struct gpe_msg *msg)
 {
-	return list_first_entry(&msg->from->q, struct gpe_msg, q) == msg &&
-	       (!msg->vec || gpe_vclock_met(st, msg->vec)) &&
-	       (msg->level != GPE_SAFE || gpe_safe_met(ctx, st, msg));
+	/* The earlier messages of its sender come first ("Fifo"). */
+	if (list_first_entry(&msg->from->q, struct gpe_msg, q) != msg)
+		return false;
+	if (msg->vec && !gpe_vclock_met(st, msg->vec))
+		return false;
+	return msg->level != GPE_SAFE || gpe_safe_met(ctx, st, msg);
 }
 
 /*
@@ -321,8 +398,7 @@ static bool gpe_drain_totals(struct gpe_ctx *ctx, struct gpe_stage *st,
 			     bool *progress)
 {
 	while (!list_empty(&st->total_q)) {
-		struct gpe_msg *msg =
-			list_first_entry(&st->total_q, struct gpe_msg, tq);
+		struct gpe_msg *msg = gpe_total_first(st);
 
 		if (!gpe_total_met(ctx, st, msg))
 			break;
@@ -333,7 +409,10 @@ static bool gpe_drain_totals(struct gpe_ctx *ctx, struct gpe_stage *st,
 	return true;
 }
 
-/* Deliver until there is no progress, since one delivery can enable others. */
+/*
+ * Deliver ordered messages until there is no progress, since one delivery can
+ * enable others. Return false if the output is full.
+ */
 static bool gpe_drain_all(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	bool progress;
@@ -341,15 +420,20 @@ static bool gpe_drain_all(struct gpe_ctx *ctx, struct gpe_stage *st)
 
 	do {
 		progress = false;
+
 		if (!gpe_drain_totals(ctx, st, &progress))
 			return false;
 		if (gpe_set_empty(st->ready))
 			break;
-		gpe_set_for_each(nr, st->ready)
-			if (!gpe_drain_sender(ctx, st, &st->sender[nr],
-					      &progress))
+
+		gpe_set_for_each(nr, st->ready) {
+			struct gpe_sender *sender = &st->sender[nr];
+
+			if (!gpe_drain_sender(ctx, st, sender, &progress))
 				return false;
+		}
 	} while (progress && !gpe_set_empty(st->ready));
+
 	return true;
 }
 
@@ -358,12 +442,13 @@ static bool gpe_drain_all(struct gpe_ctx *ctx, struct gpe_stage *st)
 void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 struct gpe_set ranks)
 {
-	u32 rank, held = st->n_msgs;
+	u32 rank, n_before = st->n_msgs;
 
 	gpe_set_for_each(rank, gpe_set_and(ranks, st->mask))
 		gpe_stage_purge(ctx, st, &gpe_sender_of(st, rank)->q, &ranks);
 	gpe_stage_purge(ctx, st, &st->unordered_q, &ranks);
-	ctx->counters[GPE_CNT_MSG_VOID] += held - st->n_msgs;
+
+	ctx->counters[GPE_CNT_MSG_VOID] += n_before - st->n_msgs;
 }
 
 /*
@@ -393,28 +478,42 @@ static bool gpe_resolve_at_cut(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_msg *msg;
 
+	/* Step 2: the next sequenced message depends on a lost message. */
 	if (!list_empty(&st->total_q)) {
-		msg = list_first_entry(&st->total_q, struct gpe_msg, tq);
+		msg = gpe_total_first(st);
 		gpe_deliver_discard(ctx, st, gpe_set_of(msg->rank));
 		return true;
 	}
+
+	/* Step 3: ranks replace the order records that were never written. */
 	msg = gpe_unsequenced_next(ctx, st);
 	if (msg)
 		return gpe_deliver(ctx, st, msg);
+
+	/* Step 4: all remaining messages depend on lost messages. */
 	gpe_deliver_discard(ctx, st, st->mask);
 	return true;
 }
 
 bool gpe_deliver_stage(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
+	/* A message that is still blocked will register its wait again. */
 	gpe_stage_wait_cancel(st);
-	if (!gpe_drain_list(ctx, st, &st->unicast_q) ||
-	    !gpe_drain_list(ctx, st, &st->unordered_q) ||
-	    !gpe_drain_all(ctx, st))
+
+	if (!gpe_drain_list(ctx, st, &st->unicast_q))
 		return false;
-	while (st->epoch_ended && !gpe_set_empty(st->ready))
-		if (!gpe_resolve_at_cut(ctx, st) || !gpe_drain_all(ctx, st))
+	if (!gpe_drain_list(ctx, st, &st->unordered_q))
+		return false;
+	if (!gpe_drain_all(ctx, st))
+		return false;
+
+	/* After the end of the epoch, waiting can unblock nothing. */
+	while (st->epoch_ended && !gpe_set_empty(st->ready)) {
+		if (!gpe_resolve_at_cut(ctx, st))
 			return false;
+		if (!gpe_drain_all(ctx, st))
+			return false;
+	}
 	return true;
 }
 
@@ -445,10 +544,13 @@ void gpe_vclock_fill(struct gpe_stage *st, struct gpe_vec *vec)
 	u32 rank;
 
 	gpe_set_for_each(rank, st->vclock_dirty) {
+		u64 entry;
+
 		if (vec->n == GPE_VEC_SEND)
 			break;
-		vec->entry[vec->n++] = cpu_to_be64(
-			GPE_VEC_ENTRY(rank, gpe_sender_of(st, rank)->vclock));
+
+		entry = GPE_VEC_ENTRY(rank, gpe_sender_of(st, rank)->vclock);
+		vec->entry[vec->n++] = cpu_to_be64(entry);
 		gpe_set_del(&st->vclock_dirty, rank);
 	}
 }

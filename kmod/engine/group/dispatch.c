@@ -12,25 +12,42 @@
 #include "group/stage.h"
 #include "group/table.h"
 
-/*
- * Speed up the safe-delivery message @msg: ACK at once. Delivery waits until
- * all nodes have acknowledged the message and its order record.
- */
+/* Prepare @st and its region for the delivery of the safe message @msg. */
 static void gpe_dispatch_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			      struct gpe_stage *st, struct gpe_msg *msg)
 {
-	msg->urgent = true;
+	/*
+	 * Deliveries are tracked only from the first safe message on, so assume
+	 * that some node lacks an earlier one of every sender.
+	 */
 	if (!st->has_safe) {
 		st->unheld = st->mask;
 		rgn->members_of = NULL;
 	}
 	st->has_safe = true;
+
+	/*
+	 * Let the streams know which nodes have members. Safe delivery does not
+	 * wait for a silent node that has only clients ("Held").
+	 */
 	if (!st->closing_index && rgn->members_of != st) {
 		rgn->members_of = st;
 		rgn->members = gpe_set_or(rgn->members, st->members);
 		rgn->optional = gpe_set_minus(rgn->mask, rgn->members);
 	}
+
+	/* Delivery waits for the ACKs of all nodes, so do not delay ours. */
+	msg->urgent = true;
 	gpe_region_quickack(ctx, rgn, gpe_stream(rgn, msg->rank));
+}
+
+/* Return true if @msg, which has arrived in @rgn, can have been sent in @st. */
+static bool gpe_stage_matches(const struct gpe_stage *st,
+			      const struct gpe_region *rgn,
+			      const struct gpe_msg *msg)
+{
+	return gpe_region_is(rgn, st->region) &&
+	       gpe_set_has(st->mask, msg->rank);
 }
 
 /* Return the hold-back queues (stage) of the view of @msg, or NULL. */
@@ -39,16 +56,20 @@ static struct gpe_stage *gpe_dispatch_stage(struct gpe_ctx *ctx,
 					    const struct gpe_msg *msg)
 {
 	struct gpe_group *grp = gpe_group_by_id(ctx, msg->grp_id);
-	struct gpe_stage *st = grp ? gpe_stage_find(ctx, grp, &msg->vid) : NULL;
+	struct gpe_stage *st;
 
-	if (st && (!gpe_region_is(rgn, st->region) ||
-		   !gpe_set_has(st->mask, msg->rank))) {
+	if (!grp)
+		return NULL;
+
+	st = gpe_stage_find(ctx, grp, &msg->vid);
+	if (st && !gpe_stage_matches(st, rgn, msg)) {
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return NULL;
 	}
 	return st;
 }
 
+/* Queue the multicast @msg in the stage of its view, and in the total order. */
 static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 					  struct gpe_region *rgn,
 					  struct gpe_msg *msg)
@@ -62,24 +83,34 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 	 */
 	if (msg->level == GPE_NONE)
 		list_del_init(&msg->q);
+
 	/*
-	 * If the epoch ended without the directory log entry of the message's
-	 * view, discard the message, but keep its slot in the total order.
+	 * Wait for the log entry of the message's view, or a lagging node would
+	 * drop what the others deliver ("Deferral"). If the epoch has ended
+	 * without it, discard the message, but keep its slot in the total order.
 	 */
-	if (!gpe_ahead_of_log(ctx, &msg->vid))
-		st = gpe_dispatch_stage(ctx, rgn, msg);
-	else if (ctx->draining)
+	if (gpe_ahead_of_log(ctx, &msg->vid)) {
+		if (!ctx->draining)
+			return GPE_DEFERRED;
 		gpe_count(ctx, GPE_CNT_MSG_VOID);
-	else
-		return GPE_DEFERRED;
+	} else {
+		st = gpe_dispatch_stage(ctx, rgn, msg);
+	}
+
 	if (st) {
+		/*
+		 * A lost marker can void our own message if its view is not
+		 * installed. So report it as stable only after its delivery.
+		 */
 		if (!st->installed && msg->rank == ctx->ep.self && msg->buf)
 			msg->tentative = true;
+
 		gpe_stage_add(st, msg);
 		if (msg->level == GPE_SAFE)
 			gpe_dispatch_safe(ctx, rgn, st, msg);
 	}
-	/* Order records count total messages even if no local member reads them. */
+
+	/* Order records count total messages even if nobody here reads them. */
 	if (msg->level >= GPE_TOTAL)
 		gpe_order_add(ctx, rgn, msg);
 	else if (st)
@@ -87,11 +118,7 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 	return GPE_DISPATCHED;
 }
 
-/*
- * Dispatch an unordered message ahead of a gap in its stream. Its view must be
- * the current view, so that the gap hides no flush marker that it needs. A
- * Paxos promise lists each such message, hence the limit GPE_EARLY_MAX.
- */
+/* Dispatch an unordered message ahead of a gap in its stream, if possible. */
 static void gpe_dispatch_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			       struct gpe_msg *msg)
 {
@@ -99,13 +126,20 @@ static void gpe_dispatch_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	struct gpe_stream *s = gpe_stream(rgn, msg->rank);
 	struct gpe_stage *st;
 
-	if (!gpe_data_enabled(ctx) || !grp || s->n_early >= GPE_EARLY_MAX)
+	if (!gpe_data_enabled(ctx) || !grp)
 		return;
+
+	/* A Paxos promise must list each early message. */
+	if (s->n_early >= GPE_EARLY_MAX)
+		return;
+
+	/* For a later view, the gap could hide a flush marker that it needs. */
 	st = gpe_stage_current(ctx, grp);
-	if (!st || gpe_vid_cmp(&st->vid, &msg->vid) ||
-	    !gpe_region_is(rgn, st->region) ||
-	    !gpe_set_has(st->mask, msg->rank))
+	if (!st || gpe_vid_cmp(&st->vid, &msg->vid))
 		return;
+	if (!gpe_stage_matches(st, rgn, msg))
+		return;
+
 	msg->dispatched = true;
 	msg->early = true;
 	s->n_early++;
@@ -128,15 +162,22 @@ static enum gpe_verdict gpe_dispatch_unicast(struct gpe_ctx *ctx,
 
 	if (gpe_ahead_of_log(ctx, &msg->vid))
 		return GPE_DEFERRED;
+
 	/* Skip our own unicast to a member on another node. */
 	if (msg->rank == ctx->ep.self && rgn->n > 1)
 		return GPE_DISPATCHED;
+
 	grp = gpe_group_by_id(ctx, msg->grp_id);
 	if (!grp || list_empty(&grp->stages)) {
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return GPE_DISPATCHED;
 	}
-	st = gpe_stage_find(ctx, grp, &msg->vid) ?: gpe_stage_first(grp);
+
+	/* Markers do not flush unicasts, so the view may be finished here. */
+	st = gpe_stage_find(ctx, grp, &msg->vid);
+	if (!st)
+		st = gpe_stage_first(grp);
+
 	gpe_dispatch_to(msg, &st->unicast_q);
 	st->n_msgs++;
 	gpe_group_schedule(ctx, grp);
@@ -152,12 +193,16 @@ static enum gpe_verdict gpe_dispatch_marker(struct gpe_ctx *ctx,
 
 	if (index > ctx->last_index)
 		return GPE_DEFERRED;
+
 	s->marked_index = max(s->marked_index, index);
 	rgn->flush.repeat_at = 0;
+
+	/* The next view waits until all nodes have acknowledged the marker. */
 	gpe_region_quickack(ctx, rgn, s);
 	return GPE_DISPATCHED;
 }
 
+/* A node of the previous view allows this new node to install a view. */
 static enum gpe_verdict gpe_dispatch_open(struct gpe_ctx *ctx,
 					  struct gpe_msg *msg)
 {
@@ -168,6 +213,7 @@ static enum gpe_verdict gpe_dispatch_open(struct gpe_ctx *ctx,
 
 	if (gpe_ahead_of_log(ctx, &vid))
 		return GPE_DEFERRED;
+
 	grp = gpe_group_by_id(ctx, be64_to_cpu(w->grp_id));
 	st = grp ? gpe_stage_find(ctx, grp, &vid) : NULL;
 	if (st && gpe_set_has(st->prev_mask, msg->rank)) {
@@ -175,6 +221,34 @@ static enum gpe_verdict gpe_dispatch_open(struct gpe_ctx *ctx,
 		gpe_group_schedule(ctx, grp);
 	}
 	return GPE_DISPATCHED;
+}
+
+/* On the coordinator, queue the directory request @msg of another node. */
+static void gpe_dispatch_request(struct gpe_ctx *ctx, struct gpe_msg *msg)
+{
+	if (!gpe_is_coordinator(ctx) || msg->rank == ctx->ep.self)
+		return;
+
+	/* Drop requests at the end of an epoch; their nodes will repeat them. */
+	if (ctx->state == GPE_ST_NORMAL && !ctx->draining)
+		gpe_dispatch_to(msg, &ctx->reqs);
+}
+
+/* Queue the coordinator's rejection @msg of a request of this node. */
+static void gpe_dispatch_reject(struct gpe_ctx *ctx, struct gpe_region *rgn,
+				struct gpe_msg *msg)
+{
+	bool from_coordinator = msg->rank == 0;
+
+	/*
+	 * The coordinator also sees the rejections that it sends to other
+	 * nodes, and must not apply them to its own ports.
+	 */
+	if (gpe_is_coordinator(ctx) && rgn->n != 1)
+		return;
+
+	if (from_coordinator)
+		gpe_dispatch_to(msg, &ctx->rejected);
 }
 
 enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
@@ -187,8 +261,9 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		return gpe_dispatch_unicast(ctx, rgn, msg);
 	case GPE_IT_CHUNK:
 	case GPE_IT_CHAN:
-		return gpe_chan_rx(ctx, rgn, msg) ? GPE_DISPATCHED :
-						    GPE_DEFERRED;
+		if (!gpe_chan_rx(ctx, rgn, msg))
+			return GPE_DEFERRED;
+		return GPE_DISPATCHED;
 	case GPE_IT_ORDER:
 		if (msg->rank != rgn->sequencer)
 			break;
@@ -201,23 +276,18 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	case GPE_IT_OPEN:
 		return gpe_dispatch_open(ctx, msg);
 	case GPE_IT_FLUSHED:
-		return gpe_flushed_rx_item(ctx, msg) ? GPE_DISPATCHED :
-						       GPE_DEFERRED;
+		if (!gpe_flushed_rx_item(ctx, msg))
+			return GPE_DEFERRED;
+		return GPE_DISPATCHED;
 	case GPE_IT_REQ:
-		/* Drop requests at the end of an epoch; their nodes will repeat them. */
-		if (gpe_is_coordinator(ctx) && ctx->state == GPE_ST_NORMAL &&
-		    !ctx->draining && msg->rank)
-			gpe_dispatch_to(msg, &ctx->reqs);
+		gpe_dispatch_request(ctx, msg);
 		return GPE_DISPATCHED;
 	case GPE_IT_REJECT:
-		/*
-		 * The coordinator also sees the rejections that it sends to
-		 * other nodes, and must not apply them to its own ports.
-		 */
-		if (!msg->rank && (!gpe_is_coordinator(ctx) || rgn->n == 1))
-			gpe_dispatch_to(msg, &ctx->rejected);
+		gpe_dispatch_reject(ctx, rgn, msg);
 		return GPE_DISPATCHED;
 	}
+
+	/* The item does not belong in this stream. */
 	gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 	return GPE_DISPATCHED;
 }
@@ -235,22 +305,31 @@ bool gpe_may_dispatch(const struct gpe_ctx *ctx)
 void gpe_dispatch_stream(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_stream *s)
 {
-	u64 rec = rgn->rec_done;
+	u64 rec_done_before = rgn->rec_done;
 	struct gpe_msg *msg = NULL;
 
 	if (!gpe_may_dispatch(ctx))
 		return;
+
 	s->deferred = false;
-	while (!s->deferred && (msg = gpe_stream_next(s, msg))) {
-		/* At the end of an epoch, skip items that cannot be applied. */
-		s->deferred = gpe_dispatch_item(ctx, rgn, msg) ==
-				      GPE_DEFERRED &&
-			      !ctx->draining;
-	}
-	if (s->deferred)
+	for (;;) {
+		msg = gpe_stream_next(s, msg);
+		if (!msg)
+			break;
+		if (gpe_dispatch_item(ctx, rgn, msg) == GPE_DISPATCHED)
+			continue;
+
+		/* At the end of an epoch, skip an item that cannot be applied. */
+		if (ctx->draining)
+			continue;
+
+		s->deferred = true;
 		gpe_set_add(&rgn->deferred, s->rank);
+		break;
+	}
+
 	/* Stages may be waiting for an order record that was just applied. */
-	if (rgn->rec_done != rec && !list_empty(&rgn->waits))
+	if (rgn->rec_done != rec_done_before && !list_empty(&rgn->waits))
 		gpe_stages_wake(ctx, rgn);
 }
 
@@ -271,6 +350,7 @@ void gpe_dispatch_deferred(struct gpe_ctx *ctx)
 	}
 }
 
+/* Dispatch the new items of @rgn: first those in order, then the early ones. */
 static void gpe_dispatch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_msg *msg, *next;
@@ -284,6 +364,7 @@ static void gpe_dispatch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		gpe_dispatch_stream(ctx, rgn, s);
 		gpe_stream_trim(ctx, rgn, s);
 	}
+
 	list_for_each_entry_safe(msg, next, &rgn->early, q) {
 		list_del_init(&msg->q);
 		gpe_dispatch_early(ctx, rgn, msg);
@@ -299,10 +380,13 @@ void gpe_dispatch_pending(struct gpe_ctx *ctx)
 
 		rgn->pending = 0;
 		list_del_init(&rgn->pending_link);
+
+		/* The items of the directory log are left to gpe_log_poll(). */
 		if (rgn->dir)
 			ctx->log_due = true;
 		else if (pending & GPE_PENDING_ITEMS)
 			gpe_dispatch_streams(ctx, rgn);
+
 		if (pending & GPE_PENDING_STABLE)
 			gpe_stages_stable(ctx, rgn);
 		if (pending & GPE_PENDING_WINDOW)

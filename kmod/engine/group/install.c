@@ -34,16 +34,30 @@ static bool gpe_stage_done(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_region *rgn;
 
-	if (list_is_last(&st->list, &st->grp->stages) || st->n_msgs ||
-	    !list_empty(&st->open_link))
+	if (list_is_last(&st->list, &st->grp->stages))
 		return false;
+
+	/* The stage must stay while it has messages, or an OPEN to send. */
+	if (st->n_msgs || !list_empty(&st->open_link))
+		return false;
+
+	/* At the end of an epoch, the cut takes the place of the marker. */
 	if (st->epoch_ended)
 		return true;
+
+	/* The flush marker must be stable, not merely received ("Markers"). */
 	rgn = gpe_region_find(ctx, st->region.mask, st->region.tag);
-	return rgn && gpe_stream(rgn, rgn->sequencer)->stable_index >=
-			      st->closing_index;
+	if (!rgn)
+		return false;
+	return gpe_stream(rgn, rgn->sequencer)->stable_index >=
+	       st->closing_index;
 }
 
+/*
+ * Return true if the view before @st has ended. A node that is new in the group
+ * learns that from OPEN. If it did not wait, it could deliver a message that
+ * the older members must discard ("Open"). Without such members, it need not.
+ */
 static bool gpe_may_install(const struct gpe_stage *st)
 {
 	return st->prev_done || st->epoch_ended ||
@@ -53,9 +67,11 @@ static bool gpe_may_install(const struct gpe_stage *st)
 /* The lowest rank of the previous view tells the new nodes to install @st. */
 static void gpe_stage_queue_open(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
-	if (st->epoch_ended || gpe_set_empty(st->prev_mask) ||
-	    gpe_set_first(st->prev_mask) != ctx->ep.self)
+	if (st->epoch_ended || gpe_set_empty(st->prev_mask))
 		return;
+	if (gpe_set_first(st->prev_mask) != ctx->ep.self)
+		return;
+
 	st->open_to = gpe_set_minus(st->mask, st->prev_mask);
 	if (!gpe_set_empty(st->open_to))
 		list_add_tail(&st->open_link, &ctx->opens);
@@ -71,13 +87,19 @@ static void gpe_stage_update_locals(struct gpe_ctx *ctx,
 	struct gpe_group *grp = st->grp;
 	struct gpe_local *loc, *next;
 
+	/* Both lists are in the order of the awaited views. */
 	list_for_each_entry_safe(loc, next, &grp->leaving, work) {
 		if (gpe_vid_cmp(&loc->last_vid, &st->vid) > 0)
 			break;
 		gpe_local_gone(ctx, loc);
 	}
+
+	/* An end stage admits nobody. */
+	if (!st->view)
+		return;
+
 	list_for_each_entry_safe(loc, next, &grp->joining, first_view_link) {
-		if (!st->view || gpe_vid_cmp(&loc->first_vid, &st->vid) > 0)
+		if (gpe_vid_cmp(&loc->first_vid, &st->vid) > 0)
 			break;
 		list_del_init(&loc->first_view_link);
 		loc->awaits_view = false;
@@ -89,9 +111,11 @@ static void gpe_stage_update_locals(struct gpe_ctx *ctx,
 static bool gpe_group_deliver_rec(struct gpe_ctx *ctx, struct gpe_group *grp,
 				  struct gpe_rec *rec)
 {
-	if (gpe_work_exhausted(ctx) ||
-	    !gpe_deliver_rec(ctx, grp->host, NULL, rec))
+	if (gpe_work_exhausted(ctx))
 		return false;
+	if (!gpe_deliver_rec(ctx, grp->host, NULL, rec))
+		return false;
+
 	gpe_work_add(ctx, grp->n_local);
 	return true;
 }
@@ -110,9 +134,9 @@ static bool gpe_stage_deliver_nodes(struct gpe_ctx *ctx, struct gpe_stage *st)
 /* Report the clients that leave with @st. Return false if the output is full. */
 static bool gpe_stage_report_clients(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
-	for (; st->left_clients; st->left_clients--) {
-		const struct gpe_member *m =
-			&st->view->m[gpe_view_len(st->view) - st->left_clients];
+	while (st->left_clients) {
+		/* These clients are the last entries of the view. */
+		u32 i = gpe_view_len(st->view) - st->left_clients;
 		struct gpe_act *act;
 
 		if (gpe_work_exhausted(ctx))
@@ -120,15 +144,20 @@ static bool gpe_stage_report_clients(struct gpe_ctx *ctx, struct gpe_stage *st)
 		act = gpe_act_new(ctx, GPE_ACT_CLIENT_LEFT);
 		if (!act)
 			return false;
+
 		act->client.host = st->grp->host;
-		act->client.addr = m->addr;
-		act->client.reason = m->reason;
+		act->client.addr = st->view->m[i].addr;
+		act->client.reason = st->view->m[i].reason;
 		gpe_work_add(ctx, st->grp->n_local);
+		st->left_clients--;
 	}
 	return true;
 }
 
-/* Deliver the view and its state transfer records. Return false if the output is full. */
+/*
+ * Deliver the departures of clients, the view and its state transfer records.
+ * Return false if the output is full; the next call continues with the rest.
+ */
 static bool gpe_stage_deliver_view(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_xfer_rec *xfer_rec, *next;
@@ -136,8 +165,10 @@ static bool gpe_stage_deliver_view(struct gpe_ctx *ctx, struct gpe_stage *st)
 
 	if (!grp->host)
 		return true;
+
 	if (!gpe_stage_report_clients(ctx, st))
 		return false;
+
 	if (st->view_rec) {
 		if (!gpe_group_deliver_rec(ctx, grp, &st->view_rec->rec))
 			return false;
@@ -145,6 +176,7 @@ static bool gpe_stage_deliver_view(struct gpe_ctx *ctx, struct gpe_stage *st)
 		grp->view_delivered = true;
 		st->view_rec = NULL;
 	}
+
 	list_for_each_entry_safe(xfer_rec, next, &st->xfer_recs, rec.link) {
 		if (!gpe_group_deliver_rec(ctx, grp, &xfer_rec->rec))
 			return false;
@@ -155,24 +187,49 @@ static bool gpe_stage_deliver_view(struct gpe_ctx *ctx, struct gpe_stage *st)
 	return true;
 }
 
+/* Install the view of @st. Return false if the output is full. */
 static bool gpe_stage_install(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_group *grp = st->grp;
 
+	if (gpe_work_exhausted(ctx))
+		return false;
 	if (!gpe_stage_deliver_view(ctx, st))
 		return false;
+
 	st->installed = true;
 	if (grp->host)
 		gpe_lossy_installed(ctx, st);
 	gpe_credit_installed(ctx, st);
+
+	/* Multicasts may have waited for this view; see gpe_marker_deps_add(). */
 	if (st->epoch == ctx->ep.epoch && grp->evicted_dep &&
 	    st->index >= grp->evicted_dep) {
 		grp->evicted_dep = 0;
 		gpe_credit_wake(ctx, grp);
 	}
+
 	gpe_stage_update_locals(ctx, st);
 	gpe_stage_queue_open(ctx, st);
 	return true;
+}
+
+/* Free the finished stage @st, and let its successor continue from it. */
+static void gpe_stage_finish(struct gpe_ctx *ctx, struct gpe_stage *st)
+{
+	struct gpe_stage *next = list_next_entry(st, list);
+
+	next->prev_done = true;
+
+	/* If members see no new view, the positions of messages continue. */
+	if (next->same_view) {
+		next->position = st->position;
+		next->n_safe = st->n_safe;
+	}
+
+	gpe_stage_note_last(st);
+	gpe_work_add(ctx, gpe_participants(st->view) / GPE_WORK_ENTRIES);
+	gpe_stage_free(ctx, st);
 }
 
 /*
@@ -185,9 +242,12 @@ static bool gpe_group_awaits_dead(const struct gpe_ctx *ctx,
 {
 	const struct gpe_group *old = gpe_group_first_dead(ctx, grp->name);
 
-	for (; old && old->grp_id < grp->grp_id; old = gpe_group_next_dead(old))
+	/* Dead groups of one name are sorted by id, so the oldest is first. */
+	while (old && old->grp_id < grp->grp_id) {
 		if (old->host && old->host == grp->host)
 			return true;
+		old = gpe_group_next_dead(old);
+	}
 	return false;
 }
 
@@ -199,10 +259,25 @@ static void gpe_group_schedule_successors(struct gpe_ctx *ctx,
 
 	if (grp)
 		gpe_group_schedule(ctx, grp);
+
+	/* A successor may have died too. */
 	grp = gpe_group_first_dead(ctx, old->name);
 	for (; grp; grp = gpe_group_next_dead(grp))
 		if (grp->host == old->host)
 			gpe_group_schedule(ctx, grp);
+}
+
+/* The last local socket of @grp is gone, and with it the glue's object. */
+static void gpe_group_release_host(struct gpe_ctx *ctx, struct gpe_group *grp)
+{
+	gpe_group_schedule_successors(ctx, grp);
+	grp->host = NULL;
+	list_del_init(&grp->blocked_link);
+	gpe_group_reap(ctx, grp);
+
+	/* Request another step: a lone node gets no packet to cause one. */
+	if (!list_empty(&ctx->groups.work))
+		ctx->out->more = true;
 }
 
 /*
@@ -212,32 +287,26 @@ static void gpe_group_schedule_successors(struct gpe_ctx *ctx,
 static void gpe_gone_output(struct gpe_ctx *ctx)
 {
 	struct gpe_local *loc, *next;
-	struct gpe_act *act;
 
 	list_for_each_entry_safe(loc, next, &ctx->locals.gone, work) {
+		struct gpe_act *act = gpe_act_new(ctx, GPE_ACT_GONE);
 		struct gpe_group *grp = loc->grp;
 
-		act = gpe_act_new(ctx, GPE_ACT_GONE);
 		if (!act)
 			return;
+
 		act->gone.cookie = loc->cookie;
 		act->gone.error = loc->error;
 		act->gone.reason = loc->reason;
+
+		/* An owner or mode request fails unless it has been decided. */
 		act->gone.perm_result = -ENOTCONN;
 		if (loc->perm_req && loc->perm_req->error != -EAGAIN)
 			act->gone.perm_result = loc->perm_req->error;
+
 		gpe_local_free(ctx, loc);
-		if (grp && !grp->n_local) {
-			gpe_group_schedule_successors(ctx, grp);
-			grp->host = NULL;
-			list_del_init(&grp->blocked_link);
-			gpe_group_reap(ctx, grp);
-			/*
-			 * Request a step: a lone node gets no packet to cause
-			 * one.
-			 */
-			ctx->out->more |= !list_empty(&ctx->groups.work);
-		}
+		if (grp && !grp->n_local)
+			gpe_group_release_host(ctx, grp);
 	}
 }
 
@@ -247,37 +316,61 @@ static void gpe_gone_output(struct gpe_ctx *ctx)
  */
 static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	struct gpe_stage *st, *next;
+	for (;;) {
+		struct gpe_stage *st = gpe_stage_first(grp);
 
-	while ((st = gpe_stage_first(grp))) {
+		if (!st)
+			return true;
 		if (!st->installed &&
 		    (!gpe_may_install(st) || gpe_group_awaits_dead(ctx, grp)))
 			return true;
-		if (!gpe_stage_deliver_nodes(ctx, st) ||
-		    (!st->installed &&
-		     (gpe_work_exhausted(ctx) || !gpe_stage_install(ctx, st))))
+
+		/* A new node view comes first, and then the group's view. */
+		if (!gpe_stage_deliver_nodes(ctx, st))
 			return false;
+		if (!st->installed && !gpe_stage_install(ctx, st))
+			return false;
+
+		/* An end stage only reports that this node has left. */
 		if (!st->view) {
-			/* This stage only reports that this node has left. */
 			gpe_stage_free(ctx, st);
 			continue;
 		}
+
 		if (!gpe_deliver_stage(ctx, st))
 			return false;
 		if (!gpe_stage_done(ctx, st))
 			return true;
-		next = list_next_entry(st, list);
-		next->prev_done = true;
-		if (next->silent) {
-			next->position = st->position;
-			next->n_safe = st->n_safe;
-		}
-		gpe_stage_note_last(st);
-		gpe_work_add(ctx,
-			     gpe_participants(st->view) / GPE_WORK_ENTRIES);
-		gpe_stage_free(ctx, st);
+		gpe_stage_finish(ctx, st);
 	}
-	return true;
+}
+
+/* Advance the scheduled groups, until the output is full. */
+static void gpe_groups_advance(struct gpe_ctx *ctx)
+{
+	struct list_head *work = &ctx->groups.work;
+	u32 n_groups = 0;
+
+	while (!list_empty(work)) {
+		struct gpe_group *grp =
+			list_first_entry(work, struct gpe_group, work);
+
+		/* Bound the step even if the groups produce no actions. */
+		if (n_groups >= GPE_ACTS_MAX) {
+			ctx->out->more = true;
+			return;
+		}
+		n_groups++;
+
+		/* Round robin, so that a busy group cannot starve the others. */
+		if (!gpe_group_advance(ctx, grp)) {
+			list_move_tail(&grp->work, work);
+			return;
+		}
+
+		list_del_init(&grp->work);
+		gpe_group_reap(ctx, grp);
+	}
 }
 
 bool gpe_quorum_recs_output(struct gpe_ctx *ctx)
@@ -294,68 +387,68 @@ bool gpe_quorum_recs_output(struct gpe_ctx *ctx)
 	return true;
 }
 
+/* Emit GPE_ACT_WAKE for the groups whose blocked senders may try again. */
 static void gpe_wake_output(struct gpe_ctx *ctx)
 {
 	struct gpe_group *grp, *next;
-	bool pending = false;
+	bool still_due = false;
 
 	/* Avoid a needless scan: thousands of groups may be blocked. */
 	if (!ctx->groups.wake_due)
 		return;
+
 	list_for_each_entry_safe(grp, next, &ctx->groups.blocked,
 				 blocked_link) {
 		struct gpe_act *act;
 
-		if (!grp->wake_due || !grp->host) {
-			pending |= grp->wake_due;
+		if (!grp->wake_due)
+			continue;
+		if (!grp->host) {
+			still_due = true;
 			continue;
 		}
+
 		act = gpe_act_new(ctx, GPE_ACT_WAKE);
 		if (!act)
 			return;
 		gpe_work_add(ctx, grp->n_local / GPE_WORK_ENTRIES);
 		act->wake.host = grp->host;
 		act->wake.perm = grp->perm_due;
+
 		grp->perm_due = false;
 		grp->woken_ns = ctx->now;
 		grp->wake_due = false;
 		list_del_init(&grp->blocked_link);
 	}
-	ctx->groups.wake_due = pending;
+
+	ctx->groups.wake_due = still_due;
 }
 
 void gpe_group_output(struct gpe_ctx *ctx)
 {
-	u32 budget = 0;
-
+	/* Members learn of a suspension, or its end, before anything else. */
 	if (!gpe_quorum_recs_output(ctx))
 		return;
+
 	if (gpe_data_enabled(ctx)) {
+		/*
+		 * Write order records, and then the markers that must follow
+		 * them. This node receives its own items through dispatch too.
+		 */
 		if (!list_empty(&ctx->seq_regions))
 			gpe_sequencer_output(ctx);
 		if (gpe_markers_pending(ctx))
 			gpe_markers_send(ctx);
 		gpe_dispatch_poll(ctx);
-		while (!list_empty(&ctx->groups.work)) {
-			struct gpe_group *grp = list_first_entry(
-				&ctx->groups.work, struct gpe_group, work);
 
-			if (budget++ >= GPE_ACTS_MAX) {
-				ctx->out->more = true;
-				break;
-			}
-			/* Round robin, so that a busy group cannot starve the others. */
-			if (!gpe_group_advance(ctx, grp)) {
-				list_move_tail(&grp->work, &ctx->groups.work);
-				break;
-			}
-			list_del_init(&grp->work);
-			gpe_group_reap(ctx, grp);
-		}
+		gpe_groups_advance(ctx);
+
+		/* Installing a view may have queued an OPEN. */
 		if (gpe_markers_pending(ctx))
 			gpe_markers_send(ctx);
 		gpe_dispatch_poll(ctx);
 	}
+
 	gpe_gone_output(ctx);
 	gpe_wake_output(ctx);
 }
@@ -373,18 +466,24 @@ static bool gpe_any_has_view(const struct list_head *locals)
 
 void gpe_groups_suspend(struct gpe_ctx *ctx)
 {
-	struct gpe_group *grp = gpe_group_after(ctx, 0);
+	struct gpe_group *first = gpe_group_after(ctx, 0), *grp;
 
 	if (ctx->suspended)
 		return;
 	ctx->suspended = true;
-	for (; grp; grp = gpe_group_next_by_id(grp))
-		if (grp->host && !gpe_is_dgram(&grp->props) &&
-		    (gpe_any_has_view(&grp->locals) ||
-		     gpe_any_has_view(&grp->clients)))
+
+	for (grp = first; grp; grp = gpe_group_next_by_id(grp)) {
+		/* A datagram group goes on working ("No suspension"). */
+		if (!grp->host || gpe_is_dgram(&grp->props))
+			continue;
+
+		if (gpe_any_has_view(&grp->locals) ||
+		    gpe_any_has_view(&grp->clients))
 			gpe_group_notify_quorum(ctx, grp, true, false);
+	}
 }
 
+/* Return true if the local members of @grp are about to receive a new view. */
 static bool gpe_view_pending(const struct gpe_group *grp)
 {
 	const struct gpe_stage *st;
@@ -400,15 +499,18 @@ bool gpe_groups_resume(struct gpe_ctx *ctx)
 {
 	struct gpe_group *first = gpe_group_after(ctx, 0), *grp;
 
+	/* Resume only if every group can report the next suspension. */
 	for (grp = first; grp; grp = gpe_group_next_by_id(grp))
 		if (grp->host && !gpe_group_alloc_quorum_recs(grp))
 			return false;
+
 	for (grp = first; grp; grp = gpe_group_next_by_id(grp)) {
 		if (grp->host && grp->suspended)
 			gpe_group_notify_quorum(ctx, grp, false,
 						gpe_view_pending(grp));
 		grp->suspended = false;
 	}
+
 	ctx->suspended = false;
 	gpe_group_wake_region(ctx, NULL);
 	return true;

@@ -15,9 +15,11 @@
 
 u32 gpe_local_limit(const struct gpe_local *loc)
 {
-	return loc->access & GPE_MAY_WRITE ?
-		       loc->limit :
-		       max_t(u32, loc->limit, GPE_MSG_MAX);
+	if (loc->access & GPE_MAY_WRITE)
+		return loc->limit;
+
+	/* Otherwise read access would suffice to throttle a group. */
+	return max_t(u32, loc->limit, GPE_MSG_MAX);
 }
 
 static bool gpe_limit_less(struct rb_node *a, const struct rb_node *b)
@@ -75,21 +77,28 @@ void gpe_local_set_secure(struct gpe_ctx *ctx, struct gpe_local *loc)
 
 void gpe_local_free(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
-	gpe_chans_decline(ctx, loc->port, NULL);
+	gpe_chans_leave(ctx, loc->port);
+
 	rb_erase(&loc->by_port, &ctx->locals.by_port);
 	list_del(&loc->list);
 	list_del(&loc->work);
 	list_del(&loc->group_link);
 	list_del(&loc->first_view_link);
-	if (loc->grp)
+
+	if (loc->grp) {
 		loc->grp->n_local--;
-	if (loc->grp && !loc->client) {
-		gpe_local_limit_del(loc);
-		gpe_grant_update_all(ctx, loc->grp);
+
+		/* Without this member's limit, the senders may gain credit. */
+		if (!loc->client) {
+			gpe_local_limit_del(loc);
+			gpe_grant_update_all(ctx, loc->grp);
+		}
 	}
+
 	ctx->locals.n--;
 	gpe_secure_put(ctx, loc->secure);
 	ctx->limits -= loc->limit;
+
 	gpe_unread_put(ctx, loc->unread);
 	gpe_ident_put(loc->ident);
 	gpe_free(loc->perm_req);
@@ -99,8 +108,9 @@ void gpe_local_free(struct gpe_ctx *ctx, struct gpe_local *loc)
 /* Comparator for rb_find_first(): match all members with a port above *@port. */
 static int gpe_port_above(const void *port, const struct rb_node *at)
 {
-	return rb_entry(at, struct gpe_local, by_port)->port <=
-	       *(const u32 *)port;
+	const struct gpe_local *loc = rb_entry(at, struct gpe_local, by_port);
+
+	return loc->port > *(const u32 *)port ? 0 : 1;
 }
 
 struct gpe_local *gpe_local_after(const struct gpe_ctx *ctx, u32 port)
@@ -133,40 +143,57 @@ static void gpe_perm_notify(struct gpe_ctx *ctx, struct gpe_group *grp)
 	gpe_group_wake(ctx, grp);
 }
 
+/* Return the GPE_MAY_* rights that @grp gives to the process of @loc. */
+static u8 gpe_local_access(const struct gpe_local *loc,
+			   const struct gpe_group *grp)
+{
+	u32 uid = loc->ident ? loc->ident->uid : GPE_NOBODY;
+	u32 gid = loc->ident ? loc->ident->gid : GPE_NOBODY;
+
+	return gpe_may(&grp->props.perm, uid, gid, &loc->cred);
+}
+
 void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 		      struct gpe_group *grp)
 {
 	if (loc->grp || loc->state == GPE_LS_GONE ||
 	    strcmp(loc->name, grp->name))
 		return;
+
+	/* A socket that has begun to leave meanwhile keeps its state. */
 	if (loc->state == GPE_LS_JOIN_SENT || loc->state == GPE_LS_JOIN_DUE) {
 		loc->state = GPE_LS_JOINED;
 		list_del_init(&loc->work);
 		if (loc->xfer_flags)
 			gpe_local_request_state(ctx, loc);
 	}
+
 	loc->grp = grp;
-	loc->access = gpe_may(&grp->props.perm,
-			      loc->ident ? loc->ident->uid : GPE_NOBODY,
-			      loc->ident ? loc->ident->gid : GPE_NOBODY,
-			      &loc->cred);
+	loc->access = gpe_local_access(loc, grp);
 	loc->props = grp->props;
-	/* Its state must not reach a later group of this name that is not secure. */
+	loc->rejected_ns = 0;
+
+	/* Its state must not reach a later, insecure group of this name. */
 	if (grp->props.secure)
 		gpe_local_set_secure(ctx, loc);
+
+	/* It cannot send until the view that adds it is installed. */
 	loc->awaits_view = true;
-	loc->rejected_ns = 0;
 	loc->first_vid = grp->latest->stamp;
+	list_add_tail(&loc->first_view_link, &grp->joining);
+
 	list_add_tail(&loc->group_link,
 		      loc->client ? &grp->clients : &grp->locals);
 	grp->n_local++;
-	list_add_tail(&loc->first_view_link, &grp->joining);
 	grp->host = loc->host;
+
+	/* Only members take part in flow control. The first sets the windows. */
 	if (!loc->client)
 		gpe_local_limit_add(loc);
 	gpe_unread_attach(ctx, grp, loc->unread);
 	if (!loc->client && list_is_singular(&grp->locals))
 		gpe_grant_update_all(ctx, grp);
+
 	/* Report a request that failed, or an eviction, from before a rejoin. */
 	if (loc->perm_req || loc->evicted)
 		gpe_perm_notify(ctx, grp);
@@ -181,11 +208,13 @@ bool gpe_local_flushed(struct gpe_ctx *ctx, struct gpe_local *loc)
 
 		if (!rgn)
 			return false;
+
 		/* Fix the end now, since other sockets keep sending. */
 		if (!loc->flush_seq)
 			loc->flush_seq = rgn->own->top;
 		if (rgn->own->stable < loc->flush_seq)
 			return false;
+
 		gpe_set_del(&loc->unicast_to, rank);
 		loc->flush_seq = 0;
 	}
@@ -196,6 +225,7 @@ void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp)
 {
 	if (loc->grp != grp || loc->state >= GPE_LS_REMOVED)
 		return;
+
 	loc->state = GPE_LS_REMOVED;
 	loc->last_vid = grp->latest->stamp;
 	loc->error = 0;
@@ -217,9 +247,11 @@ void gpe_local_reset_clients(struct gpe_group *grp)
 
 void gpe_local_request_state(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
+	/* The directory must learn that it gives up its state or transfer. */
 	if (loc->xfer_state > GPE_LX_REQ_SENT)
 		loc->req_flags |= GPE_REQ_RELEASE;
 	loc->req_flags &= ~GPE_REQ_UPDATE;
+
 	loc->xfer_state = GPE_LX_REQ_DUE;
 	if (loc->state == GPE_LS_JOINED)
 		gpe_local_schedule(ctx, loc);
@@ -230,13 +262,19 @@ void gpe_local_xfer_begin(struct gpe_local *loc, const struct gpe_group *grp,
 {
 	u8 kind = GPE_XFER_KIND(reason);
 
-	if (loc->grp != grp || !loc->xfer_flags || kind == GPE_XFER_WAIT ||
-	    kind == GPE_XFER_CONFLICT)
+	if (loc->grp != grp || !loc->xfer_flags)
 		return;
+
+	/* These entries leave the request open. */
+	if (kind == GPE_XFER_WAIT || kind == GPE_XFER_CONFLICT)
+		return;
+
 	loc->xfer_vid = grp->latest->id;
 	loc->req_flags = 0;
-	loc->xfer_state = gpe_is_bootstrap(kind) ? GPE_LX_SYNCED :
-						   GPE_LX_RECEIVING;
+	if (gpe_is_bootstrap(kind))
+		loc->xfer_state = GPE_LX_SYNCED;
+	else
+		loc->xfer_state = GPE_LX_RECEIVING;
 }
 
 void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
@@ -244,8 +282,14 @@ void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
 {
 	if (loc->grp != grp)
 		return;
+
 	if (reason == GPE_XFER_END_OK && loc->xfer_state == GPE_LX_DONE_SENT)
 		loc->xfer_state = GPE_LX_SYNCED;
+
+	/*
+	 * A slow consumer may now drop its queue. We do not know how much of
+	 * that it has read, so its version is only partial.
+	 */
 	if (reason == GPE_XFER_END_DISCARD &&
 	    loc->xfer_state >= GPE_LX_SYNCED) {
 		gpe_version_freeze(loc);
@@ -269,9 +313,13 @@ void gpe_local_perm_changed(struct gpe_ctx *ctx, struct gpe_group *grp)
 void gpe_local_perm_done(struct gpe_ctx *ctx, struct gpe_local *loc, u16 tag,
 			 int error)
 {
-	if (!loc || !loc->grp || !loc->perm_req ||
-	    loc->perm_req->req.reason != tag)
+	if (!loc || !loc->grp || !loc->perm_req)
 		return;
+
+	/* The request carries its tag in the field for a reason. */
+	if (loc->perm_req->req.reason != tag)
+		return;
+
 	loc->perm_req->error = error;
 	gpe_perm_notify(ctx, loc->grp);
 }

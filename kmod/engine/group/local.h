@@ -61,8 +61,7 @@ struct gpe_local {
 	struct gpe_group *grp; /* NULL until the directory lists it */
 	struct gpe_unread *unread;
 	struct gpe_ident *ident; /* identity of the process, or NULL */
-	struct gpe_props
-		props; /* to create the group; once joined, the group's */
+	struct gpe_props props; /* to create the group; then the group's */
 	struct gpe_props wanted; /* required of an existing group */
 	struct gpe_cred cred;
 	u8 access; /* GPE_MAY_* rights in grp, fixed at join time */
@@ -86,7 +85,7 @@ struct gpe_local {
 	u8 req_flags; /* GPE_REQ_PASSIVE, GPE_REQ_RELEASE, GPE_REQ_UPDATE */
 	bool following; /* its state includes all that is delivered; see timeline.c */
 	u16 perm_serial; /* serial number of the last perm_req */
-	struct gpe_perm_req *perm_req; /* pending owner or mode request, or NULL */
+	struct gpe_perm_req *perm_req; /* pending request, or NULL */
 	struct gpe_vid xfer_vid; /* view of its last transfer or bootstrap */
 	u8 hint[GPE_HINT_LEN];
 	int error; /* error to report in GPE_ACT_GONE */

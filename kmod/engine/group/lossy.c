@@ -24,16 +24,32 @@
 /**
  * struct gpe_lossy_peer - the last best-effort messages delivered from a node
  * @sender: a socket on that node
- * @lamport: timestamps of the last multicast and the last unicast. They order the
+ * @multicast_lamport: timestamp of the last multicast. Timestamps order the
  *	node's messages across views and epochs
- * @vid: stamp of that multicast
+ * @unicast_lamport: timestamp of the last unicast
+ * @vid: stamp of the last multicast
  * @nr: its sequence number, which reveals losses
  */
 struct gpe_lossy_peer {
 	struct gpe_addr sender;
-	u64 lamport[2];
+	u64 multicast_lamport;
+	u64 unicast_lamport;
 	struct gpe_vid vid;
 	u64 nr;
+};
+
+/**
+ * struct gpe_lossy_dests - where a best-effort message is sent
+ * @view: the view in which it is sent
+ * @n_sent: counts this node's multicasts in @view
+ * @nodes: ranks of the receiving nodes; this node's own is ignored
+ * @local: deliver the message on this node too
+ */
+struct gpe_lossy_dests {
+	const struct gpe_view *view;
+	u64 *n_sent;
+	struct gpe_set nodes;
+	bool local;
 };
 
 void gpe_lossy_installed(struct gpe_ctx *ctx, const struct gpe_stage *st)
@@ -43,9 +59,11 @@ void gpe_lossy_installed(struct gpe_ctx *ctx, const struct gpe_stage *st)
 	/* A view that continues in a new epoch keeps its stamp. */
 	if (ls->view == st->view)
 		return;
+
 	gpe_view_put(ls->view);
-	ls->view = gpe_is_dgram(&st->grp->props) ? gpe_view_get(st->view) :
-						   NULL;
+	ls->view = NULL;
+	if (gpe_is_dgram(&st->grp->props))
+		ls->view = gpe_view_get(st->view);
 	ls->self = gpe_addr_at(ctx, ctx->ep.self, 0);
 	ls->sent = 0;
 }
@@ -61,7 +79,10 @@ static bool gpe_view_lists(struct gpe_ctx *ctx, const struct gpe_view *view,
 
 /* ---- delivery ---- */
 
-/* Build the record of @l for @view. @local: the payload is no part of a packet. */
+/*
+ * Build the record of @l for @view, or return NULL. With @local, the payload is
+ * the buffer of a sender on this node; otherwise it is part of a packet.
+ */
 static struct gpe_msg *gpe_lossy_msg(struct gpe_ctx *ctx,
 				     const struct gpe_view *view,
 				     const struct gpe_lossy *l, bool local)
@@ -72,6 +93,7 @@ static struct gpe_msg *gpe_lossy_msg(struct gpe_ctx *ctx,
 
 	if (!msg)
 		return NULL;
+
 	msg->rec.lossy = true;
 	msg->rec.own_copy = l->own_copy;
 	msg->level = GPE_LOSSY;
@@ -84,19 +106,30 @@ static struct gpe_msg *gpe_lossy_msg(struct gpe_ctx *ctx,
 	msg->lamport = l->lamport;
 	msg->sender = l->sender;
 	msg->dst_port = l->dst_port;
-	if (l->len && local) {
+
+	if (!l->len) {
+		seg.buf = NULL;
+	} else if (local) {
 		gpe_buf_get(seg.buf);
-	} else if (l->len &&
-		   !gpe_buf_from_packet(&seg, 0, l->len, &msg->store)) {
+	} else if (!gpe_buf_from_packet(&seg, 0, l->len, &msg->store)) {
 		gpe_count(ctx, GPE_CNT_DROP_NOMEM);
 		gpe_msg_put(ctx, msg);
 		return NULL;
 	}
-	msg->buf = l->len ? seg.buf : NULL;
+	msg->buf = seg.buf;
 	msg->off = seg.off;
+
 	if (l->flags & GPE_MSG_CLIENT)
 		gpe_deliver_set_client(view, msg);
 	return msg;
+}
+
+/* Return true if @loc exists, and can receive a unicast in the group @host. */
+static bool gpe_lossy_can_receive(const struct gpe_local *loc, const void *host)
+{
+	if (!loc || loc->host != host)
+		return false;
+	return !loc->awaits_view || gpe_dgram_ready(loc);
 }
 
 /*
@@ -109,13 +142,16 @@ static struct gpe_rec *gpe_lossy_deliver(struct gpe_ctx *ctx, void *host,
 					 const struct gpe_lossy *l, bool local)
 {
 	struct gpe_local *loc = gpe_local_by_port(ctx, l->dst_port);
+	bool unicast = l->dst_port;
 	struct gpe_msg *msg;
+	u32 n_local;
 
-	if (l->dst_port && (!loc || loc->host != host ||
-			    (loc->awaits_view && !gpe_dgram_ready(loc))))
+	/* Drop the message if it has no reader. Clients get no multicasts. */
+	if (unicast && !gpe_lossy_can_receive(loc, host))
 		return NULL;
-	if (!l->dst_port && grp && list_empty(&grp->locals))
+	if (!unicast && grp && list_empty(&grp->locals))
 		return NULL;
+
 	msg = gpe_lossy_msg(ctx, view, l, local);
 	if (!msg)
 		return NULL;
@@ -123,9 +159,11 @@ static struct gpe_rec *gpe_lossy_deliver(struct gpe_ctx *ctx, void *host,
 		gpe_msg_put(ctx, msg);
 		return NULL;
 	}
-	gpe_work_add(ctx,
-		     gpe_deliver_work(view, grp ? grp->n_local : view->n, msg));
+
+	n_local = grp ? grp->n_local : view->n;
+	gpe_work_add(ctx, gpe_deliver_work(view, n_local, msg));
 	ctx->lamport = max(ctx->lamport, l->lamport);
+
 	if (grp) {
 		grp->delivered++;
 		grp->delivered_bytes += l->len;
@@ -149,6 +187,7 @@ static void gpe_lossy_tx(struct gpe_ctx *ctx, struct gpe_set to,
 	if (!p)
 		return;
 	gpe_send_lossy(ctx);
+
 	len = gpe_wire_open(ctx, p, GPE_PK_LOSSY, dst_inc);
 	len += gpe_wire_lossy(p + len, l);
 	gpe_wire_close(p, len);
@@ -157,23 +196,28 @@ static void gpe_lossy_tx(struct gpe_ctx *ctx, struct gpe_set to,
 	gpe_send_end(ctx, len);
 }
 
-/*
- * Send @l in @view to the other nodes in @to. With @here, deliver it on this node
- * too. *@sent counts the multicasts of the view.
- */
+/* Complete @l, which has its addresses and flags, from @ev, and send it. */
 static void gpe_lossy_send(struct gpe_ctx *ctx, struct gpe_ev_submit *ev,
-			   const struct gpe_view *view, struct gpe_lossy *l,
-			   u64 *sent, struct gpe_set to, bool here)
+			   struct gpe_lossy *l,
+			   const struct gpe_lossy_dests *dests)
 {
 	struct gpe_local *loc = *ev->handle;
+	struct gpe_set to = dests->nodes;
 
-	l->vid = view->stamp;
+	l->vid = dests->view->stamp;
 	l->lamport = ++ctx->lamport;
-	l->nr = l->dst_port ? l->lamport : ++*sent;
 	l->own_copy = ev->own_copy;
 	l->len = ev->len;
 	l->buf = ev->buf;
-	ev->vid = view->id;
+	ev->vid = dests->view->id;
+
+	/* Only multicasts are numbered in sequence, to reveal losses. */
+	if (l->dst_port)
+		l->nr = l->lamport;
+	else
+		l->nr = ++*dests->n_sent;
+
+	/* A socket has no group while its node rejoins the cluster. */
 	if (loc->grp) {
 		l->grp_id = loc->grp->grp_id;
 		loc->grp->sent++;
@@ -181,12 +225,18 @@ static void gpe_lossy_send(struct gpe_ctx *ctx, struct gpe_ev_submit *ev,
 	}
 	gpe_count(ctx, GPE_CNT_MSG_SENT);
 	GPE_TRACE(send, loc->cookie, ev, l->lamport);
+
+	/* Send it to the other nodes whose paths have room for it. */
 	gpe_set_del(&to, ctx->ep.self);
 	to = gpe_pace_lossy(ctx, to, GPE_WIRE_HDR + GPE_LOSSY_LEN + ev->len);
 	if (!gpe_set_empty(to))
 		gpe_lossy_tx(ctx, to, l);
-	if (here)
-		gpe_lossy_deliver(ctx, loc->host, loc->grp, view, l, true);
+
+	if (dests->local)
+		gpe_lossy_deliver(ctx, loc->host, loc->grp, dests->view, l,
+				  true);
+
+	/* Nothing is kept for retransmission, so the send is complete. */
 	if (ev->len)
 		gpe_buf_sent(ev->buf);
 }
@@ -197,9 +247,12 @@ static int gpe_lossy_check(const struct gpe_ctx *ctx,
 	/* If a query or reply were lost, the querier would wait forever. */
 	if (ev->rpc)
 		return -EOPNOTSUPP;
-	if (ev->len > GPE_LOSSY_MAX ||
-	    ev->len + GPE_LOSSY_LEN >
-		    ctx->frag_len + GPE_FRAG_HDR - GPE_WIRE_HDR)
+
+	/* The message must fit into one datagram, like a fragment. */
+	if (ev->len > GPE_LOSSY_MAX)
+		return -EMSGSIZE;
+	if (GPE_WIRE_HDR + GPE_LOSSY_LEN + ev->len >
+	    GPE_FRAG_HDR + ctx->frag_len)
 		return -EMSGSIZE;
 	return 0;
 }
@@ -231,13 +284,22 @@ int gpe_lossy_submit(struct gpe_ctx *ctx, struct gpe_group *grp,
 		.dst_port = ev->unicast ? ev->dst.port : 0,
 		.flags = flags,
 	};
-	int err = gpe_lossy_check(ctx, ev);
+	struct gpe_lossy_dests dests = { .nodes = to };
+	int err;
 
-	if (!err)
-		gpe_lossy_send(ctx, ev, st->view, &l, &st->lossy_sent, to,
-			       gpe_set_has(to, ctx->ep.self) &&
-				       gpe_stage_current(ctx, grp) == st);
-	return err;
+	err = gpe_lossy_check(ctx, ev);
+	if (err)
+		return err;
+
+	dests.view = st->view;
+	dests.n_sent = &st->lossy_sent;
+
+	/* Like any receiver, this node drops it unless its view is current. */
+	dests.local = gpe_set_has(to, ctx->ep.self) &&
+		      gpe_stage_current(ctx, grp) == st;
+
+	gpe_lossy_send(ctx, ev, &l, &dests);
+	return 0;
 }
 
 static bool gpe_dgram_is_local(const struct gpe_lossy_state *ls,
@@ -246,32 +308,51 @@ static bool gpe_dgram_is_local(const struct gpe_lossy_state *ls,
 	return addr->node == ls->self.node && addr->inc == ls->self.inc;
 }
 
+/* Return true if a message of @loc to the member @addr is likely to arrive. */
+static bool gpe_dgram_reachable(const struct gpe_ctx *ctx,
+				const struct gpe_local *loc,
+				const struct gpe_addr *addr)
+{
+	int rank;
+
+	if (gpe_dgram_is_local(&loc->unread->lossy, addr))
+		return true;
+
+	/* A rejoining socket sends nothing to other nodes. */
+	if (loc->awaits_view)
+		return false;
+
+	rank = gpe_addr_rank(ctx, addr);
+	return rank >= 0 && !gpe_set_has(ctx->suspects, rank);
+}
+
 /*
- * Set @ev->dst to the next member other than @self, preferring those that can be
- * reached. Return false if there is no other member.
+ * Set @ev->dst to the next member other than @self. Prefer one that can be
+ * reached, or a small partition would lose most of its anycasts. Return false
+ * if there is no other member.
  */
 static bool gpe_dgram_anycast(struct gpe_ctx *ctx, struct gpe_lossy_state *ls,
 			      struct gpe_ev_submit *ev,
 			      const struct gpe_addr *self)
 {
-	bool remote = !(*ev->handle)->awaits_view;
-	u32 n;
+	u32 tried;
 
 	ev->unicast = false;
-	for (n = 0; n < ls->view->n; n++) {
-		int rank;
+	for (tried = 0; tried < ls->view->n; tried++) {
+		const struct gpe_addr *addr;
 
 		ls->anycast_last = (ls->anycast_last + 1) % ls->view->n;
-		if (gpe_addr_equal(&ls->view->m[ls->anycast_last].addr, self))
+		addr = &ls->view->m[ls->anycast_last].addr;
+		if (gpe_addr_equal(addr, self))
 			continue;
-		ev->dst = ls->view->m[ls->anycast_last].addr;
+
+		ev->dst = *addr;
 		ev->unicast = true;
-		rank = gpe_addr_rank(ctx, &ev->dst);
-		if (gpe_dgram_is_local(ls, &ev->dst) ||
-		    (remote && rank >= 0 && !gpe_set_has(ctx->suspects, rank)))
+		if (gpe_dgram_reachable(ctx, *ev->handle, addr))
 			break;
 	}
-	gpe_work_add(ctx, n / GPE_WORK_ENTRIES);
+
+	gpe_work_add(ctx, tried / GPE_WORK_ENTRIES);
 	return ev->unicast;
 }
 
@@ -286,8 +367,11 @@ static struct gpe_set gpe_dgram_nodes(struct gpe_ctx *ctx,
 
 		return rank < 0 ? GPE_SET_NONE : gpe_set_of(rank);
 	}
+
+	/* While an epoch opens, the group's ranks may be those of the last. */
 	if (view == grp->latest && !ctx->opening.active)
 		return grp->member_nodes;
+
 	gpe_work_add(ctx, view->n / GPE_WORK_ENTRIES);
 	return gpe_members_mask(ctx, view->m, view->n);
 }
@@ -298,40 +382,65 @@ static void gpe_dgram_send(struct gpe_ctx *ctx, struct gpe_ev_submit *ev,
 {
 	const struct gpe_local *loc = *ev->handle;
 	struct gpe_lossy_state *ls = &loc->unread->lossy;
-	struct gpe_set to = GPE_SET_NONE;
+	struct gpe_lossy_dests dests = {
+		.view = ls->view,
+		.n_sent = &ls->sent,
+		.local = !dst || gpe_dgram_is_local(ls, dst),
+	};
 
-	l->dst_port = dst ? dst->port : 0;
 	/* The view of a rejoining socket means nothing to other nodes. */
 	if (!loc->awaits_view)
-		to = gpe_dgram_nodes(ctx, loc->grp, ls->view, dst);
-	gpe_lossy_send(ctx, ev, ls->view, l, &ls->sent, to,
-		       !dst || gpe_dgram_is_local(ls, dst));
+		dests.nodes = gpe_dgram_nodes(ctx, loc->grp, ls->view, dst);
+
+	l->dst_port = dst ? dst->port : 0;
+	gpe_lossy_send(ctx, ev, l, &dests);
 }
 
 int gpe_dgram_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev, u8 flags)
 {
 	const struct gpe_local *loc = *ev->handle;
 	struct gpe_lossy_state *ls = &loc->unread->lossy;
-	const struct gpe_addr *dsts = ev->dsts ?: &ev->dst;
 	struct gpe_lossy l = { .sender = ls->self, .flags = flags };
-	int err = gpe_lossy_check(ctx, ev);
-	u32 i, n;
+	const struct gpe_addr *dsts = NULL;
+	u32 i, n_dsts = 0;
+	int err;
 
-	l.sender.port = loc->port;
-	/* If other local sockets have rejoined before this one, it reaches nobody. */
-	if (err || !ls->view ||
-	    (loc->awaits_view && !gpe_view_lists(ctx, ls->view, &l.sender)))
+	err = gpe_lossy_check(ctx, ev);
+	if (err)
 		return err;
+
+	/*
+	 * If other local sockets have rejoined before this one, their view does
+	 * not list it, and its message is lost. It must not send into a group
+	 * that may be about to reject it ("While rejoining").
+	 */
+	l.sender.port = loc->port;
+	if (!ls->view)
+		return 0;
+	if (loc->awaits_view && !gpe_view_lists(ctx, ls->view, &l.sender))
+		return 0;
+
 	if (ev->anycast && !gpe_dgram_anycast(ctx, ls, ev, &l.sender))
 		return -EHOSTUNREACH;
-	n = ev->dsts ? ev->n_dsts : ev->unicast;
-	for (i = 0; i < n; i++)
+
+	if (ev->dsts) {
+		dsts = ev->dsts;
+		n_dsts = ev->n_dsts;
+	} else if (ev->unicast) {
+		dsts = &ev->dst;
+		n_dsts = 1;
+	}
+	if (!n_dsts) {
+		gpe_dgram_send(ctx, ev, &l, NULL);
+		return 0;
+	}
+
+	/* Send to all destinations or to none. */
+	for (i = 0; i < n_dsts; i++)
 		if (!gpe_view_lists(ctx, ls->view, &dsts[i]))
 			return -EHOSTUNREACH;
-	for (i = 0; i < n; i++)
+	for (i = 0; i < n_dsts; i++)
 		gpe_dgram_send(ctx, ev, &l, &dsts[i]);
-	if (!n)
-		gpe_dgram_send(ctx, ev, &l, NULL);
 	return 0;
 }
 
@@ -341,26 +450,44 @@ int gpe_dgram_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev, u8 flags)
 static struct gpe_lossy_peer *
 gpe_lossy_peer(const struct gpe_ctx *ctx, struct gpe_lossy_state *ls, u32 rank)
 {
-	struct gpe_lossy_peer *peer;
+	struct gpe_lossy_peer *peers;
 	u32 i;
 
 	if (ls->epoch == ctx->ep.epoch && ls->n_peers == ctx->ep.n)
 		return &ls->peer[rank];
-	peer = gpe_alloc(ctx->ep.n * sizeof(*peer));
-	if (!peer)
-		return NULL;
-	for (i = 0; i < ls->n_peers; i++) {
-		const struct gpe_addr *addr = &ls->peer[i].sender;
-		int now = gpe_addr_rank(ctx, addr);
 
-		if (now >= 0)
-			peer[now] = ls->peer[i];
+	peers = gpe_alloc(ctx->ep.n * sizeof(*peers));
+	if (!peers)
+		return NULL;
+
+	/*
+	 * Move the entries to the ranks of the new epoch. If their timestamps
+	 * were forgotten, a delayed datagram could follow a later one.
+	 */
+	for (i = 0; i < ls->n_peers; i++) {
+		int new_rank = gpe_addr_rank(ctx, &ls->peer[i].sender);
+
+		if (new_rank >= 0)
+			peers[new_rank] = ls->peer[i];
 	}
+
 	gpe_free(ls->peer);
-	ls->peer = peer;
+	ls->peer = peers;
 	ls->epoch = ctx->ep.epoch;
 	ls->n_peers = ctx->ep.n;
-	return &peer[rank];
+	return &peers[rank];
+}
+
+/* Return how many multicasts of @peer were lost just before @l, and note @l. */
+static u16 gpe_lossy_gap(struct gpe_lossy_peer *peer, const struct gpe_lossy *l)
+{
+	bool numbers_restarted = gpe_vid_cmp(&peer->vid, &l->vid) ||
+				 l->nr <= peer->nr;
+	u64 last_nr = numbers_restarted ? 0 : peer->nr;
+
+	peer->vid = l->vid;
+	peer->nr = l->nr;
+	return min_t(u64, l->nr - last_nr - 1, U16_MAX);
 }
 
 /* Deliver @l from node @rank in @view, unless it is a duplicate or was overtaken. */
@@ -368,31 +495,33 @@ static void gpe_lossy_accept(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     const struct gpe_view *view, u32 rank,
 			     const struct gpe_lossy *l)
 {
-	struct gpe_lossy_peer *peer =
-		gpe_lossy_peer(ctx, &grp->unread->lossy, rank);
 	bool unicast = l->dst_port;
+	struct gpe_lossy_peer *peer;
 	struct gpe_rec *rec;
+	u64 *last_lamport;
 
+	peer = gpe_lossy_peer(ctx, &grp->unread->lossy, rank);
 	if (!peer)
 		return;
-	if (l->lamport <= peer->lamport[unicast]) {
+
+	last_lamport = unicast ? &peer->unicast_lamport :
+				 &peer->multicast_lamport;
+	if (l->lamport <= *last_lamport) {
 		gpe_count(ctx, GPE_CNT_RX_DUPLICATES);
 		return;
 	}
+
 	rec = gpe_lossy_deliver(ctx, grp->host, grp, view, l, false);
 	if (!rec)
 		return;
 	peer->sender = l->sender;
-	peer->lamport[unicast] = l->lamport;
-	/* Report gaps only for multicasts: a lost unicast may be another member's. */
+	*last_lamport = l->lamport;
+
+	/* Report no gap for a unicast: the lost one may be another member's. */
 	if (unicast)
 		return;
-	if (gpe_vid_cmp(&peer->vid, &l->vid) || l->nr <= peer->nr)
-		peer->nr = 0;
-	rec->lost = min_t(u64, l->nr - peer->nr - 1, U16_MAX);
+	rec->lost = gpe_lossy_gap(peer, l);
 	ctx->counters[GPE_CNT_MSG_LOST] += rec->lost;
-	peer->vid = l->vid;
-	peer->nr = l->nr;
 }
 
 /* Return the view in which datagram group @grp delivers @l, or NULL. */
@@ -402,13 +531,22 @@ static const struct gpe_view *gpe_dgram_rx_view(struct gpe_ctx *ctx,
 {
 	const struct gpe_view *view = grp->unread->lossy.view;
 
-	/* Until its first view, that of an earlier group of this name is kept. */
+	/* Before the group's first view, @view is that of an earlier group. */
 	if (!view || !grp->view_delivered)
 		return NULL;
-	/* A departure may have been reported although its view is not installed. */
+
+	/*
+	 * A client must be in the latest view too, since its departure may have
+	 * been reported before the view without it is installed.
+	 */
 	if ((l->flags & GPE_MSG_CLIENT) && view != grp->latest &&
 	    !gpe_view_lists(ctx, grp->latest, &l->sender))
 		return NULL;
+
+	/*
+	 * Nodes install a view at different times. So accept a message of any
+	 * view, provided that ours lists its sender ("Listed sender").
+	 */
 	if (gpe_vid_cmp(&view->stamp, &l->vid) &&
 	    !gpe_view_lists(ctx, view, &l->sender))
 		return NULL;
@@ -423,9 +561,13 @@ static const struct gpe_view *gpe_lossy_rx_view(const struct gpe_ctx *ctx,
 {
 	const struct gpe_stage *st = gpe_stage_current(ctx, grp);
 
-	if (!st || !gpe_data_enabled(ctx) || gpe_other_epoch(ctx, pkt) ||
-	    gpe_vid_cmp(&st->vid, &pkt->lossy.vid) ||
-	    !gpe_set_has(st->mask, rank))
+	if (!st || !gpe_data_enabled(ctx) || gpe_other_epoch(ctx, pkt))
+		return NULL;
+
+	/* Deliver it only in its own view, so that programs know who got it. */
+	if (gpe_vid_cmp(&st->vid, &pkt->lossy.vid))
+		return NULL;
+	if (!gpe_set_has(st->mask, rank))
 		return NULL;
 	return st->view;
 }
@@ -433,18 +575,24 @@ static const struct gpe_view *gpe_lossy_rx_view(const struct gpe_ctx *ctx,
 void gpe_lossy_rx(struct gpe_ctx *ctx, const struct gpe_pkt *pkt)
 {
 	struct gpe_group *grp = gpe_group_by_id(ctx, pkt->lossy.grp_id);
+	bool known_node = pkt->rank != GPE_NO_RANK;
 	const struct gpe_view *view = NULL;
-	u32 rank = pkt->rank;
 
-	if (rank != GPE_NO_RANK && pkt->epoch == ctx->ep.epoch)
-		ctx->pace[rank].rx_bytes += pkt->len;
-	if (grp && grp->host && rank != GPE_NO_RANK)
-		view = gpe_is_dgram(&grp->props) ?
-			       gpe_dgram_rx_view(ctx, grp, &pkt->lossy) :
-			       gpe_lossy_rx_view(ctx, grp, pkt, rank);
+	/* For congestion control, even a message that is dropped has arrived. */
+	if (known_node && pkt->epoch == ctx->ep.epoch)
+		ctx->pace[pkt->rank].rx_bytes += pkt->len;
+
+	if (known_node && grp && grp->host) {
+		if (gpe_is_dgram(&grp->props))
+			view = gpe_dgram_rx_view(ctx, grp, &pkt->lossy);
+		else
+			view = gpe_lossy_rx_view(ctx, grp, pkt, pkt->rank);
+	}
+
 	if (view)
-		gpe_lossy_accept(ctx, grp, view, rank, &pkt->lossy);
+		gpe_lossy_accept(ctx, grp, view, pkt->rank, &pkt->lossy);
+	else if (gpe_data_enabled(ctx))
+		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 	else
-		gpe_count(ctx, gpe_data_enabled(ctx) ? GPE_CNT_DROP_MISMATCH :
-						       GPE_CNT_DROP_WEDGED);
+		gpe_count(ctx, GPE_CNT_DROP_WEDGED);
 }

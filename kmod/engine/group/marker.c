@@ -31,41 +31,58 @@ void gpe_marker_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	list_move_tail(&rgn->mark_work, &ctx->mark_regions);
 }
 
-/* Lower @index to what each of @ranks has reported, for its @subtree or itself. */
-static u64 gpe_flushed_min(struct gpe_region *rgn, struct gpe_set ranks,
-			   bool subtree, u64 index)
+/* Lower @index to what each of @ranks has reported for its subtree. */
+static u64 gpe_flushed_by_subtrees(struct gpe_region *rgn, struct gpe_set ranks,
+				   u64 index)
 {
 	u32 rank;
 
 	gpe_set_for_each(rank, ranks)
-		index = min(
-			index,
-			subtree ? gpe_stream(rgn, rank)->tree_index :
-				  rgn->flushed[gpe_set_index(rgn->mask, rank)]);
+		index = min(index, gpe_stream(rgn, rank)->tree_index);
+	return index;
+}
+
+/* Lower @index to what each other node has reported in GPE_IT_FLUSHED. */
+static u64 gpe_flushed_by_items(struct gpe_region *rgn, u64 index)
+{
+	u32 rank;
+
+	gpe_set_for_each(rank, gpe_others(rgn))
+		index = min(index,
+			    rgn->flushed[gpe_set_index(rgn->mask, rank)]);
 	return index;
 }
 
 /* Sequencer: write a marker for what all nodes have flushed. Return false to retry. */
 static bool gpe_marker_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	u64 index = rgn->mark_index;
+	u64 by_tree, by_items, index;
 	__be64 w;
 
-	index = max(gpe_flushed_min(rgn, rgn->tree.first_hop, true, index),
-		    gpe_flushed_min(rgn, gpe_others(rgn), false, index));
+	/* Either kind of report, if all nodes have made it, is sufficient. */
+	by_tree = gpe_flushed_by_subtrees(rgn, rgn->tree.first_hop,
+					  rgn->mark_index);
+	by_items = gpe_flushed_by_items(rgn, rgn->mark_index);
+	index = max(by_tree, by_items);
 	if (index <= rgn->own->flushed_index)
 		return true;
-	w = cpu_to_be64(index);
-	if (!list_empty(&rgn->seq_work) ||
-	    !gpe_region_write(ctx, rgn, GPE_IT_MARK, &w, sizeof(w)))
+
+	/* The order records of the flushed messages must precede the marker. */
+	if (!list_empty(&rgn->seq_work))
 		return false;
+
+	w = cpu_to_be64(index);
+	if (!gpe_region_write(ctx, rgn, GPE_IT_MARK, &w, sizeof(w)))
+		return false;
+
 	rgn->own->flushed_index = index;
 	return true;
 }
 
 /*
- * Advance the log index up to which this node's stream is flushed. The item to wait
- * for is fixed once, or further messages and log entries could postpone it forever.
+ * Advance the log index up to which this node has flushed, that is, up to which
+ * all its earlier items are stable. If it did not wait for that, a marker could
+ * become stable although only failed nodes have a message of the view.
  */
 static void gpe_flush_advance(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
@@ -73,38 +90,52 @@ static void gpe_flush_advance(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	struct gpe_flush *flush = &rgn->flush;
 
 	while (own->flushed_index < rgn->mark_index) {
-		if (flush->index == own->flushed_index) {
+		bool in_progress = flush->index != own->flushed_index;
+
+		/*
+		 * Fix the item to wait for once, or further messages and log
+		 * entries could postpone the flush forever.
+		 */
+		if (!in_progress) {
 			flush->index = rgn->mark_index;
 			flush->seq = own->top;
+
 			/* STATUS spares the wait for delayed ACKs. */
 			if (own->stable < flush->seq) {
 				rgn->status_to = rgn->receivers;
 				gpe_tx_uncork(ctx, rgn);
 			}
 		}
+
 		if (own->stable < flush->seq)
-			break;
+			return;
 		own->flushed_index = flush->index;
 	}
 }
 
-/* Report up the tree if the subtree has advanced. Return false if the output is full. */
+/*
+ * Send FLUSHED up the tree if this node and all its children have flushed
+ * further than it last reported. Return false if the output is full.
+ */
 static bool gpe_flushed_send(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u32 parent = rgn->tree.parent;
 	u32 to = parent == GPE_NO_RANK ? rgn->sequencer : parent;
-	u64 index = gpe_flushed_min(rgn, rgn->tree.children, true,
-				    rgn->own->flushed_index);
+	u64 index;
+	u32 len;
 	u8 *p;
 
+	index = gpe_flushed_by_subtrees(rgn, rgn->tree.children,
+					rgn->own->flushed_index);
 	if (index <= rgn->own->tree_index)
 		return true;
+
 	p = gpe_rank_begin(ctx, to, GPE_PK_FLUSHED);
 	if (!p)
 		return false;
-	gpe_control_end(ctx, p,
-			gpe_wire_body(p, rgn->mask, index, 0, 0, rgn->tag,
-				      false, 0));
+	len = gpe_wire_body(p, rgn->mask, index, 0, 0, rgn->tag, false, 0);
+	gpe_control_end(ctx, p, len);
+
 	rgn->own->tree_index = index;
 	return true;
 }
@@ -122,13 +153,17 @@ static bool gpe_flushed_repeat(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	if (!gpe_region_write(ctx, gpe_region_pair(ctx, rgn->sequencer),
 			      GPE_IT_FLUSHED, content, gpe_cuts_len(&cut, 1)))
 		return false;
+
 	gpe_count(ctx, GPE_CNT_FLUSH_REPEATS);
 	rgn->flush.repeated = cut.marked_index;
 	rgn->flush.repeat_at = 0;
 	return true;
 }
 
-/* Do this node's part of the flush of @rgn. Return true if it needs no further look. */
+/*
+ * Do this node's part of the flush of @rgn. Return true if nothing remains to
+ * be done until gpe_marker_schedule() is called again.
+ */
 static bool gpe_flush_output(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u64 marked = gpe_stream(rgn, rgn->sequencer)->marked_index;
@@ -136,16 +171,27 @@ static bool gpe_flush_output(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 	if (rgn->sequencer == ctx->ep.self)
 		return gpe_marker_write(ctx, rgn);
+
 	gpe_flush_advance(ctx, rgn);
 	if (!gpe_flushed_send(ctx, rgn))
 		return false;
+
+	/*
+	 * FLUSHED is not acknowledged, so its loss would stop the group. Unless
+	 * the marker arrives within two retransmission timeouts, repeat the
+	 * report once, in a stream ("Late marker").
+	 */
 	if (rgn->own->flushed_index <= max(marked, flush->repeated))
 		return true;
-	if (!flush->repeat_at)
-		flush->repeat_at = ctx->now + max_t(u64, GPE_CTL_RTX_NS,
-						    2 * gpe_rto_base(rgn));
+	if (!flush->repeat_at) {
+		u64 timeout = max_t(u64, GPE_CTL_RTX_NS, 2 * gpe_rto_base(rgn));
+
+		flush->repeat_at = ctx->now + timeout;
+	}
 	if (ctx->now >= flush->repeat_at)
 		return gpe_flushed_repeat(ctx, rgn);
+
+	/* Set the region aside until gpe_marker_timer() runs. */
 	list_move_tail(&rgn->mark_work, &ctx->mark_waiting);
 	gpe_timer_reduce(ctx, &ctx->mark_timer, flush->repeat_at);
 	return false;
@@ -162,9 +208,13 @@ void gpe_flushed_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_stream *s;
 
 	rgn = gpe_rx_region(ctx, pkt, &pkt->ack.region, false);
-	s = rgn ? gpe_stream_get(rgn, pkt->rank) : NULL;
+	if (!rgn)
+		return;
+	s = gpe_stream_get(rgn, pkt->rank);
 	if (!s)
 		return;
+
+	/* FLUSHED has the layout of an ACK, with the log index in @cum. */
 	s->tree_index = max(s->tree_index, pkt->ack.cum);
 	gpe_marker_schedule(ctx, rgn);
 }
@@ -177,28 +227,36 @@ bool gpe_flushed_rx_item(struct gpe_ctx *ctx, const struct gpe_msg *msg)
 	gpe_cut_get(msg->inl, msg->inl_len, &cut);
 	if (cut.marked_index > ctx->last_index)
 		return false;
+
+	/* The sender dispatches its own item too, and must ignore it. */
 	rgn = gpe_region_lookup(ctx, cut.region, false);
-	if (rgn && msg->rank != rgn->self &&
-	    gpe_set_has(rgn->mask, msg->rank)) {
-		rgn->flushed[gpe_set_index(rgn->mask, msg->rank)] =
-			cut.marked_index;
-		gpe_marker_schedule(ctx, rgn);
-	}
+	if (!rgn || msg->rank == rgn->self ||
+	    !gpe_set_has(rgn->mask, msg->rank))
+		return true;
+
+	rgn->flushed[gpe_set_index(rgn->mask, msg->rank)] = cut.marked_index;
+	gpe_marker_schedule(ctx, rgn);
 	return true;
 }
 
+/* Send OPEN to the nodes that are new in @st. A later call retries failures. */
 static void gpe_opens_write(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	const struct gpe_w_open open = { .grp_id = cpu_to_be64(st->grp->grp_id),
 					 .index = cpu_to_be64(st->index) };
 	u32 rank;
 
-	gpe_set_for_each(rank, st->open_to)
-		if (gpe_region_write(ctx, gpe_region_pair(ctx, rank),
-				     GPE_IT_OPEN, &open, sizeof(open)))
+	gpe_set_for_each(rank, st->open_to) {
+		struct gpe_region *rgn = gpe_region_pair(ctx, rank);
+
+		if (gpe_region_write(ctx, rgn, GPE_IT_OPEN, &open,
+				     sizeof(open)))
 			gpe_set_del(&st->open_to, rank);
+	}
 	if (!gpe_set_empty(st->open_to))
 		return;
+
+	/* The stage could not finish while its OPEN was queued. */
 	list_del_init(&st->open_link);
 	gpe_group_schedule(ctx, st->grp);
 }
@@ -211,57 +269,80 @@ void gpe_markers_send(struct gpe_ctx *ctx)
 	list_for_each_entry_safe(rgn, next, &ctx->mark_regions, mark_work)
 		if (gpe_flush_output(ctx, rgn))
 			list_del_init(&rgn->mark_work);
+
 	list_for_each_entry_safe(st, st_next, &ctx->opens, open_link)
 		gpe_opens_write(ctx, st);
 }
 
-/*
- * The entry replaces an earlier entry with the same nodes and region: their flush
- * markers travel in the same stream, so if the earlier marker is lost, the
- * marker for @index is lost too.
- */
+static void gpe_marker_deps_remove(struct gpe_marker_deps *deps, u32 i)
+{
+	deps->n--;
+	memmove(&deps->dep[i], &deps->dep[i + 1],
+		(deps->n - i) * sizeof(deps->dep[0]));
+}
+
 void gpe_marker_deps_add(struct gpe_ctx *ctx, struct gpe_group *grp, u64 index)
 {
 	const struct gpe_stage *cur = gpe_stage_current(ctx, grp);
 	struct gpe_marker_deps *deps = &grp->marker_deps;
+	u64 installed_index = cur ? cur->index : 0;
 	u32 i;
 
-	for (i = 0; i < deps->n; i++)
+	/*
+	 * Replace an earlier entry with the same nodes and region. Both markers
+	 * travel in one stream, so if the earlier is lost, the later is too.
+	 */
+	for (i = 0; i < deps->n; i++) {
 		if (gpe_set_equal(deps->dep[i].prev_mask, grp->mask) &&
-		    !gpe_region_id_cmp(deps->dep[i].prev_region, grp->region))
+		    !gpe_region_id_cmp(deps->dep[i].prev_region, grp->region)) {
+			gpe_marker_deps_remove(deps, i);
 			break;
-	if (i == GPE_MARKER_DEPS) {
-		i = 0;
-		if (deps->dep[0].index > (cur ? cur->index : 0))
+		}
+	}
+
+	/*
+	 * If the table is full, evict the oldest entry. Until its view is
+	 * installed, its marker may still be lost, and no later stage would
+	 * record that. So this node sends no multicast until then.
+	 */
+	if (deps->n == GPE_MARKER_DEPS) {
+		if (deps->dep[0].index > installed_index)
 			grp->evicted_dep = deps->dep[0].index;
+		gpe_marker_deps_remove(deps, 0);
 	}
-	if (i < deps->n) {
-		deps->n--;
-		memmove(&deps->dep[i], &deps->dep[i + 1],
-			(deps->n - i) * sizeof(deps->dep[0]));
-	}
-	deps->dep[deps->n++] =
-		(struct gpe_marker_dep){ index, grp->region, grp->mask };
+
+	deps->dep[deps->n++] = (struct gpe_marker_dep){
+		.index = index,
+		.prev_region = grp->region,
+		.prev_mask = grp->mask,
+	};
 }
 
 /*
  * Return true if no surviving node has received the flush marker of @region for
- * directory log entry @index. A stream is absent from the cut (@op->cut) if no
- * survivor has received a marker above the floor from it.
+ * directory log entry @index.
  */
 static bool gpe_marker_lost(const struct gpe_opening *op,
 			    struct gpe_region_id region, u64 index)
 {
 	const struct gpe_cut key = { .region = region,
 				     .rank = gpe_sequencer(region) };
-	const struct gpe_cut *cut =
-		bsearch(&key, op->cut, op->n_cut, sizeof(key), gpe_cut_cmp);
+	const struct gpe_cut *cut;
 
-	return index > op->floor && (!cut || cut->marked_index < index);
+	/* All nodes have finished these views, so promises omit the markers. */
+	if (index <= op->floor)
+		return false;
+
+	/* A stream is absent if no survivor has a later marker from it. */
+	cut = bsearch(&key, op->cut, op->n_cut, sizeof(key), gpe_cut_cmp);
+	return !cut || cut->marked_index < index;
 }
 
 /*
- * See "Lost markers" in kmod/docs/protocol.rst.
+ * If a marker is lost, and the view that it closes has a survivor, then no node
+ * has finished that view. So no survivor has delivered a message of a later
+ * view. Those of failed nodes may depend on lost messages, and are void ("Lost
+ * markers" in kmod/docs/protocol.rst).
  *
  * Entries evicted from @st->marker_deps do not matter: a node that sent in @st
  * had installed their views, so their markers are not lost.

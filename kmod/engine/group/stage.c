@@ -15,61 +15,49 @@ void gpe_stage_wait_cancel(struct gpe_stage *st)
 	list_del_init(&st->wait);
 }
 
+/* Return true if the order record or the ACKs that @st awaits have arrived. */
+static bool gpe_stage_wait_over(struct gpe_region *rgn, struct gpe_stage *st)
+{
+	if (rgn->rec_done >= st->wait_order)
+		return true;
+	if (st->wait_rank == GPE_NO_RANK)
+		return false;
+	return gpe_stream_held(gpe_stream(rgn, st->wait_rank), st->wait_seq,
+			       st->members);
+}
+
 void gpe_stages_wake(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stage *st, *next;
 
 	list_for_each_entry_safe(st, next, &rgn->waits, wait) {
-		if (rgn->rec_done < st->wait_order &&
-		    (st->wait_rank == GPE_NO_RANK ||
-		     !gpe_stream_held(gpe_stream(rgn, st->wait_rank),
-				      st->wait_seq, st->members)))
+		if (!gpe_stage_wait_over(rgn, st))
 			continue;
 		gpe_stage_wait_cancel(st);
 		gpe_group_schedule(ctx, st->grp);
 	}
 }
 
-struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
-				struct gpe_view *view,
-				const struct gpe_place *place, bool event)
+/* Allocate the record that reports @view to members. NULL if out of memory. */
+static struct gpe_view_rec *gpe_view_rec_new(struct gpe_ctx *ctx,
+					     struct gpe_view *view)
 {
-	bool in = gpe_set_has(place->mask, ctx->ep.self);
-	struct gpe_set mask = in ? place->mask : GPE_SET_NONE;
-	u32 i, n = gpe_set_count(mask);
-	u32 size = sizeof(struct gpe_stage) + n * sizeof(struct gpe_sender);
-	struct gpe_stage *st = gpe_backlog_full(ctx, true) ? NULL :
-							     gpe_alloc(size);
+	struct gpe_view_rec *rec = gpe_alloc_shared(sizeof(*rec));
 
-	if (!st)
+	if (!rec)
 		return NULL;
-	if (event) {
-		st->view_rec = gpe_alloc_shared(sizeof(*st->view_rec));
-		if (!st->view_rec) {
-			gpe_free(st);
-			return NULL;
-		}
-		st->view_rec->rec.type = GPE_REC_VIEW;
-		st->view_rec->view = gpe_view_get(view);
-		st->view_rec->nodes = gpe_nodes_get(ctx->nodes);
-		st->view_rec->clients_only = gpe_view_clients_only(view);
-	}
-	st->backlog = size + gpe_view_size(view);
-	ctx->backlog += st->backlog;
-	st->grp = grp;
-	st->vid = view->stamp;
-	st->visible_vid = view->id;
-	if (in)
-		st->view = gpe_view_get(view);
-	st->epoch = ctx->ep.epoch;
-	st->members = place->members;
-	st->has_members = gpe_set_has(st->members, ctx->ep.self);
-	/* A view that only continues in a new epoch has been reported. */
-	if (st->has_members && view != grp->latest)
-		st->left_clients = view->n_left_clients;
-	st->mask = mask;
-	st->dense = gpe_set_dense(mask);
-	st->region = place->region;
+
+	rec->rec.type = GPE_REC_VIEW;
+	rec->view = gpe_view_get(view);
+	rec->nodes = gpe_nodes_get(ctx->nodes);
+	rec->clients_only = gpe_view_clients_only(view);
+	return rec;
+}
+
+static void gpe_stage_init_lists(struct gpe_stage *st, u32 n_senders)
+{
+	u32 i;
+
 	INIT_LIST_HEAD(&st->list);
 	INIT_LIST_HEAD(&st->closing);
 	INIT_LIST_HEAD(&st->open_link);
@@ -78,11 +66,62 @@ struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 	INIT_LIST_HEAD(&st->unordered_q);
 	INIT_LIST_HEAD(&st->wait);
 	INIT_LIST_HEAD(&st->xfer_recs);
-	gpe_stage_wait_cancel(st);
-	for (i = 0; i < n; i++) {
+
+	for (i = 0; i < n_senders; i++) {
 		st->sender[i].stage = st;
 		INIT_LIST_HEAD(&st->sender[i].q);
 	}
+}
+
+struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
+				struct gpe_view *view,
+				const struct gpe_place *place, bool event)
+{
+	bool in_view = gpe_set_has(place->mask, ctx->ep.self);
+	struct gpe_set mask = in_view ? place->mask : GPE_SET_NONE;
+	u32 n_senders = gpe_set_count(mask);
+	struct gpe_stage *st;
+	u32 size = sizeof(*st) + n_senders * sizeof(st->sender[0]);
+
+	if (gpe_backlog_full(ctx, true))
+		return NULL;
+	st = gpe_alloc(size);
+	if (!st)
+		return NULL;
+
+	/* Allocate the record now, so that the installation cannot fail. */
+	if (event) {
+		st->view_rec = gpe_view_rec_new(ctx, view);
+		if (!st->view_rec) {
+			gpe_free(st);
+			return NULL;
+		}
+	}
+
+	st->backlog = size + gpe_view_size(view);
+	ctx->backlog += st->backlog;
+
+	st->grp = grp;
+	st->vid = view->stamp;
+	st->visible_vid = view->id;
+	if (in_view)
+		st->view = gpe_view_get(view);
+	st->epoch = ctx->ep.epoch;
+	st->mask = mask;
+	st->dense = gpe_set_dense(mask);
+	st->region = place->region;
+	st->members = place->members;
+	st->has_members = gpe_set_has(st->members, ctx->ep.self);
+
+	/*
+	 * Members learn which clients have left. If the view only continues in
+	 * a new epoch, they have learned that from its first stage.
+	 */
+	if (st->has_members && view != grp->latest)
+		st->left_clients = view->n_left_clients;
+
+	gpe_stage_init_lists(st, n_senders);
+	gpe_stage_wait_cancel(st);
 	return st;
 }
 
@@ -90,11 +129,17 @@ void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg)
 {
 	if (st->next_safe == msg)
 		st->next_safe = NULL;
+
+	/*
+	 * The stability of a tentative message was withheld from the glue.
+	 * Report it now if the stream has released the message meanwhile.
+	 */
 	if (unlikely(msg->tentative)) {
 		msg->tentative = false;
 		if (list_empty(&msg->seq))
 			gpe_buf_sent(msg->buf);
 	}
+
 	list_del_init(&msg->q);
 	if (msg->ordered)
 		list_del_init(&msg->tq);
@@ -125,15 +170,19 @@ void gpe_stage_free(struct gpe_ctx *ctx, struct gpe_stage *st)
 		gpe_stage_purge(ctx, st, &st->sender[i].q, NULL);
 	gpe_stage_purge(ctx, st, &st->unicast_q, NULL);
 	gpe_stage_purge(ctx, st, &st->unordered_q, NULL);
+
 	list_del(&st->list);
 	list_del(&st->closing);
 	list_del(&st->open_link);
 	list_del(&st->wait);
+
+	/* The stage still owns the records that it has not delivered. */
 	if (st->view_rec)
 		gpe_rec_drop(ctx, &st->view_rec->rec);
 	gpe_recs_drop(ctx, &st->xfer_recs);
 	if (st->nodes_rec)
 		gpe_rec_drop(ctx, &st->nodes_rec->rec);
+
 	gpe_view_put(st->view);
 	ctx->backlog -= st->backlog;
 	gpe_free(st);
@@ -171,9 +220,9 @@ struct gpe_stage *gpe_stage_first(const struct gpe_group *grp)
 
 struct gpe_stage *gpe_stage_last(struct gpe_group *grp)
 {
-	return list_empty(&grp->stages) ?
-		       NULL :
-		       list_last_entry(&grp->stages, struct gpe_stage, list);
+	if (list_empty(&grp->stages))
+		return NULL;
+	return list_last_entry(&grp->stages, struct gpe_stage, list);
 }
 
 void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg)
@@ -182,6 +231,7 @@ void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg)
 
 	gpe_msg_get(msg);
 	st->n_msgs++;
+
 	if (msg->level == GPE_NONE) {
 		list_add_tail(&msg->q, &st->unordered_q);
 	} else {
@@ -196,8 +246,10 @@ void gpe_stages_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	struct gpe_stage *st;
 	u64 index = gpe_stream(rgn, rgn->sequencer)->stable_index;
 
+	/* A flush in progress waits for this node's own items to be stable. */
 	if (rgn->flush.index > rgn->own->flushed_index)
 		gpe_marker_schedule(ctx, rgn);
+
 	/*
 	 * The list may have thousands of entries, but is sorted by
 	 * closing_index: stop at the first view whose flush marker has not been
@@ -208,5 +260,6 @@ void gpe_stages_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 			break;
 		gpe_group_schedule(ctx, st->grp);
 	}
+
 	gpe_stages_wake(ctx, rgn);
 }

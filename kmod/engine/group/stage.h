@@ -20,7 +20,7 @@ struct gpe_place {
 /* Per-sender state of a stage. Positions are sequence numbers in the sender's stream. */
 struct gpe_sender {
 	struct gpe_stage *stage;
-	struct list_head q; /* hold-back queue: fifo and stronger, in send order */
+	struct list_head q; /* held back: fifo and stronger, in send order */
 	u64 delivered; /* end of the last message delivered from q */
 	/* Vector clock entry: end of the last causal or stronger delivery. */
 	u64 vclock;
@@ -42,9 +42,12 @@ struct gpe_stage {
 	struct list_head closing;
 	struct gpe_group *grp;
 	struct gpe_view *view;
-	struct gpe_view_rec *view_rec; /* preallocated; delivered on installation */
-	struct list_head xfer_recs; /* struct gpe_xfer_rec, delivered after view_rec */
-	struct gpe_nodes_rec *nodes_rec; /* node view, delivered before all else */
+
+	/* Preallocated records, delivered on installation; the node view first. */
+	struct gpe_view_rec *view_rec;
+	struct list_head xfer_recs; /* struct gpe_xfer_rec, after view_rec */
+	struct gpe_nodes_rec *nodes_rec;
+
 	struct gpe_vid vid; /* view id in its messages; gpe_view.stamp */
 	struct gpe_vid visible_vid; /* view id that members see */
 	u64 epoch;
@@ -54,7 +57,7 @@ struct gpe_stage {
 	struct gpe_set members; /* nodes with members in the view */
 	struct gpe_region_id region; /* the region that carries its messages */
 	struct gpe_set prev_mask; /* nodes of the previous view in this epoch */
-	bool silent; /* same members as the previous stage: new epoch, or clients changed */
+	bool same_view; /* members see no view: only epoch or clients changed */
 	bool has_members; /* this node has members in the view, not just clients */
 	bool epoch_ended; /* the epoch is over: nothing more will arrive */
 	bool installed; /* the view is delivered, so its messages may follow */
@@ -66,11 +69,13 @@ struct gpe_stage {
 	 */
 	u16 wait_rank;
 	struct list_head open_link; /* on ctx->opens while our OPEN is queued */
-	struct list_head wait; /* on gpe_region.waits, for wait_order or wait_seq */
+	/* On gpe_region.waits, for @wait_order or @wait_seq. */
+	struct list_head wait;
 	u64 wait_order; /* awaited order record, or U64_MAX */
 	u64 wait_seq;
 	u64 closing_index; /* directory log index that ended the view, or 0 */
 	struct gpe_set open_to; /* new nodes to which OPEN is yet to be sent */
+
 	u64 position; /* number of multicasts delivered in the view */
 	u64 n_safe; /* number of safe messages among them */
 	struct gpe_set ready; /* indexes in sender[] with a non-empty queue */

@@ -23,11 +23,16 @@
 static enum gpe_block gpe_submit_state(const struct gpe_ctx *ctx,
 				       const struct gpe_local *loc)
 {
+	/* A datagram group works in any state of the node ("No suspension"). */
 	if (gpe_dgram_ready(loc))
 		return GPE_BLOCK_NONE;
-	if (ctx->suspended)
-		return loc->grp && !loc->awaits_view ? GPE_BLOCK_SUSPENDED :
-						       GPE_BLOCK_JOINING;
+
+	if (ctx->suspended) {
+		bool has_view = loc->grp && !loc->awaits_view;
+
+		return has_view ? GPE_BLOCK_SUSPENDED : GPE_BLOCK_JOINING;
+	}
+
 	if (loc->state == GPE_LS_JOIN_DUE || loc->state == GPE_LS_JOIN_SENT ||
 	    loc->awaits_view)
 		return GPE_BLOCK_JOINING;
@@ -36,20 +41,28 @@ static enum gpe_block gpe_submit_state(const struct gpe_ctx *ctx,
 	return GPE_BLOCK_NONE;
 }
 
-/* Check @ev against its group's @props and current @view, which may be NULL. */
+/*
+ * Check @ev against its group's @props and current @view, which may be NULL,
+ * and resolve the default order. Return 0 or a negative errno.
+ */
 static int gpe_submit_check(const struct gpe_props *props,
 			    const struct gpe_view *view,
 			    struct gpe_ev_submit *ev)
 {
-	u32 max = props->msg_max ? props->msg_max : GPE_MSG_MAX;
+	u32 max_len = props->msg_max ? props->msg_max : GPE_MSG_MAX;
 
-	if (ev->len > max)
+	if (ev->len > max_len)
 		return -EMSGSIZE;
+
 	if (ev->level == GPE_LEVEL_DEFAULT)
 		ev->level = gpe_props_level(props);
-	if (ev->level > GPE_LOSSY ||
-	    (props->orders && !(props->orders & BIT(ev->level))))
+	if (ev->level > GPE_LOSSY)
 		return -EINVAL;
+
+	/* A group may permit only some orders; 0 permits all. */
+	if (props->orders && !(props->orders & BIT(ev->level)))
+		return -EINVAL;
+
 	if (ev->check_view && (!view || gpe_vid_cmp(&ev->vid, &view->id)))
 		return -ESTALE;
 	return 0;
@@ -64,23 +77,23 @@ static int gpe_submit_dst(const struct gpe_ctx *ctx, struct gpe_group *grp,
 			  const struct gpe_addr *dst, bool *client)
 {
 	const struct gpe_view *view = grp->latest;
-	u32 i = grp->dst_hint, left;
+	u32 n = gpe_participants(view);
+	u32 i = grp->dst_hint, tried;
+	int rank;
 
-	for (left = gpe_participants(view); left; left--, i++) {
-		const struct gpe_addr *addr;
-		int rank;
-
-		if (i >= gpe_participants(view))
+	for (tried = 0; tried < n; tried++, i++) {
+		if (i >= n)
 			i = 0;
-		addr = &gpe_participant(view, i)->addr;
-		if (!gpe_addr_equal(addr, dst))
-			continue;
-		grp->dst_hint = i;
-		*client = i >= view->n;
-		rank = gpe_addr_rank(ctx, dst);
-		return rank < 0 ? -EHOSTUNREACH : rank;
+		if (gpe_addr_equal(&gpe_participant(view, i)->addr, dst))
+			break;
 	}
-	return -EHOSTUNREACH;
+	if (tried == n)
+		return -EHOSTUNREACH;
+
+	grp->dst_hint = i;
+	*client = i >= view->n;
+	rank = gpe_addr_rank(ctx, dst);
+	return rank < 0 ? -EHOSTUNREACH : rank;
 }
 
 /*
@@ -94,13 +107,20 @@ static bool gpe_submit_deps(struct gpe_ctx *ctx, struct gpe_stage *st,
 	msg->dep_rec = st->order_delivered;
 	if (!n_vec)
 		return true;
+
 	msg->vec = gpe_cell_get(ctx, sizeof(*msg->vec));
-	if (msg->vec)
-		gpe_vclock_fill(st, msg->vec);
-	return msg->vec;
+	if (!msg->vec)
+		return false;
+
+	gpe_vclock_fill(st, msg->vec);
+	return true;
 }
 
-/* Send GPE_VEC_SEND entries of the vector clock ahead; false if out of memory. */
+/*
+ * Send GPE_VEC_SEND entries of the vector clock ahead, in an empty causal
+ * message that no member sees. Otherwise a long vector would outgrow the
+ * datagram ("Short vectors"). Return false if out of memory.
+ */
 static bool gpe_submit_deps_ahead(struct gpe_ctx *ctx, struct gpe_stage *st,
 				  struct gpe_region *rgn, u32 port)
 {
@@ -112,11 +132,13 @@ static bool gpe_submit_deps_ahead(struct gpe_ctx *ctx, struct gpe_stage *st,
 		gpe_msg_put(ctx, msg);
 		return false;
 	}
+
 	msg->level = GPE_CAUSAL;
 	msg->flags = GPE_MSG_NO_CREDIT;
 	msg->grp_id = st->grp->grp_id;
 	msg->vid = st->vid;
 	msg->sender = gpe_addr_at(ctx, ctx->ep.self, port);
+
 	gpe_msg_charge(ctx, msg);
 	gpe_region_append(ctx, rgn, msg);
 	return true;
@@ -125,12 +147,21 @@ static bool gpe_submit_deps_ahead(struct gpe_ctx *ctx, struct gpe_stage *st,
 /* Return the GPE_MSG_* flags for @ev. @no_credit: it bypasses flow control. */
 static u8 gpe_submit_flags(const struct gpe_ev_submit *ev, bool no_credit)
 {
-	return (ev->other_user ? GPE_MSG_OTHER_USER : 0) |
-	       ((*ev->handle)->client ? GPE_MSG_CLIENT : 0) |
-	       (no_credit ? GPE_MSG_NO_CREDIT : 0) |
-	       (ev->rpc ? GPE_MSG_RPC : 0);
+	const struct gpe_local *loc = *ev->handle;
+	u8 flags = 0;
+
+	if (ev->other_user)
+		flags |= GPE_MSG_OTHER_USER;
+	if (loc->client)
+		flags |= GPE_MSG_CLIENT;
+	if (no_credit)
+		flags |= GPE_MSG_NO_CREDIT;
+	if (ev->rpc)
+		flags |= GPE_MSG_RPC;
+	return flags;
 }
 
+/* Build the message for @ev in the latest view. NULL if out of memory. */
 static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 				      struct gpe_group *grp,
 				      const struct gpe_ev_submit *ev,
@@ -141,6 +172,7 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 
 	if (!msg)
 		return NULL;
+
 	msg->level = ev->level;
 	msg->flags = flags;
 	msg->query_id = ev->query_id;
@@ -153,6 +185,7 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 	msg->lamport = ++ctx->lamport;
 	msg->sender = gpe_addr_at(ctx, ctx->ep.self, (*ev->handle)->port);
 	msg->dst_port = ev->unicast ? ev->dst.port : 0;
+
 	if (ev->len) {
 		msg->buf = ev->buf;
 		gpe_buf_get(ev->buf);
@@ -160,67 +193,104 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 	return msg;
 }
 
+/*
+ * Refuse @ev for the reason @block, and return -EAGAIN. @grp is NULL if the
+ * sender is still joining.
+ */
 static int gpe_submit_blocked(struct gpe_ctx *ctx, struct gpe_group *grp,
 			      struct gpe_ev_submit *ev, enum gpe_block block)
 {
-	bool credit = block == GPE_BLOCK_CREDIT || block == GPE_BLOCK_SELF;
+	bool by_credit = block == GPE_BLOCK_CREDIT || block == GPE_BLOCK_SELF;
+	bool by_window = block == GPE_BLOCK_WINDOW;
 
-	if (block == GPE_BLOCK_WINDOW)
+	if (by_window)
 		gpe_count(ctx, GPE_CNT_BLOCKED_WINDOW);
-	if (credit)
+	if (by_credit)
 		gpe_count(ctx, GPE_CNT_BLOCKED_CREDIT);
-	if (grp && (credit || block == GPE_BLOCK_WINDOW))
+	if (grp && (by_credit || by_window))
 		grp->stalls++;
+
+	/* New credit and window space wake only the groups on this list. */
 	if (grp && list_empty(&grp->blocked_link))
 		list_add_tail(&grp->blocked_link, &ctx->groups.blocked);
+
 	ev->block = block;
 	return -EAGAIN;
 }
 
 /*
+ * Rate a member on node @rank as an anycast destination; higher is better.
+ * @replica is its state transfer entry, or NULL. More credit wins, and a local
+ * member wins a tie. A recipient that is not synced yet is the last resort.
+ */
+static u64 gpe_anycast_score(struct gpe_ctx *ctx, struct gpe_group *grp,
+			     const struct gpe_replica *replica, u32 rank)
+{
+	/* This also requests the first credit, even from a recipient's node. */
+	u64 credit = gpe_credit_available_at(ctx, grp, rank);
+
+	if (replica && !replica->synced)
+		return 0;
+	if (rank == ctx->ep.self)
+		return 2 * credit + 2;
+	return 2 * credit + 1;
+}
+
+/*
  * Anycast: set @ev->dst to another member, or return -EHOSTUNREACH if there is
- * none. Skip replicas without the state, but take a recipient as the last resort.
- * A view may be large, so stop after GPE_ANYCAST_CANDIDATES members if any was
- * eligible, starting after the previous choice. Take the first with credit for
- * GPE_ANYCAST_HEADROOM such messages: more credit does not show who reads
- * faster, since updates are infrequent and credit is never revoked. Failing
- * that, take the member with the most credit, preferring local members.
+ * none. Members take turns, starting after the previous choice.
  */
 static int gpe_submit_anycast(struct gpe_ctx *ctx, struct gpe_group *grp,
 			      struct gpe_ev_submit *ev)
 {
+	u64 ample_credit = (u64)GPE_ANYCAST_HEADROOM * gpe_cost(ev->len);
 	const struct gpe_view *view = grp->latest;
-	u32 n, i = grp->anycast_last;
-	u64 ample = (u64)GPE_ANYCAST_HEADROOM * gpe_cost(ev->len);
+	const struct gpe_local *loc = *ev->handle;
 	const struct gpe_addr *best = NULL;
+	u32 first = grp->anycast_last + 1;
 	u64 best_score = 0;
+	u32 tried;
 
-	for (n = 0; n < view->n && best_score <= 2 * ample; n++) {
-		const struct gpe_addr *addr = &view->m[++i % view->n].addr;
-		const struct gpe_replica *replica =
-			grp->xfer ? gpe_replica_find(grp->xfer, addr) : NULL;
-		int rank = gpe_addr_rank(ctx, addr);
+	for (tried = 0; tried < view->n; tried++) {
+		const struct gpe_replica *replica = NULL;
+		u32 i = (first + tried) % view->n;
+		const struct gpe_addr *addr = &view->m[i].addr;
 		u64 score;
+		int rank;
 
-		if (best && n >= GPE_ANYCAST_CANDIDATES)
+		/* A view may be large, so be content with a few candidates. */
+		if (best && tried >= GPE_ANYCAST_CANDIDATES)
 			break;
+
+		/* Skip replicas without the state, and the sender itself. */
+		if (grp->xfer)
+			replica = gpe_replica_find(grp->xfer, addr);
 		if (replica && !replica->synced && !replica->receiving)
 			continue;
-		if (rank < 0 || ((u32)rank == ctx->ep.self &&
-				 addr->port == (*ev->handle)->port))
+		rank = gpe_addr_rank(ctx, addr);
+		if (rank < 0)
 			continue;
-		score = 1 + 2 * gpe_credit_available_at(ctx, grp, rank) +
-			((u32)rank == ctx->ep.self);
-		if (replica && !replica->synced)
-			score = 0;
+		if ((u32)rank == ctx->ep.self && addr->port == loc->port)
+			continue;
+
+		score = gpe_anycast_score(ctx, grp, replica, rank);
 		if (best && score <= best_score)
 			continue;
 		best = addr;
 		best_score = score;
-		grp->anycast_last = i % view->n;
+		grp->anycast_last = i;
+
+		/*
+		 * Take the first member with ample credit; a score is twice the
+		 * credit. Even more would not show who reads faster, since
+		 * updates are infrequent and advertised credit stands.
+		 */
+		if (score > 2 * ample_credit)
+			break;
 	}
 	if (!best)
 		return -EHOSTUNREACH;
+
 	/* gpe_submit_dst() starts its search here. */
 	grp->dst_hint = grp->anycast_last;
 	ev->dst = *best;
@@ -228,36 +298,68 @@ static int gpe_submit_anycast(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return 0;
 }
 
+/* Return the number of fragments of @ev with @n_vec vector clock entries. */
 static u32 gpe_submit_frags(const struct gpe_ctx *ctx,
 			    const struct gpe_region *rgn,
 			    const struct gpe_ev_submit *ev, u32 n_vec)
 {
-	u32 len =
-		ev->len + n_vec * sizeof(__be64) + (ev->rpc ? GPE_ITEM_RPC : 0);
+	u32 len = ev->len + n_vec * sizeof(__be64);
+	u32 frag_len;
+
+	if (ev->rpc)
+		len += GPE_ITEM_RPC;
 
 	/* A single-node region sends no packets. */
 	if (rgn->n == 1 || len <= ctx->frag_len)
 		return 1;
-	return DIV_ROUND_UP(len + GPE_FRAG_SAVED,
-			    min_t(u32, ctx->frag_len + GPE_FRAG_SAVED,
-				  GPE_FRAG_MAX));
+
+	/* All fragments but the first have a header that is so much shorter. */
+	frag_len = min_t(u32, ctx->frag_len + GPE_FRAG_SAVED, GPE_FRAG_MAX);
+	return DIV_ROUND_UP(len + GPE_FRAG_SAVED, frag_len);
 }
 
-/* Return true if the sender of @ev may use the send window of @rgn; see "Turns". */
+/*
+ * Return true if user @uid must leave the send window of @rgn to another user,
+ * who was refused after @uid was last admitted. Otherwise a user with many
+ * sockets could keep the others out ("Turns"). The other user may have given
+ * up, so the wait ends when no message is in flight.
+ */
+static bool gpe_submit_must_yield(const struct gpe_region *rgn, u32 uid)
+{
+	if (likely(!rgn->other_waits) || uid != rgn->last_uid)
+		return false;
+	return rgn->inflight_data && rgn->own->stable < rgn->own->top;
+}
+
+/* Admit the sender of @ev to the send window of @rgn, or return false. */
 static bool gpe_submit_window(struct gpe_region *rgn,
 			      const struct gpe_ev_submit *ev)
 {
-	u32 uid = (*ev->handle)->ident ? (*ev->handle)->ident->uid : 0;
+	const struct gpe_local *loc = *ev->handle;
+	u32 uid = loc->ident ? loc->ident->uid : 0;
 
 	if (!gpe_region_has_window(rgn, false) ||
-	    (unlikely(rgn->other_waits) && uid == rgn->last_uid &&
-	     rgn->inflight_data && rgn->own->stable < rgn->own->top)) {
-		rgn->other_waits |= uid != rgn->last_uid;
+	    gpe_submit_must_yield(rgn, uid)) {
+		if (uid != rgn->last_uid)
+			rgn->other_waits = true;
 		return false;
 	}
+
 	rgn->other_waits = false;
 	rgn->last_uid = uid;
 	return true;
+}
+
+/* Pass on what the glue knows about the sender's next message, for batching. */
+static void gpe_submit_batch_hint(struct gpe_ctx *ctx, struct gpe_region *rgn,
+				  const struct gpe_ev_submit *ev, u32 n_frags)
+{
+	if (ev->more)
+		gpe_tx_more(ctx, rgn, n_frags);
+	else if (ev->slept)
+		gpe_tx_single(rgn, n_frags);
+	else if (ev->preempted)
+		rgn->cork.last_ns = ctx->now;
 }
 
 /* Charge credit at the nodes @mask and append @msg, which has passed all checks. */
@@ -281,40 +383,54 @@ static void gpe_submit_append(struct gpe_ctx *ctx, struct gpe_group *grp,
 static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     struct gpe_ev_submit *ev, int dst, bool no_credit)
 {
-	const struct gpe_set *mask = &grp->member_nodes;
+	const struct gpe_set *credit_nodes = &grp->member_nodes;
+	u32 n_frags, n_vec = 0, n_ahead = 0;
+	struct gpe_local *loc = *ev->handle;
 	struct gpe_stage *st = NULL;
+	struct gpe_set dst_node;
 	struct gpe_region *rgn;
-	u32 n_frags, n_vec = 0, ahead = 0;
 	struct gpe_msg *msg;
-	struct gpe_set one;
 	int block;
 
+	/* Choose the stream, and the nodes at which credit is needed. */
 	if (ev->unicast) {
-		one = no_credit ? GPE_SET_NONE : gpe_set_of(dst);
-		mask = &one;
-		gpe_set_add(&(*ev->handle)->unicast_to, dst);
+		dst_node = no_credit ? GPE_SET_NONE : gpe_set_of(dst);
+		credit_nodes = &dst_node;
+		gpe_set_add(&loc->unicast_to, dst);
 		rgn = gpe_region_pair(ctx, dst);
 	} else {
 		rgn = gpe_region_get(ctx, grp->region.mask, grp->region.tag);
 	}
 	if (!rgn)
 		return -ENOMEM;
+
+	/*
+	 * A multicast of order causal or above carries @n_vec entries of the
+	 * vector clock of @st. The others need @n_ahead messages of their own.
+	 */
 	if (!ev->unicast && ev->level >= GPE_CAUSAL) {
 		st = gpe_stage_last(grp);
 		if (!gpe_set_empty(st->vclock_dirty))
 			n_vec = gpe_vclock_prune(st, rgn);
-		for (; n_vec > GPE_VEC_SEND; n_vec -= GPE_VEC_SEND)
-			ahead++;
+		while (n_vec > GPE_VEC_SEND) {
+			n_vec -= GPE_VEC_SEND;
+			n_ahead++;
+		}
 	}
 	n_frags = gpe_submit_frags(ctx, rgn, ev, n_vec);
+
+	/* Apply congestion control and flow control. */
 	if (!gpe_submit_window(rgn, ev))
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
-	block = gpe_credit_check(ctx, grp, mask, ev);
+	block = gpe_credit_check(ctx, grp, credit_nodes, ev);
+	if (block < 0)
+		return block;
 	if (block)
-		return block < 0 ? block :
-				   gpe_submit_blocked(ctx, grp, ev, block);
-	for (; ahead; ahead--)
-		if (!gpe_submit_deps_ahead(ctx, st, rgn, (*ev->handle)->port))
+		return gpe_submit_blocked(ctx, grp, ev, block);
+
+	/* Build the message with its dependencies. */
+	for (; n_ahead; n_ahead--)
+		if (!gpe_submit_deps_ahead(ctx, st, rgn, loc->port))
 			return -ENOMEM;
 	msg = gpe_submit_msg(ctx, grp, ev, n_frags,
 			     gpe_submit_flags(ev, no_credit));
@@ -324,17 +440,15 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 		gpe_msg_put(ctx, msg);
 		return -ENOMEM;
 	}
+
+	/* Nothing can fail now. A querier must know whose replies to expect. */
 	ev->vid = grp->latest->id;
 	if (ev->rpc == GPE_RPC_QUERY && !ev->unicast)
 		ev->view = gpe_view_get(grp->latest);
-	if (ev->more)
-		gpe_tx_more(ctx, rgn, n_frags);
-	else if (ev->slept)
-		gpe_tx_single(rgn, n_frags);
-	else if (ev->preempted)
-		rgn->cork.last_ns = ctx->now;
-	GPE_TRACE(send, (*ev->handle)->cookie, ev, msg->lamport);
-	gpe_submit_append(ctx, grp, rgn, mask, msg);
+
+	gpe_submit_batch_hint(ctx, rgn, ev, n_frags);
+	GPE_TRACE(send, loc->cookie, ev, msg->lamport);
+	gpe_submit_append(ctx, grp, rgn, credit_nodes, msg);
 	return 0;
 }
 
@@ -342,10 +456,10 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 #define GPE_DSTS_SLOTS (2 * GPE_DSTS_MAX)
 
+/* Where the destinations in gpe_ev_submit.dsts are. */
 struct gpe_dsts {
 	struct gpe_set nodes; /* ranks of all destinations */
-	struct gpe_set
-		member_nodes; /* ranks of the destinations that are members */
+	struct gpe_set member_nodes; /* ranks of those that are members */
 	u64 clients; /* bitmap of the destinations that are clients */
 	u8 n[GPE_NODES_MAX]; /* number of destinations on each rank */
 	u16 rank[GPE_DSTS_MAX]; /* rank of each destination */
@@ -366,43 +480,49 @@ static u8 *gpe_dsts_slot(const struct gpe_ev_submit *ev, struct gpe_dsts *set,
 	return &set->slot[s];
 }
 
-/* Resolve all destinations in one pass over the view. Return 0 or -EHOSTUNREACH. */
+/* Resolve all destinations in one pass over the view; 0 or -EHOSTUNREACH. */
 static int gpe_dsts_resolve(const struct gpe_ctx *ctx, struct gpe_group *grp,
 			    const struct gpe_ev_submit *ev,
 			    struct gpe_dsts *set)
 {
 	const struct gpe_view *view = grp->latest;
-	u32 i, left = ev->n_dsts;
+	u32 i, missing = ev->n_dsts;
 	u64 found = 0;
 
 	for (i = 0; i < ev->n_dsts; i++)
 		*gpe_dsts_slot(ev, set, &ev->dsts[i]) = i + 1;
-	for (i = 0; i < gpe_participants(view) && left; i++) {
-		const struct gpe_addr *addr = &gpe_participant(view, i)->addr;
-		int at = *gpe_dsts_slot(ev, set, addr) - 1, rank = -ENOENT;
 
+	for (i = 0; i < gpe_participants(view) && missing; i++) {
+		const struct gpe_addr *addr = &gpe_participant(view, i)->addr;
+		int dst = *gpe_dsts_slot(ev, set, addr) - 1;
+		int rank;
+
+		if (dst < 0)
+			continue;
 		/* A forged snapshot can list a member twice. */
-		if (at >= 0 && !(found & BIT_ULL(at)))
-			rank = gpe_addr_rank(ctx, addr);
+		if (found & BIT_ULL(dst))
+			continue;
+		rank = gpe_addr_rank(ctx, addr);
 		if (rank < 0)
 			continue;
-		found |= BIT_ULL(at);
-		set->rank[at] = rank;
+
+		found |= BIT_ULL(dst);
+		missing--;
+		set->rank[dst] = rank;
 		set->n[rank]++;
 		gpe_set_add(&set->nodes, rank);
 		if (i >= view->n)
-			set->clients |= BIT_ULL(at);
+			set->clients |= BIT_ULL(dst);
 		else
 			gpe_set_add(&set->member_nodes, rank);
-		left--;
 	}
-	return left ? -EHOSTUNREACH : 0;
+
+	return missing ? -EHOSTUNREACH : 0;
 }
 
 /*
- * Check send window, credit and memory for a message to several destinations;
- * return 0 or a negative errno. Each member reads only one copy, so credit for
- * one copy per node is enough.
+ * Check send window, credit and memory for a message to several destinations.
+ * Return 0 or a negative errno.
  */
 static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_ev_submit *ev, const struct gpe_dsts *set)
@@ -410,9 +530,11 @@ static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 	int block;
 	u32 rank;
 
+	/* The copies for a node enter its stream at once, like one message. */
 	gpe_set_for_each(rank, set->nodes)
 		if ((u64)set->n[rank] * ev->len > GPE_MSG_MAX)
 			return -EMSGSIZE;
+
 	gpe_set_for_each(rank, set->nodes) {
 		struct gpe_region *rgn = gpe_region_pair(ctx, rank);
 
@@ -422,10 +544,15 @@ static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 			return gpe_submit_blocked(ctx, grp, ev,
 						  GPE_BLOCK_WINDOW);
 	}
+
+	/* A member reads one copy, so credit for one copy per node suffices. */
 	block = gpe_credit_check(ctx, grp, &set->member_nodes, ev);
+	if (block < 0)
+		return block;
 	if (block)
-		return block < 0 ? block :
-				   gpe_submit_blocked(ctx, grp, ev, block);
+		return gpe_submit_blocked(ctx, grp, ev, block);
+
+	/* Each copy takes a cell. */
 	if (ctx->pool.n < ev->n_dsts) {
 		ctx->pool.exhausted = true;
 		return -ENOMEM;
@@ -438,16 +565,22 @@ static void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_ev_submit *ev, const struct gpe_dsts *set,
 			  u32 i)
 {
-	struct gpe_region *rgn = gpe_region_pair(ctx, set->rank[i]);
-	bool client = set->clients >> i & 1;
-	struct gpe_set mask = client ? GPE_SET_NONE : gpe_set_of(set->rank[i]);
+	bool client = set->clients & BIT_ULL(i);
+	struct gpe_local *loc = *ev->handle;
+	struct gpe_set credit_nodes;
+	u32 rank = set->rank[i];
+	struct gpe_region *rgn;
 	struct gpe_msg *msg;
 
+	rgn = gpe_region_pair(ctx, rank);
 	msg = gpe_submit_msg(ctx, grp, ev, gpe_submit_frags(ctx, rgn, ev, 0),
 			     gpe_submit_flags(ev, client));
-	gpe_set_add(&(*ev->handle)->unicast_to, set->rank[i]);
-	GPE_TRACE(send, (*ev->handle)->cookie, ev, msg->lamport);
-	gpe_submit_append(ctx, grp, rgn, &mask, msg);
+	gpe_set_add(&loc->unicast_to, rank);
+	GPE_TRACE(send, loc->cookie, ev, msg->lamport);
+
+	/* A unicast to a client needs no credit. */
+	credit_nodes = client ? GPE_SET_NONE : gpe_set_of(rank);
+	gpe_submit_append(ctx, grp, rgn, &credit_nodes, msg);
 	ev->vid = grp->latest->id;
 }
 
@@ -456,83 +589,138 @@ static int gpe_submit_dsts(struct gpe_ctx *ctx, struct gpe_group *grp,
 			   struct gpe_ev_submit *ev)
 {
 	struct gpe_dsts set = { .clients = 0 };
-	int ret = gpe_dsts_resolve(ctx, grp, ev, &set);
+	bool reliable = ev->level != GPE_LOSSY;
+	int err;
 	u32 i;
 
+	err = gpe_dsts_resolve(ctx, grp, ev, &set);
+	if (err)
+		return err;
+
 	/* Best-effort copies need neither window space nor credit. */
-	if (!ret && ev->level != GPE_LOSSY)
-		ret = gpe_dsts_check(ctx, grp, ev, &set);
-	if (ret)
-		return ret;
+	if (reliable) {
+		err = gpe_dsts_check(ctx, grp, ev, &set);
+		if (err)
+			return err;
+	}
+
 	ev->unicast = true;
 	for (i = 0; i < ev->n_dsts; i++) {
 		ev->dst = ev->dsts[i];
-		if (ev->level == GPE_LOSSY)
-			ret = gpe_lossy_submit(ctx, grp, ev,
-					       gpe_set_of(set.rank[i]),
-					       gpe_submit_flags(ev, false));
-		else
+		if (reliable) {
 			gpe_dsts_send(ctx, grp, ev, &set, i);
+			continue;
+		}
+
 		/* Once a copy is sent, treat a failure as packet loss. */
-		if (ret && !i)
-			return ret;
+		err = gpe_lossy_submit(ctx, grp, ev, gpe_set_of(set.rank[i]),
+				       gpe_submit_flags(ev, false));
+		if (err && i == 0)
+			return err;
 	}
 	return 0;
+}
+
+/* ---- choosing the kind of transmission ---- */
+
+/* Return true if @ev declines a query and has no payload. */
+static bool gpe_is_bare_decline(const struct gpe_ev_submit *ev)
+{
+	return ev->rpc == GPE_RPC_DECLINE && !ev->len;
+}
+
+/* Send @ev in a datagram group, whose view is the last installed one. */
+static int gpe_submit_dgram(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
+{
+	const struct gpe_local *loc = *ev->handle;
+	int err;
+
+	err = gpe_submit_check(&loc->props, loc->unread->lossy.view, ev);
+	if (err)
+		return err;
+
+	return gpe_dgram_submit(ctx, ev, gpe_submit_flags(ev, false));
+}
+
+/* Send @ev as one message, to @ev->dst or to all members. */
+static int gpe_submit_single(struct gpe_ctx *ctx, struct gpe_group *grp,
+			     struct gpe_ev_submit *ev)
+{
+	bool to_client = false, no_credit;
+	int dst = 0;
+
+	if (ev->unicast) {
+		dst = gpe_submit_dst(ctx, grp, &ev->dst, &to_client);
+		if (dst < 0)
+			return dst;
+
+		/* No view reports that a client has left, to end the query. */
+		if (to_client && ev->rpc == GPE_RPC_QUERY)
+			return -EOPNOTSUPP;
+	} else if (grp->state_pending || grp->evicted_dep) {
+		/*
+		 * The multicast would be part of no state ("No state yet"), or
+		 * could follow a marker of which no node has a record ("Lost
+		 * markers").
+		 */
+		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_VIEW);
+	}
+
+	if (ev->level == GPE_LOSSY) {
+		struct gpe_set to = grp->member_nodes;
+
+		if (ev->unicast)
+			to = gpe_set_of(dst);
+		return gpe_lossy_submit(ctx, grp, ev, to,
+					gpe_submit_flags(ev, false));
+	}
+
+	/* Clients exert no backpressure, and hosts queue no bare decline. */
+	no_credit = to_client || gpe_is_bare_decline(ev);
+	return gpe_submit_stream(ctx, grp, ev, dst, no_credit);
 }
 
 int gpe_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 {
 	struct gpe_local *loc = *ev->handle;
-	struct gpe_group *grp = loc ? loc->grp : NULL;
-	bool bare_decline = ev->rpc == GPE_RPC_DECLINE && !ev->len;
+	struct gpe_group *grp;
 	enum gpe_block block;
-	bool client = false;
-	int ret, dst = 0;
+	int err;
 
 	ev->block = GPE_BLOCK_NONE;
 	if (!loc || loc->state >= GPE_LS_LEAVE_DUE ||
 	    ctx->state == GPE_ST_STOPPED)
 		return -EPIPE;
+
+	grp = loc->grp;
 	block = gpe_submit_state(ctx, loc);
 	if (block)
 		return gpe_submit_blocked(ctx, grp, ev, block);
+
 	/*
 	 * Without write access a member may still decline a query, so that the
 	 * querier does not wait forever.
 	 */
-	if (!(loc->access & GPE_MAY_WRITE) && !bare_decline)
+	if (!(loc->access & GPE_MAY_WRITE) && !gpe_is_bare_decline(ev))
 		return -EACCES;
-	if (gpe_is_dgram(&loc->props)) {
-		ret = gpe_submit_check(&loc->props, loc->unread->lossy.view,
-				       ev);
-		return ret   ?:
-			       gpe_dgram_submit(ctx, ev,
-						gpe_submit_flags(ev, false));
-	}
+
+	if (gpe_is_dgram(&loc->props))
+		return gpe_submit_dgram(ctx, ev);
+
 	if (gpe_backlog_full(ctx, true))
 		return -ENOMEM;
-	ret = gpe_submit_check(&grp->props, grp->latest, ev);
-	if (!ret && ev->anycast)
-		ret = gpe_submit_anycast(ctx, grp, ev);
-	if (ret)
-		return ret;
+	err = gpe_submit_check(&grp->props, grp->latest, ev);
+	if (err)
+		return err;
+
+	/* An anycast becomes a unicast to the chosen member. */
+	if (ev->anycast) {
+		err = gpe_submit_anycast(ctx, grp, ev);
+		if (err)
+			return err;
+	}
+
 	if (ev->dsts)
 		return gpe_submit_dsts(ctx, grp, ev);
-	if (ev->unicast) {
-		dst = gpe_submit_dst(ctx, grp, &ev->dst, &client);
-		if (dst < 0)
-			return dst;
-		/* No view reports that a client has left, to end the query. */
-		if (client && ev->rpc == GPE_RPC_QUERY)
-			return -EOPNOTSUPP;
-	} else if (grp->state_pending || grp->evicted_dep) {
-		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_VIEW);
-	}
-	if (ev->level == GPE_LOSSY)
-		return gpe_lossy_submit(ctx, grp, ev,
-					ev->unicast ? gpe_set_of(dst) :
-						      grp->member_nodes,
-					gpe_submit_flags(ev, false));
-	/* Clients exert no backpressure, and hosts queue no bare decline. */
-	return gpe_submit_stream(ctx, grp, ev, dst, client || bare_decline);
+	return gpe_submit_single(ctx, grp, ev);
 }

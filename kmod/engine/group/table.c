@@ -15,16 +15,18 @@
 
 static int gpe_grp_id_cmp(const void *key, const struct rb_node *at)
 {
-	u64 a = *(const u64 *)key,
-	    b = rb_entry(at, struct gpe_group, by_grp_id)->grp_id;
+	const struct gpe_group *grp = rb_entry(at, struct gpe_group, by_grp_id);
+	u64 grp_id = *(const u64 *)key;
 
-	return a == b ? 0 : a < b ? -1 : 1;
+	if (grp_id == grp->grp_id)
+		return 0;
+	return grp_id < grp->grp_id ? -1 : 1;
 }
 
 /* Comparator for rb_find_first(): match all groups with an id above *@grp_id. */
 static int gpe_grp_id_above(const void *grp_id, const struct rb_node *at)
 {
-	return gpe_grp_id_cmp(grp_id, at) >= 0;
+	return gpe_grp_id_cmp(grp_id, at) < 0 ? 0 : 1;
 }
 
 static int gpe_name_cmp(const void *name, const struct rb_node *at)
@@ -79,9 +81,11 @@ static bool gpe_name_less(struct rb_node *a, const struct rb_node *b)
 {
 	const struct gpe_group *x = rb_entry(a, struct gpe_group, by_name);
 	const struct gpe_group *y = rb_entry(b, struct gpe_group, by_name);
-	int c = strcmp(x->name, y->name);
+	int by_name = strcmp(x->name, y->name);
 
-	return c ? c < 0 : x->grp_id < y->grp_id;
+	if (by_name)
+		return by_name < 0;
+	return x->grp_id < y->grp_id;
 }
 
 static bool gpe_grp_id_less(struct rb_node *a, const struct rb_node *b)
@@ -102,6 +106,7 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
 		gpe_free(grp);
 		return NULL;
 	}
+
 	INIT_LIST_HEAD(&grp->work);
 	INIT_LIST_HEAD(&grp->locals);
 	INIT_LIST_HEAD(&grp->clients);
@@ -114,11 +119,14 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
 	grp->props = *props;
 	gpe_credit_init(grp);
 	memcpy(grp->name, name, strlen(name));
+
 	rb_add(&grp->by_name, &ctx->groups.by_name, gpe_name_less);
 	rb_add(&grp->by_grp_id, &ctx->groups.by_grp_id, gpe_grp_id_less);
 	ctx->groups.n++;
 	gpe_secure_get(ctx, props->secure);
 	ctx->backlog += sizeof(*grp) + gpe_view_size(grp->latest);
+
+	/* Any node may become the coordinator, and must then reuse no id. */
 	if (grp_id >= ctx->groups.next_grp_id)
 		ctx->groups.next_grp_id = grp_id + 1;
 	return grp;
@@ -136,7 +144,10 @@ void gpe_group_check_dead(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	if (grp->dead || grp->latest->n)
 		return;
+
 	gpe_local_reset_clients(grp);
+
+	/* Release the name. The group stays until its stages are finished. */
 	grp->dead = true;
 	rb_erase(&grp->by_name, &ctx->groups.by_name);
 	rb_add(&grp->by_name, &ctx->groups.dying, gpe_name_less);
@@ -150,17 +161,19 @@ void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 	gpe_credit_free(grp);
 	gpe_group_free_batches(ctx, grp);
 	gpe_xfer_group_free(ctx, grp);
+
 	rb_erase(&grp->by_name,
 		 grp->dead ? &ctx->groups.dying : &ctx->groups.by_name);
 	rb_erase(&grp->by_grp_id, &ctx->groups.by_grp_id);
 	list_del(&grp->work);
 	list_del(&grp->blocked_link);
 	gpe_unread_detach(ctx, grp);
+
 	ctx->backlog -= sizeof(*grp) + gpe_view_size(grp->latest);
 	gpe_view_put(grp->latest);
 	gpe_secure_put(ctx, grp->props.secure);
-	gpe_free(grp->quorum_recs[0]);
-	gpe_free(grp->quorum_recs[1]);
+	gpe_free(grp->suspended_rec);
+	gpe_free(grp->resumed_rec);
 	gpe_free(grp);
 	ctx->groups.n--;
 }
@@ -189,11 +202,12 @@ void gpe_group_wake_region(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_group *grp;
 
-	/* Unicasts use two-node regions, so any group may be blocked on such a region. */
+	/* The unicasts of any group can use a region of one or two nodes. */
+	bool wake_all = !rgn || rgn->n <= 2;
+
 	ctx->groups.wake_due = true;
 	list_for_each_entry(grp, &ctx->groups.blocked, blocked_link)
-		if (!rgn || rgn->n <= 2 ||
-		    gpe_set_equal(grp->region.mask, rgn->mask))
+		if (wake_all || gpe_set_equal(grp->region.mask, rgn->mask))
 			grp->wake_due = true;
 }
 
@@ -211,27 +225,31 @@ void gpe_group_free_batches(struct gpe_ctx *ctx, struct gpe_group *grp)
 
 bool gpe_group_alloc_quorum_recs(struct gpe_group *grp)
 {
-	u32 i;
+	if (!grp->suspended_rec)
+		grp->suspended_rec = gpe_alloc(sizeof(*grp->suspended_rec));
+	if (!grp->suspended_rec)
+		return false;
 
-	for (i = 0; i < ARRAY_SIZE(grp->quorum_recs); i++) {
-		if (!grp->quorum_recs[i])
-			grp->quorum_recs[i] =
-				gpe_alloc(sizeof(*grp->quorum_recs[i]));
-		if (!grp->quorum_recs[i])
-			return false;
-	}
-	return true;
+	if (!grp->resumed_rec)
+		grp->resumed_rec = gpe_alloc(sizeof(*grp->resumed_rec));
+	return grp->resumed_rec;
 }
 
 void gpe_group_notify_quorum(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     bool suspended, bool new_view)
 {
-	struct gpe_quorum_rec *qrec = grp->quorum_recs[!suspended];
+	struct gpe_quorum_rec **spare = suspended ? &grp->suspended_rec :
+						    &grp->resumed_rec;
+	struct gpe_quorum_rec *qrec = *spare;
 
 	grp->suspended = suspended;
 	if (GPE_ASSERT(qrec))
 		return;
-	grp->quorum_recs[!suspended] = gpe_alloc(sizeof(*qrec));
+
+	/* If this fails, gpe_group_alloc_quorum_recs() tries again. */
+	*spare = gpe_alloc(sizeof(*qrec));
+
+	/* The record names the glue's group, since it may outlive @grp. */
 	qrec->rec.type = suspended ? GPE_REC_SUSPENDED : GPE_REC_RESUMED;
 	qrec->rec.host_u64[0] = (u64)(uintptr_t)grp->host;
 	qrec->vid = grp->latest->id;

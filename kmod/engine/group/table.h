@@ -31,7 +31,8 @@ struct gpe_group {
 	struct gpe_region_id region; /* the region that carries its messages */
 	u32 dst_hint; /* view index of the last unicast destination */
 	u32 anycast_last; /* view index of the last anycast destination */
-	void *host;
+
+	void *host; /* the glue's group; NULL without local sockets */
 	struct list_head locals; /* local members */
 	struct list_head clients; /* local clients */
 	u32 n_local; /* length of locals plus clients */
@@ -39,9 +40,11 @@ struct gpe_group {
 	struct list_head joining;
 	/* Local sockets that await the view that removes them. */
 	struct list_head leaving;
+
 	/* On the coordinator: directory log entries being collected, by op. */
 	struct gpe_log_entry *batch[GPE_OPS];
 	struct list_head batch_link; /* on ctx->batches or ctx->large_batches */
+
 	struct list_head stages; /* views that are not finished at this node */
 	struct gpe_group_credit credit;
 	struct gpe_unread *unread; /* NULL if it never had local members */
@@ -50,9 +53,11 @@ struct gpe_group {
 	/* This epoch's view changes, whose flush markers later views need. */
 	struct gpe_marker_deps marker_deps;
 	u64 evicted_dep;
-	struct list_head blocked_link; /* on ctx->groups.blocked while a sender is blocked */
+
+	/* On ctx->groups.blocked while a sender is blocked. */
+	struct list_head blocked_link;
 	u64 woken_ns; /* time when its senders were last woken */
-	bool wake_due;
+	bool wake_due; /* GPE_ACT_WAKE is to be emitted */
 	bool perm_due; /* GPE_ACT_WAKE must report a new owner or mode */
 	/* Has donors, but none is synced or receiving: multicasts block. */
 	bool state_pending;
@@ -60,7 +65,10 @@ struct gpe_group {
 	bool view_delivered; /* a view was delivered to local members */
 	bool suspended; /* local members were notified of the suspension */
 	/* Preallocated GPE_REC_SUSPENDED and GPE_REC_RESUMED records. */
-	struct gpe_quorum_rec *quorum_recs[2];
+	struct gpe_quorum_rec *suspended_rec;
+	struct gpe_quorum_rec *resumed_rec;
+
+	/* Statistics. */
 	u64 delivered;
 	u64 sent;
 	u64 delivered_bytes;

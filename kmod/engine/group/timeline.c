@@ -20,49 +20,96 @@
 #include "group/table.h"
 #include "group/xfer.h"
 
+/* The classes of versions. A bootstrap prefers the highest ("Choice"). */
+enum gpe_version_class {
+	GPE_CLASS_NO_STATE,
+	GPE_CLASS_STANDALONE_PARTIAL,
+	GPE_CLASS_STANDALONE,
+	GPE_CLASS_CLUSTER_PARTIAL,
+	GPE_CLASS_CLUSTER,
+};
+
 static int gpe_position_cmp(const struct gpe_position *a,
 			    const struct gpe_position *b)
 {
-	return gpe_vid_cmp(&a->vid, &b->vid) ?: cmp_int(a->n_safe, b->n_safe);
+	int by_view = gpe_vid_cmp(&a->vid, &b->vid);
+
+	if (by_view)
+		return by_view;
+	return cmp_int(a->n_safe, b->n_safe);
 }
 
 /*
- * The view ids of a standalone node come from its own clock, and the position
- * of a partial version is too high, so both rank below all other versions.
+ * Positions are comparable only within a class: the view ids of a standalone
+ * node come from its own clock, and the position of a partial version is too
+ * high.
  */
-static int gpe_version_class(const struct gpe_version *ver)
+static enum gpe_version_class gpe_version_class(const struct gpe_version *ver)
 {
-	return ver->history[0].id ? 1 + 2 * !ver->standalone + !ver->partial :
-				    0;
+	if (!ver->history[0].id)
+		return GPE_CLASS_NO_STATE;
+	if (ver->standalone)
+		return ver->partial ? GPE_CLASS_STANDALONE_PARTIAL :
+				      GPE_CLASS_STANDALONE;
+	return ver->partial ? GPE_CLASS_CLUSTER_PARTIAL : GPE_CLASS_CLUSTER;
 }
 
 int gpe_version_cmp(const struct gpe_version *a, const struct gpe_version *b)
 {
-	int c = gpe_version_class(a) - gpe_version_class(b);
+	int diff;
 
-	if (!c)
-		c = gpe_position_cmp(&a->history[0].end, &b->history[0].end);
-	return c ? c : (s16)(a->n_msgs - b->n_msgs);
+	diff = (int)gpe_version_class(a) - (int)gpe_version_class(b);
+	if (diff)
+		return diff;
+
+	diff = gpe_position_cmp(&a->history[0].end, &b->history[0].end);
+	if (diff)
+		return diff;
+
+	/* The number of all multicasts, modulo 2^16, only breaks ties. */
+	return (s16)(a->n_msgs - b->n_msgs);
+}
+
+/* Return true if the state of @xfer descends from @pos on the timeline @id. */
+static bool gpe_timeline_includes(const struct gpe_xfer_group *xfer, u64 id,
+				  const struct gpe_position *pos)
+{
+	u32 i;
+
+	if (id == xfer->timeline)
+		return true;
+
+	/* An ancestor counts only up to where the next timeline branched off. */
+	for (i = 0; i < GPE_ANCESTORS; i++) {
+		const struct gpe_timeline *ancestor = &xfer->ancestors[i];
+
+		if (ancestor->id == id &&
+		    gpe_position_cmp(pos, &ancestor->end) <= 0)
+			return true;
+	}
+	return false;
 }
 
 bool gpe_version_superseded(const struct gpe_version *ver,
 			    const struct gpe_xfer_group *xfer)
 {
-	const struct gpe_timeline *own, *up;
+	u32 i;
 
+	/* A state that has never had a message has nothing to lose. */
 	if (!ver->changed.vid.epoch)
 		return true;
-	/* The state is the same on each timeline since it last changed. */
-	for (own = ver->history; own < ver->history + GPE_ANCESTORS; own++) {
-		if (gpe_position_cmp(&ver->changed, &own->end) > 0)
+
+	/*
+	 * The state is the same on each of its timelines since it last changed.
+	 * So try them all, newest first.
+	 */
+	for (i = 0; i < GPE_ANCESTORS; i++) {
+		const struct gpe_timeline *timeline = &ver->history[i];
+
+		if (gpe_position_cmp(&ver->changed, &timeline->end) > 0)
 			break;
-		if (own->id == xfer->timeline)
+		if (gpe_timeline_includes(xfer, timeline->id, &ver->changed))
 			return true;
-		for (up = xfer->ancestors; up < xfer->ancestors + GPE_ANCESTORS;
-		     up++)
-			if (up->id == own->id &&
-			    gpe_position_cmp(&ver->changed, &up->end) <= 0)
-				return true;
 	}
 	return false;
 }
@@ -79,12 +126,19 @@ void gpe_version_follow(struct gpe_local *loc, bool received)
 	ver->standalone = xfer->standalone;
 	ver->partial = false;
 	ver->n_msgs = 0;
-	/* Any other node must assume that the state changed just before the transfer. */
-	if (received && xfer->seen_all)
-		ver->changed = loc->grp->last_msg;
-	else if (received)
-		ver->changed = ver->history[0].end;
 	loc->following = true;
+
+	if (!received)
+		return;
+
+	/*
+	 * Only a node that has delivered all messages of the state knows when
+	 * it last changed. Any other assumes that it was at the transfer.
+	 */
+	if (xfer->seen_all)
+		ver->changed = loc->grp->last_msg;
+	else
+		ver->changed = ver->history[0].end;
 }
 
 static struct gpe_position gpe_stage_position(const struct gpe_stage *st)
@@ -106,12 +160,16 @@ void gpe_version_freeze(struct gpe_local *loc)
 	if (!loc->following)
 		return;
 	loc->following = false;
+
+	/* The oldest stage is the one whose messages are being delivered. */
 	st = gpe_stage_first(grp);
 	if (!st)
 		return;
 	gpe_stage_note_last(st);
 	loc->version->history[0].end = gpe_stage_position(st);
 	loc->version->n_msgs = st->position;
+
+	/* Only a multicast since it began to follow has changed its state. */
 	if (gpe_vid_cmp(&grp->last_msg.vid, &loc->xfer_vid) >= 0)
 		loc->version->changed = grp->last_msg;
 }

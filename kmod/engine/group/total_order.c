@@ -23,12 +23,14 @@ static __always_inline void gpe_order_append(struct gpe_ctx *ctx,
 {
 	struct gpe_stage *st = msg->from ? msg->from->stage : NULL;
 
+	/* A message without a stage only uses up its slot in the order. */
 	msg->rec_seq = seq;
 	if (st) {
 		msg->ordered = true;
 		list_add_tail(&msg->tq, &st->total_q);
 		gpe_group_schedule(ctx, st->grp);
 	}
+
 	/* Safe delivery waits for all ACKs of the order record: ACK now. */
 	if (msg->level == GPE_SAFE && !ctx->draining)
 		gpe_region_quickack(ctx, rgn, gpe_stream(rgn, rgn->sequencer));
@@ -43,36 +45,54 @@ static void gpe_order_append_queued(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	gpe_msg_put(ctx, msg);
 }
 
-/* Apply order record @rec. Return false if a message that it orders is missing. */
+/*
+ * Append the next @rgn->rec_left total messages of @s to the order, as assigned
+ * by the record @seq. Return false if one of them has not arrived yet.
+ */
+static bool gpe_order_entry_apply(struct gpe_ctx *ctx, struct gpe_region *rgn,
+				  struct gpe_stream *s, u64 seq)
+{
+	while (rgn->rec_left) {
+		struct gpe_msg *msg;
+
+		/* At the end of an epoch it never will, so skip it. */
+		if (list_empty(&s->unordered))
+			return ctx->draining;
+
+		msg = list_first_entry(&s->unordered, struct gpe_msg, tq);
+		gpe_order_append_queued(ctx, rgn, msg, seq);
+		rgn->rec_left--;
+	}
+	return true;
+}
+
+/*
+ * Apply order record @rec. Return false if a message that it orders is missing.
+ * The next call then continues at the entry at offset @rgn->rec_pos, of which
+ * @rgn->rec_left messages remain.
+ */
 static bool gpe_order_record_apply(struct gpe_ctx *ctx, struct gpe_region *rgn,
 				   struct gpe_msg *rec)
 {
 	while (rgn->rec_pos + GPE_LEN(order) <= rec->inl_len) {
 		const struct gpe_w_order *w = (void *)(rec->inl + rgn->rec_pos);
 		u32 rank = be16_to_cpu(w->rank);
-		struct gpe_stream *s;
 
 		if (!rgn->rec_left)
 			rgn->rec_left = be16_to_cpu(w->n);
-		if (rank >= GPE_NODES_MAX || !gpe_set_has(rgn->mask, rank))
-			rgn->rec_left = 0;
-		while (rgn->rec_left) {
-			s = gpe_stream(rgn, rank);
-			if (list_empty(&s->unordered)) {
-				if (!ctx->draining)
-					return false;
-				rgn->rec_left = 0;
-				break;
-			}
-			gpe_order_append_queued(ctx, rgn,
-						list_first_entry(&s->unordered,
-								 struct gpe_msg,
-								 tq),
-						rec->first_seq);
-			rgn->rec_left--;
+
+		/* Only a faulty sequencer lists a node outside the region. */
+		if (rank < GPE_NODES_MAX && gpe_set_has(rgn->mask, rank)) {
+			struct gpe_stream *s = gpe_stream(rgn, rank);
+
+			if (!gpe_order_entry_apply(ctx, rgn, s, rec->first_seq))
+				return false;
 		}
+
+		rgn->rec_left = 0;
 		rgn->rec_pos += sizeof(*w);
 	}
+
 	rgn->rec_pos = 0;
 	return true;
 }
@@ -84,11 +104,13 @@ static void gpe_order_apply(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		struct gpe_msg *msg =
 			list_first_entry(&rgn->recs, struct gpe_msg, tq);
 
+		/* A total message of the sequencer is its own order record. */
 		if (msg->type == GPE_IT_DATA) {
 			rgn->rec_done = msg->first_seq;
 			gpe_order_append_queued(ctx, rgn, msg, msg->first_seq);
 			continue;
 		}
+
 		if (!gpe_order_record_apply(ctx, rgn, msg))
 			return;
 		rgn->rec_done = msg->first_seq;
@@ -102,6 +124,7 @@ void gpe_order_queue(struct gpe_ctx *ctx, struct gpe_region *rgn,
 {
 	gpe_msg_get(msg);
 	list_add_tail(&msg->tq, &rgn->recs);
+
 	/*
 	 * At the end of an epoch, a missing message may be in a stream that is
 	 * not drained yet. gpe_order_finish() applies the records after all
@@ -122,9 +145,9 @@ void gpe_order_finish(struct gpe_ctx *ctx)
 /* ---- the sequencer ---- */
 
 /*
- * Write order records for all unsequenced messages, or return false. Any order of senders
- * respects causality: a total message that a sender had delivered has a record
- * already.
+ * Write order records for the unsequenced messages. Return false if the window
+ * is full or memory is short. Any order of senders respects causality: a total
+ * message that a sender had delivered has a record already.
  */
 static bool gpe_order_record_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
@@ -133,28 +156,38 @@ static bool gpe_order_record_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 	gpe_set_for_each(rank, rgn->to_order) {
 		struct gpe_stream *s = gpe_stream(rgn, rank);
-		u32 n = min_t(u32, s->n_to_order, 0xffff);
+		u32 n = min_t(u32, s->n_to_order, U16_MAX);
 		struct gpe_w_order *w;
 
+		/* Send a full record, and begin another. */
 		if (rec && rec->inl_len + sizeof(*w) > GPE_INLINE_MAX) {
 			gpe_region_append(ctx, rgn, rec);
 			rec = NULL;
 		}
-		if (!rec && gpe_region_has_window(rgn, true))
+		if (!rec) {
+			if (!gpe_region_has_window(rgn, true))
+				return false;
 			rec = gpe_msg_new(ctx, GPE_IT_ORDER);
-		if (!rec)
-			return false;
+			if (!rec)
+				return false;
+		}
+
 		w = (void *)(rec->inl + rec->inl_len);
 		w->rank = cpu_to_be16(rank);
 		w->n = cpu_to_be16(n);
 		rec->inl_len += sizeof(*w);
+
+		/* The delivery of a safe message waits for the record's ACKs. */
+		if (s->to_order_safe)
+			rec->urgent = true;
+
 		s->n_to_order -= n;
-		rec->urgent |= s->to_order_safe;
-		if (s->n_to_order)
-			continue;
-		s->to_order_safe = false;
-		gpe_set_del(&rgn->to_order, rank);
+		if (!s->n_to_order) {
+			s->to_order_safe = false;
+			gpe_set_del(&rgn->to_order, rank);
+		}
 	}
+
 	if (rec)
 		gpe_region_append(ctx, rgn, rec);
 	return true;
@@ -169,33 +202,48 @@ void gpe_sequencer_output(struct gpe_ctx *ctx)
 			list_del_init(&rgn->seq_work);
 }
 
+/* Have gpe_sequencer_output() write an order record for @msg of stream @s. */
+static void gpe_sequencer_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			      struct gpe_stream *s, const struct gpe_msg *msg)
+{
+	if (!s->n_to_order)
+		gpe_set_add(&rgn->to_order, msg->rank);
+	s->n_to_order++;
+	if (msg->level == GPE_SAFE)
+		s->to_order_safe = true;
+
+	if (list_empty(&rgn->seq_work))
+		list_add_tail(&rgn->seq_work, &ctx->seq_regions);
+}
+
 void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		   struct gpe_msg *msg)
 {
 	u32 sequencer = rgn->sequencer;
 	struct gpe_stream *s;
 
-	/* The sequencer's own messages need no order record. */
-	if (msg->rank == sequencer && list_empty(&rgn->recs) &&
-	    !ctx->draining) {
+	/*
+	 * The sequencer's own messages need no order record, but must follow
+	 * the earlier records of its stream. Usually none of those is queued.
+	 */
+	if (msg->rank == sequencer) {
+		if (!list_empty(&rgn->recs) || ctx->draining) {
+			gpe_order_queue(ctx, rgn, msg);
+			return;
+		}
+
 		rgn->rec_done = msg->first_seq;
 		gpe_order_append(ctx, rgn, msg, msg->first_seq);
 		return;
 	}
-	if (msg->rank == sequencer) {
-		gpe_order_queue(ctx, rgn, msg);
-		return;
-	}
+
+	/* Any other message waits for its record, which may be here already. */
 	gpe_msg_get(msg);
 	s = gpe_stream(rgn, msg->rank);
 	list_add_tail(&msg->tq, &s->unordered);
-	if (ctx->ep.self == sequencer) {
-		if (!s->n_to_order++)
-			gpe_set_add(&rgn->to_order, msg->rank);
-		s->to_order_safe |= msg->level == GPE_SAFE;
-		if (list_empty(&rgn->seq_work))
-			list_add_tail(&rgn->seq_work, &ctx->seq_regions);
-	} else if (!ctx->draining) {
+
+	if (ctx->ep.self == sequencer)
+		gpe_sequencer_add(ctx, rgn, s, msg);
+	else if (!ctx->draining)
 		gpe_order_apply(ctx, rgn);
-	}
 }

@@ -35,6 +35,7 @@ void gpe_unread_put(struct gpe_ctx *ctx, struct gpe_unread *u)
 {
 	if (--u->refs)
 		return;
+
 	rb_erase(&u->rb, &ctx->unread);
 	gpe_view_put(u->lossy.view);
 	gpe_free(u->lossy.peer);
@@ -47,8 +48,11 @@ void gpe_unread_attach(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (grp->unread == u && u->grp == grp)
 		return;
 	gpe_unread_detach(ctx, grp);
+
 	u->refs++;
 	grp->unread = u;
+
+	/* No credit entry of @grp counts the messages that are still unread. */
 	u->grp = grp;
 	u->attributed = 0;
 }
@@ -59,11 +63,13 @@ void gpe_unread_detach(struct gpe_ctx *ctx, struct gpe_group *grp)
 
 	if (!u)
 		return;
+
 	/* A later group of the same name may have taken over @u. */
 	if (u->grp == grp) {
 		u->grp = NULL;
 		u->attributed = 0;
 	}
+
 	grp->unread = NULL;
 	gpe_unread_put(ctx, u);
 }

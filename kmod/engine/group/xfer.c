@@ -28,9 +28,11 @@ struct gpe_xfer_group *gpe_xfer_group_get(struct gpe_group *grp)
 
 	if (xfer)
 		return xfer;
+
 	xfer = gpe_alloc(sizeof(*xfer));
 	if (!xfer)
 		return NULL;
+
 	xfer->grp = grp;
 	INIT_LIST_HEAD(&xfer->replicas);
 	INIT_LIST_HEAD(&xfer->reqs);
@@ -46,9 +48,11 @@ void gpe_xfer_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 
 	if (!xfer)
 		return;
+
 	list_for_each_entry_safe(replica, next, &xfer->replicas, list)
 		gpe_free(replica);
 	gpe_xfer_reqs_free(ctx, xfer);
+
 	list_del(&xfer->pending_link);
 	gpe_free(xfer);
 	grp->xfer = NULL;
@@ -73,13 +77,16 @@ static int gpe_replica_cmp(const void *addr, const struct rb_node *at)
 	const struct gpe_addr *a = addr;
 	const struct gpe_addr *b = &rb_entry(at, struct gpe_replica, rb)->addr;
 
-	return cmp_int(a->port, b->port) ?: memcmp(a, b, sizeof(*a));
+	if (a->port != b->port)
+		return cmp_int(a->port, b->port);
+	return memcmp(a, b, sizeof(*a));
 }
 
 static bool gpe_replica_less(struct rb_node *a, const struct rb_node *b)
 {
-	return gpe_replica_cmp(&rb_entry(a, struct gpe_replica, rb)->addr, b) <
-	       0;
+	const struct gpe_replica *replica = rb_entry(a, struct gpe_replica, rb);
+
+	return gpe_replica_cmp(&replica->addr, b) < 0;
 }
 
 struct gpe_replica *gpe_replica_find(const struct gpe_xfer_group *xfer,
@@ -96,9 +103,11 @@ struct gpe_replica *gpe_replica_get(struct gpe_xfer_group *xfer,
 
 	if (replica)
 		return replica;
+
 	replica = gpe_alloc(sizeof(*replica));
 	if (!replica)
 		return NULL;
+
 	replica->addr = *addr;
 	list_add_tail(&replica->list, &xfer->replicas);
 	rb_add(&replica->rb, &xfer->by_addr, gpe_replica_less);
@@ -109,11 +118,16 @@ void gpe_replicas_remove(struct gpe_group *grp, const struct gpe_member *m,
 			 u32 n)
 {
 	struct gpe_replica *replica;
+	u32 i;
 
-	for (; grp->xfer && n; n--, m++) {
-		replica = gpe_replica_find(grp->xfer, &m->addr);
+	if (!grp->xfer)
+		return;
+
+	for (i = 0; i < n; i++) {
+		replica = gpe_replica_find(grp->xfer, &m[i].addr);
 		if (!replica)
 			continue;
+
 		list_del(&replica->list);
 		rb_erase(&replica->rb, &grp->xfer->by_addr);
 		gpe_free(replica);
@@ -129,43 +143,51 @@ int gpe_xfer_prepare_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	for (i = 0; i < entry->n; i++) {
 		const struct gpe_port_range *range = &entry->range[i];
-		bool donor = entry->op == GPE_OP_JOIN &&
-			     range->reason & GPE_JOIN_DONOR;
+		bool joining_donor = entry->op == GPE_OP_JOIN &&
+				     (range->reason & GPE_JOIN_DONOR);
+		/* GPE_OP_XFER lists pairs of a recipient and its donor. */
+		bool recipient = entry->op == GPE_OP_XFER && i % 2 == 0;
 
-		if ((!donor && (entry->op != GPE_OP_XFER || i % 2)) ||
-		    range->rank >= ctx->ep.n)
+		if (!joining_donor && !recipient)
 			continue;
-		addr = gpe_addr_at(ctx, range->rank, range->port);
+		/* The validation of the entry has cancelled this range. */
+		if (range->rank >= ctx->ep.n)
+			continue;
+
 		if (!gpe_xfer_group_get(grp))
 			return -ENOMEM;
+
+		addr = gpe_addr_at(ctx, range->rank, range->port);
 		for (k = 0; k <= range->extra; k++, addr.port++) {
 			replica = gpe_replica_get(grp->xfer, &addr);
 			if (!replica)
 				return -ENOMEM;
-			replica->can_donate |= donor;
+			if (joining_donor)
+				replica->can_donate = true;
 		}
 	}
 	return 0;
 }
 
-/*
- * Start the timeline of the bootstrap @entry. Replicas that do not donate may
- * still be synced with the previous timeline, and must request the state again.
- */
+/* Start the timeline of the bootstrap @entry. */
 static void gpe_bootstrap_apply(struct gpe_ctx *ctx, struct gpe_group *grp,
 				const struct gpe_log_entry *entry)
 {
 	struct gpe_xfer_group *xfer = grp->xfer;
+	u16 reason = entry->range[0].reason;
+	bool founded = GPE_XFER_KIND(reason) == GPE_XFER_INITIAL;
 	struct gpe_replica *replica;
 	struct gpe_xfer_req *xreq;
 	struct gpe_local *loc;
 
 	xfer->timeline = gpe_branch_decode(xfer->ancestors, entry->ident);
-	xfer->standalone = GPE_XFER_FLAGS(entry->range[0].reason) &
-			   GPE_BOOTSTRAP_STANDALONE;
-	xfer->seen_all = xfer->standalone &&
-			 GPE_XFER_KIND(entry->range[0].reason) ==
-				 GPE_XFER_INITIAL;
+	xfer->standalone = GPE_XFER_FLAGS(reason) & GPE_BOOTSTRAP_STANDALONE;
+	xfer->seen_all = xfer->standalone && founded;
+
+	/*
+	 * Replicas that do not donate may still be synced with the previous
+	 * timeline. They must request the state again, or they would stay on it.
+	 */
 	list_for_each_entry(replica, &xfer->replicas, list) {
 		replica->synced = false;
 		replica->receiving = false;
@@ -178,6 +200,48 @@ static void gpe_bootstrap_apply(struct gpe_ctx *ctx, struct gpe_group *grp,
 			gpe_local_request_state(ctx, loc);
 }
 
+/* Apply GPE_OP_XFER to @replica. @pair has its range, and then its donor's. */
+static void gpe_replica_xfer_begin(struct gpe_ctx *ctx,
+				   struct gpe_replica *replica,
+				   const struct gpe_port_range *pair)
+{
+	u8 kind = GPE_XFER_KIND(pair[0].reason);
+
+	replica->synced = gpe_is_bootstrap(kind);
+	replica->receiving = kind == GPE_XFER_FROM_DONOR;
+
+	/* The other kinds say why the replica gets no donor. */
+	if (replica->synced || replica->receiving)
+		replica->blocked = 0;
+	else
+		replica->blocked = kind;
+
+	if (replica->blocked)
+		replica->tries = 0;
+	else if (replica->receiving)
+		replica->tries++;
+
+	replica->reader = GPE_XFER_FLAGS(pair[0].reason) & GPE_TRANSFER_READER;
+	replica->discarded = false;
+	replica->assigned_ns = ctx->now;
+
+	/* A pair is valid or cancelled as a whole, so the rank is valid. */
+	replica->donor = gpe_addr_at(ctx, pair[1].rank, pair[1].port);
+}
+
+/* Apply GPE_OP_XFER_END, with its @reason, to @replica. */
+static void gpe_replica_xfer_end(struct gpe_replica *replica, u16 reason)
+{
+	/* A bootstrap may have cancelled the transfer meanwhile. */
+	replica->synced = reason == GPE_XFER_END_OK && replica->receiving;
+	replica->receiving = false;
+
+	if (replica->synced)
+		replica->tries = 0;
+	if (reason == GPE_XFER_END_DISCARD)
+		replica->discarded = true;
+}
+
 void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  const struct gpe_log_entry *entry)
 {
@@ -185,7 +249,6 @@ void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	for (i = 0; i < entry->n; i += step) {
 		const struct gpe_port_range *range = &entry->range[i];
-		u8 kind = GPE_XFER_KIND(range->reason);
 		struct gpe_replica *replica;
 		struct gpe_addr addr;
 
@@ -195,47 +258,43 @@ void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 		replica = gpe_replica_find(grp->xfer, &addr);
 		if (!replica)
 			continue;
+
 		if (entry->op == GPE_OP_XFER_END) {
-			/* A bootstrap may have cancelled the transfer. */
-			replica->synced = !range->reason && replica->receiving;
-			replica->receiving = false;
-			if (replica->synced)
-				replica->tries = 0;
-			replica->discarded |= range->reason ==
-					      GPE_XFER_END_DISCARD;
+			gpe_replica_xfer_end(replica, range->reason);
 			continue;
 		}
-		if (gpe_is_bootstrap(kind))
+
+		if (gpe_is_bootstrap(GPE_XFER_KIND(range->reason)))
 			gpe_bootstrap_apply(ctx, grp, entry);
-		replica->synced = gpe_is_bootstrap(kind);
-		replica->receiving = kind == GPE_XFER_FROM_DONOR;
-		replica->blocked = replica->synced || replica->receiving ? 0 :
-									   kind;
-		replica->tries = replica->blocked ?
-					 0 :
-					 replica->tries + replica->receiving;
-		replica->reader = GPE_XFER_FLAGS(range->reason) &
-				  GPE_TRANSFER_READER;
-		replica->discarded = false;
-		replica->assigned_ns = ctx->now;
-		/* A pair is valid or cancelled as a whole. */
-		replica->donor = gpe_addr_at(ctx, range[1].rank, range[1].port);
+		gpe_replica_xfer_begin(ctx, replica, range);
 	}
 }
 
 void gpe_xfer_update(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
+	struct gpe_xfer_group *xfer = grp->xfer;
+	bool was_pending = grp->state_pending;
 	const struct gpe_replica *replica;
-	bool was_pending = grp->state_pending, held = false;
+	bool donor_has_state = false;
 
-	grp->xfer->seen_all &= ctx->ep.n == 1;
-	grp->xfer->n_donors = 0;
-	list_for_each_entry(replica, &grp->xfer->replicas, list) {
-		grp->xfer->n_donors += replica->can_donate;
-		held |= replica->can_donate &&
-			(replica->synced || replica->receiving);
+	if (ctx->ep.n != 1)
+		xfer->seen_all = false;
+
+	xfer->n_donors = 0;
+	list_for_each_entry(replica, &xfer->replicas, list) {
+		if (!replica->can_donate)
+			continue;
+
+		xfer->n_donors++;
+		if (replica->synced || replica->receiving)
+			donor_has_state = true;
 	}
-	grp->state_pending = grp->xfer->n_donors && !held;
+
+	/*
+	 * Block multicasts until the bootstrap. They would be part of no state,
+	 * although their sends had succeeded ("No state yet").
+	 */
+	grp->state_pending = xfer->n_donors && !donor_has_state;
 	if (was_pending && !grp->state_pending)
 		gpe_credit_wake(ctx, grp);
 }
@@ -243,15 +302,22 @@ void gpe_xfer_update(struct gpe_ctx *ctx, struct gpe_group *grp)
 /* Return true if @loc still has the version from which its group has resumed. */
 static bool gpe_local_can_resume(const struct gpe_local *loc)
 {
-	u64 id = loc->version->history[0].id;
+	u64 parent_id = loc->grp->xfer->ancestors[0].id;
+	u64 own_id = loc->version->history[0].id;
 
-	return id && loc->grp->xfer->ancestors[0].id ==
-			     (loc->version->partial ? 0 : id);
+	if (!own_id)
+		return false;
+
+	/* A timeline that resumes from a partial version has no ancestors. */
+	if (loc->version->partial)
+		return !parent_id;
+	return parent_id == own_id;
 }
 
 void gpe_bootstrap_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     struct gpe_xfer_rec *rec)
 {
+	bool founded = rec->kind == GPE_XFER_INITIAL;
 	struct gpe_local *loc;
 	bool accepted = false;
 
@@ -259,18 +325,28 @@ void gpe_bootstrap_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 		bool chosen = loc->xfer_state == GPE_LX_SYNCED &&
 			      !gpe_vid_cmp(&loc->xfer_vid, &rec->vid);
 
+		/* The previous timeline ends here for all that followed it. */
 		if (!chosen && !loc->following)
 			continue;
 		gpe_version_freeze(loc);
-		if (chosen && (rec->kind == GPE_XFER_INITIAL ||
-			       gpe_local_can_resume(loc))) {
+
+		if (chosen && (founded || gpe_local_can_resume(loc))) {
 			gpe_version_follow(loc, false);
 			accepted = true;
-		} else if (chosen || loc->xfer_state == GPE_LX_REQ_DUE) {
+			continue;
+		}
+
+		/*
+		 * A chosen member that has lost its version declines ("Old
+		 * version"). The request of any other member had to wait until
+		 * its version was frozen.
+		 */
+		if (chosen || loc->xfer_state == GPE_LX_REQ_DUE) {
 			gpe_local_request_state(ctx, loc);
 			ctx->out->more = true;
 		}
 	}
+
 	if (!accepted) {
 		rec->recipient.port = 0;
 		rec->donor.port = 0;
@@ -288,39 +364,57 @@ static bool gpe_has_local_replica(const struct gpe_ctx *ctx,
 	return false;
 }
 
+/*
+ * Return true if this node needs a record for @pair, the ranges of a recipient
+ * and its donor. That is never so for a cancelled pair, which has no ranks.
+ */
+static bool gpe_xfer_is_local(const struct gpe_ctx *ctx,
+			      const struct gpe_group *grp,
+			      const struct gpe_port_range *pair)
+{
+	if (pair[0].rank == ctx->ep.self || pair[1].rank == ctx->ep.self)
+		return true;
+
+	/* A bootstrap concerns all replicas. */
+	return gpe_is_bootstrap(GPE_XFER_KIND(pair[0].reason)) &&
+	       gpe_has_local_replica(ctx, grp);
+}
+
 int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
 			const struct gpe_log_entry *entry,
 			const struct gpe_vid *vid, struct list_head *recs)
 {
 	u32 i;
 
-	for (i = 0; entry->op == GPE_OP_XFER && i < entry->n; i += 2) {
-		const struct gpe_port_range *recipient = &entry->range[i],
-					    *donor = recipient + 1;
-		u8 kind = GPE_XFER_KIND(recipient->reason);
+	if (entry->op != GPE_OP_XFER)
+		return 0;
+
+	for (i = 0; i < entry->n; i += 2) {
+		const struct gpe_port_range *recipient = &entry->range[i];
+		const struct gpe_port_range *donor = &entry->range[i + 1];
+		u16 flags = GPE_XFER_FLAGS(recipient->reason);
 		struct gpe_xfer_rec *rec;
 
-		if (recipient->rank != ctx->ep.self &&
-		    donor->rank != ctx->ep.self &&
-		    !(gpe_is_bootstrap(kind) &&
-		      gpe_has_local_replica(ctx, grp)))
+		if (!gpe_xfer_is_local(ctx, grp, recipient))
 			continue;
+
 		rec = gpe_alloc(sizeof(*rec));
 		if (!rec)
 			return -ENOMEM;
+
 		rec->rec.type = GPE_REC_XFER;
 		rec->vid = *vid;
-		rec->kind = kind;
-		rec->forced = GPE_XFER_FLAGS(recipient->reason) &
-			      GPE_BOOTSTRAP_FORCED;
-		rec->reader = GPE_XFER_FLAGS(recipient->reason) &
-			      GPE_TRANSFER_READER;
-		if (kind == GPE_XFER_FROM_DONOR)
-			memcpy(rec->hint, entry->ident, GPE_HINT_LEN);
-		/* The test above has skipped pairs that are GPE_NO_RANK. */
+		rec->kind = GPE_XFER_KIND(recipient->reason);
+		rec->forced = flags & GPE_BOOTSTRAP_FORCED;
+		rec->reader = flags & GPE_TRANSFER_READER;
 		rec->recipient =
 			gpe_addr_at(ctx, recipient->rank, recipient->port);
 		rec->donor = gpe_addr_at(ctx, donor->rank, donor->port);
+
+		/* The recipient's hint takes the place of an identity. */
+		if (rec->kind == GPE_XFER_FROM_DONOR)
+			memcpy(rec->hint, entry->ident, GPE_HINT_LEN);
+
 		list_add_tail(&rec->rec.link, recs);
 	}
 	return 0;

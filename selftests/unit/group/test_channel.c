@@ -178,7 +178,7 @@ static void gpe_chans_open__waits_for_dead_ends(void **state)
 	for (i = 0; i < GPE_CHANS_DEAD_MAX; i++) {
 		rec.donor.port++;
 		assert_int_equal(gpe_chans_open(ctx, &recs, false), 0);
-		gpe_chans_decline(ctx, rec.donor.port, NULL);
+		gpe_chans_leave(ctx, rec.donor.port);
 	}
 	rec.donor.port++;
 	assert_int_equal(gpe_chans_open(ctx, &recs, false), -ENOMEM);
