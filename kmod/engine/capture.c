@@ -4,6 +4,10 @@
 #include "group/local.h"
 #include "wire/item.h"
 
+/* Parameters of the 64-bit FNV-1a hash (Fowler, Noll, Vo). */
+#define GPE_FNV_BASIS 0xcbf29ce484222325ULL
+#define GPE_FNV_PRIME 0x100000001b3ULL
+
 void gpe_capture_head(u8 *p, const struct gpe_capture_args *args)
 {
 	struct gpe_capture_head head = {
@@ -49,10 +53,11 @@ static u8 *gpe_put_indirect(u8 *p, struct gpe_capture_step *step)
 		break;
 	case GPE_EV_SUBMIT:
 		step->port = gpe_take_port(&ev->submit.handle);
-		if (ev->submit.dsts)
-			p = gpe_put(p, ev->submit.dsts,
-				    ev->submit.n_dsts *
-					    sizeof(struct gpe_addr));
+		if (ev->submit.dsts) {
+			u32 len = ev->submit.n_dsts * sizeof(struct gpe_addr);
+
+			p = gpe_put(p, ev->submit.dsts, len);
+		}
 		ev->submit.dsts = NULL;
 		ev->submit.buf = NULL;
 		ev->submit.view = NULL;
@@ -92,33 +97,46 @@ static u8 *gpe_put_indirect(u8 *p, struct gpe_capture_step *step)
 u32 gpe_capture_event(u8 *p, u64 now, u32 need, const struct gpe_event *ev)
 {
 	struct gpe_capture_step step = { .now = now, .need = need, .ev = *ev };
-	u8 *data = p + GPE_CAPTURE_EVENT;
-	u32 len = sizeof(step.ev);
+	const u8 *ev_bytes = (const u8 *)&step.ev;
+	u8 *data = p + GPE_CAPTURE_EVENT, *end;
+	u32 ev_len = sizeof(step.ev), len;
 
-	step.n_data = gpe_put_indirect(data, &step) - data;
-	/* Most events use only the start of the union. */
-	while (len && !((u8 *)&step.ev)[len - 1])
-		len--;
-	step.n_ev = len;
-	len = gpe_put(data + step.n_data, &step.ev, len) - p;
+	/* The data behind the event's pointers comes first. */
+	end = gpe_put_indirect(data, &step);
+	step.n_data = end - data;
+
+	/* Most events use only the start of the union: omit trailing zeros. */
+	while (ev_len && !ev_bytes[ev_len - 1])
+		ev_len--;
+	end = gpe_put(end, ev_bytes, ev_len);
+	step.n_ev = ev_len;
+
+	/* Now that the lengths are known, write the header. */
+	len = end - p;
 	step.len = cpu_to_be32(len);
 	memcpy(p, &step, GPE_CAPTURE_EVENT);
 	return len;
 }
 
-/* FNV-1a (Fowler, Noll, Vo): detects divergence, not tampering. */
+/* FNV-1a detects the divergence of a replay, but not tampering. */
 static u64 gpe_hash_bytes(u64 h, const void *p, u32 len)
 {
 	const u8 *b = p;
 
 	while (len--)
-		h = (h ^ *b++) * 0x100000001b3ULL;
+		h = (h ^ *b++) * GPE_FNV_PRIME;
 	return h;
 }
 
 static u64 gpe_hash(u64 h, u64 val)
 {
 	return gpe_hash_bytes(h, &val, sizeof(val));
+}
+
+/* Hash two flags as one value. */
+static u64 gpe_hash_flags(u64 h, bool bit0, bool bit1)
+{
+	return gpe_hash(h, (bit0 ? BIT(0) : 0) | (bit1 ? BIT(1) : 0));
 }
 
 /* Hash the structure at @p, which has no padding. */
@@ -133,10 +151,11 @@ static u64 gpe_hash_msg(u64 h, const struct gpe_rec *rec)
 	h = gpe_hash_all(h, &info.sender);
 	h = gpe_hash(h, info.position);
 	h = gpe_hash(h, info.lamport);
-	h = gpe_hash(gpe_hash(h, rec->rpc), info.query_id);
+	h = gpe_hash(h, rec->rpc);
+	h = gpe_hash(h, info.query_id);
 	h = gpe_hash(h, info.dst_port);
 	h = gpe_hash(h, info.level);
-	h = gpe_hash(h, rec->holds_credit | rec->own_copy << 1);
+	h = gpe_hash_flags(h, rec->holds_credit, rec->own_copy);
 	return gpe_hash(h, info.len);
 }
 
@@ -146,57 +165,69 @@ static u64 gpe_hash_view(u64 h, const struct gpe_view_rec *rec)
 	u8 ident[GPE_IDENT_LEN];
 	u32 i;
 
-	h = gpe_hash(h, rec->first | rec->clients_only << 1);
+	h = gpe_hash_flags(h, rec->first, rec->clients_only);
 	h = gpe_hash_all(h, &view->id);
 	h = gpe_hash_all(h, &view->prev);
-	h = gpe_hash(gpe_hash(h, view->n), view->n_left);
+	h = gpe_hash(h, view->n);
+	h = gpe_hash(h, view->n_left);
+
 	for (i = 0; i < gpe_view_len(view); i++) {
-		h = gpe_hash_all(h, &view->m[i].addr);
-		h = gpe_hash(h, view->m[i].change);
-		h = gpe_hash(h, view->m[i].reason);
-		h = gpe_hash_bytes(h, ident,
-				   gpe_ident_encode(ident, view->m[i].ident));
+		const struct gpe_member *m = &view->m[i];
+
+		h = gpe_hash_all(h, &m->addr);
+		h = gpe_hash(h, m->change);
+		h = gpe_hash(h, m->reason);
+		h = gpe_hash_bytes(h, ident, gpe_ident_encode(ident, m->ident));
 	}
 	return h;
 }
 
 static u64 gpe_hash_xfer(u64 h, const struct gpe_xfer_rec *rec)
 {
-	h = gpe_hash_all(gpe_hash(h, rec->kind), &rec->vid);
-	h = gpe_hash_bytes(gpe_hash(h, rec->forced), rec->hint, GPE_HINT_LEN);
-	return gpe_hash_all(gpe_hash_all(h, &rec->recipient), &rec->donor);
+	h = gpe_hash(h, rec->kind);
+	h = gpe_hash_all(h, &rec->vid);
+	h = gpe_hash(h, rec->forced);
+	h = gpe_hash_bytes(h, rec->hint, GPE_HINT_LEN);
+	h = gpe_hash_all(h, &rec->recipient);
+	return gpe_hash_all(h, &rec->donor);
 }
 
-static u64 gpe_hash_nodes(u64 h, const struct gpe_nodes *nodes)
+static u64 gpe_hash_nodes(u64 h, const struct gpe_nodes_rec *rec)
 {
-	h = gpe_hash(gpe_hash(h, nodes->epoch), nodes->minority_of);
+	const struct gpe_nodes *nodes = rec->nodes;
+
+	h = gpe_hash(h, nodes->epoch);
+	h = gpe_hash(h, nodes->minority_of);
 	return gpe_hash_bytes(h, nodes->node,
 			      nodes->n * sizeof(nodes->node[0]));
 }
 
+static u64 gpe_hash_quorum(u64 h, const struct gpe_quorum_rec *rec)
+{
+	h = gpe_hash(h, rec->new_view);
+	return gpe_hash_all(h, &rec->vid);
+}
+
+#define gpe_rec_as(type, ptr) container_of(ptr, struct type, rec)
+
 static u64 gpe_hash_rec(u64 h, const struct gpe_rec *rec)
 {
-	const struct gpe_quorum_rec *note;
-
 	h = gpe_hash(h, rec->type);
+
 	switch ((enum gpe_rec_type)rec->type) {
 	case GPE_REC_MSG:
 		return gpe_hash_msg(h, rec);
 	case GPE_REC_VIEW:
-		return gpe_hash_view(h, container_of(rec, struct gpe_view_rec,
-						     rec));
+		return gpe_hash_view(h, gpe_rec_as(gpe_view_rec, rec));
 	case GPE_REC_XFER:
-		return gpe_hash_xfer(h, container_of(rec, struct gpe_xfer_rec,
-						     rec));
+		return gpe_hash_xfer(h, gpe_rec_as(gpe_xfer_rec, rec));
 	case GPE_REC_NODES:
-		return gpe_hash_nodes(h, container_of(rec, struct gpe_nodes_rec,
-						      rec)->nodes);
+		return gpe_hash_nodes(h, gpe_rec_as(gpe_nodes_rec, rec));
 	case GPE_REC_SUSPENDED:
 	case GPE_REC_RESUMED:
-		break;
+		return gpe_hash_quorum(h, gpe_rec_as(gpe_quorum_rec, rec));
 	}
-	note = container_of(rec, struct gpe_quorum_rec, rec);
-	return gpe_hash_all(gpe_hash(h, note->new_view), &note->vid);
+	return h;
 }
 
 static u64 gpe_hash_name(u64 h, const struct gpe_capture_names *names,
@@ -211,6 +242,7 @@ static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
 			const struct gpe_capture_names *names)
 {
 	h = gpe_hash(h, act->type);
+
 	switch (act->type) {
 	case GPE_ACT_SEND:
 		h = gpe_hash_bytes(h, act->send.to.path,
@@ -235,7 +267,8 @@ static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
 		h = gpe_hash_all(h, &act->client.addr);
 		return gpe_hash(h, act->client.reason);
 	case GPE_ACT_PMTU_CLAMP:
-		return gpe_hash(gpe_hash(h, act->clamp.path), act->clamp.mtu);
+		h = gpe_hash(h, act->clamp.path);
+		return gpe_hash(h, act->clamp.mtu);
 	case GPE_ACT_PEER_EXPIRED:
 		return gpe_hash(h, act->peer.path);
 	case GPE_ACT_PEER:
@@ -243,8 +276,8 @@ static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
 		return gpe_hash(h, act->peer.up);
 	case GPE_ACT_FAULT:
 		h = gpe_hash(h, act->fault.node);
-		return gpe_hash(gpe_hash(h, act->fault.type),
-				act->fault.reason);
+		h = gpe_hash(h, act->fault.type);
+		return gpe_hash(h, act->fault.reason);
 	case GPE_ACT_NODE:
 	case GPE_ACT_CHAN:
 		break;
@@ -252,26 +285,37 @@ static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
 	return h;
 }
 
+/* Hash the results that the engine has written to @ev. */
+static u64 gpe_hash_event_result(u64 h, const struct gpe_event *ev)
+{
+	switch (ev->type) {
+	case GPE_EV_SUBMIT:
+		h = gpe_hash(h, (u32)ev->submit.ret);
+		return gpe_hash(h, ev->submit.block);
+	case GPE_EV_PACKET:
+		return gpe_hash(h, ev->packet.discovered);
+	case GPE_EV_JOIN:
+		return gpe_hash(h, (u32)ev->join.ret);
+	case GPE_EV_CHAN:
+		return gpe_hash(h, (u32)ev->chan.ret);
+	case GPE_EV_CONFIG:
+		return gpe_hash(h, (u32)ev->config.ret);
+	default:
+		return h;
+	}
+}
+
 void gpe_capture_result(u8 *p, const struct gpe_event *ev,
 			const struct gpe_out *out,
 			const struct gpe_capture_names *names)
 {
-	u64 h = 0xcbf29ce484222325ULL;
+	u64 h = gpe_hash_event_result(GPE_FNV_BASIS, ev);
 	u32 i;
 
-	if (ev->type == GPE_EV_SUBMIT)
-		h = gpe_hash(gpe_hash(h, (u32)ev->submit.ret),
-			     ev->submit.block);
-	if (ev->type == GPE_EV_PACKET)
-		h = gpe_hash(h, ev->packet.discovered);
-	if (ev->type == GPE_EV_JOIN)
-		h = gpe_hash(h, (u32)ev->join.ret);
-	if (ev->type == GPE_EV_CHAN)
-		h = gpe_hash(h, (u32)ev->chan.ret);
-	if (ev->type == GPE_EV_CONFIG)
-		h = gpe_hash(h, (u32)ev->config.ret);
 	for (i = 0; i < out->n; i++)
 		h = gpe_hash_act(h, &out->act[i], names);
+
+	/* These are the GPE_CAPTURE_RESULT bytes. */
 	put_unaligned_be16(out->n, p);
 	p[2] = out->more;
 	put_unaligned_be64(h, p + 3);

@@ -32,17 +32,17 @@ enum gpe_level {
 	GPE_CAUSAL,
 	GPE_TOTAL,
 	GPE_SAFE,
-	GPE_LOSSY,		/* best effort, see group/lossy.c */
-	GPE_LEVEL_DEFAULT,	/* GPE_EV_SUBMIT only: the group's default */
+	GPE_LOSSY, /* best effort, see group/lossy.c */
+	GPE_LEVEL_DEFAULT, /* GPE_EV_SUBMIT only: the group's default */
 };
 
 /* State of a node, see cluster/fsm.c. */
 enum gpe_state {
-	GPE_ST_JOINING,		/* in no node view, looking for a cluster */
+	GPE_ST_JOINING, /* in no node view, looking for a cluster */
 	GPE_ST_NORMAL,
-	GPE_ST_WEDGED,		/* has promised a Paxos ballot; sends no data */
-	GPE_ST_SUSPENDED,	/* no quorum */
-	GPE_ST_STOPPED,		/* after GPE_EV_GOODBYE */
+	GPE_ST_WEDGED, /* has promised a Paxos ballot; sends no data */
+	GPE_ST_SUSPENDED, /* no quorum */
+	GPE_ST_STOPPED, /* after GPE_EV_GOODBYE */
 };
 
 /* Reason for a member's join or leave; same values as GROUP_REASON_*. */
@@ -55,7 +55,7 @@ enum gpe_reason {
 	GPE_REASON_EXIT,
 	GPE_REASON_KILLED,
 	GPE_REASON_MISSED,
-	GPE_REASON_MERGED,	/* joined when two partitions merged */
+	GPE_REASON_MERGED, /* joined when two partitions merged */
 	GPE_REASON_EVICTED = 12, /* by the group's owner, see GPE_PERM_EVICT */
 };
 
@@ -108,7 +108,7 @@ static inline u32 gpe_props_max_recipients(const struct gpe_props *props)
 }
 
 /* Mask of all valid order levels of a message. */
-#define GPE_LEVELS		(2 * BIT(GPE_LOSSY) - 1)
+#define GPE_LEVELS (2 * BIT(GPE_LOSSY) - 1)
 
 /* Return true for a datagram group, which has only best-effort messages. */
 static inline bool gpe_is_dgram(const struct gpe_props *props)
@@ -124,19 +124,20 @@ static inline u8 gpe_props_level(const struct gpe_props *props)
 {
 	if (props->order)
 		return props->order;
-	return !props->orders || (props->orders & BIT(GPE_TOTAL)) ? GPE_TOTAL :
-								    GPE_NONE;
+	if (!props->orders || (props->orders & BIT(GPE_TOTAL)))
+		return GPE_TOTAL;
+	return GPE_NONE;
 }
 
 /* ---- records: messages and events that the engine delivers ---- */
 
 enum gpe_rec_type {
-	GPE_REC_MSG,		/* struct gpe_msg */
-	GPE_REC_VIEW,		/* struct gpe_view_rec */
-	GPE_REC_SUSPENDED,	/* struct gpe_quorum_rec */
-	GPE_REC_RESUMED,	/* struct gpe_quorum_rec */
-	GPE_REC_XFER,		/* struct gpe_xfer_rec */
-	GPE_REC_NODES,		/* struct gpe_nodes_rec */
+	GPE_REC_MSG, /* struct gpe_msg */
+	GPE_REC_VIEW, /* struct gpe_view_rec */
+	GPE_REC_SUSPENDED, /* struct gpe_quorum_rec */
+	GPE_REC_RESUMED, /* struct gpe_quorum_rec */
+	GPE_REC_XFER, /* struct gpe_xfer_rec */
+	GPE_REC_NODES, /* struct gpe_nodes_rec */
 };
 
 /**
@@ -206,11 +207,11 @@ struct gpe_quorum_rec {
 
 /* How a member obtains the group's state; same values as GROUP_STATE_*. */
 enum gpe_xfer_kind {
-	GPE_XFER_INITIAL = 1,	/* bootstrap: this member founds a new state */
-	GPE_XFER_FROM_DONOR,	/* a donor member sends the state */
-	GPE_XFER_WAIT,		/* for absent nodes, or for a donor */
-	GPE_XFER_KEEP = 6,	/* bootstrap: this member resumes its state */
-	GPE_XFER_CONFLICT,	/* the group's state does not supersede its own */
+	GPE_XFER_INITIAL = 1, /* bootstrap: this member founds a new state */
+	GPE_XFER_FROM_DONOR, /* a donor member sends the state */
+	GPE_XFER_WAIT, /* for absent nodes, or for a donor */
+	GPE_XFER_KEEP = 6, /* bootstrap: this member resumes its state */
+	GPE_XFER_CONFLICT, /* the group's state does not supersede its own */
 };
 
 static inline bool gpe_is_bootstrap(u8 kind)
@@ -248,13 +249,16 @@ struct gpe_chan_id {
 	struct gpe_addr peer;
 };
 
+/* Return the id of the @donor's end of the transfer @rec, or the recipient's. */
 static inline struct gpe_chan_id gpe_chan_id_of(const struct gpe_xfer_rec *rec,
 						bool donor)
 {
-	return (struct gpe_chan_id){ donor ? rec->donor.port :
-					     rec->recipient.port,
-				     donor, rec->vid,
-				     donor ? rec->recipient : rec->donor };
+	return (struct gpe_chan_id){
+		.port = donor ? rec->donor.port : rec->recipient.port,
+		.donor = donor,
+		.vid = rec->vid,
+		.peer = donor ? rec->recipient : rec->donor,
+	};
 }
 
 /* Metadata of a delivered message. */
@@ -263,13 +267,13 @@ struct gpe_msg_info {
 	struct gpe_addr sender;
 	struct gpe_vid vid;
 	u64 position; /* multicast number in the view, from 1; unicast: 0 */
-	u64 lamport;		/* Lamport timestamp, common to all groups */
+	u64 lamport; /* Lamport timestamp, common to all groups */
 	u32 len;
-	u32 dst_port;		/* destination of a unicast; 0: multicast */
+	u32 dst_port; /* destination of a unicast; 0: multicast */
 	u8 level;
-	bool other_user;	/* see gpe_ev_submit.other_user */
-	u32 query_id;		/* see gpe_ev_submit.query_id */
-	bool client;		/* sent by a client */
+	bool other_user; /* see gpe_ev_submit.other_user */
+	u32 query_id; /* see gpe_ev_submit.query_id */
+	bool client; /* sent by a client */
 	const struct gpe_ident *ident; /* sending client's process, or NULL */
 };
 
@@ -374,11 +378,11 @@ enum gpe_rpc_kind {
 enum gpe_block {
 	GPE_BLOCK_NONE,
 	GPE_BLOCK_JOINING,
-	GPE_BLOCK_VIEW,		/* a view change is in progress */
+	GPE_BLOCK_VIEW, /* a view change is in progress */
 	GPE_BLOCK_SUSPENDED,
-	GPE_BLOCK_WINDOW,	/* too many unacknowledged items in flight */
-	GPE_BLOCK_CREDIT,	/* flow control: no credit at a receiver */
-	GPE_BLOCK_SELF,		/* only receivers on this node lack credit */
+	GPE_BLOCK_WINDOW, /* too many unacknowledged items in flight */
+	GPE_BLOCK_CREDIT, /* flow control: no credit at a receiver */
+	GPE_BLOCK_SELF, /* only receivers on this node lack credit */
 };
 
 /**
@@ -511,13 +515,13 @@ struct gpe_ev_idle {
 };
 
 enum gpe_xfer_result {
-	GPE_XFER_RETRY,		/* failed: request another transfer */
-	GPE_XFER_COMPLETE,	/* the member has read the whole state */
+	GPE_XFER_RETRY, /* failed: request another transfer */
+	GPE_XFER_COMPLETE, /* the member has read the whole state */
 	GPE_XFER_LOST, /* the member has no state; GPE_XFER_RETRY will follow */
 	/* The member offers to drop its state, see GPE_XFER_IS_DISCARDED. */
 	GPE_XFER_DISCARD,
-	GPE_XFER_TRUNCATED,	/* the member's unread records were dropped */
-	GPE_XFER_OPTIONS,	/* the member changes its options or its hint */
+	GPE_XFER_TRUNCATED, /* the member's unread records were dropped */
+	GPE_XFER_OPTIONS, /* the member changes its options or its hint */
 };
 
 /**
@@ -593,8 +597,8 @@ struct gpe_ev_perm {
 
 /* Policy for a partition without quorum; same values as GSOCK_PARTITION_*. */
 enum gpe_partition {
-	GPE_PARTITION_PRIMARY,	/* suspend: only the primary component runs */
-	GPE_PARTITION_NONE,	/* form a separate cluster immediately */
+	GPE_PARTITION_PRIMARY, /* suspend: only the primary component runs */
+	GPE_PARTITION_NONE, /* form a separate cluster immediately */
 	GPE_PARTITION_N
 };
 
@@ -656,7 +660,7 @@ struct gpe_cfg {
 struct gpe_ev_config {
 	struct gpe_cfg cfg;
 	u64 wall_ns; /* wall clock; numbers a new cluster's first epoch */
-	int ret;		/* out: 0 or -EINVAL */
+	int ret; /* out: 0 or -EINVAL */
 };
 
 /**
@@ -850,7 +854,7 @@ struct gpe_act {
 		struct {
 			u32 path;
 			bool up;
-		} peer;		/* GPE_ACT_PEER_EXPIRED sets only @path */
+		} peer; /* GPE_ACT_PEER_EXPIRED sets only @path */
 		struct {
 			u32 path;
 			u32 mtu;

@@ -14,21 +14,21 @@
 
 #include "gpe_env.h"
 
-#define GPE_MAY_READ	4
-#define GPE_MAY_WRITE	2
+#define GPE_MAY_READ 4
+#define GPE_MAY_WRITE 2
 /* Valid mode bits: read and write for owner, group and others. */
-#define GPE_MODES	0666
+#define GPE_MODES 0666
 
 /* Attributes that a permission change sets. */
-#define GPE_PERM_UID	1
-#define GPE_PERM_GID	2
-#define GPE_PERM_MODE	4
-#define GPE_PERM_ALL	7
+#define GPE_PERM_UID 1
+#define GPE_PERM_GID 2
+#define GPE_PERM_MODE 4
+#define GPE_PERM_ALL 7
 /* Changes no attribute, but evicts a member or client, which the owner may do. */
-#define GPE_PERM_EVICT	8
+#define GPE_PERM_EVICT 8
 
 /* Uid and gid of an unknown process. */
-#define GPE_NOBODY	U32_MAX
+#define GPE_NOBODY U32_MAX
 
 /* Supplementary groups that fit into a request. */
 #define GPE_CRED_GROUPS_MAX 12

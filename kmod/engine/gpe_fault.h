@@ -52,8 +52,8 @@ enum gpe_fault_type {
 	GPE_FAULT_TYPE_LOST,
 	GPE_FAULT_TYPE_EVICTED, /* a member was evicted; not from the engine */
 	GPE_FAULT_TYPE_SUSPENDED,
-	GPE_FAULT_RESUMED,		/* ends a suspension; not in the uapi */
-	GPE_FAULT_FORGOTTEN,		/* absent nodes are given up; not in the uapi */
+	GPE_FAULT_RESUMED, /* ends a suspension; not in the uapi */
+	GPE_FAULT_FORGOTTEN, /* absent nodes are given up; not in the uapi */
 };
 
 enum gpe_fault_reason {
@@ -78,14 +78,14 @@ enum gpe_fault_reason {
 struct gpe_fault {
 	u64 inc;
 	u32 node;
-	u8 type;		/* enum gpe_fault_type */
-	u8 reason;		/* enum gpe_fault_reason */
-	u8 peer_reason;		/* TIMEOUT, PATH: enum gpe_peer_reason */
-	u8 node_reason;		/* SUSPENDED: enum gpe_node_reason */
-	u32 path;		/* SUSPECTED: the last path that went down */
-	u32 silent_ms;		/* TIMEOUT: time since the node's last packet */
-	u32 timeout_ms;		/* TIMEOUT: the suspicion timeout */
-	u32 pause_ms;		/* SUSPENDED: largest recent scheduling lag, or 0 */
+	u8 type; /* enum gpe_fault_type */
+	u8 reason; /* enum gpe_fault_reason */
+	u8 peer_reason; /* TIMEOUT, PATH: enum gpe_peer_reason */
+	u8 node_reason; /* SUSPENDED: enum gpe_node_reason */
+	u32 path; /* SUSPECTED: the last path that went down */
+	u32 silent_ms; /* TIMEOUT: time since the node's last packet */
+	u32 timeout_ms; /* TIMEOUT: the suspicion timeout */
+	u32 pause_ms; /* SUSPENDED: largest recent scheduling lag, or 0 */
 	char host[GPE_HOST_MAX + 1];
 };
 

@@ -32,17 +32,17 @@ struct gpe_node_info {
 	bool no_lease;
 	bool quorate;
 	bool awaits_donors;
-	u32 expected_votes;	/* cluster size in votes, as agreed; 0: none */
+	u32 expected_votes; /* cluster size in votes, as agreed; 0: none */
 	u32 total_votes;
 	u32 quorum_base;
-	u32 expected_local;	/* expected votes by local settings; 0: none */
+	u32 expected_local; /* expected votes by local settings; 0: none */
 	u32 n_nodes;
 	struct gpe_node_entry nodes[GPE_NODES_MAX]; /* only @n_nodes are set */
 	u32 groups;
 	u32 members;
-	u64 ballots;		/* Paxos ballots started by this node */
+	u64 ballots; /* Paxos ballots started by this node */
 	u64 view_changes;
-	u64 installed_ns;	/* time of the last view change */
+	u64 installed_ns; /* time of the last view change */
 	enum gpe_node_reason reason;
 	u32 max_rtt_node;
 	u64 max_rtt_ns;
@@ -94,13 +94,11 @@ int gpe_perm_result(const struct gpe_local *loc);
 bool gpe_is_evicted(const struct gpe_local *loc);
 
 enum gpe_xfer_status_flag {
-	GPE_XFER_HAS_STATE = 1,	/* the member has the group's state */
-	GPE_XFER_IS_DISCARDED =
-		2,		/* it must drop its state (GPE_ACT_WAKE) */
+	GPE_XFER_HAS_STATE = 1, /* the member has the group's state */
+	GPE_XFER_IS_DISCARDED = 2, /* it must drop its state (GPE_ACT_WAKE) */
 	GPE_XFER_IS_DONATING = 4, /* it is the donor of a transfer */
 	GPE_XFER_HAS_OTHER_DONOR = 8, /* another member can donate */
-	GPE_XFER_NODE_ACTIVE =
-		16,		/* a local member is donor or recipient */
+	GPE_XFER_NODE_ACTIVE = 16, /* a local member is donor or recipient */
 };
 
 /*
@@ -134,12 +132,12 @@ void gpe_self(const struct gpe_node *node, struct gpe_addr *addr);
 
 struct gpe_peer_info {
 	u32 path;
-	u32 node;		/* 0: nothing received yet */
+	u32 node; /* 0: nothing received yet */
 	u64 inc;
 	bool up;
-	bool two_way;		/* the peer receives from this node */
-	u64 heard_ns;		/* time of the last packet received */
-	u64 rtt_ns;		/* smoothed RTT; 0: unknown */
+	bool two_way; /* the peer receives from this node */
+	u64 heard_ns; /* time of the last packet received */
+	u64 rtt_ns; /* smoothed RTT; 0: unknown */
 	u64 ping_ns; /* round trip of the last GPE_EV_PING; 0: no reply yet */
 	u32 probes; /* recent probes that sample the loss, 0 to 31 */
 	u32 probes_lost; /* those without a reply */
@@ -149,8 +147,8 @@ struct gpe_peer_info {
 	u32 relay; /* id of the node through which the peer is reached, or 0 */
 	u32 detours; /* times that the peer came to be reached so */
 	bool relaying; /* this node relays a detour of the peer */
-	u32 first_path;		/* lowest path to the same node */
-	u32 dup_id;		/* node id that the peer shares with another node */
+	u32 first_path; /* lowest path to the same node */
+	u32 dup_id; /* node id that the peer shares with another node */
 	u32 expected_votes; /* as the peer advertises; 0: none, or peer down */
 	u64 epoch; /* of the peer's view; 0: no quorum there, or peer down */
 	u8 version; /* of the peer's view; 0: none, or peer down */
@@ -245,10 +243,10 @@ u32 gpe_blocker(struct gpe_node *node, const struct gpe_ev_submit *ev);
 
 /* Classification of a datagram by its first GPE_PKT_ORIGIN_LEN bytes. */
 enum gpe_pkt_origin {
-	GPE_PKT_ORIGIN_NONE,	/* not this protocol, or our own packet */
-	GPE_PKT_ORIGIN_NODE,	/* a node of this cluster */
-	GPE_PKT_ORIGIN_CLUSTER,	/* a node of another cluster */
-	GPE_PKT_ORIGIN_VERSION,	/* a node with another wire version */
+	GPE_PKT_ORIGIN_NONE, /* not this protocol, or our own packet */
+	GPE_PKT_ORIGIN_NODE, /* a node of this cluster */
+	GPE_PKT_ORIGIN_CLUSTER, /* a node of another cluster */
+	GPE_PKT_ORIGIN_VERSION, /* a node with another wire version */
 };
 
 #define GPE_PKT_ORIGIN_LEN 48

@@ -8,7 +8,7 @@
  * of a step. The simulator is also built with 1, to test every interleaving.
  */
 #ifndef GPE_OPEN_SLICE
-#define GPE_OPEN_SLICE		64
+#define GPE_OPEN_SLICE 64
 #endif
 
 /*
@@ -16,11 +16,11 @@
  * starts no further delivery or directory log entry. The last one started may
  * exceed the budget, since it visits all members of a group.
  */
-#define GPE_STEP_WORK		(16 * GPE_OPEN_SLICE)
+#define GPE_STEP_WORK (16 * GPE_OPEN_SLICE)
 /* View or list entries searched per unit of work. */
-#define GPE_WORK_ENTRIES	8
+#define GPE_WORK_ENTRIES 8
 /* Work units of a directory request, or of a log entry without its view. */
-#define GPE_WORK_REQUEST	8
+#define GPE_WORK_REQUEST 8
 
 /*
  * Rate limit on view changes of large groups. After a view of a group with at
@@ -231,45 +231,45 @@ enum {
 #endif
 
 /* All times are in nanoseconds. */
-#define GPE_MS			1000000ULL
+#define GPE_MS 1000000ULL
 
 /* ---- heartbeats ---- */
 
 /* Defaults of struct gpe_cfg. */
-#define GPE_HEARTBEAT_NS	(100 * GPE_MS)
+#define GPE_HEARTBEAT_NS (100 * GPE_MS)
 /*
  * The shortest detection time at which pauses of up to a second caused no false
  * suspicion (make sim-pauses).
  */
-#define GPE_DETECT_NS		(1200 * GPE_MS)
+#define GPE_DETECT_NS (1200 * GPE_MS)
 
 /* ---- Paxos timeouts; slow networks add a multiple of their RTO ---- */
 
 /* Time that a proposer waits for further promises once it has a quorum. */
-#define GPE_PROMISE_WAIT_NS	(100 * GPE_MS)
+#define GPE_PROMISE_WAIT_NS (100 * GPE_MS)
 /* A ballot fails after this time without progress, or 5/6 of the detection time. */
-#define GPE_READY_WAIT_NS	(1000 * GPE_MS)
+#define GPE_READY_WAIT_NS (1000 * GPE_MS)
 /* Backoff before the next ballot; grows with each failed ballot. */
-#define GPE_BACKOFF_MIN_NS	(50 * GPE_MS)
-#define GPE_BACKOFF_MAX_NS	(2000 * GPE_MS)
+#define GPE_BACKOFF_MIN_NS (50 * GPE_MS)
+#define GPE_BACKOFF_MAX_NS (2000 * GPE_MS)
 /*
  * Minimum interval between node views that only add nodes. It is also the time
  * that a node which has left its cluster waits for readmission before it forms
  * a new one.
  */
-#define GPE_REJOIN_NS		(500 * GPE_MS)
+#define GPE_REJOIN_NS (500 * GPE_MS)
 /* Delay before admitting a node, so that several join in one view change. */
-#define GPE_GATHER_NS		(50 * GPE_MS)
+#define GPE_GATHER_NS (50 * GPE_MS)
 /* 2^57 above the highest gpe_wall(), and as far below what newcomers may report. */
 #define GPE_EPOCH_FLOOR_MAX (29ULL << 57)
 /* How long a node that has just gone online looks for a cluster to join. */
-#define GPE_FORMATION_NS	(1000 * GPE_MS)
+#define GPE_FORMATION_NS (1000 * GPE_MS)
 /*
  * Flap damping: a node that left the node view soon after joining is not
  * readmitted for this time, which doubles with each flap up to the maximum.
  */
-#define GPE_FLAP_MIN_NS		(1000 * GPE_MS)
-#define GPE_FLAP_MAX_NS		(30000 * GPE_MS)
+#define GPE_FLAP_MIN_NS (1000 * GPE_MS)
+#define GPE_FLAP_MAX_NS (30000 * GPE_MS)
 
 /*
  * The first failed state transfer is retried immediately. Since each attempt
@@ -295,7 +295,7 @@ enum {
 /* ---- paths ---- */
 
 /* Interval of discovery multicasts (HELLO) once a node is in a cluster. */
-#define GPE_HELLO_NS		(1000 * GPE_MS)
+#define GPE_HELLO_NS (1000 * GPE_MS)
 /*
  * A discovered path that the node view does not need expires after a silence of
  * GPE_DISCOVERED_KEEP_NS, or of GPE_DISCOVERED_UNCONFIRMED_NS if the peer never
@@ -330,12 +330,12 @@ enum {
 /* ---- streams ---- */
 
 /* Retransmission timeout: minimum, initial value, and limit of the backoff. */
-#define GPE_RTO_MIN_NS		(5 * GPE_MS)
-#define GPE_RTO_INIT_NS		(20 * GPE_MS)
-#define GPE_RTO_MAX_NS		(320 * GPE_MS)
-#define GPE_ACK_DELAY_NS	(2 * GPE_MS)
+#define GPE_RTO_MIN_NS (5 * GPE_MS)
+#define GPE_RTO_INIT_NS (20 * GPE_MS)
+#define GPE_RTO_MAX_NS (320 * GPE_MS)
+#define GPE_ACK_DELAY_NS (2 * GPE_MS)
 /* Minimum interval between NACKs for a stream. */
-#define GPE_NACK_GAP_NS		(1 * GPE_MS)
+#define GPE_NACK_GAP_NS (1 * GPE_MS)
 /*
  * After GPE_NACKS_PROMPT NACKs without effect, their interval doubles up to
  * GPE_NACK_BACKOFF_MAX times: a paced sender may take long to retransmit.
@@ -343,9 +343,9 @@ enum {
 #define GPE_NACKS_PROMPT 6
 #define GPE_NACK_BACKOFF_MAX 6
 /* Reordering window: a missing item counts as lost only after this time. */
-#define GPE_REORDER_NS		(250 * 1000ULL)
+#define GPE_REORDER_NS (250 * 1000ULL)
 /* Received items that trigger an immediate ACK. */
-#define GPE_ACK_EVERY		32
+#define GPE_ACK_EVERY 32
 /* The same while the rest of a message is on its way; see gpe_ack_held(). */
 #define GPE_ACK_HELD 128
 /* The end of a message of more bytes than this triggers one too. */
@@ -397,13 +397,13 @@ enum {
 /* A sender gets a loan if it uses half its share in this time and a round trip. */
 #define GPE_CREDIT_BUSY_NS (100 * GPE_MS)
 /* An unused grant is returned after this time, and an unused loan may end. */
-#define GPE_CREDIT_IDLE_NS	(1000 * GPE_MS)
+#define GPE_CREDIT_IDLE_NS (1000 * GPE_MS)
 /*
  * Once local members have blocked a sender for this time, the node reports a
  * slow consumer to the group's nodes, and repeats the report at this interval.
  * A report expires after three intervals.
  */
-#define GPE_CREDIT_SLOW_NS	(1000 * GPE_MS)
+#define GPE_CREDIT_SLOW_NS (1000 * GPE_MS)
 /*
  * Maximum number of slow consumer reports per fifth of GPE_CREDIT_SLOW_NS,
  * since thousands of groups may be blocked. If more are due, the groups are

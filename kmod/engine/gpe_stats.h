@@ -103,7 +103,7 @@ enum gpe_counter {
 #define GPE_X(id, name, text) GPE_CNT_##id,
 	GPE_COUNTERS(GPE_X)
 #undef GPE_X
-	GPE_CNT_N
+		GPE_CNT_N
 };
 
 extern const char *const gpe_counter_names[GPE_CNT_N];

@@ -26,6 +26,7 @@ const u64 *gpe_counters(const struct gpe_node *node)
 	return node->ctx.counters;
 }
 
+/* Return the votes of the view or, without a quorum, of the reachable nodes. */
 static u32 gpe_total_votes(const struct gpe_node *node)
 {
 	u32 votes = node->ctx.cfg.votes;
@@ -33,60 +34,82 @@ static u32 gpe_total_votes(const struct gpe_node *node)
 
 	if (node->quorate)
 		return gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
+	if (!node->n_bearers)
+		return votes;
+
 	/* Count a multihomed node once, at its best path. */
 	gpe_for_each_path(p, node)
-		if (node->n_bearers && p->up && p->two_way &&
+		if (p->up && p->two_way &&
 		    gpe_path_lookup(node, p->id, p->inc) == p->nr)
 			votes += p->hb.votes;
 	return votes;
 }
 
+/* Report the node's state, and the most important reason for it. */
+static void gpe_node_fill_state(const struct gpe_node *node,
+				struct gpe_node_info *info)
+{
+	const struct gpe_path *far = gpe_path_high_rtt(node);
+	bool in_view;
+
+	/* Without a bearer the node cannot look for a cluster. */
+	info->state = node->ctx.state;
+	if (info->state == GPE_ST_JOINING && !node->n_bearers &&
+	    node->ctx.cfg.clustered)
+		info->state = GPE_ST_SUSPENDED;
+
+	/* A node that is in a view suspends its members only for its lease. */
+	in_view = info->state == GPE_ST_NORMAL || info->state == GPE_ST_WEDGED;
+	info->no_lease = in_view && node->ctx.suspended &&
+			 node->detect->suspension;
+
+	if (node->detect->expelled && node->n_bearers)
+		info->reason = GPE_NODE_REASON_EXPELLED;
+	else if (info->no_lease)
+		info->reason = GPE_NODE_REASON_NO_LEASE;
+	else if (far && !node->reason)
+		info->reason = GPE_NODE_REASON_HIGH_RTT;
+	else
+		info->reason = node->reason;
+
+	info->max_rtt_node = far ? far->id : 0;
+	info->max_rtt_ns = far ? far->rtt.smoothed_ns : 0;
+}
+
 void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 {
 	const struct gpe_decision *dec = gpe_decision_current(node);
-	const struct gpe_path *far = gpe_path_high_rtt(node);
+	const struct gpe_epoch *ep = &node->ctx.ep;
 	u32 i;
 
 	info->cfg = node->ctx.cfg;
 	info->inc = node->ctx.inc;
-	info->epoch = node->ctx.ep.epoch;
+	gpe_node_fill_state(node, info);
+
+	info->epoch = ep->epoch;
 	info->prev_epoch = dec ? dec->closing : 0;
 	info->max_epoch = gpe_known_epoch(node);
-	info->version = node->ctx.ep.version;
-	info->state = node->ctx.state;
-	/* Without a bearer the node cannot look for a cluster. */
-	if (info->state == GPE_ST_JOINING && !node->n_bearers &&
-	    node->ctx.cfg.clustered)
-		info->state = GPE_ST_SUSPENDED;
+	info->version = ep->version;
+	info->installed_ns = node->installed_ns;
+
 	info->quorate = node->quorate;
-	info->awaits_donors = node->dir.absent.n;
-	info->expected_votes = node->ctx.ep.expected;
-	info->total_votes = gpe_total_votes(node);
-	info->quorum_base = node->ctx.ep.n ? node->ctx.ep.expected :
-					     gpe_expected_votes(node);
+	info->expected_votes = ep->expected;
 	info->expected_local = gpe_expected_votes(node);
-	info->n_nodes = node->ctx.ep.n;
-	for (i = 0; i < node->ctx.ep.n; i++) {
-		info->nodes[i].id = node->ctx.ep.nodes[i].id;
-		info->nodes[i].inc = node->ctx.ep.nodes[i].inc;
-		info->nodes[i].votes = node->ctx.ep.nodes[i].votes;
+	info->quorum_base = ep->n ? ep->expected : gpe_expected_votes(node);
+	info->total_votes = gpe_total_votes(node);
+
+	info->n_nodes = ep->n;
+	for (i = 0; i < ep->n; i++) {
+		info->nodes[i].id = ep->nodes[i].id;
+		info->nodes[i].inc = ep->nodes[i].inc;
+		info->nodes[i].votes = ep->nodes[i].votes;
 	}
+
 	info->groups = node->ctx.groups.n;
 	info->members = node->dir.quotas.members;
+	info->awaits_donors = node->dir.absent.n;
 	info->ballots = node->ctx.counters[GPE_CNT_BALLOTS];
 	info->view_changes = node->ctx.counters[GPE_CNT_VIEW_CHANGES];
-	info->installed_ns = node->installed_ns;
-	info->reason = !node->reason && far ? GPE_NODE_REASON_HIGH_RTT :
-					      node->reason;
-	info->no_lease =
-		node->ctx.suspended && node->detect->suspension &&
-		(info->state == GPE_ST_NORMAL || info->state == GPE_ST_WEDGED);
-	if (info->no_lease)
-		info->reason = GPE_NODE_REASON_NO_LEASE;
-	if (node->detect->expelled && node->n_bearers)
-		info->reason = GPE_NODE_REASON_EXPELLED;
-	info->max_rtt_node = far ? far->id : 0;
-	info->max_rtt_ns = far ? far->rtt.smoothed_ns : 0;
 }
 
 void gpe_self(const struct gpe_node *node, struct gpe_addr *addr)
@@ -106,42 +129,96 @@ const struct gpe_cfg *gpe_settings(const struct gpe_node *node)
 	return &node->ctx.cfg;
 }
 
-int gpe_settings_check(const struct gpe_node *node, const struct gpe_cfg *cfg)
+/* Return true if @cfg expects fewer votes than the configured nodes have. */
+static bool gpe_expects_too_few(const struct gpe_node *node,
+				const struct gpe_cfg *cfg)
+{
+	u32 configured = max(cfg->votes, 1U) + node->n_configured;
+	const struct gpe_cfg *old = &node->ctx.cfg;
+
+	if (!cfg->expected_votes || cfg->expected_votes >= configured)
+		return false;
+
+	/* An existing shortfall must not prevent unrelated changes. */
+	return cfg->expected_votes != old->expected_votes ||
+	       cfg->votes > old->votes || (old->forced && !cfg->forced);
+}
+
+/*
+ * Return true if @cfg could give a quorum to this node, which has none, while
+ * another partition has one too. @expected is the votes that @cfg expects.
+ */
+static bool gpe_risks_second_quorum(const struct gpe_node *node,
+				    const struct gpe_cfg *cfg, u32 expected)
 {
 	const struct gpe_cfg *old = &node->ctx.cfg;
 	const struct gpe_epoch *ep = &node->ctx.ep;
-	bool new_expected = cfg->expected_votes != old->expected_votes;
-	u32 expected = gpe_expected_by(node, cfg), votes;
 
-	if (!cfg->clustered && old->clustered &&
-	    gpe_cluster_configured(node, cfg))
-		return -EBUSY;
-	if (cfg->votes > 1 && !cfg->expected_votes &&
-	    cfg->partition != GPE_PARTITION_NONE)
-		return -EINVAL;
-	if (cfg->expected_votes &&
-	    cfg->expected_votes < max(cfg->votes, 1U) + node->n_configured &&
-	    (new_expected || cfg->votes > old->votes ||
-	     (old->forced && !cfg->forced)))
-		return -ERANGE;
-	if (ep->expected && !node->quorate &&
-	    (cfg->votes > old->votes || (new_expected && cfg->expected_votes &&
-					 expected && expected != ep->expected)))
-		return -ENOLINK;
-	if (ep->n < 2 || !node->quorate || cfg->id != old->id ||
-	    cfg->cluster != old->cluster ||
-	    (cfg->votes >= old->votes &&
-	     expected <= gpe_expected_by(node, old)))
+	if (!ep->expected || node->quorate)
+		return false;
+	if (cfg->votes > old->votes)
+		return true;
+
+	/* It may adopt the number of its last view, but set no other. */
+	if (!cfg->expected_votes || cfg->expected_votes == old->expected_votes)
+		return false;
+	return expected && expected != ep->expected;
+}
+
+/*
+ * Check that the node view keeps its quorum with @cfg, which expects @expected
+ * votes. Return 0, -EDEADLK or -EOVERFLOW.
+ */
+static int gpe_quorum_check(const struct gpe_node *node,
+			    const struct gpe_cfg *cfg, u32 expected)
+{
+	const struct gpe_cfg *old = &node->ctx.cfg;
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	bool all_present;
+	u32 votes;
+
+	if (ep->n < 2 || !node->quorate)
 		return 0;
+
+	/* With a new id or cluster, the node leaves this view anyway. */
+	if (cfg->id != old->id || cfg->cluster != old->cluster)
+		return 0;
+
+	/* Only fewer votes, or more expected votes, endanger the quorum. */
+	if (cfg->votes >= old->votes && expected <= gpe_expected_by(node, old))
+		return 0;
+
 	votes = gpe_votes(ep, gpe_all(ep)) - ep->nodes[ep->self].votes +
 		cfg->votes;
 	if (!gpe_majority(votes, expected, expected == 2))
 		return -EDEADLK;
+
 	/* With all peers in the view and no discovery, no vote can be absent. */
-	if (new_expected && expected > max(votes, ep->expected) &&
-	    ep->n > node->n_configured && !node->ctx.n_discovering)
+	all_present = ep->n > node->n_configured && !node->ctx.n_discovering;
+	if (all_present && cfg->expected_votes != old->expected_votes &&
+	    expected > max(votes, ep->expected))
 		return -EOVERFLOW;
 	return 0;
+}
+
+int gpe_settings_check(const struct gpe_node *node, const struct gpe_cfg *cfg)
+{
+	bool becomes_standalone = node->ctx.cfg.clustered && !cfg->clustered;
+	u32 expected = gpe_expected_by(node, cfg);
+
+	if (becomes_standalone && gpe_cluster_configured(node, cfg))
+		return -EBUSY;
+
+	/* By default, the expected votes count one for each node. */
+	if (cfg->votes > 1 && !cfg->expected_votes &&
+	    cfg->partition != GPE_PARTITION_NONE)
+		return -EINVAL;
+
+	if (gpe_expects_too_few(node, cfg))
+		return -ERANGE;
+	if (gpe_risks_second_quorum(node, cfg, expected))
+		return -ENOLINK;
+	return gpe_quorum_check(node, cfg, expected);
 }
 
 const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc)
@@ -150,6 +227,8 @@ const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc)
 
 	if (id == node->ctx.cfg.id && inc == node->ctx.inc)
 		return node->ctx.cfg.host;
+
+	/* Any path to the node will do. */
 	gpe_for_each_path_to(p, node, id, inc)
 		return p->hb.host;
 	return "";
@@ -169,9 +248,14 @@ const struct gpe_props *gpe_local_props(const struct gpe_local *loc)
 
 bool gpe_idle_counts(const struct gpe_local *loc)
 {
-	return loc->grp && loc->access & GPE_MAY_WRITE &&
-	       (loc->xfer_flags || !loc->grp->xfer ||
-		list_empty(&loc->grp->xfer->replicas));
+	const struct gpe_group *grp = loc->grp;
+
+	/* If a reader counted, it could have a writer evicted. */
+	if (!grp || !(loc->access & GPE_MAY_WRITE))
+		return false;
+
+	return loc->xfer_flags || !grp->xfer ||
+	       list_empty(&grp->xfer->replicas);
 }
 
 int gpe_idle_elsewhere(const struct gpe_local *loc)
@@ -187,60 +271,91 @@ int gpe_idle_elsewhere(const struct gpe_local *loc)
 	return idle;
 }
 
+/* Report the most important reason for which path @p is not in normal use. */
+static void gpe_peer_fill_reason(const struct gpe_node *node,
+				 const struct gpe_path *p,
+				 struct gpe_peer_info *info)
+{
+	u32 detour = gpe_detour_find(&node->ctx, p->nr);
+	bool relayed = detour < node->ctx.n_detours;
+
+	if (relayed)
+		info->relay = node->path[node->ctx.detour[detour].via].id;
+
+	if (gpe_host_expelled(node, p->hb.host))
+		info->reason = GPE_PEER_REASON_EXPELLED;
+	else if (!p->up && node->ctx.now < p->mh.looped_until)
+		info->reason = GPE_PEER_REASON_LOOPED;
+	else if (info->up && !info->in_view && p->keys.report.secure &&
+		 gpe_keys_exposed(node))
+		info->reason = GPE_PEER_REASON_SECURE;
+	else if (info->up && gpe_keys_exclude(node, p))
+		info->reason = GPE_PEER_REASON_ACCEPTS_PLAIN;
+	else if (relayed)
+		info->reason = GPE_PEER_REASON_RELAYED;
+	else
+		info->reason = gpe_failover_reason(node, p);
+}
+
+/* Report what the node at path @p says about itself. */
+static void gpe_peer_fill_claims(const struct gpe_node *node,
+				 const struct gpe_path *p,
+				 struct gpe_peer_info *info)
+{
+	bool verified = node->ctx.now < p->proof.expires_ns;
+
+	if (p->up) {
+		info->expected_votes = p->hb.expected;
+		info->version = p->hb.version;
+		if (p->hb.flags & GPE_HBF_QUORATE)
+			info->epoch = p->hb.epoch;
+	}
+
+	/* Its protocol versions also explain a path that has none in common. */
+	if (info->up || (verified && !gpe_path_version(node, p->nr)))
+		info->proto = p->proto;
+}
+
 int gpe_peer_info(const struct gpe_node *node, u32 path,
 		  struct gpe_peer_info *info)
 {
-	u32 detour = gpe_detour_find(&node->ctx, path);
 	struct gpe_paths aliases = {};
 	const struct gpe_path *p;
 
 	if (path >= node->paths_end || !node->path[path].used)
 		return -ENOENT;
 	p = &node->path[path];
+
 	memset(info, 0, sizeof(*info));
 	info->path = path;
 	info->node = p->id;
 	info->inc = p->inc;
+	info->dup_id = gpe_path_has_dup_id(node, p) ? p->dup_id : 0;
+	gpe_multihome_aliases(node, path, &aliases);
+	info->first_path = find_next_bit(aliases.map, node->paths_end, 0);
+
 	/* The failure detector does not run without a bearer. */
 	info->up = p->up && node->n_bearers;
 	info->two_way = p->two_way && node->n_bearers;
+	info->in_view = p->view_rank < node->ctx.ep.n;
+	info->holddown_until = info->in_view ? 0 : p->flap.until;
+	info->expel_synced = gpe_expel_synced(node, p);
+
 	info->heard_ns = p->heard_ns;
 	info->rtt_ns = p->rtt.smoothed_ns;
 	info->ping_ns = p->rtt.ping_ns;
-	/* The last sample may be in flight. */
+	info->mtu = p->pmtu.route;
+	info->detours = p->fo.detours;
+	info->relaying = info->up && node->ctx.now < p->fo.relaying_until;
+
+	/* Omit the last probe, whose reply may still be in flight. */
 	if (info->up && p->rtt.loss_samples) {
 		info->probes = p->rtt.loss_samples - 1;
 		info->probes_lost = hweight64((u64)p->rtt.loss_bits >> 1);
 	}
-	info->mtu = p->pmtu.route;
-	info->in_view = p->view_rank < node->ctx.ep.n;
-	info->holddown_until = info->in_view ? 0 : p->flap.until;
-	gpe_multihome_aliases(node, path, &aliases);
-	info->first_path = find_next_bit(aliases.map, node->paths_end, 0);
-	info->dup_id = gpe_path_has_dup_id(node, p) ? p->dup_id : 0;
-	info->expected_votes = p->up ? p->hb.expected : 0;
-	info->epoch = p->up && p->hb.flags & GPE_HBF_QUORATE ? p->hb.epoch : 0;
-	info->version = p->up ? p->hb.version : 0;
-	if (info->up || (node->ctx.now < p->proof.expires_ns &&
-			 !gpe_path_version(node, path)))
-		info->proto = p->proto;
-	info->detours = p->fo.detours;
-	info->relaying = info->up && node->ctx.now < p->fo.relaying_until;
-	info->reason = gpe_failover_reason(node, p);
-	if (detour < node->ctx.n_detours) {
-		info->relay = node->path[node->ctx.detour[detour].via].id;
-		info->reason = GPE_PEER_REASON_RELAYED;
-	}
-	if (info->up && gpe_keys_exclude(node, p))
-		info->reason = GPE_PEER_REASON_ACCEPTS_PLAIN;
-	if (info->up && !info->in_view && p->keys.report.secure &&
-	    gpe_keys_exposed(node))
-		info->reason = GPE_PEER_REASON_SECURE;
-	if (!p->up && node->ctx.now < p->mh.looped_until)
-		info->reason = GPE_PEER_REASON_LOOPED;
-	if (gpe_host_expelled(node, p->hb.host))
-		info->reason = GPE_PEER_REASON_EXPELLED;
-	info->expel_synced = gpe_expel_synced(node, p);
+
+	gpe_peer_fill_claims(node, p, info);
+	gpe_peer_fill_reason(node, p, info);
 	return 0;
 }
 
@@ -263,12 +378,16 @@ int gpe_peer_keys(const struct gpe_node *node, u32 path,
 	const struct gpe_key_step *step = &node->detect->key_step;
 	const struct gpe_path *p;
 
-	if (path >= node->paths_end)
+	if (path >= node->paths_end || !node->n_bearers)
 		return -ENOENT;
 	p = &node->path[path];
-	if (!node->n_bearers || gpe_path_lookup(node, p->id, p->inc) != path ||
-	    !(p->up || p->view_rank < node->ctx.ep.n))
+
+	/* Report a node once, at its best path, if it is up or in the view. */
+	if (gpe_path_lookup(node, p->id, p->inc) != path)
 		return -ENOENT;
+	if (!p->up && p->view_rank >= node->ctx.ep.n)
+		return -ENOENT;
+
 	*info = (struct gpe_key_info){ .node = p->id,
 				       .host = p->hb.host,
 				       .keys = p->keys.report.keys,
@@ -283,6 +402,7 @@ static void gpe_group_fill_credit(const struct gpe_node *node,
 				  const struct gpe_group *grp,
 				  struct gpe_group_info *info)
 {
+	bool sender_blocked = !list_empty(&grp->blocked_link);
 	const struct gpe_credit *cr;
 
 	list_for_each_entry(cr, &grp->credit.entries, list) {
@@ -293,7 +413,7 @@ static void gpe_group_fill_credit(const struct gpe_node *node,
 			info->slow = cr->id;
 		if (!self && gpe_credit_peer_blocked(cr))
 			info->blocking = cr->id;
-		if (!list_empty(&grp->blocked_link) && cr->tx_needed &&
+		if (sender_blocked && cr->tx_needed &&
 		    limit < cr->tx_bytes + cr->tx_needed)
 			info->blocked_by = cr->id;
 	}
@@ -308,25 +428,34 @@ static void gpe_group_fill_xfer(const struct gpe_node *node,
 
 	if (!grp->xfer)
 		return;
+
 	info->donors = grp->xfer->n_donors;
 	info->awaited = grp->state_pending ? gpe_absent_find(node, grp) : 0;
-	list_for_each_entry(rep, &grp->xfer->replicas, list) {
-		bool recent = node->ctx.now - rep->assigned_ns <=
-			      GPE_XFER_ATTEMPT_NS;
 
-		info->synced += rep->synced && rep->can_donate;
+	list_for_each_entry(rep, &grp->xfer->replicas, list) {
+		u64 age_ns = node->ctx.now - rep->assigned_ns;
+		bool recent = age_ns <= GPE_XFER_ATTEMPT_NS;
+
+		if (rep->synced && rep->can_donate)
+			info->synced++;
 		if (rep->blocked == GPE_XFER_WAIT)
 			info->waiting = rep->addr.node;
 		if (rep->blocked == GPE_XFER_CONFLICT)
 			info->conflict = rep->addr.node;
 		if (rep->discarded)
 			info->state_lost = rep->addr.node;
-		if (rep->synced || rep->tries <= info->xfer_tries ||
-		    (rep->receiving && !recent))
+
+		/*
+		 * Report the recipient with the most attempts. A transfer that
+		 * has been running for long is not failing.
+		 */
+		if (rep->synced || (rep->receiving && !recent))
 			continue;
-		info->xfer_tries = rep->tries;
-		info->xfer_recipient = rep->addr.node;
-		info->xfer_donor = recent ? rep->donor.node : 0;
+		if (rep->tries > info->xfer_tries) {
+			info->xfer_tries = rep->tries;
+			info->xfer_recipient = rep->addr.node;
+			info->xfer_donor = recent ? rep->donor.node : 0;
+		}
 	}
 }
 
@@ -337,6 +466,7 @@ static int gpe_group_fill(const struct gpe_node *node, struct gpe_group *grp,
 
 	if (!grp)
 		return -ENOENT;
+
 	memset(info, 0, sizeof(*info));
 	info->grp_id = grp->grp_id;
 	memcpy(info->name, grp->name, sizeof(info->name));
@@ -348,11 +478,13 @@ static int gpe_group_fill(const struct gpe_node *node, struct gpe_group *grp,
 	info->delivered_bytes = grp->delivered_bytes;
 	info->sent_bytes = grp->sent_bytes;
 	info->stalls = grp->stalls;
+
 	list_for_each_entry(st, &grp->stages, list) {
 		info->backlog += st->n_msgs;
 		if (st->installed)
 			info->installed = st->visible_vid;
 	}
+
 	gpe_group_fill_credit(node, grp, info);
 	gpe_group_fill_xfer(node, grp, info);
 	return 0;
@@ -377,16 +509,22 @@ int gpe_group_next(const struct gpe_node *node, u64 after_grp_id,
 /* Return the node, or root of a subtree, that lags most in @grp; 0 if none. */
 static u32 gpe_slowest_receiver(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	struct gpe_region *rgn =
-		gpe_region_find(ctx, grp->region.mask, grp->region.tag);
-	u64 acked = rgn ? rgn->own->top : 0;
+	struct gpe_region *rgn;
 	u32 rank, id = 0;
+	u64 least_acked;
 
-	gpe_set_for_each(rank, rgn ? rgn->receivers : GPE_SET_NONE) {
-		if (gpe_ack_of(rgn, rank)->cum >= acked)
-			continue;
-		acked = gpe_ack_of(rgn, rank)->cum;
-		id = ctx->ep.nodes[rank].id;
+	rgn = gpe_region_find(ctx, grp->region.mask, grp->region.tag);
+	if (!rgn)
+		return 0;
+
+	least_acked = rgn->own->top;
+	gpe_set_for_each(rank, rgn->receivers) {
+		u64 acked = gpe_ack_of(rgn, rank)->cum;
+
+		if (acked < least_acked) {
+			least_acked = acked;
+			id = ctx->ep.nodes[rank].id;
+		}
 	}
 	return id;
 }
@@ -398,11 +536,13 @@ u32 gpe_blocker(struct gpe_node *node, const struct gpe_ev_submit *ev)
 
 	if (!grp)
 		return 0;
+
 	switch (ev->block) {
 	case GPE_BLOCK_NONE:
 	case GPE_BLOCK_WINDOW:
-		return ev->unicast ? ev->dst.node :
-				     gpe_slowest_receiver(&node->ctx, grp);
+		if (ev->unicast)
+			return ev->dst.node;
+		return gpe_slowest_receiver(&node->ctx, grp);
 	case GPE_BLOCK_SELF:
 		return node->ctx.cfg.id;
 	case GPE_BLOCK_CREDIT:
@@ -423,13 +563,17 @@ enum gpe_pkt_origin gpe_pkt_origin(const struct gpe_node *node, const u8 *hdr,
 	const struct gpe_w_head *w = (const void *)hdr;
 
 	*cluster = be64_to_cpu(w->cluster);
+
+	/* Ignore other protocols, and this node's own datagrams. */
 	if (be16_to_cpu(w->clear.magic) != GPE_MAGIC ||
 	    be64_to_cpu(w->clear.src_inc) == node->ctx.inc)
 		return GPE_PKT_ORIGIN_NONE;
+
 	if (!gpe_wire_readable(&node->ctx, w))
 		return GPE_PKT_ORIGIN_VERSION;
-	return *cluster == node->ctx.cfg.cluster ? GPE_PKT_ORIGIN_NODE :
-						   GPE_PKT_ORIGIN_CLUSTER;
+	if (*cluster != node->ctx.cfg.cluster)
+		return GPE_PKT_ORIGIN_CLUSTER;
+	return GPE_PKT_ORIGIN_NODE;
 }
 
 void gpe_sender(const u8 *hdr, struct gpe_addr *addr)
@@ -459,15 +603,18 @@ enum gpe_replica_state gpe_replica_state(const struct gpe_node *node,
 					 bool *donor)
 {
 	const struct gpe_group *grp = gpe_group_by_id(&node->ctx, grp_id);
-	const struct gpe_replica *rep =
-		grp && grp->xfer ? gpe_replica_find(grp->xfer, addr) : NULL;
+	const struct gpe_replica *rep = NULL;
 
+	if (grp && grp->xfer)
+		rep = gpe_replica_find(grp->xfer, addr);
 	*donor = rep && rep->can_donate;
+
 	if (!rep)
 		return GPE_REPLICA_NONE;
+	if (rep->blocked == GPE_XFER_WAIT)
+		return GPE_REPLICA_WAITING;
 	if (rep->blocked)
-		return rep->blocked == GPE_XFER_WAIT ? GPE_REPLICA_WAITING :
-						       GPE_REPLICA_CONFLICT;
+		return GPE_REPLICA_CONFLICT;
 	if (rep->receiving)
 		return GPE_REPLICA_RECEIVING;
 	return rep->synced ? GPE_REPLICA_SYNCED : GPE_REPLICA_REQUESTING;
@@ -478,29 +625,46 @@ int gpe_chan_poll(const struct gpe_node *node, const struct gpe_chan_id *id)
 	return gpe_chan_avail(&node->ctx, id);
 }
 
+/* Return the status flags of @loc that need a scan of its group's replicas. */
+static u32 gpe_xfer_status_scan(const struct gpe_node *node,
+				const struct gpe_local *loc)
+{
+	const struct gpe_replica *rep;
+	u32 status = 0;
+
+	if (!loc->grp || !loc->grp->xfer)
+		return 0;
+
+	list_for_each_entry(rep, &loc->grp->xfer->replicas, list) {
+		bool is_local = gpe_is_self(node, &rep->addr);
+		bool is_loc = is_local && rep->addr.port == loc->port;
+		bool donor_is_local = gpe_is_self(node, &rep->donor);
+
+		if (rep->synced && rep->can_donate && !is_loc)
+			status |= GPE_XFER_HAS_OTHER_DONOR;
+
+		if (!rep->receiving)
+			continue;
+		if (donor_is_local && rep->donor.port == loc->port)
+			status |= GPE_XFER_IS_DONATING;
+		if (donor_is_local || is_local)
+			status |= GPE_XFER_NODE_ACTIVE;
+	}
+	return status;
+}
+
 u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
 		    u32 mask)
 {
-	u32 status =
-		(loc->xfer_state > GPE_LX_RECEIVING ? GPE_XFER_HAS_STATE : 0) |
-		(loc->xfer_state == GPE_LX_DISCARDED ? GPE_XFER_IS_DISCARDED :
-						       0);
-	const struct gpe_replica *rep;
+	u32 cheap_flags = GPE_XFER_HAS_STATE | GPE_XFER_IS_DISCARDED;
+	u32 status = 0;
 
-	if (mask < GPE_XFER_IS_DONATING || !loc->grp || !loc->grp->xfer)
-		return status & mask;
-	list_for_each_entry(rep, &loc->grp->xfer->replicas, list) {
-		bool local = gpe_is_self(node, &rep->addr);
-		bool local_donor = rep->receiving &&
-				   gpe_is_self(node, &rep->donor);
+	if (loc->xfer_state > GPE_LX_RECEIVING)
+		status |= GPE_XFER_HAS_STATE;
+	if (loc->xfer_state == GPE_LX_DISCARDED)
+		status |= GPE_XFER_IS_DISCARDED;
+	if (mask & ~cheap_flags)
+		status |= gpe_xfer_status_scan(node, loc);
 
-		if (local_donor && rep->donor.port == loc->port)
-			status |= GPE_XFER_IS_DONATING;
-		if (rep->synced && rep->can_donate &&
-		    !(local && rep->addr.port == loc->port))
-			status |= GPE_XFER_HAS_OTHER_DONOR;
-		if (local_donor || (rep->receiving && local))
-			status |= GPE_XFER_NODE_ACTIVE;
-	}
 	return status & mask;
 }

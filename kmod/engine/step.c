@@ -43,6 +43,9 @@
 /* Timers run per step; if more have expired, the step sets gpe_out.more. */
 #define GPE_TIMERS_STEP 64
 
+/* Entries in the smallest table of paths; a power of two. */
+#define GPE_PATHS_ROOM_MIN 8U
+
 const char *const gpe_counter_names[GPE_CNT_N] = {
 #define GPE_X(id, name, text) [GPE_CNT_##id] = name,
 	GPE_COUNTERS(GPE_X)
@@ -68,6 +71,8 @@ static void gpe_timer_fire(struct gpe_node *node, struct gpe_timer *tm)
 	case GPE_TM_HB:
 	case GPE_TM_CHECK:
 		gpe_detect_timer(node, tm);
+
+		/* Abort the state transfers with suspected nodes at once. */
 		if (tm->kind == GPE_TM_CHECK &&
 		    !gpe_set_empty(node->detect->silent))
 			gpe_chans_check(&node->ctx, node->detect->silent);
@@ -79,31 +84,40 @@ static void gpe_timer_fire(struct gpe_node *node, struct gpe_timer *tm)
 	}
 }
 
+/* Run the expired timers, earliest first. */
 static void gpe_timers_run(struct gpe_node *node)
 {
+	struct gpe_ctx *ctx = &node->ctx;
 	u32 i;
 
 	for (i = 0; i < GPE_TIMERS_STEP; i++) {
-		struct gpe_timer *tm = rb_entry_safe(
-			rb_first(&node->ctx.timers), struct gpe_timer, rb);
+		struct gpe_timer *tm = rb_entry_safe(rb_first(&ctx->timers),
+						     struct gpe_timer, rb);
 
-		node->ctx.timers_from = tm ? tm->at : U64_MAX;
-		if (!tm || tm->at > node->ctx.now)
+		/* Steps before this time need not look at the tree. */
+		ctx->timers_from = tm ? tm->at : U64_MAX;
+		if (!tm || tm->at > ctx->now)
 			return;
-		gpe_timer_cancel(&node->ctx, tm);
+
+		gpe_timer_cancel(ctx, tm);
 		gpe_timer_fire(node, tm);
 	}
-	node->ctx.out->more = true;
+
+	ctx->out->more = true;
 }
 
 static void gpe_rx_data(struct gpe_node *node, struct gpe_ev_packet *ev)
 {
 	gpe_region_rx_data(&node->ctx, node->pkt, ev);
+
+	/* The stream may have taken the following datagrams too ("Runs"). */
 	gpe_replay_advance(&node->path[node->pkt->path].window,
 			   node->pkt->number, ev->taken);
 	node->ctx.counters[GPE_CNT_RX_PACKETS] += ev->taken;
 	if (ev->ends && ev->taken == ev->following)
 		ev->more = false;
+
+	/* Dispatch the items once for the whole GRO packet. */
 	if (!ev->more)
 		gpe_log_poll(node);
 }
@@ -112,57 +126,60 @@ static void gpe_rx_data(struct gpe_node *node, struct gpe_ev_packet *ev)
 static bool gpe_rx_mcast(struct gpe_node *node, struct gpe_ev_packet *ev,
 			 const struct gpe_pkt *pkt)
 {
+	bool direct_hello = pkt->type == GPE_PK_HELLO && !pkt->hop;
 	const struct gpe_path *p = &node->path[pkt->path];
 
-	/* All nodes would reply to, or relay, any other packet. */
-	if (!pkt->mcast && (pkt->type != GPE_PK_HELLO || pkt->hop)) {
+	/*
+	 * Only a HELLO, or a packet that its sender has marked as a multicast,
+	 * may arrive in this way. All nodes would reply to, or relay, any other.
+	 */
+	if (!pkt->mcast && !direct_hello) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
 		return false;
 	}
-	ev->fresh |= pkt->src_inc == p->inc &&
-		     pkt->number > p->proof.mcast_floor;
+
+	/* A recent packet number shows that the peer's multicasts arrive. */
+	if (pkt->src_inc == p->inc && pkt->number > p->proof.mcast_floor)
+		ev->fresh = true;
+
+	/* A HELLO serves discovery, which a path that is up does not need. */
 	return pkt->mcast || !p->up;
 }
 
-static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
+/* Decode the datagram @ev into @node->pkt. Return false if nothing is to do. */
+static bool gpe_rx_decode(struct gpe_node *node, struct gpe_ev_packet *ev)
 {
-	struct gpe_pkt *pkt = node->pkt;
-	bool accepted;
-	int reason;
+	struct gpe_ctx *ctx = &node->ctx;
+	int drop;
 
-	ev->taken = 0;
-	gpe_count(&node->ctx, GPE_CNT_RX_PACKETS);
-	if (node->ctx.state == GPE_ST_STOPPED)
-		return;
+	/* A datagram from an unknown address is of use only to discovery. */
 	if (ev->path >= node->paths_end || !node->path[ev->path].used) {
-		if (ev->path >= GPE_PATHS_MAX && node->ctx.n_discovering)
+		if (ev->path >= GPE_PATHS_MAX && ctx->n_discovering)
 			gpe_discovery_rx(node, ev);
 		else
-			gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
-		return;
+			gpe_count(ctx, GPE_CNT_DROP_PATH);
+		return false;
 	}
-	if (gpe_cells_needed(&node->ctx)) {
-		gpe_count(&node->ctx, GPE_CNT_DROP_NOMEM);
-		return;
+
+	/* Only a full pool ensures that the packet is handled completely. */
+	if (gpe_cells_needed(ctx)) {
+		gpe_count(ctx, GPE_CNT_DROP_NOMEM);
+		return false;
 	}
-	reason = gpe_wire_decode(&node->ctx, ev, pkt);
-	if (reason) {
-		gpe_count(&node->ctx, reason - 1);
-		return;
+
+	/* The decoder reports a failure as the counter of its reason, plus 1. */
+	drop = gpe_wire_decode(ctx, ev, node->pkt);
+	if (drop) {
+		gpe_count(ctx, drop - 1);
+		return false;
 	}
-	if (unlikely(ev->by_mcast) && !gpe_rx_mcast(node, ev, pkt))
-		return;
-	/* Dispatch stream items left over from a GRO batch (packet.more). */
-	if (pkt->type != GPE_PK_DATA)
-		gpe_log_poll(node);
-	accepted = unlikely(pkt->hop) ? gpe_relay_rx(node, ev, pkt) :
-					gpe_detect_check_sender(node, pkt);
-	ev->fresh |= pkt->fresh;
-	gpe_cluster_poll(node);
-	if (!accepted ||
-	    (gpe_pkt_is_data_probe(pkt) && gpe_failover_rx(node, pkt)))
-		return;
-	pkt->rank = node->path[pkt->path].view_rank;
+	return true;
+}
+
+/* Pass @pkt, whose sender is accepted, to the layer that handles its type. */
+static void gpe_rx_dispatch(struct gpe_node *node, struct gpe_ev_packet *ev,
+			    struct gpe_pkt *pkt)
+{
 	switch (pkt->type) {
 	case GPE_PK_HB:
 	case GPE_PK_PROBE:
@@ -203,16 +220,54 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	}
 }
 
-/* The table doubles, and has a struct gpe_paxos_peer for each path at its end. */
+static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
+{
+	struct gpe_pkt *pkt = node->pkt;
+	bool accepted;
+
+	ev->taken = 0;
+	gpe_count(&node->ctx, GPE_CNT_RX_PACKETS);
+	if (node->ctx.state == GPE_ST_STOPPED)
+		return;
+
+	if (!gpe_rx_decode(node, ev))
+		return;
+	if (unlikely(ev->by_mcast) && !gpe_rx_mcast(node, ev, pkt))
+		return;
+
+	/* Dispatch stream items left over from a GRO batch (packet.more). */
+	if (pkt->type != GPE_PK_DATA)
+		gpe_log_poll(node);
+
+	/* Check the sender. Even a refusal may change which peers are up. */
+	if (unlikely(pkt->hop))
+		accepted = gpe_relay_rx(node, ev, pkt);
+	else
+		accepted = gpe_detect_check_sender(node, pkt);
+	ev->fresh |= pkt->fresh;
+	gpe_cluster_poll(node);
+	if (!accepted)
+		return;
+
+	if (gpe_pkt_is_data_probe(pkt) && gpe_failover_rx(node, pkt))
+		return;
+
+	pkt->rank = node->path[pkt->path].view_rank;
+	gpe_rx_dispatch(node, ev, pkt);
+}
+
+/* Return the entries of a table that holds @path: the next power of two. */
 static u32 gpe_paths_room(u32 path)
 {
-	return 1U << fls64(path | 7);
+	return 1U << fls64(max(path, GPE_PATHS_ROOM_MIN - 1));
 }
 
 size_t gpe_paths_need(const struct gpe_node *node, u32 path)
 {
 	if (path < node->paths_room || path >= GPE_PATHS_MAX)
 		return 0;
+
+	/* One allocation has the paths, and then the Paxos state of each. */
 	return gpe_paths_room(path) *
 	       (sizeof(struct gpe_path) + sizeof(struct gpe_paxos_peer));
 }
@@ -229,6 +284,7 @@ void gpe_paths_grow(struct gpe_node *node, u32 path, void *mem)
 	}
 	for (; i < room; i++)
 		gpe_path_clear(&table[i], i);
+
 	gpe_free(node->path);
 	node->path = table;
 	node->cluster->peer = peer;
@@ -310,15 +366,17 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 /* Emit the notifications for @p. Return false if the output is full. */
 static bool gpe_path_output(struct gpe_node *node, struct gpe_path *p)
 {
+	/* The action for each bit of enum gpe_path_act. */
 	static const u8 types[] = { GPE_ACT_PEER, GPE_ACT_PEER_EXPIRED,
 				    GPE_ACT_PMTU_CLAMP };
 
-	for (; p->acts; p->acts &= p->acts - 1) {
-		struct gpe_act *act =
-			gpe_act_new(&node->ctx, types[__ffs64(p->acts)]);
+	while (p->acts) {
+		u32 bit = __ffs64(p->acts);
+		struct gpe_act *act = gpe_act_new(&node->ctx, types[bit]);
 
 		if (!act)
 			return false;
+
 		if (act->type == GPE_ACT_PMTU_CLAMP) {
 			act->clamp.path = p->nr;
 			act->clamp.mtu = p->pmtu.clamp;
@@ -326,6 +384,7 @@ static bool gpe_path_output(struct gpe_node *node, struct gpe_path *p)
 			act->peer.path = p->nr;
 			act->peer.up = p->up;
 		}
+		p->acts &= ~BIT(bit);
 	}
 	return true;
 }
@@ -341,9 +400,11 @@ static void gpe_notify_output(struct gpe_node *node)
 				return;
 		node->act_paths = false;
 	}
+
 	if (node->detect->fault_due || node->detect->replaced.node ||
 	    node->detect->n_faults)
 		gpe_fault_output(node);
+
 	if (node->act_node && gpe_act_new(&node->ctx, GPE_ACT_NODE))
 		node->act_node = false;
 }
@@ -358,6 +419,7 @@ static void gpe_pool_retry(struct gpe_node *node, bool pool_full)
 {
 	if (!node->ctx.pool.exhausted)
 		return;
+
 	node->ctx.pool.exhausted = false;
 	if (pool_full)
 		node->ctx.out->more = true;
@@ -369,37 +431,74 @@ static void gpe_pool_retry(struct gpe_node *node, bool pool_full)
 static void gpe_output(struct gpe_node *node, struct gpe_out *out,
 		       bool pool_full)
 {
+	struct gpe_ctx *ctx = &node->ctx;
+
 	/* Suspend the members before any packet lets other nodes continue. */
 	gpe_cluster_check_lease(node);
-	if (node->cluster->any_due && gpe_quorum_recs_output(&node->ctx))
+	if (node->cluster->any_due && gpe_quorum_recs_output(ctx))
 		gpe_paxos_msg_output(node);
-	if (node->ctx.opening.active) {
+
+	/* Move the groups into a new epoch. That may take several steps. */
+	if (ctx->opening.active) {
 		if (!gpe_epoch_output(node))
 			gpe_cluster_rejoin(node, GPE_NODE_REASON_NOMEM);
 		gpe_cluster_check_lease(node);
 	}
-	out->more |= node->ctx.opening.active &&
-		     node->ctx.state != GPE_ST_STOPPED;
+	if (ctx->opening.active && ctx->state != GPE_ST_STOPPED)
+		out->more = true;
+
+	/* These layers deliver, and append items to the streams. */
 	if (gpe_dir_pending(node))
 		gpe_dir_output(node);
-	gpe_group_output(&node->ctx);
-	if (gpe_chans_pending(&node->ctx) && !gpe_chans_output(&node->ctx))
+	gpe_group_output(ctx);
+	if (gpe_chans_pending(ctx) && !gpe_chans_output(ctx))
 		gpe_dir_retry(node);
+
+	/* Transmit. Heartbeats come first, so that data cannot delay them. */
 	if (node->detect->due_types) {
-		gpe_secure_poll(&node->ctx);
+		gpe_secure_poll(ctx);
 		gpe_detect_output(node);
 	}
-	if (!list_empty(&node->ctx.regions.work))
-		gpe_region_output(&node->ctx);
-	if (gpe_credit_pending(&node->ctx))
-		gpe_credit_output(&node->ctx);
+	if (!list_empty(&ctx->regions.work))
+		gpe_region_output(ctx);
+	if (gpe_credit_pending(ctx))
+		gpe_credit_output(ctx);
+
 	gpe_notify_output(node);
 	gpe_pool_retry(node, pool_full);
 }
 
+/* Return false if @ev is a datagram that another follows immediately. */
 static bool gpe_event_is_last(const struct gpe_event *ev)
 {
 	return ev->type != GPE_EV_PACKET || !ev->packet.more;
+}
+
+/* Advance the clock to @now_ns, and act on the time that has passed. */
+static void gpe_advance_time(struct gpe_node *node, u64 now_ns)
+{
+	struct gpe_ctx *ctx = &node->ctx;
+	u64 elapsed = now_ns - min(now_ns, ctx->now);
+
+	ctx->now += elapsed;
+
+	/* This node may have been stalled, which is no fault of its peers. */
+	if (elapsed > ctx->cfg.heartbeat_ns / 2)
+		gpe_detect_check_lag(node, elapsed);
+
+	gpe_cluster_check_lease(node);
+	if (ctx->now >= ctx->timers_from)
+		gpe_timers_run(node);
+}
+
+/*
+ * Return true if a reply must be sent before the next datagram is handled. A
+ * path holds one challenge and one probe, which the next would replace.
+ */
+static bool gpe_reply_due(const struct gpe_node *node)
+{
+	return node->detect->due_types &
+	       (BIT(GPE_TX_RESPONSE) | BIT(GPE_TX_ECHO));
 }
 
 void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
@@ -415,25 +514,20 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	node->ctx.work = 0;
 	if (ev->random)
 		gpe_random_mix(&node->ctx, ev->random);
-	/* No time passes between the datagrams of a GRO packet. */
-	if (gpe_event_is_last(ev) || now_ns > node->ctx.now) {
-		u64 gap = now_ns - min(now_ns, node->ctx.now);
 
-		node->ctx.now += gap;
-		if (gap > node->ctx.cfg.heartbeat_ns / 2)
-			gpe_detect_check_lag(node, gap);
-		gpe_cluster_check_lease(node);
-		if (node->ctx.now >= node->ctx.timers_from)
-			gpe_timers_run(node);
-	}
+	/* No time passes between the datagrams of a GRO packet. */
+	if (gpe_event_is_last(ev) || now_ns > node->ctx.now)
+		gpe_advance_time(node, now_ns);
+
 	gpe_event(node, ev);
 	gpe_cluster_poll(node);
-	/* A path holds one challenge and one probe, which the next would replace. */
-	if (gpe_event_is_last(ev) ||
-	    (node->detect->due_types & (BIT(GPE_TX_RESPONSE) | BIT(GPE_TX_ECHO)))) {
+
+	/* Produce output once for all datagrams of a GRO packet, if possible. */
+	if (gpe_event_is_last(ev) || gpe_reply_due(node)) {
 		gpe_log_poll(node);
 		gpe_output(node, out, pool_full);
 	}
+
 	out->work = node->ctx.work;
 	node->ctx.out = NULL;
 }
@@ -460,8 +554,8 @@ void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec)
 	gpe_rec_drop(&node->ctx, rec);
 }
 
-/* The node is zeroed, so its trees are empty already. */
-static void gpe_node_lists(struct gpe_node *node)
+/* Initialize lists and timers. The node is zeroed, so its trees are empty. */
+static void gpe_node_init(struct gpe_node *node)
 {
 	INIT_LIST_HEAD(&node->ctx.regions.list);
 	INIT_LIST_HEAD(&node->ctx.regions.work);
@@ -487,6 +581,7 @@ static void gpe_node_lists(struct gpe_node *node)
 	INIT_LIST_HEAD(&node->ctx.credit.requests);
 	INIT_LIST_HEAD(&node->ctx.credit.grants);
 	gpe_chans_init(&node->ctx);
+
 	node->ctx.mark_timer.kind = GPE_TM_MARK;
 	node->dir.timer.kind = GPE_TM_DIR;
 	node->ctx.credit.timer.kind = GPE_TM_CREDIT;
@@ -510,25 +605,33 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 
 	if (!node)
 		return NULL;
-	gpe_node_lists(node);
+
+	gpe_node_init(node);
 	node->ctx.inc = inc;
-	gpe_random_mix(&node->ctx, seed);
+
 	/* gpe_random() reveals its state, which must not be the secret. */
+	gpe_random_mix(&node->ctx, seed);
 	node->ctx.rng = gpe_random64(&node->ctx);
+
 	node->ctx.now = now_ns;
 	node->wall_off = wall_ns - now_ns;
 	node->ctx.frag_len = GPE_FRAG_MAX;
+
 	node->pkt = gpe_alloc(sizeof(*node->pkt));
 	node->ctx.regions.uses =
 		gpe_alloc(GPE_SETS_DEFAULT * sizeof(struct gpe_region_use));
 	node->detect = gpe_alloc(sizeof(*node->detect));
 	node->cluster = gpe_alloc(sizeof(*node->cluster));
-	if (node->pkt && node->ctx.regions.uses && node->detect &&
-	    node->cluster) {
-		gpe_detect_init(node);
-		if (!gpe_cluster_init(node, cfg))
-			return node;
-	}
+	if (!node->pkt || !node->ctx.regions.uses || !node->detect ||
+	    !node->cluster)
+		goto err_release;
+
+	gpe_detect_init(node);
+	if (gpe_cluster_init(node, cfg))
+		goto err_release;
+	return node;
+
+err_release:
 	gpe_node_release(node);
 	return NULL;
 }
@@ -543,6 +646,7 @@ void gpe_node_free(struct gpe_node *node)
 		gpe_local_free(&node->ctx, loc);
 	gpe_recs_drop(&node->ctx, &node->ctx.quorum_recs);
 	GPE_ASSERT(!node->ctx.backlog);
+
 	gpe_cluster_destroy(node);
 	while (node->ctx.pool.n)
 		gpe_free(gpe_cell_get(&node->ctx, 0));
