@@ -7,6 +7,7 @@
  */
 #include <errno.h>
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <sys/param.h>
 #include "commit/msg.h"
@@ -16,17 +17,24 @@
 /* The pause between two surveys grows up to this. */
 #define PAUSE_MAX_MS 100
 
+/* The first rounds of a request. Each later one is a survey of its progress. */
+enum {
+	ROUND_NONE, /* nothing has been sent yet */
+	ROUND_SURVEY, /* finds the participants */
+	ROUND_COMMAND, /* sends the request, with the replies to the survey */
+};
+
 /**
  * struct gsock_commit_request - a request
  * @loop: the loop
  * @sock: the socket; NULL once the request has ended
- * @order: the request; its participants have the status that they have last reported
- * @data: the copy behind @order.data
- * @round: the number of the current query: 1 is the survey, and 2 is @order
- * @heard: a participant of @order has replied in this round
+ * @command: the request; its participants have the status that they have last reported
+ * @data: the copy behind @command.data
+ * @round: the number of the current query; see ROUND_NONE
+ * @heard: a participant of @command has replied in this round
  * @busy: one of them has work left
- * @again: a run has to start again after this round
- * @waited: a run has started again
+ * @must_restart: a run has to start again after this round
+ * @restarted: a run has started again
  * @pause: starts the next round
  * @deadline: ends the request
  * @result: the result; an error in it ends the request after this round
@@ -35,61 +43,92 @@
 struct gsock_commit_request {
 	struct gsock_loop *loop;
 	struct kit_sock *sock;
-	struct commit_msg order;
+	struct commit_msg command;
 	struct wbuf data;
 	uint32_t round;
 	bool heard;
 	bool busy;
-	bool again;
-	bool waited;
+	bool must_restart;
+	bool restarted;
 	struct kit_timer pause;
 	struct kit_timer deadline;
 	struct gsock_commit_result result;
 	char text[2 * GSOCK_COMMIT_TEXT_MAX];
 };
 
-#define set_error(r, err, ...)      \
-	((r)->result.error = (err), \
-	 snprintf((r)->text, sizeof((r)->text), __VA_ARGS__))
+static void __attribute__((format(printf, 3, 4)))
+set_error(struct gsock_commit_request *r, int err, const char *fmt, ...)
+{
+	va_list args;
+
+	r->result.error = err;
+	va_start(args, fmt);
+	vsnprintf(r->text, sizeof(r->text), fmt, args);
+	va_end(args);
+}
+
+static bool command_was_sent(const struct gsock_commit_request *r)
+{
+	return r->round >= ROUND_COMMAND;
+}
 
 /* Return a status with a decision, if possible one with a reason, or NULL. */
 static const struct gsock_commit_status *decision(const struct commit_msg *m)
 {
-	const struct gsock_commit_status *best = NULL;
-	const struct commit_peer *p;
+	const struct gsock_commit_status *first = NULL;
+	unsigned int i;
 
-	for (p = m->peer; p < m->peer + m->count; p++)
-		if (p->status.id == m->id &&
-		    commit_is_decided(p->status.state) &&
-		    (!best || (!*best->text && *p->status.text)))
-			best = &p->status;
-	return best;
+	for (i = 0; i < m->count; i++) {
+		const struct gsock_commit_status *s = &m->peer[i].status;
+
+		if (s->id != m->id || !commit_is_decided(s->state))
+			continue;
+		if (*s->text)
+			return s;
+		if (!first)
+			first = s;
+	}
+	return first;
+}
+
+/* Set the result of a run or a force. A decision overrides any earlier error. */
+static void set_outcome(struct gsock_commit_request *r)
+{
+	const struct gsock_commit_status *s = decision(&r->command);
+	bool wants_commit = r->command.type != GSOCK_COMMIT_FORCE_ABORT;
+
+	/* A client never presumes an abort (C5). Only a refusal rules out an effect. */
+	if (!s) {
+		if (command_was_sent(r) && r->result.error != -EPERM)
+			set_error(r, -EINPROGRESS,
+				  "the outcome of transaction %016" PRIx64
+				  " is unknown: see 'gsock commit show'",
+				  r->command.id);
+		return;
+	}
+
+	if (commit_is_committed(s->state) == wants_commit)
+		r->result.error = 0;
+	else if (wants_commit && *s->text)
+		set_error(r, -ECANCELED, "aborted by %s: %s", s->name, s->text);
+	else
+		set_error(r, -ECANCELED, "%s has %s transaction %016" PRIx64,
+			  s->name, wants_commit ? "aborted" : "committed",
+			  s->id);
 }
 
 static void finish(struct gsock_commit_request *r)
 {
-	const struct gsock_commit_status *s = decision(&r->order);
-	bool abort = r->order.type == GSOCK_COMMIT_FORCE_ABORT;
 	unsigned int i;
 
-	if (r->order.type == GSOCK_COMMIT_SHOW)
-		;
-	else if (s && commit_is_committed(s->state) != abort)
-		r->result.error = 0;
-	else if (s && (abort || !*s->text))
-		set_error(r, -ECANCELED, "%s has %s transaction %016" PRIx64,
-			  s->name, abort ? "committed" : "aborted", s->id);
-	else if (s)
-		set_error(r, -ECANCELED, "aborted by %s: %s", s->name, s->text);
-	else if (r->round > 1 && r->result.error != -EPERM)
-		set_error(r, -EINPROGRESS,
-			  "the outcome of transaction %016" PRIx64
-			  " is unknown: see 'gsock commit show'",
-			  r->order.id);
-	r->result.id = r->order.id;
-	r->result.count = r->order.count;
-	for (i = 0; i < r->order.count; i++)
-		r->result.status[i] = r->order.peer[i].status;
+	if (r->command.type != GSOCK_COMMIT_SHOW)
+		set_outcome(r);
+
+	r->result.id = r->command.id;
+	r->result.count = r->command.count;
+	for (i = 0; i < r->command.count; i++)
+		r->result.status[i] = r->command.peer[i].status;
+
 	kit_timer_stop(r->loop, &r->pause);
 	kit_timer_stop(r->loop, &r->deadline);
 	kit_close(r->sock);
@@ -99,7 +138,7 @@ static void finish(struct gsock_commit_request *r)
 /* Turn the survey, which is about earlier transactions, into a new transaction. */
 static void new_transaction(struct gsock_commit_request *r)
 {
-	struct commit_msg *m = &r->order;
+	struct commit_msg *m = &r->command;
 	struct commit_peer *p;
 
 	m->id = kit_random(r->loop) ?: 1;
@@ -114,26 +153,32 @@ static void next_round(struct kit_timer *timer)
 {
 	struct gsock_commit_request *r =
 		container_of(timer, struct gsock_commit_request, pause);
-	struct commit_msg survey = { GSOCK_COMMIT_SHOW, r->order.id };
+	struct commit_msg survey = { .type = GSOCK_COMMIT_SHOW,
+				     .id = r->command.id };
+	uint32_t round = r->round + 1;
 	struct kit_dest dest = {
 		.order = GROUP_ORDER_SAFE,
-		.query = { r->round + 1, 0, REPLY_TIMEOUT_MS },
+		.query = { .id = round, .timeout_ms = REPLY_TIMEOUT_MS },
 	};
 	int err;
 
-	if (!r->round)
-		r->order.count = 0;
-	else if (r->round == 1 && commit_is_run(r->order.type))
+	if (round == ROUND_SURVEY)
+		r->command.count = 0;
+	if (round == ROUND_COMMAND && commit_is_run(r->command.type))
 		new_transaction(r);
+
 	r->heard = false;
-	r->again = false;
+	r->must_restart = false;
 	r->busy = false;
-	err = commit_send(r->sock, &dest, r->round == 1 ? &r->order : &survey);
+
+	/* A round counts only after its send, so a failed command has no effect. */
+	err = commit_send(r->sock, &dest,
+			  round == ROUND_COMMAND ? &r->command : &survey);
 	if (err) {
 		set_error(r, err, "cannot send: %s", strerror(-err));
 		finish(r);
 	}
-	r->round++;
+	r->round = round;
 }
 
 static int by_name(const void *a, const void *b)
@@ -145,50 +190,78 @@ static int by_name(const void *a, const void *b)
 
 static void end_survey(struct gsock_commit_request *r)
 {
-	struct commit_msg *m = &r->order;
+	struct commit_msg *m = &r->command;
+	bool known;
 
+	/* The first participant of this list will coordinate. */
 	qsort(m->peer, m->count, sizeof(*m->peer), by_name);
 	if (r->result.error)
 		return;
+
+	known = r->busy || decision(m);
 	if (!m->count)
 		set_error(r, -ECONNREFUSED, "no participant has replied");
-	else if (m->type >= GSOCK_COMMIT_FORCE_COMMIT && !r->busy &&
-		 !decision(m))
+	else if (commit_is_force(m->type) && !known)
 		set_error(
 			r, -ENOENT,
 			"no running participant knows transaction %016" PRIx64,
 			m->id);
 }
 
-static void record(struct gsock_commit_request *r, const struct kit_msg *msg,
-		   struct commit_peer *from)
+static void add_participant(struct gsock_commit_request *r,
+			    const struct commit_peer *from)
 {
-	struct commit_msg *m = &r->order;
-	bool declined = msg->reply.reason == GROUP_REASON_DECLINED;
-	struct commit_peer *p;
+	struct commit_msg *m = &r->command;
 
-	from->addr = msg->from;
-	if (r->round == 1 && m->count == ARRAY_SIZE(m->peer))
+	if (m->count == ARRAY_SIZE(m->peer))
 		set_error(r, -E2BIG, "there are more than %u participants",
 			  m->count);
-	else if (r->round == 1)
+	else
 		m->peer[m->count++] = *from;
+}
+
+/* Note the status @from, if the survey has found its disk. */
+static void update_participant(struct gsock_commit_request *r,
+			       const struct commit_peer *from)
+{
+	struct commit_msg *m = &r->command;
+	struct commit_peer *p;
+
 	for (p = m->peer; p < m->peer + m->count; p++) {
 		if (p->disk != from->disk)
 			continue;
+
 		r->heard = true;
-		r->busy |= !commit_is_idle(from->status.state);
+		if (!commit_is_idle(from->status.state))
+			r->busy = true;
+
 		/* A participant keeps no record of a transaction that it refuses. */
-		if (r->round > 1 && from->status.state != GSOCK_COMMIT_UNKNOWN)
+		if (command_was_sent(r) &&
+		    from->status.state != GSOCK_COMMIT_UNKNOWN)
 			p->status = from->status;
 	}
-	if (commit_is_run(m->type) &&
-	    (declined ||
-	     (r->round == 1 && !commit_is_idle(from->status.state))))
-		r->again = true;
-	else if (declined)
+}
+
+static void take_status(struct gsock_commit_request *r,
+			const struct kit_msg *msg, struct commit_peer *from)
+{
+	bool declined = msg->reply.reason == GROUP_REASON_DECLINED;
+	bool surveying = r->round == ROUND_SURVEY;
+	bool busy = !commit_is_idle(from->status.state);
+
+	from->addr = msg->from;
+	if (surveying)
+		add_participant(r, from);
+	update_participant(r, from);
+
+	/* A run waits for other transactions. Any other request just fails. */
+	if (commit_is_run(r->command.type)) {
+		if (declined || (surveying && busy))
+			r->must_restart = true;
+	} else if (declined) {
 		set_error(r, -EPERM, "refused by %s: %s", from->status.name,
 			  from->status.text);
+	}
 }
 
 static void report_silent(struct gsock_commit_request *r, struct kit_addr from)
@@ -203,32 +276,44 @@ static void report_silent(struct gsock_commit_request *r, struct kit_addr from)
 		  kit_node_text(from.node, id.host, node));
 }
 
+/* All replies to a query have arrived. End the request, or schedule the next round. */
+static void end_round(struct gsock_commit_request *r)
+{
+	uint64_t pause_ms = MIN(r->round - ROUND_SURVEY, PAUSE_MAX_MS);
+	bool complete;
+
+	if (r->round == ROUND_SURVEY)
+		end_survey(r);
+
+	/* A transaction that one participant has declined cannot commit. */
+	if (r->must_restart) {
+		r->command.id = 0;
+		r->round = ROUND_NONE;
+		r->restarted = true;
+		pause_ms = PAUSE_MAX_MS;
+	}
+
+	complete = r->command.type == GSOCK_COMMIT_SHOW ||
+		   (command_was_sent(r) && r->heard && !r->busy);
+	if (complete || r->result.error)
+		finish(r);
+	else
+		kit_timer_start(r->loop, &r->pause, pause_ms);
+}
+
 static void on_reply(void *arg, const struct kit_msg *msg)
 {
+	bool timed_out = msg->reply.reason == GROUP_REASON_TIMEOUT;
 	struct gsock_commit_request *r = arg;
 	struct commit_msg m;
 
 	if (commit_decode(&m, msg->data, msg->len) && m.type == COMMIT_STATUS)
-		record(r, msg, m.peer);
-	else if (r->round == 1 && msg->reply.reason == GROUP_REASON_TIMEOUT)
+		take_status(r, msg, &m.peer[0]);
+	else if (timed_out && r->round == ROUND_SURVEY)
 		report_silent(r, msg->from);
-	if (msg->reply.remaining)
-		return;
-	if (r->round == 1)
-		end_survey(r);
-	/* A transaction that one participant has declined cannot commit. */
-	if (r->again) {
-		r->order.id = 0;
-		r->round = 0;
-		r->waited = true;
-	}
-	if (r->result.error || r->order.type == GSOCK_COMMIT_SHOW ||
-	    (r->round > 1 && r->heard && !r->busy))
-		finish(r);
-	else
-		kit_timer_start(r->loop, &r->pause,
-				r->again ? PAUSE_MAX_MS :
-					   MIN(r->round - 1, PAUSE_MAX_MS));
+
+	if (!msg->reply.remaining)
+		end_round(r);
 }
 
 static void on_closed(void *arg, int err)
@@ -244,7 +329,7 @@ static void on_deadline(struct kit_timer *timer)
 	struct gsock_commit_request *r =
 		container_of(timer, struct gsock_commit_request, deadline);
 
-	if (r->waited)
+	if (r->restarted)
 		set_error(r, -EBUSY,
 			  "another transaction is in progress: see 'gsock "
 			  "commit show'");
@@ -265,8 +350,7 @@ int gsock_commit_start(struct gsock_commit_request **request,
 	struct gsock_commit_request *r;
 	int err;
 
-	if (op < 0 || op >= COMMIT_STATUS ||
-	    (op >= GSOCK_COMMIT_FORCE_COMMIT && !id))
+	if (op < 0 || op >= COMMIT_STATUS || (commit_is_force(op) && !id))
 		return kit_fail(loop, -EINVAL, "invalid operation or id");
 	if (len > GSOCK_COMMIT_DATA_MAX)
 		return kit_fail(loop, -EMSGSIZE, "the data exceeds %u bytes",
@@ -274,22 +358,27 @@ int gsock_commit_start(struct gsock_commit_request **request,
 	err = commit_check_name(loop, group, COMMIT_GROUP_MAX);
 	if (err)
 		return err;
+
 	r = calloc(1, sizeof(*r));
 	if (!r)
 		return kit_fail(loop, -ENOMEM, "out of memory");
 	put_bytes(&r->data, data, len);
 	r->loop = loop;
-	r->order.type = op;
-	r->order.id = commit_is_run(op) ? 0 : id;
-	r->order.data = rbuf_of(r->data.data, r->data.len);
+	r->command.type = op;
+	r->command.id = commit_is_run(op) ? 0 : id;
+	r->command.data = rbuf_of(r->data.data, r->data.len);
 	r->pause.fn = next_round;
 	r->deadline.fn = on_deadline;
-	err = r->data.failed ? kit_fail(loop, -ENOMEM, "out of memory") :
-			       commit_open(loop, group, &ops, r, &r->sock);
+
+	if (r->data.failed)
+		err = kit_fail(loop, -ENOMEM, "out of memory");
+	else
+		err = commit_open(loop, group, &ops, r, &r->sock);
 	if (err) {
 		gsock_commit_request_free(r);
 		return err;
 	}
+
 	kit_timer_start(loop, &r->pause, 0);
 	if (timeout_ms >= 0)
 		kit_timer_start(loop, &r->deadline, timeout_ms);
@@ -300,9 +389,12 @@ int gsock_commit_start(struct gsock_commit_request **request,
 const struct gsock_commit_result *
 gsock_commit_result(const struct gsock_commit_request *r)
 {
-	if (!r->sock && r->result.error)
+	if (r->sock)
+		return NULL;
+
+	if (r->result.error)
 		kit_fail(r->loop, 0, "%s", r->text);
-	return r->sock ? NULL : &r->result;
+	return &r->result;
 }
 
 void gsock_commit_request_free(struct gsock_commit_request *r)

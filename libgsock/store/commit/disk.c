@@ -12,7 +12,11 @@ static const char schema[] =
 	"CREATE TABLE txn(seq INTEGER PRIMARY KEY, id INT, serial INT, "
 	"disks INT, state INT, reason TEXT)";
 
-/* C5: a disk can be in doubt only about the last commit that it was part of. */
+/*
+ * Delete old records. A missing record means an abort, so a commit must be kept while a
+ * disk may be in doubt about it. A disk takes part in one transaction at a time, so that
+ * is only the last commit of each set of disks (C5).
+ */
 static const char forget[] =
 	"DELETE FROM txn WHERE seq <= (SELECT max(seq) FROM txn) - ? AND "
 	"seq NOT IN (SELECT max(seq) FROM txn WHERE state = ? GROUP BY disks)";
@@ -29,6 +33,7 @@ static int read_participant(struct commit_disk *d, sqlite3_stmt *row,
 	put_bytes(request, blob.data, blob.len);
 	if (!grp || !name || blob.failed || request->failed)
 		return kit_fail(d->db.loop, -ENOMEM, "out of memory");
+
 	if (strcmp(grp, config->group) || strcmp(name, config->name))
 		return kit_fail(d->db.loop, -EINVAL,
 				"%s belongs to participant %s of group %s: use "
@@ -46,44 +51,70 @@ int commit_disk_open(struct commit_disk *d, struct gsock_loop *loop,
 
 	ret = db_open(&d->db, loop, config->dir, "commit.db", APPLICATION_ID,
 		      schema);
-	ret = ret   ?:
-		      db_exec(&d->db,
-			      "INSERT INTO participant SELECT ?, ?, ?, NULL "
-			      "WHERE NOT EXISTS (SELECT 1 FROM participant)",
-			      "ttn", config->group, config->name,
-			      kit_random(loop));
-	ret = ret ?: db_prepare(&d->db, "SELECT * FROM participant", &row);
-	ret = ret ?: db_step(&d->db, row, "");
+	if (ret)
+		return ret;
+
+	/* A new database gets the names, and a random disk id. */
+	ret = db_exec(&d->db,
+		      "INSERT INTO participant SELECT ?, ?, ?, NULL "
+		      "WHERE NOT EXISTS (SELECT 1 FROM participant)",
+		      "ttn", config->group, config->name, kit_random(loop));
+	if (ret)
+		return ret;
+
+	ret = db_prepare(&d->db, "SELECT * FROM participant", &row);
+	if (ret)
+		return ret;
+	ret = db_step(&d->db, row, "");
 	if (ret > 0)
 		ret = read_participant(d, row, config, request);
 	sqlite3_finalize(row);
 	return ret;
 }
 
+static uint64_t sum_of_disks(const struct commit_msg *txn)
+{
+	uint64_t sum = 0;
+	unsigned int i;
+
+	for (i = 0; i < txn->count; i++)
+		sum += txn->peer[i].disk;
+	return sum;
+}
+
 int commit_disk_begin(struct commit_disk *d, const struct commit_msg *txn,
 		      uint64_t serial, struct rbuf request)
 {
 	struct db *db = &d->db;
-	int err = db_exec(db, "BEGIN", "");
-	uint64_t disks = 0;
-	unsigned int i;
+	int err;
 
-	for (i = 0; i < txn->count; i++)
-		disks += txn->peer[i].disk;
-	if (!err)
-		err = db_exec(db,
-			      "INSERT INTO txn VALUES (NULL, ?, ?, ?, ?, '')",
-			      "nnnn", txn->id, serial, disks,
-			      (uint64_t)GSOCK_COMMIT_PREPARING);
-	if (!err)
-		err = db_exec(db, forget, "nn", (uint64_t)COMMIT_HISTORY,
-			      (uint64_t)GSOCK_COMMIT_COMMITTED);
-	if (!err)
-		err = db_exec(db, "UPDATE participant SET request = ?", "b",
-			      request);
-	err = err ?: db_exec(db, "COMMIT", "");
+	err = db_exec(db, "BEGIN", "");
 	if (err)
-		sqlite3_exec(db->sql, "ROLLBACK", NULL, NULL, NULL);
+		goto roll_back;
+
+	err = db_exec(db, "INSERT INTO txn VALUES (NULL, ?, ?, ?, ?, '')",
+		      "nnnn", txn->id, serial, sum_of_disks(txn),
+		      (uint64_t)GSOCK_COMMIT_PREPARING);
+	if (err)
+		goto roll_back;
+
+	err = db_exec(db, forget, "nn", (uint64_t)COMMIT_HISTORY,
+		      (uint64_t)GSOCK_COMMIT_COMMITTED);
+	if (err)
+		goto roll_back;
+
+	err = db_exec(db, "UPDATE participant SET request = ?", "b", request);
+	if (err)
+		goto roll_back;
+
+	err = db_exec(db, "COMMIT", "");
+	if (err)
+		goto roll_back;
+	return 0;
+
+roll_back:
+	/* Unlike db_exec(), this keeps the text of the first error. */
+	sqlite3_exec(db->sql, "ROLLBACK", NULL, NULL, NULL);
 	return err;
 }
 
@@ -96,29 +127,40 @@ int commit_disk_set(struct commit_disk *d, uint64_t id, int state,
 		       "ntn", (uint64_t)state, reason, id);
 }
 
-int commit_disk_get(struct commit_disk *d, struct commit_peer *p)
+/* Fill in @p from @row, whose columns are the state, the reason and the serial. */
+static int read_record(struct commit_disk *d, sqlite3_stmt *row,
+		       struct commit_peer *p)
 {
 	struct gsock_commit_status *status = &p->status;
+	struct rbuf reason = db_blob(row, 1);
+
+	status->state = sqlite3_column_int(row, 0);
+	snprintf(status->text, sizeof(status->text), "%.*s", (int)reason.len,
+		 reason.data);
+	p->serial = sqlite3_column_int64(row, 2);
+
+	if (status->state == GSOCK_COMMIT_UNKNOWN ||
+	    status->state > GSOCK_COMMIT_ABORTED)
+		return kit_fail(d->db.loop, -EUCLEAN, "%s: the file is corrupt",
+				d->db.path);
+	return 0;
+}
+
+int commit_disk_get(struct commit_disk *d, struct commit_peer *p)
+{
 	sqlite3_stmt *row = NULL;
-	struct rbuf reason;
 	int ret;
 
 	ret = db_prepare(&d->db,
 			 "SELECT state, reason, serial FROM txn "
 			 "WHERE id = ? AND ? IN (0, serial)",
 			 &row);
-	ret = ret ?: db_step(&d->db, row, "nn", status->id, p->serial);
-	if (ret > 0) {
-		status->state = sqlite3_column_int(row, 0);
-		p->serial = sqlite3_column_int64(row, 2);
-		reason = db_blob(row, 1);
-		snprintf(status->text, sizeof(status->text), "%.*s",
-			 (int)reason.len, reason.data);
-		ret = 0;
-		if (!status->state || status->state > GSOCK_COMMIT_ABORTED)
-			ret = kit_fail(d->db.loop, -EUCLEAN,
-				       "%s: the file is corrupt", d->db.path);
-	}
+	if (ret)
+		return ret;
+
+	ret = db_step(&d->db, row, "nn", p->status.id, p->serial);
+	if (ret > 0)
+		ret = read_record(d, row, p);
 	sqlite3_finalize(row);
 	return ret;
 }

@@ -48,6 +48,12 @@ static inline bool commit_is_run(int type)
 	return type == GSOCK_COMMIT_RUN || type == GSOCK_COMMIT_RUN_TWO_PHASE;
 }
 
+static inline bool commit_is_force(int type)
+{
+	return type == GSOCK_COMMIT_FORCE_COMMIT ||
+	       type == GSOCK_COMMIT_FORCE_ABORT;
+}
+
 /* Return whether a participant in @state has no work left. */
 static inline bool commit_is_idle(int state)
 {

@@ -8,6 +8,9 @@
  *
  * A participant writes each state to its disk, and then multicasts it. That one message
  * is the vote, the pre-commit, its acknowledgment, the decision and the inquiry.
+ *
+ * A participant is in doubt from its vote for commit until it learns the outcome. It is
+ * intact if it has been a member without a break since the request.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -15,12 +18,14 @@
 #include "commit/disk.h"
 #include "port/sized.h"
 
+/* The time limit for the votes, unless the settings have one. */
 #define TIMEOUT_MS 30000
 /* The pause before a hook that has failed is repeated. */
 #define RETRY_MS 1000
 #define TEXT_SIZE (GSOCK_COMMIT_TEXT_MAX + 1)
 /* A set of participants has a bit for each entry of gsock_commit.txn. */
-#define FIRST UINT64_C(1)
+#define ONLY(index) (UINT64_C(1) << (index))
+#define FIRST ONLY(0)
 /* Multiples of this number are far apart (Knuth, TAOCP 6.4). */
 #define GOLDEN_RATIO UINT64_C(0x9e3779b97f4a7c15)
 
@@ -91,6 +96,8 @@ static void stop(void *arg, int err)
 	c->error = err;
 	snprintf(c->error_text, sizeof(c->error_text), "%s",
 		 gsock_loop_error(c->loop));
+
+	/* In this state, the participant decides nothing and starts no hook. */
 	c->state = GSOCK_COMMIT_UNKNOWN;
 	kit_close(c->sock);
 	c->sock = NULL;
@@ -103,6 +110,7 @@ static uint64_t everyone(const struct commit_msg *m)
 	return m->count ? UINT64_MAX >> (64 - m->count) : 0;
 }
 
+/* Return the set that has only the first participant of @set. */
 static uint64_t lowest(uint64_t set)
 {
 	return set & -set;
@@ -114,7 +122,8 @@ static uint64_t with_disk(const struct commit_msg *m, uint64_t disk)
 	unsigned int i;
 
 	for (i = 0; i < m->count; i++)
-		set |= (uint64_t)(m->peer[i].disk == disk) << i;
+		if (m->peer[i].disk == disk)
+			set |= ONLY(i);
 	return set;
 }
 
@@ -124,7 +133,8 @@ static uint64_t with_addr(const struct commit_msg *m, struct kit_addr addr)
 	unsigned int i;
 
 	for (i = 0; i < m->count; i++)
-		set |= (uint64_t)kit_addr_equal(m->peer[i].addr, addr) << i;
+		if (kit_addr_equal(m->peer[i].addr, addr))
+			set |= ONLY(i);
 	return set;
 }
 
@@ -134,7 +144,8 @@ static uint64_t with_name(const struct commit_msg *m, const char *name)
 	unsigned int i;
 
 	for (i = 0; i < m->count; i++)
-		set |= (uint64_t)!strcmp(m->peer[i].status.name, name) << i;
+		if (!strcmp(m->peer[i].status.name, name))
+			set |= ONLY(i);
 	return set;
 }
 
@@ -148,6 +159,7 @@ static bool is_member(const struct gsock_commit *c, struct kit_addr addr)
 	return false;
 }
 
+/* Return the entries of @m that are members. An address counts only once. */
 static uint64_t in_view(const struct gsock_commit *c,
 			const struct commit_msg *m)
 {
@@ -166,14 +178,20 @@ static bool lists_view(const struct gsock_commit *c, const struct commit_msg *m)
 }
 
 /* Write @prefix and the names of those in @m that are in @set to @text; return @text. */
-static char *names(char *text, const char *prefix, const struct commit_msg *m,
-		   uint64_t set)
+static char *list_names(char *text, const char *prefix,
+			const struct commit_msg *m, uint64_t set)
 {
-	int n = 0;
+	const char *separator = prefix;
+	unsigned int i;
+	int len = 0;
 
-	for (; set && n < TEXT_SIZE; set &= set - 1, prefix = ", ")
-		n += snprintf(text + n, TEXT_SIZE - n, "%s%s", prefix,
-			      m->peer[__builtin_ctzll(set)].status.name);
+	for (i = 0; i < m->count && len < TEXT_SIZE; i++) {
+		if (!(set & ONLY(i)))
+			continue;
+		len += snprintf(text + len, TEXT_SIZE - len, "%s%s", separator,
+				m->peer[i].status.name);
+		separator = ", ";
+	}
 	return text;
 }
 
@@ -190,13 +208,27 @@ static bool in_doubt(const struct gsock_commit *c)
 	       c->state == GSOCK_COMMIT_PRECOMMITTED;
 }
 
-/* Return the participants whose disks suffice to decide when no coordinator is intact. */
+/*
+ * Return the participants whose disks suffice to decide when no coordinator is intact.
+ * With two phases, only the first can have decided (C1). With three, any single one
+ * can have, so a majority would not do (C3).
+ */
 static uint64_t needed(const struct gsock_commit *c)
 {
 	return two_phase(c) ? FIRST : everyone(&c->txn);
 }
 
-/* Return the intact coordinator, or the empty set (C1, C2). */
+/* Return the others that are needed, and have not reported that they are blocked. */
+static uint64_t unheard(const struct gsock_commit *c)
+{
+	return needed(c) & ~c->blocked & ~c->self;
+}
+
+/*
+ * Return the coordinator if it is intact, or the empty set. With two phases nobody
+ * replaces the first participant, which may have written either outcome (C1). With
+ * three, the first intact participant coordinates (C2).
+ */
 static uint64_t coordinator(const struct gsock_commit *c)
 {
 	return two_phase(c) ? c->intact & FIRST : lowest(c->intact);
@@ -205,27 +237,39 @@ static uint64_t coordinator(const struct gsock_commit *c)
 /* Return the participants that this one, which is in doubt, has to hear from. */
 static uint64_t awaited(const struct gsock_commit *c)
 {
+	/* Once all that are needed are blocked, the first participant decides (C3). */
 	if (!coordinator(c))
-		return (needed(c) & ~c->blocked & ~c->self) ?: FIRST;
+		return unheard(c) ?: FIRST;
 	if (coordinator(c) != c->self)
 		return coordinator(c);
-	return c->intact &
-	       ~(c->state == GSOCK_COMMIT_PREPARED ? c->voted : c->acked);
+
+	/* The coordinator waits for the votes, and then for the pre-commits. */
+	if (c->state == GSOCK_COMMIT_PREPARED)
+		return c->intact & ~c->voted;
+	return c->intact & ~c->acked;
 }
 
+/*
+ * Return whether @p is about the latest transaction. A client may use an id again, with
+ * other data, so the serial must match too (C7).
+ */
 static bool is_current(const struct gsock_commit *c,
 		       const struct commit_peer *p)
 {
 	return p->status.id == c->txn.id && p->serial == c->serial;
 }
 
-/* C8: if a member has decided otherwise, say so in @text and return true. */
+/*
+ * A forced outcome can be wrong. If a member has decided otherwise than this
+ * participant, say so in @text and return true (C8).
+ */
 static bool in_conflict(const struct gsock_commit *c, char *text)
 {
 	const struct gsock_commit_status *s = &c->conflict.status;
 
 	if (!is_member(c, c->conflict.addr))
 		return false;
+
 	snprintf(text, TEXT_SIZE,
 		 "conflict: %s has %s %016" PRIx64
 		 ": repair the hosts that are "
@@ -236,136 +280,219 @@ static bool in_conflict(const struct gsock_commit *c, char *text)
 	return true;
 }
 
+/* Add to the status @s of the latest transaction what is known only in memory. */
+static void describe_current(const struct gsock_commit *c,
+			     struct gsock_commit_status *s)
+{
+	if (in_doubt(c)) {
+		s->blocked = !coordinator(c);
+		list_names(s->text, "waits for ", &c->txn, awaited(c));
+		return;
+	}
+
+	if (in_conflict(c, s->text))
+		return;
+	if (*c->failure)
+		strcpy(s->text, c->failure);
+}
+
 /*
  * Send this participant's status of transaction @id with @serial, or with any if that is
  * 0. A @refusal replaces the text, and unless @dest declines a query, also says that the
  * transaction is aborted.
  */
-static void tell(struct gsock_commit *c, const struct kit_dest *dest,
-		 uint64_t id, uint64_t serial, const char *refusal)
+static void send_status(struct gsock_commit *c, const struct kit_dest *dest,
+			uint64_t id, uint64_t serial, const char *refusal)
 {
 	struct commit_msg m = { .type = COMMIT_STATUS, .count = 1 };
-	struct gsock_commit_status *s = &m.peer->status;
+	struct commit_peer *self = &m.peer[0];
+	struct gsock_commit_status *s = &self->status;
 	int err;
 
 	if (c->error)
 		return;
-	m.peer->disk = c->disk.id;
-	m.peer->serial = serial;
+
+	self->disk = c->disk.id;
+	self->serial = serial;
 	strcpy(s->name, c->name);
 	s->id = id;
-	err = commit_disk_get(&c->disk, m.peer);
-	if (err)
-		return stop(c, err);
-	if (refusal && !dest->reply.reason)
-		s->state = GSOCK_COMMIT_ABORTED;
-	if (is_current(c, m.peer) && in_doubt(c)) {
-		s->blocked = !coordinator(c);
-		names(s->text, "waits for ", &c->txn, awaited(c));
-	} else if (is_current(c, m.peer) && !in_conflict(c, s->text) &&
-		   *c->failure) {
-		strcpy(s->text, c->failure);
+	err = commit_disk_get(&c->disk, self);
+	if (err) {
+		stop(c, err);
+		return;
 	}
-	if (refusal)
+
+	if (is_current(c, self))
+		describe_current(c, s);
+	if (refusal) {
 		snprintf(s->text, sizeof(s->text), "%s", refusal);
-	/* The destination of a unicast may have left, and asks again if it has not. */
+		if (!dest->reply.reason)
+			s->state = GSOCK_COMMIT_ABORTED;
+	}
+
+	/* A client asks again, and a member that has left needs no message. */
 	err = commit_send(c->sock, dest, &m);
-	if (err && err != -EHOSTUNREACH && !dest->reply.id)
-		stop(c,
-		     kit_fail(c->loop, err, "cannot send: %s", strerror(-err)));
+	if (!err || err == -EHOSTUNREACH || dest->reply.id)
+		return;
+
+	/* The others may wait for this message, until this participant leaves. */
+	stop(c, kit_fail(c->loop, err, "cannot send: %s", strerror(-err)));
 }
 
 static void announce(struct gsock_commit *c)
 {
 	struct kit_dest all = { .order = GROUP_ORDER_SAFE };
 
-	tell(c, &all, c->txn.id, c->serial, NULL);
+	send_status(c, &all, c->txn.id, c->serial, NULL);
 }
 
 /* ---- the protocol ---- */
 
-/* Change the state: first on the disk, then for the others and the hooks (C4). */
+/*
+ * Change the state. It is on the disk before the others or a hook can act on it, so a
+ * restart continues from whatever they have seen (C4).
+ */
 static void enter(struct gsock_commit *c, int state, const char *reason)
 {
 	int err = commit_disk_set(&c->disk, c->txn.id, state, reason);
 
-	if (err)
-		return stop(c, err);
+	if (err) {
+		stop(c, err);
+		return;
+	}
+
 	c->state = state;
 	*c->failure = 0;
 	kit_timer_start(c->loop, &c->work, 0);
+
+	/* The end of the last hook is no news for the others. */
 	if (!commit_is_idle(state))
 		announce(c);
 }
 
-static void decide(struct gsock_commit *c, bool commit, const char *reason)
+static void decide_commit(struct gsock_commit *c, const char *reason)
 {
-	enter(c, commit ? GSOCK_COMMIT_COMMITTING : GSOCK_COMMIT_ABORTING,
-	      reason);
+	enter(c, GSOCK_COMMIT_COMMITTING, reason);
+}
+
+static void decide_abort(struct gsock_commit *c, const char *reason)
+{
+	enter(c, GSOCK_COMMIT_ABORTING, reason);
+}
+
+/* Return whether this participant may decide without hearing of an outcome. */
+static bool may_decide(const struct gsock_commit *c)
+{
+	/*
+	 * When no participant is intact, the first one decides, but only after all
+	 * that might know the outcome have reported that they do not (C3).
+	 */
+	bool recovers = c->self == FIRST && !c->intact && !unheard(c);
+
+	/* Before its vote, a participant may abort at any time. */
+	if (c->state == GSOCK_COMMIT_PREPARING)
+		return true;
+	if (!in_doubt(c))
+		return false;
+	return coordinator(c) == c->self || recovers;
 }
 
 /* Take the step that this participant may take on its own authority, if there is one. */
 static void advance(struct gsock_commit *c)
 {
 	uint64_t all = everyone(&c->txn);
-	bool voting = c->state == GSOCK_COMMIT_PREPARING;
-	/* C3: without an intact participant, it takes all the disks that are needed. */
-	bool recovers = c->self == FIRST && !c->intact &&
-			!(needed(c) & ~c->blocked & ~c->self);
 	char text[TEXT_SIZE];
+	uint64_t late;
 
-	if (!voting &&
-	    !(in_doubt(c) && (coordinator(c) == c->self || recovers)))
+	if (!may_decide(c))
 		return;
+
+	/*
+	 * Commit when all intact participants have pre-committed. Otherwise this
+	 * one could commit and crash while its successor aborts (C2).
+	 */
 	if (c->state == GSOCK_COMMIT_PRECOMMITTED) {
 		if (!(c->intact & ~c->acked))
-			decide(c, true, NULL);
-	} else if (!c->intact) {
-		decide(c, false, "restarted, or was cut off");
-	} else if (c->intact != all) {
-		/* C2: an earlier coordinator may have aborted, whatever the votes are. */
-		decide(c, false,
-		       names(text, "lost ", &c->txn, all & ~c->intact));
-	} else if (c->voted == all) {
-		enter(c,
-		      two_phase(c) ? GSOCK_COMMIT_COMMITTING :
-				     GSOCK_COMMIT_PRECOMMITTED,
-		      NULL);
-	} else if (!c->deadline.pending) {
-		decide(c, false,
-		       names(text, "no vote in time from ", &c->txn,
-			     voting ? c->self : all & ~c->voted));
+			decide_commit(c, NULL);
+		return;
 	}
+
+	/*
+	 * Without a pre-commit, the loss of any participant aborts. That holds
+	 * even with all the votes, since an earlier coordinator may have timed out
+	 * and aborted (C1, C2).
+	 */
+	if (!c->intact) {
+		decide_abort(c, "restarted, or was cut off");
+		return;
+	}
+	if (c->intact != all) {
+		list_names(text, "lost ", &c->txn, all & ~c->intact);
+		decide_abort(c, text);
+		return;
+	}
+
+	if (c->voted == all) {
+		if (two_phase(c))
+			decide_commit(c, NULL);
+		else
+			enter(c, GSOCK_COMMIT_PRECOMMITTED, NULL);
+		return;
+	}
+
+	if (c->deadline.pending)
+		return;
+	late = c->state == GSOCK_COMMIT_PREPARING ? c->self : all & ~c->voted;
+	list_names(text, "no vote in time from ", &c->txn, late);
+	decide_abort(c, text);
 }
 
-/* Adopt the outcome that @p knows. C5: only an original disk can know of an abort. */
+/* Adopt the outcome that @p knows, or note that it conflicts with this one's (C8). */
 static void learn(struct gsock_commit *c, const struct commit_peer *p)
 {
 	bool original = with_disk(&c->txn, p->disk) ||
 			with_addr(&c->txn, p->addr) & c->intact;
-	int state = p->status.state;
+	bool no_record = p->status.state == GSOCK_COMMIT_UNKNOWN;
+	bool committed = commit_is_committed(p->status.state);
 
-	if (!original ||
-	    !(commit_is_decided(state) || state == GSOCK_COMMIT_UNKNOWN))
+	/*
+	 * A disk of the transaction that has no record of it has not voted yes, or
+	 * has forgotten an abort, so the transaction is aborted. Any other disk
+	 * proves nothing: it may have replaced one that has committed (C5).
+	 */
+	if (!original)
 		return;
-	if (!commit_is_decided(c->state))
-		decide(c, commit_is_committed(state), NULL);
-	else if (commit_is_committed(state) != commit_is_committed(c->state))
-		c->conflict = *p;
+	if (!no_record && !commit_is_decided(p->status.state))
+		return;
+
+	if (commit_is_decided(c->state)) {
+		if (committed != commit_is_committed(c->state))
+			c->conflict = *p;
+		return;
+	}
+
+	if (committed)
+		decide_commit(c, NULL);
+	else
+		decide_abort(c, NULL);
 }
 
-/* Reply to the multicast of a member, unless this participant can only agree. */
+/*
+ * Reply to the multicast of a member if it is about another transaction, or if this
+ * participant knows the outcome and the member does not.
+ */
 static void inform(struct gsock_commit *c, const struct commit_peer *p)
 {
 	struct kit_dest back = { .to = &p->addr, .order = GROUP_ORDER_FIFO };
+	bool knows_more = commit_is_decided(c->state) &&
+			  !commit_is_decided(p->status.state);
 
-	if (!is_current(c, p) || (commit_is_decided(c->state) &&
-				  !commit_is_decided(p->status.state)))
-		tell(c, &back, p->status.id, p->serial, NULL);
+	if (!is_current(c, p) || knows_more)
+		send_status(c, &back, p->status.id, p->serial, NULL);
 }
 
-/* @p is about the current transaction. */
-static void on_status(struct gsock_commit *c, const struct commit_peer *p)
+/* Act on the status @p of a member, which is about the latest transaction. */
+static void take_status(struct gsock_commit *c, const struct commit_peer *p)
 {
 	uint64_t from = with_disk(&c->txn, p->disk);
 	int state = p->status.state;
@@ -374,12 +501,17 @@ static void on_status(struct gsock_commit *c, const struct commit_peer *p)
 		c->blocked |= from;
 	if (state == GSOCK_COMMIT_PREPARED)
 		c->voted |= from;
-	/* C3: a coordinator that was cut off may send its pre-commit when it returns. */
+
+	/*
+	 * A coordinator that was cut off may send its pre-commit when it returns,
+	 * after the others have aborted. So only that of an intact one counts (C3).
+	 */
 	if (state == GSOCK_COMMIT_PRECOMMITTED && from & c->intact) {
 		c->acked |= from;
 		if (c->state == GSOCK_COMMIT_PREPARED)
 			enter(c, GSOCK_COMMIT_PRECOMMITTED, NULL);
 	}
+
 	if (!c->error)
 		learn(c, p);
 	advance(c);
@@ -387,169 +519,277 @@ static void on_status(struct gsock_commit *c, const struct commit_peer *p)
 
 /* ---- requests; each returns the reason for a refusal, or NULL ---- */
 
+/* The request @m must name exactly the participants of the settings, each once. */
 static const char *check_list(const struct gsock_commit *c,
 			      const struct commit_msg *m, char *text)
 {
-	uint64_t self = with_addr(m, c->addr), known = 0, present = 0, set;
+	uint64_t self = with_addr(m, c->addr);
+	uint64_t known = 0; /* the entries of @m that the settings list */
+	uint64_t present = 0; /* the entries of the settings that @m lists */
 	unsigned int i;
 
 	if (with_disk(m, c->disk.id) != self || !(with_name(m, c->name) & self))
 		return "another participant has a copy of this one's directory";
+
 	for (i = 0; i < c->listed.count; i++) {
-		set = with_name(m, c->listed.peer[i].status.name);
-		if (set != lowest(set))
-			return names(text, "two participants are named ", m,
-				     lowest(set));
-		known |= set;
-		present |= (uint64_t)(set != 0) << i;
+		uint64_t named = with_name(m, c->listed.peer[i].status.name);
+
+		if (named != lowest(named))
+			return list_names(text, "two participants are named ",
+					  m, lowest(named));
+		known |= named;
+		if (named)
+			present |= ONLY(i);
 	}
+
 	if (present != everyone(&c->listed))
-		return names(text, "not running: ", &c->listed,
-			     everyone(&c->listed) & ~present);
+		return list_names(text, "not running: ", &c->listed,
+				  everyone(&c->listed) & ~present);
 	if (known != everyone(m))
-		return names(text, "not in the list of participants: ", m,
-			     everyone(m) & ~known);
+		return list_names(text, "not in the list of participants: ", m,
+				  everyone(m) & ~known);
 	return NULL;
 }
 
-/* Make the transaction of @c->request the current one. */
+/*
+ * Make the transaction of @c->request the current one. Return false if the request is
+ * invalid, or does not list this disk.
+ */
 static bool load_request(struct gsock_commit *c)
 {
 	if (!commit_decode(&c->txn, c->request.data, c->request.len))
 		return false;
+
 	c->self = with_disk(&c->txn, c->disk.id);
-	return c->self;
+	return c->self != 0;
 }
 
+/* Start to prepare the transaction of @request, which is on the disk. Take @request. */
+static void start_preparing(struct gsock_commit *c, struct wbuf request)
+{
+	free(c->request.data);
+	c->request = request;
+	load_request(c);
+
+	c->serial = c->next_serial;
+	c->state = GSOCK_COMMIT_PREPARING;
+	c->intact = everyone(&c->txn);
+	c->voted = 0;
+	c->acked = 0;
+	c->blocked = 0;
+
+	kit_timer_start(c->loop, &c->work, 0);
+	kit_timer_start(c->loop, &c->deadline,
+			c->config.timeout_ms ?: TIMEOUT_MS);
+}
+
+/*
+ * Begin the transaction @m, which was decoded from @msg. A refusal may be written to
+ * @text. It leaves no record, so the others presume an abort (C5).
+ */
 static const char *begin(struct gsock_commit *c, const struct kit_msg *msg,
 			 const struct commit_msg *m, char *text)
 {
 	struct commit_peer known = { .status.id = m->id };
-	const char *refusal = in_conflict(c, text) ? text :
-						     check_list(c, m, text);
 	struct wbuf request = {};
-	int err = commit_disk_get(&c->disk, &known);
+	const char *refusal;
+	int err;
 
-	if (err)
+	err = commit_disk_get(&c->disk, &known);
+	if (err) {
 		stop(c, err);
-	/* A refusal would contradict the record of an id that was used before. */
-	if (err || known.status.state != GSOCK_COMMIT_UNKNOWN)
 		return NULL;
+	}
+
+	/* A refusal would contradict the record of an id that was used before. */
+	if (known.status.state != GSOCK_COMMIT_UNKNOWN)
+		return NULL;
+
+	if (in_conflict(c, text))
+		return text;
+	refusal = check_list(c, m, text);
 	if (refusal)
 		return refusal;
+
 	put_bytes(&request, msg->data, msg->len);
 	if (request.failed)
 		return "out of memory";
-	if (commit_disk_begin(&c->disk, m, c->next_serial,
-			      rbuf_of(msg->data, msg->len))) {
+
+	/* If this first write fails, the participant only votes no (C4). */
+	err = commit_disk_begin(&c->disk, m, c->next_serial,
+				rbuf_of(msg->data, msg->len));
+	if (err) {
 		free(request.data);
 		snprintf(text, TEXT_SIZE, "%s", gsock_loop_error(c->loop));
 		return text;
 	}
-	free(c->request.data);
-	c->request = request;
-	load_request(c);
-	c->serial = c->next_serial;
-	c->state = GSOCK_COMMIT_PREPARING;
-	c->intact = everyone(m);
-	c->voted = c->acked = c->blocked = 0;
-	kit_timer_start(c->loop, &c->work, 0);
-	kit_timer_start(c->loop, &c->deadline,
-			c->config.timeout_ms ?: TIMEOUT_MS);
+
+	start_preparing(c, request);
 	return NULL;
 }
 
-/* C6: @m has what all members have just said about the transaction. */
-static const char *force(struct gsock_commit *c, const struct kit_msg *msg,
-			 const struct commit_msg *m)
+static bool may_force(struct gsock_commit *c, struct kit_addr addr)
 {
-	struct group_identity client, own;
+	struct group_identity client, self;
+
+	if (kit_identity(c->sock, addr, &client) ||
+	    kit_identity(c->sock, c->addr, &self))
+		return false;
+	return client.uid == 0 || client.uid == self.uid;
+}
+
+/*
+ * Return whether the replies in @m show that the transaction is blocked: all its disks
+ * that have replied are blocked, and one that is needed for a decision is absent.
+ */
+static bool shows_blocked(const struct gsock_commit *c,
+			  const struct commit_msg *m)
+{
 	uint64_t present = 0, blocked = 0;
 	const struct commit_peer *p;
 
+	for (p = m->peer; p < m->peer + m->count; p++) {
+		uint64_t from = with_disk(&c->txn, p->disk);
+
+		present |= from;
+		if (p->status.blocked)
+			blocked |= from;
+	}
+
+	if (present != blocked)
+		return false;
+	return (needed(c) & ~present) != 0;
+}
+
+/*
+ * Force an outcome. @m has what all members have just said about the transaction.
+ * Without that proof, the request could overtake the news of an outcome (C6).
+ */
+static const char *force(struct gsock_commit *c, const struct kit_msg *msg,
+			 const struct commit_msg *m)
+{
 	if (m->id != c->txn.id || !in_doubt(c))
 		return NULL;
-	if (kit_identity(c->sock, msg->from, &client) ||
-	    kit_identity(c->sock, c->addr, &own) ||
-	    (client.uid && client.uid != own.uid))
+
+	if (!may_force(c, msg->from))
 		return "only root and the user of the participants may force "
 		       "an outcome";
 	if (!lists_view(c, m))
 		return "a participant has just started or stopped; try again";
-	for (p = m->peer; p < m->peer + m->count; p++) {
-		present |= with_disk(&c->txn, p->disk);
-		blocked |= p->status.blocked ? with_disk(&c->txn, p->disk) : 0;
-	}
-	if (present != blocked || !(needed(c) & ~present))
+	if (!shows_blocked(c, m))
 		return "the transaction is not blocked";
-	decide(c, m->type == GSOCK_COMMIT_FORCE_COMMIT, "forced");
+
+	if (m->type == GSOCK_COMMIT_FORCE_COMMIT)
+		decide_commit(c, "forced");
+	else
+		decide_abort(c, "forced");
 	return NULL;
 }
 
 /* ---- callbacks ---- */
 
-static void on_message(void *arg, const struct kit_msg *msg)
+/* Execute the request @m of a client, and reply with the resulting status. */
+static void take_request(struct gsock_commit *c, const struct kit_msg *msg,
+			 const struct commit_msg *m)
 {
-	struct kit_dest reply = { .to = &msg->from,
-				  .order = GROUP_ORDER_FIFO,
-				  .reply.id = msg->query };
-	struct gsock_commit *c = arg;
+	struct kit_dest back = { .to = &msg->from,
+				 .order = GROUP_ORDER_FIFO,
+				 .reply.id = msg->query };
 	const char *refusal = NULL;
 	char text[TEXT_SIZE];
+
+	if (commit_is_force(m->type)) {
+		refusal = force(c, msg, m);
+		if (refusal)
+			back.reply.reason = GROUP_REASON_DECLINED;
+	} else if (commit_is_run(m->type)) {
+		/* All members count each request, so their serials agree (C7). */
+		c->next_serial++;
+
+		/* If the survey is out of date, the client starts again. */
+		if (!commit_is_idle(c->state) || !lists_view(c, m))
+			back.reply.reason = GROUP_REASON_DECLINED;
+		else
+			refusal = begin(c, msg, m, text);
+	}
+
+	/* A survey without an id asks for the latest transaction. */
+	send_status(c, &back, m->id ?: c->txn.id, 0, refusal);
+}
+
+static void on_message(void *arg, const struct kit_msg *msg)
+{
+	struct gsock_commit *c = arg;
 	struct commit_msg m;
 	bool valid = commit_decode(&m, msg->data, msg->len);
 
+	/* A status counts only from a member, since any client could forge one. */
 	if (valid && m.type == COMMIT_STATUS && is_member(c, msg->from)) {
-		m.peer->addr = msg->from;
+		struct commit_peer *sender = &m.peer[0];
+
+		/* A unicast is itself a reply, and gets none. */
+		sender->addr = msg->from;
 		if (msg->safe)
-			inform(c, m.peer);
-		if (is_current(c, m.peer))
-			on_status(c, m.peer);
+			inform(c, sender);
+		if (is_current(c, sender))
+			take_status(c, sender);
 		return;
 	}
+
 	if (!msg->query)
 		return;
+
 	/* A request that only some participants receive would split them. */
 	if (!valid || !msg->safe || m.type == COMMIT_STATUS) {
 		kit_reply(c->sock, msg->from, msg->query, true, NULL, 0);
 		return;
 	}
-	if (m.type >= GSOCK_COMMIT_FORCE_COMMIT) {
-		refusal = force(c, msg, &m);
-		reply.reply.reason = refusal ? GROUP_REASON_DECLINED : 0;
-	} else if (commit_is_run(m.type)) {
-		c->next_serial++;
-		/* The survey is out of date, and the client starts again. */
-		if (!commit_is_idle(c->state) || !lists_view(c, &m))
-			reply.reply.reason = GROUP_REASON_DECLINED;
-		else
-			refusal = begin(c, msg, &m, text);
-	}
-	tell(c, &reply, m.id ?: c->txn.id, 0, refusal);
+	take_request(c, msg, &m);
 }
 
-static void on_view(void *arg, const struct group_event *ev,
-		    const struct group_member *members)
+/* Copy the members of a view. Return false without memory, or if there are none. */
+static bool store_view(struct gsock_commit *c, const struct group_event *ev,
+		       const struct group_member *members)
 {
-	struct gsock_commit *c = arg;
 	unsigned int i;
 
 	free(c->view);
 	c->view = calloc(ev->members, sizeof(*c->view));
 	c->members = c->view ? ev->members : 0;
 	if (!c->members)
-		return stop(c, kit_fail(c->loop, -ENOMEM, "out of memory"));
+		return false;
+
 	for (i = 0; i < c->members; i++)
 		c->view[i] = kit_addr_of(&members[i]);
 	c->addr = c->view[ev->rank];
-	/* C7: no client can reach the serials of another view by counting. */
+	return true;
+}
+
+static void on_view(void *arg, const struct group_event *ev,
+		    const struct group_member *members)
+{
+	struct gsock_commit *c = arg;
+
+	if (!store_view(c, ev, members)) {
+		stop(c, kit_fail(c->loop, -ENOMEM, "out of memory"));
+		return;
+	}
+
+	/*
+	 * The serials of each view start far from those of any other, so that no
+	 * client can repeat one by sending many requests (C7).
+	 */
 	c->next_serial =
 		(ev->view.epoch * GOLDEN_RATIO + ev->view.seq) * GOLDEN_RATIO;
+
+	/* A member that has left counts as crashed, even if it returns (C3). */
 	c->intact &= in_view(c, &c->txn);
 	if (!(c->intact & c->self))
 		c->intact = 0;
 	c->blocked = 0;
 	advance(c);
+
+	/* Repeat the state in each view: a new member may know the outcome. */
 	if (c->state != GSOCK_COMMIT_UNKNOWN)
 		announce(c);
 }
@@ -559,12 +799,16 @@ static void on_event(void *arg, const struct group_event *ev,
 {
 	struct gsock_commit *c = arg;
 
-	/* C3: the member has missed messages, even if it keeps its address. */
+	/*
+	 * A member that has rejoined has missed messages, and the others may have
+	 * aborted. So it is not intact, even if it keeps its address (C3).
+	 */
 	if (ev->type == GROUP_EV_RESUMED &&
 	    ev->resumed == GROUP_RESUMED_REJOINED)
 		c->intact = 0;
 }
 
+/* Start the hook of the present state, if it has one and no other is running. */
 static void on_work(struct kit_timer *timer)
 {
 	struct gsock_commit *c = container_of(timer, struct gsock_commit, work);
@@ -572,6 +816,7 @@ static void on_work(struct kit_timer *timer)
 	advance(c);
 	if (c->running || in_doubt(c) || commit_is_idle(c->state))
 		return;
+
 	c->running = c->state;
 	c->config.hook(c->config.arg, c->state, c->txn.id, c->txn.data.data,
 		       c->txn.data.len);
@@ -589,79 +834,154 @@ static void on_deadline(struct kit_timer *timer)
 
 /* ---- the interface ---- */
 
+/* Return the state that follows when the hook of @state has succeeded. */
+static int state_after_hook(int state)
+{
+	switch (state) {
+	case GSOCK_COMMIT_PREPARING:
+		return GSOCK_COMMIT_PREPARED;
+	case GSOCK_COMMIT_COMMITTING:
+		return GSOCK_COMMIT_COMMITTED;
+	default:
+		return GSOCK_COMMIT_ABORTED;
+	}
+}
+
 void gsock_commit_done(struct gsock_commit *c, const char *error)
 {
 	bool current = c->running && c->running == c->state;
 
 	c->running = 0;
+
+	/* The transaction was aborted during the hook, so the next hook is due. */
 	if (!current) {
 		kit_timer_start(c->loop, &c->work, 0);
-	} else if (!error) {
-		enter(c, c->state + 1, NULL);
-	} else if (c->state == GSOCK_COMMIT_PREPARING) {
-		decide(c, false, error);
-	} else {
-		snprintf(c->failure, sizeof(c->failure), "%s", error);
-		kit_timer_start(c->loop, &c->work, RETRY_MS);
+		return;
 	}
+
+	if (!error) {
+		enter(c, state_after_hook(c->state), NULL);
+		return;
+	}
+
+	/* A failed prepare is a vote against. The other hooks must succeed. */
+	if (c->state == GSOCK_COMMIT_PREPARING) {
+		decide_abort(c, error);
+		return;
+	}
+	snprintf(c->failure, sizeof(c->failure), "%s", error);
+	kit_timer_start(c->loop, &c->work, RETRY_MS);
 }
 
-/* Take this participant's name and the list of all from the settings. */
-static int parse_names(struct gsock_commit *c)
+/* Fill in @c->listed from the comma-separated names in the settings. */
+static int parse_participants(struct gsock_commit *c)
 {
 	const char *list = c->config.participants;
-	char name[2 * GSOCK_COMMIT_NAME_MAX];
 	struct commit_msg *m = &c->listed;
+	/* With the surplus, a name that is too long is not cut to a valid one. */
+	char name[2 * GSOCK_COMMIT_NAME_MAX];
 	size_t len;
+	int err;
 
-	do {
+	for (;;) {
 		len = strcspn(list, ",");
 		snprintf(name, sizeof(name), "%.*s", (int)len, list);
-		if (commit_check_name(c->loop, name, GSOCK_COMMIT_NAME_MAX))
-			return -EINVAL;
+		err = commit_check_name(c->loop, name, GSOCK_COMMIT_NAME_MAX);
+		if (err)
+			return err;
+
 		if (m->count == ARRAY_SIZE(m->peer))
 			return kit_fail(c->loop, -EINVAL,
 					"there are more than %u participants",
 					m->count);
 		strcpy(m->peer[m->count++].status.name, name);
-		list += len;
-	} while (*list++);
-	db_host_name(name);
-	if (!with_name(m, c->config.name ?: name))
+
+		if (!list[len])
+			return 0;
+		list += len + 1;
+	}
+}
+
+/* Take this participant's name from the settings, or from the host. */
+static int set_name(struct gsock_commit *c)
+{
+	char host[DB_HOST_MAX + 1];
+	const char *name = c->config.name ?: host;
+
+	db_host_name(host);
+	if (!with_name(&c->listed, name))
 		return kit_fail(c->loop, -EINVAL,
 				"'%s' is not in the list of participants: add "
 				"it, or choose another name",
-				c->config.name ?: name);
-	c->config.name = strcpy(c->name, c->config.name ?: name);
+				name);
+
+	strcpy(c->name, name);
+	c->config.name = c->name;
 	return 0;
 }
 
+/* Open the database, and continue its latest transaction, if it has one (C4). */
 static int load(struct gsock_commit *c)
 {
-	int err = commit_disk_open(&c->disk, c->loop, &c->config, &c->request);
-	struct commit_peer own = {};
+	struct commit_peer self = {};
+	int err;
 
-	if (err || !c->request.len)
+	err = commit_disk_open(&c->disk, c->loop, &c->config, &c->request);
+	if (err)
 		return err;
+	if (!c->request.len)
+		return 0;
+
 	if (load_request(c)) {
-		own.status.id = c->txn.id;
-		err = commit_disk_get(&c->disk, &own);
+		self.status.id = c->txn.id;
+		err = commit_disk_get(&c->disk, &self);
+		if (err)
+			return err;
 	}
-	c->serial = own.serial;
-	c->state = own.status.state;
-	if (!err && c->state == GSOCK_COMMIT_UNKNOWN)
+
+	/* The request and its record were written together. */
+	if (self.status.state == GSOCK_COMMIT_UNKNOWN)
 		return kit_fail(c->loop, -EUCLEAN, "%s: the file is corrupt",
 				c->disk.db.path);
-	return err;
+
+	c->serial = self.serial;
+	c->state = self.status.state;
+	return 0;
 }
 
-int gsock_commit_serve(struct gsock_commit **commit, struct gsock_loop *loop,
-		       const struct gsock_commit_config *given)
+/* Check the settings, read the disk, and join the group. */
+static int start(struct gsock_commit *c)
 {
 	static const struct kit_sock_ops ops = { .view = on_view,
 						 .event = on_event,
 						 .message = on_message,
 						 .closed = stop };
+	int err;
+
+	err = parse_participants(c);
+	if (err)
+		return err;
+	err = set_name(c);
+	if (err)
+		return err;
+	err = commit_check_name(c->loop, c->config.group, COMMIT_GROUP_MAX);
+	if (err)
+		return err;
+
+	/* If each side of a partition went on, each could decide differently. */
+	err = kit_check_quorum(c->loop);
+	if (err)
+		return err;
+
+	err = load(c);
+	if (err)
+		return err;
+	return commit_open(c->loop, c->config.group, &ops, c, &c->sock);
+}
+
+int gsock_commit_serve(struct gsock_commit **commit, struct gsock_loop *loop,
+		       const struct gsock_commit_config *given)
+{
 	struct gsock_commit_config config;
 	struct gsock_commit *c;
 	int err;
@@ -674,6 +994,7 @@ int gsock_commit_serve(struct gsock_commit **commit, struct gsock_loop *loop,
 	    !config.hook || config.timeout_ms < 0)
 		return kit_fail(loop, -EINVAL,
 				"a setting is missing or invalid");
+
 	c = calloc(1, sizeof(*c));
 	if (!c)
 		return kit_fail(loop, -ENOMEM, "out of memory");
@@ -681,15 +1002,14 @@ int gsock_commit_serve(struct gsock_commit **commit, struct gsock_loop *loop,
 	c->config = config;
 	c->work.fn = on_work;
 	c->deadline.fn = on_deadline;
-	err = parse_names(c);
-	err = err ?: commit_check_name(loop, config.group, COMMIT_GROUP_MAX);
-	err = err ?: kit_check_quorum(loop);
-	err = err ?: load(c);
-	err = err ?: commit_open(loop, config.group, &ops, c, &c->sock);
+
+	err = start(c);
 	if (err) {
 		gsock_commit_free(c);
 		return err;
 	}
+
+	/* A hook that a crash has interrupted runs again. */
 	kit_timer_start(loop, &c->work, 0);
 	*commit = c;
 	return 0;
@@ -704,6 +1024,7 @@ void gsock_commit_free(struct gsock_commit *c)
 {
 	if (!c)
 		return;
+
 	kit_timer_stop(c->loop, &c->work);
 	kit_timer_stop(c->loop, &c->deadline);
 	kit_close(c->sock);
