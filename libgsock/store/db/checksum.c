@@ -20,6 +20,9 @@ struct checked {
 	const sqlite3_io_methods *base;
 };
 
+/* An odd number, so that a multiplication by it loses nothing. */
+#define GOLDEN_RATIO 0x9e3779b97f4a7c15
+
 static const sqlite3_io_methods *base_of(sqlite3_file *file)
 {
 	return ((const struct checked *)file->pMethods)->base;
@@ -33,24 +36,34 @@ static uint64_t checksum(const uint8_t *page, uint64_t offset)
 
 	for (i = 0; i < DATA_BYTES; i += sizeof(word)) {
 		memcpy(&word, page + i, sizeof(word));
-		sum = (sum ^ le64toh(word)) * 0x9e3779b97f4a7c15;
+		sum = (sum ^ le64toh(word)) * GOLDEN_RATIO;
 		sum ^= sum >> 32;
 	}
 	return htole64(sum);
 }
 
+/* Return whether an access is to a whole page other than the first. */
+static bool has_checksum(int len, sqlite3_int64 offset)
+{
+	return len == PAGE_BYTES && offset != 0;
+}
+
 static int checked_read(sqlite3_file *file, void *data, int len,
 			sqlite3_int64 offset)
 {
-	int ret = base_of(file)->xRead(file, data, len, offset);
 	uint8_t *page = data;
 	uint64_t sum;
+	int ret;
 
-	if (ret || len != PAGE_BYTES || !offset)
+	ret = base_of(file)->xRead(file, data, len, offset);
+	if (ret != SQLITE_OK || !has_checksum(len, offset))
 		return ret;
+
 	memcpy(&sum, page + DATA_BYTES, sizeof(sum));
 	memset(page + DATA_BYTES, 0, sizeof(sum));
-	return sum && sum != checksum(page, offset) ? SQLITE_CORRUPT : 0;
+	if (sum && sum != checksum(page, offset))
+		return SQLITE_CORRUPT;
+	return SQLITE_OK;
 }
 
 static int checked_write(sqlite3_file *file, const void *data, int len,
@@ -58,11 +71,13 @@ static int checked_write(sqlite3_file *file, const void *data, int len,
 {
 	uint64_t page[PAGE_BYTES / sizeof(uint64_t)];
 
-	if (len == PAGE_BYTES && offset) {
-		page[DATA_BYTES / sizeof(*page)] = checksum(data, offset);
-		data = memcpy(page, data, DATA_BYTES);
-	}
-	return base_of(file)->xWrite(file, data, len, offset);
+	if (!has_checksum(len, offset))
+		return base_of(file)->xWrite(file, data, len, offset);
+
+	/* The page belongs to SQLite, so add the checksum to a copy. */
+	memcpy(page, data, DATA_BYTES);
+	page[DATA_BYTES / sizeof(*page)] = checksum(data, offset);
+	return base_of(file)->xWrite(file, page, len, offset);
 }
 
 static int checked_close(sqlite3_file *file)
@@ -74,26 +89,40 @@ static int checked_close(sqlite3_file *file)
 	return file->pMethods->xClose(file);
 }
 
-int db_use_checksums(struct db *db)
+/* Return the open file of @db, or NULL if its pages have no room for checksums. */
+static sqlite3_file *file_with_room(struct db *db)
 {
-	struct checked *checked;
+	int reserved = -1; /* only asks for the number of bytes */
 	sqlite3_file *file;
-	int reserved = -1;
 
 	if (sqlite3_file_control(db->sql, NULL, SQLITE_FCNTL_RESERVE_BYTES,
-				 &reserved) ||
-	    sqlite3_file_control(db->sql, NULL, SQLITE_FCNTL_FILE_POINTER,
-				 &file) ||
-	    reserved != DB_CHECKSUM_BYTES)
+				 &reserved))
+		return NULL;
+	if (sqlite3_file_control(db->sql, NULL, SQLITE_FCNTL_FILE_POINTER,
+				 &file))
+		return NULL;
+	return reserved == DB_CHECKSUM_BYTES ? file : NULL;
+}
+
+int db_use_checksums(struct db *db)
+{
+	sqlite3_file *file = file_with_room(db);
+	struct checked *checked;
+
+	if (!file)
 		return kit_fail(db->loop, -EMEDIUMTYPE,
 				"%s has no page checksums", db->path);
+
+	/* Give the file methods of its own, which checked_close() frees. */
 	checked = malloc(sizeof(*checked));
 	if (!checked)
 		return kit_fail(db->loop, -ENOMEM, "out of memory");
-	*checked = (struct checked){ *file->pMethods, file->pMethods };
+	checked->base = file->pMethods;
+	checked->methods = *file->pMethods;
 	checked->methods.xRead = checked_read;
 	checked->methods.xWrite = checked_write;
 	checked->methods.xClose = checked_close;
+
 	file->pMethods = &checked->methods;
 	return 0;
 }

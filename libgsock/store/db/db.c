@@ -4,27 +4,37 @@
 #include <stdarg.h>
 #include "db/db.h"
 
+/* How long a shared database waits for the locks of other processes. */
+#define SHARED_BUSY_MS 2000
+
 int db_fail(struct db *db)
 {
-	int code = sqlite3_errcode(db->sql), sys = 0, err = -EIO;
 	const char *text = sqlite3_errmsg(db->sql);
+	int code = sqlite3_errcode(db->sql);
+	int sys_errno = 0, err = -EIO;
 
+	/* With any other code, SQLite's errno is that of an earlier failure. */
 	if (code == SQLITE_IOERR || code == SQLITE_CANTOPEN)
-		sys = sqlite3_system_errno(db->sql);
+		sys_errno = sqlite3_system_errno(db->sql);
+
 	if (code == SQLITE_NOMEM) {
 		err = -ENOMEM;
 	} else if (code == SQLITE_BUSY) {
 		err = -EBUSY;
 		text = "another process is using the database";
-	} else if (code == SQLITE_FULL || sys == ENOSPC || sys == EDQUOT) {
+	} else if (code == SQLITE_FULL || sys_errno == ENOSPC ||
+		   sys_errno == EDQUOT) {
 		err = -ENOSPC;
 		text = "the disk is full: free some space, and start again";
 	} else if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB) {
 		err = -EUCLEAN;
 		text = "the file is corrupt, or is not a database";
 	}
-	return kit_fail(db->loop, err, "%s: %s%s%s", db->path, text,
-			sys ? ": " : "", sys ? strerror(sys) : "");
+
+	if (sys_errno)
+		return kit_fail(db->loop, err, "%s: %s: %s", db->path, text,
+				strerror(sys_errno));
+	return kit_fail(db->loop, err, "%s: %s", db->path, text);
 }
 
 int db_prepare(struct db *db, const char *sql, sqlite3_stmt **stmt)
@@ -36,31 +46,47 @@ int db_prepare(struct db *db, const char *sql, sqlite3_stmt **stmt)
 	return 0;
 }
 
+/* Bind the next of @args to parameter @i of @stmt. Return SQLite's result. */
+static int bind_argument(sqlite3_stmt *stmt, int i, char type, va_list *args)
+{
+	struct rbuf blob;
+
+	switch (type) {
+	case 'n':
+		return sqlite3_bind_int64(stmt, i, va_arg(*args, uint64_t));
+	case 't':
+		return sqlite3_bind_text(stmt, i, va_arg(*args, char *), -1,
+					 SQLITE_STATIC);
+	default:
+		blob = va_arg(*args, struct rbuf);
+		return sqlite3_bind_blob(stmt, i, blob.data, blob.len,
+					 SQLITE_STATIC);
+	}
+}
+
+/* Like db_step(), but with a list of arguments. */
 static int step(struct db *db, sqlite3_stmt *stmt, const char *types,
 		va_list *args)
 {
-	struct rbuf blob;
-	int i, ret = 0;
+	int i, code, err;
 
-	for (i = 1; *types && !ret; i++, types++) {
-		if (*types == 'n') {
-			ret = sqlite3_bind_int64(stmt, i,
-						 va_arg(*args, uint64_t));
-		} else if (*types == 't') {
-			ret = sqlite3_bind_text(stmt, i, va_arg(*args, char *),
-						-1, SQLITE_STATIC);
-		} else {
-			blob = va_arg(*args, struct rbuf);
-			ret = sqlite3_bind_blob(stmt, i, blob.data, blob.len,
-						SQLITE_STATIC);
-		}
-	}
-	ret = ret ?: sqlite3_step(stmt);
-	if (ret == SQLITE_ROW)
+	for (i = 0; types[i]; i++)
+		if (bind_argument(stmt, i + 1, types[i], args) != SQLITE_OK)
+			goto fail;
+
+	code = sqlite3_step(stmt);
+	if (code == SQLITE_ROW)
 		return 1;
-	ret = ret == SQLITE_DONE ? 0 : db_fail(db);
+	if (code != SQLITE_DONE)
+		goto fail;
+
 	sqlite3_reset(stmt);
-	return ret;
+	return 0;
+
+fail:
+	err = db_fail(db);
+	sqlite3_reset(stmt);
+	return err;
 }
 
 int db_step(struct db *db, sqlite3_stmt *stmt, const char *types, ...)
@@ -74,17 +100,30 @@ int db_step(struct db *db, sqlite3_stmt *stmt, const char *types, ...)
 	return ret;
 }
 
+/* Like db_num(), but with a list of arguments. */
 static int run(struct db *db, uint64_t *num, const char *sql, const char *types,
 	       va_list *args)
 {
 	sqlite3_stmt *stmt = NULL;
-	int ret = db_prepare(db, sql, &stmt) ?: step(db, stmt, types, args);
+	int found, err;
 
-	*num = ret == 1 ? sqlite3_column_int64(stmt, 0) : 0;
+	*num = 0;
+	err = db_prepare(db, sql, &stmt);
+	if (err)
+		return err;
+
+	found = step(db, stmt, types, args);
+	if (found < 0) {
+		sqlite3_finalize(stmt);
+		return found;
+	}
+	if (found)
+		*num = sqlite3_column_int64(stmt, 0);
+
 	/* A statement that has returned a row commits only now. */
-	if (sqlite3_finalize(stmt) && ret >= 0)
+	if (sqlite3_finalize(stmt) != SQLITE_OK)
 		return db_fail(db);
-	return ret < 0 ? ret : 0;
+	return 0;
 }
 
 int db_exec(struct db *db, const char *sql, const char *types, ...)
@@ -114,54 +153,75 @@ int db_num(struct db *db, uint64_t *num, const char *sql, const char *types,
 struct rbuf db_blob(sqlite3_stmt *stmt, int column)
 {
 	const void *data = sqlite3_column_blob(stmt, column);
-	struct rbuf blob =
-		rbuf_of(data, data ? sqlite3_column_bytes(stmt, column) : 0);
+	struct rbuf empty = rbuf_of(NULL, 0);
 
-	blob.failed = !data &&
-		      sqlite3_errcode(sqlite3_db_handle(stmt)) == SQLITE_NOMEM;
-	return blob;
+	if (data)
+		return rbuf_of(data, sqlite3_column_bytes(stmt, column));
+
+	/* NULL stands both for an empty value and for a lack of memory. */
+	empty.failed = sqlite3_errcode(sqlite3_db_handle(stmt)) == SQLITE_NOMEM;
+	return empty;
 }
 
-/*
- * The VFS "unix-excl" locks the file against other processes until it is closed. That
- * also saves the system calls for the locks of each transaction.
- */
 static int open_connection(struct db *db, bool create)
 {
+	int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX;
 	const sqlite3_vfs *vfs = sqlite3_vfs_find(NULL);
-	int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX |
-		    (create ? SQLITE_OPEN_CREATE : 0);
-	const char *name = NULL;
+	const char *vfs_name = NULL;
 
 	if (!vfs || !db->path)
 		return kit_fail(db->loop, -ENOMEM, "out of memory");
+
+	/*
+	 * The VFS "unix-excl" locks the file against other processes until it is
+	 * closed. That also saves the system calls for the locks of each
+	 * transaction. Another default VFS, such as the simulator's, is kept.
+	 */
 	if (!db->shared && !strcmp(vfs->zName, "unix"))
-		name = "unix-excl";
-	if (sqlite3_open_v2(db->path, &db->sql, flags, name))
+		vfs_name = "unix-excl";
+	if (create)
+		flags |= SQLITE_OPEN_CREATE;
+	if (sqlite3_open_v2(db->path, &db->sql, flags, vfs_name))
 		return db_fail(db);
-	sqlite3_busy_timeout(db->sql, db->shared ? 2000 : 0);
+
+	sqlite3_busy_timeout(db->sql, db->shared ? SHARED_BUSY_MS : 0);
 	return 0;
 }
 
-/* Check the file without changing it. Set *@tables to 0 if it is empty. */
-static int verify(struct db *db, int id, uint64_t *tables)
+/* Check that the file has the application id @id, or is new. Set *@empty. */
+static int check_format(struct db *db, int id, bool *empty)
 {
-	int reserved = DB_CHECKSUM_BYTES;
-	uint64_t found, intact;
+	uint64_t found_id, tables;
 	int err;
 
-	err = db_num(db, &found, "PRAGMA application_id", "");
-	if (!err)
-		err = db_num(db, tables, "SELECT count(*) FROM sqlite_master",
-			     "");
+	err = db_num(db, &found_id, "PRAGMA application_id", "");
 	if (err)
 		return err;
-	if (found != (uint64_t)id && (found || *tables))
-		return kit_fail(
-			db->loop, -EMEDIUMTYPE,
+	err = db_num(db, &tables, "SELECT count(*) FROM sqlite_master", "");
+	if (err)
+		return err;
+
+	*empty = !tables;
+	if (found_id == (uint64_t)id || (!found_id && *empty))
+		return 0;
+	return kit_fail(db->loop, -EMEDIUMTYPE,
 			"%s is a database of another program or version",
 			db->path);
-	if (!*tables)
+}
+
+/* Check the file without changing it. Set *@empty if it has no tables yet. */
+static int verify(struct db *db, int id, bool *empty)
+{
+	int reserved = DB_CHECKSUM_BYTES;
+	uint64_t intact;
+	int err;
+
+	err = check_format(db, id, empty);
+	if (err)
+		return err;
+
+	/* Room for the checksums can be reserved only before the first page exists. */
+	if (*empty)
 		sqlite3_file_control(db->sql, NULL, SQLITE_FCNTL_RESERVE_BYTES,
 				     &reserved);
 	err = db_use_checksums(db);
@@ -174,41 +234,30 @@ static int verify(struct db *db, int id, uint64_t *tables)
 	 */
 	err = db_num(db, &intact,
 		     "SELECT quick_check = 'ok' FROM pragma_quick_check", "");
-	if (!err && !intact)
-		return kit_fail(db->loop, -EUCLEAN, "%s: the file is corrupt",
-				db->path);
-	return err;
-}
-
-static int open_file(struct db *db, struct gsock_loop *loop, const char *dir,
-		     const char *file, int id, const char *schema, bool shared)
-{
-	uint64_t tables;
-	char *sql;
-	int err;
-
-	/* SQLite takes a relative path that begins with "file:" for a URI. */
-	*db = (struct db){ loop, NULL,
-			   sqlite3_mprintf("%s%s/%s", *dir == '/' ? "" : "./",
-					   dir, file),
-			   shared };
-	err = db->path && schema ? db_create(loop, dir, db->path) : 0;
-	err = err ?: open_connection(db, schema);
-	if (err || !schema)
-		return err;
-	sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
-	err = verify(db, id, &tables);
 	if (err)
 		return err;
-	sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, NULL);
-	/*
-	 * The last process may have left a commit that is visible, but not on the disk.
-	 * After a failed fsync(2), no later one writes it, and a power failure would cut
-	 * the write-ahead log off at that hole. The checkpoint writes the pages again.
-	 * The exclusive mode detects a connection of this process, which the file lock
-	 * does not. A read must precede that mode, or SQLite could not leave it. The
-	 * checkpoint must follow it, or a write of that connection would fail as busy.
-	 */
+	if (!intact)
+		return kit_fail(db->loop, -EUCLEAN, "%s: the file is corrupt",
+				db->path);
+	return 0;
+}
+
+/*
+ * Make commits durable, empty the write-ahead log, and run the SQL in @schema.
+ *
+ * The last process may have left a commit that is visible, but not on the disk. After a
+ * failed fsync(2), no later one writes it, and a power failure would cut the write-ahead
+ * log off at that hole. The checkpoint writes the pages again.
+ *
+ * The exclusive mode detects a connection of this process, which the file lock does not.
+ * A read must precede that mode, or SQLite could not leave it. The checkpoint must follow
+ * it, or a write of that connection would fail as busy.
+ */
+static int initialize(struct db *db, int id, const char *schema)
+{
+	char *sql;
+	int err = 0;
+
 	sql = sqlite3_mprintf("PRAGMA synchronous = FULL;"
 			      "PRAGMA journal_mode = WAL;"
 			      "PRAGMA journal_size_limit = 8000000;"
@@ -220,37 +269,86 @@ static int open_file(struct db *db, struct gsock_loop *loop, const char *dir,
 			      "BEGIN; PRAGMA application_id = %d; %s; COMMIT;"
 			      "PRAGMA locking_mode = NORMAL;"
 			      "SELECT 1 FROM sqlite_master",
-			      id, tables ? "" : schema);
+			      id, schema);
 	if (!sql)
-		err = kit_fail(loop, -ENOMEM, "out of memory");
-	else if (sqlite3_exec(db->sql, sql, NULL, NULL, NULL))
+		return kit_fail(db->loop, -ENOMEM, "out of memory");
+
+	if (sqlite3_exec(db->sql, sql, NULL, NULL, NULL))
 		err = db_fail(db);
 	sqlite3_free(sql);
 	return err;
 }
 
+/* Open @db, of which only the loop and the sharing are set, as db.h describes. */
+static int open_file(struct db *db, const char *dir, const char *file, int id,
+		     const char *schema)
+{
+	/* SQLite takes a relative path that begins with "file:" for a URI. */
+	const char *prefix = *dir == '/' ? "" : "./";
+	bool empty = false;
+	int err;
+
+	db->path = sqlite3_mprintf("%s%s/%s", prefix, dir, file);
+	if (!db->path)
+		return kit_fail(db->loop, -ENOMEM, "out of memory");
+	if (!schema)
+		return open_connection(db, false);
+
+	err = db_create(db->loop, dir, db->path);
+	if (err)
+		return err;
+	err = open_connection(db, true);
+	if (err)
+		return err;
+
+	/* A file that fails the check must stay as it is, even when it is closed. */
+	sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+	err = verify(db, id, &empty);
+	if (err)
+		return err;
+	sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, NULL);
+
+	return initialize(db, id, empty ? schema : "");
+}
+
 int db_open(struct db *db, struct gsock_loop *loop, const char *dir,
 	    const char *file, int id, const char *schema)
 {
-	return open_file(db, loop, dir, file, id, schema, false);
+	*db = (struct db){ .loop = loop };
+	return open_file(db, dir, file, id, schema);
 }
 
 int db_open_shared(struct db *db, struct gsock_loop *loop, const char *dir,
 		   const char *file, int id, const char *schema)
 {
-	return open_file(db, loop, dir, file, id, schema, true);
+	*db = (struct db){ .loop = loop, .shared = true };
+	return open_file(db, dir, file, id, schema);
 }
 
 int db_snapshot(struct db *copy, const struct db *db)
 {
 	int err;
 
-	*copy = (struct db){ db->loop, NULL, sqlite3_mprintf("%s", db->path) };
-	err = open_connection(copy, true) ?: db_exec(copy, "BEGIN", "");
-	/* The first read fixes the snapshot. */
-	err = err ?: db_exec(copy, "SELECT 1 FROM sqlite_master", "");
-	err = err ?: db_use_checksums(copy);
-	return err ?: db_exec(copy, "PRAGMA cache_size = 32", "");
+	*copy = (struct db){ .loop = db->loop,
+			     .path = sqlite3_mprintf("%s", db->path) };
+	err = open_connection(copy, true);
+	if (err)
+		return err;
+
+	/* The first read of a transaction fixes its snapshot. */
+	err = db_exec(copy, "BEGIN", "");
+	if (err)
+		return err;
+	err = db_exec(copy, "SELECT 1 FROM sqlite_master", "");
+	if (err)
+		return err;
+
+	err = db_use_checksums(copy);
+	if (err)
+		return err;
+
+	/* A snapshot is read once, so a small cache will do. */
+	return db_exec(copy, "PRAGMA cache_size = 32", "");
 }
 
 static int copy_pages(struct db *to, struct db *from)
@@ -273,12 +371,16 @@ static int copy_pages(struct db *to, struct db *from)
 int db_copy(const struct db *db, const char *dir, const char *file, int id)
 {
 	struct db from, to = {};
-	int err = db_snapshot(&from, db);
+	int err;
 
-	if (!err)
-		err = db_open(&to, db->loop, dir, file, id, "");
-	if (!err)
-		err = copy_pages(&to, &from);
+	err = db_snapshot(&from, db);
+	if (err)
+		goto out;
+	err = db_open(&to, db->loop, dir, file, id, "");
+	if (err)
+		goto out;
+	err = copy_pages(&to, &from);
+out:
 	db_close(&to);
 	db_close(&from);
 	return err;

@@ -20,25 +20,40 @@ static void sync_parent(const char *dir)
 	close(fd);
 }
 
+/* Return whether a user other than root and this one can write to a directory. */
+static bool others_can_write(const struct stat *st)
+{
+	bool trusted_owner = st->st_uid == 0 || st->st_uid == geteuid();
+
+	return !trusted_owner || st->st_mode & S_IWOTH;
+}
+
 int db_create(struct gsock_loop *loop, const char *dir, const char *path)
 {
 	struct stat st;
+	bool exists;
 
-	if ((mkdir(dir, 0700) && errno != EEXIST) || stat(dir, &st))
+	exists = !mkdir(dir, 0700) || errno == EEXIST;
+	if (!exists || stat(dir, &st))
 		return kit_fail(
 			loop, -errno, "cannot create %s: %m%s", dir,
 			errno == ENOENT ? "; create or mount its parent" : "");
+
 	/* Whoever can plant a database chooses the data, and can read all later data. */
-	if ((st.st_uid && st.st_uid != geteuid()) || st.st_mode & S_IWOTH)
+	if (others_can_write(&st))
 		return kit_fail(
 			loop, -EPERM,
 			"another user can write to %s: run as its owner, and "
 			"remove the write permission for others",
 			dir);
 	sync_parent(dir);
-	/* SQLite would fall back to reading, and then fail for an unrelated reason. */
-	if ((mknod(path, S_IFREG | 0600, 0) && errno != EEXIST) ||
-	    faccessat(AT_FDCWD, path, W_OK, AT_EACCESS))
+
+	/*
+	 * Create the file privately, and check that it is writable. SQLite would
+	 * fall back to reading, and then fail for an unrelated reason.
+	 */
+	exists = !mknod(path, S_IFREG | 0600, 0) || errno == EEXIST;
+	if (!exists || faccessat(AT_FDCWD, path, W_OK, AT_EACCESS))
 		return kit_fail(loop, -errno, "cannot write %s: %m", path);
 	return 0;
 }
@@ -46,25 +61,33 @@ int db_create(struct gsock_loop *loop, const char *dir, const char *path)
 int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 		  void *data, size_t len, uint64_t *identity)
 {
-	int parent = open(dir, O_RDONLY | O_CLOEXEC), fd = -1;
+	int parent, fd = -1, err;
 	struct statx st;
 
-	if (parent >= 0)
-		fd = openat(parent, file, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	if (fd < 0 || fsync(parent) || read(fd, data, len) < 0 ||
-	    statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &st)) {
-		int err = kit_fail(loop, -errno, "cannot open %s/%s: %m", dir,
-				   file);
+	parent = open(dir, O_RDONLY | O_CLOEXEC);
+	if (parent < 0)
+		goto fail;
+	fd = openat(parent, file, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0 || fsync(parent))
+		goto fail;
 
-		close(fd);
-		fd = err;
-	} else {
-		/* Inode numbers are reused at once. The birth time is 0 if unknown. */
-		*identity = st.stx_ino ^ st.stx_btime.tv_sec << 32 ^
-			    st.stx_btime.tv_nsec;
-	}
+	if (read(fd, data, len) < 0)
+		goto fail;
+
+	/* Inode numbers are reused at once, so add the birth time, or 0 if unknown. */
+	if (statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &st))
+		goto fail;
+	*identity = st.stx_ino ^ (st.stx_btime.tv_sec << 32) ^
+		    st.stx_btime.tv_nsec;
+
 	close(parent);
 	return fd;
+
+fail:
+	err = kit_fail(loop, -errno, "cannot open %s/%s: %m", dir, file);
+	close(fd);
+	close(parent);
+	return err;
 }
 
 int db_stamp_write(int fd, const void *data, size_t len, bool sync)
