@@ -1,18 +1,30 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The client of a store: rules R2 and R7 of toolkit.rst. A call is a series of attempts,
- * each of which is one query. Only the replies to one attempt are counted together.
+ * The client of a store. A call is a series of attempts, each of which is one query. It
+ * is complete when a majority of the voters has replied to one attempt (R2 in
+ * toolkit.rst). Once an attempt may have been executed, all further ones are marked as
+ * retries, so that the replicas execute the call at most once (R7).
  */
 #include <errno.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include "client/client.h"
 #include "client/protocol.h"
 
-/* The pause before an attempt grows in these steps, up to ten of them. */
+/* The pause before an attempt grows in steps of PAUSE_MS. */
 #define PAUSE_MS 20
-#define WHY_MAX STORE_WHY_MAX
+#define PAUSE_STEPS_MAX 10
+/* The least pause after the socket has been closed. */
+#define RECONNECT_MS 100
+/* How often the time for an attempt is doubled, at most. */
+#define BACKOFF_MAX 2
+/* The highest position that has a bit in call.votes. */
+#define POSITION_MAX 30
+#define NO_DEADLINE UINT64_MAX
+#define REASON_MAX STORE_WHY_MAX
 #define NO_REPLICA \
 	"no replica is running: start the replicas, or check the store's name"
+#define NO_QUORUM "the node has no quorum; see 'gsockctl status'"
 
 /* A reply, apart from its status and its result; see calls_reply() of the replica. */
 struct reply {
@@ -31,7 +43,7 @@ struct reply {
  * @timer: ends the attempt, or the pause after it
  * @done: the callback
  * @arg: its argument
- * @deadline: on the clock of kit_now()
+ * @deadline: on the clock of kit_now(), or NO_DEADLINE
  * @type: enum store_message
  * @flags: STORE_RETRY and STORE_BRIEF
  * @seq: the number of the call
@@ -84,7 +96,7 @@ struct call {
  * @calls: the outstanding calls, oldest first
  * @ncalls: their number
  * @npolls: the number of polls among them
- * @why: the text of gsock_client_why()
+ * @wait_reason: the text of gsock_client_why()
  */
 struct gsock_client {
 	struct gsock_loop *loop;
@@ -99,42 +111,71 @@ struct gsock_client {
 	TAILQ_HEAD(, call) calls;
 	unsigned int ncalls;
 	unsigned int npolls;
-	char why[WHY_MAX];
+	char wait_reason[REASON_MAX];
 };
+
+static bool store_name_is_valid(const char *store)
+{
+	const char *c;
+
+	for (c = store; *c; c++)
+		if (*c <= ' ' || *c > '~')
+			return false;
+
+	/* With a colon, two names would share a group, and their replicas could differ. */
+	if (strchr(store, ':'))
+		return false;
+	return *store && strlen("store:") + strlen(store) <= GROUP_NAME_MAX;
+}
 
 int kit_store_group(struct gsock_loop *loop, const char *store,
 		    const char *type, struct store_group *group)
 {
-	size_t len =
-		snprintf(group->name, sizeof(group->name), "store:%s", store);
 	char *c;
 
-	for (c = group->name; *c > ' ' && *c <= '~'; c++)
-		*c = *c == '/' ? ':' : *c;
-	/* With a colon, two names would share a group, and their replicas could differ. */
-	if (*c || !*store || len > GROUP_NAME_MAX || strchr(store, ':'))
+	if (!store_name_is_valid(store))
 		return kit_fail(
 			loop, -EINVAL,
 			"the name of a store must have 1 to 57 "
 			"printable ASCII characters, and no space or colon");
+
+	/* The name of a group cannot have a slash. */
+	snprintf(group->name, sizeof(group->name), "store:%s", store);
+	for (c = group->name; *c; c++)
+		if (*c == '/')
+			*c = ':';
+
 	*group->type = 0;
 	if (type)
 		snprintf(group->type, sizeof(group->type), "store1:%s", type);
 	return 0;
 }
 
-/* ---- the end of an attempt or a call ---- */
-
-static void set_why(struct gsock_client *c, const char *text)
+/* Return whether @call is complete only with the replies of a majority. */
+static bool needs_majority(const struct call *call)
 {
-	snprintf(c->why, sizeof(c->why), "%s", text);
+	return call->type == STORE_WRITE || call->type == STORE_READ ||
+	       call->type == STORE_PING;
 }
 
-/* @declined: no replica has executed the attempt, or will. */
-static void end_attempt(struct call *call, bool declined)
+/* ---- the end of an attempt or a call ---- */
+
+static void set_wait_reason(struct gsock_client *c, const char *text)
 {
-	if (call->query && !declined &&
-	    !kit_cancel(call->client->sock, call->query))
+	snprintf(c->wait_reason, sizeof(c->wait_reason), "%s", text);
+}
+
+/* End the current attempt, if there is one, before all its replies have arrived. */
+static void abandon_attempt(struct call *call)
+{
+	bool never_sent;
+
+	if (!call->query)
+		return;
+
+	/* If the query has left the backlog, a replica may execute it (R7). */
+	never_sent = kit_cancel(call->client->sock, call->query);
+	if (!never_sent)
 		call->flags |= STORE_RETRY;
 	call->query = 0;
 }
@@ -143,11 +184,12 @@ static void unlink_call(struct call *call)
 {
 	struct gsock_client *c = call->client;
 
-	end_attempt(call, false);
+	abandon_attempt(call);
 	kit_timer_stop(c->loop, &call->timer);
 	TAILQ_REMOVE(&c->calls, call, link);
 	c->ncalls--;
-	c->npolls -= call->type == STORE_POLL;
+	if (call->type == STORE_POLL)
+		c->npolls--;
 }
 
 static void free_call(struct call *call)
@@ -160,58 +202,86 @@ static void free_call(struct call *call)
 static void finish(struct call *call, int err)
 {
 	struct rbuf data = rbuf_of(call->result.data, call->result.len);
-	struct gsock_result result = { 0, call->first.index, data.data,
-				       data.len, call->first.store };
+	struct gsock_result result = { .error = err, .data = "" };
 
+	if (!err) {
+		result.index = call->first.index;
+		result.data = data.data;
+		result.len = data.len;
+		result.store = call->first.store;
+	}
+
+	/* The callback may start and cancel calls, and must not find this one. */
 	unlink_call(call);
-	if (err)
-		result = (struct gsock_result){ .error = err, .data = "" };
 	call->done(call->arg, &result);
 	free_call(call);
 }
 
-/* End @call with @err, unless it may have taken effect. */
-static void give_up(struct call *call, int err, const char *why)
+/* End @call with @err, or with -ETIMEDOUT if it may have taken effect. */
+static void give_up(struct call *call, int err, const char *reason)
 {
-	struct gsock_client *c = call->client;
-	bool unknown;
+	bool has_effect = call->type == STORE_WRITE ||
+			  call->type == STORE_ADMIN;
+	struct gsock_loop *loop = call->client->loop;
 
-	end_attempt(call, false);
-	unknown = call->flags & STORE_RETRY &&
-		  (call->type == STORE_WRITE || call->type == STORE_ADMIN);
-	finish(call,
-	       kit_fail(c->loop, unknown ? -ETIMEDOUT : err, "%s%s",
-			unknown ? "the call may or may not take effect: " : "",
-			why));
+	abandon_attempt(call);
+	if (has_effect && call->flags & STORE_RETRY)
+		err = kit_fail(loop, -ETIMEDOUT,
+			       "the call may or may not take effect: %s",
+			       reason);
+	else
+		err = kit_fail(loop, err, "%s", reason);
+	finish(call, err);
 }
 
+/* Run call_timer() in @ms milliseconds, or at the deadline if that comes first. */
 static void wake_in(struct call *call, uint64_t ms)
 {
-	uint64_t now, left = ms;
+	struct gsock_loop *loop = call->client->loop;
 
-	if (call->deadline != UINT64_MAX) {
-		now = kit_now(call->client->loop);
-		left = call->deadline > now ? call->deadline - now : 0;
+	if (call->deadline != NO_DEADLINE) {
+		uint64_t now = kit_now(loop);
+		uint64_t left = call->deadline > now ? call->deadline - now : 0;
+
+		ms = MIN(ms, left);
 	}
-	kit_timer_start(call->client->loop, &call->timer,
-			left < ms ? left : ms);
+	kit_timer_start(loop, &call->timer, ms);
 }
 
-static void retry(struct call *call)
+static void retry_later(struct call *call)
 {
-	wake_in(call, PAUSE_MS * (call->attempts < 10 ? call->attempts : 10));
+	wake_in(call, PAUSE_MS * MIN(call->attempts, PAUSE_STEPS_MAX));
 	call->attempts++;
 }
 
 /* ---- replies ---- */
 
+/* Raise a durable *@index of *@store. The index of another store replaces it. */
 static void note_durable(uint64_t *store, uint64_t *index, uint64_t new_store,
 			 uint64_t new_index)
 {
-	if (new_store && (new_store != *store || new_index > *index)) {
-		*store = new_store;
-		*index = new_index;
+	if (!new_store)
+		return;
+	if (new_store == *store && new_index <= *index)
+		return;
+
+	*store = new_store;
+	*index = new_index;
+}
+
+/* Keep the first @result of an attempt. Return false if a later one differs. */
+static bool take_result(struct call *call, struct rbuf result)
+{
+	if (!call->have_result) {
+		put_bytes(&call->result, result.data, result.len);
+		call->have_result = !call->result.failed;
+		return true;
 	}
+
+	if (result.len != call->result.len)
+		return false;
+	return !result.len ||
+	       !memcmp(result.data, call->result.data, result.len);
 }
 
 /* Count a positive reply. Return 1 if the call is complete, 0 if not, or an error. */
@@ -221,40 +291,52 @@ static int count_vote(struct call *call, int status, const struct reply *reply,
 	struct gsock_client *c = call->client;
 	bool same = true;
 
+	/* Only the replies of one store and one term form a majority (R2). */
 	if (!call->votes)
 		call->first = *reply;
 	if (reply->store != call->first.store ||
 	    reply->term != call->first.term)
 		return 0;
 	call->votes |= 1 << reply->position;
-	if (status != STORE_OMITTED && call->have_result) {
-		same = result.len == call->result.len &&
-		       (!result.len ||
-			!memcmp(result.data, call->result.data, result.len));
-	} else if (status != STORE_OMITTED) {
-		put_bytes(&call->result, result.data, result.len);
-		call->have_result = !call->result.failed;
-	}
+
+	/* All replicas have applied the same log, so they must agree (R7). */
+	if (status != STORE_OMITTED)
+		same = take_result(call, result);
 	if (!same || reply->index != call->first.index)
 		return kit_fail(c->loop, -EBADMSG,
 				"the replicas have returned different results: "
 				"the state machine is not deterministic, or a "
 				"disk is corrupt");
-	if (call->type <= STORE_PING) {
-		/* R2 */
+
+	/*
+	 * Every later majority includes one disk of this one, so what a majority
+	 * has returned is durable (R2).
+	 */
+	if (needs_majority(call)) {
 		c->majority = reply->replicas / 2 + 1;
 		if (__builtin_popcount(call->votes) < (int)c->majority)
 			return 0;
 		note_durable(&c->store, &c->durable, reply->store,
 			     reply->index);
 	}
+
 	if (status == STORE_TOO_BIG)
 		return kit_fail(c->loop, -EOVERFLOW,
 				"the result exceeds %d bytes", GSOCK_CALL_MAX);
-	return call->have_result;
+
+	/* A large result comes only from the senior replica, which may be the last. */
+	return call->have_result ? 1 : 0;
 }
 
-/* Return as count_vote(). */
+/* Return whether @msg, whose first byte is @status, says that nothing was executed. */
+static bool is_decline(const struct kit_msg *msg, int status)
+{
+	/* For a member that lacks the state, the kernel declines without data. */
+	return msg->reply.reason == GROUP_REASON_DECLINED &&
+	       (!msg->len || status == STORE_WAIT);
+}
+
+/* Return 1 if the reply @msg completes the call, 0 if not, or an error that ends it. */
 static int take_reply(struct call *call, const struct kit_msg *msg)
 {
 	struct rbuf b = rbuf_of(msg->data, msg->len);
@@ -262,89 +344,142 @@ static int take_reply(struct call *call, const struct kit_msg *msg)
 	int status = get_num(&b, 1);
 	struct reply reply;
 
+	if (!is_decline(msg, status))
+		call->declined = false;
+
 	reply.position = get_num(&b, 1);
 	reply.replicas = get_num(&b, 1);
 	reply.store = get_num(&b, 8);
 	reply.term = get_num(&b, 8);
 	reply.index = get_num(&b, 8);
 	reply.durable = get_num(&b, 8);
-	/* The kernel declines for a member that lacks the state. */
-	call->declined &= msg->reply.reason == GROUP_REASON_DECLINED &&
-			  (!msg->len || status == STORE_WAIT);
-	if (b.failed || reply.position > 30)
+	if (b.failed || reply.position > POSITION_MAX)
 		return 0;
+
 	note_durable(&c->store, &c->durable, reply.store, reply.durable);
-	/* What was durable when a replica read the attempt precedes the attempt. */
+
+	/*
+	 * What was durable when a replica read this attempt precedes it in the
+	 * log. But it may include an earlier attempt, if one was executed (R7).
+	 */
 	if (!(call->flags & STORE_RETRY))
 		note_durable(&call->store, &call->since, reply.store,
 			     reply.durable);
-	if (status == STORE_WAIT)
-		set_why(c, get_text(&b, WHY_MAX - 1));
-	if (status == STORE_REFUSED)
-		return kit_fail(c->loop, -EINVAL, "%s", get_text(&b, WHY_MAX));
-	if (status == STORE_EXPIRED)
+
+	switch (status) {
+	case STORE_OK:
+	case STORE_OMITTED:
+	case STORE_TOO_BIG:
+		return count_vote(call, status, &reply, b);
+	case STORE_EXPIRED:
 		return kit_fail(
 			c->loop, -ETIMEDOUT,
 			"the call may or may not have taken effect: its "
 			"reply was lost, and the log has moved on");
-	return status < STORE_EXPIRED ? count_vote(call, status, &reply, b) : 0;
+	case STORE_REFUSED:
+		return kit_fail(c->loop, -EINVAL, "%s",
+				get_text(&b, REASON_MAX));
+	case STORE_WAIT:
+		set_wait_reason(c, get_text(&b, REASON_MAX - 1));
+		return 0;
+	default:
+		return 0;
+	}
+}
+
+static struct call *find_call(struct gsock_client *c, uint32_t query)
+{
+	struct call *call;
+
+	TAILQ_FOREACH(call, &c->calls, link)
+		if (call->query == query)
+			return call;
+	return NULL;
 }
 
 static void client_reply(void *arg, const struct kit_msg *msg)
 {
+	bool last_reply = !msg->reply.remaining;
 	struct gsock_client *c = arg;
 	struct call *call;
 	int ret;
 
-	TAILQ_FOREACH(call, &c->calls, link)
-		if (call->query == msg->reply.id)
-			break;
+	/* The attempt may have been abandoned. */
+	call = find_call(c, msg->reply.id);
 	if (!call)
 		return;
+
 	ret = take_reply(call, msg);
-	if (!msg->reply.remaining) {
-		call->flags |= call->declined ? 0 : STORE_RETRY;
-		end_attempt(call, true);
+
+	/* Unless every replica has declined, the attempt may have been executed (R7). */
+	if (last_reply) {
+		if (!call->declined)
+			call->flags |= STORE_RETRY;
+		call->query = 0;
 	}
-	if (ret > 0)
-		*c->why = 0;
-	if (ret)
-		finish(call, ret < 0 ? ret : 0);
-	else if (!msg->reply.remaining)
-		retry(call);
+
+	if (ret > 0) {
+		*c->wait_reason = 0;
+		finish(call, 0);
+	} else if (ret < 0) {
+		finish(call, ret);
+	} else if (last_reply) {
+		retry_later(call);
+	}
 }
 
 /* ---- attempts ---- */
 
+/* Return whether the error of a socket may end when a replica starts. */
 static bool transient(int err)
 {
 	return err == -ECONNREFUSED || err == -ECONNRESET;
 }
 
-static void client_closed(void *arg, int err)
+/* The socket was closed with @err. Have all attempts repeated, one after another. */
+static void reschedule_attempts(struct gsock_client *c, int err)
 {
-	struct gsock_client *c = arg;
-	uint64_t last = c->seq;
 	unsigned int n = 0;
 	struct call *call;
 
-	set_why(c, transient(err) ? NO_REPLICA : gsock_loop_error(c->loop));
 	TAILQ_FOREACH(call, &c->calls, link) {
 		if (!call->query)
 			continue;
-		end_attempt(call, false);
+		abandon_attempt(call);
+
 		/* Large replies may have overrun the socket: get fewer at a time. */
 		if (err == -ECONNRESET)
 			call->flags |= STORE_BRIEF;
+
 		call->attempts++;
-		wake_in(call, PAUSE_MS * (5 + n++ % GROUP_QUERIES_MAX));
+		wake_in(call,
+			RECONNECT_MS + PAUSE_MS * (n % GROUP_QUERIES_MAX));
+		n++;
 	}
+}
+
+/* End the calls that are outstanding now. Their callbacks may start and cancel calls. */
+static void give_up_all(struct gsock_client *c, int err)
+{
+	uint64_t last = c->seq;
+
+	while (!TAILQ_EMPTY(&c->calls) && TAILQ_FIRST(&c->calls)->seq <= last)
+		give_up(TAILQ_FIRST(&c->calls), err, c->wait_reason);
+}
+
+static void client_closed(void *arg, int err)
+{
+	struct gsock_client *c = arg;
+
+	set_wait_reason(c, transient(err) ? NO_REPLICA :
+					    gsock_loop_error(c->loop));
+	reschedule_attempts(c, err);
+
 	kit_close(c->sock);
 	c->sock = NULL;
-	/* The callbacks may start and cancel calls. */
-	while (!transient(err) && (call = TAILQ_FIRST(&c->calls)) &&
-	       call->seq <= last)
-		give_up(call, err, c->why);
+
+	if (!transient(err))
+		give_up_all(c, err);
 }
 
 static const struct kit_sock_ops sock_ops = {
@@ -352,8 +487,11 @@ static const struct kit_sock_ops sock_ops = {
 	.closed = client_closed,
 };
 
+/* Write the header of the request, in place of any earlier one. */
 static void put_head(struct call *call)
 {
+	size_t len = call->request.len;
+
 	call->request.len = 0;
 	put_num(&call->request, call->type, 1);
 	put_num(&call->request, call->flags, 1);
@@ -361,83 +499,128 @@ static void put_head(struct call *call)
 	put_num(&call->request, call->seq, 8);
 	put_num(&call->request, call->store, 8);
 	put_num(&call->request, call->since, 8);
+
+	/* Keep the command, if it has been appended already. */
+	call->request.len = MAX(call->request.len, len);
+}
+
+/* Return the destination of the next attempt, with a new query id. */
+static struct kit_dest next_query(struct call *call)
+{
+	struct kit_dest dest = { .order = GROUP_ORDER_SAFE };
+	struct gsock_client *c = call->client;
+
+	if (call->type == STORE_STALE || call->type == STORE_POLL) {
+		dest.any = true;
+		dest.order = GROUP_ORDER_FIFO;
+	}
+
+	/* The kernel drops the surplus replies. After a failure, hear everybody. */
+	if (!call->attempts && needs_majority(call))
+		dest.query.replies = c->majority;
+
+	/* The id 0 stands for no query. */
+	c->query++;
+	if (!c->query)
+		c->query++;
+	dest.query.id = c->query;
+	return dest;
 }
 
 static void attempt(struct call *call)
 {
+	struct kit_dest dest = next_query(call);
 	struct gsock_client *c = call->client;
-	struct kit_dest dest = { .order = GROUP_ORDER_SAFE };
-	size_t len = call->request.len;
 
-	if (call->type == STORE_STALE || call->type == STORE_POLL)
-		dest = (struct kit_dest){ .any = true,
-					  .order = GROUP_ORDER_FIFO };
-	/* The kernel drops the surplus replies. After a failure, hear everybody. */
-	if (!call->attempts && call->type <= STORE_PING)
-		dest.query.replies = c->majority;
-	dest.query.id = ++c->query ?: ++c->query;
+	/* No attempt has been executed, so none is among the durable entries (R7). */
 	if (!(call->flags & STORE_RETRY)) {
 		call->store = c->store;
 		call->since = c->durable;
 	}
+
 	put_head(call);
-	call->request.len = len;
-	if (kit_send(c->sock, &dest, call->request.data, len)) {
-		retry(call);
+	if (kit_send(c->sock, &dest, call->request.data, call->request.len)) {
+		retry_later(call);
 		return;
 	}
-	call->query = dest.query.id;
+
+	/* If the kernel drops replies, the others do not prove that all have declined. */
 	call->declined = !dest.query.replies;
+	call->query = dest.query.id;
 	call->votes = 0;
 	call->have_result = false;
 	call->result.len = 0;
 	call->result.failed = false;
+
 	wake_in(call, STORE_ATTEMPT_MS << call->backoff);
 }
 
-/* An attempt has timed out. Without a quorum, no replica can tell the reason. */
+/* An attempt has timed out. Without a quorum, no replica can give the reason. */
 static void explain_silence(struct gsock_client *c)
 {
-	static const char why[] =
-		"the node has no quorum; see 'gsockctl status'";
-
 	if (kit_lacks_quorum(c->loop))
-		set_why(c, why);
-	else if (!strcmp(c->why, why))
-		*c->why = 0;
+		set_wait_reason(c, NO_QUORUM);
+	else if (!strcmp(c->wait_reason, NO_QUORUM))
+		*c->wait_reason = 0;
 }
 
+static int connect_if_needed(struct gsock_client *c)
+{
+	struct kit_sock_config config = {
+		.group = c->group.name,
+		.type = c->group.type,
+		.client = true,
+		.owner_joins = true,
+	};
+
+	if (c->sock)
+		return 0;
+	return kit_open(c->loop, &config, &sock_ops, c, &c->sock);
+}
+
+static void deadline_reached(struct call *call)
+{
+	const char *reason = call->client->wait_reason;
+
+	if (!*reason)
+		reason = "the store has not replied in time; see "
+			 "'gsock store status'";
+	give_up(call, -ECONNREFUSED, reason);
+}
+
+/* An attempt has timed out, or the pause before the next one has ended. */
 static void call_timer(struct kit_timer *timer)
 {
 	struct call *call = container_of(timer, struct call, timer);
 	struct gsock_client *c = call->client;
-	struct kit_sock_config config = { c->group.name, c->group.type,
-					  .client = true, .owner_joins = true };
-	int err = 0;
+	bool timed_out = call->query != 0;
+	bool attempted = timed_out || call->attempts;
+	int err;
 
-	if (call->query && call->type != STORE_POLL)
+	/* For a poll, it is normal to get no reply. */
+	if (timed_out && call->type != STORE_POLL)
 		explain_silence(c);
+
 	/* The first attempt is made even with a timeout of 0. */
-	if ((call->query || call->attempts) &&
-	    kit_now(c->loop) >= call->deadline) {
-		give_up(call, -ECONNREFUSED,
-			*c->why ? c->why :
-				  "the store has not replied in time; see "
-				  "'gsock store status'");
+	if (attempted && kit_now(c->loop) >= call->deadline) {
+		deadline_reached(call);
 		return;
 	}
-	call->attempts += !!call->query;
+
 	/* A slow store must get the time to reply. */
-	if (call->query && call->type <= STORE_PING && call->backoff < 2)
-		call->backoff++;
-	end_attempt(call, false);
-	if (!c->sock)
-		err = kit_open(c->loop, &config, &sock_ops, c, &c->sock);
+	if (timed_out) {
+		call->attempts++;
+		if (needs_majority(call) && call->backoff < BACKOFF_MAX)
+			call->backoff++;
+		abandon_attempt(call);
+	}
+
+	err = connect_if_needed(c);
 	if (!err) {
 		attempt(call);
 	} else if (transient(err)) {
-		set_why(c, NO_REPLICA);
-		retry(call);
+		set_wait_reason(c, NO_REPLICA);
+		retry_later(call);
 	} else {
 		give_up(call, err, gsock_loop_error(c->loop));
 	}
@@ -445,6 +628,7 @@ static void call_timer(struct kit_timer *timer)
 
 /* ---- the interface ---- */
 
+/* Return the enum store_message for the @flags of a call, or 0 if they are invalid. */
 static int type_of(unsigned int flags)
 {
 	switch (flags) {
@@ -482,6 +666,7 @@ int gsock_call_start(struct gsock_client *c, const void *data, size_t len,
 	    (type == STORE_POLL && c->npolls == KIT_POLLS_MAX))
 		return kit_fail(c->loop, -ENOBUFS,
 				"the client has too many outstanding calls");
+
 	call = malloc(sizeof(*call));
 	if (!call)
 		return kit_fail(c->loop, -ENOMEM, "out of memory");
@@ -490,20 +675,26 @@ int gsock_call_start(struct gsock_client *c, const void *data, size_t len,
 		.timer.fn = call_timer,
 		.done = done,
 		.arg = arg,
-		.deadline = timeout_ms < 0 ? UINT64_MAX :
-					     kit_now(c->loop) + timeout_ms,
+		.deadline = NO_DEADLINE,
 		.type = type,
 		.seq = ++c->seq,
 	};
+	if (timeout_ms >= 0)
+		call->deadline = kit_now(c->loop) + timeout_ms;
+
 	put_head(call);
 	put_bytes(&call->request, data, len);
 	if (call->request.failed) {
 		free_call(call);
 		return kit_fail(c->loop, -ENOMEM, "out of memory");
 	}
+
 	TAILQ_INSERT_TAIL(&c->calls, call, link);
 	c->ncalls++;
-	c->npolls += type == STORE_POLL;
+	if (type == STORE_POLL)
+		c->npolls++;
+
+	/* A connection can fail, and @done must not run before this returns. */
 	if (c->sock)
 		attempt(call);
 	else
@@ -539,11 +730,15 @@ int kit_client_new(struct gsock_loop *loop, const char *name, const char *type,
 
 	if (err)
 		return err;
+
 	c = malloc(sizeof(*c));
 	if (!c)
 		return kit_fail(loop, -ENOMEM, "out of memory");
-	*c = (struct gsock_client){ loop, group, .id = kit_random(loop) };
+	*c = (struct gsock_client){ .loop = loop,
+				    .group = group,
+				    .id = kit_random(loop) };
 	TAILQ_INIT(&c->calls);
+
 	*client = c;
 	return 0;
 }
@@ -565,7 +760,7 @@ void gsock_client_free(struct gsock_client *c)
 
 const char *gsock_client_why(struct gsock_client *c)
 {
-	return c->why;
+	return c->wait_reason;
 }
 
 struct gsock_loop *kit_client_loop(const struct gsock_client *c)
