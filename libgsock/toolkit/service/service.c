@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Service discovery: instances and searches are members, and searches query instances. */
+/*
+ * Service discovery. Instances and searches are members of the group "service:NAME". A
+ * search learns of the instances from the views, and queries each for its attributes and
+ * its time to live. See "Services" in toolkit.rst.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include "lock/lock.h"
@@ -7,10 +11,13 @@
 #include "service/service.h"
 
 #define INSTANCE_LABEL "instance"
+#define SEARCH_LABEL "search"
 /* The timeout of a query, and the pause after a failed one. */
 #define QUERY_MS 1000
 /* A member that has stopped reading, and blocks the others this long, is evicted. */
 #define SLOW_MS 2000
+/* How often a search queries an instance within its time to live. */
+#define QUERIES_PER_TTL 4
 
 /**
  * struct peer - an instance, as a search knows it
@@ -80,35 +87,60 @@ struct gsock_service {
 
 /* ---- attributes ---- */
 
+/* Return whether @attrs consists of complete lines "KEY=VALUE", and is not too long. */
 static bool valid_attrs(const char *attrs)
 {
 	const char *line = attrs, *c;
 
 	for (c = attrs; *c; c++) {
-		if (*c != '\n' && ((uint8_t)*c < ' ' || *c == 0x7f))
-			return false;
-		if (*c == '\n' &&
-		    (*line == '=' || !memchr(line, '=', c - line)))
-			return false;
-		if (*c == '\n')
+		bool control = (uint8_t)*c < ' ' || *c == 0x7f;
+
+		if (*c == '\n') {
+			bool has_key = *line != '=' &&
+				       memchr(line, '=', c - line);
+
+			if (!has_key)
+				return false;
 			line = c + 1;
+		} else if (control) {
+			return false;
+		}
 	}
+
+	/* The last line must have its newline too. */
 	return c == line && c - attrs <= GSOCK_SERVICE_ATTRS_MAX;
+}
+
+static const char *next_line(const char *line)
+{
+	return strchr(line, '\n') + 1;
+}
+
+/* Return whether a line of @attrs equals the first line of @wanted. */
+static bool has_line(const char *attrs, const char *wanted)
+{
+	size_t len = next_line(wanted) - wanted;
+	const char *line;
+
+	for (line = attrs; *line; line = next_line(line))
+		if (!strncmp(line, wanted, len))
+			return true;
+	return false;
 }
 
 bool service_matches(const char *attrs, const char *match)
 {
 	const char *line;
-	size_t len;
 
-	for (; *match; match += len) {
-		len = strchr(match, '\n') + 1 - match;
-		for (line = attrs; *line && strncmp(line, match, len);)
-			line = strchr(line, '\n') + 1;
-		if (!*line)
+	for (line = match; *line; line = next_line(line))
+		if (!has_line(attrs, line))
 			return false;
-	}
 	return true;
+}
+
+static bool valid_ttl(uint32_t ttl_ms)
+{
+	return !ttl_ms || ttl_ms >= GSOCK_SERVICE_TTL_MIN_MS;
 }
 
 bool service_decode(const void *data, size_t len, struct service_reply *reply)
@@ -118,9 +150,10 @@ bool service_decode(const void *data, size_t len, struct service_reply *reply)
 	reply->ttl_ms = get_num(&b, 4);
 	reply->left_ms = get_num(&b, 4);
 	reply->attrs = get_text(&b, GSOCK_SERVICE_ATTRS_MAX);
-	return rbuf_done(&b) && valid_attrs(reply->attrs) &&
-	       reply->left_ms <= reply->ttl_ms &&
-	       (!reply->ttl_ms || reply->ttl_ms >= GSOCK_SERVICE_TTL_MIN_MS);
+	if (!rbuf_done(&b) || !valid_attrs(reply->attrs))
+		return false;
+
+	return valid_ttl(reply->ttl_ms) && reply->left_ms <= reply->ttl_ms;
 }
 
 /* ---- both roles ---- */
@@ -159,6 +192,7 @@ static int join(struct gsock_service *s, const char *label,
 	return kit_open(s->loop, &config, ops, s, &s->sock);
 }
 
+/* Enter @state, which is 0 or a final error, and run the caller's callback. */
 static void report(void *arg, int state)
 {
 	struct gsock_service *s = arg;
@@ -169,6 +203,7 @@ static void report(void *arg, int state)
 			 gsock_loop_error(s->loop));
 		stop(s);
 	}
+
 	if (s->changed)
 		s->changed(s->arg);
 }
@@ -180,20 +215,23 @@ static void instance_view(void *arg, const struct group_event *ev,
 {
 	struct gsock_service *s = arg;
 
+	/* The first view completes the announcement. An instance needs no other. */
 	kit_ignore_views(s->sock);
 	report(s, 0);
 }
 
-/* If the reply cannot be sent, the search repeats its query. */
 static void instance_message(void *arg, const struct kit_msg *msg)
 {
 	struct gsock_service *s = arg;
 	uint64_t now = kit_now(s->loop);
+	uint64_t left_ms = s->expires > now ? s->expires - now : 0;
 	struct wbuf b = {};
 
 	put_num(&b, s->ttl_ms, 4);
-	put_num(&b, s->expires > now ? s->expires - now : 0, 4);
+	put_num(&b, left_ms, 4);
 	put_text(&b, s->attrs);
+
+	/* If the reply cannot be sent, the search repeats its query. */
 	if (msg->query && !b.failed)
 		kit_reply(s->sock, msg->from, msg->query, false, b.data, b.len);
 	free(b.data);
@@ -206,32 +244,46 @@ void gsock_service_renew(struct gsock_service *s)
 
 /* ---- a search ---- */
 
+/* Build the caller's list from the instances that are listed, and report it. */
 static void publish(struct kit_timer *timer)
 {
 	struct gsock_service *s =
 		container_of(timer, struct gsock_service, publish);
+	bool first_list = s->state != 0;
 	unsigned int n = 0;
 	struct peer *p;
 
 	TAILQ_FOREACH(p, &s->peers, link) {
-		/* The first list is complete. */
-		if (!p->known && s->state)
+		/* The first list must be complete, so it waits for every query. */
+		if (first_list && !p->known)
 			return;
-		n += p->listed;
+		if (p->listed)
+			n++;
 	}
+
+	/* With the spare entry, NULL means a failure even if @n is 0. */
 	free(s->list);
-	s->list = calloc(n + 1, sizeof(*s->list));
 	s->listed = 0;
+	s->list = calloc(n + 1, sizeof(*s->list));
+	if (!s->list) {
+		report(s, kit_fail(s->loop, -ENOMEM, "out of memory"));
+		return;
+	}
+
 	TAILQ_FOREACH(p, &s->peers, link)
-		if (p->listed && s->list)
+		if (p->listed)
 			s->list[s->listed++] = p->entry;
-	report(s, s->list ? 0 : kit_fail(s->loop, -ENOMEM, "out of memory"));
+	report(s, 0);
 }
 
 static void set_listed(struct peer *p, bool listed)
 {
-	if (p->listed != listed || p->search->state)
-		kit_timer_start(p->search->loop, &p->search->publish, 0);
+	struct gsock_service *s = p->search;
+	bool first_list_pending = s->state != 0;
+
+	/* Even without a change, the first list may have waited for this instance. */
+	if (p->listed != listed || first_list_pending)
+		kit_timer_start(s->loop, &s->publish, 0);
 	p->listed = listed;
 }
 
@@ -240,17 +292,24 @@ static void peer_expired(struct kit_timer *timer)
 	set_listed(container_of(timer, struct peer, expiry), false);
 }
 
+/* Query an instance. */
 static void peer_poll(struct kit_timer *timer)
 {
 	struct peer *p = container_of(timer, struct peer, poll);
-	struct gsock_service *s = p->search;
 	struct kit_dest dest = { .to = &p->addr, .order = GROUP_ORDER_FIFO };
+	struct gsock_service *s = p->search;
 	int err;
 
-	s->queries = s->queries + 1 ?: 1;
+	/* The id 0 stands for no query. */
+	s->queries++;
+	if (!s->queries)
+		s->queries++;
 	p->query = s->queries;
 	p->asked = kit_now(s->loop);
-	dest.query = (struct group_query){ p->query, 1, QUERY_MS };
+
+	dest.query.id = p->query;
+	dest.query.replies = 1;
+	dest.query.timeout_ms = QUERY_MS;
 	err = kit_send(s->sock, &dest, NULL, 0);
 	if (err == -EACCES)
 		report(s, kit_fail(s->loop, err,
@@ -260,39 +319,66 @@ static void peer_poll(struct kit_timer *timer)
 		kit_timer_start(s->loop, &p->poll, QUERY_MS);
 }
 
+static struct peer *peer_of_query(struct gsock_service *s, uint32_t query)
+{
+	struct peer *p;
+
+	TAILQ_FOREACH(p, &s->peers, link)
+		if (p->query == query)
+			return p;
+	return NULL;
+}
+
+/*
+ * List an instance for the rest of its time to live. The search ends the listing, since
+ * an instance that hangs cannot. It counts the time from its query, so that a reply that
+ * was read late does not extend the lease (SV1).
+ */
+static void renew_listing(struct peer *p, const struct service_reply *reply)
+{
+	struct gsock_service *s = p->search;
+	uint64_t waited = kit_now(s->loop) - p->asked;
+	bool alive = reply->left_ms > waited;
+
+	set_listed(p, alive);
+	kit_timer_start(s->loop, &p->poll, reply->ttl_ms / QUERIES_PER_TTL);
+	if (alive)
+		kit_timer_start(s->loop, &p->expiry, reply->left_ms - waited);
+}
+
 static void search_reply(void *arg, const struct kit_msg *msg)
 {
 	struct gsock_service *s = arg;
 	struct service_reply reply;
-	uint64_t waited;
 	struct peer *p;
 
-	TAILQ_FOREACH(p, &s->peers, link)
-		if (p->query == msg->reply.id)
-			break;
+	p = peer_of_query(s, msg->reply.id);
 	if (!p)
 		return;
 	p->query = 0;
 	p->known = true;
+
+	/* A failed query changes no listing, but the first list need not wait for it. */
 	if (msg->reply.reason || !service_decode(msg->data, msg->len, &reply)) {
 		kit_timer_start(s->loop, &p->poll, QUERY_MS);
 		set_listed(p, p->listed);
 		return;
 	}
+
+	/* Attributes never change, so such an instance is not queried again. */
 	if (!service_matches(reply.attrs, s->attrs)) {
 		set_listed(p, false);
 		return;
 	}
+
 	strcpy(p->entry.attrs, reply.attrs);
-	/* SV1: the time runs from the query, so a late reply does not extend it. */
-	waited = kit_now(s->loop) - p->asked;
-	set_listed(p, !reply.ttl_ms || reply.left_ms > waited);
 	if (reply.ttl_ms)
-		kit_timer_start(s->loop, &p->poll, reply.ttl_ms / 4);
-	if (reply.left_ms > waited)
-		kit_timer_start(s->loop, &p->expiry, reply.left_ms - waited);
+		renew_listing(p, &reply);
+	else
+		set_listed(p, true);
 }
 
+/* Start to query the member @m, if it is an instance. */
 static int add_peer(struct gsock_service *s, const struct group_member *m)
 {
 	struct group_identity id;
@@ -301,15 +387,19 @@ static int add_peer(struct gsock_service *s, const struct group_member *m)
 	if (kit_identity(s->sock, kit_addr_of(m), &id) ||
 	    strcmp(id.label, INSTANCE_LABEL))
 		return 0;
+
 	p = malloc(sizeof(*p));
 	if (!p)
 		return kit_fail(s->loop, -ENOMEM, "out of memory");
-	*p = (struct peer){ .search = s,
-			    .addr = kit_addr_of(m),
-			    .poll.fn = peer_poll,
-			    .expiry.fn = peer_expired,
-			    .entry = { m->node, id.pid, id.uid } };
+	*p = (struct peer){
+		.search = s,
+		.addr = kit_addr_of(m),
+		.poll.fn = peer_poll,
+		.expiry.fn = peer_expired,
+		.entry = { .node = m->node, .pid = id.pid, .uid = id.uid },
+	};
 	strcpy(p->entry.host, id.host);
+
 	TAILQ_INSERT_TAIL(&s->peers, p, link);
 	kit_timer_start(s->loop, &p->poll, 0);
 	return 0;
@@ -332,28 +422,42 @@ static void remove_peer(struct gsock_service *s, const struct group_member *m)
 static void search_absent(void *arg, int state)
 {
 	struct gsock_service *s = arg;
+	bool first_list_pending = s->state != 0;
 
-	if (!state && s->state)
+	/* Any later list has lost its instances one by one, and is up to date. */
+	if (!state && first_list_pending)
 		kit_timer_start(s->loop, &s->publish, 0);
 }
 
 static void search_view(void *arg, const struct group_event *ev,
 			const struct group_member *members)
 {
+	const struct group_member *left = members + ev->members;
 	struct gsock_service *s = arg;
+	bool first_view = !s->viewed;
 	unsigned int i;
-	int err = 0;
+	int err;
 
-	for (i = 0; i < ev->left; i++)
-		remove_peer(s, &members[ev->members + i]);
-	for (i = 0; i < ev->members && !err; i++)
-		if (!s->viewed || members[i].change == GROUP_JOINED)
-			err = add_peer(s, &members[i]);
 	s->viewed = true;
-	if (err) {
-		report(s, err);
-	} else if (TAILQ_EMPTY(&s->peers)) {
-		/* L8 */
+	for (i = 0; i < ev->left; i++)
+		remove_peer(s, &left[i]);
+
+	for (i = 0; i < ev->members; i++) {
+		if (!first_view && members[i].change != GROUP_JOINED)
+			continue;
+		err = add_peer(s, &members[i]);
+		if (err) {
+			report(s, err);
+			return;
+		}
+	}
+
+	/*
+	 * Leave a group without instances, and wait outside for the next one.
+	 * Otherwise the search would keep the group alive under its present owner,
+	 * and so keep the instances of other users out (L8).
+	 */
+	if (TAILQ_EMPTY(&s->peers)) {
 		kit_close(s->sock);
 		s->sock = NULL;
 		observer_start(&s->observer, true);
@@ -367,7 +471,7 @@ static void search_join(void *arg)
 						 .reply = search_reply,
 						 .closed = report };
 	struct gsock_service *s = arg;
-	int err = join(s, "search", &ops);
+	int err = join(s, SEARCH_LABEL, &ops);
 
 	s->viewed = false;
 	if (err)
@@ -376,40 +480,40 @@ static void search_join(void *arg)
 
 /* ---- the interface ---- */
 
-/* Start an instance with @ops, or else a search. */
-static int start(struct gsock_service *init, const char *name,
-		 const char *attrs, const struct kit_sock_ops *ops,
-		 struct gsock_service **out)
+/* Allocate an instance or a search of the service @name. It has not joined yet. */
+static int service_new(struct gsock_loop *loop, const char *name,
+		       const char *attrs, struct gsock_service **out)
 {
 	struct gsock_service *s;
 	int err;
 
 	if (!valid_attrs(attrs))
 		return kit_fail(
-			init->loop, -EINVAL,
+			loop, -EINVAL,
 			"attributes have the form KEY=VALUE, no control "
 			"characters, and up to %d bytes together",
 			GSOCK_SERVICE_ATTRS_MAX);
+
 	s = malloc(sizeof(*s));
 	if (!s)
-		return kit_fail(init->loop, -ENOMEM, "out of memory");
-	*s = *init;
-	s->state = -EINPROGRESS;
-	s->publish.fn = publish;
+		return kit_fail(loop, -ENOMEM, "out of memory");
+	*s = (struct gsock_service){
+		.loop = loop,
+		.observer.loop = loop,
+		.state = -EINPROGRESS,
+		.publish.fn = publish,
+	};
 	strcpy(s->attrs, attrs);
 	TAILQ_INIT(&s->peers);
-	s->observer = (struct observer){ s->loop, search_join, search_absent,
-					 s->group, s };
-	err = kit_group_name(s->loop, "service", name, s->group);
-	if (!err && ops)
-		err = join(s, INSTANCE_LABEL, ops);
-	else if (!err)
-		observer_start(&s->observer, false);
-	if (err)
+
+	err = kit_group_name(loop, "service", name, s->group);
+	if (err) {
 		free(s);
-	else
-		*out = s;
-	return err;
+		return err;
+	}
+
+	*out = s;
+	return 0;
 }
 
 int gsock_service_add(struct gsock_loop *loop, const char *name,
@@ -420,26 +524,53 @@ int gsock_service_add(struct gsock_loop *loop, const char *name,
 	static const struct kit_sock_ops ops = { .view = instance_view,
 						 .message = instance_message,
 						 .closed = report };
-	struct gsock_service init = {
-		.loop = loop, .changed = changed, .arg = arg, .ttl_ms = ttl_ms
-	};
+	struct gsock_service *s = NULL;
+	int err;
 
-	if (ttl_ms && ttl_ms < GSOCK_SERVICE_TTL_MIN_MS)
+	if (!valid_ttl(ttl_ms))
 		return kit_fail(loop, -EINVAL,
 				"a time to live is at least %d ms",
 				GSOCK_SERVICE_TTL_MIN_MS);
-	return start(&init, name, attrs, &ops, service);
+
+	err = service_new(loop, name, attrs, &s);
+	if (err)
+		return err;
+	s->changed = changed;
+	s->arg = arg;
+	s->ttl_ms = ttl_ms;
+
+	err = join(s, INSTANCE_LABEL, &ops);
+	if (err) {
+		free(s);
+		return err;
+	}
+
+	*service = s;
+	return 0;
 }
 
 int gsock_service_find(struct gsock_loop *loop, const char *name,
 		       const char *match, void (*changed)(void *arg), void *arg,
 		       struct gsock_service **service)
 {
-	struct gsock_service init = { .loop = loop,
-				      .changed = changed,
-				      .arg = arg };
+	struct gsock_service *s = NULL;
+	int err;
 
-	return start(&init, name, match, NULL, service);
+	err = service_new(loop, name, match, &s);
+	if (err)
+		return err;
+	s->changed = changed;
+	s->arg = arg;
+
+	/* A search joins only once the group exists, so that it never owns it (L8). */
+	s->observer.join = search_join;
+	s->observer.report = search_absent;
+	s->observer.group = s->group;
+	s->observer.arg = s;
+	observer_start(&s->observer, false);
+
+	*service = s;
+	return 0;
 }
 
 int gsock_service_state(struct gsock_service *s)

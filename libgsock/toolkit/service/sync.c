@@ -11,6 +11,9 @@ static bool settled(void *service)
 
 int gsock_service_wait(struct gsock_service *service, int timeout_ms)
 {
-	return kit_wait(service_loop(service), settled, service, timeout_ms) ?:
-		       gsock_service_state(service);
+	int err = kit_wait(service_loop(service), settled, service, timeout_ms);
+
+	if (err)
+		return err;
+	return gsock_service_state(service);
 }
