@@ -249,51 +249,54 @@ int gsock_set_info(int fd, int on)
 	return set_opt(fd, GROUP_INFO, &on, sizeof(on));
 }
 
-int gsock_set_props(int fd, const struct group_props *props)
+int gsock_set_props(int fd, const struct group_props *props, size_t size)
 {
-	return set_opt(fd, GROUP_PROPS, props, sizeof(*props));
+	return set_opt(fd, GROUP_PROPS, props, size);
 }
 
-int gsock_get_props(int fd, struct group_props *props)
+int gsock_get_props(int fd, struct group_props *props, size_t size)
 {
-	return get_struct(fd, GROUP_PROPS, props, sizeof(*props));
+	return get_struct(fd, GROUP_PROPS, props, size);
 }
 
-int gsock_get_status(int fd, struct group_status *status)
+int gsock_get_status(int fd, struct group_status *status, size_t size)
 {
-	return get_struct(fd, GROUP_STATUS, status, sizeof(*status));
+	return get_struct(fd, GROUP_STATUS, status, size);
 }
 
-int gsock_get_view(int fd, struct group_view *view,
+int gsock_get_view(int fd, struct group_view *view, size_t view_size,
 		   struct group_member *members, unsigned int max)
 {
-	struct list list = { .entries = max };
+	struct list list = {};
+	struct group_view head;
 	int ret;
 
 	/* The header tells how large a buffer the entries need. */
-	ret = get_struct(fd, GROUP_VIEW, view, sizeof(*view));
-	if (ret || !members)
+	ret = get_struct(fd, GROUP_VIEW, &head, sizeof(head));
+	if (ret)
 		return ret;
-	list.header_len = view->header_len;
-	list.entry_len = view->entry_len;
+	list.header_len = head.header_len;
+	list.entry_len = head.entry_len;
+	if (members)
+		list.entries = max;
 
 	ret = get_list(fd, GROUP_VIEW, &list);
 	if (ret)
 		return ret;
-	list_header(&list, view, sizeof(*view));
+	list_header(&list, view, view_size);
 	ret = list_pack(&list, members, sizeof(*members));
 	free(list.record);
 	return ret;
 }
 
-int gsock_get_owner(int fd, struct group_owner *owner)
+int gsock_get_owner(int fd, struct group_owner *owner, size_t size)
 {
-	return get_struct(fd, GROUP_OWNER, owner, sizeof(*owner));
+	return get_struct(fd, GROUP_OWNER, owner, size);
 }
 
-int gsock_set_owner(int fd, const struct group_owner *owner)
+int gsock_set_owner(int fd, const struct group_owner *owner, size_t size)
 {
-	return set_opt(fd, GROUP_OWNER, owner, sizeof(*owner));
+	return set_opt(fd, GROUP_OWNER, owner, size);
 }
 
 int gsock_evict(int fd, const struct sockaddr_group *member)
@@ -307,34 +310,38 @@ int gsock_set_label(int fd, const char *label)
 }
 
 int gsock_get_identity(int fd, const struct sockaddr_group *member,
-		       struct group_identity *identity)
+		       struct group_identity *identity, size_t size)
 {
-	struct group_identity id = { .member = *member };
-	int ret = get_opt(fd, GROUP_IDENTITY, &id, sizeof(id));
+	struct sockaddr_group wanted = *member; /* may be a part of @identity */
 
-	if (ret < 0)
-		return ret;
-	*identity = id;
-	return 0;
+	if (size < sizeof(wanted))
+		return -EINVAL;
+
+	memset(identity, 0, size);
+	identity->member = wanted;
+	return get_struct(fd, GROUP_IDENTITY, identity, size);
 }
 
-int gsock_get_nodes(int fd, struct group_nodes *view, struct group_node *nodes,
-		    unsigned int max)
+int gsock_get_nodes(int fd, struct group_nodes *view, size_t view_size,
+		    struct group_node *nodes, unsigned int max)
 {
-	struct list list = { .entries = max < NODES_MAX ? max : NODES_MAX };
+	struct list list = {};
+	struct group_nodes head;
 	int ret;
 
 	/* The header tells how large a buffer the entries need. */
-	ret = get_struct(fd, GROUP_NODES, view, sizeof(*view));
-	if (ret || !nodes)
+	ret = get_struct(fd, GROUP_NODES, &head, sizeof(head));
+	if (ret)
 		return ret;
-	list.header_len = view->header_len;
-	list.entry_len = view->entry_len;
+	list.header_len = head.header_len;
+	list.entry_len = head.entry_len;
+	if (nodes)
+		list.entries = max < NODES_MAX ? max : NODES_MAX;
 
 	ret = get_list(fd, GROUP_NODES, &list);
 	if (ret)
 		return ret;
-	list_header(&list, view, sizeof(*view));
+	list_header(&list, view, view_size);
 	ret = list_pack(&list, nodes, sizeof(*nodes));
 	free(list.record);
 	return ret;
@@ -346,7 +353,7 @@ int gsock_get_nodes(int fd, struct group_nodes *view, struct group_node *nodes,
 static int join_state(int fd)
 {
 	struct group_status st;
-	int ret = gsock_get_status(fd, &st);
+	int ret = gsock_get_status(fd, &st, sizeof(st));
 
 	if (ret)
 		return ret;
@@ -435,6 +442,9 @@ static void add_cmsg(struct msghdr *msg, int type, const void *val,
 	msg->msg_controllen += CMSG_SPACE(len);
 }
 
+/* Bytes in the longest control message, which is GROUP_CMSG_TO. */
+#define EXTRA_MAX (GROUP_TO_MAX * sizeof(struct group_member))
+
 /* A control message to send in addition to the order; type 0 means none. */
 struct extra {
 	int type;
@@ -447,8 +457,7 @@ static int send_msg(int fd, const struct sockaddr_group *to, struct extra extra,
 {
 	union {
 		struct cmsghdr align;
-		char buf[CMSG_SPACE(sizeof(int)) +
-			 CMSG_SPACE(GROUP_TO_MAX * sizeof(struct group_member))];
+		char buf[CMSG_SPACE(sizeof(int)) + CMSG_SPACE(EXTRA_MAX)];
 	} ctl = {};
 	struct iovec iov = { (void *)data, len };
 	struct msghdr msg = {
@@ -515,11 +524,13 @@ int gsock_flush(int fd, int timeout_ms)
 /* ---- queries and replies ---- */
 
 int gsock_query(int fd, const struct sockaddr_group *to,
-		const struct group_query *query, const void *data, size_t len,
-		int order, int flags)
+		const struct group_query *query, size_t query_size,
+		const void *data, size_t len, int order, int flags)
 {
-	struct extra extra = { GROUP_CMSG_QUERY, query, sizeof(*query) };
+	struct extra extra = { GROUP_CMSG_QUERY, query, query_size };
 
+	if (query_size > EXTRA_MAX)
+		return -E2BIG;
 	return send_msg(fd, to, extra, data, len, order, flags);
 }
 

@@ -35,12 +35,11 @@ static int check_transfer(int fd)
 	return type == SOCK_STREAM && family == gsock_family() ? 0 : -EINVAL;
 }
 
-int gsock_set_xfer(int fd, const struct group_xfer *state)
+int gsock_set_xfer(int fd, const struct group_xfer *state, size_t size)
 {
 	int saved = errno;
 
-	return result(setsockopt(fd, gsock_level(), GROUP_XFER, state,
-				 sizeof(*state)),
+	return result(setsockopt(fd, gsock_level(), GROUP_XFER, state, size),
 		      saved);
 }
 

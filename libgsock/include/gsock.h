@@ -15,6 +15,11 @@
  * must be used by only one thread at a time, but a descriptor can be shared like
  * any socket.
  *
+ * A function that takes a structure of <linux/group.h> that may grow also takes its
+ * size: pass the sizeof of the structure. Fields that the kernel lacks are read as 0,
+ * and a request that sets one fails with -E2BIG. Options of the library itself begin
+ * with their size; initialize them with GSOCK_INIT() of <gsock/init.h>.
+ *
  * <linux/group.h> declares the options, orders and events, and
  * <linux/group_netlink.h> the netlink commands and attributes. The netlink
  * specification gsock.yaml documents the attributes.
@@ -128,17 +133,17 @@ int gsock_set_info(int fd, int on);
  * is ignored if the group exists; see gsock_get_owner(). -EINVAL: the properties
  * contradict each other. -EISCONN: the socket is already bound.
  */
-int gsock_set_props(int fd, const struct group_props *props);
+int gsock_set_props(int fd, const struct group_props *props, size_t size);
 /*
  * Get the properties of the socket's group or, while the socket is not a member,
  * the properties that it has requested.
  */
-int gsock_get_props(int fd, struct group_props *props);
+int gsock_get_props(int fd, struct group_props *props, size_t size);
 /*
  * Get the owner of the socket's group, and the mode that controls who may join
  * and send. -ENOTCONN: the socket is not a member or client, or is suspended.
  */
-int gsock_get_owner(int fd, struct group_owner *owner);
+int gsock_get_owner(int fd, struct group_owner *owner, size_t size);
 /*
  * Change the owner or mode of the socket's group, like chown() and chmod(), and
  * wait for the change. A field of -1 is left unchanged. Existing members and
@@ -150,7 +155,7 @@ int gsock_get_owner(int fd, struct group_owner *owner);
  * goes on likewise. -EALREADY: nothing was requested, because another request of
  * this socket is in progress.
  */
-int gsock_set_owner(int fd, const struct group_owner *owner);
+int gsock_set_owner(int fd, const struct group_owner *owner, size_t size);
 /*
  * Evict a member or client from the socket's group, even if its process hangs. Wait
  * until the cluster has accepted the request; the view without the member follows.
@@ -160,13 +165,13 @@ int gsock_set_owner(int fd, const struct group_owner *owner);
  */
 int gsock_evict(int fd, const struct sockaddr_group *member);
 /* Get the state and statistics of the socket; <linux/group.h> gives the units. */
-int gsock_get_status(int fd, struct group_status *status);
+int gsock_get_status(int fd, struct group_status *status, size_t size);
 /*
  * Get the last view that the socket has read, and up to max of its members in
  * rank order. members may be NULL. Return the number of entries stored;
  * view->members is the total. -ENOTCONN: the socket has not read a view yet.
  */
-int gsock_get_view(int fd, struct group_view *view,
+int gsock_get_view(int fd, struct group_view *view, size_t view_size,
 		   struct group_member *members, unsigned int max);
 
 /*
@@ -184,7 +189,7 @@ int gsock_set_label(int fd, const char *label);
  * socket has not read a view yet.
  */
 int gsock_get_identity(int fd, const struct sockaddr_group *member,
-		       struct group_identity *identity);
+		       struct group_identity *identity, size_t size);
 
 /*
  * Get the node view at the position up to which the socket has been read, and up
@@ -192,8 +197,8 @@ int gsock_get_identity(int fd, const struct sockaddr_group *member,
  * entries stored; view->nodes is the total. -ENOTCONN: the socket has not read a
  * view yet.
  */
-int gsock_get_nodes(int fd, struct group_nodes *view, struct group_node *nodes,
-		    unsigned int max);
+int gsock_get_nodes(int fd, struct group_nodes *view, size_t view_size,
+		    struct group_node *nodes, unsigned int max);
 
 /* ---- Sending ---- */
 
@@ -268,8 +273,8 @@ struct gsock_request {
  * query with this id is outstanding. -EHOSTUNREACH: there is no such member.
  */
 int gsock_query(int fd, const struct sockaddr_group *to,
-		const struct group_query *query, const void *data, size_t len,
-		int order, int flags);
+		const struct group_query *query, size_t query_size,
+		const void *data, size_t len, int order, int flags);
 /*
  * End the query with this id as if its timeout had expired. Its remaining replies
  * must still be read. -ENOENT: no such query is outstanding.
@@ -379,7 +384,7 @@ const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
  * the role is missing. -EISCONN: the socket has joined without this role.
  * -EOPNOTSUPP: the socket has the type SOCK_DGRAM.
  */
-int gsock_set_xfer(int fd, const struct group_xfer *state);
+int gsock_set_xfer(int fd, const struct group_xfer *state, size_t size);
 /*
  * Accept the transfer that the oldest GROUP_STATE_DONOR or GROUP_STATE_RECIPIENT
  * event has announced. Never blocks. Return the transfer's descriptor, which is

@@ -128,7 +128,7 @@ int main(int argc, char **argv)
 		errx(2, "usage: map NAME [set KEY VALUE | get KEY]");
 	strncpy(group.sgr_name, argv[1], GROUP_NAME_MAX);
 	if (argc == 2) {
-		if (fd < 0 || gsock_set_xfer(fd, &state) ||
+		if (fd < 0 || gsock_set_xfer(fd, &state, sizeof(state)) ||
 		    bind(fd, (void *)&group, sizeof(group)))
 			err(1, "%s", argv[1]);
 		signal(SIGCHLD, SIG_IGN);

@@ -49,7 +49,7 @@ static void fetch_identity(const struct names *names, struct name *name)
 	struct sockaddr_group addr;
 
 	if (gsock_member_addr(names->fd, &m, &addr) ||
-	    gsock_get_identity(names->fd, &addr, &id))
+	    gsock_get_identity(names->fd, &addr, &id, sizeof(id)))
 		return;
 	memcpy(name->host, id.host, sizeof(name->host));
 	memcpy(name->label, id.label, sizeof(name->label));

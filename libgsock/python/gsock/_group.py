@@ -8,7 +8,7 @@ import os
 import time
 import weakref
 from collections import deque
-from ctypes import byref, c_size_t, c_uint, c_void_p
+from ctypes import byref, c_size_t, c_uint, c_void_p, sizeof
 from dataclasses import dataclass, field
 from select import POLLIN, POLLOUT
 from typing import Any, Callable, Collection, Deque, Dict, List, Optional, Tuple, Union
@@ -149,7 +149,7 @@ class Group:
     def _cause(self, error: OSError) -> Optional[str]:
         """Return the text for ECONNRESET or EPIPE, which each have several causes."""
         status = c.Status()
-        c.get_status(self._io.fd, status)
+        c.get_status(self._io.fd, status, sizeof(status))
         if status.state == c.STATUS_EVICTED:
             return "this socket was evicted as too slow or too large, or by the owner: join again"
         if status.error == errno.ECONNRESET:
@@ -217,7 +217,7 @@ class Group:
     def props(self) -> Props:
         """The properties of the group."""
         props = c.Props()
-        self._call(c.get_props, props)
+        self._call(c.get_props, props, sizeof(props))
         return Props(
             props.order, props.orders, props.msg_max, props.mode, props.slow_ms,
             bool(props.slow_policy), props.state_bytes, props.max_recipients,
@@ -228,21 +228,21 @@ class Group:
     def owner(self) -> Owner:
         """The group's owner and permissions."""
         owner = c.Owner()
-        self._call(c.get_owner, owner)
+        self._call(c.get_owner, owner, sizeof(owner))
         return Owner(owner.uid, owner.gid, owner.mode)
 
     @property
     def members(self) -> Tuple[Member, ...]:
         """The members of the last view that was read, or that a client's node knows."""
         entries = (c.Member * c.MEMBERS_MAX)()
-        n = self._call(c.get_view, c.View(), entries, len(entries))
+        n = self._call(c.get_view, c.View(), sizeof(c.View), entries, len(entries))
         return tuple(map(_member, entries[:n]))
 
     @property
     def nodes(self) -> Nodes:
         """The node view at the position up to which the socket has been read."""
         view, entries = c.Nodes(), (c.Node * 256)()
-        n = self._call(c.get_nodes, view, entries, len(entries))
+        n = self._call(c.get_nodes, view, sizeof(view), entries, len(entries))
         ids = tuple(entry.node for entry in entries[:n])
         return Nodes(view.epoch, ids, view.partition == c.MAJORITY)
 
@@ -258,7 +258,7 @@ class Group:
     def identity(self, member: Member) -> Identity:
         """Return the identity of a member of the last view, even if it has left."""
         ident = c.Identity()
-        self._call(c.get_identity, self._address(member), ident)
+        self._call(c.get_identity, self._address(member), ident, sizeof(ident))
         label, host = ident.label.decode(), ident.host.decode()
         return Identity(label, ident.pid, ident.uid, ident.gid, host)
 
@@ -295,7 +295,7 @@ class Group:
                 raise ValueError(f"the hint has {len(hint)} bytes: use up to {c.HINT_LEN}")
             option.hint[:] = hint.ljust(c.HINT_LEN, b"\0")
         option.flags |= c.XFER_DISCARD if discard else 0
-        self._call(c.set_xfer, option)
+        self._call(c.set_xfer, option, sizeof(option))
         option.flags &= ~c.XFER_DISCARD
         self._state = option
 
@@ -502,7 +502,7 @@ class Group:
         def send(fd: int, flags: int) -> int:
             if deadline is not None:
                 query.timeout_ms = milliseconds(deadline - time.monotonic()) or 1
-            return c.query(fd, address, query, *payload, flags)
+            return c.query(fd, address, query, sizeof(query), *payload, flags)
 
         return self._transmit(send)
 
@@ -772,7 +772,7 @@ def _open(
     group._call(c.set_events, mask)
     group._call(c.set_loopback, loopback)
     flags = c.SECURE if props.secure else 0
-    group._call(c.set_props, c.Props(*props[:-2], flags=flags, type=tuple(tag)))
+    group._call(c.set_props, c.Props(*props[:-2], flags=flags, type=tuple(tag)), sizeof(c.Props))
     group._call(c.set_label, label.encode())
     group._state.flags = state or 0
     if state or force or existing or hint:

@@ -327,7 +327,7 @@ static bool trusts(const struct kit_sock *s, const struct group_owner *owner)
 static int request_result(const struct kit_sock *s)
 {
 	struct group_status status;
-	int err = gsock_get_status(s->watch.fd, &status);
+	int err = gsock_get_status(s->watch.fd, &status, sizeof(status));
 
 	return err ? err : -status.request_error;
 }
@@ -358,7 +358,7 @@ static int widen_mode(struct kit_sock *s, const struct group_owner *owner)
 	if (!created_group(s) || request_result(s) == -EPERM)
 		return 0;
 
-	err = gsock_set_owner(s->watch.fd, &change);
+	err = gsock_set_owner(s->watch.fd, &change, sizeof(change));
 	/* The socket is rejoining; unlike an eviction, that is no reason to end. */
 	if (err == -ECONNRESET)
 		return -ENOTCONN;
@@ -371,7 +371,7 @@ static void check_owner(struct kit_sock *s)
 	int err = gsock_join_wait(s->watch.fd, 0);
 
 	if (!err)
-		err = gsock_get_owner(s->watch.fd, &owner);
+		err = gsock_get_owner(s->watch.fd, &owner, sizeof(owner));
 	if (!err)
 		err = widen_mode(s, &owner);
 
@@ -456,7 +456,8 @@ static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 		       strnlen(config->type, sizeof(props.type)));
 	if (!s->client)
 		props.mode = s->mode;
-	err = gsock_set_events(fd, events) ?: gsock_set_props(fd, &props);
+	err = gsock_set_events(fd, events) ?:
+		      gsock_set_props(fd, &props, sizeof(props));
 	if (!err && !s->client)
 		err = gsock_set_info(fd, 1);
 	if (!err && config->linger &&
@@ -465,7 +466,7 @@ static int configure(struct kit_sock *s, const struct kit_sock_config *config)
 	if (!err && config->label)
 		err = gsock_set_label(fd, config->label);
 	if (!err && config->state.flags)
-		err = gsock_set_xfer(fd, &config->state);
+		err = gsock_set_xfer(fd, &config->state, sizeof(config->state));
 	if (!err)
 		err = s->client ? gsock_connect(fd, config->group) :
 				  join(s, config->group);
@@ -558,7 +559,8 @@ int kit_identity(struct kit_sock *s, struct kit_addr addr,
 {
 	struct sockaddr_group sa = address(s, addr);
 
-	return gsock_get_identity(s->watch.fd, &sa, identity);
+	return gsock_get_identity(s->watch.fd, &sa, identity,
+				  sizeof(*identity));
 }
 
 /* Return whether the result @err of GROUP_EVICT is the cluster's decision. */
@@ -592,5 +594,5 @@ int kit_evict(struct kit_sock *s, struct kit_addr member)
 
 int kit_set_xfer(struct kit_sock *s, const struct group_xfer *state)
 {
-	return gsock_set_xfer(s->watch.fd, state);
+	return gsock_set_xfer(s->watch.fd, state, sizeof(*state));
 }

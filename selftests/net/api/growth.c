@@ -320,16 +320,16 @@ TEST(a_group_can_be_unordered_by_default_but_only_on_request)
 	EXPECT_EQ(GROUP_ORDER_SAFE, order_received(second, GROUP_ORDER_SAFE));
 
 	/* What is read can be requested again. */
-	ASSERT_EQ(0, gsock_get_props(second, &props));
+	ASSERT_EQ(0, gsock_get_props(second, &props, sizeof(props)));
 	EXPECT_EQ(GROUP_ORDER_NONE, props.order);
 	EXPECT_LE(0, join_with("none", &props, 0));
 
 	props.orders = none | 1 << GROUP_ORDER_TOTAL;
-	EXPECT_EQ(-EINVAL, gsock_set_props(group_socket(), &props));
+	EXPECT_EQ(-EINVAL, gsock_set_props(group_socket(), &props, sizeof(props)));
 	props = (struct group_props){ .orders = none };
-	EXPECT_EQ(-EINVAL, gsock_set_props(group_socket(), &props));
+	EXPECT_EQ(-EINVAL, gsock_set_props(group_socket(), &props, sizeof(props)));
 	props.orders = 1 << GROUP_ORDER_DEFAULT | 1 << GROUP_ORDER_TOTAL;
-	EXPECT_EQ(-EINVAL, gsock_set_props(group_socket(), &props));
+	EXPECT_EQ(-EINVAL, gsock_set_props(group_socket(), &props, sizeof(props)));
 }
 
 TEST(an_event_type_subscribes_to_that_event)
@@ -442,7 +442,7 @@ FIXTURE_SETUP(later)
 
 		set_timeo(fd, SO_RCVTIMEO, DEADLINE_MS);
 		ASSERT_EQ(0, gsock_set_events(fd, GROUP_EV_VIEW));
-		ASSERT_EQ(0, gsock_set_xfer(fd, &xfer));
+		ASSERT_EQ(0, gsock_set_xfer(fd, &xfer, sizeof(xfer)));
 		ASSERT_EQ(0, gsock_join(fd, _metadata->name));
 		ASSERT_EQ(GSOCK_EVENT, gsock_recv(fd, self->rx, 0));
 		ASSERT_EQ(0, gsock_self(fd, &self->addr[i]));
@@ -490,12 +490,12 @@ TEST_F(later, libgsock_reads_longer_options)
 	struct group_nodes head;
 	struct group_view view;
 
-	ASSERT_EQ(2, gsock_get_view(self->fd[1], &view, members, 3));
+	ASSERT_EQ(2, gsock_get_view(self->fd[1], &view, sizeof(view), members, 3));
 	EXPECT_EQ(self->addr[1].sgr_port, members[1].port);
-	EXPECT_EQ(1, gsock_get_view(self->fd[1], &view, members, 1));
+	EXPECT_EQ(1, gsock_get_view(self->fd[1], &view, sizeof(view), members, 1));
 	EXPECT_EQ(2, view.members);
 
-	ASSERT_EQ(1, gsock_get_nodes(self->fd[1], &head, nodes, 2));
+	ASSERT_EQ(1, gsock_get_nodes(self->fd[1], &head, sizeof(head), nodes, 2));
 	EXPECT_EQ(self->addr[1].sgr_node, nodes[0].node);
 }
 

@@ -97,7 +97,7 @@ TEST(widening_the_mode_does_not_wait_for_the_cluster)
 	ASSERT_EQ(0, system("ip link set eth0 up"));
 	ASSERT_TRUE(RUN_UNTIL(loop, seen.joined));
 	EXPECT_TRUE(
-		RUN_UNTIL(loop, !gsock_get_owner(kit_sock_fd(sock), &owner)));
+		RUN_UNTIL(loop, !gsock_get_owner(kit_sock_fd(sock), &owner, sizeof(owner))));
 	EXPECT_EQ(0666, owner.mode);
 }
 

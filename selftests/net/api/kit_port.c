@@ -242,7 +242,7 @@ TEST(the_group_of_another_user_is_refused)
 
 	ASSERT_EQ(0, open_probe(other, &friend, false));
 	AWAIT(other, friend.members);
-	EXPECT_EQ(0, gsock_get_owner(kit_sock_fd(friend.sock), &owner));
+	EXPECT_EQ(0, gsock_get_owner(kit_sock_fd(friend.sock), &owner, sizeof(owner)));
 	EXPECT_EQ(0666, owner.mode);
 }
 
@@ -300,7 +300,7 @@ TEST(a_single_thread_creates_a_group_with_its_final_mode)
 	ASSERT_EQ(0, open_probe(loop, &p, false));
 	EXPECT_EQ(077, umask(077));
 	ASSERT_EQ(0, gsock_join_wait(kit_sock_fd(p.sock), DEADLINE_MS));
-	ASSERT_EQ(0, gsock_get_owner(kit_sock_fd(p.sock), &owner));
+	ASSERT_EQ(0, gsock_get_owner(kit_sock_fd(p.sock), &owner, sizeof(owner)));
 	EXPECT_EQ(0666, owner.mode);
 }
 

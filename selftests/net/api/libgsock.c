@@ -110,13 +110,13 @@ TEST_F(two, fields_of_a_view_can_be_read)
 	gsock_rx_left(self->rx, &n);
 	EXPECT_EQ(n, 0);
 
-	EXPECT_EQ(gsock_get_view(self->b, &view, list, 3), 2);
+	EXPECT_EQ(gsock_get_view(self->b, &view, sizeof(view), list, 3), 2);
 	EXPECT_EQ(view.members, 2);
 	EXPECT_EQ(view.rank, ev->rank);
 	EXPECT_EQ(view.id.seq, ev->view.seq);
 	EXPECT_EQ(list[1].port, m[1].port);
-	EXPECT_EQ(gsock_get_view(self->b, &view, list, 1), 1);
-	EXPECT_EQ(gsock_get_view(self->b, &view, NULL, 0), 0);
+	EXPECT_EQ(gsock_get_view(self->b, &view, sizeof(view), list, 1), 1);
+	EXPECT_EQ(gsock_get_view(self->b, &view, sizeof(view), NULL, 0), 0);
 	EXPECT_EQ(view.members, 2);
 }
 
@@ -202,7 +202,7 @@ TEST_F(two, unicast_subset_and_send_in_view)
 	addr.sgr_port += 1000;
 	EXPECT_EQ(gsock_send_to(self->a, &addr, "1", 1, GROUP_ORDER_DEFAULT,
 				0), -EHOSTUNREACH);
-	ASSERT_EQ(gsock_get_view(self->a, &view, some, 2), 2);
+	ASSERT_EQ(gsock_get_view(self->a, &view, sizeof(view), some, 2), 2);
 	EXPECT_EQ(gsock_send_subset(self->a, some, 2, "12", 2, GROUP_ORDER_NONE,
 				    0),
 		  0);
@@ -232,8 +232,8 @@ TEST_F(two, options_status_and_leave)
 	struct group_status st;
 	int kind;
 
-	EXPECT_EQ(gsock_set_props(self->a, &props), -EISCONN);
-	EXPECT_EQ(gsock_get_props(self->a, &props), 0);
+	EXPECT_EQ(gsock_set_props(self->a, &props, sizeof(props)), -EISCONN);
+	EXPECT_EQ(gsock_get_props(self->a, &props, sizeof(props)), 0);
 	EXPECT_EQ(props.order, GROUP_ORDER_TOTAL);
 	EXPECT_EQ(props.msg_max, GROUP_MSG_MAX);
 	EXPECT_EQ(gsock_set_order(self->a, GROUP_ORDER_LOSSY + 1), -EINVAL);
@@ -245,7 +245,7 @@ TEST_F(two, options_status_and_leave)
 	ASSERT_EQ(gsock_send(self->a, "x", 1, GROUP_ORDER_DEFAULT, 0), 0);
 	ASSERT_EQ(next(self->b, self->rx), GSOCK_MESSAGE);
 	EXPECT_EQ(gsock_recv(self->a, self->rx, MSG_DONTWAIT), -EAGAIN);
-	ASSERT_EQ(gsock_get_status(self->a, &st), 0);
+	ASSERT_EQ(gsock_get_status(self->a, &st, sizeof(st)), 0);
 	EXPECT_EQ(st.state, GROUP_STATUS_JOINED);
 	EXPECT_EQ(st.sent, 1);
 	errno = 0;
@@ -268,21 +268,21 @@ TEST(join_can_be_waited_for)
 
 	EXPECT_EQ(gsock_join_wait(a, 0), -ENOTCONN);
 	EXPECT_EQ(gsock_member_addr(a, &m, &addr), -ENOTCONN);
-	ASSERT_EQ(gsock_set_props(a, &small), 0);
+	ASSERT_EQ(gsock_set_props(a, &small, sizeof(small)), 0);
 	ASSERT_EQ(gsock_join(a, "wait"), 0);
 	EXPECT_EQ(gsock_join_wait(a, DEADLINE_MS), 0);
 	EXPECT_EQ(gsock_join_wait(a, 0), 0);
 
 	/* A later member inherits the properties that the first member set. */
-	ASSERT_EQ(gsock_get_props(b, &props), 0);
+	ASSERT_EQ(gsock_get_props(b, &props, sizeof(props)), 0);
 	EXPECT_EQ(props.msg_max, 0);
 	ASSERT_EQ(gsock_join(b, "wait"), 0);
 	EXPECT_EQ(gsock_join_wait(b, -1), 0);
-	ASSERT_EQ(gsock_get_props(b, &props), 0);
+	ASSERT_EQ(gsock_get_props(b, &props, sizeof(props)), 0);
 	EXPECT_EQ(props.msg_max, 10);
 
 	small.msg_max = 20;
-	ASSERT_EQ(gsock_set_props(c, &small), 0);
+	ASSERT_EQ(gsock_set_props(c, &small, sizeof(small)), 0);
 	ASSERT_EQ(gsock_join(c, "wait"), 0);
 	EXPECT_EQ(gsock_join_wait(c, -1), -EPROTOTYPE);
 	ASSERT_EQ(gsock_leave(a), 0);
@@ -407,7 +407,7 @@ TEST(fault_log_names_an_evicted_member)
 	sender = gsock_open(0);
 	ASSERT_EQ(gsock_ctx_new(&ctx), 0);
 	ASSERT_EQ(find_eviction(ctx), NULL);
-	ASSERT_EQ(gsock_set_props(slow, &props), 0);
+	ASSERT_EQ(gsock_set_props(slow, &props, sizeof(props)), 0);
 	ASSERT_EQ(gsock_join(slow, "evicts") ?: gsock_join_wait(slow, DEADLINE_MS), 0);
 	ASSERT_EQ(gsock_self(slow, &self), 0);
 	ASSERT_EQ(gsock_set_loopback(sender, 0), 0);

@@ -29,7 +29,7 @@ static int client(const char *name)
 	enter(1);
 	fd = group_socket();
 	setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &one, sizeof(one));
-	return gsock_set_props(fd, &small) || gsock_connect(fd, name) ? -1 : fd;
+	return gsock_set_props(fd, &small, sizeof(small)) || gsock_connect(fd, name) ? -1 : fd;
 }
 
 static int drop_all(int fd)
@@ -46,7 +46,7 @@ static int query(int fd, const struct sockaddr_group *to, uint32_t id,
 {
 	struct group_query q = { .id = id };
 
-	return gsock_query(fd, to, &q, "?", 1, GROUP_ORDER_FIFO, flags);
+	return gsock_query(fd, to, &q, sizeof(q), "?", 1, GROUP_ORDER_FIFO, flags);
 }
 
 static int next_record(int fd)

@@ -119,7 +119,7 @@ static int query(int fd, int to)
 	struct sockaddr_group addr;
 
 	return gsock_self(to, &addr) ?:
-		       gsock_query(fd, &addr, &q, "?", 1, GROUP_ORDER_FIFO, 0);
+		       gsock_query(fd, &addr, &q, sizeof(q), "?", 1, GROUP_ORDER_FIFO, 0);
 }
 
 static bool declined(int fd)

@@ -50,11 +50,12 @@ int gsock_member_addr(int fd, const struct group_member *member,
 }
 
 int gsock_get_identity(int fd, const struct sockaddr_group *member,
-		       struct group_identity *id)
+		       struct group_identity *id, size_t size)
 {
 	const struct known *k;
 
 	(void)fd;
+	assert_int_equal(size, sizeof(*id));
 	queries++;
 	for (k = known; k->node; k++) {
 		if (k->node != member->sgr_node || k->port != member->sgr_port)

@@ -605,7 +605,7 @@ static int start(struct cat *cat, struct pollfd *fds)
 	if (!ret)
 		ret = gsock_set_info(cat->fd, 1);
 	if (!ret && cat->cmd->secure)
-		ret = gsock_set_props(cat->fd, &secure);
+		ret = gsock_set_props(cat->fd, &secure, sizeof(secure));
 	return ret ? ret : gsock_join(cat->fd, cat->cmd->argv[0]);
 }
 

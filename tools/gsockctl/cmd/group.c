@@ -291,7 +291,7 @@ static int set_owner(const struct cmd *cmd, const char *name,
 {
 	const char *denied = " belongs to another user";
 	int fd = connect_client(name);
-	int ret = fd < 0 ? fd : gsock_set_owner(fd, to);
+	int ret = fd < 0 ? fd : gsock_set_owner(fd, to, sizeof(*to));
 
 	if (fd >= 0)
 		close(fd);
