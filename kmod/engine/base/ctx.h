@@ -157,14 +157,15 @@ struct gpe_report {
 /**
  * struct gpe_pace - traffic with one node in this epoch; owned by stream/pace.c
  * @tx_bytes, @rx_bytes: DATA, LOSSY and REPORT requests sent and received
- * @asked: the last request
+ * @request: the last request for a report
  * @sample, @sample_ns: the reply that ended the last loss sample; its arrival
  * @backlog: data has waited for a window or for the limit since @sample_ns
- * @random: the loss rate that does not depend on the rate of sending, in 1/256
+ * @random_loss: the loss that does not depend on the rate of sending, in 1/256
  * @congested: the last sample has lost too much
  * @no_feedback: requests sent with retransmissions since the last reply
  * @rate: if the node is in gpe_ctx.paced: its rate limit, bytes/s
- * @cut_ns, @cut_rx: when @rate was last reduced; gpe_report.rx_bytes at that time
+ * @reduced_ns: when @rate was last reduced
+ * @reduced_rx: gpe_report.rx_bytes at that time
  * @busy_until: when all bytes so far will have been sent at @rate
  * @lossy_at: when the next best-effort datagram is due
  * @lossy_bytes: the best-effort part of @tx_bytes
@@ -174,16 +175,16 @@ struct gpe_report {
 struct gpe_pace {
 	u64 tx_bytes;
 	u64 rx_bytes;
-	struct gpe_report asked;
+	struct gpe_report request;
 	struct gpe_report sample;
 	u64 sample_ns;
 	bool backlog;
-	u8 random;
+	u8 random_loss;
 	bool congested;
 	u8 no_feedback;
 	u32 rate;
-	u64 cut_ns;
-	u64 cut_rx;
+	u64 reduced_ns;
+	u64 reduced_rx;
 	u64 busy_until;
 	u64 lossy_at;
 	u64 lossy_bytes;

@@ -57,10 +57,13 @@ static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		stable = min(stable, gpe_ack_of(rgn, rank)->cum);
 	if (stable <= own->stable)
 		return;
+
 	gpe_cc_acked(ctx, rgn, own->stable, stable);
 	own->stable = stable;
 	if (rgn->tree.depth > 1)
 		gpe_tree_progress(ctx, rgn);
+
+	/* Free the stable items, and send those that have waited for this ACK. */
 	gpe_stream_trim(ctx, rgn, own);
 	gpe_region_set_pending(ctx, rgn,
 			       GPE_PENDING_STABLE | GPE_PENDING_WINDOW);
@@ -68,16 +71,31 @@ static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		gpe_tx_uncork(ctx, rgn);
 }
 
+/* Return true if the held mark of this node's stream may have to change. */
 static bool gpe_held_applies(const struct gpe_region *rgn)
 {
-	return !rgn->own->by_tree &&
-	       !gpe_set_empty(
-		       gpe_set_or(rgn->optional, rgn->own->held_without));
+	/* Through the tree, an ACK does not show which node is silent. */
+	if (rgn->own->by_tree)
+		return false;
+	return !gpe_set_empty(
+		gpe_set_or(rgn->optional, rgn->own->held_without));
+}
+
+/* Return true if receiver @rank lacks items, and has not replied for a timeout. */
+static bool gpe_receiver_silent(const struct gpe_ctx *ctx,
+				struct gpe_region *rgn, u32 rank)
+{
+	const struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
+	u64 timeout = max(ctx->ep.nodes[rank].wait_ns, gpe_rto_base(rgn));
+	u64 since = max(pa->heard_ns, rgn->rtx.busy_ns);
+
+	return pa->cum < rgn->tx_next - 1 && ctx->now >= since + timeout;
 }
 
 /*
- * Rule "Held": find the optional receivers that have not replied for a timeout,
- * and advance the held mark to the lowest cumulative ACK of all others.
+ * A silent node that has only clients must not delay the safe messages of members
+ * (rule "Held"). So find the optional receivers that are silent, and advance the
+ * held mark to the lowest cumulative ACK of all others.
  */
 static void gpe_held_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
@@ -87,23 +105,23 @@ static void gpe_held_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	u32 rank;
 
 	gpe_set_for_each(rank, gpe_others(rgn)) {
-		const struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
-		u64 wait = max(ctx->ep.nodes[rank].wait_ns, gpe_rto_base(rgn));
-
 		if (gpe_set_has(rgn->optional, rank) &&
-		    pa->cum < rgn->tx_next - 1 &&
-		    ctx->now >= max(pa->heard_ns, rgn->rtx.busy_ns) + wait)
+		    gpe_receiver_silent(ctx, rgn, rank))
 			gpe_set_add(&silent, rank);
 		else
-			held = min(held, pa->cum);
+			held = min(held, gpe_ack_of(rgn, rank)->cum);
 	}
-	/* The item being timed has waited for the timeout itself. */
+
+	/* Take no RTT sample from an item that has waited for that timeout. */
 	if (!gpe_set_subset(silent, own->held_without))
 		rgn->rtx.rtt_seq = 0;
+
 	own->held_without = silent;
 	own->held = gpe_set_empty(silent) ? 0 : held;
 	if (own->held <= base)
 		return;
+
+	/* The congestion window moves with the mark, and the others learn it. */
 	gpe_cc_acked(ctx, rgn, base, held);
 	rgn->status_to = gpe_others(rgn);
 	gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
@@ -117,77 +135,115 @@ static void gpe_held_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
  */
 static void gpe_stall_check(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	struct gpe_set lag;
+	struct gpe_set lagging;
 	u32 rank;
 
-	/* Through the tree, an ACK does not tell which node is stalled. */
+	/* Through the tree, an ACK does not show which node is stalled. */
 	if (ctx->now < rgn->rtx.stall_check_at || rgn->own->by_tree)
 		return;
 	rgn->rtx.stall_check_at = ctx->now + GPE_STALL_CHECK_NS;
-	lag = gpe_lagging(rgn);
+
+	lagging = gpe_lagging(rgn);
 	gpe_set_for_each(rank, gpe_others(rgn)) {
+		struct gpe_epoch_node *enode = &ctx->ep.nodes[rank];
 		struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
-		struct gpe_epoch_node *en = &ctx->ep.nodes[rank];
 		u64 since = max(pa->progress_ns, rgn->rtx.busy_ns);
 
-		if (!gpe_set_has(lag, rank))
+		if (!gpe_set_has(lagging, rank)) {
 			pa->progress_ns = ctx->now;
-		else if (!gpe_set_has(ctx->stalled, rank) ||
-			 since < en->stalled_ns)
-			en->stalled_ns = since;
+			continue;
+		}
+
+		/* Of several regions, the longest stall counts. */
+		if (!gpe_set_has(ctx->stalled, rank) ||
+		    since < enode->stalled_ns)
+			enode->stalled_ns = since;
 	}
-	ctx->stalled = gpe_set_or(ctx->stalled, lag);
+
+	ctx->stalled = gpe_set_or(ctx->stalled, lagging);
 	ctx->pending |= GPE_PENDING_PATHS;
+}
+
+/* Update the retransmission timer after an ACK, which may have made @progress. */
+static void gpe_rto_update(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			   bool progress)
+{
+	struct gpe_rtx_timer *timer = &rgn->rtx;
+
+	if (!gpe_any_lags(rgn)) {
+		timer->rto_at = U64_MAX;
+		return;
+	}
+
+	/* All items are stable. Send that mark soon, unless DATA carries it. */
+	if (rgn->own->stable == rgn->tx_next - 1) {
+		timer->rto_at = min(timer->rto_at, ctx->now + GPE_ACK_DELAY_NS);
+		return;
+	}
+
+	/* Duplicate ACKs must not postpone tail loss recovery (RFC 6298, 5.3). */
+	if (progress || timer->rto_at == U64_MAX)
+		timer->rto_at = ctx->now + timer->rto_ns;
+}
+
+/* Handle a valid ACK of node @rank for this node's stream. */
+static void gpe_ack_apply(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
+			  const struct gpe_pkt_ack *ack)
+{
+	struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
+	bool progress = ack->stable > pa->stable || ack->cum > pa->cum;
+
+	if (ack->by_tree)
+		gpe_mcast_rx_ack(&rgn->tree.listeners, rank, ack);
+
+	pa->heard_ns = ctx->now;
+	if (progress)
+		pa->progress_ns = ctx->now;
+	pa->stable = max(pa->stable, ack->stable);
+
+	/* Newly acknowledged items also end the backoff. */
+	if (ack->cum > pa->cum) {
+		pa->cum = ack->cum;
+		gpe_stable_update(ctx, rgn);
+		rgn->rtx.rto_ns = gpe_rto_base(rgn);
+	}
+
+	if (gpe_held_applies(rgn))
+		gpe_held_update(ctx, rgn);
+	gpe_rx_nacks(ctx, rgn, rank, ack);
+
+	gpe_rto_update(ctx, rgn, progress);
+	gpe_stall_check(ctx, rgn);
+	gpe_region_rearm(ctx, rgn);
 }
 
 void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 {
 	struct gpe_pkt_ack *ack = &pkt->ack;
 	struct gpe_region *rgn;
-	struct gpe_peerack *pa;
-	bool progress;
 	u32 rank = pkt->rank;
 
 	rgn = gpe_rx_region(ctx, pkt, &ack->region, false);
 	if (!rgn || !gpe_stream_get(rgn, rank))
 		return;
+
+	/* A child acknowledges a stream that this node forwards. */
 	if (ack->by_tree && ack->origin != rgn->self) {
 		gpe_tree_rx_ack(ctx, rgn, rank, ack);
 		return;
 	}
-	/* A direct ACK does not speak for the node's subtree. */
+
+	/* A direct ACK does not cover the node's subtree. */
 	if (rgn->own->by_tree && !ack->by_tree)
 		return;
+
+	/* No node can have an item that was never sent. */
 	if (ack->cum >= rgn->tx_next) {
 		gpe_count(ctx, GPE_CNT_DROP_MALFORMED);
 		return;
 	}
-	if (ack->by_tree)
-		gpe_mcast_rx_ack(&rgn->tree.listeners, rank, ack);
-	pa = gpe_ack_of(rgn, rank);
-	pa->heard_ns = ctx->now;
-	progress = ack->stable > pa->stable || ack->cum > pa->cum;
-	if (progress)
-		pa->progress_ns = ctx->now;
-	pa->stable = max(pa->stable, ack->stable);
-	if (ack->cum > pa->cum) {
-		pa->cum = ack->cum;
-		gpe_stable_update(ctx, rgn);
-		rgn->rtx.rto_ns = gpe_rto_base(rgn);
-	}
-	if (gpe_held_applies(rgn))
-		gpe_held_update(ctx, rgn);
-	gpe_rx_nacks(ctx, rgn, rank, ack);
-	/* Duplicate ACKs must not postpone recovery from a tail loss (RFC 6298, 5.3). */
-	if (!gpe_any_lags(rgn))
-		rgn->rtx.rto_at = U64_MAX;
-	else if (rgn->own->stable == rgn->tx_next - 1)
-		rgn->rtx.rto_at =
-			min(rgn->rtx.rto_at, ctx->now + GPE_ACK_DELAY_NS);
-	else if (progress || rgn->rtx.rto_at == U64_MAX)
-		rgn->rtx.rto_at = ctx->now + rgn->rtx.rto_ns;
-	gpe_stall_check(ctx, rgn);
-	gpe_region_rearm(ctx, rgn);
+
+	gpe_ack_apply(ctx, rgn, rank, ack);
 }
 
 /* On the delayed ACK timeout, schedule an ACK for each stream that needs one. */
@@ -213,10 +269,14 @@ void gpe_region_path_changed(struct gpe_ctx *ctx, struct gpe_set ranks)
 
 	/* The rate limit was that of the previous path. */
 	ctx->paced = gpe_set_minus(ctx->paced, ranks);
+
 	list_for_each_entry(rgn, &ctx->regions.list, all) {
-		if (!gpe_set_intersects(rgn->mask, ranks) ||
-		    rgn->rtx.rto_at == U64_MAX)
+		bool idle = rgn->rtx.rto_at == U64_MAX;
+
+		if (idle || !gpe_set_intersects(rgn->mask, ranks))
 			continue;
+
+		/* So was the backoff. End it, and let the timer expire now. */
 		gpe_set_for_each(rank, gpe_set_and(rgn->receivers, ranks))
 			gpe_ack_of(rgn, rank)->rtx_at = ctx->now;
 		rgn->rtx.rto_ns = gpe_rto_base(rgn);
@@ -225,45 +285,67 @@ void gpe_region_path_changed(struct gpe_ctx *ctx, struct gpe_set ranks)
 	}
 }
 
+/*
+ * Poll the @lagging receivers with STATUS, and restart the timer with exponential
+ * backoff. The poll also reveals a tail loss, which no receiver can see by itself.
+ */
+static void gpe_rto_poll(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			 struct gpe_set lagging)
+{
+	struct gpe_rtx_timer *timer = &rgn->rtx;
+	u64 max_rto;
+
+	rgn->status_to = gpe_set_or(rgn->status_to, lagging);
+
+	/*
+	 * If the RTT exceeds the RTO, the stream never gets an RTT sample. Use
+	 * the RTT that the failure detector has measured.
+	 */
+	timer->srtt_ns = max(timer->srtt_ns, gpe_ranks_rtt(&ctx->ep, lagging));
+
+	max_rto = max_t(u64, GPE_RTO_MAX_NS, gpe_rto_base(rgn));
+	timer->rto_at = ctx->now + timer->rto_ns;
+	timer->rto_ns = min(2 * timer->rto_ns, max_rto);
+}
+
+static void gpe_rto_expired(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	struct gpe_set lagging = gpe_lagging(rgn);
+
+	if (rgn->own->by_tree && !gpe_set_empty(lagging))
+		gpe_tree_timeout(ctx, rgn);
+
+	/* Only unacknowledged items are a sign of congestion, not a stable mark. */
+	rgn->rtx.rto_at = U64_MAX;
+	if (gpe_window_base(rgn) < rgn->tx_next - 1)
+		gpe_cc_timeout(rgn);
+
+	/* The held mark is not acknowledged, so repeat it. */
+	if (rgn->own->held)
+		rgn->status_to = gpe_others(rgn);
+	if (!gpe_set_empty(lagging))
+		gpe_rto_poll(ctx, rgn, lagging);
+
+	gpe_stall_check(ctx, rgn);
+	gpe_region_schedule(ctx, rgn);
+}
+
 void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	if (gpe_held_applies(rgn) && ctx->state == GPE_ST_NORMAL)
 		gpe_held_update(ctx, rgn);
+
+	/* One timer serves all timeouts of the region. */
 	if (ctx->now >= rgn->ack_at)
 		gpe_ack_timer(ctx, rgn);
-	if (ctx->now >= rgn->rtx.rto_at) {
-		struct gpe_set lag = gpe_lagging(rgn);
-
-		if (rgn->own->by_tree && !gpe_set_empty(lag))
-			gpe_tree_timeout(ctx, rgn);
-		rgn->rtx.rto_at = U64_MAX;
-		if (gpe_window_base(rgn) < rgn->tx_next - 1)
-			gpe_cc_timeout(rgn);
-		/* The held mark is not acknowledged, so repeat it. */
-		if (rgn->own->held)
-			rgn->status_to = gpe_others(rgn);
-		if (!gpe_set_empty(lag)) {
-			rgn->status_to = gpe_set_or(rgn->status_to, lag);
-			/*
-			 * If the RTT exceeds the RTO, the stream never gets an
-			 * RTT sample. Use the RTT that the failure detector has
-			 * measured.
-			 */
-			rgn->rtx.srtt_ns = max(rgn->rtx.srtt_ns,
-					       gpe_ranks_rtt(&ctx->ep, lag));
-			rgn->rtx.rto_at = ctx->now + rgn->rtx.rto_ns;
-			rgn->rtx.rto_ns = min_t(u64, 2 * rgn->rtx.rto_ns,
-						max_t(u64, GPE_RTO_MAX_NS,
-						      gpe_rto_base(rgn)));
-		}
-		gpe_stall_check(ctx, rgn);
-		gpe_region_schedule(ctx, rgn);
-	}
+	if (ctx->now >= rgn->rtx.rto_at)
+		gpe_rto_expired(ctx, rgn);
 	if (ctx->now >= rgn->cork.expires)
 		gpe_tx_cork_expired(ctx, rgn);
 	if (ctx->now >= min(rgn->fetch.next_at, rgn->resume_at)) {
 		rgn->resume_at = U64_MAX;
 		gpe_region_schedule(ctx, rgn);
 	}
+
 	gpe_region_rearm(ctx, rgn);
 }

@@ -23,6 +23,7 @@ u64 gpe_rto_base(const struct gpe_region *rgn)
 
 	if (!t->srtt_ns)
 		return GPE_RTO_INIT_NS;
+
 	/* RFC 6298, plus the ACK delay as in RFC 9002, 6.2.1. */
 	return max_t(u64, GPE_RTO_MIN_NS,
 		     t->srtt_ns + max(4 * t->rttvar_ns, t->srtt_ns / 4) +
@@ -38,44 +39,79 @@ static bool gpe_cc_queued(const struct gpe_ctx *ctx,
 
 	if (rtt <= target)
 		return false;
+
+	/* The distance to any one receiver may explain the delay. */
 	gpe_set_for_each(rank, gpe_others(rgn))
 		if (rtt <= hops * ctx->ep.nodes[rank].min_rtt_ns + target)
 			return false;
 	return true;
 }
 
-void gpe_cc_acked(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 from, u64 to)
+/* The timed item has been acknowledged after @rtt. Update the RTT estimate. */
+static void gpe_cc_rtt_sample(const struct gpe_ctx *ctx, struct gpe_region *rgn,
+			      u64 rtt, bool queued)
 {
 	struct gpe_rtx_timer *t = &rgn->rtx;
+
+	t->rtt_seq = 0;
+
+	/*
+	 * After a poll, the sample counts only if it shows a queue. It may still
+	 * contain the RTO itself, if a parent has repaired the item. Without the
+	 * bounds, a series of such repairs would grow the RTO exponentially.
+	 */
+	if (t->rtt_polled) {
+		if (!queued)
+			return;
+		rtt = min3(rtt, 2 * gpe_rto_base(rgn), ctx->cfg.detect_ns / 4);
+	}
+
+	gpe_rtt_smooth(&t->srtt_ns, &t->rttvar_ns, rtt);
+}
+
+/* Grow the window for @acked items. @round_over: a round trip ends with them. */
+static void gpe_cc_grow(const struct gpe_ctx *ctx, struct gpe_cc *cc, u32 acked,
+			bool round_over)
+{
+	if (ctx->now < cc->slow_until) {
+		/* There was a queue lately: add an eighth per round trip. */
+		if (round_over)
+			cc->cwnd += 1 + cc->cwnd / 8;
+	} else if (cc->recover && cc->cwnd >= GPE_CWND_LOSS_MIN) {
+		/* Congestion avoidance, after a loss. */
+		cc->cwnd += 1 + acked / 8;
+	} else {
+		/* Slow start. */
+		cc->cwnd += acked;
+	}
+
+	cc->cwnd = min_t(u32, cc->cwnd, GPE_WINDOW_DATA + GPE_WINDOW_CTL);
+}
+
+void gpe_cc_acked(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 from, u64 to)
+{
+	const struct gpe_rtx_timer *t = &rgn->rtx;
 	struct gpe_cc *cc = &rgn->cc;
 	u64 rtt = ctx->now - t->rtt_sent;
+	u64 in_flight = rgn->tx_next - 1 - from;
 	bool queued = t->rtt_seq && gpe_cc_queued(ctx, rgn, rtt);
 	bool round_over = t->rtt_seq && to >= t->rtt_seq;
-	u32 acked = to - from;
 
 	cc->timeouts = 0;
-	if (queued)
+	if (round_over)
+		gpe_cc_rtt_sample(ctx, rgn, rtt, queued);
+
+	/* Halve the window once in each round trip with a queue. */
+	if (queued) {
 		cc->slow_until = ctx->now + GPE_CC_SLOW_NS;
-	if (round_over) {
-		t->rtt_seq = 0;
-		/* This may be a queue, or the RTO itself if a parent has repaired. */
-		if (t->rtt_polled)
-			rtt = min3(rtt, 2 * gpe_rto_base(rgn), ctx->cfg.detect_ns / 4);
-		if (!t->rtt_polled || queued)
-			gpe_rtt_smooth(&t->srtt_ns, &t->rttvar_ns, rtt);
-		if (queued)
+		if (round_over)
 			cc->cwnd = max_t(u32, cc->cwnd / 2, GPE_CWND_MIN);
-	}
-	/* An unused window has not been tested, and must not grow (RFC 7661). */
-	if (queued || 2 * (rgn->tx_next - 1 - from) < cc->cwnd)
 		return;
-	if (ctx->now < cc->slow_until)
-		cc->cwnd += round_over ? 1 + cc->cwnd / 8 : 0;
-	else if (cc->recover && cc->cwnd >= GPE_CWND_LOSS_MIN)
-		cc->cwnd += 1 + acked / 8;
-	else
-		cc->cwnd += acked;
-	cc->cwnd = min_t(u32, cc->cwnd, GPE_WINDOW_DATA + GPE_WINDOW_CTL);
+	}
+
+	/* An unused window has not been tested, and must not grow (RFC 7661). */
+	if (2 * in_flight >= cc->cwnd)
+		gpe_cc_grow(ctx, cc, to - from, round_over);
 }
 
 void gpe_cc_lost(struct gpe_region *rgn, u64 seq)
@@ -84,9 +120,13 @@ void gpe_cc_lost(struct gpe_region *rgn, u64 seq)
 
 	/* Karn's algorithm: take no RTT sample from an ambiguous ACK. */
 	rgn->rtx.rtt_seq = 0;
+
+	/* React only once per window of data. */
 	if (seq < cc->recover)
 		return;
 	cc->recover = rgn->tx_next;
+
+	/* Without the minimum, random loss would throttle a fast network. */
 	if (cc->cwnd > GPE_CWND_LOSS_MIN)
 		cc->cwnd = max_t(u32, cc->cwnd * 3 / 4, GPE_CWND_LOSS_MIN);
 }
@@ -95,8 +135,12 @@ void gpe_cc_timeout(struct gpe_region *rgn)
 {
 	/* The ACK may now be the reply to a poll, which would inflate the RTO. */
 	rgn->rtx.rtt_polled = true;
-	if (++rgn->cc.timeouts < GPE_CC_TIMEOUTS)
+
+	rgn->cc.timeouts++;
+	if (rgn->cc.timeouts < GPE_CC_TIMEOUTS)
 		return;
+
+	/* Persistent congestion: begin again with slow start. */
 	rgn->cc.cwnd = GPE_CWND_MIN;
 	rgn->cc.recover = 0;
 }

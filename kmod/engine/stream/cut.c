@@ -14,64 +14,95 @@
 #include "stream/region.h"
 #include "stream/store.h"
 
+/* The gaps that one round requests of a stream or message. */
+#define GPE_FETCH_RANGES 8
+
+/* ---- the report in a promise ---- */
+
+/* The @max entries at @entry, and the number @n needed, which may be higher. */
+struct gpe_cut_buffer {
+	struct gpe_cut *entry;
+	u32 n;
+	u32 max;
+};
+
+static void gpe_cut_append(struct gpe_cut_buffer *buf,
+			   const struct gpe_cut *entry)
+{
+	if (buf->n < buf->max)
+		buf->entry[buf->n] = *entry;
+	buf->n++;
+}
+
 /* Return the highest log index in a flush marker received in order on @s. */
 static u64 gpe_highest_marker(struct gpe_stream *s)
 {
 	struct gpe_msg *msg = gpe_msg_at(s, s->next);
-	u64 marked_index = s->marked_index;
+	u64 index = s->marked_index;
 
-	for (; msg && gpe_msg_last_seq(msg) <= s->cum;
-	     msg = gpe_msg_next(s, msg)) {
+	/* Add the markers that have arrived, but are not dispatched yet. */
+	while (msg && gpe_msg_last_seq(msg) <= s->cum) {
 		if (msg->type == GPE_IT_MARK)
-			marked_index =
-				max(marked_index, get_unaligned_be64(msg->inl));
+			index = max(index, get_unaligned_be64(msg->inl));
+		msg = gpe_msg_next(s, msg);
 	}
-	return marked_index;
+	return index;
 }
 
-/* Add the entries of the stream of @rank to the @n in @cut; return the new count. */
-static u32 gpe_report_stream(struct gpe_region *rgn, u32 rank, u64 floor,
-			     struct gpe_cut *cut, u32 n, u32 max)
+/* Add a copy of @entry for each message of @s that was delivered ahead of a gap. */
+static void gpe_report_early(struct gpe_cut_buffer *buf,
+			     const struct gpe_stream *s, struct gpe_cut entry)
 {
-	struct gpe_cut entry = { .region = gpe_region_id(rgn),
-				 .rank = rank,
-				 .holder = rgn->self };
-	struct gpe_stream *s = gpe_stream(rgn, rank);
-	struct gpe_msg *msg = s->n_early ? gpe_msg_first(s) : NULL;
+	struct gpe_msg *msg;
 
-	for (; msg; msg = gpe_msg_next(s, msg)) {
-		if (msg->early && n < max) {
-			cut[n] = entry;
-			cut[n].early = true;
-			cut[n].first = msg->first_seq;
-			cut[n].seq = gpe_msg_last_seq(msg);
-		}
-		n += msg->early;
+	entry.early = true;
+	for (msg = gpe_msg_first(s); msg; msg = gpe_msg_next(s, msg)) {
+		if (!msg->early)
+			continue;
+
+		entry.first = msg->first_seq;
+		entry.seq = gpe_msg_last_seq(msg);
+		gpe_cut_append(buf, &entry);
 	}
+}
+
+/* Add the entries for the stream of @rank. Markers up to @floor are obsolete. */
+static void gpe_report_stream(struct gpe_cut_buffer *buf,
+			      struct gpe_region *rgn, u32 rank, u64 floor)
+{
+	struct gpe_stream *s = gpe_stream(rgn, rank);
+	struct gpe_cut entry = {
+		.region = gpe_region_id(rgn),
+		.rank = rank,
+		.holder = rgn->self,
+	};
+
+	if (s->n_early)
+		gpe_report_early(buf, s, entry);
+
 	/*
 	 * Markers are reported even if no local view waits for them, because
 	 * this node may be behind in the directory log.
 	 */
 	entry.marked_index = gpe_highest_marker(s);
 	entry.seq = s->cum;
-	if (s->cum <= s->stable && entry.marked_index <= floor)
-		return n;
-	if (n < max)
-		cut[n] = entry;
-	return n + 1;
+	if (s->cum > s->stable || entry.marked_index > floor)
+		gpe_cut_append(buf, &entry);
 }
 
 u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max)
 {
+	struct gpe_cut_buffer buf = { .entry = cut, .max = max };
 	struct gpe_region *rgn;
-	u32 rank, n = 0;
+	u32 rank;
 
 	list_for_each_entry(rgn, &ctx->regions.list, all)
 		gpe_set_for_each(rank, rgn->mask)
-			n = gpe_report_stream(rgn, rank, ctx->regions.floor,
-					      cut, n, max);
-	return n;
+			gpe_report_stream(&buf, rgn, rank, ctx->regions.floor);
+	return buf.n;
 }
+
+/* ---- the proposed cut ---- */
 
 static void gpe_early_free(struct gpe_ctx *ctx)
 {
@@ -90,13 +121,17 @@ static int gpe_early_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 	u32 i, n_early = 0;
 
 	gpe_early_free(ctx);
+
 	for (i = 0; i < n; i++)
-		n_early += cut[i].early;
+		if (cut[i].early)
+			n_early++;
 	if (!n_early)
 		return 0;
+
 	ctx->early = gpe_alloc(n_early * sizeof(*cut));
 	if (!ctx->early)
 		return -ENOMEM;
+
 	for (i = 0; i < n; i++)
 		if (cut[i].early &&
 		    gpe_set_has(cut[i].region.mask, ctx->ep.self))
@@ -104,13 +139,22 @@ static int gpe_early_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 	return 0;
 }
 
+/* Compare the item @a with the entry @b. They are equal if the entry covers it. */
 static int gpe_early_cmp(const void *a, const void *b)
 {
 	const struct gpe_cut *key = a, *entry = b;
-	int c = gpe_region_id_cmp(key->region, entry->region) ?:
-			key->rank - entry->rank;
+	int order = gpe_region_id_cmp(key->region, entry->region);
 
-	return c ?: key->seq < entry->first ? -1 : key->seq > entry->seq;
+	if (order)
+		return order;
+	if (key->rank != entry->rank)
+		return key->rank - entry->rank;
+
+	if (key->seq < entry->first)
+		return -1;
+	if (key->seq > entry->seq)
+		return 1;
+	return 0;
 }
 
 const struct gpe_cut *gpe_cut_find_early(const struct gpe_ctx *ctx,
@@ -139,6 +183,12 @@ static bool gpe_early_received(struct gpe_stream *s,
 	return msg && msg->n_received == msg->n_frags;
 }
 
+/* Return true if @s has a cut, and lacks items up to it. */
+static bool gpe_stream_incomplete(const struct gpe_stream *s)
+{
+	return s->cut != U64_MAX && s->cum < s->cut;
+}
+
 static void gpe_round_begin(struct gpe_region *rgn)
 {
 	rgn->fetch.done = GPE_SET_NONE;
@@ -162,41 +212,64 @@ static void gpe_cut_at_stable(struct gpe_region *rgn)
 		rgn->stream[i]->cut = rgn->stream[i]->stable;
 }
 
+/* Apply one @entry of a cut, and start to fetch what it lacks; 0 or -ENOMEM. */
+static int gpe_cut_apply(struct gpe_ctx *ctx, const struct gpe_cut *entry)
+{
+	struct gpe_region *rgn;
+	struct gpe_stream *s;
+	bool complete;
+
+	if (!gpe_set_has(entry->region.mask, ctx->ep.self) ||
+	    !gpe_set_has(entry->region.mask, entry->rank))
+		return 0;
+
+	/* A node that is behind in the log may have reported a freed region. */
+	if (gpe_region_freed(ctx, entry->region))
+		return 0;
+
+	rgn = gpe_region_lookup(ctx, entry->region, true);
+	if (!rgn)
+		return -ENOMEM;
+	s = gpe_stream_get(rgn, entry->rank);
+	if (!s)
+		return -ENOMEM;
+
+	/* The region is new if nothing was received in it. */
+	if (rgn->own->cut == U64_MAX)
+		gpe_cut_at_stable(rgn);
+
+	if (entry->early) {
+		complete = gpe_early_received(s, entry);
+	} else {
+		s->cut = entry->seq;
+		s->holder = entry->holder;
+		complete = s->cum >= s->cut;
+	}
+
+	if (!complete) {
+		rgn->fetch.next_at = ctx->now;
+		gpe_region_schedule(ctx, rgn);
+	}
+	return 0;
+}
+
 int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 {
 	struct gpe_region *rgn;
+	int err;
 	u32 i;
 
-	if (gpe_early_set(ctx, cut, n))
-		return -ENOMEM;
+	err = gpe_early_set(ctx, cut, n);
+	if (err)
+		return err;
+
 	list_for_each_entry(rgn, &ctx->regions.list, all)
 		gpe_cut_at_stable(rgn);
-	for (i = 0; i < n; i++) {
-		struct gpe_stream *s;
-		bool complete;
 
-		if (!gpe_set_has(cut[i].region.mask, ctx->ep.self) ||
-		    !gpe_set_has(cut[i].region.mask, cut[i].rank) ||
-		    gpe_region_freed(ctx, cut[i].region))
-			continue;
-		rgn = gpe_region_lookup(ctx, cut[i].region, true);
-		s = rgn ? gpe_stream_get(rgn, cut[i].rank) : NULL;
-		if (!s)
-			return -ENOMEM;
-		/* The region is new if nothing was received in it. */
-		if (rgn->own->cut == U64_MAX)
-			gpe_cut_at_stable(rgn);
-		if (cut[i].early) {
-			complete = gpe_early_received(s, &cut[i]);
-		} else {
-			s->cut = cut[i].seq;
-			s->holder = cut[i].holder;
-			complete = s->cum >= s->cut;
-		}
-		if (!complete) {
-			rgn->fetch.next_at = ctx->now;
-			gpe_region_schedule(ctx, rgn);
-		}
+	for (i = 0; i < n; i++) {
+		err = gpe_cut_apply(ctx, &cut[i]);
+		if (err)
+			return err;
 	}
 	return 0;
 }
@@ -221,9 +294,10 @@ bool gpe_cut_complete(struct gpe_ctx *ctx)
 
 	list_for_each_entry(rgn, &ctx->regions.list, all)
 		for (i = 0; i < rgn->n; i++)
-			if (rgn->stream[i]->cut != U64_MAX &&
-			    rgn->stream[i]->cum < rgn->stream[i]->cut)
+			if (gpe_stream_incomplete(rgn->stream[i]))
 				return false;
+
+	/* Messages that some node has delivered early may lie beyond the cut. */
 	for (i = 0; i < ctx->n_early; i++) {
 		const struct gpe_cut *entry = &ctx->early[i];
 
@@ -235,39 +309,54 @@ bool gpe_cut_complete(struct gpe_ctx *ctx)
 	return true;
 }
 
-/* Request the gaps in a range from @holder; false if the output is full. */
+/* ---- fetching missing items ---- */
+
+/*
+ * Request the items from @from to @to that are missing in the stream of @rank from
+ * node @holder. Return false if the output is full.
+ */
 static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    u32 rank, u32 holder, u64 from, u64 to)
 {
-	struct gpe_range r[8];
+	struct gpe_range gaps[GPE_FETCH_RANGES];
 	u32 i, n;
 
 	/* The next round waits until @holder has had time to reply. */
 	rgn->fetch.wait_ns =
 		max(rgn->fetch.wait_ns, ctx->ep.nodes[holder].wait_ns);
-	n = gpe_stream_gaps(gpe_stream(rgn, rank), from, to, r, ARRAY_SIZE(r));
-	for (i = 0; i < n; i++) {
-		u8 *p = gpe_rank_begin(ctx, holder, GPE_PK_REPAIR);
 
-		if (!p)
+	n = gpe_stream_gaps(gpe_stream(rgn, rank), from, to, gaps,
+			    ARRAY_SIZE(gaps));
+	for (i = 0; i < n; i++) {
+		u8 *body = gpe_rank_begin(ctx, holder, GPE_PK_REPAIR);
+		u32 len;
+
+		if (!body)
 			return false;
-		gpe_control_end(ctx, p,
-				gpe_wire_body(p, rgn->mask, r[i].from, r[i].to,
-					      rank, rgn->tag, false, 0));
+
+		len = gpe_wire_body(body, rgn->mask, gaps[i].from, gaps[i].to,
+				    rank, rgn->tag, false, 0);
+		gpe_control_end(ctx, body, len);
 	}
 	return true;
 }
 
+/* Continue the round with the early messages; false if the output is full. */
 static bool gpe_fetch_early(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	for (; rgn->fetch.n_early < ctx->n_early && !rgn->dir;
-	     rgn->fetch.n_early++) {
+	/* The directory log is dispatched strictly in sequence. */
+	if (rgn->dir)
+		return true;
+
+	for (; rgn->fetch.n_early < ctx->n_early; rgn->fetch.n_early++) {
 		const struct gpe_cut *entry = &ctx->early[rgn->fetch.n_early];
 
 		if (!gpe_region_is(rgn, entry->region) ||
-		    entry->holder >= ctx->ep.n ||
-		    gpe_early_received(gpe_stream(rgn, entry->rank), entry))
+		    entry->holder >= ctx->ep.n)
 			continue;
+		if (gpe_early_received(gpe_stream(rgn, entry->rank), entry))
+			continue;
+
 		if (!gpe_fetch_range(ctx, rgn, entry->rank, entry->holder,
 				     entry->first, entry->seq))
 			return false;
@@ -275,6 +364,7 @@ static bool gpe_fetch_early(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	return true;
 }
 
+/* Continue the round with the streams; false if the output is full. */
 static bool gpe_fetch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u32 rank;
@@ -282,11 +372,13 @@ static bool gpe_fetch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	gpe_set_for_each(rank, gpe_set_minus(rgn->mask, rgn->fetch.done)) {
 		struct gpe_stream *s = gpe_stream(rgn, rank);
 
-		if (s->cut != U64_MAX && s->cum < s->cut &&
-		    s->holder < ctx->ep.n &&
-		    !gpe_fetch_range(ctx, rgn, rank, s->holder, s->cum + 1,
-				     s->cut))
-			return false;
+		if (gpe_stream_incomplete(s) && s->holder < ctx->ep.n) {
+			if (!gpe_fetch_range(ctx, rgn, rank, s->holder,
+					     s->cum + 1, s->cut))
+				return false;
+		}
+
+		/* If each step started over, the last streams might never get a turn. */
 		gpe_set_add(&rgn->fetch.done, rank);
 	}
 	return true;
@@ -296,10 +388,15 @@ bool gpe_cut_fetch(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	if (ctx->now < rgn->fetch.next_at)
 		return true;
+
 	if (!gpe_fetch_streams(ctx, rgn) || !gpe_fetch_early(ctx, rgn))
 		return false;
-	rgn->fetch.next_at =
-		rgn->fetch.wait_ns ? ctx->now + rgn->fetch.wait_ns : U64_MAX;
+
+	/* The round is over. Plan another one if it has requested anything. */
+	if (rgn->fetch.wait_ns)
+		rgn->fetch.next_at = ctx->now + rgn->fetch.wait_ns;
+	else
+		rgn->fetch.next_at = U64_MAX;
 	gpe_round_begin(rgn);
 	gpe_region_rearm(ctx, rgn);
 	return true;

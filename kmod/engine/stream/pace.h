@@ -17,10 +17,11 @@ static inline bool gpe_pace_due(const struct gpe_ctx *ctx, u64 at)
 u64 gpe_pace_sent(struct gpe_ctx *ctx, struct gpe_set ranks, u32 bytes);
 /*
  * Request a REPORT from each of @ranks, unless one was requested recently.
- * @backlog: the caller has more data than it may send now. @lost: it retransmits.
+ * @backlog: the caller has more data than it may send now.
  */
-void gpe_pace_poll(struct gpe_ctx *ctx, struct gpe_set ranks, bool backlog,
-		   bool lost);
+void gpe_pace_poll(struct gpe_ctx *ctx, struct gpe_set ranks, bool backlog);
+/* Like gpe_pace_poll(), before a retransmission to node @rank. */
+void gpe_pace_retransmit(struct gpe_ctx *ctx, u32 rank, bool backlog);
 /* Return the subset of @ranks that may be sent a best-effort datagram of @bytes. */
 struct gpe_set gpe_pace_lossy(struct gpe_ctx *ctx, struct gpe_set ranks,
 			      u32 bytes);

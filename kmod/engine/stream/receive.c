@@ -14,22 +14,23 @@
 #include "stream/store.h"
 #include "stream/tree.h"
 
-/* Store a message that begins at item @first, behind @before. */
+/* Store a message that begins at item @first, after @before; NULL if out of memory. */
 static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
 				  struct gpe_msg *before, u64 first,
 				  const struct gpe_item *it)
 {
-	struct gpe_msg *msg;
+	/* Items needed to finish a view change may exceed the backlog limit. */
+	bool closing = s->cut != U64_MAX;
+	struct gpe_msg *msg = NULL;
 	u32 origin = s->rank;
 
-	/* Items needed to finish a view change may exceed the backlog limit. */
-	msg = gpe_backlog_full(ctx, s->cut != U64_MAX) ?
-		      NULL :
-		      gpe_msg_new(ctx, it->type);
+	if (!gpe_backlog_full(ctx, closing))
+		msg = gpe_msg_new(ctx, it->type);
 	if (!msg) {
 		gpe_count(ctx, GPE_CNT_DROP_NOMEM);
 		return NULL;
 	}
+
 	msg->rank = origin;
 	msg->n_frags = it->n_frags;
 	msg->shift = it->shift;
@@ -39,6 +40,7 @@ static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
 	msg->first_seq = first;
 	msg->sender.node = ctx->ep.nodes[origin].id;
 	msg->sender.inc = ctx->ep.nodes[origin].inc;
+
 	gpe_msg_charge(ctx, msg);
 	gpe_msg_insert(s, before, msg);
 	return msg;
@@ -58,15 +60,21 @@ static bool gpe_rx_first(struct gpe_ctx *ctx, struct gpe_msg *msg,
 	msg->vid = it->vid;
 	msg->sender.port = it->port;
 	msg->dst_port = it->dst_port;
+
+	/* The content of a control item. */
 	if (it->inl) {
 		msg->inl_len = it->inl_len;
 		memcpy(msg->inl, it->inl, it->inl_len);
 	}
+
+	/* The message's dependencies. */
 	if (it->n_vec) {
 		/* A failed payload copy may have left the vector allocated. */
-		msg->vec = msg->vec ?: gpe_cell_get(ctx, sizeof(*msg->vec));
+		if (!msg->vec)
+			msg->vec = gpe_cell_get(ctx, sizeof(*msg->vec));
 		if (!msg->vec)
 			return false;
+
 		msg->vec->n = it->n_vec;
 		memcpy(msg->vec->entry, it->vec, it->n_vec * sizeof(__be64));
 	}
@@ -75,6 +83,7 @@ static bool gpe_rx_first(struct gpe_ctx *ctx, struct gpe_msg *msg,
 	return true;
 }
 
+/* A cell has a bit for each fragment of the largest message. */
 static_assert(GPE_MSG_MAX / (GPE_FRAG_MIN - GPE_FRAG_VEC) + 2 <=
 	      8 * GPE_CELL_SIZE);
 
@@ -84,6 +93,8 @@ static bool gpe_rx_bitmap(struct gpe_ctx *ctx, struct gpe_msg *msg)
 	msg->have = gpe_cell_get(ctx, DIV_ROUND_UP(msg->n_frags, 8));
 	if (!msg->have)
 		return false;
+
+	/* The fragments so far have arrived in sequence. */
 	memset(msg->have, 0xff, msg->n_received / 8);
 	msg->have[msg->n_received / 8] = BIT(msg->n_received % 8) - 1;
 	return true;
@@ -94,6 +105,8 @@ static bool gpe_rx_payload(struct gpe_msg *msg, u32 at, struct gpe_seg *seg)
 {
 	if (msg->buf)
 		return gpe_buf_add(msg->buf, at, seg);
+
+	/* The first payload to arrive provides the buffer. */
 	if (!gpe_buf_from_packet(seg, at, msg->len, &msg->store))
 		return false;
 	msg->buf = seg->buf;
@@ -112,13 +125,17 @@ static bool gpe_rx_frag(struct gpe_ctx *ctx, struct gpe_msg *msg,
 		gpe_count(ctx, GPE_CNT_RX_DUPLICATES);
 		return false;
 	}
+
+	/* A count suffices until a fragment arrives out of sequence. */
 	if (it->idx != msg->n_received && !msg->have &&
 	    !gpe_rx_bitmap(ctx, msg))
 		goto nomem;
+
 	if (!it->idx && !gpe_rx_first(ctx, msg, it))
 		goto nomem;
 	if (it->len && !gpe_rx_payload(msg, at, &seg))
 		goto nomem;
+
 	if (msg->have)
 		msg->have[it->idx / 8] |= BIT(it->idx % 8);
 	msg->n_received++;
@@ -129,82 +146,134 @@ nomem:
 	return false;
 }
 
+/*
+ * Find or create the message of the item @it, which begins at item @first. Return
+ * NULL, and count the drop, if memory is short or the item contradicts the stream.
+ */
+static struct gpe_msg *gpe_rx_message(struct gpe_ctx *ctx, struct gpe_stream *s,
+				      u64 first, const struct gpe_item *it)
+{
+	struct gpe_msg *msg = gpe_msg_last(s);
+
+	/* Usually the item follows all stored messages, and needs no search. */
+	if (msg && gpe_msg_last_seq(msg) >= first) {
+		msg = gpe_msg_floor(s, first + it->n_frags - 1);
+
+		/* A stored message that overlaps this one must be the same. */
+		if (msg && gpe_msg_last_seq(msg) >= first) {
+			if (msg->first_seq != first ||
+			    !gpe_msg_matches(msg, it))
+				goto mismatch;
+			return msg;
+		}
+	}
+
+	/* A new message cannot begin among the items that have arrived. */
+	if (first <= s->cum)
+		goto mismatch;
+	return gpe_rx_new(ctx, s, msg, first, it);
+
+mismatch:
+	gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
+	return NULL;
+}
+
+/* Store @it as item @seq of @s. Its payload is in the packet @buf. */
 static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_stream *s, u64 seq,
 			const struct gpe_item *it, void *buf)
 {
-	struct gpe_msg *msg = gpe_msg_last(s);
 	u64 first = seq - it->idx;
-	bool known = false;
+	struct gpe_msg *msg;
 
+	/* A duplicate suggests that our ACK was lost. */
 	if (seq <= s->cum) {
 		gpe_count(ctx, GPE_CNT_RX_DUPLICATES);
 		s->ack_due = true;
 		return;
 	}
+
 	if (first + it->n_frags - 1 > s->cum + GPE_WINDOW_RX) {
 		gpe_count(ctx, GPE_CNT_DROP_WINDOW);
 		return;
 	}
-	/* A stored message that overlaps that of the item must be the same. */
-	if (msg && gpe_msg_last_seq(msg) >= first) {
-		msg = gpe_msg_floor(s, first + it->n_frags - 1);
-		known = msg && gpe_msg_last_seq(msg) >= first;
-	}
-	if (known ? msg->first_seq != first || !gpe_msg_matches(msg, it) :
-		    first <= s->cum) {
-		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
-		return;
-	}
-	if (!known)
-		msg = gpe_rx_new(ctx, s, msg, first, it);
+
+	msg = gpe_rx_message(ctx, s, first, it);
 	if (!msg || !gpe_rx_frag(ctx, msg, it, buf))
 		return;
+
 	gpe_count(ctx, GPE_CNT_RX_ITEMS);
 	s->unacked++;
 	s->top = max(s->top, seq);
-	s->cum += seq == s->cum + 1;
+	if (seq == s->cum + 1)
+		s->cum = seq;
+}
+
+/* Return true if the next item that @s needs is the next fragment of @msg. */
+static bool gpe_msg_in_progress(const struct gpe_stream *s,
+				const struct gpe_msg *msg)
+{
+	if (!msg || msg->have || !msg->buf || msg->n_received == msg->n_frags)
+		return false;
+	return msg->first_seq + msg->n_received - 1 == s->cum;
+}
+
+/* Return the number of leading fragments of @msg whose datagrams have full size. */
+static u32 gpe_msg_full_frags(const struct gpe_msg *msg)
+{
+	u32 len = msg->len + msg->shift;
+	u32 pad = gpe_wire_pad(msg->n_frags - 1, msg->n_frags, msg->frag_len,
+			       len);
+
+	/* Without padding, the last fragment has a shorter datagram. */
+	if (len + pad != msg->n_frags * msg->frag_len)
+		return msg->n_frags - 1;
+	return msg->n_frags;
 }
 
 /*
- * Take the datagrams behind @ev that continue the message of its only item, and return
- * their number. A header that equals the predicted one needs no decoding and no further
- * checks (compare TCP's header prediction). It is only compared, so it does not matter
- * if a local sender changes it meanwhile.
+ * The fast path for large messages. Take the datagrams after @ev in its GRO packet
+ * that continue the message of its only item, and return their number.
+ *
+ * A header that equals the predicted one needs no decoding and no further checks
+ * (compare TCP's header prediction). It is only compared, so it does not matter if
+ * a local sender changes it meanwhile.
  */
 static u32 gpe_rx_run(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		      struct gpe_stream *s, const struct gpe_pkt *pkt,
 		      const struct gpe_ev_packet *ev)
 {
-	struct gpe_seg head = { ev->buf, ev->off, 0 }, seg = head;
+	struct gpe_seg head = { ev->buf, ev->off, 0 }, payload = head;
 	struct gpe_msg *msg = gpe_msg_last(s);
-	u32 n, max, idx, at, last;
-	u8 hdr[GPE_RUN_HDR_MAX];
+	u8 predicted[GPE_RUN_HDR_MAX];
+	u32 n, max, idx, at, body_len;
 
-	if (s->cum != pkt->data.base || !msg || msg->have || !msg->buf ||
-	    msg->first_seq + msg->n_received - 1 != s->cum ||
-	    msg->n_received == msg->n_frags)
+	if (s->cum != pkt->data.base || !gpe_msg_in_progress(s, msg))
 		return 0;
+
+	/* All datagrams of a GRO packet have one length, which must be right. */
 	idx = msg->n_received;
-	head.len = gpe_wire_continue(
-		hdr, ev->hdr, gpe_wire_body_len(rgn->mask, rgn->tag), msg, idx);
+	body_len = gpe_wire_body_len(rgn->mask, rgn->tag);
+	head.len = gpe_wire_continue(predicted, ev->hdr, body_len, msg, idx);
 	if (!head.len || head.len + msg->frag_len != ev->len)
 		return 0;
-	/* Without padding, the last fragment has a shorter datagram. */
-	last = msg->n_frags - 1;
-	last -= msg->n_frags * msg->frag_len - msg->shift - msg->len !=
-		gpe_wire_pad(last, msg->n_frags, msg->frag_len,
-			     msg->len + msg->shift);
-	max = min(ev->following, last + 1 - idx);
+
+	max = min(ev->following, gpe_msg_full_frags(msg) - idx);
 	at = gpe_frag_off(idx, msg->frag_len, msg->shift);
-	for (n = 0; n < max; n++, at += seg.len) {
+	for (n = 0; n < max; n++) {
 		head.off += ev->len;
-		seg.off = head.off + head.len;
-		seg.len = min(msg->frag_len, msg->len - at);
-		if (!gpe_buf_equal(&head, hdr) ||
-		    !gpe_buf_add(msg->buf, at, &seg))
+		if (!gpe_buf_equal(&head, predicted))
 			break;
-		gpe_wire_advance(hdr, head.len);
+
+		payload.off = head.off + head.len;
+		payload.len = min(msg->frag_len, msg->len - at);
+		if (!gpe_buf_add(msg->buf, at, &payload))
+			break;
+
+		at += payload.len;
+		gpe_wire_advance(predicted, head.len);
 	}
+
+	/* Account for the fragments as gpe_rx_item() does for one. */
 	msg->n_received += n;
 	s->unacked += n;
 	s->cum += n;
@@ -216,20 +285,24 @@ static u32 gpe_rx_run(struct gpe_ctx *ctx, struct gpe_region *rgn,
 struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
 				 const struct gpe_region_id *id, bool repair)
 {
+	bool closing = ctx->state != GPE_ST_NORMAL;
 	struct gpe_region *rgn = NULL;
 
 	if (gpe_other_epoch(ctx, pkt)) {
 		gpe_count(ctx, GPE_CNT_DROP_EPOCH);
 		return NULL;
 	}
+
 	/*
-	 * Packets that arrive before all groups have been moved to the epoch
-	 * are dropped, and recovered by retransmission.
+	 * While the epoch is closing, only repairs may change its streams, and
+	 * only then. Packets that arrive before all groups have been moved to a
+	 * new epoch are recovered by retransmission.
 	 */
-	if (ctx->opening.active || (ctx->state == GPE_ST_NORMAL) == repair) {
+	if (ctx->opening.active || repair != closing) {
 		gpe_count(ctx, GPE_CNT_DROP_WEDGED);
 		return NULL;
 	}
+
 	if (pkt->rank < ctx->ep.n && gpe_set_has(id->mask, pkt->rank))
 		rgn = gpe_region_get(ctx, id->mask, id->tag);
 	if (!rgn)
@@ -242,10 +315,16 @@ static inline struct gpe_stream *gpe_rx_stream(struct gpe_region *rgn,
 					       u32 origin, u32 rank,
 					       bool by_tree, bool repair)
 {
-	if (origin != rank &&
-	    (origin == rgn->self || !gpe_set_has(rgn->mask, origin) ||
-	     !(repair || (by_tree && rank == rgn->tree.parent))))
-		return NULL;
+	/* A third node's stream comes from our parent, or as a repair. */
+	if (origin != rank) {
+		bool from_parent = by_tree && rank == rgn->tree.parent;
+
+		if (origin == rgn->self || !gpe_set_has(rgn->mask, origin))
+			return NULL;
+		if (!from_parent && !repair)
+			return NULL;
+	}
+
 	return gpe_stream_get(rgn, origin);
 }
 
@@ -263,37 +342,75 @@ static void gpe_rx_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 }
 
 /*
- * Return true if the ACK for @s can wait. A long GRO packet that ends within a message
- * was cut by the size limit of GSO, so the next one is right behind it.
+ * Return true if the ACK that is due for @s can wait for the next packet. A long
+ * GRO packet that ends within a message was split by the size limit of GSO, so
+ * the next one is right behind it.
  */
 static bool gpe_ack_held(const struct gpe_stream *s,
 			 const struct gpe_pkt_data *d,
 			 const struct gpe_ev_packet *ev)
 {
-	return s->unacked >= GPE_ACK_EVERY && s->unacked < GPE_ACK_HELD &&
-	       d->item[d->n - 1].idx + ev->taken + 1 <
-		       d->item[d->n - 1].n_frags &&
-	       ev->off + ev->taken * ev->len >= GPE_ACK_EVERY * ev->len &&
-	       s->top == s->cum && !d->ack_now;
+	const struct gpe_item *last;
+	bool within_message, long_packet;
+
+	if (s->unacked < GPE_ACK_EVERY || s->unacked >= GPE_ACK_HELD)
+		return false;
+
+	/* Neither a NACK nor a sender with a full window may wait. */
+	if (s->top != s->cum || d->ack_now)
+		return false;
+
+	last = &d->item[d->n - 1];
+	within_message = last->idx + ev->taken + 1 < last->n_frags;
+	long_packet = ev->off + ev->taken * ev->len >= GPE_ACK_EVERY * ev->len;
+	return within_message && long_packet;
 }
 
 /* Schedule an immediate or a delayed ACK for the items received. */
 static void gpe_ack_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			     struct gpe_stream *s)
 {
-	u64 old = rgn->ack_at;
+	u64 old_ack_at = rgn->ack_at;
+	bool gap;
 
 	gpe_set_add(&rgn->ack_streams, s->rank);
+
 	if (gpe_nack_due(ctx, rgn, s) || s->unacked >= GPE_ACK_EVERY)
 		s->ack_due = true;
 	if (s->ack_due && !s->ack_held) {
 		gpe_region_schedule(ctx, rgn);
 		return;
 	}
-	if (s->unacked || s->top > s->cum)
+
+	gap = s->top > s->cum;
+	if (s->unacked || gap)
 		rgn->ack_at = min(rgn->ack_at, ctx->now + GPE_ACK_DELAY_NS);
-	if (rgn->ack_at != old || s->top > s->cum)
+	if (rgn->ack_at != old_ack_at || gap)
 		gpe_region_rearm(ctx, rgn);
+}
+
+/* Decide when to acknowledge the DATA packet @d, whose items are stored in @s. */
+static void gpe_rx_update_ack(struct gpe_ctx *ctx, struct gpe_stream *s,
+			      const struct gpe_pkt_data *d,
+			      const struct gpe_ev_packet *ev)
+{
+	const struct gpe_item *first = &d->item[0];
+
+	if (d->ack_now)
+		s->ack_due = true;
+	s->ack_held = gpe_ack_held(s, d, ev);
+
+	/* The end of a large message, which may have filled the sender's buffer. */
+	if (first->total > GPE_ACK_LARGE &&
+	    first->idx + ev->taken + 1 == first->n_frags)
+		s->ack_due = true;
+
+	/* A new item ends the backoff of NACKs. */
+	if (s->nacks && s->unacked) {
+		if (s->nacks > GPE_NACKS_PROMPT)
+			s->nack_at = ctx->now + GPE_NACK_GAP_NS;
+		s->nacks = 0;
+	}
 }
 
 /*
@@ -311,13 +428,79 @@ static void gpe_rx_early(struct gpe_region *rgn, struct gpe_stream *s,
 
 		if (d->base + i <= s->cum)
 			continue;
+
 		/* Trust the stored message: the item may contradict it. */
 		msg = gpe_msg_at(s, d->base + i);
-		if (msg && msg->type == GPE_IT_DATA && msg->level == GPE_NONE &&
-		    msg->n_received == msg->n_frags && !msg->dispatched &&
-		    list_empty(&msg->q))
+		if (!msg || msg->type != GPE_IT_DATA || msg->level != GPE_NONE)
+			continue;
+		if (msg->n_received != msg->n_frags)
+			continue;
+
+		if (!msg->dispatched && list_empty(&msg->q))
 			list_add_tail(&msg->q, &rgn->early);
 	}
+}
+
+/* Return true if the datagrams after @ev in its GRO packet may form a run. */
+static bool gpe_run_possible(const struct gpe_stream *s,
+			     const struct gpe_pkt *pkt,
+			     const struct gpe_ev_packet *ev)
+{
+	if (!ev->following || pkt->data.n != 1)
+		return false;
+
+	/* In a closing epoch, each item must be checked against the cut. */
+	if (pkt->data.repair || s->cut != U64_MAX)
+		return false;
+
+	/* The packet numbers that follow the highest one cannot be replays. */
+	return pkt->fresh && pkt->number <= U64_MAX - ev->following;
+}
+
+/* Return true if item @seq of the DATA packet @d for @s belongs to the epoch. */
+static bool gpe_cut_admits(const struct gpe_ctx *ctx,
+			   const struct gpe_region *rgn,
+			   const struct gpe_stream *s,
+			   const struct gpe_pkt_data *d, u64 seq)
+{
+	if (seq > s->cut)
+		return gpe_cut_find_early(ctx, rgn, d->origin, seq);
+
+	/* A repair without a cut was requested for an abandoned proposal. */
+	return !d->repair || s->cut != U64_MAX;
+}
+
+/* Store the items of @pkt, and of a run behind it, whose length is @ev->taken. */
+static void gpe_rx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			 struct gpe_stream *s, struct gpe_pkt *pkt,
+			 struct gpe_ev_packet *ev)
+{
+	struct gpe_pkt_data *d = &pkt->data;
+	bool run = gpe_run_possible(s, pkt, ev);
+	u32 i;
+
+	/* A run of whole messages is appended to the items of this datagram. */
+	if (run && d->item[0].n_frags == 1 && d->base == s->cum + 1 &&
+	    gpe_msg_last(s))
+		ev->taken = gpe_wire_decode_run(d, ev, gpe_msg_last(s));
+
+	for (i = 0; i < d->n; i++) {
+		u64 seq = d->base + i;
+
+		if (!gpe_cut_admits(ctx, rgn, s, d, seq)) {
+			gpe_count(ctx, GPE_CNT_DROP_WEDGED);
+			break;
+		}
+		gpe_rx_item(ctx, s, seq, &d->item[i], pkt->buf);
+	}
+
+	/* A run of fragments is copied straight into their message. */
+	if (run && d->item[0].n_frags > 1)
+		ev->taken = gpe_rx_run(ctx, rgn, s, pkt, ev);
+
+	/* The items may have closed a gap. */
+	if (s->top > s->cum)
+		gpe_stream_advance(s);
 }
 
 void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
@@ -326,12 +509,12 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 	struct gpe_pkt_data *d = &pkt->data;
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
-	u32 rank = pkt->rank, i;
-	bool run;
+	u32 rank = pkt->rank;
 
 	rgn = gpe_rx_region(ctx, pkt, &d->region, d->repair);
 	if (!rgn)
 		return;
+
 	s = gpe_rx_stream(rgn, d->origin, rank, d->by_tree, d->repair);
 	if (!s) {
 		gpe_count(ctx, GPE_CNT_DROP_REGION);
@@ -339,116 +522,122 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 	}
 	if (d->by_tree && !gpe_mcast_rx(ctx, s, pkt))
 		return;
-	/* The numbers that follow the highest one so far cannot be replays. */
-	run = ev->following && d->n == 1 && !d->repair && s->cut == U64_MAX &&
-	      pkt->fresh && pkt->number <= U64_MAX - ev->following;
-	if (run && d->item[0].n_frags == 1 && d->base == s->cum + 1 &&
-	    gpe_msg_last(s))
-		ev->taken = gpe_wire_decode_run(d, ev, gpe_msg_last(s));
-	for (i = 0; i < d->n; i++) {
-		u64 seq = d->base + i;
 
-		if ((seq > s->cut &&
-		     !gpe_cut_find_early(ctx, rgn, d->origin, seq)) ||
-		    (d->repair && s->cut == U64_MAX)) {
-			gpe_count(ctx, GPE_CNT_DROP_WEDGED);
-			break;
-		}
-		gpe_rx_item(ctx, s, seq, &d->item[i], pkt->buf);
-	}
-	if (run && d->item[0].n_frags > 1)
-		ev->taken = gpe_rx_run(ctx, rgn, s, pkt, ev);
-	/* The items may have closed a gap. */
-	if (s->top > s->cum)
-		gpe_stream_advance(s);
+	gpe_rx_items(ctx, rgn, s, pkt, ev);
 	gpe_set_add(&rgn->ready, d->origin);
 	gpe_region_set_pending(ctx, rgn, GPE_PENDING_ITEMS);
+
+	/* Repairs are neither acknowledged nor forwarded. */
 	if (d->repair) {
 		if (s->cum >= s->cut)
 			ctx->pending |= GPE_PENDING_CUT;
 		return;
 	}
+
 	if (!pkt->mcast)
 		ctx->pace[rank].rx_bytes += (1 + ev->taken) * pkt->len;
-	s->ack_due |= d->ack_now;
-	s->ack_held = gpe_ack_held(s, d, ev);
-	/* A large message may have filled the sender's buffer. */
-	if (d->item[0].total > GPE_ACK_LARGE &&
-	    d->item[0].idx + ev->taken + 1 == d->item[0].n_frags)
-		s->ack_due = true;
+	gpe_rx_update_ack(ctx, s, d, ev);
+
+	/* Our next message may be the response to this one: do not cork it. */
 	if (!gpe_item_is_ctl(d->item[d->n - 1].type))
 		rgn->cork.burst = 0;
-	if (s->nacks && s->unacked) {
-		/* A new item ends the backoff. */
-		if (s->nacks > GPE_NACKS_PROMPT)
-			s->nack_at = ctx->now + GPE_NACK_GAP_NS;
-		s->nacks = 0;
-	}
+
 	if (s->top > s->cum && !rgn->dir)
 		gpe_rx_early(rgn, s, d);
+
 	gpe_rx_stable(ctx, rgn, s, d->stable);
 	if (rgn->tree.depth > 1)
-		gpe_tree_rx(ctx, rgn, s, d->by_tree, d->ack_now, false);
+		gpe_tree_rx_data(ctx, rgn, s, d);
 	gpe_ack_schedule(ctx, rgn, s);
+}
+
+/*
+ * Return true if @status needs no ACK: it makes several items stable, up to a
+ * safe message that is the last one. Such a stream is busy, so the ACK of its
+ * next DATA confirms the mark. Otherwise the sender repeats the STATUS.
+ */
+static bool gpe_status_skips_ack(const struct gpe_stream *s,
+				 const struct gpe_pkt_ack *status)
+{
+	const struct gpe_msg *last;
+
+	if (status->by_tree || status->stable != s->top || s->top != s->cum)
+		return false;
+	if (s->top <= s->stable + 1)
+		return false;
+
+	last = gpe_msg_last(s);
+	return last && last->urgent;
 }
 
 void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 {
+	const struct gpe_pkt_ack *status = &pkt->ack;
+	u32 rank = pkt->rank, origin;
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
-	u32 rank = pkt->rank, origin;
-	bool busy;
+	bool skip_ack;
 
-	rgn = gpe_rx_region(ctx, pkt, &pkt->ack.region, false);
+	rgn = gpe_rx_region(ctx, pkt, &status->region, false);
 	if (!rgn)
 		return;
-	origin = pkt->ack.by_tree ? pkt->ack.origin : rank;
-	s = gpe_rx_stream(rgn, origin, rank, pkt->ack.by_tree, false);
+
+	origin = status->by_tree ? status->origin : rank;
+	s = gpe_rx_stream(rgn, origin, rank, status->by_tree, false);
 	if (!s) {
 		gpe_count(ctx, GPE_CNT_DROP_REGION);
 		return;
 	}
-	if (pkt->ack.cum > s->cum + GPE_WINDOW_RX) {
+
+	/* Here @cum is the last item sent, which reveals a tail loss. */
+	if (status->cum > s->cum + GPE_WINDOW_RX) {
 		gpe_count(ctx, GPE_CNT_DROP_WINDOW);
 		return;
 	}
-	s->top = max(s->top, pkt->ack.cum);
-	busy = pkt->ack.stable == s->top && s->top == s->cum &&
-	       s->top > s->stable + 1 && !pkt->ack.by_tree &&
-	       gpe_msg_last(s) && gpe_msg_last(s)->urgent;
-	gpe_rx_stable(ctx, rgn, s, pkt->ack.stable);
-	if (pkt->ack.held && pkt->ack.held >= s->held) {
-		s->held = pkt->ack.held;
-		s->held_without = pkt->ack.held_without;
+	s->top = max(s->top, status->cum);
+
+	/* Decide this before the new stable mark frees the last message. */
+	skip_ack = gpe_status_skips_ack(s, status);
+
+	gpe_rx_stable(ctx, rgn, s, status->stable);
+	if (status->held && status->held >= s->held) {
+		s->held = status->held;
+		s->held_without = status->held_without;
 		gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
 	}
+
 	if (rgn->tree.depth > 1)
-		gpe_tree_rx(ctx, rgn, s, pkt->ack.by_tree, false, true);
-	/* The ACK of the next DATA confirms the mark, or the sender repeats it. */
-	if (busy)
-		return;
-	s->ack_held = false;
-	gpe_region_quickack(ctx, rgn, s);
+		gpe_tree_rx_status(ctx, rgn, s, status);
+
+	if (!skip_ack) {
+		s->ack_held = false;
+		gpe_region_quickack(ctx, rgn, s);
+	}
 }
 
 void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 {
-	struct gpe_pkt_repair *r = &pkt->repair;
+	struct gpe_pkt_repair *req = &pkt->repair;
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
 
-	rgn = gpe_rx_region(ctx, pkt, &r->region, true);
+	rgn = gpe_rx_region(ctx, pkt, &req->region, true);
 	if (!rgn || !gpe_stream_get(rgn, pkt->rank))
 		return;
-	if (!gpe_set_has(rgn->mask, r->origin)) {
+	if (!gpe_set_has(rgn->mask, req->origin)) {
 		gpe_count(ctx, GPE_CNT_DROP_REGION);
 		return;
 	}
-	s = gpe_stream(rgn, r->origin);
-	if (!gpe_msg_at(s, r->from))
-		r->to = min(r->to, s->cum);
-	if (r->from <= r->to && r->to - r->from < GPE_WINDOW_RX) {
-		gpe_rtx_add(rgn, pkt->rank, r->from, r->to, r->origin);
-		gpe_region_schedule(ctx, rgn);
-	}
+
+	/* Only a request for a stored message may reach beyond a gap. */
+	s = gpe_stream(rgn, req->origin);
+	if (!gpe_msg_at(s, req->from))
+		req->to = min(req->to, s->cum);
+
+	/* The length of the range bounds the work that a request can cause. */
+	if (req->from > req->to || req->to - req->from >= GPE_WINDOW_RX)
+		return;
+
+	gpe_rtx_add(rgn, pkt->rank, req->from, req->to, req->origin);
+	gpe_region_schedule(ctx, rgn);
 }

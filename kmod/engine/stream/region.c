@@ -39,15 +39,21 @@ static bool gpe_region_less(struct rb_node *a, const struct rb_node *b)
 
 struct gpe_stream *gpe_stream_new(struct gpe_region *rgn, u32 rank)
 {
-	struct gpe_stream *s = gpe_alloc(
-		sizeof(*s) + rgn->tree.forwards * sizeof(struct gpe_forward));
+	size_t size = sizeof(struct gpe_stream);
+	struct gpe_stream *s;
 
+	if (rgn->tree.forwards)
+		size += sizeof(struct gpe_forward);
+	s = gpe_alloc(size);
 	if (!s)
 		return NULL;
+
+	/* The placeholder has the initial state, and the cut if there is one. */
 	*s = rgn->unused;
 	s->rank = rank;
 	INIT_LIST_HEAD(&s->msgs);
 	INIT_LIST_HEAD(&s->unordered);
+
 	rgn->stream[gpe_set_index(rgn->mask, rank)] = s;
 	return s;
 }
@@ -57,18 +63,24 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 {
 	rgn->mask = mask;
 	rgn->tag = tag;
+	rgn->self = self;
 	rgn->sequencer = gpe_sequencer(gpe_region_id(rgn));
 	rgn->dir = tag == GPE_TAG_DIR;
 	rgn->n = gpe_set_count(mask);
 	rgn->dense = gpe_set_dense(mask);
+
 	rgn->tx_next = 1;
 	rgn->cc.cwnd = GPE_CWND_INIT;
+	rgn->cork.more_seq = U64_MAX;
+
+	/* No timeout is pending. */
+	rgn->timer.kind = GPE_TM_REGION;
 	rgn->resume_at = U64_MAX;
 	rgn->rtx.rto_at = U64_MAX;
 	rgn->ack_at = U64_MAX;
 	rgn->fetch.next_at = U64_MAX;
-	rgn->cork.more_seq = U64_MAX;
 	rgn->cork.expires = U64_MAX;
+
 	INIT_LIST_HEAD(&rgn->work);
 	INIT_LIST_HEAD(&rgn->pending_link);
 	INIT_LIST_HEAD(&rgn->early);
@@ -77,8 +89,8 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 	INIT_LIST_HEAD(&rgn->mark_work);
 	INIT_LIST_HEAD(&rgn->closing);
 	INIT_LIST_HEAD(&rgn->waits);
-	rgn->timer.kind = GPE_TM_REGION;
-	rgn->self = self;
+
+	/* All streams share one empty placeholder until their first use. */
 	INIT_LIST_HEAD(&rgn->unused.msgs);
 	INIT_LIST_HEAD(&rgn->unused.unordered);
 	rgn->unused.next = 1;
@@ -100,25 +112,27 @@ static void gpe_list_put(struct gpe_ctx *ctx, struct list_head *list)
 
 static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	struct gpe_msg *msg;
 	u32 i;
 
 	gpe_timer_cancel(ctx, &rgn->timer);
+
 	/* Unlink the waiting stages; the epoch change completes them. */
 	while (!list_empty(&rgn->closing))
 		list_del_init(rgn->closing.next);
 	while (!list_empty(&rgn->waits))
 		list_del_init(rgn->waits.next);
+
 	gpe_list_put(ctx, &rgn->recs);
 	for (i = 0; i < rgn->n; i++) {
 		struct gpe_stream *s = rgn->stream[i];
 
 		gpe_list_put(ctx, &s->unordered);
-		while ((msg = gpe_msg_first(s)))
-			gpe_msg_unlink(ctx, s, msg);
+		while (!list_empty(&s->msgs))
+			gpe_msg_unlink(ctx, s, gpe_msg_first(s));
 		if (s != &rgn->unused)
 			gpe_free(s);
 	}
+
 	list_del(&rgn->all);
 	list_del(&rgn->work);
 	list_del(&rgn->pending_link);
@@ -127,92 +141,143 @@ static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	rb_erase(&rgn->rb, &ctx->regions.tree);
 	ctx->regions.n--;
 	ctx->regions.last = NULL;
+
 	gpe_free(rgn->flushed);
 	gpe_free(rgn);
 }
 
-/* The log, unicasts and groups without a region use these for the whole epoch. */
+/*
+ * Return true if region @id lasts for the whole epoch. Such regions serve the log,
+ * unicasts, and the groups that have got no region of their own.
+ */
 static bool gpe_region_permanent(struct gpe_ctx *ctx, struct gpe_region_id id)
 {
-	return id.tag <= GPE_TAG_DIR &&
-	       (gpe_set_count(id.mask) <= 2 ||
-		gpe_set_equal(id.mask, gpe_all(&ctx->ep)));
+	if (id.tag > GPE_TAG_DIR)
+		return false;
+	return gpe_set_count(id.mask) <= 2 ||
+	       gpe_set_equal(id.mask, gpe_all(&ctx->ep));
+}
+
+/* Compare two regions by their nodes and sequencer, ignoring the generation. */
+static int gpe_region_use_cmp(struct gpe_region_id a, struct gpe_region_id b)
+{
+	int order = gpe_set_cmp(a.mask, b.mask);
+
+	if (order)
+		return order;
+	return (u16)a.tag - (u16)b.tag;
 }
 
 struct gpe_region_use *gpe_region_use(struct gpe_ctx *ctx,
 				      struct gpe_region_id id, bool add)
 {
-	struct gpe_region_table *t = &ctx->regions;
-	u32 lo = 0, hi = t->n_uses;
+	struct gpe_region_table *table = &ctx->regions;
+	u32 lo = 0, hi = table->n_uses;
+	struct gpe_region_use *use;
 
 	while (lo < hi) {
 		u32 mid = (lo + hi) / 2;
-		int c = gpe_set_cmp(t->uses[mid].id.mask, id.mask) ?:
-				(u16)t->uses[mid].id.tag - (u16)id.tag;
+		int order = gpe_region_use_cmp(table->uses[mid].id, id);
 
-		if (!c)
-			return &t->uses[mid];
-		if (c < 0)
+		if (!order)
+			return &table->uses[mid];
+		if (order < 0)
 			lo = mid + 1;
 		else
 			hi = mid;
 	}
-	if (!add || t->n_uses >= GPE_SETS_MAX)
+
+	if (!add || table->n_uses >= GPE_SETS_MAX)
 		return NULL;
-	memmove(&t->uses[lo + 1], &t->uses[lo],
-		(t->n_uses++ - lo) * sizeof(t->uses[0]));
+
+	/* The generation keeps delayed packets of a freed region out of this one. */
 	if (!gpe_region_permanent(ctx, id))
-		id.tag |= (u64)t->generation << 32;
-	t->uses[lo] = (struct gpe_region_use){ .id = id };
-	return &t->uses[lo];
+		id.tag |= (u64)table->generation << 32;
+
+	use = &table->uses[lo];
+	memmove(use + 1, use, (table->n_uses - lo) * sizeof(*use));
+	table->n_uses++;
+	*use = (struct gpe_region_use){ .id = id };
+	return use;
 }
 
 bool gpe_region_freed(struct gpe_ctx *ctx, struct gpe_region_id id)
 {
-	const struct gpe_region_use *use = gpe_region_use(ctx, id, false);
+	/* For an earlier generation this wraps around, and is large. */
+	u32 ahead = GPE_GENERATION(id.tag) - ctx->regions.generation;
+	const struct gpe_region_use *use;
 
 	/* Other nodes can be ahead in the log, by at most one floor. */
-	return GPE_GENERATION(id.tag) - ctx->regions.generation > 1 &&
-	       !gpe_region_permanent(ctx, id) &&
-	       (!use || use->id.tag != id.tag);
+	if (ahead <= 1 || gpe_region_permanent(ctx, id))
+		return false;
+
+	/* A region of an earlier generation lives while groups use it. */
+	use = gpe_region_use(ctx, id, false);
+	return !use || use->id.tag != id.tag;
 }
 
-struct gpe_region *gpe_region_lookup(struct gpe_ctx *ctx,
-				     struct gpe_region_id id, bool create)
+/* Return true if @id, which may come from a packet, can be a region of this node. */
+static bool gpe_region_valid(struct gpe_ctx *ctx, struct gpe_region_id id)
 {
-	struct gpe_region *rgn =
-		rb_entry_safe(rb_find(&id, &ctx->regions.tree, gpe_region_cmp),
-			      struct gpe_region, rb);
+	struct gpe_set all = gpe_all(&ctx->ep);
 
-	ctx->regions.last = rgn;
-	if (rgn || !create)
-		return rgn;
-	if (!ctx->ep.n || !gpe_set_subset(id.mask, gpe_all(&ctx->ep)) ||
-	    !gpe_set_has(id.mask, ctx->ep.self) || gpe_region_freed(ctx, id) ||
-	    (id.tag == GPE_TAG_DIR &&
-	     !gpe_set_equal(id.mask, gpe_all(&ctx->ep))))
-		return NULL;
+	if (!ctx->ep.n || !gpe_set_subset(id.mask, all) ||
+	    !gpe_set_has(id.mask, ctx->ep.self))
+		return false;
+	if (id.tag == GPE_TAG_DIR && !gpe_set_equal(id.mask, all))
+		return false;
+	return !gpe_region_freed(ctx, id);
+}
+
+/* Add region @id to the table. Return NULL if that is full, or out of memory. */
+static struct gpe_region *gpe_region_create(struct gpe_ctx *ctx,
+					    struct gpe_region_id id)
+{
+	struct gpe_region *rgn;
+
 	if (ctx->regions.n >= GPE_REGIONS_MAX) {
 		gpe_count(ctx, GPE_CNT_DROP_LIMIT);
 		return NULL;
 	}
+
 	rgn = gpe_alloc(sizeof(*rgn) +
-			gpe_set_count(id.mask) * sizeof(rgn->own));
+			gpe_set_count(id.mask) * sizeof(rgn->stream[0]));
 	if (!rgn)
 		return NULL;
+
+	/* From here on, gpe_region_free() can undo everything. */
 	gpe_region_init(rgn, id.mask, id.tag, ctx->ep.self);
 	rb_add(&rgn->rb, &ctx->regions.tree, gpe_region_less);
 	list_add_tail(&rgn->all, &ctx->regions.list);
 	ctx->regions.n++;
+
 	rgn->flushed = gpe_alloc(rgn->n * sizeof(rgn->flushed[0]));
 	if (!rgn->flushed || !gpe_tree_init(ctx, rgn)) {
 		gpe_region_free(ctx, rgn);
 		return NULL;
 	}
+
+	/* Until the stream has an RTT sample, use that of the failure detector. */
 	rgn->rtx.srtt_ns =
 		gpe_tree_hops(rgn) * gpe_ranks_rtt(&ctx->ep, id.mask);
 	rgn->rtx.rto_ns = max_t(u64, GPE_RTO_INIT_NS, gpe_rto_base(rgn));
 	return rgn;
+}
+
+struct gpe_region *gpe_region_lookup(struct gpe_ctx *ctx,
+				     struct gpe_region_id id, bool create)
+{
+	struct rb_node *found =
+		rb_find(&id, &ctx->regions.tree, gpe_region_cmp);
+	struct gpe_region *rgn = rb_entry_safe(found, struct gpe_region, rb);
+
+	ctx->regions.last = rgn;
+	if (rgn || !create)
+		return rgn;
+
+	if (!gpe_region_valid(ctx, id))
+		return NULL;
+	return gpe_region_create(ctx, id);
 }
 
 struct gpe_region *gpe_region_pair(struct gpe_ctx *ctx, u32 rank)
@@ -220,7 +285,7 @@ struct gpe_region *gpe_region_pair(struct gpe_ctx *ctx, u32 rank)
 	struct gpe_set pair = gpe_set_of(rank);
 
 	gpe_set_add(&pair, ctx->ep.self);
-	return gpe_region_get(ctx, pair, false);
+	return gpe_region_get(ctx, pair, GPE_TAG_DEFAULT);
 }
 
 void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn)
@@ -237,30 +302,38 @@ void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 bool gpe_region_has_window(const struct gpe_region *rgn, bool ctl)
 {
+	/* Without other nodes, nothing is ever in flight. */
 	if (rgn->n == 1)
 		return true;
-	return ctl ? rgn->inflight_ctl < GPE_WINDOW_CTL :
-		     rgn->inflight_data < GPE_WINDOW_DATA;
+
+	if (ctl)
+		return rgn->inflight_ctl < GPE_WINDOW_CTL;
+	return rgn->inflight_data < GPE_WINDOW_DATA;
 }
 
 void gpe_regions_set_floor(struct gpe_ctx *ctx, u64 floor)
 {
-	struct gpe_region_table *t = &ctx->regions;
+	struct gpe_region_table *table = &ctx->regions;
+	u32 i, n = table->n_uses;
 	struct gpe_region *rgn;
-	u32 i, n = t->n_uses;
 
-	t->floor = floor;
-	t->generation++;
-	t->n_uses = 0;
-	t->n_ended = 0;
+	table->floor = floor;
+	table->generation++;
+
+	/* Keep the uses that have groups, or a view that is not yet finished. */
+	table->n_uses = 0;
+	table->n_ended = 0;
 	for (i = 0; i < n; i++) {
-		const struct gpe_region_use *use = &t->uses[i];
+		const struct gpe_region_use *use = &table->uses[i];
+		bool unfinished = use->ended > floor;
 
-		t->n_ended += use->ended > floor;
-		if (use->groups || use->ended > floor) {
-			t->uses[t->n_uses++] = *use;
+		if (unfinished)
+			table->n_ended++;
+		if (use->groups || unfinished) {
+			table->uses[table->n_uses++] = *use;
 			continue;
 		}
+
 		rgn = gpe_region_lookup(ctx, use->id, false);
 		if (rgn && !gpe_region_permanent(ctx, use->id))
 			gpe_region_free(ctx, rgn);
@@ -270,13 +343,17 @@ void gpe_regions_set_floor(struct gpe_ctx *ctx, u64 floor)
 void gpe_region_free_all(struct gpe_ctx *ctx)
 {
 	gpe_cut_clear(ctx);
+
 	ctx->regions.n_uses = 0;
-	gpe_regions_set_floor(ctx, 0);
+	ctx->regions.n_ended = 0;
+	ctx->regions.floor = 0;
 	ctx->regions.generation = 0;
+
 	ctx->measured = GPE_SET_NONE;
 	ctx->paced = GPE_SET_NONE;
 	gpe_free(ctx->pace);
 	ctx->pace = NULL;
+
 	while (!list_empty(&ctx->regions.list))
 		gpe_region_free(ctx, list_first_entry(&ctx->regions.list,
 						      struct gpe_region, all));

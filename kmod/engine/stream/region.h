@@ -9,6 +9,16 @@
 #include "base/epoch.h"
 #include "base/ctx.h"
 
+/*
+ * The items @from to @to, inclusive, of the stream of node @origin. That is not
+ * this node if it is a parent in the tree, or if the epoch is closing.
+ */
+struct gpe_rtx_range {
+	u64 from;
+	u64 to;
+	u16 origin;
+};
+
 /**
  * struct gpe_peerack - the sender's state for one receiver of its stream
  * @cum: the receiver's cumulative ACK
@@ -21,8 +31,7 @@
  * @backoff: consecutive retransmissions that have neither advanced @cum nor
  *	reduced the missing items
  * @rtx_at: earliest time for retransmitting an item again
- * @rtx: retransmission queue, @n_rtx ranges. In a closing epoch a range may be
- *	of any stream; @rtx.origin is the rank of its sender
+ * @rtx: retransmission queue, @n_rtx ranges
  */
 struct gpe_peerack {
 	u64 cum;
@@ -35,11 +44,7 @@ struct gpe_peerack {
 	u32 backoff;
 	u64 rtx_at;
 	u32 n_rtx;
-	struct {
-		u64 from;
-		u64 to;
-		u16 origin;
-	} rtx[GPE_NACKS_MAX];
+	struct gpe_rtx_range rtx[GPE_NACKS_MAX];
 };
 
 /**
@@ -133,19 +138,19 @@ enum gpe_region_pending {
 struct gpe_cork {
 	u64 push_seq; /* items up to this one are sent without delay */
 	u64 more_seq; /* last item of gpe_tx_more(); U64_MAX: none */
-	u64 expires;		/* when delayed items are sent; U64_MAX: none */
-	u64 last_ns;		/* when the last message was queued */
-	u32 burst;		/* recent sends; reset by a received message */
+	u64 expires; /* when delayed items are sent; U64_MAX: none */
+	u64 last_ns; /* when the last message was queued */
+	u32 burst; /* recent sends; reset by a received message */
 	u32 holdoff; /* spaced messages that do not count in @burst yet */
 	bool futile; /* the last message that was corked has stayed alone */
 };
 
 /* State for fetching missing items during a view change; owned by cut.c. */
 struct gpe_fetch {
-	u64 next_at;		/* start of the next round, U64_MAX: none */
-	struct gpe_set done;	/* streams already handled in this round */
+	u64 next_at; /* start of the next round, U64_MAX: none */
+	struct gpe_set done; /* streams already handled in this round */
 	u32 n_early; /* entries of gpe_ctx.early done in this round */
-	u64 wait_ns;		/* longest reply timeout, 0: nothing missing */
+	u64 wait_ns; /* longest reply timeout, 0: nothing missing */
 };
 
 /* This node's part in a group view change; owned by group/marker.c. */
@@ -166,15 +171,15 @@ struct gpe_cc {
 
 /* RTT estimate and retransmission timer of a stream. */
 struct gpe_rtx_timer {
-	u64 srtt_ns;		/* smoothed RTT, 0: no sample yet */
+	u64 srtt_ns; /* smoothed RTT, 0: no sample yet */
 	u64 rttvar_ns;
 	u64 rto_ns;
-	u64 rtt_seq;		/* item being timed, 0: none */
+	u64 rtt_seq; /* item being timed, 0: none */
 	u64 rtt_sent;
 	bool rtt_polled; /* the timer has expired since @rtt_sent */
-	u64 rto_at;		/* expiry; U64_MAX: nothing outstanding */
-	u64 busy_ns;		/* since when items are outstanding */
-	u64 stall_check_at;	/* next check for stalled receivers */
+	u64 rto_at; /* expiry; U64_MAX: nothing outstanding */
+	u64 busy_ns; /* since when items are outstanding */
+	u64 stall_check_at; /* next check for stalled receivers */
 };
 
 /* Who gets a stream by IP multicast, among the nodes that ACK it to this one. */
@@ -252,8 +257,8 @@ struct gpe_tree {
  */
 struct gpe_region {
 	struct rb_node rb;
-	struct list_head all;	/* in gpe_region_table.list */
-	struct list_head work;	/* in gpe_region_table.work */
+	struct list_head all; /* in gpe_region_table.list */
+	struct list_head work; /* in gpe_region_table.work */
 	struct list_head pending_link; /* in gpe_region_table.pending */
 	struct list_head early;
 	u8 pending;
@@ -267,7 +272,7 @@ struct gpe_region {
 	bool dir;
 	u32 n;
 	u32 dense;
-	struct gpe_stream *own;	/* this node's entry in @stream */
+	struct gpe_stream *own; /* this node's entry in @stream */
 	u64 *flushed;
 	struct gpe_tree tree;
 	struct gpe_set receivers;
@@ -291,9 +296,9 @@ struct gpe_region {
 	struct gpe_set optional;
 
 	/* transmit state of this node's stream */
-	u64 tx_next;		/* first item not yet sent */
+	u64 tx_next; /* first item not yet sent */
 	struct gpe_cork cork;
-	u32 inflight_data;	/* message fragments not yet ACKed by all */
+	u32 inflight_data; /* message fragments not yet ACKed by all */
 	u32 inflight_ctl;
 	u32 inflight_chunk; /* fragments of state transfers */
 	u32 last_uid; /* the last user that was admitted to the send window */
@@ -303,7 +308,7 @@ struct gpe_region {
 	u64 resume_at; /* @pace_at if items wait for it, else U64_MAX */
 	struct gpe_rtx_timer rtx;
 	struct gpe_set status_to; /* nodes that need a STATUS packet */
-	u64 ack_at;		/* delayed ACK timeout, U64_MAX: none */
+	u64 ack_at; /* delayed ACK timeout, U64_MAX: none */
 	struct gpe_fetch fetch;
 	u64 secure_seq;
 	struct gpe_stream unused;
@@ -331,8 +336,9 @@ static inline u32 gpe_tree_hops(const struct gpe_region *rgn)
 static __always_inline bool gpe_stream_held(const struct gpe_stream *s, u64 seq,
 					    struct gpe_set nodes)
 {
-	return s->stable >= seq ||
-	       (s->held >= seq && !gpe_set_intersects(s->held_without, nodes));
+	if (s->stable >= seq)
+		return true;
+	return s->held >= seq && !gpe_set_intersects(s->held_without, nodes);
 }
 
 /* Return the item of this node's stream from which the congestion window counts. */

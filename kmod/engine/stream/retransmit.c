@@ -16,12 +16,16 @@ bool gpe_nack_due(struct gpe_ctx *ctx, struct gpe_region *rgn,
 {
 	if (s->top <= s->cum)
 		return false;
+
+	/* All earlier gaps are closed, so this one is new. */
 	if (s->nack_high <= s->cum) {
 		s->nack_high = s->top;
 		s->nack_at = max(s->nack_at, ctx->now + GPE_REORDER_NS);
 	}
+
 	if (ctx->now >= s->nack_at)
 		return true;
+
 	rgn->ack_at = min(rgn->ack_at, s->nack_at);
 	return false;
 }
@@ -30,19 +34,28 @@ u32 gpe_nack_list(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		  struct gpe_range *r)
 {
 	struct gpe_stream *s = gpe_stream(rgn, rank);
-	u32 n, shift;
+	u64 interval = GPE_NACK_GAP_NS, rtt;
+	u32 n;
 
 	if (!gpe_nack_due(ctx, rgn, s))
 		return 0;
+
+	/* Newer gaps may be due to reordering, and wait for the next NACK. */
 	n = gpe_stream_gaps(s, s->cum + 1, s->nack_high, r, GPE_NACKS_MAX);
 	s->nack_high = s->top;
+
+	/*
+	 * NACKs without effect back off, or they would flood the reverse path
+	 * while a retransmission waits for pacing.
+	 */
 	if (s->nacks < GPE_NACKS_PROMPT + GPE_NACK_BACKOFF_MAX)
 		s->nacks++;
-	shift = s->nacks > GPE_NACKS_PROMPT ? s->nacks - GPE_NACKS_PROMPT : 0;
-	s->nack_at = ctx->now +
-		     max_t(u64, GPE_NACK_GAP_NS << shift,
-			   max(rgn->rtx.srtt_ns,
-			       gpe_ranks_rtt(&ctx->ep, gpe_set_of(rank))));
+	if (s->nacks > GPE_NACKS_PROMPT)
+		interval <<= s->nacks - GPE_NACKS_PROMPT;
+
+	/* The retransmission cannot arrive in less than a round trip. */
+	rtt = max(rgn->rtx.srtt_ns, ctx->ep.nodes[rank].rtt_ns);
+	s->nack_at = ctx->now + max(interval, rtt);
 	rgn->ack_at = min(rgn->ack_at, s->nack_at);
 	return n;
 }
@@ -50,19 +63,30 @@ u32 gpe_nack_list(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 void gpe_rtx_add(struct gpe_region *rgn, u32 rank, u64 from, u64 to, u32 origin)
 {
 	struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
-	u32 i;
+	struct gpe_rtx_range *range;
 
 	gpe_set_add(&rgn->rtx_to, rank);
-	for (i = 0; i < pa->n_rtx; i++)
-		if (pa->rtx[i].origin == origin && pa->rtx[i].from <= from &&
-		    pa->rtx[i].to >= to)
+
+	/* The items may be queued already. */
+	for (range = pa->rtx; range < pa->rtx + pa->n_rtx; range++)
+		if (range->origin == origin && range->from <= from &&
+		    range->to >= to)
 			return;
+
+	/* If the queue is full, the node will request them again. */
 	if (pa->n_rtx == GPE_NACKS_MAX)
 		return;
-	pa->rtx[pa->n_rtx].from = from;
-	pa->rtx[pa->n_rtx].to = to;
-	pa->rtx[pa->n_rtx].origin = origin;
-	pa->n_rtx++;
+
+	range = &pa->rtx[pa->n_rtx++];
+	range->from = from;
+	range->to = to;
+	range->origin = origin;
+}
+
+/* Return true if several rounds of retransmission in a row have had no effect. */
+static bool gpe_rtx_backed_off(const struct gpe_peerack *pa)
+{
+	return pa->backoff > 1;
 }
 
 /*
@@ -75,25 +99,37 @@ void gpe_rtx_add(struct gpe_region *rgn, u32 rank, u64 from, u64 to, u32 origin)
 static u64 gpe_rtx_quota(struct gpe_ctx *ctx, const struct gpe_region *rgn,
 			 struct gpe_peerack *pa, const struct gpe_pkt_ack *ack)
 {
-	u64 gap = max_t(u64, rgn->rtx.srtt_ns, GPE_NACK_GAP_NS / 2);
-	u64 missing = 0, recovered;
+	u64 missing = 0, recovered = 0, interval, max_interval;
 	u32 i;
 
+	/* The previous round is still being sent. */
+	if (pa->n_rtx)
+		return 0;
+
+	/* Progress shows in the cumulative ACK, or in fewer NACKed items. */
 	for (i = 0; i < ack->n; i++)
 		missing += ack->nack[i].to - ack->nack[i].from + 1;
-	recovered = max(pa->cum - min(pa->cum, pa->rtx_cum),
-			pa->rtx_missing - min(pa->rtx_missing, missing));
-	if (pa->n_rtx ||
-	    (ctx->now < pa->rtx_at && !(recovered && pa->backoff > 1)))
+	if (pa->cum > pa->rtx_cum)
+		recovered = pa->cum - pa->rtx_cum;
+	if (missing < pa->rtx_missing)
+		recovered = max(recovered, pa->rtx_missing - missing);
+
+	/* Wait for the end of the interval, unless progress ends a backoff. */
+	if (ctx->now < pa->rtx_at && !(recovered && gpe_rtx_backed_off(pa)))
 		return 0;
+
+	/* Begin the next round. */
 	if (recovered)
 		pa->backoff = 0;
 	else if (pa->backoff < GPE_RTX_BACKOFF_MAX)
 		pa->backoff++;
 	pa->rtx_cum = pa->cum;
 	pa->rtx_missing = missing;
-	pa->rtx_at = ctx->now + min_t(u64, gap << (pa->backoff / 2),
-				      max_t(u64, GPE_RTO_MAX_NS, gap));
+
+	interval = max_t(u64, rgn->rtx.srtt_ns, GPE_NACK_GAP_NS / 2);
+	max_interval = max_t(u64, GPE_RTO_MAX_NS, interval);
+	pa->rtx_at =
+		ctx->now + min(interval << (pa->backoff / 2), max_interval);
 	return 2 * recovered + 1;
 }
 
@@ -101,38 +137,51 @@ void gpe_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		  const struct gpe_pkt_ack *ack)
 {
 	struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
-	u64 served = pa->nack_high, first = 0, quota;
-	u64 last = min(rgn->tx_next - 1, pa->cum + rgn->cc.cwnd);
+	u64 nacked_before, first_lost = 0, last, quota;
 	u32 i;
 
 	if (!ack->n)
 		return;
+
+	nacked_before = pa->nack_high;
 	quota = gpe_rtx_quota(ctx, rgn, pa, ack);
-	/* If retransmissions have had no effect, probe with a single item. */
-	if (pa->backoff > 1)
+
+	/*
+	 * The congestion window applies to retransmissions too. If they have had
+	 * no effect, probe with a single item.
+	 */
+	last = min(rgn->tx_next - 1, pa->cum + rgn->cc.cwnd);
+	if (gpe_rtx_backed_off(pa))
 		last = min(last, ack->nack[0].from);
+
 	for (i = 0; i < ack->n; i++) {
 		u64 from = max(ack->nack[i].from, pa->cum + 1);
 		u64 to = min(ack->nack[i].to, last);
+		u64 repeated_to = min(to, nacked_before);
 
-		if (quota && from <= min(to, served)) {
-			u64 n = min(quota, min(to, served) - from + 1);
+		/* Items that were NACKed before use up the quota. */
+		if (quota && from <= repeated_to) {
+			u64 n = min(quota, repeated_to - from + 1);
 
 			gpe_rtx_add(rgn, rank, from, from + n - 1,
 				    ctx->ep.self);
-			first = first ?: from;
 			quota -= n;
+			if (!first_lost)
+				first_lost = from;
 		}
-		/* Items that are NACKed for the first time need no quota. */
-		from = max(from, served + 1);
-		if (from > to)
-			continue;
-		gpe_rtx_add(rgn, rank, from, to, ctx->ep.self);
-		pa->nack_high = max(pa->nack_high, to);
-		first = first ?: from;
+
+		/* Items that are NACKed for the first time need none. */
+		from = max(from, nacked_before + 1);
+		if (from <= to) {
+			gpe_rtx_add(rgn, rank, from, to, ctx->ep.self);
+			pa->nack_high = max(pa->nack_high, to);
+			if (!first_lost)
+				first_lost = from;
+		}
 	}
-	if (first) {
-		gpe_cc_lost(rgn, first);
+
+	if (first_lost) {
+		gpe_cc_lost(rgn, first_lost);
 		gpe_region_schedule(ctx, rgn);
 	}
 }

@@ -10,15 +10,20 @@
 /* Return the log in the directory's region, and this node's stream in any other. */
 static const struct gpe_stream *gpe_secure_stream(const struct gpe_region *rgn)
 {
-	return rgn->dir ? rgn->stream[0] : rgn->own;
+	return rgn->dir ? rgn->stream[GPE_COORDINATOR] : rgn->own;
 }
 
 void gpe_secure_put(struct gpe_ctx *ctx, bool secure)
 {
 	struct gpe_region *rgn;
 
-	if (!secure || --ctx->n_secure)
+	if (!secure)
 		return;
+
+	ctx->n_secure--;
+	if (ctx->n_secure)
+		return;
+
 	list_for_each_entry(rgn, &ctx->regions.list, all)
 		rgn->secure_seq = gpe_secure_stream(rgn)->cum;
 	ctx->secure_items = true;
@@ -31,6 +36,7 @@ static bool gpe_secure_forwarded(struct gpe_region *rgn)
 
 	if (rgn->dir || rgn->tree.depth == 1)
 		return false;
+
 	gpe_set_for_each(rank, rgn->receivers)
 		if (gpe_ack_of(rgn, rank)->stable < rgn->secure_seq)
 			return true;
@@ -43,6 +49,7 @@ void gpe_secure_poll(struct gpe_ctx *ctx)
 
 	if (!ctx->secure_items)
 		return;
+
 	list_for_each_entry(rgn, &ctx->regions.list, all)
 		if (gpe_secure_stream(rgn)->stable < rgn->secure_seq ||
 		    gpe_secure_forwarded(rgn))

@@ -8,7 +8,8 @@
 /* Count a new socket, group or channel if it is @secure. */
 static inline void gpe_secure_get(struct gpe_ctx *ctx, bool secure)
 {
-	ctx->n_secure += secure;
+	if (secure)
+		ctx->n_secure++;
 }
 
 /* Undo gpe_secure_get(). */

@@ -12,6 +12,57 @@
 #include "stream/store.h"
 #include "stream/tree.h"
 
+/* The purposes for which items are sent. */
+enum gpe_tx_kind {
+	GPE_SEND_NEW, /* first transmission of this node's items */
+	GPE_SEND_MCAST, /* the same by IP multicast */
+	GPE_SEND_FORWARD, /* another node's items, to the children in the tree */
+	GPE_SEND_RETRANSMIT, /* items that a node has NACKed */
+	GPE_SEND_REPAIR, /* items that a node lacks in a closing epoch */
+};
+
+/**
+ * struct gpe_tx_request - a range of items to send
+ * @kind: the purpose
+ * @origin: rank of the node whose stream has the items
+ * @cursor: points to the first item, and is advanced over those that were sent
+ * @last: the last item
+ * @ranks: the destinations; empty for GPE_SEND_MCAST
+ * @dests: set by gpe_tx_range(): the paths to @ranks
+ * @dst_inc: likewise: the incarnation of a single destination, or else 0
+ */
+struct gpe_tx_request {
+	enum gpe_tx_kind kind;
+	u32 origin;
+	u64 *cursor;
+	u64 last;
+	struct gpe_set ranks;
+	struct gpe_dests dests;
+	u64 dst_inc;
+};
+
+/**
+ * struct gpe_datagram - a DATA packet under construction
+ * @hdr: its header, which includes the headers of all items
+ * @hdr_len: bytes written to @hdr
+ * @payload_len: bytes of all items' payloads
+ * @pad: zero bytes that follow them
+ * @base: sequence number of the first item
+ * @n: number of items
+ * @msg: the message that was last considered for it, or NULL
+ */
+struct gpe_datagram {
+	u8 *hdr;
+	u32 hdr_len;
+	u32 payload_len;
+	u32 pad;
+	u64 base;
+	u32 n;
+	struct gpe_msg *msg;
+};
+
+/* ---- sequencing and corking ---- */
+
 /*
  * Update the burst estimate that gpe_tx_cork() uses. A pause does not end a
  * burst but lowers the estimate by one per GPE_BURST_NS. Otherwise a sender
@@ -21,67 +72,92 @@
 static void gpe_tx_update_burst(struct gpe_ctx *ctx, struct gpe_region *rgn,
 				const struct gpe_msg *msg)
 {
+	struct gpe_cork *cork = &rgn->cork;
 	u64 pause;
 
 	if (gpe_item_is_ctl(msg->type)) {
-		rgn->cork.push_seq = gpe_msg_last_seq(msg);
+		cork->push_seq = gpe_msg_last_seq(msg);
 		return;
 	}
-	if (rgn->cork.expires != U64_MAX)
-		rgn->cork.futile = false;
-	pause = ctx->now - rgn->cork.last_ns;
-	/* More chunks will follow, or else the END that uncorks the stream. */
-	if (msg->type == GPE_IT_CHUNK)
-		rgn->cork.burst = GPE_BURST;
-	else if (pause >= GPE_BURST_NS)
-		rgn->cork.burst -= min_t(u64, rgn->cork.burst,
-					 div_u64(pause, GPE_BURST_NS));
-	else if (rgn->cork.holdoff && pause >= GPE_CORK_NS / 2)
-		rgn->cork.holdoff--;
-	else if (rgn->cork.burst < 2 * GPE_BURST)
-		rgn->cork.burst++;
-	rgn->cork.last_ns = ctx->now;
+
+	/* This message joins a corked one, so the delay was of use. */
+	if (cork->expires != U64_MAX)
+		cork->futile = false;
+
+	pause = ctx->now - cork->last_ns;
+	cork->last_ns = ctx->now;
+
+	if (msg->type == GPE_IT_CHUNK) {
+		/* More chunks will follow, or else the END that uncorks. */
+		cork->burst = GPE_BURST;
+	} else if (pause >= GPE_BURST_NS) {
+		cork->burst -=
+			min_t(u64, cork->burst, div_u64(pause, GPE_BURST_NS));
+	} else if (cork->holdoff && pause >= GPE_CORK_NS / 2) {
+		/* Corking has been futile for messages this far apart. */
+		cork->holdoff--;
+	} else if (cork->burst < 2 * GPE_BURST) {
+		cork->burst++;
+	}
 }
 
 /*
- * Return true if new messages should be delayed so that several share a
- * datagram. They are delayed (corked) in a burst, which is too fast to be
- * request-response traffic, and when enough items are in flight to trigger an
- * immediate ACK, which then uncorks the stream (compare Nagle's algorithm, RFC
- * 896). They are also corked if their sender has announced more.
- *
- * A control item uncorks the stream, since views and ordering wait for it.
- * Large messages are corked too, so that their datagrams can share a GSO
- * packet.
+ * Return true if the unsent messages should be delayed (corked) so that several
+ * share a datagram. Large messages are corked too, so that their datagrams can
+ * share a GSO packet.
  */
+static inline bool gpe_tx_should_cork(const struct gpe_region *rgn)
+{
+	const struct gpe_stream *own = rgn->own;
+
+	/* One of them must not wait, such as a control item; or there are none. */
+	if (rgn->cork.push_seq >= rgn->tx_next || rgn->tx_next > own->top)
+		return false;
+
+	/* The batch is full. */
+	if (own->top - rgn->tx_next + 1 >= GPE_CORK_ITEMS)
+		return false;
+
+	/* This is too fast for requests and responses, or more was announced. */
+	if (rgn->cork.burst >= GPE_BURST || rgn->cork.more_seq == own->top)
+		return true;
+
+	/*
+	 * Enough items are in flight to trigger an immediate ACK, which will
+	 * uncork the stream (compare Nagle's algorithm, RFC 896).
+	 */
+	return rgn->tx_next > own->stable + GPE_ACK_EVERY;
+}
+
+/* Return true if the stream is corked, and start or stop the timer for that. */
 static inline bool gpe_tx_cork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	struct gpe_stream *own = rgn->own;
-
-	if (rgn->cork.push_seq < rgn->tx_next && rgn->tx_next <= own->top &&
-	    (rgn->cork.burst >= GPE_BURST || rgn->cork.more_seq == own->top ||
-	     rgn->tx_next > own->stable + GPE_ACK_EVERY) &&
-	    own->top - rgn->tx_next + 1 < GPE_CORK_ITEMS) {
-		if (rgn->cork.expires == U64_MAX) {
-			rgn->cork.expires = ctx->now + GPE_CORK_NS;
-			gpe_region_rearm(ctx, rgn);
-		}
-		return true;
+	if (!gpe_tx_should_cork(rgn)) {
+		rgn->cork.expires = U64_MAX;
+		return false;
 	}
-	rgn->cork.expires = U64_MAX;
-	return false;
+
+	if (rgn->cork.expires == U64_MAX) {
+		rgn->cork.expires = ctx->now + GPE_CORK_NS;
+		gpe_region_rearm(ctx, rgn);
+	}
+	return true;
 }
 
-/*
- * Each announcement restarts the timer, so only messages that came with one may be
- * waiting. Otherwise one socket could prolong the delay of another.
- */
 void gpe_tx_more(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 n_frags)
 {
 	u64 top = rgn->own->top;
 
-	if (rgn->n == 1 || (rgn->tx_next <= top && rgn->cork.more_seq != top))
+	if (rgn->n == 1)
 		return;
+
+	/*
+	 * An announcement restarts the timer, so no message without one may be
+	 * waiting. Otherwise one socket could prolong the delay of another.
+	 */
+	if (rgn->tx_next <= top && rgn->cork.more_seq != top)
+		return;
+
 	rgn->cork.more_seq = top + n_frags;
 	rgn->cork.expires = ctx->now + GPE_CORK_NS;
 	gpe_region_rearm(ctx, rgn);
@@ -90,7 +166,37 @@ void gpe_tx_more(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 n_frags)
 void gpe_tx_single(struct gpe_region *rgn, u32 n_frags)
 {
 	rgn->cork.push_seq = rgn->own->top + n_frags;
+
+	/* The append may add 1, so this message lowers the estimate in all. */
 	rgn->cork.burst -= min(rgn->cork.burst, 2U);
+}
+
+void gpe_tx_uncork(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	rgn->cork.push_seq = rgn->own->top;
+	rgn->cork.expires = U64_MAX;
+	gpe_region_schedule(ctx, rgn);
+}
+
+void gpe_tx_cork_expired(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	const struct gpe_msg *last = gpe_msg_last(rgn->own);
+	bool alone = last && last->first_seq == rgn->tx_next;
+	bool announced = rgn->cork.more_seq == rgn->own->top;
+
+	/*
+	 * A message may wait alone once if a busy sender also reads, or is
+	 * preempted. If that happens twice in a row, the burst is over.
+	 */
+	if (alone && !announced) {
+		if (rgn->cork.futile) {
+			rgn->cork.burst = 0;
+			rgn->cork.holdoff = GPE_CORK_HOLDOFF;
+		}
+		rgn->cork.futile = true;
+	}
+
+	gpe_tx_uncork(ctx, rgn);
 }
 
 void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
@@ -101,6 +207,8 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	/* The first message without an announcement ends the batch. */
 	if (rgn->cork.more_seq == s->top)
 		rgn->cork.push_seq = s->top + msg->n_frags;
+
+	/* Number all fragments at once, so that no cut can split the message. */
 	if (msg->n_frags > 1)
 		gpe_wire_fragment(msg);
 	msg->rank = ctx->ep.self;
@@ -109,6 +217,8 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	msg->n_received = msg->n_frags;
 	s->top += msg->n_frags;
 	s->cum = s->top;
+
+	/* Charge it to its send window, until it is stable. */
 	if (gpe_item_is_ctl(msg->type))
 		rgn->inflight_ctl++;
 	else if (msg->type == GPE_IT_CHUNK)
@@ -116,14 +226,19 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	else
 		rgn->inflight_data += msg->n_frags;
 	gpe_tx_update_burst(ctx, rgn, msg);
+
+	/* Local members get it from the stream, like a received message. */
 	gpe_msg_insert(s, gpe_msg_last(s), msg);
 	gpe_set_add(&rgn->ready, ctx->ep.self);
 	gpe_region_set_pending(ctx, rgn, GPE_PENDING_ITEMS);
+
+	/* Without other nodes, it is stable at once. */
 	if (rgn->n == 1) {
 		s->stable = s->top;
 		rgn->tx_next = s->top + 1;
 		return;
 	}
+
 	/* A corked message is sent with later ones, or by the region's timer. */
 	if (!gpe_tx_cork(ctx, rgn))
 		gpe_region_schedule(ctx, rgn);
@@ -132,347 +247,558 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 bool gpe_region_write(struct gpe_ctx *ctx, struct gpe_region *rgn, u8 type,
 		      const void *content, u32 len)
 {
-	struct gpe_msg *msg = NULL;
+	struct gpe_msg *msg;
 
-	if (rgn && gpe_region_has_window(rgn, true))
-		msg = gpe_msg_new(ctx, type);
+	if (!rgn || !gpe_region_has_window(rgn, true))
+		return false;
+
+	msg = gpe_msg_new(ctx, type);
 	if (!msg)
 		return false;
+
 	memcpy(msg->inl, content, len);
 	msg->inl_len = len;
 	gpe_region_append(ctx, rgn, msg);
 	return true;
 }
 
-/* Return true if a datagram of @s that ends in @msg, before item @next, needs a prompt ACK. */
+/* ---- DATA ---- */
+
+/*
+ * Return true if a datagram of @s that ends before item @next must ask for an
+ * immediate ACK. @msg is gpe_datagram.msg.
+ */
 static bool gpe_tx_ack_now(struct gpe_region *rgn, const struct gpe_stream *s,
 			   const struct gpe_msg *msg, u64 next)
 {
+	/* A parent passes the sender's request on with the last item it has. */
 	if (s != rgn->own)
 		return gpe_forward_of(s)->ack_now && next > s->cum;
-	/* A small window never reaches the receiver's threshold for an ACK. */
-	return next > s->stable + rgn->cc.cwnd &&
-	       rgn->cc.cwnd < (msg && next <= gpe_msg_last_seq(msg) ?
-				       GPE_ACK_HELD :
-				       GPE_ACK_EVERY);
+
+	if (next <= s->stable + rgn->cc.cwnd)
+		return false;
+
+	/*
+	 * The window is full, and may be too small to reach the receiver's
+	 * threshold for an ACK. That threshold is higher within a message.
+	 */
+	if (msg && next <= gpe_msg_last_seq(msg))
+		return rgn->cc.cwnd < GPE_ACK_HELD;
+	return rgn->cc.cwnd < GPE_ACK_EVERY;
 }
 
-/* Count @n items of @s that were sent from the position @from. */
-static void gpe_tx_count(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			 struct gpe_stream *s, const u64 *from, u32 n)
+static void gpe_tx_count(struct gpe_ctx *ctx, enum gpe_tx_kind kind, u32 items)
 {
-	/* Callers pass these positions for new items only. */
-	bool fresh = from == &rgn->tx_next || from == &rgn->tree.mcast_next ||
-		     (rgn->tree.forwards && from == &gpe_forward_of(s)->next);
-
-	ctx->counters[fresh ? GPE_CNT_TX_ITEMS : GPE_CNT_TX_RETRANSMITS] += n;
+	if (kind == GPE_SEND_RETRANSMIT || kind == GPE_SEND_REPAIR)
+		ctx->counters[GPE_CNT_TX_RETRANSMITS] += items;
+	else
+		ctx->counters[GPE_CNT_TX_ITEMS] += items;
 }
 
 /*
- * Send one datagram to @dests with as many items of the stream of @origin as
- * fit, from *@from to at most @to, and advance *@from. Skip items that this
- * node lacks: a peer may request more than it holds. Return the length of the
- * datagram, or -ENOSPC if the output is full. If it has only a fragment, and
- * several more follow, set *@run to their message.
+ * Get the payload of item @seq of @msg, which may be NULL. Return false if this
+ * node lacks the item. A control item has no payload, and leaves @seg as it is.
  */
-static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
-			u64 *from, u64 to, struct gpe_dests dests, u64 dst_inc,
-			bool repair, struct gpe_msg **run)
+static inline bool gpe_item_payload(const struct gpe_msg *msg, u64 seq,
+				    struct gpe_seg *seg)
 {
-	u32 len, n = 0, body, bytes = 0, pad = 0;
-	u32 max = ctx->frag_len + GPE_FRAG_HDR;
-	struct gpe_stream *s = gpe_stream(rgn, origin);
-	u64 base = *from;
-	u8 *p = gpe_send_begin(ctx, dests, GPE_HDR_MAX);
-	struct gpe_msg *msg = NULL, *prev;
+	if (!msg)
+		return false;
+	return gpe_item_is_ctl(msg->type) ||
+	       gpe_msg_frag(msg, seq - msg->first_seq, seg);
+}
 
-	if (!p)
-		return -ENOSPC;
-	body = gpe_wire_open(ctx, p, GPE_PK_DATA, dst_inc);
-	len = body + gpe_wire_body_len(rgn->mask, rgn->tag);
-	while (*from <= to && n < GPE_ITEMS_MAX) {
+/*
+ * Fill the empty @dgram with as many consecutive items of @s as fit, from
+ * @dgram->base to at most @last. The first item always fits.
+ */
+static inline void gpe_datagram_fill(struct gpe_ctx *ctx,
+				     struct gpe_datagram *dgram,
+				     struct gpe_stream *s, u64 last)
+{
+	u32 max_len = ctx->frag_len + GPE_FRAG_HDR;
+	u64 seq;
+
+	for (seq = dgram->base; seq <= last && dgram->n < GPE_ITEMS_MAX;
+	     seq++) {
+		struct gpe_msg *prev = dgram->msg, *msg;
 		struct gpe_seg seg = { NULL, 0, 0 };
-		u32 idx, item;
-		bool shorten;
+		bool first = !dgram->n, shorten;
+		u32 idx, len, item_len;
+		u8 *item;
 
-		prev = msg;
-		msg = gpe_msg_follow(s, msg, *from);
-		idx = msg ? *from - msg->first_seq : 0;
-		if (!msg || (!gpe_item_is_ctl(msg->type) &&
-			     !gpe_msg_frag(msg, idx, &seg))) {
-			if (n)
+		/* A peer may request items that this node lacks. Skip those. */
+		msg = gpe_msg_follow(s, prev, seq);
+		dgram->msg = msg;
+		if (!gpe_item_payload(msg, seq, &seg)) {
+			if (!first)
 				break;
-			base = ++*from;
+			dgram->base++;
 			continue;
 		}
+
 		/* The usual end of a datagram; spare the work on the header. */
-		if (n && len + bytes + seg.len > max)
+		len = dgram->hdr_len + dgram->payload_len + seg.len;
+		if (!first && len > max_len)
 			break;
-		shorten = n && gpe_wire_can_shorten(msg, prev);
-		item = !shorten ? gpe_wire_item_len(msg, idx) : GPE_LEN(short);
-		if (len + item > GPE_HDR_MAX ||
-		    (n && len + bytes + item + seg.len > max))
+
+		idx = seq - msg->first_seq;
+		shorten = !first && gpe_wire_can_shorten(msg, prev);
+		item_len = shorten ? GPE_LEN(short) :
+				     gpe_wire_item_len(msg, idx);
+		if (dgram->hdr_len + item_len > GPE_HDR_MAX)
 			break;
-		len += shorten ? gpe_wire_short(p + len, msg, prev) :
-				 gpe_wire_item(p + len, msg, idx);
+		if (!first && len + item_len > max_len)
+			break;
+
+		item = dgram->hdr + dgram->hdr_len;
+		if (shorten)
+			dgram->hdr_len += gpe_wire_short(item, msg, prev);
+		else
+			dgram->hdr_len += gpe_wire_item(item, msg, idx);
 		gpe_send_seg(ctx, &seg);
-		bytes += seg.len;
-		pad = n ? 0 :
-			  gpe_wire_pad(idx, msg->n_frags, msg->frag_len,
-				       msg->len + msg->shift);
-		n++;
-		++*from;
+		dgram->payload_len += seg.len;
+		dgram->n++;
+
+		/* Only a fragment that is alone in its datagram is padded. */
+		dgram->pad = 0;
+		if (first)
+			dgram->pad = gpe_wire_pad(idx, msg->n_frags,
+						  msg->frag_len,
+						  msg->len + msg->shift);
 	}
-	if (pad)
-		gpe_send_pad(ctx, pad);
-	gpe_wire_body(p + body, rgn->mask, base, s->stable, origin, rgn->tag,
-		      repair, n);
-	if (!repair && (s->by_tree || s != rgn->own))
-		gpe_wire_by_tree(p + body, 0);
-	if (!repair && gpe_tx_ack_now(rgn, s, msg, *from))
-		gpe_wire_ack_now(p + body);
-	if (from == &rgn->tree.mcast_next) {
-		((struct gpe_w_clear *)p)->flags = GPE_CLEAR_MCAST;
-		ctx->out->act[ctx->out->n - 1].send.mcast = true;
-		gpe_count(ctx, GPE_CNT_TX_IP_MULTICAST);
-		gpe_count(ctx, GPE_CNT_TX_PACKETS);
-	}
-	gpe_wire_close(p, len);
-	gpe_send_end(ctx, n ? len : 0);
-	gpe_tx_count(ctx, rgn, s, from, n);
-	if (n == 1 && msg && msg->first_seq < *from &&
-	    *from < gpe_msg_last_seq(msg))
-		*run = msg;
-	return n ? len + bytes + pad : 0;
+}
+
+/* Address the current datagram, whose header is @hdr, to the IP multicast group. */
+static void gpe_datagram_set_mcast(struct gpe_ctx *ctx, u8 *hdr)
+{
+	((struct gpe_w_clear *)hdr)->flags = GPE_CLEAR_MCAST;
+	gpe_send_current(ctx)->mcast = true;
+	gpe_count(ctx, GPE_CNT_TX_IP_MULTICAST);
+	gpe_count(ctx, GPE_CNT_TX_PACKETS);
 }
 
 /*
- * The last datagram had only a fragment of @msg. Send the next ones, from *@from to at
- * most @to, with headers derived from it. Two are left to gpe_tx_items(): the last
- * fragment may share its datagram, and item @to may ask for an ACK. Return the bytes
- * sent.
+ * Send the next datagram of @req. Return its length, 0 if this node has none of
+ * the items, or -ENOSPC if the output is full. If the datagram has only one
+ * fragment, and several more follow, set *@run to their message.
  */
-static u32 gpe_tx_run(struct gpe_ctx *ctx, struct gpe_region *rgn,
-		      const struct gpe_msg *msg, u64 *from, u64 to)
+static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			   const struct gpe_tx_request *req,
+			   struct gpe_msg **run)
 {
-	const struct gpe_act_send *prev = &ctx->out->act[ctx->out->n - 1].send;
-	u32 idx = *from - msg->first_seq, len = 0, n, max;
-	const u8 *hdr = prev->hdr;
-	struct gpe_seg seg;
-	u8 *p;
+	struct gpe_stream *s = gpe_stream(rgn, req->origin);
+	struct gpe_datagram dgram = { .base = *req->cursor };
+	bool repair = req->kind == GPE_SEND_REPAIR;
+	struct gpe_msg *msg;
+	u64 next;
+	u8 *body;
 
-	if (msg->n_received < msg->n_frags || *from > to)
-		return 0;
-	max = min_t(u64, msg->n_frags - 1 - idx, to - *from);
-	gpe_msg_frag(msg, idx, &seg);
-	for (n = 0; n < max; n++, seg.off += seg.len, hdr = p) {
-		p = gpe_send_begin(ctx, prev->to, GPE_RUN_HDR_MAX);
-		if (!p)
-			break;
-		if (n)
-			gpe_wire_advance(memcpy(p, hdr, len), len);
-		else
-			len = gpe_wire_continue(
-				p, hdr, gpe_wire_body_len(rgn->mask, rgn->tag),
-				msg, idx);
-		gpe_send_seg(ctx, &seg);
-		gpe_send_end(ctx, len);
+	dgram.hdr = gpe_send_begin(ctx, req->dests, GPE_HDR_MAX);
+	if (!dgram.hdr)
+		return -ENOSPC;
+
+	/* Leave room for the body, which depends on the items. */
+	dgram.hdr_len =
+		gpe_wire_open(ctx, dgram.hdr, GPE_PK_DATA, req->dst_inc);
+	body = dgram.hdr + dgram.hdr_len;
+	dgram.hdr_len += gpe_wire_body_len(rgn->mask, rgn->tag);
+
+	gpe_datagram_fill(ctx, &dgram, s, req->last);
+	if (dgram.pad)
+		gpe_send_pad(ctx, dgram.pad);
+	msg = dgram.msg;
+	next = dgram.base + dgram.n;
+	*req->cursor = next;
+
+	gpe_wire_body(body, rgn->mask, dgram.base, s->stable, req->origin,
+		      rgn->tag, repair, dgram.n);
+	if (!repair) {
+		if (s->by_tree || s != rgn->own)
+			gpe_wire_by_tree(body, 0);
+		if (gpe_tx_ack_now(rgn, s, msg, next))
+			gpe_wire_ack_now(body);
 	}
-	ctx->tx_number += n;
-	gpe_tx_count(ctx, rgn, gpe_stream(rgn, msg->rank), from, n);
-	*from += n;
-	return n * (len + seg.len);
+	if (req->kind == GPE_SEND_MCAST)
+		gpe_datagram_set_mcast(ctx, dgram.hdr);
+	gpe_wire_close(dgram.hdr, dgram.hdr_len);
+
+	/* Cancel an empty datagram. */
+	if (!dgram.n) {
+		gpe_send_end(ctx, 0);
+		return 0;
+	}
+	gpe_send_end(ctx, dgram.hdr_len);
+	gpe_tx_count(ctx, req->kind, dgram.n);
+
+	if (dgram.n == 1 && msg && msg->first_seq < next &&
+	    next < gpe_msg_last_seq(msg))
+		*run = msg;
+	return dgram.hdr_len + dgram.payload_len + dgram.pad;
 }
 
-/* Like gpe_tx_items(), but send to @ranks all datagrams that pacing allows now. */
-static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			 u32 origin, u64 *from, u64 to, struct gpe_set ranks,
-			 bool repair)
+/*
+ * The fast path for large messages. The last datagram had only a fragment of
+ * @msg. Send the next fragments of @req with headers that are derived from that
+ * datagram's, and return the bytes sent.
+ */
+static u32 gpe_tx_run(struct gpe_ctx *ctx, struct gpe_region *rgn,
+		      const struct gpe_tx_request *req,
+		      const struct gpe_msg *msg)
 {
-	bool paced = !repair && gpe_set_intersects(ranks, ctx->paced);
-	u64 dst_inc = gpe_set_count(ranks) == 1 ?
-			      ctx->ep.nodes[gpe_set_first(ranks)].inc :
-			      0;
-	struct gpe_dests dests = {};
-	u32 bytes = 0;
-	int len = 0;
+	const struct gpe_act_send *model = gpe_send_current(ctx);
+	const u8 *prev_hdr = model->hdr;
+	u64 seq = *req->cursor;
+	u32 idx = seq - msg->first_seq;
+	u32 hdr_len = 0, n, max;
+	struct gpe_seg seg;
 
-	while (*from <= to && len >= 0) {
-		struct gpe_msg *run = NULL;
+	if (msg->n_received < msg->n_frags || seq > req->last)
+		return 0;
 
-		if (paced && !gpe_pace_due(ctx, rgn->pace_at)) {
+	/*
+	 * Two items are left to gpe_tx_datagram(): the last fragment may share
+	 * its datagram, and the last item of @req may ask for an ACK.
+	 */
+	max = min_t(u64, msg->n_frags - 1 - idx, req->last - seq);
+	gpe_msg_frag(msg, idx, &seg);
+
+	for (n = 0; n < max; n++) {
+		u8 *hdr = gpe_send_begin(ctx, model->to, GPE_RUN_HDR_MAX);
+
+		if (!hdr)
+			break;
+
+		if (n) {
+			memcpy(hdr, prev_hdr, hdr_len);
+			gpe_wire_advance(hdr, hdr_len);
+		} else {
+			u32 body_len = gpe_wire_body_len(rgn->mask, rgn->tag);
+
+			hdr_len = gpe_wire_continue(hdr, prev_hdr, body_len,
+						    msg, idx);
+		}
+		gpe_send_seg(ctx, &seg);
+		gpe_send_end(ctx, hdr_len);
+
+		seg.off += seg.len;
+		prev_hdr = hdr;
+	}
+
+	/* The derived headers have consecutive packet numbers. */
+	ctx->tx_number += n;
+	*req->cursor += n;
+	gpe_tx_count(ctx, req->kind, n);
+	return n * (hdr_len + seg.len);
+}
+
+/* Like gpe_tx_range(), for destinations of which some have a rate limit. */
+static bool gpe_tx_paced(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			 struct gpe_tx_request *req)
+{
+	while (*req->cursor <= req->last) {
+		struct gpe_msg *run;
+		bool backlog;
+		int len;
+
+		if (!gpe_pace_due(ctx, rgn->pace_at)) {
 			rgn->resume_at = rgn->pace_at;
 			gpe_region_rearm(ctx, rgn);
 			break;
 		}
+
 		/* Only now: hundreds of streams may be waiting for pacing. */
-		if (!dests.path)
-			dests = gpe_dests_of(ctx, ranks);
-		if (paced)
-			gpe_pace_poll(ctx, gpe_set_and(ranks, ctx->paced),
-				      origin != rgn->self ||
-					      rgn->tx_next < rgn->own->top,
-				      false);
-		len = gpe_tx_items(ctx, rgn, origin, from, to, dests, dst_inc,
-				   repair, &run);
-		if (len > 0 && paced)
-			rgn->pace_at = gpe_pace_sent(ctx, ranks, len);
-		else if (len > 0)
-			bytes += len;
-		if (run && !paced && dests.n && !ctx->n_detours)
-			bytes += gpe_tx_run(ctx, rgn, run, from, to);
-	}
-	if (bytes && gpe_set_intersects(ranks, ctx->measured))
-		gpe_pace_sent(ctx, ranks, bytes);
-	return len >= 0;
-}
+		if (!req->dests.path)
+			req->dests = gpe_dests_of(ctx, req->ranks);
 
-/* Send new items up to @to to those of @ranks that need them, and queue their multicast. */
-static bool gpe_tx_with_mcast(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			      u64 to, struct gpe_set ranks)
-{
-	struct gpe_tree *t = &rgn->tree;
-	bool done = true;
+		/* A parent assumes that the sender has more to send. */
+		backlog = req->origin != rgn->self ||
+			  rgn->tx_next < rgn->own->top;
+		gpe_pace_poll(ctx, gpe_set_and(req->ranks, ctx->paced),
+			      backlog);
 
-	if (t->mcast_next >= t->mcast_end)
-		t->mcast_next = rgn->tx_next;
-	ranks = gpe_set_minus(ranks, t->listeners.nodes);
-	if (gpe_set_empty(ranks))
-		rgn->tx_next = to + 1;
-	else
-		done = gpe_tx_range(ctx, rgn, rgn->self, &rgn->tx_next, to,
-				    ranks, false);
-	t->mcast_end = rgn->tx_next;
-	return done;
-}
-
-/* Send new items, as far as the congestion window and pacing allow. */
-static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
-{
-	struct gpe_stream *own = rgn->own;
-	u64 first = rgn->tx_next, base = gpe_window_base(rgn), to;
-	struct gpe_set ranks;
-	bool done;
-
-	if (gpe_tx_cork(ctx, rgn) || first > own->top ||
-	    first > base + rgn->cc.cwnd)
-		return true;
-	/* The window does not protect a silent node. It will NACK these items. */
-	ranks = gpe_set_minus(rgn->receivers, own->held_without);
-	to = min(own->top, base + rgn->cc.cwnd);
-	if (own->by_tree && gpe_mcast_use(ctx, rgn))
-		done = gpe_tx_with_mcast(ctx, rgn, to, ranks);
-	else
-		done = gpe_tx_range(ctx, rgn, ctx->ep.self, &rgn->tx_next, to,
-				    ranks, false);
-	/* If the output is full, the next step sends the rest of the batch. */
-	if (!done)
-		rgn->cork.push_seq = own->top;
-	/* No ACK will come, so let the timer advance the held mark. */
-	if (gpe_set_empty(ranks))
-		rgn->resume_at = ctx->now;
-	if (rgn->tx_next == first)
-		return done;
-	/* Time an item until its slowest receiver has ACKed it. */
-	if (!rgn->rtx.rtt_seq) {
-		rgn->rtx.rtt_seq = first;
-		rgn->rtx.rtt_sent = ctx->now;
-		rgn->rtx.rtt_polled = false;
-	}
-	if (rgn->rtx.rto_at == U64_MAX)
-		rgn->rtx.busy_ns = ctx->now;
-	/* DATA carries the stable mark, so a timer for STATUS is obsolete. */
-	if (rgn->rtx.rto_at == U64_MAX || base == first - 1) {
-		rgn->rtx.rto_at = ctx->now + rgn->rtx.rto_ns;
-		gpe_region_rearm(ctx, rgn);
-	}
-	return done;
-}
-
-/* Retransmit the items that @rank has requested, the oldest request first. */
-static bool gpe_tx_retransmit(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			      u32 rank, bool closing)
-{
-	struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
-
-	/* A parent cannot tell whether the sender has a backlog, and assumes so. */
-	if (!closing)
-		gpe_pace_poll(ctx, gpe_set_of(rank),
-			      rgn->tx_next <= rgn->own->top ||
-				      pa->rtx[0].origin != rgn->self,
-			      true);
-	while (pa->n_rtx) {
-		bool room;
-		u64 from;
-
-		/* Items may have arrived while the request waited for pacing. */
-		if (!closing && pa->rtx[0].origin == rgn->self)
-			pa->rtx[0].from = max(pa->rtx[0].from, pa->cum + 1);
-		from = pa->rtx[0].from;
-		room = gpe_tx_range(ctx, rgn, pa->rtx[0].origin,
-				    &pa->rtx[0].from, pa->rtx[0].to,
-				    gpe_set_of(rank), closing);
-		GPE_TRACE(retransmit, ctx->cfg.id, ctx->ep.nodes[rank].id,
-			  ctx->ep.nodes[pa->rtx[0].origin].id, from,
-			  pa->rtx[0].from - from);
-		if (!room)
+		len = gpe_tx_datagram(ctx, rgn, req, &run);
+		if (len < 0)
 			return false;
-		if (pa->rtx[0].from <= pa->rtx[0].to)
-			break;
-		/* A retransmission that has waited needs its round trip too. */
-		pa->rtx_at =
-			max(pa->rtx_at, ctx->now + ctx->ep.nodes[rank].rtt_ns);
-		memmove(pa->rtx, pa->rtx + 1, --pa->n_rtx * sizeof(pa->rtx[0]));
+		if (len)
+			rgn->pace_at = gpe_pace_sent(ctx, req->ranks, len);
 	}
-	if (!pa->n_rtx)
-		gpe_set_del(&rgn->rtx_to, rank);
 	return true;
 }
 
 /*
- * Lower *@pos to the position of this node's subtree in @s, and tell in *@below whether
- * that has listeners. Return false if an ACK would say nothing new, and can wait.
+ * Send all items of @req, or as many as pacing allows now. Return false if the
+ * output is full.
  */
-static bool gpe_tx_ack_subtree(struct gpe_region *rgn, struct gpe_stream *s,
-			       struct gpe_position *pos, bool *below)
+static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			 struct gpe_tx_request *req)
 {
-	struct gpe_forward *f = gpe_forward_of(s);
+	u32 bytes = 0;
+	int len = 0;
 
-	*below = !gpe_set_empty(f->listeners.subtrees);
-	if (!gpe_set_empty(gpe_tree_position(rgn, s, pos)) &&
-	    pos->cum <= f->acked.cum)
-		return false;
-	f->acked = *pos;
+	if (*req->cursor > req->last)
+		return true;
+
+	if (gpe_set_count(req->ranks) == 1)
+		req->dst_inc = ctx->ep.nodes[gpe_set_first(req->ranks)].inc;
+
+	/* The flush of a closing epoch is not paced: all groups wait for it. */
+	if (req->kind != GPE_SEND_REPAIR &&
+	    gpe_set_intersects(req->ranks, ctx->paced))
+		return gpe_tx_paced(ctx, rgn, req);
+
+	req->dests = gpe_dests_of(ctx, req->ranks);
+	while (*req->cursor <= req->last) {
+		struct gpe_msg *run = NULL;
+
+		len = gpe_tx_datagram(ctx, rgn, req, &run);
+		if (len < 0)
+			break;
+		bytes += len;
+
+		/* A run cannot number the copies that detours need. */
+		if (run && req->dests.n && !ctx->n_detours)
+			bytes += gpe_tx_run(ctx, rgn, req, run);
+	}
+
+	if (bytes && gpe_set_intersects(req->ranks, ctx->measured))
+		gpe_pace_sent(ctx, req->ranks, bytes);
+	return len >= 0;
+}
+
+/*
+ * Send the new items of @req by unicast to the nodes that are no listeners, and
+ * queue the same items for gpe_tx_mcast(). Return false if the output is full.
+ */
+static bool gpe_tx_with_mcast(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			      struct gpe_tx_request *req)
+{
+	struct gpe_tree *tree = &rgn->tree;
+	bool done = true;
+
+	if (tree->mcast_next >= tree->mcast_end)
+		tree->mcast_next = rgn->tx_next;
+
+	req->ranks = gpe_set_minus(req->ranks, tree->listeners.nodes);
+	if (gpe_set_empty(req->ranks))
+		rgn->tx_next = req->last + 1;
+	else
+		done = gpe_tx_range(ctx, rgn, req);
+
+	tree->mcast_end = rgn->tx_next;
+	return done;
+}
+
+/* Send the items that are queued for IP multicast; false if the output is full. */
+static bool gpe_tx_mcast(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	struct gpe_tx_request req;
+
+	if (rgn->tree.mcast_next >= rgn->tree.mcast_end)
+		return true;
+
+	req = (struct gpe_tx_request){
+		.kind = GPE_SEND_MCAST,
+		.origin = rgn->self,
+		.cursor = &rgn->tree.mcast_next,
+		.last = rgn->tree.mcast_end - 1,
+	};
+	return gpe_tx_range(ctx, rgn, &req);
+}
+
+/* New items have been sent, from @first on. Start the timers for their ACKs. */
+static void gpe_tx_start_timers(struct gpe_ctx *ctx, struct gpe_region *rgn,
+				u64 first)
+{
+	struct gpe_rtx_timer *timer = &rgn->rtx;
+	bool idle = timer->rto_at == U64_MAX;
+
+	/* Time an item until its slowest receiver has ACKed it. */
+	if (!timer->rtt_seq) {
+		timer->rtt_seq = first;
+		timer->rtt_sent = ctx->now;
+		timer->rtt_polled = false;
+	}
+
+	if (idle)
+		timer->busy_ns = ctx->now;
+
+	/*
+	 * If no earlier item is outstanding, the timer ran only for a STATUS.
+	 * That is obsolete, since DATA carries the stable mark too.
+	 */
+	if (idle || gpe_window_base(rgn) == first - 1) {
+		timer->rto_at = ctx->now + timer->rto_ns;
+		gpe_region_rearm(ctx, rgn);
+	}
+}
+
+/*
+ * Send new items, as far as corking, the congestion window and pacing allow.
+ * Return false if the output is full.
+ */
+static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	struct gpe_stream *own = rgn->own;
+	u64 first = rgn->tx_next, last;
+	struct gpe_tx_request req;
+	bool done, all_silent;
+
+	if (gpe_tx_cork(ctx, rgn))
+		return true;
+
+	last = min(own->top, gpe_window_base(rgn) + rgn->cc.cwnd);
+	if (first > last)
+		return true;
+
+	/* The window does not protect a silent node. It will NACK these items. */
+	req = (struct gpe_tx_request){
+		.kind = GPE_SEND_NEW,
+		.origin = rgn->self,
+		.cursor = &rgn->tx_next,
+		.last = last,
+		.ranks = gpe_set_minus(rgn->receivers, own->held_without),
+	};
+	all_silent = gpe_set_empty(req.ranks);
+
+	if (own->by_tree && gpe_mcast_use(ctx, rgn))
+		done = gpe_tx_with_mcast(ctx, rgn, &req);
+	else
+		done = gpe_tx_range(ctx, rgn, &req);
+
+	/* If the output is full, the next step sends the rest of the batch. */
+	if (!done)
+		rgn->cork.push_seq = own->top;
+
+	/* No ACK will come, so let the timer advance the held mark. */
+	if (all_silent)
+		rgn->resume_at = ctx->now;
+
+	if (rgn->tx_next != first)
+		gpe_tx_start_timers(ctx, rgn, first);
+	return done;
+}
+
+/*
+ * Send the items that @rank has requested, the oldest request first. @kind is
+ * GPE_SEND_RETRANSMIT or GPE_SEND_REPAIR. Return false if the output is full.
+ */
+static bool gpe_tx_retransmit(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			      u32 rank, enum gpe_tx_kind kind)
+{
+	struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
+	struct gpe_rtx_range *range = &pa->rtx[0];
+
+	if (kind == GPE_SEND_RETRANSMIT) {
+		/* A parent assumes that the sender has more to send. */
+		bool backlog = rgn->tx_next <= rgn->own->top ||
+			       range->origin != rgn->self;
+
+		gpe_pace_retransmit(ctx, rank, backlog);
+	}
+
+	while (pa->n_rtx) {
+		struct gpe_tx_request req = {
+			.kind = kind,
+			.origin = range->origin,
+			.cursor = &range->from,
+			.last = range->to,
+			.ranks = gpe_set_of(rank),
+		};
+		bool room;
+		u64 first;
+
+		/* Items may have arrived while the request waited for pacing. */
+		if (kind == GPE_SEND_RETRANSMIT && range->origin == rgn->self)
+			range->from = max(range->from, pa->cum + 1);
+
+		first = range->from;
+		room = gpe_tx_range(ctx, rgn, &req);
+		GPE_TRACE(retransmit, ctx->cfg.id, ctx->ep.nodes[rank].id,
+			  ctx->ep.nodes[range->origin].id, first,
+			  range->from - first);
+		if (!room)
+			return false;
+
+		/* The rest waits for pacing, which has set the timer. */
+		if (range->from <= range->to)
+			return true;
+
+		/* A retransmission that has waited needs its round trip too. */
+		pa->rtx_at =
+			max(pa->rtx_at, ctx->now + ctx->ep.nodes[rank].rtt_ns);
+		pa->n_rtx--;
+		memmove(range, range + 1, pa->n_rtx * sizeof(*range));
+	}
+
+	gpe_set_del(&rgn->rtx_to, rank);
 	return true;
 }
 
+/* ---- ACK and STATUS ---- */
+
+/*
+ * Lower *@pos to the position of this node's subtree in @s. Return false if the
+ * ACK can wait: it would say nothing new, and a lagging child will cause another.
+ */
+static bool gpe_tx_ack_subtree(struct gpe_region *rgn, struct gpe_stream *s,
+			       struct gpe_position *pos)
+{
+	struct gpe_forward *fwd = gpe_forward_of(s);
+	struct gpe_set lagging = gpe_tree_position(rgn, s, pos);
+
+	if (!gpe_set_empty(lagging) && pos->cum <= fwd->acked.cum)
+		return false;
+
+	fwd->acked = *pos;
+	return true;
+}
+
+/* Send the ACK for @s, with the NACKs that are due; false if the output is full. */
 static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		       struct gpe_stream *s)
 {
 	struct gpe_position pos = { s->cum, s->stable };
-	u32 n, i, len, body, to = gpe_tree_upstream(rgn, s);
-	u8 *p = gpe_send_begin(ctx, gpe_dest_of(ctx, to), GPE_HDR_MAX);
-	struct gpe_range r[GPE_NACKS_MAX];
-	bool news = true, below = false;
+	struct gpe_range nacks[GPE_NACKS_MAX];
+	bool needed = true, listeners_below = false;
+	u32 to = gpe_tree_upstream(rgn, s);
+	u32 n_nacks, i, len;
+	u8 *hdr, *body;
 
-	if (!p)
+	hdr = gpe_send_begin(ctx, gpe_dest_of(ctx, to), GPE_HDR_MAX);
+	if (!hdr)
 		return false;
-	if (s->by_tree && rgn->tree.forwards)
-		news = gpe_tx_ack_subtree(rgn, s, &pos, &below);
-	n = gpe_nack_list(ctx, rgn, s->rank, r);
-	gpe_region_rearm(ctx, rgn);
-	body = gpe_wire_open(ctx, p, GPE_PK_ACK, ctx->ep.nodes[to].inc);
-	len = body + gpe_wire_body(p + body, rgn->mask, pos.cum, pos.stable,
-				   s->by_tree ? s->rank : n, rgn->tag, false,
-				   0);
-	if (s->by_tree) {
-		gpe_wire_by_tree(p + body, n);
-		gpe_wire_listeners(p + body, s->mcast_score, below);
+
+	/* A parent acknowledges for its whole subtree. */
+	if (s->by_tree && rgn->tree.forwards) {
+		listeners_below =
+			!gpe_set_empty(gpe_forward_of(s)->listeners.subtrees);
+		needed = gpe_tx_ack_subtree(rgn, s, &pos);
 	}
-	for (i = 0; i < n; i++)
-		len += gpe_wire_range(p + len, r[i].from, r[i].to);
-	gpe_wire_close(p, len);
-	gpe_send_end(ctx, news || n ? len : 0);
+
+	n_nacks = gpe_nack_list(ctx, rgn, s->rank, nacks);
+	gpe_region_rearm(ctx, rgn);
+
+	/* In the tree, the field for the number of NACKs names the stream. */
+	len = gpe_wire_open(ctx, hdr, GPE_PK_ACK, ctx->ep.nodes[to].inc);
+	body = hdr + len;
+	len += gpe_wire_body(body, rgn->mask, pos.cum, pos.stable,
+			     s->by_tree ? s->rank : n_nacks, rgn->tag, false,
+			     0);
+	if (s->by_tree) {
+		gpe_wire_by_tree(body, n_nacks);
+		gpe_wire_listeners(body, s->mcast_score, listeners_below);
+	}
+	for (i = 0; i < n_nacks; i++)
+		len += gpe_wire_range(hdr + len, nacks[i].from, nacks[i].to);
+	gpe_wire_close(hdr, len);
+
+	/* A length of 0 cancels the datagram. */
+	if (!needed && !n_nacks)
+		len = 0;
+	gpe_send_end(ctx, len);
+
+	/* A stream with a gap stays in the set, so that the timer repeats NACKs. */
 	s->ack_due = false;
 	s->unacked = 0;
 	if (s->top == s->cum)
@@ -480,71 +806,108 @@ static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	return true;
 }
 
-/* Tell the nodes in @to that the items of @s up to @last were sent to them. */
+/*
+ * Tell the nodes @to the stable mark of @s, and that its items up to @last were
+ * sent to them. Return false if the output is full.
+ */
 static bool gpe_tx_status(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			  const struct gpe_stream *s, u64 last,
 			  struct gpe_set to)
 {
-	u32 body, len;
-	u8 *p;
+	u8 *hdr, *body;
+	u32 len;
 
 	if (gpe_set_empty(to))
 		return true;
-	p = gpe_send_begin(ctx, gpe_dests_of(ctx, to), GPE_HDR_MAX);
-	if (!p)
+
+	hdr = gpe_send_begin(ctx, gpe_dests_of(ctx, to), GPE_HDR_MAX);
+	if (!hdr)
 		return false;
-	body = gpe_wire_open(ctx, p, GPE_PK_STATUS, 0);
-	len = body + gpe_wire_body(p + body, rgn->mask, last, s->stable,
-				   s->by_tree ? s->rank : 0, rgn->tag, false,
-				   0);
+
+	len = gpe_wire_open(ctx, hdr, GPE_PK_STATUS, 0);
+	body = hdr + len;
+	len += gpe_wire_body(body, rgn->mask, last, s->stable,
+			     s->by_tree ? s->rank : 0, rgn->tag, false, 0);
 	if (s->by_tree)
-		gpe_wire_by_tree(p + body, 0);
+		gpe_wire_by_tree(body, 0);
 	else if (s->held)
-		len += gpe_wire_held(p + len, s->held, s->held_without);
-	gpe_wire_close(p, len);
+		len += gpe_wire_held(hdr + len, s->held, s->held_without);
+
+	gpe_wire_close(hdr, len);
 	gpe_send_end(ctx, len);
 	return true;
 }
 
-/* Forward the items of @s in sequence, and then its STATUS, to the children. */
+/*
+ * Send the items of @s in sequence to the children, and then its STATUS to those
+ * that lag. Return false if the output is full.
+ */
+static bool gpe_tx_to_children(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			       struct gpe_stream *s)
+{
+	struct gpe_forward *fwd = gpe_forward_of(s);
+	struct gpe_tx_request req = {
+		.kind = GPE_SEND_FORWARD,
+		.origin = s->rank,
+		.cursor = &fwd->next,
+		.last = s->cum,
+		.ranks = gpe_tree_children(rgn, s),
+	};
+
+	if (gpe_set_empty(req.ranks))
+		fwd->next = s->cum + 1;
+	else if (!gpe_tx_range(ctx, rgn, &req))
+		return false;
+
+	if (fwd->poll) {
+		struct gpe_position unused = {};
+		struct gpe_set lagging = gpe_tree_position(rgn, s, &unused);
+
+		if (!gpe_tx_status(ctx, rgn, s, fwd->next - 1, lagging))
+			return false;
+		fwd->poll = false;
+	}
+	return true;
+}
+
+/* Forward @s, which is in gpe_tree.due. Return false if the output is full. */
 static bool gpe_tx_forward(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			   struct gpe_stream *s)
 {
-	struct gpe_set to = gpe_tree_children(rgn, s);
-	struct gpe_forward *f = gpe_forward_of(s);
-	struct gpe_position pos = {};
+	struct gpe_forward *fwd = gpe_forward_of(s);
 
+	/* The stream may have left the tree since it became due. */
 	if (s->by_tree) {
-		if (gpe_set_empty(to))
-			f->next = s->cum + 1;
-		else if (!gpe_tx_range(ctx, rgn, s->rank, &f->next, s->cum, to,
-				       false))
+		if (!gpe_tx_to_children(ctx, rgn, s))
 			return false;
-		if (f->poll && !gpe_tx_status(ctx, rgn, s, f->next - 1,
-					      gpe_tree_position(rgn, s, &pos)))
-			return false;
-		f->poll = false;
-		/* Pacing has set the timer. */
-		if (f->next <= s->cum)
+
+		/* The rest waits for pacing, which has set the timer. */
+		if (fwd->next <= s->cum)
 			return true;
 	}
-	f->ack_now = false;
+
+	fwd->ack_now = false;
 	gpe_set_del(&rgn->tree.due, s->rank);
 	return true;
 }
 
-/* Send the ACKs that are due, and then the own STATUS. */
+/* Send the ACKs that are due, and the own STATUS; false if the output is full. */
 static bool gpe_tx_control(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u32 rank;
 
-	gpe_set_for_each(rank, rgn->ack_streams)
-		if (gpe_stream(rgn, rank)->ack_due &&
-		    !gpe_stream(rgn, rank)->ack_held &&
-		    !gpe_tx_ack(ctx, rgn, gpe_stream(rgn, rank)))
+	gpe_set_for_each(rank, rgn->ack_streams) {
+		struct gpe_stream *s = gpe_stream(rgn, rank);
+
+		if (!s->ack_due || s->ack_held)
+			continue;
+		if (!gpe_tx_ack(ctx, rgn, s))
 			return false;
+	}
+
 	if (gpe_set_empty(rgn->status_to))
 		return true;
+
 	if (!gpe_tx_status(ctx, rgn, rgn->own, rgn->tx_next - 1,
 			   rgn->status_to))
 		return false;
@@ -552,24 +915,41 @@ static bool gpe_tx_control(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	return true;
 }
 
-/* Send all pending packets of @rgn; return false if the output is full. */
-static bool gpe_region_tx(struct gpe_ctx *ctx, struct gpe_region *rgn)
+/* ---- output ---- */
+
+/* In a closing epoch, only fetch and supply the items of the cut. */
+static bool gpe_region_tx_closing(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	bool closing = ctx->state != GPE_ST_NORMAL;
 	u32 rank;
 
-	if (closing ? !gpe_cut_fetch(ctx, rgn) : !gpe_tx_control(ctx, rgn))
+	if (!gpe_cut_fetch(ctx, rgn))
 		return false;
+
 	gpe_set_for_each(rank, rgn->rtx_to)
-		if (!gpe_tx_retransmit(ctx, rgn, rank, closing))
+		if (!gpe_tx_retransmit(ctx, rgn, rank, GPE_SEND_REPAIR))
 			return false;
-	if (closing || !gpe_tx_new(ctx, rgn))
-		return closing;
-	if (rgn->tree.mcast_next < rgn->tree.mcast_end &&
-	    !gpe_tx_range(ctx, rgn, rgn->self, &rgn->tree.mcast_next,
-			  rgn->tree.mcast_end - 1, GPE_SET_NONE, false))
+	return true;
+}
+
+/* Send all pending packets of @rgn. Return false if the output is full. */
+static bool gpe_region_tx(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	u32 rank;
+
+	if (ctx->state != GPE_ST_NORMAL)
+		return gpe_region_tx_closing(ctx, rgn);
+
+	if (!gpe_tx_control(ctx, rgn))
 		return false;
-	/* Last, since only a forwarded stream has a fallback if pacing starves it. */
+
+	gpe_set_for_each(rank, rgn->rtx_to)
+		if (!gpe_tx_retransmit(ctx, rgn, rank, GPE_SEND_RETRANSMIT))
+			return false;
+
+	if (!gpe_tx_new(ctx, rgn) || !gpe_tx_mcast(ctx, rgn))
+		return false;
+
+	/* Forwarding is last: only it has a fallback if pacing starves it. */
 	gpe_set_for_each(rank, rgn->tree.due)
 		if (!gpe_tx_forward(ctx, rgn, gpe_stream(rgn, rank)))
 			return false;
@@ -583,6 +963,7 @@ void gpe_region_output(struct gpe_ctx *ctx)
 	/* Send nothing while the epoch is still being opened. */
 	if (ctx->state == GPE_ST_NORMAL && ctx->opening.active)
 		return;
+
 	list_for_each_entry_safe(rgn, next, &ctx->regions.work, work) {
 		/* A region that fills the output must not starve the others. */
 		if (!gpe_region_tx(ctx, rgn)) {
@@ -591,30 +972,4 @@ void gpe_region_output(struct gpe_ctx *ctx)
 		}
 		list_del_init(&rgn->work);
 	}
-}
-
-void gpe_tx_cork_expired(struct gpe_ctx *ctx, struct gpe_region *rgn)
-{
-	const struct gpe_msg *last = gpe_msg_last(rgn->own);
-
-	/*
-	 * No message has followed the one that was corked. That can happen once
-	 * to a busy sender, which also reads or is preempted, but not twice in a row.
-	 */
-	if (last && last->first_seq == rgn->tx_next &&
-	    rgn->cork.more_seq != rgn->own->top) {
-		if (rgn->cork.futile) {
-			rgn->cork.burst = 0;
-			rgn->cork.holdoff = GPE_CORK_HOLDOFF;
-		}
-		rgn->cork.futile = true;
-	}
-	gpe_tx_uncork(ctx, rgn);
-}
-
-void gpe_tx_uncork(struct gpe_ctx *ctx, struct gpe_region *rgn)
-{
-	rgn->cork.push_seq = rgn->own->top;
-	rgn->cork.expires = U64_MAX;
-	gpe_region_schedule(ctx, rgn);
 }

@@ -16,16 +16,19 @@
 /* Return the best starting point for a search for @seq: head, tail or hint. */
 static struct gpe_msg *gpe_msg_near(struct gpe_stream *s, u64 seq)
 {
-	struct gpe_msg *first, *last;
+	struct gpe_msg *first, *last, *hint = s->hint;
 
 	last = list_last_entry(&s->msgs, struct gpe_msg, seq);
-	if (!s->hint || last->first_seq <= seq)
+	if (!hint || last->first_seq <= seq)
 		return last;
+	if (seq >= hint->first_seq)
+		return hint;
+
+	/* It is before the hint: start at whichever end is closer. */
 	first = list_first_entry(&s->msgs, struct gpe_msg, seq);
-	return seq < s->hint->first_seq && seq - first->first_seq <
-						   s->hint->first_seq - seq ?
-		       first :
-		       s->hint;
+	if (seq - first->first_seq < hint->first_seq - seq)
+		return first;
+	return hint;
 }
 
 struct gpe_msg *gpe_msg_floor(struct gpe_stream *s, u64 seq)
@@ -34,14 +37,21 @@ struct gpe_msg *gpe_msg_floor(struct gpe_stream *s, u64 seq)
 
 	if (list_empty(&s->msgs))
 		return NULL;
+
+	/* From the starting point, go either backwards or forwards. */
 	msg = gpe_msg_near(s, seq);
 	while (msg->first_seq > seq) {
 		if (msg->seq.prev == &s->msgs)
 			return NULL;
 		msg = list_prev_entry(msg, seq);
 	}
-	while ((next = gpe_msg_next(s, msg)) && next->first_seq <= seq)
+
+	next = gpe_msg_next(s, msg);
+	while (next && next->first_seq <= seq) {
 		msg = next;
+		next = gpe_msg_next(s, msg);
+	}
+
 	s->hint = msg;
 	return msg;
 }
@@ -52,11 +62,28 @@ void gpe_msg_unlink(struct gpe_ctx *ctx, struct gpe_stream *s,
 	if (s->hint == msg)
 		s->hint = gpe_msg_next(s, msg);
 	list_del_init(&msg->seq);
+
+	/* A message that only waits for its readers is no part of the backlog. */
 	if (msg->refs > 1 && list_empty(&msg->q) && list_empty(&msg->tq))
 		gpe_msg_uncharge(ctx, msg);
+
+	/* The sender gets its buffer space back, unless the message may be void. */
 	if (msg->buf && msg->rank == ctx->ep.self && !msg->tentative)
 		gpe_buf_sent(msg->buf);
+
 	gpe_msg_put(ctx, msg);
+}
+
+/* Take the stable message @msg of this node's stream out of its send window. */
+static void gpe_window_release(struct gpe_region *rgn,
+			       const struct gpe_msg *msg)
+{
+	if (gpe_item_is_ctl(msg->type))
+		rgn->inflight_ctl--;
+	else if (msg->type == GPE_IT_CHUNK)
+		rgn->inflight_chunk -= msg->n_frags;
+	else
+		rgn->inflight_data -= msg->n_frags;
 }
 
 void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
@@ -65,27 +92,29 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	bool own = s == rgn->own;
 	bool urgent = false;
 	u64 index = s->stable_index;
-	struct gpe_msg *msg;
 
-	while ((msg = gpe_msg_first(s))) {
+	while (!list_empty(&s->msgs)) {
+		struct gpe_msg *msg = gpe_msg_first(s);
+
 		if (gpe_msg_last_seq(msg) > s->stable || !msg->dispatched)
 			break;
+
 		if (msg->type == GPE_IT_MARK)
 			index = max(index, get_unaligned_be64(msg->inl));
-		if (own && gpe_item_is_ctl(msg->type))
-			rgn->inflight_ctl--;
-		else if (own && msg->type == GPE_IT_CHUNK)
-			rgn->inflight_chunk -= msg->n_frags;
-		else if (own)
-			rgn->inflight_data -= msg->n_frags;
-		urgent |= msg->urgent;
+		if (msg->urgent)
+			urgent = true;
+		if (own)
+			gpe_window_release(rgn, msg);
 		gpe_msg_unlink(ctx, s, msg);
 	}
+
+	/* A flush marker has become stable, for which a view change waits. */
 	if (index != s->stable_index) {
 		s->stable_index = index;
 		urgent = true;
 		gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
 	}
+
 	/* Send STATUS now: other nodes wait for these items to be stable. */
 	if (urgent && own && rgn->n > 1) {
 		rgn->status_to = rgn->receivers;
@@ -98,6 +127,8 @@ bool gpe_msg_matches(const struct gpe_msg *msg, const struct gpe_item *it)
 	if (msg->type != it->type || msg->n_frags != it->n_frags ||
 	    msg->len != it->total)
 		return false;
+
+	/* Not every fragment names the group and the sender. */
 	if (it->n_frags > 1)
 		return msg->frag_len == it->frag_len && msg->shift == it->shift;
 	return msg->level == it->level && msg->grp_id == it->grp_id &&
@@ -111,6 +142,7 @@ void gpe_stream_advance(struct gpe_stream *s)
 	while (msg && msg->n_received) {
 		u64 last = gpe_msg_last_seq(msg);
 
+		/* Pass a complete message at once, and others up to their gap. */
 		if (msg->n_received == msg->n_frags)
 			s->cum = last;
 		while (s->cum < last &&
@@ -118,6 +150,7 @@ void gpe_stream_advance(struct gpe_stream *s)
 			s->cum++;
 		if (s->cum < last)
 			break;
+
 		msg = gpe_msg_next(s, msg);
 		if (msg && msg->first_seq != s->cum + 1)
 			break;
@@ -141,6 +174,8 @@ u32 gpe_stream_gaps(struct gpe_stream *s, u64 seq, u64 to, struct gpe_range *r,
 			seq++;
 			continue;
 		}
+
+		/* Items @seq to @end are missing. Begin a range, or extend one. */
 		if (!n || r[n - 1].to + 1 != seq)
 			r[n++].from = seq;
 		r[n - 1].to = end;

@@ -11,28 +11,30 @@ struct gpe_range;
 
 static inline struct gpe_msg *gpe_msg_first(const struct gpe_stream *s)
 {
-	return list_empty(&s->msgs) ?
-		       NULL :
-		       list_first_entry(&s->msgs, struct gpe_msg, seq);
+	if (list_empty(&s->msgs))
+		return NULL;
+	return list_first_entry(&s->msgs, struct gpe_msg, seq);
 }
 
 static inline struct gpe_msg *gpe_msg_last(const struct gpe_stream *s)
 {
-	return list_empty(&s->msgs) ?
-		       NULL :
-		       list_last_entry(&s->msgs, struct gpe_msg, seq);
+	if (list_empty(&s->msgs))
+		return NULL;
+	return list_last_entry(&s->msgs, struct gpe_msg, seq);
 }
 
 static inline struct gpe_msg *gpe_msg_next(const struct gpe_stream *s,
 					   const struct gpe_msg *msg)
 {
-	return msg->seq.next == &s->msgs ?
-		       NULL :
-		       list_entry(msg->seq.next, struct gpe_msg, seq);
+	if (msg->seq.next == &s->msgs)
+		return NULL;
+	return list_entry(msg->seq.next, struct gpe_msg, seq);
 }
 
 /* Return the last message that starts at or before @seq, or NULL. */
 struct gpe_msg *gpe_msg_floor(struct gpe_stream *s, u64 seq);
+
+/* Return the message that contains item @seq, or NULL. */
 static inline struct gpe_msg *gpe_msg_at(struct gpe_stream *s, u64 seq)
 {
 	struct gpe_msg *msg = gpe_msg_last(s);

@@ -20,9 +20,30 @@
 
 static u32 gpe_tree_index(const struct gpe_region *rgn, u32 rank)
 {
+	u32 index;
+
 	if (rank == rgn->sequencer)
 		return 0;
-	return gpe_set_index(rgn->mask, rank) + (rank < rgn->sequencer);
+
+	/* The sequencer has moved ahead of the nodes with lower ranks. */
+	index = gpe_set_index(rgn->mask, rank);
+	return rank < rgn->sequencer ? index + 1 : index;
+}
+
+/* Return the index of the parent of @index, which must exceed GPE_FANOUT. */
+static u32 gpe_tree_parent(u32 index)
+{
+	return (index - 1) / GPE_FANOUT;
+}
+
+/* Return the number of hops from a sender to the last of @n nodes. */
+static u32 gpe_tree_depth(u32 n)
+{
+	u32 index, depth = 1;
+
+	for (index = n - 1; index > GPE_FANOUT; index = gpe_tree_parent(index))
+		depth++;
+	return depth;
 }
 
 /* Return true if the further hops cost little time. */
@@ -46,52 +67,80 @@ static bool gpe_streams_get(struct gpe_region *rgn, struct gpe_set ranks)
 
 bool gpe_tree_init(const struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	u32 self = gpe_tree_index(rgn, rgn->self), rank, i;
-	struct gpe_tree *t = &rgn->tree;
+	u32 self = gpe_tree_index(rgn, rgn->self), rank;
+	struct gpe_tree *tree = &rgn->tree;
 
-	t->parent = GPE_NO_RANK;
+	tree->parent = GPE_NO_RANK;
 	gpe_set_for_each(rank, gpe_others(rgn)) {
-		i = gpe_tree_index(rgn, rank);
-		if (i <= GPE_FANOUT)
-			gpe_set_add(&t->first_hop, rank);
-		else if ((i - 1) / GPE_FANOUT == self)
-			gpe_set_add(&t->children, rank);
-		if (self > GPE_FANOUT && (self - 1) / GPE_FANOUT == i)
-			t->parent = rank;
+		u32 index = gpe_tree_index(rgn, rank);
+
+		if (index <= GPE_FANOUT)
+			gpe_set_add(&tree->first_hop, rank);
+		else if (gpe_tree_parent(index) == self)
+			gpe_set_add(&tree->children, rank);
+
+		if (self > GPE_FANOUT && gpe_tree_parent(self) == index)
+			tree->parent = rank;
 	}
-	t->first_hop = gpe_set_or(t->first_hop, t->children);
-	for (t->depth = 1, i = rgn->n - 1; i > GPE_FANOUT; t->depth++)
-		i = (i - 1) / GPE_FANOUT;
-	t->forwards = !gpe_set_empty(t->children);
+
+	/* No other node would forward this node's stream to its children. */
+	tree->first_hop = gpe_set_or(tree->first_hop, tree->children);
+	tree->depth = gpe_tree_depth(rgn->n);
+	tree->forwards = !gpe_set_empty(tree->children);
+
+	/* Only now, since the size of a stream depends on @tree->forwards. */
 	rgn->own = gpe_stream_get(rgn, rgn->self);
 	if (!rgn->own)
 		return false;
-	rgn->own->by_tree = t->depth > 1 && gpe_tree_is_fast(ctx, rgn);
-	rgn->receivers = rgn->own->by_tree ? t->first_hop : gpe_others(rgn);
+
+	rgn->own->by_tree = tree->depth > 1 && gpe_tree_is_fast(ctx, rgn);
+	rgn->receivers = rgn->own->by_tree ? tree->first_hop : gpe_others(rgn);
 	return gpe_streams_get(rgn, rgn->receivers);
 }
 
-void gpe_tree_rx(struct gpe_ctx *ctx, struct gpe_region *rgn,
-		 struct gpe_stream *s, bool by_tree, bool ack_now, bool poll)
+/* Follow the sender of @s, whose last packet has come @by_tree or directly. */
+static void gpe_tree_rx(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			struct gpe_stream *s, bool by_tree)
 {
-	struct gpe_forward *f;
+	struct gpe_forward *fwd;
 
+	/* The sender may have left the tree because IP multicast has failed. */
 	s->by_tree = by_tree;
-	/* The tree may have stalled because IP multicast has failed. */
 	if (!by_tree)
 		s->mcast_score = 0;
+
 	if (!rgn->tree.forwards)
 		return;
-	f = gpe_forward_of(s);
-	if (!by_tree)
-		f->listeners = (struct gpe_listeners){};
-	f->next = max(f->next, (by_tree ? s->stable : s->cum) + 1);
-	f->ack_now |= by_tree && ack_now;
-	f->poll |= by_tree && poll;
-	if (f->next > s->cum && !f->poll)
-		return;
-	gpe_set_add(&rgn->tree.due, s->rank);
-	gpe_region_schedule(ctx, rgn);
+
+	/* The children need neither stable items nor those sent to all directly. */
+	fwd = gpe_forward_of(s);
+	if (by_tree) {
+		fwd->next = max(fwd->next, s->stable + 1);
+	} else {
+		fwd->next = max(fwd->next, s->cum + 1);
+		fwd->listeners = (struct gpe_listeners){};
+	}
+
+	if (fwd->next <= s->cum || fwd->poll) {
+		gpe_set_add(&rgn->tree.due, s->rank);
+		gpe_region_schedule(ctx, rgn);
+	}
+}
+
+void gpe_tree_rx_data(struct gpe_ctx *ctx, struct gpe_region *rgn,
+		      struct gpe_stream *s, const struct gpe_pkt_data *data)
+{
+	if (rgn->tree.forwards && data->by_tree && data->ack_now)
+		gpe_forward_of(s)->ack_now = true;
+	gpe_tree_rx(ctx, rgn, s, data->by_tree);
+}
+
+void gpe_tree_rx_status(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			struct gpe_stream *s, const struct gpe_pkt_ack *status)
+{
+	if (rgn->tree.forwards && status->by_tree)
+		gpe_forward_of(s)->poll = true;
+	gpe_tree_rx(ctx, rgn, s, status->by_tree);
 }
 
 struct gpe_set gpe_tree_position(struct gpe_region *rgn, struct gpe_stream *s,
@@ -102,11 +151,18 @@ struct gpe_set gpe_tree_position(struct gpe_region *rgn, struct gpe_stream *s,
 	u32 rank;
 
 	gpe_set_for_each(rank, rgn->tree.children) {
-		u64 cum = max(child->cum, s->stable), stable = child->stable;
+		/* A child has all stable items, even if its ACK went elsewhere. */
+		u64 cum = max(child->cum, s->stable);
+		u64 stable = child->stable;
 
 		child++;
-		if (rank == s->rank || (cum >= s->cum && stable >= s->stable))
+
+		/* The sender of the stream may be a child, but sends no ACK. */
+		if (rank == s->rank)
 			continue;
+		if (cum >= s->cum && stable >= s->stable)
+			continue;
+
 		gpe_set_add(&behind, rank);
 		pos->cum = min(pos->cum, cum);
 		pos->stable = min(pos->stable, stable);
@@ -114,7 +170,10 @@ struct gpe_set gpe_tree_position(struct gpe_region *rgn, struct gpe_stream *s,
 	return behind;
 }
 
-/* Queue the NACKed items that were forwarded. The child spaces its NACKs. */
+/*
+ * Queue the items of @s that the child @rank has NACKed, if they were forwarded.
+ * A parent has no timers: the child spaces its NACKs, and each gets a fixed quota.
+ */
 static void gpe_tree_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			      u32 rank, struct gpe_stream *s,
 			      const struct gpe_pkt_ack *ack)
@@ -123,11 +182,14 @@ static void gpe_tree_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	u32 i;
 
 	for (i = 0; i < ack->n && quota; i++) {
-		u64 from = max(ack->nack[i].from, s->stable + 1), n;
+		u64 from = max(ack->nack[i].from, s->stable + 1);
+		u64 to = ack->nack[i].to, n;
 
-		if (from >= next || from > ack->nack[i].to)
+		if (from >= next || from > to)
 			continue;
-		n = min(quota, min(ack->nack[i].to, next - 1) - from + 1);
+
+		to = min(to, next - 1);
+		n = min(quota, to - from + 1);
 		gpe_rtx_add(rgn, rank, from, from + n - 1, s->rank);
 		gpe_region_schedule(ctx, rgn);
 		quota -= n;
@@ -138,36 +200,38 @@ void gpe_tree_rx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		     const struct gpe_pkt_ack *ack)
 {
 	struct gpe_position *child, pos;
-	struct gpe_forward *f;
-	struct gpe_stream *s;
+	struct gpe_stream *s = NULL;
+	struct gpe_forward *fwd;
 	bool complete;
 
-	if (!gpe_set_has(rgn->tree.children, rank) || ack->origin == rank ||
-	    !gpe_set_has(rgn->mask, ack->origin) ||
-	    !gpe_stream_get(rgn, ack->origin)) {
+	/* It must be from a child, for the stream of another node of the region. */
+	if (gpe_set_has(rgn->tree.children, rank) && ack->origin != rank &&
+	    gpe_set_has(rgn->mask, ack->origin))
+		s = gpe_stream_get(rgn, ack->origin);
+	if (!s) {
 		gpe_count(ctx, GPE_CNT_DROP_REGION);
 		return;
 	}
-	s = gpe_stream(rgn, ack->origin);
-	f = gpe_forward_of(s);
-	gpe_mcast_rx_ack(&f->listeners, rank, ack);
-	child = &f->child[gpe_set_index(rgn->tree.children, rank)];
+
+	fwd = gpe_forward_of(s);
+	gpe_mcast_rx_ack(&fwd->listeners, rank, ack);
+	child = &fwd->child[gpe_set_index(rgn->tree.children, rank)];
 	child->cum = max(child->cum, ack->cum);
 	child->stable = max(child->stable, ack->stable);
 	if (!s->by_tree)
 		return;
+
 	gpe_tree_rx_nacks(ctx, rgn, rank, s, ack);
+
+	/* Pass new items upstream at once, and a stable mark when all have it. */
 	pos = (struct gpe_position){ s->cum, s->stable };
 	complete = gpe_set_empty(gpe_tree_position(rgn, s, &pos));
-	if (pos.cum > f->acked.cum ||
-	    (complete && pos.stable > f->acked.stable))
+	if (pos.cum > fwd->acked.cum ||
+	    (complete && pos.stable > fwd->acked.stable))
 		gpe_region_quickack(ctx, rgn, s);
 }
 
-/*
- * Change the receivers of this node's stream. An ACK through the tree speaks for
- * a subtree, so what a node has acknowledged directly must not carry over.
- */
+/* Make this node's stream take the tree (@by_tree), or go to all nodes directly. */
 static void gpe_tree_switch(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    bool by_tree)
 {
@@ -175,6 +239,8 @@ static void gpe_tree_switch(struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 	rgn->own->by_tree = by_tree;
 	rgn->receivers = by_tree ? rgn->tree.first_hop : gpe_others(rgn);
+
+	/* An ACK through the tree covers a subtree, so direct ones do not count. */
 	gpe_set_for_each(rank, rgn->receivers) {
 		struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 
@@ -182,36 +248,56 @@ static void gpe_tree_switch(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		pa->stable = 0;
 		pa->progress_ns = ctx->now;
 	}
+
+	/* IP multicast needs a new trial. */
 	rgn->tree.listeners = (struct gpe_listeners){};
 	rgn->tree.mcast_end = 0;
 	rgn->tree.since_ns = ctx->now;
+
+	/* The STATUS makes the receivers follow, and acknowledge again. */
 	rgn->status_to = rgn->receivers;
 	gpe_region_schedule(ctx, rgn);
 }
 
 void gpe_tree_timeout(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	u64 wait = 2 * gpe_rto_base(rgn);
+	u64 stalled_since = max(rgn->tree.since_ns, rgn->rtx.busy_ns);
+	u64 rto = gpe_rto_base(rgn), wait;
 
-	/* Only direct ACKs show that safe messages wait for a client's node. */
+	/*
+	 * Fall back sooner if there are nodes with only clients. Only direct ACKs
+	 * can show that safe messages wait for such a node.
+	 */
 	if (gpe_set_empty(rgn->optional))
-		wait = max(2 * wait, ctx->cfg.detect_ns / GPE_TREE_STALL_SHARE);
-	if (ctx->now < max(rgn->tree.since_ns, rgn->rtx.busy_ns) + wait ||
-	    !gpe_streams_get(rgn, rgn->mask))
+		wait = max(4 * rto, ctx->cfg.detect_ns / GPE_TREE_STALL_SHARE);
+	else
+		wait = 2 * rto;
+	if (ctx->now < stalled_since + wait)
 		return;
+
+	/* All nodes become receivers. Without memory, retry at the next timeout. */
+	if (!gpe_streams_get(rgn, rgn->mask))
+		return;
+
 	gpe_count(ctx, GPE_CNT_TREE_FALLBACKS);
 	gpe_tree_switch(ctx, rgn, false);
-	rgn->rtx.rto_ns = gpe_rto_base(rgn);
+	rgn->rtx.rto_ns = rto;
 }
 
 void gpe_tree_progress(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	if (!rgn->own->by_tree &&
-	    ctx->now < rgn->tree.since_ns + 2 * ctx->cfg.detect_ns)
+	if (rgn->own->by_tree) {
+		rgn->tree.since_ns = ctx->now;
+		return;
+	}
+
+	/* After a fallback, consider the tree once in two detection times. */
+	if (ctx->now < rgn->tree.since_ns + 2 * ctx->cfg.detect_ns)
 		return;
 	rgn->tree.since_ns = ctx->now;
-	if (!rgn->own->by_tree && gpe_set_empty(rgn->own->held_without) &&
-	    gpe_tree_is_fast(ctx, rgn))
+
+	/* A silent receiver would stall the tree again. */
+	if (gpe_set_empty(rgn->own->held_without) && gpe_tree_is_fast(ctx, rgn))
 		gpe_tree_switch(ctx, rgn, true);
 }
 
@@ -225,21 +311,31 @@ void gpe_tree_progress(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 bool gpe_mcast_use(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	struct gpe_tree *t = &rgn->tree;
+	struct gpe_tree *tree = &rgn->tree;
 
-	/* A node outside the region could not slow the stream down. */
-	if (!ctx->n_discovering || rgn->n < ctx->ep.n)
+	/* The group address is that of a bearer with discovery. */
+	if (!ctx->n_discovering)
 		return false;
-	if (!gpe_set_empty(t->listeners.subtrees))
+
+	/* It would flood a node outside the region, which cannot slow it down. */
+	if (rgn->n < ctx->ep.n)
+		return false;
+
+	if (!gpe_set_empty(tree->listeners.subtrees))
 		return true;
-	/* Rate limits do not apply to multicast. */
-	if (ctx->now >= t->trial_at &&
+
+	/* Begin a trial, unless multicast would bypass a rate limit. */
+	if (ctx->now >= tree->trial_at &&
 	    !gpe_set_intersects(rgn->receivers, ctx->paced)) {
-		t->trial_at = ctx->now + GPE_MCAST_TRIAL_NS;
-		t->trial_seq = rgn->tx_next;
+		tree->trial_at = ctx->now + GPE_MCAST_TRIAL_NS;
+		tree->trial_seq = rgn->tx_next;
 	}
-	/* Parents stop forwarding before the sender learns of the listeners. */
-	return rgn->own->stable < t->trial_seq;
+
+	/*
+	 * A trial lasts until its first item is stable, because parents stop
+	 * forwarding before the sender learns of the listeners.
+	 */
+	return rgn->own->stable < tree->trial_seq;
 }
 
 void gpe_mcast_rx_ack(struct gpe_listeners *l, u32 rank,
@@ -253,38 +349,57 @@ void gpe_mcast_rx_ack(struct gpe_listeners *l, u32 rank,
 		gpe_set_add(&l->subtrees, rank);
 }
 
+/* Item @seq of @s has arrived by IP multicast. Return false to ignore it. */
+static bool gpe_mcast_arrived(struct gpe_ctx *ctx, struct gpe_stream *s,
+			      u64 seq)
+{
+	u32 score = s->mcast_score + 1;
+
+	/* It was not lost, but overtaken by a repair (compare RFC 3708). */
+	if (seq <= s->mcast_repaired) {
+		s->mcast_holddown = 0;
+		score += GPE_MCAST_COST;
+	}
+
+	/* This node becomes a listener, unless it has given up lately. */
+	if (!s->mcast_score) {
+		score = GPE_MCAST_SCORE_INIT;
+		s->mcast_first = max(s->mcast_first, seq);
+	}
+	if (ctx->now < s->mcast_holddown)
+		return false;
+
+	s->mcast_score = min_t(u32, score, GPE_MCAST_SCORE_MAX);
+	gpe_count(ctx, GPE_CNT_RX_IP_MULTICAST);
+	return true;
+}
+
+/*
+ * Item @seq of @s had to be repaired by unicast. If that is frequent, stop being a
+ * listener, or each item would wait for a retransmission.
+ */
+static void gpe_mcast_missed(struct gpe_ctx *ctx, struct gpe_stream *s, u64 seq)
+{
+	s->mcast_repaired = max(s->mcast_repaired, seq);
+	s->mcast_score -= min_t(u8, s->mcast_score, GPE_MCAST_COST);
+	if (s->mcast_score)
+		return;
+
+	s->mcast_holddown = ctx->now + 2 * ctx->cfg.detect_ns;
+	gpe_count(ctx, GPE_CNT_IP_MULTICAST_LOST);
+}
+
 bool gpe_mcast_rx(struct gpe_ctx *ctx, struct gpe_stream *s,
 		  const struct gpe_pkt *pkt)
 {
 	u64 seq = pkt->data.base;
 
-	if (pkt->mcast) {
-		u32 score = s->mcast_score + 1;
+	if (pkt->mcast)
+		return gpe_mcast_arrived(ctx, s, seq);
 
-		/* It was not lost, but overtaken by a repair (compare RFC 3708). */
-		if (seq <= s->mcast_repaired) {
-			s->mcast_holddown = 0;
-			score += GPE_MCAST_COST;
-		}
-		if (!s->mcast_score) {
-			score = GPE_MCAST_SCORE_INIT;
-			s->mcast_first = max(s->mcast_first, seq);
-		}
-		if (ctx->now < s->mcast_holddown)
-			return false;
-		s->mcast_score = min_t(u32, score, GPE_MCAST_SCORE_MAX);
-		gpe_count(ctx, GPE_CNT_RX_IP_MULTICAST);
-		return true;
-	}
-	/* Only a datagram that fills a gap in the multicasts shows a loss. */
-	if (!s->mcast_score || seq <= max(s->cum, s->mcast_first) ||
-	    seq > s->top)
-		return true;
-	s->mcast_repaired = max(s->mcast_repaired, seq);
-	s->mcast_score -= min_t(u8, s->mcast_score, GPE_MCAST_COST);
-	if (!s->mcast_score) {
-		s->mcast_holddown = ctx->now + 2 * ctx->cfg.detect_ns;
-		gpe_count(ctx, GPE_CNT_IP_MULTICAST_LOST);
-	}
+	/* Only a unicast that fills a gap in the multicasts shows a loss. */
+	if (s->mcast_score && seq > max(s->cum, s->mcast_first) &&
+	    seq <= s->top)
+		gpe_mcast_missed(ctx, s, seq);
 	return true;
 }

@@ -7,6 +7,7 @@
 
 struct gpe_pkt;
 struct gpe_pkt_ack;
+struct gpe_pkt_data;
 
 /**
  * struct gpe_position - what a node, or a whole subtree, has of a stream
@@ -42,29 +43,32 @@ static inline struct gpe_forward *gpe_forward_of(const struct gpe_stream *s)
 	return (struct gpe_forward *)(s + 1);
 }
 
-/* Return the children to which this node forwards @s. */
+/* Return the children to which this node forwards @s: not its sender or listeners. */
 static inline struct gpe_set gpe_tree_children(struct gpe_region *rgn,
 					       const struct gpe_stream *s)
 {
-	return gpe_set_minus(gpe_set_minus(rgn->tree.children,
-					   gpe_set_of(s->rank)),
-			     gpe_forward_of(s)->listeners.nodes);
+	struct gpe_set children = rgn->tree.children;
+
+	children = gpe_set_minus(children, gpe_set_of(s->rank));
+	return gpe_set_minus(children, gpe_forward_of(s)->listeners.nodes);
 }
 
 /* Return the rank of the node to which ACKs for @s go. */
 static inline u32 gpe_tree_upstream(const struct gpe_region *rgn,
 				    const struct gpe_stream *s)
 {
-	return s->by_tree && rgn->tree.parent != GPE_NO_RANK ?
-		       rgn->tree.parent :
-		       s->rank;
+	if (s->by_tree && rgn->tree.parent != GPE_NO_RANK)
+		return rgn->tree.parent;
+	return s->rank;
 }
 
 /* Place this node in the new @rgn, and allocate streams. False if out of memory. */
 bool gpe_tree_init(const struct gpe_ctx *ctx, struct gpe_region *rgn);
-/* A packet of @s has arrived, with the tree flag or without. */
-void gpe_tree_rx(struct gpe_ctx *ctx, struct gpe_region *rgn,
-		 struct gpe_stream *s, bool by_tree, bool ack_now, bool poll);
+/* Note whether a packet of @s has come along the tree, and if so forward it. */
+void gpe_tree_rx_data(struct gpe_ctx *ctx, struct gpe_region *rgn,
+		      struct gpe_stream *s, const struct gpe_pkt_data *data);
+void gpe_tree_rx_status(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			struct gpe_stream *s, const struct gpe_pkt_ack *status);
 /* Handle an ACK of node @rank for the stream of a third node. */
 void gpe_tree_rx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		     const struct gpe_pkt_ack *ack);
