@@ -50,9 +50,16 @@ struct gpe_ident *gpe_ident_new(u32 pid, u32 uid, u32 gid, const char *label,
 struct gpe_ident *gpe_ident_get(struct gpe_ident *ident);
 void gpe_ident_put(struct gpe_ident *ident);
 
+/* Values of gpe_member.change, which equal GROUP_STAYED and so on. */
+enum gpe_member_change {
+	GPE_MEMBER_STAYED,
+	GPE_MEMBER_JOINED,
+	GPE_MEMBER_LEFT,
+};
+
 /**
  * struct gpe_member - an entry of a view
- * @change: 0 stayed, 1 joined, 2 left (as GROUP_STAYED etc.)
+ * @change: enum gpe_member_change
  * @reason: for a member that left, see GPE_REASON(); for the others the reason
  *	of their join, 0 or GPE_REASON_MERGED
  * @ident: the member's process, or NULL if unknown

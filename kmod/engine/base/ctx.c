@@ -17,6 +17,7 @@ void gpe_timer_cancel(struct gpe_ctx *ctx, struct gpe_timer *tm)
 {
 	if (!tm->armed)
 		return;
+
 	rb_erase(&tm->rb, &ctx->timers);
 	tm->armed = false;
 }
@@ -31,6 +32,7 @@ void gpe_timer_set(struct gpe_ctx *ctx, struct gpe_timer *tm, u64 at)
 {
 	if (tm->armed && tm->at == at)
 		return;
+
 	gpe_timer_cancel(ctx, tm);
 	tm->at = at;
 	ctx->timers_from = min(ctx->timers_from, at);
@@ -64,12 +66,12 @@ void gpe_cell_put(struct gpe_ctx *ctx, void *cell)
 
 void gpe_send_lossy(struct gpe_ctx *ctx)
 {
-	ctx->out->act[ctx->out->n - 1].send.lossy = true;
+	gpe_send_current(ctx)->lossy = true;
 }
 
 void gpe_send_pad(struct gpe_ctx *ctx, u32 len)
 {
-	struct gpe_act_send *send = &ctx->out->act[ctx->out->n - 1].send;
+	struct gpe_act_send *send = gpe_send_current(ctx);
 
 	send->pad = len;
 	send->len += len;
@@ -82,8 +84,10 @@ void gpe_send_pad(struct gpe_ctx *ctx, u32 len)
 u64 gpe_random64(struct gpe_ctx *ctx)
 {
 	u64 input[2] = { ++ctx->draws, ctx->now };
+	u64 hash = siphash(input, sizeof(input), &ctx->secret);
 
-	return siphash(input, sizeof(input), &ctx->secret) ?: 1;
+	/* Callers use 0 for "none". */
+	return hash ? hash : 1;
 }
 
 /* The key has 128 bits, and each call changes the half that is older. */

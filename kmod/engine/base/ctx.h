@@ -207,6 +207,9 @@ struct gpe_pool {
 	bool exhausted; /* an allocation failed in this step */
 };
 
+/* The size of gpe_ctx.ranks, which is so at most a quarter full. */
+#define GPE_RANK_SLOTS (4U * GPE_NODES_MAX)
+
 /*
  * The state that streams and groups use. Failure detector and Paxos state are
  * in struct gpe_node, which only the layers above see. @out is valid during a
@@ -287,7 +290,7 @@ struct gpe_ctx {
 	struct gpe_chan_table chans;
 
 	/* Hash table by node id, with linear probing: 1 + rank, or 0 if free. */
-	u16 ranks[4 * GPE_NODES_MAX];
+	u16 ranks[GPE_RANK_SLOTS];
 };
 
 /* Return true on the coordinator, the node that writes the directory log. */
@@ -296,10 +299,15 @@ static inline bool gpe_is_coordinator(const struct gpe_ctx *ctx)
 	return ctx->ep.self == GPE_COORDINATOR;
 }
 
-/* Return the first slot of @id in gpe_ctx.ranks. Ids may follow a pattern. */
+/*
+ * Return the first slot of @id in gpe_ctx.ranks. Ids may follow a pattern, so this
+ * is Fibonacci hashing, as in hash_32(), scaled to the size of the table.
+ */
 static inline u32 gpe_rank_slot(u32 id)
 {
-	return (u64)(id * 0x61C88647U) * 4 * GPE_NODES_MAX >> 32;
+	u32 hash = id * 0x61C88647U;
+
+	return ((u64)hash * GPE_RANK_SLOTS) >> 32;
 }
 
 /*
@@ -310,9 +318,11 @@ static inline int gpe_rank_of(const struct gpe_ctx *ctx, u32 id, u64 inc)
 {
 	u32 at = gpe_rank_slot(id), rank;
 
+	/* A free slot gives U32_MAX, which ends the search. */
 	do {
-		rank = ctx->ranks[at++ % ARRAY_SIZE(ctx->ranks)] - 1;
+		rank = ctx->ranks[at++ % GPE_RANK_SLOTS] - 1;
 	} while (rank < ctx->ep.n && ctx->ep.nodes[rank].id != id);
+
 	return gpe_rank_is(&ctx->ep, rank, id, inc) ? (int)rank : -ENOENT;
 }
 
@@ -378,7 +388,11 @@ static inline bool gpe_ahead_of_log(const struct gpe_ctx *ctx,
  */
 static inline bool gpe_backlog_full(const struct gpe_ctx *ctx, bool reserve)
 {
-	return ctx->backlog >= (GPE_BACKLOG + ctx->limits) << reserve;
+	u64 limit = GPE_BACKLOG + ctx->limits;
+
+	if (reserve)
+		limit *= 2;
+	return ctx->backlog >= limit;
 }
 
 /* Arm or rearm @tm. A time in the past fires in the next step. */
@@ -391,6 +405,7 @@ void gpe_timer_cancel(struct gpe_ctx *ctx, struct gpe_timer *tm);
  * generator is xorshift64* (Vigna, 2016): fit for jitter, not for cryptography.
  */
 u32 gpe_random(struct gpe_ctx *ctx, u32 below);
+
 /* Append an action. If the output is full, set gpe_out.more and return NULL. */
 static inline struct gpe_act *gpe_act_new(struct gpe_ctx *ctx,
 					  enum gpe_act_type type)
@@ -415,10 +430,13 @@ static inline struct gpe_dests gpe_dests_begin(struct gpe_ctx *ctx, u32 max)
 {
 	struct gpe_out *out = ctx->out;
 
-	if (out->n_dests + max <= GPE_DESTS_MAX)
-		return (struct gpe_dests){ out->dest + out->n_dests, 0 };
-	out->used = GPE_ARENA;
-	return (struct gpe_dests){};
+	if (out->n_dests + max > GPE_DESTS_MAX) {
+		/* Make the next gpe_send_begin() fail. */
+		out->used = GPE_ARENA;
+		return (struct gpe_dests){};
+	}
+
+	return (struct gpe_dests){ out->dest + out->n_dests, 0 };
 }
 
 /* Return the index of the detour of @path, or @ctx->n_detours. */
@@ -467,6 +485,21 @@ static __always_inline struct gpe_dests gpe_dests_of(struct gpe_ctx *ctx,
 	return to;
 }
 
+/* Return true if the output has room for a datagram with a header of @size bytes. */
+static inline bool gpe_send_fits(const struct gpe_ctx *ctx, u32 size)
+{
+	const struct gpe_out *out = ctx->out;
+
+	if (out->used + size > GPE_ARENA)
+		return false;
+	if (likely(!ctx->n_detours))
+		return true;
+
+	/* Each detour may need a copy of the header, and an action. */
+	return out->used + (ctx->n_detours + 1) * GPE_HDR_MAX <= GPE_ARENA &&
+	       out->n + ctx->n_detours < GPE_ACTS_MAX;
+}
+
 /*
  * Start a datagram to @to and return a header buffer of @size bytes. If the
  * output is full, set gpe_out.more and return NULL. gpe_send_seg() appends
@@ -479,17 +512,15 @@ static inline u8 *gpe_send_begin(struct gpe_ctx *ctx, struct gpe_dests to,
 	struct gpe_act_send *send;
 	struct gpe_act *act;
 
-	/* Each detour may need a copy. */
-	if (out->used + size > GPE_ARENA ||
-	    (unlikely(ctx->n_detours) &&
-	     (out->used + (ctx->n_detours + 1) * GPE_HDR_MAX > GPE_ARENA ||
-	      out->n + ctx->n_detours >= GPE_ACTS_MAX))) {
+	if (!gpe_send_fits(ctx, size)) {
 		out->more = true;
 		return NULL;
 	}
+
 	act = gpe_act_new(ctx, GPE_ACT_SEND);
 	if (!act)
 		return NULL;
+
 	send = &act->send;
 	send->to = to;
 	send->mcast = false;
@@ -524,6 +555,7 @@ static inline void gpe_send_seg(struct gpe_ctx *ctx, const struct gpe_seg *seg)
 void gpe_send_lossy(struct gpe_ctx *ctx);
 /* Append @len zero bytes to the payload. */
 void gpe_send_pad(struct gpe_ctx *ctx, u32 len);
+
 /* Take a cell from the pool and zero @size bytes of it; NULL if none is left. */
 static inline void *gpe_cell_get(struct gpe_ctx *ctx, size_t size)
 {
@@ -533,6 +565,7 @@ static inline void *gpe_cell_get(struct gpe_ctx *ctx, size_t size)
 		ctx->pool.exhausted = true;
 		return NULL;
 	}
+
 	ctx->pool.free = cell->next;
 	ctx->pool.n--;
 	memset(cell, 0, size);
@@ -542,6 +575,7 @@ static inline void *gpe_cell_get(struct gpe_ctx *ctx, size_t size)
 void gpe_cell_put(struct gpe_ctx *ctx, void *cell);
 /* Add a cell to the pool, ignoring GPE_POOL_MAX. */
 void gpe_cell_add(struct gpe_ctx *ctx, void *cell);
+
 /* Return how many more cells (memory blocks) the pool needs for a step. */
 static inline u32 gpe_cells_needed(const struct gpe_ctx *ctx)
 {

@@ -37,20 +37,27 @@ u32 gpe_votes(const struct gpe_epoch *ep, struct gpe_set mask)
 	mask = gpe_set_and(mask, gpe_all(ep));
 	if (ep->uniform)
 		return gpe_set_count(mask) * ep->nodes[0].votes;
+
 	gpe_set_for_each(i, mask)
 		votes += ep->nodes[i].votes;
 	return votes;
 }
 
+/* Return true if @mask has the most senior node with votes, which breaks a tie. */
+static bool gpe_has_tie_breaker(const struct gpe_epoch *ep, struct gpe_set mask)
+{
+	u32 rank;
+
+	for (rank = 0; rank < ep->n; rank++)
+		if (ep->nodes[rank].votes)
+			return gpe_set_has(mask, rank);
+	return false;
+}
+
 bool gpe_quorum(const struct gpe_epoch *ep, struct gpe_set mask)
 {
-	u32 i;
-
-	for (i = 0; i < ep->n; i++)
-		if (ep->nodes[i].votes)
-			break;
 	return gpe_majority(gpe_votes(ep, mask), gpe_votes(ep, gpe_all(ep)),
-			    i < ep->n && gpe_set_has(mask, i));
+			    gpe_has_tie_breaker(ep, mask));
 }
 
 bool gpe_survivors_quorate(const struct gpe_epoch *ep, struct gpe_set mask)
@@ -71,16 +78,19 @@ u32 gpe_form_votes(const struct gpe_epoch *next)
 
 u32 gpe_expected_min(const struct gpe_epoch *ep, u32 expected)
 {
-	return expected ? max(expected, gpe_votes(ep, gpe_all(ep))) : expected;
+	if (!expected)
+		return 0;
+	return max(expected, gpe_votes(ep, gpe_all(ep)));
 }
 
 struct gpe_set gpe_members_mask(const struct gpe_ctx *ctx,
 				const struct gpe_member *m, u32 n)
 {
 	struct gpe_set mask = GPE_SET_NONE;
+	u32 i;
 
-	for (; n; n--, m++) {
-		int rank = gpe_addr_rank(ctx, &m->addr);
+	for (i = 0; i < n; i++) {
+		int rank = gpe_addr_rank(ctx, &m[i].addr);
 
 		if (rank >= 0)
 			gpe_set_add(&mask, rank);
@@ -100,8 +110,17 @@ u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks)
 
 void gpe_rtt_smooth(u64 *srtt, u64 *rttvar, u64 rtt)
 {
-	u64 off = rtt > *srtt ? rtt - *srtt : *srtt - rtt;
+	u64 deviation;
 
-	*rttvar = *srtt ? (3 * *rttvar + off) / 4 : rtt / 2;
-	*srtt = *srtt ? (7 * *srtt + rtt) / 8 : rtt;
+	/* The first sample (RFC 6298, 2.2). */
+	if (!*srtt) {
+		*rttvar = rtt / 2;
+		*srtt = rtt;
+		return;
+	}
+
+	/* Later ones have the weights beta = 1/4 and alpha = 1/8 (2.3). */
+	deviation = max(rtt, *srtt) - min(rtt, *srtt);
+	*rttvar = (3 * *rttvar + deviation) / 4;
+	*srtt = (7 * *srtt + rtt) / 8;
 }

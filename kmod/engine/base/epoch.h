@@ -77,14 +77,21 @@ struct gpe_region_id {
 static inline int gpe_region_id_cmp(struct gpe_region_id a,
 				    struct gpe_region_id b)
 {
-	return gpe_set_cmp(a.mask, b.mask) ?: cmp_int(a.tag, b.tag);
+	int order = gpe_set_cmp(a.mask, b.mask);
+
+	if (order)
+		return order;
+	return cmp_int(a.tag, b.tag);
 }
 
 /* Return the rank that assigns the total order in region @id. */
 static inline u32 gpe_sequencer(struct gpe_region_id id)
 {
-	return (u32)id.tag > GPE_TAG_DIR ? (u32)id.tag - 1 :
-					   gpe_set_first(id.mask);
+	u32 tag = id.tag; /* without the generation */
+
+	if (tag > GPE_TAG_DIR)
+		return tag - 1;
+	return gpe_set_first(id.mask);
 }
 
 /**

@@ -9,10 +9,12 @@ static_assert(sizeof(struct gpe_vec) <= GPE_FRAG_VEC);
 
 struct gpe_msg *gpe_msg_new(struct gpe_ctx *ctx, u8 type)
 {
+	/* For speed, leave the content at the end of the structure uninitialized. */
 	struct gpe_msg *msg = gpe_cell_get(ctx, offsetof(struct gpe_msg, inl));
 
 	if (!msg)
 		return NULL;
+
 	msg->refs = 1;
 	msg->type = type;
 	msg->n_frags = 1;
@@ -88,6 +90,7 @@ void gpe_view_put(struct gpe_view *view)
 
 	if (!view || !refcount_dec_and_test(&view->refs))
 		return;
+
 	for (i = 0; i < gpe_view_len(view); i++)
 		gpe_ident_put(view->m[i].ident);
 	gpe_free(view);
@@ -101,6 +104,7 @@ struct gpe_view *gpe_view_new(u32 n, u32 n_left, u32 n_clients)
 
 	if (!view)
 		return NULL;
+
 	refcount_set(&view->refs, 1);
 	view->n = n;
 	view->n_left = n_left;
@@ -116,6 +120,7 @@ struct gpe_ident *gpe_ident_new(u32 pid, u32 uid, u32 gid, const char *label,
 
 	if (!ident)
 		return NULL;
+
 	refcount_set(&ident->refs, 1);
 	ident->pid = pid;
 	ident->uid = uid;
@@ -139,15 +144,17 @@ void gpe_ident_put(struct gpe_ident *ident)
 
 struct gpe_nodes *gpe_nodes_new(const struct gpe_epoch *ep)
 {
-	struct gpe_nodes *nodes =
-		gpe_alloc_shared(sizeof(*nodes) + ep->n * sizeof(nodes->node[0]));
+	struct gpe_nodes *nodes = gpe_alloc_shared(
+		sizeof(*nodes) + ep->n * sizeof(nodes->node[0]));
 	u32 i;
 
 	if (!nodes)
 		return NULL;
+
 	refcount_set(&nodes->refs, 1);
 	nodes->epoch = ep->epoch;
 	nodes->minority_of = ep->minority_of;
+
 	nodes->n = ep->n;
 	for (i = 0; i < ep->n; i++) {
 		nodes->node[i].id = ep->nodes[i].id;

@@ -35,11 +35,11 @@ enum gpe_item_type {
 
 /* Message flags, with their wire values. */
 #define GPE_MSG_OTHER_USER 0x40 /* see gpe_ev_submit.other_user */
-#define GPE_MSG_CLIENT	0x20	/* sent by a client */
+#define GPE_MSG_CLIENT 0x20 /* sent by a client */
 #define GPE_MSG_NO_CREDIT \
 	0x10 /* no flow control; see also gpe_msg_only_deps() */
 #define GPE_MSG_RPC 0x08 /* query or reply: has a query id */
-#define GPE_MSG_FLAGS	0x78
+#define GPE_MSG_FLAGS 0x78
 
 /**
  * struct gpe_msg - a message or control item of a stream
@@ -189,8 +189,10 @@ static inline u32 gpe_frag_off(u32 idx, u32 frag_len, u32 shift)
 /* Return true if fragment @idx of @msg has arrived. */
 static inline bool gpe_msg_has(const struct gpe_msg *msg, u32 idx)
 {
-	return msg->have ? msg->have[idx / 8] & BIT(idx % 8) :
-			   idx < msg->n_received;
+	/* Without a bitmap, the fragments have arrived in sequence. */
+	if (!msg->have)
+		return idx < msg->n_received;
+	return msg->have[idx / 8] & BIT(idx % 8);
 }
 
 /* Return the flow control credit that a payload of @len bytes consumes. */
@@ -238,9 +240,13 @@ static inline bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx,
 		*seg = (struct gpe_seg){ msg->buf, msg->off, msg->len };
 		return msg->n_received;
 	}
+
 	off = gpe_frag_off(idx, msg->frag_len, msg->shift);
-	end = idx + 1 < msg->n_frags ? (idx + 1) * msg->frag_len - msg->shift :
-				       msg->len;
+	if (idx + 1 < msg->n_frags)
+		end = (idx + 1) * msg->frag_len - msg->shift;
+	else
+		end = msg->len;
+
 	*seg = (struct gpe_seg){ msg->buf, msg->off + off, end - off };
 	return gpe_msg_has(msg, idx);
 }

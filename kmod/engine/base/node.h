@@ -77,8 +77,8 @@ struct gpe_floor {
 
 /* Pending work on the directory; owned by directory/. */
 struct gpe_dir_state {
-	u64 log_out;		/* coordinator: last log index written */
-	u64 large_batch_at;	/* no large group changes before this time */
+	u64 log_out; /* coordinator: last log index written */
+	u64 large_batch_at; /* no large group changes before this time */
 	/* When a large group last changed; reset to 0 in the following step. */
 	u64 large_batch_ns;
 	/* Coordinator: rejected requests to reply to. */
@@ -99,25 +99,25 @@ struct gpe_dir_state {
 /* All protocol state of a node. stream/ and group/ see only @ctx. */
 struct gpe_node {
 	struct gpe_ctx ctx;
-	u64 wall_off;		/* wall clock minus @ctx.now */
-	u64 installed_ns;	/* when the node view was entered */
+	u64 wall_off; /* wall clock minus @ctx.now */
+	u64 installed_ns; /* when the node view was entered */
 	enum gpe_node_reason reason;
-	struct gpe_pkt *pkt;	/* the packet being processed */
-	bool act_node;		/* GPE_ACT_NODE is due */
+	struct gpe_pkt *pkt; /* the packet being processed */
+	bool act_node; /* GPE_ACT_NODE is due */
 
 	/* paths and failure detector */
 	struct gpe_path *path; /* see gpe_paths_need() */
 	u32 paths_room; /* entries of @path */
-	u32 paths_end;		/* highest path index ever used, plus 1 */
+	u32 paths_end; /* highest path index ever used, plus 1 */
 	struct gpe_detect *detect;
 	u32 n_bearers;
 	u64 bearer_hash[GPE_BEARERS_MAX]; /* of the discovering ones */
-	u32 n_configured;	/* other nodes configured as peers */
+	u32 n_configured; /* other nodes configured as peers */
 	u64 hello_ns; /* when the last HELLO was sent */
 	struct gpe_set path_changed; /* nodes whose path has just changed */
 	struct gpe_lag lag;
-	u64 response_max_ns;	/* largest RTO between any two nodes */
-	u64 response_own_ns;	/* largest RTO of this node's paths */
+	u64 response_max_ns; /* largest RTO between any two nodes */
+	u64 response_own_ns; /* largest RTO of this node's paths */
 	bool high_rtt; /* see gpe_path_high_rtt() */
 	bool act_paths; /* some gpe_path.acts is not 0 */
 
@@ -126,7 +126,7 @@ struct gpe_node {
 	/* node membership */
 	struct gpe_cluster *cluster;
 	bool quorate;
-	bool left_cluster;	/* has voted to found a new cluster */
+	bool left_cluster; /* has voted to found a new cluster */
 	u64 max_epoch; /* highest epoch number seen or entered */
 	/*
 	 * The epoch floor, or the highest epoch that was proposed to this node as a

@@ -46,16 +46,23 @@ struct gpe_set_iter {
 	u32 base;
 };
 
+/* Take the lowest element from @it into *@nr. Return false if none is left. */
 static __always_inline bool gpe_set_next(struct gpe_set_iter *it, u32 *nr)
 {
 	u64 *bits = it->left.bits;
 
+	/*
+	 * Shift the words down instead of indexing them. With constant indices
+	 * only, the compiler can keep the set in registers.
+	 */
 	for (; !bits[0]; it->base += 64) {
 		if (likely(gpe_set_narrow(it->left)))
 			return false;
 		gpe_for_each_word(i)
 			bits[i] = i + 1 < GPE_SET_WORDS ? bits[i + 1] : 0;
 	}
+
+	/* Find the lowest bit, and clear it. */
 	*nr = it->base + __ffs64(bits[0]);
 	bits[0] &= bits[0] - 1;
 	return true;
@@ -108,7 +115,9 @@ static inline struct gpe_set gpe_set_below(u32 n)
 
 static __always_inline bool gpe_bits_has(const u64 *bits, u32 nr)
 {
-	return likely(nr < 64) ? *bits >> nr & 1 : bits[nr / 64] >> nr % 64 & 1;
+	if (likely(nr < 64))
+		return (bits[0] >> nr) & 1;
+	return (bits[nr / 64] >> (nr % 64)) & 1;
 }
 
 static __always_inline u32 gpe_bits_index(const u64 *bits, u32 nr)

@@ -50,9 +50,11 @@ static void gpe_diff_incs(const struct gpe_view *view, u64 *incs)
 static bool gpe_diff_in(struct gpe_diff *d, const struct gpe_view *view,
 			const u64 *incs, const struct gpe_addr *addr)
 {
-	return (incs[addr->inc / 64 % GPE_DIFF_INCS] &
-		BIT_ULL(addr->inc % 64)) &&
-	       gpe_diff_find(view->m, view->n, addr, &d->at);
+	u64 word = incs[addr->inc / 64 % GPE_DIFF_INCS];
+
+	if (!(word & BIT_ULL(addr->inc % 64)))
+		return false;
+	return gpe_diff_find(view->m, view->n, addr, &d->at);
 }
 
 void gpe_diff_begin(struct gpe_diff *d, const struct gpe_view *old,
@@ -62,9 +64,11 @@ void gpe_diff_begin(struct gpe_diff *d, const struct gpe_view *old,
 	d->old = old;
 	d->view = view;
 	d->rejoined = rejoined;
+
 	d->consecutive = !old || !gpe_vid_cmp(&old->id, &view->prev);
 	if (d->consecutive)
 		return;
+
 	gpe_diff_incs(old, d->old_incs);
 	gpe_diff_incs(view, d->incs);
 }
@@ -81,29 +85,64 @@ static u16 gpe_diff_reason(struct gpe_diff *d, const struct gpe_addr *addr)
 	return d->rejoined ? GPE_REASON_NODE_DOWN : GPE_REASON_MISSED;
 }
 
-bool gpe_diff_next(struct gpe_diff *d, struct gpe_member *m)
+/* The reader has seen the previous view, so the view's own marks are right. */
+static bool gpe_diff_next_marked(struct gpe_diff *d, struct gpe_member *m)
+{
+	const struct gpe_view *view = d->view;
+
+	if (d->i >= view->n + view->n_left)
+		return false;
+
+	*m = view->m[d->i++];
+	if (m->change == GPE_MEMBER_STAYED)
+		m->reason = 0;
+	return true;
+}
+
+/* Get the next member of the new view, and mark it by a search in the old one. */
+static void gpe_diff_next_present(struct gpe_diff *d, struct gpe_member *m)
+{
+	*m = d->view->m[d->i++];
+
+	if (gpe_diff_in(d, d->old, d->old_incs, &m->addr)) {
+		m->change = GPE_MEMBER_STAYED;
+		m->reason = 0;
+		return;
+	}
+
+	/* After a rejoin, unknown members come from the other partition. */
+	m->change = GPE_MEMBER_JOINED;
+	if (d->rejoined)
+		m->reason = GPE_REASON_MERGED;
+}
+
+/* Get the next member of the old view that the new one lacks; false if none. */
+static bool gpe_diff_next_left(struct gpe_diff *d, struct gpe_member *m)
 {
 	const struct gpe_view *view = d->view, *old = d->old;
 
-	if (d->i < view->n ||
-	    (d->consecutive && d->i < view->n + view->n_left)) {
-		*m = view->m[d->i++];
-		if (!d->consecutive)
-			m->change = !gpe_diff_in(d, old, d->old_incs, &m->addr);
-		if (!m->change)
-			m->reason = 0;
-		/* After a rejoin, unknown members come from the other partition. */
-		if (m->change == 1 && !d->consecutive && d->rejoined)
-			m->reason = GPE_REASON_MERGED;
-		return true;
-	}
-	while (!d->consecutive && d->i < view->n + old->n) {
-		*m = old->m[d->i++ - view->n];
+	/* The index continues after the members of the new view. */
+	while (d->i < view->n + old->n) {
+		*m = old->m[d->i - view->n];
+		d->i++;
 		if (gpe_diff_in(d, view, d->incs, &m->addr))
 			continue;
-		m->change = 2;
+
+		m->change = GPE_MEMBER_LEFT;
 		m->reason = gpe_diff_reason(d, &m->addr);
 		return true;
 	}
 	return false;
+}
+
+bool gpe_diff_next(struct gpe_diff *d, struct gpe_member *m)
+{
+	if (d->consecutive)
+		return gpe_diff_next_marked(d, m);
+
+	if (d->i < d->view->n) {
+		gpe_diff_next_present(d, m);
+		return true;
+	}
+	return gpe_diff_next_left(d, m);
 }

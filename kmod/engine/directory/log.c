@@ -117,7 +117,7 @@ static bool gpe_view_add_range(const struct gpe_node *node,
 		m = &view->m[n + i];
 		m->addr = gpe_addr_at(&node->ctx, range->rank, range->port + i);
 		m->ident = gpe_ident_get(ident);
-		m->change = 1;
+		m->change = GPE_MEMBER_JOINED;
 		m->reason = GPE_REASON(range->reason) & ~GPE_JOIN_DONOR;
 	}
 	gpe_ident_put(ident);
@@ -224,7 +224,7 @@ int gpe_view_without(const struct gpe_ctx *ctx, const struct gpe_view *old,
 							     left_client++;
 
 			gpe_member_copy(to, m);
-			to->change = 2;
+			to->change = GPE_MEMBER_LEFT;
 			to->reason = reason;
 		}
 	}
