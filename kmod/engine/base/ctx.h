@@ -207,7 +207,7 @@ struct gpe_pool {
 	bool exhausted; /* an allocation failed in this step */
 };
 
-/* The size of gpe_ctx.ranks, which is so at most a quarter full. */
+/* The size of gpe_ctx.ranks, which keeps it at most a quarter full. */
 #define GPE_RANK_SLOTS (4U * GPE_NODES_MAX)
 
 /*
@@ -485,7 +485,7 @@ static __always_inline struct gpe_dests gpe_dests_of(struct gpe_ctx *ctx,
 	return to;
 }
 
-/* Return true if the output has room for a datagram with a header of @size bytes. */
+/* Return true if the output has room for a header of @size bytes. */
 static inline bool gpe_send_fits(const struct gpe_ctx *ctx, u32 size)
 {
 	const struct gpe_out *out = ctx->out;

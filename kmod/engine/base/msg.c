@@ -9,7 +9,7 @@ static_assert(sizeof(struct gpe_vec) <= GPE_FRAG_VEC);
 
 struct gpe_msg *gpe_msg_new(struct gpe_ctx *ctx, u8 type)
 {
-	/* For speed, leave the content at the end of the structure uninitialized. */
+	/* For speed, the union at the end is not zeroed. */
 	struct gpe_msg *msg = gpe_cell_get(ctx, offsetof(struct gpe_msg, inl));
 
 	if (!msg)

@@ -378,7 +378,7 @@ static bool gpe_fetch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 				return false;
 		}
 
-		/* If each step started over, the last streams might never get a turn. */
+		/* If each step started over, the last streams would starve. */
 		gpe_set_add(&rgn->fetch.done, rank);
 	}
 	return true;

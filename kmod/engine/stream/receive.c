@@ -14,7 +14,7 @@
 #include "stream/store.h"
 #include "stream/tree.h"
 
-/* Store a message that begins at item @first, after @before; NULL if out of memory. */
+/* Store a new message from item @first on, after @before; NULL without memory. */
 static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
 				  struct gpe_msg *before, u64 first,
 				  const struct gpe_item *it)

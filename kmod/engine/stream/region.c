@@ -190,7 +190,7 @@ struct gpe_region_use *gpe_region_use(struct gpe_ctx *ctx,
 	if (!add || table->n_uses >= GPE_SETS_MAX)
 		return NULL;
 
-	/* The generation keeps delayed packets of a freed region out of this one. */
+	/* The generation keeps out the delayed packets of a freed region. */
 	if (!gpe_region_permanent(ctx, id))
 		id.tag |= (u64)table->generation << 32;
 
@@ -216,7 +216,7 @@ bool gpe_region_freed(struct gpe_ctx *ctx, struct gpe_region_id id)
 	return !use || use->id.tag != id.tag;
 }
 
-/* Return true if @id, which may come from a packet, can be a region of this node. */
+/* Return true if this node can have region @id, which may come from a packet. */
 static bool gpe_region_valid(struct gpe_ctx *ctx, struct gpe_region_id id)
 {
 	struct gpe_set all = gpe_all(&ctx->ep);

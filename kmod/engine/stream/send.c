@@ -310,7 +310,7 @@ static inline bool gpe_item_payload(const struct gpe_msg *msg, u64 seq,
 
 /*
  * Fill the empty @dgram with as many consecutive items of @s as fit, from
- * @dgram->base to at most @last. The first item always fits.
+ * @dgram->base to at most @last. The MTU does not limit the first item.
  */
 static inline void gpe_datagram_fill(struct gpe_ctx *ctx,
 				     struct gpe_datagram *dgram,

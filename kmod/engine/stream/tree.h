@@ -43,7 +43,7 @@ static inline struct gpe_forward *gpe_forward_of(const struct gpe_stream *s)
 	return (struct gpe_forward *)(s + 1);
 }
 
-/* Return the children to which this node forwards @s: not its sender or listeners. */
+/* Return the children that need @s from this node: not its sender or listeners. */
 static inline struct gpe_set gpe_tree_children(struct gpe_region *rgn,
 					       const struct gpe_stream *s)
 {

@@ -50,7 +50,7 @@ static void gpe_cc_acked__only_a_used_window_grows(void **state)
 }
 
 /* With delayed ACKs, each doubling of a small window would take 2 ms. */
-static void gpe_tx_items__small_window_requests_an_ack(void **state)
+static void gpe_tx_datagram__small_window_requests_an_ack(void **state)
 {
 	struct u_net *net = pair();
 	u32 i;
@@ -104,7 +104,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_cc_acked__only_a_used_window_grows),
-		cmocka_unit_test(gpe_tx_items__small_window_requests_an_ack),
+		cmocka_unit_test(gpe_tx_datagram__small_window_requests_an_ack),
 		cmocka_unit_test(gpe_cc_timeout__persistent_congestion),
 		cmocka_unit_test(gpe_rto_base__follows_the_variation),
 	};

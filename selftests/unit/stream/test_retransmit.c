@@ -138,7 +138,7 @@ static void gpe_rtx_quota__follows_the_items_recovered(void **state)
 	u_free(net);
 }
 
-static void gpe_tx_items__single_receiver_is_no_retransmit(void **state)
+static void gpe_tx_datagram__single_receiver_is_no_retransmit(void **state)
 {
 	struct u_net *net = cluster(2);
 	u64 was = u_count(net, 0, GPE_CNT_TX_RETRANSMITS);
@@ -160,7 +160,7 @@ int main(void)
 		cmocka_unit_test(gpe_rx_nacks__backoff_on_black_hole),
 		cmocka_unit_test(gpe_rtx_quota__follows_the_items_recovered),
 		cmocka_unit_test(
-			gpe_tx_items__single_receiver_is_no_retransmit),
+			gpe_tx_datagram__single_receiver_is_no_retransmit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
