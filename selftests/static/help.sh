@@ -19,8 +19,7 @@ commands() {
 		END { print all }' | tr -s ' ' | sed 's/^ //; s/ $//' | sort
 }
 sed -n '/^SYNOPSIS/,/^DESCRIPTION/{/^ /p}' "$tmp/page" | commands >"$tmp/man"
-"$ctl" help | sed -n '/^  gsockctl/,/^$/p' |
-	sed 's/, or help after any of these//' | commands >"$tmp/help"
+"$ctl" help | sed -n '/^  gsockctl/,/^$/p' | commands >"$tmp/help"
 if ! diff "$tmp/man" "$tmp/help"; then
 	echo 'help: the synopsis of gsockctl(8) (<) and gsockctl help (>) differ'
 	bad=1
@@ -31,12 +30,12 @@ while read -r option; do
 	grep -qE -- "^ {7}$option(,| |\$)" "$tmp/page" && continue
 	echo "help: no paragraph of gsockctl(8) begins with $option"
 	bad=1
-done < <("$ctl" help | sed -nE 's/^  (-[a-zA-Z]), --.*/\1/p')
+done < <("$ctl" help | sed -nE 's/^ +(-[a-zA-Z]), --.*/\1/p')
 
 # Print the keywords that a help text defines at the start of a line, and its numbers.
 explained() {
 	sed '/^Example/,$d; /gsockctl/d' | tee "$tmp/one" |
-		sed -n 's/^  \([^ ][^ ]*\( [^ ]\{1,\}\)*\)  .*/\1/p'
+		sed -n 's/^ \{4,6\}\([^ ][^ ]*\( [^ ]\{1,\}\)*\)  .*/\1/p'
 	grep -oE '[0-9]{2,}' "$tmp/one"
 }
 while read -r _ noun verb _; do

@@ -34,13 +34,7 @@ int cmd_failed(const struct cmd *cmd)
 
 const char *cmd_opt(const struct cmd *cmd, const char *name)
 {
-	const char *value = NULL;
-	const struct given *g;
-
-	for (g = cmd->given; g->opt; g++)
-		if (!strcmp(g->opt->name, name))
-			value = g->value;
-	return value;
+	return given_value(cmd->given, name);
 }
 
 uint64_t cmd_num(const struct cmd *cmd, const char *name, uint64_t min,

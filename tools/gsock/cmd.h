@@ -8,62 +8,12 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include "cmdline.h"
 #include "output.h"
 #include "port/loop.h"
 
 /* Exit status, as in gsock(1). A verb that runs a command may also return its status. */
 enum { EXIT_OK, EXIT_REFUSED, EXIT_USAGE };
-
-struct cmd;
-
-/**
- * struct opt - an option; a table of options ends with a NULL @name
- * @name: the long form, without the dashes
- * @letter: the short form, or 0
- * @value: placeholder for its value, such as "TIME"; NULL if it takes none
- * @what: description, for the help text
- */
-struct opt {
-	const char *name;
-	char letter;
-	const char *value;
-	const char *what;
-};
-
-/**
- * struct verb - a subcommand of a noun; a table of verbs ends with a NULL @run
- * @name: the word; "" for the verb that applies when no other is named
- * @run: returns the exit status
- * @syntax: the arguments, for the help text. If they contain "-- ", the words after
- *	"--" are a command, which must be given.
- * @what: description, for the help text
- * @min: least number of arguments
- * @max: greatest number of arguments
- * @opts: the options besides the common ones, or NULL
- */
-struct verb {
-	const char *name;
-	int (*run)(struct cmd *cmd);
-	const char *syntax;
-	const char *what;
-	int min;
-	int max;
-	const struct opt *opts;
-};
-
-/**
- * struct noun - the first word of a command line
- * @name: the word
- * @subject: placeholder for an argument between noun and verb, or NULL
- * @what: description, for the help text
- * @verbs: the verbs
- */
-struct noun {
-	const char *name;
-	const char *subject;
-	const char *what;
-	const struct verb *verbs;
-};
 
 /* Define a noun; the arguments initialize a struct noun. The linker collects them. */
 #define NOUN(...)                                      \
@@ -72,16 +22,6 @@ struct noun {
 			       aligned(sizeof(void *)))) = { __VA_ARGS__ }
 extern const struct noun __start_nouns[];
 extern const struct noun __stop_nouns[];
-#define for_each_noun(n) for (n = __start_nouns; n < __stop_nouns; n++)
-
-extern const struct opt common_opts[];
-
-/* An option as it was given, after @argc arguments. @value is "" if it takes none. */
-struct given {
-	const struct opt *opt;
-	const char *value;
-	int argc;
-};
 
 /**
  * struct cmd - a parsed command line, as passed to the handler of its verb

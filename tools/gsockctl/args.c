@@ -24,9 +24,31 @@ print_error(const struct cmd *cmd, const char *fmt, va_list args)
 		vsnprintf(cmd->error, ERROR_MAX, fmt, args);
 	if (cmd->quiet)
 		return;
+
 	error_prefix(cmd);
 	vfprintf(stderr, fmt, args);
 	fputc('\n', stderr);
+}
+
+void cmd_set_name(struct cmd *cmd, const char *noun, const char *verb)
+{
+	snprintf(cmd->name, sizeof(cmd->name), "%s%s%s", noun, *verb ? " " : "",
+		 verb);
+}
+
+const char *cmd_opt(const struct cmd *cmd, const char *name)
+{
+	return given_value(cmd->given, name);
+}
+
+int cmd_error(const struct cmd *cmd, int status, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	print_error(cmd, fmt, args);
+	va_end(args);
+	return status;
 }
 
 int usage_error(const struct cmd *cmd, const char *fmt, ...)
@@ -52,27 +74,30 @@ int refusal(const struct cmd *cmd, const char *fmt, ...)
 int unknown_word(const struct cmd *cmd, const struct words *words,
 		 const char *word, const char *what)
 {
-	bool several = find_word(words, word) == WORD_AMBIGUOUS;
-	int near = closest_word(words, word);
-	const char *at;
+	bool ambiguous = find_word(words, word) == WORD_AMBIGUOUS;
+	int closest = closest_word(words, word);
 	size_t i;
 
 	if (cmd->quiet)
 		return usage_error(cmd, "unknown %s '%s'", what, word);
-	if (!several && near >= 0)
+	if (!ambiguous && closest >= 0)
 		return usage_error(cmd, "unknown %s '%s'; did you mean '%s'?",
-				   what, word, words->at(words->table, near));
+				   what, word,
+				   words->at(words->table, closest));
+
 	error_prefix(cmd);
-	if (several)
+	if (ambiguous)
 		fprintf(stderr, "'%s' is an ambiguous %s; it matches:", word,
 			what);
 	else
 		fprintf(stderr, "unknown %s '%s'; expected one of:", what,
 			word);
+
 	for (i = 0; i < words->n; i++) {
-		at = words->at(words->table, i);
-		if (!several || !strncmp(at, word, strlen(word)))
-			fprintf(stderr, " %s", at);
+		const char *candidate = words->at(words->table, i);
+
+		if (!ambiguous || !strncmp(candidate, word, strlen(word)))
+			fprintf(stderr, " %s", candidate);
 	}
 	fputc('\n', stderr);
 	return cmd->status ? STATUS_UNKNOWN : EXIT_USAGE;
@@ -85,7 +110,8 @@ int errno_error(const struct cmd *cmd, int err)
 		fputs("the gsock module is not loaded: modprobe gsock\n",
 		      stderr);
 	else if (err == -EDQUOT)
-		fputs("this user has reached a limit: see the host's sysctls net.group.max_user_*\n",
+		fputs("this user has reached a limit: see the host's sysctls "
+		      "net.group.max_user_*\n",
 		      stderr);
 	else
 		fprintf(stderr, "%s\n", strerror(-err));
@@ -104,6 +130,7 @@ int kernel_error(const struct cmd *cmd, const struct gsock_ctx *ctx, int err)
 		text = "needs CAP_NET_ADMIN";
 	if (err == -EAFNOSUPPORT || (!*text && !*attr))
 		return errno_error(cmd, err);
+
 	error_prefix(cmd);
 	if (*attr)
 		fprintf(stderr, "%s: ", attr);
@@ -137,41 +164,10 @@ int args_keywords(const struct cmd *cmd, int from, struct keyword *words,
 		if (i + 1 == cmd->argc)
 			return usage_error(cmd, "'%s' needs a value",
 					   words[k].word);
+
 		words[k].given = true;
 		words[k].value = cmd->argv[i + 1];
 	}
-	return 0;
-}
-
-int args_options(struct cmd *cmd, const struct option *options,
-		 const char **values)
-{
-	/* As in main(), the word before the arguments is skipped. */
-	char **argv = cmd->argv - 1, letters[32] = ":";
-	size_t i, n = 1;
-	int letter;
-
-	for (i = 0; options[i].name && n + 2 < sizeof(letters); i++) {
-		letters[n++] = options[i].val;
-		if (options[i].has_arg)
-			letters[n++] = ':';
-	}
-	while ((letter = getopt_long(cmd->argc + 1, argv, letters, options,
-				     NULL)) != -1) {
-		if (letter == ':')
-			return usage_error(cmd, "%s needs a value",
-					   argv[optind - 1]);
-		if (letter == '?' && optopt && !strchr(letters + 1, optopt))
-			return usage_error(cmd, "takes no option -%c", optopt);
-		if (letter == '?')
-			return usage_error(cmd, "takes no option %s",
-					   argv[optind - 1]);
-		for (i = 0; options[i].val != letter; i++)
-			;
-		values[i] = optarg ?: "";
-	}
-	cmd->argc -= optind - 1;
-	cmd->argv += optind - 1;
 	return 0;
 }
 
@@ -218,6 +214,7 @@ int show_records(const struct cmd *cmd, get_fn *get, print_fn *print)
 
 	if (ret)
 		return ret;
+
 	ret = get(ctx, cmd, &recs);
 	if (ret) {
 		ret = kernel_error(cmd, ctx, ret);

@@ -3,7 +3,6 @@
 #ifndef GSOCKCTL_ARGS_H
 #define GSOCKCTL_ARGS_H
 
-#include <getopt.h>
 #include "gsockctl.h"
 #include "output.h"
 
@@ -14,6 +13,11 @@ struct keyword {
 	const char *value;
 };
 
+/* Set the name that error messages begin with. Either word may be "". */
+void cmd_set_name(struct cmd *cmd, const char *noun, const char *verb);
+/* Return the last value of the option @name, "" if it takes none, or NULL if not given. */
+const char *cmd_opt(const struct cmd *cmd, const char *name);
+
 /*
  * Print an error message prefixed with "gsockctl: NAME: ", and return the exit
  * status. kernel_error() includes the extended ACK of the last request on @ctx.
@@ -23,6 +27,9 @@ int usage_error(const struct cmd *cmd, const char *fmt, ...)
 /* Like usage_error(), for a valid command that cannot be carried out. */
 int refusal(const struct cmd *cmd, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
+/* Like usage_error(), but return @status. */
+int cmd_error(const struct cmd *cmd, int status, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
 int unknown_word(const struct cmd *cmd, const struct words *words,
 		 const char *word, const char *what);
 int kernel_error(const struct cmd *cmd, const struct gsock_ctx *ctx, int err);
@@ -38,13 +45,6 @@ int show_records(const struct cmd *cmd, get_fn *get, print_fn *print);
 
 /* The following return 0, or print an error and return the exit status. */
 
-/*
- * Remove the options from the arguments of a verb with OWN_OPTIONS. Each of @options
- * has its letter in @val. If it is given, its entry of @values is set to its argument,
- * or to "".
- */
-int args_options(struct cmd *cmd, const struct option *options,
-		 const char **values);
 /* Parse the arguments from index @from on as pairs of keyword and value. */
 int args_keywords(const struct cmd *cmd, int from, struct keyword *words,
 		  size_t n);

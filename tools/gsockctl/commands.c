@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The table of nouns and verbs, with their help texts. */
-#include <stdio.h>
+/* The tables of nouns, verbs and options, with their help texts. */
+#include <limits.h>
 #include "commands.h"
-#include "cmd/batch.h"
 #include "cmd/bearer.h"
 #include "cmd/cat.h"
 #include "cmd/cluster.h"
-#include "cmd/epoch.h"
+#include "cmd/config.h"
 #include "cmd/expel.h"
 #include "cmd/group.h"
 #include "cmd/key.h"
@@ -19,50 +18,99 @@
 #include "cmd/status.h"
 #include "cmd/tap.h"
 #include "cmd/top.h"
+#include "cmd/track.h"
 #include "cmd/why.h"
 
+/* The parser of statements counts the arguments of a changing command itself. */
+#define STATEMENT_ARGS INT_MAX
+
+/* clang-format off */
+
+static const struct opt status_opts[] = {
+	{ .name = "watch", .letter = 'w',
+	  .what = "keep running, and print each change" },
+	{}
+};
+
 static const struct verb status_verbs[] = {
-	{ NULL, status_run, "w", "[-w]",
+	{ .name = "", .run = status_run,
+	  .opts = status_opts,
+	  .syntax = "[-w]",
+	  .what =
 	  "Report the health of this node: each problem with its remedy, then\n"
 	  "the node, its view and its groups. This is the default command.\n"
-	  "  -w, --watch  keep running, and print each change\n"
 	  "Exit status: 0 healthy, 1 degraded, 2 no quorum, 3 unknown",
-	  "gsockctl status" },
+	  .example = "gsockctl status" },
+	{}
 };
 
 static const struct verb why_verbs[] = {
-	{ NULL, why_run, "", "NODE|HOST",
+	{ .name = "", .run = why_run, .min = 1, .max = 1,
+	  .missing = "the id of a node, or the name of its host,",
+	  .syntax = "NODE|HOST",
+	  .what =
 	  "Show the most recent fault of a node, and its reason: the node was\n"
-	  "suspected by the failure detector, or lost from the node view; "
-	  "this\n"
+	  "suspected by the failure detector, or lost from the node view; this\n"
 	  "node was suspended; or a slow consumer on the node was evicted.\n"
 	  "Then show the members of that node that have left lately, and why.",
-	  "gsockctl why 3\n  gsockctl why db3\n  gsockctl why 192.0.2.3" },
+	  .example = "gsockctl why 3\n"
+		     "gsockctl why db3\n"
+		     "gsockctl why 192.0.2.3" },
+	{}
+};
+
+static const struct opt ping_opts[] = {
+	{ .name = "count", .letter = 'c', .value = "COUNT",
+	  .what = "stop after this many probes" },
+	{ .name = "interval", .letter = 'i', .value = "SECONDS",
+	  .what = "between probes; the default is 1" },
+	{ .name = "timeout", .letter = 'W', .value = "SECONDS",
+	  .what = "to wait for a reply; the default is 1" },
+	{}
 };
 
 static const struct verb ping_verbs[] = {
-	{ NULL, ping_run, "ciW", "NODE [-c COUNT] [-i SECONDS] [-W SECONDS]",
+	{ .name = "", .run = ping_run, .min = 1, .max = 1,
+	  .opts = ping_opts,
+	  .missing = "the id, host name or address of a node",
+	  .syntax = "NODE [-c COUNT] [-i SECONDS] [-W SECONDS]",
+	  .what =
 	  "Probe each address of a node with the cluster's own packets, and\n"
 	  "print the round trips, or why there is no reply. NODE is an id, a\n"
 	  "host name or an address. Needs CAP_NET_ADMIN.\n"
-	  "  -c, --count COUNT       stop after this many probes\n"
-	  "  -i, --interval SECONDS  between probes; the default is 1\n"
-	  "  -W, --timeout SECONDS   to wait for a reply; the default is 1\n"
 	  "Exit status: 0 if there was any reply, else 1",
-	  "gsockctl ping -c 3 db3" },
+	  .example = "gsockctl ping -c 3 db3" },
+	{}
+};
+
+static const struct opt node_set_opts[] = {
+	{ .name = "force", .letter = 'f',
+	  .what = "accept expected votes that do not match the\n"
+		  "configured nodes, votes of which the view has no\n"
+		  "majority, or new votes without a quorum" },
+	{}
+};
+
+static const struct opt node_expel_opts[] = {
+	{ .name = "force", .letter = 'f',
+	  .what = "even if no quorum remains, or the host is unknown" },
+	{}
 };
 
 static const struct verb node_verbs[] = {
-	{ "show", node_show, "", "",
+	{ .name = "show", .run = node_show,
+	  .syntax = "",
+	  .what =
 	  "Show the settings and state of this node, the reason if it is not\n"
 	  "operating normally, and the nodes of its view in rank order.",
-	  "gsockctl node show" },
-	{ "set", node_set, "f",
-	  "[id N] [cluster NAME] [votes N] [expected-votes N]\n"
-	  "                         [partition primary|none] [heartbeat MS] "
-	  "[detect MS]\n"
-	  "                         [standalone on|off|auto] [epoch-floor N]\n"
-	  "                         [epoch-limit N] [version N|auto] [-f]",
+	  .example = "gsockctl node show" },
+	{ .name = "set", .run = change_run, .max = STATEMENT_ARGS,
+	  .opts = node_set_opts,
+	  .syntax = "[id N] [cluster NAME] [votes N] [expected-votes N]\n"
+		    "[partition primary|none] [heartbeat MS] [detect MS]\n"
+		    "[standalone on|off|auto] [epoch-floor N]\n"
+		    "[epoch-limit N] [version N|auto] [-f]",
+	  .what =
 	  "Change settings of this node. If one is rejected, none changes.\n"
 	  "  id              1 to 2147483647, unique in the cluster\n"
 	  "  cluster         1 to 63 bytes. Nodes of other clusters are\n"
@@ -81,14 +129,12 @@ static const struct verb node_verbs[] = {
 	  "                  at least 3 heartbeats. The default of 1200\n"
 	  "                  tolerates virtual machines that pause for a\n"
 	  "                  second\n"
-	  "  standalone      on: be a cluster of one; needs no bearer, peer "
-	  "or\n"
+	  "  standalone      on: be a cluster of one; needs no bearer, peer or\n"
 	  "                  expected-votes. Any of those turns it off. off:\n"
 	  "                  the node is suspended while it has no bearer.\n"
 	  "                  auto, the default in a container: on unless the\n"
 	  "                  host belongs to a cluster\n"
-	  "  epoch-floor     later epochs, and so view ids, exceed this "
-	  "number\n"
+	  "  epoch-floor     later epochs, and so view ids, exceed this number\n"
 	  "  epoch-limit     highest epoch that is safe on disk; node track\n"
 	  "                  raises it. 0: do not wait for the disk\n"
 	  "  version         protocol version that the cluster must not rise\n"
@@ -96,62 +142,82 @@ static const struct verb node_verbs[] = {
 	  "                  the highest that all nodes speak, once all are\n"
 	  "                  present. A number on all nodes does not wait for\n"
 	  "                  absent nodes\n"
-	  "  -f, --force     accept expected votes that do not match the\n"
-	  "                  configured nodes, votes of which the view has no\n"
-	  "                  majority, or new votes without a quorum\n"
 	  "After a change of the id or the cluster name, the node leaves its\n"
 	  "cluster and joins as a new node.",
-	  "gsockctl node set id 1 cluster demo votes 1 expected-votes 3 "
-	  "heartbeat 100 detect 1200" },
-	{ "forget", node_forget, "", "",
-	  "Give up the state that the nodes outside the current view may "
-	  "have.\n"
+	  .example = "gsockctl node set id 1 cluster demo votes 1 expected-votes 3 heartbeat 100 detect 1200" },
+	{ .name = "forget", .run = node_forget,
+	  .syntax = "",
+	  .what =
+	  "Give up the state that the nodes outside the current view may have.\n"
 	  "Groups that wait for these nodes then continue from the best state\n"
-	  "that is present, which may be older or empty. If such a node "
-	  "returns\n"
-	  "with a newer state, its member reports a conflict. Run this once, "
-	  "on\n"
+	  "that is present, which may be older or empty. If such a node returns\n"
+	  "with a newer state, its member reports a conflict. Run this once, on\n"
 	  "any node with a quorum.",
-	  "gsockctl node forget" },
-	{ "expel", expel_run, "f", "NODE [-f]",
+	  .example = "gsockctl node forget" },
+	{ .name = "expel", .run = expel_run, .min = 1, .max = 1,
+	  .opts = node_expel_opts,
+	  .missing = "the id of a node, or the name of its host,",
+	  .syntax = "NODE [-f]",
+	  .what =
 	  "Keep a node out of the cluster until it is readmitted, also across\n"
 	  "restarts. Its groups are suspended. It is recognized by its host\n"
-	  "name, and its vote is still expected. Run this on any node.\n"
-	  "  -f, --force  even if no quorum remains, or the host is unknown",
-	  "gsockctl node expel db3" },
-	{ "readmit", readmit_run, "", "NODE",
+	  "name, and its vote is still expected. Run this on any node.",
+	  .example = "gsockctl node expel db3" },
+	{ .name = "readmit", .run = readmit_run, .min = 1, .max = 1,
+	  .missing = "the id of a node, or the name of its host,",
+	  .syntax = "NODE",
+	  .what =
 	  "Let an expelled node join again. Run this on any node.",
-	  "gsockctl node readmit db3" },
-	{ "track", epoch_track, "", "",
-	  "Store each epoch of this node in /var/lib/gsock/epoch, until "
-	  "SIGINT\n"
-	  "or SIGTERM. restore sets epoch-floor from that file, so that view "
-	  "ids\n"
+	  .example = "gsockctl node readmit db3" },
+	{ .name = "track", .run = track_run,
+	  .syntax = "",
+	  .what =
+	  "Store each epoch of this node in /var/lib/gsock/epoch, until SIGINT\n"
+	  "or SIGTERM. restore sets epoch-floor from that file, so that view ids\n"
 	  "grow across reboots. Likewise store the expelled hosts in\n"
 	  "/var/lib/gsock/expelled. gsock-epoch.service runs this command.",
-	  "gsockctl node track" },
+	  .example = "gsockctl node track" },
+	{}
+};
+
+static const struct opt cluster_init_opts[] = {
+	{ .name = "force", .letter = 'f',
+	  .what = "accept names that do not resolve yet" },
+	{}
 };
 
 static const struct verb cluster_verbs[] = {
-	{ "init", cluster_init, "f", "HOST... [-f]",
-	  "Write /etc/gsock.conf and a key for a new cluster, and print how "
-	  "to\n"
+	{ .name = "init", .run = cluster_init, .min = 2, .max = INT_MAX,
+	  .opts = cluster_init_opts,
+	  .missing = "a second host",
+	  .syntax = "HOST... [-f]",
+	  .what =
+	  "Write /etc/gsock.conf and a key for a new cluster, and print how to\n"
 	  "copy both to the other hosts. Run it once, on one of the hosts. An\n"
 	  "existing configuration is never overwritten. HOST is a name or an\n"
-	  "address, with an optional :PORT; commas separate those of one "
-	  "host.\n"
-	  "  -f, --force  accept names that do not resolve yet",
-	  "gsockctl cluster init db1 db2 db3" },
-	{ "retry", cluster_retry, "", "",
+	  "address, with an optional :PORT; commas separate those of one host.",
+	  .example = "gsockctl cluster init db1 db2 db3" },
+	{ .name = "retry", .run = cluster_retry,
+	  .syntax = "",
+	  .what =
 	  "Keep trying what restore had to leave out at boot: names that did\n"
 	  "not resolve, and bearers whose networks were not up. Exit when\n"
 	  "nothing is left. gsock-retry.service runs this command.",
-	  "gsockctl cluster retry" },
+	  .example = "gsockctl cluster retry" },
+	{}
+};
+
+static const struct opt bearer_add_opts[] = {
+	{ .name = "force", .letter = 'f',
+	  .what = "send plain packets although this host has a key" },
+	{}
 };
 
 static const struct verb bearer_verbs[] = {
-	{ "add", bearer_add, "f",
-	  "ADDRESS [port N] [dev NAME] [discover on|off] [-f]",
+	{ .name = "add", .run = change_run, .max = STATEMENT_ARGS,
+	  .opts = bearer_add_opts,
+	  .syntax = "ADDRESS [port N] [dev NAME] [discover on|off] [-f]",
+	  .what =
 	  "Send and receive over UDP at a local address. ADDRESS is an IP\n"
 	  "address, a device or a host name, with an optional :PORT. The\n"
 	  "default port is 7018.\n"
@@ -162,91 +228,135 @@ static const struct verb bearer_verbs[] = {
 	  "  discover on  discover nodes of the same cluster, link and port\n"
 	  "               by multicast. Unless expected-votes is set or peers\n"
 	  "               are configured, quorums do not apply, and a network\n"
-	  "               partition causes a split brain\n"
-	  "  -f, --force  send plain packets although this host has a key",
-	  "gsockctl bearer add 10.0.0.1" },
-	{ "del", bearer_del, "", "ADDRESS [port N]",
-	  "Close a bearer. Without any bearer the node leaves its cluster, "
-	  "and\n"
+	  "               partition causes a split brain",
+	  .example = "gsockctl bearer add 10.0.0.1" },
+	{ .name = "del", .run = change_run, .max = STATEMENT_ARGS,
+	  .syntax = "ADDRESS [port N]",
+	  .what =
+	  "Close a bearer. Without any bearer the node leaves its cluster, and\n"
 	  "its members are suspended.",
-	  "gsockctl bearer del 10.0.0.1" },
-	{ "show", bearer_show, "", "",
+	  .example = "gsockctl bearer del 10.0.0.1" },
+	{ .name = "show", .run = bearer_show,
+	  .syntax = "",
+	  .what =
 	  "Show all bearers, and the state of their addresses:\n"
 	  "  ready      the address is configured on this host\n"
 	  "  tentative  IPv6 duplicate address detection is in progress\n"
 	  "  duplicate  IPv6 duplicate address detection failed\n"
 	  "  removed    the address was removed from this host; the bearer\n"
 	  "             works again when the address returns",
-	  "gsockctl bearer show" },
+	  .example = "gsockctl bearer show" },
+	{}
+};
+
+static const struct opt peer_add_opts[] = {
+	{ .name = "force", .letter = 'f',
+	  .what = "add a node although this node has lost its quorum" },
+	{}
+};
+
+static const struct opt peer_del_opts[] = {
+	{ .name = "force", .letter = 'f',
+	  .what = "delete a node although this node has lost its\n"
+		  "quorum" },
+	{}
 };
 
 static const struct verb peer_verbs[] = {
-	{ "add", peer_add, "f",
-	  "ADDRESS [port N] [alias ADDRESS [port N]]... [-f]",
-	  "Add one other node. Addresses of this node are accepted and "
-	  "ignored,\n"
+	{ .name = "add", .run = change_run, .max = STATEMENT_ARGS,
+	  .opts = peer_add_opts,
+	  .syntax = "ADDRESS [port N] [alias ADDRESS [port N]]... [-f]",
+	  .what =
+	  "Add one other node. Addresses of this node are accepted and ignored,\n"
 	  "so all nodes can be given the same list. ADDRESS is an IP address\n"
 	  "or a host name, with an optional :PORT.\n"
-	  "  alias  a further address of the same node, up to 7. Together "
-	  "they\n"
-	  "         have one vote, even before that node is up\n"
-	  "  -f, --force  add a node although this node has lost its quorum",
-	  "gsockctl peer add 10.0.0.2 alias fd00::2" },
-	{ "del", peer_del, "f", "ADDRESS [port N] [-f]",
-	  "Delete a peer.\n"
-	  "  -f, --force  delete a node although this node has lost its quorum",
-	  "gsockctl peer del fd00::2 port 7018" },
-	{ "show", peer_show, "", "",
+	  "  alias  a further address of the same node, up to 7. Together they\n"
+	  "         have one vote, even before that node is up",
+	  .example = "gsockctl peer add 10.0.0.2 alias fd00::2" },
+	{ .name = "del", .run = change_run, .max = STATEMENT_ARGS,
+	  .opts = peer_del_opts,
+	  .syntax = "ADDRESS [port N] [-f]",
+	  .what =
+	  "Delete a peer.",
+	  .example = "gsockctl peer del fd00::2 port 7018" },
+	{ .name = "show", .run = peer_show,
+	  .syntax = "",
+	  .what =
 	  "Show all peers: node, up or down, when last seen, and round-trip\n"
 	  "time; with -d also the traffic counters. At the end of the line:\n"
 	  "  with ADDRESS  the peer is the same multihomed node as ADDRESS;\n"
 	  "                together they have one vote\n"
 	  "  discovered    discovered by multicast, not configured\n"
 	  "followed by the fault of the path, if there is one.",
-	  "gsockctl -j peer show" },
+	  .example = "gsockctl -j peer show" },
+	{}
+};
+
+static const struct opt key_use_opts[] = {
+	{ .name = "force", .letter = 'f',
+	  .what = "even if another node lacks the key, or is absent" },
+	{}
+};
+
+static const struct opt key_del_opts[] = {
+	{ .name = "force", .letter = 'f',
+	  .what = "even if another node sends with the key, or is\n"
+		  "absent" },
+	{}
 };
 
 static const struct verb key_verbs[] = {
-	{ "add", key_add, "", "ID|FILE|-|none",
-	  "Accept packets that are encrypted with a key. A node has up to "
-	  "four.\n"
+	{ .name = "add", .run = change_run, .max = STATEMENT_ARGS,
+	  .syntax = "ID|FILE|-|none",
+	  .what =
+	  "Accept packets that are encrypted with a key. A node has up to four.\n"
 	  "  ID    the key in /etc/gsock/keys/ID.key\n"
 	  "  FILE  the key in this file, or with - in standard input\n"
 	  "  none  plain packets, which a new node accepts and sends\n"
-	  "To turn encryption on or off, or to replace a key, run key add on "
-	  "all\n"
-	  "nodes, then key use on all nodes, then key del on all nodes, and "
-	  "save.",
-	  "gsockctl key add 52eb32ea" },
-	{ "use", key_use, "f", "ID|FILE|-|none [-f]",
+	  "To turn encryption on or off, or to replace a key, run key add on all\n"
+	  "nodes, then key use on all nodes, then key del on all nodes, and save.",
+	  .example = "gsockctl key add 52eb32ea" },
+	{ .name = "use", .run = change_run, .max = STATEMENT_ARGS,
+	  .opts = key_use_opts,
+	  .syntax = "ID|FILE|-|none [-f]",
+	  .what =
 	  "Send with a key, and add it if necessary. A node without a bearer\n"
-	  "also stops accepting plain packets.\n"
-	  "  -f, --force  even if another node lacks the key, or is absent",
-	  "gsockctl key use 52eb32ea" },
-	{ "del", key_del, "f", "ID|none [-f]",
-	  "Stop accepting a key, or plain packets. The key's file is kept.\n"
-	  "  -f, --force  even if another node sends with the key, or is "
-	  "absent",
-	  "gsockctl key del none" },
-	{ "show", key_show, "", "",
-	  "Show the keys of this node and of the other nodes of its view: "
-	  "which\n"
+	  "also stops accepting plain packets.",
+	  .example = "gsockctl key use 52eb32ea" },
+	{ .name = "del", .run = change_run, .max = STATEMENT_ARGS,
+	  .opts = key_del_opts,
+	  .syntax = "ID|none [-f]",
+	  .what =
+	  "Stop accepting a key, or plain packets. The key's file is kept.",
+	  .example = "gsockctl key del none" },
+	{ .name = "show", .run = key_show,
+	  .syntax = "",
+	  .what =
+	  "Show the keys of this node and of the other nodes of its view: which\n"
 	  "nodes send with each key, and which accept it.",
-	  "gsockctl key show" },
-	{ "generate", key_generate, "", "[FILE]",
+	  .example = "gsockctl key show" },
+	{ .name = "generate", .run = key_generate, .max = 1,
+	  .syntax = "[FILE]",
+	  .what =
 	  "Write a new random key to FILE, by default /etc/gsock/keys/ID.key,\n"
 	  "and print its id. Copy the file to all nodes, for example with scp.",
-	  "gsockctl key generate" },
+	  .example = "gsockctl key generate" },
+	{}
 };
 
 static const struct verb group_verbs[] = {
-	{ "show", group_show, "", "[NAME]",
+	{ .name = "show", .run = group_show, .max = 1,
+	  .syntax = "[NAME]",
+	  .what =
 	  "Show all groups of the cluster, or one: view, members, local\n"
 	  "members, delivery order, the number of messages and events that the\n"
 	  "slowest local consumer has not read, and whether flow control is\n"
 	  "blocking the senders.",
-	  "gsockctl group show" },
-	{ "set", group_set, "", "NAME [mode MODE] [user USER] [group GROUP]",
+	  .example = "gsockctl group show" },
+	{ .name = "set", .run = group_set, .min = 1, .max = 7,
+	  .missing = "the name of a group",
+	  .syntax = "NAME [mode MODE] [user USER] [group GROUP]",
+	  .what =
 	  "Change the owner or mode of a group, like chown and chmod. If one\n"
 	  "change is rejected, none is made. Current members keep their access\n"
 	  "rights.\n"
@@ -255,211 +365,257 @@ static const struct verb group_verbs[] = {
 	  "  user   name or number. Needs CAP_NET_ADMIN; the owner may set the\n"
 	  "         others\n"
 	  "  group  name or number",
-	  "gsockctl group set chat mode 660 group staff" },
+	  .example = "gsockctl group set chat mode 660 group staff" },
+	{}
 };
 
 static const struct verb member_verbs[] = {
-	{ "show", member_show, "", "GROUP",
+	{ .name = "show", .run = member_show, .min = 1, .max = 1,
+	  .missing = "the name of a group",
+	  .syntax = "GROUP",
+	  .what =
 	  "Show the members of a group in rank order, and its clients, with the\n"
 	  "process id, user id and label that each has on its own host.\n"
 	  "STATE shows whether a replica has the state of the group. Restart a\n"
 	  "node only while another node has a \"synced donor\".",
-	  "gsockctl member show chat" },
-	{ "evict", member_evict, "", "GROUP MEMBER",
+	  .example = "gsockctl member show chat" },
+	{ .name = "evict", .run = member_evict, .min = 2, .max = 2,
+	  .missing = "the group or the member",
+	  .syntax = "GROUP MEMBER",
+	  .what =
 	  "Remove a hung member, or a client, from its group. MEMBER is\n"
 	  "NODE/PORT or HOST/PORT, from member show. The group's owner may do\n"
 	  "this without CAP_NET_ADMIN.",
-	  "gsockctl member evict chat db2/7" },
+	  .example = "gsockctl member evict chat db2/7" },
+	{}
+};
+
+static const struct opt counters_show_opts[] = {
+	{ .name = "all", .letter = 'a',
+	  .what = "include counters that are 0" },
+	{}
 };
 
 static const struct verb counters_verbs[] = {
-	{ "show", counters_show, "a", "[-a]",
-	  "Show the nonzero counters of this node.\n"
-	  "  -a, --all  include counters that are 0",
-	  "gsockctl counters show" },
+	{ .name = "show", .run = counters_show,
+	  .opts = counters_show_opts,
+	  .syntax = "[-a]",
+	  .what =
+	  "Show the nonzero counters of this node.",
+	  .example = "gsockctl counters show" },
+	{}
 };
 
 static const struct verb socket_verbs[] = {
-	{ "show", socket_show, "", "",
+	{ .name = "show", .run = socket_show,
+	  .syntax = "",
+	  .what =
 	  "Show the open group sockets of all network namespaces: process,\n"
 	  "group, state, unread records, and bytes in the receive and send\n"
 	  "queues. The module cannot be unloaded while a socket is open. Only\n"
 	  "root sees all processes, namespaces and private groups.",
-	  "gsockctl socket show" },
+	  .example = "gsockctl socket show" },
+	{}
 };
 
 static const struct verb monitor_verbs[] = {
-	{ NULL, monitor_run, "", "",
+	{ .name = "", .run = monitor_run,
+	  .syntax = "",
+	  .what =
 	  "Print a line when the node changes its state or view, when a peer\n"
 	  "goes up or down, when a group with local members has a new view,\n"
 	  "and for each member that leaves such a group, with the reason.\n"
 	  "Runs until SIGINT or SIGTERM.",
-	  "gsockctl -j monitor" },
+	  .example = "gsockctl -j monitor" },
+	{}
+};
+
+static const struct opt metrics_opts[] = {
+	{ .name = "output", .letter = 'o', .value = "FILE",
+	  .what = "replace this file atomically instead" },
+	{ .name = "groups", .letter = 'g', .value = "N",
+	  .what = "0 to 10000: the most groups that have series; the\n"
+		  "default is 100" },
+	{}
 };
 
 static const struct verb metrics_verbs[] = {
-	{ NULL, metrics_run, OWN_OPTIONS, "[-o FILE] [-g N]",
+	{ .name = "", .run = metrics_run,
+	  .opts = metrics_opts,
+	  .syntax = "[-o FILE] [-g N]",
+	  .what =
 	  "Print the metrics of this node in the text format of Prometheus.\n"
-	  "  -o, --output FILE  replace this file atomically instead\n"
-	  "  -g, --groups N     0 to 10000: the most groups that have series;\n"
-	  "                     the default is 100\n"
 	  "gsock-metrics.timer runs this command for node_exporter.",
-	  "gsockctl metrics -o /var/lib/prometheus/node-exporter/gsock.prom" },
+	  .example = "gsockctl metrics -o /var/lib/prometheus/node-exporter/gsock.prom" },
+	{}
+};
+
+static const struct opt top_opts[] = {
+	{ .name = "batch", .letter = 'b',
+	  .what = "print one table after another, as for a pipe" },
+	{ .name = "delay", .letter = 'd', .value = "SECONDS",
+	  .what = "time between tables; the default is 2" },
+	{ .name = "iterations", .letter = 'n', .value = "N",
+	  .what = "exit after this many tables" },
+	{}
 };
 
 static const struct verb top_verbs[] = {
-	{ NULL, top_run, OWN_OPTIONS, "[-b] [-d SECONDS] [-n N]",
+	{ .name = "", .run = top_run,
+	  .opts = top_opts,
+	  .syntax = "[-b] [-d SECONDS] [-n N]",
+	  .what =
 	  "Show the groups that this node uses, stalled and busy ones first:\n"
 	  "messages and bytes sent and delivered here, attempts to send that\n"
 	  "flow control has blocked, and the slowest local consumer with its\n"
-	  "unread records and its time without a read. The key q quits.\n"
-	  "  -b, --batch          print one table after another, as for a "
-	  "pipe\n"
-	  "  -d, --delay SECONDS  time between tables; the default is 2\n"
-	  "  -n, --iterations N   exit after this many tables",
-	  "gsockctl top -b -n 1 -d 0.5" },
+	  "unread records and its time without a read. The key q quits.",
+	  .example = "gsockctl top -b -n 1 -d 0.5" },
+	{}
+};
+
+static const struct opt cat_opts[] = {
+	{ .name = "keep", .letter = 'k',
+	  .what = "stay in the group after the end of the input" },
+	{ .name = "secure", .letter = 's',
+	  .what = "create or require a secure group, which exists\n"
+		  "only while no node accepts plain packets" },
+	{ .name = "order", .letter = 'o', .value = "ORDER",
+	  .what = "delivery order; the default is the group's\n"
+		  "  none    as they arrive\n"
+		  "  fifo    as each sender sent them\n"
+		  "  causal  after what their sender had read\n"
+		  "  total   one order for all members\n"
+		  "  safe    total, once all members' nodes have them",
+	  .missing = "--order: nothing " NOT_AN_ORDER },
+	{}
 };
 
 static const struct verb cat_verbs[] = {
-	{ NULL, cat_run, "kos", "GROUP [-k] [-s] [-o ORDER]",
+	{ .name = "", .run = cat_run, .min = 1, .max = 1,
+	  .opts = cat_opts,
+	  .missing = "the name of a group",
+	  .syntax = "GROUP [-k] [-s] [-o ORDER]",
+	  .what =
 	  "Join a group, send it the lines of standard input, and print its\n"
 	  "messages and views. Leave when the input has ended and all lines\n"
 	  "were delivered. A member is HOST/PORT, or LABEL@HOST/PORT if it has\n"
 	  "a label; HOST#NODE distinguishes hosts with the same name. In a\n"
 	  "view, '*' marks this member.\n"
-	  "  -k, --keep         stay in the group after the end of the input\n"
-	  "  -s, --secure       create or require a secure group, which exists\n"
-	  "                     only while no node accepts plain packets\n"
-	  "  -o, --order ORDER  delivery order; the default is the group's\n"
-	  "                       none    as they arrive\n"
-	  "                       fifo    as each sender sent them\n"
-	  "                       causal  after what their sender had read\n"
-	  "                       total   one order for all members\n"
-	  "                       safe    total, once all members' nodes have them\n"
 	  "Control characters are printed as \\xNN. With -j, a message that\n"
 	  "is not UTF-8 has its bytes in \"hex\" and not in \"text\".\n"
 	  "To join a group called help: gsockctl cat -- help",
-	  "gsockctl cat chat" },
+	  .example = "gsockctl cat chat" },
+	{}
+};
+
+static const struct opt tap_opts[] = {
+	{ .name = "count", .letter = 'c', .value = "COUNT",
+	  .what = "stop after this many records" },
+	{}
 };
 
 static const struct verb tap_verbs[] = {
-	{ NULL, tap_run, "c", "GROUP [-c COUNT]",
+	{ .name = "", .run = tap_run, .min = 1, .max = 1,
+	  .opts = tap_opts,
+	  .missing = "the name of a group",
+	  .syntax = "GROUP [-c COUNT]",
+	  .what =
 	  "Print the messages and views that the members of a group on this\n"
 	  "node receive, without joining it. No member can notice. Unicasts\n"
 	  "are shown only with CAP_NET_ADMIN. What is not printed in time is\n"
-	  "dropped, and counted.\n"
-	  "  -c, --count COUNT  stop after this many records",
-	  "gsockctl tap chat" },
+	  "dropped, and counted.",
+	  .example = "gsockctl tap chat" },
+	{}
 };
 
 static const struct verb save_verbs[] = {
-	{ NULL, save_run, "", "",
-	  "Print the configuration of this node as commands for restore and "
-	  "-b.\n"
+	{ .name = "", .run = save_run,
+	  .syntax = "",
+	  .what =
+	  "Print the configuration of this node as commands for restore and -b.\n"
 	  "Names stay names. Discovered peers are not included, and keys only\n"
 	  "by their ids.",
-	  "gsockctl save >/etc/gsock.conf" },
+	  .example = "gsockctl save >/etc/gsock.conf" },
+	{}
 };
 
 static const struct verb restore_verbs[] = {
-	{ NULL, restore_run, "", "[FILE]",
-	  "Apply the configuration in FILE, by default /etc/gsock.conf: run "
-	  "its\n"
+	{ .name = "", .run = restore_run, .max = 1,
+	  .syntax = "[FILE]",
+	  .what =
+	  "Apply the configuration in FILE, by default /etc/gsock.conf: run its\n"
 	  "commands, and delete the bearers and peers that it does not list.\n"
-	  "Existing ones that it lists are not disturbed. Settings that it "
-	  "omits\n"
+	  "Existing ones that it lists are not disturbed. Settings that it omits\n"
 	  "get their defaults, except the id, standalone and epoch-*. A file\n"
-	  "without key lines leaves the keys unchanged. If a line is invalid "
-	  "or\n"
-	  "rejected, a node with a bearer is unchanged. Any other node keeps "
-	  "what\n"
+	  "without key lines leaves the keys unchanged. If a line is invalid or\n"
+	  "rejected, a node with a bearer is unchanged. Any other node keeps what\n"
 	  "was applied, and is no longer standalone.",
-	  "gsockctl restore" },
+	  .example = "gsockctl restore" },
+	{}
 };
-
-#define VERBS(v) sizeof(v) / sizeof((v)[0]), v
 
 /* An ambiguous abbreviation selects the first matching noun. */
-const struct noun nouns[] = {
-	{ "status", "health report", VERBS(status_verbs) },
-	{ "why", "the last fault of a node", VERBS(why_verbs) },
-	{ "node", "the node of this network namespace", VERBS(node_verbs) },
-	{ "bearer", "the addresses of this node", VERBS(bearer_verbs) },
-	{ "peer", "the addresses of other nodes", VERBS(peer_verbs) },
-	{ "key", "the keys that encrypt the packets", VERBS(key_verbs) },
-	{ "group", "the groups of the cluster", VERBS(group_verbs) },
-	{ "member", "the members of a group", VERBS(member_verbs) },
-	{ "counters", "the counters of this node", VERBS(counters_verbs) },
-	{ "socket", "the sockets of processes", VERBS(socket_verbs) },
-	{ "monitor", "changes, as they happen", VERBS(monitor_verbs) },
-	{ "metrics", "metrics for Prometheus", VERBS(metrics_verbs) },
-	{ "top", "rates and lag by group", VERBS(top_verbs) },
-	{ "cat", "a group as a pipe", VERBS(cat_verbs) },
-	{ "tap", "the messages of a group, unnoticed", VERBS(tap_verbs) },
-	{ "ping", "the round trip to a node", VERBS(ping_verbs) },
-	{ "save", "the configuration as text", VERBS(save_verbs) },
-	{ "restore", "the configuration from a file", VERBS(restore_verbs) },
-	{ "cluster", "one configuration for all nodes", VERBS(cluster_verbs) },
+static const struct noun nouns[] = {
+	{ "status", NULL, "health report", status_verbs },
+	{ "why", NULL, "the last fault of a node", why_verbs },
+	{ "node", NULL, "the node of this network namespace", node_verbs },
+	{ "bearer", NULL, "the addresses of this node", bearer_verbs },
+	{ "peer", NULL, "the addresses of other nodes", peer_verbs },
+	{ "key", NULL, "the keys that encrypt the packets", key_verbs },
+	{ "group", NULL, "the groups of the cluster", group_verbs },
+	{ "member", NULL, "the members of a group", member_verbs },
+	{ "counters", NULL, "the counters of this node", counters_verbs },
+	{ "socket", NULL, "the sockets of processes", socket_verbs },
+	{ "monitor", NULL, "changes, as they happen", monitor_verbs },
+	{ "metrics", NULL, "metrics for Prometheus", metrics_verbs },
+	{ "top", NULL, "rates and lag by group", top_verbs },
+	{ "cat", NULL, "a group as a pipe", cat_verbs },
+	{ "tap", NULL, "the messages of a group, unnoticed", tap_verbs },
+	{ "ping", NULL, "the round trip to a node", ping_verbs },
+	{ "save", NULL, "the configuration as text", save_verbs },
+	{ "restore", NULL, "the configuration from a file", restore_verbs },
+	{ "cluster", NULL, "one configuration for all nodes", cluster_verbs },
 };
 
-const size_t n_nouns = sizeof(nouns) / sizeof(nouns[0]);
+static const struct opt common_opts[] = {
+	{ .name = "batch", .letter = 'b', .value = "FILE", .alone = true,
+	  .what = "run the commands in FILE, all or none: node set,\n"
+		  "key, bearer and peer commands, one per line,\n"
+		  "without the word gsockctl",
+	  .missing = "--batch: the name of a file is missing" },
+	{ .name = "json", .letter = 'j',
+	  .what = "print JSON; for cat and monitor, one object per\n"
+		  "line" },
+	{ .name = "details", .letter = 'd',
+	  .what = "print all fields, including epochs and\n"
+		  "incarnations" },
+	{ .name = "help", .letter = 'h',
+	  .what = "show help for the preceding words" },
+	{ .name = "version", .letter = 'V', .alone = true,
+	  .what = "show the version" },
+	{}
+};
 
-static void syntax_line(const struct noun *noun, const struct verb *verb)
-{
-	printf("  gsockctl %s%s%s%s%s\n", noun->name, verb->name ? " " : "",
-	       verb->name ? verb->name : "", *verb->syntax ? " " : "",
-	       verb->syntax);
-}
+const struct opt *const batch_option = &common_opts[0];
 
-void help_all(void)
-{
-	size_t i, v;
+const struct program gsockctl = {
+	.name = "gsockctl",
+	.what = "gsockctl shows and changes group sockets (AF_GROUP) of this network namespace.",
+	.notes =
+	"The default command is status, and the default verb is show. Words may be\n"
+	"abbreviated: gsockctl p s is peer show. An ambiguous abbreviation selects the\n"
+	"first match in this list. The word help may follow any command. Arguments\n"
+	"after -- are neither options nor that word.\n"
+	"Any user may inspect; changes need CAP_NET_ADMIN.\n"
+	"Exit status: 0 success, 1 rejected by the kernel, 2 invalid command line or\n"
+	"file; for status: 0 healthy, 1 degraded, 2 no quorum, 3 unknown.",
+	.section = 8,
+	.nouns = nouns,
+	.n_nouns = sizeof(nouns) / sizeof(nouns[0]),
+	.opts = common_opts,
+	.default_noun = "status",
+	.default_verb = "show",
+	.ip_style = true,
+};
 
-	puts("gsockctl shows and changes group sockets (AF_GROUP) of this network namespace.\n");
-	for (i = 0; i < n_nouns; i++)
-		for (v = 0; v < nouns[i].n; v++)
-			syntax_line(&nouns[i], &nouns[i].verb[v]);
-	puts("  gsockctl help [NOUN [VERB]], or help after any of these\n\n"
-	     "  -b, --batch F  run the commands in file F, all or none: node "
-	     "set, key, bearer\n"
-	     "                 and peer commands, one per line, without the "
-	     "word gsockctl\n"
-	     "  -j, --json     print JSON; for cat and monitor, one object per "
-	     "line\n"
-	     "  -d, --details  print all fields, including epochs and "
-	     "incarnations\n"
-	     "  -h, --help     show help for the preceding words\n"
-	     "  -V, --version  show the version\n"
-	     "  --             treat the following arguments as neither "
-	     "options nor \"help\"\n\n"
-	     "The default command is status, and the default verb is show. "
-	     "Words may be\n"
-	     "abbreviated: gsockctl p s is peer show. An ambiguous "
-	     "abbreviation selects the\n"
-	     "first match in this list.\n"
-	     "Any user may inspect; changes need CAP_NET_ADMIN.\n"
-	     "Exit status: 0 success, 1 rejected by the kernel, 2 invalid "
-	     "command line or\n"
-	     "file; for status: 0 healthy, 1 degraded, 2 no quorum, 3 "
-	     "unknown.");
-}
-
-void help_noun(const struct noun *noun)
-{
-	size_t v;
-
-	if (noun->n == 1 && !noun->verb[0].name) {
-		help_verb(noun, &noun->verb[0]);
-		return;
-	}
-	printf("gsockctl %s: %s\n\n", noun->name, noun->what);
-	for (v = 0; v < noun->n; v++)
-		syntax_line(noun, &noun->verb[v]);
-	printf("\nMore: gsockctl %s VERB help\n", noun->name);
-}
-
-void help_verb(const struct noun *noun, const struct verb *verb)
-{
-	syntax_line(noun, verb);
-	printf("\n%s\n\nExample:\n  %s\n", verb->what, verb->example);
-}
+/* clang-format on */

@@ -1,15 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash
-# Bash completion for gsockctl. Nouns, verbs and settings come from its help
-# output; groups, nodes, keys and addresses come from the running node.
+# Bash completion for gsockctl. The program lists its own nouns, verbs, keywords and
+# options; groups, nodes, keys and addresses come from the running node.
 
 # Print the candidates that may follow the given words.
 _gsockctl_words() {
-	local last=${*: -1}
 	case "$*" in
-	'' | help)
-		gsockctl help | awk '/^  gsockctl/ { print $2 }'
-		;;
 	cat | tap | 'group show' | 'group set' | 'member show' | 'member evict')
 		gsockctl group show | awk 'NR > 1 && /^[^ ]/ { print $4 }'
 		;;
@@ -35,31 +31,14 @@ _gsockctl_words() {
 	'key del')
 		gsockctl key show | awk 'NR > 1 && /^[^ ]/ && $2 != "absent" { print $1 }'
 		;;
-	key\ *) ;;
 	'bearer add')
 		ip -o addr show scope global | awk '{ sub("/.*", "", $4); print $4 }'
 		;;
 	'cluster init'*)
 		compgen -A hostname
 		;;
-	*\ *)
-		# The values of the last keyword, such as on|off; otherwise the keywords.
-		gsockctl "$1" "$2" help | sed '/^$/q' | sed 's/[][]/\n/g' |
-			awk -v last="$last" '
-				$1 == last { n = split($2, w, "|") }
-				/^[a-z-]+ [A-Zpo]/ { all = all "\n" $1 }
-				END {
-					for (i = 1; n > 1 && i <= n; i++)
-						print w[i]
-					if (n < 1)
-						print all
-				}'
-		;;
 	*)
-		gsockctl help | awk -v noun="$1" '
-			/^  gsockctl/ && $2 == noun && $3 ~ /^[a-z]+$/ {
-				print $3
-			}'
+		gsockctl --complete "$@" | grep -v '^-'
 		;;
 	esac
 }
@@ -73,19 +52,7 @@ _gsockctl() {
 		[[ $w == -* ]] || words+=("$w")
 	done
 	if [[ $word == -* ]]; then
-		case ${words[0]-} in
-		'') w='--batch --version --watch' ;;
-		status) w=--watch ;;
-		node | bearer | peer | key | cluster) w=--force ;;
-		ping) w='--count --interval --timeout' ;;
-		tap) w=--count ;;
-		counters) w=--all ;;
-		metrics) w='--groups --output' ;;
-		top) w='--batch --delay --iterations' ;;
-		cat) w='--keep --order --secure' ;;
-		*) w= ;;
-		esac
-		w+=' --details --help --json'
+		w=$(gsockctl --complete "${words[@]}" 2>/dev/null)
 	else
 		w=$(_gsockctl_words "${words[@]}" 2>/dev/null)
 	fi

@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * Types shared by all of gsockctl.
+ * Types shared by all of gsockctl. Each of these layers uses only those below it:
  *
- *	main.c, commands.c	command line; table of nouns and verbs
- *	args.c, addr.c		arguments and error messages
- *	print.c			output
- *	nodename.c, names.c	names of nodes; names of members
- *	lookup.c		the node that an argument names
- *	conf.c			model of the configuration, for batch files
- *	confname.c, resolve.c	names of hosts and devices in it; their addresses
- *	runstate.c		what the kernel does not know of it
- *	keyfile.c, keyring.c	key files; the keys of the nodes
- *	keychange.c		checked changes of this node's keys
+ *	main.c, commands.c	the command line; tables of nouns, verbs and options
  *	cmd/			one file per noun
  *	diagnose/		the checks behind "gsockctl status"
+ *	config/			the configuration: parse, model, apply
+ *	key/			key files, the keys of the nodes, and their changes
+ *	the other files here	arguments and errors (args.c), output (print.c),
+ *				names of nodes and members, addresses, the run state
  */
 #ifndef GSOCKCTL_GSOCKCTL_H
 #define GSOCKCTL_GSOCKCTL_H
@@ -21,6 +16,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <gsock.h>
+#include "cmdline.h"
 #include "parse.h"
 
 /* Exit status of the program, and of gsockctl status. */
@@ -29,50 +25,42 @@ enum { STATUS_HEALTHY, STATUS_DEGRADED, STATUS_NO_QUORUM, STATUS_UNKNOWN };
 
 #define ERROR_MAX 256
 
-struct conf;
+struct statement;
 
 /**
- * struct cmd - a parsed command, as passed to the handler of its verb
+ * struct cmd - a command line or a line of a file, as passed to the handler of its verb
  * @name: noun and verb, for error messages
- * @argc: number of arguments after the verb
+ * @noun: the noun of the command line
+ * @verb: its verb
+ * @argc: number of arguments after the verb; within the limits of @verb
  * @argv: those arguments
+ * @given: the options of the command line; see cmd_opt()
  * @status: the command is status, so every error exits with STATUS_UNKNOWN
  * @quiet: print no usage errors
  * @error: with @quiet, NULL or a buffer of ERROR_MAX bytes for the last such error
  * @json: -j was given
  * @details: -d was given
- * @watch: -w was given
- * @all: -a was given
- * @keep: -k was given
- * @secure: -s was given
  * @force: -f was given
- * @order: argument of -o, or GROUP_ORDER_DEFAULT
- * @count, @interval, @timeout: arguments of -c, -i and -W, or NULL
- * @file: batch file that contains the command, or NULL
+ * @file: the file that contains the command, or NULL
  * @line: line number in @file, or 0
- * @conf: if not NULL, apply the change to this model instead of the kernel
+ * @statement: while config/parse.c parses the arguments, the place for its result
  */
 struct cmd {
 	char name[96];
+	const struct noun *noun;
+	const struct verb *verb;
 	int argc;
 	char **argv;
+	const struct given *given;
 	bool status;
 	bool quiet;
 	char *error;
 	bool json;
 	bool details;
-	bool watch;
-	bool all;
-	bool keep;
-	bool secure;
 	bool force;
-	int order;
-	const char *count;
-	const char *interval;
-	const char *timeout;
 	const char *file;
 	int line;
-	struct conf *conf;
+	struct statement *statement;
 };
 
 #endif /* GSOCKCTL_GSOCKCTL_H */

@@ -1,435 +1,205 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Parse the command line, in the style of ip(8), and dispatch to the verb. */
+/* Check the command line, and run the verb that it names. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include "main.h"
 #include "args.h"
 #include "commands.h"
-#include "conf.h"
-#include "keyfile.h"
-#include "cmd/batch.h"
-#include "cmd/status.h"
+#include "help.h"
+#include "config/parse.h"
+#include "config/transaction.h"
 
-/**
- * struct cmdline - the command line after its options have been removed
- * @words: the remaining arguments
- * @n: number of @words
- * @plain: index of the first argument after "--"
- * @help: -h was given
- * @version: -V was given
- * @batch: argument of -b, or NULL
- * @used: letters of the options given that only some verbs accept
+/* An unknown noun within this edit distance of "status" is taken for a typo. */
+#define TYPO_DISTANCE 2
+
+/* Return the file after -b, or NULL. "top" has another option of that name. */
+static const char *batch_file(const struct cmdline *line)
+{
+	const struct given *given;
+	const char *file = NULL;
+
+	for (given = line->given; given->opt; given++)
+		if (given->opt == batch_option)
+			file = given->value;
+	return file;
+}
+
+/*
+ * Return true if the command is, or was meant to be, status. A monitoring script must
+ * not mistake a usage error (2) for "no quorum" (2).
  */
-struct cmdline {
-	char **words;
-	int n;
-	int plain;
-	bool help;
-	bool version;
-	const char *batch;
-	char used[8];
-};
-
-static const struct option_word {
-	const char *word;
-	char letter;
-} option_words[] = {
-	{ "--all", 'a' },   { "--batch", 'b' },	 { "--details", 'd' },
-	{ "--help", 'h' },  { "--json", 'j' },	 { "--keep", 'k' },
-	{ "--order", 'o' }, { "--watch", 'w' },	 { "--version", 'V' },
-	{ "--force", 'f' }, { "--secure", 's' },
-	{ "--count", 'c' }, { "--interval", 'i' }, { "--timeout", 'W' },
-};
-
-static const char *option_at(const void *table, size_t i)
+static bool is_status(const struct cmdline *line)
 {
-	return ((const struct option_word *)table)[i].word;
+	bool lacks_batch_file = line->bad.error == OPTION_LACKS_VALUE &&
+				line->bad.opt == batch_option;
+
+	if (batch_file(line) || lacks_batch_file)
+		return false;
+	if (line->noun)
+		return !strcmp(line->noun->name, "status");
+	return line->argc &&
+	       edit_distance(line->argv[0], "status") <= TYPO_DISTANCE;
 }
 
-static const char *noun_at(const void *table, size_t i)
+/* ---- errors in the command line ---- */
+
+static int report_unknown_option(const struct cmd *cmd,
+				 const struct bad_option *bad)
 {
-	return ((const struct noun *)table)[i].name;
+	if (bad->opt)
+		return usage_error(cmd,
+				   "unknown option '%s'; did you mean '--%s'?",
+				   bad->text, bad->opt->name);
+	return usage_error(cmd, "unknown option '%s'; see gsockctl help",
+			   bad->text);
 }
 
-static const char *verb_at(const void *table, size_t i)
+static int report_bad_option(const struct cmd *cmd, const struct cmdline *line)
 {
-	return ((const struct verb *)table)[i].name;
+	const struct bad_option *bad = &line->bad;
+
+	switch (bad->error) {
+	case OPTION_AMBIGUOUS:
+		return usage_error(cmd, "'%s' is an ambiguous option",
+				   bad->text);
+	case OPTION_OF_OTHER_VERB:
+		if (batch_file(line) && !strcmp(bad->opt->name, "force"))
+			return usage_error(cmd, "-b: put --force at the end of "
+						"the line that needs it");
+		return usage_error(cmd, "takes no option -%c",
+				   bad->opt->letter);
+	case OPTION_LACKS_VALUE:
+		if (bad->opt->missing)
+			return usage_error(cmd, "%s", bad->opt->missing);
+		return usage_error(cmd, "%s needs a value", bad->text);
+	case OPTION_TAKES_NO_VALUE:
+		return usage_error(cmd, "%s takes no value", bad->text);
+	default:
+		return report_unknown_option(cmd, bad);
+	}
 }
 
-/* Like find_word(), but resolve an ambiguous prefix to the first match. */
-static int first_word(const struct words *list, const char *word)
+/* Report the unknown noun @word. If it is a verb, list the nouns that have it. */
+static int report_unknown_noun(const struct cmd *cmd, const char *word)
 {
-	int k = find_word(list, word);
+	const struct words names = noun_words(&gsockctl);
+	const struct verb *verb;
+	char nouns[128] = "";
 	size_t i;
 
-	for (i = 0; k == WORD_AMBIGUOUS; i++)
-		if (!strncmp(list->at(list->table, i), word, strlen(word)))
-			k = i;
-	return k;
-}
+	for (i = 0; *word && i < gsockctl.n_nouns; i++) {
+		const struct noun *noun = &gsockctl.nouns[i];
+		size_t len = strlen(nouns);
 
-/* ---- options ---- */
-
-static int parse_order(struct cmd *cmd, const char *word)
-{
-	cmd->order = word ? gsock_order_from_name(word) : -1;
-	/* cat waits for its own lines, and a best-effort message may be lost. */
-	if (cmd->order >= 0 && cmd->order != GROUP_ORDER_LOSSY)
-		return 0;
-	return usage_error(
-		cmd,
-		"--order: %s%s%s is not an order: none, fifo, causal, total or safe",
-		word ? "'" : "", word ? word : "nothing", word ? "'" : "");
-}
-
-/* The options that take an argument. */
-#define VALUE_LETTERS "bciWo"
-
-/* Parse the argument of such an option. @word is NULL if it is missing. */
-static int parse_value(struct cmd *cmd, struct cmdline *line, char letter,
-		       const char *word)
-{
-	if (letter == 'o')
-		return parse_order(cmd, word);
-	if (letter != 'b') {
-		*(letter == 'c' ? &cmd->count :
-		  letter == 'i' ? &cmd->interval :
-				  &cmd->timeout) = word;
-		return word ? 0 :
-			      usage_error(cmd, "-%c: a number is missing",
-					  letter);
+		for (verb = noun->verbs; verb->run; verb++)
+			if (!strcmp(verb->name, word))
+				snprintf(nouns + len, sizeof(nouns) - len,
+					 " %s", noun->name);
 	}
-	line->batch = word;
-	return word ? 0 :
-		      usage_error(cmd,
-				  "--batch: the name of a file is missing");
+
+	if (*nouns)
+		return usage_error(cmd, "'%s' needs a noun before it:%s", word,
+				   nouns);
+	return unknown_word(cmd, &names, word, "noun");
 }
 
-static int parse_letter(struct cmd *cmd, struct cmdline *line, char letter)
+/* Report the word in the place of the noun or verb, which has named none. */
+static int report_unknown_word(const struct cmd *cmd)
 {
-	size_t n = strlen(line->used);
+	struct words names;
 
-	switch (letter) {
-	case 'h':
-		line->help = true;
-		return 0;
-	case 'V':
-		line->version = true;
-		return 0;
-	case 'j':
-		cmd->json = true;
-		return 0;
-	case 'd':
-		cmd->details = true;
-		return 0;
-	case 'w':
-		cmd->watch = true;
-		break;
-	case 'a':
-		cmd->all = true;
-		break;
-	case 'k':
-		cmd->keep = true;
-		break;
-	case 's':
-		cmd->secure = true;
-		break;
-	case 'f':
-		cmd->force = true;
-		break;
-	case 'o':
-	case 'c':
-	case 'i':
-	case 'W':
-		break;
-	case 'b':
-		return 0;
-	default:
+	if (!cmd->noun)
+		return report_unknown_noun(cmd, cmd->argv[0]);
+
+	names = verb_words(cmd->noun);
+	return unknown_word(cmd, &names, cmd->argv[0], "verb");
+}
+
+/* ---- running the command ---- */
+
+static int run_batch(const struct cmd *cmd, const struct cmdline *line)
+{
+	const char *extra = line->noun_named ? line->noun->name : line->argv[0];
+
+	if (extra)
 		return usage_error(
-			cmd, "unknown option '-%c'; see gsockctl help", letter);
+			cmd, "-b takes a file and nothing else: '%s'", extra);
+	return transact_batch(cmd, batch_file(line));
+}
+
+static int run_verb(struct cmd *cmd, const struct cmdline *line)
+{
+	const struct verb *verb = cmd->verb;
+	int ret;
+
+	if (!verb && cmd->argc)
+		return report_unknown_word(cmd);
+	if (line->help) {
+		print_help(line);
+		return EXIT_OK;
 	}
-	if (!strchr(line->used, letter) && n + 1 < sizeof(line->used)) {
-		line->used[n] = letter;
-		line->used[n + 1] = 0;
-	}
-	return 0;
-}
-
-/*
- * Parse argv[*i], which begins with '-'. Advance *i if the option consumes the
- * next argument.
- */
-static int parse_option(struct cmd *cmd, struct cmdline *line, char **argv,
-			int *i)
-{
-	const struct words list = { sizeof(option_words) /
-					    sizeof(option_words[0]),
-				    option_at, option_words };
-	const char *word = argv[*i], *letters = word + 1;
-	char one[2] = "";
-	int k, ret = 0;
-
-	if (word[1] == '-') {
-		k = find_word(&list, word);
-		if (k < 0)
-			return unknown_word(cmd, &list, word, "option");
-		one[0] = option_words[k].letter;
-		letters = one;
-	}
-	for (; !ret && *letters; letters++) {
-		ret = parse_letter(cmd, line, *letters);
-		if (ret || !strchr(VALUE_LETTERS, *letters))
-			continue;
-		if (letters[1])
-			return parse_value(cmd, line, *letters, letters + 1);
-		if (argv[*i + 1])
-			++*i;
-		else
-			return parse_value(cmd, line, *letters, NULL);
-		return parse_value(cmd, line, *letters, argv[*i]);
-	}
-	return ret;
-}
-
-static bool is_option(const char *word)
-{
-	return word[0] == '-' && word[1] && (word[1] < '0' || word[1] > '9');
-}
-
-/* Return true if the verb of @line parses the option @word itself. */
-static bool is_own_option(const struct cmdline *line, const char *word)
-{
-	const struct words list = { n_nouns, noun_at, nouns };
-	int k = line->n ? first_word(&list, line->words[0]) : -1;
-
-	return k >= 0 && !strcmp(nouns[k].verb->options, OWN_OPTIONS) &&
-	       strcmp(word, "-h") && strcmp(word, "--help") &&
-	       strcmp(word, "-j") && strcmp(word, "--json");
-}
-
-static int parse_cmdline(struct cmd *cmd, struct cmdline *line, char **argv)
-{
-	int i, ret;
-
-	line->plain = -1;
-	for (i = 1; argv[i]; i++) {
-		if (line->plain < 0 && !strcmp(argv[i], "--")) {
-			line->plain = line->n;
-			continue;
-		}
-		if (line->plain >= 0 || !is_option(argv[i]) ||
-		    is_own_option(line, argv[i])) {
-			line->words[line->n++] = argv[i];
-			continue;
-		}
-		ret = parse_option(cmd, line, argv, &i);
-		if (ret)
-			return ret;
-	}
-	if (line->plain < 0)
-		line->plain = line->n;
-	return 0;
-}
-
-/* ---- nouns and verbs ---- */
-
-/* Return true if argument @at is "help". After "--" that word is a group name. */
-static bool is_help(const struct cmdline *line, int at)
-{
-	return at >= 0 && at < line->n && at < line->plain &&
-	       !strcmp(line->words[at], "help");
-}
-
-/* Return true if the command is status, explicitly or because it has no noun. */
-static bool is_status(char **argv)
-{
-	const struct words list = { n_nouns, noun_at, nouns };
-	int k;
-
-	/* status accepts none of the options that take an argument. */
-	for (argv++; *argv && is_option(*argv); argv++)
-		if ((*argv)[1] == '-' ? strspn(*argv + 2, "bcito") :
-					!!strpbrk(*argv, VALUE_LETTERS))
-			return false;
-	k = *argv ? first_word(&list, *argv) : 0;
-	/* A monitoring script must not mistake a usage error (2) for "no quorum" (2). */
-	return k < 0 ? edit_distance(*argv, "status") <= 2 :
-		       nouns[k].verb->run == status_run;
-}
-
-/*
- * If @word is a verb, print the nouns that have it and return the exit status.
- * Otherwise return 0.
- */
-static int report_missing_noun(const struct cmd *cmd, const char *word)
-{
-	char with[128] = "";
-	size_t i, v;
-
-	for (i = 0; i < n_nouns; i++)
-		for (v = 0; v < nouns[i].n; v++)
-			if (nouns[i].verb[v].name &&
-			    !strcmp(nouns[i].verb[v].name, word))
-				snprintf(with + strlen(with),
-					 sizeof(with) - strlen(with), " %s",
-					 nouns[i].name);
-	return *with ? usage_error(cmd, "'%s' needs a noun before it:%s", word,
-				   with) :
-		       0;
-}
-
-static int find_noun(struct cmd *cmd, const char *word,
-		     const struct noun **noun)
-{
-	const struct words list = { n_nouns, noun_at, nouns };
-	int k = first_word(&list, word);
-
-	if (k < 0)
-		return report_missing_noun(cmd, word) ?:
-			       unknown_word(cmd, &list, word, "noun");
-	*noun = &nouns[k];
-	snprintf(cmd->name, sizeof(cmd->name), "%s", (*noun)->name);
-	return 0;
-}
-
-/* Map the ip(8) verbs "list", "ls" and "delete" to ours. Return any other @word as is. */
-static const char *verb_alias(const char *word)
-{
-	size_t len = strlen(word);
-
-	if (len && (!strncmp("list", word, len) || !strcmp("ls", word)))
-		return "show";
-	return len && !strncmp("delete", word, len) ? "del" : word;
-}
-
-/* Look up the verb of @noun. The default is "show". */
-static int find_verb(struct cmd *cmd, const struct cmdline *line, int *at,
-		     const struct noun *noun, const struct verb **verb)
-{
-	const struct words list = { noun->n, verb_at, noun->verb };
-	size_t len = strlen(cmd->name);
-	int k;
-
-	if (!noun->verb[0].name) {
-		*verb = &noun->verb[0];
-		return 0;
-	}
-	if (*at == line->n && find_word(&list, "show") < 0)
+	if (!verb)
 		return usage_error(cmd,
 				   "a verb is missing; see gsockctl %s help",
-				   noun->name);
-	k = first_word(&list,
-		       *at < line->n ? verb_alias(line->words[*at]) : "show");
-	if (k < 0)
-		return unknown_word(cmd, &list, line->words[*at], "verb");
-	*at += *at < line->n;
-	*verb = &noun->verb[k];
-	snprintf(cmd->name + len, sizeof(cmd->name) - len, " %s",
-		 (*verb)->name);
-	return 0;
-}
+				   cmd->noun->name);
 
-static int run_verb(struct cmd *cmd, struct cmdline *line, int at,
-		    const struct verb *verb)
-{
-	const char *p;
-
-	for (p = line->used; *p; p++)
-		if (!strchr(verb->options, *p))
-			return usage_error(cmd, "takes no option -%c", *p);
-	cmd->argc = line->n - at;
-	cmd->argv = line->words + at;
-	return cmd->conf ? conf_plan(cmd, verb->run) : verb->run(cmd);
-}
-
-static int run_line(struct cmd *cmd, struct cmdline *line)
-{
-	const struct noun *noun = NULL;
-	const struct verb *verb = NULL;
-	int at = 0, ret;
-
-	if (is_help(line, 0)) {
-		line->help = true;
-		at++;
-	}
-	if (at == line->n && line->help) {
-		help_all();
-		return EXIT_OK;
-	}
-	ret = find_noun(cmd, at < line->n ? line->words[at] : "status", &noun);
+	ret = args_count(cmd, verb->min, verb->max, verb->missing);
 	if (ret)
 		return ret;
-	at += at < line->n;
-	if (is_help(line, at) || (line->help && at == line->n)) {
-		help_noun(noun);
-		return EXIT_OK;
-	}
-	ret = find_verb(cmd, line, &at, noun, &verb);
-	if (ret)
-		return ret;
-	if (line->help || is_help(line, line->n - 1)) {
-		help_verb(noun, verb);
-		return EXIT_OK;
-	}
-	return run_verb(cmd, line, at, verb);
+	return verb->run(cmd);
 }
 
-/* Refuse a secret among the @n @words before an error message can repeat it. */
-static int check_no_secret(const struct cmd *cmd, char **words, int n)
+static int run(struct cmd *cmd, const struct cmdline *line)
 {
-	while (n--)
-		if (keyfile_is_secret(words[n]))
-			return usage_error(
-				cmd,
-				"a secret key is accepted only in a key file, "
-				"because other users may see %s: generate a "
-				"new key, and name its id",
-				cmd->file ? "this file" : "a command line");
-	return 0;
-}
-
-int run_words(struct cmd *cmd, char **words, int n)
-{
-	struct cmdline line = { .words = words, .n = n };
-
-	/* Of the options, a file has only this one, as the last word. */
-	cmd->force = !strcmp(words[n - 1], "--force");
-	if (cmd->force) {
-		line.used[0] = 'f';
-		line.n--;
+	if (line->complete) {
+		print_completions(line);
+		return EXIT_OK;
 	}
-	return check_no_secret(cmd, words, n) ?: run_line(cmd, &line);
+
+	if (line->noun && !batch_file(line))
+		cmd_set_name(cmd, line->noun->name,
+			     line->verb ? line->verb->name : "");
+	if (line->bad.error != OPTION_OK)
+		return report_bad_option(cmd, line);
+
+	if (cmd_opt(cmd, "version")) {
+		puts("gsockctl " VERSION);
+		return EXIT_OK;
+	}
+	if (batch_file(line))
+		return run_batch(cmd, line);
+	return run_verb(cmd, line);
 }
 
 int main(int argc, char **argv)
 {
-	struct cmd cmd = { .order = GROUP_ORDER_DEFAULT };
-	struct cmdline line = {};
+	struct cmdline line;
+	struct cmd cmd;
 	int ret;
 
-	cmd.status = is_status(argv);
-	line.words = check_alloc(calloc(argc + 1, sizeof(*line.words)));
-	ret = check_no_secret(&cmd, argv + 1, argc - 1) ?:
-		      parse_cmdline(&cmd, &line, argv);
-	if (!ret && line.version)
-		puts("gsockctl " VERSION);
-	else if (!ret && line.batch && cmd.force)
-		ret = usage_error(
-			&cmd,
-			"-b: put --force at the end of the line that needs it");
-	else if (!ret && line.batch && line.n)
-		ret = usage_error(&cmd,
-				  "-b takes a file and nothing else: '%s'",
-				  line.words[0]);
-	else if (!ret && line.batch)
-		ret = batch_run_file(&cmd, line.batch, false);
-	else if (!ret)
-		ret = run_line(&cmd, &line);
-	free(line.words);
+	if (!argc)
+		return EXIT_USAGE;
+
+	cmdline_parse(&line, &gsockctl, argc - 1, argv + 1);
+	cmd = (struct cmd){
+		.noun = line.noun,
+		.verb = line.verb,
+		.argc = line.argc,
+		.argv = line.argv,
+		.given = line.given,
+		.status = is_status(&line),
+		.json = given_value(line.given, "json"),
+		.details = given_value(line.given, "details"),
+		.force = given_value(line.given, "force"),
+	};
+
+	ret = check_no_secret(&cmd, argv + 1, argc - 1);
+	if (!ret)
+		ret = run(&cmd, &line);
+	cmdline_free(&line);
+
 	if (fflush(stdout) || ferror(stdout)) {
 		perror("gsockctl: standard output");
-		ret = cmd.status ? STATUS_UNKNOWN : EXIT_REFUSED;
+		return cmd.status ? STATUS_UNKNOWN : EXIT_REFUSED;
 	}
 	return ret;
 }

@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/socket.h>
@@ -18,7 +19,6 @@
 #include "runstate.h"
 #include "resolve.h"
 
-#define RUN_DIR "/run/gsock"
 #define RUN_PATH_MAX 64
 
 static const char *run_path(const char *suffix, char *buf)
@@ -40,12 +40,15 @@ static bool read_entry(FILE *f, struct endpoint *p)
 
 	*p = (struct endpoint){};
 	if (fscanf(f, "%7s %47s %u %254s %16s %u", kind, ip, &port, name, dev,
-		   &discover) != 6 ||
-	    parse_addr(ip, &p->addr))
+		   &discover) != 6)
 		return false;
+	if (parse_addr(ip, &p->addr))
+		return false;
+
 	p->bearer = strcmp(kind, "peer");
 	p->late = !strcmp(kind, "late");
 	p->addr.port = port;
+	/* These two fields begin with '=', so that they are never empty. */
 	strcpy(p->addr.name, name + 1);
 	strcpy(p->opts.dev, dev + 1);
 	p->opts.discover = discover;
@@ -60,63 +63,80 @@ void runstate_read(struct endpoints *entries)
 	entries->n = 0;
 	if (!f)
 		return;
-	while (entries->n < 2 * PEERS_MAX &&
+
+	while (entries->n < ENDPOINTS_MAX &&
 	       read_entry(f, &entries->at[entries->n]))
 		entries->n++;
 	fclose(f);
 }
 
-static void write_entries(FILE *f, const struct endpoints *all, bool only_late)
+static void write_entry(FILE *f, const struct endpoint *p)
 {
-	const struct endpoint *p;
+	const char *kind = p->bearer ? "bearer" : "peer";
 	char ip[INET6_ADDRSTRLEN];
 
-	for (p = all->at; p < all->at + all->n; p++) {
-		const char *kind = p->bearer ? "bearer" : "peer";
-
-		if (p->state == ENDPOINT_DELETED || (only_late && !p->late))
-			continue;
-		fprintf(f, "%s %s %u =%s =%s %d\n", p->late ? "late" : kind,
-			inet_ntop(p->addr.family, p->addr.bytes, ip,
-				  sizeof(ip)),
-			p->addr.port, p->addr.name, p->opts.dev,
-			p->opts.discover);
-	}
+	inet_ntop(p->addr.family, p->addr.bytes, ip, sizeof(ip));
+	fprintf(f, "%s %s %u =%s =%s %d\n", p->late ? "late" : kind, ip,
+		p->addr.port, p->addr.name, p->opts.dev, p->opts.discover);
 }
 
-static bool needs_entry(const struct endpoints *all)
+/* Return true if @all, which may be NULL, has anything that the kernel does not know. */
+static bool needs_file(const struct endpoints *all)
 {
 	const struct endpoint *p;
 
-	for (p = all->at; p < all->at + all->n; p++)
-		if (p->state != ENDPOINT_DELETED && (*p->addr.name || p->late))
+	if (!all)
+		return false;
+	for_each_live_endpoint(p, all)
+		if (*p->addr.name || p->late)
 			return true;
 	return false;
 }
 
-void runstate_write(const struct conf *conf)
+/* Any user may inspect the node, whatever the umask of the writer is. */
+#define PUBLIC_UMASK 022
+
+void runstate_make_dir(void)
+{
+	mode_t mask = umask(PUBLIC_UMASK);
+
+	mkdir(RUN_DIR, 0755);
+	umask(mask);
+}
+
+void runstate_write(const struct endpoints *peers,
+		    const struct endpoints *bearers,
+		    const struct endpoints *earlier)
 {
 	char path[RUN_PATH_MAX], temp[RUN_PATH_MAX];
+	const struct endpoint *p;
 	mode_t mask;
 	FILE *f;
 
 	run_path("", path);
-	if (!needs_entry(&conf->peers) && !needs_entry(&conf->bearers) &&
-	    (conf->restore || !needs_entry(&conf->recorded))) {
+	if (!needs_file(peers) && !needs_file(bearers) &&
+	    !needs_file(earlier)) {
 		unlink(path);
 		return;
 	}
-	/* Any user may inspect the node. */
-	mask = umask(022);
-	mkdir(RUN_DIR, 0755);
+
+	runstate_make_dir();
+	mask = umask(PUBLIC_UMASK);
 	f = fopen(run_path(".new", temp), "we");
 	umask(mask);
+
 	if (f) {
-		write_entries(f, &conf->peers, false);
-		write_entries(f, &conf->bearers, false);
-		if (!conf->restore)
-			write_entries(f, &conf->recorded, true);
+		for_each_live_endpoint(p, peers)
+			write_entry(f, p);
+		for_each_live_endpoint(p, bearers)
+			write_entry(f, p);
 	}
+	if (f && earlier) {
+		for_each_endpoint(p, earlier)
+			if (p->late)
+				write_entry(f, p);
+	}
+
 	if (!f || fclose(f) || rename(temp, path))
 		fprintf(stderr,
 			"gsockctl: warning: %s: %s: save will print addresses "
@@ -135,6 +155,12 @@ int runstate_lock(void)
 	return fd;
 }
 
+void runstate_unlock(int lock)
+{
+	if (lock >= 0)
+		close(lock);
+}
+
 /* Return the name of the peer at @addr or, if that is NULL, of the node @id. */
 static const char *find_name(const struct inaddr *addr, uint32_t id)
 {
@@ -142,10 +168,13 @@ static const char *find_name(const struct inaddr *addr, uint32_t id)
 	const struct endpoint *p;
 
 	runstate_read(&all);
-	for (p = all.at; p < all.at + all.n; p++)
-		if (!p->bearer && (addr ? same_addr(&p->addr, addr) :
-					  derive_node_id(&p->addr) == id))
+	for_each_endpoint(p, &all) {
+		bool matches = addr ? same_addr(&p->addr, addr) :
+				      derive_node_id(&p->addr) == id;
+
+		if (matches && !p->bearer)
 			return p->addr.name;
+	}
 	return "";
 }
 

@@ -6,14 +6,24 @@
 #ifndef GSOCKCTL_RUNSTATE_H
 #define GSOCKCTL_RUNSTATE_H
 
-#include "conf.h"
+#include "endpoint.h"
+
+#define RUN_DIR "/run/gsock"
 
 /* Read the entries. Some may be of bearers and peers that were deleted since. */
 void runstate_read(struct endpoints *entries);
-/* Record @conf, which has been applied. A failure causes a warning. */
-void runstate_write(const struct conf *conf);
-/* Exclude other writers until the returned descriptor, which may be -1, is closed. */
+/*
+ * Record the live @peers and @bearers, which have been applied, and the late bearers
+ * among the @earlier entries, unless that is NULL. A failure causes a warning.
+ */
+void runstate_write(const struct endpoints *peers,
+		    const struct endpoints *bearers,
+		    const struct endpoints *earlier);
+/* Create RUN_DIR if it is missing. */
+void runstate_make_dir(void);
+/* Exclude other writers. Return a descriptor for runstate_unlock(), or -1. */
 int runstate_lock(void);
+void runstate_unlock(int lock);
 
 /*
  * Return the name under which @peer was added, or that from which the node id @id

@@ -1,90 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsockctl bearer: the local addresses of this node. */
-#include <stdio.h>
-#include <stdlib.h>
+/* gsockctl bearer show: the local addresses of this node. */
 #include "cmd/bearer.h"
-#include "addr.h"
 #include "args.h"
-#include "conf.h"
 #include "print.h"
-#include "cmd/batch.h"
-
-void bearer_warn_if_none(struct gsock_ctx *ctx)
-{
-	struct gsock_rec *bearers = NULL;
-
-	if (!gsock_bearer_list(ctx, &bearers) && !bearers)
-		fputs("gsockctl: note: this node is suspended until it has a "
-		      "bearer again\n",
-		      stderr);
-	gsock_rec_free(bearers);
-}
-
-int bearer_check_plain(const struct cmd *cmd, struct gsock_ctx *ctx)
-{
-	struct conf *saved = check_alloc(calloc(1, sizeof(*saved)));
-	const struct keychange *keys = &saved->keys;
-	const char *cause = NULL;
-	int ret = 0;
-
-	/* The lines before an invalid line still show what is intended. */
-	batch_read_saved(ctx, saved);
-	if (keys->to.used != GSOCK_KEY_NONE)
-		cause = CONF_FILE " uses a key";
-	else if (keyfile_any())
-		cause = KEY_DIR " has a key";
-	if (cause && !keys->online && keys->from.used == GSOCK_KEY_NONE)
-		ret = refusal(
-			cmd,
-			"this node would send plain packets, although %s: %s",
-			cause,
-			cmd->file ? "add the line \"key use ID\", or for "
-				    "plain packets \"key use none\"" :
-				    "first run gsockctl key use ID, or use "
-				    "--force");
-	conf_free(saved);
-	free(saved);
-	return ret;
-}
-
-int bearer_add(struct cmd *cmd)
-{
-	struct gsock_ctx *ctx;
-	struct inaddr addr;
-	struct bearer_opts opts = {};
-	int err, ret = addr_parse_args(cmd, &addr, &opts);
-
-	if (!ret && *addr.name)
-		return batch_run_cmd(cmd);
-	if (!ret)
-		ret = open_ctx(cmd, &ctx);
-	if (ret)
-		return ret;
-	if (!cmd->force)
-		ret = bearer_check_plain(cmd, ctx);
-	if (!ret) {
-		struct gsock_bearer_options options = GSOCK_INIT(
-			options, .discover = opts.discover, .dev = opts.dev);
-
-		err = gsock_bearer_add(ctx, addr.family, addr.bytes, addr.port,
-				       &options);
-		ret = err ? addr_error(cmd, ctx, &addr, err) : 0;
-	}
-	gsock_ctx_free(ctx);
-	return ret;
-}
-
-int bearer_del(struct cmd *cmd)
-{
-	struct inaddr addr;
-	int ret = addr_parse_args(cmd, &addr, NULL);
-
-	if (!ret && *addr.name)
-		return batch_run_cmd(cmd);
-	return ret   ?:
-		       addr_del(cmd, gsock_bearer_del, gsock_bearer_list,
-				bearer_warn_if_none);
-}
 
 static const struct field bearer_fields[] = {
 	{ "address", GSOCK_A_BEARER_ADDR, FIELD_ADDR },
@@ -147,7 +65,5 @@ static void print_bearers(const struct cmd *cmd, const struct gsock_rec *recs)
 
 int bearer_show(struct cmd *cmd)
 {
-	int ret = args_count(cmd, 0, 0, "");
-
-	return ret ? ret : show_records(cmd, get_bearers, print_bearers);
+	return show_records(cmd, get_bearers, print_bearers);
 }

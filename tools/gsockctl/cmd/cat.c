@@ -34,6 +34,9 @@ enum { FD_GROUP, FD_STOP, FD_STDIN, FD_JOIN_TIMER, FD_N };
 /**
  * struct cat - state of gsockctl cat
  * @cmd: the command line
+ * @order: the delivery order of the lines, or GROUP_ORDER_DEFAULT
+ * @keep: stay in the group after the end of the input
+ * @secure: the group must be secure
  * @fd: the group socket
  * @rx: the most recently read message or event
  * @view: the most recently read view; epoch 0 before the first
@@ -56,6 +59,9 @@ enum { FD_GROUP, FD_STOP, FD_STDIN, FD_JOIN_TIMER, FD_N };
  */
 struct cat {
 	struct cmd *cmd;
+	int order;
+	bool keep;
+	bool secure;
 	int fd;
 	struct gsock_rx *rx;
 	struct group_view_id view;
@@ -146,7 +152,7 @@ static int send_lines(struct cat *cat)
 	while (cat->line >= 0 && !cat->stale) {
 		ret = gsock_send_in_view(cat->fd, &cat->view,
 					 cat->buf + cat->from, cat->line,
-					 cat->cmd->order, MSG_DONTWAIT);
+					 cat->order, MSG_DONTWAIT);
 		if (ret == -EAGAIN) {
 			cat->blocked = true;
 			return 0;
@@ -156,10 +162,11 @@ static int send_lines(struct cat *cat)
 			return 0;
 		}
 		if (ret == -EACCES) {
-			report_error(
-				cat,
-				"this user may read the messages of group %s, but not send any; no lines are sent: see gsockctl group show",
-				cat->cmd->argv[0]);
+			report_error(cat,
+				     "this user may read the messages of group "
+				     "%s, but not send any; no lines are sent: "
+				     "see gsockctl group show",
+				     cat->cmd->argv[0]);
 			stop_sending(cat);
 			return 0;
 		}
@@ -174,16 +181,18 @@ static int send_lines(struct cat *cat)
 		if (ret == -EMSGSIZE) {
 			report_error(
 				cat,
-				"a line of %zd bytes is longer than this group's largest message; no more are sent",
+				"a line of %zd bytes is longer than this "
+				"group's largest message; no more are sent",
 				cat->line);
 			stop_sending(cat);
 			return 0;
 		}
 		if (ret == -EDQUOT) {
-			report_error(
-				cat,
-				"this user has reached net.group.max_user_kbytes; line %lu and later ones are not sent",
-				cat->sent + 1);
+			report_error(cat,
+				     "this user has reached "
+				     "net.group.max_user_kbytes; line %lu and "
+				     "later ones are not sent",
+				     cat->sent + 1);
 			stop_sending(cat);
 			return 0;
 		}
@@ -420,11 +429,11 @@ static void handle_view(struct cat *cat, const struct group_event *ev)
 		cat->self = m[ev->rank];
 	/* Lines sent in the previous view can no longer be delivered. */
 	if (cat->outstanding)
-		report_error(
-			cat,
-			"%lu line%s lost: this node was partitioned from the cluster",
-			cat->outstanding,
-			cat->outstanding == 1 ? " was" : "s were");
+		report_error(cat,
+			     "%lu line%s lost: this node was partitioned from "
+			     "the cluster",
+			     cat->outstanding,
+			     cat->outstanding == 1 ? " was" : "s were");
 	cat->outstanding = 0;
 	cat->view = ev->view;
 	cat->stale = false;
@@ -518,7 +527,7 @@ static int receive(struct cat *cat)
 static int leave_if_done(struct cat *cat)
 {
 	if (!cat->eof || cat->line >= 0 || cat->outstanding || cat->leaving ||
-	    cat->ended || cat->cmd->keep || !cat->view.epoch)
+	    cat->ended || cat->keep || !cat->view.epoch)
 		return 0;
 	cat->leaving = true;
 	return gsock_leave(cat->fd);
@@ -541,7 +550,8 @@ static int join_timer_fd(void)
 static void warn_join_overdue(const struct cat *cat, struct pollfd *timer)
 {
 	if (!cat->view.epoch && !cat->ended)
-		fputs("gsockctl: cat: still waiting to join the group: see gsockctl status\n",
+		fputs("gsockctl: cat: still waiting to join the group: see "
+		      "gsockctl status\n",
 		      stderr);
 	close(timer->fd);
 	timer->fd = -1;
@@ -600,13 +610,30 @@ static int start(struct cat *cat, struct pollfd *fds)
 	if (!ret)
 		ret = gsock_set_events(
 			cat->fd, GROUP_EV_VIEW | GROUP_EV_SUSPENDED |
-					 GROUP_EV_RESUMED |
-					 GROUP_EV_EVICTED);
+					 GROUP_EV_RESUMED | GROUP_EV_EVICTED);
 	if (!ret)
 		ret = gsock_set_info(cat->fd, 1);
-	if (!ret && cat->cmd->secure)
+	if (!ret && cat->secure)
 		ret = gsock_set_props(cat->fd, &secure, sizeof(secure));
 	return ret ? ret : gsock_join(cat->fd, cat->cmd->argv[0]);
+}
+
+static int parse_options(const struct cmd *cmd, struct cat *cat)
+{
+	const char *order = cmd_opt(cmd, "order");
+
+	cat->keep = cmd_opt(cmd, "keep");
+	cat->secure = cmd_opt(cmd, "secure");
+	cat->order = GROUP_ORDER_DEFAULT;
+	if (!order)
+		return 0;
+
+	/* cat waits for its own lines, and a best-effort message may be lost. */
+	cat->order = gsock_order_from_name(order);
+	if (cat->order <= GROUP_ORDER_DEFAULT ||
+	    cat->order == GROUP_ORDER_LOSSY)
+		return usage_error(cmd, "--order: '%s' " NOT_AN_ORDER, order);
+	return 0;
 }
 
 int cat_run(struct cmd *cmd)
@@ -618,8 +645,9 @@ int cat_run(struct cmd *cmd)
 	};
 	struct cat cat = { .cmd = cmd, .fd = -1, .line = -1 };
 	const char *bad;
-	int ret = args_count(cmd, 1, 1, "the name of a group");
+	int ret;
 
+	ret = parse_options(cmd, &cat);
 	if (ret)
 		return ret;
 	bad = parse_group(cmd->argv[0]);
@@ -635,7 +663,7 @@ int cat_run(struct cmd *cmd)
 	free(cat.buf);
 	if (cat.fd >= 0)
 		close(cat.fd);
-	if (ret == -ENOKEY || (ret == -EPROTOTYPE && cmd->secure)) {
+	if (ret == -ENOKEY || (ret == -EPROTOTYPE && cat.secure)) {
 		report_error(&cat, "%s",
 			     ret == -ENOKEY ?
 				     "a secure group needs encryption, "

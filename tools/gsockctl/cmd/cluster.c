@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /* gsockctl cluster: the configuration file that all nodes share. */
 #define _GNU_SOURCE
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <spawn.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -13,122 +12,152 @@
 #include <unistd.h>
 #include "cmd/cluster.h"
 #include "args.h"
-#include "conf.h"
 #include "resolve.h"
 #include "wait.h"
-#include "cmd/batch.h"
+#include "config/edit.h"
+#include "config/file.h"
+#include "config/transaction.h"
 
 #define RETRY_MS 2000
+/* In the text of host_lines(), the first host follows the line of the bearer. */
+#define FIRST_HOST_LINE 2
 
-/* Refuse to replace a configuration. The installed file has only comments. */
+/* Refuse to replace a configuration. A file that has only comments is none. */
 static int check_no_file(const struct cmd *cmd)
 {
-	FILE *f = fopen(CONF_FILE, "re");
-	char first = '#';
+	char *text;
+	int ret = 0;
 
-	if (!f && errno != ENOENT)
-		return refusal(cmd, CONF_FILE ": %s", strerror(errno));
-	while (f && first == '#' && fscanf(f, " %c%*[^\n]", &first) == 1)
-		;
-	if (f)
-		fclose(f);
-	return first == '#' ? 0 :
-			      refusal(cmd, CONF_FILE
-				      " has a configuration, and is not "
-				      "overwritten: to add a node, edit it; "
-				      "for a new cluster, move it away");
+	if (access(CONF_FILE, F_OK) && errno == ENOENT)
+		return 0;
+
+	if (conf_file_read(cmd, CONF_FILE, &text))
+		ret = EXIT_REFUSED;
+	else if (text_has_statement(text))
+		ret = refusal(cmd, CONF_FILE
+			      " has a configuration, and is not overwritten: "
+			      "to add a node, edit it; for a new cluster, "
+			      "move it away");
+	free(text);
+	return ret;
 }
 
-/* The module derives the id of a key. Load it as gsock.service does. */
-static int open_module(const struct cmd *cmd, struct gsock_ctx **ctx)
+static bool module_is_missing(void)
+{
+	struct gsock_rec *node = NULL;
+	struct gsock_ctx *ctx;
+	int err;
+
+	err = gsock_ctx_new(&ctx);
+	if (!err)
+		err = gsock_node_get(ctx, &node);
+	gsock_rec_free(node);
+	gsock_ctx_free(ctx);
+	return err == -EAFNOSUPPORT;
+}
+
+/* Load the module as gsock.service does. The next request reports a failure. */
+static void load_module(void)
 {
 	char *argv[] = { "modprobe", "gsock", "standalone=0", NULL };
-	int err = gsock_ctx_new(ctx);
-	struct gsock_rec *node = NULL;
 	pid_t pid;
 
-	if (!err)
-		err = gsock_node_get(*ctx, &node);
-	gsock_rec_free(node);
-	gsock_ctx_free(*ctx);
-	*ctx = NULL;
-	if (err == -EAFNOSUPPORT &&
-	    !posix_spawnp(&pid, *argv, NULL, NULL, argv, environ))
+	if (!posix_spawnp(&pid, argv[0], NULL, NULL, argv, environ))
 		waitpid(pid, NULL, 0);
-	return open_ctx(cmd, ctx);
+}
+
+/* Print the line for one argument, in which commas separate the addresses. */
+static void print_peer_line(const char *host, FILE *f)
+{
+	fputs("peer add ", f);
+	for (; *host; host++) {
+		if (*host == ',')
+			fputs(" alias ", f);
+		else if (*host > ' ')
+			fputc(*host, f);
+		else
+			/* A blank would begin a new word or line; make the name invalid. */
+			fputc('?', f);
+	}
+	fputc('\n', f);
 }
 
 /* Return the bearer and peer lines for the arguments, which the caller frees. */
 static char *host_lines(const struct cmd *cmd)
 {
 	char *text = NULL;
-	const char *c;
 	size_t size;
 	FILE *f = check_alloc(open_memstream(&text, &size));
 	int i;
 
 	fputs("bearer add " NAME_SELF "\n", f);
-	for (i = 0; i < cmd->argc; i++) {
-		fputs("peer add ", f);
-		for (c = cmd->argv[i]; *c; c++)
-			if (*c == ',')
-				fputs(" alias ", f);
-			else
-				fputc(*c > ' ' ? *c : '?', f);
-		fputc('\n', f);
-	}
+	for (i = 0; i < cmd->argc; i++)
+		print_peer_line(cmd->argv[i], f);
 	return check_alloc(fclose(f) ? NULL : text);
+}
+
+static bool has_bearer_of_family(const struct conf *conf, int family)
+{
+	const struct endpoint *p;
+
+	for_each_endpoint(p, &conf->bearers)
+		if (p->addr.family == family)
+			return true;
+	return false;
 }
 
 /* Apply @lines to the model @conf, to see whether they would work on this host. */
 static int check_lines(const struct cmd *cmd, struct gsock_ctx *ctx,
 		       struct conf *conf, const char *lines)
 {
-	struct cmd line = { .conf = conf };
 	const struct endpoint *p;
-	int ret = conf_read(conf, ctx, true);
+	struct cmd line = {};
+	int ret;
 
+	ret = conf_read(conf, ctx);
 	if (ret)
 		return kernel_error(cmd, ctx, ret);
 	if (conf->bearers.n)
 		return refusal(cmd, "this node is in a cluster: to leave it, "
 				    "systemctl stop gsock");
-	conf->may_wait = cmd->force;
-	ret = batch_parse(&line, lines);
-	for (p = conf->peers.at; !ret && p < conf->peers.at + conf->peers.n;
-	     p++) {
-		const struct endpoint *b = conf->bearers.at;
 
-		while (b < conf->bearers.at + conf->bearers.n &&
-		       b->addr.family != p->addr.family)
-			b++;
-		if (b == conf->bearers.at + conf->bearers.n &&
-		    p->state != ENDPOINT_DELETED && !is_placeholder(&p->addr))
-			ret = refusal(cmd,
-				      "%s and this host have addresses of "
-				      "different IP versions: name all hosts "
-				      "by addresses of one",
-				      cmd->argv[p->line - 2]);
+	conf->may_wait = cmd->force;
+	ret = conf_edit_text(&line, conf, lines);
+	if (ret)
+		return ret;
+
+	for_each_live_endpoint(p, &conf->peers) {
+		if (is_placeholder(&p->addr) ||
+		    has_bearer_of_family(conf, p->addr.family))
+			continue;
+		return refusal(
+			cmd,
+			"%s and this host have addresses of different "
+			"IP versions: name all hosts by addresses of one",
+			cmd->argv[p->line - FIRST_HOST_LINE]);
 	}
-	return ret;
+	return 0;
 }
 
 /* Replace the file atomically and durably. */
 static int write_file(const struct cmd *cmd, uint32_t key, const char *lines)
 {
 	char temp[] = CONF_FILE ".XXXXXX";
-	int fd = mkostemp(temp, O_CLOEXEC), ret = 0;
 	int dir = open("/etc", O_RDONLY | O_CLOEXEC);
+	int fd = mkostemp(temp, O_CLOEXEC);
+	bool written;
+	int ret = 0;
 
-	if (fd < 0 || fchmod(fd, 0644) ||
-	    dprintf(fd,
-		    "# The same file on all nodes; see gsockctl(8).\n"
-		    "key use %08x\n%s",
-		    key, lines) < 0 ||
-	    fsync(fd) || rename(temp, CONF_FILE) || fsync(dir)) {
+	written = fd >= 0 && !fchmod(fd, 0644) &&
+		  dprintf(fd,
+			  "# The same file on all nodes; see gsockctl(8).\n"
+			  "key use %08x\n%s",
+			  key, lines) >= 0;
+	if (!written || fsync(fd) || rename(temp, CONF_FILE) || fsync(dir)) {
 		ret = refusal(cmd, CONF_FILE ": %s", strerror(errno));
 		unlink(temp);
 	}
+
 	close(fd);
 	close(dir);
 	return ret;
@@ -143,69 +172,100 @@ static void print_steps(const struct conf *conf, const char *key_file)
 	printf("Wrote " CONF_FILE " and the secret key %s.\n"
 	       "Copy both to the other hosts:\n",
 	       key_file);
-	for (p = conf->peers.at; p < conf->peers.at + conf->peers.n; p++) {
-		if (p->state == ENDPOINT_DELETED || p->line == line)
+
+	/* Each host is reached at the first address of its line. */
+	for_each_live_endpoint(p, &conf->peers) {
+		if (p->line == line)
 			continue;
 		line = p->line;
-		inet_ntop(p->addr.family, p->addr.bytes, ip, sizeof(ip));
 		if (derive_node_id(&p->addr) != conf->self_id)
 			printf("  tar -C / -c %s %s | ssh %s tar -C / -x\n",
 			       &CONF_FILE[1], key_file + 1,
-			       *p->addr.name ? p->addr.name : ip);
+			       inaddr_host_text(&p->addr, ip));
 	}
+
 	printf("Allow UDP port %u between the hosts. Then, on each:\n"
 	       "  systemctl enable --now gsock\n",
 	       conf->bearers.at[0].addr.port);
 }
 
+/* Write a new key, and the file with @lines, or neither. */
+static int create_files(const struct cmd *cmd, const struct conf *conf,
+			const char *lines)
+{
+	char reason[KEY_WHY_MAX], key_file[KEY_PATH_MAX];
+	uint32_t key;
+	int ret;
+
+	if (keyfile_generate(conf->ctx, NULL, &key, reason))
+		return refusal(cmd, "%s", reason);
+	keyfile_path(key, key_file);
+
+	/* The lookups may have taken long, so check again. */
+	ret = check_no_file(cmd);
+	if (!ret)
+		ret = write_file(cmd, key, lines);
+	if (ret) {
+		unlink(key_file);
+		return ret;
+	}
+
+	print_steps(conf, key_file);
+	return EXIT_OK;
+}
+
 int cluster_init(struct cmd *cmd)
 {
-	char why[KEY_WHY_MAX], key_file[KEY_PATH_MAX], *lines;
-	int ret = args_count(cmd, 2, INT_MAX, "a second host");
-	struct gsock_ctx *ctx = NULL;
+	struct gsock_ctx *ctx;
 	struct conf *conf;
-	uint32_t key;
+	char *lines;
+	int ret;
 
-	if (!ret && cmd->argc > VIEW_NODES_MAX)
-		ret = usage_error(cmd, "%d hosts, but a cluster has at most %d",
-				  cmd->argc, VIEW_NODES_MAX);
-	if (!ret && cmd->json)
-		ret = usage_error(cmd, "prints text, not JSON");
-	ret = ret ?: check_no_file(cmd) ?: open_module(cmd, &ctx);
+	if (cmd->argc > VIEW_NODES_MAX)
+		return usage_error(cmd,
+				   "%d hosts, but a cluster has at most %d",
+				   cmd->argc, VIEW_NODES_MAX);
+	if (cmd->json)
+		return usage_error(cmd, "prints text, not JSON");
+	ret = check_no_file(cmd);
 	if (ret)
 		return ret;
-	conf = check_alloc(calloc(1, sizeof(*conf)));
+
+	/* The module derives the id of a key. */
+	if (module_is_missing())
+		load_module();
+	ret = open_ctx(cmd, &ctx);
+	if (ret)
+		return ret;
+
+	conf = conf_new(CONF_RESTORE);
 	lines = host_lines(cmd);
 	ret = check_lines(cmd, ctx, conf, lines);
-	if (!ret && keyfile_generate(ctx, NULL, &key, why))
-		ret = refusal(cmd, "%s", why);
-	if (!ret) {
-		keyfile_path(key, key_file);
-		ret = check_no_file(cmd) ?: write_file(cmd, key, lines);
-		if (ret)
-			unlink(key_file);
-		else
-			print_steps(conf, key_file);
-	}
-	conf_free(conf);
-	free(conf);
+	if (!ret)
+		ret = create_files(cmd, conf, lines);
+
 	free(lines);
+	conf_free(conf);
 	gsock_ctx_free(ctx);
 	return ret;
 }
 
 int cluster_retry(struct cmd *cmd)
 {
-	int ret = args_count(cmd, 0, 0, "");
 	struct gsock_ctx *ctx;
-	bool done = false;
+	bool done;
+	int ret;
 
-	if (!ret)
-		ret = open_ctx(cmd, &ctx);
+	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
-	while (!(ret = batch_retry(cmd, ctx, &done)) && !done)
+
+	for (;;) {
+		ret = transact_retry(cmd, ctx, &done);
+		if (ret || done)
+			break;
 		wait_ms(-1, RETRY_MS);
+	}
 	gsock_ctx_free(ctx);
 	return ret;
 }

@@ -1,12 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * gsockctl node expel and node readmit, and the stored list of expulsions. The nodes
- * pass that list on to each other. For the case that all of them reboot, "node track"
- * stores it, and "restore" loads it before the node has a bearer.
- */
-#define _GNU_SOURCE
-#include <errno.h>
-#include <inttypes.h>
+/* gsockctl node expel and node readmit. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,90 +8,9 @@
 #include "lookup.h"
 #include "print.h"
 #include "wait.h"
-#include "cmd/epoch.h"
-
-#define EXPEL_FILE STATE_DIR "/expelled"
+#include "config/expelled.h"
 
 enum { POLL_MS = 50, STORE_MS = 2000, CONFIRM_MS = 10000 };
-
-/* ---- the file ---- */
-
-/* Return the file's content for the list @rec. The caller frees it. */
-static char *list_text(const struct gsock_rec *rec)
-{
-	char *text = NULL;
-	size_t size;
-	FILE *f = check_alloc(open_memstream(&text, &size));
-
-	for (; rec; rec = gsock_rec_next(rec))
-		fprintf(f, "%s %s %" PRIu64 "\n",
-			gsock_rec_num(rec, GSOCK_A_EXPULSION_EXPELLED) ?
-				"expelled" :
-				"readmitted",
-			gsock_rec_str(rec, GSOCK_A_EXPULSION_HOST),
-			gsock_rec_num(rec, GSOCK_A_EXPULSION_STAMP));
-	return check_alloc(fclose(f) ? NULL : text);
-}
-
-static bool is_stored(const struct gsock_rec *list)
-{
-	char *text = list_text(list), *stored = NULL;
-	FILE *f = fopen(EXPEL_FILE, "re");
-	size_t size = 0;
-	bool same = f && getdelim(&stored, &size, 0, f) > 0 ?
-			    !strcmp(text, stored) :
-			    !*text;
-
-	if (f)
-		fclose(f);
-	free(stored);
-	free(text);
-	return same;
-}
-
-int expel_store(const struct cmd *cmd, struct gsock_ctx *ctx)
-{
-	struct gsock_rec *list;
-	int ret = gsock_expulsion_list(ctx, &list);
-	char *text;
-
-	if (ret)
-		return kernel_error(cmd, ctx, ret);
-	if (list && !is_stored(list)) {
-		text = list_text(list);
-		ret = state_store(cmd, EXPEL_FILE, text);
-		free(text);
-	}
-	gsock_rec_free(list);
-	return ret;
-}
-
-int expel_restore(const struct cmd *cmd, struct gsock_ctx *ctx)
-{
-	char word[16], host[GROUP_HOST_MAX + 1];
-	FILE *f = fopen(EXPEL_FILE, "re");
-	int n = 0, err = 0;
-	uint64_t stamp;
-
-	if (!f)
-		return errno == ENOENT ?
-			       0 :
-			       refusal(cmd, EXPEL_FILE ": %s", strerror(errno));
-	while (!err &&
-	       (n = fscanf(f, "%15s %63s %" SCNu64, word, host, &stamp)) == 3 &&
-	       stamp && !strcmp(word, stamp & 1 ? "expelled" : "readmitted"))
-		err = gsock_expulsion_restore(ctx, host, stamp);
-	if (ferror(f))
-		n = 0;
-	fclose(f);
-	if (err && err != -EINVAL)
-		return kernel_error(cmd, ctx, err);
-	return n == EOF ? 0 :
-			  refusal(cmd, EXPEL_FILE ": is damaged; copy it from "
-						  "another node, or delete it");
-}
-
-/* ---- the commands ---- */
 
 /* Return true if two nodes that are up, this one included, have the name @host. */
 static bool is_shared(const struct known *k, const char *host)
@@ -178,7 +90,7 @@ static int confirm(const struct cmd *cmd, struct gsock_ctx *ctx,
 			return kernel_error(cmd, ctx, err);
 		late = find_unsynced(k->peers);
 		if (!late && !view_has_expelled(k) &&
-		    (ms >= STORE_MS || is_stored(k->expulsions)))
+		    (ms >= STORE_MS || expelled_is_stored(k->expulsions)))
 			break;
 		if (ms >= CONFIRM_MS)
 			return refusal(cmd,
@@ -193,8 +105,9 @@ static int confirm(const struct cmd *cmd, struct gsock_ctx *ctx,
 		fputs("gsockctl: warning: no other node is up; they learn of "
 		      "this when they reach this node\n",
 		      stderr);
-	if (!is_stored(k->expulsions))
-		fputs("gsockctl: warning: " EXPEL_FILE " was not updated, so "
+	if (!expelled_is_stored(k->expulsions))
+		fputs("gsockctl: warning: " EXPELLED_FILE
+		      " was not updated, so "
 		      "a reboot of all nodes may undo this: start "
 		      "gsock-epoch.service on all nodes\n",
 		      stderr);
@@ -203,14 +116,12 @@ static int confirm(const struct cmd *cmd, struct gsock_ctx *ctx,
 
 static int decide(struct cmd *cmd, bool expel)
 {
-	int ret = args_count(cmd, 1, 1,
-			     "the id of a node, or the name of its host,");
 	char host[GROUP_HOST_MAX + 1];
 	struct known k = {};
 	struct gsock_ctx *ctx;
-	int err;
+	int err, ret;
 
-	ret = ret ?: open_ctx(cmd, &ctx);
+	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
 	err = known_read(&k, ctx);

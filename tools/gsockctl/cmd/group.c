@@ -162,9 +162,9 @@ static void print_groups(const struct cmd *cmd, const struct gsock_rec *recs)
 
 int group_show(struct cmd *cmd)
 {
-	int ret = args_count(cmd, 0, 1, "");
+	int ret = 0;
 
-	if (!ret && cmd->argc)
+	if (cmd->argc)
 		ret = check_group_name(cmd, cmd->argv[0]);
 	return ret ? ret : show_records(cmd, get_groups, print_groups);
 }
@@ -196,7 +196,8 @@ static int parse_mode(const struct cmd *cmd, const char *text, uint32_t *mode)
 	if (*text < '0' || *text > '7' || *end || num & ~0666UL)
 		return usage_error(
 			cmd,
-			"mode: '%s' is not a mode: three digits, each 0, 2 (send), 4 (join and read) or 6, as 660",
+			"mode: '%s' is not a mode: three digits, each 0, 2 "
+			"(send), 4 (join and read) or 6, as 660",
 			text);
 	*mode = num;
 	return 0;
@@ -305,10 +306,9 @@ static int set_owner(const struct cmd *cmd, const char *name,
 int group_set(struct cmd *cmd)
 {
 	struct group_owner to;
-	int ret = args_count(cmd, 1, 7, "the name of a group");
+	int ret;
 
-	if (!ret)
-		ret = check_group_name(cmd, cmd->argv[0]);
+	ret = check_group_name(cmd, cmd->argv[0]);
 	if (!ret)
 		ret = parse_owner(cmd, &to);
 	return ret ? ret : set_owner(cmd, cmd->argv[0], &to);
@@ -397,10 +397,9 @@ static void print_members(const struct cmd *cmd, const struct gsock_rec *recs)
 
 int member_show(struct cmd *cmd)
 {
-	int ret = args_count(cmd, 1, 1, "the name of a group");
+	int ret;
 
-	if (!ret)
-		ret = check_group_name(cmd, cmd->argv[0]);
+	ret = check_group_name(cmd, cmd->argv[0]);
 	return ret ? ret : show_records(cmd, get_members, print_members);
 }
 
@@ -466,11 +465,10 @@ static int evict(const char *name, const struct group_member *member)
 
 int member_evict(struct cmd *cmd)
 {
-	int ret = args_count(cmd, 2, 2, "the group or the member");
 	struct group_member member = {};
+	int ret;
 
-	if (!ret)
-		ret = check_group_name(cmd, cmd->argv[0]);
+	ret = check_group_name(cmd, cmd->argv[0]);
 	if (!ret)
 		ret = find_member(cmd, &member);
 	if (ret)
@@ -498,7 +496,7 @@ static void print_counters(const struct cmd *cmd, const struct gsock_rec *recs)
 		const char *name = gsock_rec_str(rec, GSOCK_A_COUNTER_NAME);
 		uint64_t num = gsock_rec_num(rec, GSOCK_A_COUNTER_VALUE);
 
-		if (!num && !cmd->all)
+		if (!num && !cmd_opt(cmd, "all"))
 			continue;
 		table_cell(t, "%s", name);
 		table_cell(t, "%" PRIu64, num);
@@ -515,7 +513,5 @@ static void print_counters(const struct cmd *cmd, const struct gsock_rec *recs)
 
 int counters_show(struct cmd *cmd)
 {
-	int ret = args_count(cmd, 0, 0, "");
-
-	return ret ? ret : show_records(cmd, get_counters, print_counters);
+	return show_records(cmd, get_counters, print_counters);
 }

@@ -4,9 +4,10 @@
 #include <string.h>
 #include "cmd/key.h"
 #include "args.h"
-#include "keychange.h"
+#include "key/file.h"
+#include "key/ring.h"
 
-static struct json_object *key_json(uint32_t id)
+struct json_object *key_json(uint32_t id)
 {
 	struct json_object *obj = json_object_new_object();
 	char text[KEY_TEXT_MAX];
@@ -36,143 +37,23 @@ static void print_generated(const struct cmd *cmd, uint32_t id,
 int key_generate(struct cmd *cmd)
 {
 	const char *file = cmd->argc ? cmd->argv[0] : NULL;
-	int ret = args_count(cmd, 0, 1, "");
 	char why[KEY_WHY_MAX];
 	struct gsock_ctx *ctx;
 	uint32_t id;
+	int ret;
 
-	if (!ret && file && !strcmp(file, "-"))
-		ret = usage_error(cmd, "a key is never printed: name a file");
-	if (!ret)
-		ret = open_ctx(cmd, &ctx);
+	if (file && !strcmp(file, "-"))
+		return usage_error(cmd, "a key is never printed: name a file");
+	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
+
 	if (keyfile_generate(ctx, file, &id, why))
 		ret = refusal(cmd, "%s", why);
 	else
 		print_generated(cmd, id, file);
 	gsock_ctx_free(ctx);
 	return ret;
-}
-
-/* ---- add, use and del ---- */
-
-int key_parse_args(const struct cmd *cmd, uint32_t *id)
-{
-	int ret = args_count(cmd, 1, 1, "a key");
-
-	/* The argument is not printed, because it may be a part of a secret. */
-	if (!ret && !key_parse(cmd->argv[0], id))
-		ret = usage_error(cmd, "the key must be given by its id of 8 "
-				       "hexadecimal digits, or as none");
-	return ret;
-}
-
-/* Return true if the argument names a file. A mistyped id or secret does not. */
-static bool names_file(const struct cmd *cmd)
-{
-	const char *word = cmd->argc == 1 ? cmd->argv[0] : "";
-
-	return word[strspn(word, "0123456789abcdefABCDEF")] &&
-	       strcmp(word, "none");
-}
-
-/* Add the key that the argument names to @change, and set *@id. */
-static int plan_add(const struct cmd *cmd, struct gsock_ctx *ctx,
-		    struct keychange *change, uint32_t *id)
-{
-	char why[KEY_WHY_MAX];
-	int ret = 0;
-
-	if (!names_file(cmd))
-		ret = key_parse_args(cmd, id);
-	else if (keyfile_read(ctx, cmd->argv[0], change->secrets, why))
-		ret = refusal(cmd, "%s", why);
-	else
-		*id = change->secrets[change->n_secrets++].id;
-	if (!ret && !keyset_add(&change->to, *id))
-		ret = refusal(cmd,
-			      "a node has at most %d keys: delete one first",
-			      KEYS_MAX);
-	return ret;
-}
-
-static int plan_use(const struct cmd *cmd, struct gsock_ctx *ctx,
-		    struct keychange *change, uint32_t *id)
-{
-	int ret = plan_add(cmd, ctx, change, id);
-
-	if (ret)
-		return ret;
-	change->to.used = *id;
-	/* No other node can depend on plain packets yet. */
-	if (!change->online && *id != GSOCK_KEY_NONE)
-		keyset_del(&change->to, GSOCK_KEY_NONE);
-	return 0;
-}
-
-static int plan_del(const struct cmd *cmd, struct gsock_ctx *ctx,
-		    struct keychange *change, uint32_t *id)
-{
-	int ret = key_parse_args(cmd, id);
-
-	(void)ctx;
-	if (ret)
-		return ret;
-	if (*id == change->to.used)
-		return refusal(cmd,
-			       "this node sends with key %s: first run "
-			       "gsockctl key use with another key",
-			       cmd->argv[0]);
-	/* No error, so that scripts can repeat it. But a typo would keep the old key. */
-	if (!keyset_has(&change->to, *id))
-		fprintf(stderr,
-			"gsockctl: warning: this node has no key %s to delete: "
-			"see gsockctl key show\n",
-			cmd->argv[0]);
-	keyset_del(&change->to, *id);
-	return 0;
-}
-
-static int change_keys(const struct cmd *cmd,
-		       int (*plan)(const struct cmd *cmd, struct gsock_ctx *ctx,
-				   struct keychange *change, uint32_t *id))
-{
-	struct keychange change;
-	struct gsock_ctx *ctx;
-	int applied = 0, ret = open_ctx(cmd, &ctx);
-	uint32_t id = GSOCK_KEY_NONE;
-
-	if (ret)
-		return ret;
-	ret = keychange_init(&change, ctx);
-	change.force = cmd->force;
-	ret = ret ? kernel_error(cmd, ctx, ret) : plan(cmd, ctx, &change, &id);
-	ret = ret ? ret : keychange_load(cmd, ctx, &change);
-	ret = ret ? ret : keychange_check(cmd, ctx, &change);
-	ret = ret ? ret : keychange_apply(cmd, ctx, &change, &applied);
-	if (!ret && keyset_has(&change.to, id))
-		key_warn_unstored(ctx, id);
-	if (!ret && cmd->json)
-		json_show(key_json(id));
-	keychange_end(&change);
-	gsock_ctx_free(ctx);
-	return ret;
-}
-
-int key_add(struct cmd *cmd)
-{
-	return change_keys(cmd, plan_add);
-}
-
-int key_use(struct cmd *cmd)
-{
-	return change_keys(cmd, plan_use);
-}
-
-int key_del(struct cmd *cmd)
-{
-	return change_keys(cmd, plan_del);
 }
 
 /* ---- show ---- */
@@ -275,13 +156,12 @@ static void show_table(const struct keyring *ring, const uint32_t *ids, int n)
 
 int key_show(struct cmd *cmd)
 {
-	int ret = args_count(cmd, 0, 0, "");
 	struct gsock_ctx *ctx;
 	uint32_t ids[IDS_MAX];
 	struct keyring ring;
+	int ret;
 
-	if (!ret)
-		ret = open_ctx(cmd, &ctx);
+	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
 	ret = keyring_read(&ring, ctx);

@@ -416,25 +416,22 @@ static int collect(struct prom *p, struct gsock_ctx *ctx, uint32_t max_groups)
 
 int metrics_run(struct cmd *cmd)
 {
-	static const struct option options[] = {
-		{ "output", required_argument, NULL, 'o' },
-		{ "groups", required_argument, NULL, 'g' },
-		{}
-	};
+	const char *groups = cmd_opt(cmd, "groups");
+	const char *output = cmd_opt(cmd, "output");
 	uint32_t max_groups = GROUPS_DEFAULT;
-	const char *values[2] = {}, *failure;
 	struct gsock_ctx *ctx = NULL;
-	int err, ret = args_options(cmd, options, values);
+	const char *failure;
 	struct prom p;
+	int err, ret = 0;
 
-	ret = ret ?: args_count(cmd, 0, 0, "");
-	if (!ret && cmd->json)
-		ret = usage_error(cmd, "takes no option -j");
-	if (!ret && values[1])
-		ret = args_num(cmd, "--groups", values[1], 0, GROUPS_MAX,
+	if (cmd->json)
+		return usage_error(cmd, "takes no option -j");
+	if (groups)
+		ret = args_num(cmd, "--groups", groups, 0, GROUPS_MAX,
 			       &max_groups);
 	if (ret)
 		return ret;
+
 	prom_open(&p);
 	err = gsock_ctx_new(&ctx) ?: collect(&p, ctx, max_groups);
 	/* That the module is not loaded is a result, and no failure of this command. */
@@ -446,6 +443,6 @@ int metrics_run(struct cmd *cmd)
 		    "1 if the module is loaded and has replied.", !err);
 	prom_single(&p, "gsock_metrics_timestamp_seconds",
 		    "Time at which these metrics were collected.", prom_now());
-	failure = prom_close(&p, values[0]);
-	return failure ? refusal(cmd, "%s: %s", values[0], failure) : ret;
+	failure = prom_close(&p, output);
+	return failure ? refusal(cmd, "%s: %s", output, failure) : ret;
 }

@@ -254,7 +254,7 @@ int monitor_run(struct cmd *cmd)
 	struct json_object *seen;
 	struct gsock_ctx *ctx;
 	struct gsock_mon *mon;
-	int ret = args_count(cmd, 0, 0, "") ?: open_ctx(cmd, &ctx);
+	int ret = open_ctx(cmd, &ctx);
 
 	if (ret)
 		return ret;

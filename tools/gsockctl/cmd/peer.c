@@ -1,131 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsockctl peer: the addresses of other nodes. */
+/* gsockctl peer show: the addresses of other nodes. */
 #include <inttypes.h>
-#include <netinet/in.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
 #include "cmd/peer.h"
-#include "addr.h"
 #include "args.h"
-#include "conf.h"
 #include "print.h"
 #include "resolve.h"
 #include "runstate.h"
-#include "cmd/batch.h"
-#include "cmd/node.h"
 #include "diagnose/util.h"
-
-static void to_sockaddr(const struct inaddr *addr, struct sockaddr_in6 *sa)
-{
-	struct sockaddr_in *v4 = (struct sockaddr_in *)sa;
-
-	memset(sa, 0, sizeof(*sa));
-	sa->sin6_family = addr->family;
-	/* sin_port and sin6_port are at the same offset. */
-	sa->sin6_port = htons(addr->port);
-	if (addr->family == AF_INET)
-		memcpy(&v4->sin_addr, addr->bytes, 4);
-	else
-		memcpy(&sa->sin6_addr, addr->bytes, 16);
-}
-
-int peer_parse_args(const struct cmd *cmd, struct inaddr *addr, int *n)
-{
-	char errbuf[PARSE_ERR_MAX];
-	const char *bad;
-	int i, at;
-
-	if (!cmd->argc)
-		return usage_error(cmd, "an address is missing");
-	*n = ADDRS_MAX;
-	bad = parse_addrs(cmd->argc, cmd->argv, addr, n, &at, errbuf);
-	if (bad)
-		return usage_error(cmd, "'%s' %s", cmd->argv[at], bad);
-	for (i = 0; i < *n; i++)
-		if (!addr[i].port)
-			addr[i].port = GSOCK_PORT_DEFAULT;
-	return 0;
-}
-
-int peer_add_addrs(struct gsock_ctx *ctx, const struct inaddr *addr, int n)
-{
-	const struct sockaddr *addrs[ADDRS_MAX];
-	struct sockaddr_in6 sa[ADDRS_MAX];
-	int i;
-
-	for (i = 0; i < n; i++) {
-		to_sockaddr(&addr[i], &sa[i]);
-		addrs[i] = (const struct sockaddr *)&sa[i];
-	}
-	return gsock_peer_add_node(ctx, addrs, n);
-}
-
-/*
- * Unless forced, require a quorum if adding these @n addresses, or deleting one,
- * changes the set of nodes. Return 0 or the exit status.
- */
-static int check_change(const struct cmd *cmd, struct gsock_ctx *ctx,
-			const struct inaddr *addr, int n, bool add)
-{
-	struct conf *conf = check_alloc(calloc(1, sizeof(*conf)));
-	int i, ret = conf_read(conf, ctx, false);
-	const struct endpoint *known = NULL;
-
-	for (i = 0; i < n && !known; i++)
-		known = endpoint_find(&conf->peers, &addr[i], false);
-	if (ret)
-		ret = kernel_error(cmd, ctx, ret);
-	else if (!cmd->force && conf->bearers.n &&
-		 (add ? !known : known && !conf_has_alias(conf, known)))
-		ret = node_check_quorum(cmd, ctx);
-	conf_free(conf);
-	free(conf);
-	return ret;
-}
-
-int peer_add(struct cmd *cmd)
-{
-	struct inaddr addr[ADDRS_MAX];
-	struct gsock_ctx *ctx;
-	int i, n, err, ret = peer_parse_args(cmd, addr, &n);
-
-	for (i = 0; !ret && i < n; i++)
-		if (*addr[i].name)
-			return batch_run_cmd(cmd);
-	if (!ret)
-		ret = open_ctx(cmd, &ctx);
-	if (ret)
-		return ret;
-	ret = check_change(cmd, ctx, addr, n, true);
-	err = ret ? 0 : peer_add_addrs(ctx, addr, n);
-	if (err)
-		ret = addr_error(cmd, ctx, addr, err);
-	if (!ret)
-		node_warn_votes(ctx);
-	gsock_ctx_free(ctx);
-	return ret;
-}
-
-int peer_del(struct cmd *cmd)
-{
-	struct gsock_ctx *ctx;
-	struct inaddr addr;
-	int ret = addr_parse_args(cmd, &addr, NULL);
-
-	if (!ret && *addr.name)
-		return batch_run_cmd(cmd);
-	if (!ret)
-		ret = open_ctx(cmd, &ctx);
-	if (ret)
-		return ret;
-	ret = check_change(cmd, ctx, &addr, 1, false);
-	gsock_ctx_free(ctx);
-	return ret ?: addr_del(cmd, gsock_peer_del, gsock_peer_list, NULL);
-}
-
-/* ---- show ---- */
 
 const struct field peer_fields[] = {
 	{ "address", GSOCK_A_PEER_ADDR, FIELD_ADDR },
@@ -268,11 +150,10 @@ static void show_peers(const struct gsock_rec *rec,
 int peer_show(struct cmd *cmd)
 {
 	struct gsock_rec *peers, *rejected = NULL;
-	int ret = args_count(cmd, 0, 0, "");
 	struct gsock_ctx *ctx;
+	int ret;
 
-	if (!ret)
-		ret = open_ctx(cmd, &ctx);
+	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
 	ret = gsock_peer_list(ctx, &peers) ?:

@@ -14,7 +14,7 @@
 #include <time.h>
 #include "cmd/ping.h"
 #include "args.h"
-#include "keyring.h"
+#include "key/ring.h"
 #include "lookup.h"
 #include "print.h"
 #include "wait.h"
@@ -346,24 +346,38 @@ static int run(struct ping *ping)
 	return show_summary(ping) ? EXIT_OK : EXIT_REFUSED;
 }
 
+static int parse_options(const struct cmd *cmd, struct ping *ping)
+{
+	const char *count = cmd_opt(cmd, "count");
+	int ret;
+
+	if (count) {
+		ret = args_num(cmd, "--count", count, 1, INT32_MAX,
+			       &ping->count);
+		if (ret)
+			return ret;
+	}
+
+	ret = parse_seconds(cmd, "--interval", cmd_opt(cmd, "interval"),
+			    &ping->interval_ms);
+	if (ret)
+		return ret;
+	return parse_seconds(cmd, "--timeout", cmd_opt(cmd, "timeout"),
+			     &ping->timeout_ms);
+}
+
 int ping_run(struct cmd *cmd)
 {
 	struct ping ping = { .cmd = cmd };
-	int ret =
-		args_count(cmd, 1, 1, "the id, host name or address of a node");
+	int ret;
 
-	if (!ret && cmd->count)
-		ret = args_num(cmd, "--count", cmd->count, 1, INT32_MAX,
-			       &ping.count);
-	ret = ret   ?:
-		      parse_seconds(cmd, "--interval", cmd->interval,
-				    &ping.interval_ms);
-	ret = ret   ?:
-		      parse_seconds(cmd, "--timeout", cmd->timeout,
-				    &ping.timeout_ms);
-	ret = ret ?: open_ctx(cmd, &ping.ctx);
+	ret = parse_options(cmd, &ping);
 	if (ret)
 		return ret;
+	ret = open_ctx(cmd, &ping.ctx);
+	if (ret)
+		return ret;
+
 	ret = run(&ping);
 	known_free(&ping.k);
 	free(ping.target);

@@ -74,7 +74,8 @@ static void scan_descriptor(struct scan *scan, int pid, int fd)
 	/* Call getxattr() only on sockets: a file may be on a hung file system. */
 	if (readlink(path, link, sizeof(link) - 1) < 0 ||
 	    sscanf(link, "socket:[%llu]", &h.ino) != 1 ||
-	    getxattr(path, "system.sockprotoname", proto, sizeof(proto) - 1) < 0)
+	    getxattr(path, "system.sockprotoname", proto, sizeof(proto) - 1) <
+		    0)
 		return;
 	h.transfer = !strcmp(proto, "GROUP_XFER");
 	if (!h.transfer && strcmp(proto, "GROUP"))
@@ -164,7 +165,8 @@ static void add_row(struct scan *scan, struct holder *h,
 	else
 		state = h->transfer ? "transfer" : "unknown";
 	add_number(scan, obj, "process", h, h ? h->pid : 0);
-	add_text(scan, obj, "command", h ? process_text(h->pid, command) : NULL);
+	add_text(scan, obj, "command",
+		 h ? process_text(h->pid, command) : NULL);
 	add_text(scan, obj, "group", addr ? addr->sgr_name : NULL);
 	add_text(scan, obj, "state", state);
 	add_number(scan, obj, "queued", status, status ? status->queued : 0);
@@ -186,7 +188,8 @@ static void add_socket(const struct group_diag_msg *msg,
 	struct scan *scan = arg;
 
 	if (scan->n)
-		h = bsearch(&key, scan->holders, scan->n, sizeof(key), by_inode);
+		h = bsearch(&key, scan->holders, scan->n, sizeof(key),
+			    by_inode);
 	if (!h) {
 		add_row(scan, NULL, msg, addr, status);
 		return;
@@ -252,11 +255,9 @@ int socket_show(struct cmd *cmd)
 					       "STATE",	  "UNREAD",  "RECV-Q",
 					       "SEND-Q" };
 	struct scan scan = { .table = NULL };
-	int ret = args_count(cmd, 0, 0, "");
 	size_t i;
+	int ret;
 
-	if (ret)
-		return ret;
 	scan.table = table_new(sizeof(headers) / sizeof(headers[0]));
 	scan.array = json_object_new_array();
 	for (i = 0; i < sizeof(headers) / sizeof(headers[0]); i++)

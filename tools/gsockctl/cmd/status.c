@@ -157,7 +157,7 @@ static int show_report(const struct cmd *cmd, const struct report *r)
 {
 	if (!cmd->json)
 		print_report(r);
-	else if (cmd->watch)
+	else if (cmd_opt(cmd, "watch"))
 		json_line(report_json(r));
 	else
 		json_show(report_json(r));
@@ -253,13 +253,13 @@ static int status_watch(const struct cmd *cmd, struct gsock_ctx *ctx)
 int status_run(struct cmd *cmd)
 {
 	struct gsock_ctx *ctx;
-	int ret = args_count(cmd, 0, 0, "");
+	int ret;
 
-	if (!ret)
-		ret = open_ctx(cmd, &ctx);
+	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
-	ret = cmd->watch ? status_watch(cmd, ctx) : status_once(cmd, ctx);
+	ret = cmd_opt(cmd, "watch") ? status_watch(cmd, ctx) :
+				      status_once(cmd, ctx);
 	gsock_ctx_free(ctx);
 	return ret;
 }

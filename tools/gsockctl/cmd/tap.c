@@ -338,18 +338,22 @@ static int run(struct tap *tap, const char *name)
 
 int tap_run(struct cmd *cmd)
 {
-	int ret = args_count(cmd, 1, 1, "the name of a group");
+	const char *bad = parse_group(cmd->argv[0]);
+	const char *count = cmd_opt(cmd, "count");
 	struct tap tap = { .cmd = cmd, .fd = -1 };
-	const char *bad = ret ? NULL : parse_group(cmd->argv[0]);
+	int ret;
 
 	if (bad)
 		return usage_error(cmd, "'%s' %s", cmd->argv[0], bad);
-	if (!ret && cmd->count)
-		ret = args_num(cmd, "--count", cmd->count, 1, INT32_MAX,
-			       &tap.limit);
-	ret = ret ?: open_ctx(cmd, &tap.ctx);
+	if (count) {
+		ret = args_num(cmd, "--count", count, 1, INT32_MAX, &tap.limit);
+		if (ret)
+			return ret;
+	}
+	ret = open_ctx(cmd, &tap.ctx);
 	if (ret)
 		return ret;
+
 	ret = run(&tap, cmd->argv[0]);
 	if (tap.fd >= 0)
 		close(tap.fd);

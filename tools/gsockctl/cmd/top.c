@@ -376,30 +376,38 @@ static int parse_delay(const struct cmd *cmd, const char *text, int *ms)
 	return 0;
 }
 
+static int parse_options(const struct cmd *cmd, struct top *t)
+{
+	const char *delay = cmd_opt(cmd, "delay");
+	const char *frames = cmd_opt(cmd, "iterations");
+	int ret;
+
+	if (delay) {
+		ret = parse_delay(cmd, delay, &t->delay_ms);
+		if (ret)
+			return ret;
+	}
+	if (!frames)
+		return 0;
+	return args_num(cmd, "--iterations", frames, 1, UINT32_MAX, &t->frames);
+}
+
 int top_run(struct cmd *cmd)
 {
-	enum { BATCH, DELAY, FRAMES, N };
-	static const struct option options[N + 1] = {
-		[BATCH] = { "batch", no_argument, NULL, 'b' },
-		[DELAY] = { "delay", required_argument, NULL, 'd' },
-		[FRAMES] = { "iterations", required_argument, NULL, 'n' },
-	};
 	struct top t = { .delay_ms = DELAY_DEFAULT_MS, .keys = -1 };
-	const char *values[N] = {};
-	int ret = args_options(cmd, options, values);
 	struct gsock_ctx *ctx;
+	int ret;
 
-	ret = ret ?: args_count(cmd, 0, 0, "");
-	if (!ret && values[DELAY])
-		ret = parse_delay(cmd, values[DELAY], &t.delay_ms);
-	if (!ret && values[FRAMES])
-		ret = args_num(cmd, "--iterations", values[FRAMES], 1,
-			       UINT32_MAX, &t.frames);
-	ret = ret ?: open_ctx(cmd, &ctx);
+	ret = parse_options(cmd, &t);
 	if (ret)
 		return ret;
+	ret = open_ctx(cmd, &ctx);
+	if (ret)
+		return ret;
+
 	t.stop = stop_fd();
-	t.screen = !values[BATCH] && !cmd->json && isatty(STDOUT_FILENO);
+	t.screen = !cmd_opt(cmd, "batch") && !cmd->json &&
+		   isatty(STDOUT_FILENO);
 	if (t.screen && !tcgetattr(STDIN_FILENO, &t.saved))
 		t.keys = STDIN_FILENO;
 	ret = top_loop(cmd, &t, ctx);

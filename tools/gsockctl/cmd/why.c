@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include "cmd/why.h"
 #include "args.h"
-#include "keyring.h"
+#include "key/ring.h"
 #include "left.h"
 #include "lookup.h"
 #include "print.h"
@@ -109,8 +109,7 @@ static int print_fault(const struct cmd *cmd, const struct known *k,
 	else if (!expelled)
 		printf("node %s: this node has not suspected or lost it\n",
 		       node_text(id, "", text));
-	if (fault &&
-	    find_num(gsock_rec_nested(k->node), GSOCK_A_NODE_ID, id) &&
+	if (fault && find_num(gsock_rec_nested(k->node), GSOCK_A_NODE_ID, id) &&
 	    gsock_rec_num(k->node, GSOCK_A_NODE_QUORATE))
 		puts("the node is in the view now");
 	show_paths(k, id);
@@ -123,11 +122,9 @@ int why_run(struct cmd *cmd)
 	struct gsock_rec *left = NULL;
 	struct known k = {};
 	struct gsock_ctx *ctx;
-	int ret = args_count(cmd, 1, 1,
-			     "the id of a node, or the name of its host,");
+	int ret;
 
-	if (!ret)
-		ret = open_ctx(cmd, &ctx);
+	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
 	ret = known_read(&k, ctx) ?: gsock_left_list(ctx, &left);

@@ -7,7 +7,7 @@
 #define GSOCKCTL_DIAGNOSE_DIAGNOSE_H
 
 #include "gsockctl.h"
-#include "keyring.h"
+#include "key/ring.h"
 #include "print.h"
 
 /* The kernel's records at one time, and the connection for further requests. */

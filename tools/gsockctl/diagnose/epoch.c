@@ -7,7 +7,7 @@
 #include <errno.h>
 #include "diagnose/epoch.h"
 #include "diagnose/util.h"
-#include "cmd/epoch.h"
+#include "config/epoch.h"
 
 /* The largest random offset that the kernel adds to an epoch. */
 #define EPOCH_SPREAD (1 << 24)
@@ -45,7 +45,8 @@ static void report_not_storing(struct report *r, const char *fault)
 	if (waits)
 		consequence =
 			"A cluster forms, and a rebooted node joins, only if "
-			"enough nodes for a quorum are up and can store epochs. "
+			"enough nodes for a quorum are up and can store "
+			"epochs. "
 			"To go on, although fencing tokens could then fall "
 			"after a reboot";
 	add_msg(r->problems,

@@ -2,8 +2,7 @@
 /* Checks of encryption: the keys of the cluster, and whether they survive a reboot. */
 #include <stdlib.h>
 #include "diagnose/key.h"
-#include "conf.h"
-#include "cmd/batch.h"
+#include "config/file.h"
 #include "diagnose/util.h"
 
 bool check_key_rejected(struct report *r, const struct gsock_rec *rec,
@@ -146,7 +145,7 @@ static void check_saved(struct report *r, const struct conf *saved)
 		check_files(r, list, boot, own);
 }
 
-/* Report a file, @saved, with which this node would not start; see bearer_check_plain(). */
+/* Report a file, @saved, with which this node would not start; see check_plain() in config/apply.c. */
 static void check_unnamed(struct report *r, const struct conf *saved)
 {
 	bool bearers = r->now->bearers ? conf_describes_node(saved) :
@@ -163,8 +162,8 @@ static void check_unnamed(struct report *r, const struct conf *saved)
 
 void check_keys(struct report *r)
 {
-	struct conf *saved = check_alloc(calloc(1, sizeof(*saved)));
-	bool known = batch_read_saved(r->now->ctx, saved);
+	struct conf *saved = conf_new(CONF_RESTORE);
+	bool known = conf_read_saved(r->now->ctx, saved);
 
 	if (r->now->bearers) {
 		check_plain(r);
@@ -177,5 +176,4 @@ void check_keys(struct report *r)
 	else if (known && !gsock_rec_num(r->now->node, GSOCK_A_NODE_STANDALONE))
 		check_files(r, r->problems, &saved->keys.to, &saved->keys.from);
 	conf_free(saved);
-	free(saved);
 }

@@ -6,12 +6,11 @@
 #include <sys/param.h>
 #include "diagnose/node.h"
 #include "diagnose/util.h"
-#include "conf.h"
+#include "config/file.h"
 #include "resolve.h"
 #include "versions.h"
-#include "cmd/batch.h"
-#include "cmd/epoch.h"
-#include "cmd/node.h"
+#include "config/epoch.h"
+#include "config/check.h"
 
 #define RETRY_TEXT                                                           \
 	"gsock-retry.service keeps trying, and gsockctl restore prints the " \
@@ -113,7 +112,8 @@ void check_node(struct report *r)
 					  GSOCK_NODE_REASON_SEARCHING));
 	else if (!quorate && expected_votes_conflict(r))
 		add_msg(r->problems,
-			"groups are suspended: the nodes disagree on the expected votes, and the highest value applies");
+			"groups are suspended: the nodes disagree on the "
+			"expected votes, and the highest value applies");
 	else if (!quorate)
 		report_no_quorum(r);
 	else if (gsock_rec_num(node, GSOCK_A_NODE_REASON) ==
@@ -178,14 +178,17 @@ static void check_removed_addr(struct report *r, const struct gsock_rec *bearer,
 
 	if (!has_backup(r, bearer)) {
 		add_msg(r->problems,
-			"address %s was removed from this host: check its link. If the address has changed, add a bearer for the new one before you delete this one",
+			"address %s was removed from this host: check its "
+			"link. If the address has changed, add a bearer for "
+			"the new one before you delete this one",
 			at);
 		return;
 	}
 	if (find_addr(r->now->peers, bearer, gsock_rec_port(bearer)))
 		sprintf(first, "gsockctl peer del %s, then ", at);
 	add_msg(r->problems,
-		"address %s was removed from this host: check its link. If another bearer has replaced it: %sgsockctl bearer del %s",
+		"address %s was removed from this host: check its link. If "
+		"another bearer has replaced it: %sgsockctl bearer del %s",
 		at, first, at);
 }
 
@@ -206,7 +209,8 @@ void check_bearer(struct report *r, const struct gsock_rec *bearer)
 		break;
 	default:
 		add_msg(r->notes,
-			"address %s is tentative: duplicate address detection is in progress",
+			"address %s is tentative: duplicate address detection "
+			"is in progress",
 			at);
 		break;
 	}
@@ -236,12 +240,13 @@ static const struct gsock_rec *find_misgrouped(const struct report *r)
 
 void check_file(struct report *r)
 {
-	struct conf *saved = check_alloc(calloc(1, sizeof(*saved)));
-	const struct setting *version = &saved->settings[GSOCK_A_NODE_VERSION];
+	struct conf *saved = conf_new(CONF_RESTORE);
+	const struct setting *version =
+		&saved->settings.attr[GSOCK_A_NODE_VERSION];
 	struct versions own = versions_of_node(r->now->node);
 	char range[VERSIONS_TEXT_MAX];
 
-	if (batch_read_saved(r->now->ctx, saved) && version->value &&
+	if (conf_read_saved(r->now->ctx, saved) && version->value &&
 	    (version->value < own.min || version->value > own.max)) {
 		saved->error_line = version->line;
 		snprintf(saved->error, sizeof(saved->error),
@@ -255,28 +260,26 @@ void check_file(struct report *r)
 			"reload-or-restart gsock",
 			saved->error_line, saved->error);
 	conf_free(saved);
-	free(saved);
 }
 
 static bool bearer_is_saved(struct gsock_ctx *ctx)
 {
-	struct conf *saved = check_alloc(calloc(1, sizeof(*saved)));
+	struct conf *saved = conf_new(CONF_RESTORE);
 	bool found;
 
-	batch_read_saved(ctx, saved);
+	conf_read_saved(ctx, saved);
 	found = saved->bearers.n || saved->named.n;
 	conf_free(saved);
-	free(saved);
 	return found;
 }
 
 void check_incomplete(struct report *r)
 {
-	struct conf *conf = check_alloc(calloc(1, sizeof(*conf)));
+	struct conf *conf = conf_new(CONF_BATCH);
 	const struct endpoint *p = conf->recorded.at;
 	char ip[INET6_ADDRSTRLEN];
 
-	conf_read(conf, r->now->ctx, false);
+	conf_read(conf, r->now->ctx);
 	for (; p < conf->recorded.at + conf->recorded.n; p++) {
 		inet_ntop(p->addr.family, p->addr.bytes, ip, sizeof(ip));
 		if (p->late)
@@ -291,7 +294,6 @@ void check_incomplete(struct report *r)
 				p->addr.name);
 	}
 	conf_free(conf);
-	free(conf);
 }
 
 /*
@@ -300,10 +302,10 @@ void check_incomplete(struct report *r)
  */
 static void report_service_down(struct report *r)
 {
-	struct conf *saved = check_alloc(calloc(1, sizeof(*saved)));
+	struct conf *saved = conf_new(CONF_RESTORE);
 
-	batch_read_saved(r->now->ctx, saved);
-	if (saved->standalone_line)
+	conf_read_saved(r->now->ctx, saved);
+	if (conf_standalone_line(saved))
 		add_msg(r->problems,
 			"groups are suspended until gsock.service has started "
 			"and stored an epoch: systemctl start gsock, and check "
@@ -312,12 +314,12 @@ static void report_service_down(struct report *r)
 			"set standalone on");
 	else
 		add_msg(r->problems,
-			"no bearer: groups are suspended, because gsock.service "
+			"no bearer: groups are suspended, because "
+			"gsock.service "
 			"is stopped or has failed: systemctl start gsock. Only "
 			"if this node belongs to no cluster: gsockctl node set "
 			"standalone on");
 	conf_free(saved);
-	free(saved);
 }
 
 void check_no_bearer(struct report *r)
@@ -329,10 +331,16 @@ void check_no_bearer(struct report *r)
 			"this node is a cluster of its own, but " CONF_FILE
 			" describes another: systemctl enable --now gsock; or, "
 			"if the node has left that cluster, gsockctl save "
-			">" CONF_FILE);
+			">" CONF_FILE " && gsockctl restore");
+	else if (standalone && conf_file_is_pending())
+		add_msg(r->problems,
+			CONF_FILE " has not been applied, so locks and stores "
+				  "refuse to run: systemctl reload-or-restart "
+				  "gsock, or gsockctl restore");
 	else if (standalone)
-		add_msg(r->notes,
-			"single-node cluster: to join other nodes, run gsockctl peer add ADDRESS for each node, then gsockctl bearer add ADDRESS");
+		add_msg(r->notes, "single-node cluster: to join other nodes, "
+				  "run gsockctl peer add ADDRESS for each "
+				  "node, then gsockctl bearer add ADDRESS");
 	else if (suspended_by_host(r->now->node))
 		add_msg(r->problems,
 			"the host belongs to a cluster, but this network "
@@ -401,7 +409,10 @@ void check_alone(struct report *r)
 		return;
 	if (!discovers(r) && misgrouped)
 		add_msg(r->problems,
-			"alone: %s counts as an address of this node, because it was added together with one: if that is wrong, delete the peers and run one gsockctl peer add per node",
+			"alone: %s counts as an address of this node, because "
+			"it was added together with one: if that is wrong, "
+			"delete the peers and run one gsockctl peer add per "
+			"node",
 			endpoint_text(misgrouped, at));
 	else if (!discovers(r))
 		add_msg(r->problems,
@@ -470,9 +481,9 @@ static void report_expected_votes(struct report *r,
 	if (here)
 		snprintf(votes[1], sizeof(votes[1]), "%u", here);
 	if (!there || !here)
-		what = configured ?
-			       "the same partition and expected-votes" :
-			       "the same partition, and peers or expected-votes,";
+		what = configured ? "the same partition and expected-votes" :
+				    "the same partition, and peers or "
+				    "expected-votes,";
 	else if (!configured)
 		what = "the same peers, or expected-votes,";
 	add_msg(r->problems,
@@ -541,6 +552,7 @@ void check_joining(struct report *r)
 	    !r->bad_version)
 		check_other_view(r);
 	if (r->joining && here > gsock_rec_num(node, GSOCK_A_NODE_VOTES))
-		add_msg(r->notes,
-			"flap damping may delay this node's admission by up to 30 s: gsockctl status on another node shows the remaining time");
+		add_msg(r->notes, "flap damping may delay this node's "
+				  "admission by up to 30 s: gsockctl status on "
+				  "another node shows the remaining time");
 }

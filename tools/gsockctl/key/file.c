@@ -19,7 +19,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 #include <linux/magic.h>
-#include "keyfile.h"
+#include "key/file.h"
 
 #define PREFIX "gsock-key-1:"
 #define PREFIX_LEN (sizeof(PREFIX) - 1)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /* The keys of this node and of the other nodes. */
-#ifndef GSOCKCTL_KEYRING_H
-#define GSOCKCTL_KEYRING_H
+#ifndef GSOCKCTL_KEY_RING_H
+#define GSOCKCTL_KEY_RING_H
 
 #include "gsockctl.h"
 #include "print.h"
@@ -83,4 +83,4 @@ bool key_parse(const char *word, uint32_t *id);
  */
 const char *key_rejection_text(const struct gsock_rec *rec, char *buf);
 
-#endif /* GSOCKCTL_KEYRING_H */
+#endif /* GSOCKCTL_KEY_RING_H */

@@ -18,10 +18,9 @@
 #include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
-#include "cmd/epoch.h"
+#include "config/epoch.h"
 #include "args.h"
-#include "wait.h"
-#include "cmd/expel.h"
+#include "config/settings.h"
 
 /*
  * The floor and the limit exceed the stored epoch by these margins. Their difference
@@ -50,9 +49,11 @@ int epoch_read(uint64_t *epoch)
 	*epoch = 0;
 	if (!f)
 		return errno == ENOENT ? 0 : -errno;
+
 	if (!fgets(text, sizeof(text), f))
 		*text = 0;
 	fclose(f);
+
 	text[strcspn(text, "\n")] = 0;
 	return parse_num64(text, 0, INT64_MAX, epoch, errbuf) ? -EBADMSG : 0;
 }
@@ -60,7 +61,8 @@ int epoch_read(uint64_t *epoch)
 const char *epoch_read_error(int err)
 {
 	if (err == -EBADMSG)
-		return "contains no epoch; copy it from another node, or delete it";
+		return "contains no epoch; copy it from another node, or "
+		       "delete it";
 	return strerror(-err);
 }
 
@@ -80,9 +82,12 @@ int state_store(const struct cmd *cmd, const char *path, const char *text)
 
 	if (mkdir(STATE_DIR, 0755) && errno != EEXIST)
 		return refusal(cmd, "%s: %s", path, strerror(errno));
+
 	snprintf(new, sizeof(new), "%s.new", path);
 	fd = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
 	written = fd >= 0 && dprintf(fd, "%s", text) > 0;
+
+	/* The content reaches the disk before its name, and the name before the return. */
 	if (!sync_close(fd) || !written || rename(new, path) ||
 	    !sync_close(open(STATE_DIR, O_RDONLY | O_CLOEXEC)))
 		return refusal(cmd, "%s: %s", path, strerror(errno));
@@ -113,14 +118,11 @@ static int node_num_get(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
 static int node_num_set(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
 			uint64_t value)
 {
-	struct gsock_settings *set;
+	struct settings settings = {};
 	int err;
 
-	check_alloc(gsock_settings_new(&set) ? NULL : set);
-	err = gsock_settings_put_num(set, attr, value);
-	if (!err)
-		err = gsock_node_set(ctx, set);
-	gsock_settings_free(set);
+	settings_put(&settings, attr, value, 0);
+	err = settings_send(&settings, ctx);
 	return err ? kernel_error(cmd, ctx, err) : 0;
 }
 
@@ -175,12 +177,7 @@ int epoch_reserve(const struct cmd *cmd, struct gsock_ctx *ctx)
 	return node_num_set(cmd, ctx, GSOCK_A_NODE_EPOCH_FLOOR, floor);
 }
 
-/*
- * Store the highest epoch that the node knows, and then raise its limit. *@stored is
- * the number that this process has written last, or 0. Return 0 or the exit status.
- */
-static int epoch_update(const struct cmd *cmd, struct gsock_ctx *ctx,
-			uint64_t *stored)
+int epoch_update(const struct cmd *cmd, struct gsock_ctx *ctx, uint64_t *stored)
 {
 	uint64_t known, limit;
 	int ret = node_num_get(cmd, ctx, GSOCK_A_NODE_MAX_EPOCH, &known);
@@ -202,37 +199,6 @@ static int epoch_update(const struct cmd *cmd, struct gsock_ctx *ctx,
 			    *stored + LIMIT_MARGIN);
 }
 
-/* Discard all pending notifications, which only wake the caller. Return 0 or -errno. */
-static int drain(struct gsock_mon *mon)
-{
-	struct gsock_rec *rec;
-	int err;
-
-	while (!(err = gsock_mon_next(mon, &rec)))
-		gsock_rec_free(rec);
-	return err == -EAGAIN || err == -ENOBUFS ? 0 : err;
-}
-
-static int track(const struct cmd *cmd, struct gsock_ctx *ctx,
-		 struct gsock_mon *mon)
-{
-	struct pollfd fds[2] = { { gsock_mon_fd(mon), POLLIN, 0 },
-				 { stop_fd(), POLLIN, 0 } };
-	int err = MIN(fds[1].fd, 0), ret;
-	uint64_t stored = 0;
-
-	/* The files must not be replaced before the node has learned their contents. */
-	ret = epoch_restore(cmd, ctx) ?: expel_restore(cmd, ctx);
-	while (!ret && err >= 0) {
-		err = drain(mon);
-		ret = epoch_update(cmd, ctx, &stored) ?: expel_store(cmd, ctx);
-		if (ret || err || fds[1].revents)
-			break;
-		err = wait_any(fds, 2);
-	}
-	return !ret && err < 0 ? errno_error(cmd, err) : ret;
-}
-
 bool epoch_tracker_is_absent(void)
 {
 	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -247,34 +213,11 @@ bool epoch_tracker_is_absent(void)
 	return absent;
 }
 
-/* Bind the tracker's address until this process exits. Tracking works without it. */
-static void announce_tracker(void)
+void epoch_announce_tracker(void)
 {
 	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
 	if (fd >= 0 &&
 	    bind(fd, (const struct sockaddr *)&tracker_addr, TRACKER_ADDR_LEN))
 		close(fd);
-}
-
-int epoch_track(struct cmd *cmd)
-{
-	struct gsock_ctx *ctx;
-	struct gsock_mon *mon;
-	int ret = args_count(cmd, 0, 0, "");
-
-	if (!ret)
-		ret = open_ctx(cmd, &ctx);
-	if (ret)
-		return ret;
-	ret = gsock_mon_new(&mon);
-	if (ret) {
-		ret = errno_error(cmd, ret);
-	} else {
-		announce_tracker();
-		ret = track(cmd, ctx, mon);
-		gsock_mon_free(mon);
-	}
-	gsock_ctx_free(ctx);
-	return ret;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /* Key files: one line with "gsock-key-1:" and the secret in hexadecimal. */
-#ifndef GSOCKCTL_KEYFILE_H
-#define GSOCKCTL_KEYFILE_H
+#ifndef GSOCKCTL_KEY_FILE_H
+#define GSOCKCTL_KEY_FILE_H
 
 #include "gsockctl.h"
 
@@ -51,4 +51,4 @@ int keyfile_check(struct gsock_ctx *ctx, uint32_t id, char *why);
 int keyfile_generate(struct gsock_ctx *ctx, const char *path, uint32_t *id,
 		     char *why);
 
-#endif /* GSOCKCTL_KEYFILE_H */
+#endif /* GSOCKCTL_KEY_FILE_H */

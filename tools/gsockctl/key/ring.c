@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "keyring.h"
+#include "key/ring.h"
 
 /* ---- the keys of one node ---- */
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /* A change of this node's keys, by a key command or by the lines of a file. */
-#ifndef GSOCKCTL_KEYCHANGE_H
-#define GSOCKCTL_KEYCHANGE_H
+#ifndef GSOCKCTL_KEY_CHANGE_H
+#define GSOCKCTL_KEY_CHANGE_H
 
-#include "keyfile.h"
-#include "keyring.h"
+#include "key/file.h"
+#include "key/ring.h"
 
 /**
  * struct keychange - the keys of this node before and after a change
@@ -47,5 +47,6 @@ int keychange_apply(const struct cmd *cmd, struct gsock_ctx *ctx,
 
 /* Print a warning if the key @id is not stored, so that restore cannot load it. */
 void key_warn_unstored(struct gsock_ctx *ctx, uint32_t id);
+void keyset_warn_unstored(struct gsock_ctx *ctx, const struct keyset *keys);
 
-#endif /* GSOCKCTL_KEYCHANGE_H */
+#endif /* GSOCKCTL_KEY_CHANGE_H */

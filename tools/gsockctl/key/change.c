@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-#include "keychange.h"
+#include "key/change.h"
 #include "args.h"
 #include "wait.h"
 
@@ -50,11 +50,16 @@ int keychange_init(struct keychange *change, struct gsock_ctx *ctx)
 {
 	struct gsock_rec *bearers;
 	struct keyring ring;
-	int err = keyring_read(&ring, ctx) ?: gsock_bearer_list(ctx, &bearers);
+	int err;
 
 	memset(change, 0, sizeof(*change));
+	err = keyring_read(&ring, ctx);
 	if (err)
 		return err;
+	err = gsock_bearer_list(ctx, &bearers);
+	if (err)
+		return err;
+
 	change->online = bearers;
 	gsock_rec_free(bearers);
 	change->from = ring.node[0].keys;
@@ -110,6 +115,14 @@ void key_warn_unstored(struct gsock_ctx *ctx, uint32_t id)
 			id, why);
 }
 
+void keyset_warn_unstored(struct gsock_ctx *ctx, const struct keyset *keys)
+{
+	int i;
+
+	for (i = 0; i < keys->n; i++)
+		key_warn_unstored(ctx, keys->id[i]);
+}
+
 /* ---- checks ---- */
 
 /* Describe in @why how @change would lock out nodes of @ring. Return false if not. */
@@ -153,8 +166,10 @@ static int check_present(const struct cmd *cmd, struct gsock_ctx *ctx,
 
 	do {
 		err = keyring_read(&ring, ctx);
-		if (err || !locks_out(change, &ring, why))
-			return err ? kernel_error(cmd, ctx, err) : 0;
+		if (err)
+			return kernel_error(cmd, ctx, err);
+		if (!locks_out(change, &ring, why))
+			return 0;
 	} while (may_retry(end));
 	return refusal(cmd, "%s, or use --force", why);
 }
@@ -189,16 +204,21 @@ static bool find_absent(const struct gsock_rec *node,
 
 	for (p = peers; p; p = gsock_rec_next(p)) {
 		if (gsock_rec_num(p, GSOCK_A_PEER_SELF) ||
-		    is_present(node, peers, p) ||
-		    (gsock_rec_num(p, GSOCK_A_PEER_DISCOVERED) &&
-		     !votes_missing))
+		    is_present(node, peers, p))
 			continue;
+		/* While all votes are present, a discovered node is not needed. */
+		if (gsock_rec_num(p, GSOCK_A_PEER_DISCOVERED) && !votes_missing)
+			continue;
+
 		id = gsock_rec_num(p, GSOCK_A_PEER_NODE);
 		node_text(id, gsock_rec_str(p, GSOCK_A_PEER_HOST), text);
-		sprintf(buf, "%s %s at %s", id ? "node" : "the",
-			id ? text : "node", addr_text(p, addr));
+		if (id)
+			sprintf(buf, "node %s at %s", text, addr_text(p, addr));
+		else
+			sprintf(buf, "the node at %s", addr_text(p, addr));
 		return true;
 	}
+
 	strcpy(buf, "a node whose vote is expected");
 	return votes_missing;
 }
@@ -223,27 +243,38 @@ static int check_absent(const struct cmd *cmd, struct gsock_ctx *ctx,
 	return ret;
 }
 
+static bool only_adds_keys(const struct keychange *change)
+{
+	int i;
+
+	for (i = 0; i < change->from.n; i++)
+		if (!keyset_has(&change->to, change->from.id[i]))
+			return false;
+	return change->to.used == change->from.used;
+}
+
 int keychange_check(const struct cmd *cmd, struct gsock_ctx *ctx,
 		    const struct keychange *change)
 {
-	bool only_adds = change->to.used == change->from.used;
 	struct gsock_rec *node;
-	int i, ret;
+	int ret;
 
-	for (i = 0; i < change->from.n; i++)
-		only_adds &= keyset_has(&change->to, change->from.id[i]);
-	if (only_adds || change->force || !change->online)
+	if (only_adds_keys(change) || change->force || !change->online)
 		return 0;
+
 	ret = gsock_node_get(ctx, &node);
 	if (ret)
 		return kernel_error(cmd, ctx, ret);
+
 	/*
 	 * A node without a quorum is itself the absent one. It may need this change
 	 * in order to return, and what it knows of the others is outdated.
 	 */
-	if (gsock_rec_num(node, GSOCK_A_NODE_QUORATE))
-		ret = check_present(cmd, ctx, change, deadline_ms(ctx)) ?:
-			      check_absent(cmd, ctx, node);
+	if (gsock_rec_num(node, GSOCK_A_NODE_QUORATE)) {
+		ret = check_present(cmd, ctx, change, deadline_ms(ctx));
+		if (!ret)
+			ret = check_absent(cmd, ctx, node);
+	}
 	gsock_rec_free(node);
 	return ret;
 }
@@ -280,12 +311,15 @@ static int report_awaited(const struct keystep *s, int op)
 {
 	char nodes[NODES_TEXT_MAX];
 	struct keyring ring;
-	int ret = op == GSOCK_CMD_KEY_ADD ?
-			  0 :
-			  check_present(s->cmd, s->ctx, s->change, 0);
+	int ret;
 
-	if (ret)
-		return ret;
+	/* A node that would be locked out is the more useful explanation. */
+	if (op != GSOCK_CMD_KEY_ADD) {
+		ret = check_present(s->cmd, s->ctx, s->change, 0);
+		if (ret)
+			return ret;
+	}
+
 	keyring_read(&ring, s->ctx);
 	keyring_nodes_text(&ring, 1, KEY_AWAITED, 0, nodes);
 	return refusal(s->cmd,
@@ -304,15 +338,18 @@ static int request(const struct keystep *s, int op, uint32_t id)
 	do {
 		err = send_request(s, op, id);
 	} while (err == -EAGAIN && may_retry(end));
-	*s->applied += !err;
+	if (!err) {
+		++*s->applied;
+		return 0;
+	}
+
 	if (err == -EAGAIN)
 		return report_awaited(s, op);
-	if (err)
-		kernel_error(s->cmd, s->ctx, err);
+	kernel_error(s->cmd, s->ctx, err);
 	/* The kernel's message names no node. */
 	if (err == -EBUSY && op == GSOCK_CMD_KEY_USE)
 		check_present(s->cmd, s->ctx, s->change, 0);
-	return err ? EXIT_REFUSED : 0;
+	return EXIT_REFUSED;
 }
 
 static int add_key(const struct keystep *s, uint32_t id)
@@ -327,24 +364,53 @@ static int add_key(const struct keystep *s, uint32_t id)
 	return request(s, GSOCK_CMD_KEY_ADD, id);
 }
 
+/* Send with the new key, and delete the previous one unless it stays. */
+static int switch_used_key(const struct keystep *s)
+{
+	const struct keyset *from = &s->change->from, *to = &s->change->to;
+	int ret;
+
+	ret = add_key(s, to->used);
+	if (ret)
+		return ret;
+
+	if (to->used != from->used) {
+		ret = request(s, GSOCK_CMD_KEY_USE, to->used);
+		if (ret)
+			return ret;
+	}
+
+	if (keyset_has(to, from->used))
+		return 0;
+	return request(s, GSOCK_CMD_KEY_DEL, from->used);
+}
+
 int keychange_apply(const struct cmd *cmd, struct gsock_ctx *ctx,
 		    const struct keychange *change, int *applied)
 {
 	const struct keyset *from = &change->from, *to = &change->to;
 	const struct keystep s = { cmd, ctx, change, applied };
-	int i, ret = 0;
+	int i, ret;
 
 	/* Deletions come first, to make room. The key in use cannot be deleted yet. */
-	for (i = 0; !ret && i < from->n; i++)
-		if (!keyset_has(to, from->id[i]) && from->id[i] != from->used)
-			ret = request(&s, GSOCK_CMD_KEY_DEL, from->id[i]);
-	ret = ret ? ret : add_key(&s, to->used);
-	if (!ret && to->used != from->used)
-		ret = request(&s, GSOCK_CMD_KEY_USE, to->used);
-	if (!ret && !keyset_has(to, from->used))
-		ret = request(&s, GSOCK_CMD_KEY_DEL, from->used);
-	for (i = 0; !ret && i < to->n; i++)
-		if (to->id[i] != to->used)
-			ret = add_key(&s, to->id[i]);
-	return ret;
+	for (i = 0; i < from->n; i++) {
+		if (keyset_has(to, from->id[i]) || from->id[i] == from->used)
+			continue;
+		ret = request(&s, GSOCK_CMD_KEY_DEL, from->id[i]);
+		if (ret)
+			return ret;
+	}
+
+	ret = switch_used_key(&s);
+	if (ret)
+		return ret;
+
+	for (i = 0; i < to->n; i++) {
+		if (to->id[i] == to->used)
+			continue;
+		ret = add_key(&s, to->id[i]);
+		if (ret)
+			return ret;
+	}
+	return 0;
 }

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /* The stored epoch, which keeps view ids growing across reboots. */
-#ifndef GSOCKCTL_CMD_EPOCH_H
-#define GSOCKCTL_CMD_EPOCH_H
+#ifndef GSOCKCTL_CONFIG_EPOCH_H
+#define GSOCKCTL_CONFIG_EPOCH_H
 
 #include "gsockctl.h"
 
-/* The kernel's limit of the setting epoch-floor. */
-#define EPOCH_FLOOR_MAX (29ULL << 57)
-
-/* gsockctl node track. */
-int epoch_track(struct cmd *cmd);
 /* Set the epoch floor from the stored epoch, if any. Return 0 or the exit status. */
 int epoch_restore(const struct cmd *cmd, struct gsock_ctx *ctx);
 /*
@@ -18,6 +13,15 @@ int epoch_restore(const struct cmd *cmd, struct gsock_ctx *ctx);
  * standalone. Call epoch_restore() first. Return 0 or the exit status.
  */
 int epoch_reserve(const struct cmd *cmd, struct gsock_ctx *ctx);
+/*
+ * Store the highest epoch that the node knows, and then raise its limit. *@stored is
+ * the number that this process has written last, or 0. Return 0 or the exit status.
+ */
+int epoch_update(const struct cmd *cmd, struct gsock_ctx *ctx,
+		 uint64_t *stored);
+
+/* Show that "node track" runs, until this process exits. Tracking works without that. */
+void epoch_announce_tracker(void);
 /* Return true if "node track" is known not to run in this network namespace. */
 bool epoch_tracker_is_absent(void);
 
@@ -30,4 +34,4 @@ const char *epoch_read_error(int err);
 /* Replace @path in STATE_DIR atomically and durably. Return 0 or the exit status. */
 int state_store(const struct cmd *cmd, const char *path, const char *text);
 
-#endif /* GSOCKCTL_CMD_EPOCH_H */
+#endif /* GSOCKCTL_CONFIG_EPOCH_H */

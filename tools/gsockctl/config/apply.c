@@ -1,0 +1,690 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Turn the pending changes of a model into netlink requests. Whatever can be checked is
+ * checked before the first request, and the order of the requests disturbs a running
+ * cluster least.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include "config/apply.h"
+#include "args.h"
+#include "resolve.h"
+#include "runstate.h"
+#include "config/check.h"
+#include "config/epoch.h"
+#include "config/expelled.h"
+#include "config/file.h"
+#include "config/names.h"
+#include "config/parse.h"
+
+/* ---- errors ---- */
+
+/* Attribute the next error to a statement of the file. A command keeps its own name. */
+static const struct cmd *blame(struct apply *apply, const char *name, int line)
+{
+	if (apply->conf->mode != CONF_COMMAND) {
+		cmd_set_name(&apply->cmd, name, "");
+		apply->cmd.line = line;
+	}
+	return &apply->cmd;
+}
+
+static const struct cmd *blame_keys(struct apply *apply)
+{
+	const struct conf *conf = apply->conf;
+
+	return blame(apply, "key",
+		     conf->use_line ? conf->use_line : conf->key_line);
+}
+
+/*
+ * Record the result @err of the request for the statement @name, which is about
+ * @endpoint. Return the exit status.
+ */
+static int record_result(struct apply *apply, const char *name,
+			 const struct endpoint *endpoint, int err)
+{
+	char text[INADDR_TEXT_MAX];
+	struct cmd cmd;
+	size_t len;
+
+	if (!err) {
+		apply->to_undo++;
+		return 0;
+	}
+
+	/* Name the address, unless any other would fail alike. */
+	cmd = *blame(apply, name, endpoint->line);
+	len = strlen(cmd.name);
+	if (err != -EPERM && err != -EAFNOSUPPORT)
+		snprintf(cmd.name + len, sizeof(cmd.name) - len, ": %s",
+			 inaddr_text(&endpoint->addr, text));
+	return kernel_error(&cmd, apply->conf->ctx, err);
+}
+
+/* ---- keys ---- */
+
+static bool admits_plain(const struct keychange *keys)
+{
+	return keyset_has(&keys->to, GSOCK_KEY_NONE) &&
+	       !keyset_has(&keys->from, GSOCK_KEY_NONE);
+}
+
+/* Load and check the keys before anything changes. */
+static int prepare_keys(struct apply *apply)
+{
+	const struct cmd *cmd = blame_keys(apply);
+	struct conf *conf = apply->conf;
+	struct keychange *keys = &conf->keys;
+	int ret;
+
+	if (!conf->key_line)
+		return 0;
+	if (!keyset_has(&keys->to, keys->to.used))
+		return usage_error(cmd, "the key in use cannot be deleted");
+
+	/* Before the first bearer, no other node can depend on plain packets. */
+	if (!keys->online && conf->use_line && !conf->adds_plain)
+		keyset_del(&keys->to, GSOCK_KEY_NONE);
+
+	/* Only a node that is in a cluster, and stays there, can lock others out. */
+	if (!endpoint_count_live(&conf->bearers))
+		keys->online = false;
+	if (apply->rollback || !keys->online)
+		keys->force = true;
+
+	/* The file may date from the time when encryption was being turned on. */
+	if (conf_is_restore(conf) && admits_plain(keys) && !keys->force)
+		return refusal(cmd,
+			       "this node refuses plain packets, and the file "
+			       "admits them: if the file is outdated, gsockctl "
+			       "save; to turn encryption off, first run "
+			       "gsockctl key add none");
+
+	ret = keychange_load(cmd, conf->ctx, keys);
+	if (ret)
+		return ret;
+	return keychange_check(cmd, conf->ctx, keys);
+}
+
+static int set_keys(struct apply *apply)
+{
+	struct conf *conf = apply->conf;
+
+	return keychange_apply(blame_keys(apply), conf->ctx, &conf->keys,
+			       &apply->to_undo);
+}
+
+/* Return the evidence that this host is meant to encrypt its packets, or NULL. */
+static const char *encryption_evidence(struct gsock_ctx *ctx)
+{
+	struct conf *saved = conf_new(CONF_RESTORE);
+	bool file_uses_key;
+
+	/* The lines before an invalid line still show what is intended. */
+	conf_read_saved(ctx, saved);
+	file_uses_key = saved->keys.to.used != GSOCK_KEY_NONE;
+	conf_free(saved);
+
+	if (file_uses_key)
+		return CONF_FILE " uses a key";
+	return keyfile_any() ? KEY_DIR " has a key" : NULL;
+}
+
+/* Refuse the first bearer of a node that would send plain packets by mistake. */
+static int check_plain(struct apply *apply)
+{
+	const struct conf *conf = apply->conf;
+	const struct keychange *keys = &conf->keys;
+	bool first_bearer = !keys->online &&
+			    endpoint_count_live(&conf->bearers);
+	bool explicit = conf->use_line || conf->force_plain;
+	const char *evidence;
+
+	if (!first_bearer || explicit || keys->from.used != GSOCK_KEY_NONE)
+		return 0;
+
+	evidence = encryption_evidence(conf->ctx);
+	if (!evidence)
+		return 0;
+	return refusal(blame_keys(apply),
+		       "this node would send plain packets, although %s: %s",
+		       evidence,
+		       conf->mode == CONF_COMMAND ?
+			       "first run gsockctl key use ID, or use --force" :
+			       "add the line \"key use ID\", or for plain "
+			       "packets \"key use none\"");
+}
+
+/* Warn of what a restored file has weakened, and of what a reboot would lose. */
+static void warn_restored_keys(const struct conf *conf)
+{
+	const struct keychange *keys = &conf->keys;
+	uint32_t old_key = keys->from.used;
+	char text[KEY_TEXT_MAX];
+
+	if (!conf->key_line && !keyset_is_plain(&keys->from))
+		fputs("gsockctl: warning: the file has no key line; the keys "
+		      "are kept, but a reboot loses them: gsockctl save\n",
+		      stderr);
+	if (admits_plain(keys))
+		fputs("gsockctl: warning: this node accepts plain packets "
+		      "again\n",
+		      stderr);
+	if (old_key != GSOCK_KEY_NONE && keys->to.used != old_key)
+		fprintf(stderr,
+			"gsockctl: note: this node no longer sends with key "
+			"%s\n",
+			key_text(old_key, text));
+	keyset_warn_unstored(conf->ctx, &keys->to);
+}
+
+/* ---- settings ---- */
+
+static int set_node(struct apply *apply)
+{
+	struct conf *conf = apply->conf;
+	int err;
+
+	if (!conf->set_line && !conf_is_restore(conf))
+		return 0;
+
+	err = settings_send(&conf->settings, conf->ctx);
+	if (err)
+		return kernel_error(blame(apply, "node set", conf->set_line),
+				    conf->ctx, err);
+	apply->to_undo++;
+	return 0;
+}
+
+/* ---- bearers ---- */
+
+static int add_bearer(struct apply *apply, const struct endpoint *bearer)
+{
+	struct gsock_bearer_options options =
+		GSOCK_INIT(options, .discover = bearer->opts.discover,
+			   .dev = bearer->opts.dev);
+	const struct inaddr *addr = &bearer->addr;
+	int err;
+
+	/* The lookup has reported the cause. */
+	if (is_placeholder(addr))
+		return EXIT_REFUSED;
+
+	err = gsock_bearer_add(apply->conf->ctx, addr->family, addr->bytes,
+			       addr->port, &options);
+	if (err && apply->cmd.quiet)
+		return EXIT_REFUSED;
+	return record_result(apply, "bearer add", bearer, err);
+}
+
+/* Try all new bearers: one network may be up while another is not. */
+static int add_bearers(struct apply *apply)
+{
+	struct endpoints *bearers = &apply->conf->bearers;
+	int usable = endpoint_count(bearers, ENDPOINT_KEPT);
+	bool any_late = false, all_may_be_late = true;
+	struct endpoint *p;
+
+	for_each_endpoint(p, bearers) {
+		if (p->state != ENDPOINT_NEW)
+			continue;
+		if (!add_bearer(apply, p)) {
+			usable++;
+			continue;
+		}
+
+		p->late = true;
+		any_late = true;
+		if (!conf_may_be_late(apply->conf, p))
+			all_may_be_late = false;
+	}
+
+	if (!any_late)
+		return 0;
+	if (!usable || !all_may_be_late)
+		return EXIT_REFUSED;
+	if (!apply->cmd.quiet)
+		fputs("gsockctl: warning: the node runs on its other bearers; "
+		      "gsock-retry.service adds the rest when it can\n",
+		      stderr);
+	return 0;
+}
+
+/* ---- peers ---- */
+
+static void to_sockaddr(const struct inaddr *addr, struct sockaddr_in6 *sa)
+{
+	struct sockaddr_in *v4 = (struct sockaddr_in *)sa;
+
+	memset(sa, 0, sizeof(*sa));
+	sa->sin6_family = addr->family;
+	/* sin_port and sin6_port are at the same offset. */
+	sa->sin6_port = htons(addr->port);
+	if (addr->family == AF_INET)
+		memcpy(&v4->sin_addr, addr->bytes, sizeof(v4->sin_addr));
+	else
+		memcpy(&sa->sin6_addr, addr->bytes, sizeof(sa->sin6_addr));
+}
+
+/* Add up to ADDRS_MAX @peers as one node. It is no error if they already are one. */
+static int request_node(struct apply *apply,
+			const struct endpoint *const *peers, int n)
+{
+	const struct sockaddr *addrs[ADDRS_MAX];
+	struct sockaddr_in6 storage[ADDRS_MAX];
+	int i, err;
+
+	for (i = 0; i < n; i++) {
+		to_sockaddr(&peers[i]->addr, &storage[i]);
+		addrs[i] = (const struct sockaddr *)&storage[i];
+	}
+
+	err = gsock_peer_add_node(apply->conf->ctx, addrs, n);
+	if (err == -EEXIST)
+		return 0;
+	return record_result(apply, "peer add", peers[0], err);
+}
+
+/* If the name of @peer has moved, add it as an alias, so that no vote is added. */
+static int add_moved_peer(struct apply *apply, const struct endpoint *peer)
+{
+	const struct endpoint *both[2] = { peer };
+
+	if (peer->state != ENDPOINT_NEW)
+		return 0;
+
+	both[1] = endpoint_named(&apply->conf->peers, &peer->addr, true);
+	return both[1] ? request_node(apply, both, 2) : 0;
+}
+
+/* Add all addresses of @node. */
+static int add_node(struct apply *apply, uint32_t node)
+{
+	const struct endpoint *request[ADDRS_MAX], *p;
+	int n = 0, ret;
+
+	for_each_live_endpoint(p, &apply->conf->peers) {
+		if (p->node != node)
+			continue;
+
+		/* A further request continues the node by repeating its first address. */
+		if (n == ADDRS_MAX) {
+			ret = request_node(apply, request, n);
+			if (ret)
+				return ret;
+			n = 1;
+		}
+		request[n++] = p;
+	}
+	return request_node(apply, request, n);
+}
+
+static int add_peers(struct apply *apply)
+{
+	const struct conf *conf = apply->conf;
+	const struct endpoint *p;
+	int ret;
+
+	for_each_endpoint(p, &conf->peers) {
+		ret = add_moved_peer(apply, p);
+		if (ret)
+			return ret;
+	}
+
+	for_each_live_endpoint(p, &conf->peers) {
+		bool in_statement = p->node > conf->last_kernel_node;
+
+		if (!in_statement || !conf_is_first_address(conf, p))
+			continue;
+		ret = add_node(apply, p->node);
+		if (ret)
+			return ret;
+	}
+	return 0;
+}
+
+/* ---- deletions ---- */
+
+/* After a failed deletion, tell if the IP address of @addr exists with another port. */
+static void hint_other_port(struct apply *apply, const struct endpoints *all,
+			    const struct inaddr *addr)
+{
+	char ip[INET6_ADDRSTRLEN];
+	const struct endpoint *p;
+
+	for_each_live_endpoint(p, all) {
+		if (!same_ip(&p->addr, addr))
+			continue;
+		refusal(&apply->cmd, "%s exists with port %u",
+			inaddr_host_text(addr, ip), p->addr.port);
+		return;
+	}
+}
+
+/* Delete @endpoint in the kernel, and remove it from its list @all. */
+static int del_endpoint(struct apply *apply, struct endpoints *all,
+			struct endpoint *endpoint)
+{
+	const char *name = endpoint->bearer ? "bearer del" : "peer del";
+	const struct inaddr *addr = &endpoint->addr;
+	struct gsock_ctx *ctx = apply->conf->ctx;
+	int err, ret;
+
+	if (endpoint->bearer)
+		err = gsock_bearer_del(ctx, addr->family, addr->bytes,
+				       addr->port);
+	else
+		err = gsock_peer_del(ctx, addr->family, addr->bytes,
+				     addr->port);
+
+	ret = record_result(apply, name, endpoint, err);
+	if (err == -ENOENT)
+		hint_other_port(apply, all, addr);
+	if (!ret)
+		endpoint_remove(all, endpoint);
+	return ret;
+}
+
+enum deletion {
+	/* Only those that take the room or the address of a new endpoint. */
+	DELETE_OBSTACLES,
+	DELETE_ALL,
+};
+
+static bool is_obstacle(struct endpoints *all, const struct endpoint *endpoint)
+{
+	return all->n > all->max || endpoint_find(all, &endpoint->addr, false);
+}
+
+/* Delete bearers or peers that are marked for deletion. */
+static int del_endpoints(struct apply *apply, struct endpoints *all,
+			 enum deletion which)
+{
+	int i = 0, ret;
+
+	while (i < all->n) {
+		struct endpoint *p = &all->at[i];
+		bool due = p->state == ENDPOINT_DELETED &&
+			   (which == DELETE_ALL || is_obstacle(all, p));
+
+		if (!due) {
+			i++;
+			continue;
+		}
+		ret = del_endpoint(apply, all, p);
+		if (ret)
+			return ret;
+	}
+	return 0;
+}
+
+/* ---- the order of the requests ---- */
+
+/* The kernel has checked the votes of a node that starts before it knew the peers. */
+static int check_weight(struct apply *apply)
+{
+	const struct conf *conf = apply->conf;
+
+	if (!conf->bearers.n)
+		return 0;
+
+	/*
+	 * A node that is set up by separate commands may be incomplete, and only gets
+	 * warnings. A bearer with a name, such as "self", is taken to come last.
+	 */
+	if (conf->mode == CONF_COMMAND && !conf->named.n)
+		return 0;
+	return conf_check_weight(blame(apply, "", conf->set_line), conf);
+}
+
+/*
+ * Configure a node that has no bearer. The bearers come last, because the first one
+ * starts the search for a cluster.
+ */
+static int apply_offline(struct apply *apply)
+{
+	struct conf *conf = apply->conf;
+	int ret;
+
+	ret = set_keys(apply);
+	if (ret)
+		return ret;
+	ret = del_endpoints(apply, &conf->peers, DELETE_ALL);
+	if (ret)
+		return ret;
+
+	/* Take the id that the own peer implies. It never changes while the node runs. */
+	if (conf_is_restore(conf) && conf->self_id)
+		settings_put(&conf->settings, GSOCK_A_NODE_ID, conf->self_id,
+			     0);
+	ret = set_node(apply);
+	if (ret)
+		return ret;
+
+	ret = add_peers(apply);
+	if (ret)
+		return ret;
+	ret = check_weight(apply);
+	if (ret)
+		return ret;
+	return add_bearers(apply);
+}
+
+static int add_endpoints(struct apply *apply)
+{
+	struct conf *conf = apply->conf;
+	int ret;
+
+	ret = del_endpoints(apply, &conf->peers, DELETE_OBSTACLES);
+	if (ret)
+		return ret;
+	ret = add_peers(apply);
+	if (ret)
+		return ret;
+
+	ret = del_endpoints(apply, &conf->bearers, DELETE_OBSTACLES);
+	if (ret)
+		return ret;
+	return add_bearers(apply);
+}
+
+/* The bearers go first, because a node that is to leave must not count fewer votes. */
+static int del_obsolete_endpoints(struct apply *apply)
+{
+	int ret;
+
+	ret = del_endpoints(apply, &apply->conf->bearers, DELETE_ALL);
+	if (ret)
+		return ret;
+	return del_endpoints(apply, &apply->conf->peers, DELETE_ALL);
+}
+
+/* Reconfigure a node that has a bearer. */
+static int apply_online(struct apply *apply)
+{
+	struct conf *conf = apply->conf;
+	bool leaves_cluster = !endpoint_count_live(&conf->bearers);
+	bool loses_peers = endpoint_count(&conf->peers, ENDPOINT_DELETED);
+	/* The kernel then has to check the settings against the result. */
+	bool settings_last = leaves_cluster || loses_peers;
+	int ret;
+
+	/*
+	 * Additions come first, because they may be rejected, and because a node that is
+	 * without any bearer for a moment leaves its cluster.
+	 */
+	ret = add_endpoints(apply);
+	if (ret)
+		return ret;
+
+	if (!settings_last) {
+		ret = set_node(apply);
+		if (ret)
+			return ret;
+	}
+	ret = del_obsolete_endpoints(apply);
+	if (ret)
+		return ret;
+	if (settings_last) {
+		ret = set_node(apply);
+		if (ret)
+			return ret;
+	}
+
+	/* The keys come last, because a deleted key may have no file for a rollback. */
+	ret = set_keys(apply);
+	if (ret)
+		return ret;
+
+	if (leaves_cluster && !conf_standalone_line(conf))
+		fputs("gsockctl: note: this node is suspended until it has a "
+		      "bearer again\n",
+		      stderr);
+	return 0;
+}
+
+/* ---- before and after the requests ---- */
+
+/* Refuse changes that could lock out another node, or cause a split brain. */
+static int check_changes(struct apply *apply)
+{
+	const struct conf *conf = apply->conf;
+	int ret;
+
+	ret = prepare_keys(apply);
+	if (ret)
+		return ret;
+	ret = check_plain(apply);
+	if (ret)
+		return ret;
+
+	if (conf->force_peers || apply->rollback)
+		return 0;
+	if (!endpoint_count_live(&conf->bearers) || !conf_changes_nodes(conf))
+		return 0;
+	return conf_check_quorum(blame(apply, "", 0), conf);
+}
+
+/* Before restore lets a node run, tell it what it knew before the reboot. */
+static int load_stored_state(struct apply *apply)
+{
+	const struct cmd *cmd = blame(apply, "", 0);
+	const struct conf *conf = apply->conf;
+	bool standalone = conf_standalone_line(conf);
+	int ret;
+
+	if (!conf_is_restore(conf))
+		return 0;
+	if (!standalone && !endpoint_count_live(&conf->bearers))
+		return 0;
+
+	ret = epoch_restore(cmd, conf->ctx);
+	if (ret)
+		return ret;
+	ret = expelled_restore(cmd, conf->ctx);
+	if (ret)
+		return ret;
+	return standalone ? epoch_reserve(cmd, conf->ctx) : 0;
+}
+
+static void write_run_state(const struct conf *conf)
+{
+	/* Such a command changes no endpoint. */
+	if (conf->mode == CONF_COMMAND && (conf->set_line || conf->key_line))
+		return;
+
+	/* A whole configuration has listed, and tried, each bearer that was late. */
+	runstate_write(&conf->peers, &conf->bearers,
+		       conf_is_restore(conf) ? NULL : &conf->recorded);
+}
+
+static int send_requests(struct apply *apply)
+{
+	const struct conf *conf = apply->conf;
+	bool had_bearer = endpoint_count(&conf->bearers, ENDPOINT_NEW) <
+			  conf->bearers.n;
+	int ret;
+
+	if (had_bearer)
+		return apply_online(apply);
+
+	/* At boot, a rollback could make the node a cluster of its own. Keep the changes. */
+	ret = apply_offline(apply);
+	if (ret && conf_is_restore(conf)) {
+		apply->to_undo = 0;
+		write_run_state(conf);
+	}
+	return ret;
+}
+
+static void print_warnings(const struct apply *apply)
+{
+	const struct conf *conf = apply->conf;
+	bool command = conf->mode == CONF_COMMAND;
+	bool adds_peer = conf->last_node > conf->last_kernel_node;
+
+	/* A command warns only of what it may have caused itself. */
+	if (!command || adds_peer || conf->named.n)
+		warn_votes(conf->ctx);
+	if (apply->rollback)
+		return;
+
+	if (conf->set_line)
+		warn_version(conf->ctx);
+	if (conf_is_restore(conf) && endpoint_count_live(&conf->bearers))
+		warn_restored_keys(conf);
+}
+
+int conf_apply(struct apply *apply)
+{
+	const struct conf *conf = apply->conf;
+	int ret, stamp_err = 0;
+
+	ret = check_changes(apply);
+	if (ret)
+		return ret;
+	ret = load_stored_state(apply);
+	if (ret)
+		return ret;
+
+	/* A program that waits for a lock looks for the stamp as soon as the node resumes. */
+	if (conf_standalone_line(conf))
+		stamp_err = conf_file_permit_standalone(conf->ctx);
+
+	ret = send_requests(apply);
+	if (ret)
+		return ret;
+
+	if (stamp_err)
+		fprintf(stderr,
+			"gsockctl: warning: " RUN_DIR ": %s: locks and stores "
+			"cannot tell that " CONF_FILE " has been applied\n",
+			strerror(-stamp_err));
+	print_warnings(apply);
+	write_run_state(conf);
+	return 0;
+}
+
+int conf_apply_late(struct apply *apply)
+{
+	struct conf *conf = apply->conf;
+	int ret;
+
+	ret = del_endpoints(apply, &conf->peers, DELETE_OBSTACLES);
+	if (ret)
+		return ret;
+	ret = add_peers(apply);
+	if (ret)
+		return ret;
+	ret = add_bearers(apply);
+	if (ret)
+		return ret;
+	ret = del_endpoints(apply, &conf->peers, DELETE_ALL);
+	if (ret)
+		return ret;
+
+	write_run_state(conf);
+	return 0;
+}

@@ -1,0 +1,314 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * The names in a configuration. A name that fails to resolve keeps its address. If it
+ * never had one, it is an error on a running node, where it is probably mistyped. At
+ * boot it gets a placeholder, because the name of a dead host must not stop the others.
+ */
+#include "config/names.h"
+#include "args.h"
+#include "resolve.h"
+
+/* No peer has this value of endpoint.node. */
+#define NO_NODE 0
+
+/* Return the entry of the run state for the name of @addr, or NULL. */
+static const struct endpoint *
+find_recorded(const struct conf *conf, const struct inaddr *addr, bool bearer)
+{
+	const struct endpoint *p;
+
+	for_each_endpoint(p, &conf->recorded)
+		if (p->bearer == bearer && same_name(&p->addr, addr))
+			return p;
+	return NULL;
+}
+
+bool conf_may_be_late(const struct conf *conf, const struct endpoint *bearer)
+{
+	const struct endpoint *p;
+
+	/* A command that adds a bearer must tell whether it has succeeded. */
+	if (conf->mode == CONF_COMMAND)
+		return false;
+
+	for_each_endpoint(p, &conf->recorded)
+		if (p->late && (same_name(&p->addr, &bearer->addr) ||
+				same_addr(&p->addr, &bearer->addr)))
+			return true;
+	return conf->may_wait;
+}
+
+/* Give @addr the address of its @recorded entry or, if that is NULL, a placeholder. */
+static void use_recorded(struct inaddr *addr, const struct endpoint *recorded)
+{
+	if (recorded)
+		copy_ip(addr, &recorded->addr);
+	else
+		set_placeholder(addr);
+}
+
+/* Handle a name that has no usable address; @failure is a phrase that says why. */
+static int handle_failed_lookup(const struct cmd *cmd, const struct conf *conf,
+				struct inaddr *addr,
+				const struct endpoint *recorded,
+				const char *failure)
+{
+	if (!recorded && !conf->may_wait)
+		return refusal(cmd, "%s %s", addr->name, failure);
+
+	use_recorded(addr, recorded);
+	return cmd_error(cmd, 0, "warning: %s %s; %s", addr->name, failure,
+			 is_placeholder(addr) ? "it counts as absent" :
+						"it keeps its address");
+}
+
+/* A bearer's address stays this host's while its link is down. */
+static bool is_own_addr(struct conf *conf, const struct inaddr *addr)
+{
+	return local_has(NULL, addr) ||
+	       endpoint_find(&conf->bearers, addr, conf_is_restore(conf));
+}
+
+static bool needs_lookup(const struct conf *conf,
+			 const struct endpoint *recorded)
+{
+	if (conf->lookup == LOOKUP_MISSING)
+		return !recorded || is_placeholder(&recorded->addr);
+	return conf->lookup == LOOKUP_ALL;
+}
+
+int conf_resolve_peer(const struct cmd *cmd, struct conf *conf,
+		      struct inaddr *addr)
+{
+	const struct endpoint *recorded = find_recorded(conf, addr, false);
+	bool restore = conf_is_restore(conf);
+	const char *failure;
+
+	if (is_self(addr) ||
+	    (restore && endpoint_named(&conf->peers, addr, false)))
+		return usage_error(cmd, "%s: peer already exists", addr->name);
+	if (!needs_lookup(conf, recorded)) {
+		use_recorded(addr, recorded);
+		return 0;
+	}
+
+	failure = resolve_host(addr);
+	if (failure == resolve_own) {
+		/* resolve_own_peer() replaces a placeholder after the last line. */
+		if (recorded && !is_own_addr(conf, &recorded->addr))
+			recorded = NULL;
+		use_recorded(addr, recorded);
+		return 0;
+	}
+	if (failure)
+		return handle_failed_lookup(cmd, conf, addr, recorded, failure);
+
+	/* Merging the two hosts would lower the number of expected votes. */
+	if (restore && endpoint_find(&conf->peers, addr, false)) {
+		if (recorded && !is_placeholder(&recorded->addr))
+			recorded = NULL;
+		return handle_failed_lookup(cmd, conf, addr, recorded,
+					    "has the address of an earlier "
+					    "peer: list each host once");
+	}
+	return 0;
+}
+
+/* ---- this host ---- */
+
+/*
+ * Find the address from which this host reaches the peers, other than those of
+ * @own_node. For a peer, which has an @own_node, that address must not be listed yet.
+ */
+static bool find_source_addr(struct conf *conf, uint32_t own_node,
+			     struct inaddr *found)
+{
+	const struct endpoint *p;
+	bool alone = true;
+
+	for_each_live_endpoint(p, &conf->peers) {
+		if (p->node == own_node)
+			continue;
+		alone = false;
+		if (is_placeholder(&p->addr) || !local_source(&p->addr, found))
+			continue;
+		if (own_node == NO_NODE ||
+		    !endpoint_find(&conf->peers, found, false))
+			return true;
+	}
+	return alone && local_first(NULL, found);
+}
+
+/* If @peer is this host's name and has only a placeholder, give it an address. */
+static int resolve_own_peer(struct cmd *cmd, struct conf *conf,
+			    struct endpoint *peer)
+{
+	struct endpoint new = {
+		.addr = peer->addr,
+		.node = peer->node,
+		.order = peer->order,
+		.state = ENDPOINT_NEW,
+	};
+
+	if (!is_placeholder(&peer->addr) || !is_own_name(peer->addr.name))
+		return 0;
+	if (resolve_host(&new.addr) != resolve_own)
+		return 0;
+
+	cmd->line = peer->line;
+	if (!find_source_addr(conf, peer->node, &new.addr))
+		return handle_failed_lookup(
+			cmd, conf, &peer->addr,
+			find_recorded(conf, &peer->addr, false), resolve_own);
+
+	if (peer->state == ENDPOINT_NEW) {
+		peer->addr = new.addr;
+		return 0;
+	}
+	/* The kernel has the placeholder, which must be replaced. */
+	peer->state = ENDPOINT_DELETED;
+	return conf_append(cmd, conf, &conf->peers, &new);
+}
+
+/* Set *@node to the peer that is this host, or to NO_NODE. Return the exit status. */
+static int find_own_node(const struct cmd *cmd, struct conf *conf,
+			 uint32_t *node)
+{
+	const struct endpoint *p;
+
+	*node = NO_NODE;
+	for_each_live_endpoint(p, &conf->peers) {
+		if (!is_own_addr(conf, &p->addr))
+			continue;
+		if (*node != NO_NODE && *node != p->node)
+			return refusal(cmd,
+				       "two peers are this host: list it once, "
+				       "with 'alias' between its addresses");
+		*node = p->node;
+	}
+	return 0;
+}
+
+/* Add a copy of @bearer for each address of the peer that is this host. */
+static int add_self_bearers(const struct cmd *cmd, struct conf *conf,
+			    struct endpoint bearer)
+{
+	const struct endpoint *p;
+	uint32_t own_node;
+	int ret;
+
+	ret = find_own_node(cmd, conf, &own_node);
+	if (ret)
+		return ret;
+
+	/* Without lookups, the name of this host may just lack its address. */
+	if (own_node == NO_NODE && conf->lookup == LOOKUP_NONE) {
+		set_placeholder(&bearer.addr);
+		return conf_add_bearer(cmd, conf, &bearer);
+	}
+	if (own_node == NO_NODE)
+		return refusal(cmd, "no peer has an address of this host: "
+				    "check that the host is listed, and that "
+				    "its network is up");
+
+	for_each_live_endpoint(p, &conf->peers) {
+		if (p->node != own_node)
+			continue;
+		if (!conf->self_id)
+			conf->self_id = derive_node_id(&p->addr);
+
+		copy_ip(&bearer.addr, &p->addr);
+		bearer.addr.port = p->addr.port;
+		ret = conf_add_bearer(cmd, conf, &bearer);
+		if (ret)
+			return ret;
+	}
+	return 0;
+}
+
+/*
+ * Give @addr an address of the device that it names: preferably a peer's, or else the
+ * @recorded one. Return NULL, or a phrase like resolve_host().
+ */
+static const char *resolve_device(const struct conf *conf,
+				  const struct endpoint *recorded,
+				  struct inaddr *addr)
+{
+	const struct endpoint *p, *preferred = recorded;
+
+	for_each_live_endpoint(p, &conf->peers)
+		if (local_has(addr->name, &p->addr))
+			preferred = p;
+
+	if (preferred && local_has(addr->name, &preferred->addr))
+		copy_ip(addr, &preferred->addr);
+	else if (!local_first(addr->name, addr))
+		return "has no address yet";
+	return NULL;
+}
+
+/* Give the name of a device or of a host an address, which may be a placeholder. */
+static int resolve_bearer(const struct cmd *cmd, struct conf *conf,
+			  struct inaddr *addr)
+{
+	const struct endpoint *recorded = find_recorded(conf, addr, true);
+	const char *failure;
+
+	if (!needs_lookup(conf, recorded)) {
+		use_recorded(addr, recorded);
+		return 0;
+	}
+
+	if (if_nametoindex(addr->name))
+		failure = resolve_device(conf, recorded, addr);
+	else
+		failure = resolve_host(addr);
+	if (!failure)
+		return 0;
+
+	if (failure == resolve_own && find_source_addr(conf, NO_NODE, addr))
+		return 0;
+	return handle_failed_lookup(cmd, conf, addr, recorded, failure);
+}
+
+static int add_named_bearer(const struct cmd *cmd, struct conf *conf,
+			    struct endpoint bearer)
+{
+	int ret;
+
+	if (is_self(&bearer.addr))
+		return add_self_bearers(cmd, conf, bearer);
+
+	ret = resolve_bearer(cmd, conf, &bearer.addr);
+	if (ret)
+		return ret;
+	return conf_add_bearer(cmd, conf, &bearer);
+}
+
+int conf_resolve_host(struct cmd *cmd, struct conf *conf)
+{
+	struct endpoint *p;
+	int ret;
+
+	if (conf->lookup != LOOKUP_NONE) {
+		cmd_set_name(cmd, "peer", "add");
+		for_each_live_endpoint(p, &conf->peers) {
+			ret = resolve_own_peer(cmd, conf, p);
+			if (ret)
+				return ret;
+		}
+	}
+
+	/* The node id is derived from the first address of the own peer. */
+	if (conf->named.n)
+		conf_sort_peers(conf);
+
+	cmd_set_name(cmd, "bearer", "add");
+	for_each_endpoint(p, &conf->named) {
+		cmd->line = p->line;
+		ret = add_named_bearer(cmd, conf, *p);
+		if (ret)
+			return ret;
+	}
+	return 0;
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The settings of a node: their keywords, ranges and defaults. */
+#include <stdio.h>
+#include <string.h>
+#include "config/settings.h"
+#include "args.h"
+#include "print.h"
+
+/* The value of the setting version that lets the cluster choose. */
+#define VERSION_AUTO 0
+
+/* The keywords of "node set", and the ranges of those that take a number. */
+static const struct setting_syntax {
+	const char *word;
+	int attr;
+	uint64_t min;
+	uint64_t max;
+} syntax[] = {
+	{ "id", GSOCK_A_NODE_ID, 1, INT32_MAX },
+	{ "cluster", GSOCK_A_NODE_CLUSTER, 0, 0 },
+	{ "votes", GSOCK_A_NODE_VOTES, 0, 16 },
+	{ "expected-votes", GSOCK_A_NODE_EXPECTED_VOTES, 0, 4096 },
+	{ "partition", GSOCK_A_NODE_PARTITION, 0, 0 },
+	{ "heartbeat", GSOCK_A_NODE_HEARTBEAT_MS, 10, 10000 },
+	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, 60000 },
+	{ "standalone", GSOCK_A_NODE_STANDALONE, 0, 0 },
+	{ "epoch-floor", GSOCK_A_NODE_EPOCH_FLOOR, 0, EPOCH_FLOOR_MAX },
+	{ "epoch-limit", GSOCK_A_NODE_EPOCH_LIMIT, 0, INT64_MAX },
+	{ "version", GSOCK_A_NODE_VERSION, 1, 255 },
+};
+
+#define N_KEYWORDS (sizeof(syntax) / sizeof(syntax[0]))
+
+void settings_put(struct settings *settings, int attr, uint64_t value, int line)
+{
+	settings->attr[attr] = (struct setting){ true, value, line };
+}
+
+void settings_set_defaults(struct settings *settings)
+{
+	strcpy(settings->cluster, "default");
+	settings_put(settings, GSOCK_A_NODE_CLUSTER, 0, 0);
+	settings_put(settings, GSOCK_A_NODE_VOTES, 1, 0);
+	settings_put(settings, GSOCK_A_NODE_EXPECTED_VOTES, 0, 0);
+	settings_put(settings, GSOCK_A_NODE_PARTITION, GSOCK_PARTITION_PRIMARY,
+		     0);
+	settings_put(settings, GSOCK_A_NODE_HEARTBEAT_MS, 100, 0);
+	settings_put(settings, GSOCK_A_NODE_DETECT_MS, 1200, 0);
+	settings_put(settings, GSOCK_A_NODE_VERSION, VERSION_AUTO, 0);
+}
+
+void settings_merge(struct settings *to, const struct settings *from)
+{
+	int attr;
+
+	for (attr = 0; attr <= GSOCK_A_NODE_MAX; attr++)
+		if (from->attr[attr].given)
+			to->attr[attr] = from->attr[attr];
+	if (from->attr[GSOCK_A_NODE_CLUSTER].given)
+		strcpy(to->cluster, from->cluster);
+}
+
+/* ---- parsing; errors are phrases, as in parse.h ---- */
+
+static const char *parse_partition(const char *text, uint64_t *value)
+{
+	for (*value = 0; *value <= GSOCK_PARTITION_NONE; ++*value)
+		if (!strcmp(text, partition_name(*value)))
+			return NULL;
+	return "is not primary or none";
+}
+
+static const char *parse_standalone(const char *text, uint64_t *value)
+{
+	if (!strcmp(text, "on"))
+		*value = GSOCK_STANDALONE_ON;
+	else if (!strcmp(text, "off"))
+		*value = GSOCK_STANDALONE_OFF;
+	else if (!strcmp(text, "auto"))
+		*value = GSOCK_STANDALONE_AUTO;
+	else
+		return "is not on, off or auto";
+	return NULL;
+}
+
+static int parse_setting(const struct cmd *cmd,
+			 const struct setting_syntax *setting, const char *text,
+			 struct settings *settings)
+{
+	char errbuf[PARSE_ERR_MAX];
+	const char *bad = NULL;
+	uint64_t value = 0;
+
+	if (setting->attr == GSOCK_A_NODE_CLUSTER)
+		bad = parse_cluster(text);
+	else if (setting->attr == GSOCK_A_NODE_PARTITION)
+		bad = parse_partition(text, &value);
+	else if (setting->attr == GSOCK_A_NODE_STANDALONE)
+		bad = parse_standalone(text, &value);
+	else if (setting->attr == GSOCK_A_NODE_VERSION && !strcmp(text, "auto"))
+		value = VERSION_AUTO;
+	else
+		bad = parse_num64(text, setting->min, setting->max, &value,
+				  errbuf);
+	if (bad)
+		return usage_error(cmd, "%s: '%s' %s", setting->word, text,
+				   bad);
+
+	if (setting->attr == GSOCK_A_NODE_CLUSTER)
+		snprintf(settings->cluster, CLUSTER_NAME_SIZE, "%s", text);
+	settings_put(settings, setting->attr, value, cmd->line);
+	return 0;
+}
+
+int settings_parse(const struct cmd *cmd, struct settings *settings)
+{
+	struct keyword words[N_KEYWORDS] = {};
+	size_t i;
+	int ret;
+
+	if (!cmd->argc)
+		return usage_error(cmd, "no setting is given");
+
+	for (i = 0; i < N_KEYWORDS; i++)
+		words[i].word = syntax[i].word;
+	ret = args_keywords(cmd, 0, words, N_KEYWORDS);
+	if (ret)
+		return ret;
+
+	for (i = 0; i < N_KEYWORDS; i++) {
+		if (!words[i].given)
+			continue;
+		ret = parse_setting(cmd, &syntax[i], words[i].value, settings);
+		if (ret)
+			return ret;
+	}
+
+	if (cmd->force)
+		settings_put(settings, GSOCK_A_NODE_FORCE, 1, cmd->line);
+	return 0;
+}
+
+/* ---- the request ---- */
+
+static int fill_request(const struct settings *settings,
+			struct gsock_settings *set)
+{
+	int attr, err;
+
+	for (attr = 0; attr <= GSOCK_A_NODE_MAX; attr++) {
+		const struct setting *setting = &settings->attr[attr];
+
+		if (!setting->given)
+			continue;
+		if (attr == GSOCK_A_NODE_CLUSTER)
+			err = gsock_settings_put_str(set, attr,
+						     settings->cluster);
+		else
+			err = gsock_settings_put_num(set, attr, setting->value);
+		if (err)
+			return err;
+	}
+	return 0;
+}
+
+int settings_send(const struct settings *settings, struct gsock_ctx *ctx)
+{
+	struct gsock_settings *set;
+	int err;
+
+	err = gsock_settings_new(&set);
+	if (err)
+		return err;
+
+	err = fill_request(settings, set);
+	if (!err)
+		err = gsock_node_set(ctx, set);
+	gsock_settings_free(set);
+	return err;
+}

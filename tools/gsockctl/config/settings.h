@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/* The settings of a node, as "node set" gives them. */
+#ifndef GSOCKCTL_CONFIG_SETTINGS_H
+#define GSOCKCTL_CONFIG_SETTINGS_H
+
+#include "gsockctl.h"
+
+/* The kernel's limit of the setting epoch-floor. */
+#define EPOCH_FLOOR_MAX (29ULL << 57)
+/* The size of a cluster's name, with its NUL. */
+#define CLUSTER_NAME_SIZE 64
+
+/**
+ * struct setting - one setting
+ * @given: the setting is to be changed; otherwise the other fields are 0
+ * @value: the value of its netlink attribute; 0 for the cluster's name
+ * @line: the line that sets it, or 0 for a default
+ */
+struct setting {
+	bool given;
+	uint64_t value;
+	int line;
+};
+
+/**
+ * struct settings - changes to the settings; all zero if there is none
+ * @attr: the settings, indexed by GSOCK_A_NODE_*
+ * @cluster: the value of GSOCK_A_NODE_CLUSTER
+ */
+struct settings {
+	struct setting attr[GSOCK_A_NODE_MAX + 1];
+	char cluster[CLUSTER_NAME_SIZE];
+};
+
+/* Parse the arguments of "node set" into @settings. Return 0 or the exit status. */
+int settings_parse(const struct cmd *cmd, struct settings *settings);
+/* Give each setting that a configuration file determines the value of a new node. */
+void settings_set_defaults(struct settings *settings);
+/* Set the number @attr, on behalf of @line. */
+void settings_put(struct settings *settings, int attr, uint64_t value,
+		  int line);
+/* Copy the settings that @from gives. */
+void settings_merge(struct settings *to, const struct settings *from);
+/* Send @settings to the kernel, which accepts all or none. Return 0 or -errno. */
+int settings_send(const struct settings *settings, struct gsock_ctx *ctx);
+
+#endif /* GSOCKCTL_CONFIG_SETTINGS_H */

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * A transaction reads the node's configuration into a model, applies its statements to
+ * the model, and only then changes the kernel. If the kernel rejects a change, the
+ * earlier ones are rolled back by restoring the text that "save" would have printed.
+ * A command such as "peer add" is a transaction of one statement.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "config/transaction.h"
+#include "args.h"
+#include "print.h"
+#include "runstate.h"
+#include "config/apply.h"
+#include "config/check.h"
+#include "config/edit.h"
+#include "config/file.h"
+#include "config/names.h"
+#include "config/save.h"
+
+/**
+ * struct transaction - a transaction in progress
+ * @apply: the model, and the progress of applying it
+ * @before: the configuration at the start, as text
+ */
+struct transaction {
+	struct apply apply;
+	char *before;
+};
+
+/* Read the current configuration. Call transaction_end() even after an error. */
+static int transaction_begin(struct transaction *t, const struct cmd *cmd,
+			     struct gsock_ctx *ctx, enum conf_mode mode)
+{
+	struct conf *conf = conf_new(mode);
+	int err;
+
+	*t = (struct transaction){ .apply.conf = conf };
+	err = conf_read(conf, ctx);
+	if (!err)
+		err = conf_to_text(conf, &t->before);
+	return err ? kernel_error(cmd, ctx, err) : 0;
+}
+
+static void transaction_end(struct transaction *t)
+{
+	conf_free(t->apply.conf);
+	free(t->before);
+}
+
+/* Restore the configuration @before into the new model of @apply. */
+static int restore_text(struct apply *apply, struct gsock_ctx *ctx,
+			const char *before)
+{
+	struct conf *conf = apply->conf;
+	int ret;
+
+	ret = conf_read(conf, ctx);
+	if (ret)
+		return kernel_error(&apply->cmd, ctx, ret);
+
+	conf->lookup = LOOKUP_NONE;
+	conf->may_wait = !conf->bearers.n;
+	ret = conf_edit_text(&apply->cmd, conf, before);
+	if (ret)
+		return ret;
+
+	/* The text has no key line if the node had no key. The new keys must still go. */
+	if (!conf->key_line) {
+		struct statement plain = {
+			.type = STATEMENT_KEY_USE,
+			.key = GSOCK_KEY_NONE,
+		};
+
+		apply->cmd.line = 1;
+		ret = conf_edit(&apply->cmd, conf, &plain);
+		if (ret)
+			return ret;
+	}
+	return conf_apply(apply);
+}
+
+static void roll_back(const struct transaction *t)
+{
+	struct apply apply = {
+		.cmd.file = "rollback",
+		.conf = conf_new(CONF_RESTORE),
+		.rollback = true,
+	};
+
+	if (restore_text(&apply, t->apply.conf->ctx, t->before))
+		fputs("gsockctl: the earlier changes could not be rolled back; "
+		      "see gsockctl save\n",
+		      stderr);
+	conf_free(apply.conf);
+}
+
+static int transaction_commit(struct transaction *t)
+{
+	int ret = conf_apply(&t->apply);
+
+	if (ret && t->apply.to_undo)
+		roll_back(t);
+	return ret;
+}
+
+/* ---- a command ---- */
+
+static int run_statement(struct transaction *t, const struct cmd *cmd,
+			 struct statement *statement)
+{
+	struct conf *conf = t->apply.conf;
+	struct cmd lookup_cmd = *cmd;
+	int ret;
+
+	ret = conf_edit(cmd, conf, statement);
+	if (ret)
+		return ret;
+
+	/* A command without a name must not wait for a name server. */
+	if (statement_has_name(statement)) {
+		ret = conf_resolve_host(&lookup_cmd, conf);
+		if (ret)
+			return ret;
+	}
+
+	t->apply.cmd = *cmd;
+	return transaction_commit(t);
+}
+
+int transact_statement(const struct cmd *cmd, struct gsock_ctx *ctx,
+		       struct statement *statement)
+{
+	struct transaction t;
+	int lock = -1, ret;
+
+	/*
+	 * "node set" is one request, and needs no lock. It must not wait for one either,
+	 * because it is the remedy for a restore that hangs on a failed disk.
+	 */
+	if (statement->type != STATEMENT_NODE_SET)
+		lock = runstate_lock();
+
+	ret = transaction_begin(&t, cmd, ctx, CONF_COMMAND);
+	if (!ret)
+		ret = run_statement(&t, cmd, statement);
+	transaction_end(&t);
+
+	runstate_unlock(lock);
+	return ret;
+}
+
+/* ---- a file ---- */
+
+/*
+ * Suspend a standalone node whose configuration has failed, or is incomplete. It may be
+ * meant for a cluster, and must not confirm messages on its own, even if its host leaves
+ * a cluster later.
+ */
+static void end_standalone(struct gsock_ctx *ctx)
+{
+	struct settings off = {};
+	struct gsock_rec *node;
+	bool may_run_alone;
+
+	if (gsock_node_get(ctx, &node))
+		return;
+	may_run_alone = gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) ||
+			suspended_by_host(node);
+	gsock_rec_free(node);
+	if (!may_run_alone)
+		return;
+
+	settings_put(&off, GSOCK_A_NODE_STANDALONE, GSOCK_STANDALONE_OFF, 0);
+	if (!settings_send(&off, ctx))
+		fputs("gsockctl: this node is suspended until it is "
+		      "configured; to run it alone: gsockctl node set "
+		      "standalone on\n",
+		      stderr);
+}
+
+static int run_text(struct transaction *t, const char *file, const char *text)
+{
+	struct conf *conf = t->apply.conf;
+	struct cmd *cmd = &t->apply.cmd;
+	bool restore = conf_is_restore(conf);
+	int ret;
+
+	cmd->file = strcmp(file, "-") ? file : "standard input";
+	conf->may_wait = restore && !conf->bearers.n;
+	ret = conf_edit_text(cmd, conf, text);
+	if (ret)
+		return ret;
+	ret = conf_check_lines(cmd, conf);
+	if (ret)
+		return ret;
+
+	ret = transaction_commit(t);
+	if (ret)
+		return ret;
+
+	/* A power failure during "save" can leave the file empty, or without its end. */
+	if (restore && !strcmp(file, CONF_FILE) && !conf_standalone_line(conf))
+		end_standalone(conf->ctx);
+	return 0;
+}
+
+static int transact_text(const struct cmd *cmd, struct gsock_ctx *ctx,
+			 enum conf_mode mode, const char *file,
+			 const char *text)
+{
+	int lock = runstate_lock();
+	struct transaction t;
+	int ret;
+
+	ret = transaction_begin(&t, cmd, ctx, mode);
+	if (!ret)
+		ret = run_text(&t, file, text);
+	transaction_end(&t);
+
+	runstate_unlock(lock);
+	return ret;
+}
+
+static int transact_file(const struct cmd *cmd, enum conf_mode mode,
+			 const char *file)
+{
+	struct gsock_ctx *ctx;
+	char *text;
+	int ret;
+
+	ret = open_ctx(cmd, &ctx);
+	if (ret)
+		return ret;
+
+	ret = conf_file_read(cmd, file, &text);
+	if (!ret)
+		ret = transact_text(cmd, ctx, mode, file, text);
+	if (ret && mode == CONF_RESTORE)
+		end_standalone(ctx);
+
+	free(text);
+	gsock_ctx_free(ctx);
+	return ret;
+}
+
+int transact_batch(const struct cmd *cmd, const char *file)
+{
+	return transact_file(cmd, CONF_BATCH, file);
+}
+
+int transact_restore(const struct cmd *cmd, const char *file)
+{
+	return transact_file(cmd, CONF_RESTORE, file);
+}
+
+/* ---- what restore has left out ---- */
+
+/* Restore the bearers and peers of @conf itself, with new lookups where they lack. */
+static int retry_endpoints(struct conf *conf)
+{
+	struct apply apply = { .cmd.quiet = true, .conf = conf };
+	char *text = conf_endpoints_to_text(conf);
+	bool valid;
+
+	conf->lookup = LOOKUP_MISSING;
+	valid = !conf_edit_text(&apply.cmd, conf, text);
+	free(text);
+
+	/* A name that is still wrong is no reason to give up. Status reports it. */
+	return valid ? conf_apply_late(&apply) : 0;
+}
+
+int transact_retry(const struct cmd *cmd, struct gsock_ctx *ctx, bool *done)
+{
+	struct conf *conf = conf_new(CONF_RESTORE);
+	int lock = runstate_lock();
+	int err, ret = 0;
+
+	err = conf_read(conf, ctx);
+	*done = !conf->bearers.n || !conf_is_incomplete(conf);
+	if (err)
+		ret = kernel_error(cmd, ctx, err);
+	else if (!*done)
+		ret = retry_endpoints(conf);
+
+	runstate_unlock(lock);
+	conf_free(conf);
+	return ret;
+}
