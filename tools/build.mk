@@ -40,7 +40,8 @@ $(example_bin): $(B)/bin/%: $(B)/obj/examples/tools/examples/%.o $(static_libs)
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ -Wl,--as-needed $(NL_LIBS) $(SQLITE_LIBS)
 
-# Existing configuration files are not overwritten.
+# An existing /etc/modprobe.d/gsock.conf is not overwritten. /etc/gsock.conf is not created,
+# because a host that has this file grants nothing until it has been applied.
 install-tools: tools
 	install -D -t $(dest)/bin $(B)/bin/gsockctl $(B)/bin/gsock
 	install -D tools/decode/gsock_decode.py $(dest)/bin/gsock-decode
@@ -48,7 +49,7 @@ install-tools: tools
 	$(call install_man,tools/gsock/man/*.1 tools/*/*.8)
 	for c in gsockctl gsock; do install -D -m 644 tools/$$c/completion.bash \
 		$(dest)/share/bash-completion/completions/$$c || exit; done
-	install -D -m 644 -t $(dest)/share/gsock tools/packaging/alerts.yml
+	install -D -m 644 -t $(dest)/share/gsock tools/packaging/alerts.yml tools/packaging/gsock.conf
 	install -D -t $(dest)/share/gsock/bpftrace tools/bpftrace/*.bt
 ifeq ($(private_install),)
 	install -D -m 644 -t $(dest)/lib/systemd/system tools/packaging/*.{service,timer}
@@ -56,6 +57,4 @@ ifeq ($(private_install),)
 	install -d -m 700 $(DESTDIR)/etc/gsock/keys
 	[ -e $(DESTDIR)/etc/modprobe.d/gsock.conf ] || \
 		install -D -m 644 tools/packaging/modprobe.conf $(DESTDIR)/etc/modprobe.d/gsock.conf
-	[ -e $(DESTDIR)/etc/gsock.conf ] || \
-		install -D -m 644 tools/packaging/gsock.conf $(DESTDIR)/etc/gsock.conf
 endif

@@ -20,6 +20,7 @@ init() { on 1 gsockctl cluster init "$@"; }
 # ---- cluster init ----
 
 for i in 1 2 3; do install_host $i && power_on $i; done
+cp /root/packaging/gsock.conf "$dir/1/etc"
 # Host 1 knows itself only as 127.0.1.1. On host 2, the names also have IPv6 addresses.
 dns 1 "${all[@]:1}" alias=10.0.0.2 six=fd00::3
 dns 2 db{1=fd00::1,2=fd00::2,3=fd00::3} "${all[@]}"
@@ -245,6 +246,21 @@ grows() {
 	on 4 systemctl start gsock-epoch && wait_for 10 healthy 4 && [ "$(field 4 epoch)" = "$epoch" ]
 }
 check 'a standalone host stores each epoch before its use, and keeps it' grows
+
+# The module of a host may have been loaded before any of these files was written.
+grants() { on 4 gsock lock -w 10 a -- true; }
+unapplied() { gives 71 'has not been applied' on 4 gsock lock -n a -- true; }
+check 'a standalone host grants locks with the file that it has applied' grants
+for text in 'node set expected-votes 3' 'node set standalone on # new' ''; do
+	echo "$text" >"$dir/4/etc/gsock.conf"
+	check "it grants none with another file: '$text'" unapplied
+done
+check 'status names that file' reports 4 1 'gsock.conf has not been applied'
+echo 'peer add 10.0.0.1' >"$dir/4/etc/gsock.conf"
+on 4 gsockctl node set standalone on
+check 'a command does not override the file of a cluster' unapplied
+echo 'node set standalone on' >"$dir/4/etc/gsock.conf"
+check 'it grants locks again after restore' eval 'on 4 gsockctl restore && grants'
 
 power_off 4 && : >"$epoch_file" && power_on 4 && on 4 systemctl boot 2>/dev/null
 check 'status names an empty epoch file' reports 4 2 '/var/lib/gsock/epoch: contains no epoch'

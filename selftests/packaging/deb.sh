@@ -18,12 +18,12 @@ lint() { lintian --allow-root --fail-on error,warning "${debs[@]}"; }
 step 'lintian has no error or warning' lint
 step 'each compiler and linker command has the hardening flags' blhc --bindnow build/deb/build.log
 
-# The packages move two things, and compress the manual pages.
+# The packages move the units, and compress the manual pages.
 complete() {
 	make -s install DESTDIR="$tmp/install" || return
 	for deb in "${debs[@]}"; do dpkg-deb -x "$deb" "$tmp/all" || return; done
 	! (cd "$tmp/install" && find . ! -type d) |
-		sed 's,^./usr/lib/systemd,./lib/systemd,; s,^./etc/gsock.conf,./usr/share/gsock/gsock.conf,' |
+		sed 's,^./usr/lib/systemd,./lib/systemd,' |
 		while read -r f; do [[ -e $tmp/all/$f || -e $tmp/all/$f.gz ]] || echo "$f"; done | grep .
 }
 step 'the packages have each file that make install installs' complete
@@ -36,10 +36,9 @@ module() { in_root sh -c 'modinfo -F description /lib/modules/*/updates/dkms/gso
 step 'DKMS has built the module' module
 enabled() { (cd "$root/etc/systemd/system" && find . -name 'gsock*' | sort); }
 inert() {
-	[ -z "$(enabled)" ] && [ -s "$root/etc/gsock.conf" ] &&
-		! grep '^[^#]' "$root/etc/gsock.conf"
+	[ -z "$(enabled)" ] && [ ! -e "$root/etc/gsock.conf" ]
 }
-step 'no unit is enabled, and the configuration has no command' inert
+step 'no unit is enabled, and there is no configuration' inert
 step 'only root can read the keys' test "$(stat -c %a "$root/etc/gsock/keys")" = 700
 step 'Python finds its three libraries' \
 	in_root python3 -c 'import gsock; gsock.join, gsock.KV, gsock.Replica'

@@ -64,7 +64,8 @@ ok 'the help texts agree with man gsockctl' \
 	selftests/static/help.sh "$to/usr/bin/gsockctl"
 ok 'libraries, headers and man gsock list the same functions' \
 	selftests/static/symbols.sh "$to/usr/$lib"
-ok 'etc/gsock.conf is installed' test -s "$to/etc/gsock.conf"
+ok 'the configuration is installed only as a template' \
+	test -s "$to/usr/share/gsock/gsock.conf" -a ! -e "$to/etc/gsock.conf"
 
 # Print the release as each part states it.
 releases() {
@@ -104,8 +105,10 @@ parameters() {
 	/sbin/modprobe -C "$to/rule.conf" gsock family=19
 }
 ok 'an unconfigured machine starts standalone' test "$(parameters)" = family=19
+: >"$to/etc/gsock.conf"
+ok 'a machine whose file was truncated does not' test "$(parameters)" = 'standalone=0 family=19'
 echo 'node set cluster mine' >>"$to/etc/gsock.conf"
-ok 'a configured machine does not, whoever loads the module' \
+ok 'nor does a configured machine, whoever loads the module' \
 	test "$(parameters)" = 'standalone=0 family=19'
 
 reinstall() {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * The stored epoch of an installed host. This follows gsock.service and
- * "gsockctl node track" (tools/gsockctl/cmd/epoch.c). A write takes time, can stall,
+ * "gsockctl node track" (tools/gsockctl/config/epoch.c). A write takes time, can stall,
  * and is lost if the node crashes before its end.
  */
 #include "sim.h"

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/stat.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 #include <gsock.h>
@@ -135,22 +136,23 @@ int kit_check_host(struct gsock_loop *loop)
 }
 
 /*
- * Return true if /etc/gsock.conf has a bearer or a peer, or may have one that this user
- * cannot read. No other command begins with their letters. The kernel cannot know of a
- * file that was written after the module was loaded, and has not been applied.
+ * Return true if this host has a configuration that a standalone node may not be
+ * following. The kernel cannot know of a file that was written after the module was
+ * loaded. Only gsockctl parses the file. When it makes a node standalone, it leaves a
+ * stamp whose name identifies the version of the file; see its config/file.c.
  */
-static bool file_describes_cluster(void)
+static bool configuration_is_pending(void)
 {
-	FILE *f = fopen("/etc/gsock.conf", "re");
-	bool found = false;
-	char first;
+	char stamp[128];
+	struct stat st;
 
-	if (!f)
+	if (stat("/etc/gsock.conf", &st))
 		return errno != ENOENT;
-	while (!found && fscanf(f, " %c%*[^\n]", &first) == 1)
-		found = first == 'b' || first == 'p';
-	fclose(f);
-	return found;
+
+	snprintf(stamp, sizeof(stamp), "/run/gsock/standalone-%ju-%jd-%jd.%ld",
+		 (uintmax_t)st.st_ino, (intmax_t)st.st_size,
+		 (intmax_t)st.st_mtim.tv_sec, (long)st.st_mtim.tv_nsec);
+	return access(stamp, F_OK);
 }
 
 int kit_check_quorum(struct gsock_loop *loop)
@@ -176,12 +178,13 @@ int kit_check_quorum(struct gsock_loop *loop)
 	gsock_rec_free(node);
 	if (err)
 		return err;
-	if (standalone && file_describes_cluster())
+	if (standalone && configuration_is_pending())
 		return kit_fail(
 			loop, -ENOLINK,
 			"this node is a cluster of its own, but "
-			"/etc/gsock.conf describes another: run 'systemctl "
-			"enable --now gsock', or accept that with --unsafe");
+			"/etc/gsock.conf has not been applied: run 'systemctl "
+			"enable --now gsock' or 'systemctl reload gsock', or "
+			"accept that with --unsafe");
 	if (!remedy)
 		return 0;
 	return kit_fail(loop, -ENOLINK,

@@ -42,7 +42,6 @@ dns() {
 install_host() {
 	rm -rf "${dir:?}/$1"
 	mkdir -p "$dir/$1"/{etc,lib}
-	cp /root/packaging/gsock.conf "$dir/$1/etc"
 	echo 'hosts: files' >"$dir/$1/etc/nsswitch.conf"
 	echo 'multi on' >"$dir/$1/etc/host.conf"
 }
