@@ -13,33 +13,40 @@ static const struct field bearer_fields[] = {
 	{}
 };
 
+static bool any_has_device(const struct gsock_rec *rec)
+{
+	for (; rec; rec = gsock_rec_next(rec))
+		if (*gsock_rec_str(rec, GSOCK_A_BEARER_DEV))
+			return true;
+	return false;
+}
+
 static void show_bearers(const struct gsock_rec *rec)
 {
-	const struct gsock_rec *bound = rec;
+	bool with_device = any_has_device(rec);
 	char buf[ADDR_TEXT_MAX];
 	struct table *t;
 
-	while (bound && !*gsock_rec_str(bound, GSOCK_A_BEARER_DEV))
-		bound = gsock_rec_next(bound);
-	t = table_new(bound ? 5 : 4);
-	if (rec) {
-		table_cell(t, "ADDRESS");
-		table_cell(t, "PORT");
-		table_cell(t, "DISCOVER");
-		table_cell(t, "STATE");
-	}
-	if (bound)
+	if (!rec)
+		return;
+
+	t = table_new(with_device ? 5 : 4);
+	table_cell(t, "ADDRESS");
+	table_cell(t, "PORT");
+	table_cell(t, "DISCOVER");
+	table_cell(t, "STATE");
+	if (with_device)
 		table_cell(t, "DEV");
+
 	for (; rec; rec = gsock_rec_next(rec)) {
+		bool discover = gsock_rec_num(rec, GSOCK_A_BEARER_DISCOVER);
+		uint64_t state = gsock_rec_num(rec, GSOCK_A_BEARER_STATE);
+
 		table_cell(t, "%s", addr_text(rec, buf));
 		table_cell(t, "%u", gsock_rec_port(rec));
-		table_cell(t, "%s",
-			   gsock_rec_num(rec, GSOCK_A_BEARER_DISCOVER) ? "on" :
-									 "off");
-		table_cell(t, "%s",
-			   bearer_state_name(
-				   gsock_rec_num(rec, GSOCK_A_BEARER_STATE)));
-		if (bound)
+		table_cell(t, "%s", discover ? "on" : "off");
+		table_cell(t, "%s", bearer_state_name(state));
+		if (with_device)
 			table_cell(t, "%s",
 				   gsock_rec_str(rec, GSOCK_A_BEARER_DEV));
 	}

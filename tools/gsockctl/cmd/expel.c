@@ -43,10 +43,12 @@ static int find_host(const struct cmd *cmd, const struct known *k, bool expel,
 	if (!name || strlen(name) > GROUP_HOST_MAX)
 		return unknown_node(cmd, word);
 	strcpy(host, name);
+
+	if (!expel && !is_expelled(k->expulsions, host))
+		return refusal(cmd, "%s is not expelled", word);
 	if (!expel)
-		return is_expelled(k->expulsions, host) ?
-			       0 :
-			       refusal(cmd, "%s is not expelled", word);
+		return 0;
+
 	if (!*host || is_shared(k, host))
 		return refusal(cmd,
 			       "%s has no host name of its own, by which it "
@@ -88,6 +90,7 @@ static int confirm(const struct cmd *cmd, struct gsock_ctx *ctx,
 		err = known_read(k, ctx);
 		if (err)
 			return kernel_error(cmd, ctx, err);
+
 		late = find_unsynced(k->peers);
 		if (!late && !view_has_expelled(k) &&
 		    (ms >= STORE_MS || expelled_is_stored(k->expulsions)))
@@ -101,6 +104,7 @@ static int confirm(const struct cmd *cmd, struct gsock_ctx *ctx,
 					      "the cluster");
 		wait_ms(-1, POLL_MS);
 	}
+
 	if (!find_num(k->peers, GSOCK_A_PEER_UP, 1))
 		fputs("gsockctl: warning: no other node is up; they learn of "
 		      "this when they reach this node\n",
@@ -114,23 +118,39 @@ static int confirm(const struct cmd *cmd, struct gsock_ctx *ctx,
 	return 0;
 }
 
-static int decide(struct cmd *cmd, bool expel)
+static int decide(const struct cmd *cmd, struct gsock_ctx *ctx, struct known *k,
+		  bool expel)
 {
 	char host[GROUP_HOST_MAX + 1];
-	struct known k = {};
-	struct gsock_ctx *ctx;
 	int err, ret;
+
+	err = known_read(k, ctx);
+	if (err)
+		return kernel_error(cmd, ctx, err);
+	ret = find_host(cmd, k, expel, host);
+	if (ret)
+		return ret;
+
+	if (expel)
+		err = gsock_node_expel(ctx, host, cmd->force);
+	else
+		err = gsock_node_readmit(ctx, host);
+	if (err)
+		return kernel_error(cmd, ctx, err);
+	return confirm(cmd, ctx, k);
+}
+
+static int run(const struct cmd *cmd, bool expel)
+{
+	struct gsock_ctx *ctx;
+	struct known k = {};
+	int ret;
 
 	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
-	err = known_read(&k, ctx);
-	if (!err)
-		ret = find_host(cmd, &k, expel, host);
-	if (!err && !ret)
-		err = expel ? gsock_node_expel(ctx, host, cmd->force) :
-			      gsock_node_readmit(ctx, host);
-	ret = err ? kernel_error(cmd, ctx, err) : ret ?: confirm(cmd, ctx, &k);
+
+	ret = decide(cmd, ctx, &k, expel);
 	known_free(&k);
 	gsock_ctx_free(ctx);
 	return ret;
@@ -138,10 +158,10 @@ static int decide(struct cmd *cmd, bool expel)
 
 int expel_run(struct cmd *cmd)
 {
-	return decide(cmd, true);
+	return run(cmd, true);
 }
 
 int readmit_run(struct cmd *cmd)
 {
-	return decide(cmd, false);
+	return run(cmd, false);
 }

@@ -27,10 +27,11 @@ static void print_generated(const struct cmd *cmd, uint32_t id,
 		printf("%08x\n", id);
 		return;
 	}
+
+	if (!file)
+		file = keyfile_path(id, path);
 	obj = key_json(id);
-	json_object_object_add(
-		obj, "file",
-		json_object_new_string(file ?: keyfile_path(id, path)));
+	json_object_object_add(obj, "file", json_object_new_string(file));
 	json_show(obj);
 }
 
@@ -128,10 +129,16 @@ static void nodes_cell(struct table *t, const struct keyring *ring,
 	char text[NODES_TEXT_MAX] = " -", *end = text;
 	const struct node_keys *node;
 
-	for (node = ring->node; node < ring->node + ring->n; node++)
-		if (node->id && node_keys_match(node, relation, id))
-			end += *node->host ? sprintf(end, " %s", node->host) :
-					     sprintf(end, " %u", node->id);
+	for (node = ring->node; node < ring->node + ring->n; node++) {
+		if (!node->id || !node_keys_match(node, relation, id))
+			continue;
+		if (*node->host)
+			end += sprintf(end, " %s", node->host);
+		else
+			end += sprintf(end, " %u", node->id);
+	}
+
+	/* Skip the space before the first name, or before the dash if there is none. */
 	table_cell(t, "%s", text + 1);
 }
 
@@ -164,6 +171,7 @@ int key_show(struct cmd *cmd)
 	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
+
 	ret = keyring_read(&ring, ctx);
 	if (ret)
 		ret = kernel_error(cmd, ctx, ret);

@@ -74,20 +74,25 @@ struct json_object *node_json(const struct gsock_rec *node)
 	return obj;
 }
 
+static const char *expected_votes_note(const struct gsock_rec *node)
+{
+	if (!gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES))
+		return " (one for each node configured)";
+	return gsock_rec_num(node, GSOCK_A_NODE_FORCE) ? " (forced)" : "";
+}
+
 static void show_quorum(const struct gsock_rec *node)
 {
-	uint64_t set = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES);
 	char votes[VOTES_TEXT_MAX];
 
-	printf("quorum        %s: %s\n", quorum_word(node),
-	       votes_text(node, gsock_rec_num(node, GSOCK_A_NODE_QUORUM_BASE),
-			  votes));
+	votes_text(node, gsock_rec_num(node, GSOCK_A_NODE_QUORUM_BASE), votes);
+	printf("quorum        %s: %s\n", quorum_word(node), votes);
 	printf("settings      votes %" PRIu64 ", expected-votes %" PRIu64
 	       "%s\n",
-	       gsock_rec_num(node, GSOCK_A_NODE_VOTES), set,
-	       !set ? " (one for each node configured)" :
-	       gsock_rec_num(node, GSOCK_A_NODE_FORCE) ? " (forced)" :
-							 "");
+	       gsock_rec_num(node, GSOCK_A_NODE_VOTES),
+	       gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES),
+	       expected_votes_note(node));
+
 	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
 		puts("standalone    on");
 	else if (suspended_by_host(node))
@@ -107,28 +112,45 @@ static void show_version(const struct gsock_rec *node)
 	printf("; this node speaks %s\n", versions_text(own, text));
 }
 
-/* Add a cell with the versions of the node with incarnation @inc among @peers. */
-static void show_peer_versions(struct table *t, const struct gsock_rec *peers,
-			       uint64_t inc)
+/* Return a peer of the node with incarnation @inc whose attribute @attr is not 0. */
+static const struct gsock_rec *find_peer_with(const struct gsock_rec *peer,
+					      uint64_t inc, int attr)
 {
-	char text[VERSIONS_TEXT_MAX];
-
-	while (peers && !(gsock_rec_num(peers, GSOCK_A_PEER_UP) &&
-			  gsock_rec_num(peers, GSOCK_A_PEER_INC) == inc))
-		peers = gsock_rec_next(peers);
-	table_cell(t, "%s",
-		   peers ? versions_text(versions_of_peer(peers), text) : "-");
+	for (; peer; peer = gsock_rec_next(peer))
+		if (gsock_rec_num(peer, GSOCK_A_PEER_INC) == inc &&
+		    gsock_rec_num(peer, attr))
+			return peer;
+	return NULL;
 }
 
-static void show_peer_relay(struct table *t, const struct gsock_rec *peers,
+/* Add the last two cells for another node: its versions, and its relay if it has one. */
+static void show_peer_cells(struct table *t, const struct gsock_rec *peers,
 			    uint64_t inc)
 {
-	char text[PATH_TEXT_MAX];
+	char versions[VERSIONS_TEXT_MAX], path[PATH_TEXT_MAX];
+	const struct gsock_rec *up, *relayed;
 
-	while (peers && !(gsock_rec_num(peers, GSOCK_A_PEER_RELAY) &&
-			  gsock_rec_num(peers, GSOCK_A_PEER_INC) == inc))
-		peers = gsock_rec_next(peers);
-	table_cell(t, "%s", peers ? path_reason_text(peers, text) : "");
+	up = find_peer_with(peers, inc, GSOCK_A_PEER_UP);
+	table_cell(t, "%s",
+		   up ? versions_text(versions_of_peer(up), versions) : "-");
+
+	relayed = find_peer_with(peers, inc, GSOCK_A_PEER_RELAY);
+	table_cell(t, "%s", relayed ? path_reason_text(relayed, path) : "");
+}
+
+static struct table *new_view_table(bool details)
+{
+	struct table *t = table_new(details ? 7 : 6);
+
+	table_cell(t, "  rank");
+	table_cell(t, "node");
+	table_cell(t, "host");
+	table_cell(t, "votes");
+	if (details)
+		table_cell(t, "incarnation");
+	table_cell(t, "speaks");
+	table_cell(t, "%s", "");
+	return t;
 }
 
 /* Print the nodes of the view in rank order, and mark the local node with a star. */
@@ -144,16 +166,9 @@ static void show_view(const struct gsock_rec *node,
 		puts("view          none");
 		return;
 	}
+
 	puts("view");
-	t = table_new(6 + details);
-	table_cell(t, "  rank");
-	table_cell(t, "node");
-	table_cell(t, "host");
-	table_cell(t, "votes");
-	if (details)
-		table_cell(t, "incarnation");
-	table_cell(t, "speaks");
-	table_cell(t, "%s", "");
+	t = new_view_table(details);
 	for (; entry; entry = gsock_rec_next(entry)) {
 		uint64_t id = gsock_rec_num(entry, GSOCK_A_NODE_ID);
 		uint64_t inc = gsock_rec_num(entry, GSOCK_A_NODE_INC);
@@ -167,15 +182,14 @@ static void show_view(const struct gsock_rec *node,
 			   gsock_rec_num(entry, GSOCK_A_NODE_VOTES));
 		if (details)
 			table_cell(t, "%" PRIu64, inc);
-		if (self)
+
+		if (self) {
 			table_cell(t, "%s",
 				   versions_text(versions_of_node(node), text));
-		else
-			show_peer_versions(t, peers, inc);
-		if (self)
 			table_cell(t, "* this node");
-		else
-			show_peer_relay(t, peers, inc);
+		} else {
+			show_peer_cells(t, peers, inc);
+		}
 	}
 	table_print(t);
 }
@@ -217,6 +231,7 @@ static void show_node(const struct gsock_rec *node,
 	printf("state         %s%s%s\n",
 	       gsock_node_state_name(gsock_rec_num(node, GSOCK_A_NODE_STATE)),
 	       *reason ? ": " : "", reason);
+
 	show_quorum(node);
 	printf("partition     %s\n",
 	       partition_name(gsock_rec_num(node, GSOCK_A_NODE_PARTITION)));
@@ -226,6 +241,7 @@ static void show_node(const struct gsock_rec *node,
 	show_version(node);
 	printf("groups        %" PRIu64 "\n",
 	       gsock_rec_num(node, GSOCK_A_NODE_GROUPS));
+
 	if (details)
 		show_node_details(node);
 	show_view(node, peers, details);
@@ -240,6 +256,7 @@ int node_show(struct cmd *cmd)
 	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
+
 	ret = gsock_node_get(ctx, &node);
 	if (!ret && !cmd->json)
 		ret = gsock_peer_list(ctx, &peers);
@@ -249,6 +266,7 @@ int node_show(struct cmd *cmd)
 		json_show(node_json(node));
 	else
 		show_node(node, peers, cmd->details);
+
 	gsock_rec_free(node);
 	gsock_rec_free(peers);
 	gsock_ctx_free(ctx);
@@ -257,36 +275,41 @@ int node_show(struct cmd *cmd)
 
 /* ---- forget ---- */
 
-/* Return 1 if groups may still wait for absent nodes, else 0, or -errno. */
-static int awaits_donors(struct gsock_ctx *ctx)
+enum { FORGET_POLL_MS = 50, FORGET_TIMEOUT_MS = 10000 };
+
+/* Wait until no group waits for absent nodes any more. Return the exit status. */
+static int confirm_forget(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
 	struct gsock_rec *node;
-	int ret = gsock_node_get(ctx, &node);
+	bool waiting;
+	int ms, err;
 
-	if (!ret)
-		ret = gsock_rec_num(node, GSOCK_A_NODE_AWAITS_DONORS);
-	gsock_rec_free(node);
-	return ret;
+	for (ms = 0; ms < FORGET_TIMEOUT_MS; ms += FORGET_POLL_MS) {
+		err = gsock_node_get(ctx, &node);
+		if (err)
+			return kernel_error(cmd, ctx, err);
+		waiting = gsock_rec_num(node, GSOCK_A_NODE_AWAITS_DONORS);
+		gsock_rec_free(node);
+
+		if (!waiting)
+			return EXIT_OK;
+		wait_ms(-1, FORGET_POLL_MS);
+	}
+	return refusal(cmd, "not confirmed within 10 seconds, or the view has "
+			    "changed: see gsockctl status");
 }
 
 int node_forget(struct cmd *cmd)
 {
-	enum { POLL_MS = 50, TIMEOUT_MS = 10000 };
 	struct gsock_ctx *ctx;
-	int ms, ret;
+	int err, ret;
 
 	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
-	ret = gsock_node_forget(ctx);
-	for (ms = 0; !ret && ms < TIMEOUT_MS && (ret = awaits_donors(ctx)) > 0;
-	     ms += POLL_MS)
-		ret = wait_ms(-1, POLL_MS);
-	if (ret)
-		ret = kernel_error(cmd, ctx, ret);
-	else if (ms >= TIMEOUT_MS)
-		ret = refusal(cmd, "not confirmed within 10 seconds, or the "
-				   "view has changed: see gsockctl status");
+
+	err = gsock_node_forget(ctx);
+	ret = err ? kernel_error(cmd, ctx, err) : confirm_forget(cmd, ctx);
 	gsock_ctx_free(ctx);
 	return ret;
 }

@@ -2,8 +2,10 @@
 /* gsockctl peer show: the addresses of other nodes. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include "cmd/peer.h"
 #include "args.h"
+#include "lookup.h"
 #include "print.h"
 #include "resolve.h"
 #include "runstate.h"
@@ -75,12 +77,44 @@ static void show_peer_state(struct table *t, const struct gsock_rec *rec)
 		table_cell(t, "down");
 		table_cell(t, "never");
 	}
+
 	if (rtt)
 		table_cell(t, "%" PRIu64 ".%03" PRIu64 " ms", rtt / 1000,
 			   rtt % 1000);
 	else
 		table_cell(t, "-");
 }
+
+/*
+ * Describe the fault of the path to @peer, or return "". The most specific cause comes
+ * first. @buf has PATH_TEXT_MAX bytes.
+ */
+static const char *peer_fault_text(const struct gsock_rec *peer,
+				   const struct gsock_rec *rejected, char *buf)
+{
+	bool up = gsock_rec_num(peer, GSOCK_A_PEER_UP);
+	struct inaddr addr;
+	const char *reason;
+
+	rejected = find_addr(rejected, peer, gsock_rec_port(peer));
+	if (!up && rejected && *key_rejection_text(rejected, buf))
+		return buf;
+	if (rec_addr(peer, &addr) && is_placeholder(&addr))
+		return "the name has no address";
+	if (!up && gsock_rec_num(peer, GSOCK_A_PEER_VERSION_MAX))
+		return "no protocol version in common";
+	if (gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID))
+		return "duplicate node id";
+
+	reason = path_reason_text(peer, buf);
+	if (*reason)
+		return reason;
+	if (up && !gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY))
+		return "asymmetric link: does not receive from this node";
+	return loss_text(peer, buf);
+}
+
+_Static_assert(PATH_TEXT_MAX >= REASON_TEXT_MAX, "one buffer serves for both");
 
 /*
  * Add the last column: the first address of the same node if the node is
@@ -90,39 +124,20 @@ static void show_peer_notes(struct table *t, const struct gsock_rec *rec,
 			    const struct gsock_rec *all,
 			    const struct gsock_rec *rejected)
 {
-	uint64_t first = gsock_rec_num(rec, GSOCK_A_PEER_FIRST_PATH);
-	char text[PATH_TEXT_MAX];
-	const char *reason = path_reason_text(rec, text);
-	const char *with = "", *found = "";
-	char buf[ADDR_TEXT_MAX] = "", what[REASON_TEXT_MAX];
-	struct inaddr addr;
+	char notes[ADDR_TEXT_MAX + sizeof("with , discovered")] = "";
+	char addr[ADDR_TEXT_MAX], text[PATH_TEXT_MAX];
+	const struct gsock_rec *first;
+	const char *fault;
 
-	while (all && gsock_rec_num(all, GSOCK_A_PEER_PATH) != first)
-		all = gsock_rec_next(all);
-	if (all && all != rec) {
-		with = "with ";
-		addr_text(all, buf);
-	}
+	first = find_num(all, GSOCK_A_PEER_PATH,
+			 gsock_rec_num(rec, GSOCK_A_PEER_FIRST_PATH));
+	if (first && first != rec)
+		sprintf(notes, "with %s", addr_text(first, addr));
 	if (gsock_rec_num(rec, GSOCK_A_PEER_DISCOVERED))
-		found = *buf ? ", discovered" : "discovered";
-	if (!*reason && gsock_rec_num(rec, GSOCK_A_PEER_UP) &&
-	    !gsock_rec_num(rec, GSOCK_A_PEER_TWO_WAY))
-		reason = "asymmetric link: does not receive from this node";
-	if (!*reason)
-		reason = loss_text(rec, what);
-	if (gsock_rec_num(rec, GSOCK_A_PEER_DUP_ID))
-		reason = "duplicate node id";
-	if (!gsock_rec_num(rec, GSOCK_A_PEER_UP) &&
-	    gsock_rec_num(rec, GSOCK_A_PEER_VERSION_MAX))
-		reason = "no protocol version in common";
-	if (rec_addr(rec, &addr) && is_placeholder(&addr))
-		reason = "the name has no address";
-	rejected = find_addr(rejected, rec, gsock_rec_port(rec));
-	if (rejected && !gsock_rec_num(rec, GSOCK_A_PEER_UP) &&
-	    *key_rejection_text(rejected, what))
-		reason = what;
-	table_cell(t, "%s%s%s%s%s", with, buf, found,
-		   *reason && (*buf || *found) ? ": " : "", reason);
+		strcat(notes, *notes ? ", discovered" : "discovered");
+
+	fault = peer_fault_text(rec, rejected, text);
+	table_cell(t, "%s%s%s", notes, *notes && *fault ? ": " : "", fault);
 }
 
 static void show_peers(const struct gsock_rec *rec,
@@ -156,8 +171,10 @@ int peer_show(struct cmd *cmd)
 	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
-	ret = gsock_peer_list(ctx, &peers) ?:
-					     gsock_rejected_list(ctx, &rejected);
+
+	ret = gsock_peer_list(ctx, &peers);
+	if (!ret)
+		ret = gsock_rejected_list(ctx, &rejected);
 	if (ret)
 		ret = kernel_error(cmd, ctx, ret);
 	else if (cmd->json)
@@ -166,6 +183,7 @@ int peer_show(struct cmd *cmd)
 		recs_details(peers, peer_fields);
 	else
 		show_peers(peers, rejected);
+
 	gsock_rec_free(peers);
 	gsock_rec_free(rejected);
 	gsock_ctx_free(ctx);
