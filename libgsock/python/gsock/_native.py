@@ -319,7 +319,8 @@ _TEXTS: Dict[Any, str] = {
     ("gsock_set_label", errno.EINVAL): f"invalid label: {_LABEL_RULE}",
     ("gsock_set_label", errno.ENAMETOOLONG): f"the label is too long: {_LABEL_RULE}",
     ("gsock_set_props", errno.EINVAL):
-        "invalid Props: set slow_ms with resync, include order in orders, and keep "
+        "invalid Props: set slow_ms with resync, include order in orders, exclude "
+        "Order.TOTAL from them if order is Order.NONE, and keep "
         "each value in the range that group(7) gives",
 }
 

@@ -464,13 +464,13 @@ TEST_F(later, libgsock_reads_longer_views)
 	EXPECT_EQ(self->addr[0].sgr_port, members[0].port);
 	EXPECT_EQ(self->addr[1].sgr_port, members[1].port);
 
-	close(self->fd[0]);
+	close(self->fd[1]);
 	do {
-		ASSERT_EQ(GSOCK_EVENT, gsock_recv(self->fd[1], self->rx, 0));
+		ASSERT_EQ(GSOCK_EVENT, gsock_recv(self->fd[0], self->rx, 0));
 	} while (!gsock_rx_event(self->rx)->left);
 	members = gsock_rx_left(self->rx, &n);
 	ASSERT_EQ(1, n);
-	EXPECT_EQ(self->addr[0].sgr_port, members[0].port);
+	EXPECT_EQ(self->addr[1].sgr_port, members[0].port);
 }
 
 TEST_F(later, libgsock_finds_the_peer_and_the_hint)

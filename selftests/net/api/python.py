@@ -644,7 +644,7 @@ def test_unknown_events_are_skipped():
 def test_default_order_none_is_never_ignored():
     props = gsock.Props(order=gsock.Order.NONE)
     both = props._replace(orders=1 << gsock.Order.NONE | 1 << gsock.Order.TOTAL)
-    says("orders", errno.EINVAL, gsock.join, "py-order", props=both)
+    assert "Order.NONE" in str(refused(errno.EINVAL, gsock.join, "py-order", props=both))
     with gsock.join("py-order", props=props) as group:
         assert group.props.order == gsock.Order.NONE
 
