@@ -32,10 +32,14 @@ static bool is_status(const struct cmdline *line)
 	bool lacks_batch_file = line->bad.error == OPTION_LACKS_VALUE &&
 				line->bad.opt == batch_option;
 
+	if (line->noun_named)
+		return !strcmp(line->noun->name, "status");
 	if (batch_file(line) || lacks_batch_file)
 		return false;
+
+	/* The line has no noun, which means status, or an unknown one. */
 	if (line->noun)
-		return !strcmp(line->noun->name, "status");
+		return true;
 	return line->argc &&
 	       edit_distance(line->argv[0], "status") <= TYPO_DISTANCE;
 }
@@ -49,8 +53,9 @@ static int report_unknown_option(const struct cmd *cmd,
 		return usage_error(cmd,
 				   "unknown option '%s'; did you mean '--%s'?",
 				   bad->text, bad->opt->name);
-	return usage_error(cmd, "unknown option '%s'; see gsockctl help",
-			   bad->text);
+	return usage_error(
+		cmd, "unknown option: there is no option %s; see gsockctl help",
+		bad->text);
 }
 
 static int report_bad_option(const struct cmd *cmd, const struct cmdline *line)
@@ -65,8 +70,7 @@ static int report_bad_option(const struct cmd *cmd, const struct cmdline *line)
 		if (batch_file(line) && !strcmp(bad->opt->name, "force"))
 			return usage_error(cmd, "-b: put --force at the end of "
 						"the line that needs it");
-		return usage_error(cmd, "takes no option -%c",
-				   bad->opt->letter);
+		return usage_error(cmd, "takes no option %s", bad->text);
 	case OPTION_LACKS_VALUE:
 		if (bad->opt->missing)
 			return usage_error(cmd, "%s", bad->opt->missing);
@@ -150,6 +154,9 @@ static int run_verb(struct cmd *cmd, const struct cmdline *line)
 
 static int run(struct cmd *cmd, const struct cmdline *line)
 {
+	bool helps_with_option = line->help &&
+				 line->bad.error == OPTION_OF_OTHER_VERB;
+
 	if (line->complete) {
 		print_completions(line);
 		return EXIT_OK;
@@ -158,7 +165,9 @@ static int run(struct cmd *cmd, const struct cmdline *line)
 	if (line->noun && !batch_file(line))
 		cmd_set_name(cmd, line->noun->name,
 			     line->verb ? line->verb->name : "");
-	if (line->bad.error != OPTION_OK)
+
+	/* Whoever has tried the option of another verb is best served by the help. */
+	if (line->bad.error != OPTION_OK && !helps_with_option)
 		return report_bad_option(cmd, line);
 
 	if (cmd_opt(cmd, "version")) {
