@@ -30,7 +30,7 @@ check-list: ## list the names of the tests, and when each last passed
 quick: $(test_deps) ## run the short tests that need no guest
 	@selftests/check.py --quick -- "$$CHECK_PATTERN"
 
-include $(addprefix selftests/,$(addsuffix /build.mk,checker unit sim fuzz toolkit net bench vm debug))
+include $(addprefix selftests/,$(addsuffix /build.mk,checker unit sim fuzz toolkit guards net bench vm debug))
 
 check-long: export KERNELS := $(KERNELS)
 check-long: $(test_deps) $(B)/checker ### chaos and load tests; SEED= CHAOS_SECONDS= LOAD_SECONDS=
