@@ -238,6 +238,7 @@ SIM_SCENARIO(replica, loser_never_returns)
 	/* The winner tolerates the minority for a while, and must then close its term. */
 	SIM_AWAIT(!rsm_serving(rsm_of(0)), 5000);
 	expect_wait("n1 is absent; n2 is absent; 1 of 3");
+	expect_wait("must: start n1 with disk");
 	SIM_CHECK(!await(start_admin(STORE_FORCE, "n0", 5000)));
 	writes(1);
 }

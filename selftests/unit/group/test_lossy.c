@@ -501,6 +501,32 @@ static void gpe_dgram_send__while_rejoining(void **state)
 	u_free(net);
 }
 
+/* A message for which the output of the step has no room is lost. */
+static void gpe_lossy_tx__output_is_full(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+	struct gpe_ctx *ctx = &net->node[0].host.engine->ctx;
+	struct gpe_ev_submit ev = { .handle = &a->base.local,
+				    .level = GPE_LOSSY,
+				    .unicast = true,
+				    .dst = u_addr(b) };
+	static struct gpe_out full = { .used = GPE_ARENA };
+
+	(void)state;
+	u_wait(net, u_members(a) == 2, 1000);
+	ctx->out = &full;
+	assert_int_equal(gpe_submit(ctx, &ev), 0);
+	ctx->out = NULL;
+	assert_true(full.more);
+	assert_int_equal(full.n, 0);
+
+	assert_int_equal(u_send(net, a, GPE_LOSSY, 20, 1), 0);
+	u_wait(net, u_got(b, 1), 100);
+	assert_int_equal(u_msgs(b), 1);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -518,6 +544,7 @@ int main(void)
 		cmocka_unit_test(gpe_dgram_nodes__installed_view),
 		cmocka_unit_test(gpe_dgram_rx_view__departed_client),
 		cmocka_unit_test(gpe_dgram_send__while_rejoining),
+		cmocka_unit_test(gpe_lossy_tx__output_is_full),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

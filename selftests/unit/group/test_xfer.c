@@ -226,6 +226,52 @@ static void gpe_may_discard__one_of_two_keeps_the_state(void **state)
 	u_free(net);
 }
 
+/* A new node must not take a replica that is still receiving for a synced one. */
+static void gpe_snap_put_replicas__each_keeps_its_state(void **state)
+{
+	struct u_net *net = u_new(3);
+	struct u_sock *a, *b;
+
+	(void)state;
+	u_start(net, 0);
+	u_start(net, 1);
+	u_wait(net, u_one_view(net, 3), 5000);
+	a = join_replica(net, 0, GPE_XFER_DONATE | GPE_XFER_FORCE);
+	u_wait(net, last_xfer_is(a, GPE_XFER_INITIAL), 1000);
+	b = join_replica(net, 1, GPE_XFER_DONATE);
+	u_wait(net, last_xfer_is(b, GPE_XFER_FROM_DONOR), 1000);
+
+	u_start(net, 2);
+	u_wait(net, u_one_view(net, 7), 5000);
+	assert_false(is_receiving(net, 2, a));
+	assert_true(is_receiving(net, 2, b));
+	u_free(net);
+}
+
+/*
+ * A bootstrap counts the requests to tell whether it knows the version of each
+ * donor, so the request of a member that has left must not remain.
+ */
+static void gpe_log_cancel_xfer_reqs__requester_leaves(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct gpe_ctx *ctx = &net->node[u_at_rank(net, 0)].host.engine->ctx;
+	struct u_sock *stays = u_member(net, 0, "g"), *waits;
+	const struct list_head *requests;
+
+	(void)state;
+	waits = join_replica(net, 1, GPE_XFER_RECEIVE);
+	u_wait(net, last_xfer_is(waits, GPE_XFER_WAIT), 1000);
+	requests = &gpe_group_by_name(ctx, "g")->xfer->reqs;
+	assert_false(list_empty(requests));
+
+	u_leave(net, waits);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(u_members(stays), 1);
+	assert_true(list_empty(requests));
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -237,6 +283,8 @@ int main(void)
 		cmocka_unit_test(gpe_snapshot_load__replicas),
 		cmocka_unit_test(gpe_view_for_xfer__non_members_are_ignored),
 		cmocka_unit_test(gpe_host_of__each_node),
+		cmocka_unit_test(gpe_snap_put_replicas__each_keeps_its_state),
+		cmocka_unit_test(gpe_log_cancel_xfer_reqs__requester_leaves),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

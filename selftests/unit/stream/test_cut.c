@@ -408,6 +408,33 @@ static void gpe_marker_deps_add__senders_wait(void **state)
 	gpe_shim_marker_deps = GPE_MARKER_DEPS_DEFAULT;
 }
 
+/* Another proposal may have a shorter cut, so fetched entries wait for the decision. */
+static void gpe_log_apply_stream__not_while_wedged(void **state)
+{
+	struct gpe_stream *log;
+	struct gpe_ctx *ctx;
+	u64 applied, received;
+
+	(void)state;
+	members(4);
+	ctx = &net->node[r[1]].host.engine->ctx;
+	log = gpe_stream(gpe_region_dir(ctx), 0);
+	applied = ctx->last_index;
+	received = log->cum;
+	net->filter = no_log;
+	u_join(net, r[2], "g");
+	u_run(net, 20 * U_MS);
+
+	u_kill(net, r[3]);
+	u_wait(net, log->cum > received, 3000);
+	assert_true(u_state_is(net, r[1], GPE_ST_WEDGED));
+	assert_int_equal(ctx->last_index, applied);
+
+	u_wait(net, u_one_view(net, 15 & ~BIT(r[3])), 3000);
+	u_check(net);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -423,6 +450,7 @@ int main(void)
 		cmocka_unit_test(
 			gpe_cut_fetch__fetched_from_the_holder_under_loss),
 		cmocka_unit_test(gpe_region_rx_repair__too_large_a_request),
+		cmocka_unit_test(gpe_log_apply_stream__not_while_wedged),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
