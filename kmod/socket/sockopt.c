@@ -570,6 +570,9 @@ int gsk_getsockopt(struct socket *sock, int level, int opt, char __user *val,
 		spin_lock_bh(&gsk->gn->lock);
 		ret = gsk_get_value(gsk, opt, &v);
 		spin_unlock_bh(&gsk->gn->lock);
+		/* A string is not truncated, since it would lose its NUL. */
+		if (opt == GROUP_LABEL && ret > len)
+			return -EINVAL;
 		if (ret >= 0)
 			ret = gsk_put_struct(&to, &v, ret);
 	}

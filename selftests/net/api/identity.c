@@ -75,7 +75,7 @@ TEST(identity_of_a_non_member_is_rejected)
 	int fd = group_socket(), other = join("others");
 	struct group_identity id;
 	struct sockaddr_group a = self_of(other);
-	socklen_t len = sizeof(id) - 1;
+	socklen_t len;
 
 	ASSERT_LE(0, other);
 	EXPECT_EQ(-ENOTCONN, identity(fd, &a, &id));
@@ -94,6 +94,7 @@ TEST(identity_of_a_non_member_is_rejected)
 	a.sgr_family = AF_UNIX;
 	EXPECT_EQ(-EAFNOSUPPORT, identity(fd, &a, &id));
 	id.member = self_of(fd);
+	len = sizeof(id.member) - 1;
 	EXPECT_EQ(-1, getsockopt(fd, SOL_GROUP, GROUP_IDENTITY, &id, &len));
 	EXPECT_EQ(EINVAL, errno);
 	close(fd);
