@@ -7,7 +7,8 @@ LIB_INC := -Iuapi -Ilibgsock/include
 LIB_CODE := -fPIC -fno-lto
 NL_CFLAGS = $(shell pkg-config --cflags libnl-genl-3.0)
 NL_LIBS = $(shell pkg-config --libs libnl-genl-3.0)
-lib_obj := $(call objects,$(B)/obj/lib,$(wildcard libgsock/core/*.c libgsock/core/*/*.c))
+lib_src := $(wildcard libgsock/core/*.c libgsock/core/*/*.c)
+lib_obj := $(call objects,$(B)/obj/lib,$(lib_src))
 
 KIT_CFLAGS := -D_GNU_SOURCE -Wno-unused-parameter -Wno-missing-field-initializers $(LIB_INC) \
 	-Ilibgsock -Ilibgsock/toolkit -Ilibgsock/store -Ilibgsock/experimental \

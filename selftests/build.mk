@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # The tests. suite.py lists them; kmod/docs/testing.rst explains them.
 .PHONY: quick check check-all check-list check-long check-debug check-dkms check-deb \
-	check-distros check-machines machines static layers abi-update model
+	check-distros check-machines machines static layers model
 
 test_deps := $(B)/deps-test.stamp
 guest_deps := $(B)/deps-guest.stamp
@@ -30,7 +30,8 @@ check-list: ## list the names of the tests, and when each last passed
 quick: $(test_deps) ## run the short tests that need no guest
 	@selftests/check.py --quick -- "$$CHECK_PATTERN"
 
-include $(addprefix selftests/,$(addsuffix /build.mk,checker unit sim fuzz toolkit guards net bench vm debug))
+include $(addprefix selftests/,$(addsuffix /build.mk,checker unit sim fuzz toolkit guards net abi bench \
+	vm debug))
 
 check-long: export KERNELS := $(KERNELS)
 check-long: $(test_deps) $(B)/checker ### chaos and load tests; SEED= CHAOS_SECONDS= LOAD_SECONDS=
@@ -52,8 +53,6 @@ static: $(B)/linux/stamp ### checkpatch, shellcheck and the other source checks
 	@selftests/static/style.sh
 layers: $(unit_obj) $(B)/6.12/gsock.ko ### check that no layer uses a higher one
 	@selftests/static/layers.sh $(B)
-abi-update: lib $(test_deps) ### record the ABI of the stable libraries after a deliberate change
-	@selftests/abi/abidiff.sh update
 model: $(test_deps) ### verify the Promela models; MODEL_ONLY=word
 	@MODEL_ONLY='$(MODEL_ONLY)' selftests/model/run.sh $(B)/model
 

@@ -157,6 +157,9 @@ def own_guests(kernel):
               {**COUNTED, 'VMFILES': '/usr/bin/script'},
               'selftests/vm/vmrun.sh && selftests/lib/alerts.py build/prometheus/promtool '
               f'build/vm/{kernel}-metrics.out', 'build/prometheus/promtool'),
+        guest(kernel, 'abi-growth', 'bash /selftests/net/old_program.sh',
+              {**COUNTED, 'VMFILES': 'build/abi/old_program build/abi/grown'},
+              needs='build/abi/old_program'),
         guest(kernel, 'real-host', 'POLL_MS=400 bash /selftests/net/real_host.sh', REAL_HOST),
         guest(kernel, 'stall', 'POLL_MS=200 bash /selftests/net/stall.sh 0', STALL),
         guest(kernel, 'stall-full', 'POLL_MS=200 bash /selftests/net/stall.sh 0 full', STALL,
