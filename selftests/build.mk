@@ -51,7 +51,7 @@ check-machines: machines ### run a cluster under systemd on three machines, and 
 
 static: $(B)/linux/stamp ### checkpatch, shellcheck and the other source checks
 	@selftests/static/style.sh
-layers: $(unit_obj) $(B)/6.12/gsock.ko ### check that no layer uses a higher one
+layers: $(unit_obj) $(B)/6.12/gsock.ko lib tools ### check that no layer uses a higher one
 	@selftests/static/layers.sh $(B)
 model: $(test_deps) ### verify the Promela models; MODEL_ONLY=word
 	@MODEL_ONLY='$(MODEL_ONLY)' selftests/model/run.sh $(B)/model

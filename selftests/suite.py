@@ -224,7 +224,7 @@ def host_tests():
         make('scale/small', 'scale ONLY=small', 'build/scale/scale'),
         Test('bench-usage', 'selftests/bench/test_usage.sh', 'build/scale/scale'),
         Test('fuzz', f'{fuzz} fuzz', 'fuzz-programs'),
-        make('layers', 'layers', 'build/unit/engine.a build/6.12/gsock.ko'),
+        make('layers', 'layers', 'build/unit/engine.a build/6.12/gsock.ko lib tools'),
         Test('install', 'selftests/packaging/install.sh', 'lib tools'),
         Test('gsock-usage', 'selftests/lib/gsock_usage.sh', 'lib tools', quick=True),
         Test('gsock-flow', 'selftests/lib/gsock_flow.sh', 'lib tools'),
