@@ -40,23 +40,41 @@
 #include "cluster/reasm.h"
 #include "cluster/paxos.h"
 
+/*
+ * A node gives up its flush after this many ballot timeouts without progress,
+ * if it has also failed with this many cuts.
+ */
+#define GPE_STARVED_TIMEOUTS 4
+#define GPE_STARVED_CUTS 3
+
 /* ---- promises ---- */
 
-/*
- * Return true if this node is an acceptor in Paxos instance @closing. It is not
- * while still moving its groups into a new epoch; the proposer retransmits.
- * Nor does it help to form a second cluster: the proposer may not hear the first.
- */
+/* Return true if this node is an acceptor in Paxos instance @closing. */
 static bool gpe_instance_open(const struct gpe_node *node, u64 closing)
 {
-	if (!closing && gpe_expected_votes(node) && gpe_primary_reachable(node))
+	enum gpe_state state = node->ctx.state;
+
+	if (!closing) {
+		/*
+		 * Do not help to form a second cluster beside one that has a
+		 * quorum. The proposer may not hear the first.
+		 */
+		if (gpe_expected_votes(node) && gpe_primary_reachable(node))
+			return false;
+		return state == GPE_ST_JOINING || state == GPE_ST_SUSPENDED;
+	}
+
+	if (closing != node->ctx.ep.epoch || node->left_cluster)
 		return false;
-	if (!closing)
-		return node->ctx.state == GPE_ST_JOINING ||
-		       node->ctx.state == GPE_ST_SUSPENDED;
-	return closing == node->ctx.ep.epoch && !node->left_cluster &&
-	       !node->ctx.opening.active && node->ctx.state != GPE_ST_JOINING &&
-	       node->ctx.state != GPE_ST_STOPPED;
+
+	/*
+	 * The groups are still entering the epoch; the proposer will
+	 * retransmit.
+	 */
+	if (node->ctx.opening.active)
+		return false;
+
+	return state != GPE_ST_JOINING && state != GPE_ST_STOPPED;
 }
 
 /*
@@ -82,6 +100,8 @@ static struct gpe_blob *gpe_promise_build(struct gpe_node *node,
 		pr.value = acc->value->data;
 		pr.value_len = acc->value->len;
 	}
+
+	/* Count the stream positions first, and then collect them. */
 	if (closing)
 		pr.n_cut = gpe_cut_report(&node->ctx, NULL, 0);
 	if (pr.n_cut > (GPE_BLOB_MAX - pr.value_len) / GPE_LEN(cut) - 2)
@@ -97,6 +117,7 @@ static struct gpe_blob *gpe_promise_build(struct gpe_node *node,
 		}
 		sort(cut, pr.n_cut, sizeof(*cut), gpe_cut_cmp, NULL);
 	}
+
 	pr.cuts_len = gpe_cuts_len(cut, pr.n_cut);
 	blob = gpe_blob_new(gpe_promise_len(&pr));
 	if (blob)
@@ -110,20 +131,26 @@ bool gpe_acceptor_promise(struct gpe_node *node, u64 closing,
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_acceptor *acc = gpe_acceptor(node, closing);
-	struct gpe_blob *report;
 	int cmp = gpe_ballot_cmp(ballot, &acc->promised);
+	struct gpe_blob *report;
 
 	if (cmp < 0 || (closing && node->ctx.opening.active))
 		return false;
+
+	/* A repeated request gets the same promise. */
 	if (!cmp && acc->report && acc->closing == closing)
 		return true;
+
 	report = gpe_promise_build(node, acc, closing);
 	if (!report)
 		return false;
+
+	/* The promise rules out a lower ballot of our own. */
 	if (cl->proposer.phase != GPE_PH_IDLE &&
 	    cl->proposer.closing == closing &&
 	    gpe_ballot_cmp(&cl->proposer.ballot, ballot) < 0)
 		gpe_proposer_abort(node);
+
 	/*
 	 * Stop fetching stream items for an earlier proposal: items that arrive
 	 * from now on would be missing from the positions in the promise.
@@ -132,11 +159,17 @@ bool gpe_acceptor_promise(struct gpe_node *node, u64 closing,
 		gpe_proposal_drop(node);
 	if (closing)
 		gpe_cut_clear(&node->ctx);
+
 	acc->closing = closing;
 	acc->promised = *ballot;
 	gpe_blob_put(acc->report);
 	acc->report = report;
 	cl->max_ballot_nr = max(cl->max_ballot_nr, ballot->nr);
+
+	/*
+	 * Wedge. Otherwise the node could deliver a late packet after it has
+	 * reported that it does not hold it.
+	 */
 	if (closing && node->ctx.state == GPE_ST_NORMAL) {
 		node->ctx.state = GPE_ST_WEDGED;
 		node->reason = GPE_NODE_REASON_VIEW_CHANGE;
@@ -152,24 +185,28 @@ void gpe_acceptor_rx_prepare(struct gpe_node *node, struct gpe_pkt *pkt)
 	struct gpe_paxos_peer *peer = &node->cluster->peer[pkt->path];
 	const struct gpe_acceptor *acc = gpe_acceptor(node, v->closing);
 
+	/* A proposer that has missed the decision gets that instead. */
 	if (v->closing && gpe_decision_send(node, pkt->path, v->closing))
 		return;
 	if (!gpe_instance_open(node, v->closing)) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_STATE);
 		return;
 	}
+
 	/* The proposer must be in this epoch, and use its own node id. */
 	if (v->ballot.id != pkt->src ||
 	    (v->closing && node->path[pkt->path].view_rank >= node->ctx.ep.n)) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_EPOCH);
 		return;
 	}
+
 	peer->formation = !v->closing;
 	if (gpe_ballot_cmp(&v->ballot, &acc->promised) < 0) {
 		peer->nack = v->ballot;
 		gpe_paxos_queue(node, pkt->path, GPE_DUE_NACK);
 		return;
 	}
+
 	if (!gpe_acceptor_promise(node, v->closing, &v->ballot)) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_NOMEM);
 		return;
@@ -189,16 +226,19 @@ bool gpe_acceptor_preempted(const struct gpe_acceptor *acc,
 bool gpe_acceptor_can_use(const struct gpe_node *node, u64 closing,
 			  const struct gpe_ballot *ballot)
 {
-	const struct gpe_cluster *cl = node->cluster;
-	const struct gpe_acceptor *acc = &cl->acc[closing != 0];
+	const struct gpe_proposal *prop = &node->cluster->prop;
 
 	/* A joining node makes no promises; it follows the latest proposal. */
-	if (closing && node->ctx.state == GPE_ST_JOINING)
-		return !cl->prop.blob || closing > cl->prop.closing ||
-		       (closing == cl->prop.closing &&
-			gpe_ballot_cmp(ballot, &cl->prop.ballot) >= 0);
+	if (closing && node->ctx.state == GPE_ST_JOINING) {
+		if (!prop->blob)
+			return true;
+		if (closing != prop->closing)
+			return closing > prop->closing;
+		return gpe_ballot_cmp(ballot, &prop->ballot) >= 0;
+	}
+
 	return gpe_instance_open(node, closing) &&
-	       !gpe_acceptor_preempted(acc, ballot);
+	       !gpe_acceptor_preempted(gpe_acceptor(node, closing), ballot);
 }
 
 /* Return true if the ranks in @val are consistent with the current epoch. */
@@ -213,9 +253,11 @@ static bool gpe_value_matches_epoch(const struct gpe_node *node,
 		if (gpe_rank_of(&node->ctx, val->next.nodes[i].id,
 				val->next.nodes[i].inc) != val->old_rank[i])
 			return false;
+
 	for (i = 0; i < val->n_cut; i++)
 		if (!gpe_set_subset(val->cut[i].region.mask, all))
 			return false;
+
 	return gpe_set_subset(val->bye, all);
 }
 
@@ -230,17 +272,24 @@ static bool gpe_proposal_enter(struct gpe_node *node,
 	int rank = gpe_epoch_rank(&val->next, node->ctx.cfg.id, node->ctx.inc);
 
 	prop->included = rank >= 0;
+
+	/* A new lineage must exceed all epochs that were proposed to this node. */
 	if (!val->closing)
 		return val->next.epoch > node->formation_floor;
+
 	if (node->ctx.state == GPE_ST_JOINING) {
 		prop->newcomer = rank >= 0 &&
 				 !gpe_set_has(val->survivors, rank);
 		return prop->newcomer;
 	}
+
 	if (!gpe_value_matches_epoch(node, val))
 		return false;
+
+	/* An excluded node has nothing to fetch, but it still votes. */
 	if (!prop->included)
 		return true;
+
 	node->cluster->starved_cuts++;
 	prop->cut_set = gpe_set_has(val->survivors, rank) &&
 			!gpe_cut_set(&node->ctx, val->cut, val->n_cut);
@@ -260,6 +309,11 @@ static void gpe_proposal_note_epoch(struct gpe_node *node,
 		node->formation_floor = max(node->formation_floor, epoch);
 		return;
 	}
+
+	/*
+	 * The vote for a formation waits until the host has stored its number,
+	 * so that a power failure cannot make a majority forget it.
+	 */
 	gpe_learn_epoch(node, epoch);
 	if (val->next.expected)
 		node->cluster->prop.needs_limit = epoch;
@@ -272,38 +326,45 @@ bool gpe_acceptor_rx_proposal(struct gpe_node *node, u16 path, u64 closing,
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_proposal *prop = &cl->prop;
 	struct gpe_blob *snapshot = NULL;
-	bool ok;
 
+	/* This node takes part in the proposal already. */
 	if (prop->blob && prop->closing == closing &&
 	    !gpe_ballot_cmp(&prop->ballot, ballot))
 		return true;
+
+	/* A node of the closing epoch may have missed PREPARE, and must wedge. */
 	if (closing && node->ctx.state != GPE_ST_JOINING &&
 	    !gpe_acceptor_promise(node, closing, ballot))
 		return false;
+
 	if (gpe_value_get(blob->data, blob->len, &cl->val))
 		return false;
+
 	/* Keep the directory snapshot only if the value is unchanged. */
 	if (prop->snapshot && gpe_blob_equal(prop->blob, blob))
 		snapshot = gpe_blob_get(prop->snapshot);
 	gpe_proposal_drop(node);
-	ok = cl->val.closing == closing && gpe_proposal_enter(node, &cl->val);
-	if (ok) {
-		prop->closing = closing;
-		prop->ballot = *ballot;
-		prop->blob = gpe_blob_get(blob);
-		prop->snapshot = snapshot;
-		prop->path = path;
-		gpe_proposal_note_epoch(node, &cl->val);
-		gpe_lease_proposed(node, &cl->val.next, !closing);
-		cl->contact_ns = node->ctx.now;
-		gpe_paxos_arm_timer(node);
-		gpe_acceptor_check_ready(node);
-	} else {
+
+	if (cl->val.closing != closing || !gpe_proposal_enter(node, &cl->val)) {
 		gpe_blob_put(snapshot);
 		gpe_proposal_drop(node);
+		gpe_value_free(&cl->val);
+		return false;
 	}
+
+	prop->closing = closing;
+	prop->ballot = *ballot;
+	prop->blob = gpe_blob_get(blob);
+	prop->snapshot = snapshot;
+	prop->path = path;
+	gpe_proposal_note_epoch(node, &cl->val);
+	gpe_lease_proposed(node, &cl->val.next, !closing);
+
+	cl->contact_ns = node->ctx.now;
+	gpe_paxos_arm_timer(node);
+	gpe_acceptor_check_ready(node);
 	gpe_value_free(&cl->val);
-	return ok;
+	return true;
 }
 
 /* ---- flush ---- */
@@ -314,6 +375,11 @@ void gpe_acceptor_check_ready(struct gpe_node *node)
 
 	if (!prop->blob || !prop->included || prop->ready)
 		return;
+
+	/*
+	 * A newcomer needs the directory snapshot, and a survivor the whole
+	 * cut.
+	 */
 	if (prop->newcomer) {
 		if (!prop->snapshot) {
 			gpe_reasm_fetch_snapshot(node);
@@ -322,6 +388,7 @@ void gpe_acceptor_check_ready(struct gpe_node *node)
 	} else if (!prop->cut_set || !gpe_cut_complete(&node->ctx)) {
 		return;
 	}
+
 	prop->ready = true;
 	gpe_paxos_queue(node, prop->path, GPE_DUE_READY);
 	gpe_paxos_arm_timer(node);
@@ -339,6 +406,8 @@ u64 gpe_acceptor_progress(const struct gpe_node *node)
 		rx = &node->cluster->peer[prop->path].reasm;
 		return rx->base + hweight64((u64)rx->received);
 	}
+
+	/* Add up the positions of the streams that have a cut. */
 	list_for_each_entry(rgn, &node->ctx.regions.list, all)
 		for (i = 0; i < rgn->n; i++)
 			if (rgn->stream[i]->cut != U64_MAX)
@@ -350,22 +419,32 @@ bool gpe_acceptor_flush_stalled(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 	const struct gpe_proposal *prop = &cl->prop;
-	u64 at;
+	u64 progress;
 
 	/* Do not time out without a quorum: the items may be unreachable. */
-	if (!node->quorate)
+	if (!node->quorate) {
 		cl->starved_ns = 0;
-	if (!node->quorate || !prop->cut_set)
 		return false;
-	at = gpe_acceptor_progress(node);
-	if (prop->ready || !cl->starved_ns || at != cl->starved_progress) {
+	}
+	if (!prop->cut_set)
+		return false;
+
+	/* Any progress restarts the wait, and completion ends it. */
+	progress = gpe_acceptor_progress(node);
+	if (prop->ready || !cl->starved_ns ||
+	    progress != cl->starved_progress) {
 		cl->starved_ns = prop->ready ? 0 : node->ctx.now;
-		cl->starved_progress = at;
+		cl->starved_progress = progress;
 		cl->starved_cuts = 0;
 	}
-	/* The proposer's timeout may be far longer, so count its ballots too. */
-	return cl->starved_ns && cl->starved_cuts >= 3 &&
-	       node->ctx.now - cl->starved_ns > 4 * gpe_ballot_timeout(node);
+
+	/*
+	 * The proposer's timeout may be far longer than ours, and its next cut
+	 * may omit the missing item. So count its ballots too.
+	 */
+	return cl->starved_ns && cl->starved_cuts >= GPE_STARVED_CUTS &&
+	       node->ctx.now - cl->starved_ns >
+		       GPE_STARVED_TIMEOUTS * gpe_ballot_timeout(node);
 }
 
 /* ---- votes ---- */
@@ -386,6 +465,7 @@ bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 	if (!gpe_instance_open(node, closing) ||
 	    gpe_acceptor_preempted(acc, ballot) || gpe_acceptor_must_wait(node))
 		return false;
+
 	gpe_lease_voted(node);
 	acc->closing = closing;
 	acc->promised = *ballot;
@@ -393,9 +473,11 @@ bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 	gpe_blob_set(&acc->value, blob);
 	/* The cached promise names the previous value; rebuild it on demand. */
 	gpe_blob_set(&acc->report, NULL);
+
+	/* By voting for a formation, a node leaves its old lineage for good. */
 	if (!closing && node->ctx.ep.epoch && !node->left_cluster) {
 		node->left_cluster = true;
-		gpe_acceptor_clear(&cl->acc[1]);
+		gpe_acceptor_clear(&cl->acc[GPE_ACC_EPOCH]);
 		/*
 		 * The quorum of the cluster just left no longer counts. If
 		 * forming the new cluster fails, the node must be free to try
@@ -404,6 +486,7 @@ bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 		node->quorate = false;
 		node->act_node = true;
 	}
+
 	cl->contact_ns = node->ctx.now;
 	gpe_paxos_arm_timer(node);
 	return true;

@@ -14,6 +14,9 @@
 #include "detect/path.h"
 #include "cluster/clique.h"
 
+/* As the limit of gpe_admission_version(), this permits any version. */
+#define GPE_ANY_VERSION U8_MAX
+
 /*
  * Remove from @paths the nodes that expect too many votes: more than @floor,
  * and so many that the rest, with @votes more, are no majority. The nodes are
@@ -29,9 +32,11 @@ static u32 gpe_admission_fit(const struct gpe_node *node,
 
 	do {
 		removed = false;
+
 		sum = votes;
 		gpe_for_each_path_in(p, node, paths)
 			sum += p->hb.votes;
+
 		gpe_for_each_path_in(p, node, paths) {
 			if (p->hb.expected <= floor ||
 			    gpe_majority(sum, p->hb.expected, false))
@@ -40,6 +45,7 @@ static u32 gpe_admission_fit(const struct gpe_node *node,
 			removed = true;
 		}
 	} while (removed);
+
 	return sum;
 }
 
@@ -52,6 +58,7 @@ void gpe_admission_formation(const struct gpe_node *node,
 	gpe_for_each_path(p, node)
 		if (gpe_formation_candidate(node, p->nr))
 			gpe_paths_add(paths, p);
+
 	gpe_admission_fit(node, paths, node->ctx.cfg.votes, 0);
 }
 
@@ -74,19 +81,25 @@ static void gpe_newcomers(const struct gpe_node *node,
 	*newcomers = (struct gpe_paths){};
 	if (gpe_component_must_yield(node))
 		return;
+
 	gpe_for_each_path(p, node) {
 		if (n == GPE_NODES_MAX ||
 		    !gpe_newcomer_admissible(node, p->nr) ||
 		    !gpe_clique_can_add(node, p->nr, &all) ||
 		    gpe_paths_have_id(node, &all, p->id))
 			continue;
+
 		gpe_paths_add(&all, p);
 		gpe_paths_add(newcomers, p);
 		n++;
 	}
 }
 
-/* Raise @plan->expected to a node's number, unless @votes cannot afford that yet. */
+/*
+ * Raise @plan->expected to the votes that one node expects. If the view's
+ * @votes are no majority of those, that node counts with at most the number
+ * @agreed in the closing epoch, until more nodes are present.
+ */
 static void gpe_admission_expect(struct gpe_admission *plan, u32 expected,
 				 u32 agreed, u32 votes)
 {
@@ -108,6 +121,7 @@ static bool gpe_admission_try(const struct gpe_node *node,
 
 	gpe_newcomers(node, paths, &plan->newcomers);
 	votes = gpe_admission_fit(node, &plan->newcomers, votes, agreed);
+
 	plan->expected = 0;
 	gpe_admission_expect(plan, gpe_expected_votes(node), agreed, votes);
 	gpe_for_each_path(p, node)
@@ -115,6 +129,8 @@ static bool gpe_admission_try(const struct gpe_node *node,
 		    gpe_paths_has(&plan->newcomers, p))
 			gpe_admission_expect(plan, p->hb.expected, agreed,
 					     votes);
+
+	/* Exactly half of the votes suffices only if two are expected. */
 	return gpe_majority(votes, plan->expected, plan->expected == 2);
 }
 
@@ -126,7 +142,11 @@ static bool gpe_admission_complete(const struct gpe_node *node,
 				   const struct gpe_paths *paths, u32 votes,
 				   u32 expected)
 {
-	return (expected || node->n_configured) && votes >= expected &&
+	/* Without expected votes or peers, the size of the cluster is unknown. */
+	if (!expected && !node->n_configured)
+		return false;
+
+	return votes >= expected &&
 	       gpe_paths_count(node, paths) >= node->n_configured;
 }
 
@@ -145,25 +165,36 @@ static u8 gpe_admission_version(const struct gpe_node *node,
 	gpe_for_each_path_in(p, node, paths) {
 		lowest = max(lowest, p->proto.min);
 		highest = min(highest, p->proto.set ?: p->proto.max);
-		all_set &= p->proto.set != 0;
+		if (!p->proto.set)
+			all_set = false;
 	}
-	return max(lowest, all_set ? highest : min(highest, limit));
+
+	if (!all_set)
+		highest = min(highest, limit);
+	return max(lowest, highest);
 }
 
 u8 gpe_admission_first_version(const struct gpe_node *node,
 			       const struct gpe_paths *paths,
 			       const struct gpe_epoch *next)
 {
+	bool never_complete = !next->expected && !node->n_configured;
 	u32 votes = gpe_votes(next, gpe_all(next));
 	u8 limit = node->ctx.ep.version;
 	const struct gpe_path *p;
 
+	/*
+	 * Keep the highest version that one of the nodes has had in an epoch. A
+	 * higher one could lock out an absent node.
+	 */
 	gpe_for_each_path_in(p, node, paths)
 		limit = max(limit, p->hb.version);
+
 	/* Where no view is ever complete, only the first one can choose. */
 	if (gpe_admission_complete(node, paths, votes, next->expected) ||
-	    (!limit && !next->expected && !node->n_configured))
-		limit = U8_MAX;
+	    (never_complete && !limit))
+		limit = GPE_ANY_VERSION;
+
 	return gpe_admission_version(node, paths, limit);
 }
 
@@ -184,8 +215,10 @@ static u8 gpe_admission_upgrade(const struct gpe_node *node,
 		gpe_paths_add(&present, p);
 		votes += p->hb.votes;
 	}
+
+	/* The version rises only if no node is absent, and it never falls. */
 	if (gpe_admission_complete(node, &present, votes, expected))
-		limit = U8_MAX;
+		limit = GPE_ANY_VERSION;
 	return max(version, gpe_admission_version(node, paths, limit));
 }
 
@@ -198,10 +231,14 @@ void gpe_admission_plan(const struct gpe_node *node, struct gpe_set survivors,
 	gpe_ranks_paths(node, survivors, &paths);
 	gpe_set_for_each(rank, survivors)
 		votes += gpe_admission_votes(node, rank);
+
+	/* Lowered votes wait as long as they would cost the view its majority. */
 	plan->new_votes = gpe_admission_try(node, &paths, votes, plan) ||
 			  votes >= old_votes;
 	if (!plan->new_votes)
 		gpe_admission_try(node, &paths, old_votes, plan);
+
+	/* A view that admits nodes keeps the version, which their snapshot has. */
 	plan->version = node->ctx.ep.version;
 	if (!gpe_paths_count(node, &plan->newcomers))
 		plan->version = gpe_admission_upgrade(node, &paths, votes,

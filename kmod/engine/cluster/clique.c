@@ -50,6 +50,7 @@ struct gpe_set gpe_ranks_reachable(const struct gpe_node *node)
 	gpe_for_each_path(p, node)
 		if (p->two_way && gpe_path_in_epoch(node, p))
 			gpe_set_add(&reachable, p->view_rank);
+
 	reachable = gpe_set_minus(reachable, gpe_detect_suspects(node));
 	gpe_set_add(&reachable, node->ctx.ep.self);
 	return reachable;
@@ -74,19 +75,34 @@ static bool gpe_paths_linked(const struct gpe_node *node, u32 a, u32 b)
 			  test_bit(a, node->path[b].reaches.map));
 }
 
+/* Return true if the node at @p lists all other nodes of @paths as reachable. */
+static bool gpe_path_reaches_all(const struct gpe_node *node,
+				 const struct gpe_path *p,
+				 const struct gpe_paths *paths)
+{
+	u32 word;
+
+	for (word = 0; word * BITS_PER_LONG < node->paths_end; word++) {
+		unsigned long missing = paths->map[word] &
+					~p->reaches.map[word];
+
+		/* A node need not list itself. */
+		if (word == p->nr / BITS_PER_LONG)
+			missing &= ~BIT(p->nr % BITS_PER_LONG);
+		if (missing)
+			return false;
+	}
+	return true;
+}
+
 bool gpe_paths_are_clique(const struct gpe_node *node,
 			  const struct gpe_paths *paths)
 {
 	const struct gpe_path *p;
-	u32 i;
 
 	gpe_for_each_path_in(p, node, paths)
-		for (i = 0; i * BITS_PER_LONG < node->paths_end; i++)
-			if (paths->map[i] & ~p->reaches.map[i] &
-			    ~(i == p->nr / BITS_PER_LONG ?
-				      BIT(p->nr % BITS_PER_LONG) :
-				      0))
-				return false;
+		if (!gpe_path_reaches_all(node, p, paths))
+			return false;
 	return true;
 }
 
@@ -113,7 +129,7 @@ bool gpe_clique_can_add(const struct gpe_node *node, u32 path,
 
 /* ---- maximum-weight clique ---- */
 
-/* @paths lead to @ranks. Only the missing links are visited, which are few. */
+/* Fill gpe_clique.adjacent with the links among @ranks, to which @paths lead. */
 static void gpe_clique_graph(const struct gpe_node *node, struct gpe_set ranks,
 			     const struct gpe_paths *paths)
 {
@@ -122,8 +138,10 @@ static void gpe_clique_graph(const struct gpe_node *node, struct gpe_set ranks,
 	struct gpe_paths missing;
 	u32 i;
 
+	/* Start from the complete graph, since the missing links are few. */
 	gpe_set_for_each(i, ranks)
 		adjacent[i] = ranks;
+
 	gpe_for_each_path_in(p, node, paths) {
 		for (i = 0; i < ARRAY_SIZE(missing.map); i++)
 			missing.map[i] = paths->map[i] & ~p->reaches.map[i];
@@ -136,6 +154,7 @@ static void gpe_clique_graph(const struct gpe_node *node, struct gpe_set ranks,
 
 u32 gpe_clique_weight(const struct gpe_node *node, struct gpe_set set)
 {
+	/* One vote outweighs any number of nodes. */
 	return gpe_votes(&node->ctx.ep, set) * (GPE_NODES_MAX + 1) +
 	       gpe_set_count(set);
 }
@@ -148,35 +167,44 @@ static struct gpe_set gpe_clique_search(const struct gpe_node *node,
 					struct gpe_set ranks)
 {
 	struct gpe_clique *clique = &node->cluster->clique;
-	u32 n = 1, steps = 0, best_weight = 0;
+	u32 depth = 1, steps, best_weight = 0;
 	struct gpe_set best = GPE_SET_NONE;
 
 	clique->set[0] = gpe_set_of(node->ctx.ep.self);
 	clique->cand[0] = ranks;
-	while (n && steps++ < GPE_CLIQUE_STEPS) {
-		struct gpe_set set = clique->set[n - 1];
-		struct gpe_set rest = clique->cand[n - 1];
+
+	for (steps = 0; depth && steps < GPE_CLIQUE_STEPS; steps++) {
+		struct gpe_set set = clique->set[depth - 1];
+		struct gpe_set rest = clique->cand[depth - 1];
 		struct gpe_set all = gpe_set_or(set, rest);
 		u32 first;
 
+		/* Prune a branch that cannot win even with all its candidates. */
 		if (gpe_clique_weight(node, all) <= best_weight ||
 		    !gpe_can_continue(&node->ctx.ep, all)) {
-			n--;
+			depth--;
 			continue;
 		}
+
 		if (gpe_set_empty(rest)) {
 			best = set;
 			best_weight = gpe_clique_weight(node, set);
-			n--;
+			depth--;
 			continue;
 		}
+
+		/*
+		 * Leave the branch without @first on the stack; push that with
+		 * it.
+		 */
 		first = gpe_set_first(rest);
 		gpe_set_del(&rest, first);
 		gpe_set_add(&set, first);
-		clique->cand[n - 1] = rest;
-		clique->set[n] = set;
-		clique->cand[n] = gpe_set_and(rest, clique->adjacent[first]);
-		n++;
+		clique->cand[depth - 1] = rest;
+		clique->set[depth] = set;
+		clique->cand[depth] =
+			gpe_set_and(rest, clique->adjacent[first]);
+		depth++;
 	}
 	return best;
 }
@@ -188,17 +216,25 @@ struct gpe_set gpe_clique_select(const struct gpe_node *node,
 	const struct gpe_path *p;
 	struct gpe_paths paths;
 
+	/*
+	 * Only the candidates that are linked to this node can be in its
+	 * clique.
+	 */
 	gpe_ranks_paths(node, cand, &paths);
 	gpe_for_each_path_in(p, node, &paths)
 		if (p->two_way && p->view_rank < node->ctx.ep.n)
 			gpe_set_add(&ranks, p->view_rank);
+
 	set = ranks;
 	gpe_set_add(&set, node->ctx.ep.self);
 	if (!gpe_can_continue(&node->ctx.ep, set))
 		return GPE_SET_NONE;
+
+	/* Usually no link among them is missing, and no search is needed. */
 	gpe_ranks_paths(node, ranks, &paths);
 	if (gpe_paths_are_clique(node, &paths))
 		return set;
+
 	gpe_clique_graph(node, ranks, &paths);
 	return gpe_clique_search(node, ranks);
 }
@@ -209,12 +245,22 @@ bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 {
 	const struct gpe_path *p = &node->path[path];
 
-	return p->two_way && p->hb.state == GPE_ST_JOINING &&
-	       p->view_rank >= node->ctx.ep.n && p->id != node->ctx.cfg.id &&
-	       gpe_speaks(&p->proto, node->ctx.ep.version) &&
-	       p->hb.joining_ns &&
-	       node->ctx.now - p->hb.joining_ns >= GPE_GATHER_NS &&
-	       node->ctx.now >= p->flap.until;
+	if (!p->two_way || p->hb.state != GPE_ST_JOINING)
+		return false;
+	if (p->view_rank < node->ctx.ep.n || p->id == node->ctx.cfg.id)
+		return false;
+
+	/* The node could not read the packets of the view. */
+	if (!gpe_speaks(&p->proto, node->ctx.ep.version))
+		return false;
+
+	/* Wait briefly, so that several nodes join in one view change. */
+	if (!p->hb.joining_ns ||
+	    node->ctx.now - p->hb.joining_ns < GPE_GATHER_NS)
+		return false;
+
+	/* A node that has left soon after it joined is held off for a while. */
+	return node->ctx.now >= p->flap.until;
 }
 
 /*
@@ -259,12 +305,20 @@ static bool gpe_in_component(const struct gpe_node *node)
 bool gpe_component_is_foreign(const struct gpe_node *node,
 			      const struct gpe_path *p)
 {
-	return (gpe_in_component(node) || gpe_component_reformed(node, p)) &&
-	       p->view_rank >= node->ctx.ep.n &&
-	       gpe_state_merges(node, p->hb.state) &&
-	       (p->hb.flags & GPE_HBF_QUORATE) && p->hb.epoch &&
-	       p->hb.epoch != node->ctx.ep.epoch &&
-	       !gpe_decision(node, p->hb.epoch);
+	if (!gpe_in_component(node) && !gpe_component_reformed(node, p))
+		return false;
+
+	/* The other node must be outside our view, and in a quorate one. */
+	if (p->view_rank < node->ctx.ep.n)
+		return false;
+	if (!gpe_state_merges(node, p->hb.state) ||
+	    !(p->hb.flags & GPE_HBF_QUORATE))
+		return false;
+	if (!p->hb.epoch || p->hb.epoch == node->ctx.ep.epoch)
+		return false;
+
+	/* If we know how its epoch ended, it only lags behind in our lineage. */
+	return !gpe_decision(node, p->hb.epoch);
 }
 
 /*
@@ -281,6 +335,7 @@ static bool gpe_reaches_component(const struct gpe_node *node,
 		if (q->two_way && q->hb.epoch == p->hb.epoch &&
 		    gpe_path_lookup(node, q->id, q->inc) == q->nr)
 			votes += q->hb.votes;
+
 	return p->two_way && votes >= p->hb.view_votes &&
 	       gpe_speaks(&node->ctx.cfg.proto, p->hb.version);
 }
@@ -292,18 +347,23 @@ bool gpe_component_yields_to(const struct gpe_node *node,
 
 	if (!node->ctx.ep.expected && !gpe_reaches_component(node, p))
 		return false;
-	return node->ctx.state == GPE_ST_SUSPENDED ||
-	       p->hb.view_votes > votes ||
-	       (p->hb.view_votes == votes && p->hb.epoch > node->ctx.ep.epoch);
+
+	if (node->ctx.state == GPE_ST_SUSPENDED)
+		return true;
+	if (p->hb.view_votes != votes)
+		return p->hb.view_votes > votes;
+	return p->hb.epoch > node->ctx.ep.epoch;
 }
 
 bool gpe_component_must_yield(const struct gpe_node *node)
 {
 	const struct gpe_path *p;
 
+	if (node->ctx.ep.expected)
+		return false;
+
 	gpe_for_each_path(p, node)
-		if (!node->ctx.ep.expected && p->up &&
-		    gpe_component_is_foreign(node, p) &&
+		if (p->up && gpe_component_is_foreign(node, p) &&
 		    gpe_component_yields_to(node, p))
 			return true;
 	return false;

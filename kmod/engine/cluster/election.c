@@ -20,8 +20,14 @@
 #include "cluster/fsm.h"
 #include "cluster/paxos.h"
 
+/* Ballot timeouts after which a silent proposer counts as stalled. */
+#define GPE_CONTACT_TIMEOUTS 2
+/* Detection times that a formation waits for nodes that are still in a view. */
+#define GPE_FORMATION_DETECT_TIMES 3
+
 /* ---- conditions for a ballot ---- */
 
+/* Return true if the unsuspected nodes of the view are not all linked in pairs. */
 static bool gpe_cluster_asymmetric(const struct gpe_node *node)
 {
 	struct gpe_set suspects = gpe_detect_suspects(node);
@@ -31,6 +37,7 @@ static bool gpe_cluster_asymmetric(const struct gpe_node *node)
 	if (!gpe_set_subset(gpe_all(&node->ctx.ep),
 			    gpe_set_or(reachable, suspects)))
 		return true;
+
 	gpe_ranks_paths(node, reachable, &paths);
 	return !gpe_paths_are_clique(node, &paths);
 }
@@ -54,18 +61,21 @@ static bool gpe_peer_reaches_none(const struct gpe_node *node)
 	return false;
 }
 
+/* Return true if broken links have lasted long enough to exclude a node. */
 static bool gpe_asymmetry_settled(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 
 	if (gpe_peer_reaches_none(node))
 		return true;
+
 	if (!gpe_cluster_asymmetric(node)) {
 		cl->elect.asymmetric_ns = 0;
 		return false;
 	}
 	if (!cl->elect.asymmetric_ns)
 		cl->elect.asymmetric_ns = node->ctx.now;
+
 	/*
 	 * A peer reports a dead link only after the detection time. Wait half
 	 * that time again, so that all nodes have the same reports.
@@ -74,57 +84,71 @@ static bool gpe_asymmetry_settled(struct gpe_node *node)
 	       node->ctx.cfg.detect_ns + 2 * node->response_max_ns;
 }
 
+/* Return true if a ballot would admit a node, or apply a changed setting. */
 static bool gpe_admission_due(const struct gpe_node *node)
 {
 	struct gpe_set reachable = gpe_ranks_reachable(node);
 	const struct gpe_epoch *ep = &node->ctx.ep;
 	struct gpe_admission plan;
-	bool changed = false;
 	u32 i;
 
 	gpe_admission_plan(node, reachable, &plan);
+
 	/* While the host stores the newcomers' epochs, another node may lead. */
 	if (gpe_paths_count(node, &plan.newcomers))
 		return !ep->expected ||
 		       gpe_limit_permits_next(node->ctx.cfg.epoch_limit,
 					      node->max_epoch);
+
 	for (i = 0; i < ep->n; i++) {
-		/* Wait until all nodes have advertised their settings. */
-		if (!gpe_set_has(reachable, i) ||
-		    (i != ep->self &&
-		     node->path[ep->nodes[i].path].hb.epoch != ep->epoch))
-			break;
-		changed |= ep->nodes[i].votes != gpe_admission_votes(node, i);
+		/*
+		 * Wait until each node has advertised its settings in this
+		 * epoch.
+		 */
+		if (!gpe_set_has(reachable, i))
+			return false;
+		if (i != ep->self &&
+		    node->path[ep->nodes[i].path].hb.epoch != ep->epoch)
+			return false;
+
+		if (plan.new_votes &&
+		    ep->nodes[i].votes != gpe_admission_votes(node, i))
+			return true;
 	}
-	return (changed && plan.new_votes) ||
-	       (i == ep->n &&
-		(gpe_expected_min(ep, plan.expected) != ep->expected ||
-		 plan.version != ep->version));
+
+	return gpe_expected_min(ep, plan.expected) != ep->expected ||
+	       plan.version != ep->version;
 }
 
 /* Return true if the proposer of the promised ballot has stalled. */
 static bool gpe_contact_lost(const struct gpe_node *node)
 {
 	return node->ctx.now - node->cluster->contact_ns >
-	       2 * gpe_ballot_timeout(node);
+	       GPE_CONTACT_TIMEOUTS * gpe_ballot_timeout(node);
 }
 
 /* Return true if another node is making progress with a ballot we promised. */
 static bool gpe_led_by_other(const struct gpe_node *node, u64 closing)
 {
-	const struct gpe_cluster *cl = node->cluster;
-	const struct gpe_acceptor *acc = &cl->acc[closing != 0];
+	const struct gpe_acceptor *acc = gpe_acceptor(node, closing);
+	u32 leader = acc->promised.id;
 	const struct gpe_path *p;
 
-	if (!acc->promised.id || acc->promised.id == node->ctx.cfg.id ||
-	    acc->closing != closing || gpe_contact_lost(node))
+	if (!leader || leader == node->ctx.cfg.id)
 		return false;
-	gpe_for_each_path(p, node)
-		if (p->id == acc->promised.id && p->two_way)
-			return !closing ||
-			       (p->view_rank < node->ctx.ep.n &&
-				gpe_set_has(gpe_ranks_reachable(node),
-					    p->view_rank));
+	if (acc->closing != closing || gpe_contact_lost(node))
+		return false;
+
+	gpe_for_each_path(p, node) {
+		if (p->id != leader || !p->two_way)
+			continue;
+
+		/* Only a formation may be led from outside the epoch. */
+		if (!closing)
+			return true;
+		return p->view_rank < node->ctx.ep.n &&
+		       gpe_set_has(gpe_ranks_reachable(node), p->view_rank);
+	}
 	return false;
 }
 
@@ -143,7 +167,11 @@ static bool gpe_decision_pending(const struct gpe_node *node)
 	return false;
 }
 
-/* Return true while more links may come up after an outage that took the quorum. */
+/*
+ * Return true while more links may come up after an outage that took the
+ * quorum. They come up one by one, and the first quorum would exclude the other
+ * nodes.
+ */
 static bool gpe_outage_ending(const struct gpe_node *node)
 {
 	return node->ctx.now < node->cluster->elect.outage_until &&
@@ -161,13 +189,18 @@ static bool gpe_ballot_needed(struct gpe_node *node)
 	/* No ballot while the groups are still entering the new epoch. */
 	if (node->ctx.opening.active || gpe_outage_ending(node))
 		return false;
+
+	/* A wedged or suspended node can only continue in another epoch. */
 	if (node->ctx.state != GPE_ST_NORMAL)
 		return !gpe_led_by_other(node, node->ctx.ep.epoch) &&
 		       !gpe_decision_pending(node);
+
+	/* A node has to be excluded. */
 	if (gpe_set_intersects(gpe_detect_suspects(node),
 			       gpe_all(&node->ctx.ep)) ||
 	    gpe_asymmetry_settled(node))
 		return true;
+
 	return may_admit && gpe_admission_due(node);
 }
 
@@ -179,68 +212,79 @@ u64 gpe_random_ns(struct gpe_node *node, u64 below)
 }
 
 /*
- * Return true if this node may start a ballot now. The preferred leader
- * (@first) may at once; other nodes wait for it, plus a random time.
+ * Return true if this node may start a ballot now. The @preferred leader may at
+ * once; other nodes wait for it, plus a random time.
  *
- * backoff_until and defer_until include the largest RTO, which one delayed packet
- * can inflate to seconds. So a deadline beyond what could be set now is brought
- * forward.
+ * backoff_until and defer_until include the largest RTO, which one delayed
+ * packet can inflate to seconds. So a deadline beyond what could be set now is
+ * brought forward.
  */
-static bool gpe_may_lead_now(struct gpe_node *node, bool first)
+static bool gpe_may_lead_now(struct gpe_node *node, bool preferred)
 {
-	struct gpe_cluster *cl = node->cluster;
+	struct gpe_election *elect = &node->cluster->elect;
 	u64 delay = 2 * (node->ctx.cfg.detect_ns + node->response_max_ns);
 	u64 spread = GPE_BACKOFF_MAX_NS / 8 + node->response_max_ns;
-	/* The longest delay that gpe_proposer_back_off() could have set. */
-	u64 backoff =
-		3 * (cl->elect.backoff_ns / 2) + 2 * node->response_max_ns;
+	u64 now = node->ctx.now;
+	u64 max_backoff;
 
-	cl->elect.backoff_until =
-		min(cl->elect.backoff_until, node->ctx.now + backoff);
-	if (node->ctx.now < cl->elect.backoff_until)
+	/* The longest delay that gpe_proposer_back_off() could have set. */
+	max_backoff = 3 * (elect->backoff_ns / 2) + 2 * node->response_max_ns;
+	elect->backoff_until = min(elect->backoff_until, now + max_backoff);
+	if (now < elect->backoff_until)
 		return false;
-	if (!first &&
-	    (!cl->elect.defer_until ||
-	     cl->elect.defer_until > node->ctx.now + delay + spread)) {
-		cl->elect.defer_until =
-			node->ctx.now + delay + gpe_random_ns(node, spread);
-		return false;
+
+	if (!preferred) {
+		if (!elect->defer_until ||
+		    elect->defer_until > now + delay + spread) {
+			elect->defer_until =
+				now + delay + gpe_random_ns(node, spread);
+			return false;
+		}
+		if (now < elect->defer_until)
+			return false;
 	}
-	if (!first && node->ctx.now < cl->elect.defer_until)
-		return false;
-	cl->elect.defer_until = 0;
-	cl->elect.backoff_until = 0;
+
+	elect->defer_until = 0;
+	elect->backoff_until = 0;
 	return true;
 }
 
 /*
  * Return true if the senior node @rank, which is not linked to this node, is
- * expected to lead. If its heartbeats arrive, they show whether it is quorate.
- * Otherwise some nodes in @reachable must list it, and together with all nodes
- * outside @reachable they must form a quorum.
+ * expected to lead.
  */
 static bool gpe_unlinked_senior_leads(const struct gpe_node *node, u32 rank,
 				      struct gpe_set reachable)
 {
-	u16 path = node->ctx.ep.nodes[rank].path;
-	struct gpe_set set = gpe_set_minus(gpe_all(&node->ctx.ep), reachable);
-	const struct gpe_path *p;
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	const struct gpe_path *senior, *p;
+	u16 path = ep->nodes[rank].path;
+	struct gpe_set supporters;
 	bool alive = false;
 
 	if (path >= GPE_PATHS_MAX || node->path[path].departed)
 		return false;
-	if (node->path[path].up)
-		return node->path[path].hb.epoch == node->ctx.ep.epoch &&
-		       (node->path[path].hb.flags & GPE_HBF_QUORATE);
+
+	/* If its heartbeats arrive, they show whether it is quorate. */
+	senior = &node->path[path];
+	if (senior->up)
+		return senior->hb.epoch == ep->epoch &&
+		       (senior->hb.flags & GPE_HBF_QUORATE);
+
+	/*
+	 * Otherwise some reachable nodes must list it. Together with all
+	 * unreachable nodes, which may be on its side, they must be a quorum.
+	 */
+	supporters = gpe_set_minus(gpe_all(ep), reachable);
 	gpe_for_each_path(p, node) {
-		if (p->view_rank >= node->ctx.ep.n ||
+		if (p->view_rank >= ep->n ||
 		    !gpe_set_has(reachable, p->view_rank) ||
-		    !gpe_paths_has(&p->reaches, &node->path[path]))
+		    !gpe_paths_has(&p->reaches, senior))
 			continue;
-		gpe_set_add(&set, p->view_rank);
+		gpe_set_add(&supporters, p->view_rank);
 		alive = true;
 	}
-	return alive && gpe_can_continue(&node->ctx.ep, set);
+	return alive && gpe_can_continue(ep, supporters);
 }
 
 /*
@@ -278,6 +322,8 @@ static bool gpe_is_preferred_leader(const struct gpe_node *node)
 		if (!gpe_set_has(reachable, i) &&
 		    gpe_unlinked_senior_leads(node, i, reachable))
 			return false;
+
+	/* Compare with each reachable node that is quorate in this epoch. */
 	gpe_for_each_path(p, node) {
 		u32 weight;
 
@@ -286,6 +332,7 @@ static bool gpe_is_preferred_leader(const struct gpe_node *node)
 		    p->hb.epoch != node->ctx.ep.epoch ||
 		    !(p->hb.flags & GPE_HBF_QUORATE))
 			continue;
+
 		weight = gpe_clique_weight(node, gpe_ranks_linked_to(node, p));
 		if (weight > own_weight ||
 		    (weight == own_weight && p->view_rank < node->ctx.ep.self))
@@ -311,46 +358,60 @@ static bool gpe_quorum_gone(const struct gpe_node *node)
  */
 static void gpe_quorum_lost(struct gpe_node *node)
 {
-	struct gpe_cluster *cl = node->cluster;
 	bool may_split = !node->ctx.ep.expected && !gpe_expected_votes(node);
-	u64 wait = node->response_max_ns +
-		   (may_split ? node->ctx.cfg.heartbeat_ns :
-				2 * node->ctx.cfg.detect_ns);
+	struct gpe_election *elect = &node->cluster->elect;
+	const struct gpe_cfg *cfg = &node->ctx.cfg;
+	u64 now = node->ctx.now;
+	u64 wait;
 
-	if (!cl->elect.quorum_lost_ns)
-		cl->elect.quorum_lost_ns = node->ctx.now;
-	cl->elect.outage_until = node->ctx.now + node->ctx.cfg.detect_ns / 2 +
-				 node->response_max_ns;
-	if (node->ctx.state == GPE_ST_SUSPENDED ||
-	    (node->ctx.now - cl->elect.quorum_lost_ns < wait &&
-	     !gpe_quorum_gone(node)))
+	if (!elect->quorum_lost_ns)
+		elect->quorum_lost_ns = now;
+	elect->outage_until = now + cfg->detect_ns / 2 + node->response_max_ns;
+	if (node->ctx.state == GPE_ST_SUSPENDED)
 		return;
+
+	wait = may_split ? cfg->heartbeat_ns : 2 * cfg->detect_ns;
+	wait += node->response_max_ns;
+	if (now - elect->quorum_lost_ns < wait && !gpe_quorum_gone(node))
+		return;
+
 	gpe_cluster_suspend(node, GPE_NODE_REASON_NO_QUORUM);
+
 	/* Let the rest of this partition notice the lost quorum too. */
 	if (may_split)
-		cl->elect.form_after = node->ctx.now +
-				       node->ctx.cfg.heartbeat_ns +
-				       node->response_max_ns;
+		elect->form_after =
+			now + cfg->heartbeat_ns + node->response_max_ns;
 }
 
 void gpe_election_check_epoch(struct gpe_node *node)
 {
+	struct gpe_set clique =
+		gpe_clique_select(node, gpe_ranks_reachable(node));
 	struct gpe_cluster *cl = node->cluster;
-	bool quorate = !gpe_set_empty(
-		gpe_clique_select(node, gpe_ranks_reachable(node)));
+	bool quorate = !gpe_set_empty(clique);
 
-	node->act_node |= node->quorate != quorate;
+	if (node->quorate != quorate)
+		node->act_node = true;
 	node->quorate = quorate;
+
+	/*
+	 * Without a quorum a ballot cannot succeed, and would only wedge
+	 * others.
+	 */
 	if (!quorate) {
 		gpe_quorum_lost(node);
 		return;
 	}
 	cl->elect.quorum_lost_ns = 0;
+
 	if (cl->proposer.phase != GPE_PH_IDLE)
 		return;
-	if (!gpe_ballot_needed(node))
+	if (!gpe_ballot_needed(node)) {
 		cl->elect.defer_until = 0;
-	else if (gpe_may_lead_now(node, gpe_is_preferred_leader(node)))
+		return;
+	}
+
+	if (gpe_may_lead_now(node, gpe_is_preferred_leader(node)))
 		gpe_proposer_start(node, node->ctx.ep.epoch);
 }
 
@@ -395,6 +456,7 @@ static bool gpe_formation_precedes(const struct gpe_node *node,
 	return p->id < node->ctx.cfg.id;
 }
 
+/* Return true if this node would be the senior of a formation with @paths. */
 static bool gpe_formation_preferred(const struct gpe_node *node,
 				    const struct gpe_paths *paths)
 {
@@ -406,6 +468,10 @@ static bool gpe_formation_preferred(const struct gpe_node *node,
 	return true;
 }
 
+/*
+ * Return true if this node and those at @paths have the votes to form a
+ * cluster.
+ */
 static bool gpe_formation_quorate(const struct gpe_node *node,
 				  const struct gpe_paths *paths)
 {
@@ -415,6 +481,7 @@ static bool gpe_formation_quorate(const struct gpe_node *node,
 	/* Without peers, only a setting shows that one vote is the whole cluster. */
 	if (expected == 1 && !node->ctx.cfg.expected_votes)
 		return false;
+
 	gpe_for_each_path_in(p, node, paths) {
 		votes += p->hb.votes;
 		expected = max(expected, p->hb.expected);
@@ -435,39 +502,53 @@ static bool gpe_formation_waits(struct gpe_node *node)
 
 	if (!elect->formable_ns)
 		elect->formable_ns = node->ctx.now;
-	if (node->ctx.now - elect->formable_ns >= 3 * node->ctx.cfg.detect_ns)
+	if (node->ctx.now - elect->formable_ns >=
+	    GPE_FORMATION_DETECT_TIMES * node->ctx.cfg.detect_ns)
 		return false;
 	/* The view will continue when these nodes have all heard each other. */
 	if (node->ctx.state == GPE_ST_SUSPENDED && !node->left_cluster &&
 	    gpe_can_continue(&node->ctx.ep, gpe_ranks_reachable(node)))
 		return true;
-	gpe_for_each_path(p, node)
-		if ((!p->up && node->ctx.now < p->proof.in_view_until) ||
-		    (p->up && p->hb.epoch &&
-		     !gpe_formation_candidate(node, gpe_path_lookup(node, p->id,
-								    p->inc))))
-			return true;
+
+	gpe_for_each_path(p, node) {
+		if (!p->up) {
+			/* An unverified packet has recently claimed a view. */
+			if (node->ctx.now < p->proof.in_view_until)
+				return true;
+		} else if (p->hb.epoch) {
+			u16 path = gpe_path_lookup(node, p->id, p->inc);
+
+			if (!gpe_formation_candidate(node, path))
+				return true;
+		}
+	}
 	return false;
 }
 
 void gpe_election_check_formation(struct gpe_node *node)
 {
-	struct gpe_cluster *cl = node->cluster;
+	struct gpe_election *elect = &node->cluster->elect;
 	struct gpe_paths paths;
 
-	if (node->ctx.now < cl->elect.form_after ||
-	    node->ctx.now < cl->elect.refused_until ||
-	    cl->proposer.phase != GPE_PH_IDLE)
+	if (node->ctx.now < elect->form_after ||
+	    node->ctx.now < elect->refused_until ||
+	    node->cluster->proposer.phase != GPE_PH_IDLE)
 		return;
+
+	/* There is a cluster to join, or there are too few votes to form one. */
 	gpe_admission_formation(node, &paths);
 	if (gpe_primary_reachable(node) || gpe_join_pending(node) ||
 	    !gpe_formation_quorate(node, &paths)) {
-		cl->elect.formable_ns = 0;
-		cl->elect.defer_until = 0;
-	} else if (gpe_formation_waits(node) || gpe_led_by_other(node, 0)) {
-		cl->elect.defer_until = 0;
-	} else if (gpe_may_lead_now(node,
-				    gpe_formation_preferred(node, &paths))) {
-		gpe_proposer_start(node, 0);
+		elect->formable_ns = 0;
+		elect->defer_until = 0;
+		return;
 	}
+
+	if (gpe_formation_waits(node) || gpe_led_by_other(node, 0)) {
+		elect->defer_until = 0;
+		return;
+	}
+
+	if (gpe_may_lead_now(node, gpe_formation_preferred(node, &paths)))
+		gpe_proposer_start(node, 0);
 }

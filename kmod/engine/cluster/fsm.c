@@ -34,12 +34,26 @@
 #include "cluster/paxos.h"
 #include "cluster/paxos_msg.h"
 
+/* Ballot timeouts that a node waits for the formation it has voted for. */
+#define GPE_CONFLICT_TIMEOUTS 2
+/* Ballot timeouts that a newcomer waits for a silent proposer. */
+#define GPE_NEWCOMER_TIMEOUTS 4
+/* Detection times for which a node sees another component before it yields. */
+#define GPE_YIELD_DETECT_TIMES 3
+
+/* The valid ranges of gpe_cfg.heartbeat_ns and gpe_cfg.detect_ns. */
+#define GPE_HEARTBEAT_MIN_NS (10 * GPE_MS)
+#define GPE_HEARTBEAT_MAX_NS (10000 * GPE_MS)
+#define GPE_DETECT_MIN_HEARTBEATS 3
+#define GPE_DETECT_MAX_NS (60000 * GPE_MS)
+
 /* ---- states ---- */
 
 /* Discard the ballots and proposals of a Paxos instance that has ended. */
 static void gpe_cluster_reset(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
+	struct gpe_acceptor *acc = &cl->acc[GPE_ACC_EPOCH];
 	u32 i;
 
 	gpe_proposer_abort(node);
@@ -48,20 +62,27 @@ static void gpe_cluster_reset(struct gpe_node *node)
 		gpe_reasm_drop(&cl->peer[i].reasm);
 		cl->peer[i].due = 0;
 	}
-	gpe_acceptor_clear(&cl->acc[0]);
-	gpe_acceptor_clear(&cl->acc[1]);
-	memset(&cl->acc[1].promised, 0, sizeof(cl->acc[1].promised));
-	cl->acc[1].closing = node->ctx.ep.epoch;
+
+	/*
+	 * All formations share instance 0, so a promise there lasts as long as
+	 * the incarnation. Each epoch has an instance of its own.
+	 */
+	gpe_acceptor_clear(&cl->acc[GPE_ACC_FORMATION]);
+	gpe_acceptor_clear(acc);
+	memset(&acc->promised, 0, sizeof(acc->promised));
+	acc->closing = node->ctx.ep.epoch;
 	node->left_cluster = false;
+
 	cl->elect.backoff_until = 0;
+	cl->elect.backoff_ns = 0;
 	cl->elect.defer_until = 0;
 	cl->elect.formable_ns = 0;
-	cl->contact_ns = 0;
-	cl->conflict_ns = 0;
 	cl->elect.quorum_lost_ns = 0;
 	cl->elect.outage_until = 0;
 	cl->elect.asymmetric_ns = 0;
-	cl->elect.backoff_ns = 0;
+
+	cl->contact_ns = 0;
+	cl->conflict_ns = 0;
 	cl->flush_failed = GPE_SET_NONE;
 	cl->starved_ns = 0;
 	cl->install_pending = GPE_SET_NONE;
@@ -78,38 +99,44 @@ static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye)
 	if (!node->primary_votes)
 		node->primary_votes =
 			gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
+
 	node->ctx.state = GPE_ST_NORMAL;
 	node->quorate = true;
 	node->installed_ns = node->ctx.now;
 	node->act_node = true;
 	gpe_count(&node->ctx, GPE_CNT_VIEW_CHANGES);
+
 	gpe_cluster_reset(node);
 	gpe_detect_new_epoch(node);
 	node->reason = GPE_NODE_REASON_NONE;
 	gpe_paxos_arm_timer(node);
+
 	return gpe_epoch_open(node, bye);
 }
 
+/* Enter a view of this node alone. If that fails, the timer tries again. */
 static int gpe_form_singleton(struct gpe_node *node)
 {
+	struct gpe_epoch *ep = &node->ctx.ep;
 	int ret;
 
 	gpe_epoch_drop(node);
-	node->ctx.ep.epoch = gpe_first_epoch(node);
-	node->ctx.ep.n = 1;
-	node->ctx.ep.expected = 1;
-	node->ctx.ep.version = node->ctx.cfg.proto.max;
-	node->ctx.ep.nodes[0].id = node->ctx.cfg.id;
-	node->ctx.ep.nodes[0].inc = node->ctx.inc;
-	node->ctx.ep.nodes[0].votes = node->ctx.cfg.votes;
-	node->ctx.ep.nodes[0].path = GPE_NO_PATH;
+	ep->epoch = gpe_first_epoch(node);
+	ep->n = 1;
+	ep->expected = 1;
+	ep->version = node->ctx.cfg.proto.max;
+	ep->nodes[0].id = node->ctx.cfg.id;
+	ep->nodes[0].inc = node->ctx.inc;
+	ep->nodes[0].votes = node->ctx.cfg.votes;
+	ep->nodes[0].path = GPE_NO_PATH;
+
 	ret = gpe_cluster_enter(node, GPE_SET_NONE);
-	if (!ret)
-		return 0;
-	gpe_epoch_drop(node);
-	node->ctx.state = GPE_ST_JOINING;
-	node->reason = GPE_NODE_REASON_FORM_NOMEM;
-	gpe_paxos_arm_timer(node);
+	if (ret) {
+		gpe_epoch_drop(node);
+		node->ctx.state = GPE_ST_JOINING;
+		node->reason = GPE_NODE_REASON_FORM_NOMEM;
+		gpe_paxos_arm_timer(node);
+	}
 	return ret;
 }
 
@@ -123,18 +150,23 @@ void gpe_cluster_rejoin(struct gpe_node *node, enum gpe_node_reason reason)
 	if (node->ctx.ep.n > 1)
 		gpe_fault_suspended(node, reason);
 	gpe_epoch_drop(node);
+
+	/* The new incarnation is bound by no promise of the old one. */
 	node->ctx.inc = gpe_random64(&node->ctx);
 	node->ctx.state = GPE_ST_JOINING;
 	node->reason = reason;
 	node->quorate = false;
 	node->act_node = true;
 	gpe_cluster_reset(node);
-	memset(&cl->acc[0].promised, 0, sizeof(cl->acc[0].promised));
+	memset(&cl->acc[GPE_ACC_FORMATION].promised, 0,
+	       sizeof(cl->acc[GPE_ACC_FORMATION].promised));
+
 	/* Let the peers list the new incarnation in their heartbeats first. */
 	cl->elect.form_after =
 		node->ctx.now + GPE_REJOIN_NS + 2 * node->response_max_ns;
 	gpe_detect_new_epoch(node);
 	gpe_paxos_arm_timer(node);
+
 	if (!node->ctx.cfg.clustered)
 		gpe_form_singleton(node);
 }
@@ -147,11 +179,17 @@ void gpe_cluster_suspend(struct gpe_node *node, enum gpe_node_reason reason)
 	if (node->ctx.state != GPE_ST_NORMAL &&
 	    node->ctx.state != GPE_ST_WEDGED)
 		return;
+
+	/*
+	 * The node keeps its promises and its accepted value. Otherwise a later
+	 * proposer could decide a different value.
+	 */
 	node->ctx.state = GPE_ST_SUSPENDED;
 	cl->starved_ns = 0;
 	node->reason = reason;
 	node->quorate = false;
 	node->act_node = true;
+
 	gpe_groups_suspend(&node->ctx);
 	gpe_lease_drop(node);
 	gpe_fault_suspended(node, reason);
@@ -163,19 +201,25 @@ void gpe_cluster_lease_changed(struct gpe_node *node)
 {
 	struct gpe_ctx *ctx = &node->ctx;
 
+	/* The lease has ended. */
 	if (!ctx->suspended) {
 		gpe_groups_suspend(ctx);
 		gpe_count(ctx, GPE_CNT_LEASES_LOST);
 		gpe_fault_suspended(node, GPE_NODE_REASON_NO_LEASE);
 		node->act_node = true;
-	} else if (ctx->state == GPE_ST_NORMAL && !ctx->opening.active) {
-		if (!gpe_groups_resume(ctx)) {
-			gpe_paxos_arm_timer(node);
-			return;
-		}
-		gpe_fault_resumed(node);
-		node->act_node = true;
+		return;
 	}
+
+	/* The lease is back, but members resume only in a fully open epoch. */
+	if (ctx->state != GPE_ST_NORMAL || ctx->opening.active)
+		return;
+
+	if (!gpe_groups_resume(ctx)) {
+		gpe_paxos_arm_timer(node);
+		return;
+	}
+	gpe_fault_resumed(node);
+	node->act_node = true;
 }
 
 /* ---- view installation ---- */
@@ -194,10 +238,14 @@ static int gpe_survivor_close(struct gpe_node *node, struct gpe_value *val,
 	    val->old_rank[rank] != node->ctx.ep.self ||
 	    node->ctx.opening.active)
 		return -EINVAL;
+
 	ret = gpe_cut_set(&node->ctx, val->cut, val->n_cut);
-	if (!ret && !gpe_cut_complete(&node->ctx))
-		ret = -ENODATA;
-	return ret ? ret : gpe_epoch_close(node, val);
+	if (ret)
+		return ret;
+	if (!gpe_cut_complete(&node->ctx))
+		return -ENODATA;
+
+	return gpe_epoch_close(node, val);
 }
 
 /* Load the directory that this node has fetched for the value in @blob. */
@@ -210,51 +258,76 @@ static int gpe_newcomer_load(struct gpe_node *node, const struct gpe_blob *blob,
 	if (!prop->newcomer || !prop->snapshot ||
 	    !gpe_blob_equal(prop->blob, blob))
 		return -ENODATA;
+
 	gpe_epoch_drop(node);
 	/* A value that admits nodes keeps the version of the closing epoch. */
 	node->ctx.ep.version = version;
 	ret = gpe_snapshot_load(node, prop->snapshot->data, prop->snapshot->len,
 				prop->closing);
-	/* The proposer may have admitted this node before it knew of the group. */
-	if (!ret && node->ctx.n_secure && gpe_keys_exposed(node))
+	if (ret)
+		return ret;
+
+	/*
+	 * A node that accepts plain packets must not hold the name of a secure
+	 * group. The proposer may have admitted it before it knew of the group.
+	 */
+	if (node->ctx.n_secure && gpe_keys_exposed(node))
 		return -ENOKEY;
-	return ret;
+	return 0;
 }
 
+/* Leave the present state for the view @val, in which this node has @rank. */
+static int gpe_install_view(struct gpe_node *node, struct gpe_value *val,
+			    struct gpe_blob *blob, int rank)
+{
+	int ret = 0;
+
+	if (!gpe_speaks(&node->ctx.cfg.proto, val->next.version))
+		return -EPROTONOSUPPORT;
+
+	/* A formation inherits nothing from earlier epochs. */
+	if (!val->closing)
+		gpe_epoch_drop(node);
+	else if (node->ctx.state == GPE_ST_JOINING)
+		ret = gpe_newcomer_load(node, blob, val->next.version);
+	else
+		ret = gpe_survivor_close(node, val, rank);
+	if (ret)
+		return ret;
+
+	node->ctx.ep = val->next;
+	node->ctx.ep.self = rank;
+	return gpe_cluster_enter(node, val->bye);
+}
+
+/*
+ * Act on the decided value @val, which @blob encodes: enter its view or rejoin.
+ * @rank is this node's rank in it, or negative.
+ */
 static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 			struct gpe_blob *blob, int rank)
 {
-	int ret = 0;
 	bool newcomers = !gpe_set_subset(gpe_all(&val->next), val->survivors);
+	int ret;
 
+	/*
+	 * This node left its cluster by voting to form a new one, but the old
+	 * cluster has survived: rejoin it.
+	 */
 	if (val->closing && node->left_cluster) {
-		/*
-		 * This node left its cluster by voting to form a new one, but
-		 * the old cluster has survived: rejoin it.
-		 */
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_LEFT_PRIMARY);
 		return;
 	}
+
 	if (rank < 0) {
 		/* A joining node ignores views that do not include it. */
 		if (node->ctx.state != GPE_ST_JOINING && val->closing)
 			gpe_cluster_rejoin(node, GPE_NODE_REASON_EXCLUDED);
 		return;
 	}
+
 	gpe_fault_lost(node, &val->next);
-	if (!gpe_speaks(&node->ctx.cfg.proto, val->next.version))
-		ret = -EPROTONOSUPPORT;
-	else if (!val->closing)
-		gpe_epoch_drop(node);
-	else if (node->ctx.state == GPE_ST_JOINING)
-		ret = gpe_newcomer_load(node, blob, val->next.version);
-	else
-		ret = gpe_survivor_close(node, val, rank);
-	if (!ret) {
-		node->ctx.ep = val->next;
-		node->ctx.ep.self = rank;
-		ret = gpe_cluster_enter(node, val->bye);
-	}
+	ret = gpe_install_view(node, val, blob, rank);
 	if (ret == -ENOMEM)
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_NOMEM);
 	else if (ret == -ENODATA && node->ctx.state != GPE_ST_JOINING)
@@ -285,7 +358,7 @@ static bool gpe_formation_conflicts(const struct gpe_node *node,
 				    const struct gpe_ballot *ballot,
 				    const struct gpe_blob *blob)
 {
-	const struct gpe_acceptor *acc = &node->cluster->acc[0];
+	const struct gpe_acceptor *acc = &node->cluster->acc[GPE_ACC_FORMATION];
 
 	return acc->value && gpe_ballot_cmp(ballot, &acc->accepted) < 0 &&
 	       !gpe_blob_equal(acc->value, blob);
@@ -294,7 +367,7 @@ static bool gpe_formation_conflicts(const struct gpe_node *node,
 /*
  * Withdraw from a newly formed cluster that this node must not enter, by taking
  * a new incarnation; its nodes could otherwise wait for our vote forever. First
- * allow two ballot timeouts for the cluster that we voted for to be decided.
+ * allow some time for the cluster that we voted for to be decided.
  */
 static void gpe_formation_refuse(struct gpe_node *node)
 {
@@ -302,33 +375,40 @@ static void gpe_formation_refuse(struct gpe_node *node)
 
 	if (!cl->conflict_ns)
 		cl->conflict_ns = node->ctx.now;
-	if (node->ctx.now - cl->conflict_ns > 2 * gpe_ballot_timeout(node))
+	if (node->ctx.now - cl->conflict_ns >
+	    GPE_CONFLICT_TIMEOUTS * gpe_ballot_timeout(node))
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_OTHER_FORMATION);
 }
 
 void gpe_cluster_decided(struct gpe_node *node, u64 closing,
 			 const struct gpe_ballot *ballot, struct gpe_blob *blob)
 {
-	struct gpe_cluster *cl = node->cluster;
-	bool is_new;
+	struct gpe_value *val = &node->cluster->val;
 	int rank;
 
-	if (!gpe_cluster_needs_decision(node, closing) ||
-	    gpe_value_get(blob->data, blob->len, &cl->val))
+	if (!gpe_cluster_needs_decision(node, closing))
 		return;
-	rank = gpe_epoch_rank(&cl->val.next, node->ctx.cfg.id, node->ctx.inc);
-	/* Ignore a decision that is already installed. */
-	is_new = cl->val.closing == closing &&
-		 cl->val.next.epoch > node->ctx.ep.epoch;
-	if (is_new && !closing && gpe_formation_conflicts(node, ballot, blob)) {
+	if (gpe_value_get(blob->data, blob->len, val))
+		return;
+
+	/*
+	 * Ignore the value of another instance, or one that is already
+	 * installed.
+	 */
+	if (val->closing != closing || val->next.epoch <= node->ctx.ep.epoch)
+		goto out;
+
+	rank = gpe_epoch_rank(&val->next, node->ctx.cfg.id, node->ctx.inc);
+	if (!closing && gpe_formation_conflicts(node, ballot, blob)) {
 		if (rank >= 0)
 			gpe_formation_refuse(node);
-	} else if (is_new) {
-		gpe_decision_store(node, closing, cl->val.next.epoch, ballot,
-				   blob);
-		gpe_install(node, &cl->val, blob, rank);
+		goto out;
 	}
-	gpe_value_free(&cl->val);
+
+	gpe_decision_store(node, closing, val->next.epoch, ballot, blob);
+	gpe_install(node, val, blob, rank);
+out:
+	gpe_value_free(val);
 }
 
 /* ---- catching up, and split brain ---- */
@@ -340,10 +420,12 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u16 path, u64 closing)
 	if (!closing || closing != node->ctx.ep.epoch ||
 	    node->ctx.state == GPE_ST_JOINING || p->hb.epoch <= closing)
 		return;
+
 	/* Both sides have a quorum: gpe_resolve_split_brain() decides. */
 	if ((node->ctx.state == GPE_ST_NORMAL || !node->ctx.ep.expected) &&
 	    node->quorate && gpe_has_lease(&node->ctx))
 		return;
+
 	gpe_cluster_rejoin(node, GPE_NODE_REASON_STALE_EPOCH);
 }
 
@@ -364,15 +446,21 @@ static void gpe_cluster_catch_up(struct gpe_node *node,
  */
 static void gpe_resolve_split_brain(struct gpe_node *node, struct gpe_path *p)
 {
+	u64 wait;
+
 	if (!gpe_component_is_foreign(node, p) || !p->rtt.smoothed_ns) {
 		p->foreign_ns = 0;
 		return;
 	}
+
 	if (!p->foreign_ns)
 		p->foreign_ns = node->ctx.now;
-	if (node->ctx.now - p->foreign_ns >=
-		    3 * node->ctx.cfg.detect_ns + node->response_max_ns &&
-	    gpe_component_yields_to(node, p))
+	wait = GPE_YIELD_DETECT_TIMES * node->ctx.cfg.detect_ns +
+	       node->response_max_ns;
+	if (node->ctx.now - p->foreign_ns < wait)
+		return;
+
+	if (gpe_component_yields_to(node, p))
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_YIELDED);
 }
 
@@ -382,8 +470,34 @@ static void gpe_offer_decision(struct gpe_node *node, u16 path,
 {
 	if (!dec || path >= GPE_PATHS_MAX)
 		return;
+
 	node->cluster->peer[path].decision = dec->closing;
 	gpe_paxos_retransmit(node, path, GPE_DUE_DECISION);
+}
+
+/*
+ * Return true if the heartbeat @pkt comes from the proposer that this node
+ * follows, and shows that its ballot may still succeed.
+ */
+static bool gpe_hb_from_proposer(const struct gpe_node *node,
+				 const struct gpe_pkt *pkt)
+{
+	const struct gpe_path *p = &node->path[pkt->path];
+	const struct gpe_cluster *cl = node->cluster;
+
+	/*
+	 * A newcomer has made no promise, and follows the sender of its
+	 * proposal.
+	 */
+	if (node->ctx.state == GPE_ST_JOINING && cl->prop.blob &&
+	    pkt->path == cl->prop.path && pkt->epoch == cl->prop.closing)
+		return true;
+
+	if (pkt->src != cl->acc[GPE_ACC_EPOCH].promised.id)
+		return false;
+	if (p->view_rank >= node->ctx.ep.n || pkt->epoch != node->ctx.ep.epoch)
+		return false;
+	return p->hb.state != GPE_ST_NORMAL && (p->hb.flags & GPE_HBF_QUORATE);
 }
 
 /*
@@ -398,23 +512,24 @@ static void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt)
 	if (pkt->epoch > node->ctx.ep.epoch) {
 		gpe_cluster_catch_up(node, pkt);
 	} else if (p->view_rank < node->ctx.ep.n) {
+		/*
+		 * A node of our view has either installed it, or still needs
+		 * it.
+		 */
 		if (pkt->epoch == node->ctx.ep.epoch)
 			gpe_set_del(&cl->install_pending, p->view_rank);
 		else
 			gpe_offer_decision(node, pkt->path,
 					   gpe_decision_current(node));
 	} else if (pkt->epoch && pkt->epoch < node->ctx.ep.epoch) {
+		/* An excluded node has to learn how its epoch ended. */
 		gpe_offer_decision(node, pkt->path,
 				   gpe_decision(node, pkt->epoch));
 	}
-	if (pkt->src == cl->acc[1].promised.id &&
-	    p->view_rank < node->ctx.ep.n && pkt->epoch == node->ctx.ep.epoch &&
-	    p->hb.state != GPE_ST_NORMAL && (p->hb.flags & GPE_HBF_QUORATE))
+
+	if (gpe_hb_from_proposer(node, pkt))
 		cl->contact_ns = node->ctx.now;
-	/* The proposer is alive: as a newcomer, keep waiting for the flush. */
-	if (node->ctx.state == GPE_ST_JOINING && cl->prop.blob &&
-	    pkt->path == cl->prop.path && pkt->epoch == cl->prop.closing)
-		cl->contact_ns = node->ctx.now;
+
 	gpe_resolve_split_brain(node, p);
 }
 
@@ -424,6 +539,7 @@ static void gpe_cluster_id_refused(struct gpe_node *node)
 	node->cluster->elect.refused_until = node->ctx.now + GPE_BACKOFF_MAX_NS;
 	if (node->ctx.state != GPE_ST_JOINING)
 		return;
+
 	node->reason = GPE_NODE_REASON_DUP_ID;
 	node->act_node = true;
 }
@@ -450,6 +566,7 @@ static bool gpe_cluster_check_expelled(struct gpe_node *node)
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_EXPELLED);
 	if (!expelled && node->reason == GPE_NODE_REASON_EXPELLED)
 		node->reason = GPE_NODE_REASON_SEARCHING;
+
 	node->detect->expelled = expelled;
 	return expelled;
 }
@@ -459,17 +576,27 @@ static void gpe_cluster_check_election(struct gpe_node *node)
 {
 	enum gpe_state was = node->ctx.state;
 
-	if (!node->n_bearers || was == GPE_ST_STOPPED ||
-	    gpe_cluster_check_expelled(node))
+	if (!node->n_bearers || was == GPE_ST_STOPPED)
 		return;
+	if (gpe_cluster_check_expelled(node))
+		return;
+
 	if (was != GPE_ST_JOINING && !node->left_cluster)
 		gpe_election_check_epoch(node);
+
+	/*
+	 * Suspended nodes take part in formations. Otherwise a pair of nodes
+	 * would never recover from a reboot of the senior.
+	 */
 	if (was == GPE_ST_JOINING ||
 	    (was == GPE_ST_SUSPENDED && !node->quorate))
 		gpe_election_check_formation(node);
 }
 
-/* An evaluation visits all paths, and all nodes may report a change at once. */
+/*
+ * Evaluate a change of reachability, at a limited rate: an evaluation visits
+ * all paths, and all nodes may report a change at once.
+ */
 static void gpe_cluster_changed(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
@@ -478,6 +605,7 @@ static void gpe_cluster_changed(struct gpe_node *node)
 		gpe_timer_reduce(&node->ctx, &cl->timer, cl->elect_after);
 		return;
 	}
+
 	cl->elect_after = node->ctx.now + gpe_scan_gap(node);
 	gpe_cluster_check_election(node);
 }
@@ -492,6 +620,7 @@ void gpe_cluster_handle_pending(struct gpe_node *node)
 		gpe_region_path_changed(&node->ctx, node->path_changed);
 		node->path_changed = GPE_SET_NONE;
 	}
+
 	pending = node->ctx.pending;
 	node->ctx.pending = 0;
 	if (pending & GPE_PENDING_ROLLBACK)
@@ -523,6 +652,7 @@ void gpe_cluster_send_install(struct gpe_node *node)
 		gpe_offer_decision(node, node->ctx.ep.nodes[rank].path, dec);
 }
 
+/* Return true if something is in progress that needs the timer. */
 static bool gpe_cluster_busy(const struct gpe_node *node)
 {
 	const struct gpe_cluster *cl = node->cluster;
@@ -534,6 +664,7 @@ static bool gpe_cluster_busy(const struct gpe_node *node)
 		return true;
 	if (node->ctx.state == GPE_ST_JOINING && !node->ctx.cfg.clustered)
 		return true;
+
 	for (i = 0; i < node->paths_end; i++)
 		if (cl->peer[i].reasm.kind)
 			return true;
@@ -550,35 +681,44 @@ void gpe_cluster_timer(struct gpe_node *node)
 		gpe_form_singleton(node);
 		return;
 	}
+
 	/* A newcomer drops its proposal when the proposer falls silent. */
 	if (node->ctx.state == GPE_ST_JOINING && cl->prop.blob &&
-	    node->ctx.now - cl->contact_ns > 4 * gpe_ballot_timeout(node))
+	    node->ctx.now - cl->contact_ns >
+		    GPE_NEWCOMER_TIMEOUTS * gpe_ballot_timeout(node))
 		gpe_proposal_drop(node);
+
 	gpe_paxos_msg_tick(node);
 	gpe_acceptor_check_ready(node);
 	if (gpe_acceptor_flush_stalled(node))
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_UNRECOVERABLE);
+
 	gpe_proposer_tick(node);
 	gpe_cluster_send_install(node);
 	gpe_cluster_check_election(node);
+
 	if (gpe_cluster_busy(node))
 		gpe_paxos_arm_timer(node);
 }
 
 /* ---- configuration, setup and teardown ---- */
 
-/*
- * Send GOODBYE once, under the current identity. Peers that miss it time out.
- */
+/* Send GOODBYE once, under the current identity. Peers that miss it time out. */
 static void gpe_goodbye_send(struct gpe_node *node)
 {
 	struct gpe_ctx *ctx = &node->ctx;
 	const struct gpe_path *p;
 	u32 version;
 
-	/* One datagram for each version, since the output has room for only some. */
-	for (version = ctx->cfg.proto.min;
-	     node->n_bearers && version <= ctx->cfg.proto.max; version++) {
+	if (!node->n_bearers)
+		return;
+
+	/*
+	 * The output has no room for a datagram for each peer, so all peers
+	 * that get the same version share one.
+	 */
+	for (version = ctx->cfg.proto.min; version <= ctx->cfg.proto.max;
+	     version++) {
 		struct gpe_dests to =
 			gpe_dests_begin(ctx, node->detect->n_by_id);
 		u8 *body;
@@ -586,6 +726,7 @@ static void gpe_goodbye_send(struct gpe_node *node)
 		gpe_for_each_path(p, node)
 			if (p->up && gpe_path_version(node, p->nr) == version)
 				gpe_dests_add(ctx, &to, p->nr);
+
 		body = gpe_control_begin(ctx, to, GPE_PK_GOODBYE, 0, version);
 		if (body)
 			gpe_control_end(ctx, body, 0);
@@ -617,26 +758,38 @@ static bool gpe_singleton_outgrown(const struct gpe_node *node)
 
 void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 {
-	u32 was = node->n_bearers;
+	bool first_added = !node->n_bearers && ev->count;
+	bool last_removed = node->n_bearers && !ev->count;
 
+	/* A node that accepts plain packets keeps secure data off the network. */
 	gpe_secure_poll(&node->ctx);
-	ev->ret = -EBUSY;
-	if (!was && ev->count && !node->ctx.keys.no_plain &&
-	    gpe_secure_held(&node->ctx))
+	if (first_added && !node->ctx.keys.no_plain &&
+	    gpe_secure_held(&node->ctx)) {
+		ev->ret = -EBUSY;
 		return;
+	}
 	ev->ret = 0;
+
 	node->wall_off = ev->wall_ns - node->ctx.now;
-	if (was && !ev->count)
+	if (last_removed)
 		gpe_goodbye_send(node);
+
 	node->n_bearers = ev->count;
 	node->ctx.n_discovering = ev->discovering;
 	memcpy(node->bearer_hash, ev->addr_hash, sizeof(node->bearer_hash));
-	node->ctx.cfg.clustered |= ev->count > 0;
+
+	/*
+	 * The node does not become standalone again when it loses its bearers.
+	 * Otherwise it would confirm safe messages alone, beside its cluster.
+	 */
+	if (ev->count)
+		node->ctx.cfg.clustered = true;
+
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
-	if (!was && ev->count)
+	if (first_added)
 		gpe_cluster_start_joining(node);
-	else if (was && !ev->count)
+	else if (last_removed)
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_NO_BEARER);
 }
 
@@ -647,10 +800,13 @@ void gpe_cluster_peers_changed(struct gpe_node *node, u32 before)
 
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
-	node->ctx.cfg.clustered |= node->n_configured > 0;
+
+	if (node->n_configured)
+		node->ctx.cfg.clustered = true;
 	if (was_clustered != node->ctx.cfg.clustered ||
 	    gpe_singleton_outgrown(node))
 		gpe_cluster_start_joining(node);
+
 	/* The peer may be deleted only to be added again, with other aliases. */
 	if (node->n_configured < before)
 		elect->form_after = max(elect->form_after,
@@ -659,25 +815,38 @@ void gpe_cluster_peers_changed(struct gpe_node *node, u32 before)
 
 static bool gpe_cfg_ok(const struct gpe_cfg *cfg)
 {
-	return cfg->id && cfg->votes <= GPE_VOTES_MAX &&
-	       cfg->expected_votes <= GPE_EXPECTED_MAX &&
-	       cfg->epoch_floor <= GPE_EPOCH_FLOOR_MAX &&
-	       cfg->partition < GPE_PARTITION_N &&
-	       cfg->heartbeat_ns >= 10 * GPE_MS &&
-	       cfg->heartbeat_ns <= 10000 * GPE_MS &&
-	       cfg->detect_ns >= 3 * cfg->heartbeat_ns &&
-	       cfg->detect_ns <= 60000 * GPE_MS && gpe_host_ok(cfg->host);
+	if (!cfg->id || !gpe_host_ok(cfg->host))
+		return false;
+	if (cfg->votes > GPE_VOTES_MAX ||
+	    cfg->expected_votes > GPE_EXPECTED_MAX)
+		return false;
+	if (cfg->epoch_floor > GPE_EPOCH_FLOOR_MAX ||
+	    cfg->partition >= GPE_PARTITION_N)
+		return false;
+	if (cfg->heartbeat_ns < GPE_HEARTBEAT_MIN_NS ||
+	    cfg->heartbeat_ns > GPE_HEARTBEAT_MAX_NS)
+		return false;
+
+	return cfg->detect_ns >=
+		       GPE_DETECT_MIN_HEARTBEATS * cfg->heartbeat_ns &&
+	       cfg->detect_ns <= GPE_DETECT_MAX_NS;
 }
 
 static void gpe_cfg_apply(struct gpe_node *node, const struct gpe_cfg *cfg)
 {
 	struct gpe_proto proto = node->ctx.cfg.proto;
 
-	/* The peers have learned the range with this incarnation. */
+	/* Keep the range of versions: the peers have learned it already. */
 	proto.set = cfg->proto.set;
 	node->ctx.cfg = *cfg;
 	node->ctx.cfg.proto = proto;
-	node->ctx.cfg.clustered |= gpe_cluster_configured(node, cfg);
+	if (gpe_cluster_configured(node, cfg))
+		node->ctx.cfg.clustered = true;
+
+	/*
+	 * The floor stands for the epochs that a restart has made the node
+	 * forget.
+	 */
 	node->max_epoch = max(node->max_epoch, cfg->epoch_floor);
 	node->formation_floor = max(node->formation_floor, cfg->epoch_floor);
 }
@@ -688,24 +857,31 @@ int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev)
 	bool new_identity = cfg->id != node->ctx.cfg.id ||
 			    cfg->cluster != node->ctx.cfg.cluster;
 	bool was_clustered = node->ctx.cfg.clustered;
+	bool below_floor;
 
-	if (!gpe_cfg_ok(cfg) ||
-	    (cfg->proto.set &&
-	     !gpe_speaks(&node->ctx.cfg.proto, cfg->proto.set)))
+	if (!gpe_cfg_ok(cfg))
 		return -EINVAL;
+	if (cfg->proto.set && !gpe_speaks(&node->ctx.cfg.proto, cfg->proto.set))
+		return -EINVAL;
+
 	if (new_identity)
 		gpe_goodbye_send(node);
 	gpe_cfg_apply(node, cfg);
 	node->wall_off = ev->wall_ns - node->ctx.now;
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return 0;
-	/* A standalone node has no view changes that would apply the floor. */
+
+	/*
+	 * A standalone node has no view changes that would apply the floor or
+	 * new votes. It starts a new epoch for the floor, and edits its votes.
+	 */
+	below_floor = !was_clustered && node->ctx.ep.epoch <= cfg->epoch_floor;
 	if (new_identity || was_clustered != node->ctx.cfg.clustered ||
-	    gpe_singleton_outgrown(node) ||
-	    (!was_clustered && node->ctx.ep.epoch <= cfg->epoch_floor))
+	    gpe_singleton_outgrown(node) || below_floor)
 		gpe_cluster_start_joining(node);
 	else if (!node->n_bearers && node->ctx.ep.n == 1)
 		node->ctx.ep.nodes[0].votes = cfg->votes;
+
 	gpe_detect_restart(node);
 	node->act_node = true;
 	return 0;
@@ -723,9 +899,11 @@ int gpe_cluster_init(struct gpe_node *node, const struct gpe_cfg *cfg)
 {
 	node->cluster->timer.kind = GPE_TM_VIEW;
 	node->cluster->prop.path = GPE_NO_PATH;
+
 	node->ctx.cfg.proto.min = cfg->proto.min ?: GPE_VERSION_MIN;
 	node->ctx.cfg.proto.max = cfg->proto.max ?: GPE_VERSION_MAX;
 	gpe_cfg_apply(node, cfg);
+
 	if (!node->ctx.cfg.clustered)
 		return gpe_form_singleton(node);
 	gpe_cluster_rejoin(node, GPE_NODE_REASON_NO_BEARER);

@@ -27,17 +27,23 @@ static int gpe_step_check(const struct gpe_node *node,
 			  const struct gpe_key_step *step,
 			  const struct gpe_path_keys *k)
 {
+	/* The only addition that is a step is that of the key none. */
 	if (step->op == GPE_KEY_ADD && k->report.secure)
 		return -EBUSY;
+
+	/* The other node would drop our packets. */
 	if (step->op == GPE_KEY_USE &&
 	    (!gpe_keyset_has(&k->report.keys, step->id) ||
 	     gpe_keys_announce(k, GPE_KEY_DEL, step->id)))
 		return -EBUSY;
+
+	/* We would drop its packets, or those that are still in flight. */
 	if (step->op == GPE_KEY_DEL &&
 	    (k->key_id == step->id ||
 	     gpe_keys_announce(k, GPE_KEY_USE, step->id) ||
 	     node->ctx.now - k->key_ns < GPE_KEY_QUIET_NS))
 		return -EAGAIN;
+
 	return 0;
 }
 
@@ -77,6 +83,8 @@ static int gpe_step_consult(struct gpe_node *node, struct gpe_key_step *step)
 			gpe_set_del(&missing, p->view_rank);
 		else if (!p->two_way)
 			continue;
+
+		/* Only a heartbeat that is newer than our announcement counts. */
 		k = gpe_keys_fetch(node, p, step->since_ns);
 		err = k ? gpe_step_check(node, step, k) : -EAGAIN;
 		if (err == -EBUSY)
@@ -86,8 +94,11 @@ static int gpe_step_consult(struct gpe_node *node, struct gpe_key_step *step)
 	}
 	if (gpe_paths_count(node, &step->awaited) || !gpe_set_empty(missing))
 		return -EAGAIN;
+
 	if (step->op == GPE_KEY_ADD)
 		return gpe_log_current(&node->ctx) ? 0 : -EAGAIN;
+
+	/* The keys of absent nodes are unknown. */
 	if (in_view && gpe_votes(ep, gpe_all(ep)) < ep->expected)
 		return -EHOSTDOWN;
 	return 0;
@@ -97,18 +108,28 @@ static int gpe_step_consult(struct gpe_node *node, struct gpe_key_step *step)
 static int gpe_step_run(struct gpe_node *node, const struct gpe_ev_key *ev)
 {
 	struct gpe_key_step *step = &node->detect->key_step;
+	bool in_progress = node->ctx.now < step->until_ns;
 	int err;
 
 	if (!node->n_bearers)
 		return 0;
-	if (node->ctx.now >= step->until_ns)
-		*step = (struct gpe_key_step){ .op = ev->op,
-					       .id = ev->id,
-					       .since_ns = node->ctx.now };
-	else if (step->op != ev->op || step->id != ev->id)
+
+	/* A node runs one step at a time. */
+	if (in_progress && (step->op != ev->op || step->id != ev->id))
 		return -EAGAIN;
+	if (!in_progress)
+		*step = (struct gpe_key_step){
+			.op = ev->op,
+			.id = ev->id,
+			.since_ns = node->ctx.now,
+		};
+
+	/* An undecided step expires unless the host repeats its request. */
 	err = gpe_step_consult(node, step);
-	step->until_ns = err == -EAGAIN ? node->ctx.now + GPE_KEY_STEP_NS : 0;
+	if (err == -EAGAIN)
+		step->until_ns = node->ctx.now + GPE_KEY_STEP_NS;
+	else
+		step->until_ns = 0;
 	return err;
 }
 
@@ -118,8 +139,10 @@ static int gpe_plain_check(struct gpe_node *node, const struct gpe_ev_key *ev)
 	gpe_secure_poll(&node->ctx);
 	if (gpe_secure_held(&node->ctx))
 		return -EBUSY;
+
 	if (gpe_in_view(&node->ctx))
 		return gpe_step_run(node, ev);
+
 	/* Other nodes may rely on this incarnation to refuse plain packets. */
 	if (node->ctx.state != GPE_ST_STOPPED)
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_SEARCHING);
@@ -129,39 +152,71 @@ static int gpe_plain_check(struct gpe_node *node, const struct gpe_ev_key *ev)
 /* Add the key @id to @set, or delete it. Return false if the set is full. */
 static bool gpe_keyset_change(struct gpe_keyset *set, u32 id, bool add)
 {
-	u32 i = gpe_keyset_find(set, add ? 0 : id);
+	u32 slot;
 
-	if (!id)
+	/* The key none takes no slot. */
+	if (!id) {
 		set->no_plain = !add;
-	else if (i < GPE_KEYS_MAX)
-		set->id[i] = add ? id : 0;
-	return !id || i < GPE_KEYS_MAX;
+		return true;
+	}
+
+	/* A free slot holds 0. */
+	slot = gpe_keyset_find(set, add ? 0 : id);
+	if (slot >= GPE_KEYS_MAX)
+		return false;
+
+	set->id[slot] = add ? id : 0;
+	return true;
+}
+
+/* Return 0 if the other nodes permit the change @ev, or need not be asked. */
+static int gpe_key_change_check(struct gpe_node *node,
+				const struct gpe_ev_key *ev)
+{
+	/*
+	 * To accept a further key locks nobody out, but none exposes secure
+	 * data.
+	 */
+	if (ev->op == GPE_KEY_ADD)
+		return ev->id ? 0 : gpe_plain_check(node, ev);
+
+	if (ev->force)
+		return 0;
+	return gpe_step_run(node, ev);
 }
 
 int gpe_key_change(struct gpe_node *node, const struct gpe_ev_key *ev)
 {
 	struct gpe_ctx *ctx = &node->ctx;
-	bool has = gpe_keyset_has(&ctx->keys, ev->id);
+	bool accepted = gpe_keyset_has(&ctx->keys, ev->id);
+	bool in_use = ev->id == ctx->key_id;
 	int err;
 
-	if (has == (ev->op == GPE_KEY_ADD) && ev->op != GPE_KEY_USE)
+	/* A change that is in effect already succeeds. */
+	if (ev->op == GPE_KEY_ADD && accepted)
 		return 0;
-	if (ev->id == ctx->key_id)
-		return ev->op == GPE_KEY_USE ? 0 : -EBUSY;
-	if (ev->op == GPE_KEY_USE && !has)
+	if (ev->op == GPE_KEY_DEL && !accepted)
+		return 0;
+	if (ev->op == GPE_KEY_USE && in_use)
+		return 0;
+
+	/* A node always accepts the key that it uses. */
+	if (in_use)
+		return -EBUSY;
+	if (ev->op == GPE_KEY_USE && !accepted)
 		return -ENOKEY;
-	if (ev->op == GPE_KEY_ADD)
-		err = ev->id ? 0 : gpe_plain_check(node, ev);
-	else
-		err = ev->force ? 0 : gpe_step_run(node, ev);
+
+	err = gpe_key_change_check(node, ev);
 	if (err)
 		return err;
+
 	if (ev->op == GPE_KEY_USE)
 		ctx->key_id = ev->id;
 	else if (!gpe_keyset_change(&ctx->keys, ev->id, ev->op == GPE_KEY_ADD))
 		return -ENOSPC;
 	if (ev->op == GPE_KEY_DEL)
 		gpe_validate_revoke(node, ev->id);
+
 	/* A forced change ends the step that it has replaced. */
 	node->detect->key_step.until_ns = 0;
 	gpe_detect_announce(node);

@@ -41,6 +41,7 @@ void gpe_proposer_abort(struct gpe_node *node)
 	gpe_blob_set(&proposer->value, NULL);
 	gpe_blob_set(&proposer->snapshot, NULL);
 	gpe_proposer_drop_cut(proposer);
+
 	proposer->n = 0;
 	proposer->phase = GPE_PH_IDLE;
 }
@@ -51,9 +52,11 @@ struct gpe_blob *gpe_blob_new(u32 len)
 
 	if (!len || len > GPE_BLOB_MAX)
 		return NULL;
+
 	blob = gpe_alloc(sizeof(*blob) + len);
 	if (!blob)
 		return NULL;
+
 	blob->refs = 1;
 	blob->len = len;
 	return blob;
@@ -92,6 +95,8 @@ void gpe_proposer_back_off(struct gpe_node *node)
 			   GPE_BACKOFF_MAX_NS / 2);
 
 	gpe_proposer_abort(node);
+
+	/* Wait one to three times the base, plus one to two response times. */
 	elect->backoff_ns = 2 * base;
 	elect->backoff_until =
 		node->ctx.now + base + node->response_max_ns +
@@ -130,6 +135,7 @@ void gpe_decision_store(struct gpe_node *node, u64 closing, u64 epoch,
 
 	if (!dec)
 		dec = &cl->decision[cl->next_decision++ % GPE_DECISIONS];
+
 	dec->closing = closing;
 	dec->epoch = epoch;
 	dec->ballot = *ballot;
@@ -140,6 +146,7 @@ bool gpe_decision_send(struct gpe_node *node, u16 path, u64 closing)
 {
 	if (!gpe_decision(node, closing))
 		return false;
+
 	node->cluster->peer[path].decision = closing;
 	gpe_paxos_queue(node, path, GPE_DUE_DECISION);
 	return true;

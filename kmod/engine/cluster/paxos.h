@@ -31,16 +31,23 @@ struct gpe_blob {
 
 /* The value decided for a Paxos instance. */
 struct gpe_decision {
-	u64 closing;			/* Paxos instance: the epoch it ends */
-	u64 epoch;			/* the epoch that the value opens */
-	struct gpe_ballot ballot;	/* the deciding ballot */
-	struct gpe_blob *blob;		/* the value; NULL: unused entry */
+	u64 closing; /* Paxos instance: the epoch it ends */
+	u64 epoch; /* the epoch that the value opens */
+	struct gpe_ballot ballot; /* the deciding ballot */
+	struct gpe_blob *blob; /* the value; NULL: unused entry */
+};
+
+/* A node is an acceptor in up to two Paxos instances at a time. */
+enum gpe_acceptor_slot {
+	GPE_ACC_FORMATION, /* instance 0, which forms a new cluster */
+	GPE_ACC_EPOCH, /* the instance that closes the current epoch */
+	GPE_ACC_N,
 };
 
 /**
  * struct gpe_cluster - state of the node membership protocol
  * @timer: runs gpe_cluster_timer()
- * @acc: acceptor state: [0] to form a new cluster, [1] to end this epoch
+ * @acc: acceptor state, by enum gpe_acceptor_slot
  * @prop: the proposed node view that this node takes part in
  * @proposer: the ballot that this node runs, if any
  * @elect: timers that decide when this node starts a ballot
@@ -64,7 +71,7 @@ struct gpe_decision {
  */
 struct gpe_cluster {
 	struct gpe_timer timer;
-	struct gpe_acceptor acc[2];
+	struct gpe_acceptor acc[GPE_ACC_N];
 	struct gpe_proposal prop;
 	struct gpe_proposer proposer;
 	struct gpe_election elect;
@@ -86,10 +93,11 @@ struct gpe_cluster {
 	struct gpe_paxos_peer *peer;
 };
 
-static inline struct gpe_acceptor *gpe_acceptor(struct gpe_node *node,
+/* Return this node's acceptor state for Paxos instance @closing. */
+static inline struct gpe_acceptor *gpe_acceptor(const struct gpe_node *node,
 						u64 closing)
 {
-	return &node->cluster->acc[closing != 0];
+	return &node->cluster->acc[closing ? GPE_ACC_EPOCH : GPE_ACC_FORMATION];
 }
 
 /* Queue the packets in @what, a mask of enum gpe_due, for @path. */
@@ -97,6 +105,7 @@ static inline void gpe_paxos_queue(struct gpe_node *node, u16 path, u32 what)
 {
 	if (path >= GPE_PATHS_MAX)
 		return;
+
 	node->cluster->peer[path].due |= what;
 	__set_bit(path, node->cluster->due.map);
 	node->cluster->any_due = true;
@@ -106,9 +115,13 @@ static inline void gpe_paxos_queue(struct gpe_node *node, u16 path, u32 what)
 static inline void gpe_paxos_retransmit(struct gpe_node *node, u16 path,
 					u32 what)
 {
-	if (path < GPE_PATHS_MAX &&
-	    node->ctx.now - node->cluster->peer[path].sent_ns[__ffs64(what)] >=
-		    gpe_path_rto(node, path))
+	u64 sent_ns;
+
+	if (path >= GPE_PATHS_MAX)
+		return;
+
+	sent_ns = node->cluster->peer[path].sent_ns[__ffs64(what)];
+	if (node->ctx.now - sent_ns >= gpe_path_rto(node, path))
 		gpe_paxos_queue(node, path, what);
 }
 

@@ -32,6 +32,7 @@
 
 /* ---- receive ---- */
 
+/* Return true if this node has a use for the blob of @kind from @path. */
 static bool gpe_reasm_wanted(struct gpe_node *node, u16 path, u8 kind,
 			     u64 closing, const struct gpe_ballot *ballot)
 {
@@ -64,6 +65,7 @@ static void gpe_accept_rx(struct gpe_node *node, const struct gpe_pkt *pkt,
 
 	if (!gpe_acceptor_accept(node, v->closing, &v->ballot, blob))
 		return;
+
 	node->cluster->peer[pkt->path].formation = !v->closing;
 	gpe_paxos_queue(node, pkt->path, GPE_DUE_ACCEPTED);
 }
@@ -79,9 +81,10 @@ static void gpe_reasm_done(struct gpe_node *node, const struct gpe_pkt *pkt,
 		gpe_proposer_rx_promise(node, pkt->path, blob);
 		break;
 	case GPE_BK_VALUE:
-		if (gpe_acceptor_rx_proposal(node, pkt->path, v->closing,
-					     &v->ballot, blob) &&
-		    type == GPE_PK_ACCEPT)
+		if (!gpe_acceptor_rx_proposal(node, pkt->path, v->closing,
+					      &v->ballot, blob))
+			break;
+		if (type == GPE_PK_ACCEPT)
 			gpe_accept_rx(node, pkt, blob);
 		break;
 	case GPE_BK_DECISION:
@@ -94,21 +97,82 @@ static void gpe_reasm_done(struct gpe_node *node, const struct gpe_pkt *pkt,
 	}
 }
 
-/* Return the proposal that this node holds if @v announces it as decided, or NULL. */
+/* Return true if this node holds the proposal of the ballot that @v names. */
+static bool gpe_proposal_matches(const struct gpe_proposal *prop,
+				 const struct gpe_pkt_ballot *v)
+{
+	return prop->blob && prop->closing == v->closing &&
+	       !gpe_ballot_cmp(&prop->ballot, &v->ballot) &&
+	       prop->blob->len == v->total;
+}
+
+/*
+ * If @v announces as decided the proposal that this node holds, return a new
+ * reference to that, which spares the download. Otherwise return NULL.
+ */
 static struct gpe_blob *gpe_known_decision(struct gpe_node *node,
 					   const struct gpe_pkt_ballot *v)
 {
 	const struct gpe_proposal *prop = &node->cluster->prop;
 
-	if (v->kind != GPE_BK_DECISION || !prop->blob ||
-	    prop->closing != v->closing || prop->blob->len != v->total ||
-	    gpe_ballot_cmp(&prop->ballot, &v->ballot) ||
-	    memcmp(prop->blob->data + v->off, v->part, v->len))
+	if (v->kind != GPE_BK_DECISION || !gpe_proposal_matches(prop, v))
+		return NULL;
+	if (memcmp(prop->blob->data + v->off, v->part, v->len))
 		return NULL;
 	return gpe_blob_get(prop->blob);
 }
 
-/* Store the blob fragment in @pkt, and pass on the blob once it is complete. */
+/*
+ * Store the part in @pkt, and request further ones. Return a new reference to
+ * the blob if it is complete, else NULL.
+ */
+static struct gpe_blob *gpe_part_store(struct gpe_node *node,
+				       const struct gpe_pkt *pkt)
+{
+	struct gpe_reasm *rx = &node->cluster->peer[pkt->path].reasm;
+	const struct gpe_pkt_ballot *v = &pkt->view;
+	bool announcement = pkt->type != GPE_PK_PART;
+	bool first_part = !v->off;
+	bool advanced;
+
+	/* Only an announcement starts a reassembly. */
+	if (!gpe_reasm_matches(rx, v)) {
+		if (!announcement || !gpe_reasm_begin(node, pkt->path, v))
+			return NULL;
+	}
+	if (announcement)
+		rx->type = pkt->type;
+
+	if (!rx->blob)
+		rx->blob = gpe_blob_new(v->total);
+	if (!rx->blob || rx->blob->len != v->total) {
+		gpe_count(&node->ctx, GPE_CNT_DROP_NOMEM);
+		gpe_reasm_drop(rx);
+		return NULL;
+	}
+
+	/*
+	 * The sender repeats the first part while it waits, so reply to that
+	 * too.
+	 */
+	advanced = gpe_reasm_add(node, rx, v);
+	if (!advanced && !first_part)
+		return NULL;
+	if (rx->base * GPE_BLOB_PART >= v->total)
+		return gpe_blob_get(rx->blob);
+
+	/* Each part of a promise counts as progress of the ballot. */
+	if (v->kind == GPE_BK_PROMISE)
+		node->cluster->proposer.progress_ns = node->ctx.now;
+
+	/* Request more once half of the window is free. */
+	if (first_part || rx->requested <= rx->base + GPE_BLOB_WINDOW / 2)
+		gpe_paxos_queue(node, pkt->path, GPE_DUE_GET);
+	gpe_paxos_arm_timer(node);
+	return NULL;
+}
+
+/* Receive the part of a blob in @pkt, and pass on the blob once it is complete. */
 static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;
@@ -116,9 +180,13 @@ static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	struct gpe_blob *blob;
 	u8 type;
 
-	/* Another node has taken over the path. Its promise has the same ballot. */
+	/*
+	 * Another node may have taken over the path. Its promise would have the
+	 * same ballot, and must not complete that of the previous node.
+	 */
 	if (rx->inc != pkt->src_inc)
 		gpe_reasm_drop(rx);
+
 	if (!gpe_reasm_wanted(node, pkt->path, v->kind, v->closing,
 			      &v->ballot)) {
 		if (gpe_reasm_matches(rx, v))
@@ -126,34 +194,13 @@ static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 		gpe_count(&node->ctx, GPE_CNT_DROP_STATE);
 		return;
 	}
+
 	blob = gpe_known_decision(node, v);
-	if (blob)
-		goto done;
-	if (!gpe_reasm_matches(rx, v) &&
-	    (pkt->type == GPE_PK_PART || !gpe_reasm_begin(node, pkt->path, v)))
+	if (!blob)
+		blob = gpe_part_store(node, pkt);
+	if (!blob)
 		return;
-	if (pkt->type != GPE_PK_PART)
-		rx->type = pkt->type;
-	if (!rx->blob)
-		rx->blob = gpe_blob_new(v->total);
-	if (!rx->blob || rx->blob->len != v->total) {
-		gpe_count(&node->ctx, GPE_CNT_DROP_NOMEM);
-		gpe_reasm_drop(rx);
-		return;
-	}
-	if (!gpe_reasm_add(node, rx, v) && v->off)
-		return;
-	if (rx->base * GPE_BLOB_PART < v->total) {
-		/* Each part of a promise counts as progress of the ballot. */
-		if (v->kind == GPE_BK_PROMISE)
-			node->cluster->proposer.progress_ns = node->ctx.now;
-		if (!v->off || rx->requested <= rx->base + GPE_BLOB_WINDOW / 2)
-			gpe_paxos_queue(node, pkt->path, GPE_DUE_GET);
-		gpe_paxos_arm_timer(node);
-		return;
-	}
-	blob = gpe_blob_get(rx->blob);
-done:
+
 	type = rx->type;
 	gpe_reasm_drop(rx);
 	gpe_reasm_done(node, pkt, type, blob);
@@ -166,42 +213,65 @@ void gpe_paxos_msg_tick(struct gpe_node *node)
 
 	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_reasm *rx = &node->cluster->peer[i].reasm;
+		bool dead_source;
+		u64 idle;
 
 		if (!rx->kind)
 			continue;
-		/* A dead source must not keep its place among the few. */
-		if (!gpe_reasm_wanted(node, i, rx->kind, rx->closing,
-				      &rx->ballot) ||
-		    (rx->kind == GPE_BK_DECISION && !node->path[i].up &&
-		     node->ctx.now - rx->progress_ns >
-			     node->ctx.cfg.detect_ns)) {
+
+		/* A decision has few sources, so a dead one must make room. */
+		idle = node->ctx.now - rx->progress_ns;
+		dead_source = rx->kind == GPE_BK_DECISION &&
+			      !node->path[i].up &&
+			      idle > node->ctx.cfg.detect_ns;
+		if (dead_source ||
+		    !gpe_reasm_wanted(node, i, rx->kind, rx->closing,
+				      &rx->ballot)) {
 			gpe_reasm_drop(rx);
 			continue;
 		}
-		if (node->ctx.now - rx->progress_ns >= gpe_path_rto(node, i)) {
+
+		/* After an RTO, the parts in flight count as lost. */
+		if (idle >= gpe_path_rto(node, i)) {
 			rx->requested = 0;
 			gpe_paxos_retransmit(node, i, GPE_DUE_GET);
 		}
 	}
 }
 
+/* The node at @path asks whether instance @closing was decided. */
+static void gpe_decision_request_rx(struct gpe_node *node, u16 path,
+				    u64 closing)
+{
+	if (gpe_decision_send(node, path, closing))
+		return;
+
+	/*
+	 * The decision is no longer cached. If a later view has a quorum
+	 * without that node, tell it to rejoin.
+	 */
+	if (!closing || closing >= node->ctx.ep.epoch)
+		return;
+	if (node->ctx.state != GPE_ST_NORMAL || !node->quorate)
+		return;
+	if (node->path[path].view_rank < node->ctx.ep.n)
+		return;
+
+	node->cluster->peer[path].gone = closing;
+	gpe_paxos_queue(node, path, GPE_DUE_GONE);
+}
+
 static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;
-	struct gpe_paxos_peer *peer = &node->cluster->peer[pkt->path];
 
 	/* A GET without a ballot asks whether an instance was decided. */
 	if (v->kind == GPE_BK_DECISION && !v->ballot.id) {
-		if (!gpe_decision_send(node, pkt->path, v->closing) &&
-		    v->closing && v->closing < node->ctx.ep.epoch &&
-		    node->ctx.state == GPE_ST_NORMAL && node->quorate &&
-		    node->path[pkt->path].view_rank >= node->ctx.ep.n) {
-			peer->gone = v->closing;
-			gpe_paxos_queue(node, pkt->path, GPE_DUE_GONE);
-		}
+		gpe_decision_request_rx(node, pkt->path, v->closing);
 		return;
 	}
-	peer->get = *v;
+
+	node->cluster->peer[pkt->path].get = *v;
 	gpe_paxos_queue(node, pkt->path, GPE_DUE_PART);
 }
 
@@ -214,10 +284,7 @@ static bool gpe_known_value(struct gpe_node *node, const struct gpe_pkt *pkt)
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_proposal *prop = &cl->prop;
 
-	if (!prop->blob || prop->closing != v->closing ||
-	    prop->path != pkt->path ||
-	    gpe_ballot_cmp(&prop->ballot, &v->ballot) ||
-	    prop->blob->len != v->total)
+	if (!gpe_proposal_matches(prop, v) || prop->path != pkt->path)
 		return false;
 	cl->contact_ns = node->ctx.now;
 	if (pkt->type == GPE_PK_PROPOSE) {
@@ -242,15 +309,33 @@ static bool gpe_value_stale(struct gpe_node *node, const struct gpe_pkt *pkt)
 
 	if (v->closing && gpe_decision_send(node, pkt->path, v->closing))
 		return true;
+
+	/* A newcomer has made no promise. */
 	if (node->ctx.state == GPE_ST_JOINING && v->closing)
 		return false;
 	if (!gpe_acceptor_preempted(acc, &v->ballot) ||
 	    (v->closing && acc->closing != v->closing))
 		return false;
+
 	peer->formation = !v->closing;
 	peer->nack = v->ballot;
 	gpe_paxos_queue(node, pkt->path, GPE_DUE_NACK);
 	return true;
+}
+
+/* Handle PROPOSE or ACCEPT, which only the owner of the ballot may send. */
+static void gpe_value_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
+{
+	if (pkt->view.ballot.id != pkt->src) {
+		gpe_count(&node->ctx, GPE_CNT_DROP_EPOCH);
+		return;
+	}
+
+	if (gpe_known_value(node, pkt))
+		return;
+	if (gpe_value_stale(node, pkt))
+		return;
+	gpe_blob_rx(node, pkt);
 }
 
 void gpe_paxos_msg_rx(struct gpe_node *node, struct gpe_pkt *pkt)
@@ -270,11 +355,7 @@ void gpe_paxos_msg_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		break;
 	case GPE_PK_PROPOSE:
 	case GPE_PK_ACCEPT:
-		if (v->ballot.id != pkt->src)
-			gpe_count(&node->ctx, GPE_CNT_DROP_EPOCH);
-		else if (!gpe_known_value(node, pkt) &&
-			 !gpe_value_stale(node, pkt))
-			gpe_blob_rx(node, pkt);
+		gpe_value_rx(node, pkt);
 		break;
 	case GPE_PK_READY:
 		gpe_proposer_rx_ready(node, pkt->path, v);
@@ -296,6 +377,11 @@ void gpe_paxos_msg_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 
 /* ---- transmit ---- */
 
+/*
+ * The functions that send return false if the output is full, and the packet
+ * then stays queued. They return true if it was sent, or has become obsolete.
+ */
+
 static bool gpe_paxos_send(struct gpe_node *node, u32 path,
 			   enum gpe_pkt_type type,
 			   const struct gpe_pkt_ballot *v)
@@ -303,9 +389,11 @@ static bool gpe_paxos_send(struct gpe_node *node, u32 path,
 	u8 *p = gpe_path_begin(node, &node->path[path], type,
 			       node->path[path].inc);
 
-	if (p)
-		gpe_control_end(&node->ctx, p, gpe_control_ballot(p, v));
-	return p;
+	if (!p)
+		return false;
+
+	gpe_control_end(&node->ctx, p, gpe_control_ballot(p, v));
+	return true;
 }
 
 /* Send part @nr of @blob, which @v names. Do nothing if there is no such part. */
@@ -315,6 +403,7 @@ static bool gpe_send_part(struct gpe_node *node, u32 path,
 {
 	if (!blob || nr * GPE_BLOB_PART >= blob->len)
 		return true;
+
 	v->off = nr * GPE_BLOB_PART;
 	v->total = blob->len;
 	v->len = min_t(u32, blob->len - v->off, GPE_BLOB_PART);
@@ -343,6 +432,7 @@ static const struct gpe_blob *gpe_tx_blob(struct gpe_node *node,
 	return NULL;
 }
 
+/* Send the parts that the last GET from @path has requested. */
 static bool gpe_send_parts(struct gpe_node *node, u32 path)
 {
 	struct gpe_pkt_ballot *get = &node->cluster->peer[path].get;
@@ -353,11 +443,15 @@ static bool gpe_send_parts(struct gpe_node *node, u32 path)
 		.kind = get->kind,
 	};
 
-	for (; blob && get->parts; get->parts &= get->parts - 1) {
+	if (!blob)
+		return true;
+
+	while (get->parts) {
 		u32 nr = get->off / GPE_BLOB_PART + __ffs64(get->parts);
 
 		if (!gpe_send_part(node, path, GPE_PK_PART, &v, blob, nr))
 			return false;
+		get->parts &= get->parts - 1; /* clear the lowest bit */
 	}
 	return true;
 }
@@ -377,6 +471,7 @@ static bool gpe_send_get(struct gpe_node *node, u32 path)
 
 	if (!rx->kind || !v.parts)
 		return true;
+
 	if (!gpe_paxos_send(node, path, GPE_PK_GET, &v))
 		return false;
 	rx->requested = rx->base + GPE_BLOB_WINDOW;
@@ -385,26 +480,29 @@ static bool gpe_send_get(struct gpe_node *node, u32 path)
 
 static bool gpe_send_proposer(struct gpe_node *node, u32 path, u32 what)
 {
-	const struct gpe_proposer *prop = &node->cluster->proposer;
+	const struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_pkt_ballot v = {
-		.closing = prop->closing,
-		.ballot = prop->ballot,
+		.closing = proposer->closing,
+		.ballot = proposer->ballot,
 	};
+	enum gpe_pkt_type type;
 
-	if (what == GPE_DUE_PREPARE)
-		return prop->phase != GPE_PH_PREPARE ||
-		       gpe_paxos_send(node, path, GPE_PK_PREPARE, &v);
+	if (what == GPE_DUE_PREPARE) {
+		if (proposer->phase != GPE_PH_PREPARE)
+			return true;
+		return gpe_paxos_send(node, path, GPE_PK_PREPARE, &v);
+	}
+
+	type = what == GPE_DUE_ACCEPT ? GPE_PK_ACCEPT : GPE_PK_PROPOSE;
 	v.kind = GPE_BK_VALUE;
-	return gpe_send_part(node, path,
-			     what == GPE_DUE_ACCEPT ? GPE_PK_ACCEPT :
-						      GPE_PK_PROPOSE,
-			     &v, prop->value, 0);
+	return gpe_send_part(node, path, type, &v, proposer->value, 0);
 }
 
 static bool gpe_send_acceptor(struct gpe_node *node, u32 path, u32 what)
 {
 	const struct gpe_paxos_peer *peer = &node->cluster->peer[path];
-	const struct gpe_acceptor *acc = &node->cluster->acc[!peer->formation];
+	u32 slot = peer->formation ? GPE_ACC_FORMATION : GPE_ACC_EPOCH;
+	const struct gpe_acceptor *acc = &node->cluster->acc[slot];
 	struct gpe_pkt_ballot v = { .closing = acc->closing };
 
 	if (what == GPE_DUE_NACK) {
@@ -413,11 +511,14 @@ static bool gpe_send_acceptor(struct gpe_node *node, u32 path, u32 what)
 		v.nonce = acc->promised.nr;
 		return gpe_paxos_send(node, path, GPE_PK_PROMISE, &v);
 	}
+
 	if (what == GPE_DUE_ACCEPTED) {
+		if (!acc->accepted.id)
+			return true;
 		v.ballot = acc->accepted;
-		return !v.ballot.id ||
-		       gpe_paxos_send(node, path, GPE_PK_ACCEPTED, &v);
+		return gpe_paxos_send(node, path, GPE_PK_ACCEPTED, &v);
 	}
+
 	v.ballot = acc->promised;
 	v.kind = GPE_BK_PROMISE;
 	return gpe_send_part(node, path, GPE_PK_PROMISE, &v, acc->report, 0);
@@ -433,6 +534,7 @@ static bool gpe_send_ready(struct gpe_node *node, u32 path)
 
 	if (!prop->blob || prop->path != path)
 		return true;
+
 	if (prop->ready)
 		v.flags = GPE_VF_DONE;
 	else
@@ -451,11 +553,13 @@ static bool gpe_send_decision(struct gpe_node *node, u32 path, u32 what)
 		v.flags = GPE_VF_GONE;
 		return gpe_paxos_send(node, path, GPE_PK_PART, &v);
 	}
+
 	if (what == GPE_DUE_DECISION_REQ) {
 		v.closing = node->ctx.ep.epoch;
 		v.parts = 1;
 		return gpe_paxos_send(node, path, GPE_PK_GET, &v);
 	}
+
 	dec = gpe_decision(node, peer->decision);
 	if (!dec)
 		return true;
@@ -497,13 +601,15 @@ void gpe_paxos_msg_output(struct gpe_node *node)
 		if (!p->id || !node->n_bearers ||
 		    node->ctx.state == GPE_ST_STOPPED)
 			peer->due = 0;
+
 		while (peer->due) {
-			u32 what = peer->due & -peer->due;
+			u32 bit = __ffs64(peer->due);
+			u32 what = BIT(bit);
 
 			if (!gpe_send_due(node, p->nr, what))
 				return;
 			peer->due &= ~what;
-			peer->sent_ns[__ffs64(what)] = node->ctx.now;
+			peer->sent_ns[bit] = node->ctx.now;
 		}
 		gpe_paths_del(&cl->due, p);
 	}

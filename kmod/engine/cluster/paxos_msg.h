@@ -7,7 +7,7 @@
 
 #include "cluster/reasm.h"
 
-/* Packets that can be queued for a path. */
+/* Packets that can be queued for a path. They are sent in this order. */
 enum gpe_due {
 	GPE_DUE_PREPARE = 1,
 	GPE_DUE_PROMISE = 2,
@@ -26,13 +26,13 @@ enum gpe_due {
 
 /* Per-path Paxos state: queued packets, their arguments, and reassembly. */
 struct gpe_paxos_peer {
-	u32 due;		/* mask of enum gpe_due */
-	bool formation;		/* acceptor's reply is for Paxos instance 0 */
-	struct gpe_ballot nack;	/* rejected ballot, for GPE_DUE_NACK */
-	u64 decision;		/* instance to send, for GPE_DUE_DECISION */
+	u32 due; /* mask of enum gpe_due */
+	bool formation; /* acceptor's reply is for Paxos instance 0 */
+	struct gpe_ballot nack; /* rejected ballot, for GPE_DUE_NACK */
+	u64 decision; /* instance to send, for GPE_DUE_DECISION */
 	u64 gone; /* forgotten instance, for GPE_DUE_GONE */
 	struct gpe_pkt_ballot get; /* last GET; @get.parts are yet to be sent */
-	u64 sent_ns[GPE_DUE_N];	/* last transmission, by bit of @due */
+	u64 sent_ns[GPE_DUE_N]; /* last transmission, by bit of @due */
 	struct gpe_reasm reasm;
 };
 

@@ -36,21 +36,26 @@ static struct gpe_set gpe_survivors(struct gpe_node *node)
 			gpe_set_add(&cand, voter->rank);
 	cand = gpe_set_minus(cand, gpe_detect_gone(node));
 	set = gpe_clique_select(node, gpe_set_minus(cand, cl->flush_failed));
-	return gpe_set_empty(set) ? gpe_clique_select(node, cand) : set;
+	if (gpe_set_empty(set))
+		set = gpe_clique_select(node, cand);
+	return set;
 }
 
+/* Give the node with @rank in the closing epoch the next rank of the proposal. */
 static void gpe_propose_survivor(struct gpe_node *node, u32 rank,
 				 bool new_votes)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_value *val = &cl->val;
-	struct gpe_epoch_node *enode = &val->next.nodes[val->next.n];
+	u32 new_rank = val->next.n++;
+	struct gpe_epoch_node *enode = &val->next.nodes[new_rank];
 
 	*enode = node->ctx.ep.nodes[rank];
 	if (new_votes)
 		enode->votes = gpe_admission_votes(node, rank);
-	gpe_set_add(&val->survivors, val->next.n);
-	val->old_rank[val->next.n++] = rank;
+
+	gpe_set_add(&val->survivors, new_rank);
+	val->old_rank[new_rank] = rank;
 	cl->proposer.voter[rank].included = true;
 }
 
@@ -68,10 +73,12 @@ static bool gpe_may_skip_epochs(const struct gpe_node *node,
 
 	if (!node->ctx.ep.expected)
 		return true;
+
 	gpe_set_for_each(rank, survivors)
 		if (gpe_limit_permits_next(proposer->voter[rank].epoch_limit,
 					   node->max_epoch))
 			gpe_set_add(&permitting, rank);
+
 	return gpe_majority(gpe_votes(&node->ctx.ep, permitting),
 			    node->ctx.ep.expected, true);
 }
@@ -128,19 +135,24 @@ static bool gpe_cut_better(const struct gpe_cut *a, const struct gpe_cut *b)
 	return a->holder < b->holder;
 }
 
-/* Append @c to the cut of @proposer, whose entries sort before it or equal it. */
+/*
+ * Append @c to the cut of @proposer, whose entries sort before it or equal it.
+ * Of two equal entries, the better one stays.
+ */
 static void gpe_cut_append(struct gpe_proposer *proposer,
 			   const struct gpe_cut *c)
 {
-	struct gpe_cut *end = proposer->cut + proposer->n_cut;
+	if (proposer->n_cut) {
+		struct gpe_cut *last = &proposer->cut[proposer->n_cut - 1];
 
-	if (proposer->n_cut && !gpe_cut_cmp(end - 1, c)) {
-		if (gpe_cut_better(c, end - 1))
-			end[-1] = *c;
-		return;
+		if (!gpe_cut_cmp(last, c)) {
+			if (gpe_cut_better(c, last))
+				*last = *c;
+			return;
+		}
 	}
-	*end = *c;
-	proposer->n_cut++;
+
+	proposer->cut[proposer->n_cut++] = *c;
 }
 
 int gpe_proposal_merge(struct gpe_node *node, const struct gpe_voter *voter)
@@ -155,22 +167,37 @@ int gpe_proposal_merge(struct gpe_node *node, const struct gpe_voter *voter)
 		return -ENOMEM;
 	proposer->cut = cut;
 	proposer->n_cut = 0;
+
+	/* Both lists are sorted, so one pass merges them. */
 	for (i = 0; i < voter->n_cut; i++) {
 		/* gpe_promise_get() has validated the entries and their order. */
 		p += gpe_cut_get(p, GPE_BLOB_MAX, &c);
 		c.holder = voter->rank;
+
+		/* Ignore a region that the voter cannot be part of. */
 		if (!gpe_set_subset(c.region.mask, gpe_all(&node->ctx.ep)) ||
 		    !gpe_set_has(c.region.mask, voter->rank))
 			continue;
+
 		while (k < n_old && gpe_cut_cmp(&old[k], &c) <= 0)
 			cut[proposer->n_cut++] = old[k++];
 		gpe_cut_append(proposer, &c);
 	}
 	while (k < n_old)
 		cut[proposer->n_cut++] = old[k++];
+
 	gpe_free(old);
 	gpe_set_add(&proposer->merged, voter->rank);
 	return 0;
+}
+
+/* Return true if @c is an early message that the entry @prefix includes anyway. */
+static bool gpe_cut_covers(const struct gpe_cut *prefix,
+			   const struct gpe_cut *c)
+{
+	return c->early && c->rank == prefix->rank &&
+	       !gpe_region_id_cmp(c->region, prefix->region) &&
+	       c->seq <= prefix->seq;
 }
 
 /* Compute the cut, where each stream ends, from the promises of @survivors. */
@@ -187,19 +214,22 @@ static int gpe_cut_make(struct gpe_node *node, struct gpe_set survivors)
 	gpe_set_for_each(i, gpe_set_minus(survivors, proposer->merged))
 		if (gpe_proposal_merge(node, &proposer->voter[i]))
 			return -ENOMEM;
+
+	/*
+	 * Move the entries to the value, and compact them in place. Keep each
+	 * stream's prefix, and the unordered messages beyond it.
+	 */
 	swap(val->cut, proposer->cut);
-	/* Keep each stream's prefix, and the unordered messages beyond it. */
 	for (i = 0; i < proposer->n_cut; i++) {
 		const struct gpe_cut *c = &val->cut[i];
 
-		if (prefix && c->early && c->rank == prefix->rank &&
-		    !gpe_region_id_cmp(c->region, prefix->region) &&
-		    c->seq <= prefix->seq)
+		if (prefix && gpe_cut_covers(prefix, c))
 			continue;
 		if (!c->early)
 			prefix = &val->cut[val->n_cut];
 		val->cut[val->n_cut++] = *c;
 	}
+
 	gpe_proposer_drop_cut(proposer);
 	return 0;
 }
@@ -248,10 +278,12 @@ static bool gpe_formation_takes(const struct gpe_node *node,
 
 	if (!voter->promised || path == GPE_NO_PATH)
 		return false;
+
 	voter->path = path;
 	return gpe_clique_can_add(node, path, paths);
 }
 
+/* Propose a new cluster: a clique of promising nodes, chosen by seniority. */
 static int gpe_propose_formation(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
@@ -270,21 +302,25 @@ static int gpe_propose_formation(struct gpe_node *node)
 			continue;
 		if (!voter->self)
 			gpe_paths_add(&paths, &node->path[voter->path]);
+
 		enode->id = voter->id;
 		enode->inc = voter->inc;
 		enode->votes = voter->votes;
 		val->next.n++;
 		val->next.expected = max(val->next.expected, voter->expected);
 	}
+
 	if (!gpe_majority(gpe_votes(&val->next, gpe_all(&val->next)),
 			  val->next.expected, false))
 		return -EAGAIN;
+
 	val->next.epoch = gpe_first_epoch(node);
 	val->next.version =
 		gpe_admission_first_version(node, &paths, &val->next);
 	return 0;
 }
 
+/* Propose the successor of the current epoch. */
 static int gpe_propose_regular(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
@@ -306,52 +342,68 @@ static int gpe_propose_regular(struct gpe_node *node)
 	gpe_set_for_each(rank, set)
 		gpe_propose_survivor(node, rank, plan.new_votes);
 	gpe_propose_newcomers(node, &plan.newcomers);
+
 	cl->val.next.expected = plan.expected;
 	cl->val.next.version = plan.version;
 	cl->val.closing = node->ctx.ep.epoch;
+
 	if (may_skip)
 		gpe_next_epoch_number(node);
 	else
 		cl->val.next.epoch = node->ctx.ep.epoch + 1;
 	cl->val.bye = node->detect->departed;
+
 	return gpe_cut_make(node, set);
 }
 
 /*
  * Return the votes of the last primary component if @val is a minority of it,
- * else 0. Minorities exist only without expected votes. The regular successor
- * of a primary component is primary, since a quorum decides it.
+ * else 0.
  */
 static u32 gpe_minority_of(const struct gpe_node *node,
 			   const struct gpe_value *val)
 {
-	if (val->next.expected || (val->closing && !node->ctx.ep.minority_of) ||
-	    gpe_majority(gpe_votes(&val->next, gpe_all(&val->next)),
-			 node->primary_votes, false))
+	u32 votes;
+
+	/* Minorities exist only without expected votes. */
+	if (val->next.expected)
+		return 0;
+
+	/* The successor of a primary component is primary: a quorum decides it. */
+	if (val->closing && !node->ctx.ep.minority_of)
+		return 0;
+
+	votes = gpe_votes(&val->next, gpe_all(&val->next));
+	if (gpe_majority(votes, node->primary_votes, false))
 		return 0;
 	return node->primary_votes;
 }
 
 int gpe_proposal_build(struct gpe_node *node)
 {
-	struct gpe_cluster *cl = node->cluster;
-	struct gpe_proposer *proposer = &cl->proposer;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
+	struct gpe_value *val = &node->cluster->val;
 	int ret;
 
-	memset(&cl->val, 0, sizeof(cl->val));
-	ret = proposer->closing ? gpe_propose_regular(node) :
-				  gpe_propose_formation(node);
-	cl->val.next.expected =
-		gpe_expected_min(&cl->val.next, cl->val.next.expected);
-	cl->val.next.minority_of = gpe_minority_of(node, &cl->val);
-	if (!ret) {
-		proposer->expected = gpe_form_votes(&cl->val.next);
-		proposer->value = gpe_blob_new(gpe_value_len(&cl->val));
-		if (proposer->value)
-			gpe_value_put(proposer->value->data, &cl->val);
-		else
-			ret = -ENOMEM;
+	memset(val, 0, sizeof(*val));
+	if (proposer->closing)
+		ret = gpe_propose_regular(node);
+	else
+		ret = gpe_propose_formation(node);
+	if (ret)
+		goto out;
+
+	val->next.expected = gpe_expected_min(&val->next, val->next.expected);
+	val->next.minority_of = gpe_minority_of(node, val);
+	proposer->expected = gpe_form_votes(&val->next);
+
+	proposer->value = gpe_blob_new(gpe_value_len(val));
+	if (!proposer->value) {
+		ret = -ENOMEM;
+		goto out;
 	}
-	gpe_value_free(&cl->val);
+	gpe_value_put(proposer->value->data, val);
+out:
+	gpe_value_free(val);
 	return ret;
 }

@@ -43,6 +43,11 @@
 #include "cluster/proposal.h"
 #include "cluster/paxos.h"
 
+/* A ballot number is a round number, followed by this many random bits. */
+#define GPE_BALLOT_RANDOM_BITS 16
+/* Response times by which promises that are still arriving extend the wait. */
+#define GPE_PROMISE_WAIT_RESPONSES 4
+
 enum gpe_phase gpe_proposer_runs(const struct gpe_node *node, u64 closing,
 				 const struct gpe_ballot *ballot)
 {
@@ -57,18 +62,27 @@ enum gpe_phase gpe_proposer_runs(const struct gpe_node *node, u64 closing,
 struct gpe_voter *gpe_proposer_find_voter(struct gpe_node *node, u16 path)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
-	bool self = path == GPE_NO_PATH;
-	struct gpe_voter *voter = proposer->voter;
+	struct gpe_voter *voter;
+	const struct gpe_path *p;
+	u32 i, first = 0;
+
+	if (path == GPE_NO_PATH) {
+		gpe_for_each_voter(voter, proposer)
+			if (voter->self)
+				return voter;
+		return NULL;
+	}
 
 	/* The nodes of the closing epoch come first, by rank. */
-	if (!self && proposer->closing &&
-	    node->path[path].view_rank < proposer->n)
-		voter += node->path[path].view_rank;
-	for (; voter < proposer->voter + proposer->n; voter++)
-		if (voter->self == self &&
-		    (self || (voter->id == node->path[path].id &&
-			      voter->inc == node->path[path].inc)))
+	p = &node->path[path];
+	if (proposer->closing && p->view_rank < proposer->n)
+		first = p->view_rank;
+
+	for (i = first; i < proposer->n; i++) {
+		voter = &proposer->voter[i];
+		if (!voter->self && voter->id == p->id && voter->inc == p->inc)
 			return voter;
+	}
 	return NULL;
 }
 
@@ -81,6 +95,7 @@ struct gpe_voter *gpe_voter_add(struct gpe_proposer *proposer, u32 id, u64 inc,
 	return voter;
 }
 
+/* The voters on the successor of an epoch are its nodes, in order of rank. */
 static void gpe_voters_regular(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
@@ -99,23 +114,27 @@ static void gpe_voters_regular(struct gpe_node *node)
 	}
 }
 
+/* The voters on a formation are this node and those that it would include. */
 static void gpe_voters_formation(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
-	struct gpe_voter *voter = gpe_voter_add(proposer, node->ctx.cfg.id,
-						node->ctx.inc, GPE_NO_PATH);
+	struct gpe_voter *voter;
 	const struct gpe_path *p;
 	struct gpe_paths paths;
 
-	gpe_admission_formation(node, &paths);
+	voter = gpe_voter_add(proposer, node->ctx.cfg.id, node->ctx.inc,
+			      GPE_NO_PATH);
 	voter->self = true;
 	voter->votes = node->ctx.cfg.votes;
 	voter->expected = gpe_expected_votes(node);
 	voter->epoch = node->ctx.ep.epoch;
 	voter->rank = node->ctx.ep.self;
+
+	gpe_admission_formation(node, &paths);
 	gpe_for_each_path_in(p, node, &paths) {
 		if (proposer->n == GPE_NODES_MAX)
 			break;
+
 		voter = gpe_voter_add(proposer, p->id, p->inc, p->nr);
 		voter->votes = p->hb.votes;
 		voter->expected = p->hb.expected;
@@ -132,7 +151,11 @@ static u32 gpe_voter_request(const struct gpe_proposer *proposer,
 		return voter->promised ? 0 : GPE_DUE_PREPARE;
 	if (proposer->phase == GPE_PH_FLUSH)
 		return voter->included && !voter->ready ? GPE_DUE_PROPOSE : 0;
-	/* ACCEPT also tells omitted nodes to release their grantors. */
+
+	/*
+	 * Newcomers have no vote. Nodes that the proposal omits do, and ACCEPT
+	 * also tells them to release their grantors.
+	 */
 	if (voter->accepted || (proposer->closing && !voter->incumbent))
 		return 0;
 	return GPE_DUE_ACCEPT;
@@ -150,16 +173,27 @@ static void gpe_phase_begin(struct gpe_node *node, enum gpe_phase phase)
 				gpe_voter_request(proposer, voter));
 }
 
+/* Return a ballot number above all that this node has seen. */
+static u64 gpe_next_ballot_nr(struct gpe_node *node,
+			      const struct gpe_acceptor *acc)
+{
+	u64 highest = max(node->cluster->max_ballot_nr, acc->promised.nr);
+	u64 round = (highest >> GPE_BALLOT_RANDOM_BITS) + 1;
+
+	return round << GPE_BALLOT_RANDOM_BITS |
+	       gpe_random(&node->ctx, 1U << GPE_BALLOT_RANDOM_BITS);
+}
+
 void gpe_proposer_start(struct gpe_node *node, u64 closing)
 {
-	struct gpe_cluster *cl = node->cluster;
-	struct gpe_proposer *proposer = &cl->proposer;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 	const struct gpe_acceptor *acc = gpe_acceptor(node, closing);
 	struct gpe_ballot ballot;
-	u64 nr = max(cl->max_ballot_nr, acc->promised.nr);
 
 	gpe_proposer_abort(node);
-	ballot.nr = ((nr >> 16) + 1) << 16 | gpe_random(&node->ctx, 1U << 16);
+
+	/* The proposer is the first acceptor of its own ballot. */
+	ballot.nr = gpe_next_ballot_nr(node, acc);
 	ballot.id = node->ctx.cfg.id;
 	if (ballot.nr >= GPE_EPOCH_LIMIT ||
 	    !gpe_acceptor_promise(node, closing, &ballot)) {
@@ -168,6 +202,7 @@ void gpe_proposer_start(struct gpe_node *node, u64 closing)
 	}
 	gpe_count(&node->ctx, GPE_CNT_BALLOTS);
 	GPE_TRACE(ballot, ballot.id, ballot.nr, closing);
+
 	proposer->closing = closing;
 	proposer->ballot = ballot;
 	proposer->quorum_ns = 0;
@@ -177,6 +212,7 @@ void gpe_proposer_start(struct gpe_node *node, u64 closing)
 		gpe_voters_regular(node);
 	else
 		gpe_voters_formation(node);
+
 	gpe_phase_begin(node, GPE_PH_PREPARE);
 	gpe_paxos_arm_timer(node);
 	gpe_proposer_rx_promise(node, GPE_NO_PATH, acc->report);
@@ -184,6 +220,7 @@ void gpe_proposer_start(struct gpe_node *node, u64 closing)
 
 /* ---- ACCEPT: votes ---- */
 
+/* Return true if a quorum has accepted the value. */
 static bool gpe_decided(const struct gpe_node *node)
 {
 	const struct gpe_proposer *proposer = &node->cluster->proposer;
@@ -197,11 +234,13 @@ static bool gpe_decided(const struct gpe_node *node)
 		gpe_set_add(&mask, voter->rank);
 		votes += voter->votes;
 	}
+
 	if (proposer->closing)
 		return gpe_quorum(&node->ctx.ep, mask);
 	return gpe_majority(votes, proposer->expected, false);
 }
 
+/* If the value is decided, install it and tell the other nodes. */
 static void gpe_vote_check(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
@@ -215,13 +254,24 @@ static void gpe_vote_check(struct gpe_node *node)
 
 	if (!gpe_decided(node))
 		return;
+
+	/*
+	 * Ending the ballot frees its value and its voters, which are still
+	 * needed.
+	 */
 	value = gpe_blob_get(cl->proposer.value);
 	gpe_for_each_voter(voter, &cl->proposer)
 		if (voter->path < GPE_PATHS_MAX)
 			gpe_paths_add(&paths, &node->path[voter->path]);
 	gpe_proposer_abort(node);
+
 	gpe_cluster_decided(node, closing, &ballot, value);
 	gpe_blob_put(value);
+
+	/*
+	 * If this node has entered the view, it sends that until all nodes have
+	 * it.
+	 */
 	dec = gpe_decision(node, closing);
 	if (dec && dec->epoch == node->ctx.ep.epoch) {
 		cl->install_pending = gpe_all(&node->ctx.ep);
@@ -249,17 +299,27 @@ static void gpe_vote_own(struct gpe_node *node)
 
 	if (voter->accepted)
 		return;
-	/* A formation times out early: with more nodes, it may not have to wait. */
+
+	/*
+	 * A regular ballot does not time out while its proposer waits to vote.
+	 * A formation does, and early: with more nodes, it may not have to
+	 * wait.
+	 */
 	if (proposer->closing)
 		proposer->progress_ns = node->ctx.now;
-	if (node->ctx.now - proposer->progress_ns > limit ||
-	    !gpe_acceptor_rx_proposal(node, GPE_NO_PATH, proposer->closing,
+	if (node->ctx.now - proposer->progress_ns > limit) {
+		gpe_proposer_back_off(node);
+		return;
+	}
+
+	if (!gpe_acceptor_rx_proposal(node, GPE_NO_PATH, proposer->closing,
 				      &proposer->ballot, proposer->value)) {
 		gpe_proposer_back_off(node);
 		return;
 	}
 	if (gpe_acceptor_must_wait(node))
 		return;
+
 	voter->accepted = gpe_acceptor_accept(
 		node, proposer->closing, &proposer->ballot, proposer->value);
 	if (voter->accepted)
@@ -282,8 +342,11 @@ void gpe_proposer_rx_accepted(struct gpe_node *node, u16 path,
 	if (!voter ||
 	    gpe_proposer_runs(node, v->closing, &v->ballot) != GPE_PH_ACCEPT)
 		return;
+
+	/* Only the nodes of the closing epoch vote on its successor. */
 	if (v->closing && !voter->incumbent)
 		return;
+
 	if (!voter->accepted)
 		node->cluster->proposer.progress_ns = node->ctx.now;
 	voter->accepted = true;
@@ -302,31 +365,39 @@ static void gpe_proposer_snapshot(struct gpe_node *node)
 	if (!proposer->snapshot)
 		return;
 	gpe_snapshot_put(node, proposer->snapshot->data);
+
 	/* Serve the newcomers' earlier GETs now, to save a round trip. */
 	gpe_for_each_voter(voter, proposer)
 		if (!voter->incumbent)
 			gpe_paxos_queue(node, voter->path, GPE_DUE_PART);
 }
 
+/* Begin the vote once all proposed nodes are ready. */
 static void gpe_flush_check(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
-	bool all = true, newcomers = false;
+	bool self_ready = node->cluster->prop.ready;
+	bool all_ready = true, newcomers = false;
 	struct gpe_voter *voter;
 
 	gpe_for_each_voter(voter, proposer) {
 		if (!voter->included)
 			continue;
-		if (voter->self && node->cluster->prop.ready && !voter->ready) {
+
+		/* The proposer sends no READY to itself. */
+		if (voter->self && self_ready && !voter->ready) {
 			voter->ready = true;
 			proposer->progress_ns = node->ctx.now;
 		}
-		newcomers |= !voter->incumbent;
-		all &= voter->ready;
+		if (!voter->incumbent)
+			newcomers = true;
+		if (!voter->ready)
+			all_ready = false;
 	}
-	if (newcomers && !proposer->snapshot && node->cluster->prop.ready)
+
+	if (newcomers && !proposer->snapshot && self_ready)
 		gpe_proposer_snapshot(node);
-	if (all)
+	if (all_ready)
 		gpe_vote_begin(node);
 }
 
@@ -339,6 +410,7 @@ static void gpe_flush_begin(struct gpe_node *node)
 		gpe_proposer_back_off(node);
 		return;
 	}
+
 	gpe_phase_begin(node, GPE_PH_FLUSH);
 	gpe_flush_check(node);
 }
@@ -348,16 +420,20 @@ void gpe_proposer_rx_ready(struct gpe_node *node, u16 path,
 {
 	struct gpe_voter *voter = gpe_proposer_find_voter(node, path);
 	struct gpe_proposer *proposer = &node->cluster->proposer;
+	bool done = v->flags & GPE_VF_DONE;
+	u64 progress = v->nonce;
 
 	if (!voter || !voter->included ||
 	    gpe_proposer_runs(node, v->closing, &v->ballot) != GPE_PH_FLUSH)
 		return;
-	if (!voter->ready &&
-	    ((v->flags & GPE_VF_DONE) || voter->progress != v->nonce))
+
+	/* A long flush does not time out while some node advances. */
+	if (!voter->ready && (done || progress != voter->progress))
 		proposer->progress_ns = node->ctx.now;
-	voter->progress = v->nonce;
-	if (v->flags & GPE_VF_DONE)
+	voter->progress = progress;
+	if (done)
 		voter->ready = true;
+
 	gpe_flush_check(node);
 }
 
@@ -389,11 +465,13 @@ static bool gpe_promise_quorum(const struct gpe_node *node, bool *all)
 		if (voter->promised) {
 			votes += voter->votes;
 			gpe_set_add(&mask, voter->rank);
-		} else if ((!proposer->closing ||
-			    !gpe_set_has(suspects, voter->rank)) &&
-			   !gpe_voter_unreachable(node, voter)) {
-			*all = false;
+			continue;
 		}
+
+		if (proposer->closing && gpe_set_has(suspects, voter->rank))
+			continue;
+		if (!gpe_voter_unreachable(node, voter))
+			*all = false;
 	}
 	if (proposer->closing)
 		return gpe_quorum(&node->ctx.ep, mask);
@@ -417,14 +495,18 @@ static bool gpe_formation_binds(const struct gpe_proposer *proposer,
 	gpe_for_each_voter(voter, proposer) {
 		if (!voter->promised)
 			continue;
-		listed |= gpe_epoch_rank(next, voter->id, voter->inc) >= 0;
+		if (gpe_epoch_rank(next, voter->id, voter->inc) >= 0)
+			listed = true;
 		votes += voter->votes;
 	}
 	return next->epoch > proposer->epoch && listed &&
 	       gpe_majority(votes, gpe_form_votes(next), false);
 }
 
-/* Adopt the value accepted in the highest ballot, if any, as @proposer->value. */
+/*
+ * Adopt the value accepted in the highest ballot, if any, as @proposer->value.
+ * It may have been decided, and an epoch must not have two successors.
+ */
 static int gpe_adopt_value(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
@@ -434,49 +516,70 @@ static int gpe_adopt_value(struct gpe_node *node)
 
 	if (!top->value_len)
 		return 0;
+
 	if (gpe_value_get(top->value, top->value_len, &cl->val))
 		return -EINVAL;
 	proposer->expected = gpe_form_votes(&cl->val.next);
-	binds = cl->val.closing == proposer->closing &&
-		(proposer->closing ||
-		 gpe_formation_binds(proposer, &cl->val.next));
+	binds = cl->val.closing == proposer->closing;
+	if (binds && !proposer->closing)
+		binds = gpe_formation_binds(proposer, &cl->val.next);
 	gpe_value_free(&cl->val);
 	if (!binds)
 		return 0;
+
 	proposer->value = gpe_blob_new(top->value_len);
-	if (proposer->value)
-		memcpy(proposer->value->data, top->value, top->value_len);
-	return proposer->value ? 0 : -ENOMEM;
+	if (!proposer->value)
+		return -ENOMEM;
+	memcpy(proposer->value->data, top->value, top->value_len);
+	return 0;
 }
 
+/*
+ * Return true while a proposer that has a quorum waits for the remaining
+ * promises. A promise that is still arriving in parts extends the wait, by a
+ * few round trips at most.
+ */
+static bool gpe_promise_wait_lasts(const struct gpe_node *node)
+{
+	const struct gpe_proposer *proposer = &node->cluster->proposer;
+	u64 last_ns = max(proposer->quorum_ns, proposer->progress_ns);
+	u64 wait = GPE_PROMISE_WAIT_NS;
+
+	/* Among many nodes, one is often late although it has not failed. */
+	if (proposer->closing && node->detect->watch.large)
+		wait = node->ctx.cfg.detect_ns;
+
+	if (node->ctx.now - last_ns >= wait + node->response_max_ns)
+		return false;
+	return node->ctx.now - proposer->quorum_ns <
+	       wait + GPE_PROMISE_WAIT_RESPONSES * node->response_max_ns;
+}
+
+/* Once enough nodes have promised, choose the value and begin the next phase. */
 static void gpe_prepare_check(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
-	/* Among many nodes, one is often late although it has not failed. */
-	u64 wait = proposer->closing && node->detect->watch.large ?
-			   node->ctx.cfg.detect_ns :
-			   GPE_PROMISE_WAIT_NS;
 	bool all, adopted;
 
 	if (!gpe_promise_quorum(node, &all))
 		return;
 	if (!proposer->quorum_ns)
 		proposer->quorum_ns = node->ctx.now;
-	/*
-	 * Wait briefly for the remaining promises. A multi-part promise that is
-	 * still arriving extends the wait, by a few round trips at most.
-	 */
-	if (!all &&
-	    node->ctx.now - max(proposer->quorum_ns, proposer->progress_ns) <
-		    wait + node->response_max_ns &&
-	    node->ctx.now - proposer->quorum_ns <
-		    wait + 4 * node->response_max_ns)
+	if (!all && gpe_promise_wait_lasts(node))
 		return;
+
+	/* After a failure, the next tick tries again. */
 	if (gpe_adopt_value(node))
 		return;
 	adopted = proposer->value;
 	if (!adopted && gpe_proposal_build(node))
 		return;
+
+	/*
+	 * All proposed nodes must hold the cut before the vote. Otherwise a
+	 * crash could leave a decided view that no survivor can install. An
+	 * adopted value has had its flush, and a formation has no cut.
+	 */
 	if (adopted || !proposer->closing)
 		gpe_vote_begin(node);
 	else
@@ -495,6 +598,7 @@ void gpe_proposer_rx_promise(struct gpe_node *node, u16 path,
 		return;
 	}
 	gpe_learn_epoch(node, pr.max_epoch);
+
 	/* The node may have had no path when the ballot started. */
 	if (voter->path == GPE_NO_PATH)
 		voter->path = path;
@@ -503,13 +607,16 @@ void gpe_proposer_rx_promise(struct gpe_node *node, u16 path,
 	voter->promise = gpe_blob_get(blob);
 	voter->cuts = pr.cuts;
 	voter->n_cut = pr.n_cut;
+
 	/* If memory is short, gpe_proposal_build() tries again. */
 	if (proposer->closing)
 		gpe_proposal_merge(node, voter);
+
 	proposer->epoch = max(proposer->epoch, pr.epoch);
 	if (pr.value_len &&
 	    gpe_ballot_cmp(&pr.accepted, &proposer->top.accepted) > 0)
 		proposer->top = pr;
+
 	proposer->progress_ns = node->ctx.now;
 	gpe_prepare_check(node);
 }
@@ -521,6 +628,7 @@ void gpe_proposer_rx_nack(struct gpe_node *node, u64 closing,
 
 	if (!gpe_proposer_runs(node, closing, ballot) || nr >= GPE_EPOCH_LIMIT)
 		return;
+
 	cl->max_ballot_nr = max(cl->max_ballot_nr, nr);
 	gpe_proposer_back_off(node);
 }
@@ -532,7 +640,7 @@ static void gpe_flush_expired(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_proposer *proposer = &cl->proposer;
-	bool failed = gpe_set_has(cl->flush_failed, node->ctx.ep.self);
+	bool failed_before = gpe_set_has(cl->flush_failed, node->ctx.ep.self);
 	const struct gpe_voter *voter;
 
 	gpe_for_each_voter(voter, proposer) {
@@ -543,15 +651,26 @@ static void gpe_flush_expired(struct gpe_node *node)
 		else
 			gpe_flap_hold_off(node, &node->path[voter->path]);
 	}
+
 	/*
 	 * If the proposer itself lacks a stream item, assume that its holder has failed:
 	 * a new ballot computes a new cut. After a second timeout, assume that the item
 	 * is lost for good (a forged ACK can make its holder free it), and rejoin.
 	 */
-	if (failed && !cl->prop.ready)
+	if (failed_before && !cl->prop.ready)
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_UNRECOVERABLE);
 	else
 		gpe_proposer_start(node, proposer->closing);
+}
+
+/* Return true if the newcomer @voter is still at its path, and wants to join. */
+static bool gpe_newcomer_present(const struct gpe_node *node,
+				 const struct gpe_voter *voter)
+{
+	const struct gpe_path *p = &node->path[voter->path];
+
+	return p->id == voter->id && p->inc == voter->inc && !p->departed &&
+	       p->hb.state == GPE_ST_JOINING;
 }
 
 /*
@@ -562,21 +681,22 @@ static void gpe_flush_check_gone(struct gpe_node *node)
 {
 	const struct gpe_proposer *proposer = &node->cluster->proposer;
 	const struct gpe_voter *voter;
-	struct gpe_path *p;
 	bool gone = false;
 
 	gpe_for_each_voter(voter, proposer) {
-		if (voter->included && voter->incumbent)
-			gone |= gpe_set_has(gpe_detect_gone(node), voter->rank);
-		if (!voter->included || voter->incumbent || voter->ready)
+		if (!voter->included)
 			continue;
-		p = &node->path[voter->path];
-		if (p->id == voter->id && p->inc == voter->inc &&
-		    !p->departed && p->hb.state == GPE_ST_JOINING)
-			continue;
-		gpe_flap_hold_off(node, p);
-		gone = true;
+
+		if (voter->incumbent) {
+			if (gpe_set_has(gpe_detect_gone(node), voter->rank))
+				gone = true;
+		} else if (!voter->ready &&
+			   !gpe_newcomer_present(node, voter)) {
+			gpe_flap_hold_off(node, &node->path[voter->path]);
+			gone = true;
+		}
 	}
+
 	if (gone)
 		gpe_proposer_start(node, proposer->closing);
 }
@@ -597,6 +717,18 @@ static void gpe_proposer_retransmit(struct gpe_node *node)
 	}
 }
 
+/* No quorum has promised for @idle ns. Give up if that is too long. */
+static void gpe_prepare_check_timeout(struct gpe_node *node, u64 idle)
+{
+	if (node->cluster->proposer.closing) {
+		if (idle >
+		    2 * (node->ctx.cfg.detect_ns + node->response_max_ns))
+			gpe_cluster_suspend(node, GPE_NODE_REASON_NO_PROMISES);
+	} else if (idle > gpe_ballot_timeout(node)) {
+		gpe_proposer_back_off(node);
+	}
+}
+
 void gpe_proposer_tick(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
@@ -604,27 +736,30 @@ void gpe_proposer_tick(struct gpe_node *node)
 
 	if (proposer->phase == GPE_PH_IDLE)
 		return;
+
 	gpe_proposer_retransmit(node);
-	if (proposer->phase == GPE_PH_PREPARE) {
+
+	/* A phase times out only if its check has not just ended it. */
+	switch (proposer->phase) {
+	case GPE_PH_PREPARE:
 		gpe_prepare_check(node);
-		if (proposer->phase != GPE_PH_PREPARE)
-			return;
-		if (proposer->closing && idle > 2 * (node->ctx.cfg.detect_ns +
-						     node->response_max_ns))
-			gpe_cluster_suspend(node, GPE_NODE_REASON_NO_PROMISES);
-		else if (!proposer->closing && idle > gpe_ballot_timeout(node))
-			gpe_proposer_back_off(node);
-	} else if (proposer->phase == GPE_PH_FLUSH) {
+		if (proposer->phase == GPE_PH_PREPARE)
+			gpe_prepare_check_timeout(node, idle);
+		break;
+	case GPE_PH_FLUSH:
 		gpe_flush_check(node);
 		if (proposer->phase != GPE_PH_FLUSH)
-			return;
+			break;
 		if (idle > gpe_ballot_timeout(node))
 			gpe_flush_expired(node);
 		else
 			gpe_flush_check_gone(node);
-	} else if (idle > gpe_ballot_timeout(node)) {
-		gpe_proposer_back_off(node);
-	} else {
-		gpe_vote_own(node);
+		break;
+	default: /* GPE_PH_ACCEPT */
+		if (idle > gpe_ballot_timeout(node))
+			gpe_proposer_back_off(node);
+		else
+			gpe_vote_own(node);
+		break;
 	}
 }

@@ -37,14 +37,23 @@ static bool gpe_reasm_can_replace(const struct gpe_node *node, u16 path,
 {
 	const struct gpe_reasm *rx = &node->cluster->peer[path].reasm;
 
+	/*
+	 * The path is idle, or the new blob is a decision, which ends all
+	 * ballots.
+	 */
+	if (!rx->kind || v->kind == GPE_BK_DECISION)
+		return true;
+
 	/* The snapshot of an epoch that has ended will never arrive. */
 	if (rx->kind == GPE_BK_DIR && v->closing > rx->closing)
 		return true;
-	return !rx->kind || v->kind == GPE_BK_DECISION ||
-	       node->ctx.now - rx->progress_ns >
-		       GPE_REASM_STALL * gpe_path_rto(node, path) ||
-	       (rx->closing == v->closing &&
-		gpe_ballot_cmp(&v->ballot, &rx->ballot) > 0);
+
+	if (node->ctx.now - rx->progress_ns >
+	    GPE_REASM_STALL * gpe_path_rto(node, path))
+		return true;
+
+	return rx->closing == v->closing &&
+	       gpe_ballot_cmp(&v->ballot, &rx->ballot) > 0;
 }
 
 /*
@@ -56,20 +65,24 @@ static bool gpe_reasm_is_redundant(const struct gpe_node *node, u16 path,
 				   const struct gpe_pkt_ballot *v)
 {
 	u32 i, sources = 0;
-	bool slow = true;
 
 	if (v->kind != GPE_BK_DECISION)
 		return false;
+
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_reasm *rx = &node->cluster->peer[i].reasm;
+		bool slow;
 
 		if (i == path || rx->kind != GPE_BK_DECISION)
 			continue;
+
+		slow = node->ctx.now - rx->start_ns >
+		       GPE_REASM_SLOW * gpe_path_rto(node, i);
+		if (!slow)
+			return true;
 		sources++;
-		slow &= node->ctx.now - rx->start_ns >
-			GPE_REASM_SLOW * gpe_path_rto(node, i);
 	}
-	return !slow || sources >= GPE_REASM_SOURCES;
+	return sources >= GPE_REASM_SOURCES;
 }
 
 bool gpe_reasm_begin(struct gpe_node *node, u16 path,
@@ -80,6 +93,7 @@ bool gpe_reasm_begin(struct gpe_node *node, u16 path,
 	if (!gpe_reasm_can_replace(node, path, v) ||
 	    gpe_reasm_is_redundant(node, path, v))
 		return false;
+
 	gpe_reasm_drop(rx);
 	rx->inc = node->path[path].inc;
 	rx->kind = v->kind;
@@ -95,12 +109,16 @@ bool gpe_reasm_add(struct gpe_node *node, struct gpe_reasm *rx,
 {
 	u32 nr = v->off / GPE_BLOB_PART;
 
+	/* Ignore a duplicate, and a part outside the window. */
 	if (nr < rx->base || nr >= rx->base + GPE_BLOB_WINDOW ||
 	    (rx->received & BIT(nr - rx->base)))
 		return false;
+
 	memcpy(rx->blob->data + v->off, v->part, v->len);
 	rx->received |= BIT(nr - rx->base);
 	rx->progress_ns = node->ctx.now;
+
+	/* Slide the window over the parts that have arrived without a gap. */
 	if (!(rx->received & 1))
 		return false;
 	while (rx->received & 1) {

@@ -52,7 +52,7 @@ static void gpe_acceptor_rx_proposal__inconsistent_value(void **state)
 	}
 	/* The node has promised these ballots, but accepted no value. */
 	assert_true(u_state_is(net, 0, GPE_ST_WEDGED));
-	assert_int_equal(e->cluster->acc[1].accepted.id, 0);
+	assert_int_equal(e->cluster->acc[GPE_ACC_EPOCH].accepted.id, 0);
 	u_wait(net, u_one_view(net, 7) && net->node[0].host.engine == e, 10000);
 	u_free(net);
 }
@@ -83,7 +83,7 @@ static void gpe_acceptor_rx_prepare__not_from_the_proposer(void **state)
 	/* A lower ballot is refused now. */
 	v.ballot.nr--;
 	send_view(net, GPE_PK_PREPARE, v);
-	assert_true(net->node[0].host.engine->cluster->acc[1].promised.nr ==
+	assert_true(net->node[0].host.engine->cluster->acc[GPE_ACC_EPOCH].promised.nr ==
 		    1 << 20);
 	/* The ballot stalls, so another node starts one. */
 	u_wait(net,
@@ -108,7 +108,7 @@ static bool accepts_formation(struct u_net *net, u64 epoch, u64 ballot_nr)
 	v.len = v.total;
 	v.part = p;
 	send_view(net, GPE_PK_ACCEPT, v);
-	return e->cluster->acc[0].accepted.nr == ballot_nr;
+	return e->cluster->acc[GPE_ACC_FORMATION].accepted.nr == ballot_nr;
 }
 
 /* A formation may have been numbered before the node saw a later proposal. */
