@@ -160,11 +160,11 @@ def try_guard(guard, profiles, budget):
     if not affected:
         return False, 'it is true in no test'
 
-    spent = 0
+    consumed = 0
     for done, (test, seconds) in enumerate(sorted(affected, key=lambda pair: pair[1])):
-        if spent > budget:
+        if consumed > budget:
             return False, f'it is true in {len(affected)} tests, of which {done} were run'
-        spent += seconds
+        consumed += seconds
         limit = int(SLOWDOWN * seconds) + SLACK_SECONDS
         if not passes(test, {'GUARD_DISABLED': guard.name}, limit):
             return True, f'{test.name} fails'
