@@ -58,7 +58,8 @@ struct gpe_store {
  *
  * gpe_alloc() returns zeroed memory or NULL. gpe_alloc_shared() does the same
  * for views and identities, which any local member can pin long after the event
- * that created them.
+ * that created them. The glue lets the engine call both only in gpe_step() and
+ * gpe_node_init().
  *
  * A buffer holds payload, which the engine never reads; the caller counts its
  * references. The engine calls gpe_buf_sent() once for each message accepted by

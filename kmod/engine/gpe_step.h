@@ -6,17 +6,39 @@
 #include "gpe.h"
 
 /**
- * gpe_node_create() - create a node without bearers or peers
+ * gpe_node_alloc() - allocate the large parts of a node
+ * @zalloc: returns zeroed memory that gpe_free() can free, or NULL; may sleep
+ *
+ * Return: memory that must be passed to gpe_node_init(), or NULL.
+ */
+struct gpe_node *gpe_node_alloc(void *(*zalloc)(size_t size));
+
+/**
+ * gpe_node_init() - start a node without bearers or peers
+ * @node: from gpe_node_alloc()
  * @cfg: configuration
  * @inc: incarnation: random, never used before, not 0
  * @seed: secret random bits; see also gpe_event.random
  * @now_ns: time since boot, including suspend
  * @wall_ns: wall clock
  *
- * Return: the node, owned by the caller, or NULL if out of memory.
+ * Context: that of a step, since this calls gpe_alloc().
+ * Return: @node, owned by the caller; or NULL if out of memory, with @node freed.
  */
-struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
-				 u64 now_ns, u64 wall_ns);
+struct gpe_node *gpe_node_init(struct gpe_node *node, const struct gpe_cfg *cfg,
+			       u64 inc, u64 seed, u64 now_ns, u64 wall_ns);
+
+/* Allocate and start a node, for a host that can call gpe_alloc() at any time. */
+static inline struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg,
+					       u64 inc, u64 seed, u64 now_ns,
+					       u64 wall_ns)
+{
+	struct gpe_node *node = gpe_node_alloc(gpe_alloc);
+
+	if (!node)
+		return NULL;
+	return gpe_node_init(node, cfg, inc, seed, now_ns, wall_ns);
+}
 
 /* Free a delivered record whose gpe_rec.holds_credit is not set. */
 void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec);

@@ -43,6 +43,18 @@ struct gpe_ident {
 	char label[];
 };
 
+/* Return the size of an identity whose label has @len bytes. */
+static inline size_t gpe_ident_size(u32 len)
+{
+	return offsetof(struct gpe_ident, label) + len + 1;
+}
+
+/*
+ * Make an identity with one reference of the gpe_ident_size(@len) zeroed bytes at
+ * @ident, which gpe_free() must be able to free. For use outside of a step.
+ */
+void gpe_ident_init(struct gpe_ident *ident, u32 pid, u32 uid, u32 gid,
+		    const char *label, u32 len);
 /* Allocate an identity with one reference, or NULL. @label has @len bytes. */
 struct gpe_ident *gpe_ident_new(u32 pid, u32 uid, u32 gid, const char *label,
 				u32 len);

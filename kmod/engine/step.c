@@ -555,7 +555,7 @@ void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec)
 }
 
 /* Initialize lists and timers. The node is zeroed, so its trees are empty. */
-static void gpe_node_init(struct gpe_node *node)
+static void gpe_node_lists(struct gpe_node *node)
 {
 	INIT_LIST_HEAD(&node->ctx.regions.list);
 	INIT_LIST_HEAD(&node->ctx.regions.work);
@@ -598,42 +598,45 @@ static void gpe_node_release(struct gpe_node *node)
 	gpe_free(node);
 }
 
-struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
-				 u64 now_ns, u64 wall_ns)
+struct gpe_node *gpe_node_alloc(void *(*zalloc)(size_t size))
 {
-	struct gpe_node *node = gpe_alloc(sizeof(*node));
+	struct gpe_node *node = zalloc(sizeof(*node));
 
 	if (!node)
 		return NULL;
 
-	gpe_node_init(node);
+	node->pkt = zalloc(sizeof(*node->pkt));
+	node->ctx.regions.uses =
+		zalloc(GPE_SETS_DEFAULT * sizeof(struct gpe_region_use));
+	node->detect = zalloc(sizeof(*node->detect));
+	node->cluster = zalloc(sizeof(*node->cluster));
+	if (!node->pkt || !node->ctx.regions.uses || !node->detect ||
+	    !node->cluster) {
+		gpe_node_release(node);
+		return NULL;
+	}
+	return node;
+}
+
+struct gpe_node *gpe_node_init(struct gpe_node *node, const struct gpe_cfg *cfg,
+			       u64 inc, u64 seed, u64 now_ns, u64 wall_ns)
+{
+	gpe_node_lists(node);
 	node->ctx.inc = inc;
+	node->ctx.now = now_ns;
+	node->wall_off = wall_ns - now_ns;
+	node->ctx.frag_len = GPE_FRAG_MAX;
 
 	/* gpe_random() reveals its state, which must not be the secret. */
 	gpe_random_mix(&node->ctx, seed);
 	node->ctx.rng = gpe_random64(&node->ctx);
 
-	node->ctx.now = now_ns;
-	node->wall_off = wall_ns - now_ns;
-	node->ctx.frag_len = GPE_FRAG_MAX;
-
-	node->pkt = gpe_alloc(sizeof(*node->pkt));
-	node->ctx.regions.uses =
-		gpe_alloc(GPE_SETS_DEFAULT * sizeof(struct gpe_region_use));
-	node->detect = gpe_alloc(sizeof(*node->detect));
-	node->cluster = gpe_alloc(sizeof(*node->cluster));
-	if (!node->pkt || !node->ctx.regions.uses || !node->detect ||
-	    !node->cluster)
-		goto err_release;
-
 	gpe_detect_init(node);
-	if (gpe_cluster_init(node, cfg))
-		goto err_release;
+	if (gpe_cluster_init(node, cfg)) {
+		gpe_node_release(node);
+		return NULL;
+	}
 	return node;
-
-err_release:
-	gpe_node_release(node);
-	return NULL;
 }
 
 void gpe_node_free(struct gpe_node *node)

@@ -10,6 +10,7 @@
 #include <linux/pid.h>
 #include <linux/sched.h>
 #include <linux/socket.h>
+#include <linux/slab.h>
 #include "member/cred.h"
 
 /*
@@ -46,6 +47,7 @@ static void gsk_cred_fill(struct gsk_net *gn, const char *name,
 int gsk_cred_join(struct gsk_sock *gsk, struct gpe_ev_join *join)
 {
 	struct gpe_perm *perm = &join->props.perm;
+	u32 label_len = strlen(gsk->opt.label);
 
 	gsk->uid = current_euid();
 	gsk->gid = current_egid();
@@ -54,10 +56,14 @@ int gsk_cred_join(struct gsk_sock *gsk, struct gpe_ev_join *join)
 	perm->gid = from_kgid(&init_user_ns, gsk->gid);
 	perm->mode = (perm->mode ?: GPE_MODES) & ~current_umask();
 	gsk_cred_fill(gsk->gn, join->name, &join->cred);
-	join->ident = gpe_ident_new(task_tgid_vnr(current), perm->uid,
-				    perm->gid, gsk->opt.label,
-				    strlen(gsk->opt.label));
-	return join->ident ? 0 : -ENOMEM;
+
+	/* Like a view, this is not charged: other members can pin it. */
+	join->ident = kzalloc(gpe_ident_size(label_len), GFP_KERNEL | __GFP_NOWARN);
+	if (!join->ident)
+		return -ENOMEM;
+	gpe_ident_init(join->ident, task_tgid_vnr(current), perm->uid, perm->gid,
+		       gsk->opt.label, label_len);
+	return 0;
 }
 
 /*

@@ -9,6 +9,7 @@
  *			(stat -L -c %i /run/netns/NAME); 0 captures all
  *	INODE		the capture of that namespace's node
  *	last_id		see gsk_last_id
+ *	direct_max	see gsk_direct_max
  *
  * A capture holds the engine's input, including group names and packet headers,
  * but no payload. Pages are allocated on demand, up to 256 MiB for all
@@ -20,6 +21,7 @@
 #include <linux/slab.h>
 #include <linux/uaccess.h>
 #include "member/sock.h"
+#include "node/alloc.h"
 #include "node/debugfs.h"
 #include "gpe_capture.h"
 
@@ -120,6 +122,8 @@ void gsk_debugfs_init(void)
 	debugfs_create_u32("capture_netns", 0600, gsk_debugfs_dir,
 			   &gsk_capture_netns);
 	debugfs_create_u32("last_id", 0600, gsk_debugfs_dir, &gsk_last_id);
+	debugfs_create_u32("direct_max", 0600, gsk_debugfs_dir,
+			   &gsk_direct_max);
 }
 
 void gsk_debugfs_exit(void)

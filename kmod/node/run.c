@@ -243,10 +243,27 @@ static void gsk_run_event(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 		gsk_run_more(gn, now);
 }
 
-/* End a critical section: defer remaining work, and rearm the timer for @latest. */
-static void gsk_run_finish(struct gsk_net *gn, u64 latest)
+/*
+ * Prepare to run the engine, just after gn->lock was taken. Return false if the
+ * node has no engine, or is stopping. Otherwise gsk_run_end() must follow.
+ */
+static bool gsk_run_begin(struct gsk_net *gn, enum gsk_payer payer)
 {
 	lockdep_assert_held(&gn->lock);
+	if (!gn->node || gn->dead)
+		return false;
+
+	gsk_lock_budget_reset(gn);
+	gsk_alloc_enter(gn->reserves, payer);
+	return true;
+}
+
+/* Leave remaining work to the worker, and have the timer fire by @latest. */
+static void gsk_run_end(struct gsk_net *gn, u64 latest)
+{
+	lockdep_assert_held(&gn->lock);
+	gsk_alloc_exit();
+
 	if (gn->run.busy)
 		gsk_net_schedule_locked(gn);
 	WRITE_ONCE(gn->run.cells_needed, gpe_pool_need(gn->node));
@@ -271,25 +288,28 @@ static bool gsk_run_defers_wake(struct gsk_net *gn, const struct gpe_event *ev)
 	       !ev->submit.ret && !llist_empty(&gn->wake_list);
 }
 
-/* Process @ev under the lock. The pool takes the cells that it needs from @cells. */
+/*
+ * Process @ev under the lock. The pool takes the cells that it needs from @cells.
+ * Return true if the engine has work left.
+ */
 static bool __gsk_run(struct gsk_net *gn, struct gpe_event *ev,
-		      struct list_head *cells)
+		      struct list_head *cells, enum gsk_payer payer)
 {
-	bool more = false, defer = false;
+	bool more = false, defer_wake = false;
 
 	spin_lock_bh(&gn->lock);
-	if (gn->node && !gn->dead) {
-		gsk_lock_budget_reset(gn);
-		gsk_reserve_enter(gn);
+	if (gsk_run_begin(gn, payer)) {
 		gsk_cells_add(gn, cells);
 		gsk_run_event(gn, ktime_get_boottime_ns(), ev);
-		defer = gsk_run_defers_wake(gn, ev);
-		gsk_run_finish(gn, defer ? gn->now + GPE_CORK_NS : U64_MAX);
-		gsk_reserve_exit();
+
+		/* The timer wakes the readers if the sender's batch never ends. */
+		defer_wake = gsk_run_defers_wake(gn, ev);
+		gsk_run_end(gn, defer_wake ? gn->now + GPE_CORK_NS : U64_MAX);
 		more = gn->run.busy;
 	}
 	spin_unlock_bh(&gn->lock);
-	if (defer)
+
+	if (defer_wake)
 		gsk_tx_flush(gn);
 	else
 		gsk_run_flush(gn);
@@ -298,36 +318,32 @@ static bool __gsk_run(struct gsk_net *gn, struct gpe_event *ev,
 
 /**
  * gsk_run() - pass an event to the engine and execute the resulting actions
- * @gn: the node; nothing happens if it has no engine
+ * @gn: the node
  * @ev: the event; its result fields are valid on return
  *
  * Further work of the engine is done for a bounded time, then left to the
- * worker.
+ * worker. No task has caused @ev, so the node pays for the memory.
  *
- * Context: process or softirq, without gn->lock.
+ * Context: softirq, without gn->lock.
  */
 void gsk_run(struct gsk_net *gn, struct gpe_event *ev)
 {
-	LIST_HEAD(none);
+	LIST_HEAD(no_cells);
 
-	__gsk_run(gn, ev, &none);
+	__gsk_run(gn, ev, &no_cells, GSK_PAYER_NODE);
 }
 
 /*
- * Like gsk_run(), for a task that has built @ev in the same critical section. It
- * must call gsk_run_flush() after it has dropped gn->lock.
+ * Like gsk_run(), for a system call that has built @ev in the same critical
+ * section. It must call gsk_run_flush() after it has dropped gn->lock.
  */
 void gsk_run_locked(struct gsk_net *gn, struct gpe_event *ev)
 {
-	lockdep_assert_held(&gn->lock);
-	if (!gn->node || gn->dead)
+	if (!gsk_run_begin(gn, GSK_PAYER_TASK))
 		return;
 
-	gsk_lock_budget_reset(gn);
-	gsk_reserve_enter(gn);
 	gsk_run_event(gn, ktime_get_boottime_ns(), ev);
-	gsk_run_finish(gn, U64_MAX);
-	gsk_reserve_exit();
+	gsk_run_end(gn, U64_MAX);
 }
 
 /*
@@ -337,14 +353,19 @@ void gsk_run_locked(struct gsk_net *gn, struct gpe_event *ev)
  */
 bool gsk_run_task(struct gsk_net *gn, struct gpe_event *ev)
 {
+	/* The kernel charges nothing to a worker, or to a task that is exiting. */
+	enum gsk_payer payer = current->mm ? GSK_PAYER_TASK : GSK_PAYER_NODE;
 	struct list_head *cell, *next;
 	LIST_HEAD(cells);
 	bool more;
 
 	if (!gsk_bearers(gn))
 		return false;
+
 	gsk_cells_alloc(gn, &cells);
-	more = __gsk_run(gn, ev, &cells);
+	more = __gsk_run(gn, ev, &cells, payer);
+
+	/* Another CPU may have filled the pool meanwhile. */
 	list_for_each_safe(cell, next, &cells)
 		kfree(cell);
 	return more;
@@ -444,14 +465,11 @@ void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 	rx->off = end;
 	rx->discovered = false;
 	spin_lock_bh(&gn->lock);
-	if (!gn->dead && gen == gn->peers_gen) {
-		gsk_lock_budget_reset(gn);
-		gsk_reserve_enter(gn);
+	if (gen == gn->peers_gen && gsk_run_begin(gn, GSK_PAYER_NODE)) {
 		gsk_run_datagrams(gn, &ev, end, rx);
 		rx->off = ev.packet.off;
 		rx->cost += gn->cost;
-		gsk_run_finish(gn, U64_MAX);
-		gsk_reserve_exit();
+		gsk_run_end(gn, U64_MAX);
 	}
 	spin_unlock_bh(&gn->lock);
 	rx->fresh = ev.packet.fresh;

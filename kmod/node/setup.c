@@ -80,7 +80,14 @@ static void gsk_host_name(char *host)
 		host[i] = isascii(name[i]) && isgraph(name[i]) ? name[i] : '?';
 }
 
+static void *gsk_node_zalloc(size_t size)
+{
+	return kvzalloc(size, GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+}
+
+/* Create the engine, and in *@cap its capture, if any. Return NULL if out of memory. */
 static struct gpe_node *gsk_node_create(struct gsk_net *gn,
+					struct gsk_reserves *reserves,
 					struct gsk_capture **cap)
 {
 	struct gpe_capture_args args = {
@@ -97,11 +104,23 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 		.now = ktime_get_boottime_ns(),
 		.wall = ktime_get_real_ns(),
 	};
+	struct gpe_node *node;
 
 	gsk_host_name(args.cfg.host);
 	*cap = gsk_capture_begin(gn, &args);
-	return gpe_node_create(&args.cfg, args.inc, args.seed, args.now,
-			       args.wall);
+
+	node = gpe_node_alloc(gsk_node_zalloc);
+	if (!node)
+		return NULL;
+
+	/* A standalone node forms its first view here, as a step would. */
+	spin_lock_bh(&gn->lock);
+	gsk_alloc_enter(reserves, GSK_PAYER_TASK);
+	node = gpe_node_init(node, &args.cfg, args.inc, args.seed, args.now,
+			     args.wall);
+	gsk_alloc_exit();
+	spin_unlock_bh(&gn->lock);
+	return node;
 }
 
 /*
@@ -122,7 +141,7 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 	out = kvmalloc(sizeof(*out), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 	if (!out || !b || !reserves || !filter_skb)
 		goto err_free;
-	node = gsk_node_create(gn, &cap);
+	node = gsk_node_create(gn, reserves, &cap);
 	if (!node)
 		goto err_free;
 	spin_lock_bh(&gn->lock);

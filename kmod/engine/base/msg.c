@@ -112,20 +112,23 @@ struct gpe_view *gpe_view_new(u32 n, u32 n_left, u32 n_clients)
 	return view;
 }
 
-struct gpe_ident *gpe_ident_new(u32 pid, u32 uid, u32 gid, const char *label,
-				u32 len)
+void gpe_ident_init(struct gpe_ident *ident, u32 pid, u32 uid, u32 gid,
+		    const char *label, u32 len)
 {
-	struct gpe_ident *ident =
-		gpe_alloc_shared(offsetof(struct gpe_ident, label) + len + 1);
-
-	if (!ident)
-		return NULL;
-
 	refcount_set(&ident->refs, 1);
 	ident->pid = pid;
 	ident->uid = uid;
 	ident->gid = gid;
 	memcpy(ident->label, label, len);
+}
+
+struct gpe_ident *gpe_ident_new(u32 pid, u32 uid, u32 gid, const char *label,
+				u32 len)
+{
+	struct gpe_ident *ident = gpe_alloc_shared(gpe_ident_size(len));
+
+	if (ident)
+		gpe_ident_init(ident, pid, uid, gid, label, len);
 	return ident;
 }
 
