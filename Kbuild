@@ -41,3 +41,4 @@ ccflags-y += $(call gsock-has,ipv6_dst_lookup_flow,net/ipv6_stubs.h,GSK_HAVE_IPV
 ccflags-y += $(call gsock-has,struct module .owner,linux/sock_diag.h,GSK_HAVE_DIAG_OWNER)
 ccflags-y += $(call gsock-has,sk_bypass_prot_mem,net/sock.h,GSK_HAVE_BYPASS_PROT_MEM)
 ccflags-y += $(call gsock-has,void blake2s.const u8 .key,crypto/blake2s.h,GSK_HAVE_BLAKE2S_KEY_FIRST)
+ccflags-y += $(call gsock-has,system_bh_highpri_wq,linux/workqueue.h,GSK_HAVE_BH_WORKQUEUE)

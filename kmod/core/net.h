@@ -4,7 +4,6 @@
 #define GSK_CORE_NET_H
 
 #include <linux/hrtimer.h>
-#include <linux/interrupt.h>
 #include <linux/llist.h>
 #include <linux/mutex.h>
 #include <linux/rbtree.h>
@@ -15,6 +14,7 @@
 #include <net/net_namespace.h>
 #include <net/netns/generic.h>
 #include <linux/group.h>
+#include "compat/bh_work.h"
 #include "gpe_info.h"
 #include "gpe_step.h"
 #include "gpe_view_diff.h"
@@ -60,7 +60,7 @@ enum gsk_limit {
 struct gsk_net_run {
 	struct gpe_out *out; /* actions output by the engine */
 	struct hrtimer timer; /* the engine's next deadline; schedules @tick */
-	struct tasklet_struct tick;
+	struct gsk_bh_work tick; /* runs the engine, in softirq context */
 	u32 cells_needed; /* blocks that the engine's pool last lacked */
 	pid_t sender; /* the task that sent last; a hint, without the lock */
 	u32 sender_sleeps; /* its voluntary context switches by then; likewise */
@@ -138,7 +138,7 @@ struct gsk_net_changed {
  * @cfg_lock: protects bearers, peers and node settings; taken before @lock
  * @cluster: name of the cluster; under @cfg_lock
  * @standalone_auto: nobody has configured the node, so it is standalone only while
- *	its host is; see node/host.c. Written under @cfg_lock
+ *	its host is; see node/host.c. Written under both @cfg_lock and @lock
  * @creator_clustered: a container that belonged to a cluster has created the
  *	namespace, directly or not; constant
  * @bearers: bearers, peers and transmit queues; allocated with @node and freed

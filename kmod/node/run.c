@@ -476,9 +476,9 @@ void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 	gsk_run_flush(gn);
 }
 
-static void gsk_run_tick(struct tasklet_struct *tick)
+static void gsk_run_tick(struct gsk_bh_work *tick)
 {
-	struct gsk_net *gn = from_tasklet(gn, tick, run.tick);
+	struct gsk_net *gn = container_of(tick, struct gsk_net, run.tick);
 	struct gpe_event ev = { .type = GPE_EV_TICK,
 				.random = get_random_u64() };
 
@@ -488,7 +488,7 @@ static void gsk_run_tick(struct tasklet_struct *tick)
 }
 
 /*
- * Run the tick in a high-priority tasklet. Before Linux 6.5, other softirqs,
+ * Run the tick as high-priority BH work. Before Linux 6.5, other softirqs,
  * including soft timers, are deferred while ksoftirqd is runnable, which can
  * take over a second on a CPU with many busy tasks. HI_SOFTIRQ is exempt, and
  * also runs the other pending softirqs, such as packet reception.
@@ -497,13 +497,13 @@ static enum hrtimer_restart gsk_run_timer(struct hrtimer *timer)
 {
 	struct gsk_net *gn = container_of(timer, struct gsk_net, run.timer);
 
-	tasklet_hi_schedule(&gn->run.tick);
+	gsk_bh_work_queue(&gn->run.tick);
 	return HRTIMER_NORESTART;
 }
 
 void gsk_run_timer_init(struct gsk_net *gn)
 {
-	tasklet_setup(&gn->run.tick, gsk_run_tick);
+	gsk_bh_work_init(&gn->run.tick, gsk_run_tick);
 	hrtimer_setup(&gn->run.timer, gsk_run_timer, CLOCK_BOOTTIME,
 		      HRTIMER_MODE_ABS_HARD);
 }
@@ -512,5 +512,5 @@ void gsk_run_timer_init(struct gsk_net *gn)
 void gsk_run_timer_exit(struct gsk_net *gn)
 {
 	hrtimer_cancel(&gn->run.timer);
-	tasklet_kill(&gn->run.tick);
+	gsk_bh_work_cancel_sync(&gn->run.tick);
 }

@@ -251,11 +251,7 @@ static int gsk_node_apply_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg,
 		ev.config.cfg.clustered = gsk_host_clustered(gn);
 
 	gsk_run_locked(gn, &ev);
-	if (ev.config.ret)
-		return ev.config.ret;
-
-	WRITE_ONCE(gn->standalone_auto, follow_host);
-	return 0;
+	return ev.config.ret;
 }
 
 /**
@@ -275,6 +271,8 @@ int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg,
 
 	spin_lock_bh(&gn->lock);
 	err = gsk_node_apply_cfg(gn, cfg, follow_host);
+	if (!err)
+		WRITE_ONCE(gn->standalone_auto, follow_host);
 	spin_unlock_bh(&gn->lock);
 
 	gsk_run_flush(gn);
