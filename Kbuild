@@ -42,3 +42,5 @@ ccflags-y += $(call gsock-has,struct module .owner,linux/sock_diag.h,GSK_HAVE_DI
 ccflags-y += $(call gsock-has,sk_bypass_prot_mem,net/sock.h,GSK_HAVE_BYPASS_PROT_MEM)
 ccflags-y += $(call gsock-has,void blake2s.const u8 .key,crypto/blake2s.h,GSK_HAVE_BLAKE2S_KEY_FIRST)
 ccflags-y += $(call gsock-has,system_bh_highpri_wq,linux/workqueue.h,GSK_HAVE_BH_WORKQUEUE)
+ccflags-y += $(call gsock-has,kuid_t sk_uid.const struct sock,net/sock.h,GSK_HAVE_SK_UID)
+ccflags-y += $(call gsock-has,bool mem_cgroup_sk_enabled,net/sock.h,GSK_HAVE_MEM_CGROUP_FROM_SK)

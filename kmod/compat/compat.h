@@ -28,6 +28,16 @@
 
 #ifndef GSK_HAVE_SK_DROPS_INC
 #define sk_drops_inc(sk) atomic_inc(&(sk)->sk_drops)
+#define sk_drops_read(sk) atomic_read(&(sk)->sk_drops)
+#endif
+
+#ifndef GSK_HAVE_SK_UID
+#define sk_uid(sk) READ_ONCE((sk)->sk_uid)
+#endif
+
+#ifndef GSK_HAVE_MEM_CGROUP_FROM_SK
+#define mem_cgroup_from_sk(sk) ((sk)->sk_memcg)
+#define mem_cgroup_sk_enabled(sk) (mem_cgroup_sockets_enabled && (sk)->sk_memcg)
 #endif
 
 #ifndef GSK_HAVE_FILE_F_OWNER

@@ -77,7 +77,7 @@ static void gsk_view_charge_collect(struct gsk_net *gn, struct gsk_group *grp,
 			continue;
 		vc->payer.user = gsk->usage.user;
 		vc->payer.quota = gsk->usage.quota;
-		vc->payer.memcg = gsk->sk.sk_memcg;
+		vc->payer.memcg = mem_cgroup_from_sk(&gsk->sk);
 		vc->precharged =
 			min_t(u64, bytes, READ_ONCE(gsk->charge.rcvbuf));
 		vc->excess = min_t(u64, bytes - vc->precharged, SZ_1G);

@@ -146,7 +146,7 @@ static void gsk_tap_queue(struct gsk_net *gn, struct gsk_tap *tap,
 		sk_drops_inc(sk);
 		return;
 	}
-	hdr->dropped = atomic_read(&sk->sk_drops);
+	hdr->dropped = sk_drops_read(sk);
 	hdr->time_ns = ktime_get_real_ns();
 	skb_put_data(skb, hdr, sizeof(*hdr));
 	gsk_tap_copy(skb, rec, len);

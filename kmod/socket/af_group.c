@@ -25,6 +25,7 @@
 #include "socket/sockopt.h"
 #include "xfer/accept.h"
 
+/* The line of /proc/net/protocols. */
 static struct proto gsk_proto = {
 	.name = "GROUP",
 	.owner = THIS_MODULE,
@@ -32,12 +33,15 @@ static struct proto gsk_proto = {
 };
 
 /*
- * Sockets use a copy of gsk_proto without .owner: a closed socket must not pin the
+ * What sockets are allocated from. It has no .owner: a closed socket must not pin the
  * module, because the protocol engine keeps it until the cluster agrees on its leave,
  * which never happens without a quorum. An open socket pins the module through gsk_ops.
- * Nor does the copy account memory, which member/memcg.c does.
+ * Nor does it account memory, which member/memcg.c does.
  */
-static struct proto gsk_sock_proto __ro_after_init;
+static struct proto gsk_sock_proto = {
+	.name = "GROUP",
+	.obj_size = sizeof(struct gsk_sock),
+};
 
 /* ---- bind and connect ---- */
 
@@ -333,7 +337,7 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	 * until it is freed, which without a quorum may never happen. Instead,
 	 * the namespace is held until close, and briefly after (join.c).
 	 */
-	sk = sk_alloc(net, gsk_family, GFP_KERNEL, &gsk_sock_proto, 1);
+	sk = sk_alloc(net, gsk_family, GFP_KERNEL_ACCOUNT, &gsk_sock_proto, 1);
 	if (!sk)
 		goto err_charge_sk;
 	sock_init_data(sock, sk);
@@ -346,8 +350,7 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	gsk->acct = acct;
 	gsk->charge.sk = charge_sk;
 	mutex_init(&gsk->charge.lock);
-	acct->gfp = mem_cgroup_sockets_enabled && sk->sk_memcg ? 0 :
-								 __GFP_ACCOUNT;
+	acct->gfp = mem_cgroup_sk_enabled(sk) ? 0 : __GFP_ACCOUNT;
 	acct->write_space_deferred = gsk_write_space_deferred;
 	gsk_acct_set_sock(acct, sk);
 	mutex_init(&gsk->rd_lock);
@@ -388,8 +391,6 @@ static struct net_proto_family gsk_family_ops = {
 
 int gsk_proto_init(void)
 {
-	int err;
-
 	/* sock_register() would use even a negative family as an array index. */
 	if (gsk_family <= AF_UNSPEC || gsk_family >= AF_MAX) {
 		pr_err("gsock: address family %d is out of range; load with "
@@ -403,11 +404,7 @@ int gsk_proto_init(void)
 		return -EINVAL;
 	}
 	gsk_memcg_proto_init(&gsk_proto);
-	err = proto_register(&gsk_proto, 1);
-	gsk_sock_proto = gsk_proto;
-	gsk_sock_proto.owner = NULL;
-	gsk_sock_proto.memory_allocated = NULL;
-	return err;
+	return proto_register(&gsk_proto, 0);
 }
 
 void gsk_proto_exit(void)

@@ -23,7 +23,7 @@ static bool gsk_diag_addr(struct gsk_sock *gsk, struct sockaddr_group *addr)
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!gsk_is_bound(gsk) || !gsk->grp)
 		return false;
-	if (!uid_eq(READ_ONCE(gsk->sk.sk_uid), current_euid()) &&
+	if (!uid_eq(sk_uid(&gsk->sk), current_euid()) &&
 	    !gsk_user_privileged(gsk->gn) &&
 	    gsk_user_find_group(gsk->gn, gsk->grp->name, &info))
 		return false;
@@ -55,7 +55,7 @@ static int gsk_diag_fill(struct sk_buff *skb, struct netlink_callback *cb,
 		.gdiag_type = sk->sk_type,
 		.gdiag_state = status.state,
 		.gdiag_uid = from_kuid_munged(sk_user_ns(NETLINK_CB(cb->skb).sk),
-					      READ_ONCE(sk->sk_uid)),
+					      sk_uid(sk)),
 		.gdiag_rqueue = min_t(u64, status.queued_bytes + status.own_bytes,
 				      U32_MAX),
 		.gdiag_wqueue = atomic_read(&gsk->acct->bytes),

@@ -10,6 +10,7 @@
  * sk_data_ready() drains the queue in softirq context. It may be called under a
  * lock that UDP sockets share, so nothing here may wait for another socket.
  */
+#include <linux/cred.h>
 #include <linux/netlink.h>
 #include <linux/udp.h>
 #include <net/ip.h>
@@ -333,6 +334,16 @@ void gsk_udp_exit(struct gsk_bearers *b)
 	}
 }
 
+static int gsk_udp_setopt(struct socket *sock, int level, int name, int val)
+{
+	sockptr_t arg = KERNEL_SOCKPTR(&val);
+
+	if (level == SOL_SOCKET)
+		return sock_setsockopt(sock, level, name, arg, sizeof(val));
+	return sock->ops->setsockopt(sock, level, name, arg, sizeof(val));
+}
+
+/* Make the bound @sock a tunnel socket whose packets go to @udp. */
 static void gsk_udp_setup(struct gsk_udp *udp, struct socket *sock)
 {
 	struct udp_tunnel_sock_cfg tunnel = {
@@ -340,19 +351,21 @@ static void gsk_udp_setup(struct gsk_udp *udp, struct socket *sock)
 		.encap_type = 1,
 	};
 	struct sock *sk = sock->sk;
-	int one = 1;
 
-	sk->sk_rcvbuf = GSK_UDP_RCVBUF;
-	sk->sk_sndbuf = GSK_UDP_RCVBUF;
+	/* Like SO_RCVBUF, this doubles its argument. */
+	sock_set_rcvbuf(sk, GSK_UDP_RCVBUF / 2);
+	/* SO_SNDBUFFORCE would fail for the owner of a user namespace. */
+	WRITE_ONCE(sk->sk_sndbuf, GSK_UDP_RCVBUF);
 	sk->sk_allocation = GFP_ATOMIC;
-#ifdef CONFIG_NET_RX_BUSY_POLL
-	/* Busy polling from sk_data_ready() would recurse. */
-	sk->sk_ll_usec = 0;
-#endif
+
+	/* Busy polling from sk_data_ready() would recurse. Zero is always allowed. */
+	if (IS_ENABLED(CONFIG_NET_RX_BUSY_POLL))
+		gsk_udp_setopt(sock, SOL_SOCKET, SO_BUSY_POLL, 0);
+
 	setup_udp_tunnel_sock(udp->brr->gn->net, sk, &tunnel);
-	if (sock->ops->setsockopt(sock, SOL_UDP, UDP_GRO,
-				  KERNEL_SOCKPTR(&one), sizeof(one)))
+	if (gsk_udp_setopt(sock, SOL_UDP, UDP_GRO, 1))
 		pr_debug("gsock: cannot enable UDP_GRO on a bearer\n");
+
 	write_lock_bh(&sk->sk_callback_lock);
 	sk->sk_data_ready = gsk_udp_ready;
 	write_unlock_bh(&sk->sk_callback_lock);
@@ -380,39 +393,86 @@ static void gsk_udp_release(struct socket *sock)
 }
 
 /*
- * Create a socket and bind it, also to the device @ifindex unless that is 0. The
- * first socket of a bearer is its guard.
+ * Create a UDP socket that belongs to root, whoever the caller is. Sockets of one
+ * user can share a port, so the caller could otherwise bind beside the guard.
+ */
+static int gsk_udp_create(struct net *net, int family, struct socket **sock)
+{
+	struct cred *root = prepare_creds();
+	const struct cred *old;
+	int err;
+
+	if (!root)
+		return -ENOMEM;
+	root->fsuid = GLOBAL_ROOT_UID;
+
+	old = override_creds(root);
+	err = sock_create_kern(net, family, SOCK_DGRAM, IPPROTO_UDP, sock);
+	revert_creds(old);
+
+	put_cred(root);
+	return err;
+}
+
+/*
+ * Bind a new socket of @brr to @addr, and to the device @ifindex unless that is 0.
+ *
+ * Two sockets share a port only if both have SO_REUSEPORT when the second is bound.
+ * The guard gets the option after its bind, so it fails if anyone has the port. The
+ * others lose it after theirs, so nothing can be bound to their addresses.
+ */
+static int gsk_udp_bind(struct gsk_bearer *brr, struct socket *sock,
+			const struct gsk_addr *addr, int ifindex)
+{
+	bool is_guard = !brr->guard;
+	int err;
+
+	if (!is_guard)
+		sock_set_reuseport(sock->sk);
+
+	/* The guard covers IPv4 too, whatever net.ipv6.bindv6only says. */
+	if (addr->family == AF_INET6) {
+		err = gsk_udp_setopt(sock, SOL_IPV6, IPV6_V6ONLY, !is_guard);
+		if (err)
+			return err;
+	}
+
+	/* An address in duplicate address detection needs IPV6_FREEBIND. */
+	if (brr->state == GSOCK_BEARER_STATE_TENTATIVE) {
+		err = gsk_udp_setopt(sock, SOL_IPV6, IPV6_FREEBIND, 1);
+		if (err)
+			return err;
+	}
+
+	if (ifindex) {
+		err = sock_bindtoindex(sock->sk, ifindex, true);
+		if (err)
+			return err;
+	}
+
+	err = gsk_udp_bind_to(sock, addr);
+	if (err)
+		return err;
+
+	return gsk_udp_setopt(sock, SOL_SOCKET, SO_REUSEPORT, is_guard);
+}
+
+/*
+ * Create and bind a socket. The first socket of a bearer is its guard.
  * udp_sock_create() is unsuitable because it binds at once, and
  * gsk_udp_mem_exempt() must precede the first packet that is charged.
  */
 static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 			  int ifindex, struct socket **sock)
 {
-	int err = sock_create_kern(brr->gn->net, addr->family, SOCK_DGRAM,
-				   IPPROTO_UDP, sock);
-	bool is_guard = !brr->guard;
-	struct sock *sk;
-	int one = 1;
+	int err;
 
+	err = gsk_udp_create(brr->gn->net, addr->family, sock);
 	if (err)
 		return err;
-	sk = (*sock)->sk;
-	gsk_udp_mem_exempt(sk);
-	/* Only sockets of root with SO_REUSEPORT can be bound beside the guard. */
-	SOCK_INODE(*sock)->i_uid = GLOBAL_ROOT_UID;
-	sk->sk_uid = GLOBAL_ROOT_UID;
-	sk->sk_reuseport = !is_guard;
-	sk->sk_ipv6only = !is_guard && addr->family == AF_INET6;
-	/* An address in duplicate address detection needs IPV6_FREEBIND. */
-	if (brr->state == GSOCK_BEARER_STATE_TENTATIVE)
-		err = (*sock)->ops->setsockopt(*sock, SOL_IPV6, IPV6_FREEBIND,
-					       KERNEL_SOCKPTR(&one),
-					       sizeof(one));
-	if (!err && ifindex)
-		err = sock_bindtoindex(sk, ifindex, true);
-	if (!err)
-		err = gsk_udp_bind_to(*sock, addr);
-	sk->sk_reuseport = is_guard;
+	gsk_udp_mem_exempt((*sock)->sk);
+
+	err = gsk_udp_bind(brr, *sock, addr, ifindex);
 	if (err)
 		gsk_udp_release(*sock);
 	return err;
@@ -443,7 +503,11 @@ static int gsk_udp_guard(struct gsk_bearer *brr)
 
 	if (err)
 		return err;
-	/* Receive nothing, as if connected to a port that no node uses. */
+
+	/*
+	 * Receive nothing, as if connected to a port that no node uses. A real
+	 * connect() would narrow the guard to one local address.
+	 */
 	inet_sk(sock->sk)->inet_dport = htons(1);
 	brr->guard = sock;
 	return 0;
