@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # The module. Each kernel has its own copy of the sources in $(B)/KERNEL, and
 # $(B)/kernels/KERNEL describes that kernel. selftests/vm/build.mk adds the test kernels.
-.PHONY: module dkms-install install-docs
+.PHONY: module dkms-install export check-in-tree install-docs
 
 HOST := $(shell uname -r)
 MODULES_DIR := /lib/modules
@@ -54,6 +54,12 @@ module: | $(B)/deps-build.stamp ### build the module for the running kernel; CON
 # DKMS runs make with its own -j, which would warn about our jobserver.
 dkms-install: | $(B)/deps-dkms.stamp ## install the module with DKMS, also for future kernels
 	@MAKEFLAGS= tools/packaging/dkms.sh install $(VERSION) $(kmod_files)
+
+export: ### copy the module into a kernel source tree as net/group; KERNEL_TREE=DIR
+	@tools/packaging/export.sh '$(KERNEL_TREE)'
+
+check-in-tree: $(B)/source/linux-source-6.12.tar.xz | $(B)/deps-test.stamp ### compile that export, as a module and built in
+	+@selftests/packaging/in_tree.sh $< $(B)/in-tree
 
 install-docs:
 	$(call install_man,kmod/docs/group.7)

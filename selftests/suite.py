@@ -258,6 +258,7 @@ def host_tests():
         make('checker', 'checker', f'build/checker {sims}'),
         Test('fuzz/coverage', f'{fuzz} fuzz-coverage', 'fuzz-programs'),
         make('model', 'model', '', limit=7200),
+        make('in-tree', 'check-in-tree', '', limit=3600),
         make('dkms', 'check-dkms', '', limit=3600),
         make('distros', 'check-distros', '', limit=14400),
         make('deb', 'check-deb', 'deb', limit=3600),
