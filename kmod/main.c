@@ -18,25 +18,37 @@ static int __init gsk_init(void)
 {
 	int err;
 
-	err = gsk_seal_selftest() ?: gsk_proto_init();
+	err = gsk_seal_selftest();
 	if (err)
 		return err;
+
+	err = gsk_proto_init();
+	if (err)
+		return err;
+
+	/* A node appears in sysfs and debugfs, so these precede the namespaces. */
 	err = gsk_sysfs_init();
 	if (err)
 		goto err_proto;
 	gsk_debugfs_init();
+
 	err = gsk_pernet_init();
 	if (err)
 		goto err_debugfs;
+
 	err = gsk_addr_init();
 	if (err)
 		goto err_net;
+
+	/* From here on, user space can start nodes. */
 	err = gsk_netlink_init();
 	if (err)
 		goto err_addr;
+
 	err = gsk_sock_init();
 	if (err)
 		goto err_netlink;
+
 	gsk_diag_init();
 	return 0;
 

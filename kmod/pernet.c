@@ -50,6 +50,7 @@ static void gsk_net_stop(struct gsk_net *gn)
 
 	gsk_run_task(gn, &ev);
 	gsk_bearer_exit(gn);
+
 	spin_lock_bh(&gn->lock);
 	/* gsk_credit_return() reads @dead without the lock. */
 	WRITE_ONCE(gn->dead, true);
@@ -66,10 +67,12 @@ static void gsk_net_stop(struct gsk_net *gn)
 	node = gn->node;
 	WRITE_ONCE(gn->node, NULL);
 	spin_unlock_bh(&gn->lock);
+
 	/* The engine is unreachable now and may be large, so free it unlocked. */
 	gpe_node_free(node);
 	gsk_obj_destroyed(GSK_OBJ_NODE);
 	gsk_wake_flush(gn);
+
 	gsk_capture_end(gn->capture);
 	gsk_reserve_free(gn->reserves);
 	gsk_node_uncharge(gn->quota, gn->extra_peers);
@@ -98,56 +101,73 @@ static void gsk_net_notify_groups(struct gsk_net *gn)
 static void gsk_net_notify_left(struct gsk_net *gn)
 {
 	struct gsk_net_left *log = gn->left;
-	struct gsk_left e;
+	struct gsk_left entry;
 	u64 pending;
 	u32 n;
 
 	for (n = 0; n < GSK_LEFT_MAX; n++) {
+		/* Take the oldest entry that the ring has not overwritten. */
 		spin_lock_bh(&gn->lock);
 		pending = log->n - log->notified;
 		log->notified = log->n - min_t(u64, pending, GSK_LEFT_MAX);
 		if (pending)
-			e = log->entry[log->notified++ & (GSK_LEFT_MAX - 1)];
+			entry = log->entry[log->notified++ % GSK_LEFT_MAX];
 		spin_unlock_bh(&gn->lock);
 		if (!pending)
 			return;
+
+		/* Tell the listeners that they have missed some. */
 		if (pending > GSK_LEFT_MAX)
 			gsk_netlink_notify_left(gn, NULL);
-		gsk_faultlog_left(gn, &e);
-		gsk_netlink_notify_left(gn, &e);
+
+		gsk_faultlog_left(gn, &entry);
+		gsk_netlink_notify_left(gn, &entry);
 	}
 }
 
+/* Log and announce the changes of the node and of its peers. */
+static void gsk_net_notify_node(struct gsk_net *gn)
+{
+	DECLARE_BITMAP(peers, GPE_PATHS_MAX);
+	bool node_changed;
+	u32 path;
+
+	spin_lock_bh(&gn->lock);
+	node_changed = gn->changed.node;
+	bitmap_copy(peers, gn->bearers->changed, GPE_PATHS_MAX);
+	gn->changed.node = false;
+	bitmap_zero(gn->bearers->changed, GPE_PATHS_MAX);
+	spin_unlock_bh(&gn->lock);
+
+	gsk_faultlog_update(gn, peers);
+	if (node_changed)
+		gsk_netlink_notify_node(gn);
+	for_each_set_bit(path, peers, GPE_PATHS_MAX)
+		gsk_netlink_notify_peer(gn, path);
+}
+
+/* The worker. Each duty does a bounded amount, and reschedules it for the rest. */
 static void gsk_net_work(struct work_struct *work)
 {
 	struct gsk_net *gn = container_of(work, struct gsk_net, work);
-	DECLARE_BITMAP(peers, GPE_PATHS_MAX);
-	u32 path;
-	bool node;
 
+	/* First the duties for which messages may be waiting. */
 	gsk_run_pending(gn);
 	gsk_deferred_run(gn);
 	gsk_members_evict(gn);
 	gsk_declines_send(gn);
 	gsk_consume_work(gn);
+
+	/* The empty name stands for the node's own directory. */
 	gsk_sysfs_update(gn, "", true);
 	gsk_net_notify_groups(gn);
 	gsk_net_notify_left(gn);
+
 	if (xchg(&gn->changed.peers, 0))
 		gsk_peers_update(gn);
 	if (xchg(&gn->changed.addrs, 0))
 		gsk_bearer_check_addrs(gn);
-	spin_lock_bh(&gn->lock);
-	node = gn->changed.node;
-	bitmap_copy(peers, gn->bearers->changed, GPE_PATHS_MAX);
-	gn->changed.node = false;
-	bitmap_zero(gn->bearers->changed, GPE_PATHS_MAX);
-	spin_unlock_bh(&gn->lock);
-	gsk_faultlog_update(gn, peers);
-	if (node)
-		gsk_netlink_notify_node(gn);
-	for_each_set_bit(path, peers, GPE_PATHS_MAX)
-		gsk_netlink_notify_peer(gn, path);
+	gsk_net_notify_node(gn);
 }
 
 static int __net_init gsk_net_init(struct net *net)
@@ -161,6 +181,7 @@ static int __net_init gsk_net_init(struct net *net)
 	strscpy(gn->cluster, "default", sizeof(gn->cluster));
 	gn->groups = RB_ROOT;
 	gn->peers_gen = GSK_GEN_INITIAL;
+
 	INIT_LIST_HEAD(&gn->changed.groups);
 	INIT_LIST_HEAD(&gn->taps);
 	INIT_LIST_HEAD(&gn->evict_list);
@@ -168,10 +189,12 @@ static int __net_init gsk_net_init(struct net *net)
 	INIT_LIST_HEAD(&gn->declines);
 	gsk_view_charge_init(gn);
 	init_llist_head(&gn->wake_list);
+
 	xa_init_flags(&gn->socks, XA_FLAGS_LOCK_BH | XA_FLAGS_ACCOUNT);
 	/* The two locks have one lockdep class, so both are taken with BHs off. */
 	xa_init_flags(&gn->open,
 		      XA_FLAGS_LOCK_BH | XA_FLAGS_ALLOC | XA_FLAGS_ACCOUNT);
+
 	INIT_WORK(&gn->work, gsk_net_work);
 	gsk_run_timer_init(gn);
 	gsk_host_net_init(gn);
@@ -220,11 +243,13 @@ int gsk_pernet_init(void)
 	gsk_wq = alloc_workqueue("gsock", WQ_UNBOUND, WQ_UNBOUND_MAX_ACTIVE);
 	if (!gsk_wq)
 		return -ENOMEM;
+
 	err = register_pernet_device(&gsk_net_ops);
 	if (err) {
 		destroy_workqueue(gsk_wq);
 		return err;
 	}
+
 	gsk_host_init();
 	return 0;
 }

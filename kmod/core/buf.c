@@ -51,6 +51,7 @@ struct gsk_acct *gsk_acct_new(void)
 
 	if (!acct)
 		return NULL;
+
 	refcount_set(&acct->refs, 1);
 	spin_lock_init(&acct->lock);
 	return acct;
@@ -108,16 +109,20 @@ bool gsk_acct_charge(struct gsk_acct *acct, u32 len, u32 limit)
 static void gsk_acct_release(struct gsk_acct *acct, u32 len, bool in_step)
 {
 	atomic_sub(len, &acct->bytes);
+
 	/* Pairs with smp_mb() in gsk_acct_request_wake(). */
 	smp_mb__after_atomic();
 	if (likely(!READ_ONCE(acct->nospace)))
 		return;
+
 	spin_lock_bh(&acct->lock);
 	WRITE_ONCE(acct->nospace, false);
-	if (acct->sk && in_step)
-		acct->write_space_deferred(acct->sk);
-	else if (acct->sk)
-		acct->sk->sk_write_space(acct->sk);
+	if (acct->sk) {
+		if (in_step)
+			acct->write_space_deferred(acct->sk);
+		else
+			acct->sk->sk_write_space(acct->sk);
+	}
 	spin_unlock_bh(&acct->lock);
 }
 
@@ -169,6 +174,7 @@ static void gsk_buf_free(struct gsk_buf *buf)
 	for (i = buf->n_pages; i--;)
 		if (pages[i] && !PageTail(pages[i]))
 			put_page(pages[i]);
+
 	gsk_buf_uncharge(buf, false);
 	kfree(buf);
 	gsk_obj_destroyed(GSK_OBJ_BUF);
@@ -190,16 +196,28 @@ void gpe_buf_put(void *b)
 /* Allocate a buffer for @len bytes, with one reference. */
 static struct gsk_buf *gsk_buf_new(u32 len, gfp_t gfp)
 {
-	bool linear = GSK_BUF_HEAD + len <= PAGE_SIZE;
-	u32 n = linear ? 0 : DIV_ROUND_UP(len, PAGE_SIZE);
+	size_t data_len = len;
 	struct gsk_buf *buf;
+	u32 n_pages = 0;
 
-	buf = kmalloc(sizeof(*buf) + (linear ? len : n * sizeof(void *)), gfp);
+	/* A payload that does not fit inline is stored in pages, allocated later. */
+	if (GSK_BUF_HEAD + len > PAGE_SIZE) {
+		n_pages = DIV_ROUND_UP(len, PAGE_SIZE);
+		data_len = n_pages * sizeof(struct page *);
+	}
+
+	buf = kmalloc(sizeof(*buf) + data_len, gfp);
 	if (!buf)
 		return NULL;
-	*buf = (struct gsk_buf){ .refs = REFCOUNT_INIT(1), .len = len, .n_pages = n };
-	if (n)
-		memset(buf->data, 0, n * sizeof(void *));
+
+	*buf = (struct gsk_buf){
+		.refs = REFCOUNT_INIT(1),
+		.len = len,
+		.n_pages = n_pages,
+	};
+	if (n_pages)
+		memset(buf->data, 0, data_len);
+
 	gsk_obj_created(GSK_OBJ_BUF);
 	return buf;
 }
@@ -212,39 +230,60 @@ static __always_inline u8 *gsk_buf_at(struct gsk_buf *buf, u32 at, u32 end,
 				      u32 *n)
 {
 	struct page *page;
-	u32 unit;
+	u32 batch_size;
 
 	*n = end - at;
 	if (!buf->n_pages)
 		return buf->data + at;
+
+	/* A batch is contiguous, and begins at a multiple of its size. */
 	page = gsk_buf_pages(buf)[at >> PAGE_SHIFT];
-	unit = page_size(compound_head(page));
-	*n = min(*n, unit - (at & (unit - 1)));
+	batch_size = page_size(compound_head(page));
+	*n = min(*n, batch_size - (at & (batch_size - 1)));
 	return page_address(page) + offset_in_page(at);
 }
 
 /*
- * Allocate page @nr of @buf; return false if out of memory. Try a compound page for
- * its whole batch first, which takes no longer than a single page. The batch is the
- * largest aligned block of pages around @nr within the buffer, of at most 8.
+ * Allocate the batch of page @nr as one compound page, which takes no longer than a
+ * single page. The batch is the largest aligned block of pages around @nr within the
+ * buffer, of at most 8. Return false if that is a single page, if one of its pages
+ * exists already, or if no such block is free.
  */
+static bool gsk_buf_alloc_batch(struct gsk_buf *buf, u32 nr, gfp_t gfp)
+{
+	struct page **batch, *head;
+	u32 order, i;
+
+	/* Below the highest bit in which they differ, any index is below n_pages. */
+	order = min_t(u32, __fls(nr ^ buf->n_pages), PAGE_ALLOC_COSTLY_ORDER);
+	if (!order)
+		return false;
+
+	batch = gsk_buf_pages(buf) + (nr >> order << order);
+	for (i = 0; i < BIT(order); i++)
+		if (batch[i])
+			return false;
+
+	/* A single page will do, so neither reclaim nor use emergency memory. */
+	gfp = (gfp & ~__GFP_RECLAIM) | __GFP_NOMEMALLOC;
+	head = alloc_pages(gfp | __GFP_COMP, order);
+	if (!head)
+		return false;
+
+	for (i = 0; i < BIT(order); i++)
+		batch[i] = head + i;
+	return true;
+}
+
+/* Allocate page @nr of @buf. Return false if out of memory. */
 static bool gsk_buf_alloc_page(struct gsk_buf *buf, u32 nr, gfp_t gfp)
 {
-	u32 order =
-		min_t(u32, __fls(nr ^ buf->n_pages), PAGE_ALLOC_COSTLY_ORDER);
-	struct page **pages = gsk_buf_pages(buf), *head = NULL;
-	u32 first = nr >> order << order, i;
+	struct page **pages = gsk_buf_pages(buf);
 
-	for (i = 0; i < BIT(order) && !pages[first + i];)
-		i++;
-	if (order && i == BIT(order))
-		head = alloc_pages((gfp & ~__GFP_RECLAIM) | __GFP_COMP |
-					   __GFP_NOMEMALLOC,
-				   order);
-	for (i = 0; head && i < BIT(order); i++)
-		pages[first + i] = head + i;
-	if (!head)
-		pages[nr] = alloc_page(gfp);
+	if (gsk_buf_alloc_batch(buf, nr, gfp))
+		return true;
+
+	pages[nr] = alloc_page(gfp);
 	return pages[nr];
 }
 
@@ -252,8 +291,10 @@ static bool gsk_buf_alloc_page(struct gsk_buf *buf, u32 nr, gfp_t gfp)
 static __always_inline u8 *gsk_buf_at_alloc(struct gsk_buf *buf, u32 at,
 					    u32 end, u32 *n, gfp_t gfp)
 {
-	if (buf->n_pages && !gsk_buf_pages(buf)[at >> PAGE_SHIFT] &&
-	    !gsk_buf_alloc_page(buf, at >> PAGE_SHIFT, gfp))
+	u32 nr = at >> PAGE_SHIFT;
+	bool missing = buf->n_pages && !gsk_buf_pages(buf)[nr];
+
+	if (missing && !gsk_buf_alloc_page(buf, nr, gfp))
 		return NULL;
 	return gsk_buf_at(buf, at, end, n);
 }
@@ -267,13 +308,19 @@ struct gsk_buf *gsk_buf_from_iter(struct iov_iter *from, u32 len, gfp_t account)
 
 	if (!buf)
 		return ERR_PTR(-ENOMEM);
+
 	for (at = 0; at < len; at += n) {
 		u8 *to = gsk_buf_at_alloc(buf, at, len, &n, gfp);
 
-		/* The range lies in the new buffer: skip the slow usercopy check. */
-		if (!to || _copy_from_iter(to, n, from) != n) {
+		if (!to) {
 			gpe_buf_put(buf);
-			return ERR_PTR(to ? -EFAULT : -ENOMEM);
+			return ERR_PTR(-ENOMEM);
+		}
+
+		/* The range lies in the new buffer: skip the slow usercopy check. */
+		if (_copy_from_iter(to, n, from) != n) {
+			gpe_buf_put(buf);
+			return ERR_PTR(-EFAULT);
 		}
 	}
 	return buf;
@@ -292,6 +339,7 @@ struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 		gsk_acct_uncharge(acct, len);
 		return buf;
 	}
+
 	refcount_inc(&acct->refs);
 	buf->acct = acct;
 	return buf;
@@ -306,8 +354,12 @@ static noinline void gsk_skb_reader_seek(struct gsk_skb_reader *p, u32 off)
 		const skb_frag_t *frag = &info->frags[p->frag++];
 		struct page *page = skb_frag_page(frag);
 
-		p->data = page && !PageHighMem(page) ? skb_frag_address(frag) :
-						       NULL;
+		/* Device memory has no page, and high memory has no address. */
+		if (page && !PageHighMem(page))
+			p->data = skb_frag_address(frag);
+		else
+			p->data = NULL;
+
 		p->start = p->end;
 		p->end += skb_frag_size(frag);
 	}
@@ -346,6 +398,7 @@ static noinline bool gsk_skb_equal(const struct sk_buff *skb, u32 off,
 	       !memcmp(copy, p, len);
 }
 
+/* Return 0 if the 16 bytes at @a and @b are equal. */
 static __always_inline u64 gsk_diff16(const u64 *a, const u64 *b)
 {
 	return (get_unaligned(a) ^ get_unaligned(b)) |
@@ -362,6 +415,8 @@ bool gpe_buf_equal(const struct gpe_seg *seg, const void *p)
 
 	if (!at)
 		return gsk_skb_equal(packet->skb, seg->off, p, seg->len);
+
+	/* Compare the first block, then backwards from the last; two may overlap. */
 	diff = gsk_diff16(at, p);
 	for (i = seg->len - 16; i > 0; i -= 16)
 		diff |= gsk_diff16(at + i, p + i);
@@ -388,16 +443,19 @@ bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
 {
 	struct gsk_buf *buf = (struct gsk_buf *)store;
 
+	/* A small payload needs no allocation: it fits into the engine's message. */
 	if (sizeof(*buf) + total <= sizeof(*store))
 		*buf = (struct gsk_buf){ .len = total, .embedded = true };
 	else
 		buf = gsk_buf_new(total, GSK_GFP_RX);
 	if (!buf)
 		return false;
+
 	if (!gpe_buf_add(buf, at, seg)) {
 		gpe_buf_put(buf);
 		return false;
 	}
+
 	seg->buf = buf;
 	seg->off = 0;
 	return true;
@@ -422,6 +480,7 @@ int gsk_buf_to_user(void *b, u32 off, u32 len, struct iov_iter *to)
 	/* Bounds check in place of hardened usercopy, which costs 2 %. */
 	if (WARN_ON_ONCE(end < off || end > buf->len))
 		return -EFAULT;
+
 	for (; off < end; off += n) {
 		const u8 *from = gsk_buf_at(buf, off, end, &n);
 

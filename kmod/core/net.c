@@ -42,12 +42,19 @@ void gsk_obj_log_counts(void)
  */
 u32 gsk_id_next(u32 *last, u32 max)
 {
-	if (IS_ENABLED(CONFIG_GSOCK_DEBUG) && unlikely(READ_ONCE(gsk_last_id)))
-		*last = xchg(&gsk_last_id, 0) ?: *last;
+	/* A test can move the counter close to its wrap. */
+	if (IS_ENABLED(CONFIG_GSOCK_DEBUG) && unlikely(READ_ONCE(gsk_last_id))) {
+		u32 forced = xchg(&gsk_last_id, 0);
+
+		if (forced)
+			*last = forced;
+	}
+
 	*last = *last < max ? *last + 1 : 1;
 	return *last;
 }
 
+/* Schedule the worker, unless the namespace is exiting. */
 void gsk_net_schedule_locked(struct gsk_net *gn)
 {
 	lockdep_assert_held(&gn->lock);

@@ -12,6 +12,12 @@
 #include "core/sysctl.h"
 
 /*
+ * Only the limits before this one have a file in every namespace. Each file costs
+ * memory, even in namespaces that never use AF_GROUP.
+ */
+#define GSK_PER_NET_LIMITS GSK_MAX_STATE_KBYTES
+
+/*
  * Name, maximum and default in the initial namespace. A node may have as many
  * members as the engine supports. One user gets 1/16 of those and 1/8 of the
  * cluster's groups, which is enough for most applications and leaves enough for
@@ -42,45 +48,66 @@ unsigned int gsk_limit(const struct gsk_net *gn, enum gsk_limit which)
 		   READ_ONCE(gsk_net(&init_net)->limit[which]));
 }
 
+/* Return the default of max_user_kbytes: a quarter of the memory, or 64 MiB. */
+static unsigned int gsk_user_kbytes_default(void)
+{
+	u64 bytes = (u64)totalram_pages() * PAGE_SIZE / 4;
+
+	return clamp_t(u64, bytes, SZ_64M, (u64)UINT_MAX * SZ_1K) / SZ_1K;
+}
+
+/* Set the initial value of the limit @which, and describe its file in @entry. */
+static void gsk_sysctl_fill(struct gsk_net *gn, enum gsk_limit which,
+			    struct ctl_table *entry)
+{
+	struct gsk_net *init_gn = gsk_net(&init_net);
+
+	entry->procname = gsk_limits[which].name;
+	entry->data = &gn->limit[which];
+	entry->maxlen = sizeof(gn->limit[which]);
+	entry->mode = 0644;
+	entry->proc_handler = proc_douintvec_minmax;
+	entry->extra1 = which == GSK_USERNS_BEARERS ? SYSCTL_ZERO : SYSCTL_ONE;
+
+	/* The initial namespace is always initialised first, and bounds the others. */
+	if (gn == init_gn) {
+		gn->limit[which] = gsk_limits[which].initial;
+		entry->extra2 = &gsk_limits[which].max;
+	} else {
+		gn->limit[which] = READ_ONCE(init_gn->limit[which]);
+		entry->extra2 = &init_gn->limit[which];
+	}
+}
+
 /* Register the sysctls of a namespace, which inherits the initial namespace's values. */
 int gsk_sysctl_init(struct gsk_net *gn)
 {
-	struct gsk_net *init_gn = gsk_net(&init_net);
+	bool is_initial = net_eq(gn->net, &init_net);
+	u32 n = is_initial ? GSK_LIMITS : GSK_PER_NET_LIMITS;
 	struct ctl_table *table;
-	/* Each file costs memory, even in namespaces that never use AF_GROUP. */
-	u32 n = gn == init_gn ? GSK_LIMITS : GSK_MAX_STATE_KBYTES, i;
+	u32 i;
 
 	/* Older kernels need an empty entry as a terminator. */
 	table = kcalloc(n + 1, sizeof(*table), GFP_KERNEL_ACCOUNT);
 	if (!table)
 		return -ENOMEM;
-	/* One user's unread messages may occupy a quarter of the memory. */
-	if (gn == init_gn)
+
+	if (is_initial)
 		gsk_limits[GSK_MAX_USER_KBYTES].initial =
-			clamp_t(u64, (u64)totalram_pages() * PAGE_SIZE / 4,
-				SZ_64M, (u64)UINT_MAX * SZ_1K) /
-			SZ_1K;
-	for (i = n; i < GSK_LIMITS; i++)
+			gsk_user_kbytes_default();
+	for (i = 0; i < n; i++)
+		gsk_sysctl_fill(gn, i, &table[i]);
+
+	/* For a limit without a file, gsk_limit() returns the initial namespace's. */
+	for (; i < GSK_LIMITS; i++)
 		gn->limit[i] = gsk_limits[i].max;
-	for (i = 0; i < n; i++) {
-		/* The initial namespace is always initialised first. */
-		gn->limit[i] = gn == init_gn ? gsk_limits[i].initial :
-					       READ_ONCE(init_gn->limit[i]);
-		table[i].procname = gsk_limits[i].name;
-		table[i].data = &gn->limit[i];
-		table[i].maxlen = sizeof(gn->limit[i]);
-		table[i].mode = 0644;
-		table[i].proc_handler = proc_douintvec_minmax;
-		table[i].extra1 = i == GSK_USERNS_BEARERS ? SYSCTL_ZERO :
-							    SYSCTL_ONE;
-		table[i].extra2 = gn == init_gn ? &gsk_limits[i].max :
-						  &init_gn->limit[i];
-	}
+
 	gn->sysctl = register_net_sysctl_sz(gn->net, "net/group", table, n);
-	if (gn->sysctl)
-		return 0;
-	kfree(table);
-	return -ENOMEM;
+	if (!gn->sysctl) {
+		kfree(table);
+		return -ENOMEM;
+	}
+	return 0;
 }
 
 void gsk_sysctl_exit(struct gsk_net *gn)

@@ -77,14 +77,18 @@ static ssize_t gsk_capture_read(struct file *file, char __user *to, size_t n,
 {
 	const struct gsk_capture *cap = file->private_data;
 	/* Pairs with smp_store_release() in gsk_capture_result(). */
-	u32 used = smp_load_acquire(&cap->used), in;
+	u32 used = smp_load_acquire(&cap->used);
+	u32 off;
 
 	if (*pos < 0 || *pos >= used)
 		return 0;
-	in = offset_in_page(*pos);
-	n = min3(n, (size_t)(used - *pos), (size_t)(PAGE_SIZE - in));
-	if (copy_to_user(to, cap->page[*pos >> PAGE_SHIFT] + in, n))
+
+	/* Each call reads from one page. */
+	off = offset_in_page(*pos);
+	n = min3(n, (size_t)(used - *pos), (size_t)(PAGE_SIZE - off));
+	if (copy_to_user(to, cap->page[*pos >> PAGE_SHIFT] + off, n))
 		return -EFAULT;
+
 	*pos += n;
 	return n;
 }
@@ -131,37 +135,42 @@ void gsk_debugfs_exit(void)
 	debugfs_remove_recursive(gsk_debugfs_dir);
 }
 
+/* Allocate a page within the limit for all captures, or return NULL. */
 static u8 *gsk_capture_page(void)
 {
+	long limit = GSK_CAPTURE_MAX >> PAGE_SHIFT;
 	u8 *page = NULL;
 
-	if (atomic_long_inc_return(&gsk_capture_pages) <= GSK_CAPTURE_MAX >>
-	    PAGE_SHIFT)
+	if (atomic_long_inc_return(&gsk_capture_pages) <= limit)
 		page = (u8 *)__get_free_page(GFP_ATOMIC | __GFP_NOWARN);
 	if (!page)
 		atomic_long_dec(&gsk_capture_pages);
 	return page;
 }
 
+/* Write @len bytes at @cap->pos. End the capture if they do not fit. */
 static void gsk_capture_put(struct gsk_capture *cap, const void *from, u32 len)
 {
-	u32 n;
-
-	for (; len && !cap->full; len -= n) {
-		u32 in = offset_in_page(cap->pos);
+	while (len && !cap->full) {
 		u8 **page = &cap->page[cap->pos >> PAGE_SHIFT];
+		u32 off = offset_in_page(cap->pos);
+		u32 n = min_t(u32, len, PAGE_SIZE - off);
 
-		n = min_t(u32, len, PAGE_SIZE - in);
-		if (n > cap->size - cap->pos)
-			cap->full = true;
-		else if (!*page)
-			*page = gsk_capture_page();
-		if (cap->full || !*page) {
+		if (n > cap->size - cap->pos) {
 			cap->full = true;
 			return;
 		}
-		memcpy(*page + in, from, n);
+
+		if (!*page)
+			*page = gsk_capture_page();
+		if (!*page) {
+			cap->full = true;
+			return;
+		}
+
+		memcpy(*page + off, from, n);
 		from += n;
+		len -= n;
 		cap->pos += n;
 	}
 }
@@ -176,12 +185,14 @@ struct gsk_capture *gsk_capture_begin(const struct gsk_net *gn,
 
 	if (!size || (netns && netns != gn->net->ns.inum))
 		return NULL;
+
 	cap = kvzalloc(struct_size(cap, page, DIV_ROUND_UP(size, PAGE_SIZE)),
 		       GFP_KERNEL | __GFP_NOWARN);
 	if (!cap)
 		return NULL;
 	cap->size = size;
 	xa_init_flags(&cap->rec_ids, XA_FLAGS_LOCK_BH);
+
 	gpe_capture_head(cap->entry, args);
 	gsk_capture_put(cap, cap->entry, GPE_CAPTURE_HEAD);
 	cap->used = cap->pos;
@@ -194,6 +205,7 @@ void gsk_capture_create_file(struct gsk_net *gn)
 
 	if (!gn->capture)
 		return;
+
 	snprintf(name, sizeof(name), "%u", gn->net->ns.inum);
 	gn->capture->dentry = debugfs_create_file(
 		name, 0400, gsk_debugfs_dir, gn->capture, &gsk_capture_fops);
@@ -206,10 +218,14 @@ void gsk_capture_end(struct gsk_capture *cap)
 
 	if (!cap)
 		return;
+
 	debugfs_remove(cap->dentry);
 	xa_destroy(&cap->rec_ids);
-	for (i = 0; i < DIV_ROUND_UP(cap->size, PAGE_SIZE) && cap->page[i];
-	     i++) {
+
+	/* Pages are allocated in order, so the first missing one is the end. */
+	for (i = 0; i < DIV_ROUND_UP(cap->size, PAGE_SIZE); i++) {
+		if (!cap->page[i])
+			break;
 		free_page((unsigned long)cap->page[i]);
 		atomic_long_dec(&gsk_capture_pages);
 	}
@@ -226,6 +242,7 @@ static void gsk_capture_put_rec(struct gsk_capture *cap,
 	gsk_capture_put(cap, &be, sizeof(be));
 }
 
+/* Append the records of a GPE_EV_READ or GPE_EV_CONSUMED to its entry. */
 static void gsk_capture_put_recs(struct gsk_capture *cap,
 				 const struct gpe_event *ev)
 {
@@ -239,6 +256,7 @@ static void gsk_capture_put_recs(struct gsk_capture *cap,
 	else
 		list_for_each_entry(r, ev->consumed, link)
 			gsk_capture_put_rec(cap, r);
+
 	/* Update the length field at the start of the entry. */
 	end = cap->pos;
 	len = cpu_to_be32(end - cap->used);
@@ -251,15 +269,39 @@ static void gsk_capture_put_recs(struct gsk_capture *cap,
 void gsk_capture_event(struct gsk_net *gn, u64 now, const struct gpe_event *ev)
 {
 	struct gsk_capture *cap = gn->capture;
+	u32 len;
 
 	lockdep_assert_held(&gn->lock);
 	if (cap->full)
 		return;
-	gsk_capture_put(cap, cap->entry,
-			gpe_capture_event(cap->entry, now,
-					  gpe_pool_need(gn->node), ev));
+
+	len = gpe_capture_event(cap->entry, now, gpe_pool_need(gn->node), ev);
+	gsk_capture_put(cap, cap->entry, len);
 	if (ev->type == GPE_EV_CONSUMED || ev->type == GPE_EV_READ)
 		gsk_capture_put_recs(cap, ev);
+}
+
+/* Give a serial number to each record that @out delivers. */
+static void gsk_capture_number_recs(struct gsk_capture *cap,
+				    const struct gpe_out *out)
+{
+	u32 i;
+
+	for (i = 0; i < out->n; i++) {
+		const struct gpe_act *act = &out->act[i];
+		void *old;
+
+		if (act->type != GPE_ACT_DELIVER &&
+		    act->type != GPE_ACT_DELIVER_ONE)
+			continue;
+
+		/* Without its number, the record's consumption cannot be captured. */
+		old = xa_store_bh(&cap->rec_ids, (unsigned long)act->deliver.rec,
+				  xa_mk_value(++cap->last_rec_id),
+				  GFP_ATOMIC | __GFP_NOWARN);
+		if (xa_is_err(old))
+			cap->full = true;
+	}
 }
 
 /* Capture the result of a step, before its actions are executed. */
@@ -267,28 +309,17 @@ void gsk_capture_result(struct gsk_net *gn, const struct gpe_event *ev)
 {
 	struct gsk_capture *cap = gn->capture;
 	u8 result[GPE_CAPTURE_RESULT];
-	u32 i;
 
 	lockdep_assert_held(&gn->lock);
 	if (cap->full)
 		return;
+
 	gpe_capture_result(result, ev, gn->run.out, &gsk_capture_names);
 	gsk_capture_put(cap, result, sizeof(result));
 	if (cap->full)
 		return;
-	/* Pairs with smp_load_acquire() in gsk_capture_read(). */
-	smp_store_release(&cap->used, cap->pos);
-	for (i = 0; i < gn->run.out->n; i++) {
-		const struct gpe_act *act = &gn->run.out->act[i];
 
-		if (act->type != GPE_ACT_DELIVER &&
-		    act->type != GPE_ACT_DELIVER_ONE)
-			continue;
-		/* Without its number, the record's consumption cannot be captured. */
-		if (xa_is_err(xa_store_bh(&cap->rec_ids,
-					  (unsigned long)act->deliver.rec,
-					  xa_mk_value(++cap->last_rec_id),
-					  GFP_ATOMIC | __GFP_NOWARN)))
-			cap->full = true;
-	}
+	/* The entry is complete. Pairs with smp_load_acquire() in gsk_capture_read(). */
+	smp_store_release(&cap->used, cap->pos);
+	gsk_capture_number_recs(cap, gn->run.out);
 }

@@ -29,12 +29,22 @@
 /* Number of bytes that usually covers the headers of a datagram with one item. */
 #define GSK_HDR_DEFAULT 176
 
-/* Execute @act. Return how many of the @n following actions were executed with it. */
+/* Copy the record that @act delivers to the taps of its group. */
+static void gsk_run_tap(struct gsk_net *gn, const struct gpe_act *act)
+{
+	if (act->type == GPE_ACT_DELIVER || act->type == GPE_ACT_DELIVER_ONE)
+		gsk_tap_deliver(gn, act->deliver.host, act->deliver.rec);
+}
+
+/*
+ * Execute @act, which @n more actions follow. Consecutive datagrams are queued
+ * together, so return how many of those actions were executed too.
+ */
 static u32 gsk_run_act(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 {
-	if (unlikely(!list_empty(&gn->taps)) &&
-	    (act->type == GPE_ACT_DELIVER || act->type == GPE_ACT_DELIVER_ONE))
-		gsk_tap_deliver(gn, act->deliver.host, act->deliver.rec);
+	if (unlikely(!list_empty(&gn->taps)))
+		gsk_run_tap(gn, act);
+
 	switch (act->type) {
 	case GPE_ACT_SEND:
 		return gsk_tx_queue(gn, act, n);
@@ -108,6 +118,7 @@ static void gsk_cells_alloc(struct gsk_net *gn, struct list_head *cells)
 	}
 }
 
+/* Move as many of @cells to the pool as it lacks. */
 static void gsk_cells_add(struct gsk_net *gn, struct list_head *cells)
 {
 	lockdep_assert_held(&gn->lock);
@@ -147,60 +158,74 @@ static void gsk_run_query_sent(const struct gpe_ev_submit *ev)
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
 
+/* Run one step of the engine, and execute its actions. */
 static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 {
+	struct gpe_out *out = gn->run.out;
 	u32 i;
 
 	lockdep_assert_held(&gn->lock);
 	gsk_cells_refill(gn);
 	gn->now = now;
+
 	if (gsk_capturing(gn))
 		gsk_capture_event(gn, now, ev);
-	gpe_step(gn->node, now, ev, gn->run.out);
+	gpe_step(gn->node, now, ev, out);
 	if (gsk_capturing(gn))
 		gsk_capture_result(gn, ev);
+
 	if (ev->type == GPE_EV_SUBMIT && ev->submit.rpc == GPE_RPC_QUERY)
 		gsk_run_query_sent(&ev->submit);
-	gn->run.busy = gn->run.out->more;
-	for (i = 0; i < gn->run.out->n; i++)
-		i += gsk_run_act(gn, &gn->run.out->act[i],
-				 gn->run.out->n - i - 1);
-	gn->cost += gn->run.out->work * GSK_COST_VISIT;
+
+	gn->run.busy = out->more;
+	for (i = 0; i < out->n; i++)
+		i += gsk_run_act(gn, &out->act[i], out->n - i - 1);
+	gn->cost += out->work * GSK_COST_VISIT;
 }
 
 /* Arm the timer for the engine's next deadline, or for @latest if that is earlier. */
 static void gsk_run_rearm(struct gsk_net *gn, u64 latest)
 {
-	u64 at = min(gpe_next_deadline(gn->node), latest);
+	u64 deadline = min(gpe_next_deadline(gn->node), latest);
+	struct hrtimer *timer = &gn->run.timer;
 
-	if (at == U64_MAX)
-		hrtimer_try_to_cancel(&gn->run.timer);
+	if (deadline == U64_MAX) {
+		hrtimer_try_to_cancel(timer);
+		return;
+	}
+
 	/*
 	 * Only ever make the timer earlier. An early expiry costs one idle
 	 * engine step; postponing it would cost time in every step.
 	 */
-	else if (!hrtimer_is_queued(&gn->run.timer) ||
-		 ktime_to_ns(hrtimer_get_expires(&gn->run.timer)) > at)
-		hrtimer_start(&gn->run.timer, ns_to_ktime(at),
-			      HRTIMER_MODE_ABS_HARD);
+	if (hrtimer_is_queued(timer) &&
+	    ktime_to_ns(hrtimer_get_expires(timer)) <= deadline)
+		return;
+
+	hrtimer_start(timer, ns_to_ktime(deadline), HRTIMER_MODE_ABS_HARD);
 }
 
 /*
  * Run ticks while the engine has work left, within the limits of a critical
- * section that began at @now. Each tick gets the current time, because the
+ * section that began at @start. Each tick gets the current time, because the
  * engine measures the cost of its view changes.
  */
-static void gsk_run_more(struct gsk_net *gn, u64 now)
+static void gsk_run_more(struct gsk_net *gn, u64 start)
 {
 	struct gpe_event tick = { .type = GPE_EV_TICK };
 	int rounds;
 
-	for (rounds = 0; gn->run.busy && rounds < GSK_ROUNDS; rounds++) {
-		u64 at = ktime_get_boottime_ns();
+	for (rounds = 0; rounds < GSK_ROUNDS; rounds++) {
+		u64 now;
 
-		if (at - now >= GSK_HOLD_NS || gsk_lock_budget_exhausted(gn))
+		if (!gn->run.busy)
 			return;
-		gsk_run_step(gn, at, &tick);
+
+		now = ktime_get_boottime_ns();
+		if (now - start >= GSK_HOLD_NS || gsk_lock_budget_exhausted(gn))
+			return;
+
+		gsk_run_step(gn, now, &tick);
 	}
 }
 
@@ -212,16 +237,17 @@ static void gsk_run_more(struct gsk_net *gn, u64 now)
  */
 static void gsk_run_consumed(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 {
-	struct gpe_event kept = { .type = GPE_EV_READ };
+	struct gpe_event still_queued = { .type = GPE_EV_READ };
 	struct gpe_rec *recs[GSK_BATCH];
-	LIST_HEAD(read);
+	LIST_HEAD(unreferenced);
 
-	kept.read.recs = recs;
-	kept.read.n = gsk_consumed_dequeue(gn, &read, recs);
-	if (kept.read.n)
-		gsk_run_step(gn, now, &kept);
-	ev->consumed = &read;
-	if (!list_empty(&read))
+	still_queued.read.recs = recs;
+	still_queued.read.n = gsk_consumed_dequeue(gn, &unreferenced, recs);
+	if (still_queued.read.n)
+		gsk_run_step(gn, now, &still_queued);
+
+	ev->consumed = &unreferenced;
+	if (!list_empty(&unreferenced))
 		gsk_run_step(gn, now, ev);
 	ev->consumed = NULL;
 }
@@ -235,10 +261,12 @@ static void gsk_run_event(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	 */
 	if (gn->run.busy && gn->run.out->work < GPE_STEP_WORK)
 		gsk_run_more(gn, now);
+
 	if (ev->type == GPE_EV_CONSUMED)
 		gsk_run_consumed(gn, now, ev);
 	else
 		gsk_run_step(gn, now, ev);
+
 	if (gn->run.busy)
 		gsk_run_more(gn, now);
 }
@@ -375,67 +403,97 @@ bool gsk_run_task(struct gsk_net *gn, struct gpe_event *ev)
 void gsk_run_pending(struct gsk_net *gn)
 {
 	struct gpe_event tick = { .type = GPE_EV_TICK };
-	int rounds;
+	int rounds = 0;
 
-	for (rounds = 0; gsk_run_task(gn, &tick) && rounds < GSK_WORK_ROUNDS;
-	     rounds++)
+	/* If work remains, gsk_run_end() has scheduled the worker again. */
+	while (gsk_run_task(gn, &tick)) {
+		if (rounds++ == GSK_WORK_ROUNDS)
+			return;
 		cond_resched();
+	}
 }
 
 /*
- * Copy the headers of a datagram to @hdr, and return their length. The engine
- * must not parse them in place: a local sender can still write to spliced
- * pages.
+ * Copy the headers of the datagram of @len bytes at @off to @hdr, and return how
+ * many bytes were copied. The engine must not parse them in place: a local sender
+ * can still write to spliced pages.
  */
-static u32 gsk_rx_header(struct gsk_skb_reader *p, u32 off, u32 len, u8 *hdr)
+static u32 gsk_rx_header(struct gsk_skb_reader *packet, u32 off, u32 len,
+			 u8 *hdr)
 {
-	u32 have = min_t(u32, len, GSK_HDR_DEFAULT), need;
+	u32 copied = min_t(u32, len, GSK_HDR_DEFAULT);
+	u32 needed;
 
-	if (gsk_skb_reader_copy(p, off, hdr, have))
+	if (gsk_skb_reader_copy(packet, off, hdr, copied))
 		return 0;
-	need = have < len ? min(len, gpe_hdr_len(hdr)) : have;
-	if (need > have &&
-	    !gsk_skb_reader_copy(p, off + have, hdr + have, need - have))
-		return need;
-	return have;
+	if (copied == len)
+		return copied;
+
+	/* The first bytes tell whether the headers are longer than usual. */
+	needed = min(len, gpe_hdr_len(hdr));
+	if (needed <= copied)
+		return copied;
+
+	if (gsk_skb_reader_copy(packet, off + copied, hdr + copied,
+				needed - copied))
+		return copied;
+	return needed;
+}
+
+/* Return true if @pkt is a best-effort datagram that must give way to a backlog. */
+static bool gsk_rx_drops_lossy(const struct gsk_rx_state *rx,
+			       const struct gpe_ev_packet *pkt)
+{
+	return unlikely(rx->congested) && pkt->hdr_len >= GPE_PKT_ORIGIN_LEN &&
+	       gpe_hdr_lossy(pkt->hdr);
 }
 
 /* Run the datagrams from @ev->packet.off to @end, within the lock budget. */
 static void gsk_run_datagrams(struct gsk_net *gn, struct gpe_event *ev, u32 end,
 			      struct gsk_rx_state *rx)
 {
-	u32 seg = rx->seg, tag_len = rx->key_id ? GPE_AUTH_TAG_LEN : 0;
+	u32 tag_len = rx->key_id ? GPE_AUTH_TAG_LEN : 0;
 	struct gpe_ev_packet *pkt = &ev->packet;
 	u64 now = ktime_get_boottime_ns();
 	u8 *hdr = gn->bearers->rx_hdr;
-	/* No sealed header is predictable, and a capture needs each one. */
-	bool runs = !rx->key_id && !gsk_capturing(gn);
+	u32 seg = rx->seg;
+	bool may_batch;
 
+	/*
+	 * The engine can take several datagrams in one step, by predicting their
+	 * headers. No sealed header is predictable, and a capture needs each one.
+	 */
+	may_batch = !rx->key_id && !gsk_capturing(gn);
+	pkt->ends = may_batch && (end - pkt->off) % seg == 0;
 	pkt->hdr = hdr;
-	pkt->ends = runs && !((end - pkt->off) % seg);
-	for (; pkt->off < end && !gsk_lock_budget_exhausted(gn);
-	     pkt->off += (1 + pkt->taken) * seg) {
+
+	while (pkt->off < end && !gsk_lock_budget_exhausted(gn)) {
 		pkt->len = min(seg, end - pkt->off) - tag_len;
 		pkt->hdr_len = gsk_rx_header(pkt->buf, pkt->off, pkt->len, hdr);
+
 		/* A sealed datagram follows plain ones: it has to be opened first. */
 		if (unlikely(gsk_dgram_key_id(hdr, pkt->hdr_len) != rx->key_id))
 			break;
+
 		pkt->more = pkt->off + seg < end;
-		pkt->following =
-			runs && pkt->more ? (end - pkt->off) / seg - 1 : 0;
+		pkt->following = 0;
+		if (may_batch && pkt->more)
+			pkt->following = (end - pkt->off) / seg - 1;
 		pkt->taken = 0;
-		if (unlikely(rx->congested) &&
-		    pkt->hdr_len >= GPE_PKT_ORIGIN_LEN && gpe_hdr_lossy(hdr))
+
+		/* The engine may have postponed work for a datagram that is dropped. */
+		if (gsk_rx_drops_lossy(rx, pkt))
 			gn->run.busy = true;
 		else
 			gsk_run_event(gn, now, ev);
+
 		rx->discovered |= pkt->discovered;
+		pkt->off += (1 + pkt->taken) * seg;
 	}
-	/*
-	 * If the loop ended early, the engine has postponed work for a next
-	 * datagram that did not follow: schedule a tick.
-	 */
-	gn->run.busy |= pkt->more;
+
+	/* Likewise if the loop ended early. A tick does that work. */
+	if (pkt->more)
+		gn->run.busy = true;
 }
 
 /**
@@ -462,8 +520,11 @@ void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 	ev.packet.local_hash = READ_ONCE(rx->local_hash);
 	ev.packet.src_hash = rx->src_hash;
 	ev.packet.by_mcast = rx->by_mcast;
+
+	/* If the engine does not get them, the datagrams are dropped. */
 	rx->off = end;
 	rx->discovered = false;
+
 	spin_lock_bh(&gn->lock);
 	if (gen == gn->peers_gen && gsk_run_begin(gn, GSK_PAYER_NODE)) {
 		gsk_run_datagrams(gn, &ev, end, rx);
@@ -472,6 +533,7 @@ void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 		gsk_run_end(gn, U64_MAX);
 	}
 	spin_unlock_bh(&gn->lock);
+
 	rx->fresh = ev.packet.fresh;
 	gsk_run_flush(gn);
 }

@@ -30,21 +30,31 @@
 #define GSK_NODE_PEERS 64
 #define GSK_PEER_KBYTES (4 + (long)num_possible_cpus() / 24)
 
+/* Bytes of a long cluster name that its identifier contains. */
+#define GSK_CLUSTER_PREFIX 3
+/* Makes the byte after that prefix non-ASCII, unlike that of any short name. */
+#define GSK_CLUSTER_HASHED BIT_ULL(39)
+
 /* Store all GPE_CNT_N counters of the node in @val; zeros without a node. */
 void gsk_node_counters(struct gsk_net *gn, u64 *val)
 {
 	u32 i;
 
 	memset(val, 0, GPE_CNT_N * sizeof(*val));
-	spin_lock_bh(&gn->lock);
-	for (i = 0; gn->node && i < GPE_CNT_N; i++) {
-		u64 n = atomic64_read(&gn->stats[i]);
 
-		val[i] += gpe_counters(gn->node)[i] + n;
+	spin_lock_bh(&gn->lock);
+	if (!gn->node)
+		goto unlock;
+
+	for (i = 0; i < GPE_CNT_N; i++) {
+		u64 by_glue = atomic64_read(&gn->stats[i]);
+
+		val[i] += gpe_counters(gn->node)[i] + by_glue;
 		/* These datagrams were dropped before the engine counted them. */
 		if (i >= GPE_CNT_DROP_SHORT)
-			val[GPE_CNT_RX_PACKETS] += n;
+			val[GPE_CNT_RX_PACKETS] += by_glue;
 	}
+unlock:
 	spin_unlock_bh(&gn->lock);
 }
 
@@ -60,11 +70,14 @@ u64 gsk_cluster_hash(const char *name)
 	size_t len = strlen(name);
 	__be64 head = 0;
 
-	memcpy(&head, name, len > sizeof(head) ? 3 : len);
-	if (len <= sizeof(head))
+	if (len <= sizeof(head)) {
+		memcpy(&head, name, len);
 		return be64_to_cpu(head);
-	/* Bit 39 makes the fourth byte non-ASCII, unlike that of any short name. */
-	return be64_to_cpu(head) | BIT_ULL(39) | siphash(name, len, &key) >> 24;
+	}
+
+	memcpy(&head, name, GSK_CLUSTER_PREFIX);
+	return be64_to_cpu(head) | GSK_CLUSTER_HASHED |
+	       siphash(name, len, &key) >> (GSK_CLUSTER_PREFIX * BITS_PER_BYTE);
 }
 
 /* Get the host name in the caller's UTS namespace; "" if it was never set. */
@@ -76,8 +89,16 @@ static void gsk_host_name(char *host)
 	memset(host, 0, GPE_HOST_MAX + 1);
 	if (!strcmp(name, CONFIG_DEFAULT_HOSTNAME))
 		return;
+
 	for (i = 0; i < GPE_HOST_MAX && name[i]; i++)
 		host[i] = isascii(name[i]) && isgraph(name[i]) ? name[i] : '?';
+}
+
+static u64 gsk_random_nonzero(void)
+{
+	u64 value = get_random_u64();
+
+	return value ? value : 1;
 }
 
 static void *gsk_node_zalloc(size_t size)
@@ -99,8 +120,8 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 			.heartbeat_ns = GPE_HEARTBEAT_NS,
 			.detect_ns = GPE_DETECT_NS,
 		},
-		.inc = get_random_u64() ?: 1,
-		.seed = get_random_u64() ?: 1,
+		.inc = gsk_random_nonzero(),
+		.seed = gsk_random_nonzero(),
 		.now = ktime_get_boottime_ns(),
 		.wall = ktime_get_real_ns(),
 	};
@@ -141,18 +162,23 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 	out = kvmalloc(sizeof(*out), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 	if (!out || !b || !reserves || !filter_skb)
 		goto err_free;
+
 	node = gsk_node_create(gn, reserves, &cap);
 	if (!node)
 		goto err_free;
+
 	spin_lock_bh(&gn->lock);
-	/* gsk_node_follow_host() passes over a node that is not published yet. */
-	if (gn->bearers ||
-	    gpe_settings(node)->clustered != gsk_host_clustered(gn)) {
-		err = gn->bearers ? -EEXIST : -EAGAIN;
-		spin_unlock_bh(&gn->lock);
-		gpe_node_free(node);
-		goto err_free;
+	if (gn->bearers) {
+		err = -EEXIST;
+		goto err_unlock;
 	}
+
+	/* gsk_node_follow_host() passes over a node that is not published yet. */
+	if (gpe_settings(node)->clustered != gsk_host_clustered(gn)) {
+		err = -EAGAIN;
+		goto err_unlock;
+	}
+
 	gn->run.out = out;
 	gn->capture = cap;
 	gn->reserves = reserves;
@@ -163,13 +189,18 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 	WRITE_ONCE(gn->node, node);
 	/* Publish @bearers last: a reader that sees it also sees @node. */
 	smp_store_release(&gn->bearers, b);
+
 	/* The worker adds the node to sysfs. */
 	gsk_net_schedule_locked(gn);
 	spin_unlock_bh(&gn->lock);
+
 	gsk_obj_created(GSK_OBJ_NODE);
 	gsk_capture_create_file(gn);
 	return 0;
 
+err_unlock:
+	spin_unlock_bh(&gn->lock);
+	gpe_node_free(node);
 err_free:
 	gsk_capture_end(cap);
 	kvfree(out);
@@ -182,11 +213,13 @@ err_free:
 /* Add a slot for a peer. Return 0, -ENOMEM, or -EDQUOT like gsk_node_start(). */
 int gsk_node_add_slot(struct gsk_net *gn)
 {
+	/* The node's own charge covers the first GSK_NODE_PEERS slots. */
 	if (gn->bearers->n_peers == GSK_NODE_PEERS + gn->extra_peers) {
 		if (gsk_quota_charge(gn->quota, GSK_PEER_KBYTES))
 			return -EDQUOT;
 		gn->extra_peers++;
 	}
+
 	return gsk_peer_alloc(gn) ? 0 : -ENOMEM;
 }
 
@@ -209,22 +242,31 @@ int gsk_node_start(struct gsk_net *gn)
 
 	if (gsk_bearers(gn))
 		return 0;
+
 	/* An incarnation must not repeat, nor a challenge be predictable. */
 	if (wait_for_random_bytes())
 		return -EINTR;
+
+	/* Any user can create namespaces, so their nodes count towards a quota. */
 	if (!uid_eq(ns->owner, GLOBAL_ROOT_UID)) {
 		quota = gsk_quota_get(ns, ns->owner);
-		err = quota ? gsk_quota_charge(quota, GSK_NODE_KBYTES) : -ENOMEM;
+		if (!quota)
+			return -ENOMEM;
+
+		err = gsk_quota_charge(quota, GSK_NODE_KBYTES);
 		if (err) {
 			gsk_quota_put(quota);
 			return err;
 		}
 	}
+
 	do {
 		err = gsk_node_new(gn, quota);
 	} while (err == -EAGAIN);
 	if (err)
 		gsk_node_uncharge(quota, 0);
+
+	/* A node that another task has created serves just as well. */
 	return err == -EEXIST ? 0 : err;
 }
 
