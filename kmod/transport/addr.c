@@ -26,6 +26,7 @@ u64 gsk_addr_hash(const struct gsk_addr *addr)
 		ipv6_addr_set_v4mapped(addr->v6.s6_addr32[0], &ip);
 	memcpy(in, &ip, sizeof(ip));
 	memcpy(in + sizeof(ip), &addr->port, sizeof(addr->port));
+
 	blake2s(NULL, 0, in, sizeof(in), out, sizeof(out));
 	return get_unaligned_be64(out);
 }
@@ -38,6 +39,29 @@ static bool gsk_addr_v6(struct net *net, const struct in6_addr *addr,
 	       ipv6_chk_addr_and_flags(net, addr, dev, true, 1, banned);
 }
 
+/* Return the state of the IP address of @addr in the VRF of @dev, which may be NULL. */
+static u32 gsk_addr_state_rcu(struct net *net, const struct gsk_addr *addr,
+			      const struct net_device *dev)
+{
+	const struct in6_addr *ip = &addr->v6;
+
+	if (addr->family == AF_INET) {
+		if (inet_addr_type_dev_table(net, dev, ip->s6_addr32[0]) ==
+		    RTN_LOCAL)
+			return GSOCK_BEARER_STATE_READY;
+		return GSOCK_BEARER_STATE_REMOVED;
+	}
+
+	/* Each test bans less than the one before. A duplicate is also tentative. */
+	if (gsk_addr_v6(net, ip, dev, IFA_F_TENTATIVE))
+		return GSOCK_BEARER_STATE_READY;
+	if (gsk_addr_v6(net, ip, dev, IFA_F_DADFAILED))
+		return GSOCK_BEARER_STATE_TENTATIVE;
+	if (gsk_addr_v6(net, ip, dev, 0))
+		return GSOCK_BEARER_STATE_DUPLICATE;
+	return GSOCK_BEARER_STATE_REMOVED;
+}
+
 /*
  * Return the enum gsock_bearer_state of the IP address of @addr for a socket that
  * is bound to the device @bound, or to none if that is 0. As for bind(), any
@@ -45,25 +69,15 @@ static bool gsk_addr_v6(struct net *net, const struct in6_addr *addr,
  */
 u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr, int bound)
 {
-	const struct in6_addr *v6 = &addr->v6;
 	struct net_device *dev;
-	u32 state = GSOCK_BEARER_STATE_REMOVED;
+	u32 state;
 
 	rcu_read_lock();
 	dev = bound ? dev_get_by_index_rcu(net, bound) : NULL;
-	if (bound && !dev) {
-		/* The device was deleted. */
-	} else if (addr->family == AF_INET) {
-		if (inet_addr_type_dev_table(net, dev, v6->s6_addr32[0]) ==
-		    RTN_LOCAL)
-			state = GSOCK_BEARER_STATE_READY;
-	} else if (gsk_addr_v6(net, v6, dev, IFA_F_TENTATIVE)) {
-		state = GSOCK_BEARER_STATE_READY;
-	} else if (gsk_addr_v6(net, v6, dev, IFA_F_DADFAILED)) {
-		state = GSOCK_BEARER_STATE_TENTATIVE;
-	} else if (gsk_addr_v6(net, v6, dev, 0)) {
-		state = GSOCK_BEARER_STATE_DUPLICATE;
-	}
+	if (bound && !dev)
+		state = GSOCK_BEARER_STATE_REMOVED;
+	else
+		state = gsk_addr_state_rcu(net, addr, dev);
 	rcu_read_unlock();
 	return state;
 }
@@ -78,6 +92,7 @@ bool gsk_addr_ready(struct gsk_bearer *brr)
 
 	if (state != GSOCK_BEARER_STATE_TENTATIVE)
 		return state == GSOCK_BEARER_STATE_READY;
+
 	state = gsk_addr_state(brr->gn->net, &brr->addr, READ_ONCE(brr->bound));
 	WRITE_ONCE(brr->state, state);
 	return state == GSOCK_BEARER_STATE_READY;
@@ -109,11 +124,16 @@ int gsk_addr_ifindex(const struct gsk_bearer *brr)
 
 	if (bound && !netif_index_is_l3_master(net, bound))
 		return bound;
+
 	rcu_read_lock();
-	for_each_netdev_rcu(net, dev)
-		if (!ifindex && l3mdev_master_ifindex_rcu(dev) == bound &&
-		    gsk_dev_has_addr(dev, &brr->addr))
+	for_each_netdev_rcu(net, dev) {
+		if (l3mdev_master_ifindex_rcu(dev) == bound &&
+		    gsk_dev_has_addr(dev, &brr->addr)) {
 			ifindex = dev->ifindex;
+			break;
+		}
+	}
+
 	/* A route can make an address local too, such as 127.0.0.2. */
 	if (!ifindex && !bound && brr->addr.family == AF_INET) {
 		dev = __ip_dev_find(net, brr->addr.v6.s6_addr32[0], false);
@@ -217,9 +237,11 @@ int gsk_addr_init(void)
 
 	if (err)
 		return err;
+
 	err = register_inetaddr_notifier(&gsk_addr_v4_nb);
 	if (!err && IS_ENABLED(CONFIG_IPV6))
 		err = register_inet6addr_notifier(&gsk_addr_v6_nb);
+
 	/* Unregistering an address notifier that is not registered is harmless. */
 	if (err)
 		gsk_addr_exit();

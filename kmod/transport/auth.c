@@ -32,6 +32,7 @@ static void gsk_auth_open(const struct gsk_key *key, const struct sk_buff *skb,
 		len = min(rx->seg, end - at);
 		if (at + len - rx->base > GSK_AUTH_BUF)
 			break;
+
 		rx->auth_cost += GSK_COST_OPEN + len * GSK_COST_OPEN_BYTE;
 		if (gsk_skb_reader_copy(&packet, at, copy, len) ||
 		    !gsk_open(key, copy, len))
@@ -53,18 +54,23 @@ static u32 gsk_auth_check(const struct gsk_keys *keys,
 	const struct gsk_key *key;
 	struct gpe_w_clear copy;
 
+	/* It was opened together with an earlier one. */
 	if (rx->off < rx->opened)
 		return 0;
+
 	rx->auth_cost += GSK_COST_VISIT;
 	clear = skb_header_pointer(skb, rx->off, sizeof(copy), &copy);
 	rx->key_id = clear ? gsk_dgram_key_id(clear, rx->seg) : 0;
-	if (!rx->key_id)
-		return READ_ONCE(keys->refuse_plain) ?
-			       GSOCK_REJECT_REASON_PLAIN :
-			       0;
+	if (!rx->key_id) {
+		if (READ_ONCE(keys->refuse_plain))
+			return GSOCK_REJECT_REASON_PLAIN;
+		return 0;
+	}
+
 	key = gsk_key_find(keys, rx->key_id);
 	if (!key)
 		return GSOCK_REJECT_REASON_KEY;
+
 	gsk_auth_open(key, skb, rx, end);
 	return rx->off < rx->opened ? 0 : GSOCK_REJECT_REASON_TAG;
 }
@@ -103,21 +109,24 @@ bool gsk_auth_next(struct gsk_net *gn, const struct gsk_addr *from,
 {
 	struct gsk_bearers *b = gn->bearers;
 
-	for (; rx->off < skb->len && rx->auth_cost < GSK_AUTH_BUDGET;
-	     rx->off += rx->seg) {
+	while (rx->off < skb->len && rx->auth_cost < GSK_AUTH_BUDGET) {
 		u32 reason = gsk_auth_check(&b->keys, skb, rx, skb->len);
 
 		if (likely(!reason))
 			return true;
+
 		if (reason == GSOCK_REJECT_REASON_TAG)
 			gsk_inc_stat(gn, GPE_CNT_DROP_TAG);
 		else if (reason == GSOCK_REJECT_REASON_KEY)
 			gsk_inc_stat(gn, GPE_CNT_DROP_KEY);
 		else
 			gsk_inc_stat(gn, GPE_CNT_DROP_PLAIN);
+
 		WRITE_ONCE(rx->last_forged, jiffies);
 		if (__ratelimit(&b->rejected_ratelimit))
 			gsk_auth_record(gn, from, skb, rx, reason, true);
+
+		rx->off += rx->seg;
 	}
 	return false;
 }
@@ -136,6 +145,7 @@ void gsk_auth_identify(struct gsk_net *gn, const struct gsk_addr *from,
 	if (rx->seg > GSK_AUTH_CONTROL_MAX ||
 	    !__ratelimit(&gn->bearers->rejected_ratelimit))
 		return;
+
 	if (!is_peer)
 		reason = gsk_auth_check(&gn->bearers->keys, skb, rx,
 					min(rx->off + rx->seg, skb->len));

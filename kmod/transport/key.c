@@ -30,11 +30,14 @@ void gsk_key_derive(struct gsk_key *key, const u8 *secret)
 
 	static_assert(sizeof(key->cipher) == BLAKE2S_HASH_SIZE);
 	gsk_key_hash(secret, "gsock 1 datagram", key->cipher);
+
 	gsk_key_hash(secret, "gsock 1 salt", &hash);
 	key->salt.key[0] = le64_to_cpu(hash.salt[0]);
 	key->salt.key[1] = le64_to_cpu(hash.salt[1]);
+
 	gsk_key_hash(secret, "gsock 1 id", &hash);
 	key->id = be32_to_cpu(hash.id);
+
 	memzero_explicit(&hash, sizeof(hash));
 }
 
@@ -68,13 +71,18 @@ static int gsk_key_slot(struct gsk_net *gn, const struct gsk_key *key,
 		NL_SET_ERR_MSG(extack, "key has id 0; generate another key");
 		return -EKEYREJECTED;
 	}
-	for (i = GSK_KEYS_MAX; i--;) {
+
+	/* Backwards, so that the lowest free slot is chosen. */
+	for (i = GSK_KEYS_MAX - 1; i >= 0; i--) {
 		const struct gsk_key *old = gsk_key_at(gn, i);
 
-		if (!old)
+		if (!old) {
 			slot = i;
-		if (!old || old->id != key->id)
 			continue;
+		}
+		if (old->id != key->id)
+			continue;
+
 		if (!crypto_memneq(old->cipher, key->cipher,
 				   sizeof(key->cipher)))
 			return -EALREADY;
@@ -82,6 +90,7 @@ static int gsk_key_slot(struct gsk_net *gn, const struct gsk_key *key,
 				       "generate another key");
 		return -EEXIST;
 	}
+
 	if (slot < 0)
 		NL_SET_ERR_MSG(extack, "too many keys; delete one first");
 	return slot;
@@ -112,25 +121,30 @@ int gsk_key_add(struct gsk_net *gn, const u8 *secret, u32 *id,
 		WRITE_ONCE(keys->refuse_plain, false);
 		return 0;
 	}
+
 	if (fips_enabled) {
 		NL_SET_ERR_MSG(extack, "XChaCha20-Poly1305 is not allowed in "
 				       "FIPS mode; use IPsec");
 		return -EOPNOTSUPP;
 	}
+
 	if (!keys->linear)
 		keys->linear = kvmalloc(GPE_DGRAM_MAX, GFP_KERNEL_ACCOUNT);
 	if (!keys->linear)
 		return -ENOMEM;
+
 	key = kzalloc(sizeof(*key), GFP_KERNEL_ACCOUNT);
 	if (!key)
 		return -ENOMEM;
 	gsk_key_derive(key, secret);
 	*id = key->id;
+
 	slot = gsk_key_slot(gn, key, extack);
 	if (slot < 0) {
 		kfree_sensitive(key);
 		return slot == -EALREADY ? 0 : slot;
 	}
+
 	rcu_assign_pointer(keys->slot[slot], key);
 	return 0;
 }

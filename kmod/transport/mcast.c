@@ -46,14 +46,16 @@ int gsk_mcast_join(const struct gsk_bearer *brr, struct socket *ucast,
 	if (brr->addr.family == AF_INET)
 		return mcast->ops->setsockopt(mcast, SOL_IP, IP_ADD_MEMBERSHIP,
 					      KERNEL_SOCKPTR(&v4), sizeof(v4));
+
 	err = ucast->ops->setsockopt(ucast, SOL_IPV6, IPV6_MULTICAST_LOOP,
 				     KERNEL_SOCKPTR(&off), sizeof(off));
-	return err ? err :
-		     mcast->ops->setsockopt(mcast, SOL_IPV6,
-					    IPV6_ADD_MEMBERSHIP,
-					    KERNEL_SOCKPTR(&v6), sizeof(v6));
+	if (err)
+		return err;
+	return mcast->ops->setsockopt(mcast, SOL_IPV6, IPV6_ADD_MEMBERSHIP,
+				      KERNEL_SOCKPTR(&v6), sizeof(v6));
 }
 
+/* Have the worker add @from as a peer. If too many wait, it will announce again. */
 void gsk_mcast_add_discovered(struct gsk_bearer *brr,
 			      const struct gsk_addr *from)
 {

@@ -52,10 +52,12 @@ void gsk_rejected_record(struct gsk_net *gn, const struct gsk_addr *from,
 
 	if (clear->magic != htons(GPE_MAGIC) || !spin_trylock(&gn->lock))
 		return;
+
 	if (!reason && gn->node) {
 		s.reason = gpe_pkt_origin(gn->node, hdr, &s.cluster);
 		gpe_sender(hdr, &s.sender);
 	}
+
 	if (s.reason && !(is_peer && s.reason == GSOCK_REJECT_REASON_NOT_PEER))
 		*gsk_rejected_entry(gn->bearers, from) = s;
 	spin_unlock(&gn->lock);

@@ -72,15 +72,19 @@ int __init gsk_seal_selftest(void)
 	for (i = 0; i < GSK_SECRET_LEN; i++)
 		secret[i] = i;
 	gsk_key_derive(&key, secret);
+
 	memcpy(dgram, gsk_vector, offsetof(struct gpe_w_clear, salt));
 	memcpy(dgram + GSK_CLEAR_LEN, "body", 4);
 	gsk_seal(&key, dgram, sizeof(dgram));
+
 	ok = !memcmp(dgram, gsk_vector, sizeof(dgram)) &&
 	     gsk_open(&key, dgram, sizeof(dgram)) &&
 	     !memcmp(dgram + GSK_CLEAR_LEN, "body", 4);
+
 	/* The body no longer matches the tag. */
 	if (ok && !gsk_open(&key, dgram, sizeof(dgram)))
 		return 0;
+
 	pr_err("gsock: the encryption self-test failed\n");
 	return -ENOTRECOVERABLE;
 }

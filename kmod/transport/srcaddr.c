@@ -20,18 +20,10 @@ static bool gsk_srcaddr_usable(struct gsk_bearer *brr,
 	       gsk_addr_ready(brr);
 }
 
-/*
- * Choose among the bearers with the best route to @peer. While the peer is
- * down, try them round-robin. A node drops datagrams from unconfigured
- * addresses, so otherwise prefer a bearer to which the peer has sent, and then
- * the current one.
- */
-static struct gsk_bearer *gsk_srcaddr_choose(struct gsk_bearers *b,
-					     struct gsk_peer *peer)
+/* Store the bearers with the best route to @peer in @best, and return their number. */
+static u32 gsk_srcaddr_candidates(struct gsk_bearers *b, struct gsk_peer *peer,
+				  struct gsk_bearer **best)
 {
-	struct gsk_bearer *best[GSK_BEARERS_MAX];
-	unsigned long known = xchg(&peer->rx_bearers, 0);
-	struct gsk_bearer *chosen = NULL;
 	u32 best_score = 0, n = 0;
 	int i;
 
@@ -41,24 +33,50 @@ static struct gsk_bearer *gsk_srcaddr_choose(struct gsk_bearers *b,
 
 		if (!gsk_srcaddr_usable(brr, peer))
 			continue;
+
 		score = gsk_udp_route_score(brr, peer);
-		if (score > best_score)
+		if (score > best_score) {
+			best_score = score;
 			n = 0;
-		best_score = max(best_score, score);
+		}
 		if (score == best_score)
 			best[n++] = brr;
 	}
+	return n;
+}
+
+/* Choose among the bearers with the best route to @peer. */
+static struct gsk_bearer *gsk_srcaddr_choose(struct gsk_bearers *b,
+					     struct gsk_peer *peer)
+{
+	unsigned long known = xchg(&peer->rx_bearers, 0);
+	struct gsk_bearer *best[GSK_BEARERS_MAX];
+	struct gsk_bearer *chosen = NULL;
+	u32 best_preference = 0, n, i;
+
+	n = gsk_srcaddr_candidates(b, peer, best);
 	if (!n)
 		return NULL;
+
+	/* While the peer is down, try them round-robin. */
 	if (!READ_ONCE(peer->up))
 		return best[peer->src_rotor++ % n];
-	for (i = 0; i < n; i++) {
-		u32 pref = 2 * !!(known & BIT(best[i] - b->bearer)) +
-			   (best[i] == peer->src);
 
-		if (!chosen || pref > best_score) {
+	/*
+	 * A node drops datagrams from unconfigured addresses, so prefer a bearer to
+	 * which the peer has sent, and then the current one.
+	 */
+	for (i = 0; i < n; i++) {
+		u32 preference = 0;
+
+		if (known & BIT(best[i] - b->bearer))
+			preference += 2;
+		if (best[i] == peer->src)
+			preference += 1;
+
+		if (!chosen || preference > best_preference) {
 			chosen = best[i];
-			best_score = pref;
+			best_preference = preference;
 		}
 	}
 	return chosen;
@@ -73,6 +91,8 @@ struct gsk_bearer *gsk_srcaddr_select(struct gsk_bearers *b,
 
 	if (fixed)
 		return gsk_addr_ready(fixed) ? fixed : NULL;
+
+	/* With a single usable bearer, no route has to be looked up. */
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		if (gsk_srcaddr_usable(&b->bearer[i], peer)) {
 			only = &b->bearer[i];
@@ -80,6 +100,7 @@ struct gsk_bearer *gsk_srcaddr_select(struct gsk_bearers *b,
 		}
 	if (n < 2)
 		return only;
+
 	if (!peer->src || !gsk_srcaddr_usable(peer->src, peer) ||
 	    time_after_eq64(get_jiffies_64(), peer->src_expires)) {
 		peer->src = gsk_srcaddr_choose(b, peer);

@@ -41,7 +41,10 @@
 /* A packet's first datagram goes into the linear area if it is no longer than this. */
 #define GSK_LINEAR_MAX 256
 #define GSK_DGRAM_FRAGS DIV_ROUND_UP(GPE_DGRAM_MAX, PAGE_SIZE)
+/* Bursts after which gsk_tx_drain() gives up. */
 #define GSK_DRAIN_BURSTS 16
+/* Minimum number of datagrams that a tick of the timer may send. */
+#define GSK_HB_RESERVE_MIN 64U
 
 /**
  * struct gsk_dgram - a datagram that is being queued
@@ -143,9 +146,11 @@ static void gsk_tx_new_round(void)
  */
 void gsk_tx_reserve_hb(struct gsk_net *gn)
 {
-	gsk_tx_budget(gn->bearers, gn->net->user_ns == &init_user_ns ?
-					   max(64U, gsk_n_peers(gn->bearers)) :
-					   0);
+	int heartbeats = 0;
+
+	if (gn->net->user_ns == &init_user_ns)
+		heartbeats = max(GSK_HB_RESERVE_MIN, gsk_n_peers(gn->bearers));
+	gsk_tx_budget(gn->bearers, heartbeats);
 }
 
 static void gsk_peer_init(struct gsk_peer *peer)
@@ -170,11 +175,13 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 
 	if (!b)
 		return NULL;
+
 	b->budget = alloc_percpu_gfp(struct gsk_budget, GFP_KERNEL_ACCOUNT);
 	if (!b->budget) {
 		kvfree(b);
 		return NULL;
 	}
+
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
 		struct gsk_bearer *brr = &b->bearer[i];
 
@@ -184,6 +191,7 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 		INIT_KFIFO(brr->discovered);
 		gsk_peer_init(&brr->mcast_peer);
 	}
+
 	spin_lock_init(&b->sealq.lock);
 	spin_lock_init(&b->sealq.seal_lock);
 	INIT_LIST_HEAD(&b->sealq.list);
@@ -198,20 +206,28 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 bool gsk_peer_alloc(struct gsk_net *gn)
 {
 	struct gsk_bearers *b = gn->bearers;
-	size_t size = gpe_paths_need(gn->node, b->n_peers);
-	struct gsk_peer *peer = kzalloc(sizeof(*peer), GFP_KERNEL_ACCOUNT);
-	void *table = peer && size ? kvzalloc(size, GFP_KERNEL_ACCOUNT) : NULL;
+	size_t table_size = gpe_paths_need(gn->node, b->n_peers);
+	struct gsk_peer *peer;
 
 	lockdep_assert_held(&gn->cfg_lock);
-	if (!peer || (size && !table)) {
-		kfree(peer);
+	peer = kzalloc(sizeof(*peer), GFP_KERNEL_ACCOUNT);
+	if (!peer)
 		return false;
-	}
-	if (table) {
+
+	/* The engine cannot sleep to enlarge its table of paths. */
+	if (table_size) {
+		void *table = kvzalloc(table_size, GFP_KERNEL_ACCOUNT);
+
+		if (!table) {
+			kfree(peer);
+			return false;
+		}
+
 		spin_lock_bh(&gn->lock);
 		gpe_paths_grow(gn->node, b->n_peers, table);
 		spin_unlock_bh(&gn->lock);
 	}
+
 	gsk_peer_init(peer);
 	peer->path = b->n_peers;
 	b->peer[peer->path] = peer;
@@ -251,14 +267,17 @@ void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer)
 	/* Pairs with smp_load_acquire() in gsk_udp_packet(). */
 	smp_store_release(&gn->peers_gen, gn->peers_gen + 1);
 	spin_unlock_bh(&gn->lock);
+
 	/* A CPU that starts to seal after this drops the older datagrams. */
 	gsk_sealq_quiesce(&gn->bearers->sealq);
+
 	__skb_queue_head_init(&list);
 	spin_lock_bh(&peer->queue.lock);
 	skb_queue_splice_init(&peer->queue, &list);
 	WRITE_ONCE(peer->queue_bytes, 0);
 	spin_unlock_bh(&peer->queue.lock);
 	__skb_queue_purge(&list);
+
 	/* A CPU that starts to transmit after this finds the queue empty. */
 	gsk_peer_quiesce(peer);
 	dst_cache_destroy(&peer->dst_cache);
@@ -306,6 +325,7 @@ void gsk_bearers_free(struct gsk_bearers *b)
 
 	if (!b)
 		return;
+
 	cancel_work_sync(&b->tx_work);
 	list_for_each_entry_safe(dg, next, &b->sealq.list, link) {
 		gsk_dgram_put_pages(dg);
@@ -313,6 +333,7 @@ void gsk_bearers_free(struct gsk_bearers *b)
 	}
 	if (b->tx_frag.page)
 		put_page(b->tx_frag.page);
+
 	gsk_for_each_peer(peer, b)
 		kfree(peer);
 	gsk_keys_free(&b->keys);
@@ -322,6 +343,7 @@ void gsk_bearers_free(struct gsk_bearers *b)
 
 /* ---- from datagrams to packets ---- */
 
+/* Copy @len bytes from offset @at of the datagram: its header, then its segments. */
 static void gsk_dgram_copy(const struct gpe_act_send *send, u32 at, u8 *dst,
 			   u32 len)
 {
@@ -336,6 +358,7 @@ static void gsk_dgram_copy(const struct gpe_act_send *send, u32 at, u8 *dst,
 	} else {
 		at -= send->hdr_len;
 	}
+
 	for (i = 0; len && i < send->n_segs; i++) {
 		const struct gpe_seg *seg = &send->segs[i];
 
@@ -343,6 +366,7 @@ static void gsk_dgram_copy(const struct gpe_act_send *send, u32 at, u8 *dst,
 			at -= seg->len;
 			continue;
 		}
+
 		n = min(len, seg->len - at);
 		if (likely(!send->relayed))
 			gsk_buf_copy(seg->buf, seg->off + at, dst, n);
@@ -352,6 +376,7 @@ static void gsk_dgram_copy(const struct gpe_act_send *send, u32 at, u8 *dst,
 		len -= n;
 		at = 0;
 	}
+
 	/* The rest is padding, or room for the tag. */
 	if (len)
 		memset(dst, 0, len);
@@ -368,20 +393,21 @@ static bool gsk_dgram_to_pages(struct gsk_bearers *b, struct gsk_dgram *dg)
 
 	if (dg->n_frags)
 		return true;
+
 	for (at = 0; at < dg->len; at += n) {
 		n = min_t(u32, dg->len - at, PAGE_SIZE);
-		if (!skb_page_frag_refill(n, pf, GFP_ATOMIC | __GFP_NOWARN))
-			break;
+		if (!skb_page_frag_refill(n, pf, GFP_ATOMIC | __GFP_NOWARN)) {
+			gsk_dgram_put_pages(dg);
+			return false;
+		}
 		gsk_dgram_copy(dg->send, at, page_address(pf->page) + pf->offset, n);
+
 		get_page(pf->page);
 		dg->page[dg->n_frags] = pf->page;
 		dg->off[dg->n_frags++] = pf->offset;
 		pf->offset += n;
 	}
-	if (at >= dg->len)
-		return true;
-	gsk_dgram_put_pages(dg);
-	return false;
+	return true;
 }
 
 static u8 *gsk_dgram_frag(const struct gsk_dgram *dg, u32 i)
@@ -397,6 +423,7 @@ static bool gsk_dgram_append(const struct gsk_dgram *dg, struct sk_buff *skb)
 
 	if (nr + dg->n_frags > MAX_SKB_FRAGS)
 		return false;
+
 	for (i = 0; i < dg->n_frags; i++, len -= n) {
 		n = min_t(u32, len, PAGE_SIZE);
 		if (skb_can_coalesce(skb, nr, dg->page[i], dg->off[i])) {
@@ -406,22 +433,32 @@ static bool gsk_dgram_append(const struct gsk_dgram *dg, struct sk_buff *skb)
 		get_page(dg->page[i]);
 		skb_add_rx_frag(skb, nr++, dg->page[i], dg->off[i], n, n);
 	}
+
 	/* Packets to other peers share these pages. */
 	skb_shinfo(skb)->flags |= SKBFL_SHARED_FRAG;
 	return true;
 }
 
+/* Return true if @dg can become the next segment of the packet @skb to @peer. */
 static bool gsk_gso_can_append(const struct gsk_peer *peer,
 			       const struct sk_buff *skb,
 			       const struct gsk_dgram *dg)
 {
 	const struct gsk_skb_cb *cb = gsk_skb_cb(skb);
-	u32 len = dg->len;
 
-	return cb->lossy == dg->lossy && len <= cb->gso_size &&
-	       skb->len == cb->gso_size * cb->gso_segs &&
-	       cb->gso_segs < GSK_GSO_MAX_SEGS &&
-	       skb->len + len <= GSK_GSO_MAX_SIZE && !READ_ONCE(peer->no_gso) &&
+	/* A best-effort packet may be dropped as a whole. */
+	if (cb->lossy != dg->lossy)
+		return false;
+
+	/* All segments have one size, except that the last may be shorter. */
+	if (dg->len > cb->gso_size || skb->len != cb->gso_size * cb->gso_segs)
+		return false;
+
+	if (cb->gso_segs >= GSK_GSO_MAX_SEGS ||
+	    skb->len + dg->len > GSK_GSO_MAX_SIZE)
+		return false;
+
+	return !READ_ONCE(peer->no_gso) &&
 	       cb->gso_size <= READ_ONCE(peer->route_mtu);
 }
 
@@ -434,17 +471,20 @@ static struct sk_buff *gsk_dgram_new_skb(struct gsk_bearers *b,
 
 	if (!linear && !gsk_dgram_to_pages(b, dg))
 		return NULL;
+
 	skb = alloc_skb(GSK_HEADROOM + (linear ? len : 0),
 			GFP_ATOMIC | __GFP_NOWARN);
 	if (!skb)
 		return NULL;
 	skb_reserve(skb, GSK_HEADROOM);
+
 	if (!linear)
 		gsk_dgram_append(dg, skb);
 	else if (dg->n_frags)
 		skb_put_data(skb, gsk_dgram_frag(dg, 0), len);
 	else
 		gsk_dgram_copy(dg->send, 0, skb_put(skb, len), len);
+
 	gsk_skb_cb(skb)->gso_size = len;
 	gsk_skb_cb(skb)->gso_segs = 1;
 	gsk_skb_cb(skb)->lossy = dg->lossy;
@@ -452,26 +492,34 @@ static struct sk_buff *gsk_dgram_new_skb(struct gsk_bearers *b,
 	return skb;
 }
 
+/* Return true if a queue of @bytes has no room for a datagram of this kind. */
+static bool gsk_txq_full(u32 bytes, bool lossy)
+{
+	return bytes > (lossy ? GSK_TXQ_LOSSY : GSK_TXQ_MAX);
+}
+
+/* Add @dg to the last packet of @peer, or to a new one. Return false if it is dropped. */
 static bool __gsk_peer_enqueue(struct gsk_bearers *b, struct gsk_peer *peer,
 			       struct gsk_dgram *dg)
 {
 	struct sk_buff *skb = skb_peek_tail(&peer->queue);
-	u32 old_size;
 
-	if (peer->queue_bytes > (dg->lossy ? GSK_TXQ_LOSSY : GSK_TXQ_MAX))
+	if (gsk_txq_full(peer->queue_bytes, dg->lossy))
 		return false;
+
 	if (skb && gsk_gso_can_append(peer, skb, dg)) {
-		old_size = skb->truesize;
+		u32 other_packets = peer->queue_bytes - skb->truesize;
+
 		if (!gsk_dgram_to_pages(b, dg))
 			return false;
 		if (gsk_dgram_append(dg, skb)) {
 			gsk_skb_cb(skb)->gso_segs++;
-			WRITE_ONCE(peer->queue_bytes, peer->queue_bytes +
-							      skb->truesize -
-							      old_size);
+			WRITE_ONCE(peer->queue_bytes,
+				   other_packets + skb->truesize);
 			return true;
 		}
 	}
+
 	skb = gsk_dgram_new_skb(b, dg);
 	if (!skb)
 		return false;
@@ -492,6 +540,7 @@ static u32 gsk_gso_extend(struct gsk_peer *peer, const struct gsk_dgram *dg,
 
 	if (!n || !gsk_gso_can_append(peer, skb, dg))
 		return 0;
+
 	n = min3(n, GSK_GSO_MAX_SEGS - cb->gso_segs,
 		 (GSK_GSO_MAX_SIZE - skb->len) / dg->len);
 	skb_coalesce_rx_frag(skb, skb_shinfo(skb)->nr_frags - 1, n * dg->len,
@@ -505,21 +554,31 @@ static u32 gsk_gso_extend(struct gsk_peer *peer, const struct gsk_dgram *dg,
 static bool gsk_peer_enqueue(struct gsk_bearers *b, struct gsk_peer *peer,
 			     struct gsk_dgram *dg)
 {
-	u32 done = 0, n;
+	u32 total = 1 + dg->run;
+	u32 done = 0;
 
 	spin_lock(&peer->queue.lock);
-	while (done <= dg->run && __gsk_peer_enqueue(b, peer, dg)) {
-		n = 1 + gsk_gso_extend(peer, dg, dg->run - done);
+	while (done < total) {
+		u32 n;
+
+		if (!__gsk_peer_enqueue(b, peer, dg))
+			break;
+		n = 1 + gsk_gso_extend(peer, dg, total - done - 1);
 		done += n;
+
+		/* Let @dg describe the next datagram of its run. */
 		if (dg->run)
 			dg->off[0] += n * dg->len;
 	}
 	spin_unlock(&peer->queue.lock);
+
+	/* Rewind it for the next destination. */
 	if (dg->run)
 		dg->off[0] -= done * dg->len;
-	if (done <= dg->run)
-		atomic64_add(dg->run + 1 - done, &peer->tx_drops);
-	return done;
+
+	if (done < total)
+		atomic64_add(total - done, &peer->tx_drops);
+	return done > 0;
 }
 
 /*
@@ -535,9 +594,11 @@ static void gsk_tx_mcast(struct gsk_bearers *b, struct gsk_dgram *dg)
 
 		if (!READ_ONCE(group->used))
 			continue;
+
 		if (gsk_peer_enqueue(b, group, dg))
 			/* Pairs with xchg() of mcast_pending. */
 			smp_store_release(&b->mcast_pending, 1);
+
 		if (dg->stream && !READ_ONCE(group->unreachable) &&
 		    READ_ONCE(b->bearer[i].state) == GSOCK_BEARER_STATE_READY)
 			return;
@@ -555,12 +616,14 @@ static void gsk_dgram_enqueue(struct gsk_bearers *b, struct gsk_dgram *dg,
 
 	if (dg->mcast)
 		gsk_tx_mcast(b, dg);
+
 	for (i = 0; i < dg->to.n; i++) {
 		struct gsk_peer *peer = b->peer[dg->to.path[i]];
 		unsigned long *word = paths + BIT_WORD(peer->path);
 
 		if (!READ_ONCE(peer->used) || !gsk_peer_enqueue(b, peer, dg))
 			continue;
+
 		/*
 		 * Pairs with xchg() in gsk_tx_flush(): the CPU that clears a bit
 		 * sees the packet. A race may set cleared bits again, which only
@@ -603,8 +666,9 @@ static bool gsk_sealq_add(struct gsk_net *gn, const struct gpe_act_send *send,
 	struct gsk_sealq *q = &gn->bearers->sealq;
 	struct gsk_dgram *dg;
 
-	if (READ_ONCE(q->bytes) > (send->lossy ? GSK_TXQ_LOSSY : GSK_TXQ_MAX))
+	if (gsk_txq_full(READ_ONCE(q->bytes), send->lossy))
 		return false;
+
 	dg = kmalloc(sizeof(*dg) + send->to.n * sizeof(u16),
 		     GFP_ATOMIC | __GFP_NOWARN);
 	if (!dg)
@@ -617,9 +681,11 @@ static bool gsk_sealq_add(struct gsk_net *gn, const struct gpe_act_send *send,
 		kfree(dg);
 		return false;
 	}
+
 	dg->send = NULL;
 	dg->to.path = memcpy(dg + 1, send->to.path, send->to.n * sizeof(u16));
 	dg->peers_gen = gn->peers_gen;
+
 	spin_lock(&q->lock);
 	list_add_tail(&dg->link, &q->list);
 	WRITE_ONCE(q->bytes, q->bytes + sizeof(*dg) + dg->len);
@@ -635,11 +701,14 @@ static bool gsk_dgram_seal(struct gsk_keys *keys, const struct gsk_dgram *dg)
 
 	if (!key)
 		return !id;
+
 	/* Fragments of one compound page are contiguous. */
 	if (dg->page[0] == dg->page[dg->n_frags - 1]) {
 		gsk_seal(key, gsk_dgram_frag(dg, 0), dg->len);
 		return true;
 	}
+
+	/* The cipher needs a contiguous buffer, so seal a copy. */
 	for (at = 0; at < dg->len; at += PAGE_SIZE)
 		memcpy(keys->linear + at, gsk_dgram_frag(dg, at / PAGE_SIZE),
 		       min_t(u32, dg->len - at, PAGE_SIZE));
@@ -668,12 +737,14 @@ static int gsk_sealq_next(struct gsk_net *gn, unsigned long *paths)
 	if (!dg)
 		return 0;
 	len = dg->len;
+
 	/* After the removal of a peer, a path may lead to another node. */
 	if (dg->peers_gen == READ_ONCE(gn->peers_gen) &&
 	    gsk_dgram_seal(&b->keys, dg))
 		gsk_dgram_enqueue(b, dg, paths);
 	else
 		gsk_count_drops(b, &dg->to);
+
 	spin_lock(&q->lock);
 	list_del(&dg->link);
 	WRITE_ONCE(q->bytes, q->bytes - sizeof(*dg) - len);
@@ -701,10 +772,12 @@ static int gsk_sealq_flush(struct gsk_net *gn, int budget, unsigned long *paths)
 		smp_mb();
 		if (!READ_ONCE(q->bytes))
 			return used;
+
 		if (used >= budget) {
 			queue_work(gsk_wq, &gn->bearers->tx_work);
 			return used;
 		}
+
 		if (!spin_trylock(&q->seal_lock))
 			return used;
 		do {
@@ -735,13 +808,21 @@ static void gsk_dgram_gather(struct gsk_bearers *b, struct gsk_dgram *dg,
 	struct page_frag *pf = &b->tx_frag;
 	u8 *base;
 
-	if (!n || dg->len <= GSK_LINEAR_MAX || dg->len > PAGE_SIZE ||
-	    dg->lossy || !dg->send->n_segs || !gsk_dgram_to_pages(b, dg))
+	/* A run consists of reliable data in one page fragment. */
+	if (!n || dg->lossy || !dg->send->n_segs)
 		return;
+	if (dg->len <= GSK_LINEAR_MAX || dg->len > PAGE_SIZE)
+		return;
+	if (!gsk_dgram_to_pages(b, dg))
+		return;
+
 	base = page_address(pf->page);
-	for (; dg->run < n && pf->offset + dg->len <= pf->size &&
-	       gsk_act_continues(next, dg->send);
-	     dg->run++, next++) {
+	for (; dg->run < n; dg->run++, next++) {
+		bool fits = pf->offset + dg->len <= pf->size;
+
+		if (!fits || !gsk_act_continues(next, dg->send))
+			return;
+
 		gsk_dgram_copy(&next->send, 0, base + pf->offset, dg->len);
 		pf->offset += dg->len;
 	}
@@ -759,12 +840,14 @@ u32 gsk_tx_queue(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 	struct gsk_dgram dg;
 
 	lockdep_assert_held(&gn->lock);
+
 	/* A plain datagram does not overtake those that are still to be sealed. */
 	if (key_id || READ_ONCE(b->sealq.bytes)) {
 		if (!gsk_sealq_add(gn, send, key_id))
 			gsk_count_drops(b, &send->to);
 		return 0;
 	}
+
 	gsk_dgram_init(&dg, send);
 	gsk_dgram_gather(b, &dg, act + 1, n);
 	gsk_dgram_enqueue(b, &dg, b->tx_pending);
@@ -811,6 +894,7 @@ static void gsk_peer_flush(struct gsk_net *gn, struct gsk_peer *peer,
 	while (READ_ONCE(peer->queue_bytes) && *budget > 0) {
 		if (!spin_trylock(&peer->tx_lock))
 			return;
+
 		__skb_queue_head_init(&list);
 		gsk_peer_dequeue(peer, &list, budget);
 		brr = gsk_srcaddr_select(gn->bearers, peer);
@@ -818,6 +902,7 @@ static void gsk_peer_flush(struct gsk_net *gn, struct gsk_peer *peer,
 			gsk_udp_send(brr, peer, &list);
 		gsk_peer_drop_list(peer, &list);
 		spin_unlock(&peer->tx_lock);
+
 		/*
 		 * Order the unlock before the next read of queue_bytes. Pairs
 		 * with the exchange of tx_pending or mcast_pending in
@@ -887,19 +972,24 @@ static noinline void __gsk_tx_flush(struct gsk_net *gn, bool in_bh)
 		queue_work(gsk_wq, &b->tx_work);
 		return;
 	}
+
 	bitmap_zero(paths, GPE_PATHS_MAX);
 	local_bh_disable();
 	rcu_read_lock();
+
 	if (READ_ONCE(b->sealq.bytes))
 		sealed =
 			gsk_sealq_flush(gn, min(budget, GSK_SEAL_BURST), paths);
+
 	if (xchg(&b->mcast_pending, 0))
 		gsk_mcast_flush(gn, &budget);
+
 	words = BITS_TO_LONGS(gsk_n_peers(b));
 	for (i = 0; i < words; i++)
 		paths[i] |= xchg(&b->tx_pending[i], 0) |
 			    xchg(&b->tx_deferred[i], 0);
 	gsk_peers_flush(gn, paths, words * BITS_PER_LONG, &budget);
+
 	if (in_bh)
 		gsk_tx_budget_set(b, budget - sealed);
 	rcu_read_unlock();

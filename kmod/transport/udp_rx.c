@@ -65,8 +65,10 @@ static void gsk_udp_rejected(struct gsk_udp *udp, const struct gsk_addr *from,
 		gsk_inc_stat(gn, GPE_CNT_DROP_PATH);
 		return;
 	}
+
 	if (!gsk_auth_next(gn, from, skb, rx))
 		return;
+
 	rx->src_hash = gsk_addr_hash(from);
 	gsk_run_rx(gn, GPE_PATHS_MAX, READ_ONCE(gn->peers_gen), skb, rx);
 	if (rx->discovered)
@@ -86,15 +88,41 @@ static void gsk_udp_accepted(struct gsk_udp *udp, struct gsk_peer *peer,
 		WRITE_ONCE(peer->last_rx_down, jiffies);
 		gsk_auth_identify(gn, from, skb, rx, true);
 	}
+
 	gsk_run_rx(gn, peer->path, gen, skb, rx);
-	if (!rx->fresh && rx->key_id)
-		WRITE_ONCE(rx->last_forged, jiffies);
-	if (rx->fresh && rx->by_mcast)
+
+	/* A replayed datagram must not influence how this node sends. */
+	if (!rx->fresh) {
+		if (rx->key_id)
+			WRITE_ONCE(rx->last_forged, jiffies);
+		return;
+	}
+
+	if (rx->by_mcast)
 		WRITE_ONCE(peer->last_rx_mcast, jiffies);
-	/* A replayed datagram must not influence the choice of the source address. */
-	if (rx->fresh && udp == &udp->brr->ucast_sock &&
-	    !test_bit(nr, &peer->rx_bearers))
+
+	/* The peer knows this bearer, which thus qualifies as a source address. */
+	if (udp == &udp->brr->ucast_sock && !test_bit(nr, &peer->rx_bearers))
 		set_bit(nr, &peer->rx_bearers);
+}
+
+/* Return the length of each datagram of @skb; the last one may be shorter. */
+static u32 gsk_udp_segment_len(const struct sk_buff *skb)
+{
+	/* With UFO, as from a tap device, gso_size is the IP fragment size. */
+	if (skb_is_gso(skb) && (skb_shinfo(skb)->gso_type & SKB_GSO_UDP_L4))
+		return skb_shinfo(skb)->gso_size;
+	return skb->len;
+}
+
+/* Return true if the datagram at @off belongs to a multicast stream. */
+static bool gsk_udp_is_stream(const struct sk_buff *skb, u32 off)
+{
+	struct gpe_w_clear clear;
+
+	if (skb_copy_bits(skb, off, &clear, sizeof(clear)))
+		return false;
+	return clear.flags & GPE_CLEAR_MCAST;
 }
 
 /* Process a packet from @udp->rx.off on. Return true if datagrams remain. */
@@ -102,7 +130,6 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 {
 	struct gsk_net *gn = udp->brr->gn;
 	struct gsk_rx_state *rx = &udp->rx;
-	struct gpe_w_clear clear;
 	struct gsk_addr from;
 	struct gsk_peer *peer;
 	u32 gen;
@@ -111,14 +138,13 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 		gsk_inc_stat(gn, GPE_CNT_DROP_SHORT);
 		return false;
 	}
-	rx->seg = skb->len;
-	/* With UFO, as from a tap device, gso_size is the IP fragment size. */
-	if (skb_is_gso(skb) && skb_shinfo(skb)->gso_type & SKB_GSO_UDP_L4)
-		rx->seg = skb_shinfo(skb)->gso_size;
+	rx->seg = gsk_udp_segment_len(skb);
 	gsk_udp_source(skb, &from);
+
 	/* Read before the peer lookup; pairs with gsk_peer_retire(). */
 	gen = smp_load_acquire(&gn->peers_gen);
 	peer = gsk_peer_find(gn->bearers, &from);
+
 	/*
 	 * By multicast, take streams only from peers that are up. From others take a
 	 * HELLO, which may be the last datagram behind those of a stream.
@@ -126,19 +152,22 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 	rx->by_mcast = udp == &udp->brr->mcast_sock;
 	if (rx->by_mcast && !(peer && READ_ONCE(peer->up))) {
 		rx->off = rounddown(skb->len - 1, rx->seg);
-		if (!skb_copy_bits(skb, rx->off, &clear, sizeof(clear)) &&
-		    clear.flags & GPE_CLEAR_MCAST)
+		if (gsk_udp_is_stream(skb, rx->off))
 			return false;
 	}
+
 	if (!peer) {
 		gsk_udp_rejected(udp, &from, skb);
 		return false;
 	}
+
+	/* A packet that is resumed has been counted already. */
 	if (!rx->off) {
 		atomic64_add(DIV_ROUND_UP(skb->len, rx->seg),
 			     &peer->rx_packets);
 		atomic64_add(skb->len, &peer->rx_bytes);
 	}
+
 	while (gsk_auth_next(gn, &from, skb, rx)) {
 		gsk_udp_accepted(udp, peer, &from, gen, skb);
 		if (rx->off >= skb->len || rx->cost >= GSK_LOCK_BUDGET)
@@ -150,9 +179,12 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 /* Process a packet and free it, or keep the remainder for @udp->rx_work. */
 static void gsk_udp_consume(struct gsk_udp *udp, struct sk_buff *skb)
 {
-	udp->rx_skb = gsk_udp_packet(udp, skb) ? skb : NULL;
-	if (udp->rx_skb)
+	if (gsk_udp_packet(udp, skb)) {
+		udp->rx_skb = skb;
 		return;
+	}
+
+	udp->rx_skb = NULL;
 	udp->rx.off = 0;
 	udp->rx.opened = 0;
 	consume_skb(skb);
@@ -180,12 +212,16 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 
 	if (udp->rx_skb)
 		gsk_udp_consume(udp, udp->rx_skb);
-	while (sk && *budget && udp->rx.cost < GSK_LOCK_BUDGET &&
+	if (!sk)
+		return !udp->rx_skb;
+
+	while (*budget && udp->rx.cost < GSK_LOCK_BUDGET &&
 	       udp->rx.auth_cost < GSK_AUTH_BUDGET) {
 		/* This is much cheaper than a failing __skb_recv_udp(). */
 		if (skb_queue_empty_lockless(&udp_sk(sk)->reader_queue) &&
 		    skb_queue_empty_lockless(&sk->sk_receive_queue))
 			return true;
+
 		off = 0;
 		skb = __skb_recv_udp(sk, MSG_DONTWAIT, &off, &err);
 		if (!skb) {
@@ -193,23 +229,26 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 				return true;
 			continue;
 		}
+
 		--*budget;
 		udp->rx.congested = sk_rmem_alloc_get(sk) > GSK_UDP_CONGESTED;
 		/* UDP has used this field as dev_scratch. */
 		skb->dev = NULL;
+
 		/*
 		 * One checksum test suffices even for a GSO packet: either GRO
 		 * has verified each segment, or a local sender built the
 		 * packet.
 		 */
-		if (!udp_lib_checksum_complete(skb)) {
-			gsk_udp_consume(udp, skb);
+		if (udp_lib_checksum_complete(skb)) {
+			gsk_udp_count_drop(sk, UDP_MIB_CSUMERRORS);
+			consume_skb(skb);
 			continue;
 		}
-		gsk_udp_count_drop(sk, UDP_MIB_CSUMERRORS);
-		consume_skb(skb);
+
+		gsk_udp_consume(udp, skb);
 	}
-	return !sk && !udp->rx_skb;
+	return false;
 }
 
 /*
@@ -219,10 +258,12 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
  */
 static bool gsk_udp_flooded(const struct gsk_udp *udp)
 {
+	bool recently_forged = jiffies - READ_ONCE(udp->rx.last_forged) < HZ;
 	const struct sock *sk = rcu_dereference(udp->sk);
 
-	return jiffies - READ_ONCE(udp->rx.last_forged) < HZ && sk &&
-	       sk_rmem_alloc_get(sk) > GSK_UDP_CONGESTED;
+	if (!recently_forged || !sk)
+		return false;
+	return sk_rmem_alloc_get(sk) > GSK_UDP_CONGESTED;
 }
 
 /*
@@ -238,7 +279,13 @@ static void gsk_udp_shed(struct gsk_udp *udp)
 
 	if (!sk || sk_rmem_alloc_get(sk) < GSK_UDP_SHED)
 		return;
-	while (left-- && (skb = __skb_recv_udp(sk, MSG_DONTWAIT, &off, &err))) {
+
+	/* The flood goes on meanwhile, so discard no more than the queue can hold. */
+	while (left--) {
+		skb = __skb_recv_udp(sk, MSG_DONTWAIT, &off, &err);
+		if (!skb)
+			return;
+
 		gsk_udp_count_drop(sk, UDP_MIB_RCVBUFERRORS);
 		skb->dev = NULL;
 		kfree_skb(skb);
@@ -252,6 +299,7 @@ static void gsk_udp_defer(struct gsk_udp *udp)
 
 	if (flooded)
 		gsk_udp_shed(udp);
+
 	/* Pairs with xchg() in gsk_udp_rx_resume(). */
 	smp_store_release(&udp->rx_deferred, 1);
 	queue_delayed_work(gsk_wq, &udp->rx_work, flooded ? 1 : 0);
@@ -270,6 +318,8 @@ static void gsk_udp_rx(struct gsk_udp *udp)
 		udp->rx.cost = 0;
 	udp->rx_budget_start = jiffies;
 	udp->rx.auth_cost = 0;
+
+	/* Go on until no callback has come since the queue was seen empty. */
 	do {
 		seen = atomic_read(&udp->rx_pending);
 		if (!gsk_udp_drain(udp, &budget)) {
@@ -305,10 +355,12 @@ static void gsk_udp_ready(struct sock *sk)
 
 	rcu_read_lock();
 	udp = rcu_dereference_sk_user_data(sk);
-	if (udp && atomic_fetch_inc(&udp->rx_pending) == 0)
-		gsk_udp_rx(udp);
-	else if (udp && gsk_udp_flooded(udp))
-		gsk_udp_rx_resume(udp);
+	if (udp) {
+		if (atomic_fetch_inc(&udp->rx_pending) == 0)
+			gsk_udp_rx(udp);
+		else if (gsk_udp_flooded(udp))
+			gsk_udp_rx_resume(udp);
+	}
 	rcu_read_unlock();
 }
 
@@ -499,10 +551,14 @@ static int gsk_udp_guard(struct gsk_bearer *brr)
 	struct gsk_addr any = { ipv6_mod_enabled() ? AF_INET6 : AF_INET,
 				brr->addr.port };
 	struct socket *sock = gsk_udp_find_guard(brr);
-	int err = sock ? 0 : gsk_udp_socket(brr, &any, 0, &sock);
+	int err;
 
-	if (err)
-		return err;
+	/* Bearers with the same port share their guard. */
+	if (!sock) {
+		err = gsk_udp_socket(brr, &any, 0, &sock);
+		if (err)
+			return err;
+	}
 
 	/*
 	 * Receive nothing, as if connected to a port that no node uses. A real
@@ -523,6 +579,18 @@ void gsk_udp_unguard(struct gsk_bearer *brr)
 		gsk_udp_release(sock);
 }
 
+static void gsk_udp_explain(int err, struct netlink_ext_ack *extack)
+{
+	if (err == -EADDRINUSE)
+		NL_SET_ERR_MSG(extack,
+			       "UDP port is in use; choose another port");
+	else if (err == -EADDRNOTAVAIL)
+		NL_SET_ERR_MSG(extack, "not an address of this node, or in "
+				       "another VRF than the bearer's device");
+	else
+		NL_SET_ERR_MSG(extack, "cannot open a UDP socket");
+}
+
 /* Open @udp at @addr, bound to the device @ifindex unless that is 0. */
 int gsk_udp_open(struct gsk_udp *udp, const struct gsk_addr *addr, int ifindex,
 		 struct netlink_ext_ack *extack)
@@ -537,26 +605,22 @@ int gsk_udp_open(struct gsk_udp *udp, const struct gsk_addr *addr, int ifindex,
 			return -ENOMEM;
 		INIT_DELAYED_WORK(&udp->rx_work, gsk_udp_rx_work);
 	}
-	err = gsk_udp_guard(udp->brr) ?:
-		      gsk_udp_socket(udp->brr, addr, ifindex, &sock);
+
+	err = gsk_udp_guard(udp->brr);
+	if (!err)
+		err = gsk_udp_socket(udp->brr, addr, ifindex, &sock);
 	if (err) {
-		if (err == -EADDRINUSE)
-			NL_SET_ERR_MSG(
-				extack,
-				"UDP port is in use; choose another port");
-		else if (err == -EADDRNOTAVAIL)
-			NL_SET_ERR_MSG(extack,
-				       "not an address of this node, or in "
-				       "another VRF than the bearer's device");
-		else
-			NL_SET_ERR_MSG(extack, "cannot open a UDP socket");
+		gsk_udp_explain(err, extack);
 		return err;
 	}
+
 	/* Softirqs may still use the socket after gsk_udp_close(). */
 	sock_set_flag(sock->sk, SOCK_RCU_FREE);
+
 	/* Publish the socket before the callback, which reads from it. */
 	rcu_assign_pointer(udp->sk, sock->sk);
 	gsk_udp_setup(udp, sock);
+
 	/* Process packets that arrived before the callback was set. */
 	local_bh_disable();
 	gsk_udp_ready(sock->sk);
@@ -588,31 +652,46 @@ void gsk_udp_close(struct gsk_udp *udp)
 	gsk_udp_release(sk->sk_socket);
 }
 
+/* Return true if a bearer runs discovery on the same device, family and port. */
+static bool gsk_udp_mcast_in_use(const struct gsk_bearer *brr, int ifindex)
+{
+	int i;
+
+	for (i = 0; i < GSK_BEARERS_MAX; i++) {
+		const struct gsk_bearer *other = &brr->gn->bearers->bearer[i];
+
+		if (gsk_udp_sk(&other->mcast_sock) &&
+		    other->guard == brr->guard && other->ifindex == ifindex &&
+		    other->addr.family == brr->addr.family)
+			return true;
+	}
+	return false;
+}
+
+/* Open the discovery socket of @brr, and join its multicast group on @ifindex. */
 int gsk_udp_mcast_open(struct gsk_bearer *brr, int ifindex,
 		       struct netlink_ext_ack *extack)
 {
-	const struct gsk_bearer *all = brr->gn->bearers->bearer;
 	struct gsk_addr group;
-	int i, err;
+	int err;
 
 	if (!ifindex) {
 		NL_SET_ERR_MSG(extack, "no device has this address");
 		return -EADDRNOTAVAIL;
 	}
+
 	WRITE_ONCE(brr->ifindex, ifindex);
-	for (i = 0; i < GSK_BEARERS_MAX; i++) {
-		if (!gsk_udp_sk(&all[i].mcast_sock) ||
-		    all[i].guard != brr->guard || all[i].ifindex != ifindex ||
-		    all[i].addr.family != brr->addr.family)
-			continue;
+	if (gsk_udp_mcast_in_use(brr, ifindex)) {
 		NL_SET_ERR_MSG(extack, "another bearer already uses this "
 				       "device and port for discovery");
 		return -EADDRINUSE;
 	}
+
 	gsk_mcast_addr(brr, &group);
 	err = gsk_udp_open(&brr->mcast_sock, &group, ifindex, extack);
 	if (err)
 		return err;
+
 	err = gsk_mcast_join(brr, gsk_udp_sk(&brr->ucast_sock)->sk_socket,
 			     gsk_udp_sk(&brr->mcast_sock)->sk_socket);
 	if (err) {

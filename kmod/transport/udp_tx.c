@@ -21,6 +21,14 @@
 #define GSK_UDP_HDRS_V4 (sizeof(struct iphdr) + sizeof(struct udphdr))
 #define GSK_UDP_HDRS_V6 (sizeof(struct ipv6hdr) + sizeof(struct udphdr))
 
+/* How well a bearer suits a peer, from worst to best. */
+enum gsk_route_score {
+	GSK_ROUTE_UNUSABLE,
+	GSK_ROUTE_OTHER_DEVICE, /* the route leaves by another device */
+	GSK_ROUTE_GATEWAY, /* through a gateway on the bearer's own link */
+	GSK_ROUTE_DIRECT, /* the peer is on that link */
+};
+
 /**
  * struct gsk_udp_out - the state of one burst to a peer
  * @peer: destination
@@ -63,12 +71,14 @@ static void gsk_udp_update_mtu(struct gsk_bearer *brr, struct gsk_udp_out *out,
 		out->max_len = clamp;
 		out->frag_size = clamp + hdrs;
 	}
-	mtu = max_t(u32, out->max_len, GPE_FRAG_MIN);
+
 	/*
 	 * Avoid GSO with IPsec, and if only the smallest datagrams arrive,
 	 * since the device's segmentation may then be broken.
 	 */
 	WRITE_ONCE(out->peer->no_gso, dst_xfrm(out->dst) || minimal);
+
+	mtu = max_t(u32, out->max_len, GPE_FRAG_MIN);
 	if (READ_ONCE(out->peer->route_mtu) == mtu)
 		return;
 	WRITE_ONCE(out->peer->route_mtu, mtu);
@@ -83,10 +93,12 @@ static u32 gsk_udp_init_flow(const struct gsk_bearer *brr,
 	struct flowi6 *fl6 = &out->fl.u.ip6;
 	struct flowi4 *fl4 = &out->fl.u.ip4;
 
-	out->fl.flowi_oif = out->peer == &brr->mcast_peer ?
-				    READ_ONCE(brr->ifindex) :
-				    READ_ONCE(brr->bound);
+	if (out->peer == &brr->mcast_peer)
+		out->fl.flowi_oif = READ_ONCE(brr->ifindex);
+	else
+		out->fl.flowi_oif = READ_ONCE(brr->bound);
 	out->fl.flowi_proto = IPPROTO_UDP;
+
 	if (to->family == AF_INET) {
 		fl4->daddr = to->v6.s6_addr32[0];
 		fl4->saddr = brr->addr.v6.s6_addr32[0];
@@ -94,6 +106,7 @@ static u32 gsk_udp_init_flow(const struct gsk_bearer *brr,
 		fl4->fl4_dport = to->port;
 		return GSK_UDP_HDRS_V4;
 	}
+
 	fl6->daddr = to->v6;
 	fl6->saddr = brr->addr.v6;
 	fl6->fl6_sport = brr->addr.port;
@@ -124,27 +137,30 @@ static bool gsk_udp_gateway(const struct gsk_udp_out *out)
 	return ((struct rt6_info *)out->dst)->rt6i_flags & RTF_GATEWAY;
 }
 
-/*
- * Rate the route from @brr to @peer: 3 if on the bearer's own link, 2 through a
- * gateway on that link, 1 through another device, 0 if unusable. Called under
- * RCU.
- */
+/* Rate the route from @brr to @peer; higher is better. Called under RCU. */
 u32 gsk_udp_route_score(struct gsk_bearer *brr, struct gsk_peer *peer)
 {
 	struct gsk_udp_out out = { .peer = peer };
-	u32 score = 1;
+	enum gsk_route_score score;
 
 	out.sk = rcu_dereference(brr->ucast_sock.sk);
 	if (!out.sk)
-		return 0;
+		return GSK_ROUTE_UNUSABLE;
+
 	gsk_udp_init_flow(brr, &out);
 	out.dst = gsk_udp_lookup(brr, &out);
 	if (IS_ERR(out.dst))
-		return 0;
+		return GSK_ROUTE_UNUSABLE;
+
 	if (!netif_carrier_ok(out.dst->dev))
-		score = 0;
-	else if (out.dst->dev->ifindex == gsk_addr_ifindex(brr))
-		score = gsk_udp_gateway(&out) ? 2 : 3;
+		score = GSK_ROUTE_UNUSABLE;
+	else if (out.dst->dev->ifindex != gsk_addr_ifindex(brr))
+		score = GSK_ROUTE_OTHER_DEVICE;
+	else if (gsk_udp_gateway(&out))
+		score = GSK_ROUTE_GATEWAY;
+	else
+		score = GSK_ROUTE_DIRECT;
+
 	dst_release(out.dst);
 	return score;
 }
@@ -171,9 +187,11 @@ static struct dst_entry *gsk_udp_cached_route(const struct gsk_bearer *brr,
 		out->peer->dst_bearer = brr;
 		dst_cache_reset(cache);
 	}
+
 	dst = dst_cache_get(cache);
 	if (dst)
 		return dst;
+
 	dst = gsk_udp_lookup(brr, out);
 	if (IS_ERR(dst))
 		return NULL;
@@ -193,6 +211,7 @@ static bool gsk_udp_route(struct gsk_bearer *brr, struct gsk_udp_out *out)
 	bool reachable;
 
 	out->dst = gsk_udp_cached_route(brr, out);
+
 	/*
 	 * Do not send without carrier. The ARP or ND request would be lost too,
 	 * and is repeated only after a second, even if the link returns sooner.
@@ -214,6 +233,7 @@ static void gsk_udp_set_gso(struct sk_buff *skb)
 	skb_shinfo(skb)->gso_size = gsk_skb_cb(skb)->gso_size;
 	skb_shinfo(skb)->gso_segs = gsk_skb_cb(skb)->gso_segs;
 	skb_shinfo(skb)->gso_type = SKB_GSO_UDP_L4;
+
 	/* udp_set_csum() does this only for packets that are not GSO. */
 	skb->ip_summed = CHECKSUM_PARTIAL;
 	skb->csum_start = skb_headroom(skb) - sizeof(struct udphdr);
@@ -243,8 +263,10 @@ static void gsk_udp_xmit_frag_v4(const struct gsk_udp_out *out,
 
 	gsk_udp_push_header(out, skb, fl->fl4_sport, fl->fl4_dport);
 	udp_set_csum(false, skb, fl->saddr, fl->daddr, skb->len);
+
 	memset(IPCB(skb), 0, sizeof(*IPCB(skb)));
 	IPCB(skb)->frag_max_size = out->frag_size;
+
 	ip = skb_push(skb, sizeof(*ip));
 	skb_reset_network_header(skb);
 	memset(ip, 0, sizeof(*ip));
@@ -255,6 +277,7 @@ static void gsk_udp_xmit_frag_v4(const struct gsk_udp_out *out,
 	ip->saddr = fl->saddr;
 	ip->daddr = fl->daddr;
 	__ip_select_ident(net, ip, 1);
+
 	ip_local_out(net, out->sk, skb);
 }
 
@@ -266,8 +289,10 @@ static void gsk_udp_xmit_frag_v6(const struct gsk_udp_out *out,
 
 	gsk_udp_push_header(out, skb, fl->fl6_sport, fl->fl6_dport);
 	udp6_set_csum(false, skb, &fl->saddr, &fl->daddr, skb->len);
+
 	memset(IP6CB(skb), 0, sizeof(*IP6CB(skb)));
 	IP6CB(skb)->frag_max_size = max_t(u32, out->frag_size, IPV6_MIN_MTU);
+
 	ip = skb_push(skb, sizeof(*ip));
 	skb_reset_network_header(skb);
 	ip6_flow_hdr(ip, 0, 0);
@@ -275,6 +300,7 @@ static void gsk_udp_xmit_frag_v6(const struct gsk_udp_out *out,
 	ip->hop_limit = ip6_dst_hoplimit(out->dst);
 	ip->saddr = fl->saddr;
 	ip->daddr = fl->daddr;
+
 	skb->ignore_df = true;
 	ip6_local_out(sock_net(out->sk), out->sk, skb);
 }
@@ -296,45 +322,73 @@ static bool gsk_udp_charge_lossy(struct gsk_udp_out *out, struct sk_buff *skb)
 	return true;
 }
 
+/* Send @skb over IPv4. Unless it @fits the path, routers may fragment it. */
+static void gsk_udp_xmit_v4(const struct gsk_udp_out *out, struct sk_buff *skb,
+			    bool fits)
+{
+	const struct flowi4 *fl = &out->fl.u.ip4;
+	__be16 df = fits ? htons(IP_DF) : 0;
+	u8 ttl = 1;
+
+	/* Multicast stays on the link. */
+	if (!ipv4_is_multicast(fl->daddr))
+		ttl = ip4_dst_hoplimit(out->dst);
+
+	dst_hold(out->dst);
+	udp_tunnel_xmit_skb((struct rtable *)out->dst, out->sk, skb, fl->saddr,
+			    fl->daddr, 0, ttl, df, fl->fl4_sport, fl->fl4_dport,
+			    false, false, 0);
+}
+
+/* Send @skb over IPv6. Unless it @fits the path, this host may fragment it. */
+static void gsk_udp_xmit_v6(struct gsk_udp_out *out, struct sk_buff *skb,
+			    bool fits)
+{
+#if IS_ENABLED(CONFIG_IPV6)
+	struct flowi6 *fl = &out->fl.u.ip6;
+	u8 hop_limit = 1;
+
+	if (!ipv6_addr_is_multicast(&fl->daddr))
+		hop_limit = ip6_dst_hoplimit(out->dst);
+	skb->ignore_df = !fits;
+
+	dst_hold(out->dst);
+	udp_tunnel6_xmit_skb(out->dst, out->sk, skb, NULL, &fl->saddr,
+			     &fl->daddr, 0, hop_limit, 0, fl->fl6_sport,
+			     fl->fl6_dport, false, 0);
+#endif
+}
+
+/* Count and send one packet, which may consist of several datagrams. */
 static void gsk_udp_xmit(struct gsk_udp_out *out, struct sk_buff *skb)
 {
-	bool fits = gsk_skb_cb(skb)->gso_size <=
-		    (gsk_skb_cb(skb)->probe ? out->route_len : out->max_len);
+	const struct gsk_skb_cb *cb = gsk_skb_cb(skb);
+	bool ipv4 = out->peer->addr.family == AF_INET;
+	/* A PMTU probe is to find out whether the clamp is still needed. */
+	u32 max_len = cb->probe ? out->route_len : out->max_len;
+	bool fits = cb->gso_size <= max_len;
 
-	if (gsk_skb_cb(skb)->lossy && !gsk_udp_charge_lossy(out, skb))
+	if (cb->lossy && !gsk_udp_charge_lossy(out, skb))
 		return;
-	atomic64_add(gsk_skb_cb(skb)->gso_segs, &out->peer->tx_packets);
+
+	atomic64_add(cb->gso_segs, &out->peer->tx_packets);
 	atomic64_add(skb->len, &out->peer->tx_bytes);
-	if (gsk_skb_cb(skb)->gso_segs > 1)
+	if (cb->gso_segs > 1)
 		gsk_udp_set_gso(skb);
+
+	/* The IP stack does not know the clamp, so it has to be told the size. */
 	if (!fits && out->frag_size) {
-		if (out->peer->addr.family == AF_INET)
+		if (ipv4)
 			gsk_udp_xmit_frag_v4(out, skb);
 		else if (IS_ENABLED(CONFIG_IPV6))
 			gsk_udp_xmit_frag_v6(out, skb);
 		return;
 	}
-	dst_hold(out->dst);
-	if (out->peer->addr.family == AF_INET) {
-		const struct flowi4 *fl = &out->fl.u.ip4;
 
-		udp_tunnel_xmit_skb((struct rtable *)out->dst, out->sk, skb,
-				    fl->saddr, fl->daddr, 0,
-				    ipv4_is_multicast(fl->daddr) ?
-					    1 : ip4_dst_hoplimit(out->dst),
-				    fits ? htons(IP_DF) : 0, fl->fl4_sport,
-				    fl->fl4_dport, false, false, 0);
-		return;
-	}
-#if IS_ENABLED(CONFIG_IPV6)
-	skb->ignore_df = !fits;
-	udp_tunnel6_xmit_skb(out->dst, out->sk, skb, NULL,
-			     &out->fl.u.ip6.saddr, &out->fl.u.ip6.daddr, 0,
-			     ipv6_addr_is_multicast(&out->fl.u.ip6.daddr) ?
-				     1 : ip6_dst_hoplimit(out->dst), 0,
-			     out->fl.u.ip6.fl6_sport, out->fl.u.ip6.fl6_dport,
-			     false, 0);
-#endif
+	if (ipv4)
+		gsk_udp_xmit_v4(out, skb, fits);
+	else
+		gsk_udp_xmit_v6(out, skb, fits);
 }
 
 /*
@@ -356,6 +410,7 @@ static void gsk_udp_segment(struct gsk_udp_out *out, struct sk_buff *skb)
 			kfree_skb(one);
 			continue;
 		}
+
 		gsk_skb_cb(one)->gso_size = len;
 		gsk_skb_cb(one)->gso_segs = 1;
 		gsk_skb_cb(one)->lossy = gsk_skb_cb(skb)->lossy;
@@ -377,9 +432,12 @@ void gsk_udp_send(struct gsk_bearer *brr, struct gsk_peer *peer,
 	out.sk = rcu_dereference(brr->ucast_sock.sk);
 	if (!out.sk || !gsk_udp_route(brr, &out))
 		goto release;
+
 	while ((skb = __skb_dequeue(list))) {
-		if (gsk_skb_cb(skb)->gso_segs > 1 &&
-		    (gsk_skb_cb(skb)->gso_size > out.max_len || peer->no_gso))
+		const struct gsk_skb_cb *cb = gsk_skb_cb(skb);
+		bool gso_usable = cb->gso_size <= out.max_len && !peer->no_gso;
+
+		if (cb->gso_segs > 1 && !gso_usable)
 			gsk_udp_segment(&out, skb);
 		else
 			gsk_udp_xmit(&out, skb);
