@@ -60,7 +60,8 @@ static inline u32 gsk_buf_truesize(u32 len)
 {
 	if (GSK_BUF_HEAD + len <= PAGE_SIZE)
 		return roundup_pow_of_two(GSK_BUF_HEAD + len);
-	return PAGE_ALIGN(len) + GSK_BUF_HEAD + len / PAGE_SIZE * sizeof(void *);
+	return PAGE_ALIGN(len) + GSK_BUF_HEAD +
+	       len / PAGE_SIZE * sizeof(void *);
 }
 
 struct gsk_acct *gsk_acct_new(void);

@@ -43,7 +43,8 @@ void gsk_obj_log_counts(void)
 u32 gsk_id_next(u32 *last, u32 max)
 {
 	/* A test can move the counter close to its wrap. */
-	if (IS_ENABLED(CONFIG_GSOCK_DEBUG) && unlikely(READ_ONCE(gsk_last_id))) {
+	if (IS_ENABLED(CONFIG_GSOCK_DEBUG) &&
+	    unlikely(READ_ONCE(gsk_last_id))) {
 		u32 forced = xchg(&gsk_last_id, 0);
 
 		if (forced)

@@ -244,8 +244,8 @@ static inline struct gsk_bearers *gsk_bearers(const struct gsk_net *gn)
  */
 #define GSK_LOCK_BUDGET 500000
 /* Estimated instructions to visit a socket or record, and a view entry. */
-#define GSK_COST_VISIT	128
-#define GSK_COST_ENTRY	16
+#define GSK_COST_VISIT 128
+#define GSK_COST_ENTRY 16
 
 /* Reset the work counted towards GSK_LOCK_BUDGET, just after locking. */
 static inline void gsk_lock_budget_reset(struct gsk_net *gn)

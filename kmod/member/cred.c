@@ -58,11 +58,12 @@ int gsk_cred_join(struct gsk_sock *gsk, struct gpe_ev_join *join)
 	gsk_cred_fill(gsk->gn, join->name, &join->cred);
 
 	/* Like a view, this is not charged: other members can pin it. */
-	join->ident = kzalloc(gpe_ident_size(label_len), GFP_KERNEL | __GFP_NOWARN);
+	join->ident =
+		kzalloc(gpe_ident_size(label_len), GFP_KERNEL | __GFP_NOWARN);
 	if (!join->ident)
 		return -ENOMEM;
-	gpe_ident_init(join->ident, task_tgid_vnr(current), perm->uid, perm->gid,
-		       gsk->opt.label, label_len);
+	gpe_ident_init(join->ident, task_tgid_vnr(current), perm->uid,
+		       perm->gid, gsk->opt.label, label_len);
 	return 0;
 }
 

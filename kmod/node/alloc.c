@@ -30,8 +30,10 @@
 /* Larger ones than this always come from the reserves. The largest view fits. */
 #define GSK_DIRECT_MAX SZ_512K
 
-static_assert(sizeof(struct gpe_view) + sizeof(struct gpe_member) *
-			(GPE_MEMBERS_MAX + GPE_CLIENTS_MAX) <= GSK_DIRECT_MAX);
+static_assert(sizeof(struct gpe_view) +
+		      sizeof(struct gpe_member) *
+			      (GPE_MEMBERS_MAX + GPE_CLIENTS_MAX) <=
+	      GSK_DIRECT_MAX);
 
 u32 gsk_direct_max __read_mostly = GSK_DIRECT_MAX;
 

@@ -296,7 +296,8 @@ static void gsk_capture_number_recs(struct gsk_capture *cap,
 			continue;
 
 		/* Without its number, the record's consumption cannot be captured. */
-		old = xa_store_bh(&cap->rec_ids, (unsigned long)act->deliver.rec,
+		old = xa_store_bh(&cap->rec_ids,
+				  (unsigned long)act->deliver.rec,
 				  xa_mk_value(++cap->last_rec_id),
 				  GFP_ATOMIC | __GFP_NOWARN);
 		if (xa_is_err(old))

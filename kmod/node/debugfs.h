@@ -14,10 +14,18 @@ struct gsk_capture *gsk_capture_begin(const struct gsk_net *gn,
 void gsk_capture_create_file(struct gsk_net *gn);
 void gsk_capture_end(struct gsk_capture *cap);
 #else
-static inline void gsk_debugfs_init(void) {}
-static inline void gsk_debugfs_exit(void) {}
-static inline void gsk_capture_create_file(struct gsk_net *gn) {}
-static inline void gsk_capture_end(struct gsk_capture *cap) {}
+static inline void gsk_debugfs_init(void)
+{
+}
+static inline void gsk_debugfs_exit(void)
+{
+}
+static inline void gsk_capture_create_file(struct gsk_net *gn)
+{
+}
+static inline void gsk_capture_end(struct gsk_capture *cap)
+{
+}
 
 static inline struct gsk_capture *
 gsk_capture_begin(const struct gsk_net *gn, const struct gpe_capture_args *args)

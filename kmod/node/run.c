@@ -22,8 +22,8 @@
 #include "transport/txqueue.h"
 
 /* Maximum engine steps and time per hold of gn->lock; the worker continues. */
-#define GSK_ROUNDS	32
-#define GSK_HOLD_NS	(500 * NSEC_PER_USEC)
+#define GSK_ROUNDS 32
+#define GSK_HOLD_NS (500 * NSEC_PER_USEC)
 /* Maximum critical sections in a row before the worker turns to other duties. */
 #define GSK_WORK_ROUNDS 64
 /* Number of bytes that usually covers the headers of a datagram with one item. */
@@ -109,8 +109,8 @@ static void gsk_cells_alloc(struct gsk_net *gn, struct list_head *cells)
 	u32 n;
 
 	for (n = READ_ONCE(gn->run.cells_needed); n; n--) {
-		struct list_head *cell = kmalloc(GPE_CELL_SIZE,
-						 GFP_KERNEL | __GFP_NOWARN);
+		struct list_head *cell =
+			kmalloc(GPE_CELL_SIZE, GFP_KERNEL | __GFP_NOWARN);
 
 		if (!cell)
 			return;

@@ -54,10 +54,10 @@ static int gsk_diag_fill(struct sk_buff *skb, struct netlink_callback *cb,
 		.gdiag_family = gsk_family,
 		.gdiag_type = sk->sk_type,
 		.gdiag_state = status.state,
-		.gdiag_uid = from_kuid_munged(sk_user_ns(NETLINK_CB(cb->skb).sk),
-					      sk_uid(sk)),
-		.gdiag_rqueue = min_t(u64, status.queued_bytes + status.own_bytes,
-				      U32_MAX),
+		.gdiag_uid = from_kuid_munged(
+			sk_user_ns(NETLINK_CB(cb->skb).sk), sk_uid(sk)),
+		.gdiag_rqueue = min_t(
+			u64, status.queued_bytes + status.own_bytes, U32_MAX),
 		.gdiag_wqueue = atomic_read(&gsk->acct->bytes),
 		.gdiag_ino = sock_i_ino(sk),
 	};

@@ -169,8 +169,8 @@ static void gsk_tx_work(struct work_struct *work)
 /* Allocate the bearer and peer tables. */
 struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 {
-	struct gsk_bearers *b = kvzalloc(sizeof(*b),
-					 GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+	struct gsk_bearers *b =
+		kvzalloc(sizeof(*b), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 	int i;
 
 	if (!b)
@@ -400,7 +400,8 @@ static bool gsk_dgram_to_pages(struct gsk_bearers *b, struct gsk_dgram *dg)
 			gsk_dgram_put_pages(dg);
 			return false;
 		}
-		gsk_dgram_copy(dg->send, at, page_address(pf->page) + pf->offset, n);
+		gsk_dgram_copy(dg->send, at,
+			       page_address(pf->page) + pf->offset, n);
 
 		get_page(pf->page);
 		dg->page[dg->n_frags] = pf->page;
