@@ -17,12 +17,15 @@ void gsk_capture_end(struct gsk_capture *cap);
 static inline void gsk_debugfs_init(void)
 {
 }
+
 static inline void gsk_debugfs_exit(void)
 {
 }
+
 static inline void gsk_capture_create_file(struct gsk_net *gn)
 {
 }
+
 static inline void gsk_capture_end(struct gsk_capture *cap)
 {
 }

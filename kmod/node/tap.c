@@ -13,8 +13,11 @@
 #include "member/user.h"
 #include "node/tap.h"
 
-/* Taps of a node, which bound the work for a record. Privilege doubles it. */
+/* Taps of a node, which bound the work for a record, and those of one user. */
 #define GSK_TAPS_MAX 8
+#define GSK_TAPS_USER_MAX 4
+/* Users cannot keep a privileged caller from getting one. */
+#define GSK_TAPS_PRIVILEGED_MAX 16
 
 /**
  * struct gsk_tap - a tap; the fields from @node on are under gn->lock
@@ -55,11 +58,14 @@ static bool gsk_tap_open(struct gsk_net *gn, struct gsk_tap *tap)
 	struct gpe_group_info info;
 
 	tap->grp_id = 0;
+
+	/* A tap may wait for a group that does not exist yet. */
 	if (!gn->node || gpe_group_find(gn->node, tap->name, &info))
 		return true;
+
 	if (tap->privileged || gsk_cred_may_read(tap->cred, &info.props.perm))
 		tap->grp_id = info.grp_id;
-	return tap->grp_id;
+	return tap->grp_id != 0;
 }
 
 static struct group_member gsk_tap_member(const struct gpe_addr *addr)
@@ -77,6 +83,7 @@ static bool gsk_tap_header(const struct gsk_tap *tap, const struct gpe_rec *rec,
 
 	if (rec->type == GPE_REC_MSG) {
 		gpe_msg_info(rec, &msg);
+		/* Only a privileged tap sees unicasts. */
 		readable = msg.grp_id == tap->grp_id && !msg.dst_port;
 		vid = msg.vid;
 		hdr->type = GROUP_TAP_MESSAGE + rec->rpc;
@@ -101,38 +108,57 @@ static bool gsk_tap_header(const struct gsk_tap *tap, const struct gpe_rec *rec,
 	} else {
 		return false;
 	}
+
 	hdr->view = (struct group_view_id){ vid.epoch, vid.seq };
 	return readable || tap->privileged;
 }
 
-/* Append the first @len bytes of the data of @rec. */
-static void gsk_tap_copy(struct sk_buff *skb, const struct gpe_rec *rec,
-			 u32 len)
+/*
+ * Append the first @len bytes of the entries of @view. Those of the members that
+ * left come first, so that truncation spares them.
+ */
+static void gsk_tap_copy_view(struct sk_buff *skb, const struct gpe_view *view,
+			      u32 len)
 {
-	u32 i, off, n;
-	void *buf;
+	u32 i;
 
-	for (i = 0; len && rec->type == GPE_REC_VIEW; i++) {
-		const struct gpe_view *view = gsk_rec_view(rec);
-		/* Begin with the members that left, so that truncation spares them. */
+	for (i = 0; len; i++) {
+		bool left = i < view->n_left;
+		u32 rank = left ? 0 : i - view->n_left;
 		const struct gpe_member *m =
-			&view->m[(view->n + i) % (view->n + view->n_left)];
+			&view->m[left ? view->n + i : rank];
 		struct group_member entry = gsk_tap_member(&m->addr);
+		u32 n = min_t(u32, len, sizeof(entry));
 
-		entry.rank = i < view->n_left ? 0 : i - view->n_left;
+		entry.rank = rank;
 		entry.change = m->change;
 		entry.reason = GPE_REASON(m->reason);
 		entry.signal = GPE_REASON_SIGNAL(m->reason);
-		n = min_t(u32, len, sizeof(entry));
+
 		skb_put_data(skb, &entry, n);
 		len -= n;
 	}
+}
+
+/* Append the first @len bytes of the data of @rec, which has at least as many. */
+static void gsk_tap_copy(struct sk_buff *skb, const struct gpe_rec *rec,
+			 u32 len)
+{
+	u32 off, n;
+	void *buf;
+
+	if (rec->type == GPE_REC_VIEW) {
+		gsk_tap_copy_view(skb, gsk_rec_view(rec), len);
+		return;
+	}
+
 	if (len && gpe_msg_payload(rec, &buf, &off, &n)) {
 		n = min(n, len);
 		gsk_buf_copy(buf, off, skb_put(skb, n), n);
 	}
 }
 
+/* Queue a copy of @rec for the reader of @tap, or count a drop. */
 static void gsk_tap_queue(struct gsk_net *gn, struct gsk_tap *tap,
 			  const struct gpe_rec *rec, struct group_tap *hdr)
 {
@@ -146,14 +172,39 @@ static void gsk_tap_queue(struct gsk_net *gn, struct gsk_tap *tap,
 		sk_drops_inc(sk);
 		return;
 	}
+
 	hdr->dropped = sk_drops_read(sk);
 	hdr->time_ns = ktime_get_real_ns();
 	skb_put_data(skb, hdr, sizeof(*hdr));
 	gsk_tap_copy(skb, rec, len);
 	gn->cost += skb->truesize;
+
 	skb_set_owner_r(skb, sk);
 	skb_queue_tail(&sk->sk_receive_queue, skb);
 	queue_work(gsk_wq, &tap->wake);
+}
+
+/*
+ * Update what @tap may read before it gets @rec. Return false if it has lost its
+ * access to @grp. gsk_tap_header() excludes the records of any other group.
+ */
+static bool gsk_tap_recheck(struct gsk_net *gn, struct gsk_tap *tap,
+			    const struct gsk_group *grp,
+			    const struct gpe_rec *rec)
+{
+	bool had_view = grp->view_gen;
+
+	/* Another user may have created a new group under the name. */
+	if (rec->type == GPE_REC_VIEW &&
+	    (container_of(rec, struct gpe_view_rec, rec)->first || !had_view)) {
+		gsk_tap_open(gn, tap);
+		return true;
+	}
+
+	/* A tap cannot be evicted, so a change of the mode applies to it. */
+	if (tap->privileged || !had_view)
+		return true;
+	return gsk_cred_may_read(tap->cred, &grp->props.perm);
 }
 
 /* Copy @rec, which is about to be delivered to @grp, to the group's taps. */
@@ -168,16 +219,8 @@ void gsk_tap_deliver(struct gsk_net *gn, const struct gsk_group *grp,
 
 		if (strcmp(tap->name, grp->name))
 			continue;
-		/* Another user may have created a new group under the name. */
-		if (rec->type == GPE_REC_VIEW &&
-		    (container_of(rec, struct gpe_view_rec, rec)->first ||
-		     !grp->view_gen))
-			gsk_tap_open(gn, tap);
-		/* A tap cannot be evicted, so a change of the mode applies to it. */
-		else if (!tap->privileged && grp->view_gen &&
-			 !gsk_cred_may_read(tap->cred, &grp->props.perm))
-			continue;
-		if (gsk_tap_header(tap, rec, &hdr))
+		if (gsk_tap_recheck(gn, tap, grp, rec) &&
+		    gsk_tap_header(tap, rec, &hdr))
 			gsk_tap_queue(gn, tap, rec, &hdr);
 	}
 }
@@ -202,26 +245,34 @@ static int gsk_tap_set_limit(struct gsk_tap *tap, int limit)
 		gsk_quota_charge(tap->quota, -delta / SZ_1K);
 		return -ENOMEM;
 	}
+
 	tap->limit = limit;
 	return 0;
 }
 
+/* Attach @tap to the group @name. Return 0, -ENOSPC or -EACCES. */
 static int gsk_tap_link(struct gsk_net *gn, struct gsk_tap *tap,
 			const char *name)
 {
+	u32 max = tap->privileged ? GSK_TAPS_PRIVILEGED_MAX : GSK_TAPS_MAX;
 	const struct gsk_tap *other;
-	u32 n = 0, own = 0;
+	u32 all = 0, same_user = 0;
 
 	lockdep_assert_held(&gn->lock);
 	list_for_each_entry(other, &gn->taps, node) {
-		n++;
-		own += !tap->privileged && other->quota == tap->quota;
+		all++;
+		if (other->quota == tap->quota)
+			same_user++;
 	}
-	if (n >= GSK_TAPS_MAX << tap->privileged || own >= GSK_TAPS_MAX / 2)
+	if (all >= max)
 		return -ENOSPC;
+	if (!tap->privileged && same_user >= GSK_TAPS_USER_MAX)
+		return -ENOSPC;
+
 	strscpy_pad(tap->name, name, sizeof(tap->name));
 	if (!gsk_tap_open(gn, tap))
 		return -EACCES;
+
 	list_add_tail(&tap->node, &gn->taps);
 	return 0;
 }
@@ -233,18 +284,24 @@ static int gsk_tap_bind(struct socket *sock, struct sockaddr_unsized *uaddr,
 	int limit = PAGE_ALIGN(min(READ_ONCE(sock->sk->sk_rcvbuf), SZ_1G));
 	struct gsk_net *gn = gsk_net(sock_net(sock->sk));
 	struct gsk_tap *tap = gsk_tap_sk(sock->sk);
-	int err = gsk_sockaddr_check_kind(addr, len, GROUP_ADDR_NAME);
+	int err;
 
+	err = gsk_sockaddr_check_kind(addr, len, GROUP_ADDR_NAME);
+	if (err)
+		return err;
+
+	/* Only a bound tap has a limit. */
 	lock_sock(sock->sk);
-	if (!err)
-		err = tap->limit ? -EINVAL : gsk_tap_set_limit(tap, limit);
-	if (!err) {
-		spin_lock_bh(&gn->lock);
-		err = gsk_tap_link(gn, tap, addr->sgr_name);
-		spin_unlock_bh(&gn->lock);
-		if (err)
-			gsk_tap_set_limit(tap, 0);
-	}
+	err = tap->limit ? -EINVAL : gsk_tap_set_limit(tap, limit);
+	if (err)
+		goto unlock;
+
+	spin_lock_bh(&gn->lock);
+	err = gsk_tap_link(gn, tap, addr->sgr_name);
+	spin_unlock_bh(&gn->lock);
+	if (err)
+		gsk_tap_set_limit(tap, 0);
+unlock:
 	release_sock(sock->sk);
 	return err;
 }
@@ -270,12 +327,15 @@ static int gsk_tap_recvmsg(struct socket *sock, struct msghdr *msg, size_t len,
 	skb = skb_recv_datagram(sock->sk, flags, &ret);
 	if (!skb)
 		return ret;
+
 	if (len < skb->len)
 		msg->msg_flags |= MSG_TRUNC;
 	len = min_t(size_t, len, skb->len);
-	ret = skb_copy_datagram_msg(skb, 0, msg, len) ?:
-		      flags & MSG_TRUNC		      ? skb->len :
-							len;
+
+	ret = skb_copy_datagram_msg(skb, 0, msg, len);
+	if (!ret)
+		ret = flags & MSG_TRUNC ? skb->len : len;
+
 	skb_free_datagram(sock->sk, skb);
 	return ret;
 }
@@ -283,19 +343,25 @@ static int gsk_tap_recvmsg(struct socket *sock, struct msghdr *msg, size_t len,
 static int gsk_tap_release(struct socket *sock)
 {
 	struct gsk_tap *tap = gsk_tap_sk(sock->sk);
+	struct gsk_net *gn;
 
 	/* accept() on a tap fails, and releases a socket with these calls. */
 	if (!sock->sk)
 		return 0;
-	spin_lock_bh(&gsk_net(sock_net(sock->sk))->lock);
+
+	/* Once the tap is unlinked, nothing adds to its queue or schedules @wake. */
+	gn = gsk_net(sock_net(sock->sk));
+	spin_lock_bh(&gn->lock);
 	list_del(&tap->node);
-	spin_unlock_bh(&gsk_net(sock_net(sock->sk))->lock);
+	spin_unlock_bh(&gn->lock);
 	cancel_work_sync(&tap->wake);
 	skb_queue_purge(&tap->sk.sk_receive_queue);
+
 	gsk_tap_set_limit(tap, 0);
 	sk_free(tap->charge_sk);
 	gsk_quota_put(tap->quota);
 	put_cred(tap->cred);
+
 	sock_orphan(&tap->sk);
 	sock->sk = NULL;
 	sock_put(&tap->sk);
@@ -329,23 +395,28 @@ static struct proto gsk_tap_proto = {
 /* Make @sock a tap with the caller's credentials. Return 0 or -ENOMEM. */
 int gsk_tap_create(struct net *net, struct socket *sock, int kern)
 {
-	struct sock *charge_sk = gsk_memcg_sock_alloc(net, gsk_family), *sk;
 	struct gsk_quota *quota = NULL;
+	struct sock *charge_sk, *sk;
 	struct gsk_tap *tap;
 
+	charge_sk = gsk_memcg_sock_alloc(net, gsk_family);
 	if (!charge_sk)
 		return -ENOMEM;
+
+	/* The machine's administrator has no quota. */
 	if (!ns_capable_noaudit(&init_user_ns, CAP_NET_ADMIN)) {
 		quota = gsk_quota_get(current_user_ns(), current_euid());
 		if (!quota)
 			goto err_free;
 	}
+
 	sk = sk_alloc(net, gsk_family, GFP_KERNEL_ACCOUNT, &gsk_tap_proto,
 		      kern);
 	if (!sk)
 		goto err_free;
 	sock_init_data(sock, sk);
 	sock->ops = &gsk_tap_ops;
+
 	tap = gsk_tap_sk(sk);
 	INIT_LIST_HEAD(&tap->node);
 	INIT_WORK(&tap->wake, gsk_tap_wake);
