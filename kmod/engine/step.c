@@ -555,7 +555,7 @@ void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec)
 }
 
 /* Initialize lists and timers. The node is zeroed, so its trees are empty. */
-static void gpe_node_lists(struct gpe_node *node)
+static void gpe_node_init_lists(struct gpe_node *node)
 {
 	INIT_LIST_HEAD(&node->ctx.regions.list);
 	INIT_LIST_HEAD(&node->ctx.regions.work);
@@ -621,7 +621,7 @@ struct gpe_node *gpe_node_alloc(void *(*zalloc)(size_t size))
 struct gpe_node *gpe_node_init(struct gpe_node *node, const struct gpe_cfg *cfg,
 			       u64 inc, u64 seed, u64 now_ns, u64 wall_ns)
 {
-	gpe_node_lists(node);
+	gpe_node_init_lists(node);
 	node->ctx.inc = inc;
 	node->ctx.now = now_ns;
 	node->wall_off = wall_ns - now_ns;
