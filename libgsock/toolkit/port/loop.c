@@ -13,11 +13,19 @@
 #include "core/sized.h"
 #include "port/loop.h"
 
+#define MS_PER_S UINT64_C(1000)
+#define US_PER_S UINT64_C(1000000)
+#define NS_PER_MS 1000000
+#define NS_PER_US 1000
+/* The value of gsock_loop.armed while the alarm is not set. */
+#define NEVER UINT64_MAX
+
 int kit_fail(struct gsock_loop *loop, int err, const char *fmt, ...)
 {
 	char text[KIT_ERROR_MAX];
 	va_list args;
 
+	/* An argument may be the previous text, so do not format in place. */
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
@@ -30,7 +38,7 @@ uint64_t kit_now(struct gsock_loop *loop)
 	struct timespec t;
 
 	clock_gettime(CLOCK_BOOTTIME, &t);
-	return t.tv_sec * UINT64_C(1000) + t.tv_nsec / 1000000;
+	return t.tv_sec * MS_PER_S + t.tv_nsec / NS_PER_MS;
 }
 
 uint64_t kit_wall_us(void)
@@ -38,7 +46,7 @@ uint64_t kit_wall_us(void)
 	struct timespec t;
 
 	clock_gettime(CLOCK_REALTIME, &t);
-	return t.tv_sec * UINT64_C(1000000) + t.tv_nsec / 1000;
+	return t.tv_sec * US_PER_S + t.tv_nsec / NS_PER_US;
 }
 
 uint64_t kit_random(struct gsock_loop *loop)
@@ -49,12 +57,19 @@ uint64_t kit_random(struct gsock_loop *loop)
 	return bits;
 }
 
+/* ---- the node ---- */
+
+/* Get the record of this node by netlink. The caller frees it. */
 static int get_node(struct gsock_loop *loop, struct gsock_rec **node)
 {
 	struct gsock_ctx *ctx = NULL;
-	int err = gsock_ctx_new(&ctx) ?: gsock_node_get(ctx, node);
+	int err;
 
+	err = gsock_ctx_new(&ctx);
+	if (!err)
+		err = gsock_node_get(ctx, node);
 	gsock_ctx_free(ctx);
+
 	if (err)
 		kit_fail(loop, err, "cannot inspect the node: %s",
 			 err == -EAFNOSUPPORT ? KIT_NO_MODULE : strerror(-err));
@@ -73,19 +88,27 @@ int kit_view_age(struct gsock_loop *loop, uint64_t *ms)
 	return 0;
 }
 
+static enum kit_cluster cluster_state(const struct gsock_rec *node)
+{
+	uint64_t present = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
+	uint64_t expected = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED);
+
+	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
+		return KIT_STANDALONE;
+	if (gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && present >= expected)
+		return KIT_COMPLETE;
+	return KIT_INCOMPLETE;
+}
+
 enum kit_cluster kit_cluster(struct gsock_loop *loop)
 {
-	enum kit_cluster state = KIT_INCOMPLETE;
+	enum kit_cluster state;
 	struct gsock_rec *node;
 
 	if (get_node(loop, &node))
-		return state;
-	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
-		state = KIT_STANDALONE;
-	else if (gsock_rec_num(node, GSOCK_A_NODE_QUORATE) &&
-		 gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES) >=
-			 gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED))
-		state = KIT_COMPLETE;
+		return KIT_INCOMPLETE;
+
+	state = cluster_state(node);
 	gsock_rec_free(node);
 	return state;
 }
@@ -97,6 +120,7 @@ bool kit_lacks_quorum(struct gsock_loop *loop)
 
 	if (get_node(loop, &node))
 		return false;
+
 	/* The lease ends before the other nodes are suspected. */
 	lacks = !gsock_rec_num(node, GSOCK_A_NODE_QUORATE) ||
 		gsock_rec_num(node, GSOCK_A_NODE_STATE) ==
@@ -115,7 +139,8 @@ static int check_host(struct gsock_loop *loop, const struct gsock_rec *node)
 			"the host belongs to a cluster, but this network "
 			"namespace is not configured: use the host's network; "
 			"or, for locks and stores that are separate from the "
-			"cluster's, run 'gsockctl node set standalone on' here");
+			"cluster's, run 'gsockctl node set standalone on' "
+			"here");
 
 	loop->host_checked = true;
 	return 0;
@@ -152,32 +177,35 @@ static bool configuration_is_pending(void)
 	snprintf(stamp, sizeof(stamp), "/run/gsock/standalone-%ju-%jd-%jd.%ld",
 		 (uintmax_t)st.st_ino, (intmax_t)st.st_size,
 		 (intmax_t)st.st_mtim.tv_sec, (long)st.st_mtim.tv_nsec);
-	return access(stamp, F_OK);
+	return access(stamp, F_OK) != 0;
 }
 
-int kit_check_quorum(struct gsock_loop *loop)
+/* Return the setting without which each side of a partition continues, or NULL. */
+static const char *missing_quorum_setting(const struct gsock_rec *node)
 {
-	struct gsock_rec *node;
-	const char *remedy = NULL;
-	bool standalone;
+	if (gsock_rec_num(node, GSOCK_A_NODE_PARTITION) == GSOCK_PARTITION_NONE)
+		return "partition primary";
+
+	/* A standalone node has no other side. */
+	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
+		return NULL;
+
+	if (!gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_LOCAL) &&
+	    !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED))
+		return "expected-votes N";
+	return NULL;
+}
+
+static int check_quorum(struct gsock_loop *loop, const struct gsock_rec *node)
+{
+	bool standalone = gsock_rec_num(node, GSOCK_A_NODE_STANDALONE);
+	const char *setting = missing_quorum_setting(node);
 	int err;
 
-	if (loop->options.flags & GSOCK_LOOP_UNSAFE)
-		return 0;
-	err = get_node(loop, &node);
-	if (err)
-		return err;
-	standalone = gsock_rec_num(node, GSOCK_A_NODE_STANDALONE);
-	if (gsock_rec_num(node, GSOCK_A_NODE_PARTITION) == GSOCK_PARTITION_NONE)
-		remedy = "partition primary";
-	else if (!standalone &&
-		 !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_LOCAL) &&
-		 !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED))
-		remedy = "expected-votes N";
 	err = check_host(loop, node);
-	gsock_rec_free(node);
 	if (err)
 		return err;
+
 	if (standalone && configuration_is_pending())
 		return kit_fail(
 			loop, -ENOLINK,
@@ -185,34 +213,69 @@ int kit_check_quorum(struct gsock_loop *loop)
 			"/etc/gsock.conf has not been applied: run 'systemctl "
 			"enable --now gsock' or 'systemctl reload gsock', or "
 			"accept that with --unsafe");
-	if (!remedy)
-		return 0;
-	return kit_fail(loop, -ENOLINK,
+
+	if (setting)
+		return kit_fail(
+			loop, -ENOLINK,
 			"each side of a partition of this cluster would "
 			"continue: run 'gsockctl node set %s' on all nodes, or "
 			"accept that with --unsafe",
-			remedy);
+			setting);
+	return 0;
 }
+
+int kit_check_quorum(struct gsock_loop *loop)
+{
+	struct gsock_rec *node;
+	int err;
+
+	if (loop->options.flags & GSOCK_LOOP_UNSAFE)
+		return 0;
+
+	err = get_node(loop, &node);
+	if (err)
+		return err;
+
+	err = check_quorum(loop, node);
+	gsock_rec_free(node);
+	return err;
+}
+
+/* ---- descriptors and timers ---- */
 
 int kit_watch(struct gsock_loop *loop, struct kit_watch *watch, uint32_t events)
 {
 	struct epoll_event ev = { .events = events, .data.ptr = watch };
-	int op = watch->events ? EPOLL_CTL_MOD : EPOLL_CTL_ADD;
-	int i;
+	int i, op;
 
 	if (events == watch->events)
 		return 0;
-	/* The watch may be freed next. If not, the next poll reports it again. */
+
+	/*
+	 * Forget the events that the last poll has found for the watch, which may
+	 * be freed next. If it is not, the next poll reports them again.
+	 */
 	for (i = loop->next; i < loop->nready; i++)
 		if (loop->ready[i].data.ptr == watch)
 			loop->ready[i].data.ptr = NULL;
-	if (epoll_ctl(loop->epoll, events ? op : EPOLL_CTL_DEL, watch->fd, &ev))
+
+	if (!events)
+		op = EPOLL_CTL_DEL;
+	else if (!watch->events)
+		op = EPOLL_CTL_ADD;
+	else
+		op = EPOLL_CTL_MOD;
+	if (epoll_ctl(loop->epoll, op, watch->fd, &ev))
 		return -errno;
+
 	watch->events = events;
 	return 0;
 }
 
-/* The alarm is only moved forward: most timers are stopped before they expire. */
+/*
+ * Have the alarm expire no later than the first timer. It is never postponed: most
+ * timers are stopped before they expire, and an early alarm costs only an empty step.
+ */
 static void arm_alarm(struct gsock_loop *loop)
 {
 	const struct kit_timer *first = TAILQ_FIRST(&loop->timers);
@@ -220,9 +283,10 @@ static void arm_alarm(struct gsock_loop *loop)
 
 	if (!first || first->expires >= loop->armed)
 		return;
+
 	loop->armed = first->expires;
-	at.it_value.tv_sec = loop->armed / 1000;
-	at.it_value.tv_nsec = loop->armed % 1000 * 1000000;
+	at.it_value.tv_sec = loop->armed / MS_PER_S;
+	at.it_value.tv_nsec = loop->armed % MS_PER_S * NS_PER_MS;
 	timerfd_settime(loop->alarm.fd, TFD_TIMER_ABSTIME, &at, NULL);
 }
 
@@ -232,7 +296,7 @@ static void alarm_ready(struct kit_watch *watch, uint32_t events)
 	uint64_t count;
 
 	if (read(watch->fd, &count, sizeof(count)) > 0)
-		loop->armed = UINT64_MAX;
+		loop->armed = NEVER;
 }
 
 void kit_timer_stop(struct gsock_loop *loop, struct kit_timer *timer)
@@ -251,6 +315,8 @@ void kit_timer_start(struct gsock_loop *loop, struct kit_timer *timer,
 	timer->pending = true;
 	timer->expires = kit_now(loop) + ms;
 	timer->serial = loop->serial++;
+
+	/* Timers that expire together run in the order in which they were started. */
 	before = TAILQ_LAST(&loop->timers, kit_timers);
 	while (before && before->expires > timer->expires)
 		before = TAILQ_PREV(before, kit_timers, link);
@@ -258,31 +324,42 @@ void kit_timer_start(struct gsock_loop *loop, struct kit_timer *timer,
 		TAILQ_INSERT_AFTER(&loop->timers, before, timer, link);
 	else
 		TAILQ_INSERT_HEAD(&loop->timers, timer, link);
+
+	/* A step sets the alarm only once, at its end. */
 	if (!loop->stepping)
 		arm_alarm(loop);
 }
 
-/* A timer that is started meanwhile waits for the next step, which bounds this one. */
 static void run_timers(struct gsock_loop *loop)
 {
-	uint64_t now = kit_now(loop), serial = loop->serial;
-	struct kit_timer *timer;
+	uint64_t now = kit_now(loop), first_new = loop->serial;
 
-	while ((timer = TAILQ_FIRST(&loop->timers)) && timer->expires <= now &&
-	       timer->serial < serial) {
+	while (!TAILQ_EMPTY(&loop->timers)) {
+		struct kit_timer *timer = TAILQ_FIRST(&loop->timers);
+
+		if (timer->expires > now)
+			break;
+		/* A timer that was started meanwhile waits, so that the step ends. */
+		if (timer->serial >= first_new)
+			break;
+
 		kit_timer_stop(loop, timer);
 		timer->fn(timer);
 	}
 }
 
+/* ---- the loop ---- */
+
 int gsock_loop_step(struct gsock_loop *loop, int timeout_ms)
 {
-	struct kit_watch *watch;
 	struct epoll_event ev = {};
+	struct kit_watch *watch;
 	int n;
 
 	if (loop->stepping)
 		return kit_fail(loop, -EDEADLK, "a callback must not block");
+
+	/* Poll only when all events of the last poll have been handled. */
 	if (loop->next == loop->nready) {
 		n = epoll_wait(loop->epoll, loop->ready, KIT_READY_MAX,
 			       timeout_ms);
@@ -291,14 +368,18 @@ int gsock_loop_step(struct gsock_loop *loop, int timeout_ms)
 		loop->nready = n;
 		loop->next = 0;
 	}
+
+	/* A step handles at most one event, and then the timers that are due. */
 	if (loop->next < loop->nready)
 		ev = loop->ready[loop->next++];
-	loop->stepping = true;
 	watch = ev.data.ptr;
+
+	loop->stepping = true;
 	if (watch)
 		watch->fn(watch, ev.events);
 	run_timers(loop);
 	loop->stepping = false;
+
 	arm_alarm(loop);
 	return 0;
 }
@@ -306,15 +387,38 @@ int gsock_loop_step(struct gsock_loop *loop, int timeout_ms)
 int kit_wait(struct gsock_loop *loop, bool (*done)(void *arg), void *arg,
 	     int timeout_ms)
 {
-	uint64_t now = kit_now(loop), end = now + timeout_ms;
-	int err = 0;
+	uint64_t now = kit_now(loop), deadline = now + timeout_ms;
+	bool limited = timeout_ms >= 0, expired = false;
+	int left_ms, err;
 
-	while (!err && !done(arg) && (timeout_ms < 0 || now <= end)) {
-		err = gsock_loop_step(loop,
-				      timeout_ms < 0 ? -1 : (int)(end - now));
-		now = now == end ? end + 1 : kit_now(loop);
+	while (!done(arg) && !expired) {
+		left_ms = limited ? (int)(deadline - now) : -1;
+		err = gsock_loop_step(loop, left_ms);
+		if (err)
+			return err;
+
+		/* A step without waiting is the last, so a timeout of 0 gives one. */
+		now = kit_now(loop);
+		expired = limited && (left_ms == 0 || now > deadline);
 	}
-	return err;
+	return 0;
+}
+
+/* Create the descriptors and the buffer. After a failure, the caller frees @loop. */
+static int open_loop(struct gsock_loop *loop)
+{
+	int err;
+
+	loop->alarm.fd =
+		timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
+	loop->epoll = epoll_create1(EPOLL_CLOEXEC);
+	if (loop->alarm.fd < 0 || loop->epoll < 0)
+		return -errno;
+
+	err = kit_watch(loop, &loop->alarm, EPOLLIN);
+	if (err)
+		return err;
+	return gsock_rx_new(&loop->rx, 0);
 }
 
 int gsock_loop_new(struct gsock_loop **out,
@@ -336,21 +440,17 @@ int gsock_loop_new(struct gsock_loop **out,
 	loop->options = options;
 	loop->options.mode = loop->options.mode ?: 0600;
 	TAILQ_INIT(&loop->timers);
-	loop->armed = UINT64_MAX;
+	loop->armed = NEVER;
 	loop->alarm.fn = alarm_ready;
-	loop->alarm.fd =
-		timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
-	loop->epoll = epoll_create1(EPOLL_CLOEXEC);
-	if (loop->alarm.fd < 0 || loop->epoll < 0)
-		err = -errno;
-	else
-		err = kit_watch(loop, &loop->alarm, EPOLLIN) ?:
-			      gsock_rx_new(&loop->rx, 0);
-	if (err)
+
+	err = open_loop(loop);
+	if (err) {
 		gsock_loop_free(loop);
-	else
-		*out = loop;
-	return err;
+		return err;
+	}
+
+	*out = loop;
+	return 0;
 }
 
 void gsock_loop_free(struct gsock_loop *loop)

@@ -18,6 +18,22 @@
 /* EPOLLRDHUP announces an eviction before the other members go on. */
 #define READ_EVENTS (EPOLLIN | EPOLLRDHUP)
 
+/* The events that every socket subscribes to. */
+#define NODE_EVENTS (GROUP_EV_SUSPENDED | GROUP_EV_RESUMED)
+/* The write permission for owner, group and others. */
+#define MODE_WRITE (S_IWUSR | S_IWGRP | S_IWOTH)
+
+/* The control messages of a send: the order, and then a query or a reply. */
+struct control {
+	struct cmsghdr order_head;
+	int order;
+	struct cmsghdr rpc_head;
+	union {
+		struct group_query query;
+		struct group_reply reply;
+	};
+};
+
 /* A message in the backlog. @dest.to points to @to. */
 struct queued {
 	TAILQ_ENTRY(queued) link;
@@ -65,12 +81,14 @@ struct kit_sock {
 	size_t backlog_bytes;
 };
 
+/* Set the text of gsock_loop_error() for the error @err of a socket. Return @err. */
 static int describe(struct kit_sock *s, int err)
 {
 	const char *text = strerror(-err);
 
 	if (err == -EAFNOSUPPORT)
 		return kit_fail(s->loop, err, KIT_NO_MODULE);
+
 	if (err == -EACCES)
 		text = "permission denied: run as its owner, or have it "
 		       "created with a wider --mode";
@@ -84,6 +102,7 @@ static int describe(struct kit_sock *s, int err)
 		text = "this member was evicted";
 	else if (err == -EADDRINUSE)
 		text = "another user took its name while this node was absent";
+
 	return kit_fail(s->loop, err, "group %s: %s", s->group.sgr_name, text);
 }
 
@@ -99,6 +118,7 @@ static struct sockaddr_group address(const struct kit_sock *s,
 	return sa;
 }
 
+/* Report @err, which has been described, as the last callback of the socket. */
 static void end(struct kit_sock *s, int err)
 {
 	s->ended = true;
@@ -108,56 +128,112 @@ static void end(struct kit_sock *s, int err)
 
 /* ---- sending ---- */
 
-/* A client's call can wait for those of the other clients that are about to run. */
+/* Return whether the kernel may hold the message back, to share a packet. */
 static bool more_follows(const struct kit_sock *s, const struct kit_dest *dest)
 {
-	return dest->more || (s->client && s->loop->stepping &&
-			      s->loop->next < s->loop->nready);
+	const struct gsock_loop *loop = s->loop;
+
+	if (dest->more)
+		return true;
+
+	/* A client's call can wait for those of the clients that are about to run. */
+	return s->client && loop->stepping && loop->next < loop->nready;
 }
 
+/* Fill in @ctl for @dest, and have @msg, with @len bytes of data, point into it. */
+static void set_control(const struct kit_sock *s, const struct kit_dest *dest,
+			size_t len, struct control *ctl, struct msghdr *msg)
+{
+	const size_t order_space = CMSG_SPACE(sizeof(ctl->order));
+	int level = gsock_level();
+
+	*ctl = (struct control){
+		.order_head = { .cmsg_len = CMSG_LEN(sizeof(ctl->order)),
+				.cmsg_level = level,
+				.cmsg_type = GROUP_CMSG_ORDER },
+		.order = s->dgram ? GROUP_ORDER_LOSSY : dest->order,
+		.rpc_head = { .cmsg_len = CMSG_LEN(sizeof(ctl->query)),
+			      .cmsg_level = level },
+	};
+	msg->msg_control = ctl;
+	msg->msg_controllen = sizeof(*ctl);
+
+	/* A query and a reply have the same size. */
+	if (dest->reply.id) {
+		ctl->rpc_head.cmsg_type = GROUP_CMSG_REPLY;
+		ctl->reply = dest->reply;
+	} else if (dest->query.id) {
+		ctl->rpc_head.cmsg_type = GROUP_CMSG_QUERY;
+		ctl->query = dest->query;
+	} else {
+		msg->msg_controllen = order_space;
+	}
+
+	/* An empty decline has no order. */
+	if (dest->reply.reason && !len) {
+		msg->msg_control = &ctl->rpc_head;
+		msg->msg_controllen -= order_space;
+	}
+}
+
+/* Pass a message to the kernel now. Return 0 or an error of sendmsg(2). */
 static int transmit(struct kit_sock *s, const struct kit_dest *dest,
 		    const void *data, size_t len)
 {
-	struct sockaddr_group sa = s->group;
-	struct iovec iov = { (void *)data, len };
-	struct {
-		struct cmsghdr order_head;
-		int order;
-		struct cmsghdr rpc_head;
-		union {
-			struct group_query query;
-			struct group_reply reply;
-		};
-	} ctl = {
-		{ CMSG_LEN(sizeof(int)), gsock_level(), GROUP_CMSG_ORDER },
-		s->dgram ? GROUP_ORDER_LOSSY : dest->order,
-		{ CMSG_LEN(sizeof(dest->query)), gsock_level(),
-		  GROUP_CMSG_QUERY },
-		{ dest->query },
-	};
-	struct msghdr msg = { NULL, 0, &iov, 1, &ctl, sizeof(ctl), 0 };
-	int flags = MSG_NOSIGNAL | (more_follows(s, dest) ? MSG_MORE : 0);
+	struct iovec iov = { .iov_base = (void *)data, .iov_len = len };
+	struct msghdr msg = { .msg_iov = &iov, .msg_iovlen = 1 };
+	int flags = MSG_NOSIGNAL;
+	struct sockaddr_group sa;
+	struct control ctl;
 
-	if (dest->to)
+	/* A message without an address is a multicast. */
+	if (dest->to) {
 		sa = address(s, *dest->to);
-	else
+	} else {
+		sa = s->group;
 		sa.sgr_kind = GROUP_ADDR_ANY;
+	}
 	if (dest->to || dest->any) {
 		msg.msg_name = &sa;
 		msg.msg_namelen = sizeof(sa);
 	}
-	if (dest->reply.id) {
-		ctl.rpc_head.cmsg_type = GROUP_CMSG_REPLY;
-		ctl.reply = dest->reply;
-	} else if (!dest->query.id) {
-		msg.msg_controllen = CMSG_SPACE(sizeof(int));
-	}
-	/* An empty decline has no order. */
-	if (dest->reply.reason && !len) {
-		msg.msg_control = &ctl.rpc_head;
-		msg.msg_controllen -= CMSG_SPACE(sizeof(int));
-	}
+
+	set_control(s, dest, len, &ctl, &msg);
+	if (more_follows(s, dest))
+		flags |= MSG_MORE;
+
 	return sendmsg(s->watch.fd, &msg, flags) < 0 ? -errno : 0;
+}
+
+/* Copy a message to the end of the backlog. */
+static int enqueue(struct kit_sock *s, const struct kit_dest *dest,
+		   const void *data, size_t len)
+{
+	struct queued *q;
+
+	if (len > GROUP_MSG_MAX)
+		return -EMSGSIZE;
+	if (s->backlog_bytes + sizeof(*q) + len > KIT_BACKLOG_MAX)
+		return -ENOBUFS;
+
+	q = malloc(sizeof(*q) + len);
+	if (!q)
+		return -ENOMEM;
+	*q = (struct queued){ .dest = *dest, .len = len };
+	if (dest->to) {
+		q->to = *dest->to;
+		q->dest.to = &q->to;
+	}
+	if (len)
+		memcpy(q->data, data, len);
+
+	TAILQ_INSERT_TAIL(&s->backlog, q, link);
+	s->backlog_bytes += sizeof(*q) + len;
+
+	/* Otherwise check_owner() asks for EPOLLOUT when it has succeeded. */
+	if (s->trusted)
+		kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
+	return 0;
 }
 
 static void dequeue(struct kit_sock *s, struct queued *q)
@@ -171,57 +247,57 @@ int kit_send(struct kit_sock *s, const struct kit_dest *dest, const void *data,
 	     size_t len)
 {
 	bool lossy = s->dgram || dest->order == GROUP_ORDER_LOSSY;
-	struct queued *q;
-	int err = -EAGAIN;
+	bool may_overtake = lossy || dest->reply.id;
+	int err;
 
 	if (s->ended)
 		return -EPIPE;
-	if (s->trusted && (lossy || dest->reply.id || TAILQ_EMPTY(&s->backlog)))
+
+	if (s->trusted && (may_overtake || TAILQ_EMPTY(&s->backlog))) {
 		err = transmit(s, dest, data, len);
-	if (err != -EAGAIN)
-		return err;
+		if (err != -EAGAIN)
+			return err;
+	}
+
+	/* A best-effort message that cannot be sent now is dropped. */
 	if (lossy)
 		return 0;
-	if (len > GROUP_MSG_MAX)
-		return -EMSGSIZE;
-	if (s->backlog_bytes + sizeof(*q) + len > KIT_BACKLOG_MAX)
-		return -ENOBUFS;
-	q = malloc(sizeof(*q) + len);
-	if (!q)
-		return -ENOMEM;
-	*q = (struct queued){ .dest = *dest, .len = len };
-	if (dest->to) {
-		q->to = *dest->to;
-		q->dest.to = &q->to;
-	}
-	if (len)
-		memcpy(q->data, data, len);
-	TAILQ_INSERT_TAIL(&s->backlog, q, link);
-	s->backlog_bytes += sizeof(*q) + len;
-	if (s->trusted)
-		kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
-	return 0;
+	return enqueue(s, dest, data, len);
+}
+
+/* Give the query @id, which the kernel has refused, its one and last reply. */
+static void report_missed(struct kit_sock *s, uint32_t id)
+{
+	struct kit_msg msg = {
+		.reply = { .id = id, .reason = GROUP_REASON_MISSED },
+	};
+
+	if (s->ops->reply)
+		s->ops->reply(s->arg, &msg);
 }
 
 static void send_backlog(struct kit_sock *s)
 {
-	struct kit_msg failed = { .reply.reason = GROUP_REASON_MISSED };
 	struct queued *q;
+	uint32_t query;
 	int n, err;
 
+	/* A callback may end the socket. */
 	for (n = 0; n < BATCH_MAX && !s->ended; n++) {
 		q = TAILQ_FIRST(&s->backlog);
 		if (!q) {
 			kit_watch(s->loop, &s->watch, READ_EVENTS);
 			return;
 		}
+
 		err = transmit(s, &q->dest, q->data, q->len);
 		if (err == -EAGAIN)
 			return;
-		failed.reply.id = q->dest.query.id;
+
+		query = q->dest.query.id;
 		dequeue(s, q);
-		if (err && failed.reply.id && s->ops->reply)
-			s->ops->reply(s->arg, &failed);
+		if (err && query)
+			report_missed(s, query);
 	}
 }
 
@@ -249,18 +325,21 @@ static void deliver_message(struct kit_sock *s, const struct gsock_rx *rx)
 	const struct group_reply *reply = gsock_rx_reply(rx);
 	struct kit_msg msg = {
 		.from = { from->sgr_node, from->sgr_port, from->sgr_inc },
+		/* Only a reliable multicast has a position. */
 		.safe = info && info->position &&
 			info->order == GROUP_ORDER_SAFE,
 		.query = query ? query->id : 0,
 	};
 
 	msg.data = gsock_rx_data(rx, &msg.len);
-	if (reply)
+
+	if (reply) {
 		msg.reply = *reply;
-	if (reply && s->ops->reply)
-		s->ops->reply(s->arg, &msg);
-	else if (!reply && s->ops->message)
+		if (s->ops->reply)
+			s->ops->reply(s->arg, &msg);
+	} else if (s->ops->message) {
 		s->ops->message(s->arg, &msg);
+	}
 }
 
 static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
@@ -289,11 +368,13 @@ static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
 	}
 }
 
-static void receive(struct kit_sock *s, bool evicted)
+/* Deliver up to BATCH_MAX records. Return the last result of gsock_recv(). */
+static int deliver_batch(struct kit_sock *s)
 {
 	struct gsock_rx *rx = s->loop->rx;
 	int n, ret = 0;
 
+	/* A callback may end the socket. */
 	for (n = 0; n < BATCH_MAX && !s->ended; n++) {
 		ret = gsock_recv(s->watch.fd, rx, 0);
 		if (ret == GSOCK_MESSAGE)
@@ -303,24 +384,50 @@ static void receive(struct kit_sock *s, bool evicted)
 		else
 			break;
 	}
+	return ret;
+}
+
+static void receive(struct kit_sock *s, bool evicted)
+{
+	int ret = deliver_batch(s);
+	bool batch_full = ret > 0;
+	bool empty = ret == -EAGAIN;
+
+	if (s->ended)
+		return;
+
 	/* The next batch must come even if this one has just emptied the queue. */
-	if (ret > 0 && !s->ended)
+	if (batch_full)
 		kit_timer_start(s->loop, &s->retry, 0);
-	if (!s->ended && s->ops->flush)
-		s->ops->flush(s->arg, ret == -EAGAIN);
-	if (ret == -EAGAIN && evicted)
-		ret = -ECONNRESET;
-	if (!s->ended && ret <= 0 && ret != -EAGAIN)
-		end(s, describe(s, ret ?: -ECONNRESET));
+
+	if (s->ops->flush)
+		s->ops->flush(s->arg, empty);
+	if (s->ended || batch_full)
+		return;
+
+	/*
+	 * An evicted member must stop now. Its last view would come only when the
+	 * other members have gone on (L7).
+	 */
+	if (ret == 0 || (empty && evicted))
+		end(s, describe(s, -ECONNRESET));
+	else if (!empty)
+		end(s, describe(s, ret));
 }
 
 /* ---- opening and closing ---- */
 
+/* Any user can create a group of any name, and could then pose as a holder or a store. */
 static bool trusts(const struct kit_sock *s, const struct group_owner *owner)
 {
-	return !owner->uid || owner->uid == geteuid() ||
-	       owner->uid == s->loop->options.owner || s->mode & 0004 ||
-	       (s->mode & 0040 && owner->gid == getegid());
+	if (owner->uid == 0 || owner->uid == geteuid() ||
+	    owner->uid == s->loop->options.owner)
+		return true;
+
+	/* A user who could join a group with this mode is trusted anyway. */
+	if (s->mode & S_IROTH)
+		return true;
+	return s->mode & S_IRGRP && owner->gid == getegid();
 }
 
 /* Return the result of the socket's last GROUP_OWNER or GROUP_EVICT. */
@@ -365,15 +472,25 @@ static int widen_mode(struct kit_sock *s, const struct group_owner *owner)
 	return err == -EPERM ? 0 : err;
 }
 
+/* Get the group's owner, once the socket has joined and the mode is right. */
+static int get_owner(struct kit_sock *s, struct group_owner *owner)
+{
+	int err;
+
+	err = gsock_join_wait(s->watch.fd, 0);
+	if (err)
+		return err;
+	err = gsock_get_owner(s->watch.fd, owner, sizeof(*owner));
+	if (err)
+		return err;
+	return widen_mode(s, owner);
+}
+
+/* Make a new socket usable, end it, or arrange to be called again. */
 static void check_owner(struct kit_sock *s)
 {
 	struct group_owner owner;
-	int err = gsock_join_wait(s->watch.fd, 0);
-
-	if (!err)
-		err = gsock_get_owner(s->watch.fd, &owner, sizeof(owner));
-	if (!err)
-		err = widen_mode(s, &owner);
+	int err = get_owner(s, &owner);
 
 	/* Come back when the cluster has decided on the mode. */
 	if (err == -EINPROGRESS) {
@@ -381,6 +498,7 @@ static void check_owner(struct kit_sock *s)
 		if (!err)
 			return;
 	}
+
 	/* The socket is joining, suspended or rejoining. */
 	if (err == -ENOTCONN || err == -ETIMEDOUT) {
 		kit_watch(s->loop, &s->watch, 0);
@@ -388,7 +506,11 @@ static void check_owner(struct kit_sock *s)
 		return;
 	}
 
-	if (!err && !trusts(s, &owner)) {
+	if (err) {
+		end(s, describe(s, err));
+		return;
+	}
+	if (!trusts(s, &owner)) {
 		end(s, kit_fail(s->loop, -EPERM,
 				"group %s belongs to user %u: if you trust "
 				"that user, add --owner %u; otherwise see "
@@ -396,11 +518,14 @@ static void check_owner(struct kit_sock *s)
 				s->group.sgr_name, owner.uid, owner.uid));
 		return;
 	}
-	err = err ?: kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
+
+	/* Messages may have been queued meanwhile. */
+	err = kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
 	if (err) {
 		end(s, describe(s, err));
 		return;
 	}
+
 	s->trusted = true;
 	if (s->client && s->ops->connected)
 		s->ops->connected(s->arg);
@@ -409,89 +534,145 @@ static void check_owner(struct kit_sock *s)
 static void sock_ready(struct kit_watch *watch, uint32_t events)
 {
 	struct kit_sock *s = container_of(watch, struct kit_sock, watch);
+	bool writable = events & EPOLLOUT;
+	bool readable = events & ~EPOLLOUT; /* a read also reveals any error */
 
 	s->busy = true;
 	if (!s->trusted)
 		check_owner(s);
-	if (s->trusted && events & EPOLLOUT)
+	if (s->trusted && writable)
 		send_backlog(s);
-	if (s->trusted && events & ~EPOLLOUT)
+	if (s->trusted && readable)
 		receive(s, events & EPOLLRDHUP);
 	s->busy = false;
+
+	/* A callback has called kit_close(), which has left this to us. */
 	if (s->watch.fd < 0)
 		free(s);
 }
 
 static void sock_retry(struct kit_timer *timer)
 {
-	sock_ready(&container_of(timer, struct kit_sock, retry)->watch,
-		   EPOLLIN);
+	struct kit_sock *s = container_of(timer, struct kit_sock, retry);
+
+	sock_ready(&s->watch, EPOLLIN);
 }
 
-/* With the umask, other users would be refused until widen_mode() has run. */
 static int join(struct kit_sock *s, const char *group)
 {
 	mode_t mask;
 	int err;
 
+	/* The umask belongs to the process, so another thread may depend on it. */
 	if (!s->loop->single_threaded)
 		return gsock_join(s->watch.fd, group);
+
+	/* With the umask, other users would be refused until widen_mode() has run. */
 	mask = umask(0);
 	err = gsock_join(s->watch.fd, group);
 	umask(mask);
 	return err;
 }
 
-static int configure(struct kit_sock *s, const struct kit_sock_config *config)
+static int set_props(struct kit_sock *s, const struct kit_sock_config *config)
 {
-	unsigned int events = GROUP_EV_SUSPENDED | GROUP_EV_RESUMED;
-	const struct linger linger = { .l_onoff = 1, .l_linger = 1 };
 	struct group_props props = config->props;
-	int fd = s->watch.fd, err;
 
-	if (s->ops->view)
-		events |= GROUP_EV_VIEW;
+	/* The type fills its field, and need not end with a null byte. */
 	if (config->type)
 		memcpy(props.type, config->type,
 		       strnlen(config->type, sizeof(props.type)));
 	if (!s->client)
 		props.mode = s->mode;
-	err = gsock_set_events(fd, events) ?:
-		      gsock_set_props(fd, &props, sizeof(props));
-	if (!err && !s->client)
+	return gsock_set_props(s->watch.fd, &props, sizeof(props));
+}
+
+static int set_options(struct kit_sock *s, const struct kit_sock_config *config)
+{
+	const struct linger linger = { .l_onoff = 1, .l_linger = 1 };
+	unsigned int events = NODE_EVENTS;
+	int fd = s->watch.fd, err;
+
+	if (s->ops->view)
+		events |= GROUP_EV_VIEW;
+	err = gsock_set_events(fd, events);
+	if (err)
+		return err;
+
+	err = set_props(s, config);
+	if (err)
+		return err;
+
+	/* A member needs the order of each message; see kit_msg.safe. */
+	if (!s->client) {
 		err = gsock_set_info(fd, 1);
-	if (!err && config->linger &&
+		if (err)
+			return err;
+	}
+
+	if (config->linger &&
 	    setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof(linger)))
-		err = -errno;
-	if (!err && config->label)
+		return -errno;
+
+	if (config->label) {
 		err = gsock_set_label(fd, config->label);
-	if (!err && config->state.flags)
-		err = gsock_set_xfer(fd, &config->state, sizeof(config->state));
-	if (!err)
-		err = s->client ? gsock_connect(fd, config->group) :
-				  join(s, config->group);
+		if (err)
+			return err;
+	}
+
+	if (config->state.flags)
+		return gsock_set_xfer(fd, &config->state,
+				      sizeof(config->state));
+	return 0;
+}
+
+/* Open the descriptor, and begin to join or connect. check_owner() goes on from there. */
+static int start(struct kit_sock *s, const struct kit_sock_config *config)
+{
+	int type = s->dgram ? SOCK_DGRAM : SOCK_SEQPACKET;
+	int err;
+
+	s->watch.fd = gsock_open(type | SOCK_NONBLOCK | SOCK_CLOEXEC);
+	if (s->watch.fd < 0)
+		return s->watch.fd;
+	s->group.sgr_family = gsock_family();
+
+	err = set_options(s, config);
+	if (err)
+		return err;
+
+	if (s->client)
+		err = gsock_connect(s->watch.fd, config->group);
+	else
+		err = join(s, config->group);
 	if (err && err != -EINPROGRESS)
 		return err;
+
 	return kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
 }
 
-/* The result is never 0, which the kernel would take for 0666. */
+/* Derive the mode of a group from the loop's @mode. A join takes read permission. */
 static uint32_t group_mode(uint32_t mode, const struct kit_sock_config *config)
 {
+	/* Each read bit is the one above the write bit of the same class. */
+	uint32_t read_if_write = (mode & MODE_WRITE) << 1;
+
 	if (config->owner_joins)
-		mode &= 0222;
+		mode &= MODE_WRITE;
 	if (config->members_write)
-		mode &= 0222 | mode << 1;
-	return mode | 0600;
+		mode &= MODE_WRITE | read_if_write;
+
+	/* The result is never 0, which the kernel would take for 0666. */
+	return mode | S_IRUSR | S_IWUSR;
 }
 
 int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 	     const struct kit_sock_ops *ops, void *arg, struct kit_sock **sock)
 {
-	int type = config->dgram ? SOCK_DGRAM : SOCK_SEQPACKET;
-	int err = kit_check_host(loop);
 	struct kit_sock *s;
+	int err;
 
+	err = kit_check_host(loop);
 	if (err)
 		return err;
 
@@ -500,12 +681,10 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 		return kit_fail(loop, -ENOMEM, "out of memory");
 	*s = (struct kit_sock){
 		.loop = loop,
-		.watch = { gsock_open(type | SOCK_NONBLOCK | SOCK_CLOEXEC),
-			   sock_ready },
+		.watch.fn = sock_ready,
 		.retry.fn = sock_retry,
 		.ops = ops,
 		.arg = arg,
-		.group.sgr_family = gsock_family(),
 		.mode = group_mode(loop->options.mode, config),
 		.client = config->client,
 		.dgram = config->dgram,
@@ -513,12 +692,14 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 	TAILQ_INIT(&s->backlog);
 	snprintf(s->group.sgr_name, sizeof(s->group.sgr_name), "%s",
 		 config->group);
-	err = s->watch.fd < 0 ? s->watch.fd : configure(s, config);
+
+	err = start(s, config);
 	if (err) {
 		describe(s, err);
 		kit_close(s);
 		return err;
 	}
+
 	*sock = s;
 	return 0;
 }
@@ -527,13 +708,17 @@ void kit_close(struct kit_sock *s)
 {
 	if (!s)
 		return;
+
 	while (!TAILQ_EMPTY(&s->backlog))
 		dequeue(s, TAILQ_FIRST(&s->backlog));
 	kit_timer_stop(s->loop, &s->retry);
 	kit_watch(s->loop, &s->watch, 0);
+
 	close(s->watch.fd);
 	s->watch.fd = -1;
 	s->ended = true;
+
+	/* During a callback, sock_ready() still uses the socket, and frees it. */
 	if (!s->busy)
 		free(s);
 }
@@ -550,8 +735,7 @@ bool kit_pending(struct kit_sock *s)
 
 void kit_ignore_views(struct kit_sock *s)
 {
-	gsock_set_events(s->watch.fd,
-			 GROUP_EV_SUSPENDED | GROUP_EV_RESUMED);
+	gsock_set_events(s->watch.fd, NODE_EVENTS);
 }
 
 int kit_identity(struct kit_sock *s, struct kit_addr addr,

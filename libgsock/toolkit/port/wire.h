@@ -41,19 +41,22 @@ struct rbuf {
 
 static inline void put_bytes(struct wbuf *b, const void *data, size_t len)
 {
-	size_t size = 2 * b->len + len + 128;
-	uint8_t *grown;
-
-	if (len > b->size - b->len && !b->failed) {
-		grown = realloc(b->data, size);
-		b->failed = !grown;
-		if (grown) {
-			b->data = grown;
-			b->size = size;
-		}
-	}
 	if (b->failed || !len)
 		return;
+
+	/* Doubling keeps the cost linear. The surplus suffices for a header. */
+	if (len > b->size - b->len) {
+		size_t size = 2 * b->len + len + 128;
+		uint8_t *grown = realloc(b->data, size);
+
+		if (!grown) {
+			b->failed = true;
+			return;
+		}
+		b->data = grown;
+		b->size = size;
+	}
+
 	memcpy(b->data + b->len, data, len);
 	b->len += len;
 }
@@ -61,8 +64,10 @@ static inline void put_bytes(struct wbuf *b, const void *data, size_t len)
 /* Append the low @width bytes of @num; @width is 1 to 8. */
 static inline void put_num(struct wbuf *b, uint64_t num, size_t width)
 {
-	num = htobe64(num);
-	put_bytes(b, (uint8_t *)(&num + 1) - width, width);
+	uint64_t big_endian = htobe64(num);
+
+	put_bytes(b, (uint8_t *)&big_endian + sizeof(big_endian) - width,
+		  width);
 }
 
 static inline void put_blob(struct wbuf *b, const void *data, size_t len)
@@ -87,9 +92,11 @@ static inline struct rbuf get_bytes(struct rbuf *b, size_t len)
 {
 	struct rbuf part;
 
-	b->failed |= len > b->len;
+	if (len > b->len)
+		b->failed = true;
 	part = rbuf_of(b->data, b->failed ? 0 : len);
 	part.failed = b->failed;
+
 	b->data += part.len;
 	b->len -= part.len;
 	return part;
@@ -99,10 +106,11 @@ static inline struct rbuf get_bytes(struct rbuf *b, size_t len)
 static inline uint64_t get_num(struct rbuf *b, size_t width)
 {
 	struct rbuf part = get_bytes(b, width);
-	uint64_t num = 0;
+	uint64_t big_endian = 0;
 
-	memcpy((uint8_t *)(&num + 1) - part.len, part.data, part.len);
-	return be64toh(num);
+	memcpy((uint8_t *)&big_endian + sizeof(big_endian) - part.len,
+	       part.data, part.len);
+	return be64toh(big_endian);
 }
 
 static inline struct rbuf get_blob(struct rbuf *b)
@@ -115,9 +123,11 @@ static inline const char *get_text(struct rbuf *b, size_t max)
 {
 	struct rbuf part = get_blob(b);
 	const char *text = (const char *)part.data;
+	size_t len = strnlen(text, part.len);
 
-	b->failed |= part.len - 1 > max ||
-		     strnlen(text, part.len) != part.len - 1;
+	/* The last byte of the blob must be its only null byte. */
+	if (len + 1 != part.len || len > max)
+		b->failed = true;
 	return b->failed ? "" : text;
 }
 

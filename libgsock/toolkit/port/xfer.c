@@ -24,25 +24,35 @@ static void xfer_ready(struct kit_watch *watch, uint32_t events)
 int kit_xfer_accept(struct gsock_loop *loop, struct kit_sock *sock, bool donor,
 		    void (*ready)(void *arg), void *arg, struct kit_xfer **xfer)
 {
-	int fd = accept4(kit_sock_fd(sock), NULL, NULL,
-			 SOCK_NONBLOCK | SOCK_CLOEXEC);
 	struct kit_xfer *x;
-	int err;
+	int fd, err;
 
+	fd = accept4(kit_sock_fd(sock), NULL, NULL,
+		     SOCK_NONBLOCK | SOCK_CLOEXEC);
 	if (fd < 0)
 		return -errno;
+
 	x = malloc(sizeof(*x));
 	if (!x) {
 		close(fd);
 		return -ENOMEM;
 	}
-	*x = (struct kit_xfer){ loop, { fd, xfer_ready }, donor, ready, arg };
+	*x = (struct kit_xfer){
+		.loop = loop,
+		.watch = { .fd = fd, .fn = xfer_ready },
+		.donor = donor,
+		.ready = ready,
+		.arg = arg,
+	};
+
 	err = kit_watch(loop, &x->watch, donor ? EPOLLOUT : EPOLLIN);
-	if (err)
+	if (err) {
 		kit_xfer_close(x);
-	else
-		*xfer = x;
-	return err;
+		return err;
+	}
+
+	*xfer = x;
+	return 0;
 }
 
 ssize_t kit_xfer_io(struct kit_xfer *x, void *data, size_t len)
@@ -55,7 +65,9 @@ ssize_t kit_xfer_io(struct kit_xfer *x, void *data, size_t len)
 
 int kit_xfer_finish(struct kit_xfer *x)
 {
-	return shutdown(x->watch.fd, x->donor ? SHUT_WR : SHUT_RD) ? -errno : 0;
+	if (shutdown(x->watch.fd, x->donor ? SHUT_WR : SHUT_RD))
+		return -errno;
+	return 0;
 }
 
 void kit_xfer_close(struct kit_xfer *x)
