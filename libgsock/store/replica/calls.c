@@ -353,7 +353,7 @@ static int read_call(struct rsm *r, const struct request *rq, unsigned int type)
 			return err;
 	}
 
-	/* Any one replica can answer a stale read, even a spare. */
+	/* Any one replica can serve a stale read, even a spare. */
 	if (type == STORE_STALE)
 		calls_reply(r, rq, STORE_OK, r->disk.index);
 	else

@@ -54,7 +54,7 @@ int recover_close(struct rsm *r)
 {
 	int err;
 
-	/* Each recovery waits anew for the replicas that are absent. */
+	/* Each recovery waits again for the replicas that are absent. */
 	if (r->phase != CLOSED) {
 		kit_timer_stop(r->loop, &r->absence);
 		r->absence_expired = false;
