@@ -146,6 +146,14 @@ ONCE(hash)
 		PORTS "{ x := 1 - i; }",
 		PORTS "{ x := i - 2; }",
 		PORTS "{ x := i + 1; }",
+		PORTS "{ x := i / 2; }",
+		PORTS "{ x := i % 2; }",
+		PORTS "{ x := min(i, 2); }",
+		PORTS "{ x := max(i, 2); }",
+		PORTS "{ x := if b then i else 2; }",
+		PORTS "{ x := if b then i else 3; }",
+		PORTS "{ x := if b then 2 else i; }",
+		PORTS "{ x := if true then i else 2; }",
 		PORTS "{ int k := 1; x := k; }",
 		PORTS "{ int k := 2; x := k; }",
 		PORTS "{ int k := 2; x := i; }",
@@ -178,7 +186,43 @@ ONCE(errors)
 		  "expected ')' before '<'" },
 		{ "object o(^float f) : int x {}", "expected 'bool', 'int'" },
 		{ PORTS "{ x := -^i; }", "expected a number" },
-		{ PORTS "{ ^if (b) x := 1; }", "there is no 'if'" },
+		{ PORTS "{ ^if (b) x := 1; }", "there is no 'if' statement" },
+		{ PORTS "{ where (b) x := 1; ^else x := 2; }",
+		  "no 'else' statement" },
+		{ PORTS "{ x := b ^? 1 : 2; }", "no operator '?'" },
+		{ PORTS "{ x := if b ^1 else 2; }",
+		  "expected 'then' before '1'" },
+		{ PORTS "{ x := if b then 1^; }",
+		  "expected 'else' before ';'" },
+		{ PORTS "{ x := 1 + ^if b then 1 else 2; }",
+		  "needs parentheses" },
+		{ PORTS "{ x := sum ^if b then 1 else 2; }",
+		  "needs parentheses" },
+		{ PORTS "{ int ^then; }", "'then' is a reserved word" },
+		{ PORTS "{ int ^if; }", "'if' is a reserved word" },
+		{ PORTS "{ x := ^if i then 1 else 2; }",
+		  "'if' needs the type bool, not int" },
+		{ PORTS "{ x := if b then 1 ^else s; }",
+		  "one type, not int and set" },
+		{ PORTS "{ ^x := if b then s else s; }",
+		  "needs the type int, not set" },
+		{ PORTS "{ x := if ^b then max i else 0; }",
+		  "outside its aggregates" },
+		{ PORTS "{ x := if any b then 0 else ^i; }",
+		  "outside its aggregates" },
+		{ PORTS "{ x := max(^i, max i); }", "outside its aggregates" },
+		{ PORTS "{ x := ^min(i, s); }",
+		  "'min' needs the type int, not set" },
+		{ PORTS "{ x := ^max(b, b); }",
+		  "'max' needs the type int, not bool" },
+		{ PORTS "{ x := ^max(1, 2, 3); }", "at most two operands" },
+		{ PORTS "{ x := ^sum(1, 2); }", "has one operand" },
+		{ PORTS "{ x := s ^% 2; }", "'%' needs the type int, not set" },
+		{ "object o(up int i) : up int x { x := i ^% 2; }",
+		  "may fall" },
+		{ "object o(up bool b) : up int x { x := ^if b then 0 else 1; "
+		  "}",
+		  "may fall when the condition changes" },
 		{ PORTS "{ ^/* c */ x := 1; }", "a comment begins" },
 		{ PORTS "{ int ^max; }", "'max' is a reserved word" },
 		{ PORTS "{ where (i ^== 1) x := 1; }", "no operator '=='" },
@@ -264,6 +308,8 @@ ONCE(limits)
 	refused(repeat(PORTS, "{", 9000, ""), "nested too deeply");
 	refused(repeat(PORTS "{ x := 1", "+1", 9000, "; }"),
 		"levels of nesting");
+	refused(repeat(PORTS "{ x := ", "if b then 1 else ", 3000, "0; }"),
+		"nested too deeply");
 	refused(repeat(PORTS "{", "{}", 5000, "}"), "4096 statements");
 	refused(repeat(PORTS "{", "int a%d;", 300, "}"), "256 flows");
 	refused(repeat(PORTS "{", "int a%1$d; a%1$d := min i;", 65, "}"),
@@ -323,6 +369,27 @@ ONCE(expressions)
 		{ "int", "4294967296 * 2147483648", "undefined" },
 		{ "int", "-9223372036854775808 / -1", "undefined" },
 		{ "int", "1 / 0", "undefined" },
+		{ "int", "1 + 17 % 5 * 2", "5" },
+		{ "int", "-7 % 2", "-1" },
+		{ "int", "7 % -2", "1" },
+		{ "int", "1 % 0", "undefined" },
+		{ "int", "-9223372036854775808 % -1", "0" },
+		{ "int", "i % 2", "none" },
+		{ "int", "min(3, -4) * max(1 + 1, min(5, 6))", "-20" },
+		{ "int", "min(i, 1)", "none" },
+		{ "int", "max(1, i)", "none" },
+		{ "int", "max(1, 1 / 0)", "undefined" },
+		{ "int", "if true then 1 else 2 + 3", "1" },
+		{ "int", "(if true then 1 else 2) + 3", "4" },
+		{ "int", "if b then 1 else if 1 < 2 then 2 else 3", "2" },
+		{ "int", "if true then if b then 1 else 2 else 3", "2" },
+		{ "int", "if n then 1 else 2", "2" },
+		{ "int", "if true then i else 2", "none" },
+		{ "int", "if true then 1 else 1 / 0", "1" },
+		{ "int", "if b then 1 / 0 else 2", "2" },
+		{ "int", "if 1 / 0 = 1 then 1 else 1", "undefined" },
+		{ "bool", "if b then false else 1 < 2", "true" },
+		{ "set", "if b then {1} else {2} | {3}", "{2..3}" },
 		{ "int", "i + 1", "none" },
 		{ "int", "i + 1 / 0", "undefined" },
 		{ "bool", "i = i or i != 1 or i < 1 or i >= 1", "false" },
@@ -414,6 +481,40 @@ ONCE(aggregates)
 	set_input(a, "s", repeat("{", "%d,", 2047, "9999}"), 0);
 	SIM_CHECK(one_round(a, b));
 	output_is(a, "u", "{-2}");
+	flow_state_free(a);
+	flow_state_free(b);
+	gsock_flow_program_free(p);
+}
+
+ONCE(conditional_aggregates)
+{
+	struct gsock_flow_program *p = compile(
+		"object o(int i) : int evens, int peak, int share, int late {"
+		" s-up int record := 0; record := max(record, max i); peak := "
+		"record;"
+		" evens := sum (if i % 2 = 0 then i else 0);"
+		" share := if all (i != 0) then sum (6 / i) else -1;"
+		" late := if any true then 1 else max i; }",
+		NULL);
+	struct flow_state *a = flow_state_new(p), *b = flow_state_new(p);
+
+	/* An empty aggregate holds the flow up, even in the branch that is not chosen. */
+	SIM_CHECK(!one_round(a, b));
+	output_is(a, "late", "none");
+
+	set_input(a, "i", "2", 0);
+	set_input(b, "i", "3", 0);
+	SIM_CHECK(!one_round(a, b));
+	output_is(a, "late", "1");
+	output_is(a, "evens", "2");
+	output_is(a, "share", "5");
+
+	/* An undefined one does not. */
+	set_input(b, "i", "0", 0);
+	SIM_CHECK(!one_round(a, b));
+	output_is(a, "share", "-1");
+	output_is(a, "peak", "3");
+
 	flow_state_free(a);
 	flow_state_free(b);
 	gsock_flow_program_free(p);
@@ -580,6 +681,10 @@ static void put_phrases(struct wbuf *b, const uint8_t *input, size_t len)
 		" or ",
 		" and ",
 		" <= ",
+		"if ",
+		" then ",
+		" else ",
+		"max(i, ",
 		" ⊇ ",
 		" := ",
 		"..",

@@ -68,6 +68,26 @@ SIM_SCENARIO(lang, near_misses)
 		{ "int i", "s-up int x := 0; x := x + min -1;" },
 		{ "set s", "s-up set x := {1}; x := x & union s;" },
 		{ "set s", "s-up set x; x := {9} | union s;" },
+		{ "int i", "s-up int x := 2; x := min(x, max i);" },
+		{ "int i", "s-up int x := 0; x := max(0, max i);" },
+		{ "int i", "s-up int x := 0; x := max max(x, i);" },
+		{ "bool b",
+		  "s-up int x := 0; x := if any b then x + 1 else 0;" },
+		{ "bool b",
+		  "s-up int x := 0; x := if any b then 0 else x + 1;" },
+		{ "up int i", "up int x; x := i % 2;" },
+		{ "int i", "up int x; x := max(i, 0);" },
+		{ "bool b", "same int x; x := if b then 1 else 0;" },
+		{ "int i", "same int x; x := if true then i else 0;" },
+		{ "int i", "same int x; x := if false then 0 else i;" },
+		{ "bool b", "up int x; x := if b then 1 else 0;" },
+		{ "up bool b", "up int x; x := if b then 0 else 1;" },
+		{ "up bool b", "up set x; x := if b then {1} else {2};" },
+		{ "up bool b, up int i", "up int x; x := if b then 1 else i;" },
+		{ "bool b", "bool y; where (b) y := true; up int x; x := if y "
+			    "then 1 else 0;" },
+		{ "bool b", "int y; where (b) y := 1; up bool x; x := 0 < (if "
+			    "true then y else 0);" },
 		{ "int i", "same int x; x := i;" },
 		{ "bool b", "same int x; x := id;" },
 		{ "int i", "up int x; x := i + 1;" },
@@ -110,6 +130,15 @@ SIM_SCENARIO(lang, forms)
 		"s-up int x := 0; int n; n := sum i; where (fresh x and x <= "
 		"n) x := max n;",
 		"s-up int x := 0; where (p) x := x + max 1;",
+		"s-up int x := 0; x := max(x, sum i);",
+		"s-up int x := 0; where (fresh x) x := min(x + 1, min max(i, "
+		"x));",
+		"s-up int x := 0; x := if all p then x + 1 else x;",
+		"up int x; x := min(j, 3) + max(id, j);",
+		"up int x; x := if q and j > 2 then 5 else -1;",
+		"s-up set x; x := if elect(j) > 1 then {1..2} else {1};",
+		"same int x; int m; m := max i; x := if m % 2 = 0 then m else "
+		"min(m, 1);",
 		"s-up bool x; x := all p or x;",
 		"s-up set x; where (fresh x) x := inter (x | s) & (x | union "
 		"t);",
@@ -176,13 +205,29 @@ static const char *literal(int type)
 static const char *operator_of(int type)
 {
 	return type == BOOL ? PICK("and", "or") :
-	       type == INT  ? PICK("+", "+", "-", "*", "/") :
+	       type == INT  ? PICK("+", "+", "-", "*", "/", "%") :
 			      PICK("|", "|", "&", "-");
 }
 
 static const char *comparison(void)
 {
 	return PICK("<=", "<=", "<=", "<", ">=", ">", "=", "!=");
+}
+
+/* Join @a and @b by a binary operator of @type. */
+static const char *random_operation(int type, const char *a, const char *b)
+{
+	if (type == INT && sim_one_in(5))
+		return format("%s(%s, %s)", PICK("min", "max"), a, b);
+	return format("(%s %s %s)", a, operator_of(type), b);
+}
+
+static const char *random_expr(int type, int depth);
+
+/* Constants are the provable branches of a conditional that is "up". */
+static const char *random_branch(int type, int depth)
+{
+	return sim_one_in(2) ? literal(type) : random_expr(type, depth);
 }
 
 static const char *random_expr(int type, int depth)
@@ -198,11 +243,15 @@ static const char *random_expr(int type, int depth)
 	if (depth && type != BOOL && sim_one_in(8))
 		return format(type == INT ? "elect(%s)" : "stable(%s)",
 			      random_expr(type, depth - 1));
+	if (depth && sim_one_in(6))
+		return format("(if %s then %s else %s)",
+			      random_expr(BOOL, sim_random(depth)),
+			      random_branch(type, depth - 1),
+			      random_branch(type, depth - 1));
 	if (depth)
-		return format("(%s %s %s)",
-			      random_expr(type, sim_random(depth)),
-			      operator_of(type),
-			      random_expr(type, sim_random(depth)));
+		return random_operation(type,
+					random_expr(type, sim_random(depth)),
+					random_expr(type, sim_random(depth)));
 	if (gen.types[f] == type && !sim_one_in(3))
 		return format("f%d", f);
 	if (sim_one_in(3))
@@ -225,16 +274,18 @@ static const char *random_shared(int f, int type)
 			       PICK("and", "and", "and", "or"), f, comparison(),
 			       sim_one_in(5) ? random_expr(type, 1) : e);
 	if (sim_one_in(6))
-		e = format("(f%d %s %s)", f, operator_of(type), e);
+		e = random_operation(type, format("f%d", f), e);
 	right = format("%s %s",
 		       type == BOOL ? PICK("all", "any") :
 		       type == INT  ? PICK("min", "max", "sum") :
 				      PICK("union", "inter"),
 		       e);
 	if (sim_one_in(3))
-		right = format("%s %s %s",
-			       sim_one_in(4) ? literal(type) : format("f%d", f),
-			       operator_of(type), right);
+		right = random_operation(
+			type, sim_one_in(4) ? literal(type) : format("f%d", f),
+			right);
+	if (sim_one_in(8))
+		right = format("if any p then %s else f%d", right, f);
 	return format("where (%s) f%d := %s;", guard, f, right);
 }
 

@@ -38,6 +38,12 @@ static struct gsock_flow_value calculate(enum flow_op op,
 		undefined = !b->num || (a->num == INT64_MIN && b->num == -1);
 		num = undefined ? 0 : a->num / b->num;
 		break;
+	case FLOW_OP_MOD:
+		undefined = !b->num;
+		/* A remainder by -1 is 0, but computing that of INT64_MIN would trap. */
+		if (!undefined && b->num != -1)
+			num = a->num % b->num;
+		break;
 	default:
 		num = op == FLOW_OP_MIN ? MIN(a->num, b->num) :
 					  MAX(a->num, b->num);
@@ -101,6 +107,12 @@ static struct gsock_flow_value eval(const struct context *c,
 		return FLOW_VALUE(BOOL, c->fresh);
 	case FLOW_OP_AGGREGATE:
 		return flow_copy(&c->operands[e->index]);
+	case FLOW_OP_IF:
+		/* Only the chosen branch can make the result undefined. */
+		a = eval(c, e->a);
+		if (a.type == GSOCK_FLOW_UNDEFINED)
+			return a;
+		return eval(c, flow_true(&a) ? e->b->a : e->b->b);
 	default:
 		a = eval(c, e->a);
 		if (!decides(e->op, &a))

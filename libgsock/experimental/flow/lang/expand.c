@@ -442,6 +442,34 @@ static struct flow_expr *operation(struct where *w, const struct flow_syntax *s)
 	}
 }
 
+/* The condition is no guard: it does not apply to aggregates or objects in a branch. */
+static struct flow_expr *conditional(struct where *w,
+				     const struct flow_syntax *s)
+{
+	const struct flow_expr *condition, *then, *otherwise;
+	struct flow_expr *branches, *e;
+
+	condition = expression(w, s->a);
+	expect(w, s, GSOCK_FLOW_BOOL, condition->type);
+
+	then = expression(w, s->b->a);
+	otherwise = expression(w, s->b->b);
+	if (then->type != otherwise->type)
+		FAIL(w, s->b,
+		     "the branches of 'if' need one type, not %s and %s",
+		     flow_type_name(then->type),
+		     flow_type_name(otherwise->type));
+
+	branches = new_expr(w, s->b, FLOW_OP_BRANCHES, then->type);
+	branches->a = then;
+	branches->b = otherwise;
+
+	e = new_expr(w, s, FLOW_OP_IF, then->type);
+	e->a = condition;
+	e->b = branches;
+	return e;
+}
+
 static struct flow_expr *expression(struct where *w,
 				    const struct flow_syntax *s)
 {
@@ -454,6 +482,8 @@ static struct flow_expr *expression(struct where *w,
 		e = reference(w, s, *embed(w, s, 1));
 	else if (s->op == FLOW_OP_AGGREGATE)
 		e = aggregate(w, s);
+	else if (s->op == FLOW_OP_IF)
+		e = conditional(w, s);
 	else
 		e = operation(w, s);
 	w->x->depth--;

@@ -62,6 +62,9 @@ union		FOLD(UNION, SET);
 inter		FOLD(INTER, SET);
 
 fresh		OPERATOR(FRESH, FRESH);
+if		OPERATOR(IF, IF);
+then		return THEN;
+else		OPERATOR(ELSE, BRANCHES);
 not|"¬"		OPERATOR(NOT, NOT);
 or|"∨"		OPERATOR(OR, OR);
 and|"∧"		OPERATOR(AND, AND);
@@ -76,9 +79,9 @@ and|"∧"		OPERATOR(AND, AND);
 "|"|"∪"		OPERATOR(PLUS, UNION);
 "*"		OPERATOR(TIMES, MUL);
 "/"		OPERATOR(TIMES, DIV);
+"%"		OPERATOR(TIMES, MOD);
 "&"|"∩"		OPERATOR(TIMES, INTER);
 
-if|else		FAIL("there is no '%s'\nwrite 'where (CONDITION) STATEMENT'", yytext);
 "/*"		FAIL("a comment begins with '#' or '//'");
 
 ":="		return ASSIGN;
@@ -92,6 +95,7 @@ if|else		FAIL("there is no '%s'\nwrite 'where (CONDITION) STATEMENT'", yytext);
 }
 
 "=="|"&&"|"||"|"!" FAIL("there is no operator '%s'\nwrite '=', 'and', 'or' or 'not'", yytext);
+"?"		FAIL("there is no operator '?'\nwrite 'if CONDITION then A else B'");
 [!-~]		FAIL("stray '%s'", yytext);
 .		FAIL("stray byte 0x%02x", (uint8_t)*yytext);
 <<EOF>> {

@@ -53,6 +53,24 @@ static struct flow_syntax *append(struct flow_syntax *list,
 	return list;
 }
 
+/* Make the @token of an aggregate the operator of "min(A, B)" or "max(A, B)". */
+static void min_or_max(struct flow_compiler *c, struct flow_syntax *token,
+		       struct flow_syntax *first, struct flow_syntax *others)
+{
+	if (token->fold != FLOW_OP_MIN && token->fold != FLOW_OP_MAX)
+		flow_fail(c, token->place,
+			  "'%s' is an aggregate, and has one operand\n"
+			  "combine two values with an operator, such as '+', 'and' or '|'",
+			  token->text);
+	if (others->next)
+		flow_fail(c, token->place,
+			  "'%1$s' has at most two operands\nwrite '%1$s(A, %1$s(B, C))'",
+			  token->text);
+
+	token->op = token->fold;
+	NODE(token, OPERATOR, first, others);
+}
+
 /* Give @token the value of @digits; @token is @digits or a minus sign. */
 static struct flow_syntax *integer(struct flow_compiler *c,
 				   struct flow_syntax *token,
@@ -98,12 +116,14 @@ static void set(struct flow_compiler *c, struct flow_syntax *token,
 %token NUMBER "a number"
 %token WHERE "a statement or '}'"
 %token TYPE "'bool', 'int' or 'set'"
+%token THEN "'then'"
+%token ELSE "'else'"
 %token ';' ')' '}' '{' '(' ':'
 %token ASSIGN "':='"
 %token NAME "a name"
 %token OBJECT "'object'"
 
-%token INVARIANT ID QUALIFIER AGGREGATE FRESH NOT DOTS
+%token INVARIANT ID QUALIFIER AGGREGATE FRESH NOT IF DOTS
 %token START_PROGRAM START_CONSTANT
 %left OR
 %left AND
@@ -160,17 +180,22 @@ names	: NAME
 	| names ',' NAME		{ $$ = append($1, $3); }
 	;
 
-expr	: expr OR expr			{ $$ = NODE($2, OPERATOR, $1, $3); }
-	| expr AND expr			{ $$ = NODE($2, OPERATOR, $1, $3); }
-	| expr COMPARE expr		{ $$ = NODE($2, OPERATOR, $1, $3); }
-	| expr CONVERSE expr		{ $$ = NODE($2, OPERATOR, $3, $1); }
-	| expr PLUS expr		{ $$ = NODE($2, OPERATOR, $1, $3); }
-	| expr '-' expr			{ $$ = NODE($2, OPERATOR, $1, $3); }
-	| expr TIMES expr		{ $$ = NODE($2, OPERATOR, $1, $3); }
+expr	: IF expr THEN expr ELSE expr	{ NODE($1, OPERATOR, $2, NODE($5, OPERATOR, $4, $6)); }
+	| binary
+	;
+
+binary	: binary OR binary		{ $$ = NODE($2, OPERATOR, $1, $3); }
+	| binary AND binary		{ $$ = NODE($2, OPERATOR, $1, $3); }
+	| binary COMPARE binary		{ $$ = NODE($2, OPERATOR, $1, $3); }
+	| binary CONVERSE binary	{ $$ = NODE($2, OPERATOR, $3, $1); }
+	| binary PLUS binary		{ $$ = NODE($2, OPERATOR, $1, $3); }
+	| binary '-' binary		{ $$ = NODE($2, OPERATOR, $1, $3); }
+	| binary TIMES binary		{ $$ = NODE($2, OPERATOR, $1, $3); }
 	| unary
 	;
 
 unary	: AGGREGATE unary		{ $1->op = FLOW_OP_AGGREGATE; $1->b = $2; }
+	| AGGREGATE '(' expr ',' args ')' { min_or_max(c, $1, $3, $5); }
 	| NOT unary			{ $1->a = $2; }
 	| FRESH NAME			{ $1->a = $2; }
 	| NAME '(' args ')'		{ NODE($1, EMBED, $3, NULL); }
@@ -222,13 +247,22 @@ static int flow_yylex(struct flow_syntax **token, struct flow_compiler *c,
 	return kind;
 }
 
+static bool expects(const yysymbol_kind_t *tokens, int count, yysymbol_kind_t kind)
+{
+	for (int i = 0; i < count; i++)
+		if (tokens[i] == kind)
+			return true;
+	return false;
+}
+
 static int yyreport_syntax_error(const yypcontext_t *context,
 				 struct flow_compiler *c, void *scanner,
 				 struct flow_syntax **result)
 {
 	const char *text = c->token->text, *expected = "the end";
 	yysymbol_kind_t tokens[YYNTOKENS];
-	int n = yypcontext_expected_tokens(context, tokens, YYNTOKENS);
+	int count = yypcontext_expected_tokens(context, tokens, YYNTOKENS);
+	int n = count;
 	yysymbol_kind_t first = YYSYMBOL_YYEOF;
 
 	while (n-- > 0)
@@ -236,6 +270,15 @@ static int yyreport_syntax_error(const yypcontext_t *context,
 		if (tokens[n] != YYSYMBOL_YYEOF &&
 		    (first != YYSYMBOL_ASSIGN || strcmp(text, "=")))
 			expected = yysymbol_name(first = tokens[n]);
+	if (first == YYSYMBOL_WHERE && (!strcmp(text, "if") || !strcmp(text, "else")))
+		flow_fail(c, c->token->place,
+			  "there is no '%s' statement\n"
+			  "write 'where (CONDITION) STATEMENT', or "
+			  "'x := if CONDITION then A else B;'", text);
+	if (!strcmp(text, "if") && expects(tokens, count, YYSYMBOL_AGGREGATE))
+		flow_fail(c, c->token->place,
+			  "a conditional expression that is an operand needs parentheses\n"
+			  "write '(if CONDITION then A else B)'");
 	if (first == YYSYMBOL_NAME && *text >= 'a' && *text <= 'z')
 		flow_fail(c, c->token->place,
 			  "'%s' is a reserved word\nchoose another name", text);

@@ -43,8 +43,11 @@ enum flow_op {
 	FLOW_OP_DIV,
 	FLOW_OP_UNION,
 	FLOW_OP_INTER,
-	FLOW_OP_MIN, /* these two occur only as the @fold of an aggregate */
+	FLOW_OP_MIN,
 	FLOW_OP_MAX,
+	FLOW_OP_MOD,
+	FLOW_OP_IF, /* @a: the condition; @b: a FLOW_OP_BRANCHES */
+	FLOW_OP_BRANCHES, /* @a: the value after "then"; @b: that after "else" */
 };
 
 /**

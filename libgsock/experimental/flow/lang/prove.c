@@ -87,11 +87,9 @@ static struct doubt aggregate_at_least(const struct flow *x,
 				       const struct flow_expr *e)
 {
 	if (e->fold == FLOW_OP_ADD)
-		return doubt(
-			e, x,
-			"this sum falls when a member leaves\n"
-			"assign the sum to a flow n, and write "
-			"'where (fresh %1$s and %1$s <= n) %1$s := max n;'");
+		return doubt(e, x,
+			     "this sum falls when a member leaves\n"
+			     "keep the last value: write 'max(%1$s, sum ...)'");
 	if (at_least(x, e->b, true).why &&
 	    (e->fold == FLOW_OP_UNION || e->fold == FLOW_OP_OR))
 		return doubt(e, x,
@@ -124,10 +122,15 @@ static struct doubt at_least(const struct flow *x, const struct flow_expr *e,
 	switch (e->op) {
 	case FLOW_OP_AGGREGATE:
 		return aggregate_at_least(x, e);
+	case FLOW_OP_IF:
+		return at_least(x, e->b, inside);
+	case FLOW_OP_BRANCHES:
+	case FLOW_OP_MIN:
 	case FLOW_OP_AND:
 	case FLOW_OP_INTER:
 		return both(at_least(x, e->a, inside),
 			    at_least(x, e->b, inside));
+	case FLOW_OP_MAX:
 	case FLOW_OP_OR:
 	case FLOW_OP_UNION:
 		a = at_least(x, e->a, inside);
@@ -142,11 +145,11 @@ static struct doubt at_least(const struct flow *x, const struct flow_expr *e,
 	default:
 		break;
 	}
-	return doubt(
-		e, x,
-		"this may be less than the last value of '%1$s'\n"
-		"write '%1$s | ...' or '%1$s or ...', or an aggregate under "
-		"'where (fresh %1$s and %1$s <= OPERAND)'");
+	return doubt(e, x,
+		     "this may be less than the last value of '%1$s'\n"
+		     "write 'max(%1$s, ...)', '%1$s | ...' or '%1$s or ...', "
+		     "or an aggregate under "
+		     "'where (fresh %1$s and %1$s <= OPERAND)'");
 }
 
 /* ---- local flows; @known has the doubts about each flow so far ---- */
@@ -182,6 +185,8 @@ static bool monotonic(const struct flow_expr *e)
 {
 	switch (e->op) {
 	case FLOW_OP_ADD:
+	case FLOW_OP_MIN:
+	case FLOW_OP_MAX:
 	case FLOW_OP_UNION:
 	case FLOW_OP_INTER:
 	case FLOW_OP_AND:
@@ -202,6 +207,40 @@ static bool monotonic(const struct flow_expr *e)
 }
 
 static struct doubt about(doubts *known, const struct flow_expr *e,
+			  enum property p);
+
+/* Return whether the conditional @e rises when its condition becomes true. */
+static bool steps_up(const struct flow_expr *e)
+{
+	const struct gsock_flow_value *then = constant(e->b->a);
+	const struct gsock_flow_value *otherwise = constant(e->b->b);
+
+	return then && otherwise && flow_at_most(otherwise, then);
+}
+
+static struct doubt about_conditional(doubts *known, const struct flow_expr *e,
+				      enum property p)
+{
+	struct doubt condition, branches;
+
+	if (p == UP && !steps_up(e))
+		return doubt(e, NULL,
+			     "the result may fall when the condition changes\n"
+			     "use constants, with the greater one after "
+			     "'then'; or use "
+			     "'min' or 'max' of two values");
+
+	/* A condition without a value selects a branch, so the result has one. */
+	branches = both(about(known, e->b->a, p), about(known, e->b->b, p));
+	if (p == STEADY)
+		return branches;
+
+	/* The condition is a test: if it lost its value, it would turn false. */
+	condition = both(about(known, e->a, p), about(known, e->a, STEADY));
+	return both(condition, branches);
+}
+
+static struct doubt about(doubts *known, const struct flow_expr *e,
 			  enum property p)
 {
 	struct doubt d;
@@ -211,6 +250,8 @@ static struct doubt about(doubts *known, const struct flow_expr *e,
 	/* Qualifiers describe the members that are fresh, so "fresh" is a constant. */
 	if (!e || !e->a || (p == STEADY && flow_tests(e->op)))
 		return PROVED;
+	if (e->op == FLOW_OP_IF)
+		return about_conditional(known, e, p);
 	if (p == UP && !monotonic(e))
 		return doubt(
 			e, NULL,
