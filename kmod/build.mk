@@ -64,6 +64,6 @@ check-in-tree: $(B)/source/linux-source-6.12.tar.xz | $(B)/deps-test.stamp ### c
 install-docs:
 	$(call install_man,kmod/docs/group.7)
 	install -D -m 644 -t $(dest)/share/doc/gsock README.md CHANGELOG.md SECURITY.md \
-		kmod/docs/*.rst kmod/docs/*.svg
+		{kmod,libgsock,tools}/docs/*.rst kmod/docs/*.svg
 	install -D -m 644 -t $(dest)/share/doc/gsock/ABI/testing kmod/docs/ABI/testing/*
 	install -D -m 644 -t $(dest)/share/doc/gsock/examples tools/examples/*.*

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * Rules R3 to R6 and R11 of kmod/docs/toolkit.rst, for three replicas.
+ * Rules R3 to R6 and R11 of libgsock/docs/toolkit.rst, for three replicas.
  *
  * The group is reduced to its guarantees. All members see one sequence of views, hellos
  * and promises, so these are variables of the group. The calls of a term are a sequence

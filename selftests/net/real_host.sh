@@ -19,7 +19,7 @@ selection='test_config.sh test_nodes.sh test_identity.sh test_rmmod.sh test_wrap
 # Move the tests and their programs to where a user would have built them.
 install_tree() {
 	local program
-	mkdir -p $tree/{build/bin,build/lib,libgsock,tools,kmod/docs,libgsock/man}
+	mkdir -p $tree/{build/bin,build/lib,libgsock,tools/docs,libgsock/man}
 	mv /selftests $tree
 	mv /root/{Makefile,settings,run_kselftest.sh} $tree/selftests
 	mv /root/python $tree/libgsock
@@ -40,7 +40,7 @@ install_tree() {
 	[ -e /root/packaging ] || return 0
 	mv /root/packaging $tree/tools
 	mv /root/gsock-flow-tutorial.7 $tree/libgsock/man
-	mv /root/admin-guide.rst $tree/kmod/docs
+	mv /root/admin-guide.rst $tree/tools/docs
 	mv /root/read*.py $tree/build
 }
 

@@ -3,7 +3,8 @@
 # Checks that the identifiers and source files that the documents name exist.
 set -u
 cd "$(dirname "$0")/../.." || exit
-docs=(README.md kmod/docs/*.* kmod/docs/ABI/*/*)
+texts=({kmod,libgsock,tools}/docs/*.rst)
+docs=(README.md "${texts[@]}" kmod/docs/*.{7,svg} kmod/docs/ABI/*/*)
 dirs=(kmod uapi libgsock tools selftests)
 ident='\b(g(pe|sk|sock)|G(PE|SK|SOCK|ROUP))_\w*[A-Za-z0-9]\b(?![.*]\w*\*|\.[ch]\b)'
 
@@ -16,7 +17,7 @@ missing_identifiers() {
 missing_files() {
 	local all name
 	all=$(find "${dirs[@]}" -type f | sed 's,^,/,')
-	grep -ohP '(?<![\w/*.<-])[a-z][\w/]*\.(c|h|sh|rst|yaml)\b' kmod/docs/*.rst | sort -u |
+	grep -ohP '(?<![\w/*.<-])[a-z][\w/]*\.(c|h|sh|rst|yaml)\b' "${texts[@]}" | sort -u |
 		while read -r name; do
 			grep -q "/$name\$" <<<"$all" || echo "$name"
 		done

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The messages of atomic commit; see "Atomic commit" in kmod/docs/toolkit.rst. */
+/* The messages of atomic commit; see "Atomic commit" in libgsock/docs/toolkit.rst. */
 #ifndef COMMIT_MSG_H
 #define COMMIT_MSG_H
 

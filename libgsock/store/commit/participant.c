@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * A participant of two-phase commit (Gray 1978) and three-phase commit (Skeen 1981).
- * "Atomic commit" in kmod/docs/toolkit.rst has the rules C1 to C8.
+ * "Atomic commit" in libgsock/docs/toolkit.rst has the rules C1 to C8.
  *
  *	PREPARING --> PREPARED --> PRECOMMITTED --> COMMITTING --> COMMITTED
  *	    '------------'--------------'---------> ABORTING ----> ABORTED
