@@ -62,7 +62,7 @@ check-in-tree: $(B)/source/linux-source-6.12.tar.xz | $(B)/deps-test.stamp ### c
 	+@selftests/packaging/in_tree.sh $< $(B)/in-tree
 
 install-docs:
-	$(call install_man,kmod/docs/group.7)
+	$(call install_man,kmod/docs/*.7)
 	install -D -m 644 -t $(dest)/share/doc/gsock README.md CHANGELOG.md SECURITY.md \
 		{kmod,libgsock,tools}/docs/*.rst kmod/docs/*.svg
 	install -D -m 644 -t $(dest)/share/doc/gsock/ABI/testing kmod/docs/ABI/testing/*

@@ -58,7 +58,7 @@ int gsk_xfer_read(struct gsk_sock *gsk, const struct gpe_xfer_rec *rec)
 	return 0;
 }
 
-/* Accept the oldest pending transfer. Return 0, or an errno as in group(7). */
+/* Accept the oldest pending transfer. Return 0, or an errno as in group-state(7). */
 int gsk_xfer_accept(gsk_accept_args(sock, newsock))
 {
 	struct gsk_sock *gsk = gsk_sk(sock->sk);

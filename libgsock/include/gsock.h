@@ -9,11 +9,11 @@
  *
  * Functions return -errno on failure, and 0 on success unless described
  * otherwise. The descriptions list the errors that a program is likely to handle;
- * group(7) lists all errors of the socket calls. No function modifies errno or
- * prints anything. A signal neither restarts nor shortens a timeout; only a wait
- * without a timeout fails with -EINTR. The library has no global state. An object
- * must be used by only one thread at a time, but a descriptor can be shared like
- * any socket.
+ * group(7), group-query(7) and group-state(7) list all errors of the socket calls.
+ * No function modifies errno or prints anything. A signal neither restarts nor
+ * shortens a timeout; only a wait without a timeout fails with -EINTR. The library
+ * has no global state. An object must be used by only one thread at a time, but a
+ * descriptor can be shared like any socket.
  *
  * A function that takes a structure of <linux/group.h> that may grow also takes its
  * size: pass the sizeof of the structure. Fields that the kernel lacks are read as 0,
@@ -377,7 +377,7 @@ const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
 /*
  * Take part in state transfer. Call this before gsock_join(), with the role
  * GROUP_XFER_DONATE or GROUP_XFER_RECEIVE in state->flags. The member then receives
- * GROUP_EV_STATE events; see group(7). After the join, call it again with the same
+ * GROUP_EV_STATE events; see group-state(7). After the join, call it again with the same
  * role to replace the other flags and the hint. GROUP_XFER_DISCARD, which resolves
  * GROUP_STATE_CONFLICT, acts only in such a later call. -EBUSY: the state cannot be
  * discarded, because it is the current one; keep it. -EINVAL: a flag is unknown, or

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 WITH Linux-syscall-note */
 /*
  * AF_GROUP: socket interface to virtually synchronous process groups.
- * group(7) specifies the semantics and the errors.
+ * group(7), group-query(7) and group-state(7) specify the semantics and the errors.
  *
  * All structures have the same layout for 32-bit and 64-bit programs, without
  * holes. Padding fields must be zero.
