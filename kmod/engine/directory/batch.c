@@ -35,49 +35,81 @@ bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *entry)
 	entry->index = ++node->dir.log_out;
 	msg->inl_len = gpe_log_encode(entry, msg->inl);
 	gpe_region_append(&node->ctx, dir, msg);
+
 	/* Apply the entry now, since the next entry depends on its result. */
 	gpe_log_poll(node);
 	return true;
+}
+
+/* Return the offset of the encoded identity @ident in @entry, or else its end. */
+static u32 gpe_batch_find_ident(const struct gpe_log_entry *entry,
+				const u8 *ident)
+{
+	u32 at = 0;
+
+	/* Each identity begins with the number of its remaining bytes. */
+	while (at < entry->ident_len &&
+	       memcmp(entry->ident + at, ident, 1 + ident[0]))
+		at += 1 + entry->ident[at];
+	return at;
+}
+
+/*
+ * Add @member to a range of @entry whose ports are adjacent, in either
+ * direction: sockets are often closed in order of creation, or in reverse.
+ * Return false if there is no such range.
+ */
+static bool gpe_batch_extend(struct gpe_log_entry *entry,
+			     const struct gpe_port_range *member)
+{
+	u32 i;
+
+	for (i = 0; i < entry->n; i++) {
+		struct gpe_port_range *range = &entry->range[i];
+		bool follows = member->port == range->port + range->extra + 1;
+		bool precedes = member->port + 1 == range->port;
+
+		if (range->rank != member->rank ||
+		    range->reason != member->reason || range->extra == U8_MAX)
+			continue;
+
+		if (follows || precedes) {
+			range->port = min(range->port, member->port);
+			range->extra++;
+			entry->members++;
+			return true;
+		}
+	}
+	return false;
 }
 
 /* Add @member to @entry; @ident is NULL for a leave. Return false if @entry is full. */
 static bool gpe_batch_put(struct gpe_log_entry *entry,
 			  struct gpe_port_range member, const u8 *ident)
 {
-	u32 new_len = entry->ident_len, at = 0, i;
-	struct gpe_port_range *range;
+	u32 new_ident_len = 0;
+	u32 size;
 
-	if (ident && *ident) {
-		while (at < entry->ident_len &&
-		       memcmp(entry->ident + at, ident, 1 + *ident))
-			at += 1 + entry->ident[at];
+	/* Members of one process share its identity; see gpe_log_ident(). */
+	if (ident && ident[0]) {
+		u32 at = gpe_batch_find_ident(entry, ident);
+
 		if (at == entry->ident_len)
-			new_len += 1 + *ident;
+			new_ident_len = 1 + ident[0];
 		member.reason |= (at + 1) << 8;
 	}
-	for (i = 0; i < entry->n; i++) {
-		range = &entry->range[i];
-		if (range->rank != member.rank ||
-		    range->reason != member.reason || range->extra == U8_MAX)
-			continue;
-		/*
-		 * Merge adjacent ports into one range, in either direction:
-		 * sockets are often closed in order of creation, or in reverse.
-		 */
-		if (member.port == range->port + range->extra + 1 ||
-		    member.port + 1 == range->port) {
-			range->port = min(range->port, member.port);
-			range->extra++;
-			entry->members++;
-			return true;
-		}
-	}
-	if (GPE_LEN(log) + (entry->n + 1) * GPE_LEN(port_range) + new_len >
-	    GPE_INLINE_MAX)
+
+	if (gpe_batch_extend(entry, &member))
+		return true;
+
+	size = GPE_LEN(log) + (entry->n + 1) * GPE_LEN(port_range) +
+	       entry->ident_len + new_ident_len;
+	if (size > GPE_INLINE_MAX)
 		return false;
-	if (new_len > entry->ident_len)
-		memcpy(entry->ident + at, ident, 1 + *ident);
-	entry->ident_len = new_len;
+
+	if (new_ident_len)
+		memcpy(entry->ident + entry->ident_len, ident, new_ident_len);
+	entry->ident_len += new_ident_len;
 	entry->range[entry->n++] = member;
 	entry->members++;
 	return true;
@@ -90,6 +122,7 @@ bool gpe_log_create_group(struct gpe_node *node, const struct gpe_request *req,
 
 	if (!node->ctx.groups.next_grp_id)
 		node->ctx.groups.next_grp_id = node->ctx.ep.epoch;
+
 	entry.grp_id = node->ctx.groups.next_grp_id;
 	memcpy(entry.name, req->name, sizeof(entry.name));
 	gpe_batch_put(&entry, *range, req->ident);
@@ -111,32 +144,43 @@ static bool gpe_group_is_wide(const struct gpe_group *grp)
 	return gpe_set_count(grp->mask) > GPE_FANOUT + 1;
 }
 
+/* Queue @grp for gpe_batches_output(), under the rate limit if it is large. */
+static void gpe_batch_schedule(struct gpe_ctx *ctx, struct gpe_group *grp)
+{
+	if (!list_empty(&grp->batch_link))
+		return;
+
+	if (gpe_participants(grp->latest) >= GPE_LARGE_GROUP ||
+	    gpe_group_is_wide(grp))
+		list_add_tail(&grp->batch_link, &ctx->large_batches);
+	else
+		list_add_tail(&grp->batch_link, &ctx->batches);
+}
+
 bool gpe_batch_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
 		   const struct gpe_port_range *range, const u8 *ident)
 {
 	struct gpe_log_entry **entry = &grp->batch[op - 1];
-	bool large;
 
-	if (*entry && gpe_batch_put(*entry, *range, ident)) {
-		node->dir.quotas.joining += gpe_op_enters(op);
-		return true;
+	/* If the batch is full, write it, which empties its slot. */
+	if (*entry && !gpe_batch_put(*entry, *range, ident)) {
+		if (!gpe_batch_write(node, grp) || grp->dead)
+			return false;
 	}
-	/* The batch is full: write it and start a new batch. */
-	if (*entry && (!gpe_batch_write(node, grp) || grp->dead))
-		return false;
-	*entry = gpe_cell_get(&node->ctx, sizeof(**entry));
-	if (!*entry)
-		return false;
-	(*entry)->op = op;
-	(*entry)->grp_id = grp->grp_id;
-	gpe_batch_put(*entry, *range, ident);
-	node->dir.quotas.joining += gpe_op_enters(op);
-	large = gpe_participants(grp->latest) >= GPE_LARGE_GROUP ||
-		gpe_group_is_wide(grp);
-	if (list_empty(&grp->batch_link))
-		list_add_tail(&grp->batch_link,
-			      large ? &node->ctx.large_batches :
-				      &node->ctx.batches);
+
+	if (!*entry) {
+		*entry = gpe_cell_get(&node->ctx, sizeof(**entry));
+		if (!*entry)
+			return false;
+
+		(*entry)->op = op;
+		(*entry)->grp_id = grp->grp_id;
+		gpe_batch_put(*entry, *range, ident);
+		gpe_batch_schedule(&node->ctx, grp);
+	}
+
+	if (gpe_op_enters(op))
+		node->dir.quotas.joining++;
 	return true;
 }
 
@@ -147,20 +191,29 @@ bool gpe_batch_write(struct gpe_node *node, struct gpe_group *grp)
 
 	if (list_empty(&grp->batch_link))
 		return true;
+
+	/*
+	 * Joins precede leaves. Otherwise the leave of a member whose join is
+	 * still batched would be lost, and the member would stay forever.
+	 */
 	for (i = 0; i < GPE_OPS; i++) {
 		struct gpe_log_entry **entry = &grp->batch[i];
 
 		if (!*entry)
 			continue;
+
 		cost += gpe_participants(grp->latest);
 		if (!gpe_log_write(node, *entry))
 			return false;
+
 		if (gpe_op_enters(i + 1))
 			node->dir.quotas.joining -= (*entry)->members;
 		gpe_cell_put(&node->ctx, *entry);
 		*entry = NULL;
 	}
 	list_del_init(&grp->batch_link);
+
+	/* Delay the next large batch in proportion to the size of these views. */
 	if (cost >= GPE_LARGE_GROUP) {
 		node->dir.large_batch_at =
 			node->ctx.now + cost * GPE_LARGE_GROUP_NS;
@@ -216,23 +269,41 @@ void gpe_batches_drop(struct gpe_node *node)
 	node->dir.large_batch_ns = 0;
 }
 
+/* Write the batches that are due. Return false if one must be retried later. */
+static bool gpe_batches_write(struct gpe_node *node)
+{
+	struct gpe_ctx *ctx = &node->ctx;
+
+	while (!list_empty(&ctx->batches))
+		if (!gpe_batch_write(node, gpe_batch_first(&ctx->batches)))
+			return false;
+
+	while (!list_empty(&ctx->large_batches)) {
+		struct gpe_group *grp = gpe_batch_first(&ctx->large_batches);
+
+		if (ctx->now < node->dir.large_batch_at ||
+		    gpe_batch_waits(ctx, grp))
+			break;
+		if (!gpe_batch_write(node, grp))
+			return false;
+	}
+	return true;
+}
+
 void gpe_batches_output(struct gpe_node *node)
 {
-	struct list_head *large = &node->ctx.large_batches;
-	bool written = true;
+	struct gpe_ctx *ctx = &node->ctx;
 
 	if (node->dir.large_batch_ns)
 		gpe_large_group_adjust_delay(node);
-	while (written && !list_empty(&node->ctx.batches))
-		written = gpe_batch_write(node,
-					  gpe_batch_first(&node->ctx.batches));
-	while (written && !list_empty(large) &&
-	       node->ctx.now >= node->dir.large_batch_at &&
-	       !gpe_batch_waits(&node->ctx, gpe_batch_first(large)))
-		written = gpe_batch_write(node, gpe_batch_first(large));
-	if (!written)
+
+	if (!gpe_batches_write(node)) {
 		gpe_dir_retry(node);
-	else if (!list_empty(large) && node->ctx.now < node->dir.large_batch_at)
-		gpe_timer_reduce(&node->ctx, &node->dir.timer,
+		return;
+	}
+
+	if (!list_empty(&ctx->large_batches) &&
+	    ctx->now < node->dir.large_batch_at)
+		gpe_timer_reduce(ctx, &node->dir.timer,
 				 node->dir.large_batch_at);
 }

@@ -27,24 +27,64 @@ static u64 gpe_name_hash(const char *name)
 	return siphash(name, strlen(name), &(const siphash_key_t){});
 }
 
-/* Replace the records of the owner with the most, or else all, by one wildcard. */
+/* Return the uid with the most records in @absent, and their number in *@count. */
+static u32 gpe_absent_top_owner(const struct gpe_absent *absent, u32 *count)
+{
+	const struct gpe_absent_donor *rec = absent->donor;
+	u32 i, j, most = 1, uid = GPE_NOBODY;
+
+	/*
+	 * Stop when the remaining records are too few to exceed the most so
+	 * far.
+	 */
+	for (i = 0; i + most < absent->n; i++) {
+		u32 n = 0;
+
+		for (j = i; j < absent->n; j++)
+			if (rec[j].uid == rec[i].uid)
+				n++;
+		if (n > most) {
+			most = n;
+			uid = rec[i].uid;
+		}
+	}
+
+	*count = most;
+	return uid;
+}
+
+/*
+ * Make room: replace the records of the owner with the most by one wildcard, so
+ * that one user cannot make the groups of others wait. If no owner has two
+ * records, a wildcard for all users replaces them all.
+ */
 static void gpe_absent_merge(struct gpe_absent *absent)
 {
 	struct gpe_absent_donor *rec = absent->donor;
-	u32 i, j, n, most = 1, uid = GPE_NOBODY;
+	u32 i, count, kept = 0;
+	u32 uid = gpe_absent_top_owner(absent, &count);
 
-	for (i = 0; i + most < absent->n; i++) {
-		for (n = 0, j = i; j < absent->n; j++)
-			n += rec[j].uid == rec[i].uid;
-		if (n > most)
-			uid = rec[i].uid;
-		most = max(most, n);
+	if (count > 1) {
+		for (i = 0; i < absent->n; i++)
+			if (rec[i].uid != uid)
+				rec[kept++] = rec[i];
 	}
-	for (n = 0, i = 0; most > 1 && i < absent->n; i++)
-		if (rec[i].uid != uid)
-			rec[n++] = rec[i];
-	rec[n] = (struct gpe_absent_donor){ GPE_ANY_NODE, uid, 0 };
-	absent->n = n + 1;
+
+	rec[kept] =
+		(struct gpe_absent_donor){ .node = GPE_ANY_NODE, .uid = uid };
+	absent->n = kept + 1;
+}
+
+static bool gpe_absent_has(const struct gpe_absent *absent,
+			   const struct gpe_absent_donor *rec)
+{
+	u32 i;
+
+	/* Search backwards: a duplicate is usually the latest record. */
+	for (i = absent->n; i; i--)
+		if (!memcmp(&absent->donor[i - 1], rec, sizeof(*rec)))
+			return true;
+	return false;
 }
 
 void gpe_absent_add(struct gpe_node *node, const struct gpe_group *grp)
@@ -53,18 +93,14 @@ void gpe_absent_add(struct gpe_node *node, const struct gpe_group *grp)
 					.name_hash = gpe_name_hash(grp->name) };
 	struct gpe_absent *absent = &node->dir.absent;
 	const struct gpe_replica *replica;
-	u32 i;
 
 	list_for_each_entry(replica, &grp->xfer->replicas, list) {
 		if (!replica->can_donate ||
 		    gpe_addr_rank(&node->ctx, &replica->addr) >= 0)
 			continue;
+
 		new.node = replica->addr.node;
-		/* Search backwards: a duplicate is usually the latest record. */
-		for (i = absent->n; i; i--)
-			if (!memcmp(&absent->donor[i - 1], &new, sizeof(new)))
-				break;
-		if (!i)
+		if (!gpe_absent_has(absent, &new))
 			absent->donor[absent->n++] = new;
 		if (absent->n == GPE_ABSENT_MAX)
 			gpe_absent_merge(absent);
@@ -78,11 +114,19 @@ u32 gpe_absent_find(const struct gpe_node *node, const struct gpe_group *grp)
 	const struct gpe_absent_donor *rec = absent->donor;
 	u64 hash = gpe_name_hash(grp->name);
 
-	for (; rec < absent->donor + absent->n; rec++)
-		if (rec->name_hash == hash || rec->uid == GPE_NOBODY ||
-		    (!rec->name_hash &&
-		     (rec->uid == perm->uid || perm->assigned)))
+	for (; rec < absent->donor + absent->n; rec++) {
+		/* The record is for this group, or for the groups of all users. */
+		if (rec->name_hash == hash || rec->uid == GPE_NOBODY)
 			return rec->node;
+
+		/*
+		 * The wildcard of one user also covers each group whose owner
+		 * was changed, since it may have been that user's.
+		 */
+		if (!rec->name_hash &&
+		    (rec->uid == perm->uid || perm->assigned))
+			return rec->node;
+	}
 	return 0;
 }
 
@@ -107,14 +151,18 @@ void gpe_barrier_start(struct gpe_node *node)
 	barrier->active = absent->n;
 	barrier->report_due = barrier->active;
 	barrier->missing = gpe_all(ep);
-	absent->expected =
-		max(barrier->active ? absent->expected : 0, ep->expected);
+
+	if (barrier->active)
+		absent->expected = max(absent->expected, ep->expected);
+	else
+		absent->expected = ep->expected;
 }
 
 int gpe_barrier_forget(struct gpe_node *node)
 {
 	if (!gpe_data_enabled(&node->ctx))
 		return -ENOLINK;
+
 	node->dir.barrier.forget_due = node->dir.absent.n;
 	return 0;
 }
@@ -129,6 +177,8 @@ static bool gpe_donors_joined(struct gpe_node *node)
 		if (loc->rejoining && !loc->client &&
 		    loc->state < GPE_LS_JOINED)
 			return false;
+
+		/* The next call continues after barrier->port. */
 		if (gpe_work_exhausted(&node->ctx))
 			return false;
 		gpe_work_add(&node->ctx, 1);
@@ -142,13 +192,15 @@ void gpe_barrier_output(struct gpe_node *node)
 	struct gpe_barrier *barrier = &node->dir.barrier;
 	struct gpe_request req = { .op = GPE_OP_BARRIER };
 
-	req.reason = barrier->forget_due;
-	if (barrier->forget_due)
+	if (barrier->forget_due) {
+		req.reason = GPE_BARRIER_REQ_FORGET;
 		barrier->forget_due = !gpe_request_send(node, &req);
-	else if (barrier->report_due && gpe_donors_joined(node))
+	} else if (barrier->report_due && gpe_donors_joined(node)) {
+		req.reason = GPE_BARRIER_REQ_REPORT;
 		barrier->report_due = !gpe_request_send(node, &req);
-	else
+	} else {
 		return;
+	}
 	if (barrier->forget_due || barrier->report_due)
 		gpe_dir_retry(node);
 }
@@ -174,50 +226,85 @@ bool gpe_barrier_request(struct gpe_node *node, u32 rank, bool forget)
 	struct gpe_barrier *barrier = &node->dir.barrier;
 	struct gpe_log_entry entry = { .op = GPE_OP_BARRIER };
 
-	barrier->forget |= forget;
-	if (!forget)
+	if (forget)
+		barrier->forget = true;
+	else
 		gpe_set_del(&barrier->missing, rank);
+
+	/*
+	 * Log the barrier when all nodes have reported, unless no donor is
+	 * absent.
+	 */
 	if (!gpe_set_empty(barrier->missing) || !node->dir.absent.n)
 		return true;
+
 	entry.grp_id = gpe_barrier_result(node);
 	return gpe_log_write(node, &entry);
+}
+
+/* Drop the records of the nodes of this epoch, whose donors have all rejoined. */
+static void gpe_absent_drop_present(struct gpe_node *node)
+{
+	struct gpe_absent *absent = &node->dir.absent;
+	u32 i, kept = 0;
+
+	for (i = 0; i < absent->n; i++) {
+		const struct gpe_absent_donor *rec = &absent->donor[i];
+		bool wildcard = !rec->name_hash;
+
+		if (wildcard || !gpe_epoch_has_id(&node->ctx.ep, rec->node))
+			absent->donor[kept++] = *rec;
+	}
+
+	gpe_work_add(&node->ctx, absent->n);
+	absent->n = kept;
 }
 
 void gpe_barrier_apply(struct gpe_node *node, u64 result)
 {
 	struct gpe_absent *absent = &node->dir.absent;
-	struct gpe_group *grp = gpe_group_after(&node->ctx, 0);
-	u32 i, n = 0;
+	struct gpe_group *grp;
 
-	for (i = 0; result == GPE_BARRIER_PARTIAL && i < absent->n; i++)
-		if (!absent->donor[i].name_hash ||
-		    !gpe_epoch_has_id(&node->ctx.ep, absent->donor[i].node))
-			absent->donor[n++] = absent->donor[i];
-	absent->n = n;
-	if (!n)
+	if (result == GPE_BARRIER_PARTIAL)
+		gpe_absent_drop_present(node);
+	else
+		absent->n = 0;
+	if (!absent->n)
 		absent->expected = node->ctx.ep.expected;
+
 	if (result == GPE_BARRIER_FORCED)
 		gpe_fault_forgotten(node);
 	node->dir.barrier.active = false;
-	gpe_work_add(&node->ctx, i + node->ctx.groups.n / GPE_WORK_ENTRIES);
-	for (; grp; grp = gpe_group_next_by_id(grp))
+
+	/* Any group may be able to bootstrap now. */
+	gpe_work_add(&node->ctx, node->ctx.groups.n / GPE_WORK_ENTRIES);
+	for (grp = gpe_group_after(&node->ctx, 0); grp;
+	     grp = gpe_group_next_by_id(grp))
 		gpe_donor_schedule(node, grp);
 }
 
 /* ---- the choice ---- */
 
-/* Return true if @a is a better choice than @b. Ties go to the senior node. */
+/* Return true if @a is a better choice than @b. */
 static bool gpe_bootstrap_prefers(const struct gpe_xfer_req *a,
 				  const struct gpe_xfer_req *b)
 {
-	int c = gpe_version_cmp(&a->version, &b->version) ?:
-			(b->flags & GPE_REQ_PASSIVE) -
-				(a->flags & GPE_REQ_PASSIVE);
+	int cmp = gpe_version_cmp(&a->version, &b->version);
+	bool a_ready = !(a->flags & GPE_REQ_PASSIVE);
+	bool b_ready = !(b->flags & GPE_REQ_PASSIVE);
 
-	if (c)
-		return c > 0;
-	return a->rank != b->rank ? a->rank < b->rank :
-				    a->addr.port < b->addr.port;
+	if (cmp)
+		return cmp > 0;
+
+	/*
+	 * Of equal versions, prefer a program that is ready, then the senior
+	 * node.
+	 */
+	if (a_ready != b_ready)
+		return a_ready;
+	if (a->rank != b->rank)
+		return a->rank < b->rank;
+	return a->addr.port < b->addr.port;
 }
 
 const struct gpe_xfer_req *gpe_bootstrap_choose(struct gpe_node *node,
@@ -227,24 +314,33 @@ const struct gpe_xfer_req *gpe_bootstrap_choose(struct gpe_node *node,
 {
 	const struct gpe_xfer_req *xreq, *best = NULL;
 	bool absent = gpe_absent_find(node, grp), force = false;
-	const struct gpe_epoch *ep = &node->ctx.ep;
+	bool alone = node->ctx.ep.n == 1 && node->ctx.ep.expected <= 1;
 	const struct gpe_version *ver;
 
 	list_for_each_entry(xreq, &grp->xfer->reqs, list) {
 		if (!xreq->can_donate)
 			continue;
-		force |= xreq->flags & GPE_REQ_FORCE;
-		if ((xreq->version.history[0].id ||
-		     !(xreq->flags & GPE_REQ_EXISTING)) &&
-		    (!best || gpe_bootstrap_prefers(xreq, best)))
+		if (xreq->flags & GPE_REQ_FORCE)
+			force = true;
+
+		/* This donor has no state, and declines to found one. */
+		if (!xreq->version.history[0].id &&
+		    (xreq->flags & GPE_REQ_EXISTING))
+			continue;
+		if (!best || gpe_bootstrap_prefers(xreq, best))
 			best = xreq;
 	}
-	if (!best || best->flags & GPE_REQ_PASSIVE || (absent && !force))
+
+	/* Wait for the best donor's program, and for donors that may be better. */
+	if (!best || (best->flags & GPE_REQ_PASSIVE))
 		return NULL;
+	if (absent && !force)
+		return NULL;
+
+	/* A state that has never been in a cluster ranks below all that have. */
 	ver = &best->version;
 	*flags = absent ? GPE_BOOTSTRAP_FORCED : 0;
-	if (ep->n == 1 && ep->expected <= 1 &&
-	    (ver->standalone || !ver->history[0].id))
+	if (alone && (ver->standalone || !ver->history[0].id))
 		*flags |= GPE_BOOTSTRAP_STANDALONE;
 	/* A partial version is not known to supersede any other. */
 	entry->ident_len =

@@ -32,13 +32,53 @@
 
 static_assert(sizeof(struct gpe_xfer_req) <= GPE_CELL_SIZE);
 
+/* What the state requests of a group wait for, apart from requests and entries. */
+struct gpe_donor_wait {
+	u64 retry_ns; /* the end of the first backoff, or 0 */
+	bool log_stable; /* the stability of a donor's join */
+};
+
 void gpe_donor_schedule(struct gpe_node *node, struct gpe_group *grp)
 {
 	if (!grp->xfer || list_empty(&grp->xfer->reqs))
 		return;
+
 	if (list_empty(&grp->xfer->pending_link))
 		list_add_tail(&grp->xfer->pending_link, &node->dir.xfer_reqs);
 	node->dir.xfer_reqs_due = true;
+}
+
+/* Return the delay of a new transfer to @replica, which may be NULL. */
+static u64 gpe_xfer_backoff(const struct gpe_replica *replica)
+{
+	if (!replica || !replica->tries)
+		return 0;
+
+	/* Back off from the second failed transfer on. */
+	return GPE_XFER_BACKOFF_NS *
+	       min_t(u32, replica->tries - 1, GPE_XFER_BACKOFF_STEPS);
+}
+
+/* Queue @xreq in place of any earlier request of the same member. */
+static void gpe_xfer_req_queue(struct gpe_ctx *ctx, struct gpe_xfer_group *xfer,
+			       struct gpe_xfer_req *xreq)
+{
+	struct gpe_xfer_req *old, *next;
+
+	list_for_each_entry_safe(old, next, &xfer->reqs, list) {
+		if (!gpe_addr_equal(&old->addr, &xreq->addr))
+			continue;
+
+		/*
+		 * Do not notify an update again: each notification costs a
+		 * view.
+		 */
+		if (xreq->flags & GPE_REQ_UPDATE)
+			xreq->notified = old->notified;
+		gpe_xfer_req_free(ctx, old);
+	}
+
+	list_add_tail(&xreq->list, &xfer->reqs);
 }
 
 bool gpe_donor_request(struct gpe_node *node, u32 rank,
@@ -47,53 +87,48 @@ bool gpe_donor_request(struct gpe_node *node, u32 rank,
 	struct gpe_addr addr = gpe_addr_at(&node->ctx, rank, req->port);
 	struct gpe_group *grp = gpe_group_by_id(&node->ctx, req->grp_id);
 	const struct gpe_replica *replica;
-	struct gpe_xfer_req *xreq, *old, *next;
 	struct gpe_xfer_group *xfer;
+	struct gpe_xfer_req *xreq;
 
 	/* Accept requests only from members: nothing else would ever remove them. */
 	if (!grp || gpe_participant_find(grp->latest, &addr) >= grp->latest->n)
 		return true;
+
 	xfer = gpe_xfer_group_get(grp);
 	if (!xfer)
 		return false;
+
 	replica = gpe_replica_find(xfer, &addr);
 	if (replica && (replica->synced || replica->receiving)) {
 		/* An update has crossed the entry that satisfied the request. */
 		if (!(req->reason & GPE_REQ_RELEASE))
 			return true;
+
 		/* The replica stops being a donor, and releases its donor. */
 		if (!gpe_donor_xfer_end(node, grp, rank, req->port,
 					GPE_XFER_END_FAILED))
 			return false;
 	}
+
 	gpe_work_add(&node->ctx, grp->latest->n / GPE_WORK_ENTRIES);
 	xreq = gpe_cell_get(&node->ctx, sizeof(*xreq));
 	if (!xreq)
 		return false;
-	list_for_each_entry_safe(old, next, &xfer->reqs, list) {
-		if (!gpe_addr_equal(&old->addr, &addr))
-			continue;
-		/* Each notification costs the group a view. */
-		if (req->reason & GPE_REQ_UPDATE)
-			xreq->notified = old->notified;
-		gpe_xfer_req_free(&node->ctx, old);
-	}
+
 	xreq->addr = addr;
 	xreq->rank = rank;
-	xreq->can_donate = replica && replica->can_donate;
-	if (xreq->can_donate && grp->latest->stamp.epoch == node->ctx.ep.epoch)
-		xreq->index = grp->latest->stamp.seq;
 	xreq->reader = req->reason & GPE_REQ_READER;
 	xreq->flags = req->reason;
 	xreq->version = req->version;
 	memcpy(xreq->hint, req->hint, sizeof(xreq->hint));
-	xreq->retry_ns = node->ctx.now;
-	/* Back off from the second failed transfer on. */
-	if (replica && replica->tries)
-		xreq->retry_ns +=
-			GPE_XFER_BACKOFF_NS *
-			min_t(u32, replica->tries - 1, GPE_XFER_BACKOFF_STEPS);
-	list_add_tail(&xreq->list, &xfer->reqs);
+	xreq->retry_ns = node->ctx.now + gpe_xfer_backoff(replica);
+
+	/* The join of a donor is stable when the latest view is. */
+	xreq->can_donate = replica && replica->can_donate;
+	if (xreq->can_donate && grp->latest->stamp.epoch == node->ctx.ep.epoch)
+		xreq->index = grp->latest->stamp.seq;
+
+	gpe_xfer_req_queue(&node->ctx, xfer, xreq);
 	gpe_donor_schedule(node, grp);
 	return true;
 }
@@ -108,11 +143,13 @@ static bool gpe_may_discard(const struct gpe_xfer_group *xfer,
 {
 	const struct gpe_replica *replica;
 
-	if (xfer)
-		list_for_each_entry(replica, &xfer->replicas, list)
-			if (replica->synced && replica->can_donate &&
-			    !gpe_addr_equal(&replica->addr, addr))
-				return true;
+	if (!xfer)
+		return false;
+
+	list_for_each_entry(replica, &xfer->replicas, list)
+		if (replica->synced && replica->can_donate &&
+		    !gpe_addr_equal(&replica->addr, addr))
+			return true;
 	return false;
 }
 
@@ -127,6 +164,7 @@ bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	if (reason == GPE_XFER_END_DISCARD &&
 	    !gpe_may_discard(grp->xfer, &addr))
 		return true;
+
 	entry.range[0].port = port;
 	entry.range[0].rank = rank;
 	entry.range[0].reason = reason;
@@ -136,8 +174,9 @@ bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 /* ---- donor selection ---- */
 
 /*
- * Return true if @xreq must wait because a later epoch might not know of its
- * donor ("Known donors"). gpe_log_apply_all() ends the wait.
+ * Return true if @xreq comes from a donor whose join is not stable yet. It must
+ * wait, or it could be partitioned with a state, and the other nodes would not
+ * record it as absent ("Known donors"). gpe_log_apply_all() ends the wait.
  */
 static bool gpe_donor_unknown(struct gpe_node *node,
 			      const struct gpe_xfer_req *xreq)
@@ -155,13 +194,16 @@ static bool gpe_donors_count_recipients(struct gpe_xfer_group *xfer)
 
 	list_for_each_entry(replica, &xfer->replicas, list)
 		memset(replica->n_recipients, 0, sizeof(replica->n_recipients));
+
 	list_for_each_entry(replica, &xfer->replicas, list) {
-		donor = replica->receiving ?
-				gpe_replica_find(xfer, &replica->donor) :
-				NULL;
+		if (replica->synced && replica->can_donate)
+			any = true;
+		if (!replica->receiving)
+			continue;
+
+		donor = gpe_replica_find(xfer, &replica->donor);
 		if (donor)
 			donor->n_recipients[replica->reader]++;
-		any |= replica->synced && replica->can_donate;
 	}
 	return any;
 }
@@ -189,7 +231,8 @@ static u32 gpe_donors_available(const struct gpe_xfer_group *xfer,
 	u32 n = 0;
 
 	list_for_each_entry(replica, &xfer->replicas, list)
-		n += gpe_donor_available(xfer, replica, xreq, avoid);
+		if (gpe_donor_available(xfer, replica, xreq, avoid))
+			n++;
 	return n;
 }
 
@@ -200,6 +243,7 @@ gpe_donor_select(struct gpe_xfer_group *xfer, const struct gpe_xfer_req *xreq)
 	struct gpe_replica *replica = gpe_replica_find(xfer, &xreq->addr);
 	const struct gpe_addr *avoid = replica ? &replica->donor : NULL;
 	u32 n = gpe_donors_available(xfer, xreq, avoid);
+	u32 skip;
 
 	if (!n) {
 		avoid = NULL;
@@ -207,10 +251,16 @@ gpe_donor_select(struct gpe_xfer_group *xfer, const struct gpe_xfer_req *xreq)
 	}
 	if (!n)
 		return NULL;
-	n = xfer->next_donor++ % n;
-	list_for_each_entry(replica, &xfer->replicas, list)
-		if (gpe_donor_available(xfer, replica, xreq, avoid) && !n--)
+
+	/* The available donors take turns. */
+	skip = xfer->next_donor++ % n;
+	list_for_each_entry(replica, &xfer->replicas, list) {
+		if (!gpe_donor_available(xfer, replica, xreq, avoid))
+			continue;
+		if (!skip)
 			break;
+		skip--;
+	}
 	replica->n_recipients[xreq->reader]++;
 	return replica;
 }
@@ -226,68 +276,93 @@ static void gpe_recipient_put(const struct gpe_node *node,
 	pair[0].port = xreq->addr.port;
 	pair[0].rank = xreq->rank;
 	pair[0].reason = reason;
+
+	/* Without a donor, the second range repeats the recipient. */
 	pair[1] = pair[0];
 	pair[1].reason = 0;
 	if (donor) {
 		pair[1].port = donor->port;
 		pair[1].rank = gpe_addr_rank(&node->ctx, donor);
 	}
+
 	entry->n += 2;
 }
 
-/*
- * Add as many recipients to @entry as fit, in a group with a synced donor.
- * Return the time at which to try again if some are backing off, otherwise 0.
- * Set *@held if a request waits for the log to become stable.
- */
-static u64 gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
-			    struct gpe_log_entry *entry, bool *held)
+/* Return true if @entry has room for @xreq. All its recipients share one hint. */
+static bool gpe_entry_takes(const struct gpe_log_entry *entry,
+			    const struct gpe_xfer_req *xreq)
 {
-	const struct gpe_replica *donor;
+	if (entry->n / 2 == GPE_RECIPIENTS_PER_ENTRY)
+		return false;
+	return !entry->n || !memcmp(entry->ident, xreq->hint, GPE_HINT_LEN);
+}
+
+/*
+ * Select a donor for @xreq and add both to @entry. Return false if all are
+ * busy.
+ */
+static bool gpe_transfer_put(struct gpe_node *node, struct gpe_xfer_group *xfer,
+			     struct gpe_log_entry *entry,
+			     const struct gpe_xfer_req *xreq)
+{
+	const struct gpe_replica *donor = gpe_donor_select(xfer, xreq);
+	u8 flags = xreq->reader ? GPE_TRANSFER_READER : 0;
+
+	if (!donor)
+		return false;
+
+	memcpy(entry->ident, xreq->hint, GPE_HINT_LEN);
+	gpe_recipient_put(node, entry, xreq,
+			  GPE_XFER_REASON(GPE_XFER_FROM_DONOR, flags),
+			  &donor->addr);
+	return true;
+}
+
+/*
+ * Add as many recipients to @entry as fit, in a group with a synced donor. Note
+ * in @wait why others have to wait.
+ */
+static void gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
+			     struct gpe_log_entry *entry,
+			     struct gpe_donor_wait *wait)
+{
+	bool busy[2] = {}; /* no donor is free for a writer [0], a reader [1] */
 	struct gpe_xfer_req *xreq;
-	bool busy[2] = {};
-	u64 retry_ns = 0;
 
 	list_for_each_entry(xreq, &xfer->reqs, list) {
-		/* The recipients of an entry share one hint. */
 		if (xreq->notified == GPE_XFER_CONFLICT ||
-		    entry->n / 2 == GPE_RECIPIENTS_PER_ENTRY ||
-		    (entry->n &&
-		     memcmp(entry->ident, xreq->hint, GPE_HINT_LEN)))
+		    !gpe_entry_takes(entry, xreq))
 			continue;
+
+		/* A transfer must not overwrite updates that the group lacks. */
 		if (!gpe_version_superseded(&xreq->version, xfer)) {
 			gpe_recipient_put(node, entry, xreq, GPE_XFER_CONFLICT,
 					  NULL);
 			continue;
 		}
+
 		if (xreq->flags & GPE_REQ_PASSIVE)
 			continue;
 		if (gpe_donor_unknown(node, xreq)) {
-			*held = true;
+			wait->log_stable = true;
 			continue;
 		}
 		if (xreq->retry_ns > node->ctx.now) {
-			retry_ns = retry_ns ? min(retry_ns, xreq->retry_ns) :
-					      xreq->retry_ns;
+			if (!wait->retry_ns || xreq->retry_ns < wait->retry_ns)
+				wait->retry_ns = xreq->retry_ns;
 			continue;
 		}
-		donor = busy[xreq->reader] ? NULL :
-					     gpe_donor_select(xfer, xreq);
-		busy[xreq->reader] = !donor;
-		if (donor) {
-			memcpy(entry->ident, xreq->hint, GPE_HINT_LEN);
-			gpe_recipient_put(
-				node, entry, xreq,
-				GPE_XFER_REASON(GPE_XFER_FROM_DONOR,
-						xreq->reader *
-							GPE_TRANSFER_READER),
-				&donor->addr);
-		} else if (!xreq->queued) {
+
+		if (!busy[xreq->reader] &&
+		    gpe_transfer_put(node, xfer, entry, xreq))
+			continue;
+
+		busy[xreq->reader] = true;
+		if (!xreq->queued) {
 			xreq->queued = true;
 			gpe_count(&node->ctx, GPE_CNT_STATE_QUEUED);
 		}
 	}
-	return retry_ns;
 }
 
 /* Return true if the coordinator knows the version of every donor of @xfer. */
@@ -297,7 +372,8 @@ static bool gpe_versions_known(const struct gpe_xfer_group *xfer)
 	u32 n = 0;
 
 	list_for_each_entry(xreq, &xfer->reqs, list)
-		n += xreq->can_donate;
+		if (xreq->can_donate)
+			n++;
 	return n == xfer->n_donors;
 }
 
@@ -306,31 +382,62 @@ static bool gpe_versions_known(const struct gpe_xfer_group *xfer)
  * requesters that must wait. Leave it empty while only requests are in flight.
  */
 static void gpe_donor_none(struct gpe_node *node, struct gpe_xfer_group *xfer,
-			   struct gpe_log_entry *entry, bool *held)
+			   struct gpe_log_entry *entry,
+			   struct gpe_donor_wait *wait)
 {
-	const struct gpe_xfer_req *xreq = NULL;
+	const struct gpe_xfer_req *xreq, *chosen = NULL;
+	bool pending = xfer->grp->state_pending;
 	u8 kind, flags;
 
-	if (node->dir.barrier.active ||
-	    (xfer->grp->state_pending && !gpe_versions_known(xfer)))
+	/*
+	 * The choice waits until the returning donors have joined, and all
+	 * donors have sent their versions. Otherwise the nearest donor would
+	 * win.
+	 */
+	if (node->dir.barrier.active)
 		return;
-	if (xfer->grp->state_pending)
-		xreq = gpe_bootstrap_choose(node, xfer->grp, entry, &flags);
-	*held = xreq && gpe_donor_unknown(node, xreq);
-	if (*held)
+	if (pending && !gpe_versions_known(xfer))
 		return;
-	if (xreq) {
-		kind = xreq->version.history[0].id ? GPE_XFER_KEEP :
-						     GPE_XFER_INITIAL;
-		gpe_recipient_put(node, entry, xreq,
+
+	if (pending)
+		chosen = gpe_bootstrap_choose(node, xfer->grp, entry, &flags);
+	if (chosen && gpe_donor_unknown(node, chosen)) {
+		wait->log_stable = true;
+		return;
+	}
+	if (chosen) {
+		kind = chosen->version.history[0].id ? GPE_XFER_KEEP :
+						       GPE_XFER_INITIAL;
+		gpe_recipient_put(node, entry, chosen,
 				  GPE_XFER_REASON(kind, flags), NULL);
 		return;
 	}
-	list_for_each_entry(xreq, &xfer->reqs, list)
-		if (!xreq->notified && !(xreq->flags & GPE_REQ_PASSIVE) &&
-		    entry->n / 2 < GPE_RECIPIENTS_PER_ENTRY)
+
+	/* No bootstrap is possible. Tell each requester once that it must wait. */
+	list_for_each_entry(xreq, &xfer->reqs, list) {
+		if (xreq->notified || (xreq->flags & GPE_REQ_PASSIVE))
+			continue;
+		if (entry->n / 2 < GPE_RECIPIENTS_PER_ENTRY)
 			gpe_recipient_put(node, entry, xreq, GPE_XFER_WAIT,
 					  NULL);
+	}
+}
+
+/*
+ * Return the range of @entry that names the sender of @xreq as recipient, or
+ * NULL.
+ */
+static const struct gpe_port_range *
+gpe_recipient_find(const struct gpe_log_entry *entry,
+		   const struct gpe_xfer_req *xreq)
+{
+	u32 i;
+
+	for (i = 0; i < entry->n; i += 2)
+		if (entry->range[i].port == xreq->addr.port &&
+		    entry->range[i].rank == xreq->rank)
+			return &entry->range[i];
+	return NULL;
 }
 
 /* Free the requests that the written @entry satisfies, and keep those that it blocks. */
@@ -338,19 +445,17 @@ static void gpe_xfer_reqs_done(struct gpe_node *node,
 			       struct gpe_xfer_group *xfer,
 			       const struct gpe_log_entry *entry)
 {
+	const struct gpe_port_range *range;
 	struct gpe_xfer_req *xreq, *next;
-	u32 i;
 
 	list_for_each_entry_safe(xreq, next, &xfer->reqs, list) {
-		for (i = 0; i < entry->n; i += 2)
-			if (entry->range[i].port == xreq->addr.port &&
-			    entry->range[i].rank == xreq->rank)
-				break;
-		if (i >= entry->n)
+		range = gpe_recipient_find(entry, xreq);
+		if (!range)
 			continue;
-		if (entry->range[i].reason == GPE_XFER_WAIT ||
-		    entry->range[i].reason == GPE_XFER_CONFLICT)
-			xreq->notified = entry->range[i].reason;
+
+		if (range->reason == GPE_XFER_WAIT ||
+		    range->reason == GPE_XFER_CONFLICT)
+			xreq->notified = range->reason;
 		else
 			gpe_xfer_req_free(&node->ctx, xreq);
 	}
@@ -361,31 +466,40 @@ static bool gpe_xfer_reqs_write(struct gpe_node *node,
 				struct gpe_xfer_group *xfer)
 {
 	while (!list_empty(&xfer->reqs)) {
-		struct gpe_log_entry entry = { .op = GPE_OP_XFER,
-					       .grp_id = xfer->grp->grp_id,
-					       .ident_len = GPE_HINT_LEN };
-		bool held = false;
-		u64 at = 0;
+		struct gpe_log_entry entry = {
+			.op = GPE_OP_XFER,
+			.grp_id = xfer->grp->grp_id,
+			.ident_len = GPE_HINT_LEN,
+		};
+		struct gpe_donor_wait wait = {};
 
 		if (gpe_log_busy(node))
 			return false;
+
 		if (gpe_donors_count_recipients(xfer))
-			at = gpe_donor_assign(node, xfer, &entry, &held);
+			gpe_donor_assign(node, xfer, &entry, &wait);
 		else
-			gpe_donor_none(node, xfer, &entry, &held);
-		if (!entry.n && at) {
-			gpe_timer_reduce(&node->ctx, &node->dir.timer, at);
-			return true;
-		}
-		if (!entry.n && held)
-			return true;
-		/* Only another request or log entry can change the outcome. */
-		if (!entry.n)
+			gpe_donor_none(node, xfer, &entry, &wait);
+
+		if (!entry.n) {
+			/*
+			 * The group stays pending while time or an ACK can
+			 * change the outcome. A request or log entry schedules
+			 * it again.
+			 */
+			if (wait.retry_ns)
+				gpe_timer_reduce(&node->ctx, &node->dir.timer,
+						 wait.retry_ns);
+			if (wait.retry_ns || wait.log_stable)
+				return true;
 			break;
+		}
+
 		if (!gpe_log_write(node, &entry))
 			return false;
 		gpe_xfer_reqs_done(node, xfer, &entry);
 	}
+
 	list_del_init(&xfer->pending_link);
 	return true;
 }

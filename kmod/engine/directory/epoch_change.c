@@ -50,6 +50,7 @@ static void gpe_epoch_clear(struct gpe_node *node)
 	gpe_batches_drop(node);
 	while (!list_empty(&node->dir.xfer_reqs))
 		list_del_init(node->dir.xfer_reqs.next);
+
 	memset(&node->dir.barrier, 0, sizeof(node->dir.barrier));
 	memset(&node->dir.quotas, 0, sizeof(node->dir.quotas));
 	node->ctx.last_index = 0;
@@ -86,23 +87,35 @@ static void gpe_order_end_save(struct gpe_node *node)
 static void gpe_stream_drain(struct gpe_node *node, struct gpe_region *rgn,
 			     struct gpe_stream *s)
 {
+	struct gpe_ctx *ctx = &node->ctx;
 	struct gpe_msg *msg, *next;
 
+	/* A stream that the cut does not list ends with what this node holds. */
 	if (s->cut == U64_MAX)
 		s->cut = s->cum;
+
 	if (rgn->dir)
 		gpe_log_apply_stream(node, s);
 	else
-		gpe_dispatch_stream(&node->ctx, rgn, s);
+		gpe_dispatch_stream(ctx, rgn, s);
+
+	/*
+	 * Beyond the prefix, the cut has the messages that a survivor has
+	 * delivered early. All others are void.
+	 */
 	for (msg = gpe_msg_first(s); msg; msg = next) {
 		next = gpe_msg_next(s, msg);
-		if (!msg->dispatched && msg->n_received == msg->n_frags &&
-		    gpe_cut_find_early(&node->ctx, rgn, msg->rank,
-				       msg->first_seq))
-			gpe_dispatch_item(&node->ctx, rgn, msg);
-		else if (!msg->dispatched)
-			gpe_count(&node->ctx, GPE_CNT_MSG_VOID);
-		gpe_msg_unlink(&node->ctx, s, msg);
+
+		if (!msg->dispatched) {
+			bool complete = msg->n_received == msg->n_frags;
+
+			if (complete && gpe_cut_find_early(ctx, rgn, msg->rank,
+							   msg->first_seq))
+				gpe_dispatch_item(ctx, rgn, msg);
+			else
+				gpe_count(ctx, GPE_CNT_MSG_VOID);
+		}
+		gpe_msg_unlink(ctx, s, msg);
 	}
 }
 
@@ -112,17 +125,25 @@ static void gpe_stream_drain(struct gpe_node *node, struct gpe_region *rgn,
  */
 static int gpe_region_drain(struct gpe_node *node)
 {
-	struct gpe_region *rgn = gpe_region_dir(&node->ctx);
+	struct gpe_region *dir = gpe_region_dir(&node->ctx);
+	struct gpe_region *rgn;
 	u32 i;
 
-	for (i = 0; rgn && i < rgn->n; i++)
-		gpe_stream_drain(node, rgn, rgn->stream[i]);
-	/* A log entry is deferred only if applying it ran out of memory. */
-	if (rgn && rgn->stream[0]->deferred)
-		return -ENOMEM;
-	list_for_each_entry(rgn, &node->ctx.regions.list, all)
-		for (i = 0; !rgn->dir && i < rgn->n; i++)
+	if (dir) {
+		for (i = 0; i < dir->n; i++)
+			gpe_stream_drain(node, dir, dir->stream[i]);
+
+		/* A log entry is deferred only if applying it ran out of memory. */
+		if (dir->stream[0]->deferred)
+			return -ENOMEM;
+	}
+
+	list_for_each_entry(rgn, &node->ctx.regions.list, all) {
+		if (rgn->dir)
+			continue;
+		for (i = 0; i < rgn->n; i++)
 			gpe_stream_drain(node, rgn, rgn->stream[i]);
+	}
 	return 0;
 }
 
@@ -132,9 +153,11 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 
 	/* Empty the gpe_region.early lists, which hold no message references. */
 	gpe_dispatch_poll(&node->ctx);
+
 	op->recs = gpe_alloc((node->ctx.regions.n + 1) * sizeof(op->recs[0]));
 	if (!op->recs)
 		return -ENOMEM;
+
 	node->ctx.draining = true;
 	if (gpe_region_drain(node)) {
 		node->ctx.draining = false;
@@ -143,6 +166,7 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 	gpe_dir_process_rejects(node);
 	gpe_order_finish(&node->ctx);
 	gpe_order_end_save(node);
+
 	/* gpe_view_close_epoch() needs the cut to find lost flush markers. */
 	op->cut = val->cut;
 	op->n_cut = val->n_cut;
@@ -150,6 +174,7 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 	val->cut = NULL;
 	val->n_cut = 0;
 	op->survivors = gpe_value_survivors(val);
+
 	gpe_region_free_all(&node->ctx);
 	gpe_epoch_clear(node);
 	node->ctx.draining = false;
@@ -171,16 +196,24 @@ static void gpe_locals_reset(struct gpe_node *node)
 		list_del_init(&loc->first_view_link);
 		if (loc->state == GPE_LS_GONE)
 			continue;
-		loc->rejoining |= !loc->awaits_view;
+
+		/*
+		 * Only a member that has seen a view of its group counts as
+		 * rejoining.
+		 */
+		if (!loc->awaits_view)
+			loc->rejoining = true;
 		/*
 		 * An owner or mode request must not apply to a later group of
 		 * that name.
 		 */
 		if (loc->perm_req && loc->perm_req->error == -EAGAIN)
 			loc->perm_req->error = -ECONNRESET;
+
 		loc->xfer_state = GPE_LX_NONE;
 		loc->req_flags = 0;
 		loc->awaits_view = true;
+
 		if (loc->state >= GPE_LS_LEAVE_DUE) {
 			gpe_local_gone(&node->ctx, loc);
 			continue;
@@ -194,10 +227,16 @@ void gpe_epoch_drop(struct gpe_node *node)
 {
 	struct gpe_group *grp;
 
-	/* A snapshot replaces this; after a formation it stays. */
-	node->dir.absent.donor[0] =
-		(struct gpe_absent_donor){ GPE_ANY_NODE, GPE_NOBODY, 0 };
+	/*
+	 * Without a directory, any absent node may have donors of any group. A
+	 * snapshot replaces this wildcard; after a formation it stays.
+	 */
+	node->dir.absent.donor[0] = (struct gpe_absent_donor){
+		.node = GPE_ANY_NODE,
+		.uid = GPE_NOBODY,
+	};
 	node->dir.absent.n = 1;
+
 	gpe_locals_reset(node);
 	while ((grp = gpe_group_after(&node->ctx, 0)))
 		gpe_group_free(&node->ctx, grp);
@@ -205,6 +244,7 @@ void gpe_epoch_drop(struct gpe_node *node)
 	gpe_region_free_all(&node->ctx);
 	gpe_epoch_clear(node);
 	node->ctx.groups.next_grp_id = 0;
+
 	gpe_opening_end(node);
 	gpe_nodes_put(node->ctx.nodes);
 	node->ctx.nodes = NULL;
@@ -223,24 +263,33 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 	struct gpe_view *view = NULL;
 
 	gpe_view_close_epoch(&node->ctx, grp);
+
 	if (gpe_view_without(&node->ctx, grp->latest, NULL, &view))
 		return -ENOMEM;
+
+	/*
+	 * A group that loses nobody keeps its view. One that loses only clients
+	 * keeps its view id.
+	 */
 	if (view) {
 		view->stamp.epoch = node->ctx.ep.epoch;
 		view->id = view->n_left ? view->stamp : grp->latest->id;
 		if (grp->xfer)
 			gpe_absent_add(node, grp);
 	}
+
 	if (gpe_view_change_epoch(&node->ctx, grp, view)) {
 		gpe_view_put(view);
 		return -ENOMEM;
 	}
 	gpe_quota_count(node, grp->latest, 1);
+
 	if (grp->xfer) {
 		/* The members will repeat their state requests. */
 		gpe_xfer_reqs_free(&node->ctx, grp->xfer);
 		gpe_xfer_update(&node->ctx, grp);
 	}
+
 	gpe_group_check_dead(&node->ctx, grp);
 	gpe_group_reap(&node->ctx, grp);
 	return 0;
@@ -252,6 +301,7 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 	/* The cut has delivered its unicasts. */
 	loc->unicast_to = GPE_SET_NONE;
 	loc->flush_seq = 0;
+
 	switch (loc->state) {
 	case GPE_LS_JOIN_SENT:
 		loc->state = GPE_LS_JOIN_DUE;
@@ -260,6 +310,7 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 	case GPE_LS_JOINED:
 		if (loc->perm_req)
 			loc->perm_req->sent = false;
+
 		/* The request that released the last donor may be lost. */
 		loc->req_flags |= GPE_REQ_RELEASE;
 		if (loc->xfer_state == GPE_LX_DONE_SENT)
@@ -286,60 +337,88 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 bool gpe_epoch_output(struct gpe_node *node)
 {
 	struct gpe_opening *op = &node->ctx.opening;
-	u32 left = GPE_OPEN_SLICE;
-	struct gpe_group *grp;
-	struct gpe_local *loc;
+	u32 budget = GPE_OPEN_SLICE;
 
 	if (!op->active || node->ctx.state == GPE_ST_STOPPED)
 		return true;
-	for (; left && (grp = gpe_group_after(&node->ctx, op->grp_id));
-	     left--) {
+
+	while (budget) {
+		struct gpe_group *grp = gpe_group_after(&node->ctx, op->grp_id);
+		u32 cost;
+
+		if (!grp)
+			break;
+
+		/* A large group counts as several. */
+		cost = 1 +
+		       gpe_participants(grp->latest) / GPE_LARGE_GROUP_DEFAULT;
+		budget -= min(budget, cost);
+
 		op->grp_id = grp->grp_id;
-		/* Charge a large group as several against the step's budget. */
-		left -= min(left - 1, gpe_participants(grp->latest) /
-					      GPE_LARGE_GROUP_DEFAULT);
 		if (gpe_open_group(node, grp))
 			return false;
 	}
-	for (; left; left--) {
-		loc = gpe_local_after(&node->ctx, op->port);
+
+	for (; budget; budget--) {
+		struct gpe_local *loc = gpe_local_after(&node->ctx, op->port);
+
+		/* After the last local member, the epoch is open. */
 		if (!loc) {
 			gpe_opening_end(node);
 			gpe_barrier_start(node);
 			gpe_group_wake_region(&node->ctx, NULL);
 			break;
 		}
+
 		op->port = loc->port;
 		gpe_open_local(node, loc);
 	}
 	return true;
 }
 
+/* Compute what speeds up the lookups in @ctx->ep: @ctx->ranks and @ep.uniform. */
+static void gpe_epoch_index(struct gpe_ctx *ctx)
+{
+	struct gpe_epoch *ep = &ctx->ep;
+	u32 rank;
+
+	ep->uniform = true;
+	memset(ctx->ranks, 0, sizeof(ctx->ranks));
+
+	for (rank = 0; rank < ep->n; rank++) {
+		u32 at = gpe_rank_slot(ep->nodes[rank].id);
+
+		/*
+		 * A hash table with linear probing, in which 0 marks a free
+		 * slot.
+		 */
+		while (ctx->ranks[at % ARRAY_SIZE(ctx->ranks)])
+			at++;
+		ctx->ranks[at % ARRAY_SIZE(ctx->ranks)] = 1 + rank;
+
+		if (ep->nodes[rank].votes != ep->nodes[0].votes)
+			ep->uniform = false;
+	}
+}
+
 int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye)
 {
 	struct gpe_ctx *ctx = &node->ctx;
-	u32 i, at;
 
-	ctx->ep.uniform = true;
-	memset(ctx->ranks, 0, sizeof(ctx->ranks));
-	for (i = 0; i < ctx->ep.n; i++) {
-		at = gpe_rank_slot(ctx->ep.nodes[i].id);
-		while (ctx->ranks[at % ARRAY_SIZE(ctx->ranks)])
-			at++;
-		ctx->ranks[at % ARRAY_SIZE(ctx->ranks)] = 1 + i;
-		ctx->ep.uniform &= ctx->ep.nodes[i].votes ==
-				   ctx->ep.nodes[0].votes;
-	}
+	gpe_epoch_index(ctx);
+
 	ctx->pace = gpe_alloc(ctx->ep.n * sizeof(ctx->pace[0]));
 	if (!ctx->pace)
 		return -ENOMEM;
-	gpe_nodes_put(node->ctx.nodes);
-	node->ctx.nodes = gpe_nodes_new(&node->ctx.ep);
-	if (!node->ctx.nodes)
+
+	gpe_nodes_put(ctx->nodes);
+	ctx->nodes = gpe_nodes_new(&ctx->ep);
+	if (!ctx->nodes)
 		return -ENOMEM;
+
 	gpe_epoch_clear(node);
-	gpe_chans_check(&node->ctx, GPE_SET_NONE);
-	node->ctx.opening.active = true;
-	node->ctx.opening.bye = bye;
+	gpe_chans_check(ctx, GPE_SET_NONE);
+	ctx->opening.active = true;
+	ctx->opening.bye = bye;
 	return 0;
 }

@@ -30,17 +30,26 @@
 #include "directory/request.h"
 #include "directory/quota.h"
 
+/* The rank of a joining node while it replays the log entries of a snapshot. */
+#define GPE_REPLAY_RANK GPE_NODES_MAX
+/* Result of gpe_leave_reason() for a member or client that does not leave. */
+#define GPE_STAYS (-1)
+
 /* Return the range of @entry that contains member @addr, or NULL. */
 static const struct gpe_port_range *
 gpe_range_of(const struct gpe_ctx *ctx, const struct gpe_log_entry *entry,
 	     const struct gpe_addr *addr)
 {
-	const struct gpe_port_range *range = entry->range;
+	u32 i;
 
-	for (; range < entry->range + entry->n; range++)
+	for (i = 0; i < entry->n; i++) {
+		const struct gpe_port_range *range = &entry->range[i];
+
+		/* For a port below the range, the difference wraps around. */
 		if (addr->port - range->port <= range->extra &&
 		    gpe_rank_is(&ctx->ep, range->rank, addr->node, addr->inc))
 			return range;
+	}
 	return NULL;
 }
 
@@ -52,39 +61,45 @@ static bool gpe_ranges_overlap(const struct gpe_port_range *a,
 }
 
 /*
- * Return the number of members or clients that @entry adds. Invalidate ranges
- * that have an unknown node, overlap an earlier range, contain an existing
- * member, or exceed the group's size limit. So all nodes agree even if the
- * coordinator is faulty.
+ * Cancel the invalid ranges of @entry, so that all nodes agree even if the
+ * coordinator is faulty. Return the number of members or clients that remain.
  */
 static u32 gpe_log_validate_joins(struct gpe_node *node,
 				  const struct gpe_view *old,
 				  struct gpe_log_entry *entry)
 {
-	bool client = entry->op == GPE_OP_CONNECT;
-	u32 left = client ? GPE_CLIENTS_MAX - old->n_clients :
-			    GPE_MEMBERS_MAX - old->n;
-	u32 i, j, n = 0;
+	u32 i, j, room, n = 0;
 
-	for (i = 0; i < entry->n; i++) {
-		if (entry->range[i].rank >= node->ctx.ep.n)
-			entry->range[i].rank = GPE_NO_RANK;
-		for (j = 0; j < i; j++)
-			if (gpe_ranges_overlap(&entry->range[i],
-					       &entry->range[j]))
-				entry->range[i].rank = GPE_NO_RANK;
-	}
-	for (i = 0; i < gpe_participants(old); i++) {
-		const struct gpe_port_range *range = gpe_range_of(
-			&node->ctx, entry, &gpe_participant(old, i)->addr);
-
-		if (range)
-			entry->range[range - entry->range].rank = GPE_NO_RANK;
-	}
+	/* A range must be on a known node, and not overlap an earlier range. */
 	for (i = 0; i < entry->n; i++) {
 		struct gpe_port_range *range = &entry->range[i];
 
-		if (n + range->extra + 1 > left)
+		if (range->rank >= node->ctx.ep.n)
+			range->rank = GPE_NO_RANK;
+		for (j = 0; j < i; j++)
+			if (gpe_ranges_overlap(range, &entry->range[j]))
+				range->rank = GPE_NO_RANK;
+	}
+
+	/* It must not contain a present member or client. */
+	for (i = 0; i < gpe_participants(old); i++) {
+		const struct gpe_addr *addr = &gpe_participant(old, i)->addr;
+		const struct gpe_port_range *range;
+
+		range = gpe_range_of(&node->ctx, entry, addr);
+		if (range)
+			entry->range[range - entry->range].rank = GPE_NO_RANK;
+	}
+
+	/* It must fit into the group. */
+	if (entry->op == GPE_OP_CONNECT)
+		room = GPE_CLIENTS_MAX - old->n_clients;
+	else
+		room = GPE_MEMBERS_MAX - old->n;
+	for (i = 0; i < entry->n; i++) {
+		struct gpe_port_range *range = &entry->range[i];
+
+		if (n + range->extra + 1 > room)
 			range->rank = GPE_NO_RANK;
 		if (range->rank == GPE_NO_RANK)
 			gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
@@ -108,11 +123,17 @@ static bool gpe_view_add_range(const struct gpe_node *node,
 	u32 i;
 
 	if (bytes) {
-		ident = gpe_ident_decode(bytes,
-					 n ? view->m[n - 1].ident : NULL);
+		/*
+		 * Neighbours often belong to one process, and share its
+		 * identity.
+		 */
+		struct gpe_ident *previous = n ? view->m[n - 1].ident : NULL;
+
+		ident = gpe_ident_decode(bytes, previous);
 		if (!ident)
 			return false;
 	}
+
 	for (i = 0; i <= range->extra; i++) {
 		m = &view->m[n + i];
 		m->addr = gpe_addr_at(&node->ctx, range->rank, range->port + i);
@@ -134,10 +155,12 @@ static struct gpe_view *gpe_view_grow(const struct gpe_view *old, u32 members,
 
 	if (!view)
 		return NULL;
+
 	/* New members go between the old members and the clients. */
 	for (i = 0; i < gpe_participants(old); i++)
 		gpe_member_copy(&view->m[i < old->n ? i : i + members],
 				gpe_participant(old, i));
+
 	view->n_joined = members;
 	view->n_new_clients = clients;
 	return view;
@@ -147,32 +170,40 @@ static struct gpe_view *gpe_view_grow(const struct gpe_view *old, u32 members,
 static int gpe_view_with(struct gpe_node *node, const struct gpe_view *old,
 			 struct gpe_log_entry *entry, struct gpe_view **out)
 {
-	u32 n_new = gpe_log_validate_joins(node, old, entry), i;
-	u32 clients = entry->op == GPE_OP_CONNECT ? n_new : 0;
-	u32 n = clients ? gpe_participants(old) : old->n;
+	u32 n_new = gpe_log_validate_joins(node, old, entry);
 	struct gpe_view *view;
+	u32 i, at;
 
 	if (!n_new)
 		return 0;
-	view = gpe_view_grow(old, n_new - clients, clients);
+
+	if (entry->op == GPE_OP_CONNECT) {
+		view = gpe_view_grow(old, 0, n_new);
+		at = gpe_participants(old);
+	} else {
+		view = gpe_view_grow(old, n_new, 0);
+		at = old->n;
+	}
 	if (!view)
 		return -ENOMEM;
+
 	for (i = 0; i < entry->n; i++) {
 		const struct gpe_port_range *range = &entry->range[i];
 
 		if (range->rank == GPE_NO_RANK)
 			continue;
-		if (!gpe_view_add_range(node, view, n, entry, range)) {
+		if (!gpe_view_add_range(node, view, at, entry, range)) {
 			gpe_view_put(view);
 			return -ENOMEM;
 		}
-		n += range->extra + 1;
+		at += range->extra + 1;
 	}
+
 	*out = view;
 	return 0;
 }
 
-/* Return the reason for which @addr leaves in gpe_view_without(), or -1 if it stays. */
+/* Return the reason for which @addr leaves in gpe_view_without(), or GPE_STAYS. */
 static int gpe_leave_reason(const struct gpe_ctx *ctx,
 			    const struct gpe_log_entry *entry,
 			    const struct gpe_addr *addr)
@@ -182,52 +213,84 @@ static int gpe_leave_reason(const struct gpe_ctx *ctx,
 
 	if (entry) {
 		range = gpe_range_of(ctx, entry, addr);
-		return range ? range->reason : -1;
+		return range ? range->reason : GPE_STAYS;
 	}
+
 	if (gpe_addr_rank(ctx, addr) >= 0)
-		return -1;
+		return GPE_STAYS;
 	gpe_set_for_each(rank, ctx->opening.bye)
 		if (gpe_rank_is(&ctx->closed, rank, addr->node, addr->inc))
 			return GPE_REASON_NODE_LEFT;
 	return GPE_REASON_NODE_DOWN;
 }
 
-int gpe_view_without(const struct gpe_ctx *ctx, const struct gpe_view *old,
-		     const struct gpe_log_entry *entry, struct gpe_view **view)
+/* Return how many of the @n members or clients at @m leave. */
+static u32 gpe_count_leaving(const struct gpe_ctx *ctx,
+			     const struct gpe_log_entry *entry,
+			     const struct gpe_member *m, u32 n)
 {
-	struct gpe_member *stayed, *left, *client, *left_client;
-	u32 i, n = old->n, clients = old->n_clients;
+	u32 i, leaving = 0;
 
-	for (i = 0; i < gpe_participants(old); i++)
-		if (gpe_leave_reason(ctx, entry,
-				     &gpe_participant(old, i)->addr) >= 0)
-			*(i < old->n ? &n : &clients) -= 1;
-	if (n + clients == gpe_participants(old))
-		return 0;
-	*view = gpe_view_new(n, old->n - n, n ? old->n_clients : 0);
-	if (!*view)
-		return -ENOMEM;
-	(*view)->n_left_clients = n ? old->n_clients - clients : 0;
-	(*view)->n_clients -= (*view)->n_left_clients;
-	stayed = (*view)->m;
-	left = stayed + n;
-	client = stayed + old->n;
-	left_client = client + (*view)->n_clients;
-	for (i = 0; i < (n ? gpe_participants(old) : old->n); i++) {
-		const struct gpe_member *m = gpe_participant(old, i);
-		int reason = gpe_leave_reason(ctx, entry, &m->addr);
+	for (i = 0; i < n; i++)
+		if (gpe_leave_reason(ctx, entry, &m[i].addr) != GPE_STAYS)
+			leaving++;
+	return leaving;
+}
 
-		if (reason < 0) {
-			gpe_member_copy(i < old->n ? stayed++ : client++, m);
-		} else {
-			struct gpe_member *to = i < old->n ? left++ :
-							     left_client++;
+/*
+ * Copy the @n members or clients at @from to @to: first the @n_stay that stay,
+ * and then those that leave.
+ */
+static void gpe_members_partition(const struct gpe_ctx *ctx,
+				  const struct gpe_log_entry *entry,
+				  const struct gpe_member *from, u32 n,
+				  struct gpe_member *to, u32 n_stay)
+{
+	struct gpe_member *left = to + n_stay;
+	u32 i;
 
-			gpe_member_copy(to, m);
-			to->change = GPE_MEMBER_LEFT;
-			to->reason = reason;
+	for (i = 0; i < n; i++) {
+		int reason = gpe_leave_reason(ctx, entry, &from[i].addr);
+
+		if (reason == GPE_STAYS) {
+			gpe_member_copy(to++, &from[i]);
+			continue;
 		}
+
+		gpe_member_copy(left, &from[i]);
+		left->change = GPE_MEMBER_LEFT;
+		left->reason = reason;
+		left++;
 	}
+}
+
+int gpe_view_without(const struct gpe_ctx *ctx, const struct gpe_view *old,
+		     const struct gpe_log_entry *entry, struct gpe_view **out)
+{
+	const struct gpe_member *clients = gpe_clients(old);
+	u32 n_left = gpe_count_leaving(ctx, entry, old->m, old->n);
+	u32 n_left_clients =
+		gpe_count_leaving(ctx, entry, clients, old->n_clients);
+	u32 n = old->n - n_left;
+	struct gpe_view *view;
+
+	if (!n_left && !n_left_clients)
+		return 0;
+
+	/* The last view of a group, which has no members, lists no clients. */
+	view = gpe_view_new(n, n_left, n ? old->n_clients : 0);
+	if (!view)
+		return -ENOMEM;
+
+	gpe_members_partition(ctx, entry, old->m, old->n, view->m, n);
+	if (n) {
+		view->n_left_clients = n_left_clients;
+		view->n_clients -= n_left_clients;
+		gpe_members_partition(ctx, entry, clients, old->n_clients,
+				      view->m + old->n, view->n_clients);
+	}
+
+	*out = view;
 	return 0;
 }
 
@@ -239,6 +302,7 @@ static bool gpe_range_is_member(const struct gpe_ctx *ctx,
 
 	if (range->rank >= ctx->ep.n)
 		return false;
+
 	addr = gpe_addr_at(ctx, range->rank, range->port);
 	return gpe_participant_find(view, &addr) < view->n;
 }
@@ -267,6 +331,7 @@ static int gpe_view_for_xfer(const struct gpe_ctx *ctx,
 	}
 	if (!any)
 		return 0;
+
 	*view = gpe_view_grow(old, 0, 0);
 	return *view ? 0 : -ENOMEM;
 }
@@ -276,6 +341,7 @@ static int gpe_log_view(struct gpe_node *node, const struct gpe_view *old,
 			struct gpe_log_entry *entry, struct gpe_view **out)
 {
 	struct gpe_view *view = NULL;
+	bool only_clients;
 	int ret = 0;
 
 	if (gpe_op_enters(entry->op))
@@ -284,18 +350,18 @@ static int gpe_log_view(struct gpe_node *node, const struct gpe_view *old,
 		ret = gpe_view_without(&node->ctx, old, entry, &view);
 	else if (entry->op == GPE_OP_XFER)
 		ret = gpe_view_for_xfer(&node->ctx, old, entry, &view);
-	if (view) {
-		view->stamp.epoch = node->ctx.ep.epoch;
-		view->stamp.seq = entry->index;
-		/* If only clients change, members see no new view id. */
-		view->id = entry->op == GPE_OP_CONNECT ||
-					   (entry->op == GPE_OP_LEAVE &&
-					    !view->n_left) ?
-				   old->id :
-				   view->stamp;
-	}
 	*out = view;
-	return ret;
+	if (!view)
+		return ret;
+
+	view->stamp.epoch = node->ctx.ep.epoch;
+	view->stamp.seq = entry->index;
+
+	/* If only clients change, members see no new view id. */
+	only_clients = entry->op == GPE_OP_CONNECT ||
+		       (entry->op == GPE_OP_LEAVE && !view->n_left);
+	view->id = only_clients ? old->id : view->stamp;
+	return 0;
 }
 
 /* ---- applying an entry ---- */
@@ -309,6 +375,35 @@ static bool gpe_log_creates(const struct gpe_ctx *ctx,
 	       !gpe_group_by_name(ctx, entry->name);
 }
 
+/* Update the socket @loc, which is in range @i of @entry. */
+static void gpe_log_local(struct gpe_ctx *ctx, struct gpe_group *grp,
+			  struct gpe_local *loc,
+			  const struct gpe_log_entry *entry, u32 i)
+{
+	u16 reason = entry->range[i].reason;
+
+	switch (entry->op) {
+	case GPE_OP_JOIN:
+	case GPE_OP_CONNECT:
+		/* A socket joins only in the role that it requested. */
+		if (entry->op == (loc->client ? GPE_OP_CONNECT : GPE_OP_JOIN))
+			gpe_local_joined(ctx, loc, grp);
+		break;
+	case GPE_OP_LEAVE:
+		gpe_local_removed(loc, grp);
+		break;
+	case GPE_OP_XFER:
+		/* The recipient is the first of each pair of ranges. */
+		if (i % 2 == 0)
+			gpe_local_xfer_begin(loc, grp, reason);
+		break;
+	case GPE_OP_XFER_END:
+		gpe_local_xfer_end(ctx, loc, grp, reason);
+		break;
+	}
+}
+
+/* Update the local sockets that @entry names. */
 static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
 			   const struct gpe_log_entry *entry)
 {
@@ -320,24 +415,16 @@ static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
 
 		if (range->rank != node->ctx.ep.self)
 			continue;
+
 		loc = gpe_local_after(&node->ctx, range->port - 1);
-		for (; loc && loc->port - range->port <= range->extra;
-		     loc = gpe_local_next(loc)) {
-			/* A socket joins only in the role that it requested. */
-			if (entry->op ==
-			    (loc->client ? GPE_OP_CONNECT : GPE_OP_JOIN))
-				gpe_local_joined(&node->ctx, loc, grp);
-			else if (entry->op == GPE_OP_LEAVE)
-				gpe_local_removed(loc, grp);
-			else if (entry->op == GPE_OP_XFER_END)
-				gpe_local_xfer_end(&node->ctx, loc, grp,
-						   range->reason);
-			else if (entry->op == GPE_OP_XFER && !(i % 2))
-				gpe_local_xfer_begin(loc, grp, range->reason);
+		while (loc && loc->port - range->port <= range->extra) {
+			gpe_log_local(&node->ctx, grp, loc, entry, i);
+			loc = gpe_local_next(loc);
 		}
 	}
 }
 
+/* Free the state requests of the members that leave with @entry. */
 static void gpe_log_cancel_xfer_reqs(struct gpe_node *node,
 				     struct gpe_group *grp,
 				     const struct gpe_log_entry *entry)
@@ -346,6 +433,7 @@ static void gpe_log_cancel_xfer_reqs(struct gpe_node *node,
 
 	if (!grp->xfer)
 		return;
+
 	list_for_each_entry_safe(xreq, next, &grp->xfer->reqs, list)
 		if (gpe_range_of(&node->ctx, entry, &xreq->addr))
 			gpe_xfer_req_free(&node->ctx, xreq);
@@ -361,7 +449,10 @@ static bool gpe_log_alloc_quorum_recs(const struct gpe_node *node,
 {
 	u32 i;
 
-	for (i = 0; gpe_op_enters(entry->op) && i < entry->n; i++)
+	if (!gpe_op_enters(entry->op))
+		return true;
+
+	for (i = 0; i < entry->n; i++)
 		if (entry->range[i].rank == node->ctx.ep.self)
 			return gpe_group_alloc_quorum_recs(grp);
 	return true;
@@ -383,7 +474,7 @@ static void gpe_log_commit(struct gpe_node *node, struct gpe_group *grp,
 /* Return true while a joining node replays the log entries of a snapshot. */
 static bool gpe_is_replaying(const struct gpe_node *node)
 {
-	return node->ctx.ep.self == GPE_NODES_MAX;
+	return node->ctx.ep.self == GPE_REPLAY_RANK;
 }
 
 /* Make @view the latest view of @grp. Return 0, or -ENOMEM with @grp unchanged. */
@@ -400,65 +491,110 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 		gpe_group_set_view(&node->ctx, grp, view);
 		return 0;
 	}
+
+	/* The quotas count the latest view, whichever that is at the end. */
 	gpe_quota_count(node, grp->latest, -1);
+
+	/*
+	 * Allocate all that the new view needs first: the change cannot be
+	 * undone.
+	 */
 	INIT_LIST_HEAD(&recs);
-	if (gpe_log_alloc_quorum_recs(node, grp, entry) &&
-	    !gpe_xfer_recs_alloc(&node->ctx, grp, entry, &view->id, &recs) &&
-	    !gpe_chans_open(&node->ctx, &recs, grp->props.secure))
-		ret = gpe_view_change(&node->ctx, grp, view, entry->index);
+	if (!gpe_log_alloc_quorum_recs(node, grp, entry))
+		goto out;
+	if (gpe_xfer_recs_alloc(&node->ctx, grp, entry, &view->id, &recs))
+		goto out;
+	if (gpe_chans_open(&node->ctx, &recs, grp->props.secure))
+		goto out;
+
+	ret = gpe_view_change(&node->ctx, grp, view, entry->index);
 	if (!ret && gpe_stage_last(grp))
 		list_splice_tail_init(&recs, &gpe_stage_last(grp)->xfer_recs);
+out:
 	gpe_quota_count(node, grp->latest, 1);
 	gpe_recs_drop(&node->ctx, &recs);
+	return ret;
+}
+
+/* Apply @entry to its group @grp. Return 0, or -ENOMEM with @grp unchanged. */
+static int gpe_log_apply_group(struct gpe_node *node, struct gpe_group *grp,
+			       struct gpe_log_entry *entry)
+{
+	struct gpe_view *view;
+	int ret;
+
+	if (entry->op == GPE_OP_PERM) {
+		gpe_perm_apply(node, grp, entry);
+		return 0;
+	}
+
+	ret = gpe_log_view(node, grp->latest, entry, &view);
+	if (ret)
+		return ret;
+
+	if (view) {
+		ret = gpe_xfer_prepare_entry(&node->ctx, grp, entry);
+		if (ret)
+			goto drop_view;
+		ret = gpe_log_view_change(node, grp, entry, view);
+		if (ret)
+			goto drop_view;
+	}
+
+	/* The end of a transfer takes effect without a view. */
+	if (view || entry->op == GPE_OP_XFER_END)
+		gpe_log_commit(node, grp, entry);
+	if (entry->op == GPE_OP_LEAVE)
+		gpe_log_cancel_xfer_reqs(node, grp, entry);
+	return 0;
+
+drop_view:
+	gpe_replicas_remove(grp, view->m + view->n - view->n_joined,
+			    view->n_joined);
+	gpe_view_put(view);
 	return ret;
 }
 
 /* Apply @entry to the directory. Return 0, or -ENOMEM if it must be applied again. */
 static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 {
+	struct gpe_ctx *ctx = &node->ctx;
 	struct gpe_group *grp;
-	struct gpe_view *view;
 	bool created;
 	int ret;
 
+	/* A barrier or floor names no group. gpe_log_floor() applies the floor. */
 	if (entry->op == GPE_OP_BARRIER)
 		gpe_barrier_apply(node, entry->grp_id);
 	if (entry->op >= GPE_OP_BARRIER)
 		return 0;
-	if (gpe_backlog_full(&node->ctx, true))
+
+	if (gpe_backlog_full(ctx, true))
 		return -ENOMEM;
-	grp = gpe_group_by_id(&node->ctx, entry->grp_id);
-	if (grp ? grp->dead : !gpe_log_creates(&node->ctx, entry)) {
-		gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
+
+	grp = gpe_group_by_id(ctx, entry->grp_id);
+	if (!grp && gpe_log_creates(ctx, entry)) {
+		grp = gpe_group_new(ctx, entry->grp_id, entry->name,
+				    &entry->props);
+		if (!grp)
+			return -ENOMEM;
+	}
+	if (!grp || grp->dead) {
+		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return 0;
 	}
-	if (!grp)
-		grp = gpe_group_new(&node->ctx, entry->grp_id, entry->name,
-				    &entry->props);
-	if (!grp)
-		return -ENOMEM;
+
 	created = !grp->latest->n;
-	gpe_work_add(&node->ctx,
-		     GPE_WORK_REQUEST + gpe_participants(grp->latest));
-	ret = gpe_log_view(node, grp->latest, entry, &view);
-	if (view)
-		ret = gpe_xfer_prepare_entry(&node->ctx, grp, entry);
-	if (view && !ret)
-		ret = gpe_log_view_change(node, grp, entry, view);
-	if (view && ret) {
-		gpe_replicas_remove(grp, view->m + view->n - view->n_joined,
-				    view->n_joined);
-		gpe_view_put(view);
-	}
-	if (!ret && (view || entry->op == GPE_OP_XFER_END))
-		gpe_log_commit(node, grp, entry);
-	if (!ret && entry->op == GPE_OP_LEAVE)
-		gpe_log_cancel_xfer_reqs(node, grp, entry);
-	if (entry->op == GPE_OP_PERM)
-		gpe_perm_apply(node, grp, entry);
-	gpe_group_check_dead(&node->ctx, grp);
+	gpe_work_add(ctx, GPE_WORK_REQUEST + gpe_participants(grp->latest));
+	ret = gpe_log_apply_group(node, grp, entry);
+
+	/*
+	 * A group whose creation has failed, or that ends during a replay, has
+	 * no stage whose end would free it.
+	 */
+	gpe_group_check_dead(ctx, grp);
 	if (grp->dead && (created || gpe_is_replaying(node)))
-		gpe_group_reap(&node->ctx, grp);
+		gpe_group_reap(ctx, grp);
 	return ret;
 }
 
@@ -475,9 +611,16 @@ static void gpe_log_floor(struct gpe_node *node, u8 op)
 		gpe_pmtu_update_frag_len(node);
 		floor->next = 0;
 	}
-	if (!floor->next && ctx->regions.n_ended >= GPE_FLOOR_REGIONS)
-		*floor = (struct gpe_floor){ ctx->last_index, gpe_all(&ctx->ep),
-					     true };
+
+	/*
+	 * Each node reports when it has finished the views that have ended so
+	 * far. Their regions can then be freed.
+	 */
+	if (!floor->next && ctx->regions.n_ended >= GPE_FLOOR_REGIONS) {
+		floor->next = ctx->last_index;
+		floor->missing = gpe_all(&ctx->ep);
+		floor->report_due = true;
+	}
 }
 
 /* Apply one item of the directory region. Return GPE_DEFERRED if out of memory. */
@@ -486,7 +629,10 @@ static enum gpe_verdict gpe_log_apply_item(struct gpe_node *node,
 {
 	struct gpe_log_entry entry;
 
-	/* The directory region carries only log entries. */
+	/*
+	 * The directory region carries only the log, and only rank 0 writes
+	 * that.
+	 */
 	if (msg->type == GPE_IT_LOG)
 		gpe_log_decode(&entry, msg->inl);
 	if (msg->type != GPE_IT_LOG || msg->rank ||
@@ -494,11 +640,13 @@ static enum gpe_verdict gpe_log_apply_item(struct gpe_node *node,
 		gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
 		return GPE_DISPATCHED;
 	}
+
 	if (gpe_log_apply(node, &entry)) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_NOMEM);
 		gpe_dir_retry(node);
 		return GPE_DEFERRED;
 	}
+
 	node->ctx.last_index = entry.index;
 	gpe_log_floor(node, entry.op);
 	node->dir.deferred_due = true;
@@ -507,18 +655,23 @@ static enum gpe_verdict gpe_log_apply_item(struct gpe_node *node,
 
 void gpe_log_apply_stream(struct gpe_node *node, struct gpe_stream *s)
 {
-	struct gpe_msg *msg = NULL;
+	struct gpe_msg *msg;
 
 	if (!gpe_may_dispatch(&node->ctx))
 		return;
+
 	s->deferred = false;
-	while (!s->deferred && (msg = gpe_stream_next(s, msg))) {
+	for (msg = gpe_stream_next(s, NULL); msg;
+	     msg = gpe_stream_next(s, msg)) {
 		/* gpe_dir_output() continues in the next step. */
 		if (!node->ctx.draining && gpe_work_exhausted(&node->ctx)) {
 			node->dir.deferred_due = true;
 			return;
 		}
+
 		s->deferred = gpe_log_apply_item(node, msg) == GPE_DEFERRED;
+		if (s->deferred)
+			return;
 	}
 }
 
@@ -530,11 +683,20 @@ void gpe_log_apply_all(struct gpe_node *node)
 	while (node->ctx.log_due) {
 		node->ctx.log_due = false;
 		node->dir.xfer_reqs_due = !list_empty(&node->dir.xfer_reqs);
+
 		dir = gpe_region_dir(&node->ctx);
-		for (i = 0; dir && i < dir->n; i++) {
-			gpe_log_apply_stream(node, dir->stream[i]);
-			gpe_stream_trim(&node->ctx, dir, dir->stream[i]);
+		if (dir) {
+			for (i = 0; i < dir->n; i++) {
+				gpe_log_apply_stream(node, dir->stream[i]);
+				gpe_stream_trim(&node->ctx, dir,
+						dir->stream[i]);
+			}
 		}
+
+		/*
+		 * Messages may have been waiting for the views of these
+		 * entries.
+		 */
 		gpe_dispatch_poll(&node->ctx);
 	}
 }
@@ -551,8 +713,9 @@ int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *index)
 	if (entry.index != *index + 1)
 		return 0;
 	*index = entry.index;
+
 	/* Take an invalid rank, so that the entry affects no local member. */
-	node->ctx.ep.self = GPE_NODES_MAX;
+	node->ctx.ep.self = GPE_REPLAY_RANK;
 	ret = gpe_log_apply(node, &entry);
 	node->ctx.ep.self = self;
 	return ret;

@@ -8,6 +8,7 @@
 
 struct gpe_log_entry;
 
+/* The slow path of gpe_log_poll(). */
 void gpe_log_apply_all(struct gpe_node *node);
 
 /* Dispatch received items to the groups, and apply received log entries. */
@@ -19,13 +20,13 @@ static inline void gpe_log_poll(struct gpe_node *node)
 }
 
 /*
- * Store in *@view the successor of @old without the members and clients that the
+ * Store in *@out the successor of @old without the members and clients that the
  * leave @entry lists or, if @entry is NULL, whose nodes are not in the epoch being
- * opened. All clients leave with the last member. Leave *@view unchanged if
+ * opened. All clients leave with the last member. Leave *@out unchanged if
  * nobody leaves. Return 0 or -ENOMEM.
  */
 int gpe_view_without(const struct gpe_ctx *ctx, const struct gpe_view *old,
-		     const struct gpe_log_entry *entry, struct gpe_view **view);
+		     const struct gpe_log_entry *entry, struct gpe_view **out);
 /* Apply, in order, the log entries in stream @s of the directory region. */
 void gpe_log_apply_stream(struct gpe_node *node, struct gpe_stream *s);
 /*

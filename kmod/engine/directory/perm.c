@@ -22,13 +22,16 @@ int gpe_perm_submit(struct gpe_node *node, const struct gpe_ev_perm *ev)
 		loc->perm_req = NULL;
 		return 0;
 	}
+
 	if (loc->state != GPE_LS_JOINED)
 		return -ENOTCONN;
 	if (loc->perm_req)
 		return -EALREADY;
+
 	loc->perm_req = gpe_alloc(sizeof(*loc->perm_req));
 	if (!loc->perm_req)
 		return -ENOMEM;
+
 	req = &loc->perm_req->req;
 	req->op = GPE_OP_PERM;
 	req->reason = GPE_PERM_REASON(ev->mask, ++loc->perm_serial);
@@ -37,6 +40,8 @@ int gpe_perm_submit(struct gpe_node *node, const struct gpe_ev_perm *ev)
 	req->victim = ev->victim;
 	req->uid = ev->uid;
 	req->cred = ev->cred;
+
+	/* -EAGAIN stands until the result is known. */
 	loc->perm_req->error = -EAGAIN;
 	gpe_local_schedule(&node->ctx, loc);
 	return 0;
@@ -59,6 +64,29 @@ bool gpe_perm_due(const struct gpe_local *loc)
 	return perm_req && !perm_req->sent && perm_req->error == -EAGAIN;
 }
 
+/* Return 0 if @req of node @rank is permitted, else the error for its socket. */
+static int gpe_perm_check(const struct gpe_ctx *ctx,
+			  const struct gpe_group *grp, u32 rank,
+			  const struct gpe_request *req)
+{
+	struct gpe_addr addr = gpe_addr_at(ctx, rank, req->port);
+	bool evict = req->reason & GPE_PERM_EVICT;
+	u32 not_found = gpe_participants(grp->latest);
+
+	/* The requester may be in an earlier group of the same name. */
+	if (gpe_participant_find(grp->latest, &addr) == not_found)
+		return -ENOTCONN;
+
+	if (!gpe_may_change(&grp->props.perm, &req->props.perm,
+			    GPE_PERM_MASK(req->reason), req->uid, &req->cred))
+		return -EPERM;
+
+	if (evict &&
+	    gpe_participant_find(grp->latest, &req->victim) == not_found)
+		return -EHOSTUNREACH;
+	return 0;
+}
+
 bool gpe_perm_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 		      const struct gpe_request *req)
 {
@@ -75,27 +103,23 @@ bool gpe_perm_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 			      .reason = GPE_PERM_EVICT,
 			      .rank = gpe_addr_rank(&node->ctx, &req->victim) },
 	};
-	struct gpe_addr addr = gpe_addr_at(&node->ctx, rank, req->port);
-	u32 n = gpe_participants(grp->latest);
-	int err = 0;
+	int err;
 
-	/* The requester may be in an earlier group of the same name. */
-	if (gpe_participant_find(grp->latest, &addr) == n)
-		err = -ENOTCONN;
-	else if (!gpe_may_change(&grp->props.perm, &req->props.perm,
-				 GPE_PERM_MASK(req->reason), req->uid,
-				 &req->cred))
-		err = -EPERM;
-	else if (evict && gpe_participant_find(grp->latest, &req->victim) == n)
-		err = -EHOSTUNREACH;
+	err = gpe_perm_check(&node->ctx, grp, rank, req);
 	if (err) {
-		gpe_work_add(&node->ctx, n / GPE_WORK_ENTRIES);
+		gpe_work_add(&node->ctx,
+			     gpe_participants(grp->latest) / GPE_WORK_ENTRIES);
 		return gpe_dir_reject(node, rank, req, err);
 	}
-	memcpy(entry.name, req->name, sizeof(entry.name));
+
 	/* First log the joins that were accepted under the old mode. */
-	return gpe_batch_write(node, grp) &&
-	       (grp->dead || gpe_log_write(node, &entry));
+	if (!gpe_batch_write(node, grp))
+		return false;
+	if (grp->dead)
+		return true;
+
+	memcpy(entry.name, req->name, sizeof(entry.name));
+	return gpe_log_write(node, &entry);
 }
 
 void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
@@ -106,10 +130,16 @@ void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
 	struct gpe_perm *perm = &grp->props.perm;
 	struct gpe_local *victim = NULL;
 
+	/*
+	 * An eviction only marks the victim, whose own node then requests the
+	 * leave. Otherwise a successor could act before the victim is
+	 * suspended.
+	 */
 	if (entry->n == 2 && range[1].rank == node->ctx.ep.self)
 		victim = gpe_local_by_port(&node->ctx, range[1].port);
 	if (victim && victim->grp == grp)
 		victim->evicted = true;
+
 	if (range->reason & GPE_PERM_UID && to->uid != perm->uid) {
 		perm->uid = to->uid;
 		perm->assigned = true;
@@ -119,6 +149,7 @@ void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
 	if (range->reason & GPE_PERM_MODE)
 		perm->mode = to->mode;
 	gpe_local_perm_changed(&node->ctx, grp);
+
 	if (range->rank == node->ctx.ep.self)
 		gpe_local_perm_done(&node->ctx,
 				    gpe_local_by_port(&node->ctx, range->port),

@@ -16,12 +16,15 @@ void gpe_quota_count(struct gpe_node *node, const struct gpe_view *view, int by)
 
 	if (!gpe_is_coordinator(&node->ctx))
 		return;
+
 	for (i = 0; i < gpe_participants(view); i++) {
 		int rank = gpe_addr_rank(&node->ctx,
 					 &gpe_participant(view, i)->addr);
 
 		if (rank < 0)
 			continue;
+
+		/* The first participant is the most senior member. */
 		if (!i)
 			quotas->node[rank].groups += by;
 		quotas->node[rank].members += by;
@@ -37,12 +40,19 @@ static bool gpe_quota_below(u32 held, u32 used, u32 max)
 
 bool gpe_quota_allows(const struct gpe_node *node, u32 rank, bool create)
 {
-	return node->dir.quotas.node[rank].members < GPE_LOCALS_MAX &&
-	       gpe_quota_below(node->dir.quotas.node[rank].members,
-			       node->dir.quotas.members +
-				       node->dir.quotas.joining,
-			       GPE_CLUSTER_MEMBERS_MAX) &&
-	       (!create ||
-		gpe_quota_below(node->dir.quotas.node[rank].groups,
-				node->ctx.groups.n, GPE_CLUSTER_GROUPS_MAX));
+	const struct gpe_quotas *quotas = &node->dir.quotas;
+	u32 members = quotas->node[rank].members;
+
+	if (members >= GPE_LOCALS_MAX)
+		return false;
+
+	/* Joins that are still batched take their slots already. */
+	if (!gpe_quota_below(members, quotas->members + quotas->joining,
+			     GPE_CLUSTER_MEMBERS_MAX))
+		return false;
+
+	if (!create)
+		return true;
+	return gpe_quota_below(quotas->node[rank].groups, node->ctx.groups.n,
+			       GPE_CLUSTER_GROUPS_MAX);
 }

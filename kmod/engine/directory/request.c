@@ -43,7 +43,8 @@
 #include "directory/donor.h"
 
 /* Delay before retrying an operation that lacked memory or window space. */
-#define GPE_DIR_RETRY_NS	(5 * GPE_MS)
+#define GPE_DIR_RETRY_NS (5 * GPE_MS)
+/* Requests of local members that one step sends at most. */
 #define GPE_LOCALS_PER_STEP 256
 
 /* ---- join, leave and state transfer events from the glue ---- */
@@ -51,19 +52,25 @@
 int gpe_dir_join(struct gpe_node *node, const struct gpe_ev_join *ev)
 {
 	struct gpe_local *loc;
+	size_t size = sizeof(*loc);
 
 	if (node->ctx.locals.n >= GPE_LOCALS_MAX ||
 	    node->ctx.state == GPE_ST_STOPPED)
 		return -ENOSPC;
 	if (ev->props.secure && gpe_keys_exposed(node))
 		return -ENOKEY;
-	loc = gpe_alloc(sizeof(*loc) +
-			(ev->xfer_flags ? sizeof(*loc->version) : 0));
+
+	/* Only a replica has a version. */
+	if (ev->xfer_flags)
+		size += sizeof(*loc->version);
+	loc = gpe_alloc(size);
 	if (!loc)
 		return -ENOMEM;
+
 	INIT_LIST_HEAD(&loc->work);
 	INIT_LIST_HEAD(&loc->group_link);
 	INIT_LIST_HEAD(&loc->first_view_link);
+
 	loc->host = ev->host;
 	loc->cookie = ev->cookie;
 	loc->props = ev->props;
@@ -77,12 +84,14 @@ int gpe_dir_join(struct gpe_node *node, const struct gpe_ev_join *ev)
 	loc->state = GPE_LS_JOIN_DUE;
 	loc->awaits_view = true;
 	memcpy(loc->name, ev->name, strnlen(ev->name, GPE_NAME_MAX));
+
 	loc->unread = gpe_unread_get(&node->ctx, loc->name);
 	if (!loc->unread) {
 		gpe_free(loc);
 		return -ENOMEM;
 	}
 	loc->ident = gpe_ident_get(ev->ident);
+
 	gpe_local_link(&node->ctx, loc);
 	gpe_local_schedule(&node->ctx, loc);
 	*ev->handle = loc;
@@ -96,10 +105,13 @@ void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev)
 	if (!loc || loc->state >= GPE_LS_LEAVE_DUE)
 		return;
 	loc->reason = ev->reason;
+
+	/* The coordinator has no join of this member, so it needs no leave. */
 	if (!loc->grp && loc->state == GPE_LS_JOIN_DUE) {
 		gpe_local_gone(&node->ctx, loc);
 		return;
 	}
+
 	loc->state = GPE_LS_LEAVE_DUE;
 	gpe_local_schedule(&node->ctx, loc);
 }
@@ -111,18 +123,26 @@ static int gpe_local_set_options(struct gpe_node *node, struct gpe_local *loc,
 	u8 flags = (loc->xfer_flags & ~options) | (ev->flags & options);
 	bool reset = ev->flags & GPE_XFER_RESET;
 	bool forgets = reset && loc->version->history[0].id;
+	bool changed = flags != loc->xfer_flags || forgets ||
+		       memcmp(loc->hint, ev->hint, sizeof(loc->hint));
 
 	if (reset && (loc->following || loc->xfer_state > GPE_LX_RECEIVING))
 		return -EBUSY;
-	if (loc->xfer_state == GPE_LX_REQ_SENT &&
-	    (flags != loc->xfer_flags || forgets ||
-	     memcmp(loc->hint, ev->hint, sizeof(loc->hint)))) {
+
+	/*
+	 * Repeat a pending request as an update, for which the coordinator does
+	 * not log the same result again. Otherwise each call could cause a
+	 * view.
+	 */
+	if (changed && loc->xfer_state == GPE_LX_REQ_SENT) {
 		gpe_local_request_state(&node->ctx, loc);
 		loc->req_flags |= GPE_REQ_UPDATE;
 	}
+
 	/* Without its version, the member may get another result. */
 	if (forgets)
 		loc->req_flags &= ~GPE_REQ_UPDATE;
+
 	if (reset)
 		memset(loc->version, 0, sizeof(*loc->version));
 	loc->xfer_flags = flags;
@@ -134,10 +154,15 @@ static int gpe_local_set_options(struct gpe_node *node, struct gpe_local *loc,
 static void gpe_local_state_lost(struct gpe_node *node, struct gpe_local *loc,
 				 bool passive)
 {
-	loc->version->partial |= loc->following;
+	/* It is unknown how many of the delivered messages the member has read. */
+	if (loc->following)
+		loc->version->partial = true;
 	gpe_version_freeze(loc);
-	loc->req_flags &= ~GPE_REQ_PASSIVE;
-	loc->req_flags |= passive ? GPE_REQ_PASSIVE : 0;
+
+	if (passive)
+		loc->req_flags |= GPE_REQ_PASSIVE;
+	else
+		loc->req_flags &= ~GPE_REQ_PASSIVE;
 	gpe_local_request_state(&node->ctx, loc);
 }
 
@@ -148,8 +173,11 @@ int gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev)
 
 	if (!loc || !loc->xfer_flags)
 		return 0;
+
+	/* The event may refer to a transfer that has ended meanwhile. */
 	current_xfer = loc->grp && loc->xfer_state > GPE_LX_REQ_SENT &&
 		       !gpe_vid_cmp(&loc->xfer_vid, &ev->vid);
+
 	switch ((enum gpe_xfer_result)ev->result) {
 	case GPE_XFER_OPTIONS:
 		return gpe_local_set_options(node, loc, ev);
@@ -176,6 +204,7 @@ int gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev)
 			loc->xfer_state = GPE_LX_DISCARD_DUE;
 		break;
 	}
+
 	if (loc->state == GPE_LS_JOINED)
 		gpe_local_schedule(&node->ctx, loc);
 	return 0;
@@ -204,14 +233,17 @@ bool gpe_dir_reject(struct gpe_node *node, u32 rank,
 
 	if (!msg)
 		return false;
+
 	if (err == -ENOSPC || err == -EUSERS)
 		gpe_count(&node->ctx, GPE_CNT_LIMIT_DIR);
+
 	msg->rank = rank;
 	w = (void *)msg->inl;
 	w->port = cpu_to_be32(req->port);
 	w->error = cpu_to_be32(-err);
 	w->reason = cpu_to_be32(req->op == GPE_OP_PERM ? req->reason : 0);
 	msg->inl_len = GPE_LEN(reject);
+
 	gpe_msg_charge(&node->ctx, msg);
 	list_add_tail(&msg->q, &node->dir.rejects);
 	return true;
@@ -224,28 +256,37 @@ bool gpe_dir_reject(struct gpe_node *node, u32 rank,
 static bool gpe_props_match(const struct gpe_props *requested,
 			    const struct gpe_props *have)
 {
-	u32 orders = have->orders ? have->orders : GPE_LEVELS;
 	static const u8 no_type[GPE_TYPE_LEN];
+	u32 orders = have->orders ?: GPE_LEVELS;
+	u32 msg_max = have->msg_max ?: GPE_MSG_MAX;
 
 	if (memcmp(requested->type, no_type, GPE_TYPE_LEN) &&
 	    memcmp(requested->type, have->type, GPE_TYPE_LEN))
 		return false;
+
 	/* An application must opt in to a group with only best-effort delivery. */
 	if (gpe_is_dgram(have) && !requested->orders)
 		return false;
-	return (!requested->order ||
-		requested->order == gpe_props_level(have)) &&
-	       (!requested->orders || requested->orders == orders) &&
-	       (!requested->slow_ms || requested->slow_ms == have->slow_ms) &&
-	       (!requested->resync || have->resync) &&
-	       (!requested->secure || have->secure) &&
-	       (!requested->state_bytes ||
-		requested->state_bytes == have->state_bytes) &&
-	       (!requested->max_recipients ||
-		requested->max_recipients == gpe_props_max_recipients(have)) &&
-	       (!requested->msg_max ||
-		requested->msg_max ==
-			(have->msg_max ? have->msg_max : GPE_MSG_MAX));
+
+	if (requested->order && requested->order != gpe_props_level(have))
+		return false;
+	if (requested->orders && requested->orders != orders)
+		return false;
+	if (requested->slow_ms && requested->slow_ms != have->slow_ms)
+		return false;
+	if (requested->resync && !have->resync)
+		return false;
+	if (requested->secure && !have->secure)
+		return false;
+	if (requested->state_bytes &&
+	    requested->state_bytes != have->state_bytes)
+		return false;
+	if (requested->max_recipients &&
+	    requested->max_recipients != gpe_props_max_recipients(have))
+		return false;
+	if (requested->msg_max && requested->msg_max != msg_max)
+		return false;
+	return true;
 }
 
 /* Return the requester's access rights under @perm, as a mask of GPE_MAY_*. */
@@ -254,13 +295,17 @@ static u8 gpe_request_access(const struct gpe_request *req,
 {
 	const struct gpe_w_ident *w = (const void *)req->ident;
 
-	return gpe_may(perm, w->len ? be32_to_cpu(w->uid) : GPE_NOBODY,
-		       w->len ? be32_to_cpu(w->gid) : GPE_NOBODY, &req->cred);
+	if (!w->len)
+		return gpe_may(perm, GPE_NOBODY, GPE_NOBODY, &req->cred);
+	return gpe_may(perm, be32_to_cpu(w->uid), be32_to_cpu(w->gid),
+		       &req->cred);
 }
 
 /*
- * Return true if a member of a group with @old may rejoin one with @cur; see
- * "Same owner" in protocol.rst. Only one gid of the new owner is known.
+ * Return true if a member of a group with @old may rejoin one with @cur. Any
+ * user can create a group of the same name while the member is partitioned, and
+ * must not get or replace its state that way ("Same owner" in protocol.rst).
+ * Only one gid of the new owner is known.
  */
 static bool gpe_owner_trusted(const struct gpe_perm *old,
 			      const struct gpe_perm *cur)
@@ -273,33 +318,88 @@ static bool gpe_owner_trusted(const struct gpe_perm *old,
 		       (GPE_MAY_READ | GPE_MAY_WRITE);
 }
 
+/* Return true if @perm lets the process of @req join or connect. */
+static bool gpe_join_permitted(const struct gpe_request *req,
+			       const struct gpe_perm *perm)
+{
+	const struct gpe_w_ident *w = (const void *)req->ident;
+	u8 access = gpe_request_access(req, perm);
+
+	if (req->op != GPE_OP_CONNECT)
+		return access & GPE_MAY_READ;
+
+	/* A client reads only its own unicasts, so it needs only write access. */
+	if (access & GPE_MAY_WRITE)
+		return true;
+
+	/* The owner may always connect, to change a mode that lets nobody send. */
+	return w->len && be32_to_cpu(w->uid) == perm->uid;
+}
+
+/*
+ * Return 0 if the join or connect @req of node @rank is acceptable, else the
+ * error for its socket. @grp is NULL if the group does not exist.
+ */
 static int gpe_join_check(const struct gpe_node *node,
 			  const struct gpe_group *grp, u32 rank,
 			  const struct gpe_request *req)
 {
-	const struct gpe_w_ident *w = (const void *)req->ident;
+	bool rejoins = (req->reason & ~GPE_JOIN_DONOR) == GPE_REASON_MERGED;
 	bool client = req->op == GPE_OP_CONNECT;
 
-	if (!grp && client)
-		return -ECONNREFUSED;
-	if (grp && (req->reason & ~GPE_JOIN_DONOR) == GPE_REASON_MERGED &&
-	    !gpe_owner_trusted(&req->props.perm, &grp->props.perm))
+	/* Only a member creates a group. */
+	if (!grp) {
+		if (client)
+			return -ECONNREFUSED;
+		return gpe_quota_allows(node, rank, true) ? 0 : -ENOSPC;
+	}
+
+	if (rejoins && !gpe_owner_trusted(&req->props.perm, &grp->props.perm))
 		return -EADDRINUSE;
-	/*
-	 * A client reads only its own unicasts, so it needs only write access.
-	 * The owner may always connect, in order to change a mode that lets
-	 * nobody send.
-	 */
-	if (grp &&
-	    !(gpe_request_access(req, &grp->props.perm) &
-	      (client ? GPE_MAY_WRITE : GPE_MAY_READ)) &&
-	    !(client && w->len && be32_to_cpu(w->uid) == grp->props.perm.uid))
+	if (!gpe_join_permitted(req, &grp->props.perm))
 		return -EACCES;
-	if (grp && !gpe_props_match(&req->props, &grp->props))
+	if (!gpe_props_match(&req->props, &grp->props))
 		return -EPROTOTYPE;
-	if (grp && gpe_group_full(grp, req->op))
+	if (gpe_group_full(grp, req->op))
 		return client ? -EUSERS : -ENOSPC;
-	return gpe_quota_allows(node, rank, !grp) ? 0 : -ENOSPC;
+	return gpe_quota_allows(node, rank, false) ? 0 : -ENOSPC;
+}
+
+/* Handle a join or connect from node @rank. Return false to retry later. */
+static bool gpe_join_request(struct gpe_node *node, u32 rank,
+			     const struct gpe_request *req)
+{
+	struct gpe_group *grp = gpe_group_by_name(&node->ctx, req->name);
+	struct gpe_port_range range = {
+		.port = req->port,
+		.reason = req->reason,
+		.rank = rank,
+	};
+	const struct gpe_perm *perm;
+	int err;
+
+	/*
+	 * If the group is full, log its pending requests. They may be leaves,
+	 * which make room or even end the group.
+	 */
+	if (grp && gpe_group_full(grp, req->op)) {
+		if (!gpe_batch_write(node, grp))
+			return false;
+		grp = gpe_group_by_name(&node->ctx, req->name);
+	}
+
+	err = gpe_join_check(node, grp, rank, req);
+	if (err)
+		return gpe_dir_reject(node, rank, req, err);
+
+	/* Only a member that may write may donate the state. */
+	perm = grp ? &grp->props.perm : &req->props.perm;
+	if (!(gpe_request_access(req, perm) & GPE_MAY_WRITE))
+		range.reason &= ~GPE_JOIN_DONOR;
+
+	if (!grp)
+		return gpe_log_create_group(node, req, &range);
+	return gpe_batch_add(node, grp, req->op, &range, req->ident);
 }
 
 /* Log the floor if node @rank is the last to report. Return false to retry later. */
@@ -308,54 +408,52 @@ static bool gpe_floor_request(struct gpe_node *node, u32 rank)
 	struct gpe_log_entry entry = { .op = GPE_OP_FLOOR };
 
 	gpe_set_del(&node->dir.floor.missing, rank);
-	return !node->dir.floor.next ||
-	       !gpe_set_empty(node->dir.floor.missing) ||
-	       gpe_log_write(node, &entry);
+	if (!node->dir.floor.next || !gpe_set_empty(node->dir.floor.missing))
+		return true;
+
+	return gpe_log_write(node, &entry);
 }
 
 /* Handle a request from node @rank. Return false if it must be retried later. */
 static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 				   const struct gpe_request *req)
 {
-	struct gpe_port_range range = { .port = req->port,
-					.reason = req->reason,
-					.rank = rank };
+	const struct gpe_port_range range = {
+		.port = req->port,
+		.reason = req->reason,
+		.rank = rank,
+	};
 	struct gpe_group *grp;
-	int err;
 
 	if (gpe_log_busy(node))
 		return false;
-	if (req->op == GPE_OP_BARRIER)
-		return gpe_barrier_request(node, rank, req->reason);
-	if (req->op == GPE_OP_FLOOR)
-		return gpe_floor_request(node, rank);
-	if (req->op == GPE_OP_XFER)
+
+	switch (req->op) {
+	case GPE_OP_JOIN:
+	case GPE_OP_CONNECT:
+		return gpe_join_request(node, rank, req);
+	case GPE_OP_XFER:
 		return gpe_donor_request(node, rank, req);
+	case GPE_OP_BARRIER:
+		return gpe_barrier_request(node, rank, req->reason);
+	case GPE_OP_FLOOR:
+		return gpe_floor_request(node, rank);
+	}
+
+	/* The other requests are void if their group has ended. */
 	grp = gpe_group_by_name(&node->ctx, req->name);
-	if (!gpe_op_enters(req->op) && !grp)
+	if (!grp)
 		return true;
-	if (req->op == GPE_OP_LEAVE)
+
+	switch (req->op) {
+	case GPE_OP_LEAVE:
 		return gpe_batch_add(node, grp, GPE_OP_LEAVE, &range, NULL);
-	if (req->op == GPE_OP_XFER_END)
+	case GPE_OP_XFER_END:
 		return gpe_donor_xfer_end(node, grp, rank, req->port,
 					  req->reason);
-	if (req->op == GPE_OP_PERM)
+	default:
 		return gpe_perm_request(node, grp, rank, req);
-	/* The group is full: log its pending requests, which may be leaves. */
-	if (grp && gpe_group_full(grp, req->op)) {
-		if (!gpe_batch_write(node, grp))
-			return false;
-		grp = gpe_group_by_name(&node->ctx, req->name);
 	}
-	err = gpe_join_check(node, grp, rank, req);
-	if (err)
-		return gpe_dir_reject(node, rank, req, err);
-	if (!(gpe_request_access(req,
-				 grp ? &grp->props.perm : &req->props.perm) &
-	      GPE_MAY_WRITE))
-		range.reason &= ~GPE_JOIN_DONOR;
-	return grp ? gpe_batch_add(node, grp, req->op, &range, req->ident) :
-		     gpe_log_create_group(node, req, &range);
 }
 
 /* ---- sending the requests of local members ---- */
@@ -373,10 +471,35 @@ static bool gpe_client_reconnect(struct gpe_node *node, struct gpe_local *loc)
 		loc->rejected_ns = now;
 	if (now - loc->rejected_ns >= GPE_RECONNECT_MAX_NS)
 		return false;
+
 	gpe_timer_reduce(&node->ctx, &node->dir.timer, now + GPE_RECONNECT_NS);
 	loc->state = GPE_LS_JOIN_DUE;
 	list_move_tail(&loc->work, &node->dir.reconnects);
 	return true;
+}
+
+/*
+ * Return the result of a request with @op that was rejected with @err. A forged
+ * packet must not inject a kernel-internal errno into user space.
+ */
+static int gpe_reject_error(u8 op, u32 err)
+{
+	if (op == GPE_OP_PERM) {
+		if (err == ENOTCONN || err == EHOSTUNREACH)
+			return -(int)err;
+		return -EPERM;
+	}
+
+	switch (err) {
+	case ECONNREFUSED:
+	case EACCES:
+	case EUSERS:
+	case ENOSPC:
+	case EADDRINUSE:
+		return -(int)err;
+	default:
+		return -EPROTOTYPE;
+	}
 }
 
 static void gpe_dir_reject_rx(struct gpe_node *node, const struct gpe_msg *msg)
@@ -387,21 +510,24 @@ static void gpe_dir_reject_rx(struct gpe_node *node, const struct gpe_msg *msg)
 	u32 err = be32_to_cpu(w->error);
 	u32 reason = be32_to_cpu(w->reason);
 
-	if (reason)
+	/* Only the rejection of GPE_OP_PERM repeats the reason of its request. */
+	if (reason) {
 		gpe_local_perm_done(&node->ctx, loc, reason,
-				    err == ENOTCONN || err == EHOSTUNREACH ?
-					    -(int)err :
-					    -EPERM);
-	if (!loc || loc->grp || reason)
+				    gpe_reject_error(GPE_OP_PERM, err));
+		return;
+	}
+
+	/*
+	 * Any other refers to a join. Its socket may have been closed
+	 * meanwhile.
+	 */
+	if (!loc || loc->grp)
 		return;
 	if (loc->state != GPE_LS_JOIN_SENT && loc->state != GPE_LS_LEAVE_DUE &&
 	    loc->state != GPE_LS_LEAVE_SENT)
 		return;
-	/* A forged packet must not inject a kernel-internal errno into user space. */
-	if (err != ECONNREFUSED && err != EACCES && err != EUSERS &&
-	    err != ENOSPC && err != EADDRINUSE)
-		err = EPROTOTYPE;
-	loc->error = -(int)err;
+
+	loc->error = gpe_reject_error(GPE_OP_JOIN, err);
 	if (loc->client && loc->rejoining && err == ECONNREFUSED) {
 		if (loc->state == GPE_LS_JOIN_SENT &&
 		    gpe_client_reconnect(node, loc))
@@ -422,6 +548,7 @@ void gpe_dir_process_rejects(struct gpe_node *node)
 	}
 }
 
+/* Return true if @loc, which has joined, has a request to send. */
 static bool gpe_local_has_request(const struct gpe_local *loc)
 {
 	return (loc->xfer_state == GPE_LX_REQ_DUE && !loc->following) ||
@@ -430,18 +557,44 @@ static bool gpe_local_has_request(const struct gpe_local *loc)
 }
 
 /* Fill in the next request of @loc, and move @loc to the state in which that is sent. */
+static void gpe_join_request_fill(const struct gpe_local *loc,
+				  struct gpe_request *req)
+{
+	req->op = loc->client ? GPE_OP_CONNECT : GPE_OP_JOIN;
+
+	/* The mark lets other members tell a healed partition from a restart. */
+	if (loc->rejoining)
+		req->reason = GPE_REASON_MERGED;
+	if (loc->xfer_flags & GPE_XFER_DONATE)
+		req->reason |= GPE_JOIN_DONOR;
+
+	gpe_ident_encode(req->ident, loc->ident);
+	req->cred = loc->cred;
+}
+
+static void gpe_state_request_fill(const struct gpe_local *loc,
+				   struct gpe_request *req)
+{
+	req->op = GPE_OP_XFER;
+	req->reason = loc->req_flags;
+	req->reason |= loc->xfer_flags & (GPE_REQ_FORCE | GPE_REQ_EXISTING);
+	if (!(loc->access & GPE_MAY_WRITE))
+		req->reason |= GPE_REQ_READER;
+
+	req->grp_id = loc->grp->grp_id;
+	req->version = *loc->version;
+	memcpy(req->hint, loc->hint, sizeof(req->hint));
+}
+
+/* Fill in the next request of @loc, and move @loc to the state in which that is sent. */
 static void gpe_local_next_request(struct gpe_local *loc,
 				   struct gpe_request *req)
 {
 	memset(req, 0, sizeof(*req));
 	req->port = loc->port;
+
 	if (loc->state == GPE_LS_JOIN_DUE) {
-		req->op = loc->client ? GPE_OP_CONNECT : GPE_OP_JOIN;
-		req->reason = loc->rejoining ? GPE_REASON_MERGED : 0;
-		if (loc->xfer_flags & GPE_XFER_DONATE)
-			req->reason |= GPE_JOIN_DONOR;
-		gpe_ident_encode(req->ident, loc->ident);
-		req->cred = loc->cred;
+		gpe_join_request_fill(loc, req);
 		loc->state = GPE_LS_JOIN_SENT;
 	} else if (loc->state != GPE_LS_JOINED) {
 		req->op = GPE_OP_LEAVE;
@@ -450,25 +603,26 @@ static void gpe_local_next_request(struct gpe_local *loc,
 	} else if (gpe_perm_due(loc)) {
 		*req = loc->perm_req->req;
 		loc->perm_req->sent = true;
-	} else if (loc->xfer_state != GPE_LX_REQ_DUE) {
-		bool done = loc->xfer_state == GPE_LX_DONE_DUE;
-
-		req->op = GPE_OP_XFER_END;
-		req->reason = done ? GPE_XFER_END_OK : GPE_XFER_END_DISCARD;
-		loc->xfer_state = done ? GPE_LX_DONE_SENT : GPE_LX_SYNCED;
-	} else {
-		req->op = GPE_OP_XFER;
-		req->reason =
-			loc->req_flags |
-			(loc->xfer_flags & (GPE_REQ_FORCE | GPE_REQ_EXISTING));
-		if (!(loc->access & GPE_MAY_WRITE))
-			req->reason |= GPE_REQ_READER;
-		req->grp_id = loc->grp->grp_id;
-		req->version = *loc->version;
-		memcpy(req->hint, loc->hint, sizeof(req->hint));
+	} else if (loc->xfer_state == GPE_LX_REQ_DUE) {
+		gpe_state_request_fill(loc, req);
 		loc->xfer_state = GPE_LX_REQ_SENT;
-		return;
+	} else if (loc->xfer_state == GPE_LX_DONE_DUE) {
+		req->op = GPE_OP_XFER_END;
+		req->reason = GPE_XFER_END_OK;
+		loc->xfer_state = GPE_LX_DONE_SENT;
+	} else {
+		req->op = GPE_OP_XFER_END;
+		req->reason = GPE_XFER_END_DISCARD;
+		loc->xfer_state = GPE_LX_SYNCED;
 	}
+
+	/*
+	 * A state request has other fields in place of the properties and the
+	 * name.
+	 */
+	if (req->op == GPE_OP_XFER)
+		return;
+
 	if (req->op != GPE_OP_PERM)
 		req->props = loc->props;
 	memcpy(req->name, loc->name, sizeof(req->name));
@@ -489,11 +643,16 @@ static bool gpe_local_must_wait(struct gpe_node *node, struct gpe_local *loc)
 	/* Markers do not flush unicasts, which must precede GPE_ACT_CLIENT_LEFT. */
 	if (loc->client && loc->state == GPE_LS_LEAVE_DUE)
 		return !gpe_local_flushed(&node->ctx, loc);
+
 	/* A name is not free until the returning members have rejoined. */
 	return node->dir.barrier.active && loc->state == GPE_LS_JOIN_DUE &&
 	       !loc->rejoining && !gpe_group_by_name(&node->ctx, loc->name);
 }
 
+/*
+ * Send the next request of @loc, or postpone it. Return false if it must be
+ * retried before the requests of other members.
+ */
 static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 {
 	enum gpe_local_state state = loc->state;
@@ -504,6 +663,11 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 	/* The request may have been cancelled since it was scheduled. */
 	if (loc->state == GPE_LS_JOINED && !gpe_local_has_request(loc))
 		return true;
+
+	/*
+	 * The name of a secure group is sent only if no node accepts plain
+	 * packets.
+	 */
 	if (loc->state == GPE_LS_JOIN_DUE && loc->wanted.secure) {
 		/* Not before there is a view: the socket would block the bearer. */
 		gpe_local_set_secure(&node->ctx, loc);
@@ -514,17 +678,26 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 		gpe_local_gone(&node->ctx, loc);
 		return true;
 	}
+
 	if (err || gpe_local_must_wait(node, loc)) {
 		list_add_tail(&loc->work, &node->dir.reconnects);
 		gpe_dir_retry(node);
 		return true;
 	}
+
 	/* Change the state first: the coordinator applies its own request at once. */
 	gpe_local_next_request(loc, &req);
+
+	/*
+	 * A member recreates its group with all the properties that it
+	 * remembers. Of a group that exists, it requires only those that its
+	 * program requested.
+	 */
 	if (gpe_op_enters(req.op) && gpe_group_by_name(&node->ctx, loc->name)) {
 		req.props = loc->wanted;
 		req.props.perm = loc->props.perm;
 	}
+
 	if (!gpe_request_send(node, &req)) {
 		loc->state = state;
 		loc->xfer_state = xfer_state;
@@ -532,6 +705,7 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 			loc->perm_req->sent = false;
 		return false;
 	}
+
 	if (req.op == GPE_OP_XFER)
 		loc->req_flags &= ~GPE_REQ_RELEASE;
 	if (loc->state == GPE_LS_JOINED && gpe_local_has_request(loc))
@@ -541,6 +715,7 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 
 /* ---- per-step work ---- */
 
+/* Coordinator: handle the received requests in order, and send the rejections. */
 static void gpe_reqs_output(struct gpe_node *node)
 {
 	struct gpe_msg *msg, *next;
@@ -555,6 +730,7 @@ static void gpe_reqs_output(struct gpe_node *node)
 		list_del_init(&msg->q);
 		gpe_msg_put(&node->ctx, msg);
 	}
+
 	list_for_each_entry_safe(msg, next, &node->dir.rejects, q) {
 		rgn = gpe_region_pair(&node->ctx, msg->rank);
 		if (!rgn || !gpe_region_has_window(rgn, true))
@@ -577,6 +753,7 @@ static void gpe_locals_output(struct gpe_node *node)
 			break;
 		}
 		loc = list_first_entry(due, struct gpe_local, work);
+
 		/* Dequeue first: on the coordinator, the request may requeue @loc. */
 		list_del_init(&loc->work);
 		if (!gpe_local_send_request(node, loc)) {
@@ -601,6 +778,7 @@ static void gpe_floor_output(struct gpe_node *node)
 		if (st && st->closing_index <= floor->next)
 			return;
 	}
+
 	/* On the coordinator, the request may begin the next wait. */
 	floor->report_due = false;
 	if (!gpe_request_send(node, &req))
@@ -618,25 +796,34 @@ void gpe_dir_output(struct gpe_node *node)
 		gpe_log_poll(node);
 		gpe_dispatch_deferred(&node->ctx);
 	}
+
 	gpe_dir_process_rejects(node);
 	if (!gpe_data_enabled(&node->ctx))
 		return;
+
 	gpe_reqs_output(node);
-	/* A lone node with nothing to rejoin then need not defer any join. */
+
+	/*
+	 * Report to the barrier before the joins. On a lone node with nothing
+	 * to rejoin, that ends the barrier, and no join has to be deferred.
+	 */
 	if (node->dir.barrier.report_due)
 		gpe_barrier_output(node);
 	gpe_locals_output(node);
+
 	gpe_batches_output(node);
 	gpe_barrier_output(node);
 	gpe_donor_output(node);
 	if (retry && node->dir.floor.report_due)
 		gpe_floor_output(node);
+
 	/* The coordinator may have just rejected a request of its own member. */
 	if (!list_empty(&node->dir.rejects)) {
 		gpe_reqs_output(node);
 		gpe_log_poll(node);
 		gpe_dir_process_rejects(node);
 	}
+
 	/* Retry from the timer: a lone node gets no packet to cause a step. */
 	if (!list_empty(&node->ctx.reqs) || !list_empty(&node->dir.rejects) ||
 	    !list_empty(&node->ctx.locals.work) || node->dir.floor.report_due)

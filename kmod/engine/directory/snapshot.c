@@ -57,17 +57,21 @@ struct gpe_w_member {
 } __packed;
 
 struct gpe_w_replica {
-	__be16 at;			/* index of the member in the view */
+	__be16 at; /* index of the member in the view */
 	u8 flags;
 } __packed;
 
 static_assert(GPE_MEMBERS_MAX <= U16_MAX);
 
-#define GPE_SNAP_SAME	0xff
+#define GPE_SNAP_SAME 0xff
+
+/* gpe_w_replica.flags. The bits above these three hold gpe_replica.blocked. */
 #define GPE_SNAP_SYNCED 1
 #define GPE_SNAP_RECEIVING 2
 #define GPE_SNAP_CAN_DONATE 4
 #define GPE_SNAP_BLOCKED_SHIFT 3
+
+/* Size of what follows the replicas of a group. */
 #define GPE_SNAP_TIMELINE (GPE_LEN(branch) + 1)
 
 /* A full directory must fit in a snapshot, or no node could join the cluster. */
@@ -116,9 +120,23 @@ static void gpe_snap_put_members(struct gpe_snap_out *out,
 		if (!last || m->ident != last)
 			len = gpe_ident_encode(ident, m->ident);
 		last = m->ident;
+
 		gpe_snap_put(out, &w, sizeof(w));
 		gpe_snap_put(out, ident, len);
 	}
+}
+
+static u8 gpe_snap_replica_flags(const struct gpe_replica *replica)
+{
+	u8 flags = replica->blocked << GPE_SNAP_BLOCKED_SHIFT;
+
+	if (replica->synced)
+		flags |= GPE_SNAP_SYNCED;
+	if (replica->receiving)
+		flags |= GPE_SNAP_RECEIVING;
+	if (replica->can_donate)
+		flags |= GPE_SNAP_CAN_DONATE;
+	return flags;
 }
 
 static void gpe_snap_put_replicas(struct gpe_snap_out *out,
@@ -136,23 +154,24 @@ static void gpe_snap_put_replicas(struct gpe_snap_out *out,
 	gpe_snap_put(out, bytes, sizeof(__be16));
 	if (!n)
 		return;
+
 	list_for_each_entry(replica, &xfer->replicas, list) {
 		struct gpe_w_replica w = {};
 
+		/* The pass that only counts bytes skips the search. */
 		if (out->p)
 			w.at = cpu_to_be16(gpe_participant_find(
 				grp->latest, &replica->addr));
-		w.flags = (replica->synced ? GPE_SNAP_SYNCED : 0) |
-			  (replica->receiving ? GPE_SNAP_RECEIVING : 0) |
-			  (replica->can_donate ? GPE_SNAP_CAN_DONATE : 0) |
-			  replica->blocked << GPE_SNAP_BLOCKED_SHIFT;
+		w.flags = gpe_snap_replica_flags(replica);
 		gpe_snap_put(out, &w, sizeof(w));
 	}
+
 	gpe_branch_encode(bytes, xfer->timeline, xfer->ancestors);
 	bytes[GPE_LEN(branch)] = xfer->standalone;
 	gpe_snap_put(out, bytes, sizeof(bytes));
 }
 
+/* Serialize the groups that have members, and return their number. */
 static u32 gpe_snap_put_groups(struct gpe_snap_out *out,
 			       const struct gpe_ctx *ctx)
 {
@@ -171,6 +190,7 @@ static u32 gpe_snap_put_groups(struct gpe_snap_out *out,
 
 		if (grp->dead)
 			continue;
+
 		gpe_props_encode(&grp->props, &w.props);
 		gpe_snap_put(out, &w, sizeof(w));
 		gpe_snap_put(out, grp->name, w.name_len);
@@ -184,15 +204,25 @@ static u32 gpe_snap_put_groups(struct gpe_snap_out *out,
 /* Serialize the unapplied log entries up to the cut, and return their number. */
 static u32 gpe_snap_put_entries(struct gpe_snap_out *out, struct gpe_ctx *ctx)
 {
-	struct gpe_region *rgn = gpe_region_dir(ctx);
-	struct gpe_stream *s = rgn ? gpe_stream(rgn, 0) : NULL;
-	struct gpe_msg *msg = s ? gpe_msg_at(s, s->next) : NULL;
+	struct gpe_region *dir = gpe_region_dir(ctx);
+	struct gpe_stream *log;
+	struct gpe_msg *msg;
 	u32 n = 0;
 
-	for (; msg && msg->first_seq <= min(s->cum, s->cut); n++) {
+	if (!dir)
+		return 0;
+
+	/* The log is the stream of the coordinator, rank 0. */
+	log = gpe_stream(dir, 0);
+	if (!log)
+		return 0;
+
+	msg = gpe_msg_at(log, log->next);
+	while (msg && msg->first_seq <= min(log->cum, log->cut)) {
 		gpe_snap_put(out, &msg->inl_len, 1);
 		gpe_snap_put(out, msg->inl, msg->inl_len);
-		msg = gpe_msg_next(s, msg);
+		n++;
+		msg = gpe_msg_next(log, msg);
 	}
 	return n;
 }
@@ -211,20 +241,26 @@ u32 gpe_snapshot_put(struct gpe_node *node, u8 *p)
 	u32 i;
 
 	for (i = 0; i < ctx->ep.n; i++) {
-		struct gpe_w_node w = { .id = cpu_to_be32(ctx->ep.nodes[i].id),
-					.inc = cpu_to_be64(
-						ctx->ep.nodes[i].inc) };
+		struct gpe_w_node w = {
+			.id = cpu_to_be32(ctx->ep.nodes[i].id),
+			.inc = cpu_to_be64(ctx->ep.nodes[i].inc),
+		};
 
 		gpe_snap_put(&out, &w, sizeof(w));
 	}
+
 	for (i = 0; i < absent->n; i++) {
 		const struct gpe_absent_donor *rec = &absent->donor[i];
-		struct gpe_w_absent w = { cpu_to_be32(rec->node),
-					  cpu_to_be32(rec->uid),
-					  cpu_to_be64(rec->name_hash) };
+		struct gpe_w_absent w = {
+			.node = cpu_to_be32(rec->node),
+			.uid = cpu_to_be32(rec->uid),
+			.name_hash = cpu_to_be64(rec->name_hash),
+		};
 
 		gpe_snap_put(&out, &w, sizeof(w));
 	}
+
+	/* The header is written last, when the counts are known. */
 	head.n_groups = cpu_to_be32(gpe_snap_put_groups(&out, ctx));
 	head.n_entries = cpu_to_be32(gpe_snap_put_entries(&out, ctx));
 	if (p)
@@ -240,10 +276,12 @@ struct gpe_snap_in {
 	u32 len;
 };
 
+/* Consume the next @len bytes and return them, or NULL if fewer are left. */
 static const void *gpe_snap_pull(struct gpe_snap_in *in, u32 len)
 {
 	if (len > in->len)
 		return NULL;
+
 	in->len -= len;
 	in->p += len;
 	return in->p - len;
@@ -264,6 +302,11 @@ static int gpe_snap_get_members(struct gpe_snap_in *in,
 			return -EINVAL;
 		m->addr = gpe_addr_at(ctx, be16_to_cpu(w->rank),
 				      be32_to_cpu(w->port));
+
+		/*
+		 * The next byte repeats an identity, begins one, or is 0 for
+		 * none.
+		 */
 		if (*in->p == GPE_SNAP_SAME) {
 			m->ident = gpe_ident_get(last);
 		} else if (*in->p) {
@@ -283,25 +326,31 @@ static int gpe_snap_get_members(struct gpe_snap_in *in,
 static int gpe_snap_get_replicas(struct gpe_snap_in *in, struct gpe_group *grp)
 {
 	const u8 *bytes = gpe_snap_pull(in, sizeof(__be16));
-	u32 n = bytes ? get_unaligned_be16(bytes) : 0;
 	const struct gpe_view *view = grp->latest;
 	const struct gpe_w_replica *w;
 	struct gpe_replica *replica;
+	u32 n;
 
+	if (!bytes)
+		return -EINVAL;
+	n = get_unaligned_be16(bytes);
 	if (!n)
-		return bytes ? 0 : -EINVAL;
+		return 0;
 	w = gpe_snap_pull(in, n * sizeof(*w));
 	bytes = gpe_snap_pull(in, GPE_SNAP_TIMELINE);
 	if (!w || !bytes || n > view->n)
 		return -EINVAL;
 	if (!gpe_xfer_group_get(grp))
 		return -ENOMEM;
+
 	for (; n; n--, w++) {
 		u8 blocked = w->flags >> GPE_SNAP_BLOCKED_SHIFT;
 		u32 at = be16_to_cpu(w->at);
 
-		if (at >= view->n || (blocked && blocked != GPE_XFER_WAIT &&
-				      blocked != GPE_XFER_CONFLICT))
+		if (at >= view->n)
+			return -EINVAL;
+		if (blocked && blocked != GPE_XFER_WAIT &&
+		    blocked != GPE_XFER_CONFLICT)
 			return -EINVAL;
 		replica = gpe_replica_get(grp->xfer, &view->m[at].addr);
 		if (!replica)
@@ -311,48 +360,71 @@ static int gpe_snap_get_replicas(struct gpe_snap_in *in, struct gpe_group *grp)
 		replica->can_donate = w->flags & GPE_SNAP_CAN_DONATE;
 		replica->blocked = blocked;
 	}
+
 	grp->xfer->timeline = gpe_branch_decode(grp->xfer->ancestors, bytes);
 	grp->xfer->standalone = bytes[GPE_LEN(branch)];
 	return 0;
 }
 
+/*
+ * Return true if the header @w of a group is valid, and @len more bytes can
+ * hold its members and clients. That bounds what a short snapshot can allocate.
+ */
+static bool gpe_snap_group_ok(const struct gpe_w_group *w, u32 len)
+{
+	u32 clients = be32_to_cpu(w->n_clients);
+	u32 n = be16_to_cpu(w->n);
+
+	if (w->zero || !gpe_props_ok(&w->props))
+		return false;
+	if (!n || n > GPE_MEMBERS_MAX || clients > GPE_CLIENTS_MAX)
+		return false;
+	return len >= (n + clients) * (GPE_LEN(member) + 1);
+}
+
 static int gpe_snap_get_group(struct gpe_snap_in *in, struct gpe_ctx *ctx)
 {
 	const struct gpe_w_group *w = gpe_snap_pull(in, sizeof(*w));
-	const u8 *w_name = w ? gpe_snap_pull(in, w->name_len) : NULL;
 	char name[GPE_NAME_MAX + 1] = "";
 	struct gpe_props props;
 	struct gpe_group *grp;
 	struct gpe_view *view;
-	u32 n, clients;
+	const u8 *w_name;
+	u64 grp_id;
 	int ret;
 
-	if (!w_name)
+	if (!w)
 		return -EINVAL;
-	n = be16_to_cpu(w->n);
-	clients = be32_to_cpu(w->n_clients);
-	if (w->zero || !n || n > GPE_MEMBERS_MAX || clients > GPE_CLIENTS_MAX ||
-	    in->len < (n + clients) * (GPE_LEN(member) + 1) ||
-	    !gpe_name_ok(w_name, w->name_len) || !gpe_props_ok(&w->props))
+	w_name = gpe_snap_pull(in, w->name_len);
+	if (!w_name || !gpe_name_ok(w_name, w->name_len) ||
+	    !gpe_snap_group_ok(w, in->len))
 		return -EINVAL;
+
+	/* Names and ids are unique. */
 	memcpy(name, w_name, w->name_len);
-	if (gpe_group_by_name(ctx, name) ||
-	    !gpe_grp_id_available(ctx, be64_to_cpu(w->grp_id)))
+	grp_id = be64_to_cpu(w->grp_id);
+	if (gpe_group_by_name(ctx, name) || !gpe_grp_id_available(ctx, grp_id))
 		return -EINVAL;
-	gpe_props_decode(&props, &w->props);
-	view = gpe_view_new(n, 0, clients);
+
+	view = gpe_view_new(be16_to_cpu(w->n), 0, be32_to_cpu(w->n_clients));
 	if (!view)
 		return -ENOMEM;
-	ret = gpe_snap_get_members(in, ctx, view);
-	grp = ret ? NULL :
-		    gpe_group_new(ctx, be64_to_cpu(w->grp_id), name, &props);
-	if (!grp) {
-		gpe_view_put(view);
-		return ret ?: -ENOMEM;
-	}
 	view->id = gpe_vid_from_wire(w->id);
 	view->stamp = gpe_vid_from_wire(w->stamp);
+	ret = gpe_snap_get_members(in, ctx, view);
+	if (ret) {
+		gpe_view_put(view);
+		return ret;
+	}
+
+	gpe_props_decode(&props, &w->props);
+	grp = gpe_group_new(ctx, grp_id, name, &props);
+	if (!grp) {
+		gpe_view_put(view);
+		return -ENOMEM;
+	}
 	gpe_group_set_view(ctx, grp, view);
+
 	return gpe_snap_get_replicas(in, grp);
 }
 
@@ -364,14 +436,17 @@ static int gpe_snap_get_nodes(struct gpe_snap_in *in, struct gpe_ctx *ctx,
 
 	if (!w || n > GPE_NODES_MAX)
 		return -EINVAL;
+
 	for (ctx->ep.n = 0; ctx->ep.n < n; w++) {
 		struct gpe_epoch_node *to = &ctx->ep.nodes[ctx->ep.n++];
 
 		to->id = be32_to_cpu(w->id);
 		to->inc = be64_to_cpu(w->inc);
+		if (!to->id || !to->inc)
+			return -EINVAL;
+
 		/* Local members may enter groups only through log entries. */
-		if (!to->id || !to->inc ||
-		    (to->id == ctx->cfg.id && to->inc == ctx->inc))
+		if (to->id == ctx->cfg.id && to->inc == ctx->inc)
 			return -EINVAL;
 	}
 	return 0;
@@ -381,15 +456,34 @@ static int gpe_snap_get_absent(struct gpe_snap_in *in,
 			       struct gpe_absent *absent, u32 n)
 {
 	const struct gpe_w_absent *w = gpe_snap_pull(in, n * sizeof(*w));
+	u32 i;
 
 	if (!w || n >= GPE_ABSENT_MAX)
 		return -EINVAL;
-	for (absent->n = 0; absent->n < n; w++)
-		absent->donor[absent->n++] =
-			(struct gpe_absent_donor){ be32_to_cpu(w->node),
-						   be32_to_cpu(w->uid),
-						   be64_to_cpu(w->name_hash) };
+
+	for (i = 0; i < n; i++) {
+		absent->donor[i].node = be32_to_cpu(w[i].node);
+		absent->donor[i].uid = be32_to_cpu(w[i].uid);
+		absent->donor[i].name_hash = be64_to_cpu(w[i].name_hash);
+	}
+	absent->n = n;
 	return 0;
+}
+
+/* Apply the next log entry to the directory, which is as of log index *@index. */
+static int gpe_snap_get_entry(struct gpe_snap_in *in, struct gpe_node *node,
+			      u64 *index)
+{
+	const u8 *size = gpe_snap_pull(in, 1);
+	const u8 *entry;
+
+	if (!size)
+		return -EINVAL;
+	entry = gpe_snap_pull(in, *size);
+	if (!entry)
+		return -EINVAL;
+
+	return gpe_log_replay(node, entry, *size, index);
 }
 
 int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
@@ -397,28 +491,41 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 	struct gpe_snap_in in = { p, len };
 	const struct gpe_w_dir *w = gpe_snap_pull(&in, sizeof(*w));
 	struct gpe_ctx *ctx = &node->ctx;
-	int ret = 0;
 	u64 index;
+	int ret;
 	u32 n;
 
 	ctx->ep.epoch = closing;
-	if (!w || gpe_snap_get_nodes(&in, ctx, be16_to_cpu(w->n_nodes)) ||
-	    gpe_snap_get_absent(&in, &node->dir.absent,
-				be16_to_cpu(w->n_absent)) ||
-	    be32_to_cpu(w->n_groups) > GPE_CLUSTER_GROUPS_MAX)
+	if (!w)
 		return -EINVAL;
-	for (n = be32_to_cpu(w->n_groups); n && !ret; n--)
+
+	ret = gpe_snap_get_nodes(&in, ctx, be16_to_cpu(w->n_nodes));
+	if (ret)
+		return ret;
+	ret = gpe_snap_get_absent(&in, &node->dir.absent,
+				  be16_to_cpu(w->n_absent));
+	if (ret)
+		return ret;
+
+	if (be32_to_cpu(w->n_groups) > GPE_CLUSTER_GROUPS_MAX)
+		return -EINVAL;
+	for (n = be32_to_cpu(w->n_groups); n; n--) {
 		ret = gpe_snap_get_group(&in, ctx);
+		if (ret)
+			return ret;
+	}
+
 	/* Creating the groups has advanced next_grp_id, which must never decrease. */
 	ctx->groups.next_grp_id = max_t(u64, ctx->groups.next_grp_id,
 					be64_to_cpu(w->next_grp_id));
-	index = be64_to_cpu(w->last_index);
-	for (n = be32_to_cpu(w->n_entries); n && !ret; n--) {
-		const u8 *size = gpe_snap_pull(&in, 1);
-		const u8 *entry = size ? gpe_snap_pull(&in, *size) : NULL;
 
-		ret = entry ? gpe_log_replay(node, entry, *size, &index) :
-			      -EINVAL;
+	index = be64_to_cpu(w->last_index);
+	for (n = be32_to_cpu(w->n_entries); n; n--) {
+		ret = gpe_snap_get_entry(&in, node, &index);
+		if (ret)
+			return ret;
 	}
-	return ret ?: in.len ? -EINVAL : 0;
+
+	/* Nothing may follow the last entry. */
+	return in.len ? -EINVAL : 0;
 }

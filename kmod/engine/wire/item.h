@@ -21,8 +21,8 @@ enum gpe_credit_kind {
 #define GPE_CREDIT_WAIT 2 /* the limit does not meet the last request */
 
 /* Size of an identity without length byte and label; maximum total size. */
-#define GPE_IDENT_FIXED	(GPE_LEN(ident) - 1)
-#define GPE_IDENT_LEN	(1 + GPE_IDENT_FIXED + GPE_LABEL_MAX)
+#define GPE_IDENT_FIXED (GPE_LEN(ident) - 1)
+#define GPE_IDENT_LEN (1 + GPE_IDENT_FIXED + GPE_LABEL_MAX)
 
 /*
  * A point in the deliveries of a group: after @n_safe safe messages of view @vid.
@@ -76,7 +76,7 @@ enum {
  * @op: enum gpe_dir_op
  * @reason: see GPE_REASON(). Join, connect: 0 or GPE_REASON_MERGED, and
  *	for a join GPE_JOIN_DONOR. GPE_OP_XFER: GPE_REQ_*. GPE_OP_PERM: see
- *	GPE_PERM_REASON(). GPE_OP_BARRIER: 0 for a report, 1 to forget
+ *	GPE_PERM_REASON(). GPE_OP_BARRIER: GPE_BARRIER_REQ_*
  * @port: the member, on the node that sends the request
  * @props: join, connect: requested properties. GPE_OP_PERM: owner and mode
  * @cred: join, connect, GPE_OP_PERM: credentials of the process
@@ -118,21 +118,27 @@ enum gpe_dir_op {
 	GPE_OP_FLOOR, /* the nodes have finished the ended views */
 };
 
+/* Reasons of a GPE_OP_BARRIER request. */
+enum {
+	GPE_BARRIER_REQ_REPORT, /* the members of the node have rejoined */
+	GPE_BARRIER_REQ_FORGET, /* the administrator gives up absent donors */
+};
+
 /* Results of GPE_OP_BARRIER: for which absent donors bootstraps still wait. */
 enum {
-	GPE_BARRIER_PARTIAL,	/* those of the nodes outside the epoch */
-	GPE_BARRIER_COMPLETE,	/* none: all expected votes are present */
-	GPE_BARRIER_FORCED,	/* none: the administrator has given them up */
+	GPE_BARRIER_PARTIAL, /* those of the nodes outside the epoch */
+	GPE_BARRIER_COMPLETE, /* none: all expected votes are present */
+	GPE_BARRIER_FORCED, /* none: the administrator has given them up */
 };
 
 /* Flag in the reason of a join: the member may write, and donates the state. */
-#define GPE_JOIN_DONOR	0x80
+#define GPE_JOIN_DONOR 0x80
 
 /* Reason codes of GPE_OP_XFER_END: the member has, lacks or discards the state. */
 enum { GPE_XFER_END_OK, GPE_XFER_END_FAILED, GPE_XFER_END_DISCARD };
 
 /* The coordinator batches joins, connects and leaves: the first three ops. */
-#define GPE_OPS		3
+#define GPE_OPS 3
 
 static inline bool gpe_op_enters(u8 op)
 {
@@ -153,7 +159,7 @@ static inline bool gpe_op_enters(u8 op)
 #define GPE_XFER_REASON(kind, flags) ((kind) | (flags) << 8)
 #define GPE_XFER_KIND(reason) ((reason) & 0xff)
 #define GPE_XFER_FLAGS(reason) ((reason) >> 8)
-#define GPE_BOOTSTRAP_FORCED	 1 /* see gpe_xfer_rec.forced */
+#define GPE_BOOTSTRAP_FORCED 1 /* see gpe_xfer_rec.forced */
 #define GPE_BOOTSTRAP_STANDALONE 2 /* see gpe_version.standalone */
 #define GPE_TRANSFER_READER 4 /* see gpe_xfer_rec.reader */
 
