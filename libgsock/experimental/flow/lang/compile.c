@@ -7,6 +7,10 @@
 
 #define NOWHERE ((struct flow_place){})
 
+#define FNV_OFFSET_BASIS 0xcbf29ce484222325
+#define FNV_PRIME 0x100000001b3
+
+/* One allocation of flow_alloc(). */
 struct flow_block {
 	struct flow_block *next;
 	max_align_t data[];
@@ -22,13 +26,17 @@ void flow_fail(struct flow_compiler *c, struct flow_place place,
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
+
+	/* Split the text at its newline. Zeroing @e terminates both copies. */
 	strsep(&remedy, "\n");
 	*e = (struct gsock_flow_error){ place.line, place.column };
 	memcpy(e->message, text, strnlen(text, sizeof(e->message) - 1));
 	if (remedy)
 		memcpy(e->remedy, remedy,
 		       strnlen(remedy, sizeof(e->remedy) - 1));
-	c->err = c->err ?: -EINVAL;
+
+	if (!c->err)
+		c->err = -EINVAL;
 	longjmp(c->escape, 1);
 }
 
@@ -40,11 +48,13 @@ void *flow_alloc(struct flow_compiler *c, size_t size)
 	if (c->allocated > FLOW_MEMORY_MAX)
 		flow_fail(c, NOWHERE, "the text needs more than %d MiB",
 			  FLOW_MEMORY_MAX >> 20);
+
 	b = calloc(1, sizeof(*b) + size);
 	if (!b) {
 		c->err = -ENOMEM;
 		flow_fail(c, NOWHERE, "out of memory");
 	}
+
 	b->next = c->memory;
 	c->memory = b;
 	return b->data;
@@ -62,12 +72,11 @@ static void free_blocks(struct flow_block *b)
 
 /* ---- the hash ---- */
 
+/* Add the eight bytes of @num to an FNV-1a hash, the lowest first. */
 static void mix(uint64_t *hash, uint64_t num)
 {
-	int i;
-
-	for (i = 0; i < 64; i += 8)
-		*hash = (*hash ^ (uint8_t)(num >> i)) * 0x100000001b3;
+	for (int shift = 0; shift < 64; shift += 8)
+		*hash = (*hash ^ (uint8_t)(num >> shift)) * FNV_PRIME;
 }
 
 static void mix_value(uint64_t *hash, const struct gsock_flow_value *v)
@@ -84,13 +93,18 @@ static void mix_value(uint64_t *hash, const struct gsock_flow_value *v)
 
 static void mix_expr(uint64_t *hash, const struct flow_expr *e)
 {
-	mix(hash, e ? (e->op + 1) << 8 | e->fold : 0);
-	if (!e)
+	/* Zero stands for a missing operand, so the operators count from 1. */
+	if (!e) {
+		mix(hash, 0);
 		return;
+	}
+
+	mix(hash, (e->op + 1) << 8 | e->fold);
 	if (e->value)
 		mix_value(hash, e->value);
 	if (e->flow)
 		mix(hash, e->flow->index);
+
 	/* The guard of an aggregate is that of its flow. */
 	if (e->op != FLOW_OP_AGGREGATE)
 		mix_expr(hash, e->a);
@@ -99,21 +113,24 @@ static void mix_expr(uint64_t *hash, const struct flow_expr *e)
 
 static uint64_t hash_of(const struct gsock_flow_program *p)
 {
-	uint64_t hash = 0xcbf29ce484222325;
+	uint64_t hash = FNV_OFFSET_BASIS;
 	const struct flow *f;
-	const char *name;
-	unsigned int i;
 
-	for (i = 0; i < p->nflows; i++) {
+	for (unsigned int i = 0; i < p->nflows; i++) {
 		f = p->flows[i];
-		for (name = f->port.name; i < p->nports && *name; name++)
-			mix(&hash, *name);
+
+		/* Only the names of the inputs and outputs count. */
+		if (i < p->nports)
+			for (const char *name = f->port.name; *name; name++)
+				mix(&hash, *name);
+
 		mix(&hash, f->slot << 16 | f->kind << 8 |
 				   f->port.qualifier << 4 | f->port.type);
 		mix_value(&hash, &f->initial);
 		mix_expr(&hash, f->guard);
 		mix_expr(&hash, f->expr);
 	}
+
 	/* The order of the assignments determines the order of the operands. */
 	for (f = p->first; f; f = f->next)
 		if (f->kind != FLOW_INVARIANT)
@@ -124,7 +141,8 @@ static uint64_t hash_of(const struct gsock_flow_program *p)
 /* ---- programs ---- */
 
 static struct gsock_flow_program *
-check(struct flow_compiler *c, const struct flow_syntax *object, bool prove)
+compile_object(struct flow_compiler *c, const struct flow_syntax *object,
+	       bool prove)
 {
 	struct gsock_flow_program *p = flow_expand(c, object);
 
@@ -133,7 +151,10 @@ check(struct flow_compiler *c, const struct flow_syntax *object, bool prove)
 	return p;
 }
 
-/* Check all objects of the text, and return the program of the chosen one. */
+/*
+ * Check all objects of the text. Return the program of the object @name, which may also
+ * be one of the standard library, or for no @name, that of the last object.
+ */
 static struct gsock_flow_program *choose(struct flow_compiler *c,
 					 const char *name, bool prove)
 {
@@ -144,43 +165,60 @@ static struct gsock_flow_program *choose(struct flow_compiler *c,
 		if (flow_find_object(c->objects, o->text) != o)
 			flow_fail(c, o->place,
 				  "there already is an object '%s'", o->text);
-		p = check(c, o, prove);
+		p = compile_object(c, o, prove);
 		if (!name || !strcmp(name, o->text))
 			chosen = p;
 	}
 	if (chosen)
 		return chosen;
+
 	if (!name)
 		flow_fail(c, NOWHERE, "the text has no object");
-	return check(c, flow_library_object(c, name, NOWHERE), prove);
+	return compile_object(c, flow_library_object(c, name, NOWHERE), prove);
 }
 
-/* Return NULL after an error. The variables of this function do not survive that. */
+/* An application sets the inputs of the outermost object, so they cannot be "same". */
+static void check_inputs(struct flow_compiler *c,
+			 const struct gsock_flow_program *p)
+{
+	/* The inputs come first, and at least one output follows them. */
+	for (unsigned int i = 0; p->flows[i]->kind == FLOW_INPUT; i++) {
+		const struct flow *input = p->flows[i];
+
+		if (input->port.qualifier & GSOCK_FLOW_SAME)
+			flow_fail(
+				c, input->place,
+				"nothing makes the input '%s' equal at all "
+				"members\n"
+				"remove '%s', or embed '%s' in another object",
+				input->port.name,
+				flow_qualifier_name(input->port.qualifier),
+				p->name);
+	}
+}
+
+/*
+ * Return NULL after an error. This is a function of its own because longjmp() leaves the
+ * local variables of the caller of setjmp() undefined, and @c must survive.
+ */
 static struct gsock_flow_program *compile(struct flow_compiler *c,
 					  const char *text, size_t len,
 					  const char *object, bool prove)
 {
 	struct gsock_flow_program *p;
-	struct flow **f;
 
 	if (setjmp(c->escape))
 		return NULL;
 	if (len > GSOCK_FLOW_TEXT_MAX)
 		flow_fail(c, NOWHERE, "the text is longer than %d bytes",
 			  GSOCK_FLOW_TEXT_MAX);
+
 	c->library = flow_parse_library(c);
 	c->objects = flow_parse(c, text, len);
 	p = choose(c, object, prove);
-	for (f = p->flows; (*f)->kind == FLOW_INPUT; f++)
-		if ((*f)->port.qualifier & GSOCK_FLOW_SAME)
-			flow_fail(
-				c, (*f)->place,
-				"nothing makes the input '%s' equal at all "
-				"members\n"
-				"remove '%s', or embed '%s' in another object",
-				(*f)->port.name,
-				flow_qualifier_name((*f)->port.qualifier),
-				p->name);
+	check_inputs(c, p);
+
+	/* The program takes over all memory of the compilation, so this comes last. */
 	p->text = memcpy(flow_alloc(c, len + 1), text, len);
 	p->hash = hash_of(p);
 	p->memory = c->memory;
@@ -250,10 +288,13 @@ const char *flow_qualifier_name(unsigned int qualifier)
 static void parse_value(struct flow_compiler *c, const char *text,
 			struct gsock_flow_value *value)
 {
+	const struct flow_syntax *constant;
+
 	if (setjmp(c->escape))
 		return;
-	c->err = flow_store(value,
-			    flow_copy(&flow_parse_constant(c, text)->value));
+
+	constant = flow_parse_constant(c, text);
+	c->err = flow_store(value, flow_copy(&constant->value));
 	if (c->err)
 		flow_fail(c, NOWHERE, "out of memory");
 }

@@ -10,57 +10,69 @@ struct context {
 	bool fresh;
 };
 
-/* Apply a binary operator, other than a comparison, to values that are present. */
+/* Apply an operator on integers. An overflow or a division by zero is undefined. */
+static struct gsock_flow_value arithmetic(enum flow_op op, int64_t a, int64_t b)
+{
+	bool undefined = false;
+	int64_t result = 0;
+
+	switch (op) {
+	case FLOW_OP_ADD:
+		undefined = __builtin_add_overflow(a, b, &result);
+		break;
+	case FLOW_OP_SUB:
+		undefined = __builtin_sub_overflow(a, b, &result);
+		break;
+	case FLOW_OP_MUL:
+		undefined = __builtin_mul_overflow(a, b, &result);
+		break;
+	case FLOW_OP_DIV:
+		undefined = b == 0 || (a == INT64_MIN && b == -1);
+		if (!undefined)
+			result = a / b;
+		break;
+	case FLOW_OP_MOD:
+		undefined = b == 0;
+		/* A remainder by -1 is 0, but computing that of INT64_MIN would trap. */
+		if (!undefined && b != -1)
+			result = a % b;
+		break;
+	case FLOW_OP_MIN:
+		result = MIN(a, b);
+		break;
+	default:
+		result = MAX(a, b);
+	}
+	return undefined ? FLOW_VALUE(UNDEFINED, 0) : FLOW_VALUE(INT, result);
+}
+
+/* Apply a binary operator, other than a test, to values that are present. */
 static struct gsock_flow_value calculate(enum flow_op op,
 					 const struct gsock_flow_value *a,
 					 const struct gsock_flow_value *b)
 {
-	bool undefined = false;
-	int64_t num = 0;
-
-	switch (op) {
-	case FLOW_OP_UNION:
+	if (op == FLOW_OP_UNION)
 		return flow_set_op(FLOW_SET_UNION, a, b);
-	case FLOW_OP_INTER:
+	if (op == FLOW_OP_INTER)
 		return flow_set_op(FLOW_SET_INTER, a, b);
-	case FLOW_OP_SUB:
-		if (a->type == GSOCK_FLOW_SET)
-			return flow_set_op(FLOW_SET_MINUS, a, b);
-		undefined = __builtin_sub_overflow(a->num, b->num, &num);
-		break;
-	case FLOW_OP_ADD:
-		undefined = __builtin_add_overflow(a->num, b->num, &num);
-		break;
-	case FLOW_OP_MUL:
-		undefined = __builtin_mul_overflow(a->num, b->num, &num);
-		break;
-	case FLOW_OP_DIV:
-		undefined = !b->num || (a->num == INT64_MIN && b->num == -1);
-		num = undefined ? 0 : a->num / b->num;
-		break;
-	case FLOW_OP_MOD:
-		undefined = !b->num;
-		/* A remainder by -1 is 0, but computing that of INT64_MIN would trap. */
-		if (!undefined && b->num != -1)
-			num = a->num % b->num;
-		break;
-	default:
-		num = op == FLOW_OP_MIN ? MIN(a->num, b->num) :
-					  MAX(a->num, b->num);
-	}
-	return undefined ? FLOW_VALUE(UNDEFINED, 0) : FLOW_VALUE(INT, num);
+	if (op == FLOW_OP_SUB && a->type == GSOCK_FLOW_SET)
+		return flow_set_op(FLOW_SET_MINUS, a, b);
+	return arithmetic(op, a->num, b->num);
 }
 
+/* Apply any unary or binary operator. A test takes a missing value as false. */
 static struct gsock_flow_value apply(enum flow_op op,
 				     const struct gsock_flow_value *a,
 				     const struct gsock_flow_value *b)
 {
 	bool present = flow_present(a) && flow_present(b);
 
+	/* Return the operand itself, since it may stand for a lack of memory. */
 	if (a->type == GSOCK_FLOW_UNDEFINED)
 		return *a;
 	if (b->type == GSOCK_FLOW_UNDEFINED)
 		return *b;
+
 	switch (op) {
 	case FLOW_OP_NOT:
 		return FLOW_VALUE(BOOL, !flow_true(a));
@@ -86,11 +98,20 @@ static struct gsock_flow_value apply(enum flow_op op,
 /* Return whether the left operand @a alone decides the result of @op. */
 static bool decides(enum flow_op op, const struct gsock_flow_value *a)
 {
-	if (op == FLOW_OP_AND || op == FLOW_OP_WHERE)
+	switch (op) {
+	case FLOW_OP_NOT:
+		return true;
+	case FLOW_OP_WHERE:
+	case FLOW_OP_AND:
 		return !flow_true(a);
-	return op == FLOW_OP_NOT || (op == FLOW_OP_OR && flow_true(a));
+	case FLOW_OP_OR:
+		return flow_true(a);
+	default:
+		return false;
+	}
 }
 
+/* Return the value of @e, which the caller owns. */
 static struct gsock_flow_value eval(const struct context *c,
 				    const struct flow_expr *e)
 {
@@ -100,9 +121,10 @@ static struct gsock_flow_value eval(const struct context *c,
 	case FLOW_OP_CONSTANT:
 		return flow_copy(e->value);
 	case FLOW_OP_NAME:
-		return flow_copy(e->flow->kind == FLOW_CONSTANT ?
-					 &e->flow->initial :
-					 &c->values[e->flow->slot]);
+		/* In flow_assign(), @c has only the values of the shared flows. */
+		if (e->flow->kind == FLOW_CONSTANT)
+			return flow_copy(&e->flow->initial);
+		return flow_copy(&c->values[e->flow->slot]);
 	case FLOW_OP_FRESH:
 		return FLOW_VALUE(BOOL, c->fresh);
 	case FLOW_OP_AGGREGATE:
@@ -124,7 +146,7 @@ static struct gsock_flow_value eval(const struct context *c,
 	}
 }
 
-/* An undefined guard must not pass for a false one, which would leave a member out. */
+/* Return the value of @e at the member @s, or no value if @guard is false there. */
 static struct gsock_flow_value guarded(const struct flow_state *s,
 				       const struct flow_expr *guard,
 				       const struct flow_expr *e,
@@ -133,6 +155,7 @@ static struct gsock_flow_value guarded(const struct flow_state *s,
 	struct context c = { s->values, operands, s->fresh };
 	struct gsock_flow_value holds = eval(&c, guard);
 
+	/* An undefined guard must not pass for a false one, which leaves a member out (F1). */
 	if (holds.type == GSOCK_FLOW_UNDEFINED)
 		return holds;
 	return flow_true(&holds) ? eval(&c, e) : FLOW_VALUE(NONE, 0);
@@ -148,6 +171,7 @@ struct flow_state *flow_state_new(const struct gsock_flow_program *program)
 	s = calloc(1, sizeof(*s) + program->nflows * sizeof(*s->values));
 	if (!s)
 		return NULL;
+
 	s->program = program;
 	for (i = 0; i < program->nflows; i++) {
 		const struct flow *f = program->flows[i];
@@ -167,46 +191,67 @@ void flow_state_free(struct flow_state *s)
 	free(s);
 }
 
+/* Bring a set from the user into its normal form. Other values need nothing. */
+static int normalize_input(struct gsock_flow_value *v)
+{
+	for (size_t i = 0; i < v->count; i++)
+		if (v->ranges[i].first > v->ranges[i].last)
+			return -EINVAL;
+
+	v->count = flow_normalize(v->ranges, v->count);
+	return v->count > GSOCK_FLOW_RANGES_MAX ? -E2BIG : 0;
+}
+
 int flow_input(struct flow_state *s, const struct flow *input,
 	       const struct gsock_flow_value *value)
 {
-	struct gsock_flow_value *old = &s->values[input->slot], v;
-	int err = 0;
-	size_t i;
+	struct gsock_flow_value *old = &s->values[input->slot], copy;
+	bool must_not_fall = (input->port.qualifier & GSOCK_FLOW_UP) &&
+			     flow_present(old);
+	int err;
 
-	if (value->type != input->port.type ||
-	    (value->type == GSOCK_FLOW_BOOL && (uint64_t)value->num > 1))
+	if (value->type != input->port.type)
 		return -EINVAL;
-	v = flow_copy(value);
-	if (flow_nomem(&v))
+	if (value->type == GSOCK_FLOW_BOOL && value->num != 0 &&
+	    value->num != 1)
+		return -EINVAL;
+
+	copy = flow_copy(value);
+	if (flow_nomem(&copy))
 		return -ENOMEM;
-	for (i = 0; i < v.count; i++)
-		if (v.ranges[i].first > v.ranges[i].last)
-			err = -EINVAL;
-	v.count = flow_normalize(v.ranges, v.count);
-	if (!err && v.count > GSOCK_FLOW_RANGES_MAX)
-		err = -E2BIG;
-	if (!err && input->port.qualifier & GSOCK_FLOW_UP &&
-	    flow_present(old) && !flow_at_most(old, &v))
+
+	/* The proofs assume that an "up" input never falls (F7). */
+	err = normalize_input(&copy);
+	if (!err && must_not_fall && !flow_at_most(old, &copy))
 		err = -ERANGE;
-	if (err)
-		free(v.ranges);
-	return err ?: flow_store(old, v);
+	if (err) {
+		free(copy.ranges);
+		return err;
+	}
+
+	return flow_store(old, copy);
 }
 
-static int keep_ticket(struct flow_state *s, const struct flow *id,
-		       int64_t ticket)
+/*
+ * A fresh member keeps its ticket while the guard of @id holds, and no longer. Otherwise
+ * a former owner of a lock that asks again would hold it at once (F6). @ticket is the
+ * one to draw, or 0 outside a round.
+ */
+static int update_ticket(struct flow_state *s, const struct flow *id,
+			 int64_t ticket)
 {
-	struct context c = { s->values, NULL, s->fresh };
+	struct context c = { .values = s->values, .fresh = s->fresh };
 	struct gsock_flow_value holds = eval(&c, id->guard);
 	struct gsock_flow_value *v = &s->values[id->slot];
 
-	if (!s->fresh || !flow_true(&holds))
+	if (!s->fresh || !flow_true(&holds)) {
 		*v = FLOW_VALUE(NONE, 0);
-	else if (!flow_present(v) && ticket)
-		*v = FLOW_VALUE(INT, ticket);
-	else if (!flow_present(v))
-		s->wants_ticket = true;
+	} else if (!flow_present(v)) {
+		if (ticket)
+			*v = FLOW_VALUE(INT, ticket);
+		else
+			s->wants_ticket = true;
+	}
 	return flow_nomem(&holds) ? -ENOMEM : 0;
 }
 
@@ -218,7 +263,7 @@ int flow_evaluate(struct flow_state *s, int64_t ticket)
 	s->wants_ticket = false;
 	for (f = s->program->first; f && !err; f = f->next) {
 		if (f->kind == FLOW_TICKET)
-			err = keep_ticket(s, f, ticket);
+			err = update_ticket(s, f, ticket);
 		else if (f->kind == FLOW_LOCAL)
 			err = flow_store(&s->values[f->slot],
 					 guarded(s, f->guard, f->expr, NULL));
@@ -228,6 +273,7 @@ int flow_evaluate(struct flow_state *s, int64_t ticket)
 
 /* ---- rounds ---- */
 
+/* Return what the member @s contributes to @aggregate. */
 static struct gsock_flow_value operand(const struct flow_state *s,
 				       const struct flow_expr *aggregate)
 {
@@ -251,6 +297,7 @@ int flow_operands(const struct flow_state *s, struct gsock_flow_value *operands)
 	return err;
 }
 
+/* Combine two operands of @aggregate. One without a value is left out. */
 static int fold(const struct flow_expr *aggregate,
 		struct gsock_flow_value *into,
 		const struct gsock_flow_value *from)
@@ -291,9 +338,11 @@ int flow_initial(const struct gsock_flow_program *program,
 static bool has_empty(const struct flow_expr *e,
 		      const struct gsock_flow_value *operands)
 {
-	if (e && e->op == FLOW_OP_AGGREGATE)
+	if (!e)
+		return false;
+	if (e->op == FLOW_OP_AGGREGATE)
 		return operands[e->index].type == GSOCK_FLOW_NONE;
-	return e && (has_empty(e->a, operands) || has_empty(e->b, operands));
+	return has_empty(e->a, operands) || has_empty(e->b, operands);
 }
 
 int flow_assign(const struct gsock_flow_program *program,
@@ -302,11 +351,15 @@ int flow_assign(const struct gsock_flow_program *program,
 		const struct flow **stuck)
 {
 	struct gsock_flow_value next[FLOW_AGGREGATES_MAX] = {};
-	struct context c = { shared, operands };
+	struct context c = { .values = shared, .operands = operands };
 	const struct flow *f, *undefined = NULL;
 	unsigned int i;
 	int err = 0;
 
+	/*
+	 * Compute all new values from the old ones, before any is stored. A flow
+	 * with an empty aggregate gets none, and so keeps its value (F2).
+	 */
 	for (f = program->first; f && !err; f = f->next) {
 		if (f->kind != FLOW_SHARED || has_empty(f->expr, operands))
 			continue;
@@ -314,12 +367,15 @@ int flow_assign(const struct gsock_flow_program *program,
 		if (next[f->slot].type == GSOCK_FLOW_UNDEFINED)
 			undefined = f;
 	}
+
+	/* Without memory for one of them, none is stored. */
 	for (i = 0; i < program->nshared; i++) {
 		if (!err && flow_present(&next[i]))
 			flow_store(&shared[i], next[i]);
 		else
 			free(next[i].ranges);
 	}
+
 	if (stuck)
 		*stuck = undefined;
 	return err;
@@ -333,14 +389,17 @@ static void contribute(const struct flow_state *s, const struct flow_expr *e,
 {
 	struct gsock_flow_value v;
 
-	if (e && e->op == FLOW_OP_AGGREGATE) {
-		v = operand(s, e);
-		fold(e, &operands[e->index], &v);
-		free(v.ranges);
-	} else if (e) {
+	if (!e)
+		return;
+	if (e->op != FLOW_OP_AGGREGATE) {
 		contribute(s, e->a, operands);
 		contribute(s, e->b, operands);
+		return;
 	}
+
+	v = operand(s, e);
+	fold(e, &operands[e->index], &v);
+	free(v.ranges);
 }
 
 bool flow_violates(const struct flow *invariant,
@@ -351,9 +410,12 @@ bool flow_violates(const struct flow *invariant,
 
 	while (n--)
 		contribute(members[n], invariant->expr, operands);
+
 	if (!has_empty(invariant->expr, operands))
 		v = guarded(members[self], invariant->guard, invariant->expr,
 			    operands);
 	flow_values_clear(operands, FLOW_AGGREGATES_MAX);
+
+	/* An invariant that has no value, or is undefined, holds. */
 	return v.type == GSOCK_FLOW_BOOL && !v.num;
 }

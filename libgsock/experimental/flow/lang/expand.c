@@ -1,12 +1,23 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Turn the syntax tree of an object into a flat program: names, types and rule F1. */
+/*
+ * Turn the syntax tree of an object into a flat program. One walk over the tree resolves
+ * the names, checks the types and the limits, copies the embedded objects in, and decides
+ * which flows are shared and which are local (F1 in toolkit.rst).
+ */
 #include <stdio.h>
 #include "lang/compiler.h"
 
 #define FAIL(w, syntax, ...) \
 	flow_fail((w)->x->c, place_of(w, syntax), __VA_ARGS__)
 
-/* A name of one copy of an object. @used is its first use, @fresh one after "fresh". */
+/**
+ * struct binding - a name in one copy of an object
+ * @flow: the flow that it names
+ * @declaration: where it is declared
+ * @used: its first use in an expression so far, or NULL
+ * @fresh: its last use after "fresh", or NULL
+ * @next: the binding that was declared before it
+ */
 struct binding {
 	struct flow *flow;
 	const struct flow_syntax *declaration;
@@ -15,7 +26,14 @@ struct binding {
 	struct binding *next;
 };
 
-/* One copy of an object. @site is the innermost embedding in the user's text. */
+/**
+ * struct scope - one copy of an object
+ * @object: its syntax
+ * @outer: the copy that embeds it, or NULL
+ * @site: the innermost embedding in the user's text
+ * @bindings: its names so far
+ * @ticket: its flow "id", or NULL before the first use
+ */
 struct scope {
 	const struct flow_syntax *object;
 	const struct scope *outer;
@@ -56,6 +74,7 @@ static struct flow_expr *expression(struct where *w,
 				    const struct flow_syntax *s);
 static void statement(const struct where *outer, const struct flow_syntax *s);
 
+/* An error in the standard library is reported where the user has embedded it. */
 static struct flow_place place_of(const struct where *w,
 				  const struct flow_syntax *s)
 {
@@ -80,11 +99,13 @@ static void descend(const struct where *w, const struct flow_syntax *s)
 }
 
 /* Count a value of @type that each member sends in a round. */
-static void transmit(const struct where *w, const struct flow_syntax *s,
-		     int type)
+static void count_part_bytes(const struct where *w, const struct flow_syntax *s,
+			     int type)
 {
 	w->x->part_bytes += type == GSOCK_FLOW_SET ? FLOW_SET_BYTES :
 						     FLOW_SCALAR_BYTES;
+
+	/* Only sets can reach the limit, so the message counts in sets. */
 	limit(w, s, w->x->part_bytes / FLOW_SET_BYTES,
 	      FLOW_PART_BYTES_MAX / FLOW_SET_BYTES,
 	      "shared flows and aggregates of type set");
@@ -109,6 +130,7 @@ static unsigned int length(const struct flow_syntax *list)
 
 /* ---- flows ---- */
 
+/* Create a flow. It counts as a constant until define() gives it an assignment. */
 static struct flow *new_flow(const struct where *w, const struct flow_syntax *s,
 			     int type)
 {
@@ -120,8 +142,11 @@ static struct flow *new_flow(const struct where *w, const struct flow_syntax *s,
 	f->place = place_of(w, s);
 	/* False and the empty set are the least values. The integers have none. */
 	f->initial.type = type == GSOCK_FLOW_INT ? GSOCK_FLOW_NONE : type;
+
+	/* An invariant has no value to keep, and so is not in the array of flows. */
 	if (w->invariant)
 		return f;
+
 	limit(w, s, p->nflows + 1, FLOW_FLOWS_MAX, "flows");
 	f->index = p->nflows++;
 	p->flows[f->index] = f;
@@ -168,12 +193,14 @@ static struct binding *declare(const struct where *w,
 
 	if (find(w, s->text))
 		FAIL(w, s, "'%s' is already declared", s->text);
+
 	b->flow = new_flow(w, s, s->type);
 	b->declaration = s;
 	b->next = w->scope->bindings;
 	w->scope->bindings = b;
 	if (!initial)
 		return b;
+
 	if (!flow_present(&initial->value))
 		FAIL(w, initial,
 		     "an initial value must be a constant\n"
@@ -184,18 +211,58 @@ static struct binding *declare(const struct where *w,
 	return b;
 }
 
+/* Give the shared flow of @b its slot among the values that a round carries. */
+static void add_shared(const struct where *w, const struct flow_syntax *at,
+		       const struct binding *b)
+{
+	struct gsock_flow_program *p = w->x->p;
+	struct flow *f = b->flow;
+
+	/* A guard such as "x <= e" would keep x without a value for ever. */
+	if (b->used && !flow_present(&f->initial))
+		FAIL(w, b->used,
+		     "'%s' is used before it has a value\n"
+		     "declare 'int %s := 0;' in the body; an output "
+		     "can be a copy of that",
+		     f->port.name, f->port.name);
+
+	count_part_bytes(w, at, f->port.type);
+	f->slot = p->nshared++;
+	p->shared_types[f->slot] = f->port.type;
+}
+
+/* A local flow has no memory, so nothing may refer to an earlier value of it. */
+static void check_local(const struct where *w, const struct binding *b)
+{
+	const struct flow_syntax *initial = b->declaration->a;
+	const char *name = b->flow->port.name;
+
+	if (b->used)
+		FAIL(w, b->used,
+		     "the local flow '%s' is used before it is assigned\n"
+		     "assign it first; only a flow with an aggregate keeps an "
+		     "old value",
+		     name);
+	if (initial)
+		FAIL(w, initial,
+		     "the local flow '%s' cannot have an initial value\n"
+		     "remove it; only a flow with an aggregate keeps an old "
+		     "value",
+		     name);
+}
+
 /* Assign @e, which @w has just expanded. Errors point to @at. */
 static void assign(const struct where *w, const struct flow_syntax *at,
 		   const struct binding *b, const struct flow_expr *e)
 {
-	struct gsock_flow_program *p = w->x->p;
+	const struct flow_syntax *inputs = w->scope->object->a;
 	struct flow *f = b->flow;
 	const char *name = f->port.name;
+	bool assigned = f->kind != FLOW_CONSTANT;
 
-	if (f->kind != FLOW_CONSTANT &&
-	    flow_find_object(w->scope->object->a, name))
+	if (assigned && flow_find_object(inputs, name))
 		FAIL(w, at, "'%s' is an input, and cannot be assigned", name);
-	if (f->kind != FLOW_CONSTANT)
+	if (assigned)
 		FAIL(w, at,
 		     "'%s' is already assigned\n"
 		     "use a flow for each statement, even if their guards "
@@ -204,30 +271,14 @@ static void assign(const struct where *w, const struct flow_syntax *at,
 	if (e->type != f->port.type)
 		FAIL(w, at, "'%s' needs the type %s, not %s", name,
 		     flow_type_name(f->port.type), flow_type_name(e->type));
-	define(w, f, w->aggregates ? FLOW_SHARED : FLOW_LOCAL, e);
-	if (f->kind == FLOW_SHARED) {
-		/* A guard such as "x <= e" would keep x without a value for ever. */
-		if (b->used && !flow_present(&f->initial))
-			FAIL(w, b->used,
-			     "'%s' is used before it has a value\n"
-			     "declare 'int %s := 0;' in the body; an output "
-			     "can be a copy of that",
-			     name, name);
-		transmit(w, at, e->type);
-		f->slot = p->nshared++;
-		p->shared_types[f->slot] = e->type;
-	} else if (b->used) {
-		FAIL(w, b->used,
-		     "the local flow '%s' is used before it is assigned\n"
-		     "assign it first; only a flow with an aggregate keeps an "
-		     "old value",
-		     name);
-	} else if (b->declaration->a) {
-		FAIL(w, b->declaration->a,
-		     "the local flow '%s' cannot have an initial value\n"
-		     "remove it; only a flow with an aggregate keeps an old "
-		     "value",
-		     name);
+
+	/* An aggregate on the right side makes a flow shared (F1). */
+	if (w->aggregates) {
+		define(w, f, FLOW_SHARED, e);
+		add_shared(w, at, b);
+	} else {
+		define(w, f, FLOW_LOCAL, e);
+		check_local(w, b);
 	}
 }
 
@@ -251,6 +302,7 @@ const struct flow_syntax *flow_library_object(struct flow_compiler *c,
 
 	if (o)
 		return o;
+
 	for (o = c->library; o && len < sizeof(names); o = o->next)
 		len += snprintf(names + len, sizeof(names) - len, "%s%s",
 				len ? ", " : "", o->text);
@@ -268,6 +320,8 @@ static void body(const struct where *w)
 	for (s = w->scope->object->b; s; s = s->next)
 		declare(w, s)->flow->port.output = true;
 	statement(w, w->scope->object->body);
+
+	/* Only now is the kind of each flow known. */
 	for (b = w->scope->bindings; b; b = b->next) {
 		s = b->declaration;
 		if (b->flow->kind == FLOW_CONSTANT && !s->a)
@@ -280,17 +334,21 @@ static void body(const struct where *w)
 	}
 }
 
-/* The user's objects hide those of the library, but not from the library itself. */
+/* Return the object that @call embeds. */
 static const struct flow_syntax *callee(const struct where *w,
 					const struct flow_syntax *call)
 {
+	bool in_library = call->place.line == 0;
 	struct flow_compiler *c = w->x->c;
 	const struct flow_syntax *o = NULL;
 	const struct scope *s;
 
-	if (call->place.line)
+	/* The user's objects hide those of the library, but not from the library itself. */
+	if (!in_library)
 		o = flow_find_object(c->objects, call->text);
-	o = o ?: flow_library_object(c, call->text, place_of(w, call));
+	if (!o)
+		o = flow_library_object(c, call->text, place_of(w, call));
+
 	for (s = w->scope; s; s = s->outer)
 		if (s->object == o)
 			FAIL(w, call, "'%s' embeds itself", o->text);
@@ -320,7 +378,10 @@ static struct flow_expr *reference(const struct where *w,
 	return e;
 }
 
-/* Copy an object in, under the guards of @w. Return the first of its @n outputs. */
+/*
+ * Copy an object in, and return the array of its @n outputs. The copy is under the guards
+ * of @w; otherwise a member that does not want a lock would be a candidate for it (F1).
+ */
 static struct flow **embed(const struct where *w,
 			   const struct flow_syntax *call, unsigned int n)
 {
@@ -340,12 +401,16 @@ static struct flow **embed(const struct where *w,
 		     "the number of outputs of '%s' is %u, not %u\n"
 		     "name a flow for each, as in 'a, b := %s(...);'",
 		     call->text, length(scope.object->b), n, call->text);
+
+	/* Each input becomes a flow, to which its argument is assigned. */
 	for (arg = call->a; arg; arg = arg->next, input = input->next) {
 		struct where outer = { w->x, w->scope, w->guard };
 
 		e = expression(&outer, arg);
 		assign(&outer, arg, declare(&inner, input), e);
 	}
+
+	/* The outputs are the first flows that body() declares. */
 	outputs = &p->flows[p->nflows];
 	body(&inner);
 	return outputs;
@@ -360,6 +425,7 @@ static struct flow *ticket(const struct where *w, const struct flow_syntax *s)
 		return w->scope->ticket;
 	if (w->invariant)
 		FAIL(w, s, "the first 'id' cannot be in an invariant");
+
 	w->scope->ticket = new_flow(w, s, GSOCK_FLOW_INT);
 	define(w, w->scope->ticket, FLOW_TICKET, NULL);
 	return w->scope->ticket;
@@ -369,25 +435,32 @@ static struct flow_expr *aggregate(struct where *w, const struct flow_syntax *s)
 {
 	struct flow_expr *e = new_expr(w, s, s->op, s->type);
 	struct gsock_flow_program *p = w->x->p;
+	bool counts_bools;
 
 	if (w->inside)
 		FAIL(w, s,
 		     "%s cannot contain an aggregate\nassign '%s ...' to a "
 		     "flow, and use that",
 		     w->inside, s->text);
+
 	w->inside = "an aggregate";
+	e->fold = s->fold;
 	e->a = w->guard;
 	e->b = expression(w, s->b);
 	w->inside = NULL;
-	if (s->fold != FLOW_OP_ADD || e->b->type != GSOCK_FLOW_BOOL)
+
+	counts_bools = s->fold == FLOW_OP_ADD && e->b->type == GSOCK_FLOW_BOOL;
+	if (!counts_bools)
 		expect(w, s, s->type, e->b->type);
-	e->fold = s->fold;
+
+	/* Each invariant numbers its own aggregates, since they are not part of a round. */
 	e->index = w->invariant ? w->aggregates : p->naggregates;
 	limit(w, s, e->index + 1, FLOW_AGGREGATES_MAX, "aggregates");
 	w->aggregates++;
 	if (w->invariant)
 		return e;
-	transmit(w, s, e->type);
+
+	count_part_bytes(w, s, e->type);
 	p->aggregate_types[e->index] = e->type;
 	p->aggregates[p->naggregates++] = e;
 	return e;
@@ -410,36 +483,48 @@ static int operand_type(enum flow_op op, int left)
 	}
 }
 
+/* Expand the operands of the unary or binary operator @s into @e, and give @e its type. */
+static void expand_operands(struct where *w, const struct flow_syntax *s,
+			    struct flow_expr *e)
+{
+	int type;
+
+	e->a = expression(w, s->a);
+	if (s->b)
+		e->b = expression(w, s->b);
+
+	type = operand_type(s->op, e->a->type);
+	expect(w, s, type, e->a->type);
+	if (e->b)
+		expect(w, s, type, e->b->type);
+	e->type = flow_tests(s->op) ? GSOCK_FLOW_BOOL : type;
+}
+
 static struct flow_expr *operation(struct where *w, const struct flow_syntax *s)
 {
 	struct flow_expr *e = new_expr(w, s, s->op, GSOCK_FLOW_BOOL);
 	struct binding *b;
-	int type;
 
 	switch (s->op) {
 	case FLOW_OP_CONSTANT:
 		e->value = &s->value;
 		e->type = s->value.type;
-		return e;
+		break;
 	case FLOW_OP_FRESH:
+		/* body() checks that the flow turns out to be shared. */
 		lookup(w, s->a)->fresh = s->a;
-		return e;
+		break;
 	case FLOW_OP_NAME:
 		b = lookup(w, s);
-		b->used = b->used ?: s;
+		if (!b->used)
+			b->used = s;
 		e->flow = b->flow;
 		e->type = b->flow->port.type;
-		return e;
+		break;
 	default:
-		e->a = expression(w, s->a);
-		e->b = s->b ? expression(w, s->b) : NULL;
-		type = operand_type(s->op, e->a->type);
-		expect(w, s, type, e->a->type);
-		expect(w, s, type, (e->b ?: e->a)->type);
-		if (!flow_tests(s->op))
-			e->type = type;
-		return e;
+		expand_operands(w, s, e);
 	}
+	return e;
 }
 
 /* The condition is no guard: it does not apply to aggregates or objects in a branch. */
@@ -494,18 +579,20 @@ static struct flow_expr *expression(struct where *w,
 
 static void assignment(struct where *w, const struct flow_syntax *s)
 {
-	const struct flow_syntax *name = s->a;
+	const struct flow_syntax *name = s->a, *right = s->b;
 	const struct binding *b = lookup(w, name);
 	struct flow **output;
 
 	if (!name->next) {
-		assign(w, name, b, expression(w, s->b));
+		assign(w, name, b, expression(w, right));
 		return;
 	}
-	if (s->b->kind != FLOW_SYNTAX_EMBED)
+
+	if (right->kind != FLOW_SYNTAX_EMBED)
 		FAIL(w, s, "only an embedded object can assign several flows");
-	for (output = embed(w, s->b, length(name)); name; name = name->next)
-		assign(w, name, lookup(w, name), reference(w, s->b, *output++));
+	output = embed(w, right, length(name));
+	for (; name; name = name->next, output++)
+		assign(w, name, lookup(w, name), reference(w, right, *output));
 }
 
 static void statement(const struct where *outer, const struct flow_syntax *s)
@@ -544,22 +631,28 @@ static void statement(const struct where *outer, const struct flow_syntax *s)
 	w.x->depth--;
 }
 
-/* F1: any member may compute a shared flow, so @e must not depend on that member. */
+/*
+ * Outside its aggregates, the right side @e of the shared flow @f may use only shared flows
+ * and constants. Otherwise members would compute different values from one result (F1).
+ */
 static void check_shared(struct flow_compiler *c, const struct flow *f,
 			 const struct flow_expr *e)
 {
+	bool member_flow;
+
 	if (!e || e->op == FLOW_OP_AGGREGATE)
 		return;
-	if (e->op == FLOW_OP_FRESH ||
-	    (e->flow && e->flow->kind != FLOW_SHARED &&
-	     e->flow->kind != FLOW_CONSTANT))
+
+	member_flow = e->flow && e->flow->kind != FLOW_SHARED &&
+		      e->flow->kind != FLOW_CONSTANT;
+	if (member_flow || e->op == FLOW_OP_FRESH)
 		flow_fail(c, e->place,
 			  "'%s' is shared, so outside its aggregates it cannot "
-			  "use '%s', "
-			  "which each member has for itself\n"
+			  "use '%s', which each member has for itself\n"
 			  "assign the aggregate to a flow of its own, and use "
 			  "that here",
 			  f->port.name, e->flow ? e->flow->port.name : "fresh");
+
 	check_shared(c, f, e->a);
 	check_shared(c, f, e->b);
 }
@@ -567,13 +660,15 @@ static void check_shared(struct flow_compiler *c, const struct flow *f,
 struct gsock_flow_program *flow_expand(struct flow_compiler *c,
 				       const struct flow_syntax *object)
 {
-	static const struct gsock_flow_value yes = { GSOCK_FLOW_BOOL, 0, 1 };
-	static const struct flow_expr always = { .type = GSOCK_FLOW_BOOL,
+	static const struct gsock_flow_value yes = { .type = GSOCK_FLOW_BOOL,
+						     .num = true };
+	static const struct flow_expr always = { .op = FLOW_OP_CONSTANT,
+						 .type = GSOCK_FLOW_BOOL,
 						 .value = &yes };
 	struct gsock_flow_program *p = flow_alloc(c, sizeof(*p));
-	struct expansion x = { c, p, &p->first };
-	struct scope scope = { object };
-	struct where w = { &x, &scope, &always };
+	struct expansion x = { .c = c, .p = p, .tail = &p->first };
+	struct scope scope = { .object = object };
+	struct where w = { .x = &x, .scope = &scope, .guard = &always };
 	const struct flow_syntax *s;
 	unsigned int i, slot;
 
@@ -582,7 +677,10 @@ struct gsock_flow_program *flow_expand(struct flow_compiler *c,
 	for (s = object->a; s; s = s->next)
 		declare(&w, s)->flow->kind = FLOW_INPUT;
 	body(&w);
-	for (i = 0, slot = p->nshared; i < p->nflows; i++) {
+
+	/* The shared flows already have the first slots. The others follow them. */
+	slot = p->nshared;
+	for (i = 0; i < p->nflows; i++) {
 		if (p->flows[i]->kind == FLOW_SHARED)
 			check_shared(c, p->flows[i], p->flows[i]->expr);
 		else

@@ -24,10 +24,15 @@ static void advance(struct flow_compiler *c, const char *text, size_t len)
 	c->token = flow_alloc(c, sizeof(*c->token) + len + 1);
 	c->token->place = c->place;
 	memcpy(c->token->text, text, len);
-	for (; len-- && c->place.line; text++) {
-		if (*text == '\n')
+	if (!c->place.line)
+		return;
+
+	for (size_t i = 0; i < len; i++) {
+		bool utf8_continuation = (text[i] & 0xc0) == 0x80;
+
+		if (text[i] == '\n')
 			c->place = (struct flow_place){ c->place.line + 1, 1 };
-		else if ((*text & 0xc0) != 0x80)
+		else if (!utf8_continuation)
 			c->place.column++;
 	}
 }

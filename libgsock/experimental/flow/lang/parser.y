@@ -48,7 +48,11 @@ static struct flow_syntax *append(struct flow_syntax *list,
 {
 	if (!list)
 		return item;
-	(list->last ?: list)->next = item;
+
+	if (list->last)
+		list->last->next = item;
+	else
+		list->next = item;
 	list->last = item;
 	return list;
 }
@@ -78,9 +82,11 @@ static struct flow_syntax *integer(struct flow_compiler *c,
 {
 	uint64_t num = strtoull(digits->text, NULL, 10);
 	bool negative = token != digits;
+	uint64_t max = negative ? (uint64_t)INT64_MAX + 1 : INT64_MAX;
 
-	if (num > (uint64_t)INT64_MAX + negative)
+	if (num > max)
 		flow_fail(c, token->place, "the integer does not fit into 64 bits");
+
 	token->op = FLOW_OP_CONSTANT;
 	token->value = FLOW_VALUE(INT, negative ? -num : num);
 	return token;
@@ -98,12 +104,14 @@ static void set(struct flow_compiler *c, struct flow_syntax *token,
 	for (s = list; s; s = s->next)
 		v->count++;
 	v->ranges = flow_alloc(c, v->count * sizeof(*r));
+
 	for (s = list, r = v->ranges; s; s = s->next, r++) {
 		r->first = s->value.num;
-		r->last = (s->b ?: s)->value.num;
+		r->last = s->b ? s->b->value.num : r->first;
 		if (r->first > r->last)
 			flow_fail(c, s->place, "the range ends before it begins");
 	}
+
 	v->count = flow_normalize(v->ranges, v->count);
 	if (v->count > GSOCK_FLOW_RANGES_MAX)
 		flow_fail(c, token->place, "a set has at most %d ranges",
@@ -255,37 +263,52 @@ static bool expects(const yysymbol_kind_t *tokens, int count, yysymbol_kind_t ki
 	return false;
 }
 
+/*
+ * Choose which of the @count possible @tokens an error names. They are in the order of
+ * their declarations, and the first is preferred. @text is what came instead.
+ */
+static yysymbol_kind_t best_expected(const yysymbol_kind_t *tokens, int count,
+				     const char *text)
+{
+	/* Where ':=' may follow, a '=' was meant to be that. */
+	if (!strcmp(text, "=") && expects(tokens, count, YYSYMBOL_ASSIGN))
+		return YYSYMBOL_ASSIGN;
+
+	for (int i = 0; i < count; i++)
+		if (tokens[i] != YYSYMBOL_YYEOF)
+			return tokens[i];
+	return YYSYMBOL_YYEOF;
+}
+
 static int yyreport_syntax_error(const yypcontext_t *context,
 				 struct flow_compiler *c, void *scanner,
 				 struct flow_syntax **result)
 {
-	const char *text = c->token->text, *expected = "the end";
+	struct flow_place place = c->token->place;
+	const char *text = c->token->text, *expected;
 	yysymbol_kind_t tokens[YYNTOKENS];
 	int count = yypcontext_expected_tokens(context, tokens, YYNTOKENS);
-	int n = count;
-	yysymbol_kind_t first = YYSYMBOL_YYEOF;
+	yysymbol_kind_t best = best_expected(tokens, count, text);
+	bool is_if = !strcmp(text, "if");
+	bool is_word = *text >= 'a' && *text <= 'z';
 
-	while (n-- > 0)
-		/* Where ':=' may follow, a '=' was meant to be that. */
-		if (tokens[n] != YYSYMBOL_YYEOF &&
-		    (first != YYSYMBOL_ASSIGN || strcmp(text, "=")))
-			expected = yysymbol_name(first = tokens[n]);
-	if (first == YYSYMBOL_WHERE && (!strcmp(text, "if") || !strcmp(text, "else")))
-		flow_fail(c, c->token->place,
+	/* Some mistakes are common enough to have a remedy. */
+	if (best == YYSYMBOL_WHERE && (is_if || !strcmp(text, "else")))
+		flow_fail(c, place,
 			  "there is no '%s' statement\n"
 			  "write 'where (CONDITION) STATEMENT', or "
 			  "'x := if CONDITION then A else B;'", text);
-	if (!strcmp(text, "if") && expects(tokens, count, YYSYMBOL_AGGREGATE))
-		flow_fail(c, c->token->place,
+	if (is_if && expects(tokens, count, YYSYMBOL_AGGREGATE))
+		flow_fail(c, place,
 			  "a conditional expression that is an operand needs parentheses\n"
 			  "write '(if CONDITION then A else B)'");
-	if (first == YYSYMBOL_NAME && *text >= 'a' && *text <= 'z')
-		flow_fail(c, c->token->place,
-			  "'%s' is a reserved word\nchoose another name", text);
+	if (best == YYSYMBOL_NAME && is_word)
+		flow_fail(c, place, "'%s' is a reserved word\nchoose another name", text);
+
+	expected = best == YYSYMBOL_YYEOF ? "the end" : yysymbol_name(best);
 	if (!*text)
-		flow_fail(c, c->token->place, "expected %s at the end", expected);
-	flow_fail(c, c->token->place, "expected %s before '%.*s'", expected,
-		  FLOW_NAME_MAX, text);
+		flow_fail(c, place, "expected %s at the end", expected);
+	flow_fail(c, place, "expected %s before '%.*s'", expected, FLOW_NAME_MAX, text);
 }
 
 static struct flow_syntax *parse(struct flow_compiler *c, int start,
@@ -296,7 +319,8 @@ static struct flow_syntax *parse(struct flow_compiler *c, int start,
 
 	c->start = start;
 	c->token = NULL;
-	c->place = (struct flow_place){ places, places };
+	c->place = places ? (struct flow_place){ 1, 1 } : (struct flow_place){};
+
 	flow_yylex_init_extra(c, &scanner);
 	flow_yy_scan_bytes(text, len, scanner);
 	flow_yyparse(c, scanner, &result);

@@ -19,9 +19,14 @@ enum property {
 	PROPERTIES
 };
 
-/* @why has the reason and, after a newline, the remedy. "%1$s" in it is @name. */
+/**
+ * struct doubt - why a property could not be proved
+ * @reason: the reason and, after a newline, the remedy; NULL if the property is proved
+ * @place: of the expression at which the proof has failed
+ * @name: what "%1$s" in @reason stands for
+ */
 struct doubt {
-	const char *why;
+	const char *reason;
 	struct flow_place place;
 	const char *name;
 };
@@ -29,14 +34,15 @@ struct doubt {
 #define PROVED ((struct doubt){})
 
 static struct doubt doubt(const struct flow_expr *at, const struct flow *f,
-			  const char *why)
+			  const char *reason)
 {
-	return (struct doubt){ why, at->place, f ? f->port.name : "" };
+	return (struct doubt){ reason, at->place, f ? f->port.name : "" };
 }
 
+/* Both properties are needed, so return the first doubt. */
 static struct doubt both(struct doubt a, struct doubt b)
 {
-	return a.why ? a : b;
+	return a.reason ? a : b;
 }
 
 /* Return the value of @e if it is a constant or a copy of one, and otherwise NULL. */
@@ -44,10 +50,13 @@ static const struct gsock_flow_value *constant(const struct flow_expr *e)
 {
 	while (e->flow && e->flow->kind == FLOW_LOCAL)
 		e = e->flow->expr;
-	return e->flow && e->flow->kind == FLOW_CONSTANT ? &e->flow->initial :
-							   e->value;
+
+	if (e->flow && e->flow->kind == FLOW_CONSTANT)
+		return &e->flow->initial;
+	return e->value;
 }
 
+/* Return whether @e is a constant that is not negative, or an aggregate of one. */
 static bool not_negative(const struct flow_expr *e)
 {
 	const struct gsock_flow_value *v =
@@ -58,13 +67,16 @@ static bool not_negative(const struct flow_expr *e)
 
 /* ---- shared flows: the new value is at least the old one ---- */
 
+/* Return whether two expressions without aggregates are written in the same way. */
 static bool identical(const struct flow_expr *a, const struct flow_expr *b)
 {
 	if (!a || !b)
 		return a == b;
-	return a->op == b->op && a->flow == b->flow &&
-	       (!a->value || flow_equal(a->value, b->value)) &&
-	       identical(a->a, b->a) && identical(a->b, b->b);
+	if (a->op != b->op || a->flow != b->flow)
+		return false;
+	if (a->value && !flow_equal(a->value, b->value))
+		return false;
+	return identical(a->a, b->a) && identical(a->b, b->b);
 }
 
 /* Return whether @guard implies "@x <= @e", or for no @e, "fresh @x". */
@@ -73,10 +85,14 @@ static bool implies(const struct flow_expr *guard, const struct flow *x,
 {
 	if (guard->op == FLOW_OP_WHERE || guard->op == FLOW_OP_AND)
 		return implies(guard->a, x, e) || implies(guard->b, x, e);
+
+	/* A member is fresh for all flows at once, so the name does not matter. */
 	if (!e)
 		return guard->op == FLOW_OP_FRESH;
-	return (guard->op == FLOW_OP_LE || guard->op == FLOW_OP_LT) &&
-	       guard->a->flow == x && identical(guard->b, e);
+
+	if (guard->op != FLOW_OP_LE && guard->op != FLOW_OP_LT)
+		return false;
+	return guard->a->flow == x && identical(guard->b, e);
 }
 
 static struct doubt at_least(const struct flow *x, const struct flow_expr *e,
@@ -86,23 +102,30 @@ static struct doubt at_least(const struct flow *x, const struct flow_expr *e,
 static struct doubt aggregate_at_least(const struct flow *x,
 				       const struct flow_expr *e)
 {
+	bool operand_may_be_less;
+
 	if (e->fold == FLOW_OP_ADD)
 		return doubt(e, x,
 			     "this sum falls when a member leaves\n"
 			     "keep the last value: write 'max(%1$s, sum ...)'");
-	if (at_least(x, e->b, true).why &&
+
+	/* The best remedy depends on the aggregate. */
+	operand_may_be_less = at_least(x, e->b, true).reason;
+	if (operand_may_be_less &&
 	    (e->fold == FLOW_OP_UNION || e->fold == FLOW_OP_OR))
 		return doubt(e, x,
 			     "this aggregate may be less than the last value "
 			     "of '%1$s'\n"
 			     "keep that value: write '%1$s | union ...' or "
 			     "'%1$s or any ...'");
-	if (at_least(x, e->b, true).why)
+	if (operand_may_be_less)
 		return doubt(e, x,
 			     "this aggregate may be less than the last value "
 			     "of '%1$s'\n"
 			     "guard it with 'where (fresh %1$s and %1$s <= "
 			     "OPERAND)'");
+
+	/* The operand is at least the member's copy of @x, which a joiner has not updated. */
 	if (!implies(x->guard, x, NULL))
 		return doubt(e, x,
 			     "a joiner contributes before it knows the last "
@@ -119,6 +142,7 @@ static struct doubt at_least(const struct flow *x, const struct flow_expr *e,
 
 	if (e->flow == x || (inside && implies(x->guard, x, e)))
 		return PROVED;
+
 	switch (e->op) {
 	case FLOW_OP_AGGREGATE:
 		return aggregate_at_least(x, e);
@@ -128,14 +152,16 @@ static struct doubt at_least(const struct flow *x, const struct flow_expr *e,
 	case FLOW_OP_MIN:
 	case FLOW_OP_AND:
 	case FLOW_OP_INTER:
+		/* The result can be as low as either operand. */
 		return both(at_least(x, e->a, inside),
 			    at_least(x, e->b, inside));
 	case FLOW_OP_MAX:
 	case FLOW_OP_OR:
 	case FLOW_OP_UNION:
+		/* The result is at least each operand, so one is enough. */
 		a = at_least(x, e->a, inside);
 		b = at_least(x, e->b, inside);
-		return a.why ? b : PROVED;
+		return a.reason ? b : PROVED;
 	case FLOW_OP_ADD:
 		if (not_negative(e->b))
 			return at_least(x, e->a, inside);
@@ -160,23 +186,25 @@ static struct doubt about_name(doubts *known, const struct flow_expr *e,
 			       enum property p)
 {
 	const struct flow *f = e->flow;
+	bool input = f->kind == FLOW_INPUT;
+	bool ticket = f->kind == FLOW_TICKET;
 
-	if (f->kind == FLOW_INPUT && p == UP &&
-	    !(f->port.qualifier & GSOCK_FLOW_UP))
+	if (p == UP && input && !(f->port.qualifier & GSOCK_FLOW_UP))
 		return doubt(
 			e, f,
 			"the input '%1$s' may fall\ndeclare '%1$s' with 'up'");
-	if ((f->kind == FLOW_INPUT || f->kind == FLOW_TICKET) && p == SAME &&
+	if (p == SAME && (input || ticket) &&
 	    !(f->port.qualifier & GSOCK_FLOW_SAME))
 		return doubt(
 			e, f,
 			"each member has its own '%1$s'\n"
 			"use an aggregate of '%1$s', or remove the qualifier");
-	if (f->kind == FLOW_TICKET && p == STEADY)
+	if (p == STEADY && ticket)
 		return doubt(e, f,
 			     "a member can lose its 'id', and a test of no "
 			     "value is false\n"
 			     "remove the qualifier");
+
 	return known[f->index][p];
 }
 
@@ -240,65 +268,88 @@ static struct doubt about_conditional(doubts *known, const struct flow_expr *e,
 	return both(condition, branches);
 }
 
+/* Prove that the expression @e of a local flow has the property @p. @e may be NULL. */
 static struct doubt about(doubts *known, const struct flow_expr *e,
 			  enum property p)
 {
-	struct doubt d;
+	struct doubt operands, steady;
 
-	if (e && e->flow)
-		return about_name(known, e, p);
-	/* Qualifiers describe the members that are fresh, so "fresh" is a constant. */
-	if (!e || !e->a || (p == STEADY && flow_tests(e->op)))
+	if (!e)
 		return PROVED;
+	if (e->flow)
+		return about_name(known, e, p);
 	if (e->op == FLOW_OP_IF)
 		return about_conditional(known, e, p);
+
+	/* Qualifiers describe the members that are fresh, so "fresh" is a constant. */
+	if (e->op == FLOW_OP_CONSTANT || e->op == FLOW_OP_FRESH)
+		return PROVED;
+
+	/* A test has a value even if its operands have none. */
+	if (p == STEADY && flow_tests(e->op))
+		return PROVED;
+
 	if (p == UP && !monotonic(e))
 		return doubt(
 			e, NULL,
 			"the result of this operator may fall while its "
 			"operands rise\n"
 			"remove the qualifier, or see PROOFS in gsock-flow(7)");
-	d = both(about(known, e->a, p), about(known, e->b, p));
+
+	operands = both(about(known, e->a, p), about(known, e->b, p));
 	if (!flow_tests(e->op))
-		return d;
-	return both(d, both(about(known, e->a, STEADY),
-			    about(known, e->b, STEADY)));
+		return operands;
+
+	/* A test would turn false at just those members where an operand loses its value. */
+	steady = both(about(known, e->a, STEADY), about(known, e->b, STEADY));
+	return both(operands, steady);
 }
 
+/* Record the doubts about each property of the local flow @f. */
+static void examine_local(doubts *known, const struct flow *f)
+{
+	for (enum property p = 0; p < PROPERTIES; p++)
+		known[f->index][p] = about(known, f->expr, p);
+
+	if (f->guard->op == FLOW_OP_WHERE)
+		known[f->index][STEADY] =
+			doubt(f->guard, f,
+			      "'%1$s' has no value where this guard is "
+			      "false, and a test of no value is false\n"
+			      "assign '%1$s' without a guard, or "
+			      "remove the qualifier");
+}
+
+/* End the compilation if @d is a doubt about the qualifier of @f. */
 static void check(struct flow_compiler *c, const struct flow *f,
 		  const struct doubt *d)
 {
-	char why[sizeof(*c->error)];
+	char reason[sizeof(*c->error)];
 
-	if (!d->why)
+	if (!d->reason)
 		return;
-	snprintf(why, sizeof(why), d->why, d->name);
+
+	snprintf(reason, sizeof(reason), d->reason, d->name);
 	flow_fail(c, d->place, "cannot prove that '%s%s%s' is %s: %s",
 		  f->object ?: "", f->object ? "." : "", f->port.name,
-		  flow_qualifier_name(f->port.qualifier), why);
+		  flow_qualifier_name(f->port.qualifier), reason);
 }
 
 void flow_prove(struct flow_compiler *c, const struct gsock_flow_program *p)
 {
+	/* Zeroed memory means proved. That is right for constants, and for "same" if shared. */
 	doubts *known = flow_alloc(c, p->nflows * sizeof(*known));
 	const struct flow *f;
-	int i;
 
-	/* A shared flow can be used above its assignment. */
+	/* Shared flows come first, because they can be used above their assignment. */
 	for (f = p->first; f; f = f->next)
 		if (f->kind == FLOW_SHARED)
 			known[f->index][UP] = at_least(f, f->expr, false);
+
 	for (f = p->first; f; f = f->next) {
-		for (i = 0; i < PROPERTIES && f->kind == FLOW_LOCAL; i++)
-			known[f->index][i] = about(known, f->expr, i);
-		if (f->kind == FLOW_LOCAL && f->guard->op == FLOW_OP_WHERE)
-			known[f->index][STEADY] =
-				doubt(f->guard, f,
-				      "'%1$s' has no value where this guard is "
-				      "false, "
-				      "and a test of no value is false\n"
-				      "assign '%1$s' without a guard, or "
-				      "remove the qualifier");
+		if (f->kind == FLOW_LOCAL)
+			examine_local(known, f);
+
 		if (f->port.qualifier & GSOCK_FLOW_SAME)
 			check(c, f, &known[f->index][SAME]);
 		if (f->port.qualifier & GSOCK_FLOW_UP)

@@ -21,10 +21,13 @@ int flow_store(struct gsock_flow_value *to, struct gsock_flow_value v)
 /* Return a set with room for @count ranges. */
 static struct gsock_flow_value new_set(size_t count)
 {
-	struct gsock_flow_value v = { GSOCK_FLOW_SET, count };
+	struct gsock_flow_value v = { .type = GSOCK_FLOW_SET, .count = count };
 
-	v.ranges = count ? reallocarray(NULL, count, sizeof(*v.ranges)) : NULL;
-	return count && !v.ranges ? FLOW_VALUE(UNDEFINED, ENOMEM) : v;
+	if (!count)
+		return v;
+
+	v.ranges = reallocarray(NULL, count, sizeof(*v.ranges));
+	return v.ranges ? v : FLOW_VALUE(UNDEFINED, ENOMEM);
 }
 
 struct gsock_flow_value flow_copy(const struct gsock_flow_value *v)
@@ -41,51 +44,78 @@ struct gsock_flow_value flow_copy(const struct gsock_flow_value *v)
 bool flow_equal(const struct gsock_flow_value *a,
 		const struct gsock_flow_value *b)
 {
-	return a->type == b->type && a->num == b->num && a->count == b->count &&
-	       (!a->count ||
-		!memcmp(a->ranges, b->ranges, a->count * sizeof(*a->ranges)));
+	if (a->type != b->type || a->num != b->num || a->count != b->count)
+		return false;
+
+	return !a->count ||
+	       !memcmp(a->ranges, b->ranges, a->count * sizeof(*a->ranges));
 }
 
 /* ---- sets ---- */
 
 /*
- * Return whether @set contains @x, and lower *@end to where that changes next. *@i is a
- * cursor for a rising @x.
+ * Return whether @set contains @x, and lower *@end to the last integer up to which that
+ * stays so. *@cursor is the index of a range; it makes a series of rising @x linear.
  */
-static bool probe(const struct gsock_flow_value *set, size_t *i, int64_t x,
+static bool probe(const struct gsock_flow_value *set, size_t *cursor, int64_t x,
 		  int64_t *end)
 {
-	const struct gsock_flow_range *r;
+	const struct gsock_flow_range *range;
+	bool contained;
 
-	while (*i < set->count && set->ranges[*i].last < x)
-		++*i;
-	if (*i == set->count)
+	while (*cursor < set->count && set->ranges[*cursor].last < x)
+		++*cursor;
+	if (*cursor == set->count)
 		return false;
-	r = &set->ranges[*i];
-	*end = MIN(*end, r->first <= x ? r->last : r->first - 1);
-	return r->first <= x;
+
+	range = &set->ranges[*cursor];
+	contained = range->first <= x;
+	*end = MIN(*end, contained ? range->last : range->first - 1);
+	return contained;
 }
 
-/* Return the number of ranges of the result, and write them unless @out is NULL. */
+static bool in_result(enum flow_set_op op, bool in_a, bool in_b)
+{
+	switch (op) {
+	case FLOW_SET_UNION:
+		return in_a || in_b;
+	case FLOW_SET_INTER:
+		return in_a && in_b;
+	default:
+		return in_a && !in_b;
+	}
+}
+
+/*
+ * Walk over all integers, in segments within which neither @a nor @b changes. Return the
+ * number of ranges of the result, and write them unless @out is NULL.
+ */
 static size_t sweep(enum flow_set_op op, const struct gsock_flow_value *a,
 		    const struct gsock_flow_value *b,
 		    struct gsock_flow_range *out)
 {
-	size_t i = 0, j = 0, n = 0;
-	bool in, was_in = false;
-	int64_t x, end;
+	size_t cursor_a = 0, cursor_b = 0, count = 0;
+	int64_t start = INT64_MIN;
+	bool was_in = false;
 
-	for (x = INT64_MIN;; x = end + 1) {
-		end = INT64_MAX;
-		in = op >> (2 * probe(a, &i, x, &end) + probe(b, &j, x, &end)) &
-		     1;
-		n += in && !was_in;
-		if (out && in && !was_in)
-			out[n - 1].first = x;
-		if (out && in)
-			out[n - 1].last = end;
+	for (;;) {
+		int64_t end = INT64_MAX;
+		bool in_a = probe(a, &cursor_a, start, &end);
+		bool in_b = probe(b, &cursor_b, start, &end);
+		bool in = in_result(op, in_a, in_b);
+
+		/* Adjacent segments of the result form one range. */
+		if (in && !was_in) {
+			if (out)
+				out[count].first = start;
+			count++;
+		}
+		if (in && out)
+			out[count - 1].last = end;
+
 		if (end == INT64_MAX)
-			return n;
+			return count;
+		start = end + 1;
 		was_in = in;
 	}
 }
@@ -108,14 +138,16 @@ struct gsock_flow_value flow_set_op(enum flow_set_op op,
 bool flow_at_most(const struct gsock_flow_value *a,
 		  const struct gsock_flow_value *b)
 {
-	return a->type == GSOCK_FLOW_SET ? !sweep(FLOW_SET_MINUS, a, b, NULL) :
-					   a->num <= b->num;
+	if (a->type == GSOCK_FLOW_SET)
+		return sweep(FLOW_SET_MINUS, a, b, NULL) == 0;
+	return a->num <= b->num;
 }
 
 /* Return whether @b begins after @a, with at least one integer between them. */
 static bool apart(const struct gsock_flow_range *a,
 		  const struct gsock_flow_range *b)
 {
+	/* The first comparison keeps the sum from overflowing. */
 	return a->last < b->first && a->last + 1 < b->first;
 }
 
@@ -123,7 +155,9 @@ static int by_first(const void *left, const void *right)
 {
 	const struct gsock_flow_range *a = left, *b = right;
 
-	return (a->first > b->first) - (a->first < b->first);
+	if (a->first == b->first)
+		return 0;
+	return a->first < b->first ? -1 : 1;
 }
 
 size_t flow_normalize(struct gsock_flow_range *ranges, size_t count)
@@ -151,112 +185,142 @@ static void put_decimal(struct wbuf *b, const char *before, int64_t num)
 	put_bytes(b, text, sprintf(text, "%s%" PRId64, before, num));
 }
 
+static void put_set_text(struct wbuf *b, const struct gsock_flow_value *set)
+{
+	put_num(b, '{', 1);
+	for (size_t i = 0; i < set->count; i++) {
+		const struct gsock_flow_range *range = &set->ranges[i];
+
+		put_decimal(b, i ? "," : "", range->first);
+		if (range->last != range->first)
+			put_decimal(b, "..", range->last);
+	}
+	put_num(b, '}', 1);
+}
+
 char *gsock_flow_value_format(const struct gsock_flow_value *value)
 {
-	const struct gsock_flow_range *r = value->ranges;
 	struct wbuf b = {};
-	size_t i;
 
-	if (value->type == GSOCK_FLOW_BOOL)
+	switch (value->type) {
+	case GSOCK_FLOW_NONE:
+		return strdup("none");
+	case GSOCK_FLOW_BOOL:
 		return strdup(value->num ? "true" : "false");
-	if (value->type == GSOCK_FLOW_INT) {
+	case GSOCK_FLOW_INT:
 		put_decimal(&b, "", value->num);
-	} else if (value->type == GSOCK_FLOW_SET) {
-		put_num(&b, '{', 1);
-		for (i = 0; i < value->count; i++) {
-			put_decimal(&b, i ? "," : "", r[i].first);
-			if (r[i].last != r[i].first)
-				put_decimal(&b, "..", r[i].last);
-		}
-		put_num(&b, '}', 1);
-	} else {
-		return strdup(value->type ? "undefined" : "none");
+		break;
+	case GSOCK_FLOW_SET:
+		put_set_text(&b, value);
+		break;
+	default:
+		return strdup("undefined");
 	}
-	put_num(&b, 0, 1);
-	if (b.failed)
+
+	put_num(&b, '\0', 1);
+	if (b.failed) {
 		free(b.data);
-	return b.failed ? NULL : (char *)b.data;
+		return NULL;
+	}
+	return (char *)b.data;
 }
 
 /* ---- arrays ---- */
 
 void flow_values_clear(struct gsock_flow_value *v, size_t n)
 {
-	while (n--)
-		gsock_flow_value_free(v++);
+	for (size_t i = 0; i < n; i++)
+		gsock_flow_value_free(&v[i]);
 }
 
 int flow_values_copy(struct gsock_flow_value *to,
 		     const struct gsock_flow_value *from, size_t n)
 {
-	int err = 0;
+	for (size_t i = 0; i < n; i++) {
+		int err = flow_store(&to[i], flow_copy(&from[i]));
 
-	while (n-- && !err)
-		err = flow_store(to++, flow_copy(from++));
-	return err;
+		if (err)
+			return err;
+	}
+	return 0;
 }
 
 bool flow_values_equal(const struct gsock_flow_value *a,
 		       const struct gsock_flow_value *b, size_t n)
 {
-	while (n--)
-		if (!flow_equal(a++, b++))
+	for (size_t i = 0; i < n; i++)
+		if (!flow_equal(&a[i], &b[i]))
 			return false;
 	return true;
 }
 
+static void put_value(struct wbuf *b, const struct gsock_flow_value *v)
+{
+	put_num(b, v->type, 1);
+	if (v->type == GSOCK_FLOW_SET)
+		put_num(b, v->count, 2);
+	else if (flow_present(v))
+		put_num(b, v->num, v->type == GSOCK_FLOW_INT ? 8 : 1);
+
+	for (size_t i = 0; i < v->count; i++) {
+		put_num(b, v->ranges[i].first, 8);
+		put_num(b, v->ranges[i].last, 8);
+	}
+}
+
 void flow_values_put(struct wbuf *b, const struct gsock_flow_value *v, size_t n)
 {
-	size_t i;
-
-	for (; n--; v++) {
-		put_num(b, v->type, 1);
-		if (v->type == GSOCK_FLOW_SET)
-			put_num(b, v->count, 2);
-		else if (flow_present(v))
-			put_num(b, v->num, v->type == GSOCK_FLOW_INT ? 8 : 1);
-		for (i = 0; i < v->count; i++) {
-			put_num(b, v->ranges[i].first, 8);
-			put_num(b, v->ranges[i].last, 8);
-		}
-	}
+	for (size_t i = 0; i < n; i++)
+		put_value(b, &v[i]);
 }
 
 static struct gsock_flow_value get_set(struct rbuf *b)
 {
-	size_t count = get_num(b, 2), i;
-	struct gsock_flow_range *r;
-	struct gsock_flow_value v;
+	size_t count = get_num(b, 2);
+	struct gsock_flow_value set;
 
-	b->failed |= count > GSOCK_FLOW_RANGES_MAX || 16 * count > b->len;
-	v = new_set(b->failed ? 0 : count);
-	for (i = 0, r = v.ranges; i < v.count; i++, r++) {
-		r->first = get_num(b, 8);
-		r->last = get_num(b, 8);
-		b->failed |= r->first > r->last || (i && !apart(r - 1, r));
+	/* Allocate only for ranges that the message really has. */
+	if (count > GSOCK_FLOW_RANGES_MAX || FLOW_RANGE_BYTES * count > b->len)
+		b->failed = true;
+	set = new_set(b->failed ? 0 : count);
+
+	/* Ranges ascend with gaps between them, so that a set has only one encoding. */
+	for (size_t i = 0; i < set.count; i++) {
+		struct gsock_flow_range *range = &set.ranges[i];
+
+		range->first = get_num(b, 8);
+		range->last = get_num(b, 8);
+		if (range->first > range->last)
+			b->failed = true;
+		if (i > 0 && !apart(range - 1, range))
+			b->failed = true;
 	}
-	return v;
+	return set;
 }
 
 static struct gsock_flow_value get_value(struct rbuf *b, uint8_t type)
 {
-	struct gsock_flow_value v = { get_num(b, 1) };
+	struct gsock_flow_value v = { .type = get_num(b, 1) };
 
 	if (!flow_present(&v))
 		return v;
-	b->failed |= v.type != type;
+	if (v.type != type)
+		b->failed = true;
+
 	if (type == GSOCK_FLOW_SET)
 		return get_set(b);
+
 	v.num = get_num(b, type == GSOCK_FLOW_INT ? 8 : 1);
-	b->failed |= type == GSOCK_FLOW_BOOL && v.num > 1;
+	if (type == GSOCK_FLOW_BOOL && v.num > 1)
+		b->failed = true;
 	return v;
 }
 
 int flow_values_get(struct rbuf *b, struct gsock_flow_value *v,
 		    const uint8_t *types, size_t n)
 {
-	while (n--)
-		if (flow_store(v++, get_value(b, *types++)))
+	for (size_t i = 0; i < n; i++)
+		if (flow_store(&v[i], get_value(b, types[i])))
 			return -ENOMEM;
 	return b->failed ? -EBADMSG : 0;
 }

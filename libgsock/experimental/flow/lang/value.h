@@ -13,8 +13,9 @@
 #include <gsock/flow.h>
 #include "port/wire.h"
 
-/* Bytes in the encoding of a set, and of any other value. */
-#define FLOW_SET_BYTES (3 + 16 * GSOCK_FLOW_RANGES_MAX)
+/* The most bytes in the encoding of a range, of a set, and of any other value. */
+#define FLOW_RANGE_BYTES 16
+#define FLOW_SET_BYTES (3 + FLOW_RANGE_BYTES * GSOCK_FLOW_RANGES_MAX)
 #define FLOW_SCALAR_BYTES 9
 
 #define FLOW_VALUE(t, n) \
@@ -45,11 +46,10 @@ bool flow_equal(const struct gsock_flow_value *a,
 bool flow_at_most(const struct gsock_flow_value *a,
 		  const struct gsock_flow_value *b);
 
-/* Truth tables. Bit 2 * (x in a) + (x in b) tells whether x is in the result. */
 enum flow_set_op {
-	FLOW_SET_UNION = 0xe,
-	FLOW_SET_INTER = 0x8,
-	FLOW_SET_MINUS = 0x4,
+	FLOW_SET_UNION,
+	FLOW_SET_INTER,
+	FLOW_SET_MINUS,
 };
 
 /*

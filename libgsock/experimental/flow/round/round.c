@@ -8,6 +8,12 @@
 #include "round/round.h"
 
 #define TREE_FANOUT 4
+/*
+ * The ticks without progress at which a member probes its neighbour, and at which it
+ * reports that the neighbour hangs. The first tick may come just after a round has begun.
+ */
+#define PROBE_TICKS 2
+#define HUNG_TICKS 3
 /* A higher version is not accepted from others, so that tickets cannot overflow. */
 #define VERSION_MAX (INT64_MAX / FLOW_MEMBERS_MAX / 2)
 
@@ -116,14 +122,17 @@ static int part_add(struct flow_round *r, struct gsock_flow_version version,
 		    const struct gsock_flow_value *shared,
 		    const struct gsock_flow_value *operands)
 {
-	int err = 0;
+	int err;
 
 	if (version.epoch && !r->sum.version.epoch) {
 		r->sum.version = version;
 		err = flow_values_copy(r->sum.shared, shared,
 				       r->program->nshared);
+		if (err)
+			return err;
 	}
-	return err ?: flow_combine(r->program, r->sum.operands, operands);
+
+	return flow_combine(r->program, r->sum.operands, operands);
 }
 
 static void put_part(const struct flow_round *r, struct wbuf *b,
@@ -143,7 +152,7 @@ static void put_part(const struct flow_round *r, struct wbuf *b,
 static int get_part(const struct flow_round *r, struct rbuf *b, struct part *p)
 {
 	const struct gsock_flow_program *program = r->program;
-	int err = 0;
+	int err;
 
 	p->version.epoch = get_num(b, 8);
 	if (p->version.epoch) {
@@ -151,13 +160,18 @@ static int get_part(const struct flow_round *r, struct rbuf *b, struct part *p)
 		p->version.number = get_num(b, 8);
 		err = flow_values_get(b, p->shared, program->shared_types,
 				      program->nshared);
+		if (err)
+			return err;
 	}
-	if (!err)
-		err = flow_values_get(b, p->operands, program->aggregate_types,
-				      program->naggregates);
-	if (!err && (!rbuf_done(b) || p->version.number > VERSION_MAX))
-		err = -EBADMSG;
-	return err;
+
+	err = flow_values_get(b, p->operands, program->aggregate_types,
+			      program->naggregates);
+	if (err)
+		return err;
+
+	if (!rbuf_done(b) || p->version.number > VERSION_MAX)
+		return -EBADMSG;
+	return 0;
 }
 
 static struct wbuf header(const struct flow_round *r, enum msg_type type)
@@ -202,144 +216,210 @@ static void enter_round(struct flow_round *r, uint64_t number, bool running)
 	r->has_hung = false;
 }
 
-/* F2: give the operands as they are now, together with those of the children. */
+/*
+ * Return the ticket that this member may draw in the current round. It exceeds all tickets
+ * of earlier rounds, so that a lock starves no member (F6).
+ */
+static int64_t current_ticket(const struct flow_round *r)
+{
+	return r->version.number * FLOW_MEMBERS_MAX + r->rank + 1;
+}
+
+/*
+ * Send this member's operands as they are now, combined with the parts of its children
+ * (F2). At the root, that is the result.
+ */
 static int give(struct flow_round *r)
 {
 	struct gsock_flow_version carried = {};
-	bool root = !r->rank && !r->sequenced;
+
 	struct wbuf b;
 	int err;
 
-	/* F6 */
-	err = flow_evaluate(r->state,
-			    r->version.number * FLOW_MEMBERS_MAX + r->rank + 1);
-	err = err ?: flow_operands(r->state, r->last);
-	/* F5: only the first round of a view can have members that are not fresh. */
-	if (!r->results)
-		carried = r->version;
-	if (!err && !r->sequenced)
-		err = part_add(r, carried, r->state->values, r->last);
+	err = flow_evaluate(r->state, current_ticket(r));
 	if (err)
 		return err;
-	b = header(r, root ? MSG_RESULT : MSG_PART);
+	err = flow_operands(r->state, r->last);
+	if (err)
+		return err;
+
+	/*
+	 * Only the first round of a view can have members that are not fresh. Its
+	 * parts carry the shared values, so that joiners need no state transfer (F5).
+	 */
+	if (r->results == 0)
+		carried = r->version;
+
 	if (r->sequenced) {
+		b = header(r, MSG_PART);
 		put_part(r, &b, carried, r->state->values, r->last);
 	} else {
+		err = part_add(r, carried, r->state->values, r->last);
+		if (err)
+			return err;
+
+		b = header(r, r->rank == 0 ? MSG_RESULT : MSG_PART);
 		put_part(r, &b, r->sum.version, r->sum.shared, r->sum.operands);
 		/* Parts of the next round may now overtake the result. */
 		clear_sum(r);
 	}
+
 	r->given++;
 	r->running = true;
 	r->asked = false;
 	return transmit(r, flow_round_parent(r), b);
 }
 
-/* F2: assign the shared flows from the parts of all members, and begin the next round. */
+/* Assign the shared flows from the result @p, and begin the next round (F2). */
 static int conclude(struct flow_round *r, struct part *p)
 {
 	struct gsock_flow_value *shared = r->state->values;
 	unsigned int n = r->program->nshared;
+	bool changed;
 	int err;
 
+	/* Adopt the values that the result carries. Either way, @p then has the old values. */
 	if (p->version.epoch) {
 		r->version = p->version;
 		err = flow_values_copy(shared, p->shared, n);
 	} else {
 		err = flow_values_copy(p->shared, shared, n);
 	}
-	/* F5: no member is fresh, and so all have the initial values. */
+
+	/* If no member is fresh, all have the initial values, and a new life begins (F5). */
 	if (!r->version.epoch)
 		r->version = (struct gsock_flow_version){ r->view.epoch,
 							  r->view.seq };
-	err = err ?: flow_assign(r->program, shared, p->operands, &r->stuck);
+
+	if (!err)
+		err = flow_assign(r->program, shared, p->operands, &r->stuck);
 	r->version.number++;
 	r->state->fresh = true;
-	/* F3: all members see a change, so the next round needs no WAKE. */
-	enter_round(r, r->results + 1,
-		    !flow_values_equal(shared, p->shared, n));
-	return err ?: flow_evaluate(r->state, 0);
+
+	/* A change starts the next round. All members see it, so none sends a WAKE (F3). */
+	changed = !flow_values_equal(shared, p->shared, n);
+	enter_round(r, r->results + 1, changed);
+	if (err)
+		return err;
+
+	return flow_evaluate(r->state, 0);
 }
 
-/* Return 1 if this member's part would differ from its last, 0 if not, or an error. */
-static int part_differs(struct flow_round *r)
+/* Find out whether this member needs a round, for a ticket or for a changed part. */
+static int needs_round(struct flow_round *r, bool *needed)
 {
 	struct gsock_flow_value now[FLOW_AGGREGATES_MAX] = {};
 	unsigned int n = r->program->naggregates;
-	int ret = flow_operands(r->state, now);
+	int err = flow_operands(r->state, now);
 
-	if (!ret)
-		ret = r->state->wants_ticket ||
-		      !flow_values_equal(now, r->last, n);
+	if (!err)
+		*needed = r->state->wants_ticket ||
+			  !flow_values_equal(now, r->last, n);
 	flow_values_clear(now, n);
-	return ret;
+	return err;
+}
+
+/* Have a round begun if this member, or one behind it in the tree, needs one (F3). */
+static int request_round(struct flow_round *r)
+{
+	bool needed = r->asked;
+	int err;
+
+	/* One WAKE speaks for all members behind this one. */
+	if (r->woke)
+		return 0;
+
+	if (!needed) {
+		err = needs_round(r, &needed);
+		if (err)
+			return err;
+	}
+	if (!needed)
+		return 0;
+
+	/* A part that is multicast tells all members that the round has begun. */
+	if (r->sequenced)
+		return give(r);
+
+	r->woke = true;
+	if (r->rank == 0)
+		return transmit(r, NULL, header(r, MSG_START));
+	return transmit(r, &r->relay, header(r, MSG_WAKE));
 }
 
 int flow_round_step(struct flow_round *r)
 {
-	int due;
+	bool awaits_result = r->given > r->results;
 
-	if (!r->view.epoch || r->given > r->results)
+	if (!r->view.epoch || awaits_result)
 		return 0;
-	if (r->running)
-		return r->sequenced || r->arrived == r->nchildren ? give(r) : 0;
-	/* F3: one WAKE speaks for all members behind this one. */
-	if (r->woke)
+	if (!r->running)
+		return request_round(r);
+
+	/* In a tree or a ring, a part includes those of all children (F2). */
+	if (!r->sequenced && r->arrived != r->nchildren)
 		return 0;
-	due = r->asked ? 1 : part_differs(r);
-	if (due <= 0)
-		return due;
-	if (r->sequenced)
-		return give(r);
-	r->woke = true;
-	if (r->rank)
-		return transmit(r, &r->relay, header(r, MSG_WAKE));
-	return transmit(r, NULL, header(r, MSG_START));
+	return give(r);
 }
 
 static int read_part(struct flow_round *r, const struct kit_msg *msg,
 		     uint32_t rank, struct part *p)
 {
+	/* A rank below that of the first child wraps around, and so is refused too. */
 	uint32_t i = rank - r->first_child;
 	int err;
 
-	if (i >= r->nchildren || r->children[i].arrived ||
-	    !kit_addr_equal(msg->from, r->children[i].addr) ||
+	/* A part counts only once, and only from the child that owes it (F2). */
+	if (i >= r->nchildren || r->children[i].arrived)
+		return -EBADMSG;
+	if (!kit_addr_equal(msg->from, r->children[i].addr) ||
 	    msg->safe != r->sequenced)
 		return -EBADMSG;
+
 	r->children[i].arrived = true;
 	r->arrived++;
 	err = part_add(r, p->version, p->shared, p->operands);
 	if (err || !r->sequenced)
 		return err;
+
+	/* In sequenced aggregation the first part begins the round, and the last ends it. */
 	r->running = true;
 	if (r->arrived < r->nchildren)
 		return 0;
+
 	err = conclude(r, &r->sum);
 	clear_sum(r);
 	return err;
 }
 
-/* F4: the root, too, takes its result from the multicast. */
+/*
+ * A result counts only in safe order, even at the root. Otherwise a member that is being
+ * cut off could act on a version that the others never get (F4).
+ */
 static int read_result(struct flow_round *r, const struct kit_msg *msg,
 		       struct part *p)
 {
-	if (!msg->safe || r->sequenced || r->given == r->results ||
-	    !kit_addr_equal(msg->from, r->root))
+	bool expected = !r->sequenced && r->given != r->results;
+
+	if (!expected || !msg->safe || !kit_addr_equal(msg->from, r->root))
 		return -EBADMSG;
 	return conclude(r, p);
 }
 
-/* ---- F8: members that hang ---- */
+/* ---- finding a member that hangs (F8) ---- */
 
 /* Return the neighbour that must act next, or that has taken over from this member. */
 static struct kit_addr awaited(const struct flow_round *r)
 {
+	bool collecting = r->sequenced || r->given == r->results;
+
 	if (!r->running)
 		return r->relay;
+	if (!collecting)
+		return r->parent;
+
 	for (uint32_t i = 0; i < r->nchildren; i++)
-		if (!r->children[i].arrived &&
-		    (r->sequenced || r->given == r->results))
+		if (!r->children[i].arrived)
 			return r->children[i].addr;
 	return r->parent;
 }
@@ -350,13 +430,16 @@ int flow_round_tick(struct flow_round *r)
 
 	if (!flow_round_busy(r) || r->has_hung)
 		return 0;
-	/* The first tick may come just after the round has begun. */
-	if (++r->ticks == 2) {
+
+	r->ticks++;
+	if (r->ticks == PROBE_TICKS) {
 		r->probed = awaited(r);
 		return transmit(r, &r->probed, header(r, MSG_PING));
 	}
-	if (r->ticks != 3)
+	if (r->ticks != HUNG_TICKS)
 		return 0;
+
+	/* No PONG has reset the count, so name the neighbour to all members. */
 	b = header(r, MSG_HUNG);
 	put_num(&b, r->probed.node, 4);
 	put_num(&b, r->probed.port, 4);
@@ -383,10 +466,12 @@ static int read_hung(struct flow_round *r, struct rbuf *b, uint64_t round)
 	addr.inc = get_num(b, 8);
 	if (!rbuf_done(b))
 		return -EBADMSG;
+
 	if (round != r->results || r->has_hung)
 		return 0;
 	r->hung = addr;
 	r->has_hung = true;
+
 	/* A member that was only slow clears its name. */
 	if (kit_addr_equal(addr, r->self))
 		return transmit(r, NULL, header(r, MSG_PONG));
@@ -395,6 +480,7 @@ static int read_hung(struct flow_round *r, struct rbuf *b, uint64_t round)
 
 /* ---- the interface ---- */
 
+/* Read the rest @b of a PART or a RESULT from the member @rank. */
 static int read_values(struct flow_round *r, const struct kit_msg *msg,
 		       struct rbuf *b, enum msg_type type, uint32_t rank)
 {
@@ -418,15 +504,23 @@ int flow_round_message(struct flow_round *r, const struct kit_msg *msg)
 
 	if (b.failed || !epoch)
 		return -EBADMSG;
-	/* F3: the round was abandoned. */
+
+	/* A view abandons the round that runs, so ignore the messages of other views (F3). */
 	if (epoch != r->view.epoch || seq != r->view.seq)
 		return 0;
+
+	/*
+	 * A unicast can overtake the last result. So it belongs to the round of this
+	 * member's next part, while a multicast belongs to that of the next result.
+	 */
 	switch (type) {
 	case MSG_WAKE:
-		r->asked |= round == r->given;
+		if (round == r->given)
+			r->asked = true;
 		return 0;
 	case MSG_START:
-		r->running |= round == r->results && msg->safe;
+		if (round == r->results && msg->safe)
+			r->running = true;
 		return 0;
 	case MSG_PART:
 	case MSG_RESULT:
@@ -446,6 +540,7 @@ int flow_round_message(struct flow_round *r, const struct kit_msg *msg)
 	return -EBADMSG;
 }
 
+/* The root is its own parent. */
 static struct kit_addr parent_of(const struct group_member *members,
 				 uint32_t rank, uint32_t fanout)
 {
@@ -461,11 +556,14 @@ static int find_children(struct flow_round *r,
 
 	if (count > r->fanout)
 		count = r->fanout;
+
+	/* The extra entry avoids a size of 0, for which calloc() may return NULL. */
 	children = calloc(count + 1, sizeof(*children));
 	if (!children)
 		return -ENOMEM;
 	for (uint32_t i = 0; i < count; i++)
 		children[i].addr = kit_addr_of(&members[first + i]);
+
 	free(r->children);
 	r->children = children;
 	r->first_child = first;
@@ -479,6 +577,7 @@ int flow_round_view(struct flow_round *r, const struct group_event *ev,
 	/* The last view of a member that leaves can be empty. */
 	if (!ev->members)
 		return 0;
+
 	r->view = ev->view;
 	r->rank = ev->rank;
 	r->self = kit_addr_of(&members[r->rank]);
@@ -487,9 +586,15 @@ int flow_round_view(struct flow_round *r, const struct group_event *ev,
 	/* A WAKE need not travel the whole ring. */
 	r->relay = parent_of(members, r->rank,
 			     r->fanout > 1 ? r->fanout : TREE_FANOUT);
-	/* F3: a ticket of the abandoned round must not be drawn again at another rank. */
+
+	/*
+	 * Skip a version. Otherwise a member could draw the ticket that another has
+	 * drawn at the same rank in the abandoned round (F3).
+	 */
 	if (r->state->fresh)
 		r->version.number++;
+
+	/* Each view begins with a round. */
 	clear_sum(r);
 	enter_round(r, 0, true);
 	return find_children(r, members, ev->members);
@@ -497,14 +602,19 @@ int flow_round_view(struct flow_round *r, const struct group_event *ev,
 
 int flow_round_rejoin(struct flow_round *r)
 {
-	/* F5: the member has missed results. */
+	int err;
+
+	/* The member has missed results, so it is no longer fresh (F5). */
 	r->state->fresh = false;
 	r->version = (struct gsock_flow_version){};
 	r->view = (struct group_view_id){};
 	r->stuck = NULL;
 	enter_round(r, 0, false);
-	return flow_initial(r->program, r->state->values) ?:
-		       flow_evaluate(r->state, 0);
+
+	err = flow_initial(r->program, r->state->values);
+	if (err)
+		return err;
+	return flow_evaluate(r->state, 0);
 }
 
 int flow_round_reset(struct flow_round *r)
@@ -522,7 +632,11 @@ int flow_round_reset(struct flow_round *r)
 int flow_round_set(struct flow_round *r, const struct flow *input,
 		   const struct gsock_flow_value *value)
 {
-	return flow_input(r->state, input, value) ?: flow_evaluate(r->state, 0);
+	int err = flow_input(r->state, input, value);
+
+	if (err)
+		return err;
+	return flow_evaluate(r->state, 0);
 }
 
 struct flow_state *flow_round_state(struct flow_round *r)
@@ -555,6 +669,18 @@ const struct kit_addr *flow_round_parent(const struct flow_round *r)
 	return r->rank && !r->sequenced ? &r->parent : NULL;
 }
 
+static uint32_t fanout_of(enum gsock_flow_aggregation aggregation)
+{
+	switch (aggregation) {
+	case GSOCK_FLOW_RING:
+		return 1;
+	case GSOCK_FLOW_TREE:
+		return TREE_FANOUT;
+	default:
+		return FLOW_MEMBERS_MAX;
+	}
+}
+
 struct flow_round *flow_round_new(const struct gsock_flow_program *program,
 				  enum gsock_flow_aggregation aggregation,
 				  flow_send_fn *send, void *arg)
@@ -563,18 +689,19 @@ struct flow_round *flow_round_new(const struct gsock_flow_program *program,
 
 	if (!r)
 		return NULL;
+
 	r->program = program;
 	r->sequenced = aggregation == GSOCK_FLOW_SEQUENCED;
-	r->fanout = aggregation == GSOCK_FLOW_RING ? 1 :
-		    aggregation == GSOCK_FLOW_TREE ? TREE_FANOUT :
-						     FLOW_MEMBERS_MAX;
+	r->fanout = fanout_of(aggregation);
 	r->send = send;
 	r->arg = arg;
+
 	r->state = flow_state_new(program);
-	if (r->state && !flow_evaluate(r->state, 0))
-		return r;
-	flow_round_free(r);
-	return NULL;
+	if (!r->state || flow_evaluate(r->state, 0)) {
+		flow_round_free(r);
+		return NULL;
+	}
+	return r;
 }
 
 void flow_round_free(struct flow_round *r)

@@ -23,7 +23,7 @@ static const char *const aggregations[] = { "tree", "ring", "sequenced",
  * @changed: the caller's callback, or NULL
  * @arg: its argument
  * @error: the final error, or 0
- * @why: describes @error; otherwise see gsock_flow_why()
+ * @reason: describes @error; otherwise see gsock_flow_why()
  * @suspended: the node has no quorum
  * @epoch: of the last view, or 0
  * @offender: the sender of the last invalid message
@@ -43,7 +43,7 @@ struct gsock_flow {
 	void (*changed)(void *arg);
 	void *arg;
 	int error;
-	char why[FLOW_TEXT_MAX];
+	char reason[FLOW_TEXT_MAX];
 	bool suspended;
 	uint64_t epoch;
 	struct kit_addr offender;
@@ -54,13 +54,19 @@ struct gsock_flow {
 	struct kit_timer tick;
 };
 
-/* Stop for good; gsock_loop_error() has the reason. F9: leave only after the guard time. */
+/*
+ * Stop for good, unless @err is 0; gsock_loop_error() has the reason. The member stays in
+ * the view for the guard time, so that its user can act on the withdrawn outputs before
+ * another member takes over (F9).
+ */
 static void fail(struct gsock_flow *f, int err)
 {
 	if (!err || f->error)
 		return;
+
 	f->error = err;
-	snprintf(f->why, sizeof(f->why), "%s", gsock_loop_error(f->loop));
+	snprintf(f->reason, sizeof(f->reason), "%s", gsock_loop_error(f->loop));
+
 	kit_timer_stop(f->loop, &f->tick);
 	kit_timer_start(f->loop, &f->guard, GUARD_MS);
 	kit_timer_start(f->loop, &f->work, 0);
@@ -85,33 +91,44 @@ int flow_describe(struct gsock_loop *loop, const char *group, int err)
 
 /* ---- what the caller sees ---- */
 
-/* F5, F9 */
+/*
+ * A member that is not fresh knows only the initial values (F5). One that is suspended or
+ * has failed may be replaced by the others (F9). Neither has outputs.
+ */
 static bool has_outputs(const struct gsock_flow *f)
 {
 	return !f->error && !f->suspended && flow_round_state(f->round)->fresh;
 }
 
-/* An invalid part may have overtaken a result, and so hold up the round after that. */
+/* Return whether the last invalid message may still hold up a round. */
 static bool has_offender(const struct gsock_flow *f)
 {
-	return f->offended && flow_round_version(f->round).number <
-				      f->offended + flow_round_busy(f->round);
+	uint64_t harmless_from = f->offended;
+
+	if (!f->offended)
+		return false;
+
+	/* An invalid part may have overtaken a result, and so hold up the round after that. */
+	if (flow_round_busy(f->round))
+		harmless_from++;
+	return flow_round_version(f->round).number < harmless_from;
 }
 
 void flow_explain(const struct flow_round *round, struct kit_sock *sock,
-		  const char *group, bool suspended, char why[FLOW_TEXT_MAX])
+		  const char *group, bool suspended, char reason[FLOW_TEXT_MAX])
 {
 	const struct kit_addr *hung = flow_round_hung(round);
 	const struct flow *stuck = flow_round_stuck(round);
 	char node[GROUP_HOST_MAX + 1];
 	struct group_identity id;
 
-	*why = 0;
+	*reason = 0;
 	if (suspended)
-		strcpy(why, "this node has no quorum; see 'gsockctl status'");
+		strcpy(reason,
+		       "this node has no quorum; see 'gsockctl status'");
 	else if (hung && !kit_identity(sock, *hung, &id))
 		snprintf(
-			why, FLOW_TEXT_MAX,
+			reason, FLOW_TEXT_MAX,
 			"all rounds wait for process %u on node %s, which does "
 			"not respond: continue or end it, or run 'gsockctl "
 			"member evict %s %u/%u'",
@@ -119,7 +136,7 @@ void flow_explain(const struct flow_round *round, struct kit_sock *sock,
 			hung->node, hung->port);
 	else if (stuck)
 		snprintf(
-			why, FLOW_TEXT_MAX,
+			reason, FLOW_TEXT_MAX,
 			"'%s' keeps its value after an overflow, a division by "
 			"zero or a set of more than %d ranges: check the "
 			"inputs of all members",
@@ -131,11 +148,13 @@ static void explain(struct gsock_flow *f)
 	char node[GROUP_HOST_MAX + 1];
 	struct group_identity id;
 
-	flow_explain(f->round, f->sock, f->group, f->suspended, f->why);
-	if (!*f->why && has_offender(f) &&
-	    !kit_identity(f->sock, f->offender, &id))
+	flow_explain(f->round, f->sock, f->group, f->suspended, f->reason);
+	if (*f->reason || !has_offender(f))
+		return;
+
+	if (!kit_identity(f->sock, f->offender, &id))
 		snprintf(
-			f->why, sizeof(f->why),
+			f->reason, sizeof(f->reason),
 			"ignoring an invalid message from process %u on node "
 			"%s: if rounds wait for it, run 'gsockctl member evict "
 			"%s %u/%u'",
@@ -143,48 +162,67 @@ static void explain(struct gsock_flow *f)
 			f->group, f->offender.node, f->offender.port);
 }
 
-/* Run the callback if anything but the version differs from the last time. */
-static void report(struct gsock_flow *f)
+/* Encode all that the caller can see, apart from the number of the version. */
+static struct wbuf encode_visible(const struct gsock_flow *f)
 {
 	struct gsock_flow_version version = gsock_flow_version(f);
 	struct flow_state *state = flow_round_state(f->round);
 	struct wbuf b = {};
+
+	put_text(&b, f->reason);
+	put_num(&b, version.epoch, 8);
+	put_num(&b, version.seq, 8);
+	if (!has_outputs(f))
+		return b;
+
+	for (unsigned int i = 0; i < f->program->nports; i++) {
+		const struct flow *flow = f->program->flows[i];
+
+		if (flow->port.output)
+			flow_values_put(&b, flow_value(state, flow), 1);
+	}
+	return b;
+}
+
+/* Run the callback if the caller can see a change, or if memory is too short to tell. */
+static void report(struct gsock_flow *f)
+{
+	struct wbuf b;
 	bool same;
 
 	if (!f->error)
 		explain(f);
-	put_text(&b, f->why);
-	put_num(&b, version.epoch, 8);
-	put_num(&b, version.seq, 8);
-	for (unsigned int i = 0; i < f->program->nports && has_outputs(f); i++)
-		if (f->program->flows[i]->port.output)
-			flow_values_put(
-				&b, flow_value(state, f->program->flows[i]), 1);
+
+	b = encode_visible(f);
 	same = !b.failed && !f->reported.failed && b.len == f->reported.len &&
 	       !memcmp(b.data, f->reported.data, b.len);
 	free(f->reported.data);
 	f->reported = b;
+
 	if (!same && f->changed)
 		f->changed(f->arg);
 }
 
-/*
- * Report, and take part in the round. F9: an unread record may void the outputs, and
- * reading it leads back here. Only their withdrawal does not wait for that.
- */
+/* Report changes to the caller, and take part in the round. */
 static void update(struct gsock_flow *f)
 {
 	bool unread = !f->error && kit_pending(f->sock);
 
+	/*
+	 * An unread record may void the outputs, and reading it leads back here. Only
+	 * their withdrawal does not wait for that (F9).
+	 */
 	if (!unread || !has_outputs(f))
 		report(f);
 	if (unread || f->error || f->suspended)
 		return;
-	/* F9: no result in a new node view precedes the end of the guard time. */
+
+	/* No result of a new node view may precede the end of the guard time (F9). */
 	if (!f->guard.pending)
 		check(f, flow_round_step(f->round));
 	if (!f->error && !f->tick.pending && flow_round_busy(f->round))
 		kit_timer_start(f->loop, &f->tick, FLOW_TICK_MS);
+
 	/* The step may have drawn a ticket. */
 	report(f);
 }
@@ -226,7 +264,7 @@ static void tick(struct kit_timer *timer)
 int flow_send(struct kit_sock *sock, const struct kit_addr *to,
 	      const void *data, size_t len)
 {
-	/* F4 */
+	/* Multicasts are safe, so that nobody acts on a result that others may miss (F4). */
 	struct kit_dest dest = { .to = to,
 				 .order = to ? GROUP_ORDER_FIFO :
 					       GROUP_ORDER_SAFE };
@@ -244,19 +282,37 @@ static int send_round(void *arg, const struct kit_addr *to, const void *data,
 	return flow_send(f->sock, to, data, len);
 }
 
+/*
+ * A member on a node that the new node view has left out may still act on its outputs.
+ * So hold the rounds back until that view is as old as the guard time (F9).
+ */
+static int enter_node_view(struct gsock_flow *f)
+{
+	uint64_t age = GUARD_MS;
+	int err;
+
+	err = kit_check_quorum(f->loop);
+	if (err)
+		return err;
+	err = kit_view_age(f->loop, &age);
+	if (err)
+		return err;
+
+	if (age < GUARD_MS)
+		kit_timer_start(f->loop, &f->guard, GUARD_MS - age);
+	return 0;
+}
+
 static void on_view(void *arg, const struct group_event *ev,
 		    const struct group_member *members)
 {
 	struct gsock_flow *f = arg;
-	uint64_t age = GUARD_MS;
 
-	if (ev->view.epoch != f->epoch && !f->error)
-		fail(f,
-		     kit_check_quorum(f->loop) ?: kit_view_age(f->loop, &age));
+	if (!f->error && ev->view.epoch != f->epoch)
+		fail(f, enter_node_view(f));
 	if (f->error)
 		return;
-	if (age < GUARD_MS)
-		kit_timer_start(f->loop, &f->guard, GUARD_MS - age);
+
 	f->epoch = ev->view.epoch;
 	f->suspended = false;
 	f->offended = 0;
@@ -276,8 +332,12 @@ static void on_event(void *arg, const struct group_event *ev,
 static void on_message(void *arg, const struct kit_msg *msg)
 {
 	struct gsock_flow *f = arg;
-	int err = f->error ? 0 : flow_round_message(f->round, msg);
+	int err;
 
+	if (f->error)
+		return;
+
+	err = flow_round_message(f->round, msg);
 	if (err == -EBADMSG) {
 		f->offender = msg->from;
 		f->offended = flow_round_version(f->round).number + 1;
@@ -313,13 +373,19 @@ static int join(struct gsock_flow *f, enum gsock_flow_aggregation aggregation)
 						 .flush = on_flush,
 						 .closed = on_closed };
 	char type[16];
-	struct kit_sock_config config = { .group = f->group,
-					  .type = type,
-					  .label = f->label,
-					  .members_write = true,
-					  .linger = true /* F9 */ };
+	struct kit_sock_config config = {
+		.group = f->group,
+		.type = type,
+		.label = f->label,
+		.members_write = true,
+		/* An evicted member, too, stays for the guard time (F9). */
+		.linger = true
+	};
 
-	/* F10: the protocol's version, the aggregation and the program */
+	/*
+	 * The type tag has the protocol's version, the aggregation and 48 bits of the
+	 * program's hash. So the kernel refuses a member that would misread the parts (F10).
+	 */
 	snprintf(type, sizeof(type), "f1%c%012" PRIx64,
 		 *aggregations[aggregation], f->program->hash >> 16);
 	snprintf(f->label, sizeof(f->label), "%s:%s", aggregations[aggregation],
@@ -342,6 +408,25 @@ int gsock_flow_aggregation_parse(const char *text)
 	return -EINVAL;
 }
 
+static int start(struct gsock_flow *f, const char *name,
+		 enum gsock_flow_aggregation aggregation)
+{
+	int err;
+
+	f->round = flow_round_new(f->program, aggregation, send_round, f);
+	if (!f->round)
+		return kit_fail(f->loop, -ENOMEM, "out of memory");
+
+	err = kit_group_name(f->loop, "flow", name, f->group);
+	if (err)
+		return err;
+	err = kit_check_quorum(f->loop);
+	if (err)
+		return err;
+
+	return join(f, aggregation);
+}
+
 int gsock_flow_run(struct gsock_loop *loop, const char *name,
 		   const struct gsock_flow_program *program,
 		   enum gsock_flow_aggregation aggregation,
@@ -354,27 +439,26 @@ int gsock_flow_run(struct gsock_loop *loop, const char *name,
 	if ((size_t)aggregation >= FLOW_STAR)
 		return kit_fail(loop, -EINVAL,
 				"the aggregation is tree, ring or sequenced");
+
 	f = malloc(sizeof(*f));
 	if (!f)
 		return kit_fail(loop, -ENOMEM, "out of memory");
 	*f = (struct gsock_flow){
 		.loop = loop,
 		.program = program,
-		.round = flow_round_new(program, aggregation, send_round, f),
 		.changed = changed,
 		.arg = arg,
 		.work.fn = work,
 		.guard.fn = guard_expired,
 		.tick.fn = tick,
 	};
-	err = f->round ? kit_group_name(loop, "flow", name, f->group) :
-			 kit_fail(loop, -ENOMEM, "out of memory");
-	err = err ?: kit_check_quorum(loop);
-	err = err ?: join(f, aggregation);
+
+	err = start(f, name, aggregation);
 	if (err) {
 		gsock_flow_free(f);
 		return err;
 	}
+
 	kit_timer_start(loop, &f->tick, FLOW_TICK_MS);
 	*flow = f;
 	return 0;
@@ -391,6 +475,8 @@ int gsock_flow_set(struct gsock_flow *f, const char *name,
 	if (!input)
 		return kit_fail(f->loop, -ENOENT, "'%s' has no input '%s'",
 				f->program->name, name);
+
+	/* An invalid value changes nothing. Any other error is final. */
 	err = flow_round_set(f->round, input, value);
 	if (err == -EINVAL)
 		return kit_fail(f->loop, err, "'%s' needs a value of type %s",
@@ -403,6 +489,7 @@ int gsock_flow_set(struct gsock_flow *f, const char *name,
 				"'%s' is declared 'up', and must not fall",
 				name);
 	check(f, err);
+
 	kit_timer_start(f->loop, &f->work, 0);
 	return err;
 }
@@ -415,14 +502,15 @@ const struct gsock_flow_value *gsock_flow_get(const struct gsock_flow *f,
 
 	if (!output)
 		return NULL;
-	return has_outputs(f) ? flow_value(flow_round_state(f->round), output) :
-				&none;
+	if (!has_outputs(f))
+		return &none;
+	return flow_value(flow_round_state(f->round), output);
 }
 
 int gsock_flow_state(struct gsock_flow *f)
 {
 	if (f->error)
-		return kit_fail(f->loop, f->error, "%s", f->why);
+		return kit_fail(f->loop, f->error, "%s", f->reason);
 	return has_outputs(f) ? 0 : -EINPROGRESS;
 }
 
@@ -434,7 +522,7 @@ struct gsock_flow_version gsock_flow_version(const struct gsock_flow *f)
 
 const char *gsock_flow_why(const struct gsock_flow *f)
 {
-	return f->why;
+	return f->reason;
 }
 
 void gsock_flow_free(struct gsock_flow *f)

@@ -16,6 +16,7 @@ int flow_send(struct kit_sock *sock, const struct kit_addr *to,
 int flow_describe(struct gsock_loop *loop, const char *group, int err);
 /* Write what keeps @round from making progress, or "". */
 void flow_explain(const struct flow_round *round, struct kit_sock *sock,
-		  const char *group, bool suspended, char why[FLOW_TEXT_MAX]);
+		  const char *group, bool suspended,
+		  char reason[FLOW_TEXT_MAX]);
 
 #endif /* FLOW_RUN_H */
