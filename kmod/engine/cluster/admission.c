@@ -6,7 +6,7 @@
  * election and the proposal use the same plan, so that no ballot is started for
  * a change that its proposal would omit.
  *
- * The plan includes the protocol version; see "Rules of versions" in protocol.rst.
+ * The plan includes the version; see "Rules of protocol versions" in protocol.rst.
  */
 #include "cluster/admission.h"
 #include "base/node.h"

@@ -3,7 +3,7 @@
  * Channels: the bytes of a state transfer travel as chunks in the stream from
  * the donor's node to the recipient's. The log entry of the transfer creates an
  * end of the channel on each of the two nodes, which may be the same. See
- * "Rules of channels" in kmod/docs/protocol.rst.
+ * "Rules of transfer channels" in kmod/docs/protocol.rst.
  *
  *	donor                                   recipient
  *	        <--------- CREDIT ------------  accept, and after reading

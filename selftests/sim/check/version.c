@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Checks the "Rules of versions" of protocol.rst. All versions have the same format
+ * Checks the "Rules of protocol versions" of protocol.rst.
+ * All versions have the same format
  * here, so a wrong one does no damage that another checker could see.
  *
  * A ballot may rest on an old heartbeat. So a node counts as permitting every
