@@ -28,7 +28,8 @@ static void fail(void *arg, int err)
 			 "another name",
 			 ch->group, ch->label, ch->group);
 	ch->error = err;
-	snprintf(ch->why, sizeof(ch->why), "%s", gsock_loop_error(ch->loop));
+	snprintf(ch->reason, sizeof(ch->reason), "%s",
+		 gsock_loop_error(ch->loop));
 	leave(ch);
 }
 
@@ -42,7 +43,10 @@ static int check(struct gsock_channel *ch, int err)
 
 /* ---- sessions ---- */
 
-/* CH5: send no more, and ask the others to do likewise. */
+/*
+ * Send no more in this session. The others learn that from the output "closing", and stop
+ * too. The session ends when all have stopped and are idle (CH5).
+ */
 static int stop(struct gsock_channel *ch)
 {
 	ch->stopped = true;
@@ -56,52 +60,81 @@ static int end_session(struct gsock_channel *ch)
 	return flow_round_reset(ch->round);
 }
 
-/* CH6: all members of the view, and so the joiners too, do this at the same result. */
+/* Return how many messages each member may send in a session that begins now. */
+static uint32_t session_quota(const struct gsock_channel *ch)
+{
+	uint32_t ranges_each = GSOCK_FLOW_RANGES_MAX / ch->view_members ?: 1;
+
+	/*
+	 * Votes can alternate, so every second message may add a range to a set. All
+	 * other sets have one range for each sender (CH8).
+	 */
+	if (ch->votes)
+		return 2 * ranges_each;
+	return CHANNEL_SEQ_MASK;
+}
+
+/* All members of the view, and so the joiners too, do this at the same result (CH6). */
 static int begin_session(struct gsock_channel *ch)
 {
-	uint32_t ranges = GSOCK_FLOW_RANGES_MAX / ch->view_members ?: 1;
-
 	ch->sessions++;
 	ch->view_sessions++;
 	ch->members = ch->view_members;
 	ch->first = ch->view_rank << CHANNEL_SEQ_BITS;
-	/* CH8: votes can alternate, but other sets have one range for each sender. */
-	ch->quota = ch->votes ? 2 * ranges : (1 << CHANNEL_SEQ_BITS) - 1;
+	ch->quota = session_quota(ch);
 	ch->stopped = false;
 	ch->progress = true;
 	return channel_set(ch, PORT_MEMBER, FLOW_VALUE(BOOL, true));
 }
 
-/* CH2: act on each result by itself, so that all members deliver in the same steps. */
+/* Act on each result by itself, so that all members deliver in the same steps (CH2). */
 static int read_result(struct gsock_channel *ch)
 {
 	int err = channel_advance(ch, false);
 
-	if (!err && flow_true(channel_get(ch, PORT_CLOSED)))
-		return end_session(ch) ?: begin_session(ch);
-	if (!err && flow_true(channel_get(ch, PORT_CLOSING)))
+	if (err)
+		return err;
+
+	if (flow_true(channel_get(ch, PORT_CLOSED))) {
+		err = end_session(ch);
+		if (err)
+			return err;
+		return begin_session(ch);
+	}
+
+	if (flow_true(channel_get(ch, PORT_CLOSING)))
 		return stop(ch);
-	return err;
+	return 0;
 }
 
 /* ---- timers ---- */
 
+/* Return whether the member waits for something that may need an explanation. */
 static bool is_waiting(const struct gsock_channel *ch)
 {
+	bool queue_full = ch->nevents >= GSOCK_CHANNEL_QUEUE;
+	/* While this member delays its own acknowledgement, it does not wait for others. */
+	bool unacknowledged = gsock_channel_pending(ch) && !ch->ack.pending;
+
 	return ch->stopped || ch->suspended || flow_round_busy(ch->round) ||
-	       ch->nevents >= GSOCK_CHANNEL_QUEUE ||
-	       (gsock_channel_pending(ch) && !ch->ack.pending);
+	       queue_full || unacknowledged;
 }
 
+/* Do all that is due after messages, views or calls. @ack ends a delay of "received". */
 static void update(struct gsock_channel *ch, bool ack)
 {
-	if (ch->error ||
-	    check(ch, channel_advance(ch, ack) ?: flow_round_step(ch->round)))
+	if (ch->error)
 		return;
+	if (check(ch, channel_advance(ch, ack)))
+		return;
+	if (check(ch, flow_round_step(ch->round)))
+		return;
+
 	channel_fetch(ch, false);
+
 	if (!is_waiting(ch)) {
 		kit_timer_stop(ch->loop, &ch->tick);
-		*ch->why = 0;
+		*ch->reason = 0;
 	} else if (!ch->tick.pending) {
 		kit_timer_start(ch->loop, &ch->tick, FLOW_TICK_MS);
 		ch->progress = false;
@@ -123,17 +156,19 @@ static void retry_due(struct kit_timer *timer)
 	channel_fetch(container_of(timer, struct gsock_channel, retry), true);
 }
 
+/* Describe what the member has been waiting for since the last tick. */
 static void explain(struct gsock_channel *ch)
 {
-	flow_explain(ch->round, ch->sock, ch->group, ch->suspended, ch->why);
-	if (*ch->why || ch->progress)
+	flow_explain(ch->round, ch->sock, ch->group, ch->suspended, ch->reason);
+	if (*ch->reason || ch->progress)
 		return;
+
 	if (ch->nevents >= GSOCK_CHANNEL_QUEUE)
-		strcpy(ch->why, "this member has too many unread events: "
-				"receive them, even if it only sends");
+		strcpy(ch->reason, "this member has too many unread events: "
+				   "receive them, even if it only sends");
 	else if (!flow_round_busy(ch->round))
 		snprintf(
-			ch->why, sizeof(ch->why),
+			ch->reason, sizeof(ch->reason),
 			"a member does not %s, or all packets to it are lost: "
 			"see 'gsockctl member show %s'%s",
 			ch->votes ? "read or vote" : "read", ch->group,
@@ -152,6 +187,7 @@ static void tick(struct kit_timer *timer)
 		ch->suspended = kit_lacks_quorum(ch->loop);
 	else if (!ch->suspended && check(ch, flow_round_tick(ch->round)))
 		return;
+
 	explain(ch);
 	update(ch, false);
 }
@@ -167,15 +203,15 @@ static int send_round(void *arg, const struct kit_addr *to, const void *data,
 }
 
 /*
- * CH3: the neighbours in a hypercube of the ranks. They connect the members of the
- * session, who are the oldest, without the help of a joiner.
+ * The peers are the neighbours in a hypercube of the ranks. They connect the members of
+ * the session, who are the oldest, without the help of a joiner, which holds nothing (CH3).
  */
 static void find_peers(struct gsock_channel *ch,
 		       const struct group_member *members)
 {
 	ch->npeers = 0;
 	for (int bit = 0; bit < CHANNEL_PEERS; bit++) {
-		uint32_t rank = ch->view_rank ^ 1 << bit;
+		uint32_t rank = ch->view_rank ^ (1 << bit);
 
 		if (rank < ch->view_members)
 			ch->peers[ch->npeers++] = kit_addr_of(&members[rank]);
@@ -187,10 +223,18 @@ static void on_view(void *arg, const struct group_event *ev,
 {
 	struct gsock_channel *ch = arg;
 
-	if (!ev->members || check(ch, channel_advance(ch, false)))
+	/* The last view of a member that leaves can be empty. */
+	if (!ev->members)
 		return;
-	/* CH4 */
+
+	/*
+	 * Accept what can be accepted, and free the rest. Otherwise the member could
+	 * deliver a dead sender's message after it has reported to be idle (CH4).
+	 */
+	if (check(ch, channel_advance(ch, false)))
+		return;
 	channel_discard(ch);
+
 	ch->view = ev->view;
 	ch->view_members = ev->members;
 	ch->view_rank = ev->rank;
@@ -198,38 +242,62 @@ static void on_view(void *arg, const struct group_event *ev,
 	ch->suspended = false;
 	ch->self = kit_addr_of(&members[ev->rank]);
 	find_peers(ch, members);
-	check(ch, stop(ch) ?: flow_round_view(ch->round, ev, members));
+
+	/* Each view ends the session, since a session gains no member (CH5). */
+	if (check(ch, stop(ch)))
+		return;
+	check(ch, flow_round_view(ch->round, ev, members));
 }
 
-/* CH9: after a suspension the member continues, unless the others have gone on. */
+/*
+ * The others have gone on without this member, and have freed the messages that it has
+ * missed. So it reports a gap to its user, and becomes a joiner (CH9).
+ */
+static int rejoin(struct gsock_channel *ch)
+{
+	int err;
+
+	if (ch->members) {
+		err = channel_emit(ch, &(struct gsock_channel_event){},
+				   GSOCK_CHANNEL_GAP);
+		if (err)
+			return err;
+	}
+
+	err = end_session(ch);
+	if (err)
+		return err;
+	return flow_round_rejoin(ch->round);
+}
+
 static void on_event(void *arg, const struct group_event *ev,
 		     const uint8_t *hint)
 {
 	struct gsock_channel *ch = arg;
-	int err = 0;
 
 	ch->suspended = ev->type == GROUP_EV_SUSPENDED;
-	if (ev->resumed != GROUP_RESUMED_REJOINED)
-		return;
-	if (ch->members)
-		err = channel_emit(ch, &(struct gsock_channel_event){},
-				   GSOCK_CHANNEL_GAP);
-	err = err ?: end_session(ch);
-	check(ch, err ?: flow_round_rejoin(ch->round));
+	if (ev->resumed == GROUP_RESUMED_REJOINED)
+		check(ch, rejoin(ch));
 }
 
 static void on_message(void *arg, const struct kit_msg *msg)
 {
 	struct gsock_channel *ch = arg;
-	uint64_t before = flow_round_version(ch->round).number;
+	uint64_t version = flow_round_version(ch->round).number;
+	bool for_rounds = msg->len &&
+			  *(const uint8_t *)msg->data >= FLOW_MSG_FIRST;
 	int err;
 
-	if (msg->len && *(const uint8_t *)msg->data >= FLOW_MSG_FIRST)
+	if (for_rounds)
 		err = flow_round_message(ch->round, msg);
 	else
 		err = channel_read(ch, msg);
-	if (!err && flow_round_version(ch->round).number != before)
+
+	/* A new version means that the message has ended a round. */
+	if (!err && flow_round_version(ch->round).number != version)
 		err = read_result(ch);
+
+	/* An invalid message is ignored. */
 	if (err != -EBADMSG)
 		check(ch, err);
 }
@@ -247,22 +315,37 @@ static int join(struct gsock_channel *ch, const char *name, const char *object,
 						 .message = on_message,
 						 .flush = on_flush,
 						 .closed = fail };
-	const char *way = flow_aggregation_name(aggregation);
 	char type[16];
 	struct kit_sock_config config = { .group = ch->group,
 					  .type = type,
 					  .label = ch->label,
 					  .members_write = true };
+	int err;
+
+	/* If both sides of a partition continued, they could decide differently (CH9). */
+	if (ch->votes) {
+		err = kit_check_quorum(ch->loop);
+		if (err)
+			return err;
+	}
 
 	ch->round = flow_round_new(ch->program, aggregation, send_round, ch);
 	if (!ch->round)
 		return kit_fail(ch->loop, -ENOMEM, "out of memory");
-	/* CH10: the protocol's version, the aggregation and the type */
+
+	/*
+	 * The type tag has the protocol's version, the aggregation and 48 bits of the
+	 * program's hash. So the kernel refuses a member that would misread the rounds (CH10).
+	 */
 	snprintf(type, sizeof(type), "c1%u%012" PRIx64, aggregation % 10,
 		 ch->program->hash >> 16);
-	snprintf(ch->label, sizeof(ch->label), "%s:%s", way, object);
-	return kit_group_name(ch->loop, "channel", name, ch->group) ?:
-		       kit_open(ch->loop, &config, &ops, ch, &ch->sock);
+	snprintf(ch->label, sizeof(ch->label), "%s:%s",
+		 flow_aggregation_name(aggregation), object);
+
+	err = kit_group_name(ch->loop, "channel", name, ch->group);
+	if (err)
+		return err;
+	return kit_open(ch->loop, &config, &ops, ch, &ch->sock);
 }
 
 /* ---- the interface ---- */
@@ -280,6 +363,7 @@ int gsock_channel_open(struct gsock_loop *loop, const char *name,
 	if (o.aggregation > FLOW_STAR)
 		return kit_fail(loop, -EINVAL,
 				"the aggregation is tree, ring or sequenced");
+
 	ch = malloc(sizeof(*ch));
 	if (!ch)
 		return kit_fail(loop, -ENOMEM, "out of memory");
@@ -291,28 +375,37 @@ int gsock_channel_open(struct gsock_loop *loop, const char *name,
 				      .retry.fn = retry_due,
 				      .tick.fn = tick };
 	STAILQ_INIT(&ch->events);
+
 	err = channel_compile(ch, type);
-	/* Two sides of a partition could decide differently. */
-	if (!err && ch->votes)
-		err = kit_check_quorum(loop);
-	err = err ?: join(ch, name, type->name, o.aggregation);
+	if (!err)
+		err = join(ch, name, type->name, o.aggregation);
 	if (err) {
 		gsock_channel_free(ch);
 		return err;
 	}
+
 	kit_timer_start(loop, &ch->tick, FLOW_TICK_MS);
 	*channel = ch;
 	return 0;
 }
 
+/* Return the final error of @ch, and make its text that of the loop again. */
+static int final_error(struct gsock_channel *ch)
+{
+	return kit_fail(ch->loop, ch->error, "%s", ch->reason);
+}
+
 int gsock_channel_members(struct gsock_channel *ch)
 {
 	if (ch->error)
-		return kit_fail(ch->loop, ch->error, "%s", ch->why);
+		return final_error(ch);
 	return ch->members;
 }
 
-/* CH6, CH7: all members must have begun the session, and the window must have room. */
+/*
+ * All members must have begun the session, or they would ignore the message (CH6). And the
+ * sender's window must have room (CH7).
+ */
 static bool may_send(const struct gsock_channel *ch)
 {
 	return !ch->stopped && flow_true(channel_get(ch, PORT_OPEN)) &&
@@ -328,7 +421,7 @@ int gsock_channel_send(struct gsock_channel *ch, const void *data, size_t len)
 	int err;
 
 	if (ch->error)
-		return gsock_channel_members(ch);
+		return final_error(ch);
 	if (len > sizeof(event.data))
 		return kit_fail(ch->loop, -EMSGSIZE,
 				"a message has at most %zu bytes",
@@ -339,16 +432,20 @@ int gsock_channel_send(struct gsock_channel *ch, const void *data, size_t len)
 		return kit_fail(ch->loop, -EUSERS,
 				"only the %d oldest members can send",
 				GSOCK_FLOW_RANGES_MAX);
+
 	ch->own = channel_stream(ch, ch->first);
 	if (!ch->own)
 		return check(ch, -ENOMEM);
 	if (len)
 		memcpy(event.data, data, len);
-	/* Any other failure is a loss. */
+
+	/* Any other failure counts as a loss, which the type may repair. */
 	if (channel_transmit(ch, NULL, ch->own->seen, &event) == -EMSGSIZE)
 		return kit_fail(
 			ch->loop, -EMSGSIZE,
 			"the message exceeds the MTU between two nodes");
+
+	/* A sender that has used up its numbers ends the session, to get new ones (CH5). */
 	err = channel_store(ch, ch->own, ch->own->seen, &event);
 	if (!err && ch->own->seen - ch->first == ch->quota)
 		err = stop(ch);
@@ -367,38 +464,46 @@ int gsock_channel_recv(struct gsock_channel *ch,
 	struct channel_msg *m = STAILQ_FIRST(&ch->events);
 
 	if (!m)
-		return ch->error ? gsock_channel_members(ch) : -EAGAIN;
+		return ch->error ? final_error(ch) : -EAGAIN;
+
 	*event = m->event;
 	STAILQ_REMOVE_HEAD(&ch->events, link);
 	free(m);
-	if (ch->nevents-- == GSOCK_CHANNEL_QUEUE && !ch->error)
+
+	/* A full queue has kept messages from being accepted. */
+	if (ch->nevents == GSOCK_CHANNEL_QUEUE && !ch->error)
 		kit_timer_start(ch->loop, &ch->work, 0);
+	ch->nevents--;
 	return 0;
 }
 
 int gsock_channel_vote(struct gsock_channel *ch, uint64_t id, int yes)
 {
 	if (ch->error)
-		return gsock_channel_members(ch);
-	if (id >> 32 != ch->sessions)
+		return final_error(ch);
+
+	/* A vote on a message of an earlier session comes too late. */
+	if (id >> CHANNEL_ID_SESSION_SHIFT != ch->sessions)
 		return 0;
+
 	kit_timer_start(ch->loop, &ch->work, 0);
 	return check(ch, channel_vote(ch, id, yes));
 }
 
 const char *gsock_channel_why(const struct gsock_channel *ch)
 {
-	return ch->why;
+	return ch->reason;
 }
 
 void gsock_channel_free(struct gsock_channel *ch)
 {
-	struct channel_msg *m;
-
 	if (!ch)
 		return;
+
 	leave(ch);
-	while ((m = STAILQ_FIRST(&ch->events))) {
+	while (!STAILQ_EMPTY(&ch->events)) {
+		struct channel_msg *m = STAILQ_FIRST(&ch->events);
+
 		STAILQ_REMOVE_HEAD(&ch->events, link);
 		free(m);
 	}

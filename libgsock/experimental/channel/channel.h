@@ -11,8 +11,12 @@
 
 /* The number of a message is its sender's rank, followed by this many bits that count. */
 #define CHANNEL_SEQ_BITS 16
+#define CHANNEL_SEQ_MASK ((1 << CHANNEL_SEQ_BITS) - 1)
+/* The id of an event is the count of sessions, followed by the message's number. */
+#define CHANNEL_ID_SESSION_SHIFT 32
 /* Twice the window, because a sender may read a result before a receiver does. */
 #define CHANNEL_SLOTS (2 * GSOCK_CHANNEL_WINDOW)
+/* One peer for each bit of a rank. */
 #define CHANNEL_PEERS 16
 
 /* The first byte of a best-effort packet. */
@@ -79,7 +83,7 @@ struct channel_stream {
  * @custom: the type is not from the standard library
  * @ack_ms: see struct gsock_channel_options
  * @error: the final error, or 0
- * @why: describes @error; otherwise see gsock_channel_why()
+ * @reason: describes @error; otherwise see gsock_channel_why()
  * @suspended: the node has no quorum
  * @view: the id of the view; the epoch is 0 before the first
  * @view_members: its size
@@ -115,7 +119,7 @@ struct gsock_channel {
 	bool custom;
 	uint32_t ack_ms;
 	int error;
-	char why[FLOW_TEXT_MAX];
+	char reason[FLOW_TEXT_MAX];
 	bool suspended;
 	struct group_view_id view;
 	uint32_t view_members;

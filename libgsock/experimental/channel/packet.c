@@ -5,8 +5,10 @@
 /* The first and the longest delay before a request is repeated. */
 #define RETRY_MIN_MS 20
 #define RETRY_MAX_MS 320
+/* Bytes of a message's number. */
+#define NUMBER_BYTES 4
 
-/* CH4: a packet counts only in the view and the session that its sender had read. */
+/* Return the short form of the view's id, which each packet carries. */
 static uint64_t tag(const struct gsock_channel *ch)
 {
 	return ch->view.epoch << 32 | (uint32_t)ch->view.seq;
@@ -38,7 +40,7 @@ int channel_transmit(struct gsock_channel *ch, const struct kit_addr *to,
 {
 	struct wbuf b = header(ch, PACKET_DATA);
 
-	put_num(&b, number, 4);
+	put_num(&b, number, NUMBER_BYTES);
 	put_num(&b, event->node, 4);
 	put_num(&b, event->port, 4);
 	put_bytes(&b, event->data, event->len);
@@ -47,7 +49,10 @@ int channel_transmit(struct gsock_channel *ch, const struct kit_addr *to,
 
 /* ---- requests ---- */
 
-/* CH3: ask the parent first, which spreads the load, and then peers that reach everybody. */
+/*
+ * Ask the parent first, which spreads the load. A repeated request goes to a random peer,
+ * because otherwise no message could travel towards the root (CH3).
+ */
 static const struct kit_addr *choose_holder(struct gsock_channel *ch,
 					    bool again)
 {
@@ -62,58 +67,77 @@ static const struct kit_addr *choose_holder(struct gsock_channel *ch,
 static bool fetch_range(struct gsock_channel *ch, struct channel_stream *s,
 			struct gsock_flow_range range, bool again)
 {
-	uint32_t n = range.first > s->accepted ? range.first : s->accepted;
+	uint32_t first = range.first > s->accepted ? range.first : s->accepted;
+	uint32_t window_end = s->accepted + GSOCK_CHANNEL_WINDOW;
 	struct wbuf b = header(ch, PACKET_REQUEST);
-	size_t empty = b.len;
+	size_t header_len = b.len;
 	bool missing = false;
 
-	for (; n <= range.last && n < s->accepted + GSOCK_CHANNEL_WINDOW; n++) {
+	for (uint32_t n = first; n <= range.last && n < window_end; n++) {
 		if (channel_find(s, n))
 			continue;
+
 		missing = true;
 		if (again || n >= s->requested)
-			put_num(&b, n, 4);
+			put_num(&b, n, NUMBER_BYTES);
 		if (n >= s->requested)
 			s->requested = n + 1;
 	}
-	if (b.len > empty)
+
+	if (b.len > header_len)
 		send_packet(ch, choose_holder(ch, again), b);
 	else
 		free(b.data);
 	return missing;
 }
 
-void channel_fetch(struct gsock_channel *ch, bool again)
+/* Request the messages of the output "fetch". Return whether any is missing. */
+static bool fetch_all(struct gsock_channel *ch, bool again)
 {
 	const struct gsock_flow_value *fetch = channel_get(ch, PORT_FETCH);
 	bool missing = false;
 
-	for (uint32_t i = 0; i < fetch->count && ch->npeers; i++) {
+	for (uint32_t i = 0; i < fetch->count; i++) {
 		struct gsock_flow_range range = fetch->ranges[i];
 		struct channel_stream *s = channel_stream(ch, range.first);
 
 		/* Without memory for the stream, try again later. */
-		missing |= !s || fetch_range(ch, s, range, again);
+		if (!s || fetch_range(ch, s, range, again))
+			missing = true;
 	}
-	if (!missing) {
+	return missing;
+}
+
+void channel_fetch(struct gsock_channel *ch, bool again)
+{
+	uint32_t delay_ms = RETRY_MIN_MS << ch->backoff;
+
+	/* A member that is alone has nobody to ask. */
+	if (!ch->npeers || !fetch_all(ch, again)) {
 		kit_timer_stop(ch->loop, &ch->retry);
 		ch->backoff = 0;
-	} else if (!ch->retry.pending) {
-		kit_timer_start(ch->loop, &ch->retry,
-				RETRY_MIN_MS << ch->backoff);
-		ch->backoff += RETRY_MIN_MS << ch->backoff < RETRY_MAX_MS;
+		return;
 	}
+
+	if (ch->retry.pending)
+		return;
+	kit_timer_start(ch->loop, &ch->retry, delay_ms);
+	if (delay_ms < RETRY_MAX_MS)
+		ch->backoff++;
 }
 
 /* ---- receiving ---- */
 
+/* Retransmit those of the requested messages that this member holds. */
 static void read_request(struct gsock_channel *ch, struct kit_addr from,
 			 struct rbuf *b)
 {
-	if (b->len % 4 || b->len > 4 * GSOCK_CHANNEL_WINDOW)
+	if (b->len % NUMBER_BYTES ||
+	    b->len > NUMBER_BYTES * GSOCK_CHANNEL_WINDOW)
 		return;
+
 	while (b->len) {
-		uint32_t number = get_num(b, 4);
+		uint32_t number = get_num(b, NUMBER_BYTES);
 		struct channel_stream *s = channel_stream(ch, number);
 		struct channel_msg *m = s ? channel_find(s, number) : NULL;
 
@@ -125,19 +149,22 @@ static void read_request(struct gsock_channel *ch, struct kit_addr from,
 static int read_data(struct gsock_channel *ch, struct rbuf *b)
 {
 	struct gsock_channel_event event = {};
-	uint32_t number = get_num(b, 4);
+	uint32_t number = get_num(b, NUMBER_BYTES);
 	struct channel_stream *s;
 
 	event.node = get_num(b, 4);
 	event.port = get_num(b, 4);
 	if (b->failed || b->len > sizeof(event.data))
 		return 0;
+	event.len = b->len;
+	memcpy(event.data, b->data, b->len);
+
+	/* A member has stored its own messages when it sent them. */
 	s = channel_stream(ch, number);
 	if (!s || s->first == ch->first)
 		return 0;
-	event.len = b->len;
-	memcpy(event.data, b->data, b->len);
-	/* Requests are being served. */
+
+	/* Requests are being served, so the next one need not wait long. */
 	if (number < s->requested && number >= s->accepted)
 		ch->backoff = 0;
 	return channel_store(ch, s, number, &event);
@@ -147,11 +174,22 @@ int channel_read(struct gsock_channel *ch, const struct kit_msg *msg)
 {
 	struct rbuf b = rbuf_of(msg->data, msg->len);
 	enum packet_type type = get_num(&b, 1);
+	uint64_t view = get_num(&b, 8);
+	uint16_t session = get_num(&b, 2);
 
-	if (get_num(&b, 8) != tag(ch) || get_num(&b, 2) != ch->view_sessions ||
-	    b.failed)
+	if (b.failed)
 		return 0;
+
+	/*
+	 * A packet counts only in the view and the session in which it was sent. In
+	 * another, its numbers could be those of another sender (CH4).
+	 */
+	if (view != tag(ch) || session != ch->view_sessions)
+		return 0;
+
+	if (type == PACKET_DATA)
+		return read_data(ch, &b);
 	if (type == PACKET_REQUEST)
 		read_request(ch, msg->from, &b);
-	return type == PACKET_DATA ? read_data(ch, &b) : 0;
+	return 0;
 }

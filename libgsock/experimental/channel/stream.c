@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The messages of each sender: stored, shown to the type, and delivered or freed on its word. */
+/*
+ * The messages of each sender. They are stored, and their numbers become inputs of the
+ * type. The outputs of the type then say which of them are delivered and freed.
+ */
 #include "channel/channel.h"
 
-#define SEQ_MASK ((1 << CHANNEL_SEQ_BITS) - 1)
-
-/* An output without a value is empty. */
+/* Return whether the set at @port has @number. A port without a value is empty. */
 static bool contains(const struct gsock_channel *ch, enum channel_port port,
 		     uint32_t number)
 {
@@ -28,25 +29,36 @@ struct channel_stream *channel_stream(struct gsock_channel *ch, int64_t number)
 {
 	uint64_t rank = (uint64_t)number >> CHANNEL_SEQ_BITS;
 	struct channel_stream **link = &ch->streams, *s;
-	uint32_t first = number & ~SEQ_MASK;
+	uint32_t first = number & ~CHANNEL_SEQ_MASK;
 
-	/* CH8 */
+	/* Numbers that no member may use could give a set too many ranges (CH8). */
 	if (rank >= ch->members || rank >= GSOCK_FLOW_RANGES_MAX ||
 	    number - first >= ch->quota)
 		return NULL;
+
 	while (*link && (*link)->first < first)
 		link = &(*link)->next;
 	if (*link && (*link)->first == first)
 		return *link;
+
 	s = malloc(sizeof(*s));
 	if (!s)
 		return NULL;
-	*s = (struct channel_stream){ *link, first, first, first,
-				      first, first, first, first };
+	*s = (struct channel_stream){
+		.next = *link,
+		.first = first,
+		.dropped = first,
+		.passed = first,
+		.accepted = first,
+		.seen = first,
+		.acked = first,
+		.requested = first,
+	};
 	*link = s;
 	return s;
 }
 
+/* A number below @s->dropped wraps around, and so has no slot either. */
 static bool has_slot(const struct channel_stream *s, uint32_t number)
 {
 	return number - s->dropped < CHANNEL_SLOTS;
@@ -77,20 +89,28 @@ int channel_store(struct gsock_channel *ch, struct channel_stream *s,
 		  uint32_t number, const struct gsock_channel_event *event)
 {
 	struct channel_msg *m;
-	int err = 0;
+	int err;
 
-	/* A type that does not wait for missing messages now makes room. */
+	/*
+	 * If the message is too far ahead, show the type the gap before it. A type that
+	 * does not wait for missing messages then drops them, which makes room.
+	 */
 	if (number >= s->seen && !has_slot(s, number)) {
 		s->seen = number;
 		err = channel_advance(ch, false);
+		if (err)
+			return err;
 	}
-	if (err || number < s->accepted || !has_slot(s, number) ||
+
+	if (number < s->accepted || !has_slot(s, number) ||
 	    channel_find(s, number))
-		return err;
+		return 0;
+
 	m = copy(event);
 	if (!m)
 		return -ENOMEM;
-	m->event.id = (uint64_t)ch->sessions << 32 | number;
+	m->event.id = (uint64_t)ch->sessions << CHANNEL_ID_SESSION_SHIFT |
+		      number;
 	s->slots[number % CHANNEL_SLOTS] = m;
 	if (number >= s->seen)
 		s->seen = number + 1;
@@ -99,17 +119,19 @@ int channel_store(struct gsock_channel *ch, struct channel_stream *s,
 
 void channel_discard(struct gsock_channel *ch)
 {
-	for (struct channel_stream *s = ch->streams; s; s = s->next)
-		for (uint32_t n = s->accepted; s != ch->own && has_slot(s, n);
-		     n++)
+	for (struct channel_stream *s = ch->streams; s; s = s->next) {
+		if (s == ch->own)
+			continue;
+		for (uint32_t n = s->accepted; has_slot(s, n); n++)
 			clear_slot(s, n);
+	}
 }
 
 void channel_free_streams(struct gsock_channel *ch)
 {
-	struct channel_stream *s;
+	while (ch->streams) {
+		struct channel_stream *s = ch->streams;
 
-	while ((s = ch->streams)) {
 		ch->streams = s->next;
 		for (uint32_t i = 0; i < CHANNEL_SLOTS; i++)
 			clear_slot(s, i);
@@ -134,17 +156,25 @@ int channel_emit(struct gsock_channel *ch,
 
 /* ---- the inputs of the type ---- */
 
-/* CH1: accept messages without gaps. CH7: but only while the user reads. */
+/* Accept the messages of @s in their order, as far as that is possible. */
 static int accept_stream(struct gsock_channel *ch, struct channel_stream *s)
 {
 	int err = 0;
 
-	while (!err && s->accepted < s->seen && has_slot(s, s->accepted) &&
-	       ch->nevents < GSOCK_CHANNEL_QUEUE) {
+	while (!err && s->accepted < s->seen && has_slot(s, s->accepted)) {
 		struct channel_msg *m = channel_find(s, s->accepted);
 
+		/* A user who does not read stops "received", and so the senders (CH7). */
+		if (ch->nevents >= GSOCK_CHANNEL_QUEUE)
+			break;
+
+		/*
+		 * Skip a missing message only if the type has dropped it. So "received"
+		 * has one range for each sender, however many are lost (CH1).
+		 */
 		if (!m && !contains(ch, PORT_DROP, s->accepted))
 			break;
+
 		if (m && ch->votes)
 			err = channel_emit(ch, &m->event, GSOCK_CHANNEL_VOTE);
 		s->accepted++;
@@ -159,6 +189,7 @@ static int set_ranges(struct gsock_channel *ch, enum channel_port port)
 	struct wbuf b = {};
 	int err;
 
+	/* The buffer serves as a growing array. */
 	for (struct channel_stream *s = ch->streams; s; s = s->next) {
 		int64_t end = port == PORT_SEEN ? s->seen : s->acked;
 		struct gsock_flow_range range = { s->first, end - 1 };
@@ -166,6 +197,7 @@ static int set_ranges(struct gsock_channel *ch, enum channel_port port)
 		if (end > s->first)
 			put_bytes(&b, &range, sizeof(range));
 	}
+
 	set.ranges = (struct gsock_flow_range *)b.data;
 	set.count = b.len / sizeof(*set.ranges);
 	err = b.failed ? -ENOMEM : channel_set(ch, port, set);
@@ -173,22 +205,37 @@ static int set_ranges(struct gsock_channel *ch, enum channel_port port)
 	return err;
 }
 
+/* Return whether to delay acknowledgements would hold up a sender, or the end of a session. */
+static bool ack_is_urgent(const struct gsock_channel *ch)
+{
+	if (!ch->ack_ms || ch->stopped)
+		return true;
+
+	for (struct channel_stream *s = ch->streams; s; s = s->next)
+		if (s->accepted - s->acked >= GSOCK_CHANNEL_WINDOW / 2)
+			return true;
+	return false;
+}
+
+/* To acknowledge a message is to add it to "received". That may be delayed, unless @ack. */
 static int set_inputs(struct gsock_channel *ch, bool ack)
 {
-	struct channel_stream *s;
+	bool ack_now = ack || ack_is_urgent(ch);
+	int err;
 
-	ack |= !ch->ack_ms || ch->stopped;
-	for (s = ch->streams; s; s = s->next)
-		ack |= s->accepted - s->acked >= GSOCK_CHANNEL_WINDOW / 2;
-	if (ack)
+	if (ack_now)
 		kit_timer_stop(ch->loop, &ch->ack);
-	for (s = ch->streams; s; s = s->next) {
-		if (ack)
+	for (struct channel_stream *s = ch->streams; s; s = s->next) {
+		if (ack_now)
 			s->acked = s->accepted;
 		else if (s->acked < s->accepted && !ch->ack.pending)
 			kit_timer_start(ch->loop, &ch->ack, ch->ack_ms);
 	}
-	return set_ranges(ch, PORT_SEEN) ?: set_ranges(ch, PORT_RECEIVED);
+
+	err = set_ranges(ch, PORT_SEEN);
+	if (err)
+		return err;
+	return set_ranges(ch, PORT_RECEIVED);
 }
 
 int channel_vote(struct gsock_channel *ch, uint32_t number, bool yes)
@@ -196,27 +243,34 @@ int channel_vote(struct gsock_channel *ch, uint32_t number, bool yes)
 	struct channel_stream *s = channel_stream(ch, number);
 	enum channel_port port = yes ? PORT_YES : PORT_NO;
 	struct gsock_flow_range range = { number, number };
-	struct gsock_flow_value set = { GSOCK_FLOW_SET, 1, 0, &range };
+	struct gsock_flow_value vote = { .type = GSOCK_FLOW_SET,
+					 .count = 1,
+					 .ranges = &range };
+	struct gsock_flow_value votes;
 	int err;
 
+	/* Only the first vote counts, and only on a message that is accepted and not freed. */
 	if (!ch->votes || !s || number >= s->accepted ||
-	    !channel_find(s, number) || contains(ch, PORT_YES, number) ||
-	    contains(ch, PORT_NO, number))
+	    !channel_find(s, number))
 		return 0;
-	set = flow_set_op(FLOW_SET_UNION, channel_get(ch, port), &set);
-	err = flow_nomem(&set) ? -ENOMEM : channel_set(ch, port, set);
-	gsock_flow_value_free(&set);
+	if (contains(ch, PORT_YES, number) || contains(ch, PORT_NO, number))
+		return 0;
+
+	votes = flow_set_op(FLOW_SET_UNION, channel_get(ch, port), &vote);
+	err = flow_nomem(&votes) ? -ENOMEM : channel_set(ch, port, votes);
+	gsock_flow_value_free(&votes);
 	return err;
 }
 
 /* ---- its outputs ---- */
 
-/* CH2: deliver in the sender's order. */
+/* Deliver, abort and free the messages of @s in their order, as the type says (CH2). */
 static int deliver_stream(struct gsock_channel *ch, struct channel_stream *s)
 {
 	int err = 0;
 
-	for (; !err && s->passed < s->accepted; s->passed++) {
+	/* A message that the type drops without delivering it is aborted. */
+	while (!err && s->passed < s->accepted) {
 		struct channel_msg *m = channel_find(s, s->passed);
 		bool deliver = contains(ch, PORT_DELIVER, s->passed);
 
@@ -226,7 +280,10 @@ static int deliver_stream(struct gsock_channel *ch, struct channel_stream *s)
 			err = channel_emit(ch, &m->event,
 					   deliver ? GSOCK_CHANNEL_DELIVER :
 						     GSOCK_CHANNEL_ABORT);
+		s->passed++;
 	}
+
+	/* Keep a delivered message until it is dropped, since others may request it. */
 	while (s->dropped < s->passed && contains(ch, PORT_DROP, s->dropped)) {
 		clear_slot(s, s->dropped++);
 		ch->progress = true;
@@ -234,7 +291,7 @@ static int deliver_stream(struct gsock_channel *ch, struct channel_stream *s)
 	return err;
 }
 
-/* CH5: a member is idle when the type has dropped all that it has accepted or sent. */
+/* A member is idle when the type has dropped all that it has accepted or sent (CH5). */
 static bool is_idle(const struct gsock_channel *ch)
 {
 	for (struct channel_stream *s = ch->streams; s; s = s->next)
@@ -243,24 +300,38 @@ static bool is_idle(const struct gsock_channel *ch)
 	return !gsock_channel_pending(ch);
 }
 
-/* The outputs can depend on what is accepted, and the reverse, so repeat until none is. */
 int channel_advance(struct gsock_channel *ch, bool ack)
 {
 	struct channel_stream *s;
-	bool more;
+	bool accepted_more;
 	int err;
 
+	/*
+	 * The outputs can depend on what is accepted, and the reverse. So repeat until
+	 * nothing more is accepted.
+	 */
 	do {
 		err = set_inputs(ch, ack);
-		more = false;
-		for (s = ch->streams; s && !err; s = s->next)
+		if (err)
+			return err;
+
+		for (s = ch->streams; s; s = s->next) {
 			err = deliver_stream(ch, s);
-		for (s = ch->streams; s && !err; s = s->next) {
+			if (err)
+				return err;
+		}
+
+		accepted_more = false;
+		for (s = ch->streams; s; s = s->next) {
 			uint32_t before = s->accepted;
 
 			err = accept_stream(ch, s);
-			more |= s->accepted != before;
+			if (err)
+				return err;
+			if (s->accepted != before)
+				accepted_more = true;
 		}
-	} while (more && !err);
-	return err ?: channel_set(ch, PORT_IDLE, FLOW_VALUE(BOOL, is_idle(ch)));
+	} while (accepted_more);
+
+	return channel_set(ch, PORT_IDLE, FLOW_VALUE(BOOL, is_idle(ch)));
 }
