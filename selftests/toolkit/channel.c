@@ -139,7 +139,7 @@ SIM_SCENARIO(channel, slow_reader)
 	begin(RELIABLE, 2);
 	users[1].not_reading = true;
 	user_send(users, 1500);
-	SIM_AWAIT(strstr(gsock_channel_why(users->channel), "does not read"),
+	SIM_AWAIT(strstr(gsock_channel_errmsg(users->channel), "does not read"),
 		  WAIT_MS);
 	SIM_CHECK(users->to_send);
 	users[1].not_reading = false;
@@ -189,7 +189,7 @@ SIM_SCENARIO(channel, missing_vote)
 	for (int i = 0; i < 3; i++)
 		users[i].vote = i ? VOTE_YES : VOTE_LATER;
 	user_send(&users[1], 1);
-	SIM_AWAIT(strstr(gsock_channel_why(users[1].channel), "or vote"),
+	SIM_AWAIT(strstr(gsock_channel_errmsg(users[1].channel), "or vote"),
 		  WAIT_MS);
 	SIM_CHECK(!outcomes(&users[1]));
 	sim_kill(users->proc);

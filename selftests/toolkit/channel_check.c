@@ -329,7 +329,7 @@ void users_await_members(void)
 static void check_empty(const struct user *u)
 {
 	SIM_CHECK(!u->to_send && !gsock_channel_pending(u->channel));
-	SIM_CHECK(!*gsock_channel_why(u->channel));
+	SIM_CHECK(!*gsock_channel_errmsg(u->channel));
 	for (const struct channel_stream *s = u->channel->streams; s;
 	     s = s->next)
 		for (int i = 0; i < CHANNEL_SLOTS; i++)

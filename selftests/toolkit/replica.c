@@ -131,23 +131,23 @@ static void durable(void *arg, uint64_t index)
 			fix_hash(m->host->durable, m->hash[m->host->durable]);
 }
 
-static void note(struct host *h, int error, const char *why)
+static void note(struct host *h, int error, const char *errmsg)
 {
 	h->error = error;
-	h->serves = !*why;
-	snprintf(h->why, sizeof(h->why), "%s", why);
-	sim_trace("error %d: %s", error, h->serves ? "serves" : why);
+	h->serves = !*errmsg;
+	snprintf(h->errmsg, sizeof(h->errmsg), "%s", errmsg);
+	sim_trace("error %d: %s", error, h->serves ? "serves" : errmsg);
 	/* SQLite takes a failed read for a corrupt file. */
 	if (error && error != -EIO && error != -ENOSPC && error != -ENOMEM &&
 	    !(error == -EUCLEAN && h->proc->node->disk_fault) && !bed->may_fail)
-		sim_fail("a replica has stopped: %s", why);
+		sim_fail("a replica has stopped: %s", errmsg);
 }
 
 static void changed(void *arg, int error)
 {
 	struct host *h = ((struct machine *)arg)->host;
 
-	note(h, error, gsock_replica_why(h->replica));
+	note(h, error, gsock_replica_errmsg(h->replica));
 }
 
 static void replica_main(struct sim_proc *p)
@@ -186,7 +186,7 @@ void host_start(int i)
 	struct host *h = &bed->host[i];
 
 	h->error = 0;
-	*h->why = 0;
+	*h->errmsg = 0;
 	if (!h->proc)
 		h->proc = sim_spawn(sim_node(i), "replica", replica_main, h);
 	h->proc->on_death = replica_died;
@@ -626,15 +626,15 @@ SIM_RANDOM(replica, wipes)
 	sim_run(5000);
 }
 
-/* If @why asks for one of the disks of @host, mount that. Otherwise change nothing. */
-static void mount_wanted_disk(int host, const char *why)
+/* If @errmsg asks for one of the disks of @host, mount that. Otherwise change nothing. */
+static void mount_wanted_disk(int host, const char *errmsg)
 {
 	struct sim_node *node = sim_node(host);
 	char wanted[64];
 	int i;
 
 	snprintf(wanted, sizeof(wanted), "%s with disk", node->name);
-	if (!strstr(why, wanted))
+	if (!strstr(errmsg, wanted))
 		return;
 
 	/* The crash leaves only what inspect() can see. */
@@ -643,7 +643,7 @@ static void mount_wanted_disk(int host, const char *why)
 		sim_disk_mount(node, (node->mounted + 1) % SIM_DISKS);
 		snprintf(wanted, sizeof(wanted), "%s with disk %016lx",
 			 node->name, inspect(host).disk_id);
-		if (strstr(why, wanted))
+		if (strstr(errmsg, wanted))
 			break;
 	}
 	sim_boot(node);

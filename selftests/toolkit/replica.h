@@ -19,9 +19,9 @@
  * @proc: its program
  * @config: its settings, which a script may change before a start
  * @replica: the replica, while the process runs
- * @serves: gsock_replica_why() is empty
+ * @serves: gsock_replica_errmsg() is empty
  * @error: with which the last process has stopped
- * @why: gsock_replica_why(), or the text of @error
+ * @errmsg: gsock_replica_errmsg(), or the text of @error
  * @durable: the last index that the process has reported as durable
  * @loads: counts the calls of the load callback
  * @stream_ms: the duration of the save and load callbacks
@@ -33,7 +33,7 @@ struct host {
 	struct gsock_replica *replica;
 	bool serves;
 	int error;
-	char why[STORE_WHY_MAX];
+	char errmsg[STORE_ERRMSG_MAX];
 	uint64_t durable;
 	int loads;
 	unsigned int stream_ms;

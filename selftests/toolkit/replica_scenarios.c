@@ -533,7 +533,7 @@ SIM_SCENARIO(replica, foreign_disk_is_listed)
 	sim_run(100);
 	host_start(2);
 	expect_wait("disks can vote");
-	SIM_CHECK(strstr(H(0)->why, "n2 is foreign; 1 of 3"));
+	SIM_CHECK(strstr(H(0)->errmsg, "n2 is foreign; 1 of 3"));
 }
 
 /* Replica 1 is restored from a copy, and replica 2 is out of date. */
@@ -803,7 +803,7 @@ SIM_SCENARIO(replica, failing_disk)
 	writes(3);
 	SIM_AWAIT(!P(0)->alive, 1000);
 	SIM_CHECK(H(0)->error == (fault == SIM_DISK_FULL ? -ENOSPC : -EIO));
-	SIM_CHECK(strstr(H(0)->why, DB_PATH));
+	SIM_CHECK(strstr(H(0)->errmsg, DB_PATH));
 	bed_finish();
 }
 

@@ -157,7 +157,7 @@ static void observe(struct round_member *m)
 	memcpy(old, m->out, sizeof(old));
 	m->state = gsock_flow_state(m->flow);
 	m->version = gsock_flow_version(m->flow);
-	snprintf(m->why, sizeof(m->why), "%s", gsock_flow_why(m->flow));
+	snprintf(m->errmsg, sizeof(m->errmsg), "%s", gsock_flow_errmsg(m->flow));
 	for (int i = 0; (port = port_of(m, true, i)); i++) {
 		SIM_CHECK(!m->state ||
 			  !gsock_flow_get(m->flow, port->name)->type);
@@ -253,9 +253,9 @@ void round_settle(void)
 	{
 		if (!m->flow)
 			continue;
-		if (m->state || *m->why)
+		if (m->state || *m->errmsg)
 			sim_fail("member %td has the state %d: %s",
-				 m - w->member, m->state, m->why);
+				 m - w->member, m->state, m->errmsg);
 		check_final(m);
 	}
 }
@@ -268,7 +268,7 @@ static void changed(void *arg)
 
 	observe(m);
 	sim_trace("state %d, version %ju: %#jx %#jx %s", m->state,
-		  m->version.number, m->out[0], m->out[1], m->why);
+		  m->version.number, m->out[0], m->out[1], m->errmsg);
 	if (!is("lock") || m->holds == !!m->out[0])
 		return;
 	m->holds = m->out[0];

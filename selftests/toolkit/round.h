@@ -20,7 +20,7 @@
  * @set: the inputs that it has set
  * @out: its outputs
  * @state: its last gsock_flow_state()
- * @why: its last gsock_flow_why()
+ * @errmsg: its last gsock_flow_errmsg()
  * @version: of @out
  * @follows: its input had reached the s-up output when @version began
  * @next: when it changes an input
@@ -40,7 +40,7 @@ struct round_member {
 	uint64_t set[ROUND_PORTS];
 	uint64_t out[ROUND_PORTS];
 	int state;
-	char why[320];
+	char errmsg[320];
 	struct gsock_flow_version version;
 	bool follows;
 	uint64_t next;

@@ -124,7 +124,7 @@ SIM_SCENARIO(round, lives)
 	sim_cut(sim_node(0));
 	sim_cut(sim_node(2));
 	SIM_AWAIT(m[1].state, SIM_DETECT_MS);
-	SIM_CHECK(strstr(m[1].why, "no quorum"));
+	SIM_CHECK(strstr(m[1].errmsg, "no quorum"));
 	sim_recover();
 	round_settle();
 	SIM_CHECK(same_life(m[1].version, first) && m[1].out[0] == 9);
@@ -182,20 +182,20 @@ SIM_SCENARIO(round, overflow)
 	round_set(&m[0], 1);
 	round_settle();
 	round_set(&m[1], INT64_MAX);
-	SIM_AWAIT(strstr(m[2].why, "'all_x' keeps its value"), 1000);
+	SIM_AWAIT(strstr(m[2].errmsg, "'all_x' keeps its value"), 1000);
 	SIM_CHECK(m[2].out[0] == 1);
 	round_set(&m[1], 2);
 	round_settle();
 	SIM_CHECK(m[2].out[0] == 3);
 }
 
-/* Return how many members have @text in their gsock_flow_why(). */
+/* Return how many members have @text in their gsock_flow_errmsg(). */
 static int saying(const char *text)
 {
 	int n = 0;
 
 	for (int i = 0; i < w->n; i++)
-		n += !!strstr(m[i].why, text);
+		n += !!strstr(m[i].errmsg, text);
 	return n;
 }
 
@@ -251,8 +251,8 @@ SIM_SCENARIO(round, two_hung)
 	sim_pause(m[1].proc);
 	sim_pause(m[3].proc);
 	round_set(&m[0], 1);
-	SIM_AWAIT(*m[0].why, 4000);
-	first = strstr(m[0].why, "on node n1,") ? 1 : 3;
+	SIM_AWAIT(*m[0].errmsg, 4000);
+	first = strstr(m[0].errmsg, "on node n1,") ? 1 : 3;
 	sim_resume(m[first].proc);
 	SIM_AWAIT(accusers(m[4 - first].proc->node) == 3, 8000);
 }
@@ -311,7 +311,7 @@ SIM_SCENARIO(round, refused)
 	round_add(2)->aggregation = (m->aggregation + 1) % 3;
 	for (int i = 1; i < 3; i++) {
 		SIM_AWAIT(m[i].state == -EPROTOTYPE, 1000);
-		SIM_CHECK(strstr(m[i].why, "another program or aggregation"));
+		SIM_CHECK(strstr(m[i].errmsg, "another program or aggregation"));
 	}
 	round_settle();
 	sim->unsafe = true;

@@ -60,12 +60,12 @@ static int fail(void)
 
 static void changed(void *arg, int error)
 {
-	const char *why = gsock_replica_why(replica);
+	const char *errmsg = gsock_replica_errmsg(replica);
 
 	(void)arg;
 	if (error)
 		exit(fail());
-	fprintf(stderr, "tickets: %s\n", *why ? why : "serving");
+	fprintf(stderr, "tickets: %s\n", *errmsg ? errmsg : "serving");
 }
 
 static int serve(const char *dir, const char *name)

@@ -490,7 +490,7 @@ int gsock_channel_vote(struct gsock_channel *ch, uint64_t id, int yes)
 	return check(ch, channel_vote(ch, id, yes));
 }
 
-const char *gsock_channel_why(const struct gsock_channel *ch)
+const char *gsock_channel_errmsg(const struct gsock_channel *ch)
 {
 	return ch->reason;
 }

@@ -83,7 +83,7 @@ struct channel_stream {
  * @custom: the type is not from the standard library
  * @ack_ms: see struct gsock_channel_options
  * @error: the final error, or 0
- * @reason: describes @error; otherwise see gsock_channel_why()
+ * @reason: describes @error; otherwise see gsock_channel_errmsg()
  * @suspended: the node has no quorum
  * @view: the id of the view; the epoch is 0 before the first
  * @view_members: its size

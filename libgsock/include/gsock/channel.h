@@ -151,13 +151,13 @@ int gsock_channel_recv(struct gsock_channel *channel,
 int gsock_channel_vote(struct gsock_channel *channel, uint64_t id, int yes);
 
 /**
- * gsock_channel_why() - describe what has kept the channel waiting for a second or more
+ * gsock_channel_errmsg() - describe a wait that has lasted for a second or more
  * @channel: the member
  *
  * Return: the condition and its remedy as one line, or "". The string belongs to
  * @channel, and changes with the steps of the loop.
  */
-const char *gsock_channel_why(const struct gsock_channel *channel);
+const char *gsock_channel_errmsg(const struct gsock_channel *channel);
 
 /**
  * gsock_channel_free() - leave at once, as if the process had crashed

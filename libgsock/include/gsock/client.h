@@ -72,13 +72,13 @@ int gsock_client_new(struct gsock_loop *loop, const char *name,
 void gsock_client_free(struct gsock_client *client);
 
 /**
- * gsock_client_why() - tell why the client has to repeat its calls
+ * gsock_client_errmsg() - describe what makes the client repeat its calls
  * @client: the client
  *
  * Return: what the store waits for, or "" if the last attempt has succeeded. The
  * string belongs to @client, and changes during gsock_loop_step().
  */
-const char *gsock_client_why(struct gsock_client *client);
+const char *gsock_client_errmsg(struct gsock_client *client);
 
 /**
  * gsock_call_start() - start a call

@@ -207,7 +207,7 @@ int gsock_flow_aggregation_parse(const char *text);
  * @name: any string but ""; the group is "flow:NAME"
  * @program: must outlive @flow
  * @aggregation: like @program, the same at all members
- * @changed: runs when an output, the life, gsock_flow_state() or gsock_flow_why() may
+ * @changed: runs when an output, the life, gsock_flow_state() or gsock_flow_errmsg() may
  *	have changed; may be NULL
  * @arg: the argument of @changed
  * @flow: receives the member, which the caller frees
@@ -271,14 +271,14 @@ int gsock_flow_state(struct gsock_flow *flow);
 struct gsock_flow_version gsock_flow_version(const struct gsock_flow *flow);
 
 /**
- * gsock_flow_why() - tell what keeps the outputs from following the inputs
+ * gsock_flow_errmsg() - describe what keeps the outputs from following the inputs
  * @flow: the member
  *
  * Return: "", or a line with the condition and its remedy: a lost quorum, a member that
  * hangs, an invalid message, an overflow, or the final error. It is valid until the next
  * step of the loop.
  */
-const char *gsock_flow_why(const struct gsock_flow *flow);
+const char *gsock_flow_errmsg(const struct gsock_flow *flow);
 
 /**
  * gsock_flow_free() - leave the group, without blocking

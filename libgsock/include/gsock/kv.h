@@ -155,12 +155,12 @@ int gsock_kv_new(struct gsock_loop *loop, const char *store,
 void gsock_kv_free(struct gsock_kv *kv);
 
 /**
- * gsock_kv_why() - tell what the calls of a client wait for
+ * gsock_kv_errmsg() - describe what the calls of a client wait for
  * @kv: the client
  *
  * Return: one line, or "". The string is valid until the next step of the loop.
  */
-const char *gsock_kv_why(struct gsock_kv *kv);
+const char *gsock_kv_errmsg(struct gsock_kv *kv);
 
 /**
  * gsock_kv_start() - start a transaction

@@ -34,7 +34,7 @@ struct gsock_replica;
  * @load: replaces the whole state with what @save has written
  * @durable: all commands up to @index are on the disks of a majority, and will not be
  *	undone; optional
- * @changed: gsock_replica_why() may have changed; optional. If @error is not 0, the
+ * @changed: gsock_replica_errmsg() may have changed; optional. If @error is not 0, the
  *	replica has stopped for good, and gsock_loop_error() has the cause.
  *
  * @apply and @query point *@result to at most GSOCK_CALL_MAX bytes, which must stay
@@ -112,13 +112,13 @@ void gsock_replica_free(struct gsock_replica *replica);
 void gsock_replica_close(struct gsock_replica *replica);
 
 /**
- * gsock_replica_why() - tell what the replica waits for
+ * gsock_replica_errmsg() - describe what the replica waits for
  * @replica: the replica
  *
  * Return: the condition and its remedy, or "" while the replica is one of a serving
  * majority. The string belongs to @replica, and changes during gsock_loop_step().
  */
-const char *gsock_replica_why(struct gsock_replica *replica);
+const char *gsock_replica_errmsg(struct gsock_replica *replica);
 
 #ifdef __cplusplus
 }

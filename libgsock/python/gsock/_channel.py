@@ -32,7 +32,7 @@ _send = experimental("channel_send", c_int, c_void_p, c_char_p, c_size_t)
 _pending = experimental("channel_pending", c_uint, c_void_p)
 _recv = experimental("channel_recv", c_int, c_void_p, POINTER(_ChannelEvent))
 _vote = experimental("channel_vote", c_int, c_void_p, c_uint64, c_int)
-_why = experimental("channel_why", c_char_p, c_void_p)
+_errmsg = experimental("channel_errmsg", c_char_p, c_void_p)
 _free = experimental("channel_free", None, c_void_p)
 
 
@@ -85,7 +85,7 @@ class Channel(Object, Receiver):
             raise
 
     def _until(self, test: Any, timeout: Optional[float] = None) -> Steps:
-        return self._loop.until(test, timeout, lambda: self.why)
+        return self._loop.until(test, timeout, lambda: self.errmsg)
 
     def _done(self, function: Any, *args: Any) -> bool:
         return not self._loop.call(function, self._handle, *args, allow=errno.EAGAIN)
@@ -99,9 +99,9 @@ class Channel(Object, Receiver):
         return self._loop.call(_members, self._handle)
 
     @property
-    def why(self) -> str:
+    def errmsg(self) -> str:
         """What has kept the channel waiting for a second or more, or ""."""
-        return decode(self._loop.call(_why, self._handle))
+        return decode(self._loop.call(_errmsg, self._handle))
 
     @operation
     def send(self, data: bytes, *, members: int = 1, timeout: Optional[float] = None) -> None:

@@ -44,7 +44,7 @@ _set = experimental("flow_set", c_int, c_void_p, c_char_p, POINTER(FlowValue))
 _get = experimental("flow_get", POINTER(FlowValue), c_void_p, c_char_p)
 _state = experimental("flow_state", c_int, c_void_p)
 _version = experimental("flow_version", FlowVersion, c_void_p)
-_why = experimental("flow_why", c_char_p, c_void_p)
+_errmsg = experimental("flow_errmsg", c_char_p, c_void_p)
 _free = experimental("flow_free", None, c_void_p)
 
 
@@ -164,16 +164,16 @@ class Flow(Object, Receiver):
         return version.epoch, version.seq, version.number
 
     @property
-    def why(self) -> str:
+    def errmsg(self) -> str:
         """What keeps the outputs from following the inputs, such as a hung member; or ""."""
-        return decode(self._loop.call(_why, self._handle))
+        return decode(self._loop.call(_errmsg, self._handle))
 
     @operation
     def wait_for(self, test: Callable[[Dict[str, Any]], Any], *,
                  timeout: Optional[float] = None) -> Dict[str, Any]:
         """Wait until the member has outputs and test(outputs) is true, and return them."""
         yield from self._loop.until(lambda: self._ready() and test(self.outputs), timeout,
-                                    lambda: self.why)
+                                    lambda: self.errmsg)
         return self.outputs
 
     @operation
@@ -184,5 +184,5 @@ class Flow(Object, Receiver):
             now = self.version[:2], self.outputs
             return now if now != self._last and (self._last or self._ready()) else None
 
-        self._last = yield from self._loop.until(news, timeout, lambda: self.why)
+        self._last = yield from self._loop.until(news, timeout, lambda: self.errmsg)
         return dict(self._last[1])

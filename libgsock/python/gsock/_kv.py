@@ -49,7 +49,7 @@ _FN = ctypes.CFUNCTYPE(None, c_void_p, POINTER(KvResult))
 
 _new = toolkit("kv_new", c_int, c_void_p, c_char_p, HANDLE)
 _free = toolkit("kv_free", None, c_void_p)
-_why = toolkit("kv_why", c_char_p, c_void_p)
+_errmsg = toolkit("kv_errmsg", c_char_p, c_void_p)
 _start = toolkit("kv_start", c_int, c_void_p, POINTER(KvOp), c_size_t, c_uint, c_int, _FN, c_void_p)
 _cancel = toolkit("kv_cancel", None, c_void_p, c_void_p)
 _watch_new = toolkit("kv_watch_new", c_int, c_void_p, c_char_p, c_uint, c_uint64, _FN, c_void_p,
@@ -149,8 +149,8 @@ class _Keys(Object, Mapping):
         self._kv = self._loop.own(c_void_p(), _free)
         self._loop.call(_new, self._loop.handle, encode(store), self._kv)
 
-    def _why(self) -> str:
-        return decode(_why(self._kv))
+    def _errmsg(self) -> str:
+        return decode(_errmsg(self._kv))
 
     def __iter__(self) -> Iterator[str]:
         return iter(self._snapshot())
@@ -195,7 +195,7 @@ class KV(_Keys, MutableMapping):
         handle = c_void_p()
         return self._loop.request(
             _FN, lambda *fn: self._loop.call(new, self._kv, *args, *fn, handle),
-            lambda _: free(handle), *rest, self._why)
+            lambda _: free(handle), *rest, self._errmsg)
 
     @operation
     def txn(self, *ops: Op, otherwise: Iterable[Op] = (), stale: bool = False) -> Result:
@@ -372,7 +372,7 @@ class Mirror(_Keys):
         def readable() -> bool:
             return self._snapshot(allow=errno.ESTALE) is not None
 
-        return self._loop.until(readable, self.timeout, self._why)
+        return self._loop.until(readable, self.timeout, self._errmsg)
 
     def _snapshot(self, key: Optional[str] = None, allow: int = 0) -> Any:
         result = POINTER(KvResult)()

@@ -49,7 +49,7 @@ class ReplicaConfig(c.Sized):
 _new = store("replica_new", c_int, c_void_p, POINTER(ReplicaConfig), POINTER(ReplicaOps),
              c_void_p, HANDLE)
 _close = store("replica_close", None, c_void_p)
-_why = store("replica_why", c_char_p, c_void_p)
+_errmsg = store("replica_errmsg", c_char_p, c_void_p)
 
 
 def _mark(method: Callable, access: Callable) -> Callable:
@@ -147,10 +147,11 @@ class _Machine:
             # In a with statement, no call of the program would raise it.
             logging.getLogger("gsock").error("%s: stopped: %s", self._loop.name, failure)
             raise failure
-        if self._handle and (why := decode(_why(self._handle))) != self._logged:
-            self._logged = why
+        if self._handle and (errmsg := decode(_errmsg(self._handle))) != self._logged:
+            self._logged = errmsg
             # Also the end of a wait, or the last line would say that the replica waits.
-            logging.getLogger("gsock").warning("%s: %s", self._loop.name, why or "serving")
+            logging.getLogger("gsock").warning("%s: %s", self._loop.name,
+                                               errmsg or "serving")
 
 
 class Replica(Object):

@@ -358,12 +358,12 @@ int sender_error(const struct sender *s)
 	return s->error;
 }
 
-const char *sender_why(const struct sender *s, char shard[SHARD_NAME_SIZE])
+const char *sender_errmsg(const struct sender *s, char shard[SHARD_NAME_SIZE])
 {
 	struct gsock_client *client = s->sources[s->at].client;
 
 	kit_shard_name(s->name, s->at, shard);
-	return client ? gsock_client_why(client) : "";
+	return client ? gsock_client_errmsg(client) : "";
 }
 
 void sender_free(struct sender *s)

@@ -398,7 +398,7 @@ void gsock_replica_close(struct gsock_replica *g)
 	gsock_replica_free(g);
 }
 
-const char *gsock_replica_why(struct gsock_replica *g)
+const char *gsock_replica_errmsg(struct gsock_replica *g)
 {
-	return rsm_why(g->rsm);
+	return rsm_errmsg(g->rsm);
 }

@@ -35,7 +35,7 @@
 /* Replicas and spares in one group. */
 #define PEERS_MAX 16
 /* The size of a text that says what the replica waits for. */
-#define REASON_MAX STORE_WHY_MAX
+#define REASON_MAX STORE_ERRMSG_MAX
 
 /* The interval of heartbeats. Timeouts count ticks, so that a pause causes none. */
 #define TICK_MS 1000

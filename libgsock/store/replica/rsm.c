@@ -567,7 +567,7 @@ int rsm_submit(struct rsm *r, const void *data, size_t len)
 	return 0;
 }
 
-const char *rsm_why(const struct rsm *r)
+const char *rsm_errmsg(const struct rsm *r)
 {
 	return r->wait_reason;
 }

@@ -33,7 +33,7 @@ struct rsm;
  *	this lags by up to 50 ms.
  * @compact: the entries before @index are being deleted, and so may be the history
  *	that belongs to them. All replicas do this at the same point of the log.
- * @changed: rsm_serving(), rsm_senior() or rsm_why() has changed. If @error is not 0,
+ * @changed: rsm_serving(), rsm_senior() or rsm_errmsg() has changed. If @error is not 0,
  *	the replica has stopped for good, and gsock_loop_error() has the cause.
  *
  * A result is initially empty, and may have GSOCK_CALL_MAX bytes. An invalid request
@@ -64,8 +64,8 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	    const struct rsm_ops *ops, void *arg, struct rsm **rsm);
 /* Free @rsm, which may be NULL. No callback runs. */
 void rsm_free(struct rsm *rsm);
-/* Like gsock_replica_why(). */
-const char *rsm_why(const struct rsm *rsm);
+/* Like gsock_replica_errmsg(). */
+const char *rsm_errmsg(const struct rsm *rsm);
 /* Return whether the replica applies the store's log, and is not suspended. */
 bool rsm_serving(const struct rsm *rsm);
 /*

@@ -21,7 +21,7 @@
 /* The highest position that has a bit in call.votes. */
 #define POSITION_MAX 30
 #define NO_DEADLINE UINT64_MAX
-#define REASON_MAX STORE_WHY_MAX
+#define REASON_MAX STORE_ERRMSG_MAX
 #define NO_REPLICA \
 	"no replica is running: start the replicas, or check the store's name"
 #define NO_QUORUM "the node has no quorum; see 'gsockctl status'"
@@ -96,7 +96,7 @@ struct call {
  * @calls: the outstanding calls, oldest first
  * @ncalls: their number
  * @npolls: the number of polls among them
- * @wait_reason: the text of gsock_client_why()
+ * @wait_reason: the text of gsock_client_errmsg()
  */
 struct gsock_client {
 	struct gsock_loop *loop;
@@ -758,7 +758,7 @@ void gsock_client_free(struct gsock_client *c)
 	free(c);
 }
 
-const char *gsock_client_why(struct gsock_client *c)
+const char *gsock_client_errmsg(struct gsock_client *c)
 {
 	return c->wait_reason;
 }

@@ -9,7 +9,7 @@
 /* A replica holds a poll for longer than this, and a client then repeats it. */
 #define STORE_ATTEMPT_MS 2000
 /* The size of a text in a reply, which may name each replica and its disk. */
-#define STORE_WHY_MAX 1200
+#define STORE_ERRMSG_MAX 1200
 
 /* The first byte of a message. Only replicas send those from STORE_VOTE on. */
 enum store_message {

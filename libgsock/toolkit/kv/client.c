@@ -50,10 +50,10 @@ void gsock_kv_free(struct gsock_kv *kv)
 	free(kv);
 }
 
-const char *gsock_kv_why(struct gsock_kv *kv)
+const char *gsock_kv_errmsg(struct gsock_kv *kv)
 {
-	return kv->router ? router_why(kv->router) :
-			    gsock_client_why(kv->client);
+	return kv->router ? router_errmsg(kv->router) :
+			    gsock_client_errmsg(kv->client);
 }
 
 void gsock_kv_cancel(struct gsock_kv *kv, void *arg)

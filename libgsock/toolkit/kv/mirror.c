@@ -125,11 +125,11 @@ static int read_copy(struct gsock_kv_mirror *m, const char *key,
 
 static int stale(struct gsock_kv_mirror *m)
 {
-	const char *why = gsock_kv_why(m->kv);
+	const char *errmsg = gsock_kv_errmsg(m->kv);
 
 	return kit_fail(m->kv->loop, -ESTALE,
 			"the store has not confirmed the copy in time%s%s",
-			*why ? ": " : "", why);
+			*errmsg ? ": " : "", errmsg);
 }
 
 int gsock_kv_mirror_get(struct gsock_kv_mirror *m, const char *key,

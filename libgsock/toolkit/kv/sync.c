@@ -54,7 +54,7 @@ int gsock_kv_list(struct gsock_kv *kv, const char *prefix, int timeout_ms,
 	int64_t end = kit_now(kv->loop) + timeout_ms, left = timeout_ms;
 	struct gsock_kv_mirror *mirror = NULL;
 	struct waiter w = { kv->loop, result };
-	const char *why;
+	const char *errmsg;
 	int err;
 
 	err = gsock_kv_mirror_new(kv, prefix, &bounds, wake, &w, &mirror);
@@ -63,9 +63,9 @@ int gsock_kv_list(struct gsock_kv *kv, const char *prefix, int timeout_ms,
 		left = end - kit_now(kv->loop);
 	}
 	if (!err && !w.done) {
-		why = gsock_kv_why(kv);
+		errmsg = gsock_kv_errmsg(kv);
 		err = kit_fail(kv->loop, -ETIMEDOUT, "timed out%s%s",
-			       *why ? ": " : "", why);
+			       *errmsg ? ": " : "", errmsg);
 	}
 	gsock_kv_mirror_free(mirror);
 	return err ?: w.error;

@@ -29,7 +29,7 @@ enum phase {
  * @only: the one shard that may be used, or -1
  * @clients: a client for each shard
  * @calls: the outstanding calls
- * @why: the last result of describe()
+ * @errmsg: the last result of describe()
  */
 struct router {
 	struct gsock_loop *loop;
@@ -38,7 +38,7 @@ struct router {
 	int only;
 	struct gsock_client *clients[SHARDS_MAX];
 	LIST_HEAD(, call) calls;
-	char why[512];
+	char errmsg[512];
 };
 
 /**
@@ -100,10 +100,10 @@ static const char *describe(const struct call *call, const char *text)
 	struct router *r = call->router;
 	char name[SHARD_NAME_SIZE];
 
-	snprintf(r->why, sizeof(r->why), "shard %s: %s",
+	snprintf(r->errmsg, sizeof(r->errmsg), "shard %s: %s",
 		 kit_shard_name(r->name, __builtin_ctz(call->todo), name),
 		 text);
-	return r->why;
+	return r->errmsg;
 }
 
 static int time_left(const struct call *call)
@@ -482,13 +482,14 @@ void router_cancel(struct router *r, void *arg)
 	call_end(call, true);
 }
 
-const char *router_why(struct router *r)
+const char *router_errmsg(struct router *r)
 {
 	struct call *call;
 
 	LIST_FOREACH(call, &r->calls, link)
-		if (call->todo && *gsock_client_why(current(call)))
-			return describe(call, gsock_client_why(current(call)));
+		if (call->todo && *gsock_client_errmsg(current(call)))
+			return describe(call,
+					gsock_client_errmsg(current(call)));
 	return "";
 }
 

@@ -37,6 +37,6 @@ int router_start(struct router *router, const struct route *route,
 		 gsock_result_fn *done, void *arg);
 /* @router may be NULL. */
 void router_cancel(struct router *router, void *arg);
-const char *router_why(struct router *router);
+const char *router_errmsg(struct router *router);
 
 #endif /* KIT_SHARD_ROUTER_H */

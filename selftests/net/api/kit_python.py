@@ -465,7 +465,7 @@ def test_flow_lock_passes_from_member_to_member():
         a["wants"] = False
         assert a["holds"] is False
         assert b.wait_for(lambda out: out["holds"], timeout=DEADLINE) == {"holds": True}
-        assert b.version > token and b.why == ""
+        assert b.version > token and b.errmsg == ""
         ring = gsock.Flow("door", "lock", aggregation="ring")
         assert "aggregation" in refused(errno.EPROTOTYPE, ring.__enter__).strerror
     refused(errno.EBADF, a.update, {"wants": True})
@@ -523,7 +523,7 @@ async def test_channel_with_an_own_type_and_a_full_queue():
         with contextlib.suppress(TimeoutError):
             for _ in range(2000):
                 await channel.asend(b"x", timeout=SCALE)
-        eventually(lambda: "unread events" in channel.why)
+        eventually(lambda: "unread events" in channel.errmsg)
         await cancelled(channel.asend(b"x"))
         async for event in channel:
             assert event.data == b"x"

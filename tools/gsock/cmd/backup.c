@@ -36,7 +36,7 @@ static int backup_send(struct cmd *cmd)
 	static const struct sender_ops ops = { write_frame, wall_clock };
 	int epoch_ms = cmd_time(cmd, "epoch", 1000), err;
 	char last[KIT_ERROR_MAX] = "", shard[SHARD_NAME_SIZE];
-	const char *why;
+	const char *errmsg;
 	struct sender *s;
 
 	if (epoch_ms < 20)
@@ -49,10 +49,10 @@ static int backup_send(struct cmd *cmd)
 	if (sender_new(cmd->loop, cmd->argv[0], epoch_ms, &ops, cmd, &s))
 		return cmd_failed(cmd);
 	while (!(err = sender_error(s))) {
-		why = sender_why(s, shard);
-		if (*why && strcmp(why, last))
-			cmd_error(cmd, 0, "waiting for %s: %s", shard, why);
-		snprintf(last, sizeof(last), "%s", why);
+		errmsg = sender_errmsg(s, shard);
+		if (*errmsg && strcmp(errmsg, last))
+			cmd_error(cmd, 0, "waiting for %s: %s", shard, errmsg);
+		snprintf(last, sizeof(last), "%s", errmsg);
 		cmd_step(cmd, -1);
 	}
 	sender_free(s);

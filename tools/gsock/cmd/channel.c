@@ -27,7 +27,7 @@
  * @input: unsent lines
  * @len: bytes in @input
  * @eof: no more input will be read
- * @why: the last gsock_channel_why()
+ * @errmsg: the last gsock_channel_errmsg()
  * @too_few: reports that lines wait for @members
  * @reported: @too_few has been started for this wait
  * @status: the exit status so far
@@ -43,7 +43,7 @@ struct cat {
 	char input[8 * GSOCK_CHANNEL_MSG_MAX];
 	size_t len;
 	bool eof;
-	char why[KIT_ERROR_MAX];
+	char errmsg[KIT_ERROR_MAX];
 	struct kit_timer too_few;
 	bool reported;
 	int status;
@@ -192,11 +192,11 @@ static void step(struct cat *c)
 	struct pollfd fds[] = { { gsock_loop_fd(c->cmd->loop), POLLIN },
 				{ room ? STDIN_FILENO : -1, POLLIN },
 				{ c->keep ? STDOUT_FILENO : -1 } };
-	const char *why = gsock_channel_why(c->channel);
+	const char *errmsg = gsock_channel_errmsg(c->channel);
 
-	if (*why && strcmp(why, c->why))
-		cmd_error(c->cmd, 0, "%s", why);
-	snprintf(c->why, sizeof(c->why), "%s", why);
+	if (*errmsg && strcmp(errmsg, c->errmsg))
+		cmd_error(c->cmd, 0, "%s", errmsg);
+	snprintf(c->errmsg, sizeof(c->errmsg), "%s", errmsg);
 	watch_members(c);
 	poll(fds, ARRAY_SIZE(fds), -1);
 	if (fds[1].revents)

@@ -26,7 +26,7 @@
  * @len: its length, which may exceed what @line holds
  * @life: the last life that was printed
  * @printed: for each port, the last value that was printed; NULL for an input
- * @why: the last gsock_flow_why()
+ * @errmsg: the last gsock_flow_errmsg()
  */
 struct run {
 	struct cmd *cmd;
@@ -38,7 +38,7 @@ struct run {
 	size_t len;
 	char life[33];
 	char **printed;
-	char why[KIT_ERROR_MAX];
+	char errmsg[KIT_ERROR_MAX];
 };
 
 /* ---- inputs ---- */
@@ -162,7 +162,7 @@ static void print_json(struct run *run, struct gsock_flow_version version)
 		version.epoch ? json_object_new_string(run->life) : NULL);
 	json_object_object_add(obj, "version", json_num(version.number));
 	json_object_object_add(obj, "outputs", outputs);
-	json_add_text(obj, "why", run->why);
+	json_add_text(obj, "why", run->errmsg);
 	json_line(obj);
 }
 
@@ -188,12 +188,12 @@ static void changed(void *arg)
 {
 	struct run *run = arg;
 	struct gsock_flow_version version = gsock_flow_version(run->flow);
-	const char *why = gsock_flow_why(run->flow);
+	const char *errmsg = gsock_flow_errmsg(run->flow);
 	char life[sizeof(run->life)];
 
-	if (*why && strcmp(why, run->why))
-		cmd_error(run->cmd, 0, "%s", why);
-	snprintf(run->why, sizeof(run->why), "%s", why);
+	if (*errmsg && strcmp(errmsg, run->errmsg))
+		cmd_error(run->cmd, 0, "%s", errmsg);
+	snprintf(run->errmsg, sizeof(run->errmsg), "%s", errmsg);
 	sprintf(life, "%016" PRIx64 "%016" PRIx64, version.epoch, version.seq);
 	if (version.epoch && strcmp(life, run->life)) {
 		strcpy(run->life, life);
@@ -263,7 +263,7 @@ int flow_run(struct cmd *cmd)
 	} while (!fflush(stdout) && (!status || status == -EINPROGRESS));
 	if (!status || status == -EINPROGRESS)
 		return EX_IOERR;
-	if (strcmp(gsock_flow_why(run.flow), run.why))
+	if (strcmp(gsock_flow_errmsg(run.flow), run.errmsg))
 		changed(&run);
 	fflush(stdout);
 	/* F9: the reader of the outputs gets its grace time before the member leaves. */

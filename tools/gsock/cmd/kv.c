@@ -86,11 +86,11 @@ int kv_step(struct cmd *cmd, struct gsock_kv *kv)
 {
 	static char last[KIT_ERROR_MAX];
 	int sig = cmd_step(cmd, -1);
-	const char *why = gsock_kv_why(kv);
+	const char *errmsg = gsock_kv_errmsg(kv);
 
-	if (*why && strncmp(why, last, sizeof(last) - 1))
-		cmd_error(cmd, 0, "%s", why);
-	snprintf(last, sizeof(last), "%s", why);
+	if (*errmsg && strncmp(errmsg, last, sizeof(last) - 1))
+		cmd_error(cmd, 0, "%s", errmsg);
+	snprintf(last, sizeof(last), "%s", errmsg);
 	return sig;
 }
 

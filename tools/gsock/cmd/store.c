@@ -19,7 +19,7 @@
 #define CHANGE_TIMEOUT_MS 30000
 /* A replica that waits for less than this does not log the reason. */
 #define QUIET_MS 300
-#define TEXT_MAX STORE_WHY_MAX
+#define TEXT_MAX STORE_ERRMSG_MAX
 
 /* ---- serve ---- */
 
@@ -28,7 +28,7 @@
  * @cmd: the command line
  * @kv: the replica
  * @quiet: delays the next line of the log
- * @logged: the value of rsm_why() in the last line
+ * @logged: the value of rsm_errmsg() in the last line
  * @error: the replica has stopped
  */
 struct server {
@@ -43,7 +43,7 @@ static void log_state(struct kit_timer *timer)
 {
 	struct server *s = container_of(timer, struct server, quiet);
 	const struct rsm *rsm = kv_rsm(s->kv);
-	const char *store = s->cmd->argv[0], *why = rsm_why(rsm);
+	const char *store = s->cmd->argv[0], *why = rsm_errmsg(rsm);
 	struct json_object *line;
 
 	if (!strcmp(why, s->logged))
@@ -74,7 +74,7 @@ static void changed(void *arg, int error)
 	if (error) {
 		s->error = error;
 		cmd_failed(s->cmd);
-	} else if (!*rsm_why(kv_rsm(s->kv))) {
+	} else if (!*rsm_errmsg(kv_rsm(s->kv))) {
 		log_state(&s->quiet);
 	} else if (!s->quiet.pending) {
 		kit_timer_start(s->cmd->loop, &s->quiet, QUIET_MS);
@@ -275,7 +275,7 @@ static struct json_object *get_status(struct cmd *cmd)
 		err = gsock_call(client, "", 0, KIT_CALL_PING, timeout_ms,
 				 &pong, &reply.len);
 	free(pong);
-	why = gsock_client_why(client);
+	why = gsock_client_errmsg(client);
 	if (err)
 		json_object_object_add(
 			status, "why",

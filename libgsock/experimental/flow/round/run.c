@@ -23,7 +23,7 @@ static const char *const aggregations[] = { "tree", "ring", "sequenced",
  * @changed: the caller's callback, or NULL
  * @arg: its argument
  * @error: the final error, or 0
- * @reason: describes @error; otherwise see gsock_flow_why()
+ * @reason: describes @error; otherwise see gsock_flow_errmsg()
  * @suspended: the node has no quorum
  * @epoch: of the last view, or 0
  * @offender: the sender of the last invalid message
@@ -520,7 +520,7 @@ struct gsock_flow_version gsock_flow_version(const struct gsock_flow *f)
 				(struct gsock_flow_version){};
 }
 
-const char *gsock_flow_why(const struct gsock_flow *f)
+const char *gsock_flow_errmsg(const struct gsock_flow *f)
 {
 	return f->reason;
 }
