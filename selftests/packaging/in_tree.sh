@@ -47,9 +47,10 @@ compile() {
 	rm -f "$result"
 	kbuild "$1" net/group/ && nm "$result" >"$dir/symbols" &&
 		grep -w gsk_init "$dir/symbols" || return
-	missing=$(awk '$(NF - 1) == "U" { used[$NF]; next } { defined[$NF] }
+	missing=$(awk 'NF < 2 { next }
+		$(NF - 1) == "U" { used[$NF]; next } { defined[$NF] }
 		END { for (name in used) if (name ~ /^g(sk|pe)_/ && !(name in defined)) print name }' \
-		"$dir/symbols")
+		"$dir/symbols") || return
 	echo "missing: $missing"
 	[ -z "$missing" ]
 }
