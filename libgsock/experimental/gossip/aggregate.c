@@ -24,24 +24,34 @@ static bool valid_key(const char *key)
 	return len && len <= GSOCK_GOSSIP_KEY_MAX && !key[len];
 }
 
-/* All members keep the lowest keys, so that the sums of these keys stay complete. */
+/*
+ * Add @v to the value of the same key in @m, or insert it. If there are too many keys, all
+ * members keep the lowest, so that the sums of these keys stay complete.
+ */
 static void add_value(struct gossip_mass *m, const struct gsock_gossip_value *v)
 {
-	struct gsock_gossip_value *at = m->values, *end = at + m->keys;
+	struct gsock_gossip_value *at;
+	unsigned int i = 0;
 
-	while (at < end && strcmp(at->key, v->key) < 0)
-		at++;
-	if (at < end && !strcmp(at->key, v->key)) {
+	while (i < m->keys && strcmp(m->values[i].key, v->key) < 0)
+		i++;
+	if (i == GSOCK_GOSSIP_VALUES_MAX)
+		return;
+	at = &m->values[i];
+
+	if (i < m->keys && !strcmp(at->key, v->key)) {
 		at->count += v->count;
 		at->sum += v->sum;
 		at->min = MIN(at->min, v->min);
 		at->max = MAX(at->max, v->max);
-	} else if (at < m->values + GSOCK_GOSSIP_VALUES_MAX) {
-		m->keys += m->keys < GSOCK_GOSSIP_VALUES_MAX;
-		memmove(at + 1, at,
-			(m->values + m->keys - 1 - at) * sizeof(*v));
-		*at = *v;
+		return;
 	}
+
+	/* In a full share, the insertion drops the highest key. */
+	if (m->keys < GSOCK_GOSSIP_VALUES_MAX)
+		m->keys++;
+	memmove(at + 1, at, (m->keys - 1 - i) * sizeof(*v));
+	*at = *v;
 }
 
 static void add(struct gossip_mass *m, const struct gossip_mass *share)
@@ -54,7 +64,7 @@ static void add(struct gossip_mass *m, const struct gossip_mass *share)
 		add_value(m, &share->values[i]);
 }
 
-/* Take half of @m. */
+/* Halve @m, and return the other half. Minima and maxima are in both. */
 static struct gossip_mass split(struct gossip_mass *m)
 {
 	unsigned int i;
@@ -82,8 +92,10 @@ static double get_real(struct rbuf *b, double min, double max)
 	double real;
 
 	memcpy(&real, &bits, sizeof(real));
-	/* G10: both comparisons are false for a NaN. */
-	b->failed |= !(real >= min && real <= max);
+
+	/* A NaN would spread to all members (G10). It makes both comparisons false. */
+	if (!(real >= min && real <= max))
+		b->failed = true;
 	return real;
 }
 
@@ -107,8 +119,9 @@ static bool get_mass(struct rbuf *b, struct gossip_mass *m)
 {
 	struct gsock_gossip_value v = {};
 
-	*m = (struct gossip_mass){ get_real(b, 0, WEIGHT_MAX) };
+	*m = (struct gossip_mass){ .weight = get_real(b, 0, WEIGHT_MAX) };
 	m->marker = get_real(b, 0, WEIGHT_MAX);
+
 	while (b->len && !b->failed) {
 		strcpy(v.key, get_text(b, GSOCK_GOSSIP_KEY_MAX));
 		v.count = get_real(b, 0, WEIGHT_MAX);
@@ -116,7 +129,8 @@ static bool get_mass(struct rbuf *b, struct gossip_mass *m)
 				 VALUE_MAX * WEIGHT_MAX);
 		v.min = get_real(b, -VALUE_MAX, VALUE_MAX);
 		v.max = get_real(b, v.min, VALUE_MAX);
-		b->failed |= !valid_key(v.key);
+		if (!valid_key(v.key))
+			b->failed = true;
 		add_value(m, &v);
 	}
 	return !b->failed;
@@ -125,20 +139,31 @@ static bool get_mass(struct rbuf *b, struct gossip_mass *m)
 /* A NaN, as from 0 / 0, gives @min. */
 static double clamp(double real, double min, double max)
 {
-	return real > max ? max : real > min ? real : min;
+	if (real > max)
+		return max;
+	return real > min ? real : min;
+}
+
+/* Return the nearest whole number from 1 to @max. */
+static uint32_t round_count(double count, double max)
+{
+	return clamp(count, 1, max) + 0.5;
 }
 
 void gossip_estimate(const struct gossip_mass *m, struct gsock_gossip_result *r)
 {
 	struct gsock_gossip_value *v;
 
-	r->members = clamp(m->weight / m->marker, 1, WEIGHT_MAX) + 0.5;
+	/* The weights of all members add up to their number, and the markers to 1. */
+	r->members = round_count(m->weight / m->marker, WEIGHT_MAX);
+
+	/* Only the ratios within a share converge, so derive the totals from those. */
 	r->keys = m->keys;
 	memcpy(r->values, m->values, sizeof(r->values));
 	for (v = r->values; v < r->values + r->keys; v++) {
 		v->average = clamp(v->sum / v->count, v->min, v->max);
-		v->count = v->count / m->weight * r->members;
-		v->count = (uint32_t)(clamp(v->count, 1, r->members) + 0.5);
+		v->count = round_count(v->count / m->weight * r->members,
+				       r->members);
 		v->sum = v->count * v->average;
 	}
 }
@@ -146,7 +171,9 @@ void gossip_estimate(const struct gossip_mass *m, struct gsock_gossip_result *r)
 int gossip_aggregate_set(struct gossip_aggregate *a, const char *key,
 			 double value)
 {
-	struct gsock_gossip_value v = { "", 1, 0, value, value, value };
+	struct gsock_gossip_value v = {
+		.count = 1, .sum = value, .min = value, .max = value
+	};
 	struct gossip_mass own = { .weight = 1 };
 	unsigned int i;
 
@@ -156,22 +183,29 @@ int gossip_aggregate_set(struct gossip_aggregate *a, const char *key,
 				"characters of _-./:, and a value is from "
 				"-1e100 to 1e100",
 				GSOCK_GOSSIP_KEY_MAX);
-	strcpy(v.key, key);
+
+	/* Work on a copy without @key, so that an error changes nothing. */
 	for (i = 0; i < a->own.keys; i++)
 		if (strcmp(a->own.values[i].key, key))
 			add_value(&own, &a->own.values[i]);
-	if (!isnan(value) && own.keys == GSOCK_GOSSIP_VALUES_MAX)
-		return kit_fail(a->g->loop, -ENOSPC,
-				"a group has up to %d keys",
-				GSOCK_GOSSIP_VALUES_MAX);
-	if (!isnan(value))
+
+	/* A NaN only removes the key. */
+	if (!isnan(value)) {
+		if (own.keys == GSOCK_GOSSIP_VALUES_MAX)
+			return kit_fail(a->g->loop, -ENOSPC,
+					"a group has up to %d keys",
+					GSOCK_GOSSIP_VALUES_MAX);
+		strcpy(v.key, key);
 		add_value(&own, &v);
+	}
+
 	a->own = own;
 	return 0;
 }
 
 /* ---- epochs ---- */
 
+/* Push-sum converges in a number of rounds that is logarithmic in the @members (G5). */
 static uint32_t epoch_ms(const struct gossip *g, uint32_t members)
 {
 	unsigned int log2 = 31 - __builtin_clz(members);
@@ -179,34 +213,49 @@ static uint32_t epoch_ms(const struct gossip *g, uint32_t members)
 	return (SETTLE_ROUNDS + 3 + 3 * log2 / 2) * g->round_ms;
 }
 
+/* Discard the current share, and take part in the epoch @ticket. */
 static void enter(struct gossip_aggregate *a, uint64_t ticket, uint32_t left_ms)
 {
 	a->ticket = ticket;
 	a->deadline = kit_now(a->g->loop) + left_ms;
 	a->sent = (struct gossip_mass){};
-	/* G8 */
-	a->mass = left_ms >= SETTLE_ROUNDS * a->g->round_ms ? a->own : a->sent;
+
+	/* Values that are put in during the last rounds would not converge in time (G8). */
+	if (left_ms >= SETTLE_ROUNDS * a->g->round_ms)
+		a->mass = a->own;
+	else
+		a->mass = (struct gossip_mass){};
 }
 
+/* End the current epoch here, and make its share the result, unless that is empty. */
 static void publish(struct gossip_aggregate *a)
 {
 	a->finished = a->ticket;
 	if (!a->mass.weight)
 		return;
+
 	a->result = a->mass;
-	/* G9 */
+	a->results++;
+
+	/*
+	 * Count no more members than the view has. If the initiator has died with much
+	 * of the marker, the count and all sums would otherwise be multiplied (G9).
+	 */
 	a->result.marker =
 		MAX(a->mass.marker, a->mass.weight / a->g->view_size);
-	a->results++;
 }
 
-/* G5: if the epoch is over, publish its result and initiate the next. */
+/*
+ * If the epoch is over, publish its result and initiate the next. That starts from the
+ * current values, so that changed values and failed members do not count for ever (G5).
+ */
 static void check_deadline(struct gossip_aggregate *a)
 {
 	struct gossip *g = a->g;
 
 	if (kit_now(g->loop) < a->deadline)
 		return;
+
 	publish(a);
 	enter(a, kit_random(g->loop), epoch_ms(g, g->view_size));
 	a->mass.marker = 1;
@@ -217,9 +266,16 @@ static bool meet(struct gossip_aggregate *a, uint64_t ticket, uint32_t left_ms)
 {
 	uint64_t now = kit_now(a->g->loop);
 
-	/* G10: the sender's view may be larger than ours, but not much. */
+	/*
+	 * The sender's view may be larger than ours, but not much. Without a bound, a
+	 * forged epoch with a low ticket could last for weeks (G10).
+	 */
 	left_ms = MIN(left_ms, epoch_ms(a->g, 4 * a->g->view_size));
-	/* G6, G7 */
+
+	/*
+	 * The lowest ticket wins, so that only one marker remains (G6). But a late
+	 * message must not bring back the epoch that has just ended here (G7).
+	 */
 	if (ticket < a->ticket && ticket != a->finished) {
 		/* The sender's deadline may have come just before ours. */
 		if (a->deadline < now + a->g->round_ms)
@@ -228,12 +284,27 @@ static bool meet(struct gossip_aggregate *a, uint64_t ticket, uint32_t left_ms)
 	}
 	if (ticket != a->ticket)
 		return false;
+
 	/* The delay of a message can only make a deadline too late. */
 	a->deadline = MIN(a->deadline, now + left_ms);
 	return true;
 }
 
 /* ---- exchanges ---- */
+
+/**
+ * struct share_msg - a request or a reply of an exchange
+ * @id: of the request; not 0
+ * @ticket: of the sender's epoch
+ * @left_ms: the time until that epoch ends
+ * @share: what the sender gives away
+ */
+struct share_msg {
+	uint64_t id;
+	uint64_t ticket;
+	uint32_t left_ms;
+	struct gossip_mass share;
+};
 
 static void put_share(struct gossip_aggregate *a, struct wbuf *b, int type,
 		      uint64_t id, const struct gossip_mass *share)
@@ -247,7 +318,10 @@ static void put_share(struct gossip_aggregate *a, struct wbuf *b, int type,
 	put_mass(b, share);
 }
 
-/* G4: send the request again, or give up and take the share back. */
+/*
+ * Send the request, for the first time or again. In the end give up, and take the share
+ * back. Otherwise each lost datagram would change the totals (G4).
+ */
 static void request(struct kit_timer *timer)
 {
 	struct gossip_aggregate *a =
@@ -262,6 +336,7 @@ static void request(struct kit_timer *timer)
 			return;
 		}
 	}
+
 	add(&a->mass, &a->sent);
 	a->exchange = 0;
 	gossip_forget(a->g, a->partner);
@@ -272,6 +347,8 @@ void gossip_aggregate_round(struct gossip_aggregate *a)
 	struct gossip *g = a->g;
 
 	check_deadline(a);
+
+	/* If the partner has left, request() ends the exchange at once; try another. */
 	while (!a->exchange && g->sampled) {
 		a->exchange = kit_random(g->loop) | 1;
 		a->partner = g->sample[gossip_random(g, g->sampled)].addr;
@@ -281,78 +358,108 @@ void gossip_aggregate_round(struct gossip_aggregate *a)
 	}
 }
 
-/* G4: return the reply to request @id, which is built only once. */
-static const struct wbuf *serve(struct gossip_aggregate *a, uint64_t id,
-				uint64_t ticket, uint32_t left_ms,
-				const struct gossip_mass *share)
+/*
+ * Return the reply to @rq. A repeated request gets the same reply from a cache, so that
+ * the shares are exchanged exactly once (G4).
+ */
+static const struct wbuf *serve(struct gossip_aggregate *a,
+				const struct share_msg *rq)
 {
 	struct gossip_mass half = {};
+	bool same_epoch;
 	unsigned int i;
-	bool same;
 
 	for (i = 0; i < ARRAY_SIZE(a->replies); i++)
-		if (a->replies[i].id == id)
+		if (a->replies[i].id == rq->id)
 			return &a->replies[i].data;
-	same = meet(a, ticket, left_ms);
+
 	/* A requester that stays in another epoch, or has given up, would lose the share. */
-	if (a->ticket <= ticket && ticket != a->finished)
+	same_epoch = meet(a, rq->ticket, rq->left_ms);
+	if (a->ticket <= rq->ticket && rq->ticket != a->finished)
 		half = split(&a->mass);
-	if (same)
-		add(&a->mass, share);
+	if (same_epoch)
+		add(&a->mass, &rq->share);
+
+	/* Overwrite the oldest reply, and reuse its buffer. */
 	i = a->replied++ % ARRAY_SIZE(a->replies);
-	a->replies[i].id = id;
+	a->replies[i].id = rq->id;
 	a->replies[i].data.len = 0;
 	a->replies[i].data.failed = false;
-	put_share(a, &a->replies[i].data, GOSSIP_SHARE_REPLY, id, &half);
+	put_share(a, &a->replies[i].data, GOSSIP_SHARE_REPLY, rq->id, &half);
 	return &a->replies[i].data;
 }
 
 static void receive_share(struct gossip_aggregate *a, int type,
 			  struct kit_addr from, struct rbuf *b)
 {
-	uint64_t id = get_num(b, 8), ticket = get_num(b, 8);
-	uint32_t left_ms = get_num(b, 4);
-	const struct wbuf *reply;
-	struct gossip_mass share;
-	struct wbuf copy = {};
+	struct share_msg msg;
 
-	if (!get_mass(b, &share) || !id)
+	msg.id = get_num(b, 8);
+	msg.ticket = get_num(b, 8);
+	msg.left_ms = get_num(b, 4);
+	if (!get_mass(b, &msg.share) || !msg.id)
 		return;
+
 	check_deadline(a);
+
 	if (type == GOSSIP_SHARE) {
-		reply = serve(a, id, ticket, left_ms, &share);
-		copy.failed = reply->failed;
+		const struct wbuf *reply = serve(a, &msg);
+		/* gossip_send() frees its message, so it gets a copy. */
+		struct wbuf copy = { .failed = reply->failed };
+
 		put_bytes(&copy, reply->data, reply->len);
 		gossip_send(a->g, &from, &copy);
-	} else if (id == a->exchange) {
-		a->exchange = 0;
-		kit_timer_stop(a->g->loop, &a->repeat);
-		if (meet(a, ticket, left_ms))
-			add(&a->mass, &share);
+		return;
 	}
+
+	/* A reply counts only once, and not after the share has been taken back. */
+	if (msg.id != a->exchange)
+		return;
+	a->exchange = 0;
+	kit_timer_stop(a->g->loop, &a->repeat);
+	if (meet(a, msg.ticket, msg.left_ms))
+		add(&a->mass, &msg.share);
+}
+
+/* A member without a result stays silent, and the reader asks another. */
+static void send_result(struct gossip_aggregate *a, struct kit_addr reader)
+{
+	struct wbuf reply = {};
+
+	if (!a->results)
+		return;
+
+	put_num(&reply, GOSSIP_READ_REPLY, 1);
+	put_mass(&reply, &a->result);
+	gossip_send(a->g, &reader, &reply);
 }
 
 void gossip_aggregate_message(struct gossip_aggregate *a, int type,
 			      struct kit_addr from, struct rbuf *b)
 {
 	struct gossip_mass result;
-	struct wbuf reply = {};
 
-	if (type == GOSSIP_READ && a->results) {
-		put_num(&reply, GOSSIP_READ_REPLY, 1);
-		put_mass(&reply, &a->result);
-		gossip_send(a->g, &from, &reply);
-	} else if (type == GOSSIP_READ_REPLY && get_mass(b, &result)) {
-		a->result = result;
-		a->results++;
-	} else if (type == GOSSIP_SHARE || type == GOSSIP_SHARE_REPLY) {
+	switch (type) {
+	case GOSSIP_SHARE:
+	case GOSSIP_SHARE_REPLY:
 		receive_share(a, type, from, b);
+		break;
+	case GOSSIP_READ:
+		send_result(a, from);
+		break;
+	case GOSSIP_READ_REPLY:
+		if (get_mass(b, &result)) {
+			a->result = result;
+			a->results++;
+		}
+		break;
 	}
 }
 
 void gossip_aggregate_init(struct gossip_aggregate *a, struct gossip *g)
 {
-	*a = (struct gossip_aggregate){ g, .own.weight = 1,
+	*a = (struct gossip_aggregate){ .g = g,
+					.own.weight = 1,
 					.repeat.fn = request };
 }
 

@@ -3,9 +3,13 @@
 #include <errno.h>
 #include "gossip/member.h"
 
-/* There are 64 affinity groups, the square root of the size of the largest group. */
-#define GROUP_OF(hash) ((hash) >> 58)
-#define GROUPS 64
+/*
+ * The top bits of a position or of a name's hash select one of 64 affinity groups. That is
+ * the square root of the size of the largest group.
+ */
+#define GROUP_BITS 6
+#define GROUPS (1 << GROUP_BITS)
+#define GROUP_OF(hash) ((hash) >> (64 - GROUP_BITS))
 /* What fits into a datagram. */
 #define CONTACTS_SENT 50
 #define OWNERS_SENT 36
@@ -60,18 +64,27 @@ static uint64_t hash_name(const char *name)
 	return hash;
 }
 
-/* G14: return the contact of the group that indexes @hash; NULL for the own group. */
+/*
+ * Return the contact of the affinity group that indexes @hash, or NULL if that is this
+ * member's own. A hash belongs to the first affinity group, from its own on, that has a
+ * member. Otherwise most names of a small group would have no index (G14).
+ */
 static const struct gossip_entry *contact(struct gsock_gossip *m, uint64_t hash)
 {
 	const struct gossip_table *t = &m->tables[GOSSIP_GROUPS];
 	uint64_t own = GROUP_OF(gossip_position(m->g.self));
 	uint64_t group = GROUP_OF(hash);
+	uint64_t to_contact, to_own;
 	const struct gossip_entry *e;
 
 	if (!t->n)
 		return NULL;
+
+	/* The first affinity group follows the last. */
 	e = &t->entries[gossip_table_search(t, group) % t->n];
-	return (e->rank - group) % GROUPS < (own - group) % GROUPS ? e : NULL;
+	to_contact = (e->rank - group) % GROUPS;
+	to_own = (own - group) % GROUPS;
+	return to_contact < to_own ? e : NULL;
 }
 
 static const struct gossip_entry *entry_at(struct gsock_gossip *m,
@@ -109,15 +122,19 @@ static void announce(struct gsock_gossip *m, const char *name)
 	uint64_t hash = hash_name(name);
 	const struct gossip_entry *e;
 
-	while ((e = contact(m, hash))) {
+	/* A failed send removes the contact, so that the next one is tried. */
+	for (e = contact(m, hash); e; e = contact(m, hash)) {
 		struct wbuf b = {};
 
+		/* An announcement is an index of one entry, to which there is no reply. */
 		put_num(&b, GOSSIP_INDEX_REPLY, 1);
 		put_num(&b, hash, 8);
 		gossip_put_entry(&m->g, &b, &self);
 		if (gossip_send_to(m, e->addr, &b))
 			return;
 	}
+
+	/* The name belongs to this member's own affinity group. */
 	gossip_table_add(m, GOSSIP_OWNERS, self, hash);
 }
 
@@ -127,14 +144,18 @@ void gossip_lookup_round(struct gsock_gossip *m)
 	const struct gossip_entry *mate;
 	unsigned int i;
 
+	/* Take contacts from the sample, and exchange them with a random member. */
 	for (i = 0; i < g->sampled; i++)
 		learn_contact(m, g->sample[i]);
 	if (g->sampled)
 		send_table(m, GOSSIP_CONTACTS,
 			   g->sample[gossip_random(g, g->sampled)].addr);
-	/* G15 */
+
+	/* Announce the offers by turns, or their entries in the index would expire (G15). */
 	if (m->offered)
 		announce(m, m->offers[g->rounds % m->offered]->name);
+
+	/* Replicate the index within the own affinity group. */
 	mate = entry_at(m, GOSSIP_GROUPS, GROUP_OF(gossip_position(g->self)));
 	if (mate)
 		send_table(m, GOSSIP_INDEX, mate->addr);
@@ -162,35 +183,63 @@ static int check_name(struct gsock_gossip *m, const char *name, size_t len)
 			GSOCK_GOSSIP_NAME_MAX, GSOCK_GOSSIP_DATA_MAX);
 }
 
-int gsock_gossip_offer(struct gsock_gossip *m, const char *name,
+static void withdraw_offer(struct gsock_gossip *m, const char *name)
+{
+	unsigned int i = find_offer(m, name);
+
+	if (i == m->offered)
+		return;
+	free(m->offers[i]);
+	m->offers[i] = m->offers[--m->offered];
+}
+
+/* Add an offer, or replace that of the same @name. */
+static int store_offer(struct gsock_gossip *m, const char *name,
 		       const void *data, size_t len)
 {
 	unsigned int i = find_offer(m, name);
+	bool is_new = i == m->offered;
 	struct gossip_offer *o;
+
+	if (i == GSOCK_GOSSIP_OFFERS_MAX)
+		return kit_fail(m->g.loop, -ENOSPC,
+				"a member has up to %d offers",
+				GSOCK_GOSSIP_OFFERS_MAX);
+
+	o = realloc(is_new ? NULL : m->offers[i], sizeof(*o) + len);
+	if (!o)
+		return kit_fail(m->g.loop, -ENOMEM, "out of memory");
+	strcpy(o->name, name);
+	memcpy(o->data, data, len);
+	o->len = len;
+
+	m->offers[i] = o;
+	if (is_new)
+		m->offered++;
+	return 0;
+}
+
+int gsock_gossip_offer(struct gsock_gossip *m, const char *name,
+		       const void *data, size_t len)
+{
+	int err;
 
 	if (m->reader)
 		return kit_fail(m->g.loop, -EOPNOTSUPP,
 				"a reader cannot offer: join the group");
 	if (check_name(m, name, len))
 		return -EINVAL;
-	if (!data && i < m->offered) {
-		free(m->offers[i]);
-		m->offers[i] = m->offers[--m->offered];
-	}
-	if (!data)
+
+	if (!data) {
+		withdraw_offer(m, name);
 		return 0;
-	if (i == GSOCK_GOSSIP_OFFERS_MAX)
-		return kit_fail(m->g.loop, -ENOSPC,
-				"a member has up to %d offers",
-				GSOCK_GOSSIP_OFFERS_MAX);
-	o = realloc(i < m->offered ? m->offers[i] : NULL, sizeof(*o) + len);
-	if (!o)
-		return kit_fail(m->g.loop, -ENOMEM, "out of memory");
-	strcpy(o->name, name);
-	memcpy(o->data, data, len);
-	o->len = len;
-	m->offers[i] = o;
-	m->offered += i == m->offered;
+	}
+
+	err = store_offer(m, name, data, len);
+	if (err)
+		return err;
+
+	/* A member that is still joining announces the offer in one of its rounds. */
 	if (!m->state)
 		announce(m, name);
 	return 0;
@@ -209,8 +258,10 @@ static bool forward(struct gsock_gossip *m, const struct query *q,
 	put_num(&b, q->hops + 1, 1);
 	gossip_put_addr(&b, q->origin);
 	put_text(&b, q->name);
-	return to ? gossip_send_to(m, to->addr, &b) :
-		    gossip_send(&m->g, NULL, &b);
+
+	if (!to)
+		return gossip_send(&m->g, NULL, &b);
+	return gossip_send_to(m, to->addr, &b);
 }
 
 static void reply(struct gsock_gossip *m, const struct query *q,
@@ -230,7 +281,10 @@ static void reply(struct gsock_gossip *m, const struct query *q,
 	gossip_send(&m->g, &q->origin, &b);
 }
 
-/* G16 */
+/*
+ * Reply to @q if this member offers the name. Otherwise pass it to the affinity group of
+ * the name or, within that group, to the owner. There is no negative reply (G16).
+ */
 static void route(struct gsock_gossip *m, const struct query *q)
 {
 	unsigned int i = find_offer(m, q->name);
@@ -241,9 +295,17 @@ static void route(struct gsock_gossip *m, const struct query *q)
 		reply(m, q, m->offers[i]);
 		return;
 	}
-	do
-		next = contact(m, hash) ?: entry_at(m, GOSSIP_OWNERS, hash);
-	while (next && q->hops < HOPS_MAX && !forward(m, q, next));
+
+	/* The query for a withdrawn offer would go back and forth between contact and owner. */
+	if (q->hops >= HOPS_MAX)
+		return;
+
+	/* A failed send removes its recipient from the tables, so that another is tried. */
+	do {
+		next = contact(m, hash);
+		if (!next)
+			next = entry_at(m, GOSSIP_OWNERS, hash);
+	} while (next && !forward(m, q, next));
 }
 
 static void lookup_free(struct gossip_lookup *l)
@@ -253,24 +315,38 @@ static void lookup_free(struct gossip_lookup *l)
 	free(l);
 }
 
+/* Return the error with which @l must end now, or 0. */
+static int lookup_error(const struct gossip_lookup *l)
+{
+	struct gsock_gossip *m = l->m;
+	int err = gsock_gossip_state(m);
+
+	/* Unless the handle has failed, the lookup goes on until its deadline. */
+	if (!err || err == -EINPROGRESS)
+		err = kit_now(m->g.loop) > l->deadline ? -ENOENT : 0;
+
+	if (err == -ENOENT)
+		kit_fail(m->g.loop, 0, "no member that offers '%s' has replied",
+			 l->name);
+	return err;
+}
+
+/* Send the query, for the first time or again, or give up. */
 static void lookup_timer(struct kit_timer *timer)
 {
 	struct gossip_lookup *l =
 		container_of(timer, struct gossip_lookup, timer);
 	struct gsock_gossip *m = l->m;
-	struct query q = { l->id, 0, m->g.self, l->name };
-	struct gsock_gossip_item item = { gsock_gossip_state(m) };
+	struct query q = { .id = l->id, .origin = m->g.self, .name = l->name };
+	struct gsock_gossip_item item = { .error = lookup_error(l) };
 
-	if (!item.error || item.error == -EINPROGRESS)
-		item.error = kit_now(m->g.loop) > l->deadline ? -ENOENT : 0;
-	if (item.error == -ENOENT)
-		kit_fail(m->g.loop, 0, "no member that offers '%s' has replied",
-			 l->name);
 	if (item.error) {
 		l->done(l->arg, &item);
 		lookup_free(l);
 		return;
 	}
+
+	/* A reader has no tables, and leaves the routing to any member. */
 	kit_timer_start(m->g.loop, timer, REPEAT_MS);
 	if (m->reader)
 		forward(m, &q, NULL);
@@ -289,6 +365,7 @@ int gsock_gossip_find(struct gsock_gossip *m, const char *name,
 
 	if (check_name(m, name, 0))
 		return -EINVAL;
+
 	l = malloc(sizeof(*l));
 	if (!l)
 		return kit_fail(loop, -ENOMEM, "out of memory");
@@ -299,6 +376,7 @@ int gsock_gossip_find(struct gsock_gossip *m, const char *name,
 				     .done = done,
 				     .arg = arg };
 	strcpy(l->name, name);
+
 	LIST_INSERT_HEAD(&m->lookups, l, link);
 	kit_timer_start(loop, &l->timer, 0);
 	return 0;
@@ -318,16 +396,19 @@ void gsock_gossip_cancel(struct gsock_gossip *m, void *arg)
 static void receive_query(struct gsock_gossip *m, struct kit_addr from,
 			  struct rbuf *b)
 {
-	struct query q = { get_num(b, 8) };
+	struct query q;
 
+	q.id = get_num(b, 8);
 	q.hops = get_num(b, 1);
 	q.origin = gossip_get_addr(b);
 	q.name = get_text(b, GSOCK_GOSSIP_NAME_MAX);
-	/* A reader does not know its address. */
+	if (!rbuf_done(b))
+		return;
+
+	/* A reader does not know its address, so the first recipient fills that in. */
 	if (q.hops == 1)
 		q.origin = from;
-	if (rbuf_done(b))
-		route(m, &q);
+	route(m, &q);
 }
 
 static void receive_reply(struct gsock_gossip *m, struct kit_addr from,
@@ -344,35 +425,69 @@ static void receive_reply(struct gsock_gossip *m, struct kit_addr from,
 	data = get_blob(b);
 	item.data = data.data;
 	item.len = data.len;
-	LIST_FOREACH(l, &m->lookups, link)
-		if (l->id == id)
-			break;
-	if (l && rbuf_done(b) && item.len <= GSOCK_GOSSIP_DATA_MAX) {
-		l->done(l->arg, &item);
-		lookup_free(l);
+	if (!rbuf_done(b) || item.len > GSOCK_GOSSIP_DATA_MAX)
+		return;
+
+	LIST_FOREACH(l, &m->lookups, link) {
+		if (l->id == id) {
+			l->done(l->arg, &item);
+			lookup_free(l);
+			return;
+		}
+	}
+}
+
+static void receive_contacts(struct gsock_gossip *m, struct gossip_entry sender,
+			     struct rbuf *b)
+{
+	struct gossip_entry e;
+
+	learn_contact(m, sender);
+	while (gossip_get_entry(&m->g, b, &e))
+		learn_contact(m, e);
+}
+
+static void receive_index(struct gsock_gossip *m, struct rbuf *b)
+{
+	for (;;) {
+		uint64_t hash = get_num(b, 8);
+		struct gossip_entry owner;
+
+		if (!gossip_get_entry(&m->g, b, &owner))
+			return;
+
+		/* Keep only the names that belong to the own affinity group. */
+		if (!contact(m, hash))
+			gossip_table_add(m, GOSSIP_OWNERS, owner, hash);
 	}
 }
 
 void gossip_lookup_message(struct gsock_gossip *m, int type,
 			   struct kit_addr from, struct rbuf *b)
 {
-	struct gossip_entry e = gossip_fresh(&m->g, from);
-	uint64_t hash;
+	struct gossip_entry sender = gossip_fresh(&m->g, from);
 
-	if (type == GOSSIP_CONTACTS || type == GOSSIP_INDEX)
-		send_table(m, type + 1, from);
-	if (type == GOSSIP_FIND) {
+	switch (type) {
+	case GOSSIP_CONTACTS:
+		send_table(m, GOSSIP_CONTACTS_REPLY, from);
+		receive_contacts(m, sender, b);
+		break;
+	case GOSSIP_CONTACTS_REPLY:
+		receive_contacts(m, sender, b);
+		break;
+	case GOSSIP_INDEX:
+		send_table(m, GOSSIP_INDEX_REPLY, from);
+		receive_index(m, b);
+		break;
+	case GOSSIP_INDEX_REPLY:
+		receive_index(m, b);
+		break;
+	case GOSSIP_FIND:
 		receive_query(m, from, b);
-	} else if (type == GOSSIP_FOUND) {
+		break;
+	case GOSSIP_FOUND:
 		receive_reply(m, from, b);
-	} else if (type == GOSSIP_CONTACTS || type == GOSSIP_CONTACTS_REPLY) {
-		do
-			learn_contact(m, e);
-		while (gossip_get_entry(&m->g, b, &e));
-	} else {
-		while (hash = get_num(b, 8), gossip_get_entry(&m->g, b, &e))
-			if (!contact(m, hash))
-				gossip_table_add(m, GOSSIP_OWNERS, e, hash);
+		break;
 	}
 }
 

@@ -48,17 +48,22 @@ static void on_view(void *arg, const struct group_event *ev,
 {
 	struct gsock_gossip *m = arg;
 	struct kit_addr old = m->g.self;
-	struct kit_dest self = { &m->g.self };
+	struct kit_dest self = { .to = &m->g.self };
 	int kind;
 
 	m->state = 0;
 	gossip_view(&m->g, ev, members);
 	if (kit_addr_equal(old, m->g.self))
 		return;
+
 	/* After a rejoin the member has another position, from which ranks are counted. */
 	for (kind = 0; kind < GOSSIP_TABLES; kind++)
 		m->tables[kind].n = 0;
-	/* A member that cannot send would take itself for the whole group. */
+
+	/*
+	 * A member that cannot send would take itself for the whole group. So test the
+	 * permission, with a datagram to itself that no protocol reads.
+	 */
 	if (kit_send(m->g.sock, &self, "", 1) == -EACCES)
 		on_closed(m, kit_fail(m->g.loop, -EACCES,
 				      "a member needs write permission: create "
@@ -73,6 +78,8 @@ static void member_message(void *arg, const struct kit_msg *msg)
 
 	if (m->state || gossip_message(&m->g, msg))
 		return;
+
+	/* Only a reader may take its result from a GOSSIP_READ_REPLY. */
 	if (type < GOSSIP_READ_REPLY)
 		gossip_aggregate_message(&m->aggregate, type, msg->from, &b);
 	else if (type >= GOSSIP_RING && type <= GOSSIP_NEIGHBORS)
@@ -113,9 +120,10 @@ static void on_connected(void *arg)
 	reader_poll(&m->poll);
 }
 
-/* Open a member, or a reader if @round_ms is 0. */
-static int start(struct gsock_loop *loop, const char *name, uint32_t round_ms,
-		 struct gsock_gossip **gossip)
+/* Open the socket of a member, or of a reader if @round_ms is 0. */
+static int open_socket(struct gsock_gossip *m, struct gsock_loop *loop,
+		       const char *name, uint32_t round_ms,
+		       struct kit_sock **sock)
 {
 	static const struct kit_sock_ops member_ops = {
 		.view = on_view, .message = member_message, .closed = on_closed
@@ -126,24 +134,46 @@ static int start(struct gsock_loop *loop, const char *name, uint32_t round_ms,
 		.closed = on_closed
 	};
 	char group[GROUP_NAME_MAX + 1], type[32];
-	struct kit_sock_config config = { group, round_ms ? type : NULL,
-					  .client = !round_ms, .dgram = true,
+	struct kit_sock_config config = { .group = group,
+					  .dgram = true,
 					  .members_write = true };
+	int err;
+
+	err = kit_group_name(loop, "gossip", name, group);
+	if (err)
+		return err;
+
+	if (!round_ms) {
+		config.client = true;
+		return kit_open(loop, &config, &reader_ops, m, sock);
+	}
+
+	/*
+	 * The length of a round is part of the type tag. A member with shorter rounds
+	 * would end the epochs before the others converge.
+	 */
+	sprintf(type, "gossip-1 %u", round_ms);
+	config.type = type;
+	return kit_open(loop, &config, &member_ops, m, sock);
+}
+
+/* Create a member, or a reader if @round_ms is 0. */
+static int start(struct gsock_loop *loop, const char *name, uint32_t round_ms,
+		 struct gsock_gossip **gossip)
+{
 	struct gsock_gossip *m = calloc(1, sizeof(*m));
 	struct kit_sock *sock;
 	int err;
 
 	if (!m)
 		return kit_fail(loop, -ENOMEM, "out of memory");
-	/* A member with shorter rounds would end the epochs before the others converge. */
-	sprintf(type, "gossip-1 %u", round_ms);
-	err = kit_group_name(loop, "gossip", name, group) ?:
-		      kit_open(loop, &config,
-			       round_ms ? &member_ops : &reader_ops, m, &sock);
+
+	err = open_socket(m, loop, name, round_ms, &sock);
 	if (err) {
 		free(m);
 		return err;
 	}
+
 	gossip_init(&m->g, loop, sock, round_ms ?: ROUND_MS);
 	gossip_aggregate_init(&m->aggregate, &m->g);
 	m->g.on_round = on_round;
@@ -170,6 +200,7 @@ int gsock_gossip_connect(struct gsock_loop *loop, const char *name,
 
 int gsock_gossip_state(struct gsock_gossip *m)
 {
+	/* After a final error, make its text that of the loop again. */
 	if (!m->g.sock)
 		kit_fail(m->g.loop, 0, "%s", m->error);
 	return m->state;
@@ -185,8 +216,11 @@ int gsock_gossip_set(struct gsock_gossip *m, const char *key, double value)
 
 int gsock_gossip_get(struct gsock_gossip *m, struct gsock_gossip_result *result)
 {
-	if (m->state || !m->aggregate.results)
-		return gsock_gossip_state(m) ?: -EINPROGRESS;
+	if (m->state)
+		return gsock_gossip_state(m);
+	if (!m->aggregate.results)
+		return -EINPROGRESS;
+
 	result->serial = m->aggregate.results;
 	gossip_estimate(&m->aggregate.result, result);
 	return 0;
@@ -210,16 +244,25 @@ unsigned int gsock_gossip_peers(struct gsock_gossip *m,
 				struct gsock_gossip_peer *peers)
 {
 	struct gossip_table t = { m->g.sample, m->g.sampled };
-	unsigned int n = 0, i;
+	unsigned int n = 0;
 
 	if (m->state || m->reader || relation > GSOCK_GOSSIP_CHILDREN)
 		return 0;
 	if (relation == GSOCK_GOSSIP_SELF)
-		return gossip_identify(m, m->g.self, peers);
+		return gossip_identify(m, m->g.self, peers) ? 1 : 0;
 	if (relation != GSOCK_GOSSIP_SAMPLE)
 		t = m->tables[relation - GSOCK_GOSSIP_SUCCESSORS];
-	for (i = 0; i < t.n && !(n && relation == GSOCK_GOSSIP_PARENT); i++)
-		n += gossip_identify(m, t.entries[i].addr, &peers[n]);
+
+	for (unsigned int i = 0; i < t.n; i++) {
+		/* A table may still have members that have left the view. */
+		if (!gossip_identify(m, t.entries[i].addr, &peers[n]))
+			continue;
+		n++;
+
+		/* The best candidate is the parent, and the others are in reserve. */
+		if (relation == GSOCK_GOSSIP_PARENT)
+			break;
+	}
 	return n;
 }
 

@@ -1,27 +1,35 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* Rounds, and peer sampling by Cyclon; rules G1 to G3 of toolkit.rst. */
 #include <errno.h>
+#include <sys/param.h>
 #include "gossip/gossip.h"
 
 /* Entries that a shuffle exchanges. */
 #define SHUFFLE 8
 /* The lifetime of an entry. Its holder normally uses it up after GOSSIP_SAMPLE rounds. */
 #define SAMPLE_ROUNDS 30
-/* One shuffle in so many goes to a member of the kernel's choice. */
+/* One shuffle in so many goes to a member of the kernel's choice: normally, and if sparse. */
 #define ANYCAST_ROUNDS 8
+#define ANYCAST_ROUNDS_SPARSE 2
+/* The increment of SplitMix64. */
+#define GOLDEN_GAMMA 0x9e3779b97f4a7c15
 
 uint32_t gossip_random(struct gossip *g, uint32_t n)
 {
-	g->random += 0x9e3779b97f4a7c15;
+	g->random += GOLDEN_GAMMA;
 	return gossip_mix(g->random) % n;
 }
 
 bool gossip_send(struct gossip *g, const struct kit_addr *to, struct wbuf *b)
 {
-	struct kit_dest dest = { to, .any = !to, .order = GROUP_ORDER_LOSSY };
+	struct kit_dest dest = { .to = to,
+				 .any = !to,
+				 .order = GROUP_ORDER_LOSSY };
 	int err = b->failed ? 0 : kit_send(g->sock, &dest, b->data, b->len);
 
 	free(b->data);
+
+	/* Any other failure, and a lack of memory, count as the loss of a datagram. */
 	return err != -EHOSTUNREACH && err != -EINVAL;
 }
 
@@ -33,9 +41,11 @@ void gossip_put_addr(struct wbuf *b, struct kit_addr addr)
 
 struct kit_addr gossip_get_addr(struct rbuf *b)
 {
-	uint64_t socket = get_num(b, 8);
+	uint64_t node_and_port = get_num(b, 8);
 
-	return (struct kit_addr){ socket >> 32, socket, get_num(b, 8) };
+	return (struct kit_addr){ .node = node_and_port >> 32,
+				  .port = node_and_port,
+				  .inc = get_num(b, 8) };
 }
 
 /*
@@ -48,7 +58,7 @@ void gossip_put_entry(struct gossip *g, struct wbuf *b,
 	uint64_t age = kit_now(g->loop) - e->seen;
 
 	gossip_put_addr(b, e->addr);
-	put_num(b, age < UINT32_MAX ? age : UINT32_MAX, 4);
+	put_num(b, MIN(age, UINT32_MAX), 4);
 }
 
 bool gossip_get_entry(struct gossip *g, struct rbuf *b, struct gossip_entry *e)
@@ -76,18 +86,24 @@ void gossip_forget(struct gossip *g, struct kit_addr addr)
 		*e = g->sample[--g->sampled];
 }
 
-/* Add @e. In a full sample it replaces one of the first @sent entries; return the rest. */
+/*
+ * Add @e to the sample. If that is full, @e replaces one of the first @sent entries, which
+ * a shuffle has given away. Return how many of those are left.
+ */
 static unsigned int merge(struct gossip *g, struct gossip_entry e,
 			  unsigned int sent)
 {
 	struct gossip_entry *known = find(g, e.addr);
 
-	/* G2: members would otherwise keep returning an expired entry to each other. */
-	if (kit_addr_equal(e.addr, g->self) ||
-	    e.seen < gossip_ago(g, SAMPLE_ROUNDS))
+	if (kit_addr_equal(e.addr, g->self))
 		return sent;
+
+	/* Members would otherwise keep returning an expired entry to each other (G2). */
+	if (e.seen < gossip_ago(g, SAMPLE_ROUNDS))
+		return sent;
+
 	if (known)
-		known->seen = e.seen > known->seen ? e.seen : known->seen;
+		known->seen = MAX(e.seen, known->seen);
 	else if (g->sampled < GOSSIP_SAMPLE)
 		g->sample[g->sampled++] = e;
 	else if (sent)
@@ -95,7 +111,10 @@ static unsigned int merge(struct gossip *g, struct gossip_entry e,
 	return sent;
 }
 
-/* Move @n random entries to the front of the sample, and send them. */
+/*
+ * Move @n random entries to the front of the sample, where merge() replaces them, and send
+ * them. Return as gossip_send().
+ */
 static bool send_entries(struct gossip *g, int type, const struct kit_addr *to,
 			 unsigned int n)
 {
@@ -114,24 +133,47 @@ static bool send_entries(struct gossip *g, int type, const struct kit_addr *to,
 	return gossip_send(g, to, &b);
 }
 
+/*
+ * Return whether this round's shuffle goes to any member of the view. Without such rounds,
+ * the sides of a partition that no view has reported would never merge (G3).
+ */
+static bool is_anycast_round(const struct gossip *g)
+{
+	/* A sparse sample may belong to a fragment of a minority. */
+	bool sparse = g->sampled < GOSSIP_SAMPLE / 2;
+
+	return g->rounds % (sparse ? ANYCAST_ROUNDS_SPARSE : ANYCAST_ROUNDS) ==
+	       0;
+}
+
+/* The sample must not be empty. */
+static struct kit_addr oldest_member(const struct gossip *g)
+{
+	struct gossip_entry oldest = g->sample[0];
+
+	for (unsigned int i = 1; i < g->sampled; i++)
+		if (g->sample[i].seen < oldest.seen)
+			oldest = g->sample[i];
+	return oldest.addr;
+}
+
+/* Begin a shuffle. The message implies one more entry, a new one for this member. */
 static void shuffle(struct gossip *g)
 {
-	/* G3: a small sample may belong to a fragment of a minority. */
-	bool any = !(g->rounds %
-		     (g->sampled < GOSSIP_SAMPLE / 2 ? 2 : ANYCAST_ROUNDS));
-	struct gossip_entry oldest;
-	unsigned int i;
+	bool anycast = is_anycast_round(g);
 
-	while (g->sampled && !any) {
-		oldest = g->sample[0];
-		for (i = 1; i < g->sampled; i++)
-			if (g->sample[i].seen < oldest.seen)
-				oldest = g->sample[i];
-		/* G1 */
-		gossip_forget(g, oldest.addr);
-		if (send_entries(g, GOSSIP_SHUFFLE, &oldest.addr, SHUFFLE - 1))
+	/*
+	 * A shuffle uses up the oldest entry, so that all members are in about equally
+	 * many samples (G1). If its member has left, try the next.
+	 */
+	while (!anycast && g->sampled) {
+		struct kit_addr partner = oldest_member(g);
+
+		gossip_forget(g, partner);
+		if (send_entries(g, GOSSIP_SHUFFLE, &partner, SHUFFLE - 1))
 			return;
 	}
+
 	send_entries(g, GOSSIP_SHUFFLE, NULL, SHUFFLE - 1);
 }
 
@@ -139,33 +181,46 @@ bool gossip_message(struct gossip *g, const struct kit_msg *msg)
 {
 	struct gossip_entry e, sender = gossip_fresh(g, msg->from);
 	struct rbuf b = rbuf_of(msg->data, msg->len);
-	unsigned int type = get_num(&b, 1), sent = SHUFFLE - 1;
+	unsigned int type = get_num(&b, 1), sent;
 
 	if (type == GOSSIP_SHUFFLE) {
+		/* Reply first, so that the sender does not get its own entries back. */
 		send_entries(g, GOSSIP_SHUFFLE_REPLY, &msg->from, SHUFFLE);
 		sent = merge(g, sender, SHUFFLE);
-	} else if (type != GOSSIP_SHUFFLE_REPLY) {
+	} else if (type == GOSSIP_SHUFFLE_REPLY) {
+		sent = SHUFFLE - 1;
+	} else {
 		return false;
 	}
+
 	while (gossip_get_entry(g, &b, &e))
 		sent = merge(g, e, sent);
+
 	/* In a small group, the shuffle would otherwise leave a gap in the sample. */
 	merge(g, sender, 0);
 	return true;
 }
 
-static void next_round(struct kit_timer *timer)
+/* Without expiry, shuffles would copy a failed member's entries faster than they end (G2). */
+static void remove_expired(struct gossip *g)
 {
-	struct gossip *g = container_of(timer, struct gossip, timer);
 	int64_t expired = gossip_ago(g, SAMPLE_ROUNDS);
 	unsigned int i = g->sampled;
 
-	kit_timer_start(g->loop, timer, g->round_ms);
-	g->rounds++;
-	/* G2 */
+	/* Go backwards, since the last entry fills each gap. */
 	while (i--)
 		if (g->sample[i].seen < expired)
 			g->sample[i] = g->sample[--g->sampled];
+}
+
+static void next_round(struct kit_timer *timer)
+{
+	struct gossip *g = container_of(timer, struct gossip, timer);
+
+	remove_expired(g);
+	kit_timer_start(g->loop, timer, g->round_ms);
+	g->rounds++;
+
 	if (g->on_round)
 		g->on_round(g);
 	shuffle(g);
@@ -181,13 +236,18 @@ void gossip_view(struct gossip *g, const struct group_event *ev,
 		return;
 	g->self = kit_addr_of(&members[ev->rank]);
 	g->view_size = ev->members;
+
 	/* To search the list of those that left would take more than constant time. */
 	if (ev->left)
 		g->sampled = 0;
+
+	/* Fill the sample. The draws are bounded, since a small group cannot fill it. */
 	for (i = 0; i < 2 * GOSSIP_SAMPLE && g->sampled < GOSSIP_SAMPLE; i++) {
 		m = &members[gossip_random(g, ev->members)];
 		merge(g, gossip_fresh(g, kit_addr_of(m)), 0);
 	}
+
+	/* A random delay keeps the rounds of the members apart. */
 	if (!g->timer.pending)
 		kit_timer_start(g->loop, &g->timer,
 				gossip_random(g, g->round_ms));
@@ -196,8 +256,13 @@ void gossip_view(struct gossip *g, const struct group_event *ev,
 void gossip_init(struct gossip *g, struct gsock_loop *loop,
 		 struct kit_sock *sock, uint32_t round_ms)
 {
-	*g = (struct gossip){ loop, sock, round_ms, .timer.fn = next_round,
+	*g = (struct gossip){ .loop = loop,
+			      .sock = sock,
+			      .round_ms = round_ms,
+			      .timer.fn = next_round,
 			      .random = kit_random(loop) };
+
+	/* Members that start together do not all send their anycasts in the same round. */
 	g->rounds = gossip_random(g, ANYCAST_ROUNDS);
 }
 

@@ -2,7 +2,10 @@
 /* The tables of the overlays and of lookup: ranked, bounded, and with entries that expire. */
 #include "gossip/member.h"
 
-/* The size of each table, and the lifetime of its entries (G11). */
+/*
+ * The size of each table, and the lifetime of its entries. Without a lifetime, the
+ * neighbors of a failed member would keep telling each other about it (G11).
+ */
 static const struct {
 	unsigned int max;
 	unsigned int rounds;
@@ -40,11 +43,14 @@ void gossip_table_add(struct gsock_gossip *m, enum gossip_kind kind,
 	if (i == limits[kind].max ||
 	    e.seen < gossip_ago(&m->g, limits[kind].rounds))
 		return;
+
+	/* Of two entries with one rank, the younger stays. */
 	if (i < t->n && t->entries[i].rank == rank) {
 		if (e.seen >= t->entries[i].seen)
 			t->entries[i] = e;
 		return;
 	}
+
 	if (t->n < limits[kind].max) {
 		/* Without memory the entry is lost, like its datagram could have been. */
 		grown = reallocarray(t->entries, t->n + 1, sizeof(e));
@@ -53,24 +59,26 @@ void gossip_table_add(struct gsock_gossip *m, enum gossip_kind kind,
 		t->entries = grown;
 		t->n++;
 	}
+
+	/* Make room at @i. In a table that has not grown, this drops the last entry. */
 	memmove(t->entries + i + 1, t->entries + i, (t->n - 1 - i) * sizeof(e));
 	t->entries[i] = e;
 }
 
 void gossip_tables_purge(struct gsock_gossip *m, const struct kit_addr *gone)
 {
-	unsigned int kind, i, kept;
-	struct gossip_table *t;
-	int64_t expired;
+	for (unsigned int kind = 0; kind < GOSSIP_TABLES; kind++) {
+		int64_t expired = gossip_ago(&m->g, limits[kind].rounds);
+		struct gossip_table *t = &m->tables[kind];
+		unsigned int kept = 0;
 
-	for (kind = 0; kind < GOSSIP_TABLES; kind++) {
-		t = &m->tables[kind];
-		expired = gossip_ago(&m->g, limits[kind].rounds);
-		for (i = 0, kept = 0; i < t->n; i++)
-			if (t->entries[i].seen >= expired &&
-			    !(gone &&
-			      kit_addr_equal(t->entries[i].addr, *gone)))
-				t->entries[kept++] = t->entries[i];
+		for (unsigned int i = 0; i < t->n; i++) {
+			struct gossip_entry e = t->entries[i];
+			bool is_gone = gone && kit_addr_equal(e.addr, *gone);
+
+			if (e.seen >= expired && !is_gone)
+				t->entries[kept++] = e;
+		}
 		t->n = kept;
 	}
 }
@@ -94,6 +102,7 @@ bool gossip_send_to(struct gsock_gossip *m, struct kit_addr to, struct wbuf *b)
 {
 	if (gossip_send(&m->g, &to, b))
 		return true;
+
 	gossip_forget(&m->g, to);
 	gossip_tables_purge(m, &to);
 	return false;
