@@ -17,12 +17,12 @@ static void get_set(struct rbuf *b, struct majority_set *set)
 {
 	unsigned int n = get_num(b, 1);
 
-	b->failed |= n > GSOCK_REGISTER_REPLICAS_MAX;
-	for (*set = (struct majority_set){}; set->n < n && !b->failed;
-	     set->n++) {
-		set->ids[set->n] = get_num(b, 8);
-		set->sum += set->ids[set->n];
-	}
+	if (n > GSOCK_REGISTER_REPLICAS_MAX)
+		b->failed = true;
+
+	*set = (struct majority_set){};
+	while (set->n < n && !b->failed)
+		majority_add(set, get_num(b, 8));
 }
 
 void majority_put_config(struct wbuf *b, const struct majority_config *c)
@@ -37,60 +37,96 @@ void majority_get_config(struct rbuf *b, struct majority_config *c)
 	c->number = get_num(b, 8);
 	get_set(b, &c->cur);
 	get_set(b, &c->next);
-	b->failed |= !c->number != !c->cur.n || (!c->number && c->next.n);
+
+	/* The number 0 stands for no configuration. Any other has replicas. */
+	if (c->number == 0 && (c->cur.n || c->next.n))
+		b->failed = true;
+	if (c->number != 0 && !c->cur.n)
+		b->failed = true;
 }
 
 bool majority_learn(struct majority_config *c,
 		    const struct majority_config *newer)
 {
-	/* Q2: the first successor of a configuration is never exchanged for another. */
-	if (newer->number < c->number ||
-	    (newer->number == c->number && (c->next.n || !newer->next.n)))
+	/*
+	 * The first successor of a configuration is never exchanged for another. So at
+	 * most one successor gets the votes of a majority (Q2).
+	 */
+	bool first_successor = newer->number == c->number && !c->next.n &&
+			       newer->next.n;
+
+	if (newer->number <= c->number && !first_successor)
 		return false;
+
 	*c = *newer;
 	return true;
 }
 
 /* ---- a replica ---- */
 
+/* Refuse the request @serial, and send the configurations @c instead. */
+static void send_newer(struct gsock_register *r, struct kit_addr to,
+		       uint64_t serial, const struct majority_config *c)
+{
+	struct wbuf b = register_datagram(r, MAJORITY_NEWER);
+
+	put_num(&b, serial, 8);
+	majority_put_config(&b, c);
+	register_send(r, &to, &b);
+}
+
+static void send_reply(struct gsock_register *r, struct kit_addr to,
+		       uint64_t serial, const struct register_entry *e)
+{
+	struct wbuf b = register_datagram(r, MAJORITY_REPLY);
+
+	put_num(&b, serial, 8);
+	put_num(&b, r->id, 8);
+	put_num(&b, register_full(&r->table), 1);
+	register_put_entry(&b, e);
+	register_send(r, &to, &b);
+}
+
+/* Serve a query or a propagation. It names the configuration that its sender knows. */
 static void serve(struct gsock_register *r, struct kit_addr from,
 		  bool propagate, struct rbuf *b)
 {
-	const struct majority_config *c =
-		&((struct majority *)r->state)->config;
-	uint64_t serial = get_num(b, 8), number = get_num(b, 8);
-	uint64_t next = get_num(b, 8);
+	const struct majority *m = r->state;
+	const struct majority_config *c = &m->config;
+	uint64_t serial = get_num(b, 8);
+	uint64_t number = get_num(b, 8);
+	uint64_t next_sum = get_num(b, 8);
+	bool lacks_successor = number == c->number && c->next.n &&
+			       next_sum != c->next.sum;
+	bool same_config = number == c->number && next_sum == c->next.sum;
 	struct register_entry e;
-	struct wbuf reply;
 
 	register_get_entry(b, &e);
 	if (!rbuf_done(b))
 		return;
-	/* Q3: the requester must know all that this server knows. */
-	if (number < c->number ||
-	    (number == c->number && c->next.n && next != c->next.sum)) {
-		reply = register_datagram(r, MAJORITY_NEWER);
-		put_num(&reply, serial, 8);
-		majority_put_config(&reply, c);
-		register_send(r, &from, &reply);
+
+	/*
+	 * The requester must know all that this server knows. Otherwise a write could
+	 * reach the old replicas after their registers were copied, and miss the new (Q3).
+	 */
+	if (number < c->number || lacks_successor) {
+		send_newer(r, from, serial, c);
 		return;
 	}
-	/* A server that knows less than the requester cannot tell that it is a spare. */
-	if (number == c->number && next == c->next.sum &&
-	    !majority_includes(c, r->id))
+
+	/* A spare is silent, unless it knows too little to be sure that it is one. */
+	if (same_config && !majority_includes(c, r->id))
 		return;
-	if (!propagate)
-		register_load(&r->table, &e);
-	else if (register_store(&r->table, &e))
+
+	if (propagate) {
+		if (!register_store(&r->table, &e))
+			return;
+		/* The acknowledgement need not repeat the value. */
 		e.len = 0;
-	else
-		return;
-	reply = register_datagram(r, MAJORITY_REPLY);
-	put_num(&reply, serial, 8);
-	put_num(&reply, r->id, 8);
-	put_num(&reply, register_full(&r->table), 1);
-	register_put_entry(&reply, &e);
-	register_send(r, &from, &reply);
+	} else {
+		register_load(&r->table, &e);
+	}
+	send_reply(r, from, serial, &e);
 }
 
 /* ---- a requester ---- */
@@ -102,11 +138,14 @@ void majority_send(struct register_op *op)
 		op->reg, op->propagate ? MAJORITY_PROPAGATE : MAJORITY_QUERY);
 	struct register_entry blank = {};
 
+	/* The configurations of another life mean nothing in this one. */
 	if (m->known_life != op->reg->life)
 		m->known = (struct majority_config){};
 	m->known_life = op->reg->life;
+
 	/* A reply must show the replica's own tag, and not one that was found earlier. */
 	strcpy(blank.key, op->entry.key);
+
 	put_num(&b, op->serial, 8);
 	put_num(&b, m->known.number, 8);
 	put_num(&b, m->known.next.sum, 8);
@@ -114,58 +153,84 @@ void majority_send(struct register_op *op)
 	register_send(op->reg, NULL, &b);
 }
 
-static bool quorum(const struct majority_config *c, const unsigned int masks[2])
+/* While a configuration has a successor, a quorum is a majority of both (Q3). */
+static bool is_quorum(const struct majority_config *c,
+		      struct majority_masks servers)
 {
-	return majority_of(&c->cur, masks[0]) &&
-	       majority_of(&c->next, masks[1]);
+	return majority_of(&c->cur, servers.cur) &&
+	       majority_of(&c->next, servers.next);
+}
+
+static void add_server(const struct majority_config *c,
+		       struct majority_masks *servers, uint64_t id)
+{
+	servers->cur |= majority_bit(&c->cur, id);
+	servers->next |= majority_bit(&c->next, id);
 }
 
 static void count_reply(struct gsock_register *r, struct rbuf *b)
 {
-	const struct majority_config *c = &((struct majority *)r->state)->known;
+	const struct majority *m = r->state;
+	const struct majority_config *c = &m->known;
 	struct register_op *op = register_find(r, get_num(b, 8));
 	uint64_t id = get_num(b, 8);
-	unsigned int bits[] = { majority_bit(&c->cur, id),
-				majority_bit(&c->next, id) };
 	bool full = get_num(b, 1);
 	struct majority_replies *got;
 	struct register_entry e;
-	int cmp, i;
+	int cmp;
 
 	register_get_entry(b, &e);
 	if (!rbuf_done(b) || !op || !majority_includes(c, id))
 		return;
+
 	got = op->state;
+	add_server(c, &got->replied, id);
 	op->full |= full;
+
+	/* Keep track of the replicas that have the highest tag so far. */
 	cmp = register_found(op, &e);
-	for (i = 0; i < 2; i++) {
-		got->replied[i] |= bits[i];
-		if (cmp > 0)
-			got->newest[i] = 0;
-		if (cmp >= 0)
-			got->newest[i] |= bits[i];
-	}
-	if (quorum(c, got->replied))
-		register_phase_done(op, quorum(c, got->newest)); /* Q1 */
+	if (cmp > 0)
+		got->newest = (struct majority_masks){};
+	if (cmp >= 0)
+		add_server(c, &got->newest, id);
+
+	/* If those are a quorum too, a read needs no propagation phase (Q1). */
+	if (is_quorum(c, got->replied))
+		register_phase_done(op, is_quorum(c, got->newest));
+}
+
+static void receive_newer(struct gsock_register *r, struct rbuf *b)
+{
+	struct majority *m = r->state;
+	struct majority_config c;
+
+	/* Only servers have seen the serial, so no client can name false replicas (Q3). */
+	if (!register_find(r, get_num(b, 8)))
+		return;
+
+	majority_get_config(b, &c);
+	if (!rbuf_done(b))
+		return;
+
+	/* Drop earlier replies: a new replica may have sent one while it was empty (Q3). */
+	if (majority_learn(&m->known, &c))
+		register_restart_all(r);
 }
 
 void majority_datagram(struct gsock_register *r, struct kit_addr from,
 		       unsigned int type, struct rbuf *b)
 {
-	struct majority *m = r->state;
-	struct majority_config c;
-
-	if (type == MAJORITY_REPLY) {
+	switch (type) {
+	case MAJORITY_QUERY:
+	case MAJORITY_PROPAGATE:
+		if (r->server)
+			serve(r, from, type == MAJORITY_PROPAGATE, b);
+		break;
+	case MAJORITY_REPLY:
 		count_reply(r, b);
-	} else if (type == MAJORITY_NEWER) {
-		/* Q3: only servers have seen the serial. */
-		if (!register_find(r, get_num(b, 8)))
-			return;
-		majority_get_config(b, &c);
-		/* Q3: earlier replies may precede the copying of the registers. */
-		if (rbuf_done(b) && majority_learn(&m->known, &c))
-			register_restart_all(r);
-	} else if (r->server && type <= MAJORITY_PROPAGATE) {
-		serve(r, from, type == MAJORITY_PROPAGATE, b);
+		break;
+	case MAJORITY_NEWER:
+		receive_newer(r, b);
+		break;
 	}
 }

@@ -33,14 +33,20 @@ struct majority_config {
 	struct majority_set next;
 };
 
+/* Some servers, as a mask in the current configuration and one in its successor. */
+struct majority_masks {
+	unsigned int cur;
+	unsigned int next;
+};
+
 /**
- * struct majority_replies - the replies to an attempt, as masks in both configurations
+ * struct majority_replies - the replies to an attempt
  * @replied: the replicas that have replied
  * @newest: those of them that have the newest tag
  */
 struct majority_replies {
-	unsigned int replied[2];
-	unsigned int newest[2];
+	struct majority_masks replied;
+	struct majority_masks newest;
 };
 
 /* A member of the view. @id is 0 until it has said hello since the last view or leave. */
@@ -69,7 +75,7 @@ struct majority_peer {
  * @leaving: the server hands over
  * @suspended: its node has no lease
  * @settled: all members have said hello, or have had the time
- * @greeting: a hello of this server is on its way
+ * @hello_pending: a hello of this server is on its way
  * @failed: a message could not be sent
  * @tick: sets @settled, and repeats what may have failed
  * @npeers: the members of the view
@@ -92,13 +98,19 @@ struct majority {
 	bool leaving;
 	bool suspended;
 	bool settled;
-	bool greeting;
+	bool hello_pending;
 	bool failed;
 	struct kit_timer tick;
 	unsigned int npeers;
 	struct majority_peer peers[MAJORITY_SERVERS_MAX];
 	struct gsock_register *reg;
 };
+
+static inline void majority_add(struct majority_set *set, uint64_t id)
+{
+	set->ids[set->n++] = id;
+	set->sum += id;
+}
 
 /* Return the mask of @id in @set, or 0. */
 static inline unsigned int majority_bit(const struct majority_set *set,

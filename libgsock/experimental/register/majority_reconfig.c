@@ -2,6 +2,13 @@
 /*
  * Reconfiguration of majorities, on the ordinary group. Each message is a multicast of
  * what its sender knows, so messages may be repeated, and none needs a reply.
+ *
+ * In each view, every server sends a hello. A configuration is then replaced in three steps:
+ *
+ *  1. Any server proposes a successor, in safe order.
+ *  2. Each old replica votes for it, by sending all its registers.
+ *  3. Each new replica that has the votes of a majority says that it has copied them.
+ *     Once a majority of the new replicas has said so, the successor is installed.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -14,6 +21,13 @@
 /* A vote is sent in parts, at this interval, so that requests get their turn. */
 #define PART_REGISTERS 16
 #define PART_MS 5
+/* The low bits of a position that count the hellos and proposals of a view. */
+#define POSITION_COUNT_BITS 20
+/* Set in the precedence of a life that has begun in a cluster. */
+#define BORN_IN_CLUSTER (1ULL << 63)
+/* The costs of a candidate for a configuration; see cost(). */
+#define COST_NEW_REPLICA 1
+#define COST_SHARED_NODE 2
 
 /* The flags of a message. A hello is a message in safe order that is no proposal. */
 enum {
@@ -38,15 +52,30 @@ struct state {
 
 static struct state own_state(const struct majority *m, unsigned int flags)
 {
-	return (struct state){ flags,	m->reg->id,  m->position, m->reg->life,
-			       m->born, m->replicas, m->config };
+	return (struct state){
+		.flags = flags,
+		.id = m->reg->id,
+		.position = m->position,
+		.life = m->reg->life,
+		.born = m->born,
+		.replicas = m->replicas,
+		.config = m->config,
+	};
 }
 
+static void put_vote_part(struct wbuf *b, const struct register_table *t,
+			  unsigned int part)
+{
+	unsigned int first = part * PART_REGISTERS;
+	unsigned int end = MIN(first + PART_REGISTERS, t->count);
+
+	for (unsigned int i = first; i < end; i++)
+		register_put_entry(b, t->entries[i]);
+}
+
+/* Multicast @s, and return whether that has succeeded. If not, tick() makes up for it. */
 static bool send_state(struct majority *m, const struct state *s, int order)
 {
-	const struct register_table *t = &m->reg->table;
-	unsigned int i = s->part * PART_REGISTERS;
-	unsigned int end = MIN(i + PART_REGISTERS, t->count);
 	struct kit_dest dest = { .order = order };
 	struct wbuf b = {};
 	bool sent;
@@ -61,10 +90,12 @@ static bool send_state(struct majority *m, const struct state *s, int order)
 	put_num(&b, s->replicas, 1);
 	majority_put_config(&b, &s->config);
 	put_num(&b, s->part, 1);
-	for (; s->flags & VOTE && i < end; i++)
-		register_put_entry(&b, t->entries[i]);
+	if (s->flags & VOTE)
+		put_vote_part(&b, &m->reg->table, s->part);
+
 	sent = !b.failed && !kit_send(m->reg->ordered, &dest, b.data, b.len);
-	m->failed |= !sent;
+	if (!sent)
+		m->failed = true;
 	free(b.data);
 	return sent;
 }
@@ -82,8 +113,11 @@ static bool get_state(struct rbuf *b, struct state *s)
 	s->replicas = get_num(b, 1);
 	majority_get_config(b, &s->config);
 	s->part = get_num(b, 1);
-	return !b->failed && s->id && !s->life == !s->config.number &&
-	       s->replicas <= GSOCK_REGISTER_REPLICAS_MAX;
+	if (b->failed || !s->id || s->replicas > GSOCK_REGISTER_REPLICAS_MAX)
+		return false;
+
+	/* A server has both a life and a configuration, or neither. */
+	return (s->life != 0) == (s->config.number != 0);
 }
 
 static void send_part(struct kit_timer *timer)
@@ -99,7 +133,7 @@ static void send_part(struct kit_timer *timer)
 	send_state(m, &s, GROUP_ORDER_FIFO);
 }
 
-/* Q3: if this server is a replica with a successor, send its registers from the start. */
+/* If this server is a replica whose configuration has a successor, begin its vote again. */
 static void vote(struct majority *m)
 {
 	kit_timer_stop(m->reg->loop, &m->pace);
@@ -108,19 +142,25 @@ static void vote(struct majority *m)
 		send_part(&m->pace);
 }
 
+/* The votes of a majority of the old replicas include every completed write (Q4). */
 static bool has_copied(const struct majority *m)
 {
 	return majority_bit(&m->config.next, m->reg->id) &&
 	       majority_of(&m->config.cur, m->donors);
 }
 
+/* Tell all servers what this one knows, and repeat its vote, for those that have missed it. */
 static void hello(struct majority *m)
 {
-	struct state s = own_state(m, (has_copied(m) ? COPIED : 0) |
-					      (m->leaving ? LEAVING : 0));
+	struct state s = own_state(m, 0);
+
+	if (has_copied(m))
+		s.flags |= COPIED;
+	if (m->leaving)
+		s.flags |= LEAVING;
 
 	m->failed = false;
-	m->greeting = send_state(m, &s, GROUP_ORDER_SAFE);
+	m->hello_pending = send_state(m, &s, GROUP_ORDER_SAFE);
 	vote(m);
 }
 
@@ -166,80 +206,113 @@ static const struct majority_set *lacking(const struct majority *m)
 
 	if (!majority_of(&c->cur, present(m, &c->cur)))
 		return &c->cur;
-	return majority_of(&c->next, present(m, &c->next)) ? NULL : &c->next;
+	if (!majority_of(&c->next, present(m, &c->next)))
+		return &c->next;
+	return NULL;
 }
 
-/* Prefer a node with few of the chosen servers, and then a current replica. */
+/*
+ * Return the cost of adding @p to @set. It favours a node that has few of the chosen
+ * servers, so that no single node has a majority, and then a current replica.
+ */
 static unsigned int cost(const struct majority *m,
 			 const struct majority_set *set,
 			 const struct majority_peer *p)
 {
-	unsigned int sum = !majority_bit(&m->config.cur, p->id), i;
+	unsigned int sum = 0;
 
-	for (i = 0; i < m->npeers; i++)
+	if (!majority_bit(&m->config.cur, p->id))
+		sum += COST_NEW_REPLICA;
+
+	for (unsigned int i = 0; i < m->npeers; i++)
 		if (m->peers[i].addr.node == p->addr.node &&
 		    majority_bit(set, m->peers[i].id))
-			sum += 2;
+			sum += COST_SHARED_NODE;
 	return sum;
 }
 
-static void add(struct majority_set *set, uint64_t id)
+/* Return the cheapest server that can be added to @set, or NULL. */
+static const struct majority_peer *
+best_candidate(const struct majority *m, const struct majority_set *set)
 {
-	set->ids[set->n++] = id;
-	set->sum += id;
+	const struct majority_peer *best = NULL;
+
+	for (unsigned int i = 0; i < m->npeers; i++) {
+		const struct majority_peer *p = &m->peers[i];
+
+		if (!p->id || p->leaving || majority_bit(set, p->id))
+			continue;
+		if (!best || cost(m, set, p) < cost(m, set, best))
+			best = p;
+	}
+	return best;
 }
 
+/* Fill the empty @set with the best replicas among the servers that are present (Q2). */
 static void choose(const struct majority *m, struct majority_set *set)
 {
 	const struct majority_set *cur = &m->config.cur;
-	unsigned int absent = __builtin_ctz(~present(m, cur));
-	const struct majority_peer *p, *best;
+	unsigned int first_absent = __builtin_ctz(~present(m, cur));
+	bool too_small;
 
 	while (set->n < m->replicas) {
-		best = NULL;
-		for (p = m->peers; p < m->peers + m->npeers; p++)
-			if (p->id && !p->leaving && !majority_bit(set, p->id) &&
-			    (!best || cost(m, set, p) < cost(m, set, best)))
-				best = p;
+		const struct majority_peer *best = best_candidate(m, set);
+
 		if (!best)
 			break;
-		add(set, best->id);
+		majority_add(set, best->id);
 	}
-	/* An even set can keep an absent replica without needing a larger majority. */
-	if (set->n && set->n < m->replicas && !(set->n % 2) && absent < cur->n)
-		add(set, cur->ids[absent]);
+
+	/* An even set can keep an absent replica, which may return, with the same majority. */
+	too_small = set->n && set->n < m->replicas;
+	if (too_small && set->n % 2 == 0 && first_absent < cur->n)
+		majority_add(set, cur->ids[first_absent]);
 }
 
-/* Q2: every server proposes, so that no single server can hold the others up. */
+/*
+ * Propose a successor if there is a better set of replicas. Every server does so, so that
+ * no single server can hold the others up (Q2).
+ */
 static void propose(struct majority *m)
 {
 	struct state s = own_state(m, PROPOSAL);
 	struct majority_config *c = &s.config;
 
-	if (!m->settled || m->proposed || c->next.n || lacking(m))
+	if (!m->settled || m->proposed)
 		return;
+
+	/* There is only one successor, and it needs the votes of a majority. */
+	if (c->next.n || lacking(m))
+		return;
+
 	choose(m, &c->next);
 	if (c->next.n && c->next.sum != c->cur.sum)
 		m->proposed = send_state(m, &s, GROUP_ORDER_SAFE);
 }
 
 /*
- * RG7: return the precedence of a life that this server founds now. The lives of standalone
- * nodes are below those of a cluster, and the older of them is the higher.
+ * Return the precedence of a life that this server founds now. In a cluster, a later life
+ * is higher. A standalone node cannot know of the cluster that it will join, so its lives
+ * are below those of a cluster, and among standalone nodes the older is the higher (RG7).
  */
 static struct register_tag precedence(const struct majority *m)
 {
 	struct register_tag born = m->position;
 
-	if (kit_cluster(m->reg->loop) == KIT_STANDALONE)
-		return (struct register_tag){ m->born.counter ?:
-						      INT64_MAX - born.counter,
-					      m->born.writer + 1 };
-	born.counter |= 1ULL << 63;
+	if (kit_cluster(m->reg->loop) != KIT_STANDALONE) {
+		born.counter |= BORN_IN_CLUSTER;
+		return born;
+	}
+
+	/* A forced life ranks just above the one that it replaces. */
+	born = m->born;
+	if (!born.counter)
+		born.counter = INT64_MAX - m->position.counter;
+	born.writer++;
 	return born;
 }
 
-/* RG3: propose a new life whose only replica is this server, with its registers. */
+/* Propose a new life whose only replica is this server, with its registers (RG3). */
 static void majority_init(struct gsock_register *r, uint64_t life,
 			  unsigned int replicas)
 {
@@ -247,111 +320,170 @@ static void majority_init(struct gsock_register *r, uint64_t life,
 	struct state s = own_state(m, PROPOSAL);
 	const struct majority_set *cur = &m->config.cur;
 
-	/* A member that has sent no hello may have the registers, so a first life waits. */
-	if (!m->settled || m->proposed ||
-	    (r->life ? !lacking(m) : !all_present(m)))
+	if (!m->settled || m->proposed)
 		return;
+
+	/* A life is replaced only if it has lost its majority. */
+	if (r->life && !lacking(m))
+		return;
+
+	/* A member that has sent no hello may have the registers, so a first life waits. */
+	if (!r->life && !all_present(m))
+		return;
+
+	/* If a replica is left, it must be the founder, so that its registers survive. */
 	if (present(m, cur) && !majority_bit(cur, r->id))
 		return;
+
 	s.life = life;
 	s.born = precedence(m);
-	s.replicas = replicas ?: m->replicas ?: REPLICAS_DEFAULT;
-	s.config = (struct majority_config){ 1, { 1, { r->id }, r->id } };
+	if (replicas)
+		s.replicas = replicas;
+	else if (!s.replicas)
+		s.replicas = REPLICAS_DEFAULT;
+	s.config = (struct majority_config){ .number = 1 };
+	majority_add(&s.config.cur, r->id);
 	m->proposed = send_state(m, &s, GROUP_ORDER_SAFE);
 }
 
 /* ---- receiving ---- */
 
+/* Adopt @c if it tells more than this server knows. The copying then starts again. */
 static void learn(struct majority *m, const struct majority_config *c)
 {
 	if (!majority_learn(&m->config, c))
 		return;
+
 	m->donors = 0;
 	m->copied = 0;
 	memset(m->parts, 0, sizeof(m->parts));
 	vote(m);
 }
 
-/* RG3: a life replaces one of lower precedence. Only its founder keeps the registers. */
+/* Enter the life of @s if that has a higher precedence than this server's (RG3). */
 static void learn_life(struct majority *m, const struct state *s)
 {
 	struct gsock_register *r = m->reg;
+	bool founder = s->config.number == 1 &&
+		       majority_bit(&s->config.cur, r->id);
 
 	if (!s->life || register_tag_cmp(s->born, m->born) <= 0)
 		return;
-	if (s->config.number != 1 || !majority_bit(&s->config.cur, r->id))
+
+	/* Otherwise an old value with a high tag could replace a value of the new life. */
+	if (!founder)
 		register_clear(&r->table);
+
 	r->life = s->life;
 	m->born = s->born;
 	m->replicas = s->replicas;
 	m->config = (struct majority_config){};
 }
 
-/* Q4: count a stored part of a vote, unless an earlier part is missing. */
+/* Count a part of a vote, which has been stored. Tell all when the votes suffice (Q4). */
 static void count_part(struct majority *m, const struct state *s)
 {
 	unsigned int bit = majority_bit(&m->config.cur, s->id);
 	struct state copied = own_state(m, COPIED);
-	bool before = has_copied(m);
+	bool had_copied = has_copied(m);
+	unsigned int *next_part;
 
-	if (!bit || s->part > m->parts[__builtin_ctz(bit)])
+	if (!bit)
 		return;
-	m->parts[__builtin_ctz(bit)] = s->part + 1;
+
+	/* If an earlier part is missing, wait until the vote is repeated. */
+	next_part = &m->parts[__builtin_ctz(bit)];
+	if (s->part > *next_part)
+		return;
+	*next_part = s->part + 1;
 	if (s->flags & LAST_PART)
 		m->donors |= bit;
-	if (has_copied(m) && !before)
+
+	if (has_copied(m) && !had_copied)
 		send_state(m, &copied, GROUP_ORDER_FIFO);
 }
 
+/* Take the vote and the flag COPIED of the message @s into account. */
 static void copy_and_install(struct majority *m, const struct state *s,
 			     struct rbuf *registers)
 {
 	const struct majority_config *c = &m->config;
-	/* A replica also keeps registers that come too late to be needed. */
-	bool stored = s->flags & VOTE && majority_includes(c, m->reg->id) &&
-		      register_merge_table(registers, &m->reg->table);
+	bool same_successor = c->next.n && s->config.number == c->number &&
+			      s->config.next.sum == c->next.sum;
+	bool stored = false;
 
-	if (!c->next.n || s->config.number != c->number ||
-	    s->config.next.sum != c->next.sum)
+	/* A replica also keeps registers that come too late to be needed. */
+	if ((s->flags & VOTE) && majority_includes(c, m->reg->id))
+		stored = register_merge_table(registers, &m->reg->table);
+	if (!same_successor)
 		return;
+
 	if (stored)
 		count_part(m, s);
 	if (s->flags & COPIED)
 		m->copied |= majority_bit(&c->next, s->id);
+
+	/* Once a majority has copied, each quorum of the successor has all writes (Q4). */
 	if (majority_of(&c->next, m->copied))
-		learn(m, &(struct majority_config){ c->number + 1, c->next });
+		learn(m, &(struct majority_config){ .number = c->number + 1,
+						    .cur = c->next });
+}
+
+static struct majority_peer *find_peer(struct majority *m, struct kit_addr addr)
+{
+	for (unsigned int i = 0; i < m->npeers; i++)
+		if (kit_addr_equal(m->peers[i].addr, addr))
+			return &m->peers[i];
+	return NULL;
+}
+
+static void receive_hello(struct majority *m, struct majority_peer *p,
+			  const struct state *s)
+{
+	if (s->id == m->reg->id)
+		m->hello_pending = false;
+
+	/* Ask all servers again, so that one that has hung since does not take over (RG5). */
+	if ((s->flags & LEAVING) && !p->leaving) {
+		begin_hellos(m);
+		p->leaving = true;
+	}
+
+	p->id = s->id;
+	if (all_present(m))
+		m->settled = true;
 }
 
 /* Return whether the message counts. All members of a view decide that alike. */
 static bool admit(struct majority *m, const struct kit_msg *msg,
 		  const struct state *s)
 {
-	struct majority_peer *p = m->peers;
+	struct majority_peer *p = find_peer(m, msg->from);
+	bool proposal = s->flags & PROPOSAL;
 
-	while (p < m->peers + m->npeers && !kit_addr_equal(p->addr, msg->from))
-		p++;
-	if (p == m->peers + m->npeers)
+	/* Other users may be clients of the group, and must not choose the replicas. */
+	if (!p)
 		return false;
+
+	/* Only hellos and proposals have a position, which safe order gives them. */
 	if (!msg->safe)
-		return !(s->flags & PROPOSAL);
-	/* Q2: the proposer must have read all earlier hellos and proposals. */
-	if (s->flags & PROPOSAL && register_tag_cmp(s->position, m->position))
+		return !proposal;
+
+	/* The proposer must have read all earlier hellos and proposals (Q2). */
+	if (proposal && register_tag_cmp(s->position, m->position))
 		return false;
-	if (!(s->flags & PROPOSAL)) {
-		m->greeting &= s->id != m->reg->id;
-		/* RG5: a server that has hung since its hello cannot take over. */
-		if (s->flags & LEAVING && !p->leaving)
-			begin_hellos(m);
-		p->id = s->id;
-		p->leaving |= s->flags & LEAVING;
-		m->settled |= all_present(m);
-	}
+
+	if (!proposal)
+		receive_hello(m, p, s);
 	m->position.writer++;
 	m->proposed = false;
 	return true;
 }
 
-/* RG5: after its hello, no proposal that names a leaving server can be admitted. */
+/*
+ * Return whether this server may stop: it has read its own hello as a leaving server, and
+ * is no replica. After that hello, no proposal that names it can be admitted (RG5).
+ */
 static bool handed_over(const struct majority *m)
 {
 	unsigned int i;
@@ -371,11 +503,13 @@ static void on_message(void *arg, const struct kit_msg *msg)
 
 	if (!get_state(&b, &s) || !admit(m, msg, &s))
 		return;
+
 	learn_life(m, &s);
 	if (s.life == r->life) {
 		learn(m, &s.config);
 		copy_and_install(m, &s, &b);
 	}
+
 	if (handed_over(m))
 		register_closed(r, -ESHUTDOWN);
 	else
@@ -395,12 +529,15 @@ static void on_view(void *arg, const struct group_event *ev,
 					    MAJORITY_SERVERS_MAX));
 		return;
 	}
+
 	m->npeers = MIN(ev->members, MAJORITY_SERVERS_MAX);
 	for (i = 0; i < m->npeers; i++)
-		m->peers[i] =
-			(struct majority_peer){ kit_addr_of(&members[i]) };
+		m->peers[i] = (struct majority_peer){ .addr = kit_addr_of(
+							      &members[i]) };
+
 	m->position =
-		(struct register_tag){ ev->view.epoch, ev->view.seq << 20 };
+		(struct register_tag){ ev->view.epoch,
+				       ev->view.seq << POSITION_COUNT_BITS };
 	m->proposed = false;
 	begin_hellos(m);
 }
@@ -413,17 +550,24 @@ static void on_event(void *arg, const struct group_event *ev,
 	m->suspended = ev->type == GROUP_EV_SUSPENDED;
 }
 
-/* A vote is repeated, because a new replica may have lacked the memory to store it. */
 static void tick(struct kit_timer *timer)
 {
 	struct majority *m = container_of(timer, struct majority, tick);
+	bool copying;
 
 	kit_timer_start(m->reg->loop, timer, TICK_MS);
-	/* The hellos of the others are no later than this server's own. */
-	if (m->greeting || kit_pending(m->reg->ordered))
+
+	/*
+	 * A server without a hello now counts as absent. That is fair only if this
+	 * server has read its own hello, and all else that has arrived.
+	 */
+	if (m->hello_pending || kit_pending(m->reg->ordered))
 		return;
 	m->settled = true;
-	if (m->failed || (m->config.next.n && !lacking(m)))
+
+	/* Repeat a vote, because a new replica may have lacked the memory to store it. */
+	copying = m->config.next.n && !lacking(m);
+	if (m->failed || copying)
 		hello(m);
 	propose(m);
 }
@@ -461,25 +605,32 @@ static void majority_leave(struct gsock_register *r)
 	}
 }
 
+/* Return what the server waits for, unless that is nothing or a majority. */
+static const char *waits_for(const struct majority *m)
+{
+	if (m->suspended || !m->npeers)
+		return "this node has no quorum; see 'gsockctl status'";
+	if (!m->settled)
+		return "waits for the other servers";
+	if (!m->reg->life)
+		return "not initialized: if the memory is new or all its "
+		       "servers have stopped, run 'gsock register init'";
+	if (m->leaving && !m->config.next.n && !lacking(m))
+		return "waits to hand the registers over: start another server";
+	return NULL;
+}
+
 static void majority_describe(struct gsock_register *r,
 			      struct register_info *info)
 {
 	const struct majority *m = r->state;
 	const struct majority_config *c = &m->config;
 	const struct majority_set *set = lacking(m);
-	const char *text = NULL;
+	const char *text = waits_for(m);
 
 	info->replica = majority_includes(c, r->id);
 	info->available = r->life && !set && !m->suspended;
-	if (m->suspended || !m->npeers)
-		text = "this node has no quorum; see 'gsockctl status'";
-	else if (!m->settled)
-		text = "waits for the other servers";
-	else if (!r->life)
-		text = "not initialized: if the memory is new or all its "
-		       "servers have stopped, run 'gsock register init'";
-	else if (!set && m->leaving && !c->next.n)
-		text = "waits to hand the registers over: start another server";
+
 	if (text)
 		snprintf(info->text, sizeof(info->text), "%s", text);
 	else if (set)

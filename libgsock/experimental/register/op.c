@@ -8,6 +8,12 @@
 #define RESEND_MAX_MS 250
 /* How long a server works on a phase of a client. */
 #define PROXY_MS 5000
+/* This bit makes a random life differ from 0 and from REGISTER_FIXED_LIFE. */
+#define RANDOM_LIFE_BIT 2
+
+/* The flags of REGISTER_MSG_REQUEST, and those of REGISTER_MSG_RESULT. */
+enum { REQUEST_PROPAGATE = 1, REQUEST_CREATES = 2 };
+enum { RESULT_STABLE = 1, RESULT_FULL = 2 };
 
 static void op_free(struct register_op *op)
 {
@@ -25,7 +31,9 @@ static void op_free(struct register_op *op)
 static void finish(struct register_op *op, int err)
 {
 	struct register_entry e = op->entry;
-	struct gsock_register_result result = { err, e.value, err ? 0 : e.len };
+	struct gsock_register_result result = { .error = err,
+						.value = e.value,
+						.len = err ? 0 : e.len };
 	gsock_register_fn *done = op->done;
 	void *arg = op->arg;
 
@@ -34,16 +42,19 @@ static void finish(struct register_op *op, int err)
 		done(arg, &result);
 }
 
-/* Explain why @op cannot complete. */
+/* Return the error of @op, which cannot complete, and set its text. */
 static int failure(const struct register_op *op)
 {
 	struct gsock_register *r = op->reg;
 	uint64_t life = r->server ? r->life : r->reported;
 
+	/* Whatever the cause, a write that has been sent may still take effect (RG1). */
 	if (op->kind == REGISTER_WRITE && op->propagate)
 		return kit_fail(r->loop, -ETIMEDOUT,
 				"no quorum has confirmed the write, so its "
 				"outcome is unknown");
+
+	/* Name the most specific cause that is known. */
 	if (r->error)
 		return gsock_register_state(r);
 	if (op->kind == REGISTER_INIT)
@@ -94,8 +105,12 @@ static void send_init(struct register_op *op)
 	bool allowed;
 	struct wbuf b;
 
-	/* RG7 */
-	op->complete = op->complete || kit_cluster(r->loop) != KIT_INCOMPLETE;
+	/*
+	 * Without force, all nodes must have been present. Otherwise this could end a
+	 * memory whose servers are only cut off (RG7).
+	 */
+	if (!op->complete)
+		op->complete = kit_cluster(r->loop) != KIT_INCOMPLETE;
 	allowed = op->force || (!r->life && op->complete);
 	if (!allowed && r->quorums && !r->life) {
 		finish(op, kit_fail(r->loop, -EHOSTDOWN,
@@ -105,6 +120,8 @@ static void send_init(struct register_op *op)
 				    "they have"));
 		return;
 	}
+
+	/* A request that is not allowed only asks for the reports of the servers. */
 	b = register_datagram(r,
 			      allowed ? REGISTER_MSG_INIT : REGISTER_MSG_PROBE);
 	put_num(&b, op->life, 8);
@@ -118,13 +135,26 @@ static void send_request(struct register_op *op)
 	struct gsock_register *r = op->reg;
 	struct wbuf b = register_datagram(r, r->life ? REGISTER_MSG_REQUEST :
 						       REGISTER_MSG_PROBE);
+	unsigned int flags = 0;
+
+	if (op->propagate)
+		flags |= REQUEST_PROPAGATE;
+	if (op->creates)
+		flags |= REQUEST_CREATES;
 
 	put_num(&b, op->serial, 8);
-	put_num(&b, op->propagate | op->creates << 1, 1);
+	put_num(&b, flags, 1);
 	register_put_entry(&b, &op->entry);
 	register_send_any(r, &b);
 }
 
+/* Return whether @r runs its phases itself, and does not have a server run them. */
+static bool runs_phases(const struct gsock_register *r)
+{
+	return r->server || (r->life && r->quorums->direct);
+}
+
+/* Send the current attempt, for the first time or again. */
 static void resend(struct kit_timer *timer)
 {
 	struct register_op *op =
@@ -134,15 +164,30 @@ static void resend(struct kit_timer *timer)
 
 	kit_timer_start(r->loop, timer,
 			MAX(r->resend_ms, MIN(age / 4, RESEND_MAX_MS)));
-	op->life = op->life ?: r->life;
-	op->sends += !!op->state;
-	if (r->life && !op->state)
+
+	/*
+	 * An attempt gets its state when it is first sent within a life. The extra byte
+	 * avoids a size of 0. Without memory, the next call tries again.
+	 */
+	if (!op->life)
+		op->life = r->life;
+	if (op->state)
+		op->sends++;
+	else if (r->life)
 		op->state = calloc(1, r->quorums->op_size + 1);
-	if (op->kind == REGISTER_INIT)
+
+	if (op->kind == REGISTER_INIT) {
 		send_init(op);
-	else if (op->life != r->life)
-		finish(op, failure(op)); /* RG3 */
-	else if (!r->server && !(r->life && r->quorums->direct))
+		return;
+	}
+
+	/* An operation stays within its life, since the next may have lost writes (RG3). */
+	if (op->life != r->life) {
+		finish(op, failure(op));
+		return;
+	}
+
+	if (!runs_phases(r))
 		send_request(op);
 	else if (op->state)
 		r->quorums->send(op);
@@ -152,11 +197,13 @@ void register_restart(struct register_op *op)
 {
 	struct gsock_register *r = op->reg;
 
+	/* With a new serial, replies to earlier attempts and phases no longer count (RG2). */
 	op->serial = ++r->serial;
 	op->sends = 0;
 	op->began = kit_now(r->loop);
 	free(op->state);
 	op->state = NULL;
+
 	if (!r->error)
 		kit_timer_start(r->loop, &op->resend, 0);
 }
@@ -173,11 +220,14 @@ struct register_op *register_find(struct gsock_register *r, uint64_t serial)
 {
 	struct register_op *op;
 
-	TAILQ_FOREACH(op, &r->ops, link)
-		if (op->serial == serial && op->state && op->life == r->life &&
-		    op->kind != REGISTER_INIT)
-			break;
-	return op;
+	TAILQ_FOREACH(op, &r->ops, link) {
+		bool awaits_replies = op->state && op->life == r->life &&
+				      op->kind != REGISTER_INIT;
+
+		if (op->serial == serial && awaits_replies)
+			return op;
+	}
+	return NULL;
 }
 
 int register_found(struct register_op *op, const struct register_entry *e)
@@ -192,19 +242,30 @@ int register_found(struct register_op *op, const struct register_entry *e)
 static void send_result(struct register_op *op, bool stable)
 {
 	struct wbuf b = register_datagram(op->reg, REGISTER_MSG_RESULT);
+	unsigned int flags = 0;
+
+	if (stable)
+		flags |= RESULT_STABLE;
+	if (op->full)
+		flags |= RESULT_FULL;
 
 	put_num(&b, op->client_serial, 8);
-	put_num(&b, stable | op->full << 1, 1);
+	put_num(&b, flags, 1);
 	register_put_entry(&b, &op->entry);
 	register_send(op->reg, &op->client, &b);
 }
 
+/* Begin the second phase: with the value of a write, or with the one that a read has found. */
 static void propagate(struct register_op *op)
 {
 	struct gsock_register *r = op->reg;
 	struct register_entry *e = &op->entry;
 
-	/* RG1: the tag is chosen once, and is above all earlier tags of this handle. */
+	/*
+	 * A write chooses its tag only once, or it could take effect twice. The tag is
+	 * above the one that was found, and above all that this handle has used, so
+	 * that a write that has timed out cannot overwrite its successor (RG1).
+	 */
 	if (op->kind == REGISTER_WRITE) {
 		op->creates = !e->tag.counter;
 		r->counter = MAX(r->counter, e->tag.counter) + 1;
@@ -212,6 +273,7 @@ static void propagate(struct register_op *op)
 		e->len = op->len;
 		memcpy(e->value, op->value, op->len);
 	}
+
 	op->propagate = true;
 	register_restart(op);
 }
@@ -219,26 +281,41 @@ static void propagate(struct register_op *op)
 void register_phase_done(struct register_op *op, bool stable)
 {
 	struct gsock_register *r = op->reg;
-	bool read = op->kind == REGISTER_READ, absent = !op->entry.tag.counter;
+	bool read = op->kind == REGISTER_READ;
+	bool absent = !op->entry.tag.counter;
 
 	r->reported = r->life;
+
 	if (op->kind == REGISTER_PROXY) {
 		send_result(op, stable);
 		finish(op, 0);
-	} else if (read && absent) {
+		return;
+	}
+
+	if (absent && read) {
 		finish(op,
 		       kit_fail(r->loop, -ENOENT, "there is no register '%s'",
 				op->entry.key));
-	} else if (absent && op->full) {
+		return;
+	}
+
+	/* A write creates no register if a table in its quorum is full (RG4). */
+	if (absent && op->full) {
 		finish(op, kit_fail(r->loop, -ENOSPC,
 				    "the memory has %d registers, which is the "
 				    "limit: use another memory",
 				    GSOCK_REGISTER_COUNT_MAX));
-	} else if (op->propagate || (read && stable)) {
-		finish(op, 0);
-	} else {
-		propagate(op);
+		return;
 	}
+
+	/*
+	 * A read, too, propagates its value, unless a quorum is known to have it.
+	 * Otherwise a later read could return an older one (RG2).
+	 */
+	if (op->propagate || (read && stable))
+		finish(op, 0);
+	else
+		propagate(op);
 }
 
 /* ---- starting ---- */
@@ -253,6 +330,7 @@ int register_start_op(struct gsock_register *r, const struct register_op *init,
 	if (r->nops == GSOCK_REGISTER_OPS_MAX)
 		return kit_fail(r->loop, -EAGAIN,
 				"%d operations are in progress", r->nops);
+
 	op = malloc(sizeof(*op));
 	if (!op)
 		return kit_fail(r->loop, -ENOMEM, "out of memory");
@@ -262,6 +340,7 @@ int register_start_op(struct gsock_register *r, const struct register_op *init,
 	op->deadline.fn = expire;
 	TAILQ_INSERT_TAIL(&r->ops, op, link);
 	r->nops++;
+
 	register_restart(op);
 	if (timeout_ms >= 0)
 		kit_timer_start(r->loop, &op->deadline, timeout_ms);
@@ -281,6 +360,7 @@ int gsock_register_start(struct gsock_register *r, const char *key,
 		return kit_fail(r->loop, -EMSGSIZE,
 				"a value has at most %d bytes",
 				GSOCK_REGISTER_VALUE_MAX);
+
 	strcpy(op.entry.key, key);
 	op.kind = value ? REGISTER_WRITE : REGISTER_READ;
 	if (value)
@@ -288,34 +368,54 @@ int gsock_register_start(struct gsock_register *r, const char *key,
 	return register_start_op(r, &op, timeout_ms);
 }
 
+/* At a server, begin the phase @request of a client, unless it is a repetition. */
+static void start_proxy(struct gsock_register *r, struct register_op *request,
+			unsigned int flags)
+{
+	struct register_op *op;
+
+	TAILQ_FOREACH(op, &r->ops, link)
+		if (op->client_serial == request->client_serial)
+			return;
+
+	/* If this fails, the client repeats its request. */
+	request->propagate = flags & REQUEST_PROPAGATE;
+	request->creates = flags & REQUEST_CREATES;
+	register_start_op(r, request, PROXY_MS);
+}
+
+/* At a client, end the phase @serial, which a server has carried out. */
+static void receive_result(struct gsock_register *r, uint64_t serial,
+			   const struct register_entry *e, unsigned int flags)
+{
+	struct register_op *op = register_find(r, serial);
+
+	if (!op)
+		return;
+
+	op->full = flags & RESULT_FULL;
+	register_found(op, e);
+	register_phase_done(op, flags & RESULT_STABLE);
+}
+
 void register_proxy(struct gsock_register *r, struct kit_addr from,
 		    unsigned int type, struct rbuf *b)
 {
-	struct register_op new = { .kind = REGISTER_PROXY, .client = from },
-			   *op;
+	struct register_op msg = { .kind = REGISTER_PROXY, .client = from };
+	bool is_request = type == REGISTER_MSG_REQUEST;
 	unsigned int flags;
 
-	new.client_serial = get_num(b, 8);
+	/* A request and a result have the same layout. */
+	msg.client_serial = get_num(b, 8);
 	flags = get_num(b, 1);
-	register_get_entry(b, &new.entry);
-	if (!rbuf_done(b) || r->quorums->direct ||
-	    r->server != (type == REGISTER_MSG_REQUEST))
+	register_get_entry(b, &msg.entry);
+	if (!rbuf_done(b) || r->quorums->direct)
 		return;
-	if (r->server) {
-		TAILQ_FOREACH(op, &r->ops, link)
-			if (op->client_serial == new.client_serial)
-				return;
-		new.propagate = flags & 1;
-		new.creates = flags & 2;
-		register_start_op(r, &new, PROXY_MS);
-		return;
-	}
-	op = register_find(r, new.client_serial);
-	if (!op)
-		return;
-	op->full = flags & 2;
-	register_found(op, &new.entry);
-	register_phase_done(op, flags & 1);
+
+	if (r->server && is_request)
+		start_proxy(r, &msg, flags);
+	else if (!r->server && !is_request)
+		receive_result(r, msg.client_serial, &msg.entry, flags);
 }
 
 int gsock_register_start_init(struct gsock_register *r, unsigned int replicas,
@@ -323,7 +423,7 @@ int gsock_register_start_init(struct gsock_register *r, unsigned int replicas,
 			      gsock_register_fn *done, void *arg)
 {
 	struct register_op op = { .kind = REGISTER_INIT,
-				  .life = kit_random(r->loop) | 2,
+				  .life = kit_random(r->loop) | RANDOM_LIFE_BIT,
 				  .replicas = replicas,
 				  .force = force,
 				  .done = done,
@@ -344,10 +444,16 @@ void register_init_reported(struct gsock_register *r, uint64_t life,
 	TAILQ_FOREACH(op, &r->ops, link)
 		if (op->kind == REGISTER_INIT)
 			break;
-	if (op && op->life == life) {
-		r->life = r->server ? r->life : life;
+	if (!op)
+		return;
+
+	if (op->life == life) {
+		/* The client that has begun a life may enter it. */
+		if (!r->server)
+			r->life = life;
 		finish(op, 0);
-	} else if (op && (available || !op->force)) {
+	} else if (available || !op->force) {
+		/* Not even force replaces a memory that has a quorum. */
 		finish(op, kit_fail(r->loop, -EEXIST,
 				    "the memory is initialized%s; see 'gsock "
 				    "register status'",

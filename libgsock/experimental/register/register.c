@@ -17,6 +17,7 @@ static const struct register_quorums *const systems[] = {
 	&timed_quorums,
 };
 
+/* Return the quorum system @name, the default for no @name, or NULL. */
 static const struct register_quorums *find_quorums(const char *name)
 {
 	size_t i;
@@ -27,15 +28,17 @@ static const struct register_quorums *find_quorums(const char *name)
 	return NULL;
 }
 
+/* Return false without memory. */
 static bool set_quorums(struct gsock_register *r,
 			const struct register_quorums *quorums)
 {
 	r->state = calloc(1, quorums->size);
-	if (r->state) {
-		r->quorums = quorums;
-		r->resend_ms = quorums->resend_ms;
-	}
-	return r->state;
+	if (!r->state)
+		return false;
+
+	r->quorums = quorums;
+	r->resend_ms = quorums->resend_ms;
+	return true;
 }
 
 /* ---- datagrams ---- */
@@ -53,7 +56,9 @@ struct wbuf register_datagram(const struct gsock_register *r, unsigned int type)
 static void transmit(struct gsock_register *r, const struct kit_addr *to,
 		     bool any, struct wbuf *b)
 {
-	struct kit_dest dest = { to, any, .order = GROUP_ORDER_LOSSY };
+	struct kit_dest dest = { .to = to,
+				 .any = any,
+				 .order = GROUP_ORDER_LOSSY };
 
 	if (!b->failed && r->dgram)
 		kit_send(r->dgram, &dest, b->data, b->len);
@@ -103,15 +108,20 @@ static void receive_info(struct gsock_register *r, struct kit_addr from,
 	info.available = get_num(b, 1);
 	info.registers = get_num(b, 2);
 	strcpy(info.text, get_text(b, sizeof(info.text) - 1));
-	if (!rbuf_done(b) || !info.quorums ||
-	    (!r->quorums && !set_quorums(r, info.quorums)))
+	if (!rbuf_done(b) || !info.quorums)
+		return;
+
+	/* A client learns the quorum system from the first report. */
+	if (!r->quorums && !set_quorums(r, info.quorums))
 		return;
 	r->reported = life;
-	/* RG3: a client keeps the first life that it has seen. */
+
+	/* A client keeps its first life, since a later one may lack writes (RG3). */
 	if (!r->server && !r->life && life && info.quorums == r->quorums) {
 		r->life = life;
 		register_restart_all(r);
 	}
+
 	if (r->on_info)
 		r->on_info(r, from, &info);
 	if (life)
@@ -123,8 +133,10 @@ static void receive_init(struct gsock_register *r, struct rbuf *b)
 	uint64_t life = get_num(b, 8);
 	unsigned int replicas = get_num(b, 1);
 
-	if (rbuf_done(b) && life && life != r->life && r->quorums->init &&
-	    replicas <= GSOCK_REGISTER_REPLICAS_MAX)
+	if (!rbuf_done(b) || !life || replicas > GSOCK_REGISTER_REPLICAS_MAX)
+		return;
+
+	if (life != r->life && r->quorums->init)
 		r->quorums->init(r, life, replicas);
 }
 
@@ -134,24 +146,35 @@ static void on_datagram(void *arg, const struct kit_msg *msg)
 	unsigned int type = get_num(&b, 1);
 	uint64_t life = get_num(&b, 8);
 	struct gsock_register *r = arg;
-	bool current = life == r->life;
+	bool same_life = life == r->life;
 
 	if (r->server && r->quorums->foreign && r->quorums->foreign(r, msg))
 		return;
 	if (b.failed)
 		return;
+
 	if (type == REGISTER_MSG_INFO) {
 		receive_info(r, msg->from, life, &b);
-	} else if (!current || !life || type < REGISTER_MSG_REQUEST) {
-		if (r->server && current && type == REGISTER_MSG_INIT)
-			receive_init(r, &b);
-		if (r->server && !r->error)
-			send_info(r, msg->from);
-	} else if (type < REGISTER_MSG_QUORUMS) {
-		register_proxy(r, msg->from, type, &b);
-	} else if (r->quorums->datagram && (r->server || r->quorums->direct)) {
-		r->quorums->datagram(r, msg->from, type, &b);
+		return;
 	}
+
+	/* The messages of operations count only within one life (RG3). */
+	if (type >= REGISTER_MSG_REQUEST && life && same_life) {
+		if (type < REGISTER_MSG_QUORUMS)
+			register_proxy(r, msg->from, type, &b);
+		else if (r->quorums->datagram &&
+			 (r->server || r->quorums->direct))
+			r->quorums->datagram(r, msg->from, type, &b);
+		return;
+	}
+
+	/* To all other datagrams, including probes, a server replies with its report. */
+	if (!r->server)
+		return;
+	if (type == REGISTER_MSG_INIT && same_life)
+		receive_init(r, &b);
+	if (!r->error)
+		send_info(r, msg->from);
 }
 
 /* ---- opening and closing ---- */
@@ -194,7 +217,11 @@ static void on_view(void *arg, const struct group_event *ev,
 		r->quorums->view(r, ev, members);
 	else
 		kit_ignore_views(r->dgram);
-	/* RG8 */
+
+	/*
+	 * Join the ordinary group only as a member of the datagram group. Otherwise the
+	 * server could become a replica that requests do not reach (RG8).
+	 */
 	if (r->server && !r->error && r->quorums->ordered && !r->ordered)
 		open_ordered(r);
 }
@@ -215,6 +242,7 @@ void register_closed(void *arg, int err)
 
 	if (r->error)
 		return;
+
 	r->error = err;
 	snprintf(r->reason, sizeof(r->reason), "%s",
 		 err == -ESHUTDOWN ? "the handle has left the memory" :
@@ -235,39 +263,57 @@ static int open_dgram(struct gsock_register *r, const char *name)
 
 	if (err)
 		return err;
+
 	kit_group_name(r->loop, "register-config", name, r->ordered_name);
 	config.dgram = true;
 	return kit_open(r->loop, &config, &ops, r, &r->dgram);
 }
 
-/* Create a server of @quorums, or else a client. */
+static int start(struct gsock_register *r, const char *name,
+		 const struct gsock_register_options *options)
+{
+	if (r->server && r->quorums->start) {
+		int err = r->quorums->start(r, options);
+
+		if (err)
+			return err;
+	}
+
+	return open_dgram(r, name);
+}
+
+/* Create a server of @quorums, or a client if that is NULL. */
 static int create(struct gsock_loop *loop, const char *name,
 		  const struct register_quorums *quorums,
 		  const struct gsock_register_options *options,
 		  struct gsock_register **out)
 {
 	struct gsock_register *r = calloc(1, sizeof(*r));
-	int err = 0;
+	int err;
 
 	if (!r || (quorums && !set_quorums(r, quorums))) {
 		free(r);
 		return kit_fail(loop, -ENOMEM, "out of memory");
 	}
+
 	r->loop = loop;
-	r->server = quorums;
+	r->server = quorums != NULL;
 	r->id = kit_random(loop) ?: 1;
 	r->serial = kit_random(loop);
-	r->life = quorums && !quorums->init;
-	r->resend_ms = r->resend_ms ?: PROBE_MS;
+	if (r->server && !quorums->init)
+		r->life = REGISTER_FIXED_LIFE;
+	if (!r->resend_ms)
+		r->resend_ms = PROBE_MS;
 	TAILQ_INIT(&r->ops);
-	if (quorums && quorums->start)
-		err = quorums->start(r, options);
-	err = err ?: open_dgram(r, name);
-	if (err)
+
+	err = start(r, name, options);
+	if (err) {
 		gsock_register_free(r);
-	else
-		*out = r;
-	return err;
+		return err;
+	}
+
+	*out = r;
+	return 0;
 }
 
 int gsock_register_open(struct gsock_loop *loop, const char *name,
@@ -282,8 +328,11 @@ int gsock_register_serve(struct gsock_loop *loop, const char *name,
 {
 	static const struct gsock_register_options defaults;
 	const struct register_quorums *quorums;
+	int err;
 
-	options = options ?: &defaults;
+	if (!options)
+		options = &defaults;
+
 	quorums = find_quorums(options->quorums);
 	if (!quorums)
 		return kit_fail(loop, -EINVAL,
@@ -298,8 +347,11 @@ int gsock_register_serve(struct gsock_loop *loop, const char *name,
 		return kit_fail(loop, -EINVAL,
 				"miss, churn and refresh are settings of timed "
 				"quorums");
-	return kit_check_quorum(loop) ?:
-					create(loop, name, quorums, options, reg);
+
+	err = kit_check_quorum(loop);
+	if (err)
+		return err;
+	return create(loop, name, quorums, options, reg);
 }
 
 void gsock_register_leave(struct gsock_register *r)

@@ -25,7 +25,10 @@ struct register_tag {
 	uint64_t writer;
 };
 
-/* RG6: return the highest valid counter. It rises, so that every tag gets a successor. */
+/*
+ * Return the highest valid counter. It rises with time, so that even a forged tag gets a
+ * successor. With a fixed bound, such a tag could end all writes to its register (RG6).
+ */
 static inline uint64_t register_counter_max(void)
 {
 	return (UINT64_C(1) << 62) + kit_wall_us();
@@ -77,6 +80,9 @@ static inline bool register_full(const struct register_table *t)
 {
 	return t->count >= GSOCK_REGISTER_COUNT_MAX;
 }
+
+/* The life of a memory whose quorum system needs no initialization. */
+#define REGISTER_FIXED_LIFE 1
 
 /* ---- operations (op.c) ---- */
 

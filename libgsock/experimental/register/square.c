@@ -9,6 +9,12 @@
 #define BACKLOG_US 1000000
 #define RESEND_MIN_MS 10
 #define RESEND_MAX_MS 1000
+#define RESEND_INITIAL_MS 100
+#define US_PER_MS 1000
+#define US_PER_S 1000000
+
+/* The flags of a request. */
+enum { FLAG_STABLE = 1, FLAG_FULL = 2 };
 
 /**
  * struct request - a phase on its way
@@ -34,7 +40,10 @@ struct request {
 	struct register_entry entry;
 };
 
-/* Get the first point of @q that is not done. */
+/*
+ * Get the first point of @q that is not done. A query goes right, a propagation up or down,
+ * and a query that has not been accepted (SQUARE_THWART) follows the diagonal.
+ */
 static void next_point(const struct request *q, uint32_t *x, uint32_t *y)
 {
 	*x = q->x;
@@ -49,12 +58,14 @@ static void next_point(const struct request *q, uint32_t *x, uint32_t *y)
 
 /*
  * Send @q to the owner of its next point or, at the end of its line, to its origin.
- * SQ3: a request for this server takes the socket too, which delivers only under a lease.
+ * A request for this server takes the socket too. That delivers only under a lease, so
+ * that servers which have been excluded serve no query (SQ3).
  */
 static void forward(struct square *s, const struct request *q)
 {
 	bool done = q->covered >= SQUARE_SIDE;
 	const struct square_zone *z;
+	unsigned int flags = 0;
 	struct wbuf b;
 	uint32_t x, y;
 
@@ -62,6 +73,12 @@ static void forward(struct square *s, const struct request *q)
 	z = square_zone_at(s, x, y);
 	if (!z || (!done && z->state == SQUARE_DEAD))
 		return;
+
+	if (q->entry.stable)
+		flags |= FLAG_STABLE;
+	if (q->full)
+		flags |= FLAG_FULL;
+
 	b = square_message(s, done ? SQUARE_REPLY : q->type);
 	put_num(&b, q->origin.node, 4);
 	put_num(&b, q->origin.port, 4);
@@ -71,7 +88,7 @@ static void forward(struct square *s, const struct request *q)
 	put_num(&b, q->x, 2);
 	put_num(&b, q->y, 2);
 	put_num(&b, done ? 0 : q->covered, 2);
-	put_num(&b, q->entry.stable | q->full << 1, 1);
+	put_num(&b, flags, 1);
 	register_put_entry(&b, &q->entry);
 	square_send(s, done ? &q->origin : &z->addr, GROUP_ORDER_LOSSY, &b);
 }
@@ -90,9 +107,11 @@ static bool parse_request(struct rbuf *b, struct request *q)
 	q->covered = get_num(b, 2);
 	flags = get_num(b, 1);
 	register_get_entry(b, &q->entry);
-	q->entry.stable = flags & 1;
-	q->full = flags & 2;
-	return rbuf_done(b) && (q->x | q->y | q->covered) < SQUARE_SIDE;
+	q->entry.stable = flags & FLAG_STABLE;
+	q->full = flags & FLAG_FULL;
+
+	return rbuf_done(b) && q->x < SQUARE_SIDE && q->y < SQUARE_SIDE &&
+	       q->covered < SQUARE_SIDE;
 }
 
 /* Each transmission begins at a random point, and so may avoid a zone that is stalled. */
@@ -111,14 +130,21 @@ static void send_phase(struct register_op *op)
 		return;
 	q.origin = s->members[s->rank];
 	q.entry.stable = false;
-	if (op->propagate) {
-		/* SQ12: one column has all keys, so that each row can count them. */
-		q.x = op->creates ? 0 : q.x;
-		q.y = square_zone_at(s, q.x, q.y)->y;
-		q.type = SQUARE_DOWN;
+
+	if (!op->propagate) {
 		forward(s, &q);
-		q.type = SQUARE_UP;
+		return;
 	}
+
+	/* The leftmost column has all keys, so that each row can count them (SQ12). */
+	if (op->creates)
+		q.x = 0;
+
+	/* A propagation leaves the lower edge of a zone in both directions (SQ2). */
+	q.y = square_zone_at(s, q.x, q.y)->y;
+	q.type = SQUARE_DOWN;
+	forward(s, &q);
+	q.type = SQUARE_UP;
 	forward(s, &q);
 }
 
@@ -126,34 +152,46 @@ static void receive_reply(struct gsock_register *r, const struct request *q)
 {
 	struct register_op *op = register_find(r, q->serial);
 	uint16_t took = kit_now(r->loop) - q->sent;
+	bool newest;
 
 	if (!op)
 		return;
+
 	/* Lines differ in length, so follow the slowest of the recent ones. */
 	r->resend_ms = MAX(3U * took, r->resend_ms - r->resend_ms / 8);
 	r->resend_ms = MIN(MAX(r->resend_ms, RESEND_MIN_MS), RESEND_MAX_MS);
+
 	op->full = q->full;
-	register_phase_done(op, register_found(op, &q->entry) >= 0 &&
-					q->entry.stable);
+	newest = register_found(op, &q->entry) >= 0;
+	register_phase_done(op, newest && q->entry.stable);
 }
 
-/* SQ9: return whether the query of @q begins here; if not, it follows the diagonal. */
+/*
+ * Return whether the query of @q begins here. An overloaded server passes it along the
+ * diagonal instead, of which @across points lie in its zone (SQ9).
+ */
 static bool accept_query(struct square *s, struct request *q, uint32_t across)
 {
-	uint64_t now = 1000 * kit_now(s->reg->loop);
+	uint64_t now = US_PER_MS * kit_now(s->reg->loop);
+	bool overloaded = s->busy_until >= now + BACKLOG_US;
 
-	if (s->busy_until < now + BACKLOG_US) {
-		s->busy_until = MAX(s->busy_until, now) + 1000000 / s->capacity;
-	} else {
+	if (overloaded) {
 		q->covered += across;
 		if (q->covered < SQUARE_SIDE)
 			return false;
+
+		/* The whole diagonal is overloaded, so the memory needs another zone. */
 		square_expand(s);
+	} else {
+		s->busy_until =
+			MAX(s->busy_until, now) + US_PER_S / s->capacity;
 	}
+
 	s->accepted++;
 	return true;
 }
 
+/* Give the query @q this server's value, if that is newer, or the same and stable. */
 static void consult(struct square *s, struct request *q)
 {
 	struct register_entry held = {};
@@ -167,44 +205,66 @@ static void consult(struct square *s, struct request *q)
 	q->full |= register_full(&s->reg->table);
 }
 
-/* SQ2: return whether @q and its counterpart have covered the column between them. */
+/*
+ * Return whether @q and its counterpart have covered the column between them. Only then
+ * is the value stable: after one request, the rest of the column could lack it (SQ2).
+ */
 static bool column_covered(struct square *s, const struct request *q)
 {
 	struct square_passage *p = &s->passages[q->serial % SQUARE_PASSAGES];
 
 	if (p->serial != q->serial || p->x != q->x || p->y != q->y)
 		*p = (struct square_passage){ q->serial, q->x, q->y };
-	p->covered[q->type == SQUARE_DOWN] = q->covered;
-	return p->covered[0] + p->covered[1] >= SQUARE_SIDE;
+
+	if (q->type == SQUARE_DOWN)
+		p->covered_down = q->covered;
+	else
+		p->covered_up = q->covered;
+	return p->covered_up + p->covered_down >= SQUARE_SIDE;
 }
 
-/* SQ1: do the part of the line that lies in this server's zone, and pass @q on. */
+/* Do the part of the line that lies in this server's zone, and pass @q on (SQ1). */
 static void visit(struct square *s, struct request *q)
 {
 	const struct square_zone *z = s->own;
-	uint32_t x, y, right, above;
+	uint32_t x, y, right, above, below;
 
 	next_point(q, &x, &y);
-	if (!z || z != square_zone_at(s, x, y) || z->state == SQUARE_DEAD ||
-	    s->change.frozen)
+	if (!z || z != square_zone_at(s, x, y) || z->state == SQUARE_DEAD)
 		return;
+
+	/* A donor must not acknowledge a write that its claimant lacks, or miss one (SQ5). */
+	if (s->change.frozen)
+		return;
+
+	/* The points from (x, y) to the edges of the zone, including that point. */
 	right = z->x + z->width - x;
 	above = z->y + z->height - y;
-	if (q->type == SQUARE_QUERY) {
-		q->covered += right;
-		consult(s, q);
-	} else if (q->type != SQUARE_THWART) {
-		q->covered += q->type == SQUARE_UP ? above : y - z->y + 1;
-		q->entry.stable = column_covered(s, q);
-		if (!register_store(&s->reg->table, &q->entry))
-			return;
-	} else if (accept_query(s, q, MIN(right, above))) {
+	below = y - z->y + 1;
+
+	switch (q->type) {
+	case SQUARE_THWART:
+		if (!accept_query(s, q, MIN(right, above)))
+			break;
+
+		/* The row begins at the left edge of this zone. */
 		q->type = SQUARE_QUERY;
 		q->x = z->x;
 		q->y = y;
 		q->covered = z->width;
 		consult(s, q);
+		break;
+	case SQUARE_QUERY:
+		q->covered += right;
+		consult(s, q);
+		break;
+	default:
+		q->covered += q->type == SQUARE_UP ? above : below;
+		q->entry.stable = column_covered(s, q);
+		if (!register_store(&s->reg->table, &q->entry))
+			return;
 	}
+
 	forward(s, q);
 }
 
@@ -251,22 +311,35 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	uint64_t seq = get_num(&b, 8);
 	struct gsock_register *r = arg;
 	struct square *s = r->state;
-	bool current = epoch == s->view.epoch && seq == s->view.seq;
+	bool same_view = epoch == s->view.epoch && seq == s->view.seq;
 
 	/* Other users may be clients of the group. */
 	if (!is_member(s, msg->from))
 		return;
+
+	/*
+	 * A change counts only if it is derived from the current table, so the first
+	 * one wins. Otherwise two servers could take over one zone (SQ4).
+	 */
 	if (q.type >= SQUARE_OFFER) {
-		/* SQ4 */
-		if (current && get_num(&b, 4) == s->number)
+		if (same_view && get_num(&b, 4) == s->number)
 			square_receive_change(s, msg, q.type, life, &b);
-	} else if (q.type >= SQUARE_THWART && current && life == r->life &&
-		   parse_request(&b, &q)) {
-		if (q.type == SQUARE_REPLY)
-			receive_reply(r, &q);
-		else
-			visit(s, &q);
+		return;
 	}
+
+	/*
+	 * A request is valid only in its view. Otherwise a propagation could complete
+	 * without the server that has taken over a dead zone on its way (SQ3).
+	 */
+	if (!same_view || life != r->life)
+		return;
+	if (q.type < SQUARE_THWART || !parse_request(&b, &q))
+		return;
+
+	if (q.type == SQUARE_REPLY)
+		receive_reply(r, &q);
+	else
+		visit(s, &q);
 }
 
 static void on_view(void *arg, const struct group_event *ev,
@@ -282,14 +355,18 @@ static void on_view(void *arg, const struct group_event *ev,
 		register_closed(r, kit_fail(r->loop, -ENOMEM, "out of memory"));
 		return;
 	}
+
 	for (i = 0; i < ev->members; i++)
 		s->members[i] = kit_addr_of(&members[i]);
 	s->nmembers = ev->members;
 	s->rank = ev->rank;
 	s->view = ev->view;
-	/* SQ3: the requests of the last view are void. */
+
+	/* The requests of the last view are void (SQ3). */
 	memset(s->passages, 0, sizeof(s->passages));
 	register_restart_all(r);
+
+	/* The members that have left follow those of the view. */
 	square_new_view(s, members + ev->members, ev->left);
 }
 
@@ -312,7 +389,8 @@ static int start(struct gsock_register *r,
 	s->reg = r;
 	s->capacity = options->capacity ?: DEFAULT_CAPACITY;
 	s->tick.fn = square_tick;
-	kit_timer_start(r->loop, &s->tick, kit_random(r->loop) % 1000);
+	kit_timer_start(r->loop, &s->tick,
+			kit_random(r->loop) % SQUARE_TICK_MS);
 	return 0;
 }
 
@@ -330,7 +408,7 @@ const struct register_quorums square_quorums = {
 	.name = "square",
 	.type = "gsock-square-1",
 	.size = sizeof(struct square),
-	.resend_ms = 100,
+	.resend_ms = RESEND_INITIAL_MS,
 	.ordered = &(const struct kit_sock_ops){ .view = on_view,
 						 .event = on_event,
 						 .message = on_message,

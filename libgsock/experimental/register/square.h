@@ -11,6 +11,8 @@
 /* The points along each side of the torus, and how often it can be halved. */
 #define SQUARE_SIDE (1U << 15)
 #define SQUARE_DEPTH_MAX 30
+/* The period of square_tick(). */
+#define SQUARE_TICK_MS 1000
 /* Propagations whose first request a server can remember. */
 #define SQUARE_PASSAGES 64
 
@@ -62,13 +64,15 @@ struct square_zone {
  * @serial: the attempt
  * @x: its column
  * @y: where it began
- * @covered: the points that the upward and the downward request had covered
+ * @covered_up: the points that the upward request had covered, or 0
+ * @covered_down: likewise for the downward request
  */
 struct square_passage {
 	uint64_t serial;
 	uint32_t x;
 	uint32_t y;
-	uint32_t covered[2];
+	uint32_t covered_up;
+	uint32_t covered_down;
 };
 
 /**

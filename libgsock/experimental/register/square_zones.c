@@ -13,6 +13,8 @@
 /* Seconds after which a change expires, and after which a quiet zone is merged. */
 #define CHANGE_TICKS 3
 #define QUIET_TICKS 5
+/* A zone is quiet if its load is below the capacity divided by this. */
+#define QUIET_DIVISOR 4ULL
 
 #define for_each_zone(z, s) \
 	for ((z) = (s)->zones; (z) && (z) < (s)->zones + (s)->nzones; (z)++)
@@ -23,18 +25,26 @@
 static struct square_zone zone_around(uint32_t index, unsigned int depth)
 {
 	struct square_zone z = { .width = SQUARE_SIDE, .height = SQUARE_SIDE };
+	uint32_t area = AREA >> depth;
 
+	/* Halve the height and the width by turns. Each bit of @index chooses a half. */
 	for (; z.depth < depth; z.depth++) {
 		uint32_t *size = z.depth % 2 ? &z.width : &z.height;
 		uint32_t *edge = z.depth % 2 ? &z.x : &z.y;
 
 		*size /= 2;
-		if (index & AREA >> (z.depth + 1))
+		if (index & (AREA >> (z.depth + 1)))
 			*edge += *size;
 	}
-	z.start = index & -(AREA >> depth);
-	z.end = z.start + (AREA >> depth);
+
+	z.start = index - index % area;
+	z.end = z.start + area;
 	return z;
+}
+
+static struct square_zone whole_torus(void)
+{
+	return zone_around(0, 0);
 }
 
 static struct square_zone parent(const struct square_zone *z)
@@ -52,29 +62,51 @@ static bool overlap(const struct square_zone *a, const struct square_zone *b)
 	return a->start < b->end && b->start < a->end;
 }
 
+/* A coordinate below the zone's edge wraps around, so one comparison is enough. */
+static bool has_column(const struct square_zone *z, uint32_t x)
+{
+	return x - z->x < z->width;
+}
+
+static bool has_row(const struct square_zone *z, uint32_t y)
+{
+	return y - z->y < z->height;
+}
+
 const struct square_zone *square_zone_at(const struct square *s, uint32_t x,
 					 uint32_t y)
 {
 	const struct square_zone *z;
 
-	for_each_zone(z, s) if (x - z->x < z->width &&
-				y - z->y < z->height) return z;
+	for_each_zone(z, s)
+		if (has_column(z, x) && has_row(z, y))
+			return z;
+	return NULL;
+}
+
+/* Return a zone of the column @x that is not dead, or NULL. */
+static struct square_zone *survivor_of(struct square *s, uint32_t x)
+{
+	struct square_zone *z;
+
+	for_each_zone(z, s)
+		if (z->state != SQUARE_DEAD && has_column(z, x))
+			return z;
 	return NULL;
 }
 
 /*
- * SQ6: mark a surviving zone in each of @width columns from @x on as a donor. Return
- * false if a column has none.
+ * Mark a surviving zone in each of @width columns from @x on as a donor. It has every value
+ * whose propagation has completed in its columns (SQ6). Return false if a column has none.
  */
 static bool mark_survivors(struct square *s, uint32_t x, uint32_t width)
 {
 	uint32_t end = x + width;
-	struct square_zone *z;
 
 	while (x < end) {
-		for_each_zone(z, s) if (z->state != SQUARE_DEAD &&
-					x - z->x < z->width) break;
-		if (!z || z == s->zones + s->nzones)
+		struct square_zone *z = survivor_of(s, x);
+
+		if (!z)
 			return false;
 		z->donor = true;
 		x = z->x + z->width;
@@ -82,6 +114,7 @@ static bool mark_survivors(struct square *s, uint32_t x, uint32_t width)
 	return true;
 }
 
+/* Return whether each column has a server. This spoils the result of mark_donors(). */
 static bool available(struct square *s)
 {
 	return mark_survivors(s, 0, SQUARE_SIDE);
@@ -93,17 +126,28 @@ static int mark_donors(struct square *s, const struct square_zone *claim)
 	struct square_zone *z;
 	int donors = 0;
 
-	/* SQ5 */
+	/* The owners of the claimed area give their registers, if they are alive (SQ5). */
 	for_each_zone(z, s)
 		z->donor = overlap(z, claim) && z->state != SQUARE_DEAD;
-	/* SQ7: a claimant still has the registers of its own zone. */
-	for_each_zone(z, s) if (overlap(z, claim) && z->state == SQUARE_DEAD &&
-				z->id != claim->id &&
-				!mark_survivors(s, z->x, z->width)) return -1;
-	for_each_zone(z, s)
-	{
-		z->donor &= z->id != claim->id;
-		donors += z->donor;
+
+	/*
+	 * The survivors of its columns stand in for a dead owner (SQ6). But a claimant
+	 * that has returned still has the registers of its own zone (SQ7).
+	 */
+	for_each_zone(z, s) {
+		if (!overlap(z, claim) || z->state != SQUARE_DEAD ||
+		    z->id == claim->id)
+			continue;
+		if (!mark_survivors(s, z->x, z->width))
+			return -1;
+	}
+
+	/* The claimant need not send its registers to itself. */
+	for_each_zone(z, s) {
+		if (z->id == claim->id)
+			z->donor = false;
+		if (z->donor)
+			donors++;
 	}
 	return donors;
 }
@@ -121,6 +165,19 @@ static void put_zone(struct wbuf *b, const struct square_zone *z,
 	put_num(b, z->addr.inc, 8);
 }
 
+/* Append the zones that @claim leaves in place of @z, which it overlaps. */
+static void put_claimed(struct wbuf *b, const struct square_zone *z,
+			const struct square_zone *claim)
+{
+	/* In a split, the previous owner keeps the first half. */
+	if (z->depth < claim->depth)
+		put_zone(b, z, claim->depth, z->state);
+
+	/* A claim of several zones is written in place of the last. */
+	if (z->end == claim->end)
+		put_zone(b, claim, claim->depth, SQUARE_LIVE);
+}
+
 /* Propose the next table: the current one, with this server's claim if @claimed. */
 static void publish(struct square *s, bool claimed)
 {
@@ -128,24 +185,22 @@ static void publish(struct square *s, bool claimed)
 	struct wbuf b = square_message(s, SQUARE_TABLE);
 
 	put_num(&b, claimed ? s->change.life : s->reg->life, 8);
+
+	/* Without a table, the claim is the whole torus. */
 	if (claimed && !s->nzones)
 		put_zone(&b, claim, 0, SQUARE_LIVE);
-	for_each_zone(z, s)
-	{
+
+	for_each_zone(z, s) {
 		bool leaves = z == s->own && s->leaving &&
 			      z->state == SQUARE_LIVE;
 
-		if (!claimed || !overlap(z, claim)) {
+		if (claimed && overlap(z, claim))
+			put_claimed(&b, z, claim);
+		else
 			put_zone(&b, z, z->depth,
 				 leaves ? SQUARE_LEAVING : z->state);
-			continue;
-		}
-		/* In a split, the previous owner keeps the first half. */
-		if (z->depth < claim->depth)
-			put_zone(&b, z, claim->depth, z->state);
-		if (z->end == claim->end)
-			put_zone(&b, claim, claim->depth, SQUARE_LIVE);
 	}
+
 	s->change.due = true;
 	square_send(s, NULL, GROUP_ORDER_SAFE, &b);
 }
@@ -162,14 +217,18 @@ static void claim(struct square *s, struct square_zone zone, uint64_t life)
 	donors = all ? (int)s->nmembers - 1 : mark_donors(s, &zone);
 	if (donors < 0)
 		return;
+
 	s->change.due = true;
 	s->change.claim = zone;
 	s->change.life = life;
 	s->change.missing = donors;
+
+	/* Without donors there is nothing to collect, so the table can follow at once. */
 	if (!donors) {
 		publish(s, true);
 		return;
 	}
+
 	b = square_message(s, SQUARE_CLAIM);
 	put_num(&b, all, 1);
 	put_num(&b, zone.id, 8);
@@ -178,30 +237,48 @@ static void claim(struct square *s, struct square_zone zone, uint64_t life)
 	square_send(s, NULL, GROUP_ORDER_SAFE, &b);
 }
 
+/*
+ * Return whether this server must send its registers to the claimant of @zone, who has the
+ * life @life. With @all, the claim names all other servers as donors.
+ */
+static bool is_donor(struct square *s, const struct square_zone *zone, bool all,
+		     uint64_t life)
+{
+	if (!all)
+		return s->own && mark_donors(s, zone) > 0 && s->own->donor;
+
+	/* A claimant without a life was not forced, and must not replace a life (SQ7). */
+	if (!life && s->reg->life)
+		return false;
+	return zone->id != s->reg->id;
+}
+
 static void receive_claim(struct square *s, struct kit_addr from, uint64_t life,
 			  struct rbuf *b)
 {
-	bool all = get_num(b, 1), donor;
+	bool all = get_num(b, 1);
 	uint64_t id = get_num(b, 8);
 	uint32_t start = get_num(b, 4);
 	unsigned int depth = get_num(b, 1);
 	struct square_zone zone;
 	struct wbuf reply;
 
-	if (!rbuf_done(b) || depth > SQUARE_DEPTH_MAX || s->change.claimed)
+	if (!rbuf_done(b) || depth > SQUARE_DEPTH_MAX)
+		return;
+
+	/* Of the claims on one table, the first wins (SQ4). */
+	if (s->change.claimed)
 		return;
 	s->change.claimed = true;
 	s->change.due = true;
+
 	zone = zone_around(start % AREA, depth);
 	zone.id = id;
-	/* A claimant without a life was not forced, and must not replace a life. */
-	if (all)
-		donor = id != s->reg->id && (life || !s->reg->life);
-	else
-		donor = s->own && mark_donors(s, &zone) > 0 && s->own->donor;
-	if (!donor)
+	if (!is_donor(s, &zone, all, life))
 		return;
-	s->change.frozen = true; /* SQ5 */
+
+	/* Handle no request until the next table, so that the copy stays complete (SQ5). */
+	s->change.frozen = true;
 	reply = square_message(s, SQUARE_REGISTERS);
 	register_put_table(&reply, &s->reg->table);
 	square_send(s, &from, GROUP_ORDER_FIFO, &reply);
@@ -209,62 +286,100 @@ static void receive_claim(struct square *s, struct kit_addr from, uint64_t life,
 
 /* ---- who claims what ---- */
 
-/* SQ8: a node has one zone, so that a column survives the failure of any node. */
+/* Return whether the server @addr can be given a zone. */
 static bool is_spare(const struct square *s, struct kit_addr addr)
 {
 	const struct square_zone *z;
 
-	for_each_zone(z,
-		      s) if (z->state == SQUARE_LIVE ?
-				     z->addr.node == addr.node :
-				     z->state == SQUARE_LEAVING &&
-					     kit_addr_equal(z->addr,
-							    addr)) return false;
+	for_each_zone(z, s) {
+		/* A node has one zone, so that no failure takes a whole column (SQ8). */
+		if (z->state == SQUARE_LIVE && z->addr.node == addr.node)
+			return false;
+
+		/* A leaving server may hand over to another on the same node. */
+		if (z->state == SQUARE_LEAVING && kit_addr_equal(z->addr, addr))
+			return false;
+	}
 	return true;
 }
 
-/* Return the rank of a spare, or -1. SQ10: the choice changes with each table. */
+/*
+ * Return the rank of a spare, or -1. The choice changes with each table, so that a spare
+ * that hangs cannot stop the memory (SQ10).
+ */
 static int choose_spare(const struct square *s)
 {
 	unsigned int i, spares = 0, skip;
 
 	for (i = 0; i < s->nmembers; i++)
-		spares += is_spare(s, s->members[i]);
-	skip = spares ? s->number % spares : 0;
-	for (i = 0; i < s->nmembers; i++)
-		if (is_spare(s, s->members[i]) && !skip--)
+		if (is_spare(s, s->members[i]))
+			spares++;
+	if (!spares)
+		return -1;
+
+	skip = s->number % spares;
+	for (i = 0; i < s->nmembers; i++) {
+		if (!is_spare(s, s->members[i]))
+			continue;
+		if (!skip)
 			return i;
+		skip--;
+	}
 	return -1;
 }
 
-/* Have a zone that is dead or leaving taken over, and a sole zone split (SQ8). */
-static void fill_vacancy(struct square *s)
+/* Return the last dead zone, or else the first leaving one, or NULL. */
+static const struct square_zone *vacant_zone(const struct square *s)
 {
-	const struct square_zone *z, *vacant = NULL, *deepest = NULL;
-	int spare;
+	const struct square_zone *z, *vacant = NULL;
 
 	for_each_zone(z, s)
-	{
-		if (z->state != SQUARE_LIVE) {
-			if (!vacant || z->state == SQUARE_DEAD)
-				vacant = z;
-		} else if (!deepest || z->depth > deepest->depth) {
-			deepest = z;
-		}
-	}
-	if ((!vacant && s->nzones > 1) || !available(s))
+		if (z->state == SQUARE_DEAD ||
+		    (z->state == SQUARE_LEAVING && !vacant))
+			vacant = z;
+	return vacant;
+}
+
+static const struct square_zone *smallest_live_zone(const struct square *s)
+{
+	const struct square_zone *z, *smallest = NULL;
+
+	for_each_zone(z, s)
+		if (z->state == SQUARE_LIVE &&
+		    (!smallest || z->depth > smallest->depth))
+			smallest = z;
+	return smallest;
+}
+
+/*
+ * Have a zone that is dead or leaving taken over (SQ6), and a sole zone split (SQ8). All
+ * servers come to the same choice, and wait for the change. Only the chosen one claims.
+ */
+static void fill_vacancy(struct square *s)
+{
+	const struct square_zone *vacant = vacant_zone(s);
+	const struct square_zone *smallest = smallest_live_zone(s);
+	int spare;
+
+	if (!vacant && s->nzones > 1)
 		return;
+	if (!available(s))
+		return;
+
 	spare = choose_spare(s);
 	if (spare >= 0) {
 		s->change.due = true;
 		if (spare == (int)s->rank)
 			claim(s, vacant ? *vacant : second_half(s->zones),
 			      s->reg->life);
-	} else if (vacant && deepest) {
-		/* This removes a vacant zone, or makes a spare of the sibling's owner. */
+		return;
+	}
+
+	/* A merge removes a vacant zone, or makes a spare of the sibling's owner. */
+	if (vacant && smallest) {
 		s->change.due = true;
-		if (deepest == s->own)
-			claim(s, parent(deepest), s->reg->life);
+		if (smallest == s->own)
+			claim(s, parent(smallest), s->reg->life);
 	}
 }
 
@@ -277,19 +392,30 @@ static bool settled(const struct square *s)
 /* Start the change that the table calls for, if any. This may end the handle. */
 static void repair(struct square *s)
 {
-	/* SQ11: while a column has no server, the registers may be the last copy. */
+	/* While a column has no server, the registers may be the last copy (SQ11). */
 	bool needed = s->reg->table.count && !available(s);
+	bool has_or_claims_zone = s->own || s->change.life;
 
-	if (s->leaving && !s->own && !s->change.life && !needed)
+	if (s->leaving && !has_or_claims_zone && !needed) {
 		register_closed(s->reg, -ESHUTDOWN);
-	else if (!settled(s))
 		return;
-	else if (s->own && s->own->state == SQUARE_DEAD)
-		claim(s, *s->own, s->reg->life); /* SQ7 */
-	else if (s->leaving && s->own && s->own->state == SQUARE_LIVE)
+	}
+	if (!settled(s))
+		return;
+
+	/* A server that has returned takes its zone back, if nobody has taken it over (SQ7). */
+	if (s->own && s->own->state == SQUARE_DEAD) {
+		claim(s, *s->own, s->reg->life);
+		return;
+	}
+
+	/* A server that is to stop marks its zone as leaving, to have it taken over (SQ11). */
+	if (s->leaving && s->own && s->own->state == SQUARE_LIVE) {
 		publish(s, false);
-	else
-		fill_vacancy(s);
+		return;
+	}
+
+	fill_vacancy(s);
 }
 
 static void offer(struct square *s, const struct kit_addr *to)
@@ -306,29 +432,38 @@ void square_expand(struct square *s)
 	if (!settled(s) || s->change.offered ||
 	    s->own->depth == SQUARE_DEPTH_MAX)
 		return;
+
 	s->change.offered = true;
 	spare = choose_spare(s);
 	if (spare >= 0)
 		offer(s, &s->members[spare]);
 }
 
-/* Return whether @z may merge with the zone before it. SQ8: two zones remain. */
+/* Return whether this server is quiet enough for @z to merge with the zone before it. */
 static bool can_merge(const struct square *s, const struct square_zone *z)
 {
-	return s->quiet >= QUIET_TICKS && z->depth > 1 &&
-	       parent(z).end == z->end && z[-1].depth == z->depth;
+	bool second_half_of_parent;
+
+	/* The last two zones remain, so that each column has two servers (SQ8). */
+	if (s->quiet < QUIET_TICKS || z->depth <= 1)
+		return false;
+
+	/* The first half must be one zone too. */
+	second_half_of_parent = parent(z).end == z->end;
+	return second_half_of_parent && z[-1].depth == z->depth;
 }
 
-/* SQ9: a spare takes half of the sender's zone, and a quiet sibling all of it. */
+/* A spare takes half of the sender's zone, and a quiet sibling all of it (SQ9). */
 static void receive_offer(struct square *s, struct kit_addr from)
 {
 	const struct square_zone *z;
 
-	for_each_zone(z, s)
-	{
-		if (!settled(s) || s->leaving || z->state != SQUARE_LIVE ||
-		    !kit_addr_equal(z->addr, from))
+	for_each_zone(z, s) {
+		if (z->state != SQUARE_LIVE || !kit_addr_equal(z->addr, from))
 			continue;
+		if (!settled(s) || s->leaving)
+			return;
+
 		if (!s->own && z->depth < SQUARE_DEPTH_MAX)
 			claim(s, second_half(z), s->reg->life);
 		else if (can_merge(s, z) && s->own == z - 1)
@@ -336,37 +471,58 @@ static void receive_offer(struct square *s, struct kit_addr from)
 	}
 }
 
+/*
+ * If a change does not happen in time, publish the table unchanged. That releases the
+ * donors, and selects another spare (SQ10).
+ */
+static void expire_change(struct square *s)
+{
+	/* Only the oldest member may say that there is no table. */
+	bool awaits_first_table = !s->nzones && !s->number && s->rank != 0;
+
+	if (!s->change.due || s->suspended || awaits_first_table)
+		return;
+
+	s->change.ticks++;
+	if (s->change.ticks % CHANGE_TICKS == 0)
+		publish(s, false);
+}
+
 void square_tick(struct kit_timer *timer)
 {
 	struct square *s = container_of(timer, struct square, tick);
-	bool quiet = s->own && s->accepted * 4ULL < s->capacity;
+	bool quiet = s->own && s->accepted * QUIET_DIVISOR < s->capacity;
 
-	kit_timer_start(s->reg->loop, timer, 1000);
+	kit_timer_start(s->reg->loop, timer, SQUARE_TICK_MS);
 	s->quiet = quiet ? s->quiet + 1 : 0;
 	s->accepted = 0;
 	s->change.offered = false;
+
+	/* Offer a quiet zone to its sibling, which takes it if it is quiet too (SQ9). */
 	if (s->own && settled(s) && can_merge(s, s->own))
 		offer(s, &s->own[-1].addr);
-	/* SQ10. A server that awaits its first table has none to publish. */
-	if (s->change.due && !s->suspended &&
-	    (s->nzones || s->number || !s->rank) &&
-	    ++s->change.ticks % CHANGE_TICKS == 0)
-		publish(s, false);
+
+	expire_change(s);
 }
 
 /* ---- when all owners have rejoined (SQ13) ---- */
 
-/* SQ7: the table is out of date, but the registers may be needed. */
+/* The table is out of date, but the registers may be needed, and so stay (SQ7). */
 void square_rejoin(struct square *s)
 {
 	const struct square_zone *z;
 
+	/* Remember the owners. If they all return, they can continue the life. */
 	if (s->own) {
 		s->nkept = s->nzones;
-		for_each_zone(z, s) s->kept += z->id;
+		for_each_zone(z, s)
+			s->kept += z->id;
 	}
+
+	/* A donor cannot vouch for its table, since the claimant may have replaced it. */
 	if (s->change.frozen)
 		s->kept = 0;
+
 	s->nzones = 0;
 	s->own = NULL;
 }
@@ -382,27 +538,41 @@ static void report_kept(struct square *s)
 static void receive_kept(struct square *s, uint64_t life, struct rbuf *b)
 {
 	uint64_t kept = get_num(b, 8);
+	bool other_life = life && life != s->reg->life;
+	bool all_reported, all_owners;
 
-	if (!rbuf_done(b) || !s->kept || (life && life != s->reg->life))
+	if (!rbuf_done(b) || !s->kept || other_life)
 		return;
-	s->change.owners += kept == s->kept;
-	if (++s->change.reports == s->nmembers &&
-	    s->change.owners == s->nkept && settled(s))
-		claim(s, zone_around(0, 0), s->reg->life);
+
+	s->change.reports++;
+	if (kept == s->kept)
+		s->change.owners++;
+
+	/*
+	 * If all owners of one table have kept that table, no other server can have got
+	 * a zone since. With fewer, the memory could lose later writes (SQ13).
+	 */
+	all_reported = s->change.reports == s->nmembers;
+	all_owners = s->change.owners == s->nkept;
+	if (all_reported && all_owners && settled(s))
+		claim(s, whole_torus(), s->reg->life);
 }
 
 /* ---- tables ---- */
 
-/* Decode @count zones, and return whether they cover the torus exactly. */
-static bool parse_zones(struct rbuf *b, struct square_zone *z, size_t count)
+/* Decode @count zones, and return whether they are none, or cover the torus exactly. */
+static bool parse_zones(struct rbuf *b, struct square_zone *zones, size_t count)
 {
 	uint32_t start = 0;
 
-	for (; count; count--, z++) {
+	/* Each zone begins where the last has ended, so its depth determines it. */
+	for (size_t i = 0; i < count; i++) {
+		struct square_zone *z = &zones[i];
 		unsigned int depth = get_num(b, 1);
 
 		if (depth > SQUARE_DEPTH_MAX || start == AREA)
 			return false;
+
 		*z = zone_around(start, depth);
 		z->state = get_num(b, 1);
 		z->id = get_num(b, 8);
@@ -413,7 +583,42 @@ static bool parse_zones(struct rbuf *b, struct square_zone *z, size_t count)
 			return false;
 		start = z->end;
 	}
-	return rbuf_done(b) && (!start || start == AREA);
+
+	return rbuf_done(b) && (!count || start == AREA);
+}
+
+/* Enter the @life of a table that @from has published. */
+static void enter_life(struct square *s, struct kit_addr from, uint64_t life)
+{
+	struct gsock_register *r = s->reg;
+	bool founder = life == s->change.life &&
+		       kit_addr_equal(from, s->members[s->rank]);
+
+	/* Otherwise an old value with a high tag could replace one of the new life (RG3). */
+	if (!founder)
+		register_clear(&r->table);
+
+	r->life = life;
+	register_restart_all(r);
+}
+
+/* Replace the table by @zones, which @s then owns. This ends the current change. */
+static void install_table(struct square *s, struct square_zone *zones,
+			  size_t count)
+{
+	struct square_zone *z;
+
+	free(s->zones);
+	s->zones = zones;
+	s->nzones = count;
+
+	s->own = NULL;
+	for_each_zone(z, s)
+		if (z->id == s->reg->id)
+			s->own = z;
+
+	s->number++;
+	s->change = (struct square_change){};
 }
 
 /* A table without zones tells that no server has one. This may end the handle. */
@@ -423,7 +628,7 @@ static void receive_table(struct square *s, struct kit_addr from,
 	struct gsock_register *r = s->reg;
 	uint64_t life = get_num(b, 8);
 	size_t count = b->len / ZONE_BYTES;
-	struct square_zone *z, *zones = calloc(count + 1, sizeof(*zones));
+	struct square_zone *zones = calloc(count + 1, sizeof(*zones));
 
 	if (!zones) {
 		register_closed(r, kit_fail(r->loop, -ENOMEM, "out of memory"));
@@ -433,25 +638,29 @@ static void receive_table(struct square *s, struct kit_addr from,
 		free(zones);
 		return;
 	}
-	if (count && life != r->life) {
-		if (life != s->change.life ||
-		    !kit_addr_equal(from, s->members[s->rank]))
-			register_clear(&r->table);
-		r->life = life;
-		register_restart_all(r);
-	}
-	free(s->zones);
-	s->zones = zones;
-	s->nzones = count;
-	s->own = NULL;
-	for_each_zone(z, s) s->own = z->id == r->id ? z : s->own;
-	s->number++;
-	s->change = (struct square_change){};
+
+	if (count && life != r->life)
+		enter_life(s, from, life);
+	install_table(s, zones, count);
+
+	/* Without a table, find out whether all owners of the last one have returned (SQ13). */
 	if (count)
 		s->kept = 0;
 	else
 		report_kept(s);
+
 	repair(s);
+}
+
+/* Store the registers of a donor. After the last donor, publish the claim. */
+static void receive_registers(struct square *s, struct rbuf *b)
+{
+	if (!s->change.missing || !register_merge_table(b, &s->reg->table))
+		return;
+
+	s->change.missing--;
+	if (!s->change.missing)
+		publish(s, true);
 }
 
 void square_receive_change(struct square *s, const struct kit_msg *msg,
@@ -465,10 +674,8 @@ void square_receive_change(struct square *s, const struct kit_msg *msg,
 		receive_kept(s, life, b);
 	else if (type == SQUARE_OFFER && rbuf_done(b))
 		receive_offer(s, msg->from);
-	else if (type == SQUARE_REGISTERS && s->change.missing &&
-		 register_merge_table(b, &s->reg->table) &&
-		 !--s->change.missing)
-		publish(s, true);
+	else if (type == SQUARE_REGISTERS)
+		receive_registers(s, b);
 }
 
 void square_new_view(struct square *s, const struct group_member *left,
@@ -476,14 +683,16 @@ void square_new_view(struct square *s, const struct group_member *left,
 {
 	struct square_zone *z;
 
-	for (; count; count--, left++)
-		for_each_zone(z,
-			      s) if (kit_addr_equal(z->addr, kit_addr_of(left)))
-			z->state = SQUARE_DEAD;
+	for (unsigned int i = 0; i < count; i++)
+		for_each_zone(z, s)
+			if (kit_addr_equal(z->addr, kit_addr_of(&left[i])))
+				z->state = SQUARE_DEAD;
+
 	s->number = 0;
 	s->change = (struct square_change){ .due = true };
-	/* SQ4: if any member has the table, the oldest has it. */
-	if (!s->rank)
+
+	/* The first table informs the joiners. If any member has it, the oldest does (SQ4). */
+	if (s->rank == 0)
 		publish(s, false);
 }
 
@@ -494,7 +703,7 @@ void square_init(struct gsock_register *r, uint64_t life, unsigned int replicas)
 	struct square *s = r->state;
 
 	if (settled(s) && !available(s))
-		claim(s, zone_around(0, 0), life);
+		claim(s, whole_torus(), life);
 }
 
 void square_leave(struct gsock_register *r)
@@ -505,6 +714,7 @@ void square_leave(struct gsock_register *r)
 	repair(s);
 }
 
+/* Return the end of the server's report: what it waits for, or "". */
 static const char *condition(struct square *s)
 {
 	if (s->suspended || !s->nmembers)

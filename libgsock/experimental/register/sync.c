@@ -3,7 +3,12 @@
 #include "port/loop.h"
 #include "register/register.h"
 
-/* @value receives what was read, unless it is NULL. */
+/**
+ * struct call - an operation for which the caller waits
+ * @value: receives what was read; NULL for a write
+ * @ret: the length of that, 0 after a write, or an error
+ * @done: the operation has ended
+ */
 struct call {
 	void *value;
 	int ret;
@@ -33,9 +38,14 @@ static int run(struct gsock_register *r, const char *key, const void *value,
 	int err = gsock_register_start(r, key, value, len, timeout_ms,
 				       on_result, call);
 
-	err = err ?: kit_wait(r->loop, is_done, call, -1);
+	if (!err)
+		err = kit_wait(r->loop, is_done, call, -1);
+
+	/* If the wait has failed, the operation must not outlive @call. */
 	gsock_register_cancel(r, call);
-	return err ?: call->ret;
+	if (err)
+		return err;
+	return call->ret;
 }
 
 int gsock_register_get(struct gsock_register *r, const char *key, void *value,
@@ -47,6 +57,10 @@ int gsock_register_get(struct gsock_register *r, const char *key, void *value,
 int gsock_register_put(struct gsock_register *r, const char *key,
 		       const void *value, size_t len, int timeout_ms)
 {
-	return run(r, key, value ?: "", value ? len : 0, timeout_ms,
-		   &(struct call){});
+	/* Without a value, the operation would be a read. */
+	if (!value) {
+		value = "";
+		len = 0;
+	}
+	return run(r, key, value, len, timeout_ms, &(struct call){});
 }

@@ -6,7 +6,9 @@ int register_tag_cmp(struct register_tag a, struct register_tag b)
 {
 	if (a.counter != b.counter)
 		return a.counter < b.counter ? -1 : 1;
-	return (a.writer > b.writer) - (a.writer < b.writer);
+	if (a.writer != b.writer)
+		return a.writer < b.writer ? -1 : 1;
+	return 0;
 }
 
 void register_put_entry(struct wbuf *b, const struct register_entry *e)
@@ -19,19 +21,28 @@ void register_put_entry(struct wbuf *b, const struct register_entry *e)
 	put_bytes(b, e->value, e->len);
 }
 
+static bool valid_key(struct rbuf key)
+{
+	return key.len && key.len <= GSOCK_REGISTER_KEY_MAX &&
+	       !memchr(key.data, 0, key.len);
+}
+
 void register_get_entry(struct rbuf *b, struct register_entry *e)
 {
-	struct rbuf key = get_bytes(b, get_num(b, 1)), value;
+	struct rbuf key, value;
 
-	*e = (struct register_entry){ .tag.counter = get_num(b, 8) };
+	*e = (struct register_entry){};
+	key = get_bytes(b, get_num(b, 1));
+	e->tag.counter = get_num(b, 8);
 	e->tag.writer = get_num(b, 8);
 	value = get_bytes(b, get_num(b, 2));
-	b->failed |= !key.len || key.len > GSOCK_REGISTER_KEY_MAX ||
-		     memchr(key.data, 0, key.len) ||
-		     value.len > GSOCK_REGISTER_VALUE_MAX ||
-		     e->tag.counter > register_counter_max();
+
+	if (!valid_key(key) || value.len > GSOCK_REGISTER_VALUE_MAX ||
+	    e->tag.counter > register_counter_max())
+		b->failed = true;
 	if (b->failed)
 		return;
+
 	memcpy(e->key, key.data, key.len);
 	memcpy(e->value, value.data, value.len);
 	e->len = value.len;
@@ -56,27 +67,44 @@ void register_load(const struct register_table *t, struct register_entry *e)
 		*e = *held;
 }
 
-bool register_store(struct register_table *t, const struct register_entry *e)
+/* Add a copy of @e. Each entry has its own allocation, so that it stays in place. */
+static bool append(struct register_table *t, const struct register_entry *e)
 {
-	struct register_entry *held = register_lookup(t, e->key), **grown;
+	struct register_entry **grown, *copy;
 
-	if (held && register_tag_cmp(e->tag, held->tag) > 0)
-		*held = *e;
-	if (held && !register_tag_cmp(e->tag, held->tag))
-		held->stable |= e->stable;
-	if (held || !e->tag.counter)
-		return true;
 	if (t->count == REGISTER_TABLE_MAX)
 		return false;
+
 	grown = reallocarray(t->entries, t->count + 1, sizeof(*grown));
 	if (!grown)
 		return false;
 	t->entries = grown;
-	held = malloc(sizeof(*held));
-	if (!held)
+
+	copy = malloc(sizeof(*copy));
+	if (!copy)
 		return false;
-	*held = *e;
-	t->entries[t->count++] = held;
+	*copy = *e;
+	t->entries[t->count++] = copy;
+	return true;
+}
+
+bool register_store(struct register_table *t, const struct register_entry *e)
+{
+	struct register_entry *held = register_lookup(t, e->key);
+	int cmp;
+
+	if (!held) {
+		/* A register that was never written needs no entry. */
+		if (!e->tag.counter)
+			return true;
+		return append(t, e);
+	}
+
+	cmp = register_tag_cmp(e->tag, held->tag);
+	if (cmp > 0)
+		*held = *e;
+	else if (cmp == 0 && e->stable)
+		held->stable = true;
 	return true;
 }
 

@@ -18,6 +18,15 @@
 /* A register that cannot be stored must not keep the others from being refreshed. */
 #define REFRESH_TIMEOUT_MS 2000
 
+/* The defaults and the bounds of the options. */
+#define MISS_DEFAULT 0.001
+#define MISS_MIN 1e-9
+#define MISS_MAX 0.5
+#define CHURN_DEFAULT 0.1
+#define CHURN_MAX 0.9
+#define REFRESH_DEFAULT_MS 60000
+#define REFRESH_MIN_MS 100
+
 enum { REPLY_FULL = 1, REPLY_LEAVING = 2 };
 
 /**
@@ -89,12 +98,15 @@ static double miss_probability(double n, double q, double replaced)
 	unsigned int j;
 
 	for (j = 0; j <= q; j++) {
+		/* Two large quorums cannot have fewer servers in common than this. */
 		if (j >= 2 * q - n) {
 			total += weight;
 			missed += weight * gone;
 			weight *= (q - j) / (j + 1) * (q - j) /
 				  (n - 2 * q + j + 1);
 		}
+
+		/* The probability that j + 1 given servers are all among the replaced. */
 		gone *= (replaced - j) / (n - j);
 	}
 	return missed / total;
@@ -102,10 +114,15 @@ static double miss_probability(double n, double q, double replaced)
 
 unsigned int timed_quorum_size(unsigned int n, double churn, double miss)
 {
-	unsigned int replaced = n - (unsigned int)(n * (1 - churn) + 1e-7);
+	/* The small addend keeps a rounding error from costing a survivor. */
+	unsigned int survivors = n * (1 - churn) + 1e-7;
+	unsigned int replaced = n - survivors;
 	unsigned int step, q = 0;
 
-	/* The weights would overflow if the search went far beyond the result. */
+	/*
+	 * Find the largest size that misses too often. The steps are bounded, because
+	 * the weights would overflow if the search went far beyond the result.
+	 */
 	for (step = 64; step; step /= 2)
 		while (q + step < MIN(n, TIMED_QUORUM_MAX) &&
 		       miss_probability(n, q + step, replaced) > miss)
@@ -123,6 +140,7 @@ static unsigned int quorum(struct timed *t)
 
 /* ---- refresh (TQ5 to TQ7) ---- */
 
+/* Return the clock of the refreshes, which churn advances as well as time (TQ6). */
 static uint64_t refresh_now(const struct timed *t)
 {
 	return kit_now(t->reg->loop) + t->skew_ms;
@@ -132,11 +150,13 @@ static void refreshed(void *arg, const struct gsock_register_result *result)
 {
 	struct timed *t = arg;
 
+	/* After a failure the register is due again at once. */
 	if (result->error)
 		t->refreshing->due = 0;
 	else if (t->leaving)
 		t->handed_over++;
 	t->refreshing = NULL;
+
 	if (!t->reg->error)
 		kit_timer_start(t->reg->loop, &t->sweep, 0);
 }
@@ -156,6 +176,10 @@ static struct register_entry *find_due(struct timed *t)
 	return NULL;
 }
 
+/*
+ * Propagate the next register that is due, one at a time. Otherwise the holders of an idle
+ * register would die out (TQ5). A leaving server propagates all, and then stops (TQ7).
+ */
 static void sweep(struct kit_timer *timer)
 {
 	struct timed *t = container_of(timer, struct timed, sweep);
@@ -168,34 +192,46 @@ static void sweep(struct kit_timer *timer)
 	kit_timer_start(r->loop, timer, t->options.refresh_ms / 8);
 	if (t->refreshing)
 		return;
+
 	if (t->leaving && t->handed_over == r->table.count) {
 		register_closed(r, -ESHUTDOWN);
 		return;
 	}
+
 	e = t->leaving ? r->table.entries[t->handed_over] : find_due(t);
 	if (!e)
 		return;
+
 	op.entry = *e;
-	if (register_start_op(r, &op, REFRESH_TIMEOUT_MS))
+	if (register_start_op(r, &op, REFRESH_TIMEOUT_MS)) {
 		kit_timer_start(r->loop, timer, RESEND_MAX_MS);
-	else
-		t->refreshing = e;
+		return;
+	}
+	t->refreshing = e;
 }
 
 static void timed_view(struct gsock_register *r, const struct group_event *ev,
 		       const struct group_member *members)
 {
 	struct timed *t = r->state;
-	double sizes = t->gossip.view_size + ev->members;
-	double periods = (ev->joined + ev->left) / sizes / t->options.churn;
+	/* A join and a departure each count as half a replacement. */
+	double both_sizes = t->gossip.view_size + ev->members;
+	double replaced_share = (ev->joined + ev->left) / both_sizes;
+	double periods = replaced_share / t->options.churn;
 	unsigned int delay;
 
 	if (!t->gossip.loop)
 		gossip_init(&t->gossip, r->loop, r->dgram, ROUND_MS);
 	gossip_view(&t->gossip, ev, members);
 	t->quorum = 0;
-	/* TQ6. The delay lets the first refresh of a register make the others needless. */
+
+	/*
+	 * Churn counts as time. Otherwise a rolling restart that is faster than the
+	 * period would lose all registers (TQ6).
+	 */
 	t->skew_ms += MIN(periods, 1) * t->options.refresh_ms;
+
+	/* A random delay lets the first refresh of a register make the others needless. */
 	delay = gossip_random(&t->gossip, ev->members / 4 + 1);
 	if (!t->sweep.pending || t->sweep.expires > kit_now(r->loop) + delay)
 		kit_timer_start(r->loop, &t->sweep, delay);
@@ -208,6 +244,7 @@ static void timed_leave(struct gsock_register *r)
 	if (t->leaving)
 		return;
 	t->leaving = true;
+
 	/* A refresh that has begun earlier may carry an outdated value. */
 	gsock_register_cancel(r, t);
 	t->refreshing = NULL;
@@ -221,23 +258,30 @@ static void pass_on(struct timed *t, const struct request *rq)
 {
 	struct gossip *g = &t->gossip;
 	unsigned int budget = MIN(rq->budget, g->view_size);
-	unsigned int n = MIN(MIN(budget, FANOUT), g->sampled);
-	unsigned int i, first = gossip_random(g, UINT16_MAX);
-	struct wbuf b;
+	unsigned int children = MIN(MIN(budget, FANOUT), g->sampled);
+	unsigned int first = gossip_random(g, UINT16_MAX);
 
-	for (i = 0; i < n && rq->hops; i++) {
-		b = register_datagram(t->reg, rq->type);
+	if (!rq->hops)
+		return;
+
+	for (unsigned int i = 0; i < children; i++) {
+		const struct gossip_entry *child =
+			&g->sample[(first + i) % g->sampled];
+		/* These differ by at most one, and add up to the budget. */
+		unsigned int child_budget = (budget + i) / children;
+		struct wbuf b = register_datagram(t->reg, rq->type);
+
 		put_num(&b, rq->serial, 8);
 		put_num(&b, rq->sent, 4);
 		gossip_put_addr(&b, rq->origin);
-		put_num(&b, (budget + i) / n, 2);
+		put_num(&b, child_budget, 2);
 		put_num(&b, rq->hops - 1, 1);
 		register_put_entry(&b, rq->entry);
-		register_send(t->reg, &g->sample[(first + i) % g->sampled].addr,
-			      &b);
+		register_send(t->reg, &child->addr, &b);
 	}
 }
 
+/* Return whether the phase @serial is new to this server, and remember it. */
 static bool first_visit(struct timed *t, uint64_t serial)
 {
 	unsigned int i;
@@ -257,6 +301,8 @@ static bool store(struct timed *t, const struct register_entry *e)
 
 	if (!register_store(&t->reg->table, e))
 		return false;
+
+	/* Postpone the own refresh, or each period would cost a phase for each server (TQ5). */
 	held = register_lookup(&t->reg->table, e->key);
 	if (held && !register_tag_cmp(held->tag, e->tag))
 		held->due = refresh_now(t) + period / 2 +
@@ -264,34 +310,52 @@ static bool store(struct timed *t, const struct register_entry *e)
 	return true;
 }
 
+static void send_reply(struct timed *t, const struct request *rq,
+		       const struct register_entry *e)
+{
+	struct wbuf b = register_datagram(t->reg, TIMED_REPLY);
+	unsigned int flags = 0;
+
+	if (register_full(&t->reg->table))
+		flags |= REPLY_FULL;
+	if (t->leaving)
+		flags |= REPLY_LEAVING;
+
+	put_num(&b, rq->serial, 8);
+	put_num(&b, rq->sent, 4);
+	put_num(&b, flags, 1);
+	register_put_entry(&b, e);
+	register_send(t->reg, &rq->origin, &b);
+}
+
+/* Pass @rq on down the tree, carry it out here, and reply to its origin. */
 static void visit(struct timed *t, struct request *rq)
 {
-	struct gsock_register *r = t->reg;
 	struct register_entry e = *rq->entry;
-	struct wbuf b;
 
-	/* TQ4 */
+	/* Without the lease, each side of a partition could have a quorum (TQ4). */
 	if (!t->leased || !t->gossip.view_size)
 		return;
-	/* TQ2 */
+
+	/*
+	 * A server that the phase has reached before passes the whole budget on.
+	 * Otherwise most trees would end short of a quorum (TQ2).
+	 */
 	if (first_visit(t, rq->serial) && rq->budget)
 		rq->budget--;
 	pass_on(t, rq);
-	if (rq->type == TIMED_QUERY)
-		register_load(&r->table, &e);
-	else if (store(t, &e))
+
+	if (rq->type == TIMED_QUERY) {
+		register_load(&t->reg->table, &e);
+	} else {
+		if (!store(t, &e))
+			return;
+		/* The acknowledgement need not repeat the value. */
 		e.len = 0;
-	else
-		return;
-	b = register_datagram(r, TIMED_REPLY);
-	put_num(&b, rq->serial, 8);
-	put_num(&b, rq->sent, 4);
-	put_num(&b,
-		(register_full(&r->table) ? REPLY_FULL : 0) |
-			(t->leaving ? REPLY_LEAVING : 0),
-		1);
-	register_put_entry(&b, &e);
-	register_send(r, &rq->origin, &b);
+	}
+
+	/* Reply to a repeated request too, since the first reply may have been lost (TQ3). */
+	send_reply(t, rq, &e);
 }
 
 static void timed_send(struct register_op *op)
@@ -299,30 +363,41 @@ static void timed_send(struct register_op *op)
 	struct gsock_register *r = op->reg;
 	struct replies *replies = op->state;
 	struct timed *t = r->state;
-	struct request rq = { op->propagate ? TIMED_PROPAGATE : TIMED_QUERY,
-			      t->gossip.self,
-			      op->serial,
-			      kit_now(r->loop),
-			      quorum(t) - MIN(replies->count, quorum(t)),
-			      HOPS_MAX,
-			      &op->entry };
-	struct wbuf b;
+	unsigned int missing = quorum(t) - MIN(replies->count, quorum(t));
+	struct request rq = {
+		.type = op->propagate ? TIMED_PROPAGATE : TIMED_QUERY,
+		.origin = t->gossip.self,
+		.serial = op->serial,
+		.sent = kit_now(r->loop),
+		.budget = missing,
+		.hops = HOPS_MAX,
+		.entry = &op->entry,
+	};
 
-	/* A retransmission allows for the loss that has made it necessary. */
-	if (op->sends)
-		rq.budget = 2 * rq.budget + op->sends;
-	else
+	if (op->sends) {
+		/* A retransmission allows for the loss that has made it necessary. */
+		rq.budget = 2 * missing + op->sends;
+	} else {
+		/* The timeout decays with each attempt, and slow replies raise it again. */
 		r->resend_ms = MAX(r->resend_ms * 7 / 8, RESEND_MIN_MS);
-	/* TQ8 */
+	}
+
+	/*
+	 * Send a new register to all servers, so that each table can count the keys.
+	 * Otherwise writers could create more than a refresh can store (TQ8).
+	 */
 	if (op->creates && !op->sends && t->leased) {
-		b = register_datagram(r, TIMED_CREATE);
+		struct wbuf b = register_datagram(r, TIMED_CREATE);
+
 		register_put_entry(&b, &op->entry);
 		register_send(r, NULL, &b);
 	}
+
+	/* This server is the root of the tree. */
 	visit(t, &rq);
 }
 
-/* TQ3 */
+/* Only distinct servers count, so that repeated replies do not shrink the quorum (TQ3). */
 static void count_reply(struct replies *replies, struct kit_addr from)
 {
 	unsigned int i;
@@ -346,13 +421,19 @@ static void receive_reply(struct gsock_register *r, struct kit_addr from,
 	register_get_entry(b, &e);
 	if (!rbuf_done(b) || !op)
 		return;
+
 	/* On a slow network, a fixed timeout would send each tree several times. */
 	r->resend_ms = MAX(r->resend_ms, 2 * MIN(delay, RESEND_MAX_MS / 2));
-	op->full |= flags & REPLY_FULL;
+
+	if (flags & REPLY_FULL)
+		op->full = true;
 	register_found(op, &e);
 	replies = op->state;
 	count_reply(replies, from);
-	replies->stays |= !(flags & REPLY_LEAVING); /* TQ7 */
+
+	/* Servers that stop together must not hand over only to each other (TQ7). */
+	if (!(flags & REPLY_LEAVING))
+		replies->stays = true;
 	if (replies->count >= quorum(r->state) && replies->stays)
 		register_phase_done(op, false);
 }
@@ -360,7 +441,7 @@ static void receive_reply(struct gsock_register *r, struct kit_addr from,
 static void receive_request(struct timed *t, unsigned int type, struct rbuf *b)
 {
 	struct register_entry e;
-	struct request rq = { type, .entry = &e };
+	struct request rq = { .type = type, .entry = &e };
 
 	rq.serial = get_num(b, 8);
 	rq.sent = get_num(b, 4);
@@ -397,7 +478,7 @@ static bool timed_foreign(struct gsock_register *r, const struct kit_msg *msg)
 
 /* ---- the server ---- */
 
-/* TQ4: a datagram group is never suspended, so the ordinary group reports the lease. */
+/* A datagram group is never suspended, so the ordinary group reports the lease (TQ4). */
 static void lease_view(void *arg, const struct group_event *ev,
 		       const struct group_member *members)
 {
@@ -441,11 +522,13 @@ static int timed_start(struct gsock_register *r,
 
 	t->reg = r;
 	t->sweep.fn = sweep;
-	o->miss = options->miss ?: 0.001;
-	o->churn = options->churn ?: 0.1;
-	o->refresh_ms = options->refresh_ms ?: 60000;
-	if (o->miss >= 1e-9 && o->miss <= 0.5 && o->churn > 0 &&
-	    o->churn <= 0.9 && o->refresh_ms >= 100)
+	o->miss = options->miss ?: MISS_DEFAULT;
+	o->churn = options->churn ?: CHURN_DEFAULT;
+	o->refresh_ms = options->refresh_ms ?: REFRESH_DEFAULT_MS;
+
+	/* In this form, the comparisons refuse a NaN too. */
+	if (o->miss >= MISS_MIN && o->miss <= MISS_MAX && o->churn > 0 &&
+	    o->churn <= CHURN_MAX && o->refresh_ms >= REFRESH_MIN_MS)
 		return 0;
 	return kit_fail(r->loop, -EINVAL,
 			"timed quorums need a miss probability from 1e-9 to "
