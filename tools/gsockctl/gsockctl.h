@@ -25,6 +25,8 @@ enum { STATUS_HEALTHY, STATUS_DEGRADED, STATUS_NO_QUORUM, STATUS_UNKNOWN };
 
 #define ERROR_MAX 256
 
+#define ARRAY_SIZE(a) (sizeof(a) / sizeof((a)[0]))
+
 struct statement;
 
 /**

@@ -35,6 +35,11 @@ const struct gsock_rec *find_num(const struct gsock_rec *rec, int attr,
 	return rec;
 }
 
+bool same_num(const struct gsock_rec *a, const struct gsock_rec *b, int attr)
+{
+	return gsock_rec_num(a, attr) == gsock_rec_num(b, attr);
+}
+
 static const struct gsock_rec *find_str(const struct gsock_rec *rec, int attr,
 					const char *str)
 {

@@ -20,6 +20,8 @@ void known_free(struct known *k);
 /* Return the first record whose attribute @attr is @num, or NULL. */
 const struct gsock_rec *find_num(const struct gsock_rec *rec, int attr,
 				 uint64_t num);
+/* Return true if the numeric attribute @attr is equal in both records. */
+bool same_num(const struct gsock_rec *a, const struct gsock_rec *b, int attr);
 /* Return the host name of node @id; "" if it has none, NULL if the node is unknown. */
 const char *known_host(const struct known *k, uint32_t id);
 /* Return the known node that @word names by its id, host or address, or 0. */

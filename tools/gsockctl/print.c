@@ -72,6 +72,34 @@ const struct gsock_rec *find_in_view(const struct gsock_rec *node, uint64_t id)
 	return entry;
 }
 
+unsigned int count_recs(const struct gsock_rec *rec)
+{
+	unsigned int n = 0;
+
+	for (; rec; rec = gsock_rec_next(rec))
+		n++;
+	return n;
+}
+
+const char *node_rec_text(const struct gsock_rec *rec, char *buf)
+{
+	return node_text(gsock_rec_num(rec, GSOCK_A_NODE_ID),
+			 gsock_rec_str(rec, GSOCK_A_NODE_HOST), buf);
+}
+
+const char *peer_node_text(const struct gsock_rec *peer, char *buf)
+{
+	return node_text(gsock_rec_num(peer, GSOCK_A_PEER_NODE),
+			 gsock_rec_str(peer, GSOCK_A_PEER_HOST), buf);
+}
+
+const char *view_node_text(const struct gsock_rec *node, uint64_t id, char *buf)
+{
+	const struct gsock_rec *entry = find_in_view(node, id);
+
+	return entry ? node_rec_text(entry, buf) : node_text(id, "", buf);
+}
+
 const char *host_text(const struct gsock_rec *rec, int attr)
 {
 	const char *host = gsock_rec_str(rec, attr);

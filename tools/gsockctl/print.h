@@ -72,6 +72,16 @@ const char *addr_text(const struct gsock_rec *rec, char *buf);
 const char *process_text(unsigned int pid, char *buf);
 /* Return the entry of node @id in the node view, or NULL. */
 const struct gsock_rec *find_in_view(const struct gsock_rec *node, uint64_t id);
+/* Return the length of the list of records that begins at @rec. */
+unsigned int count_recs(const struct gsock_rec *rec);
+/*
+ * Format the name of a node as node_text() does, in NODE_TEXT_MAX bytes: that of a node
+ * record or an entry of its view, that of the node at @peer, or that of node @id, with
+ * the host name that the view of @node has for it.
+ */
+const char *node_rec_text(const struct gsock_rec *rec, char *buf);
+const char *peer_node_text(const struct gsock_rec *peer, char *buf);
+const char *view_node_text(const struct gsock_rec *node, uint64_t id, char *buf);
 /* Return the host name in attribute @attr, or "-" if it is unknown. */
 const char *host_text(const struct gsock_rec *rec, int attr);
 /* Return true if @node is not configured, and its host belongs to a cluster. */

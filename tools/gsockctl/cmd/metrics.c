@@ -37,15 +37,6 @@ static double attr_value(const struct gsock_rec *rec,
 	return m->unit == IS_SET ? !!num : num * m->unit;
 }
 
-static unsigned int count_recs(const struct gsock_rec *rec)
-{
-	unsigned int n = 0;
-
-	for (; rec; rec = gsock_rec_next(rec))
-		n++;
-	return n;
-}
-
 /* ---- the node ---- */
 
 static const struct attr_metric node_metrics[] = {

@@ -73,9 +73,7 @@ static void show_node(const struct gsock_rec *rec, bool details)
 	struct gsock_rec *entry;
 
 	node_reason_text(rec, reason);
-	printf("node %s: %s%s%s%s",
-	       node_text(gsock_rec_num(rec, GSOCK_A_NODE_ID),
-			 gsock_rec_str(rec, GSOCK_A_NODE_HOST), text),
+	printf("node %s: %s%s%s%s", node_rec_text(rec, text),
 	       gsock_node_state_name(gsock_rec_num(rec, GSOCK_A_NODE_STATE)),
 	       *reason ? " (" : "", reason, *reason ? ")" : "");
 	if (details)
@@ -87,9 +85,7 @@ static void show_node(const struct gsock_rec *rec, bool details)
 	if (!entry)
 		fputs(" none", stdout);
 	for (; entry; entry = gsock_rec_next(entry))
-		printf(" %s%s",
-		       node_text(gsock_rec_num(entry, GSOCK_A_NODE_ID),
-				 gsock_rec_str(entry, GSOCK_A_NODE_HOST), text),
+		printf(" %s%s", node_rec_text(entry, text),
 		       gsock_rec_next(entry) ? "," : "");
 }
 
@@ -100,8 +96,7 @@ static void show_peer(const struct gsock_rec *rec)
 	printf("peer %s port %" PRIu64 ": %s, node %s", addr_text(rec, buf),
 	       gsock_rec_num(rec, GSOCK_A_PEER_PORT),
 	       gsock_rec_num(rec, GSOCK_A_PEER_UP) ? "up" : "down",
-	       node_text(gsock_rec_num(rec, GSOCK_A_PEER_NODE),
-			 gsock_rec_str(rec, GSOCK_A_PEER_HOST), text));
+	       peer_node_text(rec, text));
 }
 
 static void show_group(const struct gsock_rec *rec)

@@ -229,9 +229,8 @@ static void show_reply(const struct ping *ping, struct target *t,
 		return;
 	}
 	printf("reply from %s at %s: seq=%u time=%.3f ms%s%s\n",
-	       node_text(gsock_rec_num(peer, GSOCK_A_PEER_NODE),
-			 gsock_rec_str(peer, GSOCK_A_PEER_HOST), text),
-	       t->at, t->sent, ms, *reason ? ", " : "", reason);
+	       peer_node_text(peer, text), t->at, t->sent, ms,
+	       *reason ? ", " : "", reason);
 }
 
 static void show_timeout(const struct ping *ping, const struct target *t,

@@ -206,8 +206,7 @@ static void print_summary(const struct frame *f)
 	size_t i;
 
 	printf("node %s: %s, %s; %zu group%s\nper second:",
-	       node_text(gsock_rec_num(node, GSOCK_A_NODE_ID),
-			 gsock_rec_str(node, GSOCK_A_NODE_HOST), text),
+	       node_rec_text(node, text),
 	       gsock_node_state_name(gsock_rec_num(node, GSOCK_A_NODE_STATE)),
 	       votes_text(node, quorum_base(f->now), votes), f->n,
 	       f->n == 1 ? "" : "s");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Run all checks of "gsockctl status", and explain missing votes that none of them does. */
 #include <string.h>
+#include <sys/param.h>
 #include "diagnose/diagnose.h"
 #include "diagnose/epoch.h"
 #include "diagnose/group.h"
@@ -10,6 +11,10 @@
 #include "diagnose/util.h"
 #include "diagnose/version.h"
 #include "wait.h"
+
+/* A problem is confirmed by a second snapshot, a few heartbeats after the first. */
+#define CONFIRM_HEARTBEATS 4
+#define CONFIRM_MAX_MS 1200
 
 void snapshot_free(struct snapshot *snap)
 {
@@ -25,16 +30,31 @@ void snapshot_free(struct snapshot *snap)
 
 int snapshot_take(struct gsock_ctx *ctx, struct snapshot *snap)
 {
-	int ret = gsock_node_get(ctx, &snap->node);
+	int ret;
 
 	snap->ctx = ctx;
-	ret = ret ? ret : gsock_bearer_list(ctx, &snap->bearers);
-	ret = ret ? ret : gsock_peer_list(ctx, &snap->peers);
-	ret = ret ? ret : gsock_rejected_list(ctx, &snap->rejected);
-	ret = ret ? ret : gsock_fault_list(ctx, &snap->faults);
-	ret = ret ? ret : gsock_expulsion_list(ctx, &snap->expulsions);
-	ret = ret ? ret : keyring_read(&snap->keys, ctx);
-	return ret ? ret : gsock_group_list(ctx, &snap->groups);
+	ret = gsock_node_get(ctx, &snap->node);
+	if (ret)
+		return ret;
+	ret = gsock_bearer_list(ctx, &snap->bearers);
+	if (ret)
+		return ret;
+	ret = gsock_peer_list(ctx, &snap->peers);
+	if (ret)
+		return ret;
+	ret = gsock_rejected_list(ctx, &snap->rejected);
+	if (ret)
+		return ret;
+	ret = gsock_fault_list(ctx, &snap->faults);
+	if (ret)
+		return ret;
+	ret = gsock_expulsion_list(ctx, &snap->expulsions);
+	if (ret)
+		return ret;
+	ret = keyring_read(&snap->keys, ctx);
+	if (ret)
+		return ret;
+	return gsock_group_list(ctx, &snap->groups);
 }
 
 bool group_is_used(const struct gsock_rec *group)
@@ -49,128 +69,154 @@ bool group_is_used(const struct gsock_rec *group)
  */
 static void report_lost(const struct report *r, struct json_object *list)
 {
-	const struct gsock_rec *fault = r->now->faults;
-	char text[NODE_TEXT_MAX], ago[AGO_TEXT_MAX], reason[REASON_TEXT_MAX];
+	char name[NODE_TEXT_MAX], ago[AGO_TEXT_MAX], reason[REASON_TEXT_MAX];
+	const struct gsock_rec *fault;
 
-	for (; fault; fault = gsock_rec_next(fault)) {
+	for (fault = r->now->faults; fault; fault = gsock_rec_next(fault)) {
 		uint64_t id = gsock_rec_num(fault, GSOCK_A_FAULT_NODE);
 
-		if (!find_in_view(r->now->node, id) &&
-		    (list == r->problems || !has_left(r, id)))
-			add_msg(list,
-				"node %s is missing; %s ago: %s. If it is running, see gsockctl status there",
-				node_text(id,
-					  gsock_rec_str(fault,
-							GSOCK_A_FAULT_HOST),
-					  text),
-				ago_text(gsock_rec_num(fault,
-						       GSOCK_A_FAULT_AGE_MS),
-					 ago),
-				fault_text(fault, reason));
+		if (find_in_view(r->now->node, id))
+			continue;
+		if (list == r->notes && has_left(r, id))
+			continue;
+
+		node_text(id, gsock_rec_str(fault, GSOCK_A_FAULT_HOST), name);
+		ago_text(gsock_rec_num(fault, GSOCK_A_FAULT_AGE_MS), ago);
+		add_msg(list,
+			"node %s is missing; %s ago: %s. If it is running, see "
+			"gsockctl status there",
+			name, ago, fault_text(fault, reason));
 	}
 }
 
-/* Explain missing votes that no other check accounts for. */
+static bool has_problems(const struct report *r)
+{
+	return json_object_array_length(r->problems) > 0;
+}
+
+/* Explain absent nodes if no other check has found a problem that accounts for them. */
 static void check_missing_votes(struct report *r)
 {
+	if (has_problems(r))
+		return;
+
+	/* Where no votes are expected, a lost node may continue as a separate cluster. */
+	if (!node_num(r, GSOCK_A_NODE_QUORUM_BASE)) {
+		report_lost(r, r->notes);
+		return;
+	}
+	if (!votes_are_missing(r))
+		return;
+
 	report_lost(r, r->problems);
-	check_expected_votes(r, true);
-	if (!json_object_array_length(r->problems))
+	check_expected_votes(r, VOTES_BELOW_COUNTED);
+	if (!has_problems(r))
 		add_msg(r->problems,
-			"a node that was never seen is missing: check that it runs at UDP port %u, with discovery or with this node as a peer",
+			"a node that was never seen is missing: check that it "
+			"runs at UDP port %u, with discovery or with this node "
+			"as a peer",
 			r->port);
 }
 
 /* Report the expelled hosts. One whose vote is not missing is no problem. */
 static void check_expulsions(struct report *r)
 {
-	const struct gsock_rec *e = r->now->expulsions, *node = r->now->node;
-	bool missed = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES) <
-		      r->quorum_base;
+	const char *own_host = gsock_rec_str(r->now->node, GSOCK_A_NODE_HOST);
+	bool lacks_votes = node_num(r, GSOCK_A_NODE_TOTAL_VOTES) <
+			   r->quorum_base;
+	const struct gsock_rec *rec;
 
-	for (; e; e = gsock_rec_next(e)) {
-		const char *host = gsock_rec_str(e, GSOCK_A_EXPULSION_HOST);
-		bool self =
-			!strcmp(host, gsock_rec_str(node, GSOCK_A_NODE_HOST));
+	for (rec = r->now->expulsions; rec; rec = gsock_rec_next(rec)) {
+		const char *host = gsock_rec_str(rec, GSOCK_A_EXPULSION_HOST);
+		bool self = !strcmp(host, own_host);
 
-		if (gsock_rec_num(e, GSOCK_A_EXPULSION_EXPELLED))
-			add_msg(self || missed ? r->problems : r->notes,
-				"%s is expelled, and its groups are suspended: "
-				"to undo that, gsockctl node readmit %s",
-				self ? "this node" : host, host);
+		if (!gsock_rec_num(rec, GSOCK_A_EXPULSION_EXPELLED))
+			continue;
+		add_msg(self || lacks_votes ? r->problems : r->notes,
+			"%s is expelled, and its groups are suspended: "
+			"to undo that, gsockctl node readmit %s",
+			self ? "this node" : host, host);
 	}
+}
+
+static void report_init(struct report *r, const struct snapshot *now,
+			const struct snapshot *before)
+{
+	*r = (struct report){
+		.now = now,
+		.before = before,
+		.problems = json_object_new_array(),
+		.notes = json_object_new_array(),
+		.port = GSOCK_PORT_DEFAULT,
+		.quorum_base = quorum_base(now),
+		.alone = count_recs(gsock_rec_nested(now->node)) <= 1,
+	};
+	if (now->bearers)
+		r->port = gsock_rec_port(now->bearers);
+}
+
+static void check_network(struct report *r)
+{
+	const struct gsock_rec *bearer = r->now->bearers;
+
+	if (!bearer) {
+		check_no_bearer(r);
+		return;
+	}
+
+	for (; bearer; bearer = gsock_rec_next(bearer))
+		check_bearer(r, bearer);
+	check_size(r);
+	check_heartbeats(r);
+	check_incomplete(r);
+	check_peers(r);
+	check_expected_votes(r, VOTES_CONFLICTING);
+	check_upgrade(r);
 }
 
 void diagnose_run(struct report *r, const struct snapshot *now,
 		  const struct snapshot *before)
 {
-	const struct gsock_rec *entry = gsock_rec_nested(now->node), *rec;
+	const struct gsock_rec *group;
 
-	memset(r, 0, sizeof(*r));
-	r->now = now;
-	r->before = before;
-	r->problems = json_object_new_array();
-	r->notes = json_object_new_array();
-	r->port = now->bearers ? gsock_rec_port(now->bearers) :
-				 GSOCK_PORT_DEFAULT;
-	r->alone = !entry || !gsock_rec_next(entry);
-	r->quorum_base = quorum_base(now);
-	check_expulsions(r);
+	report_init(r, now, before);
+
 	/* An expelled node has no links, which the other checks would misread. */
-	if (gsock_rec_num(now->node, GSOCK_A_NODE_REASON) ==
-	    GSOCK_NODE_REASON_EXPELLED)
+	check_expulsions(r);
+	if (node_num(r, GSOCK_A_NODE_REASON) == GSOCK_NODE_REASON_EXPELLED)
 		return;
+
 	check_node(r);
-	for (rec = now->bearers; rec; rec = gsock_rec_next(rec))
-		check_bearer(r, rec);
-	if (now->bearers) {
-		check_size(r);
-		check_heartbeats(r);
-		check_incomplete(r);
-		check_peers(r);
-		check_expected_votes(r, false);
-		check_upgrade(r);
-	} else {
-		check_no_bearer(r);
-	}
+	check_network(r);
 	check_joining(r);
-	for (rec = now->groups; rec; rec = gsock_rec_next(rec))
-		check_group(r, rec);
+
+	for (group = now->groups; group; group = gsock_rec_next(group))
+		check_group(r, group);
 	check_state_protection(r);
-	if (!json_object_array_length(r->problems) &&
-	    gsock_rec_num(now->node, GSOCK_A_NODE_TOTAL_VOTES) <
-		    gsock_rec_num(now->node, GSOCK_A_NODE_QUORUM_BASE))
-		check_missing_votes(r);
-	/* Where no votes are expected, a lost node may continue as a separate cluster. */
-	if (!json_object_array_length(r->problems) &&
-	    !gsock_rec_num(now->node, GSOCK_A_NODE_QUORUM_BASE))
-		report_lost(r, r->notes);
-	/* Last, because these problems explain no missing vote. */
+
+	/* The last three explain no missing vote, so they must not suppress the first. */
+	check_missing_votes(r);
 	check_stored_epoch(r);
 	check_file(r);
 	check_keys(r);
 }
 
-/* Return the interval between two snapshots: a few heartbeats. */
-static int gap_ms(const struct snapshot *snap)
-{
-	uint64_t heartbeat_ms =
-		gsock_rec_num(snap->node, GSOCK_A_NODE_HEARTBEAT_MS);
-
-	return heartbeat_ms < 300 ? 4 * heartbeat_ms : 1200;
-}
-
 int diagnose_confirmed(struct gsock_ctx *ctx, struct snapshot snapshots[2],
 		       struct report *r)
 {
-	int ret = snapshot_take(ctx, &snapshots[0]);
+	uint64_t heartbeat_ms;
+	int ret;
 
+	ret = snapshot_take(ctx, &snapshots[0]);
 	if (ret)
 		return ret;
 	diagnose_run(r, &snapshots[0], NULL);
-	if (!r->needs_second && !json_object_array_length(r->problems))
+	if (!r->needs_confirmation && !has_problems(r))
 		return 0;
-	wait_ms(-1, gap_ms(&snapshots[0]));
+
+	heartbeat_ms = node_num(r, GSOCK_A_NODE_HEARTBEAT_MS);
+	wait_ms(-1, MIN(CONFIRM_HEARTBEATS * heartbeat_ms, CONFIRM_MAX_MS));
+
 	ret = snapshot_take(ctx, &snapshots[1]);
 	if (ret)
 		return ret;

@@ -10,6 +10,9 @@
 #include "key/ring.h"
 #include "print.h"
 
+/* A consumer that has had records for this long, and has read none, counts as idle. */
+#define CONSUMER_IDLE_MS 1000
+
 /* The kernel's records at one time, and the connection for further requests. */
 struct snapshot {
 	struct gsock_ctx *ctx;
@@ -44,7 +47,7 @@ bool group_is_used(const struct gsock_rec *group);
  * @dup_id: another node has the id of this node
  * @bad_version: this node does not speak the version of a peer or of its view
  * @split_brain: this node and a peer are in different views that have a quorum
- * @needs_second: a group may be stalled; only a second snapshot can confirm it
+ * @needs_confirmation: a group may be stalled; only a second snapshot can confirm it
  */
 struct report {
 	const struct snapshot *now;
@@ -60,7 +63,7 @@ struct report {
 	bool dup_id;
 	bool bad_version;
 	bool split_brain;
-	bool needs_second;
+	bool needs_confirmation;
 };
 
 /*

@@ -14,12 +14,14 @@
 
 bool admission_may_await_disks(const struct report *r)
 {
-	const struct gsock_rec *node = r->now->node;
+	if (!node_num(r, GSOCK_A_NODE_EPOCH_LIMIT))
+		return false;
+	if (!node_num(r, GSOCK_A_NODE_QUORATE) || !r->quorum_base)
+		return false;
 
-	return gsock_rec_num(node, GSOCK_A_NODE_EPOCH_LIMIT) &&
-	       gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && r->quorum_base &&
-	       gsock_rec_num(node, GSOCK_A_NODE_MAX_EPOCH) >
-		       gsock_rec_num(node, GSOCK_A_NODE_EPOCH);
+	/* This node has heard of an epoch above that of its view. */
+	return node_num(r, GSOCK_A_NODE_MAX_EPOCH) >
+	       node_num(r, GSOCK_A_NODE_EPOCH);
 }
 
 static void check_epoch_file(struct report *r)
@@ -37,8 +39,7 @@ static void check_epoch_file(struct report *r)
 /* Report the @fault that keeps this node from storing epochs, and its consequence. */
 static void report_not_storing(struct report *r, const char *fault)
 {
-	bool waits = r->quorum_base &&
-		     !gsock_rec_num(r->now->node, GSOCK_A_NODE_STANDALONE);
+	bool waits = r->quorum_base && !node_num(r, GSOCK_A_NODE_STANDALONE);
 	const char *consequence =
 		"Fencing tokens could fall after a reboot. To accept that";
 

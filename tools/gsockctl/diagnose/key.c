@@ -5,18 +5,37 @@
 #include "config/file.h"
 #include "diagnose/util.h"
 
+/* A quorum proves nothing about the right key: its nodes may have outdated files. */
+static void report_unknown_key(const struct report *r,
+			       const struct gsock_rec *rec,
+			       struct json_object *list)
+{
+	char at[ENDPOINT_TEXT_MAX], what[REASON_TEXT_MAX], used[KEY_TEXT_MAX];
+	uint32_t claimed = gsock_rec_num(rec, GSOCK_A_REJECTED_KEY_ID);
+	uint32_t own = r->now->keys.node[0].keys.used;
+	const char *condition = "that key was replaced";
+
+	if (own == GSOCK_KEY_NONE)
+		condition = "encryption was turned off on purpose";
+	add_msg(list,
+		"%s %s: if it belongs here, and %s, gsockctl key use %s there; "
+		"otherwise, if that key is the current one, copy it to " KEY_DIR
+		", and gsockctl key use %08x here",
+		endpoint_text(rec, at), key_rejection_text(rec, what),
+		condition, key_text(own, used), claimed);
+}
+
 bool check_key_rejected(struct report *r, const struct gsock_rec *rec,
 			struct json_object *list, bool up)
 {
 	char at[ENDPOINT_TEXT_MAX], what[REASON_TEXT_MAX], used[KEY_TEXT_MAX];
-	uint32_t claimed = gsock_rec_num(rec, GSOCK_A_REJECTED_KEY_ID);
 	int reason = gsock_rec_num(rec, GSOCK_A_REJECTED_REASON);
-	uint32_t own = r->now->keys.node[0].keys.used;
 
 	if (!*key_rejection_text(rec, what))
 		return false;
+
 	endpoint_text(rec, at);
-	key_text(own, used);
+	key_text(r->now->keys.node[0].keys.used, used);
 	if (reason == GSOCK_REJECT_REASON_TAG)
 		add_msg(list, "%s %s: they are damaged or forged", at, what);
 	else if (up)
@@ -28,21 +47,18 @@ bool check_key_rejected(struct report *r, const struct gsock_rec *rec,
 		add_msg(list,
 			"%s %s: if it belongs here, gsockctl key use %s there",
 			at, what, used);
-	/* A quorum proves nothing: its nodes may have rebooted with outdated files. */
 	else
-		add_msg(list,
-			"%s %s: if it belongs here, and %s, gsockctl key use "
-			"%s there; otherwise, if that key is the current one, "
-			"copy it to " KEY_DIR
-			", and gsockctl key use %08x here",
-			at, what,
-			own == GSOCK_KEY_NONE ?
-				"encryption was turned off on purpose" :
-				"that key was replaced",
-			used, claimed);
+		report_unknown_key(r, rec, list);
 	return true;
 }
 
+/* Return the first real key of @set, which must have one. */
+static uint32_t first_key(const struct keyset *set)
+{
+	return set->id[0] == GSOCK_KEY_NONE ? set->id[1] : set->id[0];
+}
+
+/* Report that packets are not encrypted, or that plain ones are still accepted. */
 static void check_plain(struct report *r)
 {
 	const struct keyring *ring = &r->now->keys;
@@ -57,7 +73,7 @@ static void check_plain(struct report *r)
 			"packets are not encrypted, although this node has a "
 			"key: on all nodes, gsockctl key use %08x, or gsockctl "
 			"key del it",
-			own->id[own->id[0] == GSOCK_KEY_NONE]);
+			first_key(own));
 	else if (*keyring_nodes_text(ring, 0, KEY_ACCEPTED, GSOCK_KEY_NONE,
 				     nodes))
 		add_msg(r->problems,
@@ -66,51 +82,57 @@ static void check_plain(struct report *r)
 			nodes);
 }
 
+/* Return a key that some node accepts beside the one in use, or GSOCK_KEY_NONE. */
+static uint32_t find_unused_key(const struct keyring *ring)
+{
+	uint32_t used = ring->node[0].keys.used;
+
+	for (int node = 0; node < ring->n; node++) {
+		const struct keyset *set = &ring->node[node].keys;
+
+		for (int i = 0; i < set->n; i++)
+			if (set->id[i] != used && set->id[i] != GSOCK_KEY_NONE)
+				return set->id[i];
+	}
+	return GSOCK_KEY_NONE;
+}
+
 /* Report a key that is accepted beside the one in use. It may be a leaked key. */
 static void check_unfinished(struct report *r)
 {
 	const struct keyring *ring = &r->now->keys;
-	uint32_t id, used = ring->node[0].keys.used;
-	const struct node_keys *node;
+	uint32_t id = find_unused_key(ring);
 	char nodes[NODES_TEXT_MAX];
-	int i;
 
-	for (node = ring->node; node < ring->node + ring->n; node++) {
-		for (i = 0; i < node->keys.n; i++) {
-			id = node->keys.id[i];
-			if (id == used || id == GSOCK_KEY_NONE)
-				continue;
-			add_msg(r->notes,
-				"a change of keys is unfinished: key %08x is "
-				"accepted by %s: if it is the new key, "
-				"gsockctl key use it on all nodes; if it is "
-				"the old key, "
-				"gsockctl key del %08x there; see \"Keys\" in "
-				"gsockctl(8)",
-				id,
-				keyring_nodes_text(ring, 0, KEY_ACCEPTED, id,
-						   nodes),
-				id);
-			return;
-		}
-	}
+	if (id == GSOCK_KEY_NONE)
+		return;
+
+	keyring_nodes_text(ring, 0, KEY_ACCEPTED, id, nodes);
+	add_msg(r->notes,
+		"a change of keys is unfinished: key %08x is accepted by %s: "
+		"if it is the new key, gsockctl key use it on all nodes; if "
+		"it is the old key, gsockctl key del %08x there; see \"Keys\" "
+		"in gsockctl(8)",
+		id, nodes, id);
 }
 
 /* Report the keys of @set that restore could not load, except those of @skip. */
 static void check_files(struct report *r, struct json_object *list,
 			const struct keyset *set, const struct keyset *skip)
 {
-	char why[KEY_WHY_MAX];
-	int i;
+	char errbuf[KEY_WHY_MAX];
 
-	for (i = 0; i < set->n; i++)
-		if (set->id[i] != GSOCK_KEY_NONE &&
-		    !(skip && keyset_has(skip, set->id[i])) &&
-		    keyfile_check(r->now->ctx, set->id[i], why))
+	for (int i = 0; i < set->n; i++) {
+		uint32_t id = set->id[i];
+
+		if (id == GSOCK_KEY_NONE || (skip && keyset_has(skip, id)))
+			continue;
+		if (keyfile_check(r->now->ctx, id, errbuf))
 			add_msg(list,
 				"key %08x cannot be restored, so this node "
 				"cannot start at boot: %s",
-				set->id[i], why);
+				id, errbuf);
+	}
 }
 
 /* Compare the keys of a node that has a bearer with those in the file, @saved. */
@@ -119,61 +141,72 @@ static void check_saved(struct report *r, const struct conf *saved)
 	const struct keyset *own = &saved->keys.from;
 	const struct keyset plain = { .n = 1, .id = { GSOCK_KEY_NONE } };
 	const struct keyset *boot = saved->key_line ? &saved->keys.to : &plain;
-	/* Otherwise the node may be configured in another way, as in a container. */
 	bool in_file = conf_describes_node(saved);
+	bool used_is_saved = in_file && own->used == boot->used;
+	/* A node that is not in the file may be configured otherwise, as in a container. */
 	struct json_object *list = in_file ? r->problems : r->notes;
-	/* Saving would overwrite a file that has been edited for the next step. */
-	const char *newer = in_file && saved->key_line ?
-				    "; but if the file has the newer keys, "
-				    "gsockctl restore" :
-				    "";
+	const char *caution = "";
 
-	if (own->used != GSOCK_KEY_NONE &&
-	    (!in_file || own->used != boot->used))
+	/* Saving would overwrite a file that has been edited for the next step. */
+	if (in_file && saved->key_line)
+		caution = "; but if the file has the newer keys, gsockctl "
+			  "restore";
+
+	if (own->used != GSOCK_KEY_NONE && !used_is_saved)
 		add_msg(list,
 			"key %08x is in use but not saved: this node will not "
 			"come back after a reboot: gsockctl save >" CONF_FILE
 			"%s",
-			own->used, newer);
+			own->used, caution);
 	else if (in_file && !keyset_equal(own, boot))
 		add_msg(list,
 			"the keys differ from those that a reboot would "
 			"restore: gsockctl save >" CONF_FILE "%s",
-			newer);
+			caution);
+
 	check_files(r, list, own, NULL);
 	if (in_file)
 		check_files(r, list, boot, own);
 }
 
-/* Report a file, @saved, with which this node would not start; see check_plain() in config/apply.c. */
-static void check_unnamed(struct report *r, const struct conf *saved)
+/*
+ * Report a file, @saved, that names no key although the host has one. Restore refuses
+ * to start a bearer from such a file, lest the node send plain packets by mistake.
+ */
+static void check_key_line_missing(struct report *r, const struct conf *saved)
 {
-	bool bearers = r->now->bearers ? conf_describes_node(saved) :
-					 saved->bearers.n;
+	bool starts_bearer = r->now->bearers ? conf_describes_node(saved) :
+					       saved->bearers.n > 0;
 
-	if (bearers && !saved->key_line && keyset_is_plain(&saved->keys.from) &&
-	    keyfile_any())
-		add_msg(r->problems,
-			KEY_DIR " has a key, but " CONF_FILE
-				" names none, so this node cannot start at "
-				"boot: add the line \"key use ID\", or for "
-				"plain packets \"key use none\"");
+	if (!starts_bearer || saved->key_line)
+		return;
+	if (!keyset_is_plain(&saved->keys.from) || !keyfile_any())
+		return;
+
+	add_msg(r->problems,
+		KEY_DIR " has a key, but " CONF_FILE
+			" names none, so this node cannot start at "
+			"boot: add the line \"key use ID\", or for "
+			"plain packets \"key use none\"");
 }
 
 void check_keys(struct report *r)
 {
 	struct conf *saved = conf_new(CONF_RESTORE);
-	bool known = conf_read_saved(r->now->ctx, saved);
+	bool have_file = conf_read_saved(r->now->ctx, saved);
 
 	if (r->now->bearers) {
 		check_plain(r);
 		check_unfinished(r);
 	}
-	if (known)
-		check_unnamed(r, saved);
-	if (known && r->now->bearers)
-		check_saved(r, saved);
-	else if (known && !gsock_rec_num(r->now->node, GSOCK_A_NODE_STANDALONE))
-		check_files(r, r->problems, &saved->keys.to, &saved->keys.from);
+
+	if (have_file) {
+		check_key_line_missing(r, saved);
+		if (r->now->bearers)
+			check_saved(r, saved);
+		else if (!node_num(r, GSOCK_A_NODE_STANDALONE))
+			check_files(r, r->problems, &saved->keys.to,
+				    &saved->keys.from);
+	}
 	conf_free(saved);
 }

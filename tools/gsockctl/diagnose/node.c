@@ -16,6 +16,18 @@
 	"gsock-retry.service keeps trying, and gsockctl restore prints the " \
 	"cause"
 
+/*
+ * A view of more than FULL_MESH_NODES sends heartbeats to neighbors only, provided that
+ * the detection time has at least NEIGHBOR_HEARTBEATS intervals.
+ */
+#define FULL_MESH_NODES 9
+#define NEIGHBOR_HEARTBEATS 8
+
+static bool is_majority(uint64_t votes, uint64_t of)
+{
+	return 2 * votes > of;
+}
+
 /* Return the votes that the node at @peer expects, or 0 without two-way connectivity. */
 static unsigned int expected_by(const struct gsock_rec *peer)
 {
@@ -37,6 +49,7 @@ unsigned int quorum_base(const struct snapshot *snap)
 
 	if (gsock_rec_num(snap->node, GSOCK_A_NODE_QUORATE))
 		return base;
+
 	for (; p; p = gsock_rec_next(p))
 		base = MAX(base, expected_by(p));
 	return MAX(base,
@@ -49,14 +62,20 @@ unsigned int quorum_base(const struct snapshot *snap)
  */
 static bool expected_votes_conflict(const struct report *r)
 {
-	uint64_t here = gsock_rec_num(r->now->node, GSOCK_A_NODE_TOTAL_VOTES);
-	uint64_t own = gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
-	const struct gsock_rec *p = r->now->peers;
+	uint64_t present = node_num(r, GSOCK_A_NODE_TOTAL_VOTES);
+	uint64_t own = node_num(r, GSOCK_A_NODE_EXPECTED_LOCAL);
+	const struct gsock_rec *p;
 
-	for (; p && 2 * here <= r->quorum_base; p = gsock_rec_next(p))
-		if (expected_by(p) && expected_by(p) != own &&
-		    2 * here > MIN(expected_by(p), own))
+	if (is_majority(present, r->quorum_base))
+		return false;
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
+		uint64_t theirs = expected_by(p);
+
+		if (theirs && theirs != own &&
+		    is_majority(present, MIN(theirs, own)))
 			return true;
+	}
 	return false;
 }
 
@@ -70,9 +89,9 @@ static void check_votes_waiting(struct report *r)
 	const struct gsock_rec *node = r->now->node;
 	unsigned int own = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_LOCAL);
 	unsigned int view = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED);
-	unsigned int here = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
+	unsigned int present = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
 
-	if (view && own > view && 2 * here <= own)
+	if (view && own > view && !is_majority(present, own))
 		add_msg(r->problems,
 			"a split brain is possible: this node expects %u "
 			"votes, but the view has only %u and still expects %u, "
@@ -80,12 +99,19 @@ static void check_votes_waiting(struct report *r)
 			"cluster. Start new nodes one at a time, each once the "
 			"previous one is reachable from here, or correct "
 			"expected-votes or the peers",
-			own, here, view);
+			own, present, view);
 }
 
 /* The last resort is a note, so that it follows the causes. */
 static void report_no_quorum(struct report *r)
 {
+	if (expected_votes_conflict(r)) {
+		add_msg(r->problems,
+			"groups are suspended: the nodes disagree on the "
+			"expected votes, and the highest value applies");
+		return;
+	}
+
 	add_msg(r->problems,
 		"groups are suspended until more nodes are reachable");
 	add_msg(r->notes,
@@ -95,56 +121,69 @@ static void report_no_quorum(struct report *r)
 		"gsockctl(8)");
 }
 
-void check_node(struct report *r)
+/* Report the kernel's reason, with the text @reason, on a node that has a quorum. */
+static void report_reason(struct report *r, const char *reason)
 {
-	const struct gsock_rec *node = r->now->node;
-	bool quorate = gsock_rec_num(node, GSOCK_A_NODE_QUORATE);
-	char buf[REASON_TEXT_MAX];
-	const char *reason = node_reason_text(node, buf);
-
-	if (gsock_rec_num(node, GSOCK_A_NODE_REASON) ==
-	    GSOCK_NODE_REASON_NO_BEARER)
-		return;
-	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH))
-		add_msg(r->problems, "this node is in no view: %s",
-			*reason ? reason :
-				  gsock_node_reason_text(
-					  GSOCK_NODE_REASON_SEARCHING));
-	else if (!quorate && expected_votes_conflict(r))
-		add_msg(r->problems,
-			"groups are suspended: the nodes disagree on the "
-			"expected votes, and the highest value applies");
-	else if (!quorate)
-		report_no_quorum(r);
-	else if (gsock_rec_num(node, GSOCK_A_NODE_REASON) ==
-		 GSOCK_NODE_REASON_NO_LEASE)
+	switch (node_num(r, GSOCK_A_NODE_REASON)) {
+	case GSOCK_NODE_REASON_NO_LEASE:
 		add_msg(r->problems,
 			"groups are suspended: %s; they resume when its "
 			"heartbeats are acknowledged. If this recurs, check "
 			"the network for outages and the hosts for pauses, or "
 			"raise detect",
 			reason);
-	else if (gsock_rec_num(node, GSOCK_A_NODE_REASON) ==
-		 GSOCK_NODE_REASON_HIGH_RTT)
+		break;
+	case GSOCK_NODE_REASON_HIGH_RTT:
 		add_msg(r->problems,
 			"%s. If a majority restarts, a partitioned node may "
 			"be suspended too late: find the slow links with "
 			"gsockctl peer show, or raise detect to six round "
 			"trips on all nodes",
 			reason);
-	else if (*reason)
-		add_msg(r->problems, "%s", reason);
+		break;
+	default:
+		if (*reason)
+			add_msg(r->problems, "%s", reason);
+		break;
+	}
+}
+
+static void report_votes_raised(struct report *r)
+{
+	unsigned int set = node_num(r, GSOCK_A_NODE_EXPECTED_VOTES);
+	unsigned int counted = node_num(r, GSOCK_A_NODE_EXPECTED_LOCAL);
+
+	add_msg(r->problems,
+		"expected-votes is %u, but %u nodes are configured, and the "
+		"higher number applies: correct the setting or the peers",
+		set, counted);
+}
+
+void check_node(struct report *r)
+{
+	bool quorate = node_num(r, GSOCK_A_NODE_QUORATE);
+	char buf[REASON_TEXT_MAX];
+	const char *reason = node_reason_text(r->now->node, buf);
+
+	/* check_no_bearer() reports this. */
+	if (node_num(r, GSOCK_A_NODE_REASON) == GSOCK_NODE_REASON_NO_BEARER)
+		return;
+
+	if (!node_num(r, GSOCK_A_NODE_EPOCH)) {
+		if (!*reason)
+			reason = gsock_node_reason_text(
+				GSOCK_NODE_REASON_SEARCHING);
+		add_msg(r->problems, "this node is in no view: %s", reason);
+	} else if (!quorate) {
+		report_no_quorum(r);
+	} else {
+		report_reason(r, reason);
+	}
+
 	if (quorate)
 		check_votes_waiting(r);
-	if (node_votes_raised(node))
-		add_msg(r->problems,
-			"expected-votes is %u, but %u nodes are configured, "
-			"and the higher number applies: correct the setting or "
-			"the peers",
-			(unsigned int)gsock_rec_num(
-				node, GSOCK_A_NODE_EXPECTED_VOTES),
-			(unsigned int)gsock_rec_num(
-				node, GSOCK_A_NODE_EXPECTED_LOCAL));
+	if (node_votes_raised(r->now->node))
+		report_votes_raised(r);
 }
 
 /*
@@ -153,15 +192,17 @@ void check_node(struct report *r)
  */
 static bool has_backup(const struct report *r, const struct gsock_rec *bearer)
 {
-	const struct gsock_rec *b = r->now->bearers;
+	const struct gsock_rec *b;
 	int family = 0, other = 0;
 
 	gsock_rec_addr(bearer, &family);
-	for (; b; b = gsock_rec_next(b))
-		if (gsock_rec_addr(b, &other) && other == family &&
-		    gsock_rec_num(b, GSOCK_A_BEARER_STATE) ==
-			    GSOCK_BEARER_STATE_READY)
+	for (b = r->now->bearers; b; b = gsock_rec_next(b)) {
+		if (!gsock_rec_addr(b, &other) || other != family)
+			continue;
+		if (gsock_rec_num(b, GSOCK_A_BEARER_STATE) ==
+		    GSOCK_BEARER_STATE_READY)
 			return true;
+	}
 	return false;
 }
 
@@ -184,6 +225,7 @@ static void check_removed_addr(struct report *r, const struct gsock_rec *bearer,
 			at);
 		return;
 	}
+
 	if (find_addr(r->now->peers, bearer, gsock_rec_port(bearer)))
 		sprintf(first, "gsockctl peer del %s, then ", at);
 	add_msg(r->problems,
@@ -216,6 +258,18 @@ void check_bearer(struct report *r, const struct gsock_rec *bearer)
 	}
 }
 
+/* Return true if @peer was added in one command with another address. */
+static bool has_alias(const struct report *r, const struct gsock_rec *peer)
+{
+	uint64_t id = gsock_rec_num(peer, GSOCK_A_PEER_CONFIG_ID);
+	const struct gsock_rec *p;
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (p != peer && gsock_rec_num(p, GSOCK_A_PEER_CONFIG_ID) == id)
+			return true;
+	return false;
+}
+
 /*
  * Return a peer that counts as a local address only because it was added
  * together with one, and that has no bearer: it may belong to another node.
@@ -223,36 +277,42 @@ void check_bearer(struct report *r, const struct gsock_rec *bearer)
  */
 static const struct gsock_rec *find_misgrouped(const struct report *r)
 {
-	const struct gsock_rec *p = r->now->peers, *q;
+	const struct gsock_rec *p;
 
-	for (; p; p = gsock_rec_next(p)) {
-		if (!gsock_rec_num(p, GSOCK_A_PEER_SELF) ||
-		    find_addr(r->now->bearers, p, 0))
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
+		if (!gsock_rec_num(p, GSOCK_A_PEER_SELF))
 			continue;
-		for (q = r->now->peers; q; q = gsock_rec_next(q))
-			if (q != p &&
-			    gsock_rec_num(q, GSOCK_A_PEER_CONFIG_ID) ==
-				    gsock_rec_num(p, GSOCK_A_PEER_CONFIG_ID))
-				return p;
+		if (!find_addr(r->now->bearers, p, 0) && has_alias(r, p))
+			return p;
 	}
 	return NULL;
 }
 
-void check_file(struct report *r)
+/* Record an error in @saved if it sets a version that the loaded module does not speak. */
+static void check_saved_version(const struct report *r, struct conf *saved)
 {
-	struct conf *saved = conf_new(CONF_RESTORE);
 	const struct setting *version =
 		&saved->settings.attr[GSOCK_A_NODE_VERSION];
 	struct versions own = versions_of_node(r->now->node);
 	char range[VERSIONS_TEXT_MAX];
 
-	if (conf_read_saved(r->now->ctx, saved) && version->value &&
-	    (version->value < own.min || version->value > own.max)) {
-		saved->error_line = version->line;
-		snprintf(saved->error, sizeof(saved->error),
-			 "node set: version: this module speaks only %s",
-			 range_text(own, range));
-	}
+	if (!version->value)
+		return;
+	if (version->value >= own.min && version->value <= own.max)
+		return;
+
+	saved->error_line = version->line;
+	snprintf(saved->error, sizeof(saved->error),
+		 "node set: version: this module speaks only %s",
+		 range_text(own, range));
+}
+
+void check_file(struct report *r)
+{
+	struct conf *saved = conf_new(CONF_RESTORE);
+
+	if (conf_read_saved(r->now->ctx, saved))
+		check_saved_version(r, saved);
 	if (saved->error_line)
 		add_msg(r->problems,
 			"this node cannot start at boot: " CONF_FILE
@@ -315,16 +375,15 @@ static void report_service_down(struct report *r)
 	else
 		add_msg(r->problems,
 			"no bearer: groups are suspended, because "
-			"gsock.service "
-			"is stopped or has failed: systemctl start gsock. Only "
-			"if this node belongs to no cluster: gsockctl node set "
-			"standalone on");
+			"gsock.service is stopped or has failed: systemctl "
+			"start gsock. Only if this node belongs to no cluster: "
+			"gsockctl node set standalone on");
 	conf_free(saved);
 }
 
 void check_no_bearer(struct report *r)
 {
-	bool standalone = gsock_rec_num(r->now->node, GSOCK_A_NODE_STANDALONE);
+	bool standalone = node_num(r, GSOCK_A_NODE_STANDALONE);
 
 	if (standalone && bearer_is_saved(r->now->ctx))
 		add_msg(r->problems,
@@ -349,7 +408,7 @@ void check_no_bearer(struct report *r)
 			"cluster with gsockctl restore. For groups that are "
 			"separate from the cluster's: gsockctl node set "
 			"standalone on");
-	else if (gsock_rec_num(r->now->node, GSOCK_A_NODE_EPOCH_LIMIT))
+	else if (node_num(r, GSOCK_A_NODE_EPOCH_LIMIT))
 		report_service_down(r);
 	else
 		add_msg(r->problems,
@@ -361,13 +420,18 @@ void check_no_bearer(struct report *r)
 
 void check_size(struct report *r)
 {
-	const struct gsock_rec *p = r->now->peers;
+	const struct gsock_rec *p;
 	unsigned int n = 1;
 
-	for (; p; p = gsock_rec_next(p))
-		n += !gsock_rec_num(p, GSOCK_A_PEER_SELF) &&
-		     gsock_rec_num(p, GSOCK_A_PEER_PATH) ==
-			     gsock_rec_num(p, GSOCK_A_PEER_FIRST_PATH);
+	/* Count this node, and each other node at its first path. */
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
+		if (gsock_rec_num(p, GSOCK_A_PEER_SELF))
+			continue;
+		if (gsock_rec_num(p, GSOCK_A_PEER_PATH) ==
+		    gsock_rec_num(p, GSOCK_A_PEER_FIRST_PATH))
+			n++;
+	}
+
 	if (n > VIEW_NODES_MAX)
 		add_msg(r->problems,
 			"%u nodes are configured or discovered, but a view has "
@@ -378,21 +442,16 @@ void check_size(struct report *r)
 
 void check_heartbeats(struct report *r)
 {
-	enum { FULL_MESH_NODES = 9, INTERVALS = 8 };
-	const struct gsock_rec *node = r->now->node, *entry;
-	unsigned int heartbeat = gsock_rec_num(node, GSOCK_A_NODE_HEARTBEAT_MS);
-	unsigned int detect = gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS);
-	unsigned int n = 0;
+	unsigned int nodes = count_recs(gsock_rec_nested(r->now->node));
+	unsigned int heartbeat = node_num(r, GSOCK_A_NODE_HEARTBEAT_MS);
+	unsigned int detect = node_num(r, GSOCK_A_NODE_DETECT_MS);
 
-	for (entry = gsock_rec_nested(node); entry;
-	     entry = gsock_rec_next(entry))
-		n++;
-	if (n > FULL_MESH_NODES && detect < INTERVALS * heartbeat)
+	if (nodes > FULL_MESH_NODES && detect < NEIGHBOR_HEARTBEATS * heartbeat)
 		add_msg(r->notes,
 			"detect %u is less than %d heartbeats of %u ms, so "
 			"every node is sent heartbeats, not only neighbors: "
 			"raise detect, or lower heartbeat",
-			detect, INTERVALS, heartbeat);
+			detect, NEIGHBOR_HEARTBEATS, heartbeat);
 }
 
 /* Explain why the node is alone when it has no peer that could be the cause. */
@@ -407,6 +466,7 @@ void check_alone(struct report *r)
 	if (expected && expected <= gsock_rec_num(node, GSOCK_A_NODE_VOTES) &&
 	    !misgrouped)
 		return;
+
 	if (!discovers(r) && misgrouped)
 		add_msg(r->problems,
 			"alone: %s counts as an address of this node, because "
@@ -434,9 +494,9 @@ void check_alone(struct report *r)
 /* Return the votes that this node has counted from its peers, or 0 if they are set. */
 static unsigned int counted_votes(const struct report *r)
 {
-	if (gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_VOTES))
+	if (node_num(r, GSOCK_A_NODE_EXPECTED_VOTES))
 		return 0;
-	return gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
+	return node_num(r, GSOCK_A_NODE_EXPECTED_LOCAL);
 }
 
 /* Return true if @peer is up and its expected votes differ from ours. */
@@ -447,89 +507,112 @@ static bool expects_differently(const struct report *r,
 	       !gsock_rec_num(peer, GSOCK_A_PEER_SELF) &&
 	       !gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID) &&
 	       gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES) !=
-		       gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
+		       node_num(r, GSOCK_A_NODE_EXPECTED_LOCAL);
 }
 
 /* Return true if an earlier peer has the same differing value, and was reported. */
 static bool already_reported(const struct report *r,
 			     const struct gsock_rec *peer)
 {
-	const struct gsock_rec *p = r->now->peers;
+	uint64_t votes = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
+	const struct gsock_rec *p;
 
-	while (p != peer &&
-	       !(expects_differently(r, p) &&
-		 gsock_rec_num(p, GSOCK_A_PEER_EXPECTED_VOTES) ==
-			 gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES)))
-		p = gsock_rec_next(p);
-	return p != peer;
+	for (p = r->now->peers; p != peer; p = gsock_rec_next(p))
+		if (expects_differently(r, p) &&
+		    gsock_rec_num(p, GSOCK_A_PEER_EXPECTED_VOTES) == votes)
+			return true;
+	return false;
+}
+
+/* Name the settings that must agree for a node that expects @theirs to expect @own. */
+static const char *settings_to_match(const struct report *r, unsigned int own,
+				     unsigned int theirs)
+{
+	bool configured = node_num(r, GSOCK_A_NODE_EXPECTED_VOTES) ||
+			  node_num(r, GSOCK_A_NODE_PARTITION);
+
+	if (own && theirs)
+		return configured ? "the same expected-votes" :
+				    "the same peers, or expected-votes,";
+	if (configured)
+		return "the same partition and expected-votes";
+	return "the same partition, and peers or expected-votes,";
 }
 
 static void report_expected_votes(struct report *r,
 				  const struct gsock_rec *peer)
 {
-	unsigned int there = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
-	unsigned int here =
-		gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
-	char text[NODE_TEXT_MAX], votes[2][16] = { "no", "none" };
-	bool configured =
-		gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_VOTES) ||
-		gsock_rec_num(r->now->node, GSOCK_A_NODE_PARTITION);
-	const char *what = "the same expected-votes";
+	unsigned int theirs = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
+	unsigned int own = node_num(r, GSOCK_A_NODE_EXPECTED_LOCAL);
+	char name[NODE_TEXT_MAX], their_text[16] = "no", own_text[16] = "none";
 
-	if (there)
-		snprintf(votes[0], sizeof(votes[0]), "%u", there);
-	if (here)
-		snprintf(votes[1], sizeof(votes[1]), "%u", here);
-	if (!there || !here)
-		what = configured ? "the same partition and expected-votes" :
-				    "the same partition, and peers or "
-				    "expected-votes,";
-	else if (!configured)
-		what = "the same peers, or expected-votes,";
+	if (theirs)
+		snprintf(their_text, sizeof(their_text), "%u", theirs);
+	if (own)
+		snprintf(own_text, sizeof(own_text), "%u", own);
+
 	add_msg(r->problems,
 		"node %s expects %s vote%s, this one %s: set %s on all nodes",
-		node_text(gsock_rec_num(peer, GSOCK_A_PEER_NODE),
-			  gsock_rec_str(peer, GSOCK_A_PEER_HOST), text),
-		votes[0], there == 1 ? "" : "s", votes[1], what);
+		peer_node_text(peer, name), their_text, theirs == 1 ? "" : "s",
+		own_text, settings_to_match(r, own, theirs));
 }
 
-/*
- * Report nodes whose expected votes differ from ours. A node without an
- * explicit setting counts its peers, and peers are added to one node after the
- * other. A node that expects fewer votes than we counted is therefore reported
- * only if votes are missing and nothing else explains it (@missing). A node
- * that expects more is always reported, because the highest value applies.
- */
-void check_expected_votes(struct report *r, bool missing)
+static enum votes_difference votes_difference(const struct report *r,
+					      const struct gsock_rec *peer)
 {
-	const struct gsock_rec *p = r->now->peers;
+	uint64_t theirs = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
 
-	for (; p; p = gsock_rec_next(p)) {
-		uint64_t there = gsock_rec_num(p, GSOCK_A_PEER_EXPECTED_VOTES);
+	if (theirs && theirs < counted_votes(r))
+		return VOTES_BELOW_COUNTED;
+	return VOTES_CONFLICTING;
+}
 
-		if (expects_differently(r, p) && !already_reported(r, p) &&
-		    missing == (there && there < counted_votes(r)))
+void check_expected_votes(struct report *r, enum votes_difference kind)
+{
+	const struct gsock_rec *p;
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
+		if (!expects_differently(r, p) || already_reported(r, p))
+			continue;
+		if (votes_difference(r, p) == kind)
 			report_expected_votes(r, p);
 	}
 }
 
+/* ---- joining ---- */
+
 /* Explain why a node that hears a running cluster does not form its own. */
 static void check_other_view(struct report *r)
 {
-	const struct gsock_rec *p = r->now->peers;
-	char text[NODE_TEXT_MAX];
+	const struct gsock_rec *p;
+	char name[NODE_TEXT_MAX];
 
-	while (p && !(gsock_rec_num(p, GSOCK_A_PEER_TWO_WAY) &&
-		      gsock_rec_num(p, GSOCK_A_PEER_EPOCH)))
-		p = gsock_rec_next(p);
-	if (p)
-		add_msg(r->problems,
-			"node %s is in a view with a quorum, so this node "
-			"forms no other cluster: to be admitted, it must reach "
-			"every node of that view, and expect the same votes. "
-			"See gsockctl status there",
-			node_text(gsock_rec_num(p, GSOCK_A_PEER_NODE),
-				  gsock_rec_str(p, GSOCK_A_PEER_HOST), text));
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (gsock_rec_num(p, GSOCK_A_PEER_TWO_WAY) &&
+		    gsock_rec_num(p, GSOCK_A_PEER_EPOCH))
+			break;
+	if (!p)
+		return;
+
+	add_msg(r->problems,
+		"node %s is in a view with a quorum, so this node forms no "
+		"other cluster: to be admitted, it must reach every node of "
+		"that view, and expect the same votes. See gsockctl status "
+		"there",
+		peer_node_text(p, name));
+}
+
+/* Return true if this node has no quorum yet, but reaches enough votes for one. */
+static bool reaches_quorum(const struct report *r)
+{
+	if (!r->now->bearers || node_num(r, GSOCK_A_NODE_QUORATE))
+		return false;
+
+	/* A node that has counted only itself waits for others to be configured. */
+	if (r->quorum_base == 1 && !node_num(r, GSOCK_A_NODE_EXPECTED_VOTES))
+		return false;
+	return is_majority(node_num(r, GSOCK_A_NODE_TOTAL_VOTES),
+			   r->quorum_base);
 }
 
 /*
@@ -539,19 +622,16 @@ static void check_other_view(struct report *r)
  */
 void check_joining(struct report *r)
 {
-	const struct gsock_rec *node = r->now->node;
-	uint64_t here = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
+	bool reaches_others = node_num(r, GSOCK_A_NODE_TOTAL_VOTES) >
+			      node_num(r, GSOCK_A_NODE_VOTES);
 
-	r->joining = !gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && !r->dup_id &&
-		     !r->bad_version &&
-		     !gsock_rec_num(node, GSOCK_A_NODE_EPOCH) &&
-		     2 * here > r->quorum_base && r->now->bearers &&
-		     (r->quorum_base != 1 ||
-		      gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES));
-	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH) && !r->dup_id &&
-	    !r->bad_version)
-		check_other_view(r);
-	if (r->joining && here > gsock_rec_num(node, GSOCK_A_NODE_VOTES))
+	/* The node is in a view, or check_peers() has found why it cannot be. */
+	if (node_num(r, GSOCK_A_NODE_EPOCH) || r->dup_id || r->bad_version)
+		return;
+
+	check_other_view(r);
+	r->joining = reaches_quorum(r);
+	if (r->joining && reaches_others)
 		add_msg(r->notes, "flap damping may delay this node's "
 				  "admission by up to 30 s: gsockctl status on "
 				  "another node shows the remaining time");

@@ -17,6 +17,10 @@
 	"check that discovery is on there, and that a switch with IGMP or " \
 	"MLD snooping has a querier"
 
+/* A node announces itself at this interval, but only with a heartbeat. */
+#define ANNOUNCE_INTERVAL_MS 1000
+#define MULTICAST_LOST_MS (5 * ANNOUNCE_INTERVAL_MS)
+
 /* Return true if @peer is an address of this host, at a port where no node was seen. */
 static bool is_this_host(const struct report *r, const struct gsock_rec *peer)
 {
@@ -33,47 +37,67 @@ static bool is_configured(const struct gsock_rec *peer)
 }
 
 /* Return a configured peer at which the node id of @sender was last seen, or NULL. */
-static const struct gsock_rec *find_known(const struct report *r,
-					  const struct gsock_rec *sender)
+static const struct gsock_rec *
+find_peer_by_sender_id(const struct report *r, const struct gsock_rec *sender)
 {
 	uint64_t id = gsock_rec_num(sender, GSOCK_A_REJECTED_NODE);
-	const struct gsock_rec *p = id ? r->now->peers : NULL;
+	const struct gsock_rec *p;
 
-	while (p &&
-	       !(is_configured(p) && gsock_rec_num(p, GSOCK_A_PEER_NODE) == id))
-		p = gsock_rec_next(p);
-	return p;
+	if (!id)
+		return NULL;
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (is_configured(p) &&
+		    gsock_rec_num(p, GSOCK_A_PEER_NODE) == id)
+			return p;
+	return NULL;
+}
+
+static bool is_up_with_id(const struct gsock_rec *peer, uint64_t id)
+{
+	return gsock_rec_num(peer, GSOCK_A_PEER_UP) &&
+	       gsock_rec_num(peer, GSOCK_A_PEER_NODE) == id;
 }
 
 /* Return true if @sender has the id of this node or of another node that is up. */
 static bool has_dup_id(const struct report *r, const struct gsock_rec *sender)
 {
 	uint64_t id = gsock_rec_num(sender, GSOCK_A_REJECTED_NODE);
-	const struct gsock_rec *p = r->now->peers;
+	uint64_t inc = gsock_rec_num(sender, GSOCK_A_REJECTED_INC);
+	const struct gsock_rec *p;
 
-	for (; p; p = gsock_rec_next(p))
-		if (gsock_rec_num(p, GSOCK_A_PEER_UP) &&
-		    gsock_rec_num(p, GSOCK_A_PEER_NODE) == id &&
-		    gsock_rec_num(p, GSOCK_A_PEER_INC) !=
-			    gsock_rec_num(sender, GSOCK_A_REJECTED_INC))
+	if (id == node_num(r, GSOCK_A_NODE_ID))
+		return true;
+
+	/* With the same incarnation, it is the same node at a further address. */
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (is_up_with_id(p, id) &&
+		    gsock_rec_num(p, GSOCK_A_PEER_INC) != inc)
 			return true;
-	return id == gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
+	return false;
 }
 
 /* Return true if check_rejected() explains why @peer is down. */
 static bool explained_by_rejected(const struct report *r,
 				  const struct gsock_rec *peer)
 {
-	const struct gsock_rec *rec = r->now->rejected;
+	const struct gsock_rec *rec;
 
-	for (; rec; rec = gsock_rec_next(rec))
-		if (find_known(r, rec) == peer && !has_dup_id(r, rec) &&
-		    !find_addr(r->now->peers, rec, gsock_rec_port(rec)))
+	/* The node of @peer now sends from an address that is no peer. */
+	for (rec = r->now->rejected; rec; rec = gsock_rec_next(rec)) {
+		if (find_peer_by_sender_id(r, rec) != peer ||
+		    has_dup_id(r, rec))
+			continue;
+		if (!find_addr(r->now->peers, rec, gsock_rec_port(rec)))
 			return true;
+	}
+
+	/* Its host sends from another port, or sends what this node cannot accept. */
 	rec = find_addr(r->now->rejected, peer, 0);
-	return rec && (gsock_rec_port(rec) != gsock_rec_port(peer) ||
-		       gsock_rec_num(rec, GSOCK_A_REJECTED_REASON) !=
-			       GSOCK_REJECT_REASON_NOT_PEER);
+	if (!rec)
+		return false;
+	return gsock_rec_port(rec) != gsock_rec_port(peer) ||
+	       gsock_rec_num(rec, GSOCK_A_REJECTED_REASON) !=
+		       GSOCK_REJECT_REASON_NOT_PEER;
 }
 
 /*
@@ -82,22 +106,18 @@ static bool explained_by_rejected(const struct report *r,
  */
 static void report_dup_id(struct report *r, unsigned int id, const char *at)
 {
-	const struct gsock_rec *entry = find_in_view(r->now->node, id);
-	char text[NODE_TEXT_MAX];
+	char name[NODE_TEXT_MAX];
 
-	if (id == gsock_rec_num(r->now->node, GSOCK_A_NODE_ID))
+	if (id == node_num(r, GSOCK_A_NODE_ID))
 		add_msg(r->problems,
-			"duplicate node id: %s has id %u, like this node: on one of the two, gsockctl node set id NUMBER",
+			"duplicate node id: %s has id %u, like this node: on "
+			"one of the two, gsockctl node set id NUMBER",
 			at, id);
 	else
 		add_msg(r->problems,
-			"duplicate node id: %s has the id of node %s: on one of the two, gsockctl node set id NUMBER",
-			at,
-			node_text(id,
-				  entry ? gsock_rec_str(entry,
-							GSOCK_A_NODE_HOST) :
-					  "",
-				  text));
+			"duplicate node id: %s has the id of node %s: on one "
+			"of the two, gsockctl node set id NUMBER",
+			at, view_node_text(r->now->node, id, name));
 }
 
 /* Return a peer at which @node is up, or NULL. */
@@ -106,8 +126,7 @@ static const struct gsock_rec *find_up(const struct report *r,
 {
 	const struct gsock_rec *p = r->now->peers;
 
-	while (p && !(gsock_rec_num(p, GSOCK_A_PEER_NODE) == node &&
-		      gsock_rec_num(p, GSOCK_A_PEER_UP)))
+	while (p && !is_up_with_id(p, node))
 		p = gsock_rec_next(p);
 	return p;
 }
@@ -117,8 +136,7 @@ static bool may_be_clone(const struct gsock_rec *a, const struct gsock_rec *b)
 {
 	char x[ADDR_TEXT_MAX], y[ADDR_TEXT_MAX];
 
-	return gsock_rec_num(a, GSOCK_A_PEER_FIRST_PATH) !=
-		       gsock_rec_num(b, GSOCK_A_PEER_FIRST_PATH) &&
+	return !same_num(a, b, GSOCK_A_PEER_FIRST_PATH) &&
 	       strcmp(addr_text(a, x), addr_text(b, y));
 }
 
@@ -134,75 +152,116 @@ static bool is_unverified(const struct report *r, const struct gsock_rec *peer)
  * Return true if the other nodes may have finished a change of keys without this
  * node. It then reads their packets, while they drop its own.
  */
-static bool may_lag_in_keys(const struct report *r)
+static bool key_may_be_outdated(const struct report *r)
 {
 	return r->now->keys.node[0].keys.n > 1;
 }
 
-/*
- * Explain a peer that is down. A discovered node that left in an orderly way is
- * a problem only if no other node remains.
- */
-static void check_peer_down(struct report *r, const struct gsock_rec *peer,
+/* Report a peer that is down because it has not replied to this node. */
+static void report_no_reply(struct report *r, const struct gsock_rec *peer,
 			    const char *at)
 {
-	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
-	bool discovered = gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED);
-	char ago[AGO_TEXT_MAX], text[NODE_TEXT_MAX], other[ENDPOINT_TEXT_MAX];
-	const struct gsock_rec *up = discovered ? NULL : find_up(r, node);
+	bool sends = gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED);
+	bool only_discovered = gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED) &&
+			       !gsock_rec_num(peer, GSOCK_A_PEER_NODE);
 	char key[KEY_TEXT_MAX], who[NAMED_PEER_MAX];
+	unsigned int port = gsock_rec_port(peer);
 
-	if (r->rx_blocked || explained_by_rejected(r, peer) ||
-	    (r->tx_blocked && is_unverified(r, peer)))
-		return;
 	named_peer_text(peer, who);
-	node_text(node, gsock_rec_str(peer, GSOCK_A_PEER_HOST), text);
-	ago_text(gsock_rec_num(peer, GSOCK_A_PEER_LAST_SEEN_MS), ago);
-	if (may_lag_in_keys(r) && gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED))
+	if (sends && key_may_be_outdated(r))
 		add_msg(r->problems,
 			"%s sends, but does not reply: it may have deleted key "
 			"%s, with which this node sends: see gsockctl status "
 			"there. Otherwise check that UDP port %u is open there",
 			who, key_text(r->now->keys.node[0].keys.used, key),
-			gsock_rec_port(peer));
-	else if (!node && discovered)
+			port);
+	else if (only_discovered)
 		add_msg(r->problems,
-			"%s was discovered, but does not reply: check that UDP port %u is open there",
-			at, gsock_rec_port(peer));
-	else if (gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED))
+			"%s was discovered, but does not reply: check that UDP "
+			"port %u is open there",
+			at, port);
+	else if (sends)
 		add_msg(r->problems,
 			"%s sends, but does not reply: check that UDP port %u "
 			"is open there",
-			who, gsock_rec_port(peer));
-	else if (!node)
+			who, port);
+	else
 		add_msg(r->problems,
 			"%s was never seen: check that a node runs there "
 			"with this one as a peer, and that UDP port %u is open",
-			who, gsock_rec_port(peer));
-	else if (up && may_be_clone(peer, up))
+			who, port);
+}
+
+/* Report that @peer is down, while its node id is up at the peer @up. */
+static void report_up_elsewhere(struct report *r, const struct gsock_rec *peer,
+				const char *at, const struct gsock_rec *up)
+{
+	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
+	char other[ENDPOINT_TEXT_MAX], who[NAMED_PEER_MAX];
+
+	if (may_be_clone(peer, up))
 		add_msg(r->problems,
 			"%s is down, and its node id %u is now used at %s: if "
 			"that is another machine, give it an id of its own. If "
 			"the node has moved, gsockctl peer del %s",
 			at, node, endpoint_text(up, other), at);
-	else if (up)
+	else
 		add_msg(r->problems,
 			"%s is down, but its node is up on another path: check "
 			"this network. If the node has moved, gsockctl peer "
 			"del %s",
-			who, at);
-	else if (has_left(r, node))
-		add_msg(discovered && !r->alone ? r->notes : r->problems,
+			named_peer_text(peer, who), at);
+}
+
+/*
+ * Report a node that was seen at @peer, and sends no more. A discovered node that left
+ * in an orderly way is a problem only if no other node remains.
+ */
+static void report_silent(struct report *r, const struct gsock_rec *peer,
+			  const char *at)
+{
+	bool optional = gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED) &&
+			!r->alone;
+	char ago[AGO_TEXT_MAX], name[NODE_TEXT_MAX];
+
+	peer_node_text(peer, name);
+	ago_text(gsock_rec_num(peer, GSOCK_A_PEER_LAST_SEEN_MS), ago);
+	if (has_left(r, gsock_rec_num(peer, GSOCK_A_PEER_NODE)))
+		add_msg(optional ? r->notes : r->problems,
 			"node %s at %s left the cluster %s ago: if it is "
 			"running again, see gsockctl status there, and check "
 			"that UDP port %u is open on both hosts",
-			text, at, ago, gsock_rec_port(peer));
+			name, at, ago, gsock_rec_port(peer));
 	else
 		add_msg(r->problems,
 			"node %s at %s has been silent for %s: check that it "
 			"is running and that UDP port %u is open on both "
 			"hosts. See gsockctl why %s",
-			text, at, ago, gsock_rec_port(peer), text);
+			name, at, ago, gsock_rec_port(peer), name);
+}
+
+/* Explain a peer that is down, unless another report covers it. */
+static void check_peer_down(struct report *r, const struct gsock_rec *peer,
+			    const char *at)
+{
+	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
+	const struct gsock_rec *up;
+
+	if (r->rx_blocked || explained_by_rejected(r, peer))
+		return;
+	if (r->tx_blocked && is_unverified(r, peer))
+		return;
+
+	if (!node || gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED)) {
+		report_no_reply(r, peer, at);
+		return;
+	}
+
+	up = find_up(r, node);
+	if (up && !gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED))
+		report_up_elsewhere(r, peer, at, up);
+	else
+		report_silent(r, peer, at);
 }
 
 /*
@@ -213,115 +272,155 @@ static bool in_other_view(const struct report *r, const struct gsock_rec *peer)
 {
 	uint64_t epoch = gsock_rec_num(peer, GSOCK_A_PEER_EPOCH);
 
-	return epoch &&
-	       epoch != gsock_rec_num(r->now->node, GSOCK_A_NODE_EPOCH) &&
-	       epoch != gsock_rec_num(r->now->node, GSOCK_A_NODE_PREV_EPOCH);
+	return epoch && epoch != node_num(r, GSOCK_A_NODE_EPOCH) &&
+	       epoch != node_num(r, GSOCK_A_NODE_PREV_EPOCH);
 }
 
-/*
- * Explain a node that is up but not in the view. Flap damping applies to all
- * addresses of a node together, so report it for the first address only.
- */
+/* Flap damping applies to all addresses of a node together, so report only the first. */
+static void report_flapping(struct report *r, const struct gsock_rec *peer,
+			    const char *name)
+{
+	uint64_t damping_ms = gsock_rec_num(peer, GSOCK_A_PEER_DAMPING_MS);
+	const struct gsock_rec *p;
+
+	for (p = r->now->peers; p != peer; p = gsock_rec_next(p))
+		if (same_num(p, peer, GSOCK_A_PEER_NODE) &&
+		    gsock_rec_num(p, GSOCK_A_PEER_DAMPING_MS))
+			return;
+
+	add_msg(r->problems,
+		"node %s is flapping: it will be readmitted in %" PRIu64 " s",
+		name, (damping_ms + 999) / 1000);
+}
+
+/* Explain a node that is up but not in the view. */
 static void check_not_in_view(struct report *r, const struct gsock_rec *peer,
 			      const char *at)
 {
-	uint64_t damping = gsock_rec_num(peer, GSOCK_A_PEER_DAMPING_MS);
-	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
-	const struct gsock_rec *p = r->now->peers;
-	char text[NODE_TEXT_MAX];
+	uint64_t expected = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
+	uint64_t votes_with_peer = node_num(r, GSOCK_A_NODE_TOTAL_VOTES) + 1;
+	bool damped = gsock_rec_num(peer, GSOCK_A_PEER_DAMPING_MS);
+	char name[NODE_TEXT_MAX];
 
-	node_text(node, gsock_rec_str(peer, GSOCK_A_PEER_HOST), text);
+	peer_node_text(peer, name);
 	if (in_other_view(r, peer)) {
 		r->split_brain = true;
 		add_msg(r->problems,
 			"split brain: node %s at %s is in another view that "
 			"has a quorum: compare gsockctl save here and there, "
 			"and stop gsock.service on the side that is wrong",
-			text, at);
-		return;
-	}
-	if (!damping &&
-	    gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES) >=
-		    2 * (gsock_rec_num(r->now->node, GSOCK_A_NODE_TOTAL_VOTES) +
-			 1)) {
+			name, at);
+	} else if (!damped && 2 * votes_with_peer <= expected) {
 		add_msg(r->problems,
 			"node %s at %s is not admitted: with it, the view "
 			"would have no majority of the votes that it expects",
-			text, at);
-		return;
-	}
-	if (admission_may_await_disks(r)) {
+			name, at);
+	} else if (admission_may_await_disks(r)) {
 		add_msg(r->problems,
-			"node %s at %s is up, but not in the view. Unless it is "
+			"node %s at %s is up, but not in the view. Unless it "
+			"is "
 			"flapping or misconfigured, it waits until nodes with "
 			"half of the expected votes have stored its "
 			"epoch: " OTHER_DISK_TEXT,
-			text, at);
-		return;
-	}
-	if (!damping) {
+			name, at);
+	} else if (damped) {
+		report_flapping(r, peer, name);
+	} else {
 		add_msg(r->problems,
-			"node %s at %s is up, but not in the view: see gsockctl status there",
-			text, at);
-		return;
+			"node %s at %s is up, but not in the view: see "
+			"gsockctl status there",
+			name, at);
 	}
-	while (p != peer && !(gsock_rec_num(p, GSOCK_A_PEER_NODE) == node &&
-			      gsock_rec_num(p, GSOCK_A_PEER_DAMPING_MS)))
-		p = gsock_rec_next(p);
-	if (p == peer)
-		add_msg(r->problems,
-			"node %s is flapping: it will be readmitted in %" PRIu64
-			" s",
-			text, (damping + 999) / 1000);
 }
 
 /* Report @peer if it was added as an alias of an address that has another node. */
 static void check_alias(struct report *r, const struct gsock_rec *peer,
 			const char *at)
 {
-	uint64_t id = gsock_rec_num(peer, GSOCK_A_PEER_CONFIG_ID);
-	const struct gsock_rec *p = r->now->peers;
+	const struct gsock_rec *p;
 	char other[ENDPOINT_TEXT_MAX];
 
-	if (!id || !gsock_rec_num(peer, GSOCK_A_PEER_UP))
+	if (!gsock_rec_num(peer, GSOCK_A_PEER_CONFIG_ID) ||
+	    !gsock_rec_num(peer, GSOCK_A_PEER_UP))
 		return;
-	while (p != peer && !(gsock_rec_num(p, GSOCK_A_PEER_CONFIG_ID) == id &&
-			      gsock_rec_num(p, GSOCK_A_PEER_UP) &&
-			      gsock_rec_num(p, GSOCK_A_PEER_NODE) !=
-				      gsock_rec_num(peer, GSOCK_A_PEER_NODE)))
-		p = gsock_rec_next(p);
-	if (p != peer)
+
+	/* Look only at earlier peers, so that each pair is reported once. */
+	for (p = r->now->peers; p != peer; p = gsock_rec_next(p)) {
+		if (!same_num(p, peer, GSOCK_A_PEER_CONFIG_ID) ||
+		    !gsock_rec_num(p, GSOCK_A_PEER_UP))
+			continue;
+		if (same_num(p, peer, GSOCK_A_PEER_NODE))
+			continue;
+
 		add_msg(r->problems,
 			"%s is an alias of %s, but another node: after a "
 			"restart they would count as one vote: gsockctl peer "
 			"del %s, then gsockctl peer add %s",
 			at, endpoint_text(p, other), at, at);
+		return;
+	}
+}
+
+/* Check a peer whose heartbeats arrive, and for whose path the kernel knows no fault. */
+static void check_peer_up(struct report *r, const struct gsock_rec *peer,
+			  const char *at)
+{
+	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
+	bool one_way = !gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY);
+	bool one_way_explained = r->dup_id || r->tx_blocked;
+	char who[NAMED_PEER_MAX], loss[REASON_TEXT_MAX];
+
+	named_peer_text(peer, who);
+	if (one_way && !one_way_explained)
+		add_msg(r->problems,
+			"asymmetric link: %s does not receive from this node: "
+			"check that UDP port %u is open there",
+			who, gsock_rec_port(peer));
+	else if (node_num(r, GSOCK_A_NODE_QUORATE) &&
+		 !find_in_view(r->now->node, node))
+		check_not_in_view(r, peer, at);
+	else if (*loss_text(peer, loss))
+		add_msg(r->notes,
+			"the path to %s loses packets: %s. If all paths of "
+			"one host do, check its link and its firewall",
+			who, loss);
+}
+
+/* Return true if @peer stands for a name that has no address. */
+static bool is_unresolved(const struct gsock_rec *peer)
+{
+	struct inaddr addr;
+
+	return rec_addr(peer, &addr) && is_placeholder(&addr) &&
+	       *runstate_peer_name(peer);
 }
 
 static void check_peer(struct report *r, const struct gsock_rec *peer)
 {
-	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
+	unsigned int dup_id = gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID);
 	int reason = gsock_rec_num(peer, GSOCK_A_PEER_REASON);
-	char at[ENDPOINT_TEXT_MAX], who[NAMED_PEER_MAX], loss[REASON_TEXT_MAX];
-	char text[PATH_TEXT_MAX];
-	struct inaddr addr;
+	char at[ENDPOINT_TEXT_MAX], who[NAMED_PEER_MAX], text[PATH_TEXT_MAX];
 
-	/* check_incomplete() reports a placeholder that has a name. */
-	if (gsock_rec_num(peer, GSOCK_A_PEER_SELF) ||
-	    reason == GSOCK_PEER_REASON_EXPELLED ||
-	    (rec_addr(peer, &addr) && is_placeholder(&addr) &&
-	     *runstate_peer_name(peer)))
+	if (gsock_rec_num(peer, GSOCK_A_PEER_SELF))
 		return;
+	/* check_expulsions() and check_incomplete() report these. */
+	if (reason == GSOCK_PEER_REASON_EXPELLED || is_unresolved(peer))
+		return;
+
 	endpoint_text(peer, at);
 	named_peer_text(peer, who);
 	check_alias(r, peer, at);
 	if (check_peer_version(r, peer, at))
 		return;
-	if (gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID))
-		report_dup_id(r, gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID), at);
+
+	/* Report only the most specific cause. check_paths() reports a clamped MTU. */
+	if (dup_id)
+		report_dup_id(r, dup_id, at);
 	else if (is_this_host(r, peer))
 		add_msg(r->problems,
-			"peer %s is this host at another port than its bearer, and counts as a vote: gsockctl peer del %s; or add a bearer at port %u, if other nodes expect it there",
+			"peer %s is this host at another port than its bearer, "
+			"and counts as a vote: gsockctl peer del %s; or add a "
+			"bearer at port %u, if other nodes expect it there",
 			at, at, gsock_rec_port(peer));
 	else if (reason == GSOCK_PEER_REASON_RELAYED)
 		add_msg(r->problems,
@@ -331,22 +430,10 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 	else if (reason && reason != GSOCK_PEER_REASON_PMTU_CLAMPED)
 		add_msg(r->problems, "%s: %s", who,
 			gsock_peer_reason_text(reason));
-	else if (!gsock_rec_num(peer, GSOCK_A_PEER_UP))
+	else if (gsock_rec_num(peer, GSOCK_A_PEER_UP))
+		check_peer_up(r, peer, at);
+	else
 		check_peer_down(r, peer, at);
-	else if (!gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY) && !r->dup_id &&
-		 !r->tx_blocked)
-		add_msg(r->problems,
-			"asymmetric link: %s does not receive from this node: "
-			"check that UDP port %u is open there",
-			who, gsock_rec_port(peer));
-	else if (gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE) &&
-		 !find_in_view(r->now->node, node))
-		check_not_in_view(r, peer, at);
-	else if (*loss_text(peer, loss))
-		add_msg(r->notes,
-			"the path to %s loses packets: %s. If all paths of "
-			"one host do, check its link and its firewall",
-			who, loss);
 }
 
 /* ---- conditions that many peers have at once ---- */
@@ -359,18 +446,22 @@ typedef bool peer_test(const struct gsock_rec *peer);
 /* Name the first peers that are up and pass @test. Return false if there is none. */
 static bool list_peers(const struct report *r, peer_test *test, char *buf)
 {
-	const struct gsock_rec *p = r->now->peers;
+	const struct gsock_rec *p;
 	char who[NAMED_PEER_MAX];
 	unsigned int n = 0;
 
-	for (; p; p = gsock_rec_next(p))
-		if (gsock_rec_num(p, GSOCK_A_PEER_UP) && test(p) &&
-		    n++ < LISTED_MAX)
-			buf += sprintf(buf, "%s%s", n > 1 ? ", " : "",
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
+		if (!gsock_rec_num(p, GSOCK_A_PEER_UP) || !test(p))
+			continue;
+		if (n < LISTED_MAX)
+			buf += sprintf(buf, "%s%s", n ? ", " : "",
 				       named_peer_text(p, who));
+		n++;
+	}
+
 	if (n > LISTED_MAX)
 		sprintf(buf, " and %u more", n - LISTED_MAX);
-	return n;
+	return n > 0;
 }
 
 static bool is_clamped(const struct gsock_rec *peer)
@@ -384,10 +475,10 @@ static bool is_relayed_here(const struct gsock_rec *peer)
 	return gsock_rec_num(peer, GSOCK_A_PEER_RELAYING);
 }
 
-/* A node announces itself each second, but only with a heartbeat. */
 static bool lost_multicast(const struct gsock_rec *peer)
 {
-	return gsock_rec_num(peer, GSOCK_A_PEER_LAST_MULTICAST_MS) > 5000;
+	return gsock_rec_num(peer, GSOCK_A_PEER_LAST_MULTICAST_MS) >
+	       MULTICAST_LOST_MS;
 }
 
 static bool lost_discovery(const struct gsock_rec *peer)
@@ -409,8 +500,10 @@ static void check_paths(struct report *r)
 			"path MTU clamped: large datagrams to %s are lost: "
 			"give the hosts and the switch ports the same MTU",
 			list);
+
+	/* With slow heartbeats, announcements are rare even if multicast works. */
 	if (!discovers(r) ||
-	    gsock_rec_num(r->now->node, GSOCK_A_NODE_HEARTBEAT_MS) > 1000)
+	    node_num(r, GSOCK_A_NODE_HEARTBEAT_MS) > ANNOUNCE_INTERVAL_MS)
 		return;
 	if (list_peers(r, lost_discovery, list))
 		add_msg(r->problems,
@@ -438,11 +531,14 @@ static void report_cluster_name(const struct report *r,
 
 	if (r->alone)
 		add_msg(list,
-			"different cluster name at %s: %s, and %s here: if both belong together, gsockctl node set cluster NAME where it is wrong",
+			"different cluster name at %s: %s, and %s here: if "
+			"both belong together, gsockctl node set cluster NAME "
+			"where it is wrong",
 			at, theirs, name);
 	else
 		add_msg(list,
-			"different cluster name at %s: %s: if it belongs here, gsockctl node set cluster %s there",
+			"different cluster name at %s: %s: if it belongs here, "
+			"gsockctl node set cluster %s there",
 			at, theirs, name);
 }
 
@@ -458,22 +554,26 @@ static const char *merge_command(const struct gsock_rec *old,
 	return buf;
 }
 
+/* Return true if any path to the node of @peer is up. */
+static bool has_path_up(const struct report *r, const struct gsock_rec *peer)
+{
+	const struct gsock_rec *p;
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (gsock_rec_num(p, GSOCK_A_PEER_UP) &&
+		    same_num(p, peer, GSOCK_A_PEER_FIRST_PATH))
+			return true;
+	return false;
+}
+
 /* Return the first configured peer whose node is down on all its paths, or NULL. */
 static const struct gsock_rec *find_down_node(const struct report *r)
 {
-	const struct gsock_rec *p = r->now->peers, *q;
+	const struct gsock_rec *p;
 
-	for (; p; p = gsock_rec_next(p)) {
-		if (!is_configured(p))
-			continue;
-		for (q = r->now->peers; q; q = gsock_rec_next(q))
-			if (gsock_rec_num(q, GSOCK_A_PEER_UP) &&
-			    gsock_rec_num(q, GSOCK_A_PEER_FIRST_PATH) ==
-				    gsock_rec_num(p, GSOCK_A_PEER_FIRST_PATH))
-				break;
-		if (!q)
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (is_configured(p) && !has_path_up(r, p))
 			return p;
-	}
 	return NULL;
 }
 
@@ -481,33 +581,30 @@ static const struct gsock_rec *find_down_node(const struct report *r)
 static void check_unknown_sender(struct report *r, const struct gsock_rec *rec,
 				 const char *at)
 {
-	const struct gsock_rec *old = find_down_node(r);
-	char was[ENDPOINT_TEXT_MAX], merge[MERGE_MAX];
+	const struct gsock_rec *down = find_down_node(r);
+	char down_at[ENDPOINT_TEXT_MAX], merge[MERGE_MAX];
 
-	if (!old && discovers(r)) {
+	if (down)
+		add_msg(r->problems,
+			"a node of this cluster sends from %s, which is not a "
+			"peer: if it is the node meant by %s, %s; only if it "
+			"is a new one, gsockctl peer add %s",
+			at, endpoint_text(down, down_at),
+			merge_command(down, rec, merge), at);
+	else if (discovers(r))
 		add_msg(r->problems,
 			"a node of this cluster sends from %s, which is not a "
 			"peer, and was not discovered: if it was removed, "
 			"disable gsock.service there. "
 			"Otherwise " MULTICAST_REMEDY,
 			at);
-		return;
-	}
-	if (!old) {
+	else
 		add_msg(r->problems,
 			"a node of this cluster sends from %s, which is not a "
 			"peer: if it was removed, disable gsock.service there. "
 			"Otherwise turn discovery on for all nodes; or "
 			"gsockctl peer add %s here, and add this node there",
 			at, at);
-		return;
-	}
-	add_msg(r->problems,
-		"a node of this cluster sends from %s, which is not a peer: if "
-		"it is the node meant by %s, %s; only if it is a new one, "
-		"gsockctl peer add %s",
-		at, endpoint_text(old, was), merge_command(old, rec, merge),
-		at);
 }
 
 /*
@@ -519,48 +616,59 @@ static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 			   const char *at)
 {
 	unsigned int id = gsock_rec_num(rec, GSOCK_A_REJECTED_NODE);
-	const struct gsock_rec *old = find_known(r, rec);
-	const struct gsock_rec *host = find_addr(r->now->peers, rec, 0);
-	char was[ENDPOINT_TEXT_MAX], merge[MERGE_MAX], text[NODE_TEXT_MAX];
+	const struct gsock_rec *peer = find_peer_by_sender_id(r, rec);
+	const struct gsock_rec *same_host = find_addr(r->now->peers, rec, 0);
+	bool host_is_down = same_host &&
+			    !gsock_rec_num(same_host, GSOCK_A_PEER_UP);
+	char peer_at[ENDPOINT_TEXT_MAX], merge[MERGE_MAX], name[NODE_TEXT_MAX];
 
-	if (!old && host && is_configured(host) &&
-	    !gsock_rec_num(host, GSOCK_A_PEER_UP))
-		old = host;
-	if (has_dup_id(r, rec))
+	if (has_dup_id(r, rec)) {
 		report_dup_id(r, id, at);
-	else if (!old)
+		return;
+	}
+
+	/* A peer that was added with the wrong port has never learned the node's id. */
+	if (!peer && host_is_down && is_configured(same_host))
+		peer = same_host;
+	if (!peer) {
 		check_unknown_sender(r, rec, at);
-	else if (old == host && !gsock_rec_num(old, GSOCK_A_PEER_UP))
+		return;
+	}
+
+	merge_command(peer, rec, merge);
+	if (peer == same_host && host_is_down) {
 		add_msg(r->problems,
-			"%s: a node replies from there, but the peer was added with port %u: %s, and peer del the other, on all nodes including that one",
-			at, gsock_rec_port(old),
-			merge_command(old, rec, merge));
-	else
-		add_msg(r->problems,
-			"node %s sends from %s, and is a peer at %s: on all nodes, merge both addresses so that it keeps a single vote: %s",
-			node_text(id, gsock_rec_str(old, GSOCK_A_PEER_HOST),
-				  text),
-			at, endpoint_text(old, was),
-			merge_command(old, rec, merge));
+			"%s: a node replies from there, but the peer was added "
+			"with port %u: %s, and peer del the other, on all "
+			"nodes including that one",
+			at, gsock_rec_port(peer), merge);
+		return;
+	}
+
+	node_text(id, gsock_rec_str(peer, GSOCK_A_PEER_HOST), name);
+	add_msg(r->problems,
+		"node %s sends from %s, and is a peer at %s: on all nodes, "
+		"merge both addresses so that it keeps a single vote: %s",
+		name, at, endpoint_text(peer, peer_at), merge);
 }
 
 /* Report a sender whose datagrams are rejected. */
 static void check_rejected(struct report *r, const struct gsock_rec *rec)
 {
-	const struct gsock_rec *peer = find_addr(r->now->peers, rec, 0);
-	const struct gsock_rec *node = r->now->node;
-	bool missed = r->alone || peer ||
-		      gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES) <
-			      gsock_rec_num(node, GSOCK_A_NODE_QUORUM_BASE);
-	/* Several clusters may share a network. */
-	struct json_object *list = missed ? r->problems : r->notes;
-	const struct gsock_rec *same =
-		find_addr(peer, rec, gsock_rec_port(rec));
-	bool up = same && gsock_rec_num(same, GSOCK_A_PEER_UP);
+	const struct gsock_rec *same_host = find_addr(r->now->peers, rec, 0);
+	const struct gsock_rec *peer =
+		find_addr(r->now->peers, rec, gsock_rec_port(rec));
+	bool up = peer && gsock_rec_num(peer, GSOCK_A_PEER_UP);
+	struct json_object *list = r->notes;
 	char at[ENDPOINT_TEXT_MAX];
+
+	/* Clusters may share a network, so a sender matters only if it may be one of ours. */
+	if (r->alone || same_host || votes_are_missing(r))
+		list = r->problems;
 
 	if (check_key_rejected(r, rec, list, up) || up)
 		return;
+
 	endpoint_text(rec, at);
 	switch (gsock_rec_num(rec, GSOCK_A_REJECTED_REASON)) {
 	case GSOCK_REJECT_REASON_CLUSTER:
@@ -570,14 +678,14 @@ static void check_rejected(struct report *r, const struct gsock_rec *rec)
 		break;
 	case GSOCK_REJECT_REASON_VERSION:
 		/* A peer that has stated its versions has a better report. */
-		if (!same || !gsock_rec_num(same, GSOCK_A_PEER_VERSION_MAX))
+		if (!peer || !gsock_rec_num(peer, GSOCK_A_PEER_VERSION_MAX))
 			add_msg(list,
 				"%s uses a protocol version that this node "
 				"does not speak: upgrade the older of the two",
 				at);
 		break;
 	default:
-		if (!same)
+		if (!peer)
 			check_not_peer(r, rec, at);
 		break;
 	}
@@ -588,10 +696,12 @@ static bool is_unknown_node(const struct report *r, const struct gsock_rec *rec)
 {
 	uint64_t id = gsock_rec_num(rec, GSOCK_A_REJECTED_NODE);
 
-	return gsock_rec_num(rec, GSOCK_A_REJECTED_REASON) ==
-		       GSOCK_REJECT_REASON_NOT_PEER &&
-	       find_num(r->now->rejected, GSOCK_A_REJECTED_NODE, id) == rec &&
-	       !find_num(r->now->peers, GSOCK_A_PEER_NODE, id) &&
+	if (gsock_rec_num(rec, GSOCK_A_REJECTED_REASON) !=
+	    GSOCK_REJECT_REASON_NOT_PEER)
+		return false;
+	if (find_num(r->now->rejected, GSOCK_A_REJECTED_NODE, id) != rec)
+		return false;
+	return !find_num(r->now->peers, GSOCK_A_PEER_NODE, id) &&
 	       !find_addr(r->now->peers, rec, 0);
 }
 
@@ -605,10 +715,12 @@ static void check_second_cluster(struct report *r)
 	unsigned int n = 0;
 
 	for (; rec; rec = gsock_rec_next(rec))
-		n += is_unknown_node(r, rec);
+		if (is_unknown_node(r, rec))
+			n++;
 	if (!gsock_rec_num(node, GSOCK_A_NODE_QUORATE) ||
 	    n <= gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES))
 		return;
+
 	r->split_brain = true;
 	add_msg(r->problems,
 		"a split brain is likely: %u nodes that are no peers take this "
@@ -621,67 +733,106 @@ static void check_second_cluster(struct report *r)
 /* Return true if several nodes send, and none of them receives from this node. */
 static bool is_tx_blocked(const struct report *r)
 {
-	const struct gsock_rec *p = r->now->peers, *first = NULL;
+	const struct gsock_rec *p, *first = NULL;
 	bool several = false;
 
-	for (; p; p = gsock_rec_next(p)) {
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
+		int reason = gsock_rec_num(p, GSOCK_A_PEER_REASON);
+
 		if (gsock_rec_num(p, GSOCK_A_PEER_TWO_WAY))
 			return false;
 		if (gsock_rec_num(p, GSOCK_A_PEER_SELF) ||
-		    gsock_rec_num(p, GSOCK_A_PEER_REASON) ==
-			    GSOCK_PEER_REASON_EXPELLED ||
-		    !(gsock_rec_num(p, GSOCK_A_PEER_UP) || is_unverified(r, p)))
+		    reason == GSOCK_PEER_REASON_EXPELLED)
 			continue;
+		if (!gsock_rec_num(p, GSOCK_A_PEER_UP) && !is_unverified(r, p))
+			continue;
+
 		if (!first)
 			first = p;
-		several |= gsock_rec_num(first, GSOCK_A_PEER_FIRST_PATH) !=
-			   gsock_rec_num(p, GSOCK_A_PEER_FIRST_PATH);
+		else if (!same_num(first, p, GSOCK_A_PEER_FIRST_PATH))
+			several = true;
 	}
 	return several;
 }
 
-void check_peers(struct report *r)
+static void check_tx_blocked(struct report *r)
 {
-	const struct gsock_rec *p = r->now->peers;
-	unsigned int peers = 0, here = 0, up = 0;
+	/* Other nodes also drop the packets of a duplicate id, or of a deleted key. */
+	if (r->dup_id || key_may_be_outdated(r) || !is_tx_blocked(r))
+		return;
 
-	for (; p; p = gsock_rec_next(p)) {
+	r->tx_blocked = true;
+	add_msg(r->problems,
+		"other nodes send, but none of them receives from this node: "
+		"check that this host may send to UDP port %u, and that the "
+		"port is open on theirs",
+		r->port);
+}
+
+/* Return true if nothing arrives from @peer, and the kernel knows no cause for that. */
+static bool is_silent_without_cause(const struct gsock_rec *peer)
+{
+	bool heard = gsock_rec_num(peer, GSOCK_A_PEER_UP) ||
+		     gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED) ||
+		     gsock_rec_num(peer, GSOCK_A_PEER_VERSION_MAX);
+
+	return !heard && gsock_rec_num(peer, GSOCK_A_PEER_REASON) !=
+				 GSOCK_PEER_REASON_UNREACHABLE;
+}
+
+/* Suspect this host's firewall if there are several peers, and nothing arrives at all. */
+static void check_rx_blocked(struct report *r)
+{
+	const struct gsock_rec *p;
+	unsigned int remote = 0;
+
+	if (r->now->rejected)
+		return;
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
 		if (gsock_rec_num(p, GSOCK_A_PEER_SELF))
 			continue;
-		peers++;
-		here += is_this_host(r, p);
-		/*
-		 * A known cause, such as a link that is down, takes precedence
-		 * over a guess.
-		 */
-		up += gsock_rec_num(p, GSOCK_A_PEER_UP) ||
-		      gsock_rec_num(p, GSOCK_A_PEER_UNCONFIRMED) ||
-		      gsock_rec_num(p, GSOCK_A_PEER_VERSION_MAX) ||
-		      gsock_rec_num(p, GSOCK_A_PEER_REASON) ==
-			      GSOCK_PEER_REASON_UNREACHABLE;
-		r->dup_id |= gsock_rec_num(p, GSOCK_A_PEER_DUP_ID) ==
-			     gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
+		if (!is_silent_without_cause(p))
+			return;
+		if (!is_this_host(r, p))
+			remote++;
 	}
+	if (remote <= 1)
+		return;
+
+	r->rx_blocked = true;
+	add_msg(r->problems,
+		"all %u peers are down: check that they are running with this "
+		"node as a peer, and that UDP port %u is open on this host",
+		remote, r->port);
+}
+
+void check_peers(struct report *r)
+{
+	uint64_t self = node_num(r, GSOCK_A_NODE_ID);
+	const struct gsock_rec *rec;
+	bool has_peer = false;
+
+	for (rec = r->now->peers; rec; rec = gsock_rec_next(rec)) {
+		if (gsock_rec_num(rec, GSOCK_A_PEER_SELF))
+			continue;
+		has_peer = true;
+		if (gsock_rec_num(rec, GSOCK_A_PEER_DUP_ID) == self)
+			r->dup_id = true;
+	}
+
 	/* A suspended node still has the other nodes in its last view. */
-	if (!peers &&
-	    (r->alone || !gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE)))
+	if (!has_peer && (r->alone || !node_num(r, GSOCK_A_NODE_QUORATE)))
 		check_alone(r);
-	r->tx_blocked = !r->dup_id && !may_lag_in_keys(r) && is_tx_blocked(r);
-	if (r->tx_blocked)
-		add_msg(r->problems,
-			"other nodes send, but none of them receives from this "
-			"node: check that this host may send to UDP port %u, "
-			"and that the port is open on theirs",
-			r->port);
-	r->rx_blocked = peers - here > 1 && !up && !r->now->rejected;
-	if (r->rx_blocked)
-		add_msg(r->problems,
-			"all %u peers are down: check that they are running with this node as a peer, and that UDP port %u is open on this host",
-			peers - here, r->port);
+
+	/* A fault that affects many peers comes first, and replaces their own reports. */
+	check_tx_blocked(r);
+	check_rx_blocked(r);
 	check_second_cluster(r);
 	check_paths(r);
-	for (p = r->now->rejected; p; p = gsock_rec_next(p))
-		check_rejected(r, p);
-	for (p = r->now->peers; p; p = gsock_rec_next(p))
-		check_peer(r, p);
+
+	for (rec = r->now->rejected; rec; rec = gsock_rec_next(rec))
+		check_rejected(r, rec);
+	for (rec = r->now->peers; rec; rec = gsock_rec_next(rec))
+		check_peer(r, rec);
 }

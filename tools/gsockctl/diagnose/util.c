@@ -8,19 +8,34 @@
 #include "diagnose/util.h"
 #include "args.h"
 #include "lookup.h"
+#include "resolve.h"
 #include "runstate.h"
+
+/* An outage that is too short for a suspicion costs up to two probes. */
+#define PROBES_LOST_MIN 3
+
+uint64_t node_num(const struct report *r, int attr)
+{
+	return gsock_rec_num(r->now->node, attr);
+}
+
+bool votes_are_missing(const struct report *r)
+{
+	return node_num(r, GSOCK_A_NODE_TOTAL_VOTES) <
+	       node_num(r, GSOCK_A_NODE_QUORUM_BASE);
+}
 
 void add_msg(struct json_object *list, const char *fmt, ...)
 {
 	va_list args;
 	char *text;
-	int n;
 
 	va_start(args, fmt);
-	n = vasprintf(&text, fmt, args);
+	if (vasprintf(&text, fmt, args) < 0)
+		text = NULL;
 	va_end(args);
-	check_alloc(n < 0 ? NULL : text);
-	json_object_array_add(list, json_object_new_string(text));
+
+	json_object_array_add(list, json_object_new_string(check_alloc(text)));
 	free(text);
 }
 
@@ -47,8 +62,7 @@ const char *loss_text(const struct gsock_rec *peer, char *buf)
 	unsigned int lost = gsock_rec_num(peer, GSOCK_A_PEER_PROBES_LOST);
 	unsigned int sent = gsock_rec_num(peer, GSOCK_A_PEER_PROBES);
 
-	/* An outage that is too short for a suspicion costs up to two. */
-	if (lost < 3)
+	if (lost < PROBES_LOST_MIN)
 		return "";
 	snprintf(buf, REASON_TEXT_MAX, "%u of the last %u probes were lost",
 		 lost, sent);
@@ -59,14 +73,15 @@ const struct gsock_rec *find_addr(const struct gsock_rec *list,
 				  const struct gsock_rec *rec,
 				  unsigned int port)
 {
-	int family = 0, other = 0;
-	const void *addr = gsock_rec_addr(rec, &family), *at;
+	struct inaddr wanted, addr;
+
+	if (!list || !rec_addr(rec, &wanted))
+		return NULL;
 
 	for (; list; list = gsock_rec_next(list)) {
-		at = gsock_rec_addr(list, &other);
-		if (addr && at && family == other &&
-		    !memcmp(addr, at, family == AF_INET ? 4 : 16) &&
-		    (!port || gsock_rec_port(list) == port))
+		if (!rec_addr(list, &addr) || !same_ip(&addr, &wanted))
+			continue;
+		if (!port || gsock_rec_port(list) == port)
 			return list;
 	}
 	return NULL;
@@ -79,10 +94,9 @@ bool discovers(const struct report *r)
 
 bool has_left(const struct report *r, unsigned int node)
 {
-	const struct gsock_rec *fault = r->now->faults;
+	const struct gsock_rec *fault =
+		find_num(r->now->faults, GSOCK_A_FAULT_NODE, node);
 
-	while (fault && gsock_rec_num(fault, GSOCK_A_FAULT_NODE) != node)
-		fault = gsock_rec_next(fault);
 	return fault && gsock_rec_num(fault, GSOCK_A_FAULT_REASON) ==
 				GSOCK_FAULT_REASON_GOODBYE;
 }

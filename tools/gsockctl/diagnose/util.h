@@ -5,6 +5,11 @@
 
 #include "diagnose/diagnose.h"
 
+/* Return a numeric attribute of this node, from the current snapshot. */
+uint64_t node_num(const struct report *r, int attr);
+/* Return true if fewer votes are present than the kernel expects. */
+bool votes_are_missing(const struct report *r);
+
 /* Append a message to the problems or the notes of a report. */
 void add_msg(struct json_object *list, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));

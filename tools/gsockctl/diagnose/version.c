@@ -5,27 +5,22 @@
 #include "diagnose/util.h"
 #include "versions.h"
 
-static bool lacks(struct versions v, unsigned int version)
+/* Return true if @version is known, and a node with the range @v does not speak it. */
+static bool lacks_version(struct versions v, unsigned int version)
 {
 	return version && (version < v.min || version > v.max);
-}
-
-static const char *peer_text(const struct gsock_rec *peer, char *buf)
-{
-	return node_text(gsock_rec_num(peer, GSOCK_A_PEER_NODE),
-			 gsock_rec_str(peer, GSOCK_A_PEER_HOST), buf);
 }
 
 /* Report that the node at @peer does not speak @version, which the view uses. */
 static void report_refused(struct report *r, const struct gsock_rec *peer,
 			   unsigned int version)
 {
-	struct versions its = versions_of_peer(peer);
+	struct versions theirs = versions_of_peer(peer);
 	char name[NODE_TEXT_MAX], range[VERSIONS_TEXT_MAX];
 
-	peer_text(peer, name);
-	range_text(its, range);
-	if (its.max < version)
+	peer_node_text(peer, name);
+	range_text(theirs, range);
+	if (theirs.max < version)
 		add_msg(r->problems,
 			"node %s speaks version %s, but the cluster uses %u: "
 			"upgrade gsock there",
@@ -35,7 +30,7 @@ static void report_refused(struct report *r, const struct gsock_rec *peer,
 			"node %s speaks version %s, but the cluster uses %u: "
 			"upgrade the nodes that do not speak %u, then gsockctl "
 			"node set version %u on all nodes of the view",
-			name, range, version, its.min, its.min);
+			name, range, version, theirs.min, theirs.min);
 }
 
 /* Report that this node does not speak the version of the view at @peer. */
@@ -48,7 +43,7 @@ static void report_not_admitted(struct report *r, const struct gsock_rec *peer)
 	add_msg(r->problems,
 		"this node speaks version %s, but the cluster uses %u on node "
 		"%s: %s",
-		range_text(own, range), version, peer_text(peer, name),
+		range_text(own, range), version, peer_node_text(peer, name),
 		own.max < version ? "upgrade gsock here" :
 				    "see gsockctl status there");
 }
@@ -57,30 +52,40 @@ bool check_peer_version(struct report *r, const struct gsock_rec *peer,
 			const char *at)
 {
 	struct versions own = versions_of_node(r->now->node);
-	struct versions its = versions_of_peer(peer);
+	struct versions theirs = versions_of_peer(peer);
 	char here[VERSIONS_TEXT_MAX], there[VERSIONS_TEXT_MAX];
+	bool peer_is_older = theirs.max < own.min;
+	bool peer_is_newer = theirs.min > own.max;
 
-	if (!its.max)
+	/* The peer has not stated its versions yet. */
+	if (!theirs.max)
 		return false;
-	if (its.max < own.min || its.min > own.max) {
+
+	if (peer_is_older || peer_is_newer) {
 		add_msg(r->problems,
 			"%s speaks version %s, and this node %s: upgrade gsock "
 			"%s, or go back to an older release %s",
-			at, range_text(its, there), range_text(own, here),
-			its.max < own.min ? "there" : "here",
-			its.max < own.min ? "here" : "there");
-	} else if (gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE) &&
-		   lacks(its, own.decided)) {
+			at, range_text(theirs, there), range_text(own, here),
+			peer_is_older ? "there" : "here",
+			peer_is_older ? "here" : "there");
+		return true;
+	}
+
+	/* The ranges overlap, but one node may lack the version of the other's view. */
+	if (node_num(r, GSOCK_A_NODE_QUORATE) &&
+	    lacks_version(theirs, own.decided)) {
 		report_refused(r, peer, own.decided);
-	} else if (gsock_rec_num(peer, GSOCK_A_PEER_EPOCH) &&
-		   lacks(own, its.decided)) {
+		return true;
+	}
+	if (gsock_rec_num(peer, GSOCK_A_PEER_EPOCH) &&
+	    lacks_version(own, theirs.decided)) {
+		/* All nodes of that view would cause the same report. */
 		if (!r->bad_version)
 			report_not_admitted(r, peer);
 		r->bad_version = true;
-	} else {
-		return false;
+		return true;
 	}
-	return true;
+	return false;
 }
 
 /**
@@ -100,38 +105,48 @@ struct upgrade {
 static void upgrade_add(struct upgrade *up, struct versions v,
 			unsigned int version, const struct gsock_rec *entry)
 {
-	uint64_t id = gsock_rec_num(entry, GSOCK_A_NODE_ID);
-	const char *host = gsock_rec_str(entry, GSOCK_A_NODE_HOST);
-
 	up->newest = MAX(up->newest, v.max);
 	up->common = MIN(up->common, v.max);
 	if (v.max <= version)
-		node_text(id, host, up->old);
+		node_rec_text(entry, up->old);
 	if (v.set && v.set <= version)
-		node_text(id, host, up->holder);
+		node_rec_text(entry, up->holder);
+}
+
+/* Fill @up from this node, and from the peers that are up and in its view. */
+static void upgrade_collect(const struct report *r, struct upgrade *up)
+{
+	const struct gsock_rec *node = r->now->node, *p, *entry;
+	struct versions own = versions_of_node(node);
+
+	*up = (struct upgrade){ .common = own.max };
+	upgrade_add(up, own, own.decided, node);
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
+		entry = find_in_view(node, gsock_rec_num(p, GSOCK_A_PEER_NODE));
+		if (!entry || !gsock_rec_num(p, GSOCK_A_PEER_UP))
+			continue;
+		if (gsock_rec_num(p, GSOCK_A_PEER_INC) ==
+		    gsock_rec_num(entry, GSOCK_A_NODE_INC))
+			upgrade_add(up, versions_of_peer(p), own.decided,
+				    entry);
+	}
 }
 
 void check_upgrade(struct report *r)
 {
-	const struct gsock_rec *node = r->now->node, *p, *entry;
-	struct versions own = versions_of_node(node);
-	struct upgrade up = { .common = own.max };
+	struct versions own = versions_of_node(r->now->node);
+	struct upgrade up;
 
-	if (!gsock_rec_num(node, GSOCK_A_NODE_QUORATE))
+	if (!node_num(r, GSOCK_A_NODE_QUORATE))
 		return;
 	if (own.set && own.set < own.decided)
 		add_msg(r->notes, VERSION_LATE_TEXT, own.set, own.decided);
-	upgrade_add(&up, own, own.decided, node);
-	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
-		entry = find_in_view(node, gsock_rec_num(p, GSOCK_A_PEER_NODE));
-		if (entry && gsock_rec_num(p, GSOCK_A_PEER_UP) &&
-		    gsock_rec_num(p, GSOCK_A_PEER_INC) ==
-			    gsock_rec_num(entry, GSOCK_A_NODE_INC))
-			upgrade_add(&up, versions_of_peer(p), own.decided,
-				    entry);
-	}
+
+	upgrade_collect(r, &up);
 	if (up.newest <= own.decided)
 		return;
+
 	if (*up.old)
 		add_msg(r->notes,
 			"the cluster uses version %u, because node %s speaks "
