@@ -7,6 +7,7 @@
 #define GSOCK_LIST_H
 
 #include <string.h>
+#include <sys/param.h>
 
 /**
  * struct list - an event, or the value of GROUP_VIEW or GROUP_NODES
@@ -27,10 +28,10 @@ struct list {
 /* Copy the header to the @size bytes at @to. Fields that the kernel lacks become 0. */
 static inline void list_header(const struct list *list, void *to, size_t size)
 {
-	size_t known = list->header_len < size ? list->header_len : size;
+	size_t known = MIN(list->header_len, size);
 
 	memset(to, 0, size);
-	memcpy(to, list->record, known < list->len ? known : list->len);
+	memcpy(to, list->record, MIN(known, list->len));
 }
 
 /*
@@ -39,15 +40,17 @@ static inline void list_header(const struct list *list, void *to, size_t size)
  */
 static inline size_t list_pack(const struct list *list, void *to, size_t size)
 {
-	size_t i, at = list->header_len;
+	size_t i, offset = list->header_len;
 
 	if (!size || list->entry_len < size)
 		return 0;
 
-	for (i = 0; i < list->entries && at + list->entry_len <= list->len;
-	     i++) {
-		memmove((char *)to + i * size, list->record + at, size);
-		at += list->entry_len;
+	for (i = 0; i < list->entries; i++) {
+		if (offset + list->entry_len > list->len)
+			break;
+
+		memmove((char *)to + i * size, list->record + offset, size);
+		offset += list->entry_len;
 	}
 	return i;
 }

@@ -4,11 +4,14 @@
  * uapi constants. gsock.h specifies the arguments and results.
  */
 #include <errno.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include "gsock.h"
 #include "list.h"
+#include "result.h"
 
 /* Room for the control messages of a record, including those of later kernels. */
 #define CONTROL_MAX 1024
@@ -35,8 +38,8 @@ struct gsock_rx {
 	size_t size;
 	size_t len;
 	enum gsock_kind kind;
-	int truncated;
-	int has_info;
+	bool truncated;
+	bool has_info;
 	struct sockaddr_group sender;
 	struct group_msg_info info;
 	struct gsock_request request;
@@ -47,22 +50,28 @@ struct gsock_rx {
 	char *buf;
 };
 
-int gsock_rx_new(struct gsock_rx **rx, size_t size)
+int gsock_rx_new(struct gsock_rx **out, size_t size)
 {
+	struct gsock_rx *rx;
+
+	*out = NULL;
 	if (!size)
 		size = GROUP_MSG_MAX;
 	if (size < sizeof(struct group_event))
 		size = sizeof(struct group_event);
-	*rx = calloc(1, sizeof(**rx));
-	if (!*rx)
+
+	rx = calloc(1, sizeof(*rx));
+	if (!rx)
 		return -ENOMEM;
-	(*rx)->buf = malloc(size);
-	if (!(*rx)->buf) {
-		free(*rx);
-		*rx = NULL;
+
+	rx->size = size;
+	rx->buf = malloc(size);
+	if (!rx->buf) {
+		free(rx);
 		return -ENOMEM;
 	}
-	(*rx)->size = size;
+
+	*out = rx;
 	return 0;
 }
 
@@ -74,33 +83,38 @@ void gsock_rx_free(struct gsock_rx *rx)
 	free(rx);
 }
 
-/*
- * If @c is of @type, copy its payload to the @size bytes at @to and return 1;
- * otherwise return 0. Fields that the kernel lacks are set to 0.
- */
-static int get_cmsg(const struct cmsghdr *c, int type, void *to, size_t size)
+/* Copy the payload of @cmsg to the @size bytes at @to. Fields that it lacks become 0. */
+static void copy_cmsg(const struct cmsghdr *cmsg, void *to, size_t size)
 {
-	size_t len = c->cmsg_len - CMSG_LEN(0);
-
-	if (c->cmsg_level != gsock_level() || c->cmsg_type != type)
-		return 0;
+	size_t len = cmsg->cmsg_len - CMSG_LEN(0);
 
 	memset(to, 0, size);
-	memcpy(to, CMSG_DATA(c), len < size ? len : size);
-	return 1;
+	memcpy(to, CMSG_DATA(cmsg), MIN(len, size));
 }
 
-static void get_cmsgs(struct gsock_rx *rx, struct msghdr *msg)
+static void parse_cmsgs(struct gsock_rx *rx, struct msghdr *msg)
 {
 	struct group_query query = {};
-	struct cmsghdr *c;
+	struct cmsghdr *cmsg;
 
-	for (c = CMSG_FIRSTHDR(msg); c; c = CMSG_NXTHDR(msg, c)) {
-		rx->has_info |= get_cmsg(c, GROUP_CMSG_INFO, &rx->info,
-					 sizeof(rx->info));
-		get_cmsg(c, GROUP_CMSG_QUERY, &query, sizeof(query));
-		get_cmsg(c, GROUP_CMSG_REPLY, &rx->reply, sizeof(rx->reply));
+	for (cmsg = CMSG_FIRSTHDR(msg); cmsg; cmsg = CMSG_NXTHDR(msg, cmsg)) {
+		if (cmsg->cmsg_level != gsock_level())
+			continue;
+
+		switch (cmsg->cmsg_type) {
+		case GROUP_CMSG_INFO:
+			copy_cmsg(cmsg, &rx->info, sizeof(rx->info));
+			rx->has_info = true;
+			break;
+		case GROUP_CMSG_QUERY:
+			copy_cmsg(cmsg, &query, sizeof(query));
+			break;
+		case GROUP_CMSG_REPLY:
+			copy_cmsg(cmsg, &rx->reply, sizeof(rx->reply));
+			break;
+		}
 	}
+
 	rx->request.from = rx->sender;
 	rx->request.id = query.id;
 }
@@ -123,26 +137,42 @@ static size_t entry_size(uint32_t type)
 /* Split the event in rx->buf into header, entries and hint. Return 0 or -EPROTO. */
 static int parse_event(struct gsock_rx *rx)
 {
-	struct group_event *ev = &rx->event;
 	struct list list = { .record = rx->buf, .len = rx->len };
-	size_t hint_at;
+	struct group_event *ev = &rx->event;
+	size_t hint_offset;
+	bool is_donor;
 
 	if (rx->len < EVENT_MIN)
 		return -EPROTO;
+
+	/* The first fields give the length of the header, and so the rest of it. */
 	memcpy(ev, rx->buf, EVENT_MIN);
 	list.header_len = ev->header_len;
 	list.entry_len = ev->entry_len;
 	list.entries = (size_t)ev->members + ev->left;
 	list_header(&list, ev, sizeof(*ev));
 
-	/* Packing moves the entries toward the start, and so spares the hint. */
-	hint_at = GROUP_ENTRY_OFFSET(ev, list.entries);
 	rx->entries = list_pack(&list, rx->buf, entry_size(ev->type));
+
+	/* Packing has moved the entries toward the start, so the hint is intact. */
+	hint_offset = GROUP_ENTRY_OFFSET(ev, list.entries);
+	is_donor = ev->type == GROUP_EV_STATE && ev->state == GROUP_STATE_DONOR;
 	rx->hint = NULL;
-	if (ev->type == GROUP_EV_STATE && ev->state == GROUP_STATE_DONOR &&
-	    hint_at + GROUP_HINT_LEN <= rx->len)
-		rx->hint = rx->buf + hint_at;
+	if (is_donor && hint_offset + GROUP_HINT_LEN <= rx->len)
+		rx->hint = rx->buf + hint_offset;
 	return 0;
+}
+
+/* Discard the previous record, so that the accessors return nothing after an error. */
+static void rx_clear(struct gsock_rx *rx)
+{
+	memset(&rx->sender, 0, sizeof(rx->sender));
+	memset(&rx->reply, 0, sizeof(rx->reply));
+	rx->request.id = 0;
+	rx->has_info = false;
+	rx->len = 0;
+	rx->truncated = false;
+	rx->kind = GSOCK_END;
 }
 
 int gsock_recv(int fd, struct gsock_rx *rx, int flags)
@@ -150,44 +180,40 @@ int gsock_recv(int fd, struct gsock_rx *rx, int flags)
 	union {
 		struct cmsghdr align;
 		char buf[CONTROL_MAX];
-	} ctl;
-	struct iovec iov = { rx->buf, rx->size };
+	} control;
+	struct iovec iov = { .iov_base = rx->buf, .iov_len = rx->size };
 	struct msghdr msg = {
 		.msg_name = &rx->sender,
 		.msg_namelen = sizeof(rx->sender),
 		.msg_iov = &iov,
 		.msg_iovlen = 1,
-		.msg_control = &ctl,
-		.msg_controllen = sizeof(ctl),
+		.msg_control = &control,
+		.msg_controllen = sizeof(control),
 	};
-	int saved = errno;
-	ssize_t n;
+	int saved_errno = errno;
+	ssize_t len;
 
-	memset(&rx->sender, 0, sizeof(rx->sender));
-	rx->request.id = 0;
-	memset(&rx->reply, 0, sizeof(rx->reply));
-	rx->has_info = 0;
-	rx->len = 0;
-	rx->truncated = 0;
-	rx->kind = GSOCK_END;
-	n = recvmsg(fd, &msg, flags & ~MSG_TRUNC);
-	if (n < 0) {
-		n = -errno;
-		errno = saved;
-		return n;
-	}
-	rx->len = n;
-	rx->truncated = !!(msg.msg_flags & MSG_TRUNC);
-	if (!n && !(msg.msg_flags & MSG_EOR))
+	rx_clear(rx);
+
+	/* With MSG_TRUNC, the length could exceed the buffer. */
+	len = recvmsg(fd, &msg, flags & ~MSG_TRUNC);
+	if (len < 0)
+		return syscall_result(len, saved_errno);
+	rx->len = len;
+	rx->truncated = msg.msg_flags & MSG_TRUNC;
+
+	/* MSG_EOR distinguishes an empty message from the end of file. */
+	if (!len && !(msg.msg_flags & MSG_EOR))
 		return GSOCK_END;
-	if (!(msg.msg_flags & MSG_NOTIFICATION)) {
-		get_cmsgs(rx, &msg);
+
+	if (msg.msg_flags & MSG_NOTIFICATION) {
+		if (parse_event(rx))
+			return -EPROTO;
+		rx->kind = GSOCK_EVENT;
+	} else {
+		parse_cmsgs(rx, &msg);
 		rx->kind = GSOCK_MESSAGE;
-		return rx->kind;
 	}
-	if (parse_event(rx))
-		return -EPROTO;
-	rx->kind = GSOCK_EVENT;
 	return rx->kind;
 }
 
@@ -198,8 +224,12 @@ int gsock_rx_truncated(const struct gsock_rx *rx)
 
 const void *gsock_rx_data(const struct gsock_rx *rx, size_t *len)
 {
-	*len = rx->kind == GSOCK_MESSAGE ? rx->len : 0;
-	return rx->kind == GSOCK_MESSAGE ? rx->buf : NULL;
+	*len = 0;
+	if (rx->kind != GSOCK_MESSAGE)
+		return NULL;
+
+	*len = rx->len;
+	return rx->buf;
 }
 
 const struct sockaddr_group *gsock_rx_sender(const struct gsock_rx *rx)
@@ -235,10 +265,9 @@ static const struct group_member *rx_list(const struct gsock_rx *rx,
 	*n = 0;
 	if (rx->kind != GSOCK_EVENT || rx->event.type != type)
 		return NULL;
-	if (to > rx->entries)
-		to = rx->entries;
-	if (from > to)
-		from = to;
+
+	to = MIN(to, rx->entries);
+	from = MIN(from, to);
 	*n = to - from;
 	return (const struct group_member *)rx->buf + from;
 }
@@ -256,6 +285,8 @@ const struct group_member *gsock_rx_left(const struct gsock_rx *rx,
 
 	if (rx->event.type == GROUP_EV_CLIENT_LEFT)
 		return rx_list(rx, GROUP_EV_CLIENT_LEFT, 0, rx->event.left, n);
+
+	/* A view lists those that have left after its members. */
 	return rx_list(rx, GROUP_EV_VIEW, members, members + rx->event.left, n);
 }
 
@@ -284,10 +315,14 @@ const void *gsock_rx_hint(const struct gsock_rx *rx)
 
 /* ---- names of constants ---- */
 
+/* clang-format off */
 static const char *const orders[] = {
-	[GROUP_ORDER_DEFAULT] = "default", [GROUP_ORDER_NONE] = "none",
-	[GROUP_ORDER_FIFO] = "fifo",	   [GROUP_ORDER_CAUSAL] = "causal",
-	[GROUP_ORDER_TOTAL] = "total",	   [GROUP_ORDER_SAFE] = "safe",
+	[GROUP_ORDER_DEFAULT] = "default",
+	[GROUP_ORDER_NONE] = "none",
+	[GROUP_ORDER_FIFO] = "fifo",
+	[GROUP_ORDER_CAUSAL] = "causal",
+	[GROUP_ORDER_TOTAL] = "total",
+	[GROUP_ORDER_SAFE] = "safe",
 	[GROUP_ORDER_LOSSY] = "lossy",
 };
 
@@ -324,11 +359,16 @@ static const char *const states[] = {
 };
 
 static const char *const statuses[] = {
-	[GROUP_STATUS_UNBOUND] = "unbound", [GROUP_STATUS_JOINING] = "joining",
-	[GROUP_STATUS_JOINED] = "joined",	[GROUP_STATUS_SUSPENDED] = "suspended",
-	[GROUP_STATUS_LEAVING] = "leaving", [GROUP_STATUS_LEFT] = "left",
-	[GROUP_STATUS_EVICTED] = "evicted", [GROUP_STATUS_CLIENT] = "client",
+	[GROUP_STATUS_UNBOUND] = "unbound",
+	[GROUP_STATUS_JOINING] = "joining",
+	[GROUP_STATUS_JOINED] = "joined",
+	[GROUP_STATUS_SUSPENDED] = "suspended",
+	[GROUP_STATUS_LEAVING] = "leaving",
+	[GROUP_STATUS_LEFT] = "left",
+	[GROUP_STATUS_EVICTED] = "evicted",
+	[GROUP_STATUS_CLIENT] = "client",
 };
+/* clang-format on */
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 

@@ -6,12 +6,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 #include "gsock.h"
 #include "list.h"
+#include "result.h"
 
 #define PARAMETERS "/sys/module/gsock/parameters/"
 
@@ -31,19 +34,24 @@
  */
 static int read_parameter(const char *path, int fallback)
 {
-	int saved = errno, fd = open(path, O_RDONLY | O_CLOEXEC);
+	int saved_errno = errno;
 	char text[16] = "";
 	int num = fallback;
+	int fd;
 
-	if (fd >= 0) {
-		if (read(fd, text, sizeof(text) - 1) > 0 && atoi(text) > 0)
-			num = atoi(text);
-		close(fd);
-	} else if (!access("/sys/module", F_OK)) {
-		num = -EAFNOSUPPORT;
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0) {
+		bool has_sysfs = access("/sys/module", F_OK) == 0;
+
+		errno = saved_errno;
+		return has_sysfs ? -EAFNOSUPPORT : fallback;
 	}
 
-	errno = saved;
+	if (read(fd, text, sizeof(text) - 1) > 0 && atoi(text) > 0)
+		num = atoi(text);
+	close(fd);
+
+	errno = saved_errno;
 	return num;
 }
 
@@ -74,26 +82,27 @@ int gsock_level(void)
 
 int gsock_open(int flags)
 {
-	int family = gsock_family(), saved = errno, fd;
+	bool has_type = flags & ~(SOCK_CLOEXEC | SOCK_NONBLOCK);
+	int family = gsock_family();
+	int saved_errno = errno;
 
 	if (family < 0)
 		return family;
-	if (!(flags & ~(SOCK_CLOEXEC | SOCK_NONBLOCK)))
+
+	if (!has_type)
 		flags |= SOCK_SEQPACKET;
-	fd = socket(family, flags, 0);
-	if (fd < 0)
-		fd = -errno;
-	errno = saved;
-	return fd;
+	return syscall_result(socket(family, flags, 0), saved_errno);
 }
 
+/* Return the address family of @fd, or -errno. */
 static int sock_family(int fd)
 {
 	socklen_t len = sizeof(int);
+	int saved_errno = errno;
 	int family;
 
 	if (getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &family, &len))
-		return -errno;
+		return syscall_result(-1, saved_errno);
 	return family;
 }
 
@@ -101,21 +110,22 @@ static int sock_family(int fd)
 static int call_with_name(int fd, const char *name,
 			  int (*call)(int, const struct sockaddr *, socklen_t))
 {
-	struct sockaddr_group a = { .sgr_kind = GROUP_ADDR_NAME };
+	struct sockaddr_group addr = { .sgr_kind = GROUP_ADDR_NAME };
 	size_t len = strlen(name);
-	int saved = errno, ret = sock_family(fd);
+	int saved_errno = errno;
+	int family, ret;
 
-	if (ret < 0)
-		goto out;
-	a.sgr_family = ret;
-	ret = -ENAMETOOLONG;
+	family = sock_family(fd);
+	if (family < 0)
+		return family;
 	if (len > GROUP_NAME_MAX)
-		goto out;
-	memcpy(a.sgr_name, name, len);
-	ret = call(fd, (struct sockaddr *)&a, sizeof(a)) ? -errno : 0;
-out:
-	errno = saved;
-	return ret;
+		return -ENAMETOOLONG;
+
+	addr.sgr_family = family;
+	memcpy(addr.sgr_name, name, len);
+
+	ret = call(fd, (struct sockaddr *)&addr, sizeof(addr));
+	return syscall_result(ret, saved_errno);
 }
 
 int gsock_join(int fd, const char *name)
@@ -130,32 +140,34 @@ int gsock_connect(int fd, const char *name)
 
 int gsock_leave(int fd)
 {
-	int saved = errno, ret = shutdown(fd, SHUT_WR) ? -errno : 0;
+	int saved_errno = errno;
 
-	errno = saved;
-	return ret;
+	return syscall_result(shutdown(fd, SHUT_WR), saved_errno);
 }
 
 int gsock_self(int fd, struct sockaddr_group *addr)
 {
 	socklen_t len = sizeof(*addr);
-	int saved = errno, ret;
+	int saved_errno = errno;
+	int ret;
 
 	memset(addr, 0, sizeof(*addr));
-	ret = getsockname(fd, (struct sockaddr *)addr, &len) ? -errno : 0;
-	errno = saved;
-	return ret;
+	ret = getsockname(fd, (struct sockaddr *)addr, &len);
+	return syscall_result(ret, saved_errno);
 }
 
 int gsock_member_addr(int fd, const struct group_member *member,
 		      struct sockaddr_group *addr)
 {
-	int ret = gsock_self(fd, addr);
+	int ret;
 
+	/* The socket's own address supplies the family and the name of the group. */
+	ret = gsock_self(fd, addr);
 	if (ret)
 		return ret;
 	if (!*addr->sgr_name)
 		return -ENOTCONN;
+
 	addr->sgr_kind = GROUP_ADDR_MEMBER;
 	addr->sgr_node = member->node;
 	addr->sgr_inc = member->inc;
@@ -167,21 +179,20 @@ int gsock_member_addr(int fd, const struct group_member *member,
 
 static int set_opt(int fd, int opt, const void *val, socklen_t len)
 {
-	int saved = errno;
-	int ret = setsockopt(fd, gsock_level(), opt, val, len) ? -errno : 0;
+	int saved_errno = errno;
+	int ret = setsockopt(fd, gsock_level(), opt, val, len);
 
-	errno = saved;
-	return ret;
+	return syscall_result(ret, saved_errno);
 }
 
+/* Return the number of bytes that the kernel has written to @val, or -errno. */
 static int get_opt(int fd, int opt, void *val, socklen_t len)
 {
-	int saved = errno;
-	int ret = getsockopt(fd, gsock_level(), opt, val, &len) ? -errno :
-								  (int)len;
+	int saved_errno = errno;
 
-	errno = saved;
-	return ret;
+	if (getsockopt(fd, gsock_level(), opt, val, &len))
+		return syscall_result(-1, saved_errno);
+	return len;
 }
 
 /* Get a structure of @size bytes. Fields that the kernel lacks are set to 0. */
@@ -202,12 +213,13 @@ static int get_struct(int fd, int opt, void *val, socklen_t size)
  */
 static int get_list(int fd, int opt, struct list *list)
 {
-	uint64_t size =
-		list->header_len + (uint64_t)list->entries * list->entry_len;
+	uint64_t entries_size = (uint64_t)list->entries * list->entry_len;
+	uint64_t size = list->header_len + entries_size;
 	int len;
 
 	if (size > INT32_MAX)
 		return -EINVAL;
+
 	list->record = malloc(size);
 	if (!list->record)
 		return -ENOMEM;
@@ -217,6 +229,7 @@ static int get_list(int fd, int opt, struct list *list)
 		free(list->record);
 		return len;
 	}
+
 	list->len = len;
 	return 0;
 }
@@ -228,7 +241,10 @@ int gsock_set_events(int fd, unsigned int mask)
 
 int gsock_set_suspend_signal(int fd, int sig)
 {
-	/* A failure here makes the option fail too. */
+	/*
+	 * The signal goes to the owner of the socket, so there must be one. If fcntl()
+	 * fails, so does the option.
+	 */
 	if (sig && !fcntl(fd, F_GETOWN))
 		fcntl(fd, F_SETOWN, getpid());
 	return set_opt(fd, GROUP_SUSPEND_SIGNAL, &sig, sizeof(sig));
@@ -336,7 +352,7 @@ int gsock_get_nodes(int fd, struct group_nodes *view, size_t view_size,
 	list.header_len = head.header_len;
 	list.entry_len = head.entry_len;
 	if (nodes)
-		list.entries = max < NODES_MAX ? max : NODES_MAX;
+		list.entries = MIN(max, NODES_MAX);
 
 	ret = get_list(fd, GROUP_NODES, &list);
 	if (ret)
@@ -349,21 +365,26 @@ int gsock_get_nodes(int fd, struct group_nodes *view, size_t view_size,
 
 /* ---- waiting ---- */
 
-/* Return 0 if the socket has joined, 1 if the join is in progress, or -errno. */
+/* The result of join_state() while the join is in progress. */
+#define JOIN_PENDING 1
+
+/* Return 0 if the socket has joined, JOIN_PENDING, or -errno. */
 static int join_state(int fd)
 {
-	struct group_status st;
-	int ret = gsock_get_status(fd, &st, sizeof(st));
+	struct group_status status;
+	int ret;
 
+	ret = gsock_get_status(fd, &status, sizeof(status));
 	if (ret)
 		return ret;
-	if (st.error)
-		return -st.error;
-	switch (st.state) {
+	if (status.error)
+		return -status.error;
+
+	switch (status.state) {
 	case GROUP_STATUS_UNBOUND:
 		return -ENOTCONN;
 	case GROUP_STATUS_JOINING:
-		return 1;
+		return JOIN_PENDING;
 	case GROUP_STATUS_JOINED:
 	case GROUP_STATUS_CLIENT:
 	case GROUP_STATUS_SUSPENDED:
@@ -392,12 +413,12 @@ static int ms_until(int64_t deadline)
 /* Call poll(2). Return revents, 0 on timeout, or -errno. */
 static int poll_one(int fd, int events, int timeout_ms)
 {
-	struct pollfd p = { .fd = fd, .events = events };
-	int saved = errno;
-	int ret = poll(&p, 1, timeout_ms) < 0 ? -errno : p.revents;
+	struct pollfd pollfd = { .fd = fd, .events = events };
+	int saved_errno = errno;
 
-	errno = saved;
-	return ret;
+	if (poll(&pollfd, 1, timeout_ms) < 0)
+		return syscall_result(-1, saved_errno);
+	return pollfd.revents;
 }
 
 int gsock_poll(int fd, int events, int timeout_ms)
@@ -405,108 +426,156 @@ int gsock_poll(int fd, int events, int timeout_ms)
 	int64_t deadline = now_ms() + timeout_ms;
 	int ret = poll_one(fd, events, timeout_ms);
 
+	/* A signal interrupts only a wait without a time limit. */
 	while (ret == -EINTR && timeout_ms >= 0)
 		ret = poll_one(fd, events, ms_until(deadline));
+
 	return ret ? ret : -ETIMEDOUT;
 }
 
 int gsock_join_wait(int fd, int timeout_ms)
 {
 	int64_t deadline = now_ms() + timeout_ms;
-	int ret, left;
+	bool has_deadline = timeout_ms >= 0;
 
-	while ((ret = join_state(fd)) == 1) {
-		left = timeout_ms < 0 ? JOIN_POLL_MS : ms_until(deadline);
-		if (!left)
+	for (;;) {
+		int wait_ms, ret;
+
+		ret = join_state(fd);
+		if (ret != JOIN_PENDING)
+			return ret;
+
+		wait_ms = has_deadline ? ms_until(deadline) : JOIN_POLL_MS;
+		if (!wait_ms)
 			return -ETIMEDOUT;
+
+		/* A signal interrupts only a wait without a time limit. */
 		ret = poll_one(fd, POLLIN | POLLOUT,
-			       left < JOIN_POLL_MS ? left : JOIN_POLL_MS);
-		if (ret < 0 && (ret != -EINTR || timeout_ms < 0))
-			break;
+			       MIN(wait_ms, JOIN_POLL_MS));
+		if (ret == -EINTR && has_deadline)
+			continue;
+		if (ret < 0)
+			return ret;
 	}
-	return ret;
 }
 
 /* ---- sending ---- */
 
-static void add_cmsg(struct msghdr *msg, int type, const void *val,
-		     size_t len)
+/* Append a control message. The caller provides the room in @msg->msg_control. */
+static void add_cmsg(struct msghdr *msg, int type, const void *val, size_t len)
 {
-	struct cmsghdr *c = (struct cmsghdr *)((char *)msg->msg_control +
-					       msg->msg_controllen);
+	char *end = (char *)msg->msg_control + msg->msg_controllen;
+	struct cmsghdr *cmsg = (struct cmsghdr *)end;
 
-	c->cmsg_level = gsock_level();
-	c->cmsg_type = type;
-	c->cmsg_len = CMSG_LEN(len);
-	memcpy(CMSG_DATA(c), val, len);
+	cmsg->cmsg_level = gsock_level();
+	cmsg->cmsg_type = type;
+	cmsg->cmsg_len = CMSG_LEN(len);
+	memcpy(CMSG_DATA(cmsg), val, len);
+
 	msg->msg_controllen += CMSG_SPACE(len);
 }
 
 /* Bytes in the longest control message, which is GROUP_CMSG_TO. */
-#define EXTRA_MAX (GROUP_TO_MAX * sizeof(struct group_member))
+#define CMSG_DATA_MAX (GROUP_TO_MAX * sizeof(struct group_member))
 
-/* A control message to send in addition to the order; type 0 means none. */
-struct extra {
-	int type;
-	const void *val;
+/**
+ * struct message - a message to send
+ * @to: the destination, or NULL for the socket's group
+ * @data: the payload
+ * @len: bytes in @data
+ * @order: GROUP_ORDER_*
+ * @cmsg_type: the type of a control message besides the order, or 0 for none
+ * @cmsg_data: its contents
+ * @cmsg_len: bytes in @cmsg_data, at most CMSG_DATA_MAX
+ */
+struct message {
+	const struct sockaddr_group *to;
+	const void *data;
 	size_t len;
+	int order;
+	int cmsg_type;
+	const void *cmsg_data;
+	size_t cmsg_len;
 };
 
-static int send_msg(int fd, const struct sockaddr_group *to, struct extra extra,
-		    const void *data, size_t len, int order, int flags)
+static int send_message(int fd, const struct message *m, int flags)
 {
 	union {
 		struct cmsghdr align;
-		char buf[CMSG_SPACE(sizeof(int)) + CMSG_SPACE(EXTRA_MAX)];
-	} ctl = {};
-	struct iovec iov = { (void *)data, len };
+		char buf[CMSG_SPACE(sizeof(int)) + CMSG_SPACE(CMSG_DATA_MAX)];
+	} control = {};
+	struct iovec iov = { .iov_base = (void *)m->data, .iov_len = m->len };
 	struct msghdr msg = {
-		.msg_name = (void *)to,
-		.msg_namelen = to ? sizeof(*to) : 0,
+		.msg_name = (void *)m->to,
+		.msg_namelen = m->to ? sizeof(*m->to) : 0,
 		.msg_iov = &iov,
 		.msg_iovlen = 1,
-		.msg_control = &ctl,
+		.msg_control = &control,
 	};
-	int saved = errno, ret;
+	int saved_errno = errno;
 
-	if (order != GROUP_ORDER_DEFAULT)
-		add_cmsg(&msg, GROUP_CMSG_ORDER, &order, sizeof(order));
-	if (extra.type)
-		add_cmsg(&msg, extra.type, extra.val, extra.len);
+	if (m->order != GROUP_ORDER_DEFAULT)
+		add_cmsg(&msg, GROUP_CMSG_ORDER, &m->order, sizeof(m->order));
+	if (m->cmsg_type)
+		add_cmsg(&msg, m->cmsg_type, m->cmsg_data, m->cmsg_len);
 	if (!msg.msg_controllen)
 		msg.msg_control = NULL;
-	ret = sendmsg(fd, &msg, flags | MSG_NOSIGNAL) < 0 ? -errno : 0;
-	errno = saved;
-	return ret;
+
+	if (sendmsg(fd, &msg, flags | MSG_NOSIGNAL) < 0)
+		return syscall_result(-1, saved_errno);
+	return 0;
 }
 
 int gsock_send(int fd, const void *data, size_t len, int order, int flags)
 {
-	return send_msg(fd, NULL, (struct extra){}, data, len, order, flags);
+	struct message m = { .data = data, .len = len, .order = order };
+
+	return send_message(fd, &m, flags);
 }
 
-int gsock_send_to(int fd, const struct sockaddr_group *member,
-		  const void *data, size_t len, int order, int flags)
+int gsock_send_to(int fd, const struct sockaddr_group *member, const void *data,
+		  size_t len, int order, int flags)
 {
-	return send_msg(fd, member, (struct extra){}, data, len, order, flags);
+	struct message m = {
+		.to = member,
+		.data = data,
+		.len = len,
+		.order = order,
+	};
+
+	return send_message(fd, &m, flags);
 }
 
 int gsock_send_subset(int fd, const struct group_member *to, unsigned int n,
 		      const void *data, size_t len, int order, int flags)
 {
-	struct extra extra = { GROUP_CMSG_TO, to, n * sizeof(*to) };
+	struct message m = {
+		.data = data,
+		.len = len,
+		.order = order,
+		.cmsg_type = GROUP_CMSG_TO,
+		.cmsg_data = to,
+		.cmsg_len = n * sizeof(*to),
+	};
 
 	if (n > GROUP_TO_MAX)
 		return -EINVAL;
-	return send_msg(fd, NULL, extra, data, len, order, flags);
+	return send_message(fd, &m, flags);
 }
 
 int gsock_send_in_view(int fd, const struct group_view_id *view,
 		       const void *data, size_t len, int order, int flags)
 {
-	struct extra extra = { GROUP_CMSG_VIEW, view, sizeof(*view) };
+	struct message m = {
+		.data = data,
+		.len = len,
+		.order = order,
+		.cmsg_type = GROUP_CMSG_VIEW,
+		.cmsg_data = view,
+		.cmsg_len = sizeof(*view),
+	};
 
-	return send_msg(fd, NULL, extra, data, len, order, flags);
+	return send_message(fd, &m, flags);
 }
 
 int gsock_flush(int fd, int timeout_ms)
@@ -514,10 +583,13 @@ int gsock_flush(int fd, int timeout_ms)
 	int64_t deadline = now_ms() + timeout_ms;
 	int ret;
 
-	for (;; timeout_ms = ms_until(deadline)) {
+	for (;;) {
+		/* A signal interrupts only a wait without a time limit. */
 		ret = set_opt(fd, GROUP_FLUSH, &timeout_ms, sizeof(timeout_ms));
 		if (ret != -EINTR || timeout_ms < 0)
 			return ret;
+
+		timeout_ms = ms_until(deadline);
 	}
 }
 
@@ -527,11 +599,19 @@ int gsock_query(int fd, const struct sockaddr_group *to,
 		const struct group_query *query, size_t query_size,
 		const void *data, size_t len, int order, int flags)
 {
-	struct extra extra = { GROUP_CMSG_QUERY, query, query_size };
+	struct message m = {
+		.to = to,
+		.data = data,
+		.len = len,
+		.order = order,
+		.cmsg_type = GROUP_CMSG_QUERY,
+		.cmsg_data = query,
+		.cmsg_len = query_size,
+	};
 
-	if (query_size > EXTRA_MAX)
+	if (query_size > CMSG_DATA_MAX)
 		return -E2BIG;
-	return send_msg(fd, to, extra, data, len, order, flags);
+	return send_message(fd, &m, flags);
 }
 
 int gsock_cancel(int fd, uint32_t id)
@@ -542,13 +622,24 @@ int gsock_cancel(int fd, uint32_t id)
 int gsock_reply(int fd, const struct gsock_request *request, const void *data,
 		size_t len, int flags)
 {
-	struct group_reply reply = { .reason = data ? 0 :
-						      GROUP_REASON_DECLINED };
-	struct extra extra = { GROUP_CMSG_REPLY, &reply, sizeof(reply) };
+	struct group_reply reply = {};
+	struct message m = {
+		.data = data,
+		.len = len,
+		.order = GROUP_ORDER_DEFAULT,
+		.cmsg_type = GROUP_CMSG_REPLY,
+		.cmsg_data = &reply,
+		.cmsg_len = sizeof(reply),
+	};
 
 	if (!request)
 		return -EINVAL;
+
+	m.to = &request->from;
 	reply.id = request->id;
-	return send_msg(fd, &request->from, extra, data, data ? len : 0,
-			GROUP_ORDER_DEFAULT, flags);
+	if (!data) {
+		reply.reason = GROUP_REASON_DECLINED;
+		m.len = 0;
+	}
+	return send_message(fd, &m, flags);
 }

@@ -8,17 +8,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 #include "gsock.h"
+#include "result.h"
 
-#define FIRST_BUFFER 65536
-
-/* Convert the result @ret of a system call into a value or -errno; restore errno. */
-static ssize_t result(ssize_t ret, int saved)
-{
-	if (ret < 0)
-		ret = -errno;
-	errno = saved;
-	return ret;
-}
+/* Bytes that are allocated for a snapshot at first. The buffer doubles when it is full. */
+#define INITIAL_BUFFER_SIZE 65536
 
 /*
  * Return 0 if @fd is the descriptor of a transfer, or else -errno. On a group's
@@ -27,93 +20,145 @@ static ssize_t result(ssize_t ret, int saved)
 static int check_transfer(int fd)
 {
 	socklen_t len = sizeof(int);
-	int saved = errno, type, family;
+	int saved_errno = errno;
+	int type, family;
 
 	if (getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &len) ||
 	    getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &family, &len))
-		return result(-1, saved);
-	return type == SOCK_STREAM && family == gsock_family() ? 0 : -EINVAL;
+		return syscall_result(-1, saved_errno);
+
+	if (type != SOCK_STREAM || family != gsock_family())
+		return -EINVAL;
+	return 0;
 }
 
 int gsock_set_xfer(int fd, const struct group_xfer *state, size_t size)
 {
-	int saved = errno;
+	int saved_errno = errno;
+	int ret = setsockopt(fd, gsock_level(), GROUP_XFER, state, size);
 
-	return result(setsockopt(fd, gsock_level(), GROUP_XFER, state, size),
-		      saved);
+	return syscall_result(ret, saved_errno);
 }
 
 int gsock_state_accept(int fd)
 {
-	int saved = errno;
+	int saved_errno = errno;
+	int xfer = accept4(fd, NULL, NULL, SOCK_CLOEXEC);
 
-	return result(accept4(fd, NULL, NULL, SOCK_CLOEXEC), saved);
+	return syscall_result(xfer, saved_errno);
 }
 
 int gsock_state_send(int xfer, const void *data, size_t len)
 {
-	int saved = errno;
-	size_t done;
-	ssize_t n = check_transfer(xfer);
+	int saved_errno = errno;
+	size_t sent = 0;
+	int err;
 
-	if (n)
-		return n;
-	for (done = 0; done < len; done += n) {
-		n = write(xfer, (const char *)data + done, len - done);
+	err = check_transfer(xfer);
+	if (err)
+		return err;
+
+	while (sent < len) {
+		ssize_t n = write(xfer, (const char *)data + sent, len - sent);
+
 		if (n < 0)
-			return result(n, saved);
+			return syscall_result(n, saved_errno);
+		sent += n;
 	}
-	return result(shutdown(xfer, SHUT_WR), saved);
+
+	/* The end of file tells the recipient that the snapshot is complete. */
+	return syscall_result(shutdown(xfer, SHUT_WR), saved_errno);
 }
 
-/* Enlarge the buffer *@buf of *@size bytes, up to @max. Return 0 or -ENOMEM. */
-static int grow(char **buf, size_t *size, size_t max)
-{
-	size_t step = *size ? *size : FIRST_BUFFER;
-	size_t want = step < max - *size ? *size + step : max;
-	char *larger = realloc(*buf, want ? want : 1);
+/* A snapshot that is being received. @len of the @size bytes at @data are used. */
+struct snapshot {
+	char *data;
+	size_t len;
+	size_t size;
+};
 
-	if (!larger)
+/* Enlarge the buffer of @snapshot, up to @max bytes. Return 0 or -ENOMEM. */
+static int grow(struct snapshot *snapshot, size_t max)
+{
+	size_t step = snapshot->size ? snapshot->size : INITIAL_BUFFER_SIZE;
+	size_t size = max;
+	char *data;
+
+	if (step < max - snapshot->size)
+		size = snapshot->size + step;
+
+	/* With a size of 0, realloc() would free the buffer. */
+	data = realloc(snapshot->data, size ? size : 1);
+	if (!data)
 		return -ENOMEM;
-	*buf = larger;
-	*size = want;
+
+	snapshot->data = data;
+	snapshot->size = size;
 	return 0;
+}
+
+/* Return 0 if @xfer is at the end of file, -EMSGSIZE if it has more data, or -errno. */
+static int expect_eof(int xfer)
+{
+	char excess;
+	ssize_t n = read(xfer, &excess, 1);
+
+	if (n < 0)
+		return -errno;
+	return n ? -EMSGSIZE : 0;
+}
+
+/* Read up to the end of file. Return 0 or -errno; the caller frees @snapshot->data. */
+static int read_snapshot(int xfer, struct snapshot *snapshot, size_t max)
+{
+	for (;;) {
+		ssize_t n;
+
+		if (snapshot->len == snapshot->size && grow(snapshot, max))
+			return -ENOMEM;
+		if (snapshot->len == max)
+			return expect_eof(xfer);
+
+		n = read(xfer, snapshot->data + snapshot->len,
+			 snapshot->size - snapshot->len);
+		if (n < 0)
+			return -errno;
+		if (n == 0)
+			return 0;
+		snapshot->len += n;
+	}
 }
 
 int gsock_state_recv(int xfer, size_t max, void **data, size_t *len)
 {
-	size_t size = 0, done = 0;
-	char *buf = NULL, extra;
-	int saved = errno;
-	ssize_t n = check_transfer(xfer);
+	struct snapshot snapshot = {};
+	int saved_errno = errno;
+	int err;
 
-	if (n)
-		return n;
-	do {
-		n = done == size ? grow(&buf, &size, max) : 0;
-		if (n)
-			break;
-		if (done < size)
-			n = result(read(xfer, buf + done, size - done), saved);
-		else
-			n = result(read(xfer, &extra, 1), saved);
-		if (n > 0 && done == size)
-			n = -EMSGSIZE;
-		done += n > 0 ? n : 0;
-	} while (n > 0);
-	if (n) {
-		free(buf);
+	err = check_transfer(xfer);
+	if (err)
+		return err;
+
+	err = read_snapshot(xfer, &snapshot, max);
+	if (err) {
+		free(snapshot.data);
 	} else {
-		*data = buf;
-		*len = done;
+		*data = snapshot.data;
+		*len = snapshot.len;
 	}
-	errno = saved;
-	return n;
+
+	errno = saved_errno;
+	return err;
 }
 
 int gsock_state_confirm(int xfer)
 {
-	int saved = errno, err = check_transfer(xfer);
+	int saved_errno = errno;
+	int err;
 
-	return err ? err : result(shutdown(xfer, SHUT_RD), saved);
+	err = check_transfer(xfer);
+	if (err)
+		return err;
+
+	return syscall_result(shutdown(xfer, SHUT_RD), saved_errno);
 }

@@ -16,14 +16,17 @@
 /* More than the number of settings that a node has. */
 #define SETTINGS_MAX 16
 
-/* Settings that are changed atomically. @str is NULL for a numeric setting. */
+/* The value of the attribute @attr: @str, or @num if @str is NULL. */
+struct setting {
+	int attr;
+	uint64_t num;
+	char *str;
+};
+
+/* Settings that are changed atomically. */
 struct gsock_settings {
 	int n;
-	struct {
-		int attr;
-		uint64_t num;
-		char *str;
-	} item[SETTINGS_MAX];
+	struct setting item[SETTINGS_MAX];
 };
 
 int gsock_settings_new(struct gsock_settings **settings)
@@ -43,6 +46,7 @@ void gsock_settings_free(struct gsock_settings *settings)
 	free(settings);
 }
 
+/* Add a setting, or replace the earlier value of @attr. Take ownership of @str. */
 static int settings_put(struct gsock_settings *settings, int attr, uint64_t num,
 			char *str)
 {
@@ -51,12 +55,14 @@ static int settings_put(struct gsock_settings *settings, int attr, uint64_t num,
 	for (i = 0; i < settings->n; i++)
 		if (settings->item[i].attr == attr)
 			break;
+
 	if (i == SETTINGS_MAX) {
 		free(str);
 		return -ENOSPC;
 	}
 	if (i == settings->n)
 		settings->n++;
+
 	free(settings->item[i].str);
 	settings->item[i].attr = attr;
 	settings->item[i].num = num;
@@ -83,11 +89,14 @@ int gsock_settings_put_str(struct gsock_settings *settings, int attr,
 {
 	char *str = strdup(value);
 
-	return str ? settings_put(settings, attr, 0, str) : -ENOMEM;
+	if (!str)
+		return -ENOMEM;
+	return settings_put(settings, attr, 0, str);
 }
 
 /* ---- the node ---- */
 
+/* Send a request without attributes, and store the records of the reply in *@out. */
 static int get(struct gsock_ctx *ctx, int cmd, int flags,
 	       struct gsock_rec **out)
 {
@@ -100,60 +109,90 @@ int gsock_node_get(struct gsock_ctx *ctx, struct gsock_rec **node)
 	return get(ctx, GSOCK_CMD_NODE_GET, 0, node);
 }
 
+/* Return 0 or an error code of libnl. */
+static int put_setting(struct nl_msg *msg, const struct setting *setting)
+{
+	if (setting->str)
+		return nla_put_string(msg, setting->attr, setting->str);
+	if (setting_is_u64(setting->attr))
+		return nla_put_u64(msg, setting->attr, setting->num);
+	return nla_put_u32(msg, setting->attr, setting->num);
+}
+
 int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_settings *settings)
 {
 	struct nl_msg *msg = gsock_nl_msg(ctx, GSOCK_CMD_NODE_SET, 0);
-	int i, ret = 0;
+	int i, ret;
 
 	for (i = 0; msg && i < settings->n; i++) {
-		if (settings->item[i].str)
-			ret = nla_put_string(msg, settings->item[i].attr,
-					     settings->item[i].str);
-		else if (setting_is_u64(settings->item[i].attr))
-			ret = nla_put_u64(msg, settings->item[i].attr,
-					  settings->item[i].num);
-		else
-			ret = nla_put_u32(msg, settings->item[i].attr,
-					  settings->item[i].num);
+		ret = put_setting(msg, &settings->item[i]);
 		if (ret) {
 			nlmsg_free(msg);
 			return gsock_nl_errno(ret);
 		}
 	}
+
 	return gsock_nl_request(ctx, msg, NULL);
 }
 
 int gsock_node_forget(struct gsock_ctx *ctx)
 {
-	return gsock_nl_request(
-		ctx, gsock_nl_msg(ctx, GSOCK_CMD_NODE_FORGET, 0), NULL);
+	struct nl_msg *msg = gsock_nl_msg(ctx, GSOCK_CMD_NODE_FORGET, 0);
+
+	return gsock_nl_request(ctx, msg, NULL);
 }
 
 /* ---- bearers and peers ---- */
 
-/* Send a request with an address. Only a bearer can have @dev and @discover. */
-static int addr_do(struct gsock_ctx *ctx, int cmd, int family, const void *addr,
-		   uint16_t port, const char *dev, int discover)
+/* Add an address of AF_INET or AF_INET6, and @port unless it is 0. Return 0 or -errno. */
+static int put_addr(struct nl_msg *msg, int family, const void *addr,
+		    uint16_t port)
 {
-	struct nl_msg *msg;
-	int ret, len = family == AF_INET ? 4 : 16;
+	int len = family == AF_INET ? sizeof(struct in_addr) :
+				      sizeof(struct in6_addr);
+	int ret;
 
-	if (family != AF_INET && family != AF_INET6)
-		return -EINVAL;
-	msg = gsock_nl_msg(ctx, cmd, 0);
-	if (!msg)
-		return -ENOMEM;
 	ret = nla_put(msg, GSOCK_A_PEER_ADDR, len, addr);
 	if (!ret && port)
 		ret = nla_put_u32(msg, GSOCK_A_PEER_PORT, port);
-	if (!ret && dev)
-		ret = nla_put_string(msg, GSOCK_A_BEARER_DEV, dev);
-	if (!ret && discover)
+	return gsock_nl_errno(ret);
+}
+
+static int put_bearer_options(struct nl_msg *msg,
+			      const struct gsock_bearer_options *options)
+{
+	int ret = 0;
+
+	if (options->dev)
+		ret = nla_put_string(msg, GSOCK_A_BEARER_DEV, options->dev);
+	if (!ret && options->discover)
 		ret = nla_put_u32(msg, GSOCK_A_BEARER_DISCOVER, 1);
+	return gsock_nl_errno(ret);
+}
+
+/* Send a request with an address. @options is NULL unless a bearer is added. */
+static int addr_request(struct gsock_ctx *ctx, int cmd, int family,
+			const void *addr, uint16_t port,
+			const struct gsock_bearer_options *options)
+{
+	struct nl_msg *msg;
+	int ret;
+
+	if (family != AF_INET && family != AF_INET6)
+		return -EINVAL;
+
+	msg = gsock_nl_msg(ctx, cmd, 0);
+	if (!msg)
+		return -ENOMEM;
+
+	ret = put_addr(msg, family, addr, port);
+	if (!ret && options)
+		ret = put_bearer_options(msg, options);
 	if (ret) {
 		nlmsg_free(msg);
-		return gsock_nl_errno(ret);
+		return ret;
 	}
+
 	return gsock_nl_request(ctx, msg, NULL);
 }
 
@@ -167,14 +206,15 @@ int gsock_bearer_add(struct gsock_ctx *ctx, int family, const void *addr,
 	if (ret)
 		return ret;
 
-	return addr_do(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port,
-		       options.dev, options.discover);
+	return addr_request(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port,
+			    &options);
 }
 
 int gsock_bearer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		     uint16_t port)
 {
-	return addr_do(ctx, GSOCK_CMD_BEARER_DEL, family, addr, port, NULL, 0);
+	return addr_request(ctx, GSOCK_CMD_BEARER_DEL, family, addr, port,
+			    NULL);
 }
 
 int gsock_bearer_list(struct gsock_ctx *ctx, struct gsock_rec **bearers)
@@ -185,63 +225,73 @@ int gsock_bearer_list(struct gsock_ctx *ctx, struct gsock_rec **bearers)
 int gsock_peer_add(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port)
 {
-	return addr_do(ctx, GSOCK_CMD_PEER_ADD, family, addr, port, NULL, 0);
+	return addr_request(ctx, GSOCK_CMD_PEER_ADD, family, addr, port, NULL);
 }
 
 static int put_sockaddr(struct nl_msg *msg, const struct sockaddr *addr)
 {
 	const struct sockaddr_in6 *v6 = (const void *)addr;
 	const struct sockaddr_in *v4 = (const void *)addr;
-	in_port_t port;
-	int ret;
 
 	switch (addr->sa_family) {
 	case AF_INET:
-		ret = nla_put(msg, GSOCK_A_PEER_ADDR, 4, &v4->sin_addr);
-		port = v4->sin_port;
-		break;
+		return put_addr(msg, AF_INET, &v4->sin_addr,
+				ntohs(v4->sin_port));
 	case AF_INET6:
-		ret = nla_put(msg, GSOCK_A_PEER_ADDR, 16, &v6->sin6_addr);
-		port = v6->sin6_port;
-		break;
+		return put_addr(msg, AF_INET6, &v6->sin6_addr,
+				ntohs(v6->sin6_port));
 	default:
 		return -EINVAL;
 	}
-	if (!ret && port)
-		ret = nla_put_u32(msg, GSOCK_A_PEER_PORT, ntohs(port));
-	return gsock_nl_errno(ret);
+}
+
+/* Add a further address of a multihomed peer. Return 0 or -errno. */
+static int put_alt_addr(struct nl_msg *msg, const struct sockaddr *addr)
+{
+	struct nlattr *nest;
+	int ret;
+
+	nest = nla_nest_start(msg, GSOCK_A_PEER_ALT_ADDR | NLA_F_NESTED);
+	if (!nest)
+		return -EMSGSIZE;
+
+	ret = put_sockaddr(msg, addr);
+	if (ret)
+		return ret;
+
+	nla_nest_end(msg, nest);
+	return 0;
 }
 
 int gsock_peer_add_node(struct gsock_ctx *ctx,
 			const struct sockaddr *const addrs[], size_t n)
 {
-	struct nl_msg *msg = n ? gsock_nl_msg(ctx, GSOCK_CMD_PEER_ADD, 0) :
-				 NULL;
-	struct nlattr *nest;
-	int ret = 0;
+	struct nl_msg *msg;
 	size_t i;
+	int ret;
 
+	if (!n)
+		return -EINVAL;
+
+	msg = gsock_nl_msg(ctx, GSOCK_CMD_PEER_ADD, 0);
 	if (!msg)
-		return n ? -ENOMEM : -EINVAL;
+		return -ENOMEM;
+
 	ret = put_sockaddr(msg, addrs[0]);
-	for (i = 1; !ret && i < n; i++) {
-		nest = nla_nest_start(msg,
-				      GSOCK_A_PEER_ALT_ADDR | NLA_F_NESTED);
-		ret = nest ? put_sockaddr(msg, addrs[i]) : -EMSGSIZE;
-		if (!ret)
-			nla_nest_end(msg, nest);
-	}
+	for (i = 1; !ret && i < n; i++)
+		ret = put_alt_addr(msg, addrs[i]);
 	if (ret) {
 		nlmsg_free(msg);
 		return ret;
 	}
+
 	return gsock_nl_request(ctx, msg, NULL);
 }
 
 int gsock_peer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port)
 {
-	return addr_do(ctx, GSOCK_CMD_PEER_DEL, family, addr, port, NULL, 0);
+	return addr_request(ctx, GSOCK_CMD_PEER_DEL, family, addr, port, NULL);
 }
 
 int gsock_peer_list(struct gsock_ctx *ctx, struct gsock_rec **peers)
@@ -252,32 +302,41 @@ int gsock_peer_list(struct gsock_ctx *ctx, struct gsock_rec **peers)
 /* ---- keys ---- */
 
 /* Send a request with a secret, or with the id of the key none if @secret is NULL. */
-static int secret_do(struct gsock_ctx *ctx, int cmd, const void *secret,
-		     struct gsock_rec **out)
+static int secret_request(struct gsock_ctx *ctx, int cmd, const void *secret,
+			  struct gsock_rec **out)
 {
 	struct nl_msg *msg = gsock_nl_msg(ctx, cmd, 0);
 	int ret;
 
 	if (!msg)
 		return -ENOMEM;
-	/* With NLCB=debug in the environment, libnl prints each request. */
+
+	/* With NLCB=debug in the environment, libnl would print the secret. */
 	nl_socket_modify_cb(ctx->sk, NL_CB_MSG_OUT, NL_CB_DEFAULT, NULL, NULL);
-	ret = secret ? nla_put(msg, GSOCK_A_KEY_SECRET, GSOCK_KEY_LEN, secret) :
-		       nla_put_u32(msg, GSOCK_A_KEY_ID, GSOCK_KEY_NONE);
+
+	if (secret)
+		ret = nla_put(msg, GSOCK_A_KEY_SECRET, GSOCK_KEY_LEN, secret);
+	else
+		ret = nla_put_u32(msg, GSOCK_A_KEY_ID, GSOCK_KEY_NONE);
 	if (ret) {
 		nlmsg_free(msg);
 		return gsock_nl_errno(ret);
 	}
+
 	return gsock_nl_request(ctx, msg, out);
 }
 
 int gsock_key_derive(struct gsock_ctx *ctx, const void *secret, uint32_t *id)
 {
 	struct gsock_rec *rec = NULL;
-	int ret = secret_do(ctx, GSOCK_CMD_KEY_DERIVE, secret, &rec);
+	int ret;
 
+	ret = secret_request(ctx, GSOCK_CMD_KEY_DERIVE, secret, &rec);
+	if (ret)
+		return ret;
 	if (!rec)
-		return ret ? ret : -EPROTO;
+		return -EPROTO;
+
 	*id = gsock_rec_num(rec, GSOCK_A_KEY_ID);
 	gsock_rec_free(rec);
 	return 0;
@@ -285,10 +344,10 @@ int gsock_key_derive(struct gsock_ctx *ctx, const void *secret, uint32_t *id)
 
 int gsock_key_add(struct gsock_ctx *ctx, const void *secret)
 {
-	return secret_do(ctx, GSOCK_CMD_KEY_ADD, secret, NULL);
+	return secret_request(ctx, GSOCK_CMD_KEY_ADD, secret, NULL);
 }
 
-static int key_do(struct gsock_ctx *ctx, int cmd, uint32_t id, int force)
+static int key_request(struct gsock_ctx *ctx, int cmd, uint32_t id, int force)
 {
 	struct nl_msg *msg = gsock_nl_msg(ctx, cmd, 0);
 
@@ -302,12 +361,12 @@ static int key_do(struct gsock_ctx *ctx, int cmd, uint32_t id, int force)
 
 int gsock_key_use(struct gsock_ctx *ctx, uint32_t id, int force)
 {
-	return key_do(ctx, GSOCK_CMD_KEY_USE, id, force);
+	return key_request(ctx, GSOCK_CMD_KEY_USE, id, force);
 }
 
 int gsock_key_del(struct gsock_ctx *ctx, uint32_t id, int force)
 {
-	return key_do(ctx, GSOCK_CMD_KEY_DEL, id, force);
+	return key_request(ctx, GSOCK_CMD_KEY_DEL, id, force);
 }
 
 int gsock_key_list(struct gsock_ctx *ctx, struct gsock_rec **nodes)
@@ -321,10 +380,11 @@ static int get_by_name(struct gsock_ctx *ctx, int cmd, int flags, int attr,
 		       const char *name, struct gsock_rec **out)
 {
 	struct nl_msg *msg = gsock_nl_msg(ctx, cmd, flags);
-	int ret;
+	int ret = 0;
 
 	*out = NULL;
-	ret = msg ? nla_put_string(msg, attr, name) : 0;
+	if (msg)
+		ret = nla_put_string(msg, attr, name);
 	if (ret) {
 		nlmsg_free(msg);
 		return gsock_nl_errno(ret);
@@ -379,16 +439,38 @@ int gsock_peer_ping(struct gsock_ctx *ctx, uint32_t path)
 
 /* ---- expulsions ---- */
 
-static int expulsion_do(struct gsock_ctx *ctx, const char *host, int expel,
-			int force, uint64_t stamp)
+/**
+ * struct expulsion - a request of GSOCK_CMD_EXPULSION_SET
+ * @host: the host
+ * @expelled: expel @host; otherwise readmit it
+ * @force: GSOCK_A_EXPULSION_FORCE
+ * @stamp: the stamp of a saved record that is restored, or 0
+ */
+struct expulsion {
+	const char *host;
+	bool expelled;
+	bool force;
+	uint64_t stamp;
+};
+
+/* Return false if the attributes do not fit into @msg. */
+static bool put_expulsion(struct nl_msg *msg, const struct expulsion *e)
+{
+	if (nla_put_string(msg, GSOCK_A_EXPULSION_HOST, e->host) ||
+	    nla_put_u32(msg, GSOCK_A_EXPULSION_EXPELLED, e->expelled) ||
+	    nla_put_u32(msg, GSOCK_A_EXPULSION_FORCE, e->force))
+		return false;
+
+	if (e->stamp && nla_put_u64(msg, GSOCK_A_EXPULSION_STAMP, e->stamp))
+		return false;
+	return true;
+}
+
+static int expulsion_request(struct gsock_ctx *ctx, const struct expulsion *e)
 {
 	struct nl_msg *msg = gsock_nl_msg(ctx, GSOCK_CMD_EXPULSION_SET, 0);
 
-	if (msg &&
-	    (nla_put_string(msg, GSOCK_A_EXPULSION_HOST, host) ||
-	     nla_put_u32(msg, GSOCK_A_EXPULSION_EXPELLED, expel) ||
-	     nla_put_u32(msg, GSOCK_A_EXPULSION_FORCE, !!force) ||
-	     (stamp && nla_put_u64(msg, GSOCK_A_EXPULSION_STAMP, stamp)))) {
+	if (msg && !put_expulsion(msg, e)) {
 		nlmsg_free(msg);
 		return -ENOMEM;
 	}
@@ -397,18 +479,26 @@ static int expulsion_do(struct gsock_ctx *ctx, const char *host, int expel,
 
 int gsock_node_expel(struct gsock_ctx *ctx, const char *host, int force)
 {
-	return expulsion_do(ctx, host, 1, force, 0);
+	struct expulsion e = { .host = host, .expelled = true, .force = force };
+
+	return expulsion_request(ctx, &e);
 }
 
 int gsock_node_readmit(struct gsock_ctx *ctx, const char *host)
 {
-	return expulsion_do(ctx, host, 0, 0, 0);
+	struct expulsion e = { .host = host };
+
+	return expulsion_request(ctx, &e);
 }
 
 int gsock_expulsion_restore(struct gsock_ctx *ctx, const char *host,
 			    uint64_t stamp)
 {
-	return stamp ? expulsion_do(ctx, host, 0, 0, stamp) : -EINVAL;
+	struct expulsion e = { .host = host, .stamp = stamp };
+
+	if (!stamp)
+		return -EINVAL;
+	return expulsion_request(ctx, &e);
 }
 
 int gsock_expulsion_list(struct gsock_ctx *ctx, struct gsock_rec **expulsions)

@@ -36,47 +36,57 @@ static int on_seq(struct nl_msg *msg, void *arg)
 	return NL_OK;
 }
 
+/* Open the nonblocking socket of @mon, and join the multicast group of the events. */
 static int mon_join(struct gsock_mon *mon)
 {
-	struct nl_sock *sk;
-	int ret;
+	struct gsock_ctx *ctx = &mon->ctx;
+	int family, group, ret;
 
-	gsock_recs_init(&mon->ctx.recs);
-	ret = gsock_nl_open(&mon->ctx);
+	gsock_recs_init(&ctx->recs);
+	ret = gsock_nl_open(ctx);
 	if (ret)
 		return ret;
-	sk = mon->ctx.sk;
-	ret = genl_ctrl_resolve(sk, GSOCK_FAMILY_NAME);
-	if (ret < 0)
-		return ret == -NLE_OBJ_NOTFOUND ? -EAFNOSUPPORT :
-						  gsock_nl_errno(ret);
-	mon->ctx.family = ret;
-	ret = genl_ctrl_resolve_grp(sk, GSOCK_FAMILY_NAME, GSOCK_MCGRP_EVENTS);
-	if (ret < 0)
+
+	family = genl_ctrl_resolve(ctx->sk, GSOCK_FAMILY_NAME);
+	if (family == -NLE_OBJ_NOTFOUND)
+		return -EAFNOSUPPORT;
+	if (family < 0)
+		return gsock_nl_errno(family);
+	ctx->family = family;
+
+	group = genl_ctrl_resolve_grp(ctx->sk, GSOCK_FAMILY_NAME,
+				      GSOCK_MCGRP_EVENTS);
+	if (group < 0)
+		return gsock_nl_errno(group);
+
+	nl_socket_set_buffer_size(ctx->sk, MON_RCVBUF, 0);
+	nl_cb_set(ctx->cb, NL_CB_SEQ_CHECK, NL_CB_CUSTOM, on_seq, NULL);
+	nl_cb_set(ctx->cb, NL_CB_VALID, NL_CB_CUSTOM, on_notification, mon);
+
+	ret = nl_socket_add_membership(ctx->sk, group);
+	if (ret)
 		return gsock_nl_errno(ret);
-	nl_socket_set_buffer_size(sk, MON_RCVBUF, 0);
-	nl_cb_set(mon->ctx.cb, NL_CB_SEQ_CHECK, NL_CB_CUSTOM, on_seq, NULL);
-	nl_cb_set(mon->ctx.cb, NL_CB_VALID, NL_CB_CUSTOM, on_notification,
-		  mon);
-	ret = nl_socket_add_membership(sk, ret);
-	return ret ? gsock_nl_errno(ret) :
-		     gsock_nl_errno(nl_socket_set_nonblocking(sk));
+
+	return gsock_nl_errno(nl_socket_set_nonblocking(ctx->sk));
 }
 
-int gsock_mon_new(struct gsock_mon **mon)
+int gsock_mon_new(struct gsock_mon **out)
 {
-	struct gsock_mon *m = calloc(1, sizeof(*m));
+	struct gsock_mon *mon;
 	int ret;
 
-	*mon = NULL;
-	if (!m)
+	*out = NULL;
+	mon = calloc(1, sizeof(*mon));
+	if (!mon)
 		return -ENOMEM;
-	ret = mon_join(m);
+
+	ret = mon_join(mon);
 	if (ret) {
-		gsock_mon_free(m);
+		gsock_mon_free(mon);
 		return ret;
 	}
-	*mon = m;
+
+	*out = mon;
 	return 0;
 }
 
@@ -102,6 +112,8 @@ int gsock_mon_next(struct gsock_mon *mon, struct gsock_rec **rec)
 
 	*rec = NULL;
 	mon->ctx.ret = 0;
+
+	/* One read may yield several records, which later calls return. */
 	if (!recs->head) {
 		ret = nl_recvmsgs(mon->ctx.sk, mon->ctx.cb);
 		/* libnl reports ENOBUFS as NLE_NOMEM. */
@@ -112,6 +124,7 @@ int gsock_mon_next(struct gsock_mon *mon, struct gsock_rec **rec)
 	}
 	if (!recs->head)
 		return mon->ctx.ret ? mon->ctx.ret : -EAGAIN;
+
 	*rec = gsock_recs_pop(recs);
 	return 0;
 }

@@ -3,6 +3,7 @@
 #ifndef GSOCK_NETLINK_H
 #define GSOCK_NETLINK_H
 
+#include <stdbool.h>
 #include <netlink/netlink.h>
 #include <netlink/msg.h>
 #include "gsock.h"
@@ -11,9 +12,9 @@
 
 /* Bearers, peers and rejected senders share the code for their addresses. */
 _Static_assert((int)GSOCK_A_BEARER_ADDR == (int)GSOCK_A_PEER_ADDR &&
-	       (int)GSOCK_A_BEARER_PORT == (int)GSOCK_A_PEER_PORT &&
-	       (int)GSOCK_A_REJECTED_ADDR == (int)GSOCK_A_PEER_ADDR &&
-	       (int)GSOCK_A_REJECTED_PORT == (int)GSOCK_A_PEER_PORT,
+		       (int)GSOCK_A_BEARER_PORT == (int)GSOCK_A_PEER_PORT &&
+		       (int)GSOCK_A_REJECTED_ADDR == (int)GSOCK_A_PEER_ADDR &&
+		       (int)GSOCK_A_REJECTED_PORT == (int)GSOCK_A_PEER_PORT,
 	       "see gsock.yaml");
 
 /* A list of records in order of arrival. */
@@ -44,8 +45,8 @@ struct gsock_ctx {
 	struct nl_msg *req;
 	struct gsock_recs recs;
 	int ret;
-	int done;
-	int interrupted;
+	bool done;
+	bool interrupted;
 	int cmd;
 	int attr;
 	char text[GSOCK_TEXT_MAX];
@@ -63,7 +64,11 @@ int gsock_nl_errno(int nle);
 int gsock_nl_from_kernel(struct nl_msg *msg, void *arg);
 /* Allocate a request without attributes. Return NULL if out of memory. */
 struct nl_msg *gsock_nl_msg(struct gsock_ctx *ctx, int cmd, int flags);
-/* Send @req, wait for the complete reply, and free @req. Retry an interrupted dump. */
+/*
+ * Send @req, wait for the complete reply, and free @req. Retry an interrupted dump.
+ * On success, *@out receives the records unless @out is NULL. Return 0 or -errno, and
+ * -ENOMEM if @req is NULL, so that the result of gsock_nl_msg() needs no check.
+ */
 int gsock_nl_request(struct gsock_ctx *ctx, struct nl_msg *req,
 		     struct gsock_rec **out);
 /* Open the socket of @ctx and allocate its callbacks. */

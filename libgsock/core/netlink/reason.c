@@ -11,64 +11,49 @@ struct reason {
 	const char *text;
 };
 
+/* clang-format off */
 static const struct reason node_reasons[] = {
 	[GSOCK_NODE_REASON_NONE] = { "none", "" },
 	[GSOCK_NODE_REASON_SEARCHING] = { "searching",
-					  "searching for a cluster" },
-	[GSOCK_NODE_REASON_VIEW_CHANGE] = { "view-change", "a node view change "
-							   "is in progress" },
+		"searching for a cluster" },
+	[GSOCK_NODE_REASON_VIEW_CHANGE] = { "view-change",
+		"a node view change is in progress" },
 	[GSOCK_NODE_REASON_NO_LEASE] = { "no-lease",
-					 "no lease: no quorum has confirmed "
-					 "lately that this node is still in "
-					 "the view" },
+		"no lease: no quorum has confirmed lately that this node is still in the view" },
 	[GSOCK_NODE_REASON_NO_QUORUM] = { "no-quorum",
-					  "no quorum is reachable" },
+		"no quorum is reachable" },
 	[GSOCK_NODE_REASON_NO_PROMISES] = { "no-promises",
-					    "no quorum responded to the "
-					    "proposed view change" },
-	[GSOCK_NODE_REASON_DUP_ID] = { "dup-id", "the node id is in use by "
-						 "another node" },
-	[GSOCK_NODE_REASON_FORM_NOMEM] = { "form-nomem", "out of memory while "
-							 "forming a cluster" },
-	[GSOCK_NODE_REASON_NOMEM] = { "nomem", "rejoining: out of memory "
-					       "during a view change" },
+		"no quorum responded to the proposed view change" },
+	[GSOCK_NODE_REASON_DUP_ID] = { "dup-id",
+		"the node id is in use by another node" },
+	[GSOCK_NODE_REASON_FORM_NOMEM] = { "form-nomem",
+		"out of memory while forming a cluster" },
+	[GSOCK_NODE_REASON_NOMEM] = { "nomem",
+		"rejoining: out of memory during a view change" },
 	[GSOCK_NODE_REASON_LEFT_PRIMARY] = { "left-primary",
-					     "rejoining: voted to form a new "
-					     "cluster, but the previous one "
-					     "continued" },
-	[GSOCK_NODE_REASON_EXCLUDED] = { "excluded", "rejoining: excluded from "
-						     "the node view" },
+		"rejoining: voted to form a new cluster, but the previous one continued" },
+	[GSOCK_NODE_REASON_EXCLUDED] = { "excluded",
+		"rejoining: excluded from the node view" },
 	[GSOCK_NODE_REASON_CUT_INCOMPLETE] = { "cut-incomplete",
-					       "rejoining: lacks messages that "
-					       "the next node view requires" },
+		"rejoining: lacks messages that the next node view requires" },
 	[GSOCK_NODE_REASON_INSTALL_FAILED] = { "install-failed",
-					       "rejoining: the next node view "
-					       "could not be installed" },
+		"rejoining: the next node view could not be installed" },
 	[GSOCK_NODE_REASON_OTHER_FORMATION] = { "other-formation",
-						"rejoining: voted for a "
-						"competing cluster formation" },
+		"rejoining: voted for a competing cluster formation" },
 	[GSOCK_NODE_REASON_STALE_EPOCH] = { "stale-epoch",
-					    "rejoining: the cluster continued "
-					    "without this node" },
+		"rejoining: the cluster continued without this node" },
 	[GSOCK_NODE_REASON_YIELDED] = { "yielded",
-					"rejoining: yielded to another "
-					"component after a split brain" },
+		"rejoining: yielded to another component after a split brain" },
 	[GSOCK_NODE_REASON_UNRECOVERABLE] = { "unrecoverable",
-					      "rejoining: no node can "
-					      "retransmit the messages that "
-					      "the view change needs" },
+		"rejoining: no node can retransmit the messages that the view change needs" },
 	[GSOCK_NODE_REASON_HIGH_RTT] = { "high-rtt",
-					 "the round-trip time is too long for "
-					 "the detection time" },
+		"the round-trip time is too long for the detection time" },
 	[GSOCK_NODE_REASON_NO_BEARER] = { "no-bearer",
-					  "the node has no bearer, and is not "
-					  "standalone" },
+		"the node has no bearer, and is not standalone" },
 	[GSOCK_NODE_REASON_ROLLBACK] = { "rollback",
-					 "rejoining: this machine was restored "
-					 "from a snapshot, or cloned" },
+		"rejoining: this machine was restored from a snapshot, or cloned" },
 	[GSOCK_NODE_REASON_EXPELLED] = { "expelled",
-					 "expelled by the administrator, "
-					 "until gsockctl node readmit" },
+		"expelled by the administrator, until gsockctl node readmit" },
 };
 
 static const struct reason peer_reasons[] = {
@@ -113,6 +98,7 @@ static const struct reason fault_reasons[] = {
 	[GSOCK_FAULT_REASON_EXPELLED] = { "expelled",
 		"expelled by the administrator" },
 };
+/* clang-format on */
 
 static const struct reason fault_types[] = {
 	[GSOCK_FAULT_TYPE_SUSPECTED] = { .name = "suspected" },
@@ -124,8 +110,9 @@ static const struct reason fault_types[] = {
 /* A newer kernel may report codes that this library does not know. */
 static const struct reason unknown = { "unknown", "unknown reason" };
 
-#define LOOKUP(table, code) \
-	((size_t)(code) < sizeof(table) / sizeof((table)[0]) ? (table)[code] : unknown)
+#define LOOKUP(table, code)                                                    \
+	((size_t)(code) < sizeof(table) / sizeof((table)[0]) ? (table)[code] : \
+							       unknown)
 
 const char *gsock_node_reason_name(int reason)
 {

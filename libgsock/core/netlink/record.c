@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <netinet/in.h>
 #include <netlink/attr.h>
 #include <netlink/genl/genl.h>
 #include "netlink.h"
@@ -14,14 +15,14 @@
  * struct gsock_rec - a reply, an entry of a dump, or a nested attribute of
  * either
  * @next: the next record in the list
- * @kids: the nested records
+ * @nested: the nested records
  * @cmd: GSOCK_CMD_*
  * @len: length of @data
  * @data: the raw attributes
  */
 struct gsock_rec {
 	struct gsock_rec *next;
-	struct gsock_recs kids;
+	struct gsock_recs nested;
 	int cmd;
 	int len;
 	char data[] __attribute__((aligned(NLA_ALIGNTO)));
@@ -39,15 +40,18 @@ static int rec_add(struct gsock_recs *recs, int cmd, const void *data, int len)
 
 	if (!rec)
 		return -ENOMEM;
+
 	rec->cmd = cmd;
 	rec->len = len;
 	memcpy(rec->data, data, len);
-	gsock_recs_init(&rec->kids);
+	gsock_recs_init(&rec->nested);
+
 	*recs->tail = rec;
 	recs->tail = &rec->next;
 	return 0;
 }
 
+/* Make a record of each nested attribute of @rec. */
 static int add_nests(struct gsock_rec *rec)
 {
 	struct nlattr *a;
@@ -56,7 +60,7 @@ static int add_nests(struct gsock_rec *rec)
 	nla_for_each_attr(a, (struct nlattr *)rec->data, rec->len, left) {
 		if (!nla_is_nested(a))
 			continue;
-		ret = rec_add(&rec->kids, rec->cmd, nla_data(a), nla_len(a));
+		ret = rec_add(&rec->nested, rec->cmd, nla_data(a), nla_len(a));
 		if (ret)
 			return ret;
 	}
@@ -65,16 +69,20 @@ static int add_nests(struct gsock_rec *rec)
 
 int gsock_recs_add(struct gsock_recs *recs, struct nlmsghdr *nlh)
 {
-	struct gsock_rec **at = recs->tail;
-	struct genlmsghdr *gh;
+	struct gsock_rec **added = recs->tail;
+	struct genlmsghdr *header;
 	int ret;
 
 	if (!genlmsg_valid_hdr(nlh, 0))
 		return -EBADMSG;
-	gh = nlmsg_data(nlh);
-	ret = rec_add(recs, gh->cmd, genlmsg_attrdata(gh, 0),
-		      genlmsg_attrlen(gh, 0));
-	return ret ? ret : add_nests(*at);
+
+	header = nlmsg_data(nlh);
+	ret = rec_add(recs, header->cmd, genlmsg_attrdata(header, 0),
+		      genlmsg_attrlen(header, 0));
+	if (ret)
+		return ret;
+
+	return add_nests(*added);
 }
 
 struct gsock_rec *gsock_recs_pop(struct gsock_recs *recs)
@@ -90,16 +98,13 @@ struct gsock_rec *gsock_recs_pop(struct gsock_recs *recs)
 
 void gsock_rec_free(struct gsock_rec *rec)
 {
-	struct gsock_rec *next, *kid;
+	while (rec) {
+		struct gsock_rec *next = rec->next;
 
-	for (; rec; rec = next) {
-		next = rec->next;
-		/* Records nest only one level deep. */
-		while ((kid = rec->kids.head)) {
-			rec->kids.head = kid->next;
-			free(kid);
-		}
+		/* Records nest only one level deep, which bounds the recursion. */
+		gsock_rec_free(rec->nested.head);
 		free(rec);
+		rec = next;
 	}
 }
 
@@ -110,7 +115,7 @@ struct gsock_rec *gsock_rec_next(const struct gsock_rec *rec)
 
 struct gsock_rec *gsock_rec_nested(const struct gsock_rec *rec)
 {
-	return rec->kids.head;
+	return rec->nested.head;
 }
 
 int gsock_rec_cmd(const struct gsock_rec *rec)
@@ -169,7 +174,8 @@ const void *gsock_rec_bytes(const struct gsock_rec *rec, int attr, size_t len)
 	return a && (size_t)nla_len(a) == len ? nla_data(a) : NULL;
 }
 
-static int has_addr(const struct gsock_rec *rec)
+/* In the records of other commands, the numbers of address and port mean something else. */
+static bool has_addr(const struct gsock_rec *rec)
 {
 	return rec->cmd == GSOCK_CMD_BEARER_GET ||
 	       rec->cmd == GSOCK_CMD_PEER_GET ||
@@ -186,9 +192,15 @@ const void *gsock_rec_addr(const struct gsock_rec *rec, int *family)
 {
 	const struct nlattr *a = rec_find(rec, GSOCK_A_PEER_ADDR);
 
-	if (!has_addr(rec) || !a || (nla_len(a) != 4 && nla_len(a) != 16))
+	if (!has_addr(rec) || !a)
 		return NULL;
-	*family = nla_len(a) == 4 ? AF_INET : AF_INET6;
+
+	if (nla_len(a) == sizeof(struct in_addr))
+		*family = AF_INET;
+	else if (nla_len(a) == sizeof(struct in6_addr))
+		*family = AF_INET6;
+	else
+		return NULL;
 	return nla_data(a);
 }
 

@@ -50,29 +50,38 @@ int gsock_nl_errno(int nle)
 
 /* ---- the reply ---- */
 
-/* The owner of a network namespace can send to the netlink sockets of root in it. */
+/*
+ * Accept only the kernel's messages. The owner of a network namespace can send to the
+ * netlink sockets of root in it, and could otherwise forge replies.
+ */
 int gsock_nl_from_kernel(struct nl_msg *msg, void *arg)
 {
 	(void)arg;
 	return nlmsg_get_src(msg)->nl_pid ? NL_SKIP : NL_OK;
 }
 
-static int attr_at(struct nl_msg *req, uint32_t off)
+/* Return the type of the attribute at @offset in @req, or 0 if there is none. */
+static int attr_at(struct nl_msg *req, uint32_t offset)
 {
-	struct nlmsghdr *nlh = req ? nlmsg_hdr(req) : NULL;
+	struct nlmsghdr *nlh;
 
-	if (!nlh || off < NLMSG_HDRLEN ||
-	    off + sizeof(struct nlattr) > nlh->nlmsg_len)
+	if (!req)
 		return 0;
-	return nla_type((struct nlattr *)((char *)nlh + off));
+
+	nlh = nlmsg_hdr(req);
+	if (offset < NLMSG_HDRLEN ||
+	    offset + sizeof(struct nlattr) > nlh->nlmsg_len)
+		return 0;
+	return nla_type((struct nlattr *)((char *)nlh + offset));
 }
 
-static void parse_ext_ack(struct gsock_ctx *ctx, void *at, int len)
+/* Record the message and the offending attribute of an extended ACK. */
+static void parse_ext_ack(struct gsock_ctx *ctx, void *attrs, int len)
 {
 	struct nlattr *a;
 	int left;
 
-	nla_for_each_attr(a, at, len, left) {
+	nla_for_each_attr(a, attrs, len, left) {
 		switch (nla_type(a)) {
 		case NLMSGERR_ATTR_MSG:
 			snprintf(ctx->text, sizeof(ctx->text), "%.*s",
@@ -98,9 +107,10 @@ static int on_error(struct sockaddr_nl *from, struct nlmsgerr *e, void *arg)
 
 	(void)from;
 	ctx->ret = e->error;
-	ctx->done = 1;
+	ctx->done = true;
 	if (!(nlh->nlmsg_flags & NLM_F_ACK_TLVS))
 		return NL_STOP;
+
 	/*
 	 * The TLVs follow a copy of the request, or only of its header if
 	 * NLM_F_CAPPED is set.
@@ -117,14 +127,17 @@ static int on_finish(struct nl_msg *msg, void *arg)
 {
 	struct gsock_ctx *ctx = arg;
 	struct nlmsghdr *nlh = nlmsg_hdr(msg);
-	int len = nlmsg_datalen(nlh), used = NLMSG_ALIGN(sizeof(int));
+	int used = NLMSG_ALIGN(sizeof(int));
+	int len = nlmsg_datalen(nlh);
 	int err = 0;
 
-	ctx->done = 1;
+	ctx->done = true;
+
 	if (len >= (int)sizeof(int))
 		memcpy(&err, nlmsg_data(nlh), sizeof(int));
 	if (err < 0)
 		ctx->ret = err;
+
 	if ((nlh->nlmsg_flags & NLM_F_ACK_TLVS) && len > used)
 		parse_ext_ack(ctx, (char *)nlmsg_data(nlh) + used, len - used);
 	return NL_STOP;
@@ -135,7 +148,7 @@ static int on_ack(struct nl_msg *msg, void *arg)
 	struct gsock_ctx *ctx = arg;
 
 	(void)msg;
-	ctx->done = 1;
+	ctx->done = true;
 	return NL_STOP;
 }
 
@@ -158,57 +171,65 @@ static int on_interrupt(struct nl_msg *msg, void *arg)
 	struct gsock_ctx *ctx = arg;
 
 	(void)msg;
-	ctx->interrupted = 1;
+	ctx->interrupted = true;
 	return NL_OK;
 }
 
 /* ---- the context ---- */
 
-int gsock_ctx_new(struct gsock_ctx **ctx)
+int gsock_ctx_new(struct gsock_ctx **out)
 {
-	struct gsock_ctx *c = calloc(1, sizeof(*c));
+	struct gsock_ctx *ctx;
 	int ret;
 
-	*ctx = NULL;
-	if (!c)
+	*out = NULL;
+	ctx = calloc(1, sizeof(*ctx));
+	if (!ctx)
 		return -ENOMEM;
-	gsock_recs_init(&c->recs);
-	ret = gsock_nl_open(c);
+	gsock_recs_init(&ctx->recs);
+
+	ret = gsock_nl_open(ctx);
 	if (ret) {
-		gsock_ctx_free(c);
+		gsock_ctx_free(ctx);
 		return ret;
 	}
-	nl_cb_err(c->cb, NL_CB_CUSTOM, on_error, c);
-	nl_cb_set(c->cb, NL_CB_FINISH, NL_CB_CUSTOM, on_finish, c);
-	nl_cb_set(c->cb, NL_CB_ACK, NL_CB_CUSTOM, on_ack, c);
-	nl_cb_set(c->cb, NL_CB_VALID, NL_CB_CUSTOM, on_valid, c);
-	nl_cb_set(c->cb, NL_CB_DUMP_INTR, NL_CB_CUSTOM, on_interrupt, c);
-	*ctx = c;
+
+	nl_cb_err(ctx->cb, NL_CB_CUSTOM, on_error, ctx);
+	nl_cb_set(ctx->cb, NL_CB_FINISH, NL_CB_CUSTOM, on_finish, ctx);
+	nl_cb_set(ctx->cb, NL_CB_ACK, NL_CB_CUSTOM, on_ack, ctx);
+	nl_cb_set(ctx->cb, NL_CB_VALID, NL_CB_CUSTOM, on_valid, ctx);
+	nl_cb_set(ctx->cb, NL_CB_DUMP_INTR, NL_CB_CUSTOM, on_interrupt, ctx);
+
+	*out = ctx;
 	return 0;
 }
 
-int gsock_nl_open(struct gsock_ctx *c)
+int gsock_nl_open(struct gsock_ctx *ctx)
 {
-	int one = 1, ret, fd;
+	const int on = 1;
+	int ret, fd;
 
-	c->sk = nl_socket_alloc();
-	c->cb = nl_cb_alloc(NL_CB_DEFAULT);
-	if (!c->sk || !c->cb)
+	ctx->sk = nl_socket_alloc();
+	ctx->cb = nl_cb_alloc(NL_CB_DEFAULT);
+	if (!ctx->sk || !ctx->cb)
 		return -ENOMEM;
-	nl_cb_set(c->cb, NL_CB_MSG_IN, NL_CB_CUSTOM, gsock_nl_from_kernel,
+
+	/* libnl resolves the family with the socket's own callbacks, so both sets filter. */
+	nl_cb_set(ctx->cb, NL_CB_MSG_IN, NL_CB_CUSTOM, gsock_nl_from_kernel,
 		  NULL);
-	/* libnl resolves the family with the socket's own callbacks. */
-	nl_socket_modify_cb(c->sk, NL_CB_MSG_IN, NL_CB_CUSTOM,
+	nl_socket_modify_cb(ctx->sk, NL_CB_MSG_IN, NL_CB_CUSTOM,
 			    gsock_nl_from_kernel, NULL);
-	ret = gsock_nl_errno(genl_connect(c->sk));
+
+	ret = genl_connect(ctx->sk);
 	if (ret)
-		return ret;
-	fd = nl_socket_get_fd(c->sk);
+		return gsock_nl_errno(ret);
+
 	/* Without these options there is no extended ACK, but requests still work. */
-	(void)setsockopt(fd, SOL_NETLINK, NETLINK_EXT_ACK, &one, sizeof(one));
-	(void)setsockopt(fd, SOL_NETLINK, NETLINK_CAP_ACK, &one, sizeof(one));
-	(void)setsockopt(fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, &one,
-			 sizeof(one));
+	fd = nl_socket_get_fd(ctx->sk);
+	(void)setsockopt(fd, SOL_NETLINK, NETLINK_EXT_ACK, &on, sizeof(on));
+	(void)setsockopt(fd, SOL_NETLINK, NETLINK_CAP_ACK, &on, sizeof(on));
+	(void)setsockopt(fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, &on,
+			 sizeof(on));
 	return 0;
 }
 
@@ -280,40 +301,58 @@ static int find_family(struct gsock_ctx *ctx)
 
 	if (ctx->family)
 		return 0;
+
 	ret = genl_ctrl_resolve(ctx->sk, GSOCK_FAMILY_NAME);
-	if (ret >= 0) {
-		ctx->family = ret;
-		return 0;
+	if (ret == -NLE_OBJ_NOTFOUND) {
+		snprintf(ctx->text, sizeof(ctx->text),
+			 "the gsock module is not loaded");
+		return -EAFNOSUPPORT;
 	}
-	if (ret != -NLE_OBJ_NOTFOUND)
+	if (ret < 0)
 		return gsock_nl_errno(ret);
-	snprintf(ctx->text, sizeof(ctx->text),
-		 "the gsock module is not loaded");
-	return -EAFNOSUPPORT;
+
+	ctx->family = ret;
+	return 0;
 }
 
 struct nl_msg *gsock_nl_msg(struct gsock_ctx *ctx, int cmd, int flags)
 {
 	struct nl_msg *msg = nlmsg_alloc();
 
-	if (msg && genlmsg_put(msg, NL_AUTO_PORT, NL_AUTO_SEQ, ctx->family, 0,
-			       flags, cmd, GSOCK_FAMILY_VERSION))
-		return msg;
-	nlmsg_free(msg);
-	return NULL;
+	if (!msg)
+		return NULL;
+
+	if (!genlmsg_put(msg, NL_AUTO_PORT, NL_AUTO_SEQ, ctx->family, 0, flags,
+			 cmd, GSOCK_FAMILY_VERSION)) {
+		nlmsg_free(msg);
+		return NULL;
+	}
+	return msg;
 }
 
+static void discard_records(struct gsock_ctx *ctx)
+{
+	gsock_rec_free(ctx->recs.head);
+	gsock_recs_init(&ctx->recs);
+}
+
+/* Send @ctx->req once, and collect the reply in @ctx->recs. */
 static int exchange(struct gsock_ctx *ctx)
 {
 	int ret;
 
+	discard_records(ctx);
 	ctx->ret = 0;
-	ctx->done = 0;
-	ctx->interrupted = 0;
+	ctx->done = false;
+	ctx->interrupted = false;
+
+	/* Each attempt needs a new sequence number. */
 	nlmsg_hdr(ctx->req)->nlmsg_seq = NL_AUTO_SEQ;
 	ret = nl_send_auto(ctx->sk, ctx->req);
 	if (ret < 0)
 		return gsock_nl_errno(ret);
+
+	/* If the kernel has replied with an error, @ctx->ret is more exact than libnl's. */
 	while (!ctx->done) {
 		ret = nl_recvmsgs(ctx->sk, ctx->cb);
 		if (ret < 0 && !ctx->done && ret != -NLE_INTR)
@@ -322,37 +361,51 @@ static int exchange(struct gsock_ctx *ctx)
 	return ctx->ret;
 }
 
+/* Repeat a dump that a change has interrupted, because it may be inconsistent. */
+static int exchange_until_consistent(struct gsock_ctx *ctx)
+{
+	int tries, ret;
+
+	for (tries = 0; tries < DUMP_TRIES; tries++) {
+		ret = exchange(ctx);
+		if (ret || !ctx->interrupted)
+			return ret;
+	}
+	return -EBUSY;
+}
+
 int gsock_nl_request(struct gsock_ctx *ctx, struct nl_msg *req,
 		     struct gsock_rec **out)
 {
-	int ret, tries = 0;
+	struct nlmsghdr *nlh;
+	int ret;
 
 	ctx->text[0] = 0;
 	ctx->attr = 0;
-	ret = req ? find_family(ctx) : -ENOMEM;
+	if (!req)
+		return -ENOMEM;
+	nlh = nlmsg_hdr(req);
+
+	/* The family may not have been known when the request was built. */
+	ret = find_family(ctx);
 	if (ret)
-		goto out;
+		goto free_req;
+	nlh->nlmsg_type = ctx->family;
+
 	ctx->req = req;
-	ctx->cmd = genlmsg_hdr(nlmsg_hdr(req))->cmd;
-	nlmsg_hdr(req)->nlmsg_type = ctx->family;
-	do {
-		gsock_rec_free(ctx->recs.head);
-		gsock_recs_init(&ctx->recs);
-		ret = exchange(ctx);
-	} while (!ret && ctx->interrupted && ++tries < DUMP_TRIES);
+	ctx->cmd = genlmsg_hdr(nlh)->cmd;
+	ret = exchange_until_consistent(ctx);
 	ctx->req = NULL;
-	if (!ret && ctx->interrupted)
-		ret = -EBUSY;
+
 	if (!ret && out) {
 		*out = ctx->recs.head;
 		gsock_recs_init(&ctx->recs);
 	}
-	gsock_rec_free(ctx->recs.head);
-	gsock_recs_init(&ctx->recs);
-out:
+	discard_records(ctx);
+
+free_req:
 	/* The request may contain the secret of a key. */
-	if (req)
-		explicit_bzero(nlmsg_hdr(req), nlmsg_hdr(req)->nlmsg_len);
+	explicit_bzero(nlh, nlh->nlmsg_len);
 	nlmsg_free(req);
 	return ret;
 }
