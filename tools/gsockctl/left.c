@@ -48,7 +48,6 @@ struct json_object *left_json(const struct gsock_rec *rec)
 {
 	struct json_object *obj = rec_json(rec, left_fields);
 
-	json_object_object_add(obj, "reason",
-			       json_object_new_string(reason_name(rec)));
+	json_add_str(obj, "reason", reason_name(rec));
 	return obj;
 }

@@ -227,6 +227,26 @@ static const char *type_text(const struct gsock_rec *group, char *buf)
 
 /* ---- JSON ---- */
 
+void json_add_num(struct json_object *obj, const char *key, uint64_t num)
+{
+	json_object_object_add(obj, key, json_num(num));
+}
+
+void json_add_id(struct json_object *obj, const char *key, uint64_t id)
+{
+	json_object_object_add(obj, key, json_id(id));
+}
+
+void json_add_str(struct json_object *obj, const char *key, const char *str)
+{
+	json_object_object_add(obj, key, json_object_new_string(str));
+}
+
+void json_add_bool(struct json_object *obj, const char *key, bool value)
+{
+	json_object_object_add(obj, key, json_object_new_boolean(value));
+}
+
 static struct json_object *field_json(const struct gsock_rec *rec,
 				      const struct field *f)
 {
@@ -305,10 +325,30 @@ struct json_object *recs_json(const struct gsock_rec *recs,
 
 /* ---- text ---- */
 
+struct table *table_with_headers(const char *const *headers, size_t n)
+{
+	struct table *t = table_new(n);
+
+	for (size_t i = 0; i < n; i++)
+		table_cell(t, "%s", headers[i]);
+	return t;
+}
+
+void table_attr(struct table *t, const struct gsock_rec *rec, int attr)
+{
+	table_cell(t, "%" PRIu64, gsock_rec_num(rec, attr));
+}
+
 const char *view_text(uint64_t epoch, uint64_t seq, char *buf)
 {
 	snprintf(buf, VIEW_TEXT_MAX, "%" PRIu64 ".%" PRIu64, epoch, seq);
 	return buf;
+}
+
+const char *group_view_text(const struct gsock_rec *group, char *buf)
+{
+	return view_text(gsock_rec_num(group, GSOCK_A_GROUP_EPOCH),
+			 gsock_rec_num(group, GSOCK_A_GROUP_SEQ), buf);
 }
 
 const char *clock_text(uint64_t ns, bool json, char *buf)

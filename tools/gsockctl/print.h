@@ -39,6 +39,17 @@ struct field {
 	enum field_kind kind;
 };
 
+/* Add a member to @obj. See json_num() and json_id() for the two kinds of number. */
+void json_add_num(struct json_object *obj, const char *key, uint64_t num);
+void json_add_id(struct json_object *obj, const char *key, uint64_t id);
+void json_add_str(struct json_object *obj, const char *key, const char *str);
+void json_add_bool(struct json_object *obj, const char *key, bool value);
+
+/* Return a new table of @n columns, whose first row is @headers. */
+struct table *table_with_headers(const char *const *headers, size_t n);
+/* Add a cell with the numeric attribute @attr of @rec. */
+void table_attr(struct table *t, const struct gsock_rec *rec, int attr);
+
 /* Convert a record to a JSON object, which the caller frees with json_object_put(). */
 struct json_object *rec_json(const struct gsock_rec *rec,
 			     const struct field *fields);
@@ -57,6 +68,8 @@ const char *mode_text(uint64_t mode, char *buf);
 /* Format the id of a view as EPOCH.SEQ. The second number alone is ambiguous. */
 #define VIEW_TEXT_MAX 48
 const char *view_text(uint64_t epoch, uint64_t seq, char *buf);
+/* Likewise for the current view of a group record. */
+const char *group_view_text(const struct gsock_rec *group, char *buf);
 /* Format a wall clock time to the millisecond; for JSON, with the time zone. */
 #define CLOCK_TEXT_MAX 64
 const char *clock_text(uint64_t ns, bool json, char *buf);

@@ -26,6 +26,8 @@
 /* Holds the longest line with its newline, plus read-ahead. */
 #define BUF_SIZE (GROUP_MSG_MAX + 65536)
 
+#define NO_LINE (-1)
+
 enum { FD_GROUP, FD_STOP, FD_STDIN, FD_JOIN_TIMER, FD_N };
 
 /* Warn if the join takes longer than this. With a quorum it is much faster. */
@@ -55,7 +57,7 @@ enum { FD_GROUP, FD_STOP, FD_STDIN, FD_JOIN_TIMER, FD_N };
  * @buf: buffered input
  * @from: offset in @buf of the first unsent byte
  * @to: offset in @buf of the end of the input
- * @line: length of the line at @from, or -1 if that line is incomplete
+ * @line: length of the line at @from, or NO_LINE if that line is incomplete
  */
 struct cat {
 	struct cmd *cmd;
@@ -88,7 +90,17 @@ static void stop_sending(struct cat *cat)
 	cat->eof = true;
 	cat->from = 0;
 	cat->to = 0;
-	cat->line = -1;
+	cat->line = NO_LINE;
+}
+
+static bool has_line(const struct cat *cat)
+{
+	return cat->line != NO_LINE;
+}
+
+static bool has_joined(const struct cat *cat)
+{
+	return cat->view.epoch != 0;
 }
 
 __attribute__((format(printf, 2, 3))) static void
@@ -111,14 +123,15 @@ report_error(struct cat *cat, const char *fmt, ...)
 static void find_line(struct cat *cat)
 {
 	const char *at = cat->buf + cat->from;
-	const char *end = memchr(at, '\n', cat->to - cat->from);
+	size_t unsent = cat->to - cat->from;
+	const char *end = memchr(at, '\n', unsent);
 
-	cat->line = -1;
+	cat->line = NO_LINE;
 	if (end) {
 		cat->line = end - at;
-	} else if (cat->eof && cat->to > cat->from) {
-		cat->line = cat->to - cat->from;
-	} else if (cat->to - cat->from > GROUP_MSG_MAX) {
+	} else if (cat->eof && unsent) {
+		cat->line = unsent;
+	} else if (unsent > GROUP_MSG_MAX) {
 		report_error(cat,
 			     "a line has more than %d bytes; no more are sent",
 			     GROUP_MSG_MAX);
@@ -135,12 +148,58 @@ static int read_lines(struct cat *cat)
 		cat->to -= cat->from;
 		cat->from = 0;
 	}
+
 	n = read(STDIN_FILENO, cat->buf + cat->to, BUF_SIZE - cat->to);
 	if (n < 0)
 		return errno == EINTR || errno == EAGAIN ? 0 : -errno;
+
 	cat->to += n;
 	cat->eof = !n;
 	find_line(cat);
+	return 0;
+}
+
+/*
+ * Handle the error @err from sending a line. Return 0 if the member can go on
+ * receiving, or else @err.
+ */
+static int handle_send_error(struct cat *cat, int err)
+{
+	switch (err) {
+	case -EAGAIN:
+		cat->blocked = true;
+		return 0;
+	case -ESTALE:
+		cat->stale = true;
+		return 0;
+	case -EACCES:
+		report_error(cat,
+			     "this user may read the messages of group %s, but "
+			     "not send any; no lines are sent: see gsockctl "
+			     "group show",
+			     cat->cmd->argv[0]);
+		break;
+	case -EPIPE:
+		/* An unread event has the reason. */
+		report_error(cat, "no longer a member; no more lines are sent");
+		break;
+	case -EMSGSIZE:
+		report_error(cat,
+			     "a line of %zd bytes is longer than this group's "
+			     "largest message; no more are sent",
+			     cat->line);
+		break;
+	case -EDQUOT:
+		report_error(cat,
+			     "this user has reached net.group.max_user_kbytes; "
+			     "line %lu and later ones are not sent",
+			     cat->sent + 1);
+		break;
+	default:
+		return err;
+	}
+
+	stop_sending(cat);
 	return 0;
 }
 
@@ -149,57 +208,16 @@ static int send_lines(struct cat *cat)
 {
 	int ret;
 
-	while (cat->line >= 0 && !cat->stale) {
+	while (has_line(cat) && !cat->stale) {
 		ret = gsock_send_in_view(cat->fd, &cat->view,
 					 cat->buf + cat->from, cat->line,
 					 cat->order, MSG_DONTWAIT);
-		if (ret == -EAGAIN) {
-			cat->blocked = true;
-			return 0;
-		}
-		if (ret == -ESTALE) {
-			cat->stale = true;
-			return 0;
-		}
-		if (ret == -EACCES) {
-			report_error(cat,
-				     "this user may read the messages of group "
-				     "%s, but not send any; no lines are sent: "
-				     "see gsockctl group show",
-				     cat->cmd->argv[0]);
-			stop_sending(cat);
-			return 0;
-		}
-		/* No longer a member. An unread event has the reason. */
-		if (ret == -EPIPE) {
-			report_error(
-				cat,
-				"no longer a member; no more lines are sent");
-			stop_sending(cat);
-			return 0;
-		}
-		if (ret == -EMSGSIZE) {
-			report_error(
-				cat,
-				"a line of %zd bytes is longer than this "
-				"group's largest message; no more are sent",
-				cat->line);
-			stop_sending(cat);
-			return 0;
-		}
-		if (ret == -EDQUOT) {
-			report_error(cat,
-				     "this user has reached "
-				     "net.group.max_user_kbytes; line %lu and "
-				     "later ones are not sent",
-				     cat->sent + 1);
-			stop_sending(cat);
-			return 0;
-		}
 		if (ret)
-			return ret;
+			return handle_send_error(cat, ret);
 		cat->sent++;
 		cat->outstanding++;
+
+		/* Skip the line, and its newline if it has one. */
 		cat->from += cat->line;
 		if (cat->from < cat->to)
 			cat->from++;
@@ -228,15 +246,40 @@ static void text_left(struct cat *cat, const struct group_member *m)
 	putchar(')');
 }
 
+/* Print the members that have joined or left with the view @ev. */
+static void text_changes(struct cat *cat, const struct group_event *ev)
+{
+	const struct group_member *m;
+	unsigned int i, n;
+
+	if (ev->joined)
+		fputs(" joined", stdout);
+	m = gsock_rx_members(cat->rx, &n);
+	for (i = 0; i < n; i++) {
+		if (m[i].change != GROUP_JOINED)
+			continue;
+		text_member(cat, &m[i]);
+		if (m[i].reason)
+			fputs(" (merged)", stdout);
+	}
+
+	if (ev->left)
+		fputs(" left", stdout);
+	m = gsock_rx_left(cat->rx, &n);
+	for (i = 0; i < n; i++)
+		text_left(cat, &m[i]);
+}
+
 static void text_view(struct cat *cat, const struct group_event *ev)
 {
 	const struct group_member *m;
 	char view[VIEW_TEXT_MAX];
 	unsigned int i, n;
 
-	printf("view %s: %u member%s:",
-	       view_text(ev->view.epoch, ev->view.seq, view), ev->members,
+	view_text(ev->view.epoch, ev->view.seq, view);
+	printf("view %s: %u member%s:", view, ev->members,
 	       ev->members == 1 ? "" : "s");
+
 	m = gsock_rx_members(cat->rx, &n);
 	for (i = 0; i < n; i++) {
 		text_member(cat, &m[i]);
@@ -245,20 +288,8 @@ static void text_view(struct cat *cat, const struct group_event *ev)
 	}
 	if (n < ev->members)
 		fputs(" ...", stdout);
-	if (ev->joined)
-		fputs(" joined", stdout);
-	for (i = 0; i < n; i++) {
-		if (m[i].change != GROUP_JOINED)
-			continue;
-		text_member(cat, &m[i]);
-		if (m[i].reason)
-			fputs(" (merged)", stdout);
-	}
-	m = gsock_rx_left(cat->rx, &n);
-	if (ev->left)
-		fputs(" left", stdout);
-	for (i = 0; i < n; i++)
-		text_left(cat, &m[i]);
+
+	text_changes(cat, ev);
 	putchar('\n');
 }
 
@@ -285,6 +316,7 @@ static void text_event(struct cat *cat, const struct group_event *ev)
 		text_view(cat, ev);
 		return;
 	}
+
 	fputs(event_name(ev->type), stdout);
 	if (ev->type == GROUP_EV_SUSPENDED)
 		fputs(": no quorum", stdout);
@@ -298,33 +330,21 @@ static void text_event(struct cat *cat, const struct group_event *ev)
 static void text_message(struct cat *cat)
 {
 	const struct sockaddr_group *from = gsock_rx_sender(cat->rx);
+	const struct name *name;
 	char buf[NAME_TEXT_MAX];
+	const void *data;
 	size_t len;
-	const void *data = gsock_rx_data(cat->rx, &len);
 
-	printf("%s: ", name_text(names_lookup(&cat->names, from->sgr_node,
-					      from->sgr_inc, from->sgr_port),
-				 buf));
+	name = names_lookup(&cat->names, from->sgr_node, from->sgr_inc,
+			    from->sgr_port);
+	printf("%s: ", name_text(name, buf));
+
+	data = gsock_rx_data(cat->rx, &len);
 	print_safe(data, len);
 	putchar('\n');
 }
 
 /* ---- JSON output ---- */
-
-static void add_num(struct json_object *obj, const char *key, uint64_t num)
-{
-	json_object_object_add(obj, key, json_num(num));
-}
-
-static void add_id(struct json_object *obj, const char *key, uint64_t id)
-{
-	json_object_object_add(obj, key, json_id(id));
-}
-
-static void add_str(struct json_object *obj, const char *key, const char *str)
-{
-	json_object_object_add(obj, key, json_object_new_string(str));
-}
 
 /* Add the address and the name of a member to @obj. */
 static void add_member(struct cat *cat, struct json_object *obj, uint32_t node,
@@ -332,11 +352,11 @@ static void add_member(struct cat *cat, struct json_object *obj, uint32_t node,
 {
 	const struct name *name = names_lookup(&cat->names, node, inc, port);
 
-	add_num(obj, "node", node);
-	add_str(obj, "host", name->host);
-	add_num(obj, "port", port);
-	add_str(obj, "label", name->label);
-	add_id(obj, "incarnation", inc);
+	json_add_num(obj, "node", node);
+	json_add_str(obj, "host", name->host);
+	json_add_num(obj, "port", port);
+	json_add_str(obj, "label", name->label);
+	json_add_id(obj, "incarnation", inc);
 }
 
 static struct json_object *member_json(struct cat *cat,
@@ -346,17 +366,16 @@ static struct json_object *member_json(struct cat *cat,
 
 	add_member(cat, obj, m->node, m->inc, m->port);
 	if (m->change == GROUP_LEFT) {
-		add_str(obj, "reason", gsock_reason_name(m->reason));
+		json_add_str(obj, "reason", gsock_reason_name(m->reason));
 		if (m->signal)
-			add_num(obj, "signal", m->signal);
+			json_add_num(obj, "signal", m->signal);
 		return obj;
 	}
-	add_num(obj, "rank", m->rank);
-	json_object_object_add(obj, "joined",
-			       json_object_new_boolean(m->change ==
-						       GROUP_JOINED));
+
+	json_add_num(obj, "rank", m->rank);
+	json_add_bool(obj, "joined", m->change == GROUP_JOINED);
 	if (m->reason)
-		add_str(obj, "reason", gsock_reason_name(m->reason));
+		json_add_str(obj, "reason", gsock_reason_name(m->reason));
 	return obj;
 }
 
@@ -377,15 +396,16 @@ static void json_event(struct cat *cat, const struct group_event *ev)
 	const struct group_member *m;
 	unsigned int n;
 
-	add_str(obj, "event", event_name(ev->type));
-	add_id(obj, "epoch", ev->view.epoch);
-	add_num(obj, "seq", ev->view.seq);
+	json_add_str(obj, "event", event_name(ev->type));
+	json_add_id(obj, "epoch", ev->view.epoch);
+	json_add_num(obj, "seq", ev->view.seq);
+
 	if (ev->type == GROUP_EV_EVICTED)
-		add_str(obj, "reason", gsock_reason_name(ev->reason));
+		json_add_str(obj, "reason", gsock_reason_name(ev->reason));
 	if (ev->type == GROUP_EV_RESUMED)
-		add_str(obj, "mode", gsock_resumed_name(ev->resumed));
+		json_add_str(obj, "mode", gsock_resumed_name(ev->resumed));
 	if (ev->type == GROUP_EV_VIEW) {
-		add_num(obj, "rank", ev->rank);
+		json_add_num(obj, "rank", ev->rank);
 		m = gsock_rx_members(cat->rx, &n);
 		json_object_object_add(obj, "members", list_json(cat, m, n));
 		m = gsock_rx_left(cat->rx, &n);
@@ -402,16 +422,15 @@ static void json_message(struct cat *cat)
 	size_t len;
 	const void *data = gsock_rx_data(cat->rx, &len);
 
-	add_str(obj, "event", "message");
+	json_add_str(obj, "event", "message");
 	add_member(cat, obj, from->sgr_node, from->sgr_inc, from->sgr_port);
 	if (info) {
-		add_id(obj, "epoch", info->view.epoch);
-		add_num(obj, "seq", info->view.seq);
-		add_num(obj, "position", info->position);
-		add_str(obj, "order", gsock_order_name(info->order));
+		json_add_id(obj, "epoch", info->view.epoch);
+		json_add_num(obj, "seq", info->view.seq);
+		json_add_num(obj, "position", info->position);
+		json_add_str(obj, "order", gsock_order_name(info->order));
 		if (info->flags & GROUP_MSG_GAP)
-			json_object_object_add(obj, "gap",
-					       json_object_new_boolean(true));
+			json_add_bool(obj, "gap", true);
 	}
 	json_bytes(obj, data, len);
 	json_line(obj);
@@ -427,6 +446,7 @@ static void handle_view(struct cat *cat, const struct group_event *ev)
 	m = gsock_rx_members(cat->rx, &n);
 	if (ev->rank < n)
 		cat->self = m[ev->rank];
+
 	/* Lines sent in the previous view can no longer be delivered. */
 	if (cat->outstanding)
 		report_error(cat,
@@ -435,6 +455,7 @@ static void handle_view(struct cat *cat, const struct group_event *ev)
 			     cat->outstanding,
 			     cat->outstanding == 1 ? " was" : "s were");
 	cat->outstanding = 0;
+
 	cat->view = ev->view;
 	cat->stale = false;
 	cat->blocked = false;
@@ -445,32 +466,50 @@ static int send_declines(struct cat *cat)
 {
 	int ret;
 
-	for (; cat->n_declines; cat->n_declines--) {
+	while (cat->n_declines) {
 		ret = gsock_reply(cat->fd, &cat->declines[cat->n_declines - 1],
 				  NULL, 0, MSG_DONTWAIT);
+		if (ret == -EAGAIN)
+			return 0;
 		/* After EPIPE, the view without this member ends the query. */
 		if (ret && ret != -EPIPE)
-			return ret == -EAGAIN ? 0 : ret;
+			return ret;
+		cat->n_declines--;
 	}
 	return 0;
+}
+
+static void queue_decline(struct cat *cat, const struct gsock_request *query)
+{
+	size_t size = (cat->n_declines + 1) * sizeof(*query);
+
+	cat->declines = check_alloc(realloc(cat->declines, size));
+	cat->declines[cat->n_declines++] = *query;
+}
+
+/* Return true if the message that was just read is a line of this member. */
+static bool is_own_line(const struct cat *cat)
+{
+	const struct sockaddr_group *from = gsock_rx_sender(cat->rx);
+	const struct group_msg_info *info = gsock_rx_info(cat->rx);
+
+	/* Our lines are multicasts, and only multicasts have a position. */
+	if (!info || !info->position)
+		return false;
+	return from->sgr_node == cat->self.node &&
+	       from->sgr_inc == cat->self.inc &&
+	       from->sgr_port == cat->self.port;
 }
 
 static void handle_message(struct cat *cat)
 {
 	const struct gsock_request *query = gsock_rx_query(cat->rx);
-	const struct sockaddr_group *from = gsock_rx_sender(cat->rx);
-	const struct group_msg_info *info = gsock_rx_info(cat->rx);
 
-	/* Our lines are multicasts, and only multicasts have a position. */
-	if (cat->outstanding && info && info->position &&
-	    from->sgr_node == cat->self.node &&
-	    from->sgr_inc == cat->self.inc && from->sgr_port == cat->self.port)
+	if (cat->outstanding && is_own_line(cat))
 		cat->outstanding--;
-	if (query) {
-		cat->declines = check_alloc(realloc(
-			cat->declines, (cat->n_declines + 1) * sizeof(*query)));
-		cat->declines[cat->n_declines++] = *query;
-	}
+	if (query)
+		queue_decline(cat, query);
+
 	if (cat->cmd->json)
 		json_message(cat);
 	else
@@ -483,12 +522,14 @@ static void handle_event(struct cat *cat)
 
 	if (!event_name(ev->type))
 		return;
+
 	if (ev->type == GROUP_EV_VIEW)
 		names_update(&cat->names, cat->rx);
 	if (cat->cmd->json)
 		json_event(cat, ev);
 	else
 		text_event(cat, ev);
+
 	if (ev->type == GROUP_EV_VIEW)
 		handle_view(cat, ev);
 	if (ev->type == GROUP_EV_EVICTED) {
@@ -506,11 +547,13 @@ static int receive(struct cat *cat)
 		ret = send_declines(cat);
 		if (ret)
 			return ret;
+
 		kind = gsock_recv(cat->fd, cat->rx, MSG_DONTWAIT);
 		if (kind == -EAGAIN)
 			break;
 		if (kind < 0)
 			return kind;
+
 		if (kind == GSOCK_END)
 			cat->ended = true;
 		else if (kind == GSOCK_EVENT)
@@ -526,9 +569,12 @@ static int receive(struct cat *cat)
 /* Leave the group once the input has ended and all lines were delivered. */
 static int leave_if_done(struct cat *cat)
 {
-	if (!cat->eof || cat->line >= 0 || cat->outstanding || cat->leaving ||
-	    cat->ended || cat->keep || !cat->view.epoch)
+	bool all_delivered = cat->eof && !has_line(cat) && !cat->outstanding;
+	bool is_member = has_joined(cat) && !cat->leaving && !cat->ended;
+
+	if (cat->keep || !all_delivered || !is_member)
 		return 0;
+
 	cat->leaving = true;
 	return gsock_leave(cat->fd);
 }
@@ -549,7 +595,7 @@ static int join_timer_fd(void)
 /* Warn about an overdue join: otherwise a missing quorum looks like an idle group. */
 static void warn_join_overdue(const struct cat *cat, struct pollfd *timer)
 {
-	if (!cat->view.epoch && !cat->ended)
+	if (!has_joined(cat) && !cat->ended)
 		fputs("gsockctl: cat: still waiting to join the group: see "
 		      "gsockctl status\n",
 		      stderr);
@@ -557,42 +603,87 @@ static void warn_join_overdue(const struct cat *cat, struct pollfd *timer)
 	timer->fd = -1;
 }
 
+/* Choose what to poll for. Input is read only while no complete line is waiting. */
+static void set_poll_events(const struct cat *cat, struct pollfd *fds)
+{
+	bool wants_to_send = has_line(cat) && has_joined(cat) && !cat->stale;
+	bool wants_input = !cat->eof && !has_line(cat);
+
+	fds[FD_GROUP].events = POLLIN;
+	if (wants_to_send || cat->n_declines)
+		fds[FD_GROUP].events |= POLLOUT;
+	fds[FD_STDIN].fd = wants_input ? STDIN_FILENO : -1;
+}
+
+static void handle_stop(struct cat *cat)
+{
+	if (has_line(cat))
+		report_error(cat,
+			     "stopped; line %lu and later ones are not sent",
+			     cat->sent + 1);
+	cat->ended = true;
+}
+
 static int poll_once(struct cat *cat, struct pollfd *fds)
 {
-	bool sends = cat->line >= 0 && cat->view.epoch && !cat->stale;
 	int ret;
 
-	fds[FD_GROUP].events = POLLIN |
-			       (sends || cat->n_declines ? POLLOUT : 0);
-	fds[FD_STDIN].fd = cat->eof || cat->line >= 0 ? -1 : STDIN_FILENO;
+	set_poll_events(cat, fds);
 	ret = wait_any(fds, FD_N);
 	if (ret < 0)
 		return ret;
 	if (fds[FD_STOP].revents) {
-		if (cat->line >= 0)
-			report_error(
-				cat,
-				"stopped; line %lu and later ones are not sent",
-				cat->sent + 1);
-		cat->ended = true;
+		handle_stop(cat);
 		return 0;
 	}
 	if (fds[FD_GROUP].revents & POLLOUT)
 		cat->blocked = false;
+
+	/* Receive first, so that lines are sent in the latest view. */
 	ret = receive(cat);
 	if (fds[FD_JOIN_TIMER].revents)
 		warn_join_overdue(cat, &fds[FD_JOIN_TIMER]);
-	if (!ret && !cat->ended && fds[FD_STDIN].fd >= 0 &&
-	    fds[FD_STDIN].revents)
+	if (ret || cat->ended)
+		return ret;
+
+	if (fds[FD_STDIN].fd >= 0 && fds[FD_STDIN].revents) {
 		ret = read_lines(cat);
-	if (!ret && cat->view.epoch && !cat->blocked && !cat->ended)
+		if (ret)
+			return ret;
+	}
+	if (has_joined(cat) && !cat->blocked) {
 		ret = send_lines(cat);
-	return ret ? ret : leave_if_done(cat);
+		if (ret)
+			return ret;
+	}
+	return leave_if_done(cat);
+}
+
+/* Set the options of the socket, and request the join. */
+static int join_group(struct cat *cat)
+{
+	const struct group_props secure = { .flags = GROUP_SECURE };
+	int ret;
+
+	ret = gsock_set_events(cat->fd, GROUP_EV_VIEW | GROUP_EV_SUSPENDED |
+						GROUP_EV_RESUMED |
+						GROUP_EV_EVICTED);
+	if (ret)
+		return ret;
+	ret = gsock_set_info(cat->fd, 1);
+	if (ret)
+		return ret;
+	if (cat->secure) {
+		ret = gsock_set_props(cat->fd, &secure, sizeof(secure));
+		if (ret)
+			return ret;
+	}
+
+	return gsock_join(cat->fd, cat->cmd->argv[0]);
 }
 
 static int start(struct cat *cat, struct pollfd *fds)
 {
-	const struct group_props secure = { .flags = GROUP_SECURE };
 	int ret;
 
 	fds[FD_STOP].fd = stop_fd();
@@ -601,21 +692,17 @@ static int start(struct cat *cat, struct pollfd *fds)
 	fds[FD_JOIN_TIMER].fd = join_timer_fd();
 	if (fds[FD_JOIN_TIMER].fd < 0)
 		return fds[FD_JOIN_TIMER].fd;
+
 	cat->fd = gsock_open(SOCK_CLOEXEC);
 	if (cat->fd < 0)
 		return cat->fd;
 	cat->names.fd = cat->fd;
 	fds[FD_GROUP].fd = cat->fd;
+
 	ret = gsock_rx_new(&cat->rx, 0);
-	if (!ret)
-		ret = gsock_set_events(
-			cat->fd, GROUP_EV_VIEW | GROUP_EV_SUSPENDED |
-					 GROUP_EV_RESUMED | GROUP_EV_EVICTED);
-	if (!ret)
-		ret = gsock_set_info(cat->fd, 1);
-	if (!ret && cat->secure)
-		ret = gsock_set_props(cat->fd, &secure, sizeof(secure));
-	return ret ? ret : gsock_join(cat->fd, cat->cmd->argv[0]);
+	if (ret)
+		return ret;
+	return join_group(cat);
 }
 
 static int parse_options(const struct cmd *cmd, struct cat *cat)
@@ -636,6 +723,20 @@ static int parse_options(const struct cmd *cmd, struct cat *cat)
 	return 0;
 }
 
+/* Report @err, which is 0 or the error that ended the loop. Return the exit status. */
+static int exit_status(struct cat *cat, int err)
+{
+	if (err == -ENOKEY)
+		report_error(cat, "a secure group needs encryption, but a node "
+				  "accepts plain packets: see gsockctl status");
+	else if (err == -EPROTOTYPE && cat->secure)
+		report_error(cat, "the group exists, and is not secure or has "
+				  "other properties");
+	else if (err)
+		return errno_error(cat->cmd, err);
+	return cat->status;
+}
+
 int cat_run(struct cmd *cmd)
 {
 	struct pollfd fds[FD_N] = {
@@ -643,7 +744,7 @@ int cat_run(struct cmd *cmd)
 		[FD_STDIN] = { .events = POLLIN },
 		[FD_JOIN_TIMER] = { .events = POLLIN },
 	};
-	struct cat cat = { .cmd = cmd, .fd = -1, .line = -1 };
+	struct cat cat = { .cmd = cmd, .fd = -1, .line = NO_LINE };
 	const char *bad;
 	int ret;
 
@@ -653,25 +754,17 @@ int cat_run(struct cmd *cmd)
 	bad = parse_group(cmd->argv[0]);
 	if (bad)
 		return usage_error(cmd, "'%s' %s", cmd->argv[0], bad);
+
 	cat.buf = check_alloc(malloc(BUF_SIZE));
 	ret = start(&cat, fds);
 	while (!ret && !cat.ended)
 		ret = poll_once(&cat, fds);
+
 	gsock_rx_free(cat.rx);
 	names_free(&cat.names);
 	free(cat.declines);
 	free(cat.buf);
 	if (cat.fd >= 0)
 		close(cat.fd);
-	if (ret == -ENOKEY || (ret == -EPROTOTYPE && cat.secure)) {
-		report_error(&cat, "%s",
-			     ret == -ENOKEY ?
-				     "a secure group needs encryption, "
-				     "but a node accepts plain packets: "
-				     "see gsockctl status" :
-				     "the group exists, and is not "
-				     "secure or has other properties");
-		return EXIT_REFUSED;
-	}
-	return ret ? errno_error(cmd, ret) : cat.status;
+	return exit_status(&cat, ret);
 }

@@ -15,6 +15,11 @@
 #include "names.h"
 #include "print.h"
 
+/* Time to wait for the cluster to accept a client, or its request. */
+#define REQUEST_TIMEOUT_SECONDS 10
+/* A field of struct group_owner that is not to be changed. */
+#define UNCHANGED UINT32_MAX
+
 const struct field group_fields[] = {
 	{ "name", GSOCK_A_GROUP_NAME, FIELD_STR },
 	{ "id", GSOCK_A_GROUP_ID, FIELD_ID },
@@ -74,43 +79,38 @@ static void show_remarks(struct table *t, const struct gsock_rec *group)
 		table_cell(t, "%s", secure ? "secure" : "");
 }
 
+static void show_group(struct table *t, const struct gsock_rec *group)
+{
+	char mode[MODE_TEXT_MAX], view[VIEW_TEXT_MAX];
+	int order = gsock_rec_num(group, GSOCK_A_GROUP_ORDER);
+
+	mode_text(gsock_rec_num(group, GSOCK_A_GROUP_MODE), mode);
+	table_cell(t, "%s", mode);
+	table_attr(t, group, GSOCK_A_GROUP_UID);
+	table_attr(t, group, GSOCK_A_GROUP_GID);
+	table_cell(t, "%s", gsock_rec_str(group, GSOCK_A_GROUP_NAME));
+	table_cell(t, "%s", group_view_text(group, view));
+	table_attr(t, group, GSOCK_A_GROUP_MEMBERS);
+	table_attr(t, group, GSOCK_A_GROUP_LOCAL_SOCKETS);
+	table_cell(t, "%s", gsock_order_name(order));
+	table_attr(t, group, GSOCK_A_GROUP_QUEUED);
+	show_remarks(t, group);
+}
+
 static void show_groups(const struct gsock_rec *rec)
 {
 	static const char *const headers[] = {
 		"MODE",	   "USER",  "GROUP", "NAME",   "VIEW",
 		"MEMBERS", "LOCAL", "ORDER", "UNREAD", "",
 	};
-	struct table *t = table_new(sizeof(headers) / sizeof(headers[0]));
-	size_t i;
+	struct table *t;
 
-	for (i = 0; rec && i < sizeof(headers) / sizeof(headers[0]); i++)
-		table_cell(t, "%s", headers[i]);
-	for (; rec; rec = gsock_rec_next(rec)) {
-		char mode[MODE_TEXT_MAX], view[VIEW_TEXT_MAX];
+	if (!rec)
+		return;
 
-		table_cell(t, "%s",
-			   mode_text(gsock_rec_num(rec, GSOCK_A_GROUP_MODE),
-				     mode));
-		table_cell(t, "%" PRIu64,
-			   gsock_rec_num(rec, GSOCK_A_GROUP_UID));
-		table_cell(t, "%" PRIu64,
-			   gsock_rec_num(rec, GSOCK_A_GROUP_GID));
-		table_cell(t, "%s", gsock_rec_str(rec, GSOCK_A_GROUP_NAME));
-		table_cell(t, "%s",
-			   view_text(gsock_rec_num(rec, GSOCK_A_GROUP_EPOCH),
-				     gsock_rec_num(rec, GSOCK_A_GROUP_SEQ),
-				     view));
-		table_cell(t, "%" PRIu64,
-			   gsock_rec_num(rec, GSOCK_A_GROUP_MEMBERS));
-		table_cell(t, "%" PRIu64,
-			   gsock_rec_num(rec, GSOCK_A_GROUP_LOCAL_SOCKETS));
-		table_cell(t, "%s",
-			   gsock_order_name(
-				   gsock_rec_num(rec, GSOCK_A_GROUP_ORDER)));
-		table_cell(t, "%" PRIu64,
-			   gsock_rec_num(rec, GSOCK_A_GROUP_QUEUED));
-		show_remarks(t, rec);
-	}
+	t = table_with_headers(headers, ARRAY_SIZE(headers));
+	for (; rec; rec = gsock_rec_next(rec))
+		show_group(t, rec);
 	table_print(t);
 }
 
@@ -130,6 +130,7 @@ static void warn_if_suspended(struct gsock_ctx *ctx)
 
 	if (gsock_node_get(ctx, &node))
 		return;
+
 	state = gsock_rec_num(node, GSOCK_A_NODE_STATE);
 	if (state == GSOCK_NODE_STATE_SUSPENDED ||
 	    state == GSOCK_NODE_STATE_JOINING)
@@ -151,49 +152,67 @@ static int get_groups(struct gsock_ctx *ctx, const struct cmd *cmd,
 
 static void print_groups(const struct cmd *cmd, const struct gsock_rec *recs)
 {
-	if (!cmd->json && cmd->details)
+	if (cmd->json && cmd->argc)
+		json_show(rec_json(recs, group_fields));
+	else if (cmd->json)
+		json_show(recs_json(recs, group_fields));
+	else if (cmd->details)
 		recs_details(recs, group_fields);
-	else if (!cmd->json)
-		show_groups(recs);
 	else
-		json_show(cmd->argc ? rec_json(recs, group_fields) :
-				      recs_json(recs, group_fields));
+		show_groups(recs);
 }
 
 int group_show(struct cmd *cmd)
 {
-	int ret = 0;
+	int ret;
 
-	if (cmd->argc)
+	if (cmd->argc) {
 		ret = check_group_name(cmd, cmd->argv[0]);
-	return ret ? ret : show_records(cmd, get_groups, print_groups);
+		if (ret)
+			return ret;
+	}
+	return show_records(cmd, get_groups, print_groups);
 }
 
 /* ---- owner and mode ---- */
 
-/*
- * Parse a user or group id. @found is the id from the name lookup, if any. -1
- * is invalid.
- */
+/* Parse @text, which is no known name, as the number of a user or group (@what). */
 static int parse_id(const struct cmd *cmd, const char *what, const char *text,
-		    const uint32_t *found, uint32_t *id)
+		    uint32_t *id)
 {
-	if (found) {
-		*id = *found;
-		return 0;
-	}
 	if (*text < '0' || *text > '9')
 		return usage_error(cmd, "%s: there is no %s '%s' on this host",
 				   what, what, text);
-	return args_num(cmd, what, text, 0, UINT32_MAX - 1, id);
+	return args_num(cmd, what, text, 0, UNCHANGED - 1, id);
+}
+
+static int parse_uid(const struct cmd *cmd, const char *text, uint32_t *uid)
+{
+	const struct passwd *user = getpwnam(text);
+
+	if (!user)
+		return parse_id(cmd, "user", text, uid);
+	*uid = user->pw_uid;
+	return 0;
+}
+
+static int parse_gid(const struct cmd *cmd, const char *text, uint32_t *gid)
+{
+	const struct group *group = getgrnam(text);
+
+	if (!group)
+		return parse_id(cmd, "group", text, gid);
+	*gid = group->gr_gid;
+	return 0;
 }
 
 static int parse_mode(const struct cmd *cmd, const char *text, uint32_t *mode)
 {
 	char *end;
 	unsigned long num = strtoul(text, &end, 8);
+	bool is_octal = *text >= '0' && *text <= '7' && !*end;
 
-	if (*text < '0' || *text > '7' || *end || num & ~0666UL)
+	if (!is_octal || (num & ~0666UL))
 		return usage_error(
 			cmd,
 			"mode: '%s' is not a mode: three digits, each 0, 2 "
@@ -209,41 +228,47 @@ static int parse_owner(const struct cmd *cmd, struct group_owner *to)
 	struct keyword k[N] = { [MODE] = { .word = "mode" },
 				[USER] = { .word = "user" },
 				[GROUP] = { .word = "group" } };
-	const struct passwd *user;
-	const struct group *group;
-	int ret = args_keywords(cmd, 1, k, N);
+	int ret;
 
-	*to = (struct group_owner){ UINT32_MAX, UINT32_MAX, UINT32_MAX };
-	if (!ret && cmd->argc < 2)
-		ret = usage_error(cmd,
-				  "no setting is given: mode, user or group");
-	if (!ret && k[MODE].given)
+	*to = (struct group_owner){ UNCHANGED, UNCHANGED, UNCHANGED };
+	ret = args_keywords(cmd, 1, k, N);
+	if (ret)
+		return ret;
+	if (cmd->argc < 2)
+		return usage_error(cmd,
+				   "no setting is given: mode, user or group");
+
+	if (k[MODE].given) {
 		ret = parse_mode(cmd, k[MODE].value, &to->mode);
-	if (!ret && k[USER].given) {
-		user = getpwnam(k[USER].value);
-		ret = parse_id(cmd, "user", k[USER].value,
-			       user ? &user->pw_uid : NULL, &to->uid);
+		if (ret)
+			return ret;
 	}
-	if (!ret && k[GROUP].given) {
-		group = getgrnam(k[GROUP].value);
-		ret = parse_id(cmd, "group", k[GROUP].value,
-			       group ? &group->gr_gid : NULL, &to->gid);
+	if (k[USER].given) {
+		ret = parse_uid(cmd, k[USER].value, &to->uid);
+		if (ret)
+			return ret;
 	}
-	return ret;
+	if (k[GROUP].given)
+		return parse_gid(cmd, k[GROUP].value, &to->gid);
+	return 0;
 }
 
 static int connect_as(const char *name, int type)
 {
-	const struct timeval wait = { .tv_sec = 10 };
-	int fd = gsock_open(type), ret;
+	const struct timeval timeout = { .tv_sec = REQUEST_TIMEOUT_SECONDS };
+	int fd, ret;
 
+	fd = gsock_open(type);
 	if (fd < 0)
 		return fd;
-	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));
+	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
+
 	ret = gsock_connect(fd, name);
-	if (ret)
+	if (ret) {
 		close(fd);
-	return ret ?: fd;
+		return ret;
+	}
+	return fd;
 }
 
 /* Return a client socket of the group, which appears in no view, or -errno. */
@@ -279,7 +304,8 @@ static int report_change(const struct cmd *cmd, const char *name, int ret,
 	case -EALREADY:
 	case -ETIMEDOUT:
 		usage_error(cmd,
-			    "no reply within 10 seconds: see gsockctl status");
+			    "no reply within %d seconds: see gsockctl status",
+			    REQUEST_TIMEOUT_SECONDS);
 		break;
 	default:
 		errno_error(cmd, ret);
@@ -287,31 +313,38 @@ static int report_change(const struct cmd *cmd, const char *name, int ret,
 	return EXIT_REFUSED;
 }
 
-static int set_owner(const struct cmd *cmd, const char *name,
-		     const struct group_owner *to)
+static int set_owner(const char *name, const struct group_owner *to)
 {
-	const char *denied = " belongs to another user";
-	int fd = connect_client(name);
-	int ret = fd < 0 ? fd : gsock_set_owner(fd, to, sizeof(*to));
+	int fd, ret;
 
-	if (fd >= 0)
-		close(fd);
-	if (to->uid != UINT32_MAX)
-		denied = ": changing the owner needs CAP_NET_ADMIN";
-	else if (to->gid != UINT32_MAX)
-		denied = ": this user is not its owner, or not in that group";
-	return report_change(cmd, name, ret, denied);
+	fd = connect_client(name);
+	if (fd < 0)
+		return fd;
+
+	ret = gsock_set_owner(fd, to, sizeof(*to));
+	close(fd);
+	return ret;
 }
 
 int group_set(struct cmd *cmd)
 {
+	const char *denied = " belongs to another user";
+	const char *name = cmd->argv[0];
 	struct group_owner to;
 	int ret;
 
-	ret = check_group_name(cmd, cmd->argv[0]);
-	if (!ret)
-		ret = parse_owner(cmd, &to);
-	return ret ? ret : set_owner(cmd, cmd->argv[0], &to);
+	ret = check_group_name(cmd, name);
+	if (ret)
+		return ret;
+	ret = parse_owner(cmd, &to);
+	if (ret)
+		return ret;
+
+	if (to.uid != UNCHANGED)
+		denied = ": changing the owner needs CAP_NET_ADMIN";
+	else if (to.gid != UNCHANGED)
+		denied = ": this user is not its owner, or not in that group";
+	return report_change(cmd, name, set_owner(name, &to), denied);
 }
 
 /* ---- members ---- */
@@ -342,39 +375,38 @@ static void show_replica(struct table *t, const struct gsock_rec *member)
 		   gsock_rec_num(member, GSOCK_A_MEMBER_DONOR) ? " donor" : "");
 }
 
+static void show_member(struct table *t, const struct gsock_rec *member)
+{
+	bool local = gsock_rec_num(member, GSOCK_A_MEMBER_LOCAL);
+
+	if (gsock_rec_num(member, GSOCK_A_MEMBER_CLIENT))
+		table_cell(t, "client");
+	else
+		table_attr(t, member, GSOCK_A_MEMBER_RANK);
+	table_attr(t, member, GSOCK_A_MEMBER_NODE);
+	table_cell(t, "%s", host_text(member, GSOCK_A_MEMBER_HOST));
+	table_attr(t, member, GSOCK_A_MEMBER_PORT);
+	table_attr(t, member, GSOCK_A_MEMBER_PID);
+	table_attr(t, member, GSOCK_A_MEMBER_UID);
+	table_cell(t, "%s", gsock_rec_str(member, GSOCK_A_MEMBER_LABEL));
+	show_replica(t, member);
+	table_cell(t, "%s", local ? "* this node" : "");
+}
+
 static void show_members(const struct gsock_rec *rec)
 {
 	static const char *const headers[] = {
 		"RANK", "NODE",	 "HOST",  "PORT", "PROCESS",
 		"USER", "LABEL", "STATE", "",
 	};
-	struct table *t = table_new(sizeof(headers) / sizeof(headers[0]));
-	size_t i;
+	struct table *t;
 
-	for (i = 0; rec && i < sizeof(headers) / sizeof(headers[0]); i++)
-		table_cell(t, "%s", headers[i]);
-	for (; rec; rec = gsock_rec_next(rec)) {
-		if (gsock_rec_num(rec, GSOCK_A_MEMBER_CLIENT))
-			table_cell(t, "%s", "client");
-		else
-			table_cell(t, "%" PRIu64,
-				   gsock_rec_num(rec, GSOCK_A_MEMBER_RANK));
-		table_cell(t, "%" PRIu64,
-			   gsock_rec_num(rec, GSOCK_A_MEMBER_NODE));
-		table_cell(t, "%s", host_text(rec, GSOCK_A_MEMBER_HOST));
-		table_cell(t, "%" PRIu64,
-			   gsock_rec_num(rec, GSOCK_A_MEMBER_PORT));
-		table_cell(t, "%" PRIu64,
-			   gsock_rec_num(rec, GSOCK_A_MEMBER_PID));
-		table_cell(t, "%" PRIu64,
-			   gsock_rec_num(rec, GSOCK_A_MEMBER_UID));
-		table_cell(t, "%s", gsock_rec_str(rec, GSOCK_A_MEMBER_LABEL));
-		show_replica(t, rec);
-		table_cell(t, "%s",
-			   gsock_rec_num(rec, GSOCK_A_MEMBER_LOCAL) ?
-				   "* this node" :
-				   "");
-	}
+	if (!rec)
+		return;
+
+	t = table_with_headers(headers, ARRAY_SIZE(headers));
+	for (; rec; rec = gsock_rec_next(rec))
+		show_member(t, rec);
 	table_print(t);
 }
 
@@ -400,7 +432,9 @@ int member_show(struct cmd *cmd)
 	int ret;
 
 	ret = check_group_name(cmd, cmd->argv[0]);
-	return ret ? ret : show_records(cmd, get_members, print_members);
+	if (ret)
+		return ret;
+	return show_records(cmd, get_members, print_members);
 }
 
 /* Return true if @text names @member in one of the forms of names.h. */
@@ -413,8 +447,10 @@ static bool member_matches(const struct gsock_rec *member, const char *text)
 	char forms[3][NAME_TEXT_MAX];
 	size_t len = strlen(label);
 
+	/* The label is optional. */
 	if (len && !strncmp(text, label, len) && text[len] == '@')
 		text += len + 1;
+
 	snprintf(forms[0], NAME_TEXT_MAX, "%u/%u", node, port);
 	snprintf(forms[1], NAME_TEXT_MAX, "%s/%u", host, port);
 	snprintf(forms[2], NAME_TEXT_MAX, "%s#%u/%u", host, node, port);
@@ -422,30 +458,44 @@ static bool member_matches(const struct gsock_rec *member, const char *text)
 	       !strcmp(text, forms[2]);
 }
 
-/* Find the member that the arguments name. Return 0, or an exit status. */
-static int find_member(const struct cmd *cmd, struct group_member *found)
+/* Return the number of @members that @text names, and put the last of them in @found. */
+static int match_members(const struct gsock_rec *members, const char *text,
+			 struct group_member *found)
 {
-	struct gsock_rec *recs = NULL, *rec;
-	struct gsock_ctx *ctx;
-	int matches = 0, ret = open_ctx(cmd, &ctx);
+	const struct gsock_rec *rec;
+	int matches = 0;
 
-	if (ret)
-		return ret;
-	ret = get_members(ctx, cmd, &recs);
-	if (ret)
-		ret = kernel_error(cmd, ctx, ret);
-	for (rec = recs; rec; rec = gsock_rec_next(rec)) {
-		if (!member_matches(rec, cmd->argv[1]))
+	for (rec = members; rec; rec = gsock_rec_next(rec)) {
+		if (!member_matches(rec, text))
 			continue;
 		found->node = gsock_rec_num(rec, GSOCK_A_MEMBER_NODE);
 		found->port = gsock_rec_num(rec, GSOCK_A_MEMBER_PORT);
 		found->inc = gsock_rec_num(rec, GSOCK_A_MEMBER_INC);
 		matches++;
 	}
-	gsock_rec_free(recs);
+	return matches;
+}
+
+/* Find the member that the arguments name. Return 0, or an exit status. */
+static int find_member(const struct cmd *cmd, struct group_member *found)
+{
+	struct gsock_rec *members = NULL;
+	struct gsock_ctx *ctx;
+	int matches, ret;
+
+	ret = open_ctx(cmd, &ctx);
+	if (ret)
+		return ret;
+
+	ret = get_members(ctx, cmd, &members);
+	if (ret)
+		ret = kernel_error(cmd, ctx, ret);
+	matches = match_members(members, cmd->argv[1], found);
+	gsock_rec_free(members);
 	gsock_ctx_free(ctx);
 	if (ret || matches == 1)
 		return ret;
+
 	usage_error(cmd, "'%s' names %s member: use NODE/PORT from member show",
 		    cmd->argv[1], matches ? "more than one" : "no");
 	return EXIT_REFUSED;
@@ -454,27 +504,34 @@ static int find_member(const struct cmd *cmd, struct group_member *found)
 static int evict(const char *name, const struct group_member *member)
 {
 	struct sockaddr_group addr;
-	int fd = connect_client(name), ret;
+	int fd, ret;
 
+	fd = connect_client(name);
 	if (fd < 0)
 		return fd;
-	ret = gsock_member_addr(fd, member, &addr) ?: gsock_evict(fd, &addr);
+
+	ret = gsock_member_addr(fd, member, &addr);
+	if (!ret)
+		ret = gsock_evict(fd, &addr);
 	close(fd);
 	return ret;
 }
 
 int member_evict(struct cmd *cmd)
 {
+	const char *name = cmd->argv[0];
 	struct group_member member = {};
 	int ret;
 
-	ret = check_group_name(cmd, cmd->argv[0]);
-	if (!ret)
-		ret = find_member(cmd, &member);
+	ret = check_group_name(cmd, name);
 	if (ret)
 		return ret;
-	return report_change(cmd, cmd->argv[0], evict(cmd->argv[0], &member),
-			     " belongs to another user");
+	ret = find_member(cmd, &member);
+	if (ret)
+		return ret;
+
+	ret = evict(name, &member);
+	return report_change(cmd, name, ret, " belongs to another user");
 }
 
 /* ---- counters ---- */
@@ -502,6 +559,7 @@ static void print_counters(const struct cmd *cmd, const struct gsock_rec *recs)
 		table_cell(t, "%" PRIu64, num);
 		json_object_object_add(obj, name, json_num(num));
 	}
+
 	if (cmd->json) {
 		json_show(obj);
 		table_free(t);

@@ -34,7 +34,9 @@ static double attr_value(const struct gsock_rec *rec,
 {
 	uint64_t num = gsock_rec_num(rec, m->attr);
 
-	return m->unit == IS_SET ? !!num : num * m->unit;
+	if (m->unit == IS_SET)
+		return num ? 1 : 0;
+	return num * m->unit;
 }
 
 /* ---- the node ---- */
@@ -54,11 +56,28 @@ static const struct attr_metric node_metrics[] = {
 	{}
 };
 
+static void put_bearers(struct prom *p, const struct gsock_rec *bearers)
+{
+	const struct gsock_rec *rec;
+	unsigned int ready = 0;
+
+	for (rec = bearers; rec; rec = gsock_rec_next(rec))
+		if (gsock_rec_num(rec, GSOCK_A_BEARER_STATE) ==
+		    GSOCK_BEARER_STATE_READY)
+			ready++;
+
+	prom_single(p, "gsock_bearers", "Configured bearers.",
+		    count_recs(bearers));
+	prom_single(p, "gsock_bearers_ready",
+		    "Bearers that have their address.", ready);
+}
+
 static void put_node(struct prom *p, const struct report *r)
 {
-	const struct gsock_rec *node = r->now->node, *rec;
-	unsigned int state, ready = 0;
+	const struct gsock_rec *node = r->now->node;
+	uint64_t current = gsock_rec_num(node, GSOCK_A_NODE_STATE);
 	const struct attr_metric *m;
+	unsigned int state;
 	char id[24];
 
 	snprintf(id, sizeof(id), "%" PRIu64,
@@ -66,10 +85,12 @@ static void put_node(struct prom *p, const struct report *r)
 	prom_metric(p, "gsock_node_info", "The names of the node; always 1.");
 	prom_sample(p, 1, "cluster", gsock_rec_str(node, GSOCK_A_NODE_CLUSTER),
 		    "host", gsock_rec_str(node, GSOCK_A_NODE_HOST), "id", id);
+
 	prom_metric(p, "gsock_node_state", "1 for the state of the node.");
 	for (state = 0; state <= GSOCK_NODE_STATE_STOPPED; state++)
-		prom_sample(p, state == gsock_rec_num(node, GSOCK_A_NODE_STATE),
-			    "state", gsock_node_state_name(state));
+		prom_sample(p, state == current, "state",
+			    gsock_node_state_name(state));
+
 	for (m = node_metrics; m->name; m++)
 		prom_single(p, m->name, m->help, attr_value(node, m));
 	prom_single(p, "gsock_votes_expected",
@@ -77,13 +98,8 @@ static void put_node(struct prom *p, const struct report *r)
 		    r->quorum_base);
 	prom_single(p, "gsock_view_nodes", "Nodes in the last node view.",
 		    count_recs(gsock_rec_nested(node)));
-	for (rec = r->now->bearers; rec; rec = gsock_rec_next(rec))
-		ready += gsock_rec_num(rec, GSOCK_A_BEARER_STATE) ==
-			 GSOCK_BEARER_STATE_READY;
-	prom_single(p, "gsock_bearers", "Configured bearers.",
-		    count_recs(r->now->bearers));
-	prom_single(p, "gsock_bearers_ready",
-		    "Bearers that have their address.", ready);
+	put_bearers(p, r->now->bearers);
+
 	prom_single(p, "gsock_split_brain",
 		    "1 if a peer is in another node view that has a quorum.",
 		    r->split_brain);
@@ -129,11 +145,14 @@ static void put_peer(struct prom *p, const struct gsock_rec *peer,
 	const char *host = gsock_rec_str(peer, GSOCK_A_PEER_HOST);
 	char ip[ADDR_TEXT_MAX], address[ADDR_TEXT_MAX + 16];
 	double value = attr_value(peer, m);
+	bool up = gsock_rec_num(peer, GSOCK_A_PEER_UP);
 
-	if (gsock_rec_num(peer, GSOCK_A_PEER_SELF) ||
-	    (m->attr == GSOCK_A_PEER_RTT_US &&
-	     (!value || !gsock_rec_num(peer, GSOCK_A_PEER_UP))))
+	if (gsock_rec_num(peer, GSOCK_A_PEER_SELF))
 		return;
+	/* An unknown or outdated round-trip time must not look like a measurement. */
+	if (m->attr == GSOCK_A_PEER_RTT_US && (!value || !up))
+		return;
+
 	addr_text(peer, ip);
 	snprintf(address, sizeof(address),
 		 strchr(ip, ':') ? "[%s]:%u" : "%s:%u", ip,
@@ -195,22 +214,23 @@ static const struct attr_metric group_metrics[] = {
 	{}
 };
 
-/* Return 0 for a group in trouble, else 1. */
-static int group_priority(const struct gsock_rec *group)
+static bool is_in_trouble(const struct gsock_rec *group)
 {
-	return !gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE) &&
-	       !gsock_rec_num(group, GSOCK_A_GROUP_WAITING_NODE) &&
-	       !gsock_rec_num(group, GSOCK_A_GROUP_CONFLICT_NODE) &&
-	       !gsock_rec_num(group, GSOCK_A_GROUP_XFER_TRIES) &&
-	       gsock_rec_num(group, GSOCK_A_GROUP_SLOWEST_IDLE_MS) < 1000;
+	return gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE) ||
+	       gsock_rec_num(group, GSOCK_A_GROUP_WAITING_NODE) ||
+	       gsock_rec_num(group, GSOCK_A_GROUP_CONFLICT_NODE) ||
+	       gsock_rec_num(group, GSOCK_A_GROUP_XFER_TRIES) ||
+	       gsock_rec_num(group, GSOCK_A_GROUP_SLOWEST_IDLE_MS) >=
+		       CONSUMER_IDLE_MS;
 }
 
 /* A group that is created again during a dump occurs twice, but a series must not. */
 static bool has_name(const char **names, unsigned int n, const char *name)
 {
-	while (n && strcmp(names[n - 1], name))
-		n--;
-	return n;
+	for (unsigned int i = 0; i < n; i++)
+		if (!strcmp(names[i], name))
+			return true;
+	return false;
 }
 
 /*
@@ -223,8 +243,8 @@ static int compare_groups(const void *left, const void *right)
 	const struct gsock_rec *b = *(const struct gsock_rec **)right;
 	int attr = GSOCK_A_GROUP_UID;
 
-	if (group_priority(a) != group_priority(b))
-		return group_priority(a) - group_priority(b);
+	if (is_in_trouble(a) != is_in_trouble(b))
+		return is_in_trouble(a) ? -1 : 1;
 	if (gsock_rec_num(a, attr) == gsock_rec_num(b, attr))
 		attr = GSOCK_A_GROUP_ID;
 	return gsock_rec_num(a, attr) < gsock_rec_num(b, attr) ? -1 : 1;
@@ -245,13 +265,19 @@ static void put_groups(struct prom *p, const struct gsock_rec *groups,
 		if (group_is_used(group))
 			shown[used++] = group;
 	qsort(shown, used, sizeof(*shown), compare_groups);
+
+	/* Keep the first @max distinct names at the front of @shown. */
 	for (i = 0; i < used; i++) {
-		names[n] = gsock_rec_str(shown[i], GSOCK_A_GROUP_NAME);
-		if (n == max)
+		const char *name = gsock_rec_str(shown[i], GSOCK_A_GROUP_NAME);
+
+		if (n == max) {
 			omitted++;
-		else if (!has_name(names, n, names[n]))
+		} else if (!has_name(names, n, name)) {
+			names[n] = name;
 			shown[n++] = shown[i];
+		}
 	}
+
 	prom_single(p, "gsock_groups_omitted",
 		    "Groups of this node that exceed the limit, and have no "
 		    "series.",
@@ -262,15 +288,20 @@ static void put_groups(struct prom *p, const struct gsock_rec *groups,
 			prom_sample(p, attr_value(shown[i], m), "group",
 				    names[i]);
 	}
+
 	free(shown);
 	free(names);
 }
 
 /* ---- counters ---- */
 
+#define HB_BUCKET_PREFIX "hb_late_"
+#define HB_SUM "hb_delay_us"
+
 /*
- * A counter belongs to the first entry that begins its name. If the entry has a label,
- * its value is the rest of the name. So counters of a newer module appear, too.
+ * A counter belongs to the first entry that matches its name. An entry with a label
+ * matches any name that begins with @prefix, and the rest of the name is the label's
+ * value. So counters of a newer module appear, too. Entries without @name are skipped.
  */
 static const struct counter_metric {
 	const char *prefix;
@@ -278,8 +309,8 @@ static const struct counter_metric {
 	const char *label;
 	const char *help;
 } counter_metrics[] = {
-	{ "hb_late_", NULL, NULL, NULL }, /* see put_heartbeats() */
-	{ "hb_delay_us", NULL, NULL, NULL },
+	{ HB_BUCKET_PREFIX, NULL, NULL, NULL }, /* see put_heartbeats() */
+	{ HB_SUM, NULL, NULL, NULL },
 	{ "view_changes", "gsock_view_changes_total", NULL,
 	  "Node views installed." },
 	{ "nodes_joined", "gsock_nodes_joined_total", NULL,
@@ -321,12 +352,24 @@ static const struct counter_metric {
 	{}
 };
 
+static bool has_prefix(const char *text, const char *prefix)
+{
+	return !strncmp(text, prefix, strlen(prefix));
+}
+
+static bool metric_matches(const struct counter_metric *m, const char *counter)
+{
+	if (m->name && !m->label)
+		return !strcmp(counter, m->prefix);
+	return has_prefix(counter, m->prefix);
+}
+
 static const struct counter_metric *metric_of(const char *counter)
 {
 	const struct counter_metric *m = counter_metrics;
 
-	while (strncmp(counter, m->prefix, strlen(m->prefix)) ||
-	       (m->name && !m->label && strcmp(counter, m->prefix)))
+	/* The last entry matches every name. */
+	while (!metric_matches(m, counter))
 		m++;
 	return m;
 }
@@ -336,18 +379,19 @@ static void put_counters(struct prom *p, const struct gsock_rec *counters)
 	const struct counter_metric *m;
 	const struct gsock_rec *rec;
 	const char *name;
+	uint64_t value;
 
 	for (m = counter_metrics; m->prefix; m++) {
 		if (!m->name)
 			continue;
+
 		prom_metric(p, m->name, m->help);
 		for (rec = counters; rec; rec = gsock_rec_next(rec)) {
 			name = gsock_rec_str(rec, GSOCK_A_COUNTER_NAME);
+			value = gsock_rec_num(rec, GSOCK_A_COUNTER_VALUE);
 			if (metric_of(name) == m)
-				prom_sample(p,
-					    gsock_rec_num(
-						    rec, GSOCK_A_COUNTER_VALUE),
-					    m->label, name + strlen(m->prefix));
+				prom_sample(p, value, m->label,
+					    name + strlen(m->prefix));
 		}
 	}
 }
@@ -361,19 +405,22 @@ static void put_heartbeats(struct prom *p, const struct gsock_rec *rec)
 
 	prom_histogram(p, "gsock_heartbeat_delay_seconds",
 		       "Lateness of the heartbeats of all peers.");
+
 	p->name = "gsock_heartbeat_delay_seconds_bucket";
 	for (; rec; rec = gsock_rec_next(rec)) {
 		name = gsock_rec_str(rec, GSOCK_A_COUNTER_NAME);
-		if (!strcmp(name, "hb_delay_us"))
+		if (!strcmp(name, HB_SUM))
 			sum = gsock_rec_num(rec, GSOCK_A_COUNTER_VALUE);
-		if (metric_of(name) != &counter_metrics[0])
+		if (!has_prefix(name, HB_BUCKET_PREFIX))
 			continue;
+
+		/* Buckets are cumulative. The name of the last one has no number. */
 		count += gsock_rec_num(rec, GSOCK_A_COUNTER_VALUE);
-		us = strtoull(name + strlen(counter_metrics[0].prefix), NULL,
-			      10);
+		us = strtoull(name + strlen(HB_BUCKET_PREFIX), NULL, 10);
 		snprintf(bound, sizeof(bound), "%.15g", us / 1e6);
 		prom_sample(p, count, "le", us ? bound : "+Inf");
 	}
+
 	p->name = "gsock_heartbeat_delay_seconds_sum";
 	prom_sample(p, sum / 1e6, NULL);
 	p->name = "gsock_heartbeat_delay_seconds_count";
@@ -388,8 +435,11 @@ static int collect(struct prom *p, struct gsock_ctx *ctx, uint32_t max_groups)
 	struct snapshot snapshots[2] = {};
 	struct gsock_rec *counters = NULL;
 	struct report r = {};
-	int err = diagnose_confirmed(ctx, snapshots, &r) ?:
-			  gsock_counters_get(ctx, &counters);
+	int err;
+
+	err = diagnose_confirmed(ctx, snapshots, &r);
+	if (!err)
+		err = gsock_counters_get(ctx, &counters);
 
 	if (!err) {
 		put_node(p, &r);
@@ -398,6 +448,7 @@ static int collect(struct prom *p, struct gsock_ctx *ctx, uint32_t max_groups)
 		put_peers(p, r.now->peers);
 		put_groups(p, r.now->groups, max_groups);
 	}
+
 	gsock_rec_free(counters);
 	diagnose_free(&r);
 	snapshot_free(&snapshots[0]);
@@ -417,19 +468,24 @@ int metrics_run(struct cmd *cmd)
 
 	if (cmd->json)
 		return usage_error(cmd, "takes no option -j");
-	if (groups)
+	if (groups) {
 		ret = args_num(cmd, "--groups", groups, 0, GROUPS_MAX,
 			       &max_groups);
-	if (ret)
-		return ret;
+		if (ret)
+			return ret;
+	}
 
 	prom_open(&p);
-	err = gsock_ctx_new(&ctx) ?: collect(&p, ctx, max_groups);
+	err = gsock_ctx_new(&ctx);
+	if (!err)
+		err = collect(&p, ctx, max_groups);
+
 	/* That the module is not loaded is a result, and no failure of this command. */
 	if (err && err != -EAFNOSUPPORT)
 		ret = ctx ? kernel_error(cmd, ctx, err) : errno_error(cmd, err);
 	if (ctx)
 		gsock_ctx_free(ctx);
+
 	prom_single(&p, "gsock_up",
 		    "1 if the module is loaded and has replied.", !err);
 	prom_single(&p, "gsock_metrics_timestamp_seconds",

@@ -15,6 +15,9 @@
 #include "cmd/node.h"
 #include "cmd/peer.h"
 
+/* Wake up this often to fetch the departures from private groups. */
+#define FETCH_INTERVAL_MS 1000
+
 static const char *now_text(bool json, char *buf)
 {
 	struct timespec now;
@@ -30,9 +33,8 @@ static struct json_object *event_json(const char *event)
 	struct json_object *obj = json_object_new_object();
 	char buf[CLOCK_TEXT_MAX];
 
-	json_object_object_add(obj, "time",
-			       json_object_new_string(now_text(true, buf)));
-	json_object_object_add(obj, "event", json_object_new_string(event));
+	json_add_str(obj, "time", now_text(true, buf));
+	json_add_str(obj, "event", event);
 	return obj;
 }
 
@@ -69,23 +71,23 @@ static void show_json(const struct gsock_rec *rec)
 
 static void show_node(const struct gsock_rec *rec, bool details)
 {
-	char text[NODE_TEXT_MAX], reason[REASON_TEXT_MAX];
-	struct gsock_rec *entry;
+	const struct gsock_rec *entry = gsock_rec_nested(rec);
+	char name[NODE_TEXT_MAX], reason[REASON_TEXT_MAX];
 
-	node_reason_text(rec, reason);
-	printf("node %s: %s%s%s%s", node_rec_text(rec, text),
-	       gsock_node_state_name(gsock_rec_num(rec, GSOCK_A_NODE_STATE)),
-	       *reason ? " (" : "", reason, *reason ? ")" : "");
+	printf("node %s: %s", node_rec_text(rec, name),
+	       gsock_node_state_name(gsock_rec_num(rec, GSOCK_A_NODE_STATE)));
+	if (*node_reason_text(rec, reason))
+		printf(" (%s)", reason);
 	if (details)
 		printf(", epoch %" PRIu64,
 		       gsock_rec_num(rec, GSOCK_A_NODE_EPOCH));
+
 	printf(", quorum %s, nodes",
 	       gsock_rec_num(rec, GSOCK_A_NODE_QUORATE) ? "yes" : "no");
-	entry = gsock_rec_nested(rec);
 	if (!entry)
 		fputs(" none", stdout);
 	for (; entry; entry = gsock_rec_next(entry))
-		printf(" %s%s", node_rec_text(entry, text),
+		printf(" %s%s", node_rec_text(entry, name),
 		       gsock_rec_next(entry) ? "," : "");
 }
 
@@ -105,8 +107,7 @@ static void show_group(const struct gsock_rec *rec)
 
 	printf("group %s: view %s, %" PRIu64 " members, %" PRIu64 " local",
 	       gsock_rec_str(rec, GSOCK_A_GROUP_NAME),
-	       view_text(gsock_rec_num(rec, GSOCK_A_GROUP_EPOCH),
-			 gsock_rec_num(rec, GSOCK_A_GROUP_SEQ), view),
+	       group_view_text(rec, view),
 	       gsock_rec_num(rec, GSOCK_A_GROUP_MEMBERS),
 	       gsock_rec_num(rec, GSOCK_A_GROUP_LOCAL_SOCKETS));
 }
@@ -158,9 +159,12 @@ static void show(const struct cmd *cmd, const struct gsock_rec *rec)
 		show_text(rec, cmd->details);
 }
 
-/* Add the departure @rec to the set @seen. Return false if @old has it. */
-static bool is_new(struct json_object *old, struct json_object *seen,
-		   const struct gsock_rec *rec)
+/*
+ * Add the departure @rec to the set @seen. Return true if it is to be printed: the set
+ * @old exists, and lacked it. The sets are JSON objects, of which only the keys matter.
+ */
+static bool record_departure(struct json_object *old, struct json_object *seen,
+			     const struct gsock_rec *rec)
 {
 	char key[GROUP_NAME_MAX + 96];
 	bool known;
@@ -172,6 +176,7 @@ static bool is_new(struct json_object *old, struct json_object *seen,
 		 gsock_rec_num(rec, GSOCK_A_MEMBER_NODE),
 		 gsock_rec_num(rec, GSOCK_A_MEMBER_PORT),
 		 gsock_rec_str(rec, GSOCK_A_MEMBER_GROUP_NAME));
+
 	known = !old || json_object_object_get_ex(old, key, NULL);
 	json_object_object_add(seen, key, NULL);
 	return !known;
@@ -193,8 +198,9 @@ static struct json_object *show_private(const struct cmd *cmd,
 		json_object_put(seen);
 		return old;
 	}
+
 	for (rec = list; rec; rec = gsock_rec_next(rec))
-		if (is_new(old, seen, rec))
+		if (record_departure(old, seen, rec))
 			show(cmd, rec);
 	gsock_rec_free(list);
 	json_object_put(old);
@@ -208,40 +214,56 @@ static int show_all(struct gsock_mon *mon, const struct cmd *cmd,
 	struct gsock_rec *rec;
 	int ret;
 
-	while ((ret = gsock_mon_next(mon, &rec)) != -EAGAIN) {
+	for (;;) {
+		ret = gsock_mon_next(mon, &rec);
+		if (ret == -EAGAIN)
+			return 0;
+		if (ret && ret != -ENOBUFS)
+			return ret;
+
+		/* show_private() may have printed a departure already. */
 		if (ret == -ENOBUFS)
 			show_lost(cmd->json);
-		else if (ret)
-			return ret;
 		else if (gsock_rec_cmd(rec) != GSOCK_CMD_LEFT_NTF ||
-			 is_new(seen, seen, rec))
+			 record_departure(seen, seen, rec))
 			show(cmd, rec);
 		gsock_rec_free(rec);
+
 		if (fflush(stdout))
 			return -errno;
 	}
-	return 0;
 }
 
 static int watch(const struct cmd *cmd, struct gsock_ctx *ctx,
 		 struct gsock_mon *mon, struct json_object **seen)
 {
-	struct pollfd fds[2] = { { gsock_mon_fd(mon), POLLIN, 0 },
-				 { stop_fd(), POLLIN, 0 } };
-	int ret = fds[1].fd < 0 ? fds[1].fd : 0;
+	enum { FD_MONITOR, FD_STOP, FD_N };
+	struct pollfd fds[FD_N] = {
+		[FD_MONITOR] = { .fd = gsock_mon_fd(mon), .events = POLLIN },
+		[FD_STOP] = { .fd = stop_fd(), .events = POLLIN },
+	};
 	time_t fetched = time(NULL);
+	int ret;
 
-	while (!ret && !fds[1].revents) {
-		if (poll(fds, 2, 1000) < 0 && errno != EINTR)
+	if (fds[FD_STOP].fd < 0)
+		return fds[FD_STOP].fd;
+
+	while (!fds[FD_STOP].revents) {
+		if (poll(fds, FD_N, FETCH_INTERVAL_MS) < 0 && errno != EINTR)
 			return -errno;
 		ret = show_all(mon, cmd, *seen);
-		if (ret || fetched == time(NULL))
+		if (ret)
+			return ret;
+
+		/* Fetch at most once a second, however many notifications arrive. */
+		if (fetched == time(NULL))
 			continue;
 		fetched = time(NULL);
 		*seen = show_private(cmd, ctx, *seen);
-		ret = fflush(stdout) ? -errno : 0;
+		if (fflush(stdout))
+			return -errno;
 	}
-	return ret;
+	return 0;
 }
 
 int monitor_run(struct cmd *cmd)
@@ -253,12 +275,14 @@ int monitor_run(struct cmd *cmd)
 
 	if (ret)
 		return ret;
+
 	seen = show_private(cmd, ctx, NULL);
 	ret = gsock_mon_new(&mon);
 	if (!ret) {
 		ret = watch(cmd, ctx, mon, &seen);
 		gsock_mon_free(mon);
 	}
+
 	json_object_put(seen);
 	gsock_ctx_free(ctx);
 	return ret ? errno_error(cmd, ret) : EXIT_OK;

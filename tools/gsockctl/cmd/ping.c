@@ -20,6 +20,10 @@
 #include "wait.h"
 #include "diagnose/util.h"
 
+#define SECONDS_DEFAULT 1
+/* The kernel is polled for replies at an interval that doubles up to this. */
+#define POLL_MAX_MS 50
+
 /* A path and its statistics; times in ms. @pending: its last probe has no reply yet. */
 struct target {
 	uint32_t path;
@@ -32,13 +36,26 @@ struct target {
 	double sum;
 };
 
+/**
+ * struct ping - state of gsockctl ping
+ * @cmd: the command line
+ * @ctx: the netlink connection
+ * @k: the kernel's records, as of the last poll
+ * @target: the paths to the node
+ * @n: entries in @target
+ * @count: probes to send on each path; 0: until a signal
+ * @interval_ms: time from one probe to the next
+ * @timeout_ms: time to wait for a reply
+ * @stop: see stop_fd()
+ * @stopped: a signal has arrived
+ */
 struct ping {
 	const struct cmd *cmd;
 	struct gsock_ctx *ctx;
 	struct known k;
 	struct target *target;
 	size_t n;
-	uint32_t count; /* 0: until a signal */
+	uint32_t count;
 	int interval_ms;
 	int timeout_ms;
 	int stop;
@@ -58,10 +75,17 @@ static int64_t now_ms(void)
 static int parse_seconds(const struct cmd *cmd, const char *option,
 			 const char *text, int *ms)
 {
+	double seconds;
 	char *end;
-	double seconds = text ? strtod(text, &end) : 1;
 
-	if (text && (*end || !(seconds >= 0.002 && seconds <= 3600)))
+	if (!text) {
+		*ms = SECONDS_DEFAULT * 1000;
+		return 0;
+	}
+
+	/* The negation also rejects "nan". */
+	seconds = strtod(text, &end);
+	if (*end || !(seconds >= 0.002 && seconds <= 3600))
 		return usage_error(cmd, "%s: '%s' is not 0.002 to 3600 seconds",
 				   option, text);
 	*ms = seconds * 1000 + 0.5;
@@ -72,11 +96,14 @@ static bool has_address(const struct gsock_rec *peer, const struct addrinfo *ai)
 {
 	char addr[ADDR_TEXT_MAX], other[NI_MAXHOST];
 
-	for (addr_text(peer, addr); ai; ai = ai->ai_next)
-		if (!getnameinfo(ai->ai_addr, ai->ai_addrlen, other,
-				 sizeof(other), NULL, 0, NI_NUMERICHOST) &&
-		    !strcmp(addr, other))
+	addr_text(peer, addr);
+	for (; ai; ai = ai->ai_next) {
+		if (getnameinfo(ai->ai_addr, ai->ai_addrlen, other,
+				sizeof(other), NULL, 0, NI_NUMERICHOST))
+			continue;
+		if (!strcmp(addr, other))
 			return true;
+	}
 	return false;
 }
 
@@ -84,54 +111,62 @@ static bool has_address(const struct gsock_rec *peer, const struct addrinfo *ai)
 static const struct gsock_rec *find_peer(const struct known *k,
 					 const char *word)
 {
-	const struct gsock_rec *p = k->peers;
+	bool is_number = !word[strspn(word, "0123456789")];
 	uint32_t id = known_id(k, word);
+	const struct gsock_rec *peer;
 	struct addrinfo *ai;
 
-	if (id && find_num(p, GSOCK_A_PEER_NODE, id))
-		return find_num(p, GSOCK_A_PEER_NODE, id);
-	if (!word[strspn(word, "0123456789")] ||
-	    getaddrinfo(word, NULL, NULL, &ai))
+	peer = find_num(k->peers, GSOCK_A_PEER_NODE, id);
+	if (id && peer)
+		return peer;
+
+	/* A number is a node id, which getaddrinfo() would take for an IPv4 address. */
+	if (is_number || getaddrinfo(word, NULL, NULL, &ai))
 		return NULL;
-	while (p && !has_address(p, ai))
-		p = gsock_rec_next(p);
+	for (peer = k->peers; peer; peer = gsock_rec_next(peer))
+		if (has_address(peer, ai))
+			break;
 	freeaddrinfo(ai);
-	return p;
+	return peer;
 }
 
-static bool is_same(const struct gsock_rec *a, const struct gsock_rec *b,
-		    int attr)
+/* Return true if two peers were added as one node, or have replied with the same id. */
+static bool is_same_node(const struct gsock_rec *a, const struct gsock_rec *b)
 {
-	return gsock_rec_num(a, attr) == gsock_rec_num(b, attr);
+	if (same_num(a, b, GSOCK_A_PEER_FIRST_PATH))
+		return true;
+	return gsock_rec_num(a, GSOCK_A_PEER_NODE) &&
+	       same_num(a, b, GSOCK_A_PEER_NODE);
 }
 
+static void add_target(struct ping *ping, const struct gsock_rec *peer)
+{
+	struct target t = { .path = gsock_rec_num(peer, GSOCK_A_PEER_PATH) };
+
+	endpoint_text(peer, t.at);
+	ping->target =
+		check_alloc(reallocarray(ping->target, ping->n + 1, sizeof(t)));
+	ping->target[ping->n++] = t;
+}
+
+/* Add a target for each path to the node @word. Return 0 or an exit status. */
 static int find_targets(struct ping *ping, const char *word)
 {
-	const struct gsock_rec *first = find_peer(&ping->k, word), *p;
+	const struct gsock_rec *found = find_peer(&ping->k, word), *p;
+	uint64_t self = gsock_rec_num(ping->k.node, GSOCK_A_NODE_ID);
+	bool own_address = found && gsock_rec_num(found, GSOCK_A_PEER_SELF);
 
-	if (known_id(&ping->k, word) ==
-		    gsock_rec_num(ping->k.node, GSOCK_A_NODE_ID) ||
-	    (first && gsock_rec_num(first, GSOCK_A_PEER_SELF)))
+	if (known_id(&ping->k, word) == self || own_address)
 		return usage_error(ping->cmd, "%s is this node", word);
-	if (!first)
+	if (!found)
 		return usage_error(ping->cmd,
 				   "'%s' is no peer of this node: see gsockctl "
 				   "peer show",
 				   word);
-	for (p = ping->k.peers; p; p = gsock_rec_next(p)) {
-		struct target *t;
 
-		if (!is_same(p, first, GSOCK_A_PEER_FIRST_PATH) &&
-		    !(gsock_rec_num(p, GSOCK_A_PEER_NODE) &&
-		      is_same(p, first, GSOCK_A_PEER_NODE)))
-			continue;
-		ping->target = check_alloc(
-			reallocarray(ping->target, ping->n + 1, sizeof(*t)));
-		t = &ping->target[ping->n++];
-		*t = (struct target){ .path = gsock_rec_num(
-					      p, GSOCK_A_PEER_PATH) };
-		endpoint_text(p, t->at);
-	}
+	for (p = ping->k.peers; p; p = gsock_rec_next(p))
+		if (is_same_node(p, found))
+			add_target(ping, p);
 	return 0;
 }
 
@@ -156,53 +191,62 @@ static const char *rejection_text(const struct gsock_rec *rec, char *buf)
 	}
 }
 
+/* Explain a missing reply from the state of @peer. The most specific cause comes first. */
+static const char *peer_state_text(const struct gsock_rec *peer, char *buf)
+{
+	int reason = gsock_rec_num(peer, GSOCK_A_PEER_REASON);
+	bool up = gsock_rec_num(peer, GSOCK_A_PEER_UP);
+	bool one_way = up && !gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY);
+	char ago[AGO_TEXT_MAX];
+
+	if (reason == GSOCK_PEER_REASON_UNREACHABLE ||
+	    reason == GSOCK_PEER_REASON_LOOPED)
+		return gsock_peer_reason_text(reason);
+	if (gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID))
+		return "has the id of another node";
+	if (one_way || gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED))
+		return "sends, but does not receive from this node: see "
+		       "gsockctl status there";
+	if (!gsock_rec_num(peer, GSOCK_A_PEER_NODE))
+		return "was never seen: no node runs there, this node is not "
+		       "its peer, or the port is blocked";
+
+	ago_text(gsock_rec_num(peer, GSOCK_A_PEER_LAST_SEEN_MS), ago);
+	snprintf(buf, REASON_TEXT_MAX, "%s, last heard %s ago",
+		 up ? "lost or late" : "is down", ago);
+	return buf;
+}
+
 /* Explain why @peer, which may be NULL, has not replied. */
 static const char *cause_text(const struct known *k,
 			      const struct gsock_rec *peer, char *buf)
 {
 	const struct gsock_rec *rejected;
-	char ago[AGO_TEXT_MAX];
-	int reason;
 
 	if (gsock_rec_num(k->node, GSOCK_A_NODE_REASON) ==
 	    GSOCK_NODE_REASON_NO_BEARER)
 		return "this node has no bearer";
 	if (!peer)
 		return "is no longer a peer";
+
+	/* A peer that is down may be sending from another port. */
 	rejected = find_addr(k->rejected, peer, gsock_rec_port(peer));
 	if (!rejected && !gsock_rec_num(peer, GSOCK_A_PEER_UP))
 		rejected = find_addr(k->rejected, peer, 0);
 	if (rejected)
 		return rejection_text(rejected, buf);
-	reason = gsock_rec_num(peer, GSOCK_A_PEER_REASON);
-	if (reason == GSOCK_PEER_REASON_UNREACHABLE ||
-	    reason == GSOCK_PEER_REASON_LOOPED)
-		return gsock_peer_reason_text(reason);
-	if (gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID))
-		return "has the id of another node";
-	if (gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED) ||
-	    (gsock_rec_num(peer, GSOCK_A_PEER_UP) &&
-	     !gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY)))
-		return "sends, but does not receive from this node: see "
-		       "gsockctl status there";
-	if (!gsock_rec_num(peer, GSOCK_A_PEER_NODE))
-		return "was never seen: no node runs there, this node is not "
-		       "its peer, or the port is blocked";
-	snprintf(buf, REASON_TEXT_MAX, "%s, last heard %s ago",
-		 gsock_rec_num(peer, GSOCK_A_PEER_UP) ? "lost or late" :
-							"is down",
-		 ago_text(gsock_rec_num(peer, GSOCK_A_PEER_LAST_SEEN_MS), ago));
-	return buf;
+
+	return peer_state_text(peer, buf);
 }
 
 static struct json_object *event_json(const char *event, const struct target *t)
 {
 	struct json_object *obj = json_object_new_object();
 
-	json_object_object_add(obj, "event", json_object_new_string(event));
-	json_object_object_add(obj, "address", json_object_new_string(t->at));
-	json_object_object_add(obj, "sent", json_num(t->sent));
-	json_object_object_add(obj, "received", json_num(t->received));
+	json_add_str(obj, "event", event);
+	json_add_str(obj, "address", t->at);
+	json_add_num(obj, "sent", t->sent);
+	json_add_num(obj, "received", t->received);
 	return obj;
 }
 
@@ -216,18 +260,20 @@ static void show_reply(const struct ping *ping, struct target *t,
 	double ms = ns / 1e6;
 
 	t->pending = false;
-	t->min = t->received++ ? MIN(t->min, ms) : ms;
+	t->min = t->received ? MIN(t->min, ms) : ms;
 	t->max = MAX(t->max, ms);
 	t->sum += ms;
+	t->received++;
+
 	if (ping->cmd->json) {
 		obj = event_json("reply", t);
-		json_object_object_add(obj, "rtt_ns", json_num(ns));
-		json_object_object_add(
-			obj, "relay",
-			json_num(gsock_rec_num(peer, GSOCK_A_PEER_RELAY)));
+		json_add_num(obj, "rtt_ns", ns);
+		json_add_num(obj, "relay",
+			     gsock_rec_num(peer, GSOCK_A_PEER_RELAY));
 		json_line(obj);
 		return;
 	}
+
 	printf("reply from %s at %s: seq=%u time=%.3f ms%s%s\n",
 	       peer_node_text(peer, text), t->at, t->sent, ms,
 	       *reason ? ", " : "", reason);
@@ -244,8 +290,9 @@ static void show_timeout(const struct ping *ping, const struct target *t,
 		printf("no reply from %s: seq=%u: %s\n", t->at, t->sent, cause);
 		return;
 	}
+
 	obj = event_json("timeout", t);
-	json_object_object_add(obj, "cause", json_object_new_string(cause));
+	json_add_str(obj, "cause", cause);
 	json_line(obj);
 }
 
@@ -258,11 +305,13 @@ static bool show_summary(const struct ping *ping)
 	if (!ping->cmd->json)
 		printf("--- %s ping statistics ---\n", ping->cmd->argv[0]);
 	for (t = ping->target; t < ping->target + ping->n; t++) {
-		any |= t->received > 0;
+		if (t->received)
+			any = true;
 		if (ping->cmd->json) {
 			json_line(event_json("summary", t));
 			continue;
 		}
+
 		printf("%s: %u sent, %u received, %.0f%% loss", t->at, t->sent,
 		       t->received, 100.0 * (t->sent - t->received) / t->sent);
 		if (t->received)
@@ -275,48 +324,70 @@ static bool show_summary(const struct ping *ping)
 
 /* ---- probing ---- */
 
-/* Print the replies so far and, if @last, the lack of the others. Return how many lack. */
-static size_t collect(struct ping *ping, bool last)
+/*
+ * Print the replies that have arrived and, if @timed_out, the lack of the others. Return
+ * true if all paths have replied.
+ */
+static bool collect(struct ping *ping, bool timed_out)
 {
+	const struct gsock_rec *peer;
+	bool complete = true;
 	struct target *t;
-	size_t left = 0;
 
 	for (t = ping->target; t < ping->target + ping->n; t++) {
-		const struct gsock_rec *peer =
-			find_num(ping->k.peers, GSOCK_A_PEER_PATH, t->path);
+		if (!t->pending)
+			continue;
 
-		if (t->pending && peer &&
-		    gsock_rec_num(peer, GSOCK_A_PEER_PING_NS))
+		peer = find_num(ping->k.peers, GSOCK_A_PEER_PATH, t->path);
+		if (peer && gsock_rec_num(peer, GSOCK_A_PEER_PING_NS)) {
 			show_reply(ping, t, peer);
-		if (t->pending && last)
+			continue;
+		}
+		complete = false;
+		if (timed_out)
 			show_timeout(ping, t, peer);
-		left += t->pending;
 	}
+
 	fflush(stdout);
-	return left;
+	return complete;
+}
+
+/* Poll until all paths have replied, until @deadline_ms, or until a signal. */
+static int await_replies(struct ping *ping, int64_t deadline_ms)
+{
+	int poll_ms = 1;
+
+	for (;;) {
+		int64_t remaining_ms = deadline_ms - now_ms();
+		bool timed_out = remaining_ms <= 0;
+		int err;
+
+		err = known_read(&ping->k, ping->ctx);
+		if (err)
+			return err;
+		if (collect(ping, timed_out) || timed_out || ping->stopped)
+			return 0;
+
+		ping->stopped = wait_ms(ping->stop, MIN(poll_ms, remaining_ms));
+		poll_ms = MIN(2 * poll_ms, POLL_MAX_MS);
+	}
 }
 
 /* Probe all paths once. Return 0 or -errno. */
 static int probe(struct ping *ping)
 {
-	int64_t left, end = now_ms() + ping->timeout_ms;
+	int64_t deadline_ms = now_ms() + ping->timeout_ms;
 	struct target *t;
-	int ms, err = 0;
+	int err;
 
-	for (t = ping->target; !err && t < ping->target + ping->n; t++) {
+	for (t = ping->target; t < ping->target + ping->n; t++) {
 		err = gsock_peer_ping(ping->ctx, t->path);
+		if (err)
+			return err;
 		t->pending = true;
 		t->sent++;
 	}
-	for (ms = 1; !err; ms = MIN(2 * ms, 50)) {
-		left = end - now_ms();
-		err = known_read(&ping->k, ping->ctx);
-		if (err || !collect(ping, left <= 0) || left <= 0 ||
-		    ping->stopped)
-			break;
-		ping->stopped = wait_ms(ping->stop, MIN(ms, left));
-	}
-	return err;
+	return await_replies(ping, deadline_ms);
 }
 
 static int run(struct ping *ping)
@@ -331,16 +402,18 @@ static int run(struct ping *ping)
 	ping->stop = stop_fd();
 	if (ping->stop < 0)
 		return errno_error(ping->cmd, ping->stop);
+
 	while (!ping->stopped) {
-		int64_t left = now_ms() + ping->interval_ms;
+		int64_t next_ms = now_ms() + ping->interval_ms, pause_ms;
 
 		ret = probe(ping);
 		if (ret)
 			return kernel_error(ping->cmd, ping->ctx, ret);
 		if (ping->target->sent == ping->count)
 			break;
-		left -= now_ms();
-		ping->stopped = wait_ms(ping->stop, MAX(left, 0));
+
+		pause_ms = next_ms - now_ms();
+		ping->stopped = wait_ms(ping->stop, MAX(pause_ms, 0));
 	}
 	return show_summary(ping) ? EXIT_OK : EXIT_REFUSED;
 }

@@ -73,13 +73,15 @@ static void scan_descriptor(struct scan *scan, int pid, int fd)
 	snprintf(path, sizeof(path), "/proc/%d/fd/%d", pid, fd);
 	/* Call getxattr() only on sockets: a file may be on a hung file system. */
 	if (readlink(path, link, sizeof(link) - 1) < 0 ||
-	    sscanf(link, "socket:[%llu]", &h.ino) != 1 ||
-	    getxattr(path, "system.sockprotoname", proto, sizeof(proto) - 1) <
-		    0)
+	    sscanf(link, "socket:[%llu]", &h.ino) != 1)
+		return;
+	if (getxattr(path, "system.sockprotoname", proto, sizeof(proto) - 1) <
+	    0)
 		return;
 	h.transfer = !strcmp(proto, "GROUP_XFER");
 	if (!h.transfer && strcmp(proto, "GROUP"))
 		return;
+
 	h.net = net_of(pid);
 	scan->holders = reallocarray(scan->holders, scan->n + 1, sizeof(h));
 	if (!scan->holders)
@@ -96,9 +98,11 @@ static void scan_process(struct scan *scan, int pid)
 	snprintf(path, sizeof(path), "/proc/%d/fd", pid);
 	dir = opendir(path);
 	if (!dir) {
-		scan->hidden += errno == EACCES;
+		if (errno == EACCES)
+			scan->hidden++;
 		return;
 	}
+
 	while ((entry = readdir(dir)))
 		if (*entry->d_name != '.')
 			scan_descriptor(scan, pid, atoi(entry->d_name));
@@ -109,7 +113,9 @@ static int by_inode(const void *a, const void *b)
 {
 	const struct holder *x = a, *y = b;
 
-	return (x->ino > y->ino) - (x->ino < y->ino);
+	if (x->ino == y->ino)
+		return 0;
+	return x->ino < y->ino ? -1 : 1;
 }
 
 static int scan_processes(struct scan *scan)
@@ -119,10 +125,12 @@ static int scan_processes(struct scan *scan)
 
 	if (!dir)
 		return -errno;
+
 	while ((entry = readdir(dir)))
 		if (atoi(entry->d_name) > 0)
 			scan_process(scan, atoi(entry->d_name));
 	closedir(dir);
+
 	if (scan->n)
 		qsort(scan->holders, scan->n, sizeof(*scan->holders), by_inode);
 	return 0;
@@ -130,14 +138,16 @@ static int scan_processes(struct scan *scan)
 
 /* ---- rows ---- */
 
-/* Add a cell and a key. What is not @known is "-", and has no key. */
-static void add_number(struct scan *scan, struct json_object *obj,
-		       const char *key, bool known, unsigned int value)
+/* Add a cell whose value is unknown. JSON has no key for it. */
+static void add_unknown(struct scan *scan)
 {
-	if (!known) {
-		table_cell(scan->table, "-");
-		return;
-	}
+	table_cell(scan->table, "-");
+}
+
+/* Add a cell to the table, and a key to @obj. */
+static void add_number(struct scan *scan, struct json_object *obj,
+		       const char *key, unsigned int value)
+{
 	table_cell(scan->table, "%u", value);
 	json_object_object_add(obj, key, json_object_new_int64(value));
 }
@@ -145,9 +155,12 @@ static void add_number(struct scan *scan, struct json_object *obj,
 static void add_text(struct scan *scan, struct json_object *obj,
 		     const char *key, const char *text)
 {
-	table_cell(scan->table, "%s", text ? text : "-");
-	if (text)
-		json_object_object_add(obj, key, json_object_new_string(text));
+	if (!text) {
+		add_unknown(scan);
+		return;
+	}
+	table_cell(scan->table, "%s", text);
+	json_add_str(obj, key, text);
 }
 
 /* Add a row. Any pointer but @scan may be NULL, though not both @h and @msg. */
@@ -160,21 +173,35 @@ static void add_row(struct scan *scan, struct holder *h,
 	char command[PROCESS_TEXT_MAX];
 	const char *state;
 
+	if (h) {
+		add_number(scan, obj, "process", h->pid);
+		add_text(scan, obj, "command", process_text(h->pid, command));
+	} else {
+		add_unknown(scan);
+		add_unknown(scan);
+	}
+
 	if (msg)
 		state = gsock_status_name(msg->gdiag_state);
 	else
 		state = h->transfer ? "transfer" : "unknown";
-	add_number(scan, obj, "process", h, h ? h->pid : 0);
-	add_text(scan, obj, "command",
-		 h ? process_text(h->pid, command) : NULL);
 	add_text(scan, obj, "group", addr ? addr->sgr_name : NULL);
 	add_text(scan, obj, "state", state);
-	add_number(scan, obj, "queued", status, status ? status->queued : 0);
-	add_number(scan, obj, "recv_q", msg, msg ? msg->gdiag_rqueue : 0);
-	add_number(scan, obj, "send_q", msg, msg ? msg->gdiag_wqueue : 0);
+
+	if (status)
+		add_number(scan, obj, "queued", status->queued);
+	else
+		add_unknown(scan);
+	if (msg) {
+		add_number(scan, obj, "recv_q", msg->gdiag_rqueue);
+		add_number(scan, obj, "send_q", msg->gdiag_wqueue);
+	} else {
+		add_unknown(scan);
+		add_unknown(scan);
+	}
+
 	if (h) {
-		json_object_object_add(obj, "descriptor",
-				       json_object_new_int(h->fd));
+		json_add_num(obj, "descriptor", h->fd);
 		h->listed = true;
 	}
 	json_object_array_add(scan->array, obj);
@@ -194,6 +221,8 @@ static void add_socket(const struct group_diag_msg *msg,
 		add_row(scan, NULL, msg, addr, status);
 		return;
 	}
+
+	/* Several descriptors may share the socket, and bsearch() finds any of them. */
 	while (h > scan->holders && h[-1].ino == key.ino)
 		h--;
 	for (; h < scan->holders + scan->n && h->ino == key.ino; h++)
@@ -222,6 +251,8 @@ static int dump_other(struct scan *scan, const struct holder *h, int home)
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return 0;
+
+	/* The first call changes nothing, but proves that the way back is open. */
 	if (!setns(home, CLONE_NEWNET) && !setns(fd, CLONE_NEWNET)) {
 		ret = gsock_socket_dump(add_socket, scan);
 		if (setns(home, CLONE_NEWNET))
@@ -241,12 +272,37 @@ static int dump_all(struct scan *scan)
 	for (i = 0; i < scan->n && !ret; i++)
 		if (scan->holders[i].net)
 			ret = dump_other(scan, &scan->holders[i], home);
+
+	/* What remains are transfers, and sockets in namespaces that are closed to us. */
 	for (i = 0; i < scan->n; i++)
 		if (!scan->holders[i].listed)
 			add_row(scan, &scan->holders[i], NULL, NULL, NULL);
+
 	if (home >= 0)
 		close(home);
 	return ret;
+}
+
+/* Print the list, and free both of its forms. */
+static void print_scan(const struct cmd *cmd, struct scan *scan)
+{
+	if (scan->hidden)
+		fprintf(stderr,
+			"gsockctl: socket show: %d processes of other users "
+			"were skipped; run as root to see all\n",
+			scan->hidden);
+
+	if (cmd->json) {
+		json_show(scan->array);
+		table_free(scan->table);
+		return;
+	}
+
+	if (json_object_array_length(scan->array))
+		table_print(scan->table);
+	else
+		table_free(scan->table);
+	json_object_put(scan->array);
 }
 
 int socket_show(struct cmd *cmd)
@@ -254,30 +310,22 @@ int socket_show(struct cmd *cmd)
 	static const char *const headers[] = { "PROCESS", "COMMAND", "GROUP",
 					       "STATE",	  "UNREAD",  "RECV-Q",
 					       "SEND-Q" };
-	struct scan scan = { .table = NULL };
-	size_t i;
+	struct scan scan = {
+		.table = table_with_headers(headers, ARRAY_SIZE(headers)),
+		.array = json_object_new_array(),
+	};
 	int ret;
 
-	scan.table = table_new(sizeof(headers) / sizeof(headers[0]));
-	scan.array = json_object_new_array();
-	for (i = 0; i < sizeof(headers) / sizeof(headers[0]); i++)
-		table_cell(scan.table, "%s", headers[i]);
 	ret = scan_processes(&scan);
 	if (!ret)
 		ret = dump_all(&scan);
 	free(scan.holders);
-	if (!ret && scan.hidden)
-		fprintf(stderr,
-			"gsockctl: socket show: %d processes of other users "
-			"were skipped; run as root to see all\n",
-			scan.hidden);
-	if (!ret && !cmd->json && json_object_array_length(scan.array))
-		table_print(scan.table);
-	else
+	if (ret) {
 		table_free(scan.table);
-	if (!ret && cmd->json)
-		json_show(scan.array);
-	else
 		json_object_put(scan.array);
-	return ret ? errno_error(cmd, ret) : EXIT_OK;
+		return errno_error(cmd, ret);
+	}
+
+	print_scan(cmd, &scan);
+	return EXIT_OK;
 }

@@ -14,19 +14,23 @@
 #include <unistd.h>
 #include "cmd/status.h"
 #include "args.h"
+#include "lookup.h"
 #include "print.h"
 #include "wait.h"
 #include "diagnose/diagnose.h"
 
 /* Maximum number of problems printed. The rest are only counted. */
 #define PROBLEMS_MAX 12
+#define WATCH_INTERVAL_MS 1000
+#define CLEAR_SCREEN "\033[H\033[2J"
 
 static int report_status(const struct report *r)
 {
 	if (!gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE))
 		return STATUS_NO_QUORUM;
-	return json_object_array_length(r->problems) ? STATUS_DEGRADED :
-						       STATUS_HEALTHY;
+	if (json_object_array_length(r->problems))
+		return STATUS_DEGRADED;
+	return STATUS_HEALTHY;
 }
 
 static const char *status_name(const struct report *r)
@@ -71,66 +75,68 @@ static void print_list(const struct json_object *list, const char *before)
 		       before, n - PROBLEMS_MAX);
 }
 
+/* List as many groups as fit on one line. */
 static void print_groups(const struct gsock_rec *group)
 {
-	int at = printf("groups");
+	int column = printf("groups");
 
 	if (!group)
 		fputs(" none", stdout);
 	for (; group; group = gsock_rec_next(group)) {
 		const char *name = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
 
-		if (at + strlen(name) + 5 > COLUMNS) {
+		/* Leave room for the ellipsis after this name. */
+		if (column + 1 + strlen(name) + strlen(" ...") > COLUMNS) {
 			fputs(" ...", stdout);
 			break;
 		}
-		at += printf(" %s", name);
+		column += printf(" %s", name);
 	}
 	putchar('\n');
 }
 
-/* Print the number of nodes in the view. */
-static void print_node_count(const struct gsock_rec *entry)
+/* List the nodes of the view, with an asterisk after this one. */
+static void print_view(const struct gsock_rec *node)
 {
-	unsigned int n = 0;
+	const struct gsock_rec *first = gsock_rec_nested(node), *entry;
+	char name[NODE_TEXT_MAX];
 
-	for (; entry; entry = gsock_rec_next(entry))
-		n++;
-	printf("%u node%s present, ", n, n == 1 ? "" : "s");
+	if (!first) {
+		puts("view none");
+		return;
+	}
+
+	fputs(gsock_rec_num(node, GSOCK_A_NODE_QUORATE) ? "view" : "last view",
+	      stdout);
+	for (entry = first; entry; entry = gsock_rec_next(entry)) {
+		if (entry != first)
+			putchar(',');
+		printf(" %s", node_rec_text(entry, name));
+		if (same_num(entry, node, GSOCK_A_NODE_ID))
+			fputs(" *", stdout);
+	}
+	putchar('\n');
 }
 
 static void print_report(const struct report *r)
 {
 	const struct gsock_rec *node = r->now->node;
-	const struct gsock_rec *entry = gsock_rec_nested(node);
-	uint64_t self = gsock_rec_num(node, GSOCK_A_NODE_ID);
-	char votes[VOTES_TEXT_MAX], text[NODE_TEXT_MAX];
+	unsigned int nodes = count_recs(gsock_rec_nested(node));
+	char votes[VOTES_TEXT_MAX], name[NODE_TEXT_MAX];
 
 	printf("%s: ", status_name(r));
 	/* Without expected votes, only the node count reveals a missing node. */
 	if (!r->quorum_base)
-		print_node_count(entry);
+		printf("%u node%s present, ", nodes, nodes == 1 ? "" : "s");
 	puts(votes_text(node, r->quorum_base, votes));
+
 	print_list(r->problems, "");
 	print_list(r->notes, "note: ");
-	printf("\nnode %s, cluster %s: %s\n",
-	       node_text(self, gsock_rec_str(node, GSOCK_A_NODE_HOST), text),
+
+	printf("\nnode %s, cluster %s: %s\n", node_rec_text(node, name),
 	       gsock_rec_str(node, GSOCK_A_NODE_CLUSTER),
 	       gsock_node_state_name(gsock_rec_num(node, GSOCK_A_NODE_STATE)));
-	if (entry && !gsock_rec_num(node, GSOCK_A_NODE_QUORATE))
-		fputs("last ", stdout);
-	fputs("view", stdout);
-	if (!entry)
-		fputs(" none", stdout);
-	for (; entry; entry = gsock_rec_next(entry)) {
-		uint64_t id = gsock_rec_num(entry, GSOCK_A_NODE_ID);
-
-		printf("%s %s%s", entry == gsock_rec_nested(node) ? "" : ",",
-		       node_text(id, gsock_rec_str(entry, GSOCK_A_NODE_HOST),
-				 text),
-		       id == self ? " *" : "");
-	}
-	putchar('\n');
+	print_view(node);
 	print_groups(r->now->groups);
 }
 
@@ -139,12 +145,10 @@ static struct json_object *report_json(const struct report *r)
 	struct json_object *obj = json_object_new_object();
 	const struct gsock_rec *node = r->now->node;
 
-	json_object_object_add(obj, "status",
-			       json_object_new_string(status_name(r)));
-	json_object_object_add(
-		obj, "total_votes",
-		json_num(gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES)));
-	json_object_object_add(obj, "quorum_base", json_num(r->quorum_base));
+	json_add_str(obj, "status", status_name(r));
+	json_add_num(obj, "total_votes",
+		     gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES));
+	json_add_num(obj, "quorum_base", r->quorum_base);
 	json_object_object_add(obj, "problems", json_object_get(r->problems));
 	json_object_object_add(obj, "notes", json_object_get(r->notes));
 	return obj;
@@ -168,24 +172,40 @@ static int status_once(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
 	struct snapshot snapshots[2] = {};
 	struct report r = {};
-	int ret = diagnose_confirmed(ctx, snapshots, &r);
+	int ret;
 
-	ret = ret ? kernel_error(cmd, ctx, ret) : show_report(cmd, &r);
+	ret = diagnose_confirmed(ctx, snapshots, &r);
+	if (ret)
+		ret = kernel_error(cmd, ctx, ret);
+	else
+		ret = show_report(cmd, &r);
+
 	diagnose_free(&r);
 	snapshot_free(&snapshots[0]);
 	snapshot_free(&snapshots[1]);
 	return ret;
 }
 
+/* Return the length of the duration at the start of @text, such as "12 s", or 0. */
+static int duration_len(const char *text)
+{
+	char unit[4];
+	int len;
+
+	if (sscanf(text, "%*[0-9] %3[a-z]%n", unit, &len) != 1)
+		return 0;
+	return !strcmp(unit, "s") || !strcmp(unit, "ms") ? len : 0;
+}
+
 /* Remove all durations, such as "12 s" or "300 ms", from @text. */
 static void drop_times(char *text)
 {
-	char *to = text, unit[4];
-	int len;
+	char *to = text;
 
 	while (*text) {
-		if (sscanf(text, "%*[0-9] %3[a-z]%n", unit, &len) == 1 &&
-		    (!strcmp(unit, "s") || !strcmp(unit, "ms")))
+		int len = duration_len(text);
+
+		if (len)
 			text += len;
 		else
 			*to++ = *text++;
@@ -210,41 +230,57 @@ static char *report_text(const struct report *r)
 }
 
 /*
- * Take a snapshot every second and print the report when it changes. On a
- * terminal, each report replaces the previous one.
+ * Print @r unless its serialized form equals *@last, which is NULL at first. On a
+ * terminal, each report replaces the previous one. Update *@last.
  */
+static void show_if_changed(const struct cmd *cmd, const struct report *r,
+			    char **last)
+{
+	char *text = report_text(r);
+
+	if (*last && !strcmp(text, *last)) {
+		free(text);
+		return;
+	}
+
+	if (!cmd->json && isatty(STDOUT_FILENO))
+		fputs(CLEAR_SCREEN, stdout);
+	else if (!cmd->json && *last)
+		putchar('\n');
+	show_report(cmd, r);
+
+	free(*last);
+	*last = text;
+}
+
+/* Take a snapshot every second, and print the report when it changes. */
 static int status_watch(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
 	struct snapshot snapshots[2] = {};
-	int n = 0, ret = 0, stop = stop_fd();
-	char *prev_text = check_alloc(strdup(""));
+	struct snapshot *now = &snapshots[0], *before = NULL;
+	int ret, stop = stop_fd();
+	char *last = NULL;
+	struct report r;
 
 	do {
-		struct snapshot *now = &snapshots[n % 2];
-		struct report r;
-		char *text;
-
 		snapshot_free(now);
 		ret = snapshot_take(ctx, now);
 		if (ret) {
 			ret = kernel_error(cmd, ctx, ret);
 			break;
 		}
-		diagnose_run(&r, now, n++ ? &snapshots[n % 2] : NULL);
-		text = report_text(&r);
+
+		diagnose_run(&r, now, before);
+		show_if_changed(cmd, &r, &last);
 		ret = report_status(&r);
-		if (strcmp(text, prev_text)) {
-			if (isatty(STDOUT_FILENO) && !cmd->json)
-				fputs("\033[H\033[2J", stdout);
-			else if (*prev_text && !cmd->json)
-				putchar('\n');
-			show_report(cmd, &r);
-		}
-		free(prev_text);
-		prev_text = text;
 		diagnose_free(&r);
-	} while (!fflush(stdout) && !wait_ms(stop, 1000));
-	free(prev_text);
+
+		/* The two snapshots take turns. */
+		before = now;
+		now = now == &snapshots[0] ? &snapshots[1] : &snapshots[0];
+	} while (!fflush(stdout) && !wait_ms(stop, WATCH_INTERVAL_MS));
+
+	free(last);
 	snapshot_free(&snapshots[0]);
 	snapshot_free(&snapshots[1]);
 	return ret;
@@ -258,8 +294,11 @@ int status_run(struct cmd *cmd)
 	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
-	ret = cmd_opt(cmd, "watch") ? status_watch(cmd, ctx) :
-				      status_once(cmd, ctx);
+
+	if (cmd_opt(cmd, "watch"))
+		ret = status_watch(cmd, ctx);
+	else
+		ret = status_once(cmd, ctx);
 	gsock_ctx_free(ctx);
 	return ret;
 }

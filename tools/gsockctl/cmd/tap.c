@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <linux/sock_diag.h>
@@ -21,7 +20,10 @@
 
 /**
  * struct tap - state of gsockctl tap
+ * @cmd: the command line
+ * @ctx: the netlink connection
  * @k: for the host names of nodes
+ * @fd: the raw socket
  * @shown: records printed
  * @limit: records after which to stop, or 0
  * @dropped: records that were reported as dropped
@@ -59,11 +61,16 @@ static const char *type_name(uint32_t type)
 	return type <= GROUP_TAP_DECLINE ? names[type] : "unknown";
 }
 
+/* Return the host name of @node, or "". Ask the kernel again if the node is unknown. */
 static const char *host_of(struct tap *tap, uint32_t node)
 {
+	const char *host = NULL;
+
 	if (!tap->k.node || !known_host(&tap->k, node))
 		known_read(&tap->k, tap->ctx);
-	return tap->k.node ? known_host(&tap->k, node) ?: "" : "";
+	if (tap->k.node)
+		host = known_host(&tap->k, node);
+	return host ? host : "";
 }
 
 static const char *data_of(const struct tap *tap)
@@ -97,12 +104,16 @@ static void text_member(struct tap *tap, const struct group_member *m)
 static void text_changes(struct tap *tap, const char *word, int change)
 {
 	const struct group_member *m;
+	bool first = true;
 
-	for (size_t i = 0; (m = entry_of(tap, i)); i++) {
+	for (size_t i = 0; entry_of(tap, i); i++) {
+		m = entry_of(tap, i);
 		if (m->change != change)
 			continue;
-		fputs(word, stdout);
-		word = "";
+		if (first)
+			fputs(word, stdout);
+		first = false;
+
 		text_member(tap, m);
 		if (m->signal)
 			printf(" (%s by signal %u)",
@@ -120,11 +131,15 @@ static void text_view(struct tap *tap, const struct group_tap *hdr)
 	printf(" view %s: %u member%s:",
 	       view_text(hdr->view.epoch, hdr->view.seq, view), hdr->members,
 	       hdr->members == 1 ? "" : "s");
-	for (size_t i = 0; (m = entry_of(tap, i)); i++)
+
+	for (size_t i = 0; entry_of(tap, i); i++) {
+		m = entry_of(tap, i);
 		if (m->change != GROUP_LEFT)
 			text_member(tap, m);
+	}
 	if (tap->len < hdr->len)
 		fputs(" ...", stdout);
+
 	text_changes(tap, " joined", GROUP_JOINED);
 	text_changes(tap, " left", GROUP_LEFT);
 }
@@ -136,6 +151,7 @@ static void text_message(struct tap *tap, const struct group_tap *hdr)
 		printf(" to port %u", hdr->to_port);
 	if (hdr->type != GROUP_TAP_MESSAGE)
 		printf(" %s %u", type_name(hdr->type), hdr->query_id);
+
 	fputs(": ", stdout);
 	print_safe(data_of(tap), tap->len);
 	if (tap->len < hdr->len)
@@ -158,41 +174,37 @@ static void show_text(struct tap *tap, const struct group_tap *hdr)
 
 /* ---- JSON ---- */
 
-static void add_str(struct json_object *obj, const char *key, const char *str)
-{
-	json_object_object_add(obj, key, json_object_new_string(str));
-}
-
 static void add_member(struct tap *tap, struct json_object *obj,
 		       const struct group_member *m)
 {
-	json_object_object_add(obj, "node", json_num(m->node));
-	add_str(obj, "host", host_of(tap, m->node));
-	json_object_object_add(obj, "port", json_num(m->port));
-	json_object_object_add(obj, "incarnation", json_id(m->inc));
+	json_add_num(obj, "node", m->node);
+	json_add_str(obj, "host", host_of(tap, m->node));
+	json_add_num(obj, "port", m->port);
+	json_add_id(obj, "incarnation", m->inc);
 	if (m->reason)
-		add_str(obj, "reason", gsock_reason_name(m->reason));
+		json_add_str(obj, "reason", gsock_reason_name(m->reason));
 	if (m->signal)
-		json_object_object_add(obj, "signal", json_num(m->signal));
+		json_add_num(obj, "signal", m->signal);
 }
 
 static void add_view(struct tap *tap, struct json_object *obj)
 {
 	struct json_object *members = json_object_new_array();
 	struct json_object *left = json_object_new_array();
-	const struct group_member *m;
 
-	for (size_t i = 0; (m = entry_of(tap, i)); i++) {
+	for (size_t i = 0; entry_of(tap, i); i++) {
+		const struct group_member *m = entry_of(tap, i);
 		struct json_object *entry = json_object_new_object();
 
 		add_member(tap, entry, m);
-		if (m->change != GROUP_LEFT)
-			json_object_object_add(
-				entry, "joined",
-				json_object_new_boolean(m->change));
-		json_object_array_add(m->change == GROUP_LEFT ? left : members,
-				      entry);
+		if (m->change == GROUP_LEFT) {
+			json_object_array_add(left, entry);
+		} else {
+			json_add_bool(entry, "joined", m->change);
+			json_object_array_add(members, entry);
+		}
 	}
+
 	json_object_object_add(obj, "members", members);
 	json_object_object_add(obj, "left", left);
 }
@@ -202,20 +214,20 @@ static void show_json(struct tap *tap, const struct group_tap *hdr)
 	struct json_object *obj = json_object_new_object();
 	char clock[CLOCK_TEXT_MAX];
 
-	add_str(obj, "time", clock_text(hdr->time_ns, true, clock));
-	add_str(obj, "event", type_name(hdr->type));
-	json_object_object_add(obj, "epoch", json_id(hdr->view.epoch));
-	json_object_object_add(obj, "seq", json_num(hdr->view.seq));
-	json_object_object_add(obj, "truncated",
-			       json_object_new_boolean(tap->len < hdr->len));
+	json_add_str(obj, "time", clock_text(hdr->time_ns, true, clock));
+	json_add_str(obj, "event", type_name(hdr->type));
+	json_add_id(obj, "epoch", hdr->view.epoch);
+	json_add_num(obj, "seq", hdr->view.seq);
+	json_add_bool(obj, "truncated", tap->len < hdr->len);
+
 	if (hdr->type == GROUP_TAP_VIEW)
 		add_view(tap, obj);
 	if (hdr->type >= GROUP_TAP_MESSAGE) {
 		add_member(tap, obj, &hdr->from);
-		json_object_object_add(obj, "to_port", json_num(hdr->to_port));
-		json_object_object_add(obj, "query", json_num(hdr->query_id));
-		add_str(obj, "order", gsock_order_name(hdr->order));
-		json_object_object_add(obj, "length", json_num(hdr->len));
+		json_add_num(obj, "to_port", hdr->to_port);
+		json_add_num(obj, "query", hdr->query_id);
+		json_add_str(obj, "order", gsock_order_name(hdr->order));
+		json_add_num(obj, "length", hdr->len);
 		json_bytes(obj, data_of(tap), tap->len);
 	}
 	json_line(obj);
@@ -232,13 +244,15 @@ static void show_drops(struct tap *tap, uint32_t total)
 	if (n <= 0)
 		return;
 	tap->dropped = total;
+
 	if (!tap->cmd->json) {
 		printf("%d record%s dropped\n", n, n == 1 ? "" : "s");
 		return;
 	}
+
 	obj = json_object_new_object();
-	add_str(obj, "event", "dropped");
-	json_object_object_add(obj, "records", json_num(n));
+	json_add_str(obj, "event", "dropped");
+	json_add_num(obj, "records", n);
 	json_line(obj);
 }
 
@@ -256,30 +270,46 @@ static bool is_done(const struct tap *tap)
 	return tap->limit && tap->shown >= tap->limit;
 }
 
+/* Print the record of @len bytes in @tap->rec. */
+static void show_record(struct tap *tap, size_t len)
+{
+	const struct group_tap *hdr = &tap->rec.hdr;
+
+	/* Skip the types that a later kernel has added. */
+	if (hdr->type > GROUP_TAP_DECLINE)
+		return;
+
+	tap->len = len - hdr->header_len;
+	tap->shown++;
+	if (tap->cmd->json)
+		show_json(tap, hdr);
+	else
+		show_text(tap, hdr);
+}
+
 /* Print a batch of records. Return 0 or -errno. */
 static int receive(struct tap *tap)
 {
 	/* If the queue empties, no later record will report these drops in time. */
 	uint32_t drops = count_drops(tap);
-	const struct group_tap *hdr = &tap->rec.hdr;
-	int i;
 
-	for (i = 0; i <= TAP_BATCH && !is_done(tap); i++) {
-		ssize_t n =
-			recv(tap->fd, &tap->rec, sizeof(tap->rec),
-			     MSG_DONTWAIT | (i == TAP_BATCH ? MSG_PEEK : 0));
+	for (int i = 0; !is_done(tap); i++) {
+		/* After a full batch, peek at the next record for the drops before it. */
+		bool peek = i == TAP_BATCH;
+		int flags = peek ? MSG_DONTWAIT | MSG_PEEK : MSG_DONTWAIT;
+		ssize_t n = recv(tap->fd, &tap->rec, sizeof(tap->rec), flags);
 
 		if (n < 0 && errno != EAGAIN)
 			return -errno;
-		show_drops(tap, n < 0 ? drops : hdr->dropped);
-		if (n < 0 || i == TAP_BATCH)
+		if (n < 0) {
+			show_drops(tap, drops);
 			break;
-		/* Skip the types that a later kernel has added. */
-		if (hdr->type > GROUP_TAP_DECLINE)
-			continue;
-		tap->len = n - hdr->header_len;
-		tap->shown++;
-		(tap->cmd->json ? show_json : show_text)(tap, hdr);
+		}
+
+		show_drops(tap, tap->rec.hdr.dropped);
+		if (peek)
+			break;
+		show_record(tap, n);
 	}
 	return fflush(stdout) ? -errno : 0;
 }
@@ -303,37 +333,56 @@ static void announce(const struct tap *tap, const char *name)
 			name, name);
 	else
 		fprintf(stderr, "gsockctl: tap: listening to %s in view %s\n",
-			name,
-			view_text(gsock_rec_num(group, GSOCK_A_GROUP_EPOCH),
-				  gsock_rec_num(group, GSOCK_A_GROUP_SEQ),
-				  view));
+			name, group_view_text(group, view));
 	gsock_rec_free(group);
+}
+
+/* Print records until the limit, or until @stop reports a signal. Return 0 or -errno. */
+static int tap_loop(struct tap *tap, int stop)
+{
+	enum { FD_STOP, FD_TAP, FD_N };
+	struct pollfd fds[FD_N] = {
+		[FD_STOP] = { .fd = stop, .events = POLLIN },
+		[FD_TAP] = { .fd = tap->fd, .events = POLLIN },
+	};
+	int ret;
+
+	while (!fds[FD_STOP].revents && !is_done(tap)) {
+		ret = wait_any(fds, FD_N);
+		if (ret < 0)
+			return ret;
+		ret = receive(tap);
+		if (ret)
+			return ret;
+	}
+	return 0;
 }
 
 static int run(struct tap *tap, const char *name)
 {
-	struct pollfd fds[2] = { { stop_fd(), POLLIN, 0 }, { -1, POLLIN, 0 } };
-	int size = TAP_RCVBUF, ret;
+	int size = TAP_RCVBUF, stop, ret;
 
-	tap->fd = fds[0].fd < 0 ? fds[0].fd :
-				  gsock_open(SOCK_RAW | SOCK_CLOEXEC);
+	stop = stop_fd();
+	if (stop < 0)
+		return stop;
+
+	tap->fd = gsock_open(SOCK_RAW | SOCK_CLOEXEC);
 	if (tap->fd < 0)
 		return tap->fd;
-	fds[1].fd = tap->fd;
 	setsockopt(tap->fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size));
-	ret = gsock_join(tap->fd, name) ?: known_read(&tap->k, tap->ctx);
+	ret = gsock_join(tap->fd, name);
 	if (ret)
 		return ret;
+	ret = known_read(&tap->k, tap->ctx);
+	if (ret)
+		return ret;
+
 	announce(tap, name);
-	while (ret >= 0 && !fds[0].revents && !is_done(tap)) {
-		ret = wait_any(fds, 2);
-		if (ret > 0)
-			ret = receive(tap);
-	}
+	ret = tap_loop(tap, stop);
 	fprintf(stderr,
 		"gsockctl: tap: %" PRIu64 " records shown, %u dropped\n",
 		tap->shown, count_drops(tap));
-	return MIN(ret, 0);
+	return ret;
 }
 
 int tap_run(struct cmd *cmd)
@@ -359,6 +408,7 @@ int tap_run(struct cmd *cmd)
 		close(tap.fd);
 	known_free(&tap.k);
 	gsock_ctx_free(tap.ctx);
+
 	if (ret == -EACCES)
 		return refusal(cmd, "this user may not read group %s",
 			       cmd->argv[0]);

@@ -21,6 +21,11 @@
 /* The summary, an empty line, the column headers, and the line of the cursor. */
 #define OTHER_LINES 5
 
+/* Escape sequences of the VT100. */
+#define CLEAR_SCREEN "\033[H\033[J"
+#define WRAP_OFF "\033[?7l"
+#define WRAP_ON "\033[?7h"
+
 /* The kernel's records at the time @seconds. */
 struct sample {
 	struct snapshot snap;
@@ -53,7 +58,7 @@ static const struct {
 	{ "rejected", "reject_rate", "drop_" },
 	{ "items retransmitted", "retransmit_rate", "tx_retransmits" },
 };
-#define N_NODE_RATES (sizeof(node_rates) / sizeof(node_rates[0]))
+#define N_NODE_RATES ARRAY_SIZE(node_rates)
 
 struct row {
 	const struct gsock_rec *group;
@@ -96,8 +101,9 @@ static int sample_take(struct gsock_ctx *ctx, struct sample *s)
 	int err;
 
 	sample_free(s);
-	err = snapshot_take(ctx, &s->snap) ?:
-		      gsock_counters_get(ctx, &s->counters);
+	err = snapshot_take(ctx, &s->snap);
+	if (!err)
+		err = gsock_counters_get(ctx, &s->counters);
 	s->seconds = now_seconds();
 	return err;
 }
@@ -130,56 +136,71 @@ static uint64_t id_of(const struct gsock_rec *group)
 /* Return the node whose consumer blocks the senders of @group, or 0. */
 static uint64_t stalled_by(const struct gsock_rec *group)
 {
-	return gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE) ?:
-		       gsock_rec_num(group, GSOCK_A_GROUP_BLOCKED_BY);
+	uint64_t node = gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE);
+
+	return node ? node : gsock_rec_num(group, GSOCK_A_GROUP_BLOCKED_BY);
 }
 
 /* Stalled groups come first, then the busiest, then the oldest. */
 static int compare_rows(const void *left, const void *right)
 {
 	const struct row *a = left, *b = right;
-	double more = b->rate[SENT] + b->rate[DELIVERED] - a->rate[SENT] -
-		      a->rate[DELIVERED];
+	bool a_stalled = stalled_by(a->group), b_stalled = stalled_by(b->group);
+	double b_excess = b->rate[SENT] + b->rate[DELIVERED] - a->rate[SENT] -
+			  a->rate[DELIVERED];
 
-	if (!stalled_by(a->group) != !stalled_by(b->group))
-		return stalled_by(a->group) ? -1 : 1;
-	if (more)
-		return more > 0 ? 1 : -1;
+	if (a_stalled != b_stalled)
+		return a_stalled ? -1 : 1;
+	if (b_excess != 0)
+		return b_excess > 0 ? 1 : -1;
 	return id_of(a->group) > id_of(b->group) ? 1 : -1;
 }
 
-/* Fill @f; the caller frees @f->rows. Both lists of groups ascend by id. */
+/* Add a row for @group. @before is the group in the earlier sample, or NULL if it is new. */
+static void add_row(struct frame *f, const struct gsock_rec *before,
+		    const struct gsock_rec *group)
+{
+	struct row *row = &f->rows[f->n++];
+
+	row->group = group;
+	for (size_t i = 0; i < N_RATES; i++) {
+		int attr = group_rates[i].attr;
+		uint64_t start = before ? gsock_rec_num(before, attr) : 0;
+
+		row->rate[i] = rate_of(f, start, gsock_rec_num(group, attr));
+	}
+}
+
+/* Fill @f; the caller frees @f->rows. */
 static void frame_fill(struct frame *f, const struct sample *before,
 		       const struct sample *now)
 {
-	const struct gsock_rec *was = before->snap.groups, *group;
-	struct row *row;
-	size_t i, n = 1;
+	const struct gsock_rec *old = before->snap.groups, *group;
+	size_t groups = count_recs(now->snap.groups);
 
-	*f = (struct frame){ .now = &now->snap,
-			     .seconds = now->seconds - before->seconds };
-	for (i = 0; i < N_NODE_RATES; i++)
-		f->rate[i] = rate_of(f,
-				     counter_sum(before, node_rates[i].prefix),
-				     counter_sum(now, node_rates[i].prefix));
-	for (group = f->now->groups; group; group = gsock_rec_next(group))
-		n++;
-	f->rows = check_alloc(calloc(n, sizeof(*f->rows)));
-	for (group = f->now->groups; group; group = gsock_rec_next(group)) {
+	*f = (struct frame){
+		.now = &now->snap,
+		.seconds = now->seconds - before->seconds,
+		.rows = check_alloc(calloc(groups + 1, sizeof(*f->rows))),
+	};
+
+	for (size_t i = 0; i < N_NODE_RATES; i++) {
+		const char *prefix = node_rates[i].prefix;
+
+		f->rate[i] = rate_of(f, counter_sum(before, prefix),
+				     counter_sum(now, prefix));
+	}
+
+	/* Both lists of groups ascend by id, so one pass pairs them. */
+	for (group = now->snap.groups; group; group = gsock_rec_next(group)) {
 		if (!group_is_used(group))
 			continue;
-		while (was && id_of(was) < id_of(group))
-			was = gsock_rec_next(was);
-		row = &f->rows[f->n++];
-		row->group = group;
-		for (i = 0; i < N_RATES; i++) {
-			int attr = group_rates[i].attr;
-			bool known = was && id_of(was) == id_of(group);
-
-			row->rate[i] =
-				rate_of(f, known ? gsock_rec_num(was, attr) : 0,
-					gsock_rec_num(group, attr));
-		}
+		while (old && id_of(old) < id_of(group))
+			old = gsock_rec_next(old);
+		if (old && id_of(old) == id_of(group))
+			add_row(f, old, group);
+		else
+			add_row(f, NULL, group);
 	}
 	qsort(f->rows, f->n, sizeof(*f->rows), compare_rows);
 }
@@ -190,12 +211,20 @@ static void frame_fill(struct frame *f, const struct sample *before,
 #define SI_TEXT_MAX 16
 static const char *si_text(double value, char *buf)
 {
-	const char *prefix = " kMGTPE";
+	static const char *const prefixes[] = {
+		"", "k", "M", "G", "T", "P", "E"
+	};
+	size_t scale = 0;
+	int decimals;
 
-	for (; value >= 999.5 && prefix[1]; prefix++)
+	/* The limits are the values that would round up to one more digit. */
+	while (value >= 999.5 && scale + 1 < ARRAY_SIZE(prefixes)) {
 		value /= 1000;
-	snprintf(buf, SI_TEXT_MAX, "%.*f%.*s", value && value < 99.95, value,
-		 *prefix != ' ', prefix);
+		scale++;
+	}
+	decimals = value != 0 && value < 99.95 ? 1 : 0;
+
+	snprintf(buf, SI_TEXT_MAX, "%.*f%s", decimals, value, prefixes[scale]);
 	return buf;
 }
 
@@ -213,6 +242,7 @@ static void print_summary(const struct frame *f)
 	for (i = 0; i < N_NODE_RATES; i++)
 		printf("%s %s %s", i ? "," : "", si_text(f->rate[i], rate),
 		       node_rates[i].text);
+
 	printf("\n\n%7s", "MEMBERS");
 	for (i = 0; i < N_RATES; i++)
 		printf(" %7s", group_rates[i].header);
@@ -221,31 +251,27 @@ static void print_summary(const struct frame *f)
 
 static void print_row(const struct frame *f, const struct row *row)
 {
-	const struct gsock_rec *group = row->group, *entry;
+	const struct gsock_rec *group = row->group;
 	uint64_t pid = gsock_rec_num(group, GSOCK_A_GROUP_SLOWEST_PID);
-	uint64_t idle = gsock_rec_num(group, GSOCK_A_GROUP_SLOWEST_IDLE_MS);
-	uint64_t node = stalled_by(group);
-	char text[NODE_TEXT_MAX];
-	size_t i;
+	uint64_t idle_ms = gsock_rec_num(group, GSOCK_A_GROUP_SLOWEST_IDLE_MS);
+	int idle_decimals = idle_ms < 99950 ? 1 : 0;
+	uint64_t slow_node = stalled_by(group);
+	char rate[SI_TEXT_MAX], name[NODE_TEXT_MAX];
 
 	printf("%7" PRIu64, gsock_rec_num(group, GSOCK_A_GROUP_MEMBERS));
-	for (i = 0; i < N_RATES; i++)
-		printf(" %7s", si_text(row->rate[i], text));
+	for (size_t i = 0; i < N_RATES; i++)
+		printf(" %7s", si_text(row->rate[i], rate));
+
 	printf(" %6" PRIu64, gsock_rec_num(group, GSOCK_A_GROUP_QUEUED));
 	if (pid)
-		printf(" %5.*fs %7" PRIu64, idle < 99950, idle / 1e3, pid);
+		printf(" %5.*fs %7" PRIu64, idle_decimals, idle_ms / 1e3, pid);
 	else
 		printf(" %6s %7s", "-", "-");
+
 	printf(" %s", gsock_rec_str(group, GSOCK_A_GROUP_NAME));
-	if (node) {
-		entry = find_in_view(f->now->node, node);
+	if (slow_node)
 		printf(" (waits for node %s)",
-		       node_text(node,
-				 entry ? gsock_rec_str(entry,
-						       GSOCK_A_NODE_HOST) :
-					 "",
-				 text));
-	}
+		       view_node_text(f->now->node, slow_node, name));
 	putchar('\n');
 }
 
@@ -257,13 +283,14 @@ static void print_frame(const struct frame *f, bool screen)
 
 	if (screen) {
 		ioctl(STDOUT_FILENO, TIOCGWINSZ, &window);
-		fputs("\033[H\033[J\033[?7l", stdout);
+		fputs(CLEAR_SCREEN WRAP_OFF, stdout);
 	}
+
 	print_summary(f);
 	for (i = 0; i < f->n; i++)
 		if (!window.ws_row || i + OTHER_LINES < window.ws_row)
 			print_row(f, &f->rows[i]);
-	fputs(screen ? "\033[?7h" : "\n", stdout);
+	fputs(screen ? WRAP_ON : "\n", stdout);
 }
 
 static void add_decimal(struct json_object *obj, const char *key, double value)
@@ -283,6 +310,7 @@ static struct json_object *frame_json(const struct frame *f)
 	add_decimal(obj, "interval", f->seconds);
 	for (i = 0; i < N_NODE_RATES; i++)
 		add_decimal(obj, node_rates[i].key, f->rate[i]);
+
 	for (i = 0; i < f->n; i++) {
 		group = rec_json(f->rows[i].group, group_fields);
 		for (k = 0; k < N_RATES; k++)
@@ -317,46 +345,67 @@ struct top {
 /* Wait for the next frame, which a key brings forward. Return false to quit. */
 static bool top_wait(const struct top *t, int ms)
 {
-	struct pollfd fds[] = { { .fd = t->stop, .events = POLLIN },
-				{ .fd = t->keys, .events = POLLIN } };
+	enum { FD_STOP, FD_KEYS, FD_N };
+	struct pollfd fds[FD_N] = {
+		[FD_STOP] = { .fd = t->stop, .events = POLLIN },
+		[FD_KEYS] = { .fd = t->keys, .events = POLLIN },
+	};
 	struct termios mode = t->saved;
 	char key = 0;
 
-	/* Each time, because the shell resets the mode while this job is stopped. */
-	mode.c_lflag &= ~(ICANON | ECHO);
-	mode.c_cc[VMIN] = 1;
-	if (t->keys >= 0)
+	/* Set the mode each time, because the shell resets it while this job is stopped. */
+	if (t->keys >= 0) {
+		mode.c_lflag &= ~(ICANON | ECHO);
+		mode.c_cc[VMIN] = 1;
 		tcsetattr(t->keys, TCSANOW, &mode);
-	poll(fds, 2, ms);
-	if (fds[1].revents && read(t->keys, &key, 1) != 1)
+	}
+
+	poll(fds, FD_N, ms);
+	if (fds[FD_KEYS].revents && read(t->keys, &key, 1) != 1)
 		return false;
-	return !fds[0].revents && key != 'q';
+	return !fds[FD_STOP].revents && key != 'q';
+}
+
+static void show_frame(const struct cmd *cmd, const struct top *t,
+		       const struct sample *before, const struct sample *now)
+{
+	struct frame f;
+
+	frame_fill(&f, before, now);
+	if (cmd->json)
+		json_line(frame_json(&f));
+	else
+		print_frame(&f, t->screen);
+	free(f.rows);
 }
 
 static int top_loop(const struct cmd *cmd, const struct top *t,
 		    struct gsock_ctx *ctx)
 {
-	int ms = t->delay_ms, err;
 	struct sample samples[2] = {};
-	struct frame f;
-	uint64_t n;
+	int delay_ms = t->delay_ms;
+	uint64_t shown = 0;
+	int err;
 
-	if (t->screen && ms > FIRST_DELAY_MS)
-		ms = FIRST_DELAY_MS;
+	if (t->screen && delay_ms > FIRST_DELAY_MS)
+		delay_ms = FIRST_DELAY_MS;
+
 	err = sample_take(ctx, &samples[0]);
-	for (n = 1; !err && top_wait(t, ms); n++, ms = t->delay_ms) {
-		err = sample_take(ctx, &samples[n % 2]);
+	while (!err && top_wait(t, delay_ms)) {
+		struct sample *before = &samples[shown % 2];
+		struct sample *now = &samples[(shown + 1) % 2];
+
+		err = sample_take(ctx, now);
 		if (err)
 			break;
-		frame_fill(&f, &samples[!(n % 2)], &samples[n % 2]);
-		if (cmd->json)
-			json_line(frame_json(&f));
-		else
-			print_frame(&f, t->screen);
-		free(f.rows);
-		if (fflush(stdout) || n == t->frames)
+
+		show_frame(cmd, t, before, now);
+		shown++;
+		if (fflush(stdout) || shown == t->frames)
 			break;
+		delay_ms = t->delay_ms;
 	}
+
 	sample_free(&samples[0]);
 	sample_free(&samples[1]);
 	return err ? kernel_error(cmd, ctx, err) : EXIT_OK;
@@ -409,6 +458,7 @@ int top_run(struct cmd *cmd)
 		   isatty(STDOUT_FILENO);
 	if (t.screen && !tcgetattr(STDIN_FILENO, &t.saved))
 		t.keys = STDIN_FILENO;
+
 	ret = top_loop(cmd, &t, ctx);
 	if (t.keys >= 0)
 		tcsetattr(t.keys, TCSANOW, &t.saved);

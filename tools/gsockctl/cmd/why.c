@@ -23,97 +23,118 @@ static const struct field fault_fields[] = {
 	{}
 };
 
-static void show_paths(const struct known *k, uint32_t id)
+static void print_path(const struct known *k, const struct gsock_rec *peer)
 {
-	char addr[ADDR_TEXT_MAX], ago[AGO_TEXT_MAX], what[REASON_TEXT_MAX];
-	const struct gsock_rec *peers = k->peers, *rejected;
-	char text[PATH_TEXT_MAX];
+	uint64_t detours = gsock_rec_num(peer, GSOCK_A_PEER_DETOURS);
+	bool up = gsock_rec_num(peer, GSOCK_A_PEER_UP);
+	char addr[ADDR_TEXT_MAX], ago[AGO_TEXT_MAX];
+	char reason[PATH_TEXT_MAX], rejection[REASON_TEXT_MAX];
+	const struct gsock_rec *rejected;
 
-	for (; peers; peers = gsock_rec_next(peers)) {
-		if (gsock_rec_num(peers, GSOCK_A_PEER_NODE) != id ||
-		    gsock_rec_num(peers, GSOCK_A_PEER_SELF))
-			continue;
-		ago_text(gsock_rec_num(peers, GSOCK_A_PEER_LAST_SEEN_MS), ago);
-		printf("last seen at %s %s ago: %s\n", addr_text(peers, addr),
-		       ago,
-		       gsock_rec_num(peers, GSOCK_A_PEER_UP) ? "up" : "down");
-		if (gsock_rec_num(peers, GSOCK_A_PEER_RELAY))
-			printf("%s: %s\n", addr, path_reason_text(peers, text));
-		if (gsock_rec_num(peers, GSOCK_A_PEER_DETOURS))
-			printf("%s: detours around the direct link: %" PRIu64
-			       "\n",
-			       addr,
-			       gsock_rec_num(peers, GSOCK_A_PEER_DETOURS));
-		rejected = find_addr(k->rejected, peers, gsock_rec_port(peers));
-		if (rejected && *key_rejection_text(rejected, what))
-			printf("%s %s\n", addr, what);
-	}
+	addr_text(peer, addr);
+	ago_text(gsock_rec_num(peer, GSOCK_A_PEER_LAST_SEEN_MS), ago);
+	printf("last seen at %s %s ago: %s\n", addr, ago, up ? "up" : "down");
+
+	if (gsock_rec_num(peer, GSOCK_A_PEER_RELAY))
+		printf("%s: %s\n", addr, path_reason_text(peer, reason));
+	if (detours)
+		printf("%s: detours around the direct link: %" PRIu64 "\n",
+		       addr, detours);
+
+	rejected = find_addr(k->rejected, peer, gsock_rec_port(peer));
+	if (rejected && *key_rejection_text(rejected, rejection))
+		printf("%s %s\n", addr, rejection);
 }
 
-/* Print the members of node @id in @left or, unless it is NULL, add them to @array. */
-static void show_left(const struct gsock_rec *left, uint32_t id,
-		      struct json_object *array)
+/* Print the last fault of node @id, and whether the node has returned since. */
+static void print_fault(const struct known *k, uint32_t id, bool expelled)
 {
+	const struct gsock_rec *fault =
+		find_num(k->faults, GSOCK_A_FAULT_NODE, id);
+	char ago[AGO_TEXT_MAX], name[NODE_TEXT_MAX], reason[REASON_TEXT_MAX];
+
+	if (!fault) {
+		if (!expelled)
+			printf("node %s: this node has not suspected or lost "
+			       "it\n",
+			       node_text(id, "", name));
+		return;
+	}
+
+	node_text(id, gsock_rec_str(fault, GSOCK_A_FAULT_HOST), name);
+	ago_text(gsock_rec_num(fault, GSOCK_A_FAULT_AGE_MS), ago);
+	printf("node %s, %s ago: %s\n", name, ago, fault_text(fault, reason));
+
+	if (find_in_view(k->node, id) &&
+	    gsock_rec_num(k->node, GSOCK_A_NODE_QUORATE))
+		puts("the node is in the view now");
+}
+
+/* Print the paths to node @id, and those members in @left that were on that node. */
+static void print_paths_and_members(const struct known *k, uint32_t id,
+				    const struct gsock_rec *left)
+{
+	const struct gsock_rec *rec;
 	char ago[AGO_TEXT_MAX];
 
-	for (; (left = find_num(left, GSOCK_A_MEMBER_NODE, id));
-	     left = gsock_rec_next(left)) {
-		if (array) {
-			json_object_array_add(array, left_json(left));
+	for (rec = k->peers; rec; rec = gsock_rec_next(rec))
+		if (gsock_rec_num(rec, GSOCK_A_PEER_NODE) == id &&
+		    !gsock_rec_num(rec, GSOCK_A_PEER_SELF))
+			print_path(k, rec);
+
+	for (rec = left; rec; rec = gsock_rec_next(rec)) {
+		if (gsock_rec_num(rec, GSOCK_A_MEMBER_NODE) != id)
 			continue;
-		}
-		ago_text(gsock_rec_num(left, GSOCK_A_MEMBER_AGE_MS), ago);
+		ago_text(gsock_rec_num(rec, GSOCK_A_MEMBER_AGE_MS), ago);
 		printf("%s ago: ", ago);
-		left_print(left);
+		left_print(rec);
 		putchar('\n');
 	}
 }
 
-static int print_fault(const struct cmd *cmd, const struct known *k,
-		       const struct gsock_rec *left)
+static struct json_object *why_json(const struct known *k, uint32_t id,
+				    bool expelled, const struct gsock_rec *left)
 {
-	char ago[AGO_TEXT_MAX], text[NODE_TEXT_MAX], reason[REASON_TEXT_MAX];
-	const struct gsock_rec *fault;
+	const struct gsock_rec *fault =
+		find_num(k->faults, GSOCK_A_FAULT_NODE, id);
+	struct json_object *obj = json_object_new_object();
+	struct json_object *members = json_object_new_array();
+
+	if (fault)
+		rec_json_add(obj, fault, fault_fields);
+	json_add_bool(obj, "expelled", expelled);
+
+	for (; left; left = gsock_rec_next(left))
+		if (gsock_rec_num(left, GSOCK_A_MEMBER_NODE) == id)
+			json_object_array_add(members, left_json(left));
+	json_object_object_add(obj, "left", members);
+	return obj;
+}
+
+static int explain_node(const struct cmd *cmd, const struct known *k,
+			const struct gsock_rec *left)
+{
 	uint32_t id = known_id(k, cmd->argv[0]);
 	const char *host = id ? known_host(k, id) : cmd->argv[0];
 	bool expelled = is_expelled(k->expulsions, host);
-	struct json_object *obj, *array;
 
+	/* An expulsion names a host, whose node id need not be known. */
 	if (!id && !expelled)
 		return unknown_node(cmd, host);
-	fault = find_num(k->faults, GSOCK_A_FAULT_NODE, id);
+
 	if (cmd->json) {
-		obj = fault ? rec_json(fault, fault_fields) :
-			      json_object_new_object();
-		json_object_object_add(obj, "expelled",
-				       json_object_new_boolean(expelled));
-		array = json_object_new_array();
-		show_left(left, id, array);
-		json_object_object_add(obj, "left", array);
-		json_show(obj);
+		json_show(why_json(k, id, expelled, left));
 		return EXIT_OK;
 	}
+
 	if (expelled)
 		printf("%s is expelled: to undo that, gsockctl node readmit "
 		       "%s\n",
 		       host, host);
-	if (!id)
-		return EXIT_OK;
-	if (fault)
-		printf("node %s, %s ago: %s\n",
-		       node_text(id, gsock_rec_str(fault, GSOCK_A_FAULT_HOST),
-				 text),
-		       ago_text(gsock_rec_num(fault, GSOCK_A_FAULT_AGE_MS),
-				ago),
-		       fault_text(fault, reason));
-	else if (!expelled)
-		printf("node %s: this node has not suspected or lost it\n",
-		       node_text(id, "", text));
-	if (fault && find_num(gsock_rec_nested(k->node), GSOCK_A_NODE_ID, id) &&
-	    gsock_rec_num(k->node, GSOCK_A_NODE_QUORATE))
-		puts("the node is in the view now");
-	show_paths(k, id);
-	show_left(left, id, NULL);
+	if (id) {
+		print_fault(k, id, expelled);
+		print_paths_and_members(k, id, left);
+	}
 	return EXIT_OK;
 }
 
@@ -127,8 +148,15 @@ int why_run(struct cmd *cmd)
 	ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
-	ret = known_read(&k, ctx) ?: gsock_left_list(ctx, &left);
-	ret = ret ? kernel_error(cmd, ctx, ret) : print_fault(cmd, &k, left);
+
+	ret = known_read(&k, ctx);
+	if (!ret)
+		ret = gsock_left_list(ctx, &left);
+	if (ret)
+		ret = kernel_error(cmd, ctx, ret);
+	else
+		ret = explain_node(cmd, &k, left);
+
 	gsock_rec_free(left);
 	known_free(&k);
 	gsock_ctx_free(ctx);
