@@ -111,7 +111,8 @@ install-lib: lib
 		echo 'Python is missing, so its module was not installed.' >&2)
 
 install-python:
-	install -D -m 644 -t $(DESTDIR)$(PYTHONDIR)/gsock libgsock/python/gsock/*.py
+	install -D -m 644 -t $(DESTDIR)$(PYTHONDIR)/gsock libgsock/python/gsock/*.py \
+		libgsock/python/gsock/py.typed
 	sed -i 's,^LIBDIR = "",LIBDIR = "$(private_libdir)",' $(DESTDIR)$(PYTHONDIR)/gsock/_native.py
 	printf 'Metadata-Version: 2.1\nName: gsock\nVersion: $(VERSION)\n' | \
 		install -m 644 /dev/stdin $(DESTDIR)$(PYTHONDIR)/gsock.egg-info

@@ -41,6 +41,7 @@ LIBC_CONSTANT = re.compile("POLL|SOCK_|SHUT_|MSG_(?!MAX)")
 UNKNOWN = 'class Unknown(ctypes.Structure):\n{0}    _fields_ = [("a", ctypes.c_int)]\n'
 FAULTS = [
     ("a structure that is too short", "_native.py", '        ("missed", c_uint64),\n', ""),
+    ("a wrong prototype", "_native.py", '"leave", c_int, c_int)', '"leave", c_int, c_void_p)'),
     ("an unknown structure in a new module", "_new.py", "",
      "import ctypes\n" + UNKNOWN.format("")),
     ("a structure that is local to a function", "_new.py", "",
@@ -100,7 +101,8 @@ def constants_and_prototypes(module):
         if type(value) is int and re.fullmatch("[A-Z][A-Z_]*", name):
             if constant := c_constant(module, name):
                 yield f"({constant}) == {value}UL"
-        elif isinstance(value, ctypes._CFuncPtr):
+        elif isinstance(value, sys.modules[SOCKET_MODULE].Function):
+            value.resolve()  # fails if the library does not export the function
             arguments = ", ".join(f"*({c_type(t)} *)any" for t in value.argtypes)
             call = f"{value.__name__}({arguments})"
             if value.restype:

@@ -41,7 +41,7 @@ inert() {
 step 'no unit is enabled, and there is no configuration' inert
 step 'only root can read the keys' test "$(stat -c %a "$root/etc/gsock/keys")" = 700
 step 'Python finds its three libraries' \
-	in_root python3 -c 'import gsock; gsock.join, gsock.KV, gsock.Replica'
+	in_root python3 -c 'import gsock; gsock._replica.store.load()'
 example() {
 	# shellcheck disable=SC2016
 	add gcc pkg-config && in_root sh -ec 'cd /root

@@ -23,7 +23,7 @@ ok() { # ok NAME COMMAND...
 ok 'make install succeeds' make -s install DESTDIR="$to" PREFIX=/usr
 installed=(bin/gsockctl "$lib"/libgsock.{so,so.1,a} "$lib"/pkgconfig/gsock.pc \
 	include/gsock.h include/linux/group{,_netlink}.h share/ynl/specs/gsock.yaml \
-	lib/python3/dist-packages/gsock/__init__.py \
+	lib/python3/dist-packages/gsock/{__init__.py,py.typed} \
 	share/man/man{3/gsock.3,7/group{,-query,-state,-tutorial}.7,8/gsockctl.8} \
 	bin/gsock-decode share/man/man8/gsock-decode.8 \
 	bin/gsock "$lib"/libgsock-{toolkit,store}.so{,.1} \
@@ -74,6 +74,7 @@ releases() {
 	sed -n 's/^Version: //p' "$to/usr/$lib"/pkgconfig/*.pc
 	PYTHONPATH=$to/usr/lib/python3/dist-packages python3 -c \
 		'import importlib.metadata as m; print(m.version("gsock"))' 2>&1
+	sed -n 's/^version = "\(.*\)"$/\1/p' libgsock/python/pyproject.toml
 	sed -n '/^\.TH/{s/.*"gsock \(.*\)"$/\1/;p}' "$to"/usr/share/man/*/*
 	awk '$1 == "##" { print $2; exit }' CHANGELOG.md
 }

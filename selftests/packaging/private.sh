@@ -28,7 +28,7 @@ example() {
 }
 check 'a C program finds the three libraries' example
 check 'Python finds the module, and the module its libraries' \
-	python3 -c 'import gsock; gsock.join, gsock.KV, gsock.Replica'
+	python3 -c 'import gsock; gsock._replica.store.load()'
 
 refuses_blank() {
 	mkdir -p "$tmp/my/data" "$tmp/my src" && cp Makefile "$tmp/my src" &&

@@ -2,7 +2,7 @@
 """Python binding for the gsock toolkit and for AF_GROUP sockets.
 
 The toolkit has locks, services, a key-value store, replicated objects and atomic
-commit:
+commit::
 
     import gsock
 
@@ -20,15 +20,20 @@ commit:
     pydoc3 gsock.Gossip       aggregates, overlays and lookup in a large group
 
 Each of these objects has a background thread, so it works while the program is busy,
-and it ends with close(), `with`, `async with` or the process. Threads and tasks can
+and it ends with close(), ``with``, ``async with`` or the process. Threads and tasks can
 share an object, but a child process cannot use it. A method that can block has a
 coroutine whose name begins with "a". Each constructor, lock() and commit() also take
 mode, owner and unsafe, which gsock-toolkit(3) describes. tools/examples/stock.py in
 the source tree is a complete replicated service.
 
+The package needs the C libraries of gsock, but loads them only at first use. So a test
+can import and mock it on any machine. Without them, a call raises OSError with ENOSYS.
+For a virtual environment, run ``pip install .`` in libgsock/python of the source tree.
+The package has type annotations, and needs Python 3.10 or later.
+
 The rest of this page is about the sockets on which the toolkit is built.
 
-A member of a group receives each message and event as an object:
+A member of a group receives each message and event as an object::
 
     import gsock
 
@@ -41,13 +46,13 @@ A member of a group receives each message and event as an object:
                 print("members:", *record.members)
 
 A query is a message that expects a reply. The reply belongs to the Query object,
-so a member can send it at any later time:
+so a member can send it at any later time::
 
     for record in group:
         if isinstance(record, gsock.Query):
             record.reply(record.data.upper())
 
-The requester is a member or, as here, a client:
+The requester is a member or, as here, a client::
 
     with gsock.connect("chat", timeout=5) as client:
         print(client.call(b"hello", timeout=5))
@@ -57,7 +62,7 @@ The requester is a member or, as here, a client:
 Each call that can block has a timeout in seconds, after which it raises
 TimeoutError. Signals do not restart the timeout. Each also has a coroutine for
 asyncio, whose name begins with "a", and which can be cancelled without losing a
-record. Tasks can share a Group, and each gets the replies to its own queries:
+record. Tasks can share a Group, and each gets the replies to its own queries::
 
     with await gsock.aconnect("chat") as client:
         print(await asyncio.gather(client.acall(b"one"), client.acall(b"two")))
@@ -65,53 +70,45 @@ record. Tasks can share a Group, and each gets the replies to its own queries:
 Threads can share a Group in the same way. Close it only when no other thread is
 sending.
 
-Much of this page lists inherited methods. The main entry points are:
+Much of this page lists inherited methods. The main entry points are::
 
-    pydoc3 gsock.join     joining a group, with or without state transfer
-    pydoc3 gsock.connect  using a group as a client
-    pydoc3 gsock.Group    sending, receiving and queries
-    pydoc3 gsock.Query    replying
-    pydoc3 gsock.State    acting as the donor or recipient of a state transfer
+    pydoc3 gsock.join        joining a group, with or without state transfer
+    pydoc3 gsock.connect     using a group as a client
+    pydoc3 gsock.Group       sending, receiving and queries
+    pydoc3 gsock.Query       replying
+    pydoc3 gsock.State       acting as the donor or recipient of a state transfer
 
 tools/examples/bank.py in the source tree is a complete service for asyncio.
 group(7) describes the guarantees, the events and the errors. Errors are raised
 as OSError, with the name of the group in the attribute filename.
 """
+from ._channel import Channel, ChannelEvent
+from ._client import Client, RemoteError
+from ._commit import Participant, acommit, commit
+from ._flow import Flow
+from ._gossip import Aggregate, Gossip, Peer
 from ._group import Group, NoReply, Query, Record, aconnect, ajoin, connect, join
+from ._kv import KV, Item, Lease, Mirror, Op, Result, Watch
+from ._lock import LOCK_SHARED, Contender, Instance, Lock, LockWatch, Service
+from ._lock import ServiceWatch, lock
 from ._records import Evicted, Identity, Left, Member, Message, Nodes, Order, Owner
 from ._records import Props, Reason, Reply, Resumed, ResumeKind, StateKind, Suspended
 from ._records import ClientLeft, View, ViewId, Xfer
+from ._register import Registers, RegisterServer
+from ._replica import Replica, reads, writes
 from ._transfer import State, Stream
 
 __all__ = [
+    # Sockets
     "join", "ajoin", "connect", "aconnect", "Group", "Props", "Owner", "Order",
     "Reason", "ResumeKind", "StateKind", "Xfer", "Member", "ViewId", "Message", "Query",
     "Reply", "NoReply", "Left", "Identity", "View", "Suspended", "Resumed", "Nodes",
     "Evicted", "ClientLeft", "State", "Stream", "Record",
+    # The toolkit
+    "lock", "Lock", "LOCK_SHARED", "LockWatch", "Contender", "Service", "ServiceWatch",
+    "Instance", "KV", "Op", "Result", "Item", "Watch", "Lease", "Mirror", "Client",
+    "RemoteError", "Replica", "reads", "writes", "Participant", "commit", "acommit",
+    # Experimental
+    "Registers", "RegisterServer", "Flow", "Channel", "ChannelEvent", "Gossip",
+    "Aggregate", "Peer",
 ]
-
-# The toolkit's names by module. A module and its library are loaded at first use.
-_TOOLKIT = {
-    "_lock": ("lock", "Lock", "LOCK_SHARED", "LockWatch", "Contender", "Service",
-              "ServiceWatch", "Instance"),
-    "_kv": ("KV", "Op", "Result", "Item", "Watch", "Lease", "Mirror"),
-    "_register": ("Registers", "RegisterServer"),
-    "_client": ("Client", "RemoteError"),
-    "_replica": ("Replica", "reads", "writes"),
-    "_commit": ("Participant", "commit", "acommit"),
-    "_flow": ("Flow",),
-    "_channel": ("Channel", "ChannelEvent"),
-    "_gossip": ("Gossip", "Aggregate", "Peer"),
-}
-__all__ += [name for names in _TOOLKIT.values() for name in names]
-
-
-def __getattr__(name: str) -> object:
-    for module, names in _TOOLKIT.items():
-        if name in names:
-            return getattr(__import__(module, globals(), level=1), name)
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-
-
-def __dir__() -> list:
-    return sorted({*globals(), *__all__})

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple, Optional
 
 from ._flow import _aggregation, compile_program
 from ._experimental import experimental
-from ._loop import HANDLE, Object, Receiver, decode, encode, operation, timeout_ms
+from ._loop import HANDLE, Object, Receiver, asynchronous, decode, encode, operation, timeout_ms
 from ._wait import Steps
 
 CHANNEL_MSG_MAX = 1000
@@ -52,8 +52,10 @@ class ChannelEvent(NamedTuple):
     id: int
 
 
-class Channel(Object, Receiver):
+class Channel(Object, Receiver[ChannelEvent]):
     """Multicasts messages with the guarantees of a type; see gsock-channel(3).
+
+    Example::
 
         with gsock.Channel("limits", "transactional") as channel:
             channel.send(b"500")
@@ -68,9 +70,11 @@ class Channel(Object, Receiver):
     "ring" or "sequenced". A member with another type or aggregation than the channel gets
     OSError with EPROTOTYPE. ack_delay delays acknowledgements by up to that many seconds.
 
-    `with` waits until the member has joined. A member that only sends must receive too,
+    ``with`` waits until the member has joined. A member that only sends must receive too,
     or the channel stops. close() does not wait for pending messages; flush() does.
     """
+
+    _library = experimental
 
     def __init__(self, name: str, type: Optional[str] = None, *, source: str = "",
                  aggregation: str = "tree", ack_delay: float = 0, **options: Any):
@@ -104,24 +108,31 @@ class Channel(Object, Receiver):
         return decode(self._loop.call(_errmsg, self._handle))
 
     @operation
-    def send(self, data: bytes, *, members: int = 1, timeout: Optional[float] = None) -> None:
+    def send(self, data: bytes, *, members: int = 1,
+             timeout: Optional[float] = None) -> Steps[None]:
         """Send up to 1,000 bytes, once the channel has room and at least that many members."""
         data = memoryview(data).tobytes()
         yield from self._until(
             lambda: self.members >= members and self._done(_send, data, len(data)), timeout)
 
+    asend = asynchronous(send)
+
     @operation
-    def flush(self, *, timeout: Optional[float] = None) -> None:
+    def flush(self, *, timeout: Optional[float] = None) -> Steps[None]:
         """Wait until no own message is pending. recv() has their outcomes, or a gap."""
         yield from self._until(lambda: self.members and not _pending(self._handle), timeout)
 
+    aflush = asynchronous(flush)
+
     @operation
-    def recv(self, *, timeout: Optional[float] = None) -> ChannelEvent:
+    def recv(self, *, timeout: Optional[float] = None) -> Steps[ChannelEvent]:
         """Return the next event."""
         e = _ChannelEvent()
         yield from self._until(lambda: self._done(_recv, e), timeout)
         return ChannelEvent(_KINDS[e.kind], bytes(e.data)[:e.len], bool(e.own), e.node, e.port,
                             e.id)
+
+    arecv = asynchronous(recv)
 
     def vote(self, event: ChannelEvent, yes: bool) -> None:
         """Vote on the message of an event of the kind "vote"."""

@@ -12,7 +12,7 @@ import json
 from ctypes import POINTER, c_char_p, c_int, c_size_t, c_uint, c_uint64, c_void_p
 from typing import Any, Optional
 
-from ._loop import HANDLE, Object, encode, operation, timeout_ms, toolkit
+from ._loop import HANDLE, Object, asynchronous, encode, operation, timeout_ms, toolkit
 from ._wait import Steps
 
 CALL_READ, CALL_STALE = 1, 2
@@ -32,13 +32,15 @@ _cancel = toolkit("call_cancel", None, c_void_p, c_void_p)
 
 
 class RemoteError(OSError):
-    """A replicated method has raised an exception; the attribute kind names its class."""
+    """A replicated method or a handler has raised an exception, whose class is in kind."""
 
     kind: str
 
 
 class Client(Object):
     """Calls the methods of the object that a Replica serves.
+
+    Example::
 
         bank = gsock.Client("bank")
         bank.call("deposit", "alice", 5)
@@ -72,14 +74,18 @@ class Client(Object):
         raise error
 
     @operation
-    def call(self, method: str, *args: Any) -> Any:
+    def call(self, method: str, *args: Any) -> Steps[Any]:
         """Log and run a method, and return its result or raise RemoteError."""
         return self._call(0, method, *args)
 
+    acall = asynchronous(call)
+
     @operation
-    def read(self, method: str, *args: Any, stale: bool = False) -> Any:
+    def read(self, method: str, *args: Any, stale: bool = False) -> Steps[Any]:
         """Like call() for a method with @gsock.reads, but without writing to disk.
 
         stale: ask any one replica, even without a majority.
         """
         return self._call(CALL_STALE if stale else CALL_READ, method, *args)
+
+    aread = asynchronous(read)

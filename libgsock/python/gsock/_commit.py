@@ -6,7 +6,7 @@ import contextlib
 import ctypes
 import inspect
 from ctypes import POINTER, c_char_p, c_int, c_size_t, c_uint32, c_uint64, c_void_p
-from typing import Any, Iterable, Iterator, Optional, Union
+from typing import Any, Iterable, Iterator, List, Optional, Union
 
 from . import _native as c
 from ._loop import HANDLE, Loop, Object, encode, encode_list, timeout_ms
@@ -55,12 +55,15 @@ class Participant(Object):
     participants: the names of all, including this one. timeout: for the votes.
     """
 
+    _library = store
+
     def __init__(self, group: str, directory: Any, obj: Any, *, name: Optional[str] = None,
                  participants: Union[str, Iterable[str]], timeout: float = 30,
                  **options: Any):
         self._hooks = hooks = {COMMIT_PREPARING: obj.prepare, COMMIT_COMMITTING: obj.commit,
                                COMMIT_ABORTING: obj.abort}
-        self._work = work = []
+        work: List[Any] = []
+        self._work = work
         super().__init__(group, **options)
 
         def hook(state: int, txn: int, data: int, size: int) -> None:
@@ -107,6 +110,12 @@ class Participant(Object):
                         await result
 
 
+class _Requester(Object):
+    """Owns the loop of one commit()."""
+
+    _library = store
+
+
 def _run(loop: Loop, data: Data, two_phase: bool, timeout: Optional[float]) -> Steps:
     data, request = c.to_bytes(data), loop.own(c_void_p(), _request_free)
     loop.call(_start, request, loop.handle, encode(loop.name),
@@ -123,16 +132,16 @@ def commit(group: str, data: Data, *, two_phase: bool = False, timeout: Optional
     """Have each Participant of the group commit data, or none; return the transaction's id.
 
     OSError with ECANCELED: the transaction has aborted. EINPROGRESS: its outcome is
-    unknown, as it is after an interruption; see `gsock commit show`. After any other
+    unknown, as it is after an interruption; see ``gsock commit show``. After any other
     error it had no effect. The call waits for a transaction that is in progress.
     two_phase: use two phases, which can block, instead of three.
     """
-    with Object(group, **options) as obj:
+    with _Requester(group, **options) as obj:
         return obj._loop.run(_run(obj._loop, data, two_phase, timeout), None)
 
 
 async def acommit(group: str, data: Data, *, two_phase: bool = False,
                   timeout: Optional[float] = None, **options: Any) -> int:
     """Like commit(), but let other tasks run while waiting."""
-    async with Object(group, **options) as obj:
+    async with _Requester(group, **options) as obj:
         return await obj._loop.arun(_run(obj._loop, data, two_phase, timeout), None)

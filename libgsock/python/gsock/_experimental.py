@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 """libgsock-experimental, which has the flow language, channels, gossip and registers."""
-import functools
+from ._loop import toolkit
+from ._native import Library
 
-from . import _loop  # noqa: F401 (it loads libgsock-toolkit, which this library needs)
-from . import _native as c
-
-experimental = functools.partial(c.declare, c.load("gsock-experimental", abi=0))
+experimental = Library("libgsock-experimental.so.0", needs=toolkit)

@@ -6,10 +6,10 @@ import ctypes
 import errno
 import operator
 from ctypes import POINTER, c_char, c_char_p, c_int, c_int64, c_uint, c_uint32, c_uint64, c_void_p
-from typing import Any, Callable, Dict, Mapping, Optional, Tuple
+from typing import Any, Callable, Dict, List, Mapping, Optional, Tuple
 
 from ._experimental import experimental
-from ._loop import HANDLE, Loop, Object, Receiver, decode, encode, operation
+from ._loop import HANDLE, Loop, Object, Receiver, asynchronous, decode, encode, operation
 from ._wait import Steps
 
 _BOOL, _INT, _SET = 1, 2, 3
@@ -59,7 +59,7 @@ def _to_c(value: Any) -> FlowValue:
         return FlowValue(_BOOL if isinstance(value, bool) else _INT, 0, _int64(value))
     if isinstance(value, (str, bytes, float)):
         raise TypeError(f"a value is a bool, an int or a set of ints, not {value!r}")
-    ranges = []
+    ranges: List[Any] = []
     for item in [value] if isinstance(value, range) and value.step == 1 else value:
         item = item if isinstance(item, range) else range(item, item + 1)
         if item.step != 1:
@@ -85,8 +85,10 @@ def compile_program(loop: Loop, source: str, name: Optional[str]) -> c_void_p:
     return program
 
 
-class Flow(Object, Receiver):
+class Flow(Object, Receiver[Dict[str, Any]]):
     """Runs a program of gsock-flow(7) with the other members of the group flow:name.
+
+    Example::
 
         with gsock.Flow("web", "elect", {"candidate": 7}) as flow:
             for outputs in flow:
@@ -101,9 +103,10 @@ class Flow(Object, Receiver):
     bool, an int or a set. A set is given as a range or as an iterable of ints and
     ranges, and returned as a sorted list of ranges. An output is None if it has no value
     or is undefined. All outputs are None while the node has no quorum; gsock-flow(3)
-    describes what the program must do then. `with` waits for the first outputs.
+    describes what the program must do then. ``with`` waits for the first outputs.
     """
 
+    _library = experimental
     _last: Any = None
 
     def __init__(self, name: str, program: Optional[str] = None,
@@ -135,7 +138,7 @@ class Flow(Object, Receiver):
         return self._loop.until(self._ready)
 
     def update(self, inputs: Mapping[str, Any]) -> None:
-        """Change several inputs for the same round. An `up` input that falls raises ERANGE."""
+        """Change several inputs for the same round. An ``up`` input that falls raises ERANGE."""
         values = {encode(name): _to_c(value) for name, value in inputs.items()}
         with self._loop._lock:
             try:
@@ -170,14 +173,16 @@ class Flow(Object, Receiver):
 
     @operation
     def wait_for(self, test: Callable[[Dict[str, Any]], Any], *,
-                 timeout: Optional[float] = None) -> Dict[str, Any]:
+                 timeout: Optional[float] = None) -> Steps[Dict[str, Any]]:
         """Wait until the member has outputs and test(outputs) is true, and return them."""
         yield from self._loop.until(lambda: self._ready() and test(self.outputs), timeout,
                                     lambda: self.errmsg)
         return self.outputs
 
+    await_for = asynchronous(wait_for)
+
     @operation
-    def recv(self, *, timeout: Optional[float] = None) -> Dict[str, Any]:
+    def recv(self, *, timeout: Optional[float] = None) -> Steps[Dict[str, Any]]:
         """Return the outputs, once they or the life differ from those last returned."""
 
         def news() -> Any:
@@ -186,3 +191,5 @@ class Flow(Object, Receiver):
 
         self._last = yield from self._loop.until(news, timeout, lambda: self.errmsg)
         return dict(self._last[1])
+
+    arecv = asynchronous(recv)

@@ -9,7 +9,7 @@ from ctypes import POINTER, c_char, c_char_p, c_double, c_int, c_size_t, c_uint,
 from typing import Any, Dict, List, NamedTuple, Optional, Tuple
 
 from ._experimental import experimental
-from ._loop import HANDLE, Object, decode, encode, operation, timeout_ms
+from ._loop import HANDLE, Object, asynchronous, decode, encode, operation, timeout_ms
 from ._wait import Steps
 
 GOSSIP_VALUES_MAX = 16
@@ -20,7 +20,7 @@ _RELATIONS = ("self", "sample", "successors", "predecessors", "parent", "childre
 class Aggregate(NamedTuple):
     """Of the values that count members have set for one key."""
 
-    count: float
+    count: float  # type: ignore[assignment]  # hides tuple.count()
     average: float
     sum: float
     min: float
@@ -74,15 +74,19 @@ _free = experimental("gossip_free", None, c_void_p)
 class Gossip(Object):
     """A member of a gossip group, which keeps working on each side of a partition.
 
+    Example::
+
         with gsock.Gossip("fleet") as fleet:
             fleet.set("load", os.getloadavg()[0])
             members, values = fleet.get()
             print(members, values["load"].average)
 
     round: the seconds of a round, the same for all members. With reader=True the
-    object only uses get() and find(), and is not counted. `with` waits until it has
+    object only uses get() and find(), and is not counted. ``with`` waits until it has
     joined, which needs a quorum. See gsock-gossip(3).
     """
+
+    _library = experimental
 
     def __init__(self, name: str, *, round: float = 1, reader: bool = False, **options: Any):
         super().__init__(name, **options)
@@ -103,13 +107,15 @@ class Gossip(Object):
         self._loop.call(_set, self._handle, encode(key), math.nan if value is None else value)
 
     @operation
-    def get(self, *, timeout: Optional[float] = None) -> Tuple[int, Dict[str, Aggregate]]:
+    def get(self, *, timeout: Optional[float] = None) -> Steps[Tuple[int, Dict[str, Aggregate]]]:
         """Return the number of members and the aggregates by key, of the last epoch."""
         result = GossipResult()
         yield from self._wait(_get, result, timeout=timeout)
         return result.members, {
             decode(v.key): Aggregate(*(getattr(v, name) for name in Aggregate._fields))
             for v in result.values[:result.keys]}
+
+    aget = asynchronous(get)
 
     def peers(self, relation: str = "sample") -> List[Peer]:
         """Return the "sample", "successors", "predecessors", "parent", "children" or "self"."""
@@ -125,7 +131,7 @@ class Gossip(Object):
         self._loop.call(_offer, self._handle, encode(name), data, len(data or b""))
 
     @operation
-    def find(self, name: str, *, timeout: float = 3) -> Tuple[Peer, bytes]:
+    def find(self, name: str, *, timeout: float = 3) -> Steps[Tuple[Peer, bytes]]:
         """Return a member that offers name, and its data, or raise FileNotFoundError."""
         return (yield from self._loop.request(
             _DONE,
@@ -133,3 +139,5 @@ class Gossip(Object):
                                           timeout_ms(timeout), *done),
             lambda arg: _cancel(self._handle, arg),
             lambda item: (item.owner.convert(), ctypes.string_at(item.data, item.len))))
+
+    afind = asynchronous(find)

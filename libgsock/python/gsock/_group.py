@@ -144,6 +144,7 @@ class Group:
         try:
             return c.call(self.name, function, self._io.fd, *args)
         except (ConnectionResetError, BrokenPipeError) as error:
+            assert error.errno is not None
             raise c.error(self.name, error.errno, self._cause(error)) from None
 
     def _cause(self, error: OSError) -> Optional[str]:
@@ -573,9 +574,9 @@ class Group:
         if reply.reason == Reason.TIMEOUT:
             raise c.error(self.name, errno.ETIMEDOUT, "no member has replied in time")
         if reply.reason:
-            error = NoReply(errno.EREMOTEIO, f"no reply: {reply.reason}", self.name)
-            error.reply = reply
-            raise error
+            no_reply = NoReply(errno.EREMOTEIO, f"no reply: {reply.reason}", self.name)
+            no_reply.reply = reply
+            raise no_reply
         return reply.data
 
     def call(
@@ -819,10 +820,25 @@ def join(
     return group._io.run(group._enter(c.join, timeout != 0), deadline)
 
 
-async def ajoin(name: str, *, timeout: Optional[float] = None, **options: Any) -> Group:
+async def ajoin(
+    name: str,
+    *,
+    events: bool = True,
+    loopback: bool = True,
+    props: Props = Props(),
+    label: str = "",
+    state: Optional[Xfer] = None,
+    force: bool = False,
+    existing: bool = False,
+    hint: Data = b"",
+    departures: bool = False,
+    timeout: Optional[float] = None,
+) -> Group:
     """Like join(), with the same options, but let other tasks run while waiting."""
     deadline = deadline_of(timeout)
-    group = _open(name, **options)
+    group = _open(
+        name, events, loopback, props, label, state, force, existing, hint, departures
+    )
     return await group._io.arun(group._enter(c.join, timeout != 0), deadline)
 
 

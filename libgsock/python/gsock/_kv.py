@@ -2,19 +2,21 @@
 """The client of a key-value store; <gsock/kv.h>."""
 from __future__ import annotations
 
+import abc
 import contextlib
 import ctypes
 import errno
 import threading
-from collections.abc import Mapping, MutableMapping
+from collections.abc import ItemsView, Mapping, MutableMapping, ValuesView
 from ctypes import POINTER, c_char_p, c_double, c_int, c_int32, c_size_t, c_uint, c_void_p
 from ctypes import c_uint16, c_uint32, c_uint64
-from typing import Any, Dict, Iterable, Iterator, List, NamedTuple, Optional
+from typing import Any, Dict, Iterable, Iterator, List, NamedTuple, Optional, Union, overload
 
 from . import _native as c
-from ._loop import HANDLE, Object, Receiver, decode, encode, operation, timeout_ms, toolkit
+from ._loop import HANDLE, Object, Receiver, asynchronous, decode, encode, operation
+from ._loop import timeout_ms, toolkit
 from ._native import Data
-from ._wait import Steps
+from ._wait import Steps, T
 
 KV_IF_VERSION, KV_IF_VALUE, KV_GET, KV_PUT, KV_DEL, KV_ADD = range(1, 7)
 KV_GRANT, KV_RENEW, KV_REVOKE = range(7, 10)
@@ -78,7 +80,7 @@ class Result(NamedTuple):
     """
 
     succeeded: bool
-    index: int
+    index: int  # type: ignore[assignment]  # hides tuple.index()
     items: List[Item]
 
     def __bool__(self) -> bool:
@@ -140,8 +142,8 @@ class Op:
         return Op(KV_ADD, key, num=number)
 
 
-class _Keys(Object, Mapping):
-    """A mapping over a client, with _snapshot(), which returns all keys as a dict."""
+class _Keys(Object, Mapping[str, bytes]):
+    """A mapping over a client."""
 
     def __init__(self, store: str, timeout: Optional[float], **options: Any):
         super().__init__(store, **options)
@@ -152,23 +154,29 @@ class _Keys(Object, Mapping):
     def _errmsg(self) -> str:
         return decode(_errmsg(self._kv))
 
+    @abc.abstractmethod
+    def _snapshot(self) -> Dict[str, bytes]:
+        """Return all keys, as they were at one index."""
+
     def __iter__(self) -> Iterator[str]:
         return iter(self._snapshot())
 
     def __len__(self) -> int:
         return len(self._snapshot())
 
-    def items(self) -> Any:
+    def items(self) -> ItemsView[str, bytes]:
         """Return the keys and values as they were at one index."""
         return self._snapshot().items()
 
-    def values(self) -> Any:
+    def values(self) -> ValuesView[bytes]:
         """Return the values as they were at one index."""
         return self._snapshot().values()
 
 
-class KV(_Keys, MutableMapping):
-    """A client of `gsock store`, as a mapping from str to bytes; see gsock-kv(1).
+class KV(_Keys, MutableMapping[str, bytes]):
+    """A client of ``gsock store``, as a mapping from str to bytes; see gsock-kv(1).
+
+    Example::
 
         conf = gsock.KV("conf")
         conf["/app/mode"] = b"fast"
@@ -178,6 +186,8 @@ class KV(_Keys, MutableMapping):
     write, such as pop() and update(), are not atomic: use txn(). A call is repeated for
     timeout seconds (None: no limit). It then raises ConnectionRefusedError if it had no
     effect, or TimeoutError if it may have one. So may a call that is interrupted.
+
+    len(), iteration and == read the whole store. ``if conf:`` reads at most one key.
     """
 
     def __init__(self, store: str, *, timeout: Optional[float] = 10, **options: Any):
@@ -190,46 +200,96 @@ class KV(_Keys, MutableMapping):
         return self._loop.request(_FN, lambda *fn: self._loop.call(_start, self._kv, *args, *fn),
                                   lambda arg: _cancel(self._kv, arg), _result)
 
-    def _follow(self, new: Any, free: Any, args: tuple, *rest: Any) -> Steps:
-        """Run a watch or mirror until its first result; rest is for Loop.request()."""
+    def _follow(self, new: Any, free: Any, args: tuple, convert: Any,
+                timeout: Optional[float]) -> Steps:
+        """Run a watch or mirror until its first result; see Loop.request()."""
         handle = c_void_p()
         return self._loop.request(
             _FN, lambda *fn: self._loop.call(new, self._kv, *args, *fn, handle),
-            lambda _: free(handle), *rest, self._errmsg)
+            lambda _: free(handle), convert, timeout, self._errmsg)
 
     @operation
-    def txn(self, *ops: Op, otherwise: Iterable[Op] = (), stale: bool = False) -> Result:
+    def txn(self, *ops: Op, otherwise: Iterable[Op] = (), stale: bool = False) -> Steps[Result]:
         """Run ops atomically if all comparisons among them are true, and else otherwise.
 
         stale: read from any one replica, even without a majority.
         """
         return self._txn(*ops, otherwise=otherwise, stale=stale)
 
-    @operation
-    def get(self, key: str, default: Any = None) -> Any:
-        """Return the value of the key, or default if it is absent."""
+    atxn = asynchronous(txn)
+
+    def _write(self, op: Op, key: str, if_version: Optional[int]) -> Steps[Result]:
+        """Run an operation on a key, unless the key has another version than if_version."""
+        if if_version is None:
+            return (yield from self._txn(op))
+
+        result = yield from self._txn(Op.if_version(key, if_version), op, otherwise=[Op.get(key)])
+        if not result.succeeded:
+            version = result.items[0].version if result.items else 0
+            text = f"{key!r} has version {version}, not {if_version}"
+            raise c.error(self.name, errno.ECANCELED, text)
+        return result
+
+    def _get(self, key: str, default: Any = None) -> Steps[Any]:
         items = (yield from self._txn(Op.get(key))).items
         return items[0].value if items else default
 
-    @operation
-    def put(self, key: str, value: Data, *, ttl: Optional[float] = None,
-            lease: Optional[Lease] = None) -> int:
-        """Set the key as Op.put() does, and return its new version."""
-        return (yield from self._txn(Op.put(key, value, ttl=ttl, lease=lease))).index
+    @overload
+    def get(self, key: str, default: None = None) -> Optional[bytes]: ...
+
+    @overload
+    def get(self, key: str, default: Union[bytes, T]) -> Union[bytes, T]: ...
+
+    def get(self, key: str, default: Any = None) -> Any:
+        """Return the value of the key, or default if it is absent."""
+        return self._loop.run(self._get(key, default), None)
+
+    @overload
+    async def aget(self, key: str, default: None = None) -> Optional[bytes]: ...
+
+    @overload
+    async def aget(self, key: str, default: Union[bytes, T]) -> Union[bytes, T]: ...
+
+    async def aget(self, key: str, default: Any = None) -> Any:
+        """Like get(), but let other tasks run while waiting."""
+        return await self._loop.arun(self._get(key, default), None)
 
     @operation
-    def delete(self, key: str, *, prefix: bool = False) -> List[Item]:
-        """Delete the key, or all keys that begin with it, and return those that existed."""
-        return (yield from self._txn(Op.delete(key, prefix=prefix))).items
+    def put(self, key: str, value: Data, *, if_version: Optional[int] = None,
+            ttl: Optional[float] = None, lease: Optional[Lease] = None) -> Steps[int]:
+        """Set the key as Op.put() does, and return its new version.
+
+        if_version: only if the key has this version; 0 means that it is absent.
+        Otherwise nothing changes, and OSError with ECANCELED is raised.
+        """
+        op = Op.put(key, value, ttl=ttl, lease=lease)
+        return (yield from self._write(op, key, if_version)).index
+
+    aput = asynchronous(put)
 
     @operation
-    def list(self, prefix: str = "") -> Result:
+    def delete(self, key: str, *, prefix: bool = False,
+               if_version: Optional[int] = None) -> Steps[List[Item]]:
+        """Delete the key, or all keys that begin with it, and return those that existed.
+
+        if_version: as for put().
+        """
+        if prefix and if_version is not None:
+            raise ValueError("if_version needs a single key, not a prefix")
+        return (yield from self._write(Op.delete(key, prefix=prefix), key, if_version)).items
+
+    adelete = asynchronous(delete)
+
+    @operation
+    def list(self, prefix: str = "") -> Steps[Result]:
         """Return any number of keys in byte order, as they were at Result.index."""
         args = encode(prefix), KvBounds(delay_ms=2**32 - 1)
         return self._follow(_mirror_new, _mirror_free, args, _result, self.timeout)
 
+    alist = asynchronous(list)
+
     @operation
-    def watch(self, key: str, *, prefix: bool = False, after: Optional[int] = None) -> Watch:
+    def watch(self, key: str, *, prefix: bool = False, after: Optional[int] = None) -> Steps[Watch]:
         """Follow the changes of a key or prefix after the index after, or from now on."""
         args = encode(key), KV_PREFIX if prefix else 0
         start = yield from self._follow(
@@ -237,15 +297,19 @@ class KV(_Keys, MutableMapping):
             lambda result: (result.index, result.store), self.timeout)
         return Watch(self, args, *start)
 
+    awatch = asynchronous(watch)
+
     @operation
-    def lease(self, ttl: float) -> Lease:
+    def lease(self, ttl: float) -> Steps[Lease]:
         """Create a Lease that ends ttl seconds after its last renewal, or later."""
         items = (yield from self._txn(Op(KV_GRANT, num=timeout_ms(ttl)))).items
         return Lease(self, items[0].lease, ttl)
 
+    alease = asynchronous(lease)
+
     def mirror(self, prefix: str = "", *, delay: float = 10, every: float = 0, versions: int = 0,
                diff: float = 0, any_bound: bool = False) -> Mirror:
-        """Keep a local copy of the keys with this prefix, for `with` or `async with`.
+        """Keep a local copy of the keys with this prefix, for ``with`` or ``async with``.
 
         The copy met its bounds at some instant of the last delay seconds. every: it was
         exact at most that many seconds before. versions: it lacked at most that many
@@ -256,7 +320,11 @@ class KV(_Keys, MutableMapping):
         return Mirror(self, prefix, bounds)
 
     def _snapshot(self) -> Dict[str, bytes]:
-        return {item.key: item.value for item in self.list().items}
+        return {item.key: item.value or b"" for item in self.list().items}
+
+    def __bool__(self) -> bool:
+        """Tell whether the store has a key. Unlike len(), this reads at most one."""
+        return bool(self.txn(Op(KV_GET, "", num=1, flags=KV_PREFIX)).items)
 
     def __getitem__(self, key: str) -> bytes:
         if (value := self.get(key)) is None:
@@ -271,7 +339,7 @@ class KV(_Keys, MutableMapping):
             raise KeyError(key)
 
 
-class Watch(Receiver):
+class Watch(Receiver[List[Item]]):
     """Yields each durable change once and in order, as lists of Item; see KV.watch().
 
     The store keeps the changes that were not yet received, so a Watch needs no closing.
@@ -283,7 +351,7 @@ class Watch(Receiver):
         self.index = index
 
     @operation
-    def recv(self, *, timeout: Optional[float] = None) -> List[Item]:
+    def recv(self, *, timeout: Optional[float] = None) -> Steps[List[Item]]:
         """Return the next changes, which are whole transactions.
 
         ERANGE: the store no longer has them. Call KV.list(), and watch after its index.
@@ -302,14 +370,18 @@ class Watch(Receiver):
         self.index = result.index
         return result.items
 
+    arecv = asynchronous(recv)
+
 
 class Lease:
     """Keys that end together; see KV.lease(). The attribute id is Item.lease.
 
+    Example::
+
         with conf.lease(10) as lease:
             conf.put("/alive/web1", b"", lease=lease)
 
-    During `with` or `async with`, a thread renews the lease; at the end it is revoked.
+    During ``with`` or ``async with``, a thread renews the lease; at the end it is revoked.
     That, renew() and revoke() raise ProcessLookupError if the lease has ended.
     """
 
@@ -318,15 +390,19 @@ class Lease:
         self._revoked = threading.Event()
 
     @operation
-    def renew(self) -> None:
+    def renew(self) -> Steps[None]:
         """Start the time to live again."""
         yield from self._kv._txn(Op(KV_RENEW, lease=self.id))
 
+    arenew = asynchronous(renew)
+
     @operation
-    def revoke(self) -> None:
+    def revoke(self) -> Steps[None]:
         """End the lease, and delete its keys."""
         self._revoked.set()
         yield from self._kv._txn(Op(KV_REVOKE, lease=self.id))
+
+    arevoke = asynchronous(revoke)
 
     def _keep_alive(self) -> None:
         while not self._revoked.wait(self._ttl / 3):
@@ -338,21 +414,27 @@ class Lease:
         return self
 
     def __exit__(self, error: object, *_: object) -> None:
-        with contextlib.suppress(OSError if error else ()):
+        try:
             self.revoke()
+        except OSError:
+            if not error:
+                raise
 
     async def __aenter__(self) -> Lease:
         return self.__enter__()
 
     async def __aexit__(self, error: object, *_: object) -> None:
-        with contextlib.suppress(OSError if error else ()):
+        try:
             await self.arevoke()
+        except OSError:
+            if not error:
+                raise
 
 
 class Mirror(_Keys):
     """A read-only mapping that does not block; see KV.mirror().
 
-    `with` waits for the first copy. A read raises OSError with ESTALE while the copy is
+    ``with`` waits for the first copy. A read raises OSError with ESTALE while the copy is
     not known to be within its bounds.
     """
 

@@ -2,6 +2,7 @@
 """Locks, elections and services; <gsock/lock.h> and <gsock/service.h>."""
 from __future__ import annotations
 
+import abc
 import ctypes
 import errno
 import re
@@ -11,8 +12,9 @@ from signal import SIGTERM
 from typing import Any, Dict, Iterable, List, Mapping, NamedTuple, Optional, Union
 
 from . import _native as c
-from ._loop import HANDLE, Object, Receiver, decode, encode, operation, timeout_ms, toolkit
-from ._wait import Steps
+from ._loop import HANDLE, Object, Receiver, asynchronous, decode, encode, operation
+from ._loop import timeout_ms, toolkit
+from ._wait import Steps, T
 
 LOCK_SHARED = 4096
 SERVICE_ATTRS_MAX = 1023
@@ -22,7 +24,8 @@ class LockSpec(c.Sized):
     _fields_ = [("size", c_uint32), ("count", c_uint32), ("name", c_char_p), ("value", c_char_p)]
 
 
-_PROCESS = [("node", c_uint32), ("pid", c_uint32), ("uid", c_uint32), ("host", c_char * 68)]
+_PROCESS: List[Any] = [("node", c_uint32), ("pid", c_uint32), ("uid", c_uint32),
+                       ("host", c_char * 68)]
 
 
 class LockEntry(ctypes.Structure):
@@ -115,7 +118,7 @@ class Lock(_Polled):
             self._loop.notify()
 
     @operation
-    def wait_lost(self, *, timeout: Optional[float] = None) -> OSError:
+    def wait_lost(self, *, timeout: Optional[float] = None) -> Steps[OSError]:
         """Wait until the locks are lost, and return the error that check() then raises."""
 
         def loss() -> Optional[OSError]:
@@ -123,6 +126,8 @@ class Lock(_Polled):
             return self._loop.error(state) if state else None
 
         return (yield from self._loop.until(loss, timeout, lambda: "the lock is still held"))
+
+    await_lost = asynchronous(wait_lost)
 
     def __exit__(self, error: object, *_: object) -> None:
         try:
@@ -142,7 +147,9 @@ class Lock(_Polled):
 def lock(names: Union[str, Iterable[str], Mapping[str, int]], *, shared: bool = False,
          count: int = 1, value: Optional[str] = None, timeout: Optional[float] = None,
          signal: int = SIGTERM, **options: Any) -> Lock:
-    """Hold a cluster-wide lock during a `with` or `async with` statement.
+    """Hold a cluster-wide lock during a ``with`` or ``async with`` statement.
+
+    Example::
 
         with gsock.lock("backup") as held:
             write(data, token=held.token)
@@ -154,12 +161,12 @@ def lock(names: Union[str, Iterable[str], Mapping[str, int]], *, shared: bool = 
     timeout: then raise BlockingIOError if the lock is taken, or TimeoutError if the
     cluster has no quorum. 0 does not wait for a holder.
 
-    The lock is lost when this node is cut off, or by `gsock lock break`. The program
+    The lock is lost when this node is cut off, or by ``gsock lock break``. The program
     must then stop using the resource within 0.2 s. So the kernel sends it signal, even
     while it is busy, and by default SIGTERM ends the process. A program that is to
     survive handles the signal, or passes signal=0 and uses Lock.wait_lost() or
     Lock.check(). If the lock was lost, the end of the statement raises ENOLCK. Child
-    processes get no signal: run other programs with `gsock lock`.
+    processes get no signal: run other programs with ``gsock lock``.
 
     A paused machine may still act late. Only a resource that checks Lock.token is safe
     against that; see gsock-lock(1).
@@ -174,7 +181,7 @@ class Contender(NamedTuple):
     """A process that holds a lock or waits for it, with the arguments of its lock()."""
 
     holds: bool
-    count: int
+    count: int  # type: ignore[assignment]  # hides tuple.count()
     value: str
     host: str
     node: int
@@ -196,19 +203,27 @@ def _process(entry: Union[LockEntry, ServiceEntry]) -> tuple:
     return decode(entry.host), entry.node, entry.pid, entry.uid
 
 
-class _Watch(_Polled, Receiver):
-    _last: Optional[list] = None
+class _Watch(_Polled, Receiver[List[T]], abc.ABC):
+    _last: Optional[List[T]] = None
+
+    @abc.abstractmethod
+    def _list(self) -> List[T]:
+        """Return the current list."""
 
     @operation
-    def recv(self, *, timeout: Optional[float] = None) -> list:
+    def recv(self, *, timeout: Optional[float] = None) -> Steps[List[T]]:
         """Return the current list, once it differs from the last that was returned."""
         yield from self._loop.until(lambda: self._ready() and self._list() != self._last, timeout)
         self._last = self._list()
         return self._list()
 
+    arecv = asynchronous(recv)
 
-class LockWatch(_Watch):
+
+class LockWatch(_Watch[Contender]):
     """Follows a lock: each list has the Contender objects in their order of arrival.
+
+    Example::
 
         for queue in gsock.LockWatch("primary"):
             print("leader:", *(c.value for c in queue if c.holds))
@@ -227,7 +242,7 @@ class LockWatch(_Watch):
                 for e in entries[:n]]
 
 
-def _attributes(attrs: Optional[Mapping[str, Any]]) -> bytes:
+def _attributes(attrs: Optional[Mapping[str, Any]]) -> Optional[bytes]:
     lines = []
     for key, value in (attrs or {}).items():
         if "=" in key or "\n" in f"{key}{value}":
@@ -239,11 +254,13 @@ def _attributes(attrs: Optional[Mapping[str, Any]]) -> bytes:
 class Service(_Polled):
     """Lists this process as an instance of a service, until close() or its death.
 
+    Example::
+
         with gsock.Service("web", {"port": 80, "zone": "a"}):
             serve()
 
     The values of attrs are converted to str. With ttl, the instance is listed only
-    for that many seconds after each renew(). `with` waits until the instance has
+    for that many seconds after each renew(). ``with`` waits until the instance has
     joined. See gsock-service(1).
     """
 
@@ -263,8 +280,10 @@ class Service(_Polled):
         self._loop.call(_service_renew, self._handle)
 
 
-class ServiceWatch(_Watch):
+class ServiceWatch(_Watch[Instance]):
     """Follows a service: each list has the Instance objects with the attributes of match.
+
+    Example::
 
         with gsock.ServiceWatch("web", {"zone": "a"}) as web:
             print([(i.host, i.attrs["port"]) for i in web.recv(timeout=5)])

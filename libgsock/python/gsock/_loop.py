@@ -7,22 +7,25 @@ KeyboardInterrupt could end the callback and would be discarded by ctypes.
 """
 from __future__ import annotations
 
-import ctypes
 import errno
 import functools
+import inspect
 import os
 import select
 import threading
 import time
 import weakref
 from ctypes import POINTER, c_char_p, c_int, c_uint32, c_void_p
-from typing import Any, Callable, Dict, Optional
+from typing import Any, Callable, Coroutine, Dict, Generic, List, Optional, ParamSpec, TypeVar
 
 from . import _native as c
-from ._wait import Steps, Wait, Waiters, deadline_of, milliseconds
+from ._wait import Steps, T, Wait, Waiters, deadline_of, milliseconds, new_eventfd, signal_eventfd
 
-toolkit = functools.partial(c.declare, c.load("gsock-toolkit"))
+toolkit = c.Library("libgsock-toolkit.so.1", needs=c.core)
 HANDLE = POINTER(c_void_p)
+
+P = ParamSpec("P")
+Self = TypeVar("Self", bound="Object")
 
 # The key of Wait that is notified after each step of the loop.
 _STEP = "step"
@@ -69,7 +72,8 @@ def decode(data: bytes) -> str:
 
 def timeout_ms(timeout: Optional[float]) -> int:
     """Convert a timeout in seconds for the library, where -1 means no limit."""
-    return -1 if deadline_of(timeout) is None else milliseconds(timeout)
+    deadline_of(timeout)  # raises ValueError for an invalid timeout
+    return -1 if timeout is None else milliseconds(timeout)
 
 
 class Loop(Waiters):
@@ -80,7 +84,7 @@ class Loop(Waiters):
 
     def __init__(self, name: str, setup: Callable[[Loop], None] = lambda loop: None, /,
                  *, mode: int = 0, owner: int = 0, unsafe: bool = False):
-        super().__init__(name, os.eventfd(0, os.EFD_CLOEXEC))
+        super().__init__(name, new_eventfd())
         self.handle = c_void_p()
         self._failure: Optional[BaseException] = None
         self._owned: Dict[int, Any] = {}  # by id(), in order of creation
@@ -115,7 +119,7 @@ class Loop(Waiters):
             return
         with self._lock:
             if self.fd >= 0:
-                os.eventfd_write(self.fd, 1)
+                signal_eventfd(self.fd)
         if wait and self._thread is not threading.current_thread():
             self._thread.join()
 
@@ -144,11 +148,12 @@ class Loop(Waiters):
     def _unlocked(self, function: Any, *args: Any) -> None:
         # The thread often has the lock. Like threading.Condition, get it back even if a
         # signal handler raises an exception meanwhile.
-        state = self._lock._release_save()
+        lock: Any = self._lock
+        state = lock._release_save()
         try:
             function(*args)
         finally:
-            self._lock._acquire_restore(state)
+            lock._acquire_restore(state)
 
     def error(self, code: int) -> OSError:
         """Return the exception for a -errno that the library has just reported."""
@@ -183,8 +188,8 @@ class Loop(Waiters):
         return callback
 
     def until(self, test: Callable[[], Any], timeout: Optional[float] = None,
-              why: Callable[[], str] = str, key: Any = _STEP) -> Steps:
-        """Wait until test() has a true value, and return it. why() explains a timeout."""
+              explain: Callable[[], str] = str, key: Any = _STEP) -> Steps:
+        """Wait until test() has a true value, and return it. explain() describes a timeout."""
         deadline = deadline_of(timeout)
         while True:
             self._check()
@@ -192,16 +197,17 @@ class Loop(Waiters):
                 return value
             left = None if deadline is None else deadline - time.monotonic()
             if left is not None and left <= 0:
-                raise c.error(self.name, errno.ETIMEDOUT, why())
+                raise c.error(self.name, errno.ETIMEDOUT, explain())
             yield Wait(keys=(key,), seconds=left)
 
-    def request(self, prototype: Any, start: Any, end: Any, convert: Any, *limit: Any) -> Steps:
+    def request(self, prototype: Any, start: Any, end: Any, convert: Any,
+                timeout: Optional[float] = None, explain: Callable[[], str] = str) -> Steps:
         """Return convert(result) for the first result of a callback where that is not None.
 
         start(callback, arg) starts the request, and end(arg) ends it, also after a
-        cancellation. limit is the timeout and why of until().
+        cancellation. timeout and explain are as for until().
         """
-        results = []
+        results: List[Any] = []
 
         def receive(pointer: Any) -> None:
             if results:
@@ -216,7 +222,7 @@ class Loop(Waiters):
         key = id(self.own(callback, lambda _: end(key)))
         try:
             start(callback, key)
-            yield from self.until(lambda: results, *limit, key=key)
+            yield from self.until(lambda: results, timeout, explain, key)
         finally:
             self._disown(key)
         if isinstance(results[0], OSError):
@@ -224,34 +230,40 @@ class Loop(Waiters):
         return results[0]
 
 
-class operation:
-    """Turn a generator of steps into a blocking method NAME and a coroutine aNAME.
+def operation(steps: Callable[P, Steps[T]]) -> Callable[P, T]:
+    """Turn a method that returns steps into a blocking method. Its object has a _loop."""
 
-    The generator's annotations and docstring are those of the blocking method.
-    """
+    @functools.wraps(steps)
+    def blocking(*args: Any, **options: Any) -> Any:
+        return args[0]._loop.run(steps(*args, **options), None)
 
-    def __init__(self, steps: Callable[..., Steps]):
-        self._steps = steps
+    # help() and the manual show the result that the caller gets.
+    result = steps.__annotations__["return"].removeprefix("Steps[").removesuffix("]")
+    steps.__annotations__["return"] = result
+    return blocking
 
-    def __set_name__(self, cls: type, name: str) -> None:
-        @functools.wraps(self._steps)
-        def blocking(obj: Any, *args: Any, **options: Any) -> Any:
-            return obj._loop.run(self._steps(obj, *args, **options), None)
 
-        @functools.wraps(self._steps)
-        async def coroutine(obj: Any, *args: Any, **options: Any) -> Any:
-            return await obj._loop.arun(self._steps(obj, *args, **options), None)
+def asynchronous(method: Callable[P, T]) -> Callable[P, Coroutine[Any, Any, T]]:
+    """Return the coroutine aNAME for the method NAME, which operation() has made."""
+    steps = inspect.unwrap(method)
 
-        coroutine.__name__ = "a" + name
-        coroutine.__doc__ = f"Like {name}(), but let other tasks run while waiting."
-        setattr(cls, name, blocking)
-        setattr(cls, coroutine.__name__, coroutine)
+    @functools.wraps(steps)
+    async def coroutine(*args: Any, **options: Any) -> Any:
+        return await args[0]._loop.arun(steps(*args, **options), None)
+
+    coroutine.__name__ = "a" + method.__name__
+    coroutine.__doc__ = f"Like {method.__name__}(), but let other tasks run while waiting."
+    return coroutine
 
 
 class Object:
-    """Owns a Loop, and is a context manager for `with` and `async with`."""
+    """Owns a Loop, and is a context manager for ``with`` and ``async with``."""
+
+    _library = toolkit  # the C library that has the object
 
     def __init__(self, name: str, *setup: Any, **options: Any):
+        # Report a missing library before there is anything to free.
+        self._library.load()
         self.name = name
         self._loop = Loop(name, *setup, **options)
         weakref.finalize(self, self._loop.stop, False).atexit = False
@@ -273,7 +285,7 @@ class Object:
 
         await asyncio.shield(asyncio.get_running_loop().run_in_executor(None, self.close))
 
-    def __enter__(self) -> Any:
+    def __enter__(self: Self) -> Self:
         steps = self._enter()
         try:
             self._loop.run(steps, None)
@@ -282,10 +294,10 @@ class Object:
             raise
         return self
 
-    def __exit__(self, *error: object) -> None:
+    def __exit__(self, error: object, *_: object) -> None:
         self.close()
 
-    async def __aenter__(self) -> Any:
+    async def __aenter__(self: Self) -> Self:
         steps = self._enter()
         try:
             await self._loop.arun(steps, None)
@@ -294,22 +306,24 @@ class Object:
             raise
         return self
 
-    async def __aexit__(self, *error: object) -> None:
+    async def __aexit__(self, error: object, *_: object) -> None:
         await self.aclose()
 
 
-class Receiver:
-    """Makes a class with recv() and arecv() an endless iterator for `for` and `async for`."""
+class Receiver(Generic[T]):
+    """Makes a class with recv() and arecv() an endless iterator for ``for`` and ``async for``."""
 
-    def __iter__(self) -> Any:
-        return self
-
-    __aiter__ = __iter__
     # Otherwise "x in receiver" would discard all that is received, for ever.
     __contains__ = None
 
-    def __next__(self) -> Any:
+    def __iter__(self) -> Receiver[T]:
+        return self
+
+    def __aiter__(self) -> Receiver[T]:
+        return self
+
+    def __next__(self: Any) -> T:
         return self.recv()
 
-    def __anext__(self) -> Any:
-        return self.arecv()
+    async def __anext__(self: Any) -> T:
+        return await self.arecv()

@@ -8,7 +8,7 @@ import functools
 import os
 from ctypes import POINTER, c_char_p, c_int, c_size_t, c_ssize_t, c_uint, c_void_p
 from ctypes import c_uint8, c_uint16, c_uint32, c_uint64
-from typing import Any, Dict, Optional, Union
+from typing import Any, Dict, Optional, Tuple, Union
 
 Data = Union[bytes, bytearray, memoryview]
 
@@ -205,29 +205,75 @@ class Identity(ctypes.Structure):
 LIBDIR = ""
 
 
-def load(name: str, abi: int = 1) -> ctypes.CDLL:
-    """Load one of the C libraries. Those that it depends on must have been loaded."""
-    return ctypes.CDLL(os.path.join(LIBDIR, f"lib{name}.so.{abi}"))
+class Library:
+    """A C library that is loaded at first use, so that ``import gsock`` works without it.
+
+    file is None for the C library of the process. needs is loaded first, because the
+    dynamic linker does not search LIBDIR.
+    """
+
+    def __init__(self, file: Optional[str], needs: Optional[Library] = None):
+        self.file = file
+        self._needs = needs
+        self._handle: Optional[ctypes.CDLL] = None
+
+    def load(self) -> ctypes.CDLL:
+        """Return the loaded library, or raise OSError with ENOSYS."""
+        if self._handle is not None:
+            return self._handle
+        if self.file is None:
+            self._handle = ctypes.CDLL(None, use_errno=True)
+            return self._handle
+
+        if self._needs:
+            self._needs.load()
+        try:
+            self._handle = ctypes.CDLL(os.path.join(LIBDIR, self.file))
+        except OSError as cause:
+            text = (f"cannot load the C library ({cause}): install the libraries of gsock, "
+                    "or add their directory to LD_LIBRARY_PATH")
+            raise OSError(errno.ENOSYS, text) from None
+        return self._handle
+
+    def __call__(self, name: str, result: Any, *args: Any, prefix: str = "gsock_") -> Function:
+        """Declare a function of the library, with this prototype."""
+        return Function(self, prefix + name, result, args)
 
 
-_lib = load("gsock")
-_libc = ctypes.CDLL(None, use_errno=True)
+class Function:
+    """A function of a Library, which is looked up at its first call."""
+
+    def __init__(self, library: Library, name: str, restype: Any, argtypes: Tuple[Any, ...]):
+        self._library = library
+        self.__name__ = name
+        self.restype = restype
+        self.argtypes = argtypes
+        self._pointer: Any = None
+
+    def resolve(self) -> Any:
+        """Return the function as ctypes represents it, or raise OSError with ENOSYS."""
+        pointer = getattr(self._library.load(), self.__name__, None)
+        if pointer is None:
+            text = (f"{self._library.file} lacks {self.__name__}(): install the same release "
+                    "of the library and of the Python package")
+            raise OSError(errno.ENOSYS, text)
+
+        pointer.restype = self.restype
+        pointer.argtypes = self.argtypes
+        self._pointer = pointer
+        return pointer
+
+    def __call__(self, *args: Any) -> Any:
+        return (self._pointer or self.resolve())(*args)
 
 
-def declare(library: Any, name: str, result: Any, *args: Any, prefix: str = "gsock_") -> Any:
-    """Return a function of the library, with this prototype."""
-    function = getattr(library, prefix + name)
-    function.restype = result
-    function.argtypes = args
-    return function
-
-
-_function = functools.partial(declare, _lib)
+core = _function = Library("libgsock.so.1")
+_libc = functools.partial(Library(None), prefix="")
 
 
 def _system_call(name: str, result: Any, *args: Any) -> Any:
     """Wrap a libc function so that it returns -errno, as libgsock does."""
-    function = declare(_libc, name, result, *args, prefix="")
+    function = _libc(name, result, *args)
 
     def call(*values: Any) -> int:
         ret = function(*values)
@@ -244,9 +290,9 @@ _LIST = (c_void_p, POINTER(c_uint))
 sys_recv = _system_call("recv", c_ssize_t, c_int, *_PAYLOAD)
 sys_send = _system_call("send", c_ssize_t, c_int, *_PAYLOAD)
 sys_shutdown = _system_call("shutdown", c_int, c_int, c_int)
-free = declare(_libc, "free", None, c_void_p, prefix="")
-fread = declare(_libc, "fread", c_size_t, c_void_p, c_size_t, c_size_t, c_void_p, prefix="")
-fwrite = declare(_libc, "fwrite", c_size_t, c_void_p, c_size_t, c_size_t, c_void_p, prefix="")
+free = _libc("free", None, c_void_p)
+fread = _libc("fread", c_size_t, c_void_p, c_size_t, c_size_t, c_void_p)
+fwrite = _libc("fwrite", c_size_t, c_void_p, c_size_t, c_size_t, c_void_p)
 
 open_socket = _function("open", c_int, c_int)
 join = _function("join", c_int, c_int, c_char_p)

@@ -27,13 +27,13 @@ class _Constant(enum.IntEnum):
 class Order(_Constant):
     """Delivery order of a message.
 
-    DEFAULT the order of the group
-    NONE    reliable, unordered
-    FIFO    in the order of each sender
-    CAUSAL  after all messages that the sender had received
-    TOTAL   in the same order at all members
-    SAFE    total order, and only once all nodes have the message
-    LOSSY   best effort: never retransmitted
+    * ``DEFAULT``: the order of the group
+    * ``NONE``: reliable, unordered
+    * ``FIFO``: in the order of each sender
+    * ``CAUSAL``: after all messages that the sender had received
+    * ``TOTAL``: in the same order at all members
+    * ``SAFE``: total order, and only once all nodes have the message
+    * ``LOSSY``: best effort: never retransmitted
     """
 
     UNKNOWN = -1
@@ -49,18 +49,18 @@ class Order(_Constant):
 class Reason(_Constant):
     """Reason for a membership change or a negative reply.
 
-    LEAVE       the socket was closed or shut down
-    NODE_DOWN   the member's node crashed or was partitioned
-    NODE_LEFT   the member's node left the cluster gracefully
-    OVERRUN     the member was evicted as a slow consumer
-    EXIT        the member's process exited
-    KILLED      the member's process was killed by a signal
-    MISSED      this socket missed the reply, or the view that gave the reason
-    MERGED      the member joined from another partition
-    DECLINED    the member declined the query
-    TIMEOUT     the query timed out
-    NO_MEMBERS  there is no other member to query
-    EVICTED     the member was evicted by the group's owner
+    * ``LEAVE``: the socket was closed or shut down
+    * ``NODE_DOWN``: the member's node crashed or was partitioned
+    * ``NODE_LEFT``: the member's node left the cluster gracefully
+    * ``OVERRUN``: the member was evicted as a slow consumer
+    * ``EXIT``: the member's process exited
+    * ``KILLED``: the member's process was killed by a signal
+    * ``MISSED``: this socket missed the reply, or the view that gave the reason
+    * ``MERGED``: the member joined from another partition
+    * ``DECLINED``: the member declined the query
+    * ``TIMEOUT``: the query timed out
+    * ``NO_MEMBERS``: there is no other member to query
+    * ``EVICTED``: the member was evicted by the group's owner
     """
 
     UNKNOWN = -1
@@ -82,9 +82,9 @@ class Reason(_Constant):
 class ResumeKind(_Constant):
     """How a member continues after a suspension.
 
-    SAME      in the same view; nothing was missed
-    NEXT      in a new view, which follows; nothing was missed
-    REJOINED  after missing messages: the state must be fetched again
+    * ``SAME``: in the same view; nothing was missed
+    * ``NEXT``: in a new view, which follows; nothing was missed
+    * ``REJOINED``: after missing messages: the state must be fetched again
     """
 
     UNKNOWN = -1
@@ -96,13 +96,13 @@ class ResumeKind(_Constant):
 class StateKind(_Constant):
     """Kind of a State event.
 
-    NONE       no member has a state: this member founds one
-    RECIPIENT  read the snapshot from State.open()
-    WAIT       waiting for absent nodes or for a donor; another event follows
-    DONOR      write a snapshot of the current state to State.open()
-    LOST       this slow consumer has missed messages; another event follows
-    KEEP       the group resumes from this member's state
-    CONFLICT   this member's state has diverged from the group's, and is kept
+    * ``NONE``: no member has a state: this member founds one
+    * ``RECIPIENT``: read the snapshot from State.open()
+    * ``WAIT``: waiting for absent nodes or for a donor; another event follows
+    * ``DONOR``: write a snapshot of the current state to State.open()
+    * ``LOST``: this slow consumer has missed messages; another event follows
+    * ``KEEP``: the group resumes from this member's state
+    * ``CONFLICT``: this member's state has diverged from the group's, and is kept
     """
 
     UNKNOWN = -1
@@ -118,8 +118,8 @@ class StateKind(_Constant):
 class Xfer(_Constant):
     """Participation in state transfer, for join().
 
-    RECEIVE  request the state after joining
-    DONATE   likewise, and donate it to later members
+    * ``RECEIVE``: request the state after joining
+    * ``DONATE``: likewise, and donate it to later members
     """
 
     RECEIVE = 0x100

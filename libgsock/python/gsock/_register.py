@@ -9,7 +9,7 @@ from ctypes import CFUNCTYPE, POINTER, c_char_p, c_double, c_int, c_size_t, c_ui
 from typing import Any, Optional
 
 from ._experimental import experimental
-from ._loop import HANDLE, Object, encode, operation, timeout_ms
+from ._loop import HANDLE, Object, asynchronous, encode, operation, timeout_ms
 from ._native import Data
 from ._wait import Steps
 
@@ -39,6 +39,8 @@ _free = experimental("register_free", None, c_void_p)
 class Registers(Object):
     """A client of a memory: registers that are read and written without a leader.
 
+    Example::
+
         with gsock.Registers("routes") as routes:
             routes["web"] = b"10.0.0.7"
             print(routes["web"])
@@ -48,12 +50,14 @@ class Registers(Object):
     OSError it has not. gsock-register(3) lists the errors.
     """
 
+    _library = experimental
+
     def __init__(self, name: str, **options: Any):
         super().__init__(name, **options)
         self._handle = self._loop.own(c_void_p(), _free)
         self._create(encode(name))
 
-    def _create(self, name: bytes) -> None:
+    def _create(self, name: Optional[bytes]) -> None:
         self._loop.call(_open, self._loop.handle, name, self._handle)
 
     def _call(self, start: Any, timeout: Optional[float], *args: Any) -> Steps:
@@ -64,24 +68,30 @@ class Registers(Object):
             lambda result: ctypes.string_at(result.value, result.len))
 
     @operation
-    def get(self, key: str, default: Any = None, *, timeout: Optional[float] = 5) -> Any:
+    def get(self, key: str, default: Any = None, *, timeout: Optional[float] = 5) -> Steps[Any]:
         """Return the value of a register, or default if it has never been written."""
         try:
             return (yield from self._call(_start, timeout, encode(key), None, 0))
         except FileNotFoundError:
             return default
 
+    aget = asynchronous(get)
+
     @operation
-    def put(self, key: str, value: Data, *, timeout: Optional[float] = 5) -> None:
+    def put(self, key: str, value: Data, *, timeout: Optional[float] = 5) -> Steps[None]:
         """Write a register."""
         value = memoryview(value).tobytes()
         yield from self._call(_start, timeout, encode(key), value, len(value))
 
+    aput = asynchronous(put)
+
     @operation
     def init(self, replicas: int = 0, *, force: bool = False,
-             timeout: Optional[float] = 5) -> None:
-        """Initialize the memory, or raise FileExistsError; see `gsock register init`."""
+             timeout: Optional[float] = 5) -> Steps[None]:
+        """Initialize the memory, or raise FileExistsError; see ``gsock register init``."""
         yield from self._call(_start_init, timeout, replicas, force)
+
+    ainit = asynchronous(init)
 
     def __contains__(self, key: str) -> bool:
         return self.get(key) is not None
@@ -103,21 +113,23 @@ class RegisterServer(Registers):
     """
 
     def __init__(self, name: str, **settings: Any):
-        given = {key: settings.pop(key) for key, _ in RegisterOptions._fields_ if key in settings}
+        given = {key: settings.pop(key) for key, *_ in RegisterOptions._fields_ if key in settings}
         self._options = RegisterOptions(**{key: encode(value) if isinstance(value, str) else value
                                            for key, value in given.items()})
         super().__init__(name, **settings)
 
-    def _create(self, name: bytes) -> None:
+    def _create(self, name: Optional[bytes]) -> None:
         self._loop.call(_serve, self._loop.handle, name, self._options, self._handle)
 
     @operation
-    def leave(self, *, timeout: Optional[float] = None) -> None:
+    def leave(self, *, timeout: Optional[float] = None) -> Steps[None]:
         """Hand the registers over. The last server waits until another has started."""
         self._loop.call(_leave, self._handle)
         yield from self._loop.until(
             lambda: self._loop.call(_state, self._handle, allow=errno.ESHUTDOWN), timeout,
             lambda: "the registers were not handed over; see 'gsock register status'")
+
+    aleave = asynchronous(leave)
 
     def close(self) -> None:
         """Try leave() for five seconds, and then free the object."""

@@ -4,19 +4,18 @@ from __future__ import annotations
 
 import ctypes
 import errno
-import functools
 import inspect
 import json
 import logging
 import pickle
 from ctypes import CFUNCTYPE, POINTER, c_char_p, c_int, c_size_t, c_uint32, c_uint64, c_void_p
-from typing import Any, Callable, Optional
+from typing import Any, Callable, Optional, TypeVar
 
 from . import _native as c
-from ._loop import HANDLE, Loop, Object, decode, encode
+from ._loop import HANDLE, Loop, Object, decode, encode, toolkit
 from ._wait import Steps
 
-store = functools.partial(c.declare, c.load("gsock-store"))
+store = c.Library("libgsock-store.so.1", needs=toolkit)
 
 REPLICA_WAIT_ALL, REPLICA_FORCE_REPLAY = 1, 2
 # The deepest nesting in a request. Python's own limit may differ between replicas.
@@ -25,6 +24,8 @@ _DEPTH_MAX = 32
 _LOCAL_ERRORS = (MemoryError, RecursionError, ImportError, SystemError)
 # A fixed protocol of pickle, so that replicas with an older Python can load the state.
 _PROTOCOL = 4
+
+_Method = TypeVar("_Method", bound=Callable[..., Any])
 
 _REQUEST = (c_void_p, c_size_t, POINTER(c_char_p), POINTER(c_size_t))  # data, len, the result
 
@@ -52,21 +53,29 @@ _close = store("replica_close", None, c_void_p)
 _errmsg = store("replica_errmsg", c_char_p, c_void_p)
 
 
-def _mark(method: Callable, access: Callable) -> Callable:
+def _mark(method: _Method, access: Callable) -> _Method:
     if inspect.iscoroutinefunction(method):
         raise TypeError("a replicated method cannot be a coroutine")
-    method._gsock_access = access
+    setattr(method, "_gsock_access", access)
     return method
 
 
-def writes(method: Callable) -> Callable:
+def writes(method: _Method) -> _Method:
     """Mark a method of a replicated object as available to Client.call()."""
     return _mark(method, writes)
 
 
-def reads(method: Callable) -> Callable:
+def reads(method: _Method) -> _Method:
     """Like writes(), but also for Client.read(). The method must not change the object."""
     return _mark(method, reads)
+
+
+def is_local_error(error: Exception) -> bool:
+    """Tell whether an exception of a replicated method may strike one replica alone."""
+    # An OSError without a number comes from the method, not from the system.
+    if isinstance(error, OSError):
+        return bool(error.errno)
+    return isinstance(error, _LOCAL_ERRORS)
 
 
 def _parse(data: bytes) -> list:
@@ -98,8 +107,9 @@ class _Machine:
 
     def start(self, loop: Loop) -> None:
         self._loop = loop
+        prototypes: Any = ReplicaOps._fields_
         self._ops = ReplicaOps(**{name: prototype(loop.guard(getattr(self, "_" + name)))
-                                  for name, prototype in ReplicaOps._fields_
+                                  for name, prototype in prototypes
                                   if name not in ("size", "durable")})
         if ret := _new(loop.handle, self._config, self._ops, None, loop.own(self._handle, _close)):
             raise loop.error(ret)
@@ -113,8 +123,7 @@ class _Machine:
                 raise AttributeError(f"no method {name!r} with {marks}")
             reply = json.dumps([None, getattr(self._obj, name)(*args)])
         except Exception as error:
-            # An OSError without a number comes from the method, not from the system.
-            if isinstance(error, _LOCAL_ERRORS) or isinstance(error, OSError) and error.errno:
+            if is_local_error(error):
                 raise
             reply = json.dumps([type(error).__name__, str(error)])
         result[0] = self._result = reply.encode()
@@ -134,7 +143,7 @@ class _Machine:
     def _load(self, stream: int) -> None:
         data, chunk = bytearray(), ctypes.create_string_buffer(1 << 16)
         while n := c.fread(chunk, 1, len(chunk), stream):
-            data += chunk[:n]
+            data += chunk.raw[:n]
         known, self._obj = pickle.loads(data)
         # pickle does not run __init__(), which may have gained attributes since.
         for name, value in getattr(pickle.loads(self._initial), "__dict__", {}).items():
@@ -157,6 +166,8 @@ class _Machine:
 class Replica(Object):
     """One durable replica of an object, which Client calls; see gsock-replica(3).
 
+    Example::
+
         class Bank:
             def __init__(self):
                 self.accounts = {}
@@ -172,9 +183,9 @@ class Replica(Object):
         gsock.Replica("bank", "/var/lib/bank", Bank()).serve()
 
     Run the same program on each host, and at every boot. Once, while they all run,
-    create the store: `gsock store create bank db1,db2,db3` names the hosts. No
+    create the store: ``gsock store create bank db1,db2,db3`` names the hosts. No
     acknowledged call is lost, and the object serves while a majority runs. The logger
-    "gsock" tells what a replica waits for or why it has stopped. `gsock store` manages
+    "gsock" tells what a replica waits for or why it has stopped. ``gsock store`` manages
     the replicas.
     replica_name: instead of the host name. retain: log entries to keep. wait_all: after
     an outage, wait for the disks of all voters.
@@ -197,6 +208,8 @@ class Replica(Object):
     class must keep its name and module. A new attribute gets its value from obj.
     """
 
+    _library = store
+
     def __init__(self, name: str, directory: Any, obj: Any, *,
                  replica_name: Optional[str] = None, retain: int = 0,
                  wait_all: bool = False, force_replay: bool = False, **options: Any):
@@ -212,7 +225,7 @@ class Replica(Object):
         return self._loop.until(lambda: self._machine.restored)
 
     def serve(self) -> None:
-        """Run until an error or Ctrl-C, then close. `with` runs the replica during a block."""
+        """Run until an error or Ctrl-C, then close. ``with`` runs the replica during a block."""
         with self:
             self._loop.run(self._loop.until(bool, key=self), None)
 

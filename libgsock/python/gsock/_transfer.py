@@ -55,7 +55,7 @@ class _Channel(io.RawIOBase):
             n = yield from self._io(c.sys_recv, chunk, POLLIN)
             if not n:
                 break
-            data += chunk[:n]
+            data += chunk.raw[:n]
         return bytes(data)
 
     def write_steps(self, data: bytes) -> Steps:
@@ -112,7 +112,7 @@ class Stream:
 class State:
     """A state transfer event, with a StateKind in the attribute kind.
 
-    Only members that joined with state= receive this. With a table as the state:
+    Only members that joined with state= receive this. With a table as the state::
 
         try:
             if record.kind == gsock.StateKind.RECIPIENT:

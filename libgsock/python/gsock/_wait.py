@@ -15,12 +15,23 @@ import os
 import select
 import threading
 import time
-from typing import Any, Callable, Dict, Generator, NamedTuple, Optional, Tuple
+from typing import Any, Callable, Dict, Generator, NamedTuple, Optional, Tuple, TypeVar
 
 from . import _native
 
 # A task lets others run after this many operations that did not have to wait.
 _FAIR_SHARE = 64
+
+# The stubs of mypy 1.0 lack the functions for eventfd.
+_os: Any = os
+
+
+def new_eventfd() -> int:
+    return _os.eventfd(0, _os.EFD_CLOEXEC)
+
+
+def signal_eventfd(fd: int) -> None:
+    _os.eventfd_write(fd, 1)
 
 
 class Wait(NamedTuple):
@@ -40,7 +51,9 @@ class Wait(NamedTuple):
     block: Optional[Callable[[], Any]] = None
 
 
-Steps = Generator[Wait, Optional[bool], Any]
+T = TypeVar("T")
+# An operation whose result has the type T.
+Steps = Generator[Wait, Optional[bool], T]
 
 
 def deadline_of(timeout: Optional[float]) -> Optional[float]:
@@ -121,10 +134,10 @@ class Waiters:
     def _poll(self, wait: Wait, seconds: Optional[float]) -> None:
         """Block this thread. The lock is held, and is released meanwhile."""
         poll, woken = select.poll(), []
-        event = os.eventfd(0, os.EFD_CLOEXEC)
+        event = new_eventfd()
 
         def wake() -> bool:
-            os.eventfd_write(event, 1)
+            signal_eventfd(event)
             woken.append(True)
             return len(woken) == 1
 

@@ -64,12 +64,10 @@ def loaded():
     return [name for name in ("toolkit", "store") if "libgsock-" + name in text]
 
 
-# Before anything else in this file uses the toolkit.
-LOADED = loaded(), gsock.lock and gsock.KV and gsock.Client and loaded()
-
-
 def test_libraries_are_loaded_at_first_use():
-    assert LOADED == ([], ["toolkit"]) and loaded() == ["toolkit", "store"]
+    assert loaded() == []
+    gsock.KV("conf").close()
+    assert loaded() == ["toolkit"]
     assert all(getattr(gsock, name) and name in dir(gsock) for name in gsock.__all__)
 
 
@@ -201,6 +199,29 @@ def test_store_is_a_mapping():
     error = refused(errno.ECONNREFUSED, gsock.KV("absent", timeout=0.2).get, "a")
     assert "no replica" in error.strerror and error.filename == "absent"
     interrupted(gsock.KV("absent", timeout=None).get, "a")
+
+
+def test_writes_can_require_a_version():
+    with gsock.KV("conf", timeout=DEADLINE) as kv:
+        version = kv.put("/v", b"1", if_version=0)
+        error = refused(errno.ECANCELED, kv.put, "/v", b"2", if_version=0)
+        assert f"has version {version}, not 0" in error.strerror
+        refused(errno.ECANCELED, kv.delete, "/v", if_version=version + 1)
+        raises(ValueError, kv.delete, "/v", prefix=True, if_version=version)
+        assert kv["/v"] == b"1"
+        assert kv.delete("/v", if_version=kv.put("/v", b"3", if_version=version))
+        refused(errno.ECANCELED, kv.put, "/v", b"4", if_version=version)
+
+
+def test_truth_of_a_store_reads_one_key():
+    with gsock.KV("conf", timeout=DEADLINE) as kv:
+        kv.delete("", prefix=True)
+        assert not kv
+        # Together they exceed the limit of a transaction's result.
+        kv.update({"/b/1": bytes(600000), "/b/2": bytes(600000)})
+        kv.list = None
+        assert kv
+        del kv["/b/1"], kv["/b/2"]
 
 
 def test_transactions():
