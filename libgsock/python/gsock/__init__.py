@@ -72,6 +72,7 @@ sending.
 
 Much of this page lists inherited methods. The main entry points are::
 
+    pydoc3 gsock.TypedGroup  typed handlers for updates, queries, views and the state
     pydoc3 gsock.join        joining a group, with or without state transfer
     pydoc3 gsock.connect     using a group as a client
     pydoc3 gsock.Group       sending, receiving and queries
@@ -97,13 +98,14 @@ from ._records import ClientLeft, View, ViewId, Xfer
 from ._register import Registers, RegisterServer
 from ._replica import Replica, reads, writes
 from ._transfer import State, Stream
+from ._typed import TypedGroup
 
 __all__ = [
     # Sockets
     "join", "ajoin", "connect", "aconnect", "Group", "Props", "Owner", "Order",
     "Reason", "ResumeKind", "StateKind", "Xfer", "Member", "ViewId", "Message", "Query",
     "Reply", "NoReply", "Left", "Identity", "View", "Suspended", "Resumed", "Nodes",
-    "Evicted", "ClientLeft", "State", "Stream", "Record",
+    "Evicted", "ClientLeft", "State", "Stream", "Record", "TypedGroup",
     # The toolkit
     "lock", "Lock", "LOCK_SHARED", "LockWatch", "Contender", "Service", "ServiceWatch",
     "Instance", "KV", "Op", "Result", "Item", "Watch", "Lease", "Mirror", "Client",

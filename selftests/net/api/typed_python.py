@@ -1,0 +1,201 @@
+# SPDX-License-Identifier: GPL-2.0
+"""Test gsock.TypedGroup on one node. Prints TAP."""
+import asyncio
+import errno
+import logging
+import os
+import sys
+import textwrap
+import threading
+from contextlib import redirect_stdout
+from io import StringIO
+
+import gsock
+from python import in_asyncio, main, raises, refused
+
+DEADLINE = 20 * int(os.environ.get("TIMESCALE", 1))
+logging.getLogger("gsock").setLevel(logging.CRITICAL)
+
+
+class Journal:
+    """A member whose state is a list of numbers."""
+
+    def __init__(self, name):
+        self.entries = []
+        self.before_append = self.before_read = self.before_load = lambda: None
+        self.group = gsock.TypedGroup(name, timeout=DEADLINE)
+        self.group.on_update(self.append)
+        self.group.on_query(self.read)
+        self.group.on_query(self.text)
+        self.group.on_save(self.save)
+        self.group.on_load(self.load)
+
+    def append(self, entry: int) -> None:
+        self.before_append()
+        self.entries.append(entry)
+
+    def read(self, index: int | None = None) -> list[int]:
+        self.before_read()
+        return self.entries if index is None else [self.entries[index]]
+
+    def text(self, length: int) -> str:
+        return "x" * length if length else 0
+
+    def save(self) -> list[int]:
+        return self.entries
+
+    def load(self, entries: list[int]) -> None:
+        self.before_load()
+        self.entries = entries
+
+
+def fail_with(error):
+    def fail():
+        raise error
+    return fail
+
+
+def test_docstring_example():
+    example = gsock.TypedGroup.__doc__.split("::")[1].split("Register the")[0]
+    with redirect_stdout(StringIO()) as out:
+        exec(textwrap.dedent(example), {"gsock": gsock})
+    assert out.getvalue() == "[2.5]\n"
+
+
+def test_member_that_joins_during_updates_has_each_once():
+    a, b = Journal("busy"), Journal("busy")
+    joined, sent = threading.Event(), []
+
+    def send():
+        while not joined.wait(0.001):
+            a.group.send(a.append, len(sent))
+            sent.append(len(sent))
+
+    with a.group:
+        a.group.send(a.append, -1)
+        sender = threading.Thread(target=send)
+        sender.start()
+        with b.group:
+            joined.set()
+            sender.join()
+            a.group.send(a.append, entry=-2)
+            assert a.group.query(a.read) == [[-1, *sent, -2]] * 2
+
+
+def test_handlers_need_types_that_json_carries():
+    def untyped(a) -> None: ...
+    def tuples(a: list[tuple[int]]) -> None: ...
+    def int_keys(a: dict[int, int]) -> None: ...
+    def variadic(*a: int) -> None: ...
+    async def coroutine() -> None: ...
+
+    group = gsock.TypedGroup("types")
+    for handler in (untyped, tuples, int_keys, variadic, coroutine):
+        raises(TypeError, group.on_update, handler)
+    group.on_save(Journal("types").save)
+    raises(TypeError, group.join)
+
+
+def test_wrong_calls_are_refused():
+    a = Journal("wrong")
+    raises(RuntimeError, a.group.send, a.append, 1)
+    with a.group:
+        assert "entry must be int" in raises(TypeError, a.group.send, a.append, "1")
+        raises(TypeError, a.group.send, a.append)
+        raises(ValueError, a.group.send, a.read)
+        raises(RuntimeError, a.group.on_update, a.load)
+        assert a.group.query(a.read) == [[]]
+    refused(errno.EBADF, a.group.send, a.append, 1)
+    a.group.serve()
+
+
+def test_member_with_other_handlers_cannot_join():
+    def remove(entry: int) -> None: ...
+
+    a, b = Journal("other"), Journal("other")
+    b.group.on_update(remove)
+    with a.group:
+        assert "other handlers" in refused(errno.EPROTOTYPE, b.group.join).strerror
+
+
+def test_invalid_requests_change_nothing():
+    a = Journal("hostile")
+    valid = b'["append", 0, [1]]'
+    invalid = [b"\xff", b"[" * 100000, b"1", b'[[], 0, []]', b'["append", 0, ["1"]]',
+               b'["append", 0, [1, 2]]', b'["append", 0, 1]', b'["load", 0, [[1]]]']
+    with a.group, gsock.join("hostile", loopback=False) as raw:
+        for request in invalid:
+            raw.send(request)
+            assert b"Error" in raw.call(request, timeout=DEADLINE)
+        raw.send(valid, to=a.group.socket.me)
+        raw.send(valid, order=gsock.Order.FIFO)
+        raw.send(b'["append", 0, [2]]')
+        assert raw.call(b'["read", 0, []]', timeout=DEADLINE) == b"[null, [2]]"
+
+
+def test_exception_of_a_query_goes_to_the_requester():
+    a, b = Journal("raise"), Journal("raise")
+    with a.group, b.group:
+        assert refused(errno.EREMOTEIO, a.group.query, a.read, 3).kind == "IndexError"
+        assert refused(errno.EREMOTEIO, a.group.query, a.text, 0).kind == "TypeError"
+        assert "exceeds" in refused(errno.EREMOTEIO, a.group.query, a.text, 1 << 20).strerror
+        b.before_read = lambda: b.group.query(b.read)
+        assert refused(errno.EREMOTEIO, a.group.query, a.read).kind == "RuntimeError"
+
+
+def test_only_a_local_error_of_an_update_stops_the_member():
+    a, b = Journal("stop"), Journal("stop")
+    with a.group, b.group:
+        a.before_append = b.before_append = fail_with(ValueError())
+        a.group.send(a.append, 1)
+        assert a.group.query(a.read) == [[], []]
+
+        a.before_append, b.before_append = lambda: None, fail_with(MemoryError())
+        a.group.send(a.append, 2)
+        assert a.group.query(a.read) == [[2]]
+        raises(MemoryError, b.group.serve)
+        raises(MemoryError, b.group.send, b.append, 3)
+
+
+def test_state_that_cannot_be_loaded_fails_the_join():
+    a, b = Journal("load"), Journal("load")
+    b.before_load = fail_with(OSError(errno.ENOSPC, "full"))
+    with a.group:
+        refused(errno.ENOSPC, b.group.join, timeout=DEADLINE)
+        assert a.group.query(a.read) == [[]]
+
+
+def test_evicted_member_stops():
+    a, b = Journal("evict"), Journal("evict")
+    with a.group, b.group:
+        a.group.socket.evict(b.group.socket.me)
+        assert "evicted" in refused(errno.ECONNRESET, b.group.serve).strerror
+
+
+def test_slow_member_is_not_omitted():
+    a, b = Journal("slow"), Journal("slow")
+    resume = threading.Event()
+    b.before_read = resume.wait
+    with a.group, b.group:
+        try:
+            a.group.timeout = 0.3
+            refused(errno.ETIMEDOUT, a.group.query, a.read)
+        finally:
+            resume.set()
+        a.group.timeout = DEADLINE
+        assert a.group.query(a.read) == [[], []]
+
+
+@in_asyncio
+async def test_tasks_get_the_replies_to_their_own_queries():
+    a, b = Journal("tasks"), Journal("tasks")
+    async with a.group, b.group:
+        serving = asyncio.ensure_future(b.group.aserve())
+        for entry in range(5):
+            await a.group.asend(a.append, entry)
+        results = await asyncio.gather(*(a.group.aquery(a.read, i) for i in range(5)))
+        assert results == [[[i], [i]] for i in range(5)]
+    await serving
+
+
+sys.exit(main(globals()))
