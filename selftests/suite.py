@@ -232,6 +232,7 @@ def host_tests():
         Test('abi/static-symbols', 'selftests/abi/static_symbols.sh',
              'lib build/obj/libgsock-internal.a', quick=True),
         Test('python-abi', 'selftests/lib/python_abi.py', 'lib', quick=True),
+        Test('python-package', 'selftests/packaging/python.sh'),
         Test('apt', 'selftests/packaging/apt.sh'),
         Test('install-private', 'selftests/packaging/private.sh', 'lib tools'),
         Test('runner', 'selftests/test_check.py', quick=True),

@@ -65,6 +65,7 @@ requirements() {
 			clang-format		program clang-format
 			git			program git
 			groff-base		program groff
+			mypy			python mypy.stubtest
 			patch			program patch
 			pyflakes3		program pyflakes3
 			shellcheck		program shellcheck
@@ -82,8 +83,12 @@ requirements() {
 			libsodium-dev		library libsodium
 			zlib1g-dev		library zlib
 			python3			python ctypes
+			python3-docutils	python docutils
 			python3-jsonschema	python jsonschema
 			python3-nacl		python nacl
+			python3-pip		python pip
+			python3-setuptools	python setuptools
+			python3-wheel		python wheel
 			python3-yaml		python yaml
 		END
 		;;
