@@ -20,9 +20,10 @@
 #endif
 
 #ifndef GSK_HAVE_HRTIMER_SETUP
-#define hrtimer_setup(timer, fn, clock, mode) do {			\
-		hrtimer_init(timer, clock, mode);			\
-		(timer)->function = fn;					\
+#define hrtimer_setup(timer, fn, clock, mode)     \
+	do {                                      \
+		hrtimer_init(timer, clock, mode); \
+		(timer)->function = fn;           \
 	} while (0)
 #endif
 

@@ -17,16 +17,16 @@
 
 #ifndef GSK_HAVE_IPCB_FLAGS
 #define udp_tunnel_xmit_skb(rt, sk, skb, src, dst, tos, ttl, df, sport, dport, \
-			    xnet, nocheck, flags)			       \
+			    xnet, nocheck, flags)                              \
 	udp_tunnel_xmit_skb(rt, sk, skb, src, dst, tos, ttl, df, sport, dport, \
 			    xnet, nocheck)
 #endif
 
 #ifndef GSK_HAVE_IP6CB_FLAGS
-#define udp_tunnel6_xmit_skb(dst, sk, skb, dev, saddr, daddr, prio, ttl, label, \
-			     sport, dport, nocheck, flags)			\
-	udp_tunnel6_xmit_skb(dst, sk, skb, dev, saddr, daddr, prio, ttl, label, \
-			     sport, dport, nocheck)
+#define udp_tunnel6_xmit_skb(dst, sk, skb, dev, saddr, daddr, prio, ttl, \
+			     label, sport, dport, nocheck, flags)        \
+	udp_tunnel6_xmit_skb(dst, sk, skb, dev, saddr, daddr, prio, ttl, \
+			     label, sport, dport, nocheck)
 #endif
 
 /* Where IPv6 can be a module, the stub avoids a dependency on that module. */

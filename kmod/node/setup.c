@@ -375,8 +375,7 @@ static void gsk_nodes_follow_host(void)
 
 	/* Holding net_rwsem instead would delay the creation of namespaces. */
 	rcu_read_lock();
-	for_each_net_rcu(net)
-	{
+	for_each_net_rcu(net) {
 		/* The reference keeps @net on the list while this task sleeps. */
 		if (!maybe_get_net(net))
 			continue;
