@@ -18,20 +18,25 @@
 #include "transport/txqueue.h"
 #include "transport/udp_rx.h"
 
+/* Close the sockets of @brr, which may be only partly open, and free its slot. */
 static void gsk_bearer_close(struct gsk_bearer *brr)
 {
+	struct gsk_net *gn = brr->gn;
+
 	gsk_udp_close(&brr->mcast_sock);
 	gsk_udp_close(&brr->ucast_sock);
 	gsk_udp_unguard(brr);
-	spin_lock_bh(&brr->gn->lock);
+
+	spin_lock_bh(&gn->lock);
 	kfifo_reset(&brr->discovered);
-	spin_unlock_bh(&brr->gn->lock);
-	gsk_peer_retire(brr->gn, &brr->mcast_peer);
+	spin_unlock_bh(&gn->lock);
+	gsk_peer_retire(gn, &brr->mcast_peer);
+
 	/*
 	 * A CPU that is transmitting may still read the bearer's address. Wait
 	 * for that CPU, because the slot may be reused.
 	 */
-	gsk_peers_quiesce(brr->gn->bearers);
+	gsk_peers_quiesce(gn->bearers);
 }
 
 void gsk_bearer_exit(struct gsk_net *gn)
@@ -40,33 +45,45 @@ void gsk_bearer_exit(struct gsk_net *gn)
 	int i;
 
 	mutex_lock(&gn->cfg_lock);
+
 	gsk_tx_drain(gn);
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		if (gsk_bearer_used(&b->bearer[i]))
 			gsk_bearer_close(&b->bearer[i]);
-	/* Free the peers, so that the timer and worker queue no more packets. */
+
+	/* Retire the peers, so that the timer and worker queue no more packets. */
 	for (i = 0; i < b->n_peers; i++)
 		gsk_peer_retire(gn, b->peer[i]);
+
 	mutex_unlock(&gn->cfg_lock);
 }
 
-/* Return 0, or -EBUSY if the engine refuses the first bearer. */
+/* Return true if @brr announces the node by multicast, and discovers others. */
+static bool gsk_bearer_discovers(const struct gsk_bearer *brr)
+{
+	return brr->mcast_peer.used;
+}
+
+/* Report the bearers to the engine. Return 0, or -EBUSY if it refuses the first. */
 static int gsk_bearers_notify_engine(struct gsk_net *gn)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS,
 				.random = get_random_u64() };
+	struct gsk_bearers *b = gn->bearers;
 	int i;
 
-	ev.bearers.count = gn->bearers->n_bearers;
+	ev.bearers.count = b->n_bearers;
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
-		if (gn->bearers->bearer[i].mcast_peer.used)
+		if (gsk_bearer_discovers(&b->bearer[i]))
 			ev.bearers.addr_hash[ev.bearers.discovering++] =
-				gsk_addr_hash(&gn->bearers->bearer[i].addr);
+				gsk_addr_hash(&b->bearer[i].addr);
 	ev.bearers.wall_ns = ktime_get_real_ns();
+
 	gsk_run_task(gn, &ev);
 	return ev.bearers.ret;
 }
 
+/* Return the index of the device @name, or 0 if there is none. */
 static int gsk_dev_index(struct net *net, const char *name)
 {
 	struct net_device *dev = dev_get_by_name(net, name);
@@ -77,72 +94,113 @@ static int gsk_dev_index(struct net *net, const char *name)
 }
 
 /*
- * Follow the device and the address of @brr. The device may have been deleted
- * and created again, which ends its multicast memberships. If a socket cannot be
- * bound or opened, the next change tries again.
+ * Follow the device and the address of @brr. If a socket cannot be bound or opened,
+ * the next change tries again.
  */
 static void gsk_bearer_follow(struct gsk_bearer *brr)
 {
 	struct net *net = brr->gn->net;
-	int ifindex = gsk_dev_index(net, brr->dev_name);
+	int bound = gsk_dev_index(net, brr->dev_name);
+	int mcast_ifindex = 0;
 	u32 state;
 
-	if (ifindex && ifindex != brr->bound) {
-		gsk_udp_rebind(brr, ifindex);
+	/* A device that was deleted and created again has a new index. */
+	if (bound && bound != brr->bound) {
+		gsk_udp_rebind(brr, bound);
 		/* Forget the routes through the old device. */
 		gsk_peers_quiesce(brr->gn->bearers);
 	}
+
 	state = gsk_addr_state(net, &brr->addr, brr->bound);
 	WRITE_ONCE(brr->state, state);
-	if (!brr->mcast_peer.used)
+	if (!gsk_bearer_discovers(brr))
 		return;
-	ifindex = state == GSOCK_BEARER_STATE_REMOVED ? 0 :
-							gsk_addr_ifindex(brr);
-	if (ifindex != brr->ifindex)
+
+	/* A multicast membership belongs to one device: the one with the address. */
+	if (state != GSOCK_BEARER_STATE_REMOVED)
+		mcast_ifindex = gsk_addr_ifindex(brr);
+	if (mcast_ifindex != brr->ifindex)
 		gsk_udp_close(&brr->mcast_sock);
-	if (ifindex && !rcu_access_pointer(brr->mcast_sock.sk))
-		gsk_udp_mcast_open(brr, ifindex, NULL);
+	if (mcast_ifindex && !rcu_access_pointer(brr->mcast_sock.sk))
+		gsk_udp_mcast_open(brr, mcast_ifindex, NULL);
 }
 
 void gsk_bearer_check_addrs(struct gsk_net *gn)
 {
+	struct gsk_bearers *b = gn->bearers;
 	int i;
 
 	mutex_lock(&gn->cfg_lock);
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
-		if (gsk_bearer_used(&gn->bearers->bearer[i]))
-			gsk_bearer_follow(&gn->bearers->bearer[i]);
+		if (gsk_bearer_used(&b->bearer[i]))
+			gsk_bearer_follow(&b->bearer[i]);
 	gsk_peers_sync(gn);
 	mutex_unlock(&gn->cfg_lock);
 }
 
-/*
- * Start discovery on @brr. If a bearer whose address was removed ran discovery
- * on the same device and port, stop that bearer's discovery and move its peers
- * to @brr.
- */
+/* Return true if @old ran discovery where @brr will, until its address was removed. */
+static bool gsk_bearer_succeeds(const struct gsk_bearer *brr,
+				const struct gsk_bearer *old)
+{
+	return gsk_bearer_discovers(old) &&
+	       READ_ONCE(old->state) == GSOCK_BEARER_STATE_REMOVED &&
+	       old->addr.family == brr->addr.family &&
+	       old->addr.port == brr->addr.port && old->ifindex == brr->ifindex;
+}
+
 static void gsk_bearer_mcast_start(struct gsk_bearer *brr)
 {
 	struct gsk_bearers *b = brr->gn->bearers;
-	int i, k;
+	int i, path;
 
+	/* If the host's address has changed, take over the peers of the old bearer. */
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
 		struct gsk_bearer *old = &b->bearer[i];
 
-		if (!old->mcast_peer.used ||
-		    READ_ONCE(old->state) != GSOCK_BEARER_STATE_REMOVED ||
-		    old->addr.family != brr->addr.family ||
-		    old->addr.port != brr->addr.port ||
-		    old->ifindex != brr->ifindex)
+		if (!gsk_bearer_succeeds(brr, old))
 			continue;
+
 		WRITE_ONCE(old->mcast_peer.used, false);
-		for (k = 0; k < b->n_peers; k++)
-			if (b->peer[k]->brr == old)
-				WRITE_ONCE(b->peer[k]->brr, brr);
+		for (path = 0; path < b->n_peers; path++)
+			if (b->peer[path]->brr == old)
+				WRITE_ONCE(b->peer[path]->brr, brr);
 	}
+
 	gsk_mcast_addr(brr, &brr->mcast_peer.addr);
 	WRITE_ONCE(brr->mcast_peer.brr, brr);
 	gsk_peer_reset(&brr->mcast_peer);
+}
+
+static struct gsk_bearer *gsk_bearer_find_unused(struct gsk_bearers *b)
+{
+	int i;
+
+	for (i = 0; i < GSK_BEARERS_MAX; i++)
+		if (!gsk_bearer_used(&b->bearer[i]))
+			return &b->bearer[i];
+	return NULL;
+}
+
+/* Open the sockets of @brr, whose address and device are set: all of them, or none. */
+static int gsk_bearer_open(struct gsk_bearer *brr, bool discover,
+			   struct netlink_ext_ack *extack)
+{
+	int err;
+
+	err = gsk_udp_open(&brr->ucast_sock, &brr->addr, brr->bound, extack);
+	if (err)
+		goto err_close;
+
+	if (discover) {
+		err = gsk_udp_mcast_open(brr, gsk_addr_ifindex(brr), extack);
+		if (err)
+			goto err_close;
+	}
+	return 0;
+
+err_close:
+	gsk_bearer_close(brr);
+	return err;
 }
 
 int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
@@ -151,10 +209,11 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 {
 	int bound = gsk_dev_index(gn->net, dev);
 	struct gsk_bearers *b = gn->bearers;
-	struct gsk_bearer *brr = NULL;
-	int i, err;
+	struct gsk_bearer *brr;
+	int err;
 
 	lockdep_assert_held(&gn->cfg_lock);
+
 	/* Any user could own the namespace, and attack the packet parser. */
 	if (gn->net->user_ns != &init_user_ns &&
 	    !gsk_limit(gn, GSK_USERNS_BEARERS)) {
@@ -167,35 +226,37 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		NL_SET_ERR_MSG(extack, "no such device");
 		return -ENODEV;
 	}
+
+	/* With a bearer, remote nodes can cause allocations, for which someone pays. */
 	gsk_reserve_set_memcg(gn);
+
 	if (gsk_bearer_find(b, addr)) {
 		NL_SET_ERR_MSG(extack, "bearer already exists");
 		return -EEXIST;
 	}
-	for (i = 0; i < GSK_BEARERS_MAX && !brr; i++)
-		if (!gsk_bearer_used(&b->bearer[i]))
-			brr = &b->bearer[i];
+	brr = gsk_bearer_find_unused(b);
 	if (!brr) {
 		NL_SET_ERR_MSG(extack, "a node has at most 4 bearers");
 		return -ENOSPC;
 	}
+
 	brr->addr = *addr;
 	WRITE_ONCE(brr->ucast_sock.rx.local_hash, gsk_addr_hash(addr));
 	strscpy(brr->dev_name, dev, sizeof(brr->dev_name));
 	brr->bound = bound;
 	brr->state = gsk_addr_state(gn->net, addr, bound);
-	err = gsk_udp_open(&brr->ucast_sock, addr, bound, extack);
-	if (!err && discover)
-		err = gsk_udp_mcast_open(brr, gsk_addr_ifindex(brr), extack);
-	if (err) {
-		gsk_bearer_close(brr);
+	err = gsk_bearer_open(brr, discover, extack);
+	if (err)
 		return err;
-	}
+
 	b->n_bearers++;
 	if (discover)
 		gsk_bearer_mcast_start(brr);
+
+	/* The new address may be that of a peer, which thereby turns out to be local. */
 	gsk_peers_sync(gn);
 	gsk_node_update_hostname(gn);
+
 	err = gsk_bearers_notify_engine(gn);
 	if (err) {
 		gsk_bearer_del(gn, addr, NULL);
@@ -213,21 +274,25 @@ int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 	struct gsk_bearer *brr = gsk_bearer_find(b, addr);
 
 	lockdep_assert_held(&gn->cfg_lock);
+
 	if (!brr) {
 		NL_SET_ERR_MSG(extack, "no such bearer");
 		return -ENOENT;
 	}
+
 	/*
 	 * The engine sends GOODBYE when its last bearer is deleted, so notify
-	 * the engine before the bearer is closed.
+	 * the engine, and transmit, before the bearer is closed.
 	 */
 	b->n_bearers--;
 	WRITE_ONCE(brr->mcast_peer.used, false);
 	gsk_bearers_notify_engine(gn);
 	if (!b->n_bearers)
 		gsk_tx_drain(gn);
+
 	gsk_peers_del_discovered(gn, brr);
 	gsk_bearer_close(brr);
+
 	gsk_rejected_flush(gn);
 	gsk_peers_sync(gn);
 	return 0;

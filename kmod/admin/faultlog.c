@@ -43,68 +43,123 @@ static const char *gsk_suspend_reason(enum gpe_node_reason reason)
 		[GPE_NODE_REASON_EXPELLED] = "expelled",
 	};
 
-	return reason < ARRAY_SIZE(texts) && texts[reason] ? texts[reason] :
-							     "no quorum";
+	if (reason < ARRAY_SIZE(texts) && texts[reason])
+		return texts[reason];
+	return "no quorum";
 }
 
-static void gsk_fault_print(struct gsk_net *gn, const struct gsk_fault *e)
+/* Write @fault to the kernel log, unless it is only a suspicion. */
+static void gsk_fault_print(struct gsk_net *gn, const struct gsk_fault *fault)
 {
-	const struct gpe_fault *f = &e->f;
+	const struct gpe_fault *f = &fault->f;
 	struct gpe_addr self;
 
 	spin_lock_bh(&gn->lock);
 	gpe_self(gn->node, &self);
 	spin_unlock_bh(&gn->lock);
-	if (f->type == GPE_FAULT_TYPE_LOST)
+
+	switch (f->type) {
+	case GPE_FAULT_TYPE_LOST:
 		pr_info_ratelimited(
 			"gsock: node %u: lost node %u on host %s: %s\n",
 			self.node, f->node, *f->host ? f->host : "?",
 			gsk_lost_reasons[f->reason]);
-	else if (f->type == GPE_FAULT_TYPE_SUSPENDED && f->pause_ms)
-		pr_info_ratelimited("gsock: node %u: suspended: %s, after a "
-				    "pause of %u ms\n",
-				    f->node, gsk_suspend_reason(f->node_reason),
-				    f->pause_ms);
-	else if (f->type == GPE_FAULT_TYPE_SUSPENDED)
-		pr_info_ratelimited("gsock: node %u: suspended: %s\n", f->node,
-				    gsk_suspend_reason(f->node_reason));
-	else if (f->type == GPE_FAULT_TYPE_EVICTED)
+		break;
+	case GPE_FAULT_TYPE_SUSPENDED:
+		if (f->pause_ms)
+			pr_info_ratelimited(
+				"gsock: node %u: suspended: %s, after a "
+				"pause of %u ms\n",
+				f->node, gsk_suspend_reason(f->node_reason),
+				f->pause_ms);
+		else
+			pr_info_ratelimited("gsock: node %u: suspended: %s\n",
+					    f->node,
+					    gsk_suspend_reason(f->node_reason));
+		break;
+	case GPE_FAULT_TYPE_EVICTED:
 		pr_info_ratelimited("gsock: node %u: evicted: member %u of "
 				    "group %s is a slow consumer\n",
-				    f->node, e->member_port,
-				    *e->group ? e->group : "(private)");
+				    f->node, fault->member_port,
+				    *fault->group ? fault->group : "(private)");
+		break;
+	default:
+		break;
+	}
 }
 
-/* Store @new in the entry of its node, or else in the oldest entry. */
+/* Return the entry of @node in @log, or else the oldest, which may be unused. */
+static struct gsk_fault *gsk_fault_slot(struct gsk_fault *log, u32 node)
+{
+	struct gsk_fault *oldest = &log[0];
+	int i;
+
+	for (i = 0; i < GSK_FAULTLOG_SIZE; i++) {
+		if (log[i].f.node == node)
+			return &log[i];
+		if (log[i].at < oldest->at)
+			oldest = &log[i];
+	}
+	return oldest;
+}
+
+/* Complete @new with what is known from @old, a fault of the same incarnation. */
+static void gsk_fault_inherit(struct gsk_fault *new,
+			      const struct gsk_fault *old)
+{
+	/*
+	 * If this node had suspected the lost node itself, keep that reason: the
+	 * engine forgets it when the path is deleted or reassigned, and then
+	 * reports GPE_FAULT_REASON_REMOTE.
+	 */
+	if (new->f.reason == GPE_FAULT_REASON_REMOTE &&
+	    old->f.type == GPE_FAULT_TYPE_SUSPECTED) {
+		new->f = old->f;
+		new->f.type = GPE_FAULT_TYPE_LOST;
+	}
+
+	if (!*new->f.host)
+		strscpy(new->f.host, old->f.host, sizeof(new->f.host));
+	if (!new->addr.family)
+		new->addr = old->addr;
+	new->renamed = old->renamed;
+}
+
 static void gsk_fault_add(struct gsk_net *gn, struct gsk_fault *new)
 {
-	struct gsk_fault *log = gn->bearers->faultlog, *old = log, *e;
+	struct gsk_fault *slot;
 
 	lockdep_assert_held(&gn->cfg_lock);
-	for (e = log; e < log + GSK_FAULTLOG_SIZE; e++)
-		if (old->f.node != new->f.node &&
-		    (e->f.node == new->f.node || e->at < old->at))
-			old = e;
-	if (old->f.node == new->f.node && old->f.inc == new->f.inc) {
-		/*
-		 * If this node had suspected the lost node itself, keep that
-		 * reason: the engine forgets it when the path is deleted or
-		 * reassigned, and then reports GPE_FAULT_REASON_REMOTE.
-		 */
-		if (new->f.reason == GPE_FAULT_REASON_REMOTE &&
-		    old->f.type == GPE_FAULT_TYPE_SUSPECTED) {
-			new->f = old->f;
-			new->f.type = GPE_FAULT_TYPE_LOST;
-		}
-		if (!*new->f.host)
-			strscpy(new->f.host, old->f.host, sizeof(new->f.host));
-		if (!new->addr.family)
-			new->addr = old->addr;
-		new->renamed = old->renamed;
-	}
+
+	slot = gsk_fault_slot(gn->bearers->faultlog, new->f.node);
+	if (slot->f.node == new->f.node && slot->f.inc == new->f.inc)
+		gsk_fault_inherit(new, slot);
 	new->at = ktime_get_boottime_ns();
-	*old = *new;
+	*slot = *new;
+
 	gsk_fault_print(gn, new);
+}
+
+/* Log a report of the engine. Two kinds are no faults, and only get printed. */
+static void gsk_fault_report(struct gsk_net *gn, const struct gpe_fault *report)
+{
+	struct gsk_fault fault = { .f = *report };
+
+	if (report->type == GPE_FAULT_RESUMED) {
+		pr_info_ratelimited("gsock: node %u: resumed\n", report->node);
+		return;
+	}
+	if (report->type == GPE_FAULT_FORGOTTEN) {
+		pr_info_ratelimited(
+			"gsock: node %u: forced: groups no longer wait "
+			"for the state of absent nodes\n",
+			report->node);
+		return;
+	}
+
+	if (report->type == GPE_FAULT_TYPE_SUSPECTED)
+		fault.addr = gn->bearers->peer[report->path]->addr;
+	gsk_fault_add(gn, &fault);
 }
 
 /*
@@ -113,46 +168,44 @@ static void gsk_fault_add(struct gsk_net *gn, struct gsk_fault *new)
  */
 static void gsk_fault_check_renamed(struct gsk_net *gn, u32 path)
 {
-	struct gsk_fault *log = gn->bearers->faultlog, *e;
+	struct gsk_bearers *b = gn->bearers;
 	struct gpe_peer_info peer;
+	const char *host;
+	int i;
 
 	spin_lock_bh(&gn->lock);
-	if (!gpe_peer_info(gn->node, path, &peer) && peer.up) {
-		const char *host = gpe_host_of(gn->node, peer.node, peer.inc);
+	if (gpe_peer_info(gn->node, path, &peer) || !peer.up)
+		goto unlock;
 
-		for (e = log; e < log + GSK_FAULTLOG_SIZE; e++)
-			if (e->f.node != peer.node && *host &&
-			    !strcmp(e->f.host, host) &&
-			    gsk_addr_equal(&e->addr,
-					   &gn->bearers->peer[path]->addr))
-				e->renamed = true;
+	host = gpe_host_of(gn->node, peer.node, peer.inc);
+	if (!*host)
+		goto unlock;
+
+	for (i = 0; i < GSK_FAULTLOG_SIZE; i++) {
+		struct gsk_fault *fault = &b->faultlog[i];
+
+		if (fault->f.node != peer.node &&
+		    !strcmp(fault->f.host, host) &&
+		    gsk_addr_equal(&fault->addr, &b->peer[path]->addr))
+			fault->renamed = true;
 	}
+unlock:
 	spin_unlock_bh(&gn->lock);
 }
 
 void gsk_faultlog_update(struct gsk_net *gn, const unsigned long *paths)
 {
 	struct gsk_bearers *b = gn->bearers;
-	struct gsk_fault e = {};
+	struct gpe_fault report;
 	u32 path;
 
 	if (bitmap_empty(paths, GPE_PATHS_MAX) && kfifo_is_empty(&b->faults))
 		return;
+
 	mutex_lock(&gn->cfg_lock);
-	for (; kfifo_get(&b->faults, &e.f); memset(&e, 0, sizeof(e))) {
-		if (e.f.type == GPE_FAULT_TYPE_SUSPECTED)
-			e.addr = gn->bearers->peer[e.f.path]->addr;
-		if (e.f.type == GPE_FAULT_RESUMED)
-			pr_info_ratelimited("gsock: node %u: resumed\n",
-					    e.f.node);
-		else if (e.f.type == GPE_FAULT_FORGOTTEN)
-			pr_info_ratelimited(
-				"gsock: node %u: forced: groups no longer wait "
-				"for the state of absent nodes\n",
-				e.f.node);
-		else
-			gsk_fault_add(gn, &e);
-	}
+	while (kfifo_get(&b->faults, &report))
+		gsk_fault_report(gn, &report);
+
 	for_each_set_bit(path, paths, GPE_PATHS_MAX) {
 		gsk_fault_check_renamed(gn, path);
 		cond_resched();
@@ -162,19 +215,23 @@ void gsk_faultlog_update(struct gsk_net *gn, const unsigned long *paths)
 
 void gsk_faultlog_left(struct gsk_net *gn, const struct gsk_left *left)
 {
-	struct gsk_fault e = { .f.type = GPE_FAULT_TYPE_EVICTED,
-			       .f.reason = GPE_FAULT_REASON_OVERRUN,
-			       .f.node = left->addr.node,
-			       .f.inc = left->addr.inc,
-			       .member_port = left->addr.port };
+	struct gsk_fault fault = {
+		.f.type = GPE_FAULT_TYPE_EVICTED,
+		.f.reason = GPE_FAULT_REASON_OVERRUN,
+		.f.node = left->addr.node,
+		.f.inc = left->addr.inc,
+		.member_port = left->addr.port,
+	};
 
 	if (left->reason != GPE_REASON_OVERRUN)
 		return;
-	strscpy(e.f.host, left->host, sizeof(e.f.host));
+
+	strscpy(fault.f.host, left->host, sizeof(fault.f.host));
 	/* All users can read the fault log, so omit a private group's name. */
 	if (left->perm.mode & GPE_MAY_READ)
-		strscpy(e.group, left->group, sizeof(e.group));
+		strscpy(fault.group, left->group, sizeof(fault.group));
+
 	mutex_lock(&gn->cfg_lock);
-	gsk_fault_add(gn, &e);
+	gsk_fault_add(gn, &fault);
 	mutex_unlock(&gn->cfg_lock);
 }

@@ -13,6 +13,39 @@
 
 static_assert(GSK_KEYS_MAX == GPE_KEYS_MAX && GSK_SECRET_LEN == GSOCK_KEY_LEN);
 
+/* Explain why the engine has refused @op with @err. */
+static void gsk_keys_set_extack(struct netlink_ext_ack *extack,
+				enum gpe_key_op op, int err)
+{
+	switch (err) {
+	case -EAGAIN:
+		NL_SET_ERR_MSG(extack, "waiting for other nodes; try again");
+		break;
+	case -EHOSTDOWN:
+		NL_SET_ERR_MSG(extack,
+			       "expected nodes are absent, and could be "
+			       "locked out; start them, or force it");
+		break;
+	case -ENOKEY:
+		NL_SET_ERR_MSG(extack, "no such key; add it first");
+		break;
+	case -EBUSY:
+		if (op == GPE_KEY_USE)
+			NL_SET_ERR_MSG(extack,
+				       "another node lacks the key, or is "
+				       "deleting it; add it there first");
+		else if (op == GPE_KEY_ADD)
+			NL_SET_ERR_MSG(extack,
+				       "a secure group exists, or a program is "
+				       "joining one; stop its programs first");
+		else
+			NL_SET_ERR_MSG(extack,
+				       "the key is in use; use another first");
+		break;
+	}
+}
+
+/* Ask the engine to apply @op to the key @id. */
 static int gsk_keys_event(struct gsk_net *gn, enum gpe_key_op op, u32 id,
 			  bool force, struct netlink_ext_ack *extack)
 {
@@ -23,50 +56,68 @@ static int gsk_keys_event(struct gsk_net *gn, enum gpe_key_op op, u32 id,
 	};
 
 	lockdep_assert_held(&gn->cfg_lock);
+
 	gsk_run_task(gn, &ev);
-	if (ev.key.ret == -EAGAIN)
-		NL_SET_ERR_MSG(extack, "waiting for other nodes; try again");
-	else if (ev.key.ret == -EHOSTDOWN)
-		NL_SET_ERR_MSG(extack,
-			       "expected nodes are absent, and could be "
-			       "locked out; start them, or force it");
-	else if (ev.key.ret == -ENOKEY)
-		NL_SET_ERR_MSG(extack, "no such key; add it first");
-	else if (ev.key.ret == -EBUSY && op == GPE_KEY_USE)
-		NL_SET_ERR_MSG(extack, "another node lacks the key, or is "
-				       "deleting it; add it there first");
-	else if (ev.key.ret == -EBUSY && op == GPE_KEY_ADD)
-		NL_SET_ERR_MSG(extack, "a secure group exists, or a program is "
-				       "joining one; stop its programs first");
-	else if (ev.key.ret == -EBUSY)
-		NL_SET_ERR_MSG(extack, "the key is in use; use another first");
+	gsk_keys_set_extack(extack, op, ev.key.ret);
 	return ev.key.ret;
 }
 
-/* Add the key @secret, or the key none if that is NULL, and store its id. */
+/*
+ * Add the key @secret, or the key "none" if that is NULL, and store its id.
+ *
+ * Whoever can refuse is asked first, so that nothing has to be undone. That is the
+ * engine for the key "none", and the transport for any other.
+ */
 int gsk_keys_add(struct gsk_net *gn, const u8 *secret, u32 *id,
 		 struct netlink_ext_ack *extack)
 {
-	/* The engine may refuse the key none, and the transport any other. */
-	int err = secret ? 0 : gsk_keys_event(gn, GPE_KEY_ADD, 0, false, extack);
+	int err;
 
-	err = err ?: gsk_key_add(gn, secret, id, extack);
+	if (!secret) {
+		err = gsk_keys_event(gn, GPE_KEY_ADD, GSOCK_KEY_NONE, false,
+				     extack);
+		if (err)
+			return err;
+	}
+
+	err = gsk_key_add(gn, secret, id, extack);
 	if (err)
 		return err;
+
+	/* Senders that were rejected so far may have this key. */
 	gsk_rejected_flush(gn);
-	return secret ? gsk_keys_event(gn, GPE_KEY_ADD, *id, false, extack) : 0;
+
+	if (!secret)
+		return 0;
+	return gsk_keys_event(gn, GPE_KEY_ADD, *id, false, extack);
 }
 
-/* Use or delete the key @id, as @op says. */
-int gsk_keys_change(struct gsk_net *gn, enum gpe_key_op op, u32 id, bool force,
-		    struct netlink_ext_ack *extack)
+/* Stop accepting the key @id. */
+int gsk_keys_del(struct gsk_net *gn, u32 id, bool force,
+		 struct netlink_ext_ack *extack)
 {
-	int err = gsk_keys_event(gn, op, id, force, extack);
+	int err;
+
+	err = gsk_keys_event(gn, GPE_KEY_DEL, id, force, extack);
+	if (err)
+		return err;
+
+	gsk_key_del(gn, id);
+	return 0;
+}
+
+/* Send with the key @id from now on. */
+int gsk_keys_use(struct gsk_net *gn, u32 id, bool force,
+		 struct netlink_ext_ack *extack)
+{
+	int err;
+
+	err = gsk_keys_event(gn, GPE_KEY_USE, id, force, extack);
+	if (err)
+		return err;
 
 	/* A node that gets its key before its bearers never accepts plain packets. */
-	if (!err && op == GPE_KEY_USE && id && !gn->bearers->n_bearers)
-		return gsk_keys_change(gn, GPE_KEY_DEL, 0, true, extack);
-	if (!err && op == GPE_KEY_DEL)
-		gsk_key_del(gn, id);
-	return err;
+	if (id != GSOCK_KEY_NONE && !gn->bearers->n_bearers)
+		return gsk_keys_del(gn, GSOCK_KEY_NONE, true, extack);
+	return 0;
 }

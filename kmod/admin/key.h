@@ -12,7 +12,9 @@ struct netlink_ext_ack;
  */
 int gsk_keys_add(struct gsk_net *gn, const u8 *secret, u32 *id,
 		 struct netlink_ext_ack *extack);
-int gsk_keys_change(struct gsk_net *gn, enum gpe_key_op op, u32 id, bool force,
-		    struct netlink_ext_ack *extack);
+int gsk_keys_use(struct gsk_net *gn, u32 id, bool force,
+		 struct netlink_ext_ack *extack);
+int gsk_keys_del(struct gsk_net *gn, u32 id, bool force,
+		 struct netlink_ext_ack *extack);
 
 #endif /* GSK_ADMIN_KEY_H */

@@ -27,7 +27,12 @@
 
 static struct genl_family gsk_genl;
 
+/* Indices into gsk_genl_groups. */
 enum { GSK_MC_EVENTS };
+
+/* Limits of the settings; the texts of the errors repeat them. */
+#define GSK_DETECT_MIN_HEARTBEATS 3
+#define GSK_DETECT_MAX_NS (60ULL * NSEC_PER_SEC)
 
 /* ---- policies ---- */
 
@@ -104,40 +109,72 @@ static const struct nla_policy gsk_expulsion_policy[] = {
 /* An operation without a policy rejects all attributes. */
 #define GSK_POLICY(p) .policy = (p), .maxattr = ARRAY_SIZE(p) - 1
 
+/* Return the value of a boolean attribute, which is false if it is absent. */
+static bool gsk_attr_bool(const struct nlattr *attr)
+{
+	return attr && nla_get_u32(attr);
+}
+
+static u64 gsk_attr_ms_to_ns(const struct nlattr *attr)
+{
+	return (u64)nla_get_u32(attr) * NSEC_PER_MSEC;
+}
+
 /* ---- replies and notifications ---- */
 
-/* Start message @cmd: the reply to @req or, if that is NULL, a notification. */
+/*
+ * Start message @cmd, with room for @size bytes of attributes. It is the reply to
+ * @req or, if that is NULL, a notification. Return NULL if out of memory.
+ */
 static struct sk_buff *gsk_msg_new(const struct genl_info *req, u8 cmd,
 				   size_t size)
 {
 	struct sk_buff *skb = genlmsg_new(size, GFP_KERNEL);
+	u32 portid = req ? req->snd_portid : 0;
+	u32 seq = req ? req->snd_seq : 0;
 
-	/* genlmsg_new() has added room for the header. */
-	if (skb)
-		genlmsg_put(skb, req ? req->snd_portid : 0,
-			    req ? req->snd_seq : 0, &gsk_genl, 0, cmd);
+	if (!skb)
+		return NULL;
+
+	/* This cannot fail, since genlmsg_new() has added room for the header. */
+	genlmsg_put(skb, portid, seq, &gsk_genl, 0, cmd);
 	return skb;
 }
 
-/*
- * Send @skb, or free it if building it has failed with @err. The listeners get
- * ENOBUFS for a lost notification, unless its object has disappeared.
- */
-static int gsk_msg_send(struct gsk_net *gn, struct genl_info *req,
-			struct sk_buff *skb, int err)
+/* Send @skb as the reply to @req, or free it if filling it has failed with @err. */
+static int gsk_reply(struct genl_info *req, struct sk_buff *skb, int err)
 {
 	if (err) {
 		nlmsg_free(skb);
-		if (!req && err != -ENOENT)
-			genl_set_err(&gsk_genl, gn->net, 0, GSK_MC_EVENTS,
-				     -ENOBUFS);
 		return err;
 	}
+
 	nlmsg_end(skb, nlmsg_hdr(skb));
-	if (req)
-		return genlmsg_reply(skb, req);
-	return genlmsg_multicast_netns(&gsk_genl, gn->net, skb, 0,
-				       GSK_MC_EVENTS, GFP_KERNEL);
+	return genlmsg_reply(skb, req);
+}
+
+/* Make the listeners fail with ENOBUFS, so that they read the state again. */
+static void gsk_notify_lost(struct gsk_net *gn)
+{
+	genl_set_err(&gsk_genl, gn->net, 0, GSK_MC_EVENTS, -ENOBUFS);
+}
+
+/*
+ * Send the notification @skb. If building it has failed with @err, free @skb, which
+ * may be NULL. -ENOENT means that there was nothing to report, so nothing is lost.
+ */
+static void gsk_notify(struct gsk_net *gn, struct sk_buff *skb, int err)
+{
+	if (err) {
+		nlmsg_free(skb);
+		if (err != -ENOENT)
+			gsk_notify_lost(gn);
+		return;
+	}
+
+	nlmsg_end(skb, nlmsg_hdr(skb));
+	genlmsg_multicast_netns(&gsk_genl, gn->net, skb, 0, GSK_MC_EVENTS,
+				GFP_KERNEL);
 }
 
 /* ---- node ---- */
@@ -145,104 +182,140 @@ static int gsk_msg_send(struct gsk_net *gn, struct genl_info *req,
 /* Message size for the largest view with long host names. */
 #define GSK_NODE_MSG_SIZE (125 * GPE_NODES_MAX)
 
-static int gsk_node_send(struct gsk_net *gn, struct genl_info *req, u8 cmd)
-{
-	struct sk_buff *skb = gsk_msg_new(req, cmd, GSK_NODE_MSG_SIZE);
-	int err = skb ? gsk_nl_fill_node(skb, gn) : -ENOMEM;
-
-	return gsk_msg_send(gn, req, skb, err);
-}
-
 static int gsk_nl_node_get(struct sk_buff *req, struct genl_info *info)
 {
 	struct gsk_net *gn = gsk_net(genl_info_net(info));
-	int err = gsk_node_start(gn);
+	struct sk_buff *skb;
+	int err;
 
-	return err ?: gsk_node_send(gn, info, GSOCK_CMD_NODE_GET);
+	err = gsk_node_start(gn);
+	if (err)
+		return err;
+
+	skb = gsk_msg_new(info, GSOCK_CMD_NODE_GET, GSK_NODE_MSG_SIZE);
+	if (!skb)
+		return -ENOMEM;
+
+	err = gsk_nl_fill_node(skb, gn);
+	return gsk_reply(info, skb, err);
 }
 
-static u64 gsk_ms(const struct nlattr *attr)
+/* Overwrite those settings in @cfg that the attributes @a of a request contain. */
+static void gsk_node_parse(struct nlattr **a, struct gpe_cfg *cfg)
 {
-	return (u64)nla_get_u32(attr) * NSEC_PER_MSEC;
-}
-
-/* Return the value of a boolean attribute, which is false if it is absent. */
-static bool gsk_flag(const struct nlattr *attr)
-{
-	return attr && nla_get_u32(attr);
-}
-
-#define GSK_VERSIONS \
-	__stringify(GPE_VERSION_MIN) " to " __stringify(GPE_VERSION_MAX)
-
-static int gsk_node_parse(struct genl_info *info, struct gpe_cfg *cfg)
-{
-	struct nlattr **a = info->attrs;
-
 	if (a[GSOCK_A_NODE_ID])
 		cfg->id = nla_get_u32(a[GSOCK_A_NODE_ID]);
+	if (a[GSOCK_A_NODE_STANDALONE])
+		cfg->clustered = !gsk_attr_bool(a[GSOCK_A_NODE_STANDALONE]);
+	if (a[GSOCK_A_NODE_VERSION])
+		cfg->proto.set = nla_get_u32(a[GSOCK_A_NODE_VERSION]);
+
 	if (a[GSOCK_A_NODE_VOTES])
 		cfg->votes = nla_get_u32(a[GSOCK_A_NODE_VOTES]);
 	if (a[GSOCK_A_NODE_EXPECTED_VOTES]) {
 		cfg->expected_votes =
 			nla_get_u32(a[GSOCK_A_NODE_EXPECTED_VOTES]);
 		cfg->forced = cfg->expected_votes &&
-			      gsk_flag(a[GSOCK_A_NODE_FORCE]);
+			      gsk_attr_bool(a[GSOCK_A_NODE_FORCE]);
 	}
-	if (a[GSOCK_A_NODE_STANDALONE])
-		cfg->clustered = !gsk_flag(a[GSOCK_A_NODE_STANDALONE]);
+	if (a[GSOCK_A_NODE_PARTITION])
+		cfg->partition = nla_get_u32(a[GSOCK_A_NODE_PARTITION]);
+
 	if (a[GSOCK_A_NODE_EPOCH_FLOOR])
 		cfg->epoch_floor = nla_get_u64(a[GSOCK_A_NODE_EPOCH_FLOOR]);
 	if (a[GSOCK_A_NODE_EPOCH_LIMIT])
 		cfg->epoch_limit = nla_get_u64(a[GSOCK_A_NODE_EPOCH_LIMIT]);
-	if (a[GSOCK_A_NODE_PARTITION])
-		cfg->partition = nla_get_u32(a[GSOCK_A_NODE_PARTITION]);
+
 	if (a[GSOCK_A_NODE_HEARTBEAT_MS])
-		cfg->heartbeat_ns = gsk_ms(a[GSOCK_A_NODE_HEARTBEAT_MS]);
+		cfg->heartbeat_ns =
+			gsk_attr_ms_to_ns(a[GSOCK_A_NODE_HEARTBEAT_MS]);
 	if (a[GSOCK_A_NODE_DETECT_MS])
-		cfg->detect_ns = gsk_ms(a[GSOCK_A_NODE_DETECT_MS]);
-	if (a[GSOCK_A_NODE_VERSION])
-		cfg->proto.set = nla_get_u32(a[GSOCK_A_NODE_VERSION]);
+		cfg->detect_ns = gsk_attr_ms_to_ns(a[GSOCK_A_NODE_DETECT_MS]);
+}
+
+#define GSK_VERSIONS \
+	__stringify(GPE_VERSION_MIN) " to " __stringify(GPE_VERSION_MAX)
+
+/* Refuse settings that are outside of a range which the policy cannot express. */
+static int gsk_node_check_ranges(struct genl_info *info,
+				 const struct gpe_cfg *cfg)
+{
+	struct nlattr **a = info->attrs;
+
 	if (cfg->proto.set && !gpe_speaks(&cfg->proto, cfg->proto.set)) {
 		NL_SET_ERR_MSG_ATTR(
 			info->extack, a[GSOCK_A_NODE_VERSION],
 			"this module speaks only versions " GSK_VERSIONS);
 		return -EPROTONOSUPPORT;
 	}
+
 	if (cfg->epoch_floor > GPE_EPOCH_FLOOR_MAX) {
 		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_EPOCH_FLOOR],
 				    "epoch floor must be at most 29 * 2^57");
 		return -ERANGE;
 	}
+
 	if (cfg->id > S32_MAX || !cfg->id) {
 		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_ID],
 				    "node id must be 1 to 2147483647");
 		return -ERANGE;
 	}
-	if (cfg->detect_ns < 3 * cfg->heartbeat_ns ||
-	    cfg->detect_ns > 60ULL * NSEC_PER_SEC) {
-		NL_SET_ERR_MSG_ATTR(info->extack,
-				    a[GSOCK_A_NODE_DETECT_MS] ?
-					    a[GSOCK_A_NODE_DETECT_MS] :
-					    a[GSOCK_A_NODE_HEARTBEAT_MS],
-				    "detection time must be 3 heartbeats to 60 s; raise detect, or lower heartbeat");
+
+	if (cfg->detect_ns < GSK_DETECT_MIN_HEARTBEATS * cfg->heartbeat_ns ||
+	    cfg->detect_ns > GSK_DETECT_MAX_NS) {
+		struct nlattr *bad = a[GSOCK_A_NODE_DETECT_MS];
+
+		if (!bad)
+			bad = a[GSOCK_A_NODE_HEARTBEAT_MS];
+		NL_SET_ERR_MSG_ATTR(info->extack, bad,
+				    "detection time must be 3 heartbeats to 60 "
+				    "s; raise detect, or lower heartbeat");
 		return -ERANGE;
 	}
 	return 0;
 }
 
+/* Explain an error of gpe_settings_check() that the attribute FORCE would override. */
+static void gsk_votes_set_extack(struct genl_info *info, int err)
+{
+	struct nlattr *expected = info->attrs[GSOCK_A_NODE_EXPECTED_VOTES];
+
+	switch (err) {
+	case -ERANGE:
+		NL_SET_ERR_MSG_ATTR(info->extack, expected,
+				    "fewer votes than configured nodes permit "
+				    "a split brain; delete peers, or force it");
+		break;
+	case -EOVERFLOW:
+		NL_SET_ERR_MSG_ATTR(info->extack, expected,
+				    "more votes than the configured nodes "
+				    "have; add peers first, or force it");
+		break;
+	case -ENOLINK:
+		NL_SET_ERR_MSG(info->extack,
+			       "without a quorum, new votes permit a split "
+			       "brain; wait for it, or force it");
+		break;
+	default:
+		NL_SET_ERR_MSG(info->extack,
+			       "the view would have no majority of the "
+			       "expected votes; add nodes, or force it");
+	}
+}
+
 /* Refuse settings that contradict the bearers, the peers or the node view. */
-static int gsk_node_check(struct gsk_net *gn, struct genl_info *info,
-			  const struct gpe_cfg *cfg)
+static int gsk_node_check_state(struct gsk_net *gn, struct genl_info *info,
+				const struct gpe_cfg *cfg)
 {
 	struct nlattr **a = info->attrs;
+	bool standalone = gsk_attr_bool(a[GSOCK_A_NODE_STANDALONE]);
 	int err;
 
 	spin_lock_bh(&gn->lock);
 	err = gpe_settings_check(gn->node, cfg);
 	spin_unlock_bh(&gn->lock);
-	if (err == -EBUSY ||
-	    (gsk_flag(a[GSOCK_A_NODE_STANDALONE]) && cfg->expected_votes)) {
+
+	if (err == -EBUSY || (standalone && cfg->expected_votes)) {
 		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_STANDALONE],
 				    "the node has bearers, peers or expected "
 				    "votes; remove them first");
@@ -254,26 +327,11 @@ static int gsk_node_check(struct gsk_net *gn, struct genl_info *info,
 				    "the total of all nodes");
 		return err;
 	}
-	if (!err || gsk_flag(a[GSOCK_A_NODE_FORCE]))
+
+	/* The other errors are risks that the administrator may accept. */
+	if (!err || gsk_attr_bool(a[GSOCK_A_NODE_FORCE]))
 		return 0;
-	if (err == -ERANGE)
-		NL_SET_ERR_MSG_ATTR(info->extack,
-				    a[GSOCK_A_NODE_EXPECTED_VOTES],
-				    "fewer votes than configured nodes permit "
-				    "a split brain; delete peers, or force it");
-	else if (err == -EOVERFLOW)
-		NL_SET_ERR_MSG_ATTR(info->extack,
-				    a[GSOCK_A_NODE_EXPECTED_VOTES],
-				    "more votes than the configured nodes "
-				    "have; add peers first, or force it");
-	else if (err == -ENOLINK)
-		NL_SET_ERR_MSG(info->extack,
-			       "without a quorum, new votes permit a split "
-			       "brain; wait for it, or force it");
-	else
-		NL_SET_ERR_MSG(info->extack,
-			       "the view would have no majority of the "
-			       "expected votes; add nodes, or force it");
+	gsk_votes_set_extack(info, err);
 	return err;
 }
 
@@ -282,35 +340,41 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 	struct nlattr *cluster = info->attrs[GSOCK_A_NODE_CLUSTER];
 	struct nlattr *standalone = info->attrs[GSOCK_A_NODE_STANDALONE];
 	const char *name = cluster ? nla_data(cluster) : NULL;
-	bool automatic = standalone &&
-			 nla_get_u32(standalone) == GSOCK_STANDALONE_AUTO;
+	bool follow_host = gn->standalone_auto;
 	struct gpe_cfg cfg;
 	int err;
 
 	if (name && (!*name || gsk_name_check(name, strlen(name) + 1))) {
-		NL_SET_ERR_MSG_ATTR(info->extack, cluster,
-				    "cluster name must be 1 to 63 printable characters");
+		NL_SET_ERR_MSG_ATTR(
+			info->extack, cluster,
+			"cluster name must be 1 to 63 printable characters");
 		return -EINVAL;
 	}
-	if (automatic && net_eq(gn->net, &init_net)) {
-		NL_SET_ERR_MSG_ATTR(info->extack, standalone,
-				    "auto follows the host, and this is the host; choose on or off");
-		return -EINVAL;
+
+	if (standalone) {
+		follow_host = nla_get_u32(standalone) == GSOCK_STANDALONE_AUTO;
+		if (follow_host && net_eq(gn->net, &init_net)) {
+			NL_SET_ERR_MSG_ATTR(info->extack, standalone,
+					    "auto follows the host, and this "
+					    "is the host; choose on or off");
+			return -EINVAL;
+		}
 	}
 
 	gsk_node_get_cfg(gn, &cfg);
-	err = gsk_node_parse(info, &cfg);
-	if (err)
-		return err;
+	gsk_node_parse(info->attrs, &cfg);
 	if (name)
 		cfg.cluster = gsk_cluster_hash(name);
-	err = gsk_node_check(gn, info, &cfg);
+
+	/* "auto" is checked as "on", since the host may leave its cluster. */
+	err = gsk_node_check_ranges(info, &cfg);
+	if (err)
+		return err;
+	err = gsk_node_check_state(gn, info, &cfg);
 	if (err)
 		return err;
 
-	/* "auto" was checked as "on", since the host may leave its cluster. */
-	err = gsk_node_set_cfg(gn, &cfg,
-			       standalone ? automatic : gn->standalone_auto);
+	err = gsk_node_set_cfg(gn, &cfg, follow_host);
 	if (err) {
 		NL_SET_ERR_MSG(info->extack, "invalid node settings");
 		return err;
@@ -324,17 +388,20 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 	return 0;
 }
 
+/* Make the groups stop waiting for the state that absent nodes hold. */
 static int gsk_node_forget(struct gsk_net *gn, struct genl_info *info)
 {
 	struct gpe_event ev = { .type = GPE_EV_FORGET, .forget_ret = -ENOLINK };
 
 	gsk_run_task(gn, &ev);
 	if (ev.forget_ret)
-		NL_SET_ERR_MSG(info->extack,
-			       "the node has no quorum, or its view is changing");
+		NL_SET_ERR_MSG(
+			info->extack,
+			"the node has no quorum, or its view is changing");
 	return ev.forget_ret;
 }
 
+/* Expel a host from the cluster, or readmit it. */
 static int gsk_node_expel(struct gsk_net *gn, struct genl_info *info)
 {
 	struct gpe_event ev = { .type = GPE_EV_EXPEL, .expel.ret = -ESHUTDOWN };
@@ -342,108 +409,158 @@ static int gsk_node_expel(struct gsk_net *gn, struct genl_info *info)
 
 	if (GENL_REQ_ATTR_CHECK(info, GSOCK_A_EXPULSION_HOST))
 		return -EINVAL;
+
 	nla_strscpy(ev.expel.entry.host, a[GSOCK_A_EXPULSION_HOST],
 		    sizeof(ev.expel.entry.host));
 	if (a[GSOCK_A_EXPULSION_STAMP])
 		ev.expel.entry.stamp = nla_get_u64(a[GSOCK_A_EXPULSION_STAMP]);
-	ev.expel.expel = gsk_flag(a[GSOCK_A_EXPULSION_EXPELLED]);
-	ev.expel.force = gsk_flag(a[GSOCK_A_EXPULSION_FORCE]);
+	ev.expel.expel = gsk_attr_bool(a[GSOCK_A_EXPULSION_EXPELLED]);
+	ev.expel.force = gsk_attr_bool(a[GSOCK_A_EXPULSION_FORCE]);
 	gsk_run_task(gn, &ev);
-	if (ev.expel.ret == -EDEADLK)
+
+	switch (ev.expel.ret) {
+	case -EDEADLK:
 		NL_SET_ERR_MSG(info->extack,
 			       "the other nodes would have no quorum; wait "
 			       "for more of them, or force it");
-	else if (ev.expel.ret == -ENOSPC)
+		break;
+	case -ENOSPC:
 		NL_SET_ERR_MSG(info->extack,
 			       "too many hosts are expelled; readmit one");
-	else if (ev.expel.ret == -EINVAL)
+		break;
+	case -EINVAL:
 		NL_SET_ERR_MSG(info->extack, "invalid host name or stamp");
+		break;
+	}
 	return ev.expel.ret;
 }
 
 /* ---- bearers and peers ---- */
 
+/* Return the attribute @type in @nest or, if that is NULL, in the request. */
+static struct nlattr *gsk_attr_find(struct genl_info *info,
+				    const struct nlattr *nest, int type)
+{
+	return nest ? nla_find_nested(nest, type) : info->attrs[type];
+}
+
+static bool gsk_addr_is_unicast(const struct gsk_addr *addr)
+{
+	/* This also detects 0.0.0.0, because the unused bytes are zero. */
+	if (ipv6_addr_any(&addr->v6))
+		return false;
+
+	if (addr->family == AF_INET)
+		return !ipv4_is_multicast(addr->v6.s6_addr32[0]);
+	return !ipv6_addr_is_multicast(&addr->v6);
+}
+
 /* Parse the address and the port in @nest or, if that is NULL, in the request. */
 static int gsk_addr_parse(struct genl_info *info, const struct nlattr *nest,
 			  struct gsk_addr *addr)
 {
-	struct nlattr *a = nest ? nla_find_nested(nest, GSOCK_A_PEER_ADDR) :
-				  info->attrs[GSOCK_A_PEER_ADDR];
-	struct nlattr *p = nest ? nla_find_nested(nest, GSOCK_A_PEER_PORT) :
-				  info->attrs[GSOCK_A_PEER_PORT];
-	u32 port = p ? nla_get_u32(p) : GSOCK_PORT_DEFAULT;
-	bool mcast;
+	struct nlattr *ip = gsk_attr_find(info, nest, GSOCK_A_PEER_ADDR);
+	struct nlattr *port_attr = gsk_attr_find(info, nest, GSOCK_A_PEER_PORT);
+	u32 port = port_attr ? nla_get_u32(port_attr) : GSOCK_PORT_DEFAULT;
+	bool is_ipv4;
 
-	if (!a) {
+	if (!ip) {
 		NL_SET_ERR_ATTR_MISS(info->extack, nest, GSOCK_A_PEER_ADDR);
 		NL_SET_ERR_MSG(info->extack, "missing attribute ADDR");
 		return -EINVAL;
 	}
-	if (nla_len(a) != 4 && nla_len(a) != 16) {
-		NL_SET_ERR_MSG_ATTR(info->extack, a,
+
+	is_ipv4 = nla_len(ip) == sizeof(struct in_addr);
+	if (!is_ipv4 && nla_len(ip) != sizeof(struct in6_addr)) {
+		NL_SET_ERR_MSG_ATTR(info->extack, ip,
 				    "address must be 4 or 16 bytes");
 		return -EINVAL;
 	}
 	if (!port || port > U16_MAX) {
-		NL_SET_ERR_MSG_ATTR(info->extack, p, "port must be 1 to 65535");
+		NL_SET_ERR_MSG_ATTR(info->extack, port_attr,
+				    "port must be 1 to 65535");
 		return -ERANGE;
 	}
+
 	memset(addr, 0, sizeof(*addr));
-	addr->family = nla_len(a) == 4 ? AF_INET : AF_INET6;
+	addr->family = is_ipv4 ? AF_INET : AF_INET6;
 	addr->port = htons(port);
-	memcpy(&addr->v6, nla_data(a), nla_len(a));
-	mcast = addr->family == AF_INET ?
-			ipv4_is_multicast(nla_get_in_addr(a)) :
-			ipv6_addr_is_multicast(&addr->v6);
-	if (!mcast && !ipv6_addr_any(&addr->v6))
-		return 0;
-	NL_SET_ERR_MSG_ATTR(
-		info->extack, a,
-		"the unspecified address and multicast are not allowed");
-	return -EINVAL;
+	memcpy(&addr->v6, nla_data(ip), nla_len(ip));
+
+	if (!gsk_addr_is_unicast(addr)) {
+		NL_SET_ERR_MSG_ATTR(info->extack, ip,
+				    "the unspecified address and multicast are "
+				    "not allowed");
+		return -EINVAL;
+	}
+	return 0;
 }
 
-/* Add the peer at @addr[0] with its further addresses, for which @addr has room. */
-static int gsk_nl_peer_add(struct gsk_net *gn, struct genl_info *info,
-			   struct gsk_addr *addr)
+static int gsk_nl_bearer_add(struct gsk_net *gn, struct genl_info *info)
 {
-	int rem, n = 1, err = 0;
-	struct nlattr *a;
+	struct nlattr *dev = info->attrs[GSOCK_A_BEARER_DEV];
+	bool discover = gsk_attr_bool(info->attrs[GSOCK_A_BEARER_DISCOVER]);
+	struct gsk_addr addr;
+	int err;
 
-	nlmsg_for_each_attr(a, info->nlhdr, GENL_HDRLEN, rem) {
-		if (err || nla_type(a) != GSOCK_A_PEER_ALT_ADDR)
+	err = gsk_addr_parse(info, NULL, &addr);
+	if (err)
+		return err;
+
+	return gsk_bearer_add(gn, &addr, dev ? nla_data(dev) : "", discover,
+			      info->extack);
+}
+
+static int gsk_nl_bearer_del(struct gsk_net *gn, struct genl_info *info)
+{
+	struct gsk_addr addr;
+	int err;
+
+	err = gsk_addr_parse(info, NULL, &addr);
+	if (err)
+		return err;
+
+	return gsk_bearer_del(gn, &addr, info->extack);
+}
+
+static int gsk_nl_peer_add(struct gsk_net *gn, struct genl_info *info)
+{
+	struct gsk_addr addrs[GSK_PEER_ADDRS_MAX];
+	struct nlattr *attr;
+	int err, rem, n = 0;
+
+	err = gsk_addr_parse(info, NULL, &addrs[n++]);
+	if (err)
+		return err;
+
+	/* ALT_ADDR may be repeated, and info->attrs has only the last one. */
+	nlmsg_for_each_attr(attr, info->nlhdr, GENL_HDRLEN, rem) {
+		if (nla_type(attr) != GSOCK_A_PEER_ALT_ADDR)
 			continue;
 		if (n == GSK_PEER_ADDRS_MAX) {
-			NL_SET_ERR_MSG_ATTR(info->extack, a,
+			NL_SET_ERR_MSG_ATTR(info->extack, attr,
 					    "at most 8 addresses per request");
 			return -E2BIG;
 		}
-		err = gsk_addr_parse(info, a, &addr[n++]);
+
+		err = gsk_addr_parse(info, attr, &addrs[n++]);
+		if (err)
+			return err;
 	}
-	return err ?: gsk_peer_add(gn, addr, n, info->extack);
+
+	return gsk_peer_add(gn, addrs, n, info->extack);
 }
 
-static int gsk_addr_change(struct gsk_net *gn, struct genl_info *info)
+static int gsk_nl_peer_del(struct gsk_net *gn, struct genl_info *info)
 {
-	struct gsk_addr addr[GSK_PEER_ADDRS_MAX];
-	struct nlattr **a = info->attrs, *dev;
-	int err = gsk_addr_parse(info, NULL, addr);
+	struct gsk_addr addr;
+	int err;
 
+	err = gsk_addr_parse(info, NULL, &addr);
 	if (err)
 		return err;
-	switch (info->genlhdr->cmd) {
-	case GSOCK_CMD_BEARER_ADD:
-		dev = a[GSOCK_A_BEARER_DEV];
-		return gsk_bearer_add(gn, addr, dev ? nla_data(dev) : "",
-				      gsk_flag(a[GSOCK_A_BEARER_DISCOVER]),
-				      info->extack);
-	case GSOCK_CMD_BEARER_DEL:
-		return gsk_bearer_del(gn, addr, info->extack);
-	case GSOCK_CMD_PEER_ADD:
-		return gsk_nl_peer_add(gn, info, addr);
-	default:
-		return gsk_peer_del(gn, addr, info->extack);
-	}
+
+	return gsk_peer_del(gn, &addr, info->extack);
 }
 
 static int gsk_nl_peer_ping(struct sk_buff *req, struct genl_info *info)
@@ -452,6 +569,7 @@ static int gsk_nl_peer_ping(struct sk_buff *req, struct genl_info *info)
 
 	if (GENL_REQ_ATTR_CHECK(info, GSOCK_A_PEER_PATH))
 		return -EINVAL;
+
 	ev.peer.path = nla_get_u32(info->attrs[GSOCK_A_PEER_PATH]);
 	gsk_run_task(gsk_net(genl_info_net(info)), &ev);
 	return 0;
@@ -461,102 +579,152 @@ static int gsk_nl_peer_ping(struct sk_buff *req, struct genl_info *info)
 
 static int gsk_key_id_reply(struct genl_info *info, u32 id)
 {
-	struct sk_buff *skb = gsk_msg_new(info, info->genlhdr->cmd,
-					  nla_total_size(sizeof(id)));
+	struct sk_buff *skb;
+	int err;
 
-	return gsk_msg_send(gsk_net(genl_info_net(info)), info, skb,
-			    skb ? nla_put_u32(skb, GSOCK_A_KEY_ID, id) :
-				  -ENOMEM);
+	skb = gsk_msg_new(info, info->genlhdr->cmd, nla_total_size(sizeof(id)));
+	if (!skb)
+		return -ENOMEM;
+
+	err = nla_put_u32(skb, GSOCK_A_KEY_ID, id);
+	return gsk_reply(info, skb, err);
 }
 
-static int gsk_key_change(struct gsk_net *gn, struct genl_info *info)
+/* gsk_nl_secret() has checked the attributes. */
+static int gsk_nl_key_add(struct gsk_net *gn, struct genl_info *info)
 {
-	struct nlattr **a = info->attrs;
-	u8 cmd = info->genlhdr->cmd;
+	struct nlattr *secret = info->attrs[GSOCK_A_KEY_SECRET];
+	int err;
 	u32 id;
 
-	if (cmd == GSOCK_CMD_KEY_ADD) {
-		struct nlattr *secret = a[GSOCK_A_KEY_SECRET];
+	err = gsk_keys_add(gn, secret ? nla_data(secret) : NULL, &id,
+			   info->extack);
+	if (err)
+		return err;
 
-		return gsk_keys_add(gn, secret ? nla_data(secret) : NULL, &id,
-				    info->extack) ?:
-			       gsk_key_id_reply(info, id);
-	}
+	return gsk_key_id_reply(info, id);
+}
+
+/* Handle key-use and key-del, which have the same attributes. */
+static int gsk_nl_key_change(struct gsk_net *gn, struct genl_info *info)
+{
+	bool force = gsk_attr_bool(info->attrs[GSOCK_A_KEY_FORCE]);
+	u32 id;
+
 	if (GENL_REQ_ATTR_CHECK(info, GSOCK_A_KEY_ID)) {
 		NL_SET_ERR_MSG(info->extack, "missing attribute ID");
 		return -EINVAL;
 	}
-	return gsk_keys_change(
-		gn, cmd == GSOCK_CMD_KEY_USE ? GPE_KEY_USE : GPE_KEY_DEL,
-		nla_get_u32(a[GSOCK_A_KEY_ID]), gsk_flag(a[GSOCK_A_KEY_FORCE]),
-		info->extack);
+	id = nla_get_u32(info->attrs[GSOCK_A_KEY_ID]);
+
+	if (info->genlhdr->cmd == GSOCK_CMD_KEY_USE)
+		return gsk_keys_use(gn, id, force, info->extack);
+	return gsk_keys_del(gn, id, force, info->extack);
 }
 
-/* ---- changes and dumps of the configuration ---- */
+/* Reply with the id that a secret would have, without adding the key. */
+static int gsk_nl_key_derive(struct genl_info *info)
+{
+	struct gsk_key key;
+	int err;
 
-/* Handle each command that changes the node, which is started first. */
+	gsk_key_derive(&key, nla_data(info->attrs[GSOCK_A_KEY_SECRET]));
+	err = gsk_key_id_reply(info, key.id);
+
+	memzero_explicit(&key, sizeof(key));
+	return err;
+}
+
+/* ---- changes of the configuration ---- */
+
+static int gsk_change_dispatch(struct gsk_net *gn, struct genl_info *info)
+{
+	switch (info->genlhdr->cmd) {
+	case GSOCK_CMD_NODE_SET:
+		return gsk_node_change(gn, info);
+	case GSOCK_CMD_NODE_FORGET:
+		return gsk_node_forget(gn, info);
+	case GSOCK_CMD_EXPULSION_SET:
+		return gsk_node_expel(gn, info);
+	case GSOCK_CMD_BEARER_ADD:
+		return gsk_nl_bearer_add(gn, info);
+	case GSOCK_CMD_BEARER_DEL:
+		return gsk_nl_bearer_del(gn, info);
+	case GSOCK_CMD_PEER_ADD:
+		return gsk_nl_peer_add(gn, info);
+	case GSOCK_CMD_PEER_DEL:
+		return gsk_nl_peer_del(gn, info);
+	case GSOCK_CMD_KEY_ADD:
+		return gsk_nl_key_add(gn, info);
+	case GSOCK_CMD_KEY_USE:
+	case GSOCK_CMD_KEY_DEL:
+		return gsk_nl_key_change(gn, info);
+	default:
+		return -EOPNOTSUPP;
+	}
+}
+
+/* Handle any command that changes the node: start the node, and take cfg_lock. */
 static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 {
 	struct gsk_net *gn = gsk_net(genl_info_net(info));
-	int err = gsk_node_start(gn);
+	int err;
 
-	if (err && err != -EINTR)
-		NL_SET_ERR_MSG(info->extack,
-			       "cannot start the node: out of memory or quota");
-	if (err)
+	err = gsk_node_start(gn);
+	if (err) {
+		if (err != -EINTR)
+			NL_SET_ERR_MSG(info->extack, "cannot start the node: "
+						     "out of memory or quota");
 		return err;
+	}
+
 	if (mutex_lock_killable(&gn->cfg_lock))
 		return -EINTR;
-	switch (info->genlhdr->cmd) {
-	case GSOCK_CMD_NODE_SET:
-		err = gsk_node_change(gn, info);
-		break;
-	case GSOCK_CMD_NODE_FORGET:
-		err = gsk_node_forget(gn, info);
-		break;
-	case GSOCK_CMD_EXPULSION_SET:
-		err = gsk_node_expel(gn, info);
-		break;
-	case GSOCK_CMD_KEY_ADD:
-	case GSOCK_CMD_KEY_USE:
-	case GSOCK_CMD_KEY_DEL:
-		err = gsk_key_change(gn, info);
-		break;
-	default:
-		err = gsk_addr_change(gn, info);
-	}
+	err = gsk_change_dispatch(gn, info);
 	/* A request that has failed may still have added a peer. */
 	gsk_node_config_changed(gn);
 	mutex_unlock(&gn->cfg_lock);
 	return err;
 }
 
-/* Handle key-add and key-derive, and wipe the request, which an error echoes. */
-static int gsk_nl_secret(struct sk_buff *req, struct genl_info *info)
+/* A request has either a secret or, only to add the key "none", that key's id. */
+static bool gsk_secret_request_valid(struct genl_info *info)
 {
 	struct nlattr *secret = info->attrs[GSOCK_A_KEY_SECRET];
 	struct nlattr *id = info->attrs[GSOCK_A_KEY_ID];
-	bool add = info->genlhdr->cmd == GSOCK_CMD_KEY_ADD;
-	struct gsk_key key;
-	int err = -EINVAL;
 
-	if (secret ? id || nla_len(secret) != GSOCK_KEY_LEN :
-		     !add || !id || nla_get_u32(id) != GSOCK_KEY_NONE) {
+	if (secret)
+		return !id && nla_len(secret) == GSOCK_KEY_LEN;
+
+	return info->genlhdr->cmd == GSOCK_CMD_KEY_ADD && id &&
+	       nla_get_u32(id) == GSOCK_KEY_NONE;
+}
+
+/* Handle the commands that carry a secret: key-add and key-derive. */
+static int gsk_nl_secret(struct sk_buff *req, struct genl_info *info)
+{
+	int err;
+
+	if (!gsk_secret_request_valid(info)) {
 		NL_SET_ERR_MSG_ATTR(
-			info->extack, secret,
+			info->extack, info->attrs[GSOCK_A_KEY_SECRET],
 			"expected a secret of 32 bytes, or id 0 in its place");
-	} else if (add) {
+		err = -EINVAL;
+	} else if (info->genlhdr->cmd == GSOCK_CMD_KEY_ADD) {
 		err = gsk_nl_change(req, info);
 	} else {
-		gsk_key_derive(&key, nla_data(secret));
-		err = gsk_key_id_reply(info, key.id);
-		memzero_explicit(&key, sizeof(key));
+		err = gsk_nl_key_derive(info);
 	}
+
+	/* Netlink would echo the secret in an error, and free it without wiping. */
 	memzero_explicit(genlmsg_data(info->genlhdr),
 			 genlmsg_len(info->genlhdr));
 	return err;
 }
 
+/* ---- dumps of the node's tables ---- */
+
+/* Start a message of a dump. Return its header, or NULL if @skb is full. */
 static void *gsk_dump_put(struct sk_buff *skb, struct netlink_callback *cb,
 			  u8 cmd)
 {
@@ -564,14 +732,13 @@ static void *gsk_dump_put(struct sk_buff *skb, struct netlink_callback *cb,
 			   &gsk_genl, NLM_F_MULTI, cmd);
 }
 
-/* Complete the message at @hdr, or remove it, if any, after @err. Return @err. */
-static int gsk_dump_end(struct sk_buff *skb, void *hdr, int err)
+/* Complete the message at @hdr, or remove it if filling it has failed with @err. */
+static void gsk_dump_end(struct sk_buff *skb, void *hdr, int err)
 {
 	if (err)
 		genlmsg_cancel(skb, hdr);
 	else
 		genlmsg_end(skb, hdr);
-	return err;
 }
 
 /* The tables of a node, by the command that dumps them. */
@@ -588,6 +755,7 @@ static const struct gsk_nl_table {
 	[GSOCK_CMD_LEFT_GET] = { gsk_nl_fill_left, GSK_LEFT_MAX },
 };
 
+/* The cursor, cb->args[0], is the index of the next entry. */
 static int gsk_nl_table_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
@@ -595,21 +763,31 @@ static int gsk_nl_table_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	const struct gsk_nl_table *table = &gsk_nl_tables[cmd];
 	const struct cred *old;
 
+	/* Without a node, all tables are empty. */
 	if (!gsk_bearers(gn))
 		return 0;
+
 	if (mutex_lock_killable(&gn->cfg_lock))
 		return -EINTR;
 	old = gsk_user_as_opener(cb->skb);
+
 	for (; cb->args[0] < table->size; cb->args[0]++) {
 		void *hdr = gsk_dump_put(skb, cb, cmd);
 		int err;
 
+		if (!hdr)
+			break;
+
 		spin_lock_bh(&gn->lock);
-		err = hdr ? table->fill(skb, gn, cb->args[0]) : -EMSGSIZE;
+		err = table->fill(skb, gn, cb->args[0]);
 		spin_unlock_bh(&gn->lock);
-		if (gsk_dump_end(skb, hdr, err) == -EMSGSIZE)
+		gsk_dump_end(skb, hdr, err);
+
+		/* Skip an unused entry, but retry one that did not fit. */
+		if (err == -EMSGSIZE)
 			break;
 	}
+
 	mutex_unlock(&gn->cfg_lock);
 	revert_creds(old);
 	return skb->len;
@@ -619,7 +797,7 @@ static int gsk_nl_table_dump(struct sk_buff *skb, struct netlink_callback *cb)
 
 /* Find the group that the attribute @name of a request names, under gn->lock. */
 static int gsk_nl_find_group(struct gsk_net *gn, const struct nlattr *name,
-			     struct gpe_group_info *info,
+			     struct gpe_group_info *grp,
 			     struct netlink_ext_ack *extack)
 {
 	int err;
@@ -629,7 +807,8 @@ static int gsk_nl_find_group(struct gsk_net *gn, const struct nlattr *name,
 		NL_SET_ERR_MSG(extack, "missing attribute GROUP_NAME");
 		return -EINVAL;
 	}
-	err = gsk_user_find_group(gn, nla_data(name), info);
+
+	err = gsk_user_find_group(gn, nla_data(name), grp);
 	if (err)
 		NL_SET_ERR_MSG_ATTR(extack, name, "no such group");
 	return err;
@@ -646,40 +825,56 @@ static int gsk_nl_group_get(struct sk_buff *req, struct genl_info *info)
 	skb = gsk_msg_new(info, GSOCK_CMD_GROUP_GET, NLMSG_DEFAULT_SIZE);
 	if (!skb)
 		return -ENOMEM;
+
 	old = gsk_user_as_opener(req);
 	spin_lock_bh(&gn->lock);
 	err = gsk_nl_find_group(gn, info->attrs[GSOCK_A_GROUP_NAME], &grp,
 				info->extack);
 	if (!err)
-		err = gsk_nl_fill_group(skb, gn, &grp, false);
+		err = gsk_nl_fill_group(skb, gn, &grp, GSK_FOR_REQUESTER);
 	spin_unlock_bh(&gn->lock);
 	revert_creds(old);
-	return gsk_msg_send(gn, info, skb, err);
+
+	return gsk_reply(info, skb, err);
+}
+
+/* Add the message for @grp to a dump. Return 0 or -EMSGSIZE. */
+static int gsk_group_dump_one(struct sk_buff *skb, struct netlink_callback *cb,
+			      struct gsk_net *gn,
+			      const struct gpe_group_info *grp)
+{
+	void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_GROUP_GET);
+	int err;
+
+	if (!hdr)
+		return -EMSGSIZE;
+
+	err = gsk_nl_fill_group(skb, gn, grp, GSK_FOR_REQUESTER);
+	gsk_dump_end(skb, hdr, err);
+	return err;
 }
 
 /* The cursor is the id of the last group visited. New groups get higher ids. */
 static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
-	const struct cred *old = gsk_user_as_opener(cb->skb);
 	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
-	struct gpe_group_info info;
-	u64 grp_id = get_unaligned((u64 *)cb->ctx);
+	u64 cursor = get_unaligned((u64 *)cb->ctx);
+	struct gpe_group_info grp;
+	const struct cred *old;
 
+	old = gsk_user_as_opener(cb->skb);
 	spin_lock_bh(&gn->lock);
-	for (; gn->node && !gpe_group_next(gn->node, grp_id, &info);
-	     grp_id = info.grp_id) {
-		void *hdr;
+	while (gn->node && !gpe_group_next(gn->node, cursor, &grp)) {
+		bool visible = gsk_may_inspect(gn, &grp.props.perm);
 
-		if (!gsk_may_inspect(gn, &info.props.perm))
-			continue;
-		hdr = gsk_dump_put(skb, cb, GSOCK_CMD_GROUP_GET);
-		if (!hdr || gsk_dump_end(skb, hdr,
-					 gsk_nl_fill_group(skb, gn, &info, false)))
+		if (visible && gsk_group_dump_one(skb, cb, gn, &grp))
 			break;
+		cursor = grp.grp_id;
 	}
 	spin_unlock_bh(&gn->lock);
 	revert_creds(old);
-	put_unaligned(grp_id, (u64 *)cb->ctx);
+
+	put_unaligned(cursor, (u64 *)cb->ctx);
 	return skb->len;
 }
 
@@ -693,6 +888,7 @@ static void gsk_members_put(struct sk_buff *skb, struct netlink_callback *cb,
 	 * it restarts in each epoch. A cb->seq of 0 would disable the check.
 	 */
 	cb->seq = jhash(&grp->view->stamp, sizeof(grp->view->stamp), 0) | 1;
+
 	for (; cb->args[0] < gpe_participants(grp->view); cb->args[0]++) {
 		void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_MEMBER_GET);
 		int err;
@@ -700,8 +896,10 @@ static void gsk_members_put(struct sk_buff *skb, struct netlink_callback *cb,
 		if (!hdr)
 			break;
 		genl_dump_check_consistent(cb, hdr);
+
 		err = gsk_nl_fill_member(skb, gn, grp, cb->args[0]);
-		if (gsk_dump_end(skb, hdr, err))
+		gsk_dump_end(skb, hdr, err);
+		if (err)
 			break;
 	}
 }
@@ -710,32 +908,35 @@ static void gsk_members_put(struct sk_buff *skb, struct netlink_callback *cb,
 static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	struct nlattr **attrs = gsk_dump_attrs(genl_dumpit_info(cb));
-	const struct cred *old = gsk_user_as_opener(cb->skb);
 	struct gsk_net *gn = gsk_net(sock_net(cb->skb->sk));
-	/* If the group disappears after the first part, the dump just ends. */
-	bool first = !cb->args[0];
+	bool first_part = !cb->args[0];
 	struct gpe_group_info grp;
+	const struct cred *old;
 	int err;
 
+	old = gsk_user_as_opener(cb->skb);
 	spin_lock_bh(&gn->lock);
 	err = gsk_nl_find_group(gn, attrs[GSOCK_A_MEMBER_GROUP_NAME], &grp,
-				first ? cb->extack : NULL);
+				first_part ? cb->extack : NULL);
 	if (!err && skb)
 		gsk_members_put(skb, cb, gn, &grp);
 	spin_unlock_bh(&gn->lock);
 	revert_creds(old);
-	if (err && first)
+
+	/* If the group disappears after the first part, the dump just ends. */
+	if (err && first_part)
 		return err;
 	return skb ? skb->len : 0;
 }
 
-/*
- * Fail early, with NLMSG_ERROR instead of an error in NLMSG_DONE. Older kernels
- * have no extack in ->start(); there the dump itself reports the error.
- */
+/* Check the request now, to fail with NLMSG_ERROR, not with an error in NLMSG_DONE. */
 static int gsk_nl_member_start(struct netlink_callback *cb)
 {
-	return cb->extack ? gsk_nl_member_dump(NULL, cb) : 0;
+	/* Older kernels have no extack here; the dump itself then reports the error. */
+	if (!cb->extack)
+		return 0;
+
+	return gsk_nl_member_dump(NULL, cb);
 }
 
 /* ---- counters ---- */
@@ -744,11 +945,14 @@ static int gsk_nl_counters(struct sk_buff *req, struct genl_info *info)
 {
 	struct gsk_net *gn = gsk_net(genl_info_net(info));
 	struct sk_buff *skb;
+	int err;
 
 	skb = gsk_msg_new(info, GSOCK_CMD_COUNTERS_GET, NLMSG_GOODSIZE);
 	if (!skb)
 		return -ENOMEM;
-	return gsk_msg_send(gn, info, skb, gsk_nl_fill_counters(skb, gn));
+
+	err = gsk_nl_fill_counters(skb, gn);
+	return gsk_reply(info, skb, err);
 }
 
 /* ---- notifications, from the worker ---- */
@@ -764,37 +968,65 @@ static bool gsk_has_listeners(struct gsk_net *gn)
 
 void gsk_netlink_notify_node(struct gsk_net *gn)
 {
-	if (gsk_has_listeners(gn))
-		gsk_node_send(gn, NULL, GSOCK_CMD_NODE_NTF);
+	struct sk_buff *skb;
+	int err = -ENOMEM;
+
+	if (!gsk_has_listeners(gn))
+		return;
+
+	skb = gsk_msg_new(NULL, GSOCK_CMD_NODE_NTF, GSK_NODE_MSG_SIZE);
+	if (skb)
+		err = gsk_nl_fill_node(skb, gn);
+	gsk_notify(gn, skb, err);
 }
 
-/* Any user can subscribe to notifications, so a private group has none. */
 void gsk_netlink_notify_group(struct gsk_net *gn, const char *name)
 {
 	struct gpe_group_info grp;
 	struct sk_buff *skb;
-	int err = -ENOENT;
+	bool is_public;
+	int err;
 
 	if (!gsk_has_listeners(gn))
 		return;
 	skb = gsk_msg_new(NULL, GSOCK_CMD_GROUP_NTF, NLMSG_DEFAULT_SIZE);
+
+	/* Any user can listen, so not even a loss is reported for a private group. */
 	spin_lock_bh(&gn->lock);
-	if (!gpe_group_find(gn->node, name, &grp) &&
-	    grp.props.perm.mode & GPE_MAY_READ)
-		err = skb ? gsk_nl_fill_group(skb, gn, &grp, true) : -ENOMEM;
+	is_public = !gpe_group_find(gn->node, name, &grp) &&
+		    (grp.props.perm.mode & GPE_MAY_READ);
+	if (!is_public)
+		err = -ENOENT;
+	else if (!skb)
+		err = -ENOMEM;
+	else
+		err = gsk_nl_fill_group(skb, gn, &grp, GSK_FOR_LISTENERS);
 	spin_unlock_bh(&gn->lock);
-	gsk_msg_send(gn, NULL, skb, err);
+
+	gsk_notify(gn, skb, err);
 }
 
-/* If @e is NULL, tell the listeners that notifications were lost. */
-void gsk_netlink_notify_left(struct gsk_net *gn, const struct gsk_left *e)
+void gsk_netlink_notify_left(struct gsk_net *gn, const struct gsk_left *left)
 {
 	struct sk_buff *skb;
+	int err = -ENOMEM;
 
-	if (!gsk_has_listeners(gn) || (e && !(e->perm.mode & GPE_MAY_READ)))
+	if (!gsk_has_listeners(gn))
 		return;
-	skb = e ? gsk_msg_new(NULL, GSOCK_CMD_LEFT_NTF, 2 * sizeof(*e)) : NULL;
-	gsk_msg_send(gn, NULL, skb, skb ? gsk_nl_put_left(skb, e) : -ENOMEM);
+	if (!left) {
+		gsk_notify_lost(gn);
+		return;
+	}
+
+	/* Any user can listen, so the members of a private group are not reported. */
+	if (!(left->perm.mode & GPE_MAY_READ))
+		return;
+
+	/* Twice the size leaves room for the headers of the attributes. */
+	skb = gsk_msg_new(NULL, GSOCK_CMD_LEFT_NTF, 2 * sizeof(*left));
+	if (skb)
+		err = gsk_nl_put_left(skb, left);
+	gsk_notify(gn, skb, err);
 }
 
 void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path)
@@ -804,17 +1036,25 @@ void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path)
 
 	if (!gsk_has_listeners(gn))
 		return;
+
 	skb = gsk_msg_new(NULL, GSOCK_CMD_PEER_NTF, NLMSG_DEFAULT_SIZE);
+	if (!skb) {
+		gsk_notify_lost(gn);
+		return;
+	}
+
 	mutex_lock(&gn->cfg_lock);
 	spin_lock_bh(&gn->lock);
-	err = skb ? gsk_nl_fill_peer(skb, gn, path) : -ENOMEM;
+	err = gsk_nl_fill_peer(skb, gn, path);
 	spin_unlock_bh(&gn->lock);
 	mutex_unlock(&gn->cfg_lock);
-	gsk_msg_send(gn, NULL, skb, err);
+
+	gsk_notify(gn, skb, err);
 }
 
 /* ---- the family ---- */
 
+/* clang-format off */
 #define GSK_CHANGE_OP(command, attrs)                                      \
 	{ .cmd = (command), GSK_POLICY(attrs), .doit = gsk_nl_change,      \
 	  .flags = GENL_UNS_ADMIN_PERM }
@@ -871,6 +1111,7 @@ static const struct genl_ops gsk_genl_ops[] = {
 		.flags = GENL_UNS_ADMIN_PERM,
 	},
 };
+/* clang-format on */
 
 static const struct genl_multicast_group gsk_genl_groups[] = {
 	[GSK_MC_EVENTS] = { .name = GSOCK_MCGRP_EVENTS },

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Fill in the netlink attributes of each kind of object. The functions return
- * 0, or -EMSGSIZE if the message is full.
+ * 0, or -EMSGSIZE if the message is full. The caller then discards the whole
+ * message, so a nested attribute that was begun need not be cancelled.
  */
 #include <linux/slab.h>
 #include "admin/netlink_fill.h"
@@ -11,8 +12,12 @@
 #include "node/setup.h"
 #include "transport/addr.h"
 
-/* Time after its last datagram for which a sender is listed. */
+/* Time after its last datagram for which a rejected sender is listed. */
 #define GSK_REJECTED_KEEP (10ULL * NSEC_PER_SEC)
+/* A node sends at least one datagram per second, unless its heartbeat is slower. */
+#define GSK_UNCONFIRMED_KEEP (3 * HZ)
+/* Time after a peer went down in which duplicates of its GOODBYE may arrive. */
+#define GSK_GOODBYE_LINGER HZ
 
 /* These attributes have one value in all attribute sets, see gsock.yaml. */
 static_assert((int)GSOCK_A_BEARER_ADDR == (int)GSOCK_A_PEER_ADDR &&
@@ -28,21 +33,32 @@ static int gsk_put_u64(struct sk_buff *skb, int attr, u64 val)
 	return nla_put_u64_64bit(skb, attr, val, GSOCK_A_NODE_PAD);
 }
 
-static int gsk_put_node_view(struct sk_buff *skb, struct gsk_net *gn,
-			     const struct gpe_node_info *i)
+/* Add the duration @ns in milliseconds. */
+static int gsk_put_ms(struct sk_buff *skb, int attr, u64 ns)
 {
-	struct nlattr *nest;
-	u32 n;
+	return gsk_put_u64(skb, attr, div_u64(ns, NSEC_PER_MSEC));
+}
 
-	for (n = 0; n < i->n_nodes; n++) {
+/* Add one nested attribute for each node in the view. */
+static int gsk_put_node_view(struct sk_buff *skb, struct gsk_net *gn,
+			     const struct gpe_node_info *info)
+{
+	u32 i;
+
+	for (i = 0; i < info->n_nodes; i++) {
+		u32 id = info->nodes[i].id;
+		u64 inc = info->nodes[i].inc;
+		struct nlattr *nest;
+
 		nest = nla_nest_start(skb, GSOCK_A_NODE_VIEW);
-		if (!nest ||
-		    nla_put_u32(skb, GSOCK_A_NODE_ID, i->nodes[n].id) ||
-		    gsk_put_u64(skb, GSOCK_A_NODE_INC, i->nodes[n].inc) ||
+		if (!nest)
+			return -EMSGSIZE;
+
+		if (nla_put_u32(skb, GSOCK_A_NODE_ID, id) ||
+		    gsk_put_u64(skb, GSOCK_A_NODE_INC, inc) ||
 		    nla_put_string(skb, GSOCK_A_NODE_HOST,
-				   gpe_host_of(gn->node, i->nodes[n].id,
-					       i->nodes[n].inc)) ||
-		    nla_put_u32(skb, GSOCK_A_NODE_VOTES, i->nodes[n].votes))
+				   gpe_host_of(gn->node, id, inc)) ||
+		    nla_put_u32(skb, GSOCK_A_NODE_VOTES, info->nodes[i].votes))
 			return -EMSGSIZE;
 		nla_nest_end(skb, nest);
 	}
@@ -50,67 +66,81 @@ static int gsk_put_node_view(struct sk_buff *skb, struct gsk_net *gn,
 }
 
 static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
-			const struct gpe_node_info *i)
+			const struct gpe_node_info *info)
 {
-	if (nla_put_u32(skb, GSOCK_A_NODE_ID, i->cfg.id) ||
-	    gsk_put_u64(skb, GSOCK_A_NODE_INC, i->inc) ||
+	/* To its users, a node without a lease is suspended, though it has a view. */
+	u32 state = info->no_lease ? GPE_ST_SUSPENDED : info->state;
+
+	/* Identity and state. */
+	if (nla_put_u32(skb, GSOCK_A_NODE_ID, info->cfg.id) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_INC, info->inc) ||
 	    nla_put_string(skb, GSOCK_A_NODE_HOST,
-			   gpe_host_of(gn->node, i->cfg.id, i->inc)) ||
+			   gpe_host_of(gn->node, info->cfg.id, info->inc)) ||
 	    nla_put_string(skb, GSOCK_A_NODE_CLUSTER, gn->cluster) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_STATE,
-			i->no_lease ? GPE_ST_SUSPENDED : i->state) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_REASON, i->reason) ||
-	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH, i->epoch) ||
-	    gsk_put_u64(skb, GSOCK_A_NODE_PREV_EPOCH, i->prev_epoch) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_QUORATE, i->quorate) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_VOTES, i->cfg.votes) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_STATE, state) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_REASON, info->reason) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH, info->epoch) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_PREV_EPOCH, info->prev_epoch))
+		return -EMSGSIZE;
+
+	/* Quorum. */
+	if (nla_put_u32(skb, GSOCK_A_NODE_QUORATE, info->quorate) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_VOTES, info->cfg.votes) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTED_VOTES,
-			i->cfg.expected_votes) ||
+			info->cfg.expected_votes) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTED_DECIDED,
-			i->expected_votes) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_TOTAL_VOTES, i->total_votes) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_QUORUM_BASE, i->quorum_base) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTED_LOCAL, i->expected_local) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_PARTITION, i->cfg.partition) ||
+			info->expected_votes) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_TOTAL_VOTES, info->total_votes) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_QUORUM_BASE, info->quorum_base) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTED_LOCAL, info->expected_local))
+		return -EMSGSIZE;
+
+	/* Settings, and the limits of epochs and protocol versions. */
+	if (nla_put_u32(skb, GSOCK_A_NODE_PARTITION, info->cfg.partition) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_HEARTBEAT_MS,
-			div_u64(i->cfg.heartbeat_ns, NSEC_PER_MSEC)) ||
+			div_u64(info->cfg.heartbeat_ns, NSEC_PER_MSEC)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_DETECT_MS,
-			div_u64(i->cfg.detect_ns, NSEC_PER_MSEC)) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE, !i->cfg.clustered) ||
+			div_u64(info->cfg.detect_ns, NSEC_PER_MSEC)) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE, !info->cfg.clustered) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE_AUTO,
 			gn->standalone_auto) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_FORCE, i->cfg.forced) ||
-	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_FLOOR, i->cfg.epoch_floor) ||
-	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_LIMIT, i->cfg.epoch_limit) ||
-	    gsk_put_u64(skb, GSOCK_A_NODE_MAX_EPOCH, i->max_epoch) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_VERSION, i->cfg.proto.set) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_VERSION_MIN, i->cfg.proto.min) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_VERSION_MAX, i->cfg.proto.max) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_VERSION_DECIDED, i->version) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_ADDR_FAMILY, gsk_family) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_AWAITS_DONORS, i->awaits_donors) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_GROUPS, i->groups) ||
-	    gsk_put_u64(skb, GSOCK_A_NODE_VIEW_AGE_MS,
-			div_u64(ktime_get_boottime_ns() - i->installed_ns,
-				NSEC_PER_MSEC)) ||
-	    gsk_put_u64(skb, GSOCK_A_NODE_BALLOTS, i->ballots) ||
-	    gsk_put_u64(skb, GSOCK_A_NODE_VIEW_CHANGES, i->view_changes))
+	    nla_put_u32(skb, GSOCK_A_NODE_FORCE, info->cfg.forced) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_FLOOR, info->cfg.epoch_floor) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_LIMIT, info->cfg.epoch_limit) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_MAX_EPOCH, info->max_epoch) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_VERSION, info->cfg.proto.set) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_VERSION_MIN, info->cfg.proto.min) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_VERSION_MAX, info->cfg.proto.max) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_VERSION_DECIDED, info->version) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_ADDR_FAMILY, gsk_family))
 		return -EMSGSIZE;
-	if (i->reason == GPE_NODE_REASON_HIGH_RTT &&
-	    (nla_put_u32(skb, GSOCK_A_NODE_MAX_RTT_NODE, i->max_rtt_node) ||
+
+	/* Diagnostics. */
+	if (nla_put_u32(skb, GSOCK_A_NODE_AWAITS_DONORS, info->awaits_donors) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_GROUPS, info->groups) ||
+	    gsk_put_ms(skb, GSOCK_A_NODE_VIEW_AGE_MS,
+		       ktime_get_boottime_ns() - info->installed_ns) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_BALLOTS, info->ballots) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_VIEW_CHANGES, info->view_changes))
+		return -EMSGSIZE;
+	if (info->reason == GPE_NODE_REASON_HIGH_RTT &&
+	    (nla_put_u32(skb, GSOCK_A_NODE_MAX_RTT_NODE, info->max_rtt_node) ||
 	     gsk_put_u64(skb, GSOCK_A_NODE_MAX_RTT_US,
-			 div_u64(i->max_rtt_ns, NSEC_PER_USEC))))
+			 div_u64(info->max_rtt_ns, NSEC_PER_USEC))))
 		return -EMSGSIZE;
-	return gsk_put_node_view(skb, gn, i);
+
+	return gsk_put_node_view(skb, gn, info);
 }
 
 int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn)
 {
-	struct gpe_node_info *info = kzalloc(sizeof(*info), GFP_KERNEL);
+	struct gpe_node_info *info;
 	int err;
 
+	info = kzalloc(sizeof(*info), GFP_KERNEL);
 	if (!info)
 		return -ENOMEM;
+
 	/* cfg_lock keeps gn->cluster consistent with the engine's settings. */
 	if (mutex_lock_killable(&gn->cfg_lock)) {
 		kfree(info);
@@ -121,15 +151,21 @@ int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn)
 	err = gsk_put_node(skb, gn, info);
 	spin_unlock_bh(&gn->lock);
 	mutex_unlock(&gn->cfg_lock);
+
 	kfree(info);
 	return err;
 }
 
+/* Add the address and the port of a bearer, a peer or a rejected sender. */
 static int gsk_put_addr(struct sk_buff *skb, const struct gsk_addr *addr)
 {
-	return nla_put(skb, GSOCK_A_PEER_ADDR, addr->family == AF_INET ? 4 : 16,
-		       &addr->v6) ?:
-	       nla_put_u32(skb, GSOCK_A_PEER_PORT, ntohs(addr->port));
+	int len = addr->family == AF_INET ? sizeof(struct in_addr) :
+					    sizeof(struct in6_addr);
+
+	if (nla_put(skb, GSOCK_A_PEER_ADDR, len, &addr->v6) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_PORT, ntohs(addr->port)))
+		return -EMSGSIZE;
+	return 0;
 }
 
 int gsk_nl_fill_bearer(struct sk_buff *skb, struct gsk_net *gn, u32 i)
@@ -138,88 +174,55 @@ int gsk_nl_fill_bearer(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 
 	if (!gsk_bearer_used(brr))
 		return -ENOENT;
-	return gsk_put_addr(skb, &brr->addr) ?:
-		       nla_put_u32(skb, GSOCK_A_BEARER_DISCOVER, brr->mcast_peer.used) ?:
-		       nla_put_u32(skb, GSOCK_A_BEARER_STATE,
-				   gsk_addr_state(gn->net, &brr->addr, brr->bound)) ?:
-		       nla_put_string(skb, GSOCK_A_BEARER_DEV, brr->dev_name);
+
+	if (gsk_put_addr(skb, &brr->addr) ||
+	    nla_put_u32(skb, GSOCK_A_BEARER_DISCOVER, brr->mcast_peer.used) ||
+	    nla_put_u32(skb, GSOCK_A_BEARER_STATE,
+			gsk_addr_state(gn->net, &brr->addr, brr->bound)) ||
+	    nla_put_string(skb, GSOCK_A_BEARER_DEV, brr->dev_name))
+		return -EMSGSIZE;
+	return 0;
 }
 
-/*
- * Return true if datagrams keep arriving from a peer that is down. A node sends
- * at least one per second, unless its heartbeat interval is longer. Ignore the
- * first second after the peer went down: those may be duplicates of its
- * GOODBYE.
- */
+/* Return true if datagrams keep arriving from a peer that is down. */
 static bool gsk_peer_unconfirmed(const struct gsk_peer *peer,
-			   const struct gpe_peer_info *i, u64 now)
+				 const struct gpe_peer_info *info, u64 now)
 {
-	unsigned long at = READ_ONCE(peer->last_rx_down), ago = jiffies - at;
+	unsigned long last_rx = READ_ONCE(peer->last_rx_down);
+	unsigned long age = jiffies - last_rx;
 
-	return !i->up && at && ago < 3 * HZ &&
-	       now - i->heard_ns > jiffies_to_nsecs(ago + HZ);
+	if (info->up || !last_rx || age >= GSK_UNCONFIRMED_KEEP)
+		return false;
+
+	/* The datagram counts only if it came well after the engine's last one. */
+	return now - info->heard_ns >
+	       jiffies_to_nsecs(age + GSK_GOODBYE_LINGER);
 }
 
-int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
+/* Add the timers, measurements and counters of the path to @peer. */
+static int gsk_put_peer_stats(struct sk_buff *skb, const struct gsk_peer *peer,
+			      const struct gpe_peer_info *info, u64 now)
 {
-	struct gsk_peer *peer = gn->bearers->peer[path];
-	u64 now = ktime_get_boottime_ns();
-	struct gpe_peer_info i = {};
-	struct gpe_addr self;
-	unsigned long mcast;
+	u64 silent_ns = 0, holddown_ns = 0;
 
-	if (!peer || !peer->used)
-		return -ENOENT;
-	mcast = READ_ONCE(peer->last_rx_mcast);
-	gpe_peer_info(gn->node, path, &i);
-	gpe_self(gn->node, &self);
-	if (peer->is_local) {
-		i.node = self.node;
-		i.inc = self.inc;
-		i.first_path = path;
-	}
-	if (gsk_put_addr(skb, &peer->addr) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_PATH, path) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_SELF, peer->is_local) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_FIRST_PATH, i.first_path) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_NODE, i.node) ||
-	    gsk_put_u64(skb, GSOCK_A_PEER_INC, i.inc) ||
-	    nla_put_string(skb, GSOCK_A_PEER_HOST,
-			   gpe_host_of(gn->node, i.node, i.inc)) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_UP, i.up) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_TWO_WAY, i.two_way) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_UNCONFIRMED,
-			gsk_peer_unconfirmed(peer, &i, now)) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_DISCOVERED, !peer->config_id) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_REASON, i.reason) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_RELAY, i.relay) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_DETOURS, i.detours) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_RELAYING, i.relaying) ||
-	    gsk_put_u64(skb, GSOCK_A_PEER_LAST_MULTICAST_MS,
-			mcast ? jiffies64_to_msecs(jiffies - mcast) : 0) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_DUP_ID, i.dup_id) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_CONFIG_ID, peer->config_id) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTED_VOTES, i.expected_votes) ||
-	    gsk_put_u64(skb, GSOCK_A_PEER_EPOCH, i.epoch) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_VERSION, i.proto.set) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_VERSION_MIN, i.proto.min) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_VERSION_MAX, i.proto.max) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_VERSION_DECIDED, i.version) ||
-	    gsk_put_u64(skb, GSOCK_A_PEER_LAST_SEEN_MS,
-			i.heard_ns ? div_u64(now - i.heard_ns, NSEC_PER_MSEC) :
-				     0) ||
-	    gsk_put_u64(skb, GSOCK_A_PEER_DAMPING_MS,
-			i.holddown_until > now ?
-				div_u64(i.holddown_until - now, NSEC_PER_MSEC) :
-				0) ||
+	if (info->heard_ns)
+		silent_ns = now - info->heard_ns;
+	if (info->holddown_until > now)
+		holddown_ns = info->holddown_until - now;
+
+	if (gsk_put_ms(skb, GSOCK_A_PEER_LAST_SEEN_MS, silent_ns) ||
+	    gsk_put_ms(skb, GSOCK_A_PEER_DAMPING_MS, holddown_ns) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_RTT_US,
-			div_u64(i.rtt_ns, NSEC_PER_USEC)) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_PROBES, i.probes) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_PROBES_LOST, i.probes_lost) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_MTU, i.mtu) ||
-	    gsk_put_u64(skb, GSOCK_A_PEER_PING_NS, i.ping_ns) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_EXPULSIONS_SYNCED, i.expel_synced) ||
-	    gsk_put_u64(skb, GSOCK_A_PEER_TX_PACKETS,
+			div_u64(info->rtt_ns, NSEC_PER_USEC)) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_PROBES, info->probes) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_PROBES_LOST, info->probes_lost) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_MTU, info->mtu) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_PING_NS, info->ping_ns) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_EXPULSIONS_SYNCED,
+			info->expel_synced))
+		return -EMSGSIZE;
+
+	if (gsk_put_u64(skb, GSOCK_A_PEER_TX_PACKETS,
 			atomic64_read(&peer->tx_packets)) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_TX_BYTES,
 			atomic64_read(&peer->tx_bytes)) ||
@@ -233,92 +236,183 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	return 0;
 }
 
-/* Add the cluster name, as far as @cluster embeds it. It may be forged. */
+int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
+{
+	struct gsk_peer *peer = gn->bearers->peer[path];
+	u64 now = ktime_get_boottime_ns();
+	struct gpe_peer_info info = {};
+	struct gpe_addr self;
+	unsigned long last_mcast;
+	u64 mcast_age_ms = 0;
+
+	if (!peer || !peer->used)
+		return -ENOENT;
+
+	last_mcast = READ_ONCE(peer->last_rx_mcast);
+	if (last_mcast)
+		mcast_age_ms = jiffies64_to_msecs(jiffies - last_mcast);
+
+	/* The engine does not know the peers that are addresses of this node. */
+	gpe_peer_info(gn->node, path, &info);
+	gpe_self(gn->node, &self);
+	if (peer->is_local) {
+		info.node = self.node;
+		info.inc = self.inc;
+		info.first_path = path;
+	}
+
+	/* The address, and the node behind it. */
+	if (gsk_put_addr(skb, &peer->addr) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_PATH, path) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_SELF, peer->is_local) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_FIRST_PATH, info.first_path) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_NODE, info.node) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_INC, info.inc) ||
+	    nla_put_string(skb, GSOCK_A_PEER_HOST,
+			   gpe_host_of(gn->node, info.node, info.inc)))
+		return -EMSGSIZE;
+
+	/* The state of the path. */
+	if (nla_put_u32(skb, GSOCK_A_PEER_UP, info.up) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_TWO_WAY, info.two_way) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_UNCONFIRMED,
+			gsk_peer_unconfirmed(peer, &info, now)) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_DISCOVERED, !peer->config_id) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_REASON, info.reason) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_RELAY, info.relay) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_DETOURS, info.detours) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_RELAYING, info.relaying) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_LAST_MULTICAST_MS, mcast_age_ms))
+		return -EMSGSIZE;
+
+	/* How the node is configured, here and by itself. */
+	if (nla_put_u32(skb, GSOCK_A_PEER_DUP_ID, info.dup_id) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_CONFIG_ID, peer->config_id) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTED_VOTES,
+			info.expected_votes) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_EPOCH, info.epoch) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_VERSION, info.proto.set) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_VERSION_MIN, info.proto.min) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_VERSION_MAX, info.proto.max) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_VERSION_DECIDED, info.version))
+		return -EMSGSIZE;
+
+	return gsk_put_peer_stats(skb, peer, &info, now);
+}
+
+/*
+ * Add as much of a cluster's name as its identifier contains; see gsk_cluster_hash().
+ * @cluster may be forged, so stop at the first byte that is not printable ASCII.
+ */
 static int gsk_put_cluster(struct sk_buff *skb, u64 cluster)
 {
 	char name[sizeof(cluster) + sizeof("...")] = "";
 	u32 n = 0;
 
-	for (; cluster >> 56 >= ' ' && cluster >> 56 <= '~'; cluster <<= 8)
-		name[n++] = cluster >> 56;
-	if (cluster)
-		strscpy(name + n, "...", sizeof(name) - n);
+	while (cluster) {
+		u8 first = cluster >> (BITS_PER_TYPE(cluster) - BITS_PER_BYTE);
+
+		if (first < ' ' || first > '~') {
+			strscpy(name + n, "...", sizeof(name) - n);
+			break;
+		}
+		name[n++] = first;
+		cluster <<= BITS_PER_BYTE;
+	}
+
 	return nla_put_string(skb, GSOCK_A_REJECTED_CLUSTER, name);
 }
 
 int gsk_nl_fill_rejected(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
-	const struct gsk_rejected *s = &gn->bearers->rejected[i];
+	const struct gsk_rejected *entry = &gn->bearers->rejected[i];
 
-	if (!s->last_seen ||
-	    ktime_get_boottime_ns() - s->last_seen > GSK_REJECTED_KEEP)
+	if (!entry->last_seen ||
+	    ktime_get_boottime_ns() - entry->last_seen > GSK_REJECTED_KEEP)
 		return -ENOENT;
-	if (gsk_put_addr(skb, &s->addr) ||
-	    nla_put_u32(skb, GSOCK_A_REJECTED_REASON, s->reason) ||
-	    (s->reason == GSOCK_REJECT_REASON_NOT_PEER &&
-	     (nla_put_u32(skb, GSOCK_A_REJECTED_NODE, s->sender.node) ||
-	      gsk_put_u64(skb, GSOCK_A_REJECTED_INC, s->sender.inc))) ||
-	    (s->reason == GSOCK_REJECT_REASON_CLUSTER &&
-	     gsk_put_cluster(skb, s->cluster)) ||
-	    (s->reason == GSOCK_REJECT_REASON_KEY &&
-	     nla_put_u32(skb, GSOCK_A_REJECTED_KEY_ID, s->key_id)))
+
+	if (gsk_put_addr(skb, &entry->addr) ||
+	    nla_put_u32(skb, GSOCK_A_REJECTED_REASON, entry->reason))
 		return -EMSGSIZE;
-	return 0;
+
+	switch (entry->reason) {
+	case GSOCK_REJECT_REASON_NOT_PEER:
+		if (nla_put_u32(skb, GSOCK_A_REJECTED_NODE,
+				entry->sender.node) ||
+		    gsk_put_u64(skb, GSOCK_A_REJECTED_INC, entry->sender.inc))
+			return -EMSGSIZE;
+		return 0;
+	case GSOCK_REJECT_REASON_CLUSTER:
+		return gsk_put_cluster(skb, entry->cluster);
+	case GSOCK_REJECT_REASON_KEY:
+		return nla_put_u32(skb, GSOCK_A_REJECTED_KEY_ID, entry->key_id);
+	default:
+		return 0;
+	}
 }
 
 int gsk_nl_fill_fault(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
-	const struct gsk_fault *e = &gn->bearers->faultlog[i];
+	const struct gsk_fault *fault = &gn->bearers->faultlog[i];
 
-	if (!e->f.node || e->renamed)
+	if (!fault->f.node || fault->renamed)
 		return -ENOENT;
-	if (nla_put_u32(skb, GSOCK_A_FAULT_NODE, e->f.node) ||
-	    gsk_put_u64(skb, GSOCK_A_FAULT_INC, e->f.inc) ||
-	    nla_put_string(skb, GSOCK_A_FAULT_HOST, e->f.host) ||
-	    gsk_put_u64(skb, GSOCK_A_FAULT_AGE_MS,
-			div_u64(ktime_get_boottime_ns() - e->at,
-				NSEC_PER_MSEC)) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_TYPE, e->f.type) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_REASON, e->f.reason) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_PEER_REASON, e->f.peer_reason) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_NODE_REASON, e->f.node_reason) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_SILENT_MS, e->f.silent_ms) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_TIMEOUT_MS, e->f.timeout_ms) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_PAUSE_MS, e->f.pause_ms) ||
-	    nla_put_u32(skb, GSOCK_A_FAULT_MEMBER_PORT, e->member_port) ||
-	    nla_put_string(skb, GSOCK_A_FAULT_GROUP_NAME, e->group))
+
+	if (nla_put_u32(skb, GSOCK_A_FAULT_NODE, fault->f.node) ||
+	    gsk_put_u64(skb, GSOCK_A_FAULT_INC, fault->f.inc) ||
+	    nla_put_string(skb, GSOCK_A_FAULT_HOST, fault->f.host) ||
+	    gsk_put_ms(skb, GSOCK_A_FAULT_AGE_MS,
+		       ktime_get_boottime_ns() - fault->at) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_TYPE, fault->f.type) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_REASON, fault->f.reason) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_PEER_REASON, fault->f.peer_reason) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_NODE_REASON, fault->f.node_reason) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_SILENT_MS, fault->f.silent_ms) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_TIMEOUT_MS, fault->f.timeout_ms) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_PAUSE_MS, fault->f.pause_ms) ||
+	    nla_put_u32(skb, GSOCK_A_FAULT_MEMBER_PORT, fault->member_port) ||
+	    nla_put_string(skb, GSOCK_A_FAULT_GROUP_NAME, fault->group))
 		return -EMSGSIZE;
 	return 0;
 }
 
 int gsk_nl_fill_expulsion(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
-	const struct gpe_expulsion *e = &gpe_expulsions(gn->node)->entry[i];
+	const struct gpe_expulsion *entry = &gpe_expulsions(gn->node)->entry[i];
 
-	if (!e->stamp)
+	if (!entry->stamp)
 		return -ENOENT;
-	return nla_put_string(skb, GSOCK_A_EXPULSION_HOST, e->host) ?:
-		       nla_put_u32(skb, GSOCK_A_EXPULSION_EXPELLED, gpe_is_expelled(e)) ?:
-		       gsk_put_u64(skb, GSOCK_A_EXPULSION_STAMP, e->stamp);
+
+	if (nla_put_string(skb, GSOCK_A_EXPULSION_HOST, entry->host) ||
+	    nla_put_u32(skb, GSOCK_A_EXPULSION_EXPELLED,
+			gpe_is_expelled(entry)) ||
+	    gsk_put_u64(skb, GSOCK_A_EXPULSION_STAMP, entry->stamp))
+		return -EMSGSIZE;
+	return 0;
 }
 
 /* Entry 0 is this node, and entry @i the node at path @i - 1. */
 int gsk_nl_fill_keys(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
 	struct gpe_key_info info;
+	bool is_self = i == 0;
 	int k;
 
-	if (!i)
+	if (is_self)
 		gpe_own_keys(gn->node, &info);
 	else if (gpe_peer_keys(gn->node, i - 1, &info))
 		return -ENOENT;
+
 	if (nla_put_u32(skb, GSOCK_A_KEY_ID, info.key_id) ||
 	    nla_put_u32(skb, GSOCK_A_KEY_NODE, info.node) ||
 	    nla_put_string(skb, GSOCK_A_KEY_HOST, info.host) ||
-	    nla_put_u32(skb, GSOCK_A_KEY_SELF, !i) ||
-	    nla_put_u32(skb, GSOCK_A_KEY_AWAITED, info.awaited) ||
-	    (!info.keys.no_plain &&
-	     nla_put_u32(skb, GSOCK_A_KEY_ACCEPTED, GSOCK_KEY_NONE)))
+	    nla_put_u32(skb, GSOCK_A_KEY_SELF, is_self) ||
+	    nla_put_u32(skb, GSOCK_A_KEY_AWAITED, info.awaited))
+		return -EMSGSIZE;
+
+	/* List the accepted keys. Plain packets count as the key "none". */
+	if (!info.keys.no_plain &&
+	    nla_put_u32(skb, GSOCK_A_KEY_ACCEPTED, GSOCK_KEY_NONE))
 		return -EMSGSIZE;
 	for (k = 0; k < GPE_KEYS_MAX; k++)
 		if (info.keys.id[k] &&
@@ -327,55 +421,76 @@ int gsk_nl_fill_keys(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	return 0;
 }
 
-/*
- * Describe a group. The readers of a notification (@ntf) are unknown, so map
- * its ids to the user namespace that owns the node, and omit the process id.
- */
 int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
-		      const struct gpe_group_info *i, bool ntf)
+		      const struct gpe_group_info *grp,
+		      enum gsk_audience audience)
 {
-	struct user_namespace *ns = ntf ? gn->net->user_ns : current_user_ns();
-	const struct gpe_perm *perm = &i->props.perm;
+	u32 msg_max = grp->props.msg_max ? grp->props.msg_max : GROUP_MSG_MAX;
+	const struct gpe_perm *perm = &grp->props.perm;
+	struct user_namespace *ns = current_user_ns();
 	struct gsk_group_stats stats;
 
 	lockdep_assert_held(&gn->lock);
-	gsk_group_stats(gn, i->host, &stats);
-	if (nla_put_string(skb, GSOCK_A_GROUP_NAME, i->name) ||
-	    gsk_put_u64(skb, GSOCK_A_GROUP_ID, i->grp_id) ||
-	    gsk_put_u64(skb, GSOCK_A_GROUP_EPOCH, i->view->id.epoch) ||
-	    gsk_put_u64(skb, GSOCK_A_GROUP_SEQ, i->view->id.seq) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_MEMBERS, i->view->n) ||
+	gsk_group_stats(gn, grp->host, &stats);
+
+	/*
+	 * The namespaces of the listeners are unknown, so map the ids to the user
+	 * namespace that owns the node, and omit the process id.
+	 */
+	if (audience == GSK_FOR_LISTENERS) {
+		ns = gn->net->user_ns;
+		stats.reader_pid = 0;
+	}
+
+	/* The view, and what may be sent in it. */
+	if (nla_put_string(skb, GSOCK_A_GROUP_NAME, grp->name) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_ID, grp->grp_id) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_EPOCH, grp->view->id.epoch) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_SEQ, grp->view->id.seq) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_MEMBERS, grp->view->n) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_LOCAL_SOCKETS, stats.locals) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_CLIENTS, i->view->n_clients) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_ORDER, gsk_props_order(&i->props)) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_MSG_MAX,
-			i->props.msg_max ? i->props.msg_max : GROUP_MSG_MAX) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_BACKLOG, i->backlog) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_CLIENTS, grp->view->n_clients) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_ORDER,
+			gsk_props_order(&grp->props)) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_MSG_MAX, msg_max))
+		return -EMSGSIZE;
+
+	/* Flow control. */
+	if (nla_put_u32(skb, GSOCK_A_GROUP_BACKLOG, grp->backlog) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_QUEUED, stats.queued) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_QUEUED_BYTES, stats.queued_bytes) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_BLOCKED_BY, i->blocked_by) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_BLOCKING, i->blocking) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_SLOW_NODE, i->slow) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_SLOWEST_PID,
-			ntf ? 0 : stats.reader_pid) ||
-	    gsk_put_u64(skb, GSOCK_A_GROUP_SLOWEST_IDLE_MS, stats.idle_ms) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_TRIES, i->xfer_tries) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_RECIPIENT, i->xfer_recipient) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_DISCARDED, i->state_lost) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_DONOR, i->xfer_donor) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_DONORS, i->donors) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_SYNCED_DONORS, i->synced) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_AWAITED_NODE, i->awaited) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_WAITING_NODE, i->waiting) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_CONFLICT_NODE, i->conflict) ||
-	    gsk_put_u64(skb, GSOCK_A_GROUP_DELIVERED, i->delivered) ||
-	    gsk_put_u64(skb, GSOCK_A_GROUP_SENT, i->sent) ||
-	    gsk_put_u64(skb, GSOCK_A_GROUP_SENT_BYTES, i->sent_bytes) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_BLOCKED_BY, grp->blocked_by) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_BLOCKING, grp->blocking) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_SLOW_NODE, grp->slow) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_SLOWEST_PID, stats.reader_pid) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_SLOWEST_IDLE_MS, stats.idle_ms))
+		return -EMSGSIZE;
+
+	/* State transfer, and the nodes that hold up the group. */
+	if (nla_put_u32(skb, GSOCK_A_GROUP_XFER_TRIES, grp->xfer_tries) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_RECIPIENT,
+			grp->xfer_recipient) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_DISCARDED, grp->state_lost) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_DONOR, grp->xfer_donor) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_DONORS, grp->donors) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_SYNCED_DONORS, grp->synced) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_AWAITED_NODE, grp->awaited) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_WAITING_NODE, grp->waiting) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_CONFLICT_NODE, grp->conflict))
+		return -EMSGSIZE;
+
+	/* Counters. */
+	if (gsk_put_u64(skb, GSOCK_A_GROUP_DELIVERED, grp->delivered) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_SENT, grp->sent) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_SENT_BYTES, grp->sent_bytes) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_DELIVERED_BYTES,
-			i->delivered_bytes) ||
-	    gsk_put_u64(skb, GSOCK_A_GROUP_STALLS, i->stalls) ||
-	    nla_put(skb, GSOCK_A_GROUP_TYPE, GROUP_TYPE_LEN, i->props.type) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_SECURE, i->props.secure) ||
+			grp->delivered_bytes) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_STALLS, grp->stalls))
+		return -EMSGSIZE;
+
+	/* Who may join. */
+	if (nla_put(skb, GSOCK_A_GROUP_TYPE, GROUP_TYPE_LEN, grp->props.type) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_SECURE, grp->props.secure) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_MODE, perm->mode) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_UID,
 			from_kuid_munged(ns, KUIDT_INIT(perm->uid))) ||
@@ -389,81 +504,97 @@ static int gsk_put_ident(struct sk_buff *skb, const struct gpe_ident *ident)
 {
 	struct user_namespace *ns = current_user_ns();
 
-	return nla_put_string(skb, GSOCK_A_MEMBER_LABEL, ident->label) ||
-	       nla_put_u32(skb, GSOCK_A_MEMBER_PID, ident->pid) ||
-	       nla_put_u32(skb, GSOCK_A_MEMBER_UID,
-			   from_kuid_munged(ns, KUIDT_INIT(ident->uid))) ||
-	       nla_put_u32(skb, GSOCK_A_MEMBER_GID,
-			   from_kgid_munged(ns, KGIDT_INIT(ident->gid)));
+	if (nla_put_string(skb, GSOCK_A_MEMBER_LABEL, ident->label) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_PID, ident->pid) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_UID,
+			from_kuid_munged(ns, KUIDT_INIT(ident->uid))) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_GID,
+			from_kgid_munged(ns, KGIDT_INIT(ident->gid))))
+		return -EMSGSIZE;
+	return 0;
 }
 
 int gsk_nl_fill_member(struct sk_buff *skb, struct gsk_net *gn,
 		       const struct gpe_group_info *grp, u32 i)
 {
-	const struct gpe_member *m = gpe_participant(grp->view, i);
-	bool client = i >= grp->view->n, donor;
-	u32 replica =
-		gpe_replica_state(gn->node, grp->grp_id, &m->addr, &donor);
+	const struct gpe_member *member = gpe_participant(grp->view, i);
+	const struct gpe_addr *addr = &member->addr;
+	bool is_client = i >= grp->view->n;
+	bool is_donor;
+	u32 replica;
+	int err;
 
-	if (nla_put_u32(skb, GSOCK_A_MEMBER_NODE, m->addr.node) ||
-	    gsk_put_u64(skb, GSOCK_A_MEMBER_INC, m->addr.inc) ||
+	if (nla_put_u32(skb, GSOCK_A_MEMBER_NODE, addr->node) ||
+	    gsk_put_u64(skb, GSOCK_A_MEMBER_INC, addr->inc) ||
 	    nla_put_string(skb, GSOCK_A_MEMBER_HOST,
-			   gpe_host_of(gn->node, m->addr.node, m->addr.inc)) ||
-	    nla_put_u32(skb, GSOCK_A_MEMBER_PORT, m->addr.port) ||
-	    (client ? nla_put_u32(skb, GSOCK_A_MEMBER_CLIENT, 1) :
-		      nla_put_u32(skb, GSOCK_A_MEMBER_RANK, i)) ||
-	    nla_put_u32(skb, GSOCK_A_MEMBER_LOCAL,
-			gpe_is_self(gn->node, &m->addr)) ||
+			   gpe_host_of(gn->node, addr->node, addr->inc)) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_PORT, addr->port))
+		return -EMSGSIZE;
+
+	if (is_client)
+		err = nla_put_u32(skb, GSOCK_A_MEMBER_CLIENT, 1);
+	else
+		err = nla_put_u32(skb, GSOCK_A_MEMBER_RANK, i);
+	if (err)
+		return err;
+
+	replica = gpe_replica_state(gn->node, grp->grp_id, addr, &is_donor);
+	if (nla_put_u32(skb, GSOCK_A_MEMBER_LOCAL,
+			gpe_is_self(gn->node, addr)) ||
 	    nla_put_u32(skb, GSOCK_A_MEMBER_REPLICA, replica) ||
-	    nla_put_u32(skb, GSOCK_A_MEMBER_DONOR, donor) ||
-	    (m->ident && gsk_put_ident(skb, m->ident)))
+	    nla_put_u32(skb, GSOCK_A_MEMBER_DONOR, is_donor))
 		return -EMSGSIZE;
-	return 0;
+
+	return member->ident ? gsk_put_ident(skb, member->ident) : 0;
 }
 
-int gsk_nl_put_left(struct sk_buff *skb, const struct gsk_left *e)
+int gsk_nl_put_left(struct sk_buff *skb, const struct gsk_left *left)
 {
-	if (nla_put_string(skb, GSOCK_A_MEMBER_GROUP_NAME, e->group) ||
-	    nla_put_u32(skb, GSOCK_A_MEMBER_NODE, e->addr.node) ||
-	    gsk_put_u64(skb, GSOCK_A_MEMBER_INC, e->addr.inc) ||
-	    nla_put_string(skb, GSOCK_A_MEMBER_HOST, e->host) ||
-	    nla_put_u32(skb, GSOCK_A_MEMBER_PORT, e->addr.port) ||
-	    nla_put_string(skb, GSOCK_A_MEMBER_LABEL, e->label) ||
-	    nla_put_u32(skb, GSOCK_A_MEMBER_PID, e->pid) ||
-	    gsk_put_u64(skb, GSOCK_A_MEMBER_EPOCH, e->vid.epoch) ||
-	    gsk_put_u64(skb, GSOCK_A_MEMBER_SEQ, e->vid.seq) ||
-	    nla_put_u32(skb, GSOCK_A_MEMBER_REASON, GPE_REASON(e->reason)) ||
+	if (nla_put_string(skb, GSOCK_A_MEMBER_GROUP_NAME, left->group) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_NODE, left->addr.node) ||
+	    gsk_put_u64(skb, GSOCK_A_MEMBER_INC, left->addr.inc) ||
+	    nla_put_string(skb, GSOCK_A_MEMBER_HOST, left->host) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_PORT, left->addr.port) ||
+	    nla_put_string(skb, GSOCK_A_MEMBER_LABEL, left->label) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_PID, left->pid) ||
+	    gsk_put_u64(skb, GSOCK_A_MEMBER_EPOCH, left->vid.epoch) ||
+	    gsk_put_u64(skb, GSOCK_A_MEMBER_SEQ, left->vid.seq) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_REASON, GPE_REASON(left->reason)) ||
 	    nla_put_u32(skb, GSOCK_A_MEMBER_SIGNAL,
-			GPE_REASON_SIGNAL(e->reason)) ||
-	    gsk_put_u64(skb, GSOCK_A_MEMBER_AGE_MS,
-			div_u64(ktime_get_boottime_ns() - e->at,
-				NSEC_PER_MSEC)))
+			GPE_REASON_SIGNAL(left->reason)) ||
+	    gsk_put_ms(skb, GSOCK_A_MEMBER_AGE_MS,
+		       ktime_get_boottime_ns() - left->at))
 		return -EMSGSIZE;
 	return 0;
 }
 
-/* Entry 0 is the oldest. */
+/* The members that have left are kept in a ring. Entry 0 is the oldest. */
 int gsk_nl_fill_left(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
-	const struct gsk_left *e =
-		&gn->left->entry[(gn->left->n + i) & (GSK_LEFT_MAX - 1)];
+	u32 slot = (gn->left->n + i) & (GSK_LEFT_MAX - 1);
+	const struct gsk_left *left = &gn->left->entry[slot];
 
-	if (!e->at || !gsk_may_inspect(gn, &e->perm))
+	if (!left->at || !gsk_may_inspect(gn, &left->perm))
 		return -ENOENT;
-	return gsk_nl_put_left(skb, e);
+
+	return gsk_nl_put_left(skb, left);
 }
 
 int gsk_nl_fill_counters(struct sk_buff *skb, struct gsk_net *gn)
 {
 	u64 val[GPE_CNT_N];
-	struct nlattr *nest;
 	int i;
 
 	gsk_node_counters(gn, val);
+
 	for (i = 0; i < GPE_CNT_N; i++) {
+		struct nlattr *nest;
+
 		nest = nla_nest_start(skb, GSOCK_A_COUNTERS_COUNTER);
-		if (!nest ||
-		    nla_put_string(skb, GSOCK_A_COUNTER_NAME,
+		if (!nest)
+			return -EMSGSIZE;
+
+		if (nla_put_string(skb, GSOCK_A_COUNTER_NAME,
 				   gpe_counter_names[i]) ||
 		    gsk_put_u64(skb, GSOCK_A_COUNTER_VALUE, val[i]))
 			return -EMSGSIZE;

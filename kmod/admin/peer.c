@@ -23,9 +23,11 @@ static void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
 	ev.peer.discovered = !peer->config_id;
 	ev.peer.config_id = peer->config_id;
 	ev.peer.unreachable = peer->unreachable_reported;
+
 	gsk_run_task(gn, &ev);
 }
 
+/* Return true if an interface in the VRF of the device @bound has @addr. */
 static bool gsk_addr_present(struct gsk_net *gn, const struct gsk_addr *addr,
 			     int bound)
 {
@@ -35,30 +37,36 @@ static bool gsk_addr_present(struct gsk_net *gn, const struct gsk_addr *addr,
 	       state == GSOCK_BEARER_STATE_TENTATIVE;
 }
 
-/*
- * Return true if @addr belongs to this node, in the VRF of any of its bearers. The
- * address of a bearer does, even after it was removed from its interface. The IP
- * address of a bearer with a different port may be another node behind NAT.
- */
+/* Return true if @addr belongs to this node, in the VRF of any of its bearers. */
 static bool gsk_addr_is_local(struct gsk_net *gn, const struct gsk_addr *addr)
 {
 	struct gsk_bearers *b = gn->bearers;
-	bool local = !b->n_bearers && gsk_addr_present(gn, addr, 0);
+	bool local = false;
 	int i;
 
+	/* This holds even after the address was removed from its interface. */
 	if (gsk_bearer_find(b, addr))
 		return true;
+
+	if (!b->n_bearers)
+		local = gsk_addr_present(gn, addr, 0);
+
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
-		if (!gsk_bearer_used(&b->bearer[i]))
+		const struct gsk_bearer *brr = &b->bearer[i];
+
+		if (!gsk_bearer_used(brr))
 			continue;
-		if (gsk_addr_equal_ip(&b->bearer[i].addr, addr))
+
+		/* Another port at a bearer's IP address may be a node behind NAT. */
+		if (gsk_addr_equal_ip(&brr->addr, addr))
 			return false;
-		local |= gsk_addr_present(gn, addr, b->bearer[i].bound);
+		if (gsk_addr_present(gn, addr, brr->bound))
+			local = true;
 	}
 	return local;
 }
 
-/* Add to @paths the peers with @config_id, 0 for discovered; return their number. */
+/* Count the peers that have @config_id, and add them to @paths unless that is NULL. */
 static u32 gsk_peers_with_id(const struct gsk_bearers *b, u32 config_id,
 			     unsigned long *paths)
 {
@@ -75,32 +83,37 @@ static u32 gsk_peers_with_id(const struct gsk_bearers *b, u32 config_id,
 	return n;
 }
 
-/* Find out for each peer whether it, or one configured together with it, is local. */
-static void gsk_peers_find_local(struct gsk_net *gn, unsigned long *local)
+/* Add to @paths the used @peer, and the addresses that were configured with it. */
+static void gsk_peer_mark_node(const struct gsk_bearers *b,
+			       const struct gsk_peer *peer,
+			       unsigned long *paths)
 {
-	const struct gsk_peer *peer;
-
-	gsk_for_each_peer(peer, gn->bearers) {
-		if (!peer->used || !gsk_addr_is_local(gn, &peer->addr))
-			continue;
-		__set_bit(peer->path, local);
-		if (peer->config_id)
-			gsk_peers_with_id(gn->bearers, peer->config_id, local);
-	}
+	if (peer->config_id)
+		gsk_peers_with_id(b, peer->config_id, paths);
+	else
+		__set_bit(peer->path, paths);
 }
 
 void gsk_peers_sync(struct gsk_net *gn)
 {
 	DECLARE_BITMAP(local, GPE_PATHS_MAX) = {};
+	struct gsk_bearers *b = gn->bearers;
 	struct gsk_peer *peer;
 
-	gsk_peers_find_local(gn, local);
-	gsk_for_each_peer(peer, gn->bearers) {
+	/* If one address of a configured node is local, that node is this one. */
+	gsk_for_each_peer(peer, b)
+		if (peer->used && gsk_addr_is_local(gn, &peer->addr))
+			gsk_peer_mark_node(b, peer, local);
+
+	gsk_for_each_peer(peer, b) {
 		bool is_local = test_bit(peer->path, local);
 
-		if (!peer->used ||
-		    (is_local == peer->is_local && !peer->changed))
+		if (!peer->used)
 			continue;
+		if (is_local == peer->is_local && !peer->changed)
+			continue;
+
+		/* GPE_EV_PEER_ADD also updates a peer that the engine knows. */
 		if (!is_local)
 			gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_ADD);
 		else if (!peer->is_local)
@@ -115,6 +128,7 @@ static void gsk_peer_remove(struct gsk_net *gn, struct gsk_peer *peer)
 	if (!peer->is_local)
 		gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_DEL);
 	gsk_peer_retire(gn, peer);
+
 	/* A pending expiry must not remove the next peer in this slot. */
 	clear_bit(peer->path, gn->bearers->expired);
 }
@@ -126,64 +140,89 @@ void gsk_peers_del_discovered(struct gsk_net *gn, const struct gsk_bearer *brr)
 	gsk_for_each_peer(peer, gn->bearers) {
 		if (peer->brr != brr)
 			continue;
-		if (!peer->config_id)
-			gsk_peer_remove(gn, peer);
-		else
+
+		/* A peer that was configured later stays, and uses another bearer. */
+		if (peer->config_id)
 			WRITE_ONCE(peer->brr, NULL);
+		else
+			gsk_peer_remove(gn, peer);
 	}
 }
 
-/* Return true if the node on @path is not currently in the cluster. */
-static bool gsk_peer_idle(struct gsk_net *gn, u32 path)
+/* Return true if @peer was only discovered, and its node is not in the cluster. */
+static bool gsk_peer_evictable(struct gsk_net *gn, const struct gsk_peer *peer)
 {
 	struct gpe_peer_info info = {};
 
+	if (!peer->used || peer->config_id)
+		return false;
+
 	spin_lock_bh(&gn->lock);
-	gpe_peer_info(gn->node, path, &info);
+	gpe_peer_info(gn->node, peer->path, &info);
 	spin_unlock_bh(&gn->lock);
 	return !info.in_view;
 }
 
 /*
- * Ensure that @n slots are free. If necessary, remove discovered peers that are
- * not in @keep, and whose node is not in the cluster. With @keep NULL, or if that does
- * not suffice, remove none. Return 0, -ENOSPC, -EDQUOT or -ENOMEM.
+ * Allocate slots until @n are free, or the table has its full size. Return how many
+ * are still missing, or -EDQUOT or -ENOMEM.
  */
-static int gsk_peers_make_room(struct gsk_net *gn, int n,
-			       const unsigned long *keep)
+static int gsk_peers_grow(struct gsk_net *gn, int n)
 {
-	DECLARE_BITMAP(idle, GPE_PATHS_MAX) = {};
 	struct gsk_bearers *b = gn->bearers;
 	struct gsk_peer *peer;
-	u32 path;
+	int n_free = 0;
 
 	gsk_for_each_peer(peer, b)
-		n -= !peer->used;
-	for (; n > 0 && b->n_peers < GPE_PATHS_MAX; n--) {
+		if (!peer->used)
+			n_free++;
+
+	while (n_free < n && b->n_peers < GPE_PATHS_MAX) {
 		int err = gsk_node_add_slot(gn);
 
 		if (err)
 			return err;
+		n_free++;
 	}
+	return max(n - n_free, 0);
+}
+
+/*
+ * Ensure that @n slots are free. If the table is full, evict peers that are not in
+ * @keep, but only if that suffices. Return 0, -ENOSPC, -EDQUOT or -ENOMEM.
+ */
+static int gsk_peers_make_room(struct gsk_net *gn, int n,
+			       const unsigned long *keep)
+{
+	DECLARE_BITMAP(victims, GPE_PATHS_MAX) = {};
+	struct gsk_bearers *b = gn->bearers;
+	struct gsk_peer *peer;
+	int missing;
+	u32 path;
+
+	missing = gsk_peers_grow(gn, n);
+	if (missing < 0)
+		return missing;
+
 	gsk_for_each_peer(peer, b) {
-		if (n <= 0 || !keep || !peer->used || peer->config_id ||
-		    test_bit(peer->path, keep) ||
-		    !gsk_peer_idle(gn, peer->path))
+		if (!missing)
+			break;
+		if (test_bit(peer->path, keep) || !gsk_peer_evictable(gn, peer))
 			continue;
-		__set_bit(peer->path, idle);
-		n--;
+		__set_bit(peer->path, victims);
+		missing--;
 	}
-	if (n > 0)
+	if (missing)
 		return -ENOSPC;
-	for_each_set_bit(path, idle, GPE_PATHS_MAX)
+
+	for_each_set_bit(path, victims, GPE_PATHS_MAX)
 		gsk_peer_remove(gn, b->peer[path]);
 	return 0;
 }
 
 /*
  * Create a peer: either configured, with @config_id, or discovered by the
- * bearer @brr. gsk_peers_sync() reports the peer to the engine. Return false if
- * the peer exists, or if no slot is free.
+ * bearer @brr. Return false if the peer exists, or if no slot is free.
  */
 static bool gsk_peer_new(struct gsk_bearers *b, const struct gsk_addr *addr,
 			 u32 config_id, struct gsk_bearer *brr)
@@ -192,10 +231,13 @@ static bool gsk_peer_new(struct gsk_bearers *b, const struct gsk_addr *addr,
 
 	if (gsk_peer_find(b, addr))
 		return false;
+
 	gsk_for_each_peer(peer, b) {
 		if (peer->used)
 			continue;
+
 		peer->addr = *addr;
+		/* Hide it from the engine until gsk_peers_sync() has checked it. */
 		peer->is_local = true;
 		peer->config_id = config_id;
 		peer->brr = brr;
@@ -206,49 +248,67 @@ static bool gsk_peer_new(struct gsk_bearers *b, const struct gsk_addr *addr,
 	return false;
 }
 
+/* Return a configuration id that no peer has. */
+static u32 gsk_config_id_new(struct gsk_bearers *b)
+{
+	u32 config_id;
+
+	do {
+		config_id = gsk_id_next(&b->last_config_id, U32_MAX);
+	} while (gsk_peers_with_id(b, config_id, NULL));
+	return config_id;
+}
+
+/* Return true if @paths, which includes the whole node of @peer, is just that node. */
+static bool gsk_peers_are_one_node(const struct gsk_bearers *b,
+				   const struct gsk_peer *peer,
+				   const unsigned long *paths)
+{
+	return peer->config_id &&
+	       bitmap_weight(paths, GPE_PATHS_MAX) ==
+		       gsk_peers_with_id(b, peer->config_id, NULL);
+}
+
 int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 		 struct netlink_ext_ack *extack)
 {
-	struct gsk_bearers *b = gn->bearers;
-	u32 i, config_id, n_new = 0;
-	struct gsk_peer *peer = NULL;
 	DECLARE_BITMAP(known, GPE_PATHS_MAX) = {};
+	struct gsk_bearers *b = gn->bearers;
+	u32 i, path, config_id, n_new = 0;
+	struct gsk_peer *peer = NULL;
 	int err;
 
 	lockdep_assert_held(&gn->cfg_lock);
 	gsk_reserve_set_memcg(gn);
+
+	/* An address that is known already brings in the others of its node. */
 	for (i = 0; i < n; i++) {
 		peer = gsk_peer_find(b, &addr[i]);
-		if (!peer)
-			n_new++;
-		else if (peer->config_id)
-			gsk_peers_with_id(b, peer->config_id, known);
+		if (peer)
+			gsk_peer_mark_node(b, peer, known);
 		else
-			__set_bit(peer->path, known);
+			n_new++;
 	}
-	/* Nothing changes if all addresses are configured as one node. */
-	if (!n_new && peer->config_id &&
-	    bitmap_weight(known, GPE_PATHS_MAX) ==
-		    gsk_peers_with_id(b, peer->config_id, NULL)) {
+	if (!n_new && gsk_peers_are_one_node(b, peer, known)) {
 		NL_SET_ERR_MSG(extack, "peer already exists");
 		return -EEXIST;
 	}
+
 	err = gsk_peers_make_room(gn, n_new, known);
 	if (err == -ENOSPC)
 		NL_SET_ERR_MSG(extack, "a node has at most 1024 peers");
 	if (err)
 		return err;
-	do {
-		config_id = gsk_id_next(&b->last_config_id, U32_MAX);
-	} while (gsk_peers_with_id(b, config_id, NULL));
+
+	/* Give all addresses one id. A discovered peer thereby ceases to expire. */
+	config_id = gsk_config_id_new(b);
 	for (i = 0; i < n; i++)
 		gsk_peer_new(b, &addr[i], config_id, NULL);
-	/* A discovered peer becomes a configured one, which does not expire. */
-	for_each_set_bit(i, known, GPE_PATHS_MAX) {
-		peer = b->peer[i];
-		peer->config_id = config_id;
-		peer->changed = true;
+	for_each_set_bit(path, known, GPE_PATHS_MAX) {
+		b->peer[path]->config_id = config_id;
+		b->peer[path]->changed = true;
 	}
+
 	gsk_peers_sync(gn);
 	return 0;
 }
@@ -256,19 +316,20 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		 struct netlink_ext_ack *extack)
 {
-	struct gsk_bearers *b = gn->bearers;
-	struct gsk_peer *peer = gsk_peer_find(b, addr);
+	struct gsk_peer *peer = gsk_peer_find(gn->bearers, addr);
 
 	lockdep_assert_held(&gn->cfg_lock);
+
 	if (!peer) {
 		NL_SET_ERR_MSG(extack, "no such peer");
 		return -ENOENT;
 	}
+
 	gsk_peer_remove(gn, peer);
 	return 0;
 }
 
-/* Add what @brr has discovered. If no slot is free, a later announcement retries. */
+/* Create peers for the addresses that @brr has discovered. */
 static void gsk_peers_add_discovered(struct gsk_bearer *brr)
 {
 	struct gsk_addr found[GSK_DISCOVERED_MAX];
@@ -278,23 +339,31 @@ static void gsk_peers_add_discovered(struct gsk_bearer *brr)
 	spin_lock_bh(&gn->lock);
 	n = kfifo_out(&brr->discovered, found, GSK_DISCOVERED_MAX);
 	spin_unlock_bh(&gn->lock);
-	/* The slot of the bearer may have been reused since the announcement. */
-	for (i = 0; i < n; i++)
-		if (brr->mcast_peer.used &&
-		    brr->addr.family == found[i].family &&
-		    !gsk_peers_make_room(gn, 1, NULL) &&
-		    gsk_peer_new(gn->bearers, &found[i], 0, brr))
+
+	for (i = 0; i < n; i++) {
+		/* The slot of the bearer may have been reused since the announcement. */
+		if (!brr->mcast_peer.used ||
+		    brr->addr.family != found[i].family)
+			continue;
+
+		/* Discovery evicts no peer. A later announcement tries again. */
+		if (gsk_peers_grow(gn, 1))
+			continue;
+
+		if (gsk_peer_new(gn->bearers, &found[i], 0, brr))
 			gsk_peers_sync(gn);
+	}
 }
 
 /* Report a change of the path MTU or of the reachability of @peer to the engine. */
-static void gsk_peer_update_mtu(struct gsk_net *gn, struct gsk_peer *peer)
+static void gsk_peer_update_route(struct gsk_net *gn, struct gsk_peer *peer)
 {
 	bool unreachable = READ_ONCE(peer->unreachable);
 	u32 mtu = READ_ONCE(peer->route_mtu);
 
 	if (peer->mtu == mtu && peer->unreachable_reported == unreachable)
 		return;
+
 	peer->mtu = mtu;
 	peer->unreachable_reported = unreachable;
 	gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_ADD);
@@ -311,15 +380,22 @@ void gsk_peers_update(struct gsk_net *gn)
 	int i;
 
 	mutex_lock(&gn->cfg_lock);
+
 	gsk_for_each_peer(peer, b) {
+		bool expired = test_and_clear_bit(peer->path, b->expired);
+
+		if (!peer->used)
+			continue;
+
 		/* A peer that has been configured since it expired stays. */
-		if (test_and_clear_bit(peer->path, b->expired) && peer->used &&
-		    !peer->config_id)
+		if (expired && !peer->config_id)
 			gsk_peer_remove(gn, peer);
-		else if (peer->used && !peer->is_local)
-			gsk_peer_update_mtu(gn, peer);
+		else if (!peer->is_local)
+			gsk_peer_update_route(gn, peer);
 	}
+
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		gsk_peers_add_discovered(&b->bearer[i]);
+
 	mutex_unlock(&gn->cfg_lock);
 }

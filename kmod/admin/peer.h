@@ -7,7 +7,9 @@
 /* Worker: add discovered peers, remove expired ones, and report changed routes. */
 void gsk_peers_update(struct gsk_net *gn);
 
-/* All functions below need a node and cfg_lock. Add @n addresses of one remote node. */
+/* The functions below need a node and cfg_lock. */
+
+/* Configure the @n addresses at @addr, at least one, as those of one remote node. */
 int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 		 struct netlink_ext_ack *extack);
 int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,

@@ -15,7 +15,9 @@
 #include "member/order.h"
 #include "node/setup.h"
 
+/* Maximum number of directories of groups in one namespace. */
 #define GSK_SYSFS_MAX 1024
+/* No group has this directory, since a "%" in its name is escaped. */
 #define GSK_NODE_NAME "%node"
 
 /**
@@ -74,8 +76,10 @@ static int gsk_group_snapshot(struct gsk_dev *gd, struct gsk_group_snapshot *s)
 	{                                                                    \
 		struct gsk_group_snapshot s;                                 \
 		int err = gsk_group_snapshot(to_gsk_dev(dev), &s);           \
-									     \
-		return err ?: sysfs_emit(buf, fmt "\n", __VA_ARGS__);        \
+                                                                             \
+		if (err)                                                     \
+			return err;                                          \
+		return sysfs_emit(buf, fmt "\n", __VA_ARGS__);               \
 	}                                                                    \
 	static DEVICE_ATTR_RO(name)
 
@@ -83,7 +87,8 @@ GSK_GROUP_ATTR(view_id, "%llu.%llu", s.info.installed.epoch,
 	       s.info.installed.seq);
 GSK_GROUP_ATTR(members, "%u", s.members);
 GSK_GROUP_ATTR(order, "%s", gsk_orders[gsk_props_order(&s.info.props)]);
-GSK_GROUP_ATTR(msg_max, "%u", s.info.props.msg_max ?: GROUP_MSG_MAX);
+GSK_GROUP_ATTR(msg_max, "%u",
+	       s.info.props.msg_max ? s.info.props.msg_max : GROUP_MSG_MAX);
 GSK_GROUP_ATTR(local_members, "%u", s.stats.locals);
 GSK_GROUP_ATTR(backlog, "%u", s.info.backlog);
 GSK_GROUP_ATTR(queue_len, "%u", s.stats.queued);
@@ -139,9 +144,9 @@ static const struct attribute_group gsk_node_attr_group = {
 	.attrs = gsk_node_attrs,
 };
 
-static const struct attribute_group *gsk_node_groups[] = {
-	&gsk_node_attr_group, &gsk_counter_group, NULL
-};
+static const struct attribute_group *gsk_node_groups[] = { &gsk_node_attr_group,
+							   &gsk_counter_group,
+							   NULL };
 
 /* ---- the class ---- */
 
@@ -165,10 +170,11 @@ static struct class gsk_class = {
 /* Escape as %XX the bytes that are special in a path or in a device name. */
 static void gsk_sysfs_name(const char *name, char *out)
 {
-	bool dots = !strcmp(name, ".") || !strcmp(name, "..");
+	bool only_dots = !strcmp(name, ".") || !strcmp(name, "..");
 
 	for (; *name; name++) {
-		if (*name == '!' || *name == '%' || (dots && *name == '.'))
+		/* The driver core uses "!" for "/". */
+		if (only_dots || *name == '!' || *name == '%')
 			out += sprintf(out, "%%%02X", (u8)*name);
 		else
 			*out++ = *name;
@@ -186,34 +192,45 @@ static struct gsk_dev *gsk_dev_find(struct gsk_net *gn, const char *name)
 	return NULL;
 }
 
-/* If this fails, the next change of the group tries again. */
+/* Add the directory of the group @name, or of the node if that is "". */
 static void gsk_dev_add(struct gsk_net *gn, const char *name)
 {
-	char dir[3 * GROUP_NAME_MAX + 1];
-	struct gsk_dev *gd = kzalloc(sizeof(*gd), GFP_KERNEL);
+	/* An escaped byte takes three. */
+	char dir[3 * GROUP_NAME_MAX + 1] = GSK_NODE_NAME;
+	bool is_group = *name;
+	struct gsk_dev *gd;
 
+	gd = kzalloc(sizeof(*gd), GFP_KERNEL);
 	if (!gd)
 		return;
-	gsk_sysfs_name(name, dir);
 	strscpy(gd->name, name, sizeof(gd->name));
 	gd->gn = gn;
+
 	device_initialize(&gd->dev);
 	gd->dev.class = &gsk_class;
-	gd->dev.groups = *name ? gsk_group_groups : gsk_node_groups;
+	gd->dev.groups = is_group ? gsk_group_groups : gsk_node_groups;
 	dev_set_uevent_suppress(&gd->dev, true);
-	if (dev_set_name(&gd->dev, "%s", *name ? dir : GSK_NODE_NAME) ||
-	    device_add(&gd->dev)) {
+
+	if (is_group)
+		gsk_sysfs_name(name, dir);
+	if (dev_set_name(&gd->dev, "%s", dir) || device_add(&gd->dev)) {
+		/* This frees @gd. The next change of the group tries again. */
 		put_device(&gd->dev);
 		return;
 	}
+
 	list_add_tail(&gd->list, &gn->sysfs.devs);
-	gn->sysfs.n += !!*name;
+	if (is_group)
+		gn->sysfs.n++;
 }
 
 static void gsk_dev_del(struct gsk_net *gn, struct gsk_dev *gd)
 {
+	bool is_group = *gd->name;
+
 	list_del(&gd->list);
-	gn->sysfs.n -= !!*gd->name;
+	if (is_group)
+		gn->sysfs.n--;
 	device_unregister(&gd->dev);
 }
 
@@ -248,6 +265,7 @@ int gsk_sysfs_init(void)
 		attr->show = gsk_counter_show;
 		gsk_counter_attrs[i] = &attr->attr;
 	}
+
 	return class_register(&gsk_class);
 }
 
