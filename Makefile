@@ -100,6 +100,7 @@ packages-check-deb := lint
 packages-check-machines := machines
 packages-machines := machines
 packages-deb := deb
+packages-html := html
 $(foreach goal,bench bench-socket bench-kit bench-store,$(eval packages-$(goal) := bench))
 goal_packages := $(strip $(foreach goal,$(MAKECMDGOALS),$(packages-$(goal))))
 
@@ -133,7 +134,8 @@ $(1)/%.o: %.c | $(3)
 -include $(shell find $(1) -name '*.d' 2>/dev/null)
 endef
 
-include kmod/build.mk libgsock/build.mk tools/build.mk tools/packaging/build.mk selftests/build.mk
+include kmod/build.mk libgsock/build.mk tools/build.mk tools/packaging/build.mk selftests/build.mk \
+	tools/docs/build.mk
 
 clean: ## remove build/, including the downloaded kernels
 	rm -rf $(B)

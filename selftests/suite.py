@@ -233,6 +233,7 @@ def host_tests():
              'lib build/obj/libgsock-internal.a', quick=True),
         Test('python-abi', 'selftests/lib/python_abi.py', 'lib', quick=True),
         Test('python-package', 'selftests/packaging/python.sh'),
+        make('html', 'html', 'build/manual/kernel-doc'),
         Test('apt', 'selftests/packaging/apt.sh'),
         Test('install-private', 'selftests/packaging/private.sh', 'lib tools'),
         Test('runner', 'selftests/test_check.py', quick=True),

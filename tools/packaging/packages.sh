@@ -56,8 +56,21 @@ requirements() {
 		requirements guest
 		echo tmux program tmux
 		;;
+	html)
+		cat <<-END
+			make			program make
+			mandoc			program mandoc
+			python3-sphinx		python sphinx
+			python3-myst-parser	python myst_parser
+			perl			perl Pod::Usage
+			apt			program apt-get
+			dpkg			program dpkg-deb
+			debian-archive-keyring	file /usr/share/keyrings/debian-archive-keyring.gpg
+		END
+		;;
 	test)
 		requirements play
+		requirements html
 		cat <<-END
 			abigail-tools		program abidiff
 			bc			program bc
