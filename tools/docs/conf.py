@@ -28,5 +28,16 @@ html_theme_options = {
     'font_size': '16px',
 }
 html_sidebars = {'**': ['about.html', 'searchbox.html', 'navigation.html']}
+html_static_path = ['custom.css']
 html_copy_source = False
 html_show_copyright = False
+
+
+def omit_filler(app, what, name, obj, options, lines):
+    """Remove the docstring that Python gives to each field of a named tuple."""
+    if lines and lines[0].startswith('Alias for field number'):
+        lines.clear()
+
+
+def setup(app):
+    app.connect('autodoc-process-docstring', omit_filler)

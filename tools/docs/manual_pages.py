@@ -24,7 +24,6 @@ NODES = {
     'div': nodes.block_quote,
     'section': nodes.section,
     'a': nodes.inline,
-    'br': nodes.inline,
 }
 INLINE = (nodes.Text, nodes.Inline)
 
@@ -67,6 +66,14 @@ def convert_definitions(element):
     return definitions
 
 
+def convert_example(element):
+    # mandoc precedes an indented line by a line break, on a line of its own.
+    for line_break in element.iter('br'):
+        line_break.tail = (line_break.tail or '').removeprefix('\n')
+    text = text_of(element).strip('\n')
+    return nodes.literal_block(text, text, language='c' if 'int main(' in text else 'none')
+
+
 def convert(element):
     """Return the node for an element of mandoc's output."""
     if element.tag in ('h1', 'h2'):
@@ -74,8 +81,9 @@ def convert(element):
     if element.tag == 'dl':
         return convert_definitions(element)
     if element.tag == 'pre':
-        text = text_of(element).strip('\n')
-        return nodes.literal_block(text, text, language='c' if 'int main(' in text else 'none')
+        return convert_example(element)
+    if element.tag == 'br':
+        return nodes.raw(text='<br>', format='html')
     if element.tag not in NODES:
         raise SphinxError(f'mandoc has written <{element.tag}>; add it to {__file__}')
 
