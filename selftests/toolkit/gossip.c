@@ -11,7 +11,7 @@
 #define ROUND_MS 500
 /* The longest epoch of MEMBERS_MAX members. */
 #define EPOCH 20
-/* Rounds from the last fault until everything is right: see toolkit.rst. */
+/* Rounds from the last fault until everything is right: see experimental.rst. */
 #define RECOVERY (30 + 3 * EPOCH)
 
 /**

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The parts of a typed channel; toolkit.rst has the rules, CH1 to CH10. A function that
+ * The parts of a typed channel; experimental.rst has the rules, CH1 to CH10. A function that
  * returns int returns 0 or -errno, and its error is final unless it says otherwise.
  */
 #ifndef FLOW_CHANNEL_H

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Push-sum in both directions, with repeats and epochs; rules G4 to G10 of toolkit.rst. */
+/* Push-sum in both directions, with repeats and epochs; rules G4 to G10 of experimental.rst. */
 #include <errno.h>
 #include <math.h>
 #include <sys/param.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Aggregation of named values by gossip; see toolkit.rst. */
+/* Aggregation of named values by gossip; see experimental.rst. */
 #ifndef KIT_GOSSIP_AGGREGATE_H
 #define KIT_GOSSIP_AGGREGATE_H
 

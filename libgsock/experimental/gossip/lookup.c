@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Lookup by Kelips; rules G14 to G16 of toolkit.rst. */
+/* Lookup by Kelips; rules G14 to G16 of experimental.rst. */
 #include <errno.h>
 #include "gossip/member.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A member or reader of a gossip group, with its overlays and its index; see toolkit.rst. */
+/* A member or reader of a gossip group, with its overlays and its index; see experimental.rst. */
 #ifndef KIT_GOSSIP_MEMBER_H
 #define KIT_GOSSIP_MEMBER_H
 

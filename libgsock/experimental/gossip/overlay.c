@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* A ring and a tree by T-Man; rules G12 and G13 of toolkit.rst. */
+/* A ring and a tree by T-Man; rules G12 and G13 of experimental.rst. */
 #include <sys/param.h>
 #include "gossip/member.h"
 

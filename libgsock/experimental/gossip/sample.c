@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Rounds, and peer sampling by Cyclon; rules G1 to G3 of toolkit.rst. */
+/* Rounds, and peer sampling by Cyclon; rules G1 to G3 of experimental.rst. */
 #include <errno.h>
 #include <sys/param.h>
 #include "gossip/gossip.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Majority quorums with reconfiguration; toolkit.rst has the rules Q1 to Q4. */
+/* Majority quorums with reconfiguration; experimental.rst has the rules Q1 to Q4. */
 #ifndef KIT_MAJORITY_H
 #define KIT_MAJORITY_H
 

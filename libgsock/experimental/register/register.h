@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the quorum systems of a memory share; toolkit.rst has the rules.
+ * What the quorum systems of a memory share; experimental.rst has the rules.
  *
  * An operation has a query phase, which finds the highest tag in a quorum, and a
  * propagation phase, which stores a value in a quorum. The common code chooses the

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * SQUARE (Gramoli, Anceaume and Virgillito, SAC 2007): the servers divide a torus into
- * zones, whose rows and columns are the quorums. toolkit.rst has the rules.
+ * zones, whose rows and columns are the quorums. experimental.rst has the rules.
  */
 #ifndef KIT_SQUARE_H
 #define KIT_SQUARE_H

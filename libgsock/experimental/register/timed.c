@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Timed quorums (Gramoli and Raynal, OPODIS 2007); rules TQ1 to TQ8 of toolkit.rst. */
+/* Timed quorums (Gramoli and Raynal, OPODIS 2007); rules TQ1 to TQ8 of experimental.rst. */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/param.h>

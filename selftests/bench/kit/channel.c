@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Control packets of a reliable channel at 5 % loss, for the four classes of reliable
- * multicast. "Typed channels" in toolkit.rst compares each with its classic protocol.
+ * multicast. "Typed channels" in experimental.rst compares each with its classic protocol.
  */
 #include <stdlib.h>
 #include "channel/channel.h"

@@ -2,7 +2,7 @@
 /*
  * Turn the syntax tree of an object into a flat program. One walk over the tree resolves
  * the names, checks the types and the limits, copies the embedded objects in, and decides
- * which flows are shared and which are local (F1 in toolkit.rst).
+ * which flows are shared and which are local (F1 in experimental.rst).
  */
 #include <stdio.h>
 #include "lang/compiler.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The proofs of "same", "up" and "s-up"; rule F7 in toolkit.rst.
+ * The proofs of "same", "up" and "s-up"; rule F7 in experimental.rst.
  *
  * A function here returns a doubt: the first reason why a property may not hold, or no
  * doubt if it is proved. Only the qualifiers of inputs are assumed.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The round protocol of one member, without a socket or a clock. toolkit.rst has its
+ * The round protocol of one member, without a socket or a clock. experimental.rst has its
  * rules, F2 to F6.
  *
  * The owner passes in the views and messages of a group, in the order of group(7). In
