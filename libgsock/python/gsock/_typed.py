@@ -20,7 +20,7 @@ from . import _native as c
 from ._client import RemoteError
 from ._group import Group, Query, Record, _open, _payload
 from ._loop import P
-from ._records import Evicted, Message, Order, Props, Reason, Reply, StateKind, View, Xfer
+from ._records import Message, Order, Props, Reason, Reply, StateKind, View, Xfer
 from ._replica import is_local_error
 from ._signature import Signature
 from ._transfer import State
@@ -401,8 +401,6 @@ class TypedGroup:
         elif isinstance(record, State):
             self._handle_state(record)
             self.socket._io.notify(_PROGRESS)
-        elif isinstance(record, Evicted):
-            raise c.error(self.name, errno.ECONNRESET, f"evicted ({record.reason}): join again")
 
     def _parse(self, table: Dict[str, Signature],
                message: Message) -> Tuple[Signature, int, List[Any]]:
