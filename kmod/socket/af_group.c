@@ -146,7 +146,7 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
  */
 static void gsk_write_space(struct sock *sk)
 {
-	__poll_t events = EPOLLOUT | EPOLLWRNORM | EPOLLWRBAND;
+	__poll_t events = EPOLLOUT | EPOLLWRNORM | EPOLLMSG;
 	struct socket_wq *wq;
 
 	if (gsk_wants(gsk_sk(sk), GROUP_EV_STABLE))
@@ -206,8 +206,9 @@ static __poll_t gsk_poll(struct file *file, struct socket *sock,
 		}
 		if (writable)
 			mask |= EPOLLOUT | EPOLLWRNORM;
+		/* Not EPOLLWRBAND, which select() would take for room to send. */
 		if (gsk->joined && gsk_request_result(gsk) != -EINPROGRESS)
-			mask |= EPOLLWRBAND;
+			mask |= EPOLLMSG;
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	return mask;

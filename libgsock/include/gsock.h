@@ -150,7 +150,7 @@ int gsock_get_owner(int fd, struct group_owner *owner, size_t size);
  * clients keep their rights. -EPERM: without CAP_NET_ADMIN, only the owner may
  * change the mode, or the user group to another that the owner belongs to.
  * -EINVAL: invalid user or mode. -EINPROGRESS: the socket is nonblocking, or
- * SO_SNDTIMEO has expired; poll for POLLWRBAND, and then take the result from the
+ * SO_SNDTIMEO has expired; poll for POLLMSG, and then take the result from the
  * field request_error of gsock_get_status(). -EINTR: a signal arrived; the request
  * goes on likewise. -EALREADY: nothing was requested, because another request of
  * this socket is in progress.

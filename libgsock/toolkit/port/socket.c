@@ -494,7 +494,7 @@ static void check_owner(struct kit_sock *s)
 
 	/* Come back when the cluster has decided on the mode. */
 	if (err == -EINPROGRESS) {
-		err = kit_watch(s->loop, &s->watch, EPOLLWRBAND);
+		err = kit_watch(s->loop, &s->watch, EPOLLMSG);
 		if (!err)
 			return;
 	}

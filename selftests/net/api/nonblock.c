@@ -6,6 +6,7 @@
  */
 #define _GNU_SOURCE
 #include <signal.h>
+#include <sys/select.h>
 #include "harness.h"
 #include "nodes.h"
 #include "sockets.h"
@@ -62,7 +63,7 @@ static int request_error(int fd)
 /* Wait for the end of the request of @fd, and return its error number. */
 static int await_request(int fd)
 {
-	if (!(wait_for(fd, POLLWRBAND) & POLLWRBAND))
+	if (!(wait_for(fd, POLLMSG) & POLLMSG))
 		return -ETIMEDOUT;
 	return request_error(fd);
 }
@@ -96,11 +97,11 @@ FIXTURE_TEARDOWN(cut_off)
 TEST_F(cut_off, a_change_of_the_mode_goes_on)
 {
 	EXPECT_EQ(0, request_error(self->fd));
-	EXPECT_EQ(POLLWRBAND, polled(self->fd, POLLWRBAND));
+	EXPECT_EQ(POLLMSG, polled(self->fd, POLLMSG));
 
 	EXPECT_EQ(-EINPROGRESS, set_mode(self->fd, 0640));
 	EXPECT_EQ(EINPROGRESS, request_error(self->fd));
-	EXPECT_EQ(0, polled(self->fd, POLLWRBAND));
+	EXPECT_EQ(0, polled(self->fd, POLLMSG));
 	EXPECT_EQ(-EINPROGRESS, set_mode(self->fd, 0640));
 	EXPECT_EQ(-EALREADY, set_mode(self->fd, 0600));
 	EXPECT_EQ(-EALREADY, evict(self->fd, self->remote));
@@ -143,6 +144,21 @@ TEST_F(cut_off, a_socket_that_leaves_does_not_learn_the_decision)
 	EXPECT_EQ(0, shutdown(self->fd, SHUT_WR));
 	EXPECT_EQ(ECONNRESET, request_error(self->fd));
 	EXPECT_EQ(-ENOTCONN, set_mode(self->fd, 0600));
+	ASSERT_EQ(0, set_link("up"));
+}
+
+TEST_F(cut_off, select_does_not_take_the_end_of_a_request_for_room_to_send)
+{
+	struct timeval no_wait = {};
+	fd_set writable;
+
+	/* The socket cannot send, but stays in the group while the link is down. */
+	EXPECT_EQ(0, shutdown(self->fd, SHUT_WR));
+	EXPECT_EQ(POLLMSG, polled(self->fd, POLLMSG));
+
+	FD_ZERO(&writable);
+	FD_SET(self->fd, &writable);
+	EXPECT_EQ(0, select(self->fd + 1, NULL, &writable, NULL, &no_wait));
 	ASSERT_EQ(0, set_link("up"));
 }
 
