@@ -483,8 +483,9 @@ static void forge_data(struct forger *f, u8 what)
 	forge_begin(f, GPE_PK_DATA);
 	f->len += gpe_wire_body_len(region, tag);
 	n = forge_items(f, what, grp, seq, n, &payload);
-	gpe_wire_body(f->hdr + GPE_WIRE_HDR, region, seq, stable, origin, tag,
-		      repair, n);
+	gpe_wire_body(f->hdr + GPE_WIRE_HDR, &(struct gpe_stream_body){
+		.mask = &region, .tag = tag, .seq = seq, .upto = stable,
+		.nr = origin, .items = n, .repair = repair });
 	if (one_in(f, 8)) {
 		gpe_wire_by_tree(f->hdr + GPE_WIRE_HDR, 0);
 		((struct gpe_w_clear *)f->hdr)->flags =
@@ -512,13 +513,14 @@ static void forge_stream(struct forger *f)
 		type = GPE_PK_FLUSHED;
 	forge_begin(f, type);
 	if (type == GPE_PK_REPAIR) {
-		f->len += gpe_wire_body(f->hdr + f->len, region, from, last,
-					rank, dir, false, 0);
+		f->len += gpe_wire_body(f->hdr + f->len, &(struct gpe_stream_body){
+			.mask = &region, .tag = dir, .seq = from,
+			.upto = last, .nr = rank });
 	} else {
 		last = n ? from : last;
-		f->len += gpe_wire_body(f->hdr + f->len, region, last,
-					draw(f, 2) * last, by_tree ? rank : n,
-					dir, false, 0);
+		f->len += gpe_wire_body(f->hdr + f->len, &(struct gpe_stream_body){
+			.mask = &region, .tag = dir, .seq = last,
+			.upto = draw(f, 2) * last, .nr = by_tree ? rank : n });
 		if (by_tree) {
 			gpe_wire_by_tree(f->hdr + GPE_WIRE_HDR, n);
 			gpe_wire_listeners(f->hdr + GPE_WIRE_HDR, one_in(f, 4),

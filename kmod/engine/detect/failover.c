@@ -305,8 +305,13 @@ bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 /* Write a data probe or its ACK, with @nonce as the sequence number. */
 static u32 gpe_data_probe_write(u8 *body, u64 nonce)
 {
-	return gpe_wire_body(body, GPE_SET_NONE, nonce, 0, GPE_DATA_PROBE,
-			     false, false, 0);
+	const struct gpe_stream_body fields = {
+		.mask = &GPE_SET_NONE,
+		.seq = nonce,
+		.nr = GPE_DATA_PROBE,
+	};
+
+	return gpe_wire_body(body, &fields);
 }
 
 bool gpe_data_probe_send(struct gpe_node *node, struct gpe_path *to)

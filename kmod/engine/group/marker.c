@@ -121,6 +121,7 @@ static bool gpe_flushed_send(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u32 parent = rgn->tree.parent;
 	u32 to = parent == GPE_NO_RANK ? rgn->sequencer : parent;
+	struct gpe_stream_body fields;
 	u64 index;
 	u32 len;
 	u8 *p;
@@ -133,7 +134,13 @@ static bool gpe_flushed_send(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	p = gpe_rank_begin(ctx, to, GPE_PK_FLUSHED);
 	if (!p)
 		return false;
-	len = gpe_wire_body(p, rgn->mask, index, 0, 0, rgn->tag, false, 0);
+
+	fields = (struct gpe_stream_body){
+		.mask = &rgn->mask,
+		.tag = rgn->tag,
+		.seq = index,
+	};
+	len = gpe_wire_body(p, &fields);
 	gpe_control_end(ctx, p, len);
 
 	rgn->own->tree_index = index;

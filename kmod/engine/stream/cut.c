@@ -319,6 +319,7 @@ static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    u32 rank, u32 holder, u64 from, u64 to)
 {
 	struct gpe_range gaps[GPE_FETCH_RANGES];
+	struct gpe_stream_body fields;
 	u32 i, n;
 
 	/* The next round waits until @holder has had time to reply. */
@@ -334,8 +335,14 @@ static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		if (!body)
 			return false;
 
-		len = gpe_wire_body(body, rgn->mask, gaps[i].from, gaps[i].to,
-				    rank, rgn->tag, false, 0);
+		fields = (struct gpe_stream_body){
+			.mask = &rgn->mask,
+			.tag = rgn->tag,
+			.seq = gaps[i].from,
+			.upto = gaps[i].to,
+			.nr = rank,
+		};
+		len = gpe_wire_body(body, &fields);
 		gpe_control_end(ctx, body, len);
 	}
 	return true;

@@ -391,6 +391,7 @@ static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	struct gpe_datagram dgram = { .base = *req->cursor };
 	bool repair = req->kind == GPE_SEND_REPAIR;
 	struct gpe_msg *msg;
+	struct gpe_stream_body fields;
 	u64 next;
 	u8 *body;
 
@@ -411,8 +412,16 @@ static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	next = dgram.base + dgram.n;
 	*req->cursor = next;
 
-	gpe_wire_body(body, rgn->mask, dgram.base, s->stable, req->origin,
-		      rgn->tag, repair, dgram.n);
+	fields = (struct gpe_stream_body){
+		.mask = &rgn->mask,
+		.tag = rgn->tag,
+		.seq = dgram.base,
+		.upto = s->stable,
+		.nr = req->origin,
+		.items = dgram.n,
+		.repair = repair,
+	};
+	gpe_wire_body(body, &fields);
 	if (!repair) {
 		if (s->by_tree || s != rgn->own)
 			gpe_wire_by_tree(body, 0);
@@ -762,6 +771,7 @@ static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	struct gpe_range nacks[GPE_NACKS_MAX];
 	bool needed = true, listeners_below = false;
 	u32 to = gpe_tree_upstream(rgn, s);
+	struct gpe_stream_body fields;
 	u32 n_nacks, i, len;
 	u8 *hdr, *body;
 
@@ -782,9 +792,14 @@ static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	/* In the tree, the field for the number of NACKs names the stream. */
 	len = gpe_wire_open(ctx, hdr, GPE_PK_ACK, ctx->ep.nodes[to].inc);
 	body = hdr + len;
-	len += gpe_wire_body(body, rgn->mask, pos.cum, pos.stable,
-			     s->by_tree ? s->rank : n_nacks, rgn->tag, false,
-			     0);
+	fields = (struct gpe_stream_body){
+		.mask = &rgn->mask,
+		.tag = rgn->tag,
+		.seq = pos.cum,
+		.upto = pos.stable,
+		.nr = s->by_tree ? s->rank : n_nacks,
+	};
+	len += gpe_wire_body(body, &fields);
 	if (s->by_tree) {
 		gpe_wire_by_tree(body, n_nacks);
 		gpe_wire_listeners(body, s->mcast_score, listeners_below);
@@ -814,6 +829,7 @@ static bool gpe_tx_status(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			  const struct gpe_stream *s, u64 last,
 			  struct gpe_set to)
 {
+	struct gpe_stream_body fields;
 	u8 *hdr, *body;
 	u32 len;
 
@@ -826,8 +842,14 @@ static bool gpe_tx_status(struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 	len = gpe_wire_open(ctx, hdr, GPE_PK_STATUS, 0);
 	body = hdr + len;
-	len += gpe_wire_body(body, rgn->mask, last, s->stable,
-			     s->by_tree ? s->rank : 0, rgn->tag, false, 0);
+	fields = (struct gpe_stream_body){
+		.mask = &rgn->mask,
+		.tag = rgn->tag,
+		.seq = last,
+		.upto = s->stable,
+		.nr = s->by_tree ? s->rank : 0,
+	};
+	len += gpe_wire_body(body, &fields);
 	if (s->by_tree)
 		gpe_wire_by_tree(body, 0);
 	else if (s->held)

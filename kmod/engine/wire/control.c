@@ -27,6 +27,7 @@ u8 *gpe_control_begin(struct gpe_ctx *ctx, struct gpe_dests to,
 
 	if (!p)
 		return NULL;
+
 	gpe_wire_open(ctx, p, type, dst_inc);
 	((struct gpe_w_clear *)p)->version = version;
 	return p + GPE_WIRE_HDR;
@@ -43,6 +44,8 @@ void gpe_control_end(struct gpe_ctx *ctx, u8 *body, u32 len)
 	const struct gpe_w_clear *w = (const void *)(body - GPE_WIRE_HDR);
 
 	gpe_wire_close(body - GPE_WIRE_HDR, GPE_WIRE_HDR + len);
+
+	/* Without a version that the receiver speaks, cancel the packet. */
 	gpe_send_end(ctx, w->version ? GPE_WIRE_HDR + len : 0);
 }
 
@@ -62,8 +65,12 @@ static void gpe_keys_encode(struct gpe_w_keys *w,
 		w->id[i] = cpu_to_be32(report->keys.id[i]);
 	w->step_id = cpu_to_be32(report->step_id);
 	w->step_op = report->step_op;
-	w->flags = report->keys.no_plain * GPE_W_KEYS_NO_PLAIN |
-		   report->secure * GPE_W_KEYS_SECURE;
+
+	w->flags = 0;
+	if (report->keys.no_plain)
+		w->flags |= GPE_W_KEYS_NO_PLAIN;
+	if (report->secure)
+		w->flags |= GPE_W_KEYS_SECURE;
 }
 
 /* Return false if a field is out of range. */
@@ -78,8 +85,15 @@ static bool gpe_keys_decode(struct gpe_key_report *report,
 	report->step_op = w->step_op;
 	report->keys.no_plain = w->flags & GPE_W_KEYS_NO_PLAIN;
 	report->secure = w->flags & GPE_W_KEYS_SECURE;
+
 	return w->step_op <= GPE_KEY_DEL &&
 	       !(w->flags & ~(GPE_W_KEYS_NO_PLAIN | GPE_W_KEYS_SECURE));
+}
+
+/* The two sets of a heartbeat take no space unless they are used. */
+static u32 gpe_ranks_len(const struct gpe_pkt_hb *hb)
+{
+	return hb->by_rank ? gpe_set_wire_len(hb->ranks) : 0;
 }
 
 static u32 gpe_late_len(const struct gpe_pkt_hb *hb)
@@ -87,11 +101,37 @@ static u32 gpe_late_len(const struct gpe_pkt_hb *hb)
 	return gpe_set_empty(hb->late) ? 0 : gpe_set_wire_len(hb->late);
 }
 
+/* Encode whom the sender receives from. Return the end of the two sets. */
+static u8 *gpe_heard_encode(struct gpe_w_hb *w, const struct gpe_pkt_hb *hb)
+{
+	u8 *end = (u8 *)(w->heard + hb->n);
+	u32 i;
+
+	w->proxy = cpu_to_be32(hb->proxy);
+	w->heard_inc = cpu_to_be64(hb->heard_inc);
+	w->echo = cpu_to_be32(hb->echo);
+	w->excess = cpu_to_be16(hb->excess);
+
+	w->first_id = cpu_to_be32(hb->first_id);
+	w->last_id = cpu_to_be32(hb->last_id);
+	w->n = hb->n;
+	for (i = 0; i < hb->n; i++) {
+		w->heard[i].id = cpu_to_be32(hb->heard[i].id);
+		w->heard[i].inc = cpu_to_be32(hb->heard[i].inc);
+	}
+
+	w->ranks_len = gpe_ranks_len(hb);
+	w->late_len = gpe_late_len(hb);
+	end += gpe_set_put(end, &hb->ranks, w->ranks_len);
+	end += gpe_set_put(end, &hb->late, w->late_len);
+	return end;
+}
+
 u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 {
 	struct gpe_w_hb *w = (void *)p;
-	u32 i, host = strlen(hb->host);
-	u8 *end = (u8 *)(w->heard + hb->n);
+	u32 host_len = strlen(hb->host);
+	u8 *host;
 
 	w->max_epoch = cpu_to_be64(hb->max_epoch);
 	w->nonce = cpu_to_be64(hb->nonce);
@@ -100,32 +140,19 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 	w->view_votes = cpu_to_be16(hb->view_votes);
 	w->state = hb->state;
 	w->rank = cpu_to_be16(hb->rank);
-	w->ranks_len = hb->by_rank ? gpe_set_wire_len(hb->ranks) : 0;
-	w->heard_inc = cpu_to_be64(hb->heard_inc);
-	w->echo = cpu_to_be32(hb->echo);
-	w->excess = cpu_to_be16(hb->excess);
-	w->first_id = cpu_to_be32(hb->first_id);
-	w->last_id = cpu_to_be32(hb->last_id);
-	w->proxy = cpu_to_be32(hb->proxy);
-	w->late_len = gpe_late_len(hb);
 	w->flags = hb->flags;
-	w->n = hb->n;
 	w->lag_ms = cpu_to_be16(hb->lag_ms);
 	w->response_ms = cpu_to_be16(hb->response_ms);
 	w->lease_until = cpu_to_be32(hb->lease_until);
 	w->lease_ms = cpu_to_be16(hb->lease_ms);
 	w->version = hb->version;
 	w->version_set = hb->version_set;
-	w->host_len = host;
+	w->host_len = host_len;
 	gpe_keys_encode(&w->keys, &hb->keys);
-	for (i = 0; i < hb->n; i++) {
-		w->heard[i].id = cpu_to_be32(hb->heard[i].id);
-		w->heard[i].inc = cpu_to_be32(hb->heard[i].inc);
-	}
-	end += gpe_set_put(end, &hb->ranks, w->ranks_len);
-	end += gpe_set_put(end, &hb->late, w->late_len);
-	memcpy(end, hb->host, host);
-	return end + host - p;
+
+	host = gpe_heard_encode(w, hb);
+	memcpy(host, hb->host, host_len);
+	return host + host_len - p;
 }
 
 u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad)
@@ -164,23 +191,19 @@ u32 gpe_control_expelled(u8 *p, const struct gpe_expulsions *list, u64 digest)
 	return sizeof(*w) + list->n * sizeof(w->entry[0]);
 }
 
-static int gpe_refuse_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
+static int gpe_expelled_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
 {
 	const struct gpe_w_expelled *w = (const void *)p;
-	u32 i;
+	u32 i, full;
 
-	if (!len)
+	if (len < sizeof(*w))
 		return GPE_BAD(SHORT);
-	r->reason = w->reason;
-	if (r->reason != GPE_REFUSE_EXPELLED)
-		return len == 1 && r->reason == GPE_REFUSE_DUP_ID ?
-			       0 :
-			       GPE_BAD(MALFORMED);
-	if (len < sizeof(*w) || len < sizeof(*w) + w->n * sizeof(w->entry[0]))
+	full = sizeof(*w) + w->n * sizeof(w->entry[0]);
+	if (len < full)
 		return GPE_BAD(SHORT);
-	if (w->n > GPE_EXPELLED_MAX ||
-	    len > sizeof(*w) + w->n * sizeof(w->entry[0]))
+	if (len > full || w->n > GPE_EXPELLED_MAX)
 		return GPE_BAD(MALFORMED);
+
 	r->digest = be64_to_cpu(w->digest);
 	r->list.n = w->n;
 	for (i = 0; i < w->n; i++) {
@@ -194,11 +217,24 @@ static int gpe_refuse_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
 	return 0;
 }
 
+static int gpe_refuse_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
+{
+	if (!len)
+		return GPE_BAD(SHORT);
+
+	r->reason = p[0];
+	if (r->reason == GPE_REFUSE_EXPELLED)
+		return gpe_expelled_decode(p, len, r);
+	if (r->reason != GPE_REFUSE_DUP_ID || len != 1)
+		return GPE_BAD(MALFORMED);
+	return 0;
+}
+
 /* Decode whom the sender receives from; return false if that is malformed. */
 static bool gpe_heard_decode(struct gpe_pkt_hb *hb, const struct gpe_w_hb *w)
 {
 	const u8 *sets = (const u8 *)(w->heard + hb->n);
-	u32 i, id;
+	u32 i, prev_id;
 
 	hb->proxy = be32_to_cpu(w->proxy);
 	hb->heard_inc = be64_to_cpu(w->heard_inc);
@@ -206,25 +242,45 @@ static bool gpe_heard_decode(struct gpe_pkt_hb *hb, const struct gpe_w_hb *w)
 	hb->excess = be16_to_cpu(w->excess);
 	hb->first_id = be32_to_cpu(w->first_id);
 	hb->last_id = be32_to_cpu(w->last_id);
-	for (i = 0, id = hb->first_id; i < hb->n; id = hb->heard[i++].id) {
+
+	/* The ids are sorted, and lie between the first and the last. */
+	prev_id = hb->first_id;
+	for (i = 0; i < hb->n; i++) {
 		hb->heard[i].id = be32_to_cpu(w->heard[i].id);
 		hb->heard[i].inc = be32_to_cpu(w->heard[i].inc);
-		if (!hb->heard[i].id || hb->heard[i].id < id)
+		if (!hb->heard[i].id || hb->heard[i].id < prev_id)
 			return false;
+		prev_id = hb->heard[i].id;
 	}
+	if (prev_id > hb->last_id)
+		return false;
+
+	/* Each set must have exactly the length that the encoder would give it. */
 	hb->by_rank = gpe_set_get(sets, w->ranks_len, &hb->ranks);
 	gpe_set_get(sets + w->ranks_len, w->late_len, &hb->late);
-	return id <= hb->last_id && w->late_len == gpe_late_len(hb) &&
-	       w->ranks_len == (hb->by_rank ? gpe_set_wire_len(hb->ranks) : 0);
+	return w->ranks_len == gpe_ranks_len(hb) &&
+	       w->late_len == gpe_late_len(hb);
+}
+
+/* Return true if the fields of fixed size in @hb are within their ranges. */
+static bool gpe_hb_ok(const struct gpe_pkt_hb *hb)
+{
+	if (hb->votes > GPE_VOTES_MAX || hb->expected > GPE_EXPECTED_MAX ||
+	    hb->view_votes > GPE_VOTES_MAX * GPE_NODES_MAX)
+		return false;
+
+	return hb->max_epoch < GPE_EPOCH_LIMIT && hb->state <= GPE_ST_STOPPED &&
+	       hb->rank < GPE_NODES_MAX && hb->n <= GPE_HEARD_MAX;
 }
 
 static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 {
 	const struct gpe_w_hb *w = (const void *)p;
-	u32 host, full;
+	u32 host_len, full;
 
 	if (len < GPE_LEN(hb))
 		return GPE_BAD(SHORT);
+
 	hb->max_epoch = be64_to_cpu(w->max_epoch);
 	hb->nonce = be64_to_cpu(w->nonce);
 	hb->votes = be16_to_cpu(w->votes);
@@ -240,23 +296,22 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	hb->lease_ms = be16_to_cpu(w->lease_ms);
 	hb->version = w->version;
 	hb->version_set = w->version_set;
-	host = w->host_len;
-	if (hb->max_epoch >= GPE_EPOCH_LIMIT || hb->votes > GPE_VOTES_MAX ||
-	    hb->expected > GPE_EXPECTED_MAX ||
-	    hb->view_votes > GPE_VOTES_MAX * GPE_NODES_MAX ||
-	    hb->state > GPE_ST_STOPPED || hb->rank >= GPE_NODES_MAX ||
-	    hb->n > GPE_HEARD_MAX || host > GPE_HOST_MAX ||
+	host_len = w->host_len;
+	if (!gpe_hb_ok(hb) || host_len > GPE_HOST_MAX ||
 	    !gpe_keys_decode(&hb->keys, &w->keys))
 		return GPE_BAD(MALFORMED);
+
 	full = GPE_LEN(hb) + hb->n * GPE_LEN(heard) + w->ranks_len +
-	       w->late_len + host;
+	       w->late_len + host_len;
 	if (len != full)
 		return len < full ? GPE_BAD(SHORT) : GPE_BAD(MALFORMED);
 	if (!gpe_heard_decode(hb, w))
 		return GPE_BAD(MALFORMED);
+
+	/* The host name ends the body, and must not contain a NUL. */
 	memset(hb->host, 0, sizeof(hb->host));
-	memcpy(hb->host, p + len - host, host);
-	if (strlen(hb->host) != host || !gpe_host_ok(hb->host))
+	memcpy(hb->host, p + len - host_len, host_len);
+	if (strlen(hb->host) != host_len || !gpe_host_ok(hb->host))
 		return GPE_BAD(MALFORMED);
 	return 0;
 }
@@ -282,6 +337,7 @@ static int gpe_hello_decode(const u8 *p, u32 len, struct gpe_pkt_hello *hello)
 		return GPE_BAD(SHORT);
 	if (w->n > GPE_BEARERS_MAX)
 		return GPE_BAD(MALFORMED);
+
 	hello->n = w->n;
 	for (i = 0; i < hello->n; i++)
 		hello->addr_hash[i] = be64_to_cpu(w->addr_hash[i]);
@@ -308,12 +364,14 @@ static int gpe_challenge_decode(const u8 *p, u32 len,
 
 	if (len < sizeof(*w))
 		return GPE_BAD(SHORT);
+
 	c->nonce = be64_to_cpu(w->nonce);
 	c->addr_hash = be64_to_cpu(w->addr_hash);
 	c->inc = be64_to_cpu(w->inc);
 	c->highest = be64_to_cpu(w->highest);
 	c->version_min = w->version_min;
 	c->version_max = w->version_max;
+
 	if (!c->nonce || c->version_min > c->version_max)
 		return GPE_BAD(MALFORMED);
 	return 0;
@@ -388,6 +446,7 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 
 	if (len < GPE_LEN(ballot))
 		return GPE_BAD(SHORT);
+
 	v->closing = be64_to_cpu(w->closing);
 	v->ballot.nr = be64_to_cpu(w->nr);
 	v->ballot.id = be32_to_cpu(w->id);
@@ -399,35 +458,45 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	v->off = be32_to_cpu(w->off);
 	v->nonce = be64_to_cpu(w->nonce);
 	v->part = w->part;
+
 	if (v->len > len - GPE_LEN(ballot))
 		return GPE_BAD(SHORT);
 	if (v->len != len - GPE_LEN(ballot))
 		return GPE_BAD(MALFORMED);
+
 	if (v->closing >= GPE_EPOCH_LIMIT || v->ballot.nr >= GPE_EPOCH_LIMIT ||
 	    w->zero || w->zero2 || !gpe_ballot_ok(pkt->type, v))
 		return GPE_BAD(MALFORMED);
 	if (v->parts && pkt->type != GPE_PK_GET)
 		return GPE_BAD(MALFORMED);
+
 	/* Only a Paxos decision can be requested without its ballot number. */
 	if (!v->ballot.id && v->kind != GPE_BK_DECISION)
 		return GPE_BAD(MALFORMED);
 	return 0;
 }
 
+static int gpe_probe_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
+{
+	const struct gpe_w_probe *w = (const void *)p;
+
+	if (len < GPE_PROBE_LEN)
+		return GPE_BAD(SHORT);
+	if (len > GPE_PROBE_LEN)
+		return GPE_BAD(MALFORMED);
+
+	hb->nonce = be64_to_cpu(w->nonce);
+	hb->pad = be32_to_cpu(w->pad);
+	return hb->nonce ? 0 : GPE_BAD(MALFORMED);
+}
+
 int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 {
-	const struct gpe_w_probe *probe = (const void *)p;
-
 	switch (pkt->type) {
 	case GPE_PK_HB:
 		return gpe_hb_decode(p, len, &pkt->hb);
 	case GPE_PK_PROBE:
-		if (len != GPE_PROBE_LEN)
-			return len < GPE_PROBE_LEN ? GPE_BAD(SHORT) :
-						     GPE_BAD(MALFORMED);
-		pkt->hb.nonce = be64_to_cpu(probe->nonce);
-		pkt->hb.pad = be32_to_cpu(probe->pad);
-		return pkt->hb.nonce ? 0 : GPE_BAD(MALFORMED);
+		return gpe_probe_decode(p, len, &pkt->hb);
 	case GPE_PK_GOODBYE:
 		return len ? GPE_BAD(MALFORMED) : 0;
 	case GPE_PK_HELLO:

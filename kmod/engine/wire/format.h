@@ -16,9 +16,12 @@
 /* Return true if the @len bytes at @p are printable ASCII without spaces. */
 static inline bool gpe_printable(const u8 *p, u32 len)
 {
-	while (len && p[len - 1] >= 0x21 && p[len - 1] <= 0x7e)
-		len--;
-	return !len;
+	u32 i;
+
+	for (i = 0; i < len; i++)
+		if (p[i] < '!' || p[i] > '~')
+			return false;
+	return true;
 }
 
 struct gpe_w_vid {
@@ -28,7 +31,8 @@ struct gpe_w_vid {
 
 static inline struct gpe_w_vid gpe_vid_to_wire(struct gpe_vid vid)
 {
-	return (struct gpe_w_vid){ cpu_to_be64(vid.epoch), cpu_to_be64(vid.seq) };
+	return (struct gpe_w_vid){ cpu_to_be64(vid.epoch),
+				   cpu_to_be64(vid.seq) };
 }
 
 static inline struct gpe_vid gpe_vid_from_wire(struct gpe_w_vid w)
@@ -319,10 +323,16 @@ struct gpe_w_chan {
 	__be32 dst_port;
 } __packed;
 
+#define GPE_W_PROPS_RESYNC 1
+#define GPE_W_PROPS_ASSIGNED 2 /* gpe_perm.assigned */
+#define GPE_W_PROPS_SECURE 4
+#define GPE_W_PROPS_FLAGS \
+	(GPE_W_PROPS_RESYNC | GPE_W_PROPS_ASSIGNED | GPE_W_PROPS_SECURE)
+
 struct gpe_w_props {
 	u8 order;
 	u8 orders;
-	u8 flags; /* 1: resync, 2: perm.assigned, 4: secure */
+	u8 flags; /* GPE_W_PROPS_* */
 	u8 max_recipients;
 	__be32 state_bytes;
 	__be32 msg_max;
@@ -334,7 +344,7 @@ struct gpe_w_props {
 } __packed;
 
 struct gpe_w_ident {
-	u8 len;			/* bytes that follow; 0: no identity */
+	u8 len; /* bytes that follow; 0: no identity */
 	__be32 pid;
 	__be32 uid;
 	__be32 gid;
@@ -360,7 +370,7 @@ struct gpe_w_branch {
 /* Directory request for GPE_OP_XFER. */
 struct gpe_w_xfer_request {
 	u8 op;
-	u8 flags;		/* GPE_REQ_* */
+	u8 flags; /* GPE_REQ_* */
 	__be32 port;
 	__be64 grp_id;
 	u8 hint[GPE_HINT_LEN];
@@ -369,6 +379,9 @@ struct gpe_w_xfer_request {
 	struct gpe_w_timeline history[GPE_ANCESTORS];
 } __packed;
 
+#define GPE_W_CRED_PRIVILEGED 1
+#define GPE_W_CRED_TRUNCATED 2
+
 /*
  * Any other directory request. Followed by struct gpe_w_perm (GPE_OP_PERM), the
  * group name, an identity, and the supplementary gids.
@@ -376,10 +389,10 @@ struct gpe_w_xfer_request {
 struct gpe_w_request {
 	u8 op;
 	u8 name_len;
-	__be16 reason;		/* join: high byte is the identity's length */
+	__be16 reason; /* join: high byte is the identity's length */
 	__be32 port;
 	struct gpe_w_props props;
-	u8 cred_flags;
+	u8 cred_flags; /* GPE_W_CRED_* */
 	u8 n_groups;
 } __packed;
 

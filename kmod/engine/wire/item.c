@@ -7,7 +7,9 @@
 #include "wire/packet.h"
 
 /* The highest signal number that fits into a wait status. */
-#define GPE_SIGNAL_MAX		127
+#define GPE_SIGNAL_MAX 127
+/* Length of a supplementary gid in a request. */
+#define GPE_GID_LEN 4
 
 static_assert(GPE_LEN(log) + GPE_LEN(props) + GPE_NAME_MAX +
 		      GPE_LEN(port_range) + GPE_IDENT_LEN <=
@@ -17,7 +19,7 @@ static_assert(GPE_LEN(xfer_request) <= GPE_INLINE_MAX);
 static_assert(GPE_LEN(log) + 2 * GPE_LEN(port_range) + GPE_LEN(branch) <=
 	      GPE_INLINE_MAX);
 static_assert(GPE_LEN(request) + GPE_NAME_MAX + GPE_IDENT_LEN +
-		      4 * GPE_CRED_GROUPS_MAX <=
+		      GPE_GID_LEN * GPE_CRED_GROUPS_MAX <=
 	      GPE_INLINE_MAX);
 
 int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
@@ -33,6 +35,7 @@ int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	body->n = head->n;
 	if (len != sizeof(*head) + body->n * sizeof(*w))
 		return GPE_BAD(SHORT);
+
 	for (i = 0; i < body->n; i++, w++) {
 		body->c[i].grp_id = be64_to_cpu(w->grp_id);
 		body->c[i].since_index = be64_to_cpu(w->since_index);
@@ -42,6 +45,7 @@ int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		body->c[i].kind = w->kind;
 		body->c[i].idle = (s16)be16_to_cpu(w->idle);
 		body->c[i].flags = w->flags;
+
 		if (w->kind > GPE_CREDIT_RECALL ||
 		    w->flags > (GPE_CREDIT_SLOW | GPE_CREDIT_WAIT) ||
 		    body->c[i].need > GPE_MSG_MAX + GPE_RECORD_COST)
@@ -52,10 +56,18 @@ int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 
 void gpe_props_encode(const struct gpe_props *props, struct gpe_w_props *w)
 {
+	u8 flags = 0;
+
+	if (props->resync)
+		flags |= GPE_W_PROPS_RESYNC;
+	if (props->perm.assigned)
+		flags |= GPE_W_PROPS_ASSIGNED;
+	if (props->secure)
+		flags |= GPE_W_PROPS_SECURE;
+
 	w->order = props->order;
 	w->orders = props->orders;
-	w->flags = props->resync | props->perm.assigned << 1 |
-		   props->secure << 2;
+	w->flags = flags;
 	w->max_recipients = props->max_recipients;
 	w->state_bytes = cpu_to_be32(props->state_bytes);
 	w->msg_max = cpu_to_be32(props->msg_max);
@@ -71,15 +83,15 @@ void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w)
 	memset(props, 0, sizeof(*props));
 	props->order = w->order;
 	props->orders = w->orders;
-	props->resync = w->flags & 1;
+	props->resync = w->flags & GPE_W_PROPS_RESYNC;
 	props->max_recipients = w->max_recipients;
 	props->state_bytes = be32_to_cpu(w->state_bytes);
 	props->msg_max = be32_to_cpu(w->msg_max);
 	props->perm.uid = be32_to_cpu(w->uid);
 	props->perm.gid = be32_to_cpu(w->gid);
 	props->perm.mode = be16_to_cpu(w->mode);
-	props->perm.assigned = w->flags & 2;
-	props->secure = w->flags & 4;
+	props->perm.assigned = w->flags & GPE_W_PROPS_ASSIGNED;
+	props->secure = w->flags & GPE_W_PROPS_SECURE;
 	props->slow_ms = be32_to_cpu(w->slow_ms);
 	memcpy(props->type, w->type, sizeof(w->type));
 }
@@ -140,8 +152,11 @@ static u8 gpe_xfer_request_encode(const struct gpe_request *req,
 				  struct gpe_w_xfer_request *w)
 {
 	w->op = req->op;
-	w->flags = req->reason | req->version.standalone * GPE_REQ_STANDALONE |
-		   req->version.partial * GPE_REQ_PARTIAL;
+	w->flags = req->reason;
+	if (req->version.standalone)
+		w->flags |= GPE_REQ_STANDALONE;
+	if (req->version.partial)
+		w->flags |= GPE_REQ_PARTIAL;
 	w->port = cpu_to_be32(req->port);
 	w->grp_id = cpu_to_be64(req->grp_id);
 	memcpy(w->hint, req->hint, sizeof(w->hint));
@@ -166,23 +181,36 @@ static void gpe_xfer_request_decode(struct gpe_request *req,
 }
 
 /* Return the offset of the group name in a request for @op. */
-static u32 gpe_req_name(u8 op)
+static u32 gpe_req_name_off(u8 op)
 {
 	return GPE_LEN(request) + (op == GPE_OP_PERM ? GPE_LEN(perm) : 0);
 }
 
-static u32 gpe_req_ident(const struct gpe_w_request *w)
+/*
+ * Return the length of the identity, which a join has in the high byte of its
+ * reason.
+ */
+static u32 gpe_req_ident_len(const struct gpe_w_request *w)
 {
 	return gpe_op_enters(w->op) ? be16_to_cpu(w->reason) >> 8 : 0;
+}
+
+/* Return the reason of a request, without that length. */
+static u16 gpe_req_reason(const struct gpe_w_request *w)
+{
+	u16 reason = be16_to_cpu(w->reason);
+
+	return gpe_op_enters(w->op) ? GPE_REASON(reason) : reason;
 }
 
 u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 {
 	struct gpe_w_request *w = (void *)p;
-	u32 name_len, ident_len, at = gpe_req_name(req->op), i;
+	u32 name_len, ident_len, at, i;
 
 	if (req->op == GPE_OP_XFER)
 		return gpe_xfer_request_encode(req, (void *)p);
+
 	name_len = strlen(req->name);
 	ident_len = *req->ident ? 1 + *req->ident : 0;
 	w->op = req->op;
@@ -190,20 +218,29 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 	w->reason = cpu_to_be16(req->reason | ident_len << 8);
 	w->port = cpu_to_be32(req->port);
 	gpe_props_encode(&req->props, &w->props);
-	w->cred_flags = req->cred.privileged | req->cred.truncated << 1;
+
 	w->n_groups = req->cred.n_groups;
-	if (req->op == GPE_OP_PERM)
-		*(struct gpe_w_perm *)(w + 1) = (struct gpe_w_perm){
-			.uid = cpu_to_be32(req->uid),
-			.node.id = cpu_to_be32(req->victim.node),
-			.node.inc = cpu_to_be64(req->victim.inc),
-			.port = cpu_to_be32(req->victim.port),
-		};
+	w->cred_flags = 0;
+	if (req->cred.privileged)
+		w->cred_flags |= GPE_W_CRED_PRIVILEGED;
+	if (req->cred.truncated)
+		w->cred_flags |= GPE_W_CRED_TRUNCATED;
+
+	if (req->op == GPE_OP_PERM) {
+		struct gpe_w_perm *perm = (void *)(w + 1);
+
+		perm->uid = cpu_to_be32(req->uid);
+		perm->node.id = cpu_to_be32(req->victim.node);
+		perm->node.inc = cpu_to_be64(req->victim.inc);
+		perm->port = cpu_to_be32(req->victim.port);
+	}
+
+	at = gpe_req_name_off(req->op);
 	memcpy(p + at, req->name, name_len);
 	at += name_len;
 	memcpy(p + at, req->ident, ident_len);
 	at += ident_len;
-	for (i = 0; i < req->cred.n_groups; i++, at += 4)
+	for (i = 0; i < req->cred.n_groups; i++, at += GPE_GID_LEN)
 		put_unaligned_be32(req->cred.groups[i], p + at);
 	return at;
 }
@@ -211,8 +248,7 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 void gpe_request_decode(struct gpe_request *req, const u8 *p)
 {
 	const struct gpe_w_request *w = (const void *)p;
-	const u8 *groups;
-	u32 i;
+	u32 ident_len, at, i;
 
 	memset(req, 0, sizeof(*req));
 	req->op = w->op;
@@ -220,15 +256,14 @@ void gpe_request_decode(struct gpe_request *req, const u8 *p)
 		gpe_xfer_request_decode(req, (const void *)p);
 		return;
 	}
-	groups = p + gpe_req_name(w->op) + w->name_len + gpe_req_ident(w);
-	req->reason = be16_to_cpu(w->reason) - (gpe_req_ident(w) << 8);
+
+	req->reason = gpe_req_reason(w);
 	req->port = be32_to_cpu(w->port);
 	gpe_props_decode(&req->props, &w->props);
-	req->cred.privileged = w->cred_flags & 1;
-	req->cred.truncated = w->cred_flags >> 1;
+	req->cred.privileged = w->cred_flags & GPE_W_CRED_PRIVILEGED;
+	req->cred.truncated = w->cred_flags & GPE_W_CRED_TRUNCATED;
 	req->cred.n_groups = w->n_groups;
-	for (i = 0; i < req->cred.n_groups; i++)
-		req->cred.groups[i] = get_unaligned_be32(groups + 4 * i);
+
 	if (req->op == GPE_OP_PERM) {
 		const struct gpe_w_perm *perm = (const void *)(w + 1);
 
@@ -237,9 +272,15 @@ void gpe_request_decode(struct gpe_request *req, const u8 *p)
 		req->victim.inc = be64_to_cpu(perm->node.inc);
 		req->victim.port = be32_to_cpu(perm->port);
 	}
-	memcpy(req->name, p + gpe_req_name(req->op), w->name_len);
-	memcpy(req->ident, p + GPE_LEN(request) + w->name_len,
-	       gpe_req_ident(w));
+
+	ident_len = gpe_req_ident_len(w);
+	at = gpe_req_name_off(w->op);
+	memcpy(req->name, p + at, w->name_len);
+	at += w->name_len;
+	memcpy(req->ident, p + at, ident_len);
+	at += ident_len;
+	for (i = 0; i < req->cred.n_groups; i++, at += GPE_GID_LEN)
+		req->cred.groups[i] = get_unaligned_be32(p + at);
 }
 
 u32 gpe_ident_encode(u8 *p, const struct gpe_ident *ident)
@@ -250,6 +291,7 @@ u32 gpe_ident_encode(u8 *p, const struct gpe_ident *ident)
 	*p = len;
 	if (!len)
 		return 1;
+
 	w->pid = cpu_to_be32(ident->pid);
 	w->uid = cpu_to_be32(ident->uid);
 	w->gid = cpu_to_be32(ident->gid);
@@ -259,11 +301,18 @@ u32 gpe_ident_encode(u8 *p, const struct gpe_ident *ident)
 
 u32 gpe_ident_check(const u8 *p, u32 len)
 {
-	if (!len || *p >= len || *p < GPE_IDENT_FIXED || *p >= GPE_IDENT_LEN)
+	u32 size;
+
+	if (!len)
 		return 0;
-	return gpe_printable(p + GPE_LEN(ident), *p - GPE_IDENT_FIXED) ?
-		       1 + *p :
-		       0;
+
+	/* The first byte counts those that follow. */
+	size = 1 + p[0];
+	if (size > len || size < GPE_LEN(ident) || size > GPE_IDENT_LEN)
+		return 0;
+	if (!gpe_printable(p + GPE_LEN(ident), size - GPE_LEN(ident)))
+		return 0;
+	return size;
 }
 
 struct gpe_ident *gpe_ident_decode(const u8 *p, struct gpe_ident *last)
@@ -287,7 +336,8 @@ bool gpe_name_ok(const u8 *p, u32 len)
 bool gpe_props_ok(const struct gpe_w_props *w)
 {
 	return w->order <= GPE_LOSSY && w->orders <= GPE_LEVELS &&
-	       w->flags <= 7 && w->max_recipients <= GPE_RECIPIENTS_MAX &&
+	       !(w->flags & ~GPE_W_PROPS_FLAGS) &&
+	       w->max_recipients <= GPE_RECIPIENTS_MAX &&
 	       be32_to_cpu(w->msg_max) <= GPE_MSG_MAX &&
 	       !(be16_to_cpu(w->mode) & ~GPE_MODES);
 }
@@ -301,60 +351,80 @@ static bool gpe_reason_ok(u8 op, u16 reason)
 {
 	u8 signal = GPE_REASON_SIGNAL(reason);
 
-	if (op == GPE_OP_JOIN)
+	switch (op) {
+	case GPE_OP_JOIN:
 		reason &= ~GPE_JOIN_DONOR;
-	if (gpe_op_enters(op))
 		return !reason || reason == GPE_REASON_MERGED;
-	if (op == GPE_OP_XFER_END)
+	case GPE_OP_CONNECT:
+		return !reason || reason == GPE_REASON_MERGED;
+	case GPE_OP_LEAVE:
+		if (GPE_REASON(reason) == GPE_REASON_KILLED)
+			return signal && signal <= GPE_SIGNAL_MAX;
+		return reason == GPE_REASON_LEAVE || gpe_is_eviction(reason) ||
+		       reason == GPE_REASON_EXIT;
+	case GPE_OP_XFER_END:
 		return reason <= GPE_XFER_END_DISCARD;
-	if (op == GPE_OP_PERM)
+	case GPE_OP_PERM:
 		return GPE_PERM_MASK(reason);
-	if (op != GPE_OP_LEAVE)
-		return false;
-	if (GPE_REASON(reason) == GPE_REASON_KILLED)
-		return signal && signal <= GPE_SIGNAL_MAX;
-	return reason == GPE_REASON_LEAVE || gpe_is_eviction(reason) ||
-	       reason == GPE_REASON_EXIT;
+	}
+	return false;
 }
 
-/*
- * Return true if the @len bytes at @p are GPE_OP_BARRIER or GPE_OP_FLOOR and zeros,
- * except that the byte at offset @at may be as high as @max.
- */
-static bool gpe_is_barrier(const u8 *p, u32 len, u32 at, u8 max)
+/* Return true if @op concerns the nodes of the epoch, and names no group. */
+static bool gpe_op_is_global(u8 op)
 {
-	while (--len)
-		if (p[len] > (len == at ? max : 0))
-			return false;
-	return *p == GPE_OP_BARRIER || *p == GPE_OP_FLOOR;
+	return op == GPE_OP_BARRIER || op == GPE_OP_FLOOR;
+}
+
+/* Validate a request without a group. It has nothing but its op and its reason. */
+static bool gpe_global_request_ok(const struct gpe_w_request *w)
+{
+	const struct gpe_w_request bare = { .op = w->op, .reason = w->reason };
+
+	return gpe_op_is_global(w->op) &&
+	       be16_to_cpu(w->reason) <= GPE_BARRIER_REQ_FORGET &&
+	       !memcmp(w, &bare, sizeof(bare));
+}
+
+/* Validate the credentials of a request. Only joins and GPE_OP_PERM have any. */
+static bool gpe_req_cred_ok(const struct gpe_w_request *w)
+{
+	if (!gpe_op_enters(w->op) && w->op != GPE_OP_PERM)
+		return !w->cred_flags && !w->n_groups;
+
+	return !(w->cred_flags &
+		 ~(GPE_W_CRED_PRIVILEGED | GPE_W_CRED_TRUNCATED)) &&
+	       w->n_groups <= GPE_CRED_GROUPS_MAX;
 }
 
 static bool gpe_request_check(const u8 *p, u32 len)
 {
 	const struct gpe_w_request *w = (const void *)p;
 	const struct gpe_w_xfer_request *xfer = (const void *)p;
-	u32 ident, groups, at;
+	u32 name_off, ident_off, ident_len;
 
-	if (len <= GPE_LEN(request))
-		return len == GPE_LEN(request) &&
-		       gpe_is_barrier(
-			       p, len,
-			       offsetof(struct gpe_w_request, reason) + 1, 1);
+	if (len < GPE_LEN(request))
+		return false;
+	if (len == GPE_LEN(request))
+		return gpe_global_request_ok(w);
 	if (w->op == GPE_OP_XFER)
 		return len == sizeof(*xfer) && xfer->port;
-	groups = w->n_groups;
-	if (w->cred_flags > 3 || groups > GPE_CRED_GROUPS_MAX ||
-	    (!gpe_op_enters(w->op) && w->op != GPE_OP_PERM &&
-	     (w->cred_flags || groups)))
+
+	if (!w->port || !gpe_reason_ok(w->op, gpe_req_reason(w)))
 		return false;
-	ident = gpe_req_ident(w);
-	at = gpe_req_name(w->op) + w->name_len;
-	if (len != at + ident + 4 * groups ||
-	    (ident && gpe_ident_check(p + at, ident) != ident))
+	if (!gpe_props_ok(&w->props) || !gpe_req_cred_ok(w))
 		return false;
-	return gpe_reason_ok(w->op, be16_to_cpu(w->reason) - (ident << 8)) &&
-	       w->port && gpe_props_ok(&w->props) &&
-	       gpe_name_ok(p + gpe_req_name(w->op), w->name_len);
+
+	/* The name, the identity and the gids must fill the rest exactly. */
+	name_off = gpe_req_name_off(w->op);
+	ident_off = name_off + w->name_len;
+	ident_len = gpe_req_ident_len(w);
+	if (len != ident_off + ident_len + GPE_GID_LEN * w->n_groups)
+		return false;
+
+	if (ident_len && gpe_ident_check(p + ident_off, ident_len) != ident_len)
+		return false;
+	return gpe_name_ok(p + name_off, w->name_len);
 }
 
 bool gpe_item_check(u8 type, const u8 *inl, u32 len)
@@ -394,11 +464,13 @@ u8 gpe_log_encode(const struct gpe_log_entry *log, u8 *p)
 	w->ident_len = log->ident_len;
 	w->index = cpu_to_be64(log->index);
 	w->grp_id = cpu_to_be64(log->grp_id);
+
 	if (name_len) {
 		gpe_props_encode(&log->props, (void *)at);
 		memcpy(at + GPE_LEN(props), log->name, name_len);
 		at += GPE_LEN(props) + name_len;
 	}
+
 	for (i = 0; i < log->n; i++, at += GPE_LEN(port_range)) {
 		struct gpe_w_port_range *range = (void *)at;
 
@@ -407,6 +479,7 @@ u8 gpe_log_encode(const struct gpe_log_entry *log, u8 *p)
 		range->extra = log->range[i].extra;
 		range->reason = cpu_to_be16(log->range[i].reason);
 	}
+
 	memcpy(at, log->ident, log->ident_len);
 	return at - p + log->ident_len;
 }
@@ -423,11 +496,13 @@ void gpe_log_decode(struct gpe_log_entry *log, const u8 *p)
 	log->ident_len = w->ident_len;
 	log->index = be64_to_cpu(w->index);
 	log->grp_id = be64_to_cpu(w->grp_id);
+
 	if (w->name_len) {
 		gpe_props_decode(&log->props, (const void *)at);
 		memcpy(log->name, at + GPE_LEN(props), w->name_len);
 		at += GPE_LEN(props) + w->name_len;
 	}
+
 	for (i = 0; i < log->n; i++, at += GPE_LEN(port_range)) {
 		const struct gpe_w_port_range *range = (const void *)at;
 
@@ -437,6 +512,7 @@ void gpe_log_decode(struct gpe_log_entry *log, const u8 *p)
 		log->range[i].reason = be16_to_cpu(range->reason);
 		log->members += log->range[i].extra + 1;
 	}
+
 	memcpy(log->ident, at, log->ident_len);
 }
 
@@ -450,7 +526,8 @@ static bool gpe_idents_ok(const u8 *p, u32 len, u8 ref)
 	u32 at, n;
 
 	for (at = 0; at < len; at += n) {
-		found |= ref == at + 1;
+		if (ref == at + 1)
+			found = true;
 		n = gpe_ident_check(p + at, len - at);
 		if (!n)
 			return false;
@@ -458,24 +535,56 @@ static bool gpe_idents_ok(const u8 *p, u32 len, u8 ref)
 	return found;
 }
 
-/* Validate port range @i of a log entry, except for its rank and port. */
-static bool gpe_port_range_ok(const struct gpe_w_log *w, u32 i, u8 extra,
-			      u16 reason)
+/* Validate the @reason of a recipient in the GPE_OP_XFER entry @w. */
+static bool gpe_recipient_ok(const struct gpe_w_log *w, u16 reason)
 {
-	if (w->op != GPE_OP_XFER)
-		return gpe_reason_ok(w->op, reason);
-	if (extra || i % 2)
-		return !extra && !reason;
+	const u8 flags = GPE_BOOTSTRAP_FORCED | GPE_BOOTSTRAP_STANDALONE;
+
+	/* A bootstrap has one recipient, and carries the new timeline. */
 	if (w->ident_len == GPE_LEN(branch))
 		return w->n == 2 && gpe_is_bootstrap(GPE_XFER_KIND(reason)) &&
-		       GPE_XFER_FLAGS(reason) < 2 * GPE_BOOTSTRAP_STANDALONE;
-	return w->ident_len == GPE_HINT_LEN &&
-	       (reason == GPE_XFER_FROM_DONOR ||
-		reason == GPE_XFER_REASON(GPE_XFER_FROM_DONOR,
-					  GPE_TRANSFER_READER) ||
-		reason == GPE_XFER_WAIT || reason == GPE_XFER_CONFLICT);
+		       !(GPE_XFER_FLAGS(reason) & ~flags);
+
+	if (w->ident_len != GPE_HINT_LEN)
+		return false;
+	return reason == GPE_XFER_FROM_DONOR ||
+	       reason == GPE_XFER_REASON(GPE_XFER_FROM_DONOR,
+					 GPE_TRANSFER_READER) ||
+	       reason == GPE_XFER_WAIT || reason == GPE_XFER_CONFLICT;
 }
 
+/*
+ * Validate @range, number @i of the log entry @w, which has its identities at
+ * @idents.
+ */
+static bool gpe_port_range_ok(const struct gpe_w_log *w,
+			      const struct gpe_w_port_range *range, u32 i,
+			      const u8 *idents)
+{
+	u16 reason = be16_to_cpu(range->reason);
+	u32 port = be32_to_cpu(range->port);
+
+	if (!port || port > U32_MAX - range->extra ||
+	    be16_to_cpu(range->rank) >= GPE_NODES_MAX)
+		return false;
+
+	/* The high byte of a join's reason refers to its identity. */
+	if (gpe_op_enters(w->op))
+		return gpe_idents_ok(idents, w->ident_len, reason >> 8) &&
+		       gpe_reason_ok(w->op, GPE_REASON(reason));
+	if (w->op != GPE_OP_XFER)
+		return gpe_reason_ok(w->op, reason);
+
+	/*
+	 * A transfer is a pair of single members: the recipient, then the
+	 * donor.
+	 */
+	if (range->extra)
+		return false;
+	return i % 2 ? !reason : gpe_recipient_ok(w, reason);
+}
+
+/* Return true if the log entry @w has only the parts that its op permits. */
 static bool gpe_op_ok(const struct gpe_w_log *w)
 {
 	switch (w->op) {
@@ -497,41 +606,37 @@ static bool gpe_op_ok(const struct gpe_w_log *w)
 bool gpe_log_check(const u8 *p, u32 len)
 {
 	const struct gpe_w_log *w = (const void *)p;
+	const struct gpe_w_port_range *range;
 	u32 at = GPE_LEN(log), i;
 
+	if (len < GPE_LEN(log) || len > GPE_INLINE_MAX)
+		return false;
+
+	/* An entry without a group has the barrier's result in place of its id. */
 	if (len == GPE_LEN(log))
-		return gpe_is_barrier(p, offsetof(struct gpe_w_log, index), 0,
-				      0) &&
+		return gpe_op_is_global(w->op) && !w->name_len && !w->n &&
+		       !w->ident_len &&
 		       be64_to_cpu(w->grp_id) <= GPE_BARRIER_FORCED;
-	if (len < GPE_LEN(log) || len > GPE_INLINE_MAX || !w->n ||
-	    w->n > GPE_PORT_RANGES_MAX)
+
+	if (!w->n || w->n > GPE_PORT_RANGES_MAX || !gpe_op_ok(w))
 		return false;
-	if (!gpe_op_ok(w))
-		return false;
+
 	if (w->name_len) {
+		const u8 *name = p + at + GPE_LEN(props);
+
 		at += GPE_LEN(props) + w->name_len;
 		if (len < at || !gpe_props_ok((const void *)(w + 1)) ||
-		    !gpe_name_ok(p + at - w->name_len, w->name_len))
+		    !gpe_name_ok(name, w->name_len))
 			return false;
 	}
+
+	/* The ranges and the identities must fill the rest exactly. */
 	if (len != at + w->n * GPE_LEN(port_range) + w->ident_len)
 		return false;
-	for (i = 0; i < w->n; i++, at += GPE_LEN(port_range)) {
-		const struct gpe_w_port_range *range = (const void *)(p + at);
-		u32 port = be32_to_cpu(range->port);
-		u16 reason = be16_to_cpu(range->reason);
 
-		if (!port || port > U32_MAX - range->extra ||
-		    be16_to_cpu(range->rank) >= GPE_NODES_MAX)
+	range = (const void *)(p + at);
+	for (i = 0; i < w->n; i++)
+		if (!gpe_port_range_ok(w, &range[i], i, p + len - w->ident_len))
 			return false;
-		if (gpe_op_enters(w->op)) {
-			if (!gpe_idents_ok(p + len - w->ident_len, w->ident_len,
-					   reason >> 8))
-				return false;
-			reason = GPE_REASON(reason);
-		}
-		if (!gpe_port_range_ok(w, i, range->extra, reason))
-			return false;
-	}
 	return true;
 }

@@ -58,16 +58,13 @@ struct gpe_version {
 
 /* Flags of a state request. STANDALONE and PARTIAL exist only on the wire. */
 enum {
-	GPE_REQ_PASSIVE =
-		1, /* the application is not ready for a state event */
-	GPE_REQ_RELEASE =
-		2, /* the directory may list it as synced or receiving */
+	GPE_REQ_PASSIVE = 1, /* the program is not ready for a state event */
+	GPE_REQ_RELEASE = 2, /* it may be listed as synced or receiving */
 	GPE_REQ_FORCE = GPE_XFER_FORCE,
 	GPE_REQ_EXISTING = GPE_XFER_EXISTING,
 	GPE_REQ_STANDALONE = 0x10,
 	GPE_REQ_PARTIAL = 0x20,
-	GPE_REQ_UPDATE =
-		0x40, /* only options or the hint differ from the last */
+	GPE_REQ_UPDATE = 0x40, /* only options or the hint have changed */
 	GPE_REQ_READER = 0x80, /* the member lacks write access */
 };
 
@@ -214,12 +211,14 @@ struct gpe_log_entry {
 static inline const u8 *gpe_log_ident(const struct gpe_log_entry *log,
 				      const struct gpe_port_range *range)
 {
-	return range->reason >> 8 ? log->ident + (range->reason >> 8) - 1 :
-				    NULL;
+	u32 ref = range->reason >> 8;
+
+	return ref ? log->ident + ref - 1 : NULL;
 }
 
 /* Decode and validate the body of CREDIT. Return as gpe_wire_decode() does. */
 int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt);
+/* Return true if the @len bytes at @inl are valid for a control item of @type. */
 bool gpe_item_check(u8 type, const u8 *inl, u32 len);
 bool gpe_name_ok(const u8 *p, u32 len);
 /* Validate properties; required before gpe_props_decode(). */

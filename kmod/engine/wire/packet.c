@@ -11,19 +11,25 @@
 #include "wire/control.h"
 #include "wire/item.h"
 
-#define GPE_FLAG_DIR	1
-#define GPE_FLAG_REPAIR	2
+/* gpe_w_stream.flags; see struct gpe_pkt_data and struct gpe_pkt_ack. */
+#define GPE_FLAG_DIR 1 /* the region is that of the directory */
+#define GPE_FLAG_REPAIR 2
 #define GPE_FLAG_ACK_NOW 4
 #define GPE_FLAG_TREE 8
 #define GPE_FLAG_LISTENER 0x10
 #define GPE_FLAG_LISTENERS 0x20
 #define GPE_FLAG_WIDE 0x80 /* struct gpe_w_wide follows */
-#define GPE_ITEM_DST 4
-#define GPE_LEVEL_FRAG	0x80
+#define GPE_DATA_FLAGS \
+	(GPE_FLAG_DIR | GPE_FLAG_REPAIR | GPE_FLAG_ACK_NOW | GPE_FLAG_TREE)
+
 /* Order level in gpe_w_msg.level; the other bits are flags. */
-#define GPE_LEVEL	0x07
+#define GPE_LEVEL 0x07
+#define GPE_LEVEL_FRAG 0x80 /* struct gpe_w_frag is present */
+
+/* Length of the destination port of a unicast or chunk. */
+#define GPE_ITEM_DST 4
 /* Length of the ordering extension up to and including each field. */
-#define GPE_EXT_LAMPORT	offsetof(struct gpe_w_ext, rec)
+#define GPE_EXT_LAMPORT offsetof(struct gpe_w_ext, rec)
 #define GPE_EXT_REC offsetof(struct gpe_w_ext, vec)
 
 u32 gpe_wire_open(struct gpe_ctx *ctx, u8 *p, enum gpe_pkt_type type,
@@ -38,6 +44,7 @@ u32 gpe_wire_open(struct gpe_ctx *ctx, u8 *p, enum gpe_pkt_type type,
 	w->clear.src_inc = cpu_to_be64(ctx->inc);
 	w->clear.number = cpu_to_be64(++ctx->tx_number);
 	w->clear.salt = 0;
+
 	w->type = type;
 	w->hop = GPE_HOP_DIRECT;
 	w->src = cpu_to_be32(ctx->cfg.id);
@@ -57,30 +64,44 @@ void gpe_wire_close(u8 *p, u32 hdr_len)
 /* Turn each destination with a detour into a datagram that precedes the others. */
 static noinline void gpe_send_detours(struct gpe_ctx *ctx, struct gpe_out *out)
 {
-	struct gpe_act_send *send = &out->act[out->n - 1].send, *first;
-	u32 i = send->to.n, nr;
-	struct gpe_w_head *w;
+	struct gpe_act_send *send = &out->act[out->n - 1].send;
+	u32 i = send->to.n;
 
 	while (i--) {
-		nr = gpe_detour_find(ctx, send->to.path[i]);
+		u32 nr = gpe_detour_find(ctx, send->to.path[i]);
+		struct gpe_act_send *relayed = send;
+		struct gpe_w_head *w;
+
 		if (nr == ctx->n_detours)
 			continue;
+
 		/* Datagrams may share the list; only the first one reorders it. */
 		send->to.n--;
 		swap(send->to.path[i], send->to.path[send->to.n]);
-		first = send;
+
+		/*
+		 * The remaining destinations get a copy of the datagram. It
+		 * needs a packet number of its own, because the relay may be
+		 * among them.
+		 */
 		if (send->to.n) {
 			out->act[out->n] = out->act[out->n - 1];
 			send = &out->act[out->n++].send;
 			w = (void *)out->arena + out->used;
-			send->hdr = memcpy(w, first->hdr, first->hdr_len);
+			send->hdr = memcpy(w, relayed->hdr, relayed->hdr_len);
 			out->used += ALIGN(send->hdr_len, 8);
 			w->clear.number = cpu_to_be64(++ctx->tx_number);
 		}
-		w = (void *)first->hdr;
+
+		/*
+		 * The original goes to the relay, and must name its
+		 * destination.
+		 */
+		w = (void *)relayed->hdr;
 		w->hop = GPE_HOP_FIRST;
-		w->dst_inc = w->dst_inc ?: cpu_to_be64(ctx->detour[nr].inc);
-		first->to = (struct gpe_dests){ &ctx->detour[nr].via, 1 };
+		if (!w->dst_inc)
+			w->dst_inc = cpu_to_be64(ctx->detour[nr].inc);
+		relayed->to = (struct gpe_dests){ &ctx->detour[nr].via, 1 };
 	}
 }
 
@@ -93,31 +114,40 @@ void gpe_send_end(struct gpe_ctx *ctx, u32 hdr_len)
 		out->n--;
 		return;
 	}
+
 	send->hdr_len = hdr_len;
 	send->len += hdr_len;
 	out->used += ALIGN(hdr_len, 8);
 	ctx->counters[GPE_CNT_TX_PACKETS] += send->to.n;
+
 	if (unlikely(ctx->n_detours) && !send->no_detour)
 		gpe_send_detours(ctx, out);
 }
 
-u32 __gpe_wire_body(u8 *p, const struct gpe_set *region, u64 seq, u64 upto,
-		    u32 nr, u64 tag, bool repair, u8 n)
+u32 gpe_wire_body(u8 *p, const struct gpe_stream_body *body)
 {
 	struct gpe_w_stream *w = (void *)p;
+	u64 tag = body->tag;
+	u8 flags = 0;
 
-	w->region = gpe_set_low_to_wire(*region);
-	w->seq = cpu_to_be64(seq);
-	w->upto = cpu_to_be64(upto);
-	w->nr = nr;
-	w->flags = (tag == GPE_TAG_DIR ? GPE_FLAG_DIR : 0) |
-		   (repair ? GPE_FLAG_REPAIR : 0);
-	w->items = n;
+	if (tag == GPE_TAG_DIR)
+		flags |= GPE_FLAG_DIR;
+	if (body->repair)
+		flags |= GPE_FLAG_REPAIR;
+
+	w->region = gpe_set_low_to_wire(*body->mask);
+	w->seq = cpu_to_be64(body->seq);
+	w->upto = cpu_to_be64(body->upto);
+	w->nr = body->nr;
+	w->flags = flags;
+	w->items = body->items;
 	w->sequencer = gpe_tag_to_wire(tag);
-	if (!gpe_wide_len(*region, tag))
+	if (!gpe_wide_len(*body->mask, tag))
 		return sizeof(*w);
+
 	w->flags |= GPE_FLAG_WIDE;
-	return sizeof(*w) + gpe_wide_put(p + sizeof(*w), region, tag, nr, 0);
+	return sizeof(*w) +
+	       gpe_wide_put(p + sizeof(*w), body->mask, tag, body->nr, 0);
 }
 
 void gpe_wire_ack_now(u8 *p)
@@ -135,8 +165,12 @@ void gpe_wire_by_tree(u8 *p, u32 ranges)
 
 void gpe_wire_listeners(u8 *p, bool self, bool below)
 {
-	((struct gpe_w_stream *)p)->flags |=
-		self * GPE_FLAG_LISTENER | (self || below) * GPE_FLAG_LISTENERS;
+	struct gpe_w_stream *w = (void *)p;
+
+	if (self)
+		w->flags |= GPE_FLAG_LISTENER;
+	if (self || below)
+		w->flags |= GPE_FLAG_LISTENERS;
 }
 
 u32 gpe_wire_range(u8 *p, u64 from, u64 to)
@@ -157,6 +191,10 @@ u32 gpe_wire_held(u8 *p, u64 seq, struct gpe_set without)
 	       gpe_set_put(w->without, &without, gpe_set_wire_len(without));
 }
 
+/*
+ * Return true for a multicast of causal or stronger order, which has
+ * dependencies.
+ */
 static bool gpe_ordered_level(u8 type, u8 level)
 {
 	return type == GPE_IT_DATA && level >= GPE_CAUSAL;
@@ -172,15 +210,28 @@ static u32 gpe_ext_len(const struct gpe_msg *msg)
 	return GPE_EXT_REC + msg->vec->n * sizeof(__be64);
 }
 
+/* Return the length of a message header up to its ordering extension. */
+static __always_inline u32 gpe_msg_hdr_len(u8 type, u8 flags, bool fragmented)
+{
+	u32 len = GPE_LEN(msg);
+
+	if (type != GPE_IT_DATA)
+		len += GPE_ITEM_DST;
+	if (flags & GPE_MSG_RPC)
+		len += GPE_ITEM_RPC;
+	if (fragmented)
+		len += GPE_LEN(frag);
+	return len;
+}
+
 u32 gpe_wire_item_len(const struct gpe_msg *msg, u32 idx)
 {
 	if (idx)
 		return GPE_LEN(cont);
 	if (gpe_item_is_ctl(msg->type))
 		return GPE_LEN(ctl) + msg->inl_len;
-	return GPE_LEN(msg) + (msg->type != GPE_IT_DATA ? GPE_ITEM_DST : 0) +
-	       (msg->flags & GPE_MSG_RPC ? GPE_ITEM_RPC : 0) +
-	       (msg->n_frags > 1 ? GPE_LEN(frag) : 0) + gpe_ext_len(msg);
+	return gpe_msg_hdr_len(msg->type, msg->flags, msg->n_frags > 1) +
+	       gpe_ext_len(msg);
 }
 
 /*
@@ -240,6 +291,11 @@ u32 gpe_wire_continue(u8 *p, const u8 *prev, u32 body_len,
 
 	if (GPE_ASSERT(len + GPE_LEN(cont) <= GPE_RUN_HDR_MAX))
 		return 0;
+
+	/*
+	 * Rebuild the header of the previous fragment in its short form, and
+	 * advance that.
+	 */
 	memcpy(p, prev, len);
 	len += gpe_cont_put(p + len, msg, idx - 1);
 	((struct gpe_w_head *)p)->hdr_len = cpu_to_be16(len);
@@ -278,14 +334,15 @@ u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 		return gpe_ctl_put(p, msg);
 	if (idx)
 		return gpe_cont_put(p, msg, idx);
+
 	w->type = msg->type;
-	w->level = msg->level | msg->flags |
-		   (msg->n_frags > 1 ? GPE_LEVEL_FRAG : 0);
+	w->level = msg->level | msg->flags;
 	w->ext_len = cpu_to_be16(ext);
 	w->len = cpu_to_be32(msg->len);
 	w->grp_id = cpu_to_be64(msg->grp_id);
 	w->vid = gpe_vid_to_wire(msg->vid);
 	w->port = cpu_to_be32(msg->sender.port);
+
 	if (msg->type != GPE_IT_DATA) {
 		put_unaligned_be32(msg->dst_port, q);
 		q += GPE_ITEM_DST;
@@ -298,23 +355,35 @@ u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 		q += sizeof(*rpc);
 	}
 	if (msg->n_frags > 1) {
+		w->level |= GPE_LEVEL_FRAG;
 		gpe_frag_put((void *)q, msg, 0);
 		q += GPE_LEN(frag);
 	}
+
 	return gpe_ext_put(q, msg, ext) - p;
 }
 
 bool gpe_wire_can_shorten(const struct gpe_msg *msg, const struct gpe_msg *prev)
 {
-	return msg->type == GPE_IT_DATA && prev->type == GPE_IT_DATA &&
-	       msg->n_frags == 1 && prev->n_frags == 1 && !msg->vec &&
-	       msg->level == prev->level && msg->flags == prev->flags &&
-	       !(msg->flags & (GPE_MSG_RPC | GPE_MSG_NO_CREDIT)) &&
-	       msg->grp_id == prev->grp_id &&
-	       msg->vid.epoch == prev->vid.epoch &&
-	       msg->vid.seq == prev->vid.seq &&
-	       msg->sender.port == prev->sender.port &&
-	       msg->lamport - prev->lamport <= U8_MAX &&
+	/* Both must be whole multicasts, and @msg must need no optional field. */
+	if (msg->type != GPE_IT_DATA || prev->type != GPE_IT_DATA)
+		return false;
+	if (msg->n_frags != 1 || prev->n_frags != 1)
+		return false;
+	if (msg->vec || (msg->flags & (GPE_MSG_RPC | GPE_MSG_NO_CREDIT)))
+		return false;
+
+	/* The fields that a short header omits must be equal. */
+	if (msg->level != prev->level || msg->flags != prev->flags)
+		return false;
+	if (msg->grp_id != prev->grp_id ||
+	    msg->sender.port != prev->sender.port)
+		return false;
+	if (msg->vid.epoch != prev->vid.epoch || msg->vid.seq != prev->vid.seq)
+		return false;
+
+	/* The increments must fit their fields. */
+	return msg->lamport - prev->lamport <= U8_MAX &&
 	       msg->dep_rec - prev->dep_rec <= U16_MAX;
 }
 
@@ -330,23 +399,32 @@ u32 gpe_wire_short(u8 *p, const struct gpe_msg *msg, const struct gpe_msg *prev)
 	return sizeof(*w);
 }
 
+/* Decode struct gpe_w_frag, given @it->total. Return false if it is malformed. */
 static bool gpe_decode_frag(const u8 *p, struct gpe_item *it)
 {
 	const struct gpe_w_frag *w = (const void *)p;
+	u32 start, end;
 
 	it->idx = be16_to_cpu(w->idx);
 	it->n_frags = be16_to_cpu(w->n);
 	it->shift = be16_to_cpu(w->shift);
 	it->frag_len = be16_to_cpu(w->len);
+
 	if (it->total > GPE_MSG_MAX || it->n_frags < 2 ||
-	    it->idx >= it->n_frags ||
-	    it->frag_len < GPE_FRAG_MIN - GPE_FRAG_VEC ||
-	    it->frag_len > GPE_FRAG_MAX || it->shift >= it->frag_len ||
+	    it->idx >= it->n_frags)
+		return false;
+	if (it->frag_len < GPE_FRAG_MIN - GPE_FRAG_VEC ||
+	    it->frag_len > GPE_FRAG_MAX)
+		return false;
+
+	/* The fragments must cover the message, and none may be empty. */
+	if (it->shift >= it->frag_len ||
 	    it->n_frags != DIV_ROUND_UP(it->total + it->shift, it->frag_len))
 		return false;
-	it->len = min(it->total,
-		      gpe_frag_off(it->idx + 1, it->frag_len, it->shift)) -
-		  gpe_frag_off(it->idx, it->frag_len, it->shift);
+
+	start = gpe_frag_off(it->idx, it->frag_len, it->shift);
+	end = gpe_frag_off(it->idx + 1, it->frag_len, it->shift);
+	it->len = min(it->total, end) - start;
 	return true;
 }
 
@@ -361,15 +439,22 @@ static bool gpe_decode_ext(const u8 *p, u32 len, struct gpe_item *it)
 	it->lamport = be64_to_cpu(w->lamport);
 	if (it->lamport >= GPE_EPOCH_LIMIT)
 		return false;
+
 	it->rec = 0;
 	it->n_vec = 0;
 	if (!gpe_ordered_level(it->type, it->level))
 		return len == GPE_EXT_LAMPORT;
+
+	/*
+	 * An ordered message names an order record, and may have a vector
+	 * clock.
+	 */
 	if (len < GPE_EXT_REC)
 		return false;
 	it->rec = be64_to_cpu(w->rec);
 	if (len == GPE_EXT_REC)
 		return true;
+
 	it->n_vec = (len - GPE_EXT_REC) / sizeof(__be64);
 	it->vec = p + GPE_EXT_REC;
 	if (len % sizeof(__be64) || it->n_vec > GPE_VEC_MAX)
@@ -387,10 +472,36 @@ static bool gpe_decode_rpc(const u8 *p, struct gpe_item *it)
 
 	it->rpc = w->kind;
 	it->query_id = be32_to_cpu(w->query_id);
+	if (!it->query_id)
+		return false;
+	if (it->rpc == GPE_RPC_QUERY)
+		return true;
+
 	/* Replies are always unicast. */
-	return it->query_id && (it->rpc == GPE_RPC_QUERY ||
-				(it->type == GPE_IT_UNICAST && it->rpc &&
-				 it->rpc <= GPE_RPC_DECLINE));
+	return it->type == GPE_IT_UNICAST && it->rpc &&
+	       it->rpc <= GPE_RPC_DECLINE;
+}
+
+/* Return true if the fields that @it has from the header @w are valid. */
+static __always_inline bool gpe_msg_fields_ok(const struct gpe_w_msg *w,
+					      const struct gpe_item *it)
+{
+	if (!it->vid.epoch || !it->port || it->level > GPE_SAFE ||
+	    it->len > GPE_FRAG_MAX)
+		return false;
+
+	/* A chunk belongs to a channel. It has no group, order or flags. */
+	if (it->type == GPE_IT_CHUNK)
+		return !it->grp_id && !(w->level & ~GPE_LEVEL_FRAG) &&
+		       it->total && it->total <= GPE_CHUNK_MAX;
+
+	/* Of multicasts, only an empty causal one may be sent without credit. */
+	if (it->type == GPE_IT_DATA && (it->flags & GPE_MSG_NO_CREDIT)) {
+		if (w->level != (GPE_MSG_NO_CREDIT | GPE_CAUSAL) || it->total)
+			return false;
+	}
+
+	return it->grp_id;
 }
 
 /* Decode a message header; return its length, or the negated drop reason. */
@@ -402,11 +513,17 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 
 	if (len < GPE_LEN(msg))
 		return -GPE_BAD(SHORT);
+
 	frag = w->level & GPE_LEVEL_FRAG;
+	ext = be16_to_cpu(w->ext_len);
 	it->level = w->level & GPE_LEVEL;
 	it->flags = w->level & GPE_MSG_FLAGS;
-	ext = be16_to_cpu(w->ext_len);
 	it->total = be32_to_cpu(w->len);
+	it->grp_id = be64_to_cpu(w->grp_id);
+	it->vid = gpe_vid_from_wire(w->vid);
+	it->port = be32_to_cpu(w->port);
+
+	/* Without the optional fields, the item is a whole multicast. */
 	it->len = it->total;
 	it->inl = NULL;
 	it->idx = 0;
@@ -414,40 +531,31 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 	it->shift = 0;
 	it->frag_len = 0;
 	it->dst_port = 0;
-	it->grp_id = be64_to_cpu(w->grp_id);
-	it->vid = gpe_vid_from_wire(w->vid);
-	it->port = be32_to_cpu(w->port);
-	if (len < used + (it->type != GPE_IT_DATA ? GPE_ITEM_DST : 0) +
-			  (it->flags & GPE_MSG_RPC ? GPE_ITEM_RPC : 0) +
-			  (frag ? GPE_LEN(frag) : 0) + ext)
+
+	if (len < gpe_msg_hdr_len(it->type, it->flags, frag) + ext)
 		return -GPE_BAD(SHORT);
+
 	if (it->type != GPE_IT_DATA) {
 		it->dst_port = get_unaligned_be32(p + used);
-		used += GPE_ITEM_DST;
 		if (!it->dst_port)
 			return -GPE_BAD(MALFORMED);
-	} else if ((it->flags & GPE_MSG_NO_CREDIT) &&
-		   (w->level != (GPE_MSG_NO_CREDIT | GPE_CAUSAL) ||
-		    it->total)) {
-		return -GPE_BAD(MALFORMED);
+		used += GPE_ITEM_DST;
 	}
+
 	if (it->flags & GPE_MSG_RPC) {
 		if (!gpe_decode_rpc(p + used, it))
 			return -GPE_BAD(MALFORMED);
 		used += GPE_ITEM_RPC;
 	}
+
+	/* Only the first fragment has a message header. */
 	if (frag) {
 		if (!gpe_decode_frag(p + used, it) || it->idx)
 			return -GPE_BAD(MALFORMED);
 		used += GPE_LEN(frag);
 	}
-	if (it->type == GPE_IT_CHUNK ?
-		    it->grp_id || (w->level & ~GPE_LEVEL_FRAG) || !it->total ||
-			    it->total > GPE_CHUNK_MAX :
-		    !it->grp_id)
-		return -GPE_BAD(MALFORMED);
-	if (!it->vid.epoch || !it->port || it->level > GPE_SAFE ||
-	    it->len > GPE_FRAG_MAX || !gpe_decode_ext(p + used, ext, it))
+
+	if (!gpe_msg_fields_ok(w, it) || !gpe_decode_ext(p + used, ext, it))
 		return -GPE_BAD(MALFORMED);
 	return used + ext;
 }
@@ -463,12 +571,14 @@ static int gpe_decode_short(const u8 *p, u32 len, const struct gpe_item *prev,
 	if (!prev || prev->type != GPE_IT_DATA || prev->n_frags != 1 ||
 	    prev->flags & (GPE_MSG_RPC | GPE_MSG_NO_CREDIT))
 		return -GPE_BAD(MALFORMED);
+
 	*it = *prev;
 	it->total = be16_to_cpu(w->len);
 	it->len = it->total;
 	it->lamport += w->lamport;
 	it->rec += be16_to_cpu(w->rec);
 	it->n_vec = 0;
+
 	if (it->len > GPE_FRAG_MAX || it->lamport >= GPE_EPOCH_LIMIT ||
 	    (w->rec && !gpe_ordered_level(it->type, it->level)))
 		return -GPE_BAD(MALFORMED);
@@ -482,6 +592,7 @@ static int gpe_decode_cont(const u8 *p, u32 len, struct gpe_item *it)
 
 	if (len < sizeof(*w))
 		return -GPE_BAD(SHORT);
+
 	it->type = w->msg_type;
 	it->total = be32_to_cpu(w->len);
 	if (!it->type || gpe_item_is_ctl(it->type) ||
@@ -490,34 +601,51 @@ static int gpe_decode_cont(const u8 *p, u32 len, struct gpe_item *it)
 	return sizeof(*w);
 }
 
+/* Decode a control item with its content, like gpe_decode_msg(). */
+static int gpe_decode_ctl(const u8 *p, u32 len, struct gpe_item *it)
+{
+	const struct gpe_w_ctl *w = (const void *)p;
+
+	memset(it, 0, sizeof(*it));
+	it->type = w->type;
+	it->inl_len = w->len;
+	it->inl = w->content;
+	it->n_frags = 1;
+
+	if (len < GPE_LEN(ctl) + (u32)it->inl_len)
+		return -GPE_BAD(SHORT);
+	if (w->zero || w->zero2 || it->inl_len > GPE_INLINE_MAX)
+		return -GPE_BAD(MALFORMED);
+	if (!gpe_item_check(it->type, it->inl, it->inl_len))
+		return -GPE_BAD(MALFORMED);
+	return GPE_LEN(ctl) + it->inl_len;
+}
+
 /* Decode the header of any item. Return as gpe_decode_msg() does. */
 static int gpe_decode_item(const u8 *p, u32 len, const struct gpe_item *prev,
 			   struct gpe_item *it)
 {
-	const struct gpe_w_ctl *w = (const void *)p;
+	u8 type;
 
+	/*
+	 * No header is shorter than that of a control item. All begin with a
+	 * type.
+	 */
 	if (len < GPE_LEN(ctl))
 		return -GPE_BAD(SHORT);
-	if (w->type == GPE_W_SHORT)
+	type = p[0];
+
+	if (type == GPE_W_SHORT)
 		return gpe_decode_short(p, len, prev, it);
-	if (w->type == GPE_W_CONT)
+	if (type == GPE_W_CONT)
 		return gpe_decode_cont(p, len, it);
-	it->type = w->type;
-	if (!it->type || it->type >= GPE_IT_N)
+	if (!type || type >= GPE_IT_N)
 		return -GPE_BAD(MALFORMED);
-	if (!gpe_item_is_ctl(it->type))
-		return gpe_decode_msg(p, len, it);
-	memset(it, 0, sizeof(*it));
-	it->type = w->type;
-	it->inl_len = w->len;
-	if (len < GPE_LEN(ctl) + (u32)it->inl_len)
-		return -GPE_BAD(SHORT);
-	it->inl = w->content;
-	it->n_frags = 1;
-	if (w->zero || w->zero2 || it->inl_len > GPE_INLINE_MAX ||
-	    !gpe_item_check(it->type, it->inl, it->inl_len))
-		return -GPE_BAD(MALFORMED);
-	return GPE_LEN(ctl) + it->inl_len;
+	if (gpe_item_is_ctl(type))
+		return gpe_decode_ctl(p, len, it);
+
+	it->type = type;
+	return gpe_decode_msg(p, len, it);
 }
 
 /* Validate a data probe or its ACK. A data probe may have any payload. */
@@ -538,6 +666,10 @@ struct gpe_body {
 	u8 flags;
 };
 
+/*
+ * Decode the region of the stream body at @p into @id, and return its other
+ * wide fields. @len is at least the size of struct gpe_w_stream.
+ */
 static __always_inline struct gpe_body
 gpe_decode_region(const u8 *p, u32 len, struct gpe_region_id *id)
 {
@@ -552,21 +684,51 @@ gpe_decode_region(const u8 *p, u32 len, struct gpe_region_id *id)
 		body.len += gpe_wide_get(p + body.len, len - body.len, id);
 		if (body.len == sizeof(*w) || wide->holder)
 			return (struct gpe_body){};
+
 		body.nr |= wide->rank << 8;
 		sequencer |= wide->sequencer << 8;
 	} else if (!w->region) {
 		body.len = 0;
 	}
+
 	if (!gpe_tag_from_wire(id, w->flags & GPE_FLAG_DIR, sequencer))
 		body.len = 0;
 	return body;
 }
 
+/* Return true if @data, whose body has @flags, is valid apart from its items. */
+static __always_inline bool gpe_data_ok(const struct gpe_pkt_data *data,
+					u8 flags)
+{
+	if (flags & ~GPE_DATA_FLAGS)
+		return false;
+
+	/* A repair is neither forwarded nor acknowledged. */
+	if ((flags & GPE_FLAG_REPAIR) &&
+	    (flags & (GPE_FLAG_TREE | GPE_FLAG_ACK_NOW)))
+		return false;
+
+	if (!data->n || data->n > GPE_ITEMS_MAX ||
+	    data->origin >= GPE_NODES_MAX)
+		return false;
+
+	/*
+	 * Sequence numbers begin at 1, and must not wrap around within a
+	 * window.
+	 */
+	return data->base && data->base <= U64_MAX - 2 * GPE_WINDOW_RX;
+}
+
+/*
+ * Decode DATA. The @len bytes at @p are its body and item headers; its @payload
+ * bytes begin at offset @off of the packet's buffer.
+ */
 static int gpe_decode_data(const u8 *p, u32 len, u32 payload, u32 off,
 			   struct gpe_pkt_data *data)
 {
 	const struct gpe_w_stream *w = (const void *)p;
 	struct gpe_body body = gpe_decode_region(p, len, &data->region);
+	const struct gpe_item *first = data->item;
 	u32 i, used = body.len, sum = 0;
 
 	data->base = be64_to_cpu(w->seq);
@@ -576,31 +738,40 @@ static int gpe_decode_data(const u8 *p, u32 len, u32 payload, u32 off,
 	data->ack_now = w->flags & GPE_FLAG_ACK_NOW;
 	data->by_tree = w->flags & GPE_FLAG_TREE;
 	data->n = w->items;
+
+	/* Without a valid region, the packet can only be a data probe. */
 	if (!body.len)
 		return gpe_decode_data_probe(p, len);
-	if ((body.flags & ~GPE_FLAG_TREE) > (GPE_FLAG_DIR | GPE_FLAG_ACK_NOW) ||
-	    (data->by_tree && data->repair) || !data->n ||
-	    data->n > GPE_ITEMS_MAX || data->origin >= GPE_NODES_MAX ||
-	    !data->base || data->base > U64_MAX - 2 * GPE_WINDOW_RX)
+	if (!gpe_data_ok(data, body.flags))
 		return GPE_BAD(MALFORMED);
+
 	for (i = 0; i < data->n; i++) {
 		struct gpe_item *it = &data->item[i];
-		int n = gpe_decode_item(p + used, len - used, i ? it - 1 : NULL,
-					it);
+		const struct gpe_item *prev = i ? it - 1 : NULL;
+		int n = gpe_decode_item(p + used, len - used, prev, it);
 
 		if (n < 0)
 			return -n;
+
+		/*
+		 * The first fragment of a message cannot precede the first
+		 * item.
+		 */
 		if (it->idx >= data->base + i)
 			return GPE_BAD(MALFORMED);
+
 		used += n;
 		it->off = off + sum;
 		sum += it->len;
 	}
+
+	/* The items must account for every byte of the packet. */
 	if (data->n == 1)
-		sum += gpe_wire_pad(data->item[0].idx, data->item[0].n_frags,
-				    data->item[0].frag_len,
-				    data->item[0].total + data->item[0].shift);
-	return used == len && sum == payload ? 0 : GPE_BAD(SHORT);
+		sum += gpe_wire_pad(first->idx, first->n_frags, first->frag_len,
+				    first->total + first->shift);
+	if (used != len || sum != payload)
+		return GPE_BAD(SHORT);
+	return 0;
 }
 
 u32 gpe_wire_decode_run(struct gpe_pkt_data *data,
@@ -614,10 +785,18 @@ u32 gpe_wire_decode_run(struct gpe_pkt_data *data,
 	u8 hdr[GPE_RUN_HDR_MAX];
 	struct gpe_w_ext *ext;
 
-	if (gpe_item_is_ctl(it->type) || it->n_vec || head.len > sizeof(hdr) ||
-	    it->grp_id != prev->grp_id || it->lamport != prev->lamport + 1 ||
-	    it->lamport + GPE_ITEMS_MAX > GPE_EPOCH_LIMIT)
+	if (gpe_item_is_ctl(it->type) || it->n_vec || head.len > sizeof(hdr))
 		return 0;
+	if (it->grp_id != prev->grp_id || it->lamport != prev->lamport + 1)
+		return 0;
+	if (it->lamport + GPE_ITEMS_MAX > GPE_EPOCH_LIMIT)
+		return 0;
+
+	/*
+	 * Predict each header from the previous one. A header that equals the
+	 * prediction is valid, and need not be decoded. The ordering extension
+	 * is its last part.
+	 */
 	memcpy(hdr, ev->hdr, head.len);
 	ext = (void *)(hdr + head.len -
 		       (ordered ? GPE_EXT_REC : GPE_EXT_LAMPORT));
@@ -626,9 +805,11 @@ u32 gpe_wire_decode_run(struct gpe_pkt_data *data,
 		ext->lamport = cpu_to_be64(it->lamport + 1);
 		if (step)
 			ext->rec = cpu_to_be64(it->rec + step);
+
 		head.off += ev->len;
 		if (!gpe_buf_equal(&head, hdr))
 			break;
+
 		it[1] = it[0];
 		it++;
 		it->off += ev->len;
@@ -638,46 +819,81 @@ u32 gpe_wire_decode_run(struct gpe_pkt_data *data,
 	return data->n - 1;
 }
 
-/* Decode ACK, or STATUS if @status is set. */
-static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack,
-			  bool status)
+/* Decode the @ack->n NACK ranges at @range. Return false if one is malformed. */
+static bool gpe_decode_nacks(const struct gpe_w_range *range,
+			     struct gpe_pkt_ack *ack)
 {
-	struct gpe_body body = gpe_decode_region(p, len, &ack->region);
-	const struct gpe_w_range *range = (const void *)(p + body.len);
-	const struct gpe_w_held *held = (const void *)range;
-	const struct gpe_w_stream *w = (const void *)p;
 	u32 i;
 
-	ack->cum = be64_to_cpu(w->seq);
-	ack->stable = be64_to_cpu(w->upto);
-	ack->by_tree = w->flags & GPE_FLAG_TREE;
-	ack->origin = ack->by_tree ? body.nr : 0;
-	ack->n = ack->by_tree ? w->items : body.nr;
-	ack->held = 0;
-	if (ack->by_tree) {
-		ack->listener = w->flags & GPE_FLAG_LISTENER;
-		ack->listeners = w->flags & GPE_FLAG_LISTENERS;
-		if (ack->listeners && !status)
-			body.flags &= ~(GPE_FLAG_LISTENER | GPE_FLAG_LISTENERS);
-	}
-	if (!body.len || (body.flags & ~GPE_FLAG_TREE) > GPE_FLAG_DIR ||
-	    (ack->by_tree ? body.nr >= GPE_NODES_MAX || ack->n > GPE_NACKS_MAX :
-			    w->items || body.nr > GPE_NACKS_MAX) ||
-	    ack->stable > ack->cum)
-		return GPE_BAD(MALFORMED);
-	len -= body.len;
-	if (status && !ack->n && len > sizeof(*held) &&
-	    gpe_set_get(held->without, len - sizeof(*held), &ack->held_without))
-		ack->held = be64_to_cpu(held->seq);
-	else if (len != ack->n * sizeof(*range))
-		return GPE_BAD(SHORT);
 	for (i = 0; i < ack->n; i++) {
 		ack->nack[i].from = be64_to_cpu(range[i].from);
 		ack->nack[i].to = be64_to_cpu(range[i].to);
 		if (!ack->nack[i].from || ack->nack[i].to < ack->nack[i].from)
-			return GPE_BAD(MALFORMED);
+			return false;
 	}
-	return 0;
+	return true;
+}
+
+/* Decode the @len bytes at @held. Return false if they are no held mark. */
+static bool gpe_decode_held(const struct gpe_w_held *held, u32 len,
+			    struct gpe_pkt_ack *ack)
+{
+	if (len <= sizeof(*held))
+		return false;
+	if (!gpe_set_get(held->without, len - sizeof(*held),
+			 &ack->held_without))
+		return false;
+
+	ack->held = be64_to_cpu(held->seq);
+	return true;
+}
+
+/* Decode ACK or FLUSHED, or STATUS if @status is set. */
+static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack,
+			  bool status)
+{
+	struct gpe_body body = gpe_decode_region(p, len, &ack->region);
+	const struct gpe_w_stream *w = (const void *)p;
+	u8 allowed = GPE_FLAG_DIR | GPE_FLAG_TREE;
+	const void *tail = p + body.len;
+
+	if (!body.len)
+		return GPE_BAD(MALFORMED);
+
+	ack->cum = be64_to_cpu(w->seq);
+	ack->stable = be64_to_cpu(w->upto);
+	ack->by_tree = w->flags & GPE_FLAG_TREE;
+	ack->held = 0;
+
+	/*
+	 * Along the tree, @nr names the stream, so @items counts the NACK
+	 * ranges.
+	 */
+	if (ack->by_tree) {
+		if (body.nr >= GPE_NODES_MAX || w->items > GPE_NACKS_MAX)
+			return GPE_BAD(MALFORMED);
+		ack->origin = body.nr;
+		ack->n = w->items;
+		ack->listener = w->flags & GPE_FLAG_LISTENER;
+		ack->listeners = w->flags & GPE_FLAG_LISTENERS;
+		if (ack->listeners && !status)
+			allowed |= GPE_FLAG_LISTENER | GPE_FLAG_LISTENERS;
+	} else {
+		if (w->items || body.nr > GPE_NACKS_MAX)
+			return GPE_BAD(MALFORMED);
+		ack->origin = 0;
+		ack->n = body.nr;
+	}
+	if ((body.flags & ~allowed) || ack->stable > ack->cum)
+		return GPE_BAD(MALFORMED);
+
+	/* The rest is the NACK ranges, or in STATUS possibly a held mark. */
+	len -= body.len;
+	if (status && !ack->n && gpe_decode_held(tail, len, ack))
+		return 0;
+	if (len != ack->n * sizeof(struct gpe_w_range))
+		return GPE_BAD(SHORT);
+	return gpe_decode_nacks(tail, ack) ? 0 : GPE_BAD(MALFORMED);
 }
 
 static int gpe_decode_repair(const u8 *p, u32 len, struct gpe_pkt_repair *r)
@@ -688,10 +904,14 @@ static int gpe_decode_repair(const u8 *p, u32 len, struct gpe_pkt_repair *r)
 	r->from = be64_to_cpu(w->seq);
 	r->to = be64_to_cpu(w->upto);
 	r->origin = body.nr;
-	if (body.len && len != body.len)
+
+	if (!body.len)
+		return GPE_BAD(MALFORMED);
+	if (len != body.len)
 		return GPE_BAD(SHORT);
-	if (!body.len || body.flags > GPE_FLAG_DIR || w->items || !r->from ||
-	    r->to < r->from || r->origin >= GPE_NODES_MAX)
+	if ((body.flags & ~GPE_FLAG_DIR) || w->items)
+		return GPE_BAD(MALFORMED);
+	if (!r->from || r->to < r->from || r->origin >= GPE_NODES_MAX)
 		return GPE_BAD(MALFORMED);
 	return 0;
 }
@@ -720,6 +940,7 @@ static int gpe_decode_lossy(const u8 *p, u32 len, u32 payload, u32 off,
 
 	if (len != GPE_LOSSY_LEN)
 		return GPE_BAD(SHORT);
+
 	l->grp_id = be64_to_cpu(w->grp_id);
 	l->vid = gpe_vid_from_wire(w->vid);
 	l->nr = be64_to_cpu(w->nr);
@@ -732,10 +953,13 @@ static int gpe_decode_lossy(const u8 *p, u32 len, u32 payload, u32 off,
 	l->len = payload;
 	l->off = off;
 	l->buf = pkt->buf;
-	if (!l->grp_id || !l->vid.epoch || !l->nr || !l->sender.port ||
-	    l->lamport >= GPE_EPOCH_LIMIT || w->zero || w->zero2 ||
-	    (l->flags & ~(GPE_MSG_OTHER_USER | GPE_MSG_CLIENT)) ||
-	    payload > GPE_LOSSY_MAX)
+
+	if (!l->grp_id || !l->vid.epoch || !l->nr || !l->sender.port)
+		return GPE_BAD(MALFORMED);
+	if (l->lamport >= GPE_EPOCH_LIMIT || payload > GPE_LOSSY_MAX)
+		return GPE_BAD(MALFORMED);
+	if (w->zero || w->zero2 ||
+	    (l->flags & ~(GPE_MSG_OTHER_USER | GPE_MSG_CLIENT)))
 		return GPE_BAD(MALFORMED);
 	return 0;
 }
@@ -757,6 +981,7 @@ static int gpe_decode_report(const u8 *p, u32 len, struct gpe_report *r)
 
 	if (len != sizeof(*w))
 		return GPE_BAD(SHORT);
+
 	r->sent_ns = be64_to_cpu(w->sent_ns);
 	r->tx_bytes = be64_to_cpu(w->tx_bytes);
 	r->lossy_bytes = be64_to_cpu(w->lossy_bytes);
@@ -764,30 +989,41 @@ static int gpe_decode_report(const u8 *p, u32 len, struct gpe_report *r)
 	return 0;
 }
 
+/*
+ * Decode what follows the common header. The arguments are as for
+ * gpe_decode_data().
+ */
 static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 			   struct gpe_pkt *pkt)
 {
 	const struct gpe_w_stream *w = (const void *)p;
 
+	/* Only PROBE, LOSSY and DATA have a payload. */
 	if (pkt->type == GPE_PK_PROBE) {
 		int bad = gpe_control_decode(p, len, pkt);
 
-		return bad || pkt->hb.pad == payload ? bad : GPE_BAD(SHORT);
+		if (bad)
+			return bad;
+		return pkt->hb.pad == payload ? 0 : GPE_BAD(SHORT);
 	}
 	if (pkt->type == GPE_PK_LOSSY)
 		return gpe_decode_lossy(p, len, payload, off, pkt);
 	if (pkt->type != GPE_PK_DATA && payload)
 		return GPE_BAD(MALFORMED);
+
 	if (pkt->type < GPE_PK_DATA)
 		return gpe_control_decode(p, len, pkt);
 	if (pkt->type == GPE_PK_CREDIT)
 		return gpe_credit_decode(p, len, pkt);
+
 	if (len < GPE_LEN(stream))
 		return GPE_BAD(SHORT);
 	switch (pkt->type) {
 	case GPE_PK_DATA:
 		return gpe_decode_data(p, len, payload, off, &pkt->data);
 	case GPE_PK_ACK:
+
+		/* An empty region marks the ACK of a data probe. */
 		if (!w->region && !(w->flags & GPE_FLAG_WIDE)) {
 			memset(&pkt->ack, 0, sizeof(pkt->ack));
 			pkt->ack.cum = be64_to_cpu(w->seq);
@@ -815,6 +1051,18 @@ static bool gpe_mcast_valid(const struct gpe_w_head *w, u32 hdr_len)
 	       body->flags & GPE_FLAG_TREE;
 }
 
+/* A relayed datagram names its destination, and has at most the maximum size. */
+static bool gpe_relayed_valid(const struct gpe_w_head *w, u32 len)
+{
+	u32 max_len = GPE_DGRAM_MAX;
+
+	/* @len does not include the authentication tag of a sealed datagram. */
+	if (w->clear.key_id)
+		max_len -= GPE_AUTH_TAG_LEN;
+
+	return w->hop <= GPE_HOP_SECOND && w->dst_inc && len <= max_len;
+}
+
 int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 		    struct gpe_pkt *pkt)
 {
@@ -830,16 +1078,18 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 		return GPE_BAD(CLUSTER);
 	if (!w->type || w->type >= GPE_PK_N)
 		return GPE_BAD(TYPE);
+
 	hdr_len = be16_to_cpu(w->hdr_len);
 	if (hdr_len < GPE_WIRE_HDR || hdr_len > GPE_HDR_MAX ||
 	    hdr_len > ev->hdr_len)
 		return GPE_BAD(SHORT);
+
 	pkt->mcast = w->clear.flags;
-	if ((unlikely(pkt->mcast) && !gpe_mcast_valid(w, hdr_len)) ||
-	    (unlikely(w->hop) &&
-	     (w->hop > GPE_HOP_SECOND || !w->dst_inc ||
-	      ev->len > GPE_DGRAM_MAX - !!w->clear.key_id * GPE_AUTH_TAG_LEN)))
+	if (unlikely(pkt->mcast) && !gpe_mcast_valid(w, hdr_len))
 		return GPE_BAD(MALFORMED);
+	if (unlikely(w->hop) && !gpe_relayed_valid(w, ev->len))
+		return GPE_BAD(MALFORMED);
+
 	pkt->type = w->type;
 	pkt->version = w->clear.version;
 	pkt->hop = w->hop;
@@ -854,11 +1104,13 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 	pkt->fresh = false;
 	pkt->len = ev->len;
 	pkt->buf = ev->buf;
+
 	if (!pkt->src || !pkt->src_inc || !pkt->number)
 		return GPE_BAD(MALFORMED);
 	if (pkt->key_id != ctx->key_id &&
 	    !gpe_keyset_has(&ctx->keys, pkt->key_id))
 		return pkt->key_id ? GPE_BAD(KEY) : GPE_BAD(PLAIN);
+
 	return gpe_decode_body(ev->hdr + GPE_WIRE_HDR, hdr_len - GPE_WIRE_HDR,
 			       ev->len - hdr_len, ev->off + hdr_len, pkt);
 }

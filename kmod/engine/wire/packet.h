@@ -9,7 +9,7 @@
 #include "wire/region.h"
 
 /* Size of the common header. */
-#define GPE_WIRE_HDR	GPE_LEN(head)
+#define GPE_WIRE_HDR GPE_LEN(head)
 /* Header bytes of a datagram with one multicast fragment and no vector clock. */
 #define GPE_FRAG_HDR                                                      \
 	(GPE_LEN(head) + GPE_LEN(stream) + GPE_LEN(msg) + GPE_LEN(frag) + \
@@ -61,33 +61,33 @@ enum gpe_pkt_type {
 struct gpe_item {
 	u8 type;
 	u8 level;
-	u8 flags;		/* gpe_msg.flags */
-	u8 rpc;			/* enum gpe_rpc_kind, if GPE_MSG_RPC is set */
+	u8 flags; /* gpe_msg.flags */
+	u8 rpc; /* enum gpe_rpc_kind, if GPE_MSG_RPC is set */
 	u8 inl_len;
 	u16 idx;
 	u16 n_frags;
 	u16 shift; /* see struct gpe_msg */
 	u32 frag_len;
-	u32 len;		/* payload bytes of this fragment */
-	u32 total;		/* payload bytes of the message */
+	u32 len; /* payload bytes of this fragment */
+	u32 total; /* payload bytes of the message */
 	u64 grp_id;
 	struct gpe_vid vid;
 	u32 port;
 	u32 dst_port;
-	u32 query_id;		/* valid if GPE_MSG_RPC is set */
-	u32 off;		/* payload offset in the packet's buffer */
+	u32 query_id; /* valid if GPE_MSG_RPC is set */
+	u32 off; /* payload offset in the packet's buffer */
 	const u8 *inl;
 	u64 lamport;
-	u64 rec;		/* gpe_msg.dep_rec */
+	u64 rec; /* gpe_msg.dep_rec */
 	u32 n_vec; /* entries of the vector clock */
 	const u8 *vec;
 };
 
 struct gpe_pkt_data {
 	struct gpe_region_id region;
-	u64 base;		/* sequence number of the first item */
+	u64 base; /* sequence number of the first item */
 	u64 stable;
-	bool repair;		/* sent in reply to GPE_PK_REPAIR */
+	bool repair; /* sent in reply to GPE_PK_REPAIR */
 	bool ack_now; /* the sender's window is full */
 	bool by_tree; /* forward the items, and acknowledge them to the parent */
 	u16 origin; /* rank of the stream's sender */
@@ -106,7 +106,7 @@ struct gpe_range {
  */
 struct gpe_pkt_ack {
 	struct gpe_region_id region;
-	u64 cum;		/* cumulative ACK; STATUS: last item sent */
+	u64 cum; /* cumulative ACK; STATUS: last item sent */
 	u64 stable;
 	u64 held; /* STATUS: see struct gpe_stream; 0: none */
 	struct gpe_set held_without;
@@ -178,7 +178,7 @@ struct gpe_lossy {
 	void *buf;
 };
 
-#define GPE_LOSSY_LEN	GPE_LEN(lossy)
+#define GPE_LOSSY_LEN GPE_LEN(lossy)
 #define GPE_REPORT_LEN (GPE_WIRE_HDR + GPE_LEN(report))
 
 enum gpe_hb_flags {
@@ -189,8 +189,7 @@ enum gpe_hb_flags {
 	GPE_HBF_PERIODIC = 16, /* sent by the heartbeat timer */
 	GPE_HBF_QUEUE = 32, /* it sees heartbeats queued behind data */
 	GPE_HBF_ALERT = 64, /* all nodes are to monitor each other */
-	GPE_HBF_PROXY =
-		128, /* the request covers all nodes that are not late */
+	GPE_HBF_PROXY = 128, /* it asks for all nodes that are not late */
 };
 
 /* The reason, with which the body of REFUSE begins. */
@@ -231,10 +230,10 @@ struct gpe_pkt_hb {
 	u64 nonce; /* nonce of the probe replied to, or 0 */
 	u32 votes;
 	u32 expected;
-	u32 view_votes;		/* total votes of the sender's node view */
-	u32 lag_ms;		/* sender's recent scheduling delay */
-	u32 response_ms;	/* largest RTO of the sender's paths */
-	u8 state;		/* enum gpe_state */
+	u32 view_votes; /* total votes of the sender's node view */
+	u32 lag_ms; /* sender's recent scheduling delay */
+	u32 response_ms; /* largest RTO of the sender's paths */
+	u8 state; /* enum gpe_state */
 	u16 rank; /* sender's rank in its epoch */
 	u8 flags;
 	u32 lease_until; /* end of the requested lease; see detect/lease.c */
@@ -242,7 +241,7 @@ struct gpe_pkt_hb {
 	struct gpe_key_report keys;
 	u8 version; /* of the sender's epoch; 0: none */
 	u8 version_set; /* the sender's gpe_proto.set */
-	u32 pad;		/* PROBE: bytes of padding */
+	u32 pad; /* PROBE: bytes of padding */
 	u64 heard_inc; /* the destination, if the sender receives from it; else 0 */
 	u32 echo; /* @lease_until of its last granted request, or 0 */
 	u16 excess; /* the part of that request that was not granted, in its units */
@@ -293,7 +292,7 @@ struct gpe_ballot {
 enum gpe_blob_kind {
 	GPE_BK_NONE,
 	GPE_BK_PROMISE,
-	GPE_BK_VALUE,		/* a proposed Paxos value */
+	GPE_BK_VALUE, /* a proposed Paxos value */
 	GPE_BK_DECISION,
 	GPE_BK_DIR,
 	GPE_BK_N
@@ -316,16 +315,16 @@ enum gpe_view_flags {
 
 /* Body of the Paxos messages, GPE_PK_PREPARE to GPE_PK_PART. */
 struct gpe_pkt_ballot {
-	u64 closing;		/* the epoch that ends; 0: founding a cluster */
+	u64 closing; /* the epoch that ends; 0: founding a cluster */
 	struct gpe_ballot ballot;
-	u8 kind;		/* enum gpe_blob_kind */
+	u8 kind; /* enum gpe_blob_kind */
 	u8 flags;
 	u8 parts; /* GET: parts requested; bit 0 is that at @off */
-	u32 total;		/* bytes of the whole Paxos payload */
+	u32 total; /* bytes of the whole Paxos payload */
 	u32 off;
 	u32 len;
 	u64 nonce;
-	const u8 *part;		/* @len bytes of that payload, from @off */
+	const u8 *part; /* @len bytes of that payload, from @off */
 };
 
 struct gpe_pkt {
@@ -339,8 +338,8 @@ struct gpe_pkt {
 	u32 key_id; /* the key that the packet was sealed with; 0: plain */
 	u64 src_inc;
 	u64 number;
-	u64 dst_inc;		/* destination incarnation; 0: any */
-	u64 epoch;		/* sender's current epoch, 0: none */
+	u64 dst_inc; /* destination incarnation; 0: any */
+	u64 epoch; /* sender's current epoch, 0: none */
 	u64 local_hash; /* see struct gpe_ev_packet */
 	bool mcast; /* has GPE_CLEAR_MCAST, however it has arrived */
 	bool fresh; /* verified, and with the highest number so far on its path */
@@ -364,13 +363,17 @@ struct gpe_pkt {
 static inline int gpe_ballot_cmp(const struct gpe_ballot *a,
 				 const struct gpe_ballot *b)
 {
-	return cmp_int(a->nr, b->nr) ?: cmp_int(a->id, b->id);
+	if (a->nr != b->nr)
+		return cmp_int(a->nr, b->nr);
+	return cmp_int(a->id, b->id);
 }
 
 /* Return the version of the epoch, or without one the highest permitted. */
 static inline u8 gpe_own_version(const struct gpe_ctx *ctx)
 {
-	return ctx->ep.version ?: ctx->cfg.proto.set ?: ctx->cfg.proto.max;
+	if (ctx->ep.version)
+		return ctx->ep.version;
+	return ctx->cfg.proto.set ?: ctx->cfg.proto.max;
 }
 
 /* Return true if this node can decode a packet with the version of @w. */
@@ -400,7 +403,9 @@ static inline u32 gpe_wire_pad(u32 idx, u32 n_frags, u32 frag_len, u32 len)
 {
 	u32 pad = n_frags * frag_len - len;
 
-	return n_frags > 1 && idx == n_frags - 1 && pad < n_frags ? pad : 0;
+	if (n_frags <= 1 || idx != n_frags - 1)
+		return 0;
+	return pad < n_frags ? pad : 0;
 }
 
 /*
@@ -418,15 +423,35 @@ void gpe_send_end(struct gpe_ctx *ctx, u32 hdr_len);
  */
 int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 		    struct gpe_pkt *pkt);
-/*
- * Encoders for parts of stream packets; each returns the bytes written.
- * gpe_wire_body() writes struct gpe_w_stream. @idx selects a fragment of @msg.
+
+/**
+ * struct gpe_stream_body - what gpe_wire_body() writes as struct gpe_w_stream
+ * @mask: the nodes of the region; empty for a data probe or its ACK
+ * @tag: the tag of the region
+ * @seq: DATA, REPAIR: first item. ACK, STATUS: last item. FLUSHED: log index
+ * @upto: last item that all nodes have. REPAIR: last item requested
+ * @nr: rank of the stream's sender. Direct ACK, STATUS: number of NACK ranges
+ * @items: DATA: number of items
+ * @repair: DATA: is a reply to REPAIR
  */
-u32 __gpe_wire_body(u8 *p, const struct gpe_set *region, u64 seq, u64 upto,
-		    u32 nr, u64 tag, bool repair, u8 n);
-/* @region must be an lvalue, which is not copied. */
-#define gpe_wire_body(p, region, ...) __gpe_wire_body(p, &(region), __VA_ARGS__)
-#define gpe_wire_body_len(...) (GPE_LEN(stream) + gpe_wide_len(__VA_ARGS__))
+struct gpe_stream_body {
+	const struct gpe_set *mask;
+	u64 tag;
+	u64 seq;
+	u64 upto;
+	u32 nr;
+	u8 items;
+	bool repair;
+};
+
+/* The length that gpe_wire_body() returns for a region. */
+#define gpe_wire_body_len(mask, tag) (GPE_LEN(stream) + gpe_wide_len(mask, tag))
+
+/*
+ * Encoders for parts of stream packets; each returns the bytes written. @idx
+ * selects a fragment of @msg.
+ */
+u32 gpe_wire_body(u8 *p, const struct gpe_stream_body *body);
 u32 gpe_wire_range(u8 *p, u64 from, u64 to);
 u32 gpe_wire_held(u8 *p, u64 seq, struct gpe_set without);
 u32 gpe_wire_item_len(const struct gpe_msg *msg, u32 idx);

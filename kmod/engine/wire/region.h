@@ -5,6 +5,7 @@
 
 #include "wire/format.h"
 
+/* Return the sequencer's rank that @tag names, or 0 if it names none. */
 static inline u32 gpe_tag_to_wire(u64 tag)
 {
 	return (u32)tag > GPE_TAG_DIR ? tag - 1 : 0;
@@ -14,12 +15,27 @@ static inline u32 gpe_tag_to_wire(u64 tag)
 static inline bool gpe_tag_from_wire(struct gpe_region_id *id, bool dir,
 				     u32 sequencer)
 {
-	if (dir && id->tag)
-		return false;
-	id->tag |= sequencer ? sequencer + 1 : dir;
-	return !sequencer || (!dir && sequencer < GPE_NODES_MAX &&
-			      gpe_set_has(id->mask, sequencer) &&
-			      sequencer != gpe_set_first(id->mask));
+	/*
+	 * The directory's region has neither a generation nor a named
+	 * sequencer.
+	 */
+	if (dir) {
+		if (id->tag || sequencer)
+			return false;
+		id->tag = GPE_TAG_DIR;
+		return true;
+	}
+
+	if (!sequencer)
+		return true;
+
+	/*
+	 * The lowest rank is the default, and must not be named: each region
+	 * has exactly one encoding.
+	 */
+	id->tag |= sequencer + 1;
+	return sequencer < GPE_NODES_MAX && gpe_set_has(id->mask, sequencer) &&
+	       sequencer != gpe_set_first(id->mask);
 }
 
 /* Return the length of struct gpe_w_wide for a region; 0 if it needs none. */
@@ -58,9 +74,13 @@ static inline u32 gpe_wide_get(const u8 *p, u32 len, struct gpe_region_id *id)
 
 	if (len < sizeof(*w) || (!w->words && gpe_set_empty(id->mask)))
 		return 0;
+
 	id->tag = (u64)be32_to_cpu(w->generation) << 32;
 	size = sizeof(*w) + w->words * sizeof(__be64);
-	for (i = 1; size <= len && i < GPE_SET_WORDS && i <= w->words; i++)
+	if (size > len)
+		return 0;
+
+	for (i = 1; i < GPE_SET_WORDS && i <= w->words; i++)
 		gpe_set_word_from_wire(&id->mask, i, w->word[i - 1]);
 	return size == gpe_wide_len(id->mask, id->tag) ? size : 0;
 }

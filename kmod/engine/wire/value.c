@@ -9,8 +9,9 @@
 #include "base/epoch.h"
 #include "wire/control.h"
 
-#define GPE_CUT_DIR	1
-#define GPE_CUT_EARLY	2
+/* gpe_w_cut.flags */
+#define GPE_CUT_DIR 1
+#define GPE_CUT_EARLY 2
 #define GPE_CUT_WIDE 0x80 /* struct gpe_w_wide follows */
 
 static u32 gpe_cut_put(u8 *p, const struct gpe_cut *cut)
@@ -22,9 +23,13 @@ static u32 gpe_cut_put(u8 *p, const struct gpe_cut *cut)
 	w->marked_index = cpu_to_be64(cut->marked_index);
 	w->rank = cut->rank;
 	w->holder = cut->holder;
-	w->flags = (cut->region.tag == GPE_TAG_DIR ? GPE_CUT_DIR : 0) |
-		   (cut->early ? GPE_CUT_EARLY : 0);
 	w->sequencer = gpe_tag_to_wire(cut->region.tag);
+
+	w->flags = 0;
+	if (cut->region.tag == GPE_TAG_DIR)
+		w->flags |= GPE_CUT_DIR;
+	if (cut->early)
+		w->flags |= GPE_CUT_EARLY;
 	if (!gpe_wide_len(cut->region.mask, cut->region.tag))
 		return sizeof(*w);
 	w->flags |= GPE_CUT_WIDE;
@@ -48,6 +53,27 @@ void gpe_cuts_put(u8 *p, const struct gpe_cut *cut, u32 n)
 		p += gpe_cut_put(p, cut++);
 }
 
+/* Return true if the decoded entry @cut is consistent. */
+static bool gpe_cut_ok(const struct gpe_cut *cut)
+{
+	if (cut->seq >= GPE_EPOCH_LIMIT || cut->marked_index >= GPE_EPOCH_LIMIT)
+		return false;
+
+	/* An early message has at least one item, and is never a log entry. */
+	if (cut->early) {
+		if (!cut->first || cut->first > cut->seq)
+			return false;
+		if (cut->region.tag == GPE_TAG_DIR)
+			return false;
+	}
+
+	/* The sender and the holder are nodes of the region. */
+	if (cut->rank >= GPE_NODES_MAX || cut->holder >= GPE_NODES_MAX)
+		return false;
+	return gpe_set_has(cut->region.mask, cut->rank) &&
+	       gpe_set_has(cut->region.mask, cut->holder);
+}
+
 u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 {
 	const struct gpe_w_cut *w = (const void *)p;
@@ -56,6 +82,7 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 
 	if (len < size)
 		return 0;
+
 	cut->region.mask = gpe_set_low_from_wire(w->region);
 	cut->region.tag = 0;
 	cut->seq = be64_to_cpu(w->seq);
@@ -64,6 +91,7 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 	cut->holder = w->holder;
 	cut->early = w->flags & GPE_CUT_EARLY;
 	sequencer = w->sequencer;
+
 	if (w->flags & GPE_CUT_WIDE) {
 		size += gpe_wide_get(p + size, len - size, &cut->region);
 		if (size == sizeof(*w))
@@ -72,27 +100,37 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 		cut->holder |= wide->holder << 8;
 		sequencer |= wide->sequencer << 8;
 	}
-	if ((cut->early && (!cut->first || cut->first > cut->seq)) ||
-	    cut->rank >= GPE_NODES_MAX || cut->holder >= GPE_NODES_MAX ||
-	    (w->flags & ~GPE_CUT_WIDE) > GPE_CUT_EARLY ||
-	    !gpe_tag_from_wire(&cut->region, w->flags & GPE_CUT_DIR,
-			       sequencer) ||
-	    cut->seq >= GPE_EPOCH_LIMIT ||
-	    cut->marked_index >= GPE_EPOCH_LIMIT ||
-	    !gpe_set_has(cut->region.mask, cut->rank) ||
-	    !gpe_set_has(cut->region.mask, cut->holder))
+
+	if (w->flags & ~(GPE_CUT_DIR | GPE_CUT_EARLY | GPE_CUT_WIDE))
 		return 0;
-	return size;
+	if (!gpe_tag_from_wire(&cut->region, w->flags & GPE_CUT_DIR, sequencer))
+		return 0;
+	return gpe_cut_ok(cut) ? size : 0;
 }
 
 int gpe_cut_cmp(const void *left, const void *right)
 {
 	const struct gpe_cut *a = left, *b = right;
-	int c = (b->region.tag == GPE_TAG_DIR) - (a->region.tag == GPE_TAG_DIR);
+	bool a_dir = a->region.tag == GPE_TAG_DIR;
+	bool b_dir = b->region.tag == GPE_TAG_DIR;
+	int cmp;
 
-	c = c ?: gpe_region_id_cmp(a->region, b->region);
-	c = c ?: cmp_int(a->rank, b->rank) ?: cmp_int(a->early, b->early);
-	return c || !a->early ? c : cmp_int(a->seq, b->seq);
+	if (a_dir != b_dir)
+		return a_dir ? -1 : 1;
+
+	cmp = gpe_region_id_cmp(a->region, b->region);
+	if (cmp)
+		return cmp;
+	if (a->rank != b->rank)
+		return cmp_int(a->rank, b->rank);
+
+	/*
+	 * A stream has one prefix, whatever its length, and then early
+	 * messages.
+	 */
+	if (a->early != b->early)
+		return a->early ? 1 : -1;
+	return a->early ? cmp_int(a->seq, b->seq) : 0;
 }
 
 u32 gpe_value_len(const struct gpe_value *val)
@@ -115,6 +153,7 @@ void gpe_value_put(u8 *p, const struct gpe_value *val)
 	w->survivors = cpu_to_be16(gpe_set_count(val->survivors));
 	w->bye_len = gpe_set_wire_len(val->bye);
 	w->n_cut = cpu_to_be32(val->n_cut);
+
 	for (i = 0; i < val->next.n; i++)
 		w->nodes[i] = (struct gpe_w_epoch_node){
 			.node.id = cpu_to_be32(val->next.nodes[i].id),
@@ -122,6 +161,7 @@ void gpe_value_put(u8 *p, const struct gpe_value *val)
 			.votes = val->next.nodes[i].votes,
 			.old_rank = cpu_to_be16(val->old_rank[i]),
 		};
+
 	p = (u8 *)(w->nodes + val->next.n);
 	p += gpe_set_put(p, &val->bye, w->bye_len);
 	gpe_cuts_put(p, val->cut, val->n_cut);
@@ -137,6 +177,7 @@ struct gpe_set gpe_value_survivors(const struct gpe_value *val)
 	return survivors;
 }
 
+/* Decode the nodes at @p into @val; return false if they are invalid. */
 static bool gpe_value_nodes_ok(const u8 *p, struct gpe_value *val)
 {
 	const struct gpe_w_epoch_node *w = (const void *)p;
@@ -150,18 +191,26 @@ static bool gpe_value_nodes_ok(const u8 *p, struct gpe_value *val)
 		en->votes = w->votes;
 		en->path = GPE_NO_PATH;
 		val->old_rank[i] = be16_to_cpu(w->old_rank);
+
 		if (!en->id || !en->inc || w->votes > GPE_VOTES_MAX ||
 		    val->old_rank[i] >= GPE_NODES_MAX || w->zero)
 			return false;
+
+		/* Node ids are unique. */
 		for (j = 0; j < i; j++)
 			if (val->next.nodes[j].id == en->id)
 				return false;
-		/* Surviving nodes keep their order, so old ranks ascend. */
-		if (gpe_set_has(val->survivors, i) && i &&
-		    val->old_rank[i] <= val->old_rank[i - 1])
+
+		/*
+		 * Survivors keep their order, so old ranks ascend. Newcomers
+		 * have none.
+		 */
+		if (gpe_set_has(val->survivors, i)) {
+			if (i && val->old_rank[i] <= val->old_rank[i - 1])
+				return false;
+		} else if (val->old_rank[i]) {
 			return false;
-		if (!gpe_set_has(val->survivors, i) && val->old_rank[i])
-			return false;
+		}
 	}
 	return true;
 }
@@ -171,13 +220,20 @@ static bool gpe_cuts_ok(const u8 *p, u32 len, struct gpe_value *val)
 {
 	struct gpe_set survivors = gpe_value_survivors(val);
 	struct gpe_cut *cut = val->cut;
-	u32 i, size;
+	u32 i;
 
-	for (i = 0; i < val->n_cut; i++, p += size, len -= size) {
-		size = gpe_cut_get(p, len, &cut[i]);
-		if (!size || !gpe_set_has(survivors, cut[i].holder) ||
-		    (i && gpe_cut_cmp(&cut[i - 1], &cut[i]) >= 0))
+	for (i = 0; i < val->n_cut; i++) {
+		u32 size = gpe_cut_get(p, len, &cut[i]);
+
+		if (!size || !gpe_set_has(survivors, cut[i].holder))
 			return false;
+
+		/* The entries are sorted, without duplicates. */
+		if (i && gpe_cut_cmp(&cut[i - 1], &cut[i]) >= 0)
+			return false;
+
+		p += size;
+		len -= size;
 	}
 	return !len;
 }
@@ -186,53 +242,74 @@ static bool gpe_cuts_ok(const u8 *p, u32 len, struct gpe_value *val)
 static u32 gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 {
 	const struct gpe_w_value *w = (const void *)p;
-	u32 survivors, bye;
+	struct gpe_epoch *next = &val->next;
+	u32 survivors, bye_off, cut_off;
 
 	if (len < GPE_LEN(value) || len > GPE_BLOB_MAX)
 		return 0;
+
 	val->closing = be64_to_cpu(w->closing);
-	val->next.epoch = be64_to_cpu(w->epoch);
-	val->next.expected = be32_to_cpu(w->expected);
-	val->next.n = be16_to_cpu(w->n);
-	val->next.version = w->version;
-	val->next.minority_of = be16_to_cpu(w->minority_of);
+	next->epoch = be64_to_cpu(w->epoch);
+	next->expected = be32_to_cpu(w->expected);
+	next->n = be16_to_cpu(w->n);
+	next->version = w->version;
+	next->minority_of = be16_to_cpu(w->minority_of);
 	val->n_cut = be32_to_cpu(w->n_cut);
 	survivors = be16_to_cpu(w->survivors);
-	bye = GPE_LEN(value) + val->next.n * GPE_LEN(epoch_node);
-	if (!val->next.n || val->next.n > GPE_NODES_MAX ||
-	    val->next.minority_of > GPE_VOTES_MAX * GPE_NODES_MAX ||
-	    val->next.epoch <= val->closing ||
-	    val->next.epoch >= GPE_EPOCH_LIMIT ||
-	    val->next.expected > GPE_EXPECTED_MAX || survivors > val->next.n ||
-	    len < bye + w->bye_len ||
-	    val->n_cut > (len - bye - w->bye_len) / GPE_LEN(cut) ||
-	    !gpe_set_get(p + bye, w->bye_len, &val->bye))
+
+	if (!next->n || next->n > GPE_NODES_MAX || survivors > next->n)
+		return 0;
+	if (next->epoch <= val->closing || next->epoch >= GPE_EPOCH_LIMIT)
+		return 0;
+	if (next->expected > GPE_EXPECTED_MAX ||
+	    next->minority_of > GPE_VOTES_MAX * GPE_NODES_MAX)
 		return 0;
 	val->survivors = gpe_set_below(survivors);
-	if (val->closing ? !survivors :
-			   survivors || val->n_cut || !gpe_set_empty(val->bye))
+
+	/* The length bounds the number of cut entries, and so their allocation. */
+	bye_off = GPE_LEN(value) + next->n * GPE_LEN(epoch_node);
+	cut_off = bye_off + w->bye_len;
+	if (len < cut_off || val->n_cut > (len - cut_off) / GPE_LEN(cut))
 		return 0;
-	return bye + w->bye_len;
+	if (!gpe_set_get(p + bye_off, w->bye_len, &val->bye))
+		return 0;
+
+	/*
+	 * A successor has a survivor. A formation has nothing of an earlier
+	 * epoch.
+	 */
+	if (val->closing && !survivors)
+		return 0;
+	if (!val->closing &&
+	    (survivors || val->n_cut || !gpe_set_empty(val->bye)))
+		return 0;
+	return cut_off;
 }
 
 int gpe_value_get(const u8 *p, u32 len, struct gpe_value *val)
 {
-	u32 at;
+	u32 cut_off;
 
 	memset(val, 0, sizeof(*val));
-	at = gpe_value_head(p, len, val);
-	if (!at || !gpe_value_nodes_ok(p + GPE_LEN(value), val) ||
-	    gpe_set_intersects(gpe_value_survivors(val), val->bye))
+	cut_off = gpe_value_head(p, len, val);
+	if (!cut_off || !gpe_value_nodes_ok(p + GPE_LEN(value), val))
 		return -EINVAL;
+
+	/* A node that has sent GOODBYE is no survivor. */
+	if (gpe_set_intersects(gpe_value_survivors(val), val->bye))
+		return -EINVAL;
+
 	if (!val->n_cut)
-		return at == len ? 0 : -EINVAL;
+		return cut_off == len ? 0 : -EINVAL;
+
 	val->cut = gpe_alloc((size_t)val->n_cut * sizeof(*val->cut));
 	if (!val->cut)
 		return -ENOMEM;
-	if (gpe_cuts_ok(p + at, len - at, val))
-		return 0;
-	gpe_value_free(val);
-	return -EINVAL;
+	if (!gpe_cuts_ok(p + cut_off, len - cut_off, val)) {
+		gpe_value_free(val);
+		return -EINVAL;
+	}
+	return 0;
 }
 
 void gpe_value_free(struct gpe_value *val)
@@ -258,20 +335,44 @@ u8 *gpe_promise_put(u8 *p, const struct gpe_promise *pr)
 	w->accepted_id = cpu_to_be32(pr->accepted.id);
 	w->value_len = cpu_to_be32(pr->value_len);
 	w->n_cut = cpu_to_be32(pr->n_cut);
+
 	if (pr->value_len)
 		memcpy(p + GPE_LEN(promise) + pr->cuts_len, pr->value,
 		       pr->value_len);
 	return p + GPE_LEN(promise);
 }
 
+/*
+ * Return true if the cut entries of @pr are valid, sorted, and fill their
+ * space.
+ */
+static bool gpe_promise_cuts_ok(const struct gpe_promise *pr)
+{
+	struct gpe_cut cut, prev;
+	u32 i, at = 0;
+
+	for (i = 0; i < pr->n_cut; i++) {
+		u32 size = gpe_cut_get(pr->cuts + at, pr->cuts_len - at, &cut);
+
+		if (!size)
+			return false;
+		if (i && gpe_cut_cmp(&prev, &cut) >= 0)
+			return false;
+
+		prev = cut;
+		at += size;
+	}
+	return at == pr->cuts_len;
+}
+
 int gpe_promise_get(const u8 *p, u32 len, struct gpe_promise *pr)
 {
 	const struct gpe_w_promise *w = (const void *)p;
-	struct gpe_cut cut[2];
-	u32 i, at = 0, size;
+	bool has_ballot, has_value;
 
 	if (len < GPE_LEN(promise) || len > GPE_BLOB_MAX)
 		return -EINVAL;
+
 	pr->epoch = be64_to_cpu(w->epoch);
 	pr->max_epoch = be64_to_cpu(w->max_epoch);
 	pr->epoch_limit = be64_to_cpu(w->epoch_limit);
@@ -279,20 +380,18 @@ int gpe_promise_get(const u8 *p, u32 len, struct gpe_promise *pr)
 	pr->accepted.id = be32_to_cpu(w->accepted_id);
 	pr->value_len = be32_to_cpu(w->value_len);
 	pr->n_cut = be32_to_cpu(w->n_cut);
-	pr->cuts = p + GPE_LEN(promise);
 	if (pr->epoch >= GPE_EPOCH_LIMIT || pr->max_epoch >= GPE_EPOCH_LIMIT ||
-	    pr->accepted.nr >= GPE_EPOCH_LIMIT ||
-	    pr->value_len > len - GPE_LEN(promise) ||
-	    !pr->accepted.id != !pr->value_len)
+	    pr->accepted.nr >= GPE_EPOCH_LIMIT)
 		return -EINVAL;
+
+	/* An accepted value comes with the ballot in which it was accepted. */
+	has_ballot = pr->accepted.id;
+	has_value = pr->value_len;
+	if (has_ballot != has_value || pr->value_len > len - GPE_LEN(promise))
+		return -EINVAL;
+
+	pr->cuts = p + GPE_LEN(promise);
 	pr->cuts_len = len - GPE_LEN(promise) - pr->value_len;
 	pr->value = pr->cuts + pr->cuts_len;
-	for (i = 0; i < pr->n_cut; i++, at += size) {
-		size = gpe_cut_get(pr->cuts + at, pr->cuts_len - at,
-				   &cut[i % 2]);
-		if (!size ||
-		    (i && gpe_cut_cmp(&cut[!(i % 2)], &cut[i % 2]) >= 0))
-			return -EINVAL;
-	}
-	return at == pr->cuts_len ? 0 : -EINVAL;
+	return gpe_promise_cuts_ok(pr) ? 0 : -EINVAL;
 }

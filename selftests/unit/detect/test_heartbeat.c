@@ -393,7 +393,8 @@ static void gpe_detect_check_sender__own_and_old_packets(void **state)
 	e->ctx.ep.epoch--;
 	len = gpe_wire_open(&e->ctx, p, GPE_PK_ACK, 0);
 	e->ctx.ep.epoch++;
-	len += gpe_wire_body(p + len, U_SET(7), 0, 0, 0, false, false, 0);
+	len += gpe_wire_body(p + len, &(struct gpe_stream_body){
+		.mask = &U_SET(7) });
 	gpe_wire_close(p, len);
 	u_inject(net, 0, 1, p, len);
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_EPOCH) - epoch, 1);

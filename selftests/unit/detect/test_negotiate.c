@@ -82,7 +82,8 @@ static void gpe_other_epoch__stream_packet_of_another_version(void **state)
 	(void)state;
 	u_wait(net, u_one_view(net, 3), 5000);
 	assert_int_equal(ctx_of(net, 0)->ep.version, V + 1);
-	gpe_wire_body(body, U_SET(3), 0, 0, 0, GPE_TAG_DEFAULT, false, 0);
+	gpe_wire_body(body, &(struct gpe_stream_body){
+		.mask = &U_SET(3), .tag = GPE_TAG_DEFAULT });
 	drops = u_count(net, 0, GPE_CNT_DROP_EPOCH);
 	inject(net, GPE_PK_STATUS, V, body, sizeof(body));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_EPOCH), drops + 1);

@@ -77,8 +77,10 @@ static void item_packet(struct w_pkt *w, const struct gpe_msg *msg, bool dir,
 	u32 len;
 
 	open_packet(w, GPE_PK_DATA);
-	len = gpe_wire_body(p, U_SET(7), stream(dir)->cum + 1 + gap, stable,
-			    evil, dir, false, 1);
+	len = gpe_wire_body(p, &(struct gpe_stream_body){
+		.mask = &U_SET(7), .tag = dir,
+		.seq = stream(dir)->cum + 1 + gap, .upto = stable, .nr = evil,
+		.items = 1 });
 	w_close(w, len + gpe_wire_item(p + len, msg, 0), msg->frag_len);
 }
 

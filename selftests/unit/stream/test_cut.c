@@ -158,8 +158,8 @@ static void gpe_region_rx_repair__too_large_a_request(void **state)
 	members(3);
 	w_node = net->node[r[1]].host.engine;
 	w_open(&w, GPE_PK_REPAIR, 0);
-	n = gpe_wire_body(w.p + GPE_WIRE_HDR, U_SET(7), 1, U64_MAX, 0, false,
-			  false, 0);
+	n = gpe_wire_body(w.p + GPE_WIRE_HDR, &(struct gpe_stream_body){
+		.mask = &U_SET(7), .seq = 1, .upto = U64_MAX });
 	w_close(&w, n, 0);
 	/* No epoch is closing, so the request is dropped. */
 	was = u_count(net, r[0], GPE_CNT_DROP_WEDGED);

@@ -407,8 +407,9 @@ static void data_to(struct u_net *net, u32 to, u32 from, u64 mask, u64 base,
 
 	w_as(net, from);
 	w_open(&w, GPE_PK_DATA, 0);
-	n = gpe_wire_body(w.p + GPE_WIRE_HDR, U_SET(mask), base, 0, origin, dir,
-			  repair, 1);
+	n = gpe_wire_body(w.p + GPE_WIRE_HDR, &(struct gpe_stream_body){
+		.mask = &U_SET(mask), .tag = dir, .seq = base, .nr = origin,
+		.items = 1, .repair = repair });
 	n += gpe_wire_item(w.p + GPE_WIRE_HDR + n, &msg, 0);
 	w_close(&w, n, 0);
 	u_inject(net, to, from, w.p, w.len);
@@ -449,14 +450,14 @@ static void gpe_region_rx_ack__items_that_were_not_sent(void **state)
 	(void)state;
 	w_as(net, 1);
 	w_open(&w, GPE_PK_ACK, 0);
-	n = gpe_wire_body(w.p + GPE_WIRE_HDR, U_SET(7), 1000, 0, 0, false,
-			  false, 0);
+	n = gpe_wire_body(w.p + GPE_WIRE_HDR, &(struct gpe_stream_body){
+		.mask = &U_SET(7), .seq = 1000 });
 	w_close(&w, n, 0);
 	u_inject(net, 0, 1, w.p, w.len);
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_MALFORMED) - was, 1);
 	w_open(&w, GPE_PK_STATUS, 0);
-	n = gpe_wire_body(w.p + GPE_WIRE_HDR, U_SET(7), 1ULL << 40, 0, 0, false,
-			  false, 0);
+	n = gpe_wire_body(w.p + GPE_WIRE_HDR, &(struct gpe_stream_body){
+		.mask = &U_SET(7), .seq = 1ULL << 40 });
 	w_close(&w, n, 0);
 	was = u_count(net, 0, GPE_CNT_DROP_WINDOW);
 	u_inject(net, 0, 1, w.p, w.len);
@@ -486,8 +487,8 @@ static void gpe_flush_expired__forged_ack(void **state)
 	assert_non_null(rgn);
 	w_as(net, 0);
 	w_open(&w, GPE_PK_ACK, 0);
-	n = gpe_wire_body(w.p + GPE_WIRE_HDR, U_SET(7), rgn->tx_next - 1, 0, 0,
-			  false, false, 0);
+	n = gpe_wire_body(w.p + GPE_WIRE_HDR, &(struct gpe_stream_body){
+		.mask = &U_SET(7), .seq = rgn->tx_next - 1 });
 	w_close(&w, n, 0);
 	u_inject(net, 1, 0, w.p, w.len);
 	net->cut[1][0] = false;

@@ -31,7 +31,9 @@ static void data_fill(struct w_pkt *w)
 
 	msg_fill(&msg, GPE_IT_DATA);
 	w_open(w, GPE_PK_DATA, 77);
-	n = gpe_wire_body(w->p + BODY, U_SET(0xf0), 100, 50, 6, true, true, 3);
+	n = gpe_wire_body(w->p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(0xf0), .tag = GPE_TAG_DIR, .seq = 100,
+		.upto = 50, .nr = 6, .items = 3, .repair = true });
 	n += gpe_wire_item(w->p + BODY + n, &msg, 0);
 	n += gpe_wire_item(w->p + BODY + n, &msg, 2);
 	n += gpe_wire_item(w->p + BODY + n, &rec, 0);
@@ -43,7 +45,9 @@ static void ack_fill(struct w_pkt *w, enum gpe_pkt_type type)
 	u32 n;
 
 	w_open(w, type, 0);
-	n = gpe_wire_body(w->p + BODY, U_SET(0x7), 40, 30, 2, true, false, 0);
+	n = gpe_wire_body(w->p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(0x7), .tag = GPE_TAG_DIR, .seq = 40,
+		.upto = 30, .nr = 2 });
 	n += gpe_wire_range(w->p + BODY + n, 41, 41);
 	n += gpe_wire_range(w->p + BODY + n, 45, 60);
 	w_close(w, n, 0);
@@ -54,7 +58,8 @@ static void repair_fill(struct w_pkt *w)
 	u32 n;
 
 	w_open(w, GPE_PK_REPAIR, 0);
-	n = gpe_wire_body(w->p + BODY, U_SET(0x7), 4, 9, 2, false, false, 0);
+	n = gpe_wire_body(w->p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(0x7), .seq = 4, .upto = 9, .nr = 2 });
 	w_close(w, n, 0);
 }
 
@@ -132,7 +137,8 @@ static void gpe_wire_decode__header_of_the_largest_size(void **state)
 
 	(void)state;
 	w_open(&w, GPE_PK_DATA, 0);
-	n = gpe_wire_body(w.p + BODY, U_SET(1), 1, 0, 0, false, false, 6);
+	n = gpe_wire_body(w.p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(1), .seq = 1, .items = 6 });
 	for (i = 0; i < 6; i++) {
 		rec.inl_len = i < 5 ? 192 : 120;
 		n += gpe_wire_item(w.p + BODY + n, &rec, 0);
@@ -207,7 +213,8 @@ static void gpe_wire_item__unicast_round_trip(void **state)
 	msg.lamport = 77;
 	assert_int_equal(gpe_wire_item_len(&msg, 0), 48);
 	w_open(&w, GPE_PK_DATA, 0);
-	n = gpe_wire_body(w.p + BODY, U_SET(3), 1, 0, 0, false, false, 1);
+	n = gpe_wire_body(w.p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(3), .seq = 1, .items = 1 });
 	n += gpe_wire_item(w.p + BODY + n, &msg, 0);
 	w_close(&w, n, GPE_FRAG_MAX);
 	assert_int_equal(w_decode(&w), 0);
@@ -244,7 +251,8 @@ static int pair_decode(const struct gpe_msg *prev, const struct gpe_msg *msg)
 	struct w_pkt w;
 
 	w_open(&w, GPE_PK_DATA, 0);
-	n = gpe_wire_body(w.p + BODY, U_SET(3), 9, 0, 0, false, false, 2);
+	n = gpe_wire_body(w.p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(3), .seq = 9, .items = 2 });
 	n += gpe_wire_item(w.p + BODY + n, prev, last);
 	n += gpe_wire_short(w.p + BODY + n, msg, prev);
 	w_close(&w, n, prev->len - last * prev->frag_len + msg->len);
@@ -330,7 +338,8 @@ static void gpe_wire_decode__short_header_ranges(void **state)
 	/* As the first item, whole and truncated. */
 	pair_fill(&prev, &msg);
 	w_open(&w, GPE_PK_DATA, 0);
-	n = gpe_wire_body(w.p + BODY, U_SET(3), 9, 0, 0, false, false, 1);
+	n = gpe_wire_body(w.p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(3), .seq = 9, .items = 1 });
 	n += gpe_wire_short(w.p + BODY + n, &msg, &prev);
 	w_close(&w, n, msg.len);
 	assert_int_equal(w_decode(&w), BAD(MALFORMED));
@@ -346,7 +355,8 @@ static int fragment_decode(const struct gpe_msg *msg)
 	u32 n;
 
 	w_open(&w, GPE_PK_DATA, 0);
-	n = gpe_wire_body(w.p + BODY, U_SET(3), 9, 0, 0, false, false, 1);
+	n = gpe_wire_body(w.p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(3), .seq = 9, .items = 1 });
 	n += gpe_wire_item(w.p + BODY + n, msg, 0);
 	w_close(&w, n, msg->frag_len);
 	return w_decode(&w);
@@ -389,8 +399,8 @@ static void gpe_wire_item__rpc_round_trip(void **state)
 		msg.query_id = 0x51525354;
 		assert_int_equal(gpe_wire_item_len(&msg, 0), 61);
 		w_open(&w, GPE_PK_DATA, 0);
-		n = gpe_wire_body(w.p + BODY, U_SET(3), 9, 0, 0, false, false,
-				  1);
+		n = gpe_wire_body(w.p + BODY, &(struct gpe_stream_body){
+			.mask = &U_SET(3), .seq = 9, .items = 1 });
 		n += gpe_wire_item(w.p + BODY + n, &msg, 0);
 		w_close(&w, n, 2000);
 		assert_int_equal(w_decode(&w), 0);
@@ -424,7 +434,8 @@ static void ext_fill(struct w_pkt *w, u8 level, u32 entries)
 	msg.dep_rec = 0x99;
 	msg.vec = entries ? &vec : NULL;
 	w_open(w, GPE_PK_DATA, 0);
-	n = gpe_wire_body(w->p + BODY, U_SET(3), 1, 0, 0, false, false, 1);
+	n = gpe_wire_body(w->p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(3), .seq = 1, .items = 1 });
 	n += gpe_wire_item(w->p + BODY + n, &msg, 0);
 	w_close(w, n, 10);
 }
@@ -582,7 +593,8 @@ static void one_item(struct w_pkt *w, u32 n_frags, u32 frag_len, u32 total,
 	msg.frag_len = frag_len;
 	msg.len = total;
 	w_open(w, GPE_PK_DATA, 0);
-	n = gpe_wire_body(w->p + BODY, U_SET(1), 5000, 0, 0, false, false, 1);
+	n = gpe_wire_body(w->p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(1), .seq = 5000, .items = 1 });
 	n += gpe_wire_item(w->p + BODY + n, &msg, idx);
 	w_close(w, n, payload);
 }
@@ -648,8 +660,8 @@ static void gpe_wire_fragment__equal_datagrams(void **state)
 			assert_int_equal(seg.off, sum);
 			sum += seg.len;
 			w_open(&w, GPE_PK_DATA, 0);
-			n = gpe_wire_body(w.p + BODY, U_SET(1), 50, 0, 0, 0, 0,
-					  1);
+			n = gpe_wire_body(w.p + BODY, &(struct gpe_stream_body){
+				.mask = &U_SET(1), .seq = 50, .items = 1 });
 			n += gpe_wire_item(w.p + BODY + n, &msg, idx);
 			w_close(&w, n,
 				seg.len + gpe_wire_pad(idx, msg.n_frags,
@@ -687,8 +699,8 @@ static void gpe_wire_decode__control_items(void **state)
 	(void)state;
 	for (i = 0; i < ARRAY_SIZE(c); i++) {
 		w_open(&w, GPE_PK_DATA, 0);
-		n = gpe_wire_body(w.p + BODY, U_SET(1), 1, 0, 0, false, false,
-				  1);
+		n = gpe_wire_body(w.p + BODY, &(struct gpe_stream_body){
+			.mask = &U_SET(1), .seq = 1, .items = 1 });
 		w.p[ITEM] = c[i].type;
 		w.p[ITEM + 2] = c[i].len;
 		w_close(&w, n + 4 + c[i].len, 0);
@@ -829,8 +841,8 @@ static void gpe_wire_decode__max_nack_ranges(void **state)
 
 	(void)state;
 	w_open(&w, GPE_PK_ACK, 0);
-	n = gpe_wire_body(w.p + BODY, U_SET(7), 0, 0, GPE_NACKS_MAX, false,
-			  false, 0);
+	n = gpe_wire_body(w.p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(7), .nr = GPE_NACKS_MAX });
 	for (i = 0; i < GPE_NACKS_MAX; i++)
 		n += gpe_wire_range(w.p + BODY + n, i + 1, i + 1);
 	w_close(&w, n, 0);
@@ -893,7 +905,8 @@ static void gpe_wide_get__generation(void **state)
 
 	(void)state;
 	w_open(&w, GPE_PK_REPAIR, 0);
-	w_close(&w, gpe_wire_body(w.p + BODY, U_SET(7), 4, 9, 2, tag, false, 0),
+	w_close(&w, gpe_wire_body(w.p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(7), .tag = tag, .seq = 4, .upto = 9, .nr = 2 }),
 		0);
 	assert_int_equal(w_decode(&w), 0);
 	assert_int_equal(w_out.repair.region.tag, tag);
