@@ -212,7 +212,7 @@ static u32 gpe_snap_put_entries(struct gpe_snap_out *out, struct gpe_ctx *ctx)
 	if (!dir)
 		return 0;
 
-	/* The log is the stream of the coordinator, rank 0. */
+	/* The log is the stream of the coordinator. */
 	log = gpe_stream(dir, 0);
 	if (!log)
 		return 0;

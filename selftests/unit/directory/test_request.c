@@ -722,7 +722,7 @@ static void gpe_item_check__state_requests(void **state)
 }
 
 /* All unused fields of a barrier entry and of its request must be zero. */
-static void gpe_is_barrier__only_zeros(void **state)
+static void gpe_global_request_ok__only_zeros(void **state)
 {
 	u8 p[GPE_LEN(request)] = { GPE_OP_BARRIER };
 	u32 i;
@@ -851,7 +851,7 @@ int main(void)
 		cmocka_unit_test(gpe_name_ok__allowed_characters),
 		cmocka_unit_test(gpe_item_check__requests),
 		cmocka_unit_test(gpe_item_check__state_requests),
-		cmocka_unit_test(gpe_is_barrier__only_zeros),
+		cmocka_unit_test(gpe_global_request_ok__only_zeros),
 		cmocka_unit_test(gpe_item_check__reasons_of_a_leave),
 		cmocka_unit_test(gpe_request_encode__supplementary_groups),
 		cmocka_unit_test(gpe_log_check__malformed),
