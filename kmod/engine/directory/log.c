@@ -629,10 +629,7 @@ static enum gpe_verdict gpe_log_apply_item(struct gpe_node *node,
 {
 	struct gpe_log_entry entry;
 
-	/*
-	 * The directory region carries only the log, and only rank 0 writes
-	 * that.
-	 */
+	/* The directory region carries only the log of the coordinator. */
 	if (msg->type == GPE_IT_LOG)
 		gpe_log_decode(&entry, msg->inl);
 	if (msg->type != GPE_IT_LOG || msg->rank ||
