@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Error messages, option values and signals for the subcommands; see cmd.h. */
+/* Error messages, option values, signals and output for the subcommands; see cmd.h. */
 #include <err.h>
+#include <errno.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -9,12 +10,15 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <sysexits.h>
 #include <unistd.h>
 #include "cmd.h"
 #include "parse.h"
 
 int cmd_error(const struct cmd *cmd, int status, const char *fmt, ...)
 {
+	const char *noun = cmd->noun ? cmd->noun->name : "";
 	const char *verb = cmd->verb ? cmd->verb->name : "";
 	char text[2 * KIT_ERROR_MAX];
 	va_list args;
@@ -22,14 +26,22 @@ int cmd_error(const struct cmd *cmd, int status, const char *fmt, ...)
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
-	fprintf(stderr, "gsock%s%s%s%s: %s\n", cmd->noun ? " " : "",
-		cmd->noun ? cmd->noun->name : "", *verb ? " " : "", verb, text);
+
+	/* A single call keeps the line whole if other processes share standard error. */
+	fprintf(stderr, "gsock%s%s%s%s: %s\n", *noun ? " " : "", noun,
+		*verb ? " " : "", verb, text);
 	return status;
 }
 
 int cmd_failed(const struct cmd *cmd)
 {
 	return cmd_error(cmd, EXIT_REFUSED, "%s", gsock_loop_error(cmd->loop));
+}
+
+int cmd_failed_with(const struct cmd *cmd, int err)
+{
+	cmd_failed(cmd);
+	return err == -EINVAL ? EXIT_USAGE : EX_OSERR;
 }
 
 const char *cmd_opt(const struct cmd *cmd, const char *name)
@@ -40,43 +52,65 @@ const char *cmd_opt(const struct cmd *cmd, const char *name)
 uint64_t cmd_num(const struct cmd *cmd, const char *name, uint64_t min,
 		 uint64_t max, uint64_t absent)
 {
-	const char *text = cmd_opt(cmd, name), *bad;
+	const char *text = cmd_opt(cmd, name);
 	char errbuf[PARSE_ERR_MAX];
-	uint64_t num = absent;
+	const char *problem;
+	uint64_t num;
 
-	bad = text ? parse_num64(text, min, max, &num, errbuf) : NULL;
-	if (bad)
+	if (!text)
+		return absent;
+
+	problem = parse_num64(text, min, max, &num, errbuf);
+	if (problem)
 		exit(cmd_error(cmd, EXIT_USAGE, "--%s: '%s' %s", name, text,
-			       bad));
+			       problem));
 	return num;
+}
+
+/* Return the milliseconds in @unit, or 0 if it is unknown. The default is seconds. */
+static double unit_ms(const char *unit)
+{
+	if (!strcmp(unit, "ms"))
+		return 1;
+	if (!strcmp(unit, "s") || !*unit)
+		return 1000;
+	if (!strcmp(unit, "m"))
+		return 60 * 1000;
+	if (!strcmp(unit, "h"))
+		return 60 * 60 * 1000;
+	return 0;
+}
+
+/* Return the time @text in milliseconds, or -1 if it is invalid. */
+static int parse_time(const char *text)
+{
+	char *unit;
+	double num = strtod(text, &unit);
+	double ms = num * unit_ms(unit);
+	bool in_range = ms >= 0 && ms < INT_MAX; /* false for NaN */
+
+	if (unit == text || !unit_ms(unit) || !in_range)
+		return -1;
+
+	/* Round up, because 0 has a special meaning for most options. */
+	return ms + 0.999;
 }
 
 int cmd_time(const struct cmd *cmd, const char *name, int absent)
 {
-	static const struct {
-		const char *name;
-		double ms;
-	} units[] = { { "", 1e3 },
-		      { "ms", 1 },
-		      { "s", 1e3 },
-		      { "m", 60e3 },
-		      { "h", 3600e3 } };
 	const char *text = cmd_opt(cmd, name);
-	char *unit;
-	double num;
-	size_t i;
+	int ms;
 
 	if (!text)
 		return absent;
-	num = strtod(text, &unit);
-	for (i = 0; i < ARRAY_SIZE(units) && unit != text; i++)
-		if (!strcmp(unit, units[i].name) && num >= 0 &&
-		    num * units[i].ms < INT_MAX)
-			return num * units[i].ms + 0.999;
-	exit(cmd_error(cmd, EXIT_USAGE,
-		       "--%s: '%s' is not a time of up to 596h: write 500ms, "
-		       "1.5s, 10m or 2h",
-		       name, text));
+
+	ms = parse_time(text);
+	if (ms < 0)
+		exit(cmd_error(cmd, EXIT_USAGE,
+			       "--%s: '%s' is not a time of up to 596h: "
+			       "write 500ms, 1.5s, 10m or 2h",
+			       name, text));
+	return ms;
 }
 
 static void signal_ready(struct kit_watch *watch, uint32_t events)
@@ -86,6 +120,7 @@ static void signal_ready(struct kit_watch *watch, uint32_t events)
 
 	if (read(watch->fd, &info, sizeof(info)) != sizeof(info))
 		return;
+
 	cmd->signal = info.ssi_signo;
 	cmd->signal_code = info.ssi_code;
 }
@@ -93,12 +128,14 @@ static void signal_ready(struct kit_watch *watch, uint32_t events)
 void cmd_catch(struct cmd *cmd, int sig)
 {
 	struct kit_watch *watch = &cmd->signals;
+	int existing_fd = watch->fn ? watch->fd : -1;
 	static sigset_t caught;
 
 	sigaddset(&caught, sig);
 	sigprocmask(SIG_BLOCK, &caught, NULL);
-	watch->fd = signalfd(watch->fn ? watch->fd : -1, &caught,
-			     SFD_NONBLOCK | SFD_CLOEXEC);
+
+	/* The first call creates the signalfd, and later calls extend its mask. */
+	watch->fd = signalfd(existing_fd, &caught, SFD_NONBLOCK | SFD_CLOEXEC);
 	watch->fn = signal_ready;
 	if (watch->fd < 0 || kit_watch(cmd->loop, watch, EPOLLIN))
 		err(EXIT_REFUSED, "cannot catch signals");
@@ -109,4 +146,19 @@ int cmd_step(struct cmd *cmd, int timeout_ms)
 	cmd->signal = 0;
 	gsock_loop_step(cmd->loop, timeout_ms);
 	return cmd->signal;
+}
+
+int shell_status(int wait_status)
+{
+	if (WIFEXITED(wait_status))
+		return WEXITSTATUS(wait_status);
+	return EXIT_SIGNAL_BASE + WTERMSIG(wait_status);
+}
+
+void print_host(const char *host, uint32_t node)
+{
+	if (*host)
+		print_safe(host, strlen(host));
+	else
+		printf("node-%u", node);
 }

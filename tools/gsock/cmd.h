@@ -59,6 +59,12 @@ int cmd_error(const struct cmd *cmd, int status, const char *fmt, ...)
 /* Print gsock_loop_error(), and return EXIT_REFUSED. */
 int cmd_failed(const struct cmd *cmd);
 
+/*
+ * Print gsock_loop_error() for the library's error @err. Return EXIT_USAGE if the
+ * library has rejected an argument, and otherwise EX_OSERR.
+ */
+int cmd_failed_with(const struct cmd *cmd, int err);
+
 /* Return the last value of the option with the long form @name, or NULL. */
 const char *cmd_opt(const struct cmd *cmd, const char *name);
 /*
@@ -77,5 +83,32 @@ int cmd_time(const struct cmd *cmd, const char *name, int absent);
 void cmd_catch(struct cmd *cmd, int sig);
 /* Run gsock_loop_step(). Return a caught signal that has arrived, or 0. */
 int cmd_step(struct cmd *cmd, int timeout_ms);
+
+/* A shell reports the death of a process by a signal as this plus the signal. */
+#define EXIT_SIGNAL_BASE 128
+
+/* Convert the status from waitpid(2) to an exit status, as a shell does. */
+int shell_status(int wait_status);
+
+/* Print the name of a host, or "node-ID" if @host is empty. */
+void print_host(const char *host, uint32_t node);
+
+static inline void json_add_text(struct json_object *obj, const char *key,
+				 const char *text)
+{
+	json_object_object_add(obj, key, json_object_new_string(text));
+}
+
+static inline void json_add_num(struct json_object *obj, const char *key,
+				uint64_t num)
+{
+	json_object_object_add(obj, key, json_num(num));
+}
+
+static inline void json_add_bool(struct json_object *obj, const char *key,
+				 bool value)
+{
+	json_object_object_add(obj, key, json_object_new_boolean(value));
+}
 
 #endif /* GSOCK_CMD_H */

@@ -9,12 +9,11 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "cmd.h"
 #include "hook.h"
 
-static int exit_status(int status)
-{
-	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-}
+/* The exit status of a shell that cannot run its command. */
+#define EXIT_CANNOT_RUN 127
 
 static void kill_group(int sig)
 {
@@ -22,8 +21,9 @@ static void kill_group(int sig)
 }
 
 /*
- * If gsock dies, this process kills the shell and its children. They would otherwise
- * run at the same time as the commands of the next gsock.
+ * Run @command in a new process group, and return its exit status. If gsock dies, this
+ * process kills the shell and its children. They would otherwise run at the same time
+ * as the commands of the next gsock.
  */
 static int supervise(const char *command, pid_t parent, int input, int errors)
 {
@@ -33,61 +33,102 @@ static int supervise(const char *command, pid_t parent, int input, int errors)
 	signal(SIGTERM, kill_group);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	if (prctl(PR_SET_PDEATHSIG, SIGTERM) || getppid() != parent ||
-	    dup2(input, 0) < 0 || (errors >= 0 && dup2(errors, 2) < 0))
-		return 127;
-	return exit_status(system(command));
+
+	/* The parent may have died before prctl(). */
+	if (prctl(PR_SET_PDEATHSIG, SIGTERM) || getppid() != parent)
+		return EXIT_CANNOT_RUN;
+
+	if (dup2(input, STDIN_FILENO) < 0)
+		return EXIT_CANNOT_RUN;
+	if (errors >= 0 && dup2(errors, STDERR_FILENO) < 0)
+		return EXIT_CANNOT_RUN;
+
+	return shell_status(system(command));
+}
+
+/* Write @data to the file @input, and fork the supervisor. Return its ID, or -errno. */
+static pid_t spawn(const char *command, const void *data, size_t len, int input,
+		   int errors)
+{
+	pid_t parent = getpid();
+	ssize_t written;
+	pid_t pid;
+
+	written = pwrite(input, data, len, 0);
+	if (written < 0)
+		return -errno;
+	if ((size_t)written != len)
+		return -ENOMEM;
+
+	pid = fork();
+	if (pid < 0)
+		return -errno;
+	if (!pid)
+		_exit(supervise(command, parent, input, errors));
+	return pid;
 }
 
 int hook_start(struct hook *h, const char *command, const void *data,
 	       size_t len, bool capture)
 {
-	int input = memfd_create("input", MFD_CLOEXEC), err;
-	pid_t parent = getpid(), pid = -1;
+	pid_t pid;
+	int input;
 
+	/* Unlike pipes, files never make gsock or the command wait. */
+	input = memfd_create("input", MFD_CLOEXEC);
 	h->errors = capture ? memfd_create("errors", MFD_CLOEXEC) : -1;
-	/* A short write sets no error number. */
-	errno = ENOMEM;
-	if (input >= 0 && (h->errors >= 0 || !capture) &&
-	    pwrite(input, data, len, 0) == (ssize_t)len)
-		pid = fork();
-	if (!pid)
-		_exit(supervise(command, parent, input, h->errors));
-	err = -errno;
+	if (input < 0 || (capture && h->errors < 0))
+		pid = -ENOMEM;
+	else
+		pid = spawn(command, data, len, input, h->errors);
+
 	close(input);
 	if (pid < 0) {
 		close(h->errors);
-		return err;
+		return pid;
 	}
+
+	/* The child does this too, but the caller may signal the group before then. */
 	setpgid(pid, pid);
 	h->pid = pid;
 	return 0;
 }
 
+/* Copy the file @fd to standard error, and close it. Store its last nonempty line. */
+static void relay_errors(int fd, char *line, size_t size)
+{
+	FILE *file = fdopen(fd, "r");
+	char text[BUFSIZ];
+
+	*line = 0;
+	if (!file) {
+		close(fd);
+		return;
+	}
+
+	rewind(file);
+	while (fgets(text, sizeof(text), file)) {
+		int len = strcspn(text, "\n");
+
+		fputs(text, stderr);
+		if (*text != '\n')
+			snprintf(line, size, "%.*s", len, text);
+	}
+	fclose(file);
+}
+
 int hook_reap(struct hook *h, char *line, size_t size)
 {
-	char text[BUFSIZ];
 	int status;
-	FILE *f;
 
 	if (!h->pid || waitpid(h->pid, &status, WNOHANG) != h->pid)
 		return -1;
+
 	/* A supervisor that was killed leaves the command running. */
 	if (WIFSIGNALED(status))
 		kill(-h->pid, SIGKILL);
 	h->pid = 0;
-	*line = 0;
-	f = fdopen(h->errors, "r");
-	if (!f) {
-		close(h->errors);
-		return exit_status(status);
-	}
-	for (rewind(f); fgets(text, sizeof(text), f);) {
-		fputs(text, stderr);
-		if (*text != '\n')
-			snprintf(line, size, "%.*s", (int)strcspn(text, "\n"),
-				 text);
-	}
-	fclose(f);
-	return exit_status(status);
+
+	relay_errors(h->errors, line, size);
+	return shell_status(status);
 }

@@ -16,70 +16,103 @@
 #include "job.h"
 
 /* From the front: the terminal has sent SIGINT to the command itself. */
-#define SIG_TYPED SIGRTMIN
+#define SIG_TERMINAL_INT SIGRTMIN
 /* How often the job is searched for processes that have escaped SIGKILL. */
 #define KILL_AGAIN_MS 10
 #define SUPERVISOR_NAME "job-supervisor"
 /* Shell scripts use the descriptors below this one. */
 #define TETHER_FD_MIN 10
 
+/* The signals that gsock passes on to the command. */
 static const int forwarded[] = { SIGHUP,  SIGINT,  SIGQUIT,
 				 SIGTERM, SIGUSR1, SIGUSR2 };
+
+/* Copy the file @path to @out. A file that has vanished counts as empty. */
+static void append_file(FILE *out, const char *path)
+{
+	FILE *in = fopen(path, "re");
+	int c;
+
+	if (!in)
+		return;
+
+	while ((c = getc(in)) != EOF)
+		putc(c, out);
+	fclose(in);
+}
 
 /* Return the process IDs of the children of @parent as a string to free. */
 static char *children_of(pid_t parent)
 {
 	char pattern[64], *text;
 	glob_t files = {};
-	FILE *in, *out;
 	size_t len, i;
-	int c;
+	FILE *out;
 
 	out = check_alloc(open_memstream(&text, &len));
+
+	/* Each thread has a list of its own. */
 	sprintf(pattern, "/proc/%d/task/*/children", parent);
 	glob(pattern, GLOB_NOSORT, NULL, &files);
-	for (i = 0; i < files.gl_pathc; i++) {
-		in = fopen(files.gl_pathv[i], "re");
-		while (in && (c = getc(in)) != EOF)
-			putc(c, out);
-		if (in)
-			fclose(in);
-	}
+	for (i = 0; i < files.gl_pathc; i++)
+		append_file(out, files.gl_pathv[i]);
 	globfree(&files);
+
 	fclose(out);
 	return check_alloc(text);
 }
 
-/*
- * Signal the processes in @list and, with @all, their descendants. Free @list. Parents
- * come first, or a shell would run its next command. A process that hangs in the kernel
- * does not hand its children to the subreaper, so waiting for orphans would not do.
- */
-static void signal_list(char *list, int sig, bool all)
+/* Send @sig to @pid. Warn once if a process runs as a user whom gsock may not signal. */
+static void signal_process(pid_t pid, int sig)
 {
-	char *next = list, *below;
 	static bool warned;
+
+	if (kill(pid, sig) && errno == EPERM && !warned) {
+		warned = true;
+		warnx("cannot signal process %d: run gsock as its user", pid);
+	}
+}
+
+static void signal_children(int sig)
+{
+	char *list = children_of(getpid());
+	char *next = list;
+	pid_t pid;
+
+	while ((pid = strtol(next, &next, 10)))
+		signal_process(pid, sig);
+	free(list);
+}
+
+/*
+ * Signal the processes in @list and all their descendants. Free @list. Parents come
+ * first, or a shell would run its next command. A process that hangs in the kernel does
+ * not hand its children to the subreaper, so waiting for orphans would not do.
+ */
+static void signal_trees(char *list, int sig)
+{
+	char *next = list;
 	pid_t pid;
 
 	while ((pid = strtol(next, &next, 10))) {
-		below = all ? children_of(pid) : NULL;
-		if (kill(pid, sig) && errno == EPERM && !warned) {
-			warned = true;
-			warnx("cannot signal process %d: run gsock as its user",
-			      pid);
-		}
-		if (below)
-			signal_list(below, sig, true);
+		/* Read the children first, because the signal may orphan them. */
+		char *children = children_of(pid);
+
+		signal_process(pid, sig);
+		signal_trees(children, sig);
 	}
 	free(list);
 }
 
-static int exit_status(int status)
+static void signal_descendants(int sig)
 {
-	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	signal_trees(children_of(getpid()), sig);
 }
 
-/* Return whether a child is left. A subreaper without children has no descendants. */
+/*
+ * Collect the children that have ended, and return whether any is left. A subreaper
+ * without children has no descendants.
+ */
 static bool reap(struct job *job)
 {
 	int status;
@@ -91,13 +124,15 @@ static bool reap(struct job *job)
 			job->status = status;
 		} else if (pid == job->helper) {
 			job->helper = 0;
-			job->helper_ok = !status;
+			job->helper_ok = status == 0;
 		}
 	}
-	return !pid;
+
+	/* Without any child, waitpid() fails. */
+	return pid == 0;
 }
 
-/* Wait until a child ends, or briefly. */
+/* Wait until a child ends, but for no longer than KILL_AGAIN_MS. */
 static void await_child(void)
 {
 	const struct timespec pause = { .tv_nsec = KILL_AGAIN_MS * 1000000 };
@@ -108,16 +143,26 @@ static void await_child(void)
 	sigtimedwait(&child, NULL, &pause);
 }
 
+/* Return true in a supervisor whose front is alive, and false in the front itself. */
+static bool parent_is_front(const struct job *job)
+{
+	return getppid() == job->front;
+}
+
 /* End all descendants. Only a supervisor whose front lives gives them the grace time. */
 static void end_descendants(struct job *job)
 {
-	uint64_t end = kit_now(job->cmd->loop) + job->grace_ms;
+	uint64_t grace_end = kit_now(job->cmd->loop) + job->grace_ms;
 
-	if (job->grace_ms && getppid() == job->front && reap(job))
-		signal_list(children_of(getpid()), SIGTERM, true);
+	if (job->grace_ms && parent_is_front(job) && reap(job))
+		signal_descendants(SIGTERM);
+
+	/* SIGKILL is repeated, because a process may fork while the tree is being read. */
 	while (reap(job)) {
-		if (kit_now(job->cmd->loop) >= end || getppid() != job->front)
-			signal_list(children_of(getpid()), SIGKILL, true);
+		bool grace_over = kit_now(job->cmd->loop) >= grace_end;
+
+		if (grace_over || !parent_is_front(job))
+			signal_descendants(SIGKILL);
 		await_child();
 	}
 }
@@ -132,7 +177,7 @@ static bool is_forwarded(int sig)
 	return false;
 }
 
-/* Have the kernel send @sig when @parent dies, which may have happened already. */
+/* Have the kernel send @sig when @parent dies. Exit if that has happened already. */
 static void follow_parent(pid_t parent, int sig)
 {
 	prctl(PR_SET_PDEATHSIG, sig);
@@ -142,31 +187,47 @@ static void follow_parent(pid_t parent, int sig)
 
 /*
  * The job inherits the tether, so the locks last while any of its processes has that
- * descriptor. When the supervisor's end closes, the kernel kills the job's process group,
- * unless that is the group of gsock's caller.
+ * descriptor. When the supervisor's end closes, the kernel sends SIGKILL in place of
+ * SIGIO to the job's process group. If that is the group of gsock's caller, which must
+ * survive, it kills only the command.
  */
 static void tie_tether(const struct job *job)
 {
-	bool callers = getpgrp() == job->group && job->group != job->front;
-	int fd = fcntl(job->tether[0], F_DUPFD, TETHER_FD_MIN);
+	bool in_callers_group = getpgrp() == job->group &&
+				job->group != job->front;
+	pid_t victim = in_callers_group ? getpid() : -getpgrp();
+	int fd;
 
-	if (fd < 0 || fcntl(fd, F_SETOWN, callers ? getpid() : -getpgrp()) ||
+	/* Unlike the original, the duplicate stays open across exec. */
+	fd = fcntl(job->tether[0], F_DUPFD, TETHER_FD_MIN);
+	if (fd < 0 || fcntl(fd, F_SETOWN, victim) ||
 	    fcntl(fd, F_SETSIG, SIGKILL) || fcntl(fd, F_SETFL, O_ASYNC))
 		err(EX_OSERR, "cannot tie the command to its locks");
 }
 
-pid_t job_spawn(struct job *job, char *const argv[], pid_t group)
+/*
+ * Fork a child that dies with this process, and that enters the process group @group,
+ * or a new one for 0. Return its process ID, or 0 in the child.
+ */
+static pid_t fork_child(pid_t group)
 {
-	pid_t parent = getpid(), pid = fork();
+	pid_t parent = getpid();
+	pid_t pid = fork();
 
 	if (pid < 0)
 		err(EX_OSERR, "cannot fork");
 	if (pid)
 		return pid;
+
 	follow_parent(parent, SIGKILL);
 	setpgid(0, group);
-	if (argv == job->cmd->command)
-		tie_tether(job);
+	return 0;
+}
+
+/* Run @argv with the signal mask that gsock was started with. */
+static __attribute__((noreturn)) void exec_child(const struct job *job,
+						 char *const argv[])
+{
 	sigprocmask(SIG_SETMASK, &job->mask, NULL);
 	execvp(argv[0], argv);
 	_exit(cmd_error(job->cmd, EX_UNAVAILABLE, "cannot run %s: %s", argv[0],
@@ -175,98 +236,188 @@ pid_t job_spawn(struct job *job, char *const argv[], pid_t group)
 
 /* ---- the supervisor ---- */
 
-/* With a name and a command line of its own, it survives "pkill -9 -f gsock". */
+static void start_command(struct job *job)
+{
+	/* To use the terminal, the command has to be in the caller's group. */
+	job->pid = fork_child(job->terminal ? job->group : 0);
+	if (job->pid)
+		return;
+
+	tie_tether(job);
+	exec_child(job, job->cmd->command);
+}
+
+/* With a name and a command line of its own, the supervisor survives "pkill -9 -f gsock". */
 static void rename_supervisor(char **command)
 {
 	char *line = program_invocation_name;
 
+	/* The arguments are contiguous, and end with the last word of @command. */
 	while (command[1])
 		command++;
 	strncpy(line, SUPERVISOR_NAME, strchr(*command, 0) - line);
+
+	/* The name in messages pointed into the text that was overwritten. */
 	program_invocation_short_name = "gsock";
 	prctl(PR_SET_NAME, SUPERVISOR_NAME);
+}
+
+/*
+ * The kernel and the front ask for the end of the job with SIGCONT, because that signal
+ * also wakes a stopped supervisor (L3). A SIGCONT from anybody else is job control.
+ */
+static bool is_end_request(const struct job *job, int sig,
+			   const siginfo_t *info)
+{
+	bool from_kernel;
+
+	if (sig != SIGCONT)
+		return false;
+
+	from_kernel = info->si_code > 0;
+	return from_kernel || info->si_pid == job->front;
 }
 
 /* Wait for a signal, and pass it on. Return false when the job must be ended. */
 static bool supervise_step(struct job *job, const sigset_t *caught)
 {
-	bool commanded = job->pid;
+	bool command_was_running = job->pid != 0;
 	siginfo_t info;
-	int sig = sigwaitinfo(caught, &info);
+	int sig;
 
+	sig = sigwaitinfo(caught, &info);
 	if (is_forwarded(sig))
-		signal_list(children_of(getpid()), sig, false);
-	if (sig == SIGTERM || sig == SIGINT || sig == SIG_TYPED)
+		signal_children(sig);
+	if (sig == SIGTERM || sig == SIGINT || sig == SIG_TERMINAL_INT)
 		job->stopping = sig;
-	/* The kernel and the front use SIGCONT, because it also ends a stop. */
-	if (sig == SIGCONT && (info.si_code > 0 || info.si_pid == job->front))
+	if (is_end_request(job, sig, &info))
 		return false;
-	if (!reap(job) || getppid() != job->front)
+
+	if (!reap(job) || !parent_is_front(job))
 		return false;
 	if (job->pid)
 		return true;
+
 	/* The daemons of a command that has succeeded carry on in its place. */
-	return commanded ? !job->status && !job->stopping : sig != SIG_TYPED;
+	if (command_was_running)
+		return job->status == 0 && !job->stopping;
+
+	/* The terminal's SIGINT may not reach those daemons, so it ends the job. */
+	return sig != SIG_TERMINAL_INT;
 }
 
-static void supervise(struct job *job, const int *fds, unsigned int n)
+/* The main function of the supervisor. @fds are the @n sockets of the locks. */
+static __attribute__((noreturn)) void supervise(struct job *job, const int *fds,
+						unsigned int n)
 {
 	sigset_t all;
 
 	sigfillset(&all);
 	sigprocmask(SIG_BLOCK, &all, NULL);
+
+	/* Adopt the orphans of the job, and wake up if the front dies. */
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	follow_parent(job->front, SIGCONT);
-	/* Step aside from signals to the caller's process group. */
+
+	/* A signal to the caller's process group must not kill both processes of gsock. */
 	setpgid(0, 0);
-	/* Job control can stop the front again and again, so do not depend on it. */
+
+	/*
+	 * Have the kernel report the loss of a lock directly to this process, because job
+	 * control can stop the front again and again.
+	 */
 	while (n--)
 		if (fcntl(fds[n], F_SETOWN, getpid()) ||
 		    gsock_set_suspend_signal(fds[n], SIGCONT))
 			err(EX_OSERR, "cannot tie the command to its locks");
-	/* To use the terminal, the command has to be in the caller's group. */
-	job->pid = job_spawn(job, job->cmd->command,
-			     job->terminal ? job->group : 0);
+
+	start_command(job);
 	rename_supervisor(job->cmd->command);
 	while (supervise_step(job, &all))
 		;
 	end_descendants(job);
+
+	/* Disarm the tether, or this exit would kill the process group of the job. */
 	fcntl(job->tether[0], F_SETFL, 0);
+
 	/* A front that stayed stopped would keep the locks. */
-	if (getppid() == job->front)
+	if (parent_is_front(job))
 		kill(job->front, SIGCONT);
-	_exit(exit_status(job->status));
+	_exit(shell_status(job->status));
 }
 
 /* ---- the front ---- */
 
+static bool has_terminal(void)
+{
+	int fd = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return false;
+
+	close(fd);
+	return true;
+}
+
 void job_init(struct job *job, struct cmd *cmd, int grace_ms)
 {
-	int tty = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	char path[64];
 
-	*job = (struct job){ cmd, grace_ms, getpid(), getpgrp(), tty >= 0 };
-	close(tty);
+	*job = (struct job){
+		.cmd = cmd,
+		.grace_ms = grace_ms,
+		.front = getpid(),
+		.group = getpgrp(),
+		.terminal = has_terminal(),
+	};
+
+	/* children_of() needs /proc, and a kernel with CONFIG_PROC_CHILDREN. */
 	sprintf(path, "/proc/self/task/%d/children", job->front);
 	if (access(path, R_OK))
 		err(EX_OSERR, "cannot supervise a command without %s", path);
+
 	sigprocmask(SIG_BLOCK, NULL, &job->mask);
+
+	/* If the caller has left SIGCHLD ignored, the status of a child would be lost. */
 	signal(SIGCHLD, SIG_DFL);
+
+	/* If the supervisor dies, the front adopts the job. */
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 }
 
-/* In flight, the sockets stay open, but the job cannot read them or shut them down. */
+void job_start_helper(struct job *job, char *const argv[])
+{
+	job->helper = fork_child(0);
+	if (!job->helper)
+		exec_child(job, argv);
+}
+
+/*
+ * Create the tether, and queue the @n sockets @fds in it. In flight, the sockets stay
+ * open, but the job cannot read them or shut them down.
+ */
 static void send_sockets(struct job *job, const int *fds, unsigned int n)
 {
 	struct {
 		struct cmsghdr head;
 		int fds[GSOCK_LOCK_MAX];
-	} ctl = { { CMSG_LEN(n * sizeof(int)), SOL_SOCKET, SCM_RIGHTS } };
-	struct iovec iov = { "", 1 };
-	struct msghdr msg = { NULL, 0, &iov, 1, &ctl, ctl.head.cmsg_len };
+	} control = {
+		.head.cmsg_len = CMSG_LEN(n * sizeof(int)),
+		.head.cmsg_level = SOL_SOCKET,
+		.head.cmsg_type = SCM_RIGHTS,
+	};
+	struct iovec iov = { .iov_base = "", .iov_len = 1 };
+	struct msghdr msg = {
+		.msg_iov = &iov,
+		.msg_iovlen = 1,
+		.msg_control = &control,
+		.msg_controllen = control.head.cmsg_len,
+	};
+	unsigned int i;
 
-	while (n--)
-		ctl.fds[n] = fds[n];
+	for (i = 0; i < n; i++)
+		control.fds[i] = fds[i];
+
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, job->tether) ||
 	    sendmsg(job->tether[1], &msg, MSG_NOSIGNAL) < 0)
 		err(EX_OSERR, "cannot tie the command to its locks");
@@ -280,44 +431,67 @@ void job_start(struct job *job, const int *fds, unsigned int n)
 		cmd_catch(job->cmd, forwarded[i]);
 	cmd_catch(job->cmd, SIGCHLD);
 	/* The supervisor must have this blocked from its start. */
-	cmd_catch(job->cmd, SIG_TYPED);
+	cmd_catch(job->cmd, SIG_TERMINAL_INT);
+
 	send_sockets(job, fds, n);
+
 	job->pid = fork();
 	if (job->pid < 0)
 		err(EX_OSERR, "cannot fork");
 	if (!job->pid)
 		supervise(job, fds, n);
+
 	close(job->tether[0]);
-	/* A front in the job's process group must survive the supervisor. */
+
+	/*
+	 * If the front leads the process group of the job, it keeps end 1 open. The
+	 * supervisor's death would otherwise kill the front, which has to clean up.
+	 */
 	if (job->terminal && job->group == job->front)
 		return;
 	close(job->tether[1]);
 	job->tether[1] = -1;
 }
 
+/* Pass on the signal @sig, which cmd_step() has returned, to the supervisor. */
+static void forward_signal(const struct job *job, int sig)
+{
+	bool from_terminal = job->cmd->signal_code == SI_KERNEL;
+
+	/* The terminal signals the command too, which must not get the signal twice. */
+	if (from_terminal && sig == SIGQUIT)
+		return;
+
+	if (from_terminal && sig == SIGINT)
+		kill(job->pid, SIG_TERMINAL_INT);
+	else if (is_forwarded(sig))
+		kill(job->pid, sig);
+}
+
 bool job_step(struct job *job, int timeout_ms)
 {
 	int sig = cmd_step(job->cmd, timeout_ms);
-	bool typed = job->cmd->signal_code == SI_KERNEL;
 
 	if (sig == SIGTERM || sig == SIGINT)
 		job->stopping = sig;
-	if (sig == SIGINT && typed)
-		kill(job->pid, SIG_TYPED);
-	else if (is_forwarded(sig) && (sig != SIGQUIT || !typed))
-		kill(job->pid, sig);
+	forward_signal(job, sig);
+
 	return reap(job) && job->pid;
 }
 
 void job_end(struct job *job)
 {
+	/* SIGCONT from the front asks the supervisor to end the job. */
 	while (job->pid) {
 		kill(job->pid, SIGCONT);
 		await_child();
 		reap(job);
 	}
+
+	/* A supervisor that was killed has left the job to the front. */
 	if (WIFSIGNALED(job->status))
 		end_descendants(job);
+
 	close(job->tether[1]);
 }
 
@@ -328,11 +502,12 @@ void job_reset(struct job *job)
 
 int job_status(struct job *job)
 {
+	int status = shell_status(job->status);
+
 	/* A shell ends its script only if the child has died of the SIGINT. */
-	if (job->stopping == SIGINT &&
-	    exit_status(job->status) == 128 + SIGINT) {
+	if (job->stopping == SIGINT && status == EXIT_SIGNAL_BASE + SIGINT) {
 		job_reset(job);
 		raise(SIGINT);
 	}
-	return exit_status(job->status);
+	return status;
 }

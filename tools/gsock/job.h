@@ -44,8 +44,8 @@ struct job {
 
 /* Prepare @job. Exit if this system cannot supervise a command. */
 void job_init(struct job *job, struct cmd *cmd, int grace_ms);
-/* Run @argv in process group @group, or in its own for 0. Exit if fork(2) fails. */
-pid_t job_spawn(struct job *job, char *const argv[], pid_t group);
+/* Start @argv as @job->helper, in a process group of its own. Exit if fork(2) fails. */
+void job_start_helper(struct job *job, char *const argv[]);
 /*
  * Start the command. The job keeps the @n sockets @fds open, and ends when one of them
  * is suspended or evicted. Exit on failure.

@@ -19,6 +19,7 @@ static const char *text(struct json_object *obj, const char *key)
 	return json_object_get_string(json_object_object_get(obj, key));
 }
 
+/* Write a metric that has one sample. */
 static void put(struct prom *p, const char *store, const char *name,
 		const char *help, double value)
 {
@@ -27,55 +28,74 @@ static void put(struct prom *p, const char *store, const char *name,
 }
 
 /* A second process may claim the name of a replica, but a series must be unique. */
-static void drop_duplicates(struct json_object *list)
+static const char *name_at(struct json_object *replicas, size_t i)
+{
+	return text(json_object_array_get_idx(replicas, i), "name");
+}
+
+/* A second process may claim the name of a replica, but a series must be unique. */
+static void drop_duplicates(struct json_object *replicas)
 {
 	size_t i, k;
 
-	for (i = 0; i < json_object_array_length(list); i++)
-		for (k = json_object_array_length(list) - 1; k > i; k--)
-			if (!strcmp(text(json_object_array_get_idx(list, i),
-					 "name"),
-				    text(json_object_array_get_idx(list, k),
-					 "name")))
-				json_object_array_del_idx(list, k, 1);
+	for (i = 0; i < json_object_array_length(replicas); i++)
+		for (k = json_object_array_length(replicas) - 1; k > i; k--)
+			if (!strcmp(name_at(replicas, i), name_at(replicas, k)))
+				json_object_array_del_idx(replicas, k, 1);
+}
+
+/* Write how far each replica is behind the last log entry, @index. */
+static void put_lags(struct prom *p, const char *store,
+		     struct json_object *replicas, double index)
+{
+	size_t i;
+
+	prom_metric(p, "gsock_store_replica_lag_entries",
+		    "Log entries that the replica has not announced.");
+	for (i = 0; i < json_object_array_length(replicas); i++) {
+		struct json_object *r = json_object_array_get_idx(replicas, i);
+		double lag = index - number(r, "index");
+
+		/* Without a term, the index of the replica is unknown. */
+		if (number(r, "term"))
+			prom_sample(p, lag > 0 ? lag : 0, "store", store,
+				    "replica", text(r, "name"));
+	}
 }
 
 static void put_replicas(struct prom *p, const char *store,
 			 struct json_object *status)
 {
-	struct json_object *list = json_object_object_get(status, "replicas"),
-			   *r;
-	size_t i, n, voters = 0, serving = 0;
-	double lag;
+	struct json_object *replicas =
+		json_object_object_get(status, "replicas");
+	size_t i, voters = 0, voters_serving = 0;
 
-	drop_duplicates(list);
-	n = json_object_array_length(list);
+	/* No replica is listed if none has replied. */
+	if (!json_object_array_length(replicas))
+		return;
+	drop_duplicates(replicas);
+
 	prom_metric(p, "gsock_store_replica_serving",
 		    "1 if the replica applies the writes.");
-	for (i = 0; i < n; i++) {
-		bool serves, voter;
+	for (i = 0; i < json_object_array_length(replicas); i++) {
+		struct json_object *r = json_object_array_get_idx(replicas, i);
+		bool serves = !strcmp(text(r, "state"), "serving");
+		bool voter = !number(r, "spare");
 
-		r = json_object_array_get_idx(list, i);
-		serves = !strcmp(text(r, "state"), "serving");
-		voter = !number(r, "spare");
-		voters += voter;
-		serving += voter && serves;
+		if (voter)
+			voters++;
+		if (voter && serves)
+			voters_serving++;
 		prom_sample(p, serves, "store", store, "replica",
 			    text(r, "name"), "role", voter ? "voter" : "spare");
 	}
-	prom_metric(p, "gsock_store_replica_lag_entries",
-		    "Log entries that the replica has not announced.");
-	for (i = 0; i < n; i++) {
-		r = json_object_array_get_idx(list, i);
-		lag = number(status, "index") - number(r, "index");
-		if (number(r, "term"))
-			prom_sample(p, lag > 0 ? lag : 0, "store", store,
-				    "replica", text(r, "name"));
-	}
+
+	put_lags(p, store, replicas, number(status, "index"));
+
 	put(p, store, "gsock_store_voters", "Replicas that have a vote.",
 	    voters);
 	put(p, store, "gsock_store_voters_serving", "Voters that serve.",
-	    serving);
+	    voters_serving);
 	put(p, store, "gsock_store_term",
 	    "Number of the period of uninterrupted service.",
 	    number(status, "term"));
@@ -84,26 +104,37 @@ static void put_replicas(struct prom *p, const char *store,
 	    number(status, "index"));
 }
 
-/* Return 0 or an errno. */
-static int put_disk(struct prom *p, const char *store, const char *path)
+/* Return the bytes in the regular files of @dir. */
+static double size_of_files(DIR *dir)
 {
-	DIR *dir = opendir(path);
 	struct dirent *entry;
-	struct statvfs fs;
 	double size = 0;
 	struct stat st;
-	int err;
 
-	if (!dir)
-		return errno;
 	while ((entry = readdir(dir)))
 		if (!fstatat(dirfd(dir), entry->d_name, &st, 0) &&
 		    S_ISREG(st.st_mode))
 			size += st.st_size;
+	return size;
+}
+
+/* Write the metrics of the replica in the directory @path. Return 0 or an errno. */
+static int put_disk(struct prom *p, const char *store, const char *path)
+{
+	DIR *dir = opendir(path);
+	struct statvfs fs;
+	double size;
+	int err;
+
+	if (!dir)
+		return errno;
+
+	size = size_of_files(dir);
 	err = fstatvfs(dirfd(dir), &fs) ? errno : 0;
 	closedir(dir);
 	if (err)
 		return err;
+
 	put(p, store, "gsock_store_size_bytes",
 	    "Size of the files of the local replica.", size);
 	put(p, store, "gsock_store_available_bytes",
@@ -114,26 +145,34 @@ static int put_disk(struct prom *p, const char *store, const char *path)
 
 int store_metrics_write(const struct cmd *cmd, struct json_object *status)
 {
-	const char *dir = cmd_opt(cmd, "dir"), *path = cmd_opt(cmd, "output");
-	const char *store = cmd->argv[0], *failure;
-	int err, ret = EXIT_OK;
+	const char *path = cmd_opt(cmd, "output");
+	const char *dir = cmd_opt(cmd, "dir");
+	const char *store = cmd->argv[0];
+	const char *failure;
+	int ret = EXIT_OK;
 	struct prom p;
 
 	prom_open(&p);
 	put(&p, store, "gsock_store_serving",
 	    "1 if a majority has confirmed that the store serves.",
 	    number(status, "serves"));
-	/* No replica is listed if none has replied. */
-	if (status && json_object_array_length(
-			      json_object_object_get(status, "replicas")))
+	if (status)
 		put_replicas(&p, store, status);
-	err = dir ? put_disk(&p, store, dir) : 0;
-	if (err)
-		ret = cmd_error(cmd, EXIT_REFUSED, "%s: %s", dir,
-				strerror(err));
+
+	/* The other metrics are written even if the directory cannot be read. */
+	if (dir) {
+		int err = put_disk(&p, store, dir);
+
+		if (err)
+			ret = cmd_error(cmd, EXIT_REFUSED, "%s: %s", dir,
+					strerror(err));
+	}
+
 	put(&p, store, "gsock_store_metrics_timestamp_seconds",
 	    "Time at which these metrics were collected.", prom_now());
+
 	failure = prom_close(&p, path);
-	return failure ? cmd_error(cmd, EXIT_REFUSED, "%s: %s", path, failure) :
-			 ret;
+	if (failure)
+		return cmd_error(cmd, EXIT_REFUSED, "%s: %s", path, failure);
+	return ret;
 }

@@ -14,6 +14,8 @@
 
 /* How long lines wait for members before that is reported. */
 #define REPORT_MS 2000
+/* The greatest value of --members. */
+#define MEMBERS_MAX 4096
 
 /**
  * struct cat - the state of the command
@@ -53,28 +55,34 @@ struct cat {
 
 static void read_input(struct cat *c)
 {
-	ssize_t n = read(STDIN_FILENO, c->input + c->len,
-			 sizeof(c->input) - c->len);
+	ssize_t n;
 
+	n = read(STDIN_FILENO, c->input + c->len, sizeof(c->input) - c->len);
+	if (n > 0) {
+		c->len += n;
+		return;
+	}
 	if (n < 0 && errno == EAGAIN)
 		return;
+
 	if (n < 0)
 		c->status = cmd_error(c->cmd, EXIT_REFUSED,
 				      "cannot read standard input: %m");
-	c->eof = n <= 0;
-	c->len += c->eof ? 0 : n;
+	c->eof = true;
 }
 
 /* Send the complete lines. A line that is refused ends the input, so that none is skipped. */
 static void send_lines(struct cat *c)
 {
 	while (c->len && gsock_channel_members(c->channel) >= c->members) {
-		char *end = memchr(c->input, '\n', c->len);
-		size_t len = end ? (size_t)(end - c->input) : c->len;
+		char *newline = memchr(c->input, '\n', c->len);
+		size_t len = newline ? (size_t)(newline - c->input) : c->len;
 		int err;
 
-		if (!end && !c->eof && len <= GSOCK_CHANNEL_MSG_MAX)
+		/* Wait for the rest of the line, unless it is already too long. */
+		if (!newline && !c->eof && len <= GSOCK_CHANNEL_MSG_MAX)
 			return;
+
 		err = gsock_channel_send(c->channel, c->input, len);
 		if (err == -EAGAIN)
 			return;
@@ -82,8 +90,12 @@ static void send_lines(struct cat *c)
 			c->status = cmd_failed(c->cmd);
 			c->eof = true;
 			c->keep = false;
+			c->len = 0;
+			return;
 		}
-		len = err ? c->len : len + !!end;
+
+		if (newline)
+			len++;
 		c->len -= len;
 		memmove(c->input, c->input + len, c->len);
 	}
@@ -93,21 +105,25 @@ static void send_lines(struct cat *c)
 
 static void print_json(const struct gsock_channel_event *e)
 {
-	static const char *const kinds[] = { "deliver", "vote", "abort",
-					     "gap" };
+	static const char *const kinds[] = {
+		[GSOCK_CHANNEL_DELIVER] = "deliver",
+		[GSOCK_CHANNEL_VOTE] = "vote",
+		[GSOCK_CHANNEL_ABORT] = "abort",
+		[GSOCK_CHANNEL_GAP] = "gap",
+	};
 	struct json_object *obj = json_object_new_object();
 
 	json_add_text(obj, "event", kinds[e->kind]);
 	if (e->kind != GSOCK_CHANNEL_GAP) {
-		json_object_object_add(obj, "node", json_num(e->node));
-		json_object_object_add(obj, "port", json_num(e->port));
-		json_object_object_add(obj, "own",
-				       json_object_new_boolean(e->own));
+		json_add_num(obj, "node", e->node);
+		json_add_num(obj, "port", e->port);
+		json_add_bool(obj, "own", e->own);
 		json_bytes(obj, e->data, e->len);
 	}
 	json_line(obj);
 }
 
+/* Print an event. One that means the loss of a line also sets the exit status. */
 static void report(struct cat *c, const struct gsock_channel_event *e)
 {
 	if (e->kind == GSOCK_CHANNEL_GAP)
@@ -117,6 +133,7 @@ static void report(struct cat *c, const struct gsock_channel_event *e)
 	if (e->kind == GSOCK_CHANNEL_ABORT && e->own)
 		c->status = cmd_error(c->cmd, EXIT_REFUSED, "aborted: %.*s",
 				      (int)e->len, e->data);
+
 	if (c->cmd->json) {
 		print_json(e);
 	} else if (e->kind == GSOCK_CHANNEL_DELIVER) {
@@ -128,38 +145,57 @@ static void report(struct cat *c, const struct gsock_channel_event *e)
 	}
 }
 
-/* Pass the message to the script as a line. If the script cannot run, the vote is no. */
+/*
+ * Pass the message to the script as a line. Without a script the vote is yes, and if the
+ * script cannot run it is no.
+ */
 static void start_vote(struct cat *c, const struct gsock_channel_event *e)
 {
 	char line[GSOCK_CHANNEL_MSG_MAX + 1];
-	int err = 0;
+	int err;
+
+	if (!c->script) {
+		gsock_channel_vote(c->channel, e->id, true);
+		return;
+	}
 
 	memcpy(line, e->data, e->len);
 	line[e->len] = '\n';
-	if (c->script)
-		err = hook_start(&c->hook, c->script, line, e->len + 1, false);
-	if (err)
+
+	err = hook_start(&c->hook, c->script, line, e->len + 1, false);
+	if (err) {
 		cmd_error(c->cmd, 0, "cannot run --vote: %s", strerror(-err));
-	if (!c->hook.pid)
-		gsock_channel_vote(c->channel, e->id, !err);
+		gsock_channel_vote(c->channel, e->id, false);
+	}
+}
+
+/* If the script has ended, vote according to its exit status. */
+static void finish_vote(struct cat *c)
+{
+	char unused;
+	int status = hook_reap(&c->hook, &unused, sizeof(unused));
+
+	if (status >= 0)
+		gsock_channel_vote(c->channel, c->event.id, status == 0);
 }
 
 /* Return 0 while a vote runs, and otherwise the error of gsock_channel_recv(). */
 static int read_events(struct cat *c)
 {
-	char unused;
-	int status = hook_reap(&c->hook, &unused, 1), err = 0;
+	finish_vote(c);
 
-	if (status >= 0)
-		gsock_channel_vote(c->channel, c->event.id, !status);
-	while (!c->hook.pid &&
-	       !(err = gsock_channel_recv(c->channel, &c->event))) {
+	while (!c->hook.pid) {
+		int err = gsock_channel_recv(c->channel, &c->event);
+
+		if (err)
+			return err;
+
 		if (c->event.kind == GSOCK_CHANNEL_VOTE)
 			start_vote(c, &c->event);
 		else
 			report(c, &c->event);
 	}
-	return err;
+	return 0;
 }
 
 /* ---- the command ---- */
@@ -174,6 +210,7 @@ static void report_too_few(struct kit_timer *timer)
 		  c->members, gsock_channel_members(c->channel));
 }
 
+/* Start the timer when lines begin to wait for members, and stop it when that ends. */
 static void watch_members(struct cat *c)
 {
 	int members = gsock_channel_members(c->channel);
@@ -186,44 +223,67 @@ static void watch_members(struct cat *c)
 	c->reported = waits;
 }
 
-static void step(struct cat *c)
+/* Print what the channel waits for, if that has changed. */
+static void report_errmsg(struct cat *c)
 {
-	bool room = !c->eof && c->len < sizeof(c->input);
-	struct pollfd fds[] = { { gsock_loop_fd(c->cmd->loop), POLLIN },
-				{ room ? STDIN_FILENO : -1, POLLIN },
-				{ c->keep ? STDOUT_FILENO : -1 } };
 	const char *errmsg = gsock_channel_errmsg(c->channel);
 
 	if (*errmsg && strcmp(errmsg, c->errmsg))
 		cmd_error(c->cmd, 0, "%s", errmsg);
 	snprintf(c->errmsg, sizeof(c->errmsg), "%s", errmsg);
+}
+
+/* Wait for the event loop, for input, or for the end of the output's reader. */
+static void step(struct cat *c)
+{
+	enum { LOOP, INPUT, OUTPUT };
+	bool wants_input = !c->eof && c->len < sizeof(c->input);
+	struct pollfd fds[] = {
+		[LOOP] = { gsock_loop_fd(c->cmd->loop), POLLIN },
+		[INPUT] = { wants_input ? STDIN_FILENO : -1, POLLIN },
+		[OUTPUT] = { c->keep ? STDOUT_FILENO : -1, 0 },
+	};
+
+	report_errmsg(c);
 	watch_members(c);
+
 	poll(fds, ARRAY_SIZE(fds), -1);
-	if (fds[1].revents)
+	if (fds[INPUT].revents)
 		read_input(c);
-	/* The output has no reader any more. */
-	if (fds[2].revents)
+	if (fds[OUTPUT].revents)
 		c->keep = false;
+
 	cmd_step(c->cmd, 0);
+}
+
+/* Return true if the input has ended, and each of its lines has had its outcome. */
+static bool is_finished(const struct cat *c)
+{
+	if (!c->eof || c->len || c->keep)
+		return false;
+
+	return gsock_channel_members(c->channel) > 0 &&
+	       !gsock_channel_pending(c->channel);
 }
 
 static int run(struct cat *c)
 {
-	for (;; step(c)) {
+	for (;;) {
 		int err;
 
 		send_lines(c);
 		err = read_events(c);
 		if (fflush(stdout))
 			return c->status;
+
 		if (err && err != -EAGAIN) {
 			cmd_failed(c->cmd);
 			return EX_OSERR;
 		}
-		if (err && c->eof && !c->len && !c->keep &&
-		    gsock_channel_members(c->channel) > 0 &&
-		    !gsock_channel_pending(c->channel))
+		if (err == -EAGAIN && is_finished(c))
 			return c->status;
+
+		step(c);
 	}
 }
 
@@ -239,36 +299,40 @@ static bool has_votes(const struct gsock_flow_program *type)
 
 static int channel_cat(struct cmd *cmd)
 {
+	const char *aggregation = cmd_opt(cmd, "aggregation") ?: "tree";
+	const char *source = cmd_opt(cmd, "type") ?: "reliable";
 	const char *script = cmd_opt(cmd, "vote");
-	struct gsock_flow_program *type =
-		flow_load(cmd, cmd_opt(cmd, "type") ?: "reliable");
+	struct gsock_flow_program *type = flow_load(cmd, source);
 	struct gsock_channel_options options = {
-		gsock_flow_aggregation_parse(cmd_opt(cmd, "aggregation") ?:
-						     "tree"),
-		cmd_time(cmd, "ack-delay", 0)
+		.aggregation = gsock_flow_aggregation_parse(aggregation),
+		.ack_ms = cmd_time(cmd, "ack-delay", 0),
 	};
-	struct cat c = { .cmd = cmd,
-			 .members = cmd_num(cmd, "members", 1, 4096, 1),
-			 .keep = cmd_opt(cmd, "keep"),
-			 .too_few.fn = report_too_few };
+	struct cat c = {
+		.cmd = cmd,
+		.members = cmd_num(cmd, "members", 1, MEMBERS_MAX, 1),
+		.keep = cmd_opt(cmd, "keep"),
+		.too_few.fn = report_too_few,
+	};
 	int err;
 
 	if (script && !has_votes(type))
 		return cmd_error(cmd, EXIT_USAGE,
 				 "this type has no votes: add --type "
 				 "transactional, or omit --vote");
-	/* Standard output has only messages. */
+
+	/* Standard output has only messages, so the script writes to standard error. */
 	if (script && asprintf(&c.script, "exec >&2; %s", script) < 0)
 		check_alloc(NULL);
 	cmd_catch(cmd, SIGCHLD);
+
 	/* In the background, reading a terminal would stop this process and the channel. */
 	signal(SIGTTIN, SIG_IGN);
+
 	err = gsock_channel_open(cmd->loop, cmd->argv[0], type, &options,
 				 &c.channel);
-	if (!err)
-		return run(&c);
-	cmd_failed(cmd);
-	return err == -EINVAL ? EXIT_USAGE : EX_OSERR;
+	if (err)
+		return cmd_failed_with(cmd, err);
+	return run(&c);
 }
 
 static const struct opt opts[] = {

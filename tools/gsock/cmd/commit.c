@@ -10,14 +10,25 @@
 #include "cmd.h"
 #include "hook.h"
 
+/* Exit status, as in gsock-commit(1). */
 enum { EXIT_ABORTED = 3, EXIT_UNKNOWN };
 
 #define REQUEST_TIMEOUT_MS 60000
-#define ID_SIZE 17
+/* The id of a transaction is written in hexadecimal. */
+#define ID_DIGITS 16
+#define ID_SIZE (ID_DIGITS + 1)
+/* Bytes of a hook's last message that are reported as the cause of its failure. */
+#define CAUSE_SIZE 200
 
 static const char *const states[] = {
-	"unknown",    "preparing", "prepared", "precommitted",
-	"committing", "committed", "aborting", "aborted",
+	[GSOCK_COMMIT_UNKNOWN] = "unknown",
+	[GSOCK_COMMIT_PREPARING] = "preparing",
+	[GSOCK_COMMIT_PREPARED] = "prepared",
+	[GSOCK_COMMIT_PRECOMMITTED] = "precommitted",
+	[GSOCK_COMMIT_COMMITTING] = "committing",
+	[GSOCK_COMMIT_COMMITTED] = "committed",
+	[GSOCK_COMMIT_ABORTING] = "aborting",
+	[GSOCK_COMMIT_ABORTED] = "aborted",
 };
 
 static char *id_text(uint64_t id, char *text)
@@ -47,22 +58,41 @@ static void hook_failed(struct server *s, const char *cause)
 	gsock_commit_done(s->commit, text);
 }
 
+/* Return the name of the hook for @state, which is also the name of its option. */
+static const char *hook_name(int state)
+{
+	switch (state) {
+	case GSOCK_COMMIT_PREPARING:
+		return "prepare";
+	case GSOCK_COMMIT_COMMITTING:
+		return "commit";
+	default:
+		return "abort";
+	}
+}
+
 static void start_hook(void *arg, int state, uint64_t id, const void *data,
 		       size_t len)
 {
-	bool prepare = state == GSOCK_COMMIT_PREPARING;
+	/* The last message of a prepare hook is the reason for its vote. */
+	bool capture = state == GSOCK_COMMIT_PREPARING;
 	struct server *s = arg;
 	const char *command;
 	int err;
 
-	s->name = state == GSOCK_COMMIT_COMMITTING ? "commit" : "abort";
-	s->name = prepare ? "prepare" : s->name;
+	s->name = hook_name(state);
 	command = cmd_opt(s->cmd, s->name);
-	if (!command)
-		return gsock_commit_done(s->commit, NULL);
-	err = setenv("GSOCK_TRANSACTION", id_text(id, s->id), 1) ?
-		      -errno :
-		      hook_start(&s->hook, command, data, len, prepare);
+	if (!command) {
+		gsock_commit_done(s->commit, NULL);
+		return;
+	}
+
+	if (setenv("GSOCK_TRANSACTION", id_text(id, s->id), 1)) {
+		hook_failed(s, strerror(errno));
+		return;
+	}
+
+	err = hook_start(&s->hook, command, data, len, capture);
 	if (err)
 		hook_failed(s, strerror(-err));
 }
@@ -74,22 +104,29 @@ static void cancel_hook(void *arg)
 	kill(-s->hook.pid, SIGKILL);
 }
 
+/* If the hook has ended, report its outcome to the library. */
 static void reap_hook(struct server *s)
 {
-	char line[200];
-	int status = hook_reap(&s->hook, line, sizeof(line));
+	char cause[CAUSE_SIZE];
+	int status;
 
-	if (status > 0 && !*line)
-		snprintf(line, sizeof(line), "exit status %d", status);
-	if (status > 0)
-		hook_failed(s, line);
-	else if (!status)
+	status = hook_reap(&s->hook, cause, sizeof(cause));
+	if (status < 0)
+		return;
+	if (status == 0) {
 		gsock_commit_done(s->commit, NULL);
+		return;
+	}
+
+	if (!*cause)
+		snprintf(cause, sizeof(cause), "exit status %d", status);
+	hook_failed(s, cause);
 }
 
 static int serve(struct cmd *cmd)
 {
-	struct server s = { cmd };
+	const char *commit_hook = cmd_opt(cmd, "commit");
+	struct server s = { .cmd = cmd };
 	struct gsock_commit_config config = {
 		.size = sizeof(config),
 		.group = cmd->argv[0],
@@ -102,14 +139,17 @@ static int serve(struct cmd *cmd)
 		.arg = &s,
 	};
 
-	if (!config.participants || !*(cmd_opt(cmd, "commit") ?: ""))
+	if (!config.participants || !commit_hook || !*commit_hook)
 		return cmd_error(cmd, EXIT_USAGE,
 				 "--participants and --commit are required");
+
 	/* If the parent has left SIGCHLD ignored, the status of a hook would be lost. */
 	signal(SIGCHLD, SIG_DFL);
 	cmd_catch(cmd, SIGCHLD);
+
 	if (gsock_commit_serve(&s.commit, cmd->loop, &config))
 		return cmd_failed(cmd);
+
 	while (!gsock_commit_error(s.commit))
 		if (cmd_step(cmd, -1))
 			reap_hook(&s);
@@ -118,27 +158,29 @@ static int serve(struct cmd *cmd)
 
 /* ---- run, show, resolve ---- */
 
-static void print_json(const struct gsock_commit_result *r)
+static struct json_object *status_json(const struct gsock_commit_status *s)
 {
-	struct json_object *list = check_alloc(json_object_new_array()), *o;
-	const struct gsock_commit_status *s;
+	struct json_object *obj = check_alloc(json_object_new_object());
 	char id[ID_SIZE];
 
-	for (s = r->status; s < r->status + r->count; s++) {
-		o = check_alloc(json_object_new_object());
-		json_object_object_add(o, "name",
-				       json_object_new_string(s->name));
-		json_object_object_add(
-			o, "transaction",
-			s->id ? json_object_new_string(id_text(s->id, id)) :
-				NULL);
-		json_object_object_add(
-			o, "state", json_object_new_string(states[s->state]));
-		json_object_object_add(o, "blocked",
-				       json_object_new_boolean(s->blocked));
-		json_bytes(o, s->text, strlen(s->text));
-		json_object_array_add(list, o);
-	}
+	json_add_text(obj, "name", s->name);
+	if (s->id)
+		json_add_text(obj, "transaction", id_text(s->id, id));
+	else
+		json_object_object_add(obj, "transaction", NULL);
+	json_add_text(obj, "state", states[s->state]);
+	json_add_bool(obj, "blocked", s->blocked);
+	json_bytes(obj, s->text, strlen(s->text));
+	return obj;
+}
+
+static void print_json(const struct gsock_commit_result *r)
+{
+	struct json_object *list = check_alloc(json_object_new_array());
+	unsigned int i;
+
+	for (i = 0; i < r->count; i++)
+		json_object_array_add(list, status_json(&r->status[i]));
 	json_show(list);
 }
 
@@ -157,55 +199,87 @@ static void print_table(const struct gsock_commit_result *r)
 	table_print(t);
 }
 
-static int request(struct cmd *cmd, int op, uint64_t id, const void *data,
-		   size_t len)
+static bool any_blocked(const struct gsock_commit_result *r)
 {
-	const struct gsock_commit_result *r;
-	struct gsock_commit_request *req;
-	int status = EXIT_OK;
 	unsigned int i;
 
-	if (gsock_commit_start(&req, cmd->loop, cmd->argv[0], op, id, data, len,
-			       cmd_time(cmd, "timeout", REQUEST_TIMEOUT_MS)))
-		return cmd_failed(cmd);
-	while (!(r = gsock_commit_result(req)))
-		cmd_step(cmd, -1);
-	if (r->count)
-		(cmd->json ? print_json : print_table)(r);
+	for (i = 0; i < r->count; i++)
+		if (r->status[i].blocked)
+			return true;
+	return false;
+}
+
+/* Print the state of the participants, and any error. Return the exit status. */
+static int report_result(const struct cmd *cmd,
+			 const struct gsock_commit_result *r)
+{
+	if (r->count && cmd->json)
+		print_json(r);
+	else if (r->count)
+		print_table(r);
 	fflush(stdout);
-	for (i = 0; i < r->count && !r->status[i].blocked; i++)
-		;
-	if (i < r->count)
+
+	if (any_blocked(r))
 		cmd_error(cmd, 0,
 			  "blocked: start the missing participants with their "
 			  "old directories; if one is lost, see 'gsock commit "
 			  "resolve'");
-	if (r->error)
-		status = cmd_failed(cmd);
-	if (r->error == -ECANCELED || r->error == -EINPROGRESS)
-		status = r->error == -ECANCELED ? EXIT_ABORTED : EXIT_UNKNOWN;
+	if (!r->error)
+		return EXIT_OK;
+
+	cmd_failed(cmd);
+	switch (r->error) {
+	case -ECANCELED:
+		return EXIT_ABORTED;
+	case -EINPROGRESS:
+		return EXIT_UNKNOWN;
+	default:
+		return EXIT_REFUSED;
+	}
+}
+
+/* Send a request to the participants, and wait for its result. Return the exit status. */
+static int request(struct cmd *cmd, enum gsock_commit_op op, uint64_t id,
+		   const void *data, size_t len)
+{
+	int timeout_ms = cmd_time(cmd, "timeout", REQUEST_TIMEOUT_MS);
+	struct gsock_commit_request *req;
+	int status;
+
+	if (gsock_commit_start(&req, cmd->loop, cmd->argv[0], op, id, data, len,
+			       timeout_ms))
+		return cmd_failed(cmd);
+
+	while (!gsock_commit_result(req))
+		cmd_step(cmd, -1);
+
+	status = report_result(cmd, gsock_commit_result(req));
 	gsock_commit_request_free(req);
 	return status;
 }
 
 static int run(struct cmd *cmd)
 {
+	/* With one byte more than is allowed, the library rejects input that is too long. */
 	static char data[GSOCK_COMMIT_DATA_MAX + 1];
-	size_t len = fread(data, 1, sizeof(data), stdin);
+	enum gsock_commit_op op = GSOCK_COMMIT_RUN;
+	size_t len;
 
+	len = fread(data, 1, sizeof(data), stdin);
 	if (ferror(stdin))
 		return cmd_error(cmd, EXIT_REFUSED,
 				 "cannot read standard input: %m");
-	return request(cmd,
-		       cmd_opt(cmd, "two-phase") ? GSOCK_COMMIT_RUN_TWO_PHASE :
-						   GSOCK_COMMIT_RUN,
-		       0, data, len);
+
+	if (cmd_opt(cmd, "two-phase"))
+		op = GSOCK_COMMIT_RUN_TWO_PHASE;
+	return request(cmd, op, 0, data, len);
 }
 
 static uint64_t parse_id(const struct cmd *cmd, const char *text)
 {
-	if (strlen(text) != ID_SIZE - 1 ||
-	    text[strspn(text, "0123456789abcdef")])
+	size_t digits = strspn(text, "0123456789abcdef");
+
+	if (digits != ID_DIGITS || text[digits])
 		exit(cmd_error(cmd, EXIT_USAGE,
 			       "'%s' is not an id of 16 hexadecimal digits",
 			       text));
@@ -214,23 +288,25 @@ static uint64_t parse_id(const struct cmd *cmd, const char *text)
 
 static int show(struct cmd *cmd)
 {
-	return request(cmd, GSOCK_COMMIT_SHOW,
-		       cmd->argc > 1 ? parse_id(cmd, cmd->argv[1]) : 0, NULL,
-		       0);
+	uint64_t id = cmd->argc > 1 ? parse_id(cmd, cmd->argv[1]) : 0;
+
+	return request(cmd, GSOCK_COMMIT_SHOW, id, NULL, 0);
 }
 
 static int resolve(struct cmd *cmd)
 {
-	bool commit = !strcmp(cmd->argv[2], "commit");
+	const char *outcome = cmd->argv[2];
+	enum gsock_commit_op op;
 
-	if (!commit && strcmp(cmd->argv[2], "abort"))
+	if (!strcmp(outcome, "commit"))
+		op = GSOCK_COMMIT_FORCE_COMMIT;
+	else if (!strcmp(outcome, "abort"))
+		op = GSOCK_COMMIT_FORCE_ABORT;
+	else
 		return cmd_error(cmd, EXIT_USAGE,
-				 "'%s' is neither commit nor abort",
-				 cmd->argv[2]);
-	return request(cmd,
-		       commit ? GSOCK_COMMIT_FORCE_COMMIT :
-				GSOCK_COMMIT_FORCE_ABORT,
-		       parse_id(cmd, cmd->argv[1]), NULL, 0);
+				 "'%s' is neither commit nor abort", outcome);
+
+	return request(cmd, op, parse_id(cmd, cmd->argv[1]), NULL, 0);
 }
 
 static const struct opt serve_opts[] = {
@@ -249,14 +325,18 @@ static const struct opt run_opts[] = {
 	{}
 };
 
+static const struct opt request_opts[] = {
+	{ "timeout", 't', "TIME", "how long to wait (60s)" }, {}
+};
+
 static const struct verb verbs[] = {
 	{ "serve", serve, "GROUP DIR", "be a participant", 2, 2, serve_opts },
 	{ "run", run, "GROUP", "commit standard input at all participants", 1,
 	  1, run_opts },
 	{ "show", show, "GROUP [ID]", "show the state of each participant", 1,
-	  2, run_opts + 1 },
+	  2, request_opts },
 	{ "resolve", resolve, "GROUP ID commit|abort",
-	  "force the outcome of a blocked transaction", 3, 3, run_opts + 1 },
+	  "force the outcome of a blocked transaction", 3, 3, request_opts },
 	{}
 };
 

@@ -11,53 +11,102 @@
 static char text[GSOCK_FLOW_TEXT_MAX + 1];
 static size_t text_len;
 
-/* Print @line of the file, and a caret under @column. */
-static void print_excerpt(FILE *out, uint32_t line, uint32_t column)
+/* Return true if the UTF-8 character at @p is a control character other than a tab. */
+static bool is_control(const unsigned char *p)
 {
-	const unsigned char *p = (void *)text, *end = p + text_len, *start;
-	size_t n;
-	int margin;
+	bool is_c0 = *p < ' ' && *p != '\t';
+	bool is_del = *p == 0x7f;
+	bool is_c1 = p[0] == 0xc2 && p[1] < 0xa0;
 
-	for (n = 1; n < line; p++)
-		n += *p == '\n';
-	margin = fprintf(out, "%5u ", line);
-	fputs("| ", out);
-	for (start = p; p < end && *p != '\n' && *p != '\r'; p += n ?: 1) {
-		n = utf8_len(p, end);
-		/* Control characters would reach the terminal. */
-		if (!n || (*p < ' ' && *p != '\t') || *p == 0x7f ||
-		    (*p == 0xc2 && p[1] < 0xa0))
+	return is_c0 || is_del || is_c1;
+}
+
+/* Return the bytes in the character at @p. An invalid byte counts as a character. */
+static size_t char_len(const unsigned char *p, const unsigned char *end)
+{
+	return utf8_len(p, end) ?: 1;
+}
+
+/* Print the line at @p, with "?" in place of what could affect the terminal. */
+static void print_line(FILE *out, const unsigned char *p,
+		       const unsigned char *end)
+{
+	while (p < end && *p != '\n' && *p != '\r') {
+		size_t len = utf8_len(p, end);
+
+		if (!len || is_control(p))
 			fputc('?', out);
 		else
-			fwrite(p, 1, n, out);
+			fwrite(p, 1, len, out);
+		p += char_len(p, end);
 	}
-	fprintf(out, "\n%*s| ", margin, "");
-	for (p = start; --column && p < end; p += utf8_len(p, end) ?: 1)
+	fputc('\n', out);
+}
+
+/* Print a caret under @column of the line at @p. Copying its tabs keeps them aligned. */
+static void print_caret(FILE *out, const unsigned char *p,
+			const unsigned char *end, uint32_t column)
+{
+	while (--column && p < end) {
 		fputc(*p == '\t' ? '\t' : ' ', out);
+		p += char_len(p, end);
+	}
 	fputs("^\n", out);
+}
+
+/* Print @line of the file, and a caret under @column. Both count from 1. */
+static void print_excerpt(FILE *out, uint32_t line, uint32_t column)
+{
+	const unsigned char *start = (const unsigned char *)text;
+	const unsigned char *end = start + text_len;
+	uint32_t current = 1;
+	int margin;
+
+	while (current < line)
+		if (*start++ == '\n')
+			current++;
+
+	margin = fprintf(out, "%5u ", line);
+	fputs("| ", out);
+	print_line(out, start, end);
+
+	fprintf(out, "%*s| ", margin, "");
+	print_caret(out, start, end, column);
+}
+
+static struct json_object *error_json(const char *source,
+				      const struct gsock_flow_error *e)
+{
+	struct json_object *obj = json_object_new_object();
+
+	json_add_text(obj, "file", source);
+	json_add_num(obj, "line", e->line);
+	json_add_num(obj, "column", e->column);
+	json_add_text(obj, "error", e->message);
+	json_add_text(obj, "remedy", e->remedy);
+	return obj;
 }
 
 struct json_object *flow_report(const struct cmd *cmd, FILE *out,
 				const char *source,
 				const struct gsock_flow_error *e)
 {
-	const char *reason = strstr(e->message, ": ") ?: strchr(e->message, 0);
-	struct json_object *obj;
+	/* The message is the condition, and perhaps ": " and the reason. */
+	const char *reason = strstr(e->message, ": ");
+	int condition_len = reason ? reason - e->message :
+				     (int)strlen(e->message);
 
-	if (cmd->json) {
-		obj = json_object_new_object();
-		json_add_text(obj, "file", source);
-		json_object_object_add(obj, "line", json_num(e->line));
-		json_object_object_add(obj, "column", json_num(e->column));
-		json_add_text(obj, "error", e->message);
-		json_add_text(obj, "remedy", e->remedy);
-		return obj;
-	}
-	fprintf(out, e->line ? "%s:%u:%u" : "%s", source, e->line, e->column);
-	fprintf(out, ": error: %.*s\n", (int)(reason - e->message), e->message);
+	if (cmd->json)
+		return error_json(source, e);
+
+	fputs(source, out);
+	if (e->line)
+		fprintf(out, ":%u:%u", e->line, e->column);
+	fprintf(out, ": error: %.*s\n", condition_len, e->message);
+
 	if (e->line)
 		print_excerpt(out, e->line, e->column);
-	if (*reason)
+	if (reason)
 		fprintf(out, "reason%s\n", reason);
 	if (*e->remedy)
 		fprintf(out, "remedy: %s\n", e->remedy);
@@ -75,31 +124,49 @@ static void read_text(const struct cmd *cmd, const char *path)
 	fclose(file);
 }
 
-struct gsock_flow_program *flow_read(const struct cmd *cmd, const char *source,
-				     bool prove)
+/* Compile the object @name of the standard library, or exit. */
+static struct gsock_flow_program *compile_builtin(const struct cmd *cmd,
+						  const char *name, bool prove)
+{
+	struct gsock_flow_program *program;
+	struct gsock_flow_error error;
+
+	if (cmd_opt(cmd, "object"))
+		exit(cmd_error(cmd, EXIT_USAGE,
+			       "--object needs a file; write './%s'", name));
+
+	if (flow_compile("", 0, name, prove, &program, &error))
+		exit(cmd_error(cmd, EXIT_USAGE,
+			       "%s: %s; write './%s' for a file", error.message,
+			       error.remedy, name));
+	return program;
+}
+
+/* Compile the file @path, or exit. */
+static struct gsock_flow_program *compile_file(const struct cmd *cmd,
+					       const char *path, bool prove)
 {
 	const char *object = cmd_opt(cmd, "object");
-	bool file = strpbrk(source, "./");
 	struct gsock_flow_program *program;
 	struct gsock_flow_error error;
 	struct json_object *obj;
 
-	if (file)
-		read_text(cmd, source);
-	else if (object)
-		exit(cmd_error(cmd, EXIT_USAGE,
-			       "--object needs a file; write './%s'", source));
-	if (!flow_compile(text, text_len, file ? object : source, prove,
-			  &program, &error))
+	read_text(cmd, path);
+	if (flow_compile(text, text_len, object, prove, &program, &error) == 0)
 		return program;
-	if (!file)
-		exit(cmd_error(cmd, EXIT_USAGE,
-			       "%s: %s; write './%s' for a file", error.message,
-			       error.remedy, source));
-	obj = flow_report(cmd, stderr, source, &error);
+
+	obj = flow_report(cmd, stderr, path, &error);
 	if (obj)
 		json_line(obj);
 	exit(EXIT_REFUSED);
+}
+
+struct gsock_flow_program *flow_read(const struct cmd *cmd, const char *source,
+				     bool prove)
+{
+	if (strpbrk(source, "./"))
+		return compile_file(cmd, source, prove);
+	return compile_builtin(cmd, source, prove);
 }
 
 static struct json_object *ports_json(const struct gsock_flow_program *program,
@@ -112,6 +179,7 @@ static struct json_object *ports_json(const struct gsock_flow_program *program,
 	for (i = 0; (port = gsock_flow_program_port(program, i)); i++) {
 		if (port->output != output)
 			continue;
+
 		obj = json_object_new_object();
 		json_add_text(obj, "name", port->name);
 		json_add_text(obj, "type", flow_type_name(port->type));
@@ -122,17 +190,23 @@ static struct json_object *ports_json(const struct gsock_flow_program *program,
 	return list;
 }
 
+/* Print the outputs or the inputs, as a program declares them. */
 static void print_ports(const struct gsock_flow_program *program, bool output)
 {
 	const struct gsock_flow_port *port;
-	unsigned int i, n = 0;
+	const char *separator = "";
+	unsigned int i;
 
-	for (i = 0; (port = gsock_flow_program_port(program, i)); i++)
-		if (port->output == output)
-			printf("%s%s%s%s %s", n++ ? ", " : "",
-			       flow_qualifier_name(port->qualifier),
-			       port->qualifier ? " " : "",
-			       flow_type_name(port->type), port->name);
+	for (i = 0; (port = gsock_flow_program_port(program, i)); i++) {
+		if (port->output != output)
+			continue;
+
+		printf("%s%s%s%s %s", separator,
+		       flow_qualifier_name(port->qualifier),
+		       port->qualifier ? " " : "", flow_type_name(port->type),
+		       port->name);
+		separator = ", ";
+	}
 }
 
 static int flow_check(struct cmd *cmd)
@@ -149,6 +223,7 @@ static int flow_check(struct cmd *cmd)
 		putchar('\n');
 		return EXIT_OK;
 	}
+
 	sprintf(hash, "%016" PRIx64, program->hash);
 	obj = json_object_new_object();
 	json_add_text(obj, "object", program->name);

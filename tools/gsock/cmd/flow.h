@@ -8,10 +8,8 @@
 #include "cmd.h"
 
 /* The option that flow_load() reads. */
-#define FLOW_OBJECT_OPT                                                    \
-	{                                                                  \
-		"object", 'o', "NAME", "the object of the file (its last)" \
-	}
+#define FLOW_OBJECT_OPT \
+	{ "object", 'o', "NAME", "the object of the file (its last)" }
 
 /*
  * Compile @source: a file if it contains "." or "/", and otherwise an object of the
@@ -30,11 +28,5 @@ int flow_run(struct cmd *cmd);
 extern const struct opt flow_run_opts[];
 int flow_simulate(struct cmd *cmd);
 extern const struct opt flow_simulate_opts[];
-
-static inline void json_add_text(struct json_object *obj, const char *key,
-				 const char *text)
-{
-	json_object_object_add(obj, key, json_object_new_string(text));
-}
 
 #endif /* GSOCK_CMD_FLOW_H */

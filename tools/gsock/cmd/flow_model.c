@@ -7,13 +7,23 @@
  */
 #include <err.h>
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <sys/param.h>
 #include "cmd/flow_model.h"
 #include "output.h"
 #include "round/round.h"
 
-/* A view, whose @data are its members, or a message. */
+/**
+ * struct record - a view or a message
+ * @next: the next record of the log, or of an inbox
+ * @older: the record that was allocated before this one
+ * @from: the sender of a message
+ * @is_view: @data is an array of struct group_member, and not a message
+ * @view: the number of the view, or of the view in which the message was sent
+ * @len: bytes in @data
+ * @data: the contents
+ */
 struct record {
 	struct record *next;
 	struct record *older;
@@ -86,6 +96,7 @@ struct run {
 	for (m = (run)->members; m < (run)->members + MODEL_MEMBERS_MAX; m++) \
 		if (m->round)
 
+/* Exit unless @err is 0. Such an error is no fault of the program that is simulated. */
 static void must(int err)
 {
 	if (err)
@@ -95,78 +106,119 @@ static void must(int err)
 
 /* ---- the checks ---- */
 
-#define FAIL(run, flow, ...)                                           \
-	snprintf(fail(run, flow), sizeof((run)->model->error.message), \
-		 __VA_ARGS__)
-
-static char *fail(struct run *run, const struct flow *f)
+/* Record a failure of the flow or invariant @f, or of the whole program if it is NULL. */
+__attribute__((format(printf, 3, 4))) static void
+fail(struct run *run, const struct flow *f, const char *fmt, ...)
 {
-	struct flow_place place = f ? f->place : (struct flow_place){};
+	struct gsock_flow_error *error = &run->model->error;
+	va_list args;
 
 	run->failed = true;
 	run->model->culprit = f;
-	run->model->error =
-		(struct gsock_flow_error){ place.line, place.column };
-	return run->model->error.message;
+
+	*error = (struct gsock_flow_error){};
+	if (f) {
+		error->line = f->place.line;
+		error->column = f->place.column;
+	}
+
+	va_start(args, fmt);
+	vsnprintf(error->message, sizeof(error->message), fmt, args);
+	va_end(args);
 }
 
-/* Check F7 for two samples of @f. Return whether @now adds nothing to @old. */
-static bool compare(struct run *run, const struct flow *f,
-		    const struct sample *old, const struct sample *now)
+/*
+ * Return whether two samples of one life satisfy the qualifier of @f (F7). A "same" flow
+ * has one value per version, and an "up" flow does not fall as the version grows.
+ */
+static bool qualifier_holds(const struct flow *f, const struct sample *old,
+			    const struct sample *now)
 {
-	uint64_t before = old->version.number, after = now->version.number;
-	bool same = f->port.qualifier & GSOCK_FLOW_SAME, holds = true;
+	bool same = f->port.qualifier & GSOCK_FLOW_SAME;
 	bool up = f->port.qualifier & GSOCK_FLOW_UP;
-	char *a, *b;
 
-	if (old->version.seq != now->version.seq)
-		return false;
-	if (same && before == after)
-		holds = flow_equal(&old->value, &now->value);
-	else if (up && before > after)
-		holds = flow_at_most(&now->value, &old->value);
-	else if (up)
-		holds = flow_at_most(&old->value, &now->value);
-	if (holds || run->failed)
-		return before == after;
-	a = check_alloc(gsock_flow_value_format(&old->value));
-	b = check_alloc(gsock_flow_value_format(&now->value));
-	FAIL(run, f,
+	if (same && old->version.number == now->version.number)
+		return flow_equal(&old->value, &now->value);
+	if (!up)
+		return true;
+
+	/* A slow member takes its sample later, but of an earlier version. */
+	if (old->version.number > now->version.number)
+		return flow_at_most(&now->value, &old->value);
+	return flow_at_most(&old->value, &now->value);
+}
+
+static void fail_qualifier(struct run *run, const struct flow *f,
+			   const struct sample *old, const struct sample *now)
+{
+	char *old_text = check_alloc(gsock_flow_value_format(&old->value));
+	char *now_text = check_alloc(gsock_flow_value_format(&now->value));
+
+	fail(run, f,
 	     "'%s%s%s' is not %s: %.40s at %c in version %" PRIu64
 	     ", then %.40s at %c in version %" PRIu64,
 	     f->object ?: "", f->object ? "." : "", f->port.name,
-	     flow_qualifier_name(f->port.qualifier), a, old->member, before, b,
-	     now->member, after);
-	free(a);
-	free(b);
-	return true;
+	     flow_qualifier_name(f->port.qualifier), old_text, old->member,
+	     old->version.number, now_text, now->member, now->version.number);
+
+	free(old_text);
+	free(now_text);
 }
 
-static void keep(struct sample *to, const struct sample *now)
+/*
+ * Check two samples of @f against its qualifier. Return true if @now need not be kept,
+ * because @old has the same version or because this check has failed.
+ */
+static bool compare(struct run *run, const struct flow *f,
+		    const struct sample *old, const struct sample *now)
 {
-	to->version = now->version;
-	to->member = now->member;
-	must(flow_store(&to->value, flow_copy(&now->value)));
+	/* Qualifiers promise nothing across lives. */
+	if (old->version.seq != now->version.seq)
+		return false;
+
+	if (!qualifier_holds(f, old, now) && !run->failed) {
+		fail_qualifier(run, f, old, now);
+		return true;
+	}
+	return old->version.number == now->version.number;
 }
 
+static void copy_sample(struct sample *to, const struct sample *from)
+{
+	to->version = from->version;
+	to->member = from->member;
+	must(flow_store(&to->value, flow_copy(&from->value)));
+}
+
+/* Check the value of @f at the fresh member @m against earlier values. */
 static void check_qualifier(struct member *m, const struct flow *f)
 {
-	struct sample now = { NULL, flow_round_version(m->round), *m->name,
-			      *flow_value(flow_round_state(m->round), f) };
-	struct sample **history = &m->run->history[f->index], *s;
+	struct sample **history = &m->run->history[f->index];
+	struct sample *last = &m->last[f->index];
+	struct sample now = {
+		.version = flow_round_version(m->round),
+		.member = *m->name,
+		.value = *flow_value(flow_round_state(m->round), f),
+	};
+	struct sample *s;
 
 	if (!f->port.qualifier || !flow_present(&now.value))
 		return;
-	compare(m->run, f, &m->last[f->index], &now);
-	if (!flow_equal(&m->last[f->index].value, &now.value))
-		keep(&m->last[f->index], &now);
+
+	/* Every qualifier relates the values that one member has over time. */
+	compare(m->run, f, last, &now);
+	if (!flow_equal(&last->value, &now.value))
+		copy_sample(last, &now);
+
+	/* Only "same" also relates them to the values of the other members. */
 	if (!(f->port.qualifier & GSOCK_FLOW_SAME))
 		return;
 	for (s = *history; s; s = s->older)
 		if (compare(m->run, f, s, &now))
 			return;
+
 	s = check_alloc(calloc(1, sizeof(*s)));
-	keep(s, &now);
+	copy_sample(s, &now);
 	s->older = *history;
 	*history = s;
 }
@@ -175,88 +227,127 @@ static void check_qualifier(struct member *m, const struct flow *f)
 static const struct flow *valueless(const struct flow_state *state,
 				    const struct flow_expr *e)
 {
+	const struct flow *found;
+
 	if (!e || e->op == FLOW_OP_AGGREGATE)
 		return NULL;
-	if (e->flow && e->flow->kind != FLOW_CONSTANT)
-		return flow_present(flow_value(state, e->flow)) ? NULL :
-								  e->flow;
-	return valueless(state, e->a) ?: valueless(state, e->b);
+
+	if (e->flow && e->flow->kind != FLOW_CONSTANT) {
+		if (flow_present(flow_value(state, e->flow)))
+			return NULL;
+		return e->flow;
+	}
+
+	found = valueless(state, e->a);
+	if (found)
+		return found;
+	return valueless(state, e->b);
 }
 
+/* Check the invariant @f at each fresh member. Its aggregates range over those members. */
 static void check_invariant(struct run *run, const struct flow *f)
 {
 	const struct flow_state *states[MODEL_MEMBERS_MAX];
 	const char *names[MODEL_MEMBERS_MAX];
-	const struct flow *none;
+	const struct flow *missing;
 	unsigned int n = 0, i;
 	struct member *m;
 
 	for_each_member(m, run) {
+		if (!m->fresh)
+			continue;
+
 		states[n] = flow_round_state(m->round);
 		names[n] = m->name;
-		n += m->fresh;
+		n++;
 	}
+
 	for (i = 0; i < n && !run->failed; i++) {
 		if (!flow_violates(f, states, n, i))
 			continue;
-		none = valueless(states[i], f->expr);
-		if (none)
-			FAIL(run, f,
+
+		missing = valueless(states[i], f->expr);
+		if (missing)
+			fail(run, f,
 			     "the invariant is false at %s: '%s' has no value "
 			     "there, and a comparison with no value is false",
-			     names[i], none->port.name);
+			     names[i], missing->port.name);
 		else
-			FAIL(run, f, "the invariant is false at %s", names[i]);
+			fail(run, f, "the invariant is false at %s", names[i]);
 	}
 }
 
 /* ---- the timeline ---- */
 
-/* Add a row for @event if it is an @action of the script, or if @m shows a change. */
-static void show(struct member *m, const char *event, bool action)
+static bool is_shown(const struct model *model, const struct flow_state *state,
+		     const struct flow *f)
+{
+	/* The flows of embedded objects are hidden, except for one that has failed. */
+	if (f->object && f != model->culprit)
+		return false;
+	return state->fresh || f->kind == FLOW_INPUT;
+}
+
+/* Return " FLOW=VALUE" for each flow of @m that has changed since the last call. */
+static char *take_changes(struct member *m)
 {
 	const struct flow_state *state = flow_round_state(m->round);
 	const struct model *model = m->run->model;
 	char *changes, *text;
 	unsigned int i;
 	size_t len;
-	FILE *out = check_alloc(open_memstream(&changes, &len));
+	FILE *out;
 
+	out = check_alloc(open_memstream(&changes, &len));
 	for (i = 0; i < model->program->nflows; i++) {
 		const struct flow *f = model->program->flows[i];
 		const struct gsock_flow_value *v = flow_value(state, f);
 
-		if ((f->object && f != model->culprit) ||
-		    (!state->fresh && f->kind != FLOW_INPUT) ||
+		if (!is_shown(model, state, f) ||
 		    flow_equal(v, flow_value(m->shown, f)))
 			continue;
 		must(flow_store(&m->shown->values[f->slot], flow_copy(v)));
+
 		text = check_alloc(gsock_flow_value_format(v));
 		fprintf(out, " %s%s%s=%s", f->object ?: "",
 			f->object ? "." : "", f->port.name, text);
 		free(text);
 	}
+
 	must(fclose(out) ? -ENOMEM : 0);
-	if (action || len || state->fresh != m->fresh)
-		model->row(model->arg, m->name,
-			   flow_round_version(m->round).number,
-			   state->fresh == m->fresh ? event : "becomes fresh",
-			   changes);
+	return changes;
+}
+
+/* Add a row for @event if it is an @action of the script, or if @m shows a change. */
+static void show(struct member *m, const char *event, bool action)
+{
+	bool became_fresh = flow_round_state(m->round)->fresh != m->fresh;
+	uint64_t version = flow_round_version(m->round).number;
+	const struct model *model = m->run->model;
+	char *changes = take_changes(m);
+
+	if (became_fresh)
+		event = "becomes fresh";
+	if (action || *changes || became_fresh)
+		model->row(model->arg, m->name, version, event, changes);
+
 	free(changes);
 }
 
+/* After @event at @m, extend the timeline, and check all invariants and qualifiers. */
 static void observe(struct member *m, const char *event, bool action)
 {
 	struct run *run = m->run;
-	const struct gsock_flow_program *p = run->model->program;
 	const struct flow *f;
 
 	if (run->failed)
 		return;
+
 	if (run->model->row)
 		show(m, event, action);
 	m->fresh = flow_round_state(m->round)->fresh;
-	for (f = p->first; f; f = f->next) {
+
+	for (f = run->model->program->first; f; f = f->next) {
 		if (f->kind == FLOW_INVARIANT)
 			check_invariant(run, f);
 		else if (m->fresh)
@@ -266,16 +357,17 @@ static void observe(struct member *m, const char *event, bool action)
 
 /* ---- the group ---- */
 
-/* Append a record at *@end. */
+/* Append a record to the log or inbox that contains the link @end. */
 static struct record *append(struct run *run, struct record **end,
 			     const void *data, size_t len)
 {
 	struct record *r = check_alloc(calloc(1, sizeof(*r) + len));
 
-	r->older = run->records;
 	r->len = len;
 	memcpy(r->data, data, len);
+	r->older = run->records;
 	run->records = r;
+
 	while (*end)
 		end = &(*end)->next;
 	*end = r;
@@ -284,18 +376,34 @@ static struct record *append(struct run *run, struct record **end,
 	return r;
 }
 
+/* Return the live member with the letter @name, or NULL. */
+static struct member *find_member(struct run *run, uint32_t name)
+{
+	struct member *m;
+
+	for_each_member(m, run)
+		if ((uint32_t)*m->name == name)
+			return m;
+	return NULL;
+}
+
+/* The round protocol of the member @arg sends to @to, or multicasts if @to is NULL. */
 static int transmit(void *arg, const struct kit_addr *to, const void *data,
 		    size_t len)
 {
-	struct member *from = arg, *m;
-	struct record **end = to ? NULL : from->run->tail, *r;
+	struct member *from = arg;
+	struct record **queue = from->run->tail;
+	struct record *r;
 
-	for_each_member(m, from->run)
-		if (to && to->port == (uint32_t)*m->name)
-			end = &m->inbox;
-	if (!end)
-		return -EHOSTUNREACH;
-	r = append(from->run, end, data, len);
+	if (to) {
+		struct member *receiver = find_member(from->run, to->port);
+
+		if (!receiver)
+			return -EHOSTUNREACH;
+		queue = &receiver->inbox;
+	}
+
+	r = append(from->run, queue, data, len);
 	r->from.port = *from->name;
 	r->view = from->view;
 	return 0;
@@ -305,43 +413,67 @@ static void append_view(struct run *run)
 {
 	struct group_member list[MODEL_MEMBERS_MAX] = {};
 	struct record *r;
-	struct member *m;
 	size_t n = 0;
 	int name;
 
+	/* The oldest member comes first, and letters are assigned in the order of joins. */
 	for (name = 'A'; name <= 'Z'; name++)
-		for_each_member(m, run)
-			if (*m->name == name)
-				list[n++].port = name;
+		if (find_member(run, name))
+			list[n++].port = name;
+
 	r = append(run, run->tail, list, n * sizeof(*list));
 	r->is_view = true;
 	r->view = ++run->view;
 }
 
+static void read_view(struct member *m, const struct record *r)
+{
+	const struct group_member *list = (const void *)r->data;
+	struct group_event ev = {
+		.type = GROUP_EV_VIEW,
+		.view = { .epoch = 1, .seq = r->view },
+		.members = r->len / sizeof(*list),
+	};
+
+	while (list[ev.rank].port != (uint32_t)*m->name)
+		ev.rank++;
+
+	m->view = r->view;
+	must(flow_round_view(m->round, &ev, list));
+}
+
+static void read_message(struct member *m, const struct record *r, bool unicast)
+{
+	uint64_t version = flow_round_version(m->round).number;
+	struct kit_msg msg = {
+		.from = r->from,
+		.data = r->data,
+		.len = r->len,
+		.safe = !unicast,
+	};
+
+	must(flow_round_message(m->round, &msg));
+
+	/* A message that changes the version has ended a round. */
+	if (flow_round_version(m->round).number != version)
+		m->rounds++;
+	m->run->rounds = MAX(m->run->rounds, m->rounds);
+}
+
+/* Have @m read the next record of its inbox, or of the log. */
 static void read_record(struct member *m, bool unicast)
 {
 	const struct record *r = unicast ? m->inbox : *m->log;
-	const struct group_member *list = (const void *)r->data;
-	struct kit_msg msg = { r->from, r->data, r->len, !unicast };
-	struct group_event ev = { .type = GROUP_EV_VIEW,
-				  .view = { 1, r->view },
-				  .members = r->len / sizeof(*list) };
-	uint64_t version = flow_round_version(m->round).number;
 
 	if (unicast)
 		m->inbox = r->next;
 	else
 		m->log = &(*m->log)->next;
-	if (!r->is_view) {
-		must(flow_round_message(m->round, &msg));
-		m->rounds += flow_round_version(m->round).number != version;
-		m->run->rounds = MAX(m->run->rounds, m->rounds);
-		return;
-	}
-	while (list[ev.rank].port != (uint32_t)*m->name)
-		ev.rank++;
-	m->view = r->view;
-	must(flow_round_view(m->round, &ev, list));
+
+	if (r->is_view)
+		read_view(m, r);
+	else
+		read_message(m, r, unicast);
 }
 
 /* Show and check the state of @m after an event, and let @m send what is due. */
@@ -355,24 +487,34 @@ static void react(struct member *m, const char *event, bool action)
 		observe(m, "draws a ticket", false);
 }
 
-/* Have one member read one record. Return false if none is left. */
+/*
+ * Have one member read one record: a random one, or the first if @random is NULL. Return
+ * false if none is left.
+ */
 static bool deliver(struct run *run, unsigned short *random)
 {
-	unsigned int choices[2 * MODEL_MEMBERS_MAX], n = 0, choice;
+	struct choice {
+		struct member *reader;
+		bool unicast;
+	} choices[2 * MODEL_MEMBERS_MAX], *choice = choices;
+	unsigned int n = 0;
 	struct member *m;
 
 	for_each_member(m, run) {
 		if (*m->log)
-			choices[n++] = 2 * (m - run->members);
+			choices[n++] = (struct choice){ m, .unicast = false };
+
+		/* A unicast waits until the reader has the view in which it was sent. */
 		if (m->inbox && m->inbox->view <= m->view)
-			choices[n++] = 2 * (m - run->members) + 1;
+			choices[n++] = (struct choice){ m, .unicast = true };
 	}
 	if (!n)
 		return false;
-	choice = choices[random ? nrand48(random) % n : 0];
-	m = &run->members[choice / 2];
-	read_record(m, choice % 2);
-	react(m, "ends a round", false);
+
+	if (random)
+		choice = &choices[nrand48(random) % n];
+	read_record(choice->reader, choice->unicast);
+	react(choice->reader, "ends a round", false);
 	return true;
 }
 
@@ -383,11 +525,12 @@ static void join(struct run *run, struct member *m,
 {
 	const struct gsock_flow_program *p = run->model->program;
 
-	*m = (struct member){ run, .name = { 'A' + run->joins++ },
-			      .log = run->tail };
+	*m = (struct member){ .run = run, .log = run->tail };
+	m->name[0] = 'A' + run->joins++;
 	m->round = check_alloc(flow_round_new(p, aggregation, transmit, m));
 	m->shown = check_alloc(flow_state_new(p));
 	m->last = check_alloc(calloc(p->nflows, sizeof(*m->last)));
+
 	append_view(run);
 	react(m, "joins", true);
 }
@@ -404,105 +547,153 @@ static void leave(struct member *m)
 	m->round = NULL;
 }
 
-/* Return false if the input would not change, or is "up" and would fall. */
+/*
+ * Return the value that follows @old: a bool is inverted, a set gains or loses the
+ * element @num, and an integer becomes @num. The caller frees its ranges.
+ */
+static struct gsock_flow_value next_value(const struct gsock_flow_value *old,
+					  int64_t num)
+{
+	struct gsock_flow_range range = { .first = num, .last = num };
+	struct gsock_flow_value element = {
+		.type = GSOCK_FLOW_SET,
+		.count = 1,
+		.ranges = &range,
+	};
+
+	switch (old->type) {
+	case GSOCK_FLOW_BOOL:
+		return FLOW_VALUE(BOOL, !old->num);
+	case GSOCK_FLOW_SET:
+		if (flow_at_most(&element, old))
+			return flow_set_op(FLOW_SET_MINUS, old, &element);
+		return flow_set_op(FLOW_SET_UNION, old, &element);
+	default:
+		return FLOW_VALUE(INT, num);
+	}
+}
+
+/* Set an input. Return false if it would not change, or is "up" and would fall. */
 static bool change(struct member *m, const struct model_action *a)
 {
 	const struct flow *f = m->run->model->program->flows[a->input];
 	const struct gsock_flow_value *old =
 		flow_value(flow_round_state(m->round), f);
-	struct gsock_flow_range range = { a->num, a->num };
-	struct gsock_flow_value element = { GSOCK_FLOW_SET, 1, 0, &range };
-	struct gsock_flow_value v = FLOW_VALUE(INT, a->num);
-	int err;
+	struct gsock_flow_value value = next_value(old, a->num);
+	int err = -ERANGE;
 
-	if (old->type == GSOCK_FLOW_BOOL)
-		v = FLOW_VALUE(BOOL, !old->num);
-	else if (old->type == GSOCK_FLOW_SET)
-		v = flow_set_op(flow_at_most(&element, old) ? FLOW_SET_MINUS :
-							      FLOW_SET_UNION,
-				old, &element);
-	err = flow_equal(&v, old) ? -ERANGE : flow_round_set(m->round, f, &v);
-	free(v.ranges);
+	if (!flow_equal(&value, old))
+		err = flow_round_set(m->round, f, &value);
+	free(value.ranges);
 	if (err == -ERANGE)
 		return false;
 	must(err);
+
 	react(m, "sets an input", true);
 	return true;
 }
 
+static void crash(struct run *run, struct member *victim)
+{
+	struct member *m;
+
+	if (run->model->row)
+		show(victim, "crashes", true);
+	leave(victim);
+	append_view(run);
+
+	/* An invariant can depend on the member that is gone. */
+	for_each_member(m, run)
+		observe(m, "", false);
+}
+
+/* Return false if the action @a is impossible, and is skipped. */
 static bool perform(struct run *run, const struct model_action *a,
 		    enum gsock_flow_aggregation aggregation)
 {
 	struct member *m = &run->members[a->slot];
 
-	if (!m->round != (a->verb == MODEL_JOIN))
-		return false;
-	if (a->verb == MODEL_SET)
-		return change(m, a);
 	if (a->verb == MODEL_JOIN) {
+		if (m->round)
+			return false;
 		join(run, m, aggregation);
 		return true;
 	}
-	if (run->model->row)
-		show(m, "crashes", true);
-	leave(m);
-	append_view(run);
-	/* An invariant can depend on the member that is gone. */
-	for_each_member(m, run)
-		observe(m, "", false);
+
+	if (!m->round)
+		return false;
+	if (a->verb == MODEL_SET)
+		return change(m, a);
+
+	crash(run, m);
 	return true;
 }
 
+/* Make the deliveries that follow the action @a, and check that the rounds end. */
 static void let_time_pass(struct run *run, const struct model_action *a)
 {
 	unsigned short random[3] = { a->order, a->order >> 16 };
+	const struct model *model = run->model;
 	uint32_t left = a->deliveries;
 	struct member *m;
 
 	for_each_member(m, run)
 		m->rounds = 0;
 	run->rounds = 0;
-	while (left-- && !run->failed && run->rounds < run->model->rounds)
+
+	while (left-- && !run->failed && run->rounds < model->rounds)
 		if (!deliver(run, a->order ? random : NULL))
 			return;
-	if (run->rounds == run->model->rounds && !run->model->endless &&
-	    !run->failed)
-		FAIL(run, NULL,
+
+	if (run->rounds == model->rounds && !model->endless && !run->failed)
+		fail(run, NULL,
 		     "the rounds go on although no input and no member "
 		     "changes");
 }
 
+static void free_samples(struct sample *s)
+{
+	while (s) {
+		struct sample *older = s->older;
+
+		free(s->value.ranges);
+		free(s);
+		s = older;
+	}
+}
+
 static void free_run(struct run *run)
 {
-	struct sample **history, *s;
-	struct record *r;
 	struct member *m;
+	unsigned int i;
 
 	for_each_member(m, run)
 		leave(m);
-	while ((r = run->records)) {
+
+	while (run->records) {
+		struct record *r = run->records;
+
 		run->records = r->older;
 		free(r);
 	}
-	for (history = run->history; history < run->history + FLOW_FLOWS_MAX;
-	     history++) {
-		while ((s = *history)) {
-			*history = s->older;
-			free(s->value.ranges);
-			free(s);
-		}
-	}
+
+	for (i = 0; i < FLOW_FLOWS_MAX; i++)
+		free_samples(run->history[i]);
 }
 
 unsigned int model_run(struct model *model, const struct model_script *script)
 {
 	struct record *log = NULL;
-	struct run run = { model, .tail = &log };
-	const struct model_action *a = script->actions;
+	struct run run = { .model = model, .tail = &log };
+	unsigned int done = 0;
 
-	for (; a < script->actions + script->length && !run.failed; a++)
+	while (done < script->length && !run.failed) {
+		const struct model_action *a = &script->actions[done++];
+
 		if (perform(&run, a, script->aggregation))
 			let_time_pass(&run, a);
+	}
+
 	free_run(&run);
-	return run.failed ? a - script->actions : 0;
+	return run.failed ? done : 0;
 }

@@ -54,16 +54,22 @@ static bool assign(struct run *run, char *text)
 
 	while (len && name[len - 1] == ' ')
 		name[--len] = 0;
-	if (!text)
-		return cmd_error(run->cmd, false,
-				 "expected INPUT=VALUE, not '%.60s'", name);
-	if (gsock_flow_value_parse(text, &value, &error))
-		return cmd_error(run->cmd, false, "%.60s: %s%s%s", name,
-				 error.message, *error.remedy ? ": " : "",
-				 error.remedy);
+
+	if (!text) {
+		cmd_error(run->cmd, 0, "expected INPUT=VALUE, not '%.60s'",
+			  name);
+		return false;
+	}
+	if (gsock_flow_value_parse(text, &value, &error)) {
+		cmd_error(run->cmd, 0, "%.60s: %s%s%s", name, error.message,
+			  *error.remedy ? ": " : "", error.remedy);
+		return false;
+	}
+
 	err = gsock_flow_set(run->flow, name, &value);
 	if (err)
 		cmd_failed(run->cmd);
+
 	gsock_flow_value_free(&value);
 	return !err;
 }
@@ -89,15 +95,25 @@ static bool read_input(struct run *run)
 
 	if (n < 0 && errno == EAGAIN)
 		return true;
-	for (ssize_t i = 0; i < n; i++) {
-		if (data[i] == '\n')
-			end_line(run);
-		else if (run->len++ < LINE_BYTES)
-			run->line[run->len - 1] = data[i];
-	}
-	if (n <= 0)
+
+	/* The last line need not have a newline. */
+	if (n <= 0) {
 		end_line(run);
-	return n > 0;
+		return false;
+	}
+
+	for (ssize_t i = 0; i < n; i++) {
+		if (data[i] == '\n') {
+			end_line(run);
+			continue;
+		}
+
+		/* Excess bytes are only counted, so that end_line() rejects the line. */
+		if (run->len < LINE_BYTES)
+			run->line[run->len] = data[i];
+		run->len++;
+	}
+	return true;
 }
 
 static void input_ready(struct kit_watch *watch, uint32_t events)
@@ -118,27 +134,24 @@ static void output_closed(struct kit_watch *watch, uint32_t events)
 /* Like json_num(), use a string where floating point would lose digits. */
 static struct json_object *int_json(int64_t num)
 {
+	const int64_t exact_max = INT64_C(1) << 53;
 	char text[24];
 
-	if (num >= -(1LL << 53) && num <= 1LL << 53)
+	if (num >= -exact_max && num <= exact_max)
 		return json_object_new_int64(num);
+
 	sprintf(text, "%" PRId64, num);
 	return json_object_new_string(text);
 }
 
-static struct json_object *value_json(const struct gsock_flow_value *v)
+/* Return a set as an array of its ranges, each of which is [first, last]. */
+static struct json_object *set_json(const struct gsock_flow_value *v)
 {
-	struct json_object *set, *range;
+	struct json_object *set = json_object_new_array();
 
-	if (v->type == GSOCK_FLOW_BOOL)
-		return json_object_new_boolean(v->num);
-	if (v->type == GSOCK_FLOW_INT)
-		return int_json(v->num);
-	if (v->type != GSOCK_FLOW_SET)
-		return NULL;
-	set = json_object_new_array();
 	for (uint32_t i = 0; i < v->count; i++) {
-		range = json_object_new_array();
+		struct json_object *range = json_object_new_array();
+
 		json_object_array_add(range, int_json(v->ranges[i].first));
 		json_object_array_add(range, int_json(v->ranges[i].last));
 		json_object_array_add(set, range);
@@ -146,28 +159,50 @@ static struct json_object *value_json(const struct gsock_flow_value *v)
 	return set;
 }
 
+static struct json_object *value_json(const struct gsock_flow_value *v)
+{
+	switch (v->type) {
+	case GSOCK_FLOW_BOOL:
+		return json_object_new_boolean(v->num);
+	case GSOCK_FLOW_INT:
+		return int_json(v->num);
+	case GSOCK_FLOW_SET:
+		return set_json(v);
+	default:
+		return NULL;
+	}
+}
+
 static void print_json(struct run *run, struct gsock_flow_version version)
 {
 	struct json_object *obj = json_object_new_object();
 	struct json_object *outputs = json_object_new_object();
+	const struct gsock_flow_value *value;
 	const struct gsock_flow_port *port;
 
-	for (int i = 0; (port = gsock_flow_program_port(run->program, i)); i++)
-		if (port->output)
-			json_object_object_add(outputs, port->name,
-					       value_json(gsock_flow_get(
-						       run->flow, port->name)));
-	json_object_object_add(
-		obj, "life",
-		version.epoch ? json_object_new_string(run->life) : NULL);
-	json_object_object_add(obj, "version", json_num(version.number));
+	for (int i = 0; (port = gsock_flow_program_port(run->program, i));
+	     i++) {
+		if (!port->output)
+			continue;
+
+		value = gsock_flow_get(run->flow, port->name);
+		json_object_object_add(outputs, port->name, value_json(value));
+	}
+
+	if (version.epoch)
+		json_add_text(obj, "life", run->life);
+	else
+		json_object_object_add(obj, "life", NULL);
+	json_add_num(obj, "version", version.number);
 	json_object_object_add(obj, "outputs", outputs);
 	json_add_text(obj, "why", run->errmsg);
 	json_line(obj);
 }
 
+/* Print OUTPUT=VALUE for each output that differs from what was last printed. */
 static void print_changes(struct run *run)
 {
+	const struct gsock_flow_value *value;
 	const struct gsock_flow_port *port;
 	char *text;
 
@@ -175,10 +210,12 @@ static void print_changes(struct run *run)
 	     i++) {
 		if (!port->output)
 			continue;
-		text = check_alloc(gsock_flow_value_format(
-			gsock_flow_get(run->flow, port->name)));
+
+		value = gsock_flow_get(run->flow, port->name);
+		text = check_alloc(gsock_flow_value_format(value));
 		if (!run->printed[i] || strcmp(text, run->printed[i]))
 			printf("%s=%s\n", port->name, text);
+
 		free(run->printed[i]);
 		run->printed[i] = text;
 	}
@@ -194,12 +231,15 @@ static void changed(void *arg)
 	if (*errmsg && strcmp(errmsg, run->errmsg))
 		cmd_error(run->cmd, 0, "%s", errmsg);
 	snprintf(run->errmsg, sizeof(run->errmsg), "%s", errmsg);
+
+	/* Qualifiers hold only within a life, so the reader must learn of a new one. */
 	sprintf(life, "%016" PRIx64 "%016" PRIx64, version.epoch, version.seq);
 	if (version.epoch && strcmp(life, run->life)) {
 		strcpy(run->life, life);
 		if (!run->cmd->json)
 			printf("@life=%s\n", life);
 	}
+
 	if (run->cmd->json)
 		print_json(run, version);
 	else if (*run->life)
@@ -208,33 +248,38 @@ static void changed(void *arg)
 
 /* ---- the verb ---- */
 
+/* Join the group, and set the inputs. Return 0 or the exit status. */
 static int start(struct run *run)
 {
 	struct cmd *cmd = run->cmd;
 	const char *name = cmd_opt(cmd, "aggregation") ?: "tree";
-	int aggregation = gsock_flow_aggregation_parse(name), err;
+	int aggregation = gsock_flow_aggregation_parse(name);
+	const char *group = cmd->argv[1];
+	int err;
 
 	if (aggregation < 0)
 		return cmd_error(cmd, EXIT_USAGE,
 				 "--aggregation: '%s' is not tree, ring or "
 				 "sequenced",
 				 name);
-	if (strchr(cmd->argv[1], '='))
+	if (strchr(group, '='))
 		return cmd_error(cmd, EXIT_USAGE,
 				 "expected the group's NAME before '%s'",
-				 cmd->argv[1]);
-	err = gsock_flow_run(cmd->loop, cmd->argv[1], run->program, aggregation,
+				 group);
+
+	err = gsock_flow_run(cmd->loop, group, run->program, aggregation,
 			     changed, run, &run->flow);
-	if (err) {
-		cmd_failed(cmd);
-		return err == -EINVAL ? EXIT_USAGE : EX_OSERR;
-	}
+	if (err)
+		return cmd_failed_with(cmd, err);
+
 	for (int i = 2; i < cmd->argc; i++)
 		if (!assign(run, cmd->argv[i]))
 			return EXIT_USAGE;
+
 	/* In the background, reading a terminal would stop this process and all rounds. */
 	signal(SIGTTIN, SIG_IGN);
-	/* A file cannot be polled, and need not be. */
+
+	/* epoll rejects a regular file, which can be read to its end at once. */
 	if (kit_watch(cmd->loop, &run->in, EPOLLIN))
 		while (read_input(run))
 			;
@@ -242,37 +287,60 @@ static int start(struct run *run)
 	return 0;
 }
 
+/* Report that the member has failed, and return the exit status. */
+static int finish(struct run *run)
+{
+	if (strcmp(gsock_flow_errmsg(run->flow), run->errmsg))
+		changed(run);
+	fflush(stdout);
+
+	/* A member that has never had a life has had no outputs. */
+	if (!*run->life)
+		return EX_OSERR;
+
+	/*
+	 * The member stays in the view for the grace time, so that the reader can act on
+	 * the withdrawal of the outputs before another member takes its place (F9).
+	 */
+	poll(NULL, 0, GSOCK_FLOW_GRACE_MS);
+	return EX_TEMPFAIL;
+}
+
 int flow_run(struct cmd *cmd)
 {
-	static struct run run = { .in = { STDIN_FILENO, input_ready },
-				  .out = { STDOUT_FILENO, output_closed } };
+	static struct run run = {
+		.in = { .fd = STDIN_FILENO, .fn = input_ready },
+		.out = { .fd = STDOUT_FILENO, .fn = output_closed },
+	};
 	unsigned int ports = 0;
-	int status;
+	int status, err;
 
 	run.cmd = cmd;
 	run.program = flow_load(cmd, cmd->argv[0]);
 	while (gsock_flow_program_port(run.program, ports))
 		ports++;
 	run.printed = check_alloc(calloc(ports + 1, sizeof(*run.printed)));
+
 	status = start(&run);
 	if (status)
 		return status;
-	do {
+
+	for (;;) {
+		bool output_failed;
+
 		cmd_step(cmd, -1);
-		status = gsock_flow_state(run.flow);
-	} while (!fflush(stdout) && (!status || status == -EINPROGRESS));
-	if (!status || status == -EINPROGRESS)
-		return EX_IOERR;
-	if (strcmp(gsock_flow_errmsg(run.flow), run.errmsg))
-		changed(&run);
-	fflush(stdout);
-	/* F9: the reader of the outputs gets its grace time before the member leaves. */
-	if (*run.life)
-		poll(NULL, 0, GSOCK_FLOW_GRACE_MS);
-	return *run.life ? EX_TEMPFAIL : EX_OSERR;
+		err = gsock_flow_state(run.flow);
+		output_failed = fflush(stdout) != 0;
+
+		if (err && err != -EINPROGRESS)
+			return finish(&run);
+		if (output_failed)
+			return EX_IOERR;
+	}
 }
 
-const struct opt flow_run_opts[] = { { "aggregation", 'a', "KIND",
-				       "tree (default), ring or sequenced" },
-				     FLOW_OBJECT_OPT,
-				     {} };
+const struct opt flow_run_opts[] = {
+	{ "aggregation", 'a', "KIND", "tree (default), ring or sequenced" },
+	FLOW_OBJECT_OPT,
+	{},
+};

@@ -8,6 +8,8 @@
 #define NUMBERS_MAX 32
 /* The search ends when it has shrunk this many scripts. */
 #define FAILURES_MAX 30
+/* The low bits of the generator's initial state, as srand48(3) sets them. */
+#define RAND48_LOW 0x330e
 
 /**
  * struct search - the state of a search
@@ -25,11 +27,13 @@ struct search {
 	int64_t numbers[NUMBERS_MAX];
 };
 
+/* Return a random number from 0 to @n - 1. */
 static unsigned int below(struct search *s, unsigned int n)
 {
 	return nrand48(s->random) % n;
 }
 
+/* Return the position of @num in @s->numbers, or @s->count if it is absent. */
 static unsigned int number_index(const struct search *s, int64_t num)
 {
 	unsigned int i = 0;
@@ -42,73 +46,134 @@ static unsigned int number_index(const struct search *s, int64_t num)
 /* Add @num and its neighbours, since a comparison with @num changes there. */
 static void add_numbers(struct search *s, uint64_t num)
 {
-	uint64_t n;
+	/* The arithmetic is unsigned, so that it wraps at the ends of the range. */
+	const int64_t candidates[] = { num - 1, num, num + 1 };
+	size_t i;
 
-	for (n = num - 1; n != num + 2 && s->count < NUMBERS_MAX; n++)
-		if (number_index(s, n) == s->count)
-			s->numbers[s->count++] = n;
+	for (i = 0; i < sizeof(candidates) / sizeof(*candidates); i++) {
+		bool is_new = number_index(s, candidates[i]) == s->count;
+
+		if (is_new && s->count < NUMBERS_MAX)
+			s->numbers[s->count++] = candidates[i];
+	}
 }
 
+/* Add the value of an integer, or the least and the greatest element of a set. */
 static void add_constants(struct search *s, const struct gsock_flow_value *v)
 {
-	if (v && v->type == GSOCK_FLOW_INT)
+	if (!v)
+		return;
+
+	if (v->type == GSOCK_FLOW_INT)
 		add_numbers(s, v->num);
-	if (v && v->count) {
+	if (v->count) {
 		add_numbers(s, v->ranges[0].first);
 		add_numbers(s, v->ranges[v->count - 1].last);
 	}
 }
 
+/* Add the constants of @e, and the initial values of the flows that it uses. */
 static void scan(struct search *s, const struct flow_expr *e)
 {
 	if (!e)
 		return;
+
 	add_constants(s, e->flow ? &e->flow->initial : e->value);
 	scan(s, e->a);
 	scan(s, e->b);
 }
 
+/* Choose what inputs are set to: 1 to 3, then 0, then what matters to the program. */
+static void collect_numbers(struct search *s)
+{
+	const struct flow *f;
+
+	add_numbers(s, 2);
+	add_numbers(s, 1);
+	for (f = s->model->program->first; f; f = f->next) {
+		scan(s, f->guard);
+		scan(s, f->expr);
+	}
+	add_numbers(s, 0);
+}
+
+/**
+ * struct profile - the parameters of one random script
+ * @slots: the most members at a time
+ * @overlap: of 4 actions, how many have only a limited number of deliveries after them
+ * @numbers: inputs are set to this many of the simplest numbers
+ * @crashes: of 8 actions of a live member, how many are crashes
+ */
+struct profile {
+	unsigned int slots;
+	unsigned int overlap;
+	unsigned int numbers;
+	unsigned int crashes;
+};
+
+/* Draw an action. @alive tells which slots have a member, and is updated. */
+static void generate_action(struct search *s, const struct profile *p,
+			    bool *alive, struct model_action *a)
+{
+	a->slot = below(s, p->slots);
+	if (!alive[a->slot])
+		a->verb = MODEL_JOIN;
+	else if (!s->inputs || below(s, 8) < p->crashes)
+		a->verb = MODEL_CRASH;
+	else
+		a->verb = MODEL_SET;
+	alive[a->slot] = a->verb != MODEL_CRASH;
+
+	a->input = below(s, s->inputs ?: 1);
+	a->num = s->numbers[below(s, p->numbers)];
+
+	/* An action that overlaps is followed by the next at once, or after a few messages. */
+	a->deliveries = MODEL_SETTLE;
+	if (below(s, 4) < p->overlap)
+		a->deliveries = below(s, 2) ? below(s, 6 * p->slots) : 0;
+	a->order = below(s, INT32_MAX);
+}
+
 static void generate(struct search *s, unsigned int members,
 		     struct model_script *script)
 {
-	unsigned int slots = 1 + below(s, members), haste = below(s, 5);
-	unsigned int numbers = 1 + below(s, s->count), crashes = below(s, 4);
-	unsigned int alive = 0;
-	struct model_action *a;
+	bool alive[MODEL_MEMBERS_MAX] = {};
+	struct profile profile;
+	unsigned int i;
+
+	profile.slots = 1 + below(s, members);
+	profile.overlap = below(s, 5);
+	profile.numbers = 1 + below(s, s->count);
+	profile.crashes = below(s, 4);
 
 	script->aggregation = below(s, GSOCK_FLOW_SEQUENCED + 1);
 	script->length = 1 + below(s, MODEL_ACTIONS_MAX);
-	for (a = script->actions; a < script->actions + script->length; a++) {
-		a->slot = below(s, slots);
-		if (!(alive & 1 << a->slot))
-			a->verb = MODEL_JOIN;
-		else if (!s->inputs || below(s, 8) < crashes)
-			a->verb = MODEL_CRASH;
-		else
-			a->verb = MODEL_SET;
-		alive ^= (a->verb != MODEL_SET) << a->slot;
-		a->input = below(s, s->inputs ?: 1);
-		a->num = s->numbers[below(s, numbers)];
-		a->deliveries = MODEL_SETTLE;
-		if (below(s, 4) < haste)
-			a->deliveries = below(s, 2) ? below(s, 6 * slots) : 0;
-		a->order = below(s, INT32_MAX);
-	}
+	for (i = 0; i < script->length; i++)
+		generate_action(s, &profile, alive, &script->actions[i]);
 }
 
 /* ---- shrinking ---- */
 
+/* Each of these outweighs all that follow it, summed over the longest script. */
+#define COST_ACTION (UINT64_C(1) << 32)
+#define COST_OVERLAP (UINT64_C(1) << 20)
+#define COST_RANDOM_ORDER (UINT64_C(1) << 12)
+
 /* Rank scripts by length, then by how much their timing matters, then by their values. */
 static uint64_t cost(const struct search *s, const struct model_script *script)
 {
-	const struct model_action *a = script->actions;
 	uint64_t sum = 0;
+	unsigned int i;
 
-	for (; a < script->actions + script->length; a++) {
+	for (i = 0; i < script->length; i++) {
+		const struct model_action *a = &script->actions[i];
+
 		/* A user rarely wants to hear first what a negative input does. */
-		sum += (a->num < 0 ? 4ULL : 1ULL) << 32;
-		sum += (a->deliveries != MODEL_SETTLE) << 20;
-		sum += !!a->order << 12;
+		sum += a->num < 0 ? 4 * COST_ACTION : COST_ACTION;
+		if (a->deliveries != MODEL_SETTLE)
+			sum += COST_OVERLAP;
+		if (a->order)
+			sum += COST_RANDOM_ORDER;
 		sum += number_index(s, a->num);
 	}
 	return sum;
@@ -120,16 +185,22 @@ static void attempt(struct search *s, struct model_script *script,
 {
 	if (cost(s, &variant) >= cost(s, script))
 		return;
+
+	/* The actions after the failure are dropped. */
 	variant.length = model_run(s->model, &variant);
 	if (variant.length)
 		*script = variant;
 }
 
+/* Return @script without action @i, if it has one. */
 static struct model_script without(struct model_script script, unsigned int i)
 {
-	if (i < script.length)
-		memmove(&script.actions[i], &script.actions[i + 1],
-			(--script.length - i) * sizeof(*script.actions));
+	if (i >= script.length)
+		return script;
+
+	script.length--;
+	memmove(&script.actions[i], &script.actions[i + 1],
+		(script.length - i) * sizeof(*script.actions));
 	return script;
 }
 
@@ -141,15 +212,19 @@ static void simplify(struct search *s, struct model_script *script,
 	unsigned int j;
 
 	attempt(s, script, without(*script, i));
+
 	/* A crash and the next join in its slot, for example, go only together. */
 	for (j = i; j < script->length; j++)
 		attempt(s, script, without(without(*script, i), j));
+
 	variant = *script;
 	variant.actions[i].deliveries = MODEL_SETTLE;
 	attempt(s, script, variant);
+
 	variant = *script;
 	variant.actions[i].order = 0;
 	attempt(s, script, variant);
+
 	for (j = 0; j < s->count; j++) {
 		variant = *script;
 		variant.actions[i].num = s->numbers[j];
@@ -157,6 +232,7 @@ static void simplify(struct search *s, struct model_script *script,
 	}
 }
 
+/* Simplify the actions from the last to the first, until a pass gains nothing. */
 static void shrink(struct search *s, struct model_script *script)
 {
 	unsigned int i;
@@ -164,6 +240,8 @@ static void shrink(struct search *s, struct model_script *script)
 
 	do {
 		before = cost(s, script);
+
+		/* One simplification may remove several actions. */
 		for (i = script->length; i--;)
 			if (i < script->length)
 				simplify(s, script, i);
@@ -173,29 +251,28 @@ static void shrink(struct search *s, struct model_script *script)
 bool model_search(struct model *model, unsigned int members, uint64_t runs,
 		  uint32_t seed, struct model_script *best)
 {
-	struct search s = { model, { 0x330e, seed, seed >> 16 } };
-	const struct gsock_flow_program *p = model->program;
+	struct search s = {
+		.model = model,
+		.random = { RAND48_LOW, seed, seed >> 16 },
+	};
 	struct model_script script;
 	unsigned int failures = 0;
-	const struct flow *f;
 
-	while (p->flows[s.inputs]->kind == FLOW_INPUT)
+	/* The inputs are the first flows of a program. */
+	while (model->program->flows[s.inputs]->kind == FLOW_INPUT)
 		s.inputs++;
-	add_numbers(&s, 2);
-	add_numbers(&s, 1);
-	for (f = p->first; f; f = f->next) {
-		scan(&s, f->guard);
-		scan(&s, f->expr);
-	}
-	add_numbers(&s, 0);
+	collect_numbers(&s);
+
 	while (runs-- && failures < FAILURES_MAX) {
 		generate(&s, members, &script);
 		script.length = model_run(model, &script);
 		if (!script.length)
 			continue;
+
 		shrink(&s, &script);
-		if (!failures++ || cost(&s, &script) < cost(&s, best))
+		if (!failures || cost(&s, &script) < cost(&s, best))
 			*best = script;
+		failures++;
 	}
-	return failures;
+	return failures > 0;
 }

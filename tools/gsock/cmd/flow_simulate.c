@@ -13,9 +13,14 @@ static void text_row(void *table, const char *member, uint64_t version,
 		     const char *event, char *changes)
 {
 	table_cell(table, "%s", member);
-	table_cell(table, version ? "%" PRIu64 : "-", version);
+	if (version)
+		table_cell(table, "%" PRIu64, version);
+	else
+		table_cell(table, "-");
 	table_cell(table, "%s", event);
-	table_cell(table, "%s", changes + !!*changes);
+
+	/* Skip the space before the first change. */
+	table_cell(table, "%s", *changes ? changes + 1 : "");
 }
 
 static void json_row(void *list, const char *member, uint64_t version,
@@ -23,17 +28,48 @@ static void json_row(void *list, const char *member, uint64_t version,
 {
 	struct json_object *obj = json_object_new_object();
 	struct json_object *flows = json_object_new_object();
-	const char *name;
 
-	for (strsep(&changes, " "); changes;) {
-		name = strsep(&changes, "=");
-		json_add_text(flows, name, strsep(&changes, " "));
+	/* Each change is " FLOW=VALUE". */
+	strsep(&changes, " ");
+	while (changes) {
+		const char *name = strsep(&changes, "=");
+		const char *value = strsep(&changes, " ");
+
+		json_add_text(flows, name, value);
 	}
+
 	json_add_text(obj, "member", member);
-	json_object_object_add(obj, "version", json_num(version));
+	json_add_num(obj, "version", version);
 	json_add_text(obj, "event", event);
 	json_object_object_add(obj, "changes", flows);
 	json_object_array_add(list, obj);
+}
+
+static void print_timeline(struct model *model,
+			   const struct model_script *script)
+{
+	struct table *table = table_new(4);
+
+	table_cell(table, "MEMBER");
+	table_cell(table, "VERSION");
+	table_cell(table, "EVENT");
+	table_cell(table, "CHANGES");
+
+	model->row = text_row;
+	model->arg = table;
+	model_run(model, script);
+	table_print(table);
+}
+
+static struct json_object *timeline_json(struct model *model,
+					 const struct model_script *script)
+{
+	struct json_object *list = json_object_new_array();
+
+	model->row = json_row;
+	model->arg = list;
+	model_run(model, script);
+	return list;
 }
 
 static void print_failure(const struct cmd *cmd, struct model *model,
@@ -41,28 +77,24 @@ static void print_failure(const struct cmd *cmd, struct model *model,
 {
 	struct json_object *obj;
 
+	/* @model has the outcome of the search's last run, which was another script. */
 	model_run(model, script);
+
+	/* Of endless rounds, the timeline shows only the first few. */
 	if (!model->culprit) {
 		strcpy(model->error.remedy,
 		       "let the shared flows come to rest, or pass --endless");
 		model->rounds = FEW_ROUNDS;
 		model->endless = true;
 	}
+
 	obj = flow_report(cmd, stdout, cmd->argv[0], &model->error);
-	model->row = obj ? json_row : text_row;
-	model->arg = obj ? (void *)json_object_new_array() : table_new(4);
-	if (!obj) {
-		table_cell(model->arg, "MEMBER");
-		table_cell(model->arg, "VERSION");
-		table_cell(model->arg, "EVENT");
-		table_cell(model->arg, "CHANGES");
-	}
-	model_run(model, script);
 	if (obj) {
-		json_object_object_add(obj, "timeline", model->arg);
+		json_object_object_add(obj, "timeline",
+				       timeline_json(model, script));
 		json_line(obj);
 	} else {
-		table_print(model->arg);
+		print_timeline(model, script);
 	}
 }
 
@@ -72,7 +104,7 @@ int flow_simulate(struct cmd *cmd)
 		cmd_num(cmd, "members", 1, MODEL_MEMBERS_MAX, DEFAULT_MEMBERS);
 	unsigned int runs = cmd_num(cmd, "runs", 1, UINT32_MAX, DEFAULT_RUNS);
 	uint32_t seed = cmd_num(cmd, "seed", 0, UINT32_MAX, 1);
-	struct model model = { flow_read(cmd, cmd->argv[0], false) };
+	struct model model = { .program = flow_read(cmd, cmd->argv[0], false) };
 	struct model_script script;
 
 	model.endless = cmd_opt(cmd, "endless");
@@ -81,9 +113,12 @@ int flow_simulate(struct cmd *cmd)
 		print_failure(cmd, &model, &script);
 		return EXIT_REFUSED;
 	}
-	printf(cmd->json ? "{\"runs\":%u,\"members\":%u}\n" :
-			   "ok: no violation in %u runs of up to %u members\n",
-	       runs, members);
+
+	if (cmd->json)
+		printf("{\"runs\":%u,\"members\":%u}\n", runs, members);
+	else
+		printf("ok: no violation in %u runs of up to %u members\n",
+		       runs, members);
 	return EXIT_OK;
 }
 

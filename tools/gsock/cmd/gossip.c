@@ -19,6 +19,9 @@
 #define FIND_MS 3000
 /* After this time a command says what it waits for. */
 #define NOTICE_MS 1000
+/* How often a command that waits looks at the clock. */
+#define POLL_MS 100
+#define ROUND_DEFAULT_MS 1000
 #define NO_QUORUM "a quorum; see 'gsockctl status'"
 
 /* Exit status, as in gsock-kv(1). */
@@ -28,9 +31,16 @@ enum { EXIT_ABSENT = 3 };
 static int failed(const struct cmd *cmd, int err)
 {
 	cmd_failed(cmd);
-	if (err == -ENOENT)
+
+	switch (err) {
+	case -ENOENT:
 		return EXIT_ABSENT;
-	return err == -EINVAL || err == -ENOSPC ? EXIT_USAGE : EX_OSERR;
+	case -EINVAL:
+	case -ENOSPC:
+		return EXIT_USAGE;
+	default:
+		return EX_OSERR;
+	}
 }
 
 /* ---- printing ---- */
@@ -43,23 +53,29 @@ static void add_real(struct json_object *obj, const char *key, double real)
 	json_object_object_add(obj, key, json_object_new_double_s(real, text));
 }
 
+static struct json_object *value_json(const struct gsock_gossip_value *v)
+{
+	struct json_object *obj = json_object_new_object();
+
+	add_real(obj, "count", v->count);
+	add_real(obj, "average", v->average);
+	add_real(obj, "sum", v->sum);
+	add_real(obj, "min", v->min);
+	add_real(obj, "max", v->max);
+	return obj;
+}
+
 static void print_json(const struct gsock_gossip_result *r)
 {
-	struct json_object *obj = json_object_new_object(), *value;
+	struct json_object *obj = json_object_new_object();
 	struct json_object *values = json_object_new_object();
 	const struct gsock_gossip_value *v;
 
-	json_object_object_add(obj, "members", json_num(r->members));
+	for (v = r->values; v < r->values + r->keys; v++)
+		json_object_object_add(values, v->key, value_json(v));
+
+	json_add_num(obj, "members", r->members);
 	json_object_object_add(obj, "values", values);
-	for (v = r->values; v < r->values + r->keys; v++) {
-		value = json_object_new_object();
-		json_object_object_add(values, v->key, value);
-		add_real(value, "count", v->count);
-		add_real(value, "average", v->average);
-		add_real(value, "sum", v->sum);
-		add_real(value, "min", v->min);
-		add_real(value, "max", v->max);
-	}
 	json_line(obj);
 }
 
@@ -81,28 +97,35 @@ static void print_result(const struct cmd *cmd,
 		print_json(r);
 		return;
 	}
+
 	printf("members %u\n", r->members);
-	for (v = r->values; v < r->values + r->keys; v++)
+	for (v = r->values; v < r->values + r->keys; v++) {
+		/* Rounding must not move the average beyond the extremes. */
+		double average = MIN(MAX(rounded(v->average), v->min), v->max);
+
 		printf("%s  average %.12g  min %.12g  max %.12g  sum %.12g  "
 		       "count %.0f\n",
-		       v->key, MIN(MAX(rounded(v->average), v->min), v->max),
-		       v->min, v->max, rounded(v->sum), v->count);
+		       v->key, average, v->min, v->max, rounded(v->sum),
+		       v->count);
+	}
 }
 
 /* Replace the file @path with @r. Return 0 or -errno. */
 static int write_result(const struct cmd *cmd, const char *path,
 			const struct gsock_gossip_result *r)
 {
-	char temp[PATH_MAX + 8];
+	char temp[PATH_MAX + sizeof(".XXXXXX")];
 	int fd, err = 0;
 
 	snprintf(temp, sizeof(temp), "%s.XXXXXX", path);
 	fd = mkstemp(temp);
 	if (fd < 0)
 		return -errno;
+
 	/* The verb has no other use for its standard output. */
 	dup2(fd, STDOUT_FILENO);
 	print_result(cmd, r);
+
 	if (fflush(stdout) || fchmod(fd, 0644) || rename(temp, path)) {
 		err = -errno;
 		unlink(temp);
@@ -113,90 +136,152 @@ static int write_result(const struct cmd *cmd, const char *path,
 
 /* ---- run ---- */
 
-/* Return @source if it is a number, else the first word of that file; NAN on failure. */
-static double read_value(const char *source)
+/* Return the number that is the first word of the file @path, or NAN. */
+static double read_file_value(const char *path)
 {
 	char text[64] = "", *end;
-	double value = strtod(source, &end);
+	double value;
 	int fd;
 
-	if (end != source && !*end)
-		return value;
-	fd = open(source, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0)
 		return NAN;
 	if (read(fd, text, sizeof(text) - 1) < 0)
 		*text = 0;
 	close(fd);
+
+	/* strchr() also matches the end of the text. */
 	value = strtod(text, &end);
-	return end != text && strchr(" \t\n", *end) ? value : NAN;
+	if (end == text || !strchr(" \t\n", *end))
+		return NAN;
+	return value;
 }
 
-/* Set the values of the arguments KEY=SOURCE. Return the first that is unusable, or NULL. */
+/* Return @source if it is a number, else the first word of that file; NAN on failure. */
+static double read_value(const char *source)
+{
+	char *end;
+	double value = strtod(source, &end);
+
+	if (end != source && !*end)
+		return value;
+	return read_file_value(source);
+}
+
+/* Set the value of the argument KEY=SOURCE. If it has none, withdraw it and return false. */
+static bool set_value(struct gsock_gossip *g, const char *arg)
+{
+	const char *equals = strchrnul(arg, '=');
+	char *key = check_alloc(strndup(arg, equals - arg));
+	double value = *equals ? read_value(equals + 1) : NAN;
+	bool ok;
+
+	ok = !isnan(value) && gsock_gossip_set(g, key, value) == 0;
+	if (!ok)
+		gsock_gossip_set(g, key, NAN);
+
+	free(key);
+	return ok;
+}
+
+/* Set the values of all arguments. Return the first that is unusable, or NULL. */
 static const char *set_values(const struct cmd *cmd, struct gsock_gossip *g)
 {
-	const char *bad = NULL, *source;
-	double value;
-	char *key;
+	const char *bad = NULL;
 	int i;
 
-	for (i = cmd->argc - 1; i; i--) {
-		source = strchrnul(cmd->argv[i], '=');
-		key = check_alloc(strndup(cmd->argv[i], source - cmd->argv[i]));
-		value = *source ? read_value(source + 1) : NAN;
-		if (isnan(value) || gsock_gossip_set(g, key, value)) {
-			gsock_gossip_set(g, key, NAN);
+	/* In reverse, so that the library's last error also belongs to the first. */
+	for (i = cmd->argc - 1; i > 0; i--)
+		if (!set_value(g, cmd->argv[i]))
 			bad = cmd->argv[i];
-		}
-		free(key);
-	}
 	return bad;
+}
+
+/* Make the offer NAME or NAME=TEXT. */
+static int set_offer(struct gsock_gossip *g, const char *arg)
+{
+	const char *equals = strchrnul(arg, '=');
+	char *name = check_alloc(strndup(arg, equals - arg));
+	const char *text = *equals ? equals + 1 : "";
+	int err;
+
+	err = gsock_gossip_offer(g, name, text, strlen(text));
+	free(name);
+	return err;
 }
 
 static int set_offers(const struct cmd *cmd, struct gsock_gossip *g)
 {
-	const struct given *o;
-	char *name, *data;
-	int err = 0;
+	const struct given *given;
+	int err;
 
-	for (o = cmd->given; o->opt && !err; o++) {
-		if (strcmp(o->opt->name, "offer"))
+	for (given = cmd->given; given->opt; given++) {
+		if (strcmp(given->opt->name, "offer"))
 			continue;
-		data = check_alloc(strdup(o->value));
-		name = strsep(&data, "=");
-		data = data ?: "";
-		err = gsock_gossip_offer(g, name, data, strlen(data));
-		free(name);
+
+		err = set_offer(g, given->value);
+		if (err)
+			return err;
 	}
-	return err;
+	return 0;
+}
+
+/**
+ * struct output - the file of --output
+ * @path: its name, or NULL
+ * @serial: the serial number of the last result that was to be written
+ * @err: 0, or the error of that attempt
+ */
+struct output {
+	const char *path;
+	uint32_t serial;
+	int err;
+};
+
+/* Write @r if it is new. Report an error when it first occurs. */
+static void update_output(const struct cmd *cmd, struct output *out,
+			  const struct gsock_gossip_result *r)
+{
+	int err;
+
+	if (!out->path || r->serial == out->serial)
+		return;
+	out->serial = r->serial;
+
+	err = write_result(cmd, out->path, r);
+	if (err && err != out->err)
+		cmd_error(cmd, 0, "cannot write %s: %s", out->path,
+			  strerror(-err));
+	out->err = err;
 }
 
 /* Keep the values and the output file up to date. Report each fault when it begins. */
 static int serve(struct cmd *cmd, struct gsock_gossip *g, int round_ms)
 {
-	const char *path = cmd_opt(cmd, "output"), *bad, *reported = NULL;
-	uint64_t due = kit_now(cmd->loop) + NOTICE_MS;
+	struct output output = { .path = cmd_opt(cmd, "output") };
+	uint64_t next_refresh = kit_now(cmd->loop) + NOTICE_MS;
+	const char *bad, *reported = NULL;
 	struct gsock_gossip_result r;
-	int err, last_err = 0;
-	uint32_t serial = 0;
-	bool noticed = false;
+	bool first_refresh = true;
+	int err;
 
-	while (!(err = gsock_gossip_get(g, &r)) || err == -EINPROGRESS) {
-		if (!err && path && r.serial != serial) {
-			serial = r.serial;
-			err = write_result(cmd, path, &r);
-			if (err && err != last_err)
-				cmd_error(cmd, 0, "cannot write %s: %s", path,
-					  strerror(-err));
-			last_err = err;
-		}
+	for (;;) {
+		err = gsock_gossip_get(g, &r);
+		if (!err)
+			update_output(cmd, &output, &r);
+		else if (err != -EINPROGRESS)
+			return failed(cmd, err);
+
 		cmd_step(cmd, round_ms);
-		if (kit_now(cmd->loop) < due)
+		if (kit_now(cmd->loop) < next_refresh)
 			continue;
-		due = kit_now(cmd->loop) + round_ms;
-		if (!noticed && gsock_gossip_state(g) == -EINPROGRESS)
+		next_refresh = kit_now(cmd->loop) + round_ms;
+
+		if (first_refresh && gsock_gossip_state(g) == -EINPROGRESS)
 			cmd_error(cmd, 0, "waiting for " NO_QUORUM);
-		noticed = true;
+		first_refresh = false;
+
+		/* Read the files again once per round. */
 		bad = set_values(cmd, g);
 		if (bad && bad != reported)
 			cmd_error(cmd, 0,
@@ -204,90 +289,137 @@ static int serve(struct cmd *cmd, struct gsock_gossip *g, int round_ms)
 				  bad);
 		reported = bad;
 	}
-	return failed(cmd, err);
+}
+
+/* Report the argument @arg, which set_values() has returned. */
+static int bad_value(const struct cmd *cmd, const char *arg)
+{
+	const char *problem = gsock_loop_error(cmd->loop);
+
+	if (!*problem)
+		problem = "write KEY=NUMBER, or KEY=FILE for a file that "
+			  "begins with a number";
+	return cmd_error(cmd, EXIT_USAGE, "%s: %s", arg, problem);
 }
 
 static int gossip_run(struct cmd *cmd)
 {
-	int round_ms = cmd_time(cmd, "round", 1000) ?: 1, err;
-	const char *path = cmd_opt(cmd, "output"), *bad;
+	int round_ms = cmd_time(cmd, "round", ROUND_DEFAULT_MS) ?: 1;
+	const char *path = cmd_opt(cmd, "output");
+	const char *group = cmd->argv[0];
 	struct gsock_gossip *g;
+	const char *bad;
+	int err;
 
-	if (strchr(cmd->argv[0], '='))
+	if (strchr(group, '='))
 		return cmd_error(cmd, EXIT_USAGE,
-				 "expected the GROUP before '%s'",
-				 cmd->argv[0]);
-	err = gsock_gossip_join(cmd->loop, cmd->argv[0], round_ms, &g) ?:
-		      set_offers(cmd, g);
+				 "expected the GROUP before '%s'", group);
+
+	err = gsock_gossip_join(cmd->loop, group, round_ms, &g);
+	if (!err)
+		err = set_offers(cmd, g);
 	if (err)
 		return failed(cmd, err);
+
 	bad = set_values(cmd, g);
 	if (bad)
-		return cmd_error(cmd, EXIT_USAGE, "%s: %s", bad,
-				 *gsock_loop_error(cmd->loop) ?
-					 gsock_loop_error(cmd->loop) :
-					 "write KEY=NUMBER, or KEY=FILE for a "
-					 "file that begins with a number");
+		return bad_value(cmd, bad);
+
 	/* This replaces the result of an earlier run, and proves that the path works. */
-	err = path ? write_result(cmd, path, &(struct gsock_gossip_result){}) :
-		     0;
-	if (err)
-		return cmd_error(cmd, EX_CANTCREAT, "cannot write %s: %s", path,
-				 strerror(-err));
+	if (path) {
+		const struct gsock_gossip_result empty = {};
+
+		err = write_result(cmd, path, &empty);
+		if (err)
+			return cmd_error(cmd, EX_CANTCREAT,
+					 "cannot write %s: %s", path,
+					 strerror(-err));
+	}
+
 	return serve(cmd, g, round_ms);
 }
 
 /* ---- get and find ---- */
 
-/* Wait for a result after @r. Return the exit status. */
-static int next_result(struct cmd *cmd, struct gsock_gossip *g, int wait_ms,
-		       struct gsock_gossip_result *r)
+/* Return the value of --timeout in milliseconds. The user's 0 means no limit. */
+static int timeout_ms(const struct cmd *cmd, int absent)
 {
-	uint64_t start = kit_now(cmd->loop), waited;
-	uint32_t serial = r->serial;
-	bool noticed = serial;
-	const char *what;
-	int err;
+	return cmd_time(cmd, "timeout", absent) ?: INT_MAX;
+}
 
-	while ((err = gsock_gossip_get(g, r)) || r->serial == serial) {
+static const char *awaited(struct gsock_gossip *g)
+{
+	if (gsock_gossip_state(g))
+		return NO_QUORUM;
+	return "a result; a new group needs 13 to 31 rounds";
+}
+
+/* Wait for the first result, and store it in @r. Return the exit status. */
+static int await_result(struct cmd *cmd, struct gsock_gossip *g, int wait_ms,
+			struct gsock_gossip_result *r)
+{
+	uint64_t start = kit_now(cmd->loop);
+	bool reported = false;
+
+	for (;;) {
+		int err = gsock_gossip_get(g, r);
+		const char *what;
+		uint64_t waited;
+
+		if (!err && r->serial)
+			return EXIT_OK;
 		if (err && err != -EINPROGRESS)
 			return failed(cmd, err);
+
 		waited = kit_now(cmd->loop) - start;
-		what = gsock_gossip_state(g) ?
-			       NO_QUORUM :
-			       "a result; a new group needs 13 to 31 rounds";
+		what = awaited(g);
 		if (waited > (uint64_t)wait_ms)
 			return cmd_error(cmd, EX_TEMPFAIL,
 					 "timed out waiting for %s", what);
-		if (waited > NOTICE_MS && !noticed)
-			noticed = cmd_error(cmd, 1, "waiting for %s", what);
-		cmd_step(cmd, 100);
+		if (waited > NOTICE_MS && !reported) {
+			cmd_error(cmd, 0, "waiting for %s", what);
+			reported = true;
+		}
+
+		cmd_step(cmd, POLL_MS);
 	}
-	return EXIT_OK;
+}
+
+/* Remove all values but that of @key from @r. Return false if it has none. */
+static bool select_key(struct gsock_gossip_result *r, const char *key)
+{
+	unsigned int i;
+
+	for (i = 0; i < r->keys; i++) {
+		if (!strcmp(r->values[i].key, key)) {
+			r->values[0] = r->values[i];
+			r->keys = 1;
+			return true;
+		}
+	}
+	return false;
 }
 
 static int gossip_get(struct cmd *cmd)
 {
-	int wait_ms = cmd_time(cmd, "timeout", GET_MS) ?: INT_MAX, status;
+	int wait_ms = timeout_ms(cmd, GET_MS);
 	struct gsock_gossip_result r = {};
+	const char *key = cmd->argv[1];
 	struct gsock_gossip *g;
-	unsigned int i = 0;
+	int err, status;
 
-	status = gsock_gossip_connect(cmd->loop, cmd->argv[0], &g);
-	status = status ? failed(cmd, status) :
-			  next_result(cmd, g, wait_ms, &r);
+	err = gsock_gossip_connect(cmd->loop, cmd->argv[0], &g);
+	if (err)
+		return failed(cmd, err);
+
+	status = await_result(cmd, g, wait_ms, &r);
 	if (status)
 		return status;
-	if (cmd->argc > 1) {
-		while (i < r.keys && strcmp(r.values[i].key, cmd->argv[1]))
-			i++;
-		if (i == r.keys)
-			return cmd_error(cmd, EXIT_ABSENT,
-					 "the last result has no key '%s'",
-					 cmd->argv[1]);
-		r.values[0] = r.values[i];
-		r.keys = 1;
-	}
+
+	if (key && !select_key(&r, key))
+		return cmd_error(cmd, EXIT_ABSENT,
+				 "the last result has no key '%s'", key);
+
 	print_result(cmd, &r);
 	return EXIT_OK;
 }
@@ -305,48 +437,62 @@ static void print_item(const struct cmd *cmd,
 		putchar('\n');
 		return;
 	}
+
 	obj = json_object_new_object();
-	json_object_object_add(obj, "host",
-			       json_object_new_string(owner->host));
-	json_object_object_add(obj, "node", json_num(owner->node));
-	json_object_object_add(obj, "pid", json_num(owner->pid));
+	json_add_text(obj, "host", owner->host);
+	json_add_num(obj, "node", owner->node);
+	json_add_num(obj, "pid", owner->pid);
 	json_bytes(obj, item->data, item->len);
 	json_line(obj);
 }
 
-/* A lookup of the command; @status is negative until it has ended. */
+/* A lookup of the command. @status is the exit status, once it is @done. */
 struct search {
 	struct cmd *cmd;
+	bool done;
 	int status;
 };
 
-static void found(void *arg, const struct gsock_gossip_item *item)
+static void search_done(void *arg, const struct gsock_gossip_item *item)
 {
 	struct search *s = arg;
 
-	s->status = item->error ? failed(s->cmd, item->error) : EXIT_OK;
-	if (!item->error)
-		print_item(s->cmd, item);
+	s->done = true;
+	if (item->error) {
+		s->status = failed(s->cmd, item->error);
+		return;
+	}
+
+	print_item(s->cmd, item);
+	s->status = EXIT_OK;
 }
 
 static int gossip_find(struct cmd *cmd)
 {
-	int wait_ms = cmd_time(cmd, "timeout", FIND_MS) ?: INT_MAX, err;
-	uint64_t end = kit_now(cmd->loop) + wait_ms;
-	struct search s = { cmd, -1 };
+	int wait_ms = timeout_ms(cmd, FIND_MS);
+	uint64_t deadline = kit_now(cmd->loop) + wait_ms;
+	struct search s = { .cmd = cmd };
 	struct gsock_gossip *g;
+	int err;
 
 	err = gsock_gossip_connect(cmd->loop, cmd->argv[0], &g);
-	while (!err && gsock_gossip_state(g) == -EINPROGRESS) {
-		if (kit_now(cmd->loop) > end)
+	if (err)
+		return failed(cmd, err);
+
+	while (gsock_gossip_state(g) == -EINPROGRESS) {
+		if (kit_now(cmd->loop) > deadline)
 			return cmd_error(cmd, EX_TEMPFAIL,
 					 "timed out waiting for " NO_QUORUM);
-		cmd_step(cmd, 100);
+		cmd_step(cmd, POLL_MS);
 	}
-	err = err ?: gsock_gossip_find(g, cmd->argv[1], wait_ms, found, &s);
-	while (!err && s.status < 0)
+
+	err = gsock_gossip_find(g, cmd->argv[1], wait_ms, search_done, &s);
+	if (err)
+		return failed(cmd, err);
+
+	while (!s.done)
 		cmd_step(cmd, -1);
-	return err ? failed(cmd, err) : s.status;
+	return s.status;
 }
 
 static const struct opt run_opts[] = {

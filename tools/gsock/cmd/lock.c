@@ -15,16 +15,44 @@
 #define CLUSTER_MS 10000
 /* How often a request that waits checks for a quorum. */
 #define QUORUM_CHECK_MS 5000
+/* The counter from which --store draws tokens. */
 #define TOKEN_KEY "/gsock/lock-token"
+/* Bytes in a token, with the space or NUL that follows it. */
 #define TOKEN_MAX 33
 
-/* Each of -x, -s and -c applies to the names that follow it. */
+/*
+ * Apply the option @given, which is -x, -s or -c, to the names that follow it. Return 0
+ * or EXIT_USAGE.
+ */
+static int apply_mode(const struct cmd *cmd, const struct given *given,
+		      struct gsock_lock_spec *specs)
+{
+	uint32_t count = given->opt->letter == 's' ? GSOCK_LOCK_SHARED : 1;
+	char errbuf[PARSE_ERR_MAX];
+	const char *problem;
+	int i;
+
+	if (given->opt->letter == 'c') {
+		problem = parse_num(given->value, 1, GSOCK_LOCK_SHARED, &count,
+				    errbuf);
+		if (problem)
+			return cmd_error(cmd, EXIT_USAGE, "--count: '%s' %s",
+					 given->value, problem);
+	}
+
+	if (given->argc == cmd->argc)
+		return cmd_error(cmd, EXIT_USAGE, "--%s must precede its locks",
+				 given->opt->name);
+
+	for (i = given->argc; i < cmd->argc; i++)
+		specs[i].count = count;
+	return 0;
+}
+
+/* Fill in an entry of @specs for each argument. Return 0 or EXIT_USAGE. */
 static int read_specs(const struct cmd *cmd, struct gsock_lock_spec *specs)
 {
-	char errbuf[PARSE_ERR_MAX];
-	const struct given *g;
-	const char *bad;
-	uint32_t count;
+	const struct given *given;
 	int i;
 
 	for (i = 0; i < cmd->argc; i++)
@@ -34,27 +62,18 @@ static int read_specs(const struct cmd *cmd, struct gsock_lock_spec *specs)
 			.name = cmd->argv[i],
 			.value = cmd_opt(cmd, "value"),
 		};
-	for (g = cmd->given; g->opt; g++) {
-		if (!g->opt->letter || !strchr("xsc", g->opt->letter))
-			continue;
-		count = g->opt->letter == 's' ? GSOCK_LOCK_SHARED : 1;
-		bad = g->opt->value ? parse_num(g->value, 1, GSOCK_LOCK_SHARED,
-						&count, errbuf) :
-				      NULL;
-		if (bad)
-			return cmd_error(cmd, EXIT_USAGE, "--count: '%s' %s",
-					 g->value, bad);
-		if (g->argc == cmd->argc)
-			return cmd_error(cmd, EXIT_USAGE,
-					 "--%s must precede its locks",
-					 g->opt->name);
-		for (i = g->argc; i < cmd->argc; i++)
-			specs[i].count = count;
+
+	for (given = cmd->given; given->opt; given++) {
+		char letter = given->opt->letter;
+		bool is_mode = letter == 'x' || letter == 's' || letter == 'c';
+
+		if (is_mode && apply_mode(cmd, given, specs))
+			return EXIT_USAGE;
 	}
 	return 0;
 }
 
-/* L2: a token from a store is valid if the locks are still held after it was drawn. */
+/* Increment the counter in @store, and return its new value in @token. */
 static int draw_token(struct cmd *cmd, const char *store, char token[TOKEN_MAX])
 {
 	struct gsock_kv_op op = { GSOCK_KV_ADD, .key = TOKEN_KEY, .num = 1 };
@@ -62,51 +81,69 @@ static int draw_token(struct cmd *cmd, const char *store, char token[TOKEN_MAX])
 	struct gsock_kv *kv = NULL;
 	int err;
 
-	err = gsock_kv_new(cmd->loop, store, &kv) ?:
-		      gsock_kv_txn(kv, &op, 1, 0, CLUSTER_MS, &result);
-	if (!err) {
-		if (result->count)
-			snprintf(token, TOKEN_MAX, "%s", result->items->value);
-		else
-			err = kit_fail(cmd->loop, -EPROTO,
-				       "store %s has sent no token", store);
-		free(result);
-	}
+	err = gsock_kv_new(cmd->loop, store, &kv);
+	if (err)
+		goto out;
+
+	err = gsock_kv_txn(kv, &op, 1, 0, CLUSTER_MS, &result);
+	if (err)
+		goto out;
+
+	if (result->count)
+		snprintf(token, TOKEN_MAX, "%s", result->items->value);
+	else
+		err = kit_fail(cmd->loop, -EPROTO, "store %s has sent no token",
+			       store);
+	free(result);
+out:
 	gsock_kv_free(kv);
 	return err;
 }
 
-/* Prepare the sockets and GSOCK_TOKEN. Return 0 if the locks are still held then. */
-static int prepare(struct cmd *cmd, struct gsock_lock *lock, int *fds)
+/* Set GSOCK_TOKEN for the command, and store the sockets of the locks in @fds. */
+static int prepare_job(struct cmd *cmd, struct gsock_lock *lock, int *fds)
 {
-	char tokens[GSOCK_LOCK_MAX * TOKEN_MAX], drawn[TOKEN_MAX],
-		*end = tokens;
 	const char *store = cmd_opt(cmd, "store");
-	int err = store ? draw_token(cmd, store, drawn) : 0, i;
+	char tokens[GSOCK_LOCK_MAX * TOKEN_MAX];
+	char drawn[TOKEN_MAX];
+	char *end = tokens;
+	int err, i;
 
-	for (i = 0; i < cmd->argc && !err; i++) {
-		end += sprintf(end, "%s%s", i ? " " : "",
-			       store ? drawn : gsock_lock_token(lock, i));
+	if (store) {
+		err = draw_token(cmd, store, drawn);
+		if (err)
+			return err;
+	}
+
+	for (i = 0; i < cmd->argc; i++) {
+		const char *token = store ? drawn : gsock_lock_token(lock, i);
+
+		end += sprintf(end, "%s%s", i ? " " : "", token);
 		fds[i] = gsock_lock_fd(lock, i);
-		/* L3: a loss before the supervisor takes over continues this process. */
+
+		/*
+		 * Until the supervisor takes over, the loss of a lock must wake this
+		 * process if it is stopped, so that it ends the job (L3).
+		 */
 		err = gsock_set_suspend_signal(fds[i], SIGCONT);
 		if (err)
-			kit_fail(cmd->loop, err, "%s", strerror(-err));
+			return kit_fail(cmd->loop, err, "%s", strerror(-err));
 	}
-	if (!err && setenv("GSOCK_TOKEN", tokens, 1))
-		err = kit_fail(cmd->loop, -ENOMEM, "out of memory");
-	return gsock_lock_wait(lock, 0) ?: err;
+
+	if (setenv("GSOCK_TOKEN", tokens, 1))
+		return kit_fail(cmd->loop, -ENOMEM, "out of memory");
+	return 0;
 }
 
-/* Wait for the outcome of the request. Report once if it waits for a quorum. */
-static void await_grant(struct cmd *cmd, struct gsock_lock *lock)
+/* Wait for the outcome of the request, and return it. Report a missing quorum once. */
+static int await_grant(struct cmd *cmd, struct gsock_lock *lock)
 {
-	uint64_t check = kit_now(cmd->loop) + QUORUM_CHECK_MS;
+	uint64_t next_check = kit_now(cmd->loop) + QUORUM_CHECK_MS;
 	bool reported = false;
 
 	while (gsock_lock_state(lock) == -EINPROGRESS) {
-		if (!reported && kit_now(cmd->loop) >= check) {
-			check = kit_now(cmd->loop) + QUORUM_CHECK_MS;
+		if (!reported && kit_now(cmd->loop) >= next_check) {
+			next_check = kit_now(cmd->loop) + QUORUM_CHECK_MS;
 			reported = kit_lacks_quorum(cmd->loop);
 			if (reported)
 				cmd_error(cmd, 0,
@@ -115,6 +152,35 @@ static void await_grant(struct cmd *cmd, struct gsock_lock *lock)
 		}
 		cmd_step(cmd, reported ? -1 : QUORUM_CHECK_MS);
 	}
+
+	return gsock_lock_state(lock);
+}
+
+/* Run the job under the granted @lock. Return 0 if it was held throughout, or -errno. */
+static int run_job(struct job *job, struct gsock_lock *lock)
+{
+	int fds[GSOCK_LOCK_MAX];
+	int err, lost;
+
+	err = prepare_job(job->cmd, lock, fds);
+
+	/*
+	 * A token from a store is valid only if the locks are still held after it was
+	 * drawn. It could otherwise be higher than the token of the next holder (L2).
+	 */
+	lost = gsock_lock_wait(lock, 0);
+	if (lost)
+		return lost;
+	if (err)
+		return err;
+
+	job_start(job, fds, job->cmd->argc);
+	while (job_step(job, -1) && !gsock_lock_state(lock))
+		;
+	job_end(job);
+
+	/* The command may have run into a loss that has not been read yet. */
+	return gsock_lock_wait(lock, 0);
 }
 
 /* Acquire the locks, run the job and release them. Return 0 or the state of the locks. */
@@ -123,23 +189,17 @@ static int run_once(struct job *job, const struct gsock_lock_spec *specs,
 {
 	struct cmd *cmd = job->cmd;
 	struct gsock_lock *lock;
-	int fds[GSOCK_LOCK_MAX];
 	int err;
 
 	err = gsock_lock_request(cmd->loop, specs, cmd->argc, timeout_ms, NULL,
 				 NULL, &lock);
 	if (err)
 		return err;
-	await_grant(cmd, lock);
-	err = gsock_lock_state(lock) ?: prepare(cmd, lock, fds);
-	if (!err) {
-		job_start(job, fds, cmd->argc);
-		while (job_step(job, -1) && !gsock_lock_state(lock))
-			;
-		job_end(job);
-		/* The command may have run into a loss that has not been read yet. */
-		err = gsock_lock_wait(lock, 0);
-	}
+
+	err = await_grant(cmd, lock);
+	if (!err)
+		err = run_job(job, lock);
+
 	gsock_lock_release(lock);
 	return err;
 }
@@ -159,93 +219,109 @@ static int lock_run(struct cmd *cmd)
 		return cmd_error(cmd, EXIT_USAGE,
 				 "--grace: the next holder waits only %d ms",
 				 GSOCK_LOCK_GRACE_MS);
+
 	job_init(&job, cmd, grace);
-	while ((err = run_once(&job, specs, timeout)) == -ENOLCK) {
+	for (;;) {
+		err = run_once(&job, specs, timeout);
+		if (err != -ENOLCK)
+			break;
+
+		/* A lock was lost. With --stand-by, queue for it again. */
 		cmd_failed(cmd);
 		if (!cmd_opt(cmd, "stand-by") || job.stopping)
 			return EX_TEMPFAIL;
 		job_reset(&job);
 	}
-	if (!err)
-		return job_status(&job);
+
 	/* Like flock(1), be silent about a conflict: cron would mail the message. */
-	if (err != -EAGAIN || cmd_opt(cmd, "verbose"))
-		cmd_failed(cmd);
-	if (err == -EAGAIN)
+	if (err == -EAGAIN) {
+		if (cmd_opt(cmd, "verbose"))
+			cmd_failed(cmd);
 		return conflict;
-	return err == -EINVAL ? EXIT_USAGE : EX_OSERR;
+	}
+	if (err)
+		return cmd_failed_with(cmd, err);
+	return job_status(&job);
 }
 
+/* In the following functions, @holder_state is the word that describes a holder. */
+
 static struct json_object *entry_json(const struct gsock_lock_entry *e,
-				      const char *state)
+				      const char *holder_state)
 {
 	struct json_object *obj = json_object_new_object();
 
-	json_object_object_add(obj, "state", json_object_new_string(state));
-	json_object_object_add(obj, "host", json_object_new_string(e->host));
-	json_object_object_add(obj, "node", json_num(e->node));
-	json_object_object_add(obj, "pid", json_num(e->pid));
-	json_object_object_add(obj, "uid", json_num(e->uid));
-	json_object_object_add(obj, "count", json_num(e->count));
-	json_object_object_add(obj, "value", json_object_new_string(e->value));
+	json_add_text(obj, "state", e->holds ? holder_state : "waits");
+	json_add_text(obj, "host", e->host);
+	json_add_num(obj, "node", e->node);
+	json_add_num(obj, "pid", e->pid);
+	json_add_num(obj, "uid", e->uid);
+	json_add_num(obj, "count", e->count);
+	json_add_text(obj, "value", e->value);
 	return obj;
 }
 
-static void print_entry(const struct gsock_lock_entry *e, const char *state)
+static void print_entry(const struct gsock_lock_entry *e,
+			const char *holder_state)
 {
-	printf("%s  ", state);
-	if (*e->host)
-		print_safe(e->host, strlen(e->host));
-	else
-		printf("node-%u", e->node);
+	printf("%s  ", e->holds ? holder_state : "waits");
+	print_host(e->host, e->node);
 	printf("  pid %u  ", e->pid);
-	if (e->count == 1 || e->count == GSOCK_LOCK_SHARED)
-		printf(e->count == 1 ? "exclusive" : "shared");
+
+	if (e->count == 1)
+		printf("exclusive");
+	else if (e->count == GSOCK_LOCK_SHARED)
+		printf("shared");
 	else
 		printf("count=%u", e->count);
-	printf("%s%s\n", *e->value ? "  " : "", e->value);
+
+	if (*e->value)
+		printf("  %s", e->value);
+	putchar('\n');
 }
 
-/* Print the queue; @held is the word for a holder. */
 static void print_queue(const struct cmd *cmd, const struct gsock_lock *lock,
-			const char *held)
+			const char *holder_state)
 {
-	struct json_object *obj = json_object_new_object();
-	struct json_object *queue = json_object_new_array();
-	const struct gsock_lock_entry *e;
-	unsigned int n = gsock_lock_queue(lock, &e);
+	const struct gsock_lock_entry *entries;
+	unsigned int n = gsock_lock_queue(lock, &entries);
+	struct json_object *obj, *queue;
+	unsigned int i;
 
-	json_object_object_add(obj, "queue", queue);
-	if (!n && !cmd->json)
-		puts("free");
-	for (; n; n--, e++) {
-		const char *state = e->holds ? held : "waits";
-
-		json_object_array_add(queue, entry_json(e, state));
-		if (!cmd->json)
-			print_entry(e, state);
+	if (!cmd->json) {
+		if (!n)
+			puts("free");
+		for (i = 0; i < n; i++)
+			print_entry(&entries[i], holder_state);
+		return;
 	}
-	if (cmd->json)
-		json_line(obj);
-	else
-		json_object_put(obj);
+
+	obj = json_object_new_object();
+	queue = json_object_new_array();
+	json_object_object_add(obj, "queue", queue);
+	for (i = 0; i < n; i++)
+		json_object_array_add(queue,
+				      entry_json(&entries[i], holder_state));
+	json_line(obj);
 }
 
 /* Wait for the first result of a watch or break, and print it. */
-static int first_result(struct cmd *cmd, struct gsock_lock *lock,
-			const char *held)
+static int print_first_result(struct cmd *cmd, struct gsock_lock *lock,
+			      const char *holder_state)
 {
 	int err;
 
-	do
+	do {
 		err = gsock_lock_wait(lock, CLUSTER_MS);
-	while (err == -EINTR);
+	} while (err == -EINTR);
+
 	if (err == -EINPROGRESS)
 		return cmd_error(cmd, EXIT_REFUSED,
 				 "there is no quorum; see 'gsockctl status'");
 	if (err)
 		return cmd_failed(cmd);
-	print_queue(cmd, lock, held);
+
+	print_queue(cmd, lock, holder_state);
 	return EXIT_OK;
 }
 
@@ -264,10 +340,14 @@ static int lock_show(struct cmd *cmd)
 			     &lock))
 		return cmd_failed(cmd);
 	if (!cmd_opt(cmd, "watch"))
-		return first_result(cmd, lock, "holds");
-	while (!fflush(stdout)) {
-		for (changed = false; !changed;)
+		return print_first_result(cmd, lock, "holds");
+
+	/* Print the queue at each change, until the output fails. */
+	while (fflush(stdout) == 0) {
+		changed = false;
+		while (!changed)
 			cmd_step(cmd, -1);
+
 		err = gsock_lock_state(lock);
 		if (err == -EINPROGRESS)
 			puts(cmd->json ? "{\"queue\":null}" : "no quorum");
@@ -275,6 +355,7 @@ static int lock_show(struct cmd *cmd)
 			return cmd_failed(cmd);
 		else
 			print_queue(cmd, lock, "holds");
+
 		if (!cmd->json)
 			putchar('\n');
 	}
@@ -287,7 +368,7 @@ static int lock_break(struct cmd *cmd)
 
 	if (gsock_lock_break(cmd->loop, cmd->argv[0], NULL, NULL, &lock))
 		return cmd_failed(cmd);
-	return first_result(cmd, lock, "evicted");
+	return print_first_result(cmd, lock, "evicted");
 }
 
 static const struct opt run_opts[] = {

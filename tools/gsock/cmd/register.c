@@ -19,18 +19,29 @@ enum { EXIT_ABSENT = 3, EXIT_UNKNOWN };
 #define PROBES 4
 #define PROBE_MS 50
 #define SERVERS_MAX 4096
+#define CAPACITY_MAX 1000000
 
+/* Unless @err is 0, print the library's message and exit. */
 static void check(const struct cmd *cmd, int err)
 {
 	if (!err)
 		return;
+
 	cmd_failed(cmd);
-	exit(err == -EINVAL || err == -EMSGSIZE ? EXIT_USAGE :
-	     err == -ENOENT			? EXIT_ABSENT :
-	     err == -ETIMEDOUT			? EXIT_UNKNOWN :
-						  EXIT_REFUSED);
+	switch (err) {
+	case -EINVAL:
+	case -EMSGSIZE:
+		exit(EXIT_USAGE);
+	case -ENOENT:
+		exit(EXIT_ABSENT);
+	case -ETIMEDOUT:
+		exit(EXIT_UNKNOWN);
+	default:
+		exit(EXIT_REFUSED);
+	}
 }
 
+/* Return --timeout in milliseconds. The user's 0 means no limit, for which this is -1. */
 static int timeout(const struct cmd *cmd)
 {
 	return cmd_time(cmd, "timeout", TIMEOUT_MS) ?: -1;
@@ -46,75 +57,103 @@ static struct gsock_register *client(struct cmd *cmd)
 
 /* ---- serve ---- */
 
+/* Log the role and the state of the server, if they differ from @last. Update @last. */
 static void log_change(const struct cmd *cmd, struct gsock_register *r,
 		       bool leaving, struct register_info *last)
 {
 	struct register_info info;
+	const char *hint = "";
+
+	if (leaving)
+		hint = "; a second signal stops this server, and may lose the "
+		       "registers";
 
 	register_describe(r, &info);
 	if (strcmp(info.text, last->text) || info.replica != last->replica)
 		cmd_error(cmd, 0, "%s: %s%s",
-			  info.replica ? "replica" : "spare", info.text,
-			  leaving ? "; a second signal stops this server, and "
-				    "may lose the registers" :
-				    "");
+			  info.replica ? "replica" : "spare", info.text, hint);
 	*last = info;
 }
 
-/* Return the value of an option that is a probability or a share, or 0. */
+/* Return the value of an option that is a probability or a share, or 0 if it is absent. */
 static double fraction(const struct cmd *cmd, const char *name)
 {
 	const char *text = cmd_opt(cmd, name);
-	char *end = NULL;
-	double value = text ? strtod(text, &end) : 0;
+	double value;
+	char *end;
 
-	if (text && (*end || !(value > 0 && value < 1)))
-		exit(cmd_error(
-			cmd, EXIT_USAGE,
-			"--%s needs a number between 0 and 1, such as 0.01",
-			name));
-	return value;
+	if (!text)
+		return 0;
+
+	value = strtod(text, &end);
+	if (!*end && value > 0 && value < 1)
+		return value;
+
+	exit(cmd_error(cmd, EXIT_USAGE,
+		       "--%s needs a number between 0 and 1, such as 0.01",
+		       name));
+}
+
+/* Report the state @err in which a server has ended, and return the exit status. */
+static int serve_status(const struct cmd *cmd, int err)
+{
+	switch (err) {
+	case -ESHUTDOWN: /* it has handed over and left */
+		return EXIT_OK;
+	case -EPROTOTYPE:
+		return cmd_error(cmd, EXIT_REFUSED,
+				 "%s; all servers need the same --quorums",
+				 gsock_loop_error(cmd->loop));
+	default:
+		return cmd_failed(cmd);
+	}
 }
 
 static int register_serve(struct cmd *cmd)
 {
 	struct gsock_register_options options = {
 		.quorums = cmd_opt(cmd, "quorums"),
-		.capacity = cmd_num(cmd, "capacity", 1, 1000000, 0),
+		.capacity = cmd_num(cmd, "capacity", 1, CAPACITY_MAX, 0),
 		.refresh_ms = cmd_time(cmd, "refresh", 0),
 		.miss = fraction(cmd, "miss"),
 		.churn = fraction(cmd, "churn"),
 	};
-	uint64_t due = kit_now(cmd->loop) + REPORT_MS;
+	uint64_t next_report = kit_now(cmd->loop) + REPORT_MS;
 	struct register_info last = {};
 	struct gsock_register *r;
 	bool leaving = false;
-	int err;
 
 	cmd_catch(cmd, SIGTERM);
 	cmd_catch(cmd, SIGINT);
 	signal(SIGPIPE, SIG_IGN);
 	check(cmd, gsock_register_serve(cmd->loop, cmd->argv[0], &options, &r));
-	while (!(err = gsock_register_state(r))) {
-		if (kit_now(cmd->loop) >= due) {
+
+	for (;;) {
+		int err = gsock_register_state(r);
+		int sig;
+
+		if (err)
+			return serve_status(cmd, err);
+
+		if (kit_now(cmd->loop) >= next_report) {
 			log_change(cmd, r, leaving, &last);
-			due = kit_now(cmd->loop) + REPORT_MS;
+			next_report = kit_now(cmd->loop) + REPORT_MS;
 		}
-		if (!cmd_step(cmd, REPORT_MS))
+
+		/* The first signal starts the handover, and the second abandons it. */
+		sig = cmd_step(cmd, REPORT_MS);
+		if (!sig)
 			continue;
 		if (leaving)
 			return cmd_error(cmd, EXIT_REFUSED,
 					 "stopped without handing over");
 		gsock_register_leave(r);
 		leaving = true;
+
+		/* If the handover takes long, log the state even if it is unchanged. */
 		last.text[0] = 0;
-		due = kit_now(cmd->loop) + REPORT_MS;
+		next_report = kit_now(cmd->loop) + REPORT_MS;
 	}
-	if (err == -EPROTOTYPE)
-		return cmd_error(cmd, EXIT_REFUSED,
-				 "%s; all servers need the same --quorums",
-				 gsock_loop_error(cmd->loop));
-	return err == -ESHUTDOWN ? EXIT_OK : cmd_failed(cmd);
 }
 
 /* ---- init, get and put ---- */
@@ -128,13 +167,15 @@ static int register_init(struct cmd *cmd)
 {
 	unsigned int replicas =
 		cmd_num(cmd, "replicas", 1, GSOCK_REGISTER_REPLICAS_MAX, 0);
+	bool force = cmd_opt(cmd, "force");
+	int timeout_ms = timeout(cmd);
 	int err = -EINPROGRESS;
 
-	check(cmd, gsock_register_start_init(client(cmd), replicas,
-					     !!cmd_opt(cmd, "force"),
-					     timeout(cmd), init_done, &err));
+	check(cmd, gsock_register_start_init(client(cmd), replicas, force,
+					     timeout_ms, init_done, &err));
 	while (err == -EINPROGRESS)
 		cmd_step(cmd, -1);
+
 	check(cmd, err);
 	return EXIT_OK;
 }
@@ -142,12 +183,14 @@ static int register_init(struct cmd *cmd)
 static int register_get(struct cmd *cmd)
 {
 	char value[GSOCK_REGISTER_VALUE_MAX];
+	int timeout_ms = timeout(cmd);
 	struct json_object *obj;
 	int len;
 
-	len = gsock_register_get(client(cmd), cmd->argv[1], value,
-				 timeout(cmd));
-	check(cmd, len < 0 ? len : 0);
+	len = gsock_register_get(client(cmd), cmd->argv[1], value, timeout_ms);
+	if (len < 0)
+		check(cmd, len);
+
 	if (cmd->json) {
 		obj = json_object_new_object();
 		json_bytes(obj, value, len);
@@ -163,21 +206,31 @@ static int register_get(struct cmd *cmd)
 
 static int register_put(struct cmd *cmd)
 {
+	/* With one byte more than is allowed, the library rejects input that is too long. */
 	char input[GSOCK_REGISTER_VALUE_MAX + 1];
-	const char *value = cmd->argv[2] ?: input;
-	size_t len = cmd->argv[2] ? strlen(value) :
-				    fread(input, 1, sizeof(input), stdin);
+	const char *value = cmd->argv[2];
+	int timeout_ms;
+	size_t len;
 
-	if (ferror(stdin))
-		return cmd_error(cmd, EXIT_REFUSED,
-				 "cannot read the value: %m");
+	if (value) {
+		len = strlen(value);
+	} else {
+		value = input;
+		len = fread(input, 1, sizeof(input), stdin);
+		if (ferror(stdin))
+			return cmd_error(cmd, EXIT_REFUSED,
+					 "cannot read the value: %m");
+	}
+
+	timeout_ms = timeout(cmd);
 	check(cmd, gsock_register_put(client(cmd), cmd->argv[1], value, len,
-				      timeout(cmd)));
+				      timeout_ms));
 	return EXIT_OK;
 }
 
 /* ---- status ---- */
 
+/* The servers that status has found. @info.quorums is NULL if one has not replied. */
 static struct server {
 	struct kit_addr addr;
 	struct group_identity id;
@@ -185,25 +238,30 @@ static struct server {
 } servers[SERVERS_MAX];
 static unsigned int nservers;
 
-/* Return the entry of @addr, or the first that is unused. */
+/* Return the entry of @addr, or NULL. */
 static struct server *find_server(struct kit_addr addr)
 {
-	struct server *s = servers;
+	unsigned int i;
 
-	while (s < servers + nservers && !kit_addr_equal(s->addr, addr))
-		s++;
-	return s;
+	for (i = 0; i < nservers; i++)
+		if (kit_addr_equal(servers[i].addr, addr))
+			return &servers[i];
+	return NULL;
 }
 
+/* Record the report of the server @from, in place of any earlier one. */
 static void collect(struct gsock_register *r, struct kit_addr from,
 		    const struct register_info *info)
 {
 	struct server *s = find_server(from);
 
-	if (s == servers + SERVERS_MAX)
-		return;
-	nservers += s == servers + nservers;
-	*s = (struct server){ from, .info = *info };
+	if (!s) {
+		if (nservers == SERVERS_MAX)
+			return;
+		s = &servers[nservers++];
+	}
+
+	*s = (struct server){ .addr = from, .info = *info };
 	if (kit_identity(r->dgram, from, &s->id) || !*s->id.host)
 		sprintf(s->id.host, "node-%u", from.node);
 }
@@ -219,18 +277,23 @@ static void collect_silent(const struct cmd *cmd, struct gsock_register *r)
 	char group[GROUP_NAME_MAX + 1];
 	struct gsock_ctx *ctx = NULL;
 
+	/* If the members cannot be listed, the status shows only those that replied. */
 	kit_group_name(cmd->loop, "register", cmd->argv[0], group);
 	if (!gsock_ctx_new(&ctx))
 		gsock_member_list(ctx, group, &members);
-	for (m = members; m; m = gsock_rec_next(m)) {
-		struct kit_addr addr = { gsock_rec_num(m, GSOCK_A_MEMBER_NODE),
-					 gsock_rec_num(m, GSOCK_A_MEMBER_PORT),
-					 gsock_rec_num(m, GSOCK_A_MEMBER_INC) };
 
-		if (!gsock_rec_num(m, GSOCK_A_MEMBER_CLIENT) &&
-		    find_server(addr) == servers + nservers)
+	for (m = members; m; m = gsock_rec_next(m)) {
+		bool is_client = gsock_rec_num(m, GSOCK_A_MEMBER_CLIENT);
+		struct kit_addr addr = {
+			.node = gsock_rec_num(m, GSOCK_A_MEMBER_NODE),
+			.port = gsock_rec_num(m, GSOCK_A_MEMBER_PORT),
+			.inc = gsock_rec_num(m, GSOCK_A_MEMBER_INC),
+		};
+
+		if (!is_client && !find_server(addr))
 			collect(r, addr, &info);
 	}
+
 	gsock_rec_free(members);
 	gsock_ctx_free(ctx);
 }
@@ -238,25 +301,24 @@ static void collect_silent(const struct cmd *cmd, struct gsock_register *r)
 static int by_host(const void *a, const void *b)
 {
 	const struct server *x = a, *y = b;
+	int order = strverscmp(x->id.host, y->id.host);
 
-	return strverscmp(x->id.host, y->id.host) ?:
-						    (int)(x->id.pid - y->id.pid);
+	if (order)
+		return order;
+	return (int)(x->id.pid - y->id.pid);
 }
 
 static struct json_object *server_json(const struct server *s)
 {
 	struct json_object *obj = json_object_new_object();
 
-	json_object_object_add(obj, "host", json_object_new_string(s->id.host));
-	json_object_object_add(obj, "node", json_num(s->addr.node));
-	json_object_object_add(obj, "pid", json_num(s->id.pid));
-	json_object_object_add(obj, "replied",
-			       json_object_new_boolean(!!s->info.quorums));
-	json_object_object_add(obj, "replica",
-			       json_object_new_boolean(s->info.replica));
-	json_object_object_add(obj, "registers", json_num(s->info.registers));
-	json_object_object_add(obj, "state",
-			       json_object_new_string(s->info.text));
+	json_add_text(obj, "host", s->id.host);
+	json_add_num(obj, "node", s->addr.node);
+	json_add_num(obj, "pid", s->id.pid);
+	json_add_bool(obj, "replied", s->info.quorums != NULL);
+	json_add_bool(obj, "replica", s->info.replica);
+	json_add_num(obj, "registers", s->info.registers);
+	json_add_text(obj, "state", s->info.text);
 	return obj;
 }
 
@@ -272,30 +334,42 @@ static void print_server(const struct server *s)
 	putchar('\n');
 }
 
-static int print_status(const struct cmd *cmd)
+static void print_status_json(const char *quorums, bool available)
 {
 	struct json_object *obj = json_object_new_object();
 	struct json_object *list = json_object_new_array();
-	const char *quorums = servers->info.quorums->name;
+	unsigned int i;
+
+	for (i = 0; i < nservers; i++)
+		json_object_array_add(list, server_json(&servers[i]));
+
+	json_add_text(obj, "quorums", quorums);
+	json_add_bool(obj, "available", available);
+	json_object_object_add(obj, "servers", list);
+	json_line(obj);
+}
+
+/* Print the servers that were collected, and return the exit status. */
+static int print_status(const struct cmd *cmd)
+{
+	/* Until the entries are sorted, the first is of a server that has replied. */
+	const char *quorums = servers[0].info.quorums->name;
 	bool available = false;
 	unsigned int i;
 
 	qsort(servers, nservers, sizeof(*servers), by_host);
-	for (i = 0; i < nservers; i++) {
-		available |= servers[i].info.available;
-		json_object_array_add(list, server_json(&servers[i]));
+	for (i = 0; i < nservers; i++)
+		if (servers[i].info.available)
+			available = true;
+
+	if (cmd->json) {
+		print_status_json(quorums, available);
+	} else {
+		printf("%s quorums, %s\n", quorums,
+		       available ? "available" : "not available");
+		for (i = 0; i < nservers; i++)
+			print_server(&servers[i]);
 	}
-	json_object_object_add(obj, "quorums", json_object_new_string(quorums));
-	json_object_object_add(obj, "available",
-			       json_object_new_boolean(available));
-	json_object_object_add(obj, "servers", list);
-	if (cmd->json)
-		json_line(obj);
-	else
-		printf("%s quorums, %savailable\n", quorums,
-		       available ? "" : "not ");
-	for (i = 0; i < nservers && !cmd->json; i++)
-		print_server(&servers[i]);
 	return available ? EXIT_OK : EXIT_REFUSED;
 }
 
@@ -306,11 +380,13 @@ static bool has_ended(void *r)
 
 static int register_status(struct cmd *cmd)
 {
-	uint64_t start = kit_now(cmd->loop), limit = timeout(cmd);
+	uint64_t start = kit_now(cmd->loop);
+	uint64_t limit = timeout(cmd); /* -1 becomes the greatest time */
 	struct gsock_register *r = client(cmd);
 	struct wbuf probe;
 	int probes = 0;
 
+	/* Probes and their replies are datagrams, which may be lost. */
 	r->on_info = collect;
 	while (probes < PROBES) {
 		if (!nservers && kit_now(cmd->loop) - start > limit)
@@ -319,20 +395,21 @@ static int register_status(struct cmd *cmd)
 					 "status' and 'gsockctl member show "
 					 "register:%s'",
 					 cmd->argv[0]);
+
 		probe = register_datagram(r, REGISTER_MSG_PROBE);
 		register_send(r, NULL, &probe);
 		kit_wait(cmd->loop, has_ended, r, PROBE_MS);
 		check(cmd, gsock_register_state(r));
-		probes += !!nservers;
+
+		if (nservers)
+			probes++;
 	}
+
 	collect_silent(cmd, r);
 	return print_status(cmd);
 }
 
-#define TIMEOUT_OPT                                                      \
-	{                                                                \
-		"timeout", 't', "TIME", "the longest wait (5s); 0: none" \
-	}
+#define TIMEOUT_OPT { "timeout", 't', "TIME", "the longest wait (5s); 0: none" }
 
 static const struct opt serve_opts[] = {
 	{ "quorums", 0, "SYSTEM", "the quorum system (majority)" },

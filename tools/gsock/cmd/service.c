@@ -11,9 +11,13 @@
 
 /* How long find waits for a quorum. */
 #define CLUSTER_MS 10000
+/* How often find looks at the clock meanwhile. */
+#define POLL_MS 100
 /* The time from SIGTERM to SIGKILL for what is left of a job. */
 #define GRACE_MS 5000
 #define TTL_DEFAULT_MS 10000
+/* The script of --check is started this many times per TTL. */
+#define CHECKS_PER_TTL 3
 
 /* Return the arguments after the name as lines. The library validates them. */
 static char *join_attrs(const struct cmd *cmd)
@@ -29,83 +33,129 @@ static char *join_attrs(const struct cmd *cmd)
 	return check_alloc(text);
 }
 
-/* Run the job. Start @check three times per @ttl, and give each run up to @ttl. */
-static void supervise(struct job *job, struct gsock_service *service,
-		      const char *check, int ttl)
+/**
+ * struct health_check - the script of --check, which runs as the helper of the job
+ * @script: the shell command, or NULL
+ * @ttl_ms: how long a success lasts, which is also the time limit of a run
+ * @group: the process group of the current run, or 0 between runs
+ * @started: when that run was started
+ * @due: when to kill the current run, or to start the next
+ */
+struct health_check {
+	const char *script;
+	int ttl_ms;
+	pid_t group;
+	uint64_t started;
+	uint64_t due;
+};
+
+/* Finish, kill or start a run as needed. Return the milliseconds until the next call. */
+static int check_step(struct health_check *check, struct job *job,
+		      struct gsock_service *service)
 {
-	char *argv[] = { "/bin/sh", "-c", (char *)check, NULL };
-	uint64_t now, due = 0, started = 0;
-	pid_t group = 0;
+	char *argv[] = { "/bin/sh", "-c", (char *)check->script, NULL };
+	uint64_t now = kit_now(job->cmd->loop);
+	bool has_ended = check->group && !job->helper;
+	bool is_overdue = check->group && now >= check->due;
+
+	if (has_ended) {
+		/* The script may have left processes behind. */
+		kill(-check->group, SIGKILL);
+		if (job->helper_ok)
+			gsock_service_renew(service);
+		check->group = 0;
+		check->due = check->started + check->ttl_ms / CHECKS_PER_TTL;
+	} else if (is_overdue) {
+		/* The run ends when job_step() has reaped it. */
+		kill(-check->group, SIGKILL);
+		check->due = now + check->ttl_ms;
+	}
+
+	if (!check->group && now >= check->due) {
+		job_start_helper(job, argv);
+		check->group = job->helper;
+		check->started = now;
+		check->due = now + check->ttl_ms;
+	}
+
+	return check->due - now;
+}
+
+/* Run the job and its checks, until the job ends or the service fails. */
+static void run_job(struct job *job, struct gsock_service *service,
+		    struct health_check *check)
+{
+	int timeout_ms = -1;
 
 	job_start(job, NULL, 0);
 	do {
-		now = kit_now(job->cmd->loop);
-		if (group && (!job->helper || now >= due)) {
-			kill(-group, SIGKILL);
-			due = now + ttl;
-		}
-		if (group && !job->helper) {
-			if (job->helper_ok)
-				gsock_service_renew(service);
-			group = 0;
-			due = started + ttl / 3;
-		}
-		if (check && !group && now >= due) {
-			group = job_spawn(job, argv, 0);
-			job->helper = group;
-			started = now;
-			due = now + ttl;
-		}
-	} while (job_step(job, check ? (int)(due - now) : -1) &&
-		 !gsock_service_state(service));
-	if (group)
-		kill(-group, SIGKILL);
+		if (check->script)
+			timeout_ms = check_step(check, job, service);
+	} while (job_step(job, timeout_ms) && !gsock_service_state(service));
+
+	if (check->group)
+		kill(-check->group, SIGKILL);
 }
 
 static int service_add(struct cmd *cmd)
 {
-	const char *check = cmd_opt(cmd, "check");
-	int ttl = cmd_time(cmd, "ttl", check ? TTL_DEFAULT_MS : 0), err;
+	struct health_check check = { .script = cmd_opt(cmd, "check") };
 	struct gsock_service *service;
 	struct job job;
+	int err;
 
-	if (!check != !ttl)
+	check.ttl_ms = cmd_time(cmd, "ttl", check.script ? TTL_DEFAULT_MS : 0);
+	if ((check.script && !check.ttl_ms) || (!check.script && check.ttl_ms))
 		return cmd_error(cmd, EXIT_USAGE,
 				 "--ttl needs --check, and must not be 0");
+
 	job_init(&job, cmd, GRACE_MS);
-	err = gsock_service_add(cmd->loop, cmd->argv[0], join_attrs(cmd), ttl,
-				NULL, NULL, &service);
-	while (!err && gsock_service_state(service) == -EINPROGRESS)
+	err = gsock_service_add(cmd->loop, cmd->argv[0], join_attrs(cmd),
+				check.ttl_ms, NULL, NULL, &service);
+	if (err)
+		return cmd_failed_with(cmd, err);
+
+	while (gsock_service_state(service) == -EINPROGRESS)
 		cmd_step(cmd, -1);
-	if (err || gsock_service_state(service)) {
+	if (gsock_service_state(service)) {
 		cmd_failed(cmd);
-		return err == -EINVAL ? EXIT_USAGE : EX_OSERR;
+		return EX_OSERR;
 	}
-	supervise(&job, service, check, ttl);
+
+	run_job(&job, service, &check);
+
+	/* Withdraw the instance first, so that nobody finds it during the grace time. */
 	err = gsock_service_state(service);
 	gsock_service_free(service);
 	job_end(&job);
-	if (err)
+
+	if (err) {
 		cmd_failed(cmd);
-	return err ? EX_TEMPFAIL : job_status(&job);
+		return EX_TEMPFAIL;
+	}
+	return job_status(&job);
 }
 
 static struct json_object *entry_json(const struct gsock_service_entry *e)
 {
 	struct json_object *obj = json_object_new_object();
 	struct json_object *attrs = json_object_new_object();
-	char text[sizeof(e->attrs)], *rest = strcpy(text, e->attrs), *key;
+	char text[sizeof(e->attrs)];
+	char *rest = text;
 
+	/* The library has checked that each attribute is "KEY=VALUE\n". */
+	strcpy(text, e->attrs);
 	while (*rest) {
-		key = strsep(&rest, "=");
-		json_object_object_add(
-			attrs, key,
-			json_object_new_string(strsep(&rest, "\n")));
+		const char *key = strsep(&rest, "=");
+		const char *value = strsep(&rest, "\n");
+
+		json_add_text(attrs, key, value);
 	}
-	json_object_object_add(obj, "host", json_object_new_string(e->host));
-	json_object_object_add(obj, "node", json_num(e->node));
-	json_object_object_add(obj, "pid", json_num(e->pid));
-	json_object_object_add(obj, "uid", json_num(e->uid));
+
+	json_add_text(obj, "host", e->host);
+	json_add_num(obj, "node", e->node);
+	json_add_num(obj, "pid", e->pid);
+	json_add_num(obj, "uid", e->uid);
 	json_object_object_add(obj, "attributes", attrs);
 	return obj;
 }
@@ -114,11 +164,9 @@ static void print_entry(const struct gsock_service_entry *e)
 {
 	const char *line;
 
-	if (*e->host)
-		print_safe(e->host, strlen(e->host));
-	else
-		printf("node-%u", e->node);
+	print_host(e->host, e->node);
 	printf("  pid %u", e->pid);
+
 	for (line = e->attrs; *line; line = strchr(line, '\n') + 1) {
 		printf("  ");
 		print_safe(line, strcspn(line, "\n"));
@@ -139,6 +187,7 @@ static unsigned int print_list(const struct cmd *cmd,
 			print_entry(&e[i]);
 		return n;
 	}
+
 	obj = json_object_new_object();
 	list = json_object_new_array();
 	json_object_object_add(obj, "instances", list);
@@ -155,32 +204,40 @@ static void set_flag(void *flag)
 
 static int service_find(struct cmd *cmd)
 {
-	uint64_t end = kit_now(cmd->loop) + CLUSTER_MS;
-	bool watch = cmd_opt(cmd, "watch"), changed;
+	uint64_t deadline = kit_now(cmd->loop) + CLUSTER_MS;
+	bool watch = cmd_opt(cmd, "watch");
 	struct gsock_service *service;
 	unsigned int found;
+	bool changed;
 	int err;
 
 	err = gsock_service_find(cmd->loop, cmd->argv[0], join_attrs(cmd),
 				 set_flag, &changed, &service);
-	while (!err && !fflush(stdout)) {
-		for (changed = false; !changed; cmd_step(cmd, watch ? -1 : 100))
-			if (!watch && kit_now(cmd->loop) > end)
+	if (err)
+		return cmd_failed_with(cmd, err);
+
+	/* With --watch, print the list at each change, until the output fails. */
+	while (fflush(stdout) == 0) {
+		changed = false;
+		while (!changed) {
+			if (!watch && kit_now(cmd->loop) > deadline)
 				return cmd_error(cmd, EX_OSERR,
 						 "there is no quorum; see "
 						 "'gsockctl status'");
+			cmd_step(cmd, watch ? -1 : POLL_MS);
+		}
+
 		err = gsock_service_state(service);
 		if (err)
-			break;
+			return cmd_failed_with(cmd, err);
+
 		found = print_list(cmd, service);
 		if (!watch)
 			return found ? EXIT_OK : EXIT_REFUSED;
 		if (!cmd->json)
 			putchar('\n');
 	}
-	if (err)
-		cmd_failed(cmd);
-	return err == -EINVAL ? EXIT_USAGE : EX_OSERR;
+	return EX_OSERR;
 }
 
 static const struct opt add_opts[] = {

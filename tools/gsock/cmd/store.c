@@ -27,38 +27,38 @@
  * struct server - the process of a replica
  * @cmd: the command line
  * @kv: the replica
- * @quiet: delays the next line of the log
+ * @log_timer: delays the next line of the log
  * @logged: the value of rsm_errmsg() in the last line
  * @error: the replica has stopped
  */
 struct server {
 	struct cmd *cmd;
 	struct kv *kv;
-	struct kit_timer quiet;
+	struct kit_timer log_timer;
 	char logged[TEXT_MAX];
 	int error;
 };
 
-static void log_state(struct kit_timer *timer)
+/* Log that the replica serves, or what it waits for, unless the last line said so. */
+static void log_state(struct server *s)
 {
-	struct server *s = container_of(timer, struct server, quiet);
 	const struct rsm *rsm = kv_rsm(s->kv);
-	const char *store = s->cmd->argv[0], *why = rsm_errmsg(rsm);
-	struct json_object *line;
+	const char *errmsg = rsm_errmsg(rsm);
+	const char *store = s->cmd->argv[0];
 
-	if (!strcmp(why, s->logged))
+	if (!strcmp(errmsg, s->logged))
 		return;
-	snprintf(s->logged, sizeof(s->logged), "%s", why);
+	snprintf(s->logged, sizeof(s->logged), "%s", errmsg);
+
 	if (s->cmd->json) {
-		line = json_object_new_object();
-		json_object_object_add(line, "why",
-				       json_object_new_string(why));
-		json_object_object_add(line, "index", json_num(rsm_index(rsm)));
-		json_object_object_add(line, "received_bytes",
-				       json_num(rsm_received(rsm)));
+		struct json_object *line = json_object_new_object();
+
+		json_add_text(line, "why", errmsg);
+		json_add_num(line, "index", rsm_index(rsm));
+		json_add_num(line, "received_bytes", rsm_received(rsm));
 		json_line(line);
-	} else if (*why) {
-		printf("%s waits: %s\n", store, why);
+	} else if (*errmsg) {
+		printf("%s waits: %s\n", store, errmsg);
 	} else {
 		printf("%s serves at index %" PRIu64 "; last transfer: %" PRIu64
 		       " bytes\n",
@@ -67,27 +67,51 @@ static void log_state(struct kit_timer *timer)
 	fflush(stdout);
 }
 
+static void log_timer_expired(struct kit_timer *timer)
+{
+	log_state(container_of(timer, struct server, log_timer));
+}
+
 static void changed(void *arg, int error)
 {
 	struct server *s = arg;
+	bool serves;
 
 	if (error) {
 		s->error = error;
 		cmd_failed(s->cmd);
-	} else if (!*rsm_errmsg(kv_rsm(s->kv))) {
-		log_state(&s->quiet);
-	} else if (!s->quiet.pending) {
-		kit_timer_start(s->cmd->loop, &s->quiet, QUIET_MS);
+		return;
+	}
+
+	/* A wait is logged with a delay, so that the short ones do not fill the log. */
+	serves = !*rsm_errmsg(kv_rsm(s->kv));
+	if (serves)
+		log_state(s);
+	else if (!s->log_timer.pending)
+		kit_timer_start(s->cmd->loop, &s->log_timer, QUIET_MS);
+}
+
+/* EXIT_USAGE means that a restart cannot help, because a setting or the disk is wrong. */
+static int exit_status(int err)
+{
+	switch (err) {
+	case -EINVAL:
+	case -EMEDIUMTYPE:
+	case -EUCLEAN:
+	case -ESTALE:
+		return EXIT_USAGE;
+	default:
+		return EXIT_REFUSED;
 	}
 }
 
-/* Starting again cannot help against a wrong setting or a wrong disk. */
-static int exit_status(int err)
+static bool module_is_missing(void)
 {
-	return err == -EINVAL || err == -EMEDIUMTYPE || err == -EUCLEAN ||
-			       err == -ESTALE ?
-		       EXIT_USAGE :
-		       EXIT_REFUSED;
+	int fd = gsock_open(SOCK_CLOEXEC);
+
+	if (fd >= 0)
+		close(fd);
+	return fd == -EAFNOSUPPORT;
 }
 
 static int store_serve(struct cmd *cmd)
@@ -100,34 +124,42 @@ static int store_serve(struct cmd *cmd)
 		.retain = cmd_num(cmd, "retain", 1, INT64_MAX, 0),
 		.flags = cmd_opt(cmd, "wait-all") ? GSOCK_REPLICA_WAIT_ALL : 0,
 	};
-	struct server s = { cmd, .quiet.fn = log_state, .logged = "?" };
-	int fd, err;
+	struct server s = {
+		.cmd = cmd,
+		.log_timer.fn = log_timer_expired,
+		.logged =
+			"?", /* differs from every state, so the first is logged */
+	};
+	int err;
 
 	if (*config.store == '/' || *config.store == '.')
 		return cmd_error(cmd, EXIT_USAGE,
 				 "'%s' looks like a directory: write the name "
 				 "of the store first",
 				 config.store);
-	/* The replica creates its database before its socket. */
-	fd = gsock_open(SOCK_CLOEXEC);
-	if (fd == -EAFNOSUPPORT)
+
+	/* The replica would create its database before it noticed this. */
+	if (module_is_missing())
 		return cmd_error(cmd, EXIT_REFUSED, KIT_NO_MODULE);
-	if (fd >= 0)
-		close(fd);
+
 	/* Neither a closed log nor a limit on the file size is to kill the replica. */
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ, SIG_IGN);
+
 	err = kv_serve(cmd->loop, &config, changed, &s, &s.kv);
 	if (err) {
 		cmd_failed(cmd);
 		return exit_status(err);
 	}
+
+	/* Run until the replica fails or one of these signals arrives. */
 	cmd_catch(cmd, SIGTERM);
 	cmd_catch(cmd, SIGINT);
-	kit_timer_start(cmd->loop, &s.quiet, QUIET_MS);
+	kit_timer_start(cmd->loop, &s.log_timer, QUIET_MS);
 	while (!s.error && !cmd_step(cmd, -1))
 		;
-	kit_timer_stop(cmd->loop, &s.quiet);
+
+	kit_timer_stop(cmd->loop, &s.log_timer);
 	kv_free(s.kv);
 	return s.error ? exit_status(s.error) : EXIT_OK;
 }
@@ -145,10 +177,12 @@ static int request(struct cmd *cmd, struct gsock_client *client,
 	put_num(&b, op, 1);
 	put_text(&b, cmd->argv[1] ?: "");
 	check_alloc(b.failed ? NULL : b.data);
+
 	*reply = (struct rbuf){};
 	err = gsock_call(client, b.data, b.len, KIT_CALL_ADMIN, timeout_ms,
 			 &data, &reply->len);
 	reply->data = data;
+
 	free(b.data);
 	return err;
 }
@@ -162,43 +196,49 @@ static struct json_object *decode_id(struct rbuf *b)
 	return json_object_new_string(id);
 }
 
+static struct json_object *decode_replica(struct rbuf *b)
+{
+	struct json_object *replica = json_object_new_object();
+
+	json_add_text(replica, "name", get_text(b, TEXT_MAX));
+	json_add_bool(replica, "spare", get_num(b, 1));
+	json_add_text(replica, "state", get_text(b, TEXT_MAX));
+	json_add_num(replica, "term", get_num(b, 4));
+	json_add_num(replica, "index", get_num(b, 8));
+	json_object_object_add(replica, "disk", decode_id(b));
+	return replica;
+}
+
+/* Decode the reply to STORE_STATUS. An empty @b yields a status without replicas. */
 static struct json_object *decode_status(struct rbuf b)
 {
-	struct json_object *status = json_object_new_object(), *replica;
+	struct json_object *status = json_object_new_object();
 	struct json_object *replicas = json_object_new_array();
 
-	json_object_object_add(status, "why",
-			       json_object_new_string(get_text(&b, TEXT_MAX)));
+	json_add_text(status, "why", get_text(&b, TEXT_MAX));
 	json_object_object_add(status, "id", decode_id(&b));
-	json_object_object_add(status, "term", json_num(get_num(&b, 4)));
-	json_object_object_add(status, "index", json_num(get_num(&b, 8)));
+	json_add_num(status, "term", get_num(&b, 4));
+	json_add_num(status, "index", get_num(&b, 8));
+
 	json_object_object_add(status, "replicas", replicas);
-	while (b.len && !b.failed) {
-		replica = json_object_new_object();
-		json_object_object_add(
-			replica, "name",
-			json_object_new_string(get_text(&b, TEXT_MAX)));
-		json_object_object_add(replica, "spare",
-				       json_object_new_boolean(get_num(&b, 1)));
-		json_object_object_add(
-			replica, "state",
-			json_object_new_string(get_text(&b, TEXT_MAX)));
-		json_object_object_add(replica, "term",
-				       json_num(get_num(&b, 4)));
-		json_object_object_add(replica, "index",
-				       json_num(get_num(&b, 8)));
-		json_object_object_add(replica, "disk", decode_id(&b));
-		json_object_array_add(replicas, replica);
-	}
+	while (b.len && !b.failed)
+		json_object_array_add(replicas, decode_replica(&b));
 	return status;
 }
 
+/* Return a field of any type as text. */
 static const char *field(struct json_object *obj, const char *key)
 {
 	return json_object_get_string(json_object_object_get(obj, key));
 }
 
-/* A store that serves has no "why", although it may be one failure from stopping. */
+/* A store serves unless its status gives a reason for waiting. */
+static bool status_serves(struct json_object *status)
+{
+	return !*field(status, "why");
+}
+
+/* Warn of absent replicas: a store that serves may be one failure from stopping. */
 static void print_absent(const char *store, struct json_object *list)
 {
 	struct json_object *replica;
@@ -214,77 +254,103 @@ static void print_absent(const char *store, struct json_object *list)
 	}
 }
 
-static void print_status(const char *store, struct json_object *status)
+static void add_replica_row(struct table *table, struct json_object *replica)
+{
+	/* The term is 0 if the disk is empty, or if the replica has not described it. */
+	bool has_log = strcmp(field(replica, "term"), "0") != 0;
+	bool is_spare = !strcmp(field(replica, "spare"), "true");
+	const char *disk = field(replica, "disk");
+
+	table_cell(table, "%s", field(replica, "name"));
+	table_cell(table, "%s", is_spare ? "spare" : "voter");
+	table_cell(table, "%s", field(replica, "state"));
+	table_cell(table, "%s", has_log ? field(replica, "term") : "-");
+	table_cell(table, "%s", has_log ? field(replica, "index") : "-");
+	table_cell(table, "%s", strtoull(disk, NULL, 16) ? disk : "-");
+}
+
+static void print_replicas(struct json_object *list)
 {
 	static const char *const titles[] = { "REPLICA", "ROLE",  "STATE",
 					      "TERM",	 "INDEX", "DISK" };
-	const size_t columns = sizeof(titles) / sizeof(*titles);
-	struct json_object *list = json_object_object_get(status, "replicas");
-	const char *why = field(status, "why"), *disk;
 	size_t i, n = json_object_array_length(list);
-	struct table *table = table_new(columns);
-	struct json_object *replica;
-	bool known;
+	struct table *table;
 
-	if (*why)
-		printf("%s waits: %s\n", store, why);
-	else
+	if (!n)
+		return;
+
+	table = table_new(ARRAY_SIZE(titles));
+	for (i = 0; i < ARRAY_SIZE(titles); i++)
+		table_cell(table, "%s", titles[i]);
+	for (i = 0; i < n; i++)
+		add_replica_row(table, json_object_array_get_idx(list, i));
+	table_print(table);
+}
+
+/* Print @status and free it. */
+static void print_status(const char *store, struct json_object *status)
+{
+	struct json_object *list = json_object_object_get(status, "replicas");
+
+	if (status_serves(status)) {
 		printf("%s serves: id %s, term %s, index %s\n", store,
 		       field(status, "id"), field(status, "term"),
 		       field(status, "index"));
-	for (i = 0; i < columns && n; i++)
-		table_cell(table, "%s", titles[i]);
-	for (i = 0; i < n; i++) {
-		replica = json_object_array_get_idx(list, i);
-		table_cell(table, "%s", field(replica, "name"));
-		table_cell(table, "%s",
-			   *field(replica, "spare") == 't' ? "spare" : "voter");
-		table_cell(table, "%s", field(replica, "state"));
-		/* The disk is empty, or the replica has not described it. */
-		known = strcmp(field(replica, "term"), "0");
-		table_cell(table, "%s", known ? field(replica, "term") : "-");
-		table_cell(table, "%s", known ? field(replica, "index") : "-");
-		disk = field(replica, "disk");
-		table_cell(table, "%s", strtoull(disk, NULL, 16) ? disk : "-");
-	}
-	table_print(table);
-	if (!*why)
+		print_replicas(list);
 		print_absent(store, list);
+	} else {
+		printf("%s waits: %s\n", store, field(status, "why"));
+		print_replicas(list);
+	}
+
 	json_object_put(status);
+}
+
+/* Return 0 if a majority of the replicas confirms that the store serves, or -errno. */
+static int ping(struct gsock_client *client, int timeout_ms)
+{
+	void *reply = NULL;
+	size_t len;
+	int err;
+
+	err = gsock_call(client, "", 0, KIT_CALL_PING, timeout_ms, &reply,
+			 &len);
+	free(reply);
+	return err;
 }
 
 /* Return the status as gsock-store(1) describes it under JSON, or NULL on failure. */
 static struct json_object *get_status(struct cmd *cmd)
 {
-	int timeout_ms = cmd_time(cmd, "timeout", STATUS_TIMEOUT_MS), err;
+	int timeout_ms = cmd_time(cmd, "timeout", STATUS_TIMEOUT_MS);
 	struct gsock_client *client;
 	struct json_object *status;
 	struct rbuf reply;
-	void *pong = NULL;
-	const char *why;
+	int err;
 
 	if (kit_client_new(cmd->loop, cmd->argv[0], NULL, &client))
 		return NULL;
+
+	/* If no replica replies, that is a status to report, and not a failure. */
 	err = request(cmd, client, STORE_STATUS, timeout_ms, &reply);
 	if (err && err != -ECONNREFUSED && err != -ETIMEDOUT)
 		return NULL;
 	status = decode_status(rbuf_of(reply.data, reply.len));
 	free((void *)reply.data);
-	/* One replica has told what it believes. Only a majority can confirm that. */
-	if (!err && !*field(status, "why"))
-		err = gsock_call(client, "", 0, KIT_CALL_PING, timeout_ms,
-				 &pong, &reply.len);
-	free(pong);
-	why = gsock_client_errmsg(client);
-	if (err)
-		json_object_object_add(
-			status, "why",
-			json_object_new_string(
-				*why ? why :
-				       "no majority replies in time; "
-				       "see 'gsockctl status'"));
-	json_object_object_add(status, "serves",
-			       json_object_new_boolean(!*field(status, "why")));
+
+	/* The reply is the opinion of one replica, which only a majority can confirm. */
+	if (!err && status_serves(status))
+		err = ping(client, timeout_ms);
+	if (err) {
+		const char *errmsg = gsock_client_errmsg(client);
+
+		if (!*errmsg)
+			errmsg = "no majority replies in time; see 'gsockctl "
+				 "status'";
+		json_add_text(status, "why", errmsg);
+	}
+	json_add_bool(status, "serves", status_serves(status));
+
 	gsock_client_free(client);
 	return status;
 }
@@ -296,7 +362,8 @@ static int store_status(struct cmd *cmd)
 
 	if (!status)
 		return cmd_failed(cmd);
-	serves = !*field(status, "why");
+
+	serves = status_serves(status);
 	if (cmd->json)
 		json_show(status);
 	else
@@ -307,40 +374,53 @@ static int store_status(struct cmd *cmd)
 static int store_metrics(struct cmd *cmd)
 {
 	struct json_object *status = get_status(cmd);
-	int ret = status ? EXIT_OK : cmd_failed(cmd);
+	int ret = EXIT_OK;
 
-	ret = store_metrics_write(cmd, status) ?: ret;
+	/* Without a status, the metrics still report that the store does not serve. */
+	if (!status)
+		ret = cmd_failed(cmd);
+	if (store_metrics_write(cmd, status))
+		ret = EXIT_REFUSED;
+
 	json_object_put(status);
 	return ret;
 }
 
-static int change(struct cmd *cmd, enum store_admin op)
+static void print_change(const struct cmd *cmd, enum store_admin op,
+			 const char *replicas)
 {
-	int timeout_ms = cmd_time(cmd, "timeout", CHANGE_TIMEOUT_MS);
-	const char *store = cmd->argv[0], *replicas;
-	struct gsock_client *client;
-	struct json_object *result;
-	struct rbuf reply, b;
+	const char *store = cmd->argv[0];
 
-	if (kit_client_new(cmd->loop, store, NULL, &client) ||
-	    request(cmd, client, op, timeout_ms, &reply))
-		return cmd_failed(cmd);
-	b = reply;
-	replicas = get_text(&b, TEXT_MAX);
 	if (cmd->json) {
-		result = json_object_new_object();
-		json_object_object_add(result, "replicas",
-				       json_object_new_string(replicas));
+		struct json_object *result = json_object_new_object();
+
+		json_add_text(result, "replicas", replicas);
 		json_show(result);
 	} else if (op == STORE_FORCE) {
-		printf("%s now has only the replica %s. Start each other "
-		       "replica "
-		       "with an empty directory,\nand run 'gsock store add %s "
-		       "REPLICA' for it.\n",
+		printf("%s now has only the replica %s. "
+		       "Start each other replica with an empty directory,\n"
+		       "and run 'gsock store add %s REPLICA' for it.\n",
 		       store, replicas, store);
 	} else {
 		printf("%s now has the replicas %s\n", store, replicas);
 	}
+}
+
+/* Change the set of replicas with the request @op, and print the new set. */
+static int change(struct cmd *cmd, enum store_admin op)
+{
+	int timeout_ms = cmd_time(cmd, "timeout", CHANGE_TIMEOUT_MS);
+	struct gsock_client *client;
+	struct rbuf reply, unread;
+
+	if (kit_client_new(cmd->loop, cmd->argv[0], NULL, &client))
+		return cmd_failed(cmd);
+	if (request(cmd, client, op, timeout_ms, &reply))
+		return cmd_failed(cmd);
+
+	unread = reply;
+	print_change(cmd, op, get_text(&unread, TEXT_MAX));
+
 	free((void *)reply.data);
 	gsock_client_free(client);
 	return EXIT_OK;
