@@ -7,101 +7,190 @@
  * and possibly twice. The program fails if no worker is left.
  */
 #include <err.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <gsock.h>
 
+/* The most jobs that are outstanding. Their queries have the ids 1 to WINDOW. */
 #define WINDOW 16
-static char text[256], job[WINDOW + 1][256]; /* indexed by query id */
-static struct sockaddr_group peer;
-/* struct group_query has the same size as group_reply, and also begins with the id. */
+#define LINE_SIZE 256
+
+/*
+ * The control message of a query or a reply. struct group_query has the same size as
+ * struct group_reply, and also begins with the id.
+ */
 struct rpc {
 	struct cmsghdr head;
 	struct group_reply body;
 };
+
+/* A query or a reply that was received. */
+struct message {
+	struct sockaddr_group from;
+	struct group_reply rpc;
+	char text[LINE_SIZE];
+};
+
 static int fd;
 
-/* Send @line to @peer. @type selects a query or a reply. */
-static int rpc_send(int type, unsigned int id, char *line)
+/* Send the first line of @text. @type is GROUP_CMSG_QUERY or GROUP_CMSG_REPLY. */
+static int rpc_send(struct sockaddr_group *to, int type, unsigned int id,
+		    char *text)
 {
-	struct rpc rpc = { { sizeof(rpc), gsock_level(), type }, { .id = id } };
-	struct iovec iov = { line, strcspn(line, "\n") };
+	struct rpc rpc = {
+		.head.cmsg_len = sizeof(rpc),
+		.head.cmsg_level = gsock_level(),
+		.head.cmsg_type = type,
+		.body.id = id,
+	};
+	struct iovec iov = { .iov_base = text, .iov_len = strcspn(text, "\n") };
 	struct msghdr msg = {
-		&peer, sizeof(peer), &iov, 1, &rpc, sizeof(rpc), 0
+		.msg_name = to,
+		.msg_namelen = sizeof(*to),
+		.msg_iov = &iov,
+		.msg_iovlen = 1,
+		.msg_control = &rpc,
+		.msg_controllen = sizeof(rpc),
 	};
 
-	line[iov.iov_len] = 0;
 	return sendmsg(fd, &msg, 0);
 }
 
-/* Receive the next message of @type into @text, and its sender into @peer. */
-static struct group_reply rpc_recv(int type)
+/* Receive the next message of @type into @m, and skip all others. */
+static void rpc_recv(int type, struct message *m)
 {
-	for (;;) {
-		struct rpc rpc = { 0 };
-		struct iovec iov = { memset(text, 0, sizeof(text)), sizeof(text) - 1 };
-		struct msghdr msg = { &peer, sizeof(peer), &iov, 1,
-				      &rpc,  sizeof(rpc),  0 };
+	struct iovec iov = { .iov_base = m->text, .iov_len = LINE_SIZE - 1 };
+	struct rpc rpc;
 
+	do {
+		struct msghdr msg = {
+			.msg_name = &m->from,
+			.msg_namelen = sizeof(m->from),
+			.msg_iov = &iov,
+			.msg_iovlen = 1,
+			.msg_control = &rpc,
+			.msg_controllen = sizeof(rpc),
+		};
+
+		memset(&rpc, 0, sizeof(rpc));
+		memset(m, 0, sizeof(*m));
 		if (recvmsg(fd, &msg, 0) < 0)
 			err(1, "recv");
-		if (rpc.head.cmsg_type == type)
-			return rpc.body;
-	}
+	} while (rpc.head.cmsg_type != type);
+
+	m->rpc = rpc.body;
 }
 
-static void work(const char *command)
-{
-	unsigned int id = rpc_recv(GROUP_CMSG_QUERY).id;
-	FILE *result;
+/* ---- a worker ---- */
 
+static void run_job(const char *command)
+{
+	char result[LINE_SIZE];
+	struct message query;
+	FILE *output;
+
+	rpc_recv(GROUP_CMSG_QUERY, &query);
+
+	/* The job is passed in the environment, so that the shell does not interpret it. */
 	setenv("COMMAND", command, 1);
-	setenv("JOB", text, 1);
-	result = popen("$COMMAND \"$JOB\"", "r");
-	if (!result)
+	setenv("JOB", query.text, 1);
+	output = popen("$COMMAND \"$JOB\"", "r");
+	if (!output)
 		err(1, "%s", command);
-	rpc_send(GROUP_CMSG_REPLY, id,
-		 fgets(text, sizeof(text), result) ?: strcpy(text, ""));
-	pclose(result);
+
+	if (!fgets(result, sizeof(result), output))
+		result[0] = 0;
+	rpc_send(&query.from, GROUP_CMSG_REPLY, query.rpc.id, result);
+	pclose(output);
 }
 
-/* Anycast the next job, or the same job if @retry is set. Return 0 at end of input. */
-static int submit(unsigned int id, int retry)
+/* ---- the client ---- */
+
+/* Read a line into @job, without its newline. Return false at the end of the input. */
+static bool read_job(char job[LINE_SIZE])
 {
-	if (!retry && !fgets(job[id], sizeof(job[0]), stdin))
-		return 0;
-	if (strcspn(job[id], "\n") == sizeof(job[0]) - 1)
+	size_t len;
+
+	if (!fgets(job, LINE_SIZE, stdin))
+		return false;
+
+	len = strcspn(job, "\n");
+	if (len == LINE_SIZE - 1)
 		errx(1, "a line is too long");
-	peer = (struct sockaddr_group){ .sgr_family = gsock_family(),
-					.sgr_kind = GROUP_ADDR_ANY };
-	if (rpc_send(GROUP_CMSG_QUERY, id, job[id]) < 0)
-		err(1, "%s", job[id]);
-	return 1;
+	job[len] = 0;
+	return true;
+}
+
+/* Anycast @job: the kernel chooses one of the workers. */
+static void submit(unsigned int id, char *job)
+{
+	struct sockaddr_group any = {
+		.sgr_family = gsock_family(),
+		.sgr_kind = GROUP_ADDR_ANY,
+	};
+
+	if (rpc_send(&any, GROUP_CMSG_QUERY, id, job) < 0)
+		err(1, "%s", job);
+}
+
+static void submit_all(void)
+{
+	static char jobs[WINDOW + 1][LINE_SIZE]; /* indexed by query id */
+	unsigned int id, outstanding = 0;
+	struct message reply;
+
+	for (id = 1; id <= WINDOW && read_job(jobs[id]); id++) {
+		submit(id, jobs[id]);
+		outstanding++;
+	}
+
+	/* Each reply frees an id, for the same job again or for the next one. */
+	while (outstanding) {
+		rpc_recv(GROUP_CMSG_REPLY, &reply);
+		id = reply.rpc.id;
+
+		if (reply.rpc.reason) {
+			fprintf(stderr, "%s: worker failed, retrying\n",
+				jobs[id]);
+			submit(id, jobs[id]);
+			continue;
+		}
+
+		printf("%s: %s\n", jobs[id], reply.text);
+		fflush(stdout);
+		if (read_job(jobs[id]))
+			submit(id, jobs[id]);
+		else
+			outstanding--;
+	}
 }
 
 int main(int argc, char **argv)
 {
-	int busy = 0;
+	struct sockaddr_group queue = { .sgr_family = gsock_family() };
+	bool is_worker = argc == 3;
 
 	if (argc != 2 && argc != 3)
 		errx(2, "usage: ./jobs QUEUE COMMAND, or ./jobs QUEUE <FILE");
-	peer.sgr_family = gsock_family();
-	strncpy(peer.sgr_name, argv[1], GROUP_NAME_MAX);
-	fd = socket(gsock_family(), SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
-	if (fd < 0 || (argc == 3 ? bind : connect)(fd, (void *)&peer, sizeof(peer)))
-		err(1, "%s", argv[1]);
-	while (argc == 3)
-		work(argv[2]);
-	while (busy < WINDOW && submit(busy + 1, 0))
-		busy++;
-	while (busy) {
-		struct group_reply reply = rpc_recv(GROUP_CMSG_REPLY);
+	strncpy(queue.sgr_name, argv[1], GROUP_NAME_MAX);
 
-		dprintf(reply.reason ? 2 : 1, "%s: %s\n", job[reply.id],
-			reply.reason ? "worker failed, retrying" : text);
-		busy -= !submit(reply.id, reply.reason);
+	fd = socket(gsock_family(), SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		err(1, "%s", argv[1]);
+
+	/* The workers are the members of the group. The client only connects to it. */
+	if (is_worker) {
+		if (bind(fd, (struct sockaddr *)&queue, sizeof(queue)))
+			err(1, "%s", argv[1]);
+		for (;;)
+			run_job(argv[2]);
 	}
+
+	if (connect(fd, (struct sockaddr *)&queue, sizeof(queue)))
+		err(1, "%s", argv[1]);
+	submit_all();
 	return 0;
 }

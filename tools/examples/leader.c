@@ -16,6 +16,7 @@
  */
 #include <fcntl.h>
 #include <poll.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -23,6 +24,7 @@
 #include <gsock.h>
 
 #define EVENTS (GROUP_EV_VIEW | GROUP_EV_SUSPENDED | GROUP_EV_RESUMED)
+#define WRITE_INTERVAL_MS 200
 
 /* The contents of the disk: the view and the name of the last writer. */
 struct block {
@@ -30,77 +32,133 @@ struct block {
 	char name[32];
 };
 
-static int earlier(const struct group_view_id *a, const struct group_view_id *b)
+/**
+ * struct member - the state of this process
+ * @name: its name
+ * @disk: the path of the disk
+ * @block: what it writes as the leader, with the id of its current view
+ * @first: it is the first member of that view
+ * @may_lead: it is @first, and is not suspended
+ * @leads: it has begun to write
+ */
+struct member {
+	const char *name;
+	const char *disk;
+	struct block block;
+	bool first;
+	bool may_lead;
+	bool leads;
+};
+
+static bool earlier(const struct group_view_id *a,
+		    const struct group_view_id *b)
 {
-	return a->epoch != b->epoch ? a->epoch < b->epoch : a->seq < b->seq;
+	if (a->epoch != b->epoch)
+		return a->epoch < b->epoch;
+	return a->seq < b->seq;
 }
 
 /*
  * Compare the token and write, atomically. Real storage does this with a reservation
- * or a conditional write. Return 0 if the write is rejected.
+ * or a conditional write. Return false if the write is rejected.
  */
-static int disk_write(const char *path, const struct block *new)
+static bool disk_write(const char *path, const struct block *new)
 {
-	int fd = open(path, O_RDWR | O_CREAT, 0644), done = 0;
 	struct block old = {};
+	bool written = false;
+	int fd;
 
+	fd = open(path, O_RDWR | O_CREAT, 0644);
 	if (fd < 0 || flock(fd, LOCK_EX))
-		return 0;
+		return false;
+
 	if (pread(fd, &old, sizeof(old), 0) < 0 ||
 	    !earlier(&new->view, &old.view))
-		done = pwrite(fd, new, sizeof(*new), 0) == sizeof(*new);
+		written = pwrite(fd, new, sizeof(*new), 0) == sizeof(*new);
+
 	close(fd);
-	return done;
+	return written;
+}
+
+/* Write to the disk once. If the disk refuses, step down until the next view. */
+static void lead(struct member *self)
+{
+	if (!self->leads)
+		printf("%s leads\n", self->name);
+
+	self->leads = disk_write(self->disk, &self->block);
+	if (!self->leads) {
+		printf("refused: there is a later leader\n");
+		self->first = false;
+		self->may_lead = false;
+	}
+}
+
+static void handle_event(struct member *self, const struct group_event *ev)
+{
+	if (ev->type == GROUP_EV_VIEW) {
+		self->block.view = ev->view;
+		self->first = ev->rank == 0;
+	}
+
+	/* This member was excluded, so its old rank is obsolete. */
+	if (ev->type == GROUP_EV_RESUMED &&
+	    ev->resumed == GROUP_RESUMED_REJOINED)
+		self->first = false;
+
+	self->may_lead = self->first && ev->type != GROUP_EV_SUSPENDED;
+	if (!self->may_lead) {
+		self->leads = false;
+		printf("%s follows\n", self->name);
+	}
+}
+
+/* Return the milliseconds until the next write, or -1 if none is planned. */
+static int next_write_ms(const struct member *self)
+{
+	if (self->leads)
+		return WRITE_INTERVAL_MS;
+	return self->may_lead ? 0 : -1;
 }
 
 int main(int argc, char **argv)
 {
-	int fd = gsock_open(0), first = 0, may_lead = 0, leads = 0;
-	struct pollfd p = { .fd = fd, .events = POLLIN };
-	struct block block = {};
+	struct member self = {};
 	struct gsock_rx *rx;
+	int fd;
 
-	if (argc != 4)
-		return fprintf(stderr, "usage: leader GROUP NAME DISK\n"), 2;
+	if (argc != 4) {
+		fprintf(stderr, "usage: leader GROUP NAME DISK\n");
+		return 2;
+	}
+	self.name = argv[2];
+	self.disk = argv[3];
+	snprintf(self.block.name, sizeof(self.block.name), "%s", self.name);
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	snprintf(block.name, sizeof(block.name), "%s", argv[2]);
-	if (fd < 0 || gsock_rx_new(&rx, 0) ||
-	    gsock_set_events(fd, EVENTS) ||
-	    gsock_join(fd, argv[1]))
-		return perror("leader"), 1;
+
+	fd = gsock_open(0);
+	if (fd < 0 || gsock_rx_new(&rx, 0) || gsock_set_events(fd, EVENTS) ||
+	    gsock_join(fd, argv[1])) {
+		perror("leader");
+		return 1;
+	}
+
 	for (;;) {
+		struct pollfd pollfd = { .fd = fd, .events = POLLIN };
 		const struct group_event *ev;
 
 		/* Lead only while no event is pending: one may end the term. */
-		if (!poll(&p, 1, leads ? 200 : may_lead ? 0 : -1)) {
-			if (!leads)
-				printf("%s leads\n", argv[2]);
-			leads = disk_write(argv[3], &block);
-			if (!leads) {
-				printf("refused: there is a later leader\n");
-				first = 0;
-				may_lead = 0;
-			}
+		if (poll(&pollfd, 1, next_write_ms(&self)) == 0) {
+			lead(&self);
 			continue;
 		}
+
 		if (gsock_recv(fd, rx, 0) <= 0)
 			return 1;
-		ev = gsock_rx_event(rx);
+
 		/* Skip messages, and events that this program does not know. */
-		if (!ev || !(ev->type & EVENTS))
-			continue;
-		if (ev->type == GROUP_EV_VIEW) {
-			block.view = ev->view;
-			first = ev->rank == 0;
-		}
-		/* This member was excluded, so its old rank is obsolete. */
-		if (ev->type == GROUP_EV_RESUMED &&
-		    ev->resumed == GROUP_RESUMED_REJOINED)
-			first = 0;
-		may_lead = first && ev->type != GROUP_EV_SUSPENDED;
-		if (!may_lead) {
-			leads = 0;
-			printf("%s follows\n", argv[2]);
-		}
+		ev = gsock_rx_event(rx);
+		if (ev && (ev->type & EVENTS))
+			handle_event(&self, ev);
 	}
 }

@@ -18,29 +18,59 @@
 #include <unistd.h>
 #include <gsock.h>
 
-#define PAIRS 10000
-static struct pair {
-	char key[32], value[96];
-} map[PAIRS];
+#define PAIRS_MAX 10000
+/* Bytes in a command or a response, with its NUL. */
+#define TEXT_SIZE 160
+#define CLIENT_TIMEOUT_S 15
+
+struct pair {
+	char key[32];
+	char value[96];
+};
+
+static struct pair map[PAIRS_MAX];
 static size_t pairs;
-static union { char text[160]; struct group_event ev; } in;
+
+/* Return the pair with @key, or NULL. */
+static struct pair *find(const char *key)
+{
+	for (size_t i = 0; i < pairs; i++)
+		if (!strcmp(map[i].key, key))
+			return &map[i];
+	return NULL;
+}
+
+static const char *set(const struct pair *new)
+{
+	struct pair *pair = find(new->key);
+
+	if (!pair) {
+		if (pairs == PAIRS_MAX)
+			return "the map is full";
+		pair = &map[pairs++];
+	}
+
+	*pair = *new;
+	return "done";
+}
+
+static const char *get(const char *key)
+{
+	const struct pair *pair = find(key);
+
+	return pair ? pair->value : "there is no such key";
+}
 
 /* Apply a command and return the response. */
 static const char *apply(const char *command)
 {
-	struct pair new = { 0 }, *p = map;
-	int set = sscanf(command, "set %31s %95[^\n]", new.key, new.value) == 2;
+	struct pair arg = { 0 };
 
-	if (!set && sscanf(command, "get %31s", new.key) != 1)
-		return "this is neither 'set KEY VALUE' nor 'get KEY'";
-	while (p < map + pairs && strcmp(p->key, new.key))
-		p++;
-	if (p == map + pairs && (!set || pairs == PAIRS))
-		return set ? "the map is full" : "there is no such key";
-	pairs += p == map + pairs;
-	if (set)
-		*p = new;
-	return set ? "done" : p->value;
+	if (sscanf(command, "set %31s %95[^\n]", arg.key, arg.value) == 2)
+		return set(&arg);
+	if (sscanf(command, "get %31s", arg.key) == 1)
+		return get(arg.key);
+	return "this is neither 'set KEY VALUE' nor 'get KEY'";
 }
 
 /*
@@ -55,6 +85,7 @@ static void receive(int fd)
 
 	if (conn < 0)
 		return;
+
 	if (!gsock_state_recv(conn, sizeof(map), &snapshot, &len)) {
 		memcpy(map, snapshot, len);
 		pairs = len / sizeof(*map);
@@ -71,7 +102,8 @@ static void donate(int fd)
 
 	if (conn < 0)
 		return;
-	if (!fork()) {
+
+	if (fork() == 0) {
 		close(fd);
 		gsock_state_send(conn, map, pairs * sizeof(*map));
 		_exit(0);
@@ -99,56 +131,113 @@ static void state_event(int fd, unsigned int state)
 		conflict();
 }
 
+/* Handle the next command or event. */
 static void serve(int fd)
 {
+	union {
+		char text[TEXT_SIZE];
+		struct group_event ev;
+	} in;
 	struct sockaddr_group from;
-	struct iovec iov = { memset(&in, 0, sizeof(in)), sizeof(in) - 1 };
-	struct msghdr msg = { &from, sizeof(from), &iov, .msg_iovlen = 1 };
+	struct iovec iov = { .iov_base = &in, .iov_len = sizeof(in) - 1 };
+	struct msghdr msg = {
+		.msg_name = &from,
+		.msg_namelen = sizeof(from),
+		.msg_iov = &iov,
+		.msg_iovlen = 1,
+	};
 	const char *response;
 
+	memset(&in, 0, sizeof(in));
 	if (recvmsg(fd, &msg, 0) < 0)
 		err(1, "recv");
-	if (!(msg.msg_flags & MSG_NOTIFICATION)) {
-		response = apply(in.text);
-		sendto(fd, response, strlen(response), 0, (void *)&from,
-		       sizeof(from));
-	} else if (in.ev.type == GROUP_EV_STATE) {
-		state_event(fd, in.ev.state);
+
+	if (msg.msg_flags & MSG_NOTIFICATION) {
+		if (in.ev.type == GROUP_EV_STATE)
+			state_event(fd, in.ev.state);
+		return;
 	}
+
+	response = apply(in.text);
+	sendto(fd, response, strlen(response), 0, (struct sockaddr *)&from,
+	       sizeof(from));
+}
+
+/* Join @group, and serve until the process is killed. */
+static void run_member(const struct sockaddr_group *group, const char *name)
+{
+	struct group_xfer state = { .flags = GROUP_XFER_DONATE };
+	int fd = socket(gsock_family(), SOCK_SEQPACKET, 0);
+
+	if (fd < 0 || gsock_set_xfer(fd, &state, sizeof(state)) ||
+	    bind(fd, (const struct sockaddr *)group, sizeof(*group)))
+		err(1, "%s", name);
+
+	/* The children of donate() then leave no zombies. */
+	signal(SIGCHLD, SIG_IGN);
+
+	for (;;)
+		serve(fd);
+}
+
+/* Return a client's socket for @group, or -1 with errno set. */
+static int connect_client(const struct sockaddr_group *group)
+{
+	struct timeval timeout = { .tv_sec = CLIENT_TIMEOUT_S };
+	int fd = socket(gsock_family(), SOCK_SEQPACKET, 0);
+	int order = GROUP_ORDER_SAFE;
+
+	if (fd < 0 ||
+	    setsockopt(fd, gsock_level(), GROUP_ORDER, &order, sizeof(order)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout,
+		       sizeof(timeout)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout,
+		       sizeof(timeout)) ||
+	    connect(fd, (const struct sockaddr *)group, sizeof(*group)))
+		return -1;
+	return fd;
+}
+
+static void client_failed(const char *name)
+{
+	if (errno == EAGAIN || errno == EINPROGRESS)
+		errx(1, "%s: timed out: see gsockctl status", name);
+	err(1, "%s", name);
+}
+
+/* Send the command in @words, and print the response. Return the exit status. */
+static int run_client(const struct sockaddr_group *group, const char *name,
+		      char **words)
+{
+	const char *value = words[2] ? words[2] : "";
+	char response[TEXT_SIZE] = "";
+	int fd;
+
+	fd = connect_client(group);
+	if (fd < 0)
+		client_failed(name);
+
+	if (dprintf(fd, "%.3s %.31s %.95s", words[0], words[1], value) < 0)
+		client_failed(name);
+
+	/* All members respond once the command is stable. Use the first response. */
+	if (recv(fd, response, sizeof(response) - 1, 0) < 0)
+		client_failed(name);
+
+	return puts(response) < 0 ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
 int main(int argc, char **argv)
 {
 	struct sockaddr_group group = { .sgr_family = gsock_family() };
-	struct group_xfer state = { .flags = GROUP_XFER_DONATE };
-	struct timeval timeout = { .tv_sec = 15 };
-	int fd = socket(gsock_family(), SOCK_SEQPACKET, 0), safe = GROUP_ORDER_SAFE;
 
 	if (argc != 2 && argc != 4 && argc != 5)
 		errx(2, "usage: map NAME [set KEY VALUE | get KEY]");
 	strncpy(group.sgr_name, argv[1], GROUP_NAME_MAX);
-	if (argc == 2) {
-		if (fd < 0 || gsock_set_xfer(fd, &state, sizeof(state)) ||
-		    bind(fd, (void *)&group, sizeof(group)))
-			err(1, "%s", argv[1]);
-		signal(SIGCHLD, SIG_IGN);
-		for (;;)
-			serve(fd);
-	}
-	/* Client: all members respond once the command is stable. Use the first response. */
-	if (fd < 0 ||
-	    setsockopt(fd, gsock_level(), GROUP_ORDER, &safe, sizeof(safe)) ||
-	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout,
-		       sizeof(timeout)) ||
-	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout,
-		       sizeof(timeout)) ||
-	    connect(fd, (void *)&group, sizeof(group)) ||
-	    dprintf(fd, "%.3s %.31s %.95s", argv[2], argv[3],
-		    argc > 4 ? argv[4] : "") < 0 ||
-	    recv(fd, in.text, sizeof(in.text) - 1, 0) < 0)
-		errx(1, "%s: %s", argv[1],
-		     errno != EAGAIN && errno != EINPROGRESS ?
-			     strerror(errno) :
-			     "timed out: see gsockctl status");
-	return puts(in.text) < 0;
+
+	if (argc > 2)
+		return run_client(&group, argv[1], argv + 2);
+
+	run_member(&group, argv[1]);
+	return 0;
 }
