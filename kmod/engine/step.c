@@ -623,13 +623,14 @@ struct gpe_node *gpe_node_init(struct gpe_node *node, const struct gpe_cfg *cfg,
 {
 	gpe_node_init_lists(node);
 	node->ctx.inc = inc;
-	node->ctx.now = now_ns;
-	node->wall_off = wall_ns - now_ns;
-	node->ctx.frag_len = GPE_FRAG_MAX;
 
 	/* gpe_random() reveals its state, which must not be the secret. */
 	gpe_random_mix(&node->ctx, seed);
 	node->ctx.rng = gpe_random64(&node->ctx);
+
+	node->ctx.now = now_ns;
+	node->wall_off = wall_ns - now_ns;
+	node->ctx.frag_len = GPE_FRAG_MAX;
 
 	gpe_detect_init(node);
 	if (gpe_cluster_init(node, cfg)) {
