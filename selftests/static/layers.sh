@@ -178,9 +178,8 @@ check() {
 	}' "$tmp/levels" "$tmp/exceptions" -
 }
 
-# reach FUNCTION MAX: fail if FUNCTION can reach more than MAX functions of the engine.
-# gcc names each instance of an inline function differently; these count once.
-# Operations on node sets do not count, since they replace plain bit operators.
+# reach FUNCTION MAX: fail if FUNCTION can reach code in more than MAX of the engine's
+# .c files. Files are counted because their number stays the same when a function is split.
 reach() {
 	local f
 	for f in kmod/engine/*.c kmod/engine/*/*.c; do
@@ -190,33 +189,26 @@ reach() {
 			return 1
 	done
 	cat "$tmp"/*.ci | awk -F'"' -v from="$1" -v max="$2" '
-	function name_of(title) {
-		return title in plain ? plain[title] : title
+	# A node that has no shape is a definition. Its label is "name\nfile:line:column".
+	/^node:/ && !/shape/ && $4 ~ /\.c:/ {
+		file[$2] = $4
+		sub(/^[^\\]*\\n/, "", file[$2])
+		sub(/:.*/, "", file[$2])
 	}
-	/^node:/ && $4 ~ /\.h:/ {
-		plain[$2] = $4
-		sub(/\\n.*/, "", plain[$2])
-		if ($4 ~ /base\/set\.h:/)
-			plain[$2] = "set"
-	}
-	/^edge:/ { edge[++edges] = $2 " " $4 }
+	/^edge:/ { calls[$2] = calls[$2] " " $4 }
 	END {
-		for (i = 1; i <= edges; i++) {
-			split(edge[i], use, " ")
-			calls[name_of(use[1])] = calls[name_of(use[1])] " " \
-				name_of(use[2])
-		}
 		queue[n = 1] = from
 		seen[from] = 1
 		for (i = 1; i <= n; i++) {
+			if (queue[i] in file && !reached[file[queue[i]]]++)
+				files++
 			m = split(calls[queue[i]], to, " ")
 			for (j = 1; j <= m; j++)
-				if (to[j] ~ /gpe_/ && !seen[to[j]]++)
+				if (!seen[to[j]]++)
 					queue[++n] = to[j]
 		}
-		printf "layers: %d functions can be reached from %s(), the limit is %d\n",
-			n - 1, from, max
-		exit n == 1 || n - 1 > max
+		printf "layers: %s() can reach %d files, the limit is %d\n", from, files, max
+		exit !files || files > max
 	}'
 }
 
@@ -225,7 +217,7 @@ if [ "$part" != user ]; then
 	check 'uses of symbols' <"$tmp/uses" || bad=1
 	includes | check includes || bad=1
 	grep -v ' kmod/engine/' "$tmp/uses" | cut -d ' ' -f 1,2 | tsort >/dev/null || bad=1
-	reach gpe_detect_rx "${REACH_MAX:-69}" || bad=1
+	reach gpe_detect_rx 12 || bad=1
 fi
 if [ "$part" != kmod ]; then
 	{ user_uses gsock && user_uses gsockctl; } >"$tmp/uses" || exit 1
