@@ -218,8 +218,8 @@ int gsock_send(int fd, const void *data, size_t len, int order, int flags);
  * gsock_member_addr(). Otherwise like gsock_send(). -EHOSTUNREACH: the member is
  * not in the current view.
  */
-int gsock_send_to(int fd, const struct sockaddr_group *member,
-		  const void *data, size_t len, int order, int flags);
+int gsock_send_to(int fd, const struct sockaddr_group *member, const void *data,
+		  size_t len, int order, int flags);
 /*
  * Send a message to n members, given as view entries. The message is sent to all
  * of them or to none, but if the local node fails during the send, only some may
@@ -304,7 +304,7 @@ const struct group_reply *gsock_rx_reply(const struct gsock_rx *rx);
 
 /* Return values of gsock_recv() */
 enum gsock_kind {
-	GSOCK_END,	/* end of file: the member has left */
+	GSOCK_END, /* end of file: the member has left */
 	GSOCK_MESSAGE,
 	GSOCK_EVENT
 };

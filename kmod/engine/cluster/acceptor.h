@@ -9,24 +9,24 @@ struct gpe_blob;
 
 /* What this node has promised and accepted in one Paxos instance. */
 struct gpe_acceptor {
-	u64 closing;			/* Paxos instance: the epoch it ends */
-	struct gpe_ballot promised;	/* lower ballots are rejected */
-	struct gpe_ballot accepted;	/* ballot of @value; id 0 if none */
+	u64 closing; /* Paxos instance: the epoch it ends */
+	struct gpe_ballot promised; /* lower ballots are rejected */
+	struct gpe_ballot accepted; /* ballot of @value; id 0 if none */
 	struct gpe_blob *value;
-	struct gpe_blob *report;	/* cached PROMISE body, or NULL */
+	struct gpe_blob *report; /* cached PROMISE body, or NULL */
 };
 
 /* The proposal that this node takes part in, and the state of its flush. */
 struct gpe_proposal {
 	u64 closing;
-	u64 needs_limit;		/* epoch limit that a vote requires, or 0 */
+	u64 needs_limit; /* epoch limit that a vote requires, or 0 */
 	struct gpe_ballot ballot;
-	struct gpe_blob *blob;		/* the value; NULL if there is none */
-	struct gpe_blob *snapshot;	/* newcomer: directory as of the cut */
+	struct gpe_blob *blob; /* the value; NULL if there is none */
+	struct gpe_blob *snapshot; /* newcomer: directory as of the cut */
 	u16 path; /* to the proposer, or GPE_NO_PATH */
-	bool newcomer;			/* this node is being admitted */
-	bool included;			/* this node is in the proposed view */
-	bool cut_set;			/* fetching items up to the cut */
+	bool newcomer; /* this node is being admitted */
+	bool included; /* this node is in the proposed view */
+	bool cut_set; /* fetching items up to the cut */
 	bool ready; /* the flush is complete at this node */
 };
 

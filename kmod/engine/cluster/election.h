@@ -7,16 +7,16 @@
 
 /* Timers that decide when this node starts a ballot. 0 means not set. */
 struct gpe_election {
-	u64 backoff_until;	/* no ballot before this: the last one failed */
-	u64 backoff_ns;		/* base of the next backoff */
-	u64 defer_until;	/* no ballot before this: not our turn */
-	u64 form_after;		/* form no new cluster before this */
+	u64 backoff_until; /* no ballot before this: the last one failed */
+	u64 backoff_ns; /* base of the next backoff */
+	u64 defer_until; /* no ballot before this: not our turn */
+	u64 form_after; /* form no new cluster before this */
 	u64 formable_ns; /* since when a formation has had enough votes */
-	u64 refused_until;	/* duplicate id: form no cluster until then */
-	u64 quorum_lost_ns;	/* since when this node has had no quorum */
+	u64 refused_until; /* duplicate id: form no cluster until then */
+	u64 quorum_lost_ns; /* since when this node has had no quorum */
 	u64 outage_until; /* after that, wait for all nodes until then */
-	u64 asymmetric_ns;	/* since when the view has not been a clique */
-	u64 last_join_ns;	/* last admission of newcomers */
+	u64 asymmetric_ns; /* since when the view has not been a clique */
+	u64 last_join_ns; /* last admission of newcomers */
 };
 
 /* Return true if a node with a two-way link reports a view that has a quorum. */

@@ -11,7 +11,8 @@ struct gpe_blob;
 
 /* Learn the node view decided to follow epoch @closing, and install it. */
 void gpe_cluster_decided(struct gpe_node *node, u64 closing,
-		      const struct gpe_ballot *ballot, struct gpe_blob *blob);
+			 const struct gpe_ballot *ballot,
+			 struct gpe_blob *blob);
 /* Return true if this node awaits the outcome of Paxos instance @closing. */
 bool gpe_cluster_needs_decision(const struct gpe_node *node, u64 closing);
 /*

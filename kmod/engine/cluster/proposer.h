@@ -9,9 +9,9 @@ struct gpe_blob;
 
 enum gpe_phase {
 	GPE_PH_IDLE,
-	GPE_PH_PREPARE,	/* Paxos phase 1: collecting promises */
-	GPE_PH_FLUSH,	/* proposed nodes fetch up to the cut */
-	GPE_PH_ACCEPT,	/* Paxos phase 2: collecting votes */
+	GPE_PH_PREPARE, /* Paxos phase 1: collecting promises */
+	GPE_PH_FLUSH, /* proposed nodes fetch up to the cut */
+	GPE_PH_ACCEPT, /* Paxos phase 2: collecting votes */
 };
 
 /* The proposer's record of one node that takes part in its ballot. */
@@ -20,18 +20,18 @@ struct gpe_voter {
 	u32 votes;
 	u32 expected;
 	u64 inc;
-	u64 epoch;	/* new cluster only: the node's last epoch */
+	u64 epoch; /* new cluster only: the node's last epoch */
 	u64 epoch_limit; /* from its promise */
-	u64 progress;	/* flush progress in the node's last READY */
+	u64 progress; /* flush progress in the node's last READY */
 	struct gpe_blob *promise;
 	const u8 *cuts; /* the @n_cut cut entries in @promise */
 	u32 n_cut;
 	u16 path; /* GPE_NO_PATH: the proposer, or unknown */
 	u16 rank; /* in the closing epoch, or in @epoch */
-	bool self;	/* the node is the proposer */
-	bool incumbent;	/* the node is in the closing epoch */
+	bool self; /* the node is the proposer */
+	bool incumbent; /* the node is in the closing epoch */
 	bool promised;
-	bool included;	/* the node is in the proposed view */
+	bool included; /* the node is in the proposed view */
 	bool ready;
 	bool accepted;
 };
@@ -41,19 +41,19 @@ struct gpe_voter {
 /* The ballot that this node runs as Paxos proposer. */
 struct gpe_proposer {
 	enum gpe_phase phase;
-	u64 closing;			/* Paxos instance: the epoch it ends */
+	u64 closing; /* Paxos instance: the epoch it ends */
 	struct gpe_ballot ballot;
-	u64 quorum_ns;			/* when a quorum had promised, or 0 */
-	u64 progress_ns;		/* last progress in this phase */
+	u64 quorum_ns; /* when a quorum had promised, or 0 */
+	u64 progress_ns; /* last progress in this phase */
 	struct gpe_blob *value;
-	struct gpe_blob *snapshot;	/* directory for the newcomers */
+	struct gpe_blob *snapshot; /* directory for the newcomers */
 	struct gpe_promise top; /* has the highest accepted ballot */
 	struct gpe_set merged; /* ranks whose promises make up @cut */
 	struct gpe_cut *cut; /* @n_cut entries, sorted */
 	u32 n_cut;
 	u64 epoch; /* highest gpe_promise.epoch */
-	u32 expected;			/* new cluster: votes expected */
-	u32 n;				/* entries of @voter */
+	u32 expected; /* new cluster: votes expected */
+	u32 n; /* entries of @voter */
 	struct gpe_voter voter[GPE_VOTERS_MAX];
 };
 

@@ -12,16 +12,16 @@ struct gpe_blob;
 
 /* A blob that is being reassembled from one path. */
 struct gpe_reasm {
-	u8 kind;		/* enum gpe_blob_kind; 0 if idle */
-	u8 type;		/* packet type that announced the blob */
-	u8 received;		/* bit i: part @base + i has arrived */
-	u32 base;		/* all parts below this have arrived */
-	u32 requested;		/* all parts below this were requested */
+	u8 kind; /* enum gpe_blob_kind; 0 if idle */
+	u8 type; /* packet type that announced the blob */
+	u8 received; /* bit i: part @base + i has arrived */
+	u32 base; /* all parts below this have arrived */
+	u32 requested; /* all parts below this were requested */
 	u64 inc; /* the incarnation that sends the parts */
 	u64 closing;
 	struct gpe_ballot ballot;
 	struct gpe_blob *blob;
-	u64 progress_ns;	/* arrival of the last part */
+	u64 progress_ns; /* arrival of the last part */
 	u64 start_ns;
 };
 

@@ -9,7 +9,7 @@ bool gpe_host_ok(const char *host);
 bool gpe_expulsion_ok(const struct gpe_expulsion *e);
 
 /* Maximum votes of a node, and maximum expected votes of a cluster. */
-#define GPE_VOTES_MAX		16
+#define GPE_VOTES_MAX 16
 #define GPE_EXPECTED_MAX (GPE_VOTES_MAX * GPE_NODES_MAX)
 #define GPE_PROBE_LEN GPE_LEN(probe)
 

@@ -57,13 +57,13 @@ struct gpe_value {
 
 /* Decoded promise (Paxos phase 1b). */
 struct gpe_promise {
-	u64 epoch;		/* the acceptor refuses formations up to this */
-	u64 max_epoch;		/* a new value must exceed this */
-	u64 epoch_limit;	/* see struct gpe_cfg */
+	u64 epoch; /* the acceptor refuses formations up to this */
+	u64 max_epoch; /* a new value must exceed this */
+	u64 epoch_limit; /* see struct gpe_cfg */
 	struct gpe_ballot accepted;
 	u32 n_cut;
 	u32 cuts_len; /* bytes of these entries */
-	u32 value_len;		/* 0: nothing accepted */
+	u32 value_len; /* 0: nothing accepted */
 	const u8 *cuts;
 	const u8 *value;
 };

@@ -52,7 +52,7 @@ int sender_new(struct gsock_loop *loop, const char *store, int epoch_ms,
 int sender_error(const struct sender *sender);
 /* Return what @sender waits for, or "", and set @shard to the name of the current shard. */
 const char *sender_errmsg(const struct sender *sender,
-		       char shard[SHARD_NAME_SIZE]);
+			  char shard[SHARD_NAME_SIZE]);
 /* Free @sender, which may be NULL. */
 void sender_free(struct sender *sender);
 
