@@ -86,6 +86,14 @@ scripts() {
 	printf '%s\n' "${files[@]}" | xargs -n 1 shellcheck -S warning -e $ignored,SC2034,SC2154
 }
 
+# Releases of clang-format disagree, so the tree follows one that Debian 12 and 13 both have.
+format() {
+	clang-format-19 --dry-run -Werror {kmod,libgsock,tools}/**/*.[ch] 2>&1 |
+		sed -n 's/: error: .*/: not formatted; run clang-format-19 -i on this file/p' |
+		sort -u -t : -k 1,1
+	return "${PIPESTATUS[0]}"
+}
+
 pyflakes() {
 	pyflakes3 "${py_files[@]}"
 }
@@ -152,6 +160,7 @@ step 'each unit test is named after the file that it tests' unit_test_names
 step 'files include and call only what they may' selftests/static/includes.sh
 step 'no retired word is used' selftests/static/words.sh
 step 'the documents name only identifiers and files that exist' selftests/static/references.sh
+step 'the C sources of the product are formatted' format
 step 'shellcheck' scripts "${1-}"
 step 'pyflakes' pyflakes
 [ "${1-}" = quick ] || step 'checkpatch --strict' patch

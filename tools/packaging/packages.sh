@@ -75,7 +75,7 @@ requirements() {
 			abigail-tools		program abidiff
 			bc			program bc
 			clang			program clang
-			clang-format		program clang-format
+			clang-format-19		program clang-format-19
 			git			program git
 			groff-base		program groff
 			mypy			python mypy.stubtest
