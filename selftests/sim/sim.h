@@ -49,6 +49,7 @@ struct sim_xfer {
 	bool conflict;
 	bool creator;		/* created the group, which has no state yet */
 	bool lost;		/* dropped its state, no new request yet */
+	bool discarding;	/* the host has seen the permission to drop its queue */
 	/* Has dropped its state, but may still be chosen as donor. */
 	bool stale;
 	u32 queued;		/* safe messages read while @receiving, as a list */
@@ -725,6 +726,8 @@ void xfer_record(struct sim_sock *s, const struct gpe_xfer_rec *rec);
 /* The transfer to @s has ended: with the donor's checksum @sum, if @complete. */
 void xfer_received(struct sim_sock *s, bool complete, u64 sum);
 void xfer_work(struct sim_node *n);
+/* Like the module, act on a permission to discard the queue at GPE_ACT_WAKE. */
+void xfer_wake(struct sim_sock *s);
 /* Make the replicas of @n abandon their transfers, or drop their queues. */
 void xfer_lose(struct sim_node *n);
 bool xfer_pending(const struct sim_sock *s);

@@ -292,11 +292,23 @@ void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
 	 */
 	if (reason == GPE_XFER_END_DISCARD &&
 	    loc->xfer_state >= GPE_LX_SYNCED) {
-		gpe_version_freeze(loc);
-		loc->version->partial = true;
 		loc->xfer_state = GPE_LX_DISCARDED;
+		grp->discard_due = true;
 		gpe_group_wake(ctx, grp);
 	}
+}
+
+void gpe_locals_discard(struct gpe_group *grp)
+{
+	struct gpe_local *loc;
+
+	list_for_each_entry(loc, &grp->locals, group_link) {
+		if (loc->xfer_state != GPE_LX_DISCARDED)
+			continue;
+		gpe_version_freeze(loc);
+		loc->version->partial = true;
+	}
+	grp->discard_due = false;
 }
 
 void gpe_local_perm_changed(struct gpe_ctx *ctx, struct gpe_group *grp)

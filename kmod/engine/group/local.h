@@ -128,6 +128,13 @@ void gpe_local_xfer_begin(struct gpe_local *loc, const struct gpe_group *grp,
 			  u16 reason);
 void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
 			struct gpe_group *grp, u16 reason);
+/*
+ * The host is about to discard the queues of the members of @grp that have the
+ * coordinator's permission: make their versions partial. This is not done when
+ * the permission arrives, because the node may drop its epoch in the same step.
+ * The host then never learns of it, and the member keeps a complete state.
+ */
+void gpe_locals_discard(struct gpe_group *grp);
 /* Copy the new owner and mode of @grp to its local members; notify the glue. */
 void gpe_local_perm_changed(struct gpe_ctx *ctx, struct gpe_group *grp);
 /* Complete the owner or mode request @tag of @loc with @error, unless it is stale. */

@@ -84,9 +84,15 @@ void xfer_message(struct sim_sock *s, u64 id)
  */
 bool xfer_discarded(const struct sim_sock *s)
 {
-	return !s->base.local ||
-	       gpe_xfer_status(s->node->host.engine, s->base.local,
-			       GPE_XFER_IS_DISCARDED);
+	return !s->base.local || s->xfer.discarding;
+}
+
+void xfer_wake(struct sim_sock *s)
+{
+	if (s->base.local &&
+	    gpe_xfer_status(s->node->host.engine, s->base.local,
+			    GPE_XFER_IS_DISCARDED))
+		s->xfer.discarding = true;
 }
 
 /* Report the state at a new view. @rejoined: the node has been suspended meanwhile. */
@@ -206,6 +212,8 @@ static void report_result(struct sim_sock *s, enum gpe_xfer_result result)
 	}
 	if (truncated)
 		state_truncate(s);
+	if (result == GPE_XFER_LOST)
+		s->xfer.discarding = false;
 	sim_node_step(s->node, &ev);
 	/* The transfer was cancelled, so the application keeps its old state. */
 	if (ev.xfer.ret && s->base.bound && s->xfer.synced &&

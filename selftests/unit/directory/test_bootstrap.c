@@ -472,6 +472,40 @@ static void gpe_bootstrap_apply__discard_stays_pending(void **state)
 	u_free(net);
 }
 
+/*
+ * A node applies the permission to discard and drops its epoch in one step. The host
+ * never sees the permission, so the state is complete, and wins over a truncated one.
+ */
+static void gpe_locals_discard__epoch_is_dropped_first(void **state)
+{
+	struct gpe_event bearers = { .type = GPE_EV_BEARERS };
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = founder(net, 0), *b;
+	struct gpe_local *loc;
+
+	(void)state;
+	b = join_replica(net, 1, GPE_XFER_DONATE);
+	sync_up(net, b);
+	update(net, b);
+
+	loc = b->base.local;
+	gpe_local_xfer_end(&b->node->host.engine->ctx, loc, loc->grp,
+			   GPE_XFER_END_DISCARD);
+	u_event(net, 1, &bearers);
+	assert_null(loc->grp);
+
+	xfer_result(net, a, GPE_XFER_TRUNCATED);
+	xfer_result(net, a, GPE_XFER_LOST);
+	xfer_result(net, a, GPE_XFER_RETRY);
+
+	bearers.bearers.count = 1;
+	bearers.bearers.wall_ns = 1700000000000000000ULL + net->now;
+	u_event(net, 1, &bearers);
+	await(net, b, GPE_XFER_KEEP);
+	assert_int_equal(last_xfer(b)->recipient.node, b->node->cfg.id);
+	u_free(net);
+}
+
 /* A singleton cluster grows. The new node has not seen the update, but its state has. */
 static void gpe_version_follow__state_of_a_former_singleton(void **state)
 {
@@ -521,6 +555,7 @@ int main(void)
 		cmocka_unit_test(gpe_snapshot_load__absent_donors),
 		cmocka_unit_test(gpe_donor_request__updates_cause_no_view),
 		cmocka_unit_test(gpe_bootstrap_apply__discard_stays_pending),
+		cmocka_unit_test(gpe_locals_discard__epoch_is_dropped_first),
 		cmocka_unit_test(
 			gpe_version_follow__state_of_a_former_singleton),
 	};
