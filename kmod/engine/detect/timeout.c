@@ -208,18 +208,23 @@ u64 gpe_lag_max(const struct gpe_node *node)
  */
 void gpe_queue_check(struct gpe_node *node, const struct gpe_path *p)
 {
-	u64 half_detect = div_u64(node->ctx.cfg.detect_ns, 2);
+	u64 detect = node->ctx.cfg.detect_ns;
+	u64 half_detect = div_u64(detect, 2);
 	u64 last_hb = max(p->hb.seq_ns, p->unmonitored_ns);
 	struct gpe_lag *lag = &node->lag;
 
 	if (!p->up)
 		return;
 
-	/* Other packets have kept arriving, but no heartbeats or probes. */
+	/*
+	 * Other packets have kept arriving, but no heartbeats or probes. One
+	 * heartbeat in the middle of the queue hides it for half a detection
+	 * time, so the conclusion must last longer than that.
+	 */
 	if (node->ctx.now > last_hb + half_detect &&
 	    gpe_heartbeat_missed(node, last_hb, p->heard_ns))
 		lag->own_queue_until =
-			max(lag->own_queue_until, p->heard_ns + half_detect);
+			max(lag->own_queue_until, p->heard_ns + detect);
 
 	/* A queue that the peer sees may delay the sender's heartbeats to us. */
 	if (p->hb.flags & GPE_HBF_QUEUE)

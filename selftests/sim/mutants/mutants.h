@@ -465,6 +465,8 @@
 	  "a local pause is taken as an RTT sample")                           \
 	X(QUEUE_IGNORED, "Queued heartbeats", "congestion",                    \
 	  "heartbeats behind data do not extend the timeout")                  \
+	X(QUEUE_FORGOTTEN, "Queued heartbeats", "congestion",                  \
+	  "a queue is assumed for only half a detection time")                 \
 	X(QUEUE_NOT_SHARED, "Queued heartbeats", "congestion",                 \
 	  "only a node that sees the queue extends its timeout")               \
 	X(LAG_IGNORED, "Suspicion timeout", "disruption",                      \

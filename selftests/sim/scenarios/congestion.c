@@ -3,6 +3,8 @@
  * Scenarios of congestion control. Senders offer more than the switch port
  * towards one node forwards, or the network loses packets at random.
  */
+#include "base/node.h"
+#include "detect/path.h"
 #include "group/local.h"
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
@@ -232,6 +234,42 @@ static void downlink_slows(void)
 static void uplink_slows(void)
 {
 	link_slows(true);
+}
+
+/* Run until the next heartbeat of node 0 is due in @lead_us microseconds. */
+static void run_until_heartbeat(u64 lead_us)
+{
+	const struct sim_node *n = &S.node[0];
+	const struct gpe_node *engine = n->host.engine;
+	u64 due = engine->detect->hb_timer.at + engine->ctx.cfg.heartbeat_ns;
+
+	sim_run(sim_clock_when(n, due) - lead_us * 1000);
+}
+
+/*
+ * Like downlink_slows(), but one heartbeat of the sender falls into the window.
+ * It arrives long before those of the other nodes, which are behind all the data.
+ */
+static void heartbeat_amid_queue(void)
+{
+	struct load load = {
+		.senders = bit(0), .level = GPE_FIFO, .gap_us = 4, .ms = 20
+	};
+
+	sim_delays(SIM_MS);
+	form_quiet_cluster();
+	join_group(bit(0) | bit(slow_node()), BULK, false);
+	run_until_heartbeat(load.ms * 1000 + sim_rand(1000));
+	offer(&load);
+
+	*slow_port() = (struct sim_port){ .rate = 2 * MBIT, .queue = 3000000 };
+	load.may_suspend = true;
+	offer(&load);
+
+	load.senders = 0;
+	load.gap_us = 500;
+	load.ms = 8000;
+	offer(&load);
 }
 
 /* The port queues a few datagrams only, so congestion shows as loss. */
@@ -487,6 +525,8 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  4, downlink_slows },
 	{ "uplink-slows", "a sender's link drops to 1 Mbit/s under load", 2, 4,
 	  uplink_slows },
+	{ "heartbeat-amid-queue", "one heartbeat is in the middle of a long queue",
+	  3, 4, heartbeat_amid_queue },
 	{ "short-queue", "senders saturate 2 Mbit/s with a short queue", 2, 4,
 	  short_queue },
 	{ "slow-policer", "a sender saturates a policer of 200 kbit/s", 2, 3,

@@ -110,6 +110,7 @@ static const struct {
 	{ "YIELD_UNREACHABLE", "none-bridge" },
 	{ "DUPLICATE_ID_ACCEPTED", "duplicate-id" },
 	{ "QUEUE_IGNORED", "downlink-slows" },
+	{ "QUEUE_FORGOTTEN", "heartbeat-amid-queue" },
 	{ "QUEUE_NOT_SHARED", "uplink-slows" },
 	{ "LAG_IGNORED", "growing-lag" },
 	{ "FIXED_TIMEOUTS", "latency-crash" },
