@@ -168,6 +168,19 @@ static bool gpe_flushed_repeat(struct gpe_ctx *ctx, struct gpe_region *rgn)
 }
 
 /*
+ * Return the time after which a marker is late. A round trip that spanned an outage
+ * can raise the retransmission timeout to many seconds, and an idle stream takes no
+ * new samples. The group must not wait that long, and a needless report is cheap.
+ */
+static u64 gpe_marker_timeout(const struct gpe_ctx *ctx,
+			      const struct gpe_region *rgn)
+{
+	u64 timeout = min(2 * gpe_rto_base(rgn), ctx->cfg.detect_ns);
+
+	return max_t(u64, timeout, GPE_CTL_RTX_NS);
+}
+
+/*
  * Do this node's part of the flush of @rgn. Return true if nothing remains to
  * be done until gpe_marker_schedule() is called again.
  */
@@ -190,11 +203,8 @@ static bool gpe_flush_output(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	 */
 	if (rgn->own->flushed_index <= max(marked, flush->repeated))
 		return true;
-	if (!flush->repeat_at) {
-		u64 timeout = max_t(u64, GPE_CTL_RTX_NS, 2 * gpe_rto_base(rgn));
-
-		flush->repeat_at = ctx->now + timeout;
-	}
+	if (!flush->repeat_at)
+		flush->repeat_at = ctx->now + gpe_marker_timeout(ctx, rgn);
 	if (ctx->now >= flush->repeat_at)
 		return gpe_flushed_repeat(ctx, rgn);
 

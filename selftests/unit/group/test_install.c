@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* View installation, and the view in which a message is delivered. */
 #include "lib/cluster.h"
+#include "stream/region.h"
 
 static struct u_sock *s[U_NODES];
 static struct u_net *net;
@@ -94,6 +95,28 @@ static void gpe_flushed_repeat__once_if_the_marker_is_late(void **state)
 	u_wait(net, more->base.attached, 100);
 	u_run(net, 2000 * U_MS);
 	assert_int_equal(repeats(1) + repeats(2), before + 2);
+	u_check(net);
+	u_free(net);
+}
+
+/* The last round trip was measured across an outage of ten seconds. */
+static void gpe_marker_timeout__after_an_outage(void **state)
+{
+	struct gpe_region *rgn;
+	struct gpe_ctx *ctx;
+	struct u_sock *more;
+
+	(void)state;
+	members(3);
+	u_push(net, s[r[1]], GPE_FIFO, 50, 1);
+	u_run(net, 100 * U_MS);
+	ctx = &net->node[r[1]].host.engine->ctx;
+	list_for_each_entry(rgn, &ctx->regions.list, all)
+		rgn->rtx.srtt_ns = 10000 * U_MS;
+
+	net->filter = drop_flushed;
+	more = u_join(net, r[2], "g");
+	u_wait(net, more->base.attached, 1500);
 	u_check(net);
 	u_free(net);
 }
@@ -345,6 +368,7 @@ int main(void)
 			gpe_view_change__joins_and_leaves_amid_traffic),
 		cmocka_unit_test(
 			gpe_view_change_epoch__unchanged_groups_keep_their_view),
+		cmocka_unit_test(gpe_marker_timeout__after_an_outage),
 		cmocka_unit_test(gpe_region_for__subsets),
 		cmocka_unit_test(gpe_regions_set_floor__frees_regions),
 		cmocka_unit_test(gpe_group_output__work_exceeds_one_step),
