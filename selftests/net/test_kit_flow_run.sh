@@ -81,11 +81,11 @@ check 'the holder and the root are killed, and a member joins' kills
 
 # Succeed if the old holder's last line was written before the new holder's grant.
 withdrew() { [ "$1.out" -ot "${1%?}3.out" ] && said "$1" 'no quorum'; }
-same_life() { [ "$(grep @life "$1.out")" = "$(grep @life "${1%?}3.out")" ]; }
+same_execution() { [ "$(grep @execution "$1.out")" = "$(grep @execution "${1%?}3.out")" ]; }
 cuts() {
 	link_cut 2 && wait_for 10 each has 3 holds=true peak=60 &&
 		each has '1 4 7' holds=none mean=none && each withdrew 1 && link_heal 2 &&
-		wait_for 40 each has '1 4 7' holds=false mean=40 peak=70 && each same_life 1 &&
+		wait_for 40 each has '1 4 7' holds=false mean=40 peak=70 && each same_execution 1 &&
 		each tell 3 wants=false && wait_for 10 each has 1 holds=true
 }
 check 'a holder that is cut off withdraws its outputs first, and later queues again' cuts
@@ -116,15 +116,15 @@ check 'another program, another aggregation and bad arguments are refused' refus
 each kill_bg '1 2 3 4 6 7' 2>/dev/null
 rm ./*.out
 
-lives() {
+executions() {
 	start a 1 elect e candidate=9 && wait_for 5 has a leader=9 &&
 		start b 2 elect e candidate=3 && wait_for 5 has b leader=9 &&
 		tell b candidate=2 'candidate={' "$(printf %200000s '')" && wait_for 5 said b 'more than' &&
 		said b 'must not fall' && kill_bg a && link_cut 2 && wait_for 10 has b leader=none &&
 		wait_for 10 view_is 1 2 && link_heal 2 && wait_for 40 has b leader=3 &&
-		[ "$(grep -c @life b.out)" = 2 ]
+		[ "$(grep -c @execution b.out)" = 2 ]
 }
-check 'bad lines are skipped, and the last member returns to a new life' lives
+check 'bad lines are skipped, and the last member returns to a new execution' executions
 
 # The command must end with its reader, although it has nothing more to print.
 json() {

@@ -45,7 +45,7 @@ static bool stable(unsigned int n)
 		    u->proc->node->cut || !m->settled || m->proposed ||
 		    m->config.next.n || m->config.cur.n != n ||
 		    m->config.number != first->config.number ||
-		    u->reg->life != first->reg->life ||
+		    u->reg->era != first->reg->era ||
 		    running(&m->config.cur) != (1U << n) - 1)
 			return false;
 	}
@@ -320,7 +320,7 @@ SIM_SCENARIO(majority, absent_replicas)
 	SIM_CHECK(memory_get(inside, "x") == (replaced ? -ESTALE : 2));
 }
 
-/* A life begins on a standalone node, and meets an older one of either kind. */
+/* An era begins on a standalone node, and meets an older one of either kind. */
 SIM_SCENARIO(majority, newcomer)
 {
 	memory_begin(5, &(struct gsock_register_options){});
@@ -382,7 +382,7 @@ static void ignore_closed(void *arg, int err)
 {
 }
 
-/* Announce a later life whose only replica does not exist. */
+/* Announce a later era whose only replica does not exist. */
 static void impostor(struct sim_proc *p)
 {
 	static const struct kit_sock_ops ops = { .closed = ignore_closed };

@@ -19,9 +19,9 @@
 
 #define for_each_member(m) for (m = w->member; m < w->member + w->n; m++)
 
-/* The outputs of each version of a life, and the last grant of the lock. */
-struct life {
-	struct life *next;
+/* The outputs of each version of an execution, and the last grant of the lock. */
+struct execution {
+	struct execution *next;
 	uint64_t epoch;
 	uint64_t seq;
 	uint64_t granted;
@@ -66,36 +66,37 @@ static int least_output(void)
 
 /* ---- checkers ---- */
 
-static struct life *life_of(struct gsock_flow_version v)
+static struct execution *execution_of(struct gsock_flow_version v)
 {
-	struct life *life = w->lives;
+	struct execution *execution = w->executions;
 
-	while (life && (life->epoch != v.epoch || life->seq != v.seq))
-		life = life->next;
-	if (life)
-		return life;
-	life = sim_alloc(sizeof(*life));
-	life->next = w->lives;
-	life->epoch = v.epoch;
-	life->seq = v.seq;
-	w->lives = life;
-	sim_count("lives");
-	return life;
+	while (execution &&
+	       (execution->epoch != v.epoch || execution->seq != v.seq))
+		execution = execution->next;
+	if (execution)
+		return execution;
+	execution = sim_alloc(sizeof(*execution));
+	execution->next = w->executions;
+	execution->epoch = v.epoch;
+	execution->seq = v.seq;
+	w->executions = execution;
+	sim_count("executions");
+	return execution;
 }
 
 /* F7: compare with the nearest version that any member has had, in direction @step. */
 static void check_qualifiers(const struct round_member *m,
-			     const struct life *life, int step)
+			     const struct execution *execution, int step)
 {
 	const struct gsock_flow_port *port;
 	int64_t now = m->version.number, v = now;
 
-	while (v >= 0 && v < VERSIONS_MAX && !life->version[v].seen)
+	while (v >= 0 && v < VERSIONS_MAX && !execution->version[v].seen)
 		v += step;
 	if (v < 0 || v == VERSIONS_MAX)
 		return;
 	for (int i = 0; (port = port_of(m, true, i)); i++) {
-		uint64_t other = life->version[v].out[i], out = m->out[i];
+		uint64_t other = execution->version[v].out[i], out = m->out[i];
 
 		if (port->qualifier & GSOCK_FLOW_SAME && v == now &&
 		    out != other)
@@ -152,7 +153,7 @@ static void observe(struct round_member *m)
 	uint64_t last = m->version.number;
 	const struct gsock_flow_port *port;
 	uint64_t old[ROUND_PORTS];
-	struct life *life;
+	struct execution *execution;
 
 	memcpy(old, m->out, sizeof(old));
 	m->state = gsock_flow_state(m->flow);
@@ -166,11 +167,12 @@ static void observe(struct round_member *m)
 	if (m->state)
 		return;
 	SIM_CHECK(m->version.epoch && m->version.number < VERSIONS_MAX);
-	life = life_of(m->version);
-	check_qualifiers(m, life, -1);
-	check_qualifiers(m, life, 1);
-	life->version[m->version.number].seen = true;
-	memcpy(life->version[m->version.number].out, m->out, sizeof(m->out));
+	execution = execution_of(m->version);
+	check_qualifiers(m, execution, -1);
+	check_qualifiers(m, execution, 1);
+	execution->version[m->version.number].seen = true;
+	memcpy(execution->version[m->version.number].out, m->out,
+	       sizeof(m->out));
 	if (m->version.number != last)
 		check_program(m, last ? old : NULL);
 }
@@ -183,7 +185,7 @@ static bool uses_lock(const struct round_member *m)
 
 static void check_grant(struct round_member *me)
 {
-	struct life *life = life_of(me->version);
+	struct execution *execution = execution_of(me->version);
 	const struct round_member *m;
 
 	if (me->proc->node->suspended)
@@ -191,11 +193,11 @@ static void check_grant(struct round_member *me)
 	for_each_member(m) if (m != me && uses_lock(m))
 		sim_fail("overlap: members %td and %td hold the lock",
 			 m - w->member, me - w->member);
-	if (life->holder != me && me->version.number <= life->granted)
+	if (execution->holder != me && me->version.number <= execution->granted)
 		sim_fail("a grant in version %ju follows one in %ju",
-			 me->version.number, life->granted);
-	life->holder = me;
-	life->granted = me->version.number;
+			 me->version.number, execution->granted);
+	execution->holder = me;
+	execution->granted = me->version.number;
 }
 
 /* The outputs that must result when the inputs rest. */

@@ -60,7 +60,7 @@ struct round_member {
  * @n: their number
  * @active: the members change their inputs at random
  * @sent: counts all messages
- * @lives: what the checker has seen
+ * @executions: what the checker has seen
  */
 struct round_world {
 	const char *object;
@@ -69,7 +69,7 @@ struct round_world {
 	int n;
 	bool active;
 	int sent;
-	struct life *lives;
+	struct execution *executions;
 };
 
 /* Create @nodes, and a world for @object of @text or of the standard library. */

@@ -36,7 +36,8 @@ static void queue_for_lock(int i)
 	SIM_CHECK(!m[i].holds);
 }
 
-static bool same_life(struct gsock_flow_version a, struct gsock_flow_version b)
+static bool same_execution(struct gsock_flow_version a,
+			   struct gsock_flow_version b)
 {
 	return a.epoch == b.epoch && a.seq == b.seq;
 }
@@ -107,8 +108,8 @@ SIM_SCENARIO(round, all_at_once)
 		SIM_CHECK(m[i].sent < 2 * (int)(m->version.number - before));
 }
 
-/* F5: a life lasts while any member knows it, also through a suspension of all nodes. */
-SIM_SCENARIO(round, lives)
+/* F5: an execution lasts while any member knows it, also through a suspension of all nodes. */
+SIM_SCENARIO(round, executions)
 {
 	struct gsock_flow_version first;
 
@@ -120,19 +121,19 @@ SIM_SCENARIO(round, lives)
 	round_settle();
 	sim_kill(m[0].proc);
 	round_settle();
-	SIM_CHECK(same_life(m[1].version, first) && m[1].out[0] == 9);
+	SIM_CHECK(same_execution(m[1].version, first) && m[1].out[0] == 9);
 	sim_cut(sim_node(0));
 	sim_cut(sim_node(2));
 	SIM_AWAIT(m[1].state, SIM_DETECT_MS);
 	SIM_CHECK(strstr(m[1].errmsg, "no quorum"));
 	sim_recover();
 	round_settle();
-	SIM_CHECK(same_life(m[1].version, first) && m[1].out[0] == 9);
+	SIM_CHECK(same_execution(m[1].version, first) && m[1].out[0] == 9);
 	sim_cut(sim_node(1));
 	sim_run(CHANGE_MS);
 	sim_heal(sim_node(1));
 	round_settle();
-	SIM_CHECK(!same_life(m[1].version, first) && m[1].out[0] == 3);
+	SIM_CHECK(!same_execution(m[1].version, first) && m[1].out[0] == 3);
 }
 
 /* F5: the oldest member returns with stale values, after the others have gone on. */

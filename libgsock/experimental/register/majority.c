@@ -138,10 +138,10 @@ void majority_send(struct register_op *op)
 		op->reg, op->propagate ? MAJORITY_PROPAGATE : MAJORITY_QUERY);
 	struct register_entry blank = {};
 
-	/* The configurations of another life mean nothing in this one. */
-	if (m->known_life != op->reg->life)
+	/* The configurations of another era mean nothing in this one. */
+	if (m->known_era != op->reg->era)
 		m->known = (struct majority_config){};
-	m->known_life = op->reg->life;
+	m->known_era = op->reg->era;
 
 	/* A reply must show the replica's own tag, and not one that was found earlier. */
 	strcpy(blank.key, op->entry.key);

@@ -57,13 +57,13 @@ struct majority_peer {
 };
 
 /**
- * struct majority - the state of a handle; a client has only @known and @known_life
+ * struct majority - the state of a handle; a client has only @known and @known_era
  * @known: what the operations of this handle use. It comes from datagrams, which may
  *	be out of order, and so never affects @config.
- * @known_life: the life to which @known belongs
+ * @known_era: the era to which @known belongs
  * @config: what this server has learned from the servers. A replica votes for @config.next.
  * @replicas: the size that configurations are to have
- * @born: the precedence of this life, from the @position at which it began
+ * @born: the precedence of this era, from the @position at which it began
  * @position: the place in the order of safe messages: the epoch, and then the view's
  *	sequence number with a count of the hellos and proposals that were accepted
  * @proposed: this server has made a proposal at @position
@@ -84,7 +84,7 @@ struct majority_peer {
  */
 struct majority {
 	struct majority_config known;
-	uint64_t known_life;
+	uint64_t known_era;
 	struct majority_config config;
 	unsigned int replicas;
 	struct register_tag born;

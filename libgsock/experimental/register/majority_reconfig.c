@@ -23,7 +23,7 @@
 #define PART_MS 5
 /* The low bits of a position that count the hellos and proposals of a view. */
 #define POSITION_COUNT_BITS 20
-/* Set in the precedence of a life that has begun in a cluster. */
+/* Set in the precedence of an era that has begun in a cluster. */
 #define BORN_IN_CLUSTER (1ULL << 63)
 /* The costs of a candidate for a configuration; see cost(). */
 #define COST_NEW_REPLICA 1
@@ -43,7 +43,7 @@ struct state {
 	unsigned int flags;
 	uint64_t id;
 	struct register_tag position;
-	uint64_t life;
+	uint64_t era;
 	struct register_tag born;
 	unsigned int replicas;
 	struct majority_config config;
@@ -56,7 +56,7 @@ static struct state own_state(const struct majority *m, unsigned int flags)
 		.flags = flags,
 		.id = m->reg->id,
 		.position = m->position,
-		.life = m->reg->life,
+		.era = m->reg->era,
 		.born = m->born,
 		.replicas = m->replicas,
 		.config = m->config,
@@ -84,7 +84,7 @@ static bool send_state(struct majority *m, const struct state *s, int order)
 	put_num(&b, s->id, 8);
 	put_num(&b, s->position.counter, 8);
 	put_num(&b, s->position.writer, 8);
-	put_num(&b, s->life, 8);
+	put_num(&b, s->era, 8);
 	put_num(&b, s->born.counter, 8);
 	put_num(&b, s->born.writer, 8);
 	put_num(&b, s->replicas, 1);
@@ -107,7 +107,7 @@ static bool get_state(struct rbuf *b, struct state *s)
 	s->id = get_num(b, 8);
 	s->position.counter = get_num(b, 8);
 	s->position.writer = get_num(b, 8);
-	s->life = get_num(b, 8);
+	s->era = get_num(b, 8);
 	s->born.counter = get_num(b, 8);
 	s->born.writer = get_num(b, 8);
 	s->replicas = get_num(b, 1);
@@ -116,8 +116,8 @@ static bool get_state(struct rbuf *b, struct state *s)
 	if (b->failed || !s->id || s->replicas > GSOCK_REGISTER_REPLICAS_MAX)
 		return false;
 
-	/* A server has both a life and a configuration, or neither. */
-	return (s->life != 0) == (s->config.number != 0);
+	/* A server has both an era and a configuration, or neither. */
+	return (s->era != 0) == (s->config.number != 0);
 }
 
 static void send_part(struct kit_timer *timer)
@@ -291,8 +291,8 @@ static void propose(struct majority *m)
 }
 
 /*
- * Return the precedence of a life that this server founds now. In a cluster, a later life
- * is higher. A standalone node cannot know of the cluster that it will join, so its lives
+ * Return the precedence of an era that this server founds now. In a cluster, a later era
+ * is higher. A standalone node cannot know of the cluster that it will join, so its eras
  * are below those of a cluster, and among standalone nodes the older is the higher (RG7).
  */
 static struct register_tag precedence(const struct majority *m)
@@ -304,7 +304,7 @@ static struct register_tag precedence(const struct majority *m)
 		return born;
 	}
 
-	/* A forced life ranks just above the one that it replaces. */
+	/* A forced era ranks just above the one that it replaces. */
 	born = m->born;
 	if (!born.counter)
 		born.counter = INT64_MAX - m->position.counter;
@@ -312,8 +312,8 @@ static struct register_tag precedence(const struct majority *m)
 	return born;
 }
 
-/* Propose a new life whose only replica is this server, with its registers (RG3). */
-static void majority_init(struct gsock_register *r, uint64_t life,
+/* Propose a new era whose only replica is this server, with its registers (RG3). */
+static void majority_init(struct gsock_register *r, uint64_t era,
 			  unsigned int replicas)
 {
 	struct majority *m = r->state;
@@ -323,19 +323,19 @@ static void majority_init(struct gsock_register *r, uint64_t life,
 	if (!m->settled || m->proposed)
 		return;
 
-	/* A life is replaced only if it has lost its majority. */
-	if (r->life && !lacking(m))
+	/* An era is replaced only if it has lost its majority. */
+	if (r->era && !lacking(m))
 		return;
 
-	/* A member that has sent no hello may have the registers, so a first life waits. */
-	if (!r->life && !all_present(m))
+	/* A member that has sent no hello may have the registers, so a first era waits. */
+	if (!r->era && !all_present(m))
 		return;
 
 	/* If a replica is left, it must be the founder, so that its registers survive. */
 	if (present(m, cur) && !majority_bit(cur, r->id))
 		return;
 
-	s.life = life;
+	s.era = era;
 	s.born = precedence(m);
 	if (replicas)
 		s.replicas = replicas;
@@ -360,21 +360,21 @@ static void learn(struct majority *m, const struct majority_config *c)
 	vote(m);
 }
 
-/* Enter the life of @s if that has a higher precedence than this server's (RG3). */
-static void learn_life(struct majority *m, const struct state *s)
+/* Enter the era of @s if that has a higher precedence than this server's (RG3). */
+static void learn_era(struct majority *m, const struct state *s)
 {
 	struct gsock_register *r = m->reg;
 	bool founder = s->config.number == 1 &&
 		       majority_bit(&s->config.cur, r->id);
 
-	if (!s->life || register_tag_cmp(s->born, m->born) <= 0)
+	if (!s->era || register_tag_cmp(s->born, m->born) <= 0)
 		return;
 
-	/* Otherwise an old value with a high tag could replace a value of the new life. */
+	/* Otherwise an old value with a high tag could replace a value of the new era. */
 	if (!founder)
 		register_clear(&r->table);
 
-	r->life = s->life;
+	r->era = s->era;
 	m->born = s->born;
 	m->replicas = s->replicas;
 	m->config = (struct majority_config){};
@@ -504,8 +504,8 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	if (!get_state(&b, &s) || !admit(m, msg, &s))
 		return;
 
-	learn_life(m, &s);
-	if (s.life == r->life) {
+	learn_era(m, &s);
+	if (s.era == r->era) {
 		learn(m, &s.config);
 		copy_and_install(m, &s, &b);
 	}
@@ -612,7 +612,7 @@ static const char *waits_for(const struct majority *m)
 		return "this node has no quorum; see 'gsockctl status'";
 	if (!m->settled)
 		return "waits for the other servers";
-	if (!m->reg->life)
+	if (!m->reg->era)
 		return "not initialized: if the memory is new or all its "
 		       "servers have stopped, run 'gsock register init'";
 	if (m->leaving && !m->config.next.n && !lacking(m))
@@ -629,7 +629,7 @@ static void majority_describe(struct gsock_register *r,
 	const char *text = waits_for(m);
 
 	info->replica = majority_includes(c, r->id);
-	info->available = r->life && !set && !m->suspended;
+	info->available = r->era && !set && !m->suspended;
 
 	if (text)
 		snprintf(info->text, sizeof(info->text), "%s", text);

@@ -8,8 +8,8 @@
 #define RESEND_MAX_MS 250
 /* How long a server works on a phase of a client. */
 #define PROXY_MS 5000
-/* This bit makes a random life differ from 0 and from REGISTER_FIXED_LIFE. */
-#define RANDOM_LIFE_BIT 2
+/* This bit makes a random era differ from 0 and from REGISTER_FIXED_ERA. */
+#define RANDOM_ERA_BIT 2
 
 /* The flags of REGISTER_MSG_REQUEST, and those of REGISTER_MSG_RESULT. */
 enum { REQUEST_PROPAGATE = 1, REQUEST_CREATES = 2 };
@@ -46,7 +46,7 @@ static void finish(struct register_op *op, int err)
 static int failure(const struct register_op *op)
 {
 	struct gsock_register *r = op->reg;
-	uint64_t life = r->server ? r->life : r->reported;
+	uint64_t era = r->server ? r->era : r->reported;
 
 	/* Whatever the cause, a write that has been sent may still take effect (RG1). */
 	if (op->kind == REGISTER_WRITE && op->propagate)
@@ -61,12 +61,12 @@ static int failure(const struct register_op *op)
 		return kit_fail(r->loop, -ETIMEDOUT,
 				"the servers have not agreed in time; see "
 				"'gsock register status'");
-	if (r->quorums && !life)
+	if (r->quorums && !era)
 		return kit_fail(r->loop, -ENODATA,
 				"the servers have no registers: if the memory "
 				"is new or all its servers have stopped, run "
 				"'gsock register init'");
-	if (op->life && op->life != life)
+	if (op->era && op->era != era)
 		return kit_fail(r->loop, -ESTALE,
 				"the memory was initialized again, and may "
 				"have lost writes: open it again");
@@ -98,7 +98,7 @@ void register_expire_all(struct gsock_register *r)
 
 /* ---- phases ---- */
 
-/* The header has the life to replace, so a repeated request does nothing. */
+/* The header has the era to replace, so a repeated request does nothing. */
 static void send_init(struct register_op *op)
 {
 	struct gsock_register *r = op->reg;
@@ -111,8 +111,8 @@ static void send_init(struct register_op *op)
 	 */
 	if (!op->complete)
 		op->complete = kit_cluster(r->loop) != KIT_INCOMPLETE;
-	allowed = op->force || (!r->life && op->complete);
-	if (!allowed && r->quorums && !r->life) {
+	allowed = op->force || (!r->era && op->complete);
+	if (!allowed && r->quorums && !r->era) {
 		finish(op, kit_fail(r->loop, -EHOSTDOWN,
 				    "nodes are absent, and may have the "
 				    "registers: reconnect them (see 'gsockctl "
@@ -124,17 +124,17 @@ static void send_init(struct register_op *op)
 	/* A request that is not allowed only asks for the reports of the servers. */
 	b = register_datagram(r,
 			      allowed ? REGISTER_MSG_INIT : REGISTER_MSG_PROBE);
-	put_num(&b, op->life, 8);
+	put_num(&b, op->era, 8);
 	put_num(&b, op->replicas, 1);
 	register_send(r, NULL, &b);
 }
 
-/* Have any server carry out the phase. One of another life sends its report instead. */
+/* Have any server carry out the phase. One of another era sends its report instead. */
 static void send_request(struct register_op *op)
 {
 	struct gsock_register *r = op->reg;
-	struct wbuf b = register_datagram(r, r->life ? REGISTER_MSG_REQUEST :
-						       REGISTER_MSG_PROBE);
+	struct wbuf b = register_datagram(r, r->era ? REGISTER_MSG_REQUEST :
+						      REGISTER_MSG_PROBE);
 	unsigned int flags = 0;
 
 	if (op->propagate)
@@ -151,7 +151,7 @@ static void send_request(struct register_op *op)
 /* Return whether @r runs its phases itself, and does not have a server run them. */
 static bool runs_phases(const struct gsock_register *r)
 {
-	return r->server || (r->life && r->quorums->direct);
+	return r->server || (r->era && r->quorums->direct);
 }
 
 /* Send the current attempt, for the first time or again. */
@@ -166,14 +166,14 @@ static void resend(struct kit_timer *timer)
 			MAX(r->resend_ms, MIN(age / 4, RESEND_MAX_MS)));
 
 	/*
-	 * An attempt gets its state when it is first sent within a life. The extra byte
+	 * An attempt gets its state when it is first sent within an era. The extra byte
 	 * avoids a size of 0. Without memory, the next call tries again.
 	 */
-	if (!op->life)
-		op->life = r->life;
+	if (!op->era)
+		op->era = r->era;
 	if (op->state)
 		op->sends++;
-	else if (r->life)
+	else if (r->era)
 		op->state = calloc(1, r->quorums->op_size + 1);
 
 	if (op->kind == REGISTER_INIT) {
@@ -181,8 +181,8 @@ static void resend(struct kit_timer *timer)
 		return;
 	}
 
-	/* An operation stays within its life, since the next may have lost writes (RG3). */
-	if (op->life != r->life) {
+	/* An operation stays within its era, since the next may have lost writes (RG3). */
+	if (op->era != r->era) {
 		finish(op, failure(op));
 		return;
 	}
@@ -221,7 +221,7 @@ struct register_op *register_find(struct gsock_register *r, uint64_t serial)
 	struct register_op *op;
 
 	TAILQ_FOREACH(op, &r->ops, link) {
-		bool awaits_replies = op->state && op->life == r->life &&
+		bool awaits_replies = op->state && op->era == r->era &&
 				      op->kind != REGISTER_INIT;
 
 		if (op->serial == serial && awaits_replies)
@@ -284,7 +284,7 @@ void register_phase_done(struct register_op *op, bool stable)
 	bool read = op->kind == REGISTER_READ;
 	bool absent = !op->entry.tag.counter;
 
-	r->reported = r->life;
+	r->reported = r->era;
 
 	if (op->kind == REGISTER_PROXY) {
 		send_result(op, stable);
@@ -423,7 +423,7 @@ int gsock_register_start_init(struct gsock_register *r, unsigned int replicas,
 			      gsock_register_fn *done, void *arg)
 {
 	struct register_op op = { .kind = REGISTER_INIT,
-				  .life = kit_random(r->loop) | RANDOM_LIFE_BIT,
+				  .era = kit_random(r->loop) | RANDOM_ERA_BIT,
 				  .replicas = replicas,
 				  .force = force,
 				  .done = done,
@@ -436,7 +436,7 @@ int gsock_register_start_init(struct gsock_register *r, unsigned int replicas,
 	return register_start_op(r, &op, timeout_ms);
 }
 
-void register_init_reported(struct gsock_register *r, uint64_t life,
+void register_init_reported(struct gsock_register *r, uint64_t era,
 			    bool available)
 {
 	struct register_op *op;
@@ -447,10 +447,10 @@ void register_init_reported(struct gsock_register *r, uint64_t life,
 	if (!op)
 		return;
 
-	if (op->life == life) {
-		/* The client that has begun a life may enter it. */
+	if (op->era == era) {
+		/* The client that has begun an era may enter it. */
 		if (!r->server)
-			r->life = life;
+			r->era = era;
 		finish(op, 0);
 	} else if (available || !op->force) {
 		/* Not even force replaces a memory that has a quorum. */

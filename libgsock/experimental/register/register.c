@@ -48,7 +48,7 @@ struct wbuf register_datagram(const struct gsock_register *r, unsigned int type)
 	struct wbuf b = {};
 
 	put_num(&b, type, 1);
-	put_num(&b, r->life, 8);
+	put_num(&b, r->era, 8);
 	return b;
 }
 
@@ -79,7 +79,7 @@ void register_send_any(struct gsock_register *r, struct wbuf *b)
 void register_describe(struct gsock_register *r, struct register_info *info)
 {
 	*info = (struct register_info){ .quorums = r->quorums,
-					.life = r->life,
+					.era = r->era,
 					.registers = r->table.count };
 	r->quorums->describe(r, info);
 }
@@ -99,9 +99,9 @@ static void send_info(struct gsock_register *r, struct kit_addr to)
 }
 
 static void receive_info(struct gsock_register *r, struct kit_addr from,
-			 uint64_t life, struct rbuf *b)
+			 uint64_t era, struct rbuf *b)
 {
-	struct register_info info = { .life = life };
+	struct register_info info = { .era = era };
 
 	info.quorums = find_quorums(get_text(b, GROUP_LABEL_MAX));
 	info.replica = get_num(b, 1);
@@ -114,39 +114,39 @@ static void receive_info(struct gsock_register *r, struct kit_addr from,
 	/* A client learns the quorum system from the first report. */
 	if (!r->quorums && !set_quorums(r, info.quorums))
 		return;
-	r->reported = life;
+	r->reported = era;
 
-	/* A client keeps its first life, since a later one may lack writes (RG3). */
-	if (!r->server && !r->life && life && info.quorums == r->quorums) {
-		r->life = life;
+	/* A client keeps its first era, since a later one may lack writes (RG3). */
+	if (!r->server && !r->era && era && info.quorums == r->quorums) {
+		r->era = era;
 		register_restart_all(r);
 	}
 
 	if (r->on_info)
 		r->on_info(r, from, &info);
-	if (life)
-		register_init_reported(r, life, info.available);
+	if (era)
+		register_init_reported(r, era, info.available);
 }
 
 static void receive_init(struct gsock_register *r, struct rbuf *b)
 {
-	uint64_t life = get_num(b, 8);
+	uint64_t era = get_num(b, 8);
 	unsigned int replicas = get_num(b, 1);
 
-	if (!rbuf_done(b) || !life || replicas > GSOCK_REGISTER_REPLICAS_MAX)
+	if (!rbuf_done(b) || !era || replicas > GSOCK_REGISTER_REPLICAS_MAX)
 		return;
 
-	if (life != r->life && r->quorums->init)
-		r->quorums->init(r, life, replicas);
+	if (era != r->era && r->quorums->init)
+		r->quorums->init(r, era, replicas);
 }
 
 static void on_datagram(void *arg, const struct kit_msg *msg)
 {
 	struct rbuf b = rbuf_of(msg->data, msg->len);
 	unsigned int type = get_num(&b, 1);
-	uint64_t life = get_num(&b, 8);
+	uint64_t era = get_num(&b, 8);
 	struct gsock_register *r = arg;
-	bool same_life = life == r->life;
+	bool same_era = era == r->era;
 
 	if (r->server && r->quorums->foreign && r->quorums->foreign(r, msg))
 		return;
@@ -154,12 +154,12 @@ static void on_datagram(void *arg, const struct kit_msg *msg)
 		return;
 
 	if (type == REGISTER_MSG_INFO) {
-		receive_info(r, msg->from, life, &b);
+		receive_info(r, msg->from, era, &b);
 		return;
 	}
 
-	/* The messages of operations count only within one life (RG3). */
-	if (type >= REGISTER_MSG_REQUEST && life && same_life) {
+	/* The messages of operations count only within one era (RG3). */
+	if (type >= REGISTER_MSG_REQUEST && era && same_era) {
 		if (type < REGISTER_MSG_QUORUMS)
 			register_proxy(r, msg->from, type, &b);
 		else if (r->quorums->datagram &&
@@ -171,7 +171,7 @@ static void on_datagram(void *arg, const struct kit_msg *msg)
 	/* To all other datagrams, including probes, a server replies with its report. */
 	if (!r->server)
 		return;
-	if (type == REGISTER_MSG_INIT && same_life)
+	if (type == REGISTER_MSG_INIT && same_era)
 		receive_init(r, &b);
 	if (!r->error)
 		send_info(r, msg->from);
@@ -301,7 +301,7 @@ static int create(struct gsock_loop *loop, const char *name,
 	r->id = kit_random(loop) ?: 1;
 	r->serial = kit_random(loop);
 	if (r->server && !quorums->init)
-		r->life = REGISTER_FIXED_LIFE;
+		r->era = REGISTER_FIXED_ERA;
 	if (!r->resend_ms)
 		r->resend_ms = PROBE_MS;
 	TAILQ_INIT(&r->ops);

@@ -81,8 +81,8 @@ static inline bool register_full(const struct register_table *t)
 	return t->count >= GSOCK_REGISTER_COUNT_MAX;
 }
 
-/* The life of a memory whose quorum system needs no initialization. */
-#define REGISTER_FIXED_LIFE 1
+/* The era of a memory whose quorum system needs no initialization. */
+#define REGISTER_FIXED_ERA 1
 
 /* ---- operations (op.c) ---- */
 
@@ -106,8 +106,8 @@ enum register_kind {
  * @state: register_quorums.op_size bytes, which are zeroed for each attempt
  * @link: in @reg->ops
  * @kind: what the operation does
- * @life: the life in which the operation was first sent, or 0; for REGISTER_INIT, the
- *	life to begin
+ * @era: the era in which the operation was first sent, or 0; for REGISTER_INIT, the
+ *	era to begin
  * @value: the value of a write
  * @len: bytes in @value
  * @replicas: of REGISTER_INIT
@@ -132,7 +132,7 @@ struct register_op {
 	void *state;
 	TAILQ_ENTRY(register_op) link;
 	enum register_kind kind;
-	uint64_t life;
+	uint64_t era;
 	uint8_t value[GSOCK_REGISTER_VALUE_MAX];
 	uint16_t len;
 	uint8_t replicas;
@@ -166,14 +166,14 @@ void register_restart_all(struct gsock_register *r);
 /* For register.c: handle a request, a result or a report, and end all operations. */
 void register_proxy(struct gsock_register *r, struct kit_addr from,
 		    unsigned int type, struct rbuf *b);
-void register_init_reported(struct gsock_register *r, uint64_t life,
+void register_init_reported(struct gsock_register *r, uint64_t era,
 			    bool available);
 void register_expire_all(struct gsock_register *r);
 void register_free_ops(struct gsock_register *r);
 
 /* ---- the handle (register.c) ---- */
 
-/* A datagram begins with a type of 1 byte, and the sender's life of 8 bytes. */
+/* A datagram begins with a type of 1 byte, and the sender's era of 8 bytes. */
 enum register_type {
 	REGISTER_MSG_PROBE,
 	REGISTER_MSG_INFO,
@@ -189,7 +189,7 @@ enum register_type {
  * @available: as far as the server knows, the memory has a quorum
  * @text: one line for the operator: the state, or what the server waits for
  * @quorums: the quorum system; this and the following are set by the common code
- * @life: see struct gsock_register
+ * @era: see struct gsock_register
  * @registers: entries in the server's table
  */
 struct register_info {
@@ -197,7 +197,7 @@ struct register_info {
 	bool available;
 	char text[200];
 	const struct register_quorums *quorums;
-	uint64_t life;
+	uint64_t era;
 	unsigned int registers;
 };
 
@@ -218,12 +218,12 @@ struct register_info {
  *	failed. The state stays allocated, but no other callback follows.
  * @view: a view of the datagram group. Without this callback, views are not read.
  * @send: send an attempt at a phase, for the first time or again. It may complete the
- *	phase at once. Runs only while the handle has a life.
- * @datagram: a datagram of this life, with a type from REGISTER_MSG_QUORUMS on
+ *	phase at once. Runs only while the handle has an era.
+ * @datagram: a datagram of this era, with a type from REGISTER_MSG_QUORUMS on
  * @foreign: sees each datagram of a server first, and returns true if it has consumed it
- * @init: an operator wants to replace the current life, which may be 0, by @life. Do so
+ * @init: an operator wants to replace the current era, which may be 0, by @era. Do so
  *	unless the memory is available. The request is repeated until a server reports
- *	@life, or that the memory is available. Without this callback, the life is 1.
+ *	@era, or that the memory is available. Without this callback, the era is 1.
  * @leave: hand the registers over, and then call register_closed() with -ESHUTDOWN.
  *	Without this callback, a server leaves at once.
  * @describe: fill in @info, which is zeroed
@@ -245,7 +245,7 @@ struct register_quorums {
 	void (*datagram)(struct gsock_register *r, struct kit_addr from,
 			 unsigned int type, struct rbuf *b);
 	bool (*foreign)(struct gsock_register *r, const struct kit_msg *msg);
-	void (*init)(struct gsock_register *r, uint64_t life,
+	void (*init)(struct gsock_register *r, uint64_t era,
 		     unsigned int replicas);
 	void (*leave)(struct gsock_register *r);
 	void (*describe)(struct gsock_register *r, struct register_info *info);
@@ -261,15 +261,15 @@ extern const struct register_quorums timed_quorums;
  * @state: see register_quorums.size
  * @server: the handle is a server
  * @id: a random number other than 0, which outlasts changes of the addresses
- * @life: a random number that names an initialization of the memory; 0 while none is
+ * @era: a random number that names an initialization of the memory; 0 while none is
  *	known. The quorum system sets that of a server, and clears the table if need
- *	be. Operations of another life fail, and datagrams of another life are dropped.
+ *	be. Operations of another era fail, and datagrams of another era are dropped.
  * @resend_ms: the least time until an attempt is sent again
  * @dgram: member or client of the datagram group
  * @ordered: member of the ordinary group, or NULL
  * @table: the registers of a server
  * @quorums: the quorum system; NULL until a client has heard from a server
- * @reported: the life that a server has last reported to a client
+ * @reported: the era that a server has last reported to a client
  * @ordered_name: the name of the ordinary group
  * @error: see gsock_register_state()
  * @reason: describes @error
@@ -284,7 +284,7 @@ struct gsock_register {
 	void *state;
 	bool server;
 	uint64_t id;
-	uint64_t life;
+	uint64_t era;
 	unsigned int resend_ms;
 	struct kit_sock *dgram;
 	struct kit_sock *ordered;

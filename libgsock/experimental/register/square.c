@@ -306,7 +306,7 @@ static void on_message(void *arg, const struct kit_msg *msg)
 {
 	struct rbuf b = rbuf_of(msg->data, msg->len);
 	struct request q = { .type = get_num(&b, 1) };
-	uint64_t life = get_num(&b, 8);
+	uint64_t era = get_num(&b, 8);
 	uint64_t epoch = get_num(&b, 8);
 	uint64_t seq = get_num(&b, 8);
 	struct gsock_register *r = arg;
@@ -323,7 +323,7 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	 */
 	if (q.type >= SQUARE_OFFER) {
 		if (same_view && get_num(&b, 4) == s->number)
-			square_receive_change(s, msg, q.type, life, &b);
+			square_receive_change(s, msg, q.type, era, &b);
 		return;
 	}
 
@@ -331,7 +331,7 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	 * A request is valid only in its view. Otherwise a propagation could complete
 	 * without the server that has taken over a dead zone on its way (SQ3).
 	 */
-	if (!same_view || life != r->life)
+	if (!same_view || era != r->era)
 		return;
 	if (q.type < SQUARE_THWART || !parse_request(&b, &q))
 		return;

@@ -82,10 +82,10 @@ struct square_passage {
  * @claimed: a claim has won
  * @frozen: this server is a donor of that claim
  * @offered: this server has offered its zone during this second
- * @claim: the zone that this server has claimed, if @life is not 0
- * @life: the life of the table that would result
+ * @claim: the zone that this server has claimed, if @era is not 0
+ * @era: the era of the table that would result
  * @missing: donors of @claim whose registers have not arrived
- * @reports: members that have told what they have kept, and are of no other life
+ * @reports: members that have told what they have kept, and are of no other era
  * @owners: those of them that have kept the same as this server
  */
 struct square_change {
@@ -95,7 +95,7 @@ struct square_change {
 	bool frozen;
 	bool offered;
 	struct square_zone claim;
-	uint64_t life;
+	uint64_t era;
 	unsigned int missing;
 	unsigned int reports;
 	unsigned int owners;
@@ -159,9 +159,9 @@ const struct square_zone *square_zone_at(const struct square *s, uint32_t x,
 					 uint32_t y);
 /* Offer half of this server's zone to a spare. */
 void square_expand(struct square *s);
-/* Handle a message from SQUARE_OFFER on, whose sender has the life @life. */
+/* Handle a message from SQUARE_OFFER on, whose sender has the era @era. */
 void square_receive_change(struct square *s, const struct kit_msg *msg,
-			   unsigned int type, uint64_t life, struct rbuf *b);
+			   unsigned int type, uint64_t era, struct rbuf *b);
 /* Mark the zones of the @count members in @left as dead, and begin a view. */
 void square_new_view(struct square *s, const struct group_member *left,
 		     unsigned int count);
@@ -169,8 +169,7 @@ void square_new_view(struct square *s, const struct group_member *left,
 void square_rejoin(struct square *s);
 void square_tick(struct kit_timer *timer);
 /* See struct register_quorums. */
-void square_init(struct gsock_register *r, uint64_t life,
-		 unsigned int replicas);
+void square_init(struct gsock_register *r, uint64_t era, unsigned int replicas);
 void square_leave(struct gsock_register *r);
 void square_describe(struct gsock_register *r, struct register_info *info);
 

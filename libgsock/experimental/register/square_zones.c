@@ -184,7 +184,7 @@ static void publish(struct square *s, bool claimed)
 	const struct square_zone *z, *claim = &s->change.claim;
 	struct wbuf b = square_message(s, SQUARE_TABLE);
 
-	put_num(&b, claimed ? s->change.life : s->reg->life, 8);
+	put_num(&b, claimed ? s->change.era : s->reg->era, 8);
 
 	/* Without a table, the claim is the whole torus. */
 	if (claimed && !s->nzones)
@@ -205,10 +205,10 @@ static void publish(struct square *s, bool claimed)
 	square_send(s, NULL, GROUP_ORDER_SAFE, &b);
 }
 
-/* Claim @zone for a table of @life. For a new life or without a table, all are donors. */
-static void claim(struct square *s, struct square_zone zone, uint64_t life)
+/* Claim @zone for a table of @era. For a new era or without a table, all are donors. */
+static void claim(struct square *s, struct square_zone zone, uint64_t era)
 {
-	bool all = life != s->reg->life || !s->nzones;
+	bool all = era != s->reg->era || !s->nzones;
 	struct wbuf b;
 	int donors;
 
@@ -220,7 +220,7 @@ static void claim(struct square *s, struct square_zone zone, uint64_t life)
 
 	s->change.due = true;
 	s->change.claim = zone;
-	s->change.life = life;
+	s->change.era = era;
 	s->change.missing = donors;
 
 	/* Without donors there is nothing to collect, so the table can follow at once. */
@@ -239,21 +239,21 @@ static void claim(struct square *s, struct square_zone zone, uint64_t life)
 
 /*
  * Return whether this server must send its registers to the claimant of @zone, who has the
- * life @life. With @all, the claim names all other servers as donors.
+ * era @era. With @all, the claim names all other servers as donors.
  */
 static bool is_donor(struct square *s, const struct square_zone *zone, bool all,
-		     uint64_t life)
+		     uint64_t era)
 {
 	if (!all)
 		return s->own && mark_donors(s, zone) > 0 && s->own->donor;
 
-	/* A claimant without a life was not forced, and must not replace a life (SQ7). */
-	if (!life && s->reg->life)
+	/* A claimant without an era was not forced, and must not replace an era (SQ7). */
+	if (!era && s->reg->era)
 		return false;
 	return zone->id != s->reg->id;
 }
 
-static void receive_claim(struct square *s, struct kit_addr from, uint64_t life,
+static void receive_claim(struct square *s, struct kit_addr from, uint64_t era,
 			  struct rbuf *b)
 {
 	bool all = get_num(b, 1);
@@ -274,7 +274,7 @@ static void receive_claim(struct square *s, struct kit_addr from, uint64_t life,
 
 	zone = zone_around(start % AREA, depth);
 	zone.id = id;
-	if (!is_donor(s, &zone, all, life))
+	if (!is_donor(s, &zone, all, era))
 		return;
 
 	/* Handle no request until the next table, so that the copy stays complete (SQ5). */
@@ -371,7 +371,7 @@ static void fill_vacancy(struct square *s)
 		s->change.due = true;
 		if (spare == (int)s->rank)
 			claim(s, vacant ? *vacant : second_half(s->zones),
-			      s->reg->life);
+			      s->reg->era);
 		return;
 	}
 
@@ -379,7 +379,7 @@ static void fill_vacancy(struct square *s)
 	if (vacant && smallest) {
 		s->change.due = true;
 		if (smallest == s->own)
-			claim(s, parent(smallest), s->reg->life);
+			claim(s, parent(smallest), s->reg->era);
 	}
 }
 
@@ -394,7 +394,7 @@ static void repair(struct square *s)
 {
 	/* While a column has no server, the registers may be the last copy (SQ11). */
 	bool needed = s->reg->table.count && !available(s);
-	bool has_or_claims_zone = s->own || s->change.life;
+	bool has_or_claims_zone = s->own || s->change.era;
 
 	if (s->leaving && !has_or_claims_zone && !needed) {
 		register_closed(s->reg, -ESHUTDOWN);
@@ -405,7 +405,7 @@ static void repair(struct square *s)
 
 	/* A server that has returned takes its zone back, if nobody has taken it over (SQ7). */
 	if (s->own && s->own->state == SQUARE_DEAD) {
-		claim(s, *s->own, s->reg->life);
+		claim(s, *s->own, s->reg->era);
 		return;
 	}
 
@@ -465,9 +465,9 @@ static void receive_offer(struct square *s, struct kit_addr from)
 			return;
 
 		if (!s->own && z->depth < SQUARE_DEPTH_MAX)
-			claim(s, second_half(z), s->reg->life);
+			claim(s, second_half(z), s->reg->era);
 		else if (can_merge(s, z) && s->own == z - 1)
-			claim(s, parent(z), s->reg->life);
+			claim(s, parent(z), s->reg->era);
 	}
 }
 
@@ -512,7 +512,7 @@ void square_rejoin(struct square *s)
 {
 	const struct square_zone *z;
 
-	/* Remember the owners. If they all return, they can continue the life. */
+	/* Remember the owners. If they all return, they can continue the era. */
 	if (s->own) {
 		s->nkept = s->nzones;
 		for_each_zone(z, s)
@@ -535,13 +535,13 @@ static void report_kept(struct square *s)
 	square_send(s, NULL, GROUP_ORDER_SAFE, &b);
 }
 
-static void receive_kept(struct square *s, uint64_t life, struct rbuf *b)
+static void receive_kept(struct square *s, uint64_t era, struct rbuf *b)
 {
 	uint64_t kept = get_num(b, 8);
-	bool other_life = life && life != s->reg->life;
+	bool other_era = era && era != s->reg->era;
 	bool all_reported, all_owners;
 
-	if (!rbuf_done(b) || !s->kept || other_life)
+	if (!rbuf_done(b) || !s->kept || other_era)
 		return;
 
 	s->change.reports++;
@@ -555,7 +555,7 @@ static void receive_kept(struct square *s, uint64_t life, struct rbuf *b)
 	all_reported = s->change.reports == s->nmembers;
 	all_owners = s->change.owners == s->nkept;
 	if (all_reported && all_owners && settled(s))
-		claim(s, whole_torus(), s->reg->life);
+		claim(s, whole_torus(), s->reg->era);
 }
 
 /* ---- tables ---- */
@@ -587,18 +587,18 @@ static bool parse_zones(struct rbuf *b, struct square_zone *zones, size_t count)
 	return rbuf_done(b) && (!count || start == AREA);
 }
 
-/* Enter the @life of a table that @from has published. */
-static void enter_life(struct square *s, struct kit_addr from, uint64_t life)
+/* Enter the @era of a table that @from has published. */
+static void enter_era(struct square *s, struct kit_addr from, uint64_t era)
 {
 	struct gsock_register *r = s->reg;
-	bool founder = life == s->change.life &&
+	bool founder = era == s->change.era &&
 		       kit_addr_equal(from, s->members[s->rank]);
 
-	/* Otherwise an old value with a high tag could replace one of the new life (RG3). */
+	/* Otherwise an old value with a high tag could replace one of the new era (RG3). */
 	if (!founder)
 		register_clear(&r->table);
 
-	r->life = life;
+	r->era = era;
 	register_restart_all(r);
 }
 
@@ -626,7 +626,7 @@ static void receive_table(struct square *s, struct kit_addr from,
 			  struct rbuf *b)
 {
 	struct gsock_register *r = s->reg;
-	uint64_t life = get_num(b, 8);
+	uint64_t era = get_num(b, 8);
 	size_t count = b->len / ZONE_BYTES;
 	struct square_zone *zones = calloc(count + 1, sizeof(*zones));
 
@@ -634,13 +634,13 @@ static void receive_table(struct square *s, struct kit_addr from,
 		register_closed(r, kit_fail(r->loop, -ENOMEM, "out of memory"));
 		return;
 	}
-	if (!parse_zones(b, zones, count) || (count && !life)) {
+	if (!parse_zones(b, zones, count) || (count && !era)) {
 		free(zones);
 		return;
 	}
 
-	if (count && life != r->life)
-		enter_life(s, from, life);
+	if (count && era != r->era)
+		enter_era(s, from, era);
 	install_table(s, zones, count);
 
 	/* Without a table, find out whether all owners of the last one have returned (SQ13). */
@@ -664,14 +664,14 @@ static void receive_registers(struct square *s, struct rbuf *b)
 }
 
 void square_receive_change(struct square *s, const struct kit_msg *msg,
-			   unsigned int type, uint64_t life, struct rbuf *b)
+			   unsigned int type, uint64_t era, struct rbuf *b)
 {
 	if (type == SQUARE_TABLE && msg->safe)
 		receive_table(s, msg->from, b);
 	else if (type == SQUARE_CLAIM && msg->safe)
-		receive_claim(s, msg->from, life, b);
+		receive_claim(s, msg->from, era, b);
 	else if (type == SQUARE_KEPT && msg->safe)
-		receive_kept(s, life, b);
+		receive_kept(s, era, b);
 	else if (type == SQUARE_OFFER && rbuf_done(b))
 		receive_offer(s, msg->from);
 	else if (type == SQUARE_REGISTERS)
@@ -698,12 +698,12 @@ void square_new_view(struct square *s, const struct group_member *left,
 
 /* ---- the operator ---- */
 
-void square_init(struct gsock_register *r, uint64_t life, unsigned int replicas)
+void square_init(struct gsock_register *r, uint64_t era, unsigned int replicas)
 {
 	struct square *s = r->state;
 
 	if (settled(s) && !available(s))
-		claim(s, whole_torus(), life);
+		claim(s, whole_torus(), era);
 }
 
 void square_leave(struct gsock_register *r)
@@ -721,7 +721,7 @@ static const char *condition(struct square *s)
 		return "; this node has no quorum; see 'gsockctl status'";
 	if (!s->nzones && !s->number)
 		return "; waits for the table of zones";
-	if (!s->reg->life)
+	if (!s->reg->era)
 		return "; waits for 'gsock register init'";
 	if (!s->nzones)
 		return "; waits for all servers that had a zone: reconnect "

@@ -177,10 +177,10 @@ enum gsock_flow_aggregation {
 
 /**
  * struct gsock_flow_version - identifies the values of the shared flows
- * @epoch: with @seq, the life: the id of the view in which the shared flows last had to
- *	start from their initial values, because no member knew them. Never 0.
+ * @epoch: with @seq, the execution: the id of the view in which the shared flows last
+ *	had to start from their initial values, because no member knew them. Never 0.
  * @seq: see @epoch
- * @number: grows with each round and each view of that life
+ * @number: grows with each round and each view of that execution
  *
  * Compared field by field, versions grow as view ids do; see group(7).
  */
@@ -207,8 +207,8 @@ int gsock_flow_aggregation_parse(const char *text);
  * @name: any string but ""; the group is "flow:NAME"
  * @program: must outlive @flow
  * @aggregation: like @program, the same at all members
- * @changed: runs when an output, the life, gsock_flow_state() or gsock_flow_errmsg() may
- *	have changed; may be NULL
+ * @changed: runs when an output, the execution, gsock_flow_state() or gsock_flow_errmsg()
+ *	may have changed; may be NULL
  * @arg: the argument of @changed
  * @flow: receives the member, which the caller frees
  *

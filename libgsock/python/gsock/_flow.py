@@ -162,7 +162,7 @@ class Flow(Object, Receiver[Dict[str, Any]]):
 
     @property
     def version(self) -> Tuple[int, int, int]:
-        """Two numbers for the life, and the version within it; zeros without outputs."""
+        """The execution (two numbers), and the version in it; zeros without outputs."""
         version = self._loop.call(_version, self._handle)
         return version.epoch, version.seq, version.number
 
@@ -183,7 +183,7 @@ class Flow(Object, Receiver[Dict[str, Any]]):
 
     @operation
     def recv(self, *, timeout: Optional[float] = None) -> Steps[Dict[str, Any]]:
-        """Return the outputs, once they or the life differ from those last returned."""
+        """Return the outputs, once they or the execution differ from those last returned."""
 
         def news() -> Any:
             now = self.version[:2], self.outputs

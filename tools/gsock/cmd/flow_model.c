@@ -128,8 +128,8 @@ fail(struct run *run, const struct flow *f, const char *fmt, ...)
 }
 
 /*
- * Return whether two samples of one life satisfy the qualifier of @f (F7). A "same" flow
- * has one value per version, and an "up" flow does not fall as the version grows.
+ * Return whether two samples of one execution satisfy the qualifier of @f (F7). A "same"
+ * flow has one value per version, and an "up" flow does not fall as the version grows.
  */
 static bool qualifier_holds(const struct flow *f, const struct sample *old,
 			    const struct sample *now)
@@ -172,7 +172,7 @@ static void fail_qualifier(struct run *run, const struct flow *f,
 static bool compare(struct run *run, const struct flow *f,
 		    const struct sample *old, const struct sample *now)
 {
-	/* Qualifiers promise nothing across lives. */
+	/* Qualifiers promise nothing across executions. */
 	if (old->version.seq != now->version.seq)
 		return false;
 

@@ -24,7 +24,7 @@
  * @out: standard output, which is polled only for the end of its reader
  * @line: the incomplete line of @in
  * @len: its length, which may exceed what @line holds
- * @life: the last life that was printed
+ * @execution: the last execution that was printed
  * @printed: for each port, the last value that was printed; NULL for an input
  * @errmsg: the last gsock_flow_errmsg()
  */
@@ -36,7 +36,7 @@ struct run {
 	struct kit_watch out;
 	char line[LINE_BYTES];
 	size_t len;
-	char life[33];
+	char execution[33];
 	char **printed;
 	char errmsg[KIT_ERROR_MAX];
 };
@@ -190,9 +190,9 @@ static void print_json(struct run *run, struct gsock_flow_version version)
 	}
 
 	if (version.epoch)
-		json_add_text(obj, "life", run->life);
+		json_add_text(obj, "execution", run->execution);
 	else
-		json_object_object_add(obj, "life", NULL);
+		json_object_object_add(obj, "execution", NULL);
 	json_add_num(obj, "version", version.number);
 	json_object_object_add(obj, "outputs", outputs);
 	json_add_text(obj, "why", run->errmsg);
@@ -226,23 +226,24 @@ static void changed(void *arg)
 	struct run *run = arg;
 	struct gsock_flow_version version = gsock_flow_version(run->flow);
 	const char *errmsg = gsock_flow_errmsg(run->flow);
-	char life[sizeof(run->life)];
+	char execution[sizeof(run->execution)];
 
 	if (*errmsg && strcmp(errmsg, run->errmsg))
 		cmd_error(run->cmd, 0, "%s", errmsg);
 	snprintf(run->errmsg, sizeof(run->errmsg), "%s", errmsg);
 
-	/* Qualifiers hold only within a life, so the reader must learn of a new one. */
-	sprintf(life, "%016" PRIx64 "%016" PRIx64, version.epoch, version.seq);
-	if (version.epoch && strcmp(life, run->life)) {
-		strcpy(run->life, life);
+	/* Qualifiers hold only within an execution, so the reader must learn of a new one. */
+	sprintf(execution, "%016" PRIx64 "%016" PRIx64, version.epoch,
+		version.seq);
+	if (version.epoch && strcmp(execution, run->execution)) {
+		strcpy(run->execution, execution);
 		if (!run->cmd->json)
-			printf("@life=%s\n", life);
+			printf("@execution=%s\n", execution);
 	}
 
 	if (run->cmd->json)
 		print_json(run, version);
-	else if (*run->life)
+	else if (*run->execution)
 		print_changes(run);
 }
 
@@ -294,8 +295,8 @@ static int finish(struct run *run)
 		changed(run);
 	fflush(stdout);
 
-	/* A member that has never had a life has had no outputs. */
-	if (!*run->life)
+	/* A member that has never had an execution has had no outputs. */
+	if (!*run->execution)
 		return EX_OSERR;
 
 	/*

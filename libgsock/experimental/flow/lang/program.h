@@ -91,7 +91,7 @@ enum flow_kind {
  * @kind: how it gets its value
  * @index: in the program's @flows
  * @slot: in a state's @values
- * @initial: the value at the start of a life
+ * @initial: the value at the start of an execution
  * @guard: the guards around the assignment; a constant if there are none
  * @expr: the right side of the assignment
  * @next: the next local flow, shared flow, ticket or invariant in program order

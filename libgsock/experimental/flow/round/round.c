@@ -286,7 +286,7 @@ static int conclude(struct flow_round *r, struct part *p)
 		err = flow_values_copy(p->shared, shared, n);
 	}
 
-	/* If no member is fresh, all have the initial values, and a new life begins (F5). */
+	/* If no member is fresh, a new execution begins from the initial values (F5). */
 	if (!r->version.epoch)
 		r->version = (struct gsock_flow_version){ r->view.epoch,
 							  r->view.seq };

@@ -49,8 +49,9 @@ int flow_round_view(struct flow_round *r, const struct group_event *ev,
 /* After GROUP_RESUMED_REJOINED: keep the inputs, and otherwise be a new member. */
 int flow_round_rejoin(struct flow_round *r);
 /*
- * Give the inputs and the shared flows their initial values; life and version go on. All
- * members must do this after the same result, before their next flow_round_step().
+ * Give the inputs and the shared flows their initial values; the execution and the version
+ * go on. All members must do this after the same result, before their next
+ * flow_round_step().
  */
 int flow_round_reset(struct flow_round *r);
 /* Read a message. -EBADMSG is harmless: the message is invalid, and was ignored. */
@@ -69,7 +70,7 @@ int flow_round_tick(struct flow_round *r);
 const struct kit_addr *flow_round_hung(const struct flow_round *r);
 /* Return a shared flow that the last round would have left undefined, or NULL. */
 const struct flow *flow_round_stuck(const struct flow_round *r);
-/* Return the life and the version, which are zero unless the member is fresh. */
+/* Return the execution and the version, which are zero unless the member is fresh. */
 struct gsock_flow_version flow_round_version(const struct flow_round *r);
 /* Return the member that gets this member's parts, or NULL. */
 const struct kit_addr *flow_round_parent(const struct flow_round *r);
