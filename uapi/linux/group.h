@@ -52,7 +52,7 @@
 #define GROUP_TYPE_LEN		16	 /* bytes in group_props.type */
 #define GROUP_DEPARTURES_MAX	1024	 /* unread GROUP_EV_CLIENT_LEFT that are kept */
 #define GROUP_DEADLOCK_MS	2000	 /* time until a send fails with EDEADLK */
-#define GROUP_ACCEPT_MS	10000	 /* time to accept() a state transfer */
+#define GROUP_ACCEPT_MS		10000	 /* time to accept() a state transfer */
 
 /*
  * The lists that follow a struct group_event, group_view, group_nodes or group_tap.
@@ -336,12 +336,12 @@ struct group_owner {
 /* group_status.state */
 #define GROUP_STATUS_UNBOUND	0
 #define GROUP_STATUS_JOINING	1	/* waiting for the first view */
-#define GROUP_STATUS_JOINED		2
+#define GROUP_STATUS_JOINED	2
 #define GROUP_STATUS_SUSPENDED	3	/* the node has no quorum */
 #define GROUP_STATUS_LEAVING	4	/* shut down, waiting for the final view */
-#define GROUP_STATUS_LEFT		5	/* the queue can still be read */
+#define GROUP_STATUS_LEFT	5	/* the queue can still be read */
 #define GROUP_STATUS_EVICTED	6	/* the queue can still be read */
-#define GROUP_STATUS_CLIENT		7	/* connected */
+#define GROUP_STATUS_CLIENT	7	/* connected */
 
 struct group_status {
 	__u32	state;			/* GROUP_STATUS_* */
