@@ -144,7 +144,7 @@ inline forget()
 	blocked[_pid] = 0
 }
 
-inline tell()
+inline announce()
 {
 	unsent[_pid] = RECORD(state[_pid], ME | (COORDINATOR(_pid) -> 0 : BLOCKED))
 }
@@ -159,7 +159,7 @@ inline enter(new)
 		outcome = state[_pid];
 		unsent[_pid] = 0;
 		forget()
-	:: else -> tell()
+	:: else -> announce()
 	fi
 }
 
@@ -178,7 +178,7 @@ inline receive()
 		intact[_pid] = intact[_pid] & FROM;
 		blocked[_pid] = 0;
 		if
-		:: IN_DOUBT(_pid) && !COORDINATOR(_pid) -> tell()
+		:: IN_DOUBT(_pid) && !COORDINATOR(_pid) -> announce()
 		:: else
 		fi
 	:: else ->

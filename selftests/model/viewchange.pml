@@ -150,7 +150,7 @@ byte ndir;			/* ballot whose snapshot it has */
 bit nin;			/* it has installed */
 #endif
 #ifdef LIVE
-bit calm;			/* no more faults */
+bit stabilized;		/* no more faults */
 #endif
 #ifdef SEE_ADOPTED
 bit adopted;
@@ -707,7 +707,7 @@ inline crash(n)
 #ifdef NO_NEXT_BALLOT
 #define MAY_LEAD(n, b) (b != B)
 #else
-#define MAY_LEAD(n, b) ((b == B) == calm && (b < B || FIRST(n)))
+#define MAY_LEAD(n, b) ((b == B) == stabilized && (b < B || FIRST(n)))
 #endif
 #define FIRST(n) ((n) == 0 || (!ALIVE(0) && ((n) == 1 || !ALIVE(1))))
 #define LIVING ((ALIVE(0) * 1) | (ALIVE(1) * 2) | (ALIVE(2) * 4))
@@ -813,7 +813,7 @@ inline crash(n)
 #endif
 
 #ifdef LIVE
-#define FAULTS !calm
+#define FAULTS !stabilized
 #else
 #define FAULTS true
 #endif
@@ -910,10 +910,10 @@ active proctype network()
 {
 end:	do
 	:: chose <= B		/* always */
-	:: !calm -> calm = 1
+	:: !stabilized -> stabilized = 1
 	od
 }
 
 #define DONE(n) (!IN_EPOCH(n))
-ltl eventually_decided { [] (calm -> <> (DONE(0) && DONE(1) && DONE(2))) }
+ltl eventually_decided { [] (stabilized -> <> (DONE(0) && DONE(1) && DONE(2))) }
 #endif

@@ -25,7 +25,7 @@ start() {
 	/bin/nsenter "-n/run/netns/n$2" gsock flow run "${@:3}" <>"$1.in" >"$1.out" 2>&1 &
 	pid[$1]=$!
 }
-tell() { printf '%s\n' "${@:2}" >"$1.in"; }
+set_inputs() { printf '%s\n' "${@:2}" >"$1.in"; }
 # has NAME OUTPUT=VALUE...: succeed if these are the last values that NAME has printed.
 has() {
 	local line want
@@ -65,10 +65,10 @@ check 'members join at once, and get the shared values' joins
 
 # A change of the mean shows that the round with the request has ended.
 queue() {
-	each tell 5 wants=true mine=57 && wait_for 10 each has 5 mean=31 &&
-		each tell 1 wants=true mine=17 && wait_for 10 each has 1 mean=32 &&
-		each tell 3 wants=true mine=37 && wait_for 10 each has 3 mean=33 &&
-		each tell 0 wants=false && wait_for 10 each has 5 holds=true &&
+	each set_inputs 5 wants=true mine=57 && wait_for 10 each has 5 mean=31 &&
+		each set_inputs 1 wants=true mine=17 && wait_for 10 each has 1 mean=32 &&
+		each set_inputs 3 wants=true mine=37 && wait_for 10 each has 3 mean=33 &&
+		each set_inputs 0 wants=false && wait_for 10 each has 5 holds=true &&
 		each has '0 1 3' holds=false
 }
 check 'the lock passes in the order of the requests' queue
@@ -86,13 +86,13 @@ cuts() {
 	link_cut 2 && wait_for 10 each has 3 holds=true peak=60 &&
 		each has '1 4 7' holds=none mean=none && each withdrew 1 && link_heal 2 &&
 		wait_for 40 each has '1 4 7' holds=false mean=40 peak=70 && each same_execution 1 &&
-		each tell 3 wants=false && wait_for 10 each has 1 holds=true
+		each set_inputs 3 wants=false && wait_for 10 each has 1 holds=true
 }
 check 'a holder that is cut off withdraws its outputs first, and later queues again' cuts
 
 hangs() {
 	local remedy
-	kill -STOP "${pid[tree2]}" && tell tree7 mine=71 &&
+	kill -STOP "${pid[tree2]}" && set_inputs tree7 mine=71 &&
 		wait_for 10 said tree1 "process ${pid[tree2]} on node n3" &&
 		wait_for 5 said tree7 "process ${pid[tree2]} on node n3" && has tree7 peak=70 || return
 	remedy=$(grep -o 'gsockctl member evict [^'\'']*' tree7.out)
@@ -119,7 +119,7 @@ rm ./*.out
 executions() {
 	start a 1 elect e candidate=9 && wait_for 5 has a leader=9 &&
 		start b 2 elect e candidate=3 && wait_for 5 has b leader=9 &&
-		tell b candidate=2 'candidate={' "$(printf %200000s '')" && wait_for 5 said b 'more than' &&
+		set_inputs b candidate=2 'candidate={' "$(printf %200000s '')" && wait_for 5 said b 'more than' &&
 		said b 'must not fall' && kill_bg a && link_cut 2 && wait_for 10 has b leader=none &&
 		wait_for 10 view_is 1 2 && link_heal 2 && wait_for 40 has b leader=3 &&
 		[ "$(grep -c @execution b.out)" = 2 ]

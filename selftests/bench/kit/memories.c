@@ -210,7 +210,7 @@ static enum linear_result check_history(void)
 static struct outcome run(int system, int n)
 {
 	struct outcome o = {};
-	int first, calm;
+	int first, before_churn;
 
 	if (system == MAJORITY && n > MAJORITY_SERVERS_MAX)
 		return (struct outcome){ NAN, NAN, NAN, NAN, { NAN, NAN } };
@@ -218,11 +218,11 @@ static struct outcome run(int system, int n)
 	first = ncalls;
 	offer(system, MEASURE_S, false);
 	measure_cost(&o, first);
-	calm = ncalls;
+	before_churn = ncalls;
 	offer(system, MEASURE_S, true);
 	simnet_run(TIMEOUT_MS);
-	o.stale_percent[0] = count_stale(&o, 1, calm);
-	o.stale_percent[1] = count_stale(&o, calm, ncalls);
+	o.stale_percent[0] = count_stale(&o, 1, before_churn);
+	o.stale_percent[1] = count_stale(&o, before_churn, ncalls);
 	o.failed = failed;
 	o.history = check_history();
 	while (nservers)

@@ -72,10 +72,10 @@ static u32 n_groups;
 static const char *phase;
 static u64 began, counters[GPE_CNT_N];
 
-static __attribute__((noreturn)) void fail(const char *why)
+static __attribute__((noreturn)) void fail(const char *reason)
 {
 	printf("%s: FAILED after %llu ms: %s\n", phase, (now - began) / MS,
-	       why);
+	       reason);
 	exit(1);
 }
 
@@ -464,9 +464,9 @@ static void lose(u32 count, bool crash)
 static bool checking;
 static bool started; /* "cold" has been read */
 
-static __attribute__((noreturn)) void refuse(const char *arg, const char *why)
+static __attribute__((noreturn)) void refuse(const char *arg, const char *reason)
 {
-	fprintf(stderr, "scale: %s: %s\n%s", arg, why, usage);
+	fprintf(stderr, "scale: %s: %s\n%s", arg, reason, usage);
 	exit(2);
 }
 
@@ -510,16 +510,16 @@ static void apply_setting(const char *arg)
 	}, *s = known;
 	const char *digits = strchr(arg, '=') + 1;
 	u64 value = strtoull(digits, NULL, 10);
-	char why[80];
+	char reason[80];
 
 	while (strncmp(arg, s->name, digits - arg))
 		if (++s == known + ARRAY_SIZE(known))
 			refuse(arg, "no such setting");
-	snprintf(why, sizeof(why), "not a whole number from %llu to %llu",
+	snprintf(reason, sizeof(reason), "not a whole number from %llu to %llu",
 		 s->min, s->max);
 	if (!*digits || digits[strspn(digits, "0123456789")] ||
 	    value < s->min || value > s->max)
-		refuse(arg, why);
+		refuse(arg, reason);
 	if (s->at_start && started)
 		refuse(arg, "must precede cold");
 	if (checking)

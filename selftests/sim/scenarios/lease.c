@@ -390,7 +390,7 @@ static void lease_newcomer_leaves(void)
  * The only holder of a part of the cut crashes. The proposer has a far longer
  * detection time than the others, which must wait for its next ballot.
  */
-static void lease_patient_proposer(void)
+static void lease_slow_proposer(void)
 {
 	u32 leaver, holder, rest, i;
 	struct gpe_cfg cfg;
@@ -561,9 +561,9 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	  lease_restart_in_flush },
 	{ "lease-newcomer-leaves", "a newcomer leaves during the flush", 5, 5,
 	  lease_newcomer_leaves },
-	{ "lease-patient-proposer",
+	{ "lease-slow-proposer",
 	  "a flush stalls, and detection times differ", 5, 5,
-	  lease_patient_proposer },
+	  lease_slow_proposer },
 	{ "lease-starved-flush", "a node that is needed never gets the cut", 3,
 	  3, lease_starved_flush },
 	{ "lease-last-starts", "the last node starts during a formation", 3, 5,

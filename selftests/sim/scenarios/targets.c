@@ -67,7 +67,7 @@ static const struct {
 	{ "FLUSH_AWAITS_RESTARTED", "lease-restart-in-flush" },
 	{ "FLUSH_AWAITS_NEWCOMER", "lease-newcomer-leaves" },
 	{ "STARVED_NODE_STAYS", "lease-starved-flush" },
-	{ "STARVED_IN_ONE_BALLOT", "lease-patient-proposer" },
+	{ "STARVED_IN_ONE_BALLOT", "lease-slow-proposer" },
 	{ "CHAN_BEFORE_ENTRY", "xfer-abort-before-entry" },
 	{ "CHUNK_NO_WINDOW", "xfer-delays-messages" },
 	{ "CHAN_UNCONFIRMED", "xfer-not-confirmed" },
