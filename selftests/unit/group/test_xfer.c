@@ -272,6 +272,41 @@ static void gpe_log_cancel_xfer_reqs__requester_leaves(void **state)
 	u_free(net);
 }
 
+/*
+ * A state request must outlast a log entry that cannot be written. The recipient
+ * does not repeat it, and would wait forever.
+ */
+static void gpe_xfer_reqs_write__log_window_is_full(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct gpe_ctx *ctx = &net->node[u_at_rank(net, 0)].host.engine->ctx;
+	struct u_sock *donor = join_replica(net, 0, GPE_XFER_DONATE), *recipient;
+	const struct list_head *requests;
+
+	(void)state;
+	u_wait(net, last_xfer_is(donor, GPE_XFER_INITIAL), 1000);
+	requests = &gpe_group_by_name(ctx, "g")->xfer->reqs;
+
+	/* After two failed transfers, the coordinator delays the next request. */
+	recipient = join_replica(net, 1, GPE_XFER_RECEIVE);
+	u_wait(net, u_recs(recipient, GPE_REC_XFER) == 1, 1000);
+	xfer_result(net, recipient, GPE_XFER_RETRY);
+	u_wait(net, u_recs(recipient, GPE_REC_XFER) == 2, 1000);
+	xfer_result(net, recipient, GPE_XFER_RETRY);
+	u_wait(net, !list_empty(requests), 1000);
+
+	/* The backoff ends while the log's window has no room for the entry. */
+	gpe_region_dir(ctx)->inflight_ctl += GPE_WINDOW_CTL;
+	u_run(net, 2 * GPE_XFER_BACKOFF_NS);
+	assert_int_equal(u_recs(recipient, GPE_REC_XFER), 2);
+
+	gpe_region_dir(ctx)->inflight_ctl -= GPE_WINDOW_CTL;
+	u_wait(net, u_recs(recipient, GPE_REC_XFER) == 3, 1000);
+	assert_true(last_xfer_is(recipient, GPE_XFER_FROM_DONOR));
+	u_check(net);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -285,6 +320,7 @@ int main(void)
 		cmocka_unit_test(gpe_host_of__each_node),
 		cmocka_unit_test(gpe_snap_put_replicas__each_keeps_its_state),
 		cmocka_unit_test(gpe_log_cancel_xfer_reqs__requester_leaves),
+		cmocka_unit_test(gpe_xfer_reqs_write__log_window_is_full),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
