@@ -225,7 +225,7 @@ enum {
 #define GPE_NEIGHBORS GPE_NEIGHBORS_DEFAULT
 #define GPE_MARKER_DEPS GPE_MARKER_DEPS_DEFAULT
 #define GPE_FLOOR_REGIONS GPE_FLOOR_REGIONS_DEFAULT
-#define GPE_CREDIT_UNASKED GPE_CREDIT_UNASKED_DEFAULT
+#define GPE_UNSOLICITED_MAX GPE_UNSOLICITED_MAX_DEFAULT
 #define GPE_SETS_MAX GPE_SETS_DEFAULT
 #define GPE_VEC_SEND GPE_VEC_MAX
 #endif
@@ -393,7 +393,7 @@ enum {
  * A group on at most so many nodes has credit between all of them from the start.
  * In a larger one, a node requests credit before its first message.
  */
-#define GPE_CREDIT_UNASKED_DEFAULT 9
+#define GPE_UNSOLICITED_MAX_DEFAULT 9
 /* A sender gets a loan if it uses half its share in this time and a round trip. */
 #define GPE_CREDIT_BUSY_NS (100 * GPE_MS)
 /* An unused grant is returned after this time, and an unused loan may end. */

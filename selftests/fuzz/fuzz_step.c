@@ -355,7 +355,7 @@ static void world_open(const struct fuzz_op *setup)
 	gpe_shim_floor_regions = small ? 1 : GPE_FLOOR_REGIONS_DEFAULT;
 	gpe_shim_sets_max = small ? 1 : GPE_SETS_DEFAULT;
 	gpe_shim_marker_deps = small ? 1 : GPE_MARKER_DEPS_DEFAULT;
-	gpe_shim_credit_unasked = small ? 0 : GPE_CREDIT_UNASKED_DEFAULT;
+	gpe_shim_unsolicited_max = small ? 0 : GPE_UNSOLICITED_MAX_DEFAULT;
 	gpe_shim_large_group = small ? 2 : GPE_LARGE_GROUP_DEFAULT;
 	gpe_shim_backlog = BACKLOG;
 	gpe_shim_tree_reset();

@@ -469,8 +469,8 @@ extern u32 gpe_shim_floor_regions;
 extern u32 gpe_shim_marker_deps;
 
 /* Nodes of a group up to which they get credit without a request. */
-#define GPE_CREDIT_UNASKED gpe_shim_credit_unasked
-extern u32 gpe_shim_credit_unasked;
+#define GPE_UNSOLICITED_MAX gpe_shim_unsolicited_max
+extern u32 gpe_shim_unsolicited_max;
 
 /* Children of a node in the tree of a region; must be equal on all nodes. */
 #define GPE_FANOUT gpe_shim_fanout

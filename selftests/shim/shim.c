@@ -22,7 +22,7 @@ bool gpe_shim_fail_copy;
 u32 gpe_shim_sets_max = GPE_SETS_DEFAULT;
 u32 gpe_shim_floor_regions = GPE_FLOOR_REGIONS_DEFAULT;
 u32 gpe_shim_marker_deps = GPE_MARKER_DEPS_DEFAULT;
-u32 gpe_shim_credit_unasked = GPE_CREDIT_UNASKED_DEFAULT;
+u32 gpe_shim_unsolicited_max = GPE_UNSOLICITED_MAX_DEFAULT;
 u32 gpe_shim_fanout = GPE_FANOUT_DEFAULT;
 u32 gpe_shim_neighbors = GPE_NEIGHBORS_DEFAULT;
 u32 gpe_shim_large_group = GPE_LARGE_GROUP_DEFAULT;

@@ -188,8 +188,8 @@ static void draw_features(bool plain)
 	S.uniform = S.gro && S.seed % 10 == 6;
 	S.mix.more = plain ? 0 : draw(1000);
 	S.dgrams = sim_chance(150);
-	gpe_shim_credit_unasked = sim_chance(600) ? GPE_CREDIT_UNASKED_DEFAULT :
-						    sim_rand(4);
+	gpe_shim_unsolicited_max = sim_chance(600) ? GPE_UNSOLICITED_MAX_DEFAULT :
+						     sim_rand(4);
 	/* Histories cannot describe clients or best-effort messages. */
 	if (plain || sim_hist_enabled()) {
 		S.mix.client = 0;

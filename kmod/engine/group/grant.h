@@ -79,7 +79,7 @@ static inline bool gpe_credit_is_self(const struct gpe_credit *cr)
 /* Return true if the nodes of @grp get their first credit without a request. */
 static inline bool gpe_credit_unsolicited(const struct gpe_group *grp)
 {
-	return gpe_set_count(grp->mask) <= GPE_CREDIT_UNASKED;
+	return gpe_set_count(grp->mask) <= GPE_UNSOLICITED_MAX;
 }
 
 /* Return the cost of the messages that may still arrive from the node of @cr. */

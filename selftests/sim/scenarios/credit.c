@@ -9,7 +9,7 @@ enum { LEN = 60000 };
 static void form_group(void)
 {
 	form_quiet_cluster();
-	gpe_shim_credit_unasked = 0;
+	gpe_shim_unsolicited_max = 0;
 	join_group(all(), 0, false);
 }
 

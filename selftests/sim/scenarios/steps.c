@@ -349,7 +349,7 @@ void form_quiet_cluster(void)
 	S.mix.defer = 0;
 	S.mix.slow_consumer = 0;
 	gpe_shim_large_group = GPE_LARGE_GROUP_DEFAULT;
-	gpe_shim_credit_unasked = GPE_CREDIT_UNASKED_DEFAULT;
+	gpe_shim_unsolicited_max = GPE_UNSOLICITED_MAX_DEFAULT;
 	for (a = 0; a < S.n_nodes; a++)
 		for (b = 0; b < S.n_nodes; b++)
 			S.link[a][b].mtu = 1472;

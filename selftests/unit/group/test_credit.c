@@ -452,7 +452,7 @@ static void gpe_credit_get__on_first_use(void **state)
 	struct gpe_group *grp;
 
 	(void)state;
-	gpe_shim_credit_unasked = 0;
+	gpe_shim_unsolicited_max = 0;
 	net->filter = drop_credit;
 	open_three(net, GPE_MSG_MAX + GPE_LIMIT_SLACK);
 	assert_int_equal(net->filter_arg, 0);
@@ -463,7 +463,7 @@ static void gpe_credit_get__on_first_use(void **state)
 	u_wait(net, u_got(s[2], 1), 100);
 	grp = gpe_group_by_name(&net->node[2].host.engine->ctx, "g");
 	assert_int_equal(grp->credit.n, 1);
-	gpe_shim_credit_unasked = GPE_CREDIT_UNASKED_DEFAULT;
+	gpe_shim_unsolicited_max = GPE_UNSOLICITED_MAX_DEFAULT;
 	u_free(net);
 }
 
