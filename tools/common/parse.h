@@ -59,9 +59,9 @@ unsigned int edit_distance(const char *a, const char *b);
  */
 #define PARSE_ERR_MAX 128
 const char *parse_num(const char *text, uint32_t min, uint32_t max,
-		      uint32_t *num, char *why);
+		      uint32_t *num, char *errbuf);
 const char *parse_num64(const char *text, uint64_t min, uint64_t max,
-			uint64_t *num, char *why);
+			uint64_t *num, char *errbuf);
 /* Parse an IP address or a name, with an optional port: "HOST:N" or "[IPV6]:N". */
 const char *parse_addr(const char *text, struct inaddr *addr);
 /*
@@ -70,7 +70,7 @@ const char *parse_addr(const char *text, struct inaddr *addr);
  * error, *@at is the index of the offending argument.
  */
 const char *parse_addrs(int argc, char **argv, struct inaddr *addr, int *n,
-			int *at, char *why);
+			int *at, char *errbuf);
 const char *parse_cluster(const char *text);
 const char *parse_group(const char *text);
 
