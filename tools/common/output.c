@@ -11,6 +11,20 @@
 #include "output.h"
 #include "parse.h"
 
+/* The largest integer up to which a double is exact. */
+#define JSON_EXACT_MAX (1ULL << 53)
+/* Shorter durations are printed in milliseconds. */
+#define AGO_SECONDS_FROM_MS 5000
+/* Spaces between the columns of a table. */
+#define COLUMN_GAP 2
+#define DEL 0x7f
+
+/* Return true if the valid UTF-8 at @p is U+0080 to U+009f: a control to a terminal. */
+static bool is_c1_control(const unsigned char *p)
+{
+	return p[0] == 0xc2 && p[1] >= 0x80 && p[1] < 0xa0;
+}
+
 void *check_alloc(void *p)
 {
 	if (!p)
@@ -30,7 +44,8 @@ struct json_object *json_id(uint64_t num)
 
 struct json_object *json_num(uint64_t num)
 {
-	return num > 1ULL << 53 ? json_id(num) : json_object_new_uint64(num);
+	return num > JSON_EXACT_MAX ? json_id(num) :
+				      json_object_new_uint64(num);
 }
 
 static bool is_utf8(const unsigned char *p, size_t len)
@@ -58,6 +73,7 @@ void json_bytes(struct json_object *obj, const void *data, size_t len)
 				       json_object_new_string_len(data, len));
 		return;
 	}
+
 	hex = check_alloc(malloc(2 * len + 1));
 	for (i = 0; i < len; i++) {
 		hex[2 * i] = digits[p[i] >> 4];
@@ -68,7 +84,7 @@ void json_bytes(struct json_object *obj, const void *data, size_t len)
 	free(hex);
 }
 
-/* json-c does not escape DEL and U+0080 to U+009f, which are controls to a terminal. */
+/* json-c does not escape DEL and the C1 controls, so do that here. */
 static void json_print(struct json_object *obj, int flags)
 {
 	const unsigned char *p =
@@ -76,9 +92,9 @@ static void json_print(struct json_object *obj, int flags)
 			obj, flags | JSON_C_TO_STRING_NOSLASHESCAPE));
 
 	for (; *p; p++) {
-		if (*p == 0x7f)
+		if (*p == DEL)
 			printf("\\u%04x", *p);
-		else if (*p == 0xc2 && p[1] >= 0x80 && p[1] < 0xa0)
+		else if (is_c1_control(p))
 			printf("\\u%04x", *++p);
 		else
 			putchar(*p);
@@ -101,27 +117,32 @@ void json_line(struct json_object *obj)
 
 const char *ago_text(uint64_t ms, char *buf)
 {
-	if (ms < 5000)
+	if (ms < AGO_SECONDS_FROM_MS)
 		snprintf(buf, AGO_TEXT_MAX, "%" PRIu64 " ms", ms);
 	else
 		snprintf(buf, AGO_TEXT_MAX, "%" PRIu64 " s", ms / 1000);
 	return buf;
 }
 
+/* Return true if the valid UTF-8 at @p is a control character other than a tab. */
+static bool is_control(const unsigned char *p)
+{
+	return (*p < ' ' && *p != '\t') || *p == DEL || is_c1_control(p);
+}
+
 void print_safe(const void *data, size_t len)
 {
 	const unsigned char *p = data, *end = p + len;
-	size_t n;
 
-	for (; p < end; p += n) {
-		n = utf8_len(p, end);
-		/* Terminals interpret U+0080 to U+009f as control characters. */
-		if (!n || (*p < 0x20 && *p != '\t') || *p == 0x7f ||
-		    (*p == 0xc2 && p[1] < 0xa0)) {
-			printf("\\x%02x", *p);
-			n = 1;
-		} else {
+	while (p < end) {
+		size_t n = utf8_len(p, end);
+
+		if (n && !is_control(p)) {
 			fwrite(p, 1, n, stdout);
+			p += n;
+		} else {
+			printf("\\x%02x", *p);
+			p++;
 		}
 	}
 }
@@ -153,18 +174,19 @@ struct table *table_new(unsigned int columns)
 void table_cell(struct table *t, const char *fmt, ...)
 {
 	va_list args;
-	int n;
+	char *text;
 
 	if (t->n == t->capacity) {
 		t->capacity = t->capacity ? 2 * t->capacity : 64;
 		t->cell = check_alloc(
 			realloc(t->cell, t->capacity * sizeof(*t->cell)));
 	}
+
 	va_start(args, fmt);
-	n = vasprintf(&t->cell[t->n], fmt, args);
+	if (vasprintf(&text, fmt, args) < 0)
+		text = NULL;
 	va_end(args);
-	check_alloc(n < 0 ? NULL : t->cell[t->n]);
-	t->n++;
+	t->cell[t->n++] = check_alloc(text);
 }
 
 void table_free(struct table *t)
@@ -199,26 +221,29 @@ static size_t table_width(const struct table *t, unsigned int column)
 void table_print(struct table *t)
 {
 	size_t *width = check_alloc(calloc(t->columns, sizeof(*width)));
-	size_t i, before = 0;
+	size_t i, last = t->columns - 1, last_offset = 0;
 
-	for (i = 0; i < t->columns; i++) {
-		width[i] = table_width(t, i);
-		before += i < t->columns - 1 ? width[i] + 2 : 0;
+	for (i = 0; i < last; i++) {
+		width[i] = table_width(t, i) + COLUMN_GAP;
+		last_offset += width[i];
 	}
+
 	for (i = 0; i < t->n; i++) {
-		bool last = i % t->columns == t->columns - 1;
+		const char *cell = t->cell[i];
+		size_t column = i % t->columns;
+		bool first_row = i < t->columns;
+		bool overflows = last_offset + strlen(cell) > COLUMNS;
 
-		if (last && before + strlen(t->cell[i]) > COLUMNS &&
-		    i > t->columns)
-			printf("\n    %s\n", t->cell[i]);
-		else if (last)
-			puts(t->cell[i]);
+		if (column == last && overflows && !first_row)
+			printf("\n    %s\n", cell);
+		else if (column == last)
+			puts(cell);
 		else if (table_rest_empty(t, i))
-			fputs(t->cell[i], stdout);
+			fputs(cell, stdout); /* No line ends with padding. */
 		else
-			printf("%-*s  ", (int)width[i % t->columns],
-			       t->cell[i]);
+			printf("%-*s", (int)width[column], cell);
 	}
+
 	free(width);
 	table_free(t);
 }

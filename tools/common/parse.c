@@ -5,6 +5,7 @@
  */
 #include <arpa/inet.h>
 #include <inttypes.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include "parse.h"
@@ -24,7 +25,11 @@ int find_word(const struct words *words, const char *word)
 	for (i = 0; i < words->n; i++)
 		if (!strcmp(words->at(words->table, i), word))
 			return i;
-	for (i = 0; len && i < words->n; i++) {
+
+	/* A word may be abbreviated to any prefix that no other word has. */
+	if (!len)
+		return WORD_UNKNOWN;
+	for (i = 0; i < words->n; i++) {
 		if (strncmp(words->at(words->table, i), word, len))
 			continue;
 		if (found != WORD_UNKNOWN)
@@ -42,40 +47,45 @@ static unsigned int min2(unsigned int a, unsigned int b)
 /* Restricted Damerau-Levenshtein distance (Damerau, CACM 7(3), 1964). */
 unsigned int edit_distance(const char *a, const char *b)
 {
-	unsigned int row[3][WORD_MAX + 1];
-	size_t la = strnlen(a, WORD_MAX), lb = strnlen(b, WORD_MAX), i, j;
+	/* d[i][j] is the distance between the first i bytes of @a and the first j of @b. */
+	unsigned int d[WORD_MAX + 1][WORD_MAX + 1];
+	size_t len_a = strnlen(a, WORD_MAX), len_b = strnlen(b, WORD_MAX), i, j;
 
-	for (j = 0; j <= lb; j++)
-		row[0][j] = j;
-	for (i = 1; i <= la; i++) {
-		unsigned int *now = row[i % 3], *up = row[(i + 2) % 3];
-		const unsigned int *up2 = row[(i + 1) % 3];
+	for (j = 0; j <= len_b; j++)
+		d[0][j] = j;
 
-		now[0] = i;
-		for (j = 1; j <= lb; j++) {
-			now[j] = min2(min2(up[j], now[j - 1]) + 1,
-				      up[j - 1] + (a[i - 1] != b[j - 1]));
-			if (i > 1 && j > 1 && a[i - 1] == b[j - 2] &&
-			    a[i - 2] == b[j - 1])
-				now[j] = min2(now[j], up2[j - 2] + 1);
+	for (i = 1; i <= len_a; i++) {
+		d[i][0] = i;
+		for (j = 1; j <= len_b; j++) {
+			unsigned int substitution = a[i - 1] == b[j - 1] ? 0 :
+									   1;
+			bool transposed = i > 1 && j > 1 &&
+					  a[i - 1] == b[j - 2] &&
+					  a[i - 2] == b[j - 1];
+
+			d[i][j] = min2(d[i - 1][j], d[i][j - 1]) + 1;
+			d[i][j] = min2(d[i][j], d[i - 1][j - 1] + substitution);
+			if (transposed)
+				d[i][j] = min2(d[i][j], d[i - 2][j - 2] + 1);
 		}
 	}
-	return row[la % 3][lb];
+	return d[len_a][len_b];
 }
 
 int closest_word(const struct words *words, const char *word)
 {
-	unsigned int d, best_d = ~0u;
+	unsigned int best_distance = ~0u;
 	int best = WORD_UNKNOWN;
-	size_t i;
 
-	for (i = 0; i < words->n; i++) {
-		const char *at = words->at(words->table, i);
+	for (size_t i = 0; i < words->n; i++) {
+		const char *candidate = words->at(words->table, i);
+		unsigned int distance = edit_distance(word, candidate);
+		/* At most half of the longer word may differ. */
+		bool similar = 2 * distance <= strlen(word) ||
+			       2 * distance <= strlen(candidate);
 
-		d = edit_distance(word, at);
-		if (d < best_d &&
-		    (2 * d <= strlen(word) || 2 * d <= strlen(at))) {
-			best_d = d;
+		if (similar && distance < best_distance) {
+			best_distance = distance;
 			best = i;
 		}
 	}
@@ -84,38 +94,41 @@ int closest_word(const struct words *words, const char *word)
 
 /* ---- numbers ---- */
 
+static const char *number_error(const char *problem, uint64_t min, uint64_t max,
+				char *errbuf)
+{
+	snprintf(errbuf, PARSE_ERR_MAX, "%s %" PRIu64 " to %" PRIu64, problem,
+		 min, max);
+	return errbuf;
+}
+
+/* Convert a string of decimal digits. Return false if the value exceeds 64 bits. */
+static bool digits_value(const char *digits, uint64_t *value)
+{
+	*value = 0;
+	for (; *digits; digits++)
+		if (__builtin_mul_overflow(*value, 10, value) ||
+		    __builtin_add_overflow(*value, *digits - '0', value))
+			return false;
+	return true;
+}
+
 const char *parse_num64(const char *text, uint64_t min, uint64_t max,
 			uint64_t *num, char *errbuf)
 {
-	uint64_t val = 0;
-	const char *p = text;
+	bool negative = text[0] == '-' && text[1] >= '0' && text[1] <= '9';
+	bool only_digits = *text && !text[strspn(text, "0123456789")];
+	uint64_t value;
 
-	if (*p == '-' && p[1] >= '0' && p[1] <= '9')
-		goto range;
-	if (!*p)
-		goto not_num;
-	for (; *p; p++)
-		if (*p < '0' || *p > '9')
-			goto not_num;
-	for (p = text; *p; p++) {
-		if (__builtin_mul_overflow(val, 10, &val) ||
-		    __builtin_add_overflow(val, *p - '0', &val) || val > max)
-			goto range;
-	}
-	if (val < min)
-		goto range;
-	*num = val;
+	if (!negative && !only_digits)
+		return number_error("is not a whole number from", min, max,
+				    errbuf);
+	if (negative || !digits_value(text, &value) || value < min ||
+	    value > max)
+		return number_error("is out of range:", min, max, errbuf);
+
+	*num = value;
 	return NULL;
-
-range:
-	snprintf(errbuf, PARSE_ERR_MAX,
-		 "is out of range: %" PRIu64 " to %" PRIu64, min, max);
-	return errbuf;
-not_num:
-	snprintf(errbuf, PARSE_ERR_MAX,
-		 "is not a whole number from %" PRIu64 " to %" PRIu64, min,
-		 max);
-	return errbuf;
 }
 
 const char *parse_num(const char *text, uint32_t min, uint32_t max,
@@ -131,32 +144,72 @@ const char *parse_num(const char *text, uint32_t min, uint32_t max,
 
 /* ---- addresses and names ---- */
 
-static const char *parse_host(const char *text, struct inaddr *addr)
+static bool is_host_name(const char *text)
 {
 	static const char name_chars[] = "abcdefghijklmnopqrstuvwxyz"
 					 "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 					 "0123456789.-_";
 
+	/* These are a mistyped IPv4 address, and an option. */
+	if (!text[strspn(text, "0123456789.")] || *text == '-')
+		return false;
+	return !text[strspn(text, name_chars)];
+}
+
+static const char *parse_host(const char *text, struct inaddr *addr)
+{
 	if (inet_pton(AF_INET, text, addr->bytes) == 1) {
 		addr->family = AF_INET;
-	} else if (inet_pton(AF_INET6, text, addr->bytes) == 1) {
+		return NULL;
+	}
+
+	if (inet_pton(AF_INET6, text, addr->bytes) == 1) {
 		addr->family = AF_INET6;
+		/* fe80::/10 */
 		if (addr->bytes[0] == 0xfe && (addr->bytes[1] & 0xc0) == 0x80)
 			return "is link-local, which bearers and peers do not "
 			       "support";
-	} else if (text[strspn(text, "0123456789.")] && *text != '-' &&
-		   !text[strspn(text, name_chars)]) {
-		strcpy(addr->name, text);
-	} else {
-		return "is not an IPv4 or IPv6 address, nor a name";
+		return NULL;
 	}
+
+	if (!is_host_name(text))
+		return "is not an IPv4 or IPv6 address, nor a name";
+	strcpy(addr->name, text);
 	return NULL;
+}
+
+/*
+ * Split HOST:PORT, [HOST] or [HOST]:PORT in place, and return the host. Any other @text
+ * is all host. Set *@port, to NULL if there is none.
+ */
+static const char *split_port(char *text, const char **port)
+{
+	char *end;
+
+	*port = NULL;
+	if (*text == '[') {
+		end = strchr(text, ']');
+		if (!end || (end[1] && end[1] != ':'))
+			return text;
+		if (end[1])
+			*port = end + 2;
+		*end = 0;
+		return text + 1;
+	}
+
+	/* With several colons, it is an IPv6 address. */
+	end = strchr(text, ':');
+	if (end && !strchr(end + 1, ':')) {
+		*port = end + 1;
+		*end = 0;
+	}
+	return text;
 }
 
 const char *parse_addr(const char *text, struct inaddr *addr)
 {
-	char copy[ADDR_NAME_MAX], errbuf[PARSE_ERR_MAX], *host = copy, *end;
-	const char *port = NULL;
+	char copy[ADDR_NAME_MAX], errbuf[PARSE_ERR_MAX];
+	const char *host, *port;
 	uint32_t num = 0;
 
 	memset(addr, 0, sizeof(*addr));
@@ -165,24 +218,17 @@ const char *parse_addr(const char *text, struct inaddr *addr)
 		       "not link-local";
 	if (strlen(text) >= sizeof(copy))
 		return "is too long for a name";
+
 	strcpy(copy, text);
-	end = strchr(copy, *copy == '[' ? ']' : ':');
-	if (end && *copy == '[' && (!end[1] || end[1] == ':')) {
-		port = end[1] ? end + 2 : NULL;
-		host++;
-		*end = 0;
-	} else if (end && *end == ':' && !strchr(end + 1, ':')) {
-		port = end + 1;
-		*end = 0;
-	}
-	if (port && parse_num(port, 1, 65535, &num, errbuf))
+	host = split_port(copy, &port);
+	if (port && parse_num(port, 1, UINT16_MAX, &num, errbuf))
 		return "has a port that is not a number from 1 to 65535";
 	addr->port = num;
 	return parse_host(host, addr);
 }
 
 /* Return true if @word is a prefix of @keyword. */
-static int is_keyword(const char *word, const char *keyword)
+static bool is_keyword(const char *word, const char *keyword)
 {
 	size_t len = strlen(word);
 
@@ -193,47 +239,61 @@ static const char *parse_port(const char *word, struct inaddr *addr,
 			      char *errbuf)
 {
 	uint32_t port = 0;
-	const char *bad = parse_num(word, 1, 65535, &port, errbuf);
+	const char *bad = parse_num(word, 1, UINT16_MAX, &port, errbuf);
 
 	addr->port = port;
 	return bad;
 }
 
+/* Explain @word, which stands where "port" or "alias" is expected. */
+static const char *not_a_keyword(const char *word)
+{
+	if (strpbrk(word, ".:0123456789"))
+		return "is a second address: use one peer add for each node, "
+		       "or 'alias' before a further address of the same node";
+	return "is not a keyword; did you mean 'port' or 'alias'?";
+}
+
 const char *parse_addrs(int argc, char **argv, struct inaddr *addr, int *n,
 			int *at, char *errbuf)
 {
-	const char *bad = parse_addr(argv[0], addr);
 	int capacity = *n;
+	const char *bad;
 
-	for (*n = 1, *at = 0; !bad && *at + 1 < argc;) {
-		const char *word = argv[++*at];
-		int port = is_keyword(word, "port");
+	*n = 1;
+	*at = 0;
+	bad = parse_addr(argv[0], addr);
 
-		if (!port && !is_keyword(word, "alias"))
-			return strpbrk(word, ".:0123456789") ?
-				       "is a second address: use one peer add "
-				       "for each node, or 'alias' before a "
-				       "further address of the same node" :
-				       "is not a keyword; did you mean 'port' "
-				       "or 'alias'?";
-		if (port && addr[*n - 1].port)
+	/* Each further pair of words is "port NUMBER" or "alias ADDRESS". */
+	while (!bad && *at + 1 < argc) {
+		struct inaddr *last = &addr[*n - 1];
+		const char *keyword = argv[++*at], *value;
+		bool is_port = is_keyword(keyword, "port");
+
+		if (!is_port && !is_keyword(keyword, "alias"))
+			return not_a_keyword(keyword);
+		if (is_port && last->port)
 			return "is given twice";
 		if (*at + 1 == argc)
 			return "needs a value";
-		word = argv[++*at];
-		if (!port && *n == capacity) {
+
+		value = argv[++*at];
+		if (is_port) {
+			bad = parse_port(value, last, errbuf);
+		} else if (*n == capacity) {
 			snprintf(errbuf, PARSE_ERR_MAX,
 				 "is one address too many: %d at once",
 				 capacity);
-			return errbuf;
+			bad = errbuf;
+		} else {
+			bad = parse_addr(value, &addr[(*n)++]);
 		}
-		bad = port ? parse_port(word, &addr[*n - 1], errbuf) :
-			     parse_addr(word, &addr[(*n)++]);
 	}
 	return bad;
 }
 
-static const char *bad_name(const char *text, char not_this)
+/* Check a name of graphic ASCII characters. */
+static const char *check_name(const char *text, bool allow_slash)
 {
 	size_t len = strlen(text);
 
@@ -241,46 +301,66 @@ static const char *bad_name(const char *text, char not_this)
 		return "is empty";
 	if (len > NAME_MAX_LEN)
 		return "is longer than 63 bytes";
-	for (; *text; text++)
-		if (*text < 0x21 || *text > 0x7e || *text == not_this)
-			return not_this ? "has a byte other than the "
-					  "characters ! to ~, or a '/'" :
-					  "has a byte other than the "
-					  "characters ! to ~";
+
+	for (; *text; text++) {
+		bool graphic = *text >= '!' && *text <= '~';
+
+		if (!allow_slash && (!graphic || *text == '/'))
+			return "has a byte other than the characters ! to ~, "
+			       "or a '/'";
+		if (!graphic)
+			return "has a byte other than the characters ! to ~";
+	}
 	return NULL;
 }
 
 const char *parse_cluster(const char *text)
 {
-	return bad_name(text, 0);
+	return check_name(text, true);
 }
 
 const char *parse_group(const char *text)
 {
-	return bad_name(text, '/');
+	return check_name(text, false);
 }
 
 /* ---- text ---- */
 
+/* Return the length of the sequence that begins with @byte, or 0 (RFC 3629, section 4). */
+static size_t utf8_lead_len(unsigned char byte)
+{
+	if (byte < 0x80)
+		return 1;
+	if (byte < 0xc2 || byte > 0xf4)
+		return 0;
+	if (byte < 0xe0)
+		return 2;
+	return byte < 0xf0 ? 3 : 4;
+}
+
 size_t utf8_len(const unsigned char *p, const unsigned char *end)
 {
 	static const uint32_t min_code[] = { 0, 0, 0x80, 0x800, 0x10000 };
+	size_t len = utf8_lead_len(*p);
+	bool overlong, surrogate;
 	uint32_t code;
-	size_t len, i;
 
-	if (*p < 0x80)
-		return 1;
-	len = *p >= 0xf0 ? 4 : *p >= 0xe0 ? 3 : 2;
-	if (*p < 0xc2 || *p > 0xf4 || (size_t)(end - p) < len)
+	if (len <= 1)
+		return len;
+	if ((size_t)(end - p) < len)
 		return 0;
+
+	/* Each further byte is 10xxxxxx, and adds six bits. */
 	code = *p & (0x7f >> len);
-	for (i = 1; i < len; i++) {
+	for (size_t i = 1; i < len; i++) {
 		if ((p[i] & 0xc0) != 0x80)
 			return 0;
 		code = code << 6 | (p[i] & 0x3f);
 	}
-	if (code < min_code[len] || code > 0x10ffff ||
-	    (code >= 0xd800 && code <= 0xdfff))
+
+	overlong = code < min_code[len];
+	surrogate = code >= 0xd800 && code <= 0xdfff;
+	if (overlong || surrogate || code > 0x10ffff)
 		return 0;
 	return len;
 }

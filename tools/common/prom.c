@@ -70,30 +70,47 @@ double prom_now(void)
 	return time(NULL);
 }
 
+/* Give the new file @fd the usual mode, write @text, and close it. Return 0 or an errno. */
+static int write_and_close(int fd, const char *text, size_t len)
+{
+	FILE *file = check_alloc(fdopen(fd, "w"));
+	mode_t mask = umask(0);
+	int err = 0;
+
+	/* The mask can only be read by setting it. */
+	umask(mask);
+
+	if (fchmod(fd, 0666 & ~mask) || !fwrite(text, len, 1, file))
+		err = errno;
+	if (fclose(file))
+		err = errno;
+	return err;
+}
+
 /* The temporary name does not end with ".prom", so node_exporter ignores it. */
 static const char *replace_file(const char *path, const char *text, size_t len)
 {
-	mode_t mask = umask(0);
 	struct stat st;
-	FILE *file;
 	char *temp;
 	int fd, err;
 
-	umask(mask);
 	if (!lstat(path, &st) && !S_ISREG(st.st_mode))
 		return "not a regular file";
-	check_alloc(asprintf(&temp, "%s.XXXXXX", path) < 0 ? NULL : temp);
-	fd = mkstemp(temp);
-	err = fd < 0 ? errno : 0;
-	if (!err) {
-		file = check_alloc(fdopen(fd, "w"));
-		if (fchmod(fd, 0666 & ~mask) || !fwrite(text, len, 1, file))
-			err = errno;
-		if (fclose(file) || (!err && rename(temp, path)))
-			err = errno;
-		if (err)
-			unlink(temp);
+
+	if (asprintf(&temp, "%s.XXXXXX", path) < 0)
+		temp = NULL;
+	fd = mkstemp(check_alloc(temp));
+	if (fd < 0) {
+		err = errno;
+		goto out;
 	}
+
+	err = write_and_close(fd, text, len);
+	if (!err && rename(temp, path))
+		err = errno;
+	if (err)
+		unlink(temp);
+out:
 	free(temp);
 	return err ? strerror(err) : NULL;
 }
@@ -102,7 +119,11 @@ const char *prom_close(struct prom *p, const char *path)
 {
 	const char *failure = NULL;
 
-	check_alloc(ferror(p->out) || fclose(p->out) ? NULL : p->text);
+	/* A stream in memory can fail only for lack of memory. */
+	if (ferror(p->out) || fclose(p->out))
+		p->text = NULL;
+	check_alloc(p->text);
+
 	if (path)
 		failure = replace_file(path, p->text, p->len);
 	else

@@ -30,12 +30,16 @@ void left_print(const struct gsock_rec *rec)
 	uint64_t signal = gsock_rec_num(rec, GSOCK_A_MEMBER_SIGNAL);
 	char view[VIEW_TEXT_MAX];
 
-	printf("group %s: view %s: %s%s%s",
-	       gsock_rec_str(rec, GSOCK_A_MEMBER_GROUP_NAME),
-	       view_text(gsock_rec_num(rec, GSOCK_A_MEMBER_EPOCH),
-			 gsock_rec_num(rec, GSOCK_A_MEMBER_SEQ), view),
-	       label, *label ? "@" : "", host);
-	if (!*host)
+	view_text(gsock_rec_num(rec, GSOCK_A_MEMBER_EPOCH),
+		  gsock_rec_num(rec, GSOCK_A_MEMBER_SEQ), view);
+	printf("group %s: view %s: ",
+	       gsock_rec_str(rec, GSOCK_A_MEMBER_GROUP_NAME), view);
+
+	if (*label)
+		printf("%s@", label);
+	if (*host)
+		fputs(host, stdout);
+	else
 		printf("%" PRIu64, gsock_rec_num(rec, GSOCK_A_MEMBER_NODE));
 	printf("/%" PRIu64 ", process %" PRIu64 ", left: %s",
 	       gsock_rec_num(rec, GSOCK_A_MEMBER_PORT),

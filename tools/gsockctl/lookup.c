@@ -9,12 +9,23 @@
 
 int known_read(struct known *k, struct gsock_ctx *ctx)
 {
+	int ret;
+
 	known_free(k);
-	return gsock_node_get(ctx, &k->node)		      ?:
-		       gsock_fault_list(ctx, &k->faults)      ?:
-		       gsock_peer_list(ctx, &k->peers)	      ?:
-		       gsock_rejected_list(ctx, &k->rejected) ?:
-		       gsock_expulsion_list(ctx, &k->expulsions);
+
+	ret = gsock_node_get(ctx, &k->node);
+	if (ret)
+		return ret;
+	ret = gsock_fault_list(ctx, &k->faults);
+	if (ret)
+		return ret;
+	ret = gsock_peer_list(ctx, &k->peers);
+	if (ret)
+		return ret;
+	ret = gsock_rejected_list(ctx, &k->rejected);
+	if (ret)
+		return ret;
+	return gsock_expulsion_list(ctx, &k->expulsions);
 }
 
 void known_free(struct known *k)
@@ -55,50 +66,75 @@ struct source {
 	int host;
 };
 
-#define SOURCES(k)                                                            \
-	{                                                                     \
-		{ (k)->node, GSOCK_A_NODE_ID, GSOCK_A_NODE_HOST },            \
-			{ gsock_rec_nested((k)->node), GSOCK_A_NODE_ID,       \
-			  GSOCK_A_NODE_HOST },                                \
-			{ (k)->peers, GSOCK_A_PEER_NODE, GSOCK_A_PEER_HOST }, \
-			{ (k)->faults, GSOCK_A_FAULT_NODE,                    \
-			  GSOCK_A_FAULT_HOST },                               \
-		{                                                             \
-		}                                                             \
-	}
+#define N_SOURCES 4
+
+/* Fill @sources with the lists of @k, the most current first. */
+static void get_sources(const struct known *k, struct source sources[N_SOURCES])
+{
+	const struct gsock_rec *view = gsock_rec_nested(k->node);
+
+	sources[0] =
+		(struct source){ k->node, GSOCK_A_NODE_ID, GSOCK_A_NODE_HOST };
+	sources[1] =
+		(struct source){ view, GSOCK_A_NODE_ID, GSOCK_A_NODE_HOST };
+	sources[2] = (struct source){ k->peers, GSOCK_A_PEER_NODE,
+				      GSOCK_A_PEER_HOST };
+	sources[3] = (struct source){ k->faults, GSOCK_A_FAULT_NODE,
+				      GSOCK_A_FAULT_HOST };
+}
 
 const char *known_host(const struct known *k, uint32_t id)
 {
-	const struct source sources[] = SOURCES(k), *s;
+	struct source sources[N_SOURCES], *s;
+	const struct gsock_rec *rec;
 	const char *host = NULL;
 
-	for (s = sources; id && s->id && !(host && *host); s++) {
-		const struct gsock_rec *rec = find_num(s->recs, s->id, id);
+	if (!id)
+		return NULL;
 
-		if (rec)
-			host = gsock_rec_str(rec, s->host);
+	/* If one list has the node without a host name, a later one may have the name. */
+	get_sources(k, sources);
+	for (s = sources; s < sources + N_SOURCES; s++) {
+		rec = find_num(s->recs, s->id, id);
+		if (!rec)
+			continue;
+		host = gsock_rec_str(rec, s->host);
+		if (*host)
+			break;
 	}
 	return host;
 }
 
 uint32_t known_id(const struct known *k, const char *word)
 {
-	const struct source sources[] = SOURCES(k), *s;
 	char addr[ADDR_TEXT_MAX], errbuf[PARSE_ERR_MAX];
+	struct source sources[N_SOURCES], *s;
 	const struct gsock_rec *rec;
 	uint32_t id;
 
+	if (!*word)
+		return 0;
+
+	/* A node id. */
 	if (!parse_num(word, 1, INT32_MAX, &id, errbuf) && known_host(k, id))
 		return id;
-	for (s = sources; *word && s->id; s++) {
+
+	/* A host name. */
+	get_sources(k, sources);
+	for (s = sources; s < sources + N_SOURCES; s++) {
 		rec = find_str(s->recs, s->host, word);
 		if (rec)
 			return gsock_rec_num(rec, s->id);
 	}
-	for (rec = k->peers; rec; rec = gsock_rec_next(rec))
-		if (gsock_rec_num(rec, GSOCK_A_PEER_NODE) &&
-		    !strcmp(addr_text(rec, addr), word))
-			return gsock_rec_num(rec, GSOCK_A_PEER_NODE);
+
+	/* The address of a peer that has been seen. */
+	for (rec = k->peers; rec; rec = gsock_rec_next(rec)) {
+		id = gsock_rec_num(rec, GSOCK_A_PEER_NODE);
+		if (id && !strcmp(addr_text(rec, addr), word))
+			return id;
+	}
+
+	/* HOST#ID, or the name under which a peer is configured. */
 	id = node_by_name(word);
 	return known_host(k, id) ? id : 0;
 }

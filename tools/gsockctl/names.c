@@ -21,7 +21,9 @@ static int by_address(const void *a, const void *b)
 		return x->node < y->node ? -1 : 1;
 	if (x->inc != y->inc)
 		return x->inc < y->inc ? -1 : 1;
-	return x->port < y->port ? -1 : x->port > y->port;
+	if (x->port != y->port)
+		return x->port < y->port ? -1 : 1;
+	return 0;
 }
 
 static int by_host(const void *a, const void *b)
@@ -34,9 +36,9 @@ static int by_host(const void *a, const void *b)
 
 static struct name *find(const struct names *names, const struct name *key)
 {
-	return names->n ? bsearch(key, names->name, names->n, sizeof(*key),
-				  by_address) :
-			  NULL;
+	if (!names->n)
+		return NULL;
+	return bsearch(key, names->name, names->n, sizeof(*key), by_address);
 }
 
 /* Fetch the host and label. They stay empty if the kernel does not know the member. */
@@ -74,19 +76,25 @@ static void mark_ambiguous(struct name *name, size_t n)
 {
 	size_t i, from, to;
 
-	if (n)
-		qsort(name, n, sizeof(*name), by_host);
+	if (!n)
+		return;
+
+	/* Sorted by host, the members from @from to before @to share a host name. */
+	qsort(name, n, sizeof(*name), by_host);
 	for (from = 0; from < n; from = to) {
 		bool ambiguous = !is_plain(name[from].host);
 
-		for (to = from;
-		     to < n && !strcmp(name[to].host, name[from].host); to++)
-			ambiguous |= name[to].node != name[from].node;
+		for (to = from; to < n; to++) {
+			if (strcmp(name[to].host, name[from].host))
+				break;
+			if (name[to].node != name[from].node)
+				ambiguous = true;
+		}
 		for (i = from; i < to; i++)
 			name[i].ambiguous = ambiguous;
 	}
-	if (n)
-		qsort(name, n, sizeof(*name), by_address);
+
+	qsort(name, n, sizeof(*name), by_address);
 }
 
 static void fill_name(const struct names *names, const struct group_member *m,
@@ -98,6 +106,7 @@ static void fill_name(const struct names *names, const struct group_member *m,
 	to->node = m->node;
 	to->port = m->port;
 	to->inc = m->inc;
+
 	cached = find(names, to);
 	if (cached)
 		*to = *cached;
@@ -118,6 +127,7 @@ void names_update(struct names *names, const struct gsock_rx *rx)
 	for (i = 0; i < n_left; i++)
 		fill_name(names, &left[i], &name[n + i]);
 	mark_ambiguous(name, n + n_left);
+
 	free(names->name);
 	names->name = name;
 	names->n = n + n_left;
@@ -131,24 +141,32 @@ void names_free(struct names *names)
 	names->n = 0;
 }
 
+/* Return true if a member in @names has the host name of @name, but another node. */
+static bool host_is_shared(const struct names *names, const struct name *name)
+{
+	for (size_t i = 0; i < names->n; i++)
+		if (names->name[i].node != name->node &&
+		    !strcmp(names->name[i].host, name->host))
+			return true;
+	return false;
+}
+
 const struct name *names_lookup(struct names *names, uint32_t node,
 				uint64_t inc, uint32_t port)
 {
 	struct name key = { .node = node, .port = port, .inc = inc };
 	const struct name *name = find(names, &key);
-	size_t i;
 
 	if (name)
 		return name;
-	if (!names->other.node || by_address(&names->other, &key)) {
-		/* The sender is a client, which views do not list. */
-		fetch_identity(names, &key);
-		key.ambiguous = !is_plain(key.host);
-		for (i = 0; i < names->n; i++)
-			key.ambiguous |= names->name[i].node != node &&
-					 !strcmp(names->name[i].host, key.host);
-		names->other = key;
-	}
+
+	/* The sender is a client, which views do not list. Only the last one is cached. */
+	if (names->other.node && !by_address(&names->other, &key))
+		return &names->other;
+
+	fetch_identity(names, &key);
+	key.ambiguous = !is_plain(key.host) || host_is_shared(names, &key);
+	names->other = key;
 	return &names->other;
 }
 

@@ -15,12 +15,17 @@ static void refresh(void)
 	static struct gsock_ctx *ctx;
 	static time_t read_at;
 
-	if (read_at == time(NULL) || (!ctx && gsock_ctx_new(&ctx)))
+	if (read_at == time(NULL))
+		return;
+	if (!ctx && gsock_ctx_new(&ctx))
 		return;
 	read_at = time(NULL);
+
 	gsock_rec_free(self);
 	gsock_rec_free(peers);
-	self = peers = NULL;
+	self = NULL;
+	peers = NULL;
+
 	if (!gsock_node_get(ctx, &self))
 		gsock_peer_list(ctx, &peers);
 }
@@ -45,6 +50,7 @@ static uint32_t other_node_on(const char *host, uint64_t except)
 	if (self && gsock_rec_num(self, GSOCK_A_NODE_ID) != except &&
 	    !strcmp(gsock_rec_str(self, GSOCK_A_NODE_HOST), host))
 		return gsock_rec_num(self, GSOCK_A_NODE_ID);
+
 	for (p = peers; p; p = gsock_rec_next(p))
 		if (gsock_rec_num(p, GSOCK_A_PEER_NODE) != except &&
 		    !gsock_rec_num(p, GSOCK_A_PEER_SELF) &&
@@ -53,17 +59,26 @@ static uint32_t other_node_on(const char *host, uint64_t except)
 	return 0;
 }
 
+/* Return true if node_by_name() can take @host for nothing but the node @id. */
+static bool is_unique_name(const char *host, uint64_t id)
+{
+	bool is_number = !host[strspn(host, "0123456789")];
+
+	return !is_number && !strchr(host, '#') && !other_node_on(host, id);
+}
+
 const char *node_text(uint64_t id, const char *host, char *buf)
 {
 	refresh();
 	if (!*host && id)
 		host = host_of(id);
-	if (host[strspn(host, "0123456789")] && !strchr(host, '#') &&
-	    !other_node_on(host, id))
+
+	if (!*host)
+		snprintf(buf, NODE_TEXT_MAX, "%" PRIu64, id);
+	else if (is_unique_name(host, id))
 		snprintf(buf, NODE_TEXT_MAX, "%s", host);
 	else
-		snprintf(buf, NODE_TEXT_MAX, "%.64s%s%" PRIu64, host,
-			 *host ? "#" : "", id);
+		snprintf(buf, NODE_TEXT_MAX, "%.64s#%" PRIu64, host, id);
 	return buf;
 }
 
@@ -86,17 +101,26 @@ uint32_t node_by_name(const char *name)
 	const char *suffix = strrchr(name, '#');
 	char errbuf[PARSE_ERR_MAX];
 	const struct gsock_rec *p;
-	uint32_t id = 0;
+	uint32_t id;
 
-	if (!*name ||
-	    !parse_num(suffix ? suffix + 1 : name, 1, INT32_MAX, &id, errbuf))
+	if (!*name)
+		return 0;
+
+	/* ID or HOST#ID. */
+	if (!parse_num(suffix ? suffix + 1 : name, 1, INT32_MAX, &id, errbuf))
 		return id;
+
+	/* A host name, unless two nodes have it. */
 	refresh();
 	id = other_node_on(name, 0);
 	if (id)
 		return other_node_on(name, id) ? 0 : id;
-	for (p = peers; p && !id; p = gsock_rec_next(p))
-		if (!strcmp(runstate_peer_name(p), name))
-			id = gsock_rec_num(p, GSOCK_A_PEER_NODE);
-	return id;
+
+	/* The name under which a peer is configured. */
+	for (p = peers; p; p = gsock_rec_next(p)) {
+		id = gsock_rec_num(p, GSOCK_A_PEER_NODE);
+		if (id && !strcmp(runstate_peer_name(p), name))
+			return id;
+	}
+	return 0;
 }

@@ -28,8 +28,7 @@ const char *replica_state_name(uint64_t state)
 		[GSOCK_REPLICA_STATE_SYNCED] = "synced",
 	};
 
-	return state < sizeof(names) / sizeof(names[0]) ? names[state] :
-							  "unknown";
+	return state < ARRAY_SIZE(names) ? names[state] : "unknown";
 }
 
 const char *bearer_state_name(uint64_t state)
@@ -41,8 +40,7 @@ const char *bearer_state_name(uint64_t state)
 		[GSOCK_BEARER_STATE_REMOVED] = "removed",
 	};
 
-	return state < sizeof(names) / sizeof(names[0]) ? names[state] :
-							  "unknown";
+	return state < ARRAY_SIZE(names) ? names[state] : "unknown";
 }
 
 const char *process_text(unsigned int pid, char *buf)
@@ -56,9 +54,10 @@ const char *process_text(unsigned int pid, char *buf)
 		strcpy(buf, "?");
 	if (f)
 		fclose(f);
+
 	buf[strcspn(buf, "\n")] = 0;
 	for (p = buf; *p; p++)
-		if (*p < 0x20 || *p > 0x7e)
+		if (*p < ' ' || *p > '~')
 			*p = '?';
 	return buf;
 }
@@ -109,11 +108,10 @@ const char *host_text(const struct gsock_rec *rec, int attr)
 
 const char *mode_text(uint64_t mode, char *buf)
 {
-	unsigned int i;
-
-	for (i = 0; i < MODE_TEXT_MAX - 1; i++)
-		buf[i] = mode & 0400 >> i ? "rwx"[i % 3] : '-';
-	buf[i] = '\0';
+	strcpy(buf, "rwxrwxrwx");
+	for (int i = 0; buf[i]; i++)
+		if (!(mode & (0400 >> i)))
+			buf[i] = '-';
 	return buf;
 }
 
@@ -125,23 +123,24 @@ bool suspended_by_host(const struct gsock_rec *node)
 
 const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf)
 {
-	unsigned int here = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
+	unsigned int present = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
+	bool in_view = gsock_rec_num(node, GSOCK_A_NODE_EPOCH);
+	bool counted = !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES);
 	unsigned int needed = of / 2 + 1;
 
-	/* In a tie the senior node breaks it, so half of the votes can be a quorum. */
-	if (gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && here < needed)
-		needed = here;
 	if (gsock_rec_num(node, GSOCK_A_NODE_REASON) ==
 	    GSOCK_NODE_REASON_NO_BEARER)
-		strcpy(buf, "no bearer");
-	else if (of == 1 && !gsock_rec_num(node, GSOCK_A_NODE_EPOCH) &&
-		 !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES))
-		strcpy(buf, "no other node is configured");
-	else if (of)
-		snprintf(buf, VOTES_TEXT_MAX,
-			 "%u of %u votes present, %u needed", here, of, needed);
-	else
-		strcpy(buf, "no votes are expected");
+		return strcpy(buf, "no bearer");
+	if (!of)
+		return strcpy(buf, "no votes are expected");
+	if (of == 1 && counted && !in_view)
+		return strcpy(buf, "no other node is configured");
+
+	/* In a tie the senior node breaks it, so half of the votes can be a quorum. */
+	if (gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && present < needed)
+		needed = present;
+	snprintf(buf, VOTES_TEXT_MAX, "%u of %u votes present, %u needed",
+		 present, of, needed);
 	return buf;
 }
 
@@ -149,23 +148,23 @@ const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf)
 
 const char *node_reason_text(const struct gsock_rec *node, char *buf)
 {
-	uint64_t id = gsock_rec_num(node, GSOCK_A_NODE_MAX_RTT_NODE);
+	uint64_t farthest = gsock_rec_num(node, GSOCK_A_NODE_MAX_RTT_NODE);
 	int reason = gsock_rec_num(node, GSOCK_A_NODE_REASON);
-	int len = sprintf(buf, "%s", gsock_node_reason_text(reason));
-	const struct gsock_rec *entry = find_in_view(node, id);
-	char text[NODE_TEXT_MAX];
+	char name[NODE_TEXT_MAX];
 
 	if (reason != GSOCK_NODE_REASON_HIGH_RTT)
-		return buf;
-	node_text(id, entry ? gsock_rec_str(entry, GSOCK_A_NODE_HOST) : "",
-		  text);
-	snprintf(buf + len, REASON_TEXT_MAX - len,
-		 " of %" PRIu64 " ms: %" PRIu64 " ms to node %s",
+		return strcpy(buf, gsock_node_reason_text(reason));
+
+	snprintf(buf, REASON_TEXT_MAX,
+		 "%s of %" PRIu64 " ms: %" PRIu64 " ms to node %s",
+		 gsock_node_reason_text(reason),
 		 gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS),
-		 gsock_rec_num(node, GSOCK_A_NODE_MAX_RTT_US) / 1000, text);
+		 gsock_rec_num(node, GSOCK_A_NODE_MAX_RTT_US) / 1000,
+		 view_node_text(node, farthest, name));
 	return buf;
 }
 
+/* Append to the string in @buf, which has REASON_TEXT_MAX bytes. */
 __attribute__((format(printf, 2, 3))) static void append(char *buf,
 							 const char *fmt, ...)
 {
@@ -183,6 +182,7 @@ const char *fault_text(const struct gsock_rec *fault, char *buf)
 	uint64_t pause = gsock_rec_num(fault, GSOCK_A_FAULT_PAUSE_MS);
 	int path = gsock_rec_num(fault, GSOCK_A_FAULT_PEER_REASON);
 	int reason = gsock_rec_num(fault, GSOCK_A_FAULT_REASON);
+	int node_reason = gsock_rec_num(fault, GSOCK_A_FAULT_NODE_REASON);
 	int type = gsock_rec_num(fault, GSOCK_A_FAULT_TYPE);
 
 	sprintf(buf, "%s: ", gsock_fault_type_name(type));
@@ -190,16 +190,16 @@ const char *fault_text(const struct gsock_rec *fault, char *buf)
 		append(buf, "member %" PRIu64 " of group %s: ",
 		       gsock_rec_num(fault, GSOCK_A_FAULT_MEMBER_PORT),
 		       *group ? group : "(private)");
+
 	if (type == GSOCK_FAULT_TYPE_SUSPENDED)
-		append(buf, "%s",
-		       gsock_node_reason_text(gsock_rec_num(
-			       fault, GSOCK_A_FAULT_NODE_REASON)));
+		append(buf, "%s", gsock_node_reason_text(node_reason));
 	else
 		append(buf, "%s", gsock_fault_reason_text(reason));
 	if (reason == GSOCK_FAULT_REASON_TIMEOUT)
 		append(buf, ": silent for %" PRIu64 " ms, limit %" PRIu64 " ms",
 		       gsock_rec_num(fault, GSOCK_A_FAULT_SILENT_MS),
 		       gsock_rec_num(fault, GSOCK_A_FAULT_TIMEOUT_MS));
+
 	if (path)
 		append(buf, "; %s", gsock_peer_reason_text(path));
 	if (pause)
@@ -216,6 +216,7 @@ static const char *type_text(const struct gsock_rec *group, char *buf)
 
 	while (len && !type[len - 1])
 		len--;
+
 	*buf = 0;
 	for (i = 0; i < len; i++)
 		if (type[i] > ' ' && type[i] <= '~' && type[i] != '\\')
@@ -378,31 +379,40 @@ const char *addr_text(const struct gsock_rec *rec, char *buf)
 	return buf;
 }
 
+/* Print the members of @obj whose value is not "", wrapping the line at COLUMNS. */
+static void print_details(struct json_object *obj)
+{
+	const char *separator = "";
+	int column = 0;
+
+	json_object_object_foreach(obj, key, val)
+	{
+		const char *text = json_object_get_string(val);
+		int width =
+			strlen("  ") + strlen(key) + strlen(" ") + strlen(text);
+
+		if (!*text)
+			continue;
+		if (column + width > COLUMNS) {
+			/* The three spaces and the separator indent the line by four. */
+			fputs("\n   ", stdout);
+			separator = " ";
+			column = 3;
+		}
+
+		printf("%s%s %s", separator, key, text);
+		separator = "  ";
+		column += width;
+	}
+	putchar('\n');
+}
+
 void recs_details(const struct gsock_rec *recs, const struct field *fields)
 {
 	for (; recs; recs = gsock_rec_next(recs)) {
 		struct json_object *obj = rec_json(recs, fields);
-		int at = 0;
 
-		json_object_object_foreach(obj, key, val)
-		{
-			const char *text = json_object_get_string(val);
-			int len = strlen(key) + strlen(text) + 3;
-
-			if (!*text)
-				continue;
-			if (at + len > COLUMNS) {
-				fputs("\n   ", stdout);
-				at = 3;
-			}
-			printf("%s%s %s",
-			       at > 3 ? "  " :
-			       at     ? " " :
-					"",
-			       key, text);
-			at += len;
-		}
-		putchar('\n');
+		print_details(obj);
 		json_object_put(obj);
 	}
 }

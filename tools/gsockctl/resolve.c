@@ -14,6 +14,7 @@
 const char resolve_own[] = "is the name of this host, but has no address of "
 			   "its own here, and no other peer is reachable";
 
+/* 100::/64, the discard-only prefix of RFC 6666. */
 static const unsigned char discard_prefix[8] = { 1 };
 
 static size_t ip_len(const struct inaddr *addr)
@@ -53,17 +54,22 @@ static bool take_ip(struct inaddr *addr, const struct sockaddr *sa)
 {
 	const struct in6_addr *v6;
 
-	if (sa && sa->sa_family == AF_INET) {
+	if (!sa)
+		return false;
+
+	switch (sa->sa_family) {
+	case AF_INET:
 		memcpy(addr->bytes, &((struct sockaddr_in *)sa)->sin_addr, 4);
 		addr->family = AF_INET;
 		return addr->bytes[0] != IN_LOOPBACKNET;
-	}
-	if (!sa || sa->sa_family != AF_INET6)
+	case AF_INET6:
+		v6 = &((struct sockaddr_in6 *)sa)->sin6_addr;
+		memcpy(addr->bytes, v6, 16);
+		addr->family = AF_INET6;
+		return !IN6_IS_ADDR_LOOPBACK(v6) && !IN6_IS_ADDR_LINKLOCAL(v6);
+	default:
 		return false;
-	v6 = &((struct sockaddr_in6 *)sa)->sin6_addr;
-	memcpy(addr->bytes, v6, 16);
-	addr->family = AF_INET6;
-	return !IN6_IS_ADDR_LOOPBACK(v6) && !IN6_IS_ADDR_LINKLOCAL(v6);
+	}
 }
 
 /* ---- host names ---- */
@@ -77,6 +83,7 @@ bool is_own_name(const char *name)
 	return len == strcspn(own, ".") && !strncasecmp(name, own, len);
 }
 
+/* Get the IPv4 addresses of @name or, if it has none, those of IPv6. Return 0 or EAI_*. */
 static int lookup(const char *name, struct addrinfo **list)
 {
 	struct addrinfo hints = { .ai_family = AF_INET,
@@ -84,48 +91,56 @@ static int lookup(const char *name, struct addrinfo **list)
 	int err = getaddrinfo(name, NULL, &hints, list);
 
 	/* Without a name server, each further name would delay the boot as much. */
-	if (err == EAI_AGAIN)
-		_res.retrans = _res.retry = 1;
+	if (err == EAI_AGAIN) {
+		_res.retrans = 1;
+		_res.retry = 1;
+	}
 	if (err != EAI_NONAME && err != EAI_NODATA && err != EAI_ADDRFAMILY)
 		return err;
+
 	hints.ai_family = AF_INET6;
 	return getaddrinfo(name, NULL, &hints, list);
 }
 
 const char *resolve_host(struct inaddr *addr)
 {
-	struct inaddr first = {}, next = {};
+	struct inaddr found = {}, next = {};
 	struct addrinfo *list, *ai;
-	int err = lookup(addr->name, &list);
 	bool several = false;
+	int err;
 
+	err = lookup(addr->name, &list);
+	if (err == EAI_AGAIN)
+		return "does not resolve: no name server replies";
 	if (err)
-		return err == EAI_AGAIN ?
-			       "does not resolve: no name server replies" :
-			       "does not resolve: check the name, DNS and "
-			       "/etc/hosts";
+		return "does not resolve: check the name, DNS and /etc/hosts";
+
 	for (ai = list; ai; ai = ai->ai_next) {
 		if (!take_ip(&next, ai->ai_addr))
 			continue;
-		several |= first.family && !same_ip(&first, &next);
-		first = next;
+		if (found.family && !same_ip(&found, &next))
+			several = true;
+		found = next;
 	}
 	freeaddrinfo(list);
-	if (first.family && !several) {
-		copy_ip(addr, &first);
+	if (found.family && !several) {
+		copy_ip(addr, &found);
 		return NULL;
 	}
+
 	/* Debian maps the own name to 127.0.1.1, and systemd to all local addresses. */
 	if (is_own_name(addr->name))
 		return resolve_own;
-	return several ? "has several addresses: write these instead, with "
-			 "'alias' between them" :
-			 "has only a loopback or link-local address here: "
-			 "correct /etc/hosts";
+	if (several)
+		return "has several addresses: write these instead, with "
+		       "'alias' between them";
+	return "has only a loopback or link-local address here: correct "
+	       "/etc/hosts";
 }
 
 /* ---- this host ---- */
 
+/* Find a usable address of this host. @dev and @wanted restrict it, unless NULL. */
 static bool local_find(const char *dev, const struct inaddr *wanted,
 		       struct inaddr *found)
 {
@@ -134,10 +149,13 @@ static bool local_find(const char *dev, const struct inaddr *wanted,
 
 	if (getifaddrs(&list))
 		return false;
-	for (ifa = list; ifa && !match; ifa = ifa->ifa_next)
-		match = (!dev || !strcmp(dev, ifa->ifa_name)) &&
-			take_ip(found, ifa->ifa_addr) &&
-			(!wanted || same_ip(wanted, found));
+
+	for (ifa = list; ifa && !match; ifa = ifa->ifa_next) {
+		if (dev && strcmp(dev, ifa->ifa_name))
+			continue;
+		if (take_ip(found, ifa->ifa_addr))
+			match = !wanted || same_ip(wanted, found);
+	}
 	freeifaddrs(list);
 	return match;
 }
@@ -162,10 +180,13 @@ bool local_source(const struct inaddr *to, struct inaddr *found)
 
 	if (fd < 0)
 		return false;
+
 	if (to->family == AF_INET)
 		memcpy(&((struct sockaddr_in *)&sa)->sin_addr, to->bytes, 4);
 	else
 		memcpy(&sa.sin6_addr, to->bytes, 16);
+
+	/* Connecting a UDP socket sends nothing, but makes the kernel choose a source. */
 	routed = !connect(fd, (struct sockaddr *)&sa, len) &&
 		 !getsockname(fd, (struct sockaddr *)&sa, &len);
 	close(fd);
@@ -177,13 +198,16 @@ bool local_source(const struct inaddr *to, struct inaddr *found)
 /* FNV-1a. Node ids depend on it, so it must not change between releases. */
 static uint64_t hash_addr(const struct inaddr *addr)
 {
-	size_t i, len = strlen(addr->name);
-	uint64_t hash = 0xcbf29ce484222325 ^ addr->port;
+	const uint64_t offset_basis = 0xcbf29ce484222325, prime = 0x100000001b3;
+	uint64_t hash = offset_basis ^ addr->port;
 
-	for (i = 0; i < (len ?: ip_len(addr)); i++)
-		hash = (hash ^
-			(len ? tolower(addr->name[i]) : addr->bytes[i])) *
-		       0x100000001b3;
+	if (*addr->name) {
+		for (const char *c = addr->name; *c; c++)
+			hash = (hash ^ tolower(*c)) * prime;
+	} else {
+		for (size_t i = 0; i < ip_len(addr); i++)
+			hash = (hash ^ addr->bytes[i]) * prime;
+	}
 	return hash;
 }
 

@@ -193,7 +193,7 @@ static void print_steps(const struct conf *conf, const char *key_file)
 static int create_files(const struct cmd *cmd, const struct conf *conf,
 			const char *lines)
 {
-	char reason[KEY_WHY_MAX], key_file[KEY_PATH_MAX];
+	char reason[KEY_ERR_MAX], key_file[KEY_PATH_MAX];
 	uint32_t key;
 	int ret;
 

@@ -38,7 +38,7 @@ static void print_generated(const struct cmd *cmd, uint32_t id,
 int key_generate(struct cmd *cmd)
 {
 	const char *file = cmd->argc ? cmd->argv[0] : NULL;
-	char why[KEY_WHY_MAX];
+	char errbuf[KEY_ERR_MAX];
 	struct gsock_ctx *ctx;
 	uint32_t id;
 	int ret;
@@ -49,8 +49,8 @@ int key_generate(struct cmd *cmd)
 	if (ret)
 		return ret;
 
-	if (keyfile_generate(ctx, file, &id, why))
-		ret = refusal(cmd, "%s", why);
+	if (keyfile_generate(ctx, file, &id, errbuf))
+		ret = refusal(cmd, "%s", errbuf);
 	else
 		print_generated(cmd, id, file);
 	gsock_ctx_free(ctx);

@@ -208,7 +208,7 @@ static int read_key_file(const struct cmd *cmd, struct conf *conf,
 			 struct statement *statement)
 {
 	struct key *key = &conf->keys.secrets[conf->keys.n_secrets];
-	char reason[KEY_WHY_MAX];
+	char reason[KEY_ERR_MAX];
 
 	if (keyfile_read(conf->ctx, statement->key_file, key, reason))
 		return refusal(cmd, "%s", reason);

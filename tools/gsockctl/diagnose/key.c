@@ -120,7 +120,7 @@ static void check_unfinished(struct report *r)
 static void check_files(struct report *r, struct json_object *list,
 			const struct keyset *set, const struct keyset *skip)
 {
-	char errbuf[KEY_WHY_MAX];
+	char errbuf[KEY_ERR_MAX];
 
 	for (int i = 0; i < set->n; i++) {
 		uint32_t id = set->id[i];

@@ -88,7 +88,7 @@ static const struct key *find_secret(const struct keychange *change,
 int keychange_load(const struct cmd *cmd, struct gsock_ctx *ctx,
 		   struct keychange *change)
 {
-	char why[KEY_WHY_MAX];
+	char errbuf[KEY_ERR_MAX];
 	uint32_t id;
 	int i;
 
@@ -98,21 +98,21 @@ int keychange_load(const struct cmd *cmd, struct gsock_ctx *ctx,
 		    find_secret(change, id))
 			continue;
 		if (keyfile_load(ctx, id, &change->secrets[change->n_secrets++],
-				 why))
-			return refusal(cmd, "%s", why);
+				 errbuf))
+			return refusal(cmd, "%s", errbuf);
 	}
 	return 0;
 }
 
 void key_warn_unstored(struct gsock_ctx *ctx, uint32_t id)
 {
-	char why[KEY_WHY_MAX];
+	char errbuf[KEY_ERR_MAX];
 
-	if (id != GSOCK_KEY_NONE && keyfile_check(ctx, id, why))
+	if (id != GSOCK_KEY_NONE && keyfile_check(ctx, id, errbuf))
 		fprintf(stderr,
 			"gsockctl: warning: key %08x cannot be restored after "
 			"a reboot: %s\n",
-			id, why);
+			id, errbuf);
 }
 
 void keyset_warn_unstored(struct gsock_ctx *ctx, const struct keyset *keys)
@@ -125,10 +125,10 @@ void keyset_warn_unstored(struct gsock_ctx *ctx, const struct keyset *keys)
 
 /* ---- checks ---- */
 
-/* Describe in @why how @change would lock out nodes of @ring. Return false if not. */
+/* Describe in @errbuf how @change locks out nodes of @ring. Return false if it does not. */
 #define LOCKOUT_TEXT_MAX (NODES_TEXT_MAX + 256)
 static bool locks_out(const struct keychange *change,
-		      const struct keyring *ring, char *why)
+		      const struct keyring *ring, char *errbuf)
 {
 	char nodes[NODES_TEXT_MAX], used[KEY_TEXT_MAX], old[KEY_TEXT_MAX];
 	const struct keyset *from = &change->from, *to = &change->to;
@@ -137,7 +137,7 @@ static bool locks_out(const struct keychange *change,
 	key_text(to->used, used);
 	if (to->used != from->used &&
 	    *keyring_nodes_text(ring, 1, KEY_LACKED, to->used, nodes)) {
-		sprintf(why,
+		sprintf(errbuf,
 			"key %s is not accepted by %s, which would be locked "
 			"out: first run gsockctl key add %s there",
 			used, nodes, used);
@@ -147,7 +147,7 @@ static bool locks_out(const struct keychange *change,
 		if (keyset_has(to, from->id[i]) ||
 		    !*keyring_nodes_text(ring, 1, KEY_USED, from->id[i], nodes))
 			continue;
-		sprintf(why,
+		sprintf(errbuf,
 			"key %s is still used by %s, which would be locked "
 			"out: first run gsockctl key use %s there",
 			key_text(from->id[i], old), nodes, used);
@@ -160,7 +160,7 @@ static bool locks_out(const struct keychange *change,
 static int check_present(const struct cmd *cmd, struct gsock_ctx *ctx,
 			 const struct keychange *change, uint64_t end)
 {
-	char why[LOCKOUT_TEXT_MAX];
+	char errbuf[LOCKOUT_TEXT_MAX];
 	struct keyring ring;
 	int err;
 
@@ -168,10 +168,10 @@ static int check_present(const struct cmd *cmd, struct gsock_ctx *ctx,
 		err = keyring_read(&ring, ctx);
 		if (err)
 			return kernel_error(cmd, ctx, err);
-		if (!locks_out(change, &ring, why))
+		if (!locks_out(change, &ring, errbuf))
 			return 0;
 	} while (may_retry(end));
-	return refusal(cmd, "%s, or use --force", why);
+	return refusal(cmd, "%s, or use --force", errbuf);
 }
 
 /* Return true if the node at @peer, or at an alias of it, is in the view of @node. */

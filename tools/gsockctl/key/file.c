@@ -51,19 +51,20 @@ bool keyfile_any(void)
 }
 
 /* Describe the error @err of @path with @text, or else with strerror(). Return -@err. */
-static int fail(char *why, const char *path, int err, const char *text)
+static int fail(char *errbuf, const char *path, int err, const char *text)
 {
-	snprintf(why, KEY_WHY_MAX, "%.300s: %s", path, text ?: strerror(err));
+	snprintf(errbuf, KEY_ERR_MAX, "%.300s: %s", path,
+		 text ? text : strerror(err));
 	return -err;
 }
 
 /* Have the kernel derive the id, so that gsockctl needs no cryptography. */
-static int derive_id(struct gsock_ctx *ctx, struct key *key, char *why)
+static int derive_id(struct gsock_ctx *ctx, struct key *key, char *errbuf)
 {
 	int err = gsock_key_derive(ctx, key->secret, &key->id);
 
 	if (err)
-		snprintf(why, KEY_WHY_MAX, "cannot derive the key's id: %s",
+		snprintf(errbuf, KEY_ERR_MAX, "cannot derive the key's id: %s",
 			 *gsock_error_text(ctx) ? gsock_error_text(ctx) :
 						  strerror(-err));
 	return err;
@@ -71,55 +72,66 @@ static int derive_id(struct gsock_ctx *ctx, struct key *key, char *why)
 
 /* ---- reading ---- */
 
-static int check_private(int fd, const char *path, char *why)
+/* Check that the key which is read from @fd is hidden from other users. */
+static int check_private(int fd, const char *path, char *errbuf)
 {
 	struct statfs fs;
 	struct stat st;
+	bool named_pipe;
 
 	if (fstat(fd, &st) || fstatfs(fd, &fs))
-		return fail(why, path, errno, NULL);
+		return fail(errbuf, path, errno, NULL);
 	if (isatty(fd))
-		return fail(why, path, EINVAL,
+		return fail(errbuf, path, EINVAL,
 			    "a terminal would display the key: use a file or "
 			    "a pipe");
+
 	/* Other users can open a named pipe like a file, but no anonymous one. */
-	if (S_ISFIFO(st.st_mode) ? fs.f_type == PIPEFS_MAGIC :
-				   !S_ISREG(st.st_mode))
+	named_pipe = S_ISFIFO(st.st_mode) && fs.f_type != PIPEFS_MAGIC;
+	if (!S_ISREG(st.st_mode) && !named_pipe)
 		return 0;
+
 	if (st.st_mode & 077)
-		return fail(why, path, EPERM,
+		return fail(errbuf, path, EPERM,
 			    "other users have access to this file: chmod 600 "
 			    "it, or generate a new key if they may have read "
 			    "it");
 	if (st.st_uid && st.st_uid != geteuid())
-		return fail(why, path, EPERM,
+		return fail(errbuf, path, EPERM,
 			    "another user owns this file: chown root it");
 	return 0;
 }
 
+/* Return the value of the hexadecimal digit @c, or -1. */
+static int hex_value(unsigned char c)
+{
+	const char *digit = memchr(digits, tolower(c), 16);
+
+	return digit ? digit - digits : -1;
+}
+
 static bool parse_line(const char *line, size_t len, unsigned char *secret)
 {
-	const char *digit;
-	size_t i;
+	const char *hex = line + PREFIX_LEN;
 
 	while (len && isspace((unsigned char)line[len - 1]))
 		len--;
 	if (len != LINE_LEN || memcmp(line, PREFIX, PREFIX_LEN))
 		return false;
-	for (i = 0; i < 2 * GSOCK_KEY_LEN; i++) {
-		digit = memchr(digits,
-			       tolower((unsigned char)line[PREFIX_LEN + i]),
-			       16);
-		if (!digit)
+
+	for (size_t i = 0; i < GSOCK_KEY_LEN; i++) {
+		int high = hex_value(hex[2 * i]),
+		    low = hex_value(hex[2 * i + 1]);
+
+		if (high < 0 || low < 0)
 			return false;
-		secret[i / 2] = (i % 2 ? secret[i / 2] << 4 : 0) |
-				(digit - digits);
+		secret[i] = high << 4 | low;
 	}
 	return true;
 }
 
 static int read_secret(int fd, const char *path, unsigned char *secret,
-		       char *why)
+		       char *errbuf)
 {
 	char line[2 * LINE_LEN];
 	size_t len = 0;
@@ -129,10 +141,11 @@ static int read_secret(int fd, const char *path, unsigned char *secret,
 	prctl(PR_SET_DUMPABLE, 0);
 	while ((n = read(fd, line + len, sizeof(line) - len)) > 0)
 		len += n;
+
 	if (n < 0)
-		err = fail(why, path, errno, NULL);
+		err = fail(errbuf, path, errno, NULL);
 	else if (len == sizeof(line) || !parse_line(line, len, secret))
-		err = fail(why, path, EINVAL,
+		err = fail(errbuf, path, EINVAL,
 			   "not a key: expected one line with " PREFIX
 			   " and 64 hexadecimal digits");
 	explicit_bzero(line, sizeof(line));
@@ -140,7 +153,7 @@ static int read_secret(int fd, const char *path, unsigned char *secret,
 }
 
 int keyfile_read(struct gsock_ctx *ctx, const char *path, struct key *key,
-		 char *why)
+		 char *errbuf)
 {
 	bool is_stdin = !strcmp(path, "-");
 	int fd = is_stdin ? dup(STDIN_FILENO) :
@@ -150,32 +163,39 @@ int keyfile_read(struct gsock_ctx *ctx, const char *path, struct key *key,
 	if (is_stdin)
 		path = "standard input";
 	if (fd < 0)
-		return fail(why, path, errno, NULL);
-	err = check_private(fd, path, why) ?:
-		      read_secret(fd, path, key->secret, why);
+		return fail(errbuf, path, errno, NULL);
+
+	err = check_private(fd, path, errbuf);
+	if (!err)
+		err = read_secret(fd, path, key->secret, errbuf);
 	close(fd);
-	return err ?: derive_id(ctx, key, why);
+	if (err)
+		return err;
+
+	return derive_id(ctx, key, errbuf);
 }
 
-int keyfile_load(struct gsock_ctx *ctx, uint32_t id, struct key *key, char *why)
+int keyfile_load(struct gsock_ctx *ctx, uint32_t id, struct key *key,
+		 char *errbuf)
 {
 	char path[KEY_PATH_MAX], text[96];
-	int err = keyfile_read(ctx, keyfile_path(id, path), key, why);
+	int err = keyfile_read(ctx, keyfile_path(id, path), key, errbuf);
 
 	if (err == -ENOENT)
-		return fail(why, path, ENOENT,
+		return fail(errbuf, path, ENOENT,
 			    "no such file: copy the key there, with mode 600");
 	if (err || key->id == id)
 		return err;
+
 	snprintf(text, sizeof(text),
 		 "contains another key, %08x: copy the file again", key->id);
-	return fail(why, path, EINVAL, text);
+	return fail(errbuf, path, EINVAL, text);
 }
 
-int keyfile_check(struct gsock_ctx *ctx, uint32_t id, char *why)
+int keyfile_check(struct gsock_ctx *ctx, uint32_t id, char *errbuf)
 {
 	struct key key;
-	int err = keyfile_load(ctx, id, &key, why);
+	int err = keyfile_load(ctx, id, &key, errbuf);
 
 	explicit_bzero(&key, sizeof(key));
 	return err == -EACCES ? 0 : err;
@@ -218,6 +238,7 @@ static int write_secret(int fd, const unsigned char *secret)
 		line[PREFIX_LEN + 2 * i + 1] = digits[secret[i] & 15];
 	}
 	line[LINE_LEN] = '\n';
+
 	n = write(fd, line, sizeof(line));
 	explicit_bzero(line, sizeof(line));
 	if (n != sizeof(line))
@@ -236,43 +257,65 @@ static int create_file(const char *path, const unsigned char *secret)
 	fd = mkostemp(temp, O_CLOEXEC);
 	if (fd < 0)
 		return errno;
+
 	err = write_secret(fd, secret);
 	close(fd);
 	/* Unlike rename(), link() never replaces a file. */
 	if (!err && link(temp, path))
 		err = errno;
 	unlink(temp);
-	return err ?: sync_entry(path);
+	if (err)
+		return err;
+
+	return sync_entry(path);
 }
 
-static int store(const char *path, const struct key *key, char *why)
+/* Return 0 or an errno. */
+static int make_key_dir(void)
 {
-	char stored[KEY_PATH_MAX];
+	int err = make_dir("/etc/gsock", 0755);
+
+	if (err)
+		return err;
+	return make_dir(KEY_DIR, 0700);
+}
+
+/* Write @key to the new file @path or, if that is NULL, to its place in KEY_DIR. */
+static int store(const char *path, const struct key *key, char *errbuf)
+{
+	char default_path[KEY_PATH_MAX];
 	int err = 0;
 
 	if (!path) {
-		path = keyfile_path(key->id, stored);
-		err = make_dir("/etc/gsock", 0755) ?: make_dir(KEY_DIR, 0700);
+		path = keyfile_path(key->id, default_path);
+		err = make_key_dir();
 	}
-	err = err ?: create_file(path, key->secret);
+	if (!err)
+		err = create_file(path, key->secret);
+
 	if (err == EEXIST)
-		return fail(why, path, err,
-			    "exists, and is not overwritten: choose another "
-			    "name");
-	return err ? fail(why, path, err, NULL) : 0;
+		return fail(
+			errbuf, path, err,
+			"exists, and is not overwritten: choose another name");
+	if (err)
+		return fail(errbuf, path, err, NULL);
+	return 0;
 }
 
 int keyfile_generate(struct gsock_ctx *ctx, const char *path, uint32_t *id,
-		     char *why)
+		     char *errbuf)
 {
 	struct key key = {};
 	int err;
 
 	prctl(PR_SET_DUMPABLE, 0);
 	if (getrandom(key.secret, GSOCK_KEY_LEN, 0) != GSOCK_KEY_LEN)
-		err = fail(why, "getrandom", errno, NULL);
+		err = fail(errbuf, "getrandom", errno, NULL);
 	else
-		err = derive_id(ctx, &key, why) ?: store(path, &key, why);
+		err = derive_id(ctx, &key, errbuf);
+	if (!err)
+		err = store(path, &key, errbuf);
+
 	*id = key.id;
 	explicit_bzero(&key, sizeof(key));
 	return err;

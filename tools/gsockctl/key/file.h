@@ -29,26 +29,26 @@ bool keyfile_any(void);
 
 /*
  * The following functions return 0 or -errno. On error they write a message to
- * @why, which has KEY_WHY_MAX bytes. It names the file, but never its contents.
+ * @errbuf, which has KEY_ERR_MAX bytes. It names the file, but never its contents.
  */
-#define KEY_WHY_MAX 512
+#define KEY_ERR_MAX 512
 
 /* Read @key from @path, or from standard input if that is "-". */
 int keyfile_read(struct gsock_ctx *ctx, const char *path, struct key *key,
-		 char *why);
+		 char *errbuf);
 /* Read the stored key @id. It is an error if the file has another key. */
 int keyfile_load(struct gsock_ctx *ctx, uint32_t id, struct key *key,
-		 char *why);
+		 char *errbuf);
 /*
  * Check that restore could load the key @id. A caller without permission cannot
  * tell, and gets 0.
  */
-int keyfile_check(struct gsock_ctx *ctx, uint32_t id, char *why);
+int keyfile_check(struct gsock_ctx *ctx, uint32_t id, char *errbuf);
 /*
  * Write a random key to the new file @path, or store it if @path is NULL, and set
  * *@id. The file appears atomically, and is on disk when the call returns.
  */
 int keyfile_generate(struct gsock_ctx *ctx, const char *path, uint32_t *id,
-		     char *why);
+		     char *errbuf);
 
 #endif /* GSOCKCTL_KEY_FILE_H */

@@ -19,11 +19,14 @@ bool keyset_has(const struct keyset *set, uint32_t id)
 
 bool keyset_add(struct keyset *set, uint32_t id)
 {
+	int keys = keyset_has(set, GSOCK_KEY_NONE) ? set->n - 1 : set->n;
+
 	if (keyset_has(set, id))
 		return true;
-	if (id != GSOCK_KEY_NONE &&
-	    set->n - keyset_has(set, GSOCK_KEY_NONE) >= KEYS_MAX)
+	/* GSOCK_KEY_NONE has an entry of its own, beyond the limit. */
+	if (id != GSOCK_KEY_NONE && keys >= KEYS_MAX)
 		return false;
+
 	set->id[set->n++] = id;
 	return true;
 }
@@ -75,6 +78,7 @@ int keyring_read(struct keyring *ring, struct gsock_ctx *ctx)
 	for (rec = recs; rec && ring->n < NODES_MAX; rec = gsock_rec_next(rec))
 		read_node(&ring->node[ring->n++], rec);
 	gsock_rec_free(recs);
+
 	/* A node that was never used has no record. */
 	if (!ring->n)
 		ring->node[ring->n++] = (struct node_keys){
@@ -86,21 +90,28 @@ int keyring_read(struct keyring *ring, struct gsock_ctx *ctx)
 bool node_keys_match(const struct node_keys *node, enum key_relation relation,
 		     uint32_t id)
 {
-	if (relation == KEY_AWAITED)
-		return node->awaited;
-	if (relation == KEY_USED)
+	switch (relation) {
+	case KEY_ACCEPTED:
+		return keyset_has(&node->keys, id);
+	case KEY_LACKED:
+		return !keyset_has(&node->keys, id);
+	case KEY_USED:
 		return node->keys.used == id;
-	return keyset_has(&node->keys, id) == (relation == KEY_ACCEPTED);
+	case KEY_AWAITED:
+		return node->awaited;
+	}
+	return false;
 }
 
 const char *keyring_nodes_text(const struct keyring *ring, int first,
 			       enum key_relation relation, uint32_t id,
 			       char *buf)
 {
-	const struct node_keys *node = ring->node + first;
 	char text[NODE_TEXT_MAX], *end = buf;
+	const struct node_keys *node;
 
-	for (*end = 0; node < ring->node + ring->n; node++)
+	*buf = 0;
+	for (node = ring->node + first; node < ring->node + ring->n; node++)
 		if (node_keys_match(node, relation, id))
 			end += sprintf(end, "%snode %s", *buf ? ", " : "",
 				       node_text(node->id, node->host, text));
@@ -120,9 +131,13 @@ const char *key_text(uint32_t id, char *buf)
 bool key_parse(const char *word, uint32_t *id)
 {
 	*id = GSOCK_KEY_NONE;
-	if (strlen(word) == 8 && strspn(word, "0123456789abcdefABCDEF") == 8)
-		*id = strtoul(word, NULL, 16);
-	return *id != GSOCK_KEY_NONE || !strcmp(word, "none");
+	if (!strcmp(word, "none"))
+		return true;
+	if (strlen(word) != 8 || strspn(word, "0123456789abcdefABCDEF") != 8)
+		return false;
+
+	*id = strtoul(word, NULL, 16);
+	return *id != GSOCK_KEY_NONE;
 }
 
 const char *key_rejection_text(const struct gsock_rec *rec, char *buf)
