@@ -107,7 +107,7 @@ static void must(int err)
 /* ---- the checks ---- */
 
 /* Record a failure of the flow or invariant @f, or of the whole program if it is NULL. */
-__attribute__((format(printf, 3, 4))) static void
+static __attribute__((format(printf, 3, 4))) void
 fail(struct run *run, const struct flow *f, const char *fmt, ...)
 {
 	struct gsock_flow_error *error = &run->model->error;
@@ -487,16 +487,20 @@ static void react(struct member *m, const char *event, bool action)
 		observe(m, "draws a ticket", false);
 }
 
+/* A record that can be read now: the next of @reader's inbox, or of the log. */
+struct choice {
+	struct member *reader;
+	bool unicast;
+};
+
 /*
  * Have one member read one record: a random one, or the first if @random is NULL. Return
  * false if none is left.
  */
 static bool deliver(struct run *run, unsigned short *random)
 {
-	struct choice {
-		struct member *reader;
-		bool unicast;
-	} choices[2 * MODEL_MEMBERS_MAX], *choice = choices;
+	struct choice choices[2 * MODEL_MEMBERS_MAX];
+	const struct choice *choice = &choices[0];
 	unsigned int n = 0;
 	struct member *m;
 
