@@ -19,6 +19,7 @@ void gsk_consumed_add(struct gsk_net *gn, struct gpe_rec *rec)
 	else
 		gn->consumed.head = rec;
 	gn->consumed.tail = rec;
+
 	/* gsk_consume_after_read() reads both counters without the lock. */
 	WRITE_ONCE(gn->consumed.n, gn->consumed.n + 1);
 	WRITE_ONCE(gn->consumed.bytes,
@@ -39,20 +40,23 @@ u32 gsk_consumed_dequeue(struct gsk_net *gn, struct list_head *read,
 	u32 n, n_kept = 0;
 
 	lockdep_assert_held(&gn->lock);
-	for (n = 0; gn->consumed.head && n < GSK_BATCH &&
-		    !gsk_lock_budget_exhausted(gn);
-	     n++) {
+	for (n = 0; n < GSK_BATCH; n++) {
 		struct gpe_rec *rec = gn->consumed.head;
+
+		if (!rec || gsk_lock_budget_exhausted(gn))
+			break;
 
 		gn->cost += gsk_rec_free_cost(rec);
 		gn->consumed.head = gsk_rec_cb(rec)->next;
 		WRITE_ONCE(gn->consumed.bytes,
 			   gn->consumed.bytes - gsk_rec_cb(rec)->cost);
+
 		if (gsk_rec_cb(rec)->refs)
 			kept[n_kept++] = rec;
 		else
 			list_add_tail(&rec->link, read);
 	}
+
 	WRITE_ONCE(gn->consumed.n, gn->consumed.n - n);
 	return n_kept;
 }

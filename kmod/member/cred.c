@@ -26,16 +26,21 @@ static void gsk_cred_fill(struct gsk_net *gn, const char *name,
 	int err, i;
 
 	cred->privileged = gsk_user_privileged(gn);
+
 	spin_lock_bh(&gn->lock);
 	err = gpe_group_find(gn->node, name, &info);
 	spin_unlock_bh(&gn->lock);
 	if (!err && in_egroup_p(KGIDT_INIT(info.props.perm.gid)))
 		cred->groups[cred->n_groups++] = info.props.perm.gid;
-	for (i = 0; i < in->ngroups && cred->n_groups < GPE_CRED_GROUPS_MAX;
-	     i++)
+
+	for (i = 0; i < in->ngroups; i++) {
+		if (cred->n_groups >= GPE_CRED_GROUPS_MAX) {
+			cred->truncated = true;
+			return;
+		}
 		cred->groups[cred->n_groups++] =
 			from_kgid(&init_user_ns, in->gid[i]);
-	cred->truncated = i < in->ngroups;
+	}
 }
 
 /*
@@ -51,10 +56,14 @@ int gsk_cred_join(struct gsk_sock *gsk, struct gpe_ev_join *join)
 
 	gsk->uid = current_euid();
 	gsk->gid = current_egid();
+
 	/* Owner and mode of the group, in case this join creates it. */
 	perm->uid = from_kuid(&init_user_ns, gsk->uid);
 	perm->gid = from_kgid(&init_user_ns, gsk->gid);
-	perm->mode = (perm->mode ?: GPE_MODES) & ~current_umask();
+	if (!perm->mode)
+		perm->mode = GPE_MODES;
+	perm->mode &= ~current_umask();
+
 	gsk_cred_fill(gsk->gn, join->name, &join->cred);
 
 	/* Like a view, this is not charged: other members can pin it. */
@@ -89,8 +98,15 @@ const struct gpe_member *gsk_view_find_member(const struct gpe_view *view,
 
 	if (!view)
 		return NULL;
-	m = client ? gpe_clients(view) : view->m;
-	end = gpe_clients(view) + (client ? view->n_clients : 0);
+
+	if (client) {
+		m = gpe_clients(view);
+		end = m + view->n_clients;
+	} else {
+		m = view->m;
+		end = gpe_clients(view);
+	}
+
 	for (; m < end; m++)
 		if (gpe_addr_equal(&m->addr, addr))
 			return m;
@@ -109,7 +125,7 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 	kuid_t uid = INVALID_UID;
 	kgid_t gid = INVALID_GID;
 	const struct gsk_sock *from = NULL;
-	const struct gpe_ident *ident;
+	const struct gpe_ident *ident = NULL;
 	const struct gpe_member *m;
 	struct gpe_view *view;
 	struct ucred creds;
@@ -121,14 +137,20 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 	/* 0 if the sender is remote, or not in the caller's pid namespace. */
 	creds.pid = from ? pid_vnr(from->task) : 0;
 	spin_unlock_bh(&gsk->gn->lock);
-	m = gsk_view_find_member(view, &info->sender, false);
+
 	/* A client may not be in the view, so its messages carry its ids. */
-	ident = info->client ? info->ident : m ? m->ident : NULL;
+	m = gsk_view_find_member(view, &info->sender, false);
+	if (info->client)
+		ident = info->ident;
+	else if (m)
+		ident = m->ident;
+
 	if (ident && !info->other_user) {
 		uid = KUIDT_INIT(ident->uid);
 		gid = KGIDT_INIT(ident->gid);
 	}
 	gpe_view_put(view);
+
 	creds.uid = from_kuid_munged(ns, uid);
 	creds.gid = from_kgid_munged(ns, gid);
 	put_cmsg(msg, SOL_SOCKET, SCM_CREDENTIALS, sizeof(creds), &creds);
@@ -138,9 +160,12 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 
 static int gsk_gid_cmp(const void *key, const void *entry)
 {
-	kgid_t a = KGIDT_INIT(*(const u32 *)key), b = *(const kgid_t *)entry;
+	kgid_t a = KGIDT_INIT(*(const u32 *)key);
+	kgid_t b = *(const kgid_t *)entry;
 
-	return gid_gt(a, b) - gid_lt(a, b);
+	if (gid_eq(a, b))
+		return 0;
+	return gid_lt(a, b) ? -1 : 1;
 }
 
 /* Return true if @perm lets @cred read, without regard to privilege. */
@@ -148,12 +173,15 @@ bool gsk_cred_may_read(const struct cred *cred, const struct gpe_perm *perm)
 {
 	const struct group_info *in = cred->group_info;
 	struct gpe_cred groups = { .groups = { perm->gid } };
+	u32 uid = from_kuid(&init_user_ns, cred->euid);
+	u32 gid = from_kgid(&init_user_ns, cred->egid);
 
-	groups.n_groups = !!bsearch(&perm->gid, in->gid, in->ngroups,
-				    sizeof(in->gid[0]), gsk_gid_cmp);
-	return gpe_may(perm, from_kuid(&init_user_ns, cred->euid),
-		       from_kgid(&init_user_ns, cred->egid), &groups) &
-	       GPE_MAY_READ;
+	/* Of the supplementary gids, only the one that owns the group matters. */
+	if (bsearch(&perm->gid, in->gid, in->ngroups, sizeof(in->gid[0]),
+		    gsk_gid_cmp))
+		groups.n_groups = 1;
+
+	return gpe_may(perm, uid, gid, &groups) & GPE_MAY_READ;
 }
 
 /* Return true if the caller may inspect a group that has the permissions @perm. */

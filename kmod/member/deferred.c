@@ -13,18 +13,21 @@
 /* Run the socket filter on queued unicasts. Return false if out of budget. */
 static bool gsk_deferred_filter_unicast(struct gsk_sock *gsk)
 {
-	struct gpe_rec *rec;
+	while (gsk->filter.unfiltered_unicast) {
+		struct gpe_rec *rec = gsk->filter.unfiltered_unicast;
 
-	while ((rec = gsk->filter.unfiltered_unicast) &&
-	       !gsk_lock_budget_exhausted(gsk->gn)) {
+		if (gsk_lock_budget_exhausted(gsk->gn))
+			return false;
+
 		gsk->gn->cost += GSK_COST_VISIT;
 		gsk->filter.unfiltered_unicast = gsk_unicast_next(gsk, rec);
-		if (rec->rpc > GPE_RPC_QUERY || gsk_filter_run(gsk, rec))
+		if (gsk_rec_is_reply(rec) || gsk_filter_run(gsk, rec))
 			continue;
+
 		gsk_queue_decline(gsk, rec);
 		gsk_queue_del_unicast(gsk, rec);
 	}
-	return !rec;
+	return true;
 }
 
 /*
@@ -34,36 +37,45 @@ static bool gsk_deferred_filter_unicast(struct gsk_sock *gsk)
  */
 static bool gsk_deferred_filter_log(struct gsk_sock *gsk)
 {
-	struct gpe_rec *rec;
+	while (gsk->filter.unfiltered) {
+		struct gpe_rec *rec = gsk->filter.unfiltered;
 
-	while ((rec = gsk->filter.unfiltered) &&
-	       !gsk_lock_budget_exhausted(gsk->gn)) {
-		bool msg = rec->type == GPE_REC_MSG && gsk_rec_queued(gsk, rec);
+		if (gsk_lock_budget_exhausted(gsk->gn))
+			return false;
 
-		if (msg && !gsk_filter_can_record(gsk, rec))
-			return true;
-		if (msg && gsk_filter_try_drop(gsk, rec)) {
-			gsk_queue_decline(gsk, rec);
-			gsk_queue_put(gsk, rec, gsk_rec_holds_credit(gsk, rec));
+		if (rec->type == GPE_REC_MSG && gsk_rec_queued(gsk, rec)) {
+			if (!gsk_filter_can_record(gsk, rec))
+				return true;
+			if (gsk_filter_try_drop(gsk, rec)) {
+				gsk_queue_decline(gsk, rec);
+				gsk_queue_put(gsk, rec,
+					      gsk_rec_holds_credit(gsk, rec));
+			}
 		}
+
 		gsk_mark_set(gsk, &gsk->filter.unfiltered,
 			     gsk_log_next(gsk, rec));
 	}
-	return !rec;
+	return true;
 }
 
 /* Do the socket's deferred work, and requeue it at the tail if some is left. */
 static void gsk_deferred_step(struct gsk_sock *gsk)
 {
-	bool done = gsk_deferred_filter_unicast(gsk);
 	struct gsk_net *gn = gsk->gn;
+	bool unicast_done, seek_done;
 
 	lockdep_assert_held(&gn->lock);
+	unicast_done = gsk_deferred_filter_unicast(gsk);
 	gn->cost += GSK_COST_VISIT;
-	if (gsk_queue_seek(gsk) && done && gsk_deferred_filter_log(gsk))
+	seek_done = gsk_queue_seek(gsk);
+
+	if (unicast_done && seek_done && gsk_deferred_filter_log(gsk))
 		list_del_init(&gsk->rxq.deferred_node);
 	else
 		list_move_tail(&gsk->rxq.deferred_node, &gn->deferred);
+
+	/* The queue may have shrunk, or have become readable. */
 	gsk_queue_space_freed(gsk);
 	if (gsk->gone)
 		gsk_queue_set_error(gsk);
@@ -101,9 +113,13 @@ void gsk_deferred_run(struct gsk_net *gn)
 {
 	spin_lock_bh(&gn->lock);
 	gsk_lock_budget_reset(gn);
-	while (!list_empty(&gn->deferred) && !gsk_lock_budget_exhausted(gn))
-		gsk_deferred_step(list_first_entry(
-			&gn->deferred, struct gsk_sock, rxq.deferred_node));
+	while (!list_empty(&gn->deferred) && !gsk_lock_budget_exhausted(gn)) {
+		struct gsk_sock *gsk = list_first_entry(
+			&gn->deferred, struct gsk_sock, rxq.deferred_node);
+
+		gsk_deferred_step(gsk);
+	}
+
 	if (!list_empty(&gn->deferred))
 		gsk_net_schedule_locked(gn);
 	spin_unlock_bh(&gn->lock);

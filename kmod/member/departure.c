@@ -19,9 +19,11 @@ int gsk_departure_subscribe(struct gsk_sock *gsk, u32 events)
 	struct gsk_departure *ring;
 	int err;
 
-	if (!(events & GROUP_EV_CLIENT_LEFT) || gsk->client ||
-	    gsk->departures.ring)
+	if (!(events & GROUP_EV_CLIENT_LEFT) || gsk->client)
 		return 0;
+	if (gsk->departures.ring)
+		return 0;
+
 	ring = kvmalloc(size, GFP_KERNEL);
 	if (!ring)
 		return -ENOMEM;
@@ -30,6 +32,7 @@ int gsk_departure_subscribe(struct gsk_sock *gsk, u32 events)
 		kvfree(ring);
 		return err;
 	}
+
 	spin_lock_bh(&gsk->gn->lock);
 	gsk->departures.ring = ring;
 	gsk->grp->had_subscriber = true;
@@ -50,9 +53,10 @@ static void gsk_departure_push(struct gsk_sock_departures *unread,
 	struct gsk_departure *last =
 		&unread->ring[(unread->in - 1) % GROUP_DEPARTURES_MAX];
 	u32 n = unread->in - unread->out;
+	/* The first entry never changes, since a reader may be copying it. */
+	bool overflowed = n > 1 && last->reason == GPE_REASON_MISSED;
 
-	if (n == GROUP_DEPARTURES_MAX ||
-	    (n > 1 && last->reason == GPE_REASON_MISSED)) {
+	if (n == GROUP_DEPARTURES_MAX || overflowed) {
 		last->pos = entry.pos;
 		last->reason = GPE_REASON_MISSED;
 	} else {
@@ -70,11 +74,14 @@ void gsk_departure_add(struct gsk_net *gn, struct gsk_group *grp,
 	lockdep_assert_held(&gn->lock);
 	if (!grp->had_subscriber)
 		return;
+
+	/* The event takes a log position, which orders it among the records. */
 	grp->next_pos++;
 	list_for_each_entry(gsk, &grp->members, group_node) {
 		if (!gsk->rxq.attached || !gsk->departures.ring ||
 		    !gsk_wants(gsk, GROUP_EV_CLIENT_LEFT))
 			continue;
+
 		if (!gsk_has_departure(gsk))
 			gsk_wake_sock(gsk, GSK_WAKE_READ);
 		gsk_departure_push(&gsk->departures, entry);
@@ -89,6 +96,9 @@ bool gsk_departure_readable(struct gsk_sock *gsk)
 	u64 pos = gsk_departure_first(&gsk->departures)->pos;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	return !gsk_queue_held(gsk) && (!msg || gsk_rec_pos(msg) > pos) &&
-	       (!gsk->rxq.cursor || gsk_rec_pos(gsk->rxq.cursor) > pos);
+	if (gsk_queue_held(gsk))
+		return false;
+	if (msg && gsk_rec_pos(msg) <= pos)
+		return false;
+	return !gsk->rxq.cursor || gsk_rec_pos(gsk->rxq.cursor) > pos;
 }

@@ -48,11 +48,17 @@ bool gsk_dgram_try_drop(struct gsk_sock *gsk, const struct gpe_rec *rec,
 
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk_ranges_trim(&dgram->ranges, cursor ? gsk_rec_pos(cursor) : U64_MAX);
+
+	/* The last range grows until dropping ends, or the cursor passes it. */
 	dgram->dropping = gsk_dgram_full(gsk, rec);
-	dgram->range_open &= dgram->dropping && dgram->ranges.n;
+	if (!dgram->dropping || !dgram->ranges.n)
+		dgram->range_open = false;
 	if (!dgram->dropping)
 		return false;
+
 	dgram->missed++;
+
+	/* A range is needed only if the cursor will come across the message. */
 	if (unicast || !cursor)
 		return true;
 	gsk_ranges_add(&dgram->ranges, pos, pos + 1, dgram->range_open);

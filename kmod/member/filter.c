@@ -24,16 +24,22 @@
 /* Allocate gn->filter.skb, to be freed by kfree_skb(). May sleep, or fail. */
 struct sk_buff *gsk_filter_alloc_skb(void)
 {
-	struct sk_buff *skb = alloc_skb(GROUP_FILTER_MAX,
-					GFP_KERNEL | __GFP_NOWARN);
-	struct page *page = skb ? alloc_page(GFP_KERNEL | __GFP_NOWARN) : NULL;
+	struct sk_buff *skb;
+	struct page *page;
 
-	if (page) {
-		skb_fill_page_desc(skb, 0, page, 0, 1);
-		return skb;
+	skb = alloc_skb(GROUP_FILTER_MAX, GFP_KERNEL | __GFP_NOWARN);
+	if (!skb)
+		return NULL;
+
+	page = alloc_page(GFP_KERNEL | __GFP_NOWARN);
+	if (!page) {
+		kfree_skb(skb);
+		return NULL;
 	}
-	kfree_skb(skb);
-	return NULL;
+
+	/* The fragment has one byte; see gsk_filter_load(). */
+	skb_fill_page_desc(skb, 0, page, 0, 1);
+	return skb;
 }
 
 /*
@@ -47,7 +53,7 @@ struct sk_buff *gsk_filter_alloc_skb(void)
  */
 static struct sk_buff *gsk_filter_load(struct gsk_net *gn, struct gpe_rec *rec)
 {
-	u32 len = gsk_rec_cb(rec)->cost - GPE_RECORD_COST;
+	u32 len = gsk_rec_len(rec);
 	u32 head = min_t(u32, len, GROUP_FILTER_MAX);
 	u32 off, n;
 	struct sk_buff *skb = gn->filter.skb;
@@ -56,10 +62,12 @@ static struct sk_buff *gsk_filter_load(struct gsk_net *gn, struct gpe_rec *rec)
 	/* The pointer alone could match a freed record at the same address. */
 	if (gn->filter.rec == rec && gsk_rec_cb(rec)->in_filter_skb)
 		return skb;
+
 	skb->data_len = 0;
 	__skb_trim(skb, head);
 	if (gpe_msg_payload(rec, &buf, &off, &n))
 		gsk_buf_copy(buf, off, skb->data, head);
+
 	skb->len = len;
 	if (head) {
 		u8 *last = skb_frag_address(&skb_shinfo(skb)->frags[0]);
@@ -67,6 +75,7 @@ static struct sk_buff *gsk_filter_load(struct gsk_net *gn, struct gpe_rec *rec)
 		*last = skb->data[--head];
 	}
 	skb->data_len = len - head;
+
 	gn->filter.rec = rec;
 	gsk_rec_cb(rec)->in_filter_skb = true;
 	return skb;
@@ -92,6 +101,7 @@ bool gsk_filter_run(struct gsk_sock *gsk, struct gpe_rec *rec)
 		skb->sk = &gsk->sk;
 		accept = bpf_prog_run_save_cb(filter->prog, skb);
 		skb->sk = NULL;
+
 		/*
 		 * Measure the cost, at one instruction per nanosecond: a single
 		 * BPF instruction may run the whole flow dissector.
@@ -99,6 +109,7 @@ bool gsk_filter_run(struct gsk_sock *gsk, struct gpe_rec *rec)
 		gn->cost += local_clock() - start;
 	}
 	rcu_read_unlock();
+
 	if (!accept) {
 		gsk->filter.dropped++;
 		gsk_inc_stat(gn, GPE_CNT_MSG_FILTERED);
@@ -129,15 +140,19 @@ bool gsk_filter_can_record(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	struct gsk_ranges *set = &gsk->filter.ranges;
 
+	/* Without a cursor, nothing has to be skipped later. */
 	if (!gsk->rxq.cursor) {
 		set->n = 0;
 		return true;
 	}
+
 	if (!READ_ONCE(set->range))
 		return false;
 	if (set->n < GSK_FILTER_RANGES_MAX ||
 	    gsk_ranges_end_at(set, gsk_rec_pos(rec)))
 		return true;
+
+	/* The array is full. Trimming it moves all remaining ranges. */
 	if (!gsk_ranges_trim(set, gsk_rec_pos(gsk->rxq.cursor)))
 		return false;
 	gsk->gn->cost += GSK_FILTER_RANGES_MAX * GSK_COST_ENTRY;

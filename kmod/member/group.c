@@ -40,15 +40,20 @@ void gsk_group_perm_changed(struct gsk_net *gn, struct gsk_group *grp)
 	lockdep_assert_held(&gn->lock);
 	if (!gpe_group_find(gn->node, grp->name, &info))
 		grp->props.perm = info.props.perm;
+
 	list_for_each_entry(gsk, &grp->members, group_node) {
+		bool evicted;
+
 		/* Wake tasks that wait in gsk_perm_request(). */
 		gsk_wake_sock(gsk, GSK_WAKE_STATE);
-		if (gsk->local && gpe_is_evicted(gsk->local) &&
-		    !gsk->evicting && !gsk->leaving) {
+
+		evicted = gsk->local && gpe_is_evicted(gsk->local);
+		if (evicted && !gsk->evicting && !gsk->leaving) {
 			gsk->evicting = GPE_REASON_EVICTED;
 			gsk_queue_schedule_evict(gsk);
 		}
 	}
+
 	/* The mode decides whether the group is visible in sysfs. */
 	gsk_group_changed(gn, grp);
 }
@@ -64,6 +69,24 @@ static void gsk_group_load_props(struct gsk_net *gn, struct gsk_group *grp)
 	grp->props = info.props;
 }
 
+/* Handle a view in which a socket that had joined before joins again. */
+static void gsk_group_member_rejoined(struct gsk_sock *gsk)
+{
+	/*
+	 * Messages may be lost even if the address is unchanged: the formation
+	 * of a new cluster keeps the incarnation, but agrees on no cut.
+	 */
+	gsk_stable_lost(gsk);
+	gsk->query.rejoins++;
+
+	/*
+	 * Report GROUP_EV_RESUMED even without a suspension: a client reads no
+	 * views, and a datagram socket is never suspended.
+	 */
+	if (gsk->client || gsk_is_dgram(gsk))
+		gsk->suspended = true;
+}
+
 /*
  * Process the entry @m of the view @rec: if it names a local member or client,
  * update that socket's address and, unless it has @left in this view, start
@@ -73,58 +96,65 @@ static void gsk_group_view_entry(struct gsk_net *gn, struct gsk_group *grp,
 				 const struct gpe_rec *rec,
 				 const struct gpe_member *m, bool left)
 {
+	bool joins = m->change == GROUP_JOINED;
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
 	/* Most members of a large view are remote. */
 	if (!gpe_is_self(gn->node, &m->addr))
 		return;
-	gsk = xa_load(&gn->socks, m->addr.port);
+
 	/* The port was received from another node, and may be invalid. */
+	gsk = xa_load(&gn->socks, m->addr.port);
 	if (!gsk || gsk->grp != grp || gsk->closed || !gsk->local)
 		return;
+
+	/* A new incarnation means that the cluster went on without this node. */
 	gsk->seen_gen = grp->view_gen;
 	if (gsk->self.inc && gsk->self.inc != m->addr.inc)
 		gsk_stable_lost(gsk);
 	gsk->self = m->addr;
 	if (left)
 		return;
-	if (gsk->joined && m->change == GROUP_JOINED) {
-		/* A formation keeps the incarnation, but makes no cut either. */
-		gsk_stable_lost(gsk);
-		gsk->query.rejoins++;
-		/*
-		 * Report GROUP_EV_RESUMED even without a suspension: a client
-		 * reads no views, and a datagram socket is never suspended.
-		 */
-		gsk->suspended |= gsk->client || gsk_is_dgram(gsk);
-	}
+
+	if (gsk->joined && joins)
+		gsk_group_member_rejoined(gsk);
+
+	/* With write access, the messages after this view withhold credit. */
 	if (gsk_is_reader(gsk) &&
 	    (gsk->client || gpe_may_send(gn->node, gsk->port)))
 		gsk->rxq.credit_from = gsk_rec_pos(rec) + 1;
-	if (!gsk->rxq.attached || (gsk->suspended && m->change == GROUP_JOINED))
+
+	if (!gsk->rxq.attached || (gsk->suspended && joins))
 		gsk_queue_attach(gsk, rec);
+
 	/* gsk_connect_wait() reads @joined without the lock. */
 	WRITE_ONCE(gsk->joined, true);
 }
 
-/* Remember the members that leave in @view. Of too many, only count the first. */
+/* Add the members that leave in @view to the ring gn->left. */
 static void gsk_group_log_left(struct gsk_net *gn, const struct gsk_group *grp,
 			       const struct gpe_view *view)
 {
-	u32 i = view->n_left - min_t(u32, view->n_left, GSK_LEFT_MAX);
+	u32 n_skipped = view->n_left - min_t(u32, view->n_left, GSK_LEFT_MAX);
+	u32 i;
 
-	for (gn->left->n += i; i < view->n_left; i++) {
+	/* Only count the members that the later ones would overwrite. */
+	gn->left->n += n_skipped;
+
+	for (i = n_skipped; i < view->n_left; i++) {
 		const struct gpe_member *m = &view->m[view->n + i];
 		struct gsk_left *e =
 			&gn->left->entry[gn->left->n++ & (GSK_LEFT_MAX - 1)];
 
-		*e = (struct gsk_left){ m->addr,
-					view->id,
-					grp->props.perm,
-					gn->now,
-					m->ident ? m->ident->pid : 0,
-					m->reason };
+		*e = (struct gsk_left){
+			.addr = m->addr,
+			.vid = view->id,
+			.perm = grp->props.perm,
+			.at = gn->now,
+			.pid = m->ident ? m->ident->pid : 0,
+			.reason = m->reason,
+		};
 		strscpy(e->label, m->ident ? m->ident->label : "",
 			sizeof(e->label));
 		strscpy(e->host,
@@ -132,6 +162,27 @@ static void gsk_group_log_left(struct gsk_net *gn, const struct gsk_group *grp,
 			sizeof(e->host));
 		strscpy(e->group, grp->name, sizeof(e->group));
 	}
+}
+
+/*
+ * Process @all entries of the view @rec, or else those that have changed. A view
+ * lists the new members and the new clients last, and the members that have left
+ * between the members and the clients.
+ */
+static void gsk_group_view_entries(struct gsk_net *gn, struct gsk_group *grp,
+				   const struct gpe_rec *rec, bool all)
+{
+	const struct gpe_view *view = gsk_rec_view(rec);
+	u32 first_client = all ? 0 : view->n_clients - view->n_new_clients;
+	u32 first_member = all ? 0 : view->n - view->n_joined;
+	u32 i;
+
+	for (i = first_member; i < view->n + view->n_left; i++)
+		gsk_group_view_entry(gn, grp, rec, &view->m[i], i >= view->n);
+
+	for (i = first_client; i < view->n_clients; i++)
+		gsk_group_view_entry(gn, grp, rec, gpe_clients(view) + i,
+				     false);
 }
 
 /*
@@ -145,29 +196,26 @@ static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 	const struct gpe_view *view = gsk_rec_view(rec);
 	bool first = container_of(rec, const struct gpe_view_rec, rec)->first;
 	struct gsk_sock *gsk;
-	u32 i;
 
 	lockdep_assert_held(&gn->lock);
 	if (!gsk_rec_clients_only(rec))
 		trace_group_view(gn, grp->name, view);
+
 	grp->view_gen++;
 	grp->view_bytes += gsk_view_truesize(view);
 	gsk_view_charge_schedule(gn, grp);
+
 	/* The engine's group outlives @grp, which ends with its last socket. */
 	if (first || grp->view_gen == 1)
 		gsk_group_load_props(gn, grp);
 	if (!first && !gsk_rec_clients_only(rec))
 		gsk_group_log_left(gn, grp, view);
-	for (i = first ? 0 : view->n - view->n_joined;
-	     i < view->n + view->n_left; i++)
-		gsk_group_view_entry(gn, grp, rec, &view->m[i], i >= view->n);
-	for (i = first ? 0 : view->n_clients - view->n_new_clients;
-	     i < view->n_clients; i++)
-		gsk_group_view_entry(gn, grp, rec, gpe_clients(view) + i,
-				     false);
+
+	gsk_group_view_entries(gn, grp, rec, first);
 	gsk_group_changed(gn, grp);
 	if (!first)
 		return;
+
 	/*
 	 * When this node returns after being excluded from the cluster, the
 	 * view may lack local members that have yet to rejoin. Stop delivering
@@ -207,9 +255,12 @@ static void gsk_group_coalesce_view(struct gsk_net *gn, struct gsk_group *grp,
 	struct gpe_rec *old = list_prev_entry(rec, link);
 	struct gsk_sock *gsk;
 
-	if (list_is_first(&rec->link, &grp->log) ||
-	    !gsk_rec_is_member_view(rec) || !gsk_rec_is_member_view(old))
+	if (list_is_first(&rec->link, &grp->log))
 		return;
+	if (!gsk_rec_is_member_view(rec) || !gsk_rec_is_member_view(old))
+		return;
+
+	/* Hold @old while the sockets drop their references. */
 	gsk_rec_cb(old)->superseded = true;
 	gsk_rec_cb(old)->refs++;
 	list_for_each_entry(gsk, &grp->members, group_node)
@@ -236,7 +287,7 @@ static void gsk_group_log_xfer(struct gsk_net *gn, const struct gsk_group *grp,
 			       const struct gpe_xfer_rec *xfer)
 {
 	struct gpe_group_info info;
-	const char *what;
+	const char *what, *name;
 
 	if (xfer->kind == GPE_XFER_CONFLICT)
 		what = "has a state that conflicts with the group's";
@@ -246,13 +297,16 @@ static void gsk_group_log_xfer(struct gsk_net *gn, const struct gsk_group *grp,
 		what = "founds a new state";
 	else
 		return;
+
 	if (!xfer->recipient.port || gpe_group_find(gn->node, grp->name, &info))
 		return;
+
+	/* Name the group only if all users may read it. */
+	name = info.props.perm.mode & GPE_MAY_READ ? grp->name : "(private)";
 	pr_info_ratelimited(
 		"gsock: node %u: member %u of group %s %s%s\n",
-		xfer->recipient.node, xfer->recipient.port,
-		info.props.perm.mode & GPE_MAY_READ ? grp->name : "(private)",
-		what, xfer->forced ? ", not waiting for absent nodes" : "");
+		xfer->recipient.node, xfer->recipient.port, name, what,
+		xfer->forced ? ", not waiting for absent nodes" : "");
 }
 
 /*
@@ -262,14 +316,36 @@ static void gsk_group_log_xfer(struct gsk_net *gn, const struct gsk_group *grp,
 static void gsk_group_check_queries(struct gsk_sock *gsk,
 				    const struct gpe_rec *rec)
 {
-	bool backlog = gsk->rxq.cursor && gsk_rec_pos(gsk->rxq.cursor) <=
-						  gsk->query.unchecked_view;
-	int ret = backlog ? -EAGAIN : gsk_query_check_view(gsk, rec);
+	const struct gpe_rec *cursor = gsk->rxq.cursor;
+	int ret;
 
+	/* Views are checked in order, so wait behind one that is unchecked. */
+	if (cursor && gsk_rec_pos(cursor) <= gsk->query.unchecked_view) {
+		gsk->query.unchecked_view = gsk_rec_pos(rec);
+		return;
+	}
+
+	ret = gsk_query_check_view(gsk, rec);
 	if (ret < 0)
 		gsk->query.unchecked_view = gsk_rec_pos(rec);
 	else if (ret)
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
+}
+
+/* Apply the log record @rec to an attached socket, and queue it. */
+static void gsk_group_deliver_to(struct gsk_sock *gsk, struct gpe_rec *rec)
+{
+	if (rec->type == GPE_REC_SUSPENDED) {
+		gsk->suspended = true;
+		gsk_wake_sock(gsk, GSK_WAKE_SIGNAL);
+	} else if (rec->type == GPE_REC_RESUMED) {
+		gsk->suspended = false;
+		gsk_wake_sock(gsk, GSK_WAKE_WRITE);
+	} else if (gsk_has_queries(gsk) && rec->type == GPE_REC_VIEW) {
+		gsk_group_check_queries(gsk, rec);
+	}
+
+	gsk_queue_deliver(gsk, rec);
 }
 
 /* Handle GPE_ACT_DELIVER: take over @rec and queue it for all local members. */
@@ -281,8 +357,11 @@ void gsk_group_deliver(struct gsk_net *gn, struct gsk_group *grp,
 	lockdep_assert_held(&gn->lock);
 	if (trace_group_deliver_enabled())
 		gsk_trace_deliver(gn, grp, rec);
+
 	gsk_queue_rec_init(grp, rec, grp->next_pos++, gn->now);
 	list_add_tail(&rec->link, &grp->log);
+
+	/* Members that join in a view are attached first, so that they read it. */
 	if (rec->type == GPE_REC_VIEW) {
 		gsk_group_view(gn, grp, rec);
 		gsk_group_coalesce_view(gn, grp, rec);
@@ -290,24 +369,15 @@ void gsk_group_deliver(struct gsk_net *gn, struct gsk_group *grp,
 		gsk_group_raise_limit(gn, grp);
 		gsk_group_log_xfer(gn, grp, gsk_rec_xfer(rec));
 	}
-	list_for_each_entry(gsk, &grp->members, group_node) {
-		if (!gsk->rxq.attached)
-			continue;
-		if (rec->type == GPE_REC_SUSPENDED) {
-			gsk->suspended = true;
-			gsk_wake_sock(gsk, GSK_WAKE_SIGNAL);
-		}
-		if (rec->type == GPE_REC_RESUMED) {
-			gsk->suspended = false;
-			gsk_wake_sock(gsk, GSK_WAKE_WRITE);
-		}
-		if (gsk_has_queries(gsk) && rec->type == GPE_REC_VIEW)
-			gsk_group_check_queries(gsk, rec);
-		gsk_queue_deliver(gsk, rec);
-	}
+
+	list_for_each_entry(gsk, &grp->members, group_node)
+		if (gsk->rxq.attached)
+			gsk_group_deliver_to(gsk, rec);
+
 	if (rec->type == GPE_REC_VIEW)
 		gsk_group_view_left(gn, grp, rec);
 	gsk_queue_rec_done(gn, grp, rec);
+
 	/* Readers return credit as they read; the worker handles a backlog. */
 	if (gn->consumed.n > GSK_BATCH || gn->consumed.bytes > SZ_64K)
 		gsk_net_schedule_locked(gn);
@@ -320,6 +390,7 @@ void gsk_group_deliver_unicast(struct gsk_net *gn, struct gsk_group *grp,
 	lockdep_assert_held(&gn->lock);
 	if (trace_group_deliver_enabled())
 		gsk_trace_deliver(gn, grp, rec);
+
 	gsk_queue_rec_init(grp, rec, grp->next_pos, gn->now);
 	INIT_LIST_HEAD(&rec->link);
 	if (gsk->rxq.attached && !gsk->closed)
@@ -369,9 +440,11 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
 	struct gsk_net *gn = gsk->gn;
 
 	lockdep_assert_held(&gn->lock);
-	if (!grp || !gsk->closed || gsk->local || gsk->rxq.cursor ||
-	    !list_empty(&gsk->rxq.unicast))
+	if (!grp || !gsk->closed || gsk->local)
 		return;
+	if (gsk->rxq.cursor || !list_empty(&gsk->rxq.unicast))
+		return;
+
 	xa_erase(&gn->socks, gsk->port);
 	gsk_user_leave(gsk);
 	list_del_init(&gsk->group_node);
@@ -379,11 +452,13 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
 		gsk_view_charge_schedule(gn, grp);
 	gn->n_members--;
 	gsk->grp = NULL;
+
 	gsk_sock_put_views(gsk);
 	gpe_nodes_put(gsk->rxq.nodes);
 	gsk->rxq.nodes = NULL;
 	if (!list_empty(&grp->members))
 		return;
+
 	/* The worker must remove the group from sysfs before it is freed. */
 	if (grp->in_sysfs || !list_empty(&grp->changed_node))
 		gsk_group_changed(gn, grp);
@@ -406,19 +481,25 @@ void gsk_group_member_gone(struct gsk_net *gn, struct gsk_sock *gsk, int error,
 	gsk->rxq.evicted_pending = gpe_is_eviction(reason);
 	/* sendmsg reads @gone without the lock. */
 	WRITE_ONCE(gsk->gone, true);
+
+	/* End everything that the member was waiting for. */
 	if (gsk->xfer.rx_state >= GSK_XFER_RX_OFFERED)
 		gsk_queue_lose_state(gsk, &gsk->xfer.rx_vid);
 	gsk_query_end_all(gsk);
 	gsk_queue_set_error(gsk);
 	gsk_orphan_del(gsk);
+
+	/* Its queue stays readable, but no longer grows or blocks senders. */
 	gsk->grp->idle -= gsk->slow.idle;
 	gsk_queue_detach(gsk, gsk->grp->next_pos);
 	gsk_view_charge_schedule(gn, gsk->grp);
 	if (!gsk_queue_release_begin(gsk) && !gsk->closed)
 		gsk_queue_schedule_evict(gsk);
+
 	gsk_wake_senders(gsk);
 	gsk_wake_declines(gsk);
 	gsk_wake_sock(gsk, GSK_WAKE_READ | GSK_WAKE_STATE);
+
 	gsk_sock_unlink(gsk);
 	sock_put(&gsk->sk);
 }
@@ -437,6 +518,7 @@ void gsk_group_destroy_all(struct gsk_net *gn)
 		struct gsk_sock *gsk, *tmp;
 
 		next = rb_next(p);
+
 		/* Keep gsk_sock_unlink() from freeing the group. */
 		grp->in_sysfs = true;
 		list_for_each_entry_safe(gsk, tmp, &grp->members, group_node) {
@@ -447,6 +529,7 @@ void gsk_group_destroy_all(struct gsk_net *gn)
 						      GPE_REASON_NODE_LEFT,
 						      -ENOTCONN);
 		}
+
 		if (list_empty(&grp->members))
 			gsk_group_free(gn, grp);
 	}
@@ -468,21 +551,24 @@ bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *shown)
 
 	spin_lock_bh(&gn->lock);
 	/* gsk_net_stop() waits for the worker, and frees all groups itself. */
-	grp = gn->dead ?
-		      NULL :
-		      list_first_entry_or_null(&gn->changed.groups,
-					       struct gsk_group, changed_node);
-	if (grp) {
-		list_del_init(&grp->changed_node);
-		strscpy(name, grp->name, sizeof(grp->name));
-		grp->in_sysfs = !list_empty(&grp->members);
-		*shown = grp->in_sysfs && !gpe_group_find(gn->node, name, &info) &&
-			 info.props.perm.mode & GPE_MAY_READ;
-		if (!grp->in_sysfs)
-			gsk_group_free(gn, grp);
+	if (gn->dead || list_empty(&gn->changed.groups)) {
+		spin_unlock_bh(&gn->lock);
+		return false;
 	}
+
+	grp = list_first_entry(&gn->changed.groups, struct gsk_group,
+			       changed_node);
+	list_del_init(&grp->changed_node);
+	strscpy(name, grp->name, sizeof(grp->name));
+
+	*shown = false;
+	grp->in_sysfs = !list_empty(&grp->members);
+	if (!grp->in_sysfs)
+		gsk_group_free(gn, grp);
+	else if (!gpe_group_find(gn->node, name, &info))
+		*shown = info.props.perm.mode & GPE_MAY_READ;
 	spin_unlock_bh(&gn->lock);
-	return grp;
+	return true;
 }
 
 /*
@@ -498,6 +584,7 @@ void gsk_group_stats(struct gsk_net *gn, struct gsk_group *grp,
 	memset(stats, 0, sizeof(*stats));
 	if (!grp)
 		return;
+
 	list_for_each_entry(gsk, &grp->members, group_node) {
 		/* Clients and departed members never block senders. */
 		if (gsk->client || gsk->gone)
@@ -505,6 +592,7 @@ void gsk_group_stats(struct gsk_net *gn, struct gsk_group *grp,
 		stats->locals++;
 		if (gsk_is_reader(gsk))
 			continue;
+
 		if (gsk->rxq.len && gsk->rxq.bytes >= stats->queued_bytes) {
 			stats->reader_pid = pid_vnr(gsk->task);
 			stats->idle_ms = jiffies64_to_msecs(get_jiffies_64() -

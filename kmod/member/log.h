@@ -28,9 +28,9 @@ static inline bool gsk_sock_has_addr(const struct gsk_sock *gsk,
 static inline bool gsk_rec_is_for(const struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
-	return gsk->client ?
-		       rec->type != GPE_REC_MSG && rec->type != GPE_REC_XFER :
-		       !gsk_rec_clients_only(rec);
+	if (gsk->client)
+		return rec->type != GPE_REC_MSG && rec->type != GPE_REC_XFER;
+	return !gsk_rec_clients_only(rec);
 }
 
 static inline bool gsk_sock_reads_views(const struct gsk_sock *gsk)
@@ -49,10 +49,11 @@ static inline bool gsk_rec_excluded(const struct gsk_sock *gsk,
 		return gsk->xfer.needs_state ||
 		       (!gsk->opt.loopback && gsk_rec_is_own(gsk, rec));
 	case GPE_REC_XFER:
+		if (gsk_sock_has_addr(gsk, &gsk_rec_xfer(rec)->recipient))
+			return false;
 		/* A donor may have lost its state since it was chosen. */
-		return !gsk_sock_has_addr(gsk, &gsk_rec_xfer(rec)->recipient) &&
-		       (gsk->xfer.needs_state ||
-			!gsk_sock_has_addr(gsk, &gsk_rec_xfer(rec)->donor));
+		return gsk->xfer.needs_state ||
+		       !gsk_sock_has_addr(gsk, &gsk_rec_xfer(rec)->donor);
 	case GPE_REC_VIEW:
 		return !gsk_queue_resumes_at(gsk, rec) &&
 		       !gsk_sock_reads_views(gsk);
@@ -70,27 +71,39 @@ static inline bool gsk_rec_excluded(const struct gsk_sock *gsk,
 static inline bool gsk_rec_holds_credit(const struct gsk_sock *gsk,
 					const struct gpe_rec *rec)
 {
-	if (rec->type != GPE_REC_MSG || gsk_rec_is_own(gsk, rec) ||
-	    gsk_rec_pos(rec) < gsk->rxq.credit_from)
+	if (rec->type != GPE_REC_MSG || gsk_rec_is_own(gsk, rec))
 		return false;
-	return !gsk->gone ||
-	       (gsk->rxq.release_mark &&
-		gsk_rec_cb(rec)->pos >= gsk_rec_cb(gsk->rxq.release_mark)->pos);
+	if (gsk_rec_pos(rec) < gsk->rxq.credit_from)
+		return false;
+	if (!gsk->gone)
+		return true;
+
+	/* A member that is gone has released the credit up to release_mark. */
+	return gsk->rxq.release_mark &&
+	       gsk_rec_pos(rec) >= gsk_rec_pos(gsk->rxq.release_mark);
 }
 
 /* Return true if this socket is to read @rec, at or after its cursor. */
 static inline bool gsk_rec_queued(const struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
-	u64 pos = gsk_rec_pos(rec);
+	const struct gsk_rec_cb *cb = gsk_rec_cb(rec);
+	u64 pos = cb->pos;
 
-	return gsk_rec_is_for(gsk, rec) &&
-	       !(gsk_rec_cb(rec)->no_loopback && gsk_rec_is_own(gsk, rec)) &&
-	       !gsk_ranges_contain(&gsk->rxq.rejoins, pos) &&
-	       !gsk_ranges_contain(&gsk->filter.ranges, pos) &&
-	       !(rec->lossy && gsk_ranges_contain(&gsk->dgram.ranges, pos)) &&
-	       !(gsk_rec_cb(rec)->superseded &&
-		 gsk_ranges_contain(&gsk->rxq.coalesced, pos));
+	if (!gsk_rec_is_for(gsk, rec))
+		return false;
+	if (cb->no_loopback && gsk_rec_is_own(gsk, rec))
+		return false;
+
+	/* The log is shared, so a socket skips the records that it has dropped. */
+	if (gsk_ranges_contain(&gsk->rxq.rejoins, pos) ||
+	    gsk_ranges_contain(&gsk->filter.ranges, pos))
+		return false;
+	if (rec->lossy && gsk_ranges_contain(&gsk->dgram.ranges, pos))
+		return false;
+	if (cb->superseded && gsk_ranges_contain(&gsk->rxq.coalesced, pos))
+		return false;
+	return true;
 }
 
 /* Return the log record after @rec; NULL at the end of the socket's queue. */
@@ -100,17 +113,19 @@ static inline struct gpe_rec *gsk_log_next(const struct gsk_sock *gsk,
 	gsk->gn->cost += GSK_COST_VISIT;
 	if (list_is_last(&rec->link, &gsk->grp->log))
 		return NULL;
+
 	rec = list_next_entry(rec, link);
-	return gsk->rxq.end_pos && gsk_rec_pos(rec) >= gsk->rxq.end_pos ? NULL :
-									  rec;
+	if (gsk->rxq.end_pos && gsk_rec_pos(rec) >= gsk->rxq.end_pos)
+		return NULL;
+	return rec;
 }
 
 static inline struct gpe_rec *gsk_unicast_next(const struct gsk_sock *gsk,
 					       struct gpe_rec *rec)
 {
-	return list_is_last(&rec->link, &gsk->rxq.unicast) ?
-		       NULL :
-		       list_next_entry(rec, link);
+	if (list_is_last(&rec->link, &gsk->rxq.unicast))
+		return NULL;
+	return list_next_entry(rec, link);
 }
 
 /* Drop one of @rec's credit_refs. After the last, the sender gets credit. */
@@ -131,11 +146,13 @@ static inline void gsk_rec_put(struct gsk_net *gn, struct gsk_group *grp,
 		gsk_rec_put_credit(gn, rec);
 	if (--gsk_rec_cb(rec)->refs)
 		return;
+
 	list_del_init(&rec->link);
 	grp->log_cost -= gsk_rec_cb(rec)->cost;
 	if (unlikely(rec->type == GPE_REC_VIEW))
 		grp->view_bytes -= gsk_view_truesize(gsk_rec_view(rec));
 	gn->cost += gsk_rec_free_cost(rec);
+
 	/* If its credit is still due, gn->consumed has @rec and frees it. */
 	if (!rec->holds_credit)
 		gpe_rec_free(gn->node, rec);
@@ -159,9 +176,12 @@ static inline void gsk_mark_set(struct gsk_sock *gsk, struct gpe_rec **mark,
 /* Advance the bookmark *@mark to the cursor if the cursor has overtaken it. */
 static inline void gsk_mark_follow(struct gsk_sock *gsk, struct gpe_rec **mark)
 {
-	if (*mark && (!gsk->rxq.cursor ||
-		      gsk_rec_pos(*mark) < gsk_rec_pos(gsk->rxq.cursor)))
-		gsk_mark_set(gsk, mark, gsk->rxq.cursor);
+	struct gpe_rec *cursor = gsk->rxq.cursor;
+
+	if (!*mark)
+		return;
+	if (!cursor || gsk_rec_pos(*mark) < gsk_rec_pos(cursor))
+		gsk_mark_set(gsk, mark, cursor);
 }
 
 #endif /* GSK_MEMBER_LOG_H */

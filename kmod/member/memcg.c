@@ -62,6 +62,7 @@ int gsk_memcg_add(struct sock *sk, int delta)
 	    !__sk_mem_schedule(sk, max(delta, GSK_CHARGE_STEP), SK_MEM_RECV))
 		return -ENOMEM;
 	sk_mem_charge(sk, delta);
+
 	/* Return the surplus, such as the unused part of GSK_CHARGE_STEP. */
 	sk_mem_reclaim(sk);
 	return 0;
@@ -73,8 +74,7 @@ int gsk_memcg_add(struct sock *sk, int delta)
  */
 u32 gsk_sock_rcvbuf_limit(const struct gsk_sock *gsk)
 {
-	u32 msg_max = gsk->opt.props.msg_max ? gsk->opt.props.msg_max :
-					       GPE_MSG_MAX;
+	u32 msg_max = gsk->opt.props.msg_max ?: GPE_MSG_MAX;
 	u32 rcvbuf = min_t(u32, READ_ONCE(gsk->sk.sk_rcvbuf), SZ_1G);
 
 	if (gsk->grp && !gsk->client)
@@ -88,18 +88,22 @@ u32 gsk_sock_rcvbuf_limit(const struct gsk_sock *gsk)
  */
 static int gsk_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
 {
-	int delta = bytes - *charge, err;
+	int delta = bytes - *charge;
+	int err;
 
 	lockdep_assert_held(&gsk->charge.lock);
 	err = gsk_user_charge(gsk, delta);
 	if (err)
 		return err;
+
 	err = gsk_memcg_add(gsk->charge.sk, delta);
-	if (err)
+	if (err) {
 		gsk_user_charge(gsk, -delta);
-	else
-		WRITE_ONCE(*charge, bytes);
-	return err;
+		return err;
+	}
+
+	WRITE_ONCE(*charge, bytes);
+	return 0;
 }
 
 /*
@@ -124,23 +128,31 @@ int gsk_memcg_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
  */
 int gsk_memcg_charge_rcvbuf(struct gsk_sock *gsk, u32 limit)
 {
-	int delta = PAGE_ALIGN(limit) - gsk->charge.rcvbuf, err;
+	int delta = PAGE_ALIGN(limit) - gsk->charge.rcvbuf;
+	int err;
 
 	if (delta <= 0)
 		return 0;
+
 	err = gsk_memcg_charge(gsk, &gsk->charge.rcvbuf, PAGE_ALIGN(limit));
-	if (!err && gsk->grp && limit == READ_ONCE(gsk->grp->xfer_limit))
+	if (err)
+		return err;
+
+	/* Remember the part that gsk_memcg_uncharge_xfer() is to return. */
+	if (gsk->grp && limit == READ_ONCE(gsk->grp->xfer_limit))
 		WRITE_ONCE(gsk->charge.xfer, gsk->charge.xfer + delta);
-	return err;
+	return 0;
 }
 
 /* Uncharge the extra queue space of a state transfer; the queue is empty. */
 void gsk_memcg_uncharge_xfer(struct gsk_sock *gsk)
 {
+	u32 bytes;
+
 	lock_sock(&gsk->sk);
-	gsk_memcg_charge(gsk, &gsk->charge.rcvbuf,
-			 max_t(u32, gsk->charge.rcvbuf - gsk->charge.xfer,
-			       PAGE_ALIGN(gsk->rxq.limit)));
+	bytes = max_t(u32, gsk->charge.rcvbuf - gsk->charge.xfer,
+		      PAGE_ALIGN(gsk->rxq.limit));
+	gsk_memcg_charge(gsk, &gsk->charge.rcvbuf, bytes);
 	WRITE_ONCE(gsk->charge.xfer, 0);
 	release_sock(&gsk->sk);
 }
@@ -195,12 +207,15 @@ void gsk_memcg_uncharge(struct gsk_sock *gsk)
 	u32 all;
 
 	mutex_lock(&gsk->charge.lock);
+
+	/* Merge all charges into charge.own, and then lower that. */
 	all = gsk->charge.own + gsk->charge.rcvbuf + gsk->charge.excess +
 	      gsk->charge.departures;
 	gsk->charge.departures = 0;
 	WRITE_ONCE(gsk->charge.rcvbuf, 0);
 	WRITE_ONCE(gsk->charge.excess, 0);
 	WRITE_ONCE(gsk->charge.own, all);
+
 	gsk_charge(gsk, &gsk->charge.own,
 		   min_t(u32, all, PAGE_ALIGN(gsk_own_truesize(gsk))));
 	mutex_unlock(&gsk->charge.lock);

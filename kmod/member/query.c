@@ -20,6 +20,8 @@
 #include "member/wake.h"
 
 /* State of a member that was queried. 1..14: an unread GROUP_REASON_*. */
+#define GSK_QUERY_STATE_BITS 4
+#define GSK_QUERY_STATE_MASK 15
 #define GSK_QUERY_OPEN 0 /* may still reply */
 #define GSK_QUERY_DONE 15 /* has replied, or is no longer awaited */
 static_assert(GROUP_REASON_EVICTED < GSK_QUERY_DONE);
@@ -46,7 +48,7 @@ static_assert(GROUP_REASON_EVICTED < GSK_QUERY_DONE);
  * @dst: the target of a unicast
  * @scan: index of the target at which the search for a failure resumes
  * @truesize: the query's part of rxq.own_truesize, @view included
- * @state: GSK_QUERY_* of each target
+ * @state: GSK_QUERY_* of each target; two targets in a byte, low bits first
  */
 struct gsk_query {
 	struct list_head list;
@@ -72,15 +74,17 @@ struct gsk_query {
 
 static u32 gsk_query_state(const struct gsk_query *query, u32 i)
 {
-	return query->state[i / 2] >> i % 2 * 4 & 15;
+	u32 shift = (i % 2) * GSK_QUERY_STATE_BITS;
+
+	return (query->state[i / 2] >> shift) & GSK_QUERY_STATE_MASK;
 }
 
 static void gsk_query_set_state(struct gsk_query *query, u32 i, u32 state)
 {
-	u32 shift = i % 2 * 4;
+	u32 shift = (i % 2) * GSK_QUERY_STATE_BITS;
 
-	query->state[i / 2] = (query->state[i / 2] & ~(15 << shift)) |
-			      state << shift;
+	query->state[i / 2] &= ~(GSK_QUERY_STATE_MASK << shift);
+	query->state[i / 2] |= state << shift;
 }
 
 static u32 gsk_query_n_targets(const struct gsk_query *query)
@@ -127,15 +131,19 @@ static void gsk_query_lose_target(struct gsk_query *query, u32 i, u32 reason)
 {
 	if (gsk_query_state(query, i) != GSK_QUERY_OPEN)
 		return;
-	gsk_query_set_state(query, i, GSK_QUERY_DONE);
-	if (--query->n_open >= query->awaited)
+
+	query->n_open--;
+	if (query->n_open >= query->awaited) {
+		gsk_query_set_state(query, i, GSK_QUERY_DONE);
 		return;
+	}
+
+	/* The reason becomes the state, so it must differ from the other two. */
+	if (reason == GSK_QUERY_OPEN || reason >= GSK_QUERY_DONE)
+		reason = GROUP_REASON_MISSED;
+	gsk_query_set_state(query, i, reason);
 	query->awaited--;
 	query->n_failures++;
-	gsk_query_set_state(query, i,
-			    reason && reason < GSK_QUERY_DONE ?
-				    reason :
-				    GROUP_REASON_MISSED);
 }
 
 /*
@@ -159,23 +167,53 @@ static void gsk_query_init_targets(struct gsk_sock *gsk,
 	u32 i;
 
 	gsk_query_charge(gsk, query, gsk_view_truesize(view));
+
 	query->n_open = view->n;
 	for (i = 0; i < view->n; i++) {
-		if (view->m[i].addr.port != gsk->port ||
-		    view->m[i].addr.node != gsk->self.node)
+		if (!gsk_sock_matches(gsk, &view->m[i].addr))
 			continue;
 		gsk_query_set_state(query, i, GSK_QUERY_DONE);
 		query->n_open--;
 	}
+
 	query->awaited = min(query->awaited, query->n_open);
-	query->unread = query->awaited ?: 1;
-	if (query->awaited)
+	if (query->awaited) {
+		query->unread = query->awaited;
 		return;
+	}
+
 	/* No other member exists: report one failure, so that the wait ends. */
 	gpe_view_put(query->view);
 	query->view = NULL;
 	gsk_query_set_state(query, 0, GROUP_REASON_NO_MEMBERS);
 	query->n_failures = 1;
+	query->unread = 1;
+}
+
+/* Give @query an id and add it to the socket. Return 0, -EALREADY or -EAGAIN. */
+static int gsk_query_link(struct gsk_sock *gsk, struct gsk_query *query)
+{
+	struct gsk_query *other;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	list_for_each_entry(other, &gsk->query.list, list)
+		if (other->user_id == query->user_id)
+			return -EALREADY;
+
+	if (gsk->query.n == GROUP_QUERIES_MAX) {
+		gsk_inc_stat(gsk->gn, GPE_CNT_LIMIT_QUERIES);
+		return -EAGAIN;
+	}
+
+	/* After a wraparound, an old query may still have the next id. */
+	do {
+		query->id = gsk_id_next(&gsk->query.last_id, U32_MAX);
+	} while (gsk_query_find(gsk, query->id));
+
+	list_add_tail(&query->list, &gsk->query.list);
+	gsk_query_charge(gsk, query, ksize(query));
+	gsk->query.n++;
+	return 0;
 }
 
 /**
@@ -193,37 +231,32 @@ int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 		  struct gpe_ev_submit *ev)
 {
 	bool unicast = ev->unicast || ev->anycast;
-	struct gsk_query *query, *other;
-	int err = 0;
+	u32 state_bytes = unicast ? 1 : GPE_MEMBERS_MAX / 2;
+	struct gsk_query *query;
+	int err;
 
-	query = kzalloc(struct_size(query, state,
-				    unicast ? 1 : GPE_MEMBERS_MAX / 2),
+	query = kzalloc(struct_size(query, state, state_bytes),
 			GFP_KERNEL_ACCOUNT);
 	if (!query)
 		return -ENOMEM;
+
 	query->user_id = in->id;
 	query->timeout = in->timeout_ms;
-	query->awaited = unicast ? 1 : in->replies ? in->replies : U32_MAX;
+	if (unicast) {
+		query->awaited = 1;
+		query->n_open = 1;
+	} else {
+		/* gsk_query_init_targets() limits this to the number of targets. */
+		query->awaited = in->replies ?: U32_MAX;
+	}
 	query->unread = query->awaited;
-	query->n_open = unicast;
+
 	spin_lock_bh(&gsk->gn->lock);
-	list_for_each_entry(other, &gsk->query.list, list)
-		if (other->user_id == in->id)
-			err = -EALREADY;
-	if (!err && gsk->query.n == GROUP_QUERIES_MAX) {
-		gsk_inc_stat(gsk->gn, GPE_CNT_LIMIT_QUERIES);
-		err = -EAGAIN;
-	}
-	if (!err) {
-		do {
-			query->id = gsk_id_next(&gsk->query.last_id, U32_MAX);
-		} while (gsk_query_find(gsk, query->id));
+	err = gsk_query_link(gsk, query);
+	if (!err)
 		ev->query_id = query->id;
-		list_add_tail(&query->list, &gsk->query.list);
-		gsk_query_charge(gsk, query, ksize(query));
-		gsk->query.n++;
-	}
 	spin_unlock_bh(&gsk->gn->lock);
+
 	if (err)
 		kfree(query);
 	return err;
@@ -248,15 +281,18 @@ bool gsk_query_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev)
 	query->sent = true;
 	query->rejoins = gsk->query.rejoins;
 	query->checked_pos = gsk->grp->next_pos - 1;
+
 	query->dst = ev->dst;
 	query->view = ev->view;
 	if (query->view)
 		gsk_query_init_targets(gsk, query);
+
 	if (query->timeout && query->awaited) {
 		query->expires = jiffies + msecs_to_jiffies(query->timeout);
 		gsk_query_arm_timer(gsk, query->expires);
 	}
-	return query->n_failures;
+
+	return query->n_failures > 0;
 }
 
 /* Free the query @id, which could not be sent. */
@@ -306,26 +342,35 @@ void gsk_query_end_all(struct gsk_sock *gsk)
 static u32 gsk_query_check_leavers(struct gsk_query *query,
 				   const struct gpe_view *view)
 {
-	u32 i, at = 0, left = view->n, end = view->n + view->n_left;
+	u32 end = view->n + view->n_left;
+	u32 leaver = view->n;
+	u32 member = 0;
+	u32 i;
 
 	for (i = 0; i < gsk_query_n_targets(query) && query->awaited; i++) {
 		const struct gpe_addr *addr = gsk_query_target(query, i);
 
-		if (query->view && at < view->n &&
-		    gpe_addr_equal(&view->m[at].addr, addr)) {
-			at++;
+		if (!query->view) {
+			/* The target of a unicast may be any of the leavers. */
+			while (leaver < end &&
+			       !gpe_addr_equal(&view->m[leaver].addr, addr))
+				leaver++;
+		} else if (member < view->n &&
+			   gpe_addr_equal(&view->m[member].addr, addr)) {
+			/* The target is still a member. */
+			member++;
 			continue;
 		}
-		while (!query->view && left < end &&
-		       !gpe_addr_equal(&view->m[left].addr, addr))
-			left++;
-		if (left < end && gpe_addr_equal(&view->m[left].addr, addr)) {
-			gsk_query_lose_target(query, i,
-					      GPE_REASON(view->m[left].reason));
-			left++;
+
+		if (leaver < end &&
+		    gpe_addr_equal(&view->m[leaver].addr, addr)) {
+			gsk_query_lose_target(
+				query, i, GPE_REASON(view->m[leaver].reason));
+			leaver++;
 		}
 	}
-	return (2 * i + left - view->n) * GSK_COST_ENTRY;
+
+	return (2 * i + leaver - view->n) * GSK_COST_ENTRY;
 }
 
 /*
@@ -347,10 +392,12 @@ int gsk_query_check_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 			continue;
 		if (gsk_lock_budget_exhausted(gsk->gn))
 			return -EAGAIN;
+
 		query->checked_pos = gsk_rec_pos(rec);
 		gsk->gn->cost += GSK_COST_VISIT;
 		if (!query->sent)
 			continue;
+
 		/*
 		 * A rejoin loses queries and replies in flight, also if it keeps
 		 * the address, as after the formation of a new cluster.
@@ -359,28 +406,40 @@ int gsk_query_check_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 			gsk_query_end(query, GROUP_REASON_MISSED);
 		else if (view->n_left)
 			gsk->gn->cost += gsk_query_check_leavers(query, view);
-		if (query->n_failures == n_failures)
-			continue;
-		query->failure_pos = gsk_rec_pos(rec);
-		failed = true;
+
+		if (query->n_failures != n_failures) {
+			query->failure_pos = gsk_rec_pos(rec);
+			failed = true;
+		}
 	}
+
 	return failed;
 }
 
-/* Return the open query @id if it awaits @from, whose index is set in *@i. */
+/*
+ * Return the query @id if it awaits a reply from @from, and set *@target to the
+ * index of that member. Otherwise return NULL.
+ */
 static struct gsk_query *gsk_query_awaiting(const struct gsk_sock *gsk, u32 id,
-					    const struct gpe_addr *from, u32 *i)
+					    const struct gpe_addr *from,
+					    u32 *target)
 {
 	struct gsk_query *query = gsk_query_find(gsk, id);
+	u32 i;
 
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!query || !query->sent || !query->awaited)
 		return NULL;
-	for (*i = 0; *i < gsk_query_n_targets(query); ++*i)
-		if (gpe_addr_equal(gsk_query_target(query, *i), from))
-			return gsk_query_state(query, *i) == GSK_QUERY_OPEN ?
-				       query :
-				       NULL;
+
+	for (i = 0; i < gsk_query_n_targets(query); i++) {
+		if (!gpe_addr_equal(gsk_query_target(query, i), from))
+			continue;
+		if (gsk_query_state(query, i) != GSK_QUERY_OPEN)
+			return NULL;
+
+		*target = i;
+		return query;
+	}
 	return NULL;
 }
 
@@ -396,9 +455,11 @@ void gsk_query_declined(struct gsk_sock *gsk, const struct gpe_msg_info *info)
 	query = gsk_query_awaiting(gsk, info->query_id, &info->sender, &i);
 	if (!query)
 		return;
+
 	gsk_query_lose_target(query, i, GROUP_REASON_DECLINED);
 	if (!query->n_failures)
 		return;
+
 	query->failure_pos = gsk->grp->next_pos - 1;
 	gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
@@ -416,11 +477,13 @@ bool gsk_query_match_reply(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		gsk_query_declined(gsk, &info);
 		return false;
 	}
+
 	query = gsk_query_awaiting(gsk, info.query_id, &info.sender, &i);
 	if (!query)
 		return false;
 	query->n_open--;
 	gsk_query_set_state(query, i, GSK_QUERY_DONE);
+
 	/* Hide a negative reply while enough other targets can still reply. */
 	if (declined && query->n_open >= query->awaited)
 		return false;
@@ -430,9 +493,9 @@ bool gsk_query_match_reply(struct gsk_sock *gsk, const struct gpe_rec *rec)
 
 /*
  * Fill in @reply, for a reply to query @id that is being read: the
- * application's id and the number of records to come. If @pass, consume it.
+ * application's id and the number of records to come. If @consume, count it as read.
  */
-void gsk_query_reply_read(struct gsk_sock *gsk, u32 id, bool pass,
+void gsk_query_reply_read(struct gsk_sock *gsk, u32 id, bool consume,
 			  struct group_reply *reply)
 {
 	struct gsk_query *query = gsk_query_find(gsk, id);
@@ -440,10 +503,12 @@ void gsk_query_reply_read(struct gsk_sock *gsk, u32 id, bool pass,
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!query || !query->sent)
 		return;
+
 	reply->id = query->user_id;
 	reply->remaining = query->unread - 1;
-	if (!pass)
+	if (!consume)
 		return;
+
 	query->unread--;
 	if (!query->unread)
 		gsk_query_free(gsk, query);
@@ -455,10 +520,12 @@ static struct gsk_query *gsk_query_first_failed(const struct gsk_sock *gsk)
 	struct gsk_query *query, *first = NULL;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	list_for_each_entry(query, &gsk->query.list, list)
-		if (query->n_failures &&
-		    (!first || query->failure_pos < first->failure_pos))
+	list_for_each_entry(query, &gsk->query.list, list) {
+		if (!query->n_failures)
+			continue;
+		if (!first || query->failure_pos < first->failure_pos)
 			first = query;
+	}
 	return first;
 }
 
@@ -470,40 +537,58 @@ u64 gsk_query_failure_pos(const struct gsk_sock *gsk)
 	return query ? query->failure_pos : U64_MAX;
 }
 
+/* Move @query->scan to the next target that has failed, and return the reason. */
+static u32 gsk_query_next_failure(struct gsk_query *query)
+{
+	u32 n = gsk_query_n_targets(query);
+	u32 state = GSK_QUERY_OPEN;
+	u32 i;
+
+	for (i = 0; i < n; i++) {
+		state = gsk_query_state(query, query->scan);
+		if (state != GSK_QUERY_OPEN && state != GSK_QUERY_DONE)
+			return state;
+
+		/*
+		 * Once the query has ended, its open targets fail, except for
+		 * the first n_open of them, whose replies were not needed.
+		 */
+		if (state == GSK_QUERY_OPEN && query->end_reason) {
+			if (!query->n_open)
+				return query->end_reason;
+			gsk_query_set_state(query, query->scan, GSK_QUERY_DONE);
+			query->n_open--;
+		}
+
+		query->scan = (query->scan + 1) % n;
+	}
+	return state;
+}
+
 /*
- * Fill in @reply for the next failure, which must exist, and consume that if
- * @pass. Return the member that will not reply; all 0 if there was no other.
+ * Fill in @reply for the next failure, which must exist, and count it as read if
+ * @consume. Return the member that will not reply; all 0 if there was no other.
  */
-struct gpe_addr gsk_query_failure_read(struct gsk_sock *gsk, bool pass,
+struct gpe_addr gsk_query_failure_read(struct gsk_sock *gsk, bool consume,
 				       struct group_reply *reply)
 {
 	struct gsk_query *query = gsk_query_first_failed(gsk);
-	u32 n = gsk_query_n_targets(query), left, reason = 0;
 	struct gpe_addr from;
 
-	for (left = n; left; left--) {
-		reason = gsk_query_state(query, query->scan);
-		if (reason == GSK_QUERY_OPEN && query->end_reason &&
-		    query->n_open) {
-			gsk_query_set_state(query, query->scan, GSK_QUERY_DONE);
-			query->n_open--;
-		} else if (reason == GSK_QUERY_OPEN) {
-			reason = query->end_reason;
-		}
-		if (reason != GSK_QUERY_OPEN && reason != GSK_QUERY_DONE)
-			break;
-		query->scan = (query->scan + 1) % n;
-	}
+	reply->reason = gsk_query_next_failure(query);
 	from = *gsk_query_target(query, query->scan);
-	reply->reason = reason;
-	if (pass) {
+
+	if (consume) {
 		gsk_query_set_state(query, query->scan, GSK_QUERY_DONE);
 		query->n_failures--;
 	}
-	gsk_query_reply_read(gsk, query->id, pass, reply);
+
+	/* This may free the query. */
+	gsk_query_reply_read(gsk, query->id, consume, reply);
 	return from;
 }
 
+/* End the queries whose timeout has expired, and rearm the timer for the others. */
 void gsk_query_timeout(struct timer_list *t)
 {
 	struct gsk_sock *gsk = timer_container_of(gsk, t, query.timer);
@@ -519,6 +604,7 @@ void gsk_query_timeout(struct timer_list *t)
 			gsk_query_end(query, GROUP_REASON_TIMEOUT);
 	}
 	spin_unlock_bh(&gsk->gn->lock);
+
 	gsk->sk.sk_data_ready(&gsk->sk);
 	sock_put(&gsk->sk);
 }
@@ -535,6 +621,7 @@ void gsk_query_purge(struct gsk_sock *gsk)
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	gsk_wake_flush(gsk->gn);
+
 	/* The timer takes gn->lock, and the namespace may exit soon. */
 	sk_stop_timer_sync(&gsk->sk, &gsk->query.timer);
 }

@@ -53,9 +53,9 @@ bool gsk_query_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev);
 int gsk_query_check_view(struct gsk_sock *gsk, const struct gpe_rec *rec);
 bool gsk_query_match_reply(struct gsk_sock *gsk, const struct gpe_rec *rec);
 u64 gsk_query_failure_pos(const struct gsk_sock *gsk);
-struct gpe_addr gsk_query_failure_read(struct gsk_sock *gsk, bool pass,
+struct gpe_addr gsk_query_failure_read(struct gsk_sock *gsk, bool consume,
 				       struct group_reply *reply);
-void gsk_query_reply_read(struct gsk_sock *gsk, u32 id, bool pass,
+void gsk_query_reply_read(struct gsk_sock *gsk, u32 id, bool consume,
 			  struct group_reply *reply);
 void gsk_query_declined(struct gsk_sock *gsk, const struct gpe_msg_info *info);
 

@@ -8,8 +8,9 @@
  * holds a reference to its record.
  *
  * A member that is gone exerts no backpressure: the credit of its unread
- * messages is released in batches, but the socket may still read them. Nor does a
- * member without write access (gsk_is_reader()), or any user could stop a group.
+ * messages is released in batches, but the socket may still read them. A member
+ * without write access (gsk_is_reader()) exerts none either, since otherwise any
+ * user could stop a group.
  *
  * A reader copies a record without gn->lock and holds a reference meanwhile,
  * since a socket option or a rejoin may move the cursor.
@@ -29,6 +30,9 @@
 #include "member/queue.h"
 #include "member/wake.h"
 
+/* Senders that GROUP_OWN_MAX has blocked are woken at this many unread bytes. */
+#define GSK_OWN_LOW_WATERMARK (GROUP_OWN_MAX / 4 * 3)
+
 void gsk_queue_init(struct gsk_sock *gsk)
 {
 	INIT_LIST_HEAD(&gsk->rxq.unicast);
@@ -46,7 +50,9 @@ static u32 gsk_rejoin_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 	const struct gsk_ranges *set = &gsk->rxq.rejoins;
 	u32 i = gsk_ranges_search(set, gsk_rec_pos(rec) - 1);
 
-	return i < set->n && set->range[i].to == gsk_rec_pos(rec) ? BIT(i) : 0;
+	if (i >= set->n || set->range[i].to != gsk_rec_pos(rec))
+		return 0;
+	return BIT(i);
 }
 
 /* Return true if GROUP_EV_RESUMED is to be read before the queued record @rec. */
@@ -87,9 +93,12 @@ static __always_inline void gsk_cursor_advance(struct gsk_sock *gsk)
 		rec = gsk_log_next(gsk, rec);
 		gsk->rxq.parked = rec && !gsk_rec_queued(gsk, rec);
 	} while (gsk->rxq.parked && !gsk_lock_budget_exhausted(gsk->gn));
+
+	/* The queue has no reference to a record that it skips, so take one. */
 	if (gsk->rxq.parked)
 		gsk_rec_cb(rec)->refs++;
 	gsk->rxq.cursor = rec;
+
 	gsk_mark_follow(gsk, &gsk->rxq.release_mark);
 	gsk_mark_follow(gsk, &gsk->filter.unfiltered);
 }
@@ -107,10 +116,12 @@ static void gsk_queue_set_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	struct gpe_view *old = gsk->rxq.view;
 
 	gsk->rxq.view = gpe_view_get(gsk_rec_view(rec));
+
 	/* Freeing a view counts towards the lock budget. */
 	if (old && refcount_read(&old->refs) == 1)
 		gsk->gn->cost += gpe_view_len(old) * GSK_COST_ENTRY;
 	gpe_view_put(old);
+
 	gsk_queue_set_nodes(gsk, rec);
 }
 
@@ -130,6 +141,7 @@ static __always_inline void gsk_queue_count(struct gsk_sock *gsk,
 			   rxq->own_truesize + n * gsk_rec_own_truesize(rec));
 		return;
 	}
+
 	rxq->bytes += n * cost;
 	if (rec->type == GPE_REC_MSG && !rec->lossy &&
 	    gsk_rec_pos(rec) >= rxq->credit_from)
@@ -155,49 +167,69 @@ static bool gsk_xfer_is_offer(const struct gsk_sock *gsk,
 		gsk_sock_has_addr(gsk, &xfer->donor));
 }
 
-/*
- * Handle a state transfer record that the cursor passes. The recipient keeps
- * multicasts again from here on, unless the transfer has already failed. The
- * bootstrap of another member makes the state of this replica obsolete.
- */
+/* Apply a state transfer record that the cursor passes to the socket. */
 static void gsk_queue_xfer_passed(struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
 	const struct gpe_xfer_rec *xfer = gsk_rec_xfer(rec);
+	bool failed;
 
 	if (gsk_xfer_is_offer(gsk, xfer))
 		sk_reset_timer(&gsk->sk, &gsk->xfer.accept_timer,
 			       jiffies + GSK_XFER_ACCEPT_TIMEOUT);
+
+	/* The bootstrap of another member makes this replica's state obsolete. */
 	if (gsk->opt.xfer_flags && gpe_is_bootstrap(xfer->kind))
 		gsk->xfer.needs_state = true;
-	if (xfer->kind == GPE_XFER_WAIT || xfer->kind == GPE_XFER_CONFLICT ||
-	    !gsk_sock_has_addr(gsk, &xfer->recipient))
+
+	if (xfer->kind == GPE_XFER_WAIT || xfer->kind == GPE_XFER_CONFLICT)
 		return;
+	if (!gsk_sock_has_addr(gsk, &xfer->recipient))
+		return;
+
+	/*
+	 * The recipient keeps multicasts again from here on, unless the
+	 * transfer has already failed.
+	 */
+	failed = xfer->kind == GPE_XFER_FROM_DONOR &&
+		 gsk_xfer_rx_state_at(gsk, &xfer->vid) == GSK_XFER_RX_NONE;
 	gsk->xfer.vid = xfer->vid;
-	gsk->xfer.needs_state = xfer->kind == GPE_XFER_FROM_DONOR &&
-				gsk_xfer_rx_state_at(gsk, &xfer->vid) ==
-					GSK_XFER_RX_NONE;
+	gsk->xfer.needs_state = failed;
+
+	/* The messages that follow this state are being discarded, too. */
 	if (gsk->xfer.discarding)
 		gsk_queue_lose_state(gsk, &xfer->vid);
+}
+
+/* Make the view @rec, which the cursor has passed, the socket's current view. */
+static void gsk_queue_view_passed(struct gsk_sock *gsk,
+				  const struct gpe_rec *rec)
+{
+	struct gsk_rxq *rxq = &gsk->rxq;
+	u32 n_passed;
+
+	gsk_queue_set_view(gsk, rec);
+	rxq->rejoined = gsk_queue_rejoined(gsk, rec);
+
+	/* After a rejoin the member's state is stale. */
+	if (gsk->opt.xfer_flags && gsk_rejoin_at(gsk, rec))
+		gsk->xfer.needs_state = true;
+
+	/* Forget the rejoins so far; rxq.resumed has one bit for each. */
+	n_passed = gsk_ranges_trim(&rxq->rejoins, gsk_rec_pos(rec));
+	rxq->resumed >>= n_passed;
 }
 
 /* Apply the event @rec, which the cursor has passed, to the socket. */
 static noinline void gsk_queue_event_passed(struct gsk_sock *gsk,
 					    const struct gpe_rec *rec)
 {
-	if (rec->type == GPE_REC_VIEW) {
-		gsk_queue_set_view(gsk, rec);
-		gsk->rxq.rejoined = gsk_queue_rejoined(gsk, rec);
-		/* After a rejoin the member's state is stale. */
-		if (gsk->opt.xfer_flags && gsk_rejoin_at(gsk, rec))
-			gsk->xfer.needs_state = true;
-		gsk->rxq.resumed >>=
-			gsk_ranges_trim(&gsk->rxq.rejoins, gsk_rec_pos(rec));
-	} else if (rec->type == GPE_REC_XFER) {
+	if (rec->type == GPE_REC_VIEW)
+		gsk_queue_view_passed(gsk, rec);
+	else if (rec->type == GPE_REC_XFER)
 		gsk_queue_xfer_passed(gsk, rec);
-	} else if (rec->type == GPE_REC_NODES) {
+	else if (rec->type == GPE_REC_NODES)
 		gsk_queue_set_nodes(gsk, rec);
-	}
 }
 
 /* Move the cursor past its record, which may free the record. */
@@ -209,10 +241,13 @@ static __always_inline void gsk_queue_step(struct gsk_sock *gsk)
 
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk_cursor_advance(gsk);
+
+	/* The record of a parked cursor is referenced, but is not in the queue. */
 	if (parked) {
 		gsk_rec_put(gsk->gn, gsk->grp, rec, false);
 		return;
 	}
+
 	if (rec->type != GPE_REC_MSG)
 		gsk_queue_event_passed(gsk, rec);
 	gsk_queue_put(gsk, rec, holds_credit);
@@ -225,6 +260,8 @@ static void gsk_queue_view_read(struct gsk_sock *gsk)
 
 	gsk->rxq.view_read = gpe_view_get(gsk->rxq.view);
 	gsk->rxq.rejoined = false;
+
+	/* Keep the old view only if the new one is not its direct successor. */
 	gpe_view_put(gsk->rxq.view_read_prev);
 	gsk->rxq.view_read_prev = old;
 	if (old && gsk_vid_equal(&old->id, &gsk->rxq.view_read->prev)) {
@@ -235,12 +272,16 @@ static void gsk_queue_view_read(struct gsk_sock *gsk)
 
 /*
  * Record that the member has missed messages at log position @pos, to flag the
- * next message with GROUP_MSG_GAP. If the queue is empty, forget earlier gaps.
+ * next message with GROUP_MSG_GAP.
  */
 static void gsk_gap_add(struct gsk_sock *gsk, u64 pos)
 {
 	struct gsk_ranges *gaps = &gsk->rxq.gaps;
 
+	/*
+	 * If the queue is empty, the new gap stands for all earlier ones. If
+	 * the array is full, it replaces the last.
+	 */
 	if (!gsk->rxq.len)
 		gaps->n = 0;
 	else if (gaps->n == GSK_REJOINS_MAX)
@@ -262,39 +303,64 @@ void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 static bool gsk_cursor_filter(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec = gsk->rxq.cursor;
+	struct gpe_rec *next = NULL;
 
 	/* If the filter was detached, accept all unfiltered messages. */
-	gsk_mark_set(gsk, &gsk->filter.unfiltered,
-		     gsk_filter_attached(gsk) ? gsk_log_next(gsk, rec) : NULL);
+	if (gsk_filter_attached(gsk))
+		next = gsk_log_next(gsk, rec);
+	gsk_mark_set(gsk, &gsk->filter.unfiltered, next);
+
 	return rec->type != GPE_REC_MSG || gsk_filter_run(gsk, rec);
+}
+
+/*
+ * If the cursor is at a view that delivery had no budget to check against the
+ * socket's queries, do that now. Return false if the budget ends again.
+ */
+static bool gsk_cursor_check_queries(struct gsk_sock *gsk)
+{
+	const struct gpe_rec *rec = gsk->rxq.cursor;
+
+	if (likely(gsk_rec_pos(rec) > gsk->query.unchecked_view))
+		return true;
+	if (gsk->rxq.parked || rec->type != GPE_REC_VIEW)
+		return true;
+	return gsk_query_check_view(gsk, rec) >= 0;
 }
 
 /* Move the cursor to a readable record. Return false if the budget ends. */
 static bool gsk_cursor_seek(struct gsk_sock *gsk)
 {
-	struct gpe_rec *rec;
 	u32 n;
 
-	for (n = 0; (rec = gsk->rxq.cursor) && rec != gsk->rxq.reading; n++) {
-		bool skip = gsk->rxq.parked || gsk_rec_excluded(gsk, rec);
+	for (n = 0;; n++) {
+		struct gpe_rec *rec = gsk->rxq.cursor;
+		bool skip, first_skip;
 
-		if (unlikely(gsk_rec_pos(rec) <= gsk->query.unchecked_view) &&
-		    !gsk->rxq.parked && rec->type == GPE_REC_VIEW &&
-		    gsk_query_check_view(gsk, rec) < 0)
+		if (!rec || rec == gsk->rxq.reading)
+			return true;
+
+		skip = gsk->rxq.parked || gsk_rec_excluded(gsk, rec);
+		if (!gsk_cursor_check_queries(gsk))
 			return false;
 		if (!skip && rec != gsk->filter.unfiltered)
-			break;
+			return true;
+
 		/* Skip one record (the usual case) even without lock budget. */
-		if (n == GSK_BATCH ||
-		    ((n || !skip) && gsk_lock_budget_exhausted(gsk->gn)))
+		first_skip = skip && n == 0;
+		if (n == GSK_BATCH)
 			return false;
+		if (!first_skip && gsk_lock_budget_exhausted(gsk->gn))
+			return false;
+
 		if (!skip && gsk_cursor_filter(gsk))
-			break;
+			return true;
+
+		/* The socket will not read this record. */
 		if (!gsk->rxq.parked)
 			gsk_queue_decline(gsk, rec);
 		gsk_queue_step(gsk);
 	}
-	return true;
 }
 
 /* Return true in the usual case, in which gsk_queue_seek() has nothing to do. */
@@ -305,6 +371,32 @@ static bool gsk_cursor_at_msg(const struct gsk_sock *gsk)
 	return rec && rec->type == GPE_REC_MSG && !gsk->rxq.parked &&
 	       !gsk->rxq.skipping && rec != gsk->filter.unfiltered &&
 	       !gsk_rec_excluded(gsk, rec);
+}
+
+/*
+ * Decline the unicast queries that are next to be read, while the member lacks
+ * the state from which it would reply.
+ */
+static void gsk_queue_skip_queries(struct gsk_sock *gsk)
+{
+	while (unlikely(gsk->xfer.needs_state)) {
+		struct gpe_rec *rec = gsk_queue_peek(gsk);
+
+		if (!rec || rec->rpc != GPE_RPC_QUERY ||
+		    rec == gsk->rxq.reading)
+			return;
+
+		gsk_queue_decline(gsk, rec);
+		gsk_queue_del_unicast(gsk, rec);
+		gsk->rxq.skipping = gsk_lock_budget_exhausted(gsk->gn);
+	}
+}
+
+/* Return false if a read is certain to find no record, event or end of file. */
+static bool gsk_queue_may_be_readable(const struct gsk_sock *gsk)
+{
+	return gsk->rxq.len || gsk->gone || gsk->xfer.discarding ||
+	       gsk_has_queries(gsk) || gsk_has_departure(gsk);
 }
 
 /**
@@ -320,23 +412,17 @@ static bool gsk_cursor_at_msg(const struct gsk_sock *gsk)
  */
 bool gsk_queue_seek(struct gsk_sock *gsk)
 {
-	bool skipped = gsk->rxq.skipping;
-	struct gpe_rec *rec;
+	bool was_skipping = gsk->rxq.skipping;
 
 	gsk->rxq.skipping = !gsk_cursor_seek(gsk);
-	/* A replica without the state must not reply to a unicast query either. */
-	while (unlikely(gsk->xfer.needs_state) && (rec = gsk_queue_peek(gsk)) &&
-	       rec->rpc == GPE_RPC_QUERY && rec != gsk->rxq.reading) {
-		gsk_queue_decline(gsk, rec);
-		gsk_queue_del_unicast(gsk, rec);
-		gsk->rxq.skipping = gsk_lock_budget_exhausted(gsk->gn);
-	}
-	/* Wake readers after records were skipped, if anything may be left. */
-	if (skipped && !gsk->rxq.skipping &&
-	    (gsk->rxq.len || gsk->gone || gsk->xfer.discarding ||
-	     gsk_has_queries(gsk) || gsk_has_departure(gsk)))
+	gsk_queue_skip_queries(gsk);
+	if (gsk->rxq.skipping)
+		return false;
+
+	/* Readers may have gone to sleep while records were being skipped. */
+	if (was_skipping && gsk_queue_may_be_readable(gsk))
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
-	return !gsk->rxq.skipping;
+	return true;
 }
 
 /*
@@ -351,6 +437,7 @@ bool gsk_queue_apply_options(struct gsk_sock *gsk)
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!gsk->grp)
 		return true;
+
 	gsk_lock_budget_reset(gsk->gn);
 	done = gsk_queue_seek(gsk);
 	gsk_queue_progress(gsk);
@@ -367,36 +454,42 @@ bool gsk_queue_apply_options(struct gsk_sock *gsk)
 void gsk_queue_set_error(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk->rxq.len && gsk_query_failure_pos(gsk) == U64_MAX &&
-	    !gsk_has_departure(gsk) &&
-	    !(gsk->rxq.evicted_pending && gsk_wants(gsk, GROUP_EV_EVICTED)))
-		WRITE_ONCE(gsk->sk.sk_err, -gsk->error);
+	if (gsk->rxq.len || gsk_query_failure_pos(gsk) != U64_MAX)
+		return;
+	if (gsk_has_departure(gsk) || gsk_has_evicted_event(gsk))
+		return;
+
+	WRITE_ONCE(gsk->sk.sk_err, -gsk->error);
 }
 
 /* Continue gsk_queue_release_begin() within the lock budget. Return true if done. */
 bool gsk_queue_release(struct gsk_sock *gsk)
 {
+	struct gsk_rxq *rxq = &gsk->rxq;
 	struct gsk_net *gn = gsk->gn;
-	struct gpe_rec *rec;
 
-	while ((rec = gsk->rxq.release_mark) &&
-	       !gsk_lock_budget_exhausted(gn)) {
+	while (rxq->release_mark && !gsk_lock_budget_exhausted(gn)) {
+		struct gpe_rec *rec = rxq->release_mark;
+
 		if (gsk_rec_holds_credit(gsk, rec) && gsk_rec_queued(gsk, rec))
 			gsk_rec_put_credit(gn, rec);
-		gsk_mark_set(gsk, &gsk->rxq.release_mark,
-			     gsk_log_next(gsk, rec));
+		gsk_mark_set(gsk, &rxq->release_mark, gsk_log_next(gsk, rec));
 	}
-	while ((rec = gsk->rxq.release_unicast) &&
-	       !gsk_lock_budget_exhausted(gn)) {
+
+	while (rxq->release_unicast && !gsk_lock_budget_exhausted(gn)) {
+		struct gpe_rec *rec = rxq->release_unicast;
+
 		gn->cost += GSK_COST_VISIT;
-		gsk->rxq.release_unicast = gsk_unicast_next(gsk, rec);
+		rxq->release_unicast = gsk_unicast_next(gsk, rec);
 		if (gsk_rec_cb(rec)->unicast_credit)
 			gsk_rec_put_credit(gn, rec);
 		gsk_rec_cb(rec)->unicast_credit = false;
 	}
+
+	/* The worker reports the released credit to the engine. */
 	if (gn->consumed.n)
 		gsk_net_schedule_locked(gn);
-	return !gsk->rxq.release_mark && !gsk->rxq.release_unicast;
+	return !rxq->release_mark && !rxq->release_unicast;
 }
 
 /*
@@ -422,10 +515,16 @@ struct gpe_rec *gsk_queue_peek(const struct gsk_sock *gsk)
 	if (rxq->purged || (gsk->xfer.needs_state && rxq->skipping) ||
 	    gsk_queue_held(gsk))
 		return NULL;
-	msg = list_first_entry(&rxq->unicast, struct gpe_rec, link);
-	if (!list_empty(&rxq->unicast) &&
-	    (!rxq->cursor || gsk_rec_pos(msg) <= gsk_rec_pos(rxq->cursor)))
-		return msg == gsk->filter.unfiltered_unicast ? NULL : msg;
+
+	/* A unicast has the position of the log record that it precedes. */
+	if (!list_empty(&rxq->unicast)) {
+		msg = list_first_entry(&rxq->unicast, struct gpe_rec, link);
+		if (!rxq->cursor ||
+		    gsk_rec_pos(msg) <= gsk_rec_pos(rxq->cursor))
+			return msg == gsk->filter.unfiltered_unicast ? NULL :
+								       msg;
+	}
+
 	return rxq->skipping ? NULL : rxq->cursor;
 }
 
@@ -446,10 +545,12 @@ __always_inline void gsk_queue_space_freed(struct gsk_sock *gsk)
 {
 	if (unlikely(gsk->grp->has_excess))
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
-	if (gsk->snd.own_full && gsk->rxq.own_bytes <= GROUP_OWN_MAX / 4 * 3) {
+
+	if (gsk->snd.own_full && gsk->rxq.own_bytes <= GSK_OWN_LOW_WATERMARK) {
 		gsk->snd.own_full = false;
 		gsk_wake_senders(gsk);
 	}
+
 	/* Let local senders retry once this queue is down to a quarter. */
 	if (gsk->grp->n_blocked && gsk->rxq.bytes <= gsk->rxq.limit / 4)
 		gsk_wake_blocked(gsk->grp);
@@ -461,36 +562,53 @@ __always_inline void gsk_queue_progress(struct gsk_sock *gsk)
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk->rxq.last_read = get_jiffies_64();
 	gsk->snd.deadlocked = false;
+
+	/* End the wait that gsk_slow_wait_begin() has recorded. */
 	if (unlikely(gsk->slow.waiting_since)) {
 		gsk->slow.waited +=
 			ktime_get_boottime_ns() - gsk->slow.waiting_since;
 		gsk->slow.waiting_since = 0;
 	}
+
 	gsk_queue_space_freed(gsk);
 }
 
+/* Dequeue @rec, which the application has read and which is still pinned. */
+static __always_inline void gsk_queue_consume(struct gsk_sock *gsk,
+					      struct gpe_rec *rec)
+{
+	if (gsk->rxq.after_gap)
+		gsk_ranges_trim(&gsk->rxq.gaps, gsk_rec_pos(rec));
+
+	if (gsk->rxq.reading_unicast) {
+		gsk_queue_del_unicast(gsk, rec);
+		return;
+	}
+
+	/* The cursor may have moved on while the record was being copied. */
+	if (rec != gsk->rxq.cursor)
+		return;
+	gsk_queue_step(gsk);
+	if (rec->type == GPE_REC_VIEW)
+		gsk_queue_view_read(gsk);
+}
+
 /*
- * Unpin the record that was copied, and dequeue it if @pass (no MSG_PEEK). The
+ * Unpin the record that was copied, and dequeue it if @consume (no MSG_PEEK). The
  * caller holds rd_lock and has just taken gn->lock. Return as gsk_queue_seek().
  */
-bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass)
+bool gsk_queue_read_end(struct gsk_sock *gsk, bool consume)
 {
 	struct gpe_rec *rec = gsk->rxq.reading;
 
 	gsk_lock_budget_reset(gsk->gn);
 	gsk->rxq.reading = NULL;
-	if (pass && gsk->rxq.after_gap)
-		gsk_ranges_trim(&gsk->rxq.gaps, gsk_rec_pos(rec));
-	if (pass && gsk->rxq.reading_unicast) {
-		gsk_queue_del_unicast(gsk, rec);
-	} else if (pass && rec == gsk->rxq.cursor) {
-		gsk_queue_step(gsk);
-		if (rec->type == GPE_REC_VIEW)
-			gsk_queue_view_read(gsk);
-	}
+	if (consume)
+		gsk_queue_consume(gsk, rec);
 	gsk_rec_put(gsk->gn, gsk->grp, rec, false);
-	if (pass)
+	if (consume)
 		gsk_queue_progress(gsk);
+
 	return gsk_cursor_at_msg(gsk) || gsk_queue_seek(gsk);
 }
 
@@ -502,9 +620,12 @@ u32 gsk_queue_min_space(const struct gsk_sock *gsk)
 
 	lockdep_assert_held(&gsk->gn->lock);
 	list_for_each_entry(other, &gsk->grp->members, group_node) {
-		if (other == gsk || !other->rxq.attached || other->client ||
-		    gsk_is_reader(other))
+		if (other == gsk || !other->rxq.attached)
 			continue;
+		/* Clients and readers exert no backpressure. */
+		if (other->client || gsk_is_reader(other))
+			continue;
+
 		if (other->rxq.bytes >= other->rxq.limit)
 			return 0;
 		space = min_t(u64, space, other->rxq.limit - other->rxq.bytes);
@@ -514,6 +635,7 @@ u32 gsk_queue_min_space(const struct gsk_sock *gsk)
 
 /* ---- delivery ---- */
 
+/* Have the worker attend to the member; see gsk_members_evict(). */
 void gsk_queue_schedule_evict(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -554,6 +676,7 @@ void gsk_queue_lose_state(struct gsk_sock *gsk, const struct gpe_vid *vid)
 		gsk->xfer.needs_state = true;
 		gsk->rxq.skipping = true;
 	}
+
 	if (gsk->closed)
 		return;
 	gsk->xfer.lost_vid = *vid;
@@ -574,13 +697,18 @@ bool gsk_queue_discard(struct gsk_sock *gsk)
 	list_for_each_entry_safe(rec, next, &gsk->rxq.unicast, link) {
 		if (!gsk->xfer.discarding || !budget)
 			break;
-		if (rec->rpc > GPE_RPC_QUERY || rec == gsk->rxq.reading)
+		if (gsk_rec_is_reply(rec) || rec == gsk->rxq.reading)
 			continue;
+
 		budget--;
 		gsk_queue_decline(gsk, rec);
 		gsk_queue_del_unicast(gsk, rec);
 	}
-	return gsk_queue_apply_options(gsk) && budget;
+
+	/* In the log, the cursor skips everything while xfer.discarding is set. */
+	if (!gsk_queue_apply_options(gsk))
+		return false;
+	return budget > 0;
 }
 
 /* Stop discarding: the application has read GROUP_STATE_LOST. */
@@ -596,6 +724,7 @@ static void gsk_queue_xfer_offered(struct gsk_sock *gsk,
 {
 	if (!gsk_xfer_is_offer(gsk, xfer))
 		return;
+
 	gsk->xfer.offer_vid = xfer->vid;
 	gsk->xfer.offer_pos = gsk_rec_pos(&xfer->rec);
 	if (!timer_pending(&gsk->xfer.accept_timer))
@@ -603,6 +732,8 @@ static void gsk_queue_xfer_offered(struct gsk_sock *gsk,
 			       jiffies + GSK_XFER_ACCEPT_TIMEOUT);
 	if (!gsk_sock_has_addr(gsk, &xfer->recipient))
 		return;
+
+	/* The new transfer replaces an unfinished one. */
 	if (gsk->xfer.rx_state >= GSK_XFER_RX_OFFERED)
 		gsk_queue_lose_state(gsk, &gsk->xfer.rx_vid);
 	gsk->xfer.rx_vid = xfer->vid;
@@ -615,8 +746,9 @@ static void gsk_queue_xfer_offered(struct gsk_sock *gsk,
  */
 static u32 gsk_queue_limit_max(const struct gsk_sock *gsk)
 {
-	return gsk->client ? gsk->rxq.limit_max :
-			     max(gsk->rxq.limit_max, gsk->grp->xfer_limit_max);
+	if (gsk->client)
+		return gsk->rxq.limit_max;
+	return max(gsk->rxq.limit_max, gsk->grp->xfer_limit_max);
 }
 
 /*
@@ -633,12 +765,15 @@ void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec)
 	lockdep_assert_held(&gsk->gn->lock);
 	if (rec->rpc != GPE_RPC_QUERY || gsk->gone || gsk->evicting)
 		return;
+
+	/* A socket is a target of its own query only if that is a unicast. */
 	if (gsk_rec_is_own(gsk, rec)) {
 		gpe_msg_info(rec, &info);
 		if (info.dst_port)
 			gsk_query_declined(gsk, &info);
 		return;
 	}
+
 	/* A reader has declined on delivery, and the credit may be gone. */
 	if (!gsk_rec_cb(rec)->credit_refs)
 		return;
@@ -646,13 +781,17 @@ void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec)
 	if (!rec->holds_credit ||
 	    query->declines_cost > 4ULL * gsk_queue_limit_max(gsk))
 		return;
+
 	gsk->gn->cost += GSK_COST_VISIT;
 	decline = kmalloc(sizeof(*decline), GFP_ATOMIC | __GFP_NOWARN);
-	if (!decline && query->spare.rec) {
+	if (!decline && !query->spare.rec)
+		decline = &query->spare;
+	if (!decline) {
 		gsk_queue_overrun(gsk);
 		return;
 	}
-	decline = decline ?: &query->spare;
+
+	/* The query withholds its sender's credit until the decline is sent. */
 	decline->rec = rec;
 	gsk_rec_cb(rec)->credit_refs++;
 	query->declines_cost += gsk_rec_cb(rec)->cost;
@@ -660,6 +799,7 @@ void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec)
 	gsk_wake_declines(gsk);
 }
 
+/* A member without write access cannot reply, so decline a query at once. */
 static void gsk_queue_check_access(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	if (unlikely(rec->rpc == GPE_RPC_QUERY) &&
@@ -678,14 +818,19 @@ static __always_inline void gsk_queue_account_add(struct gsk_sock *gsk,
 	gsk_queue_count(gsk, rec, 1);
 	if (gsk_rec_is_own(gsk, rec))
 		return;
+
+	/* Only rxq.limit bytes were charged in advance. */
 	if (gsk_cost_truesize(rxq->bytes) + rxq->view_bytes > rxq->limit)
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
+
 	if (rxq->view_bytes > GSK_VIEW_BYTES_MAX ||
 	    rxq->bytes > 2ULL * gsk_queue_limit_max(gsk))
 		gsk_queue_overrun(gsk);
 	/* No flow control bounds the queue of a reader until it has left. */
 	if (unlikely(gsk->evicting) && gsk_is_reader(gsk))
 		gsk_queue_detach(gsk, gsk->grp->next_pos);
+
+	/* Watch a member whose unread messages could block senders. */
 	if (gsk->grp->slow_timeout && rxq->n_credited && !gsk->closed &&
 	    !timer_pending(&gsk->slow.timer))
 		gsk_queue_arm_slow_timer(gsk);
@@ -723,18 +868,26 @@ void gsk_queue_rec_init(struct gsk_group *grp, struct gpe_rec *rec, u64 pos,
 void gsk_queue_coalesce_view(struct gsk_sock *gsk, struct gpe_rec *old)
 {
 	struct gsk_ranges *set = &gsk->rxq.coalesced;
+	const struct gpe_rec *cursor = gsk->rxq.cursor;
 	u64 pos = gsk_rec_pos(old);
+	bool extend;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk->rxq.cursor || gsk_rec_pos(gsk->rxq.cursor) >= pos ||
-	    gsk->rxq.rejoins.n || gsk_sock_reads_views(gsk) ||
+	if (!cursor || gsk_rec_pos(cursor) >= pos)
+		return;
+
+	/* The view may be needed for a rejoin, as an event, or to fail queries. */
+	if (gsk->rxq.rejoins.n || gsk_sock_reads_views(gsk) ||
 	    pos <= gsk->query.unchecked_view)
 		return;
-	gsk_ranges_trim(set, gsk_rec_pos(gsk->rxq.cursor));
+
 	/* Extend the skipped range only if it hides no view still queued. */
-	if (set->n && !gsk_ranges_end_at(set, gsk->grp->last_superseded + 1))
+	gsk_ranges_trim(set, gsk_rec_pos(cursor));
+	extend = set->n > 0;
+	if (extend && !gsk_ranges_end_at(set, gsk->grp->last_superseded + 1))
 		return;
-	gsk_ranges_add(set, pos, pos + 1, set->n);
+
+	gsk_ranges_add(set, pos, pos + 1, extend);
 	gsk_queue_put(gsk, old, false);
 }
 
@@ -756,64 +909,93 @@ static void gsk_queue_add(struct gsk_sock *gsk, struct gpe_rec *rec,
 	bool holds_credit = gsk_rec_holds_credit(gsk, rec);
 
 	gsk_rec_cb(rec)->refs++;
-	gsk_rec_cb(rec)->credit_refs += holds_credit;
-	gsk->slow.consumer |= holds_credit;
+	if (holds_credit) {
+		gsk_rec_cb(rec)->credit_refs++;
+		gsk->slow.consumer = true;
+	}
 	gsk_queue_account_add(gsk, rec);
+
 	if (unlikely(unfiltered) && !gsk->filter.unfiltered) {
 		gsk_mark_set(gsk, &gsk->filter.unfiltered, rec);
 		gsk_queue_defer(gsk);
 	}
+
 	if (!gsk->rxq.cursor) {
 		gsk->rxq.cursor = rec;
 		if (!gsk_queue_seek(gsk))
 			gsk_queue_defer(gsk);
 	}
+
 	/* A pending wake-up will do: the reader then waits for gn->lock. */
 	if (!(atomic_read(&gsk->wake.flags) & GSK_WAKE_READ) &&
 	    gsk_queue_peek(gsk))
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
 
+/* Return true if the view @rec, which is being delivered, need not be queued. */
+static bool gsk_queue_ignores_view(const struct gsk_sock *gsk,
+				   const struct gpe_rec *rec)
+{
+	return !gsk->rxq.cursor && !gsk->rxq.rejoins.n &&
+	       !gsk_sock_reads_views(gsk) &&
+	       gsk->query.unchecked_view != gsk_rec_pos(rec);
+}
+
+/*
+ * Return true if the member lacks the application state, and has no record in
+ * the log that could announce a transfer.
+ */
+static bool gsk_queue_awaits_xfer(const struct gsk_sock *gsk)
+{
+	return gsk->xfer.needs_state && !gsk->rxq.cursor;
+}
+
 /* Deliver @rec, which was just appended to the log, to an attached socket. */
 void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	bool filter = gsk_filter_attached(gsk) && rec->type == GPE_REC_MSG;
-	struct gsk_rec_cb *cb = gsk_rec_cb(rec);
-	bool defer;
+	bool defer = false;
 
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!gsk_rec_is_for(gsk, rec))
 		return;
 	gsk->dgram.missed += rec->lost;
+
 	/*
 	 * Fast path: an idle member that reads no view events only switches to
 	 * the new view. A node may have thousands of such members.
 	 */
-	if (rec->type == GPE_REC_VIEW && !gsk->rxq.cursor &&
-	    !gsk->rxq.rejoins.n && !gsk_sock_reads_views(gsk) &&
-	    gsk->query.unchecked_view != cb->pos) {
+	if (rec->type == GPE_REC_VIEW && gsk_queue_ignores_view(gsk, rec)) {
 		gsk_queue_set_view(gsk, rec);
 		return;
 	}
-	if (cb->local_port == gsk->port && !gsk->opt.loopback) {
-		cb->no_loopback = true;
+
+	if (gsk_rec_is_own(gsk, rec) && !gsk->opt.loopback) {
+		gsk_rec_cb(rec)->no_loopback = true;
 		return;
 	}
-	defer = filter &&
-		(gsk->filter.unfiltered || gsk_lock_budget_exhausted(gsk->gn) ||
-		 !gsk_filter_can_record(gsk, rec));
-	if ((rec->type == GPE_REC_MSG && gsk->xfer.needs_state &&
-	     !gsk->rxq.cursor) ||
-	    (filter && !defer && gsk_filter_try_drop(gsk, rec))) {
-		gsk_queue_decline(gsk, rec);
-		return;
-	}
+
+	/* The filter runs in log order, and needs budget and a free range. */
+	if (filter)
+		defer = gsk->filter.unfiltered ||
+			gsk_lock_budget_exhausted(gsk->gn) ||
+			!gsk_filter_can_record(gsk, rec);
+
+	if (rec->type == GPE_REC_MSG && gsk_queue_awaits_xfer(gsk))
+		goto decline;
+	if (filter && !defer && gsk_filter_try_drop(gsk, rec))
+		goto decline;
 	if (unlikely(rec->lossy) && gsk_dgram_try_drop(gsk, rec, false))
 		return;
+
 	if (rec->type == GPE_REC_XFER)
 		gsk_queue_xfer_offered(gsk, gsk_rec_xfer(rec));
 	gsk_queue_check_access(gsk, rec);
 	gsk_queue_add(gsk, rec, defer);
+	return;
+
+decline:
+	gsk_queue_decline(gsk, rec);
 }
 
 /* End the delivery of @rec, and free it if no socket has queued it. */
@@ -828,9 +1010,33 @@ void gsk_queue_rec_done(struct gsk_net *gn, struct gsk_group *grp,
 	gsk_rec_put(gn, grp, rec, false);
 }
 
+/* Enqueue the unicast @rec. If @unfiltered, the filter has yet to run. */
+static void gsk_queue_add_unicast(struct gsk_sock *gsk, struct gpe_rec *rec,
+				  bool unfiltered)
+{
+	struct gsk_rec_cb *cb = gsk_rec_cb(rec);
+
+	cb->refs++;
+	cb->unicast_credit = gsk_rec_holds_credit(gsk, rec);
+	if (cb->unicast_credit)
+		cb->credit_refs++;
+	list_add_tail(&rec->link, &gsk->rxq.unicast);
+	gsk_queue_account_add(gsk, rec);
+
+	if (unlikely(unfiltered) && !gsk->filter.unfiltered_unicast) {
+		gsk->filter.unfiltered_unicast = rec;
+		gsk_queue_defer(gsk);
+	}
+
+	/* Otherwise the deferred work wakes the readers. */
+	if (!gsk->filter.unfiltered_unicast)
+		gsk_wake_sock(gsk, GSK_WAKE_READ);
+}
+
+/* Deliver @rec, which is addressed to this attached socket alone. */
 void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
-	bool filter = gsk_filter_attached(gsk) && rec->rpc <= GPE_RPC_QUERY;
+	bool filter = gsk_filter_attached(gsk) && !gsk_rec_is_reply(rec);
 	bool defer = filter && (gsk->filter.unfiltered_unicast ||
 				gsk_lock_budget_exhausted(gsk->gn));
 
@@ -841,29 +1047,28 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 	 */
 	if (gsk->client && gsk->evicting)
 		return;
-	if (rec->rpc > GPE_RPC_QUERY) {
+
+	/* An awaited reply is always queued, since reading it ends the query. */
+	if (gsk_rec_is_reply(rec)) {
 		if (!gsk_query_match_reply(gsk, rec))
 			return;
-	} else if (gsk->xfer.discarding ||
-		   (rec->rpc && gsk->xfer.needs_state && !gsk->rxq.cursor) ||
-		   (filter && !defer && !gsk_filter_run(gsk, rec))) {
-		gsk_queue_decline(gsk, rec);
-		return;
+	} else {
+		if (gsk->xfer.discarding)
+			goto decline;
+		if (rec->rpc == GPE_RPC_QUERY && gsk_queue_awaits_xfer(gsk))
+			goto decline;
+		if (filter && !defer && !gsk_filter_run(gsk, rec))
+			goto decline;
 	}
 	if (unlikely(rec->lossy) && gsk_dgram_try_drop(gsk, rec, true))
 		return;
+
 	gsk_queue_check_access(gsk, rec);
-	gsk_rec_cb(rec)->refs++;
-	gsk_rec_cb(rec)->unicast_credit = gsk_rec_holds_credit(gsk, rec);
-	gsk_rec_cb(rec)->credit_refs += gsk_rec_cb(rec)->unicast_credit;
-	list_add_tail(&rec->link, &gsk->rxq.unicast);
-	gsk_queue_account_add(gsk, rec);
-	if (unlikely(defer) && !gsk->filter.unfiltered_unicast) {
-		gsk->filter.unfiltered_unicast = rec;
-		gsk_queue_defer(gsk);
-	}
-	if (!gsk->filter.unfiltered_unicast)
-		gsk_wake_sock(gsk, GSK_WAKE_READ);
+	gsk_queue_add_unicast(gsk, rec, defer);
+	return;
+
+decline:
+	gsk_queue_decline(gsk, rec);
 }
 
 /*
@@ -879,6 +1084,7 @@ void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	u64 pos = gsk_rec_pos(rec), from;
 
 	gsk_queue_detach(gsk, pos);
+
 	/* With an empty queue the cursor starts at @rec: nothing is skipped. */
 	from = rxq->cursor ? rxq->end_pos : pos;
 	if (from != pos || gsk->suspended) {
@@ -886,10 +1092,13 @@ void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec)
 			gsk_queue_overrun(gsk);
 			return;
 		}
+
 		gsk_gap_add(gsk, pos);
-		rxq->resumed |= gsk->suspended << rxq->rejoins.n;
+		if (gsk->suspended)
+			rxq->resumed |= BIT(rxq->rejoins.n);
 		gsk_ranges_add(&rxq->rejoins, from, pos, false);
 	}
+
 	rxq->end_pos = 0;
 	rxq->attached = true;
 	gsk->suspended = false;
@@ -916,11 +1125,13 @@ bool gsk_queue_purge(struct gsk_sock *gsk, u32 budget)
 	struct gpe_rec *rec, *next;
 
 	gsk_lock_budget_reset(gsk->gn);
-	for (; gsk->rxq.cursor && budget; budget--) {
+	while (gsk->rxq.cursor && budget) {
 		if (gsk_lock_budget_exhausted(gsk->gn))
 			return false;
 		gsk_queue_step(gsk);
+		budget--;
 	}
+
 	list_for_each_entry_safe(rec, next, &gsk->rxq.unicast, link) {
 		if (!budget)
 			break;
@@ -929,5 +1140,6 @@ bool gsk_queue_purge(struct gsk_sock *gsk, u32 budget)
 		gsk_queue_del_unicast(gsk, rec);
 		budget--;
 	}
-	return budget;
+
+	return budget > 0;
 }

@@ -126,7 +126,7 @@ bool gsk_queue_rejoined(const struct gsk_sock *gsk, const struct gpe_rec *rec);
 void gsk_queue_detach(struct gsk_sock *gsk, u64 end_pos);
 bool gsk_queue_purge(struct gsk_sock *gsk, u32 budget);
 void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec);
-bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass);
+bool gsk_queue_read_end(struct gsk_sock *gsk, bool consume);
 void gsk_queue_progress(struct gsk_sock *gsk);
 u32 gsk_queue_min_space(const struct gsk_sock *gsk);
 void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec);

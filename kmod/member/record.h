@@ -54,6 +54,18 @@ static inline u64 gsk_rec_pos(const struct gpe_rec *rec)
 	return gsk_rec_cb(rec)->pos;
 }
 
+/* Return the length of the payload of the message @rec. */
+static inline u32 gsk_rec_len(const struct gpe_rec *rec)
+{
+	return gsk_rec_cb(rec)->cost - GPE_RECORD_COST;
+}
+
+/* Return true if @rec is a positive or negative reply to a query. */
+static inline bool gsk_rec_is_reply(const struct gpe_rec *rec)
+{
+	return rec->rpc > GPE_RPC_QUERY;
+}
+
 static inline const struct gpe_xfer_rec *gsk_rec_xfer(const struct gpe_rec *rec)
 {
 	return container_of(rec, const struct gpe_xfer_rec, rec);
@@ -87,9 +99,8 @@ static inline u32 gsk_nodes_partition(const struct gpe_nodes *nodes)
 /* Return the memory of a message sent from this node: record and payload. */
 static inline u32 gsk_rec_own_truesize(const struct gpe_rec *rec)
 {
-	u32 len = gsk_rec_cb(rec)->cost - GPE_RECORD_COST;
-
-	return roundup_pow_of_two(GPE_CELL_SIZE) + gsk_buf_truesize(len);
+	return roundup_pow_of_two(GPE_CELL_SIZE) +
+	       gsk_buf_truesize(gsk_rec_len(rec));
 }
 
 /*

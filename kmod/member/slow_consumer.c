@@ -22,32 +22,39 @@
 /* A donor refuses readers for this many times as long as one has stalled it. */
 #define GSK_READER_BACKOFF 50
 
+/* The timer runs for this many periods after the last read. */
+#define GSK_SLOW_TRAILING_PERIODS 4
+
 /* Return true if the member has unread messages and this node blocks sends. */
 static bool gsk_slow_blocks_senders(const struct gsk_sock *gsk)
 {
 	struct gpe_group_info info;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk->rxq.n_credited ||
-	    gpe_group_find(gsk->gn->node, gsk->grp->name, &info))
+	if (!gsk->rxq.n_credited)
 		return false;
+	if (gpe_group_find(gsk->gn->node, gsk->grp->name, &info))
+		return false;
+
 	return info.blocking || info.blocked_by == gsk->self.node ||
 	       gsk->grp->n_blocked;
 }
 
 /*
- * Return true if the member is sending or receiving a state transfer, which
- * excuses it from reading. That cannot last: the timers in xfer/ end a stalled
+ * Return true if the member is sending or receiving a state transfer, during
+ * which it need not read. That time is bounded: the timers in xfer/ end a stalled
  * transfer.
  */
 static bool gsk_slow_in_xfer(struct gsk_sock *gsk)
 {
-	return gsk_xfer_rx_state_at(gsk, &gsk->xfer.vid) ==
-		       GSK_XFER_RX_OFFERED ||
-	       atomic_read(&gsk->xfer.n_active) ||
-	       (gsk->xfer.n_pending &&
-		gpe_xfer_status(gsk->gn->node, gsk->local,
-				GPE_XFER_IS_DONATING));
+	if (gsk_xfer_rx_state_at(gsk, &gsk->xfer.vid) == GSK_XFER_RX_OFFERED)
+		return true;
+	if (atomic_read(&gsk->xfer.n_active))
+		return true;
+
+	/* A donor may have read the event without having accepted it yet. */
+	return gsk->xfer.n_pending &&
+	       gpe_xfer_status(gsk->gn->node, gsk->local, GPE_XFER_IS_DONATING);
 }
 
 /*
@@ -58,7 +65,8 @@ static bool gsk_slow_in_xfer(struct gsk_sock *gsk)
  */
 bool gsk_slow_charge_reader(struct gsk_sock *gsk)
 {
-	u64 limit = msecs_to_jiffies(GSK_READER_STALL_MS), now, stall = 0;
+	u64 limit = msecs_to_jiffies(GSK_READER_STALL_MS);
+	u64 now, stall = 0;
 
 	spin_lock_bh(&gsk->gn->lock);
 	now = get_jiffies_64();
@@ -92,11 +100,14 @@ void gsk_slow_discard_agreed(struct gsk_net *gn, struct gsk_group *grp)
 	lockdep_assert_held(&gn->lock);
 	if (!grp->props.resync)
 		return;
-	list_for_each_entry(gsk, &grp->members, group_node)
-		if (gsk->local && !gsk->closed && !gsk->xfer.discarding &&
-		    gpe_xfer_status(gn->node, gsk->local,
+
+	list_for_each_entry(gsk, &grp->members, group_node) {
+		if (!gsk->local || gsk->closed || gsk->xfer.discarding)
+			continue;
+		if (gpe_xfer_status(gn->node, gsk->local,
 				    GPE_XFER_IS_DISCARDED))
 			gsk_slow_discard(gsk);
+	}
 }
 
 /* Evict or resynchronise a member that has blocked senders for too long. */
@@ -108,20 +119,31 @@ static void gsk_slow_apply_policy(struct gsk_sock *gsk)
 
 	if (!gsk->grp->props.resync || !gsk->opt.xfer_flags) {
 		gsk_queue_overrun(gsk);
-	} else if (gsk->xfer.discarding) {
-		/* RPC replies survive the discard, and may block a sender. */
-		if (list_empty(&gsk->evict_node) &&
+		return;
+	}
+
+	/* RPC replies survive the discard, and may block a sender. */
+	if (gsk->xfer.discarding) {
+		bool discard_done = list_empty(&gsk->evict_node);
+
+		if (discard_done &&
 		    gsk->rxq.bytes > gsk->rxq.limit / (4 * GPE_NODES_MAX))
 			gsk_queue_overrun(gsk);
-	} else if (status == GPE_XFER_HAS_OTHER_DONOR) {
-		gsk_slow_discard(gsk);
-	} else if (status & GPE_XFER_HAS_OTHER_DONOR) {
-		/*
-		 * Have the worker request the coordinator's consent to drop
-		 * this copy of the state; see gsk_slow_discard_agreed().
-		 */
-		gsk_queue_schedule_evict(gsk);
+		return;
 	}
+
+	/* Without another donor, the member could not get the state back. */
+	if (!(status & GPE_XFER_HAS_OTHER_DONOR))
+		return;
+
+	/*
+	 * Dropping a copy of the state needs the coordinator's consent, which
+	 * the worker requests; see gsk_slow_discard_agreed().
+	 */
+	if (status & GPE_XFER_HAS_STATE)
+		gsk_queue_schedule_evict(gsk);
+	else
+		gsk_slow_discard(gsk);
 }
 
 /* Record that the application has found nothing to read. Under gn->lock. */
@@ -135,17 +157,24 @@ void gsk_slow_wait_begin(struct gsk_sock *gsk)
 static void gsk_slow_measure(struct gsk_sock *gsk, u64 now)
 {
 	struct gsk_sock_slow *slow = &gsk->slow;
+	bool mostly_waiting;
 
-	/* A process that was stopped in recv() is not waiting for messages. */
-	if (slow->waiting_since && !gsk->rxq.n_credited)
-		slow->waited += now - slow->waiting_since;
-	if (slow->waiting_since)
+	if (slow->waiting_since) {
+		/* A process that was stopped in recv() is not waiting for messages. */
+		if (!gsk->rxq.n_credited)
+			slow->waited += now - slow->waiting_since;
 		slow->waiting_since = now;
+	}
+	mostly_waiting = 2 * slow->waited > now - slow->checked;
+
+	/* Replace the member's part of the group's sum. */
 	gsk->grp->idle -= slow->idle;
-	slow->idle = 2 * slow->waited > now - slow->checked ? 1 : -1;
-	if (!slow->consumer || !gpe_idle_counts(gsk->local))
+	if (slow->consumer && gpe_idle_counts(gsk->local))
+		slow->idle = mostly_waiting ? 1 : -1;
+	else
 		slow->idle = 0;
 	gsk->grp->idle += slow->idle;
+
 	slow->waited = 0;
 	slow->checked = now;
 }
@@ -158,11 +187,19 @@ static void gsk_slow_measure(struct gsk_sock *gsk, u64 now)
 static bool gsk_slow_lags(const struct gsk_sock *gsk, u64 now)
 {
 	const struct gpe_rec *rec = gsk->rxq.cursor;
-	u64 delivered = rec ? gsk_rec_cb(rec)->tstamp : 0;
+	u64 delivered;
 
-	return delivered > gsk->slow.excused && rec == gsk_queue_peek(gsk) &&
-	       now >= delivered + jiffies64_to_nsecs(gsk->grp->slow_timeout) &&
-	       gsk->grp->idle + gpe_idle_elsewhere(gsk->local) > gsk->slow.idle;
+	if (!rec)
+		return false;
+
+	delivered = gsk_rec_cb(rec)->tstamp;
+	if (delivered <= gsk->slow.last_in_xfer || rec != gsk_queue_peek(gsk))
+		return false;
+	if (now < delivered + jiffies64_to_nsecs(gsk->grp->slow_timeout))
+		return false;
+
+	/* Without the member's own part, the sum over all nodes is positive. */
+	return gsk->grp->idle + gpe_idle_elsewhere(gsk->local) > gsk->slow.idle;
 }
 
 /* Set *@state to @value. Return true if it has been true for @timeout. */
@@ -176,48 +213,78 @@ static bool gsk_slow_lasts(bool *state, unsigned long *since, bool value,
 }
 
 /*
+ * Update slow.blocking and slow.lagging, and return true if the member is a slow
+ * consumer. It has not read for @since_read jiffies.
+ */
+static bool gsk_slow_detect(struct gsk_sock *gsk, u64 now, u64 since_read)
+{
+	unsigned long timeout = gsk->grp->slow_timeout;
+	struct gsk_sock_slow *slow = &gsk->slow;
+	bool blocks, blocked_long, lagged_long;
+
+	if (gsk_slow_in_xfer(gsk))
+		slow->last_in_xfer = now;
+	blocks = slow->last_in_xfer != now && gsk_slow_blocks_senders(gsk);
+
+	blocked_long = gsk_slow_lasts(&slow->blocking, &slow->blocking_since,
+				      blocks, timeout);
+	lagged_long = gsk_slow_lasts(&slow->lagging, &slow->lagging_since,
+				     gsk_slow_lags(gsk, now), timeout);
+
+	/* The member has stopped reading. */
+	if (blocked_long && since_read >= timeout)
+		return true;
+
+	if (!lagged_long || !blocks)
+		return false;
+
+	/* It reads, but too slowly. Never give up the last donor for that. */
+	if (gsk->opt.xfer_flags & GPE_XFER_DONATE)
+		return gpe_xfer_status(gsk->gn->node, gsk->local,
+				       GPE_XFER_HAS_OTHER_DONOR);
+	return true;
+}
+
+/*
  * Apply the policy if the member has blocked senders for too long. Called by
  * slow.timer under gn->lock. Return true if gsk_group.idle is to be announced.
  */
 bool gsk_slow_check(struct gsk_sock *gsk)
 {
-	struct gsk_sock_slow *slow = &gsk->slow;
 	bool active = gsk->rxq.attached && gsk->local && !gsk->closed;
-	unsigned long timeout = active ? gsk->grp->slow_timeout : 0;
-	u64 now = ktime_get_boottime_ns(), unread;
-	bool stalled, lags;
+	struct gsk_sock_slow *slow = &gsk->slow;
+	struct gsk_group *grp = gsk->grp;
+	u64 now = ktime_get_boottime_ns();
+	unsigned long period;
+	bool read_recently;
+	u64 since_read;
 
-	if (!timeout) {
+	if (!active || !grp->slow_timeout) {
 		slow->blocking = false;
 		slow->lagging = false;
 		return false;
 	}
-	unread = get_jiffies_64() - gsk->rxq.last_read;
+
+	since_read = get_jiffies_64() - gsk->rxq.last_read;
 	gsk_slow_measure(gsk, now);
-	if (gsk_slow_in_xfer(gsk))
-		slow->excused = now;
-	stalled = gsk_slow_lasts(&slow->blocking, &slow->since,
-				 slow->excused != now &&
-					 gsk_slow_blocks_senders(gsk),
-				 timeout) &&
-		  unread >= timeout;
-	lags = gsk_slow_lasts(&slow->lagging, &slow->lagging_since,
-			      gsk_slow_lags(gsk, now), timeout) &&
-	       slow->blocking;
-	/* The last donor is never given up while it still reads. */
-	if (lags && gsk->opt.xfer_flags & GPE_XFER_DONATE)
-		lags = gpe_xfer_status(gsk->gn->node, gsk->local,
-				       GPE_XFER_HAS_OTHER_DONOR);
-	if (stalled || lags)
+	if (gsk_slow_detect(gsk, now, since_read))
 		gsk_slow_apply_policy(gsk);
-	/* Go on after the last read, to measure the wait and to repeat it. */
-	if (!gsk->evicting &&
-	    (gsk->rxq.n_credited || unread < 4 * gsk_slow_period(gsk->grp)))
+
+	/*
+	 * Keep the timer running for a while after the last read, to measure
+	 * that the member waits, and to announce that more than once.
+	 */
+	period = gsk_slow_period(grp);
+	read_recently = since_read < GSK_SLOW_TRAILING_PERIODS * period;
+	if (!gsk->evicting && (gsk->rxq.n_credited || read_recently))
 		gsk_queue_arm_slow_timer(gsk);
-	if (!slow->idle ||
-	    time_in_range_open(jiffies, gsk->grp->idle_sent,
-			       gsk->grp->idle_sent + gsk_slow_period(gsk->grp)))
+
+	/* All local members together make one announcement in a period. */
+	if (!slow->idle)
 		return false;
-	gsk->grp->idle_sent = jiffies;
+	if (time_in_range_open(jiffies, grp->idle_sent,
+			       grp->idle_sent + period))
+		return false;
+	grp->idle_sent = jiffies;
 	return true;
 }

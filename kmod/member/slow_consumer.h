@@ -15,12 +15,12 @@
  * @lagging: it was behind members that mostly wait, see gsk_slow_lags()
  * @consumer: it has been delivered a multicast of another socket
  * @idle: its part of gsk_group.idle: 1 if it mostly waits, -1 if not, or 0
- * @since: jiffies when @blocking became true
+ * @blocking_since: jiffies when @blocking became true
  * @lagging_since: jiffies when @lagging became true
  * @readers_from: jiffies_64 before which it refuses to send the state to readers
  * @checked: when @timer last expired. This field and the following ones are in
  *	ns of CLOCK_BOOTTIME
- * @excused: when @timer last found the member in a state transfer
+ * @last_in_xfer: when @timer last found the member in a state transfer
  * @waiting_since: when the application found nothing to read; 0 after a read
  * @waited: total of the waits that have ended since @checked
  */
@@ -30,11 +30,11 @@ struct gsk_sock_slow {
 	bool lagging;
 	bool consumer;
 	s8 idle;
-	unsigned long since;
+	unsigned long blocking_since;
 	unsigned long lagging_since;
 	u64 readers_from;
 	u64 checked;
-	u64 excused;
+	u64 last_in_xfer;
 	u64 waiting_since;
 	u64 waited;
 };

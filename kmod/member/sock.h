@@ -253,6 +253,13 @@ static inline bool gsk_wants(const struct gsk_sock *gsk, u32 event)
 	return READ_ONCE(gsk->opt.events) & event;
 }
 
+/* Return true if @addr names the socket, in any incarnation. Under gn->lock. */
+static inline bool gsk_sock_matches(const struct gsk_sock *gsk,
+				    const struct gpe_addr *addr)
+{
+	return addr->port == gsk->port && addr->node == gsk->self.node;
+}
+
 /* Return true if the member has never had write access. Under gn->lock. */
 static inline bool gsk_is_reader(const struct gsk_sock *gsk)
 {
@@ -264,6 +271,12 @@ static inline bool gsk_has_departure(const struct gsk_sock *gsk)
 {
 	return unlikely(gsk->departures.in != gsk->departures.out) &&
 	       !gsk->rxq.purged && gsk_wants(gsk, GROUP_EV_CLIENT_LEFT);
+}
+
+/* Return true if GROUP_EV_EVICTED is unread. Under gn->lock. */
+static inline bool gsk_has_evicted_event(const struct gsk_sock *gsk)
+{
+	return gsk->rxq.evicted_pending && gsk_wants(gsk, GROUP_EV_EVICTED);
 }
 
 static inline bool gsk_filter_attached(const struct gsk_sock *gsk)
@@ -280,11 +293,15 @@ static inline bool gsk_has_queries(const struct gsk_sock *gsk)
 static inline enum gsk_xfer_rx_state
 gsk_xfer_rx_state_at(const struct gsk_sock *gsk, const struct gpe_vid *vid)
 {
-	return gsk_vid_equal(&gsk->xfer.rx_vid, vid) ? gsk->xfer.rx_state :
-						       GSK_XFER_RX_NONE;
+	if (!gsk_vid_equal(&gsk->xfer.rx_vid, vid))
+		return GSK_XFER_RX_NONE;
+	return gsk->xfer.rx_state;
 }
 
-/* What follows a snapshot is held until the recipient has installed it. */
+/*
+ * Return true if nothing can be read because of a state transfer: the records
+ * that follow a snapshot wait until the recipient has installed it.
+ */
 static inline bool gsk_queue_held(const struct gsk_sock *gsk)
 {
 	return gsk_xfer_rx_state_at(gsk, &gsk->xfer.vid) >= GSK_XFER_RX_OFFERED;

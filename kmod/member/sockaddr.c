@@ -22,9 +22,11 @@ int gsk_name_check(const char *name, size_t size)
 
 	if (n == size)
 		return -ENAMETOOLONG;
+
 	for (i = 0; i < n; i++)
-		if (name[i] < 0x21 || name[i] > 0x7e)
+		if (name[i] < '!' || name[i] > '~')
 			return -EINVAL;
+
 	return memchr_inv(name + n, 0, size - n) ? -EINVAL : 0;
 }
 
@@ -47,12 +49,16 @@ int gsk_sockaddr_check(const struct sockaddr_group *addr, int len)
 
 	if (addr->sgr_pad || addr->sgr_pad2 || addr->sgr_kind > GROUP_ADDR_ANY)
 		return -EINVAL;
+
 	err = gsk_name_check(addr->sgr_name, sizeof(addr->sgr_name));
 	if (err)
 		return err;
-	if (strchr(addr->sgr_name, '/') ||
-	    (!addr->sgr_name[0] && addr->sgr_kind != GROUP_ADDR_ANY))
+	if (strchr(addr->sgr_name, '/'))
 		return -EINVAL;
+	if (!addr->sgr_name[0] && addr->sgr_kind != GROUP_ADDR_ANY)
+		return -EINVAL;
+
+	/* Only the address of a member has a node, an incarnation and a port. */
 	if (addr->sgr_kind != GROUP_ADDR_MEMBER &&
 	    (addr->sgr_node || addr->sgr_inc || addr->sgr_port))
 		return -EINVAL;
@@ -64,7 +70,9 @@ int gsk_sockaddr_check_kind(const struct sockaddr_group *addr, int len, u8 kind)
 {
 	int err = gsk_sockaddr_check(addr, len);
 
-	return err ? err : addr->sgr_kind == kind ? 0 : -EINVAL;
+	if (err)
+		return err;
+	return addr->sgr_kind == kind ? 0 : -EINVAL;
 }
 
 /*

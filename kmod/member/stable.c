@@ -20,22 +20,24 @@ static bool gsk_stable_await(struct gsk_sock *gsk)
 {
 	if (gsk_stable(gsk))
 		return true;
+
+	/* Test again, since the last message may have become stable meanwhile. */
 	gsk_acct_request_wake(gsk->acct);
 	return gsk_stable(gsk);
 }
 
 /*
- * Return true if GROUP_EV_STABLE is to be read, and count it as read if @pass.
+ * Return true if GROUP_EV_STABLE is to be read, and count it as read if @consume.
  * Otherwise the socket is woken when its outstanding messages become stable.
  */
-bool gsk_stable_event_pending(struct gsk_sock *gsk, bool pass)
+bool gsk_stable_event_pending(struct gsk_sock *gsk, bool consume)
 {
 	u64 sent = atomic64_read(&gsk->snd.sent);
 
 	lockdep_assert_held(&gsk->gn->lock);
 	if (sent == gsk->stable.reported || !gsk_stable_await(gsk))
 		return false;
-	if (pass)
+	if (consume)
 		gsk->stable.reported = sent;
 	return true;
 }
@@ -50,14 +52,16 @@ void gsk_stable_lost(struct gsk_sock *gsk)
 	u64 sent = atomic64_read(&gsk->snd.sent);
 
 	lockdep_assert_held(&gsk->gn->lock);
-	gsk->stable.lost |= sent != gsk->stable.reported;
+	if (sent != gsk->stable.reported)
+		gsk->stable.lost = true;
 	gsk->stable.reported = sent;
 }
 
-/* Return true if GROUP_FLUSH can end, with its result in *@err. */
-static bool gsk_stable_wait_done(struct gsk_sock *gsk, int *err)
+/* Return the result of GROUP_FLUSH: 0, -ECONNRESET, or -EAGAIN to wait. */
+static int gsk_stable_result(struct gsk_sock *gsk)
 {
 	u64 sent = atomic64_read(&gsk->snd.sent);
+	int err = -EAGAIN;
 	bool abandoned;
 
 	spin_lock_bh(&gsk->gn->lock);
@@ -65,15 +69,22 @@ static bool gsk_stable_wait_done(struct gsk_sock *gsk, int *err)
 	abandoned = gsk->gone && gsk->suspended;
 	if (abandoned)
 		gsk_stable_lost(gsk);
-	*err = -EAGAIN;
+
 	if (gsk->stable.lost) {
-		*err = -ECONNRESET;
+		err = -ECONNRESET;
 		gsk->stable.lost = false;
 	} else if (abandoned || gsk_stable_await(gsk)) {
-		*err = 0;
+		err = 0;
 		gsk->stable.reported = sent;
 	}
 	spin_unlock_bh(&gsk->gn->lock);
+	return err;
+}
+
+/* The condition of the wait: return true if it ends, with its result in *@err. */
+static bool gsk_stable_wait_done(struct gsk_sock *gsk, int *err)
+{
+	*err = gsk_stable_result(gsk);
 	return *err != -EAGAIN;
 }
 

@@ -14,7 +14,7 @@ struct gsk_sock_stable {
 	bool lost;
 };
 
-bool gsk_stable_event_pending(struct gsk_sock *gsk, bool pass);
+bool gsk_stable_event_pending(struct gsk_sock *gsk, bool consume);
 void gsk_stable_lost(struct gsk_sock *gsk);
 int gsk_stable_wait(struct gsk_sock *gsk, int ms, bool nonblock);
 

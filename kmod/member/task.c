@@ -13,6 +13,9 @@
 #include <linux/sched/signal.h>
 #include "member/task.h"
 
+/* The bits of a wait status that hold the fatal signal, as in WTERMSIG(). */
+#define GSK_TERMSIG_MASK 0x7f
+
 /* Make the caller the socket's task. If two processes race, either may win. */
 void gsk_task_set(struct gsk_sock *gsk)
 {
@@ -43,9 +46,10 @@ u16 gsk_task_leave_reason(const struct gsk_sock *gsk)
 	if (!task) {
 		reason = GPE_REASON_EXIT;
 	} else if (READ_ONCE(task->signal->flags) & SIGNAL_GROUP_EXIT) {
-		/* The signal in the wait status; 0 after exit(). */
-		int signal = READ_ONCE(task->signal->group_exit_code) & 0x7f;
+		int status = READ_ONCE(task->signal->group_exit_code);
+		int signal = status & GSK_TERMSIG_MASK;
 
+		/* The signal is 0 after exit(). */
 		reason = signal ? GPE_KILLED_BY(signal) : GPE_REASON_EXIT;
 	}
 	rcu_read_unlock();

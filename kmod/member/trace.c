@@ -65,12 +65,16 @@ void gpe_trace_backpressure(void *host, u32 sender_node)
 
 	if (!grp)
 		return;
-	list_for_each_entry(gsk, &grp->members, group_node)
-		if (gsk->rxq.n_credited &&
-		    (!slowest || gsk->rxq.bytes > slowest->rxq.bytes))
+
+	list_for_each_entry(gsk, &grp->members, group_node) {
+		if (!gsk->rxq.n_credited)
+			continue;
+		if (!slowest || gsk->rxq.bytes > slowest->rxq.bytes)
 			slowest = gsk;
+	}
 	if (!slowest)
 		return;
+
 	rcu_read_lock();
 	task = pid_task(slowest->task, PIDTYPE_TGID);
 	trace_group_backpressure(slowest, task ? task->comm : "", sender_node);

@@ -60,7 +60,9 @@ static int gsk_quota_cmp(struct rb_node *a, const struct rb_node *b)
 
 	if (x->gn != y->gn)
 		return x->gn < y->gn ? -1 : 1;
-	return uid_gt(x->uid, y->uid) - uid_lt(x->uid, y->uid);
+	if (!uid_eq(x->uid, y->uid))
+		return uid_lt(x->uid, y->uid) ? -1 : 1;
+	return 0;
 }
 
 /* Find or create an entry, and take a reference. May sleep; NULL without memory. */
@@ -74,6 +76,7 @@ static struct gsk_quota *gsk_quota_lookup(const struct gsk_net *gn, kuid_t uid)
 	quota->gn = gn;
 	quota->uid = uid;
 	refcount_set(&quota->refs, 1);
+
 	spin_lock_bh(&gsk_quotas_lock);
 	old = rb_find_add(&quota->node, &gsk_quotas, gsk_quota_cmp);
 	if (old) {
@@ -118,10 +121,15 @@ int gsk_quota_charge(struct gsk_quota *quota, long kbytes)
 {
 	unsigned long limit =
 		gsk_limit(gsk_net(&init_net), GSK_MAX_USER_KBYTES);
+	unsigned long total;
 
-	if (!quota || atomic_long_add_return(kbytes, &quota->kbytes) <= limit ||
-	    kbytes <= 0)
+	if (!quota)
 		return 0;
+
+	total = atomic_long_add_return(kbytes, &quota->kbytes);
+	if (total <= limit || kbytes <= 0)
+		return 0;
+
 	atomic_long_sub(kbytes, &quota->kbytes);
 	return -EDQUOT;
 }
@@ -154,11 +162,17 @@ int gsk_user_set(struct gsk_sock *gsk)
 	/* An earlier bind may have failed. */
 	gsk_quota_put(usage->user);
 	gsk_quota_put(usage->quota);
+
 	usage->privileged = gsk_user_privileged(gsk->gn);
 	usage->user = gsk_quota_lookup(gsk->gn, gsk_user_uid(gsk->gn));
-	usage->quota = admin ? NULL :
-			       gsk_quota_get(current_user_ns(), current_euid());
-	return usage->user && (admin || usage->quota) ? 0 : -ENOMEM;
+	usage->quota = NULL;
+	if (!admin) {
+		usage->quota = gsk_quota_get(current_user_ns(), current_euid());
+		if (!usage->quota)
+			return -ENOMEM;
+	}
+
+	return usage->user ? 0 : -ENOMEM;
 }
 
 /* Add @kbytes, which may be negative, to the usage. Return 0 or -EDQUOT. */
@@ -166,12 +180,14 @@ static int gsk_user_count(struct gsk_sock *gsk, int kbytes)
 {
 	struct gsk_quota *user = gsk->usage.user;
 	u64 total = (u64)atomic_long_read(&user->kbytes) + kbytes;
+	bool limited = kbytes > 0 && !gsk->usage.privileged;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if ((kbytes > 0 && !gsk->usage.privileged &&
-	     total > gsk_limit(gsk->gn, GSK_MAX_USER_KBYTES)) ||
-	    gsk_quota_charge(gsk->usage.quota, kbytes))
+	if (limited && total > gsk_limit(gsk->gn, GSK_MAX_USER_KBYTES))
 		return -EDQUOT;
+	if (gsk_quota_charge(gsk->usage.quota, kbytes))
+		return -EDQUOT;
+
 	gsk->usage.kbytes += kbytes;
 	atomic_long_set(&user->kbytes, total);
 	return 0;
@@ -188,14 +204,20 @@ int gsk_user_join(struct gsk_sock *gsk, bool first)
 {
 	struct gsk_quota *user = gsk->usage.user;
 	struct gsk_net *gn = gsk->gn;
-	bool full = user->members >= gsk_limit(gn, GSK_MAX_USER_MEMBERS) ||
-		    (first && user->groups >= gsk_limit(gn, GSK_MAX_USER_GROUPS));
 
-	if ((full && !gsk->usage.privileged) ||
-	    gsk_user_count(gsk, GSK_MEMBER_KBYTES + gsk->charge.rcvbuf / SZ_1K))
+	if (!gsk->usage.privileged) {
+		if (user->members >= gsk_limit(gn, GSK_MAX_USER_MEMBERS))
+			return -EDQUOT;
+		if (first && user->groups >= gsk_limit(gn, GSK_MAX_USER_GROUPS))
+			return -EDQUOT;
+	}
+
+	if (gsk_user_count(gsk, GSK_MEMBER_KBYTES + gsk->charge.rcvbuf / SZ_1K))
 		return -EDQUOT;
+
 	user->members++;
-	user->groups += first;
+	if (first)
+		user->groups++;
 	gsk->usage.holds = 1;
 	return 0;
 }
@@ -206,10 +228,11 @@ int gsk_user_join(struct gsk_sock *gsk, bool first)
  */
 int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 {
-	int err;
+	int err = 0;
 
 	spin_lock_bh(&gsk->gn->lock);
-	err = gsk->usage.holds ? gsk_user_count(gsk, bytes / SZ_1K) : 0;
+	if (gsk->usage.holds)
+		err = gsk_user_count(gsk, bytes / SZ_1K);
 	if (err)
 		gsk_inc_stat(gsk->gn, GPE_CNT_LIMIT_USER);
 	spin_unlock_bh(&gsk->gn->lock);
@@ -222,8 +245,11 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes)
  */
 bool gsk_user_hold(struct gsk_sock *gsk)
 {
-	gsk->usage.holds += !!gsk->usage.holds;
-	return gsk->usage.holds;
+	if (!gsk->usage.holds)
+		return false;
+
+	gsk->usage.holds++;
+	return true;
 }
 
 /* Drop a hold, and unaccount the socket with the last one. Under gn->lock. */
@@ -240,7 +266,8 @@ void gsk_user_leave(struct gsk_sock *gsk)
 {
 	struct list_head *members = &gsk->grp->members;
 
-	if (members->next == &gsk->group_node) {
+	/* A group counts for the user of its oldest socket, so pass it on. */
+	if (list_is_first(&gsk->group_node, members)) {
 		gsk->usage.user->groups--;
 		if (!list_is_last(&gsk->group_node, members))
 			list_next_entry(gsk, group_node)->usage.user->groups++;

@@ -21,6 +21,7 @@
 #include "member/consumed.h"
 #include "member/sock.h"
 
+/* Return true if the cursor has yet to skip one of the ranges in @set. */
 static bool gsk_skips_ahead(const struct gsk_rxq *rxq,
 			    const struct gsk_ranges *set)
 {
@@ -38,6 +39,8 @@ static u64 gsk_view_charge_snapshot(struct gsk_sock *gsk)
 
 	vc->cost = rxq->bytes;
 	vc->view_bytes = rxq->view_bytes;
+
+	/* Find out with which other queues this one shares its records. */
 	vc->class.client = gsk->client;
 	vc->class.end_pos = rxq->end_pos;
 	if (gsk_skips_ahead(rxq, &rxq->coalesced))
@@ -47,15 +50,22 @@ static u64 gsk_view_charge_snapshot(struct gsk_sock *gsk)
 	vc->unshared = !list_empty(&rxq->unicast) ||
 		       gsk_skips_ahead(rxq, &gsk->filter.ranges) ||
 		       gsk_skips_ahead(rxq, &gsk->dgram.ranges);
+
 	/* Do not charge for the current view, which the engine holds anyway. */
 	if (!rxq->attached || rxq->view_bytes)
 		vc->passed[0] = rxq->view;
 	if (rxq->view_read != rxq->view)
 		vc->passed[1] = rxq->view_read;
 	vc->passed[2] = rxq->view_read_prev;
-	for (i = 0; i < ARRAY_SIZE(vc->passed); i++)
-		if (vc->passed[i])
-			bytes += gsk_view_truesize(gpe_view_get(vc->passed[i]));
+
+	/* The worker uses these views after it has dropped the lock. */
+	for (i = 0; i < ARRAY_SIZE(vc->passed); i++) {
+		if (!vc->passed[i])
+			continue;
+		gpe_view_get(vc->passed[i]);
+		bytes += gsk_view_truesize(vc->passed[i]);
+	}
+
 	return bytes;
 }
 
@@ -75,13 +85,16 @@ static void gsk_view_charge_collect(struct gsk_net *gn, struct gsk_group *grp,
 		bytes = gsk->closed ? 0 : gsk_view_charge_snapshot(gsk);
 		if (!bytes && !READ_ONCE(gsk->charge.excess))
 			continue;
+
 		vc->payer.user = gsk->usage.user;
 		vc->payer.quota = gsk->usage.quota;
 		vc->payer.memcg = mem_cgroup_from_sk(&gsk->sk);
 		vc->precharged =
 			min_t(u64, bytes, READ_ONCE(gsk->charge.rcvbuf));
 		vc->excess = min_t(u64, bytes - vc->precharged, SZ_1G);
-		grp->has_excess |= vc->excess > 0;
+		if (vc->excess)
+			grp->has_excess = true;
+
 		sock_hold(&gsk->sk);
 		list_add_tail(&vc->node, socks);
 	}
@@ -99,9 +112,11 @@ static int gsk_view_charge_cmp(void *priv, const struct list_head *a,
 {
 	const struct gsk_view_charge *x = list_entry(a, typeof(*x), node);
 	const struct gsk_view_charge *y = list_entry(b, typeof(*y), node);
+	int order = gsk_payer_cmp(x, y);
 
-	return gsk_payer_cmp(x, y) ?:
-		       memcmp(&x->class, &y->class, sizeof(x->class));
+	if (order)
+		return order;
+	return memcmp(&x->class, &y->class, sizeof(x->class));
 }
 
 /* Put @vc's passed views. Return the size of those not yet marked with @gen. */
@@ -144,16 +159,22 @@ static u64 gsk_payer_excess(struct gsk_net *gn, struct list_head *socks,
 	list_for_each_entry_from(vc, socks, node) {
 		if (gsk_payer_cmp(first, vc))
 			break;
+
+		/* A new class begins, which has its own longest queues. */
 		if (gsk_view_charge_cmp(NULL, &prev->node, &vc->node)) {
 			max_cost = 0;
 			second_cost = 0;
 			max_view_bytes = 0;
 		}
 		prev = vc;
+
+		/* Sum up the views of the longest queue of each class. */
 		if (vc->view_bytes > max_view_bytes) {
 			view_bytes += vc->view_bytes - max_view_bytes;
 			max_view_bytes = vc->view_bytes;
 		}
+
+		/* Sum up the messages of the two longest, and of unshared queues. */
 		if (vc->unshared) {
 			cost += vc->cost;
 		} else if (vc->cost > second_cost) {
@@ -161,9 +182,11 @@ static u64 gsk_payer_excess(struct gsk_net *gn, struct list_head *socks,
 			second_cost = min(vc->cost, max_cost);
 			max_cost = max(vc->cost, max_cost);
 		}
+
 		bytes += gsk_passed_views_put(vc, gn->charge.gen);
 		precharged += vc->precharged;
 	}
+
 	bytes += gsk_cost_truesize(min(cost, log_cost)) +
 		 min(view_bytes, log_view_bytes);
 	return bytes - min(bytes, precharged);
@@ -201,15 +224,40 @@ static bool gsk_view_charge_purge(struct gsk_sock *gsk)
 		WRITE_ONCE(gsk->reason, GPE_REASON_OVERRUN);
 		WRITE_ONCE(gsk->error, -ECONNRESET);
 	}
+
 	done = gsk_queue_purge(gsk, GSK_BATCH);
 	if (gn->consumed.n)
 		gsk_net_schedule_locked(gn);
 	if (!done)
 		return false;
+
 	gsk_sock_put_views(gsk);
 	gsk_queue_set_error(gsk);
 	gsk_wake_sock(gsk, GSK_WAKE_READ | GSK_WAKE_STATE);
 	return true;
+}
+
+/*
+ * Take one step to free the memory for which the socket could not be charged.
+ * Return false if another is needed.
+ */
+static bool gsk_view_charge_reclaim(struct gsk_sock *gsk)
+{
+	bool done;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	if (gsk->closed)
+		return true;
+
+	/* Evict; GPE_ACT_GONE will then trigger another attempt. */
+	if (!gsk->gone) {
+		gsk_queue_overrun(gsk);
+		return true;
+	}
+
+	done = gsk_view_charge_purge(gsk);
+	gsk_view_charge_schedule(gsk->gn, gsk->grp);
+	return done;
 }
 
 /* Set charge.excess to @bytes. If that fails, evict or purge the socket. */
@@ -220,12 +268,7 @@ static void gsk_view_charge_apply(struct gsk_sock *gsk, u32 bytes)
 
 	while (!done) {
 		spin_lock_bh(&gn->lock);
-		/* Evict; GPE_ACT_GONE will then trigger another attempt. */
-		if (!gsk->closed && !gsk->gone)
-			gsk_queue_overrun(gsk);
-		done = gsk->closed || !gsk->gone || gsk_view_charge_purge(gsk);
-		if (!gsk->closed && gsk->gone)
-			gsk_view_charge_schedule(gn, gsk->grp);
+		done = gsk_view_charge_reclaim(gsk);
 		spin_unlock_bh(&gn->lock);
 		gsk_wake_flush(gn);
 		cond_resched();
@@ -251,11 +294,16 @@ static void gsk_view_charge_distribute(struct list_head *socks, bool raise)
 		if (!prev || gsk_payer_cmp(prev, vc))
 			unpaid = vc->payer_excess;
 		prev = vc;
+
 		bytes = PAGE_ALIGN(min_t(u64, vc->excess, unpaid));
-		if (raise ? bytes > old : bytes < old)
-			gsk_view_charge_apply(gsk, bytes);
-		if (raise)
+		if (raise) {
+			if (bytes > old)
+				gsk_view_charge_apply(gsk, bytes);
+			/* Count only what the socket has really paid. */
 			bytes = READ_ONCE(gsk->charge.excess);
+		} else if (bytes < old) {
+			gsk_view_charge_apply(gsk, bytes);
+		}
 		unpaid -= min_t(u64, unpaid, bytes);
 	}
 }
@@ -281,10 +329,13 @@ static void gsk_view_charge_work(struct work_struct *work)
 		log_cost = grp->log_cost;
 		log_view_bytes = grp->view_bytes;
 		spin_unlock_bh(&gn->lock);
+
 		gsk_view_charge_cap(gn, &socks, log_cost, log_view_bytes);
+
 		/* Uncharge first, since another socket may need that memory. */
 		gsk_view_charge_distribute(&socks, false);
 		gsk_view_charge_distribute(&socks, true);
+
 		list_for_each_entry_safe(gsk, next, &socks, view_charge.node)
 			sock_put(&gsk->sk);
 		cond_resched();

@@ -13,6 +13,7 @@
 void gsk_wake(struct gsk_net *gn, struct gsk_sock_wake *wake, int what)
 {
 	lockdep_assert_held(&gn->lock);
+	/* A socket that has flags is on the list already. */
 	if (atomic_fetch_or(what, &wake->flags))
 		return;
 	sock_hold(wake->sk);
@@ -32,6 +33,7 @@ static bool gsk_wake_later(struct gsk_net *gn, struct llist_node *list)
 
 	while (last->next)
 		last = last->next;
+
 	spin_lock_bh(&gn->lock);
 	alive = !gn->dead;
 	if (alive)
@@ -39,6 +41,26 @@ static bool gsk_wake_later(struct gsk_net *gn, struct llist_node *list)
 	gsk_net_schedule_locked(gn);
 	spin_unlock_bh(&gn->lock);
 	return alive;
+}
+
+/* Carry out the pending wake-ups of a socket that was taken off the list. */
+static void gsk_wake_now(struct gsk_sock_wake *wake)
+{
+	struct sock *sk = wake->sk;
+	int what;
+
+	/* From here on, a new wake-up queues the socket again. */
+	what = atomic_xchg(&wake->flags, 0);
+
+	if (what & GSK_WAKE_SIGNAL)
+		kill_fasync(&wake->signal, SIGIO, POLL_MSG);
+	if (what & GSK_WAKE_READ)
+		sk->sk_data_ready(sk);
+	if (what & GSK_WAKE_WRITE)
+		sk->sk_write_space(sk);
+	if (what & GSK_WAKE_STATE)
+		sk->sk_state_change(sk);
+	sock_put(sk);
 }
 
 /* Wake the sockets on gn->wake_list. The caller does not hold gn->lock. */
@@ -50,30 +72,20 @@ void gsk_wake_flush(struct gsk_net *gn)
 	u32 n = 0;
 
 	llist_for_each_entry_safe(wake, next, list, node) {
-		struct sock *sk = wake->sk;
-		int what;
-
 		/*
-		 * Also leave the last reference to the worker: freeing many
+		 * With softirqs off, leave the rest of a long list to the worker.
+		 * Leave it the last reference to a socket, too: freeing many
 		 * sockets makes the page allocator drain its per-CPU lists.
 		 */
-		if (bounded && (n++ == GSK_SOFTIRQ_WAKES_MAX ||
-				refcount_read(&sk->sk_refcnt) == 1)) {
+		if (bounded && (n == GSK_SOFTIRQ_WAKES_MAX ||
+				refcount_read(&wake->sk->sk_refcnt) == 1)) {
 			if (gsk_wake_later(gn, &wake->node))
 				return;
 			bounded = false;
 		}
-		/* From here on, a new wake-up queues the socket again. */
-		what = atomic_xchg(&wake->flags, 0);
-		if (what & GSK_WAKE_SIGNAL)
-			kill_fasync(&wake->signal, SIGIO, POLL_MSG);
-		if (what & GSK_WAKE_READ)
-			sk->sk_data_ready(sk);
-		if (what & GSK_WAKE_WRITE)
-			sk->sk_write_space(sk);
-		if (what & GSK_WAKE_STATE)
-			sk->sk_state_change(sk);
-		sock_put(sk);
+
+		gsk_wake_now(wake);
+		n++;
 	}
 }
 
@@ -85,6 +97,7 @@ void gsk_wake_senders(struct gsk_sock *gsk)
 	 * that sees the new generation must also see the lower rxq.own_bytes.
 	 */
 	smp_store_release(&gsk->wake.gen, gsk->wake.gen + 1);
+
 	if (trace_group_stall_end_enabled() && gsk->snd.refused)
 		trace_group_stall_end(gsk);
 	gsk->snd.refused = false;
