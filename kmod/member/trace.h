@@ -13,6 +13,8 @@
 #include "member/order.h"
 #include "member/sock.h"
 
+/* clang-format off */
+
 /* Names are padded arrays, like a task's comm, so that BPF can use them as keys. */
 #define gsk_trace_group_field() \
 	__field(u32, node) __array(char, group, GROUP_NAME_MAX + 1)
@@ -27,31 +29,35 @@
 		{ GROUP_ORDER_CAUSAL, "causal" }, { GROUP_ORDER_TOTAL, "total" }, \
 		{ GROUP_ORDER_SAFE, "safe" }, { GROUP_ORDER_LOSSY, "lossy" })
 
-DECLARE_EVENT_CLASS(
-	group_message,
+DECLARE_EVENT_CLASS(group_message,
 	TP_PROTO(const struct gsk_net *gn, const char *name,
 		 const struct gpe_msg_info *msg),
 	TP_ARGS(gn, name, msg),
-	TP_STRUCT__entry(gsk_trace_group_field() __field(u32, sender_node)
-				 __field(u64, lamport) __field(u32, sender_port)
-					 __field(u32, dst_port) __field(u32,
-									len)
-						 __field(u8, order)
-							 __field(u8, client)),
-	TP_fast_assign(gsk_trace_group_assign(gn, name);
-		       __entry->sender_node = msg->sender.node;
-		       __entry->lamport = msg->lamport;
-		       __entry->sender_port = msg->sender.port;
-		       __entry->dst_port = msg->dst_port;
-		       __entry->len = msg->len;
-		       __entry->order = gsk_level_to_order(msg->level);
-		       __entry->client = msg->client;),
-	TP_printk("node=%u group=%s sender_node=%u sender_port=%u lamport=%llu "
-		  "dst_port=%u len=%u order=%s client=%u",
+	TP_STRUCT__entry(
+		gsk_trace_group_field()
+		__field(u32, sender_node)
+		__field(u64, lamport)
+		__field(u32, sender_port)
+		__field(u32, dst_port)
+		__field(u32, len)
+		__field(u8, order)
+		__field(u8, client)
+	),
+	TP_fast_assign(
+		gsk_trace_group_assign(gn, name);
+		__entry->sender_node = msg->sender.node;
+		__entry->lamport = msg->lamport;
+		__entry->sender_port = msg->sender.port;
+		__entry->dst_port = msg->dst_port;
+		__entry->len = msg->len;
+		__entry->order = gsk_level_to_order(msg->level);
+		__entry->client = msg->client;
+	),
+	TP_printk("node=%u group=%s sender_node=%u sender_port=%u lamport=%llu dst_port=%u len=%u order=%s client=%u",
 		  __entry->node, __entry->group, __entry->sender_node,
 		  __entry->sender_port, __entry->lamport, __entry->dst_port,
-		  __entry->len, gsk_trace_order(__entry->order),
-		  __entry->client));
+		  __entry->len, gsk_trace_order(__entry->order), __entry->client)
+);
 
 DEFINE_EVENT(group_message, group_send,
 	TP_PROTO(const struct gsk_net *gn, const char *name,
@@ -240,6 +246,8 @@ TRACE_EVENT(group_transfer,
 		  __entry->node, __entry->group, __entry->port, __entry->donor,
 		  __entry->peer_node, __entry->bytes, __entry->state)
 );
+
+/* clang-format on */
 
 void gsk_trace_deliver(struct gsk_net *gn, const struct gsk_group *grp,
 		       const struct gpe_rec *rec);
