@@ -45,7 +45,8 @@ static struct proto gsk_sock_proto = {
 
 /* ---- bind and connect ---- */
 
-static int gsk_bind(struct socket *sock, struct sockaddr_unsized *uaddr, int len)
+static int gsk_bind(struct socket *sock, struct sockaddr_unsized *uaddr,
+		    int len)
 {
 	struct sockaddr_group *addr = (struct sockaddr_group *)uaddr;
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
@@ -53,8 +54,12 @@ static int gsk_bind(struct socket *sock, struct sockaddr_unsized *uaddr, int len
 
 	if (err)
 		return err;
+
 	lock_sock(sock->sk);
-	err = gsk->bound ? -EINVAL : gsk_member_join(gsk, addr->sgr_name);
+	if (gsk->bound)
+		err = -EINVAL;
+	else
+		err = gsk_member_join(gsk, addr->sgr_name);
 	release_sock(sock->sk);
 	return err;
 }
@@ -62,7 +67,8 @@ static int gsk_bind(struct socket *sock, struct sockaddr_unsized *uaddr, int len
 static int gsk_connect_wait(struct gsk_sock *gsk, int flags)
 {
 	struct sock *sk = &gsk->sk;
-	long timeo = sock_sndtimeo(sk, flags & O_NONBLOCK), left;
+	long timeo = sock_sndtimeo(sk, flags & O_NONBLOCK);
+	long left;
 
 	left = wait_event_interruptible_timeout(
 		*sk_sleep(sk), READ_ONCE(gsk->joined) || READ_ONCE(gsk->gone),
@@ -71,25 +77,33 @@ static int gsk_connect_wait(struct gsk_sock *gsk, int flags)
 		return sock_intr_errno(timeo);
 	if (!left)
 		return -EINPROGRESS;
+
 	/* Report and clear the error, so that SO_ERROR does not repeat it. */
 	return sock_error(sk);
 }
 
+/* Begin to connect. Return 0 if the caller is to wait for the result. */
 static int gsk_connect_locked(struct gsk_sock *gsk, const char *name, int flags)
 {
 	int err;
 
-	if (gsk->bound && (!gsk->client || gsk->joined || gsk->gone ||
-			   strcmp(name, gsk->grp->name)))
-		return -EISCONN;
-	if (gsk->bound)
+	/* A repeated call, as after a signal, waits for the first attempt. */
+	if (gsk->bound) {
+		bool connecting = gsk->client && !gsk->joined && !gsk->gone;
+
+		if (!connecting || strcmp(name, gsk->grp->name))
+			return -EISCONN;
 		return flags & O_NONBLOCK ? -EALREADY : 0;
+	}
+
 	/* A client cannot take part in state transfer. */
 	if (gsk->opt.xfer_flags)
 		return -EINVAL;
+
 	gsk->client = true;
 	err = gsk_member_join(gsk, name);
-	gsk->client = !err;
+	if (err)
+		gsk->client = false;
 	return err;
 }
 
@@ -102,10 +116,14 @@ static int gsk_connect(struct socket *sock, struct sockaddr_unsized *uaddr,
 
 	if (err)
 		return err;
+
 	lock_sock(sock->sk);
 	err = gsk_connect_locked(gsk, addr->sgr_name, flags);
 	release_sock(sock->sk);
-	return err ? err : gsk_connect_wait(gsk, flags);
+	if (err)
+		return err;
+
+	return gsk_connect_wait(gsk, flags);
 }
 
 static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
@@ -113,7 +131,6 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
 	struct sockaddr_group *addr = (struct sockaddr_group *)uaddr;
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
 	struct gpe_addr self;
-	bool bound;
 
 	/*
 	 * Some kernels call the listening socket's getname() for the accepted
@@ -121,12 +138,17 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
 	 */
 	if (sock->ops->getname != gsk_getname)
 		return sock->ops->getname(sock, uaddr, peer);
-	bound = gsk_is_bound(gsk);
-	if (peer && !(bound && gsk->client))
-		return -ENOTCONN;
-	if (peer || !bound)
-		return gsk_sockaddr_fill(addr, bound ? gsk->grp->name : NULL,
-					 NULL);
+
+	/* Only a client has a peer, which is its group. */
+	if (peer) {
+		if (!gsk_is_bound(gsk) || !gsk->client)
+			return -ENOTCONN;
+		return gsk_sockaddr_fill(addr, gsk->grp->name, NULL);
+	}
+
+	if (!gsk_is_bound(gsk))
+		return gsk_sockaddr_fill(addr, NULL, NULL);
+
 	spin_lock_bh(&gsk->gn->lock);
 	self = gsk->self;
 	/* Until a view lists the socket, use the node's current address. */
@@ -134,6 +156,7 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
 		gpe_self(gsk->gn->node, &self);
 	self.port = gsk->port;
 	spin_unlock_bh(&gsk->gn->lock);
+
 	return gsk_sockaddr_fill(addr, gsk->grp->name, &self);
 }
 
@@ -151,6 +174,7 @@ static void gsk_write_space(struct sock *sk)
 
 	if (gsk_wants(gsk_sk(sk), GROUP_EV_STABLE))
 		events |= EPOLLIN | EPOLLRDNORM;
+
 	rcu_read_lock();
 	wq = rcu_dereference(sk->sk_wq);
 	if (skwq_has_sleeper(wq))
@@ -168,47 +192,64 @@ static void gsk_write_space_deferred(struct sock *sk)
 static bool gsk_writable(const struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	return gsk->joined && !gsk->suspended && !gsk->leaving &&
-	       !gsk->snd.refused &&
-	       gsk_acct_has_space(gsk->acct, READ_ONCE(gsk->snd.needed),
+	if (!gsk->joined || gsk->suspended || gsk->leaving || gsk->snd.refused)
+		return false;
+
+	return gsk_acct_has_space(gsk->acct, READ_ONCE(gsk->snd.needed),
 				  READ_ONCE(gsk->sk.sk_sndbuf));
+}
+
+/* Return the output events of a socket that is bound and not gone. */
+static __poll_t gsk_poll_out(struct gsk_sock *gsk)
+{
+	bool writable = gsk_writable(gsk);
+	__poll_t mask = 0;
+
+	/* Test again, since space may have been freed just before the request. */
+	if (!writable) {
+		gsk_wake_request_space(gsk);
+		writable = gsk_writable(gsk);
+	}
+	if (writable)
+		mask |= EPOLLOUT | EPOLLWRNORM;
+
+	/*
+	 * No GROUP_OWNER or GROUP_EVICT is in progress. This is not EPOLLWRBAND,
+	 * which select() would take for room to send.
+	 */
+	if (gsk->joined && gsk_request_result(gsk) != -EINPROGRESS)
+		mask |= EPOLLMSG;
+	return mask;
 }
 
 static __poll_t gsk_poll(struct file *file, struct socket *sock,
 			 poll_table *wait)
 {
-	struct sock *sk = sock->sk;
-	struct gsk_sock *gsk = gsk_sk(sk);
+	struct gsk_sock *gsk = gsk_sk(sock->sk);
 	__poll_t mask = 0;
 
 	sock_poll_wait(file, sock, wait);
 	if (!gsk_is_bound(gsk))
 		return EPOLLOUT | EPOLLHUP;
+
 	spin_lock_bh(&gsk->gn->lock);
 	if (gsk_recv_ready(gsk))
 		mask |= EPOLLIN | EPOLLRDNORM;
 	else if (poll_requested_events(wait) & EPOLLIN)
 		gsk_slow_wait_begin(gsk);
+
+	/* A state transfer can be accepted. */
 	if (gsk->xfer.n_pending)
 		mask |= EPOLLPRI;
 	if (gsk->evicting)
 		mask |= EPOLLRDHUP;
+
 	if (gsk->gone) {
 		mask |= EPOLLIN | EPOLLRDNORM | EPOLLHUP | EPOLLRDHUP;
 		if (gsk->error)
 			mask |= EPOLLERR;
 	} else {
-		bool writable = gsk_writable(gsk);
-
-		if (!writable) {
-			gsk_wake_request_space(gsk);
-			writable = gsk_writable(gsk);
-		}
-		if (writable)
-			mask |= EPOLLOUT | EPOLLWRNORM;
-		/* Not EPOLLWRBAND, which select() would take for room to send. */
-		if (gsk->joined && gsk_request_result(gsk) != -EINPROGRESS)
-			mask |= EPOLLMSG;
+		mask |= gsk_poll_out(gsk);
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	return mask;
@@ -253,38 +294,48 @@ static int gsk_shutdown(struct socket *sock, int how)
 
 static void gsk_destruct(struct sock *sk)
 {
-	gsk_memcg_destruct(gsk_sk(sk));
-	gsk_acct_put(gsk_sk(sk)->acct);
-	put_pid(gsk_sk(sk)->task);
-	kfree(gsk_sk(sk)->filter.ranges.range);
+	struct gsk_sock *gsk = gsk_sk(sk);
+
+	gsk_memcg_destruct(gsk);
+	gsk_acct_put(gsk->acct);
+	put_pid(gsk->task);
+	kfree(gsk->filter.ranges.range);
 	gsk_obj_destroyed(GSK_OBJ_SOCK);
 }
 
 static int gsk_release(struct socket *sock)
 {
 	struct sock *sk = sock->sk;
+	struct gsk_sock *gsk = gsk_sk(sk);
 	struct net *net;
 
 	if (!sk)
 		return 0;
 	net = sock_net(sk);
+
 	/* If gsk_create() has failed, the index may belong to another socket. */
-	xa_cmpxchg_bh(&gsk_sk(sk)->gn->open, gsk_sk(sk)->index, sk, NULL, 0);
+	xa_cmpxchg_bh(&gsk->gn->open, gsk->index, sk, NULL, 0);
 	sock_prot_inuse_add(net, &gsk_proto, -1);
-	gsk_acct_set_sock(gsk_sk(sk)->acct, NULL);
+
+	/* Nobody is to be woken or signalled any more. */
+	gsk_acct_set_sock(gsk->acct, NULL);
 	sock_orphan(sk);
 	sock->sk = NULL;
-	gsk_signal_set(gsk_sk(sk), 0);
-	gsk_query_purge(gsk_sk(sk));
-	if (gsk_sk(sk)->bound) {
-		gsk_member_leave(gsk_sk(sk), true);
+	gsk_signal_set(gsk, 0);
+
+	gsk_query_purge(gsk);
+	if (gsk->bound) {
+		gsk_member_leave(gsk, true);
 		/* The socket is closed, so these timers are not restarted. */
-		sk_stop_timer_sync(sk, &gsk_sk(sk)->slow.timer);
+		sk_stop_timer_sync(sk, &gsk->slow.timer);
 		sk_stop_timer_sync(sk, &sk->sk_timer);
-		gsk_xfers_drop(gsk_sk(sk));
+		gsk_xfers_drop(gsk);
 	}
-	gsk_departure_free(gsk_sk(sk));
-	gsk_memcg_uncharge(gsk_sk(sk));
+
+	gsk_departure_free(gsk);
+	gsk_memcg_uncharge(gsk);
+
+	/* The engine may hold the socket until the cluster agrees on its leave. */
 	sock_put(sk);
 	put_net(net);
 	return 0;
@@ -310,6 +361,29 @@ static struct proto_ops gsk_ops __ro_after_init = {
 	.mmap = sock_no_mmap,
 };
 
+/* Initialise the fields of a new, zeroed socket that need no allocation. */
+static void gsk_init_fields(struct gsk_sock *gsk)
+{
+	mutex_init(&gsk->rd_lock);
+	if (gsk_is_dgram(gsk))
+		gsk->opt.props = gsk_dgram_props;
+	gsk->opt.loopback = true;
+	gsk->wake.sk = &gsk->sk;
+	gsk->wake.gen = GSK_GEN_INITIAL;
+
+	INIT_LIST_HEAD(&gsk->group_node);
+	INIT_LIST_HEAD(&gsk->evict_node);
+	gsk_queue_init(gsk);
+	INIT_LIST_HEAD(&gsk->xfer.pending);
+	INIT_LIST_HEAD(&gsk->query.list);
+	INIT_LIST_HEAD(&gsk->query.declines);
+	INIT_LIST_HEAD(&gsk->query.declines_node);
+
+	timer_setup(&gsk->query.timer, gsk_query_timeout, 0);
+	timer_setup(&gsk->slow.timer, gsk_consume_timer, 0);
+	timer_setup(&gsk->xfer.accept_timer, gsk_xfer_accept_timer, 0);
+}
+
 static int gsk_create(struct net *net, struct socket *sock, int protocol,
 		      int kern)
 {
@@ -322,17 +396,24 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 		return -ESOCKTNOSUPPORT;
 	if (protocol)
 		return -EPROTONOSUPPORT;
-	/* Not in gsk_node_start(): an interrupted bind() must have begun its join. */
+
+	/*
+	 * A node needs random numbers. Wait here instead of in gsk_node_start(),
+	 * since a bind() that is interrupted must have begun its join.
+	 */
 	if (wait_for_random_bytes())
 		return -ERESTARTSYS;
+
 	if (sock->type == SOCK_RAW)
 		return gsk_tap_create(net, sock, kern);
+
 	acct = gsk_acct_new();
 	if (!acct)
 		return -ENOMEM;
 	charge_sk = gsk_memcg_sock_alloc(net, gsk_family);
 	if (!charge_sk)
 		goto err_acct;
+
 	/*
 	 * Allocate a kernel socket, since a user socket would pin the namespace
 	 * until it is freed, which without a quorum may never happen. Instead,
@@ -341,11 +422,14 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	sk = sk_alloc(net, gsk_family, GFP_KERNEL_ACCOUNT, &gsk_sock_proto, 1);
 	if (!sk)
 		goto err_charge_sk;
+
 	sock_init_data(sock, sk);
 	sock->ops = &gsk_ops;
 	gsk_set_custom_sockopt(sock);
 	sk->sk_destruct = gsk_destruct;
 	sk->sk_write_space = gsk_write_space;
+
+	/* From here on, gsk_release() undoes everything. */
 	gsk = gsk_sk(sk);
 	gsk->gn = gsk_net(get_net(net));
 	gsk->acct = acct;
@@ -354,29 +438,17 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	acct->gfp = mem_cgroup_sk_enabled(sk) ? 0 : __GFP_ACCOUNT;
 	acct->write_space_deferred = gsk_write_space_deferred;
 	gsk_acct_set_sock(acct, sk);
-	mutex_init(&gsk->rd_lock);
-	if (sock->type == SOCK_DGRAM)
-		gsk->opt.props = gsk_dgram_props;
-	gsk->opt.loopback = true;
-	gsk->wake.sk = sk;
-	gsk->wake.gen = GSK_GEN_INITIAL;
-	INIT_LIST_HEAD(&gsk->group_node);
-	INIT_LIST_HEAD(&gsk->evict_node);
-	gsk_queue_init(gsk);
-	INIT_LIST_HEAD(&gsk->xfer.pending);
-	INIT_LIST_HEAD(&gsk->query.list);
-	INIT_LIST_HEAD(&gsk->query.declines);
-	INIT_LIST_HEAD(&gsk->query.declines_node);
-	timer_setup(&gsk->query.timer, gsk_query_timeout, 0);
-	timer_setup(&gsk->slow.timer, gsk_consume_timer, 0);
-	timer_setup(&gsk->xfer.accept_timer, gsk_xfer_accept_timer, 0);
+	gsk_init_fields(gsk);
 	gsk_obj_created(GSK_OBJ_SOCK);
 	sock_prot_inuse_add(net, &gsk_proto, 1);
-	if (!xa_alloc_bh(&gsk->gn->open, &gsk->index, gsk, xa_limit_31b,
-			 GFP_KERNEL))
-		return 0;
-	gsk_release(sock);
-	return -ENOMEM;
+
+	/* Make the socket visible to sock_diag. */
+	if (xa_alloc_bh(&gsk->gn->open, &gsk->index, gsk, xa_limit_31b,
+			GFP_KERNEL)) {
+		gsk_release(sock);
+		return -ENOMEM;
+	}
+	return 0;
 
 err_charge_sk:
 	sk_free(charge_sk);
@@ -404,6 +476,7 @@ int gsk_proto_init(void)
 		       gsk_sol_group, SOL_GROUP);
 		return -EINVAL;
 	}
+
 	gsk_memcg_proto_init(&gsk_proto);
 	return proto_register(&gsk_proto, 0);
 }

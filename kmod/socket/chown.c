@@ -26,9 +26,11 @@ int gsk_request_result(const struct gsk_sock *gsk)
 		return err;
 
 	/* A socket that leaves before the decision never learns it. */
-	if (!gsk->local)
-		return gsk->perm_result == -ENOTCONN ? -ECONNRESET :
-						       gsk->perm_result;
+	if (!gsk->local) {
+		err = gsk->perm_result;
+		return err == -ENOTCONN ? -ECONNRESET : err;
+	}
+
 	err = gpe_perm_result(gsk->local);
 	if (err != -EAGAIN)
 		return err;
@@ -76,7 +78,9 @@ static int gsk_request_submit(struct gsk_sock *gsk, struct gpe_event *ev)
 	if (gsk_request_update(gsk) == -EINPROGRESS || request->waiters)
 		return gsk_request_equal(request, &ev->perm) ? 0 : -EALREADY;
 
+	/* An event with an empty mask ends the previous request in the engine. */
 	gsk_run_task(gsk->gn, &close);
+
 	ev->perm.ret = -ENOTCONN;
 	gsk_run_task(gsk->gn, ev);
 	if (ev->perm.ret)
@@ -87,6 +91,7 @@ static int gsk_request_submit(struct gsk_sock *gsk, struct gpe_event *ev)
 	request->victim = ev->perm.victim;
 	request->uid = ev->perm.uid;
 	request->privileged = ev->perm.cred.privileged;
+
 	spin_lock_bh(&gsk->gn->lock);
 	request->result = -EINPROGRESS;
 	spin_unlock_bh(&gsk->gn->lock);
@@ -103,6 +108,7 @@ static int gsk_perm_request(struct gsk_sock *gsk, struct gpe_event *ev,
 {
 	long timeo = sock_sndtimeo(&gsk->sk, nonblock);
 	struct sock *sk = &gsk->sk;
+	long left;
 	int err;
 
 	ev->perm.handle = &gsk->local;
@@ -116,14 +122,14 @@ static int gsk_perm_request(struct gsk_sock *gsk, struct gpe_event *ev,
 
 	gsk->request.waiters++;
 	release_sock(sk);
-	if (wait_event_interruptible_timeout(
-		    *sk_sleep(sk), gsk_request_update(gsk) != -EINPROGRESS,
-		    timeo) < 0)
-		err = sock_intr_errno(timeo);
+	left = wait_event_interruptible_timeout(
+		*sk_sleep(sk), gsk_request_update(gsk) != -EINPROGRESS, timeo);
 	lock_sock(sk);
 	gsk->request.waiters--;
 
-	if (!err)
+	if (left < 0)
+		err = sock_intr_errno(timeo);
+	else
 		err = gsk_request_update(gsk);
 out:
 	release_sock(sk);
@@ -144,23 +150,30 @@ int gsk_chown(struct gsk_sock *gsk, const struct group_owner *owner,
 		ev.perm.to.uid = from_kuid(&init_user_ns, uid);
 		ev.perm.mask |= GPE_PERM_UID;
 	}
+
 	if (owner->gid != U32_MAX) {
 		if (!gid_valid(gid))
 			return -EINVAL;
 		ev.perm.to.gid = from_kgid(&init_user_ns, gid);
 		ev.perm.mask |= GPE_PERM_GID;
 	}
+
 	if (owner->mode != U32_MAX) {
 		if (owner->mode & ~GPE_MODES)
 			return -EINVAL;
 		ev.perm.to.mode = owner->mode;
 		ev.perm.mask |= GPE_PERM_MODE;
 	}
+
 	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
+	if (!ev.perm.mask)
+		return 0;
+
+	/* Of the caller's gids, the coordinator needs to know only the new one. */
 	if (in_egroup_p(KGIDT_INIT(ev.perm.to.gid)))
 		ev.perm.cred.groups[ev.perm.cred.n_groups++] = ev.perm.to.gid;
-	return ev.perm.mask ? gsk_perm_request(gsk, &ev, nonblock) : 0;
+	return gsk_perm_request(gsk, &ev, nonblock);
 }
 
 /* Evict the member or client @victim. Return as gsk_perm_request(). */
@@ -177,6 +190,7 @@ int gsk_evict(struct gsk_sock *gsk, const struct sockaddr_group *victim,
 		return -ENOTCONN;
 	if (strcmp(victim->sgr_name, gsk->grp->name))
 		return -EISCONN;
+
 	ev.perm.mask = GPE_PERM_EVICT;
 	ev.perm.victim = gsk_sockaddr_member(victim);
 	return gsk_perm_request(gsk, &ev, nonblock);

@@ -39,9 +39,11 @@ void gsk_consume_after_read(struct gsk_sock *gsk)
 	struct gsk_net *gn = gsk->gn;
 	u32 n = READ_ONCE(gn->consumed.n);
 
-	if (n &&
-	    (n > GSK_BATCH || !READ_ONCE(gsk->rxq.len) ||
-	     READ_ONCE(gn->consumed.bytes) > READ_ONCE(gsk->rxq.limit) / 8))
+	if (!n)
+		return;
+
+	if (n > GSK_BATCH || !READ_ONCE(gsk->rxq.len) ||
+	    READ_ONCE(gn->consumed.bytes) > READ_ONCE(gsk->rxq.limit) / 8)
 		gsk_credit_return(gn, GSK_READER_BATCHES);
 }
 
@@ -52,17 +54,20 @@ void gsk_consume_work(struct gsk_net *gn)
 		gsk_credit_return(gn, GSK_WORK_QUANTUM);
 }
 
-/* Check for a slow consumer, and tell the other nodes how this node keeps up. */
+/* Check for a slow consumer, and announce to the other nodes how this one keeps up. */
 void gsk_consume_timer(struct timer_list *t)
 {
 	struct gsk_sock *gsk = timer_container_of(gsk, t, slow.timer);
 	struct gpe_event ev = { .type = GPE_EV_IDLE };
+	bool announce;
 
 	spin_lock_bh(&gsk->gn->lock);
-	if (gsk_slow_check(gsk))
+	announce = gsk_slow_check(gsk);
+	if (announce)
 		ev.idle = (struct gpe_ev_idle){ &gsk->local, gsk->grp->idle };
 	spin_unlock_bh(&gsk->gn->lock);
-	if (ev.idle.handle)
+
+	if (announce)
 		gsk_run(gsk->gn, &ev);
 	sock_put(&gsk->sk);
 }

@@ -28,6 +28,7 @@ static int gsk_decline_send(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	ev.submit.rpc = GPE_RPC_DECLINE;
 	ev.submit.query_id = info.query_id;
 	ev.submit.level = GPE_LEVEL_DEFAULT;
+
 	spin_unlock_bh(&gsk->gn->lock);
 	gsk_run_task(gsk->gn, &ev);
 	cond_resched();
@@ -46,6 +47,7 @@ static void gsk_decline_free(struct gsk_sock *gsk, struct gsk_decline *decline)
 		kfree(decline);
 }
 
+/* Try to send one decline of the first socket in gn->declines. Drops gn->lock. */
 static void gsk_decline_step(struct gsk_net *gn)
 {
 	struct gsk_sock *gsk = list_first_entry(&gn->declines, struct gsk_sock,
@@ -53,13 +55,21 @@ static void gsk_decline_step(struct gsk_net *gn)
 	struct gsk_decline *decline = list_first_entry(
 		&gsk->query.declines, struct gsk_decline, list);
 	u32 gen = gsk->wake.gen;
-	int err = gn->dead ? 0 : gsk_decline_send(gsk, decline->rec);
+	int err = 0;
+
+	/* At namespace exit, the decline is only freed. */
+	if (!gn->dead)
+		err = gsk_decline_send(gsk, decline->rec);
 
 	/* After any other error, the member or the requester has left. */
 	if (err != -EAGAIN && err != -ENOMEM)
 		gsk_decline_free(gsk, decline);
+
+	/*
+	 * Move the socket to the end of the list. If it is blocked, take it off
+	 * instead: its next wake-up puts it back, unless that has come already.
+	 */
 	list_del_init(&gsk->query.declines_node);
-	/* A blocked socket is put on the list again by its next wake-up. */
 	if (err != -EAGAIN || gen != gsk->wake.gen)
 		gsk_wake_declines(gsk);
 	sock_put(&gsk->sk);

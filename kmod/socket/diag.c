@@ -14,19 +14,28 @@
 #include "socket/diag.h"
 #include "socket/sockopt.h"
 
+/* Return true if the caller may learn the address and status of a bound socket. */
+static bool gsk_diag_may_inspect(struct gsk_sock *gsk)
+{
+	struct gpe_group_info info;
+
+	if (uid_eq(sk_uid(&gsk->sk), current_euid()))
+		return true;
+	if (gsk_user_privileged(gsk->gn))
+		return true;
+	return gsk_user_find_group(gsk->gn, gsk->grp->name, &info) == 0;
+}
+
 /* Fill @addr, and return true, if the socket is bound and the caller may know more. */
 static bool gsk_diag_addr(struct gsk_sock *gsk, struct sockaddr_group *addr)
 {
-	struct gpe_addr self = { gsk->self.inc, gsk->self.node };
-	struct gpe_group_info info;
+	struct gpe_addr self = gsk->self;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk_is_bound(gsk) || !gsk->grp)
+	if (!gsk_is_bound(gsk) || !gsk->grp || !gsk_diag_may_inspect(gsk))
 		return false;
-	if (!uid_eq(sk_uid(&gsk->sk), current_euid()) &&
-	    !gsk_user_privileged(gsk->gn) &&
-	    gsk_user_find_group(gsk->gn, gsk->grp->name, &info))
-		return false;
+
+	/* The socket has a port even before a view lists it. */
 	self.port = gsk->port;
 	gsk_sockaddr_fill(addr, gsk->grp->name, &self);
 	return true;
@@ -50,6 +59,7 @@ static int gsk_diag_fill(struct sk_buff *skb, struct netlink_callback *cb,
 	spin_unlock_bh(&gsk->gn->lock);
 	if (!(req->gdiag_states & BIT(status.state)))
 		return 0;
+
 	msg = (struct group_diag_msg){
 		.gdiag_family = gsk_family,
 		.gdiag_type = sk->sk_type,
@@ -62,19 +72,27 @@ static int gsk_diag_fill(struct sk_buff *skb, struct netlink_callback *cb,
 		.gdiag_ino = sock_i_ino(sk),
 	};
 	sock_diag_save_cookie(sk, msg.gdiag_cookie);
+
 	nlh = nlmsg_put(skb, NETLINK_CB(cb->skb).portid, cb->nlh->nlmsg_seq,
 			SOCK_DIAG_BY_FAMILY, sizeof(msg), NLM_F_MULTI);
 	if (!nlh)
 		return -EMSGSIZE;
 	memcpy(nlmsg_data(nlh), &msg, sizeof(msg));
-	if (details && (nla_put(skb, GROUP_DIAG_ADDR, sizeof(addr), &addr) ||
-			nla_put_64bit(skb, GROUP_DIAG_STATUS, sizeof(status),
-				      &status, GROUP_DIAG_PAD))) {
-		nlmsg_cancel(skb, nlh);
-		return -EMSGSIZE;
+
+	if (details) {
+		if (nla_put(skb, GROUP_DIAG_ADDR, sizeof(addr), &addr))
+			goto err_cancel;
+		if (nla_put_64bit(skb, GROUP_DIAG_STATUS, sizeof(status),
+				  &status, GROUP_DIAG_PAD))
+			goto err_cancel;
 	}
+
 	nlmsg_end(skb, nlh);
 	return 0;
+
+err_cancel:
+	nlmsg_cancel(skb, nlh);
+	return -EMSGSIZE;
 }
 
 static int gsk_diag_dump(struct sk_buff *skb, struct netlink_callback *cb)
@@ -93,11 +111,17 @@ static int gsk_diag_dump(struct sk_buff *skb, struct netlink_callback *cb)
 		xa_unlock_bh(&gn->open);
 		if (!gsk)
 			break;
+
 		err = gsk_diag_fill(skb, cb, gsk);
 		sock_put(&gsk->sk);
-		cb->args[0] = err ? index : ++index;
+
+		/* A socket that did not fit begins the next part of the dump. */
+		if (!err)
+			index++;
+		cb->args[0] = index;
 		cond_resched();
 	}
+
 	revert_creds(old);
 	return skb->len ?: err;
 }
@@ -116,6 +140,7 @@ static int gsk_diag_request(struct sk_buff *skb, struct nlmsghdr *nlh)
 		return -EINVAL;
 	if (!(nlh->nlmsg_flags & NLM_F_DUMP))
 		return -EOPNOTSUPP;
+
 	return netlink_dump_start(sock_net(skb->sk)->diag_nlsk, skb, nlh,
 				  &control);
 }

@@ -27,6 +27,7 @@ static struct gsk_group *gsk_group_new(const char *name)
 
 	if (!grp)
 		return NULL;
+
 	INIT_LIST_HEAD(&grp->members);
 	INIT_LIST_HEAD(&grp->log);
 	INIT_LIST_HEAD(&grp->changed_node);
@@ -58,6 +59,8 @@ static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp)
 		gsk_inc_stat(gn, GPE_CNT_LIMIT_MEMBERS);
 		return -ENOSPC;
 	}
+
+	/* Use the existing group of this name, or else insert the new one. */
 	old = rb_find_add(&new_grp->node, &gn->groups, gsk_group_cmp);
 	grp = old ? rb_entry(old, struct gsk_group, node) : new_grp;
 	if (gsk_user_join(gsk, list_empty(&grp->members))) {
@@ -68,27 +71,43 @@ static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp)
 	}
 	if (!old)
 		gsk_obj_created(GSK_OBJ_GROUP);
+
 	gn->n_members++;
 	gsk->grp = grp;
 	list_add_tail(&gsk->group_node, &grp->members);
 	/* The entry is reserved, so this does not allocate. */
 	xa_store(&gn->socks, gsk->port, gsk, GFP_ATOMIC);
+
 	/* The engine's reference, dropped with GPE_ACT_GONE. */
 	sock_hold(&gsk->sk);
-	gsk->xfer.needs_state = gsk->opt.xfer_flags;
+
+	/* A member that takes part in state transfer starts without the state. */
+	gsk->xfer.needs_state = gsk->opt.xfer_flags != 0;
 	return 0;
 }
 
+/*
+ * Account the socket to the caller, and add it to the local group @name. Return
+ * 0, -ENOMEM, -ENOSPC or -EDQUOT.
+ */
 static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
 {
-	struct gsk_group *new_grp = gsk_group_new(name);
+	struct gsk_group *new_grp;
 	int err;
 
+	err = gsk_user_set(gsk);
+	if (err)
+		return err;
+
+	/* Allocate outside the lock, in case the group does not exist. */
+	new_grp = gsk_group_new(name);
 	if (!new_grp)
 		return -ENOMEM;
+
 	spin_lock_bh(&gsk->gn->lock);
 	err = gsk_member_link(gsk, new_grp);
 	spin_unlock_bh(&gsk->gn->lock);
+
 	if (gsk->grp != new_grp)
 		kfree(new_grp);
 	return err;
@@ -111,6 +130,7 @@ static int gsk_member_submit_join(struct gsk_sock *gsk, const char *name)
 	ev.join.ret = -ESHUTDOWN;
 	if (gsk_cred_join(gsk, &ev.join))
 		return -ENOMEM;
+
 	gsk_run_task(gsk->gn, &ev);
 	gpe_ident_put(ev.join.ident);
 	return ev.join.ret;
@@ -120,6 +140,7 @@ static int gsk_member_submit_join(struct gsk_sock *gsk, const char *name)
 static void gsk_member_unlink(struct gsk_sock *gsk)
 {
 	spin_lock_bh(&gsk->gn->lock);
+	/* Only a closed socket is unlinked, but this one may be bound again. */
 	gsk->closed = true;
 	gsk_sock_unlink(gsk);
 	gsk->closed = false;
@@ -159,29 +180,43 @@ int gsk_member_join(struct gsk_sock *gsk, const char *name)
 	gsk_task_update(gsk);
 	if (gsk_filter_attached(gsk) && !gsk->filter.ranges.range)
 		gsk_filter_alloc_ranges(gsk);
+
+	/* Charge for the queue before any sender gets credit for it. */
 	err = gsk_memcg_charge_rcvbuf(gsk, limit);
 	if (err)
 		return err;
 	gsk->rxq.limit = limit;
 	gsk->rxq.limit_max = limit;
-	err = gsk_node_start(gn) ?: gsk_port_new(gn, gsk);
+
+	err = gsk_node_start(gn);
 	if (err)
 		goto err_uncharge;
-	err = gsk_user_set(gsk) ?: gsk_member_admit(gsk, name);
+
+	err = gsk_port_new(gn, gsk);
+	if (err)
+		goto err_uncharge;
+
+	err = gsk_member_admit(gsk, name);
 	if (err) {
 		xa_erase_bh(&gn->socks, gsk->port);
 		goto err_uncharge;
 	}
-	err = gsk_departure_subscribe(gsk, gsk->opt.events) ?:
-		      gsk_member_submit_join(gsk, name);
-	if (err) {
-		gsk_member_unlink(gsk);
-		goto err_uncharge;
-	}
+
+	err = gsk_departure_subscribe(gsk, gsk->opt.events);
+	if (err)
+		goto err_unlink;
+
+	err = gsk_member_submit_join(gsk, name);
+	if (err)
+		goto err_unlink;
+
 	/* Pairs with smp_load_acquire() in gsk_is_bound(). */
 	smp_store_release(&gsk->bound, true);
 	return 0;
 
+err_unlink:
+	/* This also releases the port. */
+	gsk_member_unlink(gsk);
 err_uncharge:
 	gsk_departure_free(gsk);
 	gsk_memcg_uncharge(gsk);
@@ -231,16 +266,20 @@ static void gsk_member_close(struct gsk_sock *gsk)
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk->closed = true;
 	gsk_queue_detach(gsk, gsk->grp->next_pos);
+
 	list_del_init(&gsk->rxq.deferred_node);
 	if (!list_empty(&gsk->evict_node)) {
 		list_del_init(&gsk->evict_node);
 		__sock_put(&gsk->sk);
 	}
+
 	/* The worker returns the flow-control credit of unread messages. */
 	gsk_net_schedule_locked(gsk->gn);
+
 	/* The socket may be unlinked while the lock is dropped. */
 	while (gsk->grp && !gsk_queue_purge(gsk, GSK_BATCH))
 		gsk_lock_yield(gsk->gn);
+
 	/* Freeing views is too slow for GPE_ACT_GONE. */
 	gsk_sock_put_views(gsk);
 	gsk_sock_unlink(gsk);
@@ -257,6 +296,7 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 
 	ev.leave.handle = &gsk->local;
 	ev.leave.reason = close ? gsk_task_leave_reason(gsk) : GPE_REASON_LEAVE;
+
 	spin_lock_bh(&gn->lock);
 	/* gsk_send_error() reads @leaving without the lock. */
 	WRITE_ONCE(gsk->leaving, true);
@@ -264,6 +304,7 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 	if (close)
 		gsk_member_close(gsk);
 	spin_unlock_bh(&gn->lock);
+
 	gsk_run_task(gn, &ev);
 	if (close)
 		gsk_orphan_add(gsk);
@@ -271,22 +312,23 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 
 /* ---- from the worker ---- */
 
-/* Build the engine event for a member on gn->evict_list. Return false if none is due. */
-static bool gsk_member_evict_event(struct gsk_sock *gsk, struct gpe_event *ev)
+/* Build the engine event for a member on gn->evict_list. */
+static void gsk_member_evict_event(struct gsk_sock *gsk, struct gpe_event *ev)
 {
 	if (gsk->evicting) {
 		ev->type = GPE_EV_LEAVE;
 		ev->leave.handle = &gsk->local;
 		ev->leave.reason = gsk->evicting;
-	} else {
-		ev->type = GPE_EV_XFER;
-		ev->xfer.handle = &gsk->local;
-		ev->xfer.vid = gsk->xfer.lost_vid;
-		ev->xfer.result = gsk->xfer.lost_pending ? GPE_XFER_LOST :
-							   GPE_XFER_DISCARD;
-		gsk->xfer.lost_pending = false;
+		return;
 	}
-	return !gsk->gone;
+
+	/* Report that the state is lost, or ask for consent to discard it. */
+	ev->type = GPE_EV_XFER;
+	ev->xfer.handle = &gsk->local;
+	ev->xfer.vid = gsk->xfer.lost_vid;
+	ev->xfer.result = gsk->xfer.lost_pending ? GPE_XFER_LOST :
+						   GPE_XFER_DISCARD;
+	gsk->xfer.lost_pending = false;
 }
 
 /* The linger time of a member that is being evicted has ended. */
@@ -301,21 +343,91 @@ static void gsk_member_linger_timer(struct timer_list *t)
 	sock_put(&gsk->sk);
 }
 
+/* Return true if the linger time has begun. It may have ended since. */
+static bool gsk_member_linger_began(const struct gsk_sock *gsk)
+{
+	return gsk->sk.sk_timer.function;
+}
+
 /*
  * With SO_LINGER, a member that is being evicted keeps its place for a second,
- * so that it can stop before the others go on. Return whether that time runs.
+ * so that it can stop before the others go on. Start that time if it is due, and
+ * return whether it runs.
  */
 static bool gsk_member_lingers(struct gsk_sock *gsk)
 {
 	struct sock *sk = &gsk->sk;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!sk->sk_timer.function && !gsk->closed &&
+	if (!gsk_member_linger_began(gsk) && !gsk->closed &&
 	    sock_flag(sk, SOCK_LINGER) && READ_ONCE(sk->sk_lingertime)) {
 		timer_setup(&sk->sk_timer, gsk_member_linger_timer, 0);
 		sk_reset_timer(sk, &sk->sk_timer, jiffies + HZ);
 	}
 	return timer_pending(&sk->sk_timer);
+}
+
+/*
+ * Release the flow-control credit of the unread messages of a member that has
+ * left, or that must wait for a new state transfer. Return false if the lock budget
+ * ends first.
+ */
+static bool gsk_member_release_queue(struct gsk_sock *gsk)
+{
+	if (gsk->xfer.needs_state && !gsk_queue_discard(gsk))
+		return false;
+	if (!gsk->gone)
+		return true;
+
+	if (!gsk_queue_release(gsk))
+		return false;
+	gsk_queue_set_error(gsk);
+	return true;
+}
+
+/*
+ * Spend one lock budget on the first member of gn->evict_list, which stays there
+ * until its work is done. Return false if the list is empty.
+ */
+static bool gsk_members_evict_step(struct gsk_net *gn)
+{
+	bool submit, notify = false;
+	struct gpe_event ev = {};
+	struct gsk_sock *gsk;
+
+	spin_lock_bh(&gn->lock);
+	gsk_lock_budget_reset(gn);
+	gsk = list_first_entry_or_null(&gn->evict_list, struct gsk_sock,
+				       evict_node);
+	if (!gsk || !gsk_member_release_queue(gsk)) {
+		spin_unlock_bh(&gn->lock);
+		gsk_wake_flush(gn);
+		return gsk;
+	}
+
+	/* Take over the list's reference to the socket. */
+	list_del_init(&gsk->evict_node);
+	gsk_member_evict_event(gsk, &ev);
+
+	submit = !gsk->gone;
+	if (submit && gsk->evicting) {
+		/* A member that has lingered was notified when that time began. */
+		notify = !gsk_member_linger_began(gsk);
+		submit = !gsk_member_lingers(gsk);
+	}
+	spin_unlock_bh(&gn->lock);
+	gsk_wake_flush(gn);
+
+	/* Notify the victim before any node can remove it from the view. */
+	if (notify) {
+		gsk->sk.sk_state_change(&gsk->sk);
+		kill_fasync(&gsk->wake.signal, SIGIO, POLL_MSG);
+	}
+
+	if (submit)
+		gsk_run_task(gn, &ev);
+	sock_put(&gsk->sk);
+	return true;
 }
 
 /*
@@ -325,42 +437,16 @@ static bool gsk_member_lingers(struct gsk_sock *gsk)
  */
 void gsk_members_evict(struct gsk_net *gn)
 {
-	struct gsk_sock *gsk;
-	u32 n = 0;
+	u32 n;
 
-	do {
-		struct gpe_event ev = {};
-		bool done, submit, warn;
+	for (n = 0; n < GSK_WORK_QUANTUM; n++) {
+		bool found = gsk_members_evict_step(gn);
 
-		spin_lock_bh(&gn->lock);
-		gsk_lock_budget_reset(gn);
-		gsk = list_first_entry_or_null(&gn->evict_list, struct gsk_sock,
-					       evict_node);
-		done = gsk &&
-		       (!gsk->xfer.needs_state || gsk_queue_discard(gsk)) &&
-		       (!gsk->gone || gsk_queue_release(gsk));
-		if (done && gsk->gone)
-			gsk_queue_set_error(gsk);
-		if (done)
-			list_del_init(&gsk->evict_node);
-		submit = done && gsk_member_evict_event(gsk, &ev);
-		/* A member that has lingered was told when that time began. */
-		warn = submit && gsk->evicting && !gsk->sk.sk_timer.function;
-		if (submit && gsk->evicting)
-			submit = !gsk_member_lingers(gsk);
-		spin_unlock_bh(&gn->lock);
-		gsk_wake_flush(gn);
-		/* Tell the victim before any node can remove it from the view. */
-		if (warn) {
-			gsk->sk.sk_state_change(&gsk->sk);
-			kill_fasync(&gsk->wake.signal, SIGIO, POLL_MSG);
-		}
-		if (submit)
-			gsk_run_task(gn, &ev);
-		if (done)
-			sock_put(&gsk->sk);
 		cond_resched();
-	} while (gsk && ++n < GSK_WORK_QUANTUM);
-	if (gsk)
-		gsk_net_schedule(gn);
+		if (!found)
+			return;
+	}
+
+	/* Continue after the worker's other duties. */
+	gsk_net_schedule(gn);
 }

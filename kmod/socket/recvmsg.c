@@ -36,31 +36,43 @@ enum gsk_recv_kind {
 	GSK_RECV_EOF, /* the member has left: end of file, or its error */
 };
 
+/* Return true if the failure of a query precedes the readable @rec, or NULL. */
+static bool gsk_recv_failure_is_next(const struct gsk_sock *gsk,
+				     const struct gpe_rec *rec)
+{
+	/* A failure must not overtake a record that is not yet readable. */
+	if (!rec && !gsk->rxq.purged)
+		rec = gsk->rxq.cursor;
+
+	return gsk_query_failure_pos(gsk) < (rec ? gsk_rec_pos(rec) : U64_MAX);
+}
+
 /* Classify the next read. @rec is the next readable record of the queue, or NULL. */
 static __always_inline enum gsk_recv_kind
 gsk_recv_classify(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	/* Query failures must not overtake a record that is not yet readable. */
-	const struct gpe_rec *first = rec || gsk->rxq.purged ? rec :
-							       gsk->rxq.cursor;
-
 	lockdep_assert_held(&gsk->gn->lock);
+
+	/* These have no record in the queue, but may be due before @rec. */
 	if (gsk_wants(gsk, GROUP_EV_STABLE) &&
 	    gsk_stable_event_pending(gsk, false))
 		return GSK_RECV_STABLE;
-	if (gsk_has_queries(gsk) &&
-	    gsk_query_failure_pos(gsk) < (first ? gsk_rec_pos(first) : U64_MAX))
+	if (gsk_has_queries(gsk) && gsk_recv_failure_is_next(gsk, rec))
 		return GSK_RECV_FAILURE;
 	if (unlikely(gsk->xfer.discarding) && !gsk->rxq.skipping)
 		return GSK_RECV_LOST;
 	if (gsk_has_departure(gsk) && gsk_departure_readable(gsk))
 		return GSK_RECV_CLIENT_LEFT;
+
+	if (rec && gsk_queue_resumes_at(gsk, rec))
+		return GSK_RECV_RESUMED;
 	if (rec)
-		return gsk_queue_resumes_at(gsk, rec) ? GSK_RECV_RESUMED :
-							GSK_RECV_RECORD;
+		return GSK_RECV_RECORD;
+
+	/* The end comes once the member is gone and no deferred work is left. */
 	if (!gsk->gone || gsk->rxq.skipping || gsk->filter.unfiltered_unicast)
 		return GSK_RECV_NONE;
-	if (gsk->rxq.evicted_pending && gsk_wants(gsk, GROUP_EV_EVICTED))
+	if (gsk_has_evicted_event(gsk))
 		return GSK_RECV_EVICTED;
 	return GSK_RECV_EOF;
 }
@@ -125,17 +137,19 @@ int gsk_put_member(struct iov_iter *to, const struct gpe_member *m, u32 rank)
 
 int gsk_put_nodes(struct iov_iter *to, const struct gpe_nodes *nodes)
 {
-	int err = 0;
+	int err;
 	u32 i;
 
-	for (i = 0; !err && i < nodes->n; i++) {
+	for (i = 0; i < nodes->n; i++) {
 		struct group_node entry = { .node = nodes->node[i].id,
 					    .votes = nodes->node[i].votes,
 					    .inc = nodes->node[i].inc };
 
 		err = gsk_put(to, &entry, sizeof(entry));
+		if (err)
+			return err;
 	}
-	return err;
+	return 0;
 }
 
 /* Return the rank of @self, in any incarnation; 0 if it is not a member. */
@@ -168,20 +182,26 @@ static void gsk_event_view(struct gsk_sock *gsk, const struct gpe_rec *rec,
 	rejoined = gsk_queue_rejoined(gsk, rec);
 	self = gsk->self;
 	spin_unlock_bh(&gsk->gn->lock);
+
 	ev->members = view->n;
 	ev->rank = gsk_view_rank(view, &self);
+
 	gpe_diff_begin(diff, gsk->rxq.view_read, view, rejoined);
 	if (diff->consecutive) {
 		ev->joined = view->n_joined;
 		ev->left = view->n_left;
 	} else {
+		/* Views were skipped: count the changes, and rewind @diff. */
 		while (gpe_diff_next(diff, &m)) {
-			ev->joined += m.change == GROUP_JOINED;
-			ev->left += m.change == GROUP_LEFT;
+			if (m.change == GROUP_JOINED)
+				ev->joined++;
+			else if (m.change == GROUP_LEFT)
+				ev->left++;
 			cond_resched();
 		}
 		gpe_diff_begin(diff, gsk->rxq.view_read, view, rejoined);
 	}
+
 	ev->len += (view->n + ev->left) * sizeof(struct group_member);
 }
 
@@ -193,17 +213,19 @@ static void gsk_event_xfer(struct gsk_sock *gsk,
 	ev->state = xfer->kind;
 	if (xfer->kind != GPE_XFER_FROM_DONOR)
 		return;
+
 	ev->members = 1;
 	ev->len += sizeof(struct group_member);
+
 	spin_lock_bh(&gsk->gn->lock);
-	if (xfer->donor.port == gsk->port &&
-	    xfer->donor.node == gsk->self.node) {
+	if (gsk_sock_matches(gsk, &xfer->donor)) {
 		ev->state = GROUP_STATE_DONOR;
 		ev->len += GROUP_HINT_LEN;
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 }
 
+/* Describe the queued event @rec in @ev, and return the id of its view. */
 static struct gpe_vid gsk_event_queued(struct gsk_sock *gsk,
 				       const struct gpe_rec *rec,
 				       struct group_event *ev,
@@ -295,16 +317,59 @@ static void gsk_event_init(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 		ev->type = GROUP_EV_CLIENT_LEFT;
 		ev->reason = GPE_REASON(
 			gsk_departure_first(&gsk->departures)->reason);
-		ev->left = ev->reason != GROUP_REASON_MISSED;
-		ev->len += ev->left * sizeof(struct group_member);
+		/* After an overflow of the ring, the event names no client. */
+		if (ev->reason != GROUP_REASON_MISSED) {
+			ev->left = 1;
+			ev->len += sizeof(struct group_member);
+		}
 		vid = gsk_event_last_view(gsk);
 		break;
 	default:
 		vid = gsk_event_queued(gsk, rec, ev, diff);
 	}
+
 	ev->view = (struct group_view_id){ vid.epoch, vid.seq };
 	ev->header_len = sizeof(*ev);
 	ev->entry_len = gsk_event_entry_len(ev->type);
+}
+
+/* Copy the client of the next GROUP_EV_CLIENT_LEFT. */
+static int gsk_put_departure(const struct gsk_sock *gsk, struct iov_iter *to)
+{
+	struct gpe_member m = {
+		.addr = gsk_departure_first(&gsk->departures)->addr,
+		.reason = gsk_departure_first(&gsk->departures)->reason,
+		.change = GROUP_LEFT,
+	};
+
+	return gsk_put_member(to, &m, 0);
+}
+
+/* Copy the other side of the transfer @xfer and, for its @donor, the hint. */
+static int gsk_put_xfer_peer(struct iov_iter *to,
+			     const struct gpe_xfer_rec *xfer, bool donor)
+{
+	struct gpe_member m = { .addr = donor ? xfer->recipient : xfer->donor };
+	int err;
+
+	err = gsk_put_member(to, &m, 0);
+	if (err || !donor)
+		return err;
+	return gsk_put(to, xfer->hint, GROUP_HINT_LEN);
+}
+
+/* Copy the members of a view, and then those that have left. */
+static int gsk_put_view_diff(struct iov_iter *to, struct gpe_diff *diff)
+{
+	struct gpe_member m = {};
+	u32 rank = 0;
+	int err = 0;
+
+	while (!err && gpe_diff_next(diff, &m)) {
+		err = gsk_put_member(to, &m, rank++);
+		cond_resched();
+	}
+	return err;
 }
 
 /* Copy what follows the header @ev of the record @rec. Return as gsk_put(). */
@@ -313,32 +378,17 @@ static int gsk_put_event_list(const struct gsk_sock *gsk, struct iov_iter *to,
 			      const struct group_event *ev,
 			      struct gpe_diff *diff)
 {
-	const struct gpe_xfer_rec *xfer = gsk_rec_xfer(rec);
-	struct gpe_member m = {};
-	int err = 0;
-	u32 i;
-
-	if (ev->type == GROUP_EV_NODES)
+	switch (ev->type) {
+	case GROUP_EV_NODES:
 		return gsk_put_nodes(to, gsk_rec_nodes(rec));
-	if (ev->type == GROUP_EV_CLIENT_LEFT) {
-		m.addr = gsk_departure_first(&gsk->departures)->addr;
-		m.reason = gsk_departure_first(&gsk->departures)->reason;
-		m.change = GROUP_LEFT;
-		return gsk_put_member(to, &m, 0);
+	case GROUP_EV_CLIENT_LEFT:
+		return gsk_put_departure(gsk, to);
+	case GROUP_EV_STATE:
+		return gsk_put_xfer_peer(to, gsk_rec_xfer(rec),
+					 ev->state == GROUP_STATE_DONOR);
+	default:
+		return gsk_put_view_diff(to, diff);
 	}
-	if (ev->type == GROUP_EV_STATE) {
-		bool donor = ev->state == GROUP_STATE_DONOR;
-
-		m.addr = donor ? xfer->recipient : xfer->donor;
-		return gsk_put_member(to, &m, 0) ?:
-						   gsk_put(to, xfer->hint,
-					   donor ? GROUP_HINT_LEN : 0);
-	}
-	for (i = 0; !err && gpe_diff_next(diff, &m); i++) {
-		err = gsk_put_member(to, &m, i);
-		cond_resched();
-	}
-	return err;
 }
 
 /* GROUP_STATE_LOST was read, so the application runs again: request the state. */
@@ -352,10 +402,12 @@ static void gsk_recv_lost(struct gsk_sock *gsk)
 
 	/* Lower the member's version before it can read GROUP_STATE_KEEP. */
 	gsk_run_task(gsk->gn, &truncated);
+
 	spin_lock_bh(&gsk->gn->lock);
 	gsk_queue_state_lost_read(gsk);
 	xfer_vid = gsk->xfer.vid;
 	spin_unlock_bh(&gsk->gn->lock);
+
 	gsk_xfer_finish(gsk, &xfer_vid, false);
 }
 
@@ -367,32 +419,42 @@ static noinline int gsk_recv_event(struct gsk_sock *gsk, struct msghdr *msg,
 				   int flags, enum gsk_recv_kind kind,
 				   const struct gpe_rec *rec)
 {
-	size_t len = msg_data_left(msg);
+	size_t space = msg_data_left(msg);
 	struct group_event ev;
 	struct gpe_diff diff;
-	int err;
+	int len, err;
 
-	if (len < offsetofend(struct group_event, entry_len))
+	if (space < offsetofend(struct group_event, entry_len))
 		return -EMSGSIZE;
 
 	gsk_event_init(gsk, kind, rec, &ev, &diff);
 	err = gsk_put_struct(&msg->msg_iter, &ev, sizeof(ev));
 	if (err)
 		return err;
-	if (ev.len > sizeof(ev) &&
-	    gsk_put_event_list(gsk, &msg->msg_iter, rec, &ev, &diff) == -EFAULT)
-		return -EFAULT;
+
+	/* A list that does not fit is no error, but is flagged as truncated. */
+	if (ev.len > sizeof(ev)) {
+		err = gsk_put_event_list(gsk, &msg->msg_iter, rec, &ev, &diff);
+		if (err == -EFAULT)
+			return err;
+	}
+
 	msg->msg_flags |= MSG_NOTIFICATION | MSG_EOR;
-	if (ev.len > len)
+	if (ev.len > space)
 		msg->msg_flags |= MSG_TRUNC;
-	len = flags & MSG_TRUNC ? ev.len : len - msg_data_left(msg);
+	len = flags & MSG_TRUNC ? ev.len : space - msg_data_left(msg);
 	if (flags & MSG_PEEK)
 		return len;
-	if (kind == GSK_RECV_LOST)
+
+	/* Reading a GROUP_EV_STATE takes the state transfer to its next step. */
+	if (kind == GSK_RECV_LOST) {
 		gsk_recv_lost(gsk);
-	else if (ev.type == GROUP_EV_STATE)
+	} else if (ev.type == GROUP_EV_STATE) {
 		err = gsk_xfer_read(gsk, gsk_rec_xfer(rec));
-	return err ? err : len;
+		if (err)
+			return err;
+	}
+	return len;
 }
 
 /* ---- messages ---- */
@@ -409,12 +471,15 @@ static void gsk_recv_timestamp(struct gsk_sock *gsk, struct msghdr *msg,
 
 	if (!skb)
 		return;
+
+	/* Convert from CLOCK_BOOTTIME to CLOCK_REALTIME. */
 	at = ktime_sub(at, ktime_mono_to_any(0, TK_OFFS_BOOT));
 	skb->tstamp = ktime_mono_to_real(at);
 	sock_recv_timestamp(msg, &gsk->sk, skb);
 	consume_skb(skb);
 }
 
+/* Add the control message of a query or a reply. @id is the id on the wire. */
 static void gsk_recv_rpc(struct gsk_sock *gsk, struct msghdr *msg, bool consume,
 			 u8 rpc, u32 id)
 {
@@ -426,6 +491,7 @@ static void gsk_recv_rpc(struct gsk_sock *gsk, struct msghdr *msg, bool consume,
 			 &query);
 		return;
 	}
+
 	if (rpc == GPE_RPC_DECLINE)
 		reply.reason = GROUP_REASON_DECLINED;
 	spin_lock_bh(&gsk->gn->lock);
@@ -446,6 +512,7 @@ static int gsk_recv_failure(struct gsk_sock *gsk, struct msghdr *msg,
 	if (consume)
 		gsk_queue_progress(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
+
 	msg->msg_flags |= MSG_EOR;
 	if (msg->msg_name)
 		msg->msg_namelen = gsk_sockaddr_fill(msg->msg_name,
@@ -477,6 +544,7 @@ static noinline void gsk_recv_info(struct gsk_sock *gsk, struct msghdr *msg,
 	if (msg->msg_name)
 		msg->msg_namelen = gsk_sockaddr_fill(
 			msg->msg_name, gsk->grp->name, &info.sender);
+
 	/* setsockopt() may change the option concurrently. */
 	if (READ_ONCE(gsk->opt.info)) {
 		struct group_msg_info out = {
@@ -490,6 +558,7 @@ static noinline void gsk_recv_info(struct gsk_sock *gsk, struct msghdr *msg,
 		put_cmsg(msg, gsk_sol_group, GROUP_CMSG_INFO, sizeof(out),
 			 &out);
 	}
+
 	if (unlikely(rec->rpc))
 		gsk_recv_rpc(gsk, msg, !(flags & MSG_PEEK), rec->rpc,
 			     info.query_id);
@@ -497,17 +566,25 @@ static noinline void gsk_recv_info(struct gsk_sock *gsk, struct msghdr *msg,
 		gsk_cred_put_cmsg(gsk, msg, &info);
 }
 
+/* Copy out the message @rec, up to @len bytes. Return as recvmsg(). */
 static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			int flags, const struct gpe_rec *rec)
 {
-	u32 off, n;
+	u32 off, size;
 	void *buf;
 
-	if (gpe_msg_payload(rec, &buf, &off, &n) &&
-	    gsk_buf_to_user(buf, off, min_t(size_t, n, msg_data_left(msg)),
-			    &msg->msg_iter))
-		return -EFAULT;
-	msg->msg_flags |= n > len ? MSG_EOR | MSG_TRUNC : MSG_EOR;
+	if (gpe_msg_payload(rec, &buf, &off, &size)) {
+		size_t n = min_t(size_t, size, msg_data_left(msg));
+
+		if (gsk_buf_to_user(buf, off, n, &msg->msg_iter))
+			return -EFAULT;
+	}
+
+	msg->msg_flags |= MSG_EOR;
+	if (size > len)
+		msg->msg_flags |= MSG_TRUNC;
+
+	/* A plain recv() needs none of these. */
 	if (msg->msg_name || rec->rpc || READ_ONCE(gsk->opt.info) ||
 	    READ_ONCE(gsk->opt.passcred))
 		gsk_recv_info(gsk, msg, flags, rec);
@@ -516,7 +593,8 @@ static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 		gsk_recv_timestamp(gsk, msg, rec);
 	if (unlikely(sock_flag(&gsk->sk, SOCK_RXQ_OVFL)))
 		gsk_recv_missed(gsk, msg);
-	return flags & MSG_TRUNC ? n : min_t(size_t, n, len);
+
+	return flags & MSG_TRUNC ? size : min_t(size_t, size, len);
 }
 
 /* ---- system calls ---- */
@@ -527,12 +605,31 @@ static void gsk_recv_check_xfer_limit(struct gsk_sock *gsk)
 	struct gsk_group *grp = gsk->grp;
 
 	/* Rate-limit the check, since the engine scans all members. */
-	if (time_in_range(jiffies, grp->xfer_checked, grp->xfer_checked + 1) ||
-	    !gsk->local)
+	if (time_in_range(jiffies, grp->xfer_checked, grp->xfer_checked + 1))
 		return;
+	if (!gsk->local)
+		return;
+
 	grp->xfer_checked = jiffies;
 	if (!gpe_xfer_status(gsk->gn->node, gsk->local, GPE_XFER_NODE_ACTIVE))
 		WRITE_ONCE(grp->xfer_limit, 0);
+}
+
+/* Count a message or event as read. gsk_queue_read_end() dequeues its record. */
+static __always_inline void gsk_recv_mark_read(struct gsk_sock *gsk,
+					       enum gsk_recv_kind kind,
+					       const struct gpe_rec *rec)
+{
+	if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
+		gsk->rxq.received++;
+	else if (kind == GSK_RECV_RESUMED)
+		gsk_queue_resumed_read(gsk, rec);
+	else if (kind == GSK_RECV_STABLE)
+		gsk_stable_event_pending(gsk, true);
+	else if (kind == GSK_RECV_CLIENT_LEFT)
+		gsk->departures.out++;
+	else if (kind == GSK_RECV_EVICTED)
+		gsk->rxq.evicted_pending = false;
 }
 
 /* End what gsk_recv_peek() began. If @consume, the next read returns what follows. */
@@ -541,50 +638,52 @@ static __always_inline void gsk_recv_done(struct gsk_sock *gsk,
 					  const struct gpe_rec *rec,
 					  bool consume)
 {
+	/* After GROUP_EV_RESUMED, its view has yet to be read. */
+	bool dequeue = consume && kind == GSK_RECV_RECORD;
 	struct gsk_net *gn = gsk->gn;
-	bool done;
+	bool seek_done = true;
 
 	spin_lock_bh(&gn->lock);
-	if (consume && kind == GSK_RECV_RESUMED)
-		gsk_queue_resumed_read(gsk, rec);
-	if (consume && kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
-		gsk->rxq.received++;
-	if (consume && kind == GSK_RECV_STABLE)
-		gsk_stable_event_pending(gsk, true);
-	if (consume && kind == GSK_RECV_CLIENT_LEFT)
-		gsk->departures.out++;
-	if (consume && kind == GSK_RECV_EVICTED)
-		gsk->rxq.evicted_pending = false;
-	done = !gsk->rxq.reading ||
-	       gsk_queue_read_end(gsk, consume && kind == GSK_RECV_RECORD);
+	if (consume)
+		gsk_recv_mark_read(gsk, kind, rec);
+	if (gsk->rxq.reading)
+		seek_done = gsk_queue_read_end(gsk, dequeue);
+
 	/* After a peek or an error, the worker returns flow-control credit. */
 	if (!consume && gn->consumed.n)
 		gsk_net_schedule_locked(gn);
-	while (!done) {
+
+	while (!seek_done) {
 		gsk_lock_yield(gn);
-		done = gsk_queue_seek(gsk);
+		seek_done = gsk_queue_seek(gsk);
 	}
+
 	if (unlikely(gsk->grp->xfer_limit))
 		gsk_recv_check_xfer_limit(gsk);
 	if (unlikely(gsk->gone) && consume)
 		gsk_queue_set_error(gsk);
 	spin_unlock_bh(&gn->lock);
+
 	/* Wake the senders that were blocked by this queue. */
 	if (!llist_empty(&gn->wake_list))
 		gsk_wake_flush(gn);
 }
 
+/* Wait until something can be read, and copy it out. Return as recvmsg(). */
 static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			 int flags)
 {
-	long timeo = sock_rcvtimeo(&gsk->sk, flags & MSG_DONTWAIT), left;
+	long timeo = sock_rcvtimeo(&gsk->sk, flags & MSG_DONTWAIT);
+	bool consume = !(flags & MSG_PEEK);
 	enum gsk_recv_kind kind;
 	struct gpe_rec *rec;
+	long left;
 	int ret;
 
-	for (;; timeo = left) {
+	for (;;) {
 		if (unlikely(!list_empty(&gsk->rxq.deferred_node)))
 			gsk_deferred_run_sock(gsk);
+
 		/* rd_lock serialises readers while one record is copied. */
 		if (mutex_lock_interruptible(&gsk->rd_lock))
 			return sock_intr_errno(timeo);
@@ -592,51 +691,73 @@ static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 		if (kind != GSK_RECV_NONE)
 			break;
 		mutex_unlock(&gsk->rd_lock);
+
 		if (!timeo)
 			return -EAGAIN;
 		left = wait_event_interruptible_timeout(
 			*sk_sleep(&gsk->sk),
 			gsk_recv_peek(gsk, &rec, false) != GSK_RECV_NONE,
 			timeo);
-		if (left <= 0)
-			return left ? sock_intr_errno(timeo) : -EAGAIN;
+		if (left < 0)
+			return sock_intr_errno(timeo);
+		if (!left)
+			return -EAGAIN;
+
+		/* Another reader may take the record first. */
+		timeo = left;
 	}
+
 	msg->msg_namelen = 0;
 	if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
 		ret = gsk_recv_msg(gsk, msg, len, flags, rec);
 	else if (kind == GSK_RECV_FAILURE)
-		ret = gsk_recv_failure(gsk, msg, !(flags & MSG_PEEK));
+		ret = gsk_recv_failure(gsk, msg, consume);
 	else if (kind == GSK_RECV_EOF)
 		ret = READ_ONCE(gsk->error);
 	else
 		ret = gsk_recv_event(gsk, msg, flags, kind, rec);
-	gsk_recv_done(gsk, kind, rec, ret >= 0 && !(flags & MSG_PEEK));
+
+	/* After an error, the record stays in the queue. */
+	gsk_recv_done(gsk, kind, rec, ret >= 0 && consume);
 	mutex_unlock(&gsk->rd_lock);
 	return ret;
+}
+
+/* Return the length of what gsk_recv_peek() has found. */
+static u32 gsk_recv_len(struct gsk_sock *gsk, enum gsk_recv_kind kind,
+			const struct gpe_rec *rec)
+{
+	struct group_event ev;
+	struct gpe_diff diff;
+
+	if (kind == GSK_RECV_FAILURE || kind == GSK_RECV_EOF)
+		return 0;
+	if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
+		return gsk_rec_len(rec);
+
+	gsk_event_init(gsk, kind, rec, &ev, &diff);
+	return ev.len;
 }
 
 /* Return the length of the next record for FIONREAD: 0 if none, or -ERESTARTSYS. */
 int gsk_recv_next_len(struct gsk_sock *gsk)
 {
-	struct group_event ev = {};
 	enum gsk_recv_kind kind;
-	struct gpe_diff diff;
 	struct gpe_rec *rec;
+	u32 len = 0;
 
 	if (!gsk_is_bound(gsk))
 		return 0;
+
 	if (mutex_lock_interruptible(&gsk->rd_lock))
 		return -ERESTARTSYS;
 	kind = gsk_recv_peek(gsk, &rec, true);
-	if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
-		ev.len = gsk_rec_cb(rec)->cost - GPE_RECORD_COST;
-	else if (kind != GSK_RECV_NONE && kind != GSK_RECV_FAILURE &&
-		 kind != GSK_RECV_EOF)
-		gsk_event_init(gsk, kind, rec, &ev, &diff);
-	if (kind != GSK_RECV_NONE)
+	if (kind != GSK_RECV_NONE) {
+		len = gsk_recv_len(gsk, kind, rec);
 		gsk_recv_done(gsk, kind, rec, false);
+	}
 	mutex_unlock(&gsk->rd_lock);
-	return ev.len;
+	return len;
 }
 
 /*
@@ -651,16 +772,21 @@ static void gsk_recv_update_limit(struct gsk_sock *gsk)
 
 	lock_sock(&gsk->sk);
 	limit = gsk_sock_rcvbuf_limit(gsk);
-	if (limit != gsk->rxq.limit && !gsk_memcg_charge_rcvbuf(gsk, limit)) {
-		spin_lock_bh(&gsk->gn->lock);
-		/* gsk_recvmsg() reads the limit without the lock. */
-		WRITE_ONCE(gsk->rxq.limit, limit);
-		gsk->rxq.limit_max = max(gsk->rxq.limit_max, limit);
-		spin_unlock_bh(&gsk->gn->lock);
-		ev.limit.handle = &gsk->local;
-		ev.limit.limit = limit;
-		gsk_run_task(gsk->gn, &ev);
-	}
+	if (limit == gsk->rxq.limit)
+		goto out;
+	if (gsk_memcg_charge_rcvbuf(gsk, limit))
+		goto out;
+
+	spin_lock_bh(&gsk->gn->lock);
+	/* gsk_recvmsg() reads the limit without the lock. */
+	WRITE_ONCE(gsk->rxq.limit, limit);
+	gsk->rxq.limit_max = max(gsk->rxq.limit_max, limit);
+	spin_unlock_bh(&gsk->gn->lock);
+
+	ev.limit.handle = &gsk->local;
+	ev.limit.limit = limit;
+	gsk_run_task(gsk->gn, &ev);
+out:
 	release_sock(&gsk->sk);
 }
 
@@ -673,15 +799,20 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 		return -EOPNOTSUPP;
 	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
+
 	gsk_task_update(gsk);
 	if (gsk_filter_attached(gsk) && !READ_ONCE(gsk->filter.ranges.range))
 		gsk_filter_alloc_ranges(gsk);
+
 	ret = gsk_recv_wait(gsk, msg, len, flags);
 	if (ret < 0 || (flags & MSG_PEEK))
 		return ret;
+
 	if (gsk_sock_rcvbuf_limit(gsk) != READ_ONCE(gsk->rxq.limit))
 		gsk_recv_update_limit(gsk);
 	gsk_consume_after_read(gsk);
+
+	/* Return the charges for a transfer and for own messages, once drained. */
 	if (unlikely(READ_ONCE(gsk->charge.xfer)) && !READ_ONCE(gsk->rxq.len) &&
 	    !READ_ONCE(gsk->grp->xfer_limit))
 		gsk_memcg_uncharge_xfer(gsk);

@@ -4,8 +4,7 @@
 
 #include "member/sock.h"
 
-int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len,
-		int flags);
+int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags);
 bool gsk_recv_ready(struct gsk_sock *gsk);
 int gsk_recv_next_len(struct gsk_sock *gsk);
 int gsk_put_struct(struct iov_iter *to, const void *from, size_t size);

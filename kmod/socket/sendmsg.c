@@ -121,31 +121,45 @@ static int gsk_cmsg_reply(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
 
 static_assert((int)GPE_DSTS_MAX == GROUP_TO_MAX);
 
+static bool gsk_has_dst(const struct gpe_ev_submit *ev,
+			const struct gpe_addr *addr)
+{
+	u32 i;
+
+	for (i = 0; i < ev->n_dsts; i++)
+		if (gpe_addr_equal(&ev->dsts[i], addr))
+			return true;
+	return false;
+}
+
 /* Parse the destination list of GROUP_CMSG_TO, dropping duplicates. */
 static int gsk_cmsg_to(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
 {
 	u32 n = gsk_cmsg_size(cmsg) / sizeof(struct group_member);
 	struct gpe_addr *dsts;
-	u32 i, k;
+	u32 i;
 
 	if (!n || n > GROUP_TO_MAX ||
-	    cmsg->cmsg_len != CMSG_LEN(n * sizeof(struct group_member)) ||
-	    ev->dsts || ev->unicast || ev->anycast)
+	    cmsg->cmsg_len != CMSG_LEN(n * sizeof(struct group_member)))
 		return -EINVAL;
+	/* The destinations can be given only once. */
+	if (ev->dsts || ev->unicast || ev->anycast)
+		return -EINVAL;
+
+	/* gsk_sendmsg() frees the list. */
 	dsts = kmalloc_array(n, sizeof(*dsts), GFP_KERNEL_ACCOUNT);
 	if (!dsts)
 		return -ENOMEM;
 	ev->dsts = dsts;
+
 	for (i = 0; i < n; i++) {
 		struct group_member to;
+		struct gpe_addr addr;
 
 		memcpy(&to, CMSG_DATA(cmsg) + i * sizeof(to), sizeof(to));
-		dsts[ev->n_dsts] =
-			(struct gpe_addr){ to.inc, to.node, to.port };
-		for (k = 0; !gpe_addr_equal(&dsts[k], &dsts[ev->n_dsts]);)
-			k++;
-		/* A duplicate is overwritten by the next entry. */
-		ev->n_dsts += k == ev->n_dsts;
+		addr = (struct gpe_addr){ to.inc, to.node, to.port };
+		if (!gsk_has_dst(ev, &addr))
+			dsts[ev->n_dsts++] = addr;
 	}
 	return 0;
 }
@@ -184,12 +198,16 @@ static int gsk_send_cmsg(struct msghdr *msg, struct gsk_send *send)
 		/* Reject other levels' messages, such as SCM_CREDENTIALS. */
 		if (cmsg->cmsg_level != gsk_sol_group)
 			return -EINVAL;
+
 		err = gsk_cmsg_parse(cmsg, send);
 		if (err)
 			return err;
 	}
+
 	/* A query addresses one member or all, never a list. */
-	return send->ev->dsts && send->ev->rpc ? -EOPNOTSUPP : 0;
+	if (send->ev->dsts && send->ev->rpc)
+		return -EOPNOTSUPP;
+	return 0;
 }
 
 static int gsk_send_addr(struct gsk_sock *gsk, const struct msghdr *msg,
@@ -200,11 +218,13 @@ static int gsk_send_addr(struct gsk_sock *gsk, const struct msghdr *msg,
 
 	if (!addr || !msg->msg_namelen)
 		return 0;
+
 	err = gsk_sockaddr_check(addr, msg->msg_namelen);
 	if (err)
 		return err;
 	if (addr->sgr_name[0] && strcmp(addr->sgr_name, gsk->grp->name))
 		return -EISCONN;
+
 	ev->anycast = addr->sgr_kind == GROUP_ADDR_ANY;
 	ev->unicast = addr->sgr_kind == GROUP_ADDR_MEMBER;
 	ev->dst = gsk_sockaddr_member(addr);
@@ -218,11 +238,26 @@ static int gsk_send_error(struct gsk_sock *gsk)
 
 	if (likely(!READ_ONCE(gsk->gone) && !READ_ONCE(gsk->leaving)))
 		return 0;
+
 	spin_lock_bh(&gsk->gn->lock);
 	if (gsk->gone && gsk->error && !gpe_is_eviction(gsk->reason))
 		err = gsk->error;
 	spin_unlock_bh(&gsk->gn->lock);
 	return err;
+}
+
+/* Return true if the refused send may depend on a read from the same socket. */
+static bool gsk_send_needs_read(const struct gsk_sock *gsk,
+				const struct gsk_send *send)
+{
+	bool lacks_credit = send->ev->block == GPE_BLOCK_CREDIT ||
+			    send->ev->block == GPE_BLOCK_SELF;
+
+	if (send->own_full || send->queries_full)
+		return true;
+
+	/* Flow control ignores the queue of a client (a connected socket). */
+	return lacks_credit && !gsk->client && gsk->rxq.n_credited;
 }
 
 /*
@@ -234,25 +269,25 @@ static int gsk_send_error(struct gsk_sock *gsk)
  */
 static bool gsk_send_deadlocked(struct gsk_sock *gsk, struct gsk_send *send)
 {
-	/* Flow control ignores the queue of a client (a connected socket). */
-	bool readers = !gsk->client &&
-		       (send->ev->block == GPE_BLOCK_CREDIT ||
-			send->ev->block == GPE_BLOCK_SELF);
-
 	lockdep_assert_held(&gsk->gn->lock);
+
 	/* A reader may be waiting for the replies: count from their arrival. */
 	if (send->queries_full && !gsk_recv_ready(gsk)) {
 		send->wait_start = jiffies;
 		return false;
 	}
-	if (!send->own_full && !send->queries_full &&
-	    !(readers && gsk->rxq.n_credited))
+
+	if (!gsk_send_needs_read(gsk, send))
 		return false;
-	if (!gsk->snd.deadlocked &&
-	    (time_before64(get_jiffies_64(),
-			   gsk->rxq.last_read + GSK_DEADLOCK_TIME) ||
-	     time_before(jiffies, send->wait_start + GSK_DEADLOCK_TIME)))
+	if (gsk->snd.deadlocked)
+		return true;
+
+	if (time_before64(get_jiffies_64(),
+			  gsk->rxq.last_read + GSK_DEADLOCK_TIME))
 		return false;
+	if (time_before(jiffies, send->wait_start + GSK_DEADLOCK_TIME))
+		return false;
+
 	gsk->snd.deadlocked = true;
 	return true;
 }
@@ -270,6 +305,7 @@ static bool gsk_send_retry_local(struct gsk_sock *gsk, struct gsk_send *send)
 	send->ev->local_space = 0;
 	if (send->own_full || send->ev->block != GPE_BLOCK_SELF || retried)
 		return false;
+
 	send->ev->local_space = gsk_queue_min_space(gsk);
 	return send->ev->local_space > send->ev->len;
 }
@@ -277,11 +313,10 @@ static bool gsk_send_retry_local(struct gsk_sock *gsk, struct gsk_send *send)
 /* Sleep until the next wake-up, checking for deadlock. Return 0 or an errno. */
 static int gsk_send_sleep(struct gsk_sock *gsk, struct gsk_send *send)
 {
-	bool deadlocked;
-	long left;
-
 	do {
 		long slice = min_t(long, send->timeo, GSK_DEADLOCK_TIME / 4);
+		bool deadlocked;
+		long left;
 
 		left = wait_event_interruptible_timeout(
 			*sk_sleep(&gsk->sk),
@@ -292,11 +327,16 @@ static int gsk_send_sleep(struct gsk_sock *gsk, struct gsk_send *send)
 			send->timeo -= slice - left;
 		if (left)
 			return 0;
+
+		/* The slice has passed without a wake-up. */
 		spin_lock_bh(&gsk->gn->lock);
 		deadlocked = gsk_send_deadlocked(gsk, send);
 		spin_unlock_bh(&gsk->gn->lock);
-	} while (!deadlocked && send->timeo);
-	return deadlocked ? -EDEADLK : -EAGAIN;
+		if (deadlocked)
+			return -EDEADLK;
+	} while (send->timeo);
+
+	return -EAGAIN;
 }
 
 static void gsk_send_trace(struct gsk_sock *gsk, const struct gsk_send *send)
@@ -315,11 +355,15 @@ static void gsk_send_refused(struct gsk_sock *gsk, const struct gsk_send *send)
 	lockdep_assert_held(&gsk->gn->lock);
 	if (trace_group_stall_begin_enabled() && !gsk->snd.refused)
 		gsk_send_trace(gsk, send);
+
 	gsk->snd.refused = true;
 	sk_set_bit(SOCKWQ_ASYNC_NOSPACE, &gsk->sk);
-	gsk->snd.own_full |= send->own_full;
+	if (send->own_full)
+		gsk->snd.own_full = true;
+
 	/* POLLOUT stays clear until the send buffer has this much. */
 	WRITE_ONCE(gsk->snd.needed, send->ev->len);
+
 	/* Return credit for messages read, to unblock other senders. */
 	if (gsk->gn->consumed.n)
 		gsk_net_schedule_locked(gsk->gn);
@@ -328,28 +372,38 @@ static void gsk_send_refused(struct gsk_sock *gsk, const struct gsk_send *send)
 /* Wait until a refused message can be retried. Return 0 or an errno. */
 static int gsk_send_wait(struct gsk_sock *gsk, struct gsk_send *send)
 {
-	/* The next local member that drains its queue wakes such a sender. */
-	bool local = send->ev->block == GPE_BLOCK_SELF;
-	int err = 0;
+	bool blocked_locally = send->ev->block == GPE_BLOCK_SELF;
+	struct gsk_net *gn = gsk->gn;
+	int err;
 
-	spin_lock_bh(&gsk->gn->lock);
-	if (gsk->wake.gen != send->gen || gsk_send_retry_local(gsk, send))
-		goto out;
-	err = -EDEADLK;
-	if (send->timeo && gsk_send_deadlocked(gsk, send))
-		goto out;
+	/* Retry at once after a wake-up since the attempt, or with local space. */
+	spin_lock_bh(&gn->lock);
+	if (gsk->wake.gen != send->gen || gsk_send_retry_local(gsk, send)) {
+		spin_unlock_bh(&gn->lock);
+		return 0;
+	}
+
+	if (send->timeo && gsk_send_deadlocked(gsk, send)) {
+		spin_unlock_bh(&gn->lock);
+		return -EDEADLK;
+	}
+
 	gsk_send_refused(gsk, send);
-	gsk->snd.n_blocked += local;
-	gsk->grp->n_blocked += local;
-	spin_unlock_bh(&gsk->gn->lock);
+	/* The next local member that drains its queue wakes such a sender. */
+	if (blocked_locally) {
+		gsk->snd.n_blocked++;
+		gsk->grp->n_blocked++;
+	}
+	spin_unlock_bh(&gn->lock);
+
 	err = send->timeo ? gsk_send_sleep(gsk, send) : -EAGAIN;
-	if (!local)
-		return err;
-	spin_lock_bh(&gsk->gn->lock);
-	gsk->snd.n_blocked--;
-	gsk->grp->n_blocked--;
-out:
-	spin_unlock_bh(&gsk->gn->lock);
+
+	if (blocked_locally) {
+		spin_lock_bh(&gn->lock);
+		gsk->snd.n_blocked--;
+		gsk->grp->n_blocked--;
+		spin_unlock_bh(&gn->lock);
+	}
 	return err;
 }
 
@@ -357,25 +411,35 @@ out:
 static int gsk_send_try(struct gsk_sock *gsk, struct gpe_event *ev,
 			struct gsk_send *send)
 {
-	int err = gsk_send_error(gsk);
+	int err;
 
-	if (!err && send->query.id && !ev->submit.query_id) {
-		err = gsk_query_new(gsk, &send->query, &ev->submit);
-		send->queries_full = err == -EAGAIN;
-	}
+	err = gsk_send_error(gsk);
 	if (err)
 		return err;
+
+	/* A query keeps its id from one attempt to the next. */
+	if (send->query.id && !ev->submit.query_id) {
+		err = gsk_query_new(gsk, &send->query, &ev->submit);
+		send->queries_full = err == -EAGAIN;
+		if (err)
+			return err;
+	}
+
 	send->own_full = READ_ONCE(gsk->rxq.own_bytes) >= GROUP_OWN_MAX;
 	if (send->own_full)
 		return -EAGAIN;
+
+	/* This result stands if the engine does not get the event. */
 	ev->submit.ret = -EPIPE;
 	gsk_run_task(gsk->gn, ev);
+
 	/* Drop a reply whose requester has left, like any other late reply. */
 	if (ev->submit.ret == -EHOSTUNREACH && ev->submit.rpc > GPE_RPC_QUERY)
 		return 0;
 	return ev->submit.ret;
 }
 
+/* Submit the message, waiting for as long as it is refused. Return 0 or an errno. */
 static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 			   struct gsk_send *send)
 {
@@ -390,6 +454,7 @@ static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 			break;
 		err = gsk_send_wait(gsk, send);
 	} while (!err);
+
 	if (err && send->query.id && ev->submit.query_id)
 		gsk_query_abort(gsk, ev->submit.query_id);
 	return err;
@@ -400,8 +465,8 @@ static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 /* Charge @len bytes, possibly 0, to the send buffer. Return false if it is full. */
 static bool gsk_send_charge(struct gsk_sock *gsk, u32 len)
 {
-	return !len || gsk_acct_charge(gsk->acct, len,
-				       READ_ONCE(gsk->sk.sk_sndbuf));
+	return !len ||
+	       gsk_acct_charge(gsk->acct, len, READ_ONCE(gsk->sk.sk_sndbuf));
 }
 
 /*
@@ -412,8 +477,13 @@ static int gsk_send_charge_or_await(struct gsk_sock *gsk, u32 len)
 {
 	if (gsk_send_charge(gsk, len))
 		return 0;
+
+	/* Try again, since space may have been freed just before the request. */
 	gsk_wake_request_space(gsk);
-	return gsk_send_charge(gsk, len) ? 0 : gsk_send_error(gsk) ?: -EAGAIN;
+	if (gsk_send_charge(gsk, len))
+		return 0;
+
+	return gsk_send_error(gsk) ?: -EAGAIN;
 }
 
 /*
@@ -428,6 +498,7 @@ static int gsk_send_memory(struct gsk_sock *gsk, size_t len,
 
 	if (gsk_send_charge(gsk, len))
 		return 0;
+
 	/* POLLOUT stays clear until this many bytes fit. */
 	WRITE_ONCE(gsk->snd.needed, len);
 	if (trace_group_stall_begin_enabled()) {
@@ -435,6 +506,7 @@ static int gsk_send_memory(struct gsk_sock *gsk, size_t len,
 		gsk_send_trace(gsk, send);
 		spin_unlock_bh(&gsk->gn->lock);
 	}
+
 	left = wait_event_interruptible_timeout(
 		*sk_sleep(&gsk->sk),
 		(err = gsk_send_charge_or_await(gsk, len)) != -EAGAIN,
@@ -442,26 +514,32 @@ static int gsk_send_memory(struct gsk_sock *gsk, size_t len,
 	trace_group_stall_end(gsk);
 	if (left < 0)
 		return sock_intr_errno(send->timeo);
+
 	/* A later wait for credit gets only the rest of the timeout. */
 	send->timeo = min(send->timeo, left);
 	return err;
 }
 
+/* Charge for the payload, copy it in, and submit it. Return 0 or an errno. */
 static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 			 struct gpe_event *ev, struct gsk_send *send)
 {
 	u32 len = ev->submit.len;
 	struct gsk_buf *buf = NULL;
-	int err = gsk_send_memory(gsk, len, send);
+	int err;
 
+	err = gsk_send_memory(gsk, len, send);
 	if (err)
 		return err;
+
 	/* Charge the cgroup after the wait, as other threads may have sent. */
 	err = gsk_memcg_charge_own(gsk);
 	if (err) {
 		gsk_acct_uncharge(gsk->acct, len);
 		return err;
 	}
+
+	/* The buffer takes over the send buffer charge, even if this fails. */
 	if (len) {
 		buf = gsk_buf_from_user(&msg->msg_iter, len, gsk->acct);
 		if (IS_ERR(buf))
@@ -469,6 +547,7 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 		if (ev->submit.dsts)
 			gsk_buf_set_copies(buf, ev->submit.n_dsts);
 	}
+
 	ev->submit.buf = buf;
 	err = gsk_send_submit(gsk, ev, send);
 	if (buf)
@@ -478,15 +557,17 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 		iov_iter_revert(&msg->msg_iter, len);
 		return err;
 	}
+
 	WRITE_ONCE(gsk->snd.needed, 0);
 	atomic64_inc(&gsk->snd.sent);
+
 	/* Wake for GROUP_EV_STABLE, which may be due already. */
 	if (unlikely(gsk_wants(gsk, GROUP_EV_STABLE)))
 		gsk->sk.sk_write_space(&gsk->sk);
 	return 0;
 }
 
-/* Tell the engine why the sender has left the CPU since its previous message. */
+/* Record in @ev why the sender has left the CPU since its previous message. */
 static void gsk_send_switches(struct gsk_net_run *run, struct gpe_ev_submit *ev)
 {
 	u32 preemptions = current->nivcsw;
@@ -512,9 +593,11 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 		return -EOPNOTSUPP;
 	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
+
 	gsk_task_update(gsk);
 	if (len > GROUP_MSG_MAX)
 		return -EMSGSIZE;
+
 	ev.submit.handle = &gsk->local;
 	/* A client (connected socket) does not receive its own messages. */
 	ev.submit.own_copy = !gsk->client;
@@ -525,13 +608,23 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 	/* setsockopt() may change the order concurrently. */
 	ev.submit.level = gsk_order_to_level(READ_ONCE(gsk->opt.order));
 	send.timeo = sock_sndtimeo(&gsk->sk, msg->msg_flags & MSG_DONTWAIT);
+
 	err = gsk_send_addr(gsk, msg, &ev.submit);
-	if (!err && msg->msg_controllen)
+	if (err)
+		goto out;
+
+	if (msg->msg_controllen) {
 		err = gsk_send_cmsg(msg, &send);
-	if (!err)
-		err = gsk_send_data(gsk, msg, &ev, &send);
+		if (err)
+			goto out;
+	}
+
+	err = gsk_send_data(gsk, msg, &ev, &send);
+out:
+	/* For gsk_send_switches(), which ignores sleeps within this call. */
 	WRITE_ONCE(run->sender, current->pid);
 	WRITE_ONCE(run->sender_sleeps, current->nvcsw);
+
 	kfree(ev.submit.dsts);
 	if (err == -EPIPE && !(msg->msg_flags & MSG_NOSIGNAL))
 		send_sig(SIGPIPE, current, 0);

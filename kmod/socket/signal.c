@@ -24,22 +24,51 @@ static int gsk_signal_copy_owner(struct file *file, struct file *from)
 	struct fown_struct *owner = from ? file_f_owner(from) : NULL;
 	enum pid_type type;
 	struct pid *pid;
-	bool same;
+	bool same_user;
 	int err;
 
 	if (!owner)
 		return -ESRCH;
+
 	read_lock_irq(&owner->lock);
 	pid = get_pid(owner->pid);
 	type = owner->pid_type;
-	same = uid_eq(owner->uid, current_uid()) &&
-	       uid_eq(owner->euid, current_euid());
+	same_user = uid_eq(owner->uid, current_uid()) &&
+		    uid_eq(owner->euid, current_euid());
 	read_unlock_irq(&owner->lock);
-	err = !pid ? -ESRCH : same ? file_f_owner_allocate(file) : -EPERM;
+	if (!pid)
+		return -ESRCH;
+
+	err = same_user ? file_f_owner_allocate(file) : -EPERM;
 	if (!err)
 		__f_setown(file, pid, type, 1);
 	put_pid(pid);
 	return err;
+}
+
+/* Create a file that gets @sig from gsk->wake.signal. Return it or an ERR_PTR(). */
+static struct file *gsk_signal_open(struct gsk_sock *gsk, int sig)
+{
+	struct file *file;
+	int err;
+
+	file = anon_inode_getfile("[gsock]", &gsk_signal_fops, NULL, 0);
+	if (IS_ERR(file))
+		return file;
+
+	err = gsk_signal_copy_owner(file, gsk->sk.sk_socket->file);
+	if (err)
+		goto err_put;
+
+	file_f_owner(file)->signum = sig;
+	err = fasync_helper(-1, file, 1, &gsk->wake.signal);
+	if (err < 0)
+		goto err_put;
+	return file;
+
+err_put:
+	fput(file);
+	return ERR_PTR(err);
 }
 
 /*
@@ -48,27 +77,21 @@ static int gsk_signal_copy_owner(struct file *file, struct file *from)
  */
 int gsk_signal_set(struct gsk_sock *gsk, int sig)
 {
-	struct file *old = gsk->wake.signal_file, *file = NULL;
-	int err;
+	struct file *old = gsk->wake.signal_file;
+	struct file *file = NULL;
 
 	if (!valid_signal(sig))
 		return -EINVAL;
+
 	if (sig) {
-		file = anon_inode_getfile("[gsock]", &gsk_signal_fops, NULL, 0);
+		file = gsk_signal_open(gsk, sig);
 		if (IS_ERR(file))
 			return PTR_ERR(file);
-		err = gsk_signal_copy_owner(file, gsk->sk.sk_socket->file);
-		if (!err) {
-			file_f_owner(file)->signum = sig;
-			err = fasync_helper(-1, file, 1, &gsk->wake.signal);
-		}
-		if (err < 0) {
-			fput(file);
-			return err;
-		}
 	}
 	gsk->wake.signal_file = file;
 	WRITE_ONCE(gsk->opt.suspend_signal, sig);
+
+	/* Remove the old file last, so that no signal is missed in between. */
 	if (old) {
 		fasync_helper(-1, old, 0, &gsk->wake.signal);
 		fput(old);

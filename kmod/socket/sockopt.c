@@ -53,6 +53,8 @@ static int gsk_prepare_events(struct gsk_sock *gsk, int val)
 		return -EINVAL;
 	if (gsk_is_dgram(gsk) && val & GROUP_EV_STABLE)
 		return -EOPNOTSUPP;
+
+	/* For an unbound socket, gsk_member_join() subscribes. */
 	return gsk->bound ? gsk_departure_subscribe(gsk, val) : 0;
 }
 
@@ -157,34 +159,43 @@ static int gsk_set_order(struct gsk_sock *gsk, u32 order)
 	(GROUP_XFER_FORCE | GROUP_XFER_EXISTING | GROUP_XFER_DISCARD)
 
 /* The engine's flags are those of the uapi, shifted by a byte. */
-static_assert(GSK_XFER_ROLES >> 8 == (GPE_XFER_RECEIVE | GPE_XFER_DONATE) &&
-	      GROUP_XFER_DISCARD >> 8 == GPE_XFER_RESET &&
-	      GROUP_HINT_LEN == GPE_HINT_LEN);
+#define GSK_XFER_SHIFT 8
+static_assert(GSK_XFER_ROLES >> GSK_XFER_SHIFT ==
+	      (GPE_XFER_RECEIVE | GPE_XFER_DONATE));
+static_assert(GROUP_XFER_DISCARD >> GSK_XFER_SHIFT == GPE_XFER_RESET);
+static_assert(GROUP_HINT_LEN == GPE_HINT_LEN);
 static_assert(GROUP_TYPE_LEN == GPE_TYPE_LEN);
 
 /* Set the role in state transfer or, after bind, its options. The socket is locked. */
-static int gsk_set_xfer(struct gsk_sock *gsk, const struct group_xfer *st)
+static int gsk_set_xfer(struct gsk_sock *gsk, const struct group_xfer *xfer)
 {
+	u32 old_roles = (gsk->opt.xfer_flags << GSK_XFER_SHIFT) &
+			GSK_XFER_ROLES;
+	u32 roles = xfer->flags & GSK_XFER_ROLES;
 	struct gpe_event ev = { .type = GPE_EV_XFER };
 
-	if (st->pad || st->flags & ~(GSK_XFER_ROLES | GSK_XFER_OPTIONS) ||
-	    (!(st->flags & GSK_XFER_ROLES) && memchr_inv(st, 0, sizeof(*st))))
+	if (xfer->pad || xfer->flags & ~(GSK_XFER_ROLES | GSK_XFER_OPTIONS))
 		return -EINVAL;
-	if (gsk->bound &&
-	    (!gsk->opt.xfer_flags ||
-	     (st->flags ^ gsk->opt.xfer_flags << 8) & GSK_XFER_ROLES))
+	/* Options and a hint require a role. */
+	if (!roles && memchr_inv(xfer, 0, sizeof(*xfer)))
+		return -EINVAL;
+	/* The roles are fixed at bind. */
+	if (gsk->bound && (!gsk->opt.xfer_flags || roles != old_roles))
 		return -EISCONN;
 	if (gsk_is_dgram(gsk))
 		return -EOPNOTSUPP;
+
 	if (!gsk->bound) {
-		gsk->opt.xfer_flags = (st->flags & ~GROUP_XFER_DISCARD) >> 8;
-		memcpy(gsk->opt.hint, st->hint, sizeof(st->hint));
+		gsk->opt.xfer_flags = (xfer->flags & ~GROUP_XFER_DISCARD) >>
+				      GSK_XFER_SHIFT;
+		memcpy(gsk->opt.hint, xfer->hint, sizeof(xfer->hint));
 		return 0;
 	}
+
 	ev.xfer.handle = &gsk->local;
 	ev.xfer.result = GPE_XFER_OPTIONS;
-	ev.xfer.flags = st->flags >> 8;
-	memcpy(ev.xfer.hint, st->hint, sizeof(st->hint));
+	ev.xfer.flags = xfer->flags >> GSK_XFER_SHIFT;
+	memcpy(ev.xfer.hint, xfer->hint, sizeof(xfer->hint));
 	gsk_run_task(gsk->gn, &ev);
 	return ev.xfer.ret;
 }
@@ -206,7 +217,7 @@ static int gsk_set_label(struct gsk_sock *gsk, const char *label)
 static int gsk_set_value(struct gsk_sock *gsk, int opt,
 			 const union gsk_optval *v)
 {
-	int err = 0;
+	int err;
 
 	switch (opt) {
 	case GROUP_ORDER:
@@ -223,12 +234,40 @@ static int gsk_set_value(struct gsk_sock *gsk, int opt,
 		return gsk_set_label(gsk, v->label);
 	case GROUP_LOOPBACK:
 		err = gsk_set_bool(&gsk->opt.loopback, v->num);
+		if (err)
+			return err;
 		break;
-	default:
+	default: /* GROUP_EVENTS, which gsk_prepare_events() has validated */
 		WRITE_ONCE(gsk->opt.events, v->num);
 	}
-	while (!err && !gsk_queue_apply_options(gsk))
+
+	/* The last two options decide which of the queued records are read. */
+	while (!gsk_queue_apply_options(gsk))
 		gsk_lock_yield(gsk->gn);
+	return 0;
+}
+
+/* Set an option under the socket lock. */
+static int gsk_set_locked(struct gsk_sock *gsk, int opt,
+			  const union gsk_optval *v)
+{
+	int err;
+
+	/* These steps may sleep, so they cannot hold gn->lock. */
+	if (opt == GROUP_XFER)
+		return gsk_set_xfer(gsk, &v->xfer);
+	if (opt == GROUP_SUSPEND_SIGNAL)
+		return gsk_signal_set(gsk, v->num);
+	if (opt == GROUP_EVENTS) {
+		err = gsk_prepare_events(gsk, v->num);
+		if (err)
+			return err;
+	}
+
+	spin_lock_bh(&gsk->gn->lock);
+	err = gsk_set_value(gsk, opt, v);
+	spin_unlock_bh(&gsk->gn->lock);
+	gsk_wake_flush(gsk->gn);
 	return err;
 }
 
@@ -276,6 +315,7 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 		return gsk_set_sol_socket(sock, opt, val, len);
 	if (level != gsk_sol_group)
 		return -ENOPROTOOPT;
+
 	err = gsk_read_optval(opt, val, len, &v);
 	if (err)
 		return err;
@@ -287,19 +327,9 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 		return gsk_chown(gsk, &v.owner, nonblock);
 	if (opt == GROUP_EVICT)
 		return gsk_evict(gsk, &v.addr, nonblock);
+
 	lock_sock(sock->sk);
-	if (opt == GROUP_EVENTS)
-		err = gsk_prepare_events(gsk, v.num);
-	if (opt == GROUP_XFER) {
-		err = gsk_set_xfer(gsk, &v.xfer);
-	} else if (opt == GROUP_SUSPEND_SIGNAL) {
-		err = gsk_signal_set(gsk, v.num);
-	} else if (!err) {
-		spin_lock_bh(&gsk->gn->lock);
-		err = gsk_set_value(gsk, opt, &v);
-		spin_unlock_bh(&gsk->gn->lock);
-		gsk_wake_flush(gsk->gn);
-	}
+	err = gsk_set_locked(gsk, opt, &v);
 	release_sock(sock->sk);
 	return err;
 }
@@ -350,8 +380,10 @@ static struct gpe_props gsk_group_props(const struct gsk_sock *gsk)
 
 	if (!gsk->joined || !gsk->local)
 		return gsk->opt.props;
+
 	props = *gpe_local_props(gsk->local);
-	props.orders = props.orders ?: GPE_LEVELS;
+	if (!props.orders)
+		props.orders = GPE_LEVELS;
 	if (!props.msg_max)
 		props.msg_max = gsk_is_dgram(gsk) ? GROUP_LOSSY_MAX :
 						    GROUP_MSG_MAX;
@@ -429,6 +461,24 @@ static int gsk_get_value(const struct gsk_sock *gsk, int opt,
 	return -ENOPROTOOPT;
 }
 
+/* Copy out an option that is not a list. Return 0 or a negative errno. */
+static int gsk_put_value(struct gsk_sock *gsk, int opt, struct iov_iter *to)
+{
+	union gsk_optval v;
+	int len;
+
+	spin_lock_bh(&gsk->gn->lock);
+	len = gsk_get_value(gsk, opt, &v);
+	spin_unlock_bh(&gsk->gn->lock);
+	if (len < 0)
+		return len;
+
+	/* A string is not truncated, since it would lose its NUL. */
+	if (opt == GROUP_LABEL && len > iov_iter_count(to))
+		return -EINVAL;
+	return gsk_put_struct(to, &v, len);
+}
+
 static int gsk_get_view(struct gsk_sock *gsk, struct iov_iter *to)
 {
 	struct group_view head;
@@ -443,6 +493,7 @@ static int gsk_get_view(struct gsk_sock *gsk, struct iov_iter *to)
 	spin_unlock_bh(&gsk->gn->lock);
 	if (!view)
 		return -ENOTCONN;
+
 	head = (struct group_view){ .id = { view->id.epoch, view->id.seq },
 				    .members = view->n,
 				    .rank = gsk_view_rank(view, &self),
@@ -451,6 +502,7 @@ static int gsk_get_view(struct gsk_sock *gsk, struct iov_iter *to)
 	err = gsk_put_struct(to, &head, sizeof(head));
 	for (i = 0; !err && i < view->n; i++)
 		err = gsk_put_member(to, &view->m[i], i);
+
 	gpe_view_put(view);
 	return err;
 }
@@ -466,6 +518,7 @@ static int gsk_get_nodes(struct gsk_sock *gsk, struct iov_iter *to)
 	spin_unlock_bh(&gsk->gn->lock);
 	if (!nodes)
 		return -ENOTCONN;
+
 	head = (struct group_nodes){ .epoch = nodes->epoch,
 				     .nodes = nodes->n,
 				     .partition = gsk_nodes_partition(nodes),
@@ -474,6 +527,7 @@ static int gsk_get_nodes(struct gsk_sock *gsk, struct iov_iter *to)
 	err = gsk_put_struct(to, &head, sizeof(head));
 	if (!err)
 		err = gsk_put_nodes(to, nodes);
+
 	gpe_nodes_put(nodes);
 	return err;
 }
@@ -490,15 +544,19 @@ static int gsk_fill_identity(const struct gpe_view *view,
 {
 	struct user_namespace *ns = current_user_ns();
 	struct gpe_addr addr = gsk_sockaddr_member(&id->member);
-	const struct gpe_member *m =
-		gsk_view_find_member(view, &addr, false)	 ?:
-			gsk_view_find_member(prev, &addr, false) ?:
-			gsk_view_find_member(latest, &addr, true);
+	const struct gpe_member *m;
 
 	if (!view)
 		return -ENOTCONN;
+
+	m = gsk_view_find_member(view, &addr, false);
+	if (!m)
+		m = gsk_view_find_member(prev, &addr, false);
+	if (!m)
+		m = gsk_view_find_member(latest, &addr, true);
 	if (!m || !m->ident)
 		return -EHOSTUNREACH;
+
 	id->pid = m->ident->pid;
 	id->uid = from_kuid_munged(ns, KUIDT_INIT(m->ident->uid));
 	id->gid = from_kgid_munged(ns, KGIDT_INIT(m->ident->gid));
@@ -515,6 +573,7 @@ static int gsk_get_identity(struct gsk_sock *gsk, const char __user *val,
 	struct gpe_group_info info;
 	int err;
 
+	/* The caller passes the member's address in the buffer for the result. */
 	if (iov_iter_count(to) < sizeof(id.member))
 		return -EINVAL;
 	if (copy_from_user(&id.member, val, sizeof(id.member)))
@@ -523,10 +582,13 @@ static int gsk_get_identity(struct gsk_sock *gsk, const char __user *val,
 				      GROUP_ADDR_MEMBER);
 	if (err)
 		return err;
+
 	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
 	if (strcmp(id.member.sgr_name, gsk->grp->name))
 		return -EISCONN;
+
+	/* Views may be large, so search them without the lock. */
 	spin_lock_bh(&gn->lock);
 	view = gpe_view_get(gsk->rxq.view);
 	prev = gpe_view_get(gsk->rxq.view_read_prev);
@@ -536,20 +598,23 @@ static int gsk_get_identity(struct gsk_sock *gsk, const char __user *val,
 		gpe_host_of(gn->node, id.member.sgr_node, id.member.sgr_inc),
 		sizeof(id.host));
 	spin_unlock_bh(&gn->lock);
+
 	err = gsk_fill_identity(view, prev, latest, &id);
 	gpe_view_put(latest);
 	gpe_view_put(view);
 	gpe_view_put(prev);
-	return err ?: gsk_put_struct(to, &id, sizeof(id));
+	if (err)
+		return err;
+
+	return gsk_put_struct(to, &id, sizeof(id));
 }
 
 int gsk_getsockopt(struct socket *sock, int level, int opt, char __user *val,
 		   int __user *optlen)
 {
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
-	union gsk_optval v;
 	struct iov_iter to;
-	int len, ret;
+	int len, err;
 
 	if (level != gsk_sol_group)
 		return -ENOPROTOOPT;
@@ -559,26 +624,19 @@ int gsk_getsockopt(struct socket *sock, int level, int opt, char __user *val,
 		return -EINVAL;
 	if (!access_ok(val, len))
 		return -EFAULT;
+
 	iov_iter_ubuf(&to, ITER_DEST, val, len);
-	if (opt == GROUP_VIEW) {
-		ret = gsk_get_view(gsk, &to);
-	} else if (opt == GROUP_NODES) {
-		ret = gsk_get_nodes(gsk, &to);
-	} else if (opt == GROUP_IDENTITY) {
-		ret = gsk_get_identity(gsk, val, &to);
-	} else {
-		spin_lock_bh(&gsk->gn->lock);
-		ret = gsk_get_value(gsk, opt, &v);
-		spin_unlock_bh(&gsk->gn->lock);
-		/* A string is not truncated, since it would lose its NUL. */
-		if (opt == GROUP_LABEL && ret > len)
-			return -EINVAL;
-		if (ret >= 0)
-			ret = gsk_put_struct(&to, &v, ret);
-	}
+	if (opt == GROUP_VIEW)
+		err = gsk_get_view(gsk, &to);
+	else if (opt == GROUP_NODES)
+		err = gsk_get_nodes(gsk, &to);
+	else if (opt == GROUP_IDENTITY)
+		err = gsk_get_identity(gsk, val, &to);
+	else
+		err = gsk_put_value(gsk, opt, &to);
 
 	/* A list ends with the last entry that fits. */
-	if (ret && ret != -EMSGSIZE)
-		return ret;
+	if (err && err != -EMSGSIZE)
+		return err;
 	return put_user(len - iov_iter_count(&to), optlen);
 }

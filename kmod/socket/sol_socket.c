@@ -79,12 +79,14 @@ int gsk_set_sol_socket(struct socket *sock, int opt, sockptr_t val,
 
 	if (gsk_option_supported(opt))
 		return sock_setsockopt(sock, SOL_SOCKET, opt, val, len);
-	/* All other options begin with an int that disables them if 0. */
+
+	/* Except for these, all options begin with an int that disables them if 0. */
 	if (opt == SO_BINDTODEVICE || opt == SO_ATTACH_REUSEPORT_CBPF ||
 	    opt == SO_ATTACH_REUSEPORT_EBPF)
 		return -EOPNOTSUPP;
 	if (len < sizeof(num[0]))
 		return -EINVAL;
+
 	/* Pass the validated copy on. None of these values exceeds two ints. */
 	len = min_t(unsigned int, len, sizeof(num));
 	if (copy_from_sockptr(num, val, len))
