@@ -36,22 +36,29 @@ static struct gsk_xfer *gsk_xfer_dequeue(struct gsk_sock *gsk)
 int gsk_xfer_read(struct gsk_sock *gsk, const struct gpe_xfer_rec *rec)
 {
 	struct gsk_xfer *xfer;
+	u32 max_pending;
 
 	if (rec->kind != GPE_XFER_FROM_DONOR)
 		return 0;
+
 	xfer = kmalloc(sizeof(*xfer), GFP_KERNEL_ACCOUNT);
 	if (!xfer)
 		return -ENOMEM;
+
 	spin_lock_bh(&gsk->gn->lock);
-	xfer->id =
-		gpe_chan_id_of(rec, rec->donor.port == gsk->port &&
-					    rec->donor.node == gsk->self.node);
+	xfer->id = gpe_chan_id_of(rec, gsk_sock_matches(gsk, &rec->donor));
 	xfer->to_reader = xfer->id.donor && rec->reader;
-	/* A recipient has no state to donate, whatever earlier events said. */
-	while (gsk->xfer.n_pending >= (xfer->id.donor ? GPE_RECIPIENTS_MAX : 1))
+
+	/*
+	 * Make room by dropping the oldest transfers. A recipient drops all, since
+	 * it has no state to donate, whatever earlier events said.
+	 */
+	max_pending = xfer->id.donor ? GPE_RECIPIENTS_MAX : 1;
+	while (gsk->xfer.n_pending >= max_pending)
 		kfree(gsk_xfer_dequeue(gsk));
 	list_add_tail(&xfer->list, &gsk->xfer.pending);
 	gsk->xfer.n_pending++;
+
 	/* Report POLLPRI; gsk_recv_done() flushes the wake-up. */
 	gsk_wake_sock(gsk, GSK_WAKE_STATE);
 	spin_unlock_bh(&gsk->gn->lock);
@@ -63,47 +70,70 @@ int gsk_xfer_accept(gsk_accept_args(sock, newsock))
 {
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
 	struct gsk_xfer *xfer;
-	int err = -EINVAL;
+	int err;
 
 	spin_lock_bh(&gsk->gn->lock);
 	xfer = gsk_xfer_dequeue(gsk);
-	if (xfer && !xfer->id.donor &&
+	if (!xfer) {
+		spin_unlock_bh(&gsk->gn->lock);
+		return -EINVAL;
+	}
+
+	if (!xfer->id.donor &&
 	    gsk_xfer_rx_state_at(gsk, &xfer->id.vid) == GSK_XFER_RX_OFFERED)
 		gsk->xfer.rx_state = GSK_XFER_RX_ACTIVE;
 	spin_unlock_bh(&gsk->gn->lock);
-	if (xfer)
-		err = gsk_xfer_fd_open(gsk, &xfer->id, xfer->to_reader,
-				       newsock);
+
+	err = gsk_xfer_fd_open(gsk, &xfer->id, xfer->to_reader, newsock);
 	kfree(xfer);
 	return err;
 }
 
 /*
- * Decline the transfers that the member has not accepted in time. Until it has
- * read the last event, it need only keep reading, or serve an earlier transfer.
+ * Until the member has read the event of the last transfer, it need only keep
+ * reading, or serve an earlier transfer. If it does, restart the accept timer.
  */
+static void gsk_xfer_extend_deadline(struct gsk_sock *gsk)
+{
+	const struct gpe_rec *cursor = gsk->rxq.cursor;
+	unsigned long last_progress, deadline;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	if (!cursor || gsk_rec_pos(cursor) > gsk->xfer.offer_pos)
+		return;
+
+	if (atomic_read(&gsk->xfer.n_active))
+		last_progress = jiffies;
+	else
+		last_progress = gsk->rxq.last_read;
+
+	deadline = last_progress + GSK_XFER_ACCEPT_TIMEOUT;
+	if (time_before(jiffies, deadline))
+		sk_reset_timer(&gsk->sk, &gsk->xfer.accept_timer, deadline);
+}
+
+/* Decline the transfers that the member has not accepted in time. */
 void gsk_xfer_accept_timer(struct timer_list *t)
 {
 	struct gsk_sock *gsk = timer_container_of(gsk, t, xfer.accept_timer);
 	struct gpe_event ev = { .type = GPE_EV_CHAN,
 				.chan.op = GPE_CHAN_DECLINE };
-	unsigned long since;
 	bool expired;
 
 	spin_lock_bh(&gsk->gn->lock);
-	since = atomic_read(&gsk->xfer.n_active) ? jiffies : gsk->rxq.last_read;
-	if (gsk->rxq.cursor &&
-	    gsk_rec_pos(gsk->rxq.cursor) <= gsk->xfer.offer_pos &&
-	    time_before(jiffies, since + GSK_XFER_ACCEPT_TIMEOUT))
-		sk_reset_timer(&gsk->sk, t, since + GSK_XFER_ACCEPT_TIMEOUT);
+	gsk_xfer_extend_deadline(gsk);
+
+	/* The queue, too, may have restarted the timer since it fired. */
 	expired = !timer_pending(t);
 	if (expired && gsk->xfer.rx_state == GSK_XFER_RX_OFFERED) {
 		gsk_inc_stat(gsk->gn, GPE_CNT_STATE_STALLED);
 		gsk_queue_lose_state(gsk, &gsk->xfer.rx_vid);
 	}
+
 	ev.chan.id.port = gsk->port;
 	ev.chan.id.vid = gsk->xfer.offer_vid;
 	spin_unlock_bh(&gsk->gn->lock);
+
 	if (expired)
 		gsk_run(gsk->gn, &ev);
 	sock_put(&gsk->sk);

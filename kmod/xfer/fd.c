@@ -67,32 +67,43 @@ struct gsk_xfer_sock {
 #define gsk_xfer_sk(ptr) container_of(ptr, struct gsk_xfer_sock, sk)
 
 /*
- * Report that the member has installed the state of view @vid if @got, or else
- * request another transfer. Return whether it has the state: not if the
- * transfer was aborted or replaced. May sleep.
+ * Report that the member has @installed the state of view @vid, or else request
+ * another transfer. Return whether it has the state: not if the transfer was
+ * aborted or replaced. May sleep.
  */
-bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid, bool got)
+bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid,
+		     bool installed)
 {
 	struct gpe_event ev = { .type = GPE_EV_XFER };
 	struct gsk_net *gn = gsk->gn;
+	bool has_state;
 
 	spin_lock_bh(&gn->lock);
-	got &= gsk_xfer_rx_state_at(gsk, vid) == GSK_XFER_RX_ACTIVE;
+	has_state = installed &&
+		    gsk_xfer_rx_state_at(gsk, vid) == GSK_XFER_RX_ACTIVE;
 	if (gsk_vid_equal(&gsk->xfer.rx_vid, vid))
-		gsk->xfer.rx_state = got ? GSK_XFER_RX_DONE : GSK_XFER_RX_NONE;
+		gsk->xfer.rx_state = has_state ? GSK_XFER_RX_DONE :
+						 GSK_XFER_RX_NONE;
+
 	/* Skip messages until the next transfer, unless that has begun already. */
-	if (!got && gsk_vid_equal(&gsk->xfer.vid, vid))
+	if (!has_state && gsk_vid_equal(&gsk->xfer.vid, vid))
 		gsk->xfer.needs_state = true;
+
+	/* The records that waited for the transfer are now read or skipped. */
 	while (!gsk_queue_apply_options(gsk))
 		gsk_lock_yield(gn);
 	gsk_wake_sock(gsk, GSK_WAKE_READ);
 	spin_unlock_bh(&gn->lock);
+
 	ev.xfer.handle = &gsk->local;
 	ev.xfer.vid = *vid;
-	ev.xfer.result = got ? GPE_XFER_COMPLETE : GPE_XFER_RETRY;
+	ev.xfer.result = has_state ? GPE_XFER_COMPLETE : GPE_XFER_RETRY;
 	gsk_run_task(gn, &ev);
+
 	/* The engine has cancelled the transfer: fail it here, too. */
-	return ev.xfer.ret ? gsk_xfer_finish(gsk, vid, false) : got;
+	if (ev.xfer.ret)
+		return gsk_xfer_finish(gsk, vid, false);
+	return has_state;
 }
 
 /* Run @op on the end @id, with *@ptr and @len as in struct gpe_ev_chan. May sleep. */
@@ -101,7 +112,10 @@ static int gsk_xfer_op(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 {
 	struct gpe_event ev = { .type = GPE_EV_CHAN };
 
-	ev.chan = (struct gpe_ev_chan){ *id, op, len, ptr ? *ptr : NULL };
+	ev.chan = (struct gpe_ev_chan){ .id = *id, .op = op, .len = len };
+	if (ptr)
+		ev.chan.ptr = *ptr;
+
 	gsk_run_task(gsk->gn, &ev);
 	if (ptr)
 		*ptr = ev.chan.ptr;
@@ -112,11 +126,15 @@ static int gsk_xfer_op(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 static bool gsk_xfer_end(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 			 bool confirm)
 {
-	enum gpe_chan_op op = id->donor && confirm ? GPE_CHAN_END :
-						     GPE_CHAN_CLOSE;
+	int err;
 
-	confirm &= !gsk_xfer_op(gsk, id, op, NULL, 0);
-	return id->donor ? confirm : gsk_xfer_finish(gsk, &id->vid, confirm);
+	if (id->donor && confirm)
+		return gsk_xfer_op(gsk, id, GPE_CHAN_END, NULL, 0) == 0;
+
+	err = gsk_xfer_op(gsk, id, GPE_CHAN_CLOSE, NULL, 0);
+	if (id->donor)
+		return false;
+	return gsk_xfer_finish(gsk, &id->vid, confirm && !err);
 }
 
 /* Return as gpe_chan_poll(): 0 if the next read or write would block. */
@@ -127,6 +145,7 @@ static int gsk_xfer_avail(struct gsk_xfer_sock *xsk)
 
 	if (READ_ONCE(xsk->chunk) || READ_ONCE(xsk->confirmed))
 		return 1;
+
 	spin_lock_bh(&gn->lock);
 	ret = gpe_chan_poll(gn->node, &xsk->id);
 	spin_unlock_bh(&gn->lock);
@@ -151,8 +170,30 @@ static u32 gsk_xfer_timer_arm(struct gsk_xfer_sock *xsk)
 static void gsk_xfer_timer_stop(struct gsk_xfer_sock *xsk)
 {
 	sk_stop_timer_sync(&xsk->sk, &xsk->sk.sk_timer);
-	atomic_sub(xsk->active, &xsk->gsk->xfer.n_active);
+	if (xsk->active)
+		atomic_dec(&xsk->gsk->xfer.n_active);
 	xsk->active = false;
+}
+
+/* Abort a stalled transfer from its timer, which is not restarted. */
+static void gsk_xfer_abort_stalled(struct gsk_xfer_sock *xsk)
+{
+	struct gpe_event ev = { .type = GPE_EV_CHAN,
+				.chan = { .id = xsk->id,
+					  .op = GPE_CHAN_CLOSE } };
+	struct gsk_sock *gsk = xsk->gsk;
+
+	xsk->active = false;
+	atomic_dec(&gsk->xfer.n_active);
+	gsk_inc_stat(gsk->gn, GPE_CNT_STATE_STALLED);
+
+	spin_lock_bh(&gsk->gn->lock);
+	if (gsk_xfer_rx_state_at(gsk, &xsk->id.vid) == GSK_XFER_RX_ACTIVE)
+		gsk_queue_lose_state(gsk, &xsk->id.vid);
+	spin_unlock_bh(&gsk->gn->lock);
+
+	gsk_run(gsk->gn, &ev);
+	xsk->sk.sk_state_change(&xsk->sk);
 }
 
 /*
@@ -164,25 +205,19 @@ static void gsk_xfer_timer(struct timer_list *t)
 	struct gsk_xfer_sock *xsk = timer_container_of(xsk, t, sk.sk_timer);
 	bool ready = gsk_xfer_avail(xsk);
 	u32 idle = READ_ONCE(xsk->idle);
-	struct gpe_event ev = { .type = GPE_EV_CHAN,
-				.chan = { xsk->id, GPE_CHAN_CLOSE } };
 	struct gsk_sock *gsk = xsk->gsk;
+	bool stalled;
 
-	if ((!ready || idle <= gsk_limit(gsk->gn, GSK_MAX_STATE_IDLE_MS)) &&
-	    !(xsk->to_reader && gsk_slow_charge_reader(gsk))) {
+	stalled = ready && idle > gsk_limit(gsk->gn, GSK_MAX_STATE_IDLE_MS);
+	if (!stalled && xsk->to_reader)
+		stalled = gsk_slow_charge_reader(gsk);
+
+	if (stalled) {
+		gsk_xfer_abort_stalled(xsk);
+	} else {
+		/* Waiting for the peer does not count as idle time. */
 		idle += gsk_xfer_timer_arm(xsk);
 		WRITE_ONCE(xsk->idle, ready ? idle : 0);
-	} else {
-		xsk->active = false;
-		atomic_dec(&gsk->xfer.n_active);
-		gsk_inc_stat(gsk->gn, GPE_CNT_STATE_STALLED);
-		spin_lock_bh(&gsk->gn->lock);
-		if (gsk_xfer_rx_state_at(gsk, &xsk->id.vid) ==
-		    GSK_XFER_RX_ACTIVE)
-			gsk_queue_lose_state(gsk, &xsk->id.vid);
-		spin_unlock_bh(&gsk->gn->lock);
-		gsk_run(gsk->gn, &ev);
-		xsk->sk.sk_state_change(&xsk->sk);
 	}
 	sock_put(&xsk->sk);
 }
@@ -193,6 +228,7 @@ static void gsk_xfer_put_chunk(struct gsk_xfer_sock *xsk)
 {
 	if (!xsk->chunk)
 		return;
+
 	spin_lock_bh(&xsk->gsk->gn->lock);
 	gpe_rec_free(xsk->gsk->gn->node, xsk->chunk);
 	spin_unlock_bh(&xsk->gsk->gn->lock);
@@ -203,39 +239,55 @@ static void gsk_xfer_put_chunk(struct gsk_xfer_sock *xsk)
 /* End the transfer, once. Return 0 if it is confirmed, else -ECONNRESET. */
 static int gsk_xfer_close(struct gsk_xfer_sock *xsk, bool confirm)
 {
-	enum gpe_counter done = xsk->id.donor ? GPE_CNT_STATE_SENT :
-						GPE_CNT_STATE_RECEIVED;
+	struct gsk_sock *gsk = xsk->gsk;
+	bool confirmed;
 
-	if (!xsk->closed) {
-		xsk->closed = true;
-		gsk_xfer_timer_stop(xsk);
-		if (xsk->to_reader)
-			gsk_slow_charge_reader(xsk->gsk);
-		WRITE_ONCE(xsk->confirmed,
-			   gsk_xfer_end(xsk->gsk, &xsk->id, confirm));
-		trace_group_transfer(xsk->gsk->gn, xsk->name, &xsk->id,
-				     xsk->bytes,
-				     xsk->confirmed ? "confirmed" : "failed");
-		gsk_inc_stat(xsk->gsk->gn,
-			     xsk->confirmed ? done : GPE_CNT_STATE_FAILED);
-		xsk->sk.sk_state_change(&xsk->sk);
-	}
-	return xsk->confirmed ? 0 : -ECONNRESET;
+	if (xsk->closed)
+		return xsk->confirmed ? 0 : -ECONNRESET;
+
+	xsk->closed = true;
+	gsk_xfer_timer_stop(xsk);
+	if (xsk->to_reader)
+		gsk_slow_charge_reader(gsk);
+
+	confirmed = gsk_xfer_end(gsk, &xsk->id, confirm);
+	WRITE_ONCE(xsk->confirmed, confirmed);
+
+	trace_group_transfer(gsk->gn, xsk->name, &xsk->id, xsk->bytes,
+			     confirmed ? "confirmed" : "failed");
+	if (!confirmed)
+		gsk_inc_stat(gsk->gn, GPE_CNT_STATE_FAILED);
+	else if (xsk->id.donor)
+		gsk_inc_stat(gsk->gn, GPE_CNT_STATE_SENT);
+	else
+		gsk_inc_stat(gsk->gn, GPE_CNT_STATE_RECEIVED);
+
+	xsk->sk.sk_state_change(&xsk->sk);
+	return confirmed ? 0 : -ECONNRESET;
 }
 
 /* Write one chunk. Return its length or a negative errno. */
 static int gsk_xfer_write_chunk(struct gsk_xfer_sock *xsk, struct msghdr *msg)
 {
-	int ret = xsk->confirmed ? -EPIPE : gsk_xfer_avail(xsk) ?: -EAGAIN;
+	int space, ret;
 	void *buf;
+	u32 len;
 
-	if (ret < 0)
-		return ret;
-	ret = min_t(size_t, ret, msg_data_left(msg));
-	buf = gsk_buf_from_iter(&msg->msg_iter, ret, xsk->gsk->acct->gfp);
+	if (xsk->confirmed)
+		return -EPIPE;
+
+	space = gsk_xfer_avail(xsk);
+	if (space < 0)
+		return space;
+	if (!space)
+		return -EAGAIN;
+
+	len = min_t(size_t, space, msg_data_left(msg));
+	buf = gsk_buf_from_iter(&msg->msg_iter, len, xsk->gsk->acct->gfp);
 	if (IS_ERR(buf))
 		return PTR_ERR(buf);
-	ret = gsk_xfer_op(xsk->gsk, &xsk->id, GPE_CHAN_WRITE, &buf, ret);
+
+	ret = gsk_xfer_op(xsk->gsk, &xsk->id, GPE_CHAN_WRITE, &buf, len);
 	gpe_buf_put(buf);
 	return ret;
 }
@@ -245,14 +297,19 @@ static int gsk_xfer_get_chunk(struct gsk_xfer_sock *xsk)
 {
 	struct gsk_sock *gsk = xsk->gsk;
 	void *chunk = NULL;
-	int ret = gsk_xfer_op(gsk, &xsk->id, GPE_CHAN_READ, &chunk, 0);
 	bool trusted;
+	int ret;
 
+	ret = gsk_xfer_op(gsk, &xsk->id, GPE_CHAN_READ, &chunk, 0);
 	WRITE_ONCE(xsk->chunk, chunk);
 	xsk->len = ret;
+	if (ret == -ECONNRESET)
+		return gsk_xfer_close(xsk, false);
 	if (ret)
-		return ret == -ECONNRESET ? gsk_xfer_close(xsk, false) : ret;
+		return ret;
+
 	xsk->eof = true;
+
 	/*
 	 * Installing the state may take any time. But a member that may only
 	 * read must not be able to occupy a donor forever.
@@ -268,24 +325,37 @@ static int gsk_xfer_get_chunk(struct gsk_xfer_sock *xsk)
 /* Read from one chunk. Return the length, 0 at the end, or a negative errno. */
 static int gsk_xfer_read_chunk(struct gsk_xfer_sock *xsk, struct msghdr *msg)
 {
-	int ret = xsk->chunk ? 1 : xsk->confirmed ? 0 : gsk_xfer_get_chunk(xsk);
-	size_t n = msg_data_left(msg);
+	size_t space = msg_data_left(msg);
+	size_t copied;
 	u32 off, len;
 	void *buf;
+	int ret;
 
-	if (ret <= 0)
-		return ret;
+	if (!xsk->chunk) {
+		if (xsk->confirmed)
+			return 0;
+		ret = gsk_xfer_get_chunk(xsk);
+		if (ret <= 0)
+			return ret;
+	}
+
+	/* After a fault, the bytes that were copied before it still count. */
 	gpe_msg_payload(xsk->chunk, &buf, &off, &len);
 	gsk_buf_to_user(buf, off + xsk->off,
-			min_t(size_t, xsk->len - xsk->off, n), &msg->msg_iter);
-	n -= msg_data_left(msg);
-	xsk->off += n;
+			min_t(size_t, xsk->len - xsk->off, space),
+			&msg->msg_iter);
+	copied = space - msg_data_left(msg);
+
+	xsk->off += copied;
 	if (xsk->off == xsk->len)
 		gsk_xfer_put_chunk(xsk);
-	return n ?: -EFAULT;
+	return copied ?: -EFAULT;
 }
 
-/* Read or write @msg. Wait up to @timeo jiffies until @target bytes are done. */
+/*
+ * Read or write @msg. Wait up to @timeo jiffies until @target bytes are done. Return
+ * the number of bytes or, if there are none, 0 at the end or a negative errno.
+ */
 static int gsk_xfer_io(struct gsk_xfer_sock *xsk, struct msghdr *msg,
 		       size_t target, long timeo)
 {
@@ -294,12 +364,18 @@ static int gsk_xfer_io(struct gsk_xfer_sock *xsk, struct msghdr *msg,
 	int ret = 0;
 
 	while (msg_data_left(msg)) {
-		if (mutex_lock_interruptible(&xsk->lock))
-			return done ?: sock_intr_errno(timeo);
-		ret = xsk->id.donor ? gsk_xfer_write_chunk(xsk, msg) :
-				      gsk_xfer_read_chunk(xsk, msg);
-		xsk->bytes += max(ret, 0);
+		if (mutex_lock_interruptible(&xsk->lock)) {
+			ret = sock_intr_errno(timeo);
+			break;
+		}
+		if (xsk->id.donor)
+			ret = gsk_xfer_write_chunk(xsk, msg);
+		else
+			ret = gsk_xfer_read_chunk(xsk, msg);
+		if (ret > 0)
+			xsk->bytes += ret;
 		mutex_unlock(&xsk->lock);
+
 		if (ret > 0) {
 			done += ret;
 			WRITE_ONCE(xsk->idle, 0);
@@ -308,12 +384,16 @@ static int gsk_xfer_io(struct gsk_xfer_sock *xsk, struct msghdr *msg,
 		}
 		if (ret != -EAGAIN || done >= target || !timeo)
 			break;
+
 		left = wait_event_interruptible_timeout(
 			*sk_sleep(&xsk->sk), gsk_xfer_avail(xsk), timeo);
-		if (left <= 0)
-			return done ?: left ? sock_intr_errno(timeo) : -EAGAIN;
+		if (left <= 0) {
+			ret = left ? sock_intr_errno(timeo) : -EAGAIN;
+			break;
+		}
 		timeo = left;
 	}
+
 	return done ?: ret;
 }
 
@@ -321,12 +401,11 @@ static int gsk_xfer_io(struct gsk_xfer_sock *xsk, struct msghdr *msg,
 static int gsk_xfer_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 {
 	struct gsk_xfer_sock *xsk = gsk_xfer_sk(sock->sk);
+	long timeo = sock_sndtimeo(sock->sk, msg->msg_flags & MSG_DONTWAIT);
 
 	if (!xsk->id.donor || (msg->msg_flags & MSG_OOB) || msg->msg_controllen)
 		return -EOPNOTSUPP;
-	return gsk_xfer_io(xsk, msg, len,
-			   sock_sndtimeo(sock->sk,
-					 msg->msg_flags & MSG_DONTWAIT));
+	return gsk_xfer_io(xsk, msg, len, timeo);
 }
 
 static int gsk_xfer_recvmsg(struct socket *sock, struct msghdr *msg, size_t len,
@@ -351,18 +430,27 @@ static __poll_t gsk_xfer_poll(struct file *file, struct socket *sock,
 
 	sock_poll_wait(file, sock, wait);
 	ret = gsk_xfer_avail(xsk);
-	return ret < 0 ? ready | EPOLLERR | EPOLLHUP : ret ? ready : 0;
+	if (ret < 0)
+		return ready | EPOLLERR | EPOLLHUP;
+	return ret ? ready : 0;
 }
 
+/* Confirm the transfer. */
 static int gsk_xfer_shutdown(struct socket *sock, int how)
 {
 	struct gsk_xfer_sock *xsk = gsk_xfer_sk(sock->sk);
+	int direction = xsk->id.donor ? SHUT_WR : SHUT_RD;
 	int err = -ENOTCONN;
 
-	if (how != SHUT_RDWR && how != (xsk->id.donor ? SHUT_WR : SHUT_RD))
-		return how == SHUT_RD || how == SHUT_WR ? -EOPNOTSUPP : -EINVAL;
+	if (how != SHUT_RD && how != SHUT_WR && how != SHUT_RDWR)
+		return -EINVAL;
+	if (how != SHUT_RDWR && how != direction)
+		return -EOPNOTSUPP;
+
 	if (mutex_lock_interruptible(&xsk->lock))
 		return -ERESTARTSYS;
+
+	/* A recipient must have read to the end, unless the transfer has failed. */
 	if (xsk->id.donor || xsk->eof || gsk_xfer_avail(xsk) < 0)
 		err = gsk_xfer_close(xsk, true);
 	mutex_unlock(&xsk->lock);
@@ -385,15 +473,19 @@ static int gsk_xfer_release(struct socket *sock)
 	/* accept() on a transfer fails, and releases a socket with these calls. */
 	if (!sock->sk)
 		return 0;
+
+	/* This aborts the transfer, unless it has been confirmed. */
 	xsk = gsk_xfer_sk(sock->sk);
 	gsk_xfer_close(xsk, false);
 	gsk_xfer_put_chunk(xsk);
+
 	gsk_memcg_charge(xsk->gsk, &xsk->charge, 0);
 	spin_lock_bh(&xsk->gsk->gn->lock);
 	if (xsk->held)
 		gsk_user_release(xsk->gsk);
 	spin_unlock_bh(&xsk->gsk->gn->lock);
 	sock_put(&xsk->gsk->sk);
+
 	sock_orphan(&xsk->sk);
 	sock->sk = NULL;
 	sock_put(&xsk->sk);
@@ -442,6 +534,7 @@ int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 		gsk_xfer_end(gsk, id, false);
 		return -ENOMEM;
 	}
+
 	/* The module reference that accept() has taken covers these calls too. */
 	sock->ops = &gsk_xfer_ops;
 	sock->type = SOCK_STREAM;
@@ -449,6 +542,7 @@ int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 	sock_init_data(sock, sk);
 	security_sk_clone(&gsk->sk, sk);
 	timer_setup(&sk->sk_timer, gsk_xfer_timer, 0);
+
 	sock_hold(&gsk->sk);
 	xsk = gsk_xfer_sk(sk);
 	xsk->gsk = gsk;
@@ -458,17 +552,26 @@ int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 	mutex_init(&xsk->lock);
 	memcpy(xsk->name, gsk->grp->name, sizeof(xsk->name));
 	trace_group_transfer(gsk->gn, xsk->name, id, 0, "accepted");
+
+	/*
+	 * Fail if the member has left, or if it refuses readers for now because
+	 * one has stalled it; see gsk_slow_charge_reader().
+	 */
 	spin_lock_bh(&gsk->gn->lock);
-	/* After a reader has stalled this donor, see gsk_slow_charge_reader(). */
 	if (!to_reader || !time_is_after_jiffies64(gsk->slow.readers_from))
 		xsk->held = gsk_user_hold(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
 	if (!xsk->held)
 		return -ECONNABORTED;
+
 	err = gsk_memcg_charge(gsk, &xsk->charge, GSK_XFER_CHARGE);
+	if (err)
+		return err;
+
 	cookie = &xsk->wake;
-	if (err || gsk_xfer_op(gsk, id, GPE_CHAN_ACCEPT, &cookie, 0))
-		return err ?: -ECONNABORTED;
+	if (gsk_xfer_op(gsk, id, GPE_CHAN_ACCEPT, &cookie, 0))
+		return -ECONNABORTED;
+
 	xsk->active = true;
 	atomic_inc(&gsk->xfer.n_active);
 	gsk_xfer_timer_arm(xsk);

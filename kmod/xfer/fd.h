@@ -4,7 +4,8 @@
 
 #include "member/sock.h"
 
-bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid, bool got);
+bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid,
+		     bool installed);
 int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 		     bool to_reader, struct socket *sock);
 
