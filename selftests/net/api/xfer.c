@@ -6,6 +6,7 @@
  * test_xfer_ipv6.sh creates the nodes n1 to n3.
  */
 #define _GNU_SOURCE
+#include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/userfaultfd.h>
 #include <net/if.h>
@@ -866,7 +867,10 @@ TEST_F(remote, next_transfer_replaces_an_unfinished_one)
 	BEGIN();
 	ASSERT_EQ(3, send(self->a, "old", 3, 0));
 	ASSERT_EQ(3, next(self->a, block, 9, NULL));
+	/* A flush waits only on a blocking socket. */
+	ASSERT_EQ(0, fcntl(self->a, F_SETFL, 0));
 	ASSERT_EQ(0, gsock_flush(self->a, DEADLINE_MS));
+	ASSERT_EQ(0, fcntl(self->a, F_SETFL, O_NONBLOCK));
 	set_int(self->a, GROUP_EVENTS, GROUP_EV_VIEW);
 	ASSERT_EQ(0, shell("/usr/bin/ip link set v2 down"));
 	EXPECT_EQ(0, next_view(self->a, &event));
