@@ -68,6 +68,23 @@ static int read_bearers(struct conf *conf)
 	return 0;
 }
 
+/*
+ * Return the number of the node of @peer: the position in @list, from 1, of its first
+ * address. The kernel's ids wrap around, so they may leave no room above them.
+ */
+static uint32_t node_number(struct gsock_rec *list, struct gsock_rec *peer)
+{
+	uint64_t id = gsock_rec_num(peer, GSOCK_A_PEER_CONFIG_ID);
+	struct gsock_rec *rec = list;
+	uint32_t number = 1;
+
+	while (gsock_rec_num(rec, GSOCK_A_PEER_CONFIG_ID) != id) {
+		rec = gsock_rec_next(rec);
+		number++;
+	}
+	return number;
+}
+
 static int read_peers(struct conf *conf)
 {
 	struct gsock_rec *list, *rec;
@@ -78,11 +95,11 @@ static int read_peers(struct conf *conf)
 		return err;
 
 	for (rec = list; rec; rec = gsock_rec_next(rec)) {
-		uint32_t node = gsock_rec_num(rec, GSOCK_A_PEER_CONFIG_ID);
+		uint32_t node = node_number(list, rec);
 		struct endpoint peer = { .node = node, .kernel_node = node };
 
 		/* Discovered peers are not part of the configuration. */
-		if (!node)
+		if (!gsock_rec_num(rec, GSOCK_A_PEER_CONFIG_ID))
 			continue;
 		peer.order = ++conf->last_order;
 		add_existing(conf, &conf->peers, rec, &peer);
