@@ -27,7 +27,6 @@ static void put(struct prom *p, const char *store, const char *name,
 	prom_sample(p, value, "store", store);
 }
 
-/* A second process may claim the name of a replica, but a series must be unique. */
 static const char *name_at(struct json_object *replicas, size_t i)
 {
 	return text(json_object_array_get_idx(replicas, i), "name");
