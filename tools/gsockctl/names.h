@@ -53,8 +53,8 @@ struct names {
 void names_update(struct names *names, const struct gsock_rx *rx);
 void names_free(struct names *names);
 /* Return the name of a member. It is valid until the next call with @names. */
-const struct name *names_lookup(struct names *names, uint32_t node, uint64_t inc,
-			   uint32_t port);
+const struct name *names_lookup(struct names *names, uint32_t node,
+				uint64_t inc, uint32_t port);
 /* Format @name into @buf, which has NAME_TEXT_MAX bytes. */
 const char *name_text(const struct name *name, char *buf);
 

@@ -12,24 +12,24 @@
 
 enum field_kind {
 	FIELD_NUM,
-	FIELD_ID,	/* a number of up to 20 digits: a string in JSON */
+	FIELD_ID, /* a number of up to 20 digits: a string in JSON */
 	FIELD_BOOL,
 	FIELD_STR,
 	FIELD_ADDR,
-	FIELD_TYPE,	/* the type tag of a group */
-	FIELD_MODE,	/* as in ls(1): "rw-r--r--" */
-	FIELD_ORDER,	/* GROUP_ORDER_*, by name */
-	FIELD_STATE,	/* enum gsock_node_state, by name */
+	FIELD_TYPE, /* the type tag of a group */
+	FIELD_MODE, /* as in ls(1): "rw-r--r--" */
+	FIELD_ORDER, /* GROUP_ORDER_*, by name */
+	FIELD_STATE, /* enum gsock_node_state, by name */
 	FIELD_PARTITION, /* enum gsock_partition, by name */
-	FIELD_BEARER,	/* enum gsock_bearer_state, by name */
-	FIELD_REPLICA,	/* enum gsock_replica_state, by name */
-	FIELD_NODE_REASON,	/* enum gsock_node_reason, by name */
-	FIELD_NODE_TEXT,	/* the same as a description */
-	FIELD_PEER_REASON,	/* enum gsock_peer_reason, by name */
-	FIELD_PEER_TEXT,	/* the same as a description */
-	FIELD_FAULT_TYPE,	/* enum gsock_fault_type, by name */
-	FIELD_FAULT_REASON,	/* enum gsock_fault_reason, by name */
-	FIELD_FAULT_TEXT	/* the whole fault as a description */
+	FIELD_BEARER, /* enum gsock_bearer_state, by name */
+	FIELD_REPLICA, /* enum gsock_replica_state, by name */
+	FIELD_NODE_REASON, /* enum gsock_node_reason, by name */
+	FIELD_NODE_TEXT, /* the same as a description */
+	FIELD_PEER_REASON, /* enum gsock_peer_reason, by name */
+	FIELD_PEER_TEXT, /* the same as a description */
+	FIELD_FAULT_TYPE, /* enum gsock_fault_type, by name */
+	FIELD_FAULT_REASON, /* enum gsock_fault_reason, by name */
+	FIELD_FAULT_TEXT /* the whole fault as a description */
 };
 
 /* Maps an attribute to its JSON key. A table of fields ends with a NULL key. */
@@ -94,14 +94,16 @@ unsigned int count_recs(const struct gsock_rec *rec);
  */
 const char *node_rec_text(const struct gsock_rec *rec, char *buf);
 const char *peer_node_text(const struct gsock_rec *peer, char *buf);
-const char *view_node_text(const struct gsock_rec *node, uint64_t id, char *buf);
+const char *view_node_text(const struct gsock_rec *node, uint64_t id,
+			   char *buf);
 /* Return the host name in attribute @attr, or "-" if it is unknown. */
 const char *host_text(const struct gsock_rec *rec, int attr);
 /* Return true if @node is not configured, and its host belongs to a cluster. */
 bool suspended_by_host(const struct gsock_rec *node);
 /* Format the votes, for example "2 of 3 votes present, 2 needed" if @of is 3. */
 #define VOTES_TEXT_MAX 80
-const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf);
+const char *votes_text(const struct gsock_rec *node, unsigned int of,
+		       char *buf);
 /* Size of the buffer for the next two functions. */
 #define REASON_TEXT_MAX 256
 /* Describe why @node is not operating normally; "" if it is. Return @buf. */

@@ -6,8 +6,8 @@
 #include "diagnose/diagnose.h"
 
 /* The remedy for a wait that may be caused by the disk of another node. */
-#define OTHER_DISK_TEXT                                                     \
-	"gsockctl status on each node shows whether it can store epochs. "  \
+#define OTHER_DISK_TEXT                                                      \
+	"gsockctl status on each node shows whether it can store epochs. "   \
 	"To go on, although fencing tokens could then fall after a reboot, " \
 	"run on those that cannot: gsockctl node set epoch-limit 0"
 
