@@ -66,7 +66,8 @@ enum {
 };
 
 /* A tag has those values in its low half, and a generation in its high half. */
-#define GPE_GENERATION(tag) ((u32)((tag) >> 32))
+#define GPE_GENERATION_SHIFT 32
+#define GPE_GENERATION(tag) ((u32)((tag) >> GPE_GENERATION_SHIFT))
 
 /* The name of a region: its nodes, and a tag that distinguishes regions on them. */
 struct gpe_region_id {
@@ -121,7 +122,10 @@ struct gpe_opening {
 	} *recs;
 };
 
-/* Epoch and ballot numbers stay below this, so increments cannot overflow. */
+/*
+ * Epochs, ballot numbers, group ids and other counters that come from the network
+ * must be below this, so that increments cannot overflow.
+ */
 #define GPE_EPOCH_LIMIT BIT_ULL(62)
 /* Nine years in ns. An epoch further ahead of the wall clock is implausible. */
 #define GPE_EPOCH_AHEAD BIT_ULL(58)

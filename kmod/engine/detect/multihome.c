@@ -10,6 +10,10 @@
  *
  * An attacker can make any node respond at any address, but cannot make it confirm
  * that address. So only a confirmation makes or ends an alias.
+ *
+ * An incarnation claims a path when it responds there and is not yet the path's
+ * node. The path records the latest claimant, and the time of its first response
+ * (claim_id, claim_inc, claim_ns). The claim succeeds once its node id is free.
  */
 #include "detect/multihome.h"
 #include "base/node.h"
@@ -274,6 +278,10 @@ static bool gpe_incarnation_ended(const struct gpe_node *node,
 	return gpe_heartbeat_missed(node, gpe_path_heard(p), node->ctx.now);
 }
 
+/*
+ * Decide the claim of the sender of @pkt to its path. The caller refuses a sender
+ * whose id is in use. While that is undecided, it only ignores the response.
+ */
 enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 					  const struct gpe_pkt *pkt)
 {
@@ -283,8 +291,8 @@ enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 	u64 now = node->ctx.now;
 
 	/*
-	 * For one suspicion timeout, an old incarnation that seems alive on an
-	 * alias may just be this node before its restart.
+	 * For one suspicion timeout after the claim began, an old incarnation
+	 * that seems alive on an alias may just be the sender before its restart.
 	 */
 	if (now - here->claim_ns <= gpe_suspect_timeout(node, here)) {
 		gpe_multihome_aliases(node, pkt->path, &aliases);

@@ -10,6 +10,10 @@
  *   wait for the result, or two divergent states could arise.
  * - Otherwise bootstrap the state (bootstrap.c), or notify the requesters that
  *   they must wait.
+ *
+ * A request has the version of the state that its member holds, and a hint: opaque
+ * bytes from the recipient's program for the donor's. A reader is a member without
+ * write access.
  */
 #include "directory/donor.h"
 #include "base/epoch.h"
@@ -341,8 +345,10 @@ static void gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
 			continue;
 		}
 
+		/* It only reports a version: the program is not ready for a state. */
 		if (xreq->flags & GPE_REQ_PASSIVE)
 			continue;
+
 		if (gpe_donor_unknown(node, xreq)) {
 			wait->log_stable = true;
 			continue;
@@ -357,6 +363,7 @@ static void gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
 		    gpe_transfer_put(node, xfer, entry, xreq))
 			continue;
 
+		/* It stays queued until a transfer ends. Count that only once. */
 		busy[xreq->reader] = true;
 		if (!xreq->queued) {
 			xreq->queued = true;

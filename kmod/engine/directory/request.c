@@ -19,6 +19,14 @@
  * Requests travel in the two-node stream to the coordinator, so they arrive
  * exactly once and in order. A request that is not logged when its epoch ends
  * is repeated.
+ *
+ * Two requests are reports of a node, and name no group. The coordinator writes a
+ * log entry when it has the report of every node:
+ *
+ * - GPE_OP_BARRIER: the node's members have rejoined their groups in this epoch.
+ *   Until that entry, the barrier, no group bootstraps its state.
+ * - GPE_OP_FLOOR: the node has finished the views that had ended by a log index.
+ *   The entry makes that index the floor, which frees the unused regions.
  */
 #include "directory/request.h"
 #include "base/epoch.h"
@@ -414,7 +422,10 @@ static bool gpe_floor_request(struct gpe_node *node, u32 rank)
 	return gpe_log_write(node, &entry);
 }
 
-/* Handle a request from node @rank. Return false if it must be retried later. */
+/*
+ * Handle a request from node @rank. Return true if it is consumed, even if it is
+ * rejected or void, and false if it must be retried later.
+ */
 static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 				   const struct gpe_request *req)
 {
@@ -451,7 +462,7 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 	case GPE_OP_XFER_END:
 		return gpe_donor_xfer_end(node, grp, rank, req->port,
 					  req->reason);
-	default:
+	default: /* GPE_OP_PERM: validation admits no other op */
 		return gpe_perm_request(node, grp, rank, req);
 	}
 }
@@ -556,7 +567,6 @@ static bool gpe_local_has_request(const struct gpe_local *loc)
 	       loc->xfer_state == GPE_LX_DISCARD_DUE || gpe_perm_due(loc);
 }
 
-/* Fill in the next request of @loc, and move @loc to the state in which that is sent. */
 static void gpe_join_request_fill(const struct gpe_local *loc,
 				  struct gpe_request *req)
 {

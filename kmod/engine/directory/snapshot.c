@@ -56,6 +56,11 @@ struct gpe_w_member {
 	__be32 port;
 } __packed;
 
+/*
+ * A replica: a member that takes part in state transfer. The donor of one that is
+ * receiving is omitted, since only donor selection and diagnostics use it. If the
+ * joining node becomes the coordinator, it counts that transfer against no donor.
+ */
 struct gpe_w_replica {
 	__be16 at; /* index of the member in the view */
 	u8 flags;
@@ -71,7 +76,12 @@ static_assert(GPE_MEMBERS_MAX <= U16_MAX);
 #define GPE_SNAP_CAN_DONATE 4
 #define GPE_SNAP_BLOCKED_SHIFT 3
 
-/* Size of what follows the replicas of a group. */
+/*
+ * Size of what follows the replicas of a group. First comes the timeline, which names
+ * the history of the state since its last bootstrap, with the earlier timelines from
+ * which it descends. A last byte is 1 if the state is standalone: it was founded on a
+ * node without a cluster, and has never been resumed in one.
+ */
 #define GPE_SNAP_TIMELINE (GPE_LEN(branch) + 1)
 
 /* A full directory must fit in a snapshot, or no node could join the cluster. */
@@ -323,22 +333,25 @@ static int gpe_snap_get_members(struct gpe_snap_in *in,
 	return 0;
 }
 
+/* Load the replicas and the timeline of @grp, whose members are loaded. */
 static int gpe_snap_get_replicas(struct gpe_snap_in *in, struct gpe_group *grp)
 {
-	const u8 *bytes = gpe_snap_pull(in, sizeof(__be16));
+	const u8 *count = gpe_snap_pull(in, sizeof(__be16));
 	const struct gpe_view *view = grp->latest;
 	const struct gpe_w_replica *w;
 	struct gpe_replica *replica;
+	const u8 *timeline;
 	u32 n;
 
-	if (!bytes)
+	if (!count)
 		return -EINVAL;
-	n = get_unaligned_be16(bytes);
+	n = get_unaligned_be16(count);
 	if (!n)
 		return 0;
+
 	w = gpe_snap_pull(in, n * sizeof(*w));
-	bytes = gpe_snap_pull(in, GPE_SNAP_TIMELINE);
-	if (!w || !bytes || n > view->n)
+	timeline = gpe_snap_pull(in, GPE_SNAP_TIMELINE);
+	if (!w || !timeline || n > view->n)
 		return -EINVAL;
 	if (!gpe_xfer_group_get(grp))
 		return -ENOMEM;
@@ -349,9 +362,12 @@ static int gpe_snap_get_replicas(struct gpe_snap_in *in, struct gpe_group *grp)
 
 		if (at >= view->n)
 			return -EINVAL;
+
+		/* If a replica is blocked, this is the reason why it gets no donor. */
 		if (blocked && blocked != GPE_XFER_WAIT &&
 		    blocked != GPE_XFER_CONFLICT)
 			return -EINVAL;
+
 		replica = gpe_replica_get(grp->xfer, &view->m[at].addr);
 		if (!replica)
 			return -ENOMEM;
@@ -361,8 +377,8 @@ static int gpe_snap_get_replicas(struct gpe_snap_in *in, struct gpe_group *grp)
 		replica->blocked = blocked;
 	}
 
-	grp->xfer->timeline = gpe_branch_decode(grp->xfer->ancestors, bytes);
-	grp->xfer->standalone = bytes[GPE_LEN(branch)];
+	grp->xfer->timeline = gpe_branch_decode(grp->xfer->ancestors, timeline);
+	grp->xfer->standalone = timeline[GPE_LEN(branch)];
 	return 0;
 }
 

@@ -8,6 +8,9 @@
  * A datagram group works while its stages are stalled, belong to a closed epoch,
  * or have been freed. So it uses only its last installed view, and finds ranks by
  * the addresses in that view.
+ *
+ * A view has two names. Messages carry its stamp, which changes with every join or
+ * leave. Programs see its id, which stays if only clients have changed.
  */
 #include "group/lossy.h"
 #include "base/epoch.h"
@@ -80,8 +83,8 @@ static bool gpe_view_lists(struct gpe_ctx *ctx, const struct gpe_view *view,
 /* ---- delivery ---- */
 
 /*
- * Build the record of @l for @view, or return NULL. With @local, the payload is
- * the buffer of a sender on this node; otherwise it is part of a packet.
+ * Build the record of @l for @view; NULL if out of memory. With @local, it shares
+ * the buffer of a sender on this node; otherwise the payload is copied from a packet.
  */
 static struct gpe_msg *gpe_lossy_msg(struct gpe_ctx *ctx,
 				     const struct gpe_view *view,
@@ -94,11 +97,13 @@ static struct gpe_msg *gpe_lossy_msg(struct gpe_ctx *ctx,
 	if (!msg)
 		return NULL;
 
-	msg->rec.lossy = true;
+	/* If set, the glue accounts for the sender's loopback copy separately. */
 	msg->rec.own_copy = l->own_copy;
+
+	msg->rec.lossy = true;
 	msg->level = GPE_LOSSY;
 	msg->flags = l->flags;
-	msg->n_received = 1;
+	msg->n_received = 1; /* its only fragment */
 	msg->len = l->len;
 	msg->grp_id = l->grp_id;
 	msg->vid = l->vid;

@@ -2,6 +2,11 @@
 /*
  * Receive path for DATA, STATUS and REPAIR: fragment reassembly, duplicate
  * detection and ACK scheduling.
+ *
+ * A sender reports two marks of its stream. All nodes of the region have the items
+ * up to the stable mark, so these need not be kept for repairs. All but some silent
+ * nodes without members have those up to the held mark, which suffices to deliver
+ * safe messages. The held mark is unrelated to a held ACK (gpe_ack_held()).
  */
 #include "stream/receive.h"
 #include "base/epoch.h"
@@ -570,6 +575,10 @@ static bool gpe_status_skips_ack(const struct gpe_stream *s,
 	return last && last->urgent;
 }
 
+/*
+ * Handle STATUS, in which a sender reports its last item and its marks without
+ * sending data. The ACK confirms the stable mark, and requests missing items.
+ */
 void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ack *status = &pkt->ack;
@@ -600,6 +609,11 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	skip_ack = gpe_status_skips_ack(s, status);
 
 	gpe_rx_stable(ctx, rgn, s, status->stable);
+
+	/*
+	 * Safe messages up to the held mark need not wait for the silent nodes in
+	 * held_without. That set may change while the mark stays. 0 is no mark.
+	 */
 	if (status->held && status->held >= s->held) {
 		s->held = status->held;
 		s->held_without = status->held_without;

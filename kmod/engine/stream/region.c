@@ -6,6 +6,14 @@
  *
  *	sequenced ----> sent ----> acknowledged by all = stable ----> idle
  *	  send window    cwnd                            STATUS until acknowledged
+ *
+ * A region is a set of nodes with a tag. The tag's low half selects the sequencer or
+ * the directory, and its high half is the generation. Only the nodes of a region have
+ * a struct gpe_region. A use (struct gpe_region_use) records that the directory log
+ * has given a region to groups; all nodes have it, and so agree on the generation.
+ *
+ * The floor is a log index up to which all nodes have finished the views that have
+ * ended. Each new floor begins a generation, and frees the regions that are unused.
  */
 #include "stream/region.h"
 #include "base/epoch.h"
@@ -168,6 +176,11 @@ static int gpe_region_use_cmp(struct gpe_region_id a, struct gpe_region_id b)
 	return (u16)a.tag - (u16)b.tag;
 }
 
+/*
+ * Find the use with the nodes and sequencer of @id, in any generation. If there is
+ * none, return NULL or, with @add, insert one. If the table is full, that returns
+ * NULL too, and the caller falls back on the region of all nodes.
+ */
 struct gpe_region_use *gpe_region_use(struct gpe_ctx *ctx,
 				      struct gpe_region_id id, bool add)
 {
@@ -192,8 +205,9 @@ struct gpe_region_use *gpe_region_use(struct gpe_ctx *ctx,
 
 	/* The generation keeps out the delayed packets of a freed region. */
 	if (!gpe_region_permanent(ctx, id))
-		id.tag |= (u64)table->generation << 32;
+		id.tag |= (u64)table->generation << GPE_GENERATION_SHIFT;
 
+	/* The search has ended at the position that keeps the table sorted. */
 	use = &table->uses[lo];
 	memmove(use + 1, use, (table->n_uses - lo) * sizeof(*use));
 	table->n_uses++;

@@ -2,7 +2,8 @@
 /*
  * Encoding and validation of the common header and of stream packets. A
  * received packet is fully validated, here and in control.c and item.c, before
- * any protocol state is read. The result is a struct gpe_pkt.
+ * any protocol state is read. The result is a struct gpe_pkt. The decoder of a
+ * packet returns 0, or the reason to drop it, GPE_BAD(), which is positive.
  */
 #include "wire/packet.h"
 #include "base/epoch.h"
@@ -25,6 +26,12 @@
 /* Order level in gpe_w_msg.level; the other bits are flags. */
 #define GPE_LEVEL 0x07
 #define GPE_LEVEL_FRAG 0x80 /* struct gpe_w_frag is present */
+
+/*
+ * A node advances its Lamport clock to the timestamps that it receives. They must
+ * be below this limit, so that the clock cannot wrap around.
+ */
+#define GPE_LAMPORT_LIMIT GPE_EPOCH_LIMIT
 
 /* Length of the destination port of a unicast or chunk. */
 #define GPE_ITEM_DST 4
@@ -437,7 +444,7 @@ static bool gpe_decode_ext(const u8 *p, u32 len, struct gpe_item *it)
 	if (len < GPE_EXT_LAMPORT)
 		return false;
 	it->lamport = be64_to_cpu(w->lamport);
-	if (it->lamport >= GPE_EPOCH_LIMIT)
+	if (it->lamport >= GPE_LAMPORT_LIMIT)
 		return false;
 
 	it->rec = 0;
@@ -579,7 +586,7 @@ static int gpe_decode_short(const u8 *p, u32 len, const struct gpe_item *prev,
 	it->rec += be16_to_cpu(w->rec);
 	it->n_vec = 0;
 
-	if (it->len > GPE_FRAG_MAX || it->lamport >= GPE_EPOCH_LIMIT ||
+	if (it->len > GPE_FRAG_MAX || it->lamport >= GPE_LAMPORT_LIMIT ||
 	    (w->rec && !gpe_ordered_level(it->type, it->level)))
 		return -GPE_BAD(MALFORMED);
 	return sizeof(*w);
@@ -789,7 +796,7 @@ u32 gpe_wire_decode_run(struct gpe_pkt_data *data,
 		return 0;
 	if (it->grp_id != prev->grp_id || it->lamport != prev->lamport + 1)
 		return 0;
-	if (it->lamport + GPE_ITEMS_MAX > GPE_EPOCH_LIMIT)
+	if (it->lamport + GPE_ITEMS_MAX > GPE_LAMPORT_LIMIT)
 		return 0;
 
 	/*
@@ -932,6 +939,7 @@ u32 gpe_wire_lossy(u8 *p, const struct gpe_lossy *l)
 	return GPE_LOSSY_LEN;
 }
 
+/* Decode a best-effort message. The arguments are as for gpe_decode_data(). */
 static int gpe_decode_lossy(const u8 *p, u32 len, u32 payload, u32 off,
 			    struct gpe_pkt *pkt)
 {
@@ -949,14 +957,14 @@ static int gpe_decode_lossy(const u8 *p, u32 len, u32 payload, u32 off,
 				       be32_to_cpu(w->port) };
 	l->dst_port = be32_to_cpu(w->dst_port);
 	l->flags = w->flags;
-	l->own_copy = false;
+	l->own_copy = false; /* only a local sender has a loopback copy */
 	l->len = payload;
 	l->off = off;
 	l->buf = pkt->buf;
 
 	if (!l->grp_id || !l->vid.epoch || !l->nr || !l->sender.port)
 		return GPE_BAD(MALFORMED);
-	if (l->lamport >= GPE_EPOCH_LIMIT || payload > GPE_LOSSY_MAX)
+	if (l->lamport >= GPE_LAMPORT_LIMIT || payload > GPE_LOSSY_MAX)
 		return GPE_BAD(MALFORMED);
 	if (w->zero || w->zero2 ||
 	    (l->flags & ~(GPE_MSG_OTHER_USER | GPE_MSG_CLIENT)))
@@ -1022,7 +1030,6 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 	case GPE_PK_DATA:
 		return gpe_decode_data(p, len, payload, off, &pkt->data);
 	case GPE_PK_ACK:
-
 		/* An empty region marks the ACK of a data probe. */
 		if (!w->region && !(w->flags & GPE_FLAG_WIDE)) {
 			memset(&pkt->ack, 0, sizeof(pkt->ack));
