@@ -12,6 +12,10 @@
  * without write access (gsk_is_reader()) exerts none either, since otherwise any
  * user could stop a group.
  *
+ * A replica is a member that takes part in state transfer (opt.xfer_flags). It gets
+ * its state from a donor, or by a bootstrap, in which one replica founds the group's
+ * state or resumes its own. While it has none (xfer.needs_state), it skips multicasts.
+ *
  * A reader copies a record without gn->lock and holds a reference meanwhile,
  * since a socket option or a rejoin may move the cursor.
  *
@@ -174,14 +178,19 @@ static void gsk_queue_xfer_passed(struct gsk_sock *gsk,
 	const struct gpe_xfer_rec *xfer = gsk_rec_xfer(rec);
 	bool failed;
 
+	/*
+	 * The time to accept() counts from when the program reads the offer, so
+	 * restart the timer that delivery has armed. Its expiry declines the offer.
+	 */
 	if (gsk_xfer_is_offer(gsk, xfer))
 		sk_reset_timer(&gsk->sk, &gsk->xfer.accept_timer,
 			       jiffies + GSK_XFER_ACCEPT_TIMEOUT);
 
-	/* The bootstrap of another member makes this replica's state obsolete. */
+	/* A bootstrap makes all states obsolete but its recipient's; see below. */
 	if (gsk->opt.xfer_flags && gpe_is_bootstrap(xfer->kind))
 		gsk->xfer.needs_state = true;
 
+	/* These two only tell the recipient why it gets no state. */
 	if (xfer->kind == GPE_XFER_WAIT || xfer->kind == GPE_XFER_CONFLICT)
 		return;
 	if (!gsk_sock_has_addr(gsk, &xfer->recipient))
@@ -189,7 +198,7 @@ static void gsk_queue_xfer_passed(struct gsk_sock *gsk,
 
 	/*
 	 * The recipient keeps multicasts again from here on, unless the
-	 * transfer has already failed.
+	 * transfer has already failed, or a later one has replaced it.
 	 */
 	failed = xfer->kind == GPE_XFER_FROM_DONOR &&
 		 gsk_xfer_rx_state_at(gsk, &xfer->vid) == GSK_XFER_RX_NONE;
