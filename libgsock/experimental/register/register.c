@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The handle of a memory: its sockets, and the reports of servers. */
+/*
+ * The handle of a memory: its sockets, and the reports of servers. A memory is a named
+ * set of registers that its servers keep in RAM. "Shared registers" in
+ * libgsock/docs/experimental.rst has the rules RG1 and following.
+ *
+ * An era is a random number that names one initialization of a memory by an operator;
+ * 0 means that none is known. It keeps the contents of a lost memory apart from those
+ * of its replacement (RG3).
+ */
 #include <errno.h>
 #include <stdio.h>
 #include "lock/lock.h"
@@ -298,13 +306,24 @@ static int create(struct gsock_loop *loop, const char *name,
 
 	r->loop = loop;
 	r->server = quorums != NULL;
+	TAILQ_INIT(&r->ops);
+
+	/*
+	 * The id, never 0, names the handle as a replica and in the tags of its writes.
+	 * A restarted process gets a new one, since it has lost its registers (RG3).
+	 */
 	r->id = kit_random(loop) ?: 1;
+
+	/* Serials identify attempts, and must differ from those of other handles too. */
 	r->serial = kit_random(loop);
+
+	/* A quorum system that needs no initialization has only one era. */
 	if (r->server && !quorums->init)
 		r->era = REGISTER_FIXED_ERA;
+
+	/* A client probes until a report names the quorum system, which has its own time. */
 	if (!r->resend_ms)
 		r->resend_ms = PROBE_MS;
-	TAILQ_INIT(&r->ops);
 
 	err = start(r, name, options);
 	if (err) {

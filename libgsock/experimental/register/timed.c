@@ -15,6 +15,8 @@
 #define RESEND_MIN_MS 20
 #define RESEND_MAX_MS 500
 #define ROUND_MS 1000
+/* A refresh is due after 1/2 to 3/4 of a period, and so begins within 7/8 (TQ5). */
+#define SWEEPS_PER_PERIOD 8
 /* A register that cannot be stored must not keep the others from being refreshed. */
 #define REFRESH_TIMEOUT_MS 2000
 
@@ -189,7 +191,8 @@ static void sweep(struct kit_timer *timer)
 	struct gsock_register *r = t->reg;
 	struct register_entry *e;
 
-	kit_timer_start(r->loop, timer, t->options.refresh_ms / 8);
+	kit_timer_start(r->loop, timer,
+			t->options.refresh_ms / SWEEPS_PER_PERIOD);
 	if (t->refreshing)
 		return;
 

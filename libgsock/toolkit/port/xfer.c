@@ -27,6 +27,7 @@ int kit_xfer_accept(struct gsock_loop *loop, struct kit_sock *sock, bool donor,
 	struct kit_xfer *x;
 	int fd, err;
 
+	/* On a group socket, this takes the transfer that an event has offered. */
 	fd = accept4(kit_sock_fd(sock), NULL, NULL,
 		     SOCK_NONBLOCK | SOCK_CLOEXEC);
 	if (fd < 0)

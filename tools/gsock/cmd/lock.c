@@ -1,5 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsock lock: run a command under locks, show the queue of a lock, or break a lock. */
+/*
+ * gsock lock: run a command under locks, show the queue of a lock, or break a lock.
+ * The rules L2 and L3 are in libgsock/docs/toolkit.rst.
+ *
+ * The command and its descendants are the job. job_start() forks a supervisor, which
+ * runs the command, and ends the job if a lock is lost (job.c).
+ *
+ * The job gets a fencing token for each lock, with which its storage can refuse earlier
+ * holders. A lock's own token is a view id, which can fall if a host reboots without its
+ * stored epoch. One from --store rises for as long as the store keeps its data.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -109,6 +119,7 @@ static int prepare_job(struct cmd *cmd, struct gsock_lock *lock, int *fds)
 	char *end = tokens;
 	int err, i;
 
+	/* One token from the store serves for all locks. */
 	if (store) {
 		err = draw_token(cmd, store, drawn);
 		if (err)
