@@ -4,6 +4,12 @@
  * with their replies, and repeats the survey until they have finished. A run first waits
  * until all are idle, and starts again with a new id if another run was faster. The
  * outcome does not depend on the client once the request has been sent.
+ *
+ * A survey is a query for the status of all participants, and a round is one
+ * query with its replies. A run is a request for a new transaction. A force is
+ * an operator's request to decide one that is blocked. A participant is known
+ * by its disk, the random id of its database, which outlasts its address. The
+ * rules C1 to C8 are in toolkit.rst.
  */
 #include <errno.h>
 #include <inttypes.h>

@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The database of a participant; see disk.h. */
+/*
+ * The database of a participant; see disk.h.
+ *
+ * A disk id is the random number that identifies one such database. A
+ * transaction has an id, which the client chooses and could use again, and a
+ * serial, which the participants compute. A participant is in doubt from its
+ * vote for commit until it learns the outcome.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include "commit/disk.h"

@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Encoding, decoding and the socket, for participants and clients. */
+/*
+ * Encoding, decoding and the socket, for participants and clients.
+ *
+ * All messages have one format: a type, a transaction id, a list of
+ * participants, and data. A participant sends only COMMIT_STATUS. A client
+ * first asks for the status of all, which is the survey, and then sends that
+ * list with its request.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include "commit/msg.h"

@@ -11,6 +11,12 @@
  *
  * A participant is in doubt from its vote for commit until it learns the outcome. It is
  * intact if it has been a member without a break since the request.
+ *
+ * It is blocked if it is in doubt and no coordinator is intact. A hook is the
+ * program's step for PREPARING, COMMITTING or ABORTING. A disk is the random id
+ * of a participant's database. A client first surveys the members for their
+ * status, and its request lists their replies; the first of that list
+ * coordinates.
  */
 #include <errno.h>
 #include <inttypes.h>

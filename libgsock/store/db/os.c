@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* What a database needs from the operating system besides SQLite; see db.h. */
+/*
+ * What a database needs from the operating system besides SQLite; see db.h.
+ *
+ * A stamp is a small file beside a database, in which its owner notes what the
+ * database must contain. Its identity comes from the inode, so that a copy of
+ * the directory can be told from the original.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>

@@ -3,6 +3,13 @@
  * Acknowledgments between replicas (R9 in toolkit.rst), and what follows from them: the
  * durable index, the senior replica, the replacement of disks, the compaction of the log,
  * and the eviction of a replica that hangs. Calls do not wait for any of this.
+ *
+ * An ACK is a multicast with the last index that its sender has committed, and
+ * is also its heartbeat, once in each tick. The voters are the disks that the
+ * roster lists. An entry is durable when a majority of them has acknowledged it
+ * in the current term. A poll is a client's request that a replica holds until
+ * a durable entry gives it a result, so ACKs are sent sooner while there are
+ * polls.
  */
 #include <sys/param.h>
 #include "replica/replica.h"

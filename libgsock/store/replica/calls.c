@@ -2,6 +2,15 @@
 /*
  * Executing the requests of clients: calls and long polls. The calls that a replica reads
  * in one batch share a transaction, and their replies are queued until it is committed.
+ *
+ * There is no leader: all replicas execute each call, and the client counts the
+ * replies of the voters, which are the disks that the roster lists.
+ * STORE_UNCOUNTED is the reply of a replica that has executed the call but must
+ * not be counted. The senior replica is the oldest voter that is alive.
+ *
+ * A poll goes to one replica, which holds it until the state machine has a
+ * result. It is tried again whenever more entries are durable, that is, known
+ * to be on the disks of a majority.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -361,6 +370,11 @@ static int read_call(struct rsm *r, const struct request *rq, unsigned int type)
 	return 0;
 }
 
+/*
+ * Return whether the replica's phase permits a request of @type. It has no
+ * state while JOINING, and an open term only while SERVING. @safe says that the
+ * request was multicast in safe order.
+ */
 static bool can_execute(const struct rsm *r, unsigned int type, bool safe)
 {
 	switch (type) {

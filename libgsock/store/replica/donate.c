@@ -5,6 +5,12 @@
  *
  * The stream is a sequence of frames, each a blob. The first has the summary of the
  * donor's disk, and each other one row.
+ *
+ * The donor's event is the kernel's request to send the state, and has a fixed
+ * place among the calls. It carries the joiner's hint: its store id, and the
+ * term and index of its last entry. If this log has that entry, the transfer is
+ * incremental, and has only the later entries. A closed replica is one without
+ * an open term.
  */
 #include "replica/replica.h"
 

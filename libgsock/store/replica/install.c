@@ -1,5 +1,19 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Receiving the state, in one transaction, so that a broken transfer changes nothing. */
+/*
+ * Receiving the state, in one transaction, so that a broken transfer changes
+ * nothing.
+ *
+ * The donor (donate.c) first sends the summary of its disk: the store id, the
+ * promised term, and the term and index of its last entry. Then come all tables
+ * or, in an incremental transfer, the entries that this log lacks. A replica
+ * that refuses the state says hello: it multicasts its own summary, which makes
+ * all replicas compare their disks (recover.c).
+ *
+ * An entry is durable if it is known to be on the disks of a majority. A store
+ * that an operator has forced to go on without a majority has a new id, and the
+ * old one as its parent. REJOIN is no error, but asks the caller to join again
+ * with a new socket. The rules R1 to R12 are in toolkit.rst.
+ */
 #include <inttypes.h>
 #include "replica/replica.h"
 

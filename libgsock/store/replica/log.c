@@ -1,5 +1,18 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The replica's database: its summary, its log, and the application of entries. */
+/*
+ * The replica's database: its summary, its log, and the application of entries.
+ *
+ * The summary (struct disk) has the ids of this database and of its store, the
+ * highest term that the replica has promised, the end of the log, and the
+ * roster, which lists the disks that vote. Entries up to its durable index are
+ * known to be on a majority of those. The rules R1 to R12 are in toolkit.rst.
+ *
+ * The stamp is a small file beside the database that repeats the promise and
+ * the end of the log after each commit. It reveals a database that has lost
+ * commits or was copied. A disk is fenced, and never used again, once an
+ * operator has forced its store to go on without it, under a new id whose
+ * parent is the old one.
+ */
 #include <inttypes.h>
 #include "replica/replica.h"
 

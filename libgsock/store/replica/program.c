@@ -2,6 +2,11 @@
 /*
  * gsock_replica: a state machine in the memory of a program. Its table is a snapshot of
  * that memory, and the log after the snapshot has the rest.
+ *
+ * The log has each command with its result. A start loads the snapshot, and
+ * replays the later commands. Compaction, the deletion of old entries, takes a
+ * new snapshot if it would otherwise leave a gap after the old one. rsm.h
+ * specifies the callbacks of the state machine.
  */
 #include <sys/param.h>
 #include "port/sized.h"

@@ -11,6 +11,12 @@
  *     promises it in a second VOTE.
  *  3. Once a majority has promised the same term, the most recent disks begin it. The
  *     other replicas join again, and receive the state.
+ *
+ * A term is a period in which one sequence of calls is logged, and its number
+ * serves as a ballot does in Paxos. A replica without an open term is closed. A
+ * disk is one database, with a random id, and the roster lists the disks that
+ * vote. The founders are the empty disks from which an operator creates a
+ * store.
  */
 #include "replica/replica.h"
 

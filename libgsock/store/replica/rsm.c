@@ -1,5 +1,18 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* A replica: its settings, its socket, and the dispatch of what it reads. */
+/*
+ * A replica: its settings, its socket, and the dispatch of what it reads.
+ *
+ * A replica is JOINING until it has a state or knows that no member has one,
+ * CLOSED while the replicas compare their disks, and SERVING while it logs the
+ * calls of a term. The roster lists the disks that count for a majority, and
+ * the senior replica is the oldest of those that is alive. The rules R1 to R12
+ * are in toolkit.rst.
+ *
+ * There is no leader. To propose an entry is to multicast it in safe order, and
+ * each replica logs it when it reads it. All that is read in one batch shares a
+ * commit. A function returns REJOIN, which is no error, to have the socket
+ * replaced by a new one.
+ */
 #include <stdio.h>
 #include <sys/param.h>
 #include "replica/replica.h"
@@ -435,6 +448,10 @@ static int join(struct rsm *r)
 		.props = { .slow_ms = SLOW_MS,
 			   .slow_policy = GROUP_SLOW_EVICT,
 			   .state_bytes = STATE_BYTES },
+		/*
+		 * The disks decide which state is current, so the kernel need
+		 * not wait for absent nodes.
+		 */
 		.state.flags = GROUP_XFER_DONATE | GROUP_XFER_FORCE,
 	};
 	int err;
