@@ -4,6 +4,16 @@
  * is complete when a majority of the voters has replied to one attempt (R2 in
  * toolkit.rst). Once an attempt may have been executed, all further ones are marked as
  * retries, so that the replicas execute the call at most once (R7).
+ *
+ * The store has no leader, so each replica executes a call and replies. The
+ * voters are the replicas that count for a majority; a reply has the sender's
+ * position among them, and their number. A log index is durable if a majority
+ * has the entries up to it. A retry names one that precedes all attempts, and
+ * the replicas search their logs for the call only after it.
+ *
+ * A stale read needs the reply of only one replica. So does a poll, which that
+ * replica holds until it has a result. With STORE_BRIEF, only the senior
+ * replica, the oldest voter that is alive, sends a large result.
  */
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Waiting for a group to exist, without creating it; see observer.h. */
+/*
+ * Waiting for a group to exist, without creating it; see observer.h.
+ *
+ * An observer is a watcher of a lock or a search of a service. If it created
+ * the group, it would own it, and keep the requests of other users out. So it
+ * probes by connecting as a client, which is refused while the group has no
+ * member, and joins only after that has succeeded.
+ */
 #include <errno.h>
 #include "lock/observer.h"
 

@@ -1,5 +1,14 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The queue of a lock, which is the view of its group, and the objects that join it. */
+/*
+ * The queue of a lock, which is the view of its group, and the objects that
+ * join it.
+ *
+ * A request is a member, and its place in the queue is its rank. Its label is
+ * "COUNT:VALUE": the number of requests that may hold the lock together, and a
+ * text for watchers. A watcher is a member that only reads the views. A struct
+ * gsock_lock has a slot, with a socket, for each lock that it names. The rules
+ * L1 to L8 are in toolkit.rst.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>

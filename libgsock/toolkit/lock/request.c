@@ -3,6 +3,12 @@
  * A request for locks. It joins the group of each lock in turn, and is granted
  * when its turn has come in all of them. The callbacks of the sockets only record
  * what they read; advance() acts on it once a socket has nothing more to read.
+ *
+ * The view of a lock's group is its queue, and a request's turn has come when
+ * no earlier member excludes it (queue.c). A slot is the request's socket in
+ * one such group. A holder loses its locks if it is evicted, or if its node is
+ * suspended for lack of a quorum. It must then stop within the grace time,
+ * which a successor waits out. The rules L1 to L8 are in toolkit.rst.
  */
 #include <errno.h>
 #include <inttypes.h>

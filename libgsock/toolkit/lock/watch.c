@@ -2,6 +2,11 @@
 /*
  * Watching the queue of a lock, and breaking the lock. Both join the group with
  * LOCK_WATCH_LABEL, so that they receive its views without being in the queue.
+ *
+ * The queue is the other members, in the order of the view. To break a lock is
+ * to evict its present holders, the victims. A victim lingers: it stays in the
+ * view until it has stopped, for up to a second. While the group does not
+ * exist, a watch waits outside it as an observer (observer.c).
  */
 #include <errno.h>
 #include <stdlib.h>

@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The event loop on Linux: descriptors, timers, the clock and the node's settings. */
+/*
+ * The event loop on Linux: descriptors, timers, the clock and the node's
+ * settings.
+ *
+ * A watch is a descriptor in the epoll set, and the alarm is the one timerfd
+ * that serves all timers. A standalone node is a cluster of its own. The checks
+ * of the node refuse settings under which two hosts could each grant the same
+ * lock, or serve the same store.
+ */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>

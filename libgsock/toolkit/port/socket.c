@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The port's sockets on Linux; port.h specifies the functions. */
+/*
+ * The port's sockets on Linux; port.h specifies the functions.
+ *
+ * The port is the interface through which the toolkit's state machines do all
+ * I/O, so that the simulator can replace it. Sending never blocks: a message
+ * waits in the socket's backlog while flow control does not admit it, or while
+ * the owner of the group has yet to be checked. A query is a message that asks
+ * for replies, and a decline is a negative reply.
+ */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The port's state transfers on Linux; port.h specifies the functions. */
+/*
+ * The port's state transfers on Linux; port.h specifies the functions.
+ *
+ * A transfer is a byte stream with a descriptor of its own, from the donor, a
+ * member that has the group's state, to a member that needs it.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/epoll.h>

@@ -3,6 +3,11 @@
  * Service discovery. Instances and searches are members of the group "service:NAME". A
  * search learns of the instances from the views, and queries each for its attributes and
  * its time to live. See "Services" in toolkit.rst.
+ *
+ * An instance offers the service, and a search lists the instances that have
+ * certain attributes. An instance with a time to live is listed only while its
+ * program keeps renewing it, so that one which hangs disappears although it
+ * stays a member.
  */
 #include <errno.h>
 #include <stdio.h>
