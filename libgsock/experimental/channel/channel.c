@@ -1,5 +1,21 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* A member of a typed channel: its socket, its sessions, and the public functions. */
+/*
+ * A member of a typed channel: its socket, its sessions, and the public
+ * functions.
+ *
+ * Members multicast numbered best-effort messages, and run a flow program, the
+ * channel's type, on sets of these numbers. Its inputs and outputs are the
+ * ports (type.c). The outputs say which messages to fetch, deliver and drop,
+ * that is, free. They are computed in rounds, each of which combines the inputs
+ * of all members into one result.
+ *
+ * The type's sets only grow, and a joiner has none of their elements. So the
+ * type runs in sessions, each of which starts from empty sets and gains no
+ * member. A joiner takes part in the rounds, but sends and receives only from
+ * the next session on. A member accepts each sender's messages in order, and is
+ * idle when the type has dropped all that it has accepted or sent. The rules
+ * CH1 to CH10 are in experimental.rst.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include "channel/channel.h"

@@ -1,5 +1,15 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The best-effort packets of a channel: data, and requests for data that is missing. */
+/*
+ * The best-effort packets of a channel: data, and requests for data that is
+ * missing.
+ *
+ * A session is a period in which the channel gains no member. A message's
+ * number has its sender's rank at the start of the session and a count, and a
+ * stream is the messages of one sender (stream.c). The channel's type, a flow
+ * program, names the missing ones in its output "fetch". Any member that holds
+ * one may retransmit it. The parent and the root are those of the tree or ring
+ * in which the type's rounds run.
+ */
 #include "channel/channel.h"
 
 /* The first and the longest delay before a request is repeated. */

@@ -1,5 +1,19 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Push-sum in both directions, with repeats and epochs; rules G4 to G10 of experimental.rst. */
+/*
+ * Push-sum in both directions, with repeats and epochs; rules G4 to G10 of
+ * experimental.rst.
+ *
+ * A member's share (struct gossip_mass) is its part of the totals. In each
+ * round, it and a random partner give each other half of their shares. The
+ * totals stay constant, so the ratios within all shares converge. Each member
+ * puts in its values and a weight of 1, and the initiator also a marker of 1,
+ * so weight over marker is the number of members.
+ *
+ * An epoch is the rounds that compute one result, and is unrelated to the
+ * kernel's epochs. Every member initiates the next under a random number, its
+ * ticket, and all change to the lowest ticket that they hear of. A reader is a
+ * client that asks for the last result.
+ */
 #include <errno.h>
 #include <math.h>
 #include <sys/param.h>

@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The tables of the overlays and of lookup: ranked, bounded, and with entries that expire. */
+/*
+ * The tables of the overlays and of lookup: ranked, bounded, and with entries
+ * that expire.
+ *
+ * An entry names a member, and was created by it at the time "seen". Its rank
+ * is the key by which its table is sorted, such as a distance on the ring, and
+ * not a rank in the view. A full table keeps the lowest ranks.
+ */
 #include "gossip/member.h"
 
 /*

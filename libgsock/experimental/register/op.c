@@ -1,5 +1,19 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Operations: their phases, retransmission and deadlines. */
+/*
+ * Operations: their phases, retransmission and deadlines.
+ *
+ * Reads and writes follow Attiya, Bar-Noy and Dolev. A value has a tag: a
+ * counter and the id of its writer. The query phase finds the highest tag in a
+ * quorum, and the propagation phase stores a value in a quorum. A value is
+ * stable if a quorum is known to have it. Each attempt at a phase has a new
+ * serial, which its replies repeat.
+ *
+ * The quorum system (struct register_quorums) carries out single phases. Unless
+ * it is direct, a client has a server run each phase as its proxy. An era is
+ * the random number of one initialization of the memory, and a server's report
+ * tells a client its era and quorum system. The rules RG1 to RG8 are in
+ * experimental.rst.
+ */
 #include <errno.h>
 #include <sys/param.h>
 #include "register/register.h"

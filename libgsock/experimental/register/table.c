@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The registers of a server, and their encoding. */
+/*
+ * The registers of a server, and their encoding.
+ *
+ * A tag is the version of a value: a counter, which is 0 for a register that
+ * was never written, and the writer's id to break ties. A value is stable if a
+ * whole quorum is known to have it.
+ */
 #include "register/register.h"
 
 int register_tag_cmp(struct register_tag a, struct register_tag b)
@@ -37,6 +43,7 @@ void register_get_entry(struct rbuf *b, struct register_entry *e)
 	e->tag.writer = get_num(b, 8);
 	value = get_bytes(b, get_num(b, 2));
 
+	/* Without a bound, one forged counter could end all writes (RG6). */
 	if (!valid_key(key) || value.len > GSOCK_REGISTER_VALUE_MAX ||
 	    e->tag.counter > register_counter_max())
 		b->failed = true;

@@ -1,5 +1,18 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Timed quorums (Gramoli and Raynal, OPODIS 2007); rules TQ1 to TQ8 of experimental.rst. */
+/*
+ * Timed quorums (Gramoli and Raynal, OPODIS 2007); rules TQ1 to TQ8 of
+ * experimental.rst.
+ *
+ * A quorum is any set of enough random servers, so two quorums fail to
+ * intersect, or miss, with a small probability. That grows with the churn, the
+ * share of the servers that is replaced between them. So each register is
+ * refreshed, that is, stored in a new quorum, about once in each period.
+ *
+ * A phase is the query or the propagation of a value. It spreads from its
+ * origin as a tree over each server's sample of random peers (gossip/sample.c),
+ * and the servers reply to the origin. A server has the lease while its node is
+ * not suspended.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/param.h>

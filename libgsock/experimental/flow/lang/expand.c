@@ -3,6 +3,13 @@
  * Turn the syntax tree of an object into a flat program. One walk over the tree resolves
  * the names, checks the types and the limits, copies the embedded objects in, and decides
  * which flows are shared and which are local (F1 in experimental.rst).
+ *
+ * A flow is a variable with a value at each member. It is shared if its
+ * assignment has an aggregate, which combines an operand from all members in a
+ * round. Each member computes a local flow for itself. To embed an object is to
+ * call it, and a guard is the conjunction of the "where" conditions around a
+ * statement. A part is what one member sends in a round, and a ticket is the
+ * value of "id".
  */
 #include <stdio.h>
 #include "lang/compiler.h"

@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Values and range sets, and their encoding; see value.h. */
+/*
+ * Values and range sets, and their encoding; see value.h.
+ *
+ * A set is an array of ascending, inclusive ranges with gaps between them. An
+ * undefined value stands for an overflow or a set of too many ranges or, with
+ * ENOMEM as its number, for a lack of memory. So operators need no other way to
+ * fail.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/param.h>
