@@ -2,6 +2,11 @@
 /*
  * Credentials of members: recorded at the join, distributed in views, and
  * passed to readers as SCM_CREDENTIALS. Access control (engine/gpe_access.h).
+ *
+ * A group has an owner, a gid and a mode, like a file. An ident (struct
+ * gpe_ident) holds the pid, uid, gid and label of the process that joined. A
+ * client is a socket that is connected to a group: it can send, but gets only
+ * unicasts and is not a member.
  */
 #include <linux/bsearch.h>
 #include <linux/cred.h>

@@ -3,6 +3,10 @@
  * Receive work that delivery postponed to bound the hold time of gn->lock
  * (GSK_LOCK_BUDGET): running socket filters on messages that were queued
  * unfiltered, and moving sockets' cursors to their next readable record.
+ *
+ * The delivery log holds a group's records for all its local members, and a
+ * socket's cursor is the next one that it will read. A query that the filter
+ * drops is declined: the kernel sends a negative reply for the member.
  */
 #include "member/deferred.h"
 #include "member/filter.h"

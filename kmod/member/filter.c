@@ -11,6 +11,10 @@
  * The delivery log is shared, so a member with unread records remembers the log
  * ranges that its filter has dropped, and skips them later. If no range is
  * free, the message is queued and filtered when the cursor reaches it.
+ *
+ * The delivery log holds a group's records for all its local members, and a
+ * socket's cursor is the next one that it will read. The lock budget bounds the
+ * work in one critical section of gn->lock; gn->cost counts that work.
  */
 #include <linux/filter.h>
 #include <linux/sched/clock.h>

@@ -4,6 +4,15 @@
  * this node. A group has one delivery log, and each member has a cursor into it
  * (queue.c). The host of an action is the struct gsk_group, and its cookie the
  * struct gsk_sock.
+ *
+ * A client is a socket that is connected to a group: it can send, but gets only
+ * unicasts and is not a member. A reader is a member that has never had write
+ * access; its unread messages block no sender.
+ *
+ * A socket is attached while delivered records are added to its queue, and gone
+ * once the engine has released it (gsk->local is then NULL). It is suspended
+ * while its node lacks a quorum or a lease. If the cluster goes on without the
+ * node, the socket rejoins in a later view, and has missed messages.
  */
 #include <linux/sched.h>
 #include <linux/sizes.h>
@@ -282,7 +291,11 @@ static void gsk_group_raise_limit(struct gsk_net *gn, struct gsk_group *grp)
 	grp->xfer_limit_max = max(grp->xfer_limit_max, grp->xfer_limit);
 }
 
-/* Log the events of a local member that an administrator may have to know. */
+/*
+ * Log how a local member's application state was chosen, if an administrator
+ * may have to know: it conflicts with the group's, the group continues from it,
+ * or a new one was forced although absent nodes may have a later one.
+ */
 static void gsk_group_log_xfer(struct gsk_net *gn, const struct gsk_group *grp,
 			       const struct gpe_xfer_rec *xfer)
 {

@@ -12,6 +12,10 @@
  * An application can hold the lock of its own socket indefinitely, in a page
  * fault, so a worker must not wait for that lock. Each socket therefore has a
  * second struct sock, charge.sk, which only this file uses.
+ *
+ * The parts of gsk->charge are: rcvbuf, the precharge, of which xfer was added
+ * for a state transfer; own, for the socket's sent messages and its queries;
+ * excess, from view_charge.c; and departures, for the ring of departure.c.
  */
 #include <linux/sizes.h>
 #include "member/memcg.h"

@@ -24,6 +24,13 @@
  * whose filter there is no budget are queued unfiltered, and cannot be read
  * until the worker or a reader has run the filter.
  *
+ * A socket is attached while delivered records are added to its queue, and gone
+ * once the engine has released it. It rejoins after its node was out of the
+ * cluster. A client sends to the group without being a member, and gets no
+ * multicasts. Own messages are those that the socket has sent itself;
+ * GROUP_OWN_MAX limits them instead of flow control. To decline a query is to
+ * send a negative reply for a member that will not read it.
+ *
  * Callers hold gn->lock, and call gsk_wake_flush() after they have dropped it.
  */
 #include "member/consumed.h"
@@ -644,7 +651,11 @@ u32 gsk_queue_min_space(const struct gsk_sock *gsk)
 
 /* ---- delivery ---- */
 
-/* Have the worker attend to the member; see gsk_members_evict(). */
+/*
+ * Have the worker evict the member, release the credit of its queue, or tell
+ * the engine that its state is lost or may be discarded. The socket's fields
+ * say which; see gsk_members_evict().
+ */
 void gsk_queue_schedule_evict(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -783,7 +794,10 @@ void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec)
 		return;
 	}
 
-	/* A reader has declined on delivery, and the credit may be gone. */
+	/*
+	 * A member without write access has declined on delivery, and the
+	 * credit may be gone.
+	 */
 	if (!gsk_rec_cb(rec)->credit_refs)
 		return;
 	/* Only a faulty node sends a query without credit, or exceeds it. */

@@ -13,6 +13,12 @@
  * A member whose queue was discarded requests the transfer only once its
  * application reads again. Otherwise donors would keep waiting for a stopped
  * process.
+ *
+ * A member is idle if it mostly waits for records. It adds 1 to gsk_group.idle
+ * if so, and -1 if not; each node announces that sum to the others. A reader is
+ * a member without write access. The coordinator is the node that orders all
+ * changes of groups. rxq.n_credited counts the unread messages that withhold
+ * flow-control credit from their senders.
  */
 #include "member/group.h"
 #include "member/queue.h"

@@ -12,6 +12,10 @@
  * A socket bound by a privileged process is counted but never refused, since
  * that process could raise the limits. The quota still applies, unless it has
  * CAP_NET_ADMIN in init_user_ns.
+ *
+ * A hold keeps a socket accounted to its user. Being in a group is one, and
+ * each descriptor of a state transfer is another, since it may outlive the
+ * membership.
  */
 #include <linux/capability.h>
 #include <linux/cred.h>

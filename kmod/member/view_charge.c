@@ -15,6 +15,13 @@
  *
  * A member whose charge fails is evicted. If it has left already, it loses its
  * queue and its views.
+ *
+ * All local members of a group read one delivery log, each at its own cursor; a
+ * view is passed once the cursor is beyond it. The cost of a record is what
+ * flow control counts for it. A socket's excess is the memory that it pins
+ * beyond its precharge. Queues are in one class if they end at the same record
+ * and skip the same views; one is unshared if it has unicasts or skips dropped
+ * messages.
  */
 #include <linux/list_sort.h>
 #include <linux/sizes.h>

@@ -2,6 +2,11 @@
 /*
  * Deferred wake-ups. Under gn->lock a socket is only put on gn->wake_list.
  * gsk_wake_flush() wakes it once, after the lock has been dropped.
+ *
+ * wake.gen changes whenever a refused send may succeed. A sender reads it
+ * before its attempt, and sleeps only while it is unchanged, so no wake-up is
+ * lost. A decline is a negative reply to a query, which the worker sends for a
+ * member.
  */
 #include "member/sock.h"
 #include "member/trace.h"
