@@ -2,6 +2,16 @@
 /*
  * Joining, leaving and eviction of members. This file submits the events to the
  * engine; member/group.c executes the resulting actions.
+ *
+ * A leave needs the agreement of the cluster, so the engine releases a socket
+ * only later, with GPE_ACT_GONE. The socket is then gone, and gsk->local, the
+ * engine's handle, is NULL. An orphan is a closed socket that is not gone yet.
+ * A client is a socket that is connected to a group: it can send, but gets only
+ * unicasts and is not a member.
+ *
+ * The state is the application's data, which a member gets by state transfer.
+ * The lock budget bounds the work in one critical section of gn->lock; gn->cost
+ * counts that work.
  */
 #include <linux/sched.h>
 #include <linux/slab.h>
@@ -127,6 +137,7 @@ static int gsk_member_submit_join(struct gsk_sock *gsk, const char *name)
 	ev.join.port = gsk->port;
 	ev.join.limit = gsk->rxq.limit;
 	ev.join.handle = &gsk->local;
+	/* This result stands if the engine does not get the event. */
 	ev.join.ret = -ESHUTDOWN;
 	if (gsk_cred_join(gsk, &ev.join))
 		return -ENOMEM;

@@ -2,6 +2,16 @@
 /*
  * recvmsg(): converts records into messages and events. While it copies, a
  * reader holds rd_lock and has the record pinned (member/queue.c).
+ *
+ * A record is a message or an event in the receive queue, whose cursor is the
+ * next record of the group's delivery log. A failure is an empty message that
+ * is read in place of a missing reply to a query. A socket rejoins after its
+ * node was out of the cluster, and is gone once the engine has released it.
+ *
+ * In a state transfer, a donor sends the application's state to a recipient.
+ * The hint is opaque bytes from the recipient's program for the donor's. A
+ * departure is the end of the connection of a client, which sends without being
+ * a member.
  */
 #include <linux/sched/signal.h>
 #include <linux/timekeeping.h>
@@ -36,7 +46,10 @@ enum gsk_recv_kind {
 	GSK_RECV_EOF, /* the member has left: end of file, or its error */
 };
 
-/* Return true if the failure of a query precedes the readable @rec, or NULL. */
+/*
+ * Return true if the failure of a query is to be read before @rec, which is the
+ * next readable record, or NULL if there is none.
+ */
 static bool gsk_recv_failure_is_next(const struct gsk_sock *gsk,
 				     const struct gpe_rec *rec)
 {
@@ -400,7 +413,12 @@ static void gsk_recv_lost(struct gsk_sock *gsk)
 	};
 	struct gpe_vid xfer_vid;
 
-	/* Lower the member's version before it can read GROUP_STATE_KEEP. */
+	/*
+	 * The member's state lacks the discarded messages. Have the engine
+	 * lower its state version, which says how much of the history it has,
+	 * before the member can read GROUP_STATE_KEEP and resume from that
+	 * state.
+	 */
 	gsk_run_task(gsk->gn, &truncated);
 
 	spin_lock_bh(&gsk->gn->lock);

@@ -1,5 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
-/* sendmsg(): control messages, send buffer accounting, and blocking on flow control. */
+/*
+ * sendmsg(): control messages, send buffer accounting, and blocking on flow
+ * control.
+ *
+ * A message needs space in the send buffer, and then flow-control credit from
+ * the receiving nodes, which they return as their members read. Without credit
+ * the engine refuses it, and the sender retries when wake.gen has changed.
+ *
+ * A member also gets a copy of its own messages. GROUP_OWN_MAX limits the
+ * unread ones instead of flow control. A query is a message that requests
+ * replies. A level is the engine's number for a delivery order.
+ */
 #include <linux/err.h>
 #include <linux/sched/signal.h>
 #include <linux/slab.h>
@@ -567,7 +578,11 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 	return 0;
 }
 
-/* Record in @ev why the sender has left the CPU since its previous message. */
+/*
+ * Record in @ev why the sender has left the CPU since its previous message. The
+ * engine decides by that whether to delay messages for batching: a sender that
+ * has slept keeps up without it, but a preempted one did not choose to pause.
+ */
 static void gsk_send_switches(struct gsk_net_run *run, struct gpe_ev_submit *ev)
 {
 	u32 preemptions = current->nivcsw;

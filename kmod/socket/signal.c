@@ -4,6 +4,9 @@
  * and the LSM hook are those of SIGIO. The signal number is a property of a
  * file's owner, and F_SETSIG has that of the socket's file. So the option
  * creates a file of its own, which has no descriptor.
+ *
+ * The signal tells a process at once that its socket is suspended, because the
+ * node has lost its quorum or lease, or that it is being evicted.
  */
 #include <linux/anon_inodes.h>
 #include <linux/file.h>
