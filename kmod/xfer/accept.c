@@ -3,6 +3,12 @@
  * State transfers, from their event to accept(), which never waits. A recipient
  * requests a failed transfer again only when its program learns of the failure.
  * Otherwise donors would keep waiting for a stopped process.
+ *
+ * A state transfer copies the application's state from one member, the donor,
+ * to another, the recipient, as of a view (vid). Each of the two reads an event
+ * that offers the transfer, and calls accept() to get a descriptor for it
+ * (fd.c). A reader is a member without write access. The cursor is the next
+ * record of the group's delivery log that the socket will read.
  */
 #include <linux/slab.h>
 #include "node/run.h"

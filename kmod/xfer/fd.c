@@ -4,6 +4,11 @@
  * channel (engine/group/channel.c). Both sides confirm with shutdown(): the
  * donor that the state is complete, the recipient that it has installed it. A
  * close without that, as by a crash, aborts the transfer.
+ *
+ * The donor is the member that sends the application's state, as of the view
+ * id.vid, and the recipient gets it. The channel carries it in chunks, under
+ * flow control of its own that counts blocks. A reader is a member without
+ * write access; it is not trusted to keep a donor busy.
  */
 #include <linux/module.h>
 #include <linux/security.h>
