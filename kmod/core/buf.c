@@ -7,6 +7,13 @@
  * unsafe: its pages may belong to a local sender that can still write to them,
  * and not all kernels mark such packets with SKBFL_SHARED_FRAG. One unread byte
  * would also pin a 64 KiB GRO packet.
+ *
+ * The gpe_buf_*() functions are called by the engine, to which a buffer is
+ * opaque. A segment (struct gpe_seg) is a range of a buffer or, on receive, of
+ * a packet behind a struct gsk_skb_reader. An account (struct gsk_acct) counts
+ * the bytes in a socket's send buffer. It has its own reference count, since
+ * messages may outlive their socket. A batch is a run of pages that form one
+ * compound page.
  */
 #include <linux/err.h>
 #include <linux/mm.h>
