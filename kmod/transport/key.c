@@ -4,6 +4,10 @@
  * only the id of a key leaves the transport. The engine selects the key for
  * sending, by the id in each datagram. kmod/docs/packets.rst specifies the
  * derivation.
+ *
+ * A secret yields the cipher key, the key for the salt in each nonce (seal.c),
+ * and the id. The id 0 stands for plain datagrams, which are not sealed, that
+ * is, neither encrypted nor authenticated.
  */
 #include <crypto/algapi.h>
 #include <linux/fips.h>

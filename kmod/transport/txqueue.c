@@ -14,6 +14,17 @@
  * There is no backpressure from the IP stack: the send windows of the streams
  * limit the data in flight. A full queue drops datagrams, and retransmission
  * recovers them.
+ *
+ * A bearer is a local UDP address of the node, and a peer an address of another
+ * node. A path is the index of a peer. To seal a datagram is to encrypt and
+ * authenticate it; a plain one is not sealed. A stream is a reliable multicast,
+ * whereas best-effort (lossy) datagrams are sent only once. A run is
+ * consecutive datagrams with the same length and destinations, which are copied
+ * back to back and queued together.
+ *
+ * The budget is the number of datagrams that may still be sent before @tx_work
+ * takes over. In softirqs, all nodes on a CPU share one for each round
+ * (budget.h).
  */
 /* On PREEMPT_RT kernels, local_lock.h needs spinlock.h but may not include it. */
 #include <linux/spinlock.h>
@@ -141,8 +152,9 @@ static void gsk_tx_new_round(void)
 
 /*
  * Reserve budget for one heartbeat to each peer, even if the node's share is
- * exhausted. Nodes of other user namespaces get no reserve, since any user can
- * create thousands of them. Called from the timer's softirq.
+ * exhausted, or a busy node could be taken for failed. Nodes of other user
+ * namespaces get no reserve, since any user can create thousands of them.
+ * Called from the timer's softirq.
  */
 void gsk_tx_reserve_hb(struct gsk_net *gn)
 {
@@ -197,6 +209,7 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 	INIT_LIST_HEAD(&b->sealq.list);
 	INIT_WORK(&b->tx_work, gsk_tx_work);
 	INIT_KFIFO(b->faults);
+	/* Sample one rejected datagram per ms on average, in bursts of 20. */
 	ratelimit_state_init(&b->rejected_ratelimit, msecs_to_jiffies(20), 20);
 	ratelimit_set_flags(&b->rejected_ratelimit, RATELIMIT_MSG_ON_RELEASE);
 	return b;
@@ -642,6 +655,7 @@ static void gsk_dgram_init(struct gsk_dgram *dg,
 	dg->send = send;
 	dg->len = send->len;
 	dg->lossy = send->lossy;
+	/* A probe of the path MTU has padding, and no payload. */
 	dg->probe = send->pad && !send->n_segs;
 	dg->stream = ((const struct gpe_w_clear *)send->hdr)->flags;
 	dg->mcast = send->mcast;

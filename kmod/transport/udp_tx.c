@@ -4,6 +4,11 @@
  * fragmentation. A datagram that exceeds the current path MTU got its sequence
  * number before the MTU shrank, so the protocol cannot split it again. It is
  * sent alone and without DF, for the local IP stack or a router to fragment.
+ *
+ * A bearer is a local UDP address of the node, and a peer an address of another
+ * node. A clamp is a datagram size below the route's MTU. The engine sets one
+ * for a black hole: a path that loses large datagrams without an ICMP error.
+ * Best-effort (lossy) messages are sent once, without flow control.
  */
 #include <linux/udp.h>
 #include <net/dst.h>
