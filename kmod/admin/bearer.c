@@ -3,6 +3,11 @@
  * Bearer configuration. A bearer is a local UDP address at which the node sends
  * and receives. The IP address may be removed from its interface, and added
  * again, while the bearer exists.
+ *
+ * A peer is an address of another node. A bearer that discovers peers announces
+ * the node by IP multicast; its mcast_peer is the multicast group as a
+ * destination. A secure group may exist only on nodes that refuse plain, that
+ * is, unauthenticated packets.
  */
 #include <linux/netlink.h>
 #include <linux/random.h>

@@ -3,6 +3,12 @@
  * The fault log: the most recent suspicion, loss, suspension or eviction that
  * concerns each node, for `gsockctl why` and the kernel log. Only the worker
  * writes it, under cfg_lock.
+ *
+ * A node is suspected when the failure detector no longer trusts it, and lost
+ * when a new node view excludes it. It is suspended while it lacks a quorum or
+ * a lease. An eviction removes a member whose receive queue has overrun. An
+ * incarnation identifies one run of a node, and a path is the index of an
+ * address of another node.
  */
 #include <linux/printk.h>
 #include "admin/faultlog.h"

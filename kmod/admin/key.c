@@ -3,6 +3,11 @@
  * Key configuration. The transport has the secrets, and the engine decides
  * whether a change is safe. A datagram is accepted only if both have its key, so
  * each change takes effect with the engine's event.
+ *
+ * A node accepts several keys, and uses one of them to send. The key "none"
+ * stands for plain packets, which are not authenticated. A change is safe if it
+ * cuts off no other node; @force skips that check. A secure group may exist
+ * only on nodes that refuse plain packets.
  */
 #include <linux/netlink.h>
 #include <linux/random.h>

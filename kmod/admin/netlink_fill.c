@@ -3,6 +3,12 @@
  * Fill in the netlink attributes of each kind of object. The functions return
  * 0, or -EMSGSIZE if the message is full. The caller then discards the whole
  * message, so a nested attribute that was begun need not be cancelled.
+ *
+ * uapi/specs/gsock.yaml defines each attribute. A bearer is a local UDP address
+ * of the node, and a peer an address of another node. A path is the index of a
+ * peer. A rejected sender is a node whose datagrams are dropped because it is
+ * not a peer, or has another cluster name, version or key. GOODBYE is the
+ * packet by which a node announces that it leaves.
  */
 #include <linux/slab.h>
 #include "admin/netlink_fill.h"

@@ -3,6 +3,11 @@
  * Peer configuration. A peer is a configured or discovered address of another
  * node, and its index is the engine's path number. Peers that are addresses of
  * the local node are hidden from the engine.
+ *
+ * The addresses that were configured together belong to one node, and share a
+ * config_id. A discovered peer has the config_id 0, and expires when the engine
+ * says so. A bearer is a local UDP address; peer->brr is the one that has
+ * discovered the peer.
  */
 #include <linux/netlink.h>
 #include "admin/peer.h"
