@@ -14,6 +14,11 @@
  * A capture holds the engine's input, including group names and packet headers,
  * but no payload. Pages are allocated on demand, up to 256 MiB for all
  * captures. A full capture ends with its last complete entry.
+ *
+ * The engine is deterministic, so its input suffices to repeat a run. An entry
+ * is one event with its result. Pointers mean nothing in a replay, so a group
+ * (the engine's host) appears as its name, a socket (cookie) as its port, and a
+ * delivered message or event (record) as a serial number.
  */
 #include <linux/debugfs.h>
 #include <linux/fs.h>

@@ -9,6 +9,10 @@
  *
  * The host of every namespace is the initial one. A container can be a node of
  * a cluster too, and is then also a host to the namespaces that it creates.
+ *
+ * A node is standalone if it forms a cluster of its own, without a network. One
+ * that is clustered but not configured is suspended: it sends and delivers
+ * nothing.
  */
 #include <linux/module.h>
 #include <linux/nsproxy.h>

@@ -3,6 +3,15 @@
  * Creation and configuration of a node. The engine and the transport state are
  * allocated with the first bound socket, bearer or peer, and live until the
  * namespace exits (pernet.c).
+ *
+ * A node is the participant of a cluster in one network namespace. A bearer is
+ * one of its UDP addresses, and a peer an address of another node. The
+ * incarnation is a random number that identifies one run of the node.
+ *
+ * A standalone node is a cluster of its own; any other is clustered. The host
+ * is the initial namespace; an unconfigured node follows it, for the reason
+ * that host.c gives. Reserves are large blocks that are kept for the engine
+ * (alloc.c), and a capture is a log of its input (debugfs.c).
  */
 #include <linux/ctype.h>
 #include <linux/mm.h>
