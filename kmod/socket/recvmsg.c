@@ -414,10 +414,9 @@ static void gsk_recv_lost(struct gsk_sock *gsk)
 	struct gpe_vid xfer_vid;
 
 	/*
-	 * The member's state lacks the discarded messages. Have the engine
-	 * lower its state version, which says how much of the history it has,
-	 * before the member can read GROUP_STATE_KEEP and resume from that
-	 * state.
+	 * The member's state lacks the discarded messages. Mark its version,
+	 * which says how much of the group's history it has, as partial before
+	 * the member can read GROUP_STATE_KEEP and resume from that state.
 	 */
 	gsk_run_task(gsk->gn, &truncated);
 
