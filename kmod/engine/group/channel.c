@@ -13,6 +13,13 @@
  *	        <--------- CANCEL ------------  close before END
  *
  * Credit counts blocks, so that a chunk can be split without changing its cost.
+ *
+ * A block is GPE_CHAN_BLOCK bytes. The group's credit cannot serve, since the
+ * messages that queue behind the transfer use it up.
+ *
+ * The caller, or holder, of an end is the code outside the engine that has
+ * accepted it for a program. The backlog is the node's bounded memory whose
+ * release depends on other nodes.
  */
 #include "group/channel.h"
 #include "base/msg.h"
@@ -81,7 +88,10 @@ static struct gpe_msg *gpe_chan_first(const struct gpe_chan *chan)
 	return list_first_entry(&chan->chunks, struct gpe_msg, rec.link);
 }
 
-/* Return true if @chan still depends on its peer: END has not reached it. */
+/*
+ * Return true if @chan still depends on its peer. A donor always does, and a
+ * recipient until END has arrived.
+ */
 static bool gpe_chan_needs_peer(const struct gpe_chan *chan)
 {
 	return chan->id.donor || !chan->ended;
@@ -513,7 +523,7 @@ bool gpe_chan_rx(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	struct gpe_chan_id id = gpe_chan_rx_id(ctx, msg);
 	struct gpe_chan *chan;
 
-	/* Skip our own item to another node. */
+	/* A node dispatches its own items too. Skip one for another node. */
 	if (msg->rank == ctx->ep.self && rgn->n > 1)
 		return true;
 

@@ -33,6 +33,16 @@
  * needs.
  *
  * See also "Rules of flow control" in kmod/docs/protocol.rst.
+ *
+ * The cost of a message is its length plus a fixed overhead. A struct
+ * gpe_credit, an entry, holds both directions between this node and one node of
+ * the group, which may be itself: tx_* as the sender, and rx_* as the receiver.
+ * Credit is promised from its advertisement until its message is delivered. The
+ * receiver recalls credit by asking the sender to give it back.
+ *
+ * The glue is the module around the engine. A sender's own copy is the loopback
+ * copy of its message. A slow consumer is a member whose unread messages have
+ * blocked a sender for GPE_CREDIT_SLOW_NS.
  */
 #include "group/credit.h"
 #include "base/epoch.h"
@@ -114,7 +124,10 @@ static bool gpe_credit_less(struct rb_node *a, const struct rb_node *b)
 	return gpe_credit_cmp(&cr->id, b) < 0;
 }
 
-/* Return the log index since which this node and node @rank are both in @grp, or 0. */
+/*
+ * Return the index of the directory log entry since which this node and node
+ * @rank are both in @grp, or 0 if they were when the epoch began.
+ */
 static u64 gpe_credit_since(struct gpe_group *grp, u32 rank)
 {
 	return gpe_sender_of(gpe_stage_last(grp), rank)->since;
@@ -210,7 +223,10 @@ void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 	if (new_epoch)
 		return;
 
-	/* Without memory for an entry, the peer has to request its credit. */
+	/*
+	 * A group on few nodes gives credit unsolicited, without a request.
+	 * Without memory for an entry, the peer has to request its credit.
+	 */
 	if (in_group && gpe_credit_unsolicited(grp)) {
 		gpe_set_for_each(node, grp->mask)
 			gpe_credit_get(ctx, grp, node);
@@ -231,6 +247,11 @@ void gpe_credit_installed(struct gpe_ctx *ctx, struct gpe_stage *st)
 	gpe_credit_wake(ctx, st->grp);
 }
 
+/*
+ * The fast path treats all peers as one: @room is the least credit at any of
+ * them, and @unsettled is the cost of the multicasts taken from it. Charge that
+ * cost to each entry.
+ */
 void gpe_credit_settle(struct gpe_group *grp)
 {
 	struct gpe_group_credit *gc = &grp->credit;
@@ -847,7 +868,10 @@ static struct gpe_credit *gpe_credit_rx_entry(struct gpe_ctx *ctx, u32 rank,
 	if (!grp)
 		return NULL;
 
-	/* A group that is not opened yet has the ranks of the last epoch. */
+	/*
+	 * Groups enter a new epoch in the order of their ids. One that has not
+	 * done so yet has the ranks of the last epoch.
+	 */
 	if (ctx->opening.active && grp->grp_id > ctx->opening.grp_id)
 		return NULL;
 
@@ -880,6 +904,7 @@ void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 		if (!cr)
 			continue;
 
+		/* For eviction: its idle members, less its busy ones. */
 		cr->idle = in->idle;
 		if (in->kind == GPE_CREDIT_REQUEST)
 			gpe_credit_rx_request(ctx, cr, in);

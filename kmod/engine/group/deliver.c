@@ -15,6 +15,17 @@
  *  4. Discard the rest, which depends on messages outside the cut.
  *
  * No survivor can have delivered a message that is discarded here.
+ *
+ * A stage holds the queues of one view at this node. The cut is the set of
+ * items on which the survivors of an epoch have agreed. An order record is an
+ * item in which the sequencer extends the total order; its sequence number
+ * names it. A safe message is a total message that also waits until all nodes
+ * with members have it. The glue is the module around the engine.
+ *
+ * A vector clock lists, by rank, the stream positions that the sender had
+ * delivered. It has only the entries that changed since that node's previous
+ * one (vclock_dirty), which suffices because its messages are delivered in
+ * order.
  */
 #include "group/deliver.h"
 #include "base/msg.h"
@@ -41,8 +52,9 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 	sender->delivered = gpe_msg_last_seq(msg);
 
 	/*
-	 * A later safe message must wait until all members have this one. If
-	 * it is itself safe, they have it, and all earlier ones of its sender.
+	 * A later safe message must wait until all members have this one, so
+	 * mark its sender as unheld. If it is itself safe, they have it, and
+	 * all earlier ones of its sender.
 	 */
 	if (st->has_safe && msg->level != GPE_SAFE)
 		gpe_set_add(&st->unheld, msg->rank);
@@ -78,8 +90,8 @@ static bool gpe_sole_member_sent(const struct gpe_group *grp,
 
 /*
  * Return true if the sender of @msg has used credit for it at this node.
- * Unicasts to a client and empty declines use none, nor do multicasts at a node
- * that has only clients.
+ * Unicasts to a client and empty declines of a query use none, nor do
+ * multicasts at a node that has only clients.
  */
 static bool gpe_msg_used_credit(const struct gpe_stage *st,
 				const struct gpe_msg *msg)
@@ -173,7 +185,7 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 	gpe_deliver_advance_clocks(ctx, st, msg);
 	gpe_stage_del(st, msg);
 
-	/* It leaves the backlog, unless its stream still keeps it. */
+	/* Its memory stays charged if its stream still keeps it for repairs. */
 	if (list_empty(&msg->seq))
 		gpe_msg_uncharge(ctx, msg);
 

@@ -1,5 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Dispatch: pass the items of each stream, in order, to their stages and handlers. */
+/*
+ * Dispatch: pass the items of each stream, in order, to their stages and
+ * handlers.
+ *
+ * A stage holds the queues of one group view. An item is deferred if it refers
+ * to a directory log entry that this node has not applied; it then blocks its
+ * stream. While the node drains a closed epoch (ctx->draining), that entry
+ * cannot come any more, so the item is skipped. A message is void if all
+ * survivors of the epoch discard it.
+ *
+ * A flush marker from the sequencer ends the views that the log has ended up to
+ * its index. A message of order none is early if it is dispatched ahead of a
+ * gap in its stream.
+ */
 #include "group/dispatch.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -99,8 +112,9 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 
 	if (st) {
 		/*
-		 * A lost marker can void our own message if its view is not
-		 * installed. So report it as stable only after its delivery.
+		 * If the epoch ends without the marker of the previous view,
+		 * our own message can be void although all nodes have it. So it
+		 * is tentative: report it as stable only after its delivery.
 		 */
 		if (!st->installed && msg->rank == ctx->ep.self && msg->buf)
 			msg->tentative = true;
@@ -194,6 +208,7 @@ static enum gpe_verdict gpe_dispatch_marker(struct gpe_ctx *ctx,
 	if (index > ctx->last_index)
 		return GPE_DEFERRED;
 
+	/* The marker has arrived, so FLUSHED need not be repeated. */
 	s->marked_index = max(s->marked_index, index);
 	rgn->flush.repeat_at = 0;
 

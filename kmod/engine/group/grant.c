@@ -8,6 +8,16 @@
  * The last eighth is left for the records that need no credit, such as views.
  * Windows add up to the budget at most, so it is reached only while a node has
  * more than its window. That node is then asked to give back its credit.
+ *
+ * The receive limit is that of the local member with the smallest. Each sending
+ * node has an entry (struct gpe_credit), and a window, which is its share of
+ * half the limit plus a loan while it is busy. A message that exceeds the
+ * window needs the grant, extra credit that only one node per group has at a
+ * time.
+ *
+ * Credit is promised from its advertisement until its message is delivered.
+ * Unread messages are unattributed if no entry counts them, as after their
+ * sender has left. They reduce the credit of all senders.
  */
 #include "group/grant.h"
 #include "base/msg.h"
@@ -567,6 +577,11 @@ void gpe_grant_set_limit(struct gpe_ctx *ctx, struct gpe_ev_limit *ev)
 	}
 }
 
+/*
+ * The balance is the number of local members that mostly wait for messages,
+ * less the number that do not. Other nodes need it to tell a slow consumer from
+ * a group in which all members are saturated.
+ */
 void gpe_grant_set_idle(struct gpe_ctx *ctx, const struct gpe_ev_idle *ev)
 {
 	const struct gpe_local *loc = *ev->handle;

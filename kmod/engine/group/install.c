@@ -6,6 +6,16 @@
  *
  * When an epoch ends, gpe_deliver_stage() empties its stages, and every pending
  * view is installed without further waiting.
+ *
+ * To install a view is to deliver it to the local members, after which its
+ * messages may follow. The previous view ends when its flush marker, an item of
+ * the sequencer, is stable: all nodes of the region have it. A node that is new
+ * in the group was not in that view, and waits for an OPEN item instead. An end
+ * stage has no view, and only reports that this node has left the group.
+ *
+ * The glue is the module around the engine, and grp->host is its object for a
+ * group with local sockets. The output is the bounded list of actions of one
+ * step. A group is dead once it has no members.
  */
 #include "group/install.h"
 #include "base/epoch.h"
@@ -41,7 +51,10 @@ static bool gpe_stage_done(struct gpe_ctx *ctx, struct gpe_stage *st)
 	if (st->n_msgs || !list_empty(&st->open_link))
 		return false;
 
-	/* At the end of an epoch, the cut takes the place of the marker. */
+	/*
+	 * At the end of an epoch, the survivors have agreed on its messages
+	 * (the cut). That takes the place of the marker.
+	 */
 	if (st->epoch_ended)
 		return true;
 
@@ -120,7 +133,10 @@ static bool gpe_group_deliver_rec(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return true;
 }
 
-/* Deliver the node view record of @st, if any. Return false if the output is full. */
+/*
+ * Deliver the record of the new epoch's nodes, if @st has one. Return false if
+ * the output is full.
+ */
 static bool gpe_stage_deliver_nodes(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	if (!st->nodes_rec || !st->grp->host)
@@ -466,6 +482,7 @@ static bool gpe_any_has_view(const struct list_head *locals)
 	return false;
 }
 
+/* Tell the members that the node has lost its quorum or its lease. */
 void gpe_groups_suspend(struct gpe_ctx *ctx)
 {
 	struct gpe_group *first = gpe_group_after(ctx, 0), *grp;

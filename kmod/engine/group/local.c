@@ -1,6 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
  * Local members: lookup by port, and state changes made by the directory log.
+ *
+ * A struct gpe_local is a socket of this node. It is a member, or a client,
+ * which sends to the group but gets no multicasts and is in no view that
+ * programs see. A socket is removed when the log has its leave, and gone once
+ * it has had its last view. The glue is the module around the engine.
+ *
+ * For state transfer, a member is synced when the log says that it has the
+ * group's state. Its version tells how recent its own state is
+ * (group/timeline.c). A bootstrap is the choice of the member from whose state
+ * the group continues when no donor is synced.
  */
 #include "group/local.h"
 #include "base/ctx.h"
@@ -199,6 +209,11 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 		gpe_perm_notify(ctx, grp);
 }
 
+/*
+ * Flush markers do not cover unicasts. So a client leaves only when its
+ * unicasts are acknowledged, or one could arrive after its departure is
+ * reported.
+ */
 bool gpe_local_flushed(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
 	u32 rank;
@@ -287,8 +302,8 @@ void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
 		loc->xfer_state = GPE_LX_SYNCED;
 
 	/*
-	 * A slow consumer may now drop its queue. We do not know how much of
-	 * that it has read, so its version is only partial.
+	 * The coordinator permits a member that reads too slowly to drop its
+	 * queue, and to fetch the state again. The wake-up tells the glue.
 	 */
 	if (reason == GPE_XFER_END_DISCARD &&
 	    loc->xfer_state >= GPE_LX_SYNCED) {
@@ -298,6 +313,10 @@ void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
 	}
 }
 
+/*
+ * The glue is about to drop these members' queues. We do not know how much of
+ * them they have read, so their versions are partial, and rank lower.
+ */
 void gpe_locals_discard(struct gpe_group *grp)
 {
 	struct gpe_local *loc;

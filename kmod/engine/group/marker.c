@@ -12,6 +12,16 @@
  * So a change costs a number of datagrams that is linear in the number of nodes.
  * One marker serves all affected groups. GPE_IT_OPEN tells a node that is new in a
  * view that another node has installed it.
+ *
+ * A region is the set of nodes whose streams carry a group's messages, and its
+ * sequencer also assigns the total order. An item is stable when all nodes of
+ * the region have it. In a small region, the tree is flat: all nodes report to
+ * the sequencer.
+ *
+ * A marker is lost if an epoch ends and no survivor has it. To detect that,
+ * each stage (a view at this node) records its marker dependencies: the log
+ * entries that led to it, with the region and nodes of the views that they
+ * ended.
  */
 #include "group/marker.h"
 #include "base/epoch.h"
@@ -53,7 +63,11 @@ static u64 gpe_flushed_by_items(struct gpe_region *rgn, u64 index)
 	return index;
 }
 
-/* Sequencer: write a marker for what all nodes have flushed. Return false to retry. */
+/*
+ * Sequencer: write a marker for what all nodes have flushed. Return false to
+ * retry. Its own items need no flush, since they precede the marker in its
+ * stream.
+ */
 static bool gpe_marker_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u64 by_tree, by_items, index;
@@ -346,7 +360,10 @@ static bool gpe_marker_lost(const struct gpe_opening *op,
 				     .rank = gpe_sequencer(region) };
 	const struct gpe_cut *cut;
 
-	/* All nodes have finished these views, so promises omit the markers. */
+	/*
+	 * All nodes have finished the views that ended up to the floor, so the
+	 * Paxos promises omit their markers.
+	 */
 	if (index <= op->floor)
 		return false;
 

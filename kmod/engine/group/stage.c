@@ -1,5 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Stages: allocation, hold-back queues, and waits for order records and stability. */
+/*
+ * Stages: allocation, hold-back queues, and waits for order records and
+ * stability.
+ *
+ * A stage is one view of a group at this node, in one epoch. It holds back the
+ * view's messages until their order permits delivery. The stages of a group are
+ * delivered one after the other, oldest first.
+ *
+ * A blocked stage waits on its region, the set of nodes whose streams carry its
+ * messages. It waits for an order record, in which the sequencer extends the
+ * total order, or for all nodes with members to have a stream up to some item.
+ * A stage is closing once a later view is logged, and then also waits for the
+ * sequencer's flush marker.
+ */
 #include "group/stage.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -131,8 +144,10 @@ void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg)
 		st->next_safe = NULL;
 
 	/*
-	 * The stability of a tentative message was withheld from the glue.
-	 * Report it now if the stream has released the message meanwhile.
+	 * A tentative message is one that this node sent before it had
+	 * installed the view. It could still be discarded, so the sender was
+	 * not told of its stability. Report that now if the stream has released
+	 * the message meanwhile.
 	 */
 	if (unlikely(msg->tentative)) {
 		msg->tentative = false;

@@ -2,6 +2,17 @@
 /*
  * The send path. All checks, including flow control, come first. Once a message
  * has its sequence number, it is delivered regardless of what the receivers do.
+ *
+ * A message needs room in the send window of its stream, and credit at each
+ * receiving node (group/credit.c). A multicast uses the stream of the group's
+ * region, and a unicast that of the pair of nodes. Both carry the stamp of the
+ * latest view in the directory, even if that is not installed yet.
+ *
+ * An anycast is a unicast to a member that the engine chooses. A query requests
+ * replies, and a decline is a negative one. A client can send, but is not a
+ * member. A replica is a member that takes part in state transfer, and is
+ * synced once it has the state. The glue, or host, is the module around the
+ * engine.
  */
 #include "group/submit.h"
 #include "base/epoch.h"
@@ -350,7 +361,11 @@ static bool gpe_submit_window(struct gpe_region *rgn,
 	return true;
 }
 
-/* Pass on what the glue knows about the sender's next message, for batching. */
+/*
+ * Pass on what the glue knows about the sender, for batching. It may have
+ * announced more messages. If it has slept, its message should not wait for
+ * others. A pause in which it was preempted does not end a burst.
+ */
 static void gpe_submit_batch_hint(struct gpe_ctx *ctx, struct gpe_region *rgn,
 				  const struct gpe_ev_submit *ev, u32 n_frags)
 {
@@ -552,7 +567,7 @@ static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (block)
 		return gpe_submit_blocked(ctx, grp, ev, block);
 
-	/* Each copy takes a cell. */
+	/* Each copy takes a cell, a block of the pool that the host refills. */
 	if (ctx->pool.n < ev->n_dsts) {
 		ctx->pool.exhausted = true;
 		return -ENOMEM;
@@ -659,9 +674,10 @@ static int gpe_submit_single(struct gpe_ctx *ctx, struct gpe_group *grp,
 			return -EOPNOTSUPP;
 	} else if (grp->state_pending || grp->evicted_dep) {
 		/*
-		 * The multicast would be part of no state ("No state yet"), or
-		 * could follow a marker of which no node has a record ("Lost
-		 * markers").
+		 * The group has donors but no state yet, so the multicast would
+		 * be part of none ("No state yet"). Or so many view changes are
+		 * pending that it could follow a flush marker of which no node
+		 * has a record ("Lost markers").
 		 */
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_VIEW);
 	}

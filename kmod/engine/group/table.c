@@ -1,5 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* The group table: lookup by name and id, lifetime, and wake-up of blocked senders. */
+/*
+ * The group table: lookup by name and id, lifetime, and wake-up of blocked
+ * senders.
+ *
+ * Every node has all groups of the cluster. A group is dead once it has no
+ * members. Its name is free again at once, but it stays in the table until this
+ * node has delivered its remaining views (stages), and its local sockets are
+ * gone.
+ *
+ * The glue is the module around the engine. The backlog is the node's bounded
+ * memory whose release depends on other nodes.
+ */
 #include "group/table.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -223,6 +234,10 @@ void gpe_group_free_batches(struct gpe_ctx *ctx, struct gpe_group *grp)
 	list_del_init(&grp->batch_link);
 }
 
+/*
+ * These records tell members that their node is suspended, or has resumed. They
+ * are allocated ahead, so that lack of memory cannot hide a suspension.
+ */
 bool gpe_group_alloc_quorum_recs(struct gpe_group *grp)
 {
 	if (!grp->suspended_rec)

@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Accounting of unread messages for flow control; see group/credit.c. */
+/*
+ * Accounting of unread messages for flow control; see group/credit.c.
+ *
+ * A struct gpe_unread belongs to a group name, not to a group. A node that
+ * rejoins the cluster frees its groups, but its sockets keep their queues,
+ * which must still limit the senders of the next group of that name. Unread
+ * bytes are attributed if the credit entry of their sender counts them. The
+ * rest reduces the credit of all senders.
+ */
 #include "group/unread.h"
 #include "base/msg.h"
 #include "base/ctx.h"

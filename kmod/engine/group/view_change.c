@@ -1,5 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Group view change: choose the region, create the stage, and flush the previous view. */
+/*
+ * Group view change: choose the region, create the stage, and flush the
+ * previous view.
+ *
+ * A region is a set of nodes with streams to each other, which all groups on
+ * these nodes share. A stage holds the queues of one view at this node. To
+ * flush a view is to make sure that all nodes have its messages, which the
+ * sequencer then states in a marker (group/marker.c). The place of a view is
+ * its nodes and its region in the current epoch.
+ *
+ * A client sends to the group, but is not a member. A change of clients makes a
+ * new stage, with a new stamp for its messages, but programs see the same view
+ * id.
+ */
 #include "group/view_change.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -57,7 +70,8 @@ static void gpe_view_place(struct gpe_ctx *ctx, const struct gpe_view *view,
 
 /*
  * Record that log entry @index has ended a view in region @id. The region can
- * be freed when it has no group, and the floor has reached @index ("Floor").
+ * be freed when it has no group, and @index is at or below the floor, up to
+ * which all nodes have finished the views that have ended ("Floor").
  */
 static void gpe_region_view_ended(struct gpe_ctx *ctx, struct gpe_region_id id,
 				  u64 index)
@@ -133,8 +147,9 @@ static bool gpe_view_is_reported(const struct gpe_ctx *ctx,
 }
 
 /*
- * Fill in gpe_sender.since of @st, which follows @last. That is NULL if this
- * node is new in the group.
+ * Fill in gpe_sender.since of @st, the log index from which flow control counts
+ * for each node. @st follows @last, which is NULL if this node is new in the
+ * group.
  */
 static void gpe_stage_set_since(struct gpe_stage *st, struct gpe_stage *last)
 {
@@ -233,7 +248,9 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	gpe_view_place(ctx, view ? view : grp->latest, &place);
 
-	/* The cut has settled which markers of the closed epoch exist. */
+	/*
+	 * The survivors have agreed on which markers of the closed epoch exist.
+	 */
 	grp->marker_deps.n = 0;
 	grp->evicted_dep = 0;
 

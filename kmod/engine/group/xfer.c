@@ -12,6 +12,16 @@
  *     recipient discards the partial state and returns to step 1.
  *  4. The recipient reports completion, and the coordinator logs GPE_OP_XFER_END.
  *     The recipient can now be a donor.
+ *
+ * A replica is a member that takes part in state transfer, and is synced when
+ * it has the group's state. If no donor is synced or receiving, the coordinator
+ * logs a bootstrap instead of a transfer: the chosen donor resumes its own
+ * state, or founds a new one. That begins a timeline, a new history of the
+ * state. A version is a position on a timeline, and a replica follows the
+ * timeline while it reads all multicasts (group/timeline.c).
+ *
+ * An entry names members by ranges of ports on one node. Validation cancels a
+ * range by giving it an invalid rank.
  */
 #include "group/xfer.h"
 #include "base/epoch.h"
@@ -181,6 +191,11 @@ static void gpe_bootstrap_apply(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_local *loc;
 
 	xfer->timeline = gpe_branch_decode(xfer->ancestors, entry->ident);
+
+	/*
+	 * A standalone state has never been in a cluster. The node that founds
+	 * one sees all its messages, until another node joins.
+	 */
 	xfer->standalone = GPE_XFER_FLAGS(reason) & GPE_BOOTSTRAP_STANDALONE;
 	xfer->seen_all = xfer->standalone && founded;
 
@@ -411,7 +426,10 @@ int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
 			gpe_addr_at(ctx, recipient->rank, recipient->port);
 		rec->donor = gpe_addr_at(ctx, donor->rank, donor->port);
 
-		/* The recipient's hint takes the place of an identity. */
+		/*
+		 * The hint, opaque bytes from the recipient's program for the
+		 * donor's, takes the place of an identity.
+		 */
 		if (rec->kind == GPE_XFER_FROM_DONOR)
 			memcpy(rec->hint, entry->ident, GPE_HINT_LEN);
 
