@@ -24,6 +24,16 @@
  * the vote so that a decided view never waits for a message. Second, there is
  * no stable storage: a restarted node is a new incarnation without a vote
  * (compare Liskov and Cowling, Viewstamped replication revisited, 2012).
+ *
+ * An instance is named by the epoch that it closes (@closing). Its value is the
+ * next node view and the cut, the last item of each stream that belongs to the
+ * closing epoch. A survivor is in both epochs. A newcomer is only in the next
+ * one, and fetches a snapshot of the directory instead of the cut.
+ *
+ * Instance 0 is a formation. It begins a lineage, a sequence of epochs in which
+ * each is decided by the previous one. Its number must exceed formation_floor,
+ * which covers the epochs that were proposed to this node or stored by its
+ * host.
  */
 #include "cluster/acceptor.h"
 #include "base/epoch.h"
@@ -104,6 +114,8 @@ static struct gpe_blob *gpe_promise_build(struct gpe_node *node,
 	/* Count the stream positions first, and then collect them. */
 	if (closing)
 		pr.n_cut = gpe_cut_report(&node->ctx, NULL, 0);
+
+	/* The room of two entries is left for the header of the promise. */
 	if (pr.n_cut > (GPE_BLOB_MAX - pr.value_len) / GPE_LEN(cut) - 2)
 		return NULL;
 	if (pr.n_cut) {
@@ -394,6 +406,7 @@ void gpe_acceptor_check_ready(struct gpe_node *node)
 	gpe_paxos_arm_timer(node);
 }
 
+/* The number means nothing by itself, but changes while the flush advances. */
 u64 gpe_acceptor_progress(const struct gpe_node *node)
 {
 	const struct gpe_proposal *prop = &node->cluster->prop;
@@ -449,6 +462,11 @@ bool gpe_acceptor_flush_stalled(struct gpe_node *node)
 
 /* ---- votes ---- */
 
+/*
+ * A vote waits while a lease that this node has granted to an omitted node may
+ * still run. The vote for a formation also waits for the epoch limit, the
+ * highest epoch that this node is certain to exceed after a restart.
+ */
 bool gpe_acceptor_must_wait(const struct gpe_node *node)
 {
 	return gpe_lease_binds(node) ||

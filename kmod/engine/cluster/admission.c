@@ -7,6 +7,16 @@
  * a change that its proposal would omit.
  *
  * The plan includes the version; see "Rules of protocol versions" in protocol.rst.
+ *
+ * The expected votes are those of the whole cluster, present or not; 0 means
+ * that none are expected, and a split brain is accepted. Survivors stay from
+ * the closing epoch, newcomers are new in the next, and a formation creates the
+ * first epoch of a cluster. All nodes of a view must be a clique, with two-way
+ * links in each pair. A path is one address of a peer, and p->hb is its last
+ * heartbeat.
+ *
+ * A node speaks a range of protocol versions, of which the administrator may
+ * set one. An epoch uses a single version.
  */
 #include "cluster/admission.h"
 #include "base/node.h"
@@ -130,7 +140,11 @@ static bool gpe_admission_try(const struct gpe_node *node,
 			gpe_admission_expect(plan, p->hb.expected, agreed,
 					     votes);
 
-	/* Exactly half of the votes suffices only if two are expected. */
+	/*
+	 * Exactly half of the votes suffices only if two are expected. With
+	 * more, two clusters could come to hold one half each ("Half only of
+	 * two").
+	 */
 	return gpe_majority(votes, plan->expected, plan->expected == 2);
 }
 

@@ -9,6 +9,16 @@
  *
  * A link counts only if the heartbeats of both nodes report it (compare Suresh
  * et al., Rapid, USENIX ATC 2018, where several observers decide).
+ *
+ * A component is a set of nodes that share a view, and the primary one has the
+ * quorum. A path is one address of a peer: p->hb is its last heartbeat,
+ * p->reaches the paths that it reports to receive from, and p->view_rank its
+ * rank in our epoch, if it has one.
+ *
+ * The expected votes are those of the whole cluster. If they are 0, each
+ * partition may continue as a component of its own. When two components meet,
+ * one yields: its nodes leave their view, and join the other as new
+ * incarnations.
  */
 #include "cluster/clique.h"
 #include "base/epoch.h"
@@ -259,7 +269,7 @@ bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 	    node->ctx.now - p->hb.joining_ns < GPE_GATHER_NS)
 		return false;
 
-	/* A node that has left soon after it joined is held off for a while. */
+	/* Flap damping: a node that left soon after it joined is held off. */
 	return node->ctx.now >= p->flap.until;
 }
 

@@ -5,6 +5,16 @@
  * start after a randomized timeout, so that dueling proposers do not livelock.
  * To form a new cluster, the joining and suspended nodes elect a proposer by
  * the same method.
+ *
+ * A clique is a set of nodes with two-way links in each pair. A node is wedged
+ * from its promise until the next epoch, and suspended after it has lost the
+ * quorum. A senior node has a lower rank. A formation is Paxos instance 0,
+ * which creates the first epoch of a cluster, and needs a majority of the
+ * expected votes, those of the whole cluster. If none are expected, each
+ * partition may form a cluster of its own.
+ *
+ * Timeouts include response_max_ns, the largest RTO between any two nodes, so
+ * that they also hold on a slow network.
  */
 #include "cluster/election.h"
 #include "base/epoch.h"
@@ -94,7 +104,11 @@ static bool gpe_admission_due(const struct gpe_node *node)
 
 	gpe_admission_plan(node, reachable, &plan);
 
-	/* While the host stores the newcomers' epochs, another node may lead. */
+	/*
+	 * The next epoch must exceed those that the newcomers know. Until the
+	 * host has stored that number, and so raised the epoch limit, let
+	 * another node lead.
+	 */
 	if (gpe_paths_count(node, &plan.newcomers))
 		return !ep->expected ||
 		       gpe_limit_permits_next(node->ctx.cfg.epoch_limit,
@@ -343,7 +357,10 @@ static bool gpe_is_preferred_leader(const struct gpe_node *node)
 
 /* ---- the next epoch ---- */
 
-/* Return true if the nodes that have left or restarted have taken the quorum. */
+/*
+ * Return true if no quorum is left without the nodes that have sent GOODBYE or
+ * have restarted. Those cannot come back, so the loss is final.
+ */
 static bool gpe_quorum_gone(const struct gpe_node *node)
 {
 	const struct gpe_epoch *ep = &node->ctx.ep;

@@ -2,6 +2,21 @@
 /*
  * Node state machine. "State machines" in protocol.rst shows the states and their
  * transitions.
+ *
+ * A node is JOINING until it is in an epoch, an agreed view of the nodes, and
+ * then NORMAL. It is WEDGED from a Paxos promise until the next epoch, and
+ * SUSPENDED without a quorum. Its members are also suspended whenever it has no
+ * lease from a quorum (ctx.suspended), in any state. To rejoin is to drop the
+ * epoch, and to be JOINING under a new incarnation.
+ *
+ * A Paxos instance is named by the epoch that it closes (@closing). Instance 0,
+ * a formation, creates the first epoch of a cluster. A survivor is in the
+ * closing epoch and the next, and must hold the cut, the agreed end of each
+ * stream. A newcomer is only in the next.
+ *
+ * A bearer is a local UDP address. A node that was never configured for a
+ * cluster (!cfg.clustered) is standalone: it forms a view alone. The expected
+ * votes are those of the whole cluster; with 0, each partition may continue.
  */
 #include "cluster/fsm.h"
 #include "base/epoch.h"
@@ -95,6 +110,8 @@ static void gpe_cluster_reset(struct gpe_node *node)
 static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye)
 {
 	node->max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
+
+	/* Remember the votes of the last view that was no minority. */
 	node->primary_votes = node->ctx.ep.minority_of;
 	if (!node->primary_votes)
 		node->primary_votes =
@@ -413,6 +430,10 @@ out:
 
 /* ---- catching up, and split brain ---- */
 
+/*
+ * The node at @path is in a later epoch without this node, and no longer has
+ * the decision of instance @closing.
+ */
 void gpe_cluster_rx_gone(struct gpe_node *node, u16 path, u64 closing)
 {
 	const struct gpe_path *p = &node->path[path];
@@ -545,8 +566,10 @@ static void gpe_cluster_id_refused(struct gpe_node *node)
 }
 
 /*
- * Continue as after a restart: the promises and grants that this incarnation has
- * made since the snapshot are forgotten, and so are the packets that it has seen.
+ * A peer has shown that this machine was restored from a snapshot of its
+ * memory. Continue as after a restart: the promises and lease grants that this
+ * incarnation has made since the snapshot are forgotten, and so are the packets
+ * that it has seen.
  */
 static void gpe_cluster_rolled_back(struct gpe_node *node)
 {
@@ -557,7 +580,10 @@ static void gpe_cluster_rolled_back(struct gpe_node *node)
 
 /* ---- events and timers ---- */
 
-/* Return true if this node is expelled, and leave its view when that begins. */
+/*
+ * Return true if the administrator has expelled this host from all views, and
+ * leave the view when that begins.
+ */
 static bool gpe_cluster_check_expelled(struct gpe_node *node)
 {
 	bool expelled = gpe_host_expelled(node, node->ctx.cfg.host);
@@ -761,7 +787,10 @@ void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 	bool first_added = !node->n_bearers && ev->count;
 	bool last_removed = node->n_bearers && !ev->count;
 
-	/* A node that accepts plain packets keeps secure data off the network. */
+	/*
+	 * A node that accepts plain (unencrypted) packets must keep the data of
+	 * secure groups off the network.
+	 */
 	gpe_secure_poll(&node->ctx);
 	if (first_added && !node->ctx.keys.no_plain &&
 	    gpe_secure_held(&node->ctx)) {
@@ -844,8 +873,8 @@ static void gpe_cfg_apply(struct gpe_node *node, const struct gpe_cfg *cfg)
 		node->ctx.cfg.clustered = true;
 
 	/*
-	 * The floor stands for the epochs that a restart has made the node
-	 * forget.
+	 * The epoch floor comes from stable storage, and stands for the epochs
+	 * that a restart has made the node forget.
 	 */
 	node->max_epoch = max(node->max_epoch, cfg->epoch_floor);
 	node->formation_floor = max(node->formation_floor, cfg->epoch_floor);

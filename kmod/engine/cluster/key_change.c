@@ -7,6 +7,12 @@
  * Each node announces before it probes. So of two conflicting steps at least one
  * sees the other, as in Dekker's mutual exclusion. The join of a secure group is
  * ordered against the addition of the key none in the same way.
+ *
+ * A node accepts several keys (ADD, DEL), and uses one of them to send (USE).
+ * The key none, with id 0, stands for plain packets, which are neither
+ * encrypted nor authenticated. A secure group may exist only among nodes that
+ * refuse these. A step in this file is a change of keys, not a step of the
+ * engine.
  */
 #include "cluster/key_change.h"
 #include "stream/region.h"
@@ -20,8 +26,9 @@
 #define GPE_KEY_QUIET_NS (1000 * GPE_MS)
 
 /*
- * Return 0 if the node with @k permits @step, else -EAGAIN or -EBUSY. Of two
- * conflicting steps one fails, so that the other can wait for it.
+ * Return 0 if the node that has reported the keys @k permits @step, -EAGAIN to
+ * wait, or -EBUSY to fail. Of two conflicting steps one fails, so that the
+ * other can wait for it.
  */
 static int gpe_step_check(const struct gpe_node *node,
 			  const struct gpe_key_step *step,

@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Helpers shared by the Paxos roles: blobs, backoff and the decision cache. */
+/*
+ * Helpers shared by the Paxos roles: blobs, backoff and the decision cache.
+ *
+ * A blob is an encoded promise, value or directory snapshot, which may exceed
+ * one packet. An instance is named by the epoch that it closes (@closing). Its
+ * decision is cached for the nodes that have missed it. The response time is
+ * the largest RTO between any two nodes.
+ */
 #include "cluster/paxos.h"
 #include "base/epoch.h"
 #include "base/node.h"
@@ -152,6 +159,11 @@ bool gpe_decision_send(struct gpe_node *node, u16 path, u64 closing)
 	return true;
 }
 
+/*
+ * The gap of GPE_EPOCH_SPREAD leaves room for successors of the highest known
+ * epoch that this node has missed. The random offset separates clusters that
+ * form at equal clock readings.
+ */
 u64 gpe_first_epoch(struct gpe_node *node)
 {
 	return max(node->max_epoch + GPE_EPOCH_SPREAD, gpe_wall(node)) +

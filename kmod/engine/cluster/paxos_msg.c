@@ -15,6 +15,12 @@
  *
  * Packets are queued as bits of a per-path mask and built from the current
  * state at transmit time, so an obsolete packet is never sent.
+ *
+ * An instance is named by the epoch that it closes (@closing); instance 0, a
+ * formation, starts a new cluster. Between PROMISE and ACCEPT comes the flush:
+ * PROPOSE announces the value, and a node replies READY with GPE_VF_DONE once
+ * it has the messages or the snapshot that it needs to enter that view. INSTALL
+ * announces the decision. A path is one address of a peer.
  */
 #include "cluster/paxos_msg.h"
 #include "base/node.h"
@@ -508,6 +514,8 @@ static bool gpe_send_acceptor(struct gpe_node *node, u32 path, u32 what)
 	if (what == GPE_DUE_NACK) {
 		v.ballot = peer->nack;
 		v.flags = GPE_VF_NAK;
+
+		/* Tell the proposer which ballot number it has to exceed. */
 		v.nonce = acc->promised.nr;
 		return gpe_paxos_send(node, path, GPE_PK_PROMISE, &v);
 	}
@@ -535,6 +543,7 @@ static bool gpe_send_ready(struct gpe_node *node, u32 path)
 	if (!prop->blob || prop->path != path)
 		return true;
 
+	/* Until it is done, report progress, so that the ballot goes on. */
 	if (prop->ready)
 		v.flags = GPE_VF_DONE;
 	else

@@ -8,6 +8,16 @@
  * Cut: for each stream, the longest prefix that any survivor holds. That
  * survivor becomes the holder, from which the others fetch missing items. Each
  * promise is merged into the cut as it arrives, so that no step handles them all.
+ *
+ * Survivors are in the closing epoch and in the next, and newcomers only in the
+ * next. A formation has no closing epoch, and starts a new cluster. A region is
+ * a set of nodes, each with a stream to the others. The cut also lists the
+ * early messages, which some survivor has delivered ahead of a gap in their
+ * stream.
+ *
+ * The expected votes are those of the whole cluster; with 0, each partition may
+ * continue. A node's epoch limit is the highest epoch that it is certain to
+ * exceed after a restart.
  */
 #include "cluster/proposal.h"
 #include "base/epoch.h"
@@ -125,7 +135,10 @@ static void gpe_newcomers_forget(struct gpe_node *node)
 
 /* ---- the cut ---- */
 
-/* Return true if @a holds more of its stream than @b; else the lower holder wins. */
+/*
+ * Return true if @a holds more of its stream than @b, or else a later flush
+ * marker. In a tie, the holder with the lower rank wins.
+ */
 static bool gpe_cut_better(const struct gpe_cut *a, const struct gpe_cut *b)
 {
 	if (a->seq != b->seq)
@@ -357,8 +370,9 @@ static int gpe_propose_regular(struct gpe_node *node)
 }
 
 /*
- * Return the votes of the last primary component if @val is a minority of it,
- * else 0.
+ * Return the votes of the last view that had a majority if @val is a minority
+ * of it, else 0. Programs learn from this which side of a partition they are
+ * on.
  */
 static u32 gpe_minority_of(const struct gpe_node *node,
 			   const struct gpe_value *val)

@@ -26,6 +26,13 @@
  *
  * The low 16 bits of a ballot number are random, because a restarted node has
  * forgotten its ballots and must not reuse a number.
+ *
+ * An instance is named by the epoch that it closes (@closing), which is 0 for a
+ * formation. The voters are all nodes that the ballot addresses. Incumbents are
+ * those of the closing epoch, which vote whether or not the proposal includes
+ * them. Newcomers only take part in the flush. The cut is the last item of each
+ * stream that belongs to the closing epoch. The expected votes are those of the
+ * whole cluster.
  */
 #include "cluster/proposer.h"
 #include "base/epoch.h"
@@ -153,8 +160,9 @@ static u32 gpe_voter_request(const struct gpe_proposer *proposer,
 		return voter->included && !voter->ready ? GPE_DUE_PROPOSE : 0;
 
 	/*
-	 * Newcomers have no vote. Nodes that the proposal omits do, and ACCEPT
-	 * also tells them to release their grantors.
+	 * Newcomers have no vote. Nodes that the proposal omits do. ACCEPT also
+	 * tells them to give up their leases, for whose end the other votes
+	 * would have to wait.
 	 */
 	if (voter->accepted || (proposer->closing && !voter->incumbent))
 		return 0;
@@ -290,7 +298,10 @@ static void gpe_vote_check(struct gpe_node *node)
 	}
 }
 
-/* Cast this node's own vote, unless it still has to wait. */
+/*
+ * Cast this node's own vote, unless it still has to wait: for a lease that it
+ * has granted to end, or for its host to store the epoch number.
+ */
 static void gpe_vote_own(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
