@@ -1,5 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* The coordinator's writing of the directory log: batching and rate limit. */
+/*
+ * The coordinator's writing of the directory log: batching and rate limit.
+ *
+ * The coordinator is the most senior node, and the only writer of the log,
+ * which all nodes apply to their table of groups. Each entry that adds or
+ * removes members costs a view. So the requests of one kind for one group are
+ * collected in a batch, an entry that is not written yet. Otherwise the exit of
+ * a process with thousands of sockets would cause as many views.
+ *
+ * An entry lists members as ranges of consecutive ports on one node; @extra
+ * counts the ports after the first. An identity describes a member's process.
+ * GPE_OP_CONNECT adds clients, which send to a group without being members.
+ */
 #include "directory/batch.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -90,7 +102,10 @@ static bool gpe_batch_put(struct gpe_log_entry *entry,
 	u32 new_ident_len = 0;
 	u32 size;
 
-	/* Members of one process share its identity; see gpe_log_ident(). */
+	/*
+	 * Members of one process share its identity. The high byte of the
+	 * reason is its offset plus 1; see gpe_log_ident().
+	 */
 	if (ident && ident[0]) {
 		u32 at = gpe_batch_find_ident(entry, ident);
 
@@ -120,6 +135,7 @@ bool gpe_log_create_group(struct gpe_node *node, const struct gpe_request *req,
 {
 	struct gpe_log_entry entry = { .op = GPE_OP_JOIN, .props = req->props };
 
+	/* Count from the epoch number, to avoid the ids of earlier clusters. */
 	if (!node->ctx.groups.next_grp_id)
 		node->ctx.groups.next_grp_id = node->ctx.ep.epoch;
 
@@ -246,8 +262,10 @@ static struct gpe_group *gpe_batch_first(const struct list_head *list)
 }
 
 /*
- * Return true if the batch of @grp waits until its last change is stable, so that
- * concurrent requests share a view. An ACK or a timeout of the log ends the wait.
+ * Return true if the batch of @grp waits until all nodes have its last change,
+ * so that concurrent requests share a view. An ACK or a timeout of the log ends
+ * the wait. The stamp of a view has its log index, which is also the sequence
+ * number of its entry in the stream.
  */
 static bool gpe_batch_waits(struct gpe_ctx *ctx, const struct gpe_group *grp)
 {

@@ -5,6 +5,18 @@
  * state, or founds a new one if it has none. The choice must wait for every
  * donor that could have a better version: see V14, and the rules "Absent donors",
  * "Barrier" and "All versions" in kmod/docs/protocol.rst.
+ *
+ * A donor is a member that offers its state to others, and is synced if it has
+ * the group's current state. Its version tells how recent its state is
+ * (group/timeline.c). A donor is absent once a node view has removed its node;
+ * the directory keeps a record of that. A wildcard is a record without a name
+ * hash. It stands for donors on any absent node, of all groups of one user, or
+ * of all users if its uid is GPE_NOBODY.
+ *
+ * The barrier is a log entry which states that the members of all nodes of this
+ * epoch have rejoined their groups. Only then are the records of these nodes
+ * dropped, or the choice could precede the join of a returning donor. The
+ * administrator can have all records forgotten, which forces the barrier.
  */
 #include "directory/bootstrap.h"
 #include "base/epoch.h"
@@ -238,6 +250,7 @@ bool gpe_barrier_request(struct gpe_node *node, u32 rank, bool forget)
 	if (!gpe_set_empty(barrier->missing) || !node->dir.absent.n)
 		return true;
 
+	/* The entry names no group, so that field carries the result. */
 	entry.grp_id = gpe_barrier_result(node);
 	return gpe_log_write(node, &entry);
 }
@@ -298,7 +311,7 @@ static bool gpe_bootstrap_prefers(const struct gpe_xfer_req *a,
 
 	/*
 	 * Of equal versions, prefer a program that is ready, then the senior
-	 * node.
+	 * node. A passive request only reports a version.
 	 */
 	if (a_ready != b_ready)
 		return a_ready;
@@ -342,7 +355,11 @@ const struct gpe_xfer_req *gpe_bootstrap_choose(struct gpe_node *node,
 	*flags = absent ? GPE_BOOTSTRAP_FORCED : 0;
 	if (alone && (ver->standalone || !ver->history[0].id))
 		*flags |= GPE_BOOTSTRAP_STANDALONE;
-	/* A partial version is not known to supersede any other. */
+	/*
+	 * Begin a timeline, a new history of the state. A partial version,
+	 * whose member has dropped unread messages, is not known to supersede
+	 * any other. So its timeline gets no ancestors.
+	 */
 	entry->ident_len =
 		gpe_branch_encode(entry->ident, gpe_random64(&node->ctx),
 				  ver->partial ? NULL : ver->history);

@@ -6,6 +6,16 @@
  * Until all groups are open, the node dispatches no items, refuses sends, sends
  * no requests and delivers no views. It sends heartbeats as a node of the epoch
  * but promises no ballot, so a further epoch change has to wait.
+ *
+ * An epoch is one agreed view of the nodes. A node that continues in the next
+ * one closes it: it drains each stream up to the cut, the agreed last item, and
+ * keeps its groups. A node that cannot continue drops it: it frees all groups,
+ * and its sockets join them again. To open a group is to give it the ranks of
+ * the new epoch, and a view without the members of departed nodes.
+ *
+ * A region is a set of nodes with streams to each other, and lasts for one
+ * epoch at most. A stage holds the undelivered messages of one view, and can
+ * outlast the epoch.
  */
 #include "directory/epoch_change.h"
 #include "base/epoch.h"
@@ -100,8 +110,9 @@ static void gpe_stream_drain(struct gpe_node *node, struct gpe_region *rgn,
 		gpe_dispatch_stream(ctx, rgn, s);
 
 	/*
-	 * Beyond the prefix, the cut has the messages that a survivor has
-	 * delivered early. All others are void.
+	 * Beyond the prefix, the cut has the unordered messages that a survivor
+	 * has delivered early, ahead of a gap. All others are void: no survivor
+	 * delivers them.
 	 */
 	for (msg = gpe_msg_first(s); msg; msg = next) {
 		next = gpe_msg_next(s, msg);
@@ -228,8 +239,10 @@ void gpe_epoch_drop(struct gpe_node *node)
 	struct gpe_group *grp;
 
 	/*
-	 * Without a directory, any absent node may have donors of any group. A
-	 * snapshot replaces this wildcard; after a formation it stays.
+	 * Without a directory, any absent node may have donors, and so the
+	 * latest state, of any group. This wildcard record makes the groups
+	 * wait for such nodes. A snapshot replaces it; if this node helps to
+	 * form a new cluster instead, it stays.
 	 */
 	node->dir.absent.donor[0] = (struct gpe_absent_donor){
 		.node = GPE_ANY_NODE,
@@ -311,7 +324,10 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 		if (loc->perm_req)
 			loc->perm_req->sent = false;
 
-		/* The request that released the last donor may be lost. */
+		/*
+		 * The request that told the directory that this member has
+		 * given up its state or transfer may be lost.
+		 */
 		loc->req_flags |= GPE_REQ_RELEASE;
 		if (loc->xfer_state == GPE_LX_DONE_SENT)
 			loc->xfer_state = GPE_LX_DONE_DUE;

@@ -7,6 +7,16 @@
  *	request --> the group's batch --> log entry k --> view (epoch, k)
  *
  * batch.c collects the requests; see "Batching" in kmod/docs/protocol.rst.
+ *
+ * The directory is the table of all groups, and the coordinator is the most
+ * senior node. An entry lists ranges of consecutive ports on one node; @extra
+ * counts the ports after the first. A range is cancelled by setting its rank to
+ * GPE_NO_RANK.
+ *
+ * The participants of a view are its members and its clients, which only send
+ * to the group. (epoch, k) is the view's stamp, which messages carry. Programs
+ * see its id, which stays the same if only clients change. A replica is a
+ * member that takes part in state transfer.
  */
 #include "directory/log.h"
 #include "base/epoch.h"
@@ -492,7 +502,10 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 		return 0;
 	}
 
-	/* The quotas count the latest view, whichever that is at the end. */
+	/*
+	 * The quotas count the latest view. Take it out now, and add the one
+	 * that is the latest at the end, even after a failure.
+	 */
 	gpe_quota_count(node, grp->latest, -1);
 
 	/*
@@ -563,7 +576,11 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 	bool created;
 	int ret;
 
-	/* A barrier or floor names no group. gpe_log_floor() applies the floor. */
+	/*
+	 * A barrier or floor names no group. A barrier states that the members
+	 * of all nodes have rejoined, and has its result in place of a group
+	 * id. gpe_log_floor() applies the floor.
+	 */
 	if (entry->op == GPE_OP_BARRIER)
 		gpe_barrier_apply(node, entry->grp_id);
 	if (entry->op >= GPE_OP_BARRIER)
@@ -600,7 +617,11 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 
 /* ---- sources of entries: the log stream and snapshots ---- */
 
-/* After an entry with @op: raise the floor, and begin the wait for the next one. */
+/*
+ * After an entry with @op: raise the floor, and begin the wait for the next
+ * one. The floor is a log index up to which all nodes have finished the views
+ * that have ended.
+ */
 static void gpe_log_floor(struct gpe_node *node, u8 op)
 {
 	struct gpe_floor *floor = &node->dir.floor;

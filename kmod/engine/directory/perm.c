@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Changing the owner or mode of a group, and eviction; see directory/perm.h. */
+/*
+ * Changing the owner or mode of a group, and eviction; see directory/perm.h.
+ *
+ * The coordinator, which writes the directory log, checks each request. If the
+ * requester's node did, a former owner could undo a change made by root. The
+ * reason field of a request holds the GPE_PERM_* bits of what is to change, and
+ * a serial number that matches the result to the request. In the log entry, the
+ * first range is the requester, and the second is the victim of an eviction.
+ */
 #include "directory/perm.h"
 #include "gpe_info.h"
 #include "base/msg.h"

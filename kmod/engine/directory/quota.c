@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Per-node quotas for groups and members in the directory; see directory/quota.h. */
+/*
+ * Per-node quotas for groups and members in the directory; see
+ * directory/quota.h.
+ *
+ * Every node stores the whole directory, so one node must not fill it. A node
+ * may add a group or member only while it holds fewer than GPE_QUOTA_FACTOR
+ * times the free slots, which leaves room for the others. Clients count as
+ * members. Only the coordinator, which admits the joins, keeps the counts.
+ */
 #include "directory/quota.h"
 #include "base/epoch.h"
 
@@ -24,7 +32,7 @@ void gpe_quota_count(struct gpe_node *node, const struct gpe_view *view, int by)
 		if (rank < 0)
 			continue;
 
-		/* The first participant is the most senior member. */
+		/* A group is charged to the node of its most senior member. */
 		if (!i)
 			quotas->node[rank].groups += by;
 		quotas->node[rank].members += by;
