@@ -1,5 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Serialisation of events and hashing of actions; gpe_capture.h has the format. */
+/*
+ * Serialisation of events and hashing of actions; gpe_capture.h has the format.
+ *
+ * The engine is deterministic: in each step it takes one event, and returns
+ * actions. A capture records the events of a node, so that the simulator can
+ * replay them, and a hash of each step's results, which shows where a replay
+ * diverges. Addresses differ in a replay. So events are stored without
+ * pointers, and the host's groups and sockets (cookies) are hashed through
+ * struct gpe_capture_names.
+ */
 #include "gpe_capture.h"
 #include "group/local.h"
 #include "wire/item.h"

@@ -1,5 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Read-only access to a node's state, peers, groups and counters. */
+/*
+ * Read-only access to a node's state, peers, groups and counters.
+ *
+ * A path is one address of a peer, p->hb is its last heartbeat, and a bearer is
+ * a local address. The expected votes are those of the whole cluster, of which
+ * a quorum needs a majority; with 0, each partition may continue. A node
+ * without a lease from a quorum suspends its members.
+ *
+ * A replica is a member that takes part in state transfer. It is synced if it
+ * has the group's state, and a donor if it may send that to others.
+ */
 #include "gpe_info.h"
 #include "base/node.h"
 #include "detect/expel.h"
@@ -250,7 +260,11 @@ bool gpe_idle_counts(const struct gpe_local *loc)
 {
 	const struct gpe_group *grp = loc->grp;
 
-	/* If a reader counted, it could have a writer evicted. */
+	/*
+	 * The counts of idle and busy members decide whether a slow consumer is
+	 * evicted. If a member without write access counted, it could have a
+	 * writer evicted.
+	 */
 	if (!grp || !(loc->access & GPE_MAY_WRITE))
 		return false;
 
@@ -302,6 +316,7 @@ static void gpe_peer_fill_claims(const struct gpe_node *node,
 				 const struct gpe_path *p,
 				 struct gpe_peer_info *info)
 {
+	/* Its response to a challenge has proved that the node is alive. */
 	bool verified = node->ctx.now < p->proof.expires_ns;
 
 	if (p->up) {
