@@ -3,6 +3,18 @@
  * Turn the pending changes of a model into netlink requests. Whatever can be checked is
  * checked before the first request, and the order of the requests disturbs a running
  * cluster least.
+ *
+ * The model (model.c) lists endpoints, each kept, new or deleted: the bearers,
+ * which are this node's UDP addresses, and the peers, which are those of other
+ * nodes. Aliases are addresses of one node, and share its vote. Its statements
+ * are one command, a batch of changes, or the whole configuration of a restore.
+ * Plain packets are not encrypted, and count as the key "none".
+ *
+ * A name without an address has a placeholder in its stead. A bearer is late if
+ * it could not be added, as at boot before its network is up, and is tried
+ * again. The run state is a record under /run of the names and the late
+ * bearers, which the kernel does not keep. The stamp tells the toolkit that the
+ * configuration file permits a standalone node, a cluster of its own (file.c).
  */
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Checks of a configuration as a whole: its lines against each other, and its votes. */
+/*
+ * Checks of a configuration as a whole: its lines against each other, and its
+ * votes.
+ *
+ * The expected votes are those of the whole cluster, of which a quorum needs a
+ * majority. Unless they are set, a node counts one for itself and for each node
+ * among its peers. That count is too low if a node's weight, its own votes, is
+ * more than 1. A standalone node is a cluster of its own, and a bearer is a
+ * local UDP address.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/param.h>

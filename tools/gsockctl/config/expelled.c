@@ -7,6 +7,11 @@
  *	expelled|readmitted HOST STAMP
  *
  * The stamp of an expulsion is odd, and that of a readmission is even.
+ *
+ * An expulsion is an operator's decision to keep a host out of the cluster. Of
+ * two decisions about one host, that with the higher stamp wins. So
+ * readmissions are stored too, or an old expulsion could return from another
+ * node.
  */
 #include <errno.h>
 #include <inttypes.h>

@@ -7,6 +7,9 @@
  * loads the module with a suspended node. If the module was loaded earlier or in
  * another way, the node is standalone. The toolkit then refuses to run unless it finds
  * a stamp, by which gsockctl vouches that this version of the file describes no cluster.
+ *
+ * A standalone node is a cluster of its own. It would grant locks that the real
+ * cluster grants too, whereas a suspended node grants nothing.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -4,6 +4,11 @@
  * the model, and only then changes the kernel. If the kernel rejects a change, the
  * earlier ones are rolled back by restoring the text that "save" would have printed.
  * A command such as "peer add" is a transaction of one statement.
+ *
+ * A batch is a file of changes, and a restore replaces the whole configuration.
+ * At boot, a restore may leave out a name that does not resolve, or a bearer (a
+ * local UDP address) whose network is down; transact_retry() makes up for that.
+ * A standalone node is a cluster of its own.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Run all checks of "gsockctl status", and explain missing votes that none of them does. */
+/*
+ * Run all checks of "gsockctl status", and explain missing votes that none of
+ * them does.
+ *
+ * A snapshot is the kernel's records at one time. The checks turn it into
+ * problems, and into notes on conditions that may be intended. The quorum base
+ * is the number of votes of which a quorum needs a majority. A fault is the
+ * kernel's record of why a node was lost, and a bearer is a local UDP address.
+ */
 #include <string.h>
 #include <sys/param.h>
 #include "diagnose/diagnose.h"

@@ -1,5 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Checks of a group: state transfer and slow consumers. */
+/*
+ * Checks of a group: state transfer and slow consumers.
+ *
+ * A replica is a member that keeps the group's state, and a donor sends that
+ * state to a recipient that lacks it. A donor is synced if it has the current
+ * state. If none is, the group resumes an old state or founds a new one, but
+ * first waits for absent nodes that may have a later one. A replica is in
+ * conflict if its state has updates that the group's lacks. A slow consumer is
+ * a member whose unread messages block the senders.
+ */
 #include <stdio.h>
 #include "diagnose/group.h"
 #include "diagnose/util.h"

@@ -1,5 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Checks of encryption: the keys of the cluster, and whether they survive a reboot. */
+/*
+ * Checks of encryption: the keys of the cluster, and whether they survive a
+ * reboot.
+ *
+ * A node sends with one key, and accepts all keys of its set. Plain packets,
+ * which are not encrypted, count as the key GSOCK_KEY_NONE. The keyring has the
+ * sets of the nodes, with this node's first. In a model of the saved file,
+ * "keys.from" is the running set, and "keys.to" the one that a reboot would
+ * restore. A node without a bearer, a local UDP address, sends nothing.
+ */
 #include <stdlib.h>
 #include "diagnose/key.h"
 #include "config/file.h"

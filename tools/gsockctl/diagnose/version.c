@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Checks of protocol versions: nodes that are refused, and unfinished upgrades. */
+/*
+ * Checks of protocol versions: nodes that are refused, and unfinished upgrades.
+ *
+ * A node speaks a range of versions, from "min" to "max". Its view uses one,
+ * "decided", which all nodes of the view speak. The operator can hold that down
+ * with the setting "set", which is 0 for auto, so that a rollback stays
+ * possible.
+ */
 #include <sys/param.h>
 #include "diagnose/version.h"
 #include "diagnose/util.h"
