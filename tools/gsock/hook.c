@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Run a shell command in the background; see hook.h. */
+/*
+ * Run a shell command in the background; see hook.h.
+ *
+ * A hook is a command of the user that gets data on its standard input, such as
+ * a step of a transaction. Its supervisor is a child of gsock that waits for
+ * it.
+ */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>

@@ -1,5 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Run a command so that none of its processes outlives gsock; see job.h. */
+/*
+ * Run a command so that none of its processes outlives gsock; see job.h.
+ *
+ * The job is the command with all its descendants. The front is the process
+ * that the user has started, and has the event loop. Its child, the supervisor,
+ * starts the command. Each is a subreaper and kills the job if the other dies,
+ * since the death of a single process would release the locks while the job
+ * runs on (L3 in toolkit.rst).
+ *
+ * The tether is a socket pair whose one end the job inherits. The lock sockets
+ * are in flight in it, so they stay open for as long as the job runs. The grace
+ * time is that from SIGTERM to SIGKILL. A helper is a further child of the
+ * front, such as a health check.
+ */
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>

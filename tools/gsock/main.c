@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Check the command line, and run the verb that it names. */
+/*
+ * Check the command line, and run the verb that it names.
+ *
+ * A command is "gsock NOUN VERB ...". Each noun, such as lock, has a file in
+ * cmd/, whose NOUN() places it in the linker section between __start_nouns and
+ * __stop_nouns.
+ */
 #include <fcntl.h>
 #include <pwd.h>
 #include <sqlite3.h>

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The output of "gsock store metrics". */
+/*
+ * The output of "gsock store metrics".
+ *
+ * @status is the JSON object of "gsock store status", or NULL. A voter is a
+ * replica that counts for a majority, and a spare only has a copy.
+ */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

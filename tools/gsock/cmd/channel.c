@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsock channel: send the lines of standard input, and print the messages that are delivered. */
+/*
+ * gsock channel: send the lines of standard input, and print the messages that
+ * are delivered.
+ *
+ * A channel's type is a flow program that defines its guarantees. With a type
+ * that has votes, each member votes on each message, which is then delivered or
+ * aborted. A gap is the event that this member was cut off, and has missed
+ * messages.
+ */
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>

@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsock commit: a change on all hosts or on none; see gsock-commit(1). */
+/*
+ * gsock commit: a change on all hosts or on none; see gsock-commit(1).
+ *
+ * A participant runs a hook, a shell command of the user, to prepare, commit or
+ * abort each transaction. It is blocked if it has voted yes, and can learn the
+ * outcome only after a missing participant has returned; resolve then forces
+ * one.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>

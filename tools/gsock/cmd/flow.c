@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsock flow: the verbs, loading a program, and reporting its errors. */
+/*
+ * gsock flow: the verbs, loading a program, and reporting its errors.
+ *
+ * A program's ports are its inputs and outputs. Their qualifiers are promises
+ * that the compiler proves: "same" at all members, "up" for never falling, and
+ * "s-up" for both. See gsock-flow(7).
+ */
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>

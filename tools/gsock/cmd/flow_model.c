@@ -4,6 +4,13 @@
  *
  * The group is a log of views and multicasts, which each member reads at its own pace.
  * A unicast may overtake the log, but not the view in which it was sent.
+ *
+ * A script is a list of actions: joins, crashes and changes of inputs. The
+ * members run the real protocol of rounds, each of which combines their inputs
+ * and raises the version. A member is fresh once it has read the result of a
+ * round. An execution lasts from the initial values until no member is fresh.
+ * The timeline is the table of events that the user is shown. The rules F1 to
+ * F10 are in experimental.rst.
  */
 #include <err.h>
 #include <inttypes.h>

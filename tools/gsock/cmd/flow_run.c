@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsock flow run: inputs come from the arguments and standard input, outputs are printed. */
+/*
+ * gsock flow run: inputs come from the arguments and standard input, outputs
+ * are printed.
+ *
+ * A port is an input or an output of the program. An execution is one run of
+ * the program from its initial values, and is named by the view in which it
+ * began. Another begins if all members that had its values are gone, so that
+ * even an "up" output can then fall.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>

@@ -2,6 +2,12 @@
 /*
  * Generate random scripts, and shrink those that fail. Each script has a size, values
  * and rates of its own (swarm testing; Groce et al., ISSTA 2012).
+ *
+ * A script is a list of joins, crashes and changes of inputs, which
+ * flow_model.c runs. A slot is a place for one member at a time. After each
+ * action, messages are delivered until none is left (MODEL_SETTLE), or only
+ * some of them, so that the next action overlaps a round. An order of 0
+ * delivers them in a fixed order, and any other seeds a random one.
  */
 #include "cmd/flow_model.h"
 
@@ -83,7 +89,10 @@ static void scan(struct search *s, const struct flow_expr *e)
 	scan(s, e->b);
 }
 
-/* Choose what inputs are set to: 1 to 3, then 0, then what matters to the program. */
+/*
+ * Choose what inputs are set to, the simplest first: 1 to 3, then 0, then what
+ * matters to the program, and last -1.
+ */
 static void collect_numbers(struct search *s)
 {
 	const struct flow *f;

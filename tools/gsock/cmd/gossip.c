@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsock gossip: contribute values and offers to a gossip group, and read them anywhere. */
+/*
+ * gsock gossip: contribute values and offers to a gossip group, and read them
+ * anywhere.
+ *
+ * An offer is a name with a text, by which others can find this member. Members
+ * gossip once in each round, and an epoch is the rounds that compute one
+ * result. get and find are only clients of the group.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -14,7 +21,10 @@
 #include <gsock/gossip.h>
 #include "cmd.h"
 
-/* The defaults of --timeout. With rounds of a second, an epoch is shorter than the first. */
+/*
+ * The defaults of --timeout. With rounds of a second, GET_MS is longer than an
+ * epoch, and so suffices for the first result of a new group.
+ */
 #define GET_MS 60000
 #define FIND_MS 3000
 /* After this time a command says what it waits for. */

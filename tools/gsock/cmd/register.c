@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsock register: serve, read and write the registers of a memory. */
+/*
+ * gsock register: serve, read and write the registers of a memory.
+ *
+ * A memory is a named set of registers that its servers keep in RAM. A replica
+ * is a server that holds registers, and the others are spares. Each server
+ * replies to a probe with its report, which has its role and what it waits for.
+ * To hand over is to pass the registers on before stopping.
+ */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>

@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsock service: announce a command as an instance of a service, and find instances. */
+/*
+ * gsock service: announce a command as an instance of a service, and find
+ * instances.
+ *
+ * The job is the command with all its descendants (job.c). With --check, the
+ * instance is listed only for a time to live (TTL) after each success of that
+ * script, so that a command which hangs disappears from the list.
+ */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>

@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsock store: run and administer the replicas of a store; see gsock-store(1). */
+/*
+ * gsock store: run and administer the replicas of a store; see gsock-store(1).
+ *
+ * A voter is a replica that counts for a majority, and a spare only has a copy.
+ * A disk is the random id of a replica's database, and a term is a period of
+ * uninterrupted service. To force a store is to continue from one disk without
+ * a majority.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
