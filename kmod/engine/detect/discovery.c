@@ -3,6 +3,11 @@
  * Discovery of nodes by multicast; see "Rules of discovery" in protocol.rst. A
  * HELLO of the same cluster from an unknown address makes the engine's caller add
  * a path. Path validation then establishes identity and liveness, as HELLO cannot.
+ *
+ * A path is one UDP address of a peer, and a bearer is a local one. A HELLO
+ * lists hashes of its sender's bearers, and counts only if it comes from one of
+ * them. Otherwise one recorded HELLO with forged sources could fill the path
+ * table.
  */
 #include "detect/discovery.h"
 #include "base/epoch.h"
@@ -28,6 +33,7 @@ void gpe_discovery_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	struct gpe_pkt *pkt = node->pkt;
 	int reason = gpe_wire_decode(&node->ctx, ev, pkt);
 
+	/* The decoder returns the drop counter plus 1. */
 	if (reason)
 		gpe_count(&node->ctx, reason - 1);
 	else if (pkt->src_inc == node->ctx.inc)

@@ -3,6 +3,12 @@
  * Expulsion; see "Rules of expulsion" in protocol.rst. The list is a state-based
  * CRDT (Shapiro et al., SSS 2011) with a last-writer-wins register for each host.
  * It needs no agreement, because an expulsion acts only as a link failure does.
+ *
+ * The administrator expels a host to keep its node out of all node views, until
+ * it is readmitted. The list has the last decision about each host name, since
+ * a node id may change with each start. A decision's stamp orders it, and
+ * follows the wall clock, as epoch numbers do. REFUSE packets carry the list to
+ * each node that is not known to have the same.
  */
 #include "detect/expel.h"
 #include "wire/control.h"
@@ -152,7 +158,7 @@ int gpe_expel_change(struct gpe_node *node, const struct gpe_ev_expel *ev,
 		     struct gpe_set reachable)
 {
 	struct gpe_expulsion new = ev->entry;
-	/* An entry with a stamp is one that the host has stored earlier. */
+	/* An entry with a stamp is one that was restored from disk. */
 	bool restored = new.stamp;
 
 	if (!restored) {

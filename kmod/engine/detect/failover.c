@@ -6,6 +6,15 @@
  * Heartbeats prove that a node is alive, not that data reaches it. So a stream
  * that stays stalled escalates by the GPE_STALL_* steps, until its path counts
  * as a black hole. If all paths to a node fail, a third node relays the packets.
+ *
+ * A path is one UDP address of a peer. A stream, which is a reliable multicast
+ * of this node, is stalled while a receiver makes no progress. A data probe is
+ * a DATA packet without items, which the network treats like real data.
+ *
+ * A detour is the use of a relay for one path. The first hop leads from the
+ * source to the relay, and the second to the destination. A trial is a probe on
+ * another way than the one in use: through a relay, or else directly. The
+ * detection time is the configured silence after which a node is suspected.
  */
 #include "detect/failover.h"
 #include "base/node.h"
@@ -38,7 +47,11 @@ enum {
 #define GPE_DATA_PROBES_MIN 16
 #define GPE_DATA_PROBES_MAX 32
 
-/* Path states, in ascending order of preference. */
+/*
+ * Path states, in ascending order of preference. A path is unreachable if its
+ * local link or route is down, or the peer does not hear this node. It is
+ * demoted during the hold-down that follows a failure.
+ */
 enum {
 	GPE_PATH_DOWN,
 	GPE_PATH_BLACKHOLE,
@@ -185,7 +198,10 @@ static bool gpe_data_probes_fail(const struct gpe_path *p)
 	return 4 * p->fo.probes_acked < p->fo.probes_sent;
 }
 
-/* Return true if there were enough data probes, and 5/8 of them got through. */
+/*
+ * Return true if there were enough data probes, and 5/8 of them got through.
+ * That is more than the half which passes a size limit.
+ */
 static bool gpe_data_probes_pass(const struct gpe_path *p)
 {
 	return p->fo.probes_sent >= GPE_DATA_PROBES_MIN &&
@@ -205,7 +221,10 @@ static void gpe_failover_escalate(struct gpe_node *node, u32 rank)
 		return;
 	p = &node->path[path];
 
-	/* The link may be broken and not monitored, so poll the node. */
+	/*
+	 * A large cluster does not monitor every link, so have watch.c probe
+	 * this one.
+	 */
 	if (ctx->now - since > ctx->cfg.heartbeat_ns)
 		gpe_set_add(&ctx->awaited, rank);
 
@@ -293,7 +312,10 @@ bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 		return true;
 	}
 
-	/* An ACK counts only for a probe of the current series. */
+	/*
+	 * An ACK echoes the send time of its probe, XOR the salt. It counts
+	 * only for a probe of the current series.
+	 */
 	sent = pkt->ack.cum ^ p->salt;
 	if (sent < p->fo.probe_start_ns || sent > node->ctx.now)
 		return true;

@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Fault reports: classify a suspicion, exclusion or suspension as it happens. */
+/*
+ * Fault reports: classify a suspicion, exclusion or suspension as it happens.
+ *
+ * A node is suspected when no path (address) to it is up, and lost when the
+ * next node view excludes it. This node is suspended while it has no quorum or
+ * no lease. The reports are for the operator; the protocol does not depend on
+ * them.
+ */
 #include "detect/fault.h"
 #include "detect/expel.h"
 #include "detect/failover.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
 
+/* Queue the report @f about the machine @host. A full queue drops it. */
 static void gpe_fault_queue(struct gpe_node *node, struct gpe_fault *f,
 			    const char *host)
 {
@@ -201,6 +209,7 @@ void gpe_fault_resumed(struct gpe_node *node)
 	node->detect->suspension = GPE_NODE_REASON_NONE;
 }
 
+/* The administrator has given up the group state that absent nodes may hold. */
 void gpe_fault_forgotten(struct gpe_node *node)
 {
 	struct gpe_fault f = { .type = GPE_FAULT_FORGOTTEN,

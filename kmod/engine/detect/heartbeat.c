@@ -3,9 +3,10 @@
  * Failure detector: heartbeats, probes and suspicion. "State machines" in
  * protocol.rst shows the states of a path.
  *
- * The state "left" is final for an incarnation. Any sign of life ends the suspicion
- * of a node, though only a heartbeat sets gpe_path.up again. A suspected node can
- * still be in the next view if it promises the Paxos ballot.
+ * An incarnation that has sent GOODBYE, or has been replaced, has left for
+ * good. Otherwise any sign of life ends the suspicion of a node, though only a
+ * heartbeat sets gpe_path.up again. A suspected node can still be in the next
+ * view if it promises the Paxos ballot.
  *
  * The detector is at best "eventually perfect" (Chandra and Toueg, Unreliable
  * failure detectors for reliable distributed systems, JACM 1996), so safety
@@ -14,6 +15,15 @@
  *
  * The nonce of a probe is its send time XOR a per-path salt, so that probes in
  * flight need no state.
+ *
+ * A path is one UDP address of a peer, and an incarnation is one run of a node.
+ * An epoch, or view, is one agreed set of nodes, which are numbered by rank. A
+ * sender has a proof on a path for some time after it has responded to a
+ * challenge there (validate.c). A sign of life is a unicast of such a sender
+ * with a new highest packet number. A probe requests an immediate heartbeat.
+ *
+ * Heartbeats also carry the requests and grants of leases (lease.c), and raise
+ * the alert, during which all nodes monitor each other (watch.c).
  */
 #include "detect/heartbeat.h"
 #include "base/epoch.h"
@@ -97,7 +107,10 @@ void gpe_detect_restart(struct gpe_node *node)
 
 	det->collect_after = 0;
 
-	/* A node that is alone and has no network has nothing to monitor. */
+	/*
+	 * A node that is alone and has no bearer (local UDP address) has
+	 * nothing to monitor.
+	 */
 	if (!node->n_bearers && node->ctx.ep.n <= 1) {
 		gpe_timer_cancel(&node->ctx, &det->hb_timer);
 		gpe_timer_cancel(&node->ctx, &det->check_timer);
@@ -145,6 +158,10 @@ static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 	enum gpe_replay_result result = GPE_REPLAY_SEEN;
 
 	if (!gpe_sender_verified(node, p, pkt)) {
+		/*
+		 * A formation of a new cluster waits for a node that says it is
+		 * in a view, even if that is unverified.
+		 */
 		if (pkt->epoch && !p->up)
 			p->proof.in_view_until =
 				node->ctx.now + node->ctx.cfg.detect_ns;
@@ -167,7 +184,10 @@ static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 		result = gpe_replay_update(&p->mcast_window, pkt->number);
 
 	if (result == GPE_REPLAY_SEEN) {
-		/* If the sender was rolled back, the challenge tells it so. */
+		/*
+		 * If the sender was rolled back to a snapshot of its machine,
+		 * the challenge tells it so.
+		 */
 		gpe_challenge_prompt(node, p);
 		return gpe_drop(node, GPE_CNT_DROP_REPLAY);
 	}
@@ -696,7 +716,11 @@ static void gpe_hb_fill(struct gpe_node *node)
 	memcpy(hb->host, ctx->cfg.host, sizeof(hb->host));
 	gpe_keys_report(node, &hb->keys);
 
-	/* The request covers the nodes that the first two calls find not late. */
+	/*
+	 * In a large cluster, the coordinator (the most senior node) requests
+	 * the lease for all nodes but those that the first two calls find late
+	 * (briefly silent).
+	 */
 	gpe_reach_collect(node);
 	gpe_watch_fill(node, hb);
 	gpe_lease_request(node, hb);
@@ -784,7 +808,10 @@ bool gpe_probe_send(struct gpe_node *node, const struct gpe_path *to, u32 pad)
 	return true;
 }
 
-/* Probe the node at @to by way of @to->fo.via, whether or not it has a detour. */
+/*
+ * Probe the node at @to by way of @to->fo.via, whether or not it has a detour:
+ * a third node that relays its packets (failover.c).
+ */
 static bool gpe_trial_send(struct gpe_node *node, const struct gpe_path *to)
 {
 	u8 *body = gpe_via_begin(node, to, to->fo.via, GPE_PK_PROBE);

@@ -2,6 +2,15 @@
 /*
  * The keys of the other nodes, as their heartbeats report them, and the conditions
  * for secure groups. See "Rules of keys" in protocol.rst.
+ *
+ * A plain packet is one without encryption, and counts as the key "none". A
+ * secure group exists only among nodes that refuse plain packets. A node holds
+ * secure data while it knows of such a group, or may retransmit its items.
+ *
+ * A step is a key change that a node announces in its heartbeats before it
+ * makes it. The node then probes the others, and decides only on reports that
+ * are as recent as the replies. So of two conflicting steps, at least one sees
+ * the other.
  */
 #include "detect/keys.h"
 #include "detect/path.h"
@@ -48,6 +57,10 @@ gpe_keys_fetch(struct gpe_node *node, const struct gpe_path *p, u64 since_ns)
 	return NULL;
 }
 
+/*
+ * Check that all nodes of the view refuse plain packets, before a secure join.
+ * Return 0, -ENOKEY if one accepts them, or -EAGAIN if that is not known yet.
+ */
 int gpe_keys_check_view(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;

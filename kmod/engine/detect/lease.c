@@ -13,6 +13,14 @@
  * grant outlasts the lease. Each node interprets only times of its own clock.
  * In a large epoch, the coordinator collects the grants for all nodes, as their proxy.
  * See "Rules of the lease" in kmod/docs/protocol.rst.
+ *
+ * Members are the sockets in groups; while suspended, they send and receive
+ * nothing. An epoch is one agreed view of the nodes, and its coordinator is the
+ * most senior one. A large epoch is one in which not all nodes exchange
+ * heartbeats (watch.c). The coordinator's request covers a node if its grantors
+ * are to grant the same to that node. A release is the holder's statement that
+ * it has given up its lease. A formation is the ballot that founds a new
+ * cluster.
  */
 #include "detect/lease.h"
 #include "base/epoch.h"
@@ -57,7 +65,11 @@ static u64 gpe_grant_len(u64 lease_len)
 	return lease_len * GPE_GRANT_SIXTEENTHS / 16;
 }
 
-/* Return true if the coordinator's request @hb is also one for @rank. */
+/*
+ * Return true if the coordinator's request @hb is also one for @rank. It omits
+ * the late nodes, which have been silent for a while and may have to be
+ * excluded.
+ */
 static bool gpe_lease_covers(const struct gpe_pkt_hb *hb, u32 rank)
 {
 	return (hb->flags & GPE_HBF_PROXY) && !gpe_set_has(hb->late, rank);
@@ -73,6 +85,7 @@ static bool gpe_lease_unwanted(const struct gpe_node *node)
 {
 	const struct gpe_ctx *ctx = &node->ctx;
 
+	/* A wedged node has promised a ballot, but its members run on. */
 	if (ctx->state != GPE_ST_NORMAL && ctx->state != GPE_ST_WEDGED)
 		return true;
 	if (gpe_set_has(node->detect->lease.omitted, ctx->ep.self))
@@ -120,6 +133,7 @@ static void gpe_lease_extend(struct gpe_node *node)
 
 		if (!gpe_set_equal(grantors, gpe_all(ep)) &&
 		    !gpe_can_continue(ep, grantors)) {
+			/* A lower bound: half the votes may be a quorum. */
 			lease->missing = gpe_votes(ep, gpe_all(ep)) / 2 -
 					 gpe_votes(ep, grantors);
 			return;
@@ -212,6 +226,7 @@ static void gpe_lease_rx_grant(struct gpe_node *node, u32 rank,
 			       const struct gpe_pkt_hb *hb)
 {
 	const struct gpe_lease *lease = &node->detect->lease;
+	/* The grant is shorter than the echoed request by this much. */
 	u64 excess = (u64)hb->excess << GPE_LEASE_SHIFT;
 	u64 request = gpe_lease_echo_time(lease, hb->echo);
 	u64 proxy_end;

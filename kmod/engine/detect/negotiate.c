@@ -9,6 +9,9 @@
 #include "wire/control.h"
 #include "detect/path.h"
 
+/*
+ * Return the version for a peer that speaks @lo to @hi, or 0 if there is none.
+ */
 u8 gpe_common_version(const struct gpe_ctx *ctx, u8 lo, u8 hi)
 {
 	lo = max(lo, ctx->cfg.proto.min);

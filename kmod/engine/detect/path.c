@@ -1,5 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Path table: lookup, identification of the node on each path, flap damping. */
+/*
+ * Path table: lookup, identification of the node on each path, flap damping.
+ *
+ * A path is one UDP address of a peer. The node there is identified, by its id
+ * and its incarnation (one run of the node), when it sends a valid RESPONSE to
+ * a challenge (validate.c). A new sender first claims the path, and takes it
+ * over once multihome.c finds that no living node has the same id.
+ *
+ * A path is confirmed if the response names the path's own address. If it does
+ * not, and the node is known at another address, the path is redirected: an
+ * attacker may have relayed the challenge. So a redirected path that falls
+ * silent forgets all that it has learned, and returns to its former node.
+ *
+ * A rank is the index of a node in the current epoch, or node view.
+ */
 #include "detect/path.h"
 #include "base/epoch.h"
 #include "base/node.h"
@@ -289,7 +303,10 @@ static void gpe_path_displace(struct gpe_node *node, struct gpe_path *p,
 	bool restarted = p->id == pkt->src;
 	bool owns_address = pkt->challenge.addr_hash == p->mh.addr_hash;
 
-	/* A node with another id may still be running, and keeps its grant. */
+	/*
+	 * A node with another id may still be running, so the lease that this
+	 * node has granted to it stays in force.
+	 */
 	if (restarted) {
 		gpe_lease_release(node, p);
 	} else if (p->up) {
@@ -458,6 +475,9 @@ void gpe_path_check_redirected(struct gpe_node *node, struct gpe_path *p)
 /* A node that leaves the view sooner than this after joining has flapped. */
 #define GPE_FLAP_RESET_NS (60000 * GPE_MS)
 
+/*
+ * Refuse to admit the node at @p for a while, twice as long as the last time.
+ */
 void gpe_flap_hold_off(struct gpe_node *node, struct gpe_path *p)
 {
 	p->flap.holdoff_ns = clamp_t(u64, 2 * p->flap.holdoff_ns,

@@ -116,7 +116,10 @@ static bool gpe_pmtu_check_due(const struct gpe_node *node,
 	if (stalled)
 		return true;
 
-	/* A policer drops large packets first, like a PMTU black hole. */
+	/*
+	 * A policer, which the rate limit of a paced node suggests, drops large
+	 * packets first, like a PMTU black hole.
+	 */
 	if (p->view_rank < ctx->ep.n && gpe_set_has(ctx->paced, p->view_rank))
 		return false;
 
@@ -135,9 +138,15 @@ void gpe_pmtu_tick(struct gpe_node *node)
 		if (!p->up || p->skip_probes)
 			continue;
 
+		/* Try whether a clamp can be lifted. */
 		if (gpe_pmtu_raise_due(node, p))
 			gpe_pmtu_queue(node, p);
 
+		/*
+		 * A stream is stalled if its receiver has stopped making
+		 * progress. It reports that at least with each retransmission
+		 * timeout.
+		 */
 		stalled = last_stall &&
 			  node->ctx.now - last_stall < 2 * GPE_RTO_MAX_NS;
 		if (!gpe_pmtu_check_due(node, p, stalled))
@@ -177,10 +186,17 @@ bool gpe_pmtu_probe_send(struct gpe_node *node, struct gpe_path *to)
 	return true;
 }
 
+/*
+ * Choose one fragment length for all paths, since a message is fragmented once
+ * for all its receivers.
+ */
 void gpe_pmtu_update_frag_len(struct gpe_node *node)
 {
 	struct gpe_ctx *ctx = &node->ctx;
-	/* A new region of all nodes has the longest header. */
+	/*
+	 * Data packets name their region, a set of nodes with a generation
+	 * number. A new region of all nodes has the longest header.
+	 */
 	u64 tag = (u64)ctx->regions.generation << 32;
 	u32 overhead = GPE_FRAG_HDR + GPE_AUTH_TAG_LEN +
 		       gpe_wide_len(gpe_all(&ctx->ep), tag);

@@ -4,11 +4,20 @@
  * of the same epoch, a heartbeat names that epoch's nodes by a set of ranks. It
  * lists all others by id. If they do not fit, successive heartbeats on a path
  * cover successive ranges of ids.
+ *
+ * An epoch is one agreed set of nodes, and a rank is an index in it. A path is
+ * one UDP address of a peer. It is two-way if the peer's report names this
+ * node; gpe_path.reaches has the other nodes that it names. The reports decide
+ * the next epoch, in which every pair of nodes must have a two-way link.
  */
 #include "detect/reach.h"
 #include "detect/expel.h"
 
-/* Return true if this node refuses to count the link on @p. */
+/*
+ * Return true if this node refuses to count the link on @p: it loses data, its
+ * node could leak secure groups, or one end is expelled. That keeps the two
+ * nodes out of a common epoch.
+ */
 static bool gpe_link_refused(const struct gpe_node *node,
 			     const struct gpe_path *p)
 {
@@ -45,7 +54,10 @@ void gpe_reach_collect(struct gpe_node *node)
 	gpe_for_each_path(p, node) {
 		bool in_view = p->view_rank != GPE_NO_RANK;
 
-		/* A node is late after a fifth of the detection time. */
+		/*
+		 * A node is late after a fifth of the detection time. Others
+		 * are then told to count its silence (watch.c).
+		 */
 		if (in_view &&
 		    5 * gpe_path_silence(node, p) < ctx->cfg.detect_ns)
 			gpe_set_del(&det->late, p->view_rank);

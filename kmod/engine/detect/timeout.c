@@ -9,6 +9,10 @@
  * "Suspicion timeout" in protocol.rst, and Dadgar et al., Lifeguard, DSN-W 2018.
  * Lag is the maximum of the last 10 to 20 seconds, since a machine that has paused
  * once may pause again.
+ *
+ * The detection time is the configured minimum of that timeout. A path is one
+ * UDP address of a peer. The response time of a node is the largest RTO of its
+ * paths.
  */
 #include "detect/timeout.h"
 #include "gpe_info.h"
@@ -34,6 +38,7 @@ void gpe_rtt_update(struct gpe_path *p, u64 rtt)
 	gpe_rtt_smooth(&p->rtt.smoothed_ns, &p->rtt.var_ns, rtt);
 }
 
+/* A pause of either node must not inflate the RTO of a fast path. */
 bool gpe_rtt_skewed_by_pause(const struct gpe_node *node, struct gpe_path *p,
 			     u64 rtt)
 {
@@ -167,6 +172,10 @@ u64 gpe_response_time_max(const struct gpe_node *node)
 	return node->response_max_ns;
 }
 
+/*
+ * The timeout grows with the detection time. Otherwise a pause that the failure
+ * detector tolerates would exclude a node in each view change.
+ */
 u64 gpe_ballot_timeout(const struct gpe_node *node)
 {
 	return max(GPE_READY_WAIT_NS, div_u64(5 * node->ctx.cfg.detect_ns, 6)) +
@@ -175,6 +184,7 @@ u64 gpe_ballot_timeout(const struct gpe_node *node)
 
 /* ---- lag and suspicion timeout ---- */
 
+/* The recent maximum is that of two periods: the current and the previous. */
 void gpe_lag_record(struct gpe_node *node, u64 lag)
 {
 	struct gpe_lag *l = &node->lag;

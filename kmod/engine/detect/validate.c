@@ -12,6 +12,13 @@
  *
  * Both packets also state the highest packet number that their sender has
  * accepted from the receiver, which reveals a rollback of the receiver.
+ *
+ * A path is one UDP address of a peer. A valid response gives its sender's
+ * incarnation (one run of a node) a proof on that path; without one, its other
+ * packets are dropped. Proofs expire, or an attacker could hide a crash by
+ * slowly releasing withheld packets. The address hash names the address at
+ * which the challenge has arrived. A rollback is the restart of a node from a
+ * snapshot of its machine's memory.
  */
 #include "detect/validate.h"
 #include "base/node.h"
@@ -59,6 +66,7 @@ static void gpe_proof_accept(struct gpe_node *node, struct gpe_path *p,
 	}
 
 	proof->key_id = pkt->key_id;
+	/* Allow for a renewal that is as slow as this response. */
 	proof->slack_ns = 2 * (now - proof->nonce_ns);
 	proof->expires_ns = now + proof->slack_ns +
 			    GPE_PROOF_LIFETIME * node->ctx.cfg.detect_ns;
@@ -81,7 +89,10 @@ static void gpe_response_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	    !gpe_nonce_outstanding(node, &p->proof))
 		return;
 
-	/* A redirected response cannot displace the node that has this address. */
+	/*
+	 * A response from another address, as through an attacker, cannot
+	 * displace a node that has confirmed this one.
+	 */
 	if (!direct && !pkt->hop && p->up && p->mh.confirmed)
 		return;
 
@@ -118,6 +129,7 @@ void gpe_validate_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 
 /* ---- transmit ---- */
 
+/* Suspicious packets cause at most one challenge per heartbeat interval. */
 void gpe_challenge_prompt(struct gpe_node *node, struct gpe_path *p)
 {
 	if (!p->proof.prompted)
@@ -139,6 +151,11 @@ void gpe_validate_tick(struct gpe_node *node)
 		bool key_changed = proof->key_id != p->keys.key_id;
 
 		proof->prompted = false;
+		/*
+		 * A multicast must be newer than the unicasts of two ticks ago.
+		 * Otherwise a node that was rolled back could reuse numbers
+		 * that we have seen only by unicast.
+		 */
 		proof->mcast_floor = proof->tick_top;
 		proof->tick_top = p->window.top;
 

@@ -8,6 +8,11 @@
  * A node that sees a sign of trouble raises an alert, during which all nodes
  * monitor each other. So a node never suspects another on a third node's word.
  * In a small epoch the alert is permanent.
+ *
+ * An epoch is one agreed set of nodes, numbered by rank; the most senior is the
+ * coordinator. To poll a node is to probe its paths until they reply. A node is
+ * late if one that monitors it has not heard it for a fifth of the detection
+ * time, which is the silence after which a node is suspected.
  */
 #include "detect/watch.h"
 #include "detect/path.h"
@@ -67,6 +72,7 @@ static void gpe_alert_extend(struct gpe_node *node)
 void gpe_watch_alert(struct gpe_node *node)
 {
 	gpe_alert_extend(node);
+	/* Until then, our heartbeats raise the alert at their receivers. */
 	node->detect->watch.propagate_ns =
 		node->ctx.now + node->ctx.cfg.detect_ns / 4;
 }
