@@ -3,6 +3,16 @@
  * ACK processing at the sender: stable mark (last item that all receivers
  * have), retransmission and delayed ACK timers, and detection of stalled
  * receivers.
+ *
+ * A region is a set of nodes, each of which has a stream of numbered items to
+ * the others. Receivers keep items until they learn that these are stable, so
+ * they acknowledge the stable mark too. A STATUS packet carries it, and polls
+ * for an ACK. In a large region, ACKs are aggregated along a tree (tree.c).
+ *
+ * A safe message is delivered only when all nodes with members of its group
+ * have it. A receiver is optional if it has only clients, which send to a group
+ * without being members. The held mark is the last item that all receivers
+ * have, except the optional ones that are silent.
  */
 #include "stream/ack.h"
 #include "base/ctx.h"

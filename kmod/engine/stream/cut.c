@@ -4,6 +4,18 @@
  * which items it holds, applies the proposed cut (the last item of each
  * stream), and fetches missing items from their holders. See the rule "Cut" in
  * kmod/docs/protocol.rst.
+ *
+ * An epoch is one agreed set of nodes. A region is a subset of them, in which
+ * each node has a stream of numbered items to the others. A holder is a
+ * surviving node that has all items of an entry of the cut.
+ *
+ * An early message is an unordered one that some node has delivered ahead of a
+ * gap. All survivors must deliver it too, so it has an entry of its own.
+ *
+ * A flush marker is an item that ends a group's view, and names an index in the
+ * log of the directory, the replicated table of groups. The cut shows all nodes
+ * which markers exist. All nodes have finished the views that had ended by the
+ * floor, a log index, so markers up to it are not reported.
  */
 #include "stream/cut.h"
 #include "base/epoch.h"
@@ -189,6 +201,7 @@ static bool gpe_stream_incomplete(const struct gpe_stream *s)
 	return s->cut != U64_MAX && s->cum < s->cut;
 }
 
+/* A round requests all missing items once, and may take several steps. */
 static void gpe_round_begin(struct gpe_region *rgn)
 {
 	rgn->fetch.done = GPE_SET_NONE;

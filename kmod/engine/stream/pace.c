@@ -6,6 +6,16 @@
  * Both ends count the bytes of DATA and LOSSY packets. A REPORT request travels
  * among that data, and its reply gives the loss and the delay on the path
  * (compare RFC 6374). Streams that lose nothing count and request nothing.
+ *
+ * A sample is the traffic between two replies. Samples with too much loss start
+ * a rate limit, which all traffic to that node shares. A congestion window
+ * would not do: none is small enough for a policer that passes less than one
+ * datagram per round trip. gpe_ctx.paced has the nodes with a limit, by rank,
+ * and gpe_ctx.measured those whose bytes are counted. A sender has a backlog if
+ * more data was waiting to be sent.
+ *
+ * Best-effort (LOSSY) messages are sent once, and have no ACKs. So the replies
+ * also clock a window for them.
  */
 #include "stream/pace.h"
 #include "base/epoch.h"
@@ -485,6 +495,10 @@ static void gpe_report_reply(struct gpe_ctx *ctx, u32 rank,
 
 	p->no_feedback = 0;
 
+	/*
+	 * Heartbeats wait in the same queue, so the delay that counts as one is
+	 * a share of the failure detector's timeout.
+	 */
 	max_rtt = ctx->ep.nodes[rank].min_rtt_ns +
 		  ctx->cfg.detect_ns / GPE_LOSSY_QUEUE_SHARE;
 	queued = ctx->now - r->sent_ns > max_rtt;
@@ -500,7 +514,10 @@ void gpe_pace_rx_report(struct gpe_ctx *ctx, const struct gpe_pkt *pkt)
 	struct gpe_report reply = pkt->report;
 	u32 rank = pkt->rank;
 
-	/* The node's state does not matter: datagram groups always need reports. */
+	/*
+	 * The node's state does not matter: datagram groups, which are best
+	 * effort, send even without a quorum, and so always need reports.
+	 */
 	if (rank == GPE_NO_RANK) {
 		gpe_count(ctx, GPE_CNT_DROP_EPOCH);
 		return;

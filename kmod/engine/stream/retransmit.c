@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Loss recovery: NACKs, the retransmission queue, and their backoff. */
+/*
+ * Loss recovery: NACKs, the retransmission queue, and their backoff.
+ *
+ * A stream is one node's sequence of numbered items to a set of nodes, its
+ * region. A receiver has all items up to gpe_stream.cum, and knows that those
+ * up to gpe_stream.top exist. Its ACKs list the gaps between them as NACK
+ * ranges. The sender keeps a struct gpe_peerack for each receiver.
+ */
 #include "stream/retransmit.h"
 #include "base/epoch.h"
 #include "base/ctx.h"
@@ -95,6 +102,9 @@ static bool gpe_rtx_backed_off(const struct gpe_peerack *pa)
  * recovered (compare RFC 6937). Rounds are at least one RTT apart, with
  * exponential backoff while they have no effect: a PMTU black hole drops all
  * large datagrams until it is detected.
+ *
+ * Without the quota, each item that passes a policer would release a whole
+ * window of retransmissions.
  */
 static u64 gpe_rtx_quota(struct gpe_ctx *ctx, const struct gpe_region *rgn,
 			 struct gpe_peerack *pa, const struct gpe_pkt_ack *ack)

@@ -3,6 +3,12 @@
  * The items of a secure group can outlive the group, and are retransmitted until
  * they are stable. Items are not marked, so the end of the last secure object
  * marks the position of each stream instead.
+ *
+ * A secure group is one whose data must never be sent unencrypted. Its objects
+ * are sockets, directory entries and state transfer channels. While this node
+ * has one, or the items up to those positions are not stable (received by all),
+ * it must not begin to accept unencrypted packets. Log entries count too,
+ * because they contain the names of groups.
  */
 #include "stream/secure.h"
 #include "stream/region.h"

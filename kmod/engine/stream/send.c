@@ -1,5 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Transmit path of streams: sequencing, corking, DATA, ACK and STATUS. */
+/*
+ * Transmit path of streams: sequencing, corking, DATA, ACK and STATUS.
+ *
+ * A region is a set of nodes, each of which has a stream: a reliable multicast
+ * to the others. Its items, which have sequence numbers, are message fragments,
+ * chunks of a state transfer, and control items. An item is stable when all
+ * nodes have it and all earlier ones. The held mark is the same point if silent
+ * nodes without members are ignored (ack.c). STATUS announces these marks, and
+ * polls for ACKs.
+ *
+ * In a large region, parents forward the streams along a tree, and a listener
+ * is a node that gets a stream by IP multicast (tree.c). An epoch, one agreed
+ * set of nodes, closes at a cut: the last item of each stream that all
+ * survivors must have. A repair is a retransmission up to the cut, by any node
+ * (cut.c).
+ *
+ * The output is the bounded list of actions of one step of the engine. What
+ * does not fit is sent in the next step.
+ */
 #include "stream/send.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -144,6 +162,7 @@ static inline bool gpe_tx_cork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	return true;
 }
 
+/* The sender announces that more will follow the next message (MSG_MORE). */
 void gpe_tx_more(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 n_frags)
 {
 	u64 top = rgn->own->top;
@@ -565,11 +584,15 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			break;
 		bytes += len;
 
-		/* A run cannot number the copies that detours need. */
+		/*
+		 * A copy for a relay (a detour) needs a packet number of its
+		 * own, which gpe_tx_run() cannot give it.
+		 */
 		if (run && req->dests.n && !ctx->n_detours)
 			bytes += gpe_tx_run(ctx, rgn, req, run);
 	}
 
+	/* Count the bytes for nodes whose loss is being measured (pace.c). */
 	if (bytes && gpe_set_intersects(req->ranks, ctx->measured))
 		gpe_pace_sent(ctx, req->ranks, bytes);
 	return len >= 0;
@@ -921,6 +944,7 @@ static bool gpe_tx_control(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	gpe_set_for_each(rank, rgn->ack_streams) {
 		struct gpe_stream *s = gpe_stream(rgn, rank);
 
+		/* A held ACK waits for more data; see gpe_ack_held(). */
 		if (!s->ack_due || s->ack_held)
 			continue;
 		if (!gpe_tx_ack(ctx, rgn, s))
@@ -982,7 +1006,7 @@ void gpe_region_output(struct gpe_ctx *ctx)
 {
 	struct gpe_region *rgn, *next;
 
-	/* Send nothing while the epoch is still being opened. */
+	/* Send nothing while groups are still being moved into a new epoch. */
 	if (ctx->state == GPE_ST_NORMAL && ctx->opening.active)
 		return;
 

@@ -5,6 +5,11 @@
  *
  * Items mostly arrive, are dispatched and become stable in order, so a lookup
  * nearly always hits the tail or a neighbour of the previous lookup.
+ *
+ * An item is a fragment of a message, or a control item, and has one sequence
+ * number. A message stays here until it is dispatched, that is, passed to its
+ * group, and stable: all receivers have it. Until then any node may have to
+ * supply it, if its sender fails.
  */
 #include "stream/store.h"
 #include "base/epoch.h"
@@ -63,11 +68,18 @@ void gpe_msg_unlink(struct gpe_ctx *ctx, struct gpe_stream *s,
 		s->hint = gpe_msg_next(s, msg);
 	list_del_init(&msg->seq);
 
-	/* A message that only waits for its readers is no part of the backlog. */
+	/*
+	 * A message that only waits for programs to read it is no part of the
+	 * backlog, the data that the engine itself queues.
+	 */
 	if (msg->refs > 1 && list_empty(&msg->q) && list_empty(&msg->tq))
 		gpe_msg_uncharge(ctx, msg);
 
-	/* The sender gets its buffer space back, unless the message may be void. */
+	/*
+	 * The sender gets its buffer space back, unless the message is
+	 * tentative: it was sent in a view that is not installed yet, and a
+	 * failure could still make all nodes discard it.
+	 */
 	if (msg->buf && msg->rank == ctx->ep.self && !msg->tentative)
 		gpe_buf_sent(msg->buf);
 
@@ -108,7 +120,10 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_msg_unlink(ctx, s, msg);
 	}
 
-	/* A flush marker has become stable, for which a view change waits. */
+	/*
+	 * A flush marker, the item that ends a group's view, has become stable.
+	 * The next view waits for that.
+	 */
 	if (index != s->stable_index) {
 		s->stable_index = index;
 		urgent = true;

@@ -8,6 +8,14 @@
  * The sequencer has index 0, and the other nodes follow by rank. A sender sends
  * to the indices up to GPE_FANOUT, and to its own children.
  * IP multicast is a shortcut for new items only; see "Rules of IP multicast".
+ *
+ * A region is a set of nodes, each of which has a stream of numbered items to
+ * the others. Its sequencer assigns the total order; it sends most, and so has
+ * no children. An item is stable when all nodes have it and all earlier ones.
+ *
+ * A listener is a node that receives a stream by IP multicast, and so gets no
+ * new items by unicast. Without listeners, the sender periodically makes a
+ * trial: it multicasts beside the tree.
  */
 #include "stream/tree.h"
 #include "base/ctx.h"
@@ -265,8 +273,9 @@ void gpe_tree_timeout(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	u64 rto = gpe_rto_base(rgn), wait;
 
 	/*
-	 * Fall back sooner if there are nodes with only clients. Only direct ACKs
-	 * can show that safe messages wait for such a node.
+	 * Fall back sooner if there are optional nodes, which have only clients
+	 * of the groups. Safe messages need not wait for such a node if it is
+	 * silent, but only direct ACKs can show that.
 	 */
 	if (gpe_set_empty(rgn->optional))
 		wait = max(4 * rto, ctx->cfg.detect_ns / GPE_TREE_STALL_SHARE);
@@ -304,7 +313,10 @@ void gpe_tree_progress(struct gpe_ctx *ctx, struct gpe_region *rgn)
 /* ---- IP multicast ---- */
 
 #define GPE_MCAST_TRIAL_NS (1000 * GPE_MS)
-/* A multicast adds 1 to gpe_stream.mcast_score, and a retransmission costs this. */
+/*
+ * A node is a listener while gpe_stream.mcast_score is above 0. A multicast
+ * adds 1, and a retransmission costs this.
+ */
 #define GPE_MCAST_COST 8
 #define GPE_MCAST_SCORE_INIT (4 * GPE_MCAST_COST)
 #define GPE_MCAST_SCORE_MAX (16 * GPE_MCAST_COST)
@@ -313,7 +325,9 @@ bool gpe_mcast_use(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_tree *tree = &rgn->tree;
 
-	/* The group address is that of a bearer with discovery. */
+	/*
+	 * The group address is the one on which a local socket discovers peers.
+	 */
 	if (!ctx->n_discovering)
 		return false;
 
