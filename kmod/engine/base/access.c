@@ -28,7 +28,10 @@ u8 gpe_may(const struct gpe_perm *perm, u32 uid, u32 gid,
 	if (gid == perm->gid || gpe_cred_has_group(cred, perm->gid))
 		return group;
 
-	/* With an incomplete list, the user may be in either class. */
+	/*
+	 * A request has room for only some of the supplementary groups. With an
+	 * incomplete list, the user may be in either class.
+	 */
 	if (cred->truncated)
 		return group & others;
 	return others;

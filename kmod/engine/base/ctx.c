@@ -1,7 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Engine services: timers, random numbers, the cell pool and action output. */
+/*
+ * Engine services: timers, random numbers, the cell pool and action output.
+ *
+ * The engine does no I/O. Its caller passes it one event in each step, and
+ * executes the actions that it returns. A cell is a block of fixed size from a
+ * pool that the caller refills before each step, so that a step need not fail
+ * halfway.
+ */
 #include "base/ctx.h"
 
+/* xorshift64* (Vigna, 2016), with its constants; not for cryptography. */
 u32 gpe_random(struct gpe_ctx *ctx, u32 below)
 {
 	u64 x = ctx->rng;
@@ -57,6 +65,7 @@ void gpe_cell_add(struct gpe_ctx *ctx, void *cell)
 
 void gpe_cell_put(struct gpe_ctx *ctx, void *cell)
 {
+	/* Without a limit, the pool would retain the peak memory use. */
 	if (ctx->pool.n >= GPE_POOL_MAX) {
 		gpe_free(cell);
 		return;

@@ -1,5 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Ranks, votes and quorum arithmetic of an epoch; all pure functions. */
+/*
+ * Ranks, votes and quorum arithmetic of an epoch; all pure functions.
+ *
+ * An epoch is one agreed set of nodes. A rank is an index in it, and the lowest
+ * is the most senior. The expected votes are those of the whole cluster,
+ * including absent nodes; 0 means that a split brain is accepted. The survivors
+ * of a view change need both a quorum of the epoch and a majority of the
+ * expected votes. Otherwise restarted nodes could form a second cluster beside
+ * them.
+ */
 #include "base/epoch.h"
 #include "base/ctx.h"
 
@@ -60,6 +69,10 @@ bool gpe_quorum(const struct gpe_epoch *ep, struct gpe_set mask)
 			    gpe_has_tie_breaker(ep, mask));
 }
 
+/*
+ * Exactly half suffices only of two votes, so that one node of a pair can go
+ * on. With more, two clusters could hold one half each.
+ */
 bool gpe_survivors_quorate(const struct gpe_epoch *ep, struct gpe_set mask)
 {
 	return gpe_majority(gpe_votes(ep, mask), ep->expected,
@@ -71,6 +84,7 @@ bool gpe_can_continue(const struct gpe_epoch *ep, struct gpe_set mask)
 	return gpe_quorum(ep, mask) && gpe_survivors_quorate(ep, mask);
 }
 
+/* Return the votes of which founding the cluster @next needs a majority. */
 u32 gpe_form_votes(const struct gpe_epoch *next)
 {
 	return next->expected ? next->expected : gpe_votes(next, gpe_all(next));

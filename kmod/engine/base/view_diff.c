@@ -31,7 +31,10 @@ static const struct gpe_member *gpe_diff_find(const struct gpe_member *m, u32 n,
 	return NULL;
 }
 
-/* Add the incarnations of the members of @view to the Bloom filter @incs. */
+/*
+ * Add the incarnations of the members of @view to the Bloom filter @incs. An
+ * incarnation names one run of a node; it is random, and needs no hashing.
+ */
 static void gpe_diff_incs(const struct gpe_view *view, u64 *incs)
 {
 	u32 i;
@@ -110,7 +113,10 @@ static void gpe_diff_next_present(struct gpe_diff *d, struct gpe_member *m)
 		return;
 	}
 
-	/* After a rejoin, unknown members come from the other partition. */
+	/*
+	 * If this node was excluded and has rejoined the cluster, unknown
+	 * members come from the other partition.
+	 */
 	m->change = GPE_MEMBER_JOINED;
 	if (d->rejoined)
 		m->reason = GPE_REASON_MERGED;
