@@ -4,6 +4,14 @@
  * untrusted. Other files rely on the checks here: ranks are below
  * GPE_NODES_MAX, epochs are below GPE_EPOCH_LIMIT, and each part of a
  * multi-packet Paxos payload (blob) lies within that payload.
+ *
+ * packets.rst specifies the fields. A decoder returns 0, or GPE_BAD() with the
+ * reason for dropping the packet. An epoch is one agreed set of nodes, a rank
+ * is an index in it, and an incarnation (inc) is one run of a node.
+ *
+ * A blob is a promise, a value, a decision or a snapshot of the groups. A Paxos
+ * message carries the first part, and its receiver fetches the others with GET,
+ * to which PART replies.
  */
 #include "wire/control.h"
 #include "base/epoch.h"
@@ -90,7 +98,11 @@ static bool gpe_keys_decode(struct gpe_key_report *report,
 	       !(w->flags & ~(GPE_W_KEYS_NO_PLAIN | GPE_W_KEYS_SECURE));
 }
 
-/* The two sets of a heartbeat take no space unless they are used. */
+/*
+ * A heartbeat has two sets of ranks: the nodes that its sender hears, and the
+ * late ones, which have been silent for a while. They take no space unless they
+ * are used.
+ */
 static u32 gpe_ranks_len(const struct gpe_pkt_hb *hb)
 {
 	return hb->by_rank ? gpe_set_wire_len(hb->ranks) : 0;
@@ -107,6 +119,7 @@ static u8 *gpe_heard_encode(struct gpe_w_hb *w, const struct gpe_pkt_hb *hb)
 	u8 *end = (u8 *)(w->heard + hb->n);
 	u32 i;
 
+	/* The grant of the destination's lease; see detect/lease.c. */
 	w->proxy = cpu_to_be32(hb->proxy);
 	w->heard_inc = cpu_to_be64(hb->heard_inc);
 	w->echo = cpu_to_be32(hb->echo);
@@ -170,6 +183,10 @@ u32 gpe_control_refuse(u8 *p)
 	return 1;
 }
 
+/*
+ * An expulsion is the administrator's decision to keep a host out of the
+ * cluster, or to readmit it. The one with the higher stamp wins.
+ */
 bool gpe_expulsion_ok(const struct gpe_expulsion *e)
 {
 	return e->stamp && e->stamp < GPE_EPOCH_LIMIT && *e->host &&

@@ -1,5 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Encoding and validation of control items and CREDIT packets. */
+/*
+ * Encoding and validation of control items and CREDIT packets.
+ *
+ * A control item travels in a reliable stream like a message, but is for the
+ * protocol itself. Most concern the directory, the replicated table of groups:
+ * nodes send requests to the coordinator, which writes log entries. CREDIT is
+ * the flow control of groups. packets.rst specifies the fields.
+ *
+ * A member is named by its node and a port, and its identity describes its
+ * process. A client connects to a group without becoming a member. Both join
+ * and connect enter a group (gpe_op_enters()).
+ *
+ * In a state transfer (XFER), a donor sends the group's state to a recipient,
+ * whose hint is opaque bytes for the donor's program. If no member has the
+ * current state, a bootstrap chooses one to continue from. That starts a
+ * timeline, a history of the state; a branch is its id with the earlier
+ * timelines from which it descends.
+ */
 #include "wire/item.h"
 #include "wire/value.h"
 #include "base/epoch.h"
@@ -320,6 +337,9 @@ struct gpe_ident *gpe_ident_decode(const u8 *p, struct gpe_ident *last)
 	const struct gpe_w_ident *w = (const void *)p;
 	u8 prev[GPE_IDENT_LEN];
 
+	/*
+	 * Successive members are often of one process, and share its identity.
+	 */
 	if (gpe_ident_encode(prev, last) == 1u + *p && !memcmp(prev, p, 1 + *p))
 		return gpe_ident_get(last);
 	return gpe_ident_new(be32_to_cpu(w->pid), be32_to_cpu(w->uid),
@@ -370,7 +390,11 @@ static bool gpe_reason_ok(u8 op, u16 reason)
 	return false;
 }
 
-/* Return true if @op concerns the nodes of the epoch, and names no group. */
+/*
+ * Return true if @op concerns the nodes of the epoch, and names no group. The
+ * barrier states that their members have rejoined their groups, and the floor
+ * that they have finished the views that have ended.
+ */
 static bool gpe_op_is_global(u8 op)
 {
 	return op == GPE_OP_BARRIER || op == GPE_OP_FLOOR;

@@ -4,6 +4,16 @@
  *
  * Input from the network is untrusted. In a validated value, all node sets lie
  * within their view and node ids are unique.
+ *
+ * A value closes one epoch, an agreed set of nodes, and names the next. The
+ * survivors are in both, and come first; the others are newcomers. The set
+ * "bye" has the old ranks of nodes that have sent GOODBYE. A formation is a
+ * value that founds a cluster, and closes no epoch.
+ *
+ * The cut gives the last item that belongs to the closing epoch, for each
+ * stream: the multicast of one node in a region, which is a set of nodes with a
+ * tag. An entry names a holder, which has those items. An early entry is
+ * instead for one message that was delivered ahead of a gap.
  */
 #include "wire/value.h"
 #include "base/epoch.h"
@@ -20,6 +30,9 @@ static u32 gpe_cut_put(u8 *p, const struct gpe_cut *cut)
 
 	w->region = gpe_set_low_to_wire(cut->region.mask);
 	w->seq = cpu_to_be64(cut->seq);
+	/*
+	 * In an early entry, this is @cut->first, with which it shares a union.
+	 */
 	w->marked_index = cpu_to_be64(cut->marked_index);
 	w->rank = cut->rank;
 	w->holder = cut->holder;
@@ -92,6 +105,10 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 	cut->early = w->flags & GPE_CUT_EARLY;
 	sequencer = w->sequencer;
 
+	/*
+	 * The extension has what the fixed fields lack room for: more nodes,
+	 * the high bytes of ranks, and the generation of the region.
+	 */
 	if (w->flags & GPE_CUT_WIDE) {
 		size += gpe_wide_get(p + size, len - size, &cut->region);
 		if (size == sizeof(*w))
