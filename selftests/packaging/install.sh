@@ -23,7 +23,7 @@ ok() { # ok NAME COMMAND...
 ok 'make install succeeds' make -s install DESTDIR="$to" PREFIX=/usr
 installed=(bin/gsockctl "$lib"/libgsock.{so,so.1,a} "$lib"/pkgconfig/gsock.pc \
 	include/gsock.h include/linux/group{,_netlink}.h share/ynl/specs/gsock.yaml \
-	lib/python3/dist-packages/gsock/{__init__.py,py.typed} \
+	lib/python3/dist-packages/gsock/__init__.py \
 	share/man/man{3/gsock.3,7/group{,-query,-state,-tutorial}.7,8/gsockctl.8} \
 	bin/gsock-decode share/man/man8/gsock-decode.8 \
 	bin/gsock "$lib"/libgsock-{toolkit,store}.so{,.1} \
@@ -46,6 +46,7 @@ all_installed() {
 	return $status
 }
 ok 'programs, libraries, headers, manual pages and units are installed' all_installed
+ok 'the Python package is marked as typed' test -f "$to/usr/lib/python3/dist-packages/gsock/py.typed"
 ok 'the dissector is where Wireshark looks for it' \
 	test -s "$to$(tshark -G folders 2>/dev/null | sed -n 's/^Global Lua Plugins:\s*//p')/gsock.lua"
 ok 'etc/modprobe.d/gsock.conf is installed' \
