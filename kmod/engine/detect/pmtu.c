@@ -197,7 +197,7 @@ void gpe_pmtu_update_frag_len(struct gpe_node *node)
 	 * Data packets name their region, a set of nodes with a generation
 	 * number. A new region of all nodes has the longest header.
 	 */
-	u64 tag = (u64)ctx->regions.generation << 32;
+	u64 tag = (u64)ctx->regions.generation << GPE_GENERATION_SHIFT;
 	u32 overhead = GPE_FRAG_HDR + GPE_AUTH_TAG_LEN +
 		       gpe_wide_len(gpe_all(&ctx->ep), tag);
 	u32 mtu = GPE_FRAG_MAX + overhead;

@@ -774,7 +774,7 @@ static bool gpe_tx_retransmit(struct gpe_ctx *ctx, struct gpe_region *rgn,
  * ACK can wait: it would say nothing new, and a lagging child will cause another.
  */
 static bool gpe_tx_ack_subtree(struct gpe_region *rgn, struct gpe_stream *s,
-			       struct gpe_position *pos)
+			       struct gpe_tree_progress *pos)
 {
 	struct gpe_forward *fwd = gpe_forward_of(s);
 	struct gpe_set lagging = gpe_tree_position(rgn, s, pos);
@@ -790,7 +790,7 @@ static bool gpe_tx_ack_subtree(struct gpe_region *rgn, struct gpe_stream *s,
 static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		       struct gpe_stream *s)
 {
-	struct gpe_position pos = { s->cum, s->stable };
+	struct gpe_tree_progress pos = { s->cum, s->stable };
 	struct gpe_range nacks[GPE_NACKS_MAX];
 	bool needed = true, listeners_below = false;
 	u32 to = gpe_tree_upstream(rgn, s);
@@ -905,7 +905,7 @@ static bool gpe_tx_to_children(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		return false;
 
 	if (fwd->poll) {
-		struct gpe_position unused = {};
+		struct gpe_tree_progress unused = {};
 		struct gpe_set lagging = gpe_tree_position(rgn, s, &unused);
 
 		if (!gpe_tx_status(ctx, rgn, s, fwd->next - 1, lagging))

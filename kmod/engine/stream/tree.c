@@ -152,9 +152,9 @@ void gpe_tree_rx_status(struct gpe_ctx *ctx, struct gpe_region *rgn,
 }
 
 struct gpe_set gpe_tree_position(struct gpe_region *rgn, struct gpe_stream *s,
-				 struct gpe_position *pos)
+				 struct gpe_tree_progress *pos)
 {
-	const struct gpe_position *child = gpe_forward_of(s)->child;
+	const struct gpe_tree_progress *child = gpe_forward_of(s)->child;
 	struct gpe_set behind = GPE_SET_NONE;
 	u32 rank;
 
@@ -207,7 +207,7 @@ static void gpe_tree_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn,
 void gpe_tree_rx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		     const struct gpe_pkt_ack *ack)
 {
-	struct gpe_position *child, pos;
+	struct gpe_tree_progress *child, pos;
 	struct gpe_stream *s = NULL;
 	struct gpe_forward *fwd;
 	bool complete;
@@ -232,7 +232,7 @@ void gpe_tree_rx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	gpe_tree_rx_nacks(ctx, rgn, rank, s, ack);
 
 	/* Pass new items upstream at once, and a stable mark when all have it. */
-	pos = (struct gpe_position){ s->cum, s->stable };
+	pos = (struct gpe_tree_progress){ s->cum, s->stable };
 	complete = gpe_set_empty(gpe_tree_position(rgn, s, &pos));
 	if (pos.cum > fwd->acked.cum ||
 	    (complete && pos.stable > fwd->acked.stable))

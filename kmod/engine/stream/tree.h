@@ -10,11 +10,11 @@ struct gpe_pkt_ack;
 struct gpe_pkt_data;
 
 /**
- * struct gpe_position - what a node, or a whole subtree, has of a stream
+ * struct gpe_tree_progress - what a node, or a whole subtree, has of a stream
  * @cum: all items up to this one
  * @stable: the stable mark that it knows, at most @cum
  */
-struct gpe_position {
+struct gpe_tree_progress {
 	u64 cum;
 	u64 stable;
 };
@@ -33,8 +33,8 @@ struct gpe_forward {
 	bool ack_now;
 	bool poll;
 	struct gpe_listeners listeners;
-	struct gpe_position acked;
-	struct gpe_position child[GPE_FANOUT_DEFAULT];
+	struct gpe_tree_progress acked;
+	struct gpe_tree_progress child[GPE_FANOUT_DEFAULT];
 };
 
 /* Return the state for forwarding @s. This node must have children. */
@@ -77,7 +77,7 @@ void gpe_tree_rx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
  * the children that are behind this node.
  */
 struct gpe_set gpe_tree_position(struct gpe_region *rgn, struct gpe_stream *s,
-				 struct gpe_position *pos);
+				 struct gpe_tree_progress *pos);
 /* The retransmission timer of this node's stream has expired: fall back if due. */
 void gpe_tree_timeout(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* The stable mark of this node's stream has advanced: return to the tree if due. */
