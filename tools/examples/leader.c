@@ -69,10 +69,11 @@ static bool disk_write(const char *path, const struct block *new)
 	int fd;
 
 	fd = open(path, O_RDWR | O_CREAT, 0644);
-	if (fd < 0 || flock(fd, LOCK_EX))
+	if (fd < 0)
 		return false;
 
-	if (pread(fd, &old, sizeof(old), 0) < 0 ||
+	/* A disk that cannot be read may hold a later token. */
+	if (flock(fd, LOCK_EX) == 0 && pread(fd, &old, sizeof(old), 0) >= 0 &&
 	    !earlier(&new->view, &old.view))
 		written = pwrite(fd, new, sizeof(*new), 0) == sizeof(*new);
 
@@ -121,11 +122,30 @@ static int next_write_ms(const struct member *self)
 	return self->may_lead ? 0 : -1;
 }
 
+/* Return a socket that is a member of @group, or a negative errno. */
+static int join(const char *group)
+{
+	int fd = gsock_open(0);
+	int err;
+
+	if (fd < 0)
+		return fd;
+
+	err = gsock_set_events(fd, EVENTS);
+	if (!err)
+		err = gsock_join(fd, group);
+	if (err) {
+		close(fd);
+		return err;
+	}
+	return fd;
+}
+
 int main(int argc, char **argv)
 {
 	struct member self = {};
 	struct gsock_rx *rx;
-	int fd;
+	int fd, err;
 
 	if (argc != 4) {
 		fprintf(stderr, "usage: leader GROUP NAME DISK\n");
@@ -136,10 +156,10 @@ int main(int argc, char **argv)
 	snprintf(self.block.name, sizeof(self.block.name), "%s", self.name);
 	setvbuf(stdout, NULL, _IOLBF, 0);
 
-	fd = gsock_open(0);
-	if (fd < 0 || gsock_rx_new(&rx, 0) || gsock_set_events(fd, EVENTS) ||
-	    gsock_join(fd, argv[1])) {
-		perror("leader");
+	fd = join(argv[1]);
+	err = fd < 0 ? fd : gsock_rx_new(&rx, 0);
+	if (err) {
+		fprintf(stderr, "leader: %s\n", strerror(-err));
 		return 1;
 	}
 

@@ -169,8 +169,12 @@ static void run_member(const struct sockaddr_group *group, const char *name)
 	struct group_xfer state = { .flags = GROUP_XFER_DONATE };
 	int fd = socket(gsock_family(), SOCK_SEQPACKET, 0);
 
-	if (fd < 0 || gsock_set_xfer(fd, &state, sizeof(state)) ||
-	    bind(fd, (const struct sockaddr *)group, sizeof(*group)))
+	if (fd < 0)
+		err(1, "%s", name);
+
+	/* The library returns a negative errno, and leaves errno alone. */
+	errno = -gsock_set_xfer(fd, &state, sizeof(state));
+	if (errno || bind(fd, (const struct sockaddr *)group, sizeof(*group)))
 		err(1, "%s", name);
 
 	/* The children of donate() then leave no zombies. */

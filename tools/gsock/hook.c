@@ -82,9 +82,14 @@ int hook_start(struct hook *h, const char *command, const void *data,
 
 	/* Unlike pipes, files never make gsock or the command wait. */
 	input = memfd_create("input", MFD_CLOEXEC);
-	h->errors = capture ? memfd_create("errors", MFD_CLOEXEC) : -1;
-	if (input < 0 || (capture && h->errors < 0))
-		pid = -ENOMEM;
+	h->errors = -1;
+	if (input < 0)
+		return -errno;
+
+	if (capture)
+		h->errors = memfd_create("errors", MFD_CLOEXEC);
+	if (capture && h->errors < 0)
+		pid = -errno;
 	else
 		pid = spawn(command, data, len, input, h->errors);
 
