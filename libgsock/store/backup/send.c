@@ -9,7 +9,15 @@
 #include "backup/backup.h"
 #include "kv/client.h"
 
-enum phase { MARK, COPY, CHANGES };
+/* Bytes in a vote before its result: the outcome of the comparisons, and the epoch. */
+#define VOTE_HEAD 9
+
+/* A round has the phase MARK, and then one of the others. A phase visits each shard. */
+enum phase {
+	MARK, /* have the shard begin the epoch of this round */
+	COPY, /* read all keys, page by page */
+	CHANGES, /* fetch the changes of the earlier epochs */
+};
 
 /**
  * struct source - a shard
@@ -38,9 +46,9 @@ struct source {
  * @map: its ranges
  * @sources: its shards
  * @phase: the phase of the round
- * @at: the shard that the phase has reached
- * @fresh: the round needs a new epoch from the first shard
- * @alone: the changes are fetched from one replica, which costs less than from all
+ * @shard: the shard that the phase has reached
+ * @new_epoch: the round needs a new epoch from the first shard
+ * @one_replica: the changes are fetched from one replica, which costs less than from all
  * @copied: the stream has a copy of all keys
  * @epoch: the epoch that the marks of this round begin
  * @began: when the round began, on the clock of kit_now()
@@ -60,9 +68,9 @@ struct sender {
 	struct shard_map map;
 	struct source sources[SHARDS_MAX];
 	enum phase phase;
-	unsigned int at;
-	bool fresh;
-	bool alone;
+	unsigned int shard;
+	bool new_epoch;
+	bool one_replica;
 	bool copied;
 	uint64_t epoch;
 	uint64_t began;
@@ -74,7 +82,7 @@ struct sender {
 };
 
 /* Begin a frame in @s->buf. The caller appends the payload, and calls frame_end(). */
-static struct wbuf *frame(struct sender *s, int type)
+static struct wbuf *frame_begin(struct sender *s, int type)
 {
 	s->buf.len = 0;
 	put_num(&s->buf, type, 1);
@@ -82,19 +90,25 @@ static struct wbuf *frame(struct sender *s, int type)
 	return &s->buf;
 }
 
+/* Complete the frame in @s->buf, and write it. */
 static int frame_end(struct sender *s)
 {
 	struct wbuf *b = &s->buf;
 	size_t len = b->len;
 
+	/* Go back, and fill in the length that follows the type. */
 	b->len = 1;
 	put_num(b, len - FRAME_HEAD, 4);
 	put_num(b, ~(len - FRAME_HEAD), 4);
 	b->len = len;
-	s->sum = backup_sum(s->sum, b->data, b->failed ? 0 : len);
+
+	if (!b->failed)
+		s->sum = backup_sum(s->sum, b->data, len);
 	put_num(b, s->sum, FRAME_TAIL);
-	return b->failed ? kv_no_memory(s->loop) :
-			   s->ops->write(s->arg, b->data, b->len);
+	if (b->failed)
+		return kv_no_memory(s->loop);
+
+	return s->ops->write(s->arg, b->data, b->len);
 }
 
 static int malformed(struct sender *s)
@@ -105,13 +119,14 @@ static int malformed(struct sender *s)
 /* Stream items or changes. Leases are not copied, and so their keys count as absent. */
 static int send_records(struct sender *s, struct rbuf records)
 {
-	struct wbuf *b = frame(s, FRAME_RECORDS);
+	struct wbuf *b = frame_begin(s, FRAME_RECORDS);
 	struct gsock_kv_op op;
 	bool absent;
 
 	while (kit_kv_get(&records, &op)) {
 		if (!*op.key)
 			continue;
+
 		absent = op.lease || op.flags & GSOCK_KV_DELETED;
 		put_text(b, op.key);
 		put_num(b, !absent, 1);
@@ -121,17 +136,22 @@ static int send_records(struct sender *s, struct rbuf records)
 	}
 	if (!rbuf_done(&records))
 		return malformed(s);
-	return b->len == FRAME_HEAD && !b->failed ? 0 : frame_end(s);
+
+	/* Send no empty frame. */
+	if (b->len == FRAME_HEAD && !b->failed)
+		return 0;
+	return frame_end(s);
 }
 
 static int send_begin(struct sender *s)
 {
-	struct wbuf *b = frame(s, FRAME_BEGIN);
+	struct wbuf *b = frame_begin(s, FRAME_BEGIN);
 	uint64_t shards = 0;
 	unsigned int i;
 
 	for (i = 1; i < s->map.count; i++)
 		shards += s->sources[i].store;
+
 	put_num(b, BACKUP_VERSION, 1);
 	put_num(b, s->sources[0].store, 8);
 	put_num(b, shards, 8);
@@ -142,16 +162,16 @@ static int send_begin(struct sender *s)
 static void next_round(struct sender *s)
 {
 	s->phase = MARK;
-	s->at = 0;
-	s->fresh = true;
-	s->alone = false;
+	s->shard = 0;
+	s->new_epoch = true;
+	s->one_replica = false;
 }
 
 /* The handlers of replies return the delay before the next request, or an error. */
 
 static int marked(struct sender *s, struct rbuf reply, uint64_t index)
 {
-	struct source *src = &s->sources[s->at];
+	struct source *src = &s->sources[s->shard];
 	struct shard_map map;
 	uint64_t epoch;
 	bool in_doubt;
@@ -163,54 +183,77 @@ static int marked(struct sender *s, struct rbuf reply, uint64_t index)
 	in_doubt = get_num(&reply, 1);
 	if (!rbuf_done(&reply))
 		return malformed(s);
-	if (s->fresh) {
-		s->copied &= map.count == s->map.count;
+
+	/* The first shard sets the epoch and the map, and the others must agree. */
+	if (s->new_epoch) {
+		if (map.count != s->map.count)
+			s->copied = false;
 		s->map = map;
 		s->epoch = epoch;
-		s->fresh = false;
+		s->new_epoch = false;
 	} else if (memcmp(&map, &s->map, sizeof(map))) {
 		return kit_fail(s->loop, -EXDEV,
 				"shard %u has other ranges than its store",
-				s->at);
+				s->shard);
 	} else if (epoch != s->epoch) {
 		/* Another sender has overtaken this round. */
 		s->epoch = epoch + 1;
 		next_round(s);
 		return kit_random(s->loop) % s->epoch_ms;
 	}
+
+	/* A prepared transaction may still commit in an earlier epoch: ask again. */
 	if (in_doubt)
 		return s->epoch_ms / 20;
-	if (++s->at < s->map.count)
+	if (++s->shard < s->map.count)
 		return 0;
-	s->at = 0;
+
+	s->shard = 0;
 	s->phase = s->copied ? CHANGES : COPY;
-	s->alone = s->copied;
+	s->one_replica = s->copied;
+	if (!s->copied)
+		return send_begin(s);
+
 	/* Give the replicas time to learn that the marks are durable. */
-	return s->copied ? s->epoch_ms / 10 : send_begin(s);
+	return s->epoch_ms / 10;
+}
+
+static int send_commit(struct sender *s)
+{
+	struct wbuf *b = frame_begin(s, FRAME_COMMIT);
+
+	put_num(b, s->epoch, 8);
+	put_num(b, s->time_ms, 8);
+	return frame_end(s);
 }
 
 /* The current shard has delivered all that belongs to this round. */
 static int next_shard(struct sender *s)
 {
 	uint64_t elapsed = kit_now(s->loop) - s->began;
+	struct source *src = &s->sources[s->shard];
 	bool commit = s->phase == CHANGES;
-	struct wbuf *b;
+	int err;
 
-	s->sources[s->at].after = s->sources[s->at].since - 1;
+	src->after = src->since - 1;
 	s->key[0] = 0;
-	if (++s->at < s->map.count)
+	if (++s->shard < s->map.count)
 		return 0;
+
 	s->copied = true;
 	next_round(s);
+
+	/* A copy is not consistent until the changes of the next round are applied. */
 	if (!commit)
 		return 0;
-	b = frame(s, FRAME_COMMIT);
-	put_num(b, s->epoch, 8);
-	put_num(b, s->time_ms, 8);
-	return frame_end(s) ?:
-		       elapsed < (uint64_t)s->epoch_ms ?
-		       s->epoch_ms - (int)elapsed :
-		       0;
+
+	err = send_commit(s);
+	if (err)
+		return err;
+
+	if (elapsed >= (uint64_t)s->epoch_ms)
+		return 0;
+	return s->epoch_ms - (int)elapsed;
 }
 
 static int got_page(struct sender *s, struct rbuf vote)
@@ -220,77 +263,111 @@ static int got_page(struct sender *s, struct rbuf vote)
 	bool more;
 	int err;
 
-	get_bytes(&vote, 9);
+	/* The page was read with SHARD_PREPARE, so it is the result within a vote. */
+	get_bytes(&vote, VOTE_HEAD);
 	result.data = vote.data;
 	result.len = vote.len;
 	err = kit_shard_reply(s->loop, &result, &items);
 	if (err)
 		return err;
+
 	more = get_num(&items, 1) & KV_MORE;
-	get_num(&items, 8);
-	return send_records(s, items) ?: more ? 0 : next_shard(s);
+	get_num(&items, 8); /* the index */
+	err = send_records(s, items);
+	if (err)
+		return err;
+
+	return more ? 0 : next_shard(s);
 }
 
+/* The reply has changes, and then the index up to which they are complete. */
 static int got_changes(struct sender *s, struct rbuf reply)
 {
 	struct rbuf changes = get_bytes(&reply, reply.len - 8);
-	struct source *src = &s->sources[s->at];
+	struct source *src = &s->sources[s->shard];
+	int err;
 
 	src->after = get_num(&reply, 8);
-	return send_records(s, changes)	       ?:
-		       src->after < src->until ? 0 :
-						 next_shard(s);
+	err = send_records(s, changes);
+	if (err)
+		return err;
+
+	return src->after < src->until ? 0 : next_shard(s);
+}
+
+static int handle_reply(struct sender *s, const struct gsock_result *res)
+{
+	struct source *src = &s->sources[s->shard];
+	struct rbuf reply;
+	int err;
+
+	if (shard_again(res))
+		err = -ERANGE;
+	else
+		err = kit_shard_reply(s->loop, res, &reply);
+
+	/* One replica may be out of date, so repeat the request as a linearizable read. */
+	if (s->one_replica && (err || res->store != src->store)) {
+		s->one_replica = false;
+		return 0;
+	}
+
+	if (!res->error && src->store && res->store != src->store)
+		return kit_fail(s->loop, -ESTALE,
+				"the store was forced or created again");
+
+	/* The history is gone, or the store was split: copy again. */
+	if (err == -ERANGE) {
+		s->copied = false;
+		s->key[0] = 0;
+		next_round(s);
+		return 0;
+	}
+	if (err)
+		return err;
+
+	src->store = res->store;
+	switch (s->phase) {
+	case MARK:
+		return marked(s, reply, res->index);
+	case COPY:
+		return got_page(s, reply);
+	default:
+		return got_changes(s, reply);
+	}
 }
 
 static void replied(void *arg, const struct gsock_result *res)
 {
 	struct sender *s = arg;
-	struct source *src = &s->sources[s->at];
-	struct rbuf reply;
-	int ret;
+	int delay_ms = handle_reply(s, res);
 
-	ret = shard_again(res) ? -ERANGE :
-				 kit_shard_reply(s->loop, res, &reply);
-	if (s->alone && (ret || res->store != src->store)) {
-		s->alone = false;
-		ret = 0;
-	} else if (!res->error && src->store && res->store != src->store) {
-		ret = kit_fail(s->loop, -ESTALE,
-			       "the store was forced or created again");
-	} else if (ret == -ERANGE) {
-		/* The history is gone, or the store was split: copy again. */
-		s->copied = false;
-		s->key[0] = 0;
-		next_round(s);
-		ret = 0;
-	} else if (!ret) {
-		src->store = res->store;
-		if (s->phase == MARK)
-			ret = marked(s, reply, res->index);
-		else if (s->phase == COPY)
-			ret = got_page(s, reply);
-		else
-			ret = got_changes(s, reply);
-	}
-	if (ret < 0)
-		s->error = ret;
+	if (delay_ms < 0)
+		s->error = delay_ms;
 	else
-		kit_timer_start(s->loop, &s->timer, ret);
+		kit_timer_start(s->loop, &s->timer, delay_ms);
 }
 
 /* Build the next request. Return the flags of its call. */
 static unsigned int put_request(struct sender *s, struct wbuf *b)
 {
-	struct gsock_kv_op page = { GSOCK_KV_GET, GSOCK_KV_PREFIX, "",
-				    s->key,	  strlen(s->key),  UINT64_MAX };
-	const struct source *src = &s->sources[s->at];
+	struct gsock_kv_op page = {
+		.type = GSOCK_KV_GET,
+		.flags = GSOCK_KV_PREFIX,
+		.key = "",
+		.value = s->key,
+		.len = strlen(s->key),
+		.num = UINT64_MAX,
+	};
+	const struct source *src = &s->sources[s->shard];
 
 	if (s->phase == MARK) {
 		put_num(b, SHARD_MARK, 1);
 		put_num(b, s->epoch, 8);
-		put_num(b, s->fresh, 1);
+		put_num(b, s->new_epoch, 1);
 		return 0;
 	}
+
 	if (s->phase == COPY) {
 		/* As a read, this ignores locks and returns only durable values. */
 		put_num(b, SHARD_PREPARE, 1);
@@ -300,37 +377,42 @@ static unsigned int put_request(struct sender *s, struct wbuf *b)
 		kit_kv_put(b, &page);
 		return GSOCK_CALL_READ;
 	}
+
 	put_num(b, SHARD_CHANGES, 1);
 	put_num(b, src->after, 8);
 	put_num(b, src->until, 8);
 	put_num(b, src->since, 8);
 	put_num(b, s->epoch, 8);
-	put_num(b, s->alone, 1);
+	put_num(b, s->one_replica, 1);
+
 	/* A poll would make the replicas send an ACK for each write. */
-	return s->alone ? GSOCK_CALL_STALE : GSOCK_CALL_READ;
+	return s->one_replica ? GSOCK_CALL_STALE : GSOCK_CALL_READ;
 }
 
 static void send_request(struct kit_timer *timer)
 {
 	struct sender *s = container_of(timer, struct sender, timer);
-	struct gsock_client **client = &s->sources[s->at].client;
+	struct gsock_client **client = &s->sources[s->shard].client;
 	unsigned int flags;
+	int timeout_ms;
 
-	if (s->fresh) {
+	if (s->new_epoch) {
 		s->began = kit_now(s->loop);
 		s->time_ms = s->ops->clock(s->arg);
 	}
+
 	s->buf.len = 0;
 	flags = put_request(s, &s->buf);
 	if (s->buf.failed)
 		s->error = kv_no_memory(s->loop);
 	else if (!*client)
-		s->error = kit_shard_client(s->loop, s->name, s->at, client);
-	if (!s->error)
-		s->error = gsock_call_start(*client, s->buf.data, s->buf.len,
-					    flags,
-					    s->alone ? s->epoch_ms / 4 : -1,
-					    replied, s);
+		s->error = kit_shard_client(s->loop, s->name, s->shard, client);
+	if (s->error)
+		return;
+
+	timeout_ms = s->one_replica ? s->epoch_ms / 4 : -1;
+	s->error = gsock_call_start(*client, s->buf.data, s->buf.len, flags,
+				    timeout_ms, replied, s);
 }
 
 int sender_new(struct gsock_loop *loop, const char *store, int epoch_ms,
@@ -341,10 +423,17 @@ int sender_new(struct gsock_loop *loop, const char *store, int epoch_ms,
 	if (kit_shard_number(store) >= 0)
 		return kit_fail(loop, -EINVAL,
 				"%s is a shard: name the whole store", store);
+
 	s = malloc(sizeof(*s));
 	if (!s)
 		return kv_no_memory(loop);
-	*s = (struct sender){ loop, ops, arg, epoch_ms };
+
+	*s = (struct sender){
+		.loop = loop,
+		.ops = ops,
+		.arg = arg,
+		.epoch_ms = epoch_ms,
+	};
 	snprintf(s->name, sizeof(s->name), "%s", store);
 	next_round(s);
 	s->timer.fn = send_request;
@@ -360,9 +449,9 @@ int sender_error(const struct sender *s)
 
 const char *sender_errmsg(const struct sender *s, char shard[SHARD_NAME_SIZE])
 {
-	struct gsock_client *client = s->sources[s->at].client;
+	struct gsock_client *client = s->sources[s->shard].client;
 
-	kit_shard_name(s->name, s->at, shard);
+	kit_shard_name(s->name, s->shard, shard);
 	return client ? gsock_client_errmsg(client) : "";
 }
 
@@ -372,6 +461,7 @@ void sender_free(struct sender *s)
 
 	if (!s)
 		return;
+
 	kit_timer_stop(s->loop, &s->timer);
 	for (i = 0; i < SHARDS_MAX; i++)
 		gsock_client_free(s->sources[i].client);

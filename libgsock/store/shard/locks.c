@@ -20,13 +20,18 @@ static bool writes(const struct gsock_kv_op *op)
 static int compare_starts(const void *a, const void *b)
 {
 	const struct gsock_kv_op *x = a, *y = b;
+	bool x_is_prefix = x->flags & GSOCK_KV_PREFIX;
+	bool y_is_prefix = y->flags & GSOCK_KV_PREFIX;
 	int order = strcmp(x->key, y->key);
 
 	if (order)
 		return order;
-	return !(x->flags & GSOCK_KV_PREFIX) - !(y->flags & GSOCK_KV_PREFIX);
+	if (x_is_prefix == y_is_prefix)
+		return 0;
+	return x_is_prefix ? -1 : 1;
 }
 
+/* Ranges that overlap compare as equal, so that bsearch() finds a conflict. */
 static int compare_ranges(const void *a, const void *b)
 {
 	const struct gsock_kv_op *x = a, *y = b;
@@ -44,6 +49,7 @@ static void make_disjoint(struct wbuf *set)
 
 	if (count)
 		qsort(locks, count, sizeof(*locks), compare_starts);
+
 	for (i = 0; i < count; i++)
 		if (!kept || !kv_matches(&locks[kept - 1], locks[i].key))
 			locks[kept++] = locks[i];
@@ -60,6 +66,8 @@ static void load_locks(struct kv *kv, struct lock_index *l)
 		ops = kv_blob(kv, stmt, 0);
 		put_bytes(&l->records, ops.data, ops.len);
 	}
+
+	/* The index points into @l->records, which must not grow from here on. */
 	ops = rbuf_of(l->records.data, l->records.len);
 	while (kit_kv_get(&ops, &op)) {
 		if (!has_keys(&op))
@@ -70,6 +78,7 @@ static void load_locks(struct kv *kv, struct lock_index *l)
 	}
 	if (l->records.failed || l->all.failed || l->exclusive.failed)
 		kv->error = -ENOMEM;
+
 	make_disjoint(&l->all);
 	make_disjoint(&l->exclusive);
 	l->valid = true;
@@ -88,10 +97,13 @@ void shard_locks_changed(struct kv *kv)
 bool shard_locks(struct kv *kv, const struct gsock_kv_op *op)
 {
 	struct lock_index *l = &kv->shard.locks;
-	const struct wbuf *set = writes(op) ? &l->all : &l->exclusive;
+	const struct wbuf *set;
 
 	if (!l->valid)
 		load_locks(kv, l);
+
+	/* A write conflicts with any lock, and a read only with an exclusive one. */
+	set = writes(op) ? &l->all : &l->exclusive;
 	return set->len && has_keys(op) &&
 	       bsearch(op, set->data, set->len / sizeof(*op), sizeof(*op),
 		       compare_ranges);

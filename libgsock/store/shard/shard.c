@@ -24,26 +24,35 @@ enum {
 	COL_OPS
 };
 
+/* Have the router complete or abort the transaction in @row. The next scan retries. */
+static void resolve(struct kv *kv, sqlite3_stmt *row)
+{
+	struct shard *s = &kv->shard;
+
+	if (!s->router &&
+	    kit_router_new(kv->loop, s->name, &s->map, &s->router))
+		return;
+	kit_router_resolve(s->router, sqlite3_column_int64(row, COL_ID),
+			   sqlite3_column_int64(row, COL_SHARDS));
+}
+
 /* The transactions of a client that has gone, or is too slow, are resolved here. */
 static void scan(struct kit_timer *timer)
 {
 	struct kv *kv = container_of(timer, struct kv, shard.timer);
 	sqlite3_stmt *stmt = kv_bind(kv, KV_SQL_PENDING, "");
 	struct shard *s = &kv->shard;
-	uint64_t id, index;
 
 	while (rsm_senior(kv->rsm) && kv_row(kv, stmt)) {
-		id = sqlite3_column_int64(stmt, COL_ID);
-		index = sqlite3_column_int64(stmt, COL_INDEX);
-		if (index > s->scans[id & ROUTER_EXTRA_MASK])
-			continue;
-		if (s->router ||
-		    !kit_router_new(kv->loop, s->name, &s->map, &s->router))
-			kit_router_resolve(s->router, id,
-					   sqlite3_column_int64(stmt,
-								COL_SHARDS));
+		uint64_t id = sqlite3_column_int64(stmt, COL_ID);
+		uint64_t index = sqlite3_column_int64(stmt, COL_INDEX);
+
+		/* The low bits of the id give the client that many more scans. */
+		if (index <= s->scans[id & ROUTER_EXTRA_MASK])
+			resolve(kv, stmt);
 	}
 	kv_reset(stmt);
+
 	memmove(s->scans + 1, s->scans, sizeof(s->scans) - sizeof(*s->scans));
 	s->scans[0] = rsm_index(kv->rsm);
 	kit_timer_start(kv->loop, timer, SCAN_MS);
@@ -52,13 +61,14 @@ static void scan(struct kit_timer *timer)
 int shard_init(struct kv *kv, const char *name)
 {
 	int number = kit_shard_number(name);
+	bool leading_zero = number >= 0 && strrchr(name, '/')[1] == '0';
 
-	if (number >= SHARDS_MAX ||
-	    (number >= 0 && strrchr(name, '/')[1] == '0'))
+	if (number >= SHARDS_MAX || leading_zero)
 		return kit_fail(kv->loop, -EINVAL,
 				"'%s' is not the name of a shard: they are "
 				"STORE, STORE/1 and so on, up to STORE/%d",
 				name, SHARDS_MAX - 1);
+
 	snprintf(kv->shard.name, sizeof(kv->shard.name), "%s", name);
 	kv->shard.number = number < 0 ? 0 : number;
 	kv->shard.timer.fn = scan;
@@ -76,10 +86,11 @@ void shard_destroy(struct kv *kv)
 void shard_load(struct kv *kv)
 {
 	sqlite3_stmt *stmt = kv_bind(kv, KV_SQL_SHARD, "");
-	struct rbuf map = rbuf_of("\1", 1);
+	struct rbuf map = rbuf_of("\1", 1); /* the default: one shard */
 	struct shard *s = &kv->shard;
 
 	shard_destroy(kv);
+
 	s->epoch = 0;
 	s->since = 0;
 	if (kv_row(kv, stmt)) {
@@ -91,6 +102,7 @@ void shard_load(struct kv *kv)
 	kv_reset(stmt);
 	if (map.failed)
 		kv->error = -EBADMSG;
+
 	s->active = s->number || s->map.count > 1;
 	if (s->map.count > 1)
 		kit_timer_start(kv->loop, &s->timer, SCAN_MS);
@@ -123,12 +135,11 @@ static bool unassigned(struct kv *kv, struct wbuf *reply)
 }
 
 /* Have the client try again, here or in another shard. */
-static bool again(struct kv *kv, struct wbuf *reply)
+static void reply_again(struct kv *kv, struct wbuf *reply)
 {
 	reply->len = 0;
 	put_num(reply, SHARD_AGAIN, 1);
 	kit_shard_put_map(reply, &kv->shard.map);
-	return false;
 }
 
 static bool locked(struct kv *kv, struct rbuf ops)
@@ -147,8 +158,12 @@ bool shard_owns(struct kv *kv, const struct gsock_kv_op *op, struct wbuf *reply)
 
 	if (unassigned(kv, reply))
 		return false;
-	return !(kit_shard_of(&s->map, op) & ~shard_bit(s->number)) ||
-	       again(kv, reply);
+
+	if (kit_shard_of(&s->map, op) & ~shard_bit(s->number)) {
+		reply_again(kv, reply);
+		return false;
+	}
+	return true;
 }
 
 bool shard_admit(struct kv *kv, struct rbuf ops, struct rbuf changes,
@@ -158,10 +173,13 @@ bool shard_admit(struct kv *kv, struct rbuf ops, struct rbuf changes,
 
 	if (unassigned(kv, reply))
 		return false;
+
 	/* Only the changes name the keys of a lease that is revoked. */
 	if (kit_shard_span(&s->map, ops) & ~shard_bit(s->number) ||
-	    locked(kv, ops) || locked(kv, changes))
-		return again(kv, reply);
+	    locked(kv, ops) || locked(kv, changes)) {
+		reply_again(kv, reply);
+		return false;
+	}
 	return true;
 }
 
@@ -184,6 +202,7 @@ bool shard_split(struct kv *kv, uint64_t index, struct rbuf request,
 	kit_shard_get_map(&request, &map);
 	if (!rbuf_done(&request) || s->number >= map.count)
 		return false;
+
 	if (s->map.count > 1 && memcmp(&map, &s->map, sizeof(map))) {
 		kv_refuse(reply, EEXIST,
 			  "%s is already split at other keys, and ranges are "
@@ -242,34 +261,40 @@ static void vote(struct kv *kv, struct rbuf ops, bool failed,
 
 	failed |= !kv_compare(kv, ops);
 	kv_plan(kv, 0, ops, failed, &result, &kv->changes);
+
 	put_num(reply, failed, 1);
 	put_num(reply, kv->shard.epoch, 8);
 	put_bytes(reply, result.data, result.len);
 	free(result.data);
 }
 
+/* Vote on a transaction, and lock its keys. As a read, only vote, and ignore locks. */
 static bool prepare(struct kv *kv, uint64_t index, struct rbuf request,
 		    struct wbuf *reply)
 {
-	uint64_t id = get_num(&request, 8), shards;
-	bool failed = get_num(&request, 1), writes;
+	uint64_t id = get_num(&request, 8);
+	bool failed = get_num(&request, 1);
 	struct shard *s = &kv->shard;
 	struct wbuf part = {};
 	struct shard_map map;
 	struct rbuf ops;
+	uint64_t shards;
+	bool writes;
 
 	kit_shard_get_map(&request, &map);
 	if (request.failed || kit_kv_check(request, &writes) ||
 	    kit_shard_check(&map, request))
 		return false;
+
 	shards = kit_shard_span(&map, request);
 	if (!(shards & shard_bit(s->number)) || (index && map.count == 1))
 		return false;
+
 	own_part(kv, request, &part);
 	ops = rbuf_of(part.data, part.failed ? 0 : part.len);
 	if (memcmp(&map, &s->map, sizeof(map)) ||
 	    (index && (locked(kv, ops) || is_full(kv)))) {
-		again(kv, reply);
+		reply_again(kv, reply);
 	} else {
 		vote(kv, ops, failed, reply);
 		if (index)
@@ -290,6 +315,8 @@ static void write_part(struct kv *kv, uint64_t index, struct rbuf ops,
 	if (kv_plan(kv, index, ops, d->failed, &result, &kv->changes))
 		kv_write(kv, index, rbuf_of(kv->changes.data, kv->changes.len));
 	free(result.data);
+
+	/* If the epoch of the transaction has ended here, note the part as late. */
 	if (d->epoch < kv->shard.epoch)
 		kv_row(kv, kv_bind(kv, KV_SQL_LATE, "nn", index, d->epoch));
 }
@@ -307,15 +334,19 @@ static bool decide(struct kv *kv, uint64_t index, struct rbuf request,
 	shard_get_decision(&request, &d);
 	if (!rbuf_done(&request) || d.epoch > INT64_MAX)
 		return false;
+
 	stmt = kv_bind(kv, KV_SQL_PENDING_GET, "n", id);
 	if (!kv_row(kv, stmt)) {
+		/* An unknown transaction is presumed to be aborted. */
 		d = (struct shard_decision){};
 	} else if (sqlite3_column_int64(stmt, COL_COMMIT)) {
+		/* The decision was logged before, and stands. */
 		d.commit = sqlite3_column_int64(stmt, COL_COMMIT);
 		d.failed = sqlite3_column_int(stmt, COL_FAILED);
 		d.epoch = sqlite3_column_int64(stmt, COL_EPOCH);
 		keep = true;
 	} else if (d.commit) {
+		/* Commit. The coordinator keeps the decision for the other shards. */
 		keep = shard_lowest(sqlite3_column_int64(stmt, COL_SHARDS)) ==
 		       self;
 		shard_advance(kv, index, d.epoch);
@@ -323,6 +354,8 @@ static bool decide(struct kv *kv, uint64_t index, struct rbuf request,
 			write_part(kv, index, kv_blob(kv, stmt, COL_OPS), &d);
 	}
 	kv_reset(stmt);
+
+	/* Either statement releases the locks. */
 	if (keep)
 		set_pending(kv, kv_bind(kv, KV_SQL_DECIDE, "nnnn", id,
 					(uint64_t)d.commit, (uint64_t)d.failed,
@@ -333,29 +366,48 @@ static bool decide(struct kv *kv, uint64_t index, struct rbuf request,
 	return true;
 }
 
+static bool forget(struct kv *kv, struct rbuf request)
+{
+	uint64_t id = get_num(&request, 8);
+
+	if (!rbuf_done(&request))
+		return false;
+
+	set_pending(kv, kv_bind(kv, KV_SQL_FORGET, "n", id));
+	return true;
+}
+
 void shard_request(struct kv *kv, uint64_t index, int type, struct rbuf request,
 		   struct wbuf *reply)
 {
 	bool valid = false;
 
 	put_num(reply, 0, 1);
-	if (type == SHARD_SPLIT) {
-		valid = !index && shard_split(kv, index, request, reply);
-	} else if (unassigned(kv, reply)) {
+	if (type != SHARD_SPLIT && unassigned(kv, reply))
 		return;
-	} else if (type == SHARD_PREPARE) {
+
+	switch (type) {
+	case SHARD_SPLIT:
+		/* A client may only ask. The store's owner logs a split by another path. */
+		valid = !index && shard_split(kv, index, request, reply);
+		break;
+	case SHARD_PREPARE:
 		valid = prepare(kv, index, request, reply);
-	} else if (type == SHARD_MARK) {
+		break;
+	case SHARD_MARK:
 		valid = shard_mark(kv, index, request, reply);
-	} else if (type == SHARD_CHANGES && !index) {
-		valid = shard_changes(kv, request, reply);
-	} else if (type == SHARD_DECIDE && index) {
-		valid = decide(kv, index, request, reply);
-	} else if (type == SHARD_FORGET && index && request.len == 8) {
-		set_pending(kv, kv_bind(kv, KV_SQL_FORGET, "n",
-					get_num(&request, 8)));
-		valid = true;
+		break;
+	case SHARD_CHANGES:
+		valid = !index && shard_changes(kv, request, reply);
+		break;
+	case SHARD_DECIDE:
+		valid = index && decide(kv, index, request, reply);
+		break;
+	case SHARD_FORGET:
+		valid = index && forget(kv, request);
+		break;
 	}
+
 	if (!valid)
 		kv_refuse(reply, EINVAL, "a request to a shard is malformed");
 }
