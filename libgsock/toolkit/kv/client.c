@@ -22,8 +22,10 @@ int gsock_kv_new(struct gsock_loop *loop, const char *store,
 
 	if (!kv)
 		return kv_no_memory(loop);
+
 	kv->loop = loop;
 	strcpy(kv->name, store);
+
 	err = kit_client_new(loop, store, "kv", &kv->client);
 	if (err)
 		free(kv);
@@ -72,9 +74,30 @@ void gsock_kv_cancel(struct gsock_kv *kv, void *arg)
 
 void kv_put_item(struct wbuf *b, const struct gsock_kv_item *item)
 {
-	kit_kv_put(b, &(struct gsock_kv_op){ item->op, item->flags, item->key,
-					     item->value, item->len,
-					     item->version, item->lease });
+	struct gsock_kv_op record = {
+		.type = item->op,
+		.flags = item->flags,
+		.key = item->key,
+		.value = item->value,
+		.len = item->len,
+		.num = item->version,
+		.lease = item->lease,
+	};
+
+	kit_kv_put(b, &record);
+}
+
+static struct gsock_kv_item item_of(const struct gsock_kv_op *record)
+{
+	return (struct gsock_kv_item){
+		.op = record->type,
+		.flags = record->flags,
+		.key = record->key,
+		.value = record->value,
+		.len = record->len,
+		.version = record->num,
+		.lease = record->lease,
+	};
 }
 
 static int result_new(struct gsock_loop *loop,
@@ -92,18 +115,20 @@ static int result_new(struct gsock_loop *loop,
 	if (!rbuf_done(&rest))
 		return kit_fail(loop, -EPROTO,
 				"the store's reply is malformed");
+
+	/* One allocation has the result, its items, and the records that they point to. */
 	result = malloc(sizeof(*result) + count * sizeof(*item) + records.len);
 	if (!result)
 		return kv_no_memory(loop);
+
 	item = (struct gsock_kv_item *)(result + 1);
 	*result = *head;
 	result->count = count;
 	result->items = item;
+
 	records.data = memcpy(item + count, records.data, records.len);
 	while (kit_kv_get(&records, &op))
-		*item++ = (struct gsock_kv_item){ op.type,  op.flags, op.key,
-						  op.value, op.len,   op.num,
-						  op.lease };
+		*item++ = item_of(&op);
 	*out = result;
 	return 0;
 }
@@ -112,8 +137,12 @@ int kv_result_take(struct gsock_loop *loop, const struct gsock_kv_result *head,
 		   struct wbuf *records, struct gsock_kv_result **result)
 {
 	struct rbuf all = rbuf_of(records->data, records->len);
-	int err = records->failed ? kv_no_memory(loop) :
-				    result_new(loop, head, all, result);
+	int err;
+
+	if (records->failed)
+		err = kv_no_memory(loop);
+	else
+		err = result_new(loop, head, all, result);
 
 	free(records->data);
 	return err;
@@ -129,10 +158,14 @@ static int decode_reply(struct gsock_loop *loop, const struct gsock_result *res,
 
 	if (err)
 		return err;
+
 	flags = get_num(&reply, 1);
 	head.failed = !!(flags & KV_FAILED);
 	head.more = !!(flags & KV_MORE);
-	head.index = get_num(&reply, 8) ?: res->index;
+	head.index = get_num(&reply, 8);
+	if (!head.index)
+		head.index = res->index;
+
 	return result_new(loop, &head, reply, result);
 }
 
@@ -143,27 +176,36 @@ static int reroute(struct kv_call *call, const struct gsock_result *res)
 {
 	struct gsock_kv *kv = call->kv;
 	struct shard_map map;
-	int err = 0;
+	int err;
 
 	shard_again_map(res, &map);
-	if (!kv->router)
+	if (!kv->router) {
 		err = kit_router_new(kv->loop, kv->name, &map, &kv->router);
-	return err ?: router_start(kv->router, &call->route, call_done, call);
+		if (err)
+			return err;
+	}
+	return router_start(kv->router, &call->route, call_done, call);
 }
 
 static void call_done(void *arg, const struct gsock_result *res)
 {
-	struct kv_call call = *(struct kv_call *)arg;
-	struct gsock_kv_result failure = {}, *result = NULL;
+	struct kv_call *call = arg;
+	struct gsock_kv_result *result = NULL;
+	struct gsock_kv_result failure = {};
+	gsock_kv_fn *done = call->done;
+	void *done_arg = call->arg;
 
-	if (shard_again(res))
-		failure.error = reroute(arg, res);
-	else
-		failure.error = decode_reply(call.kv->loop, res, &result);
-	if (!failure.error && !result)
-		return;
-	call_free(arg);
-	call.done(call.arg, result ?: &failure);
+	if (shard_again(res)) {
+		failure.error = reroute(call, res);
+		if (!failure.error)
+			return;
+	} else {
+		failure.error = decode_reply(call->kv->loop, res, &result);
+	}
+
+	/* Free the call first, because the callback may cancel calls. */
+	call_free(call);
+	done(done_arg, result ? result : &failure);
 	free(result);
 }
 
@@ -172,13 +214,18 @@ static int call_start(struct gsock_kv *kv, struct wbuf *request,
 		      unsigned int flags, int timeout_ms, gsock_kv_fn *done,
 		      void *arg)
 {
-	struct route route = { *request, flags,
-			       timeout_ms < 0 ?
-				       UINT64_MAX :
-				       kit_now(kv->loop) + timeout_ms };
-	struct kv_call *call = malloc(sizeof(*call));
+	struct route route = {
+		.request = *request,
+		.flags = flags,
+		.deadline = UINT64_MAX,
+	};
+	struct kv_call *call;
 	int err;
 
+	if (timeout_ms >= 0)
+		route.deadline = kit_now(kv->loop) + timeout_ms;
+
+	call = malloc(sizeof(*call));
 	if (!call || request->failed)
 		err = kv_no_memory(kv->loop);
 	else if (kv->router)
@@ -191,7 +238,13 @@ static int call_start(struct gsock_kv *kv, struct wbuf *request,
 		free(call);
 		return err;
 	}
-	*call = (struct kv_call){ kv, done, arg, route };
+
+	*call = (struct kv_call){
+		.kv = kv,
+		.done = done,
+		.arg = arg,
+		.route = route,
+	};
 	LIST_INSERT_HEAD(&kv->calls, call, link);
 	return 0;
 }
@@ -201,27 +254,30 @@ int gsock_kv_start(struct gsock_kv *kv, const struct gsock_kv_op *ops,
 		   gsock_kv_fn *done, void *arg)
 {
 	struct wbuf request = {};
-	const char *bad = NULL;
+	const char *problem = NULL;
 	bool writes = false;
 	size_t i;
 
 	put_num(&request, KV_TXN, 1);
 	for (i = 0; i < count && request.len <= KV_RECORDS_MAX + 1; i++) {
 		if ((ops[i].type | ops[i].flags) > UINT8_MAX)
-			bad = "an operation has an unknown type or flag";
+			problem = "an operation has an unknown type or flag";
 		if (ops[i].reserved)
-			bad = "an operation sets its reserved field";
+			problem = "an operation sets its reserved field";
 		kit_kv_put(&request, &ops[i]);
 	}
-	if (!bad && !request.failed)
-		bad = kit_kv_check(rbuf_of(request.data + 1, request.len - 1),
-				   &writes);
-	if (!bad && flags & ~(writes ? 0 : GSOCK_KV_STALE))
-		bad = "only a transaction that does not write can be stale";
-	if (bad) {
+
+	/* Apply the checks of the replicas, so that a mistake is reported at once. */
+	if (!problem && !request.failed)
+		problem = kit_kv_check(
+			rbuf_of(request.data + 1, request.len - 1), &writes);
+	if (!problem && flags & ~(writes ? 0 : GSOCK_KV_STALE))
+		problem = "only a transaction that does not write can be stale";
+	if (problem) {
 		free(request.data);
-		return kit_fail(kv->loop, -EINVAL, "%s", bad);
+		return kit_fail(kv->loop, -EINVAL, "%s", problem);
 	}
+
 	if (!writes)
 		flags = flags ? GSOCK_CALL_STALE : GSOCK_CALL_READ;
 	return call_start(kv, &request, flags, timeout_ms, done, arg);
@@ -230,9 +286,11 @@ int gsock_kv_start(struct gsock_kv *kv, const struct gsock_kv_op *ops,
 int kv_read_index(struct gsock_kv *kv, const char *key, gsock_kv_fn *done,
 		  void *arg)
 {
-	struct gsock_kv_op op = { GSOCK_KV_IF_VERSION, 0, key };
+	/* The comparison only routes the transaction to the shard of @key. */
+	struct gsock_kv_op op = { .type = GSOCK_KV_IF_VERSION, .key = key };
+	size_t count = *key ? 1 : 0;
 
-	return gsock_kv_start(kv, &op, !!*key, 0, -1, done, arg);
+	return gsock_kv_start(kv, &op, count, 0, -1, done, arg);
 }
 
 int kv_poll(struct gsock_kv *kv, const struct kv_poll *poll, gsock_kv_fn *done,
@@ -241,7 +299,9 @@ int kv_poll(struct gsock_kv *kv, const struct kv_poll *poll, gsock_kv_fn *done,
 	struct wbuf request = {};
 	uint64_t diff;
 
+	/* The difference travels as the bits of its double. */
 	memcpy(&diff, &poll->diff, sizeof(diff));
+
 	put_num(&request, KV_WATCH, 1);
 	put_num(&request, poll->store, 8);
 	put_num(&request, poll->after, 8);

@@ -28,7 +28,7 @@ void kit_kv_put(struct wbuf *b, const struct gsock_kv_op *op)
 	put_num(b, op->flags, 1);
 	put_text(b, op->key ?: "");
 	put_blob(b, op->value, op->len);
-	put_num(b, 0, 1);
+	put_num(b, 0, 1); /* terminates the value */
 	put_num(b, op->num, 8);
 	put_num(b, op->lease, 8);
 }
@@ -39,14 +39,17 @@ bool kit_kv_get(struct rbuf *b, struct gsock_kv_op *op)
 
 	if (!b->len)
 		return false;
+
 	op->type = get_num(b, 2);
 	op->flags = get_num(b, 1);
 	op->key = get_text(b, KV_RECORDS_MAX);
+
 	value = get_blob(b);
 	op->value = value.data;
 	op->len = value.len;
 	if (get_num(b, 1))
 		b->failed = true;
+
 	op->num = get_num(b, 8);
 	op->lease = get_num(b, 8);
 	op->reserved = 0;
@@ -61,34 +64,60 @@ double kit_kv_number(const struct gsock_kv_op *op)
 
 	if (!op->len || op->len > KV_NUMBER_MAX)
 		return NAN;
+
 	num = strtod(text, &end);
-	return end != text && end + (*end == '\n') == text + op->len ? num :
-								       NAN;
+	if (end == text)
+		return NAN;
+
+	if (*end == '\n')
+		end++;
+	return end == text + op->len ? num : NAN;
 }
 
+/* Return the fields that are set in @op. */
+static unsigned int fields_of(const struct gsock_kv_op *op)
+{
+	unsigned int fields = 0;
+
+	if (*op->key)
+		fields |= KEY;
+	if (op->len)
+		fields |= VALUE;
+	if (op->num)
+		fields |= NUM;
+	if (op->lease)
+		fields |= LEASE;
+	return fields;
+}
+
+/* Return what is wrong with @op, or NULL. */
 static const char *check_op(const struct gsock_kv_op *op)
 {
 	bool prefix = op->flags & GSOCK_KV_PREFIX;
-	unsigned int uses, used;
+	unsigned int uses;
 
 	if (!op->type || op->type > GSOCK_KV_LEASES)
 		return "an operation has an unknown type";
-	uses = types[op->type].uses | (prefix ? VALUE | NUM : 0);
-	used = (*op->key ? KEY : 0) | (op->len ? VALUE : 0) |
-	       (op->num ? NUM : 0) | (op->lease ? LEASE : 0);
-	if (op->flags & ~types[op->type].flags || used & ~uses)
+
+	/* With a prefix, the value is the key to start after, and num is a limit. */
+	uses = types[op->type].uses;
+	if (prefix)
+		uses |= VALUE | NUM;
+	if ((op->flags & ~types[op->type].flags) || (fields_of(op) & ~uses))
 		return "an operation has a flag or field that its type does "
 		       "not use";
+
 	if (uses & KEY && !prefix && !*op->key)
 		return "a key is empty";
 	if (strlen(op->key) > GSOCK_KV_KEY_MAX)
 		return "a key is longer than 1,024 bytes";
 	if (op->len > GSOCK_KV_VALUE_MAX)
 		return "a value is longer than 1,000,000 bytes";
+
 	if (op->type == GSOCK_KV_PUT && op->num && op->lease)
 		return "a key cannot have both a time to live and a lease";
 	if ((op->type == GSOCK_KV_PUT && op->num > INT32_MAX) ||
-	    (op->type == GSOCK_KV_GRANT && op->num - 1 >= INT32_MAX))
+	    (op->type == GSOCK_KV_GRANT && (!op->num || op->num > INT32_MAX)))
 		return "a time to live must be from 1 ms to 596 h";
 	return NULL;
 }
@@ -100,13 +129,18 @@ static const char *check_op(const struct gsock_kv_op *op)
 static bool depends(const struct gsock_kv_op *first,
 		    const struct gsock_kv_op *op)
 {
-	if (!(types[first->type].uses & WRITES) ||
-	    (first->flags ^ op->flags) & GSOCK_KV_ELSE)
+	bool other_branch = (first->flags ^ op->flags) & GSOCK_KV_ELSE;
+	bool both_have_keys = types[first->type].uses & types[op->type].uses &
+			      KEY;
+
+	if (!(types[first->type].uses & WRITES) || other_branch)
 		return false;
+
 	/* The keys of a lease are unknown here, so assume any. */
 	if (first->type == GSOCK_KV_REVOKE || op->type == GSOCK_KV_REVOKE)
 		return true;
-	return types[first->type].uses & types[op->type].uses & KEY &&
+
+	return both_have_keys &&
 	       (kv_matches(first, op->key) || kv_matches(op, first->key));
 }
 
@@ -114,17 +148,20 @@ const char *kit_kv_check(struct rbuf ops, bool *writes)
 {
 	struct rbuf rest = ops, earlier;
 	struct gsock_kv_op op, first;
-	const char *bad;
+	const char *problem;
 	size_t n, i;
 
 	*writes = false;
 	for (n = 0; kit_kv_get(&rest, &op); n++) {
-		bad = check_op(&op);
-		if (bad)
-			return bad;
+		problem = check_op(&op);
+		if (problem)
+			return problem;
 		if (n == GSOCK_KV_OPS_MAX)
 			return "a transaction has more than 1,000 operations";
-		*writes |= types[op.type].uses & WRITES;
+		if (types[op.type].uses & WRITES)
+			*writes = true;
+
+		/* Comparisons and puts may follow a write of their key. */
 		if (op.type < GSOCK_KV_GET || op.type == GSOCK_KV_PUT)
 			continue;
 		earlier = ops;
@@ -133,8 +170,10 @@ const char *kit_kv_check(struct rbuf ops, bool *writes)
 				return "a transaction uses a key that it has "
 				       "written: reorder or split it";
 	}
+
 	if (!rbuf_done(&rest))
 		return "a transaction is malformed";
-	return ops.len > KV_RECORDS_MAX ? "a transaction is larger than 1 MB" :
-					  NULL;
+	if (ops.len > KV_RECORDS_MAX)
+		return "a transaction is larger than 1 MB";
+	return NULL;
 }

@@ -65,28 +65,43 @@ static int compare_items(const void *a, const void *b)
 	return strcmp(x->key, y->key);
 }
 
+/* Return a copy of @item that has its value and key in the same allocation, or NULL. */
+static struct gsock_kv_item *copy_item(const struct gsock_kv_item *item)
+{
+	size_t value_size = item->len + 1;
+	struct gsock_kv_item *copy;
+	char *bytes;
+
+	copy = malloc(sizeof(*copy) + value_size + strlen(item->key) + 1);
+	if (!copy)
+		return NULL;
+
+	bytes = (char *)(copy + 1);
+	*copy = *item;
+	copy->value = memcpy(bytes, item->value, value_size);
+	copy->key = strcpy(bytes + value_size, item->key);
+	return copy;
+}
+
+/* Apply a key or a deletion to the copy. */
 static int store_item(struct gsock_kv_mirror *m,
 		      const struct gsock_kv_item *item)
 {
 	void **node = tfind(item, &m->tree, compare_items);
-	struct gsock_kv_item *copy = node ? *node : NULL;
-	char *bytes;
+	struct gsock_kv_item *old = node ? *node : NULL;
+	struct gsock_kv_item *copy;
 
 	tdelete(item, &m->tree, compare_items);
-	free(copy);
+	free(old);
 	if (item->flags & GSOCK_KV_DELETED)
 		return 0;
-	copy = malloc(sizeof(*copy) + item->len + strlen(item->key) + 2);
-	if (copy) {
-		bytes = (char *)(copy + 1);
-		*copy = *item;
-		copy->value = memcpy(bytes, item->value, item->len + 1);
-		copy->key = strcpy(bytes + item->len + 1, item->key);
-		if (tsearch(copy, &m->tree, compare_items))
-			return 0;
+
+	copy = copy_item(item);
+	if (!copy || !tsearch(copy, &m->tree, compare_items)) {
+		free(copy);
+		return kv_no_memory(m->kv->loop);
 	}
-	free(copy);
-	return kv_no_memory(m->kv->loop);
+	return 0;
 }
 
 static int store_items(struct gsock_kv_mirror *m,
@@ -100,6 +115,7 @@ static int store_items(struct gsock_kv_mirror *m,
 	return err;
 }
 
+/* A walk visits an inner node three times; "postorder" is the visit in key order. */
 static void put_node(const void *node, VISIT visit, void *records)
 {
 	if (visit == postorder || visit == leaf)
@@ -115,11 +131,13 @@ static int read_copy(struct gsock_kv_mirror *m, const char *key,
 	struct wbuf records = {};
 	void **node;
 
-	node = key ? tfind(&wanted, &m->tree, compare_items) : NULL;
-	if (node)
-		kv_put_item(&records, *node);
-	else if (!key)
+	if (key) {
+		node = tfind(&wanted, &m->tree, compare_items);
+		if (node)
+			kv_put_item(&records, *node);
+	} else {
 		twalk_r(m->tree, put_node, &records);
+	}
 	return kv_result_take(m->kv->loop, &head, &records, result);
 }
 
@@ -156,7 +174,7 @@ static void expired(struct kit_timer *timer)
 	struct gsock_kv_mirror *m =
 		container_of(timer, struct gsock_kv_mirror, expiry);
 
-	notify(m, &(struct gsock_kv_result){ stale(m) });
+	notify(m, &(struct gsock_kv_result){ .error = stale(m) });
 }
 
 /* Drop the copy, and stop all activity. */
@@ -166,6 +184,7 @@ static void reset(struct gsock_kv_mirror *m)
 	gsock_kv_cancel(m->kv, &m->round);
 	kit_timer_stop(m->kv->loop, &m->round);
 	kit_timer_stop(m->kv->loop, &m->expiry);
+
 	tdestroy(m->tree, free);
 	m->tree = NULL;
 	m->expires = 0;
@@ -175,18 +194,25 @@ static void reset(struct gsock_kv_mirror *m)
 /* Read the page of keys that follows @after. */
 static int read_page(struct gsock_kv_mirror *m, const char *after)
 {
-	struct gsock_kv_op get = { GSOCK_KV_GET, GSOCK_KV_PREFIX, m->prefix,
-				   after,	 strlen(after),	  UINT64_MAX };
+	struct gsock_kv_op get = {
+		.type = GSOCK_KV_GET,
+		.flags = GSOCK_KV_PREFIX,
+		.key = m->prefix,
+		.value = after,
+		.len = strlen(after),
+		.num = UINT64_MAX,
+	};
 
 	m->asked = kit_now(m->kv->loop);
 	return gsock_kv_start(m->kv, &get, 1, 0, -1, page_read, m);
 }
 
 /* Handle @err, which may be 0. If the history is gone, list the keys again. */
-static void check(struct gsock_kv_mirror *m, int err)
+static void handle_error(struct gsock_kv_mirror *m, int err)
 {
 	if (!err)
 		return;
+
 	reset(m);
 	if (err == -ERANGE) {
 		if (m->readable)
@@ -194,9 +220,10 @@ static void check(struct gsock_kv_mirror *m, int err)
 		err = read_page(m, "");
 	}
 	if (err)
-		notify(m, &(struct gsock_kv_result){ err });
+		notify(m, &(struct gsock_kv_result){ .error = err });
 }
 
+/* The numeric values of the copy, from which the replica measures the difference. */
 struct bases {
 	struct wbuf records;
 	size_t count;
@@ -219,21 +246,31 @@ static void put_base(const void *node, VISIT visit, void *arg)
 static void set_bounds(struct gsock_kv_mirror *m, struct kv_poll *poll)
 {
 	const struct gsock_kv_bounds *b = &m->bounds;
-	bool young = kit_now(m->kv->loop) < m->exact + b->period_ms;
+	bool within_period = kit_now(m->kv->loop) < m->exact + b->period_ms;
+	bool period_suffices = b->any || (!b->versions && !b->diff);
 
-	if (young && (b->any || (!b->versions && !b->diff))) {
+	/* The replica may withhold all changes. */
+	if (within_period && period_suffices) {
 		poll->versions = UINT64_MAX;
-	} else if (young || b->any || !b->period_ms) {
-		poll->versions = b->versions;
-		poll->diff = b->diff;
-		poll->any = b->diff && (b->any || !b->versions);
+		return;
 	}
+
+	/* All conditions must hold and the period is over, so it may withhold none. */
+	if (!within_period && b->period_ms && !b->any)
+		return;
+
+	poll->versions = b->versions;
+	poll->diff = b->diff;
+	poll->any = b->diff && (b->any || !b->versions);
 }
 
 static int poll_changes(struct gsock_kv_mirror *m)
 {
 	struct kv_poll poll = {
-		{ 0, GSOCK_KV_PREFIX, m->prefix }, m->store, m->index, m->until
+		.keys = { .flags = GSOCK_KV_PREFIX, .key = m->prefix },
+		.store = m->store,
+		.after = m->index,
+		.until = m->until,
 	};
 	struct bases bases = {};
 	int err;
@@ -244,9 +281,13 @@ static int poll_changes(struct gsock_kv_mirror *m)
 	if (poll.diff)
 		twalk_r(m->tree, put_base, &bases);
 	poll.bases = rbuf_of(bases.records.data, bases.records.len);
+
+	/* This poll replaces the one that is outstanding. */
 	gsock_kv_cancel(m->kv, m);
-	err = bases.records.failed ? kv_no_memory(m->kv->loop) :
-				     kv_poll(m->kv, &poll, polled, m);
+	if (bases.records.failed)
+		err = kv_no_memory(m->kv->loop);
+	else
+		err = kv_poll(m->kv, &poll, polled, m);
 	free(bases.records.data);
 	return err;
 }
@@ -263,13 +304,19 @@ static int confirm(struct gsock_kv_mirror *m, bool exact)
 	m->until = 0;
 	m->exact = exact ? m->asked : m->exact;
 	m->expires = m->asked + m->bounds.delay_ms;
+
+	/* Start the next round after half the delay, or when the period ends. */
 	due = m->exact + m->bounds.period_ms;
 	if (due > m->asked && due < next)
 		next = due;
 	kit_timer_start(loop, &m->round, next > now ? next - now : 0);
+
+	/* The confirmation may have come too late to be of use. */
 	if (m->expires <= now)
 		return 0;
 	kit_timer_start(loop, &m->expiry, m->expires - now);
+
+	/* If the owner has no copy, hand over all keys. */
 	if (m->readable)
 		return 0;
 	err = read_copy(m, NULL, &all);
@@ -280,33 +327,51 @@ static int confirm(struct gsock_kv_mirror *m, bool exact)
 	return err;
 }
 
+/* Apply the result of a poll, and send the next poll. */
+static int take_changes(struct gsock_kv_mirror *m,
+			const struct gsock_kv_result *result)
+{
+	int err = store_items(m, result);
+
+	if (err)
+		return err;
+
+	m->index = result->index;
+	if (m->readable && result->count)
+		notify(m, result);
+
+	/* The round ends if the copy has its index, or the rest is within the bounds. */
+	if (m->until && (result->more || m->index >= m->until)) {
+		err = confirm(m, !result->more);
+		if (err)
+			return err;
+	}
+	return poll_changes(m);
+}
+
 static void polled(void *arg, const struct gsock_kv_result *result)
 {
 	struct gsock_kv_mirror *m = arg;
-	int err = store_items(m, result);
 
-	if (!err) {
-		m->index = result->index;
-		if (m->readable && result->count)
-			notify(m, result);
-		if (m->until && (result->more || m->index >= m->until))
-			err = confirm(m, !result->more);
-	}
-	check(m, err ?: poll_changes(m));
+	handle_error(m, take_changes(m, result));
 }
 
 static void index_read(void *round, const struct gsock_kv_result *result)
 {
 	struct gsock_kv_mirror *m =
 		container_of(round, struct gsock_kv_mirror, round);
+	int err;
 
 	m->until = result->index;
-	if (result->error || result->store != m->store)
-		check(m, result->error ?: -ERANGE);
+	if (result->error)
+		err = result->error;
+	else if (result->store != m->store)
+		err = -ERANGE;
 	else if (m->until <= m->index)
-		check(m, confirm(m, true));
+		err = confirm(m, true);
 	else
-		check(m, poll_changes(m));
+		err = poll_changes(m);
+	handle_error(m, err);
 }
 
 static void round_due(struct kit_timer *timer)
@@ -315,13 +380,13 @@ static void round_due(struct kit_timer *timer)
 		container_of(timer, struct gsock_kv_mirror, round);
 
 	m->asked = kit_now(m->kv->loop);
-	check(m, kv_read_index(m->kv, m->prefix, index_read, timer));
+	handle_error(m, kv_read_index(m->kv, m->prefix, index_read, timer));
 }
 
-/* The changes between the first and the last page make the pages consistent. */
-static void page_read(void *arg, const struct gsock_kv_result *result)
+/* Store a page of keys, and read the next page or begin to poll. */
+static int take_page(struct gsock_kv_mirror *m,
+		     const struct gsock_kv_result *result)
 {
-	struct gsock_kv_mirror *m = arg;
 	int err = store_items(m, result);
 
 	if (!m->paging) {
@@ -332,13 +397,26 @@ static void page_read(void *arg, const struct gsock_kv_result *result)
 	}
 	m->paging = result->more && result->count;
 	m->until = result->index;
-	if (!err && !m->paging && m->index == m->until)
+	if (err)
+		return err;
+
+	if (m->paging)
+		return read_page(m, result->items[result->count - 1].key);
+
+	/* Unless all pages have one index, only the changes between them make a snapshot. */
+	if (m->index == m->until) {
 		err = confirm(m, true);
-	if (!err && m->paging)
-		err = read_page(m, result->items[result->count - 1].key);
-	else if (!err)
-		err = poll_changes(m);
-	check(m, err);
+		if (err)
+			return err;
+	}
+	return poll_changes(m);
+}
+
+static void page_read(void *arg, const struct gsock_kv_result *result)
+{
+	struct gsock_kv_mirror *m = arg;
+
+	handle_error(m, take_page(m, result));
 }
 
 int gsock_kv_mirror_new(struct gsock_kv *kv, const char *prefix,
@@ -353,18 +431,23 @@ int gsock_kv_mirror_new(struct gsock_kv *kv, const char *prefix,
 			     sizeof(bounds), given);
 	if (err)
 		return err;
+
+	/* This form of the test also refuses NaN. */
 	if (!(bounds.diff >= 0))
 		return kit_fail(kv->loop, -EINVAL,
 				"the difference bound must not be negative");
+
 	m = malloc(sizeof(*m) + strlen(prefix) + 1);
 	if (!m)
 		return kv_no_memory(kv->loop);
-	*m = (struct gsock_kv_mirror){ kv, fn, arg };
+	*m = (struct gsock_kv_mirror){ .kv = kv, .fn = fn, .arg = arg };
 	m->bounds = bounds;
-	m->bounds.delay_ms = m->bounds.delay_ms ?: DELAY_DEFAULT_MS;
+	if (!m->bounds.delay_ms)
+		m->bounds.delay_ms = DELAY_DEFAULT_MS;
 	m->round.fn = round_due;
 	m->expiry.fn = expired;
 	strcpy(m->prefix, prefix);
+
 	err = read_page(m, "");
 	if (err)
 		free(m);

@@ -20,13 +20,15 @@ static void watch_changed(void *arg, const struct gsock_kv_result *result)
 	w->fn(w->arg, result);
 	if (result->error)
 		return;
+
 	w->poll.store = result->store;
 	w->poll.after = result->index;
 	err = kv_poll(w->kv, &w->poll, watch_changed, w);
 	if (err)
-		w->fn(w->arg, &(struct gsock_kv_result){ err });
+		w->fn(w->arg, &(struct gsock_kv_result){ .error = err });
 }
 
+/* @now has the current index. The owner's first result has the index of the start. */
 static void watch_started(void *arg, const struct gsock_kv_result *now)
 {
 	struct gsock_kv_result first = *now;
@@ -40,6 +42,7 @@ static void watch_started(void *arg, const struct gsock_kv_result *now)
 				 "the store has only reached index %" PRIu64
 				 ": list the keys again, and watch from there",
 				 now->index);
+
 	watch_changed(w, &first);
 }
 
@@ -55,12 +58,19 @@ int gsock_kv_watch_new(struct gsock_kv *kv, const char *key, unsigned int flags,
 		return kit_fail(
 			kv->loop, -EINVAL,
 			"a watch needs a prefix, or a key of 1 to 1,024 bytes");
+
 	w = malloc(sizeof(*w) + strlen(key) + 1);
 	if (!w)
 		return kv_no_memory(kv->loop);
-	*w = (struct gsock_kv_watch){ kv, fn, arg, { .after = after } };
+	*w = (struct gsock_kv_watch){
+		.kv = kv,
+		.fn = fn,
+		.arg = arg,
+		.poll.after = after,
+	};
 	w->poll.keys.key = strcpy(w->key, key);
 	w->poll.keys.flags = flags;
+
 	err = kv_read_index(kv, key, watch_started, w);
 	if (err)
 		free(w);

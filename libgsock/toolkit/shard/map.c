@@ -16,27 +16,39 @@ void kit_shard_put_map(struct wbuf *b, const struct shard_map *map)
 
 void kit_shard_get_map(struct rbuf *b, struct shard_map *map)
 {
-	unsigned int count = get_num(b, 1), i;
+	unsigned int count = get_num(b, 1);
+	unsigned int i;
 
 	memset(map, 0, sizeof(*map));
-	b->failed |= !count || count > SHARDS_MAX;
+	if (!count || count > SHARDS_MAX)
+		b->failed = true;
+
 	for (i = 1; i < count && !b->failed; i++) {
 		strcpy(map->first[i], get_text(b, SHARD_KEY_MAX));
-		b->failed |= strcmp(map->first[i - 1], map->first[i]) >= 0;
+		if (strcmp(map->first[i - 1], map->first[i]) >= 0)
+			b->failed = true;
 	}
+
 	map->count = b->failed ? 1 : count;
 }
 
 uint32_t kit_shard_of(const struct shard_map *map, const struct gsock_kv_op *op)
 {
-	unsigned int i = map->count - 1, lease = op->lease >> SHARD_LEASE_SHIFT;
-	uint32_t shards = op->lease && lease <= i ? shard_bit(lease) : 0;
+	unsigned int lease_shard = op->lease >> SHARD_LEASE_SHIFT;
+	unsigned int i = map->count - 1;
+	uint32_t shards = 0;
 
+	if (op->lease && lease_shard <= i)
+		shards = shard_bit(lease_shard);
 	if (!*op->key && !(op->flags & GSOCK_KV_PREFIX))
 		return shards;
-	for (; strcmp(map->first[i], op->key) > 0; i--)
+
+	/* Descend to the shard of the key. A prefix may extend into those above it. */
+	while (strcmp(map->first[i], op->key) > 0) {
 		if (kv_matches(op, map->first[i]))
 			shards |= shard_bit(i);
+		i--;
+	}
 	return shards | shard_bit(i);
 }
 
@@ -56,11 +68,15 @@ const char *kit_shard_check(const struct shard_map *map, struct rbuf ops)
 	size_t len = ops.len;
 
 	while (kit_kv_get(&ops, &op)) {
-		if (op.lease || op.type >= GSOCK_KV_GRANT ||
-		    (op.type == GSOCK_KV_PUT && op.num))
+		bool uses_lease = op.lease || op.type >= GSOCK_KV_GRANT;
+		bool has_ttl = op.type == GSOCK_KV_PUT && op.num;
+		bool has_limit = (op.flags & GSOCK_KV_PREFIX) && op.num;
+
+		if (uses_lease || has_ttl)
 			return "a transaction with a lease or a time to live "
 			       "must stay within one shard";
-		if (op.flags & GSOCK_KV_PREFIX && op.num &&
+
+		if (has_limit &&
 		    __builtin_popcount(kit_shard_of(map, &op)) > 1 &&
 		    kv_record_size(&op) != len)
 			return "a limit on a prefix that spans shards needs a "
@@ -72,17 +88,26 @@ const char *kit_shard_check(const struct shard_map *map, struct rbuf ops)
 int kit_shard_number(const char *name)
 {
 	const char *slash = strrchr(name, '/');
-	size_t digits = slash ? strspn(slash + 1, "0123456789") : 0;
+	size_t digits;
 
-	return digits - 1 < 2 && !slash[1 + digits] ? atoi(slash + 1) : -1;
+	if (!slash)
+		return -1;
+
+	digits = strspn(slash + 1, "0123456789");
+	if (digits < 1 || digits > 2 || slash[1 + digits])
+		return -1;
+	return atoi(slash + 1);
 }
 
 char *kit_shard_name(const char *name, unsigned int shard,
 		     char buf[SHARD_NAME_SIZE])
 {
-	int len = kit_shard_number(name) < 0 ? (int)strlen(name) :
-					       strrchr(name, '/') - name;
+	int len = strlen(name);
 
+	if (kit_shard_number(name) >= 0)
+		len = strrchr(name, '/') - name;
+
+	/* The first shard has the name of the store. */
 	snprintf(buf, SHARD_NAME_SIZE, shard ? "%.*s/%u" : "%.*s", len, name,
 		 shard);
 	return buf;
@@ -104,8 +129,10 @@ int kit_shard_reply(struct gsock_loop *loop, const struct gsock_result *res,
 
 	if (res->error)
 		return res->error;
+
 	*reply = rbuf_of(res->data, res->len);
 	err = get_num(reply, 1);
-	return err ? kit_fail(loop, -err, "%s", get_text(reply, reply->len)) :
-		     0;
+	if (err)
+		return kit_fail(loop, -err, "%s", get_text(reply, reply->len));
+	return 0;
 }

@@ -89,9 +89,21 @@ static void ignore(void *arg, const struct gsock_result *res)
 {
 }
 
+/* Return the client of the current shard, which is the lowest that is left to visit. */
 static struct gsock_client *current(const struct call *call)
 {
 	return call->router->clients[__builtin_ctz(call->todo)];
+}
+
+static void next_shard(struct call *call)
+{
+	call->todo &= ~shard_lowest(call->todo);
+}
+
+/* Return false if @call only resolves a transaction, and so has no request. */
+static bool has_request(const struct call *call)
+{
+	return call->request.len != 0;
 }
 
 /* Return @text, preceded by the name of the current shard. */
@@ -129,6 +141,7 @@ static void notify(struct call *call, int type, uint32_t shards)
 	put_num(&b, call->id, 8);
 	if (type == SHARD_DECIDE)
 		shard_put_decision(&b, &(struct shard_decision){});
+
 	for (; shards && !b.failed; shards &= shards - 1)
 		gsock_call_start(call->router->clients[__builtin_ctz(shards)],
 				 b.data, b.len, 0, FINISH_MS, ignore, NULL);
@@ -154,58 +167,85 @@ static bool voting(const struct call *call)
 }
 
 /* Free @call. If it may have left keys locked, do not wait for a replica to notice. */
-static void call_end(struct call *call, bool unfinished)
+static void call_end(struct call *call, bool failed)
 {
+	bool unresolved = failed && call->phase >= DECIDE && has_request(call);
 	struct router *r = call->router;
 	uint32_t shards = call->shards;
 	uint64_t id = call->id;
 
+	/* Nothing has been proposed yet, so the transaction can simply be aborted. */
 	if (voting(call))
 		notify(call, SHARD_DECIDE, shards);
-	unfinished &= call->phase >= DECIDE && call->request.len;
+
 	call_free(call);
-	if (unfinished)
+	if (unresolved)
 		kit_router_resolve(r, id, shards);
 }
 
 static void complete(struct call *call, struct gsock_result res)
 {
+	/* Without a proposal to commit, the transaction has certainly had no effect. */
 	if (voting(call) && res.error == -ETIMEDOUT)
 		res.error = -ECONNREFUSED;
+
 	/* Hide the call from the callback, which may reuse the argument and cancel. */
 	call->todo = 0;
 	call->done(call->arg, &res);
 	call_end(call, res.error);
 }
 
+/* Complete @call if @err is an error. */
+static void complete_on_error(struct call *call, int err)
+{
+	if (err)
+		complete(call, (struct gsock_result){ .error = err });
+}
+
+/* Build the request of two-phase commit for the phase of @call. */
+static void put_request(const struct call *call, struct wbuf *b)
+{
+	struct rbuf ops;
+
+	if (!voting(call)) {
+		put_num(b, SHARD_DECIDE, 1);
+		put_num(b, call->id, 8);
+		shard_put_decision(b, &call->decision);
+		return;
+	}
+
+	ops = ops_of(call);
+	put_num(b, SHARD_PREPARE, 1);
+	put_num(b, call->id, 8);
+	put_num(b, call->decision.failed, 1);
+	kit_shard_put_map(b, &call->router->map);
+	put_bytes(b, ops.data, ops.len);
+}
+
 /* Send the request of the phase to the current shard. */
 static int visit(struct call *call)
 {
-	struct gsock_loop *loop = call->router->loop;
-	int timeout = time_left(call), err;
-	struct rbuf ops;
+	int timeout = time_left(call);
+	unsigned int flags = 0;
 	struct wbuf b = {};
+	int err;
 
 	if (call->phase == SINGLE)
 		return gsock_call_start(current(call), call->request.data,
 					call->request.len, call->flags, timeout,
 					replied, call);
-	put_num(&b, voting(call) ? SHARD_PREPARE : SHARD_DECIDE, 1);
-	put_num(&b, call->id, 8);
-	if (voting(call)) {
-		ops = ops_of(call);
-		put_num(&b, call->decision.failed, 1);
-		kit_shard_put_map(&b, &call->router->map);
-		put_bytes(&b, ops.data, ops.len);
-	} else {
-		shard_put_decision(&b, &call->decision);
-	}
-	err = b.failed ? kv_no_memory(loop) :
-			 gsock_call_start(
-				 current(call), b.data, b.len,
-				 call->phase == REPLAN ? GSOCK_CALL_READ : 0,
-				 call->phase == FINISH ? FINISH_MS : timeout,
-				 replied, call);
+
+	if (call->phase == REPLAN)
+		flags = GSOCK_CALL_READ;
+	if (call->phase == FINISH)
+		timeout = FINISH_MS;
+
+	put_request(call, &b);
+	if (b.failed)
+		err = kv_no_memory(call->router->loop);
+	else
+		err = gsock_call_start(current(call), b.data, b.len, flags,
+				       timeout, replied, call);
 	free(b.data);
 	return err;
 }
@@ -216,7 +256,7 @@ static void proceed(struct kit_timer *timer)
 	int err = visit(call);
 
 	if (err)
-		replied(call, &(struct gsock_result){ err });
+		replied(call, &(struct gsock_result){ .error = err });
 }
 
 static void enter(struct call *call, enum phase phase, uint32_t todo)
@@ -267,7 +307,7 @@ static int merge(struct call *call)
 	struct rbuf items[SHARDS_MAX] = {}, ops = ops_of(call), part;
 	size_t count = count_records(ops), position, n;
 	struct gsock_loop *loop = call->router->loop;
-	unsigned int flags = 0, own, i;
+	unsigned int flags = 0, part_flags, i;
 	struct gsock_kv_op op = {};
 	bool limited;
 	int err;
@@ -279,21 +319,26 @@ static int merge(struct call *call)
 
 		if (!(call->shards & shard_bit(i)))
 			continue;
+
 		err = kit_shard_reply(loop, &res, &part);
 		if (err)
 			return err;
-		own = get_num(&part, 1);
-		get_num(&part, 8);
+		part_flags = get_num(&part, 1);
+		get_num(&part, 8); /* the index */
 		n = count_records(part);
+
 		if (limited && (flags & KV_MORE || n > op.num)) {
 			flags |= KV_MORE;
 			continue;
 		}
+
 		op.num -= n;
-		flags |= own;
+		flags |= part_flags;
 		items[i] = part;
 		call->decision.commit |= shard_bit(i);
 	}
+
+	/* Build a reply without an index. Its items are in the order of the operations. */
 	call->merged.len = 0;
 	put_num(&call->merged, flags, 2);
 	put_num(&call->merged, 0, 8);
@@ -303,39 +348,50 @@ static int merge(struct call *call)
 	return call->merged.failed ? kv_no_memory(loop) : 0;
 }
 
+/* Record the vote of the current shard. After the last vote, propose a decision. */
 static int voted(struct call *call, struct rbuf vote)
 {
 	struct wbuf *result = &call->results[__builtin_ctz(call->todo)];
 	bool failed = get_num(&vote, 1);
 	uint64_t epoch = get_num(&vote, 8);
-	int err = 0;
+	int err;
 
 	result->len = 0;
 	put_bytes(result, vote.data, vote.len);
 	if (result->failed)
 		return kv_no_memory(call->router->loop);
-	if (failed && !call->decision.failed)
+
+	/* The shards that have voted so far returned the results of the wrong branch. */
+	if (failed && !call->decision.failed) {
 		call->replan = call->shards & ~call->todo;
-	call->decision.failed |= failed;
+		call->decision.failed = true;
+	}
 	if (epoch > call->decision.epoch)
 		call->decision.epoch = epoch;
-	call->todo &= call->todo - 1;
+
+	next_shard(call);
 	if (!call->todo && call->phase == PREPARE)
 		enter(call, REPLAN, call->replan);
-	if (!call->todo)
-		err = merge(call);
-	if (!call->todo && !err)
-		enter(call, DECIDE, shard_lowest(call->shards));
-	return err;
+	if (call->todo)
+		return 0;
+
+	err = merge(call);
+	if (err)
+		return err;
+	enter(call, DECIDE, shard_lowest(call->shards));
+	return 0;
 }
 
 /* All participants were visited. Return false if the transaction has to run again. */
 static bool finished(struct call *call)
 {
+	/* The coordinator must keep a commit until all participants have it. */
 	if (call->decision.commit && !call->missed)
 		notify(call, SHARD_FORGET, shard_lowest(call->shards));
-	if (!call->decision.commit && call->request.len)
+
+	if (!call->decision.commit && has_request(call))
 		return false;
+
 	complete(call, (struct gsock_result){ .data = call->merged.data,
 					      .len = call->merged.len });
 	return true;
@@ -346,18 +402,22 @@ static int back_off(struct call *call)
 {
 	struct gsock_loop *loop = call->router->loop;
 
-	call->backoff_ms +=
-		call->backoff_ms < BACKOFF_MAX_MS ? call->backoff_ms + 2 : 0;
+	if (call->backoff_ms < BACKOFF_MAX_MS)
+		call->backoff_ms = 2 * call->backoff_ms + 2;
+
+	/* Give up before the deadline. Without one, the cast makes -1 a long time. */
 	if ((unsigned int)time_left(call) <= 2 * call->backoff_ms)
 		return kit_fail(loop, -ECONNREFUSED,
 				"a transaction over several shards has locked "
 				"a key; if this persists, check 'gsock store "
 				"status' of each shard");
+
 	kit_timer_start(loop, &call->timer,
 			1 + kit_random(loop) % call->backoff_ms);
 	return 0;
 }
 
+/* Handle SHARD_AGAIN. If the maps agree, the cause is a lock or a full table. */
 static int refused(struct call *call, const struct gsock_result *res)
 {
 	struct shard_map map;
@@ -371,42 +431,59 @@ static int refused(struct call *call, const struct gsock_result *res)
 				 "belongs to an earlier store of that name"));
 }
 
+/* Take the current shard's reply in two-phase commit, and select the next shard. */
+static int advance(struct call *call, const struct gsock_result *res)
+{
+	struct rbuf reply;
+	int err = kit_shard_reply(call->router->loop, res, &reply);
+
+	/* The decision stands. A participant that has missed it will resolve it later. */
+	if (call->phase == FINISH) {
+		if (err)
+			call->missed = true;
+		next_shard(call);
+		return 0;
+	}
+
+	if (err)
+		return err;
+	if (voting(call))
+		return voted(call, reply);
+
+	/* The coordinator's decision may differ from the proposal. */
+	shard_get_decision(&reply, &call->decision);
+	call->missed = false;
+	enter(call, FINISH, call->shards & ~call->todo);
+	return 0;
+}
+
 static void replied(void *arg, const struct gsock_result *res)
 {
 	struct call *call = arg;
 	struct gsock_loop *loop = call->router->loop;
-	struct rbuf reply;
 	int err;
 
 	if (res->error)
 		kit_fail(loop, 0, "%s", describe(call, gsock_loop_error(loop)));
+
 	if (shard_again(res) && call->phase < DECIDE) {
-		err = refused(call, res);
-		goto out;
+		complete_on_error(call, refused(call, res));
+		return;
 	}
-	if (call->phase == SINGLE)
-		return complete(call, *res);
-	err = kit_shard_reply(loop, res, &reply);
-	if (call->phase == FINISH) {
-		call->missed |= !!err;
-		call->todo &= call->todo - 1;
-		err = 0;
-	} else if (!err && call->phase == DECIDE) {
-		shard_get_decision(&reply, &call->decision);
-		call->missed = false;
-		enter(call, FINISH, call->shards & ~call->todo);
-	} else if (!err) {
-		err = voted(call, reply);
+	if (call->phase == SINGLE) {
+		complete(call, *res);
+		return;
 	}
-	if (!err && call->todo)
-		return proceed(&call->timer);
-	if (!err && !finished(call)) {
+
+	err = advance(call, res);
+	if (err) {
+		complete_on_error(call, err);
+	} else if (call->todo) {
+		proceed(&call->timer);
+	} else if (!finished(call)) {
 		begin(call, (call->id & ROUTER_EXTRA_MASK) + 1);
-		err = back_off(call);
+		complete_on_error(call, back_off(call));
 	}
-out:
-	if (err)
-		complete(call, (struct gsock_result){ err });
 }
 
 /* Start a copy of @init. */
@@ -417,9 +494,11 @@ static int call_start(const struct call *init)
 
 	if (!call)
 		return kv_no_memory(init->router->loop);
+
 	*call = *init;
 	call->timer.fn = proceed;
 	LIST_INSERT_HEAD(&call->router->calls, call, link);
+
 	err = visit(call);
 	if (err)
 		call_free(call);
@@ -430,44 +509,69 @@ int router_start(struct router *r, const struct route *route,
 		 gsock_result_fn *done, void *arg)
 {
 	struct rbuf ops = rbuf_of(route->request.data, route->request.len);
-	struct call call = { r, done, arg, ops, route->flags, route->deadline };
+	struct call call = {
+		.router = r,
+		.done = done,
+		.arg = arg,
+		.request = ops,
+		.flags = route->flags,
+		.deadline = route->deadline,
+	};
+	uint32_t home = shard_bit(r->only > 0 ? r->only : 0);
 	bool watch = route->flags & KIT_CALL_POLL;
-	const char *bad;
+	const char *problem;
 
+	/* A request without a key or lease goes to the shard that the client has named. */
 	get_bytes(&ops, watch ? KV_WATCH_HEAD : 1);
-	call.shards = kit_shard_span(&r->map, ops) ?:
-			      shard_bit(r->only > 0 ? r->only : 0);
-	if (r->only > 0 && call.shards != shard_bit(r->only))
+	call.shards = kit_shard_span(&r->map, ops);
+	if (!call.shards)
+		call.shards = home;
+
+	if (r->only > 0 && call.shards != home)
 		return kit_fail(r->loop, -EXDEV,
 				"a key belongs to shard %d, not to shard %d: "
 				"name the store without '/%d'",
-				__builtin_ctz(call.shards &
-					      ~shard_bit(r->only)),
-				r->only, r->only);
+				__builtin_ctz(call.shards & ~home), r->only,
+				r->only);
+
 	enter(&call, SINGLE, call.shards);
 	if (call.shards == shard_lowest(call.shards))
 		return call_start(&call);
-	bad = watch ? "a watch or mirror must stay within one shard: use a "
-		      "longer prefix" :
-		      kit_shard_check(&r->map, ops);
-	if (bad)
-		return kit_fail(r->loop, -EXDEV, "%s", bad);
+
+	/* Several shards need two-phase commit, which not all requests can use. */
+	if (watch)
+		problem = "a watch or mirror must stay within one shard: use a "
+			  "longer prefix";
+	else
+		problem = kit_shard_check(&r->map, ops);
+	if (problem)
+		return kit_fail(r->loop, -EXDEV, "%s", problem);
+
 	begin(&call, 0);
 	return call_start(&call);
 }
 
 void kit_router_resolve(struct router *r, uint64_t id, uint32_t shards)
 {
-	struct call init = { r, ignore, .deadline = UINT64_MAX,
-			     .shards = shards, .id = id };
+	struct call init = {
+		.router = r,
+		.done = ignore,
+		.deadline = UINT64_MAX,
+		.shards = shards,
+		.id = id,
+	};
+	uint64_t unknown_shards = (uint64_t)shards >> r->map.count;
 	struct call *call;
 
+	if (!shards || unknown_shards)
+		return;
 	LIST_FOREACH(call, &r->calls, link)
 		if (call->id == id)
 			return;
+
+	/* Propose to abort. If the coordinator has logged a commit, it replies with that. */
 	enter(&init, DECIDE, shard_lowest(shards));
-	if (shards && !((uint64_t)shards >> r->map.count))
-		call_start(&init);
+	call_start(&init);
 }
 
 void router_cancel(struct router *r, void *arg)
@@ -478,6 +582,7 @@ void router_cancel(struct router *r, void *arg)
 		call = LIST_NEXT(call, link);
 	if (!call)
 		return;
+
 	gsock_call_cancel(current(call), call);
 	call_end(call, true);
 }
@@ -502,14 +607,17 @@ int kit_router_new(struct gsock_loop *loop, const char *name,
 
 	if (!r)
 		return kv_no_memory(loop);
+
 	r->loop = loop;
 	snprintf(r->name, sizeof(r->name), "%s", name);
 	r->map = *map;
 	r->only = kit_shard_number(name);
+
 	if (r->only >= (int)map->count)
 		err = kit_fail(loop, -EPROTO, "%s is not in its own map", name);
 	for (i = 0; i < map->count && !err; i++)
 		err = kit_shard_client(loop, name, i, &r->clients[i]);
+
 	if (err)
 		kit_router_free(r);
 	else
