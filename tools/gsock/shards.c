@@ -9,62 +9,91 @@
 #define TIMEOUT_MS 10000
 #define SUBMITS_MAX 100
 
-/*
- * Send @request to a shard of the store. Return an error, or else the first byte of the
- * reply's fields. Set *@map, if given, to what the reply has.
- */
-static int ask(struct cmd *cmd, unsigned int shard, struct rbuf request,
-	       unsigned int flags, struct shard_map *map)
+/* Send @request to @shard, and wait for the reply. The caller frees *@data. */
+static int call_shard(struct cmd *cmd, unsigned int shard, struct rbuf request,
+		      unsigned int flags, void **data, size_t *len)
 {
 	struct gsock_client *client = NULL;
-	struct gsock_result res = {};
 	char name[SHARD_NAME_SIZE];
+	int timeout_ms, err;
+
+	err = kit_shard_client(cmd->loop, cmd->argv[0], shard, &client);
+	if (!err) {
+		timeout_ms = cmd_time(cmd, "timeout", TIMEOUT_MS);
+		err = gsock_call(client, request.data, request.len, flags,
+				 timeout_ms ? timeout_ms : -1, data, len);
+	}
+	if (err)
+		kit_fail(cmd->loop, 0, "%s: %s",
+			 kit_shard_name(cmd->argv[0], shard, name),
+			 gsock_loop_error(cmd->loop));
+
+	gsock_client_free(client);
+	return err;
+}
+
+/*
+ * Send @request to @shard as a read. If @map is given, set it from the reply and return
+ * 0. Otherwise return the first byte of the reply's fields. Errors are negative.
+ */
+static int read_shard(struct cmd *cmd, unsigned int shard, struct rbuf request,
+		      struct shard_map *map)
+{
+	struct gsock_result res = {};
 	struct rbuf reply;
 	void *data = NULL;
 	int ret;
 
-	ret = kit_shard_client(cmd->loop, cmd->argv[0], shard, &client);
-	if (!ret)
-		ret = gsock_call(client, request.data, request.len, flags,
-				 cmd_time(cmd, "timeout", TIMEOUT_MS) ?: -1,
-				 &data, &res.len);
-	res.data = data;
+	ret = call_shard(cmd, shard, request, GSOCK_CALL_READ, &data, &res.len);
 	if (ret)
-		kit_fail(cmd->loop, 0, "%s: %s",
-			 kit_shard_name(cmd->argv[0], shard, name),
-			 gsock_loop_error(cmd->loop));
-	else if (flags != KIT_CALL_ADMIN)
-		ret = kit_shard_reply(cmd->loop, &res, &reply);
-	if (!ret && map)
+		goto out;
+
+	res.data = data;
+	ret = kit_shard_reply(cmd->loop, &res, &reply);
+	if (ret)
+		goto out;
+
+	if (map)
 		kit_shard_get_map(&reply, map);
-	else if (!ret && flags != KIT_CALL_ADMIN)
+	else
 		ret = get_num(&reply, 1);
+out:
 	free(data);
-	gsock_client_free(client);
 	return ret;
 }
 
-/* Submit @split, the end of the operator's request @submit, until @shard has the map. */
+/*
+ * Send the operator's request @submit until @shard has the map. @split is the end of
+ * @submit, and as a read tells whether it has. Return 1, or an error.
+ */
 static int assign(struct cmd *cmd, unsigned int shard, struct rbuf submit,
 		  struct rbuf split)
 {
-	int i, ret = 0;
+	int i, ret;
 
-	for (i = 0; i < SUBMITS_MAX && !ret; i++) {
-		ret = ask(cmd, shard, submit, KIT_CALL_ADMIN, NULL);
-		if (!ret)
-			ret = ask(cmd, shard, split, GSOCK_CALL_READ, NULL);
+	for (i = 0; i < SUBMITS_MAX; i++) {
+		void *data = NULL;
+		size_t len = 0;
+
+		ret = call_shard(cmd, shard, submit, KIT_CALL_ADMIN, &data,
+				 &len);
+		free(data);
+		if (ret)
+			return ret;
+
+		ret = read_shard(cmd, shard, split, NULL);
+		if (ret)
+			return ret;
 	}
-	return ret   ?:
-		       kit_fail(cmd->loop, -EAGAIN,
-				"shard %u has not logged its range: repeat the "
-				"command",
-				shard);
+	return kit_fail(cmd->loop, -EAGAIN,
+			"shard %u has not logged its range: repeat the "
+			"command",
+			shard);
 }
 
 int store_split(struct cmd *cmd)
 {
-	struct shard_map map = { cmd->argc };
+	struct shard_map map = { .count = cmd->argc };
 	struct wbuf request = {};
 	struct rbuf split;
 	int i, ret = 0;
@@ -74,6 +103,8 @@ int store_split(struct cmd *cmd)
 		return cmd_error(cmd, EXIT_USAGE,
 				 "%s is a shard, and cannot be split again",
 				 cmd->argv[0]);
+
+	/* Each argument after the name of the store is the first key of a shard. */
 	for (i = 1; i < cmd->argc; i++) {
 		if (i == SHARDS_MAX || strlen(cmd->argv[i]) > SHARD_KEY_MAX)
 			return cmd_error(cmd, EXIT_USAGE,
@@ -87,6 +118,7 @@ int store_split(struct cmd *cmd)
 					 cmd->argv[i], map.first[i - 1]);
 		strcpy(map.first[i], cmd->argv[i]);
 	}
+
 	put_num(&request, STORE_SUBMIT, 1);
 	put_text(&request, "");
 	head = request.len;
@@ -94,11 +126,13 @@ int store_split(struct cmd *cmd)
 	kit_shard_put_map(&request, &map);
 	check_alloc(request.failed ? NULL : request.data);
 	split = rbuf_of(request.data + head, request.len - head);
+
 	/* Check all shards first. The first shard comes last, as clients then use the rest. */
 	for (i = 0; i < cmd->argc && ret >= 0; i++)
-		ret = ask(cmd, i, split, GSOCK_CALL_READ, NULL);
+		ret = read_shard(cmd, i, split, NULL);
 	for (i = cmd->argc - 1; i >= 0 && ret >= 0; i--)
 		ret = assign(cmd, i, rbuf_of(request.data, request.len), split);
+
 	free(request.data);
 	return ret < 0 ? cmd_failed(cmd) : EXIT_OK;
 }
@@ -111,8 +145,10 @@ int store_shards(struct cmd *cmd)
 	struct shard_map map;
 	unsigned int i;
 
-	if (ask(cmd, 0, rbuf_of(mark, sizeof(mark)), GSOCK_CALL_READ, &map))
+	/* As a read, a mark changes nothing, and its reply begins with the map. */
+	if (read_shard(cmd, 0, rbuf_of(mark, sizeof(mark)), &map))
 		return cmd_failed(cmd);
+
 	all = check_alloc(json_object_new_array());
 	for (i = 0; i < map.count; i++) {
 		kit_shard_name(cmd->argv[0], i, name);
@@ -122,12 +158,14 @@ int store_shards(struct cmd *cmd)
 		json_object_object_add(obj, "from",
 				       json_object_new_string(map.first[i]));
 		json_object_array_add(all, obj);
+
 		if (cmd->json)
 			continue;
 		printf("%-*s from '", (int)strlen(cmd->argv[0]) + 4, name);
 		print_safe(map.first[i], strlen(map.first[i]));
 		puts("'");
 	}
+
 	if (cmd->json)
 		json_show(all);
 	else

@@ -9,6 +9,8 @@
 #include "backup/backup.h"
 #include "cmd.h"
 
+#define EPOCH_DEFAULT_MS 1000
+#define EPOCH_MIN_MS 20
 #define RESTORE_TIMEOUT_MS 30000
 
 static uint64_t wall_clock(void *unused)
@@ -26,35 +28,42 @@ static int write_frame(void *arg, const void *data, size_t len)
 
 	if (fwrite(data, len, 1, stdout) != 1 || fflush(stdout))
 		return kit_fail(cmd->loop, -EIO, "cannot write the stream: %m");
-	return *(const uint8_t *)data == FRAME_COMMIT && cmd_opt(cmd, "once") ?
-		       -ECANCELED :
-		       0;
+
+	if (*(const uint8_t *)data == FRAME_COMMIT && cmd_opt(cmd, "once"))
+		return -ECANCELED;
+	return 0;
 }
 
 static int backup_send(struct cmd *cmd)
 {
 	static const struct sender_ops ops = { write_frame, wall_clock };
-	int epoch_ms = cmd_time(cmd, "epoch", 1000), err;
+	int epoch_ms = cmd_time(cmd, "epoch", EPOCH_DEFAULT_MS);
 	char last[KIT_ERROR_MAX] = "", shard[SHARD_NAME_SIZE];
 	const char *errmsg;
 	struct sender *s;
+	int err;
 
-	if (epoch_ms < 20)
+	if (epoch_ms < EPOCH_MIN_MS)
 		return cmd_error(cmd, EXIT_USAGE,
 				 "--epoch must be at least 20ms");
 	if (isatty(STDOUT_FILENO))
 		return cmd_error(cmd, EXIT_USAGE,
 				 "the stream is binary: pipe it to 'gsock "
 				 "backup receive'");
+
 	if (sender_new(cmd->loop, cmd->argv[0], epoch_ms, &ops, cmd, &s))
 		return cmd_failed(cmd);
-	while (!(err = sender_error(s))) {
+
+	/* Report each new reason for waiting once. */
+	while (!sender_error(s)) {
 		errmsg = sender_errmsg(s, shard);
 		if (*errmsg && strcmp(errmsg, last))
 			cmd_error(cmd, 0, "waiting for %s: %s", shard, errmsg);
 		snprintf(last, sizeof(last), "%s", errmsg);
 		cmd_step(cmd, -1);
 	}
+
+	err = sender_error(s);
 	sender_free(s);
 	return err == -ECANCELED ? EXIT_OK : cmd_failed(cmd);
 }
@@ -67,8 +76,13 @@ static int backup_take(struct cmd *cmd)
 	ssize_t len = 0;
 
 	err = backup_open(&b, cmd->loop, cmd->argv[0]);
-	while (!err && (len = read(STDIN_FILENO, data, sizeof(data))) > 0)
+	while (!err) {
+		len = read(STDIN_FILENO, data, sizeof(data));
+		if (len <= 0)
+			break;
 		err = backup_receive(&b, data, len);
+	}
+
 	if (len < 0)
 		status = cmd_error(cmd, EXIT_REFUSED, "cannot read: %m");
 	else if (err)
@@ -93,6 +107,7 @@ static int read_dir(struct cmd *cmd, struct backup *b)
 	snprintf(path, sizeof(path), "%s/" BACKUP_FILE, dir);
 	if (!access(path, F_OK) || (errno != ENOENT && errno != ENOTDIR))
 		return backup_read(b, cmd->loop, dir);
+
 	if (errno == ENOTDIR)
 		return kit_fail(cmd->loop, -ENOTDIR,
 				"%s is not a directory: if it is a stream, "
@@ -121,12 +136,14 @@ static int backup_status(struct cmd *cmd)
 	backup_close(&b);
 	if (err)
 		return cmd_failed(cmd);
+
 	now = wall_clock(NULL);
 	age = now > info.time_ms ? now - info.time_ms : 0;
 	seconds = info.time_ms / 1000;
 	if (gmtime_r(&seconds, &tm))
 		strftime(date, sizeof(date), "%F %T UTC", &tm);
 	sprintf(id, "%016" PRIx64, info.store);
+
 	if (cmd->json) {
 		obj = check_alloc(json_object_new_object());
 		json_object_object_add(obj, "store",
@@ -141,51 +158,86 @@ static int backup_status(struct cmd *cmd)
 		printf(" (id %s) as of %s, %s ago; epoch %" PRIu64 "\n", id,
 		       date, ago_text(age, age_text), info.epoch);
 	}
+
 	if (max_age >= 0 && age > (uint64_t)max_age)
 		return cmd_error(cmd, EXIT_REFUSED, "the backup is too old");
 	return EXIT_OK;
 }
 
+/* The @count records of a transaction that has yet to be sent. */
+struct batch {
+	struct wbuf records;
+	size_t count;
+};
+
+static bool batch_has_room(const struct batch *batch,
+			   const struct gsock_kv_op *op)
+{
+	return batch->count < GSOCK_KV_OPS_MAX &&
+	       batch->records.len + kv_record_size(op) <= KV_RECORDS_MAX;
+}
+
+/* Run @batch as one transaction, and empty it. */
+static int batch_send(struct batch *batch, struct gsock_kv *kv)
+{
+	static struct gsock_kv_op ops[GSOCK_KV_OPS_MAX];
+	struct rbuf records = rbuf_of(batch->records.data, batch->records.len);
+	size_t count = 0;
+
+	while (kit_kv_get(&records, &ops[count]))
+		count++;
+
+	batch->records.len = 0;
+	batch->count = 0;
+	return gsock_kv_txn(kv, ops, count, 0, RESTORE_TIMEOUT_MS, NULL);
+}
+
+/* Add the key in @row to @batch. If that is full, send it first. */
+static int batch_add(struct batch *batch, struct gsock_kv *kv,
+		     sqlite3_stmt *row)
+{
+	struct rbuf value = db_blob(row, 1);
+	struct gsock_kv_op op = {
+		.type = GSOCK_KV_PUT,
+		.key = (const char *)sqlite3_column_text(row, 0),
+		.value = value.data,
+		.len = value.len,
+	};
+	int err;
+
+	check_alloc(value.failed ? NULL : (char *)op.key);
+	if (!batch_has_room(batch, &op)) {
+		err = batch_send(batch, kv);
+		if (err)
+			return err;
+	}
+
+	kit_kv_put(&batch->records, &op);
+	check_alloc(batch->records.failed ? NULL : batch->records.data);
+	batch->count++;
+	return 0;
+}
+
 /* Write the keys of @b, in transactions that are as large as possible. */
 static int put_keys(struct backup *b, struct gsock_kv *kv)
 {
-	static struct gsock_kv_op ops[GSOCK_KV_OPS_MAX];
-	struct gsock_kv_op op = { GSOCK_KV_PUT };
-	struct rbuf value, records;
 	sqlite3_stmt *stmt = NULL;
-	struct wbuf batch = {};
-	size_t count = 0;
-	int row = 1, err;
+	struct batch batch = {};
+	int ret;
 
-	err = db_prepare(&b->db, "SELECT * FROM kv ORDER BY key", &stmt);
-	while (!err && row > 0) {
-		row = db_step(&b->db, stmt, "");
-		if (row > 0) {
-			value = db_blob(stmt, 1);
-			op.key = (const char *)sqlite3_column_text(stmt, 0);
-			op.value = value.data;
-			op.len = value.len;
-			check_alloc(value.failed ? NULL : (char *)op.key);
-		}
-		if (!row || count == GSOCK_KV_OPS_MAX ||
-		    (row > 0 &&
-		     batch.len + kv_record_size(&op) > KV_RECORDS_MAX)) {
-			records = rbuf_of(batch.data, batch.len);
-			for (count = 0; kit_kv_get(&records, &ops[count]);)
-				count++;
-			err = gsock_kv_txn(kv, ops, count, 0,
-					   RESTORE_TIMEOUT_MS, NULL);
-			batch.len = count = 0;
-		}
-		if (row > 0) {
-			kit_kv_put(&batch, &op);
-			check_alloc(batch.failed ? NULL : batch.data);
-			count++;
-		}
+	ret = db_prepare(&b->db, "SELECT * FROM kv ORDER BY key", &stmt);
+	while (!ret) {
+		ret = db_step(&b->db, stmt, "");
+		if (ret <= 0)
+			break;
+		ret = batch_add(&batch, kv, stmt);
 	}
+	if (!ret)
+		ret = batch_send(&batch, kv);
+
 	sqlite3_finalize(stmt);
-	free(batch.data);
-	return err ?: row;
+	free(batch.records.data);
+	return ret;
 }
 
 static int backup_restore(struct cmd *cmd)
@@ -211,6 +263,7 @@ static int backup_restore(struct cmd *cmd)
 				   "%s. Store %s is incomplete: delete its "
 				   "keys, and restore again",
 				   gsock_loop_error(cmd->loop), store);
+
 	free(found);
 	gsock_kv_free(kv);
 	backup_close(&b);

@@ -21,24 +21,50 @@ struct gsock_kv *kv_open(struct cmd *cmd)
 	return kv;
 }
 
+static int exit_status_of(int err)
+{
+	switch (err) {
+	case -EINVAL:
+		return EXIT_USAGE;
+	case -ESRCH:
+		return EXIT_NO;
+	case -ERANGE:
+		return EXIT_COMPACTED;
+	default:
+		return EXIT_REFUSED;
+	}
+}
+
 void kv_check(const struct cmd *cmd, int err)
 {
 	if (!err)
 		return;
+
 	if (err == -ECONNREFUSED || err == -ETIMEDOUT)
 		cmd_error(cmd, 0, "store %s: %s", cmd->subject,
 			  gsock_loop_error(cmd->loop));
 	else
 		cmd_failed(cmd);
-	exit(err == -EINVAL ? EXIT_USAGE :
-	     err == -ESRCH  ? EXIT_NO :
-	     err == -ERANGE ? EXIT_COMPACTED :
-			      EXIT_REFUSED);
+	exit(exit_status_of(err));
 }
 
+/* Return the timeout for the library, to which -1 means never. */
 static int timeout(const struct cmd *cmd)
 {
-	return cmd_time(cmd, "timeout", TIMEOUT_MS) ?: -1;
+	int timeout_ms = cmd_time(cmd, "timeout", TIMEOUT_MS);
+
+	return timeout_ms ? timeout_ms : -1;
+}
+
+static bool has_write(const struct gsock_kv_op *ops, size_t n)
+{
+	size_t i;
+
+	for (i = 0; i < n; i++)
+		if (ops[i].type > GSOCK_KV_GET &&
+		    ops[i].type != GSOCK_KV_LEASES)
+			return true;
+	return false;
 }
 
 static struct gsock_kv_result *transact(struct cmd *cmd, struct gsock_kv *kv,
@@ -50,13 +76,13 @@ static struct gsock_kv_result *transact(struct cmd *cmd, struct gsock_kv *kv,
 	int err;
 
 	err = gsock_kv_txn(kv, ops, n, flags, timeout(cmd), &result);
+
+	/* After these errors, a write may or may not have taken effect. */
 	unknown = err == -ETIMEDOUT || err == -EBADMSG || err == -ENOMEM;
-	while (unknown && n--)
-		if (ops[n].type > GSOCK_KV_GET &&
-		    ops[n].type != GSOCK_KV_LEASES)
-			exit(cmd_error(cmd, EXIT_UNKNOWN,
-				       "the outcome is unknown: %s",
-				       gsock_loop_error(cmd->loop)));
+	if (unknown && has_write(ops, n))
+		exit(cmd_error(cmd, EXIT_UNKNOWN, "the outcome is unknown: %s",
+			       gsock_loop_error(cmd->loop)));
+
 	kv_check(cmd, err);
 	return result;
 }
@@ -72,9 +98,11 @@ struct gsock_kv_result *kv_run(struct cmd *cmd, struct gsock_kv *kv,
 	};
 	struct gsock_kv_result *r;
 
+	/* With --if-version, add the comparison, and a read for the error message. */
 	r = transact(cmd, kv, ops, cmd_opt(cmd, "if-version") ? 3 : 1);
 	if (!r->failed)
 		return r;
+
 	if (cmd->json)
 		kv_print_result(cmd, r);
 	exit(cmd_error(cmd, EXIT_NO,
@@ -106,6 +134,7 @@ static int run_on_key(struct cmd *cmd, struct gsock_kv_op op)
 		if (op.type == GSOCK_KV_ADD || isatty(STDOUT_FILENO))
 			putchar('\n');
 	}
+
 	if (!r->count)
 		return cmd_error(cmd, EXIT_NO, "there is no key '%s'", op.key);
 	return EXIT_OK;
@@ -117,12 +146,30 @@ static bool may_be_mixed(const struct gsock_kv_result *r)
 	struct gsock_kv_op op = {};
 	size_t i, size = 0;
 
-	for (i = 0; i < r->count && !r->index; i++) {
+	if (r->index)
+		return false;
+
+	for (i = 0; i < r->count; i++) {
 		op.key = r->items[i].key;
 		op.len = r->items[i].len;
 		size += kv_record_size(&op);
 	}
 	return size > GSOCK_KV_VALUE_MAX;
+}
+
+/* List all keys with @prefix, as one snapshot if possible. */
+static int list_snapshot(struct cmd *cmd, struct gsock_kv *kv,
+			 const char *prefix)
+{
+	struct gsock_kv_result *r;
+
+	kv_check(cmd, gsock_kv_list(kv, prefix, timeout(cmd), &r));
+	kv_print_result(cmd, r);
+	if (may_be_mixed(r))
+		cmd_error(cmd, 0,
+			  "this list spans shards and exceeds 1 MB, so "
+			  "it may not be a snapshot");
+	return EXIT_OK;
 }
 
 static int list(struct cmd *cmd)
@@ -135,34 +182,32 @@ static int list(struct cmd *cmd)
 	struct gsock_kv *kv = kv_open(cmd);
 	bool mixed = false;
 
-	if (left == UINT64_MAX && !after && !cmd_opt(cmd, "stale")) {
-		kv_check(cmd, gsock_kv_list(kv, op.key, timeout(cmd), &r));
-		kv_print_result(cmd, r);
-		if (may_be_mixed(r))
-			cmd_error(cmd, 0,
-				  "this list spans shards and exceeds 1 MB, so "
-				  "it may not be a snapshot");
-		return EXIT_OK;
-	}
+	if (left == UINT64_MAX && !after && !cmd_opt(cmd, "stale"))
+		return list_snapshot(cmd, kv, op.key);
+
+	/* Each page begins after the last key of the previous one. */
+	op.value = after ? after : "";
 	do {
-		op.value = last	 ? last->items[last->count - 1].key :
-			   after ?:
-				   "";
+		if (last)
+			op.value = last->items[last->count - 1].key;
 		op.len = strlen(op.value);
 		op.num = left;
 		r = kv_run(cmd, kv, op);
 		kv_print_result(cmd, r);
+
 		/* A page that spans shards has the index 0. */
-		mixed |= last && (last->index != r->index || !r->index);
+		if (last && (last->index != r->index || !r->index))
+			mixed = true;
+
 		free(last);
 		last = r;
 		left -= r->count;
 	} while (r->more && r->count && left);
+
 	if (mixed)
 		cmd_error(cmd, 0,
 			  "the store may have changed meanwhile, so this list "
-			  "is not a "
-			  "snapshot");
+			  "is not a snapshot");
 	return EXIT_OK;
 }
 
@@ -182,6 +227,7 @@ static int put(struct cmd *cmd)
 
 	if (!cmd->argv[1])
 		op.value = kv_read_input(cmd, GSOCK_KV_VALUE_MAX, &op.len);
+
 	r = kv_run(cmd, kv_open(cmd), op);
 	if (cmd->json)
 		kv_print_result(cmd, r);
@@ -200,6 +246,7 @@ static int del(struct cmd *cmd)
 				 "single key");
 	if (!op.flags)
 		return run_on_key(cmd, op);
+
 	op.num = cmd_num(cmd, "limit", 1, UINT64_MAX, 0);
 	r = kv_run(cmd, kv_open(cmd), op);
 	if (cmd->json)
@@ -226,10 +273,12 @@ static int txn(struct cmd *cmd)
 		return cmd_error(
 			cmd, EXIT_USAGE,
 			"the input has a null byte: write it as \\x00");
+
 	r = transact(cmd, kv_open(cmd), ops, kv_parse_txn(cmd, text, ops));
 	kv_print_result(cmd, r);
-	return r->failed ? cmd_error(cmd, EXIT_NO, "a comparison is false") :
-			   EXIT_OK;
+	if (r->failed)
+		return cmd_error(cmd, EXIT_NO, "a comparison is false");
+	return EXIT_OK;
 }
 
 /* A running watch, and the number of changes after which it ends. */
@@ -258,19 +307,25 @@ static int watch(struct cmd *cmd)
 	struct gsock_kv *kv = kv_open(cmd);
 	struct gsock_kv_watch *handle;
 	struct gsock_kv_result *r;
+	int err;
 
 	if (cmd_opt(cmd, "list")) {
 		if (after != GSOCK_KV_NOW)
 			return cmd_error(
 				cmd, EXIT_USAGE,
 				"--list and --after exclude each other");
-		kv_check(cmd,
-			 flags ? gsock_kv_list(kv, op.key, TIMEOUT_MS, &r) :
-				 gsock_kv_txn(kv, &op, 1, 0, TIMEOUT_MS, &r));
+
+		if (flags & GSOCK_KV_PREFIX)
+			err = gsock_kv_list(kv, op.key, TIMEOUT_MS, &r);
+		else
+			err = gsock_kv_txn(kv, &op, 1, 0, TIMEOUT_MS, &r);
+		kv_check(cmd, err);
+
 		print_changes(&w, r);
 		after = r->index;
 		free(r);
 	}
+
 	kv_check(cmd, gsock_kv_watch_new(kv, op.key, flags, after,
 					 print_changes, &w, &handle));
 	while (w.left && !fflush(stdout))

@@ -32,6 +32,7 @@ static void renewed(void *arg, const struct gsock_kv_result *result)
 		kit_timer_start(k->cmd->loop, &k->timer, RENEW_RETRY_MS);
 		return;
 	}
+
 	k->error = result->error;
 	if (result->count)
 		kit_timer_start(k->cmd->loop, &k->timer,
@@ -54,40 +55,65 @@ static void keep(struct keeper *k, const struct gsock_kv_result *granted)
 	renewed(k, granted);
 }
 
-int kv_verb_lease(struct cmd *cmd)
+/* Return the operation for a verb of "gsock kv lease", or 0 if there is no such verb. */
+static int lease_op_type(const char *verb)
 {
-	const char *verb = cmd->argv[0];
-	int type = !strcmp(verb, "grant")  ? GSOCK_KV_GRANT :
-		   !strcmp(verb, "revoke") ? GSOCK_KV_REVOKE :
-		   !strcmp(verb, "list")   ? GSOCK_KV_LEASES :
-					     GSOCK_KV_RENEW;
-	struct opt opt = { type == GSOCK_KV_GRANT ? "ttl" : "lease" };
-	struct given given[2] = { { cmd->argv[1] ? &opt : NULL,
-				    cmd->argv[1] } };
-	struct keeper k = { cmd, kv_open(cmd) };
-	struct cmd argument = *cmd;
-	struct gsock_kv_result *r;
+	if (!strcmp(verb, "grant"))
+		return GSOCK_KV_GRANT;
+	if (!strcmp(verb, "renew") || !strcmp(verb, "keep"))
+		return GSOCK_KV_RENEW;
+	if (!strcmp(verb, "revoke"))
+		return GSOCK_KV_REVOKE;
+	if (!strcmp(verb, "list"))
+		return GSOCK_KV_LEASES;
+	return 0;
+}
+
+static void print_leases(const struct cmd *cmd, int type,
+			 const struct gsock_kv_result *r)
+{
 	size_t i;
 
-	if ((type == GSOCK_KV_RENEW && strcmp(verb, "renew") &&
-	     strcmp(verb, "keep")) ||
-	    (type != GSOCK_KV_LEASES && !cmd->argv[1]))
-		return cmd_error(cmd, EXIT_USAGE, "expected %s",
-				 cmd->verb->syntax);
-	/* Parse the argument like the option of put that has the same meaning. */
-	argument.given = given;
-	r = kv_run(cmd, k.kv, kv_make_op(&argument, type, "", NULL));
-	if (cmd->json)
+	if (cmd->json) {
 		kv_print_result(cmd, r);
-	for (i = 0; i < r->count && !cmd->json; i++)
+		return;
+	}
+
+	/* The version of a lease is its remaining time, in milliseconds. */
+	for (i = 0; i < r->count; i++) {
 		if (type == GSOCK_KV_GRANT)
 			printf("%" PRIu64 "\n", r->items[i].lease);
 		else if (type == GSOCK_KV_LEASES)
 			printf("%" PRIu64 " %.1fs\n", r->items[i].lease,
 			       r->items[i].version / 1e3);
-	if (!strcmp(verb, "keep"))
-		for (keep(&k, r); !k.error && !fflush(stdout);)
+	}
+}
+
+int kv_verb_lease(struct cmd *cmd)
+{
+	const char *verb = cmd->argv[0];
+	const char *value = cmd->argv[1];
+	int type = lease_op_type(verb);
+	struct opt opt = { type == GSOCK_KV_GRANT ? "ttl" : "lease" };
+	struct given given[2] = { { value ? &opt : NULL, value } };
+	struct keeper k = { cmd, kv_open(cmd) };
+	struct cmd argument = *cmd;
+	struct gsock_kv_result *r;
+
+	if (!type || (type != GSOCK_KV_LEASES && !value))
+		return cmd_error(cmd, EXIT_USAGE, "expected %s",
+				 cmd->verb->syntax);
+
+	/* Parse the argument like the option of put that has the same meaning. */
+	argument.given = given;
+	r = kv_run(cmd, k.kv, kv_make_op(&argument, type, "", NULL));
+	print_leases(cmd, type, r);
+
+	if (!strcmp(verb, "keep")) {
+		keep(&k, r);
+		while (!k.error && !fflush(stdout))
 			kv_step(cmd, k.kv);
+	}
 	kv_check(cmd, k.error);
 	return EXIT_OK;
 }
@@ -110,6 +136,8 @@ static int supervise(struct keeper *k)
 		_exit(cmd_error(cmd, errno == ENOENT ? 127 : 126,
 				"cannot run '%s': %m", cmd->command[0]));
 	}
+
+	/* Pass signals on to the command, and terminate it once if the lease is lost. */
 	while (waitpid(pid, &status, WNOHANG) != pid) {
 		sig = kv_step(cmd, k->kv);
 		if (sig && sig != SIGCHLD)
@@ -120,6 +148,7 @@ static int supervise(struct keeper *k)
 			kill(pid, SIGTERM);
 		}
 	}
+
 	if (lost)
 		return EXIT_NO;
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
@@ -132,8 +161,10 @@ int kv_verb_hold(struct cmd *cmd)
 	struct keeper k = { cmd, kv_open(cmd) };
 	int status;
 
-	op.num = op.num ?: HOLD_TTL_MS;
+	if (!op.num)
+		op.num = HOLD_TTL_MS;
 	keep(&k, kv_run(cmd, k.kv, op));
+
 	/* An ignored SIGCHLD is inherited, and would discard the exit status. */
 	signal(SIGCHLD, SIG_DFL);
 	cmd_catch(cmd, SIGCHLD);
@@ -141,8 +172,10 @@ int kv_verb_hold(struct cmd *cmd)
 	cmd_catch(cmd, SIGINT);
 	cmd_catch(cmd, SIGTERM);
 	status = supervise(&k);
+
 	kit_timer_stop(cmd->loop, &k.timer);
 	gsock_kv_cancel(k.kv, &k);
+
 	/* If this fails, the lease still ends by itself. */
 	k.renew.type = GSOCK_KV_REVOKE;
 	gsock_kv_txn(k.kv, &k.renew, 1, 0, REVOKE_TIMEOUT_MS, NULL);

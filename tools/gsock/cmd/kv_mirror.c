@@ -55,9 +55,15 @@ static void remove_files(struct files *f)
 {
 	const char *name;
 
-	for (rewinddir(f->dir); (name = next_file(f));)
+	rewinddir(f->dir);
+	for (name = next_file(f); name; name = next_file(f))
 		remove_file(f, name);
 	remove_file(f, TEMPORARY);
+}
+
+static bool needs_escape(char c, bool first)
+{
+	return c == '/' || c == '%' || (uint8_t)c < ' ' || (first && c == '.');
 }
 
 /* Encode what follows the prefix. Return false if the name would be too long. */
@@ -65,13 +71,30 @@ static bool file_name(const char *rest, char name[NAME_MAX + 4])
 {
 	size_t len = 0;
 
+	/* This name remains for the key that equals the prefix. */
 	strcpy(name, "%");
-	for (; *rest && len <= NAME_MAX; rest++)
-		if (strchr(len ? "/%" : "/%.", *rest) || (uint8_t)*rest < ' ')
+
+	for (; *rest && len <= NAME_MAX; rest++) {
+		if (needs_escape(*rest, len == 0))
 			len += sprintf(name + len, "%%%02X", (uint8_t)*rest);
 		else
 			len += sprintf(name + len, "%c", *rest);
+	}
 	return len <= NAME_MAX;
+}
+
+static int write_value(int fd, const struct gsock_kv_item *item)
+{
+	size_t done = 0;
+
+	while (done < item->len) {
+		ssize_t n = write(fd, item->value + done, item->len - done);
+
+		if (n < 0)
+			return -1;
+		done += n;
+	}
+	return 0;
 }
 
 /* Replace the file atomically, so that a reader sees a whole value. */
@@ -80,12 +103,9 @@ static void write_file(struct files *f, const char *name,
 {
 	int dir = dirfd(f->dir);
 	int fd = openat(dir, TEMPORARY, O_WRONLY | O_CREAT | O_EXCL, 0666);
-	ssize_t n = fd;
-	size_t done;
 
-	for (done = 0; n >= 0 && done < item->len; done += n)
-		n = write(fd, item->value + done, item->len - done);
-	if (n < 0 || close(fd) || renameat(dir, TEMPORARY, dir, name))
+	if (fd < 0 || write_value(fd, item) || close(fd) ||
+	    renameat(dir, TEMPORARY, dir, name))
 		fail(f, "write a file");
 }
 
@@ -102,9 +122,11 @@ static void changed(void *arg, const struct gsock_kv_result *r)
 			f->status = EXIT_REFUSED;
 		return;
 	}
+
 	/* Keys without an index span shards, so the refusal of the mirror follows. */
 	if (!r->index)
 		return;
+
 	for (item = r->items; item < r->items + r->count && !f->status; item++)
 		if (!file_name(item->key + strlen(f->cmd->argv[0]), name))
 			cmd_error(f->cmd, 0,
@@ -127,6 +149,7 @@ static int claim(struct files *f, const char *path)
 		f->dir = opendir(path);
 	if (!f->dir || fstat(dirfd(f->dir), &st))
 		return fail(f, "open the directory");
+
 	/* Whoever has made the directory first could read and forge the values. */
 	if ((st.st_uid && st.st_uid != geteuid()) || st.st_mode & S_IWOTH)
 		return cmd_error(
@@ -134,6 +157,8 @@ static int claim(struct files *f, const char *path)
 			"another user can write to %s: run as its owner, and "
 			"remove the write permission for others",
 			path);
+
+	/* Create the marker only in an empty directory. */
 	fd = openat(dirfd(f->dir), MARKER,
 		    O_RDONLY | O_NOFOLLOW | (next_file(f) ? 0 : O_CREAT), 0666);
 	if (fd < 0 && errno == ENOENT)
@@ -143,6 +168,8 @@ static int claim(struct files *f, const char *path)
 			path);
 	if (fd < 0)
 		return fail(f, "open " MARKER);
+
+	/* The descriptor stays open, and so holds the lock until the process ends. */
 	if (flock(fd, LOCK_EX | LOCK_NB))
 		return cmd_error(f->cmd, EXIT_REFUSED,
 				 "%s is in use by another mirror", path);
@@ -162,23 +189,33 @@ int kv_verb_mirror(struct cmd *cmd)
 	struct gsock_kv *kv = kv_open(cmd);
 	struct gsock_kv_mirror *mirror;
 	struct files f = { cmd };
-	char *end = "";
+	bool valid = true;
+	char *end;
 
-	bounds.diff = diff ? strtod(diff, &end) : 0;
-	if (*end || (diff && !(bounds.diff > 0)) ||
-	    (cmd_opt(cmd, "delay") && !bounds.delay_ms) ||
-	    (cmd_opt(cmd, "every") && !bounds.period_ms))
+	if (diff) {
+		bounds.diff = strtod(diff, &end);
+		valid = !*end && bounds.diff > 0;
+	}
+	if (cmd_opt(cmd, "delay") && !bounds.delay_ms)
+		valid = false;
+	if (cmd_opt(cmd, "every") && !bounds.period_ms)
+		valid = false;
+	if (!valid)
 		return cmd_error(
 			cmd, EXIT_USAGE,
 			"--diff, --delay and --every must be numbers above 0");
+
 	kv_check(cmd, gsock_kv_mirror_new(kv, cmd->argv[0], &bounds, changed,
 					  &f, &mirror));
 	if (claim(&f, cmd->argv[1]))
 		return EXIT_REFUSED;
+
 	signal(SIGPIPE, SIG_IGN);
 	cmd_catch(cmd, SIGHUP);
 	cmd_catch(cmd, SIGINT);
 	cmd_catch(cmd, SIGTERM);
+
+	/* Files exist only while the mirror keeps them within the bounds. */
 	remove_files(&f);
 	while (!f.status && !kv_step(cmd, kv))
 		continue;

@@ -29,26 +29,39 @@ static void print_pair(const struct gsock_kv_item *item)
 	putchar('\n');
 }
 
+/* Add @key to @obj as "key", or as "key_hex" if it is not text. */
+static void add_key(struct json_object *obj, const char *key)
+{
+	struct json_object *bytes = json_object_new_object();
+	struct json_object *value;
+	const char *name = "key";
+
+	json_bytes(bytes, key, strlen(key));
+	value = json_object_object_get(bytes, "text");
+	if (!value) {
+		name = "key_hex";
+		value = json_object_object_get(bytes, "hex");
+	}
+
+	json_object_object_add(obj, name, json_object_get(value));
+	json_object_put(bytes);
+}
+
 static struct json_object *item_json(const struct gsock_kv_item *item)
 {
-	struct json_object *obj = json_object_new_object(), *key, *text;
+	struct json_object *obj = json_object_new_object();
+	bool is_lease = !*item->key;
 
-	if (*item->key) {
-		key = json_object_new_object();
-		json_bytes(key, item->key, strlen(item->key));
-		text = json_object_object_get(key, "text");
-		json_object_object_add(
-			obj, text ? "key" : "key_hex",
-			json_object_get(
-				text ?: json_object_object_get(key, "hex")));
-		json_object_put(key);
-	}
+	if (!is_lease)
+		add_key(obj, item->key);
+
 	if (item->flags & GSOCK_KV_DELETED)
 		json_object_object_add(obj, "deleted",
 				       json_object_new_boolean(1));
-	else if (*item->key)
+	else if (!is_lease)
 		json_bytes(obj, item->value, item->len);
-	json_object_object_add(obj, *item->key ? "version" : "ttl_ms",
+
+	json_object_object_add(obj, is_lease ? "ttl_ms" : "version",
 			       json_num(item->version));
 	json_object_object_add(obj, "lease", json_num(item->lease));
 	return obj;
@@ -73,6 +86,7 @@ void kv_print_result(const struct cmd *cmd, const struct gsock_kv_result *r)
 		json_line(obj);
 		return;
 	}
+
 	for (item = r->items; item < r->items + r->count; item++) {
 		if (!*item->key || item->flags & GSOCK_KV_DELETED)
 			continue;
@@ -89,6 +103,7 @@ void kv_print_change(const struct cmd *cmd, const struct gsock_kv_item *item)
 		json_line(item_json(item));
 		return;
 	}
+
 	printf("%" PRIu64 " %s ", item->version,
 	       item->flags & GSOCK_KV_DELETED ? "del" : "put");
 	print_pair(item);

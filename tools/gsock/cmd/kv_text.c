@@ -20,6 +20,7 @@ char *kv_read_input(const struct cmd *cmd, size_t max, size_t *len)
 	if (*len > max)
 		exit(cmd_error(cmd, EXIT_USAGE,
 			       "the input is longer than %zu bytes", max));
+
 	text[*len] = 0;
 	return text;
 }
@@ -35,11 +36,14 @@ struct gsock_kv_op kv_make_op(const struct cmd *cmd, int type, const char *key,
 	op.num = cmd_time(cmd, "ttl", 0);
 	if (!op.num && cmd_opt(cmd, "ttl"))
 		exit(cmd_error(cmd, EXIT_USAGE, "--ttl must not be 0"));
+
+	/* @word is a value, except for the two types that take a number. */
 	if (type != GSOCK_KV_ADD && type != GSOCK_KV_IF_VERSION) {
 		op.value = word;
 		op.len = word ? strlen(word) : 0;
 		return op;
 	}
+
 	errno = 0;
 	op.num = strtoll(word, &end, 10);
 	if (errno || end == word || end[strspn(end, BLANKS)])
@@ -104,6 +108,7 @@ static struct gsock_kv_op end_op(struct line *l, const struct cmd *cmd,
 	expect(l, len && len == strlen(key), "a key without null bytes");
 	if (type == GSOCK_KV_GET || type == GSOCK_KV_DEL)
 		expect(l, !*next_word(l), "nothing after the key");
+
 	op = kv_make_op(cmd, type, key, l->rest);
 	if (op.len)
 		op.len = unescape(l, l->rest);
@@ -119,10 +124,18 @@ static struct gsock_kv_op parse_comparison(struct line *l)
 	expect(l, version || !strcmp(field, "value"),
 	       "version or value after the key");
 	expect(l, equal || !strcmp(sign, "!="), "= or !=");
+
 	op = end_op(l, l->cmd,
 		    version ? GSOCK_KV_IF_VERSION : GSOCK_KV_IF_VALUE, key);
 	op.flags = equal ? 0 : GSOCK_KV_NOT;
 	return op;
+}
+
+static bool takes_option(int type, const char *option)
+{
+	if (type == GSOCK_KV_PUT)
+		return !strcmp(option, "--ttl") || !strcmp(option, "--lease");
+	return type != GSOCK_KV_ADD && !strcmp(option, "--prefix");
 }
 
 static struct gsock_kv_op parse_operation(struct line *l, const char *verb)
@@ -137,14 +150,12 @@ static struct gsock_kv_op parse_operation(struct line *l, const char *verb)
 	while (type <= GSOCK_KV_ADD && strcmp(verb, verbs[type - GSOCK_KV_GET]))
 		type++;
 	expect(l, type <= GSOCK_KV_ADD, "if, else, get, put, del or add");
+
+	/* An option on the line is parsed as if it were on the command line. */
 	cmd.given = given;
 	if (!strncmp(word, "--", 2)) {
 		opt.name = word + 2;
-		expect(l,
-		       type == GSOCK_KV_PUT ? !strcmp(word, "--ttl") ||
-						      !strcmp(word, "--lease") :
-					      type != GSOCK_KV_ADD &&
-						      !strcmp(word, "--prefix"),
+		expect(l, takes_option(type, word),
 		       "--ttl or --lease with put, --prefix with get or del");
 		given->opt = &opt;
 		given->value = type == GSOCK_KV_PUT ? next_word(l) : "";
@@ -167,18 +178,23 @@ size_t kv_parse_txn(const struct cmd *cmd, char *text,
 		word = next_word(&l);
 		if (!*word || *word == '#')
 			continue;
-		comparing &= !strcmp(word, "if");
+
+		if (strcmp(word, "if"))
+			comparing = false;
 		if (!strcmp(word, "else")) {
 			expect(&l, !branch && !*next_word(&l),
 			       "one else, on a line of its own");
 			branch = GSOCK_KV_ELSE;
 			continue;
 		}
+
 		expect(&l, comparing || strcmp(word, "if"),
 		       "all comparisons before the operations");
 		expect(&l, n < GSOCK_KV_OPS_MAX, "at most 1,000 operations");
-		ops[n] = comparing ? parse_comparison(&l) :
-				     parse_operation(&l, word);
+		if (comparing)
+			ops[n] = parse_comparison(&l);
+		else
+			ops[n] = parse_operation(&l, word);
 		ops[n++].flags |= branch;
 	}
 	return n;
