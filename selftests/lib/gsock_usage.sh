@@ -47,6 +47,13 @@ says 2 "a dash must follow '--'" kv conf add a -5
 says 2 'expected NAME... -- COMMAND' lock a true
 says 2 'expected NAME... -- COMMAND' lock a --
 says 2 "the command must follow '--'" lock a ls -l
+says 2 "unknown noun 'lokc'; did you mean 'lock'" lokc a -- true
+says 2 "unknown noun 'lokc'" help lokc
+says 2 "unknown verb 'craete'; did you mean 'create'" store craete conf a
+says 2 "unknown verb 'lsit'; did you mean 'list'" kv conf lsit
+says 2 "unknown verb 'lost'; write 'gsock kv STORE VERB" kv get lost
+says 2 "did you mean '--stand-by'?"$'\n'"gsock lock: see" lock --standby a -- true
+says 2 "option '-z'"$'\n'"gsock lock: see" lock -z a -- true
 says 2 "'5x' is not a time" lock -w 5x a -- true
 says 2 "'rw' is not an octal mode" --mode rw lock show a
 says 2 "no user 'no one'" lock show a --owner 'no one'

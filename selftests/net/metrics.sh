@@ -82,7 +82,7 @@ output_file() {
 }
 
 bad_options() {
-	gives 2 'o needs a value' gsockctl metrics -o && gives 2 'no option -x' gsockctl top -x &&
+	gives 2 'o needs a value' gsockctl metrics -o && gives 2 "option '-x'" gsockctl top -x &&
 		gives 2 'no option --all' gsockctl metrics --all &&
 		gives 2 "delay: 'nan'" gsockctl top -d nan && gives 2 iterations gsockctl top -n 0 &&
 		gives 2 'too many' gsockctl top chat && gives 0 Example gsockctl top --help

@@ -45,16 +45,39 @@ static struct program program = {
 
 static int report_unknown_noun(const struct cmd *cmd)
 {
+	const struct words nouns = noun_words(&program);
+	const char *word = cmd->argv[0];
+	int closest = closest_word(&nouns, word);
+
+	if (closest >= 0)
+		return cmd_error(cmd, EXIT_USAGE,
+				 "unknown noun '%s'; did you mean '%s'?", word,
+				 program.nouns[closest].name);
 	return cmd_error(cmd, EXIT_USAGE,
-			 "unknown noun '%s'; see 'gsock --help'", cmd->argv[0]);
+			 "unknown noun '%s'; see 'gsock --help'", word);
 }
 
 /* Report that the place of the verb has an unknown word, or an option. */
 static int report_bad_verb(const struct cmd *cmd)
 {
 	const struct noun *noun = cmd->noun;
+	const struct words verbs = verb_words(noun);
 	char problem[80] = "an option precedes the verb";
 	char subject[32] = "";
+	int closest = WORD_UNKNOWN;
+	bool misplaced;
+
+	/* If the verb is elsewhere on the line, the fault is the order of the words. */
+	misplaced = cmd->subject && find_verb(&program, noun, cmd->subject);
+	if (cmd->argc > 1 && find_verb(&program, noun, cmd->argv[1]))
+		misplaced = true;
+
+	if (cmd->argc && !misplaced)
+		closest = closest_word(&verbs, cmd->argv[0]);
+	if (closest >= 0)
+		return cmd_error(cmd, EXIT_USAGE,
+				 "unknown verb '%s'; did you mean '%s'?",
+				 cmd->argv[0], noun->verbs[closest].name);
 
 	if (cmd->argc)
 		snprintf(problem, sizeof(problem), "unknown verb '%.60s'",
@@ -68,9 +91,50 @@ static int report_bad_verb(const struct cmd *cmd)
 			 problem, noun->name, subject, noun->name);
 }
 
-static int report_bad_option(const struct cmd *cmd,
-			     const struct bad_option *bad)
+static bool has_separator(const struct cmdline *line)
 {
+	char **word;
+
+	for (word = line->words; *word; word++)
+		if (!strcmp(*word, "--"))
+			return true;
+	return false;
+}
+
+static int report_unknown_option(const struct cmd *cmd,
+				 const struct cmdline *line)
+{
+	const struct bad_option *bad = &line->bad;
+
+	if (bad->opt)
+		cmd_error(cmd, EXIT_USAGE,
+			  "unrecognized option '%s'; did you mean '--%s'?",
+			  bad->text, bad->opt->name);
+	else
+		cmd_error(cmd, EXIT_USAGE, "unrecognized option '%s'",
+			  bad->text);
+	if (!cmd->verb)
+		return EXIT_USAGE;
+
+	/* Unless the line has a "--", the word may belong after one. */
+	if (!has_separator(line) && verb_takes_command(cmd->verb))
+		return cmd_error(cmd, EXIT_USAGE,
+				 "the command must follow '--'; "
+				 "see 'gsock %s --help'",
+				 cmd->noun->name);
+	if (!has_separator(line) && !bad->opt)
+		return cmd_error(cmd, EXIT_USAGE,
+				 "an argument that begins with a dash must "
+				 "follow '--'; see 'gsock %s --help'",
+				 cmd->noun->name);
+	return cmd_error(cmd, EXIT_USAGE, "see 'gsock %s --help'",
+			 cmd->noun->name);
+}
+
+static int report_bad_option(const struct cmd *cmd, const struct cmdline *line)
+{
+	const struct bad_option *bad = &line->bad;
+
 	/* Without a verb, there is no telling whether the option is valid. */
 	if (cmd->noun && !cmd->verb)
 		return report_bad_verb(cmd);
@@ -86,16 +150,7 @@ static int report_bad_option(const struct cmd *cmd,
 	if (bad->error == OPTION_AMBIGUOUS)
 		return cmd_error(cmd, EXIT_USAGE, "option '%s' is ambiguous",
 				 bad->text);
-
-	cmd_error(cmd, EXIT_USAGE, "unrecognized option '%s'", bad->text);
-	if (!cmd->verb)
-		return EXIT_USAGE;
-	return cmd_error(cmd, EXIT_USAGE,
-			 "%s must follow '--'; see 'gsock %s --help'",
-			 verb_takes_command(cmd->verb) ?
-				 "the command" :
-				 "an argument that begins with a dash",
-			 cmd->noun->name);
+	return report_unknown_option(cmd, line);
 }
 
 /* Check that there is a verb, with the arguments that it needs. */
@@ -108,8 +163,6 @@ static int check_words(const struct cmd *cmd, const struct cmdline *line)
 		print_help(line);
 		return EXIT_USAGE;
 	}
-	if (!cmd->noun)
-		return report_unknown_noun(cmd);
 	if (!verb)
 		return report_bad_verb(cmd);
 
@@ -198,7 +251,9 @@ static int run(struct cmd *cmd, const struct cmdline *line)
 		return EXIT_OK;
 	}
 	if (line->bad.error != OPTION_OK)
-		return report_bad_option(cmd, &line->bad);
+		return report_bad_option(cmd, line);
+	if (!cmd->noun && cmd->argc)
+		return report_unknown_noun(cmd);
 	if (line->help) {
 		print_help(line);
 		return EXIT_OK;

@@ -53,9 +53,8 @@ static int report_unknown_option(const struct cmd *cmd,
 		return usage_error(cmd,
 				   "unknown option '%s'; did you mean '--%s'?",
 				   bad->text, bad->opt->name);
-	return usage_error(
-		cmd, "unknown option: there is no option %s; see gsockctl help",
-		bad->text);
+	return usage_error(cmd, "unknown option '%s'; see gsockctl help",
+			   bad->text);
 }
 
 static int report_bad_option(const struct cmd *cmd, const struct cmdline *line)
