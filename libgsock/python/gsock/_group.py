@@ -163,7 +163,7 @@ class Group:
         """Join or connect, and return the Group. Close it on failure."""
         try:
             try:
-                self._call(function, self.name.encode())
+                self._call(function, c.to_string("group name", self.name))
             except BlockingIOError:
                 pass  # connect() is in progress
             os.set_blocking(self._io.fd, True)
@@ -774,7 +774,7 @@ def _open(
     group._call(c.set_loopback, loopback)
     flags = c.SECURE if props.secure else 0
     group._call(c.set_props, c.Props(*props[:-2], flags=flags, type=tuple(tag)), sizeof(c.Props))
-    group._call(c.set_label, label.encode())
+    group._call(c.set_label, c.to_string("label", label))
     group._state.flags = state or 0
     if state or force or existing or hint:
         group.set_state(force=force, existing=existing, hint=hint)

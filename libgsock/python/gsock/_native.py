@@ -345,7 +345,8 @@ _LABEL_RULE = "use up to 31 printable ASCII characters, without spaces"
 # Errors for which strerror() does not name the cause. The key is an errno, or a
 # C function and an errno.
 _TEXTS: Dict[Any, str] = {
-    errno.EAFNOSUPPORT: "the gsock module is not loaded",
+    errno.EAFNOSUPPORT: "the gsock module is not loaded: run 'modprobe gsock'",
+    errno.EBADF: "the group has been closed",
     errno.ECONNREFUSED:
         "the group has no members: check the name, or start a member first",
     errno.EDEADLK: "read from this group first",
@@ -395,3 +396,12 @@ def to_bytes(data: Data) -> bytes:
     if isinstance(data, str):
         raise TypeError("data must be bytes-like, not str: use data.encode()")
     return data if isinstance(data, bytes) else bytes(memoryview(data))
+
+
+def to_string(what: str, text: str) -> bytes:
+    """Convert a name to a C string. A null character would silently truncate it."""
+    if not isinstance(text, str):
+        raise TypeError(f"the {what} must be str, not {text!r}")
+    if "\0" in text:
+        raise ValueError(f"the {what} has a null character: {text!r}")
+    return text.encode()

@@ -52,18 +52,45 @@ def _matches(value: Any, hint: Any) -> bool:
     return any(_matches(value, alternative) for alternative in args)
 
 
+def _mismatch(place: str, value: Any, hint: Any) -> str:
+    """Describe the innermost part of a value that does not match its type."""
+    # Within a union, the value is meant to be the only alternative of its own class.
+    alternatives = get_args(hint) if get_origin(hint) in _UNIONS else (hint,)
+    meant = [each for each in alternatives if get_origin(each) is type(value)]
+
+    if len(meant) == 1:
+        item_hint = get_args(meant[0])[-1]
+        is_dict = isinstance(value, dict)
+        for key, item in value.items() if is_dict else enumerate(value):
+            if is_dict and not isinstance(key, str):
+                return f"a key of {place} must be str, not {reprlib.repr(key)}"
+            if not _matches(item, item_hint):
+                return _mismatch(f"{place}[{reprlib.repr(key)}]", item, item_hint)
+    return f"{place} must be {_describe(hint)}, not {reprlib.repr(value)}"
+
+
+def check_runs_when_called(function: Callable[..., Any]) -> None:
+    """Raise TypeError if a call of the function would not execute its body."""
+    if inspect.iscoroutinefunction(function):
+        raise TypeError("a handler cannot be a coroutine")
+    if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+        raise TypeError("a handler cannot be a generator")
+
+
 class Signature:
     """A function and its types. parameters is the number that it must have, if any."""
 
     def __init__(self, function: Callable[..., Any], parameters: Optional[int] = None):
+        check_runs_when_called(function)
+        if not hasattr(function, "__name__"):
+            raise TypeError(f"a handler must be a function with a name, not {function!r}")
+
         self.function = function
         self.name = function.__name__
         self._signature = inspect.signature(function)
         self._hints = get_type_hints(function)
         declared = self._signature.parameters
 
-        if inspect.iscoroutinefunction(function):
-            raise TypeError("a handler cannot be a coroutine")
         if parameters not in (None, len(declared)):
             raise TypeError(f"{self.name}() has {len(declared)} parameters, not {parameters}")
         for name, parameter in declared.items():
@@ -81,13 +108,15 @@ class Signature:
 
     def _check(self, name: str, value: Any) -> Any:
         if not _matches(value, self._hints[name]):
-            expected = _describe(self._hints[name])
-            raise TypeError(f"{self.name}(): {name} must be {expected}, not {reprlib.repr(value)}")
+            raise TypeError(f"{self.name}(): {_mismatch(name, value, self._hints[name])}")
         return value
 
     def bind(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> List[Any]:
         """Return the value of each parameter for this call, or raise TypeError."""
-        bound = self._signature.bind(*args, **kwargs)
+        try:
+            bound = self._signature.bind(*args, **kwargs)
+        except TypeError as error:
+            raise TypeError(f"{self.name}(): {error}") from None
         bound.apply_defaults()
         return [self._check(name, value) for name, value in bound.arguments.items()]
 

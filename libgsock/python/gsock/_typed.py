@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import binascii
 import errno
-import inspect
 import itertools
 import json
 import logging
@@ -22,7 +21,7 @@ from ._group import Group, Query, Record, _open, _payload
 from ._loop import P
 from ._records import Message, Order, Props, Reason, Reply, StateKind, View, Xfer
 from ._replica import is_local_error
-from ._signature import Signature
+from ._signature import Signature, check_runs_when_called
 from ._transfer import State
 from ._wait import Steps, T, Wait, deadline_of
 
@@ -137,10 +136,12 @@ class TypedGroup:
         return handler
 
     def on_view(self, handler: Callable[[View], None]) -> Callable[[View], None]:
-        """Register a function that gets each View, in order with updates and queries."""
+        """Register a function that gets each View, in order with updates and queries.
+
+        A state transfer adds views in which the members are unchanged.
+        """
         self._check_not_joined()
-        if inspect.iscoroutinefunction(handler):
-            raise TypeError("a handler cannot be a coroutine")
+        check_runs_when_called(handler)
         self._view_handlers.append(handler)
         return handler
 
@@ -150,6 +151,9 @@ class TypedGroup:
         A member that joins, or returns from a partition, then gets the state, and
         afterwards exactly the updates that the state lacks. Without these two handlers, a
         member never learns of the updates that were sent in its absence.
+
+        The state exists only in the members' memory. If all that have it end, even during
+        a transfer, a joiner begins with its initial state. Replica keeps a state on disk.
         """
         self._check_not_joined()
         self._save = Signature(handler, parameters=0)
@@ -186,7 +190,7 @@ class TypedGroup:
         """Wait for the thread of the handlers."""
         while not done():
             if self.socket.fileno() < 0:
-                raise c.error(self.name, errno.EBADF, "the group has been closed")
+                raise c.error(self.name, errno.EBADF)
             yield Wait(keys=(_PROGRESS,))
 
     def _or_failure(self, steps: Steps[T]) -> Steps[T]:

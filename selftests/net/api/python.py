@@ -589,6 +589,8 @@ def test_errors_name_the_cause():
         says("'/'", errno.EINVAL, call, "/app/kv")
         says("spaces", errno.EINVAL, call, "my g")
         says("63", errno.ENAMETOOLONG, call, "a" * 64)
+        assert "null character" in raises(ValueError, call, "py\0other")
+        assert "must be str" in raises(TypeError, call, b"py")
         assert "'my g'" in str(refused(errno.EINVAL, call, "my g"))
     assert "'py-none'" in str(refused(errno.ECONNREFUSED, gsock.connect, "py-none"))
     says("no members", errno.ECONNREFUSED, gsock.connect, "py-none")

@@ -8,6 +8,7 @@ import sys
 import textwrap
 import threading
 from contextlib import redirect_stdout
+from functools import partial
 from io import StringIO
 
 import gsock
@@ -88,10 +89,12 @@ def test_handlers_need_types_that_json_carries():
     def int_keys(a: dict[int, int]) -> None: ...
     def variadic(*a: int) -> None: ...
     async def coroutine() -> None: ...
+    def generator() -> None: yield
 
     group = gsock.TypedGroup("types")
-    for handler in (untyped, tuples, int_keys, variadic, coroutine):
+    for handler in (untyped, tuples, int_keys, variadic, coroutine, generator, partial(tuples)):
         raises(TypeError, group.on_update, handler)
+    raises(TypeError, group.on_view, generator)
     group.on_save(Journal("types").save)
     raises(TypeError, group.join)
 
@@ -107,6 +110,17 @@ def test_wrong_calls_are_refused():
         assert a.group.query(a.read) == [[]]
     refused(errno.EBADF, a.group.send, a.append, 1)
     a.group.serve()
+
+
+def test_type_error_names_the_wrong_part():
+    def store(rows: dict[str, list[int] | None]) -> None: ...
+
+    group = gsock.TypedGroup("parts")
+    group.on_update(store)
+    rows = {"a": None, "b": [*range(20), "x"]}
+    assert "rows['b'][20] must be int, not 'x'" in raises(TypeError, group.send, store, rows)
+    assert "a key of rows must be str, not 1" in raises(TypeError, group.send, store, {1: None})
+    assert "store(): missing" in raises(TypeError, group.send, store)
 
 
 def test_member_with_other_handlers_cannot_join():
