@@ -13,7 +13,8 @@
 /**
  * GSOCK_INIT() - initializer for a structure that begins with its size
  * @object: the structure, or its type
- * @...: designated initializers; all other fields are 0
+ * @...: designated initializers; all other fields are 0. C++ needs them in the order in
+ *	which the structure declares its fields.
  *
  * For example::
  *

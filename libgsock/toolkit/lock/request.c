@@ -254,8 +254,10 @@ static int set_spec(struct lock_slot *slot, const struct gsock_lock_spec *spec)
 				"without spaces: announce more as a service",
 				GSOCK_LOCK_VALUE_MAX);
 	if (!spec->count || spec->count > GSOCK_LOCK_SHARED)
-		return kit_fail(loop, -EINVAL, "a count is from 1 to %d",
-				GSOCK_LOCK_SHARED);
+		return kit_fail(loop, -EINVAL,
+				"the count of a lock is %u: "
+				"set it from 1 (exclusive) to %d",
+				spec->count, GSOCK_LOCK_SHARED);
 
 	snprintf(slot->label, sizeof(slot->label), "%u:%s", spec->count, value);
 	return kit_group_name(loop, "lock", spec->name, slot->group);
