@@ -4,6 +4,10 @@
  * 0, or -EMSGSIZE if the message is full. The caller then discards the whole
  * message, so a nested attribute that was begun need not be cancelled.
  *
+ * Those for an entry of one of the node's tables, such as a peer, are called
+ * under cfg_lock and gn->lock, and return -ENOENT if it is not to be listed.
+ * gsk_nl_fill_node() can also return -ENOMEM or -EINTR.
+ *
  * uapi/specs/gsock.yaml defines each attribute. A bearer is a local UDP address
  * of the node, and a peer an address of another node. A path is the index of a
  * peer. A rejected sender is a node whose datagrams are dropped because it is
@@ -291,7 +295,10 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	    gsk_put_u64(skb, GSOCK_A_PEER_LAST_MULTICAST_MS, mcast_age_ms))
 		return -EMSGSIZE;
 
-	/* How the node is configured, here and by itself. */
+	/*
+	 * How the node is configured, here and by itself. The addresses that were
+	 * configured as one node share a config_id; a discovered one has 0.
+	 */
 	if (nla_put_u32(skb, GSOCK_A_PEER_DUP_ID, info.dup_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_CONFIG_ID, peer->config_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTED_VOTES,

@@ -760,6 +760,7 @@ static int gsk_sealq_next(struct gsk_net *gn, unsigned long *paths)
 	else
 		gsk_count_drops(b, &dg->to);
 
+	/* Only now, or a plain datagram could find the queue empty and overtake. */
 	spin_lock(&q->lock);
 	list_del(&dg->link);
 	WRITE_ONCE(q->bytes, q->bytes - sizeof(*dg) - len);

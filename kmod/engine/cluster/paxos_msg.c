@@ -225,7 +225,10 @@ void gpe_paxos_msg_tick(struct gpe_node *node)
 		if (!rx->kind)
 			continue;
 
-		/* A decision has few sources, so a dead one must make room. */
+		/*
+		 * A decision is fetched on at most GPE_REASM_SOURCES paths at a
+		 * time. Give up a dead one, so that another node can serve it.
+		 */
 		idle = node->ctx.now - rx->progress_ns;
 		dead_source = rx->kind == GPE_BK_DECISION &&
 			      !node->path[i].up &&

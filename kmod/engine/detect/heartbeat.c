@@ -23,7 +23,8 @@
  * with a new highest packet number. A probe requests an immediate heartbeat.
  *
  * Heartbeats also carry the requests and grants of leases (lease.c), and raise
- * the alert, during which all nodes monitor each other (watch.c).
+ * the alert, during which all nodes monitor each other (watch.c). A node whose
+ * lease ends suspends its members, before the others continue without it.
  */
 #include "detect/heartbeat.h"
 #include "base/epoch.h"
@@ -706,20 +707,30 @@ static void gpe_hb_fill(struct gpe_node *node)
 	hb->votes = ctx->cfg.votes;
 	hb->expected = gpe_expected_votes(node);
 	hb->view_votes = gpe_votes(&ctx->ep, gpe_all(&ctx->ep));
+
+	/* The protocol version of the view, and the one that the operator has set. */
 	hb->version = ctx->ep.version;
 	hb->version_set = ctx->cfg.proto.set;
+
 	hb->state = ctx->state;
 	hb->rank = ctx->ep.epoch ? ctx->ep.self : 0;
 	hb->flags = gpe_hb_flags(node);
+
+	/*
+	 * Peers allow in their timeouts for this node's longest recent scheduling
+	 * delay, and for the largest retransmission timeout of its paths.
+	 */
 	hb->lag_ms = min_t(u64, div_u64(gpe_lag_max(node), GPE_MS), U16_MAX);
 	hb->response_ms = div_u64(node->response_own_ns, GPE_MS);
+
 	memcpy(hb->host, ctx->cfg.host, sizeof(hb->host));
 	gpe_keys_report(node, &hb->keys);
 
 	/*
-	 * In a large cluster, the coordinator (the most senior node) requests
-	 * the lease for all nodes but those that the first two calls find late
-	 * (briefly silent).
+	 * Find the nodes that this one receives from, and those that are late
+	 * (briefly silent). Add the alert and the late nodes. The lease comes
+	 * last: in a large cluster, the coordinator (the most senior node)
+	 * normally requests it for all nodes that are not listed as late.
 	 */
 	gpe_reach_collect(node);
 	gpe_watch_fill(node, hb);

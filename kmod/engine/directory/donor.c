@@ -14,6 +14,9 @@
  * A request has the version of the state that its member holds, and a hint: opaque
  * bytes from the recipient's program for the donor's. A reader is a member without
  * write access.
+ *
+ * A replica is synced if it has the group's state. A log entry is stable when all
+ * nodes have it.
  */
 #include "directory/donor.h"
 #include "base/epoch.h"
@@ -480,6 +483,11 @@ static bool gpe_xfer_reqs_write(struct gpe_node *node,
 		};
 		struct gpe_donor_wait wait = {};
 
+		/*
+		 * Decide nothing while a written entry is yet to be applied, as
+		 * it could change the choice, or if the step's work budget is
+		 * used up. gpe_log_write() normally applies an entry at once.
+		 */
 		if (gpe_log_busy(node))
 			return false;
 

@@ -529,13 +529,17 @@ out:
 	return ret;
 }
 
-/* Apply @entry to its group @grp. Return 0, or -ENOMEM with @grp unchanged. */
+/*
+ * Apply @entry to its group @grp. Return 0, or -ENOMEM with the view unchanged.
+ * Replicas that were created for recipients then remain, and the retry uses them.
+ */
 static int gpe_log_apply_group(struct gpe_node *node, struct gpe_group *grp,
 			       struct gpe_log_entry *entry)
 {
 	struct gpe_view *view;
 	int ret;
 
+	/* A change of the group's permissions needs no view. */
 	if (entry->op == GPE_OP_PERM) {
 		gpe_perm_apply(node, grp, entry);
 		return 0;
@@ -546,6 +550,7 @@ static int gpe_log_apply_group(struct gpe_node *node, struct gpe_group *grp,
 		return ret;
 
 	if (view) {
+		/* Create the replicas of joining donors and of recipients. */
 		ret = gpe_xfer_prepare_entry(&node->ctx, grp, entry);
 		if (ret)
 			goto drop_view;

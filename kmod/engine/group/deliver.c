@@ -25,7 +25,13 @@
  * A vector clock lists, by rank, the stream positions that the sender had
  * delivered. It has only the entries that changed since that node's previous
  * one (vclock_dirty), which suffices because its messages are delivered in
- * order.
+ * order. Entries for which a message has no room precede it in an empty
+ * multicast that no member sees (gpe_msg_only_deps()).
+ *
+ * A delivery is an action, which the glue executes after the engine's step.
+ * gpe_group.host is the glue's object for the group, and is NULL without local
+ * sockets. A message is charged to the node's backlog, which is limited, for as
+ * long as the engine queues it.
  */
 #include "group/deliver.h"
 #include "base/msg.h"
@@ -171,6 +177,7 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 		return false;
 	gpe_work_add(ctx, gpe_deliver_work(st->view, grp->n_local, msg));
 
+	/* A socket that has joined or rejoined reads nothing before its view. */
 	if (msg->type == GPE_IT_UNICAST) {
 		loc = gpe_local_by_port(ctx, msg->dst_port);
 		no_reader = !loc || loc->grp != grp || loc->awaits_view;

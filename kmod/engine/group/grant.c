@@ -18,6 +18,11 @@
  * Credit is promised from its advertisement until its message is delivered.
  * Unread messages are unattributed if no entry counts them, as after their
  * sender has left. They reduce the credit of all senders.
+ *
+ * Credit is counted in costs: a message's length plus a fixed overhead. The
+ * count of unread messages (struct gpe_unread) belongs to the group's name,
+ * because sockets keep their queues when the node rejoins. It passes to the
+ * next group of that name, and gpe_unread.grp is its present owner, or NULL.
  */
 #include "group/grant.h"
 #include "base/msg.h"
@@ -468,11 +473,13 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 	    cr->rx_bytes > cr->rx_sent)
 		gpe_grant_request_end(cr);
 
+	/* No local member has to read it, so its credit is free at once. */
 	if (read) {
 		gpe_grant_credit_freed(ctx, cr);
 		return;
 	}
 
+	/* A later group of this name regards the message as unattributed. */
 	cr->unread += cost;
 	if (grp->unread->grp == grp)
 		grp->unread->attributed += cost;

@@ -12,6 +12,11 @@
  * A client sends to the group, but is not a member. A change of clients makes a
  * new stage, with a new stamp for its messages, but programs see the same view
  * id.
+ *
+ * OPEN is the item by which a node of the old view tells a node that is new in
+ * the group that it may install the view. ctx->opening holds what the survivors
+ * of the closed epoch have agreed on, such as the last order record (an item
+ * that extends the total order) of each region.
  */
 #include "group/view_change.h"
 #include "base/epoch.h"
@@ -300,7 +305,12 @@ void gpe_view_close_epoch(struct gpe_ctx *ctx, struct gpe_group *grp)
 			      gpe_order_end_cmp);
 		st->order_end = end ? end->seq : 0;
 
-		/* A view that began within the epoch may follow a lost marker. */
+		/*
+		 * A view that began within the epoch, and so has a log index, may
+		 * follow a marker that no survivor has. The messages of failed
+		 * nodes in it may then depend on lost ones, and are discarded.
+		 * An end stage has neither a view nor messages.
+		 */
 		if (st->index && st->view)
 			gpe_deliver_discard(ctx, st,
 					    gpe_marker_void_senders(st, op));

@@ -66,6 +66,7 @@ struct gpe_stream *gpe_stream_new(struct gpe_region *rgn, u32 rank)
 	return s;
 }
 
+/* Initialise the zeroed @rgn. @self is the rank of this node. */
 static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 			    u64 tag, u32 self)
 {
@@ -75,10 +76,14 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 	rgn->sequencer = gpe_sequencer(gpe_region_id(rgn));
 	rgn->dir = tag == GPE_TAG_DIR;
 	rgn->n = gpe_set_count(mask);
+
+	/* The ranks below this are all in @mask, so each is its own index. */
 	rgn->dense = gpe_set_dense(mask);
 
 	rgn->tx_next = 1;
 	rgn->cc.cwnd = GPE_CWND_INIT;
+
+	/* No item is being delayed because its sender has announced more. */
 	rgn->cork.more_seq = U64_MAX;
 
 	/* No timeout is pending. */
@@ -98,7 +103,10 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 	INIT_LIST_HEAD(&rgn->closing);
 	INIT_LIST_HEAD(&rgn->waits);
 
-	/* All streams share one empty placeholder until their first use. */
+	/*
+	 * All streams share one empty placeholder until their first use. Its cut,
+	 * the last item that belongs to the epoch, is set when the epoch ends.
+	 */
 	INIT_LIST_HEAD(&rgn->unused.msgs);
 	INIT_LIST_HEAD(&rgn->unused.unordered);
 	rgn->unused.next = 1;

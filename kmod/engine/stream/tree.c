@@ -103,6 +103,8 @@ bool gpe_tree_init(const struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 	rgn->own->by_tree = tree->depth > 1 && gpe_tree_is_fast(ctx, rgn);
 	rgn->receivers = rgn->own->by_tree ? tree->first_hop : gpe_others(rgn);
+
+	/* A receiver's struct gpe_stream also holds its ACKs of our stream. */
 	return gpe_streams_get(rgn, rgn->receivers);
 }
 
@@ -284,7 +286,10 @@ void gpe_tree_timeout(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	if (ctx->now < stalled_since + wait)
 		return;
 
-	/* All nodes become receivers. Without memory, retry at the next timeout. */
+	/*
+	 * All nodes become receivers, and need room for their ACKs. Without
+	 * memory, retry at the next timeout.
+	 */
 	if (!gpe_streams_get(rgn, rgn->mask))
 		return;
 

@@ -8,6 +8,9 @@
  * among its peers. That count is too low if a node's weight, its own votes, is
  * more than 1. A standalone node is a cluster of its own, and a bearer is a
  * local UDP address.
+ *
+ * The setting force makes the kernel accept votes that it would otherwise
+ * refuse. With "partition none", a node needs no quorum.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -33,6 +36,7 @@ static const struct cmd *blame_later(struct cmd *cmd, const struct setting *a,
 /*
  * Check the settings as the kernel would on a new node. Its own verdict would come too
  * late: status must tell now whether the file will work at the next boot.
+ * The settings that the file omits have their defaults in @attr, with the line 0.
  */
 static int check_settings(struct cmd *cmd, const struct setting *attr)
 {

@@ -355,7 +355,7 @@ static int request(const struct keystep *s, int op, uint32_t id)
 static int add_key(const struct keystep *s, uint32_t id)
 {
 	const struct keychange *c = s->change;
-	/* On a node without a bearer, key-use deletes the key none. */
+	/* Without a bearer, key-use deletes the key none (plain packets). */
 	bool deleted = id == GSOCK_KEY_NONE && !c->online &&
 		       c->to.used != c->from.used;
 
@@ -385,6 +385,10 @@ static int switch_used_key(const struct keystep *s)
 	return request(s, GSOCK_CMD_KEY_DEL, from->used);
 }
 
+/*
+ * Stop at the first failure, and return its exit status. *@applied counts the
+ * accepted requests, so that the caller knows whether it has to roll back.
+ */
 int keychange_apply(const struct cmd *cmd, struct gsock_ctx *ctx,
 		    const struct keychange *change, int *applied)
 {
@@ -392,7 +396,10 @@ int keychange_apply(const struct cmd *cmd, struct gsock_ctx *ctx,
 	const struct keystep s = { cmd, ctx, change, applied };
 	int i, ret;
 
-	/* Deletions come first, to make room. The key in use cannot be deleted yet. */
+	/*
+	 * Deletions come first, since a node has at most KEYS_MAX keys. The key in
+	 * use cannot be deleted yet.
+	 */
 	for (i = 0; i < from->n; i++) {
 		if (keyset_has(to, from->id[i]) || from->id[i] == from->used)
 			continue;

@@ -10,10 +10,14 @@
  * call it, and a guard is the conjunction of the "where" conditions around a
  * statement. A part is what one member sends in a round, and a ticket is the
  * value of "id".
+ *
+ * An invariant is an assertion, which only "gsock flow simulate" evaluates. Its
+ * aggregates range over all members at one instant, without a round.
  */
 #include <stdio.h>
 #include "lang/compiler.h"
 
+/* End the compilation with an error at @syntax. This does not return. */
 #define FAIL(w, syntax, ...) \
 	flow_fail((w)->x->c, place_of(w, syntax), __VA_ARGS__)
 
@@ -631,7 +635,7 @@ static void statement(const struct where *outer, const struct flow_syntax *s)
 		expect(&w, s, GSOCK_FLOW_BOOL, e->type);
 		define(&w, new_flow(&w, s, e->type), FLOW_INVARIANT, e);
 		break;
-	default:
+	default: /* a block */
 		for (item = s->a; item; item = item->next)
 			statement(&w, item);
 	}
