@@ -70,7 +70,7 @@ not_a_capture() {
 }
 
 files() { (cd $dir && echo *); }
-no_captures() { [ "$(files)" = 'capture_bytes capture_netns last_id' ]; }
+no_captures() { [ "$(files)" = 'capture_bytes capture_netns direct_max last_id' ]; }
 
 net_of() { stat -L -c %i "/run/netns/$1"; }
 
