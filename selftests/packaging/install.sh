@@ -102,13 +102,16 @@ fi
 
 # Print the parameters with which the installed rule would load the module.
 parameters() {
-	sed "s|/sbin/modprobe --ignore-install gsock|echo|; s|/etc/gsock.conf|$to&|" \
+	sed "s|/sbin/modprobe --ignore-install gsock|echo|; s|/etc/gsock.conf|$to&|g" \
 		"$to/etc/modprobe.d/gsock.conf" >"$to/rule.conf"
 	/sbin/modprobe -C "$to/rule.conf" gsock family=19
 }
 ok 'an unconfigured machine starts standalone' test "$(parameters)" = family=19
+ln -s not-mounted/gsock.conf "$to/etc/gsock.conf"
+ok 'a machine whose file is a dangling link does not' test "$(parameters)" = 'standalone=0 family=19'
+rm "$to/etc/gsock.conf"
 : >"$to/etc/gsock.conf"
-ok 'a machine whose file was truncated does not' test "$(parameters)" = 'standalone=0 family=19'
+ok 'nor does one whose file was truncated' test "$(parameters)" = 'standalone=0 family=19'
 echo 'node set cluster mine' >>"$to/etc/gsock.conf"
 ok 'nor does a configured machine, whoever loads the module' \
 	test "$(parameters)" = 'standalone=0 family=19'

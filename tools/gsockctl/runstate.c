@@ -147,9 +147,10 @@ void runstate_write(const struct endpoints *peers,
 int runstate_lock(void)
 {
 	char path[RUN_PATH_MAX];
-	int fd = open(run_path(".lock", path), O_RDWR | O_CREAT | O_CLOEXEC,
-		      0600);
+	int fd;
 
+	runstate_make_dir();
+	fd = open(run_path(".lock", path), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (fd >= 0)
 		flock(fd, LOCK_EX);
 	return fd;

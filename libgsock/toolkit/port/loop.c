@@ -9,6 +9,7 @@
  * lock, or serve the same store.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,6 +28,13 @@
 #define NS_PER_US 1000
 /* The value of gsock_loop.armed while the alarm is not set. */
 #define NEVER UINT64_MAX
+
+/* gsockctl's config/file.c describes the stamp. */
+#define CONF_FILE "/etc/gsock.conf"
+#define STAMP "/run/gsock/standalone"
+#define STAMP_MAX 48
+#define FNV_OFFSET_BASIS UINT64_C(0xcbf29ce484222325)
+#define FNV_PRIME UINT64_C(0x100000001b3)
 
 int kit_fail(struct gsock_loop *loop, int err, const char *fmt, ...)
 {
@@ -168,24 +176,60 @@ int kit_check_host(struct gsock_loop *loop)
 	return err;
 }
 
-/*
- * Return true if this host has a configuration that a standalone node may not be
- * following. The kernel cannot know of a file that was written after the module was
- * loaded. Only gsockctl parses the file. When it makes a node standalone, it leaves a
- * stamp whose name identifies the version of the file; see its config/file.c.
- */
-static bool configuration_is_pending(void)
+/* Set @stamp to the value that gsockctl would give it now. Return 0 or -errno. */
+static int expected_stamp(char *stamp)
 {
-	char stamp[128];
+	uint64_t hash = FNV_OFFSET_BASIS;
+	FILE *f = fopen(CONF_FILE, "re");
+	struct stat module;
+	int c, err;
+
+	if (!f)
+		return -errno;
+	while ((c = getc(f)) != EOF)
+		hash = (hash ^ c) * FNV_PRIME;
+	err = ferror(f) ? -errno : 0;
+	fclose(f);
+
+	if (stat("/sys/module/gsock", &module))
+		module.st_ino = 0;
+	snprintf(stamp, STAMP_MAX, "%ju-%" PRIx64, (uintmax_t)module.st_ino,
+		 hash);
+	return err;
+}
+
+/*
+ * Fail with -ENOLINK if this host has a configuration that its standalone node may not
+ * be following. The kernel cannot know of a file that was written after the module was
+ * loaded. Only gsockctl parses the file, and leaves a stamp when it has applied it.
+ */
+static int check_configuration(struct gsock_loop *loop)
+{
+	char expected[STAMP_MAX], found[STAMP_MAX] = "";
 	struct stat st;
+	int err;
 
-	if (stat("/etc/gsock.conf", &st))
-		return errno != ENOENT;
+	/* A dangling link counts: its target may not be mounted yet. */
+	if (lstat(CONF_FILE, &st) && errno == ENOENT)
+		return 0;
 
-	snprintf(stamp, sizeof(stamp), "/run/gsock/standalone-%ju-%jd-%jd.%ld",
-		 (uintmax_t)st.st_ino, (intmax_t)st.st_size,
-		 (intmax_t)st.st_mtim.tv_sec, (long)st.st_mtim.tv_nsec);
-	return access(stamp, F_OK) != 0;
+	err = expected_stamp(expected);
+	if (err)
+		return kit_fail(
+			loop, -ENOLINK,
+			"this node is a cluster of its own, but may be meant "
+			"for another: " CONF_FILE ": %s: make that file "
+			"readable, or accept that with --unsafe",
+			strerror(-err));
+
+	if (readlink(STAMP, found, sizeof(found) - 1) > 0 &&
+	    !strcmp(found, expected))
+		return 0;
+	return kit_fail(loop, -ENOLINK,
+			"this node is a cluster of its own, but " CONF_FILE
+			" has not been applied: run 'systemctl "
+			"enable --now gsock' or 'systemctl reload gsock', or "
+			"accept that with --unsafe");
 }
 
 /* Return the setting without which each side of a partition continues, or NULL. */
@@ -214,13 +258,11 @@ static int check_quorum(struct gsock_loop *loop, const struct gsock_rec *node)
 	if (err)
 		return err;
 
-	if (standalone && configuration_is_pending())
-		return kit_fail(
-			loop, -ENOLINK,
-			"this node is a cluster of its own, but "
-			"/etc/gsock.conf has not been applied: run 'systemctl "
-			"enable --now gsock' or 'systemctl reload gsock', or "
-			"accept that with --unsafe");
+	if (standalone) {
+		err = check_configuration(loop);
+		if (err)
+			return err;
+	}
 
 	if (setting)
 		return kit_fail(

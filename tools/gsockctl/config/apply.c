@@ -653,6 +653,7 @@ int conf_apply(struct apply *apply)
 {
 	const struct conf *conf = apply->conf;
 	int ret, stamp_err = 0;
+	bool needs_stamp;
 
 	ret = check_changes(apply);
 	if (ret)
@@ -661,13 +662,22 @@ int conf_apply(struct apply *apply)
 	if (ret)
 		return ret;
 
-	/* A program that waits for a lock looks for the stamp as soon as the node resumes. */
-	if (conf_standalone_line(conf))
+	/*
+	 * A program that waits for a lock looks for the stamp as soon as the node resumes,
+	 * so the stamp comes first. A rollback returns to a standalone node without
+	 * anybody having chosen that, and must not vouch for the file.
+	 */
+	needs_stamp = conf_standalone_line(conf) && !apply->rollback &&
+		      conf_file_is_pending();
+	if (needs_stamp)
 		stamp_err = conf_file_permit_standalone(conf->ctx);
 
 	ret = send_requests(apply);
-	if (ret)
+	if (ret) {
+		if (needs_stamp)
+			conf_file_forbid_standalone();
 		return ret;
+	}
 
 	if (stamp_err)
 		fprintf(stderr,

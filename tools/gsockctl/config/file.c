@@ -10,9 +10,15 @@
  *
  * A standalone node is a cluster of its own. It would grant locks that the real
  * cluster grants too, whereas a suspended node grants nothing.
+ *
+ * The stamp is a symbolic link, because that appears with its value at once, and any user
+ * can read it. The value has two parts. The inode number of the module in sysfs differs
+ * each time that the module is loaded, and so loses its settings. The FNV-1a hash of the
+ * text identifies the version, which the file's size and times do not: archives and
+ * images preserve them. The toolkit's port/loop.c derives the value in the same way.
  */
 #include <errno.h>
-#include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,7 +30,18 @@
 #include "config/check.h"
 #include "config/edit.h"
 
-#define STAMP_PATH_MAX 128
+#define STAMP RUN_DIR "/standalone"
+#define STAMP_MAX 48
+#define FNV_OFFSET_BASIS UINT64_C(0xcbf29ce484222325)
+#define FNV_PRIME UINT64_C(0x100000001b3)
+
+/* A dangling link counts as a file: its target may not be mounted yet. */
+static bool conf_file_is_absent(void)
+{
+	struct stat st;
+
+	return lstat(CONF_FILE, &st) && errno == ENOENT;
+}
 
 static int read_stream(const struct cmd *cmd, const char *file, FILE *f,
 		       char **text)
@@ -73,8 +90,8 @@ bool conf_read_saved(struct gsock_ctx *ctx, struct conf *conf)
 
 	if (conf_read(conf, ctx))
 		return false;
-	if (access(CONF_FILE, F_OK))
-		return errno == ENOENT;
+	if (conf_file_is_absent())
+		return true;
 
 	conf->lookup = LOOKUP_NONE;
 	ret = conf_file_read(&cmd, CONF_FILE, &text);
@@ -91,31 +108,39 @@ bool conf_read_saved(struct gsock_ctx *ctx, struct conf *conf)
 
 /* ---- the stamp ---- */
 
-/*
- * Set @path to the stamp for the present version of CONF_FILE. Return 0 or -errno. The
- * stamp is an empty file, whose name the toolkit's port/loop.c derives in the same way.
- */
-static int stamp_path(char *path)
+/* Set @stamp to the value for the present module and CONF_FILE. Return 0 or -errno. */
+static int expected_stamp(char *stamp)
 {
-	struct stat st;
+	uint64_t hash = FNV_OFFSET_BASIS;
+	FILE *f = fopen(CONF_FILE, "re");
+	struct stat module;
+	int c, err;
 
-	if (stat(CONF_FILE, &st))
+	if (!f)
 		return -errno;
+	while ((c = getc(f)) != EOF)
+		hash = (hash ^ c) * FNV_PRIME;
+	err = ferror(f) ? -errno : 0;
+	fclose(f);
 
-	snprintf(path, STAMP_PATH_MAX, RUN_DIR "/standalone-%ju-%jd-%jd.%ld",
-		 (uintmax_t)st.st_ino, (intmax_t)st.st_size,
-		 (intmax_t)st.st_mtim.tv_sec, (long)st.st_mtim.tv_nsec);
-	return 0;
+	if (stat("/sys/module/gsock", &module))
+		module.st_ino = 0;
+	snprintf(stamp, STAMP_MAX, "%ju-%" PRIx64, (uintmax_t)module.st_ino,
+		 hash);
+	return err;
 }
 
 bool conf_file_is_pending(void)
 {
-	char path[STAMP_PATH_MAX];
-	int err = stamp_path(path);
+	char expected[STAMP_MAX], found[STAMP_MAX] = "";
 
-	if (err)
-		return err != -ENOENT;
-	return access(path, F_OK);
+	if (conf_file_is_absent())
+		return false;
+	if (expected_stamp(expected))
+		return true;
+	if (readlink(STAMP, found, sizeof(found) - 1) < 0)
+		return true;
+	return strcmp(found, expected) != 0;
 }
 
 /* An invalid file may be meant for a cluster. */
@@ -132,20 +157,22 @@ static bool may_describe_cluster(struct gsock_ctx *ctx)
 
 int conf_file_permit_standalone(struct gsock_ctx *ctx)
 {
-	char path[STAMP_PATH_MAX];
-	int err, fd;
+	char stamp[STAMP_MAX];
 
-	/* The version is noted before the text is read, so it is never the newer one. */
-	err = stamp_path(path);
-	if (err)
-		return err == -ENOENT ? 0 : err;
-	if (!access(path, F_OK) || may_describe_cluster(ctx))
+	/* The version is noted before the text is parsed, so it is never the newer one. */
+	if (expected_stamp(stamp) || may_describe_cluster(ctx))
 		return 0;
 
 	runstate_make_dir();
-	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-	if (fd < 0)
+	unlink(STAMP);
+
+	/* If the stamp exists again, a concurrent command has just written it. */
+	if (symlink(stamp, STAMP) && errno != EEXIST)
 		return -errno;
-	close(fd);
 	return 0;
+}
+
+void conf_file_forbid_standalone(void)
+{
+	unlink(STAMP);
 }

@@ -23,6 +23,8 @@ bool conf_read_saved(struct gsock_ctx *ctx, struct conf *conf);
  * describes no cluster. Return 0, also if it does describe one, or -errno.
  */
 int conf_file_permit_standalone(struct gsock_ctx *ctx);
+/* Undo conf_file_permit_standalone(). */
+void conf_file_forbid_standalone(void);
 /* Return true if the toolkit refuses a standalone node because of CONF_FILE. */
 bool conf_file_is_pending(void);
 
