@@ -575,10 +575,13 @@ static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return 0;
 }
 
-/* Send reliably to @ev->dst, destination @i. Cannot fail after gpe_dsts_check(). */
-static void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
-			  struct gpe_ev_submit *ev, const struct gpe_dsts *set,
-			  u32 i)
+/*
+ * Send reliably to @ev->dst, destination @i. Cannot fail after gpe_dsts_check().
+ * Not inlined, because @set nearly fills the caller's stack frame.
+ */
+static noinline void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
+				   struct gpe_ev_submit *ev,
+				   const struct gpe_dsts *set, u32 i)
 {
 	bool client = set->clients & BIT_ULL(i);
 	struct gpe_local *loc = *ev->handle;
