@@ -101,6 +101,7 @@ check 'modules cannot be unloaded' shows 'not permitted' rmmod dummy
 check 'real-time priority is refused' no renice -n -1 -p $$
 finish
 END
+add_script unfit.sh <<<'skip_all "a program is missing"'
 add_script failing.sh <<<'ok failure 1; finish'
 add_script endless.sh <<<'nodes_up 1 && echo ready && sleep 1000'
 check 'the host is in a cluster' populate_host
@@ -109,7 +110,7 @@ host_state >"$tmp/before"
 # ---- as a guest ----
 
 check 'in a guest, a script that cannot run exits with 4' \
-	gives 4 '^1\.\.0 # SKIP' bash "$net/test_mem_fragmented.sh"
+	gives 4 '^1\.\.0 # SKIP' bash "$net/unfit.sh"
 userns_bearers 0
 check 'it removes nothing that it has not created' unchanged
 
