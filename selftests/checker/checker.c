@@ -145,10 +145,21 @@ void checker_resumed(struct checker *ck, struct checker_member *m)
 	m->suspended = false;
 }
 
-void checker_continued(struct checker_member *m)
+void checker_continued(struct checker *ck, struct checker_member *m)
 {
+	u32 id;
+
 	if (!m->suspended)
 		return;
+
+	/*
+	 * The suspension no longer counts, also for the sends that began during
+	 * it. Otherwise the next suspension would be taken for this one.
+	 */
+	for (id = 0; id < ck->n_msgs; id++)
+		if (ck->msg[id].sender == m &&
+		    ck->msg[id].n_breaks == m->n_breaks)
+			ck->msg[id].n_breaks--;
 	m->interrupted = false;
 	m->n_breaks--;
 }

@@ -210,7 +210,7 @@ void checker_suspended(struct checker *ck, struct checker_member *m);
  * Before checker_resumed(): the member is told that it has missed nothing, so
  * its suspension exempts it from no guarantee.
  */
-void checker_continued(struct checker_member *m);
+void checker_continued(struct checker *ck, struct checker_member *m);
 void checker_resumed(struct checker *ck, struct checker_member *m);
 /* Report the end of a member. No line of the member may follow. */
 void checker_exit(struct checker *ck, struct checker_member *m,

@@ -122,7 +122,7 @@ static void feed_line(struct feeder *p, u32 at, bool early)
 		break;
 	case HIST_RESUMED:
 		if (line->continued)
-			checker_continued(cur->m);
+			checker_continued(p->ck, cur->m);
 		checker_resumed(p->ck, cur->m);
 		break;
 	default: /* fed at the end, or not at all */

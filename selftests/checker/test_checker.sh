@@ -179,6 +179,21 @@ with_suspension ',"missed":false'
 expect 'a member that resumes without a loss must not miss a message' 1 \
 	'^V2: .*message one' "$tmp/resumed"
 
+# send_while_suspended [LINE...]: a sends during a suspension that ends without a loss, and
+# never delivers that message. The LINEs follow.
+send_while_suspended() {
+	good
+	printf '%s\n' '{"e":"suspended","m":"a"}' \
+		'{"e":"send","m":"a","g":"x","id":"two","order":"none","len":1}' \
+		'{"e":"resumed","m":"a","missed":false}' \
+		'{"e":"sent","m":"a","id":"two","view":"7.1"}' "$@" '{"e":"end","m":"a"}'
+} >"$tmp/resumed"
+send_while_suspended
+expect 'a message that was sent as a suspension ended must arrive' 1 \
+	'^V9: .*message two' "$tmp/resumed"
+send_while_suspended '{"e":"suspended","m":"a"}' '{"e":"resumed","m":"a"}'
+expect 'a later suspension may lose it' 0 ' 0 viol' "$tmp/resumed"
+
 # The simulator checks a run as it goes, and build/checker checks its history
 # afterwards. Both must reach the same verdict.
 "$sim" --seeds 20 --first 501 --history "$tmp/h" >"$tmp/out" 2>&1 &&

@@ -278,7 +278,7 @@ static void resume(struct sim_member *m, bool missed)
 	m->suspended = false;
 	note(m, "resumed", ",\"missed\":%s", missed ? "true" : "false");
 	if (!missed)
-		checker_continued(m->m);
+		checker_continued(S.check->checker, m->m);
 	checker_resumed(S.check->checker, m->m);
 }
 
