@@ -840,6 +840,18 @@ static void expect_wait_for_disk(int i, uint64_t disk_id)
 	expect_wait(reason);
 }
 
+/* Return true if the roster of replica @i has the disk @disk_id. */
+static bool knows_disk(int i, uint64_t disk_id)
+{
+	const struct roster *roster = &rsm_of(i)->disk.roster;
+	int k;
+
+	for (k = 0; k < roster->size; k++)
+		if (roster->disk_id[k] == disk_id)
+			return true;
+	return false;
+}
+
 /* Only replica 0 and the second disk of replica 1 have the last writes. */
 SIM_SCENARIO(replica, earlier_disk_returns)
 {
@@ -850,6 +862,10 @@ SIM_SCENARIO(replica, earlier_disk_returns)
 	restart_with_disk(1, 1);
 	SIM_AWAIT(H(1)->serves, 5000);
 	second = rsm_of(1)->disk.disk_id;
+
+	/* Replica 2 must have logged the second disk, or it cannot name it later. */
+	SIM_AWAIT(knows_disk(2, second), 5000);
+	writes(1);
 	sim_kill(P(2));
 	writes(2);
 
