@@ -145,7 +145,13 @@ static u64 gpe_hash(u64 h, u64 val)
 /* Hash two flags as one value. */
 static u64 gpe_hash_flags(u64 h, bool bit0, bool bit1)
 {
-	return gpe_hash(h, (bit0 ? BIT(0) : 0) | (bit1 ? BIT(1) : 0));
+	u64 flags = 0;
+
+	if (bit0)
+		flags |= BIT(0);
+	if (bit1)
+		flags |= BIT(1);
+	return gpe_hash(h, flags);
 }
 
 /* Hash the structure at @p, which has no padding. */

@@ -11,7 +11,7 @@
  *
  * A socket is attached while delivered records are added to its queue, and gone
  * once the engine has released it (gsk->local is then NULL). It is suspended
- * while its node lacks a quorum or a lease. If the cluster goes on without the
+ * while its node lacks a quorum or a lease. If the cluster excludes the
  * node, the socket rejoins in a later view, and has missed messages.
  */
 #include <linux/sched.h>

@@ -398,7 +398,7 @@ void recover_timer(struct kit_timer *timer)
 	int err = 0;
 
 	/*
-	 * A closed replica now goes on without the absent voters (R4). One that
+	 * A closed replica now recovers without the absent voters (R4). One that
 	 * serves closes its term if the majority has not returned (R3).
 	 */
 	r->absence_expired = true;
