@@ -33,6 +33,7 @@ requirements() {
 			libnl-genl-3-dev	library libnl-genl-3.0
 			libjson-c-dev		library json-c
 			libsqlite3-dev		library sqlite3
+			libxxhash-dev		header xxhash.h
 			flex			program flex
 			bison			program bison
 		END

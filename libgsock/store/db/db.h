@@ -67,6 +67,11 @@ int db_num(struct db *db, uint64_t *num, const char *sql, const char *types,
 /* Return a column, valid until the next step. @failed is set if memory has run out. */
 struct rbuf db_blob(sqlite3_stmt *stmt, int column);
 
+/* ---- hash.c ---- */
+
+/* Return the 64-bit hash of @len bytes. To hash several parts, pass each hash as @seed. */
+uint64_t db_hash(uint64_t seed, const void *data, size_t len);
+
 /* ---- checksum.c ---- */
 
 #define DB_CHECKSUM_BYTES 8
