@@ -10,23 +10,24 @@ int db_create(struct gsock_loop *loop, const char *dir, const char *path)
 	return 0;
 }
 
-/*
- * No stamp is kept, so a restored disk is like the snapshot of a virtual machine, unless
- * the script has set sim_node.files_copied.
- */
 int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 		  void *data, size_t len, uint64_t *identity)
 {
-	struct sim_node *node = sim_self()->node;
+	char path[256];
+	int fd, err;
 
-	*identity = node->files_copied ? 1 : 0;
-	node->files_copied = false;
-	return 0;
+	snprintf(path, sizeof(path), "%s/%s", dir, file);
+	fd = sim_open(path, identity);
+	err = fd < 0 ? fd : sim_read(fd, data, len);
+	if (err)
+		return kit_fail(loop, err, "cannot open %s: %s", path,
+				strerror(-err));
+	return fd;
 }
 
 int db_stamp_write(int fd, const void *data, size_t len, bool sync)
 {
-	return 0;
+	return sim_write(fd, data, len, sync);
 }
 
 void db_stamp_close(int fd)

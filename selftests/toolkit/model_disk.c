@@ -140,6 +140,46 @@ SIM_SCENARIO(model, disk_faults_and_copies)
 	SIM_CHECK(!sim_db_inspect(p->node, PATH));
 }
 
+#define OLD "an old text"
+#define NEW "A NEW TEXT!"
+
+/* Overwrite OLD with NEW, and record in w->error whether that is reported to fail. */
+static void overwrite(struct sim_proc *p)
+{
+	char text[sizeof(NEW)];
+	uint64_t inode;
+	int fd = sim_open("/file", &inode);
+
+	w->error = sim_read(fd, text, sizeof(text)) ?:
+			   sim_write(fd, NEW, sizeof(NEW), true);
+}
+
+SIM_SCENARIO(model, damage)
+{
+	struct sim_proc *p = start(WAL "PRAGMA synchronous = FULL");
+	char contents[1 << 16] = OLD;
+
+	for (int kind = 0; kind < SIM_DAMAGE_KINDS; kind++) {
+		bool silent = kind != SIM_BAD_SECTOR && kind < SIM_FAILED_READ;
+
+		sim_file_write(p->node, "/file", contents, sizeof(contents));
+		SIM_CHECK(sim_damage(p->node, "/file", kind, 0));
+		if (kind < SIM_BAD_SECTOR) {
+			SIM_CHECK(sim_file_find(p->node, "/file", OLD, 0) < 0);
+			continue;
+		}
+
+		SIM_CHECK(sim_call(p, overwrite) && silent == !w->error);
+		sim_crash(p->node);
+		SIM_CHECK(sim_file_find(p->node, "/file", NEW, 0) != 0);
+		sim_disk_replace(p->node, NULL);
+		sim_boot(p->node);
+		w->committed = 0;
+		sim_start(p);
+		SIM_AWAIT(w->committed, 5000);
+	}
+}
+
 SIM_RANDOM(model, linearizable)
 {
 	struct sim_proc *p = start(WAL "PRAGMA synchronous = EXTRA");

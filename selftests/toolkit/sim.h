@@ -188,6 +188,7 @@ struct sim_disk;
  * @mounted: the number of that disk, from 0; see sim_disk_mount()
  * @warning: the last line that the toolkit has written to standard error
  * @disk_fault: how the disk fails
+ * @disk_size: if not 0, no file can grow once all of them have so many bytes together
  * @sync_us: the usual duration of a sync, during which other processes run
  * @sync_min_ms: is added to the duration of each sync
  * @files_copied: the next replica that starts finds that its directory is a copy
@@ -205,6 +206,7 @@ struct sim_node {
 	int mounted;
 	char warning[512];
 	enum sim_disk_fault disk_fault;
+	size_t disk_size;
 	uint32_t sync_us;
 	uint32_t sync_min_ms;
 	bool files_copied;
@@ -244,6 +246,69 @@ void sim_file_write(struct sim_node *node, const char *path, const void *data,
  * in the script. Return NULL if there is none. Close it with sqlite3_close().
  */
 struct sqlite3 *sim_db_inspect(struct sim_node *node, const char *path);
+/* Return the bytes in all files of @node; see sim_node.disk_size. */
+size_t sim_disk_used(const struct sim_node *node);
+
+/* ---- damage ---- */
+
+#define SIM_SECTOR 512
+/* As an offset: a random one for damage at rest, and any for damage in transit. */
+#define SIM_ANYWHERE (-1L)
+
+enum sim_damage {
+	/* Damage at rest, which is there at once, and also after a power failure. */
+	SIM_FLIPPED_BIT,
+	SIM_ZEROED_SECTOR,
+	SIM_JUNK_SECTOR,
+	SIM_BAD_SECTOR, /* reads of it fail, until it is written */
+
+	/* Damage in transit, to the next write that covers the offset. It reports success. */
+	SIM_TORN_WRITE, /* only a first part arrives */
+	SIM_LOST_WRITE,
+	SIM_MISDIRECTED_WRITE, /* arrives at another place of the file */
+
+	/* One operation reports an error. */
+	SIM_FAILED_READ, /* the next that covers the offset */
+	SIM_FAILED_SYNC, /* the next; what it should have written stays volatile */
+	SIM_DAMAGE_KINDS,
+};
+
+/*
+ * Damage the file @path at @offset, whether or not it is open. There is no page cache
+ * that could hide the damage. A file has one pending fault and one bad sector at most.
+ * Return false if the file, or the offset of damage at rest, does not exist.
+ */
+bool sim_damage(struct sim_node *node, const char *path, enum sim_damage kind,
+		long offset);
+/* Return the first offset, from @from on, at which @path has @text, or -1. */
+long sim_file_find(struct sim_node *node, const char *path, const char *text,
+		   long from);
+/* Damage each occurrence of @text in @path at rest. Return how many there were. */
+int sim_damage_text(struct sim_node *node, const char *path,
+		    enum sim_damage kind, const char *text);
+/*
+ * Do random damage to one of the database @path, its write-ahead log and the file @stamp,
+ * which may be NULL. Return false if nothing was done. This suits sim.fault.
+ */
+bool sim_damage_randomly(struct sim_node *node, const char *path,
+			 const char *stamp);
+
+/* ---- files outside SQLite, for the simulator's version of store/db/os.c ---- */
+
+/*
+ * Open or create @path on the disk of the current process, durably. Return a descriptor,
+ * which needs no closing, or -errno. *@inode stays the same in sim_disk_copy(), as in the
+ * snapshot of a virtual machine, unless sim_node.files_copied is set.
+ */
+int sim_open(const char *path, uint64_t *inode);
+/* Read or write at offset 0. A sync takes no time. Return 0 or -errno. */
+int sim_read(int fd, void *data, size_t len);
+int sim_write(int fd, const void *data, size_t len, bool sync);
+/* Rename or delete a file, atomically and durably. Return 0 or -errno. */
+int sim_rename(const char *from, const char *to);
+int sim_unlink(const char *path);
+/* Return the path of file number @n of those that begin with @prefix, or NULL. */
+const char *sim_list(struct sim_node *node, const char *prefix, int n);
 
 /* ---- processes ---- */
 

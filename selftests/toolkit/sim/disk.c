@@ -7,7 +7,7 @@
 #include <sqlite3.h>
 #include "internal.h"
 
-#define SECTOR 512
+#define SECTOR SIM_SECTOR
 #define SHM_REGIONS 64
 #define PATH_LEN 512
 
@@ -27,6 +27,12 @@ struct bytes {
  * @durable: the file has been synchronized, so its name is on the disk
  * @deleted: it was deleted, but the directory has not been synchronized since
  * @shm: the WAL index, while a connection has it mapped
+ * @inode: identifies the file, whatever its name
+ * @has_bad_sector: reads of the sector at the offset @bad_sector fail
+ * @bad_sector: see above
+ * @armed: @fault will strike the next operation at the offset @fault_at
+ * @fault: see above
+ * @fault_at: see above; may be SIM_ANYWHERE
  * @next: on the disk, newest first
  */
 struct file {
@@ -38,6 +44,12 @@ struct file {
 	bool durable;
 	bool deleted;
 	void *shm[SHM_REGIONS];
+	uint64_t inode;
+	bool has_bad_sector;
+	size_t bad_sector;
+	bool armed;
+	enum sim_damage fault;
+	long fault_at;
 	struct file *next;
 };
 
@@ -61,6 +73,10 @@ static LIST_HEAD(, handle) handles;
 /* The disk of the script: the copy that sim_db_inspect() has made last. */
 static struct sim_disk *inspected;
 static int last_errno;
+static uint64_t last_inode;
+/* The files of sim_open(), by descriptor. */
+static struct file **descriptors;
+static int descriptor_count;
 
 #define FOREACH_OTHER(other, h)             \
 	LIST_FOREACH(other, &handles, link) \
@@ -117,7 +133,7 @@ static struct file *create(struct sim_disk *disk, const char *path)
 {
 	struct file *f = NEW(struct file,
 			     strcpy(heap_keep(strlen(path) + 1), path),
-			     .next = disk->files);
+			     .inode = ++last_inode, .next = disk->files);
 
 	set_len(&f->now, 0);
 	disk->files = f;
@@ -182,6 +198,9 @@ static struct sim_disk *copy_disk(const struct sim_disk *disk, bool synced)
 		assign(&to->now, from->data, from->len);
 		assign(&to->synced, from->data, from->len);
 		to->durable = true;
+		to->inode = f->inode;
+		to->has_bad_sector = f->has_bad_sector;
+		to->bad_sector = f->bad_sector;
 	}
 	return copy;
 }
@@ -251,6 +270,135 @@ struct sqlite3 *sim_db_inspect(struct sim_node *node, const char *path)
 	return NULL;
 }
 
+size_t sim_disk_used(const struct sim_node *node)
+{
+	size_t used = 0;
+
+	for (struct file *f = node->disk->files; f; f = f->next)
+		if (!f->deleted)
+			used += f->now.len;
+	return used;
+}
+
+/* ---- damage ---- */
+
+static const char *const damage_names[SIM_DAMAGE_KINDS] = {
+	[SIM_FLIPPED_BIT] = "flipped bits",
+	[SIM_ZEROED_SECTOR] = "zeroed sectors",
+	[SIM_JUNK_SECTOR] = "sectors of junk",
+	[SIM_BAD_SECTOR] = "bad sectors",
+	[SIM_TORN_WRITE] = "torn writes",
+	[SIM_LOST_WRITE] = "lost writes",
+	[SIM_MISDIRECTED_WRITE] = "misdirected writes",
+	[SIM_FAILED_READ] = "failed reads",
+	[SIM_FAILED_SYNC] = "failed syncs",
+};
+
+static void report_damage(const struct file *f, enum sim_damage kind, size_t at)
+{
+	TRACE("DAMAGE to %s at %zu: %s", f->path, at, damage_names[kind]);
+	sim_count(damage_names[kind]);
+}
+
+static void damage_at_rest(struct file *f, enum sim_damage kind, size_t at)
+{
+	size_t from = at / SECTOR * SECTOR;
+	size_t to = MIN(from + SECTOR, f->now.len);
+
+	report_damage(f, kind, at);
+	if (kind == SIM_BAD_SECTOR) {
+		f->has_bad_sector = true;
+		f->bad_sector = from;
+		return;
+	}
+
+	if (kind == SIM_FLIPPED_BIT) {
+		from = at;
+		to = at + 1;
+		f->now.data[at] ^= 1 << sim_random(8);
+	} else {
+		for (at = from; at < to; at++)
+			f->now.data[at] =
+				kind == SIM_JUNK_SECTOR ? sim_random(256) : 0;
+	}
+	for (at = from; at < MIN(to, f->synced.len); at++)
+		f->synced.data[at] = f->now.data[at];
+}
+
+bool sim_damage(struct sim_node *node, const char *path, enum sim_damage kind,
+		long offset)
+{
+	struct file *f = lookup(node->disk, path);
+
+	if (!f)
+		return false;
+	if (kind >= SIM_TORN_WRITE) {
+		f->armed = true;
+		f->fault = kind;
+		f->fault_at = offset;
+		return true;
+	}
+
+	if (offset == SIM_ANYWHERE && f->now.len)
+		offset = sim_random(f->now.len);
+	if ((size_t)offset >= f->now.len)
+		return false;
+	damage_at_rest(f, kind, offset);
+	return true;
+}
+
+long sim_file_find(struct sim_node *node, const char *path, const char *text,
+		   long from)
+{
+	const struct file *f = lookup(node->disk, path);
+	const uint8_t *found;
+
+	if (!f || (size_t)from >= f->now.len)
+		return -1;
+	found = memmem(f->now.data + from, f->now.len - from, text,
+		       strlen(text));
+	return found ? found - f->now.data : -1;
+}
+
+int sim_damage_text(struct sim_node *node, const char *path,
+		    enum sim_damage kind, const char *text)
+{
+	long at = -1;
+	int count = 0;
+
+	while ((at = sim_file_find(node, path, text, at + 1)) >= 0)
+		count += sim_damage(node, path, kind, at);
+	return count;
+}
+
+bool sim_damage_randomly(struct sim_node *node, const char *path,
+			 const char *stamp)
+{
+	char wal[PATH_LEN];
+
+	snprintf(wal, sizeof(wal), "%s-wal", path);
+	if (stamp && sim_one_in(8))
+		path = stamp;
+	else if (sim_one_in(2))
+		path = wal;
+	return sim_damage(node, path, sim_random(SIM_DAMAGE_KINDS),
+			  SIM_ANYWHERE);
+}
+
+/* Return whether the pending fault of @f is @kind, and strikes these bytes. */
+static bool strikes(struct file *f, enum sim_damage kind, size_t at, size_t len)
+{
+	bool covered = f->fault_at == SIM_ANYWHERE ||
+		       ((size_t)f->fault_at >= at &&
+			(size_t)f->fault_at - at < len);
+
+	if (!current || !f->armed || f->fault != kind || !covered)
+		return false;
+	f->armed = false;
+	report_damage(f, kind, at);
+	return true;
+}
+
 /* ---- I/O methods ---- */
 
 static struct sim_disk *own_disk(void)
@@ -268,34 +416,92 @@ static bool broken(enum sim_disk_fault fault)
 	return has >= fault;
 }
 
-static int io_read(sqlite3_file *file, void *data, int len, sqlite3_int64 at)
+/* Return whether the disk lacks the space for @f to have @len bytes. */
+static bool lacks_space(const struct file *f, size_t len)
 {
-	const struct bytes *b = &((struct handle *)file)->file->now;
-	size_t n = (size_t)at < b->len ? MIN((size_t)len, b->len - at) : 0;
+	const struct sim_node *node = current ? current->pub.node : NULL;
+
+	if (len <= f->now.len)
+		return false;
+	if (broken(SIM_DISK_FULL))
+		return true;
+	if (!node || !node->disk_size ||
+	    sim_disk_used(node) + len - f->now.len <= node->disk_size)
+		return false;
+	last_errno = ENOSPC;
+	return true;
+}
+
+static int read_file(struct file *f, void *data, size_t len, size_t at)
+{
+	size_t n = at < f->now.len ? MIN(len, f->now.len - at) : 0;
+	bool bad = f->has_bad_sector && n && at < f->bad_sector + SECTOR &&
+		   f->bad_sector < at + n;
 
 	if (broken(SIM_DISK_DEAD))
 		return SQLITE_IOERR_READ;
+	if (bad || strikes(f, SIM_FAILED_READ, at, len)) {
+		last_errno = EIO;
+		return SQLITE_IOERR_READ;
+	}
+
 	if (n)
-		memcpy(data, b->data + at, n);
+		memcpy(data, f->now.data + at, n);
 	memset((char *)data + n, 0, len - n);
-	return n < (size_t)len ? SQLITE_IOERR_SHORT_READ : SQLITE_OK;
+	return n < len ? SQLITE_IOERR_SHORT_READ : SQLITE_OK;
+}
+
+static int write_file(struct file *f, const void *data, size_t len, size_t at)
+{
+	size_t end = at + len;
+
+	if (broken(SIM_DISK_EIO))
+		return SQLITE_IOERR_WRITE;
+	if (lacks_space(f, end))
+		return SQLITE_FULL;
+
+	/* The file system extends the file even if the data goes astray. */
+	mark_dirty(f, MIN(at, f->now.len), end);
+	set_len(&f->now, MAX(end, f->now.len));
+
+	if (strikes(f, SIM_LOST_WRITE, at, len))
+		return SQLITE_OK;
+	if (strikes(f, SIM_TORN_WRITE, at, len))
+		len = len > SECTOR ? SECTOR * (1 + sim_random((len - 1) / SECTOR)) :
+				     len / 2;
+	if (strikes(f, SIM_MISDIRECTED_WRITE, at, len)) {
+		at = len * sim_random(f->now.len / len);
+		mark_dirty(f, at, at + len);
+	}
+
+	if (at < f->bad_sector + SECTOR && f->bad_sector < at + len)
+		f->has_bad_sector = false;
+	memcpy(f->now.data + at, data, len);
+	return SQLITE_OK;
+}
+
+static bool sync_fails(struct file *f)
+{
+	if (strikes(f, SIM_FAILED_SYNC, 0, SIZE_MAX))
+		last_errno = EIO;
+	else if (!broken(SIM_DISK_EIO))
+		return false;
+
+	/* Linux marks the pages as clean, so no later sync writes them. */
+	f->dirty_to = 0;
+	return true;
+}
+
+static int io_read(sqlite3_file *file, void *data, int len, sqlite3_int64 at)
+{
+	return read_file(((struct handle *)file)->file, data, len, at);
 }
 
 static int io_write(sqlite3_file *file, const void *data, int len,
 		    sqlite3_int64 at)
 {
-	struct file *f = ((struct handle *)file)->file;
-	size_t end = at + len;
-
 	proc_point(SIM_AT_WRITE);
-	if (broken(SIM_DISK_EIO))
-		return SQLITE_IOERR_WRITE;
-	if (end > f->now.len && broken(SIM_DISK_FULL))
-		return SQLITE_FULL;
-	mark_dirty(f, MIN((size_t)at, f->now.len), end);
-	set_len(&f->now, MAX(end, f->now.len));
-	memcpy(f->now.data + at, data, len);
-	return SQLITE_OK;
+	return write_file(((struct handle *)file)->file, data, len, at);
 }
 
 static int io_truncate(sqlite3_file *file, sqlite3_int64 len)
@@ -320,11 +526,8 @@ static int io_sync(sqlite3_file *file, int flags)
 	proc_block(sim->now_us + current->pub.node->sync_min_ms * MS +
 		   random_delay(current->pub.node->sync_us));
 	proc_point(SIM_AT_SYNC);
-	if (broken(SIM_DISK_EIO)) {
-		/* Linux marks the pages as clean, so no later sync writes them. */
-		f->dirty_to = 0;
+	if (sync_fails(f))
 		return SQLITE_IOERR_FSYNC;
-	}
 	TRACE("syncs %s", f->path);
 	if (!f->durable)
 		sync_directory(own_disk());
@@ -488,6 +691,94 @@ static const sqlite3_io_methods methods = {
 	.xShmUnmap = shm_unmap,
 };
 
+/* ---- files outside SQLite ---- */
+
+int sim_open(const char *path, uint64_t *inode)
+{
+	struct sim_node *node = current->pub.node;
+	struct file *f = lookup(node->disk, path);
+
+	if (!f && broken(SIM_DISK_EIO))
+		return -EIO;
+	if (!f) {
+		f = create(node->disk, path);
+		sync_file(f);
+	}
+
+	if (node->files_copied)
+		f->inode = ++last_inode;
+	node->files_copied = false;
+	*inode = f->inode;
+
+	descriptors = sim_realloc(descriptors,
+				  (descriptor_count + 1) * sizeof(*descriptors));
+	descriptors[descriptor_count] = f;
+	return descriptor_count++;
+}
+
+int sim_read(int fd, void *data, size_t len)
+{
+	int code = read_file(descriptors[fd], data, len, 0);
+
+	return code == SQLITE_IOERR_READ ? -EIO : 0;
+}
+
+int sim_write(int fd, const void *data, size_t len, bool sync)
+{
+	struct file *f = descriptors[fd];
+
+	if (write_file(f, data, len, 0) || (sync && sync_fails(f)))
+		return -last_errno;
+	if (sync)
+		sync_file(f);
+	return 0;
+}
+
+int sim_rename(const char *from, const char *to)
+{
+	struct file *f, *replaced;
+
+	proc_point(SIM_AT_WRITE);
+	f = lookup(own_disk(), from);
+	replaced = lookup(own_disk(), to);
+	if (!f)
+		return -ENOENT;
+	if (broken(SIM_DISK_EIO))
+		return -EIO;
+
+	if (replaced)
+		replaced->deleted = true;
+	f->path = strcpy(heap_keep(strlen(to) + 1), to);
+	f->durable = true;
+	sync_directory(own_disk());
+	return 0;
+}
+
+int sim_unlink(const char *path)
+{
+	struct file *f;
+
+	proc_point(SIM_AT_WRITE);
+	f = lookup(own_disk(), path);
+	if (!f)
+		return -ENOENT;
+	if (broken(SIM_DISK_EIO))
+		return -EIO;
+
+	f->deleted = true;
+	sync_directory(own_disk());
+	return 0;
+}
+
+const char *sim_list(struct sim_node *node, const char *prefix, int n)
+{
+	for (struct file *f = node->disk->files; f; f = f->next)
+		if (!f->deleted && !strncmp(f->path, prefix, strlen(prefix)) &&
+		    !n--)
+			return f->path;
+	return NULL;
+}
+
 /* ---- the VFS ---- */
 
 static int vfs_open(sqlite3_vfs *vfs, const char *path, sqlite3_file *file,
@@ -627,4 +918,7 @@ void disks_reset(void)
 	LIST_INIT(&handles);
 	inspected = NULL;
 	last_errno = 0;
+	last_inode = 0;
+	descriptors = NULL;
+	descriptor_count = 0;
 }
