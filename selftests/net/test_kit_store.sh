@@ -93,6 +93,8 @@ check "another state machine's database is refused" \
 mkdir $T/bad
 cp $T/c3/replica.db $T/bad
 printf 'other' | dd of=$T/bad/replica.db bs=1 seek=68 conv=notrunc 2>/dev/null
+# Its pages have no room for checksums.
+dd if=/dev/zero of=$T/bad/replica.db bs=1 seek=20 count=1 conv=notrunc 2>/dev/null
 check "another program's database is refused" \
 	refused 2 'another program' $T/bad --name c3
 cp $T/c3/replica.db $T/bad

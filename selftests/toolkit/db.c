@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The simulator's substitute for libgsock/store/db/os.c. */
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include "db/db.h"
 #include "sim.h"
+
+/* SQLite's name for a file in @dir begins with this. */
+static const char *dot(const char *dir)
+{
+	return *dir == '/' ? "" : "./";
+}
 
 int db_create(struct gsock_loop *loop, const char *dir, const char *path)
 {
@@ -16,10 +23,10 @@ int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 	char path[256];
 	int fd, err;
 
-	snprintf(path, sizeof(path), "%s/%s", dir, file);
+	snprintf(path, sizeof(path), "%s%s/%s", dot(dir), dir, file);
 	fd = sim_open(path, identity);
 	err = fd < 0 ? fd : sim_read(fd, data, len);
-	if (err)
+	if (fd < 0 || (err && err != -EIO))
 		return kit_fail(loop, err, "cannot open %s: %s", path,
 				strerror(-err));
 	return fd;
@@ -32,6 +39,86 @@ int db_stamp_write(int fd, const void *data, size_t len, bool sync)
 
 void db_stamp_close(int fd)
 {
+}
+
+/* The simulator has no page cache, so the scrub reads through SQLite's file. */
+int db_direct_open(const char *path)
+{
+	return -1;
+}
+
+ssize_t db_direct_read(int fd, void *data, size_t len, uint64_t offset)
+{
+	return -EBADF;
+}
+
+void db_direct_close(int fd)
+{
+}
+
+static bool exists(const char *path)
+{
+	const char *found;
+
+	for (int n = 0; (found = sim_list(sim_self()->node, path, n)); n++)
+		if (!strcmp(found, path))
+			return true;
+	return false;
+}
+
+int db_move_aside(struct gsock_loop *loop, const char *dir, const char *file,
+		  const char *subdir)
+{
+	char from[256], to[256];
+	int err;
+
+	snprintf(from, sizeof(from), "%s%s/%s", dot(dir), dir, file);
+	snprintf(to, sizeof(to), "%s%s/%s/%s", dot(dir), dir, subdir, file);
+	if (!exists(from))
+		return 0;
+
+	err = exists(to) ? sim_unlink(from) : sim_rename(from, to);
+	if (err)
+		return kit_fail(loop, err, "cannot move %s: %s", from,
+				strerror(-err));
+	return 0;
+}
+
+/* A directory exists for as long as a file's path names it. */
+bool db_find_subdir(const char *dir, const char *prefix, int n,
+		    char name[DB_NAME_MAX + 1])
+{
+	struct sim_node *node = sim_self()->node;
+	char start[256], subdir[256];
+	const char *path, *base;
+
+	snprintf(start, sizeof(start), "%s%s/%s", dot(dir), dir, prefix);
+	for (int i = 0; (path = sim_list(node, start, i)); i++) {
+		base = path + strlen(start) - strlen(prefix);
+		snprintf(name, DB_NAME_MAX + 1, "%.*s", (int)strcspn(base, "/"),
+			 base);
+		snprintf(subdir, sizeof(subdir), "%s%s/%s/", dot(dir), dir,
+			 name);
+		if (sim_list(node, subdir, 0) == path && !n--)
+			return true;
+	}
+	return false;
+}
+
+int db_remove_subdir(struct gsock_loop *loop, const char *dir,
+		     const char *subdir)
+{
+	const char *path;
+	char start[256];
+	int err = 0;
+
+	snprintf(start, sizeof(start), "%s%s/%s/", dot(dir), dir, subdir);
+	while (!err && (path = sim_list(sim_self()->node, start, 0)))
+		err = sim_unlink(path);
+	if (err)
+		return kit_fail(loop, err, "cannot delete %s: %s", start,
+				strerror(-err));
+	return 0;
 }
 
 void db_warn(const char *fmt, ...)

@@ -13,6 +13,10 @@ int db_fail(struct db *db)
 	int code = sqlite3_errcode(db->sql);
 	int sys_errno = 0, err = -EIO;
 
+	/* Damage is the cause of whatever SQLite has made of it. */
+	if (db_check_damage(db))
+		return -EUCLEAN;
+
 	/* With any other code, SQLite's errno is that of an earlier failure. */
 	if (code == SQLITE_IOERR || code == SQLITE_CANTOPEN)
 		sys_errno = sqlite3_system_errno(db->sql);
@@ -188,13 +192,39 @@ static int open_connection(struct db *db, bool create)
 	return 0;
 }
 
+/*
+ * Have SQLite recover the write-ahead log, and verify all that it reads from then on,
+ * apart from what @trust names. Get the file's application id.
+ */
+static int start_reading(struct db *db, enum db_trust trust, uint64_t *id)
+{
+	int err;
+
+	err = db_pages_attach(db, NULL);
+	if (err)
+		return err;
+
+	err = db_num(db, id, "PRAGMA application_id", "");
+	if (err == -EIO && db_first_page_is_damaged(db))
+		return kit_fail(db->loop, -EUCLEAN,
+				"%s is corrupt: its header is invalid",
+				db->path);
+	if (err || !db->pages)
+		return err;
+
+	/* Empty the cache, so that the first page is read again, and verified. */
+	db_pages_trust(db, trust);
+	sqlite3_db_release_memory(db->sql);
+	return db_pages_attach_wal(db);
+}
+
 /* Check that the file has the application id @id, or is new. Set *@empty. */
-static int check_format(struct db *db, int id, bool *empty)
+static int check_format(struct db *db, int id, enum db_trust trust, bool *empty)
 {
 	uint64_t found_id, tables;
 	int err;
 
-	err = db_num(db, &found_id, "PRAGMA application_id", "");
+	err = start_reading(db, trust, &found_id);
 	if (err)
 		return err;
 	err = db_num(db, &tables, "SELECT count(*) FROM sqlite_master", "");
@@ -202,7 +232,11 @@ static int check_format(struct db *db, int id, bool *empty)
 		return err;
 
 	*empty = !tables;
-	if (found_id == (uint64_t)id || (!found_id && *empty))
+	if (!db->pages && found_id == (uint64_t)id)
+		return kit_fail(db->loop, -EUCLEAN,
+				"%s is corrupt: it has no page checksums",
+				db->path);
+	if (db->pages && (found_id == (uint64_t)id || (!found_id && *empty)))
 		return 0;
 	return kit_fail(db->loop, -EMEDIUMTYPE,
 			"%s is a database of another program or version",
@@ -210,13 +244,13 @@ static int check_format(struct db *db, int id, bool *empty)
 }
 
 /* Check the file without changing it. Set *@empty if it has no tables yet. */
-static int verify(struct db *db, int id, bool *empty)
+static int verify(struct db *db, int id, enum db_trust trust, bool *empty)
 {
 	int reserved = DB_CHECKSUM_BYTES;
 	uint64_t intact;
 	int err;
 
-	err = check_format(db, id, empty);
+	err = check_format(db, id, trust, empty);
 	if (err)
 		return err;
 
@@ -224,22 +258,40 @@ static int verify(struct db *db, int id, bool *empty)
 	if (*empty)
 		sqlite3_file_control(db->sql, NULL, SQLITE_FCNTL_RESERVE_BYTES,
 				     &reserved);
-	err = db_use_checksums(db);
-	if (err)
-		return err;
 
 	/*
-	 * This reads all pages that are in use. The first row is "ok" or the first fault.
+	 * This reads all pages that are in use, and compares each index with its table,
+	 * which a lost write can set apart. The first row is "ok" or the first fault.
 	 * The function gets no argument: since SQLite 3.46, a number names a table there.
 	 */
-	err = db_num(db, &intact,
-		     "SELECT quick_check = 'ok' FROM pragma_quick_check", "");
+	err = db_num(
+		db, &intact,
+		"SELECT integrity_check = 'ok' FROM pragma_integrity_check",
+		"");
+	if (err)
+		return err;
+	err = db_check_damage(db);
 	if (err)
 		return err;
 	if (!intact)
-		return kit_fail(db->loop, -EUCLEAN, "%s: the file is corrupt",
+		return kit_fail(db->loop, -EUCLEAN,
+				"%s is corrupt: its pages do not fit together",
 				db->path);
 	return 0;
+}
+
+/* Switch to the write-ahead log, which a new database has only from then on. */
+static int use_wal(struct db *db)
+{
+	if (sqlite3_exec(db->sql,
+			 "PRAGMA synchronous = FULL;"
+			 "PRAGMA journal_mode = WAL;"
+			 "PRAGMA journal_size_limit = 8000000;"
+			 "PRAGMA secure_delete = OFF;"
+			 "SELECT 1 FROM sqlite_master",
+			 NULL, NULL, NULL))
+		return db_fail(db);
+	return db_pages_attach_wal(db);
 }
 
 /*
@@ -258,12 +310,7 @@ static int initialize(struct db *db, int id, const char *schema)
 	char *sql;
 	int err = 0;
 
-	sql = sqlite3_mprintf("PRAGMA synchronous = FULL;"
-			      "PRAGMA journal_mode = WAL;"
-			      "PRAGMA journal_size_limit = 8000000;"
-			      "PRAGMA secure_delete = OFF;"
-			      "SELECT 1 FROM sqlite_master;"
-			      "PRAGMA locking_mode = EXCLUSIVE;"
+	sql = sqlite3_mprintf("PRAGMA locking_mode = EXCLUSIVE;"
 			      "BEGIN IMMEDIATE; COMMIT;"
 			      "PRAGMA wal_checkpoint(TRUNCATE);"
 			      "BEGIN; PRAGMA application_id = %d; %s; COMMIT;"
@@ -279,21 +326,26 @@ static int initialize(struct db *db, int id, const char *schema)
 	return err;
 }
 
-/* Open @db, of which only the loop and the sharing are set, as db.h describes. */
-static int open_file(struct db *db, const char *dir, const char *file, int id,
-		     const char *schema)
+static int set_path(struct db *db, const char *dir, const char *file)
 {
 	/* SQLite takes a relative path that begins with "file:" for a URI. */
 	const char *prefix = *dir == '/' ? "" : "./";
-	bool empty = false;
-	int err;
 
 	db->path = sqlite3_mprintf("%s%s/%s", prefix, dir, file);
 	if (!db->path)
 		return kit_fail(db->loop, -ENOMEM, "out of memory");
-	if (!schema)
-		return open_connection(db, false);
+	return 0;
+}
 
+/* Like db_examine(), for a @db of which only the loop and the sharing are set. */
+static int examine(struct db *db, const char *dir, const char *file, int id,
+		   enum db_trust trust, bool *empty)
+{
+	int err;
+
+	err = set_path(db, dir, file);
+	if (err)
+		return err;
 	err = db_create(db->loop, dir, db->path);
 	if (err)
 		return err;
@@ -303,26 +355,69 @@ static int open_file(struct db *db, const char *dir, const char *file, int id,
 
 	/* A file that fails the check must stay as it is, even when it is closed. */
 	sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
-	err = verify(db, id, &empty);
-	if (err)
-		return err;
+	return verify(db, id, trust, empty);
+}
+
+int db_examine(struct db *db, struct gsock_loop *loop, const char *dir,
+	       const char *file, int id, bool *empty)
+{
+	*db = (struct db){ .loop = loop };
+	return examine(db, dir, file, id, DB_TRUST_UNSUMMED, empty);
+}
+
+int db_activate(struct db *db, int id, const char *schema)
+{
+	int err;
+
+	db_pages_trust(db, DB_TRUST_NOTHING);
 	sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, NULL);
 
-	return initialize(db, id, empty ? schema : "");
+	err = use_wal(db);
+	if (err)
+		return err;
+	return initialize(db, id, schema);
+}
+
+static int open_or_create(struct db *db, const char *dir, const char *file,
+			  int id, const char *schema)
+{
+	bool empty = false;
+	int err;
+
+	err = examine(db, dir, file, id, DB_TRUST_NOTHING, &empty);
+	if (err)
+		return err;
+	return db_activate(db, id, empty ? schema : "");
+}
+
+static int open_existing(struct db *db, const char *dir, const char *file)
+{
+	uint64_t id;
+	int err;
+
+	err = set_path(db, dir, file);
+	if (err)
+		return err;
+	err = open_connection(db, false);
+	if (err)
+		return err;
+	return start_reading(db, DB_TRUST_NOTHING, &id);
 }
 
 int db_open(struct db *db, struct gsock_loop *loop, const char *dir,
 	    const char *file, int id, const char *schema)
 {
 	*db = (struct db){ .loop = loop };
-	return open_file(db, dir, file, id, schema);
+	return open_or_create(db, dir, file, id, schema);
 }
 
 int db_open_shared(struct db *db, struct gsock_loop *loop, const char *dir,
 		   const char *file, int id, const char *schema)
 {
 	*db = (struct db){ .loop = loop, .shared = true };
-	return open_file(db, dir, file, id, schema);
+	if (!schema)
+		return open_existing(db, dir, file);
+	return open_or_create(db, dir, file, id, schema);
 }
 
 int db_snapshot(struct db *copy, const struct db *db)
@@ -335,6 +430,10 @@ int db_snapshot(struct db *copy, const struct db *db)
 	if (err)
 		return err;
 
+	err = db_pages_attach(copy, db);
+	if (err)
+		return err;
+
 	/* The first read of a transaction fixes its snapshot. */
 	err = db_exec(copy, "BEGIN", "");
 	if (err)
@@ -343,7 +442,7 @@ int db_snapshot(struct db *copy, const struct db *db)
 	if (err)
 		return err;
 
-	err = db_use_checksums(copy);
+	err = db_pages_attach_wal(copy);
 	if (err)
 		return err;
 
@@ -389,6 +488,15 @@ out:
 void db_close(struct db *db)
 {
 	sqlite3_close_v2(db->sql);
+	db_pages_put(db->pages);
 	sqlite3_free(db->path);
 	*db = (struct db){};
+}
+
+void db_abandon(struct db *db)
+{
+	if (db->sql)
+		sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1,
+				  NULL);
+	db_close(db);
 }

@@ -7,10 +7,12 @@
 #define STORE_DB_H
 
 #include <sqlite3.h>
+#include <sys/types.h>
 #include "port/port.h"
 #include "port/wire.h"
 
 #define DB_HOST_MAX 64
+#define DB_NAME_MAX 255
 
 /**
  * struct db - a connection; zeroed memory is a closed one
@@ -18,12 +20,14 @@
  * @sql: the connection
  * @path: the file
  * @shared: see db_open_shared()
+ * @pages: verifies the files; NULL for a file of another program
  */
 struct db {
 	struct gsock_loop *loop;
 	sqlite3 *sql;
 	char *path;
 	bool shared;
+	struct db_pages *pages;
 };
 
 /*
@@ -35,8 +39,17 @@ struct db {
 int db_open(struct db *db, struct gsock_loop *loop, const char *dir,
 	    const char *file, int id, const char *schema);
 /*
+ * The two halves of db_open(), for a caller that has checksums of its own for all rows.
+ * db_examine() verifies the file without changing it, and sets *@empty if it has no tables.
+ * It accepts pages without a checksum, as a checkpoint by sqlite3(1) leaves them. The caller
+ * then verifies the rows, and db_activate() makes the database ready for writing.
+ */
+int db_examine(struct db *db, struct gsock_loop *loop, const char *dir,
+	       const char *file, int id, bool *empty);
+int db_activate(struct db *db, int id, const char *schema);
+/*
  * Like db_open(), but other processes may use the file too. Without @schema, the file
- * must exist, and is neither changed nor verified.
+ * must exist, is not changed, and is verified only as far as it is read.
  */
 int db_open_shared(struct db *db, struct gsock_loop *loop, const char *dir,
 		   const char *file, int id, const char *schema);
@@ -49,6 +62,8 @@ int db_snapshot(struct db *copy, const struct db *db);
 int db_copy(const struct db *db, const char *dir, const char *file, int id);
 /* Roll back and close. Statements may be finalized later. */
 void db_close(struct db *db);
+/* Likewise, but leave the files as they are: a checkpoint could add to their damage. */
+void db_abandon(struct db *db);
 /* Describe the last error of SQLite. Return -ENOSPC, -EUCLEAN, -EIO and so on. */
 int db_fail(struct db *db);
 
@@ -72,12 +87,85 @@ struct rbuf db_blob(sqlite3_stmt *stmt, int column);
 /* Return the 64-bit hash of @len bytes. To hash several parts, pass each hash as @seed. */
 uint64_t db_hash(uint64_t seed, const void *data, size_t len);
 
-/* ---- checksum.c ---- */
+/* ---- row.c ---- */
 
+/**
+ * struct db_value - the value of a column
+ * @type: SQLITE_INTEGER, SQLITE_FLOAT, SQLITE_TEXT, SQLITE_BLOB or SQLITE_NULL
+ * @num: an integer
+ * @real: a floating-point number
+ * @bytes: a blob, or a text without its null byte; @bytes.failed means no memory
+ */
+struct db_value {
+	int type;
+	uint64_t num;
+	double real;
+	struct rbuf bytes;
+};
+
+static inline struct db_value db_integer(uint64_t num)
+{
+	return (struct db_value){ .type = SQLITE_INTEGER, .num = num };
+}
+
+static inline struct db_value db_bytes(struct rbuf bytes)
+{
+	return (struct db_value){ .type = SQLITE_BLOB, .bytes = bytes };
+}
+
+/* The result points into @value. */
+struct db_value db_value_of(sqlite3_value *value);
+/* The hash of a row is 0, passed through this function for each column in turn. */
+uint64_t db_hash_value(uint64_t hash, int column, struct db_value value);
+/* Get the hash and the size of @row, without the column @skip, which may be -1. */
+int db_hash_row(struct db *db, sqlite3_stmt *row, int skip, uint64_t *hash,
+		size_t *bytes);
+
+/* ---- pages.c ---- */
+
+#define DB_PAGE_BYTES 4096
 #define DB_CHECKSUM_BYTES 8
 
-/* Write and verify a checksum in each page, until the connection is closed. */
-int db_use_checksums(struct db *db);
+/* What a read accepts without a valid checksum. */
+enum db_trust {
+	DB_TRUST_FIRST_PAGE, /* the first page, whatever it holds */
+	DB_TRUST_UNSUMMED, /* any page whose checksum is 0 */
+	DB_TRUST_NOTHING,
+};
+
+/* The position of db_scrub(); zeroed memory is the start of a pass. */
+struct db_scrub {
+	int file;
+	size_t next;
+	size_t end;
+};
+
+/*
+ * Verify each read of the database file from now on, starting with DB_TRUST_FIRST_PAGE. A
+ * snapshot names its @original. @db->pages stays NULL if the file has no checksums.
+ */
+int db_pages_attach(struct db *db, const struct db *original);
+/* Likewise for the write-ahead log, if SQLite has opened it by now. */
+int db_pages_attach_wal(struct db *db);
+void db_pages_trust(struct db *db, enum db_trust trust);
+/* Release @pages, which may be NULL. */
+void db_pages_put(struct db_pages *pages);
+/* Return whether the DB_PAGE_BYTES at @page have the checksum for the file's @offset. */
+bool db_page_is_intact(const void *page, uint64_t offset);
+/* Return whether the first page of the file has a checksum, and that is wrong. */
+bool db_first_page_is_damaged(struct db *db);
+/*
+ * SQLite ignores the errors of its automatic checkpoints, so ask after each commit. Fail
+ * with -EUCLEAN if any read has found damage.
+ */
+int db_check_damage(struct db *db);
+/* Return whether any write or sync has failed, other than for lack of space. */
+bool db_write_failed(const struct db *db);
+/*
+ * Verify the next @bytes of the database or its write-ahead log, at least two pages, as the
+ * device has them. Return 1, 0 at the end of the pass, or an error such as -EUCLEAN.
+ */
+int db_scrub(struct db *db, struct db_scrub *scrub, size_t bytes);
 
 /* ---- os.c ---- */
 
@@ -96,6 +184,27 @@ int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 /* Overwrite the file, and with @sync, wait for the disk. Return 0 or -errno. */
 int db_stamp_write(int fd, const void *data, size_t len, bool sync);
 void db_stamp_close(int fd);
+/* Open @path for reads that bypass the page cache. Return a descriptor, or -1. */
+int db_direct_open(const char *path);
+/* Like pread(2), but return -errno. All three numbers must be multiples of 4096. */
+ssize_t db_direct_read(int fd, void *data, size_t len, uint64_t offset);
+/* Close @fd, which may be -1. */
+void db_direct_close(int fd);
+/*
+ * Move @dir/@file to the subdirectory @subdir, which is created if it is missing, durably.
+ * A missing file is no error. If @subdir has that file already, @dir/@file is deleted.
+ */
+int db_move_aside(struct gsock_loop *loop, const char *dir, const char *file,
+		  const char *subdir);
+/*
+ * Copy the name of subdirectory number @n of those in @dir that begin with @prefix to
+ * @name. Return false if there is none. The order is arbitrary.
+ */
+bool db_find_subdir(const char *dir, const char *prefix, int n,
+		    char name[DB_NAME_MAX + 1]);
+/* Delete @dir/@subdir with the files in it. */
+int db_remove_subdir(struct gsock_loop *loop, const char *dir,
+		     const char *subdir);
 /* Write a line to standard error, so that it appears whatever callbacks a program has. */
 void db_warn(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* Get the host name, up to its first dot. */

@@ -6,6 +6,7 @@
  * database must contain. Its identity comes from the inode, so that a copy of
  * the directory can be told from the original.
  */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -77,7 +78,8 @@ int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 	if (fd < 0 || fsync(parent))
 		goto fail;
 
-	if (read(fd, data, len) < 0)
+	/* An unreadable stamp counts as a missing one, and the next write repairs it. */
+	if (read(fd, data, len) < 0 && errno != EIO)
 		goto fail;
 
 	/* Inode numbers are reused at once, so add the birth time, or 0 if unknown. */
@@ -108,6 +110,121 @@ int db_stamp_write(int fd, const void *data, size_t len, bool sync)
 void db_stamp_close(int fd)
 {
 	close(fd);
+}
+
+int db_direct_open(const char *path)
+{
+	return open(path, O_RDONLY | O_DIRECT | O_NOFOLLOW | O_CLOEXEC);
+}
+
+ssize_t db_direct_read(int fd, void *data, size_t len, uint64_t offset)
+{
+	ssize_t n = pread(fd, data, len, offset);
+
+	return n < 0 ? -errno : n;
+}
+
+void db_direct_close(int fd)
+{
+	if (fd >= 0)
+		close(fd);
+}
+
+static int open_directory(int parent, const char *name)
+{
+	int flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC;
+
+	/* The operator may have made the data directory itself a link. */
+	if (parent != AT_FDCWD)
+		flags |= O_NOFOLLOW;
+	return openat(parent, name, flags);
+}
+
+/* Move @file from the directory @from to @subdir in it. Return 0, or -1 with errno. */
+static int move_file(int from, const char *file, const char *subdir)
+{
+	int to, ret;
+
+	if (faccessat(from, file, F_OK, AT_EACCESS))
+		return errno == ENOENT ? 0 : -1;
+	if (mkdirat(from, subdir, 0700) && errno != EEXIST)
+		return -1;
+	to = open_directory(from, subdir);
+	if (to < 0)
+		return -1;
+
+	if (faccessat(to, file, F_OK, AT_EACCESS))
+		ret = renameat(from, file, to, file);
+	else
+		ret = unlinkat(from, file, 0);
+	if (!ret)
+		ret = fsync(to);
+	close(to);
+	return ret ?: fsync(from);
+}
+
+int db_move_aside(struct gsock_loop *loop, const char *dir, const char *file,
+		  const char *subdir)
+{
+	int fd = open_directory(AT_FDCWD, dir), err = 0;
+
+	if (fd < 0 && errno == ENOENT)
+		return 0;
+	if (fd < 0 || move_file(fd, file, subdir))
+		err = kit_fail(loop, -errno, "cannot move %s/%s to %s: %m", dir,
+			       file, subdir);
+	close(fd);
+	return err;
+}
+
+bool db_find_subdir(const char *dir, const char *prefix, int n,
+		    char name[DB_NAME_MAX + 1])
+{
+	DIR *entries = opendir(dir);
+	const struct dirent *entry;
+	bool found = false;
+
+	if (!entries)
+		return false;
+
+	while (!found && (entry = readdir(entries))) {
+		if (strncmp(entry->d_name, prefix, strlen(prefix)) || n-- > 0)
+			continue;
+		snprintf(name, DB_NAME_MAX + 1, "%s", entry->d_name);
+		found = true;
+	}
+
+	closedir(entries);
+	return found;
+}
+
+/* Delete the files in the directory @fd, and close it. Directories in it stay. */
+static void remove_files(int fd)
+{
+	DIR *entries = fdopendir(fd);
+	const struct dirent *entry;
+
+	if (!entries) {
+		close(fd);
+		return;
+	}
+
+	while ((entry = readdir(entries)))
+		unlinkat(fd, entry->d_name, 0);
+	closedir(entries);
+}
+
+int db_remove_subdir(struct gsock_loop *loop, const char *dir,
+		     const char *subdir)
+{
+	int parent = open_directory(AT_FDCWD, dir), err = 0;
+
+	remove_files(open_directory(parent, subdir));
+	if (unlinkat(parent, subdir, AT_REMOVEDIR))
+		err = kit_fail(loop, -errno, "cannot delete %s/%s: %m", dir,
+			       subdir);
+	close(parent);
+	return err;
 }
 
 void db_warn(const char *fmt, ...)
