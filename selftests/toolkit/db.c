@@ -84,6 +84,42 @@ int db_move_aside(struct gsock_loop *loop, const char *dir, const char *file,
 	return 0;
 }
 
+bool db_exists(const char *dir, const char *file)
+{
+	char path[256];
+
+	snprintf(path, sizeof(path), "%s%s/%s", dot(dir), dir, file);
+	return exists(path);
+}
+
+int db_rename(struct gsock_loop *loop, const char *dir, const char *from,
+	      const char *to)
+{
+	char old[256], new[256];
+	int err;
+
+	snprintf(old, sizeof(old), "%s%s/%s", dot(dir), dir, from);
+	snprintf(new, sizeof(new), "%s%s/%s", dot(dir), dir, to);
+	err = sim_rename(old, new);
+	if (err)
+		return kit_fail(loop, err, "cannot rename %s: %s", old,
+				strerror(-err));
+	return 0;
+}
+
+int db_remove(struct gsock_loop *loop, const char *dir, const char *file)
+{
+	char path[256];
+	int err;
+
+	snprintf(path, sizeof(path), "%s%s/%s", dot(dir), dir, file);
+	err = sim_unlink(path);
+	if (err && err != -ENOENT)
+		return kit_fail(loop, err, "cannot delete %s: %s", path,
+				strerror(-err));
+	return 0;
+}
+
 /* A directory exists for as long as a file's path names it. */
 bool db_find_subdir(const char *dir, const char *prefix, int n,
 		    char name[DB_NAME_MAX + 1])

@@ -7,6 +7,14 @@
 /* How long a shared database waits for the locks of other processes. */
 #define SHARED_BUSY_MS 2000
 
+/* SQLite recovers the write-ahead log before pages.c can watch its reads. */
+static bool read_has_failed(struct db *db)
+{
+	int code = sqlite3_extended_errcode(db->sql);
+
+	return code == SQLITE_IOERR_READ || code == SQLITE_IOERR_CORRUPTFS;
+}
+
 int db_fail(struct db *db)
 {
 	const char *text = sqlite3_errmsg(db->sql);
@@ -33,6 +41,9 @@ int db_fail(struct db *db)
 	} else if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB) {
 		err = -EUCLEAN;
 		text = "the file is corrupt, or is not a database";
+	} else if (read_has_failed(db)) {
+		err = -EUCLEAN;
+		text = "a block cannot be read";
 	}
 
 	if (sys_errno)

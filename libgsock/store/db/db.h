@@ -167,6 +167,27 @@ bool db_write_failed(const struct db *db);
  */
 int db_scrub(struct db *db, struct db_scrub *scrub, size_t bytes);
 
+/* ---- replace.c ---- */
+
+/* The subdirectory that has the files which the last rebuilt database has replaced. */
+#define DB_ORIGINAL_DIR "damaged-original"
+
+/* Create a new database in @dir, as db_open() does, in which to rebuild a damaged one. */
+int db_rebuild_begin(struct db *db, struct gsock_loop *loop, const char *dir,
+		     int id, const char *schema);
+/*
+ * Close that database, and make it @dir/@file, whose files go to DB_ORIGINAL_DIR. A crash
+ * leaves the old database or the new one, provided that db_rebuild_resume() precedes each
+ * opening of @file.
+ */
+int db_rebuild_end(struct db *db, const char *dir, const char *file);
+int db_rebuild_resume(struct gsock_loop *loop, const char *dir,
+		      const char *file);
+/* Delete the files of an unfinished attempt, which is closed. */
+int db_rebuild_discard(struct gsock_loop *loop, const char *dir);
+/* Get the root page of @table, or 0. It is the same in all databases of one schema. */
+int db_root_page(struct db *db, const char *table, uint64_t *root);
+
 /* ---- os.c ---- */
 
 /*
@@ -202,6 +223,12 @@ int db_move_aside(struct gsock_loop *loop, const char *dir, const char *file,
  */
 bool db_find_subdir(const char *dir, const char *prefix, int n,
 		    char name[DB_NAME_MAX + 1]);
+bool db_exists(const char *dir, const char *file);
+/* Rename a file within @dir, durably. */
+int db_rename(struct gsock_loop *loop, const char *dir, const char *from,
+	      const char *to);
+/* Delete @dir/@file, unless it is missing. */
+int db_remove(struct gsock_loop *loop, const char *dir, const char *file);
 /* Delete @dir/@subdir with the files in it. */
 int db_remove_subdir(struct gsock_loop *loop, const char *dir,
 		     const char *subdir);

@@ -177,6 +177,38 @@ int db_move_aside(struct gsock_loop *loop, const char *dir, const char *file,
 	return err;
 }
 
+bool db_exists(const char *dir, const char *file)
+{
+	int fd = open_directory(AT_FDCWD, dir);
+	bool exists = !faccessat(fd, file, F_OK, AT_EACCESS);
+
+	close(fd);
+	return exists;
+}
+
+int db_rename(struct gsock_loop *loop, const char *dir, const char *from,
+	      const char *to)
+{
+	int fd = open_directory(AT_FDCWD, dir), err = 0;
+
+	if (fd < 0 || renameat(fd, from, fd, to) || fsync(fd))
+		err = kit_fail(loop, -errno, "cannot rename %s/%s to %s: %m",
+			       dir, from, to);
+	close(fd);
+	return err;
+}
+
+int db_remove(struct gsock_loop *loop, const char *dir, const char *file)
+{
+	int fd = open_directory(AT_FDCWD, dir), err = 0;
+
+	if ((fd < 0 || unlinkat(fd, file, 0)) && errno != ENOENT)
+		err = kit_fail(loop, -errno, "cannot delete %s/%s: %m", dir,
+			       file);
+	close(fd);
+	return err;
+}
+
 bool db_find_subdir(const char *dir, const char *prefix, int n,
 		    char name[DB_NAME_MAX + 1])
 {
