@@ -183,13 +183,27 @@ resolves_wrongly() {
 		installed eleven
 }
 
+junk() { head -c 8192 /dev/urandom >"$1"; }
+
+# n3 loses its database while it is in doubt, and then its stamp too.
+damaged() {
+	begin twelve && kill_bg s3 && junk $T/3/db/commit.db && junk $T/3/db/commit.db-wal &&
+		release && wait_for 5 shows 'n1 .* aborted.*n2 .* aborted' && serve 3 &&
+		wait_for 5 all_are aborted && [ ! -e "$T/3/$(last_id)" ] &&
+		grep -q 'participant n3 is damaged' $T/3/log || return
+	wait "${pid[run]}"
+
+	commit run conf <<<twelve && kill_bg s3 && rm $T/3/db/commit.db-wal &&
+		junk $T/3/db/commit.db && junk $T/3/db/commit.stamp && serve 3 &&
+		wait_for 5 shows 'n3 .* damaged: restart it with an empty directory' &&
+		gives 3 'aborted by n3: damaged' commit run conf <<<thirteen &&
+		kill_bg s3 && mv $T/3/db $T/3/old && serve 3 && wait_for 5 shows 'n3 +- +idle' &&
+		commit run conf <<<thirteen && installed thirteen
+}
+
 bad_input() {
 	local serve=(commit serve --commit : --name n2 -p n2)
-	mkdir $T/junk && head -c 8192 /dev/urandom >$T/junk/commit.db &&
-		cp $T/junk/commit.db $T/junk/before || return
-	gives 1 'not a database' "${serve[@]}" other $T/junk &&
-		cmp $T/junk/commit.db $T/junk/before &&
-		gives 1 'another process' "${serve[@]}" conf $T/2/db && kill_bg s3 &&
+	gives 1 'another process' "${serve[@]}" conf $T/2/db && kill_bg s3 &&
 		gives 1 'belongs to participant n3 of group conf' "${serve[@]}" conf $T/3/db &&
 		gives 1 "' n2' is not a name" "${serve[@]}" other $T/new -p 'n1, n2' &&
 		gives 1 "'' is not a name" "${serve[@]}" other $T/new -p '' &&
@@ -223,5 +237,6 @@ echo "# commit after ${took-?} ms"
 check "with two phases they block, and say on whom" blocks
 check "an empty disk decides nothing; the operator does" resolves
 check "a wrong resolve is reported, and stops further changes" resolves_wrongly
+check "a damaged participant is repaired, or says that it cannot be" damaged
 check "bad input is refused with its cause" bad_input
 finish

@@ -63,6 +63,7 @@ static struct {
 	uint64_t reused;
 	bool random;
 	unsigned int wiped;
+	int victim;
 } * w;
 
 static const char payload[] = "the new configuration";
@@ -97,7 +98,8 @@ static void on_send(struct sim_proc *p, const struct kit_dest *dest,
 {
 	struct commit_msg m;
 
-	if (p->node->index >= N || !commit_decode(&m, data, len))
+	if (p->node->index >= N || !commit_decode(&m, data, len) ||
+	    m.type != COMMIT_STATUS)
 		return;
 	sim_trace("status of %llx: %u, '%s'", (long long)m.peer->status.id,
 		  m.peer->status.state, m.peer->status.text);
@@ -839,6 +841,147 @@ SIM_SCENARIO(commit, not_blocked)
 		       GSOCK_COMMIT_PREPARED);
 	sim_resume(role(1));
 	EXPECT(FORCE_COMMIT, id, -EPERM, "not blocked");
+	settle();
+}
+
+/* ---- damage ---- */
+
+#define DB_PATH "/d/commit.db"
+#define WAL_PATH DB_PATH "-wal"
+#define STAMP_PATH "/d/commit.stamp"
+
+static void destroy(int i, const char *path)
+{
+	sim_file_write(sim_node(i), path, "junk", 4);
+}
+
+/* The only participant that knows of a commit loses its database, or the end of it. */
+SIM_SCENARIO(commit, lost_database)
+{
+	setup(3);
+	EXPECT(RUN, 0, 0, "");
+	lose_decision(GSOCK_COMMIT_RUN + sim->seed % 2);
+	destroy(0, WAL_PATH);
+	if (sim->seed / 2 % 2)
+		destroy(0, DB_PATH);
+	settle();
+	SIM_CHECK(w->last->outcome == COMMIT && w->last->finished == ALL);
+	SIM_CHECK(strstr(sim_node(0)->warning, "has received the data"));
+	EXPECT(RUN, 0, 0, "");
+}
+
+/* The participant needs the data from the others, and their word that they are blocked. */
+SIM_SCENARIO(commit, lost_request)
+{
+	const struct gsock_commit_result *r;
+
+	setup(3);
+	r = &w->client->result;
+	run_until(GSOCK_COMMIT_RUN, 0, GSOCK_COMMIT_PRECOMMITTED);
+	sim_kill(role(2));
+	sim_kill(role(1));
+	sim_kill(role(0));
+	destroy(0, WAL_PATH);
+
+	revive(1);
+	sim_run(3 * SIM_DETECT_MS);
+	EXPECT(SHOW, 0, 0, "");
+	SIM_CHECK(strstr(r->status->text, "damaged: waits for a participant"));
+
+	/* It reads their reports before it has the data. */
+	sim_pause(role(0));
+	revive(6);
+	sim_run(1000);
+	settle();
+	SIM_CHECK(w->last->outcome == COMMIT);
+}
+
+/* A commit is forgotten while a participant that is in doubt about it is away. */
+SIM_SCENARIO(commit, lost_record)
+{
+	uint64_t id;
+
+	setup(3);
+	id = run_until(GSOCK_COMMIT_RUN, 2, GSOCK_COMMIT_PRECOMMITTED);
+	sim_kill(role(2));
+	SIM_AWAIT(w->client->ended, 5000);
+	set_list(2);
+	EXPECT(RUN, 0, 0, "");
+
+	sim_kill(role(1));
+	sim_kill(role(0));
+	destroy(0, WAL_PATH);
+	destroy(0, DB_PATH);
+	w->listed = 3;
+	revive(5);
+	expect_blocked("waits for n0, n1");
+	settle();
+	SIM_CHECK(txn_of(id)->finished == ALL);
+}
+
+/* Without a database and a stamp, a participant says so, and takes part in nothing. */
+SIM_SCENARIO(commit, lost_everything)
+{
+	uint64_t id;
+
+	setup(3);
+	id = lose_decision(GSOCK_COMMIT_RUN);
+	destroy(0, WAL_PATH);
+	destroy(0, DB_PATH);
+	destroy(0, STAMP_PATH);
+	revive(1);
+	expect_blocked("waits for n0");
+	SIM_CHECK(strstr(w->client->result.status->text, "damaged: restart"));
+	EXPECT(FORCE_COMMIT, id, 0, "");
+	EXPECT(RUN, 0, -ECANCELED, "aborted by n0: damaged");
+
+	wipe(0);
+	settle();
+	EXPECT(RUN, 0, 0, "");
+}
+
+/* The scrub finds damage that no read would, and the memory still has the request. */
+SIM_SCENARIO(commit, scrub)
+{
+	struct sim_node *node;
+
+	setup(3);
+	node = sim_node(1);
+	EXPECT(RUN, 0, 0, "");
+	SIM_CHECK(sim_damage_text(node, WAL_PATH, SIM_FLIPPED_BIT, payload));
+	SIM_AWAIT(strstr(node->warning, "n1 is repaired;"), 60000);
+	SIM_CHECK(sim_file_find(node, DB_PATH, payload, 0) > 0);
+
+	sim_damage(node, STAMP_PATH, SIM_FLIPPED_BIT, SIM_ANYWHERE);
+	SIM_AWAIT(strstr(node->warning, "written again"), 60000);
+	EXPECT(RUN, 0, 0, "");
+	SIM_CHECK(role(1)->starts == 1);
+}
+
+static void damage_database(void)
+{
+	sim_damage_randomly(sim_node(w->victim), DB_PATH, NULL);
+}
+
+/* The database of one participant is damaged again and again. No operator helps. */
+SIM_RANDOM(commit, damage)
+{
+	struct client *c;
+	int i;
+
+	setup(2 + sim_random(3));
+	w->random = true;
+	w->victim = sim_random(N);
+	sim->fault = damage_database;
+	for (i = 0; i < N; i++)
+		role(i)->restart = true;
+	c = new_client(keep_running, N);
+	c->proc->restart = true;
+	sim_nemesis(SIM_KILL | SIM_CRASH | SIM_BLACKOUT | SIM_CUT, 20000);
+
+	w->random = c->proc->restart = false;
+	sim_recover();
+	SIM_AWAIT(!c->proc->alive, 20000);
 	settle();
 }
 

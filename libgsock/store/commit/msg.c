@@ -3,7 +3,7 @@
  * Encoding, decoding and the socket, for participants and clients.
  *
  * All messages have one format: a type, a transaction id, a list of
- * participants, and data. A participant sends only COMMIT_STATUS. A client
+ * participants, and data. A participant normally sends only COMMIT_STATUS. A client
  * first asks for the status of all, which is the survey, and then sends that
  * list with its request.
  */
@@ -45,7 +45,7 @@ static void get_peer(struct rbuf *b, struct commit_peer *p)
 
 static bool header_is_valid(const struct commit_msg *m)
 {
-	if (m->type > COMMIT_STATUS || m->count > ARRAY_SIZE(m->peer))
+	if (m->type > COMMIT_FETCH || m->count > ARRAY_SIZE(m->peer))
 		return false;
 
 	/* A participant speaks only for itself. */

@@ -7,8 +7,10 @@
 #include "port/port.h"
 #include "port/wire.h"
 
-/* The type of all that participants send. Clients send an enum gsock_commit_op. */
+/* The types that participants send. Clients send an enum gsock_commit_op. */
 #define COMMIT_STATUS (GSOCK_COMMIT_FORCE_ABORT + 1)
+/* Asks the members for the request of a transaction, which damage has destroyed. */
+#define COMMIT_FETCH (COMMIT_STATUS + 1)
 
 #define COMMIT_GROUP_MAX (GROUP_NAME_MAX - strlen("commit:"))
 

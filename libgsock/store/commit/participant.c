@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * A participant of two-phase commit (Gray 1978) and three-phase commit (Skeen 1981).
- * "Atomic commit" in libgsock/docs/toolkit.rst has the rules C1 to C8.
+ * "Atomic commit" in libgsock/docs/toolkit.rst has the rules C1 to C9.
  *
  *	PREPARING --> PREPARED --> PRECOMMITTED --> COMMITTING --> COMMITTED
  *	    '------------'--------------'---------> ABORTING ----> ABORTED
@@ -28,6 +28,8 @@
 #define TIMEOUT_MS 30000
 /* The pause before a hook that has failed is repeated. */
 #define RETRY_MS 1000
+/* The interval at which the files are read again. */
+#define SCRUB_MS 30000
 #define TEXT_SIZE (GSOCK_COMMIT_TEXT_MAX + 1)
 /* A set of participants has a bit for each entry of gsock_commit.txn. */
 #define ONLY(index) (UINT64_C(1) << (index))
@@ -47,12 +49,11 @@
  * @members: entries in @view
  * @addr: the address of this member
  * @next_serial: the serial of the next request, which is the same at all members
- * @request: the message that began the latest transaction
- * @txn: the same, decoded
+ * @txn: the request of the latest transaction; only its id if that request was lost
  * @serial: the serial of that transaction
- * @state: the state of that transaction, as on the disk
+ * @state: the state of that transaction, as on the disk; UNKNOWN while it is damaged()
  * @self: this participant, as a set
- * @intact: the participants that have been members without a break since @request;
+ * @intact: the participants that have been members without a break since the request;
  *	empty unless this participant is one of them
  * @voted: the participants that have reported PREPARED
  * @acked: the participants that have reported PRECOMMITTED
@@ -62,6 +63,7 @@
  * @conflict: the status of a member that has decided otherwise; void once it has left
  * @work: starts a hook
  * @deadline: pending until the votes are late
+ * @scrub: starts the next scrub
  * @error: the error that has stopped the participant, or 0
  * @error_text: describes @error
  */
@@ -76,7 +78,6 @@ struct gsock_commit {
 	unsigned int members;
 	struct kit_addr addr;
 	uint64_t next_serial;
-	struct wbuf request;
 	struct commit_msg txn;
 	uint64_t serial;
 	int state;
@@ -90,6 +91,7 @@ struct gsock_commit {
 	struct commit_peer conflict;
 	struct kit_timer work;
 	struct kit_timer deadline;
+	struct kit_timer scrub;
 	int error;
 	char error_text[2 * TEXT_SIZE];
 };
@@ -105,6 +107,7 @@ static void stop(void *arg, int err)
 
 	/* In this state, the participant decides nothing and starts no hook. */
 	c->state = GSOCK_COMMIT_UNKNOWN;
+	kit_timer_stop(c->loop, &c->scrub);
 	kit_close(c->sock);
 	c->sock = NULL;
 }
@@ -286,6 +289,22 @@ static bool in_conflict(const struct gsock_commit *c, char *text)
 	return true;
 }
 
+/* Return why this participant cannot act on its disk, or NULL if it can (C9). */
+static const char *damaged(const struct gsock_commit *c)
+{
+	const struct commit_disk *d = &c->disk;
+
+	if (d->unusable)
+		return "damaged: restart it with an empty directory";
+
+	/* The hooks need the data, and the protocol the list of disks. */
+	if (commit_disk_lacks_request(d) &&
+	    !commit_is_idle(d->stamp.latest[RECORD_STATE]))
+		return "damaged: waits for a participant that has the data of "
+		       "this transaction";
+	return NULL;
+}
+
 /* Add to the status @s of the latest transaction what is known only in memory. */
 static void describe_current(const struct gsock_commit *c,
 			     struct gsock_commit_status *s)
@@ -304,8 +323,8 @@ static void describe_current(const struct gsock_commit *c,
 
 /*
  * Send this participant's status of transaction @id with @serial, or with any if that is
- * 0. A @refusal replaces the text, and unless @dest declines a query, also says that the
- * transaction is aborted.
+ * 0. The @id 0 stands for the latest transaction. A @refusal replaces the text, and unless
+ * @dest declines a query, also says that the transaction is aborted.
  */
 static void send_status(struct gsock_commit *c, const struct kit_dest *dest,
 			uint64_t id, uint64_t serial, const char *refusal)
@@ -318,17 +337,26 @@ static void send_status(struct gsock_commit *c, const struct kit_dest *dest,
 	if (c->error)
 		return;
 
-	self->disk = c->disk.id;
 	self->serial = serial;
 	strcpy(s->name, c->name);
-	s->id = id;
+	s->id = id ?: c->txn.id;
 	err = commit_disk_get(&c->disk, self);
 	if (err) {
 		stop(c, err);
 		return;
 	}
 
-	if (is_current(c, self))
+	/*
+	 * A record counts under the disk id with which it was made. After a repair,
+	 * the lack of one, and the next transaction, may belong to another (C9).
+	 */
+	if (s->state == GSOCK_COMMIT_UNKNOWN ||
+	    (!id && commit_is_idle(s->state)))
+		self->disk = c->disk.stamp.disk;
+
+	if (damaged(c))
+		strcpy(s->text, damaged(c));
+	else if (is_current(c, self))
 		describe_current(c, s);
 	if (refusal) {
 		snprintf(s->text, sizeof(s->text), "%s", refusal);
@@ -360,7 +388,7 @@ static void announce(struct gsock_commit *c)
  */
 static void enter(struct gsock_commit *c, int state, const char *reason)
 {
-	int err = commit_disk_set(&c->disk, c->txn.id, state, reason);
+	int err = commit_disk_set(&c->disk, state, reason);
 
 	if (err) {
 		stop(c, err);
@@ -484,16 +512,18 @@ static void learn(struct gsock_commit *c, const struct commit_peer *p)
 }
 
 /*
- * Reply to the multicast of a member if it is about another transaction, or if this
- * participant knows the outcome and the member does not.
+ * Reply to the multicast of a member if it is about another transaction, if this
+ * participant knows the outcome and the member does not, or if the member is blocked too.
  */
 static void inform(struct gsock_commit *c, const struct commit_peer *p)
 {
 	struct kit_dest back = { .to = &p->addr, .order = GROUP_ORDER_FIFO };
 	bool knows_more = commit_is_decided(c->state) &&
 			  !commit_is_decided(p->status.state);
+	/* A member that had lost the request has missed that this one is blocked. */
+	bool both_blocked = p->status.blocked && in_doubt(c);
 
-	if (!is_current(c, p) || knows_more)
+	if (!is_current(c, p) || knows_more || both_blocked)
 		send_status(c, &back, p->status.id, p->serial, NULL);
 }
 
@@ -534,7 +564,8 @@ static const char *check_list(const struct gsock_commit *c,
 	uint64_t present = 0; /* the entries of the settings that @m lists */
 	unsigned int i;
 
-	if (with_disk(m, c->disk.id) != self || !(with_name(m, c->name) & self))
+	if (with_disk(m, c->disk.stamp.disk) != self ||
+	    !(with_name(m, c->name) & self))
 		return "another participant has a copy of this one's directory";
 
 	for (i = 0; i < c->listed.count; i++) {
@@ -557,28 +588,25 @@ static const char *check_list(const struct gsock_commit *c,
 	return NULL;
 }
 
-/*
- * Make the transaction of @c->request the current one. Return false if the request is
- * invalid, or does not list this disk.
- */
-static bool load_request(struct gsock_commit *c)
+/* Make the latest transaction on the disk the current one (C4). */
+static void load_transaction(struct gsock_commit *c)
 {
-	if (!commit_decode(&c->txn, c->request.data, c->request.len))
-		return false;
+	const struct commit_disk *d = &c->disk;
 
-	c->self = with_disk(&c->txn, c->disk.id);
-	return c->self != 0;
+	if (!commit_decode(&c->txn, d->request.data, d->request.len))
+		c->txn =
+			(struct commit_msg){ .id = d->stamp.latest[RECORD_ID] };
+
+	c->self = with_disk(&c->txn, d->stamp.latest[RECORD_DISK]);
+	c->serial = d->stamp.latest[RECORD_SERIAL];
+	c->state = damaged(c) ? GSOCK_COMMIT_UNKNOWN :
+				d->stamp.latest[RECORD_STATE];
 }
 
-/* Start to prepare the transaction of @request, which is on the disk. Take @request. */
-static void start_preparing(struct gsock_commit *c, struct wbuf request)
+/* Start to prepare the transaction that has just been recorded. */
+static void start_preparing(struct gsock_commit *c)
 {
-	free(c->request.data);
-	c->request = request;
-	load_request(c);
-
-	c->serial = c->next_serial;
-	c->state = GSOCK_COMMIT_PREPARING;
+	load_transaction(c);
 	c->intact = everyone(&c->txn);
 	c->voted = 0;
 	c->acked = 0;
@@ -597,7 +625,6 @@ static const char *begin(struct gsock_commit *c, const struct kit_msg *msg,
 			 const struct commit_msg *m, char *text)
 {
 	struct commit_peer known = { .status.id = m->id };
-	struct wbuf request = {};
 	const char *refusal;
 	int err;
 
@@ -611,26 +638,27 @@ static const char *begin(struct gsock_commit *c, const struct kit_msg *msg,
 	if (known.status.state != GSOCK_COMMIT_UNKNOWN)
 		return NULL;
 
+	if (damaged(c))
+		return damaged(c);
 	if (in_conflict(c, text))
 		return text;
 	refusal = check_list(c, m, text);
 	if (refusal)
 		return refusal;
 
-	put_bytes(&request, msg->data, msg->len);
-	if (request.failed)
-		return "out of memory";
-
 	/* If this first write fails, the participant only votes no (C4). */
 	err = commit_disk_begin(&c->disk, m, c->next_serial,
 				rbuf_of(msg->data, msg->len));
 	if (err) {
-		free(request.data);
 		snprintf(text, TEXT_SIZE, "%s", gsock_loop_error(c->loop));
 		return text;
 	}
 
-	start_preparing(c, request);
+	err = commit_disk_stamp(&c->disk);
+	if (err)
+		stop(c, err);
+	else
+		start_preparing(c);
 	return NULL;
 }
 
@@ -692,6 +720,60 @@ static const char *force(struct gsock_commit *c, const struct kit_msg *msg,
 	return NULL;
 }
 
+/* ---- damage (C9) ---- */
+
+/* Ask the members for the latest request, if this disk has lost it. */
+static void fetch_request(struct gsock_commit *c)
+{
+	struct commit_msg m = { .type = COMMIT_FETCH, .id = c->txn.id };
+	struct kit_dest all = { .order = GROUP_ORDER_FIFO };
+
+	/* If this or the reply cannot be sent, the next scrub asks again. */
+	if (!c->error && commit_disk_lacks_request(&c->disk))
+		commit_send(c->sock, &all, &m);
+}
+
+static void send_request(struct gsock_commit *c, struct kit_addr to,
+			 uint64_t id)
+{
+	struct kit_dest back = { .to = &to, .order = GROUP_ORDER_FIFO };
+	const struct wbuf *request = &c->disk.request;
+
+	if (!c->error && id == c->txn.id && request->len)
+		kit_send(c->sock, &back, request->data, request->len);
+}
+
+/* Continue the latest transaction if @msg is its lost request. */
+static void take_fetched(struct gsock_commit *c, const struct kit_msg *msg)
+{
+	int ret = commit_disk_offer(&c->disk, rbuf_of(msg->data, msg->len));
+
+	if (ret < 0)
+		stop(c, ret);
+	if (ret <= 0)
+		return;
+
+	db_warn("participant %s has received the data of transaction "
+		"%016" PRIx64 " again",
+		c->name, c->txn.id);
+	load_transaction(c);
+	kit_timer_start(c->loop, &c->work, 0);
+	announce(c);
+}
+
+static void on_scrub(struct kit_timer *timer)
+{
+	struct gsock_commit *c =
+		container_of(timer, struct gsock_commit, scrub);
+	int err;
+
+	kit_timer_start(c->loop, &c->scrub, SCRUB_MS);
+	err = commit_disk_scrub(&c->disk);
+	if (err)
+		stop(c, err);
+	fetch_request(c);
+}
+
 /* ---- callbacks ---- */
 
 /* Execute the request @m of a client, and reply with the resulting status. */
@@ -719,8 +801,7 @@ static void take_request(struct gsock_commit *c, const struct kit_msg *msg,
 			refusal = begin(c, msg, m, text);
 	}
 
-	/* A survey without an id asks for the latest transaction. */
-	send_status(c, &back, m->id ?: c->txn.id, 0, refusal);
+	send_status(c, &back, m->id, 0, refusal);
 }
 
 static void on_message(void *arg, const struct kit_msg *msg)
@@ -742,11 +823,17 @@ static void on_message(void *arg, const struct kit_msg *msg)
 		return;
 	}
 
+	if (valid && !msg->query && is_member(c, msg->from)) {
+		if (m.type == COMMIT_FETCH)
+			send_request(c, msg->from, m.id);
+		else if (commit_is_run(m.type))
+			take_fetched(c, msg);
+	}
 	if (!msg->query)
 		return;
 
 	/* A request that only some participants receive would split them. */
-	if (!valid || !msg->safe || m.type == COMMIT_STATUS) {
+	if (!valid || !msg->safe || m.type >= COMMIT_STATUS) {
 		kit_reply(c->sock, msg->from, msg->query, true, NULL, 0);
 		return;
 	}
@@ -798,6 +885,7 @@ static void on_view(void *arg, const struct group_event *ev,
 	/* Repeat the state in each view: a new member may know the outcome. */
 	if (c->state != GSOCK_COMMIT_UNKNOWN)
 		announce(c);
+	fetch_request(c);
 }
 
 static void on_event(void *arg, const struct group_event *ev,
@@ -926,35 +1014,6 @@ static int set_name(struct gsock_commit *c)
 	return 0;
 }
 
-/* Open the database, and continue its latest transaction, if it has one (C4). */
-static int load(struct gsock_commit *c)
-{
-	struct commit_peer self = {};
-	int err;
-
-	err = commit_disk_open(&c->disk, c->loop, &c->config, &c->request);
-	if (err)
-		return err;
-	if (!c->request.len)
-		return 0;
-
-	if (load_request(c)) {
-		self.status.id = c->txn.id;
-		err = commit_disk_get(&c->disk, &self);
-		if (err)
-			return err;
-	}
-
-	/* The request and its record were written together. */
-	if (self.status.state == GSOCK_COMMIT_UNKNOWN)
-		return kit_fail(c->loop, -EUCLEAN, "%s: the file is corrupt",
-				c->disk.db.path);
-
-	c->serial = self.serial;
-	c->state = self.status.state;
-	return 0;
-}
-
 /* Check the settings, read the disk, and join the group. */
 static int start(struct gsock_commit *c)
 {
@@ -979,9 +1038,13 @@ static int start(struct gsock_commit *c)
 	if (err)
 		return err;
 
-	err = load(c);
+	err = commit_disk_open(&c->disk, c->loop, &c->config);
 	if (err)
 		return err;
+	load_transaction(c);
+	if (damaged(c) && !c->disk.unusable)
+		db_warn("participant %s is %s", c->name, damaged(c));
+
 	return commit_open(c->loop, c->config.group, &ops, c, &c->sock);
 }
 
@@ -1008,6 +1071,7 @@ int gsock_commit_serve(struct gsock_commit **commit, struct gsock_loop *loop,
 	c->config = config;
 	c->work.fn = on_work;
 	c->deadline.fn = on_deadline;
+	c->scrub.fn = on_scrub;
 
 	err = start(c);
 	if (err) {
@@ -1017,6 +1081,7 @@ int gsock_commit_serve(struct gsock_commit **commit, struct gsock_loop *loop,
 
 	/* A hook that a crash has interrupted runs again. */
 	kit_timer_start(loop, &c->work, 0);
+	kit_timer_start(loop, &c->scrub, SCRUB_MS);
 	*commit = c;
 	return 0;
 }
@@ -1033,9 +1098,9 @@ void gsock_commit_free(struct gsock_commit *c)
 
 	kit_timer_stop(c->loop, &c->work);
 	kit_timer_stop(c->loop, &c->deadline);
+	kit_timer_stop(c->loop, &c->scrub);
 	kit_close(c->sock);
-	db_close(&c->disk.db);
+	commit_disk_close(&c->disk);
 	free(c->view);
-	free(c->request.data);
 	free(c);
 }
