@@ -12,6 +12,12 @@ static const char *dot(const char *dir)
 	return *dir == '/' ? "" : "./";
 }
 
+int db_check_directory(struct gsock_loop *loop, const char *dir,
+		       const char *file)
+{
+	return 0;
+}
+
 int db_create(struct gsock_loop *loop, const char *dir, const char *path)
 {
 	return 0;

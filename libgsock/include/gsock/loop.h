@@ -86,6 +86,8 @@ int gsock_loop_fd(const struct gsock_loop *loop);
  * @loop: the loop
  * @timeout_ms: the longest wait in milliseconds; 0 for none, -1 for no limit
  *
+ * SIGSTOP and SIGCONT do not end the wait.
+ *
  * Return: 0, also after a timeout; -EINTR if a signal handler has run; -EDEADLK if
  * the caller is a callback of this loop.
  */

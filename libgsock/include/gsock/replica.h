@@ -85,7 +85,8 @@ struct gsock_replica_config {
  * empty directory waits for the state of its store, or for "gsock store create".
  *
  * Return: 0; -EINVAL for invalid settings; -EBUSY if another process uses the
- * directory; -EMEDIUMTYPE if the database is not of this store and replica; -EUCLEAN
+ * directory; -EPERM if another user can write to it or to the replica's files;
+ * -EMEDIUMTYPE if the database is not of this store and replica; -EUCLEAN
  * if it is corrupt; -ESTALE if the store was forced without it; -ENOLINK if the cluster
  * has no quorum rule; -EBADMSG if apply returns another result than the log has;
  * -ENOSPC, -EIO and others. See gsock_loop_error().

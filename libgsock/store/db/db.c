@@ -412,6 +412,11 @@ static int open_existing(struct db *db, const char *dir, const char *file)
 	err = open_connection(db, false);
 	if (err)
 		return err;
+
+	/* SQLite has neither read nor written anything yet. */
+	err = db_check_directory(db->loop, dir, file);
+	if (err)
+		return err;
 	return start_reading(db, DB_TRUST_NOTHING, &id);
 }
 

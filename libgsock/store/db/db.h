@@ -191,8 +191,15 @@ int db_root_page(struct db *db, const char *table, uint64_t *root);
 /* ---- os.c ---- */
 
 /*
- * Create @dir, and in it the empty file @path, durably and privately, if missing. Fail
- * with -EPERM if @dir belongs to another user than root, or if all can write to it.
+ * Fail with -EPERM if a user other than root and the caller can write to @dir, or to one
+ * of the files in it that are named like @file up to the first dot, or if such a file is
+ * a symbolic link.
+ */
+int db_check_directory(struct gsock_loop *loop, const char *dir,
+		       const char *file);
+/*
+ * Create @dir, and in it the empty file @path, durably and privately, if missing. This
+ * includes db_check_directory().
  */
 int db_create(struct gsock_loop *loop, const char *dir, const char *path);
 /*

@@ -27,32 +27,99 @@ static void sync_parent(const char *dir)
 	close(fd);
 }
 
-/* Return whether a user other than root and this one can write to a directory. */
+/* Return whether a user other than root and this one can write to a file. */
 static bool others_can_write(const struct stat *st)
 {
 	bool trusted_owner = st->st_uid == 0 || st->st_uid == geteuid();
 
-	return !trusted_owner || st->st_mode & S_IWOTH;
+	return !trusted_owner || st->st_mode & (S_IWGRP | S_IWOTH);
+}
+
+/* Check the entry @name of the directory @fd, whose path is @dir. */
+static int check_file(struct gsock_loop *loop, int fd, const char *dir,
+		      const char *name)
+{
+	struct stat st;
+
+	/* Another process may just have deleted the log of a shared database. */
+	if (fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW))
+		return errno == ENOENT ? 0 :
+					 kit_fail(loop, -errno, "%s/%s: %m",
+						  dir, name);
+
+	if (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode))
+		return kit_fail(loop, -EPERM,
+				"%s/%s is a symbolic link or a special file: "
+				"remove it",
+				dir, name);
+	if (others_can_write(&st))
+		return kit_fail(loop, -EPERM,
+				"another user can write to %s/%s: if you trust "
+				"its contents, make it yours, and run 'chmod "
+				"go-w' on it",
+				dir, name);
+	return 0;
+}
+
+/* Check each file whose name equals @file up to the first dot. */
+static int check_files(struct gsock_loop *loop, DIR *entries, const char *dir,
+		       const char *file)
+{
+	size_t stem = strcspn(file, ".") + 1;
+	const struct dirent *entry;
+	int err;
+
+	while ((entry = readdir(entries))) {
+		if (strncmp(entry->d_name, file, stem))
+			continue;
+		err = check_file(loop, dirfd(entries), dir, entry->d_name);
+		if (err)
+			return err;
+	}
+	return 0;
+}
+
+/*
+ * Whoever can plant a database chooses the data, and can read all later data. With a
+ * link, they would have this process write to any file. The directory is checked first,
+ * so that nobody can change its entries after their check.
+ */
+int db_check_directory(struct gsock_loop *loop, const char *dir,
+		       const char *file)
+{
+	DIR *entries = opendir(dir);
+	struct stat st;
+	int err;
+
+	if (!entries)
+		return kit_fail(loop, -errno, "cannot open %s: %m", dir);
+
+	if (fstat(dirfd(entries), &st) || others_can_write(&st))
+		err = kit_fail(loop, -EPERM,
+			       "another user can write to %s: run as its "
+			       "owner, and run 'chmod go-w' on it",
+			       dir);
+	else
+		err = check_files(loop, entries, dir, file);
+
+	closedir(entries);
+	return err;
 }
 
 int db_create(struct gsock_loop *loop, const char *dir, const char *path)
 {
-	struct stat st;
 	bool exists;
+	int err;
 
 	exists = !mkdir(dir, 0700) || errno == EEXIST;
-	if (!exists || stat(dir, &st))
+	if (!exists)
 		return kit_fail(
 			loop, -errno, "cannot create %s: %m%s", dir,
 			errno == ENOENT ? "; create or mount its parent" : "");
 
-	/* Whoever can plant a database chooses the data, and can read all later data. */
-	if (others_can_write(&st))
-		return kit_fail(
-			loop, -EPERM,
-			"another user can write to %s: run as its owner, and "
-			"remove the write permission for others",
-			dir);
+	err = db_check_directory(loop, dir, strrchr(path, '/') + 1);
+	if (err)
+		return err;
 	sync_parent(dir);
 
 	/*
@@ -74,7 +141,7 @@ int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 	parent = open(dir, O_RDONLY | O_CLOEXEC);
 	if (parent < 0)
 		goto fail;
-	fd = openat(parent, file, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	fd = openat(parent, file, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd < 0 || fsync(parent))
 		goto fail;
 

@@ -10,6 +10,7 @@
  */
 #include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -400,6 +401,21 @@ static void run_timers(struct gsock_loop *loop)
 
 /* ---- the loop ---- */
 
+/*
+ * Wait for events, and put them into @loop->ready. Return their number, or -1 with errno.
+ *
+ * epoll_wait(2) must not be the one to sleep: it fails with EINTR when the process is
+ * stopped and continued, traced or frozen. poll(2) fails only if a signal handler has run.
+ */
+static int wait_for_events(struct gsock_loop *loop, int timeout_ms)
+{
+	struct pollfd epoll = { .fd = loop->epoll, .events = POLLIN };
+
+	if (timeout_ms && poll(&epoll, 1, timeout_ms) < 0)
+		return -1;
+	return epoll_wait(loop->epoll, loop->ready, KIT_READY_MAX, 0);
+}
+
 int gsock_loop_step(struct gsock_loop *loop, int timeout_ms)
 {
 	struct epoll_event ev = {};
@@ -411,8 +427,7 @@ int gsock_loop_step(struct gsock_loop *loop, int timeout_ms)
 
 	/* Poll only when all events of the last poll have been handled. */
 	if (loop->next == loop->nready) {
-		n = epoll_wait(loop->epoll, loop->ready, KIT_READY_MAX,
-			       timeout_ms);
+		n = wait_for_events(loop, timeout_ms);
 		if (n < 0)
 			return kit_fail(loop, -errno, "%s", strerror(errno));
 		loop->nready = n;

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The toolkit's port on real sockets: the promises of port.h that its parts rely on. */
 #include <poll.h>
+#include <signal.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <gsock.h>
 #include <gsock/client.h>
 #include "port/loop.h"
@@ -322,6 +324,71 @@ TEST(timers_expire_in_order)
 	EXPECT_GE(kit_now(loop), early.expires);
 	EXPECT_EQ(late.pending, kit_now(loop) < late.expires);
 	AWAIT(loop, !late.pending);
+}
+
+/* Wait until the process @pid sleeps in a system call, or has ended. */
+static void await_sleep(pid_t pid)
+{
+	char path[32], state = 'R';
+	FILE *stat;
+
+	snprintf(path, sizeof(path), "/proc/%d/stat", pid);
+	while (state != 'S' && state != 'Z') {
+		usleep(1000);
+		stat = fopen(path, "re");
+		if (fscanf(stat, "%*d %*s %c", &state) != 1)
+			state = 'Z';
+		fclose(stat);
+	}
+}
+
+static volatile sig_atomic_t handled;
+
+static void note_signal(int sig)
+{
+	handled = true;
+}
+
+/* Call a store that does not exist. Return 0 if only a handler has ended the call. */
+static int call_until_handled(void)
+{
+	struct gsock_client *client;
+	struct gsock_loop *loop;
+	void *result;
+	size_t len;
+	int err;
+
+	signal(SIGUSR1, note_signal);
+	if (gsock_loop_new(&loop, NULL) ||
+	    gsock_client_new(loop, "absent", &client))
+		return 2;
+
+	err = gsock_call(client, "", 0, 0, -1, &result, &len);
+	return err == -EINTR && handled ? 0 : 1;
+}
+
+TEST(only_a_handler_interrupts_a_call)
+{
+	pid_t child = fork();
+	int i, status;
+
+	if (!child)
+		_exit(call_until_handled());
+
+	for (i = 0; i < 3; i++) {
+		await_sleep(child);
+		kill(child, SIGSTOP);
+		ASSERT_EQ(child, waitpid(child, &status, WUNTRACED));
+		ASSERT_TRUE(WIFSTOPPED(status));
+		kill(child, SIGCONT);
+	}
+
+	/* A signal that arrives between two waits interrupts neither. */
+	do {
+		await_sleep(child);
+		kill(child, SIGUSR1);
+	} while (!waitpid(child, &status, WNOHANG));
+	EXPECT_EQ(0, status);
 }
 
 TEST_HARNESS_MAIN

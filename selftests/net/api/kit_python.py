@@ -582,6 +582,12 @@ def test_objects_leave_no_thread_or_descriptor():
     assert os.listdir("/proc/self/fd") == before
 
 
+def test_stop_and_continue_do_not_fail_a_call():
+    signals = f"for i in 1 2 3; do sleep 0.2; kill -STOP {os.getpid()}; kill -CONT {os.getpid()}; done"
+    with gsock.Client("absent", timeout=2 * SCALE) as client, subprocess.Popen(["sh", "-c", signals]):
+        refused(errno.ECONNREFUSED, client.call, "anything")
+
+
 def test_cut_ends_a_busy_holder_and_is_reported():
     read, write = os.pipe()
     if not (child := os.fork()):
