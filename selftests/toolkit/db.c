@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include "db/db.h"
 #include "sim.h"
 
@@ -161,6 +162,36 @@ int db_remove_subdir(struct gsock_loop *loop, const char *dir,
 		return kit_fail(loop, err, "cannot delete %s: %s", start,
 				strerror(-err));
 	return 0;
+}
+
+struct db_file_system db_file_system(const char *path)
+{
+	const struct sim_node *node = sim_self()->node;
+	struct db_file_system fs = { DB_UNLIMITED, DB_UNLIMITED };
+
+	if (node->disk_size) {
+		fs.size = node->disk_size;
+		fs.free = fs.size - MIN(fs.size, sim_disk_used(node));
+	}
+	return fs;
+}
+
+uint64_t db_file_size(const char *path)
+{
+	return sim_file_size(sim_self()->node, path);
+}
+
+uint64_t db_file_allocate(const char *path, uint64_t bytes)
+{
+	struct sim_node *node = sim_self()->node;
+	uint64_t most = db_file_size(path) + db_file_system(path).free;
+
+	/* A reserve on each disk would cost more time than all the rest of a run. */
+	if (!node->disk_size)
+		return bytes;
+
+	sim_file_resize(node, path, MIN(bytes, most));
+	return db_file_size(path);
 }
 
 void db_warn(const char *fmt, ...)

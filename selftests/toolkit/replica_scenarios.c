@@ -67,17 +67,19 @@ static void send_forgeries(struct sim_proc *p)
 
 	SIM_CHECK(!kit_open(p->loop, &config, &ops, NULL, &sock));
 	put_num(&b, STORE_WRITE, 1);
+	put_num(&b, store_version_number(rsm_of(0)->disk.version), 4);
 	for (i = 0; i < 33; i++)
 		put_num(&b, 0, 1);
 	put_command(&b, forbidden_write(), 0, 0);
 	SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
 	/* A hello from a forced store would fence the disks. */
 	b.len = 0;
-	put_num(&b, STORE_VOTE, 1);
+	rsm_message(rsm_of(0), &b, STORE_VOTE);
 	for (i = 0; i < 4; i++)
 		put_num(&b, 0, 8);
 	disk_put(&b, &(struct disk){ .disk_id = 1,
 				     .id = 1,
+				     .room = rsm_of(0)->disk.room,
 				     .parent = *(uint64_t *)p->arg });
 	dest = (struct kit_dest){ .order = GROUP_ORDER_SAFE };
 	SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
@@ -796,13 +798,11 @@ SIM_SCENARIO(replica, force_fences)
 
 SIM_SCENARIO(replica, failing_disk)
 {
-	enum sim_disk_fault fault = SIM_DISK_FULL + sim->seed % 3;
-
 	bed_start(3, 3);
-	sim_node(0)->disk_fault = fault;
+	sim_node(0)->disk_fault = SIM_DISK_EIO + sim->seed % 2;
 	writes(3);
 	SIM_AWAIT(!P(0)->alive, 1000);
-	SIM_CHECK(H(0)->error == (fault == SIM_DISK_FULL ? -ENOSPC : -EIO));
+	SIM_CHECK(H(0)->error == -EIO);
 	SIM_CHECK(strstr(H(0)->errmsg, DB_PATH));
 	bed_finish();
 }

@@ -246,6 +246,9 @@ void sim_file_write(struct sim_node *node, const char *path, const void *data,
  * in the script. Return NULL if there is none. Close it with sqlite3_close().
  */
 struct sqlite3 *sim_db_inspect(struct sim_node *node, const char *path);
+/* Return the size of a file, or 0. Set it, creating the file and adding zeros as needed. */
+size_t sim_file_size(struct sim_node *node, const char *path);
+void sim_file_resize(struct sim_node *node, const char *path, size_t len);
 /* Return the bytes in all files of @node; see sim_node.disk_size. */
 size_t sim_disk_used(const struct sim_node *node);
 

@@ -67,6 +67,60 @@ static void put_lags(struct prom *p, const char *store,
 	}
 }
 
+/* Write the size of the store, its limits, and what each disk can take. */
+static void put_space(struct prom *p, const char *store,
+		      struct json_object *status, struct json_object *replicas)
+{
+	size_t i;
+
+	put(p, store, "gsock_store_full",
+	    "1 if writes that grow the store fail.",
+	    *text(status, "full") ? 1 : 0);
+	put(p, store, "gsock_store_data_bytes",
+	    "Size of the current data, without history and log.",
+	    number(status, "data_bytes"));
+	put(p, store, "gsock_store_history_bytes",
+	    "Size of the history that a compaction would free.",
+	    number(status, "history_bytes"));
+	put(p, store, "gsock_store_log_bytes", "Size of the log.",
+	    number(status, "log_bytes"));
+	if (number(status, "quota_bytes"))
+		put(p, store, "gsock_store_quota_bytes",
+		    "The operator's limit for the data and their history.",
+		    number(status, "quota_bytes"));
+
+	prom_metric(p, "gsock_store_replica_capacity_bytes",
+		    "Size of the data that the disk of the replica can take.");
+	for (i = 0; i < json_object_array_length(replicas); i++) {
+		struct json_object *r = json_object_array_get_idx(replicas, i);
+
+		if (*text(r, "version"))
+			prom_sample(p, number(r, "capacity_bytes"), "store",
+				    store, "replica", text(r, "name"));
+	}
+}
+
+static void put_versions(struct prom *p, const char *store,
+			 struct json_object *status,
+			 struct json_object *replicas)
+{
+	size_t i;
+
+	prom_metric(p, "gsock_store_version_info", "The version of the store.");
+	prom_sample(p, 1, "store", store, "version", text(status, "version"));
+
+	prom_metric(p, "gsock_store_replica_version_info",
+		    "The newest version that the replica supports.");
+	for (i = 0; i < json_object_array_length(replicas); i++) {
+		struct json_object *r = json_object_array_get_idx(replicas, i);
+
+		if (*text(r, "version"))
+			prom_sample(p, 1, "store", store, "replica",
+				    text(r, "name"), "version",
+				    text(r, "version"));
+	}
+}
+
 static void put_replicas(struct prom *p, const char *store,
 			 struct json_object *status)
 {
@@ -95,6 +149,8 @@ static void put_replicas(struct prom *p, const char *store,
 	}
 
 	put_lags(p, store, replicas, number(status, "index"));
+	put_space(p, store, status, replicas);
+	put_versions(p, store, status, replicas);
 
 	put(p, store, "gsock_store_voters", "Replicas that have a vote.",
 	    voters);

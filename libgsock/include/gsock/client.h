@@ -20,6 +20,8 @@ struct gsock_client;
 #define GSOCK_CALL_MAX (1024 * 1024 - 512)
 /* The greatest number of outstanding calls of a client. */
 #define GSOCK_CALLS_MAX 1024
+/* The highest version of a state machine. */
+#define GSOCK_STORE_VERSION_MAX 65535
 
 /* A linearizable read: it goes to the query callback, and is not logged. */
 #define GSOCK_CALL_READ 1
@@ -35,7 +37,9 @@ struct gsock_client;
  *	whether the call has taken effect, or will. -EBADMSG if the replicas returned
  *	different results, and -EOVERFLOW if the result exceeds GSOCK_CALL_MAX; the
  *	call was executed. With any other error the call has no effect: -ECONNREFUSED
- *	means that the store did not serve in time. See gsock_loop_error().
+ *	means that the store did not serve in time, -ENOSPC that it is full, and
+ *	-EPROTONOSUPPORT that the client is too new or too old for it. See
+ *	gsock_loop_error().
  * @index: the log index of the call, or of the state that a read has seen
  * @data: the result
  * @len: bytes in @data
@@ -70,6 +74,18 @@ int gsock_client_new(struct gsock_loop *loop, const char *name,
  * @client: the client, or NULL
  */
 void gsock_client_free(struct gsock_client *client);
+
+/**
+ * gsock_client_set_version() - declare which version of the state machine calls need
+ * @client: the client
+ * @version: 1, which is the default, to GSOCK_STORE_VERSION_MAX
+ *
+ * This applies to the calls that start afterwards. They fail with -EPROTONOSUPPORT while
+ * the store has a lower version, or if it no longer serves this one.
+ *
+ * Return: 0 or -EINVAL.
+ */
+int gsock_client_set_version(struct gsock_client *client, uint32_t version);
 
 /**
  * gsock_client_errmsg() - describe what makes the client repeat its calls

@@ -36,6 +36,21 @@ struct gsock_replica;
  *	undone; optional
  * @changed: gsock_replica_errmsg() may have changed; optional. If @error is not 0, the
  *	replica has stopped for good, and gsock_loop_error() has the cause.
+ * @version: the newest version of the commands and the state that this program supports,
+ *	up to GSOCK_STORE_VERSION_MAX; 0 selects 1. The store takes it on once all its
+ *	replicas support it. Until then, the program must behave exactly as its earlier
+ *	releases do; see gsock_replica_version().
+ * @min_version: the oldest version that it supports, which is that of its initial state;
+ *	0 selects 1
+ * @migrate: converts the state from @version - 1 to @version, deterministically; optional.
+ *	All replicas call it between the same two commands, and then @save and @load.
+ * @oldest_client: returns the lowest argument of gsock_client_set_version() that a store
+ *	of @version serves; optional. All releases must return the same for one @version.
+ * @state_size: returns about how many bytes @save would write; optional. It must be fast,
+ *	and depend only on the state. A quota needs it.
+ * @growth: returns how many bytes a command would add to the state, or 0 for one that
+ *	must work in a full store, such as a deletion. It must be deterministic, and must
+ *	change nothing. The default is the size of the command.
  *
  * @apply and @query point *@result to at most GSOCK_CALL_MAX bytes, which must stay
  * valid until the next callback; the result is initially empty. They must report an
@@ -52,6 +67,12 @@ struct gsock_replica_ops {
 	int (*load)(void *arg, FILE *in);
 	void (*durable)(void *arg, uint64_t index);
 	void (*changed)(void *arg, int error);
+	uint32_t version;
+	uint32_t min_version;
+	int (*migrate)(void *arg, uint32_t version);
+	uint32_t (*oldest_client)(void *arg, uint32_t version);
+	uint64_t (*state_size)(void *arg);
+	uint64_t (*growth)(void *arg, const void *data, size_t len);
 };
 
 /**
@@ -79,7 +100,8 @@ struct gsock_replica_config {
  * @config: the settings
  * @ops: the state machine, which must be in its initial state; @ops is copied
  * @arg: the argument of the callbacks
- * @replica: receives the replica, which the caller frees with gsock_replica_free()
+ * @replica: receives the replica, which the caller frees with gsock_replica_free().
+ *	It is set before the first callback, and is NULL after a failure.
  *
  * This function restores the state: it calls save, or load and apply. A replica with an
  * empty directory waits for the state of its store, or for "gsock store create".
@@ -89,6 +111,7 @@ struct gsock_replica_config {
  * -EMEDIUMTYPE if the database is not of this store and replica; -EUCLEAN
  * if it is corrupt; -ESTALE if the store was forced without it; -ENOLINK if the cluster
  * has no quorum rule; -EBADMSG if apply returns another result than the log has;
+ * -EPROTONOSUPPORT if the program does not support the version of the database;
  * -ENOSPC, -EIO and others. See gsock_loop_error().
  */
 int gsock_replica_new(struct gsock_loop *loop,
@@ -111,6 +134,15 @@ void gsock_replica_free(struct gsock_replica *replica);
  * receiving the state. A failure to save loses nothing, and is not reported.
  */
 void gsock_replica_close(struct gsock_replica *replica);
+
+/**
+ * gsock_replica_version() - get the version of the state
+ * @replica: the replica
+ *
+ * Return: the version that the current callback must implement. In save and load, it is
+ * the version of the stream.
+ */
+uint32_t gsock_replica_version(const struct gsock_replica *replica);
 
 /**
  * gsock_replica_errmsg() - describe what the replica waits for

@@ -96,7 +96,7 @@ from ._records import Evicted, Identity, Left, Member, Message, Nodes, Order, Ow
 from ._records import Props, Reason, Reply, Resumed, ResumeKind, StateKind, Suspended
 from ._records import ClientLeft, View, ViewId, Xfer
 from ._register import Registers, RegisterServer
-from ._replica import Replica, reads, writes
+from ._replica import Replica, frees, reads, since, writes
 from ._transfer import State, Stream
 from ._typed import TypedGroup
 
@@ -109,7 +109,8 @@ __all__ = [
     # The toolkit
     "lock", "Lock", "LOCK_SHARED", "LockWatch", "Contender", "Service", "ServiceWatch",
     "Instance", "KV", "Op", "Result", "Item", "Watch", "Lease", "Mirror", "Client",
-    "RemoteError", "Replica", "reads", "writes", "Participant", "commit", "acommit",
+    "RemoteError", "Replica", "reads", "writes", "frees", "since",
+    "Participant", "commit", "acommit",
     # Experimental
     "Registers", "RegisterServer", "Flow", "Channel", "ChannelEvent", "Gossip",
     "Aggregate", "Peer",

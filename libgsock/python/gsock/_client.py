@@ -9,7 +9,7 @@ from __future__ import annotations
 import ctypes
 import errno
 import json
-from ctypes import POINTER, c_char_p, c_int, c_size_t, c_uint, c_uint64, c_void_p
+from ctypes import POINTER, c_char_p, c_int, c_size_t, c_uint, c_uint32, c_uint64, c_void_p
 from typing import Any, Optional
 
 from ._loop import HANDLE, Object, asynchronous, encode, operation, timeout_ms, toolkit
@@ -27,6 +27,7 @@ _FN = ctypes.CFUNCTYPE(None, c_void_p, POINTER(Result))
 
 _new = toolkit("client_new", c_int, c_void_p, c_char_p, HANDLE)
 _free = toolkit("client_free", None, c_void_p)
+_set_version = toolkit("client_set_version", c_int, c_void_p, c_uint32)
 _start = toolkit("call_start", c_int, c_void_p, c_void_p, c_size_t, c_uint, c_int, _FN, c_void_p)
 _cancel = toolkit("call_cancel", None, c_void_p, c_void_p)
 
@@ -48,14 +49,18 @@ class Client(Object):
 
     Arguments and results are converted to JSON, of up to about 1 MB. Each call is
     linearizable, and takes effect once. timeout and its errors are as for KV. EBADMSG
-    means that the replicas have returned different results.
+    means that the replicas have returned different results. version is that of the
+    replicated program which the calls need; EPROTONOSUPPORT means that the store has
+    another.
     """
 
-    def __init__(self, name: str, *, timeout: Optional[float] = 10, **options: Any):
+    def __init__(self, name: str, *, timeout: Optional[float] = 10, version: int = 1,
+                 **options: Any):
         super().__init__(name, **options)
         self.timeout = timeout
         self._client = self._loop.own(c_void_p(), _free)
         self._loop.call(_new, self._loop.handle, encode(name), self._client)
+        self._loop.call(_set_version, self._client, version)
 
     def _call(self, flags: int, *request: Any) -> Steps:
         data = json.dumps(request).encode()

@@ -39,6 +39,12 @@ class ReplicaOps(c.Sized):
         ("load", CFUNCTYPE(c_int, c_void_p, c_void_p)),
         ("durable", CFUNCTYPE(None, c_void_p, c_uint64)),
         ("changed", CFUNCTYPE(None, c_void_p, c_int)),
+        ("version", c_uint32),
+        ("min_version", c_uint32),
+        ("migrate", CFUNCTYPE(c_int, c_void_p, c_uint32)),
+        ("oldest_client", CFUNCTYPE(c_uint32, c_void_p, c_uint32)),
+        ("state_size", CFUNCTYPE(c_uint64, c_void_p)),
+        ("growth", CFUNCTYPE(c_uint64, c_void_p, c_void_p, c_size_t)),
     ]
 
 
@@ -51,6 +57,7 @@ _new = store("replica_new", c_int, c_void_p, POINTER(ReplicaConfig), POINTER(Rep
              c_void_p, HANDLE)
 _close = store("replica_close", None, c_void_p)
 _errmsg = store("replica_errmsg", c_char_p, c_void_p)
+_version = store("replica_version", c_uint32, c_void_p)
 
 
 def _mark(method: _Method, access: Callable) -> _Method:
@@ -68,6 +75,22 @@ def writes(method: _Method) -> _Method:
 def reads(method: _Method) -> _Method:
     """Like writes(), but also for Client.read(). The method must not change the object."""
     return _mark(method, reads)
+
+
+def frees(method: _Method) -> _Method:
+    """Like writes(), for a method that adds no data, and so works in a full store."""
+    setattr(method, "_gsock_frees", True)
+    return _mark(method, writes)
+
+
+def since(version: int) -> Callable[[_Method], _Method]:
+    """Hide a new method from clients until all replicas have it; see Replica."""
+
+    def mark(method: _Method) -> _Method:
+        setattr(method, "_gsock_since", version)
+        return method
+
+    return mark
 
 
 def is_local_error(error: Exception) -> bool:
@@ -96,29 +119,73 @@ def _parse(data: bytes) -> list:
 class _Machine:
     """The callbacks of a replica, which run in the thread of its loop."""
 
-    def __init__(self, obj: Any, config: ReplicaConfig):
+    def __init__(self, obj: Any, config: ReplicaConfig, versions: dict, hooks: dict):
         self._obj, self._config = obj, config
+        self._versions, self._hooks = versions, hooks
         self._initial = pickle.dumps(obj, _PROTOCOL)
         self._names = list(getattr(obj, "__dict__", ()))
         self._handle = c_void_p()
         self._result = b""  # the library reads it after the callback
         self._logged: Optional[str] = None
+        self._failure: Optional[BaseException] = None
         self.restored = False
 
     def start(self, loop: Loop) -> None:
         self._loop = loop
-        prototypes: Any = ReplicaOps._fields_
-        self._ops = ReplicaOps(**{name: prototype(loop.guard(getattr(self, "_" + name)))
-                                  for name, prototype in prototypes
-                                  if name not in ("size", "durable")})
+        callbacks = {name: loop.guard(getattr(self, "_" + name))
+                     for name in ("apply", "query", "save", "load", "changed", "migrate")}
+        for name in ("growth", "state_size", "oldest_client"):
+            if name == "growth" or self._hooks[name]:
+                callbacks[name] = self._guard_number(getattr(self, "_" + name))
+        prototypes: Any = dict(ReplicaOps._fields_)  # type: ignore[arg-type]
+        self._ops = ReplicaOps(**self._versions,
+                               **{name: prototypes[name](fn) for name, fn in callbacks.items()})
         if ret := _new(loop.handle, self._config, self._ops, None, loop.own(self._handle, _close)):
             raise loop.error(ret)
         self.restored = True
 
+    def _guard_number(self, function: Callable[..., int]) -> Callable[..., int]:
+        """Wrap a callback that has no way to fail. The next command then stops the replica."""
+
+        def callback(_: Any, *args: Any) -> int:
+            try:
+                return int(function(*args))
+            except BaseException as error:
+                self._failure = error
+                self._loop.fail(error)
+                return 0
+
+        return callback
+
+    def _method(self, name: str) -> Any:
+        """Return the method with this name if the store's version has it, or None."""
+        method = getattr(type(self._obj), name, None)
+        return method if getattr(method, "_gsock_since", 1) <= _version(self._handle) else None
+
+    def _growth(self, data: int, size: int) -> int:
+        try:
+            method = self._method(_parse(ctypes.string_at(data, size))[0])
+        except ValueError:
+            return 0
+        is_write = getattr(method, "_gsock_access", None) is writes
+        return size if is_write and not hasattr(method, "_gsock_frees") else 0
+
+    def _state_size(self) -> int:
+        return self._hooks["state_size"](self._obj)
+
+    def _oldest_client(self, version: int) -> int:
+        return self._hooks["oldest_client"](version)
+
+    def _migrate(self, version: int) -> None:
+        if self._hooks["migrate"]:
+            self._hooks["migrate"](self._obj, version)
+
     def _run(self, allowed: tuple, data: int, size: int, result: Any, result_len: Any) -> None:
+        if self._failure:
+            raise self._failure
         try:
             name, *args = _parse(ctypes.string_at(data, size))
-            if getattr(getattr(type(self._obj), name, None), "_gsock_access", None) not in allowed:
+            if getattr(self._method(name), "_gsock_access", None) not in allowed:
                 marks = " or ".join(f"@gsock.{mark.__name__}" for mark in allowed)
                 raise AttributeError(f"no method {name!r} with {marks}")
             reply = json.dumps([None, getattr(self._obj, name)(*args)])
@@ -156,7 +223,7 @@ class _Machine:
             # In a with statement, no call of the program would raise it.
             logging.getLogger("gsock").error("%s: stopped: %s", self._loop.name, failure)
             raise failure
-        if self._handle and (errmsg := decode(_errmsg(self._handle))) != self._logged:
+        if self.restored and (errmsg := decode(_errmsg(self._handle))) != self._logged:
             self._logged = errmsg
             # Also the end of a wait, or the last line would say that the replica waits.
             logging.getLogger("gsock").warning("%s: %s", self._loop.name,
@@ -201,6 +268,15 @@ class Replica(Object):
     SystemExit and an OSError with an errno may strike one replica alone. They stop that
     replica before it logs the call, and serve() raises them.
 
+    To upgrade one replica at a time, give the new program a higher version, and mark its
+    new methods with ``@gsock.since(version)``. Once all replicas run it, each calls
+    migrate(obj, version) for each step, and the new methods appear. obj is the initial
+    state of min_version. oldest_client(version) may refuse a Client of a lower version.
+
+    While the store is full, a method with writes() raises OSError with ENOSPC, and one
+    with frees() still runs. ``gsock store quota`` needs state_size(obj), which must
+    return about the size of the state in bytes, quickly and deterministically.
+
     To change what a method does, stop the clients, and end all replicas with Ctrl-C or
     close(), which save the state; for systemd, set KillSignal=SIGINT. A replica that has
     ended otherwise runs the logged calls again at its next start, and raises OSError
@@ -212,13 +288,19 @@ class Replica(Object):
 
     def __init__(self, name: str, directory: Any, obj: Any, *,
                  replica_name: Optional[str] = None, retain: int = 0,
-                 wait_all: bool = False, force_replay: bool = False, **options: Any):
+                 wait_all: bool = False, force_replay: bool = False,
+                 version: int = 1, min_version: int = 1,
+                 migrate: Optional[Callable[[Any, int], None]] = None,
+                 oldest_client: Optional[Callable[[int], int]] = None,
+                 state_size: Optional[Callable[[Any], int]] = None, **options: Any):
         # The class would become the store's state, which no later obj replaces.
         if isinstance(obj, type):
             raise TypeError(f"obj must be an instance, not a class: write {obj.__name__}()")
         flags = REPLICA_WAIT_ALL * bool(wait_all) | REPLICA_FORCE_REPLAY * bool(force_replay)
         config = ReplicaConfig(flags, encode(name), encode(directory), encode(replica_name), retain)
-        self._machine = _Machine(obj, config)
+        self._machine = _Machine(
+            obj, config, {"version": version, "min_version": min_version},
+            {"migrate": migrate, "oldest_client": oldest_client, "state_size": state_size})
         super().__init__(name, self._machine.start, **options)
 
     def _enter(self) -> Steps:

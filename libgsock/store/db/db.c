@@ -37,6 +37,7 @@ int db_fail(struct db *db)
 	} else if (code == SQLITE_FULL || sys_errno == ENOSPC ||
 		   sys_errno == EDQUOT) {
 		err = -ENOSPC;
+		db->full = code == SQLITE_FULL;
 		text = "the disk is full: free some space, and start again";
 	} else if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB) {
 		err = -EUCLEAN;
@@ -383,6 +384,13 @@ int db_activate(struct db *db, int id, const char *schema)
 	db_pages_trust(db, DB_TRUST_NOTHING);
 	sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, NULL);
 
+	/* Free pages can be returned only if this precedes the first table. */
+	if (*schema) {
+		err = db_exec(db, "PRAGMA auto_vacuum = INCREMENTAL", "");
+		if (err)
+			return err;
+	}
+
 	err = use_wal(db);
 	if (err)
 		return err;
@@ -504,9 +512,19 @@ out:
 void db_close(struct db *db)
 {
 	sqlite3_close_v2(db->sql);
+	db_use_reserve(db, false);
 	db_pages_put(db->pages);
 	sqlite3_free(db->path);
 	*db = (struct db){};
+}
+
+void db_decline(struct db *db)
+{
+	/* Reading has created a write-ahead log. Its checkpoint only deletes it. */
+	if (db_size(db) == db_file_size(db->path))
+		sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0,
+				  NULL);
+	db_close(db);
 }
 
 void db_abandon(struct db *db)

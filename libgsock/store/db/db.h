@@ -21,6 +21,9 @@
  * @path: the file
  * @shared: see db_open_shared()
  * @pages: verifies the files; NULL for a file of another program
+ * @full: a write has found no space; the owner may clear this
+ * @reserve_used: a write has taken space from the reserve file; likewise
+ * @reserve_floor: writes leave the reserve file so many bytes; the owner sets this
  */
 struct db {
 	struct gsock_loop *loop;
@@ -28,6 +31,9 @@ struct db {
 	char *path;
 	bool shared;
 	struct db_pages *pages;
+	bool full;
+	bool reserve_used;
+	uint64_t reserve_floor;
 };
 
 /*
@@ -47,6 +53,8 @@ int db_open(struct db *db, struct gsock_loop *loop, const char *dir,
 int db_examine(struct db *db, struct gsock_loop *loop, const char *dir,
 	       const char *file, int id, bool *empty);
 int db_activate(struct db *db, int id, const char *schema);
+/* In place of db_activate(): close @db, and leave its directory as it was found. */
+void db_decline(struct db *db);
 /*
  * Like db_open(), but other processes may use the file too. Without @schema, the file
  * must exist, is not changed, and is verified only as far as it is read.
@@ -166,6 +174,30 @@ bool db_write_failed(const struct db *db);
  * device has them. Return 1, 0 at the end of the pass, or an error such as -EUCLEAN.
  */
 int db_scrub(struct db *db, struct db_scrub *scrub, size_t bytes);
+/* Let the writes of @db shrink its reserve file, or with @use false, no longer. */
+void db_use_reserve(struct db *db, bool use);
+
+/* ---- reserve.c; all sizes are in bytes ---- */
+
+/* Return the size of the database's file and of its write-ahead log. */
+uint64_t db_size(const struct db *db);
+/* Get the size of the pages that are in use, and of those that are free. */
+int db_count_pages(struct db *db, uint64_t *used, uint64_t *unused);
+/* Give up free pages of at most @bytes. The file shrinks at the next checkpoint. */
+int db_vacuum(struct db *db, uint64_t bytes);
+/* Have a checkpoint follow each commit that leaves @bytes in the write-ahead log. */
+int db_limit_wal(struct db *db, uint64_t bytes);
+/* Empty the write-ahead log, outside a transaction. A snapshot makes *@done false. */
+int db_checkpoint(struct db *db, bool *done);
+/*
+ * Give the reserve file of the database @path a size of @bytes, or as much of it as there
+ * is space for. Return its size.
+ */
+uint64_t db_reserve(const char *path, uint64_t bytes);
+/* Write to @file. If its disk is full, shrink the reserve file of @db, unless that is NULL. */
+int db_write_or_make_room(struct db *db, const sqlite3_io_methods *methods,
+			  sqlite3_file *file, const void *data, int len,
+			  sqlite3_int64 offset);
 
 /* ---- replace.c ---- */
 
@@ -189,6 +221,25 @@ int db_rebuild_discard(struct gsock_loop *loop, const char *dir);
 int db_root_page(struct db *db, const char *table, uint64_t *root);
 
 /* ---- os.c ---- */
+
+/**
+ * struct db_file_system - the space of a file system, in bytes
+ * @size: all of it
+ * @free: what is available to an unprivileged user
+ */
+struct db_file_system {
+	uint64_t size;
+	uint64_t free;
+};
+
+#define DB_UNLIMITED (UINT64_C(1) << 60)
+
+/* Measure the file system of the file @path. An unknown size is DB_UNLIMITED. */
+struct db_file_system db_file_system(const char *path);
+/* Return the size of the file @path, or 0 if it is missing. */
+uint64_t db_file_size(const char *path);
+/* Create or resize @path, with blocks for as many of @bytes as fit. Return its size. */
+uint64_t db_file_allocate(const char *path, uint64_t bytes);
 
 /*
  * Fail with -EPERM if a user other than root and the caller can write to @dir, or to one

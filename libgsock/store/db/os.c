@@ -12,8 +12,12 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 #include "db/db.h"
+
+/* If a file cannot have its whole size, it grows in steps of so many bytes. */
+#define ALLOCATE_STEP (32 << 10)
 
 /* SQLite synchronizes the directory, but not its entry in the parent. */
 static void sync_parent(const char *dir)
@@ -43,9 +47,9 @@ static int check_file(struct gsock_loop *loop, int fd, const char *dir,
 
 	/* Another process may just have deleted the log of a shared database. */
 	if (fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW))
-		return errno == ENOENT ? 0 :
-					 kit_fail(loop, -errno, "%s/%s: %m",
-						  dir, name);
+		return errno == ENOENT ?
+			       0 :
+			       kit_fail(loop, -errno, "%s/%s: %m", dir, name);
 
 	if (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode))
 		return kit_fail(loop, -EPERM,
@@ -141,7 +145,8 @@ int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 	parent = open(dir, O_RDONLY | O_CLOEXEC);
 	if (parent < 0)
 		goto fail;
-	fd = openat(parent, file, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	fd = openat(parent, file, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
+		    0600);
 	if (fd < 0 || fsync(parent))
 		goto fail;
 
@@ -324,6 +329,55 @@ int db_remove_subdir(struct gsock_loop *loop, const char *dir,
 			       subdir);
 	close(parent);
 	return err;
+}
+
+struct db_file_system db_file_system(const char *path)
+{
+	struct statvfs st;
+
+	/*
+	 * Some file systems, such as ramfs, report no size. The path is missing if
+	 * the directory was moved, which does not harm the open files.
+	 */
+	if (statvfs(path, &st) || !st.f_blocks)
+		return (struct db_file_system){ DB_UNLIMITED, DB_UNLIMITED };
+
+	return (struct db_file_system){
+		.size = (uint64_t)st.f_blocks * st.f_frsize,
+		.free = (uint64_t)st.f_bavail * st.f_frsize,
+	};
+}
+
+uint64_t db_file_size(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) ? 0 : st.st_size;
+}
+
+uint64_t db_file_allocate(const char *path, uint64_t bytes)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	uint64_t size;
+
+	/* If the directory was moved, there is no reserve, but no shortage either. */
+	if (fd < 0)
+		return errno == ENOENT ? bytes : 0;
+	size = lseek(fd, 0, SEEK_END);
+
+	if (size > bytes) {
+		if (!ftruncate(fd, bytes))
+			size = bytes;
+	} else if (!posix_fallocate(fd, size, bytes - size)) {
+		size = bytes;
+	} else {
+		while (size + ALLOCATE_STEP <= bytes &&
+		       !posix_fallocate(fd, size, ALLOCATE_STEP))
+			size += ALLOCATE_STEP;
+	}
+
+	close(fd);
+	return size;
 }
 
 void db_warn(const char *fmt, ...)

@@ -51,6 +51,7 @@ struct memory {
  * @memory: for each enum file_kind
  * @damage: the first damage that was found, or ""
  * @write_failed: a write or a sync has failed, and not for lack of space
+ * @reserve_owner: the database whose reserve file a write may shrink, or NULL
  */
 struct db_pages {
 	unsigned int refs;
@@ -59,6 +60,7 @@ struct db_pages {
 	struct memory memory[FILE_KINDS];
 	char damage[96];
 	bool write_failed;
+	struct db *reserve_owner;
 };
 
 /* The methods of an open file, some of which replace those of @base. */
@@ -285,11 +287,14 @@ static int write_bytes(sqlite3_file *file, const void *data, int len,
 		       sqlite3_int64 offset)
 {
 	const struct checked *c = checked_of(file);
+	int ret;
 
 	/* If the write fails, the disk may have any mixture of old and new bytes. */
 	forget(c, offset, offset + len - 1);
 	errno = 0;
-	return note_failure(c, c->base->xWrite(file, data, len, offset));
+	ret = db_write_or_make_room(c->pages->reserve_owner, c->base, file,
+				    data, len, offset);
+	return note_failure(c, ret);
 }
 
 static int checked_write(sqlite3_file *file, const void *data, int len,
@@ -439,6 +444,14 @@ int db_pages_attach_wal(struct db *db)
 void db_pages_trust(struct db *db, enum db_trust trust)
 {
 	db->pages->trust = trust;
+}
+
+void db_use_reserve(struct db *db, bool use)
+{
+	if (use)
+		db->pages->reserve_owner = db;
+	else if (db->pages && db->pages->reserve_owner == db)
+		db->pages->reserve_owner = NULL;
 }
 
 void db_pages_put(struct db_pages *pages)

@@ -284,6 +284,8 @@ static void state_changed(void *arg, int error)
 
 static const struct rsm_ops kv_ops = {
 	.type = "kv",
+	.version = 1,
+	.min_version = 1,
 	.schema = schema,
 	.tables = tables,
 	.load = load,

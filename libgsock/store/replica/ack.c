@@ -22,8 +22,6 @@
  * before the failure of a client's node is detected.
  */
 #define FAST_ACK_MS 20
-/* The log is compacted when it exceeds this size, however few entries it has. */
-#define LOG_BYTES_MAX (256 << 20)
 /* Entries that one compaction deletes, at most; this bounds the pause. */
 #define COMPACT_MAX 2048
 /* A compaction deletes at least this fraction of the entries, so that it is rare. */
@@ -60,8 +58,15 @@ static int send_ack(struct rsm *r)
 {
 	bool polled = r->poll_ticks > 0;
 	struct wbuf b = {};
+	int err;
 
-	put_num(&b, STORE_ACK, 1);
+	if (r->volume.measured != r->disk.index) {
+		err = volume_measure(r);
+		if (err)
+			return err;
+	}
+
+	rsm_message(r, &b, STORE_ACK);
 	put_num(&b, r->disk.disk_id, 8);
 	put_num(&b, r->disk.term, 8);
 	put_num(&b, r->disk.index, 8);
@@ -210,6 +215,21 @@ static int propose_replacement(struct rsm *r)
 	return rsm_propose_roster(r, &next);
 }
 
+/* Return the index at which the log should begin because of its number of entries. */
+static uint64_t first_to_retain(const struct rsm *r)
+{
+	uint64_t entries = r->disk.index + 1 - r->first;
+	uint64_t count;
+
+	count = MIN(entries, r->retain) / COMPACT_DIVISOR + 1;
+	count = MIN(count, COMPACT_MAX);
+	if (entries - count < r->retain || r->first + count > r->disk.durable)
+		return r->first;
+
+	/* Catch up if the entries have come faster than they were deleted. */
+	return r->first + entries - r->retain;
+}
+
 /*
  * Propose to delete the oldest entries, if the log has too many or is too large. The
  * deletion is itself logged, because it decides which repeated calls have expired, and
@@ -217,23 +237,20 @@ static int propose_replacement(struct rsm *r)
  */
 static int propose_compaction(struct rsm *r)
 {
-	uint64_t entries = r->disk.index + 1 - r->first;
-	uint64_t count, first;
-	bool due;
-
-	count = MIN(entries, r->retain) / COMPACT_DIVISOR + 1;
-	count = MIN(count, COMPACT_MAX);
-	due = entries - count >= r->retain || r->log_bytes >= LOG_BYTES_MAX;
-	if (!due || r->compacting)
-		return 0;
 	/* Only durable entries are deleted. */
-	if (r->first + count > r->disk.durable || !rsm_senior(r))
+	uint64_t limit = MIN(r->first + COMPACT_MAX, r->disk.durable);
+	uint64_t first;
+	int err;
+
+	if (r->compacting || !rsm_senior(r))
 		return 0;
 
-	/* Catch up if the entries have come faster than they were deleted. */
-	if (entries - count > r->retain)
-		count = MIN(entries - r->retain, COMPACT_MAX);
-	first = MIN(r->first + count, r->disk.durable);
+	err = space_log_start(r, limit, &first);
+	if (err)
+		return err;
+	first = MAX(first, MIN(first_to_retain(r), limit));
+	if (first <= r->first)
+		return 0;
 
 	r->compacting = true;
 	first = htobe64(first);
@@ -268,6 +285,9 @@ int ack_settle(struct rsm *r)
 	if (r->phase != SERVING)
 		return 0;
 
+	err = volume_settle(r);
+	if (err)
+		return err;
 	err = schedule_ack(r);
 	if (err)
 		return err;
@@ -292,6 +312,12 @@ int ack_settle(struct rsm *r)
 	}
 
 	err = propose_replacement(r);
+	if (err)
+		return err;
+	err = space_settle(r);
+	if (err)
+		return err;
+	err = version_propose(r);
 	if (err)
 		return err;
 	return propose_compaction(r);
@@ -340,6 +366,8 @@ int ack_tick(struct rsm *r)
 	/* A proposal may have been lost or ignored, so allow another. */
 	r->compacting = false;
 	r->replacing = false;
+	r->upgrading = false;
+	space_tick(r);
 
 	if (r->poll_ticks)
 		r->poll_ticks--;

@@ -231,6 +231,9 @@ void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 	*reason = 0;
 	if (r->suspended)
 		append(reason, "the node has no quorum; see 'gsockctl status'");
+	else if (r->volume.failures && r->phase == JOINING)
+		append(reason, "%s: the disk is full: free some space",
+		       r->db.path);
 	else if (r->install)
 		append(reason, "%s is receiving the state", r->name);
 	else if (r->phase == JOINING)
@@ -274,6 +277,8 @@ static void put_row(struct rsm *r, const struct status_row *row)
 	put_num(&r->result, term >> TERM_COUNTER_SHIFT, 4);
 	put_num(&r->result, index, 8);
 	put_num(&r->result, row->disk_id, 8);
+	put_num(&r->result, p ? store_version_number(p->newest) : 0, 4);
+	put_num(&r->result, p ? p->room.capacity : 0, 8);
 }
 
 static void put_voter(struct rsm *r, const struct roster *roster, int position)
@@ -304,6 +309,22 @@ static void put_spare(struct rsm *r, const struct peer *p)
 	put_row(r, &row);
 }
 
+/* Write the version of the store, and its size and limits, as this replica has them. */
+static void put_limits(struct rsm *r)
+{
+	struct rsm_usage usage = space_usage(r);
+	char full[REASON_MAX];
+
+	space_explain(r, full);
+	put_num(&r->result, store_version_number(newest_disk(r)->version), 4);
+	put_text(&r->result, full);
+	put_num(&r->result, usage.live, 8);
+	put_num(&r->result, usage.history, 8);
+	put_num(&r->result, space_log_size(r), 8);
+	put_num(&r->result, r->disk.quota, 8);
+	put_num(&r->result, r->disk.room.capacity, 8);
+}
+
 /* Write the summary of the store to @r->result, then its voters, then its spares. */
 static void put_status(struct rsm *r)
 {
@@ -317,6 +338,7 @@ static void put_status(struct rsm *r)
 	put_num(&r->result, disk->id, 8);
 	put_num(&r->result, disk->term >> TERM_COUNTER_SHIFT, 4);
 	put_num(&r->result, disk->index, 8);
+	put_limits(r);
 
 	for (i = 0; i < disk->roster.size; i++)
 		put_voter(r, &disk->roster, i);
@@ -596,6 +618,37 @@ static int refuse(struct rsm *r, const struct request *rq, const char *refusal)
 	return 0;
 }
 
+/* Set the quota to the number in @text. The client repeats this until it is durable. */
+static int set_quota(struct rsm *r, const struct request *rq, const char *text)
+{
+	char reason[REASON_MAX], *end;
+	uint64_t quota = strtoull(text, &end, 10);
+
+	if (end == text || *end || quota > CAPACITY_MAX)
+		return refuse(r, rq, "that is not a size");
+
+	explain_store(r, reason);
+	if (*reason) {
+		calls_explain(r, rq, STORE_WAIT, "%s", reason);
+		return 0;
+	}
+	if (quota && r->ops->unmeasured)
+		return refuse(r, rq,
+			      "the program of this store does not report the "
+			      "size of its state; see gsock-replica(3)");
+
+	if (quota == r->disk.quota && r->disk.durable >= r->space.quota_index) {
+		calls_reply(r, rq, STORE_OK, 0);
+		return 0;
+	}
+
+	calls_reply(r, rq, STORE_UNCOUNTED, 0);
+	if (quota == r->disk.quota || !rsm_senior(r))
+		return 0;
+	quota = htobe64(quota);
+	return rsm_propose(r, ENTRY_QUOTA, &quota, sizeof(quota));
+}
+
 int admin_request(struct rsm *r, const struct request *rq)
 {
 	struct rbuf b = rq->data;
@@ -636,6 +689,8 @@ int admin_request(struct rsm *r, const struct request *rq)
 		return create(r, rq, &founders);
 	case STORE_FORCE:
 		return force(r, rq, name);
+	case STORE_QUOTA:
+		return set_quota(r, rq, name);
 	case STORE_SUBMIT:
 		/*
 		 * Only this replica knows the client's identity, so it submits

@@ -77,7 +77,7 @@ void calls_reply(struct rsm *r, const struct request *rq,
 	put_num(b, r->disk.term, 8);
 	put_num(b, index, 8);
 	put_num(b, r->disk.durable, 8);
-	if (status == STORE_OK || has_text)
+	if (status == STORE_OK || status == STORE_REJECTED || has_text)
 		put_bytes(b, r->result.data, r->result.len);
 	if (b->failed)
 		return;
@@ -161,7 +161,12 @@ int calls_flush(struct rsm *r)
 
 static int flush_if_full(struct rsm *r)
 {
-	return r->replies.len > REPLIES_MAX ? calls_flush(r) : 0;
+	/* The log and the state each have the bytes, and both pass through the WAL. */
+	bool fills_wal = 2 * r->batch_bytes > r->volume.wal_limit;
+
+	if (r->replies.len > REPLIES_MAX || fills_wal)
+		return calls_flush(r);
+	return 0;
 }
 
 /* Reply that @rq was not executed, and what the replica waits for. */
@@ -297,6 +302,41 @@ static void reply_as_voter(struct rsm *r, const struct request *rq,
 	calls_reply(r, rq, status, index);
 }
 
+/* Reply with @r->rejection. Like a result, it counts only if a majority returns it (S3). */
+static void reply_rejected(struct rsm *r, const struct request *rq,
+			   bool as_voter)
+{
+	r->result.len = 0;
+	put_num(&r->result, r->rejection.reason, 1);
+	put_num(&r->result, r->rejection.number, 8);
+	r->rejection.reason = 0;
+
+	if (as_voter)
+		reply_as_voter(r, rq, STORE_REJECTED, r->disk.index);
+	else
+		calls_reply(r, rq, STORE_REJECTED, r->disk.index);
+}
+
+/* Log and apply a new call, unless @r->rejection gets the reason why not. */
+static int append_call(struct rsm *r, const struct request *rq,
+		       const struct entry *entry)
+{
+	int err;
+
+	if (!version_admits(r, STORE_WRITE, rq->version) ||
+	    !space_admits_entry(r, entry->data.len))
+		return 0;
+
+	err = log_begin(r);
+	if (err)
+		return err;
+
+	r->admitting = true;
+	err = log_append(r, entry);
+	r->admitting = false;
+	return err;
+}
+
 /* Reply with the result in @row, which SQL_FIND has found, and reset @row. */
 static int reply_from_log(struct rsm *r, const struct request *rq,
 			  sqlite3_stmt *row)
@@ -334,14 +374,14 @@ static int write_call(struct rsm *r, const struct request *rq,
 		}
 	}
 
-	err = log_begin(r);
-	if (err)
-		return err;
-	err = log_append(r, entry);
+	err = append_call(r, rq, entry);
 	if (err)
 		return err;
 
-	reply_as_voter(r, rq, STORE_OK, r->disk.index);
+	if (r->rejection.reason)
+		reply_rejected(r, rq, true);
+	else
+		reply_as_voter(r, rq, STORE_OK, r->disk.index);
 	return 0;
 }
 
@@ -402,8 +442,11 @@ int calls_receive(struct rsm *r, const struct kit_msg *msg, unsigned int type,
 	bool known_type = type >= STORE_WRITE && type <= STORE_ADMIN;
 	bool needs_majority = type <= STORE_PING;
 	uint64_t store, since;
+	bool malformed;
 	int err = 0;
 
+	/* No version may change this header (U4). */
+	rq.version = store_version_of(get_num(&b, 4));
 	rq.flags = get_num(&b, 1);
 	entry.client = get_num(&b, 8);
 	entry.seq = get_num(&b, 8);
@@ -419,14 +462,22 @@ int calls_receive(struct rsm *r, const struct kit_msg *msg, unsigned int type,
 	if (!needs_majority)
 		rq.flags &= ~STORE_BRIEF;
 
+	/* A newer client may use what is unknown here, and must be told so. */
+	malformed = !known_type || rq.flags & ~STORE_FLAGS ||
+		    b.len > GSOCK_CALL_MAX;
+	if (rq.version.format > r->disk.version.format)
+		malformed = false;
+
 	r->result.len = 0;
-	if (!known_type || b.failed || b.len > GSOCK_CALL_MAX)
+	if (b.failed || malformed)
 		calls_explain(r, &rq, STORE_REFUSED,
 			      "the request is malformed");
-	else if (!can_execute(r, type, msg->safe))
+	else if (known_type && !can_execute(r, type, msg->safe))
 		decline(r, &rq);
 	else if (type == STORE_WRITE)
 		err = write_call(r, &rq, &entry, since);
+	else if (!version_admits(r, type, rq.version))
+		reply_rejected(r, &rq, needs_majority);
 	else if (type == STORE_POLL)
 		err = hold_poll(r, &rq);
 	else if (type == STORE_ADMIN)

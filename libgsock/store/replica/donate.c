@@ -232,6 +232,8 @@ int donate_start(struct rsm *r, const uint8_t *hint)
 	}
 
 	put_num(&d->frame, serving, 1);
+	put_num(&d->frame, r->disk.id, 8);
+	put_num(&d->frame, store_version_number(r->disk.version), 4);
 	put_num(&d->frame, d->from, 8);
 	disk_put(&d->frame, &r->disk);
 	err = end_frame(d);

@@ -50,24 +50,6 @@ struct install {
 	sqlite3_stmt *insert;
 };
 
-/* Undo an incomplete transfer, on the disk and in the state machine's memory. */
-static int roll_back(struct rsm *r)
-{
-	int err;
-
-	err = db_exec(&r->db, "ROLLBACK", "");
-	if (err)
-		return err;
-
-	err = log_begin(r);
-	if (err)
-		return err;
-	err = log_load(r);
-	if (err)
-		return err;
-	return log_commit(r);
-}
-
 int install_stop(struct rsm *r, bool undo)
 {
 	struct install *in = r->install;
@@ -84,7 +66,7 @@ int install_stop(struct rsm *r, bool undo)
 	r->install = NULL;
 	r->dirty = true;
 
-	return undo && in_transaction ? roll_back(r) : 0;
+	return undo && in_transaction ? log_roll_back(r) : 0;
 }
 
 static int empty_tables(struct rsm *r)
@@ -141,7 +123,14 @@ static int accept_state(struct rsm *r, struct install *in)
 		return err;
 	in->accepted = true;
 
-	return in->from ? 0 : empty_tables(r);
+	if (in->from)
+		return 0;
+
+	volume_protect_reserve(r);
+	err = empty_tables(r);
+	if (err)
+		return err;
+	return version_convert(r, in->disk.version);
 }
 
 /*
@@ -152,13 +141,26 @@ static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 {
 	const struct disk *own = &r->disk, *donor = &in->disk;
 	bool serving = get_num(&b, 1);
+	uint64_t store = get_num(&b, 8);
+	struct store_version version = store_version_of(get_num(&b, 4));
+	bool readable;
 	int err;
 
+	/* The fields so far are the same in all versions (U3). */
+	if (b.failed)
+		return REJOIN;
 	in->started = true;
+	err = version_check_peer(r, store, version, &readable);
+	if (!err && serving)
+		err = version_check(r, "the running store", version);
+	if (err || !readable)
+		return err;
+
 	in->from = get_num(&b, 8);
 	disk_get(&b, &in->disk);
 	if (!rbuf_done(&b) || (in->from && in->from != own->index))
 		return REJOIN;
+	in->disk.version = version;
 
 	/* A closed group overwrites no disk before the disks are compared (R3). */
 	if (!serving)
@@ -408,6 +410,7 @@ static int commit_state(struct rsm *r, struct install *in)
 	}
 
 	err = db_exec(&r->db, "COMMIT", "");
+	r->db.reserve_floor = 0;
 	if (err)
 		return err;
 	in->accepted = false;

@@ -24,7 +24,8 @@
 /* The table "terms" has the first index of each term, and is never compacted. */
 static const char schema[] =
 	"CREATE TABLE replica (type, store, name, fenced, id, parent, promised,"
-	" durable, roster_index, roster, copied, disk_id);"
+	" durable, roster_index, roster, copied, disk_id, version, quota,"
+	" capacity, log_limit);"
 	"CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind, client, seq,"
 	" changes, result, data);"
 	"CREATE TABLE terms (idx INTEGER PRIMARY KEY, term);";
@@ -43,6 +44,10 @@ enum {
 	COLUMN_ROSTER,
 	COLUMN_COPIED,
 	COLUMN_DISK_ID,
+	COLUMN_VERSION,
+	COLUMN_QUOTA,
+	COLUMN_CAPACITY,
+	COLUMN_LOG_LIMIT,
 };
 
 /* "kind = 0" selects ENTRY_CALL. */
@@ -64,6 +69,9 @@ void disk_put(struct wbuf *b, const struct disk *disk)
 	put_num(b, disk->index, 8);
 	put_num(b, disk->durable, 8);
 	put_num(b, disk->roster_index, 8);
+	put_num(b, store_version_number(disk->version), 4);
+	put_num(b, disk->quota, 8);
+	room_put(b, &disk->room);
 	put_num(b, disk->copied, 1);
 	roster_put(b, &disk->roster);
 }
@@ -78,6 +86,9 @@ void disk_get(struct rbuf *b, struct disk *disk)
 	disk->index = get_num(b, 8);
 	disk->durable = get_num(b, 8);
 	disk->roster_index = get_num(b, 8);
+	disk->version = store_version_of(get_num(b, 4));
+	disk->quota = get_num(b, 8);
+	room_get(b, &disk->room);
 	disk->copied = get_num(b, 1);
 	roster_get(b, &disk->roster);
 
@@ -101,7 +112,7 @@ int log_callback(struct rsm *r, int err)
 		return r->result.failed ? rsm_nomem(r) : 0;
 
 	/* The callback has described the error itself. */
-	if (r->stopped)
+	if (r->stopped || r->db.full)
 		return err;
 
 	/* If a call of SQLite has failed, its error says more than @err. */
@@ -117,6 +128,16 @@ static int fail_corrupt(struct rsm *r)
 {
 	return kit_fail(r->loop, -EUCLEAN, "%s: the log is corrupt",
 			r->db.path);
+}
+
+int log_fail_unknown(struct rsm *r, uint64_t kind)
+{
+	/* Skipping the entry would let this replica diverge in silence (U3). */
+	return kit_fail(r->loop, -EPROTONOSUPPORT,
+			"store %s has a log entry of kind %" PRIu64
+			" that this build does not know: upgrade the program "
+			"on this host",
+			r->store, kind);
 }
 
 int log_begin(struct rsm *r)
@@ -156,7 +177,9 @@ int log_commit(struct rsm *r)
 		return 0;
 
 	r->batch = false;
+	r->batch_bytes = 0;
 	err = db_step(&r->db, r->sql[SQL_COMMIT], "");
+	r->db.reserve_floor = 0;
 	if (err)
 		return err;
 
@@ -180,12 +203,14 @@ int log_save(struct rsm *r)
 	err = db_exec(&r->db,
 		      "REPLACE INTO replica (rowid, type, store, name, fenced,"
 		      " id, parent, promised, durable, roster_index, roster,"
-		      " copied, disk_id)"
-		      " VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?, ?)",
-		      "tttnnnnnbnn", r->ops->type, r->store, r->name, d->id,
+		      " copied, disk_id, version, quota, capacity, log_limit)"
+		      " VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
+		      " ?)",
+		      "tttnnnnnbnnnnnn", r->ops->type, r->store, r->name, d->id,
 		      d->parent, d->promised, d->durable, d->roster_index,
 		      rbuf_of(roster.data, roster.len), (uint64_t)d->copied,
-		      d->disk_id);
+		      d->disk_id, store_version_number(d->version), d->quota,
+		      d->room.capacity, d->room.log);
 	free(roster.data);
 	return err;
 }
@@ -322,13 +347,25 @@ static int apply_entry(struct rsm *r, uint64_t index, const struct entry *e)
 	bool submitted = e->kind != ENTRY_CALL;
 	int err;
 
-	if (e->kind == ENTRY_ROSTER)
+	switch (e->kind) {
+	case ENTRY_CALL:
+	case ENTRY_SUBMITTED:
+		err = r->ops->apply(r->arg, index, submitted, e->data,
+				    &r->result);
+		return log_callback(r, err);
+	case ENTRY_ROSTER:
 		return apply_roster(r, e->data);
-	if (e->kind == ENTRY_COMPACT)
+	case ENTRY_COMPACT:
 		return apply_compaction(r, e->data);
-
-	err = r->ops->apply(r->arg, index, submitted, e->data, &r->result);
-	return log_callback(r, err);
+	case ENTRY_VERSION:
+		return version_apply(r, e->data);
+	case ENTRY_QUOTA:
+		return space_apply_quota(r, e->data);
+	case ENTRY_ROOM:
+		return space_apply_room(r, e->data);
+	default:
+		return log_fail_unknown(r, e->kind);
+	}
 }
 
 int log_append(struct rsm *r, const struct entry *e)
@@ -352,12 +389,19 @@ int log_append(struct rsm *r, const struct entry *e)
 	if (err)
 		return err;
 
+	/* The state machine has changed nothing, and the call takes no space (S3). */
+	if (r->rejection.reason) {
+		r->disk.index--;
+		return 0;
+	}
+
 	/* One surplus byte suffices to remember that the result was too big. */
 	if (result->len > GSOCK_CALL_MAX)
 		result->len = GSOCK_CALL_MAX + 1;
 
 	/* The entry includes the result, for a client that repeats its call (R7). */
 	r->log_bytes += r->changes.len + result->len + e->data.len;
+	r->batch_bytes += result->len + e->data.len;
 	return db_step(&r->db, r->sql[SQL_APPEND], "nnnnnbbb", index, e->term,
 		       e->kind, e->client, e->seq, r->changes,
 		       rbuf_of(result->data, result->len), e->data);
@@ -407,6 +451,11 @@ static int parse_summary(struct rsm *r, sqlite3_stmt *row)
 	d->roster_index = sqlite3_column_int64(row, COLUMN_ROSTER_INDEX);
 	d->copied = sqlite3_column_int64(row, COLUMN_COPIED);
 	d->disk_id = sqlite3_column_int64(row, COLUMN_DISK_ID);
+	d->version =
+		store_version_of(sqlite3_column_int64(row, COLUMN_VERSION));
+	d->quota = sqlite3_column_int64(row, COLUMN_QUOTA);
+	d->room.capacity = sqlite3_column_int64(row, COLUMN_CAPACITY);
+	d->room.log = sqlite3_column_int64(row, COLUMN_LOG_LIMIT);
 
 	err = check_owner(r, row);
 	if (err)
@@ -471,8 +520,12 @@ int log_load(struct rsm *r)
 	struct disk *d = &r->disk;
 	int err;
 
-	*d = (struct disk){};
+	*d = (struct disk){ .version = version_oldest(r),
+			    .room = { CAPACITY_MAX, LOG_LIMIT_MAX } };
 	err = read_summary(r);
+	if (err)
+		return err;
+	err = version_count_tables(r);
 	if (err)
 		return err;
 	err = measure_log(r);
@@ -488,8 +541,55 @@ int log_load(struct rsm *r)
 	if (!r->first)
 		r->first = 1;
 	r->saved_durable = d->durable;
+	r->space.quota_index = d->index;
 
 	return log_callback(r, r->ops->load(r->arg, r->db.sql));
+}
+
+int log_roll_back(struct rsm *r)
+{
+	int err;
+
+	/* After some errors, SQLite has ended the transaction already. */
+	if (!sqlite3_get_autocommit(r->db.sql)) {
+		err = db_exec(&r->db, "ROLLBACK", "");
+		if (err)
+			return err;
+	}
+	r->batch = false;
+	r->result.len = 0;
+	r->rejection.reason = 0;
+	r->db.reserve_floor = 0;
+
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = log_load(r);
+	if (err)
+		return err;
+	return log_commit(r);
+}
+
+int log_recreate_tables(struct rsm *r)
+{
+	sqlite3_str *text = sqlite3_str_new(NULL);
+	unsigned int n;
+	char *sql;
+	int err = 0;
+
+	/* This gives each table the same root page as in a new database. */
+	for (n = 0; rsm_table(r, n); n++)
+		sqlite3_str_appendf(text, "DROP TABLE %s;", rsm_table(r, n));
+	sqlite3_str_appendf(text, "DROP TABLE replica; %s%s", schema,
+			    r->ops->schema);
+
+	sql = sqlite3_str_finish(text);
+	if (!sql)
+		return rsm_nomem(r);
+	if (sqlite3_exec(r->db.sql, sql, NULL, NULL, NULL))
+		err = db_fail(&r->db);
+	sqlite3_free(sql);
+	return err;
 }
 
 /* Return whether the database lacks a commit that the stamp records. */
@@ -544,15 +644,32 @@ static int check_stamp(struct rsm *r, const char *dir)
 	return 0;
 }
 
-static int open_database(struct rsm *r, const char *dir)
+static int activate_database(struct rsm *r, bool empty)
 {
 	char *sql = sqlite3_mprintf("%s%s", schema, r->ops->schema);
-	int i, err;
+	int err;
 
 	if (!sql)
 		return rsm_nomem(r);
-	err = db_open(&r->db, r->loop, dir, DB_FILE, APPLICATION_ID, sql);
+
+	db_use_reserve(&r->db, true);
+	err = db_activate(&r->db, APPLICATION_ID, empty ? sql : "");
 	sqlite3_free(sql);
+	return err;
+}
+
+static int open_database(struct rsm *r, const char *dir)
+{
+	bool empty;
+	int i, err;
+
+	err = db_examine(&r->db, r->loop, dir, DB_FILE, APPLICATION_ID, &empty);
+	if (!err && !empty)
+		err = version_check_database(r);
+	if (err)
+		return err;
+
+	err = activate_database(r, empty);
 	if (err)
 		return err;
 
@@ -592,5 +709,8 @@ int log_open(struct rsm *r, const char *dir)
 	err = log_commit(r);
 	if (err)
 		return err;
-	return log_stamp(r, true);
+	err = log_stamp(r, true);
+	if (err)
+		return err;
+	return volume_measure(r);
 }

@@ -18,9 +18,13 @@
 /**
  * struct gsock_replica - a replica of a program's state
  * @rsm: the replica
+ * @machine: the callbacks of this file, with the program's versions
  * @ops: the program's callbacks
  * @arg: their argument
  * @saved: the index of the snapshot
+ * @saved_bytes: its size
+ * @may_have_shrunk: a command without growth has followed it
+ * @reclaiming: a new one has been asked for
  * @rows: inserts or yields the rows of the snapshot, while a stream is open
  * @piece: the unread part of the current row
  * @at_end: @rows has no more rows
@@ -28,9 +32,13 @@
  */
 struct gsock_replica {
 	struct rsm *rsm;
+	struct rsm_ops machine;
 	struct gsock_replica_ops ops;
 	void *arg;
 	uint64_t saved;
+	uint64_t saved_bytes;
+	bool may_have_shrunk;
+	bool reclaiming;
 	sqlite3_stmt *rows;
 	struct rbuf piece;
 	bool at_end;
@@ -44,17 +52,18 @@ static ssize_t write_snapshot(void *cookie, const char *data, size_t len)
 	struct gsock_replica *g = cookie;
 	struct rbuf rest = rbuf_of(data, len);
 
+	/* The program need not see an error, from which the replica may recover. */
 	if (g->error)
-		return 0;
+		return len;
 
 	/* Even a write of no bytes inserts a row. */
 	do {
 		g->piece = get_bytes(&rest, MIN(rest.len, PIECE));
 		g->error =
 			db_step(&g->rsm->db, g->rows, "nb", g->saved, g->piece);
-		if (g->error)
-			return 0;
-	} while (rest.len);
+	} while (rest.len && !g->error);
+
+	g->saved_bytes += len;
 	return len;
 }
 
@@ -87,6 +96,7 @@ static ssize_t read_snapshot(void *cookie, char *data, size_t len)
 
 	len = MIN(len, g->piece.len);
 	memcpy(data, get_bytes(&g->piece, len).data, len);
+	g->saved_bytes += len;
 	return len;
 }
 
@@ -95,6 +105,7 @@ static int prepare_stream(struct gsock_replica *g, const char *sql)
 {
 	g->piece = rbuf_of(NULL, 0);
 	g->at_end = false;
+	g->saved_bytes = 0;
 	g->error = 0;
 	return db_prepare(&g->rsm->db, sql, &g->rows);
 }
@@ -125,6 +136,7 @@ static int save_snapshot(struct gsock_replica *g)
 	int err;
 
 	g->saved = rsm_index(g->rsm);
+	g->may_have_shrunk = false;
 	err = db_exec(&g->rsm->db, "DELETE FROM snapshot", "");
 	if (err)
 		return err;
@@ -156,8 +168,22 @@ static int apply(void *arg, uint64_t index, bool submitted, struct rbuf command,
 {
 	struct gsock_replica *g = arg;
 	const void *data = NULL;
+	uint64_t growth = MAX(command.len, 1);
 	size_t len = 0;
 	int err;
+
+	/* Only reclaim() submits a command, and the program gets none of them. */
+	if (submitted) {
+		g->reclaiming = false;
+		return save_snapshot(g);
+	}
+
+	if (g->ops.growth)
+		growth = g->ops.growth(g->arg, command.data, command.len);
+	if (!rsm_admit(g->rsm, growth))
+		return 0;
+	if (!growth)
+		g->may_have_shrunk = true;
 
 	err = g->ops.apply(g->arg, index, command.data, command.len, &data,
 			   &len);
@@ -279,6 +305,8 @@ static int load(void *arg, sqlite3 *sql)
 	err = load_snapshot(g);
 	if (err < 0)
 		return err;
+
+	g->may_have_shrunk = g->saved < rsm_index(g->rsm);
 	return replay(g);
 }
 
@@ -319,8 +347,60 @@ static void changed(void *arg, int error)
 {
 	struct gsock_replica *g = arg;
 
+	/* What was submitted may have been lost with the term. */
+	g->reclaiming = false;
+
 	if (g->ops.changed)
 		g->ops.changed(g->arg, error);
+}
+
+static int migrate(void *arg, sqlite3 *sql, unsigned int version)
+{
+	struct gsock_replica *g = arg;
+	uint64_t has_state;
+	int err;
+
+	/* The table is empty before a transfer, which brings a state of its own. */
+	err = db_num(&g->rsm->db, &has_state, "SELECT 1 FROM snapshot", "");
+	if (err || !has_state)
+		return err;
+
+	if (g->ops.migrate) {
+		err = g->ops.migrate(g->arg, version);
+		if (err < 0)
+			return err;
+	}
+
+	/* With this snapshot, no command is ever replayed under another version. */
+	return save_snapshot(g);
+}
+
+static unsigned int oldest_request(void *arg, unsigned int version)
+{
+	struct gsock_replica *g = arg;
+
+	return g->ops.oldest_client ? g->ops.oldest_client(g->arg, version) : 1;
+}
+
+static void usage(void *arg, struct rsm_usage *usage)
+{
+	struct gsock_replica *g = arg;
+
+	if (g->ops.state_size)
+		usage->live = g->ops.state_size(g->arg);
+
+	/* The log can be compacted only if a new snapshot fits into the WAL. */
+	usage->cleanup = MAX(usage->live, g->saved_bytes);
+	usage->cleanup += usage->cleanup / 8;
+}
+
+/* What the program has deleted stays on the disk until the next snapshot. */
+static void reclaim(void *arg)
+{
+	struct gsock_replica *g = arg;
+
+	if (g->may_have_shrunk && !g->reclaiming)
+		g->reclaiming = !rsm_submit(g->rsm, "", 0);
 }
 
 static const struct rsm_ops program_ops = {
@@ -333,6 +413,10 @@ static const struct rsm_ops program_ops = {
 	.durable = durable,
 	.compact = compact,
 	.changed = changed,
+	.migrate = migrate,
+	.oldest_request = oldest_request,
+	.usage = usage,
+	.reclaim = reclaim,
 };
 
 int gsock_replica_new(struct gsock_loop *loop,
@@ -345,6 +429,7 @@ int gsock_replica_new(struct gsock_loop *loop,
 	struct gsock_replica *g;
 	int err;
 
+	*replica = NULL;
 	err = kit_copy_sized(loop, "gsock_replica_config", &config,
 			     sizeof(config), given_config);
 	if (err)
@@ -357,19 +442,31 @@ int gsock_replica_new(struct gsock_loop *loop,
 		return kit_fail(loop, -EINVAL,
 				"a replica needs apply, save and load");
 
+	ops.version = ops.version ?: 1;
+	ops.min_version = ops.min_version ?: 1;
+	if (ops.min_version > ops.version ||
+	    ops.version > GSOCK_STORE_VERSION_MAX)
+		return kit_fail(loop, -EINVAL,
+				"the version must be from min_version to %d",
+				GSOCK_STORE_VERSION_MAX);
+
 	g = malloc(sizeof(*g));
 	if (!g)
 		return kit_fail(loop, -ENOMEM, "out of memory");
-	*g = (struct gsock_replica){ .ops = ops, .arg = arg };
-
-	err = rsm_new(loop, &config, &program_ops, g, &g->rsm);
-	if (err) {
-		free(g);
-		return err;
-	}
+	*g = (struct gsock_replica){ .machine = program_ops,
+				     .ops = ops,
+				     .arg = arg };
+	g->machine.version = ops.version;
+	g->machine.min_version = ops.min_version;
+	g->machine.unmeasured = !ops.state_size;
 
 	*replica = g;
-	return 0;
+	err = rsm_new(loop, &config, &g->machine, g, &g->rsm);
+	if (err) {
+		free(g);
+		*replica = NULL;
+	}
+	return err;
 }
 
 void gsock_replica_free(struct gsock_replica *g)
@@ -401,6 +498,11 @@ void gsock_replica_close(struct gsock_replica *g)
 	if (g)
 		save_before_close(g);
 	gsock_replica_free(g);
+}
+
+uint32_t gsock_replica_version(const struct gsock_replica *g)
+{
+	return rsm_version(g->rsm);
 }
 
 const char *gsock_replica_errmsg(struct gsock_replica *g)

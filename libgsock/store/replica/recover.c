@@ -46,8 +46,13 @@ static void start_absence_timer(struct rsm *r)
 static int send_vote(struct rsm *r, uint64_t term)
 {
 	struct wbuf b = {};
+	int err;
 
-	put_num(&b, STORE_VOTE, 1);
+	err = volume_measure(r);
+	if (err)
+		return err;
+
+	rsm_message(r, &b, STORE_VOTE);
 	put_num(&b, r->view.epoch, 8);
 	put_num(&b, r->view.seq, 8);
 	put_num(&b, kit_random(r->loop), 8);
@@ -293,6 +298,7 @@ static int promise(struct rsm *r)
 static int begin_term(struct rsm *r, uint64_t term, const struct roster *roster)
 {
 	struct entry entry = { .term = term, .kind = ENTRY_ROSTER };
+	bool founding = !r->disk.term;
 	struct wbuf b = {};
 	int err;
 
@@ -309,7 +315,13 @@ static int begin_term(struct rsm *r, uint64_t term, const struct roster *roster)
 	err = log_begin(r);
 	if (err)
 		goto out;
+	err = founding ? version_found(r) : 0;
+	if (err)
+		goto out;
 	err = log_append(r, &entry);
+	if (err)
+		goto out;
+	err = space_begin_term(r);
 	if (err)
 		goto out;
 	err = log_commit(r);

@@ -46,6 +46,25 @@
 /* A term is a counter, shifted by this many bits, plus a random number. */
 #define TERM_COUNTER_SHIFT 32
 
+/* The bounds of struct room. A store that has logged none has the upper ones. */
+#define CAPACITY_MAX (UINT64_C(1) << 50)
+#define LOG_LIMIT_MAX (512 << 20)
+#define LOG_LIMIT_MIN (32 << 10)
+/* One compaction deletes about so many bytes of the log, at most. */
+#define LOG_STEP_BYTES (16 << 20)
+/* While the log has room, it keeps the entries of so many ticks. */
+#define PAST_TICKS 10
+
+/**
+ * struct room - what a disk can take besides its reserve, or what a majority can, in bytes
+ * @capacity: the greatest size of the state, as in struct rsm_usage
+ * @log: the greatest size of the log
+ */
+struct room {
+	uint64_t capacity;
+	uint64_t log;
+};
+
 /**
  * struct roster - the disks that count for a majority, and the replicas that have them
  * @size: the number of names
@@ -72,6 +91,9 @@ struct roster {
  * @index: the index of the last entry
  * @durable: the entries up to this index are on the disks of a majority
  * @roster_index: the index of the last ENTRY_ROSTER
+ * @version: the version of the store after the last entry, and so of the tables
+ * @quota: the operator's limit for the size of the state, or 0
+ * @room: that of the last ENTRY_ROOM
  * @copied: the files are a copy, and have not taken part in a term since. This only
  *	tells the operator why @disk_id is new.
  * @roster: the roster of that entry; without an entry, the founders that the operator
@@ -86,6 +108,9 @@ struct disk {
 	uint64_t index;
 	uint64_t durable;
 	uint64_t roster_index;
+	struct store_version version;
+	uint64_t quota;
+	struct room room;
 	bool copied;
 	struct roster roster;
 };
@@ -109,6 +134,9 @@ enum entry_kind {
 	ENTRY_SUBMITTED, /* a command of rsm_submit() */
 	ENTRY_ROSTER, /* a roster; also the first entry of each term */
 	ENTRY_COMPACT, /* the index of the first entry to keep */
+	ENTRY_VERSION, /* the new version of the store */
+	ENTRY_QUOTA, /* the new quota */
+	ENTRY_ROOM, /* what the disks of a majority can take */
 };
 
 /* A log entry. @client and @seq identify an ENTRY_CALL. */
@@ -131,6 +159,8 @@ struct entry {
  * @hello: it has sent a VOTE in this view
  * @vote: the term that it has promised in this view, or 0
  * @disk: the disk in its last VOTE
+ * @newest: the newest version that it supports, or 0 until it has sent a message
+ * @room: what its disk can take, as of its last message
  */
 struct peer {
 	struct kit_addr addr;
@@ -142,14 +172,85 @@ struct peer {
 	bool hello;
 	uint64_t vote;
 	struct disk disk;
+	struct store_version newest;
+	struct room room;
 };
 
 /* A client's request, which is valid while the message is. */
 struct request {
 	struct kit_addr from;
 	uint32_t query;
+	struct store_version version;
 	unsigned int flags;
 	struct rbuf data;
+};
+
+/* Why a request is not executed; @reason is 0 or an enum store_rejection. */
+struct rejection {
+	unsigned int reason;
+	uint64_t number;
+};
+
+/**
+ * struct space - what a replica remembers about the limits of its store
+ * @proposed: an ENTRY_ROOM was proposed since the last tick
+ * @reclaimed: likewise, the state machine was asked to make room
+ * @history_blocks: a call waits for the compaction of the history
+ * @was_full: the last line in the log has said that the store is full
+ * @refused: the growth of the last call that did not fit, until one does
+ * @quota_index: the last ENTRY_QUOTA is at or before this index
+ * @ticks: counts the ticks of service
+ * @past: the last index at each of the recent ones
+ */
+struct space {
+	bool proposed;
+	bool reclaimed;
+	bool history_blocks;
+	bool was_full;
+	uint64_t refused;
+	uint64_t quota_index;
+	unsigned int ticks;
+	uint64_t past[PAST_TICKS];
+};
+
+/**
+ * struct volume - this replica's use of its file system; all sizes are in bytes
+ * @measured: the last index when the following fields were set
+ * @fs: the file system
+ * @used: the pages of the database that are in use
+ * @unused: its free pages
+ * @state_bytes: @used, without the log
+ * @reserve: the size that the reserve file should have
+ * @reserved: the size that it has
+ * @shortage: what the replica lacks for its whole reserve
+ * @room: what it reports
+ * @wal_limit: the size of the write-ahead log that causes a checkpoint
+ * @was_low: a line in the log has reported the shortage
+ * @ticked: the last index at the last tick
+ * @vacuum_pays: enough pages were free at that tick
+ * @vacuum: starts the next step of the vacuum
+ * @must_truncate: the vacuum has ended, but the file has not shrunk yet
+ * @failures: commits that have recently failed for lack of space
+ * @good_ticks: ticks of service since the last of them
+ */
+struct volume {
+	uint64_t measured;
+	struct db_file_system fs;
+	uint64_t used;
+	uint64_t unused;
+	uint64_t state_bytes;
+	uint64_t reserve;
+	uint64_t reserved;
+	uint64_t shortage;
+	struct room room;
+	uint64_t wal_limit;
+	bool was_low;
+	uint64_t ticked;
+	bool vacuum_pays;
+	struct kit_timer vacuum;
+	bool must_truncate;
+	unsigned int failures;
+	unsigned int good_ticks;
 };
 
 enum phase {
@@ -188,6 +289,7 @@ struct rsm {
 	uint64_t saved_durable; /* disk.durable, as last written */
 	uint64_t first; /* the index of the oldest entry */
 	uint64_t log_bytes; /* in the commands and results of the log */
+	uint64_t batch_bytes; /* likewise, in the open transaction */
 	bool batch; /* a transaction is open, and replies wait for it */
 	struct wbuf result; /* of the last command or request */
 	struct rbuf changes; /* from rsm_keep() */
@@ -231,6 +333,14 @@ struct rsm {
 	LIST_HEAD(, poll) polls; /* wait for a result */
 	size_t poll_bytes; /* the cost of @polls */
 
+	/* version.c, space.c and volume.c */
+	unsigned int ntables; /* of ops->tables, so many exist in this version */
+	bool upgrading; /* an ENTRY_VERSION was proposed since the last tick */
+	bool admitting; /* the entry that is being applied may be rejected */
+	struct rejection rejection; /* of the request that is being executed */
+	struct space space;
+	struct volume volume;
+
 	/* donate.c and install.c */
 	LIST_HEAD(, donation) donations;
 	struct install *install; /* the transfer to this replica, or NULL */
@@ -265,6 +375,8 @@ static inline bool disk_roster_is_durable(const struct disk *disk)
 void rsm_check(struct rsm *r, int err);
 /* Unless @err is set, commit, reply and acknowledge. This ends every event. */
 void rsm_settle(struct rsm *r, int err);
+/* Begin a message of @type for the other replicas. */
+void rsm_message(const struct rsm *r, struct wbuf *b, enum store_message type);
 /* Multicast @msg in safe order, and free it. */
 int rsm_multicast(struct rsm *r, struct wbuf *msg);
 /* Ask all replicas to log an entry. */
@@ -335,6 +447,12 @@ int log_callback(struct rsm *r, int err);
 int log_open(struct rsm *r, const char *dir);
 /* Read @r->disk, and have the state machine load its tables, in a transaction. */
 int log_load(struct rsm *r);
+/* Undo the open transaction, if there is one, on the disk and in memory. */
+int log_roll_back(struct rsm *r);
+/* Replace all tables by the empty ones of the oldest version, in the open transaction. */
+int log_recreate_tables(struct rsm *r);
+/* Stop at an entry of @kind that this build cannot apply. This always returns an error. */
+int log_fail_unknown(struct rsm *r, uint64_t kind);
 /* Begin and commit the batch. */
 int log_begin(struct rsm *r);
 int log_commit(struct rsm *r);
@@ -342,7 +460,7 @@ int log_commit(struct rsm *r);
 int log_stamp(struct rsm *r, bool sync);
 /* Write @r->disk, in the open transaction. */
 int log_save(struct rsm *r);
-/* Log and apply @entry in the open transaction, and set @r->result. */
+/* Log and apply @entry in the open transaction; set @r->result or @r->rejection. */
 int log_append(struct rsm *r, const struct entry *entry);
 /* Get the term of the entry at @index, or 0 if the log has none. */
 int log_term(struct rsm *r, uint64_t index, uint64_t *term);
@@ -403,6 +521,78 @@ int calls_poll(struct rsm *r);
 /* Age the held polls by a tick, or with @all, end them. */
 void calls_expire(struct rsm *r, bool all);
 
+/* ---- version.c ---- */
+
+/* Return the oldest and the newest version that this build supports. */
+struct store_version version_oldest(const struct rsm *r);
+struct store_version version_newest(const struct rsm *r);
+/* Fail with -EPROTONOSUPPORT unless this build supports the @version that @what has. */
+int version_check(struct rsm *r, const char *what,
+		  struct store_version version);
+/* Likewise for the database, after db_examine(). A failure leaves it unchanged. */
+int version_check_database(struct rsm *r);
+/*
+ * Another member has a disk of @store with @version. Fail if this replica cannot be a part
+ * of that store. Otherwise set *@readable if it can decode that member's message.
+ */
+int version_check_peer(struct rsm *r, uint64_t store,
+		       struct store_version version, bool *readable);
+/* Return whether the store serves a request of @version. If not, set @r->rejection. */
+bool version_admits(struct rsm *r, unsigned int type,
+		    struct store_version version);
+/* Set @r->ntables. */
+int version_count_tables(struct rsm *r);
+/* Give the tables, which must be empty, the version @target. */
+int version_convert(struct rsm *r, struct store_version target);
+/* Apply an ENTRY_VERSION. */
+int version_apply(struct rsm *r, struct rbuf data);
+/* In the open transaction, give a new store the newest version that all members support. */
+int version_found(struct rsm *r);
+/* Propose a higher version, if the time has come. */
+int version_propose(struct rsm *r);
+
+/* ---- space.c ---- */
+
+void room_put(struct wbuf *b, const struct room *room);
+void room_get(struct rbuf *b, struct room *room);
+struct rsm_usage space_usage(const struct rsm *r);
+/* Return the size of the log, and what the quota leaves of a @limit for it. */
+uint64_t space_log_size(const struct rsm *r);
+uint64_t space_log_limit(const struct rsm *r, uint64_t limit);
+/* Return whether writes that grow the store fail. */
+bool space_is_full(const struct rsm *r);
+/* Return whether a majority of the disks has room for a second copy of the state. */
+bool space_suffices_for_copy(const struct rsm *r);
+/* Return whether the log has room for a call of @len bytes. If not, set @r->rejection. */
+bool space_admits_entry(struct rsm *r, size_t len);
+int space_apply_room(struct rsm *r, struct rbuf data);
+int space_apply_quota(struct rsm *r, struct rbuf data);
+/* After the first entry of a term, log the room that the hellos have reported. */
+int space_begin_term(struct rsm *r);
+/* After ACKs, propose new limits, and have the history compacted if it is in the way. */
+int space_settle(struct rsm *r);
+/* Get the index, up to @limit, at which the log should begin because of its size. */
+int space_log_start(struct rsm *r, uint64_t limit, uint64_t *first);
+/* Write why the store is full and the remedy, or "", to @text. */
+void space_explain(const struct rsm *r, char text[REASON_MAX]);
+void space_tick(struct rsm *r);
+
+/* ---- volume.c ---- */
+
+/* Refill the reserve file, and update @r->volume. */
+int volume_measure(struct rsm *r);
+/* Until the next commit, writes make the state grow, and get little of the reserve file. */
+void volume_protect_reserve(struct rsm *r);
+/* After a commit, report if it has needed the reserve file. */
+int volume_settle(struct rsm *r);
+/* Measure, and start the vacuum if that pays. */
+int volume_tick(struct rsm *r);
+void volume_timer(struct kit_timer *timer);
+/* Undo a transaction that did not fit. Set *@pause_ms to the time until the next try. */
+int volume_recover(struct rsm *r, unsigned int *pause_ms);
+/* Close the database, and refill the reserve file. */
+void volume_close(struct rsm *r);
+
 /* ---- donate.c and install.c ---- */
 
 /* The types of the values in a row are those of SQLite. A frame has at most this size. */
@@ -418,6 +608,8 @@ static inline const char *rsm_table(const struct rsm *r, unsigned int n)
 		return "log";
 	if (n == TABLE_TERMS)
 		return "terms";
+	if (n - TABLE_STATE_MACHINE >= r->ntables)
+		return NULL;
 	return r->ops->tables[n - TABLE_STATE_MACHINE];
 }
 

@@ -49,6 +49,7 @@ static void disconnect(struct rsm *r)
 	kit_timer_stop(r->loop, &r->tick);
 	kit_timer_stop(r->loop, &r->absence);
 	kit_timer_stop(r->loop, &r->ack_delay);
+	kit_timer_stop(r->loop, &r->volume.vacuum);
 }
 
 static enum role current_role(const struct rsm *r)
@@ -106,10 +107,28 @@ static int start_rejoin(struct rsm *r)
 	return 0;
 }
 
+/* The disk is full. Leave the group, undo the transaction, and try again later (S5). */
+static int wait_for_space(struct rsm *r)
+{
+	unsigned int pause_ms;
+	int err;
+
+	disconnect(r);
+	err = volume_recover(r, &pause_ms);
+	if (err)
+		return err;
+
+	kit_timer_start(r->loop, &r->rejoin, pause_ms);
+	report_changes(r);
+	return 0;
+}
+
 void rsm_check(struct rsm *r, int err)
 {
 	if (err == REJOIN)
 		err = start_rejoin(r);
+	if (err == -ENOSPC && r->db.full)
+		err = wait_for_space(r);
 	if (err)
 		stop(r, err);
 }
@@ -141,6 +160,16 @@ void rsm_settle(struct rsm *r, int err)
 		report_changes(r);
 }
 
+/* No version may change the fields before the room (U3). */
+void rsm_message(const struct rsm *r, struct wbuf *b, enum store_message type)
+{
+	put_num(b, type, 1);
+	put_num(b, r->disk.id, 8);
+	put_num(b, store_version_number(r->disk.version), 4);
+	put_num(b, store_version_number(version_newest(r)), 4);
+	room_put(b, &r->volume.room);
+}
+
 int rsm_multicast(struct rsm *r, struct wbuf *msg)
 {
 	const struct kit_dest dest = { .order = GROUP_ORDER_SAFE };
@@ -159,7 +188,7 @@ int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,
 {
 	struct wbuf b = {};
 
-	put_num(&b, STORE_PROPOSE, 1);
+	rsm_message(r, &b, STORE_PROPOSE);
 	put_num(&b, kind, 1);
 	put_num(&b, r->disk.term, 8);
 	put_num(&b, r->disk.roster_index, 8);
@@ -192,7 +221,7 @@ static int take_proposal(struct rsm *r, struct rbuf b)
 	term = get_num(&b, 8);
 	roster_index = get_num(&b, 8);
 	entry.data = b;
-	if (b.failed || entry.kind == ENTRY_CALL || entry.kind > ENTRY_COMPACT)
+	if (b.failed || entry.kind == ENTRY_CALL)
 		return 0;
 
 	if (r->phase != SERVING || term != r->disk.term)
@@ -221,6 +250,41 @@ static struct peer *find_peer(struct rsm *r, struct kit_addr addr)
 	return NULL;
 }
 
+/* Handle a message of the replica @p. @b is what follows its first byte, @type. */
+static int take_message(struct rsm *r, struct peer *p, unsigned int type,
+			struct rbuf b)
+{
+	uint64_t store = get_num(&b, 8);
+	struct store_version version = store_version_of(get_num(&b, 4));
+	struct store_version newest = store_version_of(get_num(&b, 4));
+	struct room room;
+	bool readable;
+	int err;
+
+	if (b.failed)
+		return 0;
+	err = version_check_peer(r, store, version, &readable);
+	if (err || !readable)
+		return err;
+
+	room_get(&b, &room);
+	if (b.failed)
+		return 0;
+	p->newest = newest;
+	p->room = room;
+
+	switch (type) {
+	case STORE_ACK:
+		return ack_receive(r, p, b);
+	case STORE_VOTE:
+		return recover_vote(r, p, b);
+	case STORE_PROPOSE:
+		return take_proposal(r, b);
+	default:
+		return 0;
+	}
+}
+
 static void on_message(void *arg, const struct kit_msg *msg)
 {
 	struct rbuf b = rbuf_of(msg->data, msg->len);
@@ -240,12 +304,7 @@ static void on_message(void *arg, const struct kit_msg *msg)
 		return;
 
 	r->dirty = true;
-	if (type == STORE_ACK)
-		rsm_check(r, ack_receive(r, p, b));
-	else if (type == STORE_VOTE)
-		rsm_check(r, recover_vote(r, p, b));
-	else if (type == STORE_PROPOSE)
-		rsm_check(r, take_proposal(r, b));
+	rsm_check(r, take_message(r, p, type, b));
 }
 
 /*
@@ -478,12 +537,17 @@ static void rejoin_timer(struct kit_timer *timer)
 static void tick_timer(struct kit_timer *timer)
 {
 	struct rsm *r = container_of(timer, struct rsm, tick);
+	int err;
 
 	r->dirty = true;
 	calls_expire(r, false);
 	install_tick(r);
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
-	rsm_settle(r, ack_tick(r));
+
+	err = volume_tick(r);
+	if (!err)
+		err = ack_tick(r);
+	rsm_settle(r, err);
 }
 
 /* ---- the interface ---- */
@@ -536,6 +600,7 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	r->tick.fn = tick_timer;
 	r->absence.fn = recover_timer;
 	r->ack_delay.fn = ack_timer;
+	r->volume.vacuum.fn = volume_timer;
 
 	err = configure(r, config);
 	if (err)
@@ -567,7 +632,7 @@ void rsm_free(struct rsm *r)
 
 	for (i = 0; i < SQL_COUNT; i++)
 		sqlite3_finalize(r->sql[i]);
-	db_close(&r->db);
+	volume_close(r);
 	db_stamp_close(r->stamp_fd);
 
 	free(r->result.data);

@@ -16,7 +16,20 @@ struct rsm;
 #define RSM_MEMO_WORDS 4
 
 /**
- * struct rsm_ops - a state machine; @poll, @durable and @compact are optional
+ * struct rsm_usage - the size of a state in bytes, roughly as it is on the disk
+ * @live: what only a client can delete. It must be the same on all replicas.
+ * @history: what @reclaim of struct rsm_ops frees. Likewise.
+ * @cleanup: what the disk must have free so that all of the state can be deleted
+ */
+struct rsm_usage {
+	uint64_t live;
+	uint64_t history;
+	uint64_t cleanup;
+};
+
+/**
+ * struct rsm_ops - a state machine; @poll, @durable, @compact and those from @migrate on
+ *	are optional
  * @type: up to 8 characters, such as "kv"; recorded in the database and the group
  * @schema: SQL that creates the tables. The names "replica", "log" and "terms" are taken.
  * @tables: the tables, null-terminated. A full transfer copies the declared columns of
@@ -35,6 +48,16 @@ struct rsm;
  *	that belongs to them. All replicas do this at the same point of the log.
  * @changed: rsm_serving(), rsm_senior() or rsm_errmsg() has changed. If @error is not 0,
  *	the replica has stopped for good, and gsock_loop_error() has the cause.
+ * @version: the newest version that this build supports
+ * @min_version: the oldest, from 1 on, which is that of @schema. All callbacks must behave
+ *	exactly as a build whose newest version is rsm_version() would.
+ * @migrate: converts the tables, which may be empty, from @version - 1 to @version.
+ *	@load follows. A table that it creates goes to the end of @tables.
+ * @oldest_request: returns the oldest version of a request that a store of @version serves
+ * @usage: measures the state, in constant time
+ * @unmeasured: @usage does not know the live size, so a quota would have no effect
+ * @reclaim: the store is short of space: use rsm_submit() to drop the history. Only the
+ *	senior replica gets this call, again and again.
  *
  * A result is initially empty, and may have GSOCK_CALL_MAX bytes. An invalid request
  * gets a result. A negative errno stops this replica; if a call of SQLite has failed,
@@ -54,6 +77,13 @@ struct rsm_ops {
 	void (*durable)(void *arg, uint64_t index);
 	int (*compact)(void *arg, uint64_t index);
 	void (*changed)(void *arg, int error);
+	uint16_t version;
+	uint16_t min_version;
+	int (*migrate)(void *arg, sqlite3 *db, unsigned int version);
+	unsigned int (*oldest_request)(void *arg, unsigned int version);
+	void (*usage)(void *arg, struct rsm_usage *usage);
+	bool unmeasured;
+	void (*reclaim)(void *arg);
 };
 
 /*
@@ -81,6 +111,14 @@ uint64_t rsm_first(const struct rsm *rsm);
 uint64_t rsm_durable(const struct rsm *rsm);
 /* Return the id of the store; see struct gsock_result. */
 uint64_t rsm_store(const struct rsm *rsm);
+/* Return the version of the state machine at the last entry that was applied. */
+unsigned int rsm_version(const struct rsm *rsm);
+/*
+ * During @ops->apply, before anything has changed: ask whether the command may add @growth
+ * bytes to the state. If not, @ops->apply must return 0 at once. The command is then not
+ * logged, and its client waits or gets -ENOSPC.
+ */
+bool rsm_admit(struct rsm *rsm, uint64_t growth);
 /* Return the size of the last state transfer to this replica, in bytes. */
 uint64_t rsm_received(const struct rsm *rsm);
 /*

@@ -16,6 +16,7 @@
  * replica, the oldest voter that is alive, sends a large result.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <sys/param.h>
 #include "client/client.h"
@@ -55,6 +56,7 @@ struct reply {
  * @arg: its argument
  * @deadline: on the clock of kit_now(), or NO_DEADLINE
  * @type: enum store_message
+ * @version: of the request
  * @flags: STORE_RETRY and STORE_BRIEF
  * @seq: the number of the call
  * @store: the id of the store to which @since refers
@@ -77,6 +79,7 @@ struct call {
 	void *arg;
 	uint64_t deadline;
 	unsigned int type;
+	struct store_version version;
 	unsigned int flags;
 	uint64_t seq;
 	uint64_t store;
@@ -95,7 +98,9 @@ struct call {
 /**
  * struct gsock_client - a client
  * @loop: the loop
+ * @name: the name of the store
  * @group: the store's group
+ * @version: of the calls that start from now on
  * @sock: the socket, or NULL
  * @id: random; with call.seq, it identifies a call
  * @seq: the number of the last call
@@ -110,7 +115,9 @@ struct call {
  */
 struct gsock_client {
 	struct gsock_loop *loop;
+	char name[GROUP_NAME_MAX + 1];
 	struct store_group group;
+	struct store_version version;
 	struct kit_sock *sock;
 	uint64_t id;
 	uint64_t seq;
@@ -159,6 +166,21 @@ int kit_store_group(struct gsock_loop *loop, const char *store,
 	if (type)
 		snprintf(group->type, sizeof(group->type), "store1:%s", type);
 	return 0;
+}
+
+void kit_explain_full(char *text, size_t size, const char *store,
+		      enum store_rejection reason, uint64_t quota)
+{
+	if (reason == STORE_OVER_QUOTA)
+		snprintf(text, size,
+			 "store %s is full: delete data, or raise its quota of "
+			 "%" PRIu64 " bytes with 'gsock store quota %s SIZE'",
+			 store, quota, store);
+	else
+		snprintf(text, size,
+			 "store %s is full: delete data, or free some space on "
+			 "the disks that 'gsock store status %s' names",
+			 store, store);
 }
 
 /* Return whether @call is complete only with the replies of a majority. */
@@ -262,6 +284,56 @@ static void retry_later(struct call *call)
 {
 	wake_in(call, PAUSE_MS * MIN(call->attempts, PAUSE_STEPS_MAX));
 	call->attempts++;
+}
+
+/* Say that a request of @own version is too new or too old for the version @limit. */
+static void explain_version(struct gsock_client *c, unsigned int reason,
+			    struct store_version own,
+			    struct store_version limit)
+{
+	if (reason == STORE_TOO_NEW)
+		snprintf(c->wait_reason, sizeof(c->wait_reason),
+			 "the request needs version %u.%u, but store %s has "
+			 "version %u.%u: upgrade all its replicas",
+			 own.format, own.machine, c->name, limit.format,
+			 limit.machine);
+	else
+		snprintf(c->wait_reason, sizeof(c->wait_reason),
+			 "the request has version %u.%u, but store %s needs at "
+			 "least %u.%u: upgrade this program",
+			 own.format, own.machine, c->name, limit.format,
+			 limit.machine);
+}
+
+/* The store has rejected @call for the reason in its result. Repeat it, or end it. */
+static void end_rejected(struct call *call)
+{
+	struct rbuf b = rbuf_of(call->result.data, call->result.len);
+	unsigned int reason = get_num(&b, 1);
+	uint64_t number = get_num(&b, 8);
+	struct gsock_client *c = call->client;
+
+	/* The replicas have searched their logs, so no attempt was executed (S3). */
+	abandon_attempt(call);
+	call->flags &= ~STORE_RETRY;
+
+	switch (reason) {
+	case STORE_BUSY:
+		set_wait_reason(c, "the store is compacting to make room");
+		retry_later(call);
+		break;
+	case STORE_OVER_QUOTA:
+	case STORE_DISK_FULL:
+		kit_explain_full(c->wait_reason, sizeof(c->wait_reason),
+				 c->name, reason, number);
+		give_up(call, -ENOSPC, c->wait_reason);
+		break;
+	default:
+		explain_version(c, reason, call->version,
+				store_version_of(number));
+		give_up(call, -EPROTONOSUPPORT, c->wait_reason);
+		break;
+	}
 }
 
 /* ---- replies ---- */
@@ -380,6 +452,7 @@ static int take_reply(struct call *call, const struct kit_msg *msg)
 	case STORE_OK:
 	case STORE_OMITTED:
 	case STORE_TOO_BIG:
+	case STORE_REJECTED:
 		return count_vote(call, status, &reply, b);
 	case STORE_EXPIRED:
 		return kit_fail(
@@ -428,7 +501,9 @@ static void client_reply(void *arg, const struct kit_msg *msg)
 		call->query = 0;
 	}
 
-	if (ret > 0) {
+	if (ret > 0 && *(const uint8_t *)msg->data == STORE_REJECTED) {
+		end_rejected(call);
+	} else if (ret > 0) {
 		*c->wait_reason = 0;
 		finish(call, 0);
 	} else if (ret < 0) {
@@ -504,6 +579,7 @@ static void put_head(struct call *call)
 
 	call->request.len = 0;
 	put_num(&call->request, call->type, 1);
+	put_num(&call->request, store_version_number(call->version), 4);
 	put_num(&call->request, call->flags, 1);
 	put_num(&call->request, call->client->id, 8);
 	put_num(&call->request, call->seq, 8);
@@ -687,6 +763,7 @@ int gsock_call_start(struct gsock_client *c, const void *data, size_t len,
 		.arg = arg,
 		.deadline = NO_DEADLINE,
 		.type = type,
+		.version = c->version,
 		.seq = ++c->seq,
 	};
 	if (timeout_ms >= 0)
@@ -746,7 +823,9 @@ int kit_client_new(struct gsock_loop *loop, const char *name, const char *type,
 		return kit_fail(loop, -ENOMEM, "out of memory");
 	*c = (struct gsock_client){ .loop = loop,
 				    .group = group,
+				    .version = { STORE_PROTOCOL, 1 },
 				    .id = kit_random(loop) };
+	strcpy(c->name, name);
 	TAILQ_INIT(&c->calls);
 
 	*client = c;
@@ -766,6 +845,16 @@ void gsock_client_free(struct gsock_client *c)
 	cancel(c, true, NULL);
 	kit_close(c->sock);
 	free(c);
+}
+
+int gsock_client_set_version(struct gsock_client *c, uint32_t version)
+{
+	if (!version || version > GSOCK_STORE_VERSION_MAX)
+		return kit_fail(c->loop, -EINVAL, "a version is 1 to %d",
+				GSOCK_STORE_VERSION_MAX);
+
+	c->version.machine = version;
+	return 0;
 }
 
 const char *gsock_client_errmsg(struct gsock_client *c)

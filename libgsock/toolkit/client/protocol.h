@@ -11,6 +11,41 @@
 /* The size of a text in a reply, which may name each replica and its disk. */
 #define STORE_ERRMSG_MAX 1200
 
+/*
+ * The format in which this build writes its requests. It is the oldest that can express
+ * them, so that a new client works with a store that has not been upgraded.
+ */
+#define STORE_PROTOCOL 1
+
+/**
+ * struct store_version - the version of a store, a build or a request
+ * @format: of the replica's tables, log entries and messages, and of the requests
+ * @machine: of the state machine
+ */
+struct store_version {
+	uint16_t format;
+	uint16_t machine;
+};
+
+/* Return @version as the number of 4 bytes that stands for it in messages and tables. */
+static inline uint64_t store_version_number(struct store_version version)
+{
+	return (uint64_t)version.format << 16 | version.machine;
+}
+
+static inline struct store_version store_version_of(uint64_t number)
+{
+	return (struct store_version){ number >> 16, number };
+}
+
+/* Return whether neither part of @version exceeds that of @limit. */
+static inline bool store_version_within(struct store_version version,
+					struct store_version limit)
+{
+	return version.format <= limit.format &&
+	       version.machine <= limit.machine;
+}
+
 /* The first byte of a message. Only replicas send those from STORE_VOTE on. */
 enum store_message {
 	STORE_WRITE = 1,
@@ -28,6 +63,7 @@ enum store_message {
 enum {
 	STORE_RETRY = 1, /* an earlier attempt may have been executed */
 	STORE_BRIEF = 2, /* only the senior replica is to send a large result */
+	STORE_FLAGS = STORE_RETRY | STORE_BRIEF,
 };
 
 /* The first byte of a reply. Those from STORE_WAIT on come as declines. */
@@ -35,10 +71,23 @@ enum store_status {
 	STORE_OK,
 	STORE_OMITTED, /* like STORE_OK, but without the result */
 	STORE_TOO_BIG, /* executed, but the result does not fit */
+	STORE_REJECTED, /* a vote that no attempt was executed; see enum store_rejection */
 	STORE_EXPIRED, /* the log no longer tells whether the call was executed */
 	STORE_REFUSED, /* an operator's request is invalid; a text follows */
 	STORE_WAIT, /* not executed; a text follows */
 	STORE_UNCOUNTED, /* executed, but this reply is no vote */
+};
+
+/*
+ * The first byte of the result of STORE_REJECTED, before a number of 8 bytes. The client
+ * makes the text, since replicas of different builds must return the same bytes.
+ */
+enum store_rejection {
+	STORE_BUSY = 1, /* try again after a compaction */
+	STORE_OVER_QUOTA, /* the number is the quota */
+	STORE_DISK_FULL,
+	STORE_TOO_NEW, /* the number is the store's version */
+	STORE_TOO_OLD, /* the number is the oldest version of a request */
 };
 
 /* The first byte of an operator's request. A text with 0 or more names follows. */
@@ -48,6 +97,7 @@ enum store_admin {
 	STORE_REMOVE,
 	STORE_FORCE,
 	STORE_CREATE,
+	STORE_QUOTA, /* the text is a number of bytes, or 0 for no quota */
 	STORE_SUBMIT, /* a command follows, which each replica passes to rsm_submit() */
 };
 
@@ -64,5 +114,9 @@ struct store_group {
 /* Fill in @group. @type is rsm_ops.type, or NULL. Return 0, or fail with -EINVAL. */
 int kit_store_group(struct gsock_loop *loop, const char *store,
 		    const char *type, struct store_group *group);
+
+/* Write why @store is full, and the remedy, to @text of @size bytes. */
+void kit_explain_full(char *text, size_t size, const char *store,
+		      enum store_rejection reason, uint64_t quota);
 
 #endif /* KIT_CLIENT_PROTOCOL_H */

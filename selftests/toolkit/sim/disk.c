@@ -270,6 +270,21 @@ struct sqlite3 *sim_db_inspect(struct sim_node *node, const char *path)
 	return NULL;
 }
 
+size_t sim_file_size(struct sim_node *node, const char *path)
+{
+	const struct file *f = lookup(node->disk, path);
+
+	return f ? f->now.len : 0;
+}
+
+void sim_file_resize(struct sim_node *node, const char *path, size_t len)
+{
+	struct file *f = lookup(node->disk, path) ?: create(node->disk, path);
+
+	set_len(&f->now, len);
+	sync_file(f);
+}
+
 size_t sim_disk_used(const struct sim_node *node)
 {
 	size_t used = 0;

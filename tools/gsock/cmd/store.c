@@ -7,10 +7,12 @@
  * uninterrupted service. To force a store is to continue from one disk without
  * a majority.
  */
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <unistd.h>
 #include <gsock.h>
 #include "client/client.h"
@@ -27,6 +29,10 @@
 /* A replica that waits for less than this does not log the reason. */
 #define QUIET_MS 300
 #define TEXT_MAX STORE_ERRMSG_MAX
+/* Each unit of a size is 1024 times the one before. */
+#define SIZE_UNITS "KMGT"
+#define SIZE_TEXT_MAX 24
+#define QUOTA_MAX (UINT64_C(1) << 50)
 
 /* ---- serve ---- */
 
@@ -106,6 +112,7 @@ static int exit_status(int err)
 	case -EMEDIUMTYPE:
 	case -EUCLEAN:
 	case -ESTALE:
+	case -EPROTONOSUPPORT:
 		return EXIT_USAGE;
 	default:
 		return EXIT_REFUSED;
@@ -203,6 +210,18 @@ static struct json_object *decode_id(struct rbuf *b)
 	return json_object_new_string(id);
 }
 
+/* Return a version as a string such as "1.2", or as "" if it is unknown. */
+static struct json_object *decode_version(struct rbuf *b)
+{
+	struct store_version version = store_version_of(get_num(b, 4));
+	char text[16] = "";
+
+	if (version.format)
+		snprintf(text, sizeof(text), "%u.%u", version.format,
+			 version.machine);
+	return json_object_new_string(text);
+}
+
 static struct json_object *decode_replica(struct rbuf *b)
 {
 	struct json_object *replica = json_object_new_object();
@@ -213,6 +232,8 @@ static struct json_object *decode_replica(struct rbuf *b)
 	json_add_num(replica, "term", get_num(b, 4));
 	json_add_num(replica, "index", get_num(b, 8));
 	json_object_object_add(replica, "disk", decode_id(b));
+	json_object_object_add(replica, "version", decode_version(b));
+	json_add_num(replica, "capacity_bytes", get_num(b, 8));
 	return replica;
 }
 
@@ -226,6 +247,13 @@ static struct json_object *decode_status(struct rbuf b)
 	json_object_object_add(status, "id", decode_id(&b));
 	json_add_num(status, "term", get_num(&b, 4));
 	json_add_num(status, "index", get_num(&b, 8));
+	json_object_object_add(status, "version", decode_version(&b));
+	json_add_text(status, "full", get_text(&b, TEXT_MAX));
+	json_add_num(status, "data_bytes", get_num(&b, 8));
+	json_add_num(status, "history_bytes", get_num(&b, 8));
+	json_add_num(status, "log_bytes", get_num(&b, 8));
+	json_add_num(status, "quota_bytes", get_num(&b, 8));
+	json_add_num(status, "capacity_bytes", get_num(&b, 8));
 
 	json_object_object_add(status, "replicas", replicas);
 	while (b.len && !b.failed)
@@ -237,6 +265,23 @@ static struct json_object *decode_status(struct rbuf b)
 static const char *field(struct json_object *obj, const char *key)
 {
 	return json_object_get_string(json_object_object_get(obj, key));
+}
+
+static uint64_t number(struct json_object *obj, const char *key)
+{
+	return json_object_get_int64(json_object_object_get(obj, key));
+}
+
+/* Write @bytes with a binary unit, as parse_size() reads it, and return @text. */
+static const char *size_text(uint64_t bytes, char text[SIZE_TEXT_MAX])
+{
+	const char *unit = SIZE_UNITS;
+	double value = bytes / 1024.0;
+
+	for (; value >= 1024 && unit[1]; unit++)
+		value /= 1024;
+	snprintf(text, SIZE_TEXT_MAX, "%.1f%c", value, *unit);
+	return text;
 }
 
 /* A store serves unless its status gives a reason for waiting. */
@@ -261,11 +306,80 @@ static void print_absent(const char *store, struct json_object *list)
 	}
 }
 
+/* Name the replicas that support a newer version than the store has. */
+static void print_upgraded(struct json_object *status, struct json_object *list)
+{
+	const char *current = field(status, "version"), *version;
+	struct json_object *replica;
+	size_t i, upgraded = 0;
+
+	for (i = 0; i < json_object_array_length(list); i++) {
+		replica = json_object_array_get_idx(list, i);
+		version = field(replica, "version");
+		if (*version && strcmp(version, current))
+			printf("%s%s", upgraded++ ? ", " : "upgraded: ",
+			       field(replica, "name"));
+	}
+	if (upgraded)
+		printf("; the version rises, for good, once all replicas serve "
+		       "with a newer build and the disks have room\n");
+}
+
+/* Name the replicas whose disks cannot take the data and a tenth more. */
+static void print_low_disks(struct json_object *status,
+			    struct json_object *list)
+{
+	uint64_t data = number(status, "data_bytes");
+	bool disks_are_full = *field(status, "full") &&
+			      (!number(status, "quota_bytes") ||
+			       number(status, "quota_bytes") >
+				       number(status, "capacity_bytes"));
+	uint64_t enough = data + data / 10;
+	struct json_object *replica;
+	size_t i;
+
+	/* A store is also full if its last write was larger than that. */
+	if (disks_are_full)
+		enough = MAX(enough, 2 * number(status, "capacity_bytes"));
+
+	for (i = 0; i < json_object_array_length(list); i++) {
+		replica = json_object_array_get_idx(list, i);
+		if (*field(replica, "version") &&
+		    number(replica, "capacity_bytes") <= enough)
+			printf("%s is short of disk space: free some, or "
+			       "enlarge "
+			       "its file system\n",
+			       field(replica, "name"));
+	}
+}
+
+/* Print the version and the size of a store that serves, and what limits them. */
+static void print_limits(struct json_object *status, struct json_object *list)
+{
+	uint64_t quota = number(status, "quota_bytes");
+	char text[SIZE_TEXT_MAX];
+
+	printf("version %s", field(status, "version"));
+	printf(", data %s", size_text(number(status, "data_bytes"), text));
+	printf(", history %s",
+	       size_text(number(status, "history_bytes"), text));
+	printf(", log %s", size_text(number(status, "log_bytes"), text));
+	printf(", quota %s", quota ? size_text(quota, text) : "none");
+	printf(", capacity %s\n",
+	       size_text(number(status, "capacity_bytes"), text));
+
+	if (*field(status, "full"))
+		printf("%s\n", field(status, "full"));
+	print_low_disks(status, list);
+	print_upgraded(status, list);
+}
+
 static void add_replica_row(struct table *table, struct json_object *replica)
 {
 	/* The term is 0 if the disk is empty, or if the replica has not described it. */
 	bool has_log = strcmp(field(replica, "term"), "0") != 0;
 	bool is_spare = !strcmp(field(replica, "spare"), "true");
+	const char *version = field(replica, "version");
 	const char *disk = field(replica, "disk");
 
 	table_cell(table, "%s", field(replica, "name"));
@@ -274,12 +388,14 @@ static void add_replica_row(struct table *table, struct json_object *replica)
 	table_cell(table, "%s", has_log ? field(replica, "term") : "-");
 	table_cell(table, "%s", has_log ? field(replica, "index") : "-");
 	table_cell(table, "%s", strtoull(disk, NULL, 16) ? disk : "-");
+	table_cell(table, "%s", *version ? version : "-");
 }
 
 static void print_replicas(struct json_object *list)
 {
 	static const char *const titles[] = { "REPLICA", "ROLE",  "STATE",
-					      "TERM",	 "INDEX", "DISK" };
+					      "TERM",	 "INDEX", "DISK",
+					      "VERSION" };
 	size_t i, n = json_object_array_length(list);
 	struct table *table;
 
@@ -304,6 +420,7 @@ static void print_status(const char *store, struct json_object *status)
 		       field(status, "id"), field(status, "term"),
 		       field(status, "index"));
 		print_replicas(list);
+		print_limits(status, list);
 		print_absent(store, list);
 	} else {
 		printf("%s waits: %s\n", store, field(status, "why"));
@@ -453,6 +570,73 @@ static int store_force(struct cmd *cmd)
 	return change(cmd, STORE_FORCE);
 }
 
+/* Parse "none", or a number with an optional unit. Return false if @text is neither. */
+static bool parse_size(const char *text, uint64_t *bytes)
+{
+	const char *unit;
+	double value;
+	char *end;
+
+	*bytes = 0;
+	if (!strcmp(text, "none"))
+		return true;
+	if (!isdigit(*text))
+		return false;
+
+	value = strtod(text, &end);
+	unit = *end ? strchr(SIZE_UNITS, toupper(*end)) : NULL;
+	if (unit) {
+		value *= UINT64_C(1) << (10 * (unit - SIZE_UNITS + 1));
+		end++;
+	}
+	if (*end && strcasecmp(end, "B") && (!unit || strcasecmp(end, "iB")))
+		return false;
+	if (value < 1 || value > QUOTA_MAX)
+		return false;
+
+	*bytes = value;
+	return true;
+}
+
+static int store_quota(struct cmd *cmd)
+{
+	int timeout_ms = cmd_time(cmd, "timeout", CHANGE_TIMEOUT_MS);
+	struct gsock_client *client;
+	char text[SIZE_TEXT_MAX];
+	struct rbuf reply;
+	uint64_t quota;
+
+	if (!parse_size(cmd->argv[1], &quota))
+		return cmd_error(cmd, EXIT_USAGE,
+				 "'%s' is not a quota: write a size such as "
+				 "500M or 2G, or 'none'",
+				 cmd->argv[1]);
+
+	/* The request has the plain number as its text. */
+	snprintf(text, sizeof(text), "%" PRIu64, quota);
+	cmd->argv[1] = text;
+
+	if (kit_client_new(cmd->loop, cmd->argv[0], NULL, &client))
+		return cmd_failed(cmd);
+	if (request(cmd, client, STORE_QUOTA, timeout_ms, &reply))
+		return cmd_failed(cmd);
+	free((void *)reply.data);
+	gsock_client_free(client);
+
+	if (cmd->json) {
+		struct json_object *result = json_object_new_object();
+
+		json_add_num(result, "quota_bytes", quota);
+		json_show(result);
+	} else if (quota) {
+		printf("%s now has a quota of %s\n", cmd->argv[0],
+		       size_text(quota, text));
+	} else {
+		printf("%s now has no quota\n", cmd->argv[0]);
+	}
+	return EXIT_OK;
+}
+
 static const struct opt serve_opts[] = {
 	{ "name", 'n', "REPLICA", "the name of this replica (the host name)" },
 	{ "retain", 0, "N", "log entries to keep (100000)" },
@@ -488,6 +672,9 @@ static const struct verb verbs[] = {
 	  "Take the vote of a replica away.", 2, 2, request_opts },
 	{ "force", store_force, "STORE REPLICA",
 	  "Continue from one disk. This may lose acknowledged writes.", 2, 2,
+	  request_opts },
+	{ "quota", store_quota, "STORE SIZE",
+	  "Limit the size of the data, such as to 2G, or to 'none'.", 2, 2,
 	  request_opts },
 	{ "split", store_split, "STORE KEY...",
 	  "Give the keys from each KEY on to STORE/1, STORE/2 and so on.", 2,

@@ -1,0 +1,305 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * The replica and its file system: rules S2, S5 and S6 of toolkit.rst. Nothing here is
+ * replicated. The replica measures how much its disk can take, keeps the reserve file
+ * filled, returns free pages to the file system, and survives a write that does not fit.
+ *
+ * The reserve file has no contents. It holds blocks that no other program can take, and
+ * shrinks whenever a write of the database would fail otherwise (db/reserve.c).
+ */
+#include <inttypes.h>
+#include <sys/param.h>
+#include "replica/replica.h"
+
+/* The reserve file has this size, and as much again as the database has, up to a limit. */
+#define RESERVE_BASE (4 << 20)
+#define RESERVE_MAX (12 << 20)
+/* But it takes at most this fraction of the file system. */
+#define RESERVE_DIVISOR 8
+/* Its size is a multiple of this, so that it seldom changes. */
+#define RESERVE_UNIT (64 << 10)
+/* A quota makes the files as small as on a volume of so many times its size. */
+#define QUOTA_FACTOR 8
+#define VOLUME_MIN (2 << 20)
+/* The log takes at most this fraction of the space that the replica can get. */
+#define LOG_DIVISOR 16
+/*
+ * Of the space above the reserve, this fraction is promised to the state. A byte of state
+ * needs a second one in the reserve, and pages are not full.
+ */
+#define SPARE_DIVISOR 3
+/* One step of the vacuum returns at most so many bytes. A pause follows it. */
+#define VACUUM_STEP (1 << 20)
+#define VACUUM_PAUSE_MS 10
+/* Fewer free bytes than this stay in the database. */
+#define VACUUM_MIN (64 << 10)
+/* The pauses before the replica joins again, after the first and after later failures. */
+#define RETRY_FIRST_MS 20
+#define RETRY_STEP_MS 1000
+#define RETRY_MAX_MS 5000
+/* Failures are forgotten after so many ticks of service. */
+#define FORGIVE_TICKS 5
+
+/* Return the size of the reserve file without the state machine's share. */
+static uint64_t base_reserve(const struct rsm *r, uint64_t used)
+{
+	uint64_t volume = r->volume.fs.size;
+
+	if (r->disk.quota && r->disk.quota < volume / QUOTA_FACTOR)
+		volume = MAX(r->disk.quota * QUOTA_FACTOR, VOLUME_MIN);
+	return MIN(MIN(RESERVE_BASE + used, RESERVE_MAX),
+		   volume / RESERVE_DIVISOR);
+}
+
+/*
+ * The base has three parts: for the write-ahead log, for the pages that its checkpoint adds
+ * to the database, and for growth that was admitted before the disk became full.
+ */
+static uint64_t wal_limit(const struct rsm *r)
+{
+	return base_reserve(r, RESERVE_MAX) / 3;
+}
+
+/* Read the sizes of the file system and of the files, and refill the reserve file. */
+static int read_sizes(struct rsm *r, const struct rsm_usage *usage)
+{
+	struct volume *v = &r->volume;
+	uint64_t wanted;
+	int err;
+
+	err = db_count_pages(&r->db, &v->used, &v->unused);
+	if (err)
+		return err;
+
+	v->fs = db_file_system(r->db.path);
+	wanted = base_reserve(r, v->used) + MIN(usage->cleanup, 2 * v->used);
+	v->reserve = roundup(wanted, RESERVE_UNIT);
+	v->reserved = db_reserve(r->db.path, v->reserve);
+	r->db.reserve_used = false;
+
+	/* A quota of the user can be exhausted although the file system has space. */
+	v->fs = db_file_system(r->db.path);
+	if (v->reserved < v->reserve)
+		v->fs.free = 0;
+	return 0;
+}
+
+/* Compute the room of this disk from the last sizes, and from the @size of the state. */
+static void compute_room(struct rsm *r, uint64_t size)
+{
+	struct volume *v = &r->volume;
+	uint64_t total = v->fs.free + v->reserved + db_size(&r->db);
+	uint64_t unused = total > v->used ? total - v->used : 0;
+	uint64_t log = space_log_size(r);
+	uint64_t database, needed;
+
+	v->room.log = MIN(total / LOG_DIVISOR, log + unused / RESERVE_DIVISOR);
+	v->room.log = MIN(MAX(v->room.log, LOG_LIMIT_MIN), LOG_LIMIT_MAX);
+
+	/* A state in the memory of a program may be ahead of its snapshot. */
+	v->state_bytes = MAX(v->used > log ? v->used - log : 0, size);
+	database = v->state_bytes + MAX(space_log_limit(r, v->room.log), log);
+
+	/* A full transfer, a migration and a repair each write a second copy (S2). */
+	needed = database + MAX(database, v->reserve) + 2 * wal_limit(r);
+	v->shortage = needed > total ? needed - total : 0;
+
+	if (v->shortage)
+		size -= MIN(size, v->shortage / SPARE_DIVISOR);
+	else
+		size += (total - needed) / SPARE_DIVISOR;
+	v->room.capacity = MIN(size, CAPACITY_MAX);
+}
+
+int volume_measure(struct rsm *r)
+{
+	struct rsm_usage usage = space_usage(r);
+	struct volume *v = &r->volume;
+	int err;
+
+	err = read_sizes(r, &usage);
+	if (err)
+		return err;
+	compute_room(r, usage.live + usage.history);
+	v->measured = r->disk.index;
+
+	if (v->wal_limit == wal_limit(r))
+		return 0;
+	v->wal_limit = wal_limit(r);
+	return db_limit_wal(&r->db, v->wal_limit);
+}
+
+void volume_protect_reserve(struct rsm *r)
+{
+	const struct volume *v = &r->volume;
+
+	r->db.reserve_floor = v->reserve - base_reserve(r, v->used) / 3;
+}
+
+void volume_close(struct rsm *r)
+{
+	char *path = sqlite3_mprintf("%s", r->db.path ?: "");
+
+	db_close(&r->db);
+
+	/* Closing has freed the write-ahead log, whose blocks the next start needs. */
+	if (path && *path && r->volume.reserve)
+		db_reserve(path, r->volume.reserve);
+	sqlite3_free(path);
+}
+
+/* ---- returning space ---- */
+
+/* Return free pages to the file system, a bounded number at a time (S6). */
+static int vacuum_step(struct rsm *r)
+{
+	struct volume *v = &r->volume;
+	int err;
+
+	/* A page that moves also changes its parent and its pointer map. */
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = db_vacuum(&r->db, MIN(VACUUM_STEP, v->wal_limit / 4));
+	if (err)
+		return err;
+	err = db_count_pages(&r->db, &v->used, &v->unused);
+	if (err)
+		return err;
+
+	if (v->unused)
+		kit_timer_start(r->loop, &v->vacuum, VACUUM_PAUSE_MS);
+	else
+		v->must_truncate = true;
+	return 0;
+}
+
+void volume_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct rsm, volume.vacuum);
+
+	rsm_settle(r, vacuum_step(r));
+}
+
+/* Return whether the database has enough free pages to return them. */
+static bool vacuum_pays(const struct rsm *r, bool idle)
+{
+	const struct volume *v = &r->volume;
+
+	if (idle || v->shortage)
+		return v->unused >= VACUUM_MIN;
+
+	/* A busy store soon uses again what each compaction frees. */
+	return v->unused >= MAX(v->used / 4, v->wal_limit);
+}
+
+/* The file shrinks only with a checkpoint, which a donation's snapshot can hold up. */
+static int truncate_files(struct rsm *r)
+{
+	bool done;
+	int err;
+
+	err = calls_flush(r);
+	if (err)
+		return err;
+	err = db_checkpoint(&r->db, &done);
+	r->volume.must_truncate = !done;
+	return err;
+}
+
+/* ---- a disk that is full ---- */
+
+static void report_shortage(struct rsm *r)
+{
+	struct volume *v = &r->volume;
+
+	/* The limits let a store come close to its reserve, and then a little beyond. */
+	uint64_t tolerated = v->was_low || !v->fs.free ? 0 : v->reserve / 4;
+	bool low = v->shortage > tolerated;
+
+	if (low && !v->was_low)
+		db_warn("%s: the disk is full, and the reserve of the replica "
+			"lacks %" PRIu64 " kB: free some space",
+			r->db.path, v->shortage >> 10);
+	v->was_low = low;
+}
+
+int volume_settle(struct rsm *r)
+{
+	int err;
+
+	if (!r->db.reserve_used)
+		return 0;
+
+	/* Report this at once, since the store admits writes until it knows. */
+	err = volume_measure(r);
+	if (err)
+		return err;
+	if (r->volume.shortage) {
+		r->must_ack = true;
+		report_shortage(r);
+	}
+	return 0;
+}
+
+int volume_tick(struct rsm *r)
+{
+	struct volume *v = &r->volume;
+	bool idle = v->ticked == r->disk.index;
+	bool paid = v->vacuum_pays;
+	int err;
+
+	/* A transfer has a transaction open. */
+	if (r->phase == JOINING)
+		return 0;
+	v->ticked = r->disk.index;
+
+	if (v->must_truncate) {
+		err = truncate_files(r);
+		if (err)
+			return err;
+	}
+
+	err = volume_measure(r);
+	if (err)
+		return err;
+	report_shortage(r);
+
+	v->vacuum_pays = vacuum_pays(r, idle);
+	if (paid && v->vacuum_pays && !v->vacuum.pending)
+		kit_timer_start(r->loop, &v->vacuum, 0);
+
+	if (r->phase == SERVING && ++v->good_ticks >= FORGIVE_TICKS)
+		v->failures = 0;
+	return 0;
+}
+
+int volume_recover(struct rsm *r, unsigned int *pause_ms)
+{
+	struct volume *v = &r->volume;
+	bool done;
+	int err;
+
+	if (!v->failures)
+		db_warn("%s: the disk is full: free some space. The replica "
+			"keeps trying",
+			r->db.path);
+
+	/* No sync has failed, so the disk has exactly what was committed (S5). */
+	err = log_roll_back(r);
+	if (err)
+		return err;
+
+	/* The write-ahead log still has the blocks of the transaction. */
+	err = db_checkpoint(&r->db, &done);
+	if (err && err != -ENOSPC)
+		return err;
+	r->db.full = false;
+
+	*pause_ms = RETRY_FIRST_MS;
+	if (v->failures)
+		*pause_ms = MIN(v->failures * RETRY_STEP_MS, RETRY_MAX_MS);
+	v->failures++;
+	v->good_ticks = 0;
+	return volume_measure(r);
+}
