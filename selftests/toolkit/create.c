@@ -21,6 +21,8 @@ static void operator_main(struct sim_proc *p)
 		return;
 	put_num(&b, STORE_CREATE, 1);
 	put_text(&b, c->founders);
+	put_num(&b, c->number, 8);
+	put_num(&b, c->on_hold, 1);
 	if (!b.failed &&
 	    !gsock_call_start(client, b.data, b.len, KIT_CALL_ADMIN, -1,
 			      request_done, &err))

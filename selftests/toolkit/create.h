@@ -4,10 +4,15 @@
 
 #include "sim.h"
 
-/* A request to create a store. @done is set once the store exists. */
+/*
+ * A request to create a store. The script may set @number and @on_hold, as for
+ * STORE_CREATE, before it lets time pass. @done is set once the store exists.
+ */
 struct creation {
 	const char *store;
 	const char *founders;
+	uint64_t number;
+	bool on_hold;
 	bool done;
 };
 

@@ -252,6 +252,8 @@ static void done(void *arg, const struct gsock_result *result)
 		  job->index, job->text);
 	if (job->error == -EBADMSG && !bed->may_fail)
 		sim_fail("%s", job->text);
+	if (job->error == -ESTALE && !bed->recoveries && !bed->may_forget)
+		sim_fail("without a recovery: %s", job->text);
 	if (job->name)
 		return;
 	if (!job->error) {
@@ -268,6 +270,12 @@ static void done(void *arg, const struct gsock_result *result)
 	}
 }
 
+uint64_t bed_next_number(void)
+{
+	/* The checkers have room for few indexes, so this clock is slow. */
+	return INDEX_MAX / 2 + 1000 * ++bed->recoveries - bed->clock_lag;
+}
+
 static void start(struct gsock_client *client, struct job *job)
 {
 	struct wbuf b = {};
@@ -277,6 +285,13 @@ static void start(struct gsock_client *client, struct job *job)
 	if (job->name) {
 		put_num(&b, job->admin, 1);
 		put_text(&b, job->name);
+		if (job->admin == STORE_FORCE)
+			put_num(&b, bed_next_number(), 8);
+		if (job->admin == STORE_CREATE) {
+			bed->recoveries++;
+			put_num(&b, 0, 8);
+			put_num(&b, false, 1);
+		}
 	} else if (job->flags) {
 		put_num(&b, job->key, 1);
 	} else {
@@ -332,10 +347,30 @@ struct job *start_admin(enum store_admin op, const char *name, int timeout_ms)
 				    .name = name });
 }
 
+static void repeat(struct job *job)
+{
+	known->job = job;
+	SIM_CHECK(sim_call(bed->client, start_job));
+	SIM_AWAIT(job->error != 1, 2 * RECOVERY_MS);
+}
+
 int await(struct job *job)
 {
 	SIM_AWAIT(job->error != 1, 2 * RECOVERY_MS);
+
+	/* An attempt went unanswered before the client learned of a recovery. */
+	if (job->error == -ETIMEDOUT && strstr(job->text, "then recovered"))
+		repeat(job);
+	if (job->error == -ESTALE) {
+		bed->stale_errors++;
+		repeat(job);
+	}
 	return job->error;
+}
+
+bool bed_executed(const struct job *job)
+{
+	return known->executed[job->id];
 }
 
 void writes(int n)

@@ -64,6 +64,9 @@ struct job {
  * @client: runs the jobs of the script
  * @creation: the request to create the store
  * @acked: counts the acknowledged calls
+ * @recoveries: counts the script's requests to force, renumber or create the store
+ * @clock_lag: is subtracted from the number of such a request
+ * @stale_errors: counts the jobs that await() has repeated after -ESTALE
  * @may_forget: the script makes the store lose calls, so the checkers are off
  * @may_fail: a replica may stop with an error that is not one of its disk
  */
@@ -73,6 +76,9 @@ struct bed {
 	struct sim_proc *client;
 	struct creation *creation;
 	int acked;
+	int recoveries;
+	int clock_lag;
+	int stale_errors;
 	bool may_forget;
 	bool may_fail;
 };
@@ -100,8 +106,12 @@ void bed_finish(void);
 struct job *start_write(size_t pad, int timeout_ms);
 struct job *start_read(int timeout_ms);
 struct job *start_admin(enum store_admin op, const char *name, int timeout_ms);
-/* Wait for @job, and return its error. */
+/* Return the operator's clock for a recovery. It advances at each call. */
+uint64_t bed_next_number(void);
+/* Wait for @job, and return its error. Repeat it if it reports a recovery. */
 int await(struct job *job);
+/* Return whether any replica has executed the write @job. */
+bool bed_executed(const struct job *job);
 /* Write @n times, and expect success. */
 void writes(int n);
 /* Encode the command of the write with the number @id. */

@@ -68,8 +68,11 @@ static void send_forgeries(struct sim_proc *p)
 	SIM_CHECK(!kit_open(p->loop, &config, &ops, NULL, &sock));
 	put_num(&b, STORE_WRITE, 1);
 	put_num(&b, store_version_number(rsm_of(0)->disk.version), 4);
-	for (i = 0; i < 33; i++)
+	for (i = 0; i < 25; i++)
 		put_num(&b, 0, 1);
+	put_num(&b, *(uint64_t *)p->arg, 8);
+	put_num(&b, 0, 8);
+	put_num(&b, 0, 8);
 	put_command(&b, forbidden_write(), 0, 0);
 	SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
 	/* A hello from a forced store would fence the disks. */
@@ -123,6 +126,7 @@ SIM_SCENARIO(replica, one_disk_is_no_majority)
 	struct job *job;
 
 	bed_start(3, 3);
+	SIM_CHECK(!await(start_read(5000)));
 	sim_pause(P(1));
 	sim_pause(P(2));
 	job = start_write(0, 1000);
@@ -144,6 +148,7 @@ SIM_SCENARIO(replica, memory_is_rolled_back)
 	struct job *job;
 
 	bed_start(3, 3);
+	SIM_CHECK(!await(start_read(5000)));
 	sim_pause(P(1));
 	sim_pause(P(2));
 	job = start_write(0, 500);
@@ -181,6 +186,7 @@ SIM_SCENARIO(replica, longer_log_loses)
 	int i;
 
 	bed_start(3, 3);
+	SIM_CHECK(!await(start_read(5000)));
 	sim_pause(P(1));
 	sim_pause(P(2));
 	for (i = 0; i < 4; i++)
@@ -381,7 +387,7 @@ static void create_with_stuck_founder(void)
 SIM_SCENARIO(replica, founder_without_term)
 {
 	create_with_stuck_founder();
-	SIM_CHECK(await(start_write(0, 3000)) == -ETIMEDOUT);
+	SIM_CHECK(await(start_write(0, 3000)) == -ECONNREFUSED);
 	bed_finish();
 }
 

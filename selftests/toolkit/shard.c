@@ -430,6 +430,9 @@ static void plain_user(struct sim_proc *p)
 {
 	struct gsock_kv *kv = bank_client("bank");
 
+	/* Without this, the client would first have to ask for the id of the store. */
+	SIM_CHECK(!TXN(kv, GET("a0")).error);
+
 	mover = p;
 	sends = stop_before = 0;
 	sim->on_send = count_send;

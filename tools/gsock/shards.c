@@ -19,6 +19,8 @@ static int call_shard(struct cmd *cmd, unsigned int shard, struct rbuf request,
 
 	err = kit_shard_client(cmd->loop, cmd->argv[0], shard, &client);
 	if (!err) {
+		/* A store is split before a backup is restored into it. */
+		kit_client_bypass_hold(client);
 		timeout_ms = cmd_time(cmd, "timeout", TIMEOUT_MS);
 		err = gsock_call(client, request.data, request.len, flags,
 				 timeout_ms ? timeout_ms : -1, data, len);

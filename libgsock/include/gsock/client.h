@@ -38,13 +38,14 @@ struct gsock_client;
  *	different results, and -EOVERFLOW if the result exceeds GSOCK_CALL_MAX; the
  *	call was executed. With any other error the call has no effect: -ECONNREFUSED
  *	means that the store did not serve in time, -ENOSPC that it is full, and
- *	-EPROTONOSUPPORT that the client is too new or too old for it. See
- *	gsock_loop_error().
+ *	-EPROTONOSUPPORT that the client is too new or too old for it. -ESTALE means that
+ *	the store was recovered or created again, and may lack what earlier calls have
+ *	returned; calls that start after this error work again. See gsock_loop_error().
  * @index: the log index of the call, or of the state that a read has seen
  * @data: the result
  * @len: bytes in @data
- * @store: the id of the store. It changes when the store is forced or created again;
- *	indexes of different ids are not comparable.
+ * @store: the id of the store. It changes when the store is forced, renumbered or
+ *	created again. In the first two cases @index jumps ahead, so that none is reused.
  */
 struct gsock_result {
 	int error;

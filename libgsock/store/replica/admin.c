@@ -242,6 +242,7 @@ void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 		       r->name);
 	else
 		explain_store(r, reason);
+	origin_explain_hold(r, reason);
 	if (*reason || rsm_votes(r))
 		return;
 
@@ -334,8 +335,9 @@ static void put_status(struct rsm *r)
 	int i, position;
 
 	explain_store(r, reason);
+	origin_explain_hold(r, reason);
 	put_text(&r->result, reason);
-	put_num(&r->result, disk->id, 8);
+	put_num(&r->result, disk->roster.origin.id, 8);
 	put_num(&r->result, disk->term >> TERM_COUNTER_SHIFT, 4);
 	put_num(&r->result, disk->index, 8);
 	put_limits(r);
@@ -378,6 +380,8 @@ static const char *edit_roster(const struct rsm *r, const char *name, bool add,
 			append(names, "%s%s", *names ? "," : "", old->name[i]);
 	if (!roster_parse(roster, names) || !roster->size)
 		return "a store has 1 to 7 replicas";
+
+	roster->origin = old->origin;
 
 	/* The names may have new positions, and take their disks along. */
 	for (i = 0; i < roster->size; i++) {
@@ -486,7 +490,8 @@ static const char *force_refusal(const struct rsm *r)
 }
 
 /* Have the replica @name go on alone, as a new store with the data of its disk (R8). */
-static int force(struct rsm *r, const struct request *rq, const char *name)
+static int force(struct rsm *r, const struct request *rq, const char *name,
+		 uint64_t number)
 {
 	bool is_target = !strcmp(name, r->name);
 	bool retry = rq->flags & STORE_RETRY;
@@ -520,7 +525,10 @@ static int force(struct rsm *r, const struct request *rq, const char *name)
 	if (waits_for_hello(r, rq))
 		return 0;
 
-	err = recover_force(r);
+	if (origin_refuses_number(r, rq, number))
+		return 0;
+
+	err = recover_force(r, number);
 	if (err)
 		return err;
 
@@ -600,6 +608,24 @@ static int create(struct rsm *r, const struct request *rq,
 	return recover_found(r, founders);
 }
 
+/* Read or change the origin. Like any change of the roster, this waits for the last. */
+static int access_origin(struct rsm *r, const struct request *rq,
+			 unsigned int op, struct rbuf args)
+{
+	char reason[REASON_MAX];
+
+	explain_store(r, reason);
+	if (*reason) {
+		calls_explain(r, rq, STORE_WAIT, "%s", reason);
+		return 0;
+	}
+
+	if (op == STORE_SET_ORIGIN)
+		return origin_set(r, rq, args);
+	origin_get(r, rq);
+	return 0;
+}
+
 /* Other users may be clients, but must not change the store. */
 static bool authorized(struct rsm *r, struct kit_addr addr)
 {
@@ -656,6 +682,8 @@ int admin_request(struct rsm *r, const struct request *rq)
 	const char *name = get_text(&b, GSOCK_CALL_MAX);
 	bool takes_name = op == STORE_ADD || op == STORE_REMOVE ||
 			  op == STORE_FORCE;
+	bool has_arguments = op == STORE_SUBMIT || op == STORE_SET_ORIGIN;
+	struct store_origin origin = {};
 	struct roster founders;
 
 	/* Every client may read the status. */
@@ -665,8 +693,12 @@ int admin_request(struct rsm *r, const struct request *rq)
 		return 0;
 	}
 
-	/* Only STORE_SUBMIT has more bytes after its text. */
-	if (op > STORE_SUBMIT || (op != STORE_SUBMIT && !rbuf_done(&b)))
+	if (op == STORE_FORCE || op == STORE_CREATE)
+		origin.number = store_get_number(&b);
+	if (op == STORE_CREATE && get_num(&b, 1))
+		origin.holder = STORE_NO_HOLDER_YET;
+
+	if (op > STORE_SUBMIT || (!has_arguments && !rbuf_done(&b)))
 		return refuse(r, rq, "the request is malformed");
 	if (takes_name && !roster_valid_name(name, strlen(name)))
 		return refuse(r, rq, "that is not the name of a replica");
@@ -686,9 +718,13 @@ int admin_request(struct rsm *r, const struct request *rq)
 
 	switch (op) {
 	case STORE_CREATE:
+		founders.origin = origin;
 		return create(r, rq, &founders);
 	case STORE_FORCE:
-		return force(r, rq, name);
+		return force(r, rq, name, origin.number);
+	case STORE_GET_ORIGIN:
+	case STORE_SET_ORIGIN:
+		return access_origin(r, rq, op, b);
 	case STORE_QUOTA:
 		return set_quota(r, rq, name);
 	case STORE_SUBMIT:

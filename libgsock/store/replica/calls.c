@@ -56,6 +56,12 @@ static enum store_status result_status(const struct rsm *r,
 	return STORE_OK;
 }
 
+/* Return the durable index if it is known to lie in the current term, or else 0. */
+static uint64_t durable_in_term(const struct rsm *r)
+{
+	return disk_roster_is_durable(&r->disk) ? r->disk.durable : 0;
+}
+
 void calls_reply(struct rsm *r, const struct request *rq,
 		 enum store_status status, uint64_t index)
 {
@@ -73,10 +79,10 @@ void calls_reply(struct rsm *r, const struct request *rq,
 	put_num(b, status, 1);
 	put_num(b, position < 0 ? 0 : position, 1);
 	put_num(b, roster_voters(&r->disk.roster), 1);
-	put_num(b, r->disk.id, 8);
+	put_num(b, rsm_store(r), 8);
 	put_num(b, r->disk.term, 8);
 	put_num(b, index, 8);
-	put_num(b, r->disk.durable, 8);
+	put_num(b, durable_in_term(r), 8);
 	if (status == STORE_OK || status == STORE_REJECTED || has_text)
 		put_bytes(b, r->result.data, r->result.len);
 	if (b->failed)
@@ -367,8 +373,11 @@ static int write_call(struct rsm *r, const struct request *rq,
 		if (found)
 			return reply_from_log(r, rq, find);
 
-		/* The entry may have been deleted, so the outcome is unknown. */
-		if (since < r->first - 1) {
+		/*
+		 * The entry may have been deleted, so the outcome is unknown. After
+		 * a rollback, the next retry might not search far enough back.
+		 */
+		if (since < r->first - 1 || since > r->disk.index) {
 			reply_as_voter(r, rq, STORE_EXPIRED, 0);
 			return 0;
 		}
@@ -434,6 +443,71 @@ static bool can_execute(const struct rsm *r, unsigned int type, bool safe)
 	}
 }
 
+/*
+ * Compare the position that the client has @seen with this log. Return 1 after declining
+ * @rq, 0 if it may be executed, or an error. For a ping, a difference is the result.
+ */
+static int check_position(struct rsm *r, const struct request *rq,
+			  unsigned int type, const struct store_position *seen)
+{
+	bool includes;
+	int err;
+
+	/* Only a write must name its store, so that no other store repeats it (N2). */
+	if (!seen->store && type != STORE_WRITE)
+		return 0;
+
+	err = origin_includes(r, seen, &includes);
+	if (err || includes)
+		return err;
+
+	if (type == STORE_PING) {
+		put_num(&r->result, true, 1);
+		return 0;
+	}
+	calls_reply(r, rq, STORE_CHANGED, 0);
+	return 1;
+}
+
+/* Decline @rq because the store is on hold (N4). */
+static void hold_back(struct rsm *r, const struct request *rq,
+		      unsigned int type)
+{
+	/*
+	 * A client that probes knows that its write was not executed, so the write
+	 * need not end with an unknown outcome when the store gets its new id.
+	 */
+	if (type == STORE_WRITE && !(rq->flags & STORE_OPERATOR))
+		calls_reply(r, rq, STORE_CHANGED, 0);
+	else
+		decline(r, rq);
+}
+
+static int execute(struct rsm *r, const struct request *rq, unsigned int type,
+		   const struct entry *entry, uint64_t since,
+		   const struct store_position *seen)
+{
+	int declined;
+
+	if (type == STORE_ADMIN)
+		return admin_request(r, rq);
+
+	if (origin_holds_back(r, rq, type, entry->client)) {
+		hold_back(r, rq, type);
+		return 0;
+	}
+
+	declined = check_position(r, rq, type, seen);
+	if (declined)
+		return declined < 0 ? declined : 0;
+
+	if (type == STORE_WRITE)
+		return write_call(r, rq, entry, since);
+	if (type == STORE_POLL)
+		return hold_poll(r, rq);
+	return read_call(r, rq, type);
+}
+
 int calls_receive(struct rsm *r, const struct kit_msg *msg, unsigned int type,
 		  struct rbuf b)
 {
@@ -441,7 +515,8 @@ int calls_receive(struct rsm *r, const struct kit_msg *msg, unsigned int type,
 	struct entry entry = { .term = r->disk.term, .kind = ENTRY_CALL };
 	bool known_type = type >= STORE_WRITE && type <= STORE_ADMIN;
 	bool needs_majority = type <= STORE_PING;
-	uint64_t store, since;
+	struct store_position seen;
+	uint64_t since;
 	bool malformed;
 	int err = 0;
 
@@ -450,14 +525,13 @@ int calls_receive(struct rsm *r, const struct kit_msg *msg, unsigned int type,
 	rq.flags = get_num(&b, 1);
 	entry.client = get_num(&b, 8);
 	entry.seq = get_num(&b, 8);
-	store = get_num(&b, 8);
 	since = get_num(&b, 8);
+	seen.store = get_num(&b, 8);
+	seen.term = get_num(&b, 8);
+	seen.index = get_num(&b, 8);
 	rq.data = b;
 	entry.data = b;
 
-	/* An index of another store says nothing about this log. */
-	if (store != r->disk.id)
-		since = 0;
 	/* A client that takes a single reply has no second source for the result. */
 	if (!needs_majority)
 		rq.flags &= ~STORE_BRIEF;
@@ -474,16 +548,10 @@ int calls_receive(struct rsm *r, const struct kit_msg *msg, unsigned int type,
 			      "the request is malformed");
 	else if (known_type && !can_execute(r, type, msg->safe))
 		decline(r, &rq);
-	else if (type == STORE_WRITE)
-		err = write_call(r, &rq, &entry, since);
-	else if (!version_admits(r, type, rq.version))
+	else if (type != STORE_WRITE && !version_admits(r, type, rq.version))
 		reply_rejected(r, &rq, needs_majority);
-	else if (type == STORE_POLL)
-		err = hold_poll(r, &rq);
-	else if (type == STORE_ADMIN)
-		err = admin_request(r, &rq);
 	else
-		err = read_call(r, &rq, type);
+		err = execute(r, &rq, type, &entry, since, &seen);
 	if (err)
 		return err;
 

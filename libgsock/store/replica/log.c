@@ -296,10 +296,15 @@ static int apply_roster(struct rsm *r, struct rbuf data)
 {
 	struct disk *d = &r->disk;
 	struct roster roster;
+	int err;
 
 	roster_get(&data, &roster);
 	if (!rbuf_done(&data) || !roster_voters(&roster))
 		return fail_corrupt(r);
+
+	err = origin_apply(r, &roster.origin);
+	if (err)
+		return err;
 
 	d->roster = roster;
 	d->roster_index = d->index;
@@ -310,16 +315,10 @@ static int apply_roster(struct rsm *r, struct rbuf data)
 	return log_save(r);
 }
 
-/* Delete the entries before the index in @data. */
-static int apply_compaction(struct rsm *r, struct rbuf data)
+int log_delete_before(struct rsm *r, uint64_t first)
 {
-	uint64_t first = get_num(&data, 8);
 	uint64_t bytes;
 	int err;
-
-	/* Another proposal may have deleted these entries already. */
-	if (first <= r->first || first >= r->disk.index)
-		return 0;
 
 	if (r->ops->compact) {
 		err = log_callback(r, r->ops->compact(r->arg, first));
@@ -335,6 +334,17 @@ static int apply_compaction(struct rsm *r, struct rbuf data)
 	r->log_bytes -= bytes;
 	r->compacting = false;
 	return db_exec(&r->db, "DELETE FROM log WHERE idx < ?", "n", first);
+}
+
+/* Delete the entries before the index in @data. */
+static int apply_compaction(struct rsm *r, struct rbuf data)
+{
+	uint64_t first = get_num(&data, 8);
+
+	/* Another proposal may have deleted these entries already. */
+	if (first <= r->first || first >= r->disk.index)
+		return 0;
+	return log_delete_before(r, first);
 }
 
 void rsm_keep(struct rsm *r, struct rbuf changes)
@@ -370,9 +380,11 @@ static int apply_entry(struct rsm *r, uint64_t index, const struct entry *e)
 
 int log_append(struct rsm *r, const struct entry *e)
 {
-	uint64_t index = ++r->disk.index;
+	uint64_t index = origin_next_index(r, e);
 	struct wbuf *result = &r->result;
 	int err;
+
+	r->disk.index = index;
 
 	/* Record where each term begins, which outlasts compaction (R12). */
 	if (e->term != r->disk.term) {

@@ -336,6 +336,7 @@ out:
  */
 static int decide(struct rsm *r, const struct disk *best, uint64_t term)
 {
+	struct roster roster = best->roster;
 	struct disk *own = &r->disk;
 	bool same_log = own->id == best->id && !disk_newer(best, own) &&
 			!disk_newer(own, best);
@@ -344,13 +345,15 @@ static int decide(struct rsm *r, const struct disk *best, uint64_t term)
 		return REJOIN;
 
 	/* All founders have read the same nonce, which becomes the store's id. */
-	if (!own->id)
+	if (!own->id) {
 		own->id = r->nonce;
+		roster.origin.id = own->id;
+	}
 
 	r->decided = true;
 	kit_timer_stop(r->loop, &r->absence);
 	ack_serve(r);
-	return begin_term(r, term, &best->roster);
+	return begin_term(r, term, &roster);
 }
 
 int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
@@ -444,7 +447,7 @@ int recover_found(struct rsm *r, const struct roster *founders)
 	return recover_close(r);
 }
 
-int recover_force(struct rsm *r)
+int recover_force(struct rsm *r, uint64_t number)
 {
 	struct roster roster;
 
@@ -455,6 +458,11 @@ int recover_force(struct rsm *r)
 	/* The other disks will find their store id as the parent, and stop (R8). */
 	r->disk.parent = r->disk.id;
 	r->disk.id = kit_random(r->loop) | 1;
+
+	/* The lost writes have used numbers (N1). A restore remains incomplete (N4). */
+	roster.origin = r->disk.roster.origin;
+	roster.origin.id = r->disk.id;
+	roster.origin.number = number;
 
 	return begin_term(r, next_term(r->disk.promised, r->disk.id), &roster);
 }

@@ -72,18 +72,21 @@ struct room {
  * @disk_id: for each name, the disk that votes. It is 0 while the position is vacant:
  *	the old disk has been removed, and its successor has yet to be added.
  * @text: the names, separated by commas
+ * @origin: of the store's numbers; it is kept here because it changes by the same rules
  */
 struct roster {
 	int size;
 	char name[GSOCK_REPLICAS_MAX][REPLICA_NAME_MAX + 1];
 	uint64_t disk_id[GSOCK_REPLICAS_MAX];
 	char text[ROSTER_TEXT_MAX];
+	struct store_origin origin;
 };
 
 /**
  * struct disk - the summary of a database; an empty one has only @disk_id
  * @disk_id: the random id of this database, which is never 0; a transfer keeps it
- * @id: the random id of the store
+ * @id: the random id of the store. Clients see the id of the origin instead, which
+ *	differs once the store has been renumbered without force.
  * @parent: the id from which this one was forced
  * @promised: the highest term that the replica has promised. A term has a counter in
  *	its upper half, and a random number in its lower half.
@@ -462,6 +465,8 @@ int log_stamp(struct rsm *r, bool sync);
 int log_save(struct rsm *r);
 /* Log and apply @entry in the open transaction; set @r->result or @r->rejection. */
 int log_append(struct rsm *r, const struct entry *entry);
+/* Delete the entries before the index @first, in the open transaction. */
+int log_delete_before(struct rsm *r, uint64_t first);
 /* Get the term of the entry at @index, or 0 if the log has none. */
 int log_term(struct rsm *r, uint64_t index, uint64_t *term);
 /* Likewise for an @index up to the last, even if that entry has been compacted. */
@@ -489,8 +494,29 @@ bool recover_possible(const struct rsm *r);
  * @founders names must have said hello; their disks become the voters.
  */
 int recover_found(struct rsm *r, const struct roster *founders);
-/* Begin a new store from this disk. */
-int recover_force(struct rsm *r);
+/* Begin a new store from this disk, whose numbers continue from @number. */
+int recover_force(struct rsm *r, uint64_t number);
+
+/* ---- origin.c ---- */
+
+/* Return the index that @entry gets. It jumps if the entry renumbers the store. */
+uint64_t origin_next_index(const struct rsm *r, const struct entry *entry);
+/* A roster entry with the origin @next is being applied. */
+int origin_apply(struct rsm *r, const struct store_origin *next);
+/* Return whether a hold keeps @client from a request of @type. */
+bool origin_holds_back(const struct rsm *r, const struct request *rq,
+		       unsigned int type, uint64_t client);
+/* If @reason is empty and the store is on hold, say so. */
+void origin_explain_hold(const struct rsm *r, char reason[REASON_MAX]);
+/* Find out whether this log includes what a client has @seen. */
+int origin_includes(struct rsm *r, const struct store_position *seen,
+		    bool *includes);
+/* If the store is known to have reached @number, refuse @rq and return true. */
+bool origin_refuses_number(struct rsm *r, const struct request *rq,
+			   uint64_t number);
+/* Execute STORE_GET_ORIGIN or STORE_SET_ORIGIN, while the roster is settled. */
+void origin_get(struct rsm *r, const struct request *rq);
+int origin_set(struct rsm *r, const struct request *rq, struct rbuf args);
 
 /* ---- ack.c ---- */
 

@@ -78,6 +78,7 @@ void roster_put(struct wbuf *b, const struct roster *roster)
 	put_text(b, roster->text);
 	for (i = 0; i < roster->size; i++)
 		put_num(b, roster->disk_id[i], 8);
+	store_put_origin(b, &roster->origin);
 }
 
 void roster_get(struct rbuf *b, struct roster *roster)
@@ -90,6 +91,7 @@ void roster_get(struct rbuf *b, struct roster *roster)
 		b->failed = true;
 	for (i = 0; i < roster->size; i++)
 		roster->disk_id[i] = get_num(b, 8);
+	store_get_origin(b, &roster->origin);
 }
 
 bool roster_equal(const struct roster *a, const struct roster *b)

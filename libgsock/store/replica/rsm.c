@@ -674,11 +674,6 @@ uint64_t rsm_durable(const struct rsm *r)
 	return r->disk.durable;
 }
 
-uint64_t rsm_store(const struct rsm *r)
-{
-	return r->disk.id;
-}
-
 uint64_t rsm_received(const struct rsm *r)
 {
 	return r->received;

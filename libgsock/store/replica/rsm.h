@@ -28,7 +28,7 @@ struct rsm_usage {
 };
 
 /**
- * struct rsm_ops - a state machine; @poll, @durable, @compact and those from @migrate on
+ * struct rsm_ops - a state machine; @poll, the next four and those from @migrate on
  *	are optional
  * @type: up to 8 characters, such as "kv"; recorded in the database and the group
  * @schema: SQL that creates the tables. The names "replica", "log" and "terms" are taken.
@@ -46,6 +46,11 @@ struct rsm_usage {
  *	this lags by up to 50 ms.
  * @compact: the entries before @index are being deleted, and so may be the history
  *	that belongs to them. All replicas do this at the same point of the log.
+ * @renumber: the store was @created, or else recovered. In the latter case, all numbers
+ *	that the state machine hands out from now on must be above @number, which is
+ *	normally the time of day in microseconds. All replicas do this at the same point
+ *	of the log.
+ * @highest: returns the highest number that the state machine has handed out
  * @changed: rsm_serving(), rsm_senior() or rsm_errmsg() has changed. If @error is not 0,
  *	the replica has stopped for good, and gsock_loop_error() has the cause.
  * @version: the newest version that this build supports
@@ -76,6 +81,8 @@ struct rsm_ops {
 		    uint64_t memo[RSM_MEMO_WORDS], struct wbuf *result);
 	void (*durable)(void *arg, uint64_t index);
 	int (*compact)(void *arg, uint64_t index);
+	int (*renumber)(void *arg, uint64_t number, bool created);
+	uint64_t (*highest)(void *arg);
 	void (*changed)(void *arg, int error);
 	uint16_t version;
 	uint16_t min_version;
@@ -119,6 +126,8 @@ unsigned int rsm_version(const struct rsm *rsm);
  * logged, and its client waits or gets -ENOSPC.
  */
 bool rsm_admit(struct rsm *rsm, uint64_t growth);
+/* Return whether the store is on hold, so that a client's write is part of a restore. */
+bool rsm_on_hold(const struct rsm *rsm);
 /* Return the size of the last state transfer to this replica, in bytes. */
 uint64_t rsm_received(const struct rsm *rsm);
 /*

@@ -14,6 +14,12 @@
  * A stale read needs the reply of only one replica. So does a poll, which that
  * replica holds until it has a result. With STORE_BRIEF, only the senior
  * replica, the oldest voter that is alive, sends a large result.
+ *
+ * A request names the position in the store's history that the client has seen,
+ * and a replica whose log lacks it declines. The call then probes: its next
+ * attempt is a ping, by which a majority tells whether the store was recovered.
+ * If so, the client begins a new generation (N2 and N3). A write also probes
+ * while the client does not know the id of the store.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -59,7 +65,10 @@ struct reply {
  * @version: of the request
  * @flags: STORE_RETRY and STORE_BRIEF
  * @seq: the number of the call
- * @store: the id of the store to which @since refers
+ * @has_numbers: see KIT_CALL_NUMBERS
+ * @caller_generation: the caller knew of this generation when it started the call
+ * @generation: the client's generation at the last attempt
+ * @probing: the current or next attempt is a probe
  * @since: no attempt was logged at or before this index
  * @attempts: counts the attempts that have failed
  * @backoff: the time for an attempt has been doubled so many times
@@ -82,7 +91,10 @@ struct call {
 	struct store_version version;
 	unsigned int flags;
 	uint64_t seq;
-	uint64_t store;
+	bool has_numbers;
+	unsigned int caller_generation;
+	unsigned int generation;
+	bool probing;
 	uint64_t since;
 	unsigned int attempts;
 	unsigned int backoff;
@@ -105,8 +117,11 @@ struct call {
  * @id: random; with call.seq, it identifies a call
  * @seq: the number of the last call
  * @query: the id of the last query
- * @store: the id of the store, as last heard
- * @durable: an index of that store that is durable
+ * @call_flags: flags of gsock_call_start() that all calls get
+ * @request_flags: STORE_OPERATOR or 0
+ * @seen: how much of the store's history the results so far have shown
+ * @generation: counts the recoveries of the store that the client has noticed
+ * @reported_generation: the value of @generation at the last -ESTALE
  * @majority: how many replies the last call has needed, or 0
  * @calls: the outstanding calls, oldest first
  * @ncalls: their number
@@ -122,8 +137,11 @@ struct gsock_client {
 	uint64_t id;
 	uint64_t seq;
 	uint32_t query;
-	uint64_t store;
-	uint64_t durable;
+	unsigned int call_flags;
+	unsigned int request_flags;
+	struct store_position seen;
+	unsigned int generation;
+	unsigned int reported_generation;
 	unsigned int majority;
 	TAILQ_HEAD(, call) calls;
 	unsigned int ncalls;
@@ -183,11 +201,18 @@ void kit_explain_full(char *text, size_t size, const char *store,
 			 store, store);
 }
 
-/* Return whether @call is complete only with the replies of a majority. */
+/* Return the enum store_message of the current attempt. */
+static unsigned int attempt_type(const struct call *call)
+{
+	return call->probing ? STORE_PING : call->type;
+}
+
+/* Return whether the attempt is complete only with the replies of a majority. */
 static bool needs_majority(const struct call *call)
 {
-	return call->type == STORE_WRITE || call->type == STORE_READ ||
-	       call->type == STORE_PING;
+	unsigned int type = attempt_type(call);
+
+	return type == STORE_WRITE || type == STORE_READ || type == STORE_PING;
 }
 
 /* ---- the end of an attempt or a call ---- */
@@ -207,7 +232,7 @@ static void abandon_attempt(struct call *call)
 
 	/* If the query has left the backlog, a replica may execute it (R7). */
 	never_sent = kit_cancel(call->client->sock, call->query);
-	if (!never_sent)
+	if (!never_sent && !call->probing)
 		call->flags |= STORE_RETRY;
 	call->query = 0;
 }
@@ -315,7 +340,8 @@ static void end_rejected(struct call *call)
 
 	/* The replicas have searched their logs, so no attempt was executed (S3). */
 	abandon_attempt(call);
-	call->flags &= ~STORE_RETRY;
+	if (!call->probing)
+		call->flags &= ~STORE_RETRY;
 
 	switch (reason) {
 	case STORE_BUSY:
@@ -336,20 +362,121 @@ static void end_rejected(struct call *call)
 	}
 }
 
-/* ---- replies ---- */
+/* ---- recoveries of the store ---- */
 
-/* Raise a durable *@index of *@store. The index of another store replaces it. */
-static void note_durable(uint64_t *store, uint64_t *index, uint64_t new_store,
-			 uint64_t new_index)
+static void attempt(struct call *call);
+
+/* Return whether the replicas are to check the position that the client has seen. */
+static bool names_position(const struct call *call)
 {
-	if (!new_store)
+	unsigned int type = attempt_type(call);
+
+	/* A stale read may see an earlier state, and must work without a majority. */
+	return type != STORE_ADMIN &&
+	       (type != STORE_STALE || call->has_numbers);
+}
+
+/* The attempt is complete. Advance the position that the client has seen. */
+static void note_position(struct call *call)
+{
+	struct store_position *seen = &call->client->seen;
+	const struct reply *reply = &call->first;
+	uint64_t durable = reply->durable;
+
+	if (call->type == STORE_ADMIN)
 		return;
-	if (new_store == *store && new_index <= *index)
+	if (!seen->store)
+		seen->store = reply->store;
+
+	/* Without the replicas' check, the reply may be from another history. */
+	if (attempt_type(call) == STORE_STALE || reply->store != seen->store ||
+	    call->generation != call->client->generation)
 		return;
 
-	*store = new_store;
-	*index = new_index;
+	/*
+	 * Every later majority includes one disk of this one, so what a majority
+	 * has returned is durable (R2).
+	 */
+	if (needs_majority(call))
+		durable = MAX(durable, reply->index);
+	if (!durable)
+		return;
+
+	seen->term = MAX(seen->term, reply->term);
+	seen->index = MAX(seen->index, durable);
 }
+
+/* Return whether a store that has since been recovered may have executed @call. */
+static bool outcome_is_lost(const struct call *call)
+{
+	return call->type == STORE_WRITE && call->flags & STORE_RETRY &&
+	       call->generation != call->client->generation;
+}
+
+/* Return whether @call must fail because the store was recovered. */
+static bool is_outdated(const struct call *call)
+{
+	bool caller_knows = call->caller_generation == call->client->generation;
+
+	return outcome_is_lost(call) || (call->has_numbers && !caller_knows);
+}
+
+static void fail_outdated(struct call *call)
+{
+	struct gsock_client *c = call->client;
+
+	/* The restored state may include the call, and no log tells (N2). */
+	if (outcome_is_lost(call)) {
+		give_up(call, -ETIMEDOUT,
+			"its reply was lost, and the store was then recovered "
+			"or created again");
+		return;
+	}
+
+	if (call->type != STORE_POLL)
+		c->reported_generation = c->generation;
+	finish(call, kit_fail(c->loop, -ESTALE,
+			      "the store was recovered, rolled back or created "
+			      "again, and may lack what it has returned "
+			      "before: read that again"));
+}
+
+/* A majority has replied to a probe. Its result is empty unless the history differs. */
+static void end_probe(struct call *call)
+{
+	struct gsock_client *c = call->client;
+	bool noticed_already = call->generation != c->generation;
+
+	if (call->result.len && !noticed_already) {
+		c->generation++;
+		c->seen = (struct store_position){
+			.store = call->first.store,
+			.term = call->first.term,
+			.index = call->first.index,
+		};
+	}
+
+	abandon_attempt(call);
+	call->probing = false;
+	if (is_outdated(call))
+		fail_outdated(call);
+	else
+		attempt(call);
+}
+
+/*
+ * A replica has declined the attempt, because its log lacks the client's position, or
+ * because of a hold. All replicas have the same log when they read a write, so none has
+ * executed it.
+ */
+static void begin_probe(struct call *call)
+{
+	call->probing = true;
+	abandon_attempt(call);
+	retry_later(call);
+}
+
+/* ---- replies ---- */
 
 /* Keep the first @result of an attempt. Return false if a later one differs. */
 static bool take_result(struct call *call, struct rbuf result)
@@ -390,16 +517,10 @@ static int count_vote(struct call *call, int status, const struct reply *reply,
 				"the state machine is not deterministic, or a "
 				"disk is corrupt");
 
-	/*
-	 * Every later majority includes one disk of this one, so what a majority
-	 * has returned is durable (R2).
-	 */
 	if (needs_majority(call)) {
 		c->majority = reply->replicas / 2 + 1;
 		if (__builtin_popcount(call->votes) < (int)c->majority)
 			return 0;
-		note_durable(&c->store, &c->durable, reply->store,
-			     reply->index);
 	}
 
 	if (status == STORE_TOO_BIG)
@@ -438,15 +559,12 @@ static int take_reply(struct call *call, const struct kit_msg *msg)
 	if (b.failed || reply.position > POSITION_MAX)
 		return 0;
 
-	note_durable(&c->store, &c->durable, reply.store, reply.durable);
-
 	/*
 	 * What was durable when a replica read this attempt precedes it in the
 	 * log. But it may include an earlier attempt, if one was executed (R7).
 	 */
-	if (!(call->flags & STORE_RETRY))
-		note_durable(&call->store, &call->since, reply.store,
-			     reply.durable);
+	if (!(call->flags & STORE_RETRY) && reply.store == c->seen.store)
+		call->since = MAX(call->since, reply.durable);
 
 	switch (status) {
 	case STORE_OK:
@@ -492,11 +610,16 @@ static void client_reply(void *arg, const struct kit_msg *msg)
 	if (!call)
 		return;
 
+	if (msg->len && *(const uint8_t *)msg->data == STORE_CHANGED) {
+		begin_probe(call);
+		return;
+	}
+
 	ret = take_reply(call, msg);
 
 	/* Unless every replica has declined, the attempt may have been executed (R7). */
 	if (last_reply) {
-		if (!call->declined)
+		if (!call->declined && !call->probing)
 			call->flags |= STORE_RETRY;
 		call->query = 0;
 	}
@@ -505,7 +628,11 @@ static void client_reply(void *arg, const struct kit_msg *msg)
 		end_rejected(call);
 	} else if (ret > 0) {
 		*c->wait_reason = 0;
-		finish(call, 0);
+		note_position(call);
+		if (call->probing)
+			end_probe(call);
+		else
+			finish(call, 0);
 	} else if (ret < 0) {
 		finish(call, ret);
 	} else if (last_reply) {
@@ -572,31 +699,52 @@ static const struct kit_sock_ops sock_ops = {
 	.closed = client_closed,
 };
 
-/* Write the header of the request, in place of any earlier one. */
-static void put_head(struct call *call)
+/* Return the position for the header of the next attempt. */
+static struct store_position position_to_check(const struct call *call)
 {
+	struct store_position position = {};
+
+	if (names_position(call))
+		position = call->client->seen;
+
+	/* The replica of a stale read may lag, so it checks only the id. */
+	if (attempt_type(call) == STORE_STALE)
+		position = (struct store_position){ .store = position.store };
+	return position;
+}
+
+/* Write the header of the request, in place of any earlier one. Return its size. */
+static size_t put_head(struct call *call)
+{
+	struct store_position seen = position_to_check(call);
 	size_t len = call->request.len;
+	size_t head_len;
 
 	call->request.len = 0;
-	put_num(&call->request, call->type, 1);
+	put_num(&call->request, attempt_type(call), 1);
 	put_num(&call->request, store_version_number(call->version), 4);
 	put_num(&call->request, call->flags, 1);
 	put_num(&call->request, call->client->id, 8);
 	put_num(&call->request, call->seq, 8);
-	put_num(&call->request, call->store, 8);
 	put_num(&call->request, call->since, 8);
+	put_num(&call->request, seen.store, 8);
+	put_num(&call->request, seen.term, 8);
+	put_num(&call->request, seen.index, 8);
+	head_len = call->request.len;
 
 	/* Keep the command, if it has been appended already. */
-	call->request.len = MAX(call->request.len, len);
+	call->request.len = MAX(head_len, len);
+	return head_len;
 }
 
 /* Return the destination of the next attempt, with a new query id. */
 static struct kit_dest next_query(struct call *call)
 {
 	struct kit_dest dest = { .order = GROUP_ORDER_SAFE };
+	unsigned int type = attempt_type(call);
 	struct gsock_client *c = call->client;
 
-	if (call->type == STORE_STALE || call->type == STORE_POLL) {
+	if (type == STORE_STALE || type == STORE_POLL) {
 		dest.any = true;
 		dest.order = GROUP_ORDER_FIFO;
 	}
@@ -615,17 +763,24 @@ static struct kit_dest next_query(struct call *call)
 
 static void attempt(struct call *call)
 {
-	struct kit_dest dest = next_query(call);
 	struct gsock_client *c = call->client;
+	struct kit_dest dest;
+	size_t len;
+
+	/* Only the store that a write names executes it, so that no other repeats it (N2). */
+	if (call->type == STORE_WRITE && !c->seen.store)
+		call->probing = true;
+	call->generation = c->generation;
 
 	/* No attempt has been executed, so none is among the durable entries (R7). */
-	if (!(call->flags & STORE_RETRY)) {
-		call->store = c->store;
-		call->since = c->durable;
-	}
+	if (!(call->flags & STORE_RETRY))
+		call->since = c->seen.index;
 
-	put_head(call);
-	if (kit_send(c->sock, &dest, call->request.data, call->request.len)) {
+	dest = next_query(call);
+	len = put_head(call);
+	if (!call->probing)
+		len = call->request.len;
+	if (kit_send(c->sock, &dest, call->request.data, len)) {
 		retry_later(call);
 		return;
 	}
@@ -701,6 +856,11 @@ static void call_timer(struct kit_timer *timer)
 		abandon_attempt(call);
 	}
 
+	if (is_outdated(call)) {
+		fail_outdated(call);
+		return;
+	}
+
 	err = connect_if_needed(c);
 	if (!err) {
 		attempt(call);
@@ -739,7 +899,7 @@ int gsock_call_start(struct gsock_client *c, const void *data, size_t len,
 		     unsigned int flags, int timeout_ms, gsock_result_fn *done,
 		     void *arg)
 {
-	int type = type_of(flags);
+	int type = type_of(flags & ~KIT_CALL_NUMBERS);
 	struct call *call;
 
 	if (!type || !done)
@@ -764,8 +924,16 @@ int gsock_call_start(struct gsock_client *c, const void *data, size_t len,
 		.deadline = NO_DEADLINE,
 		.type = type,
 		.version = c->version,
+		.flags = c->request_flags,
 		.seq = ++c->seq,
+		.caller_generation = c->reported_generation,
 	};
+	if (type == STORE_POLL) {
+		call->has_numbers = true;
+		call->caller_generation = c->generation;
+	} else if (type != STORE_ADMIN) {
+		call->has_numbers = (flags | c->call_flags) & KIT_CALL_NUMBERS;
+	}
 	if (timeout_ms >= 0)
 		call->deadline = kit_now(c->loop) + timeout_ms;
 
@@ -782,7 +950,7 @@ int gsock_call_start(struct gsock_client *c, const void *data, size_t len,
 		c->npolls++;
 
 	/* A connection can fail, and @done must not run before this returns. */
-	if (c->sock)
+	if (c->sock && !is_outdated(call))
 		attempt(call);
 	else
 		wake_in(call, 0);
@@ -835,7 +1003,18 @@ int kit_client_new(struct gsock_loop *loop, const char *name, const char *type,
 int gsock_client_new(struct gsock_loop *loop, const char *name,
 		     struct gsock_client **client)
 {
-	return kit_client_new(loop, name, "custom", client);
+	int err = kit_client_new(loop, name, "custom", client);
+
+	/* Any command of a program may depend on earlier results. */
+	if (!err)
+		(*client)->call_flags = KIT_CALL_NUMBERS;
+	return err;
+}
+
+uint64_t kit_client_bypass_hold(struct gsock_client *c)
+{
+	c->request_flags = STORE_OPERATOR;
+	return c->id;
 }
 
 void gsock_client_free(struct gsock_client *c)

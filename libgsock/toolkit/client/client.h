@@ -17,6 +17,13 @@
 #define KIT_CALL_ADMIN 0x200
 /* A flag of gsock_call_start(): succeeds, without a result, if a majority serves. */
 #define KIT_CALL_PING 0x400
+/*
+ * A flag of gsock_call_start(), beside the others: the request has numbers that the store
+ * has handed out. Such calls fail with -ESTALE from when the store was recovered until
+ * the caller has got that error once. All calls of gsock_client_new() have this flag.
+ * A poll needs none: it fails with -ESTALE if the recovery is noticed while it waits.
+ */
+#define KIT_CALL_NUMBERS 0x800
 
 /*
  * Like gsock_client_new(), for a state machine with this rsm_ops.type. With NULL, any
@@ -24,6 +31,11 @@
  */
 int kit_client_new(struct gsock_loop *loop, const char *name, const char *type,
 		   struct gsock_client **client);
+/*
+ * Let @client read from a store that is on hold. Return the value of store_origin.holder
+ * that lets it write, too.
+ */
+uint64_t kit_client_bypass_hold(struct gsock_client *client);
 /* Return the loop of @client. */
 struct gsock_loop *kit_client_loop(const struct gsock_client *client);
 

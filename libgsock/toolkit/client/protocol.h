@@ -3,6 +3,7 @@
 #ifndef KIT_CLIENT_PROTOCOL_H
 #define KIT_CLIENT_PROTOCOL_H
 
+#include "client/origin.h"
 #include "port/port.h"
 #include "port/wire.h"
 
@@ -63,7 +64,8 @@ enum store_message {
 enum {
 	STORE_RETRY = 1, /* an earlier attempt may have been executed */
 	STORE_BRIEF = 2, /* only the senior replica is to send a large result */
-	STORE_FLAGS = STORE_RETRY | STORE_BRIEF,
+	STORE_OPERATOR = 4, /* read even if the store is on hold */
+	STORE_FLAGS = STORE_RETRY | STORE_BRIEF | STORE_OPERATOR,
 };
 
 /* The first byte of a reply. Those from STORE_WAIT on come as declines. */
@@ -76,6 +78,7 @@ enum store_status {
 	STORE_REFUSED, /* an operator's request is invalid; a text follows */
 	STORE_WAIT, /* not executed; a text follows */
 	STORE_UNCOUNTED, /* executed, but this reply is no vote */
+	STORE_CHANGED, /* executed by no replica: the client is to probe */
 };
 
 /*
@@ -90,13 +93,18 @@ enum store_rejection {
 	STORE_TOO_OLD, /* the number is the oldest version of a request */
 };
 
-/* The first byte of an operator's request. A text with 0 or more names follows. */
+/*
+ * The first byte of an operator's request. A text with 0 or more names follows, and then
+ * the arguments. A number is one from which the store continues; see client/origin.h.
+ */
 enum store_admin {
 	STORE_STATUS,
 	STORE_ADD,
 	STORE_REMOVE,
-	STORE_FORCE,
-	STORE_CREATE,
+	STORE_FORCE, /* number:8 */
+	STORE_CREATE, /* number:8 on_hold:1 */
+	STORE_GET_ORIGIN, /* the result is the origin, and the highest number:8 */
+	STORE_SET_ORIGIN, /* the present origin, and the next */
 	STORE_QUOTA, /* the text is a number of bytes, or 0 for no quota */
 	STORE_SUBMIT, /* a command follows, which each replica passes to rsm_submit() */
 };

@@ -15,9 +15,11 @@
 #include <sys/param.h>
 #include <unistd.h>
 #include <gsock.h>
+#include "backup/recovery.h"
 #include "client/client.h"
 #include "client/protocol.h"
 #include "cmd.h"
+#include "numbers.h"
 #include "shards.h"
 #include "store_metrics.h"
 #include "kv/kv.h"
@@ -180,6 +182,15 @@ static int store_serve(struct cmd *cmd)
 
 /* ---- requests ---- */
 
+static void put_creation(struct wbuf *b, const struct cmd *cmd)
+{
+	bool on_hold = cmd_opt(cmd, "hold") != NULL;
+
+	/* A store on hold hands out nothing, and gets its number when the hold ends. */
+	put_num(b, on_hold ? 0 : cmd_next_number(cmd), 8);
+	put_num(b, on_hold, 1);
+}
+
 /* Send a request of the operator. The caller frees @reply->data. */
 static int request(struct cmd *cmd, struct gsock_client *client,
 		   enum store_admin op, int timeout_ms, struct rbuf *reply)
@@ -190,6 +201,10 @@ static int request(struct cmd *cmd, struct gsock_client *client,
 
 	put_num(&b, op, 1);
 	put_text(&b, cmd->argv[1] ?: "");
+	if (op == STORE_FORCE)
+		put_num(&b, cmd_next_number(cmd), 8);
+	if (op == STORE_CREATE)
+		put_creation(&b, cmd);
 	check_alloc(b.failed ? NULL : b.data);
 
 	*reply = (struct rbuf){};
@@ -527,6 +542,9 @@ static void print_change(const struct cmd *cmd, enum store_admin op,
 		       store, replicas, store);
 	} else {
 		printf("%s now has the replicas %s\n", store, replicas);
+		if (cmd_opt(cmd, "hold"))
+			printf("It serves no client until 'gsock backup "
+			       "restore' or 'gsock store renumber'.\n");
 	}
 }
 
@@ -637,6 +655,20 @@ static int store_quota(struct cmd *cmd)
 	return EXIT_OK;
 }
 
+static int store_renumber_all(struct cmd *cmd)
+{
+	struct recovery_options options = {
+		.number = cmd_next_number(cmd),
+		.timeout_ms = cmd_time(cmd, "timeout", CHANGE_TIMEOUT_MS),
+	};
+
+	if (store_renumber(cmd->loop, cmd->argv[0], &options))
+		return cmd_failed(cmd);
+
+	cmd_print_renumbered(cmd, cmd->argv[0], options.number);
+	return EXIT_OK;
+}
+
 static const struct opt serve_opts[] = {
 	{ "name", 'n', "REPLICA", "the name of this replica (the host name)" },
 	{ "retain", 0, "N", "log entries to keep (100000)" },
@@ -646,6 +678,19 @@ static const struct opt serve_opts[] = {
 
 static const struct opt request_opts[] = {
 	{ "timeout", 't', "TIME", "give up after this time" }, {}
+};
+
+static const struct opt create_opts[] = {
+	{ "hold", 0, NULL,
+	  "serve no client until it is restored or renumbered" },
+	{ "timeout", 't', "TIME", "give up after this time" },
+	{}
+};
+
+static const struct opt recovery_opts[] = {
+	{ "number", 0, "N", "continue from N (the time in microseconds)" },
+	{ "timeout", 't', "TIME", "give up after this time" },
+	{}
 };
 
 static const struct opt metrics_opts[] = {
@@ -660,7 +705,7 @@ static const struct verb verbs[] = {
 	  "Run a replica, with its database in DIR.", 2, 2, serve_opts },
 	{ "create", store_create, "STORE REPLICA,...",
 	  "Make a new, empty store of these running replicas.", 2, 2,
-	  request_opts },
+	  create_opts },
 	{ "status", store_status, "STORE",
 	  "Show the replicas, and what the store waits for.", 1, 1,
 	  request_opts },
@@ -672,7 +717,10 @@ static const struct verb verbs[] = {
 	  "Take the vote of a replica away.", 2, 2, request_opts },
 	{ "force", store_force, "STORE REPLICA",
 	  "Continue from one disk. This may lose acknowledged writes.", 2, 2,
-	  request_opts },
+	  recovery_opts },
+	{ "renumber", store_renumber_all, "STORE",
+	  "After a rollback of all disks, keep numbers from being reused.", 1,
+	  1, recovery_opts },
 	{ "quota", store_quota, "STORE SIZE",
 	  "Limit the size of the data, such as to 2G, or to 'none'.", 2, 2,
 	  request_opts },
