@@ -113,9 +113,8 @@ SIM_SCENARIO(replica, failed_sync_drops_data)
 	SIM_AWAIT(P(0)->paused, 1000);
 	sim_node(0)->disk_fault = SIM_DISK_EIO;
 	sim_resume(P(0));
-	SIM_AWAIT(!P(0)->alive, 1000);
+	SIM_AWAIT(strstr(H(0)->errmsg, "is damaged"), 1000);
 	sim_node(0)->disk_fault = SIM_DISK_OK;
-	host_start(0);
 	writes(2);
 	sim_crash(sim_node(0));
 	bed_finish();
@@ -807,8 +806,7 @@ SIM_SCENARIO(replica, failing_disk)
 	bed_start(3, 3);
 	sim_node(0)->disk_fault = SIM_DISK_EIO + sim->seed % 2;
 	writes(3);
-	SIM_AWAIT(!P(0)->alive, 1000);
-	SIM_CHECK(H(0)->error == -EIO);
+	SIM_AWAIT(strstr(H(0)->errmsg, "n0 is damaged"), 1000);
 	SIM_CHECK(strstr(H(0)->errmsg, DB_PATH));
 	bed_finish();
 }

@@ -179,6 +179,20 @@ static int load(void *arg, sqlite3 *db)
 	return kv->error;
 }
 
+static void unload(void *arg)
+{
+	struct kv *kv = arg;
+	int i;
+
+	kit_timer_stop(kv->loop, &kv->timer);
+	kit_timer_stop(kv->loop, &kv->shard.timer);
+	for (i = 0; i < KV_SQL_COUNT; i++) {
+		sqlite3_finalize(kv->sql[i]);
+		kv->sql[i] = NULL;
+	}
+	kv->error = 0;
+}
+
 static int compact(void *arg, uint64_t index)
 {
 	struct kv *kv = arg;
@@ -289,6 +303,7 @@ static const struct rsm_ops kv_ops = {
 	.schema = schema,
 	.tables = tables,
 	.load = load,
+	.unload = unload,
 	.apply = apply,
 	.query = query,
 	.poll = long_poll,

@@ -45,8 +45,11 @@ void ack_serve(struct rsm *r)
 	struct peer *p;
 
 	/* The ACKs of earlier terms do not count in this one (R9). */
-	for_each_peer(p, r)
+	for_each_peer(p, r) {
 		p->serving = false;
+		p->differs = false;
+		p->agreed = 0;
+	}
 
 	r->phase = SERVING;
 	r->must_ack = true;
@@ -56,9 +59,15 @@ void ack_serve(struct rsm *r)
 
 static int send_ack(struct rsm *r)
 {
+	bool scrubbed = r->scrub.demand == SCRUB_PASSED;
 	bool polled = r->poll_ticks > 0;
+	uint64_t durable_hash;
 	struct wbuf b = {};
 	int err;
+
+	err = log_hash(r, r->disk.durable, &durable_hash);
+	if (err)
+		return err;
 
 	if (r->volume.measured != r->disk.index) {
 		err = volume_measure(r);
@@ -72,6 +81,10 @@ static int send_ack(struct rsm *r)
 	put_num(&b, r->disk.index, 8);
 	put_num(&b, r->disk.durable, 8);
 	put_num(&b, polled, 1);
+	put_num(&b, r->disk.hash, 8);
+	put_num(&b, durable_hash, 8);
+	put_num(&b, scrubbed, 1);
+	damage_record_put(&b, r);
 
 	r->acked = r->disk.index;
 	r->must_ack = false;
@@ -82,6 +95,46 @@ static int send_ack(struct rsm *r)
 	return rsm_multicast(r, &b);
 }
 
+/* Note whether @p, whose state has @hash at @index, agrees with this replica (R16). */
+static int compare_state(struct rsm *r, struct peer *p, uint64_t index,
+			 uint64_t hash)
+{
+	uint64_t own_hash;
+	int err;
+
+	err = log_hash(r, index, &own_hash);
+	if (err || !own_hash)
+		return err;
+
+	p->differs = hash != own_hash;
+	if (!p->differs)
+		p->agreed = index;
+	return 0;
+}
+
+/* Another replica knows that a majority has the state with @hash at @index (R16). */
+static int learn_durable(struct rsm *r, uint64_t index, uint64_t hash)
+{
+	uint64_t own_hash;
+	int err;
+
+	if (index <= r->disk.durable || !hash)
+		return 0;
+	err = log_hash(r, index, &own_hash);
+	if (err || !own_hash)
+		return err;
+
+	if (hash == own_hash) {
+		r->disk.durable = index;
+		return 0;
+	}
+
+	/* Only a majority of this term counts: the sender may have been rebuilt since. */
+	if (index < r->disk.roster_index)
+		return 0;
+	return damage_outvoted(r, index);
+}
+
 int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 {
 	uint64_t disk_id = get_num(&msg, 8);
@@ -89,6 +142,11 @@ int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 	uint64_t index = get_num(&msg, 8);
 	uint64_t durable = get_num(&msg, 8);
 	bool polled = get_num(&msg, 1);
+	uint64_t hash = get_num(&msg, 8);
+	uint64_t durable_hash = get_num(&msg, 8);
+	bool scrubbed = get_num(&msg, 1);
+	struct damage_record record = damage_record_get(&msg);
+	int err;
 
 	if (!rbuf_done(&msg) || !disk_id || durable > index)
 		return 0;
@@ -102,14 +160,20 @@ int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 	p->disk_id = disk_id;
 	p->serving = true;
 	p->acked = index;
+	p->scrubbed = scrubbed;
+	p->record = record;
 	p->silent_ticks = 0;
 	if (p == rsm_self(r)) {
 		r->ack_pending = false;
 		r->heard_self = true;
 	}
 
-	if (durable > r->disk.durable)
-		r->disk.durable = durable;
+	err = compare_state(r, p, index, hash);
+	if (err)
+		return err;
+	err = learn_durable(r, durable, durable_hash);
+	if (err)
+		return err;
 
 	/* A poll at the sender waits for the ACKs of all replicas. */
 	if (polled)
@@ -149,7 +213,8 @@ static int count_acks(const uint64_t *acked, int n, uint64_t index)
 
 /*
  * Raise the durable index to the highest that a majority of the voters has
- * acknowledged in this term. Every later majority includes one of them (R9).
+ * acknowledged in this term, with the hash that this replica has. Every later
+ * majority includes one of them (R9).
  */
 static void advance_durable(struct rsm *r)
 {
@@ -167,7 +232,7 @@ static void advance_durable(struct rsm *r)
 
 	for (i = 0; i < roster->size; i++) {
 		p = roster_voter(r, roster, i);
-		acked[i] = p && p->serving ? p->acked : 0;
+		acked[i] = p && p->serving ? p->agreed : 0;
 	}
 
 	for (i = 0; i < roster->size; i++)
@@ -312,6 +377,9 @@ int ack_settle(struct rsm *r)
 	}
 
 	err = propose_replacement(r);
+	if (err)
+		return err;
+	err = damage_supervise(r);
 	if (err)
 		return err;
 	err = space_settle(r);

@@ -34,15 +34,18 @@ enum replica_state {
 	STATE_COPIED, /* it is closed, and its disk is a copy */
 	STATE_FOREIGN, /* it is closed, and has a disk of another store */
 	STATE_MISSING, /* it runs, but not with the disk that the roster lists */
+	STATE_DAMAGED, /* it has reported damage */
+	STATE_DIFFERS, /* it serves, but its state is not that of this replica */
 };
 
 /* gsock-store(1) explains these words. */
 static const char *const state_names[] = {
-	[STATE_ABSENT] = "absent",   [STATE_JOINING] = "joining",
-	[STATE_SERVING] = "serving", [STATE_SILENT] = "silent",
-	[STATE_WAITING] = "waiting", [STATE_EMPTY] = "empty",
-	[STATE_COPIED] = "copied",   [STATE_FOREIGN] = "foreign",
-	[STATE_MISSING] = "missing",
+	[STATE_ABSENT] = "absent",     [STATE_JOINING] = "joining",
+	[STATE_SERVING] = "serving",   [STATE_SILENT] = "silent",
+	[STATE_WAITING] = "waiting",   [STATE_EMPTY] = "empty",
+	[STATE_COPIED] = "copied",     [STATE_FOREIGN] = "foreign",
+	[STATE_MISSING] = "missing",   [STATE_DAMAGED] = "damaged",
+	[STATE_DIFFERS] = "different",
 };
 
 /* A row of the status. @peer is the member that has the disk, or NULL. */
@@ -102,11 +105,15 @@ static enum replica_state state_of(const struct rsm *r, const struct peer *p)
 
 	if (!p)
 		return STATE_ABSENT;
+	if (p->damaged)
+		return STATE_DAMAGED;
 
 	/* In an open term, the state follows from the ACKs. */
 	if (r->phase == SERVING) {
 		if (!p->serving)
 			return STATE_JOINING;
+		if (p->differs)
+			return STATE_DIFFERS;
 		return peer_live(p) ? STATE_SERVING : STATE_SILENT;
 	}
 
@@ -193,6 +200,10 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 	*reason = 0;
 	if (roster_settled(r))
 		return;
+	if (r->phase == DAMAGED) {
+		damage_explain(r, reason);
+		return;
+	}
 
 	if (!roster->size) {
 		append(reason,
@@ -205,7 +216,14 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 
 	/* First describe the voters, then what follows for the store. */
 	ready = explain_voters(r, roster, reason);
-	if (best && ready < quorum) {
+	if (damage_disputed(r)) {
+		append(reason,
+		       "no majority has the same state as %s: start all "
+		       "replicas. If they all differ, their program is not "
+		       "deterministic: fix it, and keep the state of one with "
+		       "'gsock store force %s REPLICA'",
+		       r->name, r->store);
+	} else if (best && ready < quorum) {
 		append(reason, "%d of %d disks can vote, and %d must: start ",
 		       ready, voters, quorum);
 		name_missing_disks(r, roster, reason);
@@ -236,6 +254,11 @@ void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 		       r->db.path);
 	else if (r->install)
 		append(reason, "%s is receiving the state", r->name);
+	else if (r->phase == JOINING && r->donor_disputed)
+		append(reason,
+		       "%s needs the whole state, on which no majority agrees; "
+		       "see 'gsock store status %s'",
+		       r->name, r->store);
 	else if (r->phase == JOINING)
 		append(reason,
 		       "%s is joining; if that lasts, see 'gsockctl status'",
@@ -261,13 +284,17 @@ void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 static void put_row(struct rsm *r, const struct status_row *row)
 {
 	const struct peer *p = row->peer;
+	struct damage_record record = {};
 	uint64_t term = 0, index = 0;
+
+	if (p)
+		record = p->record;
 
 	/* The end of the member's log is in its last ACK, or in its hello. */
 	if (p && r->phase == SERVING && p->serving) {
 		term = r->disk.term;
 		index = p->acked;
-	} else if (p && r->phase == CLOSED && p->hello) {
+	} else if (p && (p->damaged || (r->phase == CLOSED && p->hello))) {
 		term = p->disk.term;
 		index = p->disk.index;
 	}
@@ -280,6 +307,8 @@ static void put_row(struct rsm *r, const struct status_row *row)
 	put_num(&r->result, row->disk_id, 8);
 	put_num(&r->result, p ? store_version_number(p->newest) : 0, 4);
 	put_num(&r->result, p ? p->room.capacity : 0, 8);
+	put_num(&r->result, record.count, 8);
+	put_num(&r->result, record.time, 8);
 }
 
 static void put_voter(struct rsm *r, const struct roster *roster, int position)
@@ -304,7 +333,8 @@ static void put_spare(struct rsm *r, const struct peer *p)
 		.peer = p,
 		.state = state_of(r, p),
 		.disk_id = p->disk_id,
-		.spare = true,
+		/* A damaged replica may not even know the roster. */
+		.spare = r->phase != DAMAGED || r->disk.roster.size,
 	};
 
 	put_row(r, &row);
@@ -464,6 +494,8 @@ static bool waits_for_hello(struct rsm *r, const struct request *rq)
 		return false;
 
 	for_each_peer(p, r) {
+		if (p->damaged)
+			continue;
 		if (p->hello)
 			continue;
 		calls_explain(
@@ -480,6 +512,8 @@ static const char *force_refusal(const struct rsm *r)
 {
 	const struct peer *best = newest_peer(r);
 
+	if (damage_disputed(r))
+		return NULL;
 	if (r->phase == SERVING || recover_possible(r))
 		return "the store has a majority, and needs no force";
 	if (!r->disk.term)
@@ -580,6 +614,23 @@ static void reply_founder_absent(struct rsm *r, const struct request *rq,
 		      name, running);
 }
 
+/* If a member is damaged, and so may have the disk of a store, say so and return true. */
+static bool waits_for_damaged(struct rsm *r, const struct request *rq)
+{
+	const struct peer *p;
+
+	for_each_peer(p, r) {
+		if (!p->damaged)
+			continue;
+		calls_explain(r, rq, STORE_WAIT,
+			      "%s has a damaged disk: stop it, and move its "
+			      "directory away",
+			      p->name);
+		return true;
+	}
+	return false;
+}
+
 /* Found a store on empty disks. The client repeats this until the store serves. */
 static int create(struct rsm *r, const struct request *rq,
 		  const struct roster *founders)
@@ -601,7 +652,7 @@ static int create(struct rsm *r, const struct request *rq,
 			return 0;
 		}
 	}
-	if (waits_for_hello(r, rq))
+	if (waits_for_hello(r, rq) || waits_for_damaged(r, rq))
 		return 0;
 
 	calls_reply(r, rq, STORE_UNCOUNTED, 0);
@@ -675,6 +726,31 @@ static int set_quota(struct rsm *r, const struct request *rq, const char *text)
 	return rsm_propose(r, ENTRY_QUOTA, &quota, sizeof(quota));
 }
 
+/*
+ * A damaged replica knows nothing current, so it gives the status only if no other member
+ * can. Return false if it may go on with @op.
+ */
+static bool declines_as_damaged(struct rsm *r, const struct request *rq,
+				unsigned int op)
+{
+	bool all_damaged = true;
+	char reason[REASON_MAX];
+	const struct peer *p;
+
+	if (r->phase != DAMAGED)
+		return false;
+
+	for_each_peer(p, r)
+		if (!p->damaged && p != rsm_self(r))
+			all_damaged = false;
+	if (op == STORE_STATUS && all_damaged)
+		return false;
+
+	damage_explain(r, reason);
+	calls_explain(r, rq, STORE_WAIT, "%s", reason);
+	return true;
+}
+
 int admin_request(struct rsm *r, const struct request *rq)
 {
 	struct rbuf b = rq->data;
@@ -685,6 +761,9 @@ int admin_request(struct rsm *r, const struct request *rq)
 	bool has_arguments = op == STORE_SUBMIT || op == STORE_SET_ORIGIN;
 	struct store_origin origin = {};
 	struct roster founders;
+
+	if (declines_as_damaged(r, rq, op))
+		return 0;
 
 	/* Every client may read the status. */
 	if (op == STORE_STATUS) {

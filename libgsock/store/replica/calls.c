@@ -14,6 +14,7 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
+#include "client/digest.h"
 #include "replica/replica.h"
 
 /* A batch ends early when its replies have this many bytes. */
@@ -62,8 +63,9 @@ static uint64_t durable_in_term(const struct rsm *r)
 	return disk_roster_is_durable(&r->disk) ? r->disk.durable : 0;
 }
 
-void calls_reply(struct rsm *r, const struct request *rq,
-		 enum store_status status, uint64_t index)
+/* Like calls_reply(), with the @hash of the state at @index. */
+static void queue_reply(struct rsm *r, const struct request *rq,
+			enum store_status status, uint64_t index, uint64_t hash)
 {
 	struct queued_reply head = { .to = rq->from, .query = rq->query };
 	int position = roster_find(&r->disk.roster, r->name);
@@ -83,6 +85,10 @@ void calls_reply(struct rsm *r, const struct request *rq,
 	put_num(b, r->disk.term, 8);
 	put_num(b, index, 8);
 	put_num(b, durable_in_term(r), 8);
+	put_num(b, hash, 8);
+	put_text(b, r->name);
+	if (status == STORE_OMITTED)
+		put_num(b, store_digest(r->result.data, r->result.len), 8);
 	if (status == STORE_OK || status == STORE_REJECTED || has_text)
 		put_bytes(b, r->result.data, r->result.len);
 	if (b->failed)
@@ -91,6 +97,12 @@ void calls_reply(struct rsm *r, const struct request *rq,
 	/* Now that the length is known, write the head again. */
 	head.len = b->len - start - sizeof(head);
 	memcpy(b->data + start, &head, sizeof(head));
+}
+
+void calls_reply(struct rsm *r, const struct request *rq,
+		 enum store_status status, uint64_t index)
+{
+	queue_reply(r, rq, status, index, r->disk.hash);
 }
 
 void calls_explain(struct rsm *r, const struct request *rq,
@@ -298,14 +310,15 @@ static int hold_poll(struct rsm *r, const struct request *rq)
 
 /* Reply to a call whose client needs the replies of a majority of the voters (R2). */
 static void reply_as_voter(struct rsm *r, const struct request *rq,
-			   enum store_status status, uint64_t index)
+			   enum store_status status, uint64_t index,
+			   uint64_t hash)
 {
 	/* Until all founders have a term, the store could be created again (R6). */
 	bool established = r->saved_durable != 0;
 
 	if (!established || !rsm_votes(r))
 		status = STORE_UNCOUNTED;
-	calls_reply(r, rq, status, index);
+	queue_reply(r, rq, status, index, hash);
 }
 
 /* Reply with @r->rejection. Like a result, it counts only if a majority returns it (S3). */
@@ -318,7 +331,8 @@ static void reply_rejected(struct rsm *r, const struct request *rq,
 	r->rejection.reason = 0;
 
 	if (as_voter)
-		reply_as_voter(r, rq, STORE_REJECTED, r->disk.index);
+		reply_as_voter(r, rq, STORE_REJECTED, r->disk.index,
+			       r->disk.hash);
 	else
 		calls_reply(r, rq, STORE_REJECTED, r->disk.index);
 }
@@ -350,7 +364,8 @@ static int reply_from_log(struct rsm *r, const struct request *rq,
 	struct rbuf result = db_blob(row, 1);
 
 	put_bytes(&r->result, result.data, result.len);
-	reply_as_voter(r, rq, STORE_OK, sqlite3_column_int64(row, 0));
+	reply_as_voter(r, rq, STORE_OK, sqlite3_column_int64(row, 0),
+		       sqlite3_column_int64(row, 2));
 	sqlite3_reset(row);
 	return result.failed ? rsm_nomem(r) : 0;
 }
@@ -378,7 +393,7 @@ static int write_call(struct rsm *r, const struct request *rq,
 		 * a rollback, the next retry might not search far enough back.
 		 */
 		if (since < r->first - 1 || since > r->disk.index) {
-			reply_as_voter(r, rq, STORE_EXPIRED, 0);
+			reply_as_voter(r, rq, STORE_EXPIRED, 0, 0);
 			return 0;
 		}
 	}
@@ -390,7 +405,7 @@ static int write_call(struct rsm *r, const struct request *rq,
 	if (r->rejection.reason)
 		reply_rejected(r, rq, true);
 	else
-		reply_as_voter(r, rq, STORE_OK, r->disk.index);
+		reply_as_voter(r, rq, STORE_OK, r->disk.index, r->disk.hash);
 	return 0;
 }
 
@@ -415,13 +430,13 @@ static int read_call(struct rsm *r, const struct request *rq, unsigned int type)
 	if (type == STORE_STALE)
 		calls_reply(r, rq, STORE_OK, r->disk.index);
 	else
-		reply_as_voter(r, rq, STORE_OK, r->disk.index);
+		reply_as_voter(r, rq, STORE_OK, r->disk.index, r->disk.hash);
 	return 0;
 }
 
 /*
  * Return whether the replica's phase permits a request of @type. It has no
- * state while JOINING, and an open term only while SERVING. @safe says that the
+ * state while JOINING or DAMAGED, and an open term only while SERVING. @safe says that the
  * request was multicast in safe order.
  */
 static bool can_execute(const struct rsm *r, unsigned int type, bool safe)
@@ -430,7 +445,8 @@ static bool can_execute(const struct rsm *r, unsigned int type, bool safe)
 	case STORE_ADMIN:
 		return r->phase != JOINING;
 	case STORE_STALE:
-		return r->phase != JOINING && r->disk.term;
+		return (r->phase == CLOSED || r->phase == SERVING) &&
+		       r->disk.term;
 	case STORE_POLL:
 		return r->phase == SERVING;
 	default:

@@ -11,6 +11,9 @@
  * term and index of its last entry. If this log has that entry, the transfer is
  * incremental, and has only the later entries. A closed replica is one without
  * an open term.
+ *
+ * The donor verifies what it reads: each entry by its hash, and each table by its sum. It
+ * completes no transfer in which it has met damage (R17).
  */
 #include "replica/replica.h"
 
@@ -26,6 +29,7 @@
  * @rows: yields the rest of the current table, or is NULL at the end
  * @table: the number of that table
  * @from: only the log after this index is sent; 0 for all tables
+ * @unsent: the sums of the snapshot, less the rows that were sent
  * @frame: the frame that is being encoded
  * @out: the frames that are being written
  * @written: the bytes of @out that have been written
@@ -38,6 +42,7 @@ struct donation {
 	sqlite3_stmt *rows;
 	unsigned int table;
 	uint64_t from;
+	struct sums unsent;
 	struct wbuf frame;
 	struct wbuf out;
 	size_t written;
@@ -88,9 +93,33 @@ static void put_value(struct wbuf *frame, sqlite3_stmt *row, int column)
 	}
 }
 
+/* The recipient applies an entry itself, and so computes the columns that are left out. */
+static int put_entry(struct donation *d)
+{
+	int data = sqlite3_column_count(d->rows) - 1;
+	int i, err;
+
+	err = log_verify_entry(&d->db, d->rows);
+	if (err)
+		return err;
+
+	put_num(&d->frame, d->table, 1);
+	for (i = 0; i < LOG_HASH; i++)
+		put_value(&d->frame, d->rows, i);
+	put_value(&d->frame, d->rows, data);
+	return end_frame(d);
+}
+
 static int put_row(struct donation *d)
 {
-	int i;
+	uint64_t hash;
+	size_t bytes;
+	int i, err;
+
+	err = db_hash_row(&d->db, d->rows, -1, &hash, &bytes);
+	if (err)
+		return err;
+	d->unsent.table[d->table] -= hash;
 
 	put_num(&d->frame, d->table, 1);
 	for (i = 0; i < sqlite3_column_count(d->rows); i++)
@@ -111,18 +140,24 @@ static int select_table(struct donation *d)
 	if (!table || (incremental && d->table != TABLE_LOG))
 		return 0;
 
-	/* The recipient applies these entries, and so computes their results. */
 	if (incremental)
-		sql = sqlite3_mprintf(
-			"SELECT idx, term, kind, client, seq, data"
-			" FROM log WHERE idx > %lld",
-			(long long)d->from);
+		sql = sqlite3_mprintf("SELECT * FROM log WHERE idx > %lld",
+				      (long long)d->from);
 	else
 		sql = sqlite3_mprintf("SELECT * FROM %s", table);
 
 	err = db_prepare(&d->db, sql, &d->rows);
 	sqlite3_free(sql);
 	return err;
+}
+
+static int end_table(struct donation *d)
+{
+	if (!d->from && d->unsent.table[d->table])
+		return sums_mismatch(d->rsm, d->table);
+
+	d->table++;
+	return select_table(d);
 }
 
 /* Refill the output with about CHUNK bytes. It stays empty after the last row. */
@@ -138,12 +173,12 @@ static int encode_chunk(struct donation *d)
 		if (found < 0)
 			return found;
 
-		if (found) {
+		if (!found)
+			err = end_table(d);
+		else if (d->from)
+			err = put_entry(d);
+		else
 			err = put_row(d);
-		} else {
-			d->table++;
-			err = select_table(d);
-		}
 		if (err)
 			return err;
 	}
@@ -155,6 +190,11 @@ static void on_writable(void *arg)
 	struct donation *d = arg;
 	ssize_t n;
 	int err;
+
+	if (d->rows && !d->from && damage_disputed(d->rsm)) {
+		drop(d);
+		return;
+	}
 
 	if (d->written == d->out.len) {
 		err = encode_chunk(d);
@@ -203,9 +243,30 @@ static int find_common_index(struct rsm *r, const uint8_t *hint,
 	return 0;
 }
 
-int donate_start(struct rsm *r, const uint8_t *hint)
+/* Return whether this replica may send the log after @from, or with 0, all tables. */
+static enum donor_state donor_state(const struct rsm *r, uint64_t from)
 {
 	bool serving = r->phase == SERVING;
+
+	/*
+	 * A closed replica sends no rows. The joiner's disk may be the most recent
+	 * one, and must not be overwritten before the disks are compared (R3).
+	 */
+	if (!serving)
+		return DONOR_CLOSED;
+
+	/*
+	 * A copy of a disputed state would give it a majority by chance. A joiner that
+	 * applies entries forms an opinion of its own (R16).
+	 */
+	if (!from && damage_disputed(r))
+		return DONOR_DISPUTED;
+	return DONOR_SERVING;
+}
+
+int donate_start(struct rsm *r, const uint8_t *hint)
+{
+	enum donor_state state;
 	struct donation *d;
 	uint64_t from;
 	int err;
@@ -223,6 +284,7 @@ int donate_start(struct rsm *r, const uint8_t *hint)
 		return rsm_nomem(r);
 	d->rsm = r;
 	d->from = from;
+	d->unsent = r->sums;
 	LIST_INSERT_HEAD(&r->donations, d, link);
 
 	/* The transfer may have failed already, which does not harm this replica. */
@@ -231,21 +293,16 @@ int donate_start(struct rsm *r, const uint8_t *hint)
 		return 0;
 	}
 
-	put_num(&d->frame, serving, 1);
+	state = donor_state(r, from);
+	put_num(&d->frame, state, 1);
 	put_num(&d->frame, r->disk.id, 8);
 	put_num(&d->frame, store_version_number(r->disk.version), 4);
 	put_num(&d->frame, d->from, 8);
 	disk_put(&d->frame, &r->disk);
+	sums_put(&d->frame, r, SUMS_ALL);
 	err = end_frame(d);
-	if (err)
+	if (err || state != DONOR_SERVING)
 		return err;
-
-	/*
-	 * A closed replica sends no rows. The joiner's disk may be the most recent
-	 * one, and must not be overwritten before the disks are compared (R3).
-	 */
-	if (!serving)
-		return 0;
 
 	err = db_snapshot(&d->db, &r->db);
 	if (err)

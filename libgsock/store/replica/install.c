@@ -32,6 +32,7 @@
  * @accepted: the transaction is open. Otherwise the rows are ignored.
  * @from: only the log after this index arrives; 0 for all tables
  * @disk: the donor's disk
+ * @sums: the sums of its tables
  * @durable_term: the term of this disk's entry at its durable index
  * @table: the number of the table for which @insert was prepared
  * @insert: inserts a row, or is NULL
@@ -45,6 +46,7 @@ struct install {
 	bool accepted;
 	uint64_t from;
 	struct disk disk;
+	struct sums sums;
 	uint64_t durable_term;
 	unsigned int table;
 	sqlite3_stmt *insert;
@@ -73,16 +75,20 @@ static int empty_tables(struct rsm *r)
 {
 	unsigned int n;
 	char *sql;
-	int err;
+	int err = 0;
 
-	for (n = 0; rsm_table(r, n); n++) {
+	/* Without the hook, SQLite need not visit each row. */
+	sums_track(r, false);
+	for (n = 0; !err && rsm_table(r, n); n++) {
 		sql = sqlite3_mprintf("DELETE FROM %s", rsm_table(r, n));
 		err = db_exec(&r->db, sql, "");
 		sqlite3_free(sql);
-		if (err)
-			return err;
 	}
-	return 0;
+	sums_track(r, true);
+
+	r->sums = (struct sums){};
+	scrub_restart_table(r);
+	return err;
 }
 
 /* Stop the replica if it has data of another store than that of @donor. */
@@ -140,7 +146,7 @@ static int accept_state(struct rsm *r, struct install *in)
 static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 {
 	const struct disk *own = &r->disk, *donor = &in->disk;
-	bool serving = get_num(&b, 1);
+	enum donor_state state = get_num(&b, 1);
 	uint64_t store = get_num(&b, 8);
 	struct store_version version = store_version_of(get_num(&b, 4));
 	bool readable;
@@ -151,19 +157,20 @@ static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 		return REJOIN;
 	in->started = true;
 	err = version_check_peer(r, store, version, &readable);
-	if (!err && serving)
+	if (!err && state != DONOR_CLOSED)
 		err = version_check(r, "the running store", version);
 	if (err || !readable)
 		return err;
 
 	in->from = get_num(&b, 8);
 	disk_get(&b, &in->disk);
-	if (!rbuf_done(&b) || (in->from && in->from != own->index))
+	if (!sums_get(b, &in->sums) || (in->from && in->from != own->index))
 		return REJOIN;
 	in->disk.version = version;
+	r->donor_disputed = false;
 
 	/* A closed group overwrites no disk before the disks are compared (R3). */
-	if (!serving)
+	if (state == DONOR_CLOSED)
 		return 0;
 	/* This disk was forced from the donor's store, which its hello ends (R8). */
 	if (own->parent == donor->id)
@@ -176,6 +183,11 @@ static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 	/* A state that is older than this disk or its promise may lack calls (R5). */
 	if (own->promised > donor->term || disk_newer(own, donor))
 		return 0;
+
+	/* Ask again later, when a majority may have agreed on a state (R16). */
+	r->donor_disputed = state != DONOR_SERVING;
+	if (r->donor_disputed)
+		return REJOIN;
 
 	return accept_state(r, in);
 }
@@ -378,6 +390,22 @@ static int protect_entries(struct rsm *r, const struct install *in)
 			r->db.path, r->store, r->name);
 }
 
+/* Check that the rows of a full transfer add up to the sums of the donor (R17). */
+static int verify_rows(struct rsm *r, const struct install *in)
+{
+	unsigned int n;
+
+	for (n = 0; rsm_table(r, n); n++) {
+		if (r->sums.table[n] == in->sums.table[n])
+			continue;
+		db_warn("replica %s of store %s has received the table %s with "
+			"a wrong sum, and asks again",
+			r->name, r->store, rsm_table(r, n));
+		return REJOIN;
+	}
+	return 0;
+}
+
 /* Take over the donor's summary, and commit it with the rows that were received. */
 static int commit_state(struct rsm *r, struct install *in)
 {
@@ -385,12 +413,25 @@ static int commit_state(struct rsm *r, struct install *in)
 	bool full = !in->from;
 	int err;
 
+	err = sums_check_tracking(r);
+	if (err)
+		return err;
+
 	if (full) {
+		err = verify_rows(r, in);
+		if (err)
+			return err;
 		err = protect_entries(r, in);
 		if (err)
 			return err;
 	} else if (r->disk.index != in->disk.index) {
 		return REJOIN;
+	}
+
+	/* If the entries have led to another state here, the ACKs will settle it (R16). */
+	if (!full && r->disk.hash != in->disk.hash) {
+		in->disk.hash = r->disk.hash;
+		in->disk.durable = own_durable;
 	}
 
 	/* The disk keeps its own id (R11), and what it knows to be durable. */
@@ -407,16 +448,15 @@ static int commit_state(struct rsm *r, struct install *in)
 		err = log_load(r);
 		if (err)
 			return err;
+		scrub_start(r, true);
 	}
 
-	err = db_exec(&r->db, "COMMIT", "");
-	r->db.reserve_floor = 0;
-	if (err)
-		return err;
+	/* The transaction becomes the batch, and so gets the checks of every commit. */
+	r->batch = true;
 	in->accepted = false;
+	r->wants_all_tables = false;
 	r->received = in->bytes;
-
-	return log_stamp(r, false);
+	return log_commit(r);
 }
 
 /* The donor has sent everything. Serve its state, or if that was refused, say hello. */

@@ -5,7 +5,7 @@
  * The summary (struct disk) has the ids of this database and of its store, the
  * highest term that the replica has promised, the end of the log, and the
  * roster, which lists the disks that vote. Entries up to its durable index are
- * known to be on a majority of those. The rules R1 to R12 are in toolkit.rst.
+ * known to be on a majority of those. The rules R1 to R18 are in toolkit.rst.
  *
  * The stamp is a small file beside the database that repeats the promise and
  * the end of the log after each commit. It reveals a database that has lost
@@ -18,16 +18,14 @@
 
 /* "gsr3" */
 #define APPLICATION_ID 0x67737233
-#define DB_FILE "replica.db"
-#define STAMP_FILE "replica.stamp"
 
 /* The table "terms" has the first index of each term, and is never compacted. */
 static const char schema[] =
 	"CREATE TABLE replica (type, store, name, fenced, id, parent, promised,"
 	" durable, roster_index, roster, copied, disk_id, version, quota,"
-	" capacity, log_limit);"
+	" capacity, log_limit, local_sums);"
 	"CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind, client, seq,"
-	" changes, result, data);"
+	" hash, sums, changes, result, data);"
 	"CREATE TABLE terms (idx INTEGER PRIMARY KEY, term);";
 
 /* The columns of the table "replica", which has one row. */
@@ -48,15 +46,20 @@ enum {
 	COLUMN_QUOTA,
 	COLUMN_CAPACITY,
 	COLUMN_LOG_LIMIT,
+	COLUMN_LOCAL_SUMS,
 };
 
 /* "kind = 0" selects ENTRY_CALL. */
 static const char *const statements[SQL_COUNT] = {
 	[SQL_BEGIN] = "BEGIN",
 	[SQL_COMMIT] = "COMMIT",
-	[SQL_APPEND] = "INSERT INTO log VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
-	[SQL_FIND] = ("SELECT idx, result FROM log WHERE idx > ? AND client = ?"
-		      " AND seq = ? AND kind = 0 ORDER BY idx DESC"),
+	[SQL_SAVEPOINT] = "SAVEPOINT entry",
+	[SQL_RELEASE] = "RELEASE entry",
+	[SQL_APPEND] = "INSERT INTO log VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+	[SQL_FIND] =
+		("SELECT idx, result, hash FROM log WHERE idx > ?"
+		 " AND client = ? AND seq = ? AND kind = 0 ORDER BY idx DESC"),
+	[SQL_HASH] = "SELECT hash FROM log WHERE idx = ?",
 };
 
 void disk_put(struct wbuf *b, const struct disk *disk)
@@ -67,6 +70,7 @@ void disk_put(struct wbuf *b, const struct disk *disk)
 	put_num(b, disk->promised, 8);
 	put_num(b, disk->term, 8);
 	put_num(b, disk->index, 8);
+	put_num(b, disk->hash, 8);
 	put_num(b, disk->durable, 8);
 	put_num(b, disk->roster_index, 8);
 	put_num(b, store_version_number(disk->version), 4);
@@ -84,6 +88,7 @@ void disk_get(struct rbuf *b, struct disk *disk)
 	disk->promised = get_num(b, 8);
 	disk->term = get_num(b, 8);
 	disk->index = get_num(b, 8);
+	disk->hash = get_num(b, 8);
 	disk->durable = get_num(b, 8);
 	disk->roster_index = get_num(b, 8);
 	disk->version = store_version_of(get_num(b, 4));
@@ -116,10 +121,17 @@ int log_callback(struct rsm *r, int err)
 		return err;
 
 	/* If a call of SQLite has failed, its error says more than @err. */
+	if (db_check_damage(&r->db))
+		return -EUCLEAN;
 	code = sqlite3_errcode(r->db.sql);
 	if (code != SQLITE_OK && code != SQLITE_ROW && code != SQLITE_DONE)
 		return db_fail(&r->db);
 
+	if (err == -EUCLEAN)
+		return kit_fail(r->loop, err,
+				"%s is corrupt: a row fails the check of the "
+				"state machine",
+				r->db.path);
 	return kit_fail(r->loop, err, "%s: the state machine has failed: %s",
 			r->db.path, strerror(-err));
 }
@@ -148,33 +160,40 @@ int log_begin(struct rsm *r)
 	return db_step(&r->db, r->sql[SQL_BEGIN], "");
 }
 
-int log_stamp(struct rsm *r, bool sync)
+/* After a commit, update the stamp, and check the checkpoint that may have followed. */
+static int log_committed(struct rsm *r)
 {
-	struct stamp stamp = {
-		.identity = r->stamp.identity,
-		.promised = htole64(r->disk.promised),
-		.term = htole64(r->disk.term),
-		.index = htole64(r->disk.index),
-	};
 	int err;
 
-	if (!sync && !memcmp(&stamp, &r->stamp, sizeof(stamp)))
-		return 0;
-
-	r->stamp = stamp;
-	err = db_stamp_write(r->stamp_fd, &stamp, sizeof(stamp), sync);
+	/* The stamp follows the commit, so a healthy database is never behind it. */
+	err = log_stamp(r, false);
 	if (err)
-		return kit_fail(r->loop, err, "%s: cannot write %s: %s",
-				r->db.path, STAMP_FILE, strerror(-err));
-	return 0;
+		return err;
+
+	if (db_write_failed(&r->db))
+		return kit_fail(r->loop, -EIO,
+				"%s: disk I/O error in a checkpoint",
+				r->db.path);
+	return db_check_damage(&r->db);
 }
 
 int log_commit(struct rsm *r)
 {
 	int err;
 
-	if (!r->batch)
-		return 0;
+	/* No reply may rest on a damaged page, even if its reader has gone on. */
+	err = db_check_damage(&r->db);
+	if (err || !r->batch)
+		return err;
+
+	err = sums_check_tracking(r);
+	if (err)
+		return err;
+	if (r->local_sums_changed) {
+		err = log_save(r);
+		if (err)
+			return err;
+	}
 
 	r->batch = false;
 	r->batch_bytes = 0;
@@ -182,37 +201,78 @@ int log_commit(struct rsm *r)
 	r->db.reserve_floor = 0;
 	if (err)
 		return err;
-
-	/* The stamp follows the commit, so a healthy database is never behind it. */
-	return log_stamp(r, false);
+	return log_committed(r);
 }
 
 int log_save(struct rsm *r)
 {
 	const struct disk *d = &r->disk;
-	struct wbuf roster = {};
+	struct wbuf roster = {}, sums = {};
 	int err;
 
 	roster_put(&roster, &d->roster);
-	if (roster.failed) {
-		free(roster.data);
-		return rsm_nomem(r);
+	sums_put(&sums, r, SUMS_LOCAL);
+	if (roster.failed || sums.failed) {
+		err = rsm_nomem(r);
+		goto out;
 	}
 
+	r->local_sums_changed = false;
 	r->saved_durable = d->durable;
 	err = db_exec(&r->db,
 		      "REPLACE INTO replica (rowid, type, store, name, fenced,"
 		      " id, parent, promised, durable, roster_index, roster,"
-		      " copied, disk_id, version, quota, capacity, log_limit)"
+		      " copied, disk_id, version, quota, capacity, log_limit, "
+		      "local_sums)"
 		      " VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
-		      " ?)",
-		      "tttnnnnnbnnnnnn", r->ops->type, r->store, r->name, d->id,
-		      d->parent, d->promised, d->durable, d->roster_index,
-		      rbuf_of(roster.data, roster.len), (uint64_t)d->copied,
-		      d->disk_id, store_version_number(d->version), d->quota,
-		      d->room.capacity, d->room.log);
+		      " ?, ?)",
+		      "tttnnnnnbnnnnnnb", r->ops->type, r->store, r->name,
+		      d->id, d->parent, d->promised, d->durable,
+		      d->roster_index, rbuf_of(roster.data, roster.len),
+		      (uint64_t)d->copied, d->disk_id,
+		      store_version_number(d->version), d->quota,
+		      d->room.capacity, d->room.log,
+		      rbuf_of(sums.data, sums.len));
+out:
 	free(roster.data);
+	free(sums.data);
 	return err;
+}
+
+int log_hash(struct rsm *r, uint64_t index, uint64_t *hash)
+{
+	sqlite3_stmt *row = r->sql[SQL_HASH];
+	int found;
+
+	*hash = r->disk.hash;
+	if (index == r->disk.index)
+		return 0;
+
+	*hash = 0;
+	found = db_step(&r->db, row, "n", index);
+	if (found <= 0)
+		return found;
+
+	*hash = sqlite3_column_int64(row, 0);
+	sqlite3_reset(row);
+	return 0;
+}
+
+int log_verify_entry(struct db *db, sqlite3_stmt *row)
+{
+	uint64_t hash;
+	size_t bytes;
+	int err;
+
+	err = db_hash_row(db, row, LOG_HASH, &hash, &bytes);
+	if (err)
+		return err;
+	if (hash != (uint64_t)sqlite3_column_int64(row, LOG_HASH))
+		return kit_fail(
+			db->loop, -EUCLEAN,
+			"%s is corrupt: log entry %lld has a wrong checksum",
+			db->path, sqlite3_column_int64(row, LOG_INDEX));
+	return 0;
 }
 
 int log_term(struct rsm *r, uint64_t index, uint64_t *term)
@@ -230,12 +290,11 @@ int log_past_term(struct rsm *r, uint64_t index, uint64_t *term)
 
 int log_preserve(struct rsm *r)
 {
-	int parent_len = strlen(r->db.path) - strlen(DB_FILE);
 	char *dir;
 	int err;
 
 	/* The name identifies the contents, so a repeated attempt reuses it. */
-	dir = sqlite3_mprintf("%.*ssaved-%016llx-%llu", parent_len, r->db.path,
+	dir = sqlite3_mprintf("%s/" SAVED_PREFIX "%016llx-%llu", r->dir,
 			      (unsigned long long)r->disk.term,
 			      (unsigned long long)r->disk.index);
 	if (!dir)
@@ -378,10 +437,41 @@ static int apply_entry(struct rsm *r, uint64_t index, const struct entry *e)
 	}
 }
 
+/*
+ * Insert the row of @e, which has just been applied. Its hash covers the sums of all
+ * tables, and with that of the log all earlier entries, so it stands for the state (R14).
+ */
+static int insert_entry(struct rsm *r, const struct entry *e, struct rbuf sums)
+{
+	struct rbuf result = rbuf_of(r->result.data, r->result.len);
+	const struct db_value columns[] = {
+		[LOG_INDEX] = db_integer(r->disk.index),
+		[LOG_TERM] = db_integer(e->term),
+		[LOG_KIND] = db_integer(e->kind),
+		[LOG_CLIENT] = db_integer(e->client),
+		[LOG_SEQ] = db_integer(e->seq),
+		[LOG_HASH] = { .type = SQLITE_NULL },
+		[LOG_SUMS] = db_bytes(sums),
+		db_bytes(r->changes),
+		db_bytes(result),
+		db_bytes(e->data),
+	};
+	uint64_t hash = 0;
+	size_t i;
+
+	for (i = 0; i < sizeof(columns) / sizeof(*columns); i++)
+		hash = db_hash_value(hash, i, columns[i]);
+	r->disk.hash = hash;
+
+	return db_step(&r->db, r->sql[SQL_APPEND], "nnnnnnbbbb", r->disk.index,
+		       e->term, e->kind, e->client, e->seq, hash, sums,
+		       r->changes, result, e->data);
+}
+
 int log_append(struct rsm *r, const struct entry *e)
 {
 	uint64_t index = origin_next_index(r, e);
-	struct wbuf *result = &r->result;
+	struct wbuf *result = &r->result, *sums = &r->encoded_sums;
 	int err;
 
 	r->disk.index = index;
@@ -414,9 +504,12 @@ int log_append(struct rsm *r, const struct entry *e)
 	/* The entry includes the result, for a client that repeats its call (R7). */
 	r->log_bytes += r->changes.len + result->len + e->data.len;
 	r->batch_bytes += result->len + e->data.len;
-	return db_step(&r->db, r->sql[SQL_APPEND], "nnnnnbbb", index, e->term,
-		       e->kind, e->client, e->seq, r->changes,
-		       rbuf_of(result->data, result->len), e->data);
+
+	sums->len = 0;
+	sums_put(sums, r, SUMS_REPLICATED);
+	if (sums->failed)
+		return rsm_nomem(r);
+	return insert_entry(r, e, rbuf_of(sums->data, sums->len));
 }
 
 /* ---- opening ---- */
@@ -450,10 +543,11 @@ static int check_owner(struct rsm *r, sqlite3_stmt *row)
 static int parse_summary(struct rsm *r, sqlite3_stmt *row)
 {
 	struct rbuf roster = db_blob(row, COLUMN_ROSTER);
+	struct rbuf sums = db_blob(row, COLUMN_LOCAL_SUMS);
 	struct disk *d = &r->disk;
 	int err;
 
-	if (roster.failed)
+	if (roster.failed || sums.failed)
 		return rsm_nomem(r);
 
 	d->id = sqlite3_column_int64(row, COLUMN_ID);
@@ -476,7 +570,7 @@ static int parse_summary(struct rsm *r, sqlite3_stmt *row)
 		return fail_fenced(r);
 
 	roster_get(&roster, &d->roster);
-	if (!rbuf_done(&roster) || !d->disk_id)
+	if (!rbuf_done(&roster) || !d->disk_id || !sums_get(sums, &r->sums))
 		return fail_corrupt(r);
 	return 0;
 }
@@ -498,19 +592,55 @@ static int read_summary(struct rsm *r)
 	return ret;
 }
 
+/* Take the term, the index, the hash and the sums from @row, the last entry. */
+static int parse_last_entry(struct rsm *r, sqlite3_stmt *row)
+{
+	uint64_t own_hash;
+	size_t bytes;
+	int err;
+
+	err = log_verify_entry(&r->db, row);
+	if (err)
+		return err;
+
+	r->disk.index = sqlite3_column_int64(row, LOG_INDEX);
+	r->disk.term = sqlite3_column_int64(row, LOG_TERM);
+	r->disk.hash = sqlite3_column_int64(row, LOG_HASH);
+	if (!sums_get(db_blob(row, LOG_SUMS), &r->sums))
+		return fail_corrupt(r);
+
+	/* The sum of the log in an entry cannot include that entry. */
+	err = db_hash_row(&r->db, row, -1, &own_hash, &bytes);
+	r->sums.table[TABLE_LOG] += own_hash;
+	return err;
+}
+
+static int read_last_entry(struct rsm *r)
+{
+	sqlite3_stmt *row = NULL;
+	int ret;
+
+	ret = db_prepare(&r->db, "SELECT * FROM log ORDER BY idx DESC LIMIT 1",
+			 &row);
+	if (ret)
+		return ret;
+
+	ret = db_step(&r->db, row, "");
+	if (ret > 0)
+		ret = parse_last_entry(r, row);
+	sqlite3_finalize(row);
+	return ret;
+}
+
 /* Find the first and the last entry of the log, and its size. */
 static int measure_log(struct rsm *r)
 {
-	struct disk *d = &r->disk;
 	int err;
 
-	err = db_num(&r->db, &d->index, "SELECT max(idx) FROM log", "");
+	err = read_last_entry(r);
 	if (err)
 		return err;
 	err = db_num(&r->db, &r->first, "SELECT min(idx) FROM log", "");
-	if (err)
-		return err;
-	err = log_term(r, d->index, &d->term);
 	if (err)
 		return err;
 	return count_bytes(r, INT64_MAX, &r->log_bytes);
@@ -527,13 +657,23 @@ static bool disk_is_consistent(const struct disk *d)
 	return d->id && d->index && roster_voters(&d->roster);
 }
 
-int log_load(struct rsm *r)
+/* Make @r->disk and the sums those of an empty database. */
+static void forget_disk(struct rsm *r)
+{
+	r->disk = (struct disk){ .version = version_oldest(r),
+				 .room = { CAPACITY_MAX, LOG_LIMIT_MAX } };
+	r->sums = (struct sums){};
+	r->local_sums_changed = false;
+	scrub_restart_table(r);
+}
+
+/* Read @r->disk and the recorded sums. */
+static int read_disk(struct rsm *r)
 {
 	struct disk *d = &r->disk;
 	int err;
 
-	*d = (struct disk){ .version = version_oldest(r),
-			    .room = { CAPACITY_MAX, LOG_LIMIT_MAX } };
+	forget_disk(r);
 	err = read_summary(r);
 	if (err)
 		return err;
@@ -555,7 +695,8 @@ int log_load(struct rsm *r)
 	r->saved_durable = d->durable;
 	r->space.quota_index = d->index;
 
-	return log_callback(r, r->ops->load(r->arg, r->db.sql));
+	/* No entry has recorded the sums of the rows with which a database begins. */
+	return d->index ? 0 : sums_recount(r);
 }
 
 int log_roll_back(struct rsm *r)
@@ -604,62 +745,95 @@ int log_recreate_tables(struct rsm *r)
 	return err;
 }
 
-/* Return whether the database lacks a commit that the stamp records. */
-static bool is_behind_stamp(const struct rsm *r)
+int log_load(struct rsm *r)
 {
-	struct disk stamped = {
-		.promised = le64toh(r->stamp.promised),
-		.term = le64toh(r->stamp.term),
-		.index = le64toh(r->stamp.index),
-	};
+	int err = read_disk(r);
 
-	return stamped.promised > r->disk.promised ||
-	       disk_newer(&stamped, &r->disk);
+	if (err)
+		return err;
+	return log_callback(r, r->ops->load(r->arg, r->db.sql));
 }
 
 /*
  * A disk that has forgotten a commit could form a majority that lacks an acknowledged
- * call. Use the stamp to detect a database that was damaged or copied (R10).
+ * call, and SQLite silently drops the damaged end of its write-ahead log (R10).
  */
-static int check_stamp(struct rsm *r, const char *dir)
+static int check_stamp(struct rsm *r)
 {
-	struct disk *d = &r->disk;
-	uint64_t identity;
-	bool is_copy;
+	const struct disk stamped = { .term = r->stamp.term,
+				      .index = r->stamp.index };
 
-	r->stamp_fd = db_stamp_open(r->loop, dir, STAMP_FILE, &r->stamp,
-				    sizeof(r->stamp), &identity);
-	if (r->stamp_fd < 0)
-		return r->stamp_fd;
-
-	/* SQLite silently drops the damaged end of its write-ahead log. */
-	if (is_behind_stamp(r))
+	if (r->stamp.promised > r->disk.promised ||
+	    disk_newer(&stamped, &r->disk))
 		return kit_fail(r->loop, -EUCLEAN,
 				"%s has lost commits: it or its -wal file was "
-				"damaged, deleted or replaced. Move the "
-				"directory away; or to keep what is left, "
-				"delete " STAMP_FILE,
+				"damaged, deleted or replaced",
 				r->db.path);
-
-	/*
-	 * A copy lacks what its original has acknowledged since, so it is another disk.
-	 * An unused database gets a new id too, because it may be part of a machine image
-	 * from which a voter is installed again (R11).
-	 */
-	is_copy = d->promised && r->stamp.identity != htole64(identity);
-	if (is_copy || !d->promised)
-		d->disk_id = kit_random(r->loop) | 1;
-	if (is_copy)
-		d->copied = true;
-
-	r->stamp.identity = htole64(identity);
 	return 0;
 }
 
-static int activate_database(struct rsm *r, bool empty)
+/* A lost write can leave a former summary beside the current log. */
+static int check_summary(struct rsm *r)
+{
+	uint64_t last_roster;
+	int err;
+
+	err = db_num(&r->db, &last_roster,
+		     "SELECT max(idx) FROM log WHERE kind = ? AND idx > ?",
+		     "nn", (uint64_t)ENTRY_ROSTER, r->disk.roster_index);
+	if (err)
+		return err;
+	return last_roster ? fail_corrupt(r) : 0;
+}
+
+/* Find what has happened to the files while no process had them open. */
+static int verify_disk(struct rsm *r, bool empty)
+{
+	int err;
+
+	if (empty)
+		return check_stamp(r);
+
+	err = version_check_database(r);
+	if (err)
+		return err;
+	err = read_disk(r);
+	if (err) {
+		forget_disk(r);
+		return err;
+	}
+
+	err = check_stamp(r);
+	if (err)
+		return err;
+	err = check_summary(r);
+	if (err)
+		return err;
+	return sums_verify(r);
+}
+
+/* Open the stamp and the database, and verify them without a change. */
+static int examine(struct rsm *r, bool *empty)
+{
+	int fault, err;
+
+	forget_disk(r);
+	fault = db_examine(&r->db, r->loop, r->dir, DB_FILE, APPLICATION_ID,
+			   empty);
+	if (fault && fault != -EUCLEAN)
+		return fault;
+
+	/* Only the stamp can tell which disk a corrupt database is. */
+	err = stamp_open(r);
+	if (err || fault)
+		return err ?: fault;
+	return verify_disk(r, *empty);
+}
+
+static int activate(struct rsm *r, bool empty)
 {
 	char *sql = sqlite3_mprintf("%s%s", schema, r->ops->schema);
-	int err;
+	int i, err;
 
 	if (!sql)
 		return rsm_nomem(r);
@@ -667,24 +841,10 @@ static int activate_database(struct rsm *r, bool empty)
 	db_use_reserve(&r->db, true);
 	err = db_activate(&r->db, APPLICATION_ID, empty ? sql : "");
 	sqlite3_free(sql);
-	return err;
-}
-
-static int open_database(struct rsm *r, const char *dir)
-{
-	bool empty;
-	int i, err;
-
-	err = db_examine(&r->db, r->loop, dir, DB_FILE, APPLICATION_ID, &empty);
-	if (!err && !empty)
-		err = version_check_database(r);
 	if (err)
 		return err;
 
-	err = activate_database(r, empty);
-	if (err)
-		return err;
-
+	sums_track(r, true);
 	for (i = 0; i < SQL_COUNT; i++) {
 		err = db_prepare(&r->db, statements[i], &r->sql[i]);
 		if (err)
@@ -693,11 +853,33 @@ static int open_database(struct rsm *r, const char *dir)
 	return 0;
 }
 
-int log_open(struct rsm *r, const char *dir)
+/*
+ * A copy lacks what its original has acknowledged since, so it is another disk. An unused
+ * database gets a new id too, because it may be part of a machine image from which a voter
+ * is installed again (R11).
+ */
+static void choose_disk_id(struct rsm *r)
 {
+	struct disk *d = &r->disk;
+	bool is_original = r->stamp.identity == r->stamp_identity &&
+			   r->stamp.disk_id == d->disk_id;
+	bool is_copy = d->promised && !is_original;
+
+	if (is_copy || !d->promised)
+		d->disk_id = kit_random(r->loop) | 1;
+	if (is_copy)
+		d->copied = true;
+}
+
+int log_open(struct rsm *r)
+{
+	bool empty = false;
 	int err;
 
-	err = open_database(r, dir);
+	err = examine(r, &empty);
+	if (err)
+		return err;
+	err = activate(r, empty);
 	if (err)
 		return err;
 
@@ -707,9 +889,7 @@ int log_open(struct rsm *r, const char *dir)
 	err = log_load(r);
 	if (err)
 		return err;
-	err = check_stamp(r, dir);
-	if (err)
-		return err;
+	choose_disk_id(r);
 
 	/*
 	 * Commit the disk id, which may be new, before the stamp gets its new
@@ -721,8 +901,39 @@ int log_open(struct rsm *r, const char *dir)
 	err = log_commit(r);
 	if (err)
 		return err;
+	r->stamp.identity = r->stamp_identity;
+	r->stamp.damaged = false;
+
+	scrub_start(r, false);
 	err = log_stamp(r, true);
 	if (err)
 		return err;
 	return volume_measure(r);
+}
+
+void log_close(struct rsm *r, bool damaged)
+{
+	int i;
+
+	scrub_stop(r);
+	for (i = 0; i < SQL_COUNT; i++) {
+		sqlite3_finalize(r->sql[i]);
+		r->sql[i] = NULL;
+	}
+
+	if (r->db.sql)
+		sums_track(r, false);
+	if (damaged) {
+		if (r->ops->unload)
+			r->ops->unload(r->arg);
+		db_abandon(&r->db);
+		r->volume.wal_limit = 0;
+	} else {
+		volume_close(r);
+	}
+
+	stamp_close(r);
+	r->batch = false;
+	r->sums_failed = false;
+	r->stamp_failed = false;
 }

@@ -407,6 +407,7 @@ static const struct rsm_ops program_ops = {
 	.type = "custom",
 	.schema = "CREATE TABLE snapshot (seq INTEGER PRIMARY KEY, idx, data)",
 	.tables = (const char *const[]){ "snapshot", NULL },
+	.local_tables = true,
 	.load = load,
 	.apply = apply,
 	.query = query,
@@ -482,7 +483,7 @@ static void save_before_close(struct gsock_replica *g)
 	struct rsm *r = g->rsm;
 
 	/* In these cases the program's memory need not match the log. */
-	if (r->stopped || r->install)
+	if (r->stopped || r->install || r->phase == DAMAGED)
 		return;
 	if (g->saved >= rsm_index(r))
 		return;

@@ -58,6 +58,7 @@ static int send_vote(struct rsm *r, uint64_t term)
 	put_num(&b, kit_random(r->loop), 8);
 	put_num(&b, term, 8);
 	disk_put(&b, &r->disk);
+	damage_record_put(&b, r);
 	return rsm_multicast(r, &b);
 }
 
@@ -330,6 +331,18 @@ out:
 	return err;
 }
 
+/* Equal logs can have led to different states, which the ACKs will settle (R16). */
+static void compare_hellos(struct rsm *r)
+{
+	const struct disk *own = &r->disk;
+	struct peer *p;
+
+	for_each_peer(p, r)
+		if (p->hello && p->disk.term == own->term &&
+		    p->disk.index == own->index)
+			p->differs = p->disk.hash != own->hash;
+}
+
 /*
  * @best has won @term. Each disk that equals it begins the term. The others join
  * again, and receive the state (R5).
@@ -353,12 +366,14 @@ static int decide(struct rsm *r, const struct disk *best, uint64_t term)
 	r->decided = true;
 	kit_timer_stop(r->loop, &r->absence);
 	ack_serve(r);
+	compare_hellos(r);
 	return begin_term(r, term, &roster);
 }
 
 int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 {
 	uint64_t epoch, seq, nonce, term;
+	struct damage_record record;
 	const struct disk *best;
 	struct disk disk;
 	bool same_view;
@@ -369,6 +384,7 @@ int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 	nonce = get_num(&msg, 8);
 	term = get_num(&msg, 8);
 	disk_get(&msg, &disk);
+	record = damage_record_get(&msg);
 	if (!rbuf_done(&msg))
 		return 0;
 
@@ -398,6 +414,7 @@ int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 	p->vote = term;
 	p->disk = disk;
 	p->disk_id = disk.disk_id;
+	p->record = record;
 
 	if (term != HELLO) {
 		best = winner(r, term);
@@ -438,6 +455,13 @@ int recover_found(struct rsm *r, const struct roster *founders)
 	/* Of several requests in one view, the first applies. */
 	if (roster->size || roster_find(founders, r->name) < 0)
 		return 0;
+
+	/* The state machine's memory may still hold the state of the former disk. */
+	if (r->damage.emptied)
+		return kit_fail(r->loop, -ESTALE,
+				"%s was emptied after damage: restart it "
+				"before it creates a store",
+				r->name);
 
 	*roster = *founders;
 	for (i = 0; i < roster->size; i++)

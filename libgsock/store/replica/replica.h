@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * What the files of the replica share. "Durable replicas" in toolkit.rst has the rules
- * R1 to R12.
+ * R1 to R18.
  *
  * All replicas read the same calls in the same order, and each logs them on its own disk,
  * so there is no leader. A term is a period in which one sequence of calls is logged.
@@ -15,6 +15,7 @@
  *	   '--------------------------------------------> SERVING
  *
  * A replica returns to JOINING with a new socket, for example if another disk has won.
+ * From any phase it may become DAMAGED, and then has no open database (damage.c).
  *
  * Unless noted otherwise, functions return 0, REJOIN, or an error that they have
  * described with kit_fail(). Every callback passes that value to rsm_check().
@@ -30,12 +31,21 @@
 /* A result that is no error: close the socket, and join again with a new one. */
 #define REJOIN 1
 
+#define DB_FILE "replica.db"
+#define STAMP_FILE "replica.stamp"
+/* The subdirectories with entries that the store lacks (R12). */
+#define SAVED_PREFIX "saved-"
+
 #define REPLICA_NAME_MAX GROUP_LABEL_MAX
 #define ROSTER_TEXT_MAX (GSOCK_REPLICAS_MAX * (REPLICA_NAME_MAX + 1))
 /* Replicas and spares in one group. */
 #define PEERS_MAX 16
 /* The size of a text that says what the replica waits for. */
 #define REASON_MAX STORE_ERRMSG_MAX
+/* The size of a text that describes damage. */
+#define CAUSE_MAX 512
+/* The tables of a replica, including those of its state machine. */
+#define TABLES_MAX 32
 
 /* The interval of heartbeats. Timeouts count ticks, so that a pause causes none. */
 #define TICK_MS 1000
@@ -92,6 +102,7 @@ struct roster {
  *	its upper half, and a random number in its lower half.
  * @term: the term of the last entry
  * @index: the index of the last entry
+ * @hash: the checksum of that entry, which stands for the whole state (R14)
  * @durable: the entries up to this index are on the disks of a majority
  * @roster_index: the index of the last ENTRY_ROSTER
  * @version: the version of the store after the last entry, and so of the tables
@@ -109,6 +120,7 @@ struct disk {
 	uint64_t promised;
 	uint64_t term;
 	uint64_t index;
+	uint64_t hash;
 	uint64_t durable;
 	uint64_t roster_index;
 	struct store_version version;
@@ -119,18 +131,114 @@ struct disk {
 };
 
 /**
- * struct stamp - the file beside the database that reveals a rollback (R10)
+ * struct damage_record - the history of a replica's directory, which outlasts a repair
+ * @count: how often it was found damaged
+ * @time: when it last was, in seconds since 1970
+ */
+struct damage_record {
+	uint64_t count;
+	uint64_t time;
+};
+
+/**
+ * struct stamp - the file beside the database (R10); all its fields are words
  * @identity: of this file, from db_stamp_open()
- * @promised: as in struct disk, after a commit
+ * @disk_id: as in struct disk, after a commit
+ * @id: likewise
+ * @parent: likewise
+ * @promised: likewise
  * @term: likewise
  * @index: likewise
+ * @hash: likewise
+ * @damaged: 1 from the detection of damage until the database is opened again
+ * @record: the history
  */
 struct stamp {
 	uint64_t identity;
+	uint64_t disk_id;
+	uint64_t id;
+	uint64_t parent;
 	uint64_t promised;
 	uint64_t term;
 	uint64_t index;
+	uint64_t hash;
+	uint64_t damaged;
+	struct damage_record record;
 };
+
+/**
+ * struct sums - sums of the hashes of rows
+ * @table: for each number of rsm_table(), of all its rows
+ * @scrubbed: of those rows of the scrub's current table that the scrub has passed
+ */
+struct sums {
+	uint64_t table[TABLES_MAX];
+	uint64_t scrubbed;
+};
+
+enum scrub_demand {
+	SCRUB_ROUTINE, /* no member is damaged */
+	SCRUB_DEMANDED, /* one is, and the current pass has begun since */
+	SCRUB_PASSED, /* that pass has ended */
+};
+
+/**
+ * struct scrub - the progress of the scrub
+ * @timer: runs the next step
+ * @demand: whether a repair waits for this pass
+ * @steps: the number of steps of this pass
+ * @files: the position in the files, which come first
+ * @table: the number of the current table
+ * @key: the key of the last row that was read, or NULL
+ * @last_key: the highest key when the table was begun, or NULL if it has not been
+ */
+struct scrub {
+	struct kit_timer timer;
+	enum scrub_demand demand;
+	uint64_t steps;
+	struct db_scrub files;
+	unsigned int table;
+	sqlite3_value *key;
+	sqlite3_value *last_key;
+};
+
+enum damage_kind {
+	DAMAGE_NONE,
+	DAMAGE_CORRUPT, /* the files are not what was written */
+	DAMAGE_OUTVOTED, /* they are, but a majority has another state */
+	DAMAGE_FAILING, /* a write or a sync has failed */
+};
+
+/**
+ * struct damage - this replica's own damage
+ * @kind: what is wrong
+ * @cause: its description
+ * @outvoted: the -EUCLEAN that is being returned comes from damage_outvoted()
+ * @ticks: ticks since the damage was found, or since the last ACK of another replica
+ * @store_serves: such an ACK has arrived recently
+ * @delay_ticks: ticks until the next attempt at a repair
+ * @retry_ticks: the delay if that attempt fails
+ * @repaired_ms: the time of the last repair on the clock of kit_now(), or 0
+ * @relapses: how often in a row damage has soon followed a repair
+ * @times_outvoted: how often in that row the replica was outvoted
+ * @emptied: the database was replaced by an empty one while the state machine ran
+ */
+struct damage {
+	enum damage_kind kind;
+	char cause[CAUSE_MAX];
+	bool outvoted;
+	unsigned int ticks;
+	bool store_serves;
+	unsigned int delay_ticks;
+	unsigned int retry_ticks;
+	uint64_t repaired_ms;
+	unsigned int relapses;
+	unsigned int times_outvoted;
+	bool emptied;
+};
+
+/* The first columns of the table "log". The last one is the entry's data. */
+enum { LOG_INDEX, LOG_TERM, LOG_KIND, LOG_CLIENT, LOG_SEQ, LOG_HASH, LOG_SUMS };
 
 enum entry_kind {
 	ENTRY_CALL, /* a client's command */
@@ -158,7 +266,13 @@ struct entry {
  * @disk_id: the id of its disk, or 0 until it has sent an ACK or a VOTE
  * @serving: it has sent an ACK in the current term
  * @acked: the index in its last ACK
- * @silent_ticks: ticks since that ACK
+ * @agreed: the last such index at which its hash was that of this replica
+ * @differs: at a later index it was not
+ * @scrubbed: its last ACK says that it has passed a scrub since damage was reported
+ * @damaged: it has reported damage, and @disk has only the term and index of its stamp
+ * @wants_refill: its last report asks to give up its disk, and has not been answered
+ * @record: its history of damage
+ * @silent_ticks: ticks since its last ACK
  * @hello: it has sent a VOTE in this view
  * @vote: the term that it has promised in this view, or 0
  * @disk: the disk in its last VOTE
@@ -171,6 +285,12 @@ struct peer {
 	uint64_t disk_id;
 	bool serving;
 	uint64_t acked;
+	uint64_t agreed;
+	bool differs;
+	bool scrubbed;
+	bool damaged;
+	bool wants_refill;
+	struct damage_record record;
 	unsigned int silent_ticks;
 	bool hello;
 	uint64_t vote;
@@ -260,6 +380,7 @@ enum phase {
 	JOINING, /* waits for the state, or to learn that no member has one */
 	CLOSED, /* has no open term, and takes part in the recovery */
 	SERVING, /* logs and applies the calls of the term of its disk */
+	DAMAGED, /* has closed its database, and waits for its repair */
 };
 
 enum role {
@@ -269,7 +390,16 @@ enum role {
 };
 
 /* The statements that are kept prepared; log.c has their text. */
-enum { SQL_BEGIN, SQL_COMMIT, SQL_APPEND, SQL_FIND, SQL_COUNT };
+enum {
+	SQL_BEGIN,
+	SQL_COMMIT,
+	SQL_SAVEPOINT,
+	SQL_RELEASE,
+	SQL_APPEND,
+	SQL_FIND,
+	SQL_HASH,
+	SQL_COUNT
+};
 
 /* A replica. Its fields are grouped by the file that maintains them. */
 struct rsm {
@@ -280,6 +410,7 @@ struct rsm {
 	struct store_group group;
 	char store[GROUP_NAME_MAX + 1];
 	char name[REPLICA_NAME_MAX + 1];
+	char *dir;
 	uint64_t retain;
 	uint32_t flags;
 
@@ -287,8 +418,6 @@ struct rsm {
 	struct db db;
 	sqlite3_stmt *sql[SQL_COUNT];
 	struct disk disk; /* includes the open transaction */
-	int stamp_fd;
-	struct stamp stamp; /* as last written, in little-endian order */
 	uint64_t saved_durable; /* disk.durable, as last written */
 	uint64_t first; /* the index of the oldest entry */
 	uint64_t log_bytes; /* in the commands and results of the log */
@@ -296,6 +425,23 @@ struct rsm {
 	bool batch; /* a transaction is open, and replies wait for it */
 	struct wbuf result; /* of the last command or request */
 	struct rbuf changes; /* from rsm_keep() */
+
+	/* stamp.c */
+	int stamp_fd;
+	struct stamp stamp; /* as last read or written */
+	uint64_t stamp_identity; /* of the file; differs from stamp.identity in a copy */
+	bool stamp_failed; /* the last write has failed */
+
+	/* sums.c */
+	struct sums sums; /* includes the open transaction */
+	struct sums savepoint_sums; /* at rsm_savepoint() */
+	struct wbuf encoded_sums; /* for the last entry */
+	bool local_sums_changed; /* since log_save() */
+	bool sums_failed; /* a change of a row could not be counted */
+
+	/* scrub.c and damage.c */
+	struct scrub scrub;
+	struct damage damage;
 
 	/* rsm.c */
 	struct kit_sock *sock;
@@ -349,6 +495,8 @@ struct rsm {
 	struct install *install; /* the transfer to this replica, or NULL */
 	int stalled_ticks; /* of such transfers, since their last byte */
 	int backoff; /* the limit for that has been doubled so many times */
+	bool wants_all_tables; /* the next transfer must be a full one */
+	bool donor_disputed; /* the last donor could not vouch for its state */
 	uint64_t received; /* bytes in the last one that was installed */
 };
 
@@ -374,7 +522,7 @@ static inline bool disk_roster_is_durable(const struct disk *disk)
 
 /* ---- rsm.c ---- */
 
-/* Rejoin or stop, if @err says so. */
+/* Rejoin, become damaged or stop, if @err says so. */
 void rsm_check(struct rsm *r, int err);
 /* Unless @err is set, commit, reply and acknowledge. This ends every event. */
 void rsm_settle(struct rsm *r, int err);
@@ -432,10 +580,10 @@ static inline bool rsm_votes(const struct rsm *r)
 	return roster_lists(&r->disk.roster, r->name, r->disk.disk_id);
 }
 
-/* Return whether @p, which may be NULL, serves and still sends heartbeats. */
+/* Return whether @p, which may be NULL, serves this state, and sends heartbeats. */
 static inline bool peer_live(const struct peer *p)
 {
-	return p && p->serving && p->silent_ticks < SILENT_TICKS;
+	return p && p->serving && !p->differs && p->silent_ticks < SILENT_TICKS;
 }
 
 /* ---- log.c ---- */
@@ -446,8 +594,10 @@ void disk_get(struct rbuf *b, struct disk *disk);
 bool disk_newer(const struct disk *a, const struct disk *b);
 /* Describe @err, the result of a callback of the state machine, if it is negative. */
 int log_callback(struct rsm *r, int err);
-/* Open or create the database in @dir, check it, and load it. */
-int log_open(struct rsm *r, const char *dir);
+/* Open or create the database, check it, and load it. Call log_close() in any case. */
+int log_open(struct rsm *r);
+/* Close the database, if it is open. If it is @damaged, its files stay as they are. */
+void log_close(struct rsm *r, bool damaged);
 /* Read @r->disk, and have the state machine load its tables, in a transaction. */
 int log_load(struct rsm *r);
 /* Undo the open transaction, if there is one, on the disk and in memory. */
@@ -459,14 +609,16 @@ int log_fail_unknown(struct rsm *r, uint64_t kind);
 /* Begin and commit the batch. */
 int log_begin(struct rsm *r);
 int log_commit(struct rsm *r);
-/* After a commit, update the stamp; with @sync, durably. */
-int log_stamp(struct rsm *r, bool sync);
 /* Write @r->disk, in the open transaction. */
 int log_save(struct rsm *r);
 /* Log and apply @entry in the open transaction; set @r->result or @r->rejection. */
 int log_append(struct rsm *r, const struct entry *entry);
 /* Delete the entries before the index @first, in the open transaction. */
 int log_delete_before(struct rsm *r, uint64_t first);
+/* Get the hash of the entry at @index, or 0 if the log has none. */
+int log_hash(struct rsm *r, uint64_t index, uint64_t *hash);
+/* Fail with -EUCLEAN unless @row of @db, all columns of an entry, matches its hash. */
+int log_verify_entry(struct db *db, sqlite3_stmt *row);
 /* Get the term of the entry at @index, or 0 if the log has none. */
 int log_term(struct rsm *r, uint64_t index, uint64_t *term);
 /* Likewise for an @index up to the last, even if that entry has been compacted. */
@@ -475,6 +627,85 @@ int log_past_term(struct rsm *r, uint64_t index, uint64_t *term);
 int log_preserve(struct rsm *r);
 /* Mark the disk as superseded by a forced store. This always returns an error. */
 int log_fence(struct rsm *r);
+
+/* ---- stamp.c ---- */
+
+/* Open or create the file, and read @r->stamp. */
+int stamp_open(struct rsm *r);
+/* Write @r->stamp; with @sync, durably. */
+int stamp_write(struct rsm *r, bool sync);
+/* After a commit, make the stamp follow @r->disk; with @sync, durably. */
+int log_stamp(struct rsm *r, bool sync);
+void stamp_close(struct rsm *r);
+
+/* ---- sums.c ---- */
+
+enum sums_part {
+	SUMS_REPLICATED = 1,
+	SUMS_LOCAL = 2, /* see rsm_ops.local_tables */
+	SUMS_ALL = SUMS_REPLICATED | SUMS_LOCAL,
+};
+
+/*
+ * Have @r->sums follow the changes of rows, or stop that. A DELETE of all rows is not
+ * reported if it was prepared while this was off.
+ */
+void sums_track(struct rsm *r, bool on);
+/* Fail if @r->sums has missed a change. */
+int sums_check_tracking(struct rsm *r);
+/* Append the table's number (1 byte) and its sum (8), for each sum that is not 0. */
+void sums_put(struct wbuf *b, const struct rsm *r, enum sums_part part);
+/* Set the sums that all of @b names. Return false if @b is malformed. */
+bool sums_get(struct rbuf b, struct sums *sums);
+/* Compute the sum of @table from its rows, in any database. */
+int sums_scan(struct db *db, const char *table, uint64_t *sum);
+/* Compute @r->sums from the rows. */
+int sums_recount(struct rsm *r);
+/* Fail with -EUCLEAN unless the rows add up to @r->sums. */
+int sums_verify(struct rsm *r);
+/* Fail with -EUCLEAN, because the rows of @table do not add up. */
+int sums_mismatch(struct rsm *r, unsigned int table);
+
+/* ---- scrub.c ---- */
+
+/* Begin the first pass after a pause, or @at_once. */
+void scrub_start(struct rsm *r, bool at_once);
+void scrub_stop(struct rsm *r);
+/* Say whether a repair waits for a pass. If that is news, begin a fast one. */
+void scrub_demand(struct rsm *r, bool demanded);
+/* Begin the current table again, because its rows have changed unseen. */
+void scrub_restart_table(struct rsm *r);
+/* Return whether the row of @table with @key counts for sums.scrubbed. */
+bool scrub_has_passed(const struct rsm *r, unsigned int table,
+		      struct db_value key);
+
+/* ---- damage.c ---- */
+
+void damage_record_put(struct wbuf *b, const struct rsm *r);
+struct damage_record damage_record_get(struct rbuf *b);
+/* Fail, because the entry at @index is durable with another hash than this replica's. */
+int damage_outvoted(struct rsm *r, uint64_t index);
+/* Return whether @err, which has just been described, makes the replica damaged. */
+bool damage_explains(const struct rsm *r, int err);
+/* Record such an @err, and close the database. The replica must have no socket. */
+void damage_enter(struct rsm *r, int err);
+/* Try to open the directory again. Return REJOIN if that has ended the damage. */
+int damage_reopen(struct rsm *r);
+/* Multicast STORE_DAMAGED. */
+int damage_report(struct rsm *r);
+int damage_tick(struct rsm *r);
+/* Note that another replica serves, while this one is damaged. */
+void damage_hear_ack(struct rsm *r);
+/* Write what is wrong with this replica, and what it waits for. */
+void damage_explain(const struct rsm *r, char reason[REASON_MAX]);
+/* React to a new view, from which a damaged member may have left. */
+void damage_view(struct rsm *r);
+int damage_take_report(struct rsm *r, struct peer *p, struct rbuf msg);
+int damage_take_release(struct rsm *r, struct rbuf msg);
+/* As the senior replica, take the next step in the removal of a damaged disk. */
+int damage_supervise(struct rsm *r);
+/* Return whether a voter has another state, and no majority is known to have this one. */
+bool damage_disputed(const struct rsm *r);
 
 /* ---- recover.c ---- */
 
@@ -623,6 +854,9 @@ void volume_close(struct rsm *r);
 
 /* The types of the values in a row are those of SQLite. A frame has at most this size. */
 #define FRAME_MAX (8 << 20)
+
+/* The first byte of a transfer. Rows follow only from a donor that serves. */
+enum donor_state { DONOR_CLOSED, DONOR_SERVING, DONOR_DISPUTED };
 
 /* The numbers of the tables in a transfer. Those of the state machine come last. */
 enum { TABLE_LOG, TABLE_TERMS, TABLE_STATE_MACHINE };

@@ -160,7 +160,7 @@ bool roster_quorum_present(const struct rsm *r, const struct roster *roster)
 
 	for (i = 0; i < roster->size; i++) {
 		p = roster_peer(r, roster->name[i]);
-		if (!p || !roster->disk_id[i])
+		if (!p || p->damaged || !roster->disk_id[i])
 			continue;
 		/* A member that has named no disk yet may have the listed one. */
 		if (!p->disk_id || roster_voter(r, roster, i))

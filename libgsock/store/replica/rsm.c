@@ -5,7 +5,7 @@
  * A replica is JOINING until it has a state or knows that no member has one,
  * CLOSED while the replicas compare their disks, and SERVING while it logs the
  * calls of a term. The roster lists the disks that count for a majority, and
- * the senior replica is the oldest of those that is alive. The rules R1 to R12
+ * the senior replica is the oldest of those that is alive. The rules R1 to R18
  * are in toolkit.rst.
  *
  * There is no leader. To propose an entry is to multicast it in safe order, and
@@ -37,7 +37,7 @@ static void disconnect(struct rsm *r)
 
 	kit_close(r->sock);
 	r->sock = NULL;
-	r->phase = JOINING;
+	r->phase = r->damage.kind ? DAMAGED : JOINING;
 	r->suspended = false;
 	r->npeers = 0;
 
@@ -75,17 +75,16 @@ static void report_changes(struct rsm *r)
 	r->ops->changed(r->arg, 0);
 }
 
-/*
- * Leave the group for good after @err. A replica whose commit has failed cannot
- * tell what its disk has, and must not vote with it (R1, R8).
- */
+/* Leave the group for good after @err. */
 static void stop(struct rsm *r, int err)
 {
 	disconnect(r);
+	scrub_stop(r);
 	r->stopped = true;
 	snprintf(r->wait_reason, sizeof(r->wait_reason), "%s",
 		 gsock_loop_error(r->loop));
-	sqlite3_exec(r->db.sql, "ROLLBACK", NULL, NULL, NULL);
+	if (r->db.sql)
+		sqlite3_exec(r->db.sql, "ROLLBACK", NULL, NULL, NULL);
 	r->ops->changed(r->arg, err);
 }
 
@@ -102,7 +101,8 @@ static int start_rejoin(struct rsm *r)
 		return err;
 
 	disconnect(r);
-	kit_timer_start(r->loop, &r->rejoin, REJOIN_MS);
+	kit_timer_start(r->loop, &r->rejoin,
+			r->donor_disputed ? TICK_MS : REJOIN_MS);
 	report_changes(r);
 	return 0;
 }
@@ -123,13 +123,28 @@ static int wait_for_space(struct rsm *r)
 	return 0;
 }
 
+/*
+ * Give up the database after @err, and join again without a state. A replica whose commit
+ * has failed cannot tell what its disk has either, and must not vote with it (R1, R17).
+ */
+static void become_damaged(struct rsm *r, int err)
+{
+	disconnect(r);
+	damage_enter(r, err);
+	kit_timer_start(r->loop, &r->rejoin, REJOIN_MS);
+	report_changes(r);
+}
+
 void rsm_check(struct rsm *r, int err)
 {
 	if (err == REJOIN)
 		err = start_rejoin(r);
 	if (err == -ENOSPC && r->db.full)
 		err = wait_for_space(r);
-	if (err)
+
+	if (damage_explains(r, err))
+		become_damaged(r, err);
+	else if (err)
 		stop(r, err);
 }
 
@@ -273,6 +288,17 @@ static int take_message(struct rsm *r, struct peer *p, unsigned int type,
 	p->newest = newest;
 	p->room = room;
 
+	if (type == STORE_DAMAGED)
+		return damage_take_report(r, p, b);
+	if (type == STORE_RELEASE)
+		return damage_take_release(r, b);
+
+	/* All other messages need a state. */
+	if (r->phase == DAMAGED && type == STORE_ACK)
+		damage_hear_ack(r);
+	if (r->phase == JOINING || r->phase == DAMAGED)
+		return 0;
+
 	switch (type) {
 	case STORE_ACK:
 		return ack_receive(r, p, b);
@@ -300,7 +326,7 @@ static void on_message(void *arg, const struct kit_msg *msg)
 
 	/* Anything else must come from a replica, in the order that all share. */
 	p = find_peer(r, msg->from);
-	if (!p || !msg->safe || r->phase == JOINING)
+	if (!p || !msg->safe)
 		return;
 
 	r->dirty = true;
@@ -402,6 +428,10 @@ static int take_view(struct rsm *r, const struct group_event *ev,
 	r->view = ev->view;
 	r->nonce = 0;
 	r->decided = false;
+
+	if (r->phase == DAMAGED)
+		return damage_report(r);
+	damage_view(r);
 	return recover_view(r);
 }
 
@@ -523,7 +553,11 @@ static int join(struct rsm *r)
 	r->view = (struct group_view_id){};
 	r->dirty = true;
 
-	memcpy(config.state.hint, hint, sizeof(hint));
+	/* A damaged replica can neither give a state nor take one. */
+	if (r->phase == DAMAGED)
+		config.state.flags = 0;
+	else if (!r->wants_all_tables)
+		memcpy(config.state.hint, hint, sizeof(hint));
 	return kit_open(r->loop, &config, &sock_ops, r, &r->sock);
 }
 
@@ -543,6 +577,11 @@ static void tick_timer(struct kit_timer *timer)
 	calls_expire(r, false);
 	install_tick(r);
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
+
+	if (r->phase == DAMAGED) {
+		rsm_settle(r, damage_tick(r));
+		return;
+	}
 
 	err = volume_tick(r);
 	if (!err)
@@ -575,6 +614,10 @@ static int configure(struct rsm *r, const struct gsock_replica_config *config)
 				"letters, digits and characters of '._-'",
 				name, REPLICA_NAME_MAX);
 
+	r->dir = sqlite3_mprintf("%s", config->dir);
+	if (!r->dir)
+		return rsm_nomem(r);
+
 	strcpy(r->name, name);
 	strcpy(r->store, config->store);
 	r->retain = config->retain ?: RETAIN_DEFAULT;
@@ -605,8 +648,10 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	err = configure(r, config);
 	if (err)
 		goto free_replica;
-	err = log_open(r, config->dir);
-	if (err)
+	err = log_open(r);
+	if (damage_explains(r, err))
+		damage_enter(r, err);
+	else if (err)
 		goto free_replica;
 	err = join(r);
 	if (err)
@@ -623,18 +668,14 @@ free_replica:
 
 void rsm_free(struct rsm *r)
 {
-	int i;
-
 	if (!r)
 		return;
 
 	disconnect(r);
+	log_close(r, false);
 
-	for (i = 0; i < SQL_COUNT; i++)
-		sqlite3_finalize(r->sql[i]);
-	volume_close(r);
-	db_stamp_close(r->stamp_fd);
-
+	sqlite3_free(r->dir);
+	free(r->encoded_sums.data);
 	free(r->result.data);
 	free(r->replies.data);
 	free(r);

@@ -28,14 +28,19 @@ struct rsm_usage {
 };
 
 /**
- * struct rsm_ops - a state machine; @poll, the next four and those from @migrate on
- *	are optional
+ * struct rsm_ops - a state machine; @unload, @poll, the next four and those from
+ *	@migrate on are optional
  * @type: up to 8 characters, such as "kv"; recorded in the database and the group
  * @schema: SQL that creates the tables. The names "replica", "log" and "terms" are taken.
  * @tables: the tables, null-terminated. A full transfer copies the declared columns of
- *	each row, so tables must not rely on triggers or on an implicit rowid.
+ *	each row, so tables must not rely on triggers or on an implicit rowid. The first
+ *	column of each is its primary key: an integer, a text or a blob.
+ * @local_tables: the tables may differ between replicas, and may change at any time.
+ *	Otherwise they change only in @apply and @compact, or before the first entry.
  * @load: the tables were opened, replaced or rolled back: reload all caches. It runs
- *	in a transaction, first within rsm_new(), and always with the same @db.
+ *	in a transaction, first within rsm_new() unless the disk is damaged.
+ * @unload: the database is being closed: finalize all statements, and use no table
+ *	until the next @load, which has another @db. It also runs without a prior @load.
  * @apply: executes a log entry in the replica's transaction, deterministically.
  *	@submitted tells an entry of rsm_submit() from a client's. Indexes have gaps.
  * @query: executes a read
@@ -65,15 +70,19 @@ struct rsm_usage {
  *	senior replica gets this call, again and again.
  *
  * A result is initially empty, and may have GSOCK_CALL_MAX bytes. An invalid request
- * gets a result. A negative errno stops this replica; if a call of SQLite has failed,
- * return -EIO, and the replica reports SQLite's error. Reset all statements before
- * returning, and finalize them before or after rsm_free().
+ * gets a result. -EUCLEAN says that the tables are damaged, and has the replica repaired.
+ * Any other negative errno stops it; if a call of SQLite has failed, return -EIO, and the
+ * replica takes SQLite's error. Reset all statements before returning, and finalize them
+ * before or after rsm_free(). The replica sums up all changes of rows, so undo changes only
+ * with rsm_release(), and never go on after a statement has failed.
  */
 struct rsm_ops {
 	const char *type;
 	const char *schema;
 	const char *const *tables;
+	bool local_tables;
 	int (*load)(void *arg, sqlite3 *db);
+	void (*unload)(void *arg);
 	int (*apply)(void *arg, uint64_t index, bool submitted,
 		     struct rbuf command, struct wbuf *result);
 	int (*query)(void *arg, struct rbuf request, struct wbuf *result);
@@ -136,6 +145,10 @@ uint64_t rsm_received(const struct rsm *rsm);
  * @changes is not copied, and must stay valid until the next callback.
  */
 void rsm_keep(struct rsm *rsm, struct rbuf changes);
+/* During @ops->apply: mark the state of the tables. Savepoints do not nest. */
+int rsm_savepoint(struct rsm *rsm);
+/* End the savepoint, and with @undo, return to it. Both return 0 or an error. */
+int rsm_release(struct rsm *rsm, bool undo);
 /*
  * Have a command of the replica itself logged: at most once, at any later time, and
  * without a result. Return 0, -EMSGSIZE, or -EAGAIN if it cannot be sent now.

@@ -164,7 +164,12 @@ static int migrate(struct rsm *r, struct store_version target)
 		if (err)
 			return err;
 	}
-	return version_count_tables(r);
+
+	/* The hook of the sums sees neither new columns nor tables that were dropped. */
+	err = version_count_tables(r);
+	if (err)
+		return err;
+	return sums_recount(r);
 }
 
 int version_convert(struct rsm *r, struct store_version target)

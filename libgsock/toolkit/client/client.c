@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * The client of a store. A call is a series of attempts, each of which is one query. It
- * is complete when a majority of the voters has replied to one attempt (R2 in
+ * is complete when a majority of the voters has given the same answer to one attempt (R2 in
  * toolkit.rst). Once an attempt may have been executed, all further ones are marked as
  * retries, so that the replicas execute the call at most once (R7).
  *
@@ -26,6 +26,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 #include "client/client.h"
+#include "client/digest.h"
 #include "client/protocol.h"
 
 /* The pause before an attempt grows in steps of PAUSE_MS. */
@@ -35,8 +36,10 @@
 #define RECONNECT_MS 100
 /* How often the time for an attempt is doubled, at most. */
 #define BACKOFF_MAX 2
-/* The highest position that has a bit in call.votes. */
+/* The highest position that has a bit in answer.votes. */
 #define POSITION_MAX 30
+/* Different answers to one attempt; a store has no more voters than this. */
+#define ANSWERS_MAX 7
 #define NO_DEADLINE UINT64_MAX
 #define REASON_MAX STORE_ERRMSG_MAX
 #define NO_REPLICA \
@@ -51,6 +54,30 @@ struct reply {
 	uint64_t term;
 	uint64_t index;
 	uint64_t durable;
+	uint64_t hash;
+	const char *name;
+};
+
+/**
+ * struct answer - the replies to an attempt that agree in @index, @hash, @digest and @status
+ * @index: the index of the call, or for a read, that of the last entry
+ * @hash: the hash of the state at that index
+ * @digest: store_digest() of the result
+ * @status: enum store_status, with STORE_OK for STORE_OMITTED
+ * @votes: has a bit for the position of each replica that has given this answer
+ * @name: the first of these replicas
+ * @have_result: one of their replies had the result
+ * @result: that result
+ */
+struct answer {
+	uint64_t index;
+	uint64_t hash;
+	uint64_t digest;
+	int status;
+	unsigned int votes;
+	char name[GROUP_LABEL_MAX + 1];
+	bool have_result;
+	struct wbuf result;
 };
 
 /**
@@ -74,10 +101,10 @@ struct reply {
  * @backoff: the time for an attempt has been doubled so many times
  * @query: the id of the current attempt, or 0
  * @declined: all replies to this attempt so far say that it was not executed
- * @votes: has a bit for the position of each replica that has executed this attempt
- * @first: the first of their replies
- * @have_result: one of their replies had the result
- * @result: that result
+ * @first: the first reply of a replica that has executed this attempt, without its name
+ * @answers: what those replicas have returned
+ * @nanswers: the number of @answers
+ * @accepted: the answer that completes the call, or NULL
  * @request: the message
  */
 struct call {
@@ -100,10 +127,10 @@ struct call {
 	unsigned int backoff;
 	uint32_t query;
 	bool declined;
-	unsigned int votes;
 	struct reply first;
-	bool have_result;
-	struct wbuf result;
+	struct answer answers[ANSWERS_MAX];
+	unsigned int nanswers;
+	const struct answer *accepted;
 	struct wbuf request;
 };
 
@@ -249,20 +276,30 @@ static void unlink_call(struct call *call)
 		c->npolls--;
 }
 
+static void forget_answers(struct call *call)
+{
+	while (call->nanswers)
+		free(call->answers[--call->nanswers].result.data);
+	call->accepted = NULL;
+}
+
 static void free_call(struct call *call)
 {
+	forget_answers(call);
 	free(call->request.data);
-	free(call->result.data);
 	free(call);
 }
 
 static void finish(struct call *call, int err)
 {
-	struct rbuf data = rbuf_of(call->result.data, call->result.len);
 	struct gsock_result result = { .error = err, .data = "" };
 
 	if (!err) {
-		result.index = call->first.index;
+		const struct answer *answer = call->accepted;
+		struct rbuf data =
+			rbuf_of(answer->result.data, answer->result.len);
+
+		result.index = answer->index;
 		result.data = data.data;
 		result.len = data.len;
 		result.store = call->first.store;
@@ -333,7 +370,8 @@ static void explain_version(struct gsock_client *c, unsigned int reason,
 /* The store has rejected @call for the reason in its result. Repeat it, or end it. */
 static void end_rejected(struct call *call)
 {
-	struct rbuf b = rbuf_of(call->result.data, call->result.len);
+	const struct wbuf *result = &call->accepted->result;
+	struct rbuf b = rbuf_of(result->data, result->len);
 	unsigned int reason = get_num(&b, 1);
 	uint64_t number = get_num(&b, 8);
 	struct gsock_client *c = call->client;
@@ -447,7 +485,7 @@ static void end_probe(struct call *call)
 	struct gsock_client *c = call->client;
 	bool noticed_already = call->generation != c->generation;
 
-	if (call->result.len && !noticed_already) {
+	if (call->accepted->result.len && !noticed_already) {
 		c->generation++;
 		c->seen = (struct store_position){
 			.store = call->first.store,
@@ -478,19 +516,78 @@ static void begin_probe(struct call *call)
 
 /* ---- replies ---- */
 
-/* Keep the first @result of an attempt. Return false if a later one differs. */
-static bool take_result(struct call *call, struct rbuf result)
+static bool same_answer(const struct answer *a, const struct answer *b)
 {
-	if (!call->have_result) {
-		put_bytes(&call->result, result.data, result.len);
-		call->have_result = !call->result.failed;
-		return true;
+	return a->index == b->index && a->hash == b->hash &&
+	       a->digest == b->digest && a->status == b->status;
+}
+
+/* Return the answer that a reply gives, which may be new, or NULL if there are too many. */
+static struct answer *find_answer(struct call *call, int status,
+				  const struct reply *reply, struct rbuf result)
+{
+	struct answer given = { .index = reply->index,
+				.hash = reply->hash,
+				.status = status };
+	unsigned int i;
+
+	/* A large result is believed only if a majority has sent its digest. */
+	if (status == STORE_OMITTED) {
+		given.status = STORE_OK;
+		given.digest = get_num(&result, 8);
+	} else if (needs_majority(call)) {
+		given.digest = store_digest(result.data, result.len);
 	}
 
-	if (result.len != call->result.len)
-		return false;
-	return !result.len ||
-	       !memcmp(result.data, call->result.data, result.len);
+	for (i = 0; i < call->nanswers; i++)
+		if (same_answer(&call->answers[i], &given))
+			return &call->answers[i];
+	if (call->nanswers == ANSWERS_MAX)
+		return NULL;
+
+	snprintf(given.name, sizeof(given.name), "%s", reply->name);
+	call->answers[call->nanswers] = given;
+	return &call->answers[call->nanswers++];
+}
+
+/* Make the wait reason @text, followed by a replica for each answer that is not accepted. */
+static void name_dissenters(struct call *call, const char *text)
+{
+	char *reason = call->client->wait_reason;
+	unsigned int i;
+	size_t len;
+
+	set_wait_reason(call->client, text);
+	for (i = 0; i < call->nanswers; i++) {
+		if (&call->answers[i] == call->accepted)
+			continue;
+		len = strlen(reason);
+		snprintf(reason + len, REASON_MAX - len, " %s",
+			 call->answers[i].name);
+	}
+}
+
+/* No answer is complete yet, and they differ. Fail if no further reply can change that. */
+static int handle_dissent(struct call *call)
+{
+	struct gsock_client *c = call->client;
+	unsigned int i, replied = 0, most = 0, votes;
+
+	for (i = 0; i < call->nanswers; i++) {
+		votes = __builtin_popcount(call->answers[i].votes);
+		replied += votes;
+		most = MAX(most, votes);
+	}
+
+	/* The only replica that sends a large result may be the one that is wrong. */
+	call->flags &= ~STORE_BRIEF;
+
+	name_dissenters(call, "no majority has returned the same result: the "
+			      "state machine is not deterministic, or replicas "
+			      "are damaged. These differ:");
+	if (replied < call->first.replicas || most >= c->majority)
+		return 0;
+	return kit_fail(c->loop, -EBADMSG, "%s", c->wait_reason);
 }
 
 /* Count a positive reply. Return 1 if the call is complete, 0 if not, or an error. */
@@ -498,37 +595,46 @@ static int count_vote(struct call *call, int status, const struct reply *reply,
 		      struct rbuf result)
 {
 	struct gsock_client *c = call->client;
-	bool same = true;
+	struct answer *answer;
+	bool has_majority = true;
 
 	/* Only the replies of one store and one term form a majority (R2). */
-	if (!call->votes)
+	if (!call->nanswers) {
 		call->first = *reply;
+		call->first.name = NULL;
+	}
 	if (reply->store != call->first.store ||
 	    reply->term != call->first.term)
 		return 0;
-	call->votes |= 1 << reply->position;
 
-	/* All replicas have applied the same log, so they must agree (R7). */
-	if (status != STORE_OMITTED)
-		same = take_result(call, result);
-	if (!same || reply->index != call->first.index)
-		return kit_fail(c->loop, -EBADMSG,
-				"the replicas have returned different results: "
-				"the state machine is not deterministic, or a "
-				"disk is corrupt");
+	answer = find_answer(call, status, reply, result);
+	if (!answer)
+		return 0;
+	answer->votes |= 1 << reply->position;
+	if (status != STORE_OMITTED && !answer->have_result) {
+		put_bytes(&answer->result, result.data, result.len);
+		answer->have_result = !answer->result.failed;
+	}
 
 	if (needs_majority(call)) {
 		c->majority = reply->replicas / 2 + 1;
-		if (__builtin_popcount(call->votes) < (int)c->majority)
-			return 0;
+		has_majority = __builtin_popcount(answer->votes) >=
+			       (int)c->majority;
 	}
 
-	if (status == STORE_TOO_BIG)
+	/* A large result comes only from the senior replica, which may be the last. */
+	if (!has_majority || !answer->have_result)
+		return call->nanswers > 1 ? handle_dissent(call) : 0;
+
+	if (answer->status == STORE_TOO_BIG)
 		return kit_fail(c->loop, -EOVERFLOW,
 				"the result exceeds %d bytes", GSOCK_CALL_MAX);
 
-	/* A large result comes only from the senior replica, which may be the last. */
-	return call->have_result ? 1 : 0;
+	/* The first reply may have been one that is outvoted. */
+	call->first.index = reply->index;
+	call->first.durable = reply->durable;
+	call->accepted = answer;
+	return 1;
 }
 
 /* Return whether @msg, whose first byte is @status, says that nothing was executed. */
@@ -556,6 +662,8 @@ static int take_reply(struct call *call, const struct kit_msg *msg)
 	reply.term = get_num(&b, 8);
 	reply.index = get_num(&b, 8);
 	reply.durable = get_num(&b, 8);
+	reply.hash = get_num(&b, 8);
+	reply.name = get_text(&b, GROUP_LABEL_MAX);
 	if (b.failed || reply.position > POSITION_MAX)
 		return 0;
 
@@ -624,10 +732,13 @@ static void client_reply(void *arg, const struct kit_msg *msg)
 		call->query = 0;
 	}
 
-	if (ret > 0 && *(const uint8_t *)msg->data == STORE_REJECTED) {
+	if (ret > 0 && call->accepted->status == STORE_REJECTED) {
 		end_rejected(call);
 	} else if (ret > 0) {
 		*c->wait_reason = 0;
+		if (call->nanswers > 1)
+			name_dissenters(
+				call, "a majority has outvoted the result of");
 		note_position(call);
 		if (call->probing)
 			end_probe(call);
@@ -788,10 +899,7 @@ static void attempt(struct call *call)
 	/* If the kernel drops replies, the others do not prove that all have declined. */
 	call->declined = !dest.query.replies;
 	call->query = dest.query.id;
-	call->votes = 0;
-	call->have_result = false;
-	call->result.len = 0;
-	call->result.failed = false;
+	forget_answers(call);
 
 	wake_in(call, STORE_ATTEMPT_MS << call->backoff);
 }

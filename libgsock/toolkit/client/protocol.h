@@ -58,6 +58,8 @@ enum store_message {
 	STORE_VOTE,
 	STORE_ACK,
 	STORE_PROPOSE,
+	STORE_DAMAGED,
+	STORE_RELEASE,
 };
 
 /* The flags of a request. */
@@ -71,7 +73,7 @@ enum {
 /* The first byte of a reply. Those from STORE_WAIT on come as declines. */
 enum store_status {
 	STORE_OK,
-	STORE_OMITTED, /* like STORE_OK, but without the result */
+	STORE_OMITTED, /* like STORE_OK, but with the result's store_digest() */
 	STORE_TOO_BIG, /* executed, but the result does not fit */
 	STORE_REJECTED, /* a vote that no attempt was executed; see enum store_rejection */
 	STORE_EXPIRED, /* the log no longer tells whether the call was executed */

@@ -249,6 +249,8 @@ static struct json_object *decode_replica(struct rbuf *b)
 	json_object_object_add(replica, "disk", decode_id(b));
 	json_object_object_add(replica, "version", decode_version(b));
 	json_add_num(replica, "capacity_bytes", get_num(b, 8));
+	json_add_num(replica, "damage_count", get_num(b, 8));
+	json_add_num(replica, "damage_time", get_num(b, 8));
 	return replica;
 }
 
